@@ -34,6 +34,7 @@ import (
 	"statnet/internal/report"
 	"statnet/lab/bench"
 	"statnet/roles/verifier"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -104,9 +105,7 @@ func under(c *cobra.Command) []*cobra.Command {
 // TestExitCodesAreTheSameEverywhere: the constants, the help and the manual.
 func TestExitCodesAreTheSameEverywhere(t *testing.T) {
 	topic, _, err := commands.Root().Find([]string{"exit-codes"})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	manual := testkit.Read(t, "docs/reference/exit-codes.md")
 	for _, c := range cli.Codes {
 		if row := "\n| " + strconv.Itoa(int(c)) + " | " + c.String() + " |"; !strings.Contains(string(manual), row) {
@@ -124,9 +123,7 @@ func TestExitCodesAreTheSameEverywhere(t *testing.T) {
 func TestCommandsOfThePagesExist(t *testing.T) {
 	makefile := testkit.Read(t, "Makefile")
 	pages, err := filepath.Glob("docs/*.md")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	root := commands.Root()
 	for _, page := range append(pages, "README.md", "CONTRIBUTING.md") {
 		text := testkit.Read(t, page)
@@ -231,9 +228,7 @@ func typeFields() (out []string) {
 func printedFields(t *testing.T) (out []string) {
 	dir := t.TempDir()
 	heart := filepath.Join(dir, "heart")
-	if err := commands.Run(t.Context(), []string{"ecg", "synth", "--out", heart, "--rhythm", "af"}, io.Discard, io.Discard); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, commands.Run(t.Context(), []string{"ecg", "synth", "--out", heart, "--rhythm", "af"}, io.Discard, io.Discard))
 	for name, args := range map[string][]string{
 		"version": nil, "init": {filepath.Join(dir, "ward")}, "ecg detect": {heart}, "ecg hrv": {heart},
 	} {
@@ -276,9 +271,7 @@ func yamlKeys(t *testing.T) (out []string) {
 		if err == nil {
 			err = json.Unmarshal(text, &s)
 		}
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		out = append(out, s.keys(kind+".yaml: ")...)
 	}
 	return out

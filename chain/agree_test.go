@@ -12,6 +12,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 // TestAllAgree submits random batches of valid, repeated, conflicting and
@@ -60,9 +61,7 @@ func TestAllAgree(t *testing.T) {
 func (h *harness) restoredTo(id string) string {
 	h.t.Helper()
 	b, err := h.node(id).ledger.readValue(bucketState, "restored")
-	if err != nil {
-		h.t.Fatal(err)
-	}
+	must.OK(h.t, err)
 	return string(b)
 }
 

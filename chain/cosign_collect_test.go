@@ -13,6 +13,7 @@ import (
 	"statnet/chain/merkle"
 	"statnet/chain/note"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 // lineOf returns a verifier's cosignature on an arbitrary checkpoint.
@@ -139,14 +140,10 @@ func TestAdoptNote(t *testing.T) {
 		{"a larger one", size, l.Verifiers[:3], 3, size, size, 3, true},
 	} {
 		next := n.changed.next()
-		if err := n.adoptNote(n.verified(t, l.Note(tt.size, tt.by...))); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, n.adoptNote(n.verified(t, l.Note(tt.size, tt.by...))))
 		woken := n.changed.next() != next
 		data, err := n.ledger.readValue(bucketNote, "newest")
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		stored, err := n.policyAt(0).Verify(data)
 		if err != nil || stored.Size != tt.onDisk || len(stored.Lines) != tt.linesOnDisk {
 			t.Errorf("%s: stored size %d with %d lines, %v; want %d, %d", tt.name, stored.Size, len(stored.Lines), err, tt.onDisk, tt.linesOnDisk)

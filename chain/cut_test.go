@@ -13,6 +13,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 func TestCutClock(t *testing.T) {
@@ -50,26 +51,20 @@ func TestClaim(t *testing.T) {
 	n := h.node("v1")
 	last := n.cutView().last
 	data, err := n.Claim(context.Background(), last)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	c, err := record.ParseClaim(data)
 	if err != nil || c.Verify(n.origin, last, []byte(n.genesis[0].Verifiers[0].RecordKey[:])) != nil {
 		t.Errorf("claim does not verify: %v", err)
 	}
 	first, err := n.loadOrSealCut(t.Context(), last, clocksWait)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	if again, err := n.loadOrSealCut(t.Context(), last, clocksWait); err != nil || string(again) != string(first) {
 		t.Errorf("second CUT after leaf %d differs from the first (%v)", last, err)
 	}
 	h.write("v1", 1) // brings another CUT within a second
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
-	if err := n.Until(ctx, func(s *fsm.State) bool { return s.LastCut() > last }); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, n.Until(ctx, func(s *fsm.State) bool { return s.LastCut() > last }))
 	if _, err := n.Claim(ctx, last); err == nil {
 		t.Error("a claim for a CUT that is not the newest was signed")
 	}

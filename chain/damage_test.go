@@ -10,6 +10,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -95,15 +96,11 @@ func TestEditedLedger(t *testing.T) {
 func TestInstance(t *testing.T) {
 	t.Parallel()
 	h := newHarness(t, fsmtest.Options{}, looseState)
-	if err := os.RemoveAll(h.path("v1")); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, os.RemoveAll(h.path("v1")))
 	if _, err := h.tryOpen("v1"); !errors.Is(err, ErrInstance) {
 		t.Errorf("wiped directory: %v, want ErrInstance", err)
 	}
-	if err := WriteInstance(h.path("v1"), [16]byte{9}); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, WriteInstance(h.path("v1"), [16]byte{9}))
 	if _, err := h.tryOpen("v1"); !errors.Is(err, ErrInstance) {
 		t.Errorf("another instance: %v, want ErrInstance", err)
 	}
@@ -138,9 +135,7 @@ func TestWrongIdentity(t *testing.T) {
 			t.Errorf("%s: opened", tt.name)
 			_ = n.Close()
 		}
-		if err := os.RemoveAll(h.path("v1")); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, os.RemoveAll(h.path("v1")))
 		h.mark("v1")
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"statnet/chain/raftstore"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -26,13 +27,9 @@ func TestShortRaftLog(t *testing.T) {
 	h := used(t)
 	dir := testkit.Copy(t, h.path("v1"))
 	s, err := raftstore.Open(filepath.Join(dir, "raft.db"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	last, err := s.LastIndex()
-	if err := errors.Join(err, s.DeleteRange(last-5, last), s.Close()); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, errors.Join(err, s.DeleteRange(last-5, last), s.Close()))
 	for range 2 {
 		st, err := h.openIn("v1", dir)
 		if err != nil || st.Diverged == "" {
@@ -55,9 +52,7 @@ func TestAppliedOnce(t *testing.T) {
 	h, n := reopened(t)
 	m := (*raftFSM)(n)
 	l := command(t, h.audit("gateway/gw-2", 1))
-	if err := n.applyNext(l); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, n.applyNext(l))
 	before := n.Status()
 	other := command(t, h.audit("gateway/gw-2", 2))
 	other.Index = l.Index
@@ -75,9 +70,7 @@ func TestHaltedNodeDoesNotSign(t *testing.T) {
 	h, n := reopened(t)
 	for day, halted := range []bool{false, true} {
 		before := n.Status()
-		if err := n.applyNext(command(t, h.audit("gateway/gw-2", uint64(day)))); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, n.applyNext(command(t, h.audit("gateway/gw-2", uint64(day)))))
 		if halted {
 			n.halt(errDown)
 		}
@@ -149,9 +142,7 @@ func TestContradictingQuorum(t *testing.T) {
 	// Cosignatures that arrive one by one, for a size that the node has not
 	// reached.
 	for _, id := range []string{"v1", "v2", "v3"} {
-		if err := n.AcceptNote(ctx, forged(5, id)); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, n.AcceptNote(ctx, forged(5, id)))
 	}
 	h.writeDays("v1", 0, 5)
 	h.eventually("divergence", func() bool { return n.Status().Diverged != "" })
@@ -181,9 +172,7 @@ func (n *Node) newSnapshot(t *testing.T, index, term uint64, voters raft.Configu
 	t.Helper()
 	_, trans := raft.NewInmemTransport("")
 	sink, err := n.snapshots.Create(1, index, term, voters, 1, trans)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return sink
 }
 
@@ -204,9 +193,7 @@ func TestRefusedSnapshots(t *testing.T) {
 	}
 	n.raftApplied = n.ledger.applied
 	snap, err := (*raftFSM)(n).Snapshot()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	good := snap.(manifest)
 	tests := []struct {
 		name string
@@ -231,9 +218,7 @@ func TestRefusedSnapshots(t *testing.T) {
 	if _, err := sink.Write(make([]byte, maxManifest+1)); err == nil {
 		t.Error("a snapshot over the limit was written")
 	}
-	if err := sink.Cancel(); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, sink.Cancel())
 	c := n.voters()
 	c.Servers = append(c.Servers, raft.Server{ID: "mallory", Address: "127.0.0.1:1"})
 	sink = n.newSnapshot(t, good.Applied, 2, c)

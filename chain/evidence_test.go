@@ -14,6 +14,7 @@ import (
 	"statnet/chain/merkle"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -88,9 +89,7 @@ func evidenceFile(t testing.TB) (*fsmtest.Ledger, *record.Evidence, []byte) {
 	b.LogRows++
 	e := equivocationEvidence(record.EvidenceTwoRecords, "gateway/gw-1", l.Seal("gateway/gw-1", a), l.Seal("gateway/gw-1", b))
 	path, err := WriteEvidence(t.TempDir(), l.State.Origin(), e)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return l, e, testkit.Read(t, path)
 }
 
@@ -127,9 +126,7 @@ func TestWriteEvidence(t *testing.T) {
 		return WriteEvidence(dir, "ward.example/00", &record.Evidence{Kind: record.EvidenceTwoRecords, Accused: "gateway/gw-1", First: []byte{n}, Second: []byte{n, 1}})
 	}
 	first, err := write(0)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	if again, err := write(0); err != nil || again != first {
 		t.Errorf("written again to %s, %v; want %s", again, err, first)
 	}

@@ -18,6 +18,7 @@ import (
 	"statnet/chain/record"
 	"statnet/internal/disk"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 // asking returns a test ledger with a key and one open query. Ledgers with
@@ -57,9 +58,7 @@ func smuggle(l *fsmtest.Ledger, leaf []byte) {
 func ledgerAt(t testing.TB, path string, l *fsmtest.Ledger) *ledger {
 	t.Helper()
 	out, err := openLedger(path, disk.OpenBolt, l.Leaves[0], l.Cluster, realState)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	t.Cleanup(func() { _ = out.close() })
 	return out
 }
@@ -67,9 +66,7 @@ func ledgerAt(t testing.TB, path string, l *fsmtest.Ledger) *ledger {
 // extend stores leaves in one transaction, as a follower does.
 func extend(t testing.TB, l *ledger, leaves ...[]byte) {
 	t.Helper()
-	if err := l.db.Update(func(tx *bolt.Tx) error { return errors.Join(l.replayLeaves(tx, leaves...), l.putHead(tx)) }); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, l.db.Update(func(tx *bolt.Tx) error { return errors.Join(l.replayLeaves(tx, leaves...), l.putHead(tx)) }))
 }
 
 // folded returns a ledger file with the leaves of a test ledger.
@@ -87,9 +84,7 @@ func editFile(t *testing.T, path string, edit func(*bolt.Tx) error) {
 	if err == nil {
 		err = errors.Join(db.Update(edit), db.Close())
 	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 }
 
 // damaged returns the file that err reports as damaged, or "".
@@ -105,9 +100,7 @@ func damaged(err error) string {
 func still(t *testing.T, l *fsmtest.Ledger) *Node {
 	t.Helper()
 	g, origin, err := genesisOf(l.Leaves[0])
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	now := func() time.Time { return time.UnixMilli(int64(l.NowMS)) }
 	cfg := Config{ID: "v1", Dir: t.TempDir(), Cluster: l.Cluster, RecordKey: fsmtest.Signer("verifier/v1"), Peers: told{}, Now: now, KeepBlobs: DefaultRetention}
 	return &Node{cfg: cfg, newState: realState, log: slog.New(slog.DiscardHandler), lines: map[string][]heldLine{}, outdated: map[string]bool{},
@@ -123,9 +116,7 @@ func stillWithFiles(t *testing.T, l *fsmtest.Ledger) *Node {
 	var storeErr, blobsErr error
 	n.store, storeErr = raftstore.Open(n.file("raft.db"))
 	n.blobs, blobsErr = blob.Open(n.file("blobs"), 1<<20)
-	if err := errors.Join(storeErr, blobsErr, n.openSnapshots()); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, errors.Join(storeErr, blobsErr, n.openSnapshots()))
 	return n
 }
 
@@ -133,9 +124,7 @@ func stillWithFiles(t *testing.T, l *fsmtest.Ledger) *Node {
 func rootAt(t testing.TB, tree merkle.Reader, size uint64) merkle.Hash {
 	t.Helper()
 	root, err := merkle.Root(size, tree)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return root
 }
 
@@ -143,9 +132,7 @@ func rootAt(t testing.TB, tree merkle.Reader, size uint64) merkle.Hash {
 func (r *replica) verified(t testing.TB, data []byte) note.Signed {
 	t.Helper()
 	s, err := r.Policy(0).Verify(data)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return s
 }
 
@@ -165,9 +152,7 @@ func noteBy(origin string, size uint64, root merkle.Hash, ids ...string) note.Si
 func command(t testing.TB, leaf []byte) *raft.Log {
 	t.Helper()
 	cmd, err := record.Command(leaf)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return &raft.Log{Type: raft.LogCommand, Data: cmd}
 }
 

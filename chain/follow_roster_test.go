@@ -12,6 +12,7 @@ import (
 	"statnet/chain/note"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -38,9 +39,7 @@ func TestShownEvidence(t *testing.T) {
 	if err := followFor(t, f, l.State.Size(), 2*time.Second); err == nil {
 		t.Error("followed a note that v1 was needed for")
 	}
-	if err := f.Close(); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, f.Close())
 	src.Note = func([]byte) []byte { return l.Note(src.Size, "verifier/v2", "verifier/v3", "verifier/v4") }
 	if err := follow(t, openWith(t, l, shown, src), l.State.Size()); err != nil {
 		t.Errorf("follow the others: %v", err)

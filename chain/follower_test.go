@@ -18,6 +18,7 @@ import (
 	"statnet/chain/record"
 	"statnet/internal/disk"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -66,9 +67,7 @@ func openWith(t testing.TB, l *fsmtest.Ledger, cfg FollowerConfig, sources ...So
 	t.Helper()
 	cfg.Genesis, cfg.Cluster, cfg.Sources, cfg.Log = l.Leaves[0], l.Cluster, sources, cmp.Or(cfg.Log, slog.New(slog.DiscardHandler))
 	f, err := NewFollower(cfg)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	t.Cleanup(func() { _ = f.Close() })
 	return f
 }
@@ -77,9 +76,7 @@ func openWith(t testing.TB, l *fsmtest.Ledger, cfg FollowerConfig, sources ...So
 func copied(t testing.TB, l *fsmtest.Ledger) *Follower {
 	t.Helper()
 	f := newTestFollower(t, l, "", newScript(l))
-	if err := follow(t, f, l.State.Size()); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, follow(t, f, l.State.Size()))
 	return f
 }
 
@@ -89,9 +86,7 @@ func copiedFile(t testing.TB, l *fsmtest.Ledger, size uint64) string {
 	file, src := filepath.Join(t.TempDir(), "ledger.db"), newScript(l)
 	src.Size = size
 	f := newTestFollower(t, l, file, src)
-	if err := errors.Join(follow(t, f, size), f.Close()); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, errors.Join(follow(t, f, size), f.Close()))
 	return file
 }
 
@@ -113,9 +108,7 @@ func TestFollow(t *testing.T) {
 	l, id := asking(t, 1)
 	file := filepath.Join(t.TempDir(), "ledger.db")
 	f := newTestFollower(t, l, file, newScript(l))
-	if err := follow(t, f, l.State.Size()); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, follow(t, f, l.State.Size()))
 	f.View(func(s *fsm.State) {
 		if _, ok := s.Query(id); !ok || s.Digest() != l.State.Digest() {
 			t.Error("copy has another state than the ledger")
@@ -131,9 +124,7 @@ func TestFollow(t *testing.T) {
 	if !bytes.Equal(f.Checkpoint(), l.Note(size)) {
 		t.Error("checkpoint is not the source's note")
 	}
-	if err := f.Close(); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, f.Close())
 
 	// The next run starts from the file, and only the rest is fetched.
 	l.Settle(id, l.Replies(id))
@@ -207,9 +198,7 @@ func TestBadSources(t *testing.T) {
 			if err := followFor(t, f, size, 200*time.Millisecond); !errors.Is(err, context.DeadlineExceeded) || f.checkpoint().Size != seen || f.Size() != seen {
 				t.Errorf("alone: %v, copy has %d leaves, want the %d that were seen", err, f.Size(), seen)
 			}
-			if err := f.Close(); err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, f.Close())
 			f = newTestFollower(t, l, file, &always{bad}, newScript(l))
 			if err := follow(t, f, size); err != nil {
 				t.Error(err)
@@ -301,9 +290,7 @@ func TestFollowerFiles(t *testing.T) {
 	if !errors.Is(err, disk.ErrLocked) {
 		t.Errorf("second process: %v, want ErrLocked", err)
 	}
-	if err := f.Close(); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, f.Close())
 	other := fsmtest.New(t, fsmtest.Options{Gateways: 2})
 	if _, err := NewFollower(FollowerConfig{Genesis: other.Leaves[0], Cluster: other.Cluster, File: file}); err == nil {
 		t.Error("a copy of another ledger was opened")
@@ -324,9 +311,7 @@ func TestReadsOfACopy(t *testing.T) {
 		t.Errorf("GENESIS without a checkpoint: %v, want to wait", err)
 	}
 	size := l.State.Size()
-	if err := follow(t, f, size); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, follow(t, f, size))
 	if err := f.WaitForCheckpoint(over, size); err != nil {
 		t.Errorf("all leaves and a checkpoint: %v", err)
 	}

@@ -25,6 +25,7 @@ import (
 	"statnet/chain/record"
 	"statnet/config"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -123,14 +124,10 @@ func (p *played) harness(t *testing.T, o fsmtest.Options, work func(*harness)) *
 			p.files[path] = &fstest.MapFile{Data: data, Mode: 0o600}
 			return err
 		})
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 	})
 	dir := filepath.Join(t.TempDir(), "played")
-	if err := os.CopyFS(dir, p.files); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, os.CopyFS(dir, p.files))
 	h := newHarnessIn(t, dir, o, looseState)
 	h.ahead.Store(3600_000)
 	h.acked = maps.Clone(p.acked)
@@ -143,9 +140,7 @@ func (h *harness) path(id string) string { return filepath.Join(h.dir, id) }
 func (h *harness) mark(id string) {
 	h.t.Helper()
 	v, _ := h.cluster.Verifier(id)
-	if err := WriteInstance(h.path(id), [16]byte(v.Instance)); err != nil {
-		h.t.Fatal(err)
-	}
+	must.OK(h.t, WriteInstance(h.path(id), [16]byte(v.Instance)))
 }
 
 func (h *harness) config(id string) Config {
@@ -208,9 +203,7 @@ func (h *harness) tryOpen(id string, edits ...func(*Config)) (*Node, error) {
 func (h *harness) open(id string) *Node {
 	h.t.Helper()
 	n, err := h.tryOpen(id)
-	if err != nil {
-		h.t.Fatal(err)
-	}
+	must.OK(h.t, err)
 	h.t.Cleanup(func() { _ = n.Close() })
 	return n
 }
@@ -220,9 +213,7 @@ func (h *harness) with(id string, f func(*Node)) {
 	h.t.Helper()
 	n := h.open(id)
 	f(n)
-	if err := n.Close(); err != nil {
-		h.t.Fatal(err)
-	}
+	must.OK(h.t, n.Close())
 }
 
 // start opens and runs nodes, all of them if none is named.
@@ -233,9 +224,7 @@ func (h *harness) start(ids ...string) {
 	}
 	for _, id := range ids {
 		n, err := h.tryOpen(id)
-		if err != nil {
-			h.t.Fatal(err)
-		}
+		must.OK(h.t, err)
 		ctx, cancel := context.WithCancel(context.Background())
 		m := &member{Node: n, cancel: cancel, done: make(chan struct{})}
 		h.mu.Lock()
@@ -404,9 +393,7 @@ func (h *harness) reader(file string, build stateFactory, ids ...string) *Follow
 		cfg.Sources = append(cfg.Sources, nodeSource{h, id})
 	}
 	f, err := newFollower(cfg, build)
-	if err != nil {
-		h.t.Fatal(err)
-	}
+	must.OK(h.t, err)
 	h.t.Cleanup(func() { _ = f.Close() })
 	return f
 }
@@ -415,18 +402,14 @@ func (h *harness) reader(file string, build stateFactory, ids ...string) *Follow
 func (h *harness) lastIndex(id string) uint64 {
 	h.t.Helper()
 	index, err := h.node(id).store.LastIndex()
-	if err != nil {
-		h.t.Fatal(err)
-	}
+	must.OK(h.t, err)
 	return index
 }
 
 // entry is one of a node's raft log.
 func (h *harness) entry(id string, index uint64) (l raft.Log) {
 	h.t.Helper()
-	if err := h.node(id).store.GetLog(index, &l); err != nil {
-		h.t.Fatal(err)
-	}
+	must.OK(h.t, h.node(id).store.GetLog(index, &l))
 	return l
 }
 

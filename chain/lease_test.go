@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"statnet/test/must"
 )
 
 // late answers as a verifier on a busy machine does.
@@ -47,13 +49,9 @@ func TestLateAnswers(t *testing.T) {
 		for _, id := range ids {
 			n := &Node{cfg: Config{ID: id, Heartbeat: heartbeat, Now: time.Now}, log: slog.New(slog.DiscardHandler)}
 			store, snaps, tr := raft.NewInmemStore(), raft.NewInmemSnapshotStore(), late{trans[id], heartbeat * 7 / 10}
-			if err := raft.BootstrapCluster(n.raftConfig(), store, store, snaps, tr, voters); err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, raft.BootstrapCluster(n.raftConfig(), store, store, snaps, tr, voters))
 			r, err := raft.NewRaft(n.raftConfig(), &raft.MockFSM{}, store, store, snaps, tr)
-			if err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, err)
 			defer func() {
 				if err := r.Shutdown().Error(); err != nil {
 					t.Error(err)

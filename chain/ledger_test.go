@@ -14,6 +14,7 @@ import (
 	"statnet/chain/record"
 	"statnet/internal/disk"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 // TestEntriesOfOneCall checks that a response has at most 1,000 leaves and 1
@@ -47,9 +48,7 @@ func TestEntriesOfOneCall(t *testing.T) {
 			}
 			return errors.Join(errs...)
 		})
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		if got, err := l.entries(1, tt.max); err != nil || len(got) != tt.want {
 			t.Errorf("%s: %d leaves, %v; want %d", tt.name, len(got), err, tt.want)
 		}
@@ -84,9 +83,7 @@ func TestReadLedger(t *testing.T) {
 	err := l.db.Update(func(tx *bolt.Tx) error {
 		return errors.Join(tx.Bucket([]byte(bucketLeaf)).Put(be64(2), []byte("other")), tx.Bucket([]byte(bucketNote)).Put([]byte("newest"), []byte("ab")))
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	if _, err := l.leaf(2); damaged(err) == "" {
 		t.Errorf("an altered leaf: %v, want damage", err)
 	}
@@ -104,9 +101,7 @@ func TestLedgerOfAnother(t *testing.T) {
 	t.Parallel()
 	one, other := fsmtest.New(t, fsmtest.Options{}), fsmtest.New(t, fsmtest.Options{Gateways: 2})
 	path := t.TempDir() + "/ledger.db"
-	if err := ledgerAt(t, path, one).close(); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, ledgerAt(t, path, one).close())
 	if _, err := openLedger(path, disk.OpenBolt, other.Leaves[0], one.Cluster, realState); err == nil || !strings.Contains(err.Error(), "another ledger") {
 		t.Errorf("opened for another GENESIS: %v", err)
 	}
@@ -133,9 +128,7 @@ func TestPrivateLedgerOnWindows(t *testing.T) {
 	if leaf, err := l.leaf(0); err != nil || !bytes.Equal(leaf, src.Leaves[0]) {
 		t.Errorf("its first leaf: %x, %v", leaf, err)
 	}
-	if err := l.close(); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, l.close())
 	if left, err := os.ReadDir(os.TempDir()); err != nil || len(left) > 0 {
 		t.Errorf("behind it are %v, %v", left, err)
 	}
@@ -150,9 +143,7 @@ func TestManifestSize(t *testing.T) {
 	}{{maxManifest, true}, {maxManifest + 1, false}} {
 		m := manifest{Note: make([]byte, tt.size)}
 		data, err := record.EncodeStrict(m)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		m.Note = m.Note[:2*tt.size-len(data)]
 		if data, err = record.EncodeStrict(m); err != nil || len(data) != tt.size {
 			t.Fatalf("%d bytes, %v; want %d", len(data), err, tt.size)
@@ -191,9 +182,7 @@ func TestStateSnapshot(t *testing.T) {
 		extend(t, l, leaf)
 	}
 	reopen := func(l *ledger) *ledger {
-		if err := l.close(); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, l.close())
 		return ledgerAt(t, path, src)
 	}
 	again := reopen(l)
@@ -204,16 +193,12 @@ func TestStateSnapshot(t *testing.T) {
 		t.Error("another ledger after a start from the kept state")
 	}
 	// An old leaf that was changed on the disk is found when it is read.
-	if err := again.db.Update(func(tx *bolt.Tx) error { return tx.Bucket([]byte(bucketLeaf)).Put(be64(9), []byte("x")) }); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, again.db.Update(func(tx *bolt.Tx) error { return tx.Bucket([]byte(bucketLeaf)).Put(be64(9), []byte("x")) }))
 	again = reopen(again)
 	if _, err := again.leaf(9); damaged(err) == "" {
 		t.Errorf("a changed leaf: %v, want damage", err)
 	}
-	if err := errors.Join(again.close(), os.Remove(again.stateFile())); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, errors.Join(again.close(), os.Remove(again.stateFile())))
 	if _, err := openLedger(path, disk.OpenBolt, src.Leaves[0], src.Cluster, realState); damaged(err) == "" {
 		t.Errorf("folded from the first leaf on: %v, want damage", err)
 	}

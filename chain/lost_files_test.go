@@ -6,6 +6,7 @@ import (
 
 	"statnet/chain/blob"
 	"statnet/chain/note"
+	"statnet/test/must"
 )
 
 // TestLedgerFileGone checks that every operation that cannot read or write
@@ -22,9 +23,7 @@ func TestLedgerFileGone(t *testing.T) {
 	ticket := marshalled(t, ticketOf(t, l, query.Leaf, size))
 	f := &Follower{cfg: FollowerConfig{Cluster: l.Cluster}, log: n.log, replica: replica{origin: n.origin, genesis: n.genesis, ledger: n.ledger, newest: s}}
 	root := rootAt(t, n.ledger, size)
-	if err := n.ledger.db.Close(); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, n.ledger.db.Close())
 	for _, tt := range []struct {
 		name string
 		err  error
@@ -78,15 +77,11 @@ func TestRaftFileGone(t *testing.T) {
 	if got := n.term(); got != 0 {
 		t.Errorf("term %d at the first start, want 0", got)
 	}
-	if err := n.store.SetUint64([]byte("CurrentTerm"), 7); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, n.store.SetUint64([]byte("CurrentTerm"), 7))
 	if got := n.term(); got != 7 {
 		t.Errorf("term %d, want 7", got)
 	}
-	if err := n.store.Close(); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, n.store.Close())
 	r := &repairer{n: n}
 	_, base := r.baseManifest()
 	for name, err := range map[string]error{

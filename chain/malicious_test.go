@@ -14,6 +14,7 @@ import (
 	"statnet/chain/note"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -126,9 +127,7 @@ func attacked(t *testing.T, edit func(*Config)) (*harness, *intruder) {
 func leavesOf(t *testing.T, n *Node) [][]byte {
 	t.Helper()
 	leaves, err := n.Entries(0, 1000)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return leaves
 }
 
@@ -217,9 +216,7 @@ func TestIntruder(t *testing.T) {
 		}},
 		{"a snapshot of other leaves", func(n *Node, last, term uint64) {
 			data, err := record.EncodeStrict(manifest{Applied: last + 50, Size: n.Status().Size + 40, Root: [32]byte{1}, Note: n.Checkpoint()})
-			if err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, err)
 			if in.install(term+10, last+50, data) {
 				t.Error("the victim says Success")
 			}
@@ -294,9 +291,7 @@ func (h *harness) nextCut(id string, n *Node) []byte {
 	c := &record.Cut{Previous: n.cutView().last}
 	for _, v := range h.keys.Verifiers[:3] {
 		claim, err := record.SignClaim(n.origin, fsmtest.Signer(v), c.Previous, uint64(h.now().UnixMilli()))
-		if err != nil {
-			h.t.Fatal(err)
-		}
+		must.OK(h.t, err)
 		c.Claims = append(c.Claims, claim)
 	}
 	return h.keys.Seal("verifier/"+id, c)
@@ -340,9 +335,7 @@ func checkLiars(t *testing.T, fork *ForkError, reader *Follower, a, b *fsmtest.L
 	dir := t.TempDir()
 	for _, e := range fork.Evidence(reader.Policy(reader.checkpoint().Size)) {
 		path, err := WriteEvidence(dir, reader.origin, e)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		read, file, err := ReadEvidence(path)
 		if err != nil || file.Origin != reader.origin {
 			t.Fatalf("evidence read back: %+v, %v", file, err)

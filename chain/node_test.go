@@ -18,6 +18,7 @@ import (
 	"statnet/chain/merkle"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -76,14 +77,10 @@ func TestCluster(t *testing.T) {
 	t.Run("every ticket verifies", func(t *testing.T) {
 		h.cosigned(q.index + 1)
 		f := h.reader("", realState, "v2")
-		if err := follow(t, f, q.index+1); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, follow(t, f, q.index+1))
 		for _, id := range h.ids {
 			ticket, err := h.node(id).Ticket(q.id)
-			if err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, err)
 			got, index, err := f.CheckTicket(t.Context(), ticket, h.now())
 			if err != nil || index != q.index || got.Statistic != "mean" {
 				t.Errorf("ticket of %s: leaf %d, %v, want leaf %d", id, index, err, q.index)
@@ -130,9 +127,7 @@ func (h *harness) keygenAndAsk(id string) asked {
 		}
 		return ok
 	})
-	if err != nil {
-		h.t.Fatal(err)
-	}
+	must.OK(h.t, err)
 	return h.ask(id, *q)
 }
 
@@ -142,9 +137,7 @@ func (h *harness) ask(id string, q record.Query) asked {
 	q.Nonce[0]++
 	leaf := h.keys.Seal("querier/dr-a", &q)
 	e, err := record.Decode(leaf)
-	if err != nil {
-		h.t.Fatal(err)
-	}
+	must.OK(h.t, err)
 	return asked{id: e.QueryID(), record: q, leaf: leaf, index: h.submit(id, leaf)}
 }
 
@@ -195,9 +188,7 @@ func (h *harness) askAfterIdleness(t *testing.T, first asked) {
 	h.ahead.Store(100_000) // less than the idle interval
 	index := h.ask("v2", first.record).index
 	before, err := h.node(h.leader()).Leaf(index - 1)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	if e, err := record.Decode(before); err != nil || e.Type != record.TypeCut {
 		t.Errorf("leaf before the QUERY is %v, %v, want a CUT", e.Type, err)
 	}
@@ -212,9 +203,7 @@ func (h *harness) checkProofs(t *testing.T, id string) {
 	for i := range s.Size {
 		tree.Append(merkle.LeafHash(leaves[i]))
 		c, err := n.Consistency(i+1, s.Size)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		hs, _ := parseHashes(c)
 		if err := merkle.VerifyConsistency(i+1, s.Size, tree.Root(), s.Root, hs); err != nil {
 			t.Error(err)

@@ -9,6 +9,7 @@ import (
 	"statnet/chain/note"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 // TestClaims: a CUT carries the clocks of q verifiers, each signed by its own key and
@@ -20,14 +21,10 @@ func TestClaims(t *testing.T) {
 	previous := l.State.LastCut()
 	claim := func(path, signer string, previous uint64) []byte {
 		c, err := record.SignClaim(n.origin, fsmtest.Signer(signer), previous, l.NowMS)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		c.Path = path
 		data, err := c.Marshal()
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		return data
 	}
 	v3 := claim("verifier/v3", "verifier/v3", previous) // v2 is down
@@ -65,9 +62,7 @@ func TestAnswersOfPeers(t *testing.T) {
 	n := still(t, l)
 	size := l.State.Size()
 	proof, err := merkle.ProveConsistency(2, size, &l.Tree)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	from, to := rootAt(t, &l.Tree, 2), l.Tree.Root()
 	v2 := func(root []byte) map[string][]byte { return map[string][]byte{"v2": root} }
 	for _, tt := range []struct {

@@ -15,6 +15,7 @@ import (
 	"statnet/chain/signer"
 	"statnet/config"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 // orchard is two trees that are equal up to fork and differ from there on.
@@ -65,9 +66,7 @@ func newElection(t testing.TB, dir string, n, f, q int) *election {
 		if i < f {
 			continue
 		}
-		if err := errors.Join(signer.Create(e.journal(i), e.identity(i)), e.restart(i, 0)); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, errors.Join(signer.Create(e.journal(i), e.identity(i)), e.restart(i, 0)))
 	}
 	return e
 }
@@ -110,17 +109,14 @@ func (e *election) ask(i, branch int, size uint64) {
 	var proof []merkle.Hash
 	if last := e.honest[i].Last(); last.Size > 0 && last.Size < size {
 		var err error
-		if proof, err = merkle.ProveConsistency(last.Size, size, e.trees[branch]); err != nil {
-			e.t.Fatal(err)
-		}
+		proof, err = merkle.ProveConsistency(last.Size, size, e.trees[branch])
+		must.OK(e.t, err)
 	}
 	line, err := e.honest[i].Sign(cp, proof, 1)
 	if errors.Is(err, signer.ErrRefused) || errors.Is(err, signer.ErrBroken) {
 		return
 	}
-	if err != nil {
-		e.t.Fatal(err)
-	}
+	must.OK(e.t, err)
 	if e.lines[cp] == nil {
 		for bad := range e.f {
 			e.lines[cp] = append(e.lines[cp], note.Cosign(e.policy.Cosigners[bad], e.keys[bad], cp, 1))

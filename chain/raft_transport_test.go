@@ -13,6 +13,7 @@ import (
 	"github.com/hashicorp/raft"
 	"golang.org/x/sync/errgroup"
 
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -90,9 +91,7 @@ func TestVotesOverClosedConnections(t *testing.T) {
 			waiting = append(waiting, <-voter.Consumer())
 		}
 		answerVotes(7, waiting...)
-		if err := calls.Wait(); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, calls.Wait())
 		layer.closeAll()
 		answered := make(chan error, 1)
 		go func() { answered <- vote(pre) }()

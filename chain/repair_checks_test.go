@@ -15,6 +15,7 @@ import (
 	"statnet/chain/note"
 	"statnet/chain/signer"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -111,9 +112,7 @@ func TestBuildLedger(t *testing.T) {
 		{"more was signed", size + 1, ErrIrreparable},
 	} {
 		n := stillWithFiles(t, l)
-		if err := n.store.StoreLogs(entries); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, n.store.StoreLogs(entries))
 		db := copiedLeaves(t, n.file("repair.db"), 0, l.Leaves)
 		n.ledger = ledgerAt(t, n.file("ledger.db"), l)
 		r := &repairer{n: n, done: &RepairReport{}, last: signer.Entry{Size: tt.signed, Root: root}}
@@ -147,9 +146,7 @@ func TestReplaceKeepsTheDamagedFile(t *testing.T) {
 	r := &repairer{n: n}
 	for i, content := range []string{"first", "second", "third"} {
 		testkit.Write(t, n.file("new"), content)
-		if err := r.replaceLedgerFile(n.file("new")); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, r.replaceLedgerFile(n.file("new")))
 		now, err := os.ReadFile(n.file("ledger.db"))
 		before, _ := os.ReadFile(n.file("ledger.db.damaged"))
 		if want := []string{"", "first", "second"}[i]; err != nil || string(now) != content || string(before) != want {

@@ -14,6 +14,7 @@ import (
 
 	"statnet/chain/blob"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -21,9 +22,7 @@ import (
 func (h *harness) repairIn(dir string) (RepairReport, error) {
 	h.t.Helper()
 	cfg := h.config("v4")
-	if err := cfg.Listener.Close(); err != nil {
-		h.t.Fatal(err)
-	}
+	must.OK(h.t, cfg.Listener.Close())
 	cfg.Dir = dir
 	return repair(context.Background(), cfg, h.state)
 }
@@ -40,9 +39,7 @@ func worked(t *testing.T, edit func(*Config)) (h *harness, digest blob.Digest) {
 	h.checkAcked()
 	h.cosigned(h.node("v1").Status().Size)
 	for _, id := range h.ids {
-		if err := h.node(id).Blobs().Put(digest, data); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, h.node(id).Blobs().Put(digest, data))
 	}
 	h.eventually("signature of v4", func() bool { return h.node("v4").Status().Signed > 10 })
 	h.stop("v4")
@@ -88,9 +85,7 @@ func TestCorruption(t *testing.T) {
 			t.Parallel()
 			h, digest := worked(t, setup.edit)
 			want, err := h.openIn("v4", testkit.Copy(t, h.path("v4")))
-			if err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, err)
 			files := []string{"ledger.db"}
 			if setup.edit == nil {
 				files = append(files, "raft.db", "signer.journal", fmt.Sprintf("blobs/%x/%x", digest[:1], digest[1:]))
@@ -180,9 +175,8 @@ func (h *harness) repairedGoesOn() {
 	t := h.t
 	t.Helper()
 	testkit.Write(t, filepath.Join(h.path("v4"), "ledger.db"), "not a database")
-	if _, err := h.repairIn(h.path("v4")); err != nil {
-		t.Fatal(err)
-	}
+	_, err := h.repairIn(h.path("v4"))
+	must.OK(t, err)
 	if !exists(filepath.Join(h.path("v4"), "ledger.db.damaged")) {
 		t.Error("the damaged file was thrown away")
 	}

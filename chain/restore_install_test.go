@@ -12,6 +12,7 @@ import (
 	"statnet/chain/record"
 	"statnet/internal/disk"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 // lacking returns a node with l's current leaves, whose peers have more, and a
@@ -35,9 +36,7 @@ func copiedLeaves(t *testing.T, path string, from uint64, leaves [][]byte) *bolt
 		t.Cleanup(func() { _ = db.Close() })
 		err = putStagedLeaves(db, from, leaves...)
 	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return db
 }
 

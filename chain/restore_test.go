@@ -12,6 +12,7 @@ import (
 	"statnet/chain/merkle"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -106,9 +107,7 @@ func TestRestoreCutShort(t *testing.T) {
 			h.write("v1", day)
 			h.checkAcked()
 			snap, err := (*raftFSM)(h.node("v1")).Snapshot()
-			if err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, err)
 			m = snap.(manifest)
 			if err := h.node("v1").store.GetLog(m.Applied, &last); err != nil && !errors.Is(err, raft.ErrLogNotFound) {
 				t.Fatal(err)
@@ -119,9 +118,7 @@ func TestRestoreCutShort(t *testing.T) {
 			if err == nil && named {
 				err = m.Persist(n.newSnapshot(t, m.Applied, last.Term, n.voters()))
 			}
-			if err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, err)
 		})
 		h.start("v4")
 		h.write("v1", 200)
@@ -136,9 +133,7 @@ func TestRestoreCutShort(t *testing.T) {
 // FuzzManifest covers snapshots, which any node that claims to lead can send.
 func FuzzManifest(f *testing.F) {
 	good, err := record.EncodeStrict(manifest{Applied: 7, Size: 5, Root: merkle.Empty(), Note: []byte("note")})
-	if err != nil {
-		f.Fatal(err)
-	}
+	must.OK(f, err)
 	f.Add(good)
 	f.Add([]byte{0x84})
 	f.Fuzz(func(t *testing.T, data []byte) {

@@ -11,6 +11,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -26,9 +27,7 @@ func TestOldBlobsGo(t *testing.T) {
 	n.cfg.Limits.Free = func() (int64, error) { return 1 << 40, nil }
 	put := func(parts ...any) blob.Digest { // made-up digests are of their parts
 		d := fsmtest.Digest(parts...)
-		if err := n.PutBlob(d, fmt.Append(nil, parts...)); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, n.PutBlob(d, fmt.Append(nil, parts...)))
 		return d
 	}
 	first, second := l.QueryRecord(), l.QueryRecord()
@@ -61,13 +60,9 @@ func TestOldBlobsGo(t *testing.T) {
 		}
 		l.Cut(begin + tt.at - l.NowMS)
 		n.ledger = folded(t, l)
-		if err := n.sweepBlobs(n.LedgerTime()); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, n.sweepBlobs(n.LedgerTime()))
 		var got []string
-		if err := n.blobs.Each(func(d blob.Digest) error { got = append(got, names[d]); return nil }); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, n.blobs.Each(func(d blob.Digest) error { got = append(got, names[d]); return nil }))
 		if slices.Sort(got); !slices.Equal(got, tt.want) {
 			t.Errorf("%s: left are %q, want %q", tt.name, got, tt.want)
 		}
@@ -86,9 +81,7 @@ func TestListsOfTheReleaseHistoryStay(t *testing.T) {
 	n := stillWithFiles(t, l)
 	n.ledger = folded(t, l)
 	kept := map[blob.Digest]bool{}
-	if err := n.forEachRetainedBlob(n.LedgerTime(), func(d blob.Digest) { kept[d] = true }); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, n.forEachRetainedBlob(n.LedgerTime(), func(d blob.Digest) { kept[d] = true }))
 	if audited, other := kept[l.Query(cohort).ListDigest()], kept[l.Query(byName).ListDigest()]; !audited || other {
 		t.Errorf("the list of a cohort query is kept: %t, of a query by name: %t; want true, false", audited, other)
 	}
@@ -107,9 +100,7 @@ func TestBlobsOfAFailedKeyGenerationGo(t *testing.T) {
 	n := stillWithFiles(t, l)
 	n.ledger = folded(t, l)
 	kept := map[blob.Digest]bool{}
-	if err := n.forEachRetainedBlob(n.LedgerTime(), func(d blob.Digest) { kept[d] = true }); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, n.forEachRetainedBlob(n.LedgerTime(), func(d blob.Digest) { kept[d] = true }))
 	for generation, want := range map[int]bool{1: true, 2: false, 3: true} {
 		if got := kept[fsmtest.Digest("key", generation, l.State.SubKeySets()[0])]; got != want {
 			t.Errorf("sub-key of generation %d is kept: %t, want %t", generation, got, want)
@@ -163,16 +154,12 @@ func TestLostBlobs(t *testing.T) {
 	t.Parallel()
 	n := stillWithFiles(t, fsmtest.New(t, fsmtest.Options{}))
 	for _, text := range []string{"whole", "broken"} {
-		if err := n.blobs.Put(sha256.Sum256([]byte(text)), []byte(text)); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, n.blobs.Put(sha256.Sum256([]byte(text)), []byte(text)))
 	}
 	lost := fmt.Sprintf("%x", sha256.Sum256([]byte("broken")))
 	testkit.Write(t, filepath.Join(n.file("blobs"), lost[:2], lost[2:]), "other!")
 	r := &repairer{done: new(RepairReport)}
-	if err := r.repairBlobs(t.Context(), n); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, r.repairBlobs(t.Context(), n))
 	if r.done.Checked != 2 || r.done.Fetched != 0 || !slices.Equal(r.done.Lost, []string{lost}) {
 		t.Errorf("repaired %+v, want two checked and %s lost", r.done, lost)
 	}

@@ -14,6 +14,7 @@ import (
 	"statnet/chain/note"
 	"statnet/chain/signer"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 // TestKeyHandover rotates a verifier's key by a ROSTER. The old key signs up to
@@ -34,13 +35,9 @@ func TestKeyHandover(t *testing.T) {
 		c := note.NewCosigner(n.origin, "v1", key.Public().(ed25519.PublicKey))
 		id := signer.Identity{Origin: n.origin, Cosigner: c}
 		path := n.file(fmt.Sprintf("%08x", c.KeyID()))
-		if err := signer.Create(path, id); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, signer.Create(path, id))
 		s, err := signer.Open(path, id, key, n.ledger.root)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		t.Cleanup(func() { _ = s.Close() })
 		return s, c
 	}
@@ -59,9 +56,7 @@ func TestKeyHandover(t *testing.T) {
 		n.newest.Size, n.toSign = tt.cosigned, nil
 		clear(n.lines)
 		job := signJob{tt.size, rootAt(t, n.ledger, tt.size)}
-		if err := n.signCheckpoint(job); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, n.signCheckpoint(job))
 		var got []uint32
 		for _, h := range n.lines["v1"] {
 			got = append(got, h.line.KeyID)
@@ -101,9 +96,7 @@ func TestLaterKeys(t *testing.T) {
 	if err != nil || len(files) != 1 {
 		t.Fatalf("journals of later keys: %v, %v; want one", files, err)
 	}
-	if err := os.Remove(files[0]); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, os.Remove(files[0]))
 	if _, err := h.tryOpen("v1"); damaged(err) != files[0] {
 		t.Errorf("without its journal: %v, want damage of %s", err, files[0])
 	}

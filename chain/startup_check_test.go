@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"statnet/chain/merkle"
+	"statnet/test/must"
 )
 
 // TestWhatANodeRemembers checks that a start compares ledger.db with what a
@@ -34,9 +35,7 @@ func TestWhatANodeRemembers(t *testing.T) {
 		{"more signed than the journal says", bucketState, "signed", be64(1), (*Node).checkJournal, damage},
 	} {
 		n := stillWithFiles(t, l)
-		if err := n.ledger.writeValue(tt.bucket, tt.key, tt.value); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, n.ledger.writeValue(tt.bucket, tt.key, tt.value))
 		if err := tt.check(n); !tt.want(err) {
 			t.Errorf("%s: %v", tt.name, err)
 		}

@@ -12,6 +12,7 @@ import (
 
 	"statnet/chain/raftstore"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 // TestStopByItself checks that a node that halts reports why, to Run's caller
@@ -81,13 +82,9 @@ func TestRetryClosedConn(t *testing.T) {
 func TestTermOfTheSnapshot(t *testing.T) {
 	t.Parallel()
 	s, err := raftstore.Open(t.TempDir() + "/raft.db")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	defer s.Close()
-	if err := s.StoreLog(&raft.Log{Index: 1, Term: 1}); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, s.StoreLog(&raft.Log{Index: 1, Term: 1}))
 	for _, tt := range []struct {
 		newest *entryID
 		index  uint64
@@ -120,9 +117,7 @@ func TestDefaults(t *testing.T) {
 		}
 	}
 	n, err := Open(cfg)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	defer n.Close()
 	free, err := n.cfg.Limits.Free()
 	if n.cfg.Heartbeat != defaultHeartbeat || n.cfg.MaxBlobs != defaultMaxBlobs ||
@@ -137,9 +132,7 @@ func TestBootstrapCutShort(t *testing.T) {
 	t.Parallel()
 	h := newHarness(t, single, looseState)
 	h.with("v1", func(n *Node) {
-		if err := n.store.SetUint64([]byte("CurrentTerm"), 1); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, n.store.SetUint64([]byte("CurrentTerm"), 1))
 	})
 	h.start()
 	h.write("v1", 1)
@@ -150,9 +143,7 @@ func TestBootstrapCutShort(t *testing.T) {
 func TestBootstrapWithoutSnapshots(t *testing.T) {
 	t.Parallel()
 	n := stillWithFiles(t, fsmtest.New(t, fsmtest.Options{}))
-	if err := os.RemoveAll(n.file("snapshots")); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, os.RemoveAll(n.file("snapshots")))
 	err := n.bootstrap()
 	if last, lastErr := n.store.LastIndex(); err == nil || last != 0 || lastErr != nil {
 		t.Errorf("%v, last entry %d (%v); want an error and no entry", err, last, lastErr)

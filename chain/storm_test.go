@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -47,9 +48,7 @@ func (h *harness) storm(round uint64, n int) {
 	if err == nil {
 		err = child.Start()
 	}
-	if err != nil {
-		h.t.Fatal(err)
-	}
+	must.OK(h.t, err)
 	lines := bufio.NewScanner(out)
 	for got := 0; got < n && lines.Scan(); {
 		var day, index uint64
@@ -58,9 +57,7 @@ func (h *harness) storm(round uint64, n int) {
 			got++
 		}
 	}
-	if err := child.Process.Kill(); err != nil {
-		h.t.Fatal(err)
-	}
+	must.OK(h.t, child.Process.Kill())
 	_ = child.Wait() // killed: that is its exit status
 	if ctx.Err() != nil {
 		h.t.Fatal("storm child took more than 2 min")
@@ -74,9 +71,7 @@ func TestStormChild(t *testing.T) {
 		t.Skip("started by TestStorm only")
 	}
 	round, err := strconv.ParseUint(os.Getenv("STATNET_STORM_ROUND"), 10, 32)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	h := newHarnessIn(t, dir, stormCluster, looseState)
 	h.edit = eager
 	h.start()

@@ -13,6 +13,7 @@ import (
 	"statnet/chain/note"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -20,9 +21,7 @@ import (
 func ticketOf(t testing.TB, l *fsmtest.Ledger, index, size uint64, by ...string) Ticket {
 	t.Helper()
 	p, err := merkle.ProveInclusion(index, size, &l.Tree)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return Ticket{Leaf: l.Leaves[index], Index: index, Proof: p, Note: l.Note(size, by...)}
 }
 
@@ -30,9 +29,7 @@ func ticketOf(t testing.TB, l *fsmtest.Ledger, index, size uint64, by ...string)
 func marshalled(t testing.TB, ticket Ticket) []byte {
 	t.Helper()
 	data, err := ticket.Marshal()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return data
 }
 
@@ -103,9 +100,7 @@ func TestCheckTicket(t *testing.T) {
 func TestTicketForm(t *testing.T) {
 	encode := func(version uint64, leaf int, proof ...[]byte) []byte {
 		data, err := record.EncodeStrict([]any{version, make([]byte, leaf), 0, append([][]byte{}, proof...), []byte(nil)})
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		return data
 	}
 	hashes := func(n int) [][]byte { return slices.Repeat([][]byte{make([]byte, 32)}, n) }
@@ -169,9 +164,7 @@ func TestFollowerTicket(t *testing.T) {
 	f := newTestFollower(t, a, filepath.Join(t.TempDir(), "ledger.db"), src)
 	ctx := testkit.Within(t, testkit.Patience)
 	testkit.Run(t, f.Run)
-	if err := f.await(ctx, func() bool { return f.newest.Size == size-2 }); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, f.await(ctx, func() bool { return f.newest.Size == size-2 }))
 	good := marshalled(t, ticketOf(t, a, a.Query(id).Leaf, size))
 	short, stop := context.WithTimeout(ctx, 50*time.Millisecond)
 	if _, _, err := f.CheckTicket(short, good, now); !errors.Is(err, context.DeadlineExceeded) {

@@ -14,6 +14,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 // TestUpdateAmongLiars has v4 claim more leaves than it serves, or serve them
@@ -193,9 +194,7 @@ func TestTooFewToBegin(t *testing.T) {
 		want := "rules 5 begin when 4 of 5 verifiers know them; no answer: v4, v5"
 		h.eventually(want, func() bool { return n.Status().UpgradeWait == want })
 		body, err := n.lastSignedBody()
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		if _, err := n.Approve(t.Context(), "v4", body); err == nil || !strings.Contains(err.Error(), "v4 is not the leader") {
 			t.Errorf("%s approves for v4, while another leads: %v", id, err)
 		}

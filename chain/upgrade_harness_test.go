@@ -13,6 +13,7 @@ import (
 	"statnet/chain/note"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 // updating is a cluster in which some verifiers support protocol version 5.
@@ -56,9 +57,8 @@ func (u *updating) openNew(id string) *Node {
 func proposal(t *testing.T, n *Node) (b record.RosterBody) {
 	t.Helper()
 	body, err := n.lastSignedBody()
-	if err = cmp.Or(err, record.DecodeStrict(body, &b)); err != nil {
-		t.Fatal(err)
-	}
+	err = cmp.Or(err, record.DecodeStrict(body, &b))
+	must.OK(t, err)
 	b.Seq = 1
 	return b
 }
@@ -147,8 +147,6 @@ func (u *updating) takes(id string, signs bool, entries ...func(*Node) []byte) u
 		}
 	}
 	size := n.lastSigned()
-	if err := cmp.Or(err, n.Close()); err != nil {
-		u.t.Fatal(err)
-	}
+	must.OK(u.t, cmp.Or(err, n.Close()))
 	return size
 }

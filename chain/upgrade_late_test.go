@@ -5,6 +5,7 @@ import (
 	"os"
 	"testing"
 
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -50,9 +51,7 @@ func (u *updating) join(old string, seq uint64) {
 func (h *harness) putBack(id, dir string) {
 	h.t.Helper()
 	h.stop(id)
-	if err := errors.Join(os.RemoveAll(h.path(id)), os.CopyFS(h.path(id), os.DirFS(dir))); err != nil {
-		h.t.Fatal(err)
-	}
+	must.OK(h.t, errors.Join(os.RemoveAll(h.path(id)), os.CopyFS(h.path(id), os.DirFS(dir))))
 }
 
 // TestReplacedBefore: v5 took the place of v4 before the update, which v1 has missed.

@@ -9,6 +9,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/note"
 	"statnet/chain/record"
+	"statnet/test/must"
 )
 
 // TestReadersGoOver checks that an updated reader follows the ledger across the
@@ -21,9 +22,7 @@ func TestReadersGoOver(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "ledger.db")
 	reader := func(file string) *Follower { return u.reader(file, looseState, "v4", "v1", "v2") }
 	before := reader(file)
-	if err := errors.Join(follow(t, before, old), before.Close()); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, errors.Join(follow(t, before, old), before.Close()))
 	u.install("v1", "v2", "v3")
 	u.begun("v1", "v2", "v3") // v4 runs the older build still
 	size := u.node("v1").Status().Cosigned
@@ -39,9 +38,7 @@ func TestReadersGoOver(t *testing.T) {
 		if err := f.CheckNote(u.signed[0].Note); err != nil {
 			t.Errorf("it refuses a checkpoint of before: %v", err)
 		}
-		if err := f.Close(); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, f.Close())
 	}
 }
 
@@ -64,9 +61,7 @@ func TestQuestionDuringUpdate(t *testing.T) {
 			extend(t, n.ledger) // keeps the state
 			for _, at := range []uint64{size, q.index} {
 				l, err := n.replayTo(at)
-				if err != nil {
-					t.Fatal(err)
-				}
+				must.OK(t, err)
 				if l.tree.Root() != rootAt(t, n.ledger, at) || (l.saveStateAt > saveStateEvery) != (at == size) {
 					t.Errorf("folded %d of %d leaves to another root, or the kept state was used: %t", at, size, l.saveStateAt > saveStateEvery)
 				}
@@ -89,13 +84,9 @@ func TestQuestionDuringUpdate(t *testing.T) {
 		}
 	})
 	ticket, err := h.node("v1").Ticket(again.id)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	f := h.reader("", realState, "v2")
-	if err := follow(t, f, index+1); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, follow(t, f, index+1))
 	if _, at, err := f.CheckTicket(t.Context(), ticket, h.now()); err != nil || at != index {
 		t.Errorf("ticket of leaf %d, %v; want %d", at, err, index)
 	}

@@ -9,6 +9,8 @@ import (
 	"strconv"
 	"testing"
 	"time"
+
+	"statnet/test/must"
 )
 
 // TestUpdateSchedules stops and restarts verifiers in random order, with either
@@ -18,9 +20,7 @@ import (
 func TestUpdateSchedules(t *testing.T) {
 	t.Parallel()
 	schedules, err := strconv.Atoi(cmp.Or(os.Getenv("STATNET_UPDATE_SCHEDULES"), "2"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	for seed := range uint64(schedules) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()

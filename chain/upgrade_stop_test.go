@@ -10,6 +10,7 @@ import (
 
 	"statnet/chain/record"
 	"statnet/chain/signer"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -95,9 +96,7 @@ func TestStoppedWhileApproving(t *testing.T) {
 	u.with("v1", func(n *Node) {
 		b := proposal(t, n)
 		_, err := n.approveUpgrade(t.Context(), b)
-		if err := errors.Join(err, n.store.Set(keyProposed, u.roster("verifier/v1", b, 3))); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, errors.Join(err, n.store.Set(keyProposed, u.roster("verifier/v1", b, 3))))
 	})
 	u.leaveBehind()
 	u.start("v2", "v3", "v4")
@@ -127,9 +126,8 @@ func TestApproverKeepsTheLeaves(t *testing.T) {
 	if v1.cosignedSize() >= v1.requiredSize() || v1.requiredSize() >= b.Size {
 		t.Fatalf("%d leaves are co-signed, v1 has signed %d, v2 %d; want more each time", v1.cosignedSize(), v1.requiredSize(), b.Size)
 	}
-	if _, err := v1.approveUpgrade(t.Context(), b); err != nil {
-		t.Fatal(err)
-	}
+	_, err := v1.approveUpgrade(t.Context(), b)
+	must.OK(t, err)
 	u.mu.Lock()
 	delete(u.nodes, "v2")
 	u.mu.Unlock()
@@ -149,9 +147,7 @@ func TestRepairUpdated(t *testing.T) {
 	u.begun("v1", "v2", "v3")
 	u.knows.Store("v4", true)
 	for _, ledger := range []string{"ledger.db", filepath.Join(upgradeDir, "ledger.db")} {
-		if err := errors.Join(u.end("v4"), os.Truncate(filepath.Join(u.path("v4"), ledger), 5000)); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, errors.Join(u.end("v4"), os.Truncate(filepath.Join(u.path("v4"), ledger), 5000)))
 		if done, err := u.repairIn(u.path("v4")); err != nil || done.Leaves == 0 {
 			t.Fatalf("%s: repaired %+v, %v", ledger, done, err)
 		}
@@ -159,9 +155,7 @@ func TestRepairUpdated(t *testing.T) {
 		u.begun(u.ids...)
 	}
 	u.stop("v4")
-	if err := os.Truncate(filepath.Join(u.path("v4"), upgradeDir, "signer.journal"), 100); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, os.Truncate(filepath.Join(u.path("v4"), upgradeDir, "signer.journal"), 100))
 	if _, err := u.repairIn(u.path("v4")); err == nil {
 		t.Error("a journal that lost its entries is taken for whole")
 	}

@@ -10,6 +10,7 @@ import (
 	"statnet/chain/record"
 	"statnet/config"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 // olderBuild simulates a build for which the AUDIT of day 10 needs a newer
@@ -68,9 +69,7 @@ func TestBuildTooOld(t *testing.T) {
 		if err := follow(t, f, h.acked[12]+1); !errors.Is(err, reader.want) || (f.Size() == switched) != (reader.want != nil) {
 			t.Errorf("a reader has %d leaves, %v; want %v, and %d if it is too old", f.Size(), err, reader.want, switched)
 		}
-		if err := f.Close(); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, f.Close())
 	}
 
 	h.state = looseState

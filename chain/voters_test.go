@@ -13,6 +13,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 func TestVotersAllowed(t *testing.T) {
@@ -82,9 +83,7 @@ func (h *harness) join(old string, by record.GenesisVerifier, seq uint64) (index
 	h.t.Helper()
 	h.joined = by
 	index = h.submit("v1", h.replace(old, by, seq))
-	if err := WriteInstance(h.path(by.ID), by.Instance); err != nil {
-		h.t.Fatal(err)
-	}
+	must.OK(h.t, WriteInstance(h.path(by.ID), by.Instance))
 	h.ids = append(h.ids, by.ID)
 	h.start(by.ID)
 	h.eventually(by.ID+" votes, "+old+" is out", func() bool {

@@ -15,6 +15,7 @@ import (
 	"statnet/config"
 	"statnet/internal/disk"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 // everyEpoch simulates a patient with a commitment for every epoch.
@@ -44,9 +45,7 @@ func BenchmarkYears(b *testing.B) {
 		path := filepath.Join(b.TempDir(), "ledger.db")
 		genesis := l.Leaves[0]
 		led, err := openLedger(path, disk.OpenBolt, genesis, l.Cluster, realState)
-		if err != nil {
-			b.Fatal(err)
-		}
+		must.OK(b, err)
 		l.Leaves = l.Leaves[1:]
 		// Each record is validated once, by the ledger that creates it.
 		led.state, led.stepState = l.State, func(_ *fsm.State, index uint64, cmd []byte) (fsm.Result, error) {
@@ -65,9 +64,7 @@ func BenchmarkYears(b *testing.B) {
 				}
 				if k, _ := l.State.CurrentKey(); k.Reserved > 250 {
 					// The BATCHes above bypass the index, and the one of the key shares does not.
-					if err := l.Index.Add(l.State.LastBatch(), indexed, nil); err != nil {
-						b.Fatal(err)
-					}
+					must.OK(b, l.Index.Add(l.State.LastBatch(), indexed, nil))
 					l.Keygen()
 					indexed = l.State.LastBatch()
 				}
@@ -76,20 +73,15 @@ func BenchmarkYears(b *testing.B) {
 			l.Leaves = l.Leaves[:0]
 		}
 		info, err := os.Stat(path)
-		if err = errors.Join(err, led.db.Close()); err != nil {
-			b.Fatal(err)
-		}
+		err = errors.Join(err, led.db.Close())
+		must.OK(b, err)
 		records, cluster := l.State.Size(), l.Cluster
 		snap, err := l.State.Snapshot()
-		if err != nil {
-			b.Fatal(err)
-		}
+		must.OK(b, err)
 		led, l = nil, nil
 		before, start := heap(), time.Now()
 		again, err := openLedger(path, disk.OpenBolt, genesis, cluster, realState)
-		if err != nil {
-			b.Fatal(err)
-		}
+		must.OK(b, err)
 		took := time.Since(start)
 		b.ReportMetric(float64(heap()-before)/1e6, "MB-memory")
 		b.ReportMetric(float64(len(snap))/1e6, "MB-state")
@@ -97,9 +89,7 @@ func BenchmarkYears(b *testing.B) {
 		b.ReportMetric(float64(records)/float64(days), "records/day")
 		b.ReportMetric(took.Seconds(), "s-start")
 		b.ReportMetric(firstCopy(b, again, cluster, genesis).Seconds(), "s-newcomer")
-		if err := again.db.Close(); err != nil {
-			b.Fatal(err)
-		}
+		must.OK(b, again.db.Close())
 	}
 }
 
@@ -108,16 +98,12 @@ func BenchmarkYears(b *testing.B) {
 func firstCopy(b *testing.B, from *ledger, cluster *config.Cluster, genesis []byte) time.Duration {
 	start := time.Now()
 	led, err := openLedger("", disk.OpenBolt, genesis, cluster, realState)
-	if err != nil {
-		b.Fatal(err)
-	}
+	must.OK(b, err)
 	defer led.db.Close()
 	led.state.AssumeCheckpointed("gateway/gw-1")
 	for led.tree.Size() < from.tree.Size() {
 		leaves, err := from.entries(led.tree.Size(), maxEntries)
-		if err != nil {
-			b.Fatal(err)
-		}
+		must.OK(b, err)
 		extend(b, led, leaves...)
 	}
 	return time.Since(start)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -27,9 +28,7 @@ func unwrap(text string) string {
 // are generated from the help.
 func TestDescriptionsStateWhatIsReleased(t *testing.T) {
 	help, err := run(t, "--help")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	t.Chdir("..")
 	firstScreen, _, _ := strings.Cut(string(testkit.Read(t, "README.md")), "make demo")
 	texts := map[string]string{"statnet --help": help, "README.md before its first command": firstScreen}

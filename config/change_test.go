@@ -5,14 +5,14 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"statnet/test/must"
 )
 
 func sample(t *testing.T) *Cluster {
 	t.Helper()
 	c, err := ReadCluster("../deploy/cluster.yaml")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return c
 }
 
@@ -87,13 +87,9 @@ policy:
   - {querier: dr-a, statistics: [count], signals: [hr], patients: [p-0099], min_cohort: 1, purpose: clinical}
 `
 	d, err := ParseDocument("policy.yaml", []byte(text))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	after, err := before.WithDocument(d)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	if g, ok := after.GatewayOf("p-0099"); !ok || g.ID != "gw-1" || g.Server != "s3" {
 		t.Errorf("gateway of p-0099 = %+v, %t, want gw-1 at s3", g, ok)
 	}
@@ -119,9 +115,7 @@ policy:
 		{"querier: dr-a", "querier: dr-z", `policy[0].querier: "dr-z" is not the id of a querier`},
 	} {
 		d, err := ParseDocument("policy.yaml", []byte(strings.Replace(text, tt.from, tt.to, 1)))
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		if _, err := before.WithDocument(d); err == nil || !strings.Contains(err.Error(), tt.want) {
 			t.Errorf("%s: %v, want %s", tt.to, err, tt.want)
 		}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -14,9 +15,7 @@ import (
 func gateway(t *testing.T, lines string) *Node {
 	t.Helper()
 	n, err := ParseNode("node.yaml", []byte("version: 1\nrole: gateway\nid: gw-1\n"+lines))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return n
 }
 

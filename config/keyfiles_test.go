@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -17,9 +18,7 @@ func keyed(t *testing.T, mode os.FileMode) *Node {
 	for _, name := range []string{"node.key", "record.key"} {
 		testkit.Write(t, filepath.Join(dir, name), "secret")
 	}
-	if err := os.Chmod(filepath.Join(dir, "record.key"), mode); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, os.Chmod(filepath.Join(dir, "record.key"), mode))
 	n := Node{Version: 1, Role: RoleGateway, ID: "gw-1", File: "node.yaml"}.WithDefaults()
 	n.Resolve(dir)
 	return &n
@@ -58,9 +57,7 @@ func TestMissingKeyFileIsNamed(t *testing.T) {
 func TestCredentialsDirectoryIsHonoured(t *testing.T) {
 	creds := t.TempDir()
 	file := filepath.Join(creds, "record.key")
-	if err := os.WriteFile(file, []byte("secret"), 0o440); err != nil { // systemd shows its access list so
-		t.Fatal(err)
-	}
+	must.OK(t, os.WriteFile(file, []byte("secret"), 0o440)) // systemd shows its access list so
 	t.Setenv("CREDENTIALS_DIRECTORY", creds)
 	n := keyed(t, 0o600)
 	if n.Keys.RecordKeyFile != file {
@@ -72,9 +69,7 @@ func TestCredentialsDirectoryIsHonoured(t *testing.T) {
 	if err := n.CheckKeyFiles(); err != nil {
 		t.Errorf("CheckKeyFiles = %v, want nil", err)
 	}
-	if err := os.Chmod(file, 0o444); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, os.Chmod(file, 0o444))
 	if err := n.CheckKeyFiles(); err == nil && runtime.GOOS != "windows" {
 		t.Error("a credential that everyone can read was accepted")
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -72,18 +73,14 @@ func TestClusterName(t *testing.T) {
 func TestSchemasAreGenerated(t *testing.T) {
 	for _, kind := range []string{NodeSchema, ClusterSchema, WardSchema} {
 		text, err := Schema(kind)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		testkit.Golden(t, "../deploy/"+kind+".schema.json", string(text)+"\n")
 		var got struct {
 			Required   []string
 			Properties map[string]any
 			Closed     *bool `json:"additionalProperties"`
 		}
-		if err := json.Unmarshal(text, &got); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, json.Unmarshal(text, &got))
 		if got.Closed == nil || *got.Closed || len(got.Required) == 0 || got.Properties["version"] == nil {
 			t.Errorf("schema of %s lets unknown keys in or requires nothing", kind)
 		}
@@ -93,9 +90,7 @@ func TestSchemasAreGenerated(t *testing.T) {
 // TestValuesNameEveryKey that the sample sets.
 func TestValuesNameEveryKey(t *testing.T) {
 	n, err := ParseNode("gateway.yaml", testkit.Read(t, "../deploy/gateway.yaml"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	var lines []string
 	for _, v := range n.Values() {
 		lines = append(lines, v.Key+"="+v.Text)

@@ -5,6 +5,8 @@ import (
 	"math"
 	"strings"
 	"testing"
+
+	"statnet/test/must"
 )
 
 func TestCleanerJudgesIntervals(t *testing.T) {
@@ -37,9 +39,8 @@ func TestCleanerJudgesIntervals(t *testing.T) {
 			var b Beat
 			for i, at := range tt.times {
 				var err error
-				if b, err = c.Put(Peak{}, at, int64(i+1)); err != nil {
-					t.Fatal(err)
-				}
+				b, err = c.Put(Peak{}, at, int64(i+1))
+				must.OK(t, err)
 			}
 			if b.RR != tt.rr || b.Flags != tt.flags {
 				t.Errorf("beat = %d ms %v, want %d ms %v", b.RR, b.Flags, tt.rr, tt.flags)
@@ -55,9 +56,8 @@ func TestAFirstPeakHasNoInterval(t *testing.T) {
 	} {
 		var c Cleaner
 		for i := range int64(3) {
-			if _, err := c.Put(Peak{}, i*800_000_000, i+1); err != nil {
-				t.Fatal(err)
-			}
+			_, err := c.Put(Peak{}, i*800_000_000, i+1)
+			must.OK(t, err)
 		}
 		b, err := c.Put(Peak{Flags: restart(&c)}, 2_400_000_000, 10)
 		if err != nil || b.RR != 0 || b.Flags != First {
@@ -72,9 +72,7 @@ func TestAFirstPeakHasNoInterval(t *testing.T) {
 func TestCleanerRefusesTimesThatDoNotRise(t *testing.T) {
 	var c Cleaner
 	put := func(ns, us int64, f Flags) error { _, err := c.Put(Peak{Flags: f}, ns, us); return err }
-	if err := put(1000, 10, 0); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, put(1000, 10, 0))
 	for _, tt := range []struct {
 		name   string
 		ns, us int64

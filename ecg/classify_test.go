@@ -1,15 +1,17 @@
 package ecg
 
-import "testing"
+import (
+	"testing"
+
+	"statnet/test/must"
+)
 
 // decided is a detector at 1000 Hz whose levels are known: TH1 = 250 for m and
 // 2000 for b, and one beat at 10 s with slope 1000.
 func decided(t *testing.T) *Detector {
 	t.Helper()
 	d, err := New(config(1000))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	d.learning = false
 	d.v, d.b = level{signal: 1000}, level{signal: 8000}
 	d.recent, d.last = true, candidate{p: 10_000, index: 10_000, v: 1000, f: 8000, slope: 1000}
@@ -223,9 +225,7 @@ func TestLevelsForgetSaturation(t *testing.T) {
 	cfg := config(1000)
 	cfg.RailLow, cfg.RailHigh = -30_000, 30_000
 	d, err := New(cfg)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	play := func(from, to int, rail bool) {
 		for ms := from; ms < to; ms++ {
 			x := int32(bump(float64(ms%800), 400, 11, 1000))

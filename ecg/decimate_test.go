@@ -6,6 +6,7 @@ import (
 
 	"statnet/ecg"
 	"statnet/ecg/synth"
+	"statnet/test/must"
 )
 
 // TestHighRatesAgreeWith250Hz: the same heart gives the same beats, at the same times, whether or
@@ -44,9 +45,7 @@ func TestDecimationKeepsTheECGBand(t *testing.T) {
 		{1024, 40, 1}, {1024, 500, 0}, {2000, 40, 1}, {2000, 985, 0}, {2048, 125, 1}, {2048, 500, 0}, {2048, 1010, 0},
 	} {
 		line, err := ecg.NewLine(patch(tt.hz, ecg.DefaultTuning()), 0)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		wave := func(seconds float64) float64 { return 1000 * math.Sin(2*math.Pi*tt.tone*seconds) }
 		samples, worst := int64(0), 0.0
 		sink := ecg.Sink{Sample: func(us int64, microvolts int32) {
@@ -60,9 +59,7 @@ func TestDecimationKeepsTheECGBand(t *testing.T) {
 			} else {
 				err = line.Put(int32(math.Round(wave(float64(i)/float64(tt.hz)))), sink)
 			}
-			if err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, err)
 		}
 		want := 2 * ecg.DetectorRate(tt.hz*1000) / 1000
 		if err := line.End(sink); err != nil || samples != want || worst > 3 {

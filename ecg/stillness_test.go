@@ -10,6 +10,7 @@ import (
 	"statnet/ecg/score"
 	"statnet/ecg/wfdb"
 	"statnet/test/ecgtest"
+	"statnet/test/must"
 )
 
 // trace is a signal at 250 Hz, in microvolts.
@@ -96,9 +97,7 @@ func TestBeatsOfRecordsWithStillness(t *testing.T) {
 		if r.rec, err = wfdb.Open(ecgtest.Case(t, tt.name)); err == nil {
 			err = r.hear(ecg.DefaultTuning())
 		}
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		index := func(s float64) int {
 			return slices.IndexFunc(r.beats, func(b ecg.Beat) bool { return math.Abs(float64(b.At)/1e6-s) < 0.15 })
 		}
@@ -114,9 +113,7 @@ func TestBeatsOfRecordsWithStillness(t *testing.T) {
 // The monitor of q1804 overloads every few seconds, and shows the heart for a third of the time.
 func TestOverloadsMakeNeitherRateNorPauses(t *testing.T) {
 	r, err := listen(ecgtest.Case(t, "q1804"), ecg.DefaultTuning())
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	intervals := slices.DeleteFunc(slices.Clone(r.beats), func(b ecg.Beat) bool { return b.Flags&ecg.First != 0 })
 	invented, _ := r.pauses()
 	if rate := 60 * float64(len(intervals)) / float64(len(r.seconds)); math.Abs(rate-52) > 1 || invented > 0 || len(r.seconds) < 150 {

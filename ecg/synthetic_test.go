@@ -8,6 +8,7 @@ import (
 
 	"statnet/ecg"
 	"statnet/ecg/synth"
+	"statnet/test/must"
 )
 
 // rails of a synthetic patch, counts of 1 uV.
@@ -27,9 +28,7 @@ func detectSynth(t testing.TB, cfg ecg.Config, s synth.Config, seconds int64) re
 	t.Helper()
 	s.RateMilliHz = cfg.RateMilliHz
 	g, err := synth.New(s)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	r := detectIn(t, cfg, seconds, g.Next)
 	r.truth = g.Truth(nil)
 	return r
@@ -39,9 +38,7 @@ func detectSynth(t testing.TB, cfg ecg.Config, s synth.Config, seconds int64) re
 func detectIn(t testing.TB, cfg ecg.Config, seconds int64, next func() int32) result {
 	t.Helper()
 	line, err := ecg.NewLine(cfg, 0)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	var r result
 	sink := ecg.Sink{
 		Beat: func(p ecg.Peak, b ecg.Beat) error {
@@ -57,13 +54,9 @@ func detectIn(t testing.TB, cfg ecg.Config, seconds int64, next func() int32) re
 		} else {
 			err = line.Put(x, sink)
 		}
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 	}
-	if err := line.End(sink); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, line.End(sink))
 	return r
 }
 

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"statnet/stat"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -51,18 +52,14 @@ func ward(t *testing.T) stat.Sums {
 func compute(t *testing.T, q stat.Question, s stat.Sums, k uint64) stat.Result {
 	t.Helper()
 	r, err := stat.ComputeCohort(q, s, k)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return r
 }
 
 func jsonOf(t *testing.T, value any) []byte {
 	t.Helper()
 	b, err := json.Marshal(value)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return b
 }
 

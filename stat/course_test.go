@@ -59,8 +59,6 @@ func TestACourseIsReadAsItWasWritten(t *testing.T) {
 	want := stat.CourseOf("p-0001", "gw-1", []stat.Epoch{five(101, 400, 750, true), {Number: 102}})
 	data := jsonOf(t, want)
 	var got stat.PatientCourse
-	if err := json.Unmarshal(data, &got); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, json.Unmarshal(data, &got))
 	must.Equal(t, got, want)
 }

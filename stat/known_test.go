@@ -6,6 +6,7 @@ import (
 
 	"statnet/stat"
 	"statnet/test/ecgtest"
+	"statnet/test/must"
 )
 
 // The known answers of the epoch and the window circuits: (RR, gap before) of
@@ -50,9 +51,7 @@ func TestKnownWindowPlaintext(t *testing.T) {
 		t.Errorf("plaintext of the known window =\n%v, want\n%v", got, want)
 	}
 	s, err := stat.Decode(widen(got), 0xffff)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	if s.WRR != 71981 || s.WH != 91132 || s.Providers != 1 || s.Patients != 1 {
 		t.Errorf("W_RR, W_h, providers, patients = %d, %d, %d, %d, want 71981, 91132, 1, 1", s.WRR, s.WH, s.Providers, s.Patients)
 	}

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"statnet/stat"
+	"statnet/test/must"
 )
 
 const everything stat.Selection = 0x1ffff
@@ -157,9 +158,7 @@ func TestLargestSumsDoNotWrap(t *testing.T) {
 		c[i] = stat.MaxParts * 4095
 	}
 	s, err := stat.Decode(c, everything)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	if want := uint64(stat.MaxParts) * (1<<48 - 1); s.OBS != want || s.REJ != want {
 		t.Errorf("sum of %d largest values = %d, %d, want %d", stat.MaxParts, s.OBS, s.REJ, want)
 	}
@@ -215,9 +214,7 @@ func TestAnySplitGivesTheSameSums(t *testing.T) {
 func encode(t testing.TB, sel stat.Selection, patients ...stat.Totals) stat.Plaintext {
 	t.Helper()
 	p, err := stat.Encode(patients, sel)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return p
 }
 
@@ -231,9 +228,7 @@ func openParts(t *testing.T, parts [][]stat.Totals) stat.Sums {
 		}
 	}
 	s, err := stat.Decode(sum, everything)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return s
 }
 

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"statnet/stat"
+	"statnet/test/must"
 )
 
 func TestCells(t *testing.T) {
@@ -43,13 +44,10 @@ func TestProfile(t *testing.T) {
 	for _, rhythm := range []bool{false, true} {
 		q.Rhythm = rhythm
 		var err error
-		if p, err = stat.EncodeProfile([]stat.Totals{day}, sums, q.Selection()); err != nil {
-			t.Fatal(err)
-		}
+		p, err = stat.EncodeProfile([]stat.Totals{day}, sums, q.Selection())
+		must.OK(t, err)
 		open, err := stat.Decode(widen(p), q.Selection())
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		if open.N != 700 || open.Cells[3] != (stat.CellSums{}) || open.OBS != 0 || open.REJ != 0 || day.OBS == 0 {
 			t.Errorf("%d beats in open cells, closed cell %+v, of the window %d s, %d rejected; want 700, and nothing", open.N, open.Cells[3], open.OBS, open.REJ)
 		}
@@ -57,9 +55,7 @@ func TestProfile(t *testing.T) {
 		if err == nil {
 			err = r.Date(0, 4*3600, []uint64{1, 1, 0, 1}, 1)
 		}
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		if text, err := json.Marshal(r.RejectedBeats); err != nil || string(text) != "null" || !r.ObservedSeconds.Hidden() {
 			t.Errorf("rejected beats %s, %v, want null", text, err)
 		}

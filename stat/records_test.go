@@ -7,6 +7,7 @@ import (
 	"statnet/ecg/wfdb"
 	"statnet/stat"
 	"statnet/test/ecgtest"
+	"statnet/test/must"
 )
 
 // interval is the RR that ends in a beat; rr is 0 at the start and over flutter.
@@ -20,9 +21,7 @@ type interval struct {
 func intervals(t testing.TB, record string) (out []interval) {
 	t.Helper()
 	anns, err := wfdb.ReadAnnotations(ecgtest.File(t, "ecg", "mitdb", record+".atr"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	var last *wfdb.Annotation
 	for _, a := range anns {
 		switch {

@@ -11,6 +11,7 @@ import (
 
 	"statnet/stat"
 	"statnet/test/ecgtest"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -25,9 +26,7 @@ type labelled struct {
 func readLabelled(t *testing.T) (out []labelled) {
 	t.Helper()
 	rows, err := csv.NewReader(bytes.NewReader(testkit.Read(t, ecgtest.File(t, "af", "epochs.csv")))).ReadAll()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	column := map[string]int{}
 	for i, name := range rows[0] {
 		column[name] = i
@@ -35,9 +34,7 @@ func readLabelled(t *testing.T) (out []labelled) {
 	for _, row := range rows[1:] {
 		n := func(name string) uint64 {
 			v, err := strconv.ParseUint(row[column[name]], 10, 64)
-			if err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, err)
 			return v
 		}
 		e := labelled{database: row[0], record: row[1], fibrillation: float64(n("af_s")), of: float64(n("labelled_s")),

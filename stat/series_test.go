@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"statnet/stat"
+	"statnet/test/must"
 )
 
 func TestHours(t *testing.T) {
@@ -41,9 +42,7 @@ func TestJoin(t *testing.T) {
 	hidden := compute(t, q, s, 3)
 	windows := []stat.Window{{0, 3600}, {3600, 7200}, {7200, 10800}}
 	r, err := stat.Join(windows, []*stat.Result{&shown, nil, &hidden})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	points := r.Value.Object.([]stat.SeriesPoint)
 	if points[0].Mean.Value == "" || points[1].Mean.Value != "" || points[2].Mean.Value != "" {
 		t.Errorf("means = %q, %q, %q, want only the first", points[0].Mean.Value, points[1].Mean.Value, points[2].Mean.Value)

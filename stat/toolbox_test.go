@@ -7,6 +7,7 @@ import (
 
 	"statnet/stat"
 	"statnet/test/ecgtest"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -27,9 +28,7 @@ type hrv struct {
 func TestReferenceToolbox(t *testing.T) {
 	b := testkit.Read(t, ecgtest.File(t, "ecg", "hrv_reference.json"))
 	var rows map[string]map[string]json.RawMessage
-	if err := json.Unmarshal(b, &rows); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, json.Unmarshal(b, &rows))
 	for _, record := range ecgtest.Names {
 		for _, kind := range []string{"nn", "all"} {
 			var want hrv

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"statnet/store"
+	"statnet/test/must"
 )
 
 const day = 20_779 // 2026-11-22
@@ -22,9 +23,7 @@ func sampleAnswer() store.Answer {
 func spent(t *testing.T, s *file, patient string) uint64 {
 	t.Helper()
 	n, err := s.Spent(patient, day)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return n
 }
 
@@ -35,9 +34,7 @@ func TestAnswersAreStoredOnce(t *testing.T) {
 		t.Errorf("answer before it is saved = %v, %v, want none", ok, err)
 	}
 	for range 2 { // a retry spends nothing
-		if err := s.SaveAnswer(id, want); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, s.SaveAnswer(id, want))
 	}
 	other := sampleAnswer()
 	other.Parts[1].Ciphertext = []byte{10}
@@ -89,17 +86,13 @@ func TestClosingAQuestion(t *testing.T) {
 				t.Errorf("close a question without an answer: %v, want ErrNoAnswer", err)
 			}
 			for _, id := range [][32]byte{id, other} {
-				if err := s.SaveAnswer(id, sampleAnswer()); err != nil {
-					t.Fatal(err)
-				}
+				must.OK(t, s.SaveAnswer(id, sampleAnswer()))
 			}
 			if ids, err := s.OpenQueries(); err != nil || len(ids) != 2 {
 				t.Fatalf("open questions: %d, %v, want both", len(ids), err)
 			}
 			for _, opened := range []bool{tt.opened, false, true} { // the first counts
-				if err := s.CloseQuery(id, opened); err != nil {
-					t.Fatal(err)
-				}
+				must.OK(t, s.CloseQuery(id, opened))
 				if got := spent(t, s, "p-0001"); got != tt.want {
 					t.Errorf("spent = %d, want %d", got, tt.want)
 				}

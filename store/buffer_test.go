@@ -10,6 +10,7 @@ import (
 
 	"statnet/ecg"
 	"statnet/store"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -47,9 +48,7 @@ func TestOneFlushAMinute(t *testing.T) {
 		stop := testkit.Go(t, b.Run)
 		for i := range int64(120) { // one beat a second for two minutes, half a second off the flush
 			time.Sleep(500 * time.Millisecond) // fake clock
-			if err := b.Add(beatAt(start + i*second)); err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, b.Add(beatAt(start+i*second)))
 			time.Sleep(500 * time.Millisecond)
 		}
 		synctest.Wait()
@@ -64,9 +63,7 @@ func TestOneFlushAMinute(t *testing.T) {
 		if got := d.flushes(); got != 2 {
 			t.Errorf("flushes after quiet minutes = %d, want 2", got)
 		}
-		if err := b.Add(beatAt(start + 200*second)); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, b.Add(beatAt(start+200*second)))
 		if err := stop(); err != nil {
 			t.Errorf("Run after cancelling = %v, want nil", err)
 		}
@@ -84,17 +81,14 @@ func TestFailedFlushKeepsItsBatch(t *testing.T) {
 	d := &card{err: full}
 	b := store.NewBuffer(d, time.Minute)
 	for i := range int64(2) {
-		if err := b.Add(beatAt(start + i)); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, b.Add(beatAt(start+i)))
 		if _, err := b.Flush(); !errors.Is(err, full) {
 			t.Errorf("Flush = %v, want the disk's error", err)
 		}
 	}
 	d.err = nil
-	if _, err := b.Flush(); err != nil {
-		t.Fatal(err)
-	}
+	_, err := b.Flush()
+	must.OK(t, err)
 	got := d.batches[0][patient]
 	if want := []ecg.Beat{{At: start, RR: 800}, {At: start + 1, RR: 800}}; !slices.Equal(got.Beats, want) || got.Until != start+1 {
 		t.Errorf("batch after two failures = %+v, want both beats in order", got)
@@ -105,9 +99,7 @@ func TestRunReportsAFailedFlush(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		full := errors.New("disk full")
 		b := store.NewBuffer(&card{err: full}, time.Minute)
-		if err := b.Add(beatAt(start)); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, b.Add(beatAt(start)))
 		if err := b.Run(t.Context()); !errors.Is(err, full) {
 			t.Errorf("Run = %v, want the disk's error", err)
 		}
@@ -119,9 +111,7 @@ func TestFullBufferFlushesFirst(t *testing.T) {
 	b := store.NewBuffer(d, time.Hour)
 	many := make([]ecg.Beat, 100_000)
 	for range 3 {
-		if err := b.Add(store.Batch{patient: {Beats: many}}); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, b.Add(store.Batch{patient: {Beats: many}}))
 	}
 	if got := d.flushes(); got != 2 {
 		t.Errorf("flushes of 300,000 rows = %d, want 2 before the third batch", got)
@@ -147,9 +137,8 @@ func TestBufferIntoAStore(t *testing.T) {
 		})
 	}
 	wg.Wait()
-	if _, err := b.Flush(); err != nil {
-		t.Fatal(err)
-	}
+	_, err := b.Flush()
+	must.OK(t, err)
 	if got := b.Total().Stored; got != 200 {
 		t.Errorf("stored = %d, want 200", got)
 	}

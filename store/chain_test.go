@@ -11,6 +11,7 @@ import (
 	"statnet/ecg"
 	"statnet/stat"
 	"statnet/store"
+	"statnet/test/must"
 )
 
 // walk reads the patient's epochs in sequence, as a prover does.
@@ -19,9 +20,7 @@ func walk(t *testing.T, s *file) (out []store.Epoch) {
 	var after store.Chain
 	for k := int64(0); ; k++ {
 		next, ok, err := s.NextEpoch(patient, k)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		if !ok {
 			return out
 		}

@@ -13,6 +13,7 @@ import (
 
 	"statnet/ecg"
 	"statnet/store"
+	"statnet/test/must"
 )
 
 const (
@@ -100,19 +101,13 @@ func TestKilledWhileFlushing(t *testing.T) {
 func runAndKill(t *testing.T, env, path string, pause time.Duration) (acknowledged int64) {
 	t.Helper()
 	exe, err := os.Executable()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	cmd := exec.Command(exe)
 	cmd.Env = append(os.Environ(), env+"="+path)
 	cmd.Stderr = os.Stderr
 	out, err := cmd.StdoutPipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
+	must.OK(t, cmd.Start())
 	var timer *time.Timer
 	lines := bufio.NewScanner(out)
 	for lines.Scan() {
@@ -133,9 +128,7 @@ func runAndKill(t *testing.T, env, path string, pause time.Duration) (acknowledg
 func checkSums(t *testing.T, s *file) {
 	t.Helper()
 	closed, err := s.ClosedThrough(patient)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	if closed <= epoch0 {
 		return
 	}

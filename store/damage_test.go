@@ -18,6 +18,7 @@ import (
 	"statnet/ecg"
 	"statnet/ecg/strip"
 	"statnet/store"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -27,10 +28,8 @@ func oneOfEachRow(t *testing.T) *file {
 	s := open(t)
 	add(t, s, store.PatientBatch{Beats: train(start+second, 800, 800), Segments: []store.Segment{{start, start + 5*second}}, State: []byte("x"),
 		Traces: []strip.Trace{{Epoch: epoch0, Strip: []byte("packed")}}})
-	if err := errors.Join(s.CloseEpochs(patient, epoch0+2), s.CloseEpochs(other, epoch0+2), s.SaveAnswer([32]byte{1}, smallAnswer),
-		s.Commit(epoch0, map[string]store.Commitment{patient: commitment(epoch0, 0)}), s.Check()); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, errors.Join(s.CloseEpochs(patient, epoch0+2), s.CloseEpochs(other, epoch0+2), s.SaveAnswer([32]byte{1}, smallAnswer),
+		s.Commit(epoch0, map[string]store.Commitment{patient: commitment(epoch0, 0)}), s.Check()))
 	return s
 }
 

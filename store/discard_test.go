@@ -7,6 +7,7 @@ import (
 
 	"statnet/ecg"
 	"statnet/store"
+	"statnet/test/must"
 )
 
 // TestDiscardSparesClosedEpochsAndEarlierRows, and deletes what the buffer still holds.
@@ -30,13 +31,10 @@ func TestDiscardSparesClosedEpochsAndEarlierRows(t *testing.T) {
 		fresh := ecg.Beat{At: next + 20*second, Flags: ecg.First}
 		b := store.NewBuffer(s, time.Minute)
 		for _, d := range []store.PatientBatch{late, {DiscardFrom: tt.from, Beats: []ecg.Beat{fresh}}} {
-			if err := b.Add(store.Batch{patient: d}); err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, b.Add(store.Batch{patient: d}))
 		}
-		if _, err := b.Flush(); err != nil {
-			t.Fatal(err)
-		}
+		_, err := b.Flush()
+		must.OK(t, err)
 		closeTo(t, s, epoch0+3)
 		want := append(slices.Concat(paused(epoch0).Beats, paused(epoch0+1).Beats)[:tt.beats], fresh)
 		if got := stored(t, s, 0, 1<<62); !slices.Equal(got, want) {

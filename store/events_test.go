@@ -10,6 +10,7 @@ import (
 	"statnet/ecg/event"
 	"statnet/ecg/strip"
 	"statnet/store"
+	"statnet/test/must"
 )
 
 // analysed returns the batch of paused(epoch0) from a run that began so many seconds into the epoch.
@@ -73,9 +74,8 @@ func TestEventsLeaveTheNotesRowAsItWas(t *testing.T) {
 	if found, events := len(bucketRows(t, s, "found")), len(bucketRows(t, s, "events")); found != 1 || events != 1 {
 		t.Errorf("%d open and %d closed rows of events, want 1 each", found, events)
 	}
-	if _, err := s.Tidy(time.UnixMicro(start).Add(92*oneDay), store.Keep{}); err != nil {
-		t.Fatal(err)
-	}
+	_, err := s.Tidy(time.UnixMicro(start).Add(92*oneDay), store.Keep{})
+	must.OK(t, err)
 	if n := len(bucketRows(t, s, "found")) + len(bucketRows(t, s, "events")); n != 0 {
 		t.Errorf("%d rows of events after 92 days, want none", n)
 	}

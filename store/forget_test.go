@@ -11,6 +11,7 @@ import (
 	"statnet/ecg"
 	"statnet/stat"
 	"statnet/store"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -18,9 +19,7 @@ import (
 // and what was committed is not recorded a second time.
 func TestForget(t *testing.T) {
 	s := twoPatients(t)
-	if err := errors.Join(s.CloseEpochs(patient, epoch0+1), s.CloseEpochs(other, epoch0+1)); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, errors.Join(s.CloseEpochs(patient, epoch0+1), s.CloseEpochs(other, epoch0+1)))
 	if err := s.Forget("p-9999"); err != nil {
 		t.Errorf("a patient without recordings: %v", err)
 	}
@@ -32,9 +31,7 @@ func TestForget(t *testing.T) {
 		{func() { commit(t, s, epoch0) }, 1},
 	} {
 		tt.before()
-		if err := s.Forget(patient); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, s.Forget(patient))
 		if b, ok, err := s.LastBeat(patient); ok || err != nil {
 			t.Errorf("a heartbeat is left: %v, %v", b, err)
 		}
@@ -55,9 +52,7 @@ func TestForget(t *testing.T) {
 func TestDropCommitments(t *testing.T) {
 	s := twoPatients(t)
 	commit(t, s, 5, 6, 8)
-	if err := s.DropCommitments(patient, 6); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, s.DropCommitments(patient, 6))
 	for k, want := range map[int64]bool{5: false, 6: false, 8: true} {
 		if _, ok, err := s.Commitment(patient, k); ok != want || err != nil {
 			t.Errorf("commitment of epoch %d is there: %v, %v; want %v", k, ok, err, want)
@@ -80,25 +75,19 @@ func TestErase(t *testing.T) {
 	for i := range int64(2000) { // more than one transaction writes over
 		beats = append(beats, ecg.Beat{At: start + i*second, RR: 813})
 	}
-	if _, err := s.Append(store.Batch{patient: {Beats: beats}, other: {Beats: train(start, 800, 800)}}); err != nil {
-		t.Fatal(err)
-	}
+	_, err := s.Append(store.Batch{patient: {Beats: beats}, other: {Beats: train(start, 800, 800)}})
+	must.OK(t, err)
 	made := map[string]store.Commitment{patient: commitment(epoch0, 0), other: commitment(epoch0, 0)}
 	hers := made[patient]
 	hers.State = secret
 	made[patient] = hers
 	query := [32]byte{7}
-	if err := errors.Join(s.Commit(epoch0, made), s.SaveAnswer(query, sampleAnswer())); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, errors.Join(s.Commit(epoch0, made), s.SaveAnswer(query, sampleAnswer())))
 	send(t, s, epoch0)
-	if err := s.AcceptSample(epoch0, 9); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, s.AcceptSample(epoch0, 9))
 	for range 2 { // again, as after a full disk
-		if _, err := s.Erase(t.Context(), patient); err != nil {
-			t.Fatal(err)
-		}
+		_, err := s.Erase(t.Context(), patient)
+		must.OK(t, err)
 	}
 	if data := testkit.Read(t, s.path); bytes.Contains(data, secret) || bytes.Contains(data, binary.BigEndian.AppendUint32(nil, 813)) {
 		t.Errorf("something of the patient is left in %d bytes", len(data))

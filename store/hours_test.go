@@ -13,6 +13,7 @@ import (
 	"statnet/ecg"
 	"statnet/stat"
 	"statnet/store"
+	"statnet/test/must"
 )
 
 const oneDay = 24 * time.Hour
@@ -46,18 +47,15 @@ func tidy(t testing.TB, s *file, now time.Time, keep time.Duration) (steps int) 
 	t.Helper()
 	for more := true; more; steps++ {
 		var err error
-		if more, err = s.Tidy(now, store.Keep{Beats: keep, Hours: true}); err != nil {
-			t.Fatal(err)
-		}
+		more, err = s.Tidy(now, store.Keep{Beats: keep, Hours: true})
+		must.OK(t, err)
 	}
 	return steps
 }
 
 func stored(t testing.TB, s *file, from, to int64) (beats []ecg.Beat) {
 	t.Helper()
-	if err := s.Beats(patient, from, to, func(b ecg.Beat) error { beats = append(beats, b); return nil }); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, s.Beats(patient, from, to, func(b ecg.Beat) error { beats = append(beats, b); return nil }))
 	return beats
 }
 
@@ -175,9 +173,7 @@ func TestFullStore(t *testing.T) {
 	const most = 24 << 20
 	full := filepath.Join(t.TempDir(), "full.db")
 	s, err := store.Open(full, store.Options{MaxSize: most})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	defer func() { _ = s.Close() }()
 	small := func(after string) {
 		t.Helper()
@@ -204,12 +200,9 @@ func TestFullStore(t *testing.T) {
 		t.Fatalf("%v after %d answers, want some, and a full store", err, answers)
 	}
 	for i, limit := range []int64{most / 2, most} { // the first is less than what is in use
-		if err := errors.Join(s.Close(), os.Truncate(full, most+1<<20)); err != nil { // as released builds let it grow
-			t.Fatal(err)
-		}
-		if s, err = store.Open(full, store.Options{MaxSize: limit}); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, errors.Join(s.Close(), os.Truncate(full, most+1<<20))) // as released builds let it grow
+		s, err = store.Open(full, store.Options{MaxSize: limit})
+		must.OK(t, err)
 		small("opening")
 		if err := s.CloseQuery([32]byte{byte(i)}, true); err != nil {
 			t.Errorf("what makes room is refused: %v", err)
@@ -242,9 +235,7 @@ func TestThinnedOutByTheHour(t *testing.T) {
 			err = s.Commit(k, map[string]store.Commitment{patient: {Epoch: k, Previous: before.Epoch, State: []byte{1}, Value: []byte(fmt.Sprint(k))}})
 		}
 		err = errors.Join(err, s.SealSample(k, []byte{1}), s.AcceptSample(k, uint64(k)))
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 	}
 	for k := int64(first); k < first+60; k++ {
 		if k != first+23 { // the last one of its hour was never committed
@@ -258,9 +249,7 @@ func TestThinnedOutByTheHour(t *testing.T) {
 	at := func(k int64) (l look) {
 		t.Helper()
 		c, _, _, err := s.NewestAccepted(patient, k, 1<<60)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		return look{window(t, s, 0, k), c.Epoch}
 	}
 	var want []look
@@ -279,9 +268,7 @@ func TestThinnedOutByTheHour(t *testing.T) {
 	}
 	for k := int64(-1); ; recent++ {
 		next, ok, err := s.NextEpoch(patient, k+1)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		if k = next; !ok {
 			break
 		}

@@ -10,6 +10,7 @@ import (
 	"statnet/ecg"
 	"statnet/stat"
 	"statnet/store"
+	"statnet/test/must"
 )
 
 const lastUs = 1<<24*epochUs - 1 // the last microsecond that a row may have
@@ -141,7 +142,7 @@ func TestEachSum(t *testing.T) {
 	for _, thinned := range []bool{false, true} {
 		var all stat.Totals
 		before, rows, hours := int64(0), 0, 0
-		if err := s.EachSum(patient, func(sum store.Sum) error {
+		must.OK(t, s.EachSum(patient, func(sum store.Sum) error {
 			from, to, added := sum.From, sum.To, sum.Added
 			if from < before || from >= to || from/12 != (to-1)/12 {
 				t.Errorf("[%d, %d) after %d", from, to, before)
@@ -152,9 +153,7 @@ func TestEachSum(t *testing.T) {
 			before, rows = to, rows+1
 			all.Add(added)
 			return nil
-		}); err != nil {
-			t.Fatal(err)
-		}
+		}))
 		if want := window(t, s, 0, last); all != want {
 			t.Errorf("thinned %t: %+v, want %+v", thinned, all, want)
 		}

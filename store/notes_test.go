@@ -12,6 +12,7 @@ import (
 	"statnet/ecg"
 	"statnet/ecg/strip"
 	"statnet/store"
+	"statnet/test/must"
 )
 
 // paused is an epoch with one pause of 4 s that ends after 14 s, and what the ECG says of it.
@@ -27,9 +28,7 @@ func paused(k int64) store.PatientBatch {
 func notes(t testing.TB, s *file, k int64) (strip.Opening, bool) {
 	t.Helper()
 	o, ok, err := s.Notes(patient, k)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return o, ok
 }
 
@@ -104,9 +103,8 @@ func TestOldNotesGo(t *testing.T) {
 	}
 	closeTo(t, s, epoch0+4)
 	left := func(now time.Time, keep store.Keep) (notesLeft, stripsLeft int) {
-		if _, err := s.Tidy(now, keep); err != nil {
-			t.Fatal(err)
-		}
+		_, err := s.Tidy(now, keep)
+		must.OK(t, err)
 		for k := epoch0; k < epoch0+4; k++ {
 			if _, ok := notes(t, s, k); ok {
 				notesLeft++

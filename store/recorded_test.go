@@ -11,6 +11,7 @@ import (
 
 	"statnet/ecg"
 	"statnet/store"
+	"statnet/test/must"
 )
 
 const firstHour = (epoch0/12 + 1) * 12 // an epoch
@@ -42,9 +43,7 @@ func wearing(t *testing.T, s *file, r *rand.Rand, from, to int64) (worn []int64)
 func recordedEpochs(t *testing.T, s *file, from, to int64) (epochs []int64) {
 	t.Helper()
 	runs, err := s.Recorded(patient, from, to)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	for i, run := range runs {
 		if run.From >= run.To || i > 0 && run.From <= runs[i-1].To {
 			t.Fatalf("runs are not ascending and apart: %v", runs)

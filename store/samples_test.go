@@ -10,15 +10,15 @@ import (
 	bolt "go.etcd.io/bbolt"
 
 	"statnet/store"
+	"statnet/test/must"
 )
 
 // twoPatients is a store in which both have beats.
 func twoPatients(t *testing.T) *file {
 	t.Helper()
 	s := open(t)
-	if _, err := s.Append(store.Batch{patient: {Beats: train(start, 800, 800)}, other: {Beats: train(start, 800, 800)}}); err != nil {
-		t.Fatal(err)
-	}
+	_, err := s.Append(store.Batch{patient: {Beats: train(start, 800, 800)}, other: {Beats: train(start, 800, 800)}})
+	must.OK(t, err)
 	return s
 }
 
@@ -36,9 +36,7 @@ func commit(t *testing.T, s *file, epochs ...int64) {
 		for _, id := range []string{patient, other} {
 			made[id] = commitment(k, newestOf(t, s, id, k))
 		}
-		if err := s.Commit(k, made); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, s.Commit(k, made))
 	}
 }
 
@@ -46,9 +44,7 @@ func commit(t *testing.T, s *file, epochs ...int64) {
 func send(t *testing.T, s *file, epochs ...int64) {
 	t.Helper()
 	for _, k := range epochs {
-		if err := s.SealSample(k, []byte{byte(k), 3}); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, s.SealSample(k, []byte{byte(k), 3}))
 	}
 }
 
@@ -56,9 +52,7 @@ func send(t *testing.T, s *file, epochs ...int64) {
 func statusOf(t *testing.T, s *file, k int64) string {
 	t.Helper()
 	sm, ok, err := s.Sample(k)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	if !ok {
 		return "none"
 	}
@@ -68,9 +62,7 @@ func statusOf(t *testing.T, s *file, k int64) string {
 func newestOf(t *testing.T, s *file, id string, k int64) int64 {
 	t.Helper()
 	c, _, err := s.Newest(id, k)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return c.Epoch
 }
 
@@ -98,9 +90,7 @@ func TestAnEpochIsCommittedOnce(t *testing.T) {
 	if sm, ok, err := s.Sample(5); err != nil || !ok || sm.Status != store.SampleSealed || !bytes.Equal(sm.Leaf, []byte{5, 3}) || sm.Patients[0] != patient {
 		t.Errorf("SAMPLE after reopening = %+v, %t, %v", sm, ok, err)
 	}
-	if err := s.AcceptSample(5, 105); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, s.AcceptSample(5, 105))
 	if c, _, _ := s.Commitment(patient, 5); c.Proof != nil || c.State == nil {
 		t.Errorf("after acceptance: proof %x, state %x, want no proof and the state", c.Proof, c.State)
 	}
@@ -124,9 +114,7 @@ func TestARefusedSampleTakesWhatIsBehindIt(t *testing.T) {
 	s := twoPatients(t)
 	commit(t, s, 5, 6, 7, 8, 9)
 	send(t, s, 5, 6, 7)
-	if err := errors.Join(s.AcceptSample(5, 105), s.CutSamples(6), s.CutSamples(6)); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, errors.Join(s.AcceptSample(5, 105), s.CutSamples(6), s.CutSamples(6)))
 	for k, want := range map[int64]string{5: "accepted", 6: "rejected", 7: "rejected", 8: "none", 9: "none"} {
 		if got := statusOf(t, s, k); got != want {
 			t.Errorf("SAMPLE %d is %s, want %s", k, got, want)
@@ -138,9 +126,7 @@ func TestARefusedSampleTakesWhatIsBehindIt(t *testing.T) {
 		}
 	}
 	commit(t, s, 8) // again, on 5
-	if err := s.CutSamples(7); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, s.CutSamples(7))
 	if c, ok, err := s.Commitment(other, 8); err != nil || !ok || c.Previous != 5 {
 		t.Errorf("epoch 8 made anew = %+v, %t, %v; want it behind 5, whoever hears again that 7 is refused", c, ok, err)
 	}
@@ -155,9 +141,7 @@ func TestSamplesOfEarlierBuilds(t *testing.T) {
 	s := twoPatients(t)
 	commit(t, s, 5, 6, 7, 8)
 	send(t, s, 5, 6, 7)
-	if err := errors.Join(s.AcceptSample(5, 105), s.AcceptSample(7, 107)); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, errors.Join(s.AcceptSample(5, 105), s.AcceptSample(7, 107)))
 	s.restart(t, func(tx *bolt.Tx) error {
 		dead, key := commitment(7, 6), binary.BigEndian.AppendUint64(nil, 7)
 		dead.Dead = true

@@ -17,6 +17,7 @@ import (
 	"statnet/internal/disk"
 	"statnet/stat"
 	"statnet/store"
+	"statnet/test/must"
 )
 
 const (
@@ -41,9 +42,7 @@ func open(t testing.TB) *file {
 func openAt(t testing.TB, path string) *file {
 	t.Helper()
 	s, err := store.Open(path, store.Options{Cluster: "ward.example/00"})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	t.Cleanup(func() { s.Close() })
 	return &file{s, path}
 }
@@ -59,9 +58,7 @@ func (s *file) edit(t testing.TB, changes ...func(*bolt.Tx) error) {
 	for _, f := range changes {
 		err = errors.Join(err, db.Update(f))
 	}
-	if err := errors.Join(closed, err, db.Close()); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, errors.Join(closed, err, db.Close()))
 }
 
 // restart is edit, and the store opened again.
@@ -79,25 +76,19 @@ func bucketOf(tx *bolt.Tx, id string) *bolt.Bucket {
 func add(t testing.TB, s *file, d store.PatientBatch) store.Report {
 	t.Helper()
 	rep, err := s.Append(store.Batch{patient: d})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return rep
 }
 
 func closeTo(t testing.TB, s *file, upTo int64) {
 	t.Helper()
-	if err := s.CloseEpochs(patient, upTo); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, s.CloseEpochs(patient, upTo))
 }
 
 func window(t testing.TB, s *file, from, to int64) stat.Totals {
 	t.Helper()
 	w, err := s.Window(patient, from, to)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return w
 }
 

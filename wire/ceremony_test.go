@@ -6,6 +6,8 @@ import (
 	"crypto/sha256"
 	"strings"
 	"testing"
+
+	"statnet/test/must"
 )
 
 // Turn implements CeremonyHandler. It reports the files that were not uploaded
@@ -43,9 +45,7 @@ func TestCeremony(t *testing.T) {
 	if err := c.Put(t.Context(), digest[:], data[1:]); Code(err) != CodeMalformed {
 		t.Errorf("a file under another digest: %v", err)
 	}
-	if err := c.Put(t.Context(), digest[:], data); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, c.Put(t.Context(), digest[:], data))
 	if turn, err = c.Turn(t.Context(), []byte("yours"), files); err != nil || string(turn.Transcript) != "yours and mine" || len(turn.Manifest) != 32 {
 		t.Errorf("with the file: %+v, %v", turn, err)
 	}

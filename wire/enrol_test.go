@@ -16,6 +16,7 @@ import (
 	"google.golang.org/grpc/credentials"
 
 	"statnet/crypto/pki"
+	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/wire/pb"
 )
@@ -49,9 +50,7 @@ func startIssuer(t *testing.T, log *slog.Logger) *fakeIssuer {
 	lis := testkit.Listen(t)
 	f := &fakeIssuer{token: tokenAt(t, lis.Addr().String())}
 	s, err := NewEnrolServer(credentialsOf(t, "operator/op-1"), testCA().RootPEM(), log, f)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	serve(t, "operator/op-1", s, lis)
 	return f
 }
@@ -60,9 +59,7 @@ func tokenAt(t *testing.T, address string) *pki.Token {
 	t.Helper()
 	root, _ := pem.Decode(testCA().RootPEM())
 	tok, err := pki.NewToken(pki.Identity{Cluster: testCluster, Role: "gateway", ID: "gw-9"}, address, sha256.Sum256(root.Bytes), time.Now().Add(time.Hour))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return tok
 }
 
@@ -71,9 +68,7 @@ var someKey = bytes.Repeat([]byte{7}, recordKeySize)
 func TestEnrol(t *testing.T) {
 	f := startIssuer(t, nil)
 	e, err := Enrol(t.Context(), f.token, []byte("request"), someKey, nil, time.Now)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	if string(e.Cluster) != "cluster" || string(e.Genesis) != "genesis" || e.RenewAddress != "a:1" || e.Issuer.Path() != "operator/op-1" || !bytes.Equal(e.Root, testCA().RootPEM()) {
 		t.Errorf("Enrol = %+v", e)
 	}
@@ -115,11 +110,10 @@ func TestChangedAnswersAreRefused(t *testing.T) {
 // A man in the middle cannot reuse a proof on another connection.
 func TestProofIsWorthNothingOnAnotherConnection(t *testing.T) {
 	f := startIssuer(t, nil)
-	if _, err := Enrol(t.Context(), f.token, []byte("request"), someKey, nil, time.Now); err != nil {
-		t.Fatal(err)
-	}
+	_, err := Enrol(t.Context(), f.token, []byte("request"), someKey, nil, time.Now)
+	must.OK(t, err)
 	n := f.seen[0]
-	err := rawEnrol(t, f.token, &pb.EnrolRequest{Token: n.Token, Request: n.Request, RecordKey: n.RecordKey, Proof: n.Proof})
+	err = rawEnrol(t, f.token, &pb.EnrolRequest{Token: n.Token, Request: n.Request, RecordKey: n.RecordKey, Proof: n.Proof})
 	wantCode(t, "replayed proof", err, CodeNotAllowed)
 	if got := f.seen[1]; bytes.Equal(got.Exporter, n.Exporter) || len(got.Exporter) != 32 {
 		t.Errorf("exporters %x, %x: want two of 32 bytes", n.Exporter, got.Exporter)
@@ -129,9 +123,7 @@ func TestProofIsWorthNothingOnAnotherConnection(t *testing.T) {
 func rawConn(t *testing.T, tok *pki.Token) *grpc.ClientConn {
 	t.Helper()
 	conn, err := grpc.NewClient("passthrough:///"+tok.Issuer, grpc.WithTransportCredentials(credentials.NewTLS(pki.EnrolClientConfig(tok, time.Now))))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	t.Cleanup(func() { conn.Close() })
 	return conn
 }
@@ -264,9 +256,8 @@ func TestJoinRequestsAreWellFormed(t *testing.T) {
 func TestWhatANodeSaysOfItselfIsProved(t *testing.T) {
 	f := startIssuer(t, nil)
 	asks := JoinRequest{Node: "verifier/v9", Address: "v9.example:7100"}
-	if _, err := Enrol(t.Context(), f.token, []byte("request"), someKey, &asks, time.Now); err != nil {
-		t.Fatal(err)
-	}
+	_, err := Enrol(t.Context(), f.token, []byte("request"), someKey, &asks, time.Now)
+	must.OK(t, err)
 	n := f.seen[0]
 	if got, ok, err := n.VerifyJoin(f.token); !ok || err != nil || got.Address != asks.Address {
 		t.Errorf("VerifyJoin = %+v, %t, %v", got, ok, err)

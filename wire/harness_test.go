@@ -20,6 +20,7 @@ import (
 	"google.golang.org/grpc"
 
 	"statnet/crypto/pki"
+	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/wire/pb"
 )
@@ -48,25 +49,17 @@ func credentialsOf(t testing.TB, path string) pki.Credentials {
 func credentialsBy(t testing.TB, ca *pki.CA, path string) pki.Credentials {
 	t.Helper()
 	id, err := pki.ParsePath(testCluster, path)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	key, err := pki.NewTLSKey()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	chain, err := ca.Issue(id, key.Public(), time.Hour)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	var certs [][]byte
 	for block, rest := pem.Decode(chain); block != nil; block, rest = pem.Decode(rest) {
 		certs = append(certs, block.Bytes)
 	}
 	leaf, err := x509.ParseCertificate(certs[0])
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM(testCA().RootPEM())
 	return pki.Credentials{
@@ -256,9 +249,7 @@ func verifierOf(t testing.TB, node *fakeNode, path string, opts ...ServerOption)
 func connTo(t testing.TB, d *Dialer, path string) *grpc.ClientConn {
 	t.Helper()
 	conn, err := d.conn(path)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return conn
 }
 

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -86,9 +87,7 @@ func TestPlaceAcrossBuilds(t *testing.T) {
 			l.machine, l.hardware = id.machine, id.hardware
 			return hub.register(l)
 		}
-		if err := attach(tt.first); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, attach(tt.first))
 		if err := attach(tt.second); (err != nil) != tt.refused {
 			t.Errorf("%s: second stream: %v, want refused %t", name, err, tt.refused)
 		}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"testing"
 
+	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/wire/pb"
 )
@@ -25,15 +26,11 @@ func TestPatchesReachTheirReaders(t *testing.T) {
 		{gw1, map[string][]byte{"querier/dr-a": []byte("new"), "operator/op-1": []byte("all")}},
 		{gw2, map[string][]byte{"operator/op-1": large}},
 	} {
-		if err := tell.gateway.TellPatches(tell.sealed); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, tell.gateway.TellPatches(tell.sealed))
 	}
 	read := func(path string) map[string][]byte {
 		got, err := dialAs(t, path, s).Server("s1").Patches(context.Background())
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		return got
 	}
 	testkit.Eventually(t, "what gw-2 says", func() bool { return len(read("operator/op-1")) == 2 })
@@ -55,9 +52,7 @@ func TestPatchesInPages(t *testing.T) {
 	const gateways = 12 // 6 MiB
 	for i := range gateways {
 		m := &pb.Patches{Sealed: []*pb.SealedPatches{{Reader: "operator/op-1", Data: make([]byte, maxPatches)}}}
-		if err := s.hub.storePatches(fmt.Sprintf("gw-%02d", i), m); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, s.hub.storePatches(fmt.Sprintf("gw-%02d", i), m))
 	}
 	if got, err := dialAs(t, "operator/op-1", s).Server("s1").Patches(context.Background()); err != nil || len(got) != gateways {
 		t.Errorf("%d gateways, %v, want %d", len(got), err, gateways)

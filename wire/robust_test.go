@@ -18,6 +18,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"statnet/crypto/pki"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -228,9 +229,7 @@ func TestHealthFollowsTheNodesOwnStatus(t *testing.T) {
 		}
 	}
 	watch, err := client.Watch(t.Context(), &healthpb.HealthCheckRequest{})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	next := func(want healthpb.HealthCheckResponse_ServingStatus) {
 		t.Helper()
 		got, err := watch.Recv()

@@ -15,6 +15,7 @@ import (
 	"google.golang.org/grpc/credentials"
 
 	"statnet/crypto/pki"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -73,9 +74,7 @@ func (l listener) greet(config *tls.Config) error {
 func TestTLSOnEveryListener(t *testing.T) {
 	all := listeners(t, func(path string) bool { return path != "verifier/v9" })
 	other, err := pki.NewCA(testCluster, time.Now())
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	for _, tt := range []struct {
 		name   string
 		peer   pki.Credentials
@@ -125,9 +124,7 @@ func TestRefusedPeerReadsWhy(t *testing.T) {
 	for _, where := range []string{"gRPC", "raft"} {
 		l := all[where]
 		raw, err := net.Dial("tcp", l.address)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		defer raw.Close()
 		seen := &peeked{raw, bufio.NewReader(raw)}
 		config := pki.ClientConfig(credentialsOf(t, "verifier/v9"), l.protocol, pki.Identity{Cluster: testCluster, Role: pki.RoleVerifier, ID: "v1"})
@@ -165,13 +162,9 @@ func TestASuccessorIsNoWarning(t *testing.T) {
 	for pair, warned := range map[[2]string]bool{{"verifier/v1", "verifier/v2"}: false, {"server/s2", "server/s1"}: false, {"verifier/v1", "server/s1"}: true} {
 		there := pair[1]
 		want, err := pki.ParsePath(me.Identity.Cluster, pair[0])
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		conn, err := net.Dial("tcp", startServer(t, there, &fakeNode{}).address)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		var log bytes.Buffer
 		c := loggedCredentials{credentials.NewTLS(pki.ClientConfig(me, pki.ProtocolGRPC, want)), slog.New(slog.NewTextHandler(&log, nil))}
 		if _, _, err := c.ClientHandshake(t.Context(), "v1", conn); err == nil || strings.Contains(log.String(), "WARN") != warned {

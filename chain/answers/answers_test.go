@@ -16,6 +16,7 @@ import (
 	"statnet/chain/answers"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -25,9 +26,7 @@ func open(t testing.TB, dir string, room func(int64) error) *answers.Store {
 		room = func(int64) error { return nil }
 	}
 	s, err := answers.Open(dir, room)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return s
 }
 

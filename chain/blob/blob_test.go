@@ -15,15 +15,14 @@ import (
 	"time"
 
 	"statnet/chain/blob"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
 func open(t *testing.T, dir string, quota int64) *blob.Store {
 	t.Helper()
 	s, err := blob.Open(dir, quota)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return s
 }
 
@@ -32,9 +31,7 @@ func offer(s *blob.Store, text string) error { return s.Put(sha256.Sum256([]byte
 // put stores a blob that must be taken.
 func put(t *testing.T, s *blob.Store, text string) blob.Digest {
 	t.Helper()
-	if err := offer(s, text); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, offer(s, text))
 	return sha256.Sum256([]byte(text))
 }
 
@@ -120,15 +117,11 @@ func TestMaxBlob(t *testing.T) {
 	}
 	d := put(t, s, "x")
 	path := file(dir, d)
-	if err := os.Truncate(path, blob.MaxBlob+1); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, os.Truncate(path, blob.MaxBlob+1))
 	if _, err := s.Get(d, 1<<40); !errors.Is(err, blob.ErrTooLarge) {
 		t.Errorf("get one byte too many: %v, want ErrTooLarge", err)
 	}
-	if err := os.Truncate(path, blob.MaxBlob); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, os.Truncate(path, blob.MaxBlob))
 	if _, err := s.Get(d, 1<<40); !errors.Is(err, blob.ErrDamaged) {
 		t.Errorf("get the most there may be: %v, want its digest to be looked at", err)
 	}
@@ -241,9 +234,7 @@ func TestFailedWrite(t *testing.T) {
 	if s, err := blob.Open(folder, 100); err == nil || s != nil {
 		t.Errorf("a file was opened as a directory: %v", err)
 	}
-	if err := os.RemoveAll(dir); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, os.RemoveAll(dir))
 	if err := s.Put(d, []byte("blob")); !errors.Is(err, fs.ErrNotExist) || s.Used() != 0 {
 		t.Errorf("without the directory: %v, %d bytes used; want an error and none", err, s.Used())
 	}
@@ -256,15 +247,11 @@ func TestInTheWay(t *testing.T) {
 	s := open(t, dir, 100)
 	d := put(t, s, "blob")
 	path := file(dir, d)
-	if err := errors.Join(os.WriteFile(path, []byte("glob"), 0o600), os.MkdirAll(path+".damaged/x", 0o700)); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, errors.Join(os.WriteFile(path, []byte("glob"), 0o600), os.MkdirAll(path+".damaged/x", 0o700)))
 	if _, err := s.Get(d, 100); !errors.Is(err, blob.ErrDamaged) || !errors.Is(err, fs.ErrExist) {
 		t.Errorf("a damaged file that cannot be put aside: %v, want ErrDamaged and why", err)
 	}
-	if err := errors.Join(os.Remove(path), os.MkdirAll(filepath.Join(path, "x"), 0o700)); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, errors.Join(os.Remove(path), os.MkdirAll(filepath.Join(path, "x"), 0o700)))
 	if _, err := s.Get(d, blob.MaxBlob); err == nil || errors.Is(err, blob.ErrNotFound) || !strings.HasPrefix(err.Error(), name(d)+": ") {
 		t.Errorf("a folder was read: %v, want an error that names the blob", err)
 	}
@@ -275,9 +262,7 @@ func TestInTheWay(t *testing.T) {
 
 func TestLeftovers(t *testing.T) {
 	dir := t.TempDir()
-	if err := os.MkdirAll(filepath.Join(dir, "ab"), 0o700); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, os.MkdirAll(filepath.Join(dir, "ab"), 0o700))
 	torn := filepath.Join(dir, "ab", ".tmp-123")
 	testkit.Write(t, torn, "half")
 	if s := open(t, dir, 100); s.Used() != 0 {
@@ -292,9 +277,7 @@ func TestLeftovers(t *testing.T) {
 func TestLink(t *testing.T) {
 	dir := t.TempDir()
 	link := filepath.Join(dir, "link")
-	if err := errors.Join(os.Mkdir(filepath.Join(dir, "disk"), 0o700), os.Symlink("disk", link)); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, errors.Join(os.Mkdir(filepath.Join(dir, "disk"), 0o700), os.Symlink("disk", link)))
 	put(t, open(t, link, 100), "blob")
 	s, seen := open(t, link, 100), 0
 	if err := s.Each(func(blob.Digest) error { seen++; return nil }); err != nil || seen != 1 || s.Used() != 4 {

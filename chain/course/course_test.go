@@ -14,6 +14,7 @@ import (
 	"statnet/crypto/zk"
 	"statnet/ecg/event"
 	"statnet/ecg/strip"
+	"statnet/test/must"
 )
 
 const first = 5_984_352
@@ -61,17 +62,13 @@ func day(t testing.TB, epochs int, ill bool, seed uint64) course.Course {
 func encoded(t testing.TB, c course.Course, epochs int, ecg bool) []byte {
 	t.Helper()
 	plain, err := c.Encode(epochs, ecg)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return plain
 }
 
 func TestACourseOpensToOneKey(t *testing.T) {
 	key, err := course.NewKey()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	of := course.Context{Query: record.Hash{1}, Gateway: "gateway/gw-1", Patient: record.Pseudonym{2}}
 	var sizes []int
 	for _, ill := range []bool{false, true} {
@@ -81,18 +78,12 @@ func TestACourseOpensToOneKey(t *testing.T) {
 		}
 		plain := encoded(t, want, 288, true)
 		sealed, err := course.Seal(key.Public(), plain, of)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		sizes = append(sizes, len(sealed))
 		opened, err := key.Open(sealed, of)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		got, err := course.Decode(opened)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		if !reflect.DeepEqual(got, want) {
 			t.Fatal("other states than were sealed")
 		}
@@ -110,9 +101,7 @@ func TestACourseOpensToOneKey(t *testing.T) {
 		t.Errorf("a healthy and an ill day have %d bytes, want %d each", sizes, want)
 	}
 	secret, err := key.Bytes()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	again, err := course.ParseKey(secret)
 	if err != nil || !bytes.Equal(again.Public(), key.Public()) || len(key.Public()) != course.PublicSize {
 		t.Errorf("a stored key has another public half of %d bytes: %v", len(key.Public()), err)

@@ -6,6 +6,7 @@ import (
 
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 // BenchmarkLedger plans a day's query about 300 patients with proofs, as a verifier does: it reads
@@ -54,9 +55,7 @@ func BenchmarkLongHistory(b *testing.B) {
 	for name, hours := range map[string]int{"23 hours": 23, "455 days": days*24 - 1} {
 		want := c.want(hours, 0, variance())
 		q, err := c.register(colleague, want, nil)
-		if err != nil {
-			b.Fatal(err)
-		}
+		must.OK(b, err)
 		first := c.Taken(q.ID, c.Replies(q.ID))
 		c.Finish(q.ID)
 		benchmarkPlan(b, c, name, func() error { _, err := c.plan(colleague, want, first); return err })
@@ -72,9 +71,7 @@ func benchmarkPlan(b *testing.B, c *cluster, name string, plan func() error) {
 				if restart {
 					c.planner = NewPlanner(c.Index)
 				}
-				if err := plan(); err != nil {
-					b.Fatal(err)
-				}
+				must.OK(b, plan())
 			}
 		})
 	}

@@ -12,6 +12,7 @@ import (
 	"statnet/chain/record"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 const doctor, colleague = "querier/dr-a", "querier/dr-b"
@@ -114,9 +115,7 @@ func (c *cluster) plan(by string, want *record.Query, first *fsm.Query) (p *Plan
 
 func (c *cluster) asPlanned(q, first *fsm.Query) bool {
 	c.T.Helper()
-	if err := c.withLists(func() error { return c.planner.Update(c.State) }); err != nil {
-		c.T.Fatal(err)
-	}
+	must.OK(c.T, c.withLists(func() error { return c.planner.Update(c.State) }))
 	return c.planner.MatchesPlan(c.State, q, first)
 }
 
@@ -167,9 +166,7 @@ func (c *cluster) answer(q, first *fsm.Query, gateways ...string) *fsm.Query {
 	end := record.EndBody{QueryID: q.ID, Outcome: q.ExpectedOutcome(), List: sha256.Sum256(list)}
 	if end.Outcome.Opened() {
 		var stands bool
-		if err := c.withLists(func() (err error) { end.Near, stands, err = c.planner.MayDecrypt(c.State, q, first); return err }); err != nil {
-			c.T.Fatal(err)
-		}
+		must.OK(c.T, c.withLists(func() (err error) { end.Near, stands, err = c.planner.MayDecrypt(c.State, q, first); return err }))
 		if stands {
 			c.Settle(q.ID, list)
 			c.Finish(q.ID)

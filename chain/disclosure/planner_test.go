@@ -66,9 +66,8 @@ func TestTwoAnswersGiveNobodyAway(t *testing.T) {
 func TestOnlyThePlan(t *testing.T) {
 	c := newCluster(t, fsmtest.Options{Proofs: true, Gateways: 3, Patients: 2})
 	c.wear([]int{3, 2}, []int{3, 2}, []int{3, 2}, []int{3, 2, 1}, []int{3, 2}, []int{3, 2})
-	if _, err := c.ask(doctor, c.want(3, 1, mean()), c.Gateways...); err != nil {
-		t.Fatal(err)
-	}
+	_, err := c.ask(doctor, c.want(3, 1, mean()), c.Gateways...)
+	must.OK(t, err)
 	for _, tt := range []struct {
 		name   string
 		change func(q *record.Query)
@@ -97,9 +96,7 @@ func TestOnlyThePlan(t *testing.T) {
 		}
 		tt.change(p.Query)
 		res, err := c.Post(doctor, p.Query)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		if got := c.asPlanned(c.Query(res.Query), nil); got != tt.want {
 			t.Errorf("without %s: as planned %t, want %t", tt.name, got, tt.want)
 		}
@@ -148,13 +145,9 @@ func TestConcurrentQueries(t *testing.T) {
 		others, hers := []int{3, 2}, []int{3, 2, 1}
 		c.wear(others, others, others, hers, others, others)
 		slow, err := c.register(colleague, c.want(3, 1, mean()), nil)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		fast, err := c.ask(doctor, c.want(3, 0, mean()), c.Gateways...)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		if got := c.answer(slow, nil, c.Gateways...); got.Outcome != record.OutcomeTooClose || got.Near != fast.ID {
 			t.Errorf("the slower query ends as %s near %x, want too close to the faster one", got.Outcome, got.Near[:4])
 		}

@@ -7,6 +7,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 // TestReadAnswer checks the validation of a signed ANSWER, with and without proofs.
@@ -170,18 +171,14 @@ func TestTake(t *testing.T) {
 func lines(t *testing.T, list []byte) []record.Reply {
 	t.Helper()
 	all, err := record.DecodeReplies(list)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return all
 }
 
 func encoded(t *testing.T, all []record.Reply) []byte {
 	t.Helper()
 	list, err := record.EncodeReplies(all)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return list
 }
 

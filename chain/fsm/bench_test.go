@@ -7,6 +7,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 // BenchmarkStep applies whole queries. One operation is one record, and signature verification
@@ -24,9 +25,8 @@ func BenchmarkStep(b *testing.B) {
 	for i := 0; i < b.N; {
 		s := fsm.New(l.Cluster)
 		for j := 0; j < len(cmds) && i < b.N; j++ {
-			if _, err := s.Step(uint64(j), cmds[j]); err != nil {
-				b.Fatal(err)
-			}
+			_, err := s.Step(uint64(j), cmds[j])
+			must.OK(b, err)
 			i++
 		}
 	}
@@ -39,9 +39,8 @@ func BenchmarkPlanFor(b *testing.B) {
 			l := fsmtest.Keyed(b, fsmtest.Options{Gateways: gateways})
 			q := l.Query(l.Ask(l.QueryRecord()))
 			for b.Loop() {
-				if _, err := q.PlanFor(l.Cluster); err != nil {
-					b.Fatal(err)
-				}
+				_, err := q.PlanFor(l.Cluster)
+				must.OK(b, err)
 			}
 		})
 	}

@@ -9,6 +9,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 // TestPolicyAt checks that each list of verifiers cosigns the sizes below the handover, and both
@@ -194,9 +195,7 @@ func TestReplayOfAnExcerpt(t *testing.T) {
 	l.Must("operator/op-1", l.Policy(wards))
 	last := l.Must("operator/op-1", l.Policy(wards+"# again\n"))
 	excerpt, whole := fsm.NewReplay(l.Cluster), fsm.New(l.Cluster)
-	if err := errors.Join(step(excerpt, 0, l.Leaves[0]), step(excerpt, last, l.Leaves[last]), step(whole, 0, l.Leaves[0])); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, errors.Join(step(excerpt, 0, l.Leaves[0]), step(excerpt, last, l.Leaves[last]), step(whole, 0, l.Leaves[0])))
 	if got := excerpt.Policy(); got.Leaf != last || got.Seq != 2 || excerpt.Size() != last+1 {
 		t.Errorf("policy %+v of %d leaves, want the second, of leaf %d", got, excerpt.Size(), last)
 	}

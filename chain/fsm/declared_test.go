@@ -8,6 +8,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 func TestDeclarations(t *testing.T) {
@@ -65,19 +66,13 @@ func TestAListDeclaresItsSum(t *testing.T) {
 	l := ledgerOf(t, fsmtest.Options{})
 	id := l.Ask(l.QueryRecord())
 	lines, err := record.DecodeReplies(l.Replies(id))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	lines[2].Code = record.CodeInvalid
 	list, err := record.EncodeReplies(lines)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	q := l.Taken(id, list)
 	fromList, err := fsm.DeclaredIn(list)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	for name, declared := range map[string]map[record.Pseudonym]record.Epochs{"Declared": q.Declared(), "DeclaredIn": fromList} {
 		if got := record.SortPseudonyms(slices.Collect(maps.Keys(declared))); len(got) != 4 || !slices.Equal(got, q.IncludedPatients()) {
 			t.Errorf("%s has %d patients, want the 4 in the sum", name, len(got))

@@ -10,6 +10,7 @@ import (
 	"statnet/chain/note"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 // noteOf is a checkpoint signed by one verifier.
@@ -45,17 +46,13 @@ func inconsistent(t *testing.T, l *fsmtest.Ledger, other *fsmtest.Tree, by strin
 	smaller, _ := merkle.Root(size, other)
 	larged, _ := merkle.Root(larger, other)
 	hashes, err := merkle.ProveConsistency(size, larger, other)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	p := record.ForkProof{Root: smaller}
 	for _, h := range hashes {
 		p.Proof = append(p.Proof, h)
 	}
 	extra, err := record.EncodeStrict(p)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return &record.Evidence{Kind: record.EvidenceInconsistent, Accused: "verifier/" + by,
 		First: noteOf(l, by, size, l.CheckpointAt(size).Root), Second: noteOf(l, by, larger, larged), Extra: extra}
 }

@@ -8,6 +8,7 @@ import (
 
 	"statnet/chain/fsm"
 	"statnet/config"
+	"statnet/test/must"
 )
 
 // older is an applied ledger from testdata/older, with the state before each query.
@@ -27,9 +28,7 @@ func readOlder(t *testing.T, name string) older {
 	o.state.AssumeCheckpointed("gateway/none") // TestOlderLedgers checks signatures
 	for i, leaf := range o.leaves {
 		snap, err := o.state.Snapshot()
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		fold(t, o.state, leaf)
 		if q := o.state.AtLeaf(uint64(i)); q != nil {
 			o.queries, o.before = append(o.queries, q), append(o.before, snap)

@@ -16,6 +16,7 @@ import (
 	"statnet/chain/record"
 	"statnet/config"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -24,24 +25,17 @@ import (
 func olderLedger(t *testing.T, name string) (cluster *config.Cluster, leaves [][]byte) {
 	t.Helper()
 	f, err := os.Open(filepath.Join("testdata/older", name+".cbor.gz"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	defer f.Close()
 	z, err := gzip.NewReader(f)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	var l struct {
 		Cluster []byte
 		Leaves  [][]byte
 	}
-	if err := cbor.NewDecoder(z).Decode(&l); err != nil {
-		t.Fatal(err)
-	}
-	if cluster, err = config.ParseCluster("cluster.yaml", l.Cluster); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, cbor.NewDecoder(z).Decode(&l))
+	cluster, err = config.ParseCluster("cluster.yaml", l.Cluster)
+	must.OK(t, err)
 	return cluster, l.Leaves
 }
 

@@ -12,6 +12,7 @@ import (
 	"statnet/config"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 // wards is a policy document with two overlapping cohorts: they differ in
@@ -144,9 +145,7 @@ func TestWardAsItWas(t *testing.T) {
 			t.Errorf("a question is about %d patients by %d earlier policies, want %d by %d", len(got.Patients), len(got.Policies), len(want), tt.policies)
 		}
 		again, err := receipt(l.Cluster, l.Leaves, l.Query(id), key)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		if q, ok := again.Query(id); !ok || !slices.Equal(q.IncludedPatients(), l.Query(id).IncludedPatients()) {
 			t.Error("its receipt is about others")
 		}

@@ -9,6 +9,7 @@ import (
 	"statnet/chain/record"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 func TestGenesisRefusals(t *testing.T) {
@@ -67,9 +68,7 @@ func TestSignatureRefusals(t *testing.T) {
 	refusedLeaf(t, l, bad, fsm.BadSignature, "")
 
 	other, err := record.Seal("other.example/00", fsmtest.Signer("querier/dr-a"), q)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	refusedLeaf(t, l, other, fsm.BadSignature, "")
 	refused(t, l, "querier/eve", q, fsm.UnknownSigner, "")
 	refused(t, l, "server/s1", q, fsm.WrongRole, "")
@@ -79,9 +78,7 @@ func TestSignatureRefusals(t *testing.T) {
 	// The idem key of a command must be its record's own: otherwise one record
 	// could be logged twice.
 	cmd, err := record.Command(leaf)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	cmd[0] ^= 1
 	if _, err := l.State.Step(l.State.Size(), cmd); code(err) != fsm.Malformed {
 		t.Errorf("foreign idem key: %v, want malformed", err)

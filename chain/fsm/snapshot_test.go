@@ -11,6 +11,7 @@ import (
 	"statnet/chain/record"
 	"statnet/config"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 // fold applies the next leaves.
@@ -52,9 +53,7 @@ func TestRestoredAnywhere(t *testing.T) {
 		for at := range l.Leaves {
 			fold(t, folded, l.Leaves[at])
 			snap, err := folded.Snapshot()
-			if err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, err)
 			s, err := fsm.Restore(l.Cluster, snap, l.LeafAt)
 			if err != nil || s.Digest() != folded.Digest() {
 				t.Fatalf("restored at leaf %d: %v, or another state", at, err)
@@ -115,9 +114,7 @@ func TestReplayOfAQuestion(t *testing.T) {
 			q := l.Query(id)
 			key, _ := l.State.Key(q.KeyGeneration)
 			s, err := receipt(l.Cluster, l.Leaves, q, key)
-			if err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, err)
 			got, _ := s.Query(id)
 			a, errA := cbor.Marshal(got)
 			b, errB := cbor.Marshal(q)

@@ -7,6 +7,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 // TestThreeRecords checks that a query consists of QUERY, TALLY and END, and counts as released
@@ -230,9 +231,7 @@ policy:
 		q := l.QueryRecord()
 		q.PolicyLeaf, q.CohortHash = leaf, record.CohortDigest(l.State.PatientsOf(q))
 		res, err := l.Post(querier, q)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		return res.Query
 	}
 	open, id := ask("querier/dr-b"), ask("querier/dr-a")

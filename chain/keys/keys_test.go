@@ -14,6 +14,7 @@ import (
 	"statnet/crypto/zk"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 // world is a ledger with proofs whose collective key is real.
@@ -26,9 +27,7 @@ func newWorld(t *testing.T) *world {
 func orFatal[T any](v T, err error) func(t *testing.T) T {
 	return func(t *testing.T) T {
 		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		return v
 	}
 }

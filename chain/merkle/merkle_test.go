@@ -15,6 +15,7 @@ import (
 
 	"statnet/chain/merkle"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 func tree(n int) *fsmtest.Tree {
@@ -113,9 +114,7 @@ func againstOther(t *testing.T, sizes []uint64) {
 	r := (&compact.RangeFactory{Hash: rfc6962.DefaultHasher.HashChildren}).NewEmptyRange(0)
 	for size := uint64(1); size <= largest; size++ {
 		h := merkle.LeafHash(fmt.Appendf(nil, "leaf-%d", size-1))
-		if err := r.Append(h[:], nil); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, r.Append(h[:], nil))
 		if !slices.Contains(sizes, size) {
 			continue
 		}
@@ -140,29 +139,21 @@ func checkInclusion(t *testing.T, m *fsmtest.Tree, i, size uint64, root []byte) 
 	t.Helper()
 	leaf := merkle.LeafHash(fmt.Appendf(nil, "leaf-%d", i))
 	p, err := merkle.ProveInclusion(i, size, m)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	if err := proof.VerifyInclusion(rfc6962.DefaultHasher, i, size, leaf[:], byteSlices(p), root); err != nil {
 		t.Fatalf("leaf %d of %d: %v", i, size, err)
 	}
-	if err := merkle.VerifyInclusion(i, size, [32]byte(root), leaf, p); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, merkle.VerifyInclusion(i, size, [32]byte(root), leaf, p))
 }
 
 func checkConsistency(t *testing.T, m *fsmtest.Tree, from, size uint64, old, root []byte) {
 	t.Helper()
 	p, err := merkle.ProveConsistency(from, size, m)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	if err := proof.VerifyConsistency(rfc6962.DefaultHasher, from, size, byteSlices(p), old, root); err != nil {
 		t.Fatalf("%d to %d: %v", from, size, err)
 	}
-	if err := merkle.VerifyConsistency(from, size, [32]byte(old), [32]byte(root), p); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, merkle.VerifyConsistency(from, size, [32]byte(old), [32]byte(root), p))
 }
 
 func byteSlices(p []merkle.Hash) [][]byte {

@@ -16,6 +16,7 @@ import (
 	"statnet/chain/merkle"
 	"statnet/chain/note"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 const origin = "ward.example/000102030405060708090a0b0c0d0e0f"
@@ -67,22 +68,16 @@ func TestKnownAnswers(t *testing.T) {
 		t.Errorf("cosigned checkpoint = %d B, %s, want 577 B, 43d574c3cb9060497140e7475c52666f", len(n), got)
 	}
 	hs, err := merkle.ProveInclusion(3, 7, testTree())
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	pol := policy(3, "v1", "v2", "v3", "v4")
 	s, err := pol.Verify(n)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	p := note.Proof{Index: 3, Signed: s, Policy: pol}
 	for _, h := range hs {
 		p.Hashes = append(p.Hashes, h)
 	}
 	proof, text, err := p.Marshal()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	if back, err := note.ParsePolicy(text); err != nil || string(back.Text()) != string(pol.Text()) {
 		t.Errorf("the policy beside the proof is read as\n%s\n%v", back.Text(), err)
 	}
@@ -284,9 +279,7 @@ func TestPolicyText(t *testing.T) {
 		t.Errorf("policy text:\n%s", text)
 	}
 	_, other, err := note.Proof{Signed: note.Signed{Checkpoint: note.Checkpoint{Origin: "w.example/00"}}, Policy: p}.Marshal()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	for name, bad := range map[string]string{
 		"quorum over n":             strings.Replace(string(text), "vns 3", "vns 5", 1),
 		"quorum zero":               strings.Replace(string(text), "vns 3", "vns 0", 1),

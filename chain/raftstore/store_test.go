@@ -17,6 +17,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 
 	"statnet/internal/disk"
+	"statnet/test/must"
 )
 
 // open is a new store with these entries.
@@ -27,9 +28,7 @@ func open(t *testing.T, logs ...*raft.Log) *Store {
 		t.Cleanup(func() { _ = s.Close() })
 		err = s.StoreLogs(logs)
 	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return s
 }
 
@@ -55,23 +54,17 @@ func TestLogStore(t *testing.T) {
 	if first, last := index(t, s.FirstIndex), index(t, s.LastIndex); first != 0 || last != 0 {
 		t.Errorf("empty store = %d to %d, want 0, 0", first, last)
 	}
-	if err := s.StoreLogs(entries(1, 10)); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, s.StoreLogs(entries(1, 10)))
 	var l raft.Log
 	if err := s.GetLog(11, &l); !errors.Is(err, raft.ErrLogNotFound) {
 		t.Errorf("absent entry: %v, want ErrLogNotFound", err)
 	}
 	want := raft.Log{Index: 12, Term: 9, Type: raft.LogConfiguration, Data: []byte("d"), Extensions: []byte("ext")}
-	if err := errors.Join(s.StoreLogs(entries(11, 11)), s.StoreLog(&want), s.GetLog(12, &l)); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, errors.Join(s.StoreLogs(entries(11, 11)), s.StoreLog(&want), s.GetLog(12, &l)))
 	if fmt.Sprint(l) != fmt.Sprint(want) {
 		t.Errorf("entry = %v, want %v", l, want)
 	}
-	if err := errors.Join(s.DeleteRange(1, 4), s.DeleteRange(9, 12)); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, errors.Join(s.DeleteRange(1, 4), s.DeleteRange(9, 12)))
 	if first, last := index(t, s.FirstIndex), index(t, s.LastIndex); first != 5 || last != 8 {
 		t.Errorf("after deletions = %d to %d, want 5, 8", first, last)
 	}
@@ -86,9 +79,7 @@ func TestLogStore(t *testing.T) {
 func index(t *testing.T, f func() (uint64, error)) uint64 {
 	t.Helper()
 	i, err := f()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return i
 }
 
@@ -101,9 +92,7 @@ func TestStableStore(t *testing.T) {
 	if _, err := s.GetUint64([]byte("CurrentTerm")); err == nil || err.Error() != "not found" {
 		t.Errorf("absent number: %v, want exactly \"not found\"", err)
 	}
-	if err := errors.Join(s.SetUint64([]byte("CurrentTerm"), 7), s.Set([]byte("LastVoteCand"), []byte("v2"))); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, errors.Join(s.SetUint64([]byte("CurrentTerm"), 7), s.Set([]byte("LastVoteCand"), []byte("v2"))))
 	term, err1 := s.GetUint64([]byte("CurrentTerm"))
 	vote, err2 := s.Get([]byte("LastVoteCand"))
 	if term != 7 || string(vote) != "v2" || err1 != nil || err2 != nil {
@@ -144,9 +133,7 @@ func TestAppliedCannotBeReplaced(t *testing.T) {
 	if err := s.DeleteRange(21, 47); err != nil {
 		t.Errorf("reset after a snapshot: %v", err)
 	}
-	if err := errors.Join(s.StoreLogs(entries(48, 50))); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, errors.Join(s.StoreLogs(entries(48, 50))))
 	s.Applied(50)
 	if err := s.DeleteRange(48, 50); !errors.Is(err, ErrRewrite) {
 		t.Errorf("second reset: %v, want ErrRewrite", err)
@@ -159,9 +146,7 @@ func TestJoinedBySnapshot(t *testing.T) {
 	s := open(t)
 	s.Applied(20000)
 	s.AllowReset(20000)
-	if err := s.StoreLogs(entries(20001, 20050)); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, s.StoreLogs(entries(20001, 20050)))
 	s.Applied(20047)
 	for _, from := range []uint64{20001, 20004} {
 		if err := s.DeleteRange(from, 20050); !errors.Is(err, ErrRewrite) {
@@ -187,9 +172,7 @@ func TestLargestEntry(t *testing.T) {
 	if err == nil {
 		s, err = Open(s.path)
 	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	defer s.Close()
 	var l raft.Log
 	if err := s.GetLog(1, &l); err != nil || len(l.Data) != MaxEntry-3 || string(l.Extensions) != "ext" || !l.AppendedAt.IsZero() {
@@ -203,9 +186,7 @@ func TestLargestEntry(t *testing.T) {
 // TestForgedEntry: bytes with the right checksum that encodeEntry never writes.
 func TestForgedEntry(t *testing.T) {
 	good, err := encodeEntry(&raft.Log{Index: 7, Term: 2, Data: []byte("abc")})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	for name, edit := range map[string]func([]byte) []byte{
 		"as it was":                func(b []byte) []byte { return b },
 		"extensions to the end":    func(b []byte) []byte { b[32] = 3; return b },
@@ -260,9 +241,7 @@ func TestDamageIsNamed(t *testing.T) {
 	}
 	for _, tt := range tests {
 		s := open(t, entries(1, 5)...)
-		if err := errors.Join(s.SetUint64([]byte("LastVoteTerm"), 4), s.db.Update(tt.edit), s.Close()); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, errors.Join(s.SetUint64([]byte("LastVoteTerm"), 4), s.db.Update(tt.edit), s.Close()))
 		var damage *disk.DamageError
 		if _, err := Open(s.path); !errors.As(err, &damage) || damage.File != s.path {
 			t.Errorf("%s: %v, want a damage error of %s", tt.name, err, s.path)
@@ -278,9 +257,7 @@ func TestWriteErrorIsReported(t *testing.T) {
 	if err := s.StoreLogs(entries(1, 1)); !errors.Is(err, ErrRewrite) || len(got) != 0 {
 		t.Errorf("refused here: %v, reported %v; the disk is not to blame", err, got)
 	}
-	if err := errors.Join(s.StoreLogs(entries(2, 5)), s.db.Close()); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, errors.Join(s.StoreLogs(entries(2, 5)), s.db.Close()))
 	if err := s.StoreLogs(entries(6, 6)); err == nil || len(got) != 1 {
 		t.Errorf("write to a closed file: %v, reported %v", err, got)
 	}
@@ -295,9 +272,7 @@ func TestWriteErrorIsReported(t *testing.T) {
 
 func FuzzEntry(f *testing.F) {
 	b, err := encodeEntry(&raft.Log{Index: 7, Term: 2, Data: []byte("abc"), Extensions: []byte("e"), AppendedAt: time.Unix(1795000000, 0)})
-	if err != nil {
-		f.Fatal(err)
-	}
+	must.OK(f, err)
 	f.Add(b)
 	f.Add(b[:entryHead])
 	f.Fuzz(func(t *testing.T, data []byte) {
@@ -315,9 +290,7 @@ func FuzzEntry(f *testing.F) {
 // like an empty log.
 func TestClosedStore(t *testing.T) {
 	s := open(t)
-	if err := errors.Join(s.StoreLogs(entries(1, 3)), s.SetUint64([]byte("term"), 2), s.Close()); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, errors.Join(s.StoreLogs(entries(1, 3)), s.SetUint64([]byte("term"), 2), s.Close()))
 	for name, call := range map[string]func() error{
 		"FirstIndex":  func() error { _, err := s.FirstIndex(); return err },
 		"LastIndex":   func() error { _, err := s.LastIndex(); return err },

@@ -14,6 +14,7 @@ import (
 	"statnet/ecg/strip"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 const gateway1 = "gateway/gw-1"
@@ -23,9 +24,7 @@ func courseOf(t *testing.T, sums stat.Totals, edits ...func(*strip.Opening)) (*f
 	t.Helper()
 	l := fsmtest.Keyed(t, fsmtest.Options{Statistics: "course"})
 	key, err := course.NewKey()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	r := l.ByName(fsmtest.Asking(l.QueryRecord(), stat.Course, 0), "p-0001")
 	r.QuerierKey = sha256.Sum256(key.Public())
 	id := l.Ask(r)
@@ -35,13 +34,9 @@ func courseOf(t *testing.T, sums stat.Totals, edits ...func(*strip.Opening)) (*f
 	}
 	one := course.Course{Points: []course.Point{{}, {State: course.StateOf(uint32(r.From/record.WindowGrain), sums), Notes: notes}}}
 	plain, err := one.Encode(int((r.To-r.From)/record.WindowGrain), false)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	sealed, err := course.Seal(key.Public(), plain, course.Context{Query: id, Gateway: gateway1, Patient: r.Pseudonyms[0]})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	a := l.AnswerRecord(id, gateway1)
 	a.Parts[0].Ciphertext = sha256.Sum256(sealed)
 	list := l.RepliesOf(id, map[string]*record.Answer{gateway1: a})
@@ -54,15 +49,11 @@ func courseOf(t *testing.T, sums stat.Totals, edits ...func(*strip.Opening)) (*f
 func TestAReceiptOpensACourse(t *testing.T) {
 	f, key, sealed := courseOf(t, stat.Totals{N: 400, S1: 300_000, OBS: 300, M: 390, Analysable: 1, Irregular: 1, Pauses: 2})
 	report, err := receipt.Check(f.receipt, f.policy)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	if report.Courses != nil || !slices.ContainsFunc(report.NotChecked, func(s string) bool { return strings.Contains(s, "the key that opens them") }) {
 		t.Errorf("without its key: %v, not checked %q", report.Courses, report.NotChecked)
 	}
-	if err := f.receipt.AddCourse(report, key, sealed); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, f.receipt.AddCourse(report, key, sealed))
 	sign(t, f.receipt, f.policy)
 	again := f.report()
 	if said := again.NotChecked[len(again.NotChecked)-1]; said != "result.json: its numbers are the word of querier/dr-a" {
@@ -89,9 +80,7 @@ func TestPausesOfVersion2(t *testing.T) {
 		if err == nil {
 			err = f.receipt.AddCourse(report, key, sealed)
 		}
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		warned := slices.ContainsFunc(report.Warnings, func(s string) bool { return strings.Contains(s, "no room to list the pauses of 1 ") })
 		if c := report.Courses[0]; warned != omitted || (len(c.Pauses) == 0) != omitted || c.VentricularBeats != 7 {
 			t.Errorf("omitted %t: pauses %+v, %d ventricular beats, warnings %q", omitted, c.Pauses, c.VentricularBeats, report.Warnings)
@@ -106,9 +95,7 @@ func TestACourseThatIsNotHere(t *testing.T) {
 	if err == nil {
 		err = f.receipt.AddCourse(report, key, nil)
 	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	if len(report.Courses) != 1 || report.Courses[0].Missing != receipt.MissingCheck || len(report.Warnings) == 0 {
 		t.Errorf("read %+v, warnings %q", report.Courses, report.Warnings)
 	}

@@ -9,6 +9,7 @@ import (
 	"statnet/chain/merkle"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 // TestMutationsThatAQuorumSigned: even a quorum that signs a tree over a forged record, and a
@@ -119,9 +120,7 @@ func refusedForgeries(t *testing.T, base *fixture, all []forgery) {
 			r.Blobs = oneMore(nil, f.list)
 			for i := range r.Records {
 				p, err := f.prove(r.Records[i].Index, f.size)
-				if err != nil {
-					t.Fatal(err)
-				}
+				must.OK(t, err)
 				r.Records[i].Leaf, r.Records[i].Proof = f.Leaves[r.Records[i].Index], p
 			}
 			sign(t, r, f.policy)

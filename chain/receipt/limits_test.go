@@ -18,6 +18,7 @@ import (
 	"statnet/chain/receipt"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 // An archive at its limits is read, and one beyond them is refused before memory is allocated for
@@ -57,9 +58,7 @@ func TestLimitsOfTheArchive(t *testing.T) {
 func TestSizesOfTheArchive(t *testing.T) {
 	member := func(size int64) []byte {
 		var b bytes.Buffer
-		if err := tar.NewWriter(&b).WriteHeader(&tar.Header{Typeflag: tar.TypeReg, Name: "statnet-bundle", Size: size}); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, tar.NewWriter(&b).WriteHeader(&tar.Header{Typeflag: tar.TypeReg, Name: "statnet-bundle", Size: size}))
 		return b.Bytes()
 	}
 	for _, tt := range []struct {

@@ -13,6 +13,7 @@ import (
 
 	"statnet/chain/receipt"
 	"statnet/chain/record"
+	"statnet/test/must"
 )
 
 // file is a member of an archive as tar sees it.
@@ -28,13 +29,9 @@ func unpack(t testing.TB, archive []byte) (out []file) {
 		if err == io.EOF {
 			return out
 		}
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		b, err := io.ReadAll(r)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		out = append(out, file{*h, b})
 	}
 }
@@ -48,16 +45,11 @@ func pack(t testing.TB, files []file) []byte {
 		if f.Typeflag != tar.TypeReg {
 			f.Size, f.data = 0, nil
 		}
-		if err := w.WriteHeader(&f.Header); err != nil {
-			t.Fatal(err)
-		}
-		if _, err := w.Write(f.data); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, w.WriteHeader(&f.Header))
+		_, err := w.Write(f.data)
+		must.OK(t, err)
 	}
-	if err := w.Close(); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, w.Close())
 	return b.Bytes()
 }
 
@@ -177,14 +169,10 @@ var leafFields = []leafField{
 func altered(t testing.TB, leaf []byte, edit func(*envelope)) []byte {
 	t.Helper()
 	var e envelope
-	if err := record.DecodeStrict(leaf, &e); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, record.DecodeStrict(leaf, &e))
 	edit(&e)
 	out, err := record.EncodeStrict(e)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return out
 }
 
@@ -204,9 +192,7 @@ func TestMutationsOfTheReceipt(t *testing.T) {
 		return func(r *receipt.Receipt) {
 			words := strings.Fields(lines[4+i])
 			raw, err := base64.StdEncoding.DecodeString(words[2])
-			if err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, err)
 			edit(raw)
 			replace(&r.Note, words[2], base64.StdEncoding.EncodeToString(raw))
 		}
@@ -246,9 +232,7 @@ func TestMutationsOfTheReceipt(t *testing.T) {
 	}
 	for i, rec := range f.receipt.Records {
 		e, err := record.Decode(rec.Leaf)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		leaf := fmt.Sprintf("(leaf %d)", rec.Index)
 		item := fmt.Sprintf("%s by %s %s", e.Type, e.Signer, leaf)
 		what := fmt.Sprintf("record %d, %s: ", i, item)

@@ -14,6 +14,7 @@ import (
 	"statnet/crypto/he"
 	"statnet/crypto/zk"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 // provenFixture is a receipt with real keys, ciphertexts and shares. Its proofs, if the cluster has
@@ -42,9 +43,7 @@ func newReal(t testing.TB, proofs bool) *provenFixture {
 func orFatal[T any](v T, err error) func(t testing.TB) T {
 	return func(t testing.TB) T {
 		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		return v
 	}
 }
@@ -77,16 +76,12 @@ func TestReverifyWithoutProofs(t *testing.T) {
 	f := newReal(t, false)
 	rep := orFatal(receipt.Check(f.receipt, f.policy))(t)
 	for range 2 { // the second time replaces what the first one brought
-		if err := f.receipt.AddBlobs(rep, func(d record.Hash) ([]byte, error) { return f.blobs[d], nil }); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, f.receipt.AddBlobs(rep, func(d record.Hash) ([]byte, error) { return f.blobs[d], nil }))
 		if got, want := len(f.receipt.Blobs), 1+3+3+2; got != want || len(rep.Needs()) != want-1 {
 			t.Errorf("%d blobs, %d needed; want %d: the list of answers, 3 sub-keys, 3 ciphertexts, 2 shares", got, len(rep.Needs()), want)
 		}
 	}
-	if err := f.receipt.Reverify(rep, f.he, receipt.OnlyKeys(nil)); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, f.receipt.Reverify(rep, f.he, receipt.OnlyKeys(nil)))
 	if got, want := rep.Lines[len(rep.Lines)-1], "ok  sum: 3 ciphertexts added again"; got != want {
 		t.Errorf("the report ends with %q, want %q", got, want)
 	}
@@ -104,18 +99,14 @@ func TestReverifyWithoutProofs(t *testing.T) {
 func TestReverify(t *testing.T) {
 	f := newReal(t, true)
 	rep := orFatal(receipt.Check(f.receipt, f.policy))(t)
-	if err := f.receipt.AddBlobs(rep, func(d record.Hash) ([]byte, error) { return f.blobs[d], nil }); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, f.receipt.AddBlobs(rep, func(d record.Hash) ([]byte, error) { return f.blobs[d], nil }))
 	sign(t, f.receipt, f.policy)
 	good := archive(t, f.receipt)
 	keys := &checkerDouble{manifest: [32]byte(f.Cluster.Proofs.Manifest)}
 
 	again := orFatal(receipt.Read(good))(t)
 	rep = orFatal(receipt.Verify(bytes.NewReader(good), f.policy))(t)
-	if err := again.Reverify(rep, f.he, receipt.OnlyKeys(keys)); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, again.Reverify(rep, f.he, receipt.OnlyKeys(keys)))
 	if got, want := len(keys.items), 3+3+2; got != want {
 		t.Errorf("%d proofs checked, want %d: of 3 sub-keys, 3 answers, 2 shares", got, want)
 	}

@@ -13,6 +13,7 @@ import (
 	"statnet/chain/receipt"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 // fixture is a ledger with two interleaved queries and a declining gateway, and the receipt of the
@@ -57,9 +58,8 @@ func ended(l *fsmtest.Ledger, id record.Hash, list []byte, size uint64) *fixture
 	genesis := orFatal(record.Decode(l.Leaves[0]))(l.T).Payload.(*record.Genesis)
 	f := &fixture{Ledger: l, id: id, list: list, size: size, policy: receipt.PolicyOf(l.State.Origin(), genesis)}
 	var err error
-	if f.receipt, err = f.collect(f.Note(size), f.LeafAt, f.prove); err != nil {
-		l.T.Fatal(err)
-	}
+	f.receipt, err = f.collect(f.Note(size), f.LeafAt, f.prove)
+	must.OK(l.T, err)
 	f.receipt.Result = []byte("{\"value\":812.5}\n")
 	sign(l.T, f.receipt, f.policy)
 	return f
@@ -88,9 +88,7 @@ func (f *fixture) verify(r *receipt.Receipt) (*receipt.Report, error) {
 func (f *fixture) report() *receipt.Report {
 	f.T.Helper()
 	rep, err := f.verify(f.receipt)
-	if err != nil {
-		f.T.Fatal(err)
-	}
+	must.OK(f.T, err)
 	return rep
 }
 
@@ -105,17 +103,13 @@ func (f *fixture) prove(i, size uint64) ([]record.Hash, error) {
 
 func sign(t testing.TB, r *receipt.Receipt, policy note.Policy) {
 	t.Helper()
-	if err := r.Sign(policy.Origin, fsmtest.Signer("querier/dr-a")); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, r.Sign(policy.Origin, fsmtest.Signer("querier/dr-a")))
 }
 
 func archive(t testing.TB, r *receipt.Receipt) []byte {
 	t.Helper()
 	var b bytes.Buffer
-	if err := r.Write(&b); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, r.Write(&b))
 	return b.Bytes()
 }
 
@@ -287,9 +281,7 @@ func TestPolicyIsTheLedgersOwn(t *testing.T) {
 func (f *fixture) insert(t *testing.T, r *receipt.Receipt, index uint64) {
 	t.Helper()
 	p, err := f.prove(index, f.size)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	i, found := slices.BinarySearchFunc(r.Records, index, func(a receipt.Record, b uint64) int { return int(int64(a.Index) - int64(b)) })
 	if found {
 		t.Fatalf("leaf %d is in the receipt", index)

@@ -7,6 +7,7 @@ import (
 	"statnet/chain/receipt"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 // TestReceiptsAcrossReplacedServers: a receipt verifies, down to its key and its sum, whether it was
@@ -42,11 +43,7 @@ func TestReceiptsAcrossReplacedServers(t *testing.T) {
 func reverify(t *testing.T, f *provenFixture) *receipt.Report {
 	t.Helper()
 	rep := orFatal(receipt.Check(f.receipt, f.policy))(t)
-	if err := f.receipt.AddBlobs(rep, func(d record.Hash) ([]byte, error) { return f.blobs[d], nil }); err != nil {
-		t.Fatal(err)
-	}
-	if err := f.receipt.Reverify(rep, f.he, receipt.OnlyKeys(&checkerDouble{manifest: f.State.Manifest()})); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, f.receipt.AddBlobs(rep, func(d record.Hash) ([]byte, error) { return f.blobs[d], nil }))
+	must.OK(t, f.receipt.Reverify(rep, f.he, receipt.OnlyKeys(&checkerDouble{manifest: f.State.Manifest()})))
 	return rep
 }

@@ -12,15 +12,14 @@ import (
 	"statnet/chain/receipt"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 // The report counts what newFixture put on the ledger.
 func TestReportLines(t *testing.T) {
 	f := newFixture(t)
 	rep, err := receipt.Check(f.receipt, f.policy)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	q := f.Query(f.id)
 	const (
 		keygen  = 3 + 3 + 3 + 3 + 3*2 // commitments and nonces of 3 servers, commitments and keys of 3 pairs, confirmed by both
@@ -61,9 +60,7 @@ func TestClocksApart(t *testing.T) {
 		}
 		f.receipt.Note = note.Format(cp, lines)
 		rep, err := receipt.Check(f.receipt, f.policy)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		if got := strings.Join(rep.Warnings, "\n"); got != tt.want {
 			t.Errorf("signed at %v: warning %q, want %q", tt.times, got, tt.want)
 		}
@@ -101,16 +98,12 @@ func TestCollect(t *testing.T) {
 		}
 	}
 	r, err := f.collect(good, leaf, f.prove, f.size-1, f.size)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	if got := r.Records[len(r.Records)-1].Index; got != f.size-1 || len(r.Records) != len(f.receipt.Records)+1 {
 		t.Errorf("%d records up to leaf %d, want one more than %d, up to %d", len(r.Records), got, len(f.receipt.Records), f.size-1)
 	}
 	r, err = f.collect(f.Note(f.size, f.Verifiers...), leaf, f.prove)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	if _, err := receipt.Check(r, f.policy); err != nil {
 		t.Errorf("a note that all verifiers signed: %v", err)
 	}

@@ -8,6 +8,7 @@ import (
 	"statnet/chain/record"
 	"statnet/crypto/pki"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 // TestReceiptOfAWardThatChanged checks that a receipt holds the earlier POLICYs that determine the
@@ -36,9 +37,7 @@ func TestReceiptOfADoctorWhoCameLater(t *testing.T) {
 	for _, path := range []string{"querier/dr-c", "querier/dr-a"} { // a newcomer, and one with a new key
 		l := fsmtest.Keyed(t, fsmtest.Options{})
 		key, err := pki.GenerateKey(path)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		change := record.RosterBody{Kind: record.RosterMembers, Added: []record.Member{{Path: path, Key: [32]byte(key.Public())}}}
 		if l.State.IsMember(path) {
 			change.Removed = []string{path}
@@ -55,9 +54,7 @@ func TestReceiptOfADoctorWhoCameLater(t *testing.T) {
 		if _, err := f.verify(r); checkOf(err) != "signature" {
 			t.Errorf("%s, signed with a key of GENESIS: %v, want it refused", path, err)
 		}
-		if err := r.Sign(f.policy.Origin, key); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, r.Sign(f.policy.Origin, key))
 		if _, err := f.verify(r); err != nil {
 			t.Errorf("%s, signed with her key: %v", path, err)
 		}

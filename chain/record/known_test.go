@@ -9,6 +9,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"statnet/test/must"
 )
 
 const testOrigin = "ward.example/000102030405060708090a0b0c0d0e0f"
@@ -60,14 +62,10 @@ func TestKnownAnswers(t *testing.T) {
 	s := testSigner("verifier/v1")
 	leaf := sealed(t, s, knownVerdict())
 	e, err := open(testOrigin, leaf, s.Public())
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	payload, kid, lh, idem := e.PayloadBytes, s.KeyID(), LeafHash(leaf), e.IdemKey()
 	claim, err := SignClaim(testOrigin, s, 41, 1795000000000)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	for _, tt := range []struct{ name, got, want string }{
 		{"payload", hex.EncodeToString(payload), "a4005820" + strings.Repeat("aa", 32) + "01010282831103018314010203647a6b2f31"},
 		{"public key", hex.EncodeToString(s.Public()), "70e042973f32aeb398359c5420753cc2e0014a98c13556b3d552fd0ad6c4dc93"},
@@ -96,9 +94,7 @@ func TestIdemKeys(t *testing.T) {
 	for i, p := range payloads {
 		leaf := sealed(t, testSigner("verifier/v1"), p)
 		e, err := Decode(leaf)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		seq := append(seqs, 5)[i]
 		switch p.Type() { // the first 8 bytes of the payload's digest
 		case TypeEvidence, TypeBatch, TypeTally, TypeEnd:

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"statnet/test/must"
 )
 
 // edited is the sample of a payload's kind with something changed.
@@ -175,9 +177,7 @@ func TestLargestLeaf(t *testing.T) {
 		t.Fatalf("command of %d bytes, %v; want %d", len(cmd), err, MaxCommand)
 	}
 	e, err := Decode(leaf)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	if key, got, err := SplitCommand(cmd); err != nil || !bytes.Equal(got, leaf) || key != e.IdemKey() {
 		t.Errorf("the command does not hold its idem key and leaf: %v", err)
 	}

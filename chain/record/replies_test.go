@@ -5,6 +5,8 @@ import (
 	"encoding/hex"
 	"errors"
 	"testing"
+
+	"statnet/test/must"
 )
 
 func someReplies() []Reply {
@@ -21,9 +23,7 @@ func someReplies() []Reply {
 func lines(t *testing.T, all ...Reply) []byte {
 	t.Helper()
 	data, err := EncodeSequence(all)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return data
 }
 
@@ -31,9 +31,7 @@ func TestRepliesRoundTrip(t *testing.T) {
 	all := someReplies()
 	for n := range len(all) + 1 {
 		data, err := EncodeReplies(all[:n])
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		got, err := DecodeReplies(data)
 		if err != nil || len(got) != n || !bytes.Equal(lines(t, got...), lines(t, all[:n]...)) {
 			t.Errorf("%d lines: %+v, %v", n, got, err)
@@ -81,9 +79,7 @@ func TestRepliesRefusals(t *testing.T) {
 		"endless":         "9f" + good[2:] + "ff",
 	} {
 		data, err := hex.DecodeString(text)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		if _, err := DecodeReplies(data); !errors.Is(err, ErrMalformed) {
 			t.Errorf("%s: %v, want ErrMalformed", name, err)
 		}
@@ -116,9 +112,7 @@ func TestLargestList(t *testing.T) {
 func FuzzReplies(f *testing.F) {
 	for n := range someReplies() {
 		data, err := EncodeReplies(someReplies()[:n+1])
-		if err != nil {
-			f.Fatal(err)
-		}
+		must.OK(f, err)
 		f.Add(data)
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"statnet/test/must"
 )
 
 // dayQuery returns a query about the first hours of 1970, with gaps.
@@ -16,9 +18,7 @@ func gap(p byte, from, to uint64) Gap { return Gap{Patient: Pseudonym{p}, From: 
 
 func TestSpans(t *testing.T) {
 	q := dayQuery(gap(1, 3600, 4200), gap(2, 3900, 4200), gap(2, 4500, 4800), gap(3, 3600, 7200), gap(5, 6900, 7200))
-	if err := q.check(); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, q.check())
 	for p, want := range [][]Span{
 		{{3600, 7200}}, {{4200, 7200}}, {{3600, 3900}, {4200, 4500}, {4800, 7200}}, nil, {{3600, 7200}}, {{3600, 6900}}, {{3600, 7200}},
 	} {

@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"statnet/test/must"
 )
 
 // samples has one valid payload of every kind.
@@ -192,14 +194,10 @@ func TestLeafRefusals(t *testing.T) {
 		{"another payload", func(a *leafArray) { a.Payload[len(a.Payload)-1] ^= 1 }, ErrBadSignature},
 	} {
 		var a leafArray
-		if err := decodeStrict(leaf, &a); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, decodeStrict(leaf, &a))
 		tt.edit(&a)
 		raw, err := EncodeStrict(a)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		if _, err := open(testOrigin, raw, s.Public()); !errors.Is(err, tt.want) {
 			t.Errorf("%s: %v, want %v", tt.name, err, tt.want)
 		}
@@ -347,13 +345,9 @@ func TestPayloadRefusals(t *testing.T) {
 func TestClaimsAndApprovals(t *testing.T) {
 	s := testSigner("verifier/v1")
 	c, err := SignClaim(testOrigin, s, 41, 1795000000000)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	raw, err := c.Marshal()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	back, err := ParseClaim(raw)
 	if err != nil || back != c || back.Verify(testOrigin, 41, s.Public()) != nil {
 		t.Errorf("claim changed on the way: %v", err)
@@ -428,9 +422,7 @@ func FuzzDecode(f *testing.F) {
 func FuzzPayload(f *testing.F) {
 	for _, p := range append(samples(), openedAnswer()) {
 		raw, err := Encode(p)
-		if err != nil {
-			f.Fatal(err)
-		}
+		must.OK(f, err)
 		f.Add(uint16(p.Type()), raw)
 	}
 	f.Fuzz(func(t *testing.T, typ uint16, raw []byte) {

@@ -7,6 +7,7 @@ import (
 
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 // TestBeatlessEpochsAreNotRecorded, also after the runs were counted again.
@@ -29,9 +30,7 @@ func TestBeatlessEpochsAreNotRecorded(t *testing.T) {
 		if got := l.Index.Newest(her, first+3, l.State.Size()); got.Epoch != first+2 || got.LastRecorded() != first {
 			t.Errorf("%s: got %+v, want the second beatless epoch", when, got)
 		}
-		if err := l.Index.RollBack(l.State.Size()); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, l.Index.RollBack(l.State.Size()))
 	}
 }
 

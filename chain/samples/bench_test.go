@@ -8,6 +8,7 @@ import (
 
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 // BenchmarkDay is what a verifier keeps of 300 gateways with three patients each: one BATCH
@@ -34,16 +35,12 @@ func BenchmarkDay(b *testing.B) {
 				leaves = append(leaves, l.Seal(g, s))
 			}
 			list, start := listOf(b, leaves...), time.Now()
-			if err := x.Add(leaf+2, leaf, list); err != nil {
-				b.Fatal(err)
-			}
+			must.OK(b, x.Add(leaf+2, leaf, list))
 			took, leaf = took+time.Since(start), leaf+2
 		}
 	}
 	info, err := os.Stat(path)
-	if err != nil {
-		b.Fatal(err)
-	}
+	must.OK(b, err)
 	n := float64(b.N * epochs)
 	b.ReportMetric(float64(info.Size())/n*288/1e6, "MB/day")
 	b.ReportMetric(took.Seconds()*1000/n, "ms/BATCH")

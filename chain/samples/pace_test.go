@@ -8,6 +8,7 @@ import (
 	"statnet/chain/record"
 	"statnet/chain/samples"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 // reader reads a test ledger.
@@ -55,9 +56,7 @@ func TestCatchingUp(t *testing.T) {
 			minute(n)
 		}
 		all, err := reader(l).CatchingUp(l.State.LastBatch(), time.UnixMilli(l.State.LedgerTime()))
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		got := ""
 		if p, ok := all[gw1]; ok {
 			got = p.String()

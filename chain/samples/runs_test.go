@@ -12,6 +12,7 @@ import (
 	"statnet/chain/record"
 	"statnet/chain/samples"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 // TestRecordedEpochs compares random windows with a list of epochs, also in a file that an older
@@ -38,9 +39,7 @@ func TestRecordedEpochs(t *testing.T) {
 			recorded[c.Patient] = append(recorded[c.Patient], epoch)
 		}
 		at[epoch] = epoch * 10
-		if err := x.Add(at[epoch], previous, listOf(t, l.Seal(gw1, s))); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, x.Add(at[epoch], previous, listOf(t, l.Seal(gw1, s))))
 		previous = at[epoch]
 	}
 	check := func(when string, upTo uint64) {
@@ -69,21 +68,15 @@ func TestRecordedEpochs(t *testing.T) {
 		}
 	}
 	check("as they came", last)
-	if err := x.Close(); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, x.Close())
 	db, err := bolt.Open(path, 0o600, nil)
 	if err == nil {
 		err = errors.Join(db.Update(func(tx *bolt.Tx) error { return tx.DeleteBucket([]byte("run")) }), db.Close())
 	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	x = open(t, path)
 	check("of an older build", last)
-	if err := x.RollBack((first + 50) * 10); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, x.RollBack((first+50)*10))
 	check("with the newest forgotten", first+51)
 }
 

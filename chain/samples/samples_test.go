@@ -16,6 +16,7 @@ import (
 	"statnet/chain/samples"
 	"statnet/config"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -38,9 +39,7 @@ func before(l *fsmtest.Ledger, epochs ...uint64) (out []samples.Commitment) {
 func open(t testing.TB, path string) *samples.Index {
 	t.Helper()
 	x, err := samples.Open(path)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	t.Cleanup(func() { _ = x.Close() })
 	return x
 }
@@ -53,9 +52,7 @@ func begun(t testing.TB, old []samples.Commitment) (*samples.Index, string) {
 	if _, ok := x.At(); ok {
 		t.Error("a new file has begun")
 	}
-	if err := x.Begin(old); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, x.Begin(old))
 	return x, path
 }
 
@@ -63,9 +60,7 @@ func begun(t testing.TB, old []samples.Commitment) (*samples.Index, string) {
 func listOf(t testing.TB, leaves ...[]byte) []byte {
 	t.Helper()
 	list, err := record.EncodeList(leaves)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return list
 }
 
@@ -87,9 +82,7 @@ func TestIndex(t *testing.T) {
 	if err := x.Add(1000, 7, first); !errors.Is(err, samples.ErrOrder) {
 		t.Errorf("a BATCH behind a missing one: %v, want ErrOrder", err)
 	}
-	if err := errors.Join(x.Add(1000, 0, first), x.Add(1010, 1000, second), x.Close()); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, errors.Join(x.Add(1000, 0, first), x.Add(1010, 1000, second), x.Close()))
 	x = open(t, path)
 	if at, ok := x.At(); at != 1010 || !ok {
 		t.Errorf("at leaf %d, %t; want 1010", at, ok)
@@ -132,13 +125,9 @@ func TestBack(t *testing.T) {
 	own := l.Own(gw1)
 	x, _ := begun(t, before(l, last-9))
 	lists := [][]byte{epochOf(l, last-3), epochOf(l, last-2), epochOf(l, last-1)}
-	if err := errors.Join(x.Add(1000, 0, lists[0]), x.Add(1010, 1000, lists[1]), x.Add(1020, 1010, lists[2])); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, errors.Join(x.Add(1000, 0, lists[0]), x.Add(1010, 1000, lists[1]), x.Add(1020, 1010, lists[2])))
 	for _, tt := range []struct{ to, at, newest uint64 }{{1020, 1020, last - 1}, {1005, 1000, last - 3}, {0, 0, last - 9}} {
-		if err := x.RollBack(tt.to); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, x.RollBack(tt.to))
 		at, ok := x.At()
 		got := x.Newest(own[0], last, 2000)
 		if _, _, accepted := x.Accepted(gw1, last-1); !ok || at != tt.at || got.Epoch != tt.newest || x.Last(gw1) != tt.newest || accepted != (tt.newest == last-1) {
@@ -167,17 +156,11 @@ func TestLogged(t *testing.T) {
 		if err == nil {
 			err = json.NewDecoder(z).Decode(&old)
 		}
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		c, err := config.ParseCluster("cluster.yaml", []byte(old.Cluster))
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		all, err := samples.Logged(t.Context(), c, func(i uint64) ([]byte, error) { return old.Leaves[i], nil })
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		var got []string
 		for _, c := range all {
 			got = append(got, fmt.Sprintf("%x epoch %d leaf %d decided %d first %d by %s: %x", c.Patient, c.Epoch, c.Leaf, c.Decided, c.First, c.By, c.Commitment))

@@ -16,6 +16,7 @@ import (
 	"statnet/chain/note"
 	"statnet/internal/disk"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -52,9 +53,7 @@ func create(t *testing.T) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "signer.journal")
 	id, _ := identity()
-	if err := Create(path, id); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, Create(path, id))
 	return path
 }
 
@@ -62,9 +61,7 @@ func open(t *testing.T, path string, m *fsmtest.Tree) *Signer {
 	t.Helper()
 	id, k := identity()
 	s, err := Open(path, id, k, roots(m))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	t.Cleanup(func() { _ = s.Close() })
 	return s
 }
@@ -80,9 +77,8 @@ func signed(t *testing.T, m *fsmtest.Tree, sizes ...uint64) (s *Signer, path str
 		if i > 0 {
 			p = proof(t, m, sizes[i-1], size)
 		}
-		if _, err := s.Sign(checkpoint(m, size), p, 1795000000+uint64(i)); err != nil {
-			t.Fatal(err)
-		}
+		_, err := s.Sign(checkpoint(m, size), p, 1795000000+uint64(i))
+		must.OK(t, err)
 	}
 	return s, path
 }
@@ -90,9 +86,7 @@ func signed(t *testing.T, m *fsmtest.Tree, sizes ...uint64) (s *Signer, path str
 func proof(t *testing.T, m *fsmtest.Tree, from, to uint64) []merkle.Hash {
 	t.Helper()
 	p, err := merkle.ProveConsistency(from, to, m)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return p
 }
 
@@ -121,18 +115,14 @@ func TestKnownJournal(t *testing.T) {
 	if got := hex.EncodeToString(data[100:104]); got != "ca223b8e" {
 		t.Errorf("entry crc = %s, want ca223b8e", got)
 	}
-	if err := s.Close(); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, s.Close())
 }
 
 func TestRules(t *testing.T) {
 	path, m, fork := create(t), tree(20, "leaf-"), tree(20, "fork-")
 	s := open(t, path, m)
 	first, err := s.Sign(checkpoint(m, 7), nil, 1795000000)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	foreign := checkpoint(m, 8)
 	foreign.Origin = "ward.example/ffff"
 	refused := []struct {
@@ -160,9 +150,7 @@ func TestRules(t *testing.T) {
 	if _, err := s.Sign(checkpoint(m, 9), proof(t, m, 7, 9), 1795000002); err != nil {
 		t.Errorf("extension: %v", err)
 	}
-	if err := s.Close(); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, s.Close())
 	s = open(t, path, m)
 	if _, err := s.Sign(checkpoint(m, 8), nil, 1795000003); !errors.Is(err, ErrRefused) {
 		t.Errorf("smaller size after a restart: %v, want ErrRefused", err)
@@ -317,9 +305,7 @@ func TestRead(t *testing.T) {
 func TestBrokenDisk(t *testing.T) {
 	path, m := create(t), tree(20, "leaf-")
 	s := open(t, path, m)
-	if err := s.file.Close(); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, s.file.Close())
 	if l, err := s.Sign(checkpoint(m, 7), nil, 1); !errors.Is(err, ErrBroken) || l.Sig != [64]byte{} {
 		t.Errorf("sign on a closed file: %v, want ErrBroken and no line", err)
 	}
@@ -332,9 +318,7 @@ func TestBrokenDisk(t *testing.T) {
 // not be truncated.
 func TestTailThatStays(t *testing.T) {
 	f, err := os.Open(create(t)) // for reading only
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	defer f.Close()
 	id, _ := identity()
 	size := len(encodeHeader(id))
@@ -351,9 +335,7 @@ func TestTailThatStays(t *testing.T) {
 func TestClosed(t *testing.T) {
 	m := tree(7, "leaf-")
 	s, _ := signed(t, m, 7)
-	if err := s.Close(); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, s.Close())
 	if l, err := s.Sign(checkpoint(m, 7), nil, 1); !errors.Is(err, ErrBroken) || l.Sig != [64]byte{} {
 		t.Errorf("sign after Close: %v, want ErrBroken and no line", err)
 	}

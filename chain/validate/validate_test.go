@@ -16,6 +16,7 @@ import (
 	"statnet/crypto/zk"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 // asking returns a ledger with an open query, and a validator for its answers.
@@ -231,9 +232,7 @@ func TestProofs(t *testing.T) {
 	} {
 		bad = tt.bad
 		faults, err := j.Check(t.Context(), all)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		expect(t, j.Query, tt.name+": another proof", swapped, faults[0], record.CodeMalformed)
 		expect(t, j.Query, tt.name+": two parts", two, faults[1], tt.two)
 		expect(t, j.Query, tt.name+": commitments of one of two", few, faults[2], record.CodeMalformed)

@@ -15,6 +15,7 @@ import (
 	"statnet/internal/node/contributor"
 	"statnet/internal/provision"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/test/wardtest"
 )
@@ -103,9 +104,7 @@ func TestInstallTestKeys(t *testing.T) {
 		t.Errorf("install again: %v", err)
 	}
 	started := write(t, 1)
-	if err := os.MkdirAll(filepath.Join(started.Dir, "v1", "data"), 0o700); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, os.MkdirAll(filepath.Join(started.Dir, "v1", "data"), 0o700))
 	testkit.Write(t, filepath.Join(started.Dir, "v1", "data", "ledger.db"), "")
 	if _, _, err := run(t, "install", keys, started.Dir); cli.CodeOf(err) != cli.Usage || !strings.Contains(err.Error(), "verifier/v1 has been started") {
 		t.Errorf("install into a cluster that was started: %v", err)

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"statnet/internal/provision"
+	"statnet/test/must"
 	"statnet/test/wardtest"
 )
 
@@ -32,9 +33,7 @@ func openServer(t *testing.T, id string) (*server, chan string) {
 		Addresses: &provision.Addresses{Verifiers: []string{"127.0.0.1:1"}, Servers: []string{"127.0.0.1:2"}, Raft: []string{"127.0.0.1:3"}}})
 	told := make(chan string, 9)
 	s, err := newServer(wardtest.Open(t, w, id), "127.0.0.1:7080", func(address string) { told <- address })
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	t.Cleanup(func() { _ = s.desk.ledger.Close() })
 	return s, told
 }

@@ -13,6 +13,7 @@ import (
 	"statnet/internal/cli"
 	"statnet/roles/querier"
 	"statnet/test/courses"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -74,9 +75,7 @@ func TestListedAnswers(t *testing.T) {
 	s, _ := pagesOf(t, "dr-a")
 	k := querier.StoredQuery{ID: record.Hash{1}, Record: &record.Query{Cohort: "all"}}
 	file := filepath.Join(filepath.Dir(s.desk.querier.ReceiptOf(k.ID)), "answer.json")
-	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, os.MkdirAll(filepath.Dir(file), 0o700))
 	if s.desk.cachedSummary(k) != nil {
 		t.Error("an answer that nobody has read")
 	}

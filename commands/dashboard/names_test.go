@@ -12,6 +12,8 @@ import (
 
 	"golang.org/x/text/encoding/charmap"
 	"pgregory.net/rapid"
+
+	"statnet/test/must"
 )
 
 // inUTF16 is how Excel saves "Unicode text".
@@ -26,9 +28,7 @@ func inUTF16(text string) string {
 // TestNames are read as spreadsheets save them, or refused by what is wrong.
 func TestNames(t *testing.T) {
 	latin, err := charmap.Windows1252.NewEncoder().String("patient;name;born\r\np-0002;Müller–Großmann, Zoë;12.03.1950\r\n")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	want := person{Name: "Müller–Großmann, Zoë", Born: "12.03.1950"}
 	for name, tt := range map[string]struct {
 		text  string
@@ -64,9 +64,7 @@ func TestNames(t *testing.T) {
 		t.Errorf("without a file: %v, %v", n, err)
 	}
 	folder := filepath.Join(t.TempDir(), namesFile)
-	if err := os.Mkdir(folder, 0o700); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, os.Mkdir(folder, 0o700))
 	if n, err := readNames(folder); len(n) != 0 || err == nil {
 		t.Errorf("a folder of that name: %v, %v", n, err)
 	}

@@ -21,6 +21,7 @@ import (
 	"statnet/internal/report"
 	"statnet/roles/querier"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -76,9 +77,8 @@ func followLedger(t *testing.T, s *server, l *fsmtest.Ledger) {
 	t.Helper()
 	v := planningVerifiers{l.Serve(), l}
 	follower, err := chain.NewFollower(chain.FollowerConfig{Genesis: l.Leaves[0], Cluster: l.Cluster, Sources: []chain.Source{v}, Log: s.log})
-	if err = errors.Join(err, s.desk.ledger.Close()); err != nil {
-		t.Fatal(err)
-	}
+	err = errors.Join(err, s.desk.ledger.Close())
+	must.OK(t, err)
 	s.desk.node.Cluster, s.desk.ledger, s.desk.querier.Verifiers = l.Cluster, follower, v
 	testkit.Go(t, follower.Run)
 	synctest.Wait()

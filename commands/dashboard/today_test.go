@@ -16,6 +16,7 @@ import (
 	"statnet/stat"
 	"statnet/test/courses"
 	"statnet/test/days"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -32,9 +33,7 @@ func keepDay(t *testing.T, s *server, to time.Time, ward func(time.Time) []stat.
 	t.Helper()
 	to = to.Truncate(5 * time.Minute)
 	id, err := courses.Keep(s.desk.querier.Dir, to, to, ward(to))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return id
 }
 

@@ -25,6 +25,7 @@ import (
 	"statnet/internal/host"
 	"statnet/internal/provision"
 	"statnet/roles/gateway/intake/bluetooth"
+	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/test/wardtest"
 )
@@ -36,9 +37,7 @@ func machine(t *testing.T, files ...string) string {
 	for _, f := range files {
 		name, text, _ := strings.Cut(f, "=")
 		folder, file := filepath.Split(name)
-		if err := os.MkdirAll(filepath.Join(root, folder), 0o700); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, os.MkdirAll(filepath.Join(root, folder), 0o700))
 		if file != "" {
 			testkit.Write(t, filepath.Join(root, name), text)
 		}
@@ -94,9 +93,7 @@ func TestProfilesOfPatches(t *testing.T) {
 // node is a failure, and that a tolerable one is a warning.
 func TestReachable(t *testing.T) {
 	cluster, err := config.ReadCluster("../../deploy/cluster.yaml") // 3 of 4 verifiers are a quorum
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	for _, tt := range []struct {
 		path               string
 		away               string // ids
@@ -272,9 +269,7 @@ func TestKeys(t *testing.T) {
 	if got := d.checkKeys(); got.Level != OK {
 		t.Errorf("%+v, want OK", got)
 	}
-	if err := os.Chmod(file, 0o644); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, os.Chmod(file, 0o644))
 	if got := d.checkKeys(); got.Level != Fail || !strings.Contains(got.Found, "0644") {
 		t.Errorf("%+v, want FAIL for a key that others can read", got)
 	}
@@ -336,14 +331,10 @@ func TestCertificate(t *testing.T) {
 func certificate(t *testing.T, from, to time.Time) []byte {
 	t.Helper()
 	public, secret, err := ed25519.GenerateKey(rand.Reader)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	form := &x509.Certificate{SerialNumber: big.NewInt(1), NotBefore: from, NotAfter: to}
 	der, err := x509.CreateCertificate(rand.Reader, form, form, public, secret)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})
 }
 
@@ -358,9 +349,7 @@ func TestPatchesOfARunningGateway(t *testing.T) {
 	r := bluetooth.Report{At: now.Add(-time.Minute), Patches: []bluetooth.PatchReport{
 		{ID: "a", Up: true, State: "connected"}, {ID: "b", State: "down: disconnected"}, {ID: "c", Unusable: true, State: "down: MTU too small"},
 	}}
-	if err := r.Write(d.Node.DataDir); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, r.Write(d.Node.DataDir))
 	got := d.checkPatches()
 	for i, want := range []Level{OK, Warn, Fail} {
 		if len(got) != 3 || got[i].Level != want || !strings.HasPrefix(got[i].Found, r.Patches[i].State) || (want == OK) != (got[i].Next == "") {

@@ -13,6 +13,7 @@ import (
 	"statnet/ecg/ble/bluez"
 	"statnet/internal/node/nodeconfig"
 	"statnet/roles/gateway/intake/bluetooth"
+	"statnet/test/must"
 )
 
 // fakeAdapter is bluetoothd with at most one bond.
@@ -107,9 +108,7 @@ func reporting(t *testing.T, age time.Duration, p bluetooth.PatchReport, files .
 	t.Helper()
 	now := time.Date(2026, 12, 1, 12, 0, 0, 0, time.UTC)
 	d := &Doctor{Node: &config.Node{DataDir: t.TempDir()}, root: machine(t, files...), now: func() time.Time { return now }}
-	if err := (bluetooth.Report{At: now.Add(-age), Patches: []bluetooth.PatchReport{p}}).Write(d.Node.DataDir); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, (bluetooth.Report{At: now.Add(-age), Patches: []bluetooth.PatchReport{p}}).Write(d.Node.DataDir))
 	return d
 }
 

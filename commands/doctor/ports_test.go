@@ -9,6 +9,7 @@ import (
 
 	"statnet/config"
 	"statnet/internal/provision"
+	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/test/wardtest"
 	"statnet/wire"
@@ -52,9 +53,7 @@ func TestFilesThatCannotBeRead(t *testing.T) {
 	if got := d.checkKeys(); got.Level != Fail || !strings.Contains(got.Found, "cannot read it") || !strings.Contains(got.Next, "chown -R statnet: "+dir) {
 		t.Errorf("%+v, want a failure", got)
 	}
-	if err := os.Remove(d.Node.Patches[0].Source.File); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, os.Remove(d.Node.Patches[0].Source.File))
 	if got := d.checkFiles(); got.Level != Fail || !strings.Contains(got.Found, "ecg.csv") {
 		t.Errorf("%+v, want a failure that names the file", got)
 	}

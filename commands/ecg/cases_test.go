@@ -13,6 +13,7 @@ import (
 
 	"statnet/internal/cli"
 	"statnet/test/ecgtest"
+	"statnet/test/must"
 )
 
 // sharedCase is the right outcome of `ecg hrv` for a file that was once misread or refused.
@@ -67,9 +68,7 @@ var sharedCases = []sharedCase{
 func TestSharedCases(t *testing.T) {
 	dir := ecgtest.File(t, "..", "cases", "files")
 	berlin, err := time.LoadLocation("Europe/Berlin")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	defer func(local *time.Location) { time.Local = local }(time.Local)
 	time.Local = berlin // one file spans the end of its summer time
 	for _, want := range sharedCases {
@@ -94,9 +93,7 @@ func TestSharedCases(t *testing.T) {
 func (want sharedCase) checkFigures(t *testing.T, out string) {
 	t.Helper()
 	var got hrvResult
-	if err := json.Unmarshal([]byte(out), &got); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, json.Unmarshal([]byte(out), &got))
 	n, tolerance := int(got.Raw.N), 0.5
 	counted := got.From == "list" && n == want.intervals
 	if want.beats > 0 {

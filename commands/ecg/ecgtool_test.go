@@ -22,6 +22,7 @@ import (
 	"statnet/internal/cli"
 	"statnet/stat"
 	"statnet/test/ecgtest"
+	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/test/wardtest"
 )
@@ -57,9 +58,7 @@ func mustRun(t *testing.T, args ...string) string {
 func TestPrintedBeatsGiveTheGatewaysSums(t *testing.T) {
 	path := filepath.Join(ecgtest.Dir(t), "mitdb", "119")
 	rows, err := csv.NewReader(strings.NewReader(mustRun(t, "detect", path, "--output", "csv"))).ReadAll()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	if got := strings.Join(rows[0], ","); got != "sample,time_s,rr_ms,flags" {
 		t.Fatalf("header = %q", got)
 	}
@@ -76,9 +75,7 @@ func TestPrintedBeatsGiveTheGatewaysSums(t *testing.T) {
 		}
 	}
 	rec, err := wfdb.Open(path)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	prev = 0
 	err = rec.Beats(0, 1_800_000_000_000_000, ecg.DefaultTuning(), ecg.Sink{Beat: func(_ ecg.Peak, b ecg.Beat) error {
 		prev = add(&want, b.Flags, b.RR, prev)
@@ -109,9 +106,7 @@ func TestDetectFormats(t *testing.T) {
 		t.Errorf("table = %q", table)
 	}
 	var value []recordValue
-	if err := json.Unmarshal([]byte(mustRun(t, "detect", base, "--output", "json")), &value); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, json.Unmarshal([]byte(mustRun(t, "detect", base, "--output", "json")), &value))
 	c := value[0].Counts
 	if c.Detected != c.Accepted+c.Rejected+c.First || c.First != 2 || value[0].Beats[0].RR != nil {
 		t.Errorf("counts = %+v, want two first beats without an interval", c)
@@ -125,9 +120,7 @@ func TestDetectFormats(t *testing.T) {
 		t.Errorf("%d annotations, %v, want %d", len(ann), err, c.Detected)
 	}
 	truth, err := wfdb.ReadAnnotations(base + ".atr")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	for _, a := range ann {
 		if !slices.ContainsFunc(truth, func(b wfdb.Annotation) bool { return a.Sample-b.Sample <= 2 && b.Sample-a.Sample <= 2 }) {
 			t.Errorf("beat at %d is not in the truth", a.Sample)
@@ -174,14 +167,10 @@ type reference map[string]json.Number
 func TestHRVEqualsReference(t *testing.T) {
 	dir := ecgtest.Dir(t)
 	var rows map[string]map[string]json.RawMessage
-	if err := json.Unmarshal(testkit.Read(t, dir, "hrv_reference.json"), &rows); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, json.Unmarshal(testkit.Read(t, dir, "hrv_reference.json"), &rows))
 	for _, name := range ecgtest.Names {
 		var nn, all reference
-		if err := errors.Join(json.Unmarshal(rows[name]["nn"], &nn), json.Unmarshal(rows[name]["all"], &all)); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, errors.Join(json.Unmarshal(rows[name]["nn"], &nn), json.Unmarshal(rows[name]["all"], &all)))
 		nn["mean_hr_bpm"] = all["mean_hr_bpm"] // whatever else is of a selection
 		for beats, want := range map[string]reference{"nn": nn, "all": all} {
 			compare(t, name+" "+beats, want, hrvOf(t, filepath.Join(dir, "mitdb", name), "--from", "atr", "--beats", beats))
@@ -192,9 +181,7 @@ func TestHRVEqualsReference(t *testing.T) {
 func hrvOf(t *testing.T, args ...string) hrvResult {
 	t.Helper()
 	var r hrvResult
-	if err := json.Unmarshal([]byte(mustRun(t, append([]string{"hrv", "--output", "json"}, args...)...)), &r); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, json.Unmarshal([]byte(mustRun(t, append([]string{"hrv", "--output", "json"}, args...)...)), &r))
 	return r
 }
 
@@ -239,12 +226,11 @@ func TestCleanedAndScreenedVectors(t *testing.T) {
 		}
 		var totals stat.Totals
 		prev := int32(0)
-		if _, err := (&hrvOptions{annotator: "atr"}).readAnnotatedBeats(filepath.Join(dir, tt.name), func(b detectedBeat) error {
+		_, err := (&hrvOptions{annotator: "atr"}).readAnnotatedBeats(filepath.Join(dir, tt.name), func(b detectedBeat) error {
 			prev = add(&totals, b.Flags, b.RR, prev)
 			return nil
-		}); err != nil {
-			t.Fatal(err)
-		}
+		})
+		must.OK(t, err)
 		if totals.H1 != tt.h1 || totals.D2 != tt.sums.D2 || totals.REJ != uint64(tt.rejected) {
 			t.Errorf("%s: stat has H1 %d, D2 %d, REJ %d, want %d, %d, %d", tt.name, totals.H1, totals.D2, totals.REJ, tt.h1, tt.sums.D2, tt.rejected)
 		}

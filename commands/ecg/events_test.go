@@ -15,6 +15,7 @@ import (
 	"statnet/ecg/score"
 	"statnet/ecg/wfdb"
 	"statnet/test/ecgtest"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -30,9 +31,7 @@ type printedEvents struct {
 
 func eventsOf(t *testing.T, args ...string) (p printedEvents) {
 	t.Helper()
-	if err := json.Unmarshal([]byte(mustRun(t, append([]string{"events", "--output", "json"}, args...)...)), &p); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, json.Unmarshal([]byte(mustRun(t, append([]string{"events", "--output", "json"}, args...)...)), &p))
 	return p
 }
 
@@ -107,13 +106,9 @@ func TestFrequentEctopyIsNotTakenForNoise(t *testing.T) {
 func cutCase(t *testing.T, name string, seconds int, start string) string {
 	t.Helper()
 	data, err := os.ReadFile(ecgtest.Case(t, name) + ".dat")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	h, err := wfdb.ReadHeader(ecgtest.Case(t, name) + ".hea")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	dir := t.TempDir()
 	testkit.Write(t, filepath.Join(dir, "cut.dat"), data[:2*360*seconds])
 	return testkit.Write(t, filepath.Join(dir, "cut.hea"), fmt.Sprintf("cut 1 360 %d %s\ncut.dat 16 %g/mV\n", 360*seconds, start, h.Signals[0].Gain))

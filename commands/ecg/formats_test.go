@@ -15,15 +15,14 @@ import (
 	"statnet/ecg/screen"
 	"statnet/ecg/wfdb"
 	"statnet/internal/cli"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
 func recordOf(t *testing.T, h wfdb.Header, counts []int32) *wfdb.Record {
 	t.Helper()
 	r, err := wfdb.NewRecord(h, [][]int32{counts})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return r
 }
 
@@ -50,9 +49,7 @@ func figuresOf(t *testing.T, choice string, beats []detectedBeat) *hrvAccumulato
 	for i := 0; err == nil && i < len(beats); i++ {
 		err = f.put(beats[i])
 	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return f
 }
 
@@ -197,9 +194,7 @@ func TestStripShowsMillivolts(t *testing.T) {
 		h := wfdb.OneSignal("x", 250_000, gain, "ECG")
 		h.Signals[0].Units = unit
 		p, err := stripPlot(&detection{record: recordOf(t, h, counts)})
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		const pad = 1.494 / 15
 		if p.X.High != stripSeconds || p.Title != "x: first 10 s and the beats found" || p.Y.Low != -pad || p.Y.High != 1.494+pad {
 			t.Errorf("%s: %q to %v s, %v to %v mV, want 10 s, %v to %v", unit, p.Title, p.X.High, p.Y.Low, p.Y.High, -pad, 1.494+pad)
@@ -216,9 +211,7 @@ func TestFilesThatCannotBeUsed(t *testing.T) {
 		testkit.Write(t, name, text)
 	}
 	under, taken := filepath.Join(file, "x"), filepath.Join(dir, "taken")
-	if err := os.MkdirAll(filepath.Join(taken, "s.txt"), 0o700); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, os.MkdirAll(filepath.Join(taken, "s.txt"), 0o700))
 	for _, tt := range []struct {
 		args string
 		code cli.Code

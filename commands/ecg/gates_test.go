@@ -10,6 +10,7 @@ import (
 	"statnet/ecg/file"
 	"statnet/ecg/score"
 	"statnet/test/ecgtest"
+	"statnet/test/must"
 )
 
 // eventGates are the least that the analysis must reach on the development set. The tables of
@@ -45,14 +46,11 @@ func wrong(f score.Figure) float64   { return f.Of - f.Count }
 func scoreEvents(t *testing.T, path string, hz int) score.Counts {
 	t.Helper()
 	r, labels, err := score.OpenLabelled(path, hz)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	a := newAnalysis()
 	a.keepBeats = true
-	if _, err := detect(&file.Recording{ECG: r}, ecg.DefaultTuning(), func(detectedBeat) error { return nil }, a); err != nil {
-		t.Fatal(err)
-	}
+	_, err = detect(&file.Recording{ECG: r}, ecg.DefaultTuning(), func(detectedBeat) error { return nil }, a)
+	must.OK(t, err)
 	var f score.Findings
 	for _, e := range a.finish().Events {
 		f.Events = append(f.Events, event.Event{Kind: e.Kind, From: e.From.UnixMicro(), To: e.To.UnixMicro(), Rate: e.HeartRate})
@@ -66,9 +64,7 @@ func TestEventGates(t *testing.T) {
 		t.Skip("too slow on 32 bit; TestEventsOfKnownCases runs there")
 	}
 	paths, err := score.DevelopmentSet(filepath.Dir(ecgtest.File(t, "events")))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	for name, hz := range map[string]int{"own rate": 0, "130 Hz": 130} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

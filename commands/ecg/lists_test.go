@@ -16,6 +16,7 @@ import (
 	"statnet/ecg/file"
 	"statnet/ecg/wfdb"
 	"statnet/internal/cli"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -23,9 +24,7 @@ import (
 func TestListOfIntervals(t *testing.T) {
 	file := written(t, "rr.txt", "0.800\n0.850\n0.900\n0.850\n")
 	out, notes, err := execute("hrv", file, "--output", "json")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	var got hrvResult
 	if err := json.Unmarshal([]byte(out), &got); err != nil || got.From != "list" || got.Sums.N != 4 || got.Sums.S1 != 3400 || got.Sums.M != 3 {
 		t.Errorf("hrv = %s, %v", out, err)
@@ -83,9 +82,7 @@ func TestLabels(t *testing.T) {
 		b, bad := wfdb.AppendAnnotations(nil, ann)
 		err = errors.Join(err, bad, os.WriteFile(base+name, b, 0o600))
 	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	if got := hrvOf(t, base, "--from", "atr", "--annotator", "qrs").Sums; got.N != 2 || got.S1 != 1650 {
 		t.Errorf("labels of r.qrs: %+v, want intervals of 800 and 850 ms", got)
 	}
@@ -173,9 +170,7 @@ func TestPlotsOfNearlyNothing(t *testing.T) {
 	for name, counts := range map[string][]int32{"nothing": {}, "one sample": {7}, "a flat line": make([]int32, 2000), "only missing samples": hole} {
 		rec := recordOf(t, wfdb.OneSignal("x", 250_000, 800, "ECG"), counts)
 		d, err := detect(&file.Recording{ECG: rec}, ecg.DefaultTuning(), nil, nil)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		path := filepath.Join(t.TempDir(), "x.svg")
 		if err := plotDetection(path, d); err != nil {
 			t.Errorf("%s: %v", name, err)

@@ -19,6 +19,7 @@ import (
 	"statnet/internal/cli"
 	"statnet/internal/node"
 	"statnet/internal/provision"
+	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/test/wardtest"
 	"statnet/wire"
@@ -42,9 +43,7 @@ func TestTokenToNode(t *testing.T) {
 	}
 	dir := filepath.Join(t.TempDir(), "gw-9")
 	out, _, err := statnet(t, token, "enroll", "-", "--dir", dir)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	for _, want := range []string{"gateway/gw-9", "\n  sudo statnet roster approve gw-9 --fingerprint " + o.waits(t)[0].Fingerprint() + " --yes\n", "\nthen list its patients"} {
 		if !strings.Contains(out, want) {
 			t.Errorf("enroll lacks %q:\n%s", want, out)
@@ -54,9 +53,7 @@ func TestTokenToNode(t *testing.T) {
 	// Again, for a node that is listed, from another machine's point of view.
 	out, _, err = statnet(t, "", "token", "create", "--id", "gw-1", "--output", "json", "--config", operator)
 	var got struct{ Schema, Token, Node, Issuer string }
-	if err := errors.Join(err, json.Unmarshal([]byte(out), &got)); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, errors.Join(err, json.Unmarshal([]byte(out), &got)))
 	if got.Schema != "statnet.token.v1" || got.Node != "gateway/gw-1" || got.Issuer != o.node.Config.Issuer.EnrolListen {
 		t.Errorf("token = %+v", got)
 	}
@@ -71,9 +68,7 @@ func TestTokenToNode(t *testing.T) {
 
 func TestTokensThatAreNotMade(t *testing.T) {
 	o := startOffice(t)
-	if err := os.Remove(filepath.Join(o.node.Config.Issuer.Dir, "querier.key")); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, os.Remove(filepath.Join(o.node.Config.Issuer.Dir, "querier.key")))
 	for _, tt := range []struct {
 		role, id string
 		life     time.Duration
@@ -204,9 +199,7 @@ func TestCloseReleasesTheLedger(t *testing.T) {
 	for range 2 {
 		nodes, public := testkit.Listen(t), testkit.Listen(t)
 		i, err := OpenIssuer(n, nodes, public)
-		if err := errors.Join(err, nodes.Close(), public.Close()); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, errors.Join(err, nodes.Close(), public.Close()))
 		if err := i.Close(); err != nil {
 			t.Errorf("Close = %v", err)
 		}
@@ -254,9 +247,7 @@ func TestAnswersThatDoNotFit(t *testing.T) {
 	root := testkit.Read(t, o.node.Config.Keys.Root)
 	l := &liar{Issuer: o.Issuer}
 	server, err := wire.NewEnrolServer(o.node.Credentials, root, o.node.Log, l)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	lis := testkit.Listen(t)
 	wardtest.Serve(t, server, lis)
 	o.node.Config.Issuer.EnrolListen = lis.Addr().String()
@@ -305,9 +296,7 @@ func TestDirectoryOfANewNode(t *testing.T) {
 func TestATokenThatCannotBeSpent(t *testing.T) {
 	o := startOffice(t)
 	tok := o.token(t, "gateway/gw-9")
-	if err := os.MkdirAll(filepath.Join(string(tokensOf(o.node)), tok.Lookup()+usedSuffix), 0o700); err != nil { // in its way
-		t.Fatal(err)
-	}
+	must.OK(t, os.MkdirAll(filepath.Join(string(tokensOf(o.node)), tok.Lookup()+usedSuffix), 0o700)) // in its way
 	if err := o.ask(tok, nil); wire.Code(err) != wire.CodeNotAllowed {
 		t.Errorf("Enrol = %v, want %s", err, wire.CodeNotAllowed)
 	}

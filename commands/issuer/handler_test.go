@@ -19,6 +19,7 @@ import (
 	"statnet/internal/cli"
 	"statnet/internal/node"
 	"statnet/internal/provision"
+	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/test/wardtest"
 	"statnet/wire"
@@ -45,9 +46,8 @@ func startOffice(t *testing.T) *office {
 		all["operator/op-1"].Issuer.EnrolListen = public.Addr().String()
 	}}).Written}
 	var err error
-	if o.Issuer, err = OpenIssuer(wardtest.OpenWith(t, o.Written, "op-1", o.log.Logger()), nodes, public); err != nil {
-		t.Fatal(err)
-	}
+	o.Issuer, err = OpenIssuer(wardtest.OpenWith(t, o.Written, "op-1", o.log.Logger()), nodes, public)
+	must.OK(t, err)
 	o.now = func() time.Time { return time.Now().Add(time.Duration(o.ahead.Load())) }
 	t.Cleanup(func() { _ = o.Close() })
 	testkit.Run(t, o.Run)
@@ -63,9 +63,7 @@ func (o *office) token(t *testing.T, path string) *pki.Token {
 func (o *office) invite(t *testing.T, j wire.JoinRequest) *pki.Token {
 	t.Helper()
 	tok, err := newToken(o.node, j, time.Hour)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return tok
 }
 
@@ -81,18 +79,14 @@ var gw9 = pki.Identity{Cluster: provision.DefaultName, Role: pki.RoleGateway, ID
 func unknown(t *testing.T, id pki.Identity, address string, root [32]byte) *pki.Token {
 	t.Helper()
 	tok, err := pki.NewToken(id, address, root, time.Now().Add(time.Hour))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return tok
 }
 
 // keep stores a token in a folder.
 func keep(t *testing.T, in Tokens, tok *pki.Token) *pki.Token {
 	t.Helper()
-	if err := in.add(tok, time.Now()); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, in.add(tok, time.Now()))
 	return tok
 }
 
@@ -111,9 +105,7 @@ func TestEnroll(t *testing.T) {
 	o := startOffice(t)
 	tok := o.token(t, "gateway/gw-9")
 	out, err := enrol(t, Request{Token: tok})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	if want := "statnet roster propose --add gateway/gw-9=" + out.RecordKey + " --reason 'new gateway' --out gw-9.json"; out.Propose != want {
 		t.Errorf("propose = %q, want %q", out.Propose, want)
 	}
@@ -121,9 +113,7 @@ func TestEnroll(t *testing.T) {
 		t.Errorf("certificate ends %v, want in 30 days", out.Expires)
 	}
 	cfg, err := config.ReadNode(out.Config)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	if cfg.Renew != (config.Renew{Issuer: "op-1", Address: o.node.Config.Issuer.Listen}) {
 		t.Errorf("renew = %+v", cfg.Renew)
 	}
@@ -132,15 +122,11 @@ func TestEnroll(t *testing.T) {
 	}
 	// The node has a certificate but is not in the roster yet.
 	creds, err := pki.LoadCredentials(cfg.Keys.Certificate, cfg.Keys.TLSKeyFile, cfg.Keys.Root)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	d := wire.NewDialer(wire.DialerConfig{Credentials: creds, Addresses: map[string]string{"operator/op-1": cfg.Renew.Address}})
 	defer d.Close()
 	request, err := pki.Request(creds.Identity, creds.Key())
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	if _, err := d.Issuer("op-1").Renew(t.Context(), request); err == nil {
 		t.Error("a new node that no ROSTER names renews")
 	}
@@ -160,9 +146,7 @@ func TestEnroll(t *testing.T) {
 func TestEnrollVerifierAndQuerier(t *testing.T) {
 	o := startOffice(t)
 	out, err := enrol(t, Request{Token: o.token(t, "verifier/v9"), Listen: "127.0.0.1:7109", RaftListen: "127.0.0.1:7209"})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	if !strings.Contains(out.Propose, "--add-verifier id=v9,address=127.0.0.1:7109,raft=127.0.0.1:7209,record_key="+out.RecordKey+",cosign_key=") {
 		t.Errorf("propose = %q", out.Propose)
 	}
@@ -180,9 +164,7 @@ func TestEnrollVerifierAndQuerier(t *testing.T) {
 func TestTokensThatOpenNothing(t *testing.T) {
 	o := startOffice(t)
 	root, err := o.node.Credentials.RootDigest()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	address := o.node.Config.Issuer.EnrolListen
 	known := func(id pki.Identity, address string, root [32]byte) *pki.Token {
 		return keep(t, tokensOf(o.node), unknown(t, id, address, root))
@@ -277,13 +259,9 @@ func TestHandlerRefuses(t *testing.T) {
 		t.Errorf("the good request again: %v, want %s", err, wire.CodeNotAllowed)
 	}
 	// Roles whose key is kept elsewhere.
-	if err := os.Remove(filepath.Join(o.node.Config.Issuer.Dir, "querier.key")); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, os.Remove(filepath.Join(o.node.Config.Issuer.Dir, "querier.key")))
 	tq := keep(t, tokensOf(o.node), unknown(t, pki.Identity{Cluster: o.Cluster.Name, Role: pki.RoleQuerier, ID: "dr-b"}, "127.0.0.1:1", [32]byte{}))
-	if err := o.loadIssuers(); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, o.loadIssuers())
 	if err := o.ask(tq, nil); err == nil || !strings.Contains(err.Error(), "signs for gateway, server, verifier, operator, not for a querier") {
 		t.Errorf("a role that is not issued here: %v", err)
 	}
@@ -314,9 +292,7 @@ func TestTokensAreForgotten(t *testing.T) {
 	dir, now := filepath.Join(t.TempDir(), "tokens"), time.Now()
 	tokens := Tokens(dir)
 	used, open := keep(t, tokens, unknown(t, gw9, "127.0.0.1:1", [32]byte{})), keep(t, tokens, unknown(t, gw9, "127.0.0.1:1", [32]byte{}))
-	if err := tokens.spend(used.Lookup()); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, tokens.spend(used.Lookup()))
 	if err := tokens.add(open, now); err == nil {
 		t.Error("one token is kept twice")
 	}
@@ -342,15 +318,11 @@ func TestRenew(t *testing.T) {
 	gw.Dialer.SetAddress("operator/op-1", gw.Config.Renew.Address)
 	renew := func(id pki.Identity) ([]byte, error) {
 		request, err := pki.Request(id, gw.Credentials.Key())
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		return gw.Dialer.Issuer("op-1").Renew(t.Context(), request)
 	}
 	chain, err := renew(gw.Credentials.Identity)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	if err := gw.Credentials.Replace(chain); err != nil {
 		t.Error(err)
 	}
@@ -373,9 +345,7 @@ func TestEnrollAgain(t *testing.T) {
 	cfg := o.gateway(t)
 	before := testkit.Read(t, cfg.Keys.Certificate)
 	out, err := Again(t.Context(), o.token(t, "gateway/gw-1"), cfg)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	after, err := os.ReadFile(cfg.Keys.Certificate)
 	if err != nil || !bytes.Equal(before, after) || out.Propose != "" {
 		t.Errorf("the given certificate changed, or %v, or a proposal is wanted: %q", err, out.Propose)

@@ -11,6 +11,7 @@ import (
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/internal/host"
+	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/wire"
 )
@@ -20,9 +21,7 @@ func (o *office) waits(t *testing.T) []wire.JoinRequest {
 	t.Helper()
 	o.node.Dialer.SetAddress("operator/op-1", o.node.Config.Renew.Address)
 	list, err := o.node.Dialer.Issuer("op-1").Waiting(t.Context())
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return list
 }
 
@@ -31,13 +30,9 @@ func (o *office) waits(t *testing.T) []wire.JoinRequest {
 func TestATokenReachesTheIssuer(t *testing.T) {
 	o := startOffice(t)
 	elsewhere := testkit.Copy(t, filepath.Join(o.Dir, "op-1"))
-	if err := os.RemoveAll(filepath.Join(elsewhere, "data")); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, os.RemoveAll(filepath.Join(elsewhere, "data")))
 	for _, name := range []string{"node.key", "record.key"} {
-		if err := os.Chmod(filepath.Join(elsewhere, name), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, os.Chmod(filepath.Join(elsewhere, name), 0o600))
 	}
 	token, said, err := statnet(t, "", "token", "create", "--id", "gw-9", "--patients", "p-0012,p-0011", "--config", filepath.Join(elsewhere, "node.yaml"))
 	if err != nil || strings.Contains(said, "no issuer answers") {
@@ -147,12 +142,9 @@ func TestAgainKeepsTheOwner(t *testing.T) {
 	}
 	o := startOffice(t)
 	cfg := o.gateway(t)
-	if err := errors.Join(os.MkdirAll(cfg.DataDir, 0o700), os.Chown(cfg.DataDir, 4711, 4711)); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := Again(t.Context(), o.token(t, "gateway/gw-1"), cfg); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, errors.Join(os.MkdirAll(cfg.DataDir, 0o700), os.Chown(cfg.DataDir, 4711, 4711)))
+	_, err := Again(t.Context(), o.token(t, "gateway/gw-1"), cfg)
+	must.OK(t, err)
 	folder, errFolder := os.Stat(cfg.DataDir)
 	made, errMade := os.Stat(filepath.Join(cfg.DataDir, "node.pem"))
 	if err := errors.Join(errFolder, errMade); err != nil || host.Owner(made) != host.Owner(folder) {

@@ -23,6 +23,7 @@ import (
 	"statnet/internal/cli"
 	"statnet/internal/provision"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 	"statnet/test/released"
 	"statnet/test/testkit"
 	"statnet/test/wardtest"
@@ -180,28 +181,20 @@ func TestProofOfOneRecord(t *testing.T) {
 	var hashes []merkle.Hash
 	for _, l := range lines[2:] {
 		h, err := tlog.ParseHash(l)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		hashes = append(hashes, h)
 	}
 	text, vkey, _ := strings.Cut(string(testkit.Read(t, file+".policy")), "log ")
 	log, err := sumdb.NewVerifier(strings.TrimSpace(vkey))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	n, err := sumdb.Open([]byte(checkpoint), sumdb.VerifierList(log))
 	if err != nil || len(n.Sigs) != 1 || !strings.HasPrefix(n.Text, log.Name()+"\n") {
 		t.Fatalf("checkpoint %+v, %v; want it signed under the name of its origin", n, err)
 	}
 	policy, err := note.ParsePolicy([]byte(text))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	signed, err := policy.Verify([]byte(checkpoint[:strings.LastIndex(checkpoint, "— ")]))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	leaf := testkit.Read(t, file+".record")
 	if err := merkle.VerifyInclusion(3, signed.Size, signed.Root, merkle.LeafHash(leaf), hashes); err != nil || lines[1] != "index 3" || !bytes.Equal(leaf, v.l.Leaves[3]) {
 		t.Errorf("proof of record %s: %v, want one of record 3", lines[1], err)
@@ -240,9 +233,7 @@ func TestExportAfterAChangeOfVerifiers(t *testing.T) {
 	}
 	text := testkit.Read(t, file+".policy")
 	now, err := note.ParsePolicy(text)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	if _, err := now.Verify(v.Note(nil)); err != nil {
 		t.Errorf("the policy beside the proof does not fit its checkpoint: %v", err)
 	}
@@ -250,10 +241,9 @@ func TestExportAfterAChangeOfVerifiers(t *testing.T) {
 	first := wardtest.Open(t, w, "reader").Policy
 	var b bytes.Buffer
 	old := signedBy("verifier/v1", v.l.State.Origin(), 5, v.l.Tree.Root())
-	if _, err := writeExport(&b, exportSource{cluster: w.Cluster.Raw, policy: first, signed: note.Signed{Checkpoint: note.Checkpoint{Size: 5}, Note: old},
-		leaf: func(i uint64) ([]byte, error) { return v.l.Leaves[i], nil }}); err != nil {
-		t.Fatal(err)
-	}
+	_, err = writeExport(&b, exportSource{cluster: w.Cluster.Raw, policy: first, signed: note.Signed{Checkpoint: note.Checkpoint{Size: 5}, Note: old},
+		leaf: func(i uint64) ([]byte, error) { return v.l.Leaves[i], nil }})
+	must.OK(t, err)
 	if _, err := verifyExport(&b, first); err == nil || !strings.Contains(err.Error(), "not enough cosignatures") {
 		t.Errorf("signed with the key that was replaced: %v", err)
 	}
@@ -304,9 +294,7 @@ func twoRoots(origin, otherBy string) *record.Evidence {
 func evidenceFile(t *testing.T, origin string, e *record.Evidence) string {
 	t.Helper()
 	path, err := chain.WriteEvidence(t.TempDir(), origin, e)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return path
 }
 
@@ -356,9 +344,7 @@ func TestFileEvidence(t *testing.T) {
 func TestCheckpointsOnTheWayAreCompared(t *testing.T) {
 	v, w := ward(t, fourRecords)
 	two, err := merkle.Root(2, &v.l.Tree)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	behind := VerifierCheckpoint{"verifier/v2", note.Signed{Checkpoint: note.Checkpoint{Size: 2, Root: two}}}
 	other := behind
 	other.Note.Root[0] ^= 1

@@ -16,6 +16,7 @@ import (
 	"statnet/chain/note"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 // exported is an export of a small ledger with a query, and its policy. Of the
@@ -34,9 +35,7 @@ func exported(t testing.TB, blobs ...string) ([]byte, note.Policy) {
 	l.Run(l.QueryRecord())
 	p, size := fsm.PolicyAt(l.State.Origin(), l.State.Rosters(), 0), l.State.Size()
 	signed, err := p.Verify(l.Note(size, l.Verifiers...))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	var b bytes.Buffer
 	out, err := writeExport(&b, exportSource{cluster: l.Cluster.Raw, policy: p, signed: signed,
 		leaf: func(i uint64) ([]byte, error) { return l.Leaves[i], nil },
@@ -75,9 +74,8 @@ func TestExportHoldsAThousandRecordsAMember(t *testing.T) {
 	for size, want := range map[uint64]int{1000: 1, 1001: 2} {
 		var b bytes.Buffer
 		s := exportSource{signed: note.Signed{Checkpoint: note.Checkpoint{Size: size}}, leaf: func(uint64) ([]byte, error) { return []byte("leaf"), nil }}
-		if _, err := writeExport(&b, s); err != nil {
-			t.Fatal(err)
-		}
+		_, err := writeExport(&b, s)
+		must.OK(t, err)
 		got := 0
 		tr := tar.NewReader(&b)
 		for h, err := tr.Next(); err == nil; h, err = tr.Next() {
@@ -105,9 +103,8 @@ func (f *full) Write(p []byte) (int, error) {
 func TestExportToAFullDisk(t *testing.T) {
 	s := exportSource{cluster: make([]byte, 600), signed: note.Signed{Checkpoint: note.Checkpoint{Size: 1}}, leaf: func(uint64) ([]byte, error) { return make([]byte, 600), nil }}
 	var whole bytes.Buffer
-	if _, err := writeExport(&whole, s); err != nil {
-		t.Fatal(err)
-	}
+	_, err := writeExport(&whole, s)
+	must.OK(t, err)
 	for room := 0; room < whole.Len(); room += 128 {
 		disk := full(room)
 		if _, err := writeExport(&disk, s); !errors.Is(err, syscall.ENOSPC) {
@@ -144,22 +141,16 @@ func TestExportMutations(t *testing.T) {
 	tr := tar.NewReader(bytes.NewReader(data))
 	for h, err := tr.Next(); err == nil; h, err = tr.Next() {
 		b, err := io.ReadAll(tr)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		ms = append(ms, member{h.Name, b})
 	}
 	build := func(ms []member) []byte {
 		var b bytes.Buffer
 		tw := tar.NewWriter(&b)
 		for _, m := range ms {
-			if err := writeMember(tw, m.name, m.data); err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, writeMember(tw, m.name, m.data))
 		}
-		if err := tw.Close(); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, tw.Close())
 		return b.Bytes()
 	}
 	if !bytes.Equal(build(ms), data) {

@@ -10,6 +10,7 @@ import (
 
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 // TestLogSaysWhatHappened lists the records of one query from start to end.
@@ -93,9 +94,7 @@ func TestShowPrintsTheWholeRecord(t *testing.T) {
 	tally := l.TallyRecord(id)
 	index := l.Must("verifier/v1", tally)
 	s, err := decodeRecord(index, l.Leaves[index])
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	var got struct {
 		Body struct {
 			QueryID, C0, Servers string

@@ -16,6 +16,7 @@ import (
 	"statnet/internal/node"
 	"statnet/internal/provision"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/test/wardtest"
 	"statnet/wire"
@@ -55,9 +56,7 @@ func ward(t *testing.T, post func(*fsmtest.Ledger)) (*verifier, *provision.Writt
 	}
 	dir := filepath.Join(w.Dir, "v1")
 	creds, err := pki.LoadCredentials(filepath.Join(dir, "node.pem"), filepath.Join(dir, "node.key"), filepath.Join(dir, "root.pem"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	s := wire.NewServer(creds, nil, func(string) bool { return true }, wire.WithErrors(node.WireError))
 	s.RegisterLedger(v)
 	s.RegisterBlobs(blobs{v.Verifiers}, record.MaxReplies)

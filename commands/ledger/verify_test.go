@@ -12,6 +12,7 @@ import (
 	"statnet/chain/receipt"
 	"statnet/chain/record"
 	"statnet/internal/cli"
+	"statnet/test/must"
 	"statnet/test/released"
 	"statnet/test/testkit"
 )
@@ -22,9 +23,7 @@ func TestWhatIsNotAReceiptIsRefused(t *testing.T) {
 	dir := t.TempDir()
 	big := filepath.Join(dir, "big.tar")
 	testkit.Write(t, big, "")
-	if err := os.Truncate(big, maxReceipt+1); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, os.Truncate(big, maxReceipt+1))
 	for _, tt := range []struct{ name, path, want string }{
 		{"absent", filepath.Join(dir, "absent.tar"), "no such file"},
 		{"a directory", dir, "must be a file"},
@@ -35,9 +34,7 @@ func TestWhatIsNotAReceiptIsRefused(t *testing.T) {
 			t.Errorf("%s: readReceipt = %v (exit %d), want %q and exit 2", tt.name, err, cli.CodeOf(err), tt.want)
 		}
 	}
-	if err := os.Truncate(big, maxReceipt); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, os.Truncate(big, maxReceipt))
 	if data, err := readReceipt(big); err != nil || len(data) != maxReceipt {
 		t.Errorf("exactly the limit: readReceipt = %d bytes, %v", len(data), err)
 	}
@@ -48,14 +45,10 @@ func TestWhatIsNotAReceiptIsRefused(t *testing.T) {
 func TestReceiptOfTheFirstRelease(t *testing.T) {
 	dir := released.Unpack(t, "../../testdata/released-cluster.tar.gz")
 	policy, err := note.ParsePolicy(testkit.Read(t, dir, "record-3.proof.policy"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	data := testkit.Read(t, dir, "receipt.tar")
 	report, err := verifyFile(data, policy)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	if err := reverify(data, report, nil); cli.CodeOf(err) != cli.VerificationFailed {
 		t.Errorf("checked again without ciphertexts: %v", err)
 	}
@@ -70,22 +63,16 @@ func TestReceiptOfTheFirstRelease(t *testing.T) {
 
 	whole := func(change func(blob []byte)) []byte {
 		receipt, err := receipt.Read(data)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if err := receipt.AddBlobs(report, func(d record.Hash) ([]byte, error) {
+		must.OK(t, err)
+		must.OK(t, receipt.AddBlobs(report, func(d record.Hash) ([]byte, error) {
 			name := hex.EncodeToString(d[:])
 			return testkit.Read(t, dir, "v1/data/blobs", name[:2], name[2:]), nil
-		}); err != nil {
-			t.Fatal(err)
-		}
+		}))
 		for _, b := range receipt.Blobs {
 			change(b.Data)
 		}
 		var out bytes.Buffer
-		if err := receipt.Write(&out); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, receipt.Write(&out))
 		return out.Bytes()
 	}
 	if err := reverify(whole(func([]byte) {}), report, nil); err != nil {

@@ -19,6 +19,7 @@ import (
 	"statnet/internal/provision"
 	"statnet/roles/gateway"
 	"statnet/store"
+	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/test/wardtest"
 )
@@ -99,17 +100,13 @@ func TestAssign(t *testing.T) {
 func TestSyntheticNeverReplacesRealRecordings(t *testing.T) {
 	file := gatewayFile(t, "patches: []")
 	dir := filepath.Join(filepath.Dir(file), "data")
-	if err := os.MkdirAll(dir, 0o700); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, os.MkdirAll(dir, 0o700))
 	st, err := store.Open(filepath.Join(dir, gateway.StoreFile), store.Options{})
 	if err == nil {
 		_, err = st.Append(store.Batch{"p-0001": {State: []byte(`{"kind":"ble"}`)}})
 		err = errors.Join(err, st.Close())
 	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	if out, err := typePatch(t, radio{}, file, "assign p-0001 --synthetic"); cli.CodeOf(err) != cli.Refused || !strings.Contains(out, "real recordings") {
 		t.Errorf("got %q, %v, want a refusal", out, err)
 	}

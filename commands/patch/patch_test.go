@@ -18,6 +18,7 @@ import (
 	"statnet/ecg/synth"
 	"statnet/internal/cli"
 	"statnet/roles/gateway/intake/bluetooth"
+	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/test/wardtest"
 )
@@ -46,9 +47,7 @@ func (p played) Run(ctx context.Context, out chan<- ble.Frame) error {
 func profiles(t *testing.T) []ble.Profile {
 	t.Helper()
 	all, err := bluetooth.Profiles(nil)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return all
 }
 
@@ -58,9 +57,8 @@ func try(t *testing.T, profile string, frames ...ble.Frame) (got Trial) {
 	synctest.Test(t, func(t *testing.T) {
 		p, _ := bluetooth.Find(profiles(t), profile)
 		var err error
-		if got, err = Try(t.Context(), played{frames: frames}, 10*time.Second, p, ble.Address{0xc0}, io.Discard); err != nil {
-			t.Fatal(err)
-		}
+		got, err = Try(t.Context(), played{frames: frames}, 10*time.Second, p, ble.Address{0xc0}, io.Discard)
+		must.OK(t, err)
 	})
 	return got
 }
@@ -97,9 +95,7 @@ func TestScan(t *testing.T) {
 			seen(2, false, -40, "lamp\x1b[2J"),
 			seen(101, true, -30, "phone", ble.Short(0x180d)),
 		}}, 10*time.Second, profiles(t))
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		if len(got) != 3 || got[0].Address != "c0:00:00:00:00:01" || strings.Join(got[0].Profiles, " ") != "polar-pmd heart-rate-service" || got[0].RSSI != -60 {
 			t.Errorf("devices = %+v", got)
 		}
@@ -182,9 +178,7 @@ func TestEndOfTheRadioIsExplained(t *testing.T) {
 func TestTrySamples(t *testing.T) {
 	const rate, perFrame = 130, 73
 	g, err := synth.New(synth.Config{RateMilliHz: rate * 1000, Rhythm: synth.Sinus, Seed: 1})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	up := ble.Frame{Kind: ble.KindUp, MTU: 232, Battery: ble.BatteryUnknown, Text: "Polar/H10/5"}
 	frames := []ble.Frame{up}
 	device, host := uint64(1e18), time.Unix(1_795_000_000, 0).UnixNano() // of the last sample
@@ -249,9 +243,7 @@ func flags(t *testing.T, args ...string) *pflag.FlagSet {
 	cmd := testCommand(radio{})
 	cmd.Flags().String(cli.FlagConfig, "", "")
 	cmd.Flags().String(cli.FlagOutput, "", "")
-	if err := cmd.ParseFlags(args); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, cmd.ParseFlags(args))
 	return cmd.Flags()
 }
 
@@ -335,9 +327,7 @@ func TestChosen(t *testing.T) {
 	} {
 		f := flags(t, tt.args...)
 		s, err := loadSettings(f)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		p, a, random, err := s.selectPatch(f, tt.patch)
 		switch {
 		case tt.refused != "":
@@ -354,9 +344,7 @@ func TestChosen(t *testing.T) {
 func TestList(t *testing.T) {
 	file := testkit.Write(t, filepath.Join(t.TempDir(), "own.yaml"), "- {id: own-strap, kind: heart-rate, match: {name_prefix: Own}, data: {char: \"2a37\"}}\n")
 	out, _, err := wardtest.Type(t.Context(), Command(), "list", "--profiles", file, "--output", "csv")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	for _, want := range []string{
 		"PROFILE,KIND,HZ,DATA,ORIGIN,CHECKED\n",
 		"\npolar-pmd,samples,130,fb005c82-02e7-f387-1cad-8acd2d8df0c8,built-in,bytes of a real device\n",

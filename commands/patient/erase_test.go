@@ -16,6 +16,7 @@ import (
 	"statnet/internal/provision"
 	"statnet/roles/verifier"
 	"statnet/store"
+	"statnet/test/must"
 	"statnet/test/wardtest"
 )
 
@@ -29,9 +30,7 @@ func running(t *testing.T) *provision.Written {
 		nodes["gateway/gw-1"].Patches = []config.Patch{{ID: "patch-2", Patient: "p-0002", Source: provision.Synthetic(config.Duration(time.Hour))(0, "p-0002")[0]}}
 	}})
 	v, err := verifier.Open(wardtest.Open(t, w.Written, "v1"), w.API, w.Raft, verifier.WithHeartbeat(50*time.Millisecond))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	wardtest.Start(t, v.Run, &v.Ready)
 	t.Chdir(t.TempDir())
 	return w.Written
@@ -66,16 +65,12 @@ func TestErase(t *testing.T) {
 	}
 
 	st := opened(t, w)
-	if err := errors.Join(st.Commit(epoch0, map[string]store.Commitment{"p-0009": {Epoch: epoch0}}), st.SealSample(epoch0, []byte("SAMPLE")), st.Close()); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, errors.Join(st.Commit(epoch0, map[string]store.Commitment{"p-0009": {Epoch: epoch0}}), st.SealSample(epoch0, []byte("SAMPLE")), st.Close()))
 	if _, err := run(t, w, "erase", "p-0009", "--yes"); cli.CodeOf(err) != cli.Unavailable || !strings.Contains(err.Error(), "has not decided") {
 		t.Errorf("with a SAMPLE under way: %v, want exit code 7", err)
 	}
 	st = opened(t, w)
-	if err := errors.Join(st.AcceptSample(epoch0, 5), st.Close()); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, errors.Join(st.AcceptSample(epoch0, 5), st.Close()))
 	if out, err := run(t, w, "erase", "p-0009", "--yes"); err != nil || out != "deleted: everything that this gateway has recorded of p-0009\n" {
 		t.Fatalf("erase: %q, %v", out, err)
 	}

@@ -17,6 +17,7 @@ import (
 	"statnet/internal/provision"
 	"statnet/roles/gateway"
 	"statnet/store"
+	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/test/wardtest"
 )
@@ -44,14 +45,10 @@ func ward(t *testing.T) *provision.Written {
 func opened(t *testing.T, w *provision.Written) *store.Store {
 	t.Helper()
 	dir := filepath.Join(w.Dir, "gw-1", "data")
-	if err := os.MkdirAll(dir, 0o700); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, os.MkdirAll(dir, 0o700))
 	genesis := testkit.Read(t, w.Dir, "gw-1", provision.GenesisFile)
 	st, err := store.Open(filepath.Join(dir, gateway.StoreFile), store.Options{Cluster: record.Origin(w.Cluster.Name, genesis)})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	t.Cleanup(func() { _ = st.Close() })
 	return st
 }
@@ -76,22 +73,17 @@ func recordedIn(t *testing.T, w *provision.Written, epoch0 int64, patients ...st
 		Until: start + 301*second,
 	}
 	for _, id := range patients {
-		if _, err := st.Append(store.Batch{id: b}); err != nil {
-			t.Fatal(err)
-		}
+		_, err := st.Append(store.Batch{id: b})
+		must.OK(t, err)
 	}
-	if err := st.Close(); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, st.Close())
 }
 
 func table(t *testing.T, file string) [][]string {
 	t.Helper()
 	data := testkit.Read(t, file)
 	rows, err := csv.NewReader(strings.NewReader(strings.TrimPrefix(string(data), utf8Mark))).ReadAll()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return rows
 }
 

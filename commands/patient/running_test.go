@@ -21,6 +21,7 @@ import (
 	"statnet/internal/node"
 	"statnet/internal/provision"
 	"statnet/roles/gateway"
+	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/test/wardtest"
 )
@@ -35,9 +36,7 @@ func readFolder(t *testing.T, dir string) map[string]string {
 		}
 		return err
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return files
 }
 
@@ -77,13 +76,11 @@ func TestAMovedPatientOnARunningGateway(t *testing.T) {
 	recordedIn(t, w, time.Now().Unix()/300-12, "p-0001", "p-0002") // too recent to be tidied away
 	patients := &cobra.Command{Use: "patient"}
 	patients.AddCommand(roster.PatientCommands()...)
-	if _, _, err := wardtest.Type(t.Context(), patients, "--config", wardtest.File(w, "op-1"), "move", "p-0002", "--gateway", "gw-2",
-		"--officer-key", filepath.Join(w.Dir, "officers", "dpo-1.key"), "--yes"); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := run(t, w, "export", "p-0002", "--dir", "stopped"); err != nil {
-		t.Fatal(err)
-	}
+	_, _, err := wardtest.Type(t.Context(), patients, "--config", wardtest.File(w, "op-1"), "move", "p-0002", "--gateway", "gw-2",
+		"--officer-key", filepath.Join(w.Dir, "officers", "dpo-1.key"), "--yes")
+	must.OK(t, err)
+	_, err = run(t, w, "export", "p-0002", "--dir", "stopped")
+	must.OK(t, err)
 	serve(t, w)
 	out, err := run(t, w, "export", "p-0002", "--dir", "running")
 	if want := "still to do, unless it was done there: on gw-2, sudo statnet patient export p-0002"; err != nil || !strings.Contains(out, want) {

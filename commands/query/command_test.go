@@ -175,9 +175,7 @@ func TestAnswerIsDelivered(t *testing.T) {
 				Providers    report.Providers
 				Verification report.Verification
 			}
-			if err := json.Unmarshal(out.Bytes(), &o); err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, json.Unmarshal(out.Bytes(), &o))
 			receipt := tt.d.receipt
 			if tt.warning != "" {
 				receipt = q.ReceiptOf(a.Query.ID) // where one is kept in any case

@@ -14,6 +14,7 @@ import (
 	"statnet/roles/querier"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 	"statnet/test/queriertest"
 )
 
@@ -142,9 +143,7 @@ func TestWhatACourseWouldTell(t *testing.T) {
 	course := lastHour(q)
 	course.Question.Statistic = stat.Course
 	var out bytes.Buffer
-	if err := dryRun(t.Context(), &out, q, course, false, cli.Table); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, dryRun(t.Context(), &out, q, course, false, cli.Table))
 	for _, want := range []string{"p-0001 p-0003 p-0004 p-0005\n", "p-0006, whom another rule names", "for each patient, sealed to you", "nothing that they could decrypt"} {
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("no %q in %s", want, &out)

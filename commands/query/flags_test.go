@@ -105,9 +105,7 @@ func TestNothingBetween(t *testing.T) {
 		{"07:59", "last night", "", `--from "last night": has no hours of its own, e.g. from yesterday 20:00 to now`},
 	} {
 		now, err := time.ParseInLocation("2006-01-02 15:04", "2026-12-24 "+tt.now, in(t, "Europe/Berlin"))
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		if from, to, err := (&flags{from: tt.from, to: tt.to}).parseWindow(now); err == nil || !strings.HasPrefix(err.Error(), tt.want) {
 			t.Errorf("at %s: %v to %v, %v\nwant %s", tt.now, from, to, err, tt.want)
 		}
@@ -157,9 +155,7 @@ func TestPathsAreCheckedBeforeTheQuestion(t *testing.T) {
 	if got, _ := os.ReadFile(path); string(got) != "old" {
 		t.Errorf("after the check: %q, want old", got)
 	}
-	if err := writeFile(path, []byte("new")); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, writeFile(path, []byte("new")))
 	info, err := os.Stat(path)
 	if got, _ := os.ReadFile(path); err != nil || string(got) != "new" || info.Mode().Perm() != 0o644 {
 		t.Errorf("after write: %q, mode %v, want new for everybody", got, info.Mode())

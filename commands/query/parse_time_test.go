@@ -7,14 +7,13 @@ import (
 	"time"
 
 	"statnet/roles/querier"
+	"statnet/test/must"
 )
 
 func in(t testing.TB, zone string) *time.Location {
 	t.Helper()
 	loc, err := time.LoadLocation(zone)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return loc
 }
 
@@ -145,9 +144,7 @@ func TestDaysOfTheCalendar(t *testing.T) {
 		{"Asia/Kolkata", "2026-03-09T01:00:00+05:30", "yesterday", 24 * time.Hour},
 	} {
 		now, err := time.Parse(time.RFC3339, tt.now)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		from, to, err := (&flags{window: tt.text}).parseWindow(now.In(in(t, tt.zone)))
 		if err != nil || to.Sub(from) != tt.want {
 			t.Errorf("%s in %s: %v to %v, %v; want %v", tt.text, tt.zone, from, to, err, tt.want)

@@ -18,6 +18,7 @@ import (
 	"statnet/crypto/pki"
 	"statnet/internal/cli"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/wire"
 )
@@ -49,9 +50,7 @@ func officerKey(t *testing.T, path string) string {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "dpo.key")
 	seed := sha256.Sum256([]byte("statnet test key " + path)) // as fsmtest.Signer derives it
-	if err := pki.WriteKey(file, ed25519.NewKeyFromSeed(seed[:])); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, pki.WriteKey(file, ed25519.NewKeyFromSeed(seed[:])))
 	return file
 }
 
@@ -98,9 +97,8 @@ func TestPatientsWaitForTheirOfficer(t *testing.T) {
 	if err != nil || !l.State.IsMember("gateway/gw-9") || out.PolicyLeaf != nil || out.PolicyFile != "gw-9-patients.json" {
 		t.Fatalf("%+v, %v", out, err)
 	}
-	if _, err := approve(t.Context(), ledgerIn(l, "operator/op-1"), "gw-9-patients.json", consent{fsmtest.Signer("officer/dpo-1"), true, io.Discard}); err != nil {
-		t.Fatal(err)
-	}
+	_, err = approve(t.Context(), ledgerIn(l, "operator/op-1"), "gw-9-patients.json", consent{fsmtest.Signer("officer/dpo-1"), true, io.Discard})
+	must.OK(t, err)
 	if g, _ := l.State.Cluster().Gateway("gw-9"); !slices.Equal(g.Patients, j.Patients) {
 		t.Errorf("gw-9 has %v", g.Patients)
 	}
@@ -147,9 +145,8 @@ func TestVerifiersSignOneRequest(t *testing.T) {
 		t.Errorf("roster show says %q, want where to approve", shown)
 	}
 	sign("v1", 1)
-	if _, _, err := letIn(t, l, "operator/op-1", asks("querier/dr-c", nil), true, ""); err != nil {
-		t.Fatal(err)
-	}
+	_, _, err := letIn(t, l, "operator/op-1", asks("querier/dr-c", nil), true, "")
+	must.OK(t, err)
 	sign("v3", 1)
 	sign("v4", 2)
 	j.Approvals = slices.DeleteFunc(j.Approvals, func(a Approval) bool { return a.Path == "verifier/v1" }) // as the issuer does when v1 signs again
@@ -162,9 +159,7 @@ func TestVerifiersSignOneRequest(t *testing.T) {
 func TestAFileOrANode(t *testing.T) {
 	t.Chdir(t.TempDir())
 	testkit.Write(t, "gw-8", "")
-	if err := os.Mkdir("gw-9", 0o700); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, os.Mkdir("gw-9", 0o700))
 	for arg, want := range map[string]bool{"gw-8": true, "gw-9": false, "gw-7": false, "gateway/gw-7": false, "change.json": true, "/tmp/x.json": true} {
 		if got := isFile(arg); got != want {
 			t.Errorf("%s is a file: %t, want %t", arg, got, want)

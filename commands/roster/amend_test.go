@@ -14,6 +14,7 @@ import (
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/wire"
 )
@@ -276,9 +277,8 @@ func admitSecond(t *testing.T, operator string) {
 	l := ledgerIn(w.Ledger, operator)
 	submit := l.submit
 	l.submit = func(ctx context.Context, leaf []byte) (uint64, error) {
-		if _, err := w.try(admitPatient("p-0011", "gw-2", nil, ids("dr-a")), true); err != nil {
-			t.Fatal(err)
-		}
+		_, err := w.try(admitPatient("p-0011", "gw-2", nil, ids("dr-a")), true)
+		must.OK(t, err)
 		return submit(ctx, leaf)
 	}
 	out, err := amend(t.Context(), l, admitPatient("p-0010", "gw-1", nil, ids("dr-a")), signing{keys: []string{w.key}, yes: true})
@@ -372,9 +372,8 @@ func TestANewGatewaysDoctor(t *testing.T) {
 		t.Errorf("an unknown doctor: %v, want a refusal before the roster changes", err)
 	}
 	a.doctors = ids("dr-a")
-	if _, err := a.run(t.Context()); err != nil {
-		t.Fatal(err)
-	}
+	_, err := a.run(t.Context())
+	must.OK(t, err)
 	if w.Cut(600_000); !includes(namedPatients(w.State.Cluster(), "dr-a"), j.Patients) || !w.individual(1) {
 		t.Errorf("dr-a may name %v, and has lost individual-level results", namedPatients(w.State.Cluster(), "dr-a"))
 	}

@@ -9,6 +9,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/config"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 func TestGrantAndRevoke(t *testing.T) {
@@ -70,9 +71,7 @@ func TestGrantAndRevokeChangeExactlyTheirRights(t *testing.T) {
 			g.Budget = r.IntN(3)
 			a = grantRights(g, false)
 		}
-		if err := a.edit(s, &c); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, a.edit(s, &c))
 		got := rightsOf(c.Policy...)
 		for x := range rightsOf(config.Rule(g)) {
 			switch {

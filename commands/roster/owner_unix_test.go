@@ -6,6 +6,8 @@ import (
 	"os"
 	"syscall"
 	"testing"
+
+	"statnet/test/must"
 )
 
 func TestAProposalUnderSudoBelongsToTheUser(t *testing.T) {
@@ -15,13 +17,9 @@ func TestAProposalUnderSudoBelongsToTheUser(t *testing.T) {
 	t.Chdir(t.TempDir())
 	t.Setenv("SUDO_UID", "1234")
 	t.Setenv("SUDO_GID", "1235")
-	if err := new(Proposal).write("change.json"); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, new(Proposal).write("change.json"))
 	info, err := os.Stat("change.json")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	if owner := info.Sys().(*syscall.Stat_t); owner.Uid != 1234 || owner.Gid != 1235 {
 		t.Errorf("owner: got %d:%d, want 1234:1235", owner.Uid, owner.Gid)
 	}

@@ -8,6 +8,7 @@ import (
 
 	"statnet/internal/cli"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 	"statnet/wire"
 )
 
@@ -76,9 +77,7 @@ func TestAServerIsReplacedByFile(t *testing.T) {
 	if err == nil {
 		_, err = propose(t.Context(), op, "s4.json", c.body)
 	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	address := l.Cluster.Servers[2].Address
 	for i, signer := range []string{"officer/dpo-1", "server/s1", "operator/op-1", "server/s2"} {
 		on := op

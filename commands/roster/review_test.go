@@ -13,6 +13,7 @@ import (
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 	"statnet/wire"
 )
 
@@ -95,9 +96,8 @@ func TestAFileIsSignedAsItWasShown(t *testing.T) {
 	write := func(by *ledger, gateway string) {
 		t.Helper()
 		os.Remove("change.json")
-		if _, err := propose(t.Context(), by, "change.json", leaves(gateway)); err != nil {
-			t.Fatal(err)
-		}
+		_, err := propose(t.Context(), by, "change.json", leaves(gateway))
+		must.OK(t, err)
 	}
 	write(op.ledger, "gateway/gw-1")
 	if _, err := approveFile(t.Context(), op.ledger, "change.json", op.review(false, ""), nil); cli.CodeOf(err) != cli.Usage {
@@ -113,13 +113,9 @@ func TestAFileIsSignedAsItWasShown(t *testing.T) {
 	}
 
 	p, err := newProposal(op.origin, made(t, l, PolicyChange{Document: []byte(newPolicy)}.body), nil)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	p.Document = strings.Replace(p.Document, "dr-b", "dr-a", 1)
-	if err := p.write("policy.json"); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, p.write("policy.json"))
 	if _, err := approve(t.Context(), op.ledger, "policy.json", consent{fsmtest.Signer("officer/dpo-1"), true, io.Discard}); cli.CodeOf(err) != cli.Usage {
 		t.Errorf("a document that is not the body's: %v, want exit code 2", err)
 	}

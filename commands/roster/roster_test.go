@@ -18,6 +18,7 @@ import (
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 // keyOf is a node's record key as people type it.
@@ -49,9 +50,7 @@ func verifiers(change func(*VerifierChange)) func(*fsm.State) (body, error) {
 func made(t *testing.T, l *fsmtest.Ledger, make func(*fsm.State) (body, error)) body {
 	t.Helper()
 	b, err := buildChange(l.State, make)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return b
 }
 
@@ -149,9 +148,8 @@ func TestPolicyWithoutAnEnd(t *testing.T) {
 func handAround(t *testing.T, l *fsmtest.Ledger, b body) {
 	t.Helper()
 	op, file := ledgerIn(l, "operator/op-1"), filepath.Join(t.TempDir(), "change.json")
-	if _, err := propose(t.Context(), op, file, func(*fsm.State) (body, error) { return b, nil }); err != nil {
-		t.Fatal(err)
-	}
+	_, err := propose(t.Context(), op, file, func(*fsm.State) (body, error) { return b, nil })
+	must.OK(t, err)
 	keys, need := b.approvers(l.State)
 	signers := sortedPaths(keys)[:need]
 	for i, path := range slices.Insert(signers, 0, signers[0]) { // who signs twice counts once
@@ -224,9 +222,7 @@ func TestProposalMustSayWhatItIs(t *testing.T) {
 	b := made(t, l, leaves("gateway/gw-1"))
 	signs := func(b record.RosterBody) func(*Proposal) {
 		enc, err := record.EncodeStrict(b)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		return func(p *Proposal) { p.Body = enc }
 	}
 	for name, change := range map[string]func(*Proposal){
@@ -241,14 +237,10 @@ func TestProposalMustSayWhatItIs(t *testing.T) {
 		},
 	} {
 		p, err := newProposal(l.State.Origin(), b, nil)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		change(p)
 		file := filepath.Join(t.TempDir(), "change.json")
-		if err := p.write(file); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, p.write(file))
 		if _, err := agrees(t, ledgerIn(l, "operator/op-1"), file); cli.CodeOf(err) != cli.Usage {
 			t.Errorf("%s: %v, want exit code 2", name, err)
 		}
@@ -419,9 +411,7 @@ func TestNewerRulesNeedNoSignature(t *testing.T) {
 		l := fsmtest.New(t, fsmtest.Options{Rules: now})
 		size, file := l.State.Size(), filepath.Join(t.TempDir(), "rules.json")
 		proposed, err := propose(t.Context(), ledgerIn(l, "operator/op-1"), file, upgradeChange(fsm.TallyVersion))
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		v1 := ledgerIn(l, "verifier/v1")
 		approved, err := agrees(t, v1, file)
 		if err != nil || l.State.Size() != size {

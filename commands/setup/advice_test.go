@@ -10,6 +10,7 @@ import (
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/test/ecgtest"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -21,9 +22,7 @@ func TestInstallWithoutRootAdvisesWhatWorks(t *testing.T) {
 		cmd, own := &cobra.Command{}, newDisk(t)
 		own.data = filepath.Join(own.dir, "data") // as place has it
 		n, err := install(cmd.Flags(), filepath.Join(ward, id), own)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		got := adviseAfterInstall(n, own)
 		for _, want := range []string{"next: statnet " + command + " --config " + filepath.Join(own.dir, "node.yaml") + "\n",
 			"sudo statnet install " + own.dir + " && sudo systemctl enable --now statnet-" + command} {

@@ -15,6 +15,7 @@ import (
 	"statnet/internal/cli"
 	"statnet/internal/host"
 	"statnet/internal/node"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -95,9 +96,7 @@ func TestBackupHasTheRenewedCertificate(t *testing.T) {
 	testkit.Write(t, filepath.Join(folder, "node.pem"), "ended")
 	file, passphrase := backedUp(t, folder)
 	_, to, err := restored(t, file, passphrase)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	if got, err := os.ReadFile(filepath.Join(to.dir, "node.pem")); err != nil || !bytes.Equal(got, chain) {
 		t.Errorf("the certificate is %q, %v; want the renewed one", got, err)
 	}
@@ -134,18 +133,13 @@ func TestABackupWithSudoIsNotRoots(t *testing.T) {
 		t.Skip("only root can give files away")
 	}
 	home := t.TempDir()
-	if err := os.Chown(home, 4711, 4711); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, os.Chown(home, 4711, 4711))
 	file := filepath.Join(home, "gw-1.age")
-	if _, _, err := run(t, "backup", file, "--config", filepath.Join(write(t), "gw-1", "node.yaml")); err != nil {
-		t.Fatal(err)
-	}
+	_, _, err := run(t, "backup", file, "--config", filepath.Join(write(t), "gw-1", "node.yaml"))
+	must.OK(t, err)
 	folder, errFolder := os.Stat(home)
 	made, errMade := os.Stat(file)
-	if err := errors.Join(errFolder, errMade); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, errors.Join(errFolder, errMade))
 	if got, want := host.Owner(made), host.Owner(folder); got != want {
 		t.Errorf("the backup belongs to %s, want %s", got, want)
 	}

@@ -10,6 +10,7 @@ import (
 
 	"statnet/config"
 	"statnet/internal/node/nodeconfig"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -45,9 +46,8 @@ func TestUsesRawHCI(t *testing.T) {
 // gateway to the kernel stack while it holds the lock against bluetoothd.
 func TestDropInFollowsTheStack(t *testing.T) {
 	ward := filepath.Join(t.TempDir(), "ward")
-	if _, _, err := run(t, "init", ward, "--gateways", "1", "--patients", "1"); err != nil {
-		t.Fatal(err)
-	}
+	_, _, err := run(t, "init", ward, "--gateways", "1", "--patients", "1")
+	must.OK(t, err)
 	folder, reloads := filepath.Join(ward, "gw-1"), 0
 	written := string(testkit.Read(t, filepath.Join(folder, "node.yaml")))
 	const line = "radio: {stack: kernel}\n"
@@ -61,9 +61,7 @@ func TestDropInFollowsTheStack(t *testing.T) {
 	if _, err := install(&pflag.FlagSet{}, folder, to); err != nil || !exists(dropIn) || reloads != 1 {
 		t.Fatalf("install: %v, drop-in: %t, %d reloads; want the drop-in and one reload", err, exists(dropIn), reloads)
 	}
-	if err := os.MkdirAll(lock, 0o755); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, os.MkdirAll(lock, 0o755))
 	apply := func(when string, wantRaw bool, wantReloads int) {
 		t.Helper()
 		raw, err := to.service.apply(file)
@@ -104,9 +102,7 @@ func TestUnblockAdapter(t *testing.T) {
 		var files []string
 		for i, state := range tt.before {
 			file := filepath.Join(class, "hci"+string(rune('0'+i)), "rfkill7", "soft")
-			if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, os.MkdirAll(filepath.Dir(file), 0o755))
 			testkit.Write(t, file, []byte(string(state)+"\n"))
 			files = append(files, file)
 		}

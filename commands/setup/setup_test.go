@@ -19,6 +19,7 @@ import (
 	"statnet/internal/cli"
 	"statnet/internal/provision"
 	"statnet/stat"
+	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/test/wardtest"
 )
@@ -44,9 +45,7 @@ func newDisk(t *testing.T) target {
 // hasRun leaves a file in the data of a node's folder, and returns it.
 func hasRun(t *testing.T, folder, name, text string) string {
 	t.Helper()
-	if err := os.MkdirAll(filepath.Join(folder, "data"), 0o700); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, os.MkdirAll(filepath.Join(folder, "data"), 0o700))
 	return testkit.Write(t, filepath.Join(folder, "data", name), text)
 }
 
@@ -67,9 +66,7 @@ func TestInit(t *testing.T) {
 		Schema, Name, After string
 		Nodes               []struct{ Path, Config, Address string }
 	}
-	if err := errors.Join(err, json.Unmarshal([]byte(out), &got)); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, errors.Join(err, json.Unmarshal([]byte(out), &got)))
 	addresses := map[string]string{}
 	for _, n := range got.Nodes {
 		addresses[n.Path] = n.Address
@@ -101,9 +98,8 @@ func TestHeartsAreMadeUpOnlyWhenAsked(t *testing.T) {
 	} {
 		dir := filepath.Join(t.TempDir(), "ward")
 		args := append([]string{"init", dir, "--gateways", "1", "--servers", "1", "--verifiers", "1", "--patients", "2"}, tt.flags...)
-		if _, _, err := run(t, args...); err != nil {
-			t.Fatal(err)
-		}
+		_, _, err := run(t, args...)
+		must.OK(t, err)
 		file := filepath.Join(dir, "gw-1", "node.yaml")
 		n, err := config.ReadNode(file)
 		if err != nil || len(n.Patches) != tt.patches {
@@ -141,9 +137,7 @@ func TestKindOfAFile(t *testing.T) {
 	}
 	file := testkit.Write(t, filepath.Join(t.TempDir(), "x.yaml"), "")
 	for size, good := range map[int64]bool{config.MaxClusterBytes: true, config.MaxClusterBytes + 1: false} {
-		if err := os.Truncate(file, size); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, os.Truncate(file, size))
 		if _, err := readConfigText(file); (err == nil) != good {
 			t.Errorf("%d bytes: %v, want good: %t", size, err, good)
 		}
@@ -154,17 +148,13 @@ func TestKindOfAFile(t *testing.T) {
 // writes makes the same one again.
 func TestInitOfAWard(t *testing.T) {
 	first, second := filepath.Join(t.TempDir(), "ward"), filepath.Join(t.TempDir(), "ward")
-	if _, _, err := run(t, "init", first, "-f", "../../deploy/ward.yaml"); err != nil {
-		t.Fatal(err)
-	}
-	if _, _, err := run(t, "init", second, "-f", filepath.Join(first, "ward.yaml")); err != nil {
-		t.Fatal(err)
-	}
+	_, _, err := run(t, "init", first, "-f", "../../deploy/ward.yaml")
+	must.OK(t, err)
+	_, _, err = run(t, "init", second, "-f", filepath.Join(first, "ward.yaml"))
+	must.OK(t, err)
 	for _, dir := range []string{first, second} {
 		c, err := config.ReadCluster(filepath.Join(dir, "cluster.yaml"))
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		if s, _ := c.Server("s2"); s.Address != "s2.home.lan:7000" || c.Verifiers[0].Raft != "v1.home.lan:7200" || len(c.Cohorts[0].Patients) != 5 || len(c.Policy) != 1 {
 			t.Errorf("cluster %+v, want that of deploy/ward.yaml", c)
 		}
@@ -207,9 +197,7 @@ func TestKeysAreExplained(t *testing.T) {
 
 func TestParamsIDIsTheEncryptions(t *testing.T) {
 	ctx, err := he.New(he.Std4096())
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	if id := ctx.ID(); hex.EncodeToString(id[:]) != config.ParamsID {
 		t.Errorf("config.ParamsID = %s, crypto/he has %x", config.ParamsID, id)
 	}

@@ -7,6 +7,8 @@ import (
 	"math/big"
 	"slices"
 	"testing"
+
+	"statnet/test/must"
 )
 
 // Each test shows an attack at work where a check is left out, so that one sees
@@ -20,9 +22,7 @@ func TestRogueKeyAttack(t *testing.T) {
 	a := c.commonPoly(net.crs.Value)
 	c.f.toKey(a)
 	w, err := c.drawKey(katReader("rogue"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	own, b := c.keyPair(w, a)
 	rogue := &PublicSubKey{ctx: c, generation: 1, set: net.sets[2], b: b.clone()}
 	for _, r := range net.reveals[:2] {
@@ -33,9 +33,7 @@ func TestRogueKeyAttack(t *testing.T) {
 	// If it could commit after it saw the others, it alone would decrypt.
 	late := []Digest{net.commits[0], net.commits[1], rogue.Commit()}
 	pk, err := c.NewPublicKey(net.crs, late, reveals)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	net.pk = pk
 	ct := net.ciphertext(t, 1234, 99)
 	if got := c.decode(c.phase(ct.c0, ct.c1, own), 2); !slices.Equal(got, []uint32{1234, 99}) {
@@ -94,14 +92,10 @@ func openedPhase(t testing.TB, q *query, shares []Share) *poly {
 	c := q.net.c
 	x, h0, h1, sum := c.newPoly(), c.newPoly(), c.newPoly(), c.newPoly()
 	p, err := c.parseC0(q.o.K, q.o.C0, q.prefix)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	x.copyFrom(p)
 	for _, s := range shares {
-		if err := c.parseShare(q.o.Generation, q.o.K, s.Data, h0, h1); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, c.parseShare(q.o.Generation, q.o.K, s.Data, h0, h1))
 		for l, ql := range c.params.Q {
 			addInto(x[l][:q.o.K], h0[l], ql)
 		}
@@ -122,9 +116,7 @@ func TestAveragingAttack(t *testing.T) {
 		var shares []Share
 		for _, j := range q.o.Active {
 			b, err := net.keys[j-1].makeShare(q.o, q.sum, q.public(t), nil)
-			if err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, err)
 			shares = append(shares, Share{Data: b})
 		}
 		for i, e := range c.noise(openedPhase(t, q, shares), []uint16{7}) {
@@ -162,13 +154,9 @@ func TestMixedActiveSets(t *testing.T) {
 		t.Errorf("mixed shares: error %v, want %v", err, ErrDigest)
 	}
 	x, err := c.parseC0(64, second.o.C0, second.prefix)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	got, err := first.key.addShares(second.o, x, mixed)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	right := 0
 	for i, v := range got {
 		if i < 3 && v == uint32(i+1) || i >= 3 && v == 0 {
@@ -299,9 +287,7 @@ func shamirGuesses(t *testing.T, c *Context, p, d int64) (shamir, ours int) {
 	ct := katCiphertext(t, c, pk)
 	noise := c.noise(c.phase(ct.c0, ct.c1, s), katMessage())
 	esm := c.newPoly()
-	if err := c.smudge(katReader("shamir"), esm, 4096); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, c.smudge(katReader("shamir"), esm, 4096))
 	residue := func(v *big.Int) int64 { return new(big.Int).Mod(v, big.NewInt(d)).Int64() }
 	inv := new(big.Int).ModInverse(big.NewInt(d), c.bigQ())
 	factor := new(big.Int).Mul(big.NewInt(p), inv) // p/d modulo Q
@@ -336,9 +322,7 @@ func TestCorruptServerOutsideTheActiveSet(t *testing.T) {
 	q := net.ask(t, "q", 4096, []int{1, 2}, ct.Bytes())
 	share := q.shares(t)[0]
 	h0, h1 := c.newPoly(), c.newPoly()
-	if err := c.parseShare(1, 4096, share.Data, h0, h1); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, c.parseShare(1, 4096, share.Data, h0, h1))
 	// The querier removes its key; the colluders add c0 and their own sub-keys'
 	// part of s·c1: {2,3}, which server 2 used. {1,3} is in the share already.
 	x := c.phase(h0, h1, q.key.s)

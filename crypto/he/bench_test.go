@@ -2,6 +2,8 @@ package he
 
 import (
 	"testing"
+
+	"statnet/test/must"
 )
 
 // 64 statistics of 48 bits: K = 256. Run with
@@ -43,9 +45,7 @@ func benchOnline(b *testing.B, serialize bool) {
 	c, net := benchNetwork(b)
 	e := &Encryptor{ctx: c, pk: net.pk, pool: make(chan *zero, 1), done: make(chan struct{})}
 	z, err := e.encryptZero()
-	if err != nil {
-		b.Fatal(err)
-	}
+	must.OK(b, err)
 	m := benchMessage()
 	for b.Loop() {
 		e.pool <- z // the same again: nothing of it is published here
@@ -65,9 +65,7 @@ func BenchmarkAdd(b *testing.B) {
 	sum := net.sum(b, 256)
 	for b.Loop() {
 		sum.n = 0
-		if err := sum.Add(ct); err != nil {
-			b.Fatal(err)
-		}
+		must.OK(b, sum.Add(ct))
 	}
 }
 
@@ -75,9 +73,8 @@ func BenchmarkParseCiphertext(b *testing.B) {
 	c, net := benchNetwork(b)
 	ct := net.encrypt(b, benchMessage()...)
 	for b.Loop() {
-		if _, err := c.ParseCiphertext(1, ct); err != nil {
-			b.Fatal(err)
-		}
+		_, err := c.ParseCiphertext(1, ct)
+		must.OK(b, err)
 	}
 }
 
@@ -86,9 +83,8 @@ func BenchmarkMakeShare(b *testing.B) {
 	q := net.ask(b, "q", 256, []int{1, 2}, net.encrypt(b, benchMessage()...))
 	to := q.public(b)
 	for b.Loop() {
-		if _, err := net.keys[0].makeShare(q.o, q.sum, to, nil); err != nil {
-			b.Fatal(err)
-		}
+		_, err := net.keys[0].makeShare(q.o, q.sum, to, nil)
+		must.OK(b, err)
 	}
 }
 
@@ -97,8 +93,7 @@ func BenchmarkOpen(b *testing.B) {
 	q := net.ask(b, "q", 256, []int{1, 2}, net.encrypt(b, benchMessage()...))
 	shares := q.shares(b)
 	for b.Loop() {
-		if _, err := q.key.Open(net.crs.Committee, q.o, q.prefix, shares); err != nil {
-			b.Fatal(err)
-		}
+		_, err := q.key.Open(net.crs.Committee, q.o, q.prefix, shares)
+		must.OK(b, err)
 	}
 }

@@ -6,6 +6,8 @@ import (
 	"math/big"
 	"slices"
 	"testing"
+
+	"statnet/test/must"
 )
 
 func TestEndToEnd(t *testing.T) {
@@ -51,9 +53,7 @@ func TestLargestSum(t *testing.T) {
 	ct := net.ciphertext(t, m...)
 	sum := net.sum(t, 64)
 	for range MaxSummands {
-		if err := sum.Add(ct); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, sum.Add(ct))
 	}
 	for i, got := range c.decode(c.phase(sum.c0, sum.c1, net.secret(t)), 64) {
 		if got != 268365825 {

@@ -9,6 +9,8 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
+
+	"statnet/test/must"
 )
 
 // schoolbook multiplies modulo X^N+1 and Q with big integers.
@@ -141,9 +143,7 @@ func TestDecodeUniform(t *testing.T) {
 func TestSmudgeEqualsBigInteger(t *testing.T) {
 	c := std(t)
 	p := c.newPoly()
-	if err := c.smudge(katReader("smudge-big"), p, 4096); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, c.smudge(katReader("smudge-big"), p, 4096))
 	buf := make([]byte, 16*4096)
 	io.ReadFull(katReader("smudge-big"), buf)
 	mask := new(big.Int).Sub(new(big.Int).Lsh(big.NewInt(1), 73), big.NewInt(1))
@@ -212,9 +212,7 @@ func TestUniformDropsValuesNotBelowThePrime(t *testing.T) {
 		b = binary.LittleEndian.AppendUint64(b, w)
 	}
 	got := make([]uint64, 3)
-	if err := uniform(io.MultiReader(bytes.NewReader(b), sha3.NewSHAKE128()), got, q); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, uniform(io.MultiReader(bytes.NewReader(b), sha3.NewSHAKE128()), got, q))
 	if want := []uint64{q - 1, 0, 5}; !slices.Equal(got, want) {
 		t.Errorf("values = %d, want %d", got, want)
 	}
@@ -224,9 +222,7 @@ func TestTernaryOfEveryByte(t *testing.T) {
 	// 0xE4 holds the groups 0, 1, 2, 3: three values are kept.
 	b := bytes.Repeat([]byte{0xE4}, ternaryChunk)
 	got := make([]int8, 6)
-	if err := ternary(bytes.NewReader(b), got); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, ternary(bytes.NewReader(b), got))
 	if want := []int8{0, 1, -1, 0, 1, -1}; !slices.Equal(got, want) {
 		t.Errorf("values = %d, want %d", got, want)
 	}

@@ -7,6 +7,8 @@ import (
 	"math/rand/v2"
 	"strings"
 	"testing"
+
+	"statnet/test/must"
 )
 
 // TestRandomnessThatEnds: however much there was, nothing is made of less than
@@ -47,9 +49,7 @@ func TestStoredSecretsThatAreRefused(t *testing.T) {
 	dealer, err1 := k.Export()
 	querier, err2 := q.Export()
 	seed, err3 := c.ExportSeed(k.Seed())
-	if err := errors.Join(err1, err2, err3); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, errors.Join(err1, err2, err3))
 	for name, tt := range map[string]struct {
 		file []byte
 		read func(generation uint64, b []byte) (bool, error)

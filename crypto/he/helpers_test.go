@@ -3,6 +3,8 @@ package he
 import (
 	"math/big"
 	"testing"
+
+	"statnet/test/must"
 )
 
 // bigQ returns Q, and big its CRT reconstruction of one coefficient: the slow
@@ -75,8 +77,6 @@ func tiny(t testing.TB, n int) *Context {
 	p.Name, p.N = "test", n
 	p.ID = p.computeID()
 	c, err := newContext(p)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return c
 }

@@ -10,6 +10,8 @@ import (
 	"math/big"
 	"slices"
 	"testing"
+
+	"statnet/test/must"
 )
 
 // The known answers were computed by an independent program on big integers
@@ -25,27 +27,21 @@ func katReader(label string) io.Reader {
 func katTernary(t testing.TB, c *Context, label string) []int8 {
 	t.Helper()
 	v := make([]int8, c.params.N)
-	if err := ternary(katReader(label), v); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, ternary(katReader(label), v))
 	return v
 }
 
 func katCentred(t testing.TB, c *Context, label string) []int8 {
 	t.Helper()
 	v := make([]int8, c.params.N)
-	if err := centred(katReader(label), v); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, centred(katReader(label), v))
 	return v
 }
 
 func std(t testing.TB) *Context {
 	t.Helper()
 	c, err := New(Std4096())
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return c
 }
 
@@ -122,9 +118,7 @@ func TestKnownAnswerSamplers(t *testing.T) {
 	wantString(t, "CBD hash", short16(int8Bytes(v)), "44f382de77e8ac61674edeaa9a3c31c4")
 
 	p := c.newPoly()
-	if err := c.smudge(katReader("smudge"), p, 256); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, c.smudge(katReader("smudge"), p, 256))
 	wantString(t, "smudge 0", c.signed(p, 0).String(), "-1335818498490021943423")
 	wantString(t, "smudge 1", c.signed(p, 1).String(), "-2020874678429365419477")
 	wantString(t, "smudge hash", short16(appendPoly(nil, p, 256)), "ec45928fe16e624cf3cbbece16ef145c")
@@ -210,9 +204,7 @@ func TestKnownAnswerShare(t *testing.T) {
 	c.f.toKey(aKey)
 	sq, bq := c.keyPair(&KeyWitness{S: katTernary(t, c, "sq"), E: katCentred(t, c, "eq")}, aKey)
 	m := &mask{v: katTernary(t, c, "v"), e: katCentred(t, c, "e'"), esm: c.newPoly().head(256)}
-	if err := c.smudge(katReader("smudge"), m.esm, 256); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, c.smudge(katReader("smudge"), m.esm, 256))
 	h0, h1 := c.switchKey(s, ct.c1, aKey, bq, m)
 	body := appendPoly(appendPoly(nil, h0, 256), h1, 4096)
 	wantString(t, "share body", short16(body), "e696b55a51e9c7f5c6278325755ffe96")

@@ -7,6 +7,8 @@ import (
 	"math/big"
 	"slices"
 	"testing"
+
+	"statnet/test/must"
 )
 
 func TestCommitteeSets(t *testing.T) {
@@ -57,9 +59,7 @@ func TestOwners(t *testing.T) {
 			}
 			for _, active := range subsets(n, th) {
 				owners, err := com.Owners(active)
-				if err != nil {
-					t.Fatal(err)
-				}
+				must.OK(t, err)
 				owned := map[int]int{}
 				for i, s := range com.Sets() {
 					if !s.Has(owners[i]) || !slices.Contains(active, owners[i]) {
@@ -87,9 +87,7 @@ func TestRogueNonceIsRefused(t *testing.T) {
 		m = append(m, Member{ID: "s", Key: []byte{1}, Nonce: nonce, Commit: c.NonceCommit(5, i, nonce)})
 	}
 	first, err := c.NewCRS(5, 2, m)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	for name, change := range map[string]func(){
 		"another nonce":      func() { m[2].Nonce[0]++ },
 		"another commitment": func() { m[2].Commit[0]++ },
@@ -159,9 +157,7 @@ func TestWrongSeedIsAComplaint(t *testing.T) {
 	b := bytes.Clone(net.seeds[net.sets[1]])
 	b[len(b)-1] ^= 1
 	wrong, err := c.ParseSeed(net.crs, b)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	if err := c.CheckSeed(net.crs, wrong, net.reveals[1]); !errors.Is(err, ErrSeed) {
 		t.Errorf("wrong seed: error %v, want %v", err, ErrSeed)
 	}
@@ -205,17 +201,13 @@ func TestSeedIsBoundToGenerationSetAndParams(t *testing.T) {
 	c := tiny(t, 16)
 	var v [32]byte
 	first, err := c.expandSeed(&Seed{generation: 1, set: 3, value: &v})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	for name, s := range map[string]*Seed{
 		"generation": {generation: 2, set: 3, value: &v},
 		"set":        {generation: 1, set: 5, value: &v},
 	} {
 		w, err := c.expandSeed(s)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		if slices.Equal(w.S, first.S) {
 			t.Errorf("sub-key does not depend on the %s", name)
 		}
@@ -226,17 +218,11 @@ func TestContributionSurvivesARestart(t *testing.T) {
 	c := tiny(t, 16)
 	crs := newCRS(t, c, 3, 3, 2)
 	k, err := c.Contribute(crs, 3)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	file, err := k.Export()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	again, err := c.RestoreContribution(crs, file)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	if again.Commit() != k.Commit() || !bytes.Equal(again.Reveal().Bytes(), k.Reveal().Bytes()) {
 		t.Error("restored contribution reveals something else")
 	}
@@ -254,16 +240,13 @@ func TestQuerierKeySurvivesARestart(t *testing.T) {
 	q := net.ask(t, "q", 4, []int{1, 2}, net.encrypt(t, 5, 6, 7))
 	shares := q.shares(t)
 	file, err := q.key.Export()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	q.key.Destroy()
 	if _, err := q.key.Open(net.crs.Committee, q.o, q.prefix, shares); !errors.Is(err, ErrClosed) {
 		t.Errorf("destroyed key: error %v, want %v", err, ErrClosed)
 	}
-	if q.key, err = c.RestoreQuerierKey(1, file); err != nil {
-		t.Fatal(err)
-	}
+	q.key, err = c.RestoreQuerierKey(1, file)
+	must.OK(t, err)
 	q.wantOpen(t, shares, 5, 6, 7)
 }
 
@@ -275,13 +258,9 @@ func TestSharePublic(t *testing.T) {
 	for _, active := range subsets(4, 3) {
 		for _, j := range active {
 			sigma, err := net.keys[j-1].sigma(active)
-			if err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, err)
 			r, err := c.SharePublic(net.crs, active, j, net.reveals)
-			if err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, err)
 			e := c.phase(&poly{r.Q0, r.Q1}, c.commonPoly(net.crs.Value), sigma)
 			for i := range c.params.N {
 				if v := c.signed(e, i); v.CmpAbs(big.NewInt(4*cbdBits)) > 0 {

@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+
+	"statnet/test/must"
 )
 
 // network is n servers of one generation with their keys, made as the roles make
@@ -30,19 +32,15 @@ func newNetwork(t testing.TB, c *Context, generation uint64, n, th int) *network
 		k := net.contribute(t, s)
 		net.commits = append(net.commits, k.Commit())
 		r, err := c.ParseContribution(net.crs, s, k.Reveal().Bytes())
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		net.reveals = append(net.reveals, r)
-		if net.seeds[s], err = c.ExportSeed(k.Seed()); err != nil {
-			t.Fatal(err)
-		}
+		net.seeds[s], err = c.ExportSeed(k.Seed())
+		must.OK(t, err)
 		k.Destroy()
 	}
 	var err error
-	if net.pk, err = c.NewPublicKey(net.crs, net.commits, net.reveals); err != nil {
-		t.Fatal(err)
-	}
+	net.pk, err = c.NewPublicKey(net.crs, net.commits, net.reveals)
+	must.OK(t, err)
 	for j := 1; j <= n; j++ {
 		net.keys = append(net.keys, net.serverKey(t, j))
 	}
@@ -52,9 +50,7 @@ func newNetwork(t testing.TB, c *Context, generation uint64, n, th int) *network
 func (n *network) contribute(t testing.TB, s Set) *Contribution {
 	t.Helper()
 	k, err := n.c.Contribute(n.crs, s)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return k
 }
 
@@ -69,9 +65,7 @@ func newCRS(t testing.TB, c *Context, generation uint64, n, th int) CRS {
 		})
 	}
 	crs, err := c.NewCRS(generation, th, members)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return crs
 }
 
@@ -89,9 +83,7 @@ func (n *network) seedsOf(t testing.TB, j int) []*Seed {
 	for _, s := range n.sets {
 		if s.Has(j) {
 			seed, err := n.c.ParseSeed(n.crs, n.seeds[s])
-			if err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, err)
 			out = append(out, seed)
 		}
 	}
@@ -101,9 +93,7 @@ func (n *network) seedsOf(t testing.TB, j int) []*Seed {
 func (n *network) serverKey(t testing.TB, j int) *ServerKey {
 	t.Helper()
 	k, err := n.c.NewServerKey(j, n.crs, n.seedsOf(t, j), n.reveals)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return k
 }
 
@@ -122,9 +112,7 @@ func (n *network) secret(t testing.TB) *poly {
 func encryptor(t testing.TB, pk *PublicKey, pool int) *Encryptor {
 	t.Helper()
 	e, err := pk.ctx.NewEncryptor(pk, pool)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	t.Cleanup(e.Close)
 	return e
 }
@@ -132,9 +120,7 @@ func encryptor(t testing.TB, pk *PublicKey, pool int) *Encryptor {
 func encrypted(t testing.TB, e *Encryptor, m ...uint16) (*Ciphertext, *Witness) {
 	t.Helper()
 	ct, w, err := e.Encrypt(m)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return ct, w
 }
 
@@ -148,9 +134,7 @@ func (n *network) encrypt(t testing.TB, m ...uint16) []byte {
 func (n *network) ciphertext(t testing.TB, m ...uint16) *Ciphertext {
 	t.Helper()
 	ct, err := n.c.ParseCiphertext(n.crs.Generation, n.encrypt(t, m...))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return ct
 }
 
@@ -158,13 +142,9 @@ func (n *network) ciphertext(t testing.TB, m ...uint16) *Ciphertext {
 func (n *network) sum(t testing.TB, k int, cts ...[]byte) *Sum {
 	t.Helper()
 	sum, err := n.c.NewSum(n.crs.Generation, k)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	for _, b := range cts {
-		if err := sum.AddEncoded(b); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, sum.AddEncoded(b))
 	}
 	return sum
 }
@@ -172,9 +152,7 @@ func (n *network) sum(t testing.TB, k int, cts ...[]byte) *Sum {
 func (n *network) querierKey(t testing.TB) *QuerierKey {
 	t.Helper()
 	k, err := n.c.NewQuerierKey(n.crs.Generation)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return k
 }
 
@@ -214,9 +192,7 @@ func (q *query) list(t testing.TB, cts ...[]byte) {
 func (q *query) public(t testing.TB) *QuerierPublicKey {
 	t.Helper()
 	p, err := q.net.c.ParseQuerierKey(q.net.crs.Generation, q.key.Public().Bytes())
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return p
 }
 
@@ -244,9 +220,7 @@ var admitAll = gateFunc(func(Opening, Digest) error { return nil })
 func newOpener(t testing.TB, key *ServerKey, gate Gate, log ShareLog) *Opener {
 	t.Helper()
 	p, err := key.ctx.NewOpener(key, gate, log, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return p
 }
 
@@ -260,9 +234,7 @@ func (q *query) share(t testing.TB, p *Opener) (*Share, error) {
 func (q *query) opened(t testing.TB, p *Opener) *Share {
 	t.Helper()
 	s, err := q.share(t, p)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return s
 }
 
@@ -272,9 +244,7 @@ func (q *query) shares(t testing.TB) []Share {
 	var out []Share
 	for _, j := range q.o.Active {
 		s := q.opened(t, newOpener(t, q.net.keys[j-1], admitAll, new(MemoryLog)))
-		if err := q.net.c.CheckShare(q.o.Generation, q.o.K, s.Data); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, q.net.c.CheckShare(q.o.Generation, q.o.K, s.Data))
 		out = append(out, *s)
 	}
 	return out
@@ -283,9 +253,7 @@ func (q *query) shares(t testing.TB) []Share {
 func (q *query) wantOpen(t testing.TB, shares []Share, want ...uint32) {
 	t.Helper()
 	got, err := q.key.Open(q.net.crs.Committee, q.o, q.prefix, shares)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	want = append(want, make([]uint32, q.o.K-len(want))...)
 	if !slices.Equal(got, want) {
 		t.Errorf("active %v: opened %v, want %v", q.o.Active, got[:min(8, len(got))], want[:min(8, len(want))])

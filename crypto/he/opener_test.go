@@ -7,6 +7,8 @@ import (
 	"slices"
 	"sync"
 	"testing"
+
+	"statnet/test/must"
 )
 
 var errNo = errors.New("not certified")
@@ -215,9 +217,7 @@ func TestShareIsStoredAndResent(t *testing.T) {
 	g.refuse = errNo
 	for range 1000 {
 		s, err := g.opener.Share(t.Context(), q.o, q.public(t), fetch(nil))
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		if !bytes.Equal(s.Data, first.Data) || s.Digest != first.Digest || s.Context != first.Context || s.Server != 1 {
 			t.Fatal("the share was made again")
 		}

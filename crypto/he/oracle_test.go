@@ -8,6 +8,8 @@ import (
 
 	"github.com/ldsec/lattigo/v2/bfv"
 	"github.com/ldsec/lattigo/v2/rlwe"
+
+	"statnet/test/must"
 )
 
 // The library's own BFV serves as an oracle, on 64-bit machines only: on 32-bit
@@ -19,9 +21,7 @@ func bfvParams(t testing.TB) bfv.Parameters {
 	params, err := bfv.NewParametersFromLiteral(bfv.ParametersLiteral{
 		LogN: 12, Q: p.Q[:], P: []uint64{}, Sigma: 3.2, T: p.T,
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return params
 }
 

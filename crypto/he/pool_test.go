@@ -7,6 +7,8 @@ import (
 	"sync"
 	"testing"
 	"testing/synctest"
+
+	"statnet/test/must"
 )
 
 // TestPoolEntryIsUsedOnce: reuse would reveal Delta·(m - m'). All c1 differ, and
@@ -62,9 +64,7 @@ func TestPoolIsFilledAndCleared(t *testing.T) {
 
 		still := &Encryptor{ctx: c, pk: net.pk, pool: make(chan *zero, 1), done: make(chan struct{})}
 		z, err := still.encryptZero()
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		still.pool <- z
 		still.Close()
 		if !z.t.c0.equal(c.newPoly()) || !zero8(z.w.U) {
@@ -173,9 +173,7 @@ func TestAddEncoded(t *testing.T) {
 			}
 		}
 		ct, err := c.ParseCiphertext(1, good)
-		if err := errors.Join(err, want.Add(ct), got.AddEncoded(good)); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, errors.Join(err, want.Add(ct), got.AddEncoded(good)))
 	}
 	g0, g1 := got.Hashes()
 	if w0, w1 := want.Hashes(); g0 != w0 || g1 != w1 || got.Count() != 3 {

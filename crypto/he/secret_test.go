@@ -11,6 +11,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"statnet/test/must"
 )
 
 // secrets returns one value of every secret type, by value and by pointer.
@@ -22,9 +24,7 @@ func secrets(t *testing.T) map[string]any {
 	q := net.querierKey(t)
 	_, w := encrypted(t, encryptor(t, net.pk, 0), 1234)
 	m, err := c.drawMask(4)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return map[string]any{
 		"*Seed": k.Seed(), "Seed": *k.Seed(), "*KeyWitness": k.Witness(), "KeyWitness": *k.Witness(),
 		"*Contribution": k, "Contribution": *k, "*ServerKey": net.keys[0], "ServerKey": *net.keys[0],
@@ -147,9 +147,7 @@ func zero8(v []int8) bool { return slices.Equal(v, make([]int8, len(v))) }
 func TestQuerierBlob(t *testing.T) {
 	c := std(t)
 	k, err := c.NewQuerierKey(3)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	pub := k.Public()
 	blob := pub.Blob()
 	if got := sha256.Sum256(blob); got != pub.Digest() {

@@ -6,6 +6,8 @@ import (
 	"math/big"
 	"reflect"
 	"testing"
+
+	"statnet/test/must"
 )
 
 // checkingProver checks what it is given by schoolbook arithmetic instead of
@@ -82,9 +84,7 @@ func TestShareWitnessFitsItsStatement(t *testing.T) {
 		for _, j := range tc.active {
 			p := &checkingProver{t: t, c: c}
 			opener, err := c.NewOpener(net.keys[j-1], admitAll, new(MemoryLog), p)
-			if err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, err)
 			s, err := q.share(t, opener)
 			if err != nil || string(s.Proof) != "proof" || p.n != 1 {
 				t.Fatalf("Share = %v, %v after %d proofs", s, err, p.n)
@@ -111,9 +111,7 @@ func TestNoShareWithoutItsProof(t *testing.T) {
 	q := net.ask(t, "q", 4, []int{1, 2}, net.encrypt(t, 1))
 	log, broken := new(MemoryLog), errors.New("no proof today")
 	opener, err := c.NewOpener(net.keys[0], admitAll, log, &checkingProver{t: t, c: c, err: broken})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	if s, err := q.share(t, opener); !errors.Is(err, broken) || s != nil {
 		t.Errorf("Share = %v, %v, want %v", s, err, broken)
 	}

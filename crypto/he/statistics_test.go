@@ -6,6 +6,8 @@ import (
 	"math"
 	"math/big"
 	"testing"
+
+	"statnet/test/must"
 )
 
 // The seeds are fixed, so these tests give the same numbers on every run; the
@@ -26,9 +28,7 @@ func moments(v []int8) (mean, variance float64, largest int) {
 func TestCentredBinomialDistribution(t *testing.T) {
 	const n = 1 << 19
 	v := make([]int8, n)
-	if err := centred(katReader("stat-cbd"), v); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, centred(katReader("stat-cbd"), v))
 	mean, variance, largest := moments(v)
 	if sigma := math.Sqrt(10.5 / n); math.Abs(mean) > 5*sigma {
 		t.Errorf("mean = %g, want 0 ± %g", mean, 5*sigma)
@@ -50,9 +50,7 @@ func TestCentredBinomialDistribution(t *testing.T) {
 func TestTernaryDistribution(t *testing.T) {
 	const n = 1 << 19
 	v := make([]int8, n)
-	if err := ternary(katReader("stat-ternary"), v); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, ternary(katReader("stat-ternary"), v))
 	var count [3]float64
 	for _, x := range v {
 		count[x+1]++
@@ -74,9 +72,7 @@ func TestSmudgeDistribution(t *testing.T) {
 	const rounds = 16
 	r := katReader("stat-smudge")
 	for range rounds {
-		if err := c.smudge(r, p, 4096); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, c.smudge(r, p, 4096))
 		for i := range 4096 {
 			v := c.signed(p, i) // would leave the bound if the limbs disagreed
 			if v.CmpAbs(bound) > 0 || v.Cmp(bound) == 0 {

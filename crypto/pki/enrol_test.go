@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"statnet/test/must"
 )
 
 var op1 = Identity{cluster, RoleOperator, "op-1"}
@@ -22,9 +24,7 @@ func TestRequests(t *testing.T) {
 	}
 	make := func(r x509.CertificateRequest, signer any) []byte {
 		b, err := x509.CreateCertificateRequest(rand.Reader, &r, signer)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		return b
 	}
 	uri := func(s string) *url.URL { u, _ := url.Parse(s); return u }
@@ -54,9 +54,7 @@ func TestRequests(t *testing.T) {
 func requestOf(t testing.TB, id Identity, key crypto.Signer) []byte {
 	t.Helper()
 	der, err := Request(id, key)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return der
 }
 
@@ -104,9 +102,7 @@ func TestNewcomerChecksTheIssuer(t *testing.T) {
 func enrolConfig(t *testing.T, c Credentials, root *CA) *tls.Config {
 	t.Helper()
 	cfg, err := EnrolServerConfig(c, root.RootPEM())
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return cfg
 }
 

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -45,9 +46,7 @@ func TestAbsentFilesAreNamed(t *testing.T) {
 func onlyKey(t *testing.T, ca *CA) (dir string) {
 	t.Helper()
 	dir = issuerDir(t, ca, RoleServer)
-	if err := os.Remove(filepath.Join(dir, "server.pem")); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, os.Remove(filepath.Join(dir, "server.pem")))
 	return dir
 }
 
@@ -123,9 +122,7 @@ func TestCertificateTimes(t *testing.T) {
 	ca := newTestCA(t, cluster)
 	key := tlsKey(t)
 	chain, err := ca.Issue(s1, key.Public(), 170*time.Minute)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	certs := parsed(t, chain)
 	c := Credentials{Certificate: tls.Certificate{Leaf: certs[0]}}
 	if leaf := certs[0]; !leaf.NotBefore.Equal(now.Add(-10*time.Minute)) || !c.Expires().Equal(now.Add(170*time.Minute)) || !c.RenewAt().Equal(now.Add(110*time.Minute)) {
@@ -142,9 +139,7 @@ func TestRootDigests(t *testing.T) {
 	want := sha256.Sum256(ca.root.Raw)
 	cert, key, root := provision(t, ca, s1, now)
 	c, err := LoadCredentialsAt(cert, key, root, func() time.Time { return now })
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	if got, err := c.RootDigest(); err != nil || got != want || ca.RootDigest() != hex.EncodeToString(want[:]) {
 		t.Errorf("digest = %x, %v, %s; want %x", got, err, ca.RootDigest(), want)
 	}

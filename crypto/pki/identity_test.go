@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"statnet/crypto/pki"
+	"statnet/test/must"
 )
 
 func TestParseURI(t *testing.T) {
@@ -89,9 +90,7 @@ func TestOneFileSkipsTheStandardCheck(t *testing.T) {
 		}
 		return err
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	if len(found) != 1 || !strings.HasSuffix(found[0], "crypto/pki/verify.go") {
 		t.Errorf("files that switch the check off: %q, want only crypto/pki/verify.go", found)
 	}

@@ -8,19 +8,17 @@ import (
 	"path/filepath"
 	"testing"
 	"time"
+
+	"statnet/test/must"
 )
 
 // issuerDir writes the issuers of some roles as an online issuer keeps them.
 func issuerDir(t *testing.T, ca *CA, roles ...string) string {
 	t.Helper()
 	dir := filepath.Join(t.TempDir(), "issuer")
-	if err := os.Mkdir(dir, 0o700); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, os.Mkdir(dir, 0o700))
 	for _, role := range roles {
-		if err := ca.WriteIssuer(dir, role); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, ca.WriteIssuer(dir, role))
 	}
 	return dir
 }
@@ -29,14 +27,10 @@ func TestIssuerIssuesItsRoleOnly(t *testing.T) {
 	ca := newTestCA(t, cluster)
 	dir, c := issuerDir(t, ca, RoleGateway, RoleServer), good(t, ca, op1)
 	iss, err := LoadIssuer(dir, RoleGateway, c)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	key := tlsKey(t)
 	chain, err := iss.Issue(gw1, key.Public(), now)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	certs, err := parseCertificates(chain)
 	if err != nil || len(certs) != 2 || certs[0].NotAfter.Sub(now) != gatewayValidity {
 		t.Fatalf("chain of %d, %v, valid until %v", len(certs), err, certs[0].NotAfter)
@@ -53,21 +47,15 @@ func TestIssuerIssuesItsRoleOnly(t *testing.T) {
 		t.Error("an expired issuer signs")
 	}
 	late, err := iss.Issue(gw1, key.Public(), iss.Expires().Add(-time.Hour))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	if certs, _ := parseCertificates(late); certs[0].NotAfter.After(iss.Expires()) {
 		t.Errorf("certificate ends %v, after its issuer (%v)", certs[0].NotAfter, iss.Expires())
 	}
 	// A forged leaf: signed by the issuer of another role.
 	server, err := LoadIssuer(dir, RoleServer, c)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	forged, err := server.iss.issue(leafTemplate(gw1, now, time.Hour), key.Public())
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	if _, err := c.verifyChain(parsed(t, forged), cluster, x509.ExtKeyUsageClientAuth); !errors.Is(err, ErrIssuer) {
 		t.Errorf("certificate by the issuer of servers for a gateway: %v, want %v", err, ErrIssuer)
 	}
@@ -78,9 +66,7 @@ func TestIssuersThatAreNotLoaded(t *testing.T) {
 	c := good(t, ca, op1)
 	move := func(dir, from, to string) {
 		for _, ext := range []string{".pem", ".key"} {
-			if err := os.Rename(filepath.Join(dir, from+ext), filepath.Join(dir, to+ext)); err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, os.Rename(filepath.Join(dir, from+ext), filepath.Join(dir, to+ext)))
 		}
 	}
 	renamed := issuerDir(t, ca, RoleServer)
@@ -95,9 +81,7 @@ func TestIssuersThatAreNotLoaded(t *testing.T) {
 		t.Errorf("no issuer: %v, want %v", err, fs.ErrNotExist)
 	}
 	mixed := issuerDir(t, ca, RoleGateway, RoleServer)
-	if err := os.Rename(filepath.Join(mixed, "server.key"), filepath.Join(mixed, "gateway.key")); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, os.Rename(filepath.Join(mixed, "server.key"), filepath.Join(mixed, "gateway.key")))
 	if _, err := LoadIssuer(mixed, RoleGateway, c); err == nil {
 		t.Error("an issuer with another's key is loaded")
 	}

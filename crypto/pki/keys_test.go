@@ -20,6 +20,7 @@ import (
 	"testing"
 	"time"
 
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -42,9 +43,7 @@ func TestRecordKeyKnownAnswer(t *testing.T) {
 func TestKeyFileRoundTrip(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "keys", "record.key")
 	k := recordKey(t)
-	if err := k.WriteFile(file); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, k.WriteFile(file))
 	got, err := LoadRecordKey(file, k.Path())
 	if err != nil || !got.Public().Equal(k.Public()) || got.Path() != k.Path() {
 		t.Errorf("LoadRecordKey = %v, %v, want the key that was written", got, err)
@@ -80,9 +79,7 @@ func TestKeyFileModes(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			file := filepath.Join(t.TempDir(), "d", "k.key")
-			if err := errors.Join(recordKey(t).WriteFile(file), os.Chmod(file, tt.file), os.Chmod(filepath.Dir(file), tt.dir)); err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, errors.Join(recordKey(t).WriteFile(file), os.Chmod(file, tt.file), os.Chmod(filepath.Dir(file), tt.dir)))
 			_, err := LoadKey(file)
 			if tt.want == "" {
 				if err != nil {
@@ -104,9 +101,7 @@ func TestKeyFromSystemd(t *testing.T) {
 	}
 	dir := filepath.Join(t.TempDir(), "credentials")
 	file := filepath.Join(dir, "record.key")
-	if err := errors.Join(recordKey(t).WriteFile(file), os.Chmod(file, 0o440)); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, errors.Join(recordKey(t).WriteFile(file), os.Chmod(file, 0o440)))
 	if _, err := LoadKey(file); err == nil {
 		t.Error("a key that its group may read is accepted outside systemd's directory")
 	}
@@ -114,9 +109,7 @@ func TestKeyFromSystemd(t *testing.T) {
 	if _, err := LoadKey(file); err != nil {
 		t.Errorf("a key of mode 0440 in systemd's directory: %v, want none", err)
 	}
-	if err := os.Chmod(file, 0o444); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, os.Chmod(file, 0o444))
 	if _, err := LoadKey(file); err == nil {
 		t.Error("a key that everyone may read is accepted in systemd's directory")
 	}
@@ -172,9 +165,7 @@ func TestSecretsDoNotPrint(t *testing.T) {
 		}
 	}
 	d, err := x509.MarshalPKCS8PrivateKey(creds.Certificate.PrivateKey)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	for _, secret := range [][]byte{seed, d[36:68]} { // the scalar sits at 36 in PKCS#8 of P-256
 		for _, form := range []string{string(secret), new(big.Int).SetBytes(secret).String(), hex.EncodeToString(secret), strings.ToUpper(hex.EncodeToString(secret)), fmt.Sprint(secret), strings.Trim(fmt.Sprint(secret), "[]"), fmt.Sprintf("%#v", secret)} {
 			if strings.Contains(log.String(), form) {
@@ -194,18 +185,14 @@ func provision(t *testing.T, ca *CA, id Identity, at time.Time) (cert, key, root
 	cert, key, root = filepath.Join(dir, "node.pem"), filepath.Join(dir, "node.key"), filepath.Join(dir, "root.pem")
 	k := tlsKey(t)
 	chain := mint{ca: ca, at: at, key: k}.chain(t, id)
-	if err := errors.Join(WriteKey(key, k), WriteCertificates(cert, chain), WriteCertificates(root, ca.RootPEM())); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, errors.Join(WriteKey(key, k), WriteCertificates(cert, chain), WriteCertificates(root, ca.RootPEM())))
 	return cert, key, root
 }
 
 func TestLoadCredentials(t *testing.T) {
 	testkit.At(t, now, func(t *testing.T) {
 		ca, err := NewCA(cluster, time.Now())
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		cert, key, root := provision(t, ca, s1, time.Now())
 		c, err := LoadCredentials(cert, key, root)
 		if err != nil || c.Identity != s1 {
@@ -238,13 +225,9 @@ func TestAuthorityComesBackFromItsFiles(t *testing.T) {
 	dir := t.TempDir()
 	certFile, keyFile := filepath.Join(dir, "root.pem"), filepath.Join(dir, "root.key")
 	first := newTestCA(t, cluster)
-	if err := first.WriteRoot(certFile, keyFile); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, first.WriteRoot(certFile, keyFile))
 	again, err := LoadCA(cluster, certFile, keyFile, now)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	leaf, leafKey, _ := provision(t, first, s1, now)
 	if _, err := LoadCA(cluster, leaf, leafKey, now); err == nil {
 		t.Error("LoadCA accepts the certificate of a node as a root")
@@ -291,9 +274,7 @@ func TestNoKeyWhereOthersWrite(t *testing.T) {
 		t.Skip("no permission bits on Windows")
 	}
 	dir := t.TempDir()
-	if err := os.Chmod(dir, 0o777); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, os.Chmod(dir, 0o777))
 	var mode *ModeError
 	if err := recordKey(t).WriteFile(filepath.Join(dir, "k.key")); !errors.As(err, &mode) {
 		t.Errorf("WriteFile = %v, want a ModeError", err)

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -57,9 +58,7 @@ func TestReplacedCertificateIsUsedByTheNextConnection(t *testing.T) {
 	if serial() != before {
 		t.Error("a refused certificate is in force")
 	}
-	if err := c.Replace(issue(s1, now.Add(5*time.Minute), key)); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, c.Replace(issue(s1, now.Add(5*time.Minute), key)))
 	if serial() == before {
 		t.Error("the certificate was replaced, and connections use the old one")
 	}

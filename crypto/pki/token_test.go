@@ -14,14 +14,14 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/fxamacker/cbor/v2"
+
+	"statnet/test/must"
 )
 
 func testToken(t *testing.T, ca *CA, id Identity) *Token {
 	t.Helper()
 	tok, err := newToken(id, "127.0.0.1:7302", sha256.Sum256(ca.root.Raw), [16]byte{1, 2, 3}, now.Add(TokenValidity))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return tok
 }
 
@@ -51,20 +51,14 @@ func TestTokensThatAreRefused(t *testing.T) {
 	raw, _ := base64.RawURLEncoding.DecodeString(strings.TrimPrefix(good.Text(), tokenPrefix))
 	wire := func(change func(*tokenWire)) string {
 		var w tokenWire
-		if err := tokenDecoder.Unmarshal(raw, &w); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, tokenDecoder.Unmarshal(raw, &w))
 		change(&w)
 		b, err := tokenEncoder.Marshal(w)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		return tokenPrefix + base64.RawURLEncoding.EncodeToString(b)
 	}
 	loose, err := cbor.Marshal([]any{1, cluster, RoleGateway, "gw-1", "a:1", make([]byte, 32), make([]byte, 16), cbor.RawMessage{0x1b, 0, 0, 0, 0, 0, 0, 0, 9}})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	for _, tt := range []struct{ name, text, want string }{
 		{"empty", "", "want statnet1-"},
 		{"without its prefix", strings.TrimPrefix(good.Text(), tokenPrefix), "want statnet1-"},

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -32,27 +33,21 @@ type mint struct {
 func newTestCA(t *testing.T, cluster string) *CA {
 	t.Helper()
 	ca, err := NewCA(cluster, now)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return ca
 }
 
 func tlsKey(t testing.TB) crypto.Signer {
 	t.Helper()
 	key, err := NewTLSKey()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return key
 }
 
 func recordKey(t testing.TB) *RecordKey {
 	t.Helper()
 	key, err := GenerateKey("server/s1")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return key
 }
 
@@ -60,9 +55,7 @@ func recordKey(t testing.TB) *RecordKey {
 func (m mint) chain(t *testing.T, id Identity) []byte {
 	t.Helper()
 	iss, err := m.ca.issuer(cmp.Or(m.issuer, id.Role))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	if m.byRoot {
 		iss = &issuer{m.ca.root, m.ca.key}
 	}
@@ -71,9 +64,7 @@ func (m mint) chain(t *testing.T, id Identity) []byte {
 		m.change(template)
 	}
 	chain, err := iss.issue(template, m.key.Public())
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return chain
 }
 
@@ -91,9 +82,7 @@ func (m mint) credentials(t *testing.T, id Identity, trust *CA) Credentials {
 func parsed(t *testing.T, chain []byte) []*x509.Certificate {
 	t.Helper()
 	certs, err := parseCertificates(chain)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return certs
 }
 
@@ -113,9 +102,7 @@ func shake(t *testing.T, server, client *tls.Config) (serverErr, clientErr error
 		errs <- tls.Server(conn, server).Handshake()
 	}()
 	conn, err := net.Dial("tcp", lis.Addr().String())
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	defer conn.Close()
 	clientErr = tls.Client(conn, client).Handshake()
 	if clientErr != nil {

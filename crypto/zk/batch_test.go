@@ -10,6 +10,8 @@ import (
 	"github.com/consensys/gnark-crypto/ecc/bn254"
 	"github.com/consensys/gnark-crypto/ecc/bn254/fr"
 	groth16 "github.com/consensys/gnark/backend/groth16/bn254"
+
+	"statnet/test/must"
 )
 
 // provenSamples returns n true statements of a circuit with their proofs, of
@@ -27,14 +29,10 @@ func provenSamples(t testing.TB, k *Keys, c Circuit, n int) []Item {
 func altered(t testing.TB, it Item, change func(p *groth16.Proof)) Item {
 	t.Helper()
 	p, err := decodeProof(it.Statement.circuit(), it.Proof)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	change(p)
 	b, err := encodeProof(p)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return Item{it.Statement, b}
 }
 
@@ -146,17 +144,11 @@ func productWithoutWeights(t *testing.T, k *Keys, items []Item) bool {
 	}
 	for j, it := range items {
 		p, err := k.prepare(it.Statement, it.Proof)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if err := s.add(j, p); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
+		must.OK(t, s.add(j, p))
 	}
 	ok, err := s.check()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return ok
 }
 

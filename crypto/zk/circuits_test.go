@@ -3,6 +3,8 @@ package zk
 import (
 	"os"
 	"testing"
+
+	"statnet/test/must"
 )
 
 // figures are those of the full size; docs/performance.md has the table.
@@ -45,9 +47,7 @@ func TestCircuitsArePinned(t *testing.T) {
 	for _, sh := range []shape{fullShape, firstShape} {
 		for _, tt := range figures {
 			hash, err := compiledOf(t, tt.c, sh).hash()
-			if err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, err)
 			if got, want := hash, pinned[sh.system()][tt.c]; got != want {
 				t.Errorf("%s of %s: constraints have hash %s, pinned %s", tt.c, sh.system(), got, want)
 			}

@@ -45,9 +45,7 @@ func TestKeysCrossMachines(t *testing.T) {
 			cmd.Env = append(os.Environ(), "STATNET_ZK_CROSS_DIR="+dir, "STATNET_ZK_CROSS_FROM="+runtime.GOARCH)
 			out, err := cmd.CombinedOutput()
 			t.Logf("%s", out)
-			if err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, err)
 			for _, c := range crossCircuits {
 				arch := strings.TrimSuffix(binary[strings.LastIndex(binary, "-")+1:], ".test")
 				verifyFile(t, k, proofFile(dir, arch, c), c)

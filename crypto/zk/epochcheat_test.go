@@ -77,9 +77,8 @@ const ( // after the pairs
 func elementOf(t *testing.T, v frontend.Variable) fr.Element {
 	t.Helper()
 	var e fr.Element
-	if _, err := e.SetInterface(v); err != nil {
-		t.Fatal(err)
-	}
+	_, err := e.SetInterface(v)
+	must.OK(t, err)
 	return e
 }
 
@@ -363,9 +362,7 @@ func weakEpoch(t *testing.T, sh shape, drop func(k int) bool) *compiled {
 	comp, err := compile(definition{name: Epoch, rounds: 1, empty: func(sh shape) frontend.Circuit {
 		return &reducedEpoch{C: *newEpochCircuit(sh), drop: drop}
 	}}, sh)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return comp
 }
 

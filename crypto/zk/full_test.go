@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"sync"
 	"testing"
+
+	"statnet/test/must"
 )
 
 // cacheDir is where insecure keys of full size stay between runs.
@@ -14,9 +16,7 @@ func cacheDir(t testing.TB) string {
 		return dir
 	}
 	base, err := os.UserCacheDir()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return filepath.Join(base, "statnet", "zk")
 }
 

@@ -74,9 +74,7 @@ func compiledOf(t testing.TB, c Circuit, sh shape) *compiled {
 		return got.(*compiled)
 	}
 	comp, err := compile(defined(t, c), sh)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	compiledCache.Store(cacheKey{c, sh}, comp)
 	return comp
 }
@@ -86,9 +84,7 @@ func toyCompiled(t testing.TB, c Circuit) *compiled { return compiledOf(t, c, to
 func defined(t testing.TB, c Circuit) definition {
 	t.Helper()
 	d, err := definitionOf(c)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return d
 }
 
@@ -96,9 +92,7 @@ func defined(t testing.TB, c Circuit) definition {
 func sampleOf(t testing.TB, c Circuit, sh shape) (Statement, *attempt) {
 	t.Helper()
 	st, a, err := defined(t, c).sample(sh)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return st, a
 }
 
@@ -117,9 +111,7 @@ func provenSample(t testing.TB, k *Keys, c Circuit) Item {
 func (s sampler) someAnswer(t testing.TB, patients int, sel uint64) (AnswerStatement, AnswerWitness) {
 	t.Helper()
 	st, w, err := s.answer(patients, sel)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return st, w
 }
 
@@ -127,8 +119,6 @@ func (s sampler) someAnswer(t testing.TB, patients int, sel uint64) (AnswerState
 func applied(t testing.TB, old State, e EpochInput) State {
 	t.Helper()
 	end, err := old.Apply(e)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return end
 }

@@ -4,6 +4,8 @@ import (
 	"encoding/hex"
 	"slices"
 	"testing"
+
+	"statnet/test/must"
 )
 
 // The known answers were computed by an independent program; they are equal on
@@ -71,9 +73,7 @@ func TestKnownEpoch(t *testing.T) {
 func TestKnownPlaintext(t *testing.T) {
 	end := applied(t, State{}, knownEpoch())
 	w, err := difference(&State{}, &end)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	if w.values[12] != 71981 || w.rr != (division{3195940, 1}) {
 		t.Errorf("W_RR = %d by %+v, want 71981 by {3195940 1}", w.values[12], w.rr)
 	}
@@ -85,9 +85,7 @@ func TestKnownPlaintext(t *testing.T) {
 		948, 1, 0, 0, 1982, 1057, 0, 0, 10, 0, 0, 0, 2, 0, 0, 0, 2349, 17, 0, 0, 1020, 22, 0, 0})
 	want[158], want[160], want[162], want[178], want[188] = 1, 1, 1, 2, 1
 	got, err := Plaintext(0xffff, []State{{}}, []State{end})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	if !slices.Equal(got, want) {
 		t.Errorf("coefficients = %v, want %v", got, want)
 	}

@@ -5,14 +5,14 @@ import (
 	"errors"
 	"testing"
 	"testing/synctest"
+
+	"statnet/test/must"
 )
 
 func TestUrgentProofsComeFirst(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var l priorityLock
-		if err := l.lock(t.Context(), false); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, l.lock(t.Context(), false))
 		order := make(chan string, 4)
 		wait := func(name string, urgent bool) {
 			go func() {
@@ -39,9 +39,7 @@ func TestUrgentProofsComeFirst(t *testing.T) {
 func TestACancelledWaiterKeepsNoLock(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var l priorityLock
-		if err := l.lock(t.Context(), true); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, l.lock(t.Context(), true))
 		ctx, cancel := context.WithCancel(t.Context())
 		left := make(chan error, 1)
 		go func() { left <- l.lock(ctx, true) }()

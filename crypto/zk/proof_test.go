@@ -11,6 +11,8 @@ import (
 
 	"github.com/consensys/gnark-crypto/ecc/bn254"
 	"github.com/consensys/gnark-crypto/ecc/bn254/fp"
+
+	"statnet/test/must"
 )
 
 // wellFormed encodes points of the curve that prove nothing: enough for a codec.
@@ -22,9 +24,8 @@ func wellFormed(t testing.TB, c Circuit) Proof {
 	for range c.lists() + 1 {
 		b = append(b, one[:]...)
 	}
-	if _, err := decodeProof(c, b); err != nil {
-		t.Fatal(err)
-	}
+	_, err := decodeProof(c, b)
+	must.OK(t, err)
 	return b
 }
 
@@ -150,13 +151,12 @@ func TestErrorsHoldNoWitness(t *testing.T) {
 			}
 		}
 	}
-	if _, err := k.ProveEpoch(t.Context(), st, w); err != nil {
-		t.Fatal(err)
-	}
+	_, err := k.ProveEpoch(t.Context(), st, w)
+	must.OK(t, err)
 
 	bad := w
 	bad.Input.Beats = []Beat{w.Input.Beats[0], {RR: 1357, Gap: 12345678}}
-	_, err := k.ProveEpoch(t.Context(), st, bad)
+	_, err = k.ProveEpoch(t.Context(), st, bad)
 	refused("beat outside of the epoch", err, ErrWitness)
 
 	other := st

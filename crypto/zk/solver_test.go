@@ -9,6 +9,8 @@ import (
 	"github.com/consensys/gnark/backend/witness"
 	cs "github.com/consensys/gnark/constraint/bn254"
 	"github.com/consensys/gnark/constraint/solver"
+
+	"statnet/test/must"
 )
 
 // challenges are a verifier's, or what a forger would like them to be.
@@ -32,9 +34,7 @@ func (c challenges) hint(_ *big.Int, in, out []*big.Int) error {
 func solve(t testing.TB, c *compiled, in fr.Vector, ch challenges, opts ...solver.Option) (fr.Vector, error) {
 	t.Helper()
 	w, err := c.wrap(in)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	base := []solver.Option{solver.OverrideHint(randomizeID, zeroHint), solver.OverrideHint(commitmentID, ch.hint)}
 	s, err := c.r1cs.Solve(w, append(base, opts...)...)
 	if err != nil {
@@ -69,16 +69,12 @@ func zeroHint(_ *big.Int, _, out []*big.Int) error {
 func inputs(t testing.TB, c *compiled, sh shape, st Statement, a *attempt, ch challenges) fr.Vector {
 	t.Helper()
 	public, err := st.bind(sh, hash256("toy", []byte(st.circuit())))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	for i, m := range a.masks {
 		*m = 1000 + i
 	}
 	in, err := c.witness(a.assigned, public(&ch.gamma))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return in
 }
 

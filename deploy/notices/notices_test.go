@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -14,9 +15,7 @@ func TestEveryLinkedWorkHasItsNotice(t *testing.T) {
 	t.Chdir("../..")
 	testkit.Read(t, "go.mod") // so that a new dependency outdates the cached result
 	file := filepath.Join(t.TempDir(), "notices")
-	if err := writeNotices("linux-armv6", file); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, writeNotices("linux-armv6", file))
 	text := string(testkit.Read(t, file))
 	for part, want := range map[string]bool{
 		"\nGo runtime and standard library, go1.":      true,
@@ -52,9 +51,7 @@ func TestAWorkWithoutALicenceStopsTheBuild(t *testing.T) {
 	} {
 		root := t.TempDir()
 		p := goPackage{Dir: filepath.Join(root, "p"), Module: &goModule{Path: "example.org/m", Dir: root, Main: tt.own}, EmbedFiles: strings.Fields(tt.font)}
-		if err := os.Mkdir(p.Dir, 0o700); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, os.Mkdir(p.Dir, 0o700))
 		testkit.Write(t, filepath.Join(root, tt.file), "terms")
 		if _, err := renderNotices([]goPackage{p}, "go1"); (err == nil) != tt.ok {
 			t.Errorf("%s: %v, want success: %t", tt.name, err, tt.ok)

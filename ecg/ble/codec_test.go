@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"statnet/test/must"
 )
 
 var stamp = Stamp{Boot: 1_000_000_007, Unix: 1_790_000_000_000_000_001}
@@ -33,9 +35,8 @@ func TestFramesSurviveARoundTrip(t *testing.T) {
 	var stream []byte
 	for _, f := range oneOfEach() {
 		var err error
-		if stream, err = f.Append(stream); err != nil {
-			t.Fatal(err)
-		}
+		stream, err = f.Append(stream)
+		must.OK(t, err)
 	}
 	r := NewReader(bytes.NewReader(stream))
 	for _, want := range oneOfEach() {
@@ -76,9 +77,7 @@ func TestFramesOutsideTheirLimitsAreRefused(t *testing.T) {
 
 func TestStreamsAreRefusedInside(t *testing.T) {
 	good, err := oneOfEach()[1].Append(nil)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	for name, tt := range map[string]struct {
 		bytes []byte
 		want  error
@@ -134,9 +133,8 @@ func TestOrdersSurviveARoundTrip(t *testing.T) {
 		Control:       &control, Reply: "indicate", Start: []Write{{Value: Bytes{2, 0}, Expect: Bytes{0xf0}}}, Stop: []Write{{Value: Bytes{3, 0}}},
 	}}}
 	var b bytes.Buffer
-	if _, err := want.WriteTo(&b); err != nil {
-		t.Fatal(err)
-	}
+	_, err := want.WriteTo(&b)
+	must.OK(t, err)
 	b.WriteString("behind")
 	got, err := ReadOrder(&b)
 	if err != nil || !reflect.DeepEqual(got, want) {

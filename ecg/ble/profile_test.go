@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"statnet/config"
+	"statnet/test/must"
 )
 
 // load decodes and checks profiles as a gateway does.
@@ -51,9 +52,8 @@ func olderMovesense(t testing.TB) Profile {
 const good = `- {id: x, mtu: 41, rate_hz: 250, data: {char: "2a37"}, frame: {samples: {at: 6, type: i16le, nv: 1000}}}`
 
 func TestProfilesAreRefused(t *testing.T) {
-	if _, err := load(good); err != nil {
-		t.Fatal(err)
-	}
+	_, err := load(good)
+	must.OK(t, err)
 	for name, tt := range map[string]struct{ old, new, want string }{
 		"unknown key":              {"mtu: 41", "mtu: 41, mut: 3", "patches.yaml:1:20: [0].mut: unknown key"},
 		"fallback without len":     {"mtu: 41", "mtu: 41, fallback: {rate_hz: 125, frame: {samples: {type: i16le, nv: 1}}}", "[0].frame.len: required with a fallback"},

@@ -5,6 +5,8 @@ import (
 	"math"
 	"slices"
 	"testing"
+
+	"statnet/test/must"
 )
 
 // TestValuesOfProfiles: each has one spelling, and the others are refused.
@@ -65,9 +67,7 @@ func TestNumbers(t *testing.T) {
 func TestSamplesOutsideTheCommonLayout(t *testing.T) {
 	p := Profile{Frame: Layout{Match: []ByteMatch{{At: 1, Mask: 0x0f, Eq: 3}}, Samples: SamplePlace{At: 2, Type: Number{Bytes: 4}, Offset: -10, Invalid: Whole{Set: true, Value: 7}}}}
 	var d Decoded
-	if err := p.Decode([]byte{0, 0xf3, 12, 0, 0, 0, 7, 0, 0, 0, 0xff, 0xff, 0xff, 0xff}, &d); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, p.Decode([]byte{0, 0xf3, 12, 0, 0, 0, 7, 0, 0, 0, 0xff, 0xff, 0xff, 0xff}, &d))
 	if !slices.Equal(d.Counts, []int32{2, 0, math.MaxInt32}) || !slices.Equal(d.hole[:3], []bool{false, true, false}) {
 		t.Errorf("samples %v, holes %v, want 2, none, the largest", d.Counts, d.hole[:3])
 	}

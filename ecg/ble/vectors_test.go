@@ -11,15 +11,14 @@ import (
 	"testing"
 
 	"statnet/ecg"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
 func unhex(t testing.TB, s string) []byte {
 	t.Helper()
 	b, err := hex.DecodeString(strings.Join(strings.Fields(s), ""))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return b
 }
 
@@ -27,9 +26,7 @@ func unhex(t testing.TB, s string) []byte {
 func builtins(t testing.TB) []Profile {
 	t.Helper()
 	all, err := load(string(Builtin))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return all
 }
 
@@ -87,9 +84,7 @@ func TestHeartRateVectors(t *testing.T) {
 func TestPolarVector(t *testing.T) {
 	p := builtin(t, "polar-pmd")
 	var d Decoded
-	if err := p.Decode(unhex(t, "00 0094357700000000 00 0280FF 028000"), &d); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, p.Decode(unhex(t, "00 0094357700000000 00 0280FF 028000"), &d))
 	if d.Time != 2_000_000_000 || !slices.Equal(d.Counts, []int32{-32766, 32770}) {
 		t.Errorf("time %d, samples %v", d.Time, d.Counts)
 	}
@@ -132,9 +127,7 @@ func TestRealH10Frames(t *testing.T) {
 		{599622175442912084, 36, -55, 5040, map[int]int32{45: 2052}},
 	} {
 		var d Decoded
-		if err := p.Decode(h10(t)[i], &d); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, p.Decode(h10(t)[i], &d))
 		sum := 0
 		for _, c := range d.Counts {
 			sum += int(c)
@@ -154,9 +147,7 @@ func TestRealH10Frames(t *testing.T) {
 func TestRealH10Peaks(t *testing.T) {
 	p := builtin(t, "polar-pmd")
 	det, err := ecg.New(ecg.Config{RateMilliHz: 130_000, NanovoltPerCount: p.Frame.Samples.NV, Tuning: ecg.DefaultTuning()})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	var peaks []ecg.Peak
 	var at []int64 // whole samples, as the frames have them
 	var line *Timeline
@@ -177,9 +168,7 @@ func TestRealH10Peaks(t *testing.T) {
 	})
 	for i, frame := range h10(t) {
 		var d Decoded
-		if err := p.Decode(frame, &d); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, p.Decode(frame, &d))
 		line.Frame(&d, Stamp{Boot: 1e9 + uint64(i)*561_000_000, Unix: int64(1.79e18) + int64(i)*561_000_000})
 	}
 	line.Break("end")

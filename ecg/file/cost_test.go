@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"statnet/ecg"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -61,9 +62,7 @@ func benchmarkFiles(b *testing.B, files map[string]string) {
 				} else if err == nil {
 					_, err = readRR(r)
 				}
-				if err != nil {
-					b.Fatal(err)
-				}
+				must.OK(b, err)
 			}
 		})
 	}

@@ -10,6 +10,7 @@ import (
 
 	"statnet/ecg"
 	"statnet/ecg/wfdb"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -21,9 +22,7 @@ func TestContentDecides(t *testing.T) {
 	if err == nil {
 		err = rec.Write(dir)
 	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	for name, text := range map[string]string{
 		"a.txt": "812\n820\n831\n", "a.rr": "0.812\n0.820\n0.831\n", "rr": "time,rr\n2026-01-02T10:00:01Z,812\n2026-01-02T10:00:01.820Z,820\n", "b.csv": "time_s,ecg\n0,0.1\n0.004,0.2\n0.008,0.25\n",
 		"words.txt": "nothing\n", "huge.csv": "", "lone.dat": "\x00\x01\x02\x03",
@@ -54,9 +53,7 @@ func TestContentDecides(t *testing.T) {
 			t.Errorf("%s: %q, %d samples, %d beats, dated: %t; want %+v", name, r.Says, samples, beats, r.Dated, want)
 		}
 	}
-	if err := os.Truncate(filepath.Join(dir, "huge.csv"), 17<<30); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, os.Truncate(filepath.Join(dir, "huge.csv"), 17<<30))
 	for name, want := range map[string]string{"huge.csv": "larger than 16 GB", "absent": "absent.hea", "words.txt": "no column of numbers", "lone.dat": "no text", ".": "is a folder"} {
 		if _, err := Open(filepath.Join(dir, name), Options{}); err == nil || !strings.Contains(err.Error(), want) || errors.Is(err, fs.ErrNotExist) != (name == "absent") {
 			t.Errorf("%s: %v, want %q", name, err, want)

@@ -11,6 +11,7 @@ import (
 	"statnet/ecg"
 	"statnet/ecg/wfdb"
 	"statnet/test/ecgtest"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -19,13 +20,9 @@ import (
 func TestSameBeatsInEveryFormat(t *testing.T) {
 	for _, name := range ecgtest.Names {
 		original, err := Open(filepath.Join(ecgtest.Dir(t), "mitdb", name), Options{})
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		counts, err := original.ECG.First(original.Signal, 360*120)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		s := original.ECG.Signals[original.Signal]
 		dir := t.TempDir()
 		var want []ecg.Beat

@@ -12,15 +12,14 @@ import (
 	"statnet/ecg"
 	"statnet/ecg/synth"
 	"statnet/ecg/table"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
 // synthesiseECG returns the samples of a synthetic ECG in microvolts.
 func synthesiseECG(t testing.TB, hz, seconds int) []int32 {
 	g, err := synth.New(synth.Config{RateMilliHz: int64(hz) * 1000, Seed: 3})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	counts := make([]int32, hz*seconds)
 	for i := range counts {
 		counts[i] = g.Next()

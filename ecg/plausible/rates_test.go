@@ -14,6 +14,7 @@ import (
 	"statnet/ecg/plausible"
 	"statnet/ecg/wfdb"
 	"statnet/test/ecgtest"
+	"statnet/test/must"
 )
 
 // full selects the long form of the measurements, whose figures are in docs/performance.md.
@@ -77,9 +78,7 @@ func labelledIntervals(t *testing.T) map[string][]float64 {
 	}
 	for _, path := range sharedFiles(t, "af/?????.csv") {
 		text, err := os.ReadFile(path)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		for line := range strings.FieldsSeq(string(text)) {
 			if ms, err := strconv.ParseFloat(line[strings.IndexByte(line, ',')+1:], 64); err == nil {
 				lists[path] = append(lists[path], ms)
@@ -134,14 +133,10 @@ func excerpts(t *testing.T, seconds int, patterns []string, yield func(x []float
 	turn := 0
 	for _, path := range sharedFiles(t, patterns...) {
 		record, err := wfdb.Open(path)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		from := float64(record.Rate(0)) / 1000
 		counts, err := record.First(0, int64(from)*int64(choose(2*seconds+1, 300)))
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		counts = slices.DeleteFunc(counts, func(c int32) bool { return c == wfdb.Missing })
 		for n := seconds * int(from); len(counts) > n+1; counts = counts[max(n, 15*int(from)):] {
 			to := samplingRates[turn%len(samplingRates)]

@@ -7,6 +7,7 @@ import (
 
 	"statnet/ecg/plausible"
 	"statnet/ecg/synth"
+	"statnet/test/must"
 )
 
 func seeded(seed int) *rand.Rand { return rand.New(rand.NewPCG(uint64(seed), 39)) }
@@ -149,9 +150,7 @@ func syntheticECG(t testing.TB, seed, n int, rateHz float64) []float64 {
 	t.Helper()
 	rhythm := []synth.Rhythm{synth.Sinus, synth.AF, synth.PVC, synth.Brady, synth.Tachy}[seed%5]
 	g, err := synth.New(synth.Config{RateMilliHz: int64(rateHz * 1000), Rhythm: rhythm, Seed: uint64(seed)})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return series(n, func(float64) float64 { return float64(g.Next()) })
 }
 

@@ -14,6 +14,7 @@ import (
 	"statnet/ecg/event"
 	"statnet/ecg/rhythm"
 	"statnet/ecg/rhythm/measure"
+	"statnet/test/must"
 )
 
 // eventful returns seven minutes with every kind of beat, and a pause across the first epoch's end.
@@ -212,9 +213,8 @@ func newPlayer(t testing.TB, hz int64) *player {
 		p.beats[int64(ms-400)*hz/1000] = true
 	}
 	var err error
-	if p.line, err = ecg.NewLine(ecg.Config{RateMilliHz: 1000 * hz, NanovoltPerCount: 1000, Tuning: ecg.DefaultTuning()}, t0); err != nil {
-		t.Fatal(err)
-	}
+	p.line, err = ecg.NewLine(ecg.Config{RateMilliHz: 1000 * hz, NanovoltPerCount: 1000, Tuning: ecg.DefaultTuning()}, t0)
+	must.OK(t, err)
 	return p
 }
 

@@ -13,6 +13,7 @@ import (
 	"statnet/ecg/synth"
 	"statnet/ecg/wfdb"
 	"statnet/test/ecgtest"
+	"statnet/test/must"
 )
 
 // resting returns a minute of sinus rhythm whose last beat is at 60 s.
@@ -161,9 +162,7 @@ func TestHealthySyntheticPatientsStayQuiet(t *testing.T) {
 	for seed := range uint64(8) {
 		const n = 600 * 130
 		g, err := synth.New(synth.Config{RateMilliHz: 130_000, Rhythm: synth.Ectopy, Seed: seed, Patient: &synth.Patient{Seed: seed, Start: time.Unix(int64(seed)*3*3600, 0).UTC()}})
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		r := analyse(t, wfdb.Microvolts("synthetic", 130_000, n, func(sink func(int32) error) (err error) {
 			for i := 0; i < n && err == nil; i++ {
 				err = sink(g.Next())
@@ -180,9 +179,7 @@ func TestHealthySyntheticPatientsStayQuiet(t *testing.T) {
 func analyse(t *testing.T, record *wfdb.Record, phase time.Duration) (r result) {
 	t.Helper()
 	a, start := rhythm.NewAnalyzer(record.Rate(0), nil), t0+phase.Microseconds()
-	if err := record.Beats(0, start, ecg.DefaultTuning(), sinkOf(a)); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, record.Beats(0, start, ecg.DefaultTuning(), sinkOf(a)))
 	r.epochs = a.Take(math.MaxInt64)
 	r.join(t, start, start+record.Length(0).Microseconds())
 	return r
@@ -199,9 +196,7 @@ func TestRecordedCases(t *testing.T) {
 		"asystole607":  {{event.VentricularTachycardia, 82, 214, 2, 0}, {event.Asystole, 214, 294, 2, 0}, {event.Pause, 294, 301.5, 1, 0}},
 	} {
 		record, err := wfdb.Open(ecgtest.Case(t, name))
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		for _, phase := range []time.Duration{0, 80 * time.Second, 146 * time.Second} {
 			t.Run(fmt.Sprint(name, " from ", phase), func(t *testing.T) {
 				r := analyse(t, record, phase)

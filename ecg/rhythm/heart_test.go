@@ -9,6 +9,7 @@ import (
 	"statnet/ecg"
 	"statnet/ecg/event"
 	"statnet/ecg/rhythm"
+	"statnet/test/must"
 )
 
 const (
@@ -119,9 +120,7 @@ func (p patch) record(t testing.TB, h *heart) (r result) {
 	}
 	start := t0 + p.phase.Microseconds()
 	line, err := ecg.NewLine(ecg.Config{RateMilliHz: 1000 * p.hz, NanovoltPerCount: 1000, Tuning: ecg.DefaultTuning()}, start)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	a := rhythm.NewAnalyzer(1000*p.hz, p.state)
 	sink := sinkOf(a)
 	for i := int64(0); i*1000/p.hz < int64(len(h.signal)) && err == nil; i++ {

@@ -8,6 +8,7 @@ import (
 	"statnet/ecg/event"
 	"statnet/ecg/wfdb"
 	"statnet/test/ecgtest"
+	"statnet/test/must"
 )
 
 func reported(k event.Kind, from, to float64, rate int) event.Event {
@@ -17,15 +18,11 @@ func reported(k event.Kind, from, to float64, rate int) event.Event {
 // TestLabelsScoreThemselvesPerfectly also pins how many labels the development set has.
 func TestLabelsScoreThemselvesPerfectly(t *testing.T) {
 	paths, err := DevelopmentSet(filepath.Dir(ecgtest.File(t, "events")))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	var all []Counts
 	for _, path := range paths {
 		l, err := ReadLabels(path, 0)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		var f Findings
 		for kind, spans := range map[event.Kind]Spans{event.VentricularTachycardia: append(l.Runs, l.Sustained...).Merge(0), event.Pause: l.Pauses, event.Asystole: l.Asystole} {
 			for _, s := range spans {
@@ -76,9 +73,7 @@ func TestResampleKeepsTheBandAndRemovesAliases(t *testing.T) {
 	if err == nil {
 		r, err = Resample(r, 0, 130)
 	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	got, _ := r.Counts(0)
 	if len(got) != 1300 {
 		t.Fatalf("%d samples, want 1300", len(got))

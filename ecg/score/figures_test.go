@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"statnet/ecg/wfdb"
+	"statnet/test/must"
 )
 
 // TestScoringStartsAfterLearning: at 100 Hz, from second 10 on, with 150 ms each
@@ -119,9 +120,7 @@ func TestTable(t *testing.T) {
 	recs := []Record{Score("100", ann, []float64{36_000 * 5, 36_000 * 4}, 360, 0, Default()), Score("102", ann, nil, 360, 0, Default())}
 	for _, summary := range []bool{false, true} {
 		var out bytes.Buffer
-		if err := WriteTable(&out, recs, false, summary); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, WriteTable(&out, recs, false, summary))
 		for _, tt := range []struct {
 			name      string
 			beats, tp int

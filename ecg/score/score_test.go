@@ -15,6 +15,7 @@ import (
 	"statnet/ecg"
 	"statnet/ecg/wfdb"
 	"statnet/test/ecgtest"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -70,9 +71,7 @@ func TestAnnotationsAgainstThemselves(t *testing.T) {
 	dir := filepath.Join(ecgtest.Dir(t), "mitdb")
 	for _, name := range ecgtest.Names {
 		ann, err := wfdb.ReadAnnotations(filepath.Join(dir, name+".atr"))
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		r := Score(name, ann, NewReference(ann).times(), 360, 650_000, Default())
 		for _, s := range []Summary{r.EC57.Summary(), r.Full.Summary()} {
 			if s.FN+s.FP != 0 || s.Off != 0 || s.Jit != 0 || s.RRe != 0 {
@@ -110,9 +109,7 @@ func detect(t *testing.T, record string) []byte {
 			return nil
 		}})
 	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return text
 }
 
@@ -138,14 +135,10 @@ func TestEqualsReferenceScript(t *testing.T) {
 			args = append(args, "--full")
 		}
 		want, err := exec.Command(python, args...).Output()
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		_, want, _ = bytes.Cut(want, []byte("\n")) // the line with the directories
 		var got bytes.Buffer
-		if err := WriteTable(&got, recs, full, false); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, WriteTable(&got, recs, full, false))
 		if got.String() != string(want) {
 			t.Errorf("full %v: table differs, got\n%swant\n%s", full, got.String(), want)
 		}
@@ -163,9 +156,7 @@ func TestScoreOfTheDefaultDetector(t *testing.T) {
 	refDir := filepath.Join(ecgtest.Dir(t), "mitdb")
 	detDir := writeDetections(t, refDir, "")
 	recs, _, err := Dir(refDir, detDir, nil, Default())
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	g := NewReport(recs).Gross
 	for view, want := range map[string][3]int{"ec57": {22636, 66, 25}, "ec57-nop": {20779, 66, 24}, "full": {27045, 73, 35}} {
 		if got := [3]int{g[view].TP, g[view].FN, g[view].FP}; got != want {
@@ -177,9 +168,7 @@ func TestScoreOfTheDefaultDetector(t *testing.T) {
 // TestDetectionsOfOthers: one list, as detectors and spreadsheets write it.
 func TestDetectionsOfOthers(t *testing.T) {
 	ann, err := wfdb.AppendAnnotations(nil, []wfdb.Annotation{{Sample: 77, Code: 1}, {Sample: 370, Code: 1}, {Sample: 400, Code: 28}, {Sample: 662, Code: 5}})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	for _, c := range []struct{ file, text string }{
 		{"a.txt", "77\n370\n662\n"}, {"a.txt", "# found\r\n77.0 N\r\n370 N\r\n\r\n662 V"}, {"a.TXT", "sample,symbol\n77,N\n370,N\n662,V\n"},
 		{"a.txt", "    0:00.214       77     N    0    0    0\n    0:01.028      370     N    0    0    0\n    0:01.839      662     V    0    0    0\n"},

@@ -10,6 +10,7 @@ import (
 	"statnet/ecg/strip"
 	"statnet/ecg/wfdb"
 	"statnet/test/ecgtest"
+	"statnet/test/must"
 )
 
 // start is when a test's first sample is taken: an epoch begins.
@@ -24,9 +25,7 @@ func play(t testing.TB, rec *wfdb.Record) (all []strip.Trace) {
 		Beat:   func(_ ecg.Peak, b ecg.Beat) error { tape.Beat(b); return nil },
 		Gap:    func(int64, int64) error { tape.Break(); return nil },
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return tape.Take(start + 1<<40)
 }
 
@@ -34,9 +33,7 @@ func play(t testing.TB, rec *wfdb.Record) (all []strip.Trace) {
 func shared(t testing.TB, set, name string) *wfdb.Record {
 	t.Helper()
 	rec, err := wfdb.Open(filepath.Join(ecgtest.Dir(t), set, name))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return rec
 }
 
@@ -46,9 +43,7 @@ func TestPausesOfRealHearts(t *testing.T) {
 	paused, lost := 0, 0
 	for _, name := range ecgtest.Names {
 		labels, err := wfdb.ReadAnnotations(filepath.Join(ecgtest.Dir(t), "mitdb", name+".atr"))
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		for _, trace := range play(t, shared(t, "mitdb", name)) {
 			for _, p := range trace.Notes.Pauses {
 				end := trace.Epoch*300_000 + int64(p.End) - start/1000

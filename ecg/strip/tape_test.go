@@ -10,6 +10,7 @@ import (
 	"statnet/ecg"
 	"statnet/ecg/strip"
 	"statnet/ecg/synth"
+	"statnet/test/must"
 )
 
 // heart plays a made-up one for some seconds into a tape, with what change makes of each sample.
@@ -17,13 +18,9 @@ import (
 func heart(t testing.TB, rhythm synth.Rhythm, hz, seconds int64, tape *strip.Tape, change func(at int64, uv int32) int32) {
 	t.Helper()
 	gen, err := synth.New(synth.Config{RateMilliHz: hz * 1000, Rhythm: rhythm, Seed: 7})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	line, err := ecg.NewLine(ecg.Config{RateMilliHz: hz * 1000, NanovoltPerCount: 1000, Tuning: ecg.DefaultTuning()}, start)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	sink := ecg.Sink{Sample: tape.Put, Beat: func(_ ecg.Peak, b ecg.Beat) error { tape.Beat(b); return nil },
 		Gap: func(int64, int64) error { tape.Break(); return nil }}
 	for i := range seconds * hz {
@@ -36,22 +33,16 @@ func heart(t testing.TB, rhythm synth.Rhythm, hz, seconds int64, tape *strip.Tap
 		} else {
 			err = line.Put(uv, sink)
 		}
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 	}
-	if err := line.End(sink); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, line.End(sink))
 }
 
 // shown is the strip of a trace, with its begin and end in seconds of its epoch.
 func shown(t testing.TB, trace strip.Trace) (s strip.Strip, from, to float64) {
 	t.Helper()
 	s, err := strip.Decode(trace.Strip)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	from = float64(s.From-trace.Epoch*300_000_000) / 1e6
 	return s, from, from + float64(len(s.Microvolts))*1000/float64(s.RateMilliHz)
 }

@@ -11,6 +11,7 @@ import (
 	"statnet/ecg/event"
 	"statnet/ecg/rhythm"
 	"statnet/ecg/synth"
+	"statnet/test/must"
 )
 
 // firstSeed is the seed of patient p-0001 of the demo. The other patients' seeds follow it.
@@ -30,21 +31,15 @@ func analyse(t *testing.T, kind synth.Rhythm, patient uint64, hour int, span tim
 	const hz = 250
 	seed, start := firstSeed+patient-1, time.Date(2026, 11, 20, hour, 0, 0, 0, time.UTC)
 	g, err := synth.New(synth.Config{RateMilliHz: hz * 1000, Rhythm: kind, Seed: seed, Patient: &synth.Patient{Seed: seed, Start: start}})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	line, err := ecg.NewLine(ecg.Config{RateMilliHz: hz * 1000, NanovoltPerCount: 1000, Tuning: ecg.DefaultTuning()}, start.UnixMicro())
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	analyzer := rhythm.NewAnalyzer(hz*1000, nil)
 	sink := ecg.Sink{Sample: analyzer.Put, Beat: func(_ ecg.Peak, b ecg.Beat) error { analyzer.Beat(b); return nil }}
 	const delay = 15 * time.Second // until the detector has reported every beat
 	for at := time.Second; at <= span+delay; at += time.Second {
 		for range hz {
-			if err := line.Put(g.Next(), sink); err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, line.Put(g.Next(), sink))
 		}
 		for _, e := range analyzer.Take(start.Add(at - delay).UnixMicro()) {
 			a.events, a.ventricular = append(a.events, e.Events...), append(a.ventricular, e.VentricularBeats...)

@@ -9,6 +9,7 @@ import (
 
 	"statnet/ecg"
 	"statnet/stat"
+	"statnet/test/must"
 )
 
 // wardSeed is the seed of patient p-0001 of `statnet init`. The other patients' seeds follow it.
@@ -24,9 +25,7 @@ func patientConfig(kind Rhythm, seed uint64, start time.Time) Config {
 func drawBeats(t *testing.T, cfg Config, span time.Duration) (beats []Beat) {
 	t.Helper()
 	r, err := newRhythm(cfg)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	for w := r.next(); w.AtNs < int64(span); w = r.next() {
 		beats = append(beats, w.Beat)
 	}
@@ -198,9 +197,7 @@ func TestDetectorFindsEveryBeatOfAPatient(t *testing.T) {
 	for i := range 9 {
 		samples, truth := generate(t, patientConfig(VT, wardSeed+uint64(i), noon.Add(time.Duration(3*i)*time.Hour)), 250*480)
 		line, err := ecg.NewLine(ecg.Config{RateMilliHz: 250_000, NanovoltPerCount: 1000, Tuning: ecg.DefaultTuning()}, 0)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		n := 0
 		sink := ecg.Sink{Beat: func(_ ecg.Peak, b ecg.Beat) error {
 			if n >= len(truth) || !near(float64(b.At)/1e3, float64(truth[n].AtNs)/1e6, 50) {
@@ -210,9 +207,7 @@ func TestDetectorFindsEveryBeatOfAPatient(t *testing.T) {
 			return nil
 		}}
 		for _, uv := range samples {
-			if err := line.Put(uv, sink); err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, line.Put(uv, sink))
 		}
 		if n < len(truth)-1 { // the last one may be pending
 			t.Errorf("patient %d: %d of %d beats found", i+1, n, len(truth))
@@ -232,9 +227,7 @@ func BenchmarkNext(b *testing.B) {
 	for name, cfg := range map[string]Config{"test signal": {RateMilliHz: 250_000}, "patient": patientConfig(Ectopy, wardSeed, noon)} {
 		b.Run(name, func(b *testing.B) {
 			g, err := New(cfg)
-			if err != nil {
-				b.Fatal(err)
-			}
+			must.OK(b, err)
 			for b.Loop() {
 				g.Next()
 			}

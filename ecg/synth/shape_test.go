@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"statnet/ecg/wfdb"
+	"statnet/test/must"
 )
 
 func near(a, b, within float64) bool { return math.Abs(a-b) <= within }
@@ -120,18 +121,14 @@ func TestDisturb(t *testing.T) {
 	}
 	counts[0] = 20_000 // 100 mV are more than the format holds
 	rec, err := wfdb.NewRecord(wfdb.OneSignal("a", rate*1000, 200, "II"), [][]int32{counts})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	uv := make([]int32, len(counts))
 	for i, c := range counts {
 		uv[i] = 5 * c
 	}
 	for _, r := range []*wfdb.Record{rec, microvolts("b", rate*1000, uv)} {
 		noisy, err := Disturb(r, ann, Muscle, 0, 1, "noisy")
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		got, err := noisy.Counts(0)
 		if err != nil || noisy.Name != "noisy" || noisy.RateMilliHz != rate*1000 || noisy.Signals[0].Gain != 800 {
 			t.Fatalf("record %+v, %v", noisy.Header, err)

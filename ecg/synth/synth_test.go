@@ -6,14 +6,13 @@ import (
 	"testing"
 
 	"statnet/ecg/wfdb"
+	"statnet/test/must"
 )
 
 func generate(t *testing.T, cfg Config, n int) ([]int32, []Beat) {
 	t.Helper()
 	g, err := New(cfg)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	out := make([]int32, n)
 	var truth []Beat
 	for i := range out {
@@ -147,9 +146,7 @@ func TestSickSinus(t *testing.T) {
 
 func TestMemoryIsConstant(t *testing.T) {
 	g, err := New(Config{RateMilliHz: 100_000, Rhythm: AF, Seed: 1})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	for range 100_000 {
 		g.Next()
 	}
@@ -182,13 +179,9 @@ func TestNoiseHasTheSaidStrength(t *testing.T) {
 	}
 	for _, kind := range []Kind{Mains, Muscle, Wander, Electrode} {
 		x := slices.Clone(clean)
-		if err := AddNoise(x, beats, rate, kind, 0, 1); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, AddNoise(x, beats, rate, kind, 0, 1))
 		whole, err := Noise(kind, rate, n, 1)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		var added float64
 		for i := range x {
 			d := x[i] - clean[i]

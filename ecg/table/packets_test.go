@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"statnet/test/must"
 )
 
 // wave returns 640 samples at 250 Hz, in microvolts, with a QRS complex and a T wave in every 210.
@@ -125,9 +127,7 @@ func TestLongSeriesInFlatMemory(t *testing.T) {
 	for _, around := range [][2]string{{"", "\n"}, {"id,ecg\n7,\"[", "]\"\n"}} {
 		numbers := io.LimitReader(&endless{lines: strings.Repeat("10,-10,21,", 400)}, samples/3*10-1)
 		table, err := Read(io.MultiReader(strings.NewReader(around[0]), numbers, strings.NewReader(around[1])), Options{RateHz: 250})
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)
 		n := 0

@@ -9,6 +9,7 @@ import (
 	_ "time/tzdata" // the machine may have no zones
 
 	"statnet/ecg"
+	"statnet/test/must"
 )
 
 // openFirst opens text with its first candidate.
@@ -117,9 +118,7 @@ func TestOrderAndOriginOfTimes(t *testing.T) {
 
 func TestSummerTime(t *testing.T) {
 	berlin, err := time.LoadLocation("Europe/Berlin")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	defer func(local *time.Location) { time.Local = local }(time.Local)
 	const layout = "2006-01-02T15:04:05.000"
 	autumn, spring := time.Date(2026, 10, 25, 0, 59, 35, 0, time.UTC).In(berlin), time.Date(2026, 3, 29, 0, 59, 35, 0, time.UTC).In(berlin)

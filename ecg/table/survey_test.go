@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"statnet/ecg"
+	"statnet/test/must"
 )
 
 // readCandidate reads text to its end, and returns its intervals in ms if it has any.
@@ -29,13 +30,9 @@ func readCandidate(text string, c Candidate) (rr []int, f Facts, err error) {
 func readFirst(t *testing.T, text string, o Options) ([]int, Facts) {
 	t.Helper()
 	s, err := Explore(strings.NewReader(text), o)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	rr, f, err := readCandidate(text, s.Candidates[0])
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return rr, f
 }
 

@@ -12,6 +12,7 @@ import (
 	"testing/iotest"
 
 	"statnet/ecg"
+	"statnet/test/must"
 )
 
 func beatsOf(text string, startUs int64, o Options) (out []ecg.Beat, says string, err error) {
@@ -356,9 +357,7 @@ func TestTenDaysInFlatMemory(t *testing.T) {
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)
 		table, err := Read(io.LimitReader(&endless{lines: tt.lines}, int64(len(tt.lines)*tt.rows/3)), tt.o)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		n := 0
 		if table.Intervals() {
 			err = table.Beats(0, func(ecg.Beat) error { n++; return nil })
@@ -386,9 +385,7 @@ func BenchmarkBeats(b *testing.B) {
 	for b.Loop() {
 		n := 0
 		t, err := Read(bytes.NewReader(list.Bytes()), Options{})
-		if err != nil {
-			b.Fatal(err)
-		}
+		must.OK(b, err)
 		err = t.Beats(0, func(b ecg.Beat) error {
 			if b.Flags&ecg.First == 0 {
 				n++

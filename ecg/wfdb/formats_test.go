@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"statnet/ecg"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -147,9 +148,7 @@ func TestSegments(t *testing.T) {
 	if cfg, err := r.Config(0, ecg.Tuning{}); err != nil || cfg.NanovoltPerCount != 10_000 {
 		t.Errorf("Config = %+v, %v, want 10,000 nV a count", cfg, err)
 	}
-	if err := os.Remove(filepath.Join(dir, "x_2.dat")); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, os.Remove(filepath.Join(dir, "x_2.dat")))
 	if _, err := r.Counts(0); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("a segment that is gone: %v", err)
 	}

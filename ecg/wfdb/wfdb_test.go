@@ -10,6 +10,7 @@ import (
 
 	"statnet/ecg"
 	"statnet/test/ecgtest"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -49,9 +50,7 @@ func TestSharedAnnotations(t *testing.T) {
 		t.Fatalf("100.atr starts % x, want % x", raw[:12], want)
 	}
 	ann, err := ParseAnnotations(raw)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	if a := ann[0]; a.Sample != 18 || a.Code != 28 || a.Aux != "(N\x00" {
 		t.Errorf("first annotation = %+v, want rhythm at 18 with (N", a)
 	}
@@ -78,9 +77,7 @@ func TestSharedAnnotations(t *testing.T) {
 func header(t *testing.T, text string) Header {
 	t.Helper()
 	h, err := ParseHeader([]byte(text))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return h
 }
 
@@ -88,9 +85,7 @@ func header(t *testing.T, text string) Header {
 func record(t *testing.T, path ...string) *Record {
 	t.Helper()
 	r, err := Open(filepath.Join(path...))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return r
 }
 
@@ -194,9 +189,7 @@ func writeSmall(t *testing.T) (dir string, r *Record) {
 	if err == nil {
 		err = r.Write(dir)
 	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return dir, r
 }
 
@@ -289,9 +282,7 @@ func TestAnnotationFields(t *testing.T) {
 		{Sample: 0, Code: 22, Aux: "## time resolution: 1000"}, {Sample: 5, Code: 1}, {Sample: 1028, Code: 5, Aux: "odd"}, {Sample: 2052, Code: 1}, {Sample: 1 << 39, Code: 28, Aux: "(AFIB"},
 	}
 	b, err := AppendAnnotations(nil, want)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	b = append([]byte{0, 0xf0, 1, 0xf4, 2, 0xf8}, b...) // NUM, SUB and CHN are passed over
 	got, err := ParseAnnotations(b)
 	if err != nil || !slices.Equal(got, want) {

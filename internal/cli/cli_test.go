@@ -11,6 +11,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"statnet/test/must"
 )
 
 // TestExitCodesAreStable: scripts branch on these numbers.
@@ -177,9 +179,7 @@ func TestLoggerKeepsLevelAndFormat(t *testing.T) {
 
 func TestColourOnlyOnATerminal(t *testing.T) {
 	f, err := os.CreateTemp(t.TempDir(), "out")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	defer f.Close()
 	if IsTerminal(f) || Colour(f) || IsTerminal(new(bytes.Buffer)) {
 		t.Error("a file or buffer counts as a terminal")

@@ -11,6 +11,7 @@ import (
 
 	bolt "go.etcd.io/bbolt"
 
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -19,9 +20,7 @@ func fresh(t testing.TB) (db *bolt.DB, path string) {
 	t.Helper()
 	path = filepath.Join(t.TempDir(), "x.db")
 	db, err := OpenBolt(path, "b")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return db, path
 }
 
@@ -35,9 +34,7 @@ func damaged(err error) bool {
 func build(t testing.TB, path string) {
 	t.Helper()
 	db, err := OpenBolt(path, "big", "small")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	for round := range 10 {
 		err := db.Update(func(tx *bolt.Tx) error {
 			b := tx.Bucket([]byte("big"))
@@ -57,13 +54,9 @@ func build(t testing.TB, path string) {
 			}
 			return tx.Bucket([]byte("small")).Put([]byte("k"), []byte("v"))
 		})
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 	}
-	if err := db.Close(); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, db.Close())
 }
 
 // content reads everything, the way a user of the database would.
@@ -90,9 +83,8 @@ func TestGoodFiles(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "x.db")
 	for range 3 {
 		build(t, path)
-		if _, err := content(path); err != nil {
-			t.Fatal(err)
-		}
+		_, err := content(path)
+		must.OK(t, err)
 	}
 	testkit.Write(t, path, "")
 	if _, err := content(path); err != nil {
@@ -109,9 +101,7 @@ func TestDamagedFiles(t *testing.T) {
 	build(t, good)
 	data := testkit.Read(t, good)
 	want, err := content(good)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	page := os.Getpagesize()
 	rng := rand.New(rand.NewPCG(1, 2))
 	try := func(name string, bad []byte) {
@@ -167,18 +157,14 @@ func TestLastWriteCutShort(t *testing.T) {
 	for _, size := range []int{1024, os.Getpagesize()} {
 		path := filepath.Join(t.TempDir(), "x.db")
 		db, err := bolt.Open(path, 0o600, &bolt.Options{PageSize: size, NoFreelistSync: true})
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		for i := range 4 {
 			err = errors.Join(err, db.Update(func(tx *bolt.Tx) error {
 				b, err := tx.CreateBucketIfNotExists([]byte("b"))
 				return errors.Join(err, b.Put([]byte{byte(i)}, make([]byte, 100)))
 			}))
 		}
-		if err := errors.Join(err, db.Close()); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, errors.Join(err, db.Close()))
 		whole := testkit.Read(t, path)
 		newest := 0
 		if native.Uint64(whole[size+pageHeader+48:]) > native.Uint64(whole[pageHeader+48:]) {
@@ -221,16 +207,12 @@ func TestLostFreePages(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "x.db")
 	build(t, path)
 	db, err := OpenBolt(path)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	err = db.Update(func(tx *bolt.Tx) error { return tx.DeleteBucket([]byte("big")) })
 	for range 2 { // the second one reuses the pages the first one freed
 		err = errors.Join(err, db.Update(func(tx *bolt.Tx) error { return tx.Bucket([]byte("small")).Put([]byte("k"), []byte("w")) }))
 	}
-	if err := errors.Join(err, db.Close()); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, errors.Join(err, db.Close()))
 	data, page := testkit.Read(t, path), os.Getpagesize()
 	used := int(native.Uint64(data[pageHeader+40:])) // high water mark, in pages
 	for n := used - 1; n > used-10; n-- {
@@ -245,9 +227,7 @@ func TestWriteFile(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, "f")
 	for _, want := range []string{"first", "second, longer", ""} {
-		if err := WriteFile(path, []byte(want)); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, WriteFile(path, []byte(want)))
 		got, err := os.ReadFile(path)
 		info, _ := os.Stat(path)
 		if err != nil || string(got) != want || info.Mode().Perm() != 0o600 {
@@ -280,9 +260,7 @@ func TestAFileInUseIsNotReadAsDamaged(t *testing.T) {
 	if _, err := OpenBolt(path, "b"); !errors.Is(err, ErrLocked) {
 		t.Errorf("second opening = %v, want %v", err, ErrLocked)
 	}
-	if err := db.Close(); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, db.Close())
 	if err := CheckBolt(path, 0); err != nil {
 		t.Errorf("CheckBolt after close = %v, want nil", err)
 	}

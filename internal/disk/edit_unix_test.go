@@ -9,14 +9,14 @@ import (
 	"runtime"
 	"sync"
 	"testing"
+
+	"statnet/test/must"
 )
 
 func TestEditFileKeepsAccessAndLosesNoEdit(t *testing.T) {
 	dir := t.TempDir()
 	file, link := filepath.Join(dir, "file"), filepath.Join(dir, "link")
-	if err := errors.Join(os.WriteFile(file, nil, 0o600), os.Chmod(file, 0o640), os.Symlink(file, link)); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, errors.Join(os.WriteFile(file, nil, 0o600), os.Chmod(file, 0o640), os.Symlink(file, link)))
 	_ = os.Chown(file, 12345, 12346) // works for root
 	uid, gid, _ := ownerOf(file)
 	var editors sync.WaitGroup

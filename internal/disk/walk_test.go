@@ -9,6 +9,7 @@ import (
 
 	bolt "go.etcd.io/bbolt"
 
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -140,9 +141,7 @@ func TestNestedBuckets(t *testing.T) {
 			}
 			return b.Put([]byte("k"), make([]byte, 5000)) // more than fits in its parent's page
 		})
-		if err := errors.Join(err, db.Close()); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, errors.Join(err, db.Close()))
 		if err := CheckBolt(path, 0); (err == nil) != good {
 			t.Errorf("%d buckets in each other: %v, want good: %t", depth, err, good)
 		}
@@ -161,9 +160,7 @@ func TestFree(t *testing.T) {
 // TestAFailedWriteLeavesNothing: neither a temporary file nor a lock.
 func TestAFailedWriteLeavesNothing(t *testing.T) {
 	dir := t.TempDir()
-	if err := os.MkdirAll(filepath.Join(dir, "taken", "x"), 0o700); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, os.MkdirAll(filepath.Join(dir, "taken", "x"), 0o700))
 	if err := WriteFile(filepath.Join(dir, "taken"), nil); err == nil {
 		t.Error("a folder was replaced by a file")
 	}
@@ -178,9 +175,7 @@ func TestAFailedWriteLeavesNothing(t *testing.T) {
 	if err != nil {
 		t.Fatalf("after an opening that failed: %v", err)
 	}
-	if err := db.Close(); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, db.Close())
 	if _, err := OpenBolt(filepath.Join(dir, "absent", "x.db")); err == nil {
 		t.Error("a database was opened in an absent folder")
 	}
@@ -199,9 +194,8 @@ func TestOpeningWritesNothing(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "x.db")
 	build(t, path)
 	before := testkit.Read(t, path)
-	if _, err := content(path); err != nil {
-		t.Fatal(err)
-	}
+	_, err := content(path)
+	must.OK(t, err)
 	if after, err := os.ReadFile(path); err != nil || !bytes.Equal(before, after) {
 		t.Errorf("the file has changed, %v", err)
 	}

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"statnet/test/must"
 )
 
 const dropInChild = "STATNET_TEST_DROP"
@@ -41,13 +43,9 @@ func dropped(t *testing.T) {
 	if errors.Is(err, syscall.ENOTSUP) {
 		t.Skip("built with cgo: threads cannot be reached")
 	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	tasks, err := os.ReadDir("/proc/self/task")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	for _, task := range tasks {
 		status, err := os.ReadFile("/proc/self/task/" + task.Name() + "/status")
 		if err != nil {

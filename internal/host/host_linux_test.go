@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -71,9 +72,7 @@ func TestPermitted(t *testing.T) {
 		t.Fatalf("no CapPrm in %s", status)
 	}
 	set, err := strconv.ParseUint(string(found[1]), 16, 64)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	for c := range uintptr(64) {
 		if got, want := Permitted(c), set>>c&1 == 1; got != want {
 			t.Errorf("Permitted(%d) = %t, want %t", c, got, want)

@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"statnet/test/must"
 )
 
 func TestMachine(t *testing.T) {
@@ -27,12 +29,8 @@ type sysfs struct {
 func (s sysfs) write(name, text string) {
 	s.t.Helper()
 	file := filepath.Join(s.root, name)
-	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
-		s.t.Fatal(err)
-	}
-	if err := os.WriteFile(file, []byte(text+"\n"), 0o600); err != nil {
-		s.t.Fatal(err)
-	}
+	must.OK(s.t, os.MkdirAll(filepath.Dir(file), 0o700))
+	must.OK(s.t, os.WriteFile(file, []byte(text+"\n"), 0o600))
 }
 
 // plug adds an interface; bus is "" for a virtual one.
@@ -46,9 +44,7 @@ func (s sysfs) plug(name, address, assignType, index, bus string) {
 		return
 	}
 	s.write("devices/"+bus+"/uevent", "")
-	if err := os.Symlink(filepath.Join(s.root, "devices", bus), filepath.Join(s.root, dir, "device")); err != nil {
-		s.t.Fatal(err)
-	}
+	must.OK(s.t, os.Symlink(filepath.Join(s.root, "devices", bus), filepath.Join(s.root, dir, "device")))
 }
 
 // TestIdentifyPrefersWhatLasts adds to one machine step by step. Only something more durable may

@@ -12,6 +12,7 @@ import (
 
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 	"statnet/wire"
 )
 
@@ -66,9 +67,7 @@ func itemsOf(t *testing.T, n int) (out []wire.Item) {
 			{&record.Answer{QueryID: question, HomeServer: "server/s1", Outcome: record.DeclinedNoData, LogRows: uint8(i)}, nil},
 		} {
 			leaf, err := record.Seal("test", server, r.payload)
-			if err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, err)
 			out = append(out, wire.Item{Leaf: leaf, Blobs: r.blobs})
 		}
 	}

@@ -19,6 +19,7 @@ import (
 	"statnet/internal/disk"
 	"statnet/internal/node"
 	"statnet/internal/provision"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -40,13 +41,9 @@ func TestAnUnlistedNode(t *testing.T) {
 		t.Run(tt.id, func(t *testing.T) {
 			f := read(t, w, tt.id)
 			other, err := pki.GenerateKey(f.Node.Path())
-			if err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, err)
 			f.Node.Keys.RecordKeyFile = filepath.Join(t.TempDir(), "record.key")
-			if err := other.WriteFile(f.Node.Keys.RecordKeyFile); err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, other.WriteFile(f.Node.Keys.RecordKeyFile))
 			var missing *node.NotListedError
 			if _, err := f.Open(t, nil); !errors.As(err, &missing) || !bytes.Equal(missing.Key, other.Public()) {
 				t.Errorf("Open = %v, want a NotListedError with the key", err)

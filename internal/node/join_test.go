@@ -21,6 +21,7 @@ import (
 	"statnet/internal/node"
 	"statnet/internal/provision"
 	"statnet/roles/verifier"
+	"statnet/test/must"
 	"statnet/test/wardtest"
 )
 
@@ -29,9 +30,7 @@ func running(t *testing.T) (w *provision.Written, stop func()) {
 	t.Helper()
 	s := wardtest.Small(t, provision.Spec{})
 	v, err := verifier.Open(open(t, s.Written, "v1"), s.API, s.Raft, verifier.WithHeartbeat(50*time.Millisecond))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return s.Written, wardtest.Start(t, v.Run, &v.Ready)
 }
 
@@ -87,25 +86,15 @@ func newcomer(t *testing.T, w *provision.Written, id string) (f files, key *pki.
 	who := pki.Identity{Cluster: w.Cluster.Name, Role: pki.RoleGateway, ID: id}
 	dir := filepath.Join(t.TempDir(), id)
 	keys, err := provision.GenerateKeys(dir, who)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	ca := node.Authority(t, w, time.Now())
 	tls, err := pki.LoadKey(keys.TLSKeyFile)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	certificate, err := ca.Issue(who, tls.Public(), time.Hour)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := provision.WriteJoined(dir, provision.Joined{Identity: who, Certificate: certificate, Root: ca.RootPEM(), Cluster: w.Cluster.Raw, Genesis: w.Genesis}); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
+	must.OK(t, provision.WriteJoined(dir, provision.Joined{Identity: who, Certificate: certificate, Root: ca.RootPEM(), Cluster: w.Cluster.Raw, Genesis: w.Genesis}))
 	cfg, err := config.ReadNode(filepath.Join(dir, "node.yaml"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return files{cfg, w.Cluster, w.Genesis}, keys.Record
 }
 
@@ -122,34 +111,21 @@ func TestANewcomerJoins(t *testing.T) {
 	op := open(t, w, "op-1")
 	body := record.RosterBody{Seq: 1, Kind: record.RosterMembers, Added: []record.Member{{Path: "gateway/gw-9", Key: [32]byte(key.Public())}}}
 	approval, err := record.Approve(op.Origin, op.Key, record.TypeRoster, body)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	leaf, err := record.Seal(op.Origin, op.Key, &record.Roster{Body: body, Approvals: []record.Approval{approval}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, err := op.Verifiers.Submit(t.Context(), leaf); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
+	_, err = op.Verifiers.Submit(t.Context(), leaf)
+	must.OK(t, err)
 	n, err := f.Enrolled(t.Context(), 0)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	if !n.Known("gateway/gw-9") || !n.Known("gateway/gw-1") || n.Known("gateway/gw-8") {
 		t.Error("the roster that let the node in is not the one that counts here")
 	}
 	ledger, err := n.Follower()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	unfollow := testkit.Go(t, ledger.Run)
-	if err := ledger.Until(t.Context(), func(s *fsm.State) bool { return s.IsMember("gateway/gw-9") }); err != nil {
-		t.Fatal(err)
-	}
-	if err := errors.Join(unfollow(), ledger.Close(), n.Close()); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, ledger.Until(t.Context(), func(s *fsm.State) bool { return s.IsMember("gateway/gw-9") }))
+	must.OK(t, errors.Join(unfollow(), ledger.Close(), n.Close()))
 	stop()
 	again, err := f.Enrolled(t.Context(), time.Nanosecond)
 	if err != nil {

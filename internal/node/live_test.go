@@ -20,6 +20,7 @@ import (
 	"statnet/internal/cli"
 	"statnet/internal/node/clock"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/wire"
 )
@@ -37,9 +38,7 @@ func (f followed) LedgerTime() int64 { return f.l.State.LedgerTime() }
 func on(t *testing.T, l *fsmtest.Ledger, role, id string) *Node {
 	t.Helper()
 	key, err := pki.GenerateKey(role + "/" + id)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	n := &Node{Config: &config.Node{Role: role, ID: id, DataDir: t.TempDir()}, Cluster: l.Cluster, Genesis: l.Leaves[0], Origin: l.State.Origin(),
 		Key: key, Clock: clock.Open(""), Log: slog.New(slog.DiscardHandler)}
 	n.Dialer = wire.NewDialer(wire.DialerConfig{Addresses: addresses(l.Cluster), Log: n.Log})
@@ -139,9 +138,7 @@ func TestAForkIsKept(t *testing.T) {
 	var log bytes.Buffer
 	n.Log = slog.New(slog.NewTextHandler(&log, nil))
 	ledger, err := n.follower("")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	defer ledger.Close()
 	err = n.ForkError(ledger, fmt.Errorf("follow ledger: %w", fork))
 	if shown := (*cli.Error)(nil); cli.CodeOf(err) != cli.VerificationFailed || !errors.As(err, &shown) || !strings.Contains(shown.Next, n.evidenceDir()) {

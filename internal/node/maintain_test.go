@@ -24,6 +24,7 @@ import (
 	"statnet/internal/node/clock"
 	"statnet/internal/node/metrics"
 	"statnet/internal/provision"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -54,9 +55,7 @@ func WriteWard(t *testing.T, spec provision.Spec) *provision.Written {
 	spec.Gateways = max(spec.Gateways, 1)
 	spec.Patients, spec.Servers, spec.Verifiers = spec.Gateways, 1, max(spec.Verifiers, 1)
 	w, err := provision.Write(filepath.Join(t.TempDir(), "ward"), spec)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return w
 }
 
@@ -64,13 +63,9 @@ func WriteWard(t *testing.T, spec provision.Spec) *provision.Written {
 func ReadWard(t *testing.T, w *provision.Written, id string) Given {
 	t.Helper()
 	cfg, err := config.ReadNode(filepath.Join(w.Dir, id, "node.yaml"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	cluster, err := config.ReadCluster(cfg.Cluster)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return Given{cfg, cluster, w.Genesis}
 }
 
@@ -88,9 +83,7 @@ func flags(file string) *pflag.FlagSet {
 func Authority(t *testing.T, w *provision.Written, at time.Time) *pki.CA {
 	t.Helper()
 	ca, err := pki.LoadCA(w.Cluster.Name, filepath.Join(w.Dir, "ca", "root.pem"), filepath.Join(w.Dir, "ca", "root.key"), at)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return ca
 }
 
@@ -114,19 +107,13 @@ func TestReload(t *testing.T) {
 	first, second := testkit.Address(t), testkit.Address(t)
 	put("node.yaml", append(bytes.Clone(original), "metrics: "+first+"\n"...))
 	n, setup, err := FromFlags(t.Context(), flags(file), config.RoleGateway)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	log := &testkit.Log{}
 	n.Log = slog.New(slog.NewTextHandler(log, &slog.HandlerOptions{Level: setup.Level}))
-	if err := n.Maintain(func() []metrics.Sample { return []metrics.Sample{{Name: "mine", Value: 7}} }); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, n.Maintain(func() []metrics.Sample { return []metrics.Sample{{Name: "mine", Value: 7}} }))
 	defer n.Close()
 	hangup := func() {
-		if err := syscall.Kill(os.Getpid(), syscall.SIGHUP); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, syscall.Kill(os.Getpid(), syscall.SIGHUP))
 	}
 	if text, err := figuresAt(first); err != nil || !strings.Contains(text, `statnet_mine{node="gateway/gw-1"} 7`) || !strings.Contains(text, `statnet_config_ok{node="gateway/gw-1"} 1`) || !strings.Contains(text, "statnet_certificate_expires_seconds") {
 		t.Errorf("figures: %v\n%s", err, text)
@@ -170,9 +157,7 @@ func TestReload(t *testing.T) {
 
 	// A good file: log level, metrics and certificate at once, the rest later.
 	fresh, err := Authority(t, w, time.Now().Add(time.Minute)).Issue(n.Credentials.Identity, n.Credentials.Key().Public(), 400*24*time.Hour)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	put("node.yaml", []byte(strings.Replace(good, "flush_interval: 1m", "flush_interval: 2m", 1)))
 	put("node.pem", fresh)
 	put("cluster.yaml", clusterText)
@@ -211,9 +196,7 @@ func TestRenewal(t *testing.T) {
 	f := ReadWard(t, w, "gw-1")
 	log := &testkit.Log{}
 	n, err := f.Open(t, log)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	r := n.newRenewal()
 	asked := 0
 	var answer func(request []byte) ([]byte, error)
@@ -273,9 +256,7 @@ func TestRenewal(t *testing.T) {
 	}
 	// The next start uses it; the file of the deployer is as it was.
 	again, err := f.Open(t, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	if !again.Credentials.Expires().Equal(n.Credentials.Expires()) {
 		t.Errorf("after a restart it ends %v, want %v", again.Credentials.Expires(), n.Credentials.Expires())
 	}
@@ -295,9 +276,7 @@ func TestStartInThePast(t *testing.T) {
 	if _, err := f.Open(t, nil); !errors.Is(err, pki.ErrNotYetValid) || !strings.Contains(err.Error(), "timedatectl") {
 		t.Errorf("two days before its certificate: %v", err)
 	}
-	if err := os.MkdirAll(f.Node.DataDir, 0o700); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, os.MkdirAll(f.Node.DataDir, 0o700))
 	good := fmt.Appendf(nil, "%d\n", time.Now().Add(49*time.Hour).UnixMilli())
 	testkit.Write(t, filepath.Join(f.Node.DataDir, clock.File), good)
 	if _, err := f.Open(t, nil); err != nil {
@@ -310,9 +289,7 @@ func TestStart(t *testing.T) {
 	w := WriteWard(t, provision.Spec{})
 	file := filepath.Join(w.Dir, "v1", "node.yaml")
 	n, setup, err := Start(t.Context(), flags(file), config.RoleVerifier)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	defer n.Close()
 	if n.Config != setup.Node || n.Config.Path() != "verifier/v1" || n.setup != setup {
 		t.Errorf("started %s", n.Config.Path())

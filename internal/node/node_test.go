@@ -13,6 +13,7 @@ import (
 	"statnet/internal/node"
 	"statnet/internal/provision"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/test/wardtest"
 )
@@ -48,9 +49,7 @@ func TestOpenRefusesWhatDoesNotBelongTogether(t *testing.T) {
 		{"roster of another cluster", func(f *files) { f.Cluster = read(t, twin, "gw-1").Cluster }, "was made for"},
 		{"one byte more in cluster.yaml", func(f *files) {
 			c, err := config.ParseCluster("cluster.yaml", append(bytes.Clone(f.Cluster.Raw), '\n'))
-			if err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, err)
 			f.Cluster = c
 		}, "is not the file that"},
 		{"another node's certificate", func(f *files) {
@@ -87,9 +86,7 @@ func TestCheckIsForWhoeverJoinsLater(t *testing.T) {
 	w := write(t, provision.Spec{Gateways: 2})
 	f := read(t, w, "gw-1")
 	n, err := node.Check(f.Node, f.Cluster, f.Genesis)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	if err := n.CheckListed(); err != nil {
 		t.Errorf("a node of cluster.yaml: %v", err)
 	}
@@ -101,9 +98,8 @@ func TestCheckIsForWhoeverJoinsLater(t *testing.T) {
 		t.Errorf("a patch of another gateway's patient, which only waits: %v", err)
 	}
 	f.Node.Keys.RecordKeyFile = read(t, w, "gw-2").Node.Keys.RecordKeyFile
-	if n, err = node.Check(f.Node, f.Cluster, f.Genesis); err != nil {
-		t.Fatal(err)
-	}
+	n, err = node.Check(f.Node, f.Cluster, f.Genesis)
+	must.OK(t, err)
 	var missing *node.NotListedError
 	if err := n.CheckListed(); !errors.As(err, &missing) || !strings.Contains(err.Error(), "not the record key that cluster.yaml lists for gateway/gw-1") {
 		t.Errorf("another key: %v", err)

@@ -14,6 +14,7 @@ import (
 
 	"statnet/internal/node"
 	"statnet/internal/provision"
+	"statnet/test/must"
 )
 
 // TestACommandWithSudoKeepsTheOwner: what it has written is the service's to read.
@@ -22,21 +23,13 @@ func TestACommandWithSudoKeepsTheOwner(t *testing.T) {
 		t.Skip("only root can give files away")
 	}
 	f := read(t, write(t, provision.Spec{}), "v1")
-	if err := os.Chown(f.Node.DataDir, 4711, 4711); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, os.Chown(f.Node.DataDir, 4711, 4711))
 	n, err := f.Open(t, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	file := filepath.Join(f.Node.DataDir, "ledger.db")
-	if err := errors.Join(os.WriteFile(file, nil, 0o600), n.Close()); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, errors.Join(os.WriteFile(file, nil, 0o600), n.Close()))
 	info, err := os.Stat(file)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	if got := info.Sys().(*syscall.Stat_t).Uid; got != 4711 {
 		t.Errorf("%s belongs to %d, want the owner of its folder", file, got)
 	}
@@ -46,13 +39,10 @@ func TestACommandWithSudoKeepsTheOwner(t *testing.T) {
 func TestACertificateThatCannotBeReadIsReported(t *testing.T) {
 	f := read(t, write(t, provision.Spec{}), "gw-1")
 	file := filepath.Join(f.Node.DataDir, node.RenewedFile)
-	if err := errors.Join(os.MkdirAll(f.Node.DataDir, 0o700), os.WriteFile(file, []byte("torn"), 0o600)); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, errors.Join(os.MkdirAll(f.Node.DataDir, 0o700), os.WriteFile(file, []byte("torn"), 0o600)))
 	var said testkit.Log
-	if _, err := f.Open(t, &said); err != nil {
-		t.Fatal(err)
-	}
+	_, err := f.Open(t, &said)
+	must.OK(t, err)
 	if !strings.Contains(said.String(), "the renewed certificate cannot be read") || !strings.Contains(said.String(), file) {
 		t.Errorf("the log has %q", said.String())
 	}

@@ -11,6 +11,7 @@ import (
 
 	"statnet/config"
 	"statnet/crypto/zk"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -71,9 +72,7 @@ func TestInstallProofsRefusesAStartedCluster(t *testing.T) {
 	for _, file := range []string{"v1/data/raft.db", "s1/data/server.db", "gw-1/data/ledger.db"} {
 		w := mustWrite(t, small)
 		path := filepath.Join(w.Dir, file)
-		if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, nil, 0o600)); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, nil, 0o600)))
 		before := testkit.Read(t, w.Dir, ClusterFile)
 		var started *StartedError
 		if _, err := InstallProofs(w.Dir, fakeKeys(t), false); !errors.As(err, &started) || !strings.HasSuffix(err.Error(), "/"+file[:strings.Index(file, "/")]+" has been started already") {
@@ -94,20 +93,14 @@ func TestAnInterruptedInstallationIsRepeated(t *testing.T) {
 	keys := fakeKeys(t)
 	for name, want := range map[string]string{"op-1/record.key": "op-1/record.key", GenesisFile: GenesisFile} {
 		hidden := filepath.Join(w.Dir, name)
-		if err := os.Rename(hidden, hidden+".away"); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, os.Rename(hidden, hidden+".away"))
 		if _, err := InstallProofs(w.Dir, keys, true); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("without %s: %v", name, err)
 		}
-		if err := os.Rename(hidden+".away", hidden); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, os.Rename(hidden+".away", hidden))
 	}
 	lost := filepath.Join(keys, "epoch.pk")
-	if err := os.Remove(lost); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, os.Remove(lost))
 	if _, err := InstallProofs(w.Dir, keys, true); err == nil || !strings.Contains(err.Error(), "install into verifier/v1: ") {
 		t.Errorf("without a key: %v", err)
 	}

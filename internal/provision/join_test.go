@@ -14,6 +14,7 @@ import (
 
 	"statnet/config"
 	"statnet/crypto/pki"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -40,9 +41,7 @@ func TestClusterWithIssuer(t *testing.T) {
 		}
 		op := nodeIn(t, w.Dir, "op-1")
 		creds, err := pki.LoadCredentials(op.Keys.Certificate, op.Keys.TLSKeyFile, op.Keys.Root)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		for _, role := range pki.Roles {
 			if _, err := pki.LoadIssuer(op.Issuer.Dir, role, creds); err != nil {
 				t.Errorf("issuer of %s: %v", role, err)
@@ -67,9 +66,7 @@ func ends(t *testing.T, file string) time.Time {
 	data := testkit.Read(t, file)
 	block, _ := pem.Decode(data)
 	cert, err := x509.ParseCertificate(block.Bytes)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return cert.NotAfter
 }
 
@@ -77,28 +74,18 @@ func TestJoinedDirectoryIsComplete(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := mustWrite(t, Spec{Gateways: 1, Patients: 1, Servers: 1, Verifiers: 1, Issuer: true})
 		ca, err := pki.LoadCA(w.Cluster.Name, filepath.Join(w.Dir, "ca", "root.pem"), filepath.Join(w.Dir, "ca", "root.key"), time.Now())
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		id := pki.Identity{Cluster: w.Cluster.Name, Role: pki.RoleGateway, ID: "gw-9"}
 		dir := filepath.Join(t.TempDir(), "gw-9")
 		keys, err := GenerateKeys(dir, id)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		key, err := pki.LoadKey(keys.TLSKeyFile)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		chain, err := ca.Issue(id, key.Public(), time.Hour)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		clusterText := testkit.Read(t, w.Dir, ClusterFile)
 		j := Joined{Identity: id, Certificate: chain, Root: ca.RootPEM(), Cluster: clusterText, Genesis: w.Genesis, Renew: config.Renew{Issuer: "op-1", Address: "127.0.0.1:7301"}}
-		if err := WriteJoined(dir, j); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, WriteJoined(dir, j))
 		n := nodeIn(t, dir)
 		if n.Path() != "gateway/gw-9" || n.Renew != j.Renew || len(n.Patches) != 0 {
 			t.Errorf("node.yaml says %+v", n)
@@ -139,14 +126,10 @@ func TestAVerifierJoins(t *testing.T) {
 	id := pki.Identity{Cluster: w.Cluster.Name, Role: pki.RoleVerifier, ID: "v9"}
 	dir := filepath.Join(t.TempDir(), "v9")
 	keys, err := GenerateKeys(dir, id)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	j := Joined{Identity: id, Certificate: []byte("certificate"), Root: []byte("root"), Cluster: w.Cluster.Raw, Genesis: w.Genesis,
 		Listen: "127.0.0.1:7109", RaftListen: "127.0.0.1:7209", ProofKeys: fakeKeys(t)}
-	if err := WriteJoined(dir, j); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, WriteJoined(dir, j))
 	n := nodeIn(t, dir)
 	if n.Path() != "verifier/v9" || n.Listen != j.Listen || n.RaftListen != j.RaftListen || n.Proofs.Insecure || n.CheckProofs(w.Cluster) != nil {
 		t.Errorf("node.yaml says %+v", n)
@@ -178,9 +161,7 @@ func TestKeysThatNobodyKnowsAreDiscarded(t *testing.T) {
 	here := t.TempDir()
 	for dir, stays := range map[string]bool{here: true, filepath.Join(t.TempDir(), "dr-z"): false} {
 		keys, err := GenerateKeys(dir, id)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		if keys.Cosign != nil {
 			t.Error("a querier has a cosigning key")
 		}

@@ -16,6 +16,7 @@ import (
 	"statnet/chain/record"
 	"statnet/config"
 	"statnet/internal/disk"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -29,37 +30,26 @@ func TestLedgerAfterAnother(t *testing.T) {
 	}
 	// A copy that holds nothing yet.
 	op := old.Of(config.RoleOperator)[0]
-	if err := os.Mkdir(filepath.Join(op.Dir, "data"), 0o700); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, os.Mkdir(filepath.Join(op.Dir, "data"), 0o700))
 	f, err := chain.NewFollower(chain.FollowerConfig{Genesis: old.Genesis, Cluster: old.Cluster, File: filepath.Join(op.Dir, "data", "ledger.db"), Log: slog.New(slog.DiscardHandler)})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := f.Close(); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
+	must.OK(t, f.Close())
 	if _, err := LastCheckpoint(op.File); err == nil || !strings.Contains(err.Error(), "no checkpoint that a quorum signed") {
 		t.Errorf("checkpoint of an empty copy: %v", err)
 	}
 	last := runVerifier(t, old, v1)
 
 	p, err := LastCheckpoint(v1.File)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	if string(p.Note) != string(last) || p.Origin != record.Origin(old.Cluster.Name, old.Genesis) || !strings.HasPrefix(string(last), p.Origin+"\n") {
 		t.Errorf("last checkpoint is %q of %s, want %q", p.Note, p.Origin, last)
 	}
 	next := mustWrite(t, Spec{Verifiers: 1, Gateways: 1, Patients: 1, Servers: 1, After: p})
 	names(t, next.Dir, next.Cluster, p)
-	if _, err := InstallProofs(next.Dir, fakeKeys(t), false); err != nil { // signs the first record anew
-		t.Fatal(err)
-	}
+	_, err = InstallProofs(next.Dir, fakeKeys(t), false) // signs the first record anew
+	must.OK(t, err)
 	cluster, err := config.ReadCluster(filepath.Join(next.Dir, ClusterFile))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	names(t, next.Dir, cluster, p)
 }
 
@@ -68,9 +58,7 @@ func TestLedgerAfterAnother(t *testing.T) {
 func names(t *testing.T, dir string, cluster *config.Cluster, p *record.Predecessor) {
 	t.Helper()
 	got, err := readGenesis(dir)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	if got.Previous == nil || got.Previous.Origin != p.Origin || string(got.Previous.Note) != string(p.Note) {
 		t.Errorf("the first record names %+v, want %+v", got.Previous, p)
 	}
@@ -87,9 +75,7 @@ func runVerifier(t *testing.T, w *Written, v Node) (last []byte) {
 	lis := testkit.Listen(t)
 	node, err := chain.Open(chain.Config{Dir: n.DataDir, ID: v.ID, Genesis: w.Genesis, Cluster: w.Cluster, RecordKey: key, CosignKey: cosign.PrivateKey(),
 		Peers: struct{ chain.Peers }{}, Listener: lis, Dial: func(context.Context, string) (net.Conn, error) { return nil, errors.New("nobody else") }, Now: time.Now, Log: slog.New(slog.DiscardHandler)})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	ctx := testkit.Within(t, testkit.Patience)
 	defer testkit.Run(t, node.Run)()
 	if _, err := node.Wait(ctx, 0); err != nil {
@@ -106,9 +92,7 @@ func TestOnlyAGenesisIsOne(t *testing.T) {
 	w := mustWrite(t, small)
 	key := keyIn(t, filepath.Join(w.Dir, "s1", "record.key"), "server/s1")
 	other, err := record.Seal(record.Origin(w.Cluster.Name, w.Genesis), key, &record.KeyGen{Epoch: 1, Round: record.RoundCommit, Digest: record.Hash{1}})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	for name, leaf := range map[string][]byte{"want GENESIS": other, "read " + filepath.Join(w.Dir, GenesisFile): {1, 2, 3}} {
 		testkit.Write(t, filepath.Join(w.Dir, GenesisFile), leaf)
 		if _, err := readGenesis(w.Dir); err == nil || !strings.Contains(err.Error(), name) {

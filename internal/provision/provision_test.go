@@ -17,6 +17,7 @@ import (
 	"statnet/chain/record"
 	"statnet/config"
 	"statnet/crypto/pki"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -26,9 +27,7 @@ var small = Spec{Gateways: 1, Patients: 1, Servers: 1, Verifiers: 1}
 func mustWrite(t *testing.T, spec Spec) *Written {
 	t.Helper()
 	w, err := Write(filepath.Join(t.TempDir(), "ward"), spec)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return w
 }
 
@@ -36,9 +35,7 @@ func mustWrite(t *testing.T, spec Spec) *Written {
 func nodeIn(t *testing.T, dir ...string) *config.Node {
 	t.Helper()
 	n, err := config.ReadNode(filepath.Join(append(dir, NodeFile)...))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return n
 }
 
@@ -46,9 +43,7 @@ func nodeIn(t *testing.T, dir ...string) *config.Node {
 func keyIn(t *testing.T, file, path string) *pki.RecordKey {
 	t.Helper()
 	key, err := pki.LoadRecordKey(file, path)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return key
 }
 
@@ -128,9 +123,7 @@ func TestGenesisIsAcceptedByTheLedger(t *testing.T) {
 	if err == nil {
 		err = e.Verify("", []byte(w.Cluster.Operators[0].RecordKey))
 	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	g := e.Payload.(*record.Genesis)
 	if g.Cluster != w.Cluster.Digest || g.UnixMS != uint64(now.UnixMilli()) || g.Mode != record.ModeByzantine || e.Signer != "operator/op-1" {
 		t.Errorf("genesis = mode %d, %d ms, by %s", g.Mode, g.UnixMS, e.Signer)
@@ -171,9 +164,7 @@ func TestSecretsAreClosed(t *testing.T) {
 		}
 		return err
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	if want := 2*12 + 4 + 1 + 1; keys != want {
 		t.Errorf("%d keys, want %d: two a node, one more a verifier, the root's, the officer's", keys, want)
 	}
@@ -216,9 +207,7 @@ func TestNothingIsLeftOfAWrongSpec(t *testing.T) {
 		if _, err := os.Stat(dir); !os.IsNotExist(err) {
 			t.Errorf("%s: the directory is left behind (%v)", tt.name, err)
 		}
-		if err := os.Mkdir(dir, 0o700); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, os.Mkdir(dir, 0o700))
 		if _, err := Write(dir, tt.spec); err == nil {
 			t.Errorf("%s: accepted", tt.name)
 		}
@@ -360,9 +349,7 @@ func TestWhatReadsBackDifferentlyIsNotWritten(t *testing.T) {
 	}
 	text := testkit.Read(t, w.Nodes[0].File)
 	n, err := config.ParseNode(NodeFile, text)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	if err := checkNode(n, text); err != nil {
 		t.Errorf("the same node: %v", err)
 	}

@@ -13,6 +13,7 @@ import (
 	"statnet/internal/cli"
 	"statnet/stat"
 	"statnet/test/days"
+	"statnet/test/must"
 )
 
 // holterWard is the result of an analysed day of three patients: a healthy one, one with runs of VT and one with an arrest.
@@ -63,9 +64,7 @@ func TestACourseHasItsEvents(t *testing.T) {
 	text := bundleOf(t, in, "")
 	keep(t, "holter", text)
 	var bundle fhirBundle
-	if err := json.Unmarshal([]byte(text), &bundle); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, json.Unmarshal([]byte(text), &bundle))
 	var conclusions, kinds []string
 	for _, e := range bundle.Entries {
 		if r := e.Resource; r.Type == "DiagnosticReport" {

@@ -14,9 +14,7 @@ import (
 func checkHeartRates(t *testing.T, text string) (vitalSigns int) {
 	t.Helper()
 	var bundle fhirBundle
-	if err := json.Unmarshal([]byte(text), &bundle); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, json.Unmarshal([]byte(text), &bundle))
 	types := map[string]string{}
 	for _, e := range bundle.Entries {
 		types[e.URL] = e.Resource.Type
@@ -54,9 +52,7 @@ func TestOnePatientHasAVitalSign(t *testing.T) {
 	keep(t, "patient", patient)
 	course := fourPatients(t)
 	event, err := json.MarshalIndent(fhirBundle{Entries: []entry{{Resource: eventObservation(stat.Event{HeartRate: 36}, "")}}}, "", "  ")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	asOlderBuild := strings.NewReplacer(`"urn:statnet:measure"`, `"http://loinc.org"`, `"mean_heart_rate"`, `"8867-4"`)
 	for name, tt := range map[string]struct {
 		bundle string

@@ -15,19 +15,16 @@ import (
 	"statnet/stat"
 	"statnet/test/courses"
 	"statnet/test/ecgtest"
+	"statnet/test/must"
 )
 
 // recorded is a shared record's strips of 30 s, by their begin in seconds.
 func recordedStrips(t *testing.T, name string) func(from float64) stat.ECG {
 	t.Helper()
 	rec, err := wfdb.Open(filepath.Join(ecgtest.Dir(t), "mitdb", name))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	counts, err := rec.Counts(0)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return func(from float64) stat.ECG {
 		e := stat.ECG{From: time.Unix(1_800_000_000, 0).Add(time.Duration(from * 1e9)), RateHz: float64(rec.Rate(0)) / 1000}
 		for _, c := range counts[int(from*e.RateHz):int((from+30)*e.RateHz)] {
@@ -43,9 +40,7 @@ func TestHeartbeatsOnAStrip(t *testing.T) {
 	strips, shown, wrong, all := 0, 0, 0, 0
 	for _, name := range ecgtest.Names {
 		labels, err := wfdb.ReadAnnotations(filepath.Join(ecgtest.Dir(t), "mitdb", name+".atr"))
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		strip := recordedStrips(t, name)
 		for from := 60.0; from < 1700; from += 300 {
 			strips++

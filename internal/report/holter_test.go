@@ -12,6 +12,7 @@ import (
 	"statnet/stat"
 	"statnet/test/courses"
 	"statnet/test/days"
+	"statnet/test/must"
 )
 
 var (
@@ -105,9 +106,7 @@ func TestReportOfACourse(t *testing.T) {
 	all := []stat.PatientCourse{courses.Case("healthy", `"><script>`, dayEnd), {Patient: "p-0002", Gateway: "gw-1", Missing: "no_answer"}, courses.Case("arrest", "p-0003", dayEnd)}
 	var b strings.Builder
 	r := report.WithPatients(report.Page{Origin: []report.Line{{Name: "Check again", Text: "statnet ledger verify", Code: true}}}, all, dayStart, dayEnd)
-	if err := r.Write(&b); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, r.Write(&b))
 	text := b.String()
 	if r.Patients[0].Title != "p-0003" || strings.Count(text, `class="trace"`) != len(all[0].ECG)+len(all[2].ECG) {
 		t.Errorf("the report begins with %s and has %d strips", r.Patients[0].Title, strings.Count(text, `class="trace"`))

@@ -94,9 +94,7 @@ func TestBundle(t *testing.T) {
 			}
 		}
 	}
-	if err := json.Unmarshal([]byte(bundleOf(t, in, "")), &b); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, json.Unmarshal([]byte(bundleOf(t, in, "")), &b))
 	urls := map[string]bool{}
 	numbers := 0
 	for _, e := range b.Entry {
@@ -235,9 +233,7 @@ func TestEveryOutputMarksIndividualLevelData(t *testing.T) {
 			var bundle struct {
 				Entry []struct{ Resource struct{ Meta meta } }
 			}
-			if err := json.Unmarshal([]byte(fhir), &bundle); err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, json.Unmarshal([]byte(fhir), &bundle))
 			for i, e := range bundle.Entry { // a FHIR server files each resource by itself
 				if m := e.Resource.Meta; (len(m.Tag) == 1) != tt.marked || len(m.Security) != 0 {
 					t.Errorf("resource %d has meta %+v, want it tagged: %t, and not labelled as test data", i, m, tt.marked)

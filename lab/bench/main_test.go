@@ -16,6 +16,7 @@ import (
 	"statnet/commands"
 	"statnet/internal/cli"
 	"statnet/lab/bench"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -56,9 +57,7 @@ func TestBench(t *testing.T) {
 		t.Fatalf("%v\n%s", err, &errs)
 	}
 	var r bench.Report
-	if err := json.Unmarshal([]byte(out), &r); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, json.Unmarshal([]byte(out), &r))
 	if r.Schema != bench.Schema || r.Rows != 600 || r.Servers != 3 || r.Verifiers != 3 || len(r.Sizes) != 1 {
 		t.Fatalf("report = %+v", r)
 	}

@@ -10,6 +10,7 @@ import (
 	"statnet/chain/record"
 	"statnet/internal/cli"
 	"statnet/stat"
+	"statnet/test/must"
 )
 
 // TestCheaterFitsThePlan checks that a cheat gets the four verifiers, partner
@@ -100,13 +101,9 @@ func TestCheatMustEndAsDocumented(t *testing.T) {
 func TestAnswerBesideTheStores(t *testing.T) {
 	want := stat.Result{Statistic: stat.Mean, Signal: stat.RR, Unit: "ms"}
 	text, err := json.Marshal(want)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	var a map[string]json.RawMessage
-	if err := json.Unmarshal(text, &a); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, json.Unmarshal(text, &a))
 	if got, err := compareFields(want, a, 1, 1); err != nil || !strings.Contains(got.summary, "stores of 1 gateway give the same for 1 patient,") {
 		t.Errorf("a single patient: %+v, %v", got, err)
 	}

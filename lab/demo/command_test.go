@@ -15,6 +15,7 @@ import (
 	"statnet/internal/cli"
 	"statnet/internal/provision"
 	"statnet/lab/fleet"
+	"statnet/test/must"
 	"statnet/test/program"
 	"statnet/test/wardtest"
 )
@@ -67,9 +68,7 @@ func TestDemo(t *testing.T) {
 // closed, as in statnet demo | head.
 func TestNobodyReads(t *testing.T) {
 	r, w, err := os.Pipe()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	r.Close()
 	cmd := exec.CommandContext(t.Context(), os.Args[0], "demo", "--proofs=false")
 	cmd.Env, cmd.Stdout, cmd.Stderr = append(os.Environ(), program.ActsAs+"=0"), w, w
@@ -159,9 +158,7 @@ func TestCheatNeedsItsLedger(t *testing.T) {
 		}
 		var says []string
 		d.Progress = func(format string, _ ...any) { says = append(says, format) }
-		if err := os.Remove(filepath.Join(w.Dir, "dr-a", "record.key")); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, os.Remove(filepath.Join(w.Dir, "dr-a", "record.key")))
 		code, err := d.runTrial(t.Context(), &fleet.Fleet{LogDir: t.TempDir()}, w)
 		if code != cli.Unexpected || err == nil || !strings.Contains(err.Error(), "demo --cheat "+tt.cheat+": read the ledger") {
 			t.Errorf("%s: %d, %v; want that the ledger was not read", tt.cheat, code, err)

@@ -10,6 +10,7 @@ import (
 
 	"statnet/internal/provision"
 	"statnet/lab/radio/patch"
+	"statnet/test/must"
 	"statnet/test/program"
 	"statnet/test/wardtest"
 )
@@ -33,9 +34,7 @@ func TestCompare(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			var a resultSums
-			if err := json.Unmarshal(fmt.Appendf(nil, `{"count":%s,"sum":%s,"more":1}`, tt.count, tt.sum), &a); err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, json.Unmarshal(fmt.Appendf(nil, `{"count":%s,"sum":%s,"more":1}`, tt.count, tt.sum), &a))
 			d := &Demo{Radio: &Radio{}}
 			said := d.sayings()
 			err := d.checkAgainstTruth(a, 800, 1000)

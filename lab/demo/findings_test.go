@@ -14,6 +14,7 @@ import (
 	"statnet/lab/cheat"
 	"statnet/lab/fleet"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -32,9 +33,7 @@ func (c copied) Leaf(i uint64) ([]byte, error) {
 func cheatOf(t *testing.T, text string) cheat.Cheat {
 	t.Helper()
 	c, err := cheat.Parse(text, []string{"gw-1", "gw-2", "gw-3", "s1", "s2", "s3", "v1", "v4"})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return c
 }
 
@@ -71,15 +70,11 @@ func findIn(t *testing.T, wrong bool) {
 		return l.Seal(by, record.Objection(id, place, sha256.Sum256(answer), record.CodeInvalid, "zk/1"))
 	}
 	lines, err := record.DecodeReplies(l.RepliesOf(id, map[string]*record.Answer{"gateway/gw-1": l.AnswerRecord(id, "gateway/gw-1"), "gateway/gw-2": short}))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	lines[2] = record.Reply{Gateway: "gateway/gw-3", Code: record.CodeInvalid, Answers: [][]byte{false3},
 		Objections: [][]byte{objects("verifier/v1", 2, false3), objects("verifier/v2", 2, false3)}}
 	list, err := record.EncodeReplies(lines)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	evidence := l.Must("verifier/v1", &record.Evidence{Kind: record.EvidenceVerdict, Accused: "verifier/v4", First: objects("verifier/v4", 0, lines[0].Answers[0]),
 		Second: []byte("zk/1: the answer is valid here")})
 	l.Settle(id, list)
@@ -107,9 +102,7 @@ func findIn(t *testing.T, wrong bool) {
 		want = append(want, fmt.Sprintf("leaf %d: the verifiers reject the key-switch share of server/s2 for the aggregate of leaf %d", leaf, tally))
 	}
 	got, err := collectFindings(copied{l}, verifiers)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	if !slices.Equal(got.lines, want) {
 		t.Errorf("lines:\n%s\nwant:\n%s", strings.Join(got.lines, "\n"), strings.Join(want, "\n"))
 	}

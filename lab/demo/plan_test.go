@@ -11,15 +11,14 @@ import (
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/roles/querier"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
 func at(t *testing.T, clock string) time.Time {
 	t.Helper()
 	v, err := time.Parse(time.DateTime, "2026-11-18 "+clock)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return v
 }
 
@@ -67,9 +66,7 @@ func TestPlanOfFlags(t *testing.T) {
 				}
 				return
 			}
-			if err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, err)
 			if !p.From.Equal(at(t, tt.from)) || !p.To.Equal(at(t, tt.to)) || p.Commitments != tt.commitments {
 				t.Errorf("window %v to %v, %d proofs; want %s to %s, %d", p.From, p.To, p.Commitments, tt.from, tt.to, tt.commitments)
 			}
@@ -107,14 +104,10 @@ func TestWindowIsRecordedAtEveryTime(t *testing.T) {
 	} {
 		tt.f.history, tt.f.proofs = "10m", true
 		plan, _, err := tt.f.plan(Command().Flags(), at(t, tt.planned))
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		d := &Demo{Dir: t.TempDir(), Plan: plan, Now: func() time.Time { return at(t, tt.written) }}
 		written, err := d.writeCluster(t.Context(), plan.Spec)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		to := at(t, tt.to)
 		from := to.Add(-10 * time.Minute)
 		got, err := querier.Snap(d.Plan.From, d.Plan.To, d.Now())
@@ -164,9 +157,7 @@ func TestQueryIsHandedOn(t *testing.T) {
 func TestPatientsToLookAt(t *testing.T) {
 	for _, dashboard := range []bool{true, false} {
 		p, _, err := (&flags{history: "30m", proofs: true, dashboard: dashboard}).plan(Command().Flags(), at(t, "12:33:00"))
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		var rhythms []string
 		for i := range defaultPatients {
 			rhythms = append(rhythms, p.Spec.Sources(0, fmt.Sprintf("p-%04d", i+1))[0].Rhythm)

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -18,9 +19,7 @@ func TestKeyCache(t *testing.T) {
 	t.Setenv("XDG_CACHE_HOME", "/var/cache/me")
 	t.Setenv("HOME", "/home/me")
 	base, err := os.UserCacheDir()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	if dir, err := KeyCache(); err != nil || dir != filepath.Join(base, "statnet", "proofs") {
 		t.Errorf("KeyCache = %s, %v, want a folder below %s", dir, err, base)
 	}

@@ -15,6 +15,7 @@ import (
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/lab/radio/patch"
+	"statnet/test/must"
 )
 
 // TestRadioPatches: every patient has a patch of its own in its gateway's air.
@@ -38,9 +39,7 @@ func TestRadioPatches(t *testing.T) {
 		t.Errorf("patches = %q, want %q", got, want)
 	}
 
-	if err := r.turnOn(cluster); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, r.turnOn(cluster))
 	if len(r.radios) != 2 || len(r.radios["gw-1"].Patches) != 2 || r.patches["p-0002"] != r.radios["gw-1"].Patches[1] || r.patches["p-0003"] != r.radios["gw-2"].Patches[0] {
 		t.Errorf("airs = %v, patches = %v", r.radios, r.patches)
 	}
@@ -91,9 +90,7 @@ func TestRadioFlags(t *testing.T) {
 		for _, name := range []string{"radio-kind", "listen", "history", "record", "record-signal", "rr", "cheat"} {
 			set.String(name, "", "")
 		}
-		if err := set.Set(tt.changed, "x"); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, set.Set(tt.changed, "x"))
 		if _, _, err := tt.f.plan(set, at(t, "12:33:00")); cli.CodeOf(err) != cli.Usage || !strings.Contains(err.Error(), tt.fail) {
 			t.Errorf("%s: %v, want exit code 2 and %q", tt.changed, err, tt.fail)
 		}
@@ -105,9 +102,7 @@ func TestRadioFlags(t *testing.T) {
 func TestWaiting(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := &Radio{Kind: patch.Statnet}
-		if err := r.turnOn(&config.Cluster{Gateways: []config.Gateway{{ID: "gw-1", Patients: []string{"p-0001"}}}}); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, r.turnOn(&config.Cluster{Gateways: []config.Gateway{{ID: "gw-1", Patients: []string{"p-0001"}}}}))
 		began := time.Now()
 		if _, err := r.waitConnected(t.Context()); !errors.Is(err, context.DeadlineExceeded) || time.Since(began) != time.Minute {
 			t.Errorf("connected = %v after %v, want a minute", err, time.Since(began))

@@ -20,6 +20,7 @@ import (
 	"statnet/ecg/wfdb"
 	"statnet/internal/cli"
 	"statnet/lab/radio/patch"
+	"statnet/test/must"
 )
 
 // TestReport checks the lines that describe a trial's attempts, findings and
@@ -60,9 +61,7 @@ func TestWhoIsStartedHow(t *testing.T) {
 		{"v1", (&Radio{}).launch, []string{"role", "--config", "f"}},
 	} {
 		cmd := exec.Command("true", "role", "--config", "f")
-		if err := tt.launch(tt.name, cmd); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, tt.launch(tt.name, cmd))
 		if err := cmd.Wait(); err != nil || !slices.Equal(cmd.Args[1:], tt.want) {
 			t.Errorf("%s: %q, %v; want %q", tt.name, cmd.Args, err, tt.want)
 		}
@@ -103,9 +102,7 @@ func TestReplayedRecords(t *testing.T) {
 		err = rec.Write(dir)
 	}
 	long := filepath.Join(dir, "long.csv")
-	if err := errors.Join(err, os.WriteFile(long, []byte("time_ms,rr_ms\n800,800\n90000000000,800\n"), 0o600)); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, errors.Join(err, os.WriteFile(long, []byte("time_ms,rr_ms\n800,800\n90000000000,800\n"), 0o600)))
 	set := pflag.NewFlagSet("", pflag.ContinueOnError)
 	f := flags{history: shortHistory, proofs: true, records: []string{filepath.Join(dir, "r")}, read: file.Options{Signal: 1}}
 	p, air, err := f.plan(set, at(t, "12:33:00"))

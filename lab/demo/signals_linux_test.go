@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"statnet/test/must"
 	"statnet/test/program"
 )
 
@@ -44,25 +45,18 @@ func TestNoChildOutlivesTheDemo(t *testing.T) {
 				t.Skip("under nohup the demo ignores SIGHUP")
 			}
 			r, w, err := os.Pipe()
-			if err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, err)
 			defer r.Close()
 			tmp := t.TempDir()
 			cmd := exec.CommandContext(t.Context(), os.Args[0], "demo", "--dashboard", "--proofs=false")
 			// Sockets go below TMPDIR, and their paths are short: hence a relative one.
 			cmd.Dir, cmd.Env = tmp, append(os.Environ(), program.ActsAs+"="+tt.as, "TMPDIR=.")
-			if cmd.Path, err = os.Executable(); err != nil {
-				t.Fatal(err)
-			}
+			cmd.Path, err = os.Executable()
+			must.OK(t, err)
 			cmd.ExtraFiles = []*os.File{w}
 			stderr, err := cmd.StderrPipe()
-			if err != nil {
-				t.Fatal(err)
-			}
-			if err := cmd.Start(); err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, err)
+			must.OK(t, cmd.Start())
 			defer cmd.Wait()
 			w.Close()
 			lines, last := bufio.NewScanner(stderr), syscall.Signal(0)

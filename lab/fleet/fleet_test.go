@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"statnet/internal/host"
+	"statnet/test/must"
 	"statnet/test/program"
 	"statnet/test/testkit"
 )
@@ -35,9 +36,7 @@ func TestNodesThatHangAreKilled(t *testing.T) {
 	f := ownFleet(t, "hangs")
 	ctx := testkit.Within(t, testkit.Patience)
 	for _, name := range []string{"v1", "v2", "v3"} {
-		if err := f.Start(ctx, name, "verifier"); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, f.Start(ctx, name, "verifier"))
 	}
 	nodes := slices.Clone(f.nodes)
 	stopped := make(chan struct{})
@@ -114,9 +113,7 @@ func TestLastLines(t *testing.T) {
 
 func TestFreeAddresses(t *testing.T) {
 	a, err := FreeAddresses(2, 3)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	if len(a.Servers) != 2 || len(a.Verifiers) != 3 || len(a.Raft) != 3 {
 		t.Errorf("addresses = %+v, want 2 servers, 3 verifiers", a)
 	}
@@ -147,9 +144,7 @@ func TestProcessorTime(t *testing.T) {
 	if errors.Is(err, ErrNoProcessorTime) {
 		t.Skip(err)
 	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	for sum := 0; ; sum++ { // until the clock has moved
 		now, err := ProcessorTime(os.Getpid())
 		if err != nil || now < before {
@@ -165,9 +160,7 @@ func TestProcessorTime(t *testing.T) {
 func TestProcesses(t *testing.T) {
 	f := ownFleet(t, "ready")
 	for _, name := range []string{"v1", "v2"} {
-		if err := f.Start(t.Context(), name, "verifier"); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, f.Start(t.Context(), name, "verifier"))
 	}
 	used, err := f.ProcessorTimes()
 	if errors.Is(err, ErrNoProcessorTime) {
@@ -176,9 +169,7 @@ func TestProcesses(t *testing.T) {
 	if err != nil || len(used) != 2 || used["v1"] <= 0 || used["v2"] <= 0 {
 		t.Errorf("processor times = %v, %v, want some for v1 and v2", used, err)
 	}
-	if err := f.Signal("v1", os.Kill); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, f.Signal("v1", os.Kill))
 	<-f.nodes[0].done
 	if _, err := f.ProcessorTimes(); err == nil || !strings.Contains(err.Error(), "v1 ") {
 		t.Errorf("after v1 has ended: %v, want that it has", err)

@@ -11,6 +11,7 @@ import (
 	"statnet/lab/radio/ctl"
 	"statnet/lab/radio/patch"
 	"statnet/lab/radio/shim"
+	"statnet/test/must"
 )
 
 // TestConfig: defaults, the victim's own configuration, and what is refused.
@@ -23,9 +24,7 @@ func TestConfig(t *testing.T) {
 		t.Errorf("cycle lasts %v, want 14 s", c.For)
 	}
 	r, err := New(Config{Patches: 2, Victim: 1, Fault: Repeat, Seed: 5, RateHz: 200})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	if r.Patches[0].Repeats() != 0 || r.Patches[1].Repeats() != 12 {
 		t.Error("not the victim alone repeats")
 	}

@@ -13,6 +13,7 @@ import (
 	"statnet/config"
 	"statnet/crypto/zk"
 	"statnet/roles/gateway/intake"
+	"statnet/test/must"
 )
 
 // The policies of these tests. p-0009 is the newcomer.
@@ -96,9 +97,7 @@ func TestAStayIsCommittedAndAnswered(t *testing.T) {
 		late := l.SampleOf("gateway/gw-2", uint64(k+1), record.PseudonymOf(l.Cluster.Name, "p-0009"))
 		late.Anew = []record.Pseudonym{late.Patients[0].Patient}
 		w.enact(newcomerHere)
-		if err := w.committer.refresh(t.Context(), anyAge); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, w.committer.refresh(t.Context(), anyAge))
 		l.Accept("gateway/gw-2", late)
 		w.expectValidAnswer(t, "back, before her first epoch here", 2)
 		for i := range int64(2) {
@@ -121,9 +120,7 @@ func TestDeletedSyntheticDataCostsTheOthersNothing(t *testing.T) {
 			if !waits {
 				w.vote(t, record.CodeValid)
 			}
-			if err := (forgettingStore{w.Store, w.Gateway}).Forget("p-0009"); err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, (forgettingStore{w.Store, w.Gateway}).Forget("p-0009"))
 			w.expectValidAnswer(t, "after the deletion", 2)
 			c.commitValid(t, k+1, "p-0001", "p-0002", "p-0009")
 			w.vote(t, record.CodeValid)
@@ -166,9 +163,7 @@ func TestAPatchOfAnotherGatewaysPatientWaits(t *testing.T) {
 			synctest.Wait()
 			from := w.Config.Clock.Machine()
 			pass(20 * time.Second)
-			if err := w.collector.Flush(); err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, w.collector.Flush())
 			states := w.patchStates()
 			hers := states[slices.IndexFunc(states, func(s PatchState) bool { return s.Patient == "p-0009" })]
 			if hers.Waits() == recorded || hers.LastBeat.After(from) != recorded || states[0].State != string(intake.Running) || !states[0].LastBeat.After(from) {

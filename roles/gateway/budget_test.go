@@ -10,6 +10,7 @@ import (
 
 	"statnet/chain/record"
 	"statnet/store"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -26,9 +27,7 @@ func (w *world) spent(t *testing.T) (units []uint64) {
 	t.Helper()
 	for _, p := range []string{"p-0001", "p-0002"} {
 		n, err := w.Store.Spent(p, w.ledger.LedgerTime()/msPerDay)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		units = append(units, n)
 	}
 	return units

@@ -19,6 +19,7 @@ import (
 	"statnet/stat"
 	"statnet/store"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 // causes are the ways in which a source delivers an epoch without beats.
@@ -50,9 +51,7 @@ func arrested(t *testing.T, o fsmtest.Options, cause string, recorded, beatless 
 	w.fill(t, recorded, 1, patient)
 	st := w.openStore(t)
 	_, err := st.Append(store.Batch{patient: withoutBeats(cause, recorded+1, recorded+1+beatless)})
-	if err := errors.Join(err, st.Close()); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, errors.Join(err, st.Close()))
 	return w
 }
 
@@ -61,9 +60,7 @@ func (w *world) commitAll(t *testing.T) {
 	t.Helper()
 	for {
 		_, due, err := w.committer.nextEpoch()
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		if len(due) == 0 {
 			return
 		}
@@ -102,9 +99,7 @@ func TestAnHourIsCommittedWhateverTheCause(t *testing.T) {
 			for k := int64(recorded); k <= recorded+record.MaxBeatless; k++ {
 				com, _, err := w.Store.Commitment(patient, k)
 				state, unopened := openState(com)
-				if err := errors.Join(err, unopened); err != nil {
-					t.Fatal(err)
-				}
+				must.OK(t, errors.Join(err, unopened))
 				state.Rho = [20]byte{}
 				got = append(got, fmt.Sprint(len(w.row(t, k).Leaf), state))
 			}
@@ -185,9 +180,7 @@ func TestWhereTheHourEnds(t *testing.T) {
 				if w.atRest(t); tt.before != nil {
 					tt.before(t, w)
 				}
-				if err := w.committer.syncDecisions(t.Context()); err != nil {
-					t.Fatal(err)
-				}
+				must.OK(t, w.committer.syncDecisions(t.Context()))
 				w.commitAll(t)
 				w.expectFlags(t, recorded, tt.want)
 			})

@@ -15,6 +15,7 @@ import (
 	"statnet/ecg/strip"
 	"statnet/store"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 // rhoOf returns the blinding value of the patient's committed state for an epoch.
@@ -25,9 +26,7 @@ func (w *world) rhoOf(t *testing.T, k int64) [20]byte {
 		t.Fatal(ok, err)
 	}
 	s, err := openState(c)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return s.Rho
 }
 
@@ -70,9 +69,7 @@ func TestNotesVersion2BeginWithRules6(t *testing.T) {
 			b.Traces = append(b.Traces, strip.Trace{Epoch: int64(k), Found: &event.Epoch{Number: int64(k), VentricularBeats: []int64{1, 2}}})
 		}
 		_, err := st.Append(store.Batch{patient: b})
-		if err := errors.Join(err, st.Close()); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, errors.Join(err, st.Close()))
 	})
 	w.open(t)
 	w.accept(t, 1)

@@ -9,6 +9,7 @@ import (
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
+	"statnet/test/must"
 )
 
 // TestQuestionsWhileCatchingUp sends each query right after a BATCH, before the gateway has
@@ -28,9 +29,7 @@ func TestQuestionsWhileCatchingUp(t *testing.T) {
 			if wrong != nil || a.Outcome != record.Answered || a.Patients() != 2 {
 				t.Errorf("question %d, behind epoch %d: outcome %d of %d patients, judged %v", i, k-firstEpoch, a.Outcome, a.Patients(), wrong)
 			}
-			if err := w.committer.syncDecisions(t.Context()); err != nil { // as it would have later
-				t.Fatal(err)
-			}
+			must.OK(t, w.committer.syncDecisions(t.Context())) // as it would have later
 		}
 	})
 }
@@ -64,9 +63,7 @@ func TestASampleAcceptedUnheard(t *testing.T) {
 		if err == nil {
 			_, err = w.verifiers[0].Submit(t.Context(), leaf)
 		}
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		w.atRest(t)
 		w.vote(t, record.CodeValid)
 		w.expectAnswer(t, 2, 0, 0)
@@ -80,9 +77,7 @@ func TestALostDiskAndASilentPatch(t *testing.T) {
 		w.accept(t, 1)
 		w.path = filepath.Join(t.TempDir(), "new.db")
 		w.atRest(t)
-		if err := w.committer.refresh(t.Context(), anyAge); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, w.committer.refresh(t.Context(), anyAge))
 		w.beatIn(t, firstEpoch+4, "p-0001")
 		w.accept(t, 1)
 		w.expectAnswer(t, 1, 1, 1)
@@ -113,14 +108,11 @@ func TestOthersGoOnWhenAPatientIsErased(t *testing.T) {
 	resting(t, func(t *testing.T, w *world) {
 		l := w.ledger.l
 		w.accept(t, 2)
-		if err := w.committer.syncDecisions(t.Context()); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, w.committer.syncDecisions(t.Context()))
 		rest := strings.ReplaceAll(strings.Join(l.Cluster.Cohorts[0].Patients, ", "), "p-0002, ", "")
 		w.ledger.change(func() { l.Must("operator/op-1", l.Policy(policyOf("p-0001", "p-0003, p-0004", rest))) })
-		if _, err := w.Store.Erase(t.Context(), "p-0002"); err != nil {
-			t.Fatal(err)
-		}
+		_, err := w.Store.Erase(t.Context(), "p-0002")
+		must.OK(t, err)
 		w.atRest(t)
 		k := w.commit(t)
 		w.vote(t, record.CodeValid)

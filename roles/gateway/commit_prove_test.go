@@ -15,6 +15,7 @@ import (
 	"statnet/ecg"
 	"statnet/roles/gateway/intake"
 	"statnet/store"
+	"statnet/test/must"
 )
 
 // at sets the gateway's clock to some time after the end of an epoch.
@@ -68,9 +69,8 @@ func TestHeartbeatsBehindTheirSample(t *testing.T) {
 		for _, k := range []int64{firstEpoch, firstEpoch + 2, next} {
 			late.Beats = append(late.Beats, ecg.Beat{At: k*microsPerEpoch + 5, RR: 800})
 		}
-		if _, err := w.Store.Append(store.Batch{"p-0002": late}); err != nil {
-			t.Fatal(err)
-		}
+		_, err := w.Store.Append(store.Batch{"p-0002": late})
+		must.OK(t, err)
 		w.cutAt(endOf(next))
 		pass(6 * time.Minute)
 		if got := w.samples(); len(got) != 4 || got[3].Epoch != uint64(next) || len(got[3].Patients) != 1 || got[3].Patients[0].Patient != record.PseudonymOf(l.Cluster.Name, "p-0002") {
@@ -158,9 +158,7 @@ func TestTheCommitterEndsWithItsStore(t *testing.T) {
 	w := newCommitWorld(t)
 	w.open(t)
 	c := w.committer
-	if err := c.proveEpoch(t.Context(), firstEpoch, w.patients()); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, c.proveEpoch(t.Context(), firstEpoch, w.patients()))
 	first := w.row(t, firstEpoch)
 	w.shut(t)
 	m, ctx := w.patients()[0], t.Context()

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"statnet/chain/record"
+	"statnet/test/must"
 )
 
 // TestANewDisk checks that a gateway with a new disk resumes the same day. It signs nothing for
@@ -52,9 +53,7 @@ func TestAnOldCopyIsRefused(t *testing.T) {
 	w := newCommitWorld(t)
 	w.open(t)
 	c := w.committer
-	if err := c.proveEpoch(t.Context(), firstEpoch, w.patients()); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, c.proveEpoch(t.Context(), firstEpoch, w.patients()))
 	if err := c.refresh(t.Context(), anyAge); err != nil {
 		t.Errorf("a store that is ahead of the ledger: %v", err)
 	}

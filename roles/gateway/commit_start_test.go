@@ -15,6 +15,7 @@ import (
 	"statnet/chain/record"
 	"statnet/roles/gateway/intake"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 // TestProofsStartLater checks that a running gateway starts to commit new recordings once the
@@ -45,9 +46,8 @@ func TestProofsStartLater(t *testing.T) {
 		w.ledger.View(func(*fsm.State) {
 			leaf = l.Seal("operator/op-1", l.Roster(record.RosterBody{Kind: record.RosterProofs, Manifest: manifest[:], From: uint64(k * record.WindowGrain)}))
 		})
-		if _, err := w.ledger.apply(leaf); err != nil {
-			t.Fatal(err)
-		}
+		_, err := w.ledger.apply(leaf)
+		must.OK(t, err)
 		w.beatIn(t, k, "p-0001", "p-0002")
 		pass(6 * time.Minute)
 		w.vote(t, record.CodeValid)

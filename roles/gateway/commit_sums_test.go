@@ -16,6 +16,7 @@ import (
 	"statnet/stat"
 	"statnet/store"
 	"statnet/test/ecgtest"
+	"statnet/test/must"
 )
 
 // sameSums applies every epoch of a patient to a state, as a prover does, and
@@ -26,9 +27,7 @@ func sameSums(t *testing.T, st *store.Store) (epochs int, s zk.State) {
 	var want stat.Totals
 	for k := int64(0); ; k++ {
 		next, ok, err := st.NextEpoch(patient, k)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		if !ok {
 			return epochs, s
 		}
@@ -41,9 +40,7 @@ func sameSums(t *testing.T, st *store.Store) (epochs int, s zk.State) {
 			t.Fatalf("epoch %d cannot be proven: %v", next, err)
 		}
 		added, err := st.Window(patient, next, next+1)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		if want.Add(added); course.Totals(end) != want {
 			t.Fatalf("epoch %d: the state has %+v, the prefix sums are %+v", next, course.Totals(end), want)
 		}
@@ -76,15 +73,11 @@ func listOf(n int) (beats []ecg.Beat) {
 func storeOf(t testing.TB, beats []ecg.Beat) *store.Store {
 	t.Helper()
 	st, err := store.Open(filepath.Join(t.TempDir(), "gateway.db"), store.Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	t.Cleanup(func() { st.Close() })
 	end := beats[len(beats)-1].At
 	_, err = st.Append(store.Batch{patient: {Beats: beats, Segments: []store.Segment{{From: beats[0].At, To: end}}, Until: end + 2*microsPerEpoch}})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return st
 }
 
@@ -126,9 +119,7 @@ func TestRandomBeatsHaveTheCircuitsSums(t *testing.T) {
 func TestRealRecordsHaveTheCircuitsSums(t *testing.T) {
 	for _, name := range []string{"119", "208"} {
 		rec, err := wfdb.Open(filepath.Join(ecgtest.Dir(t), "mitdb", name))
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		var beats []ecg.Beat
 		accepted := uint64(0)
 		sink := ecg.Sink{Beat: func(_ ecg.Peak, b ecg.Beat) error {
@@ -137,9 +128,7 @@ func TestRealRecordsHaveTheCircuitsSums(t *testing.T) {
 			}
 			return nil
 		}}
-		if err := rec.Beats(0, listStart.UnixMicro()+777, ecg.DefaultTuning(), sink); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, rec.Beats(0, listStart.UnixMicro()+777, ecg.DefaultTuning(), sink))
 		if epochs, s := sameSums(t, storeOf(t, beats)); epochs < 6 || s.N != accepted {
 			t.Errorf("%s: %d epochs, N %d, want 6 or more and all %d accepted beats", name, epochs, s.N, accepted)
 		}
@@ -153,13 +142,9 @@ func TestPlaintextIsTheOneOfStat(t *testing.T) {
 		for _, sel := range []stat.Selection{1 | 1<<j, 0xffff} {
 			totals := course.Totals(end)
 			want, err := stat.Encode([]stat.Totals{totals, totals}, sel)
-			if err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, err)
 			got, err := zk.Plaintext(uint64(sel), []zk.State{{}, {}}, []zk.State{end, end})
-			if err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, err)
 			if fmt.Sprint(got) != fmt.Sprint(want[:]) {
 				t.Errorf("selection %04x: %v, want %v", uint16(sel), got, want)
 			}
@@ -170,9 +155,7 @@ func TestPlaintextIsTheOneOfStat(t *testing.T) {
 // TestAStateMustOpenItsCommitment checks that a stored state is verified before it is continued.
 func TestAStateMustOpenItsCommitment(t *testing.T) {
 	s, err := zk.State{}.Apply(zk.EpochInput{Epoch: 7, Observed: 3, Rho: [20]byte{9}})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	com := s.Commit()
 	good := store.Commitment{Epoch: 7, State: s.Marshal(), Value: com[:]}
 	if got, err := openState(good); err != nil || got != s {

@@ -10,6 +10,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/crypto/zk"
+	"statnet/test/must"
 )
 
 // TestCatchingUpWaitsForVerdicts covers a backlog larger than the number of pending SAMPLEs that
@@ -123,20 +124,14 @@ func TestEpochsBeforeOneInProgress(t *testing.T) {
 	w.open(t)
 	c := w.committer
 	for _, k := range []int64{firstEpoch, firstEpoch + 1} {
-		if err := c.proveEpoch(t.Context(), k, w.patients()); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, c.proveEpoch(t.Context(), k, w.patients()))
 	}
 	third, whose, err := c.nextEpoch()
 	if err != nil || third != firstEpoch+2 {
 		t.Fatalf("next is epoch %d, %v; want the third", third-firstEpoch, err)
 	}
-	if err := c.withdrawFrom(firstEpoch); err != nil {
-		t.Fatal(err)
-	}
-	if err := c.proveEpoch(t.Context(), third, whose); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, c.withdrawFrom(firstEpoch))
+	must.OK(t, c.proveEpoch(t.Context(), third, whose))
 	if k, ids, err := c.nextEpoch(); err != nil || k != firstEpoch || len(ids) != 2 {
 		t.Errorf("next is epoch %d of %d patients, %v; want the first, of both", k-firstEpoch, len(ids), err)
 	}

@@ -20,6 +20,7 @@ import (
 	"statnet/stat"
 	"statnet/store"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 // recorder is a Prover that checks its witness and gives bytes of the right
@@ -157,9 +158,8 @@ func (w *world) beatIn(t *testing.T, k int64, patients ...string) {
 	for _, p := range patients {
 		batch[p] = store.PatientBatch{Beats: []ecg.Beat{{At: k*microsPerEpoch + 5, RR: 800}}, Until: (k+1)*microsPerEpoch + microsPerSecond}
 	}
-	if _, err := w.Store.Append(batch); err != nil {
-		t.Fatal(err)
-	}
+	_, err := w.Store.Append(batch)
+	must.OK(t, err)
 	w.cutAt(endOf(k))
 }
 
@@ -202,9 +202,7 @@ func (r realKey) Cipher(context.Context, *fsm.Key) (Cipher, error) {
 	made.Do(func() {
 		w := fsmtest.NewReal(fsmtest.New(r.t, fsmtest.Options{}))
 		e, err := w.HE.NewEncryptor(w.Key.Public, 0)
-		if err != nil {
-			r.t.Fatal(err)
-		}
+		must.OK(r.t, err)
 		made.cipher = newCipher(e, w.Key.Public)
 	})
 	return made.cipher, nil
@@ -226,9 +224,8 @@ func (w *world) row(t *testing.T, k int64) row {
 // prove commits to the next epoch without publishing it.
 func (w *world) prove(t *testing.T) (k int64) {
 	t.Helper()
-	if _, err := w.committer.loadProvingKeys(t.Context()); err != nil {
-		t.Fatal(err)
-	}
+	_, err := w.committer.loadProvingKeys(t.Context())
+	must.OK(t, err)
 	k, ids, err := w.committer.nextEpoch()
 	if err == nil && len(ids) > 0 {
 		err = w.committer.proveEpoch(t.Context(), k, ids)

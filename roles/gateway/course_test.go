@@ -9,6 +9,7 @@ import (
 	"statnet/stat"
 	"statnet/store"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 // askCourse makes the world's query a patient trend of its first patient.
@@ -33,13 +34,9 @@ func (w *world) opened(t *testing.T, key *course.Key, a *record.Answer) course.C
 				continue
 			}
 			plain, err := key.Open(b, course.Context{Query: w.id, Gateway: w.Gateway.path, Patient: a.Parts[0].Patients[0]})
-			if err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, err)
 			c, err := course.Decode(plain)
-			if err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, err)
 			return c
 		}
 	}
@@ -115,9 +112,7 @@ func (w *world) compare(t *testing.T, c course.Course, from int64) {
 	}
 	for i, e := range epochs {
 		want, err := w.Store.Window(patient, from+int64(i), from+int64(i)+1)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		if e.Totals != want || e.Number != from+int64(i) {
 			t.Errorf("epoch %d: %d beats in %d ms, want %d in %d", e.Number, e.N, e.S1, want.N, want.S1)
 		}

@@ -7,6 +7,7 @@ import (
 
 	"statnet/chain/record"
 	"statnet/store"
+	"statnet/test/must"
 )
 
 // placeSecond logs a policy in which gw-1 has p-0001 and, if held, p-0002.
@@ -31,9 +32,7 @@ func (w *world) expectErasure(t *testing.T, pending string) {
 
 func (w *world) takeBatch(t *testing.T) {
 	t.Helper()
-	if err := w.committer.syncDecisions(t.Context()); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, w.committer.syncDecisions(t.Context()))
 }
 
 // TestAnErasureWaitsForWhatNeedsHerRecords covers the policy, an undecided SAMPLE and a query
@@ -70,15 +69,12 @@ func TestAProofUnderWayIsNotStoredAfterAnErasure(t *testing.T) {
 		}
 		made := map[string]store.Commitment{}
 		for _, m := range members {
-			if made[m.id], _, err = w.committer.commitEpoch(t.Context(), m, k); err != nil {
-				t.Fatal(err)
-			}
+			made[m.id], _, err = w.committer.commitEpoch(t.Context(), m, k)
+			must.OK(t, err)
 		}
 		w.placeSecond(false)
 		w.expectErasure(t, "")
-		if err := w.committer.saveCommitments(k, made); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, w.committer.saveCommitments(k, made))
 		if _, there, err := w.Store.Commitment("p-0002", k); there || err != nil {
 			t.Fatalf("her commitment is stored after the erasure: %t, %v", there, err)
 		}

@@ -22,6 +22,7 @@ import (
 	"statnet/internal/provision"
 	"statnet/roles/gateway/intake"
 	"statnet/store"
+	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/test/wardtest"
 )
@@ -30,9 +31,7 @@ import (
 func lastBeat(t *testing.T, w *world) {
 	t.Helper()
 	at := int64(firstEpoch+5) * microsPerEpoch
-	if err := w.Buffer.Add(store.Batch{patient: {Beats: []ecg.Beat{{At: at, RR: 800}}}}); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, w.Buffer.Add(store.Batch{patient: {Beats: []ecg.Beat{{At: at, RR: 800}}}}))
 }
 
 // stopsCleanly requires that a running gateway stores its last heartbeat when it stops.
@@ -195,18 +194,14 @@ func TestOpen(t *testing.T) {
 	logs := &testkit.Log{}
 	n := openNode(t, logs.Logger())
 	g, err := Open(n)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	if g.Link.Attached() || len(g.roster().Verifiers) != 1 || g.ledgerSatisfies(commitsEnabled) || g.home != "server/s1" {
 		t.Errorf("link %t, %d verifiers, home %s; want no connection, 1, s1", g.Link.Attached(), len(g.roster().Verifiers), g.home)
 	}
 	if _, err := Open(n); !errors.Is(err, disk.ErrLocked) {
 		t.Errorf("a second one: %v, want %v", err, disk.ErrLocked)
 	}
-	if err := g.Close(); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, g.Close())
 	patches := n.Config.Patches
 	n.Config.Patches = []config.Patch{{ID: "a", Patient: "p-9999", Source: config.Source{Kind: "usb"}}}
 	for range 2 { // the first one's files are free again

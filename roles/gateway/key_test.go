@@ -14,6 +14,7 @@ import (
 	"statnet/chain/record"
 	"statnet/crypto/he"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -27,9 +28,7 @@ type keyWorld struct {
 func newKeyWorld(t testing.TB) *keyWorld {
 	t.Helper()
 	ctx, err := he.New(he.Std4096())
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	l := fsmtest.New(t, fsmtest.Options{})
 	return &keyWorld{l: l, he: ctx, node: l.Serve()}
 }
@@ -45,13 +44,9 @@ func (w *keyWorld) keygen() *fsm.Key {
 func (w *keyWorld) encrypt(t *testing.T, ring Keys, k *fsm.Key) (Cipher, []byte) {
 	t.Helper()
 	c, err := ring.Cipher(t.Context(), k)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	e, err := c.EncryptProvable(make([]uint16, 256))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	for _, generation := range []uint64{k.Generation, k.Generation + 1} {
 		if _, err := w.he.ParseCiphertext(generation, e.Bytes); (err == nil) != (generation == k.Generation) {
 			t.Errorf("a ciphertext of generation %d, read as one of %d: %v", k.Generation, generation, err)

@@ -19,6 +19,7 @@ import (
 	"statnet/config"
 	"statnet/ecg"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -51,9 +52,7 @@ func TestLogsAndErrorsLeakNothing(t *testing.T) {
 		w.link.tasks <- Task{QueryID: [32]byte{7}, Ticket: []byte("forged")}
 		time.Sleep(10 * time.Minute)
 		w.logStatus()
-		if err := stop(); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, stop())
 		logs := w.logs.String()
 		if !strings.Contains(logs, "start of the log") || !strings.Contains(logs, "step=Q4") || len(logs) < 1000 {
 			t.Fatalf("too little was logged to tell anything:\n%s", logs)
@@ -111,18 +110,14 @@ func secrets(t *testing.T, w *world) map[string]string {
 			return nil
 		})
 		sum, err2 := w.Store.Window(p, 0, firstEpoch+3)
-		if err := errors.Join(err, err2); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, errors.Join(err, err2))
 		out["S1 of "+p], out["S2 of "+p] = fmt.Sprint(sum.S1), fmt.Sprint(sum.S2)
 	}
 	if len(out) < 1000 {
 		t.Fatalf("%d beats were stored, want many", len(out))
 	}
 	sig, err := fsmtest.Signer("gateway/gw-1").Sign([]byte("x"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	out["a signature"] = hex.EncodeToString(sig[:8])
 	return out
 }

@@ -13,6 +13,7 @@ import (
 	"statnet/ecg/ble"
 	"statnet/roles/gateway/intake"
 	"statnet/store"
+	"statnet/test/must"
 )
 
 // TestMetrics checks the gateway's own metrics before and after its backlog is accepted.
@@ -29,9 +30,7 @@ func TestMetrics(t *testing.T) {
 		defer w.live(t)()
 		late := []ecg.Beat{{At: firstEpoch*microsPerEpoch + 7, RR: 800}, {At: firstEpoch*microsPerEpoch + 9, RR: 800}}
 		batch := store.Batch{patient: {Beats: append(late, ecg.Beat{At: (firstEpoch + 4) * microsPerEpoch, RR: 800})}}
-		if err := errors.Join(w.Buffer.Add(batch), w.collector.Flush()); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, errors.Join(w.Buffer.Add(batch), w.collector.Flush()))
 		synctest.Wait()
 		want := map[string]float64{"ledger_size": float64(len(w.ledger.l.Leaves)), "healthy": 1, "link_up": 1, "beats_stored_total": 1, "beats_late_total": 2,
 			"committed_through_seconds": 0, "samples_open": 3}

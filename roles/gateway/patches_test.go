@@ -12,6 +12,7 @@ import (
 	"statnet/config"
 	"statnet/crypto/pki"
 	"statnet/roles/gateway/intake"
+	"statnet/test/must"
 )
 
 // TestPatchesForTheirReaders checks that an operator sees every patient and a doctor those that
@@ -53,9 +54,7 @@ func TestPatchesForTheirReaders(t *testing.T) {
 		t.Error("the doctor reads the operator's report")
 	}
 	short, err := pki.Seal(doctor.Public(), []byte("{}"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	for name, tt := range map[string]struct {
 		sealed          []byte
 		origin, gateway string
@@ -78,9 +77,7 @@ func TestPatchesForTheirReaders(t *testing.T) {
 func keyOf(t *testing.T, path string) *pki.RecordKey {
 	t.Helper()
 	k, err := pki.GenerateKey(path)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return k
 }
 

@@ -13,6 +13,7 @@ import (
 	"statnet/crypto/zk"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 // eachWay runs a test with and without proofs, on a gateway whose three epochs are closed and,
@@ -93,9 +94,7 @@ func TestAnAnswerHoldsWhatTheQuestionTakes(t *testing.T) {
 				var all stat.Totals
 				for _, e := range tt.epochs[i] {
 					sums, err := w.Store.Window(w.own.ids[p], firstEpoch+e[0], firstEpoch+e[1])
-					if err != nil {
-						t.Fatal(err)
-					}
+					must.OK(t, err)
 					if all.Add(sums); q.Proven() {
 						want, windows = append(want, p), append(windows, sums)
 					}
@@ -120,17 +119,13 @@ func TestAnAnswerHoldsWhatTheQuestionTakes(t *testing.T) {
 				}
 			}
 			question, err := stat.ParseQuestion(q.Record.Statistic, q.Record.Params)
-			if err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, err)
 			cells := make([]stat.CellSums, tt.cells)
 			if len(cells) > 0 { // all is in the last hour
 				cells[len(cells)-1] = stat.SumCell(windows)
 			}
 			plain, err := stat.EncodeProfile(windows, cells, question.Selection())
-			if err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, err)
 			if got := w.encrypted(); !slices.Equal(got, plain[:]) {
 				t.Errorf("%s: encrypted %v, by the closed epochs it is %v", name, got, plain)
 			}
@@ -252,9 +247,7 @@ func TestWindow(t *testing.T) {
 	}
 	w.shut(t)
 	p, err := w.planAnswer(w.ledger.l.Query(w.id))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	var d *declined
 	if err := w.awaitClosed(t.Context(), p); err == nil || errors.As(err, &d) {
 		t.Errorf("closed epochs that cannot be read: %v, want the store's error", err)

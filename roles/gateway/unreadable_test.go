@@ -10,6 +10,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 
 	"statnet/chain/record"
+	"statnet/test/must"
 )
 
 // edit changes a patient's rows while the gateway is off.
@@ -17,13 +18,9 @@ func (w *world) edit(t *testing.T, patient string, f func(*bolt.Bucket) error) {
 	t.Helper()
 	w.shut(t)
 	db, err := bolt.Open(w.path, 0o600, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	err = db.Update(func(tx *bolt.Tx) error { return f(tx.Bucket([]byte("patients")).Bucket([]byte(patient))) })
-	if err := errors.Join(err, db.Close()); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, errors.Join(err, db.Close()))
 }
 
 // damage overwrites rows of one patient.
@@ -54,9 +51,7 @@ func TestAPatientWhoCannotBeRead(t *testing.T) {
 		t.Run(kinds, func(t *testing.T) {
 			resting(t, func(t *testing.T, w *world) {
 				w.accept(t, 1)
-				if err := w.committer.syncDecisions(t.Context()); err != nil {
-					t.Fatal(err)
-				}
+				must.OK(t, w.committer.syncDecisions(t.Context()))
 				w.commit(t)
 				w.damage(t, "p-0002", strings.Fields(kinds)...)
 				w.atRest(t)

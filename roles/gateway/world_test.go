@@ -17,6 +17,7 @@ import (
 	"statnet/roles/gateway/intake"
 	"statnet/store"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -120,18 +121,14 @@ func (w *world) fill(t testing.TB, from, count int64, patients ...string) {
 	}
 	st := w.openStore(t)
 	_, err := st.Append(batch)
-	if err := errors.Join(err, st.Close()); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, errors.Join(err, st.Close()))
 }
 
 // shut closes the gateway's store, if it has one.
 func (w *world) shut(t testing.TB) {
 	t.Helper()
 	if w.Gateway != nil {
-		if err := w.Store.Close(); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, w.Store.Close())
 	}
 }
 
@@ -139,9 +136,7 @@ func (w *world) openStore(t testing.TB) *store.Store {
 	t.Helper()
 	w.shut(t)
 	st, err := store.Open(w.path, store.Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	t.Cleanup(func() { st.Close() })
 	return st
 }
@@ -227,9 +222,7 @@ func (w *world) task() Task { return Task{QueryID: w.id, Ticket: w.id[:]} }
 // received.
 func (w *world) answered(t testing.TB) *record.Answer {
 	t.Helper()
-	if err := w.answer(t.Context(), w.task()); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, w.answer(t.Context(), w.task()))
 	a := w.given()
 	if a == nil {
 		t.Fatalf("no answer is handed in\n%s", w.logs)

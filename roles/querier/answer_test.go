@@ -14,6 +14,7 @@ import (
 	"statnet/internal/report"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 	"statnet/test/queriertest"
 )
 
@@ -59,9 +60,7 @@ func TestAnswer(t *testing.T) {
 			ask := lastHour(q)
 			ask.Reverify, ask.WithBlobs = tt.again.Reverify, tt.again.WithBlobs
 			a, err := q.Run(t.Context(), ask)
-			if err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, err)
 			o := q.output(a)
 			if p, v := o.Providers, o.Verification; o.Patients.Count != 4 || p.Asked != 3 || p.Included != 2 || len(p.Excluded) != 1 || p.Excluded[0] != (report.Excluded{ID: "gw-3", Reason: "no_answer"}) ||
 				v.Status != tt.status || v.Answers != 2 || v.Reverified != tt.again.Reverify || !a.Partial() {
@@ -91,22 +90,16 @@ func TestAnswer(t *testing.T) {
 func (w *ward) play(world *fsmtest.Real, id record.Hash) {
 	query := world.Query(id)
 	question, err := stat.ParseQuestion(query.Record.Statistic, query.Record.Params)
-	if err != nil {
-		w.L.T.Fatal(err)
-	}
+	must.OK(w.L.T, err)
 	to, err := world.HE.ParseQuerierBlob(1, w.Blobs[query.Record.QuerierKey])
-	if err != nil {
-		w.L.T.Fatal(err)
-	}
+	must.OK(w.L.T, err)
 	world.Play(id, to, func(gateway string) []uint16 {
 		if gateway == "gateway/gw-3" {
 			return nil
 		}
 		patients := []stat.Totals{queriertest.OneHour(800), queriertest.OneHour(820)}
 		values, err := stat.EncodeProfile(patients, []stat.CellSums{stat.SumCell(patients)}, question.Selection())
-		if err != nil {
-			w.L.T.Fatal(err)
-		}
+		must.OK(w.L.T, err)
 		return values[:]
 	})
 	w.Hold(w.Blobs[world.Query(id).LatestTally().List])

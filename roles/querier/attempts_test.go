@@ -12,6 +12,7 @@ import (
 	"statnet/internal/cli"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 	"statnet/test/queriertest"
 )
 
@@ -138,9 +139,7 @@ func TestFalsePlansBlockNoQuery(t *testing.T) {
 					})
 				}
 				a, err := q.Run(t.Context(), lastHour(q))
-				if err != nil {
-					t.Fatal(err)
-				}
+				must.OK(t, err)
 				if rec := a.Query.Record; len(rec.Without) != 0 || rec.After != (record.Hash{}) || len(w.Taken) != tt.sent {
 					t.Errorf("got %d attempts, the last with gaps %v after %x; want %d, the last a first attempt without gaps", len(w.Taken), rec.Without, rec.After, tt.sent)
 				}
@@ -185,9 +184,7 @@ func TestFirstAttemptLeadsToItsRetry(t *testing.T) {
 	var stages []Stage
 	q.Progress = func(p Progress) { stages = append(stages, p.Stage) }
 	a, err := q.Run(t.Context(), lastHour(q))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	if slices.Index(stages, Closed) != len(stages)-1 || !slices.Contains(stages, Replanning) {
 		t.Errorf("stages = %v, want Replanning, and Closed only at the end", stages)
 	}

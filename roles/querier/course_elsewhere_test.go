@@ -14,6 +14,7 @@ import (
 	"statnet/internal/report"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 	"statnet/test/queriertest"
 )
 
@@ -28,9 +29,7 @@ func TestACourseSaysWhereEarlierDataIs(t *testing.T) {
 	})
 	q.Ledger = m.Follower(t)
 	a, err := q.Run(t.Context(), courseAsk(q, "p-0001", "p-0004"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	o, all := q.output(a), report.CoursesOf(a.Result)
 	want := []stat.Elsewhere{{Gateway: "gw-2", From: o.Window.From, To: o.Window.To, BeganEarlier: true}}
 	if all[0].Elsewhere != nil || !reflect.DeepEqual(all[1].Elsewhere, want) {

@@ -20,6 +20,7 @@ import (
 	"statnet/internal/report"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 	"statnet/test/queriertest"
 )
 
@@ -113,13 +114,9 @@ func (m *morning) answer(t *testing.T, id record.Hash) {
 				c.Points = append(c.Points, course.Point{State: s})
 			}
 			plain, err := c.Encode(int((rec.To-rec.From)/record.WindowGrain), false)
-			if err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, err)
 			sealed, err := course.Seal(m.Blobs[rec.QuerierKey], plain, course.Context{Query: id, Gateway: g, Patient: who})
-			if err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, err)
 			a.Parts[i].Ciphertext = sha256.Sum256(sealed)
 			m.Blobs[a.Parts[i].Ciphertext] = sealed
 		}
@@ -143,9 +140,7 @@ func TestACourseIsOpenedAndKept(t *testing.T) {
 		m, q := newMorning(t, proofs)
 		m.silent = "gateway/gw-3"
 		a, err := q.Run(t.Context(), courseAsk(q))
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		all := report.CoursesOf(a.Result)
 		var said []string
 		for _, c := range all {
@@ -182,9 +177,7 @@ func TestAChangedStateIsSeen(t *testing.T) {
 	m, q := newMorning(t, true)
 	m.lies = []record.Pseudonym{record.PseudonymOf(m.L.Cluster.Name, "p-0003")}
 	a, err := q.Run(t.Context(), courseAsk(q, "p-0003", "p-0001"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	all := report.CoursesOf(a.Result)
 	if all[0].Missing != "" || all[1].Missing != receipt.MissingCheck || len(all[1].FiveMinutes) != 0 || !a.Partial() {
 		t.Errorf("shown: %+v", all)

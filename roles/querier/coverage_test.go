@@ -105,9 +105,7 @@ func TestPartialResultSaysSoFirst(t *testing.T) {
 		ask := lastHour(q)
 		ask.From, ask.To = WindowEndingNow(time.Hour, q.Now())
 		a, err := q.Run(t.Context(), ask)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		in := q.ReportInput(a)
 		o := in.Output
 		if table := printedAs(t, cli.Table, o); !strings.HasPrefix(table, want+"\n") || strings.Contains(table, "gw-2 has committed up to") != (behind > 0) {

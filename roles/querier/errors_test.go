@@ -9,6 +9,7 @@ import (
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/internal/provision"
+	"statnet/test/must"
 	"statnet/test/queriertest"
 	"statnet/test/wardtest"
 	"statnet/wire"
@@ -82,9 +83,7 @@ func TestRemovedQuerier(t *testing.T) {
 	server.RegisterStatus(func(context.Context) (wire.NodeStatus, error) { return wire.NodeStatus{Health: "ok"}, nil })
 	wardtest.Serve(t, server, w.API)
 	q, err := Open(wardtest.Open(t, w.Written, "dr-a"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	queriertest.CheckError(t, q.explainUnreachable(t.Context(), "register", errors.New("deadline")), cli.NotAuthorised, "your access was removed")
 	if err := q.Ledger.Close(); err != nil {
 		t.Error(err)

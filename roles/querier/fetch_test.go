@@ -9,6 +9,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/internal/cli"
+	"statnet/test/must"
 	"statnet/test/queriertest"
 	"statnet/test/testkit"
 )
@@ -45,9 +46,7 @@ func TestPaidAnswerIsFetchedAgain(t *testing.T) {
 				}
 				query := &fsm.Query{ID: record.Hash{7}, Record: &record.Query{NotAfter: uint64(time.Now().Add(maxAhead - tt.old).UnixMilli())}}
 				if tt.read {
-					if err := q.storeFile(query.ID, receiptName, nil); err != nil {
-						t.Fatal(err)
-					}
+					must.OK(t, q.storeFile(query.ID, receiptName, nil))
 				}
 				began := time.Now()
 				data, err := q.fetchBlob(t.Context(), query, record.Hash{}, 10)

@@ -23,9 +23,7 @@ func TestKeep(t *testing.T) {
 	q := &Querier{Dir: t.TempDir()}
 	id := record.Hash{1}
 	for _, text := range []string{"first", "second"} {
-		if err := q.storeFile(id, "querier.key", []byte(text)); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, q.storeFile(id, "querier.key", []byte(text)))
 		path := filepath.Join(q.queryDir(id), "querier.key")
 		info, err := os.Stat(path)
 		if err != nil || info.Mode() != 0o600 {
@@ -46,17 +44,11 @@ func keepOne(t *testing.T, q *Querier, asked time.Time) record.Hash {
 	rec := &record.Query{Statistic: "mean", Params: []byte("v1 rr"), From: 300, To: 900, Cohort: "all", MinCohort: 1,
 		Purpose: "clinical", NotAfter: uint64(asked.Add(maxAhead).UnixMilli()), TimeoutMS: 60_000, Coordinator: "server/s1"}
 	leaf, err := record.Seal("ward/00", fsmtest.Signer("querier/dr-a"), rec)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	e, err := record.Decode(leaf)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	r := &registeredQuery{draftQuery: &draftQuery{record: rec, ask: Request{From: time.Unix(299, 0), To: time.Unix(901, 0)}}, id: e.QueryID(), leaf: leaf}
-	if err := q.storeQuery(r, []byte("secret")); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, q.storeQuery(r, []byte("secret")))
 	return r.id
 }
 
@@ -122,15 +114,13 @@ func TestKeptFilesAreChecked(t *testing.T) {
 	}
 	now := time.Date(2026, 11, 20, 12, 0, 0, 0, time.UTC)
 	id := keepOne(t, q, now)
-	if err := errors.Join(
+	must.OK(t, errors.Join(
 		os.Remove(filepath.Join(q.queryDir(id), requestName)),
 		q.storeFile(id, receiptName, nil),
 		q.storeFile(record.Hash{1}, keyName, nil),
 		q.storeFile(record.Hash{2}, queryName, testkit.Read(t, q.queryDir(id), queryName)),
 		os.Mkdir(filepath.Join(q.Dir, "queries", "0123"), 0o700), // no id
-	); err != nil {
-		t.Fatal(err)
-	}
+	))
 	testkit.Write(t, filepath.Join(q.Dir, "queries", "notes"), "")
 	if _, err := q.loadQuery(record.Hash{2}); err == nil || !strings.Contains(err.Error(), "holds another record") {
 		t.Errorf("another question's record = %v", err)

@@ -29,9 +29,7 @@ func TestHistoryMarksIndividualLevelQueries(t *testing.T) {
 func TestStoredPageOfANamedPatientIsMarked(t *testing.T) {
 	q := &Querier{Dir: t.TempDir()}
 	k := StoredQuery{Record: &record.Query{Pseudonyms: make([]record.Pseudonym, 1)}}
-	if err := q.storeFile(k.ID, resultName, []byte(`{"page":{"Title":"Heart rhythm"}}`)); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, q.storeFile(k.ID, resultName, []byte(`{"page":{"Title":"Heart rhythm"}}`)))
 	if s, err := q.LoadOutcome(k); err != nil || !strings.EqualFold(s.Page.Handling, cli.IndividualLevel) {
 		t.Errorf("page = %+v, %v; want it marked", s.Page, err)
 	}

@@ -14,6 +14,7 @@ import (
 	"statnet/internal/cli"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 	"statnet/test/queriertest"
 )
 
@@ -107,9 +108,7 @@ func TestQuestionThatMayStillCome(t *testing.T) {
 			w, q := newWard(t)
 			w.Offline = tt.away
 			k, err := q.loadQuery(keepOne(t, q, w.Now()))
-			if err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, err)
 			_, err = q.Fetch(t.Context(), k, Request{})
 			queriertest.CheckError(t, err, cli.Unavailable, tt.want)
 		})

@@ -17,6 +17,7 @@ import (
 	"statnet/internal/report"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 	"statnet/test/queriertest"
 	"statnet/test/testkit"
 )
@@ -57,9 +58,7 @@ func answeredTo(t *testing.T, question stat.Question) (*Querier, *Result) {
 func printedAs(t *testing.T, format cli.Format, o report.Output) string {
 	t.Helper()
 	var out strings.Builder
-	if err := cli.Print(&out, format, o, report.Rows(o, format)); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, cli.Print(&out, format, o, report.Rows(o, format)))
 	return out.String()
 }
 
@@ -76,18 +75,13 @@ func TestOutput(t *testing.T) {
 			q, a := answeredTo(t, question)
 			if question.Statistic == stat.Series {
 				hours, err := stat.Hours(a.Window.From, a.Window.To)
-				if err != nil {
-					t.Fatal(err)
-				}
-				if a.Result, err = stat.Join(hours, []*stat.Result{&a.Result, nil}); err != nil {
-					t.Fatal(err)
-				}
+				must.OK(t, err)
+				a.Result, err = stat.Join(hours, []*stat.Result{&a.Result, nil})
+				must.OK(t, err)
 			}
 			o := q.output(a)
 			data, err := report.EncodeJSON(o)
-			if err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, err)
 			golden(t, string(question.Statistic)+".json", data)
 			claims(t, data)
 		})
@@ -107,9 +101,7 @@ func claims(t *testing.T, data []byte) {
 			Excluded        []report.Excluded
 		}
 	}
-	if err := json.Unmarshal(data, &o); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, json.Unmarshal(data, &o))
 	if o.Verification.Status != "checked" || o.Verification.Proofs != "none" {
 		t.Errorf("verification = %+v, want checked and none", o.Verification)
 	}
@@ -167,9 +159,7 @@ func TestPatientsLeftOutAreNamed(t *testing.T) {
 	a := l.AnswerRecord(id, gw1)
 	a.Parts[0].Patients, a.Opened, a.Omitted = l.Own(gw1)[:1], a.Opened[:1], 1
 	query := l.Query(id)
-	if err := query.LoadAnswers(l.RepliesOf(id, map[string]*record.Answer{gw1: a, gw2: l.AnswerRecord(id, gw2), gw3: l.AnswerRecord(id, gw3)})); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, query.LoadAnswers(l.RepliesOf(id, map[string]*record.Answer{gw1: a, gw2: l.AnswerRecord(id, gw2), gw3: l.AnswerRecord(id, gw3)})))
 	got := omissionWarnings(query)
 	if len(got) != 2 || !strings.HasPrefix(got[0], "gw-1 omitted 1 of its patients") || !strings.HasPrefix(got[1], "gw-3 reset the commitment chains of 2 of its patients") {
 		t.Errorf("warnings = %q, want one about a patient of gw-1, and one about those of gw-3", got)

@@ -9,6 +9,7 @@ import (
 	"statnet/chain/record"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 // replanning is a verifier that plans another question than it was given.
@@ -47,9 +48,7 @@ func TestAPlanChangesNoQuestion(t *testing.T) {
 			end := q.Now().Truncate(time.Hour)
 			ask := Request{Question: tt.asked, From: end.Add(-3 * time.Hour), To: end, Timeout: time.Minute}
 			honest, err := q.planQuery(t.Context(), ask, q.anyServer())
-			if err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, err)
 
 			q.Verifiers = replanning{w, tt.planned}
 			p, err := q.planQuery(t.Context(), ask, q.anyServer())

@@ -12,6 +12,7 @@ import (
 	"statnet/internal/cli"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 // TestSnap: inwards to whole epochs, and only to those that have settled.
@@ -95,9 +96,7 @@ const moreRules = `  - {querier: dr-a, statistics: [rmssd], signals: [rr], patie
 // query.
 func TestPlanFollowsTheRuleThatAllows(t *testing.T) {
 	cluster, err := config.ParseCluster("cluster.yaml", append(fsmtest.ClusterYAML(fsmtest.Options{Gateways: 5}), moreRules...))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	w, q := wardOf(t, fsmtest.NewCluster(t, cluster))
 	// The ledger begins at ten past the hour.
 	const start = fsmtest.StartMS / 1000

@@ -9,6 +9,7 @@ import (
 
 	"statnet/chain/fsm"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -51,9 +52,7 @@ func TestVerifiersHearWhatAServerCanOpen(t *testing.T) {
 				if n := heard(); n != 0 {
 					t.Errorf("announced %d times without the querier's key", n)
 				}
-				if err := w.prepareQuery(t.Context(), w.ledger.Query(id), w.Log); err != nil {
-					t.Fatal(err)
-				}
+				must.OK(t, w.prepareQuery(t.Context(), w.ledger.Query(id), w.Log))
 				if n := heard(); n != min(tt.heard, 1) {
 					t.Errorf("announced %d times at once, want %d", n, min(tt.heard, 1))
 				}

@@ -9,6 +9,7 @@ import (
 	"statnet/chain/record"
 	"statnet/crypto/he"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 // asked registers a query and stores the querier's key on the verifiers.
@@ -16,9 +17,7 @@ func asked(t testing.TB, w *world) (id record.Hash, asker *he.QuerierKey) {
 	t.Helper()
 	current, _ := w.ledger.State.CurrentKey()
 	asker, err := w.HE.NewQuerierKey(current.Generation)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	rec := w.ledger.QueryRecord()
 	rec.QuerierKey = asker.Public().Digest()
 	w.shelf.Blobs[rec.QuerierKey] = asker.Public().Blob()

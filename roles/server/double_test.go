@@ -12,6 +12,7 @@ import (
 	"statnet/chain/note"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 	"statnet/wire"
 )
 
@@ -43,9 +44,7 @@ func worldOf(t *testing.T, l *fsmtest.Ledger, id string) *world {
 		Decrypt: fsmtest.Signer("server/" + id).Decrypt,
 		Now:     func() time.Time { return time.UnixMilli(int64(w.ledger.NowMS)) },
 	}
-	if err := w.init(l.State.Cluster()); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, w.init(l.State.Cluster()))
 	return w
 }
 
@@ -53,9 +52,7 @@ func worldOf(t *testing.T, l *fsmtest.Ledger, id string) *world {
 func newVault(t *testing.T, dir string) *Vault {
 	t.Helper()
 	v, err := OpenVault(dir)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	t.Cleanup(func() { _ = v.Close() })
 	return v
 }

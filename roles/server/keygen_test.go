@@ -16,6 +16,7 @@ import (
 	"statnet/chain/record"
 	"statnet/crypto/he"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 // realKey runs a key generation with real sub-keys and leaves this server its
@@ -30,9 +31,7 @@ func (w *world) realKey(t *testing.T) uint64 {
 		if err == nil && sub.Set().Has(w.index) {
 			_, err = w.Vault.putIfAbsent(bucketSeed, setKey(generation, sub.Set()), seed)
 		}
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 	}
 	return generation
 }
@@ -103,9 +102,7 @@ func TestNothingIsPostedWithoutTheVault(t *testing.T) {
 	w.Prover = prover
 	k, _ := w.ledger.State.Key(w.realKey(t))
 	crs, err := keys.CRS(w.HE, w.Cluster, k)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	const set = he.Set(0b110) // dealt by s2
 	g := &generator{s: w.Server, revealedAt: map[uint64]time.Time{}}
 	// Another generation's nonce, and its seeds, are not in the vault.
@@ -113,18 +110,14 @@ func TestNothingIsPostedWithoutTheVault(t *testing.T) {
 		t.Errorf("a nonce that was never made: %v", err)
 	}
 	c, err := g.contribution(crs, set)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	defer c.Destroy()
 	first, err1 := g.proveKey(t.Context(), record.Hash{}, crs, set, c)
 	again, err2 := g.proveKey(t.Context(), record.Hash{}, crs, set, c)
 	if err := errors.Join(err1, err2); err != nil || !bytes.Equal(first, again) || prover.keys != 1 {
 		t.Errorf("%d proofs of one sub-key, %v; want one that is sent again", prover.keys, err)
 	}
-	if err := w.Vault.Close(); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, w.Vault.Close())
 	for _, step := range []struct {
 		name string
 		take func() error

@@ -11,6 +11,7 @@ import (
 	"statnet/chain"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 // TestAGatewayFromAnotherLedgerStopsTheServer attaches a gateway with a conflicting checkpoint. The
@@ -57,9 +58,7 @@ func TestAGatewayThatAttachesGetsItsTasks(t *testing.T) {
 	if n := len(w.tasksFor("gw-2", nil)); n != 0 {
 		t.Errorf("%d tasks before the server has a ticket", n)
 	}
-	if err := w.prepareQuery(t.Context(), w.ledger.Query(id), w.Log); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, w.prepareQuery(t.Context(), w.ledger.Query(id), w.Log))
 	tasks := w.tasksFor("gw-2", nil)
 	ticket, err := w.shelf.Ticket(t.Context(), id[:])
 	end := w.Now().Add(2 * time.Minute)

@@ -16,6 +16,7 @@ import (
 	"statnet/internal/cli"
 	"statnet/internal/provision"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/test/wardtest"
 	"statnet/wire"
@@ -50,9 +51,7 @@ func TestStatus(t *testing.T) {
 			if tt.made > 1 {
 				w.realKey(t)
 				_ = w.runKeygen(t.Context())
-				if err := w.Vault.Store(he.ShareRecord{Generation: 2, Share: []byte{1}}); err != nil {
-					t.Fatal(err)
-				}
+				must.OK(t, w.Vault.Store(he.ShareRecord{Generation: 2, Share: []byte{1}}))
 			}
 			w.Links = reporting{w.Links}
 			if st, err := w.status(t.Context()); err != nil || !slices.Equal(st.Attached, []string{"gw-2", "gw-3"}) {
@@ -78,9 +77,7 @@ func TestStatus(t *testing.T) {
 			if fmt.Sprint(got) != fmt.Sprint(want) {
 				t.Errorf("metrics = %v, want %v", got, want)
 			}
-			if err := w.Vault.Close(); err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, w.Vault.Close())
 			if st, err := w.status(t.Context()); err != nil || st.Health == "ok" {
 				t.Errorf("status without the vault = %q, %v; want what is wrong", st.Health, err)
 			}
@@ -114,16 +111,12 @@ func TestOpenedServerAnswers(t *testing.T) {
 		Addresses: &provision.Addresses{Servers: []string{lis.Addr().String(), "127.0.0.1:1"}, Verifiers: []string{"127.0.0.1:2"}, Raft: []string{"127.0.0.1:3"}}})
 	n := wardtest.Open(t, w, "s1")
 	s, err := Open(n, newVault(t, n.Config.DataDir), lis)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	stop := testkit.Go(t, s.Serve)
 
 	peer := peers{wardtest.Open(t, w, "s2")}
 	size, err := s.HE.Size(he.KindSeed, 0)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	err = peer.Deal(t.Context(), "s1", 1, 0b11, bytes.Repeat([]byte{7}, size))
 	if wire.Code(err) != wire.CodeStale || !strings.Contains(err.Error(), `from server "s2": not its dealer`) {
 		t.Errorf("a seed from who is not its dealer: %v", err)

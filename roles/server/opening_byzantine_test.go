@@ -8,19 +8,16 @@ import (
 
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 // relist has a TALLY name another list.
 func (q *question) relist(b *record.TallyBody, change func(all []record.Reply)) {
 	all, err := record.DecodeReplies(q.Blobs[b.List])
-	if err != nil {
-		q.ledger.T.Fatal(err)
-	}
+	must.OK(q.ledger.T, err)
 	change(all)
 	list, err := record.EncodeReplies(all)
-	if err != nil {
-		q.ledger.T.Fatal(err)
-	}
+	must.OK(q.ledger.T, err)
 	b.List = sha256.Sum256(list)
 	q.Blobs[b.List] = list
 }
@@ -122,9 +119,7 @@ func (q *question) refused(t *testing.T, want string) {
 	q.Handed = nil
 	for i, o := range q.parts()[:2] {
 		before, err := o.s.Vault.Openings(1)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		if err := q.step(t, o); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("s%d: %v, want %q", i+1, err, want)
 		}

@@ -14,6 +14,7 @@ import (
 	"statnet/crypto/he"
 	"statnet/crypto/zk"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 	"statnet/wire"
 )
 
@@ -61,9 +62,8 @@ func newRoom(t *testing.T, o fsmtest.Options) *room {
 	}
 	s, r := w.servers[0], &room{ward: w}
 	var err error
-	if r.key, err = keys.Public(t.Context(), s.HE, s.Cluster, k, s.fetchBlob); err != nil {
-		t.Fatal(err)
-	}
+	r.key, err = keys.Public(t.Context(), s.HE, s.Cluster, k, s.fetchBlob)
+	must.OK(t, err)
 	return r
 }
 
@@ -98,9 +98,7 @@ func (r *room) ask(t testing.TB) *question {
 	q := &question{room: r}
 	q.id, q.asker = asked(t, r.servers[0])
 	for _, s := range r.servers {
-		if err := s.prepareQuery(t.Context(), r.ledger.Query(q.id), s.Log); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, s.prepareQuery(t.Context(), r.ledger.Query(q.id), s.Log))
 	}
 	for i, gateway := range r.ledger.Query(q.id).Asked {
 		a := &answer{gateway: gateway, record: r.ledger.AnswerRecord(q.id, gateway)}
@@ -120,9 +118,7 @@ func (q *question) tally(t *testing.T, change func(*question, *record.TallyBody)
 	t.Helper()
 	hctx := q.servers[0].HE
 	sum, err := hctx.NewSum(q.key.Generation(), fsm.K)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	given := map[string]*record.Answer{}
 	for _, a := range q.answers {
 		if a.blobs == nil {
@@ -132,9 +128,7 @@ func (q *question) tally(t *testing.T, change func(*question, *record.TallyBody)
 		leaf := q.ledger.Seal(a.gateway, a.record)
 		q.Items[sha256.Sum256(leaf)] = wire.Item{Leaf: leaf, Blobs: a.blobs}
 		if ct, err := hctx.ParseCiphertext(q.key.Generation(), a.blobs[0]); err == nil {
-			if err := sum.Add(ct); err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, sum.Add(ct))
 		}
 	}
 	list := q.ledger.RepliesOf(q.id, given)
@@ -162,9 +156,7 @@ func (q *question) open(t *testing.T) []uint32 {
 	opening, shares := keys.OpeningOf(state), []he.Share(nil)
 	for _, item := range q.Handed {
 		e, err := record.Decode(item.Leaf)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		rec, ok := e.Payload.(*record.KeySwitch)
 		if !ok || rec.QueryID != q.id || rec.ShareSize != uint64(len(item.Blobs[0])) || item.First != state.ProposerOrder()[0] {
 			t.Fatalf("handed in first at %s: %+v", item.First, e.Payload)
@@ -176,9 +168,7 @@ func (q *question) open(t *testing.T) []uint32 {
 		shares = append(shares, he.Share{Server: server, Context: q.servers[0].HE.OpeningContext(opening), Digest: rec.Share, Data: item.Blobs[0]})
 	}
 	got, err := q.asker.Open(he.Committee{N: 3, T: 2}, opening, q.Blobs[opening.C0], shares)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return got
 }
 
@@ -200,8 +190,6 @@ func (q *question) step(t *testing.T, o *shareWorker) error {
 func (q *question) steps(t *testing.T, all ...*shareWorker) {
 	t.Helper()
 	for _, o := range all {
-		if err := q.step(t, o); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, q.step(t, o))
 	}
 }

@@ -12,6 +12,7 @@ import (
 
 	"statnet/crypto/he"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -25,9 +26,7 @@ func TestSeedsAreSealedSinceRules6(t *testing.T) {
 			t.Fatalf("rules %d: no key", rules)
 		}
 		seed, err := w.servers[1].Vault.Seed(1, 0b011)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		if bare := slices.ContainsFunc(w.dealt, func(sent []byte) bool { return bytes.Contains(sent, seed) }); bare != wantBare {
 			t.Errorf("rules %d: the seed was sent bare: %t, want %t", rules, bare, wantBare)
 		}
@@ -38,17 +37,13 @@ func TestSeedsAreSealedSinceRules6(t *testing.T) {
 func TestASeedNeedsItsDealersRecordKey(t *testing.T) {
 	w := newWorld(t, fsmtest.Options{}) // server s2, key generation 1
 	size, err := w.HE.Size(he.KindSeed, 0)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	seed, servers := bytes.Repeat([]byte{7}, size), w.Cluster.Servers
 	sealed := func(by string, change func(*delivery)) []byte {
 		d := delivery{w.Origin, 2, 0b011, servers[0], servers[1]}
 		change(&d)
 		message, err := d.seal(fsmtest.Signer(by), seed)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		return message
 	}
 	for name, message := range map[string][]byte{
@@ -64,9 +59,7 @@ func TestASeedNeedsItsDealersRecordKey(t *testing.T) {
 			t.Errorf("%s: got %v, want the signature refused", name, err)
 		}
 	}
-	if err := w.ReceiveSeed("s1", 2, 0b011, sealed("server/s1", func(*delivery) {})); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, w.ReceiveSeed("s1", 2, 0b011, sealed("server/s1", func(*delivery) {})))
 	if got, err := w.Vault.Seed(2, 0b011); err != nil || !bytes.Equal(got, seed) {
 		t.Errorf("stored %x, %v; want %x", got, err, seed)
 	}
@@ -76,9 +69,7 @@ func FuzzUnseal(f *testing.F) {
 	servers := fsmtest.ClusterOf(f, fsmtest.Options{}).Servers
 	d := delivery{"ward.example", 1, 0b011, servers[0], servers[1]}
 	message, err := d.seal(fsmtest.Signer("server/s1"), []byte("seed"))
-	if err != nil {
-		f.Fatal(err)
-	}
+	must.OK(f, err)
 	f.Add(message)
 	f.Add([]byte{})
 	f.Fuzz(func(t *testing.T, message []byte) {
@@ -123,9 +114,7 @@ func TestSurvivorsEraseARetiredKey(t *testing.T) {
 func TestAnInterruptedErasureIsCompleted(t *testing.T) {
 	v, seed := newVault(t, t.TempDir()+"/data"), bytes.Repeat([]byte("seed"), 8)
 	_, err := v.putIfAbsent(bucketSeed, setKey(1, 0b011), seed)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	testkit.Write(t, v.path+".new", "half a copy")
 	err = v.db.Update(func(tx *bolt.Tx) error {
 		return errors.Join(tx.Bucket([]byte(bucketSeed)).Delete(setKey(1, 0b011)), tx.Bucket([]byte(bucketCount)).Put([]byte(keyStale), []byte{1}))

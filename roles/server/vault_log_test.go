@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"statnet/crypto/he"
+	"statnet/test/must"
 )
 
 // TestVaultIsAShareLog reopens the vault after every change, to expose state that is held only in
@@ -40,9 +41,7 @@ func TestVaultIsAShareLog(t *testing.T) {
 		if err := v.Store(s.store); (err != nil) != s.refused {
 			t.Errorf("step %d: Store = %v, want an error: %v", i, err, s.refused)
 		}
-		if err := v.Close(); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, v.Close())
 		v = newVault(t, dir)
 		checkLog(t, v, s.last, s.count, s.kept)
 		_ = v.Close() // for the next step

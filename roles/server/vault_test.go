@@ -13,6 +13,7 @@ import (
 
 	"statnet/chain/record"
 	"statnet/crypto/he"
+	"statnet/test/must"
 )
 
 func TestVaultRefusesWhatOthersCanRead(t *testing.T) {
@@ -29,9 +30,7 @@ func TestVaultRefusesWhatOthersCanRead(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			dir := filepath.Join(t.TempDir(), "data")
 			v := newVault(t, dir)
-			if err := errors.Join(v.Close(), os.Chmod(filepath.Join(dir, "server.db"), tt.file), os.Chmod(dir, tt.dir)); err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, errors.Join(v.Close(), os.Chmod(filepath.Join(dir, "server.db"), tt.file), os.Chmod(dir, tt.dir)))
 			v, err := OpenVault(dir)
 			if err == nil {
 				defer v.Close()
@@ -56,9 +55,7 @@ func TestVaultKeepsTheFirst(t *testing.T) {
 	if _, err := v.QuerierKey(id); !errors.Is(err, ErrNoKey) || !strings.Contains(err.Error(), "of query 0100000000000000: ") {
 		t.Errorf("key of an unknown query = %v, want %v", err, ErrNoKey)
 	}
-	if err := errors.Join(v.PutQuerierKey(id, []byte("a")), v.PutQuerierKey(id, []byte("b"))); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, errors.Join(v.PutQuerierKey(id, []byte("a")), v.PutQuerierKey(id, []byte("b"))))
 	if key, err := v.QuerierKey(id); err != nil || !bytes.Equal(key, []byte("a")) {
 		t.Errorf("key = %q, %v, want the first one", key, err)
 	}
@@ -70,9 +67,7 @@ func TestVaultCountsNoFurtherThanItsLimit(t *testing.T) {
 	v := newVault(t, filepath.Join(t.TempDir(), "data"))
 	put := func(generation uint64, value []byte) {
 		err := v.db.Update(func(tx *bolt.Tx) error { return tx.Bucket([]byte(bucketCount)).Put(generationKey(generation), value) })
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 	}
 	put(1, binary.BigEndian.AppendUint64(nil, 1<<63))
 	if n, err := v.Openings(1); err != nil || n != he.MaxOpenings {
@@ -92,9 +87,8 @@ func TestADamagedVaultIsSaid(t *testing.T) {
 	if _, found, err := v.Last(he.Digest{1}); found || err != nil {
 		t.Errorf("a ciphertext that was never opened: %t, %v", found, err)
 	}
-	if _, err := v.putIfAbsent(bucketOpened, make([]byte, 32), []byte{0xff}); err != nil {
-		t.Fatal(err)
-	}
+	_, err := v.putIfAbsent(bucketOpened, make([]byte, 32), []byte{0xff})
+	must.OK(t, err)
 	if _, found, err := v.Last(he.Digest{}); found || err == nil {
 		t.Errorf("a damaged opening: %t, %v", found, err)
 	}

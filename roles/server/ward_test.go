@@ -14,6 +14,7 @@ import (
 	"statnet/crypto/he"
 	"statnet/crypto/zk"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 // ward is all servers of a cluster around one ledger, without a network.
@@ -169,9 +170,7 @@ func TestTheNextKeyIsMadeInTime(t *testing.T) {
 	} {
 		w.shelf.Submitted = nil
 		g := &generator{s: w.Server}
-		if err := g.advance(t.Context(), tt.latest, 2, tt.free, false); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, g.advance(t.Context(), tt.latest, 2, tt.free, false))
 		if r := posted(w.shelf); (len(r) == 1 && r[0].Epoch == 2) != tt.begins {
 			t.Errorf("%s: %d steps, want it to begin the next key: %v", tt.name, len(r), tt.begins)
 		}
@@ -182,9 +181,7 @@ func TestTheNextKeyIsMadeInTime(t *testing.T) {
 func TestDealt(t *testing.T) {
 	w := newWorld(t, fsmtest.Options{Rules: 5}) // server s2, key generation 1; seeds are not sealed
 	size, err := w.HE.Size(he.KindSeed, 0)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	set12, set13, set23 := uint16(0b011), uint16(0b101), uint16(0b110)
 	for _, tt := range []struct {
 		name       string
@@ -212,9 +209,7 @@ func TestDealt(t *testing.T) {
 		})
 	}
 	other := bytes.Repeat([]byte{1}, size)
-	if err := w.ReceiveSeed("s1", 2, set12, other); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, w.ReceiveSeed("s1", 2, set12, other))
 	if kept, _ := w.Vault.get(bucketSeed, setKey(2, he.Set(set12))); bytes.Equal(kept, other) {
 		t.Error("the second seed of a set replaced the first")
 	}

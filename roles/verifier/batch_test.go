@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -19,18 +20,15 @@ func TestAcceptedSamplesAreNotProposedAgain(t *testing.T) {
 	last := b.l.LastEpoch()
 	first, second := b.signed(t, gw1, last-1, 0, false), b.signed(t, gw1, last, last-1, false)
 	for _, leaf := range [][]byte{first, second} {
-		if _, err := b.submitSample(leaf); err != nil {
-			t.Fatal(err)
-		}
+		_, err := b.submitSample(leaf)
+		must.OK(t, err)
 	}
 	b.round(t)
 	leaf, data := b.accept(t, batchList{leaves: [][]byte{first}})
 	if l, _ := b.currentList(b.pool.sampleList); !l.empty() {
 		t.Errorf("before the BATCH is indexed: %d SAMPLEs proposed, want none", len(l.leaves))
 	}
-	if err := b.Index.Add(leaf, 0, data); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, b.Index.Add(leaf, 0, data))
 	if l, previous := b.currentList(b.pool.sampleList); previous != leaf || !slices.EqualFunc(l.leaves, [][]byte{second}, slices.Equal) {
 		t.Errorf("after it is indexed: %d SAMPLEs proposed behind leaf %d, want only the second, behind leaf %d", len(l.leaves), previous, leaf)
 	}
@@ -48,9 +46,8 @@ func TestLastSampleIsJudgedAtOnce(t *testing.T) {
 			gateway string
 			judged  int
 		}{{gw1, 0}, {"gateway/gw-2", 2}} {
-			if _, err := b.submitSample(b.signed(t, tt.gateway, b.l.LastEpoch(), 0, false)); err != nil {
-				t.Fatal(err)
-			}
+			_, err := b.submitSample(b.signed(t, tt.gateway, b.l.LastEpoch(), 0, false))
+			must.OK(t, err)
 			synctest.Wait()
 			if got := len(b.pool.sampleList().leaves); got != tt.judged {
 				t.Errorf("after the SAMPLE of %s: %d judged, want %d", tt.gateway, got, tt.judged)

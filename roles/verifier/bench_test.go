@@ -18,6 +18,7 @@ import (
 	"statnet/crypto/he"
 	"statnet/crypto/zk"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 const (
@@ -30,9 +31,7 @@ const (
 func orFatal[T any](v T, err error) func(t testing.TB) T {
 	return func(t testing.TB) T {
 		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		return v
 	}
 }
@@ -150,9 +149,7 @@ func (b *bench) proof(size int, mark ...byte) []byte {
 func (b *bench) put(t testing.TB, data []byte) record.Hash {
 	t.Helper()
 	d := he.DigestOf(data)
-	if err := b.blobs.Put(d, data); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, b.blobs.Put(d, data))
 	return d
 }
 
@@ -165,9 +162,7 @@ func (b *bench) add(t testing.TB, items ...answers.Item) (c0, c1 record.Hash) {
 	t.Helper()
 	sum := orFatal(b.HE.NewSum(1, fsm.K))(t)
 	for _, item := range items {
-		if err := sum.Add(orFatal(b.HE.ParseCiphertext(1, item.Blobs[0]))(t)); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, sum.Add(orFatal(b.HE.ParseCiphertext(1, item.Blobs[0]))(t)))
 	}
 	return sum.Hashes()
 }

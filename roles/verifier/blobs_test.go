@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"statnet/chain/record"
+	"statnet/test/must"
 )
 
 // TestEpochProofs checks that the proofs of SAMPLEs stay off the disk and expire after an hour, not
@@ -20,9 +21,7 @@ func TestEpochProofs(t *testing.T) {
 	for i := range rec.Patients {
 		proof := b.proof(record.EpochProofSize, byte(i), 7)
 		rec.Patients[i].Proof = sha256.Sum256(proof)
-		if err := api.PutBlob(t.Context(), rec.Patients[i].Proof[:], proof); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, api.PutBlob(t.Context(), rec.Patients[i].Proof[:], proof))
 	}
 	digest := rec.Patients[0].Proof
 	if _, ok := b.Verifier.Ledger.Blobs().Has(digest); ok {
@@ -31,18 +30,15 @@ func TestEpochProofs(t *testing.T) {
 	if data, err := api.GetBlob(t.Context(), digest[:]); sha256.Sum256(data) != digest || err != nil {
 		t.Errorf("another verifier gets %d bytes, %v", len(data), err)
 	}
-	if _, err := b.submitSample(b.l.Seal(gw1, rec)); err != nil {
-		t.Fatal(err)
-	}
+	_, err := b.submitSample(b.l.Seal(gw1, rec))
+	must.OK(t, err)
 	b.round(t)
 	l := b.pool.sampleList()
 	if len(l.leaves) != 1 {
 		t.Fatalf("%d SAMPLEs are judged valid, want the one", len(l.leaves))
 	}
 	leaf, list := b.accept(t, l)
-	if err := b.Index.Add(leaf, 0, list); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, b.Index.Add(leaf, 0, list))
 	if b.pool.dropDecided(b.l.State); len(b.pool.proofs.by) != len(rec.Patients) {
 		t.Errorf("%d proofs after the BATCH, want all %d", len(b.pool.proofs.by), len(rec.Patients))
 	}

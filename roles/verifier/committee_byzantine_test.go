@@ -9,6 +9,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 // TestCommitteeWithAProposerThatLies checks that honest verifiers approve neither a list that lacks
@@ -97,9 +98,7 @@ func TestCommitteeFilesAFalseObjection(t *testing.T) {
 // shown stores a list on a Byzantine verifier, from which the others can fetch it.
 func (c *committee) shown(liar *member, lines []record.Reply) []byte {
 	list := orFatal(record.EncodeSequence(lines))(c.t) // record.EncodeReplies may refuse it
-	if err := liar.on.Load().Ledger.PutBlob(sha256.Sum256(list), list); err != nil {
-		c.t.Fatal(err)
-	}
+	must.OK(c.t, liar.on.Load().Ledger.PutBlob(sha256.Sum256(list), list))
 	return list
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 // TestCommitteeIgnoresABackdatedStart has a Raft leader start a query's timeout with clock readings that
@@ -34,12 +35,8 @@ func TestARestartForgetsNoObjection(t *testing.T) {
 		id, m := c.ask(nil), c.members[0]
 		item := c.malformed(id, gw3)
 		_, box, err := m.on.Load().findOpenQuery(id)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if err := box.signObjection(gw3, item.ID(), record.CodeUnavailable); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
+		must.OK(t, box.signObjection(gw3, item.ID(), record.CodeUnavailable))
 		c.hand(item, 0)
 		m.halt()
 		m.start()

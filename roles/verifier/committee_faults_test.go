@@ -11,6 +11,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 // turn returns the member at a position in a query's Turns.
@@ -36,18 +37,14 @@ func (c *committee) mute(all bool) {
 // box returns a member's inbox for a query.
 func (m *member) box(id record.Hash) *inbox {
 	_, box, err := m.on.Load().findOpenQuery(id)
-	if err != nil {
-		m.c.t.Fatal(err)
-	}
+	must.OK(m.c.t, err)
 	return box
 }
 
 // lines returns a member's list of answers.
 func (m *member) lines(id record.Hash) []record.Reply {
 	_, lines, err := m.box(id).buildList()
-	if err != nil {
-		m.c.t.Fatal(err)
-	}
+	must.OK(m.c.t, err)
 	return lines
 }
 
@@ -117,9 +114,7 @@ func TestCommitteeWithOneThatObjectsToEverything(t *testing.T) {
 			})
 			for i, item := range sent {
 				c.give(item)
-				if err := liar.box(id).signObjection(c.query(id).Asked[i], item.ID(), record.CodeInvalid); err != nil {
-					t.Fatal(err)
-				}
+				must.OK(t, liar.box(id).signObjection(c.query(id).Asked[i], item.ID(), record.CodeInvalid))
 			}
 			c.adds(id, anyTime, sent...)
 			time.Sleep(5 * time.Second)

@@ -11,6 +11,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 // excludes requires that a query's list excludes exactly one gateway, and returns the reason.
@@ -208,9 +209,7 @@ func TestCommitteeWaitsForNoLateAnswer(t *testing.T) {
 		first, last := c.turn(id, 0), c.turn(id, 3)
 		lines := first.lines(id)
 		time.Sleep(67 * time.Second)
-		if err := last.box(id).receiveItem(t.Context(), sent[2]); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, last.box(id).receiveItem(t.Context(), sent[2]))
 		body := c.lie(first, id, lines, sent[:2]...)
 		if _, err := last.on.Load().approveRecord(t.Context(), first.id, record.TypeTally, orFatal(record.EncodeStrict(body))(t)); err != nil {
 			t.Errorf("a list without a late answer: %v", err)

@@ -6,6 +6,7 @@ import (
 
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 // TestCommitteePlansFromDeclarations follows a query without proofs whose window has an hour in which
@@ -38,9 +39,7 @@ func TestCommitteePlansFromDeclarations(t *testing.T) {
 		again := *c.ends(first, atOnce, record.OutcomeTooClose).Record
 		again.Nonce[0], again.After = 1, first
 		planned, err := c.plan(late, &again)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		if want := (record.Gap{Patient: alone, From: again.From, To: lastHour.From}); len(planned.Without) != 1 || planned.Without[0] != want {
 			t.Fatalf("the second attempt suppresses %v, want %v", planned.Without, want)
 		}

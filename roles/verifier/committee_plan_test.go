@@ -10,6 +10,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 // plan has a member plan a query.
@@ -91,9 +92,7 @@ func TestCommitteePlansWithoutSilentGateways(t *testing.T) {
 			t.Error("a question that repeats none is planned")
 		}
 		planned, err := again(first)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		id, sent := c.answered(func(q *record.Query) { q.After, q.Without = planned.After, planned.Without })
 		asked := c.query(id).Asked
 		if slices.Contains(asked, gw4) || len(planned.Without) != 3 { // its two, and a third so that the difference covers enough patients

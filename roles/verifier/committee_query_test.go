@@ -13,6 +13,7 @@ import (
 	"statnet/chain/record"
 	"statnet/crypto/he"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -207,9 +208,7 @@ func (c *committee) taken(id record.Hash) *fsm.Query {
 	for _, m := range c.members {
 		if v := m.on.Load(); v != nil {
 			if list, err := v.Ledger.Blobs().Get(digest, record.MaxReplies); err == nil {
-				if err := q.LoadAnswers(list); err != nil {
-					c.t.Fatal(err)
-				}
+				must.OK(c.t, q.LoadAnswers(list))
 				return q
 			}
 		}

@@ -14,6 +14,7 @@ import (
 	"statnet/chain/note"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -82,9 +83,7 @@ func TestAForkIsFiledWhileTheQueueIsFull(t *testing.T) {
 	caught <- &record.Evidence{Kind: record.EvidenceTwoRoots, Accused: "verifier/v2", First: notes[0], Second: notes[1]}
 	close(caught)
 	b.Ledger = reportingLedger{b.ledger, caught}
-	if err := b.fileLedgerEvidence(t.Context()); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, b.fileLedgerEvidence(t.Context()))
 	if got := b.l.State.EvidenceLog(); len(got) != 1 || got[0].Kind != record.EvidenceTwoRoots {
 		t.Errorf("evidence = %+v, want the fork", got)
 	}

@@ -22,6 +22,7 @@ import (
 	"statnet/internal/node"
 	"statnet/internal/node/metrics"
 	"statnet/internal/provision"
+	"statnet/test/must"
 	"statnet/test/wardtest"
 	"statnet/wire"
 )
@@ -40,9 +41,7 @@ func TestAVerifierServesItsLedger(t *testing.T) {
 	n := wardtest.Open(t, w.Written, "v1")
 	n.Config.BlobQuota = 1000
 	v, err := Open(n, w.API, w.Raft, WithHeartbeat(50*time.Millisecond))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	stop := wardtest.Start(t, v.Run, &v.Ready)
 	s := served{v, n, wardtest.Open(t, w.Written, "gw-1").Dialer.Verifier("v1"), peers{n}}
 	s.reads(t, w.Genesis)
@@ -205,16 +204,12 @@ func TestCommandNeedsItsAddresses(t *testing.T) {
 	if err := start(); cli.CodeOf(err) != cli.Usage || !strings.Contains(err.Error(), "its address is in use") || !strings.Contains(err.Error(), w.API.Addr().String()) {
 		t.Errorf("with the API's port in use: %v", err)
 	}
-	if err := w.API.Close(); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, w.API.Close())
 	if err := start(); cli.CodeOf(err) != cli.Usage || !strings.Contains(err.Error(), "raft_listen: ") {
 		t.Errorf("with raft's port in use: %v", err)
 	}
 	again, err := net.Listen("tcp", w.API.Addr().String())
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	if err := errors.Join(again.Close(), w.Raft.Close()); err != nil {
 		t.Error(err)
 	}

@@ -8,6 +8,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 	"statnet/wire"
 )
 
@@ -40,9 +41,7 @@ func (b *bench) signed(t *testing.T, gateway string, epoch, previous uint64, bad
 func encodeSamples(t *testing.T, leaves ...[]byte) []byte {
 	t.Helper()
 	list, err := record.EncodeList(leaves)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return list
 }
 
@@ -109,9 +108,7 @@ func TestPool(t *testing.T) {
 	if _, err := b.submitSample(a1); codeOf(err) != fsm.WrongPhase {
 		t.Errorf("while the list is missing: %v, want %s", err, fsm.WrongPhase)
 	}
-	if err := b.Index.Add(leaf, 0, list); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, b.Index.Add(leaf, 0, list))
 	b.pool.dropDecided(b.l.State)
 	if at, err := b.submitSample(a1); at != leaf || err != nil {
 		t.Errorf("accepted: leaf %d, %v; want %d", at, err, leaf)
@@ -168,17 +165,13 @@ func TestApproval(t *testing.T) {
 			delete(b.peer.has, body.List)
 		}
 		enc, err := record.EncodeStrict(body)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		data, err := b.approveRecord(t.Context(), "v2", record.TypeBatch, enc)
 		if err != nil {
 			return err
 		}
 		var a record.Approval
-		if err := record.DecodeStrict(data, &a); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, record.DecodeStrict(data, &a))
 		keys, _ := b.l.State.Approvers(record.TypeBatch, 0)
 		if _, err := fsm.CheckApprovals(b.Origin, record.TypeBatch, body, []record.Approval{a}, keys); err != nil {
 			t.Errorf("its approval: %v", err)

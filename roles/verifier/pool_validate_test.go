@@ -10,6 +10,7 @@ import (
 	"statnet/crypto/he"
 	"statnet/crypto/zk"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 // show submits a SAMPLE to v1, after those that are pending.
@@ -45,9 +46,7 @@ func (b *bench) sample(t testing.TB, epoch uint64, edit func(proof []byte) []byt
 func (b *bench) round(t testing.TB) {
 	t.Helper()
 	b.clock = b.clock.Add(time.Second)
-	if err := b.validatePending(t.Context()); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, b.validatePending(t.Context()))
 }
 
 func TestSamplesAreJudged(t *testing.T) {
@@ -148,9 +147,7 @@ func TestLateProof(t *testing.T) {
 	var late []byte
 	b.keygen(t, func(_ he.Set, key, proof []byte) ([]byte, []byte) { late = proof; return key, proof })
 	leaf := b.l.State.Size() - 1
-	if err := b.blobs.Delete(he.DigestOf(late)); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, b.blobs.Delete(he.DigestOf(late)))
 	for range 200 {
 		b.round(t)
 	}
@@ -217,9 +214,7 @@ func TestMissingProofsTakeTurns(t *testing.T) {
 	}
 	var late []byte
 	x := b.sample(t, last, func(p []byte) []byte { late = p; return p })
-	if err := b.blobs.Delete(he.DigestOf(late)); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, b.blobs.Delete(he.DigestOf(late)))
 	for range 2 {
 		b.round(t)
 	}

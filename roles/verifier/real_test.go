@@ -20,6 +20,7 @@ import (
 	"statnet/crypto/zk"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 // realKeys loads full-size test keys from $STATNET_ZK_CACHE, which zk.Insecure
@@ -31,9 +32,7 @@ func realKeys(t testing.TB, prove ...zk.Circuit) *zk.Keys {
 	}
 	dir, manifest := fsmtest.InsecureKeys(t)
 	k, err := zk.Load(dir, manifest, zk.Options{Prove: prove})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return k
 }
 
@@ -112,9 +111,7 @@ func (b *realBench) answerOf(id record.Hash, gateway string) answers.Item {
 	enc := orFatal(b.HE.NewEncryptor(b.key.Public, 0))(b.t)
 	defer enc.Close()
 	ct, w, err := enc.Encrypt(m)
-	if err != nil {
-		b.t.Fatal(err)
-	}
+	must.OK(b.t, err)
 	key := orFatal(keys.PrepareKey(b.key.Public))(b.t)
 	st := orFatal(keys.AnswerStatement(b.Origin, q, gateway, 0, own, fsm.Opened(bounds), key, ct.Digest(), ct))(b.t)
 	proof := orFatal(b.zk.ProveAnswer(b.t.Context(), st, zk.AnswerWitness{U: w.U, E0: w.E0, E1: w.E1, M: w.M, Start: start, End: end}))(b.t)
@@ -169,9 +166,7 @@ func TestRealProofs(t *testing.T) {
 	ask.CohortHash, ask.QuerierKey = record.CohortDigest(b.l.Cohort("room-1")), b.put(t, b.asker.Public().Blob())
 	id := b.l.Ask(ask)
 	_, box, err := b.findOpenQuery(id)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	answer := b.answerOf(id, gw1)
 	if err := box.receiveItem(t.Context(), answer); err != nil {
 		t.Fatalf("the answer: %v", err)
@@ -220,13 +215,9 @@ func (b *realBench) answersJudged(q *fsm.Query, item answers.Item) {
 func (b *realBench) sharesJudged(box *inbox, answer answers.Item) {
 	t := b.t
 	list, lines, err := box.buildList()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	c := orFatal(box.evaluateList(t.Context(), list, lines))(t)
-	if err := b.storeAggregate(c); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, b.storeAggregate(c))
 	c.body.Servers = []byte{1, 2}
 	b.l.Must("verifier/v1", b.l.TallyOf(c.body))
 	q := b.l.Taken(box.q.ID, list)

@@ -9,6 +9,7 @@ import (
 	"statnet/chain/record"
 	"statnet/chain/samples"
 	"statnet/config"
+	"statnet/test/must"
 	"statnet/wire"
 )
 
@@ -59,9 +60,7 @@ func TestStatusSaysWhoCatchesUp(t *testing.T) {
 	}
 	b.clock = time.UnixMilli(int64(b.l.NowMS))
 	st, err := b.status(t.Context())
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	var pace samples.Pace
 	if err := json.Unmarshal([]byte(st.Detail["catching_up gw-1"]), &pace); err != nil || pace.String() != "catching up, 7 min left" {
 		t.Errorf("of gw-1 it says %q, %v", st.Detail["catching_up gw-1"], err)
@@ -81,9 +80,7 @@ blob_quota: 2GiB
 keep_blobs: 30d
 limits: {blob_free: 3GiB, record_free: 512MiB, record_rate: 7, record_burst: 9}
 `))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	got := ledgerLimits(n.Limits)
 	if got.BlobFree != 3<<30 || got.RecordFree != 512<<20 || got.Rate != 7 || got.Burst != 9 || got.Free != nil {
 		t.Errorf("limits = %+v", got)

@@ -15,6 +15,7 @@ import (
 	"statnet/chain/record"
 	"statnet/crypto/zk"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 // providers is how many gateways have real answers, of four patients each. More are the same
@@ -40,9 +41,7 @@ func BenchmarkAnswers(b *testing.B) {
 	r.l.Cut(1000)
 	id := r.l.Ask(r.l.QueryRecord())
 	_, box, err := r.findOpenQuery(id)
-	if err != nil {
-		b.Fatal(err)
-	}
+	must.OK(b, err)
 	var all []answers.Item
 	for _, gw := range r.l.Gateways {
 		all = append(all, r.answerOf(id, gw))
@@ -68,9 +67,7 @@ func BenchmarkAnswers(b *testing.B) {
 				work.Wait()
 				sum := orFatal(r.HE.NewSum(box.q.KeyGeneration, fsm.K))(b)
 				for i := range n {
-					if err := sum.Add(orFatal(r.HE.ParseCiphertext(box.q.KeyGeneration, all[i%len(all)].Blobs[0]))(b)); err != nil {
-						b.Fatal(err)
-					}
+					must.OK(b, sum.Add(orFatal(r.HE.ParseCiphertext(box.q.KeyGeneration, all[i%len(all)].Blobs[0]))(b)))
 				}
 			}
 			b.ReportMetric(float64((cpuTime(b)-start).Microseconds())/1000/float64(times*n), "CPU-ms/answer")
@@ -95,8 +92,6 @@ func (b *realBench) claim(gateway string, epoch uint64) {
 func cpuTime(t testing.TB) time.Duration {
 	t.Helper()
 	var u syscall.Rusage
-	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &u); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, syscall.Getrusage(syscall.RUSAGE_SELF, &u))
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }

@@ -13,6 +13,7 @@ import (
 	"statnet/chain/samples"
 	"statnet/config"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 	"statnet/wire"
 )
 
@@ -23,21 +24,17 @@ func TestIndexAheadOfTheLedger(t *testing.T) {
 		b := batchBench(t)
 		file := filepath.Join(t.TempDir(), "commitments.db")
 		x, err := samples.Open(file)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		last := b.l.LastEpoch()
 		err, leaf := x.Begin(nil), uint64(0)
 		if kept {
 			leaf = b.l.Accept(gw1, b.l.SampleRecord(gw1, last-1))
 			err = errors.Join(err, x.Add(leaf, 0, encodeSamples(t, b.signed(t, gw1, last-1, 0, false))))
 		}
-		if err = errors.Join(err, x.Add(leaf+1000, leaf, encodeSamples(t, b.signed(t, gw1, last, last-1, false))), x.Close()); err != nil {
-			t.Fatal(err)
-		}
-		if x, err = openIndex(file, b.ledger, slog.New(slog.DiscardHandler)); err != nil {
-			t.Fatal(err)
-		}
+		err = errors.Join(err, x.Add(leaf+1000, leaf, encodeSamples(t, b.signed(t, gw1, last, last-1, false))), x.Close())
+		must.OK(t, err)
+		x, err = openIndex(file, b.ledger, slog.New(slog.DiscardHandler))
+		must.OK(t, err)
 		want := uint64(0)
 		if kept {
 			want = last - 1
@@ -45,9 +42,7 @@ func TestIndexAheadOfTheLedger(t *testing.T) {
 		if at, begun := x.At(); begun != kept || at != leaf || x.Last(gw1) != want {
 			t.Errorf("a BATCH is left: %t; it is at leaf %d, begun %t, the newest SAMPLE of epoch %d; want %d, %t, %d", kept, at, begun, x.Last(gw1), leaf, kept, want)
 		}
-		if err := x.Close(); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, x.Close())
 	}
 }
 

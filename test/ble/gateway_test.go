@@ -19,6 +19,7 @@ import (
 	"statnet/lab/radio"
 	"statnet/lab/radio/patch"
 	"statnet/store"
+	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/test/wardtest"
 )
@@ -63,9 +64,7 @@ func startGateway(t *testing.T, radio *radio.Radio) *gateway {
 		}
 	})
 	for _, n := range []provision.Node{w.Of("server")[0], g.node} {
-		if err := g.fleet.Spawn(n.ID, n.Role, "--config", n.File); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, g.fleet.Spawn(n.ID, n.Role, "--config", n.File))
 	}
 	return g
 }
@@ -129,9 +128,7 @@ func provisioned(t *testing.T, radio *radio.Radio) *provision.Written {
 func (g *gateway) read(t *testing.T) {
 	t.Helper()
 	st, err := store.Open(filepath.Join(g.node.Dir, "data", "gateway.db"), store.Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	defer st.Close()
 	first, last := g.radio.Patches[0].Start().Unix()/300, time.Now().Unix()/300+1
 	for i := range g.radio.Patches {
@@ -140,9 +137,7 @@ func (g *gateway) read(t *testing.T) {
 		err := errors.Join(st.Beats(id, 0, 1<<62, func(b ecg.Beat) error { c.beats = append(c.beats, b); return nil }), st.CloseEpochs(id, last))
 		sums, unsummed := st.Window(id, first, last)
 		gaps, unlisted := st.Gaps(id)
-		if err := errors.Join(err, unsummed, unlisted); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, errors.Join(err, unsummed, unlisted))
 		c.observed, c.gaps = sums.OBS, gaps
 		g.patients = append(g.patients, c)
 	}

@@ -18,6 +18,7 @@ import (
 	"statnet/lab/radio/patch"
 	"statnet/lab/radio/shim"
 	"statnet/roles/gateway/intake/bluetooth"
+	"statnet/test/must"
 	"statnet/test/program"
 	"statnet/test/testkit"
 )
@@ -82,9 +83,7 @@ func newRadio(t testing.TB, cfg radio.Config) *radio.Radio {
 	t.Helper()
 	needShim(t)
 	radio, err := radio.New(cfg)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return radio
 }
 
@@ -237,9 +236,7 @@ const calm = 50
 func orderFor(t testing.TB, r *radio.Radio) ble.Order {
 	t.Helper()
 	profiles, err := bluetooth.Profiles(nil)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	o := ble.Order{Version: ble.Version, Mode: ble.ModeStream}
 	for i, p := range r.Patches {
 		profile, _ := bluetooth.Find(profiles, string(p.Kind()))

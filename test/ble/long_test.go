@@ -11,6 +11,7 @@ import (
 	"statnet/ecg/ble"
 	"statnet/lab/radio"
 	"statnet/lab/radio/patch"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -175,8 +176,7 @@ func memory(t *testing.T, pid int) int {
 	t.Helper()
 	b := testkit.Read(t, fmt.Sprintf("/proc/%d/statm", pid))
 	var size, resident int
-	if _, err := fmt.Sscan(string(b), &size, &resident); err != nil {
-		t.Fatal(err)
-	}
+	_, err := fmt.Sscan(string(b), &size, &resident)
+	must.OK(t, err)
 	return resident * os.Getpagesize()
 }

@@ -11,6 +11,7 @@ import (
 	"statnet/lab/radio"
 	"statnet/lab/radio/patch"
 	"statnet/test/ecgtest"
+	"statnet/test/must"
 )
 
 // minute is a fault-free minute and what starting takes.
@@ -106,14 +107,10 @@ func TestRecordThroughTheRadio(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(ecgtest.Dir(t), "mitdb130", "100_130") // at the rate of a Polar H10
 	rec, err := wfdb.Open(path)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	var file []int32
 	sink := ecg.Sink{Beat: func(_ ecg.Peak, b ecg.Beat) error { file = append(file, b.RR); return nil }}
-	if err := rec.Beats(0, 0, ecg.DefaultTuning(), sink); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, rec.Beats(0, 0, ecg.DefaultTuning(), sink))
 	r := collect(t, radio.Config{Patches: 1, Kind: patch.PolarPMD, Record: path}, 40*time.Second)
 	stored := intervals(r.patients[0].beats)
 	if len(stored) < 35 || len(r.patients[0].gaps) != 0 {

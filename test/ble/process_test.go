@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"statnet/lab/radio"
+	"statnet/test/must"
 )
 
 // connected is a gateway that hears all three patches, and whose processes a test disturbs. The
@@ -45,9 +46,7 @@ func (g *gateway) await(t *testing.T, what string, most time.Duration, is func()
 func (g *gateway) child(t *testing.T) int {
 	t.Helper()
 	tasks, err := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/children", g.cmd.Process.Pid))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	for _, task := range tasks {
 		b, _ := os.ReadFile(task)
 		for _, f := range strings.Fields(string(b)) {
@@ -64,9 +63,7 @@ func (g *gateway) child(t *testing.T) int {
 func TestStoppedChildIsReplaced(t *testing.T) {
 	t.Parallel()
 	g := connected(t, radio.Config{})
-	if err := syscall.Kill(g.child(t), syscall.SIGSTOP); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, syscall.Kill(g.child(t), syscall.SIGSTOP))
 	took := g.await(t, "another child", 6*time.Second, func() bool { return g.radio.Air.Counts().Sessions == 2 })
 	if isFull() && took > 4*time.Second {
 		t.Errorf("replaced after %v, want at most 4 s", took)
@@ -84,9 +81,8 @@ func TestGarbageIsNotStored(t *testing.T) {
 	if err != nil {
 		t.Skip(err)
 	}
-	if _, err := f.WriteString(strings.Repeat("\xff garbage ", 40)); err != nil {
-		t.Fatal(err)
-	}
+	_, err = f.WriteString(strings.Repeat("\xff garbage ", 40))
+	must.OK(t, err)
 	_ = f.Close()
 	g.await(t, "another child", 5*time.Second, func() bool { return g.radio.Air.Counts().Sessions == 2 })
 	g.await(t, "all connected again", 8*time.Second, func() bool { return g.connections() >= 6 })
@@ -102,9 +98,7 @@ func TestGarbageIsNotStored(t *testing.T) {
 func TestOrphanEnds(t *testing.T) {
 	t.Parallel()
 	g := connected(t, radio.Config{})
-	if err := g.fleet.Signal(g.node.ID, os.Kill); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, g.fleet.Signal(g.node.ID, os.Kill))
 	took := g.await(t, "the child's end", 3*time.Second, func() bool {
 		select {
 		case <-g.ended:

@@ -16,6 +16,8 @@ import (
 
 	"github.com/godbus/dbus/v5"
 	"golang.org/x/sys/unix"
+
+	"statnet/test/must"
 )
 
 const (
@@ -170,9 +172,7 @@ func repeat(period time.Duration, f func()) (stop func()) {
 
 func check(t *testing.T, err error) {
 	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 }
 
 // unless returns an error unless ok is true.

@@ -23,6 +23,7 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"statnet/lab/fleet"
+	"statnet/test/must"
 	"statnet/test/program"
 	"statnet/test/testkit"
 )
@@ -43,9 +44,7 @@ func pages(t *testing.T, args ...string) (entrance func() string) {
 		return cmd.Start()
 	}}
 	name := args[0]
-	if err := f.Spawn(name, args...); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, f.Spawn(name, args...))
 	ended := func() bool { return f.Signal(name, syscall.Signal(0)) != nil }
 	t.Cleanup(func() {
 		defer f.Stop()
@@ -303,9 +302,8 @@ func TestDashboard(t *testing.T) {
 	b.look("refused")
 
 	// A browser that was closed comes back by a new address, and the old one is of no use.
-	if _, err := chromedp.Call(b.ctx, network.ClearBrowserCookies, cdp.Empty{}); err != nil {
-		t.Fatal(err)
-	}
+	_, err := chromedp.Call(b.ctx, network.ClearBrowserCookies, cdp.Empty{})
+	must.OK(t, err)
 	b.do("come back to the old address", chromedp.Navigate(entrance), chromedp.WaitVisible("h1"))
 	if got := b.text("main"); !strings.Contains(got, "open the last address in the window where statnet dashboard was started") {
 		t.Errorf("a closed browser reads:\n%s", got)
@@ -326,9 +324,7 @@ func TestLostConnection(t *testing.T) {
 		emulate := cdp.Command[map[string]any, network.EmulateNetworkConditionsByRuleResult]{Method: network.CommandEmulateNetworkConditionsByRule}
 		_, err := chromedp.Call(b.ctx, emulate, map[string]any{"offline": is,
 			"matchedNetworkConditions": []*network.Conditions{{Offline: is, DownloadThroughput: -1, UploadThroughput: -1}}})
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 	}
 	offline(true)
 	get(b, "see that it is lost", chromedp.Poll[bool](`document.getElementById("lost").textContent.includes("does not answer")`))

@@ -12,6 +12,7 @@ import (
 	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/chromedp"
 
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -30,9 +31,8 @@ func TestScreenshot(t *testing.T) {
 	entrance := demo(t)()
 	b := launch(t, strings.Split(entrance, "/")[2])
 	light := emulation.SetEmulatedMediaParams{Features: []*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: "light"}}}
-	if _, err := chromedp.Call(b.ctx, emulation.SetEmulatedMedia, light); err != nil {
-		t.Fatal(err)
-	}
+	_, err := chromedp.Call(b.ctx, emulation.SetEmulatedMedia, light)
+	must.OK(t, err)
 	b.do("enter", chromedp.EmulateViewport(screenshotWidth, 1000), chromedp.Navigate(entrance), chromedp.WaitVisible(".who"))
 	if got := b.text("main"); !strings.Contains(got, "Look first") || !strings.Contains(got, "Synthetic patients: 9 of 9") {
 		t.Fatalf("the page has no finding, or does not mark its patients as synthetic:\n%s", got)
@@ -42,13 +42,9 @@ func TestScreenshot(t *testing.T) {
 	b.do("crop", chromedp.EmulateViewport(screenshotWidth, height))
 
 	shot, err := png.Decode(bytes.NewReader(get(b, "capture", chromedp.CaptureScreenshot())))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	var small bytes.Buffer
-	if err := (&png.Encoder{CompressionLevel: png.BestCompression}).Encode(&small, shot); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, (&png.Encoder{CompressionLevel: png.BestCompression}).Encode(&small, shot))
 	if width := shot.Bounds().Dx(); width != screenshotWidth || small.Len() > maxScreenshotBytes {
 		t.Fatalf("got %d px and %d bytes, want %d px and at most %d bytes", width, small.Len(), screenshotWidth, maxScreenshotBytes)
 	}

@@ -20,6 +20,7 @@ import (
 	"statnet/internal/provision"
 	"statnet/stat"
 	"statnet/test/courses"
+	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/test/wardtest"
 )
@@ -45,9 +46,8 @@ func morning(t *testing.T, ward func(time.Time) []stat.PatientCourse) (entrance 
 		Addresses: &provision.Addresses{Verifiers: []string{silent(t)}, Servers: []string{silent(t)}, Raft: []string{silent(t)}}})
 	data := filepath.Join(w.Dir, "dr-a", "data")
 	now := time.Now()
-	if _, err := courses.Keep(data, now, now.Truncate(5*time.Minute), ward(now.Truncate(5*time.Minute))); err != nil {
-		t.Fatal(err)
-	}
+	_, err := courses.Keep(data, now, now.Truncate(5*time.Minute), ward(now.Truncate(5*time.Minute)))
+	must.OK(t, err)
 	testkit.Write(t, filepath.Join(data, "names.csv"), namesCSV)
 	return pages(t, "dashboard", "--config", wardtest.File(w, "dr-a"), "--browser=false")()
 }

@@ -23,6 +23,7 @@ import (
 	"statnet/chain/record"
 	"statnet/lab/fleet"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -87,9 +88,7 @@ func newClusterIn(t testing.TB, o fsmtest.Options, dir string) *cluster {
 			Socket: filepath.Join(c.sockets, v.ID)}
 		c.specs[v.ID], dial[v.Raft], apis[v.ID] = s, s.Raft, s.API
 		c.to[v.ID] = &remote{network: "unix", addr: s.Socket}
-		if err := chain.WriteInstance(s.Dir, [16]byte(v.Instance)); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, chain.WriteInstance(s.Dir, [16]byte(v.Instance)))
 	}
 	for _, s := range c.specs {
 		s.Dial, s.Peers = maps.Clone(dial), maps.Clone(apis)
@@ -140,9 +139,7 @@ func (c *cluster) spawn(id string) {
 	if err == nil {
 		err = c.fleet.Spawn(id)
 	}
-	if err != nil {
-		c.t.Fatal(err)
-	}
+	must.OK(c.t, err)
 }
 
 func (c *cluster) specFile(id string) string { return filepath.Join(c.sockets, id+".json") }

@@ -14,6 +14,7 @@ import (
 	"strings"
 	"testing"
 
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -49,9 +50,7 @@ func TestNothingLeavesBeforeItIsOnDisk(t *testing.T) {
 	for i := range 20 {
 		c.must(c.audit(i), leader)
 		if i%10 == 0 {
-			if err := c.blob(leader, "PutBlob", fmt.Appendf(nil, "blob %d", i)); err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, c.blob(leader, "PutBlob", fmt.Appendf(nil, "blob %d", i)))
 		}
 	}
 	r, _ := c.agree()
@@ -86,9 +85,7 @@ func (c *cluster) killTraced(id string) {
 	}
 	for _, f := range strings.Fields(string(data)) {
 		pid, err := strconv.Atoi(f)
-		if err != nil {
-			c.t.Fatal(err)
-		}
+		must.OK(c.t, err)
 		if p, err := os.FindProcess(pid); err == nil {
 			_ = p.Kill() // gone already is as good
 		}

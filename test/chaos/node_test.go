@@ -22,6 +22,7 @@ import (
 	"statnet/chain"
 	"statnet/config"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 // spec tells a child process which node it is.
@@ -172,9 +173,7 @@ func serve(ctx context.Context, network, addr string, srv *rpc.Server) error {
 func socketDir(t testing.TB) string {
 	t.Helper()
 	dir, err := os.MkdirTemp("", "sn")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	t.Cleanup(func() { _ = os.RemoveAll(dir) })
 	return filepath.Clean(dir)
 }

@@ -9,6 +9,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"statnet/test/must"
 )
 
 // wired is a cluster whose nodes have a network namespace each, joined by a
@@ -141,9 +143,7 @@ func TestPartition(t *testing.T) {
 		}
 		w.put(next(), w.others(lost)...)
 		before, err := w.status(w.leaderAmong(w.others(lost)))
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		if r, err := w.status(lost); err != nil || r.Status.Term > apart.Status.Term {
 			t.Errorf("round %d: term of %s rose from %d to %d while it was cut off (%v): no pre-vote", round, lost, apart.Status.Term, r.Status.Term, err)
 		}

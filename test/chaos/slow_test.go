@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -147,9 +148,7 @@ func TestSlowFollower(t *testing.T) {
 		slices.Sort(took)
 		p99[line] = took[len(took)*99/100]
 		r, err := c.status(slow)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		sizes[line] = r.Status.Size
 	}
 	links[slow].limit(slowLine)

@@ -11,6 +11,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"statnet/test/must"
 )
 
 const envInside = "STATNET_CHAOS_INSIDE"
@@ -72,9 +74,7 @@ func fillDisk(t *testing.T, who string) {
 	dir := t.TempDir()
 	for _, id := range []string{"v1", "v2", "v3"} {
 		path := filepath.Join(dir, id)
-		if err := os.Mkdir(path, 0o700); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, os.Mkdir(path, 0o700))
 		if err := syscall.Mount("tmpfs", path, "tmpfs", 0, "size=6m"); err != nil {
 			t.Fatalf("mount tmpfs: %v", err)
 		}
@@ -103,9 +103,7 @@ func fillDisk(t *testing.T, who string) {
 	w.more(30)
 	c.eventually("acknowledgements without it", w.allIn)
 	served := time.Since(start)
-	if err := os.Remove(ballast); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, os.Remove(ballast))
 	c.start(victim)
 	acked := w.end()
 	c.check(acked)
@@ -121,9 +119,7 @@ func fillDisk(t *testing.T, who string) {
 func fill(t *testing.T, path string) {
 	t.Helper()
 	f, err := os.Create(path)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	defer f.Close()
 	for _, n := range []int{64 << 10, 512} {
 		for block := make([]byte, n); ; {

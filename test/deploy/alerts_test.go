@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"statnet/test/must"
 	"statnet/test/testkit"
 
 	"github.com/goccy/go-yaml"
@@ -26,9 +27,7 @@ func TestAlertsWatchFiguresThatExist(t *testing.T) {
 			}
 		}
 	}
-	if err := yaml.UnmarshalWithOptions(data, &file, yaml.Strict()); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, yaml.UnmarshalWithOptions(data, &file, yaml.Strict()))
 	shown := figures(t)
 	alerts := map[string]bool{}
 	for _, g := range file.Groups {

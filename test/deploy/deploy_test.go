@@ -16,6 +16,7 @@ import (
 	"statnet/commands"
 	"statnet/config"
 	"statnet/internal/node/nodeconfig"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -123,9 +124,7 @@ func TestGatewayUnitAllowsTheRadio(t *testing.T) {
 	}
 	text := testkit.Read(t, "deploy/gateway.yaml")
 	n, err := config.ParseNode("gateway.yaml", text)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	if want := "/var/lib/" + strings.Join(o["StateDirectory"], ""); n.DataDir != want {
 		t.Errorf("data_dir of deploy/gateway.yaml is %s, the unit's StateDirectory %s", n.DataDir, want)
 	}
@@ -164,9 +163,7 @@ func TestSystemdTakesTheUnits(t *testing.T) {
 		t.Skip("no systemd-analyze here")
 	}
 	self, err := os.Executable()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	dropIn := testkit.Read(t, common)
 	for file := range units(t) {
 		text := testkit.Read(t, file)

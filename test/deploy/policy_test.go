@@ -12,6 +12,7 @@ import (
 	"statnet/config"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -23,9 +24,7 @@ func exampleWard(t *testing.T, added ...string) *fsmtest.Ledger {
 	t.Helper()
 	t.Chdir(root)
 	ward, err := config.ReadWard("deploy/ward.yaml")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	for _, id := range added {
 		ward.Gateways = append(ward.Gateways, config.WardGateway{ID: id, Server: "s1"})
 	}
@@ -65,9 +64,7 @@ func cohortQuery(t *testing.T, l *fsmtest.Ledger, question stat.Question, from, 
 	t.Helper()
 	if question.Statistic == stat.Profile {
 		cells, err := stat.Cells(int64(from), int64(to))
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		question.Cells = 1<<len(cells) - 1
 	}
 	q := l.QueryOf("all")

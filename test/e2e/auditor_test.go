@@ -12,6 +12,7 @@ import (
 	"syscall"
 	"testing"
 
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -55,18 +56,12 @@ func doctorLeaves(t *testing.T, c *cluster) {
 	c.kill("gw-2")
 	cmd := exec.Command(binary, "query", "--config", c.file("dr-a"), "--stat", "mean", "--window", "24h", "--timeout", "15s", "--log-level", "debug")
 	stderr, err := cmd.StderrPipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
+	must.OK(t, cmd.Start())
 	next := ""
 	for lines := bufio.NewScanner(stderr); lines.Scan(); {
 		if strings.Contains(lines.Text(), "query registered") {
-			if err := cmd.Process.Signal(syscall.SIGINT); err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, cmd.Process.Signal(syscall.SIGINT))
 		}
 		if text, ok := strings.CutPrefix(lines.Text(), "next:  statnet "); ok {
 			next = text
@@ -96,9 +91,7 @@ func onlyFiles(t *testing.T, file func(string) string) {
 	dir := t.TempDir()
 	for name, from := range map[string]string{"statnet": binary, "receipt.tar": file("receipt.tar"), "ledger": file("ledger"), "ward.policy": file("genesis.policy")} {
 		data := testkit.Read(t, from)
-		if err := os.WriteFile(filepath.Join(dir, name), data, 0o700); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, os.WriteFile(filepath.Join(dir, name), data, 0o700))
 	}
 	right := testkit.Read(t, dir, "ward.policy")
 	weaker := strings.Replace(string(right), "group vns 3 ", "group vns 2 ", 1)

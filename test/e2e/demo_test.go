@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"statnet/test/ecgtest"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -44,9 +45,7 @@ func (s *totals) detected(t *testing.T, record string) {
 	t.Helper()
 	out, _ := succeeds(t, "ecg", "detect", record, "--output", "csv")
 	rows, err := csv.NewReader(strings.NewReader(out)).ReadAll()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	s.prev = 0
 	for _, row := range rows[1:] {
 		flags := "+" + row[3] + "+"
@@ -58,9 +57,7 @@ func (s *totals) detected(t *testing.T, record string) {
 			s.prev = 0
 		default:
 			rr, err := strconv.ParseInt(row[2], 10, 32)
-			if err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, err)
 			s.accept(rr)
 		}
 	}

@@ -20,6 +20,7 @@ import (
 	"statnet/lab/fleet"
 	"statnet/roles/querier"
 	"statnet/stat"
+	"statnet/test/must"
 	"statnet/test/program"
 	"statnet/test/testkit"
 )
@@ -186,9 +187,7 @@ func (c *cluster) start(nodes ...string) {
 	for _, n := range nodes {
 		all.Go(func() error { return c.fleet.Start(ctx, n, role(n), "--config", c.file(n), "--log-level", "debug") })
 	}
-	if err := all.Wait(); err != nil {
-		c.t.Fatal(err)
-	}
+	must.OK(c.t, all.Wait())
 }
 
 func role(node string) string {
@@ -221,9 +220,7 @@ func (c *cluster) frozen(node string, f func()) {
 
 func (c *cluster) signal(node string, s os.Signal) {
 	c.t.Helper()
-	if err := c.fleet.Signal(node, s); err != nil {
-		c.t.Fatal(err)
-	}
+	must.OK(c.t, c.fleet.Signal(node, s))
 }
 
 func (c *cluster) stop() {

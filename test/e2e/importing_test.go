@@ -14,6 +14,7 @@ import (
 
 	"statnet/config"
 	"statnet/internal/provision"
+	"statnet/test/must"
 )
 
 // TestImportingGateway holds up gw-2's import by giving it a named pipe as its file, and checks what
@@ -21,9 +22,7 @@ import (
 func TestImportingGateway(t *testing.T) {
 	t.Parallel()
 	pipe := filepath.Join(t.TempDir(), "beats.csv")
-	if err := syscall.Mkfifo(pipe, 0o600); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, syscall.Mkfifo(pipe, 0o600))
 	c := provisioned(t, provision.Spec{
 		Verifiers: 1, Servers: 1, PatientsOf: [][]string{{"p-0001", "p-0002", "p-0003"}, {"p-0004"}},
 		Sources: func(gateway int, patient string) []config.Source {
@@ -34,9 +33,7 @@ func TestImportingGateway(t *testing.T) {
 		},
 	})
 	c.start("v1", "s1", "gw-1")
-	if err := c.fleet.Spawn("gw-2", "gateway", "--config", c.file("gw-2")); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, c.fleet.Spawn("gw-2", "gateway", "--config", c.file("gw-2")))
 	awaitStatus := func(wantCode int, want string) {
 		t.Helper()
 		c.waitFor(func() error {
@@ -57,9 +54,7 @@ func TestImportingGateway(t *testing.T) {
 	if err == nil {
 		err = errors.Join(os.Remove(pipe), writer.Close())
 	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	awaitStatus(0, "")
 	c.query(t, 7, "no gateway has heartbeats", append(ask, "--patient", "p-0004")...)
 }

@@ -21,6 +21,7 @@ import (
 	"statnet/internal/provision"
 	"statnet/lab/fleet"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -59,9 +60,7 @@ func measureMemory(b *testing.B, all []*measuredGateway) {
 	c := newCluster(b, filepath.Join(b.TempDir(), "ward"), binary)
 	defer c.stop()
 	written, err := provision.Write(c.dir, memorySpec(b, all, to.Add(-history), history))
-	if err != nil {
-		b.Fatal(err)
-	}
+	must.OK(b, err)
 	c.start("v1", "v2", "v3", "s1", "s2", "s3")
 	c.fleet.Launch = func(name string, cmd *exec.Cmd) error {
 		g := all[slices.IndexFunc(all, func(g *measuredGateway) bool { return g.id == name })]
@@ -77,9 +76,7 @@ func measureMemory(b *testing.B, all []*measuredGateway) {
 	for _, n := range written.Of(config.RoleGateway) {
 		starting.Go(func() error { return c.fleet.Start(ctx, n.ID, config.RoleGateway, "--config", n.File) })
 	}
-	if err := starting.Wait(); err != nil {
-		b.Fatal(err)
-	}
+	must.OK(b, starting.Wait())
 	for _, g := range all {
 		g.ready = peakMemory(b, g.pid)
 	}
@@ -90,9 +87,7 @@ func measureMemory(b *testing.B, all []*measuredGateway) {
 		}
 	}
 	used, err := c.fleet.ProcessorTimes()
-	if err != nil {
-		b.Fatal(err)
-	}
+	must.OK(b, err)
 	fmt.Printf("\n%8s %10s %18s %18s %8s\n", "patients", "GOMEMLIMIT", "peak until ready", "peak with queries", "CPU")
 	for _, g := range all {
 		fmt.Printf("%8d %10s %14d MiB %14d MiB %6.1f s\n", g.patients, g.limit, g.ready, peakMemory(b, g.pid), used[g.id].Seconds())
@@ -115,9 +110,8 @@ func memorySpec(b *testing.B, all []*measuredGateway, start time.Time, history t
 		return sources
 	}
 	var err error
-	if spec.Addresses, err = fleet.FreeAddresses(spec.Servers, spec.Verifiers); err != nil {
-		b.Fatal(err)
-	}
+	spec.Addresses, err = fleet.FreeAddresses(spec.Servers, spec.Verifiers)
+	must.OK(b, err)
 	return spec
 }
 

@@ -14,6 +14,7 @@ import (
 	"statnet/stat"
 	"statnet/store"
 	"statnet/test/ecgtest"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -30,31 +31,23 @@ type opened struct {
 func computed(t *testing.T, ward string, q stat.Question, a opened) string {
 	t.Helper()
 	st, err := store.Open(filepath.Join(ward, "gw-1", "data", "gateway.db"), store.Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	defer st.Close()
 	closed, err := st.ClosedThrough("p-0001")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	window := func(from, to int64) stat.Totals {
 		if from, to = from/stat.EpochSeconds, min(to/stat.EpochSeconds, closed); from >= to {
 			return stat.Totals{}
 		}
 		w, err := st.Window("p-0001", from, to)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		return w
 	}
 	var cells []stat.CellSums
 	var counts []uint64
 	if q.Statistic == stat.Profile {
 		windows, err := stat.Cells(a.Window.From.Unix(), a.Window.To.Unix())
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		q.Cells = 1<<len(windows) - 1
 		for _, w := range windows {
 			sums := window(w.From, w.To)
@@ -62,28 +55,20 @@ func computed(t *testing.T, ward string, q stat.Question, a opened) string {
 		}
 	}
 	p, err := stat.EncodeProfile([]stat.Totals{window(a.Window.From.Unix(), a.Window.To.Unix())}, cells, q.Selection())
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	coefficients := make([]uint32, len(p))
 	for i, v := range p {
 		coefficients[i] = uint32(v)
 	}
 	sums, err := stat.Decode(coefficients, q.Selection())
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	r, err := stat.Compute(q, sums)
 	if err == nil {
 		err = r.Date(a.Window.From.Unix(), a.Window.To.Unix(), counts, 1)
 	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	text, err := json.Marshal(r.Value)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return string(text)
 }
 
@@ -104,9 +89,7 @@ func TestRhythmOfRecordings(t *testing.T) {
 			a := decode[opened](t, out)
 			q := stat.Question{Statistic: statistic, Signal: stat.RR, Rhythm: statistic == stat.Profile}
 			var got strings.Builder
-			if err := json.NewEncoder(&got).Encode(a.Value); err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, json.NewEncoder(&got).Encode(a.Value))
 			if want := computed(t, ward, q, a); strings.TrimSpace(got.String()) != want {
 				t.Errorf("answer %s, the gateway's file gives %s", got.String(), want)
 			}

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"statnet/test/must"
 	"statnet/test/program"
 	"statnet/test/testkit"
 )
@@ -102,9 +103,7 @@ func prepare(b *testing.B, dir string, more ...string) prepared {
 		kept := decode[prepared](b, string(text))
 		return prepared{p.dir, kept.First, kept.Took}
 	}
-	if err := errors.Join(os.RemoveAll(dir), os.MkdirAll(dir, 0o700)); err != nil {
-		b.Fatal(err)
-	}
+	must.OK(b, errors.Join(os.RemoveAll(dir), os.MkdirAll(dir, 0o700)))
 	begun := time.Now()
 	out, errs, code := program.Run(preparationTime, binary, append([]string{"demo", "--keep", p.dir, "--stat", "variance", "--output", "json"}, more...)...)
 	if code != 0 {
@@ -113,9 +112,7 @@ func prepare(b *testing.B, dir string, more ...string) prepared {
 	p.Took = time.Since(begun)
 	p.First = decode[timed](b, out)
 	text, err := json.Marshal(p)
-	if err != nil {
-		b.Fatal(err)
-	}
+	must.OK(b, err)
 	testkit.Write(b, record, text)
 	return p
 }

@@ -16,6 +16,7 @@ import (
 
 	"statnet/config"
 	"statnet/test/ecgtest"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -85,15 +86,11 @@ func mitRecords(t *testing.T, start time.Time) *input {
 	in := &input{sources: map[string]config.Source{}}
 	for i, name := range []string{"100", "119", "208"} {
 		file, err := filepath.Abs(filepath.Join(ecgtest.Dir(t), "mitdb", name))
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		in.sources[patientID(i)] = config.Source{Kind: config.SourceWFDB, File: file, Start: start}
 		out, _ := succeeds(t, "ecg", "detect", file, "--output", "csv")
 		rows, err := csv.NewReader(strings.NewReader(out)).ReadAll()
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		for _, row := range rows[1:] { // sample, time_s, rr_ms, flags
 			if notAccepted.MatchString(row[3]) {
 				continue

@@ -20,6 +20,7 @@ import (
 	"statnet/config"
 	"statnet/internal/provision"
 	"statnet/stat"
+	"statnet/test/must"
 	"statnet/test/program"
 )
 
@@ -80,9 +81,8 @@ func provisioned(t *testing.T, spec provision.Spec) *cluster {
 	t.Helper()
 	c := newCluster(t, filepath.Join(t.TempDir(), "ward"), binary)
 	spec.BasePort = freeBase(t)
-	if _, err := provision.Write(c.dir, spec); err != nil {
-		t.Fatal(err)
-	}
+	_, err := provision.Write(c.dir, spec)
+	must.OK(t, err)
 	return c
 }
 
@@ -123,9 +123,7 @@ func startWard(t *testing.T, in *input, spec provision.Spec, proofs bool) *ward 
 			all.Go(func() error { return w.fleet.Start(ctx, node, role(node), "--config", w.file(node)) })
 		}
 	}
-	if err := all.Wait(); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, all.Wait())
 	t.Logf("%d intervals of %d patients are ready after %v", len(in.intervals), spec.Patients, time.Since(began).Round(time.Second))
 	return w
 }

@@ -21,6 +21,7 @@ import (
 	"statnet/config"
 	"statnet/internal/node"
 	"statnet/internal/node/clock"
+	"statnet/test/must"
 	"statnet/test/program"
 	"statnet/test/testkit"
 )
@@ -75,18 +76,12 @@ func (c *cluster) record(gateways ...string) {
 func (c *cluster) leaves(verifier string) (all [][]byte) {
 	c.t.Helper()
 	cfg, err := config.ReadNode(c.file("dr-a"))
-	if err != nil {
-		c.t.Fatal(err)
-	}
+	must.OK(c.t, err)
 	cluster, err := config.ReadCluster(cfg.Cluster)
-	if err != nil {
-		c.t.Fatal(err)
-	}
+	must.OK(c.t, err)
 	genesis := testkit.Read(c.t, cfg.Genesis)
 	n, err := node.Open(cfg, cluster, genesis, slog.New(slog.DiscardHandler))
-	if err != nil {
-		c.t.Fatal(err)
-	}
+	must.OK(c.t, err)
 	defer n.Close()
 	for {
 		more, err := n.Verifier(verifier).Entries(c.t.Context(), uint64(len(all)), 500)

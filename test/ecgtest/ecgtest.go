@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"statnet/test/must"
 )
 
 // Env names the directory with shared data; without it, ../shared/data beside
@@ -48,9 +50,7 @@ func Monitors(t testing.TB) []string {
 	t.Helper()
 	dir := filepath.Join(Dir(t), "cinc2014")
 	files, err := filepath.Glob(filepath.Join(dir, "*.hea"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	if len(files) == 0 {
 		without(t, "no records in "+dir)
 	}
@@ -64,9 +64,7 @@ func Monitors(t testing.TB) []string {
 func moduleRoot(t testing.TB) string {
 	t.Helper()
 	dir, err := os.Getwd()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	for {
 		if _, err := os.Stat(filepath.Join(dir, "go.mod")); err == nil {
 			return dir

@@ -7,6 +7,7 @@ import (
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
+	"statnet/test/must"
 )
 
 // Approve signs a ROSTER or POLICY body as each of the given paths.
@@ -15,9 +16,7 @@ func (l *Ledger) Approve(t record.Type, body any, by ...string) []record.Approva
 	var out []record.Approval
 	for _, path := range by {
 		a, err := record.Approve(l.State.Origin(), Signer(path), t, body)
-		if err != nil {
-			l.T.Fatal(err)
-		}
+		must.OK(l.T, err)
 		out = append(out, a)
 	}
 	slices.SortFunc(out, func(a, b record.Approval) int { return strings.Compare(a.Path, b.Path) })
@@ -79,9 +78,7 @@ func (l *Ledger) Replacement(old, next string) record.RosterBody {
 func (l *Ledger) ReplaceServer(old, next string) {
 	l.T.Helper()
 	quorums, err := l.State.ReplacementQuorums(old)
-	if err != nil {
-		l.T.Fatal(err)
-	}
+	must.OK(l.T, err)
 	l.Must("operator/op-1", l.Roster(l.Replacement(old, next), slices.Sorted(maps.Keys(fsm.QuorumKeys(quorums)))...))
 	l.Servers[slices.Index(l.Servers, old)] = next
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"statnet/crypto/zk"
+	"statnet/test/must"
 )
 
 // InsecureKeys locates a complete set of insecure proving keys in $STATNET_ZK_CACHE. Without one
@@ -19,8 +20,6 @@ func InsecureKeys(t testing.TB) (dir string, manifest [32]byte) {
 		t.Skip("STATNET_ZK_CACHE is not set: no keys for proofs")
 	}
 	manifest, err := zk.Insecure(dir, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return dir, manifest
 }

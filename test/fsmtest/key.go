@@ -9,6 +9,7 @@ import (
 	"statnet/chain/record"
 	"statnet/config"
 	"statnet/crypto/he"
+	"statnet/test/must"
 )
 
 // Key is a real collective key with all its secrets, made without a ledger.
@@ -30,9 +31,7 @@ type Key struct {
 func NewHE(t testing.TB) *he.Context {
 	t.Helper()
 	hctx, err := he.New(he.Std4096())
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return hctx
 }
 
@@ -41,9 +40,7 @@ func NewKey(t testing.TB, hctx *he.Context, cluster *config.Cluster, generation 
 	t.Helper()
 	check := func(err error) {
 		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 	}
 	k := &Key{he: hctx}
 	for i, s := range cluster.Servers {
@@ -80,14 +77,10 @@ func NewKey(t testing.TB, hctx *he.Context, cluster *config.Cluster, generation 
 func Encrypted(t testing.TB, hctx *he.Context, key *he.PublicKey, row ...uint16) *he.Ciphertext {
 	t.Helper()
 	enc, err := hctx.NewEncryptor(key, 0)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	defer enc.Close()
 	ct, secret, err := enc.Encrypt(row)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	secret.Destroy()
 	return ct
 }
@@ -97,16 +90,12 @@ func Encrypted(t testing.TB, hctx *he.Context, key *he.PublicKey, row ...uint16)
 func (k *Key) Share(t testing.TB, server int, q *fsm.Query, to *he.QuerierPublicKey, prover he.ShareProver, cts ...[]byte) *he.Share {
 	t.Helper()
 	opener, err := k.he.NewOpener(k.Keys[server-1], Admit{}, &he.MemoryLog{}, prover)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	share, err := opener.Share(context.Background(), keys.OpeningOf(q), to, func() (next []byte, err error) {
 		next, cts = cts[0], cts[1:]
 		return next, nil
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return share
 }
 

@@ -23,6 +23,7 @@ import (
 	"statnet/chain/samples"
 	"statnet/config"
 	"statnet/stat"
+	"statnet/test/must"
 )
 
 // StartMS is the ledger time of GENESIS, Unix milliseconds.
@@ -76,13 +77,9 @@ func (l *Ledger) LeafAt(i uint64) ([]byte, error) { return l.Leaves[i], nil }
 func (l *Ledger) Restored() *fsm.State {
 	l.T.Helper()
 	snap, err := l.State.Snapshot()
-	if err != nil {
-		l.T.Fatal(err)
-	}
+	must.OK(l.T, err)
 	s, err := fsm.Restore(l.Cluster, snap, l.LeafAt)
-	if err != nil {
-		l.T.Fatal(err)
-	}
+	must.OK(l.T, err)
 	return s
 }
 
@@ -118,9 +115,7 @@ func Continue(t testing.TB, cluster *config.Cluster, leaves [][]byte) *Ledger {
 	l.NowMS = uint64(l.State.LedgerTime())
 	if l.State.Proofs() {
 		all, err := samples.Logged(t.Context(), cluster, l.LeafAt)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		l.KeepCommitments(all)
 	}
 	t.Cleanup(l.checkRestore)
@@ -235,9 +230,7 @@ func (l *Ledger) CutRecord() *record.Cut {
 func (l *Ledger) Claim(path string, ms uint64) record.Claim {
 	l.T.Helper()
 	claim, err := record.SignClaim(l.State.Origin(), Signer(path), l.State.LastCut(), ms)
-	if err != nil {
-		l.T.Fatal(err)
-	}
+	must.OK(l.T, err)
 	return claim
 }
 
@@ -264,9 +257,7 @@ func (l *Ledger) Note(size uint64, by ...string) []byte {
 func (l *Ledger) CheckpointAt(size uint64) note.Checkpoint {
 	l.T.Helper()
 	root, err := merkle.Root(size, &l.Tree)
-	if err != nil {
-		l.T.Fatal(err)
-	}
+	must.OK(l.T, err)
 	return note.Checkpoint{Origin: l.State.Origin(), Size: size, Root: root}
 }
 

@@ -7,6 +7,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/crypto/he"
+	"statnet/test/must"
 )
 
 // Real is a ledger whose newest collective key, ciphertexts and shares are real, for tests that
@@ -53,9 +54,7 @@ func (r *Real) proof(parts ...any) (digest record.Hash, size uint64) {
 func (r *Real) Play(id record.Hash, to *he.QuerierPublicKey, values func(gateway string) []uint16) (size uint64) {
 	r.T.Helper()
 	sum, err := r.HE.NewSum(r.Key.Public.Generation(), fsm.K)
-	if err != nil {
-		r.T.Fatal(err)
-	}
+	must.OK(r.T, err)
 	answers := map[string]*record.Answer{}
 	var cts [][]byte
 	for _, g := range r.Query(id).Asked {
@@ -64,9 +63,7 @@ func (r *Real) Play(id record.Hash, to *he.QuerierPublicKey, values func(gateway
 			continue
 		}
 		ct := Encrypted(r.T, r.HE, r.Key.Public, v...)
-		if err := sum.Add(ct); err != nil {
-			r.T.Fatal(err)
-		}
+		must.OK(r.T, sum.Add(ct))
 		cts = append(cts, ct.Bytes())
 		a := r.AnswerRecord(id, g)
 		a.Parts[0].Ciphertext = r.Put(ct.Bytes())

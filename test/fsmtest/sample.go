@@ -7,6 +7,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/chain/samples"
+	"statnet/test/must"
 )
 
 // SampleRecord returns a gateway's honest SAMPLE of an epoch, about all its patients.
@@ -68,9 +69,7 @@ func (l *Ledger) KeepCommitments(logged []samples.Commitment) {
 		l.T.Cleanup(func() { _ = index.Close() })
 		err = index.Begin(logged)
 	}
-	if err != nil {
-		l.T.Fatal(err)
-	}
+	must.OK(l.T, err)
 	l.Index = index
 	l.State.SetCommitments(index)
 }
@@ -101,14 +100,10 @@ func (l *Ledger) Refuse(refused ...record.Refused) (leaf uint64) {
 func (l *Ledger) batch(leaves [][]byte, refused ...record.Refused) (leaf uint64) {
 	l.T.Helper()
 	list, err := record.EncodeList(leaves)
-	if err != nil {
-		l.T.Fatal(err)
-	}
+	must.OK(l.T, err)
 	body := record.BatchBody{Previous: l.State.LastBatch(), List: sha256.Sum256(list), Count: uint64(len(leaves)), Refused: refused}
 	leaf = l.Must(l.Verifiers[0], l.BatchRecord(body))
-	if err := l.Index.Add(leaf, body.Previous, list); err != nil {
-		l.T.Fatal(err)
-	}
+	must.OK(l.T, l.Index.Add(leaf, body.Previous, list))
 	return leaf
 }
 
@@ -127,9 +122,7 @@ func (l *Ledger) JudgeKeys(code record.Code) (leaf uint64) {
 		body.Keys = append(body.Keys, record.KeyDecision{Leaf: k.Leaf, Code: code})
 	}
 	leaf = l.Must(l.Verifiers[0], l.BatchRecord(body))
-	if err := l.Index.Add(leaf, body.Previous, nil); err != nil {
-		l.T.Fatal(err)
-	}
+	must.OK(l.T, l.Index.Add(leaf, body.Previous, nil))
 	return leaf
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
+	"statnet/test/must"
 )
 
 // Replies returns a list with the honest answers of the given gateways, or of all that were asked.
@@ -36,9 +37,7 @@ func (l *Ledger) RepliesOf(id record.Hash, answers map[string]*record.Answer) []
 		all = append(all, r)
 	}
 	list, err := record.EncodeReplies(all)
-	if err != nil {
-		l.T.Fatal(err)
-	}
+	must.OK(l.T, err)
 	return list
 }
 
@@ -46,9 +45,7 @@ func (l *Ledger) RepliesOf(id record.Hash, answers map[string]*record.Answer) []
 func (l *Ledger) Taken(id record.Hash, list []byte) *fsm.Query {
 	l.T.Helper()
 	q := l.Query(id)
-	if err := q.LoadAnswers(list); err != nil {
-		l.T.Fatal(err)
-	}
+	must.OK(l.T, q.LoadAnswers(list))
 	return q
 }
 
@@ -70,9 +67,7 @@ func (l *Ledger) TallyBody(id record.Hash, gateways ...string) record.TallyBody 
 	l.T.Helper()
 	q, list := l.Query(id), l.Replies(id, gateways...)
 	q.Tallies, q.Ending = nil, nil // allow another list to be loaded
-	if err := q.LoadAnswers(list); err != nil {
-		l.T.Fatal(err)
-	}
+	must.OK(l.T, q.LoadAnswers(list))
 	return l.tallyBody(q, list)
 }
 

@@ -11,6 +11,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/wire"
 )
@@ -22,30 +23,22 @@ func TestARealReaderFollows(t *testing.T) {
 	l.Keygen()
 	v := l.Serve()
 	f, err := chain.NewFollower(chain.FollowerConfig{Genesis: l.Leaves[0], Cluster: l.Cluster, Sources: []chain.Source{v}, Log: slog.New(slog.DiscardHandler)})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	defer f.Close()
 	defer testkit.Run(t, f.Run)()
 	ctx := testkit.Within(t, testkit.Patience)
 
 	query := l.Seal("querier/dr-a", l.QueryRecord())
 	e, err := record.Decode(query)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	id := e.QueryID()
 	at, err := v.Submit(ctx, query)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	if err := f.Until(ctx, func(s *fsm.State) bool { return s.Size() == at+2 }); err != nil {
 		t.Fatal("the question and its CUT are not read: ", err)
 	}
 	ticket, err := v.Ticket(ctx, id[:])
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	if _, index, err := f.CheckTicket(ctx, ticket, time.UnixMilli(int64(l.NowMS))); err != nil || index != at {
 		t.Errorf("CheckTicket = %d, %v, want leaf %d", index, err, at)
 	}
@@ -56,9 +49,7 @@ func TestWhatIsKept(t *testing.T) {
 	v := fsmtest.New(t, fsmtest.Options{}).Serve()
 	ctx, leaf := t.Context(), []byte("an answer")
 	id := sha256.Sum256(leaf)
-	if err := errors.Join(v.PutBlob(ctx, id[:], leaf), v.HandIn(ctx, "verifier/v2", wire.Item{Leaf: leaf})); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, errors.Join(v.PutBlob(ctx, id[:], leaf), v.HandIn(ctx, "verifier/v2", wire.Item{Leaf: leaf})))
 	if data, err := v.GetBlob(ctx, id[:], 9); err != nil || string(data) != string(leaf) {
 		t.Errorf("GetBlob = %q, %v", data, err)
 	}

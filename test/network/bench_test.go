@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"statnet/stat"
+	"statnet/test/must"
 )
 
 // BenchmarkQuestion gives the CPU time that one question costs all nodes together. Run
@@ -17,9 +18,8 @@ func BenchmarkQuestion(b *testing.B) {
 			n := Start(b, Options{Gateways: gateways, Patients: gateways, Timeout: 2 * time.Minute})
 			before := cpu(b)
 			for b.Loop() {
-				if _, err := n.Ask(b.Context(), n.Question(stat.Mean, stat.RR)); err != nil {
-					b.Fatal(err)
-				}
+				_, err := n.Ask(b.Context(), n.Question(stat.Mean, stat.RR))
+				must.OK(b, err)
 			}
 			b.ReportMetric((cpu(b)-before).Seconds()/float64(b.N), "cpu-s/op")
 		})
@@ -30,8 +30,6 @@ func BenchmarkQuestion(b *testing.B) {
 func cpu(b *testing.B) time.Duration {
 	b.Helper()
 	var u syscall.Rusage
-	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &u); err != nil {
-		b.Fatal(err)
-	}
+	must.OK(b, syscall.Getrusage(syscall.RUSAGE_SELF, &u))
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }

@@ -19,6 +19,7 @@ import (
 	"statnet/internal/provision"
 	"statnet/roles/querier"
 	"statnet/stat"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -93,9 +94,7 @@ func TestChangesOfALivingCluster(t *testing.T) {
 		day := uint64(time.Now().Unix() / 86400)
 		for i := range 2 {
 			leaf, err := record.Seal(gw.Origin, gw.Key, &record.Audit{Day: day, Digest: [32]byte{byte(i)}})
-			if err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, err)
 			_, err = gw.Verifiers.Submit(testkit.Within(t, 10*time.Second), leaf)
 			if (err == nil) != (i == 0) {
 				t.Fatalf("submit %d: %v", i, err)
@@ -166,9 +165,7 @@ func nextCosignKey(t *testing.T, n *Net, id string) string {
 	if err == nil {
 		err = next.WriteFile(filepath.Join(n.Dir(id), "cosign-2.key"))
 	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	edit(t, n.Config(id), "  cosign_key_file: cosign.key", "  cosign_key_file: cosign.key\n  next_cosign_key_files: [cosign-2.key]")
 	n.Restart(nil, id)
 	return hex.EncodeToString(next.Public())
@@ -180,14 +177,10 @@ func tampered(t *testing.T, from, to string) {
 	t.Helper()
 	data := testkit.Read(t, from)
 	var p map[string]any
-	if err := json.Unmarshal(data, &p); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, json.Unmarshal(data, &p))
 	p["body"] = strings.Replace(p["body"].(string), hex.EncodeToString([]byte("gw-1")), hex.EncodeToString([]byte("gw-7")), 1)
 	data, err := json.Marshal(p)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	testkit.Write(t, to, data)
 }
 

@@ -12,6 +12,7 @@ import (
 	"statnet/internal/node"
 	"statnet/lab/cheat/double"
 	"statnet/stat"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -30,16 +31,12 @@ func TestForkedLedger(t *testing.T) {
 	for _, id := range forget {
 		data := filepath.Join(n.Dir(id), "data")
 		files, err := os.ReadDir(data)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		for _, f := range files {
 			if f.Name() == "instance-id" {
 				continue
 			}
-			if err := os.RemoveAll(filepath.Join(data, f.Name())); err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, os.RemoveAll(filepath.Join(data, f.Name())))
 		}
 	}
 	n.Run(forget...)

@@ -12,6 +12,7 @@ import (
 	"statnet/ecg/table"
 	"statnet/roles/querier"
 	"statnet/stat"
+	"statnet/test/must"
 )
 
 const (
@@ -53,9 +54,7 @@ func newHeart(t testing.TB, patient int, from time.Time, length time.Duration) (
 	if err == nil {
 		err = list.Beats(0, func(beat ecg.Beat) error { h.beats = append(h.beats, beat); return nil })
 	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return h
 }
 
@@ -125,16 +124,12 @@ func (n *Net) Sums(a *querier.Result, gateways ...string) stat.Sums {
 			}
 		}
 		part, err := stat.Encode(patients, question.Selection())
-		if err != nil {
-			n.t.Fatal(err)
-		}
+		must.OK(n.t, err)
 		for i, c := range part {
 			total[i] += uint32(c)
 		}
 	}
 	sums, err := stat.Decode(total, question.Selection())
-	if err != nil {
-		n.t.Fatal(err)
-	}
+	must.OK(n.t, err)
 	return sums
 }

@@ -11,6 +11,7 @@ import (
 	"statnet/internal/cli"
 	"statnet/internal/provision"
 	"statnet/stat"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -106,8 +107,6 @@ func TestAGatewayJoins(t *testing.T) {
 	testkit.Eventually(t, "gw-9 has imported the recording", func() bool { return strings.Contains(n.Logs("gw-9"), "patch complete") })
 
 	a, err := n.AskAs(t.Context(), "dr-b", n.Question(stat.Mean, stat.RR))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	check(t, n, a, "gw-1", "gw-2", "gw-3", "gw-9")
 }

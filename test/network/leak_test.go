@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"statnet/ecg"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -75,9 +76,7 @@ func TestLogsAreSearched(t *testing.T) {
 	}
 	key := testkit.Read(t, n.Dir("s1"), "record.key")
 	seed, err := secretPart(key)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	sum := n.hearts["p-0001"].totals(n.From.Unix()/epochSeconds, n.To.Unix()/epochSeconds)
 	n.members["gw-1"].log.Logger().Debug("key", "k", fmt.Sprintf("%x", seed))
 	n.members["v1"].log.Logger().Debug("sum", "s1", sum.S1)

@@ -20,6 +20,7 @@ import (
 	"statnet/internal/provision"
 	"statnet/roles/querier"
 	"statnet/stat"
+	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/test/wardtest"
 )
@@ -248,9 +249,7 @@ func (n *Net) Dir(id string) string { return n.member(id).Dir }
 func (n *Net) Opened(id string) *node.Node {
 	n.t.Helper()
 	opened, err := n.open(n.t.Context(), n.member(id), patience)
-	if err != nil {
-		n.t.Fatal(err)
-	}
+	must.OK(n.t, err)
 	n.t.Cleanup(func() { _ = opened.Close() })
 	return opened
 }

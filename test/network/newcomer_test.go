@@ -11,6 +11,7 @@ import (
 	"statnet/config"
 	"statnet/crypto/pki"
 	"statnet/internal/provision"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -62,21 +63,13 @@ func (n *Net) add(id, role string, listen ...string) (c Newcomer, file string) {
 	who := pki.Identity{Cluster: n.Cluster.Name, Role: role, ID: id}
 	dir := filepath.Join(n.written.Dir, id)
 	keys, err := provision.GenerateKeys(dir, who)
-	if err != nil {
-		n.t.Fatal(err)
-	}
+	must.OK(n.t, err)
 	tlsKey, err := pki.LoadKey(keys.TLSKeyFile)
-	if err != nil {
-		n.t.Fatal(err)
-	}
+	must.OK(n.t, err)
 	ca, err := pki.LoadCA(who.Cluster, filepath.Join(n.written.Dir, "ca", "root.pem"), filepath.Join(n.written.Dir, "ca", "root.key"), time.Now())
-	if err != nil {
-		n.t.Fatal(err)
-	}
+	must.OK(n.t, err)
 	certificate, err := ca.Issue(who, tlsKey.Public(), time.Hour)
-	if err != nil {
-		n.t.Fatal(err)
-	}
+	must.OK(n.t, err)
 	c = Newcomer{Path: who.Path(), RecordKey: hex.EncodeToString(keys.Record.Public())}
 	if len(listen) > 0 {
 		c.Address = listen[0]
@@ -85,10 +78,8 @@ func (n *Net) add(id, role string, listen ...string) (c Newcomer, file string) {
 		c.Raft = listen[1]
 		c.CosignKey, c.Instance = hex.EncodeToString(keys.Cosign.Public()), hex.EncodeToString(keys.Instance[:])
 	}
-	if err := provision.WriteJoined(dir, provision.Joined{Identity: who, Certificate: certificate, Root: ca.RootPEM(),
-		Cluster: n.Cluster.Raw, Genesis: n.written.Genesis, Listen: c.Address, RaftListen: c.Raft, TestKeys: n.opt.Proofs.Insecure}); err != nil {
-		n.t.Fatal(err)
-	}
+	must.OK(n.t, provision.WriteJoined(dir, provision.Joined{Identity: who, Certificate: certificate, Root: ca.RootPEM(),
+		Cluster: n.Cluster.Raw, Genesis: n.written.Genesis, Listen: c.Address, RaftListen: c.Raft, TestKeys: n.opt.Proofs.Insecure}))
 	file = filepath.Join(dir, provision.NodeFile)
 	n.members[id] = &member{Node: provision.Node{Role: role, ID: id, Dir: dir, File: file}, log: &testkit.Log{}}
 	return c, file

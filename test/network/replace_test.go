@@ -14,6 +14,7 @@ import (
 	"statnet/internal/provision"
 	"statnet/roles/querier"
 	"statnet/stat"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -37,9 +38,7 @@ func TestAServerIsReplaced(t *testing.T) {
 	}
 	before := query(stat.Mean)
 	n.Kill("s1")
-	if err := os.RemoveAll(n.Dir("s1")); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, os.RemoveAll(n.Dir("s1")))
 
 	s4, proposal := n.AddServer("s4"), n.File("s4.json")
 	mustRun(t, n.On("op-1", "roster", "propose", "--out", proposal, "--replace-server", "old=s1,new=s4,address="+s4.Address+",record_key="+s4.RecordKey)...)

@@ -11,6 +11,7 @@ import (
 	"statnet/internal/cli"
 	"statnet/roles/querier"
 	"statnet/stat"
+	"statnet/test/must"
 )
 
 // leave asks and presses Ctrl-C as soon as the question has come to a stage. It
@@ -61,9 +62,7 @@ func TestInterruptedAnswerIsFetched(t *testing.T) {
 			id := leave(t, n, ask, tt.at)
 			for range 2 {
 				a, err := fetch(t, n, id)
-				if err != nil {
-					t.Fatal(err)
-				}
+				must.OK(t, err)
 				check(t, n, a, everybody...)
 				if got := fmt.Sprintf("%x", a.Query.ID[:8]); got != id || !a.Ask.From.Equal(ask.From) {
 					t.Errorf("fetched %s asked from %v, want %s from %v", got, a.Ask.From, id, ask.From)

@@ -14,6 +14,7 @@ import (
 	"statnet/internal/cli"
 	"statnet/roles/querier"
 	"statnet/stat"
+	"statnet/test/must"
 )
 
 // check compares an answer with plain arithmetic over the beats of exactly the
@@ -28,9 +29,7 @@ func check(t *testing.T, n *Net, a *querier.Result, gateways ...string) {
 		t.Errorf("gateways in the sum = %v, want %v", got, gateways)
 	}
 	want, err := stat.ComputeCohort(a.Ask.Question, n.Sums(a, gateways...), a.Query.Minimum)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	if g, w := marshal(t, a.Result), marshal(t, want); g != w {
 		t.Errorf("answer = %s\nwant     %s", g, w)
 	}
@@ -39,9 +38,7 @@ func check(t *testing.T, n *Net, a *querier.Result, gateways ...string) {
 func marshal(t *testing.T, v any) string {
 	t.Helper()
 	b, err := json.Marshal(v)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return string(b)
 }
 

@@ -17,6 +17,7 @@ import (
 	"statnet/chain/record"
 	"statnet/internal/cli"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/wire"
 )
@@ -82,9 +83,7 @@ func CheckError(t *testing.T, err error, code cli.Code, words ...string) {
 func (c *Cluster) Follower(t *testing.T) *chain.Follower {
 	t.Helper()
 	f, err := chain.NewFollower(chain.FollowerConfig{Genesis: c.L.Leaves[0], Cluster: c.L.Cluster, Sources: []chain.Source{c}, Log: slog.New(slog.DiscardHandler)})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	t.Cleanup(func() {
 		if err := f.Close(); err != nil {
 			t.Error(err)
@@ -162,9 +161,7 @@ func (c *Cluster) take(leaf []byte) (_ uint64, err error) {
 // proofs from the blobs.
 func (c *Cluster) Hold(list []byte) {
 	all, err := record.DecodeReplies(list)
-	if err != nil {
-		c.L.T.Fatal(err)
-	}
+	must.OK(c.L.T, err)
 	for _, r := range all {
 		for _, leaf := range r.Answers {
 			e, _ := record.Decode(leaf)

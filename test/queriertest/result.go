@@ -16,9 +16,7 @@ func RunQuery(l *fsmtest.Ledger, gateways ...string) (q *fsm.Query, size uint64)
 	list := l.Replies(id, gateways...)
 	l.Settle(id, list)
 	size, q = l.Finish(id), l.Query(id)
-	if err := q.LoadAnswers(list); err != nil {
-		l.T.Fatal(err)
-	}
+	must.OK(l.T, q.LoadAnswers(list))
 	return q, size
 }
 
@@ -41,17 +39,13 @@ func Sums(t *testing.T, q stat.Question) stat.Sums {
 			patients = append(patients, OneHour(int32(800+20*gateway+10*p)))
 		}
 		part, err := stat.EncodeProfile(patients, []stat.CellSums{stat.SumCell(patients)}, q.Selection())
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		for i, c := range part {
 			coeffs[i] += uint32(c)
 		}
 	}
 	s, err := stat.Decode(coeffs, q.Selection())
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return s
 }
 

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -57,9 +58,7 @@ func TestFaultsAreCaught(t *testing.T) {
 		t.Skip("builds every package again for each fault, about 8 minutes: make seeded, or STATNET_NIGHTLY=1")
 	}
 	module, err := filepath.Abs(root)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	for _, f := range Faults {
 		if only != "" && only != "all" && !strings.Contains(f.Name, only) && !strings.Contains(f.In, only) {
 			continue
@@ -97,9 +96,7 @@ func seed(t *testing.T, module string, f Fault) (overlay string) {
 	original, dir := f.find(t, module), t.TempDir()
 	altered := testkit.Write(t, filepath.Join(dir, filepath.Base(original)), bytes.Replace(testkit.Read(t, original), []byte(f.Old), []byte(f.New), 1))
 	data, err := json.Marshal(map[string]map[string]string{"Replace": {original: altered}})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return testkit.Write(t, filepath.Join(dir, "overlay.json"), data)
 }
 

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"statnet/test/must"
 )
 
 // realClock lists the test files, as path.Match patterns, that may read the time of day, and why.
@@ -77,9 +79,7 @@ func TestClockReadsAreFound(t *testing.T) {
 		"func TestX() { in(time.Now) }; func in(f func()) { synctest.Test(t, f) }": 0,
 	} {
 		tree, err := parser.ParseFile(token.NewFileSet(), "x_test.go", "package x\n"+source, 0)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		if got := len(clockReads([]*ast.File{tree})); got != want {
 			t.Errorf("%s: %d found, want %d", source, got, want)
 		}
@@ -93,9 +93,7 @@ func testFolders(t *testing.T) []string {
 		folders[f.folder] = true
 	}
 	below, err := filepath.Glob("test/*")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	for _, folder := range below {
 		folders[filepath.ToSlash(folder)] = true
 	}
@@ -104,14 +102,10 @@ func testFolders(t *testing.T) []string {
 
 func parseTests(t *testing.T, fset *token.FileSet, folder string) (trees []*ast.File) {
 	files, err := filepath.Glob(filepath.Join(folder, "*_test.go"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	for _, file := range files {
 		tree, err := parser.ParseFile(fset, file, nil, parser.SkipObjectResolution)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		trees = append(trees, tree)
 	}
 	return trees

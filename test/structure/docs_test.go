@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -198,9 +199,7 @@ func files(t *testing.T, ext string) (found []string) {
 		}
 		return nil
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return found
 }
 

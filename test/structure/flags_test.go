@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"statnet/test/must"
 	"statnet/test/program"
 	"statnet/test/testkit"
 )
@@ -33,9 +34,7 @@ func TestDependenciesAreCompiledOnce(t *testing.T) {
 			dir := t.TempDir()
 			t.Chdir(dir)
 			testkit.Write(t, "Makefile", makefile)
-			if err := os.WriteFile("go", []byte(recordingGo), 0o700); err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, os.WriteFile("go", []byte(recordingGo), 0o700))
 			t.Setenv("PATH", dir+string(os.PathListSeparator)+os.Getenv("PATH"))
 			t.Setenv("GO", "go")
 			t.Setenv("MAKEFLAGS", "")

@@ -14,6 +14,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"statnet/test/must"
 )
 
 const module = "statnet"
@@ -112,8 +114,8 @@ var layers = []struct {
 	{"commands/...", append([]string{"roles/..."}, below...)},
 	{".", []string{"commands", "internal/cli"}},
 	{"deploy/notices", nil},
-	{"deploy/man", []string{"commands"}}, // writes the commands' manual pages
-	{"test/testkit", nil},                // so that tests of every package may import it
+	{"deploy/man", []string{"commands"}},    // writes the commands' manual pages
+	{"test/testkit", []string{"test/must"}}, // so that tests of every package may import it
 	{"test/must", nil},
 	{"test/...", []string{"..."}},
 }
@@ -260,9 +262,7 @@ func sources(t *testing.T) []source {
 		out = append(out, s)
 		return err
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	if len(out) < 20 {
 		t.Fatalf("%d source files found, want the whole module", len(out))
 	}

@@ -8,6 +8,8 @@ import (
 	"go/token"
 	"slices"
 	"testing"
+
+	"statnet/test/must"
 )
 
 // TestViewsDoNotCallBack: what is passed to View or Until runs under the ledger's
@@ -19,9 +21,7 @@ func TestViewsDoNotCallBack(t *testing.T) {
 	for _, f := range sources(t) {
 		fset := token.NewFileSet()
 		tree, err := parser.ParseFile(fset, f.path, nil, 0)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		n, bad := callbacks(tree, fset)
 		views += n
 		for _, at := range bad {
@@ -44,9 +44,7 @@ func TestCallbacksAreFound(t *testing.T) {
 	} {
 		fset := token.NewFileSet()
 		tree, err := parser.ParseFile(fset, "x.go", "package x\nfunc x() {\n"+body+"\n}", 0)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		if _, got := callbacks(tree, fset); len(got) > 0 != bad {
 			t.Errorf("%s: found %v", body, got)
 		}
@@ -101,9 +99,7 @@ func TestNoDeferInEndlessLoops(t *testing.T) {
 	for _, f := range sources(t) {
 		fset := token.NewFileSet()
 		tree, err := parser.ParseFile(fset, f.path, nil, 0)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		for _, at := range deferredInLoops(tree) {
 			t.Errorf("%s: deferred in a loop without an end", fset.Position(at))
 		}
@@ -118,9 +114,7 @@ func TestDefersInLoopsAreFound(t *testing.T) {
 		"for range z { defer y() }; for x() { defer y() }": 0,
 	} {
 		tree, err := parser.ParseFile(token.NewFileSet(), "x.go", "package x\nfunc x() {\n"+body+"\n}", 0)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		if got := len(deferredInLoops(tree)); got != want {
 			t.Errorf("%s: %d found, want %d", body, got, want)
 		}

@@ -13,6 +13,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"statnet/test/must"
 )
 
 // TestWindowsBuildTypeChecks checks the program and its dependencies with the files that Windows
@@ -56,9 +58,7 @@ func listPackages(t *testing.T, goos, goarch string) (all []listedPackage) {
 	}
 	for dec := json.NewDecoder(bytes.NewReader(out)); dec.More(); {
 		var pkg listedPackage
-		if err := dec.Decode(&pkg); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, dec.Decode(&pkg))
 		all = append(all, pkg)
 	}
 	return all
@@ -68,9 +68,7 @@ func (p listedPackage) parse(t *testing.T, fset *token.FileSet) (parsed []*ast.F
 	t.Helper()
 	for _, name := range p.GoFiles {
 		file, err := parser.ParseFile(fset, filepath.Join(p.Dir, name), nil, parser.SkipObjectResolution)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		parsed = append(parsed, file)
 	}
 	return parsed

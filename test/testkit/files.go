@@ -9,6 +9,8 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"statnet/test/must"
 )
 
 var update = flag.Bool("update", false, "rewrite the golden files")
@@ -17,9 +19,7 @@ var update = flag.Bool("update", false, "rewrite the golden files")
 func Read(t testing.TB, path ...string) []byte {
 	t.Helper()
 	data, err := os.ReadFile(filepath.Join(path...))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return data
 }
 
@@ -27,9 +27,7 @@ func Read(t testing.TB, path ...string) []byte {
 // its owner.
 func Write[T ~string | ~[]byte](t testing.TB, path string, data T) string {
 	t.Helper()
-	if err := os.WriteFile(path, []byte(data), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, os.WriteFile(path, []byte(data), 0o600))
 	return path
 }
 
@@ -43,9 +41,7 @@ func Edit(t testing.TB, path string, change func([]byte) []byte) {
 func Copy(t testing.TB, from string) string {
 	t.Helper()
 	to := filepath.Join(t.TempDir(), filepath.Base(from))
-	if err := os.CopyFS(to, os.DirFS(from)); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, os.CopyFS(to, os.DirFS(from)))
 	return to
 }
 

@@ -5,6 +5,8 @@ import (
 	"net"
 	"sync"
 	"testing"
+
+	"statnet/test/must"
 )
 
 // Listen takes a port of this machine until the test ends. It stays the test's when the listener is
@@ -14,22 +16,16 @@ import (
 func Listen(t testing.TB) net.Listener {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	t.Cleanup(func() { _ = l.Close() })
 
 	// An open connection holds the port. Its accepted end is closed first, so that TIME_WAIT holds
 	// it further, while earlier cleanups stop those who still dial it.
 	dialed, err := new(net.Dialer).DialContext(context.Background(), "tcp", l.Addr().String()) // t.Context ends before cleanups
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	t.Cleanup(func() { _ = dialed.Close() })
 	accepted, err := l.Accept()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	t.Cleanup(func() { _ = accepted.Close() })
 	return l
 }
@@ -39,9 +35,7 @@ func Listen(t testing.TB) net.Listener {
 func Address(t testing.TB) string {
 	t.Helper()
 	l := Listen(t)
-	if err := l.Close(); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, l.Close())
 	return l.Addr().String()
 }
 

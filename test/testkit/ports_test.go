@@ -3,6 +3,8 @@ package testkit
 import (
 	"net"
 	"testing"
+
+	"statnet/test/must"
 )
 
 // Linux chooses among 7,000 ports: of 400 that nothing holds, eleven come twice.
@@ -25,11 +27,7 @@ func TestAnAddressRefusesUntilANodeListens(t *testing.T) {
 			t.Fatalf("%s answers, and nobody listens", address)
 		}
 		l, err := net.Listen("tcp", address)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if err := l.Close(); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
+		must.OK(t, l.Close())
 	}
 }

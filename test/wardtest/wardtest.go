@@ -13,6 +13,7 @@ import (
 	"statnet/config"
 	"statnet/internal/node"
 	"statnet/internal/provision"
+	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/wire"
 )
@@ -21,9 +22,7 @@ import (
 func Write(t testing.TB, spec provision.Spec) *provision.Written {
 	t.Helper()
 	w, err := provision.Write(filepath.Join(t.TempDir(), "ward"), spec)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return w
 }
 
@@ -71,13 +70,9 @@ func Open(t testing.TB, w *provision.Written, id string) *node.Node {
 func OpenWith(t testing.TB, w *provision.Written, id string, log *slog.Logger) *node.Node {
 	t.Helper()
 	cfg, err := config.ReadNode(File(w, id))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	n, err := node.Open(cfg, w.Cluster, testkit.Read(t, cfg.Genesis), log)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	t.Cleanup(func() { _ = n.Close() })
 	return n
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/consensys/gnark/logger"
 
 	"statnet/crypto/zk"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -57,9 +58,7 @@ func toy(t testing.TB) *Setting {
 		steps int
 	}{{"small", 5}, {"large", 20}} {
 		ccs, err := frontend.Compile(ecc.BN254.ScalarField(), r1cs.NewBuilder, &power{steps: c.steps})
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		s.circuits = append(s.circuits, circuit{c.name, ccs.(*cs.R1CS)})
 	}
 	return s
@@ -122,9 +121,8 @@ func begun(t testing.TB, paths ...string) folder {
 	t.Helper()
 	ms, contributors := members(t, paths...)
 	f := folder{filepath.Join(t.TempDir(), "ceremony"), toy(t), ms}
-	if _, err := Begin(f.dir, f.set, "ward.example", contributors, nil); err != nil {
-		t.Fatal(err)
-	}
+	_, err := Begin(f.dir, f.set, "ward.example", contributors, nil)
+	must.OK(t, err)
 	return f
 }
 
@@ -164,9 +162,7 @@ func given(set *Setting) func() (*Setting, error) {
 func (f folder) open(t testing.TB) *Ceremony {
 	t.Helper()
 	c, err := Open(f.dir, given(f.set), nil)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return c
 }
 
@@ -180,23 +176,15 @@ func TestCeremony(t *testing.T) {
 		t.Fatalf("Verify = %x, %v, want %x", got, err, manifest)
 	}
 	keys, err := f.open(t).replay()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	for i, y := range []int{32, 1 << 20} {
 		name, ccs := f.set.circuits[i].name, f.set.circuits[i].ccs
 		w, err := frontend.NewWitness(&power{X: 2, Y: y}, ecc.BN254.ScalarField())
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		proof, err := groth16.Prove(ccs, keys[name].Proving, w)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		public, err := w.Public()
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		if err := groth16.Verify(proof, keys[name].Verifying, public); err != nil {
 			t.Errorf("circuit %s: %v", name, err)
 		}
@@ -232,9 +220,8 @@ func TestTurns(t *testing.T) {
 	}
 	for range 3 { // commit, phase 1, reveal
 		for _, m := range f.ms {
-			if _, err := f.turn(t, m); err != nil {
-				t.Fatal(err)
-			}
+			_, err := f.turn(t, m)
+			must.OK(t, err)
 		}
 	}
 	if _, err := f.turn(t, f.ms[0]); !errors.Is(err, ErrTurn) || !strings.Contains(err.Error(), "seal") {

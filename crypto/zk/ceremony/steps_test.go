@@ -12,6 +12,7 @@ import (
 
 	cs "github.com/consensys/gnark/constraint/bn254"
 
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -23,9 +24,7 @@ func TestNeedsSeal(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "ceremony")
 	var told []string
 	c, err := Begin(dir, set, "ward.example", contributors, func(line string) { told = append(told, line) })
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	if h := c.Head(); h.Network != "ward.example" || !slices.Equal(h.Contributors, contributors) || h.Version != 2 || h.Domain != set.domain() {
 		t.Errorf("head = %+v", h)
 	}
@@ -48,9 +47,7 @@ func TestNeedsSeal(t *testing.T) {
 			t.Fatalf("step %d: %v", i+1, err)
 		}
 	}
-	if err := os.Remove(filepath.Join(dir, "phase2/large/00-start.bin")); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, os.Remove(filepath.Join(dir, "phase2/large/00-start.bin")))
 	if !c.NeedsSeal() {
 		t.Error("finished keys can be made again at any time")
 	}
@@ -134,9 +131,8 @@ func TestNonces(t *testing.T) {
 
 	f := begun(t, "server/s1")
 	for range 2 {
-		if _, err := f.turn(t, f.ms[0]); err != nil {
-			t.Fatal(err)
-		}
+		_, err := f.turn(t, f.ms[0])
+		must.OK(t, err)
 	}
 	nonce := testkit.Read(t, f.ms[0].nonce)
 	for name, data := range map[string][]byte{"short": nonce[:31], "other": bytes.Repeat([]byte{1}, 32)} {
@@ -214,9 +210,8 @@ func TestNothingFollowsADamagedFile(t *testing.T) {
 				t.Errorf("seal over a damaged contribution: %v", err)
 			}
 			damage("phase1/02-server-s2.bin")
-			if _, _, err := f.open(t).Seal(); err != nil {
-				t.Fatal(err)
-			}
+			_, _, err := f.open(t).Seal()
+			must.OK(t, err)
 		}
 		for i, m := range f.ms {
 			before := map[Round]string{RoundPhase1: "phase1/01-server-s1.bin", RoundPhase2: "phase2/large/01-server-s1.bin"}[round]

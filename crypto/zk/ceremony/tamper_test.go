@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -33,9 +34,7 @@ func resign(ms []member, change func(t *Transcript)) tampering {
 	return func(t *testing.T, dir string) {
 		testkit.Edit(t, filepath.Join(dir, transcriptFile), func(b []byte) []byte {
 			tr := &Transcript{}
-			if err := json.Unmarshal(b, tr); err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, json.Unmarshal(b, tr))
 			if change != nil {
 				change(tr)
 			}
@@ -45,9 +44,7 @@ func resign(ms []member, change func(t *Transcript)) tampering {
 				resignEntry(t, dir, ms, &tr.Entries[i])
 			}
 			out, err := tr.encode()
-			if err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, err)
 			return out
 		})
 	}
@@ -68,18 +65,14 @@ func resignEntry(t *testing.T, dir string, ms []member, e *Entry) {
 
 func remove(name string) tampering {
 	return func(t *testing.T, dir string) {
-		if err := os.Remove(filepath.Join(dir, name)); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, os.Remove(filepath.Join(dir, name)))
 	}
 }
 
 func swap(a, b string) tampering {
 	return func(t *testing.T, dir string) {
 		a, b, tmp := filepath.Join(dir, a), filepath.Join(dir, b), filepath.Join(dir, "tmp")
-		if err := errors.Join(os.Rename(a, tmp), os.Rename(b, a), os.Rename(tmp, b)); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, errors.Join(os.Rename(a, tmp), os.Rename(b, a), os.Rename(tmp, b)))
 	}
 }
 
@@ -89,9 +82,7 @@ func restart(name string, contribute func(dir string) ([]byte, error)) tampering
 	return func(t *testing.T, dir string) {
 		testkit.Edit(t, filepath.Join(dir, name), func(b []byte) []byte {
 			fresh, err := contribute(dir)
-			if err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, err)
 			copy(fresh[len(fresh)-32:], b[len(b)-32:])
 			return fresh
 		})
@@ -182,9 +173,7 @@ func TestDamageIsFoundFirst(t *testing.T) {
 	flip(file, 100)(t, f.dir)
 	var told []string
 	c, err := Open(f.dir, given(f.set), func(line string) { told = append(told, line) })
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	if _, err := c.Verify(); !errors.Is(err, ErrTranscript) || !strings.Contains(err.Error(), file) || len(told) > 0 {
 		t.Errorf("Verify = %v after %q, want a refusal that names %s, at once", err, told, file)
 	}

@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"encoding/hex"
 	"testing"
+
+	"statnet/test/must"
 )
 
 // TestKnownHashes compares every hash of a transcript with the result of an
@@ -71,9 +73,7 @@ func TestFirstVersion(t *testing.T) {
 	f := begun(t, "server/s1", "server/s2")
 	c := f.open(t)
 	c.t.Head.Version = 1
-	if err := c.save(); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, c.save())
 	manifest := f.hold(t)
 	if got, err := f.open(t).Verify(); err != nil || got != manifest {
 		t.Errorf("Verify = %x, %v, want %x", got, err, manifest)

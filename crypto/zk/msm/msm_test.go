@@ -11,6 +11,8 @@ import (
 	"github.com/consensys/gnark-crypto/ecc/bn254"
 	"github.com/consensys/gnark-crypto/ecc/bn254/fp"
 	"github.com/consensys/gnark-crypto/ecc/bn254/fr"
+
+	"statnet/test/must"
 )
 
 var _, _, g1, g2 = bn254.Generators()
@@ -100,9 +102,7 @@ func TestMultiExpOfProofSizeMatchesTheLibrary(t *testing.T) {
 	random := sources()[0]
 	points, scalars := Multiples(g1, random.take(r, 20000)), random.take(r, 20000)
 	want, err := new(bn254.G1Affine).MultiExp(points, scalars, ecc.MultiExpConfig{})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	if got := NewBasis(points).MultiExp(scalars); got != *want {
 		t.Errorf("sum %s, want %s", &got, want)
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/godbus/dbus/v5"
 
 	"statnet/ecg/ble"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -48,9 +49,7 @@ func newDaemon(t *testing.T) (*daemon, *Adapter) {
 	d := &daemon{t: t, store: t.TempDir(), inRange: true, info: keyFile(2, 16), before: map[string]func(context.Context) error{},
 		adapter: map[string]any{"Address": "00:AA:01:00:00:00", "Powered": true, "Pairable": true, "Modalias": "usb:v1D6Bp0246d0542"}}
 	a, err := findAdapter(t.Context(), d, 0)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	a.store, a.dial = d.store, d.dial
 	return d, a
 }
@@ -74,9 +73,7 @@ func (d *daemon) bond() {
 	}
 	d.device["Bonded"] = true
 	dir := filepath.Join(d.store, "00:AA:01:00:00:00", "C0:01:02:03:04:05")
-	if err := os.MkdirAll(dir, 0o700); err != nil {
-		d.t.Fatal(err)
-	}
+	must.OK(d.t, os.MkdirAll(dir, 0o700))
 	testkit.Write(d.t, filepath.Join(dir, "info"), d.info)
 }
 

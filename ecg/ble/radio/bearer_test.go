@@ -16,6 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"statnet/ecg/ble/bluez"
+	"statnet/test/must"
 )
 
 // farEnd is the patch's end of a socket pair. Packets are written as hexadecimal digits.
@@ -27,9 +28,7 @@ type farEnd struct {
 func channelPair(t *testing.T) (*bluez.Channel, farEnd) {
 	t.Helper()
 	fds, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_SEQPACKET|unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC, 0)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	near, far := os.NewFile(uintptr(fds[0]), "near"), os.NewFile(uintptr(fds[1]), "far")
 	t.Cleanup(func() { near.Close(); far.Close() })
 	return &bluez.Channel{File: near}, farEnd{far, t}
@@ -42,9 +41,7 @@ func (f farEnd) send(packets ...string) {
 		if err == nil {
 			_, err = f.Write(b)
 		}
-		if err != nil {
-			f.t.Fatal(err)
-		}
+		must.OK(f.t, err)
 	}
 }
 
@@ -77,9 +74,7 @@ func TestPacketsBeforeEncryptionAreDropped(t *testing.T) {
 	c, patch := channelPair(t)
 	patch.send("1b 1000 bad0", "1d 1000 bad1", "23 1000 0200 bad2", "02 1700", "0b bad3")
 	b, err := newBearer(c, 247)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	values := recordValues(b)
 	b.Write([]byte{0x0a, 3, 0})
 	patch.send("1b 1000 600d", "0b 600d")
@@ -95,9 +90,7 @@ func TestPacketsBeforeEncryptionAreDropped(t *testing.T) {
 func subscribedClient(t *testing.T) (goble.Client, farEnd, chan string) {
 	c, patch := channelPair(t)
 	client, err := newClient(c, 247)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	values := make(chan string, 200)
 	done := guard(func() error {
 		return client.Subscribe(&goble.Characteristic{ValueHandle: 0x10, CCCD: &goble.Descriptor{Handle: 0x11}}, false,
@@ -105,9 +98,7 @@ func subscribedClient(t *testing.T) (goble.Client, farEnd, chan string) {
 	})
 	patch.expect("12 1100 0100")
 	patch.send("13")
-	if err := <-done; err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, <-done)
 	return client, patch, values
 }
 
@@ -194,9 +185,7 @@ func FuzzBearer(f *testing.F) {
 		}
 		c, _ := channelPair(t)
 		b, err := newBearer(c, 247)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		b.request = request
 		b.handlers[0x10] = func(v []byte) {
 			if !bytes.Contains(packet[3:], v) {

@@ -12,6 +12,7 @@ import (
 
 	"statnet/ecg/ble"
 	"statnet/ecg/ble/bluez"
+	"statnet/test/must"
 )
 
 // failingStack is a kernel whose every connection fails after a wait.
@@ -84,9 +85,7 @@ func TestKernelWaitsForAllPatchesAllDay(t *testing.T) {
 		for i := range patches {
 			patches[i].Index, patches[i].Address[5] = uint16(i), byte(i)
 		}
-		if err := k.child.stream(ctx, ble.Order{Patches: patches}, nil); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, k.child.stream(ctx, ble.Order{Patches: patches}, nil))
 		if got, want := s.paired.Load(), int32(3*24*90); got != want {
 			t.Errorf("%d encrypted connections were attempted, want %d", got, want)
 		}

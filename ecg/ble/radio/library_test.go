@@ -15,6 +15,8 @@ import (
 	goble "github.com/go-ble/ble"
 	"github.com/go-ble/ble/linux/att"
 	"github.com/go-ble/ble/linux/gatt"
+
+	"statnet/test/must"
 )
 
 // These tests are about the library, in one process over memory. They pin what
@@ -96,31 +98,22 @@ func newBench(t *testing.T, indicate bool, handler func([]byte)) *bench {
 	t.Cleanup(func() { _ = clientConn.Close() })
 	b.serve(t, serverConn, indicate)
 	client, err := gatt.NewClient(clientConn)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	b.client = client
-	if _, err := client.ExchangeMTU(247); err != nil {
-		t.Fatal(err)
-	}
+	_, err = client.ExchangeMTU(247)
+	must.OK(t, err)
 	p, err := client.DiscoverProfile(true)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	b.notify = p.FindCharacteristic(goble.NewCharacteristic(goble.UUID16(0x2a37)))
 	b.slow = p.FindCharacteristic(goble.NewCharacteristic(goble.UUID16(0x2a19)))
-	if err := client.Subscribe(b.notify, indicate, handler); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, client.Subscribe(b.notify, indicate, handler))
 	return b
 }
 
 func (b *bench) serve(t *testing.T, conn *memConn, indicate bool) {
 	t.Helper()
 	srv, err := gatt.NewServerWithName("bench")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	svc := goble.NewService(goble.UUID16(0x180d))
 	c := svc.NewCharacteristic(goble.UUID16(0x2a37))
 	pump := goble.NotifyHandlerFunc(func(_ goble.Request, n goble.Notifier) {
@@ -138,13 +131,9 @@ func (b *bench) serve(t *testing.T, conn *memConn, indicate bool) {
 		<-b.release
 		_, _ = w.Write([]byte{97})
 	}))
-	if err := srv.SetServices([]*goble.Service{svc}); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, srv.SetServices([]*goble.Service{svc}))
 	as, err := att.NewServer(srv.DB(), conn)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	go as.Loop()
 }
 
@@ -204,9 +193,7 @@ func TestRequestHoldsUpNotifications(t *testing.T) {
 		t.Errorf("handled = %d while a request was pending, want 0", n)
 	}
 	b.release <- struct{}{}
-	if err := <-read; err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, <-read)
 	if n := settled(handled); n < 16 || n > 18 {
 		t.Errorf("handled = %d of 60 after the answer, want 17", n)
 	}

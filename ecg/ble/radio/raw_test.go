@@ -22,6 +22,7 @@ import (
 	"github.com/go-ble/ble/linux/hci/socket"
 
 	"statnet/ecg/ble"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -235,9 +236,7 @@ func TestEveryRefusalForSecurityNamesTheCommand(t *testing.T) {
 func TestLibraryHasThePrivateFields(t *testing.T) {
 	conns := make(chan *hci.Conn)
 	h, err := hci.NewHCI(deliverConnections(conns)) // opens nothing
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	_, errSocket := privateField[io.ReadWriteCloser](h, "skt")
 	_, errMutex := privateField[sync.Mutex](&socket.Socket{}, "rmu")
 	if err := errors.Join(errSocket, errMutex); err != nil {

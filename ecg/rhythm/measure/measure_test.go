@@ -6,6 +6,8 @@ import (
 	"math"
 	"slices"
 	"testing"
+
+	"statnet/test/must"
 )
 
 func TestFixedPointAgreesWithFloatingPoint(t *testing.T) {
@@ -59,9 +61,7 @@ func FuzzDecodeTemplate(f *testing.F) {
 	f.Fuzz(func(t *testing.T, pattern []byte) {
 		b := append([]byte{templateVersion}, slices.Repeat(append(pattern, 0, 0), templateSize)...)[:templateSize-4]
 		first, err := DecodeTemplate(binary.BigEndian.AppendUint32(b, crc32.ChecksumIEEE(b)))
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		if again, err := DecodeTemplate(first.Encode()); err != nil || again != first {
 			t.Errorf("got %v, %v after encoding, want %v", again, err, first)
 		}

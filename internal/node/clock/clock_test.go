@@ -14,6 +14,7 @@ import (
 
 	"statnet/chain/fsm"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -150,9 +151,7 @@ func TestTheFileIsWrittenNowAndThen(t *testing.T) {
 		want time.Duration
 	}{{0, false, 0}, {time.Minute, false, 0}, {5 * time.Minute, false, 5 * time.Minute}, {6 * time.Minute, false, 5 * time.Minute}, {6 * time.Minute, true, 6 * time.Minute}} {
 		c.advance(start.Add(tt.at))
-		if err := c.saveTime(tt.last); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, c.saveTime(tt.last))
 		text, err := os.ReadFile(filepath.Join(dir, File))
 		if got, want := strings.TrimSpace(string(text)), fmt.Sprint(start.Add(tt.want).UnixMilli()); err != nil || got != want {
 			t.Errorf("after %v the file holds %s, want %s", tt.at, got, want)

@@ -21,6 +21,7 @@ import (
 	"statnet/crypto/zk/ceremony"
 	"statnet/internal/node/proofkeys"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/wire"
 )
@@ -78,9 +79,7 @@ func (f *fixture) begin(t *testing.T, contributors ...ceremony.Contributor) []by
 	t.Helper()
 	text, err := json.MarshalIndent(ceremony.Transcript{Head: ceremony.Head{Version: ceremony.Version, Network: f.l.Cluster.Name,
 		Contributors: contributors, Circuits: []ceremony.Circuit{{Name: "answer"}}}}, "", " ")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return append(text, '\n')
 }
 
@@ -131,9 +130,7 @@ func TestFilesComeByDigest(t *testing.T) {
 	if err != nil || len(turn.Missing) != 1 || string(turn.Missing[0]) != string(digest[:]) {
 		t.Fatalf("a file that has not come: %+v, %v", turn, err)
 	}
-	if err := f.PutBlob(t.Context(), digest[:], data); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, f.PutBlob(t.Context(), digest[:], data))
 	if turn, err := f.until(func() (wire.Turn, error) { return f.Turn(t.Context(), first, files) }); err != nil || turn.Transcript == nil {
 		t.Errorf("with its file: %+v, %v", turn, err)
 	}
@@ -152,9 +149,7 @@ func TestReplayKeepsTheKeys(t *testing.T) {
 	other := filepath.Join(f.Dir, "server.db")
 	data := []byte("points")
 	digest := sha256.Sum256(data)
-	if err := errors.Join(os.WriteFile(other, []byte("secret"), 0o600), f.PutBlob(t.Context(), digest[:], data)); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, errors.Join(os.WriteFile(other, []byte("secret"), 0o600), f.PutBlob(t.Context(), digest[:], data)))
 	transcript := [32]byte{7}
 	turn, err := f.replay(t.Context(), transcript)
 	if want := sha256.Sum256([]byte("{}")); err != nil || string(turn.Manifest) != string(want[:]) {
@@ -180,9 +175,7 @@ func (f *fixture) asks(t *testing.T, manifest record.Hash, change func(*record.R
 		change(&b)
 	}
 	enc, err := record.EncodeStrict(b)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return enc
 }
 
@@ -208,9 +201,7 @@ func TestWhatIsNotApproved(t *testing.T) {
 func (f *fixture) bring(t *testing.T, keys string, manifest []byte) (files []wire.CeremonyFile) {
 	t.Helper()
 	named, err := zk.Files(manifest, zk.Circuits())
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	digest := sha256.Sum256(manifest)
 	for _, n := range append(named, zk.ManifestFile(digest)) {
 		files = append(files, wire.CeremonyFile{Name: n.Name, Digest: n.SHA256})
@@ -222,9 +213,7 @@ func (f *fixture) bring(t *testing.T, keys string, manifest []byte) (files []wir
 	for _, n := range named {
 		err = errors.Join(err, f.PutBlob(t.Context(), n.SHA256[:], testkit.Read(t, keys, n.Name)))
 	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return files
 }
 
@@ -247,14 +236,10 @@ func TestTestKeysAreApproved(t *testing.T) {
 	f := newFixture(t, true)
 	body, files := f.asks(t, manifest, nil), f.bring(t, cache, text)
 	turn, err := f.until(func() (wire.Turn, error) { return f.Approve(t.Context(), body, files) })
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	var a record.Approval
 	var b record.RosterBody
-	if err := errors.Join(record.DecodeStrict(turn.Approval, &a), record.DecodeStrict(body, &b)); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, errors.Join(record.DecodeStrict(turn.Approval, &a), record.DecodeStrict(body, &b)))
 	if err := a.Verify(f.Origin, record.TypeRoster, b, f.Signer.(fsmtest.KeySigner).Public()); err != nil {
 		t.Error(err)
 	}

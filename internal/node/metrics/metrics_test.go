@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -17,9 +18,7 @@ import (
 func serve(t *testing.T, collect func() []Sample) (url string) {
 	t.Helper()
 	lis, err := Listen("127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	testkit.Run(t, func(ctx context.Context) error {
 		return Serve(ctx, lis, "server/s1", collect, slog.New(slog.DiscardHandler))
 	})
@@ -29,22 +28,16 @@ func serve(t *testing.T, collect func() []Sample) (url string) {
 func get(t *testing.T, url, host string) (int, string) {
 	t.Helper()
 	req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, url, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	req.Host = host
 	res, err := http.DefaultTransport.RoundTrip(req)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	defer res.Body.Close()
 	if got := res.Header.Get("Cache-Control"); res.StatusCode == http.StatusOK && got != "no-store" {
 		t.Errorf("Cache-Control = %q, want no-store", got)
 	}
 	b, err := io.ReadAll(res.Body)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return res.StatusCode, string(b)
 }
 
@@ -94,9 +87,7 @@ func TestAForeignPageIsRefused(t *testing.T) {
 
 func TestListenRefusesWhatOthersReach(t *testing.T) {
 	taken, err := Listen("127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	defer taken.Close()
 	for address, want := range map[string]string{
 		"0.0.0.0:0": "is not a loopback address", ":0": "is not a loopback address", "nowhere": "missing port", taken.Addr().String(): "in use",
@@ -110,12 +101,8 @@ func TestListenRefusesWhatOthersReach(t *testing.T) {
 // TestServeReportsAListenerThatFails and says nothing of one that was told to stop.
 func TestServeReportsAListenerThatFails(t *testing.T) {
 	lis, err := Listen("127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := lis.Close(); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
+	must.OK(t, lis.Close())
 	if err := Serve(t.Context(), lis, "server/s1", func() []Sample { return nil }, slog.New(slog.DiscardHandler)); !errors.Is(err, net.ErrClosed) {
 		t.Errorf("Serve of a closed listener = %v, want %v", err, net.ErrClosed)
 	}

@@ -12,24 +12,21 @@ import (
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/internal/provision"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
 func ward(t *testing.T) *provision.Written {
 	t.Helper()
 	w, err := provision.Write(filepath.Join(t.TempDir(), "ward"), provision.Spec{Gateways: 1, Patients: 1, Verifiers: 1, Servers: 1})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return w
 }
 
 func TestLoadReadsAllThatANodeNeeds(t *testing.T) {
 	w := ward(t)
 	s, err := Load(flags(t, "--config", w.Of(config.RoleGateway)[0].File, "--log-level", "debug"), config.RoleGateway)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	if s.Node.Path() != "gateway/gw-1" || s.Cluster.Digest != w.Cluster.Digest || string(s.Genesis) != string(w.Genesis) || s.Node.Log.Level != "debug" {
 		t.Errorf("Load = %s, cluster %x, genesis %d bytes, level %s", s.Node.Path(), s.Cluster.Digest[:4], len(s.Genesis), s.Node.Log.Level)
 	}
@@ -62,9 +59,7 @@ func TestLoadExplainsWhatIsWrong(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Chdir(filepath.Join(ward(t).Dir, "gw-1"))
 			if tt.spoil != nil {
-				if err := tt.spoil(); err != nil {
-					t.Fatal(err)
-				}
+				must.OK(t, tt.spoil())
 			}
 			_, err := Load(flags(t, tt.args...), config.RoleGateway)
 			var e *cli.Error
@@ -93,14 +88,10 @@ func TestTheConfigurationIsFound(t *testing.T) {
 	w := ward(t)
 	t.Chdir(filepath.Join(w.Dir, "gw-1"))
 	here, err := os.Getwd()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	home := t.TempDir()
 	t.Setenv("XDG_CONFIG_HOME", home)
-	if err := os.Rename(filepath.Join(w.Dir, "op-1"), filepath.Join(home, "statnet")); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, os.Rename(filepath.Join(w.Dir, "op-1"), filepath.Join(home, "statnet")))
 	for _, tt := range []struct {
 		env  string
 		args []string
@@ -147,9 +138,7 @@ func TestNoNodeMustBeInClusterYAML(t *testing.T) {
 func TestLoadAgain(t *testing.T) {
 	file := ward(t).Of(config.RoleGateway)[0].File
 	s, err := Load(flags(t, "--config", file, "--log-level", "warn"), config.RoleGateway)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	if s.Level.Level() != slog.LevelWarn || s.Log().Enabled(t.Context(), slog.LevelInfo) {
 		t.Errorf("log level %v, want warn", s.Level.Level())
 	}

@@ -11,6 +11,7 @@ import (
 
 	"statnet/config"
 	"statnet/internal/cli"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -28,9 +29,7 @@ func flags(t *testing.T, args ...string) *pflag.FlagSet {
 	f.String(cli.FlagLogLevel, "", "")
 	f.Bool(cli.FlagQuiet, false, "")
 	f.String(cli.FlagOutput, "", "")
-	if err := f.Parse(args); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, f.Parse(args))
 	return f
 }
 
@@ -38,9 +37,7 @@ func flags(t *testing.T, args ...string) *pflag.FlagSet {
 func merged(t *testing.T, lines string) *config.Node {
 	t.Helper()
 	n, _, err := Merge(write(t, plain+lines), nil)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return n
 }
 
@@ -69,9 +66,7 @@ func TestFlagBeatsEnvironmentBeatsFileBeatsDefault(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Setenv("STATNET_DATA_DIR", tt.env)
 			n, origins, err := Merge(write(t, tt.text), flags(t, tt.args...))
-			if err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, err)
 			if n.DataDir != tt.want {
 				t.Errorf("data_dir = %q, want %q", n.DataDir, tt.want)
 			}

@@ -11,6 +11,7 @@ import (
 
 	"statnet/chain/record"
 	"statnet/crypto/zk"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -19,9 +20,7 @@ import (
 func TestKeysAreFetched(t *testing.T) {
 	cache, manifest := fsmtest.InsecureKeys(t)
 	own, err := zk.Load(cache, manifest, zk.Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	giver := New(Config{Dir: t.TempDir(), Own: cache}, own)
 	fetched, told := 0, 0
 	cfg := Config{Dir: t.TempDir(), Insecure: true, Loaded: func(*zk.Keys) { told++ },

@@ -7,19 +7,16 @@ import (
 	"statnet/crypto/he"
 	"statnet/crypto/zk"
 	"statnet/lab/cheat"
+	"statnet/test/must"
 )
 
 // TestEncodingIsTheirs checks that encode matches package he. Otherwise a double would be caught
 // for its encoding, and its attack would never be tested.
 func TestEncodingIsTheirs(t *testing.T) {
 	c, err := he.New(he.Std4096())
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	key, err := c.NewQuerierKey(1)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	data := key.Public().Bytes()
 	b, a := key.Public().Residues()
 	if got := encode(nil, zk.Residues(b)); !bytes.Equal(got, data[len(data)-len(got):]) {

@@ -16,6 +16,7 @@ import (
 	"statnet/internal/provision"
 	"statnet/lab/cheat"
 	"statnet/store"
+	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/test/wardtest"
 )
@@ -29,13 +30,9 @@ func TestRunEndsWithItsContext(t *testing.T) {
 	for _, text := range []string{"gw-1=value", "s1=drop", "v1=approve-all"} {
 		w := wardtest.Small(t, provision.Spec{Name: cheat.Cluster}).Written
 		c, err := cheat.Parse(text, []string{"gw-1", "s1", "v1"})
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		cfg, err := config.ReadNode(w.Of(c.Kind.Role)[0].File)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		if c.Kind.Role != "gateway" { // its own address, in the place of those that this test holds
 			if err := Run(over, opened(t, cfg, w, &log), c.Kind, nil); err == nil || !strings.Contains(err.Error(), "address already in use") {
 				t.Errorf("%s where its address is taken: %v", text, err)
@@ -58,9 +55,7 @@ func TestRunEndsWithItsContext(t *testing.T) {
 			}
 		}
 		if c.Kind.Role == "server" {
-			if err := os.Chmod(cfg.DataDir, 0o777); err != nil { // others could read the seeds
-				t.Fatal(err)
-			}
+			must.OK(t, os.Chmod(cfg.DataDir, 0o777)) // others could read the seeds
 			if err := Run(over, opened(t, cfg, w, &log), c.Kind, nil); err == nil {
 				t.Errorf("%s keeps its seeds where others can read them", text)
 			}
@@ -74,9 +69,7 @@ func TestRunEndsWithItsContext(t *testing.T) {
 func opened(t *testing.T, cfg *config.Node, w *provision.Written, log *strings.Builder) *node.Node {
 	t.Helper()
 	n, err := node.Open(cfg, w.Cluster, w.Genesis, slog.New(slog.NewTextHandler(log, nil)))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	t.Cleanup(func() { _ = n.Close() })
 	return n
 }
@@ -119,9 +112,7 @@ func TestInventedMinuteCounts(t *testing.T) {
 func TestShortBeatIsRefusedByTheCircuitsRules(t *testing.T) {
 	in := syntheticMinute(zk.State{}, 7)
 	state, err := zk.State{}.Apply(in)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	lied := withShortBeat(state)
 	if lied.N != state.N+1 || lied.S1 != state.S1+tooShort || lied.Commit() == state.Commit() {
 		t.Error("the lie is not counted")

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
+
+	"statnet/test/must"
 )
 
 // pipe is the host's end of a socket: whole packets both ways.
@@ -45,9 +47,7 @@ func (p *pipe) Close() error {
 func (p *pipe) send(t *testing.T, s string) {
 	t.Helper()
 	b, err := hex.DecodeString(strings.ReplaceAll(s, " ", ""))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	p.toCtl <- b
 	synctest.Wait()
 }

@@ -9,14 +9,13 @@ import (
 
 	"statnet/ecg/wfdb"
 	"statnet/lab/radio/ctl"
+	"statnet/test/must"
 )
 
 func newPatch(t *testing.T, cfg Config) *Patch {
 	t.Helper()
 	p, err := New(cfg)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return p
 }
 
@@ -94,13 +93,9 @@ func TestStrapTellsItsBeats(t *testing.T) {
 
 func TestRecordedSignalRepeats(t *testing.T) {
 	rec, err := wfdb.NewRecord(wfdb.OneSignal("r", 130_000, 200, "II"), [][]int32{{0, 200, -200}})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	dir := t.TempDir()
-	if err := rec.Write(dir); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, rec.Write(dir))
 	s, rate, err := Recorded(filepath.Join(dir, "r"))
 	if err != nil || rate != 130_000 {
 		t.Fatalf("rate %d, %v", rate, err)

@@ -11,6 +11,8 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"statnet/test/must"
 )
 
 // opens makes this test's own binary a program that opens two Bluetooth sockets.
@@ -108,9 +110,7 @@ func TestAvailable(t *testing.T) {
 	}
 	var u unix.Utsname
 	var major, minor int
-	if err := unix.Uname(&u); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, unix.Uname(&u))
 	if _, err := fmt.Sscanf(unix.ByteSliceToString(u.Release[:]), "%d.%d", &major, &minor); err != nil {
 		t.Skip(err)
 	}

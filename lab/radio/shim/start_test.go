@@ -13,6 +13,8 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"statnet/test/must"
 )
 
 // TestWrap: the command runs behind shim-exec, which is told the number of the
@@ -33,9 +35,7 @@ func TestWrap(t *testing.T) {
 func pair(t *testing.T) (ours, theirs *os.File) {
 	t.Helper()
 	ours, theirs, err := socketpair()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	t.Cleanup(func() { ours.Close(); theirs.Close() })
 	return ours, theirs
 }
@@ -52,9 +52,8 @@ func TestSocketKeepsPackets(t *testing.T) {
 		}{{h, theirs}, {theirs, h}} {
 			sent := []string{packet + packet, packet}
 			for _, p := range sent {
-				if _, err := io.WriteString(way.from, p); err != nil {
-					t.Fatal(err)
-				}
+				_, err := io.WriteString(way.from, p)
+				must.OK(t, err)
 			}
 			for _, want := range sent {
 				if n, err := way.to.Read(b); err != nil || string(b[:n]) != want {
@@ -63,9 +62,7 @@ func TestSocketKeepsPackets(t *testing.T) {
 			}
 		}
 	}
-	if err := h.Close(); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, h.Close())
 	if n, err := theirs.Read(b); n != 0 || err != io.EOF {
 		t.Errorf("after our end has closed: %d bytes, %v", n, err)
 	}
@@ -79,9 +76,7 @@ func TestReceive(t *testing.T) {
 			if rights != nil {
 				oob = unix.UnixRights(rights...)
 			}
-			if err := unix.Sendmsg(int(f.Fd()), []byte(text), oob, nil, 0); err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, unix.Sendmsg(int(f.Fd()), []byte(text), oob, nil, 0))
 		}
 	}
 	for _, tt := range []struct {

@@ -8,15 +8,15 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"statnet/test/must"
 )
 
 // serve runs s in dir until the returned function is called.
 func serve(t *testing.T, s *Server, dir string) (stop func()) {
 	t.Helper()
 	listener, err := Listen(dir)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error)
 	go func() { done <- s.Serve(ctx, listener) }()
@@ -39,9 +39,7 @@ func TestResponsesAndErrorsReachTheClient(t *testing.T) {
 	})
 	for _, name := range []string{"short", strings.Repeat("long", 40)} {
 		dir := filepath.Join(t.TempDir(), name)
-		if err := os.Mkdir(dir, 0o700); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, os.Mkdir(dir, 0o700))
 		stop := serve(t, &s, dir)
 		if info, err := os.Stat(filepath.Join(dir, SocketFile)); err != nil || info.Mode().Perm() != 0o600 {
 			t.Errorf("socket: %v, %v, want mode 0600", info, err)
@@ -73,9 +71,7 @@ func TestResponsesAndErrorsReachTheClient(t *testing.T) {
 func TestTheSocketOfACrashedGatewayIsReplaced(t *testing.T) {
 	dir := t.TempDir()
 	crashed, err := listenPrivately(dir)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	crashed.SetUnlinkOnClose(false)
 	_ = crashed.Close()
 	if _, err := Call[int](t.Context(), dir, "any", 1); !errors.Is(err, ErrNotRunning) {

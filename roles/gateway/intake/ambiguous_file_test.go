@@ -15,6 +15,7 @@ import (
 	"statnet/config"
 	"statnet/ecg/table"
 	"statnet/store"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -48,9 +49,7 @@ func TestADoubtFailsOnePatch(t *testing.T) {
 	st := openStore(t)
 	c, err := New(Config{Store: st, Buffer: store.NewBuffer(st, time.Minute), Clock: testClock{}, Log: slog.New(slog.NewTextHandler(&log, nil)),
 		Patches: []config.Patch{{ID: "patch-1", Patient: patient, Source: rrSourceOf(rrFile(t, 100))}, {ID: "patch-2", Patient: "p-0002", Source: doubtful}}})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	stop := testkit.Go(t, c.Run)
 	<-c.CaughtUp()
 	if err := stop(); err != nil && !errors.Is(err, context.Canceled) {

@@ -14,6 +14,7 @@ import (
 	"statnet/ecg/event"
 	"statnet/ecg/synth"
 	"statnet/store"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -76,17 +77,13 @@ func TestTheDominantBeatSurvivesARestart(t *testing.T) {
 	r.line.Break("stop")
 	r.pending.finishAnalysis()
 	var got store.PatientBatch
-	if err := r.flush(func(b store.PatientBatch) error { got = b; return nil }); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, r.flush(func(b store.PatientBatch) error { got = b; return nil }))
 	st, err := readState(sourceRadio, got.State)
 	if err != nil || st.Resume == nil || len(got.Traces) == 0 || got.Traces[0].Found == nil {
 		t.Fatalf("state %s with %d traces: %v", got.State, len(got.Traces), err)
 	}
 	var want savedAnalysis
-	if err := json.Unmarshal(*st.Resume, &want); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, json.Unmarshal(*st.Resume, &want))
 	if got := receive(t, s, st).pending.ecg.analyzer.State(); string(got) != string(want.DominantBeat) {
 		t.Errorf("resumed with %x, want %x", got, want.DominantBeat)
 	}
@@ -100,25 +97,19 @@ func TestTheDominantBeatSurvivesARestart(t *testing.T) {
 // memory that this holds between epochs.
 func BenchmarkEpoch(b *testing.B) {
 	gen, err := synth.New(synth.Config{RateMilliHz: 130_000})
-	if err != nil {
-		b.Fatal(err)
-	}
+	must.OK(b, err)
 	counts := make([]int32, 300*130)
 	for i := range counts {
 		counts[i] = gen.Next()
 	}
 	before := liveHeap()
 	line, err := ecg.NewLine(ecg.Config{RateMilliHz: 130_000, NanovoltPerCount: synthNanovolt, Tuning: ecg.DefaultTuning()}, microsPerEpoch)
-	if err != nil {
-		b.Fatal(err)
-	}
+	must.OK(b, err)
 	pending := batcher{ecg: newAnalysis(130_000, nil)}
 	sink := pending.sink("")
 	for b.Loop() {
 		for _, c := range counts {
-			if err := line.Put(c, sink); err != nil {
-				b.Fatal(err)
-			}
+			must.OK(b, line.Put(c, sink))
 		}
 		pending.takeBatch(0, sourceState{}, false)
 	}

@@ -10,6 +10,7 @@ import (
 	"statnet/ecg"
 	"statnet/ecg/ble"
 	"statnet/store"
+	"statnet/test/must"
 )
 
 func TestLateBeatsAreReported(t *testing.T) {
@@ -17,9 +18,7 @@ func TestLateBeatsAreReported(t *testing.T) {
 	c, logs := collectorOf(t, mem)
 	mem.late = 2
 	for range 2 {
-		if err := c.Flush(); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, c.Flush())
 	}
 	if got := strings.Count(logs.String(), "their epoch was closed"); got != 1 || !strings.Contains(logs.String(), "count=2") {
 		t.Errorf("log = %q, want one line about 2 beats", logs.String())

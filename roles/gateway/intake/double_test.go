@@ -11,6 +11,7 @@ import (
 	"statnet/config"
 	"statnet/ecg"
 	"statnet/store"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -145,8 +146,6 @@ func collectorOf(t *testing.T, mem *memory, patches ...config.Patch) (*Collector
 	t.Helper()
 	logs := &testkit.Log{}
 	c, err := New(Config{Patches: patches, Store: mem, Buffer: mem, Clock: testClock{}, Log: slog.New(slog.NewTextHandler(logs, nil))})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return c, logs
 }

@@ -11,6 +11,7 @@ import (
 	"statnet/ecg/strip"
 	"statnet/stat"
 	"statnet/store"
+	"statnet/test/must"
 )
 
 func everybody(string) bool { return true }
@@ -20,9 +21,7 @@ func epochs(t testing.TB, st *store.Store, f func(k int64, notes strip.Notes, pa
 	t.Helper()
 	for k := int64(0); ; k++ {
 		next, ok, err := st.NextEpoch(patient, k)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		if !ok {
 			return
 		}
@@ -32,13 +31,9 @@ func epochs(t testing.TB, st *store.Store, f func(k int64, notes strip.Notes, pa
 			t.Fatalf("epoch %d has no notes: %v", k, err)
 		}
 		packed, err := st.Strip(patient, k)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		sums, err := st.Window(patient, k, k+1)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		f(k, o.Notes, packed, sums)
 	}
 }
@@ -57,9 +52,7 @@ func TestRecordLeavesItsPauses(t *testing.T) {
 		}
 		counted += sums.Pauses
 		s, err := strip.Decode(packed)
-		if err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, err)
 		for _, p := range notes.Pauses {
 			if p.Disturbed() || p.Moves == strip.NoECG {
 				t.Errorf("epoch %d: a pause of %d ms moves by %d", k, p.Ms, p.Moves)
@@ -129,9 +122,7 @@ func TestRadioPatchLeavesECG(t *testing.T) {
 		t.Fatalf("%d epochs, want 1", len(got.Traces))
 	}
 	s, err := strip.Decode(got.Traces[0].Strip)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	if n := len(s.Microvolts); n < 15*125 || n > 20*125 {
 		t.Fatalf("%d samples of 125 Hz, want at most 20 s", n)
 	}

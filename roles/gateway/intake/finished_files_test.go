@@ -10,6 +10,7 @@ import (
 
 	"statnet/config"
 	"statnet/store"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -107,9 +108,8 @@ func TestAnInterruptedImportIsReplaced(t *testing.T) {
 	first := batchesOf(t, replay(misread), nil)[0]
 	first.Beats = first.Beats[:1000] // enough for three epochs
 	whole, cut := openStore(t), openStore(t)
-	if _, err := cut.Append(store.Batch{patient: first}); err != nil {
-		t.Fatal(err)
-	}
+	_, err := cut.Append(store.Batch{patient: first})
+	must.OK(t, err)
 	if c := collect(t, cut, rrSourceOf(path)); c.State(patient) != Failed || len(stored(t, cut)) != 1000 {
 		t.Fatalf("in doubt the patch is %s with %d heartbeats, want failed with the 1000 stored", c.State(patient), len(stored(t, cut)))
 	}

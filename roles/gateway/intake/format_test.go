@@ -9,6 +9,7 @@ import (
 
 	"statnet/ecg/ble"
 	"statnet/ecg/synth"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -21,9 +22,7 @@ func TestMovesenseFirmwareIsRecognised(t *testing.T) {
 		testkit.Go(t, func(ctx context.Context) error { _ = s.Run(ctx, nil, mem.put(patient)); return nil })
 		for _, hz := range []int64{125, 250, 125, 250} {
 			gen, err := synth.New(synth.Config{RateMilliHz: hz * 1000, Seed: 7})
-			if err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, err)
 			s.inbox <- ble.Frame{Kind: ble.KindUp}
 			began := time.Now()
 			for time.Since(began) < 30*time.Second {

@@ -12,6 +12,7 @@ import (
 	"statnet/config"
 	"statnet/ecg"
 	"statnet/store"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -96,9 +97,7 @@ func TestAFailedPatchDoesNotStopTheOthers(t *testing.T) {
 
 		beats := func(patient string, after time.Duration) int {
 			pass(after)
-			if err := c.Flush(); err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, c.Flush())
 			mem.mu.Lock()
 			defer mem.mu.Unlock()
 			return len(mem.beats[patient])

@@ -7,6 +7,7 @@ import (
 
 	"statnet/config"
 	"statnet/ecg/ble"
+	"statnet/test/must"
 )
 
 // TestOnlyAPairedLinkIsEncrypted follows paired: true from node.yaml to the child's order and to
@@ -15,9 +16,7 @@ func TestOnlyAPairedLinkIsEncrypted(t *testing.T) {
 	patches := []config.Patch{radioPatch("a", "c0:00:00:00:00:01", "polar-pmd"), radioPatch("b", "c0:00:00:00:00:02", "polar-pmd")}
 	patches[0].Paired = true
 	c, err := New(Config{Patches: patches, Radio: config.Radio{Stack: config.StackKernel}, Log: slog.New(slog.DiscardHandler)})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	h := c.hub
 	order, _ := h.nextOrder(newQuarantine(), time.Time{})
 	if err := order.Validate(); err != nil || !order.Kernel || !order.Patches[0].Paired || order.Patches[1].Paired {

@@ -14,6 +14,7 @@ import (
 	"statnet/config"
 	"statnet/ecg"
 	"statnet/ecg/ble"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -78,9 +79,7 @@ func startWard(t *testing.T, away string, patches ...config.Patch) *liveWard {
 	var err error
 	w.Collector, err = New(Config{Patches: patches, Store: w.mem, Buffer: w.mem, Clock: testClock{now: time.Now}, Log: new(testkit.Log).Logger(),
 		Assigned: func(patient string) bool { _, gone := w.away.Load(patient); return !gone }})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	w.hub.start = func(o ble.Order) radio { w.radio.Update(o); return &w.radio }
 	testkit.Go(t, w.Run)
 	return w
@@ -88,9 +87,7 @@ func startWard(t *testing.T, away string, patches ...config.Patch) *liveWard {
 
 func (w *liveWard) set(t *testing.T, patches ...config.Patch) {
 	t.Helper()
-	if err := errors.Join(w.Check(patches), w.SetPatches(t.Context(), patches)); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, errors.Join(w.Check(patches), w.SetPatches(t.Context(), patches)))
 }
 
 func (w *liveWard) move(t *testing.T, patient string, here bool) {
@@ -98,9 +95,7 @@ func (w *liveWard) move(t *testing.T, patient string, here bool) {
 	if w.away.Store(patient, true); here {
 		w.away.Delete(patient)
 	}
-	if err := w.FollowPolicy(t.Context()); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, w.FollowPolicy(t.Context()))
 }
 
 // beats returns what is stored of a patient.

@@ -15,6 +15,7 @@ import (
 	"statnet/ecg/ble"
 	"statnet/ecg/synth"
 	"statnet/store"
+	"statnet/test/must"
 )
 
 var radioStart = time.Date(2026, 11, 20, 0, 0, 0, 0, time.UTC)
@@ -35,9 +36,7 @@ func statnetPatches(n int) (patches []config.Patch) {
 func hubOf(t *testing.T, patches ...config.Patch) *hub {
 	t.Helper()
 	c, err := New(Config{Patches: patches, Clock: testClock{}, Log: slog.New(slog.DiscardHandler)})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return c.hub
 }
 
@@ -55,9 +54,7 @@ type heart struct {
 func newHeart(t *testing.T) *heart {
 	t.Helper()
 	gen, err := synth.New(synth.Config{RateMilliHz: 250_000, Seed: 7})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return &heart{gen: gen}
 }
 
@@ -86,13 +83,9 @@ func (h *heart) until(n int) (frames []ble.Frame) {
 func receive(t *testing.T, s *radioSource, state sourceState, frames ...ble.Frame) *reception {
 	t.Helper()
 	r, err := s.newReception(state)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	for _, f := range frames {
-		if err := r.handleFrame(f); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, r.handleFrame(f))
 	}
 	return r
 }
@@ -110,9 +103,7 @@ func flushed(t *testing.T, s *radioSource, frames []ble.Frame) (got store.Patien
 	t.Helper()
 	r := receive(t, s, sourceState{}, frames...)
 	r.line.Break("end of test")
-	if err := r.flush(func(b store.PatientBatch) error { got = b; return nil }); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, r.flush(func(b store.PatientBatch) error { got = b; return nil }))
 	return got
 }
 
@@ -139,19 +130,13 @@ func TestRadioPatchGivesTheSameHeart(t *testing.T) {
 	const frames = 940
 	var want []int32
 	line, err := ecg.NewLine(ecg.Config{RateMilliHz: 250_000, NanovoltPerCount: 1000, Tuning: ecg.DefaultTuning()}, radioStart.UnixMicro())
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	sink := ecg.Sink{Beat: func(_ ecg.Peak, b ecg.Beat) error { want = append(want, b.RR); return nil }}
 	h := newHeart(t)
 	for range 16 * frames {
-		if err := line.Put(h.gen.Next(), sink); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, line.Put(h.gen.Next(), sink))
 	}
-	if err := line.End(sink); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, line.End(sink))
 	got, r := listen(t, radioOf(t, "statnet-patch"), sourceState{}, newHeart(t).until(frames))
 	var rr []int32
 	for _, b := range got.Beats {
@@ -243,9 +228,7 @@ func TestRestartOfARadioPatchRepeatsNothing(t *testing.T) {
 	sent := newHeart(t).until(630)
 	first, r := listen(t, s, sourceState{}, sent[:300])
 	state, err := readState(sourceRadio, sourceState{Kind: sourceRadio, Radio: &radioState{Device: s.device(), Line: r.line.State()}}.bytes())
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	second, r2 := listen(t, s, state, slices.Concat(sent[290:300], sent[330:])) // 30 are lost while the process is away
 	if len(second.Gaps) != 1 || second.Gaps[0].Cause != ble.GapRestart {
 		t.Fatalf("gaps = %v, want one for the restart", second.Gaps)

@@ -13,6 +13,7 @@ import (
 	"statnet/ecg/event"
 	"statnet/ecg/synth"
 	"statnet/store"
+	"statnet/test/must"
 )
 
 // strap is a Polar H10 and its radio child, in virtual time. It streams whatever its
@@ -51,9 +52,7 @@ func newStrap(t *testing.T) *strap {
 	source := radioOf(t, "polar-pmd")
 	source.clock = testClock{now: time.Now}
 	gen, err := synth.New(synth.Config{RateMilliHz: 130_000, Seed: 7})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	s := &strap{t: t, r: receive(t, source, sourceState{}), boot: time.Now(), heart: gen}
 	source.hub.running.Store(new(radio(s)))
 	return s
@@ -87,9 +86,7 @@ func (s *strap) play(d time.Duration, signal func() int32, advertises bool) {
 			}
 			s.handle(ble.Frame{Kind: ble.KindData, At: stampSince(s.boot), Value: value})
 		}
-		if err := s.r.flush(s.put); err != nil {
-			s.t.Fatal(err)
-		}
+		must.OK(s.t, s.r.flush(s.put))
 		if state := s.r.source.linkStatus().summary(); len(s.states) == 0 || state != s.states[len(s.states)-1].state {
 			s.states = append(s.states, stateChange{time.Since(s.boot), state})
 		}
@@ -97,9 +94,7 @@ func (s *strap) play(d time.Duration, signal func() int32, advertises bool) {
 }
 
 func (s *strap) handle(f ble.Frame) {
-	if err := s.r.handleFrame(f); err != nil {
-		s.t.Fatal(err)
-	}
+	must.OK(s.t, s.r.handleFrame(f))
 }
 
 func (s *strap) put(b store.PatientBatch) error {

@@ -19,6 +19,7 @@ import (
 	"statnet/stat"
 	"statnet/store"
 	"statnet/test/ecgtest"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -30,9 +31,7 @@ var listStart = time.Date(2026, 11, 10, 0, 0, 0, 0, time.UTC)
 func openStore(t testing.TB) *store.Store {
 	t.Helper()
 	st, err := store.Open(filepath.Join(t.TempDir(), "gateway.db"), store.Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	t.Cleanup(func() { _ = st.Close() })
 	return st
 }
@@ -42,9 +41,7 @@ func collect(t testing.TB, st *store.Store, src config.Source, keepsECG ...func(
 	t.Helper()
 	c, err := New(Config{Patches: []config.Patch{{ID: "patch-1", Patient: patient, Source: src}}, Store: st,
 		Buffer: store.NewBuffer(st, time.Minute), Clock: testClock{}, Log: slog.New(slog.DiscardHandler)})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	for _, keeps := range keepsECG {
 		c.cfg.KeepsECG = keeps
 	}
@@ -59,9 +56,7 @@ func collect(t testing.TB, st *store.Store, src config.Source, keepsECG ...func(
 func stored(t testing.TB, st *store.Store) (beats []ecg.Beat) {
 	t.Helper()
 	err := st.Beats(patient, 0, 1<<62, func(b ecg.Beat) error { beats = append(beats, b); return nil })
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return beats
 }
 
@@ -69,13 +64,9 @@ func stored(t testing.TB, st *store.Store) (beats []ecg.Beat) {
 func window(t testing.TB, st *store.Store) stat.Totals {
 	t.Helper()
 	closed, err := st.ClosedThrough(patient)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	sums, err := st.Window(patient, max(closed-stat.MaxEpochs, 0), closed)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return sums
 }
 
@@ -89,14 +80,10 @@ func TestRecordGivesTheDetectorsBeats(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			src := wfdbSourceOf(t, name)
 			rec, err := wfdb.Open(src.File)
-			if err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, err)
 			var want []ecg.Beat
 			sink := ecg.Sink{Beat: func(_ ecg.Peak, b ecg.Beat) error { want = append(want, b); return nil }}
-			if err := rec.Beats(0, src.Start.UnixMicro(), ecg.DefaultTuning(), sink); err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, rec.Beats(0, src.Start.UnixMicro(), ecg.DefaultTuning(), sink))
 			st := openStore(t)
 			collect(t, st, src)
 			got := stored(t, st)
@@ -179,9 +166,7 @@ func replay(src config.Source) *fileSource {
 // batchesOf are those that a source delivers until it ends, from a state on.
 func batchesOf(t *testing.T, src source, state []byte) (all []store.PatientBatch) {
 	t.Helper()
-	if err := src.Run(t.Context(), state, func(b store.PatientBatch) error { all = append(all, b); return nil }); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, src.Run(t.Context(), state, func(b store.PatientBatch) error { all = append(all, b); return nil }))
 	return all
 }
 
@@ -194,9 +179,7 @@ func sumsOf(t testing.TB, src config.Source) (want stat.Totals) {
 	t.Helper()
 	prev := int32(0)
 	list, err := file.Open(src.File, file.Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	err = list.Beats(src.Start.UnixMicro(), func(b ecg.Beat) error {
 		switch {
 		case b.Flags.Accepted():
@@ -209,9 +192,7 @@ func sumsOf(t testing.TB, src config.Source) (want stat.Totals) {
 		prev = 0
 		return nil
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	return want
 }
 

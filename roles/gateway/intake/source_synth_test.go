@@ -12,6 +12,7 @@ import (
 
 	"statnet/config"
 	"statnet/ecg"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -32,9 +33,7 @@ func TestSynthHistoryIsWholeEpochs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		mem := newMemory()
 		src := synthOf(config.Source{RateHz: 250, History: config.Duration(15 * time.Minute)})
-		if err := src.Run(t.Context(), nil, mem.put(patient)); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, src.Run(t.Context(), nil, mem.put(patient)))
 		now := time.Now().UnixMicro()
 		from := (now - 15*60*microsPerSecond) / microsPerEpoch * microsPerEpoch
 		if got := mem.segs[patient][0].From; got != from {
@@ -194,9 +193,7 @@ func TestSynthPatientSurvivesARestart(t *testing.T) {
 			mem := newMemory()
 			mem.state[patient] = fmt.Appendf(nil, `{"kind":"synth","until":%d,"run":%d}`, time.Now().Add(-5*time.Minute).UnixMicro(), run)
 			src := synthOf(config.Source{RateHz: 100, Seed: seed, History: config.Duration(time.Hour)})
-			if err := src.Run(t.Context(), mem.state[patient], mem.put(patient)); err != nil {
-				t.Fatal(err)
-			}
+			must.OK(t, src.Run(t.Context(), mem.state[patient], mem.put(patient)))
 			return len(mem.beats[patient])
 		}
 		var day []int

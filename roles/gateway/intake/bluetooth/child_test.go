@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"statnet/ecg/ble"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -207,13 +208,9 @@ func TestMissingProgramIsNamed(t *testing.T) {
 // TestNoDescriptorIsLeft checks that a failure to create a pipe is reported and is not fatal.
 func TestNoDescriptorIsLeft(t *testing.T) {
 	var limit syscall.Rlimit
-	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit))
 	defer syscall.Setrlimit(syscall.RLIMIT_NOFILE, &limit)
-	if err := syscall.Setrlimit(syscall.RLIMIT_NOFILE, &syscall.Rlimit{Max: limit.Max}); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, syscall.Setrlimit(syscall.RLIMIT_NOFILE, &syscall.Rlimit{Max: limit.Max}))
 	if _, err := run(t, "stream", 1); !errors.Is(err, syscall.EMFILE) {
 		t.Errorf("Run = %v, want %v", err, syscall.EMFILE)
 	}

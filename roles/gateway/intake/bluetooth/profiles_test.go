@@ -6,14 +6,13 @@ import (
 	"testing"
 
 	"statnet/ecg/ble"
+	"statnet/test/must"
 )
 
 // TestSpecsMovesense reads a minute of frames as movesense-ble-ecg-firmware sends them on 2BF1.
 func TestSpecsMovesense(t *testing.T) {
 	all, err := Profiles(nil)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	for name, tt := range map[string]struct {
 		rateHz int
 		stamp  func(k int) []byte
@@ -47,9 +46,7 @@ func TestSpecsMovesense(t *testing.T) {
 // standard profile reads its intervals 2.3 % too short.
 func TestSpecsHeartyPatch(t *testing.T) {
 	all, err := Profiles(nil)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	p, _ := Find(all, "heartypatch")
 	if !p.Recognises("HeartyPatch", []ble.UUID{ble.Short(0x180d)}) || p.RRPerS != 1000 {
 		t.Errorf("profile %+v does not read a HeartyPatch in milliseconds", p)

@@ -15,6 +15,7 @@ import (
 
 	"statnet/ecg/ble"
 	"statnet/internal/cli"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -22,24 +23,18 @@ import (
 func heard(t *testing.T, o ble.Order, frames ...ble.Frame) (kinds []ble.FrameKind, end EndError, err error) {
 	t.Helper()
 	r, w, err := os.Pipe()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	defer r.Close()
 	var b []byte
 	for _, f := range frames {
-		if b, err = f.Append(b); err != nil {
-			t.Fatal(err)
-		}
+		b, err = f.Append(b)
+		must.OK(t, err)
 	}
-	if _, err := w.Write(b); err != nil {
-		t.Fatal(err)
-	}
+	_, err = w.Write(b)
+	must.OK(t, err)
 	w.Close()
 	stderr, err := newMemoryFile()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	defer stderr.Close()
 	out := make(chan ble.Frame, 10)
 	err = (&process{frames: r, stderr: stderr}).read(t.Context(), o, out, &end)
@@ -91,15 +86,12 @@ func TestWhatAChildMaySay(t *testing.T) {
 // TestStandardError of a child: its end is kept, and months of it do not fill memory.
 func TestStandardError(t *testing.T) {
 	f, err := newMemoryFile()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	defer f.Close()
 	p := &process{stderr: f}
 	write := func(b string) {
-		if _, err := f.WriteString(b); err != nil {
-			t.Fatal(err)
-		}
+		_, err := f.WriteString(b)
+		must.OK(t, err)
 	}
 	if got := p.tail(); got != "" {
 		t.Errorf("tail of nothing = %q", got)
@@ -158,17 +150,13 @@ func TestABadOrderIsNotSent(t *testing.T) {
 // TestOnlyAGatewayStartsTheRadio: there must be a pipe for frames, and an order.
 func TestOnlyAGatewayStartsTheRadio(t *testing.T) {
 	null, err := os.Open(os.DevNull)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	defer null.Close()
 	if err := runRadio(t.Context(), null); err == nil || !strings.Contains(err.Error(), "descriptor 3 is not a pipe") {
 		t.Errorf("without a pipe: %v", err)
 	}
 	r, w, err := os.Pipe()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	defer r.Close()
 	defer w.Close()
 	stdin := os.Stdin
@@ -188,9 +176,7 @@ func TestReport(t *testing.T) {
 	}
 	want := Report{At: time.Unix(1_795_000_000, 0).UTC(), Radio: "up", Patches: []PatchReport{{ID: "a", Up: true, State: "connected"}, {ID: "b", Unusable: true, State: "down"}}}
 	for range 2 { // it replaces an older one
-		if err := want.Write(dir); err != nil {
-			t.Fatal(err)
-		}
+		must.OK(t, want.Write(dir))
 	}
 	if got, ok, err := ReadReport(dir); !ok || err != nil || !got.At.Equal(want.At) || got.Radio != want.Radio || !slices.Equal(got.Patches, want.Patches) {
 		t.Errorf("report = %+v, %t, %v, want %+v", got, ok, err, want)
@@ -209,9 +195,7 @@ func TestReport(t *testing.T) {
 	if err := want.Write(filepath.Join(dir, "none")); err == nil {
 		t.Error("written to a directory that is not there")
 	}
-	if err := os.MkdirAll(filepath.Join(dir, reportFile, "taken"), 0o700); err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, os.MkdirAll(filepath.Join(dir, reportFile, "taken"), 0o700))
 	if err := want.Write(dir); err == nil {
 		t.Error("written over a directory")
 	}
@@ -242,9 +226,7 @@ func TestSeveralFilesOfProfiles(t *testing.T) {
 	file := func(name, text string) string { return testkit.Write(t, filepath.Join(dir, name), text) }
 	const mine, yours = `- {id: mine, kind: heart-rate, data: {char: "2a37"}}` + "\n", `- {id: yours, kind: heart-rate, data: {char: "2a37"}}` + "\n"
 	builtin, err := Profiles(nil)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.OK(t, err)
 	a := file("a.yaml", mine+"#"+strings.Repeat("x", maxProfiles-len(mine)-1)) // as long as a file may be
 	all, err := Profiles([]string{a, file("b.yaml", yours)})
 	if err != nil || Names(all) != Names(builtin)+", mine, yours" {
