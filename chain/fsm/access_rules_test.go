@@ -7,6 +7,7 @@ import (
 	"statnet/chain/record"
 	"statnet/config"
 	"statnet/stat"
+	"statnet/test/fsmtest"
 	"statnet/test/must"
 )
 
@@ -107,4 +108,15 @@ func TestVerifierSignatureIsChecked(t *testing.T) {
 	leaf := l.Seal(l.Verifiers[0], l.CutRecord())
 	leaf[len(leaf)-1] ^= 1
 	refusedLeaf(t, l, leaf, fsm.BadSignature, "")
+}
+
+// TestTrendOpensTheAcceptedCommitments checks that a correct chain of commitments does not excuse a
+// patient trend whose answer names other ones.
+func TestTrendOpensTheAcceptedCommitments(t *testing.T) {
+	l := ledgerOf(t, fsmtest.Options{Proofs: true, Statistics: "course"})
+	id := l.Ask(l.ByName(fsmtest.Asking(l.QueryRecord(), stat.Course, 0), "p-0001"))
+	a := l.AnswerRecord(id, gw1)
+	must.OK(t, l.State.CheckAnswer(l.Query(id), gw1, a))
+	a.Opened[0].End = a.Opened[0].Start
+	must.Equal(t, code(l.State.CheckAnswer(l.Query(id), gw1, a)), fsm.Malformed)
 }

@@ -349,3 +349,12 @@ func TestQuorumCountsOnlyValidApprovals(t *testing.T) {
 		})
 	}
 }
+
+// TestShareWithoutItsProof checks that a share under a proven key is refused if it names no proof.
+func TestShareWithoutItsProof(t *testing.T) {
+	b := newBench(t)
+	b.l.Keygen()
+	q := b.l.Query(b.l.Ask(b.l.QueryRecord()))
+	_, err := newInbox(b.Verifier, q).validateShare(t.Context(), q, share{}, [][]byte{[]byte("share")})
+	must.Equal(t, codeOf(err), fsm.Malformed)
+}
