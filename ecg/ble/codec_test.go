@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"errors"
 	"io"
-	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -40,9 +39,9 @@ func TestFramesSurviveARoundTrip(t *testing.T) {
 	}
 	r := NewReader(bytes.NewReader(stream))
 	for _, want := range oneOfEach() {
-		if got, err := r.Next(); err != nil || !reflect.DeepEqual(got, want) {
-			t.Errorf("Next = %+v, %v, want %+v", got, err, want)
-		}
+		got, err := r.Next()
+		must.OK(t, err)
+		must.Equal(t, got, want)
 	}
 	if _, err := r.Next(); err != io.EOF {
 		t.Errorf("Next at the end = %v, want EOF", err)
@@ -137,9 +136,8 @@ func TestOrdersSurviveARoundTrip(t *testing.T) {
 	must.OK(t, err)
 	b.WriteString("behind")
 	got, err := ReadOrder(&b)
-	if err != nil || !reflect.DeepEqual(got, want) {
-		t.Errorf("ReadOrder = %+v, %v, want %+v", got, err, want)
-	}
+	must.OK(t, err)
+	must.Equal(t, got, want)
 	if b.String() != "behind" {
 		t.Errorf("ReadOrder left %q, want what stood behind the order", b.String())
 	}
@@ -158,9 +156,9 @@ func FuzzOrder(f *testing.F) {
 		if _, err := o.WriteTo(&out); err != nil {
 			t.Fatalf("accepted, but not written: %v", err)
 		}
-		if again, err := ReadOrder(&out); err != nil || !reflect.DeepEqual(again, o) {
-			t.Errorf("read again = %+v, %v, want %+v", again, err, o)
-		}
+		again, err := ReadOrder(&out)
+		must.OK(t, err)
+		must.Equal(t, again, o)
 	})
 }
 

@@ -4,11 +4,12 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"math"
-	"reflect"
 	"runtime"
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/google/go-cmp/cmp"
 
 	"statnet/ecg"
 	"statnet/ecg/event"
@@ -34,8 +35,8 @@ func TestResultsDoNotDependOnWhenTakeIsCalled(t *testing.T) {
 			}
 			return epochs
 		}}.record(t, h)
-		if !reflect.DeepEqual(got, want) {
-			t.Errorf("Take %d s behind: got %v, want %v", lag/second, got.epochs, want.epochs)
+		if diff := cmp.Diff(want, got, cmp.AllowUnexported(result{})); diff != "" {
+			t.Errorf("Take %d s behind (-want +got):\n%s", lag/second, diff)
 		}
 	}
 }
@@ -121,9 +122,8 @@ func TestAnOffsetOfTheElectrodesChangesNothing(t *testing.T) {
 		feed(h, func(at int64, v int32) { a.Put(at, v+offset) }, a.Beat, onTime)
 		got[i] = a.Take(math.MaxInt64)
 	}
-	if !reflect.DeepEqual(got[0], got[1]) || len(got[0][0].VentricularBeats) != 5 {
-		t.Errorf("got %v without an offset and %v with one, want five ventricular beats in both", got[0], got[1])
-	}
+	must.Equal(t, got[1], got[0])
+	must.Equal(t, len(got[0][0].VentricularBeats), 5)
 }
 
 func TestTinyInput(t *testing.T) {
@@ -138,9 +138,7 @@ func TestTinyInput(t *testing.T) {
 		t.Errorf("before the epoch's end: got %v", got)
 	}
 	want := []event.Epoch{{Number: t0 / epochUs, Events: []event.Event{{Kind: event.SignalLost, From: t0, To: t0 + epochUs, Continued: true, Continues: true}}}}
-	if got := a.Take(t0 + epochUs); !reflect.DeepEqual(got, want) {
-		t.Errorf("one sample: got %v, want %v", got, want)
-	}
+	must.Equal(t, a.Take(t0+epochUs), want)
 	if got := a.Take(math.MaxInt64); got != nil {
 		t.Errorf("the second time: got %v", got)
 	}

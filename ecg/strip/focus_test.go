@@ -3,8 +3,9 @@ package strip_test
 import (
 	"math"
 	"math/rand/v2"
-	"reflect"
 	"testing"
+
+	"github.com/google/go-cmp/cmp"
 
 	"statnet/ecg/event"
 	"statnet/ecg/strip"
@@ -87,14 +88,17 @@ func TestResume(t *testing.T) {
 		"an import that is repeated": {run(-900, 2, 50, piece(vt, 50, 56)), []event.Event{piece(vt, 50, 56)}, 2, 1},
 	} {
 		got := strip.Resume(earlier, tt.later)
-		if !reflect.DeepEqual(got.Found.Events, tt.events) || got.Notes.Strip != [32]byte{tt.strip} || (got.Strip == nil) != (tt.strip == 1) {
-			t.Errorf("%s: %+v with strip %d, want %+v with strip %d", name, got.Found.Events, got.Notes.Strip[0], tt.events, tt.strip)
+		if diff := cmp.Diff(tt.events, got.Found.Events); diff != "" {
+			t.Errorf("%s: events (-want +got):\n%s", name, diff)
+		}
+		if got.Notes.Strip != [32]byte{tt.strip} || (got.Strip == nil) != (tt.strip == 1) {
+			t.Errorf("%s: got strip %d of %d bytes, want strip %d", name, got.Notes.Strip[0], len(got.Strip), tt.strip)
 		}
 		if len(got.Found.VentricularBeats) != tt.runs || len(got.Notes.Pauses) != tt.runs {
 			t.Errorf("%s: beats %v and pauses %v, want %d each", name, got.Found.VentricularBeats, got.Notes.Pauses, tt.runs)
 		}
-		if again := strip.Resume(got, tt.later); !reflect.DeepEqual(again, got) {
-			t.Errorf("%s: a second time %+v, want %+v", name, again.Found, got.Found)
+		if diff := cmp.Diff(got, strip.Resume(got, tt.later)); diff != "" {
+			t.Errorf("%s: resuming again changed the trace (-first +second):\n%s", name, diff)
 		}
 	}
 }

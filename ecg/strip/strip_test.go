@@ -4,13 +4,14 @@ import (
 	"bytes"
 	"encoding/hex"
 	"errors"
-	"reflect"
 	"slices"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 
 	"statnet/ecg/strip"
+	"statnet/test/must"
 )
 
 func drawStrip(t *rapid.T) strip.Strip {
@@ -28,8 +29,11 @@ func TestStripIsWhatWasPacked(t *testing.T) {
 		s := drawStrip(t)
 		b := s.Encode()
 		got, err := strip.Decode(b)
-		if err != nil || !reflect.DeepEqual(got, s) {
-			t.Fatalf("got %v, %v; want %v", got, err, s)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if diff := cmp.Diff(s, got); diff != "" {
+			t.Fatalf("decoded strip (-want +got):\n%s", diff)
 		}
 		for name, other := range map[string][]byte{"cut off": b[:len(b)-1], "longer": append(slices.Clone(b), 0), "of a later version": append([]byte{2}, b[1:]...)} {
 			if _, err := strip.Decode(other); !errors.Is(err, strip.ErrFormat) {
@@ -105,9 +109,9 @@ func TestNotesThatAreRefused(t *testing.T) {
 		}
 	}
 	b := opening().Encode()
-	if o, err := strip.DecodeOpening(b, 0); err != nil || !reflect.DeepEqual(o, opening()) {
-		t.Errorf("what was written: %v, %v", o, err)
-	}
+	decoded, err := strip.DecodeOpening(b, 0)
+	must.OK(t, err)
+	must.Equal(t, decoded, opening())
 	for _, other := range [][]byte{nil, b[:17], b[:len(b)-1], append(slices.Clone(b), 0)} {
 		if _, err := strip.DecodeOpening(other, 0); !errors.Is(err, strip.ErrFormat) {
 			t.Errorf("%d bytes of %d: %v, want %v", len(other), len(b), err, strip.ErrFormat)

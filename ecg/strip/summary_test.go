@@ -4,10 +4,10 @@ import (
 	"bytes"
 	"encoding/hex"
 	"errors"
-	"reflect"
 	"slices"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 
 	"statnet/ecg/event"
@@ -41,8 +41,15 @@ func TestRhoOfVersion2(t *testing.T) {
 			t.Errorf("%s: %x, want %s", name, rho, want)
 		}
 		got, err := strip.DecodeOpening(v.Encode(), firstEpoch)
-		if err != nil || !reflect.DeepEqual(got, v) || got.PausesOmitted() != (name == "without") {
-			t.Errorf("%s: decoded %+v, %v, want %+v", name, got, err, v)
+		if err != nil {
+			t.Errorf("%s: %v", name, err)
+			continue
+		}
+		if diff := cmp.Diff(v, got, cmp.AllowUnexported(strip.Opening{})); diff != "" {
+			t.Errorf("%s: decoded opening (-want +got):\n%s", name, diff)
+		}
+		if got.PausesOmitted() != (name == "without") {
+			t.Errorf("%s: PausesOmitted = %t", name, got.PausesOmitted())
 		}
 	}
 	if got, want := o.Version1().Encode(), opening().Encode(); !bytes.Equal(got, want) {
@@ -109,8 +116,15 @@ func TestEverySummaryHasOneSize(t *testing.T) {
 		}), 0, 60).Draw(t, "events")}
 		want := strip.Opening{R: [16]byte{1}, Notes: strip.Notes{Events: strip.Summarise(e)}}
 		b := want.Encode()
-		if got, err := strip.DecodeOpening(b, firstEpoch); err != nil || len(b) != strip.NotesSize || !reflect.DeepEqual(got, want) {
-			t.Fatalf("%d bytes: %+v, %v, want %+v", len(b), got.Notes.Events, err, want.Notes.Events)
+		if len(b) != strip.NotesSize {
+			t.Fatalf("got %d bytes, want %d", len(b), strip.NotesSize)
+		}
+		got, err := strip.DecodeOpening(b, firstEpoch)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if diff := cmp.Diff(want, got, cmp.AllowUnexported(strip.Opening{})); diff != "" {
+			t.Fatalf("decoded opening (-want +got):\n%s", diff)
 		}
 	})
 }

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"math"
 	"path/filepath"
-	"reflect"
 	"strings"
 	"testing"
 	"time"
@@ -12,6 +11,7 @@ import (
 	"statnet/internal/cli"
 	"statnet/roles/querier"
 	"statnet/stat"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -23,14 +23,10 @@ func TestPhases(t *testing.T) {
 	laps := map[string]time.Duration{"register": 100 * time.Millisecond, "answer": 800 * time.Millisecond, "open": 50 * time.Millisecond, "total": 950 * time.Millisecond}
 	seen := map[querier.Stage]time.Time{querier.Registered: at(90), querier.Answering: at(101), querier.Opening: at(600), querier.Closed: at(900)}
 	want := map[string]float64{"register": 100, "answers": 500, "shares": 300, "decrypt": 50, "total": 950}
-	if got := phases(begin, laps, seen); !reflect.DeepEqual(got, want) {
-		t.Errorf("phases = %v, want %v", got, want)
-	}
+	must.Equal(t, phases(begin, laps, seen), want)
 	delete(seen, querier.Opening)
 	want["answers"], want["shares"] = 800, 0
-	if got := phases(begin, laps, seen); !reflect.DeepEqual(got, want) {
-		t.Errorf("with TALLY and END at once: %v, want %v", got, want)
-	}
+	must.Equal(t, phases(begin, laps, seen), want)
 }
 
 func TestMedian(t *testing.T) {
