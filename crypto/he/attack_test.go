@@ -11,8 +11,8 @@ import (
 	"statnet/test/must"
 )
 
-// Each test shows an attack at work where a check is left out, so that one sees
-// what the check is for, and then that the check refuses it.
+// Each test first shows that an attack succeeds when a check is omitted, which documents the check's
+// purpose, and then that the check stops it.
 
 // TestRogueKeyAttack: the last server publishes b' minus the sum of the others,
 // so that the collective key is its own.
@@ -85,8 +85,7 @@ func TestLargeErrorAttack(t *testing.T) {
 	}
 }
 
-// openedPhase is c0 + sum h0 + (sum h1)·s_q: what a malicious querier sees
-// before it rounds.
+// openedPhase returns c0 + sum h0 + (sum h1)·s_q, which a malicious querier sees before rounding.
 func openedPhase(t testing.TB, q *query, shares []Share) *poly {
 	t.Helper()
 	c := q.net.c
@@ -242,7 +241,7 @@ func TestOpeningContextBindsEverything(t *testing.T) {
 	if got := tiny(t, 32).OpeningContext(base); got == want {
 		t.Error("params id is not part of the context")
 	}
-	// What share logs have kept since the first release.
+	// Share logs have stored this form since the first release.
 	stored := base.clone()
 	stored.Attempt, stored.Active = 0, nil
 	if got := c.subject(base); got != c.OpeningContext(stored) {
@@ -278,9 +277,9 @@ func TestShamirLeak(t *testing.T) {
 	}
 }
 
-// shamirGuesses returns how many x mod d an attacker finds: once from a share
-// with key factor p/d, once from a share of sub-keys. In both, x = s·c1 + known
-// is the noise of one ciphertext, and what the attacker knows is removed.
+// shamirGuesses returns how many values x mod d an attacker recovers, from a Shamir share with key
+// factor p/d and from a share of sub-keys. In both cases x = s·c1 + known is the noise of one
+// ciphertext, and the attacker subtracts the known terms.
 func shamirGuesses(t *testing.T, c *Context, p, d int64) (shamir, ours int) {
 	t.Helper()
 	s, pk := katKey(t, c)
@@ -312,9 +311,9 @@ func shamirGuesses(t *testing.T, c *Context, p, d int64) (shamir, ours int) {
 	return shamir, ours
 }
 
-// TestCorruptServerOutsideTheActiveSet runs the second half of the attack on the
-// real protocol: server 3 and the querier against server 1 of S = {1,2}. All
-// they can remove is server 3's sub-keys; what is left hides x mod 2, 3, 4.
+// TestCorruptServerOutsideTheActiveSet runs the second half of the attack on the real protocol: server
+// 3 and the querier collude against server 1 of S = {1,2}. They can subtract only server 3's sub-keys,
+// and the remainder hides x mod 2, 3 and 4.
 func TestCorruptServerOutsideTheActiveSet(t *testing.T) {
 	c := std(t)
 	net := newNetwork(t, c, 1, 3, 2)

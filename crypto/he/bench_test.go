@@ -39,8 +39,8 @@ func benchEncrypt(b *testing.B, serialize bool) {
 func BenchmarkEncrypt256(b *testing.B)           { benchEncrypt(b, false) }
 func BenchmarkEncrypt256Serialized(b *testing.B) { benchEncrypt(b, true) }
 
-// benchOnline measures what is left at the moment of the question when the pool
-// is full: taking an encryption of zero out and adding the message.
+// benchOnline measures the online cost of encryption with a full pool: taking a precomputed encryption
+// of zero and adding the message.
 func benchOnline(b *testing.B, serialize bool) {
 	c, net := benchNetwork(b)
 	e := &Encryptor{ctx: c, pk: net.pk, pool: make(chan *zero, 1), done: make(chan struct{})}

@@ -5,9 +5,8 @@ import (
 	"testing"
 )
 
-// fuzzParser checks the border of one parser: arbitrary bytes never panic it,
-// and what it accepts survives a round trip byte for byte. It runs at N = 16 for
-// speed; the seeds include encodings of N = 4096.
+// fuzzParser checks that one parser never panics, and that every input it accepts survives a round
+// trip byte for byte. It runs at N = 16 for speed; the seeds include encodings of N = 4096.
 func fuzzParser(f *testing.F, name string) {
 	small := pick(f, parsers(f, tiny(f, 16), 3), name)
 	full := pick(f, parsers(f, std(f), 256), name)

@@ -42,8 +42,8 @@ func (c *Context) delta() *big.Int {
 	return new(big.Int).Quo(c.bigQ(), new(big.Int).SetUint64(c.params.T))
 }
 
-// phase returns c0 + c1·s, s in key form: what decryption with a key that no
-// exported function gives would see.
+// phase returns c0 + c1·s, with s in key form. This is decryption before rounding, with a key that no
+// exported function reveals.
 func (c *Context) phase(c0, c1, s *poly) *poly {
 	x := c1.clone()
 	c.f.ntt(x)

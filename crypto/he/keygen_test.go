@@ -48,8 +48,8 @@ func TestCommitteeValidate(t *testing.T) {
 	}
 }
 
-// TestOwners checks the law: in every active set every sub-key has exactly one
-// owner, who holds it, and nobody owns more than 4.
+// TestOwners checks that in every active set each sub-key has exactly one owner, that the owner holds
+// the sub-key, and that no server owns more than 4.
 func TestOwners(t *testing.T) {
 	for n := 1; n <= 9; n++ {
 		for th := 1; th <= n; th++ {
@@ -250,8 +250,8 @@ func TestQuerierKeySurvivesARestart(t *testing.T) {
 	q.wantOpen(t, shares, 5, 6, 7)
 }
 
-// TestSharePublic checks B_j = e - a·sigma_j with small e: what a share's proof
-// will be relative to.
+// TestSharePublic checks that B_j = e - a·sigma_j with small e. The proof of a share is relative to
+// B_j.
 func TestSharePublic(t *testing.T) {
 	c := tiny(t, 16)
 	net := newNetwork(t, c, 1, 4, 3)

@@ -97,8 +97,7 @@ func (n *network) serverKey(t testing.TB, j int) *ServerKey {
 	return k
 }
 
-// secret returns the collective secret in key form, which nobody has outside
-// of tests.
+// secret returns the collective secret key in key form. Only tests ever reconstruct it.
 func (n *network) secret(t testing.TB) *poly {
 	t.Helper()
 	sum := n.c.newPoly()
@@ -156,7 +155,7 @@ func (n *network) querierKey(t testing.TB) *QuerierKey {
 	return k
 }
 
-// query is one question with everything that the ledger would fix about it.
+// query holds all values that the ledger would fix for one query.
 type query struct {
 	net    *network
 	key    *QuerierKey
@@ -213,8 +212,7 @@ type gateFunc func(Opening, Digest) error
 
 func (f gateFunc) Admit(_ context.Context, o Opening, octx Digest) error { return f(o, octx) }
 
-// admitAll is a gate that trusts its caller: what section "attacks" shows the
-// cost of.
+// admitAll is a gate that trusts its caller. The tests in attack_test.go show why that is unsafe.
 var admitAll = gateFunc(func(Opening, Digest) error { return nil })
 
 func newOpener(t testing.TB, key *ServerKey, gate Gate, log ShareLog) *Opener {

@@ -18,7 +18,7 @@ type gatedServer struct {
 	net    *network
 	log    *MemoryLog
 	opener *Opener
-	refuse error // what the gate says
+	refuse error // the error that the gate returns
 	asked  int   // how often the gate was asked
 }
 
@@ -285,7 +285,7 @@ func (l *brokenLog) Store(r ShareRecord) error {
 	return l.MemoryLog.Store(r)
 }
 
-// TestNoShareWithoutTheLog: what is not stored is not sent.
+// TestNoShareWithoutTheLog checks that a share is not released unless the log has stored it.
 func TestNoShareWithoutTheLog(t *testing.T) {
 	net := newNetwork(t, tiny(t, 16), 1, 3, 2)
 	q := net.ask(t, "q", 4, []int{1, 2}, net.encrypt(t, 1))
@@ -297,8 +297,8 @@ func TestNoShareWithoutTheLog(t *testing.T) {
 	}
 }
 
-// TestGateJudgesACopy: what the gate saw is what is opened, even if the caller
-// changes its slices meanwhile.
+// TestGateJudgesACopy checks that the share is made for the input that the gate approved, even if the
+// caller changes its slices meanwhile.
 func TestGateJudgesACopy(t *testing.T) {
 	net := newNetwork(t, tiny(t, 16), 1, 3, 2)
 	a, b := net.encrypt(t, 1), net.encrypt(t, 2)

@@ -15,8 +15,8 @@ type parser struct {
 	parse func(generation uint64, b []byte) ([]byte, error)
 }
 
-// parsers returns every parser of the package, each returning what it accepted,
-// encoded again.
+// parsers returns every parser of the package, each wrapped to return the re-encoding of an accepted
+// input.
 func parsers(t testing.TB, c *Context, k int) []parser {
 	t.Helper()
 	n := c.params.N

@@ -157,7 +157,8 @@ func TestConcurrentUse(t *testing.T) {
 	wg.Wait()
 }
 
-// TestAddEncoded gives the sum of ParseCiphertext and Add, whatever was refused in between.
+// TestAddEncoded checks that AddEncoded gives the same sum as ParseCiphertext and Add, even if inputs
+// are rejected in between.
 func TestAddEncoded(t *testing.T) {
 	c := tiny(t, 16)
 	one, two := newNetwork(t, c, 1, 1, 1), newNetwork(t, c, 2, 1, 1)

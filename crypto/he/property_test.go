@@ -8,9 +8,9 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestSplittingChangesNoSum is the law of this package: however data are split
-// over providers, ciphertexts over servers, and whatever their order, the opened
-// sums are the plain sums.
+// TestSplittingChangesNoSum checks the package's central property: the decrypted sums equal the
+// plaintext sums for any split of data over gateways, any split of ciphertexts over servers, and any
+// order.
 func TestSplittingChangesNoSum(t *testing.T) {
 	c := tiny(t, 16)
 	nets := []*network{
@@ -43,8 +43,8 @@ func TestSplittingChangesNoSum(t *testing.T) {
 	})
 }
 
-// TestSumHashesIgnoreOrder: who adds the same ciphertexts, in any order, gets
-// the same hashes; who adds others does not.
+// TestSumHashesIgnoreOrder checks that adding the same ciphertexts in any order gives the same hashes,
+// and that adding different ones does not.
 func TestSumHashesIgnoreOrder(t *testing.T) {
 	c := tiny(t, 16)
 	net := newNetwork(t, c, 1, 3, 2)

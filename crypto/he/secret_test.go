@@ -142,8 +142,7 @@ func TestDestroyClears(t *testing.T) {
 
 func zero8(v []int8) bool { return slices.Equal(v, make([]int8, len(v))) }
 
-// A querier's key is found in a content-addressed store under the digest that
-// the signed question names.
+// A querier's key is found in a content-addressed store under the digest that the signed query names.
 func TestQuerierBlob(t *testing.T) {
 	c := std(t)
 	k, err := c.NewQuerierKey(3)

@@ -10,8 +10,8 @@ import (
 	"statnet/test/must"
 )
 
-// checkingProver checks what it is given by schoolbook arithmetic instead of
-// proving it, and keeps the last witness.
+// checkingProver checks its statement and witness by schoolbook arithmetic instead of proving them,
+// and records the last witness.
 type checkingProver struct {
 	t    *testing.T
 	c    *Context
@@ -70,9 +70,8 @@ func (p *checkingProver) ProveShare(_ context.Context, s ShareStatement, w *Shar
 	return []byte("proof"), p.err
 }
 
-// TestShareWitnessFitsItsStatement: what a prover is given satisfies the three
-// equations, for owners of one to four sub-keys, and a verifier builds the
-// same statement from public values.
+// TestShareWitnessFitsItsStatement checks that the prover's witness satisfies the three equations, for
+// owners of one to four sub-keys, and that a verifier builds the same statement from public values.
 func TestShareWitnessFitsItsStatement(t *testing.T) {
 	c := tiny(t, 32)
 	for _, tc := range []struct {

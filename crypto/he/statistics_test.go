@@ -10,8 +10,8 @@ import (
 	"statnet/test/must"
 )
 
-// The seeds are fixed, so these tests give the same numbers on every run; the
-// bounds are what the distributions allow at that sample size.
+// The seeds are fixed, so these tests give the same numbers on every run. The bounds follow from the
+// distributions and the sample size.
 
 func moments(v []int8) (mean, variance float64, largest int) {
 	for _, x := range v {
@@ -126,8 +126,8 @@ func TestFreshNoise(t *testing.T) {
 	}
 }
 
-// TestOpenedNoise checks that what a querier sees is as wide as the smudging of
-// all active servers: variance t·2^144/3.
+// TestOpenedNoise checks that the noise that a querier sees is as wide as the smudging noise of all
+// active servers: variance t·2^144/3.
 func TestOpenedNoise(t *testing.T) {
 	c := std(t)
 	c.rand = katReader("stat-opened")

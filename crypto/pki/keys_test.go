@@ -65,7 +65,7 @@ func TestKeyFileModes(t *testing.T) {
 	tests := []struct {
 		name      string
 		file, dir os.FileMode
-		want      string // part of the error that says what to run; "" is accepted
+		want      string // part of the error that names the command to run; "" if accepted
 	}{
 		{"only the owner", 0o600, 0o700, ""},
 		{"the owner may not even write", 0o400, 0o700, ""},

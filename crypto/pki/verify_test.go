@@ -86,7 +86,7 @@ func parsed(t *testing.T, chain []byte) []*x509.Certificate {
 	return certs
 }
 
-// shake runs one handshake over loopback and returns what each side said.
+// shake runs one handshake over loopback and returns each side's error.
 func shake(t *testing.T, server, client *tls.Config) (serverErr, clientErr error) {
 	t.Helper()
 	lis := testkit.Listen(t)
@@ -116,8 +116,8 @@ var (
 	s1  = Identity{cluster, RoleServer, "s1"}
 )
 
-// refusals is the table of what a peer can be refused for. Each row is tried
-// with the bad peer dialling, and again with the bad peer listening.
+// refusals lists the reasons for which a peer is refused. Each row is tried with the bad peer
+// dialling, and again with the bad peer listening.
 var refusals = []struct {
 	name   string
 	peer   func(t *testing.T, ca *CA, id Identity) Credentials
@@ -179,7 +179,7 @@ func TestPeersThatAreRefused(t *testing.T) {
 		t.Run(tt.name+", dialling", func(t *testing.T) {
 			t.Parallel()
 			client := ClientConfig(tt.peer(t, ca, gw1), ProtocolGRPC, s1)
-			client.VerifyConnection = nil // a bad peer checks nobody
+			client.VerifyConnection = nil // a bad peer does not verify the other side
 			if tt.change != nil {
 				tt.change(client)
 			}

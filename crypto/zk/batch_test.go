@@ -14,8 +14,8 @@ import (
 	"statnet/test/must"
 )
 
-// provenSamples returns n true statements of a circuit with their proofs, of
-// which few are different: what is checked together does not depend on it.
+// provenSamples returns n true statements of a circuit with their proofs. Only a few are distinct,
+// which makes no difference to batch verification.
 func provenSamples(t testing.TB, k *Keys, c Circuit, n int) []Item {
 	t.Helper()
 	var few []Item

@@ -105,7 +105,7 @@ func TestProofsStayInBudget(t *testing.T) {
 	}
 }
 
-// overBudget measures one circuit beside R and names what cost too much.
+// overBudget measures one circuit relative to R and returns the costs that exceed their budget.
 func overBudget(t *testing.T, k *Keys, d definition) (over []string) {
 	t.Helper()
 	var it Item
@@ -130,7 +130,7 @@ func overBudget(t *testing.T, k *Keys, d definition) (over []string) {
 	return over
 }
 
-// resetPeak gives free memory back and lets peakMB begin anew, on Linux.
+// resetPeak returns free memory to the system and, on Linux, resets the peak that peakMB reads.
 func resetPeak() {
 	debug.FreeOSMemory()
 	_ = os.WriteFile("/proc/self/clear_refs", []byte("5"), 0) // absent elsewhere

@@ -17,8 +17,9 @@ import (
 	"statnet/test/must"
 )
 
-// TestProofsDoNotConfirmAGuessedWitness takes the part of somebody who has guessed all wires, masks included, and computes
-// the unblinded proof. No point may confirm the guess, nor may e(A, B), which the factor t alone would leave unchanged.
+// TestProofsDoNotConfirmAGuessedWitness plays an adversary that has guessed all wires, masks included,
+// and computes the unblinded proof. No point may confirm the guess, nor may e(A, B), which the factor
+// t alone would leave unchanged.
 func TestProofsDoNotConfirmAGuessedWitness(t *testing.T) {
 	for _, c := range []Circuit{Epoch, Answer4, KeyShare, KeySwitch} {
 		k, p := toyKeys(t, c), toyOf(t, c).prover

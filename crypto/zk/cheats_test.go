@@ -22,7 +22,7 @@ type cheat struct {
 	make  func(t testing.TB) forgery
 }
 
-// forgery is what a cheat assigns.
+// forgery is the statement and assignment that a cheat produces.
 type forgery struct {
 	st   Statement
 	a    *attempt
@@ -169,7 +169,7 @@ func bentAnswer(t testing.TB) forgery {
 	w.U[0] = 2
 	reencrypt(t, s, &st, w)
 	r := st.remainders(w.U, w.M)
-	w.U[0] = 1 // what is packed
+	w.U[0] = 1 // the value that is packed
 	c := newAnswerCircuit(toyShape, 4)
 	must.OK(t, c.assign(st.Sel, w, r))
 	return forgery{st, c.attempt(), &bent{ternaryDigits, fr.One()}}
@@ -220,7 +220,7 @@ var answerCheats = []cheat{
 // someProfile opens its second cell, in which the sampler has everything.
 const someProfile = 1 | selFirstPart | selCellRhythm | 2<<selCells
 
-// moreAt adds one to what coefficient i shows.
+// moreAt adds one to the value that coefficient i reveals.
 func moreAt(i int) func(*AnswerStatement, *answerCircuit) {
 	return func(_ *AnswerStatement, c *answerCircuit) {
 		shiftInt(&c.HB[i-cellsAt], 1)

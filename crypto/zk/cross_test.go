@@ -102,8 +102,8 @@ func toyPins(t *testing.T) map[Circuit]string {
 	return pins
 }
 
-// writeToyKeys writes keys and their manifest. The keys of circuits that nobody
-// proves are those of KeyShare: Load looks at the file alone.
+// writeToyKeys writes keys and their manifest. Circuits that the test does not prove reuse the keys of
+// KeyShare, because Load checks only the file.
 func writeToyKeys(t *testing.T, dir string, proven ...Circuit) {
 	t.Helper()
 	w, err := newKeyWriter(dir, System, originInsecure, [32]byte{})

@@ -12,9 +12,8 @@ import (
 	"statnet/stat"
 )
 
-// The tests below hold the circuit and State.Apply against plain arithmetic of
-// package stat, by solving the constraints: what the solver accepts can be
-// proven, and nothing else.
+// The tests below compare the circuit and State.Apply with the plain arithmetic of package stat by
+// solving the constraints. Exactly the assignments that the solver accepts can be proven.
 
 // epochTotals counts an input with package stat.
 func epochTotals(old State, e EpochInput) (t stat.Totals) {
@@ -59,8 +58,8 @@ func wantEpoch(t *testing.T, sh shape, old State, e EpochInput) State {
 
 const someEpoch = 5984434
 
-// fits returns an input whose beats lie inside the epoch after old: the first
-// gap is what is missing to the start, plus lead.
+// fits returns an input whose beats lie inside the epoch after old. The first gap is the time until
+// the epoch's start, plus lead.
 func fits(old State, epoch uint32, lead uint64, beats ...Beat) EpochInput {
 	e := EpochInput{Epoch: epoch, Beats: beats}
 	if len(beats) > 0 {
@@ -198,8 +197,8 @@ func TestRealRecordsAgreeWithStat(t *testing.T) {
 	}
 }
 
-// epochOf makes the chain of an epoch as a gateway does: neighbours add their
-// RR, other beats a gap, and delta what rounding lost.
+// epochOf builds an epoch's input as a gateway does: adjacent beats add their RR interval, other beats
+// add a gap, and delta makes up the rounding error.
 func epochOf(s State, epoch uint32, beats []recordBeat) EpochInput {
 	e, chain, before := EpochInput{Epoch: epoch}, int64(s.LastTS), int64(-1)
 	for _, b := range beats {

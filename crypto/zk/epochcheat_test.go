@@ -82,8 +82,8 @@ func elementOf(t *testing.T, v frontend.Variable) fr.Element {
 	return e
 }
 
-// epochForger computes everything that follows from chosen inputs, whatever they are,
-// as the circuit does: a forger's best effort.
+// epochForger derives all dependent values from arbitrary inputs as the circuit does, which is the
+// best that a forger can do.
 type epochForger struct {
 	*testing.T
 	c    *epochCircuit
@@ -123,8 +123,7 @@ func (f epochForger) exists(i int) bool {
 	return !e.IsZero()
 }
 
-// multiplicities counts what the tables hold; what they do not hold cannot be
-// counted.
+// multiplicities counts the lookups of each table entry. A value outside the tables cannot be counted.
 func (f epochForger) multiplicities() {
 	var rr [MaxRR + 1]uint64
 	var diff [maxDiff + 1]uint64
@@ -158,7 +157,7 @@ func (f epochForger) countBytes() {
 	assign(f.c.MB[:], bytes[:])
 }
 
-// sides are what E10 compares.
+// sides returns the two sides of each comparison in E10.
 func (f epochForger) sides() [numComparisons][2]fr.Element {
 	var n, m, irregular fr.Element
 	one, lrr := fr.One(), f.join(f.c.LRR[:])
@@ -178,7 +177,7 @@ func (f epochForger) sides() [numComparisons][2]fr.Element {
 		func(k int) fr.Element { return fr.NewElement(uint64(k)) })
 }
 
-// rhythm sets what follows honestly, as far as it can be written in bytes.
+// rhythm sets the dependent rhythm values honestly, as far as they fit in bytes.
 func (f epochForger) rhythm() {
 	for i, s := range f.sides() {
 		bit, q, one := uint64(0), fr.Element{}, fr.One()
@@ -329,7 +328,7 @@ func (f epochForger) elements() (w [stateElements]fr.Element) {
 	return w
 }
 
-// inputs returns all inputs, with commitments that open to what was forged.
+// inputs returns all inputs, with commitments that open to the forged values.
 func (f epochForger) inputs(comp *compiled) fr.Vector {
 	f.multiplicities()
 	f.room()
@@ -366,8 +365,8 @@ func weakEpoch(t *testing.T, sh shape, drop func(k int) bool) *compiled {
 	return comp
 }
 
-// cheats lists for each rule what it stops. after counts from the assertions
-// behind the pairs.
+// cheats lists the forgeries that each rule stops. after counts from the first assertion that follows
+// the pairs.
 var cheats = []struct {
 	name  string
 	drop  func(sh shape, k int) bool

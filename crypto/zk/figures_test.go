@@ -38,8 +38,8 @@ func BenchmarkFigures(b *testing.B) {
 	}
 }
 
-// figure is what a child measures of one circuit. Durations are CPU time, except
-// where they are called wall.
+// figure holds a child process's measurements of one circuit. Durations are CPU time unless their name
+// says wall.
 type figure struct {
 	Circuit        Circuit
 	R              time.Duration
@@ -61,7 +61,8 @@ var batchSizes = [3]int{1, 16, 128}
 
 func (f figure) ratio() float64 { return float64(f.Prove) / float64(f.R) }
 
-// apart runs TestFigureApart in a child with so many threads and reads what it wrote.
+// apart runs TestFigureApart in a child process with the given number of threads and returns its
+// measurements.
 func apart(b *testing.B, what string, c Circuit, threads string) (f figure) {
 	b.Helper()
 	out := filepath.Join(b.TempDir(), "figure.json")
@@ -124,7 +125,7 @@ func figureOf(t *testing.T, c Circuit) figure {
 	return f
 }
 
-// evaluate is what a verifier computes of a statement beside group arithmetic.
+// evaluate performs the verifier's work on a statement, apart from the group arithmetic.
 func evaluate(t testing.TB, k *Keys, st Statement) {
 	public, err := st.bind(k.shape, k.circuits[st.circuit()].vkHash)
 	must.OK(t, err)

@@ -8,10 +8,9 @@ import (
 	"statnet/test/must"
 )
 
-// TestChosenChallengeOfAnEpochIsRefused: whoever knows x before the list is
-// fixed balances any value outside a table with one multiplicity. The sums
-// follow the multiplicities, so even the new commitment opens. See
-// TestChosenChallengesAreRefused.
+// TestChosenChallengeOfAnEpochIsRefused plays a prover that knows x before the list is fixed, and so
+// can balance any value outside a table with one multiplicity. The sums follow the multiplicities, so
+// even the new commitment opens. See TestChosenChallengesAreRefused.
 func TestChosenChallengeOfAnEpochIsRefused(t *testing.T) {
 	x := someChallenges.x
 	negative := *new(fr.Element).SetInt64(-100)

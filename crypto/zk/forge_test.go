@@ -13,8 +13,8 @@ import (
 	"statnet/test/must"
 )
 
-// TestForgerIsAProver is the guard of this file: from honest wires the forger's
-// proof verifies, so what is refused below is refused for its wires.
+// TestForgerIsAProver is this file's positive control. With honest wires the forger's proof verifies,
+// so the proofs below are rejected only because of their wires.
 func TestForgerIsAProver(t *testing.T) {
 	for _, c := range []Circuit{Answer4, KeyShare, KeySwitch} {
 		f := newForger(t, c)
@@ -48,10 +48,9 @@ func TestAlteredWiresAreRefused(t *testing.T) {
 	}
 }
 
-// chosen is an attack by a prover who picks challenges first. With gamma and x
-// known, weights and multiplicities can be chosen so that every constraint
-// holds for a false statement. The commitments fix them before the challenges:
-// that, and nothing else, stops it.
+// chosen is an attack by a prover that picks the challenges first. With gamma and x known, it can
+// choose weights and multiplicities so that every constraint holds for a false statement. Only the
+// commitments stop it, by fixing these values before the challenges.
 type chosen struct {
 	cheat cheat
 	rig   func(f forgery, x fr.Element)

@@ -69,8 +69,9 @@ func syntheticEpoch(t testing.TB, sh shape, beats, spread int) (Statement, *atte
 	return EpochStatement{Origin: "test", ComOld: w.Old.Commit(), ComNew: end.Commit(), Epoch: epoch}, epochAttempt(sh, w)
 }
 
-// wantSameProof requires that gnark's prover, when all its random numbers are zero, returns the unblinded proof byte for
-// byte, and that the verifier accepts what both provers return with real randomness.
+// wantSameProof requires that gnark's prover, when all its random numbers are zero, returns the
+// unblinded proof byte for byte, and that the verifier accepts the proofs of both provers with real
+// randomness.
 func wantSameProof(t *testing.T, k *Keys, p *proving, pk *groth16.ProvingKey, st Statement, a *attempt) {
 	t.Helper()
 	public, err := st.bind(k.shape, k.circuits[st.circuit()].vkHash)

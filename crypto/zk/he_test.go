@@ -11,8 +11,8 @@ import (
 	"statnet/test/must"
 )
 
-// These tests hold the statements against what crypto/he really makes, in full
-// size. No proof is made: solving the constraints is what a proof shows.
+// These tests check the statements against full-size outputs of crypto/he. They make no proofs: a
+// proof would show only that the constraints can be solved.
 
 // TestParametersAreThoseOfHe keeps the constants that both packages have equal.
 func TestParametersAreThoseOfHe(t *testing.T) {
@@ -83,7 +83,7 @@ func TestSubKeysOfHeAreProvable(t *testing.T) {
 		w := net.dealt[i].Witness()
 		a, err := keyShareAttempt(fullShape, st, KeyShareWitness{S: w.S, E: w.E})
 		must.OK(t, err)
-		// The packed polynomial is what he writes behind its header and blinding.
+		// The packed polynomial equals the bytes that package he writes after its header and blinding.
 		if body := net.reveals[i].Bytes()[48+32:]; sha256.Sum256(body) != st.B.hash() {
 			t.Errorf("set %v: hash of b differs from he's bytes", set)
 		}
@@ -118,7 +118,7 @@ func TestCiphertextsOfHeAreProvable(t *testing.T) {
 	wantSolved(t, fullShape, st, at)
 }
 
-// captured keeps what an Opener hands to its prover, and refuses to prove.
+// captured records the inputs that an Opener passes to its prover, and refuses to prove.
 type captured struct {
 	st KeySwitchStatement
 	w  KeySwitchWitness

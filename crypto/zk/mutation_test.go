@@ -77,8 +77,8 @@ func representative(names []string, i int) bool {
 // listOf strips the indices off a name.
 func listOf(name string) string { return strings.TrimRight(name, "_0123456789") }
 
-// TestSecretInputsAreCommittedBeforeGamma: what is not in list 0 could be chosen
-// after gamma. States are bound by their commitments, Mask1 hides list 1.
+// TestSecretInputsAreCommittedBeforeGamma checks that secret inputs are in list 0, since any other
+// input could be chosen after gamma. States are bound by their commitments, and Mask1 hides list 1.
 func TestSecretInputsAreCommittedBeforeGamma(t *testing.T) {
 	for _, c := range Circuits()[1:] {
 		comp := toyCompiled(t, c)

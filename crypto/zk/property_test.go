@@ -19,8 +19,8 @@ func reencrypt(t testing.TB, s sampler, st *AnswerStatement, w AnswerWitness) {
 	st.encrypt(a, b, w)
 }
 
-// restate makes commitments, plaintext and ciphertext anew, after a test changed
-// the states of w.
+// restate recomputes the commitments, plaintext and ciphertext after a test has changed the states of
+// w.
 func restate(t testing.TB, s sampler, st *AnswerStatement, w *AnswerWitness) {
 	t.Helper()
 	for i := range w.Start {
@@ -52,7 +52,7 @@ func TestAnswersOfOneToSixteenPatients(t *testing.T) {
 	}
 }
 
-// TestEverySelectionBit opens exactly what the bit stands for, and nothing else.
+// TestEverySelectionBit checks that each selection bit reveals its own values and nothing else.
 func TestEverySelectionBit(t *testing.T) {
 	for _, bit := range []int{0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 20, 21, 43} {
 		sel := uint64(1 | 1<<bit)

@@ -13,7 +13,7 @@ import (
 	"statnet/test/must"
 )
 
-// challenges are a verifier's, or what a forger would like them to be.
+// challenges are derived by a verifier or chosen by a forger.
 type challenges struct{ gamma, x fr.Element }
 
 // someChallenges stand for those of a proof wherever no proof is made.

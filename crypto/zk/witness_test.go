@@ -81,7 +81,7 @@ func TestHistogramWindows(t *testing.T) {
 	}
 }
 
-// TestQuotientOutOfRange: what an honest encryption can meet once in 5·10^12.
+// TestQuotientOutOfRange covers a case that an honest encryption meets once in 5·10^12.
 func TestQuotientOutOfRange(t *testing.T) {
 	f := largeQuotient(t)
 	s := newSampler(toyShape, 25)
@@ -201,9 +201,9 @@ func TestFailingProverSaysNothing(t *testing.T) {
 	}
 }
 
-// TestAPatientInTwoPlaces: an answer leaves out epochs 101 and 102 of a patient. The circuit
-// does not know who is in a place, so a proof takes what is left of her in two, under the same
-// keys.
+// TestAPatientInTwoPlaces proves an answer that omits epochs 101 and 102 of a patient. The circuit
+// does not know which patient is in a place, so the proof puts the patient's remaining epochs in two
+// places, under the same keys.
 func TestAPatientInTwoPlaces(t *testing.T) {
 	k := toyKeys(t, Answer4)
 	s := newSampler(toyShape, 9)

@@ -12,9 +12,9 @@ import (
 	"statnet/test/program"
 )
 
-// TestCommands: what people type, with the real program and, behind sim, a
-// radio. Scripts in testdata/script meet the rest of the command line; they
-// cannot start the program's own children.
+// TestCommands runs the Bluetooth commands with the real program and, behind sim, a virtual radio. The
+// scripts in testdata/script cover the rest of the command line; they cannot start the program's own
+// child processes.
 func TestCommands(t *testing.T) {
 	t.Parallel()
 	needShim(t)

@@ -16,7 +16,7 @@ const (
 	rate     = 250
 )
 
-// faultCase is a row of the table of what must be reached.
+// faultCase is a fault and the recovery that is required after it.
 type faultCase struct {
 	fault    radio.Fault
 	victim   time.Duration // most that the victim loses
@@ -25,7 +25,8 @@ type faultCase struct {
 	panics   string // where the library dies; if it does not any more, a rule has lost its reason
 }
 
-// TestAllStreamAfterAFault: the victim is back, and who was not hit lost nothing.
+// TestAllStreamAfterAFault checks that the affected patch streams again and that the others lose
+// nothing.
 func TestAllStreamAfterAFault(t *testing.T) {
 	t.Parallel()
 	for fault, restarts := range map[radio.Fault]bool{radio.Kill: false, radio.Unplug: true, radio.ShortNotify: true} {
@@ -124,7 +125,7 @@ func TestFaults(t *testing.T) {
 	}
 }
 
-// story is what happened, for a failed test.
+// story describes the recorded events, for a failure message.
 func (d *driver) story() (s string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

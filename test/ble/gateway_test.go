@@ -24,7 +24,7 @@ import (
 	"statnet/test/wardtest"
 )
 
-// collected is what a gateway has on its disk about one patient.
+// collected holds a gateway's stored data about one patient.
 type collected struct {
 	beats    []ecg.Beat
 	gaps     []store.Gap
@@ -161,8 +161,8 @@ func (c collected) rising() error {
 	return nil
 }
 
-// TestGatewayFaults: what the gateway has on its disk after a fault: beats that
-// rise, a gap record for every loss and none without.
+// TestGatewayFaults checks the gateway's store after a fault: beat times increase, and there is a gap
+// record if and only if data was lost.
 func TestGatewayFaults(t *testing.T) {
 	t.Parallel()
 	for _, c := range []faultCase{
@@ -206,8 +206,8 @@ func TestGatewayFaults(t *testing.T) {
 	}
 }
 
-// TestDoctorSaysWhyAPatchCannotBeUsed: causes 4, 5 and 6 reach whoever asks on
-// the gateway, while the other patches stream.
+// TestDoctorSaysWhyAPatchCannotBeUsed checks that doctor reports causes 4, 5 and 6 on the gateway
+// while the other patches stream.
 func TestDoctorSaysWhyAPatchCannotBeUsed(t *testing.T) {
 	t.Parallel()
 	for fault, cause := range map[radio.Fault]string{

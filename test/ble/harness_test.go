@@ -38,8 +38,8 @@ func TestMain(m *testing.M) {
 	os.Exit(program.Main(m, &binary))
 }
 
-// needShim skips what cannot run here, and everything in a short run: real
-// processes keep the radio's own times, which a busy machine does not.
+// needShim skips the test if the shim is unavailable, and in a short run, because real processes
+// follow the radio's timing, which a busy machine cannot meet.
 func needShim(t testing.TB) {
 	t.Helper()
 	if testing.Short() {
@@ -59,7 +59,7 @@ type event struct {
 	ble.Frame
 }
 
-// driver stands in for the gateway: it starts children and keeps what they say.
+// driver stands in for the gateway: it starts radio children and records their frames.
 type driver struct {
 	radio *radio.Radio
 	order ble.Order
@@ -101,10 +101,10 @@ func driveRadio(t testing.TB, radio *radio.Radio, d time.Duration, edit func(*bl
 	return dr
 }
 
-// patience ends a test that waits in vain. Nobody waits as long for what works.
+// patience is how long a test waits before it gives up. A passing test needs far less.
 const patience = 2 * time.Minute
 
-// until polls for what happens in other processes, and reports whether it did in time.
+// until polls a condition that depends on other processes, and reports whether it held in time.
 func until(ctx context.Context, most time.Duration, is func() bool) bool {
 	for start := time.Now(); !is(); {
 		if time.Since(start) > most || !clock.Sleep(ctx, 20*time.Millisecond) {
@@ -146,7 +146,7 @@ func (d *driver) run(t testing.TB, ctx context.Context) {
 		if err := d.child(ctx); err != nil {
 			t.Fatalf("child %d: %v\n%s", d.children, err, d.stderr)
 		}
-		clock.Sleep(ctx, 200*time.Millisecond) // what the gateway waits before a restart
+		clock.Sleep(ctx, 200*time.Millisecond) // the gateway's delay before a restart
 	}
 	<-played
 }
@@ -187,8 +187,8 @@ func (d *driver) child(ctx context.Context) error {
 	return readErr
 }
 
-// busy is how much longer than 100 ms the first child took until it had its
-// adapter: what this machine takes longer than an idle one to replace a child.
+// busy returns how much longer than 100 ms the first child took to open its adapter. It estimates the
+// extra time that this machine needs to replace a child, compared with an idle one.
 func (d *driver) busy() time.Duration {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -228,11 +228,12 @@ func (d *driver) keep(f ble.Frame) {
 	}
 }
 
-// calm is a rate in Hz for tests of what happens, not of how fast: with a frame
-// every 320 ms the library's 16 places hold 5 s.
+// calm is a sampling rate in Hz for tests of behaviour rather than speed. With a frame every 320 ms,
+// the library's queue of 16 holds 5 s.
 const calm = 50
 
-// orderFor is what a gateway with the built-in profiles orders, but for other rates of statnet's patch.
+// orderFor returns the order of a gateway with the built-in profiles, adapted to other rates of
+// statnet's patch.
 func orderFor(t testing.TB, r *radio.Radio) ble.Order {
 	t.Helper()
 	profiles, err := bluetooth.Profiles(nil)
@@ -252,7 +253,7 @@ func orderFor(t testing.TB, r *radio.Radio) ble.Order {
 	return o
 }
 
-// loss is what is missing between the first and the last frame of a patch.
+// loss describes the data missing between a patch's first and last frame.
 type loss struct {
 	first, last time.Duration // arrivals
 	frames      int64         // that came

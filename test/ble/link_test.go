@@ -88,7 +88,8 @@ func TestSlowPolar(t *testing.T) {
 	t.Logf("slow patch up at %v, the others at %v and %v", d.upAt(0), d.upAt(1), d.upAt(2))
 }
 
-// TestCycle: twenty links lost in 14 s are twenty gaps, and everybody is back.
+// TestCycle checks that twenty links lost in 14 s produce twenty gaps, and that every patch
+// reconnects.
 func TestCycle(t *testing.T) {
 	full(t)
 	t.Parallel()
@@ -107,7 +108,8 @@ func TestCycle(t *testing.T) {
 	}
 }
 
-// TestRefusedPatches: a patch that cannot be used says why and disturbs nobody.
+// TestRefusedPatches checks that an unusable patch is reported with its cause and does not disturb the
+// others.
 func TestRefusedPatches(t *testing.T) {
 	t.Parallel()
 	for fault, want := range map[radio.Fault]ble.Cause{
@@ -154,8 +156,8 @@ func (d *driver) undisturbed(t *testing.T, patches ...int) {
 	}
 }
 
-// TestRepeats: a patch that sends again what it sent before a lost link; the
-// child passes everything on, the timeline sorts it out.
+// TestRepeats uses a patch that resends its data after a lost link. The child forwards every frame,
+// and the timeline removes the duplicates.
 func TestRepeats(t *testing.T) {
 	t.Parallel()
 	d := driveUntil(t, radio.Config{Fault: radio.Repeat, At: time.Second, RateHz: calm}, nil, func(d *driver) bool {

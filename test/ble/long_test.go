@@ -18,7 +18,7 @@ import (
 // isFull asks for everything: `make ble` does, `make test` has 20 seconds.
 func isFull() bool { return os.Getenv("STATNET_FULL") == "1" }
 
-// full skips what `make test` has no time for.
+// full skips a test that is too slow for `make test`.
 func full(t *testing.T) {
 	t.Helper()
 	if !isFull() {
@@ -92,7 +92,8 @@ func TestScan(t *testing.T) {
 	}
 }
 
-// found are the devices that a scan has told all about; true is a random address.
+// found returns the devices that a scan has reported completely. The value is true for a random
+// address.
 func (d *driver) found() map[ble.Address]bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -147,8 +148,8 @@ func TestBadNeighboursForTwoMinutes(t *testing.T) {
 	}
 }
 
-// recovers lets a patch send again and waits until it is heard. Its silence is a
-// gap once somebody knows where it ends.
+// recovers lets a patch send again and waits for its frames. The silence is recorded as a gap only
+// once its end is known.
 func (r *gateway) recovers(t *testing.T) {
 	t.Helper()
 	victim := r.radio.Patches[0]

@@ -14,7 +14,7 @@ import (
 	"statnet/test/must"
 )
 
-// minute is a fault-free minute and what starting takes.
+// minute is a fault-free minute plus the start-up time.
 const minute = 70 * time.Second
 
 // kindsOfMinute are patches at 250 and at 130 Hz.

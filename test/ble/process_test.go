@@ -31,8 +31,8 @@ func (g *gateway) connections() (n int64) {
 	return n
 }
 
-// await polls; what it waits for happens in other processes. How long that may
-// take counts in a full run only: the others share the machine.
+// await polls a condition that depends on other processes. The time limit is enforced only in a full
+// run, because other runs share the machine.
 func (g *gateway) await(t *testing.T, what string, most time.Duration, is func() bool) time.Duration {
 	t.Helper()
 	start := time.Now()
@@ -72,8 +72,8 @@ func TestStoppedChildIsReplaced(t *testing.T) {
 	g.stop(t)
 }
 
-// TestGarbageIsNotStored: bytes that are no frame end the child; what it had
-// said before and says afterwards counts.
+// TestGarbageIsNotStored checks that bytes that are not a frame end the child, and that the frames
+// before and after them are stored.
 func TestGarbageIsNotStored(t *testing.T) {
 	t.Parallel()
 	g := connected(t, radio.Config{})

@@ -70,7 +70,7 @@ func (c *controller) hear(from *controller) {
 	}
 }
 
-// setOutOfRange takes the controller out of everybody's range, or brings it back.
+// setOutOfRange takes the controller out of range of all others, or brings it back.
 func (c *controller) setOutOfRange(out bool) {
 	c.air.locked(func() {
 		c.outOfRange = out

@@ -99,7 +99,7 @@ func testPatch(t *testing.T, s *strap, encrypted bool, flags ...string) (frames 
 	return got.Frames
 }
 
-// stream checks the ECG, and reads in btmon's capture what came before it.
+// stream checks the ECG and, in btmon's capture, the packets that preceded it.
 func (w *ward) stream(t *testing.T) {
 	frames := testPatch(t, w.private, true)
 	rest := shell(t, "btmon --no-pager --color never --read "+w.captureFile())

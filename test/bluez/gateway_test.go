@@ -84,7 +84,7 @@ func wantCapabilities(t *testing.T, want uint64, sets ...string) {
 	t.Logf("processes %v are not root and have %s = %#x", pids, strings.Join(sets, ", "), want)
 }
 
-// linkStatus is what the running gateway reports about a patch.
+// linkStatus is the running gateway's report on a patch.
 type linkStatus struct {
 	ID, State     string
 	Up, Encrypted bool
@@ -109,7 +109,7 @@ func (p patch) awaitStatus(t *testing.T, what string, holds func(linkStatus) boo
 	return status
 }
 
-// recording is what the gateway has stored about a patient.
+// recording holds the gateway's stored data about a patient.
 type recording struct {
 	beats  []ecg.Beat
 	gaps   []store.Gap

@@ -104,7 +104,7 @@ func (m *machine) adapterIs(property string, want bool) error {
 	return unless(got.Value() == want, "%s of %s is %v, want %t", property, m.adapter.name(), got, want)
 }
 
-// execute runs a program and returns what it printed. The error quotes both outputs.
+// execute runs a program and returns its standard output. The error quotes both outputs.
 func execute(command ...string) (stdout string, err error) {
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()

@@ -78,7 +78,7 @@ func (s *strap) adapter() dbus.BusObject {
 	return s.bus.Object("org.bluez", dbus.ObjectPath("/org/bluez/"+s.name()))
 }
 
-// setUpAdapter sets what bluetoothd can set only for all its adapters at once.
+// setUpAdapter applies settings that bluetoothd can apply only to all its adapters at once.
 func (s *strap) setUpAdapter() error {
 	const setPowered, setSecureConnections, setPrivacy = 0x05, 0x2d, 0x2f
 	if _, err := s.adapter().GetProperty("org.bluez.Adapter1.Address"); err != nil {
@@ -171,7 +171,7 @@ func ecgFrame(first int64) []byte {
 	return frame
 }
 
-// notify changes a value. bluetoothd knows who has subscribed to it.
+// notify changes a value. bluetoothd tracks the subscribers.
 func notify(bus *dbus.Conn, path dbus.ObjectPath, value []byte) {
 	bus.Emit(path, "org.freedesktop.DBus.Properties.PropertiesChanged", characteristic, variants(map[string]any{"Value": value}), []string{})
 }

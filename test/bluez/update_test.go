@@ -94,7 +94,8 @@ func (m *machine) installOldGateway(t *testing.T) (s *strap, stopStraps func()) 
 	return s, stopStraps
 }
 
-// update installs this build's package twice, as the next update will find what this one leaves.
+// update installs this build's package twice. The second installation stands for the next update,
+// which starts from the state that this one leaves.
 func (m *machine) update(t *testing.T) {
 	t.Helper()
 	old := shell(t, "statnet version")

@@ -56,8 +56,8 @@ type cluster struct {
 	sockets string
 	specs   map[string]*spec
 	ids     []string
-	keys    *fsmtest.Ledger     // of the same GENESIS: it seals for everybody
-	acked   map[uint64][]byte   // by leaf index, what put has sent
+	keys    *fsmtest.Ledger     // has the same GENESIS, and signs records for every node
+	acked   map[uint64][]byte   // the records that put has submitted, by leaf index
 	wrap    map[string][]string // by id: a command that runs the node's, as strace does
 
 	apart uintptr // namespaces of its own that each node gets
@@ -161,7 +161,7 @@ func (c *cluster) launch(id string, cmd *exec.Cmd) error {
 	return cmd.Start()
 }
 
-// pid is that of a node's process, or of what runs it.
+// pid returns the id of a node's process, or of the wrapper that runs it.
 func (c *cluster) pid(id string) int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -342,8 +342,8 @@ func (c *cluster) leaves(id string) [][]byte {
 	}
 }
 
-// check holds every running node's ledger to what was acknowledged: each leaf at
-// its index, each record once, and no record that nobody sent.
+// check compares every running node's ledger with the acknowledged records: each leaf is at its index,
+// each record appears once, and no record appears that was not submitted.
 func (c *cluster) check(acked map[uint64][]byte) {
 	c.t.Helper()
 	c.agree()
@@ -387,7 +387,7 @@ func (c *cluster) audit(i int, fill ...byte) []byte {
 	return c.keys.Seal(fmt.Sprintf("gateway/gw-%d", i/auditDays+1), a)
 }
 
-// eventually polls: what these tests wait for happens in other processes.
+// eventually polls cond, because these tests wait for events in other processes.
 func (c *cluster) eventually(what string, cond func() bool) {
 	c.t.Helper()
 	testkit.Eventually(c.t, what, cond)

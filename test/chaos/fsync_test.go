@@ -46,7 +46,7 @@ func TestNothingLeavesBeforeItIsOnDisk(t *testing.T) {
 		c.wrap[id] = []string{"strace", "-f", "-y", "-s", "64", "-o", trace(id), "-e", "trace=write,pwrite64,fsync,fdatasync,renameat,renameat2,rename"}
 	}
 	c.start()
-	leader := c.leader() // who acknowledges what is on its own disk; a follower waits for it
+	leader := c.leader() // acknowledges records that are on its own disk; a follower waits for it
 	for i := range 20 {
 		c.must(c.audit(i), leader)
 		if i%10 == 0 {
@@ -75,7 +75,7 @@ func TestNothingLeavesBeforeItIsOnDisk(t *testing.T) {
 	t.Logf("marks: %v", total)
 }
 
-// killTraced ends what strace runs; strace ends with it.
+// killTraced kills the process that strace runs, which also ends strace.
 func (c *cluster) killTraced(id string) {
 	c.t.Helper()
 	strace := c.pid(id)
@@ -175,7 +175,7 @@ func committed(calls []*sysCall, db string, from, to int) bool {
 	return false
 }
 
-// judge holds the marks against the calls before them.
+// judge checks each mark in a trace against the system calls that precede it.
 func judge(calls []*sysCall) (faults []string, seen map[string]int) {
 	seen = map[string]int{}
 	begun := map[string]int{}

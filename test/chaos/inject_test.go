@@ -14,8 +14,7 @@ import (
 	"statnet/test/fsmtest"
 )
 
-// alone is a ledger of one verifier: what it acknowledged is on its disk or
-// nowhere.
+// alone configures a ledger of one verifier, whose disk holds the only copy of an acknowledged record.
 var alone = fsmtest.Options{Verifiers: 1, Quorum: 1, CrashOnly: true, Gateways: 100, Patients: 1}
 
 // injection makes the kernel answer the k-th call of a thread with an error.
@@ -69,7 +68,7 @@ func TestInjectedErrors(t *testing.T) {
 	}
 }
 
-// hurt runs a verifier under one injection and says what became of it.
+// hurt runs a verifier under one injected fault and describes the outcome.
 func hurt(t *testing.T, x injection) string {
 	t.Helper()
 	c := newCluster(t, alone)

@@ -22,7 +22,7 @@ type put struct {
 	value    byte // two values of one register are a conflict
 }
 
-// got is what its client saw.
+// got is the result of an operation as its client observed it.
 type got struct {
 	kind  string // "in" or "conflict"
 	index uint64 // if in
@@ -101,9 +101,8 @@ func (c *cluster) outcome(leaf []byte, node int) got {
 	}
 }
 
-// TestLinearizable: what clients see of histories of 200 operations, the
-// leader stopped in some and killed in others, fits one order of the
-// operations that agrees with real time. Doctored histories do not.
+// TestLinearizable checks that histories of 200 operations are linearizable, with the leader stopped
+// in some and killed in others. It also checks that falsified histories are rejected.
 func TestLinearizable(t *testing.T) {
 	parallel(t)
 	histories, stopped, killed := 8, 4, 6
@@ -158,7 +157,7 @@ func doctored(ops []porcupine.Operation) map[string][]porcupine.Operation {
 		bad[i].Output = g
 		out[name] = bad
 	}
-	firsts := map[uint64]int{} // by index: an operation that was told it
+	firsts := map[uint64]int{} // by leaf index: an operation that returned it
 	for i, op := range ops {
 		g := op.Output.(got)
 		if g.kind != "in" {
@@ -195,7 +194,7 @@ func doctored(ops []porcupine.Operation) map[string][]porcupine.Operation {
 	return out
 }
 
-// unique reports whether no other operation of the history was told j's index.
+// unique reports whether no other operation of the history returned j's index.
 func unique(ops []porcupine.Operation, j int) bool {
 	n := 0
 	for _, op := range ops {

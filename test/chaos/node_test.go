@@ -110,7 +110,7 @@ func (s spec) joinNetwork(ctx context.Context) error {
 	return nil
 }
 
-// open is what roles/verifier does, with test keys and without TLS.
+// open opens a ledger node as roles/verifier does, but with test keys and without TLS.
 func (s spec) open(m marks) (*chain.Node, error) {
 	cluster, err := config.ParseCluster("cluster.yaml", s.Cluster)
 	if err != nil {

@@ -69,8 +69,8 @@ func newWired(t *testing.T) wired {
 func (w wired) cut(id string)  { w.ip("link", "set", "h"+id, "nomaster") }
 func (w wired) heal(id string) { w.ip("link", "set", "h"+id, "master", "br0") }
 
-// mute loses what one node sends to another, and only that: it gets a wrong
-// address of the other's card.
+// mute drops packets from one node to another, in that direction only, by giving the sender a wrong
+// link-layer address for the receiver.
 func (w wired) mute(from, to string) {
 	w.inside(from, "neigh", "replace", w.address(to), "lladdr", "02:00:00:00:00:77", "dev", "e"+from, "nud", "permanent")
 }
@@ -89,10 +89,10 @@ func (w wired) inside(id string, args ...string) {
 	}
 }
 
-// TestPartition cuts off the leader, a follower, and each direction between
-// the leader and a follower. Who is cut off acknowledges nothing, the others
-// serve, and after healing all agree within 5 s. Its term does not rise meanwhile
-// (pre-vote), so it does not unseat anyone when it comes back.
+// TestPartition cuts off the leader, a follower, and each direction between the leader and a follower.
+// The isolated node acknowledges nothing, the others keep serving, and all agree within 5 s of
+// healing. Pre-vote keeps the isolated node's term from rising, so it does not depose the leader when
+// it returns.
 func TestPartition(t *testing.T) {
 	parallel(t)
 	for _, tool := range []string{"ip", "nsenter"} {

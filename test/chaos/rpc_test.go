@@ -29,8 +29,7 @@ type Request struct {
 	Wait     time.Duration // deadline
 }
 
-// Reply is what a method answered. Err is "" or why not; Code is the refusal's,
-// if it was one.
+// Reply is a method's response. Err is empty on success; Code is set if the error is a refusal.
 type Reply struct {
 	Err    string
 	Code   fsm.Code
@@ -107,7 +106,7 @@ func (r *Reply) status(n *chain.Node) {
 	}
 }
 
-// held is what the process holds after a collection.
+// held measures the resources that the process holds after a garbage collection.
 func held() (map[string]int, error) {
 	runtime.GC()
 	runtime.GC() // finalizers of the first have run
@@ -192,7 +191,7 @@ func (r *remote) dial(ctx context.Context) (*rpc.Client, error) {
 	return r.client, nil
 }
 
-// hangUp drops the connection; the next call dials anew.
+// hangUp drops the connection; the next call dials again.
 func (r *remote) hangUp() {
 	r.mu.Lock()
 	c := r.client

@@ -101,10 +101,9 @@ func relay(from, to net.Conn, lines []*link) {
 // slowLine is 1 Mbit/s, in bytes a second.
 const slowLine = 125_000
 
-// TestSlowFollower: a follower behind 1 Mbit/s gets more than it can carry.
-// The leader's p99 stays below twice what it was, and the follower catches up. On
-// a machine that writes more slowly than that the line is slower still, until the
-// last record is in.
+// TestSlowFollower sends a follower more than its 1 Mbit/s link can carry. The leader's p99 latency
+// must stay below twice its baseline, and the follower must catch up. On a machine that writes more
+// slowly than 1 Mbit/s, the link is throttled further until the last record is written.
 func TestSlowFollower(t *testing.T) {
 	parallel(t)
 	const writers = 4
@@ -124,7 +123,7 @@ func TestSlowFollower(t *testing.T) {
 		return time.Since(start)
 	}
 	p99, sizes := map[string]time.Duration{}, map[string]uint64{}
-	written := 0.0 // bytes a second, while nobody was slow
+	written := 0.0 // bytes per second before the link was throttled
 	for _, line := range []string{"fast", "slow"} {
 		if line == "slow" {
 			links[slow].limit(min(slowLine, written/3))

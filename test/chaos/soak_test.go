@@ -7,14 +7,13 @@ import (
 	"time"
 )
 
-// perLeaf is what a leaf keeps in memory for ever: its idem key, in a map that
-// doubles (chain/DESIGN.md).
+// perLeaf is the memory that a leaf occupies permanently: its idempotency key, in a map that grows by
+// doubling (chain/DESIGN.md).
 const perLeaf = 160
 
-// TestSoak writes and reads at a ward's pace and compares what each
-// verifier holds after a warm-up and at the end: memory after a collection,
-// descriptors, goroutines, each flat within 10 % beside what leaves keep. The
-// warm-up fills raft's cache of entries.
+// TestSoak writes and reads at a ward's pace and compares each verifier's resources after a warm-up
+// and at the end. Memory after a garbage collection, descriptors and goroutines must each stay within
+// 10 %, apart from the memory that leaves occupy. The warm-up fills raft's cache of entries.
 func TestSoak(t *testing.T) {
 	parallel(t)
 	warm, long, pace := 4*time.Second, 6*time.Second, 20*time.Millisecond
@@ -56,7 +55,7 @@ func TestSoak(t *testing.T) {
 	t.Logf("%d records after %v: %v; %d after %v more: %v", warmed, warm, before, sent, long, after)
 }
 
-// held asks a node what it holds after a collection.
+// held returns the resources that a node holds after a garbage collection.
 func (c *cluster) held(id string) map[string]int {
 	c.t.Helper()
 	r, err := c.ask(id, "Held", Request{}, 10*time.Second)

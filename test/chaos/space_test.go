@@ -17,10 +17,9 @@ import (
 
 const envInside = "STATNET_CHAOS_INSIDE"
 
-// inside runs the calling test in a process of its own with new namespaces, so
-// that what it mounts and links goes with it and needs no cleaning. Outside, it
-// does not return. Where the kernel does not allow that the test is skipped; as
-// root in CI it fails, because there it should be allowed.
+// inside runs the calling test in a child process with new namespaces, so that its mounts and network
+// links need no clean-up. In the parent, it does not return. The test is skipped if the kernel forbids
+// new namespaces, except as root in CI, where they should be allowed and the test fails.
 func inside(t *testing.T, flags uintptr) bool {
 	t.Helper()
 	if os.Getenv(envInside) == t.Name() {

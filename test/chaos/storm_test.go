@@ -48,7 +48,7 @@ func (w *writers) more(n int) {
 	}
 }
 
-// one brings one record in, whatever it takes.
+// one submits a record to each node in turn until one acknowledges it.
 func (w *writers) one(k int, leaf []byte) {
 	for try := k; ; try++ {
 		index, err := w.c.submit(w.c.ids[try%len(w.c.ids)], leaf, 2*time.Second)

@@ -13,8 +13,8 @@ import (
 	"github.com/goccy/go-yaml"
 )
 
-// TestAlertsWatchFiguresThatExist: the rules that we ship parse, say what to do,
-// and name only figures that some node shows.
+// TestAlertsWatchFiguresThatExist checks that the shipped alert rules parse, name a remedy, and refer
+// only to metrics that some node exports.
 func TestAlertsWatchFiguresThatExist(t *testing.T) {
 	t.Chdir(root)
 	data := testkit.Read(t, "deploy/alerts.yaml")

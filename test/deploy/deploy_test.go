@@ -63,8 +63,8 @@ func options(t *testing.T, files ...string) map[string][]string {
 	return out
 }
 
-// TestUnitsRunACommand: what a unit starts is a command that exists, with flags
-// that it has, as a user without a home.
+// TestUnitsRunACommand checks that each systemd unit starts an existing command with valid flags, as a
+// user without a home directory.
 func TestUnitsRunACommand(t *testing.T) {
 	t.Chdir(root)
 	roles := []string{}
@@ -86,7 +86,7 @@ func TestUnitsRunACommand(t *testing.T) {
 				t.Errorf("%s: %s=%v, want %s", file, name, got, want)
 			}
 		}
-		// Nothing else can be written, whatever data_dir node.yaml has.
+		// The unit can write to no other directory, regardless of data_dir in node.yaml.
 		if want := "STATNET_DATA_DIR=/var/lib/" + strings.Join(o["StateDirectory"], ""); !slices.Equal(o["Environment"], []string{want}) {
 			t.Errorf("%s: Environment=%v, want %s", file, o["Environment"], want)
 		}

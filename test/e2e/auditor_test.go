@@ -16,8 +16,8 @@ import (
 	"statnet/test/testkit"
 )
 
-// TestAnswersOutliveTheNetwork: on one small cluster, a doctor who leaves and
-// comes back, and an auditor who has nothing but files.
+// TestAnswersOutliveTheNetwork runs two scenarios on one small cluster: a querier that is interrupted
+// and fetches its result later, and an auditor that has only files.
 func TestAnswersOutliveTheNetwork(t *testing.T) {
 	t.Parallel()
 	c := deploy(t, "--gateways", "2", "--servers", "2", "--verifiers", "3", "--patients", "8")
@@ -50,8 +50,8 @@ func export(t *testing.T, c *cluster, file func(string) string) {
 	}
 }
 
-// doctorLeaves presses Ctrl-C while a gateway is waited for, and runs what the
-// message says.
+// doctorLeaves interrupts a query that is waiting for a gateway, then runs the command that the
+// message suggests.
 func doctorLeaves(t *testing.T, c *cluster) {
 	c.kill("gw-2")
 	cmd := exec.Command(binary, "query", "--config", c.file("dr-a"), "--stat", "mean", "--window", "24h", "--timeout", "15s", "--log-level", "debug")

@@ -47,7 +47,8 @@ func TestProofsStart(t *testing.T) {
 	c.asked(t, "verified", window...)
 }
 
-// asked asks a question that everybody answers, and wants to hear this of proofs.
+// asked runs a query that every gateway answers, and checks that the result's verification status is
+// want.
 func (c *cluster) asked(t *testing.T, want string, args ...string) {
 	t.Helper()
 	a := c.query(t, 0, "", append([]string{"--stat", "mean", "--timeout", "1m"}, args...)...) // proofs take seconds
@@ -73,8 +74,8 @@ func (c *cluster) proven(t *testing.T, length time.Duration) []string {
 	return window
 }
 
-// TestCeremony: two nodes and an operator's machine make keys that nobody can forge
-// with, while questions are asked.
+// TestCeremony checks that two nodes and an operator's machine complete a trusted setup while queries
+// are running.
 func TestCeremony(t *testing.T) {
 	if os.Getenv("STATNET_NIGHTLY") != "1" {
 		t.Skip("an hour; needs STATNET_NIGHTLY=1")

@@ -19,7 +19,7 @@ func TestCheats(t *testing.T) {
 	for _, tt := range []struct {
 		cheat string
 		code  int
-		often bool // without STATNET_FULL, too: what test/network does not show
+		often bool // also runs without STATNET_FULL, because test/network does not cover it
 		says  []string
 		shown string // in the answer itself
 	}{

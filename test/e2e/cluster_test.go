@@ -105,9 +105,9 @@ func logged(t *testing.T, c *cluster, text string, nodes ...string) int {
 	return n
 }
 
-// TestRepair damages a stopped verifier's files as an operator meets it: the
-// start names the repair, the repair mends the ledger, and it refuses what only
-// this verifier knew.
+// TestRepair damages a stopped verifier's files and follows the operator's steps. The failed start
+// names the repair command, which mends the ledger but refuses to drop data that only this verifier
+// had.
 func TestRepair(t *testing.T) {
 	t.Parallel()
 	c := deploy(t, "--gateways", "1", "--servers", "3", "--verifiers", "4", "--patients", "3")

@@ -72,8 +72,8 @@ func withProofs() string {
 	return "--proofs=false"
 }
 
-// TestDemoOfRealRecordsIsExact compares what the whole system says about real ECG, with every
-// epoch, answer, sub-key and share proven, with what a few lines compute from the detector's output.
+// TestDemoOfRealRecordsIsExact compares the system's result for real ECG with sums computed directly
+// from the detector's output. Every epoch, answer, sub-key and share is proven.
 func TestDemoOfRealRecordsIsExact(t *testing.T) {
 	args := []string{"demo", withProofs(), "--output", "json", "--stat", "summary"}
 	var want totals

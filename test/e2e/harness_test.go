@@ -30,7 +30,7 @@ var binary string
 
 func TestMain(m *testing.M) { os.Exit(program.Main(m, &binary)) }
 
-// run executes statnet and returns what a script would see.
+// run executes statnet and returns its output and exit code.
 func run(t testing.TB, args ...string) (stdout, stderr string, code int) {
 	t.Helper()
 	return runAs(t, binary, args...)
@@ -46,7 +46,7 @@ func runAs(t testing.TB, binary string, args ...string) (stdout, stderr string, 
 	return stdout, stderr, code
 }
 
-// ends is run of what must end with an exit code, and say something on standard error.
+// ends runs statnet and requires the exit code want and the text says on standard error.
 func ends(t testing.TB, want int, says string, args ...string) (stdout, stderr string) {
 	t.Helper()
 	stdout, stderr, code := run(t, args...)
@@ -56,13 +56,13 @@ func ends(t testing.TB, want int, says string, args ...string) (stdout, stderr s
 	return stdout, stderr
 }
 
-// succeeds is run of what must end with exit code 0.
+// succeeds runs statnet and requires exit code 0.
 func succeeds(t testing.TB, args ...string) (stdout, stderr string) {
 	t.Helper()
 	return ends(t, 0, "", args...)
 }
 
-// decode reads what a command printed as JSON.
+// decode parses a command's JSON output.
 func decode[T any](t testing.TB, text string) (value T) {
 	t.Helper()
 	if err := json.Unmarshal([]byte(text), &value); err != nil {
@@ -153,9 +153,9 @@ func deployAs(t *testing.T, build string, args ...string) *cluster {
 // clusters counts those of a run: no two have the same ports.
 var clusters atomic.Int64
 
-// freeBase finds ports for init that nobody uses now: servers, verifiers and raft have base+1..,
-// base+101.., base+201... They lie between those of package fleet, which demos take, and those of
-// outgoing connections.
+// freeBase finds a base port for init whose range is unused: servers, verifiers and raft listen from
+// base+1, base+101 and base+201. The range lies between the ports that package fleet gives to demos
+// and the ephemeral ports.
 func freeBase(t *testing.T) int {
 	t.Helper()
 	for {
@@ -209,8 +209,7 @@ func (c *cluster) kill(nodes ...string) {
 	c.fleet.Stop(nodes...)
 }
 
-// frozen lets a node hang while f runs: its connections stay open, and nobody
-// answers on them.
+// frozen suspends a node while f runs. Its connections stay open but are unresponsive.
 func (c *cluster) frozen(node string, f func()) {
 	c.t.Helper()
 	c.signal(node, syscall.SIGSTOP)
@@ -230,7 +229,7 @@ func (c *cluster) stop() {
 	}
 }
 
-// patient is how long a cluster gets for what must happen.
+// patient is how long a test waits for an expected event in a cluster.
 const patient = 5 * time.Minute
 
 // waitFor tries something every second until it succeeds, or ends the test with its last error.

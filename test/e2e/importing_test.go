@@ -17,8 +17,8 @@ import (
 	"statnet/test/must"
 )
 
-// TestImportingGateway holds up gw-2's import by giving it a named pipe as its file, and checks what
-// status and query say until the import ends.
+// TestImportingGateway holds up gw-2's import by giving it a named pipe as its file, and checks the
+// output of status and query until the import ends.
 func TestImportingGateway(t *testing.T) {
 	t.Parallel()
 	pipe := filepath.Join(t.TempDir(), "beats.csv")

@@ -18,7 +18,7 @@ import (
 	"statnet/test/testkit"
 )
 
-// opened is what these tests read of an answer.
+// opened holds the fields of a query result that these tests read.
 type opened struct {
 	QueryID string `json:"query_id"`
 	Window  struct{ From, To time.Time }
@@ -72,8 +72,8 @@ func computed(t *testing.T, ward string, q stat.Question, a opened) string {
 	return string(text)
 }
 
-// TestRhythmOfRecordings: what the whole system says is what the gateway's file gives in the
-// open. How near that is to what people have labelled: package stat.
+// TestRhythmOfRecordings checks that the system's result equals the plaintext analysis of the
+// gateway's file. The tests of package stat compare that analysis with reference annotations.
 func TestRhythmOfRecordings(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(filepath.Dir(ecgtest.Dir(t)), "af")
@@ -97,8 +97,8 @@ func TestRhythmOfRecordings(t *testing.T) {
 	}
 }
 
-// TestAnHourOfOnePatientStaysClosed: three hearts, of whom two are silent for the second
-// of four hours.
+// TestAnHourOfOnePatientStaysClosed checks that an hour recorded by a single patient is not released.
+// Two of the three patients have no heartbeats in the second of four hours.
 func TestAnHourOfOnePatientStaysClosed(t *testing.T) {
 	t.Parallel()
 	args := []string{"demo", "--stat", "profile", "--output", "json", "--proofs=false"}

@@ -28,7 +28,7 @@ const (
 	preparationTime = 90 * time.Minute
 )
 
-// timed is what is looked at of statnet.query.v1.
+// timed holds the fields of statnet.query.v1 that the benchmark reads.
 type timed struct {
 	Window       struct{ From, To time.Time }
 	Beats        int64
@@ -40,18 +40,18 @@ type timed struct {
 // that its demo asked about.
 type prepared struct {
 	dir   string
-	First timed         // the demo's own question
-	Took  time.Duration // of the whole demo: start, key generation, proofs, question
+	First timed         // the demo's own query
+	Took  time.Duration // of the whole demo: start, key generation, proofs, query
 }
 
-// BenchmarkRows asks one question of two networks of nine patients: one with the
+// BenchmarkRows runs one query on two networks of nine patients: one with the
 // demo's half hour of heartbeats, one with 302,400 rows behind each gateway. It
 // prints the phases of both, and fails if the large one takes half as long again
 // as the small one: the time must not depend on the rows.
 //
 // Committing the large past takes 1,008 epoch proofs per gateway, a quarter of an
 // hour of CPU in all. It is kept in $STATNET_BENCH_DIR, if that is set, so that a second
-// run only asks; kept networks are good for a week, after which a ledger takes no
+// run only queries; stored networks are good for a week, after which a ledger takes no
 // more heartbeats of that age.
 func BenchmarkRows(b *testing.B) {
 	if os.Getenv("STATNET_FULL") != "1" {
@@ -137,7 +137,7 @@ func listOf(patient int) []byte {
 	return list
 }
 
-// ask asks about the window of the demo's question.
+// ask queries the same window as the demo's own query.
 func (p prepared) ask(b *testing.B) timed {
 	b.Helper()
 	out, _ := succeeds(b, "query", "--config", filepath.Join(p.dir, "dr-a", "node.yaml"), "--stat", "variance", "--output", "json",

@@ -26,7 +26,7 @@ type interval struct {
 	ms int64
 }
 
-// input is what the gateways of a test import, and the same heartbeats in the clear.
+// input holds the sources that a test's gateways import, and the same heartbeats in plaintext.
 type input struct {
 	sources   map[string]config.Source // by patient
 	intervals []interval               // of all patients

@@ -76,7 +76,8 @@ func TestSequenceOverAProvenDay(t *testing.T) {
 	w.runSequence(end)
 }
 
-// provisioned writes a cluster on free ports, for what the flags of init cannot describe.
+// provisioned writes a cluster on free ports, for configurations that the flags of init cannot
+// describe.
 func provisioned(t *testing.T, spec provision.Spec) *cluster {
 	t.Helper()
 	c := newCluster(t, filepath.Join(t.TempDir(), "ward"), binary)

@@ -49,9 +49,9 @@ func (c *cluster) replace(build string, nodes ...string) {
 	}
 }
 
-// TestRollingUpdate takes a cluster of the last build before rules 5 to this build, machine by
-// machine, while questions are asked: this build's are answered once rules 5 and then the newest
-// have begun by themselves.
+// TestRollingUpdate upgrades a cluster, machine by machine and while queries run, from the last build
+// before ledger protocol version 5 to this build. This build's queries are answered once the ledger
+// has upgraded itself to version 5 and then to the newest version.
 func TestRollingUpdate(t *testing.T) {
 	rollingUpdate(t, lastOfBefore, "gw-1", "gw-2", "s1", "s2", "s3", "v4", "v3", "v2", "v1")
 }
@@ -86,7 +86,7 @@ func rollingUpdate(t *testing.T, commit string, nodes ...string) {
 		if out, errs, code := program.Run(15*time.Minute, old, "demo", "--keep", c.dir, "--proofs"); code != 0 { // it makes keys
 			t.Fatalf("demo = %d\n%s%s", code, out, errs)
 		}
-		// The demo has three verifiers, who must all sign.
+		// The demo has three verifiers, and all must sign.
 		update(t, old, c, "90s", slices.DeleteFunc(append(slices.Clone(nodes), "gw-3"), func(n string) bool { return n == "v4" })...)
 		if commit == firstRelease {
 			rhythm(t, c)
@@ -94,8 +94,8 @@ func rollingUpdate(t *testing.T, commit string, nodes ...string) {
 	})
 }
 
-// rhythm gives a cluster keys that can show it, and waits for the first five minutes that
-// are committed with them. What was committed before is still answered.
+// rhythm gives a cluster proving keys that cover rhythm, and waits for the first epoch that is
+// committed with them. Queries about earlier epochs must still be answered.
 func rhythm(t *testing.T, c *cluster) {
 	burden := func() (out, errs string, code int) {
 		return run(t, "query", "--config", c.file("dr-a"), "--output", "json", "--timeout", "60s", "--stat", "burden", "--window", "24h")
@@ -134,7 +134,7 @@ type rolling struct {
 	*cluster
 	old                 string   // build
 	verifiers, gateways []string // in the order of the update
-	yesterday           []string // arguments of a question
+	yesterday           []string // arguments of a query
 	asked               *asking
 	receipt, id         string   // of the older build's query
 	before              [][]byte // the leaves at that time
@@ -207,8 +207,9 @@ func (u *rolling) finish(t *testing.T, putBack string, nodes ...string) {
 	t.Logf("no question was answered for %v at most", u.asked.pause.Round(time.Second))
 }
 
-// verifier updates one. Until three have this build, what they wait for is said, heartbeats are
-// recorded, and the older build can take over again. One that is dead does not hold rules 5 up.
+// verifier upgrades one verifier. Until three run this build, the pending upgrade is reported,
+// heartbeats are recorded, and a rollback to the older build works. A dead verifier does not delay the
+// upgrade to protocol version 5.
 func (u *rolling) verifier(n string) {
 	u.t.Helper()
 	if u.new++; u.new == 3 && len(u.verifiers) == 4 {
@@ -247,7 +248,7 @@ func (u *rolling) answersOlder() {
 	})
 }
 
-// olderBuilds checks that a querier and a verifier of the older build say what to do.
+// olderBuilds checks that a querier and a verifier of the older build name the remedy.
 func (u *rolling) olderBuilds(putBack string) {
 	u.t.Helper()
 	u.olderQuerierHears("this machine runs an older build; install the newest statnet on it")

@@ -115,7 +115,7 @@ func (c *cluster) sameLedger(before [][]byte, verifiers []string) {
 	}
 }
 
-// asking is somebody who always asks the same.
+// asking is a querier that repeats one query in the background.
 type asking struct {
 	answers atomic.Int64
 	pause   time.Duration // the longest without one; to be read after stop
@@ -142,7 +142,7 @@ func (c *cluster) askAlways(want string, args ...string) *asking {
 	return a
 }
 
-// again waits for an answer to a question that was asked from now on.
+// again waits for the result of a query that starts after this call.
 func (a *asking) again(t testing.TB) {
 	t.Helper()
 	was := a.answers.Load()

@@ -10,8 +10,8 @@ import (
 	"statnet/test/must"
 )
 
-// BenchmarkQuestion gives the CPU time that one question costs all nodes together. Run
-// it beside another build's: both in turn, on the same machine.
+// BenchmarkQuestion reports the CPU time of one query, summed over all nodes. To compare two builds,
+// run them in turn on the same machine.
 func BenchmarkQuestion(b *testing.B) {
 	for _, gateways := range []int{10, 40} {
 		b.Run(fmt.Sprint("gateways=", gateways), func(b *testing.B) {
@@ -26,7 +26,7 @@ func BenchmarkQuestion(b *testing.B) {
 	}
 }
 
-// cpu is what this process has used, system calls included.
+// cpu returns the user and system CPU time that this process has used.
 func cpu(b *testing.B) time.Duration {
 	b.Helper()
 	var u syscall.Rusage

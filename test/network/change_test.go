@@ -59,8 +59,8 @@ func answered(t *testing.T, n *Net, gateways int) *querier.Result {
 	return a
 }
 
-// TestChangesOfALivingCluster removes a stolen gateway, replaces the policy and
-// a verifier's cosigning key, with questions before and after each.
+// TestChangesOfALivingCluster removes a stolen gateway, then replaces the policy and a verifier's
+// cosigning key, with queries before and after each change.
 func TestChangesOfALivingCluster(t *testing.T) {
 	n := long(t, Options{Patients: 9})
 	with := func(args ...string) []string { return n.On("op-1", args...) }
@@ -171,8 +171,8 @@ func nextCosignKey(t *testing.T, n *Net, id string) string {
 	return hex.EncodeToString(next.Public())
 }
 
-// tampered writes a copy of a proposal whose body names another gateway; what it
-// says about itself stays.
+// tampered writes a copy of a proposal whose body names another gateway and whose description is
+// unchanged.
 func tampered(t *testing.T, from, to string) {
 	t.Helper()
 	data := testkit.Read(t, from)

@@ -51,8 +51,9 @@ var malformed = encrypts(func(honest gateway.Cipher, values []uint16) (*gateway.
 	return e, err
 })
 
-// TestCheatingGatewaysAreNamedAndExcluded, and what they could say in the name of others, or of
-// an earlier question, changes nothing. Lies with proofs: TestLiesWithValidProofsAreCaught.
+// TestCheatingGatewaysAreNamedAndExcluded also checks that answering for other gateways' patients, or
+// replaying an earlier answer, does not affect the result. TestLiesWithValidProofsAreCaught covers
+// attacks with proofs.
 func TestCheatingGatewaysAreNamedAndExcluded(t *testing.T) {
 	t.Parallel()
 	n := Start(t, Options{Gateways: 6, Patients: 12, Timeout: 20 * time.Second, Absent: []string{"gw-6"},

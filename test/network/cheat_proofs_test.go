@@ -87,7 +87,7 @@ func TestAQuorumOfLiarsGetsNoShare(t *testing.T) {
 		Gateways: 2, Patients: 5, Timeout: 90 * time.Second, Proofs: testKeys(t), // gw-1 alone has enough
 		Doubles: map[string]any{"gw-2": double.LongNoise, "v1": liar(), "v2": liar(), "v3": liar(), "v4": liar()},
 	})
-	t.Parallel() // the past is proven: what follows mostly waits
+	t.Parallel() // the history is proven, and the rest of the test mostly waits
 	a, err := n.Ask(t.Context(), n.Question(stat.Mean, stat.RR))
 	code(t, a, err, cli.Unavailable, "stopped during threshold decryption; nothing was decrypted")
 	refused := 0
@@ -104,9 +104,9 @@ func TestAQuorumOfLiarsGetsNoShare(t *testing.T) {
 	}
 }
 
-// TestAProvenAnswerWithAGap: only one patient of each gateway has heartbeats in the last five
-// minutes. A doctor who may name nobody asks up to then, and then about these, too: they are left
-// out, the rest is proven, and the receipt says the same for ever.
+// TestAProvenAnswerWithAGap gives only one patient of each gateway heartbeats in the last epoch. A
+// querier without access to named patients queries the window before that epoch, then the window
+// including it. The epoch must be suppressed, the rest proven, and the receipt must record the same.
 func TestAProvenAnswerWithAGap(t *testing.T) {
 	n := Start(t, Options{Gateways: 2, Patients: 6, Early: []string{"p-0001", "p-0002", "p-0004", "p-0005"}, Timeout: 2 * time.Minute, Proofs: testKeys(t),
 		Policy: func(c *config.Cluster) []config.Rule {

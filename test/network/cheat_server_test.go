@@ -27,8 +27,8 @@ func (silent) HandIn(context.Context, string, wire.Item) error {
 
 func keepsShares(s *server.Server) { s.Verifiers = silent{s.Verifiers} }
 
-// TestCheatingServersOpenNothing: s2 opens, and s1, as s3 keeps away. Whatever they do, no
-// number is shown that is not the answer.
+// TestCheatingServersOpenNothing forces the Byzantine server s1 into the decryption set with s2, by
+// having s3 stay out. No attack by s1 may make the querier show a wrong result.
 func TestCheatingServersOpenNothing(t *testing.T) {
 	t.Parallel()
 	for _, cheat := range []string{"drop", "double", "alter"} {
@@ -57,9 +57,9 @@ func TestRogueKeyIsComplainedAbout(t *testing.T) {
 	}
 }
 
-// TestOneBadVerifierDecidesNothing: v2 does what it likes, and so does gw-3,
-// whose ciphertext is malformed. The answer is that of gw-1 and gw-2. More lies, and
-// one by one: the committee of roles/verifier.
+// TestOneBadVerifierDecidesNothing runs a Byzantine verifier, v2, and a gateway with a malformed
+// ciphertext, gw-3. The result must be that of gw-1 and gw-2. The committee tests of roles/verifier
+// cover more attacks, one at a time.
 func TestOneBadVerifierDecidesNothing(t *testing.T) {
 	t.Parallel()
 	n := Start(t, Options{Doubles: map[string]any{"gw-3": malformed}})

@@ -16,10 +16,10 @@ import (
 	"statnet/test/testkit"
 )
 
-// TestForkedLedger: all verifiers forget what they signed and begin another
-// ledger with the same keys. Who has seen the first one is shown no number: exit
-// 5, and files that name every verifier, which statnet ledger evidence confirms
-// for somebody who has seen neither.
+// TestForkedLedger makes all verifiers discard their signing history and start another ledger with the
+// same keys. A querier that has seen the first ledger gets no result: it exits with code 5 and writes
+// evidence against every verifier. statnet ledger evidence confirms that evidence without having seen
+// either ledger.
 func TestForkedLedger(t *testing.T) {
 	if os.Getenv("STATNET_NIGHTLY") == "" {
 		t.Skip("starts nine nodes; chain.TestTwoForksToTwoReaders is the short form")
@@ -57,9 +57,9 @@ func TestForkedLedger(t *testing.T) {
 	fails(t, cli.Usage, "do not match the payload", "ledger", "evidence", files[0], "--config", n.Config("op-1"))
 }
 
-// TestEarlyOpeningAndSecondLedger: s1 makes a share of one answer past its own
-// gate, v1 signs a second ledger, both during the same question. Nobody takes the
-// share, everybody else has evidence against v1, and the answer is right.
+// TestEarlyOpeningAndSecondLedger runs two attacks during one query: s1 bypasses its gate to make a
+// decryption share of a single answer, and v1 equivocates by signing a second ledger. No node accepts
+// the share, all others hold evidence against v1, and the result is correct.
 func TestEarlyOpeningAndSecondLedger(t *testing.T) {
 	t.Parallel()
 	opened := make(chan *node.Node, 1)

@@ -58,7 +58,7 @@ func newHeart(t testing.TB, patient int, from time.Time, length time.Duration) (
 	return h
 }
 
-// totals adds the epochs [from, to), whose rhythm is judged one by one.
+// totals adds up the epochs [from, to), classifying the rhythm of each separately.
 func (h heart) totals(from, to int64) (all stat.Totals) {
 	for k := from; k < to; k++ {
 		t := h.sums(k, k+1)
@@ -99,8 +99,8 @@ func (h heart) sums(from, to int64) stat.Totals {
 	return t
 }
 
-// Sums is what an answer must open when exactly the given gateways take part, without what its
-// question leaves out: plain integer arithmetic, no encryption.
+// Sums returns the sums that a result must decrypt to when exactly the given gateways take part,
+// without the data that its query suppresses. It uses plain integer arithmetic and no encryption.
 func (n *Net) Sums(a *querier.Result, gateways ...string) stat.Sums {
 	n.t.Helper()
 	question := a.Ask.Question

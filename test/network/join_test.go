@@ -28,9 +28,9 @@ func runs(t *testing.T, id string, started <-chan error) {
 	}
 }
 
-// TestAVerifierIsReplaced adds v5 to four verifiers and removes v1, which is how
-// a node that lost its data is replaced, then exchanges v3's cosigning key. A
-// question is answered at every stage, also when it needs the new one's vote.
+// TestAVerifierIsReplaced adds v5 to four verifiers and removes v1, which is how a node that lost its
+// data is replaced, then exchanges v3's cosigning key. A query must succeed at every stage, even when
+// it needs the new verifier's vote.
 func TestAVerifierIsReplaced(t *testing.T) {
 	n := long(t, Options{Patients: 9})
 	change := func(name string, by []string, args ...string) {
@@ -79,8 +79,8 @@ func TestAVerifierIsReplaced(t *testing.T) {
 	answered(t, n, 3) // v3 counts by its new key
 }
 
-// TestAGatewayJoins lets a gateway in by a ROSTER and gives it a patient by a
-// POLICY; who is asked about her afterwards gets her heartbeats, too.
+// TestAGatewayJoins admits a gateway by a ROSTER and assigns it a patient by a POLICY. A later query
+// that covers the patient must include the patient's heartbeats.
 func TestAGatewayJoins(t *testing.T) {
 	n := long(t, Options{Patients: 6, Queriers: []string{"dr-a", "dr-b"}})
 	with := func(args ...string) []string { return n.On("op-1", args...) }
@@ -98,7 +98,7 @@ func TestAGatewayJoins(t *testing.T) {
 	for _, g := range n.Cluster.Gateways {
 		all += ", " + strings.Join(g.Patients, ", ")
 	}
-	document := fmt.Sprintf("version: 1\ngateways:\n  - {id: gw-9, server: s2, patients: [p-0010]}\ncohorts:\n  - {id: larger, patients: [%s]}\npolicy:\n"+ // in one that was there she would be new
+	document := fmt.Sprintf("version: 1\ngateways:\n  - {id: gw-9, server: s2, patients: [p-0010]}\ncohorts:\n  - {id: larger, patients: [%s]}\npolicy:\n"+ // in an existing cohort the patient would be a new member
 		"  - {querier: dr-b, statistics: [mean], signals: [rr], cohorts: [larger], min_cohort: 3, purpose: clinical}\n", all)
 	testkit.Write(t, n.File("policy.yaml"), document)
 	key := filepath.Join(filepath.Dir(n.Dir("op-1")), provision.OfficerKey)

@@ -14,8 +14,8 @@ import (
 	"statnet/test/testkit"
 )
 
-// TestTheSearchFindsALeak: every kind of slip of the pen, as slog would print
-// it, is found; a log that says only what it may is clean.
+// TestTheSearchFindsALeak checks that the search finds each kind of accidentally logged secret, as
+// slog would print it, and finds nothing in a clean log.
 func TestTheSearchFindsALeak(t *testing.T) {
 	h := newHeart(t, 1, time.Unix(1_795_000_200, 0), 10*time.Minute)
 	key := []byte("0123456789abcdefghijklmnopqrstuv")
@@ -55,7 +55,7 @@ func TestTheSearchFindsALeak(t *testing.T) {
 	}
 }
 
-// listener keeps what a network reports to its test.
+// listener records the failures that a network reports to its test.
 type listener struct {
 	testing.TB
 	heard []string
@@ -66,7 +66,8 @@ func (l *listener) Errorf(format string, args ...any) {
 	l.heard = append(l.heard, fmt.Sprintf(format, args...))
 }
 
-// TestLogsAreSearched for secrets of every node, whoever wrote them.
+// TestLogsAreSearched checks that each log is searched for the secrets of every node, not only its
+// own.
 func TestLogsAreSearched(t *testing.T) {
 	l := &listener{TB: t}
 	n := write(l, Options{Gateways: 1, Servers: 1, Verifiers: 1, Patients: 2}, time.Unix(1_795_000_200, 0).UTC()) // no node starts

@@ -14,8 +14,8 @@ import (
 	"statnet/test/testkit"
 )
 
-// TestNodesLostOnTheWay kills nodes after the question has reached them. What is
-// on the ledger by then is enough for the others: the doctor gets the whole answer.
+// TestNodesLostOnTheWay kills nodes after the query has reached them. The ledger by then holds enough
+// for the remaining nodes, so the querier gets the complete result.
 func TestNodesLostOnTheWay(t *testing.T) {
 	t.Parallel()
 	n := Start(t, Options{Timeout: time.Minute}) // of which 5 % are for a share in the place of a missing one
@@ -53,7 +53,7 @@ func TestNodesLostOnTheWay(t *testing.T) {
 				q.Progress = func(p querier.Progress) {
 					if p.Stage >= tt.at && !seen {
 						seen = true
-						if slices.Contains(tt.lost, "s1") { // gw-1 hears of questions from s1 alone
+						if slices.Contains(tt.lost, "s1") { // gw-1 learns of queries only from s1
 							testkit.Eventually(t, "answer of gw-1", func() bool { return handedIn() > before })
 						}
 						close(reached)

@@ -16,7 +16,7 @@ import (
 	"statnet/wire"
 )
 
-// neverEnds orders, judges and signs, but never posts END.
+// neverEnds orders, validates and signs records, but never posts END.
 type neverEnds struct{ verifier.Ledger }
 
 // Submit implements verifier.Ledger.
@@ -29,8 +29,8 @@ func (l neverEnds) Submit(ctx context.Context, leaf []byte) (uint64, error) {
 
 var errNoOpinion = errors.New("a double has no opinion")
 
-// alone is how a verifier that asks nobody for an approval reaches the others, and unasked how
-// they reach one that gives none.
+// alone is the client of a verifier that requests no approvals from its peers. unasked is the handler
+// of a verifier that grants none.
 type (
 	alone   struct{ verifier.Peers }
 	unasked struct{ wire.PeerHandler }
@@ -44,8 +44,8 @@ func (alone) Approve(context.Context, string, uint16, []byte) ([]byte, error) {
 // Approve implements wire.PeerHandler.
 func (unasked) Approve(context.Context, uint16, []byte) ([]byte, error) { return nil, errNoOpinion }
 
-// saysNothing orders records and signs checkpoints, but neither proposes what becomes of a
-// question nor approves it.
+// saysNothing returns a verifier that orders records and signs checkpoints, but neither proposes nor
+// approves the outcome of a query.
 func saysNothing() double.Verifier {
 	return double.Verifier{
 		Options: []verifier.Option{verifier.WithPeers(func(h wire.PeerHandler) wire.PeerHandler { return unasked{h} })},
@@ -53,14 +53,14 @@ func saysNothing() double.Verifier {
 	}
 }
 
-// TestEveryStepWithoutSomebody goes through a query's life: at each step those
-// who must act are gone or say nothing. The doctor is told which, with the exit
-// code of docs/reference/exit-codes.md; there is a number only with 0 or 3.
-// Doubles that lie, one by one: the other tests of this package.
+// TestEveryStepWithoutSomebody follows a query's lifecycle and, at each step, makes the nodes that
+// must act offline or unresponsive. The querier must name them and exit with the code in
+// docs/reference/exit-codes.md; only codes 0 and 3 come with a result. The other tests of this package
+// cover Byzantine nodes.
 func TestEveryStepWithoutSomebody(t *testing.T) {
 	t.Parallel()
 	for name, steps := range map[string][2]int{"to the answers": {0, 7}, "from the sum on": {7, 10}} {
-		t.Run(name, func(t *testing.T) { // two networks: each waits for most of its questions' time
+		t.Run(name, func(t *testing.T) { // two networks, because each spends most of its time waiting for queries
 			t.Parallel()
 			withoutSomebody(t, steps[0], steps[1])
 		})

@@ -34,8 +34,8 @@ type Options struct {
 	Policy func(*config.Cluster) []config.Rule
 	// Queriers are enrolled; default dr-a.
 	Queriers []string
-	// Timeout of the questions that Question makes; default 30 s, of which a busy
-	// machine needs a few.
+	// Timeout applies to the queries that [Net.Question] builds. The default is 30 s; a busy machine
+	// needs a few seconds.
 	Timeout time.Duration
 
 	// Proofs are the test keys of a cluster with proofs; the zero value is one
@@ -49,7 +49,8 @@ type Options struct {
 	Absent []string
 	// Early patients take their patches off five minutes before the others.
 	Early []string
-	// ECG has, by patient, a text file with 125 samples a second that replaces her list of heartbeats.
+	// ECG maps a patient to a text file with 125 samples per second, which replaces the patient's list
+	// of heartbeats.
 	ECG map[string][]byte
 }
 
@@ -67,7 +68,7 @@ const (
 // Net is a running network.
 type Net struct {
 	Cluster  *config.Cluster
-	From, To time.Time // the window that Question asks about: whole epochs, all with beats
+	From, To time.Time // the window that Question queries: whole epochs, all with beats
 
 	t       testing.TB
 	opt     Options
@@ -76,7 +77,7 @@ type Net struct {
 	hearts  map[string]heart    // by patient
 	joined  map[string][]string // patients of gateways that no cluster.yaml has
 	members map[string]*member  // by node id
-	asking  sync.Map            // querier id -> *sync.Mutex: its files belong to one question at a time
+	asking  sync.Map            // querier id -> *sync.Mutex: one query at a time may use a querier's files
 }
 
 // Start writes a cluster, starts its nodes and returns when all are ready. The
@@ -86,7 +87,7 @@ func Start(t testing.TB, opt Options) *Net {
 	opt.Gateways, opt.Servers, opt.Verifiers = cmp.Or(opt.Gateways, 3), cmp.Or(opt.Servers, 3), cmp.Or(opt.Verifiers, 4)
 	opt.Patients = cmp.Or(opt.Patients, 2*opt.Gateways)
 	opt.Timeout = cmp.Or(opt.Timeout, 30*time.Second)
-	// The newest epochs are left out: a question may not ask about them yet.
+	// The window ends before the newest epochs, which cannot be queried yet.
 	n := write(t, opt, time.Now().Add(-2*epochSeconds*time.Second).Truncate(epochSeconds*time.Second).UTC())
 	t.Cleanup(n.end)
 	var present []string
@@ -149,13 +150,13 @@ func (n *Net) Config(id string) string { return n.member(id).File }
 // On makes arguments those of a command that is typed on a node.
 func (n *Net) On(id string, args ...string) []string { return append(args, "--config", n.Config(id)) }
 
-// Question is a question about everybody over the whole window.
+// Question returns a query about all patients over the whole window.
 func (n *Net) Question(s stat.Statistic, signal stat.Signal) querier.Request {
 	return querier.Request{Question: stat.Question{Statistic: s, Signal: signal}, From: n.From, To: n.To, Timeout: n.opt.Timeout}
 }
 
-// ByName is Question about each patient by name: whoever may do that can ask again and again,
-// whoever is silent.
+// ByName is like [Net.Question] but names every patient. A querier with that access can repeat the
+// query regardless of which gateways are unresponsive.
 func (n *Net) ByName(s stat.Statistic, signal stat.Signal) querier.Request {
 	ask := n.Question(s, signal)
 	for _, g := range n.Cluster.Gateways {
@@ -262,7 +263,7 @@ func (n *Net) member(id string) *member {
 	return m
 }
 
-// end stops everything, then reads every log for what must not be there.
+// end stops every node, then searches all logs for secrets.
 func (n *Net) end() {
 	n.Kill(slices.Collect(maps.Keys(n.members))...)
 	n.searchLogs()

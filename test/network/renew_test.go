@@ -11,9 +11,9 @@ import (
 	"statnet/stat"
 )
 
-// Every certificate of a running network is renewed again and again while
-// questions are asked: none is dropped, and nodes that connect later, because
-// they were restarted, are shown the new ones.
+// TestRenewalDropsNoQuestion renews every certificate of a running network repeatedly while queries
+// run. No query may be dropped, and nodes that reconnect after a restart must be shown the new
+// certificates.
 func TestRenewalDropsNoQuestion(t *testing.T) {
 	n := long(t, Options{Gateways: 1, Patients: 3})
 	ids := []string{"v1", "v2", "v3", "v4", "s1", "s2", "s3", "gw-1"}

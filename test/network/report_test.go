@@ -14,8 +14,8 @@ import (
 	"statnet/test/must"
 )
 
-// leave asks and presses Ctrl-C as soon as the question has come to a stage. It
-// returns what `statnet report` would be given.
+// leave starts a query and interrupts it as soon as it reaches the given stage. It returns the id to
+// pass to `statnet report`.
 func leave(t *testing.T, n *Net, ask querier.Request, at querier.Stage) (id string) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
@@ -43,8 +43,8 @@ func fetch(t *testing.T, n *Net, id string) (*querier.Result, error) {
 	})
 }
 
-// TestInterruptedAnswerIsFetched: the patients' budget is spent, so the answer is
-// there for the one who asked, checked as ever, and as often as it is wanted.
+// TestInterruptedAnswerIsFetched checks that the querier can fetch the result of an interrupted query
+// any number of times, with the usual verification. The query has already spent the patients' budget.
 func TestInterruptedAnswerIsFetched(t *testing.T) {
 	t.Parallel()
 	n := Start(t, Options{})
@@ -72,8 +72,8 @@ func TestInterruptedAnswerIsFetched(t *testing.T) {
 	}
 }
 
-// TestInterruptedQuestionWithoutAnAnswer: leaving takes no time, and whoever comes
-// back is told why there is no number.
+// TestInterruptedQuestionWithoutAnAnswer checks that an interrupt takes effect at once, and that a
+// later fetch explains why there is no result.
 func TestInterruptedQuestionWithoutAnAnswer(t *testing.T) {
 	t.Parallel()
 	n := Start(t, Options{Gateways: 1, Patients: 3, Absent: []string{"gw-1"}, Timeout: 20 * time.Second})
@@ -81,7 +81,7 @@ func TestInterruptedQuestionWithoutAnAnswer(t *testing.T) {
 	a, err := fetch(t, n, id)
 	code(t, a, err, cli.Unavailable, "no gateway answered", "gw-1")
 
-	// A clock that is 10 minutes late: the ledger refuses what it plans.
+	// The ledger refuses the plan of a querier whose clock is 10 minutes slow.
 	a, err = n.AskAs(t.Context(), "dr-a", n.Question(stat.Mean, stat.RR), func(q *querier.Querier) {
 		q.Now = func() time.Time { return time.Now().Add(-10 * time.Minute) }
 	})

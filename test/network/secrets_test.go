@@ -24,11 +24,11 @@ var (
 	number    = regexp.MustCompile(`\d+`)
 )
 
-// secrets are what no log may hold.
+// secrets holds the values that must not appear in any log.
 type secrets struct {
 	rows    map[[3]string]bool // three intervals in a row
-	numbers map[string]string  // times of beats and sums, to what they are
-	texts   map[string]string  // keys, encoded, to what they are
+	numbers map[string]string  // beat times and sums, mapped to their descriptions
+	texts   map[string]string  // encoded keys, mapped to their descriptions
 }
 
 // searchLogs reads every node's log for secrets of every node.
@@ -44,7 +44,7 @@ func (n *Net) searchLogs() {
 	}
 }
 
-// leaks names what of the secrets stands in a log.
+// leaks returns a description of each secret that appears in log.
 func (s secrets) leaks(log string) (found []string) {
 	if id := patientID.FindString(log); id != "" {
 		found = append(found, "patient "+id)

@@ -67,7 +67,8 @@ func code(t *testing.T, a *querier.Result, err error, want cli.Code, words ...st
 	}
 }
 
-// heard wants a double to have tried something, and to have been told so, by its log.
+// heard checks that a double's log contains each of words, as evidence that the double tried its
+// attack and got the expected response.
 func heard(t *testing.T, n *Net, id string, words ...string) {
 	t.Helper()
 	for _, w := range words {
@@ -89,8 +90,7 @@ func long(t *testing.T, opt Options) *Net {
 
 var everybody = []string{"gw-1", "gw-2", "gw-3"}
 
-// TestHonestNetworkAnswers is the only network of a short run, which asks it one
-// question.
+// TestHonestNetworkAnswers starts the only network of a short run, which sends it one query.
 func TestHonestNetworkAnswers(t *testing.T) {
 	t.Parallel()
 	n := Start(t, Options{Queriers: []string{"dr-a", "dr-b"}, Policy: bothDoctors, Timeout: 2 * time.Minute})
@@ -144,8 +144,8 @@ func twoAtOnce(t *testing.T, n *Net) {
 	}
 }
 
-// onePatient: only the gateway of the patient is asked, and the receipt is what
-// an auditor accepts.
+// onePatient checks that only the patient's gateway is queried, and that an auditor accepts the
+// receipt.
 func onePatient(t *testing.T, n *Net) {
 	q := n.Question(stat.Mean, stat.RR)
 	q.Patients = []string{"p-0001"}

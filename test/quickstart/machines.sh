@@ -8,7 +8,7 @@ mkdir "$base"/{image,work,root,homes}
 ip link add br0 type bridge
 ip link set br0 up
 
-# What all machines have: none of this one's services, and no list of packages to fetch from.
+# Build the image that all machines share, without the host's services or package lists.
 mount -t overlay image -o "lowerdir=/,upperdir=$base/image,workdir=$base/work" "$base/root"
 chroot "$base/root" bash -euo pipefail <<-'IMAGE'
 	shopt -s nullglob
@@ -52,7 +52,7 @@ boot() {
 # inside NAME COMMAND… runs a program on a machine, as root.
 inside() { nsenter --target "$(cat "$base/$1/pid")" --mount --net --uts --ipc --pid "${@:2}"; }
 
-# on NAME LINES is what ada types there.
+# on NAME LINES runs LINES on machine NAME as the user ada.
 on() {
 	inside "$1" setpriv --reuid ada --regid ada --init-groups \
 		env -i HOME=/home/ada PATH=/usr/local/bin:/usr/bin:/bin bash -c "set -euo pipefail; cd; $2"

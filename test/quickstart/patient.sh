@@ -73,7 +73,8 @@ export_heartbeats() {
 		sudo sh -c 'tail --quiet --lines +2 $2/heartbeats/*.csv'" > "$base/heartbeats"
 }
 
-# records_after GATEWAY PATIENT TIME reports whether her export has a heartbeat after that time.
+# records_after GATEWAY PATIENT TIME reports whether the patient's export has a heartbeat after that
+# time.
 records_after() { export_heartbeats "$1" "$2" && [[ $(tail -n 1 "$base/heartbeats") > $3 ]]; }
 
 # unbroken_since TIME reports whether $base/heartbeats begins before that time, and whether each later heartbeat
@@ -101,7 +102,8 @@ check_gateway() {
 	check_json "$base/list" "[.. | objects | select(.patient == \"$patient\") | .gateway // \"\"] | join(\" \") == \"$1\""
 }
 
-# assign_strap GATEWAY gives her a synthetic source, because these machines have no Bluetooth adapter.
+# assign_strap GATEWAY gives the patient a synthetic source, because these machines have no Bluetooth
+# adapter.
 assign_strap() { on "$1" "$(block 'Assign or swap a strap' 1 | grep assign | sed -E 's/(..:){5}..\b.*/--synthetic/')"; }
 
 pids() { for name in admin "${nodes[@]}"; do pid_of "$name"; done; }

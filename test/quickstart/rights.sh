@@ -1,7 +1,7 @@
-# A second doctor's rights, for run.sh: her query is refused, answered after a grant, and refused after a revocation.
+# A second doctor's rights, for run.sh: the query is refused, answered after a grant, and refused after a revocation.
 # shellcheck shell=bash disable=SC2154
 
-# as_dr_b FLAG… runs her query. She shares dr-a's computer.
+# as_dr_b FLAG… runs the second doctor's query, on dr-a's computer.
 as_dr_b() { on dr-a "statnet query --config dr-b/node.yaml --stat mean --cohort all --window 24h --timeout 5m --quiet --output json $*"; }
 
 grant_and_revoke() {

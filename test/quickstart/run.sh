@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Types what the manual says, on machines with a real systemd (machines.sh): from the package to the
+# Runs the manual's commands on machines with a real systemd (machines.sh): from the package to the
 # first result, a patient's stay (patient.sh), a doctor's rights (rights.sh), an update to the next package
 # while queries run, lost disks, a lost server (server.sh), new nodes.
 #   run.sh PACKAGE.deb NEXT.deb MANUAL.md
@@ -33,7 +33,7 @@ fail() {
 	exit 1
 } >&2
 
-# await COMMAND… repeats it until it succeeds; what it has printed is in $base/said.
+# await COMMAND… repeats the command until it succeeds. Its output is in $base/said.
 await() {
 	local end=$((SECONDS + ${patience:-300}))
 	until "$@" > "$base/said" 2>&1; do
@@ -42,7 +42,7 @@ await() {
 	done
 }
 
-# refused CODE COMMAND… expects that exit code; what the command has printed is in $base/said.
+# refused CODE COMMAND… expects that exit code. The command's output is in $base/said.
 refused() {
 	local code=0
 	"${@:2}" > "$base/said" 2>&1 || code=$?
@@ -75,8 +75,9 @@ waits() { service "$1" StatusText | grep 'waits for the rest of the cluster' || 
 capabilities() { inside "$1" grep "^CapBnd:.0*$2\$" "/proc/$(pid_of "$1")/status" || fail "$1 does not have the capabilities $2"; }
 dropins=/etc/systemd/system/statnet-gateway.service.d
 
-# answered FLAG…: the manual's question, asked once, has a proven answer of all gateways. Its timeout allows
-# for thirteen machines on two busy processors. answer_is_complete is the same, or the end.
+# answered FLAG… runs the manual's query once and reports whether all gateways gave a proven answer.
+# Its timeout allows for thirteen machines on two busy processors. answer_is_complete fails the test
+# otherwise.
 answered() {
 	on dr-a "$(block 'Set up' 4 | grep query) --timeout 5m $*" > "$base/answer" 2>&1 &&
 		grep -q '^gateways *3 of 3' "$base/answer" && grep -q '^verified' "$base/answer"
@@ -96,7 +97,8 @@ answer_is_complete() { answered "$@" || fail "$(cat "$base/answer")"; }
 machines admin dr-a gw-4 "${nodes[@]}"
 
 step "the package"
-# What its scripts call comes with packages that every machine has, or with those that it needs.
+# Every program that the package's scripts call must come from an essential package or a declared
+# dependency.
 needs=$(dpkg-deb --field "$package" Depends | tr -d ',|')
 scripts=$(dpkg-deb --info "$package" postinst prerm postrm)
 for program in systemd-sysusers systemctl install; do
@@ -150,7 +152,7 @@ inside gw-2 sed -i /^radio:/d /etc/statnet/node.yaml # as released builds wrote 
 # updated NAME: its service runs the new program, and takes part.
 updated() { inside "$1" "/proc/$(pid_of "$1")/exe" version | grep "version  *$version" && { [ "$1" = admin ] || takes_part "$1"; }; }
 (
-	hours=24 # the policy limits how often one question is asked
+	hours=24 # the policy limits how often a query may be repeated
 	until [ -e "$base/updated" ]; do
 		answer_is_complete --window $((++hours))h
 		step "answer $((hours - 24)) is complete"

@@ -40,8 +40,8 @@ func TestStoredKeysStay(t *testing.T) {
 	})
 }
 
-// matchedTexts lists, by package, the texts that a released build has stored or looks for in what
-// a peer sends. Each is declared at package level, with a comment that says what matches it.
+// matchedTexts lists, by package, the texts that a released build has stored or looks for in a peer's
+// messages. Each is declared at package level, with a comment that names the code that matches it.
 var matchedTexts = map[string][]string{
 	"chain": {
 		"this verifier has approved rules 5: install the newer statnet again",

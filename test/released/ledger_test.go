@@ -34,8 +34,9 @@ import (
 	"statnet/wire"
 )
 
-// TestCommitments: verifiers keep what a gateway can open, from ledgers that began with
-// rules 4 and 5, and from one that has had rules 1 to 4 and holds SAMPLEs itself.
+// TestCommitments checks that a gateway can open the commitments that verifiers store. It uses ledgers
+// that began with protocol versions 4 and 5, and one that went through versions 1 to 4 and holds
+// SAMPLEs itself.
 func TestCommitments(t *testing.T) {
 	root := Unpack(t, "../../testdata/released-c94b860.tar.gz")
 	for dir, rules := range map[string]uint64{root: 4, filepath.Join(root, "updated"): 4, Unpack(t, "../../testdata/released-fa279e18.tar.gz"): 5} {
@@ -84,9 +85,9 @@ func sameRoot(t *testing.T, v *chain.Node, want answer) {
 	}
 }
 
-// readAgain reads the answer as `statnet report` does: the ledger followed from the
-// verifier, the querier's kept key, the server's share. What the querier has kept of it
-// opens whole, too. It returns whom the question names.
+// readAgain reads the result as `statnet report` does, from the verifier's ledger, the querier's
+// stored key and the server's share. It checks that the querier's stored copy loads completely, too.
+// It returns the patients that the query names.
 func readAgain(t *testing.T, dir string, v *chain.Node, want answer) (patients []string) {
 	q := openQuerier(t, dir, v)
 	q.Now = func() time.Time { return want.Window.To.Add(time.Hour) }

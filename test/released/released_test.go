@@ -31,8 +31,8 @@ var (
 	releases     = slices.Concat(beforeRules5, withRules5)
 )
 
-// answer is what the released `statnet query --output json` printed. Figures that
-// follow from the sums are not compared: later builds may compute them better.
+// answer is the output of the released `statnet query --output json`. Figures derived from the sums
+// are not compared, because later builds may compute them better.
 type answer struct {
 	ID           string `json:"query_id"`
 	Window       struct{ From, To time.Time }
@@ -85,7 +85,7 @@ func readFiles(t *testing.T, dir string) {
 	}
 }
 
-// heartbeats adds what the gateway stored of the named patients, or of all.
+// heartbeats adds up the gateway's stored heartbeats of the named patients, or of all.
 func heartbeats(t *testing.T, dir string, want answer, named []string) {
 	s := openStore(t, dir)
 	must.OK(t, s.Samples(0, func(int64, store.Sample) error { return nil }))
@@ -109,8 +109,8 @@ func heartbeats(t *testing.T, dir string, want answer, named []string) {
 	}
 }
 
-// TestPackedHeartbeats: what `statnet ecg hrv` of the release counted in a list of
-// intervals is in the gateway's store, which has packed the oldest hour of it.
+// TestPackedHeartbeats checks that the gateway's store, which has packed its oldest hour, holds the
+// intervals that the released `statnet ecg hrv` counted in the source list.
 func TestPackedHeartbeats(t *testing.T) {
 	dir := Unpack(t, "../../testdata/released-c94b860.tar.gz")
 	type sums struct{ N, Sum, SumSq uint64 }
@@ -172,8 +172,8 @@ func holds(got, want any) bool {
 	return reflect.DeepEqual(got, want)
 }
 
-// TestNotesBegin with the update: a gateway goes on with its store, and what it closes from then on
-// has notes.
+// TestNotesBegin checks that an upgraded gateway continues with its store, and that the epochs it
+// closes from then on have notes.
 func TestNotesBegin(t *testing.T) {
 	for _, release := range beforeRules5 {
 		s := openStore(t, Unpack(t, "../../testdata/"+release+".tar.gz"))

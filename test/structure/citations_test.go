@@ -103,7 +103,7 @@ func (x *repositoryIndex) isStale(dir, span string) bool {
 	if testName.MatchString(span) {
 		return true
 	}
-	// What remains may be a file name, a JSON or YAML key, or an alert.
+	// The remaining word may be a file name, a JSON or YAML key, or an alert.
 	if x.words[m[1]] {
 		return false
 	}

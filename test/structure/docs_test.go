@@ -158,7 +158,7 @@ func links(text string) (targets []string) {
 	return targets
 }
 
-// anchors lists what the headings of a page can be linked by, as GitHub makes it.
+// anchors returns the link anchors that GitHub generates for a page's headings.
 func anchors(text string) (names []string) {
 	count := map[string]int{}
 	for _, m := range heading.FindAllStringSubmatch(codeBlock.ReplaceAllString(text, ""), -1) {

@@ -1,5 +1,5 @@
-// Package structure holds the code to its own map: who imports whom, where the
-// steps of a question are, and mistakes that no linter knows.
+// Package structure checks the code against its documented architecture: the import graph, the
+// location of each query step, and mistakes that no linter detects.
 package structure
 
 import (
@@ -20,10 +20,9 @@ import (
 
 const module = "statnet"
 
-// layers says who may import whom. The first row whose name matches a folder
-// counts: a name ending in "/..." matches a folder and everything under it.
-// "..." as an import means everything. To add an arrow, change a row and say
-// why in the commit.
+// layers lists the imports that each folder is allowed. The first row whose name matches a folder
+// applies: a name ending in "/..." matches a folder and everything under it. "..." as an import allows
+// everything. To allow a new import, change a row and give the reason in the commit.
 var layers = []struct {
 	folder string
 	may    []string
@@ -34,8 +33,7 @@ var layers = []struct {
 	{"ecg", nil},
 	{"config", nil},
 	{"crypto/he", nil},
-	// Proofs take residues, small integers and bytes: whoever verifies one needs
-	// nothing of ours.
+	// Proofs take residues, small integers and bytes, so verifying one needs no other statnet package.
 	{"crypto/zk", []string{"crypto/zk/msm"}},
 	{"crypto/zk/msm", nil},
 	// The ceremony makes keys for the circuits and knows nothing else of ours.
@@ -48,24 +46,24 @@ var layers = []struct {
 	{"internal/fanout", nil},
 	// Files that must not change unnoticed; store and chain both keep some.
 	{"internal/disk", nil},
-	// How an answer looks; what is in it is for others.
+	// These packages present a result; they do not compute it.
 	{"internal/report/chart", nil},
 	{"internal/report", []string{"internal/report/chart", "internal/cli", "stat", "ecg", "ecg/event", "chain/receipt"}},
 
-	// What a radio delivers is bytes and times; which bytes are heartbeats is for others.
+	// The radio delivers bytes and times; other packages interpret them as heartbeats.
 	{"ecg/ble", nil},
 	{"ecg/ble/bluez", []string{"ecg/ble"}},
 	{"ecg/ble/radio", []string{"ecg/ble", "ecg/ble/bluez"}},
 
-	// Sources of samples and judges of detections know what a beat is.
+	// Sample sources and the scoring of detections need the definition of a beat.
 	{"ecg/...", []string{"ecg/..."}},
-	// What a commitment fixes beside the sums is ECG that a doctor sees.
+	// Besides the sums, a commitment binds the ECG that a doctor sees.
 	{"store", []string{"stat", "ecg", "ecg/event", "ecg/strip", "internal/disk"}},
 
-	// The ledger knows its own parts, what is counted and encrypted, and the
-	// roster. It does not know the network: wire and chain meet in roles.
+	// The ledger may import its own parts, the statistics, the cryptography and the roster. It does
+	// not import the network: only the roles use both wire and chain.
 	{"chain/record", []string{"chain/merkle"}},
-	// What a gateway notes of an epoch, beside its sums.
+	// A gateway's notes on an epoch, which accompany its sums.
 	{"chain/course", []string{"chain/record", "crypto/zk", "ecg/event", "ecg/strip", "stat"}},
 	{"chain/receipt", []string{"chain/...", "stat", "crypto/...", "config", "ecg/strip"}},
 	{"chain/...", []string{"chain/...", "stat", "crypto/...", "config", "internal/disk", "internal/fanout"}},
@@ -77,14 +75,14 @@ var layers = []struct {
 	{"internal/node/nodeconfig", []string{"config", "internal/cli", "internal/disk"}},
 	// fsm.Genesis is the one first record that a ledger accepts.
 	{"internal/provision", []string{"config", "crypto/pki", "crypto/zk", "chain", "chain/record", "chain/fsm", "internal/node/proofkeys"}},
-	// What every role asks of the ledger: its time, its open questions, to write to it.
+	// Every role needs the ledger's time, its open queries and a way to write to it.
 	{"internal/node/clock", []string{"chain/fsm", "internal/disk", "internal/host"}},
 	{"internal/node/queries", []string{"chain/fsm", "chain/record"}},
 	{"internal/node/quorum", []string{"chain/fsm", "wire", "internal/node/clock", "internal/fanout"}},
 	{"internal/node/proofkeys", []string{"chain/record", "crypto/zk", "internal/disk"}},
 	// A node's part in a ceremony rests on an opened node.
 	{"internal/node/contributor", []string{"config", "crypto/zk/...", "chain/...", "wire", "internal/..."}},
-	// What a process opens before it is anything: identity, roster, connections.
+	// Every process loads its identity, roster and connections before it takes a role.
 	{"internal/node", []string{"config", "crypto/...", "chain/...", "wire", "internal/..."}},
 
 	// Heartbeats come from patches and go to the store; the ledger is none of its
@@ -95,19 +93,19 @@ var layers = []struct {
 	{"roles/gateway", append([]string{"roles/gateway/control", "roles/gateway/intake/..."}, below...)},
 	{"roles/...", below}, // a role never imports another role
 
-	// The laboratory: a virtual radio plays hearts and knows nothing of who listens;
-	// cheats are named without the doubles that do them.
+	// In the laboratory, the virtual radio plays heart signals without knowing the receiver, and the
+	// list of attacks does not import the doubles that perform them.
 	{"lab/radio/...", []string{"lab/radio/...", "ecg/...", "internal/cli"}},
 	{"lab/cheat", []string{"internal/cli"}},
 	{"lab/...", append([]string{"lab/...", "roles/..."}, below...)},
 
 	// commands/root.go lists them all, the laboratory's too.
 	{"commands", []string{"commands/...", "lab/...", "roles/...", "internal/cli"}},
-	// A cluster's members are those of its ledger, which `status` asks for; and the pages
-	// about a ward show what `status` says.
+	// A cluster's members are recorded in its ledger, which `status` reads. The dashboard's ward pages
+	// show the output of `status`.
 	{"commands/dashboard", append([]string{"commands/status", "commands/query", "roles/..."}, below...)},
 	{"commands/doctor", append([]string{"commands/status", "roles/..."}, below...)},
-	// What has enrolled is put in its place as by install.
+	// An enrolled node's files are installed by the same code as in install.
 	{"commands/issuer", append([]string{"commands/setup", "roles/..."}, below...)},
 	// Assigning a first Bluetooth patch unblocks the adapter, as the service does at its start.
 	{"commands/patch", append([]string{"commands/setup", "roles/..."}, below...)},
@@ -120,7 +118,7 @@ var layers = []struct {
 	{"test/...", []string{"..."}},
 }
 
-// below is what roles, commands and the laboratory stand on.
+// below lists the packages that roles, commands and the laboratory build on.
 var below = []string{"stat", "ecg/...", "crypto/...", "chain/...", "store", "wire/...", "config", "internal/..."}
 
 // keepers says which files may import a library that we keep in one place.
@@ -172,7 +170,8 @@ func TestLaboratoryStaysOutOfTheWard(t *testing.T) {
 	}
 }
 
-// TestEquipmentStaysOutOfTheProgram: what only tests use is below test, whatever the table says.
+// TestEquipmentStaysOutOfTheProgram checks that packages used only by tests are under test/,
+// regardless of the layers table.
 func TestEquipmentStaysOutOfTheProgram(t *testing.T) {
 	t.Chdir(root)
 	for _, f := range sources(t) {
@@ -239,7 +238,7 @@ func matches(pattern, folder string) bool {
 	return folder == pattern
 }
 
-// source is one Go file that is not a test: tests may import what they like.
+// source is one Go file that is not a test. The imports of tests are unrestricted.
 type source struct {
 	path, folder string
 	ours, others []string
@@ -269,7 +268,7 @@ func sources(t *testing.T) []source {
 	return out
 }
 
-// skip leaves out what the go tool leaves out, and other modules.
+// skip excludes the directories that the go tool ignores, and other modules.
 func skip(dir, name string) error {
 	if dir == "." {
 		return nil

@@ -12,9 +12,9 @@ import (
 	"statnet/test/must"
 )
 
-// TestViewsDoNotCallBack: what is passed to View or Until runs under the ledger's
-// read lock. If it takes that lock again, and a writer came between, both wait for
-// each other for ever: rarely, and on busy machines only.
+// TestViewsDoNotCallBack checks that a function passed to View or Until does not take the ledger's
+// read lock, which it already holds. If a writer arrived in between, the two would deadlock. That
+// happens rarely, and only on busy machines.
 func TestViewsDoNotCallBack(t *testing.T) {
 	t.Chdir(root)
 	views := 0
@@ -92,8 +92,8 @@ func callbacks(tree *ast.File, fset *token.FileSet) (count int, bad []token.Posi
 	return count, bad
 }
 
-// TestNoDeferInEndlessLoops: what is deferred in a loop that ends with the process
-// is never done, and is kept for ever: five times a second that is a leak.
+// TestNoDeferInEndlessLoops checks that no loop that runs until the process ends contains a defer. The
+// deferred calls would never run and would accumulate as a memory leak.
 func TestNoDeferInEndlessLoops(t *testing.T) {
 	t.Chdir(root)
 	for _, f := range sources(t) {

@@ -17,8 +17,8 @@ import (
 	"statnet/test/must"
 )
 
-// TestWindowsBuildTypeChecks checks the program and its dependencies with the files that Windows
-// selects. That finds what a cross-compilation finds before linking, at a twentieth of the cost.
+// TestWindowsBuildTypeChecks type-checks the program and its dependencies with the files that Windows
+// selects. It finds the same errors as a cross-compilation before linking, at a twentieth of the cost.
 func TestWindowsBuildTypeChecks(t *testing.T) {
 	checked := map[string]*types.Package{"unsafe": types.Unsafe}
 	fset := token.NewFileSet()

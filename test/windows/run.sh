@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# A doctor's commands as built for Windows, under wine: she joins a cluster of Linux processes by
-# token, asks, and checks the receipt.
-# All runs in a network namespace that has 127.0.0.1 and nothing else; testdata has what wine lacks.
+# Runs the Windows build of a doctor's commands under wine: it joins a cluster of Linux processes by
+# token, runs a query and checks the receipt. Everything runs in a network namespace that has only
+# 127.0.0.1; testdata supplies the parts that wine lacks.
 set -euo pipefail
 trap "exit 130" INT TERM # which process 1 would ignore
 cd "$(dirname "$0")/../.."

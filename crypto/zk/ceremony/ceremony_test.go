@@ -200,8 +200,8 @@ func TestCeremony(t *testing.T) {
 	}
 }
 
-// TestTurns: nobody acts out of turn, under another's name, or before the work
-// between the rounds is done.
+// TestTurns checks that no contributor can act out of turn, under another's name, or before the
+// computation between rounds is done.
 func TestTurns(t *testing.T) {
 	f := begun(t, "server/s1", "server/s2")
 	if _, err := Begin(f.dir, f.set, "ward.example", f.open(t).Head().Contributors, nil); err == nil {
@@ -236,7 +236,7 @@ func TestTurns(t *testing.T) {
 	}
 }
 
-// FuzzParse: what is accepted is in its one form.
+// FuzzParse checks that every accepted input is canonically encoded.
 func FuzzParse(f *testing.F) {
 	held := begun(f, "server/s1")
 	held.hold(f)

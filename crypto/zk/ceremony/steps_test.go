@@ -29,7 +29,7 @@ func TestNeedsSeal(t *testing.T) {
 		t.Errorf("head = %+v", h)
 	}
 	for i, step := range []struct {
-		seal  bool // what is done
+		seal  bool // this step is Seal
 		needs bool // before it
 	}{{false, false}, {false, false}, {false, false}, {true, true}, {false, false}, {false, false}, {true, true}} {
 		if got := c.NeedsSeal(); got != step.needs {
@@ -119,7 +119,7 @@ func TestNonces(t *testing.T) {
 	if again, err := newNonce(file, Hash{2}); err != nil || again == first {
 		t.Errorf("in another ceremony: %x, %v, want a new one", again[:4], err)
 	}
-	for _, old := range [][]byte{first[:31], first[:]} { // half a nonce, and one of the first release, of whatever ceremony
+	for _, old := range [][]byte{first[:31], first[:]} { // half a nonce, and a first-release nonce, which names no ceremony
 		testkit.Write(t, file, old)
 		if again, err := newNonce(file, head); err != nil || again == first {
 			t.Errorf("over %d bytes: %x, %v, want a new one", len(old), again[:4], err)

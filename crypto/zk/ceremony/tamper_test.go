@@ -76,8 +76,8 @@ func swap(a, b string) tampering {
 	}
 }
 
-// restart puts a contribution that drops everybody before it, but names the right
-// challenge, in the place of a file.
+// restart replaces a file with a contribution that discards all earlier ones but names the right
+// challenge.
 func restart(name string, contribute func(dir string) ([]byte, error)) tampering {
 	return func(t *testing.T, dir string) {
 		testkit.Edit(t, filepath.Join(dir, name), func(b []byte) []byte {
@@ -89,7 +89,7 @@ func restart(name string, contribute func(dir string) ([]byte, error)) tampering
 	}
 }
 
-// tamperings lists what may be done to the ceremony of ms, by name.
+// tamperings returns the attacks on the ceremony of ms, by name.
 func tamperings(set *Setting, ms []member) map[string]tampering {
 	signed := func(change tampering) tampering {
 		return func(t *testing.T, dir string) {
@@ -144,8 +144,7 @@ func tamperings(set *Setting, ms []member) map[string]tampering {
 	}
 }
 
-// TestTamperedCeremony: whatever is changed in the directory, Open or Verify
-// refuses it.
+// TestTamperedCeremony checks that Open or Verify rejects each change to the ceremony's directory.
 func TestTamperedCeremony(t *testing.T) {
 	f := begun(t, "server/s1", "server/s2", "verifier/v1")
 	f.hold(t)
