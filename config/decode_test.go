@@ -3,7 +3,6 @@ package config
 import (
 	"bytes"
 	"path/filepath"
-	"reflect"
 	"strings"
 	"testing"
 
@@ -53,9 +52,7 @@ func TestDefaultsAreFilled(t *testing.T) {
 		t.Errorf("source = %+v, want %+v", got, want)
 	}
 	var zero Node
-	if again := zero.WithDefaults().WithDefaults(); !reflect.DeepEqual(again, zero.WithDefaults()) {
-		t.Errorf("WithDefaults twice = %+v", again)
-	}
+	must.Equal(t, zero.WithDefaults().WithDefaults(), zero.WithDefaults())
 }
 
 // TestDefaultsFitTheirKeys: every default and every enum word is a value.

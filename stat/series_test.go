@@ -2,8 +2,9 @@ package stat_test
 
 import (
 	"errors"
-	"reflect"
 	"testing"
+
+	"github.com/google/go-cmp/cmp"
 
 	"statnet/stat"
 	"statnet/test/must"
@@ -25,8 +26,11 @@ func TestHours(t *testing.T) {
 		{"too long", 0, 28*86400 + 300, nil, stat.ErrSeries},
 	} {
 		got, err := stat.Hours(tt.from, tt.to)
-		if !reflect.DeepEqual(got, tt.want) || !errors.Is(err, tt.err) {
-			t.Errorf("%s: Hours = %v, %v, want %v, %v", tt.name, got, err, tt.want, tt.err)
+		if !errors.Is(err, tt.err) {
+			t.Errorf("%s: got error %v, want %v", tt.name, err, tt.err)
+		}
+		if diff := cmp.Diff(tt.want, got); diff != "" {
+			t.Errorf("%s: Hours (-want +got):\n%s", tt.name, diff)
 		}
 	}
 	longest, err := stat.Hours(300, 28*86400+300)

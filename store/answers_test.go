@@ -3,7 +3,6 @@ package store_test
 import (
 	"bytes"
 	"errors"
-	"reflect"
 	"testing"
 
 	"statnet/store"
@@ -43,9 +42,9 @@ func TestAnswersAreStoredOnce(t *testing.T) {
 	}
 	s.restart(t)
 	got, ok, err := s.Answer(id)
-	if err != nil || !ok || !reflect.DeepEqual(got, want) {
-		t.Errorf("stored answer differs (ok %v, %v)", ok, err)
-	}
+	must.OK(t, err)
+	must.Equal(t, ok, true)
+	must.Equal(t, got, want)
 	if a, b := spent(t, s, "p-0001"), spent(t, s, "p-0002"); a != 3 || b != 1 {
 		t.Errorf("spent = %d, %d, want 3, 1", a, b)
 	}
@@ -101,9 +100,10 @@ func TestClosingAQuestion(t *testing.T) {
 				t.Errorf("open questions: %x, %v, want the other one", ids, err)
 			}
 			a, ok, err := s.Answer(id)
-			if err != nil || !ok || a.Parts != nil || !bytes.Equal(a.Leaf, sampleAnswer().Leaf) {
-				t.Errorf("answer to a closed question: %d parts, %t, %v; want its record alone", len(a.Parts), ok, err)
-			}
+			must.OK(t, err)
+			must.Equal(t, ok, true)
+			must.Equal(t, a.Parts, nil) // only the record remains once the query is closed
+			must.Equal(t, a.Leaf, sampleAnswer().Leaf)
 			if err := s.SaveAnswer(id, sampleAnswer()); !errors.Is(err, store.ErrConflict) {
 				t.Errorf("answer a closed question: %v, want ErrConflict", err)
 			}

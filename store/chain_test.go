@@ -184,9 +184,10 @@ func TestEpochAfterALostOne(t *testing.T) {
 	add(t, s, store.PatientBatch{Beats: train(start+epochUs-2*second, 900, 800, 700, 600)})
 	closeTo(t, s, epoch0+2)
 	e, ok, err := s.Epoch(patient, epoch0+1, store.Chain{})
-	if err != nil || !ok || e.Totals.N != 2 || e.Totals.M != 1 {
-		t.Fatalf("epoch behind nothing = %+v, %t, %v, want N 2 M 1", e, ok, err)
-	}
+	must.OK(t, err)
+	must.Equal(t, ok, true)
+	must.Equal(t, e.Totals.N, 2)
+	must.Equal(t, e.Totals.M, 1)
 	provable(t, e, store.Chain{})
 	if _, ok, err := s.Epoch(patient, epoch0+7, store.Chain{}); ok || err != nil {
 		t.Errorf("an epoch without rows = %t, %v, want none", ok, err)

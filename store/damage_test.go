@@ -6,7 +6,6 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
-	"reflect"
 	"regexp"
 	"slices"
 	"strings"
@@ -43,9 +42,8 @@ func TestTheOthersGoOn(t *testing.T) {
 	})
 	beat := store.PatientBatch{Beats: []ecg.Beat{{At: start + 9*epochUs, RR: 800}}}
 	got, err := s.Append(store.Batch{patient: beat, "p-0002": beat})
-	if want := (store.Report{Stored: 1, Unreadable: []string{patient}}); err != nil || !reflect.DeepEqual(got, want) {
-		t.Errorf("Append = %+v, %v; want %+v", got, err, want)
-	}
+	must.OK(t, err)
+	must.Equal(t, got, store.Report{Stored: 1, Unreadable: []string{patient}})
 	if _, err := s.Tidy(time.UnixMicro(start).Add(100*24*time.Hour), store.Keep{Hours: true}); err != nil {
 		t.Errorf("Tidy = %v", err)
 	}

@@ -9,6 +9,7 @@ import (
 
 	"statnet/ecg"
 	"statnet/store"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -55,8 +56,13 @@ func TestAnInterruptedErasureIsFinished(t *testing.T) {
 		return err
 	}}
 	found, err := s.Erase(ctx, patient)
-	if _, left, _ := s.LastBeat(patient); !found || left || !errors.Is(err, crash) || !hasTraces(t, s) {
-		t.Fatalf("after the first step: found %t, a beat is readable: %t, %v; want her rows moved aside", found, left, err)
+	must.Is(t, err, crash)
+	must.Equal(t, found, true)
+	if _, left, _ := s.LastBeat(patient); left {
+		t.Fatal("a beat is still readable after the first step")
+	}
+	if !hasTraces(t, s) {
+		t.Fatal("the patient's rows are gone after the first step, want them moved aside")
 	}
 	for ; errors.Is(err, crash); limit *= 2 {
 		s.restart(t)

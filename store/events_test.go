@@ -1,7 +1,6 @@
 package store_test
 
 import (
-	"reflect"
 	"testing"
 	"time"
 
@@ -37,14 +36,16 @@ func TestEventsOfTwoRunsAreKept(t *testing.T) {
 	add(t, s, analysed(-600)) // too late
 	o, _ := notes(t, s, epoch0)
 	want := []event.Event{between(event.Pause, 10, 14), between(event.SignalLost, 100, 130), between(event.VentricularTachycardia, 200, 203)}
-	if o.Notes.Events == nil || !reflect.DeepEqual(o.Notes.Events.Events, want) {
-		t.Fatalf("events %+v, want %+v", o.Notes.Events, want)
+	if o.Notes.Events == nil {
+		t.Fatalf("got no events, want %+v", want)
 	}
+	must.Equal(t, o.Notes.Events.Events, want)
 	first := paused(epoch0).Traces[0]
 	packed, err := s.Strip(patient, epoch0)
-	if err != nil || !reflect.DeepEqual(packed, first.Strip) || o.Notes.Strip != first.Notes.Strip || o.Notes.Pauses[0].Moves != 2 {
-		t.Errorf("strip %v and pauses %+v, want those of the first run (%v)", packed, o.Notes.Pauses, err)
-	}
+	must.OK(t, err)
+	must.Equal(t, packed, first.Strip)
+	must.Equal(t, o.Notes.Strip, first.Notes.Strip)
+	must.Equal(t, o.Notes.Pauses[0].Moves, 2)
 }
 
 // bucketRows returns the rows of one of the patient's buckets, without their checksums.
@@ -68,9 +69,9 @@ func TestEventsLeaveTheNotesRowAsItWas(t *testing.T) {
 	never.Traces[0].Found = &event.Epoch{Number: epoch0 + 1}
 	add(t, s, never)
 	o, _ := notes(t, s, epoch0)
-	if got := bucketRows(t, s, "notes")[0]; !reflect.DeepEqual(got, o.Version1().Encode()) || got[16] != 1 {
-		t.Errorf("row %x, want version 1", got)
-	}
+	row := bucketRows(t, s, "notes")[0]
+	must.Equal(t, row, o.Version1().Encode())
+	must.Equal(t, row[16], 1) // the version byte
 	if found, events := len(bucketRows(t, s, "found")), len(bucketRows(t, s, "events")); found != 1 || events != 1 {
 		t.Errorf("%d open and %d closed rows of events, want 1 each", found, events)
 	}

@@ -92,9 +92,14 @@ func TestErase(t *testing.T) {
 	if data := testkit.Read(t, s.path); bytes.Contains(data, secret) || bytes.Contains(data, binary.BigEndian.AppendUint32(nil, 813)) {
 		t.Errorf("something of the patient is left in %d bytes", len(data))
 	}
-	if a, ok, err := s.Answer(query); !ok || err != nil || len(a.Spent) != 1 || a.Spent[0].Patient != other || string(a.Leaf) != "sealed ANSWER" || spent(t, s, patient) != 0 || spent(t, s, other) != 1 {
-		t.Errorf("answer = %+v, %t, %v; want what it cost the other patient", a.Spent, ok, err)
-	}
+	answer, ok, err := s.Answer(query)
+	must.OK(t, err)
+	must.Equal(t, ok, true)
+	must.Equal(t, len(answer.Spent), 1)
+	must.Equal(t, answer.Spent[0].Patient, other)
+	must.Equal(t, string(answer.Leaf), "sealed ANSWER")
+	must.Equal(t, spent(t, s, patient), 0)
+	must.Equal(t, spent(t, s, other), 1)
 	if k := newestOf(t, s, patient, 1<<23); k != 0 {
 		t.Errorf("a commitment of epoch %d is left", k)
 	}

@@ -3,7 +3,6 @@ package store_test
 import (
 	"crypto/sha256"
 	"errors"
-	"reflect"
 	"testing"
 	"time"
 
@@ -43,16 +42,15 @@ func TestNotes(t *testing.T) {
 	closeTo(t, s, epoch0+1)
 	first, ok := notes(t, s, epoch0)
 	want := strip.Notes{Pauses: []strip.Pause{{End: 14_000, Ms: 4000, Moves: 2}}, Strip: sha256.Sum256([]byte{1, 2, byte(epoch0 & 255)})}
-	if !ok || !reflect.DeepEqual(first.Notes, want) || window(t, s, epoch0, epoch0+1).Pauses != 1 {
-		t.Fatalf("%+v, %t; want %+v", first, ok, want)
-	}
+	must.Equal(t, ok, true)
+	must.Equal(t, first.Notes, want)
+	must.Equal(t, window(t, s, epoch0, epoch0+1).Pauses, 1)
 	late := paused(epoch0)
 	late.Traces[0].Strip = []byte("another")
 	add(t, s, late)
 	s.restart(t)
-	if again, _ := notes(t, s, epoch0); !reflect.DeepEqual(again, first) {
-		t.Errorf("after a restart: %+v, want %+v", again, first)
-	}
+	again, _ := notes(t, s, epoch0)
+	must.Equal(t, again, first)
 	if packed, err := s.Strip(patient, epoch0); err != nil || sha256.Sum256(packed) != want.Strip {
 		t.Errorf("ECG %x, %v", packed, err)
 	}
@@ -63,8 +61,10 @@ func TestNotes(t *testing.T) {
 	add(t, s, b)
 	closeTo(t, s, epoch0+2)
 	second, ok := notes(t, s, epoch0+1)
-	if want := (strip.Notes{Pauses: []strip.Pause{{End: 14_000, Ms: 4000, Moves: strip.NoECG}}}); !ok || !reflect.DeepEqual(second.Notes, want) || second.R == first.R {
-		t.Errorf("without ECG: %+v, %t; want %+v, and another secret than %x", second, ok, want, first.R)
+	must.Equal(t, ok, true)
+	must.Equal(t, second.Notes, strip.Notes{Pauses: []strip.Pause{{End: 14_000, Ms: 4000, Moves: strip.NoECG}}})
+	if second.R == first.R {
+		t.Errorf("two epochs share the secret %x", first.R)
 	}
 	if packed, err := s.Strip(patient, epoch0+1); err != nil || packed != nil {
 		t.Errorf("ECG of a list: %x, %v", packed, err)

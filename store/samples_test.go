@@ -87,9 +87,12 @@ func TestAnEpochIsCommittedOnce(t *testing.T) {
 	if err != nil || !ok || !bytes.Equal(c.Proof, []byte{5, 2}) {
 		t.Errorf("after reopening: %+v, %t, %v, want the proof", c, ok, err)
 	}
-	if sm, ok, err := s.Sample(5); err != nil || !ok || sm.Status != store.SampleSealed || !bytes.Equal(sm.Leaf, []byte{5, 3}) || sm.Patients[0] != patient {
-		t.Errorf("SAMPLE after reopening = %+v, %t, %v", sm, ok, err)
-	}
+	reopened, ok, err := s.Sample(5)
+	must.OK(t, err)
+	must.Equal(t, ok, true)
+	must.Equal(t, reopened.Status, store.SampleSealed)
+	must.Equal(t, reopened.Leaf, []byte{5, 3})
+	must.Equal(t, reopened.Patients[0], patient)
 	must.OK(t, s.AcceptSample(5, 105))
 	if c, _, _ := s.Commitment(patient, 5); c.Proof != nil || c.State == nil {
 		t.Errorf("after acceptance: proof %x, state %x, want no proof and the state", c.Proof, c.State)

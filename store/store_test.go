@@ -6,7 +6,6 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
-	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -188,20 +187,14 @@ func TestEpochLimits(t *testing.T) {
 func TestRepeatedAndLateBeats(t *testing.T) {
 	s := open(t)
 	beats := train(start+second, 800, 800, 800)
-	if got, want := add(t, s, store.PatientBatch{Beats: beats}), (store.Report{Stored: 4}); !reflect.DeepEqual(got, want) {
-		t.Errorf("first append = %+v, want %+v", got, want)
-	}
+	must.Equal(t, add(t, s, store.PatientBatch{Beats: beats}), store.Report{Stored: 4})
 	changed := slices.Clone(beats)
 	changed[1].RR = 700
-	if got, want := add(t, s, store.PatientBatch{Beats: changed}), (store.Report{Duplicate: 4}); !reflect.DeepEqual(got, want) {
-		t.Errorf("same times again = %+v, want %+v", got, want)
-	}
+	must.Equal(t, add(t, s, store.PatientBatch{Beats: changed}), store.Report{Duplicate: 4})
 	closeTo(t, s, epoch0+1)
 	before := window(t, s, epoch0, epoch0+1)
 	late := append(slices.Clone(beats), ecg.Beat{At: start + 10*second, RR: 800})
-	if got, want := add(t, s, store.PatientBatch{Beats: late}), (store.Report{Duplicate: 4, Late: 1}); !reflect.DeepEqual(got, want) {
-		t.Errorf("append to a closed epoch = %+v, want %+v", got, want)
-	}
+	must.Equal(t, add(t, s, store.PatientBatch{Beats: late}), store.Report{Duplicate: 4, Late: 1})
 	closeTo(t, s, epoch0+1)
 	if got := window(t, s, epoch0, epoch0+1); got != before || got.S1 != 2400 {
 		t.Errorf("closed epoch changed: %+v, was %+v", got, before)
@@ -347,9 +340,11 @@ func TestWindowConditions(t *testing.T) {
 	if gaps, err := s.Gaps(patient); err != nil || !slices.Equal(gaps, []store.Gap{{start + 9*second, start + 20*second, "radio"}}) {
 		t.Errorf("gaps = %+v, %v", gaps, err)
 	}
-	if b, ok, err := s.LastBeat(patient); err != nil || !ok || b.At != start+second+1_600_000 || b.RR != 800 {
-		t.Errorf("last beat = %+v, %v, %v", b, ok, err)
-	}
+	last, ok, err := s.LastBeat(patient)
+	must.OK(t, err)
+	must.Equal(t, ok, true)
+	must.Equal(t, last.At, start+second+1_600_000)
+	must.Equal(t, last.RR, 800)
 	if ids, err := s.Patients(); err != nil || !slices.Equal(ids, []string{patient}) {
 		t.Errorf("patients = %v, %v", ids, err)
 	}

@@ -13,6 +13,8 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
+
 	"statnet/chain/answers"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
@@ -49,8 +51,13 @@ func add(t *testing.T, s *answers.Store, question record.Hash, items ...answers.
 func holds(t *testing.T, s *answers.Store, question record.Hash, want ...answers.Item) {
 	t.Helper()
 	for _, it := range want {
-		if got, err := s.Get(question, it.ID()); err != nil || !reflect.DeepEqual(got, it) || !s.Has(question, it.ID()) {
-			t.Errorf("get %q: %q, %v", it.Leaf, got, err)
+		if got, err := s.Get(question, it.ID()); err != nil {
+			t.Errorf("get %q: %v", it.Leaf, err)
+		} else if diff := cmp.Diff(it, got); diff != "" {
+			t.Errorf("get %q (-want +got):\n%s", it.Leaf, diff)
+		}
+		if !s.Has(question, it.ID()) {
+			t.Errorf("Has(%q) = false, want true", it.Leaf)
 		}
 	}
 	if got, err := s.IDs(question); err != nil || len(got) != len(want) {
@@ -171,8 +178,10 @@ func TestTogether(t *testing.T) {
 				if err := s.Add(q, it); err != nil {
 					t.Error(err)
 				}
-				if got, err := s.Get(q, it.ID()); err != nil || !reflect.DeepEqual(got, it) {
-					t.Errorf("%q: %q, %v", it.Leaf, got.Leaf, err)
+				if got, err := s.Get(q, it.ID()); err != nil {
+					t.Errorf("get %q: %v", it.Leaf, err)
+				} else if diff := cmp.Diff(it, got); diff != "" {
+					t.Errorf("get %q (-want +got):\n%s", it.Leaf, diff)
 				}
 			}
 		})

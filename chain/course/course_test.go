@@ -84,9 +84,7 @@ func TestACourseOpensToOneKey(t *testing.T) {
 		must.OK(t, err)
 		got, err := course.Decode(opened)
 		must.OK(t, err)
-		if !reflect.DeepEqual(got, want) {
-			t.Fatal("other states than were sealed")
-		}
+		must.Equal(t, got, want)
 		for name, wrong := range map[string]course.Context{
 			"question": {record.Hash{9}, of.Gateway, of.Patient},
 			"gateway":  {of.Query, "gateway/gw-2", of.Patient},

@@ -9,6 +9,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 // No round opens before all of the one before is in: who reveals last could
@@ -69,9 +70,10 @@ func TestKeyIsActiveAfterAllConfirms(t *testing.T) {
 		last = l.Must(s.Path, s.Record)
 	}
 	k, ok := l.State.CurrentKey()
-	if !ok || k.ActiveLeaf != last || len(all) != 6 || len(k.Leaves) != 18 {
-		t.Errorf("active %v, %d confirms, %d leaves; want active, 6, 18", ok, len(all), len(k.Leaves))
-	}
+	must.Equal(t, ok, true)
+	must.Equal(t, k.ActiveLeaf, last)
+	must.Equal(t, len(all), 6)
+	must.Equal(t, len(k.Leaves), 18)
 	s := l.KeygenRound(1, 5)[0]
 	s.Record.(*record.KeyGen).Round = record.RoundComplaint
 	refused(t, l, s.Path, s.Record, fsm.Late, "")

@@ -87,9 +87,11 @@ func TestPolicyReplaces(t *testing.T) {
 
 	l.Cut(2 * 3600_000)
 	got := l.Query(l.Ask(underWards(l, 3600, 0)))
-	if plan, err := got.PlanFor(l.Cluster); err != nil || len(got.Patients) != 3 || plan.Budget != 7 || len(got.Basis) != 1 || got.Basis[0] != leaf {
-		t.Errorf("query has %d patients, basis %v, budget %d, %v; want 3, [%d], 7", len(got.Patients), got.Basis, plan.Budget, err, leaf)
-	}
+	plan, err := got.PlanFor(l.Cluster)
+	must.OK(t, err)
+	must.Equal(t, len(got.Patients), 3)
+	must.Equal(t, plan.Budget, 7)
+	must.Equal(t, got.Basis, []uint64{leaf})
 	to := uint64(l.State.LedgerTime()/1000) + 1
 	l.Must("operator/op-1", l.PolicyOf(record.PolicyBody{Seq: 2, Document: []byte(wards), From: to - 1, To: to}))
 	l.Cut(1000)
@@ -183,9 +185,10 @@ func TestPlanFor(t *testing.T) {
 	l := newLedger(t)
 	q := l.Query(l.Ask(l.QueryRecord()))
 	ledger, err := q.PlanFor(l.Cluster)
-	if err != nil || ledger.Minimum != 3 || ledger.Budget != config.DefaultBudget || ledger.MaxRepeats != 300 {
-		t.Fatalf("Plan = %+v, %v; want that of fsmtest's cluster.yaml", ledger, err)
-	}
+	must.OK(t, err)
+	must.Equal(t, ledger.Minimum, 3)
+	must.Equal(t, ledger.Budget, config.DefaultBudget)
+	must.Equal(t, ledger.MaxRepeats, 300)
 	proofs := fsmtest.ClusterOf(t, fsmtest.Options{Proofs: true})
 	for _, tt := range []struct {
 		name string

@@ -8,6 +8,7 @@ import (
 	"statnet/chain/record"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 func TestAnswerProofRefusals(t *testing.T) {
@@ -95,8 +96,10 @@ func TestWhoStartsProofs(t *testing.T) {
 		}
 	}
 	leaf := l.Must("operator/op-1", l.Roster(good))
-	if basis := l.State.Basis(); !l.State.Proofs() || l.State.ProofsFrom() != next || len(basis) == 0 || basis[len(basis)-1] != leaf {
-		t.Errorf("proofs %t, from %d, basis %v; want from %d, and leaf %d", l.State.Proofs(), l.State.ProofsFrom(), basis, next, leaf)
+	must.Equal(t, l.State.Proofs(), true)
+	must.Equal(t, l.State.ProofsFrom(), next)
+	if basis := l.State.Basis(); len(basis) == 0 || basis[len(basis)-1] != leaf {
+		t.Errorf("got basis %v, want it to end with leaf %d", basis, leaf)
 	}
 	refused(t, l, "operator/op-1", l.Roster(good), fsm.Stale, "")
 }

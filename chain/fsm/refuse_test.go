@@ -142,9 +142,10 @@ func TestIdempotence(t *testing.T) {
 	}
 	before := l.State.Digest()
 	res, err := l.Post(gw1, a)
-	if err != nil || !res.Duplicate || res.Index != index || res.Leaf != nil {
-		t.Errorf("same bytes again = %+v, %v; want the duplicate of leaf %d", res, err, index)
-	}
+	must.OK(t, err)
+	must.Equal(t, res.Duplicate, true)
+	must.Equal(t, res.Index, index)
+	must.Equal(t, res.Leaf, nil)
 	if l.State.Digest() != before {
 		t.Error("duplicate changed the state")
 	}

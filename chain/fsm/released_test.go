@@ -7,6 +7,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 // TestPlansAreNew checks that a query must name the newest BATCH and TALLY, may suppress only
@@ -68,9 +69,12 @@ func TestTwoPlaces(t *testing.T) {
 	q.Without = []record.Gap{{Patient: own[0], From: (last - 7) * 300, To: (last - 5) * 300}}
 	id := l.Ask(q)
 	a := l.AnswerRecord(id, gw1)
-	if len(a.Opened) != 3 || a.Patients() != 2 || a.Opened[0].End == a.Opened[1].Start || l.State.CheckAnswer(l.Query(id), gw1, a) != nil {
-		t.Errorf("%d places of %d patients, %v", len(a.Opened), a.Patients(), l.State.CheckAnswer(l.Query(id), gw1, a))
+	must.Equal(t, len(a.Opened), 3)
+	must.Equal(t, a.Patients(), 2)
+	if a.Opened[0].End == a.Opened[1].Start {
+		t.Error("the second place starts where the first ends, want a gap between them")
 	}
+	must.OK(t, l.State.CheckAnswer(l.Query(id), gw1, a))
 	first, second := a.Opened[0], a.Opened[1]
 	for name, opened := range map[string][]record.Opened{
 		"second place only": {second, a.Opened[2]},

@@ -9,6 +9,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 // replacers are exactly the approvers that replacing s3 needs with the default options.
@@ -159,9 +160,11 @@ func TestPoliciesMayNameAReplacedServer(t *testing.T) {
 		t.Helper()
 		for _, s := range []*fsm.State{l.State, l.Restored()} {
 			// A policy gives gw-1 to s3, and cluster.yaml gives it gw-3.
-			if c := s.Cluster(); c.Servers[2].ID != want || c.Gateways[0].Server != want || c.Gateways[2].Server != want || c.Gateways[1].Server != "s2" {
-				t.Errorf("third server %s, gateways %+v; want %s with gw-1 and gw-3", c.Servers[2].ID, c.Gateways, want)
-			}
+			c := s.Cluster()
+			must.Equal(t, c.Servers[2].ID, want)
+			must.Equal(t, c.Gateways[0].Server, want)
+			must.Equal(t, c.Gateways[1].Server, "s2")
+			must.Equal(t, c.Gateways[2].Server, want)
 		}
 	}
 	assign("s3")

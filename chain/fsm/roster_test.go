@@ -9,6 +9,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 // verifierOf is an entry of a list of verifiers with the keys of fsmtest.
@@ -125,9 +126,11 @@ func TestVerifiersChange(t *testing.T) {
 
 	cut := l.Cut(1000)
 	rosters := l.State.Rosters()
-	if got := rosters[1]; len(rosters) != 2 || got.Leaf != leaf || got.From != cut+1 || got.Q != 4 || len(got.Verifiers) != 5 {
-		t.Errorf("rosters = %+v, want the second from size %d on", rosters, cut+1)
-	}
+	must.Equal(t, len(rosters), 2)
+	must.Equal(t, rosters[1].Leaf, leaf)
+	must.Equal(t, rosters[1].From, cut+1)
+	must.Equal(t, rosters[1].Q, 4)
+	must.Equal(t, len(rosters[1].Verifiers), 5)
 	l.Must("verifier/v5", &record.Audit{Day: l.NowMS / 86_400_000})
 	if got := l.State.Basis(); !slices.Equal(got, []uint64{leaf, cut}) {
 		t.Errorf("Basis = %v, want %v", got, []uint64{leaf, cut})

@@ -8,6 +8,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 // TestNewerRules checks that a new protocol version starts at the next leaf once every verifier has
@@ -95,8 +96,13 @@ func TestRules5Begin(t *testing.T) {
 		}
 	}
 	read := fsm.NextRosters(l.State.Origin(), lists, leaf, l.Leaves[leaf])
-	if got := l.State.Rosters(); len(got) != 3 || len(read) != 3 || got[2].From != leaf+1 || read[2].From != leaf+1 || !slices.Contains(l.State.Basis(), leaf) {
-		t.Errorf("lists %+v, a reader has %+v; want a third one from size %d", got, read, leaf+1)
+	rosters := l.State.Rosters()
+	must.Equal(t, len(rosters), 3)
+	must.Equal(t, len(read), 3)
+	must.Equal(t, rosters[2].From, leaf+1)
+	must.Equal(t, read[2].From, leaf+1)
+	if basis := l.State.Basis(); !slices.Contains(basis, leaf) {
+		t.Errorf("got basis %v, want it to contain leaf %d", basis, leaf)
 	}
 	for at, suffix := range map[uint64]string{leaf: "", leaf + 1: "/5", leaf + 100: "/5"} {
 		if p := fsm.PolicyAt(l.State.Origin(), read, at); p.Origin != l.State.Origin()+suffix || p.Handover != nil || p.Quorum != 3 {

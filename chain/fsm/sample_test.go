@@ -8,13 +8,15 @@ import (
 	"statnet/chain/record"
 	"statnet/crypto/zk"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 // The constants that stand here and in crypto/zk are one.
 func TestProofConstants(t *testing.T) {
-	if record.ProofGroth16 != zk.FirstRelease || record.ProofRhythm != zk.System || record.EpochProofSize != zk.EpochProofSize || record.ProofSize != zk.ProofSize {
-		t.Error("names or sizes of proofs differ from crypto/zk's")
-	}
+	must.Equal(t, record.ProofGroth16, zk.FirstRelease)
+	must.Equal(t, record.ProofRhythm, zk.System)
+	must.Equal(t, record.EpochProofSize, zk.EpochProofSize)
+	must.Equal(t, record.ProofSize, zk.ProofSize)
 	if fsm.MaxProofPatients != zk.MaxPatients || fsm.MaxProofEpochs != zk.MaxWindow {
 		t.Error("bounds of proofs differ from crypto/zk's")
 	}

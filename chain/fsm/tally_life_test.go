@@ -7,6 +7,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 // TestSpentFromTallyOn checks that a result counts as released exactly from its TALLY on, whatever
@@ -64,8 +65,11 @@ func TestVerifiersChangeMeanwhile(t *testing.T) {
 	cut := l.Cut(1000)
 	for id, spent := range map[record.Hash]bool{waiting: false, opening: true, late: true} {
 		q := l.Query(id)
-		if q.Phase != fsm.Closed || q.Outcome != record.OutcomeRosterChanged || q.CloseLeaf != cut || q.Released() != spent {
-			t.Errorf("%s, %s at leaf %d, spent %t; want it closed as %s at leaf %d, spent %t", q.Phase, q.Outcome, q.CloseLeaf, q.Released(), record.OutcomeRosterChanged, cut, spent)
+		must.Equal(t, q.Phase, fsm.Closed)
+		must.Equal(t, q.Outcome, record.OutcomeRosterChanged)
+		must.Equal(t, q.CloseLeaf, cut)
+		if q.Released() != spent {
+			t.Errorf("Released = %t, want %t", q.Released(), spent)
 		}
 	}
 	if got := reserved(l); got != 2 || len(l.State.OpenQueries()) != 0 {

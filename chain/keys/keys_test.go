@@ -101,9 +101,7 @@ func TestOpeningOf(t *testing.T) {
 	for _, g := range []string{"gateway/gw-1", "gateway/gw-2", "gateway/gw-3"} {
 		want.Ciphertexts = append(want.Ciphertexts, fsmtest.Digest("ciphertext", id, g))
 	}
-	if got := keys.OpeningOf(q); !reflect.DeepEqual(got, want) {
-		t.Errorf("opening %+v\nwant %+v", got, want)
-	}
+	must.Equal(t, keys.OpeningOf(q), want)
 }
 
 // TestStatements checks that the statements of proofs follow from the ledger alone.
@@ -170,7 +168,5 @@ func TestStatementsOfServers(t *testing.T) {
 	share := he.ShareStatement{Context: he.Digest{1}, Server: 3, Share: he.Digest{2}, A: p(10), B: p(20), AQ: p(30), BQ: p(40), C1: p(50), H0: p(60), H1: p(70)}
 	want := zk.KeySwitchStatement{Origin: "ward.example/00", Octx: [32]byte{1}, Server: 3, Share: [32]byte{2},
 		A: q(10), B: q(20), AQ: q(30), BQ: q(40), C1: q(50), H0: q(60), H1: q(70)}
-	if got := keys.ShareStatement("ward.example/00", share); !reflect.DeepEqual(got, want) {
-		t.Errorf("statement of a share: %+v\nwant %+v", got, want)
-	}
+	must.Equal(t, keys.ShareStatement("ward.example/00", share), want)
 }

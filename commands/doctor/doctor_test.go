@@ -12,7 +12,6 @@ import (
 	"math/big"
 	"os"
 	"path/filepath"
-	"reflect"
 	"slices"
 	"strings"
 	"sync"
@@ -282,9 +281,7 @@ func TestRows(t *testing.T) {
 		Cells: [][]string{{"OK", "clock", "synchronised"}, {"WARN", "disk", "99 MiB"}},
 		Notes: []string{"WARN disk, next: make room"},
 	}
-	if !reflect.DeepEqual(got, want) {
-		t.Errorf("rows = %+v, want %+v", got, want)
-	}
+	must.Equal(t, got, want)
 }
 
 func TestVerdict(t *testing.T) {

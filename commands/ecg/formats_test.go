@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -76,9 +75,7 @@ func TestFormatsOfBeats(t *testing.T) {
 	if v.Record != "x" || v.RateHz != 250 || v.Observed != 7 || v.Counts != (beatCounts{Detected: 5, Accepted: 2, Rejected: 1, First: 2}) || v.Beats[0].Sample != 0 || v.Beats[2].Sample != 325.5 || v.Beats[3].RR != nil || *v.Beats[4].RR != 900 {
 		t.Errorf("value = %+v", v)
 	}
-	if got, want := detectionTable([]*detection{d}).Cells, [][]string{{"x", "250 Hz", "7 s", "5", "2", "1", "2"}}; !reflect.DeepEqual(got, want) {
-		t.Errorf("table = %v, want %v", got, want)
-	}
+	must.Equal(t, detectionTable([]*detection{d}).Cells, [][]string{{"x", "250 Hz", "7 s", "5", "2", "1", "2"}})
 }
 
 // TestWhereResultsGo: a folder takes lists of samples for `ecg score`, unless a

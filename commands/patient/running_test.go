@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
-	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -87,9 +86,8 @@ func TestAMovedPatientOnARunningGateway(t *testing.T) {
 		t.Fatalf("export: %q, %v, want %q", out, err, want)
 	}
 	got, want := readFolder(t, "running"), readFolder(t, "stopped")
-	if len(want) != 7 || !reflect.DeepEqual(got, want) {
-		t.Errorf("the running gateway exports\n%q, the stopped one\n%q", got, want)
-	}
+	must.Equal(t, len(want), 7)
+	must.Equal(t, got, want)
 	if rows := table(t, filepath.Join("running", gatewaysFile)); len(rows) != 3 || rows[1][0] != "gw-1" || rows[1][2] == "" || rows[1][2] != rows[2][1] || rows[2][4] != "no" {
 		t.Errorf("%s: %q", gatewaysFile, rows)
 	}

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"io"
 	"os"
-	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -129,9 +128,9 @@ func TestEachCommandNamesTheNextStep(t *testing.T) {
 	wantLines(t, out.Changes[:3], "+ patient p-0010 is admitted to gateway/gw-1", "~ cohort ward-a gains p-0010: 7 patients", "~ dr-a, rule 1: patients gains p-0010")
 	wantLines(t, out.rows().Notes[2:], "next: on gw-1, unless the patient's patch is assigned there: sudo statnet patch assign p-0010 ADDRESS")
 	want := Patient{ID: "p-0010", Gateway: "gw-1", Cohorts: ids("ward-a"), Doctors: ids("dr-a")}
-	if got := patientsOf(w.State.Cluster()).Patients; len(got) != 7 || !reflect.DeepEqual(got[6], want) {
-		t.Errorf("patient list: got %+v, want the last to be %+v", got, want)
-	}
+	listed := patientsOf(w.State.Cluster()).Patients
+	must.Equal(t, len(listed), 7)
+	must.Equal(t, listed[6], want)
 	w.Cut(600_000)
 	wantLines(t, w.do(movePatient("p-0010", "gw-2")).Next, "on gw-2, unless the patient's patch is assigned there: sudo statnet patch assign p-0010 ADDRESS",
 		"what was recorded of p-0010 on gw-1 stays there until it is erased, and queries do not include it")

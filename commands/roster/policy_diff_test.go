@@ -15,6 +15,7 @@ import (
 	"statnet/chain/record"
 	"statnet/config"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 // TestAnOmittedGatewayIsShownToRevert checks a document without gateways, which undoes a move.
@@ -187,9 +188,8 @@ func TestEveryFieldOfARuleIsShownAndKept(t *testing.T) {
 	other := config.Rule{Querier: "dr-b", Statistics: ids("count"), Signals: ids("hr"), Cohorts: ids("room-1"), Patients: ids("p-0002"), MinCohort: 17, Purpose: research,
 		Grain: config.Duration(7 * 24 * time.Hour), MaxRepeats: 19, Budget: 23}
 	doc, err := config.ParseDocument("policy.yaml", documentText(&config.Cluster{Policy: []config.Rule{other}}))
-	if err != nil || !reflect.DeepEqual(doc.Policy[0], other) {
-		t.Errorf("the document has %+v, %v; want %+v", doc, err, other)
-	}
+	must.OK(t, err)
+	must.Equal(t, doc.Policy[0], other)
 	for i := 1; i < reflect.TypeOf(old).NumField(); i++ { // rules are compared by querier
 		key, value, next := reflect.TypeOf(old).Field(i).Tag.Get("yaml"), reflect.ValueOf(other).Field(i), old
 		reflect.ValueOf(&next).Elem().Field(i).Set(value)

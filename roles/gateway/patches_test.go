@@ -3,7 +3,6 @@ package gateway
 import (
 	"bytes"
 	"errors"
-	"reflect"
 	"slices"
 	"testing"
 	"time"
@@ -107,7 +106,5 @@ func TestIdlePatchHidesItsLink(t *testing.T) {
 		w.collector = fakeCollector{collector: w.collector, status: intake.Status{Patches: []intake.PatchStatus{{ID: "patch-1", Patient: "p-0001", Link: link}}}}
 		states = append(states, w.patchStates())
 	}
-	if !reflect.DeepEqual(states[0], states[1]) {
-		t.Errorf("got %+v while connected and %+v afterwards, want the same", states[0], states[1])
-	}
+	must.Equal(t, states[0], states[1]) // while connected, and afterwards
 }

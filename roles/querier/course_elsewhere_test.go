@@ -2,7 +2,6 @@ package querier
 
 import (
 	"fmt"
-	"reflect"
 	"regexp"
 	"slices"
 	"strings"
@@ -32,9 +31,8 @@ func TestACourseSaysWhereEarlierDataIs(t *testing.T) {
 	must.OK(t, err)
 	o, all := q.output(a), report.CoursesOf(a.Result)
 	want := []stat.Elsewhere{{Gateway: "gw-2", From: o.Window.From, To: o.Window.To, BeganEarlier: true}}
-	if all[0].Elsewhere != nil || !reflect.DeepEqual(all[1].Elsewhere, want) {
-		t.Fatalf("elsewhere: %+v and %+v, want nothing and %+v", all[0].Elsewhere, all[1].Elsewhere, want)
-	}
+	must.Equal(t, all[0].Elsewhere, nil)
+	must.Equal(t, all[1].Elsewhere, want)
 	if f := report.FindingOf(all[1], o.Window.Length()); !strings.HasPrefix(f.Title, "Earlier data is on gateway gw-2 (until ") || f.Advice != "" {
 		t.Errorf("her finding: %q", f.Title)
 	}

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/json"
 	"path/filepath"
-	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -183,9 +182,7 @@ func TestSuspendedIsExcluded(t *testing.T) {
 	a.Query.Answers["gateway/gw-1"].Record.Synthetic = 2
 	q := &Querier{ID: "dr-a", Cluster: l.Cluster}
 	want := report.Providers{Asked: 3, Included: 2, Excluded: []report.Excluded{{ID: "gw-3", Reason: "suspended"}}, Synthetic: 2}
-	if got := q.output(a).Providers; !reflect.DeepEqual(got, want) {
-		t.Errorf("providers %+v, want %+v", got, want)
-	}
+	must.Equal(t, q.output(a).Providers, want)
 	if a.Query.Outcome != record.OutcomeComplete || !a.Partial() {
 		t.Errorf("outcome %s, partial %v; want complete by the ledger, and partial for the asker", a.Query.Outcome, a.Partial())
 	}

@@ -96,8 +96,12 @@ func TestBlobsOfOthers(t *testing.T) {
 			delete(b.peer.has, digest)
 		}
 		got, err := b.fetchSizedBlob(t.Context(), digest, tt.size)
-		if tt.says == "" && (err != nil || !bytes.Equal(got, data)) || tt.says != "" && (err == nil || !strings.Contains(err.Error(), tt.says)) {
-			t.Errorf("%s: %q, %v; want %q", tt.name, got, err, tt.says)
+		if tt.says != "" {
+			if err == nil || !strings.Contains(err.Error(), tt.says) {
+				t.Errorf("%s: got error %v, want %q", tt.name, err, tt.says)
+			}
+		} else if err != nil || !bytes.Equal(got, data) {
+			t.Errorf("%s: got %q, %v; want %q", tt.name, got, err, data)
 		}
 	}
 }

@@ -50,9 +50,11 @@ func TestAVerifierServesItsLedger(t *testing.T) {
 	index := s.convicts(t, wardtest.Open(t, w.Written, "s1").Key)
 	s.shows(t, index, len(data))
 	stop()
-	if whole, err := repair(t.Context(), n); err != nil || whole.Ledger != "" || whole.Checked != 1 || whole.Fetched != 0 {
-		t.Errorf("repair of whole files = %+v, %v", whole, err)
-	}
+	whole, err := repair(t.Context(), n)
+	must.OK(t, err)
+	must.Equal(t, whole.Ledger, "")
+	must.Equal(t, whole.Checked, 1)
+	must.Equal(t, whole.Fetched, 0)
 }
 
 // reads checks what readers and peers are shown against the co-signed checkpoint.
@@ -142,8 +144,13 @@ func (s served) convicts(t *testing.T, server *pki.RecordKey) uint64 {
 
 // shows checks status and figures, once leaf index and some bytes are stored.
 func (s served) shows(t *testing.T, index uint64, stored int) {
-	if st := orFatal(s.c.Status(t.Context()))(t); st.Health != "ok" || st.RaftState != "Leader" || st.Detail["leader"] != "v1" || st.Detail["proof_system"] != record.ProofNone || st.LedgerSize <= index {
-		t.Errorf("status = %+v", st)
+	status := orFatal(s.c.Status(t.Context()))(t)
+	must.Equal(t, status.Health, "ok")
+	must.Equal(t, status.RaftState, "Leader")
+	must.Equal(t, status.Detail["leader"], "v1")
+	must.Equal(t, status.Detail["proof_system"], record.ProofNone)
+	if status.LedgerSize <= index {
+		t.Errorf("got ledger size %d, want more than %d", status.LedgerSize, index)
 	}
 	if !slices.ContainsFunc(s.metrics(), func(m metrics.Sample) bool { return m.Name == "member" && m.Of == "verifier/v1" }) {
 		t.Error("the figures do not list v1 as a member")

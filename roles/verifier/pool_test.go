@@ -89,9 +89,10 @@ func TestPool(t *testing.T) {
 
 	b.round(t)
 	l := b.pool.sampleList()
-	if len(l.leaves) != 2 || len(l.refused) != 2 || l.refused[0].Epoch != last-1 || l.refused[1].Epoch != last {
-		t.Fatalf("%d accepted, refused %v; want two, and the invalid one with what rests on it", len(l.leaves), l.refused)
-	}
+	must.Equal(t, len(l.leaves), 2)
+	must.Equal(t, len(l.refused), 2) // the invalid SAMPLE and the one that builds on it
+	must.Equal(t, l.refused[0].Epoch, last-1)
+	must.Equal(t, l.refused[1].Epoch, last)
 	agrees := func(leaves [][]byte, refused ...record.Refused) bool {
 		return b.pool.matchesBatch(leaves, &record.BatchBody{Refused: refused})
 	}

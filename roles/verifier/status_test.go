@@ -82,14 +82,19 @@ limits: {blob_free: 3GiB, record_free: 512MiB, record_rate: 7, record_burst: 9}
 `))
 	must.OK(t, err)
 	got := ledgerLimits(n.Limits)
-	if got.BlobFree != 3<<30 || got.RecordFree != 512<<20 || got.Rate != 7 || got.Burst != 9 || got.Free != nil {
-		t.Errorf("limits = %+v", got)
+	must.Equal(t, got.BlobFree, 3<<30)
+	must.Equal(t, got.RecordFree, 512<<20)
+	must.Equal(t, got.Rate, 7)
+	must.Equal(t, got.Burst, 9)
+	if got.Free != nil {
+		t.Error("Free is set, want nil")
 	}
 	if got := answerRetention(n); got != 720*time.Hour {
 		t.Errorf("what is handed in is kept for %s, want 720h", got)
 	}
 	zero := ledgerLimits(config.Limits{})
-	if zero.BlobFree != 0 || zero.RecordFree != 0 || zero.Rate != 0 || zero.Burst != 0 {
-		t.Errorf("limits of nothing = %+v, want the ledger's defaults (0)", zero)
-	}
+	must.Equal(t, zero.BlobFree, 0) // zero selects the ledger's default
+	must.Equal(t, zero.RecordFree, 0)
+	must.Equal(t, zero.Rate, 0)
+	must.Equal(t, zero.Burst, 0)
 }
