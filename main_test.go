@@ -161,8 +161,8 @@ func TestReleasedInterfaceStays(t *testing.T) {
 	if path := os.Getenv("WRITE_INTERFACE"); path != "" { // for the next release
 		testkit.Write(t, path, []byte(strings.Join(today, "\n")+"\n"))
 	}
-	// A question without proofs is not answered any more once there are some, so that
-	// yesterday is proven, too, unless somebody says otherwise.
+	// Once proofs are enabled, queries without them are no longer answered. The default of --since has
+	// therefore changed, so that the previous day is proven too.
 	today = append(today, `statnet ceremony run --since duration, default "0s"`)
 	for line := range strings.Lines(string(released)) {
 		if line = strings.TrimSuffix(line, "\n"); !slices.Contains(today, line) {
@@ -171,9 +171,9 @@ func TestReleasedInterfaceStays(t *testing.T) {
 	}
 }
 
-// offered lists what users may rely on, a line each: commands, aliases, flags
-// with type and default, exit codes, fields of JSON output, keys of the YAML files,
-// addresses of the dashboard's pages.
+// offered lists the public interface, one item per line: commands, aliases, flags with type and
+// default, exit codes, fields of JSON output, keys of the YAML files, and addresses of the
+// dashboard's pages.
 func offered(t *testing.T, root *cobra.Command) []string {
 	t.Helper()
 	out := slices.Concat(commandLines(root), typeFields(), printedFields(t), yamlKeys(t), routes(t))
@@ -224,7 +224,7 @@ func typeFields() (out []string) {
 	return out
 }
 
-// printedFields lists the fields of what other commands print.
+// printedFields lists the output fields of the other commands.
 func printedFields(t *testing.T) (out []string) {
 	dir := t.TempDir()
 	heart := filepath.Join(dir, "heart")
@@ -292,8 +292,8 @@ func routes(t *testing.T) (out []string) {
 	return out
 }
 
-// fields lists what encoding/json prints of a type; without tags, as `ledger
-// show` does, what the names of the Go fields make of it.
+// fields lists the keys that encoding/json prints for a type. Without tags it derives them from the
+// Go field names, as `ledger show` does.
 func fields(name string, typ reflect.Type, tags bool) []string {
 	marshals := func(i reflect.Type) bool { return typ.Implements(i) || reflect.PointerTo(typ).Implements(i) }
 	switch {

@@ -15,7 +15,7 @@ var errDown = errors.New("peer is down")
 // peers calls the other nodes of a harness directly.
 type peers struct {
 	h    *harness
-	from string // who asks
+	from string // the caller
 }
 
 // liar defines the false responses of a Byzantine verifier.
@@ -34,8 +34,8 @@ func at[T any](h *harness, id string, ask func(*Node) (T, error)) (none T, err e
 	return none, errDown
 }
 
-// instead returns what a liar substitutes for a correct response, if it
-// falsifies that kind.
+// instead returns a Byzantine verifier's substitute for a correct response, if it falsifies that
+// kind.
 func instead[T any](lie func(T) T, good T, err error) (T, error) {
 	if lie == nil || err != nil {
 		return good, err

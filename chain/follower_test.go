@@ -212,8 +212,8 @@ func TestBadSources(t *testing.T) {
 	}
 }
 
-// TestFork shows a copy a second ledger, cosigned by the same quorum: longer,
-// equal and shorter than what the copy has seen.
+// TestFork shows a follower a second ledger, cosigned by the same quorum, that is longer than, as
+// long as, or shorter than the one it has seen.
 func TestFork(t *testing.T) {
 	a, b := tallied(t, 1), tallied(t, 2)
 	long := a.State.Size()

@@ -34,13 +34,13 @@ import (
 type harness struct {
 	t       testing.TB
 	dir     string
-	keys    *fsmtest.Ledger // of the same GENESIS: it seals and approves for everybody
+	keys    *fsmtest.Ledger // has the same GENESIS; seals and approves for every node
 	cluster *config.Cluster
 	genesis []byte
 	state   stateFactory
 	log     *slog.Logger
 	ids     []string
-	acked   map[uint64]uint64 // leaf by day, of what write has sent
+	acked   map[uint64]uint64 // leaf index by day, of the records sent by write
 
 	mu    sync.Mutex
 	addrs map[string]string // raft address of GENESIS -> where it listens now
@@ -48,10 +48,10 @@ type harness struct {
 	nodes map[string]*member
 	now   func() time.Time
 	edit  func(*Config)   // of every node that is opened
-	lies  map[string]liar // by id: what its peers hear instead
+	lies  map[string]liar // by id: the false responses that the node gives its peers
 
 	joined record.GenesisVerifier // a verifier of no GENESIS, if its id is set
-	ahead  atomic.Int64           // everybody's clocks are set forward by so many ms
+	ahead  atomic.Int64           // offset added to every node's clock, in ms
 }
 
 // member is a running node.
@@ -289,7 +289,7 @@ func (h *harness) running() []string {
 	return slices.DeleteFunc(slices.Clone(h.ids), func(id string) bool { return h.node(id) == nil })
 }
 
-// leader waits for a node that leads and has applied what came before.
+// leader waits for a node that leads and has applied all earlier entries.
 func (h *harness) leader() (leader string) {
 	h.t.Helper()
 	h.eventually("a leader", func() bool {

@@ -18,12 +18,12 @@ import (
 	"statnet/test/testkit"
 )
 
-// intruder speaks Raft to the others with one verifier's identity, so TLS would
-// admit it. Package wire tests who else may connect.
+// intruder speaks Raft to the others with one verifier's identity, so TLS would admit it. Package
+// wire tests connections from other identities.
 type intruder struct {
 	*raft.NetworkTransport
 	h  *harness
-	as string // what its headers say
+	as string // the identity claimed in its headers
 }
 
 func newIntruder(h *harness, as string) *intruder {
@@ -100,7 +100,7 @@ func (h *harness) noDoubleSign() {
 			h.t.Errorf("two accepted checkpoints of %d leaves", s.Size)
 		}
 		heads[s.Size] = s
-		for _, peer := range h.ids { // whoever is that long has the same tree
+		for _, peer := range h.ids { // every peer that has reached this size has the same root
 			if m := h.node(peer); m.Size() >= s.Size && m.Status().Diverged == "" && peer != victim {
 				if root, err := m.Root(s.Size); err != nil || !bytes.Equal(root, s.Root[:]) {
 					h.t.Errorf("%s: the checkpoint of %s (%d leaves) is not of its tree (%v)", peer, id, s.Size, err)
@@ -131,7 +131,7 @@ func leavesOf(t *testing.T, n *Node) [][]byte {
 	return leaves
 }
 
-// begins reports whether a node's ledger still begins with what it had.
+// begins reports whether a node's ledger still begins with the leaves in was.
 func begins(t *testing.T, n *Node, was [][]byte) {
 	t.Helper()
 	now := leavesOf(t, n)

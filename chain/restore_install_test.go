@@ -40,7 +40,7 @@ func copiedLeaves(t *testing.T, path string, from uint64, leaves [][]byte) *bolt
 	return db
 }
 
-// unchanged reports whether the node of lacking still has what it had.
+// unchanged reports whether the node returned by lacking still has its original ledger.
 func unchanged(n *Node, size uint64) bool {
 	return n.ledger.tree.Size() == size && n.ledger.applied == 7
 }

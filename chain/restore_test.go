@@ -51,7 +51,7 @@ func TestLogThatNobodyConfirms(t *testing.T) {
 	cmd := command(t, leaf).Data
 	h.eventually("full log", func() bool {
 		_, err := h.node("v1").submitOnce(testkit.Within(t, 20*time.Millisecond), cmd, leaf)
-		return err != nil && strings.Contains(err.Error(), " entries wait for a quorum") // 8, and what an election added
+		return err != nil && strings.Contains(err.Error(), " entries wait for a quorum") // 8 entries, plus any that an election added
 	})
 	h.start("v2")
 	h.submit("v1", leaf)
@@ -147,8 +147,8 @@ func FuzzManifest(f *testing.F) {
 	})
 }
 
-// TestNewerSnapshotIsTaken: a leader whose snapshot is older than what a follower has applied
-// takes another one, also where nothing else asks for it.
+// TestNewerSnapshotIsTaken checks that a leader takes a new snapshot if a follower has applied
+// entries beyond its last one, even if nothing else triggers a snapshot.
 func TestNewerSnapshotIsTaken(t *testing.T) {
 	t.Parallel()
 	h := started(t, single, nil)

@@ -25,7 +25,7 @@ func TestOldBlobsGo(t *testing.T) {
 	l.Keygen()
 	n := stillWithFiles(t, l)
 	n.cfg.Limits.Free = func() (int64, error) { return 1 << 40, nil }
-	put := func(parts ...any) blob.Digest { // made-up digests are of their parts
+	put := func(parts ...any) blob.Digest { // a synthetic digest is the hash of its parts
 		d := fsmtest.Digest(parts...)
 		must.OK(t, n.PutBlob(d, fmt.Append(nil, parts...)))
 		return d

@@ -50,7 +50,7 @@ func TestKeyHandover(t *testing.T) {
 	}{
 		{2, 0, []uint32{oldID.KeyID()}},
 		{3, 2, []uint32{oldID.KeyID(), freshID.KeyID()}},
-		{4, 2, nil}, // nobody signs above a change that is not co-signed
+		{4, 2, nil}, // no key signs beyond a roster change that is not cosigned
 		{4, 3, []uint32{freshID.KeyID()}},
 	} {
 		n.newest.Size, n.toSign = tt.cosigned, nil

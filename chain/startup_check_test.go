@@ -9,8 +9,8 @@ import (
 	"statnet/test/must"
 )
 
-// TestWhatANodeRemembers checks that a start compares ledger.db with what a
-// quorum signed and with what this node signed.
+// TestWhatANodeRemembers checks that a starting node compares ledger.db with the checkpoints signed
+// by a quorum and by the node itself.
 func TestWhatANodeRemembers(t *testing.T) {
 	t.Parallel()
 	l, _ := asking(t, 1)

@@ -34,7 +34,7 @@ func TestUpdateAmongLiars(t *testing.T) {
 	for _, tt := range []struct {
 		name string
 		liar liar
-		kept string // what it alone had: yes, no, or "" where raft's leader decides
+		kept string // whether the entry that it alone had survives: yes, no, or "" if Raft's leader decides
 	}{
 		{"claims more than there is", liar{approve: more}, ""},
 		{"hides its leaves from v1 and v2", liar{hides: func(a string) bool { return a < "v3" }}, "no"},

@@ -47,7 +47,8 @@ func TestUpdateSchedules(t *testing.T) {
 	}
 }
 
-// try writes a record wherever it can be, and remembers what is co-signed now.
+// try submits a record to the first node that accepts it, and remembers the newest cosigned
+// checkpoint.
 func (u *updating) try(day uint64) {
 	u.t.Helper()
 	ctx, cancel := context.WithTimeout(u.t.Context(), 700*time.Millisecond) // an election may end within

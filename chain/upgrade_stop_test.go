@@ -59,7 +59,7 @@ func TestStoppedBetweenWrites(t *testing.T) {
 		}},
 		{"second name of the ledger", func() error { return os.Link(n.file("ledger.db"), n.file(filepath.Join(upgradeDir, "ledger.db"))) }},
 		{"ledger moved", func() error { return n.moveLedger() }},
-		{"ledger", func() error { return n.rewriteLedger(n.ledger, b) }}, // as Open does it, but for what follows
+		{"ledger", func() error { return n.rewriteLedger(n.ledger, b) }}, // as in Open, without the later steps
 		{"journal", func() error {
 			n.awaitsUpgrade = false
 			v := n.genesis[0].Verifiers[0]
@@ -85,8 +85,8 @@ func TestStoppedBetweenWrites(t *testing.T) {
 	u.begun(u.ids...)
 }
 
-// TestStoppedWhileApproving: what v1 has approved, or proposed, does not keep the others from
-// another agreement.
+// TestStoppedWhileApproving checks that an approval or proposal by v1 before it stopped does not
+// keep the others from reaching another agreement.
 func TestStoppedWhileApproving(t *testing.T) {
 	t.Parallel()
 	u := newUpdating(t)

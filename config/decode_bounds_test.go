@@ -15,7 +15,7 @@ func repeatNumbered(text string, n int) string {
 	return b.String()
 }
 
-// oversized returns files with n mistakes each, and what their refusal says.
+// oversized returns files with n mistakes each, and the error expected for each.
 func oversized(n int) map[string]struct{ text, want string } {
 	return map[string]struct{ text, want string }{
 		"unknown keys":    {repeatNumbered("k#: 1\n", n), "more than 200 keys in one mapping"},

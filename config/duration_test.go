@@ -52,7 +52,7 @@ func TestDurationIsShort(t *testing.T) {
 	}
 }
 
-// FuzzDuration: what is read is written back to the same value.
+// FuzzDuration checks that every accepted duration survives a round trip.
 func FuzzDuration(f *testing.F) {
 	for _, s := range []string{"1d12h", "-1.5w", "9ns", "30", "1h0m1s"} {
 		f.Add(s)

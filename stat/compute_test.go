@@ -48,7 +48,7 @@ func ward(t *testing.T) stat.Sums {
 	return openParts(t, parts)
 }
 
-// compute answers a question; cells of fewer than k patients are hidden.
+// compute returns the result of q. Cells of fewer than k patients are suppressed.
 func compute(t *testing.T, q stat.Question, s stat.Sums, k uint64) stat.Result {
 	t.Helper()
 	r, err := stat.ComputeCohort(q, s, k)
@@ -63,7 +63,7 @@ func jsonOf(t *testing.T, value any) []byte {
 	return b
 }
 
-// TestGoldenResults pins the JSON of every question: it is what users see. The
+// TestGoldenResults pins the JSON result of every statistic, because users depend on it. The
 // numbers in it are checked by TestResultsFollowTheDefinitions.
 func TestGoldenResults(t *testing.T) {
 	s := ward(t)

@@ -76,7 +76,7 @@ type FiveMinutes struct {
 	RateUnreliable   bool   `json:"rate_unreliable,omitempty"` // ventricular rhythm, asystole, artefact or a flat signal falsify HeartRate
 }
 
-// Epoch is what one epoch adds to a patient's totals.
+// Epoch is one epoch's contribution to a patient's totals.
 type Epoch struct {
 	Number int64 // Unix seconds / EpochSeconds
 	Totals

@@ -7,8 +7,8 @@ import (
 	"statnet/ecg/event"
 )
 
-// Elsewhere is a part of a course's window in which the patient was on an earlier gateway. What that
-// gateway recorded is not in the course.
+// Elsewhere is a part of a course's window in which the patient was on an earlier gateway. That
+// gateway's recording is not in the course.
 type Elsewhere struct {
 	Gateway       string    `json:"gateway"`
 	From          time.Time `json:"from"`

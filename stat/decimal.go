@@ -55,8 +55,8 @@ func root(r *big.Rat) Decimal {
 	return decimal(ratio(y, scale))
 }
 
-// minus subtracts printed values, so that what a reader adds up is exact.
-// Neither may be absent.
+// minus subtracts rounded values, so that the printed figures add up exactly. Neither may be
+// absent.
 func minus(a, b Decimal) Decimal {
 	x, _ := new(big.Rat).SetString(string(a))
 	y, _ := new(big.Rat).SetString(string(b))

@@ -208,8 +208,8 @@ func (d definition) ownVariance() *big.Rat {
 	return quo(sum, rat(int64(beats-len(d.patients))))
 }
 
-// within is the variance inside the patients. Each patient's squares are rounded
-// up to whole units, ms² or 0.01/min², because that is what a gateway commits to.
+// within is the within-patient variance. Each patient's squares are rounded up to whole units, ms²
+// or 0.01/min², as in a gateway's commitment.
 func (d definition) within() expected {
 	unit := rat(1)
 	if d.signal == stat.HR {

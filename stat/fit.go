@@ -12,9 +12,9 @@ const MaxEpochs = 1 << 17
 // from carrying into its neighbour: patients·epochs·1280 < 2^31.
 const maxHistogramPatientEpochs = (1<<31 - 1) / MaxEpochBeats // 1,677,721
 
-// ErrOverflow reports that a sum could exceed what its limbs or the plaintext
-// modulus can hold. It would wrap and decrypt to a wrong number without any
-// error, so the query is refused before anything is encrypted.
+// ErrOverflow reports that a sum could exceed the range of its limbs or the plaintext modulus. It
+// would wrap and decrypt to a wrong number without any error, so the query is refused before
+// anything is encrypted.
 var ErrOverflow = errors.New("sum could exceed what the plaintext holds")
 
 // MaxEpochRR bounds Σ RR of the accepted beats of one patient's epoch, in ms.

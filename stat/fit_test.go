@@ -78,8 +78,8 @@ func extremeEpochs() map[string][]int32 {
 	}
 }
 
-// TestExtremesStayWithinTheirBounds: what CheckFit admits, Encode takes, for
-// the worst beats that an epoch can hold over the longest window that fits.
+// TestExtremesStayWithinTheirBounds checks that Encode accepts every window that CheckFit admits,
+// using the worst beats that an epoch can hold over the longest window that fits.
 func TestExtremesStayWithinTheirBounds(t *testing.T) {
 	for name, beats := range extremeEpochs() {
 		prev := int32(stat.MinRR)
@@ -126,8 +126,8 @@ func scale(x stat.Totals, n uint64) (out stat.Totals) {
 	return out
 }
 
-// TestRandomEpochsStayBelowTheLimits searches for an epoch whose component
-// exceeds what the bounds admit for one epoch.
+// TestRandomEpochsStayBelowTheLimits searches for an epoch with a component that exceeds the bound
+// for one epoch.
 func TestRandomEpochsStayBelowTheLimits(t *testing.T) {
 	r := rand.New(rand.NewPCG(3, 4))
 	for range 300 {

@@ -63,8 +63,8 @@ func TestHighestRate(t *testing.T) {
 	}
 }
 
-// TestRejectedBeatsLieBeyond: the longest interval is at least, the shortest at most, what
-// accepted beats show.
+// TestRejectedBeatsLieBeyond checks that with rejected beats, the maximum is reported as a lower
+// bound and the minimum as an upper bound, both taken from the accepted beats.
 func TestRejectedBeatsLieBeyond(t *testing.T) {
 	var x stat.Totals
 	x.Accept(650, 0)
@@ -156,7 +156,8 @@ func TestWideBinsHoldTheBeatsBetweenTheirEdges(t *testing.T) {
 	}
 }
 
-// TestFineBinsBesideWideOnes would show what those hide, from k = 2 on.
+// TestFineBinsBesideWideOnes checks that from k = 2 on, the fine bins are withheld from a histogram
+// with wide bins, because they would reveal the suppressed counts.
 func TestFineBinsBesideWideOnes(t *testing.T) {
 	s := ward(t)
 	for _, tt := range []struct {

@@ -82,7 +82,7 @@ func (s *Sums) values() [numValues]*uint64 {
 // the coefficients to encrypt. It refuses with ErrTooLarge a selected value of
 // 2^48 or more, or a bin of 2^24 or more. Query step Q4.
 //
-// It does not check who the patients are or that no patient is in two parts.
+// It does not check the patients' identities, or that no patient is in two parts.
 func Encode(patients []Totals, sel Selection) (Plaintext, error) {
 	if err := sel.Validate(); err != nil {
 		return Plaintext{}, err
@@ -159,8 +159,8 @@ func sumPatients(patients []Totals) (Sums, error) {
 	return s, nil
 }
 
-// within returns W = Σx² − ⌊(Σx)²/n⌋ of one patient, 0 for n = 0. The floor is
-// what one division check proves; the rest of the division is below 1.
+// within returns W = Σx² − ⌊(Σx)²/n⌋ of one patient, 0 for n = 0. It uses the floor because one
+// division check proves it; the discarded fraction is below 1.
 func within(n, sum, squares uint64) (uint64, error) {
 	if n == 0 {
 		if sum != 0 || squares != 0 {

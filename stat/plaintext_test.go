@@ -51,8 +51,8 @@ func TestEncodeCountsPatients(t *testing.T) {
 	}
 }
 
-// TestUnselectedComponentsAreZero checks that a question opens what it needs
-// and nothing else, for every question.
+// TestUnselectedComponentsAreZero checks that every statistic releases the components that it needs
+// and no others.
 func TestUnselectedComponentsAreZero(t *testing.T) {
 	patient := exampleEpoch()
 	for _, q := range questions() {
@@ -260,7 +260,8 @@ func TestAcceptOutsideTheLimitsRejects(t *testing.T) {
 	}
 }
 
-// FuzzDecode feeds arbitrary coefficients; what is accepted must survive.
+// FuzzDecode feeds arbitrary coefficients to Decode, and checks that results can be computed from
+// any that it accepts.
 func FuzzDecode(f *testing.F) {
 	p := encode(f, everything, exampleEpoch())
 	seed := make([]byte, 0, 4*stat.K)

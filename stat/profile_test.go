@@ -29,8 +29,8 @@ func TestCells(t *testing.T) {
 	}
 }
 
-// TestProfile: what is closed is in no coefficient, and no total gives it away: not even its
-// rejected beats and observed seconds follow from those of the whole window.
+// TestProfile checks that a suppressed cell is in no coefficient and that no total discloses it.
+// Not even its rejected beats and observed seconds follow from those of the whole window.
 func TestProfile(t *testing.T) {
 	cells := []stat.Totals{epochOf(800, 1000, 300, 300, 0), epochOf(700, 710, 400, 300, 0), {}, epochOf(500, 510, 500, 300, 0)}
 	var day stat.Totals

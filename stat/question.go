@@ -78,7 +78,7 @@ type Question struct {
 	Undivided bool
 }
 
-// ErrQuestion reports a question that cannot be asked.
+// ErrQuestion reports an invalid [Question].
 var ErrQuestion = errors.New("not a question that statnet answers")
 
 // rrOnly are defined on intervals: TF has no successive differences of rates.
@@ -121,12 +121,12 @@ func (q Question) Divides() bool {
 	return slices.Contains([]Statistic{Variance, StdDev, Summary, Arrhythmia, Series}, q.Statistic)
 }
 
-// maxParams bounds what ParseQuestion looks at; the longest encoding is shorter.
+// maxParams bounds the input of [ParseQuestion]. The longest encoding is shorter.
 const maxParams = 64
 
-// Params returns the canonical parameters of a valid q: readable text such as
-// "v1 rr", "v1 rr quantile=900000" or "v1 hr bins=16". There is one encoding of
-// each question, so equal questions have equal bytes and digests.
+// Params returns the canonical parameters of a valid q: readable text such as "v1 rr", "v1 rr
+// quantile=900000" or "v1 hr bins=16". Each [Question] has one encoding, so equal values have equal
+// bytes and digests.
 func (q Question) Params() []byte {
 	s := "v1 " + string(q.Signal)
 	if q.QuantilePPM != 0 {
@@ -153,8 +153,8 @@ func (q Question) Params() []byte {
 	return []byte(s)
 }
 
-// ParseQuestion reads a question from a registered query. It accepts exactly
-// the bytes that Params writes for a valid question.
+// ParseQuestion decodes the statistic and parameters of a registered query. It accepts exactly the
+// bytes that [Question.Params] writes for a valid [Question].
 func ParseQuestion(statistic string, params []byte) (Question, error) {
 	if len(params) > maxParams {
 		return Question{}, fmt.Errorf("parse question: %d bytes of parameters, at most %d: %w", len(params), maxParams, ErrQuestion)

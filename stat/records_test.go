@@ -78,9 +78,9 @@ type rawWindow struct {
 	irregular bool
 }
 
-// rawWindows cuts the intervals into windows of 128, begun anew after a gap or
-// an interval out of range, and applies the raw rule: of the 127 differences at
-// least 73 exceed 6.25 % of the 65th smallest interval.
+// rawWindows cuts the intervals into windows of 128, restarting after a gap or an interval out of
+// range, and applies the raw rule: of the 127 differences at least 73 exceed 6.25 % of the 65th
+// smallest interval.
 func rawWindows(ivs []interval) (out []rawWindow, largest int) {
 	var run []int32
 	for _, iv := range ivs {

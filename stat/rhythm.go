@@ -7,8 +7,8 @@ const (
 
 	// MaxEpochPauses bounds the pauses that an epoch counts.
 	MaxEpochPauses = 127
-	// MinPause is the shortest interval that counts as a pause, ms, exclusive: what is
-	// longer than MaxRR is in no other sum.
+	// MinPause is the exclusive lower bound of a pause, in ms. An interval longer than MaxRR is in no
+	// other sum.
 	MinPause = MaxRR
 	// MaxPause is the longest one, ms: a longer interval counts as lost signal.
 	MaxPause = 30_000
@@ -67,7 +67,7 @@ func (c computation) burden() Members {
 	return m
 }
 
-// rhythm adds them to other members, if the question wants them.
+// rhythm adds the rhythm figures to m, if the query asks for them.
 func (c computation) rhythm(m *Members) {
 	s := c.s
 	if !c.q.Rhythm && c.q.Statistic != Burden {

@@ -46,8 +46,8 @@ func readLabelled(t *testing.T) (out []labelled) {
 	return out
 }
 
-// TestRhythmOfLabelledEpochs holds the rule to the figures of the manual, on the epochs
-// that its constants were chosen on. An epoch that cannot be judged counts as missed.
+// TestRhythmOfLabelledEpochs checks the rule against the figures in the manual, on the epochs that
+// its constants were tuned on. An epoch that cannot be classified counts as missed.
 func TestRhythmOfLabelledEpochs(t *testing.T) {
 	var found, missed, wrong, quiet, wrongEctopic, quietEctopic float64
 	burden := map[string]map[string]*[4]float64{} // irregular, analysable; seconds of fibrillation, of all

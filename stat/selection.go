@@ -34,10 +34,9 @@ var componentNames = [numValues]string{"patients", "count", "sum", "sum of squar
 	"observed seconds", "rejected beats", "within-patient squares (RR)", "within-patient squares (heart rate)",
 	"analysable epochs", "irregular epochs", "pauses", "fast time", "slow time"}
 
-// Selection is the public mask of the components that a query releases. Bit j < 14
-// selects value j; every component that is not selected is zero in the plaintext,
-// so a query releases only what it needs. The circuits of the first
-// proofs know bits 0 to 15.
+// Selection is the public mask of the components that a query releases. Bit j < 14 selects value j.
+// Every component that is not selected is zero in the plaintext, so a query releases only the
+// components that it needs. The circuits of the first proofs know bits 0 to 15.
 type Selection uint64
 
 const (
@@ -56,7 +55,7 @@ const (
 	selPatients Selection = 1 << valuePatients
 )
 
-// ErrSelection reports a selection mask that no question has.
+// ErrSelection reports a selection mask that no [Question] produces.
 var ErrSelection = errors.New("selection mask is not valid")
 
 // LaterPart returns the mask of a gateway's second and later parts: the same

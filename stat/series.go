@@ -14,9 +14,8 @@ const MaxHours = 28*24 + 1
 // ErrSeries reports a window that cannot be cut into hours.
 var ErrSeries = errors.New("window does not make a series")
 
-// Hours cuts [from, to) at whole UTC hours: the windows of the questions, one
-// Series question each, that a series is composed of. The first and the last
-// may be shorter than an hour.
+// Hours cuts [from, to) at whole UTC hours. A series takes one [Series] query for each of the
+// returned windows. The first and the last may be shorter than an hour.
 //
 // Each hour is registered, answered and decrypted separately, so each costs budget.
 func Hours(from, to int64) ([]Window, error) {
@@ -35,10 +34,10 @@ func Hours(from, to int64) ([]Window, error) {
 	return out, nil
 }
 
-// Join composes the answers to the questions of Hours, in that order, into one
-// result whose value is a []SeriesPoint. nil stands for an hour that could not
-// be answered: its point has no values, and a note counts them. The sums of the
-// joined result are absent; each answer keeps its own.
+// Join combines the results for the windows from [Hours], in that order, into one result whose
+// value is a []SeriesPoint. A nil result stands for an hour that could not be answered: its point
+// has no values, and a note counts such hours. The joined result has no sums; each hourly result
+// keeps its own.
 func Join(windows []Window, answers []*Result) (Result, error) {
 	if len(windows) == 0 || len(windows) != len(answers) {
 		return Result{}, fmt.Errorf("join %d answers of %d hours: %w", len(answers), len(windows), ErrSeries)

@@ -14,7 +14,7 @@ import (
 	"statnet/test/testkit"
 )
 
-// card records what is flushed, and fails when told to.
+// card records flushes, and fails on demand.
 type card struct {
 	mu      sync.Mutex
 	batches []store.Batch

@@ -33,7 +33,7 @@ func walk(t *testing.T, s *file) (out []store.Epoch) {
 	}
 }
 
-// provable checks an epoch against what its circuit admits.
+// provable checks that an epoch is within its circuit's limits.
 func provable(t *testing.T, e store.Epoch, after store.Chain) {
 	t.Helper()
 	start, chain := e.Number*300_000, after.At/1000
@@ -97,8 +97,8 @@ func jitter(r *rand.Rand, n int) (out []ecg.Beat) {
 	return out
 }
 
-// TestWhatIsCountedCanBeProven: whatever beats come, every epoch fits its
-// circuit, and what the circuit counts is the prefix sum.
+// TestWhatIsCountedCanBeProven checks that for any beats, every epoch fits its circuit and the
+// circuit's totals equal the prefix sum.
 func TestWhatIsCountedCanBeProven(t *testing.T) {
 	for seed := range uint64(8) {
 		s := open(t)
@@ -194,8 +194,8 @@ func TestEpochAfterALostOne(t *testing.T) {
 	}
 }
 
-// TestLateSegmentsAreNotObserved: an epoch is what its prefix sum says, whatever
-// was reported about it later.
+// TestLateSegmentsAreNotObserved checks that an epoch keeps the values of its prefix sum, whatever
+// is reported about it later.
 func TestLateSegmentsAreNotObserved(t *testing.T) {
 	s := open(t)
 	add(t, s, store.PatientBatch{Beats: train(start+second, 800), Segments: []store.Segment{{start, start + 10*second}}})

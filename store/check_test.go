@@ -38,7 +38,7 @@ func (s *Store) Check() error {
 	})
 }
 
-// ErrReaders is what ZeroFirstPages returns while a read transaction is open.
+// ErrReaders is returned by ZeroFirstPages while a read transaction is open.
 var ErrReaders = errReaders
 
 // ZeroFirstPages is the first step of zeroFreePages.

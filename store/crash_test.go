@@ -63,9 +63,9 @@ func writeForEver(path string) error {
 	}
 }
 
-// TestKilledWhileFlushing kills a writing process at random moments: what was
-// acknowledged is there, a flush is there whole or not at all, nothing is
-// damaged, and the prefix sums equal the beats.
+// TestKilledWhileFlushing kills a writing process at random moments. It checks that acknowledged
+// data survives, that each flush is atomic, that nothing is damaged, and that the prefix sums match
+// the beats.
 func TestKilledWhileFlushing(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "beats.db")
 	for round := range 4 {

@@ -10,7 +10,7 @@ import (
 	"statnet/test/must"
 )
 
-// TestDiscardSparesClosedEpochsAndEarlierRows, and deletes what the buffer still holds.
+// TestDiscardSparesClosedEpochsAndEarlierRows also checks that data still in the buffer is deleted.
 func TestDiscardSparesClosedEpochsAndEarlierRows(t *testing.T) {
 	const next = start + epochUs
 	for name, tt := range map[string]struct {

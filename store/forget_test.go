@@ -15,8 +15,8 @@ import (
 	"statnet/test/testkit"
 )
 
-// TestForget: nothing recorded of the patient is left, the other one keeps everything,
-// and what was committed is not recorded a second time.
+// TestForget checks that none of the patient's data remains, that the other patient keeps
+// everything, and that committed epochs are not recorded a second time.
 func TestForget(t *testing.T) {
 	s := twoPatients(t)
 	must.OK(t, errors.Join(s.CloseEpochs(patient, epoch0+1), s.CloseEpochs(other, epoch0+1)))

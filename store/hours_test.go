@@ -199,7 +199,7 @@ func TestFullStore(t *testing.T) {
 	if !errors.Is(err, store.ErrFull) || answers < 10 {
 		t.Fatalf("%v after %d answers, want some, and a full store", err, answers)
 	}
-	for i, limit := range []int64{most / 2, most} { // the first is less than what is in use
+	for i, limit := range []int64{most / 2, most} { // the first limit is below the space in use
 		must.OK(t, errors.Join(s.Close(), os.Truncate(full, most+1<<20))) // as released builds let it grow
 		s, err = store.Open(full, store.Options{MaxSize: limit})
 		must.OK(t, err)

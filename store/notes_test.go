@@ -14,7 +14,7 @@ import (
 	"statnet/test/must"
 )
 
-// paused is an epoch with one pause of 4 s that ends after 14 s, and what the ECG says of it.
+// paused returns an epoch with one pause of 4 s that ends after 14 s, and the notes from its ECG.
 func paused(k int64) store.PatientBatch {
 	at, packed := k*epochUs+10*second, []byte{1, 2, byte(k)}
 	return store.PatientBatch{

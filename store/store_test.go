@@ -152,7 +152,7 @@ func TestWhatBreaksAPair(t *testing.T) {
 	}
 }
 
-// TestEpochLimits: what an epoch admits is what CheckFit counts on.
+// TestEpochLimits checks that an epoch enforces the limits that CheckFit relies on.
 func TestEpochLimits(t *testing.T) {
 	for _, tt := range []struct {
 		name   string

@@ -168,7 +168,7 @@ func TestTransfersAreBounded(t *testing.T) {
 }
 
 func TestHostileGetHanded(t *testing.T) {
-	var sent []*pb.ItemPart // in place of what was asked for
+	var sent []*pb.ItemPart // sent in place of the requested data
 	var ids []byte
 	s := NewServer(credentialsOf(t, "verifier/v1"), nil, everyone)
 	s.grpc.RegisterService(service("AnswerService",

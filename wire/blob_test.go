@@ -110,7 +110,7 @@ func allocated() uint64 {
 }
 
 func TestHostileGet(t *testing.T) {
-	var sent []*pb.GetResponse // in place of what was asked for
+	var sent []*pb.GetResponse // sent in place of the requested data
 	s := NewServer(credentialsOf(t, "verifier/v1"), nil, everyone)
 	s.grpc.RegisterService(service("BlobService", nil,
 		blobGet.serve(func(s *grpc.GenericServerStream[pb.Bytes, pb.GetResponse]) error { return sendAll(s.Send, sent) })), nil)

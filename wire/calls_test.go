@@ -52,8 +52,8 @@ func fullName(method string) string {
 	return "/statnet.v1." + method
 }
 
-// TestMethodsAreThoseOfTheProto: what statnet.proto declares is served, is in the table, and
-// carries the messages that it says.
+// TestMethodsAreThoseOfTheProto checks that every method in statnet.proto is served, is in the
+// table, and carries the declared messages.
 func TestMethodsAreThoseOfTheProto(t *testing.T) {
 	served := map[string]grpc.MethodInfo{}
 	for service, info := range newTestServer(t, "server/s1", &fakeNode{}).grpc.GetServiceInfo() {

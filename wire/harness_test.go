@@ -81,8 +81,8 @@ type fakeNode struct {
 
 	mu    sync.Mutex
 	blobs map[string][]byte // by digest; guarded by mu
-	items []Item            // handed in; guarded by mu
-	calls []string          // what was called by whom; guarded by mu
+	items []Item            // submitted items; guarded by mu
+	calls []string          // each call and its caller; guarded by mu
 }
 
 func (n *fakeNode) note(ctx context.Context, what string) {

@@ -22,7 +22,8 @@ import (
 	"statnet/test/testkit"
 )
 
-// goodCall asks as an honest peer, who must not wait until silent ones are cut off.
+// goodCall calls as an honest peer, which must not have to wait until unresponsive peers are cut
+// off.
 func goodCall(t *testing.T, d *Dialer, path string) {
 	t.Helper()
 	if _, err := (&ServerClient{d.node(path)}).Status(testkit.Within(t, handshakeTimeout*4/5)); err != nil {
@@ -52,7 +53,7 @@ func TestSilentConnections(t *testing.T) {
 	}
 }
 
-// memory is what the heap and the goroutines' stacks hold.
+// memory returns the bytes in use by the heap and the goroutines' stacks.
 func memory() int64 {
 	var m runtime.MemStats
 	runtime.ReadMemStats(&m)
@@ -205,8 +206,8 @@ func TestNoLayersOfGRPCReachAReader(t *testing.T) {
 	}
 }
 
-// TestHealthFollowsTheNodesOwnStatus: what a supervisor sees is what status
-// says, at once and while it watches.
+// TestHealthFollowsTheNodesOwnStatus checks that the health reported to a supervisor matches the
+// node's status, both in a single check and during a watch.
 func TestHealthFollowsTheNodesOwnStatus(t *testing.T) {
 	t.Parallel()
 	var health atomic.Value

@@ -79,7 +79,7 @@ func TestTLSOnEveryListener(t *testing.T) {
 		name   string
 		peer   pki.Credentials
 		change func(*tls.Config)
-		want   string // "" for who is welcome
+		want   string // "" if the peer is admitted
 		issuer bool   // the issuer refuses it, too: it asks for no certificate
 	}{
 		{name: "a good peer"},
@@ -94,7 +94,7 @@ func TestTLSOnEveryListener(t *testing.T) {
 		}
 		for where, l := range all {
 			config := pki.ClientConfig(tt.peer, l.protocol, pki.Identity{})
-			config.VerifyConnection = nil // a bad peer checks nobody
+			config.VerifyConnection = nil // a bad peer does not verify the server
 			if tt.change != nil {
 				tt.change(config)
 			}

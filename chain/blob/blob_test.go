@@ -205,7 +205,7 @@ func TestEach(t *testing.T) {
 	seen := 0
 	err := s.Each(func(d blob.Digest) error {
 		seen++
-		for other := range want { // what is deleted meanwhile is no error
+		for other := range want { // a blob deleted during the walk is not an error
 			if err := os.RemoveAll(filepath.Join(dir, fmt.Sprintf("%x", other[:1]))); err != nil {
 				return err
 			}
@@ -222,7 +222,7 @@ func TestEach(t *testing.T) {
 	}
 }
 
-// TestFailedWrite: what could not be stored is reported and takes no room.
+// TestFailedWrite checks that a failed write is reported and uses no space.
 func TestFailedWrite(t *testing.T) {
 	dir := t.TempDir()
 	s := open(t, dir, 100)

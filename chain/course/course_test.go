@@ -122,7 +122,7 @@ func TestAChainFixesEveryState(t *testing.T) {
 			t.Errorf("%s: not seen", name)
 		}
 	}
-	// The notes are not part of a state, but of what it takes from them when it is read.
+	// A state does not contain the notes. Its values are derived from them when it is decoded.
 	honest.Points[3].Notes.Notes.Pauses[0].Ms++
 	plain := encoded(t, honest, 12, false)
 	if got, err := course.Decode(plain); err != nil || got.Chain().Digest() == want {

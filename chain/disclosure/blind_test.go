@@ -46,7 +46,7 @@ func TestOneQueryLiftsTheRestriction(t *testing.T) {
 func TestABlindResultIsTakenWhole(t *testing.T) {
 	usual := []int{5, 4, 3, 2, 1}
 	for name, tt := range map[string]struct {
-		hers       []int // what the fourth patient's gateway has at the second query
+		hers       []int // the fourth patient's recorded epochs at the second query
 		from, to   int
 		suppressed int // epochs
 	}{

@@ -17,7 +17,7 @@ import (
 
 const doctor, colleague = "querier/dr-a", "querier/dr-b"
 
-// cluster is a ledger with an honest verifier, and two doctors who may ask about ward-a.
+// cluster is a ledger with an honest verifier and two doctors who may query ward-a.
 type cluster struct {
 	*fsmtest.Ledger
 	planner *Planner

@@ -154,8 +154,8 @@ func TestConcurrentQueries(t *testing.T) {
 	})
 }
 
-// TestIndividualLevelGapsAreThePlan checks that the treating doctor cannot cut finer than her grain
-// with gaps of her own, also not while the policy changes.
+// TestIndividualLevelGapsAreThePlan checks that the treating doctor cannot use self-chosen gaps to
+// cut a window finer than the policy's grain, even while the policy changes.
 func TestIndividualLevelGapsAreThePlan(t *testing.T) {
 	c := newCluster(t, fsmtest.Options{Gateways: 3, Patients: 2})
 	c.policy(6, patientList(6))

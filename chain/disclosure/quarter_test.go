@@ -69,10 +69,10 @@ func (h *hospital) admit() {
 	h.wardOf(ward, patientList(len(h.worn)))
 }
 
-// TestQuarter runs the queries of a quarter of a year, while patients come and go and gateways fail.
-// Cohort-only queriers are refused at most 2 % of the time, and no combination of their results
-// isolates fewer than three patients. Without disclosure control some do. The treating doctor, who
-// sends the same queries, is never refused and nothing is suppressed for her.
+// TestQuarter runs the queries of a quarter of a year, while patients come and go and gateways
+// fail. Cohort-only queriers are refused at most 2 % of the time, and no combination of their
+// results isolates fewer than three patients. Without disclosure control some do. The treating
+// doctor sends the same queries, which are never refused and have no patient suppressed.
 func TestQuarter(t *testing.T) { inBothModes(t, "", quarter) }
 
 func quarter(t *testing.T, proofs bool) {

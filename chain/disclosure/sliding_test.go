@@ -173,8 +173,9 @@ func TestDifferencingWithoutProofs(t *testing.T) {
 	}
 }
 
-// TestNewcomersAreHidden checks that a doctor who loses individual-level results, because her ward
-// gains patients whom she may not name, cannot isolate them with what she knows of the others.
+// TestNewcomersAreHidden checks that a doctor who loses individual-level results, because the ward
+// gains patients whom the doctor may not name, cannot isolate the newcomers by subtracting the
+// other patients' data.
 func TestNewcomersAreHidden(t *testing.T) {
 	inBothModes(t, "", func(t *testing.T, proofs bool) {
 		w := newWard(t, fsmtest.Options{Proofs: proofs, Gateways: 3, Patients: 3}, "", 2)

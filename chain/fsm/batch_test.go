@@ -85,7 +85,7 @@ func TestOpenedCommitments(t *testing.T) {
 			t.Errorf("%s: %v, want %q", tt.name, err, tt.code)
 		}
 	}
-	before.From, before.To = before.From-5*3600, before.To-5*3600 // nobody has recorded it: counting them would make a cohort look large enough
+	before.From, before.To = before.From-5*3600, before.To-5*3600 // no patient was recorded then, and counting any would make the cohort look large enough
 	id = l.Ask(before)
 	if err := l.State.CheckAnswer(l.Query(id), gw1, l.AnswerRecord(id, gw1)); code(err) != fsm.Malformed {
 		t.Errorf("patients without heartbeats in the window: %v, want %s", err, fsm.Malformed)

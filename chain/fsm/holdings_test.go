@@ -11,7 +11,7 @@ import (
 	"statnet/test/fsmtest"
 )
 
-// TestHoldingsNameEveryGateway follows a patient through a move, the replacement of her gateway, a
+// TestHoldingsNameEveryGateway follows a patient through a move, the replacement of the gateway, a
 // discharge and a readmission, in a fully applied and in a restored state.
 func TestHoldingsNameEveryGateway(t *testing.T) {
 	l := fsmtest.New(t, fsmtest.Options{})

@@ -96,7 +96,7 @@ func TestIndividualLevelFollowsThePolicy(t *testing.T) {
 }
 
 // TestADischargeKeepsIndividualLevel checks that a patient who was in the window counts only as
-// long as a gateway holds her.
+// long as a gateway holds that patient.
 func TestADischargeKeepsIndividualLevel(t *testing.T) {
 	for name, discharged := range map[string]bool{"discharged": true, "moved to another ward": false} {
 		t.Run(name, func(t *testing.T) {

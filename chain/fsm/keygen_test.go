@@ -12,8 +12,8 @@ import (
 	"statnet/test/must"
 )
 
-// No round opens before all of the one before is in: who reveals last could
-// choose its part.
+// TestKeygenRoundsInOrder checks that no round opens before the previous one is complete. Otherwise
+// the last server to reveal could choose its contribution.
 func TestKeygenRoundsInOrder(t *testing.T) {
 	for round := uint8(record.RoundNonce); round <= record.RoundConfirm; round++ {
 		l := fsmtest.New(t, fsmtest.Options{})

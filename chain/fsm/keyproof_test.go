@@ -29,7 +29,7 @@ func pending(l *fsmtest.Ledger) (leaves []uint64) {
 	return leaves
 }
 
-// judge is a BATCH that gives key shares one code.
+// judge returns a BATCH that gives the same verdict code to several key shares.
 func judge(l *fsmtest.Ledger, code record.Code, leaves ...uint64) *record.Batch {
 	b := record.BatchBody{Previous: l.State.LastBatch(), List: sha256.Sum256(nil)}
 	for _, leaf := range leaves {

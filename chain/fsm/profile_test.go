@@ -36,8 +36,9 @@ func profile(l *fsmtest.Ledger, cells uint32) *record.Query {
 	return fsmtest.Asking(r, stat.Profile, cells)
 }
 
-// TestACellOfTooFewPatientsIsNeverOpened checks that without proofs the declared epochs say who is in a
-// cell. The query ends before anything is decrypted, and may come again without that cell.
+// TestACellOfTooFewPatientsIsNeverOpened checks that without proofs the declared epochs determine a
+// cell's patients. The query ends before anything is decrypted, and may be repeated without that
+// cell.
 func TestACellOfTooFewPatientsIsNeverOpened(t *testing.T) {
 	l := night(t, fsmtest.Options{})
 	middle := profile(l, 0).From/record.WindowGrain + 12

@@ -158,8 +158,7 @@ func refold(r *rapid.T, l *fsmtest.Ledger) {
 	}
 }
 
-// TestAccessorsReturnCopies: a caller may change what an accessor returned, and the state does
-// not follow.
+// TestAccessorsReturnCopies checks that modifying an accessor's result does not change the state.
 func TestAccessorsReturnCopies(t *testing.T) {
 	l := ledgerOf(t, fsmtest.Options{Proofs: true})
 	id, _ := l.Run(l.QueryRecord())

@@ -24,7 +24,7 @@ func TestForgottenIsRefused(t *testing.T) {
 			}
 			l.Run(l.QueryRecord())
 		}
-		l.Finish(l.Ask(l.QueryRecord())) // nobody answers
+		l.Finish(l.Ask(l.QueryRecord())) // no gateway answers
 		l.Must("verifier/v1", twoAnswers(l, l.Ask(l.QueryRecord()), gw1, 0))
 		l.Must("operator/op-1", l.Roster(record.RosterBody{Kind: record.RosterMembers, Removed: []string{"querier/dr-b"}}))
 		l.Must("verifier/v1", &record.Audit{Day: l.NowMS / oneDay, Digest: fsmtest.Digest("audit")})
@@ -57,7 +57,7 @@ policy:
 `))
 		asked := l.QueryRecord()
 		asked.PolicyLeaf = leaf
-		asked.To = asked.To / 3600 * 3600 // what is old is kept by the hour
+		asked.To = asked.To / 3600 * 3600 // old data is stored by the hour
 		asked.From = asked.To - 3600
 		again := func() *record.Query {
 			q := l.QueryRecord()
@@ -82,7 +82,7 @@ policy:
 		refused(t, l, "querier/dr-a", odd, fsm.PolicyRule, "P4")
 		l.Run(again())
 		refused(t, l, "querier/dr-a", again(), fsm.PolicyRule, "P6")
-		l.Must("querier/dr-b", again()) // each has her own count
+		l.Must("querier/dr-b", again()) // each querier has a separate count
 	}
 }
 

@@ -207,7 +207,7 @@ func TestQueryRefusals(t *testing.T) {
 	}
 }
 
-// A cohort that no gateway holds is refused, not asked of nobody.
+// TestCohortWithoutGateway checks that a query about a cohort that no gateway holds is refused.
 func TestCohortWithoutGateway(t *testing.T) {
 	l := newLedger(t)
 	c := *l.Cluster

@@ -94,7 +94,7 @@ func TestSampleTimes(t *testing.T) {
 	}
 }
 
-// The bounds of a window are fixed at QUERY: what is accepted later does not
+// TestPlaces checks that a window's bounds are fixed at QUERY. Commitments accepted later do not
 // count, nor does an epoch after the window.
 func TestPlaces(t *testing.T) {
 	l := withProofs(t)
@@ -162,7 +162,7 @@ func TestChainBeginsAnew(t *testing.T) {
 	for _, tt := range []struct {
 		name       string
 		q          *record.Query
-		start, end uint64 // epochs of her place; none: 0
+		start, end uint64 // epochs of the patient's place; 0 for none
 		says       []record.Pseudonym
 	}{
 		{"across", across, 0, last - 2, again.Anew},

@@ -106,7 +106,7 @@ func TestListed(t *testing.T) {
 	answered, _ := l.Run(l.QueryRecord())
 	few := l.Ask(l.QueryRecord())
 	l.Settle(few, l.Replies(few, gw1))
-	l.Finish(l.Ask(l.QueryRecord())) // nobody answered
+	l.Finish(l.Ask(l.QueryRecord())) // no gateway answered
 	a, b := l.Query(answered), l.Query(few)
 	lists := []record.Hash{a.LatestTally().List, b.Ending.List}
 	for _, tt := range []struct {

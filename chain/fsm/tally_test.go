@@ -97,7 +97,7 @@ func TestOtherServersOpen(t *testing.T) {
 	id := l.Ask(l.QueryRecord())
 	first := l.TallyBody(id)
 	leaf := l.Must("verifier/v1", l.TallyOf(first))
-	l.Run(l.QueryRecord()) // another question's TALLY between them
+	l.Run(l.QueryRecord()) // puts another query's TALLY between them
 	second := first
 	second.Attempt, second.Servers = record.AttemptReissue, []byte{1, 3}
 	for _, tt := range []struct {

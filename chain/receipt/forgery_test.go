@@ -12,9 +12,9 @@ import (
 	"statnet/test/must"
 )
 
-// TestMutationsThatAQuorumSigned: even a quorum that signs a tree over a forged record, and a
-// querier who signs the receipt, make no receipt. Here inclusion holds, so the reason is the
-// record's own. Verifiers who approve what their own list does not say are caught, too.
+// TestMutationsThatAQuorumSigned checks that a receipt with a forged record is rejected even if a
+// quorum signs the tree and the querier signs the receipt. The inclusion proofs hold, so the
+// record's own check must fail. Approvals that contradict the verifiers' own list are detected too.
 func TestMutationsThatAQuorumSigned(t *testing.T) {
 	base := newFixture(t)
 	q := base.Query(base.id)

@@ -270,7 +270,7 @@ func refusedReceipt(t *testing.T, f *fixture, name string, r *receipt.Receipt, w
 	}
 }
 
-// deep copies what the mutations write into.
+// deep copies the parts of a receipt that the mutations modify.
 func deep(r *receipt.Receipt) *receipt.Receipt {
 	c := *r
 	c.Records = slices.Clone(r.Records)

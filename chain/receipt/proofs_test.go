@@ -70,12 +70,12 @@ func (c *checkerDouble) VerifyBatch(items []zk.Item) (bad []int, err error) {
 	return bad, c.err
 }
 
-// In a cluster without proofs, Reverify recomputes the sum and needs no verifying keys. What proofs
-// would show stays unchecked.
+// TestReverifyWithoutProofs checks that in a cluster without proofs Reverify recomputes the sum,
+// needs no verifying keys, and reports the proofs as not checked.
 func TestReverifyWithoutProofs(t *testing.T) {
 	f := newReal(t, false)
 	rep := orFatal(receipt.Check(f.receipt, f.policy))(t)
-	for range 2 { // the second time replaces what the first one brought
+	for range 2 { // the second call replaces the blobs of the first
 		must.OK(t, f.receipt.AddBlobs(rep, func(d record.Hash) ([]byte, error) { return f.blobs[d], nil }))
 		if got, want := len(f.receipt.Blobs), 1+3+3+2; got != want || len(rep.Needs()) != want-1 {
 			t.Errorf("%d blobs, %d needed; want %d: the list of answers, 3 sub-keys, 3 ciphertexts, 2 shares", got, len(rep.Needs()), want)

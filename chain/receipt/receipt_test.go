@@ -84,7 +84,7 @@ func (f *fixture) verify(r *receipt.Receipt) (*receipt.Report, error) {
 	return receipt.Verify(bytes.NewReader(archive(f.T, r)), f.policy)
 }
 
-// report is what the fixture's receipt says, which must pass.
+// report verifies the fixture's receipt, which must pass, and returns the report.
 func (f *fixture) report() *receipt.Report {
 	f.T.Helper()
 	rep, err := f.verify(f.receipt)
@@ -181,7 +181,7 @@ func TestEveryRecordCounts(t *testing.T) {
 
 func onlyCuts(e record.Envelope) bool { return e.Type == record.TypeCut }
 
-// says is what a receipt shows.
+// says returns the verified content of a receipt.
 func says(t *testing.T, r *receipt.Receipt, policy note.Policy) (string, error) {
 	rep, err := receipt.Verify(bytes.NewReader(archive(t, r)), policy)
 	if err != nil {

@@ -15,7 +15,7 @@ import (
 	"statnet/test/must"
 )
 
-// The report counts what newFixture put on the ledger.
+// TestReportLines checks that the report counts the records that newFixture put on the ledger.
 func TestReportLines(t *testing.T) {
 	f := newFixture(t)
 	rep, err := receipt.Check(f.receipt, f.policy)
@@ -67,8 +67,8 @@ func TestClocksApart(t *testing.T) {
 	}
 }
 
-// Collect gives up at the first leaf or proof that is not there, and leaves out what
-// came after the checkpoint.
+// TestCollect checks that Collect fails at the first missing leaf or proof, and omits leaves after
+// the checkpoint.
 func TestCollect(t *testing.T) {
 	f := newFixture(t)
 	q := f.Query(f.id)

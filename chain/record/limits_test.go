@@ -104,7 +104,7 @@ func TestAtTheLimits(t *testing.T) {
 	}
 }
 
-// TestMoreRefusals: ROSTER, POLICY and what else is out of order.
+// TestMoreRefusals covers malformed ROSTER, POLICY and other records.
 func TestMoreRefusals(t *testing.T) {
 	far, late := uint64(1<<62+1), uint64(1<<48)/1000+1
 	for _, tt := range []struct {

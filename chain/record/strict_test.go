@@ -136,7 +136,8 @@ func sorted201() *Sample {
 	return s
 }
 
-// What cannot be decoded must not be sealed, and commands have bounds.
+// TestSealAndCommandBounds checks that a record that cannot be decoded cannot be sealed, and that
+// commands are bounded.
 func TestSealAndCommandBounds(t *testing.T) {
 	s := testSigner("gateway/gw-1")
 	big := &Answer{QueryID: Hash{1}, ProofSystem: ProofNone, HomeServer: "server/s1"}

@@ -11,8 +11,8 @@ import (
 	"statnet/test/must"
 )
 
-// BenchmarkDay is what a verifier keeps of 300 gateways with three patients each: one BATCH
-// an epoch. The first of its days is a sixth as long.
+// BenchmarkDay measures a verifier's storage for 300 gateways with three patients each, at one
+// BATCH per epoch. The first of its days is a sixth as long.
 func BenchmarkDay(b *testing.B) {
 	l := fsmtest.New(b, fsmtest.Options{Proofs: true, Gateways: 300, Patients: 3})
 	x, path := begun(b, nil)

@@ -22,7 +22,8 @@ import (
 
 const gw1 = "gateway/gw-1"
 
-// before is what SAMPLEs of these epochs have committed to in a ledger of older rules.
+// before returns the commitments that SAMPLEs of these epochs made under an older ledger protocol
+// version.
 func before(l *fsmtest.Ledger, epochs ...uint64) (out []samples.Commitment) {
 	for i, epoch := range epochs {
 		for _, g := range l.Gateways {

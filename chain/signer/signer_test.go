@@ -190,7 +190,7 @@ func TestTornTail(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "signer.journal")
 	for n := headerSize; n <= len(data); n += 4 {
 		if n < len(data) && data[n] == 0 {
-			continue // zeros would complete what is there
+			continue // padding with zeros would restore the original bytes
 		}
 		for _, zeros := range []int{0, 7, 300} {
 			torn := (n - headerSize) % entrySize

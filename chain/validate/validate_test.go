@@ -172,8 +172,8 @@ func TestTheSizeOfACourseFollowsTheRules(t *testing.T) {
 	}
 }
 
-// TestProofs: every part's proof is checked against a statement with the commitments of the
-// part's own patients, and what does not verify is a fault of the answer it belongs to.
+// TestProofs checks that each part's proof is verified against the commitments of that part's own
+// patients, and that an invalid proof is blamed on the answer that contains it.
 func TestProofs(t *testing.T) {
 	l, j := asking(t, true)
 	cts := ciphertexts(t, j.HE, j.Query.KeyGeneration, 5)

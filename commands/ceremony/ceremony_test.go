@@ -85,7 +85,7 @@ func TestFirstRound(t *testing.T) {
 func TestInstallTestKeys(t *testing.T) {
 	keys, _ := fsmtest.InsecureKeys(t)
 	w := write(t, 1)
-	out, _, err := run(t, "insecure", keys) // keeps what is there
+	out, _, err := run(t, "insecure", keys) // keeps the existing keys
 	manifest, warning, _ := strings.Cut(out, "\n")
 	if err != nil || !strings.HasPrefix(manifest, "manifest ") || warning != node.InsecureProofs+"\n" {
 		t.Fatalf("insecure = %q, %v", out, err)

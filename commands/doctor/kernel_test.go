@@ -41,7 +41,7 @@ func TestKernelStack(t *testing.T) {
 		change func(*fakeAdapter, *config.Patch)
 		check  string
 		level  Level
-		want   string // in what was found or in the next step
+		want   string // expected in the finding or in the next step
 	}{
 		{"healthy", func(*fakeAdapter, *config.Patch) {}, "bond a", OK, "Secure Connections"},
 		{"no bluetoothd", func(a *fakeAdapter, _ *config.Patch) { a.openErr = bluez.ErrNoDaemon }, "bluetoothd", Fail, "radio.stack: hci"},

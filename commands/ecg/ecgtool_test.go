@@ -32,7 +32,7 @@ func execute(args ...string) (string, string, error) {
 	return wardtest.Type(context.Background(), Command(), args...)
 }
 
-// run returns what `ecg ARGS` prints.
+// run returns the output of `ecg ARGS`.
 func run(args ...string) (string, error) {
 	out, _, err := execute(args...)
 	return out, err

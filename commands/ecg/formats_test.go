@@ -158,8 +158,8 @@ func TestHRVSaysWhatWasLeftOut(t *testing.T) {
 	}
 }
 
-// TestRangeOfIntervalPlots: all that is drawn has room, and what is not drawn is
-// counted.
+// TestRangeOfIntervalPlots checks that every plotted interval fits the range, and that the others
+// are counted.
 func TestRangeOfIntervalPlots(t *testing.T) {
 	list := []interval{{us: 60_000_000, rr: 1000}, {us: 61_000_000, rr: 200, joined: true, flags: ecg.Range}, {us: 62_000_000, rr: 2000, joined: true, flags: ecg.Jump}, {us: 64_000_000, rr: 1500, joined: true}}
 	tacho, poincare := intervalPlots("x", list)
@@ -199,7 +199,7 @@ func TestStripShowsMillivolts(t *testing.T) {
 	}
 }
 
-// TestFilesThatCannotBeUsed: exit code 2 for what was given, 1 for a disk.
+// TestFilesThatCannotBeUsed expects exit code 2 for bad input and 1 for a disk error.
 func TestFilesThatCannotBeUsed(t *testing.T) {
 	dir := t.TempDir()
 	base, file, samples := filepath.Join(dir, "s"), filepath.Join(dir, "file"), filepath.Join(dir, "x.csv")

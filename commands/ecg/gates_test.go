@@ -42,7 +42,8 @@ var eventGates = []struct {
 func counted(f score.Figure) float64 { return f.Count }
 func wrong(f score.Figure) float64   { return f.Of - f.Count }
 
-// scoreEvents runs what `ecg events` runs on a labelled record, at its own rate if hz is 0.
+// scoreEvents runs the detector of `ecg events` on a labelled record, at the record's own rate if
+// hz is 0.
 func scoreEvents(t *testing.T, path string, hz int) score.Counts {
 	t.Helper()
 	r, labels, err := score.OpenLabelled(path, hz)

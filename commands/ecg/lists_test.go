@@ -20,7 +20,8 @@ import (
 	"statnet/test/testkit"
 )
 
-// TestListOfIntervals: its figures, what it was taken for, and no word of it in errors.
+// TestListOfIntervals checks the figures computed from a list of intervals, the note on how the
+// file was interpreted, and that errors do not quote its content.
 func TestListOfIntervals(t *testing.T) {
 	file := written(t, "rr.txt", "0.800\n0.850\n0.900\n0.850\n")
 	out, notes, err := execute("hrv", file, "--output", "json")
@@ -50,7 +51,8 @@ func TestTenDaysOfIntervals(t *testing.T) {
 	}
 }
 
-// TestNoBeatsHaveAReason, and so has what is no heart.
+// TestNoBeatsHaveAReason checks that a reason is given for a signal without beats and for one that
+// is not an ECG.
 func TestNoBeatsHaveAReason(t *testing.T) {
 	for name, tt := range map[string]struct {
 		sample  func(i int) int
@@ -164,7 +166,7 @@ func TestEveryBeatHasItsMark(t *testing.T) {
 	}
 }
 
-// What has no beats, no intervals or no samples is drawn all the same.
+// TestPlotsOfNearlyNothing checks that input without beats, intervals or samples is still plotted.
 func TestPlotsOfNearlyNothing(t *testing.T) {
 	hole := slices.Repeat([]int32{wfdb.Missing}, 2000)
 	for name, counts := range map[string][]int32{"nothing": {}, "one sample": {7}, "a flat line": make([]int32, 2000), "only missing samples": hole} {

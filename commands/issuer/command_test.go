@@ -33,7 +33,7 @@ func statnet(t *testing.T, in string, args ...string) (stdout, stderr string, er
 	return wardtest.Type(t.Context(), cmd, args[1:]...)
 }
 
-// TestTokenToNode: what `token create` prints is all that `enroll` needs.
+// TestTokenToNode checks that the output of `token create` is all that `enroll` needs.
 func TestTokenToNode(t *testing.T) {
 	o := startOffice(t)
 	operator := wardtest.File(o.Written, "op-1")
@@ -218,7 +218,7 @@ func TestAgainNeedsTheKeysOfTheNode(t *testing.T) {
 		} else {
 			cfg.Keys.RecordKeyFile = absent
 		}
-		if _, err := Again(t.Context(), tok, cfg); !errors.Is(err, os.ErrNotExist) || cli.CodeOf(err) == cli.VerificationFailed { // nobody was asked
+		if _, err := Again(t.Context(), tok, cfg); !errors.Is(err, os.ErrNotExist) || cli.CodeOf(err) == cli.VerificationFailed { // fails before contacting the issuer
 			t.Errorf("without %s: %v, want %v", name, err, os.ErrNotExist)
 		}
 	}

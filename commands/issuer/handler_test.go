@@ -133,7 +133,7 @@ func TestEnroll(t *testing.T) {
 	if s := o.log.String(); strings.Contains(s, tok.Text()) || !strings.Contains(s, out.RecordKey) {
 		t.Errorf("the issuer's log has the token, or lacks the record key:\n%s", s)
 	}
-	// The second use, and what is left of it.
+	// A second use of the token is refused and logged.
 	if _, err := enrol(t, Request{Token: tok}); cli.CodeOf(err) != cli.NotAuthorised {
 		t.Errorf("second use of a token: %v, want exit %d", err, cli.NotAuthorised)
 	}
@@ -200,7 +200,7 @@ func TestTokensThatOpenNothing(t *testing.T) {
 	}
 }
 
-// ask what Enrol says to a request that wire would pass.
+// ask returns Enrol's verdict on a request that package wire would let through.
 func (o *office) ask(tok *pki.Token, change func(*wire.EnrolRequest)) error {
 	key, err := pki.NewTLSKey()
 	if err != nil {
@@ -311,7 +311,8 @@ func TestTokensAreForgotten(t *testing.T) {
 	}
 }
 
-// Renewal over the real listeners, by a node that runs, and what it may not do.
+// TestRenew checks renewal by a running node over the real listeners, and the requests that are
+// refused.
 func TestRenew(t *testing.T) {
 	o := startOffice(t)
 	gw := wardtest.Open(t, o.Written, "gw-1")

@@ -39,7 +39,7 @@ policy:
   - {querier: dr-a, statistics: [mean], signals: [rr], cohorts: [ward-a], min_cohort: 2, purpose: clinical}
 `))
 	l.Cut(day)
-	l.Run(ask(in)) // without her
+	l.Run(ask(in)) // without the discharged patient
 	l.Ask(ask(func(q *record.Query) { q.From, q.To = q.From-day/1000, q.To-day/1000 }))
 }
 

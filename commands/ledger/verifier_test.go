@@ -30,19 +30,19 @@ type verifier struct {
 	l *fsmtest.Ledger
 }
 
-// ward is a cluster of one verifier, which listens. Its ledger has GENESIS, CUT,
-// and what post adds.
+// ward returns a cluster of one listening verifier. Its ledger has GENESIS, CUT, and the records
+// that post adds.
 func ward(t *testing.T, post func(*fsmtest.Ledger)) (*verifier, *provision.Written) {
 	t.Helper()
 	w := wardtest.Small(t, provision.Spec{Patients: 3, Queriers: []string{"dr-a", "reader"},
-		Adjust: func(c *config.Cluster, _ map[string]*config.Node) { // who signs records here signs with test keys
+		Adjust: func(c *config.Cluster, _ map[string]*config.Node) { // nodes that sign records here use test keys
 			c.Verifiers[0].RecordKey = config.Hex(fsmtest.Signer("verifier/v1").Public())
 			c.Verifiers[0].CosignKey = config.Hex(fsmtest.CosignKey("verifier/v1").Public().(ed25519.PublicKey))
 			c.Operators[0].RecordKey = config.Hex(fsmtest.Signer("operator/op-1").Public())
 			c.Officers[0].RecordKey = config.Hex(fsmtest.Signer("officer/dpo-1").Public())
 			c.Servers[0].RecordKey = config.Hex(fsmtest.Signer("server/s1").Public())
 			c.Gateways[0].RecordKey = config.Hex(fsmtest.Signer("gateway/gw-1").Public())
-			c.Queriers[0].RecordKey = config.Hex(fsmtest.Signer("querier/dr-a").Public()) // who asks; the reader reads
+			c.Queriers[0].RecordKey = config.Hex(fsmtest.Signer("querier/dr-a").Public()) // dr-a sends queries; the reader only reads
 			c.Cohorts[0].ID, c.Policy[0].Cohorts = "ward-a", []string{"ward-a"}
 		},
 	})
@@ -91,7 +91,7 @@ func run(t *testing.T, w *provision.Written, args ...string) (string, error) {
 	return out, err
 }
 
-// printed is what a command that succeeds prints with --output json.
+// printed runs a command that must succeed with --output json, and decodes its output.
 func printed[T any](t *testing.T, w *provision.Written, args ...string) (value T) {
 	t.Helper()
 	out, err := run(t, w, append(args, "--output", "json")...)

@@ -227,7 +227,7 @@ func TestRadioThatSendsRubbish(t *testing.T) {
 	got := try(t, "polar-pmd", []ble.Frame{
 		{Kind: ble.KindUp, MTU: 232, Battery: 80},
 		{Kind: ble.KindData, Stream: ble.StreamECG, Value: make([]byte, 12)},             // not whole samples
-		{Kind: ble.KindData, Stream: ble.StreamHeartRate, Value: []byte{0x10, 60, 0, 4}}, // not what the profile reads
+		{Kind: ble.KindData, Stream: ble.StreamHeartRate, Value: []byte{0x10, 60, 0, 4}}, // a stream that the profile does not read
 		{Kind: ble.KindData, Stream: ble.StreamBattery, Value: []byte{}},                 // no level
 		{Kind: ble.KindDown, Cause: ble.CauseStop},                                       // our own doing
 		{Kind: ble.KindDown, Cause: ble.CauseDisconnected, Text: "out\x1bof range"},      // a device chooses this text
@@ -340,7 +340,8 @@ func TestChosen(t *testing.T) {
 	}
 }
 
-// TestList marks what was checked with bytes of a device, and whose profile it is.
+// TestList checks that the list shows each profile's origin and marks those checked against a real
+// device's bytes.
 func TestList(t *testing.T) {
 	file := testkit.Write(t, filepath.Join(t.TempDir(), "own.yaml"), "- {id: own-strap, kind: heart-rate, match: {name_prefix: Own}, data: {char: \"2a37\"}}\n")
 	out, _, err := wardtest.Type(t.Context(), Command(), "list", "--profiles", file, "--output", "csv")

@@ -24,7 +24,7 @@ import (
 func running(t *testing.T) *provision.Written {
 	t.Helper()
 	w := wardtest.Small(t, provision.Spec{Gateways: 2, Patients: 6, Adjust: func(c *config.Cluster, nodes map[string]*config.Node) {
-		rule := c.Policy[0] // a running gateway keeps only the strips that somebody may see
+		rule := c.Policy[0] // a running gateway keeps only the strips that some querier may see
 		rule.Statistics, rule.Cohorts, rule.Patients, rule.MinCohort = []string{"course", config.ECG}, nil, []string{"p-0002"}, 1
 		c.Policy = append(c.Policy, rule)
 		nodes["gateway/gw-1"].Patches = []config.Patch{{ID: "patch-2", Patient: "p-0002", Source: provision.Synthetic(config.Duration(time.Hour))(0, "p-0002")[0]}}

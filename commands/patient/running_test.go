@@ -116,7 +116,8 @@ func TestAMovedPatientOnARunningGateway(t *testing.T) {
 	}
 }
 
-// TestEraseWaitsAndSaysSo: it names what it waits for once, and gives up after --wait.
+// TestEraseWaitsAndSaysSo checks that erase reports once why it is waiting, and gives up after
+// --wait.
 func TestEraseWaitsAndSaysSo(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for wait, want := range map[time.Duration]cli.Code{2 * time.Minute: cli.OK, time.Minute: cli.Unavailable} {

@@ -28,7 +28,7 @@ import (
 	"statnet/test/wardtest"
 )
 
-// asJSON runs a command that succeeds, and reads what it prints for programs.
+// asJSON runs a command that must succeed, and decodes its JSON output.
 func asJSON[T any](t *testing.T, cmd *cobra.Command, args ...string) (value T) {
 	t.Helper()
 	out, _, err := wardtest.Type(t.Context(), cmd, append(args, "--output", "json")...)
@@ -38,12 +38,12 @@ func asJSON[T any](t *testing.T, cmd *cobra.Command, args ...string) (value T) {
 	return value
 }
 
-// TestCommandsWithoutANetwork: what a plan or a list needs is on this machine.
+// TestCommandsWithoutANetwork checks that planning and listing need only local files.
 func TestCommandsWithoutANetwork(t *testing.T) {
 	testkit.At(t, time.Date(2026, 12, 22, 9, 0, 0, 0, time.UTC), func(t *testing.T) {
 		w := wardtest.Write(t, provision.Spec{Gateways: 2, Patients: 5, Servers: 1, Verifiers: 1, Addresses: wardtest.Addresses(t, 1, 1)})
 		file := filepath.Join(w.Dir, "dr-a", "node.yaml")
-		day := time.Now().AddDate(0, 0, -2).Format(time.DateOnly) // what is 90 days old is asked about by the hour
+		day := time.Now().AddDate(0, 0, -2).Format(time.DateOnly) // data older than 90 days can only be queried by the hour
 		plan := func(args ...string) Plan {
 			return asJSON[Plan](t, Command(), append(args, "--config", file, "--dry-run", "--from", day+"T00:30:00Z", "--to", day+"T03:00:00Z")...)
 		}

@@ -94,7 +94,8 @@ func TestTimes(t *testing.T) {
 	}
 }
 
-// TestNothingBetween: what a window would mean that ends before it begins, and what works.
+// TestNothingBetween checks that the error for an empty or reversed window explains how it was read
+// and suggests a valid one.
 func TestNothingBetween(t *testing.T) {
 	for _, tt := range []struct{ now, from, to, want string }{
 		{"08:22", "8:00", "20:00", `--to 20:00: today 20:00 is still to come, e.g. --from "yesterday 08:00" --to "yesterday 20:00"`},

@@ -92,7 +92,8 @@ func TestWhen(t *testing.T) {
 	}
 }
 
-// TestUnclearTimes are refused with what they could mean, or with what would work.
+// TestUnclearTimes checks that an ambiguous time is refused with its possible meanings or a valid
+// alternative.
 func TestUnclearTimes(t *testing.T) {
 	now := time.Date(2026, 10, 26, 9, 30, 0, 0, in(t, "Europe/Berlin")) // a Monday; clocks went back in the night before
 	for text, want := range map[string]string{

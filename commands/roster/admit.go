@@ -52,7 +52,7 @@ type admission struct {
 	*ledger
 	wire.JoinRequest
 	consent
-	officerKeys []string // files of the keys of officers who sign
+	officerKeys []string // key files of the signing officers
 	doctors     []string // queriers who may name a gateway's patients
 	// storeApproval stores a signature at the issuer, where the remaining signers find it.
 	storeApproval func(ctx context.Context, node string, a wire.Approval) error

@@ -29,7 +29,7 @@ type amendment struct {
 	repeated *transfer // whose next steps a repeated command prints; nil for none
 }
 
-// signing says who signs an amendment.
+// signing identifies the signers of an amendment.
 type signing struct {
 	keys []string // files of officers' keys
 	yes  bool     // false: only preview

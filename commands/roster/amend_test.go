@@ -191,7 +191,7 @@ func TestWhichRulesNameANewPatient(t *testing.T) {
 	const a = "querier: dr-a, statistics: [mean], "
 	for name, tt := range map[string]struct {
 		rules []string
-		want  []int // indexes of dr-a's rules that name her
+		want  []int // indexes of dr-a's rules that name the patient
 	}{
 		"no rule":              {nil, []int{0}},
 		"research only":        {[]string{a + "cohorts: [ward-a], purpose: research, min_cohort: 10"}, []int{1}},

@@ -27,17 +27,17 @@ type Outcome struct {
 	Kind      string   `json:"kind"`
 	Seq       uint64   `json:"seq"`
 	Changes   []string `json:"changes"`
-	Approvals []string `json:"approvals"` // who has signed
+	Approvals []string `json:"approvals"` // the signers so far
 	Needed    int      `json:"needed"`
 	Leaf      *uint64  `json:"leaf,omitempty"` // of the record, once submitted
 	waits     bool     // on the ledger, and not in force yet
 
 	Preview   bool     `json:"preview,omitempty"`   // the change was only shown
 	Unchanged bool     `json:"unchanged,omitempty"` // there was nothing to do
-	Next      []string `json:"next,omitempty"`      // what to do once the change is in force
+	Next      []string `json:"next,omitempty"`      // steps to take once the change is in force
 
 	Fingerprint string    `json:"fingerprint,omitempty"` // of the join request or proposal file
-	Missing     []Missing `json:"missing,omitempty"`     // who must still sign
+	Missing     []Missing `json:"missing,omitempty"`     // approvals that are still required
 	newcomer    string    // id of the server that replaces another
 
 	// For a gateway that joins with patients: the leaf of the policy that assigns them, or else the
@@ -115,8 +115,8 @@ func approve(ctx context.Context, l *ledger, file string, by consent) (*Outcome,
 	return approveFile(ctx, l, file, review{consent: by}, nil)
 }
 
-// approveFile is approve, bound to what the signer has reviewed. The file is read once, so the
-// preview, the fingerprint and the signature are of the same bytes.
+// approveFile is like approve, but is bound to the proposal that the signer has reviewed. The file
+// is read once, so the preview, the fingerprint and the signature cover the same bytes.
 func approveFile(ctx context.Context, l *ledger, file string, by review, officerKeys []string) (*Outcome, error) {
 	p, err := readProposal(file)
 	if err != nil {
@@ -145,9 +145,9 @@ type consent struct {
 	show   io.Writer
 }
 
-// approve shows what b would change. If the signer has consented, it adds a signature to list,
-// passes the list to keep, and submits the record once enough have signed. It also signs a
-// server's replacement with the officers' keys in the files officerKeys.
+// approve previews the changes that b would make. If the signer has consented, it adds a signature
+// to list, passes the list to keep, and submits the record once it has enough signatures. It also
+// signs a server's replacement with the officers' keys in the files officerKeys.
 func (by consent) approve(ctx context.Context, l *ledger, b body, list []record.Approval, file string, officerKeys []string, keep func([]Approval) error) (*Outcome, error) {
 	out := b.outcome(file)
 	if b.kind() == Rules {

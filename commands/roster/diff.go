@@ -11,7 +11,7 @@ import (
 	"statnet/internal/cli"
 )
 
-// changes describes what a body changes in the ledger's present state. No line has a control
+// changes describes the effect of a body on the ledger's present state. No line has a control
 // character, whatever the body or the ledger holds.
 func (b body) changes(s *fsm.State) (lines []string) {
 	switch b.kind() {
@@ -91,7 +91,8 @@ func leaveLine(c *config.Cluster, m config.Member) string {
 	return line
 }
 
-// describeInheritance describes what the policy gives to a node that joins under an id that was in use before.
+// describeInheritance describes the rights that a node inherits from the policy by joining under an
+// id that was in use before.
 func describeInheritance(c *config.Cluster, m config.Member) string {
 	if g, ok := c.Gateway(m.ID); ok && m.Role == config.RoleGateway && len(g.Patients) > 0 {
 		return "; the policy gives this id the patients " + strings.Join(g.Patients, " ")

@@ -101,8 +101,9 @@ func (g grant) setsLimits() bool {
 	return g.MinCohort != 0 || g.Grain != 0 || g.MaxRepeats != 0 || g.Budget != 0
 }
 
-// addRule returns a policy that also allows what r does. The first rule that allows a query sets
-// its limits, so if the limits of r are to apply, r goes before the rules that it overlaps.
+// addRule returns a policy that also allows the queries that r allows. The first rule that allows a
+// query sets its limits, so if the limits of r are to apply, r goes before the rules that it
+// overlaps.
 func addRule(policy []config.Rule, r config.Rule, limitsApply bool) []config.Rule {
 	first := slices.IndexFunc(policy, func(o config.Rule) bool { return overlap(o, r) })
 	otherLimits := func(o config.Rule) bool { return overlap(o, r) && !sameLimits(o, r) }
@@ -157,8 +158,8 @@ func subtractFromAll(rules []config.Rule, cut config.Rule) (out []config.Rule) {
 	return out
 }
 
-// subtract returns rules with the limits of r that list what r does and cut does not. A rule allows
-// every combination of its lists, so that takes up to three.
+// subtract returns rules with the limits of r that cover the queries listed by r but not by cut. A
+// rule allows every combination of its lists, so that takes up to three rules.
 func subtract(r, cut config.Rule) []config.Rule {
 	if !overlap(r, cut) {
 		return []config.Rule{r}

@@ -42,7 +42,8 @@ func TestGrantAndRevoke(t *testing.T) {
 // right is a querier, purpose, statistic, signal, and cohort or patient.
 type right [5]string
 
-// rightsOf returns what rules allow, each with the budget of the first rule that allows it.
+// rightsOf returns the rights that rules grant, each with the budget of the first rule that grants
+// it.
 func rightsOf(rules ...config.Rule) map[right]int {
 	out := map[right]int{}
 	for _, r := range slices.Backward(rules) {

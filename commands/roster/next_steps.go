@@ -38,7 +38,7 @@ func (h holdings) gateways(patient string) (running, retired []string) {
 	return running, retired
 }
 
-// nextSteps lists what remains to be done once a policy is in force. It returns nil for a roster.
+// nextSteps lists the steps that remain once a policy is in force. It returns nil for a roster.
 func (b body) nextSteps(s *fsm.State) []string { return b.nextStepsWith(s, nil) }
 
 func (b body) nextStepsWith(s *fsm.State, h holdings) (out []string) {
@@ -69,7 +69,7 @@ func describeRights(querier string, rules []config.Rule) string {
 	return "statnet policy show prints all rules of " + querier + ", which apply from the next query on"
 }
 
-// nextSteps says what to do on the gateways after a patient's admission, move or discharge.
+// nextSteps lists the steps to take on the gateways after a patient's admission, move or discharge.
 func (t transfer) nextSteps(h holdings) (out []string) {
 	running, retired := h.gateways(t.patient)
 	if t.to != "" {

@@ -195,7 +195,8 @@ func valueChange[T comparable](old, next T) string {
 	return fmt.Sprintf("%v becomes %v", old, next)
 }
 
-// setChange describes what a list gains and loses, whatever its order. It returns "" for neither.
+// setChange describes the items added to and removed from a list, ignoring order. It returns "" if
+// there are none.
 func setChange(old, next []string) string {
 	var parts []string
 	if added := without(next, old); len(added) > 0 {

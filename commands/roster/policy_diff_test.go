@@ -115,8 +115,9 @@ func rulesOf(c *config.Cluster, querier string) (out [][]string) {
 	return out
 }
 
-// TestThePreviewShowsEveryDifference submits random policies, and compares each preview with what
-// the ledger then has in force. It also checks that a derived document loses nothing.
+// TestThePreviewShowsEveryDifference submits random policies, and compares each preview with the
+// policy that then takes effect on the ledger. It also checks that a derived document loses
+// nothing.
 func TestThePreviewShowsEveryDifference(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	l := fsmtest.New(t, fsmtest.Options{Approvals: 1})

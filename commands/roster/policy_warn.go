@@ -69,7 +69,8 @@ func minCohortWarnings(c *config.Cluster) (out []string) {
 	return out
 }
 
-// cohortWarnings says what a querier loses by not being allowed to name some patients of a cohort.
+// cohortWarnings describes the consequences for a querier of not being allowed to name some
+// patients of a cohort.
 func cohortWarnings(s *fsm.State, next *config.Cluster, querier string, h config.Cohort) []string {
 	now := s.Cluster()
 	old, existed := now.Cohort(h.ID)

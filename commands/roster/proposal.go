@@ -82,7 +82,7 @@ func (b body) seq() uint64 {
 	return b.roster.Seq
 }
 
-// value returns what approvals sign.
+// value returns the value that approvals sign.
 func (b body) value() any {
 	if b.policy != nil {
 		return *b.policy
@@ -119,7 +119,7 @@ func (b body) quorums(s *fsm.State) []fsm.Quorum {
 	return []fsm.Quorum{q}
 }
 
-// approvers returns the keys of all who may approve, and the least number of signatures.
+// approvers returns the keys of all eligible approvers, and the number of signatures required.
 func (b body) approvers(s *fsm.State) (keys map[string][32]byte, need int) {
 	quorums := b.quorums(s)
 	for _, q := range quorums {

@@ -43,7 +43,7 @@ func (c ServerChange) body(s *fsm.State) (body, error) {
 	return body{roster: &record.RosterBody{Seq: s.RosterSeq() + 1, Kind: record.RosterServer, Replace: r, Reason: c.Reason}}, nil
 }
 
-// serverChanges describes a replacement, and what its approvers entrust to the new server.
+// serverChanges describes a replacement, and the trust that its approvers place in the new server.
 func serverChanges(s *fsm.State, b *record.RosterBody) []string {
 	r, now := b.Replace, s.Cluster()
 	id := strings.TrimPrefix(r.New, serverPrefix)
@@ -90,7 +90,7 @@ func missingApprovals(quorums []fsm.Quorum, list []record.Approval) (out []Missi
 	return out
 }
 
-// missingLines says who must still approve a replacement, and where.
+// missingLines lists the approvals that a replacement still needs, and where to give them.
 func (o Outcome) missingLines() []string {
 	out := []string{"the replacement waits for these approvals, in any order:"}
 	for _, m := range o.Missing {

@@ -57,8 +57,9 @@ func fileSubject(file string) string {
 	return file
 }
 
-// review binds an approval to what its signer has seen: the fingerprint on the command line or,
-// without one, that of the last preview on this node. With neither, any request is accepted.
+// review binds an approval to the proposal that its signer has seen, identified by the fingerprint
+// on the command line or, without one, by that of the last preview on this node. With neither, any
+// request is accepted.
 type review struct {
 	consent
 	previews previews

@@ -32,7 +32,7 @@ policy:
   - {querier: dr-b, statistics: [mean], signals: [rr], cohorts: [ward-a], min_cohort: 4, purpose: clinical, max_repeats: 3}
 `
 
-// join is what a joining verifier prints for --add-verifier.
+// join returns the argument that a joining verifier prints for --add-verifier.
 func join(id string) string {
 	return fmt.Sprintf("id=%s,address=v.example:7100,raft=v.example:7200,record_key=%s,cosign_key=%s,instance=%032x", id, keyOf("verifier/"+id), keyOf("verifier/other"), 5)
 }
@@ -152,7 +152,7 @@ func handAround(t *testing.T, l *fsmtest.Ledger, b body) {
 	must.OK(t, err)
 	keys, need := b.approvers(l.State)
 	signers := sortedPaths(keys)[:need]
-	for i, path := range slices.Insert(signers, 0, signers[0]) { // who signs twice counts once
+	for i, path := range slices.Insert(signers, 0, signers[0]) { // a repeated signer counts once
 		out, err := approve(t.Context(), op, file, consent{fsmtest.Signer(path), true, io.Discard})
 		if err != nil || len(out.Approvals) != max(i, 1) || out.Needed != need || (out.Leaf != nil) != (i == need) {
 			t.Fatalf("%s signs: %+v, %v; want %d of %d signatures", path, out, err, max(i, 1), need)
@@ -183,7 +183,7 @@ func TestWhoMayNotSign(t *testing.T) {
 	}
 }
 
-// renamed is a key that claims to be somebody else's.
+// renamed is a key that claims another signer's identity.
 type renamed struct {
 	record.Signer
 	path string
@@ -366,7 +366,7 @@ func TestProposeAndApprove(t *testing.T) {
 		t.Errorf("rows = %+v", r)
 	}
 
-	// What is signed is not lost when the ledger cannot be reached.
+	// Signatures are not lost when the ledger is unreachable.
 	two.submit = func(context.Context, []byte) (uint64, error) { return 0, errors.New("no quorum") }
 	if _, err := agrees(t, two, file); cli.CodeOf(err) != cli.Unavailable {
 		t.Errorf("without a ledger: %v, want exit code 7", err)

@@ -144,8 +144,8 @@ func TestKindOfAFile(t *testing.T) {
 	}
 }
 
-// TestInitOfAWard: what ward.yaml says is what the cluster has, and the file that init
-// writes makes the same one again.
+// TestInitOfAWard checks that the cluster matches ward.yaml, and that the file written by init
+// reproduces the same cluster.
 func TestInitOfAWard(t *testing.T) {
 	first, second := filepath.Join(t.TempDir(), "ward"), filepath.Join(t.TempDir(), "ward")
 	_, _, err := run(t, "init", first, "-f", "../../deploy/ward.yaml")

@@ -138,7 +138,7 @@ func TestDamagedFiles(t *testing.T) {
 		try(fmt.Sprintf("random header at %d", at), head)
 		try(fmt.Sprintf("cut at %d", at+5), data[:at+5])
 	}
-	for _, m := range []int{0, page} { // each bit of what the metas say
+	for _, m := range []int{0, page} { // each bit of both meta pages
 		for at := m + pageHeader; at < m+pageHeader+metaSum+8; at++ {
 			bad := bytes.Clone(data)
 			bad[at] ^= 4
@@ -151,8 +151,9 @@ func TestDamagedFiles(t *testing.T) {
 	}
 }
 
-// TestLastWriteCutShort: with one meta page broken, bbolt goes on with the transaction
-// before. Who may do that finds all of it, and both pages whole after the next write.
+// TestLastWriteCutShort checks that with one meta page broken, bbolt falls back to the previous
+// transaction. A caller that allows this finds that transaction complete, and both meta pages are
+// intact after the next write.
 func TestLastWriteCutShort(t *testing.T) {
 	for _, size := range []int{1024, os.Getpagesize()} {
 		path := filepath.Join(t.TempDir(), "x.db")

@@ -10,8 +10,8 @@ import (
 	"statnet/test/must"
 )
 
-// TestRootKeepsTheOwner: what a command makes with sudo in the folder of a service belongs to
-// the service; links lead nowhere, and what others own stays theirs.
+// TestRootKeepsTheOwner checks that files created with sudo in a service's folder belong to the
+// service, that links are not followed, and that other users' files keep their owner.
 func TestRootKeepsTheOwner(t *testing.T) {
 	if os.Geteuid() != 0 {
 		t.Skip("only root can give files away")

@@ -57,8 +57,8 @@ func rootedAt(page uint64, inline []byte) string {
 	return string(v) + string(inline)
 }
 
-// TestPages walks small trees from page 2. What a page says is followed only as
-// far as it can be right.
+// TestPages walks small trees from page 2, and checks that a page's references are followed only
+// while they are plausible.
 func TestPages(t *testing.T) {
 	leaf := func(id uint64, keys ...string) []byte {
 		var all []element
@@ -182,7 +182,7 @@ func TestAFailedWriteLeavesNothing(t *testing.T) {
 	if err := CheckBolt(filepath.Join(dir, "absent.db"), 0); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("CheckBolt of an absent file = %v, want %v", err, os.ErrNotExist)
 	}
-	for _, bad := range []string{filepath.Join(dir, "absent"), "/proc/self"} { // what is in /proc is on no disk
+	for _, bad := range []string{filepath.Join(dir, "absent"), "/proc/self"} { // /proc is not backed by a disk
 		if err := SyncDir(bad); err == nil {
 			t.Errorf("SyncDir(%s) = nil", bad)
 		}

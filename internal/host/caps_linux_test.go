@@ -13,8 +13,8 @@ import (
 
 const dropInChild = "STATNET_TEST_DROP"
 
-// TestDropCapabilities: a process that drops them keeps what it names, on the
-// thread that asks and on others, and nothing else.
+// TestDropCapabilities checks that a process keeps exactly the capabilities that it names, on the
+// calling thread and on the others.
 func TestDropCapabilities(t *testing.T) {
 	if os.Getenv(dropInChild) != "" {
 		dropped(t)

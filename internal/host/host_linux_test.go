@@ -61,7 +61,7 @@ func TestRoom(t *testing.T) {
 	}
 }
 
-// TestPermitted compares with what /proc says of this process.
+// TestPermitted compares the result with this process's entry in /proc.
 func TestPermitted(t *testing.T) {
 	status, err := os.ReadFile("/proc/thread-self/status")
 	if err != nil {

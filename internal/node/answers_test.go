@@ -74,7 +74,8 @@ func itemsOf(t *testing.T, n int) (out []wire.Item) {
 	return out
 }
 
-// TestAnswers come from whoever has them, each once, with the blobs that they name.
+// TestAnswers checks that answers are fetched from any verifier that has them, once each, with the
+// blobs that they name.
 func TestAnswers(t *testing.T) {
 	t.Parallel()
 	all := itemsOf(t, 20)
@@ -154,7 +155,7 @@ func TestAnnounce(t *testing.T) {
 	}
 }
 
-// TestSigned: what a gateway has handed in before, as a quorum says.
+// TestSigned checks that a gateway learns from a quorum which answer it has already submitted.
 func TestSigned(t *testing.T) {
 	t.Parallel()
 	own := itemsOf(t, 1)[1:2]

@@ -12,8 +12,8 @@ import (
 	"statnet/test/testkit"
 )
 
-// TestFirstOf: what one of four does decides neither whether there is an answer
-// nor, beyond tryNext, when.
+// TestFirstOf checks that one verifier of four can neither prevent a response nor delay it by more
+// than tryNext.
 func TestFirstOf(t *testing.T) {
 	const (
 		gives = iota
@@ -24,7 +24,7 @@ func TestFirstOf(t *testing.T) {
 	for _, tt := range []struct {
 		name string
 		four []int
-		from int // -1: nobody
+		from int // -1 for none
 		took time.Duration
 	}{
 		{"all give", []int{gives, gives, gives, gives}, 0, 0},

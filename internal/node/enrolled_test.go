@@ -65,8 +65,8 @@ func TestAnUnlistedNode(t *testing.T) {
 	}
 }
 
-// TestExplainSaysWhatToDo: what an administrator can mend has an exit code of
-// its own and a next step; what she cannot passes unchanged.
+// TestExplainSaysWhatToDo checks that an error that an administrator can fix gets its own exit code
+// and a next step, and that other errors pass unchanged.
 func TestExplainSaysWhatToDo(t *testing.T) {
 	lis := testkit.Listen(t)
 	_, taken := net.Listen("tcp", lis.Addr().String())

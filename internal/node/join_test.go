@@ -25,7 +25,7 @@ import (
 	"statnet/test/wardtest"
 )
 
-// running is a cluster whose only verifier runs until stop; nobody else does.
+// running returns a cluster whose only verifier runs until stop is called. No other node runs.
 func running(t *testing.T) (w *provision.Written, stop func()) {
 	t.Helper()
 	s := wardtest.Small(t, provision.Spec{})

@@ -58,8 +58,8 @@ func relist(l *fsmtest.Ledger, list []record.GenesisVerifier, q uint64) {
 	l.Must("operator/op-1", l.Roster(record.RosterBody{Kind: record.RosterVerifiers, Verifiers: list, F: new(uint64(1)), Q: &q}))
 }
 
-// TestTheRosterInForceCounts: who may connect and which verifiers there are comes
-// from the ledger, as soon as there is one.
+// TestTheRosterInForceCounts checks that once a ledger exists, it determines the set of verifiers
+// and the nodes that may connect.
 func TestTheRosterInForceCounts(t *testing.T) {
 	l := fsmtest.New(t, fsmtest.Options{})
 	n := on(t, l, "server", "s1")
@@ -98,7 +98,7 @@ func TestTheRosterInForceCounts(t *testing.T) {
 	}
 }
 
-// TestWhatIsMissing: an operator learns what to change.
+// TestWhatIsMissing checks that errors tell the operator which setting to change.
 func TestWhatIsMissing(t *testing.T) {
 	l := fsmtest.New(t, fsmtest.Options{})
 	gateway, replaced := on(t, l, "gateway", "gw-9"), on(t, l, "gateway", "gw-2")

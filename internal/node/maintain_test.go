@@ -28,7 +28,7 @@ import (
 	"statnet/test/testkit"
 )
 
-// Given is what a process is given, read as its command does.
+// Given holds a process's input files, read as its command reads them.
 type Given struct {
 	Node    *config.Node
 	Cluster *config.Cluster
@@ -233,7 +233,7 @@ func TestRenewal(t *testing.T) {
 		}
 		return ca.Issue(n.Credentials.Identity, pub, pki.Validity(pki.RoleGateway))
 	}
-	// What an issuer may do wrong.
+	// The issuer returns a bad response.
 	good := answer
 	for name, bad := range map[string]func([]byte) ([]byte, error){
 		"another name": func([]byte) ([]byte, error) {
@@ -260,7 +260,7 @@ func TestRenewal(t *testing.T) {
 	if !again.Credentials.Expires().Equal(n.Credentials.Expires()) {
 		t.Errorf("after a restart it ends %v, want %v", again.Credentials.Expires(), n.Credentials.Expires())
 	}
-	// Nobody to ask.
+	// No issuer is configured.
 	asked = 0
 	r.target.Store(&config.Renew{})
 	if got := r.step(t.Context(), n.Credentials.Expires()); got != renewPoll || asked != 0 || !strings.Contains(log.String(), "no issuer is configured") {
@@ -268,8 +268,8 @@ func TestRenewal(t *testing.T) {
 	}
 }
 
-// A node whose machine woke up in 1970 says what is wrong; with a last good
-// time it starts.
+// TestStartInThePast checks that a node whose clock reads 1970 reports the problem, and starts if
+// it has a last good time.
 func TestStartInThePast(t *testing.T) {
 	w := WriteWard(t, provision.Spec{Now: time.Now().Add(48 * time.Hour)})
 	f := ReadWard(t, w, "gw-1")
@@ -284,7 +284,7 @@ func TestStartInThePast(t *testing.T) {
 	}
 }
 
-// TestStart opens what --config names, for the role of the command.
+// TestStart checks that the node named by --config is opened for the command's role.
 func TestStart(t *testing.T) {
 	w := WriteWard(t, provision.Spec{})
 	file := filepath.Join(w.Dir, "v1", "node.yaml")

@@ -23,7 +23,7 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-// What both packages of tests use.
+// These names are shared by the internal and external test packages.
 type files = node.Given
 
 var write, read, open = node.WriteWard, node.ReadWard, wardtest.Open
@@ -79,8 +79,8 @@ func TestOpenRefusesWhatDoesNotBelongTogether(t *testing.T) {
 	}
 }
 
-// TestCheckIsForWhoeverJoinsLater, too: what it accepts starts once the ledger has
-// it. Listed says whether cluster.yaml does.
+// TestCheckIsForWhoeverJoinsLater checks that Check also accepts a node that joins later, which
+// starts once the ledger lists it. CheckListed reports whether cluster.yaml lists it.
 func TestCheckIsForWhoeverJoinsLater(t *testing.T) {
 	t.Parallel()
 	w := write(t, provision.Spec{Gateways: 2})
@@ -109,8 +109,8 @@ func TestCheckIsForWhoeverJoinsLater(t *testing.T) {
 	}
 }
 
-// A node starts only with the keys that cluster.yaml pins, and with test keys
-// only if it was told so; then every log says it.
+// TestOpenProofs checks that a node starts only with the keys that cluster.yaml pins. It accepts
+// test keys only if configured to, and then says so in every log.
 func TestOpenProofs(t *testing.T) {
 	t.Parallel()
 	dir, manifest := fsmtest.InsecureKeys(t)

@@ -17,7 +17,8 @@ import (
 	"statnet/test/must"
 )
 
-// TestACommandWithSudoKeepsTheOwner: what it has written is the service's to read.
+// TestACommandWithSudoKeepsTheOwner checks that the service can read the files that such a command
+// writes.
 func TestACommandWithSudoKeepsTheOwner(t *testing.T) {
 	if os.Geteuid() != 0 {
 		t.Skip("only root can give files away")

@@ -29,7 +29,7 @@ type says struct {
 
 	mu     sync.Mutex
 	asked  int         // puts and gets of blobs
-	items  []wire.Item // handed in; guarded by mu
+	items  []wire.Item // submitted items; guarded by mu
 	listed int         // calls of Handed; guarded by mu
 }
 
@@ -91,8 +91,8 @@ var (
 	broken  = wire.NewError(wire.CodeUnavailable, "no leader")
 )
 
-// TestWritesOverTheNetwork: a refusal keeps its code, and one verifier is not missed. What else
-// counts is decided, and tested, in internal/node/quorum.
+// TestWritesOverTheNetwork checks that a refusal keeps its code, and that one missing verifier is
+// tolerated. The other quorum rules are implemented and tested in internal/node/quorum.
 func TestWritesOverTheNetwork(t *testing.T) {
 	t.Parallel()
 	item, conflict := itemsOf(t, 1)[0], &fsm.Refusal{Code: fsm.Conflict, Text: "another answer is here"}

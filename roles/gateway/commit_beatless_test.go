@@ -25,8 +25,8 @@ import (
 // causes are the ways in which a source delivers an epoch without beats.
 var causes = []string{"asystole", "noise", "flat", "out of range"}
 
-// withoutBeats is what a source delivers of the epochs [from, to). Ventricular fibrillation without
-// a beat in a good signal is "noise".
+// withoutBeats returns a source's batch for the epochs [from, to) with no beats. Ventricular
+// fibrillation without a beat in a good signal is "noise".
 func withoutBeats(cause string, from, to int64) store.PatientBatch {
 	b := store.PatientBatch{Until: to*microsPerEpoch + microsPerSecond}
 	if cause == "asystole" || cause == "noise" {

@@ -98,7 +98,7 @@ func TestAPatientWhoWasElsewhere(t *testing.T) {
 			l.Accept("gateway/gw-2", s)
 			l.Must("operator/op-1", l.Policy(policyOf("p-0001, p-0002", "p-0003, p-0004", all)))
 		})
-		w.expectAnswer(t, 1, 0, 0) // without saying that she is left out
+		w.expectAnswer(t, 1, 0, 0) // without declaring the patient omitted
 	})
 }
 
@@ -119,6 +119,6 @@ func TestOthersGoOnWhenAPatientIsErased(t *testing.T) {
 		if c, ok, err := w.Store.Commitment("p-0001", k); !ok || err != nil || c.Previous != k-1 {
 			t.Errorf("commitment of epoch %d follows epoch %d, %t, %v; want the one before the other patient was erased", k, c.Previous, ok, err)
 		}
-		w.expectAnswer(t, 1, 0, 0) // the one who is left, from the beginning
+		w.expectAnswer(t, 1, 0, 0) // the remaining patient, from the first epoch
 	})
 }

@@ -30,7 +30,7 @@ type recorder struct {
 	epochs  int                  // proofs; guarded by mu
 	answers []zk.AnswerStatement // guarded by mu
 	witness []zk.AnswerWitness   // guarded by mu
-	sums    []stat.Plaintext     // what was encrypted; guarded by mu
+	sums    []stat.Plaintext     // the encrypted plaintexts; guarded by mu
 	onEpoch func(zk.EpochStatement) error
 	onAsk   func(n int) error
 }
@@ -106,7 +106,7 @@ func (w *world) inForce() (c *config.Cluster) {
 	return c
 }
 
-// pass advances the bubble's clock and lets every goroutine do what is due.
+// pass advances the bubble's clock and lets every goroutine finish the work that is due.
 func pass(d time.Duration) {
 	time.Sleep(d)
 	synctest.Wait()

@@ -37,8 +37,8 @@ func TestAWrongClockStillAnswers(t *testing.T) {
 func TestWhatIsLeftOfAPhase(t *testing.T) {
 	for _, tt := range []struct {
 		name   string
-		follow bool          // the gateway has seen the question when it was asked
-		after  time.Duration // between the question and the task
+		follow bool          // the gateway saw the query when it was registered
+		after  time.Duration // between the query and the task
 		want   time.Duration
 	}{
 		{"at once", true, 0, 66 * time.Second},

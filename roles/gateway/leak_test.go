@@ -42,7 +42,7 @@ func TestLogsAndErrorsLeakNothing(t *testing.T) {
 		})
 		down := errDown
 		w.ledger.Say = func(string) error { defer func() { down = nil }(); return down }
-		w.Config.Log.Debug("start of the log") // the test reads what it thinks it reads
+		w.Config.Log.Debug("start of the log") // shows that the test captures the right log
 		stop := w.run(t)
 		time.Sleep(time.Second)
 		for range 2 { // verifiers are away at first

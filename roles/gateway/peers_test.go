@@ -160,7 +160,7 @@ func (l *link) Claim(context.Context) error { return l.lost }
 // twice.
 type testKeys struct {
 	mu      sync.Mutex
-	plain   [][]uint16 // what was encrypted; guarded by mu
+	plain   [][]uint16 // the encrypted plaintexts; guarded by mu
 	encrypt func([]uint16) ([]byte, error)
 	cipher  func(context.Context) error // if set: why there is no key
 	closed  bool

@@ -86,7 +86,7 @@ func TestTheSameBytesAreHandedInAgain(t *testing.T) {
 		}
 		w.Config.Cluster = w.ledger.l.Cluster
 		w.build(t, w.Config, w.Store)                                                        // the process is new, the store is not
-		w.Handed = func(context.Context, [32]byte) ([][]byte, error) { return nil, errDown } // it knows what it has signed
+		w.Handed = func(context.Context, [32]byte) ([][]byte, error) { return nil, errDown } // the gateway must find its signed answer in its own store
 		if w.answered(t); len(w.ledger.Handed) != 2 || !reflect.DeepEqual(w.ledger.Handed[0], w.ledger.Handed[1]) || w.keys.count() != tt.encryptions {
 			t.Errorf("%s: %d items after %d encryptions, want the same one twice", name, len(w.ledger.Handed), w.keys.count())
 		}

@@ -176,7 +176,7 @@ func TestOnlyAcceptedSamplesCount(t *testing.T) {
 	resting(t, func(t *testing.T, w *world) {
 		w.commit(t)
 		w.ask(firstEpoch)
-		w.vote(t, record.CodeValid) // after the question
+		w.vote(t, record.CodeValid) // accepted after the query
 		w.committer.markBacklogDone()
 		if a := w.answered(t); a.Outcome != record.DeclinedNoData || len(w.rec.answers) != 0 {
 			t.Errorf("answer = %+v after %d proofs, want declined: no data", a, len(w.rec.answers))

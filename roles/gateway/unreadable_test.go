@@ -60,7 +60,7 @@ func TestAPatientWhoCannotBeRead(t *testing.T) {
 				w.vote(t, record.CodeValid)
 				w.ask(firstEpoch)
 				her := record.PseudonymOf(w.Config.Cluster.Name, "p-0002")
-				broken := strings.Contains(kinds, "commits") // else what was committed before can be opened
+				broken := strings.Contains(kinds, "commits") // otherwise earlier commitments can still be opened
 				a, wrong := w.judged(t)
 				if wrong != nil || k != firstEpoch+2 || (a.Patients() == 1) != broken || (a.Omitted == 1) != broken {
 					t.Errorf("epoch %d is committed; an answer of %d patients without %d, judged %v", k-firstEpoch, a.Patients(), a.Omitted, wrong)

@@ -41,7 +41,7 @@ type world struct {
 	keys      *testKeys
 	rec       *recorder
 	logs      *testkit.Log
-	id        record.Hash            // of the question
+	id        record.Hash            // of the query
 	blobs     map[record.Hash][]byte // that verifiers have
 
 	ready  chan struct{}

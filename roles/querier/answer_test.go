@@ -77,7 +77,7 @@ func TestAnswer(t *testing.T) {
 			if err != nil || len(receipt.Blobs) != tt.blobs {
 				t.Errorf("%d blobs in the receipt, want %d (%v)", len(receipt.Blobs), tt.blobs, err)
 			}
-			kept := theQuestion(t, q) // whoever had left reads the same with statnet report
+			kept := theQuestion(t, q) // a querier that has disconnected gets the same result from statnet report
 			q.Ledger = w.Follower(t)
 			if later, err := q.Fetch(t.Context(), kept, tt.again); err != nil || !reflect.DeepEqual(later.Result, a.Result) {
 				t.Errorf("read again: %+v, %v", later, err)
@@ -86,7 +86,7 @@ func TestAnswer(t *testing.T) {
 	}
 }
 
-// play lets two of three gateways answer. What they encrypted is no blob of its own.
+// play lets two of three gateways answer. Their ciphertexts are not stored as separate blobs.
 func (w *ward) play(world *fsmtest.Real, id record.Hash) {
 	query := world.Query(id)
 	question, err := stat.ParseQuestion(query.Record.Statistic, query.Record.Params)

@@ -190,8 +190,8 @@ func TestAChangedStateIsSeen(t *testing.T) {
 	queriertest.CheckError(t, err, cli.VerificationFailed, "VERIFICATION FAILED: course of p-0003 by gw-2", "other states than it had committed to")
 }
 
-// TestWhoseCourse checks that a course must fit one rule, and that each refusal says what would be
-// allowed.
+// TestWhoseCourse checks that a course must fit one rule, and that each refusal names the requests
+// that would be allowed.
 func TestWhoseCourse(t *testing.T) {
 	m, q := newMorning(t, false)
 	m.CatchUp(t, q.Ledger)
@@ -214,7 +214,7 @@ func TestWhoseCourse(t *testing.T) {
 	}
 }
 
-// TestNobodyIsNamed: the refusal says what to add to the policy.
+// TestNobodyIsNamed checks that the refusal names the rule to add to the policy.
 func TestNobodyIsNamed(t *testing.T) {
 	_, q := newWard(t)
 	_, err := q.resolvePatients(courseAsk(q))

@@ -64,7 +64,7 @@ func TestAllowedQuestion(t *testing.T) {
 	}{
 		{[]config.Rule{cohort, patient}, command + "--cohort ward-a"},
 		{[]config.Rule{patient, cohort}, command + "--patient p-2"},
-		{[]config.Rule{mean, cohort}, command + "--cohort ward-a"}, // the first one is about nobody
+		{[]config.Rule{mean, cohort}, command + "--cohort ward-a"}, // the first rule names no cohort or patient
 		{[]config.Rule{{Querier: "dr-a", Signals: []string{"rr"}}, {Querier: "dr-a", Statistics: []string{"mean"}}}, "ask an operator to run: statnet policy grant dr-a --cohort COHORT"},
 		{[]config.Rule{{Querier: "dr-b"}}, "ask an operator to run: statnet policy grant dr-a --cohort COHORT"},
 	} {

@@ -75,7 +75,8 @@ func TestLeftQuestionIsFetched(t *testing.T) {
 	})
 }
 
-// TestInterrupted: what was found out before the signal counts more.
+// TestInterrupted checks that an error found before the signal takes precedence over the
+// interruption.
 func TestInterrupted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, q := newWard(t)
@@ -115,8 +116,8 @@ func TestQuestionThatMayStillCome(t *testing.T) {
 	}
 }
 
-// TestAnotherLedgerIsReported: verifiers that show another ledger may refuse a
-// question for any reason, so theirs is not repeated. The evidence is kept.
+// TestAnotherLedgerIsReported checks that the reason for a refusal is not repeated if the verifiers
+// show another ledger, since they could give any reason. The evidence is stored.
 func TestAnotherLedgerIsReported(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, q := newWard(t)
@@ -151,7 +152,7 @@ policy:
 		const nine = (fsmtest.StartMS/1000/3600 - 2) * 3600
 		ask := Request{Question: stat.Question{Statistic: stat.Series, Signal: stat.RR}, From: time.Unix(nine, 0), To: time.Unix(nine+5400, 0), Timeout: time.Minute}
 		_, err := q.Run(t.Context(), ask)
-		queriertest.CheckError(t, err, cli.Refused, "only 2 patients accepted, policy requires 3") // of six who lay there then
+		queriertest.CheckError(t, err, cli.Refused, "only 2 patients accepted, policy requires 3") // of the six patients on the ward at the time
 		if len(w.Taken) != 2 || w.Taken[0].From != nine || w.Taken[0].To != nine+3600 || w.Taken[1].From != nine+3600 || w.Taken[1].To != nine+5400 {
 			t.Errorf("questions = %+v, want one for the hour and one for the half", w.Taken)
 		}

@@ -97,8 +97,8 @@ func TestWhoIsLeftOut(t *testing.T) {
 	}
 }
 
-// TestCommittedBeforeTheUpdate: what gateways had committed to goes on when rules 5 begin, and
-// there is no BATCH yet.
+// TestCommittedBeforeTheUpdate checks that gateways' commitments carry over into ledger protocol
+// version 5, even before its first BATCH.
 func TestCommittedBeforeTheUpdate(t *testing.T) {
 	l := fsmtest.New(t, fsmtest.Options{Proofs: true, Rules: fsm.TallyVersion - 1})
 	l.Must("verifier/v1", l.Roster(record.RosterBody{Kind: record.RosterRules, Rules: fsm.TallyVersion, Size: l.State.Size(), Root: make([]byte, 32)}))

@@ -78,7 +78,7 @@ func declined(why record.AnswerOutcome, gateways ...string) func(l *fsmtest.Ledg
 	}
 }
 
-// onPage checks what a page says of an error.
+// onPage checks the text that a page shows for an error.
 func onPage(t *testing.T, err error, want string) {
 	t.Helper()
 	var known *cli.Error

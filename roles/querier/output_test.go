@@ -45,7 +45,7 @@ func answered(t *testing.T) (*Querier, *Result) {
 	return q, a
 }
 
-// answeredTo is like answered, with the result of a question.
+// answeredTo is like answered, with the result of the given statistic.
 func answeredTo(t *testing.T, question stat.Question) (*Querier, *Result) {
 	t.Helper()
 	q, a := answered(t)
@@ -53,7 +53,7 @@ func answeredTo(t *testing.T, question stat.Question) (*Querier, *Result) {
 	return q, a
 }
 
-// printedAs returns what the query command prints.
+// printedAs returns the output of the query command.
 func printedAs(t *testing.T, format cli.Format, o report.Output) string {
 	t.Helper()
 	var out strings.Builder
@@ -142,8 +142,8 @@ func TestProofsAreNamed(t *testing.T) {
 	}
 }
 
-// TestPatientsLeftOutAreNamed: gw-1 recorded two patients in the window and
-// answers about one; gw-2 has one patient whom it did not record; gw-3 has a new disk.
+// TestPatientsLeftOutAreNamed uses three gateways: gw-1 recorded two patients in the window and
+// answers about one, gw-2 has one patient without a recording, and gw-3 has a new disk.
 func TestPatientsLeftOutAreNamed(t *testing.T) {
 	const gw1, gw2, gw3 = "gateway/gw-1", "gateway/gw-2", "gateway/gw-3"
 	l := fsmtest.New(t, fsmtest.Options{Proofs: true})

@@ -19,7 +19,8 @@ func refusalBeside(earlier record.Hash) error {
 	return &fsm.Refusal{Code: fsm.PolicyRule, Rule: "P5", Text: "beside an earlier result " + fsm.OverlapPrefix + shortID(earlier) + "), little is left"}
 }
 
-// TestOverlapIsExplained names the earlier query and what to do instead.
+// TestOverlapIsExplained checks that the refusal names the earlier query and suggests an
+// alternative.
 func TestOverlapIsExplained(t *testing.T) {
 	w, q, first := answeredBefore(t)
 	err := q.explainPlanError(t.Context(), w.L.Query(first).Record, refusalBeside(first))

@@ -12,7 +12,7 @@ import (
 	"statnet/test/must"
 )
 
-// replanning is a verifier that plans another question than it was given.
+// replanning is a verifier that plans a different query from the one it was given.
 type replanning struct {
 	*ward
 	as stat.Question

@@ -23,7 +23,7 @@ import (
 	"statnet/test/testkit"
 )
 
-// printed is what `statnet query --output json` said then.
+// printed is the output of `statnet query --output json` at that time.
 type printed struct {
 	ID     string `json:"query_id"`
 	Window report.OutputWindow

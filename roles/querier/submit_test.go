@@ -20,8 +20,8 @@ import (
 	"statnet/wire"
 )
 
-// comes is what each server does when it is asked whether it is there: it
-// answers after a while, or refuses the connection.
+// comes maps each server to its delay in answering a liveness check. A server that is not in the
+// map refuses the connection.
 type comes map[string]time.Duration
 
 func (c comes) Up(ctx context.Context, id string) error {

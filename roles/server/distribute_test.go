@@ -46,7 +46,7 @@ func TestAServerFindsQuestions(t *testing.T) {
 				other, _ := w.HE.NewQuerierKey(1)
 				w.shelf.Blobs[w.ledger.Query(id).Record.QuerierKey] = other.Public().Blob()
 			}
-			for range 2 { // gateways are told once
+			for range 2 { // gateways are notified once
 				if err := w.prepareQuery(t.Context(), w.ledger.Query(id), w.Log); (err != nil) != tt.other {
 					t.Errorf("learn = %v", err)
 				}

@@ -21,8 +21,8 @@ type world struct {
 	*Server
 	ledger *fsmtest.Ledger
 	shelf  *fsmtest.Verifiers
-	ticket error  // what CheckTicket says
-	fork   error  // what CheckNote says
+	ticket error  // returned by CheckTicket
+	fork   error  // returned by CheckNote
 	broken string // the gateway whose stream breaks when it gets a task
 
 	told sync.Mutex
@@ -63,7 +63,7 @@ func (w *world) Run(ctx context.Context) error { <-ctx.Done(); return nil }
 // View implements Ledger.
 func (w *world) View(f func(*fsm.State)) { f(w.ledger.State) }
 
-// Until implements Ledger; what does not hold now never will.
+// Until implements Ledger. A condition that does not hold now never will.
 func (w *world) Until(_ context.Context, cond func(*fsm.State) bool) error {
 	if cond(w.ledger.State) {
 		return nil

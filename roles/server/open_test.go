@@ -30,7 +30,7 @@ func (reporting) Gateway(id string) (wire.AttachedGateway, bool) {
 	return map[string]wire.AttachedGateway{"gw-1": {Rules: fsm.Version, Fault: "wrong clock"}, "gw-2": {Rules: fsm.Version}, "gw-3": {Rules: 1}}[id], true
 }
 
-// TestStatus: an operator sees what is missing, and how long the key lasts.
+// TestStatus checks that the status shows anything that is missing, and how long the key lasts.
 func TestStatus(t *testing.T) {
 	for _, tt := range []struct {
 		name   string

@@ -54,7 +54,7 @@ func TestAQuorumOfLiarsGetsNoShare(t *testing.T) {
 		{name: "a ciphertext that was opened before", want: "ciphertext 1 ", answer: func(q *question, a, old *answer) {
 			a.blobs[0] = old.blobs[0]
 			a.name()
-			if len(a.blobs) > 1 { // whoever knows the sum under it can prove it anew
+			if len(a.blobs) > 1 { // a gateway that knows the plaintext can make a new proof for it
 				a.blobs[1] = answerProof(q.id, a.gateway, q.key.ID(), a.record.Parts[0].Ciphertext)
 				a.name()
 			}

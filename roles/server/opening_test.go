@@ -60,7 +60,7 @@ func TestAShareIsMadeOnce(t *testing.T) {
 			t.Fatalf("share that no verifier has: %v", err)
 		}
 		q.Fail(nil)
-		clear(q.Items) // nobody could make it again
+		clear(q.Items) // without the answers the share cannot be recomputed
 		s := worldOf(t, q.ledger, "s1")
 		s.Vault, s.Verifiers, s.Servers = old.Vault, q.Verifiers, old.Servers
 		_ = s.runKeygen(t.Context()) // one turn, in which it finds its part of the key

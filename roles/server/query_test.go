@@ -149,7 +149,7 @@ func (q *question) accept(t *testing.T, b record.TallyBody) {
 	q.ledger.Cut(20)
 }
 
-// open returns what the querier decrypts from the submitted shares for the newest TALLY.
+// open decrypts the submitted shares for the newest TALLY, as the querier does.
 func (q *question) open(t *testing.T) []uint32 {
 	t.Helper()
 	state := q.ledger.Taken(q.id, q.Blobs[q.ledger.Query(q.id).ListDigest()])

@@ -28,9 +28,9 @@ func TestVaultIsAShareLog(t *testing.T) {
 	for i, s := range []struct {
 		store   he.ShareRecord
 		refused bool
-		last    map[he.Digest]he.ShareRecord // what Last must return afterwards
-		count   map[uint64]int               // what Openings must return afterwards
-		kept    []he.ShareRecord             // what Share must return afterwards
+		last    map[he.Digest]he.ShareRecord // expected from Last afterwards
+		count   map[uint64]int               // expected from Openings afterwards
+		kept    []he.ShareRecord             // expected from Share afterwards
 	}{
 		{first, false, map[he.Digest]he.ShareRecord{a: first, b: first}, map[uint64]int{5: 1, 6: 0}, []he.ShareRecord{first}},
 		{first, true, map[he.Digest]he.ShareRecord{a: first, b: first}, map[uint64]int{5: 1, 6: 0}, []he.ShareRecord{first}},

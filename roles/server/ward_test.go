@@ -22,7 +22,7 @@ type ward struct {
 	*fsmtest.Verifiers
 	ledger  *fsmtest.Ledger
 	servers []*world
-	mute    string   // this server's seeds reach nobody
+	mute    string   // this server's seeds are never delivered
 	dealt   [][]byte // every seed as it was sent
 }
 

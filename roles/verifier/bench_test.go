@@ -116,7 +116,7 @@ func noIndex(t testing.TB) *samples.Index {
 // colleague stands in for all other verifiers.
 type colleague struct {
 	Peers
-	has map[record.Hash][]byte // what it gives, whatever it is
+	has map[record.Hash][]byte // the blobs that it serves, valid or not
 }
 
 // Blob implements Peers.

@@ -56,7 +56,7 @@ func TestCommitteeApprovesNoFalseEnd(t *testing.T) {
 		if orFatal(record.Decode(shares[0].Leaf))(t).Signer == q.Servers[1] {
 			again.Servers = []byte{1, 3}
 		}
-		c.refuse(liar, record.TypeTally, again) // leaves out who has sent a share
+		c.refuse(liar, record.TypeTally, again) // omits a server that has sent a share
 	})
 }
 

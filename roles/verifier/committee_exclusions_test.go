@@ -19,7 +19,7 @@ func (c *committee) giveOnly(item answers.Item, m *member) {
 	c.hand(item, slices.Index(c.members, m))
 }
 
-// approveAll checks that every other verifier signs what a member proposes.
+// approveAll checks that every other verifier signs a member's proposal.
 func (c *committee) approveAll(proposer *member, kind record.Type, body any) {
 	c.t.Helper()
 	for _, m := range c.members {

@@ -60,7 +60,7 @@ func TestCommitteeWithTwoDoctorsAtOnce(t *testing.T) {
 		first, sent := c.answered(nil)
 		second, then := c.answered(func(q *record.Query) { q.From = half })
 		early := c.turn(second, 0)
-		c.mute(true) // nobody is faster than the first answer
+		c.mute(true) // no verifier may act before the first answer
 		old := c.whole(early, second, then)
 		c.mute(false)
 		early.mute.Store(true)

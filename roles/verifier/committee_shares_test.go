@@ -141,7 +141,7 @@ func TestCommitteeWithALedgerThatIsBehind(t *testing.T) {
 }
 
 // TestCommitteeTakesOnlyWhatServersHaveSigned checks that a share must be signed for the newest
-// TALLY, and that no server is blamed for what others submit in its name.
+// TALLY, and that no server is blamed for shares that others submit in its name.
 func TestCommitteeTakesOnlyWhatServersHaveSigned(t *testing.T) {
 	inCommittee(t, fsmtest.Options{}, func(t *testing.T, c *committee) {
 		take := c.hold()

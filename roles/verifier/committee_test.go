@@ -30,7 +30,7 @@ type committee struct {
 	live    *fsmtest.Live
 	now     func() time.Time
 	members []*member
-	behind  atomic.Value // ids of those who get no list of commitments, a string
+	behind  atomic.Value // ids of the verifiers that get no list of commitments, as a string
 
 	open    sync.WaitGroup                       // servers at work
 	deliver func(server int, share answers.Item) // in place of handing it in to all; nil: that
@@ -56,7 +56,7 @@ type member struct {
 	kills  atomic.Int64
 
 	hangs  atomic.Bool // calls to it are never answered
-	mute   atomic.Bool // it asks nobody for approval
+	mute   atomic.Bool // it requests no approvals
 	double atomic.Pointer[approver]
 }
 
@@ -106,7 +106,7 @@ func newCommittee(t *testing.T, o fsmtest.Options, prepare ...func(*committee)) 
 		m.start()
 	}
 	if o.Proofs {
-		time.Sleep(2 * indexRetry) // the first ones had nobody to ask for commitments
+		time.Sleep(2 * indexRetry) // the first verifiers had no peer to fetch commitments from
 	}
 	t.Cleanup(func() {
 		c.open.Wait()
@@ -214,7 +214,7 @@ func (l link) Blob(ctx context.Context, id string, digest []byte, _ int64) ([]by
 
 // Approve implements Peers.
 func (l link) Approve(ctx context.Context, id string, t uint16, body []byte) ([]byte, error) {
-	time.Sleep(time.Microsecond) // what a test hands in to all reaches all, before a quorum calls it late
+	time.Sleep(time.Microsecond) // lets a submission reach every verifier before a quorum declares it late
 	v, m, err := l.to(ctx, id)
 	if err != nil {
 		return nil, err

@@ -57,7 +57,7 @@ func TestAVerifierServesItsLedger(t *testing.T) {
 	must.Equal(t, whole.Fetched, 0)
 }
 
-// reads checks what readers and peers are shown against the co-signed checkpoint.
+// reads compares the responses to readers and peers with the cosigned checkpoint.
 func (s served) reads(t *testing.T, genesis []byte) {
 	ctx := t.Context()
 	text := orFatal(s.c.Checkpoint(ctx))(t)

@@ -45,8 +45,8 @@ func encodeSamples(t *testing.T, leaves ...[]byte) []byte {
 	return list
 }
 
-// accept logs a BATCH of what v1 has validated. It returns the leaf and the list, which v1 has not
-// indexed yet.
+// accept logs a BATCH of the records that v1 has validated. It returns the leaf and the list, which
+// v1 has not indexed yet.
 func (b *bench) accept(t *testing.T, l batchList) (leaf uint64, data []byte) {
 	data = encodeSamples(t, l.leaves...)
 	return b.l.Must("verifier/v2", b.l.BatchRecord(record.BatchBody{List: sha256.Sum256(data), Count: uint64(len(l.leaves)), Refused: l.refused})), data

@@ -58,8 +58,8 @@ func (b *realBench) proveKeys() {
 	})
 }
 
-// commit has v1 judge a SAMPLE of gw-1 with one beat of 800 ms + 10·i for patient i, and
-// accepts it.
+// commit has v1 validate a SAMPLE of gw-1 with one beat of 800 ms + 10·i for patient i, and accepts
+// it.
 func (b *realBench) commit(epoch uint64) {
 	s := b.l.SampleRecord(gw1, epoch)
 	for i := range s.Patients {

@@ -12,8 +12,9 @@ import (
 	"statnet/wire"
 )
 
-// TestOlderCallersAreNamed: over the network, a querier of an older build is told to update before
-// it can register a query, and the status lists an older server until that calls with this build.
+// TestOlderCallersAreNamed checks over the network that a querier of an older build must update
+// before it can register a query, and that the status lists an older server until it calls with
+// this build.
 func TestOlderCallersAreNamed(t *testing.T) {
 	w := wardtest.Small(t, provision.Spec{})
 	v := orFatal(Open(wardtest.Open(t, w.Written, "v1"), w.API, w.Raft, WithHeartbeat(50*time.Millisecond)))(t)

@@ -81,7 +81,7 @@ func (x *mixed) expectRules(want uint64) {
 	})
 }
 
-// expectStatus checks v1's health and what it says that the rules wait for.
+// expectStatus checks v1's health and its reason why the protocol upgrade is waiting.
 func (x *mixed) expectStatus(health, wait string) {
 	x.t.Helper()
 	st := wire.NodeStatus{Health: "ok", Detail: map[string]string{}}

@@ -60,7 +60,7 @@ func newFixture(t *testing.T, insecure bool) *fixture {
 	return f
 }
 
-// until asks again until the node has done what it was asked for.
+// until repeats a request until the node has completed it.
 func (f *fixture) until(ask func() (wire.Turn, error)) (wire.Turn, error) {
 	for {
 		turn, err := ask()
@@ -83,7 +83,8 @@ func (f *fixture) begin(t *testing.T, contributors ...ceremony.Contributor) []by
 	return append(text, '\n')
 }
 
-// TestTurn: a node takes its turn once, however often it is asked, and nobody else's.
+// TestTurn checks that a node takes its own turn once, however often it is asked, and never takes
+// another node's.
 func TestTurn(t *testing.T) {
 	f := newFixture(t, false)
 	all := Contributors(f.l.Cluster)

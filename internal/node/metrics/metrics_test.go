@@ -98,7 +98,7 @@ func TestListenRefusesWhatOthersReach(t *testing.T) {
 	}
 }
 
-// TestServeReportsAListenerThatFails and says nothing of one that was told to stop.
+// TestServeReportsAListenerThatFails also checks that a deliberate stop is not reported.
 func TestServeReportsAListenerThatFails(t *testing.T) {
 	lis, err := Listen("127.0.0.1:0")
 	must.OK(t, err)

@@ -82,8 +82,9 @@ func add(t *testing.T, file, line string) {
 	testkit.Write(t, file, append(text, line...))
 }
 
-// TestTheConfigurationIsFound: a flag wins over the environment, which wins over the
-// file here. What was typed is relative to here, what a file says to the file.
+// TestTheConfigurationIsFound checks that a flag overrides the environment, which overrides the
+// file in the working directory. A typed path is relative to the working directory, and a path in a
+// file to that file.
 func TestTheConfigurationIsFound(t *testing.T) {
 	w := ward(t)
 	t.Chdir(filepath.Join(w.Dir, "gw-1"))
@@ -153,7 +154,8 @@ func TestLoadAgain(t *testing.T) {
 	}
 }
 
-// TestExplain: every problem of a file, how many there are, and what to type next.
+// TestExplain checks that the error lists and counts every problem in a file, and gives the next
+// command.
 func TestExplain(t *testing.T) {
 	known := &cli.Error{Code: cli.Unavailable, What: "explained"}
 	problem := config.Problem{File: "node.yaml", Line: 3, Key: "id", Message: "is missing"}

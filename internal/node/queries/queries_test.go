@@ -38,7 +38,7 @@ func (w *worker) End(q *fsm.Query) {
 	w.last = q.Phase
 }
 
-// team is everybody who was begun.
+// team records every worker that was started.
 type team struct {
 	mu      sync.Mutex
 	err     error                     // of every step; guarded by mu
@@ -53,8 +53,7 @@ func (t *team) begin(id record.Hash) Worker {
 	return w
 }
 
-// of lists what the workers of a question have done so far, and counts the
-// questions that were begun.
+// of returns the progress of a query's workers, and the number of queries started.
 func (t *team) of(id record.Hash) (done []worker, begun int) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -161,14 +160,14 @@ func TestOpenQuestionsAreBounded(t *testing.T) {
 	})
 }
 
-// ending is a ledger that ends as soon as somebody waits for it.
+// ending is a ledger that stops as soon as a caller waits on it.
 type ending struct{ *fsmtest.Live }
 
 var errEnded = errors.New("ledger has ended")
 
 func (ending) Until(context.Context, func(*fsm.State) bool) error { return errEnded }
 
-// TestTheLedgersEndIsTheEnd of all work on questions.
+// TestTheLedgersEndIsTheEnd checks that all work on queries stops when the ledger stops.
 func TestTheLedgersEndIsTheEnd(t *testing.T) {
 	l := fsmtest.New(t, fsmtest.Options{})
 	l.Keygen()

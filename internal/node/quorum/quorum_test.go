@@ -31,7 +31,7 @@ var (
 type double struct {
 	w    *world
 	path string
-	err  error // what it does until `until`; nil is honest
+	err  error // returned until `until`; nil for an honest verifier
 
 	until time.Duration // since the start; 0 for ever
 
@@ -112,7 +112,8 @@ func four(do ...error) (*Client, *world, []*double) {
 	return c, w, order
 }
 
-// TestSubmit: what four verifiers may say to one record, of which one may lie.
+// TestSubmit covers the responses that four verifiers may give to one record, when one of them may
+// be Byzantine.
 func TestSubmit(t *testing.T) {
 	const accepted, refused, unavailable = "accepted", "refused", "unavailable"
 	for _, tt := range []struct {
@@ -120,7 +121,7 @@ func TestSubmit(t *testing.T) {
 		do   []error
 		want string
 		took time.Duration
-		last error // what a verifier said last; nil if the record was taken
+		last error // the last error from a verifier; nil if the record was accepted
 	}{
 		{"all honest", []error{nil, nil, nil, nil}, accepted, 0, nil},
 		{"the first is down", []error{errDown, nil, nil, nil}, accepted, 0, nil},
@@ -226,7 +227,7 @@ func TestEachNodeBeginsWithAnotherVerifier(t *testing.T) {
 	}
 }
 
-// TestOffer: what four verifiers say of a record about which they decide together.
+// TestOffer covers the responses of four verifiers to a record that they decide on together.
 func TestOffer(t *testing.T) {
 	for _, tt := range []struct {
 		name  string

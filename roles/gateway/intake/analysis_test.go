@@ -18,9 +18,9 @@ import (
 	"statnet/test/testkit"
 )
 
-// eventsOfEpoch plays a live synthetic patch with pauses into a store, in runs of the given lengths,
-// and returns the summary of the first epoch. After a crash the store has only what was put while the
-// source ran.
+// eventsOfEpoch plays a live synthetic patch with pauses into a store, in runs of the given
+// lengths, and returns the summary of the first epoch. After a crash the store has only the data
+// written while the source ran.
 func eventsOfEpoch(t *testing.T, crash bool, runs ...time.Duration) *event.Summary {
 	t.Helper()
 	st, k := openStore(t), time.Now().Unix()/300
@@ -45,8 +45,8 @@ func eventsOfEpoch(t *testing.T, crash bool, runs ...time.Duration) *event.Summa
 	return o.Notes.Events
 }
 
-// TestRestartWithinAnEpoch: a clean stop keeps what was found. After a crash the part that was not
-// analysed is lost signal, and no pause or asystole.
+// TestRestartWithinAnEpoch checks that a clean stop keeps the detected events. After a crash, the
+// part that was not analysed counts as lost signal, not as a pause or asystole.
 func TestRestartWithinAnEpoch(t *testing.T) {
 	for _, crash := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
@@ -120,7 +120,7 @@ func BenchmarkEpoch(b *testing.B) {
 func liveHeap() int64 {
 	var m runtime.MemStats
 	runtime.GC()
-	runtime.GC() // the first leaves what pools hold
+	runtime.GC() // objects in a sync.Pool survive the first collection
 	runtime.ReadMemStats(&m)
 	return int64(m.HeapAlloc)
 }

@@ -25,8 +25,8 @@ func TestLateBeatsAreReported(t *testing.T) {
 	}
 }
 
-// atShutdown delivers one heartbeat when it is told to stop, as a Bluetooth patch
-// does with the end of its signal.
+// atShutdown delivers one heartbeat when it is stopped, as a Bluetooth patch does with the end of
+// its signal.
 type atShutdown struct{}
 
 func (atShutdown) Run(ctx context.Context, _ []byte, put func(store.PatientBatch) error) error {

@@ -15,7 +15,7 @@ import (
 	"statnet/test/testkit"
 )
 
-// pass advances the bubble's clock and lets every goroutine do what is due.
+// pass advances the bubble's clock and lets every goroutine finish the work that is due.
 func pass(d time.Duration) {
 	time.Sleep(d)
 	synctest.Wait()

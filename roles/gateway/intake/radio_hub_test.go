@@ -66,7 +66,7 @@ func playHearts(t *testing.T) func(context.Context, ble.Order, chan<- ble.Frame)
 	}
 }
 
-// drain takes what the patches are given.
+// drain consumes everything that the hub delivers to the patches.
 func drain(ctx context.Context, h *hub) {
 	for _, p := range h.patches {
 		go func() {
@@ -200,7 +200,7 @@ func TestALongRunWithDataIsForgiven(t *testing.T) {
 			}
 			return &scripted{order: o, run: func(ctx context.Context, _ ble.Order, out chan<- ble.Frame) error {
 				out <- ble.Frame{Kind: ble.KindHello, Patch: 5}
-				out <- ble.Frame{Kind: r.kind, Patch: 7} // nobody's
+				out <- ble.Frame{Kind: r.kind, Patch: 7} // no such patch
 				synctest.Wait()
 				if got := h.status(); got.State != "up" || !got.Up || got.Starts != len(waits) {
 					t.Errorf("status of run %d = %+v", len(waits), got)

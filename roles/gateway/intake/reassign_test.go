@@ -98,7 +98,7 @@ func (w *liveWard) move(t *testing.T, patient string, here bool) {
 	must.OK(t, w.FollowPolicy(t.Context()))
 }
 
-// beats returns what is stored of a patient.
+// beats returns a patient's stored beats.
 func (w *liveWard) beats(patient string) []ecg.Beat {
 	_ = w.Flush()
 	w.mem.mu.Lock()

@@ -268,8 +268,8 @@ func TestALeadThatIsOff(t *testing.T) {
 	}
 }
 
-// TestOtherNotifications: what a patch sends beside its signal costs no link, and
-// what cannot be read is counted.
+// TestOtherNotifications checks that notifications other than the signal do not break the link, and
+// that unreadable ones are counted.
 func TestOtherNotifications(t *testing.T) {
 	for _, tt := range []struct {
 		profile string

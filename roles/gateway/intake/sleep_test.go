@@ -27,13 +27,13 @@ type strap struct {
 
 	connected bool
 	redial    time.Time   // the child does not connect before
-	sleeps    []time.Time // when the child was told to disconnect
+	sleeps    []time.Time // times at which the child was ordered to disconnect
 	events    []event.Event
 	accepted  int
 	states    []stateChange
 }
 
-// stateChange is what readers of the patch's state, and so other nodes, can observe.
+// stateChange is a change of the patch's state that its readers, and so other nodes, can observe.
 type stateChange struct {
 	after time.Duration
 	state string

@@ -18,8 +18,8 @@ import (
 	"statnet/test/testkit"
 )
 
-// TestMain plays the child when it is started as one: its environment is the
-// parent's choice, so arguments say what to do.
+// TestMain acts as the child process when it is started as one. The parent controls the
+// environment, so the arguments select the behaviour.
 func TestMain(m *testing.M) {
 	if len(os.Args) > 2 && os.Args[1] == "child" {
 		os.Exit(child(os.Args[2]))
@@ -110,7 +110,7 @@ func TestHowAChildEnds(t *testing.T) {
 		what  string
 		cause ble.Cause
 		err   error  // why it was killed
-		text  string // of the error or of what it wrote
+		text  string // expected in the error or in the child's output
 	}{
 		{"panic", 0, nil, "exit status 2"},
 		{"exit", ble.CauseAdapterGone, nil, "adapter gone: unplugged"},
@@ -152,7 +152,7 @@ func TestCancelledChildLeaves(t *testing.T) {
 
 func TestDropReachesTheChild(t *testing.T) {
 	c, out := childThat("drop"), make(chan ble.Frame, 10)
-	c.Drop(0) // nobody there: nothing happens
+	c.Drop(0) // no child is running, so this does nothing
 	testkit.Go(t, func(ctx context.Context) error { return c.Run(ctx, out) })
 	<-out
 	c.Drop(0)
@@ -165,7 +165,7 @@ func TestDropReachesTheChild(t *testing.T) {
 	}
 }
 
-// TestFullQueueIsAnOverflow: what does not fit is counted, by patch.
+// TestFullQueueIsAnOverflow checks that frames that do not fit the queue are counted per patch.
 func TestFullQueueIsAnOverflow(t *testing.T) {
 	out := make(chan ble.Frame, 4)
 	q := queue{out: out, lost: map[uint16]uint32{}}

@@ -19,7 +19,7 @@ import (
 	"statnet/test/testkit"
 )
 
-// heard reads what a child would write, and then its end.
+// heard reads frames as if a child had written them and then exited.
 func heard(t *testing.T, o ble.Order, frames ...ble.Frame) (kinds []ble.FrameKind, end EndError, err error) {
 	t.Helper()
 	r, w, err := os.Pipe()
@@ -168,7 +168,7 @@ func TestOnlyAGatewayStartsTheRadio(t *testing.T) {
 	}
 }
 
-// TestReport: what a gateway leaves for statnet doctor, until it stops.
+// TestReport checks the report that a gateway keeps for statnet doctor until it stops.
 func TestReport(t *testing.T) {
 	dir := t.TempDir()
 	if _, ok, err := ReadReport(dir); ok || err != nil {
