@@ -186,7 +186,7 @@ func TestArtefactsHardlyRaiseTheLevel(t *testing.T) {
 	}
 }
 
-// What lies in a pause and is a quarter as high as a beat may be one.
+// A wave within a pause that reaches a quarter of a beat's height may be a beat.
 func TestAPauseIsEmpty(t *testing.T) {
 	for _, tt := range []struct {
 		name  string

@@ -58,8 +58,8 @@ func TestWhatIsAStep(t *testing.T) {
 	}
 }
 
-// The jump must be half of what moves, and at 130 Hz, where one sample lasts
-// 7.7 ms, 10 % for each of them.
+// The jump must be at least half of the signal's total movement. At 130 Hz, where one sample lasts 7.7
+// ms, it must be 10 % for each millisecond.
 func TestShareOfAStep(t *testing.T) {
 	for _, tt := range []struct {
 		hz    int64
@@ -85,7 +85,7 @@ func TestShareOfAStep(t *testing.T) {
 	}
 }
 
-// At the start of a segment nobody knows the level before the jump.
+// At the start of a segment, the level before the jump is unknown.
 func TestStepNeedsALevelBeforeIt(t *testing.T) {
 	for _, tt := range []struct {
 		at   int64
@@ -101,7 +101,7 @@ func TestStepNeedsALevelBeforeIt(t *testing.T) {
 	}
 }
 
-// What the ring still holds from before is not the level behind the jump.
+// Stale samples in the ring buffer must not count as the level after the jump.
 func TestStepNeedsALevelBehindIt(t *testing.T) {
 	f := newFilter(config(1000).lengths())
 	for i := range f.ring + 50 { // samples ring+50 and on are still those of 50 and on

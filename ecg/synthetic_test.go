@@ -16,7 +16,7 @@ func patch(hz int64, t ecg.Tuning) ecg.Config {
 	return ecg.Config{RateMilliHz: hz * 1000, NanovoltPerCount: 1000, RailLow: -synth.RailUV, RailHigh: synth.RailUV, Tuning: t}
 }
 
-// result is what a line found in a synthetic record, and the truth.
+// result holds the detection results for a synthetic record, and the ground truth.
 type result struct {
 	peaks   []ecg.Peak
 	beats   []ecg.Beat

@@ -216,8 +216,8 @@ func TestAddresses(t *testing.T) {
 	}
 }
 
-// FuzzProfile: no text makes loading panic, and what is accepted decodes any
-// notification and gives an order that the child takes.
+// FuzzProfile checks that no text makes loading panic, and that an accepted profile decodes any
+// notification and yields an order that the child accepts.
 func FuzzProfile(f *testing.F) {
 	f.Add(string(Builtin))
 	f.Add(good)

@@ -17,8 +17,7 @@ type measurement struct {
 	rr   []uint16 // 1/1024 s
 }
 
-// pulseEvents plays measurements and lists what the pulse reports, in ms since
-// wallStart.
+// pulseEvents plays measurements and returns the events that the pulse reports, in ms since wallStart.
 func pulseEvents(t *testing.T, resume Resume, list []measurement) (events []string) {
 	t.Helper()
 	var u *Pulse

@@ -52,7 +52,8 @@ func timelineEvents(p Profile, resume Resume, list []notice) (events []string, c
 	return events, line.Counts()
 }
 
-// TestSegmentsAndGaps: what each kind of patch says about time, and what follows.
+// TestSegmentsAndGaps checks the segments and gaps that follow from each kind of patch's timing
+// information.
 func TestSegmentsAndGaps(t *testing.T) {
 	counter := Layout{Seq: Place{Type: Number{Bytes: 2}}}
 	narrow := Layout{Seq: Place{Type: Number{Bytes: 1}}}

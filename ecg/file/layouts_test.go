@@ -30,7 +30,7 @@ type specimen struct {
 
 	name         string
 	data         []byte
-	given, truth table.Options // what the user says at first, and all that the user could say
+	given, truth table.Options // the user's initial options, and the complete correct ones
 }
 
 // newSpecimen writes a random series in a random layout; the seed decides both.

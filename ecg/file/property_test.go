@@ -58,13 +58,14 @@ func TestReadingIsRightOrRefused(t *testing.T) {
 	}
 }
 
-// lacksRate reports an ECG that nobody can read without asking for its sampling rate.
+// lacksRate reports whether the specimen is an ECG that cannot be read unless the user supplies its
+// sampling rate.
 func (s *specimen) lacksRate() bool {
 	return s.uv != nil && !s.timed && !s.rateLine && s.given.RateHz == 0 && !strings.Contains(strings.Join(s.choices, ","), "=edf")
 }
 
-// undeclarable reports the layouts whose refusal no declaration overrules: times of heartbeats
-// that stand in one cell, or whose decimal commas cannot be told from separators.
+// undeclarable reports whether the layout is refused regardless of options: beat times that are all in
+// one cell, or whose decimal commas cannot be distinguished from separators.
 func (s *specimen) undeclarable() bool {
 	return s.truth.Content == table.Beats && (slices.Contains(s.choices, "container=one cell") || slices.Contains(s.choices, "decimal commas"))
 }

@@ -43,7 +43,8 @@ type edfSignal struct {
 	counts      []int32
 }
 
-// encodeEDF writes as many data records of a second as the last signal has, whatever the header announces.
+// encodeEDF writes as many one-second data records as the last signal fills, regardless of the number
+// that the header announces.
 func encodeEDF(kind string, announced int, signals ...edfSignal) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%-168s02.03.2610.11.12%-8d%-44s%-8d%-8d%-4d", "0", 256*(len(signals)+1), kind, announced, 1, len(signals))
@@ -85,7 +86,7 @@ func countBeats(r *Recording) (n int, err error) {
 	return n, err
 }
 
-// allNotes is everything that a user is told about a recording.
+// allNotes joins all messages that a user is shown about a recording.
 func allNotes(r *Recording) string {
 	return strings.Join(slices.Concat([]string{r.Name, r.Says}, r.Warnings, r.ECG.Doubts()), "; ")
 }

@@ -144,7 +144,8 @@ func packLargeWorkbook() string {
 	return b.String()
 }
 
-// TestAFormulaDoesNotHideADoubt: the user needs the question about the rate, not only advice on a stray cell.
+// TestAFormulaDoesNotHideADoubt checks that the error asks for the sampling rate, rather than only
+// giving advice on a stray cell.
 func TestAFormulaDoesNotHideADoubt(t *testing.T) {
 	var rows strings.Builder
 	rows.WriteString(`<row><c t="inlineStr"><is><t>ECG (uV)</t></is></c></row>`)

@@ -34,7 +34,7 @@ func file(rate, samples, variable int, leads []lead, data []int16) []byte {
 	return b
 }
 
-// TestFiles: the samples of a lead, and what a count of them is.
+// TestFiles checks the samples of a lead and their gain.
 func TestFiles(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "x.ecg")
 	for name, tt := range map[string]struct {

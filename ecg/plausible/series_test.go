@@ -129,7 +129,8 @@ var waveforms = map[string]func(r *rand.Rand, n int, rateHz float64) []float64{
 	},
 }
 
-// noises generate samples that are no ECG. As intervals they cannot be told from fibrillation.
+// noises generate samples that are not an ECG. Read as intervals, they cannot be distinguished from
+// fibrillation.
 var noises = map[string]func(r *rand.Rand, n int, rateHz float64) []float64{
 	"white noise": func(r *rand.Rand, n int, _ float64) []float64 {
 		return series(n, func(float64) float64 { return r.NormFloat64() })

@@ -158,7 +158,7 @@ func TestOnlyAnIntactStateIsUsed(t *testing.T) {
 	}
 }
 
-// FuzzAnalyzer reads a program of pairs of bytes: what to do, and with which value.
+// FuzzAnalyzer interprets its input as pairs of bytes: an operation and its argument.
 func FuzzAnalyzer(f *testing.F) {
 	f.Add([]byte{0, 127, 3, 0, 0, 128, 3, 0, 0, 127, 3, 1, 1, 200, 3, 9, 5, 0}, int64(0), []byte(nil))
 	f.Add([]byte{1, 255, 3, 0, 3, 0, 2, 3, 4, 0, 1, 1, 3, 200, 2, 255}, int64(-epochUs-7), patch{}.record(f, resting()).state)
@@ -261,7 +261,7 @@ func liveHeap() int64 {
 	return int64(m.HeapAlloc)
 }
 
-// BenchmarkTenDays reports what one patient's analyser holds after one day and after ten.
+// BenchmarkTenDays reports the memory that one patient's analyser holds after one day and after ten.
 func BenchmarkTenDays(b *testing.B) {
 	for b.Loop() {
 		p := newPlayer(b, 130)

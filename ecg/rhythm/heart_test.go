@@ -104,7 +104,7 @@ type patch struct {
 	each  func(a *rhythm.Analyzer, at int64) []event.Epoch // called after every sample
 }
 
-// result is what the analysis found, with times from the first sample.
+// result holds the findings of the analysis, with times relative to the first sample.
 type result struct {
 	epochs      []event.Epoch // as returned
 	events      []event.Event // joined
@@ -143,7 +143,7 @@ func sinkOf(a *rhythm.Analyzer) ecg.Sink {
 	return ecg.Sink{Sample: a.Put, Beat: func(_ ecg.Peak, b ecg.Beat) error { a.Beat(b); return nil }, Gap: func(_, _ int64) error { a.Break(); return nil }}
 }
 
-// join checks what every epoch promises, and joins the pieces that lie in [from, to).
+// join checks the invariants of every epoch, and joins the pieces that lie in [from, to).
 func (r *result) join(t testing.TB, from, to int64) {
 	t.Helper()
 	checkEpochs(t, r.epochs)

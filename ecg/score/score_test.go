@@ -81,7 +81,7 @@ func TestAnnotationsAgainstThemselves(t *testing.T) {
 	}
 }
 
-// found is what the detector finds in the shared records, as text, which several tests look at.
+// found holds the detector's output for the shared records, as text. Several tests read it.
 var found = map[string][]byte{}
 
 // writeDetections stores the detections of all records but without's.
@@ -150,8 +150,8 @@ func TestEqualsReferenceScript(t *testing.T) {
 	}
 }
 
-// What the script printed for the default detector when this was written. It
-// guards the figures where python3 is absent.
+// The expected figures are the script's recorded output for the default detector. They guard the score
+// on machines without python3.
 func TestScoreOfTheDefaultDetector(t *testing.T) {
 	refDir := filepath.Join(ecgtest.Dir(t), "mitdb")
 	detDir := writeDetections(t, refDir, "")

@@ -9,7 +9,7 @@ func feed(c *Counter, rr int32, n int) {
 	}
 }
 
-// It is the sum of ten intervals that decides, by one millisecond, and anew after a gap.
+// The sum of ten intervals decides, to the millisecond, and a gap resets it.
 func TestPaceAtItsEdges(t *testing.T) {
 	for _, tt := range []struct {
 		name         string

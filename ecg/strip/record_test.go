@@ -16,7 +16,7 @@ import (
 // start is when a test's first sample is taken: an epoch begins.
 const start = int64(1_700_000_100_000_000)
 
-// play records the first signal of a record, and returns what each epoch leaves.
+// play records the first signal of a record, and returns each epoch's trace.
 func play(t testing.TB, rec *wfdb.Record) (all []strip.Trace) {
 	t.Helper()
 	tape := strip.NewTape(rec.Rate(0))
@@ -67,7 +67,7 @@ func TestPausesOfRealHearts(t *testing.T) {
 	}
 }
 
-// TestSizeOfStrips: what a day of real ECG takes, at the rate of patches.
+// TestSizeOfStrips checks the storage that a day of real ECG takes at the sampling rate of patches.
 func TestSizeOfStrips(t *testing.T) {
 	total, most, n := 0, 0, 0
 	for _, name := range ecgtest.Names {

@@ -23,7 +23,8 @@ func drawStrip(t *rapid.T) strip.Strip {
 	return s
 }
 
-// TestStripIsWhatWasPacked: whatever the ECG is, and nothing else is taken for it.
+// TestStripIsWhatWasPacked checks that any strip survives encoding and decoding, and that altered
+// encodings are rejected.
 func TestStripIsWhatWasPacked(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := drawStrip(t)

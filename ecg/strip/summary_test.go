@@ -106,7 +106,8 @@ func TestSlotsOfACrowdedEpoch(t *testing.T) {
 	}
 }
 
-// TestEverySummaryHasOneSize and is read as it was written, whatever the analysis reports.
+// TestEverySummaryHasOneSize checks that the summary of any events encodes to the same size and
+// decodes unchanged.
 func TestEverySummaryHasOneSize(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		at := rapid.Int64Range(start-1e6, start+epochUs+1e6)

@@ -13,8 +13,8 @@ import (
 	"statnet/test/must"
 )
 
-// heart plays a made-up one for some seconds into a tape, with what change makes of each sample.
-// A missing sample is a gap.
+// heart plays a synthetic ECG into a tape for the given seconds, passing each sample through change. A
+// missing sample is a gap.
 func heart(t testing.TB, rhythm synth.Rhythm, hz, seconds int64, tape *strip.Tape, change func(at int64, uv int32) int32) {
 	t.Helper()
 	gen, err := synth.New(synth.Config{RateMilliHz: hz * 1000, Rhythm: rhythm, Seed: 7})
@@ -89,8 +89,8 @@ func TestPauseIsInTheMiddle(t *testing.T) {
 	}
 }
 
-// TestMovedElectrode: what hides heartbeats for some seconds moves the ECG, and a strip rather
-// shows a pause of the heart's, though it is shorter.
+// TestMovedElectrode checks that a strip shows a true pause in preference to a longer one in which a
+// moving electrode hides the beats.
 func TestMovedElectrode(t *testing.T) {
 	tape := strip.NewTape(250_000)
 	hidden := int64(200_000_000)
@@ -184,8 +184,8 @@ func TestPauseWithoutECG(t *testing.T) {
 	}
 }
 
-// TestAnyTape: whatever times and samples a patch gives, each strip can be read, and an epoch leaves
-// one trace at most while time goes on.
+// TestAnyTape checks, for any times and samples, that each strip can be decoded and that an epoch
+// leaves at most one trace while time advances.
 func TestAnyTape(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		hz := rapid.SampledFrom([]int64{100, 130, 360}).Draw(t, "rate")
@@ -198,7 +198,7 @@ func TestAnyTape(t *testing.T) {
 				at += 1_000_000 / hz
 				tape.Put(at, loud*int32(i%3-1))
 				if i%hz == 0 {
-					beat = max(at, beat+1) // heartbeats rise, whatever the patch's clock does
+					beat = max(at, beat+1) // beat times increase even if the patch's clock does not
 					tape.Beat(ecg.Beat{At: beat, RR: rr, Flags: flags})
 				}
 			}
@@ -218,7 +218,7 @@ func TestAnyTape(t *testing.T) {
 	})
 }
 
-// BenchmarkEpoch is what five minutes of a patch cost beside the search for heartbeats.
+// BenchmarkEpoch measures the cost of five minutes of a patch's signal, apart from beat detection.
 func BenchmarkEpoch(b *testing.B) {
 	uv := []int32{}
 	heart(b, synth.AF, 130, 300, strip.NewTape(130_000), func(_ int64, v int32) int32 { uv = append(uv, v); return v })

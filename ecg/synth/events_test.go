@@ -17,7 +17,7 @@ import (
 // firstSeed is the seed of patient p-0001 of the demo. The other patients' seeds follow it.
 const firstSeed = 220_071
 
-// analysis is what a gateway finds in a synthetic patient, beside the truth. Times are Unix
+// analysis holds a gateway's findings for a synthetic patient, and the ground truth. Times are Unix
 // microseconds.
 type analysis struct {
 	events      []event.Event

@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// beat is one of the made-up recordings below: its number, the interval that ends with it
-// and its time, in ms.
+// beat is a beat of the synthetic recordings below: its number, the interval that ends with it, and
+// its time, both in ms.
 type beat struct{ i, rr, at int }
 
 // heart is 60 intervals that vary as in a person at rest.
@@ -63,8 +63,8 @@ func seconds(ms int) float64 { return float64(ms) / 1000 }
 
 const unix = 1_773_349_490 // 12 March 2026, 21:04:50 UTC
 
-// TestIntervalsOfRecorders: what recorders, apps and Holter programs write around the
-// same intervals does not change them.
+// TestIntervalsOfRecorders checks that the same intervals are read from the export formats of
+// recorders, apps and Holter programs.
 func TestIntervalsOfRecorders(t *testing.T) {
 	rr := func(b beat) string { return fmt.Sprint(b.rr) }
 	for name, text := range map[string]string{
@@ -153,7 +153,7 @@ func messages() string {
 	return b.String()
 }
 
-// TestNoIntervals: what does not behave like them is refused by its cause.
+// TestNoIntervals checks that values that do not behave like RR intervals are refused with the cause.
 func TestNoIntervals(t *testing.T) {
 	for name, tt := range map[string]struct{ text, cause string }{
 		"one a day, in days":         {rows("date,rr\n", func(b beat) string { return fmt.Sprintf("%d,%d", 46093+b.i, b.rr) }), "24h0m0s"},
@@ -175,7 +175,8 @@ func TestNoIntervals(t *testing.T) {
 	}
 }
 
-// TestSamplesOfRecorders: an ECG of 2000 samples, whatever stands above and beside them.
+// TestSamplesOfRecorders checks that an ECG of 2000 samples is read regardless of the headers and
+// columns around it.
 func TestSamplesOfRecorders(t *testing.T) {
 	wave := func(i int) float64 {
 		return math.Round(1000*math.Exp(-math.Pow(float64(i%210-100)/4, 2)) + 30*math.Sin(float64(i)/9))

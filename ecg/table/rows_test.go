@@ -135,7 +135,7 @@ func TestSummerTime(t *testing.T) {
 	if beats, _, err := beatsOf(ends, 0, Options{}); err != nil || beats[0].At != autumn.UnixMicro() {
 		t.Errorf("%v, %v, want a first beat at %v", beats, err, autumn)
 	}
-	time.Local = time.UTC // the intervals at the change cannot be told from those beside a gap
+	time.Local = time.UTC // the intervals at the change cannot be distinguished from those beside a gap
 	checkIntervalCases(t, map[string]intervalCase{
 		"it ends elsewhere":   {text: ends, gaps: 1, lost: []int{29}, warns: "set TZ"},
 		"it begins elsewhere": {text: begins, gaps: 1, warns: "set TZ"},

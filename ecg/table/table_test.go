@@ -94,7 +94,7 @@ func utf16(mark, text string) string {
 	return mark
 }
 
-// TestListsAsPeopleHaveThem: the same intervals, whatever wrote them.
+// TestListsAsPeopleHaveThem checks that the same intervals are read from each format of list.
 func TestListsAsPeopleHaveThem(t *testing.T) {
 	for name, text := range map[string]string{
 		"one column":               list("", "{rr}\n"),
@@ -216,7 +216,7 @@ func TestUnknownInterval(t *testing.T) {
 	}
 }
 
-// TestRefused: by their cause, and never with what a line says.
+// TestRefused checks that an error names its cause and never quotes the file's content.
 func TestRefused(t *testing.T) {
 	for name, tt := range map[string]struct{ text, cause string }{
 		"nothing":                {"\n\n", "empty"},
@@ -244,7 +244,8 @@ func TestRefused(t *testing.T) {
 	}
 }
 
-// TestFirstRowThatIsNone: below a heading it may be a title or a fault, so the user is told.
+// TestFirstRowThatIsNone checks that the user is warned of an unreadable first row below a heading,
+// which may be a title or a fault.
 func TestFirstRowThatIsNone(t *testing.T) {
 	for text, told := range map[string]bool{
 		list("rr_ms\n#DIV/0!\n", "{rr}\n"):           true,
@@ -295,7 +296,7 @@ func samplesOf(text string, o Options) (out []int32, says string, err error) {
 	return out, t.describeReading(), err
 }
 
-// TestSamplesAsPeopleHaveThem: an ECG in microvolts, whatever wrote it.
+// TestSamplesAsPeopleHaveThem checks that the same ECG, in microvolts, is read from each format.
 func TestSamplesAsPeopleHaveThem(t *testing.T) {
 	want := []int32{3, -19, 1204, Missing, -310, 12}
 	for name, tt := range map[string]struct {
@@ -344,7 +345,7 @@ func (e *endless) Read(b []byte) (int, error) {
 	return n, nil
 }
 
-// TestTenDaysInFlatMemory: what is allocated does not grow with a list, nor with an ECG.
+// TestTenDaysInFlatMemory checks that allocations do not grow with the length of a list or an ECG.
 func TestTenDaysInFlatMemory(t *testing.T) {
 	for _, tt := range []struct {
 		lines string
@@ -413,8 +414,8 @@ func FuzzRead(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string, hz float64) { readAll(t, text, Options{RateHz: hz}) })
 }
 
-// readAll checks what holds of any text that is accepted: heartbeats follow each other, and
-// samples have a rate and a size that the detector takes. It returns nil for another.
+// readAll checks the invariants of any accepted text: heartbeats are in order, and samples have a rate
+// and a size that the detector accepts. It returns nil if the text is refused.
 func readAll(t *testing.T, text string, o Options) *Table {
 	table, err := Read(strings.NewReader(text), o)
 	if err != nil {

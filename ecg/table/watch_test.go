@@ -85,7 +85,7 @@ func TestOpenSignals(t *testing.T) {
 	}
 }
 
-// FuzzJSON: what package json accepts is not called damaged.
+// FuzzJSON checks that no input that package json accepts is reported as damaged.
 func FuzzJSON(f *testing.F) {
 	f.Add(`{"unit": "ms", "rr": [[1, 812], [2, 830], [3, [841]]], "samplingFrequency": "250"}`)
 	f.Add(`[{"date": "2026-03-12", "samples": [{"duration": "PT0.812S"}, {"duration": "PT0.83S", "x": null}]}]`)

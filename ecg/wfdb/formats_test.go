@@ -182,8 +182,8 @@ func TestABrokenSignalMatters(t *testing.T) {
 	}
 }
 
-// TestAnnouncedForAges: samples that nobody recorded take no file, so a header can
-// announce any number.
+// TestAnnouncedForAges covers a header that announces a huge number of samples, which is possible
+// because unrecorded samples need no file.
 func TestAnnouncedForAges(t *testing.T) {
 	dir := t.TempDir()
 	for name, header := range map[string]string{"null": "null 1 0.001 274877906944\n~ 0x10000 200 0 0 0 0 0 ECG\n", "parts": "parts/2 1 250\n~ 274877906944\nnull 5\n"} {

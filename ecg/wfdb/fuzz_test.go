@@ -28,8 +28,8 @@ func FuzzHeader(f *testing.F) {
 	})
 }
 
-// FuzzRecord: a record that is accepted delivers as many samples as it says, whatever the length of
-// its signal file, and its text is safe for a terminal.
+// FuzzRecord checks that an accepted record delivers as many samples as it announces, regardless of
+// the length of its signal file, and that its text is safe for a terminal.
 func FuzzRecord(f *testing.F) {
 	f.Add("x 1 250 3\nx.dat 16 200/mv 16 0 1 6 0 II\n", []byte{1, 0, 2, 0, 3, 0, 4, 0})
 	f.Add("x 2 2048 9\nx.dat 212x2 200/uV 12 0 0 0 0 \x1b[2J\nx.dat 212 1/a.u.\n", []byte("012345678"))

@@ -209,8 +209,7 @@ func TestWrittenRecordsAreReadBack(t *testing.T) {
 	}
 }
 
-// What cannot be read is an error that names the file or the signal, never an
-// empty result.
+// Unreadable input gives an error that names the file or the signal, never an empty result.
 func TestErrorsNameWhatWasRead(t *testing.T) {
 	dir, r := writeSmall(t)
 	bad := testkit.Write(t, filepath.Join(dir, "bad"), "time_ms,rr_ms\nx")

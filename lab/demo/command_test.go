@@ -101,7 +101,7 @@ func TestDemoFails(t *testing.T) {
 		if cli.CodeOf(err) != tt.code || errors.As(err, &e) && e.Reported != tt.told || !strings.Contains(err.Error(), tt.says) {
 			t.Errorf("%s: %v, want exit code %d and %q", tt.name, err, tt.code, tt.says)
 		}
-		if strings.TrimPrefix(errs, "asked\n") != "" { // the question's own line
+		if strings.TrimPrefix(errs, "asked\n") != "" { // the line that the query prints
 			t.Errorf("%s: --quiet says %q", tt.name, errs)
 		}
 	}

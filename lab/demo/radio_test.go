@@ -70,7 +70,7 @@ func TestRadioPatches(t *testing.T) {
 	})
 }
 
-// TestRadioFlags refuses what does not go together before anything is simulated.
+// TestRadioFlags checks that conflicting flags are refused before the simulation starts.
 func TestRadioFlags(t *testing.T) {
 	for _, tt := range []struct {
 		changed string

@@ -121,7 +121,7 @@ func TestReplayedRecords(t *testing.T) {
 	}
 }
 
-// TestFlagsAndTheirDefaults are what docs and scripts rely on.
+// TestFlagsAndTheirDefaults pins the flags and defaults that the manual and scripts rely on.
 func TestFlagsAndTheirDefaults(t *testing.T) {
 	want := map[string]string{"record": "[]", "record-signal": "0", "rate": "0", "unit": "", "rr": "[]", "history": "30m", "radio": "false", "radio-kind": string(patch.Statnet), "listen": "1m",
 		"cheat": "", "column": "", "content": "", "proofs": "true", "stat": "variance", "signal": "rr", "quantile": "", "bins": "", "patient": "", "keep": "", "receipt": "", "report": "", "dashboard": "false", "ecg": "false"}

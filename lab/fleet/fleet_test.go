@@ -138,7 +138,7 @@ func TestNowhereForASocket(t *testing.T) {
 	}
 }
 
-// TestProcessorTime: what a process has used grows with what it does.
+// TestProcessorTime checks that a process's CPU time grows as it works.
 func TestProcessorTime(t *testing.T) {
 	before, err := ProcessorTime(os.Getpid())
 	if errors.Is(err, ErrNoProcessorTime) {
@@ -156,7 +156,8 @@ func TestProcessorTime(t *testing.T) {
 	}
 }
 
-// TestProcesses are told apart by name, and have no time once they have ended.
+// TestProcesses checks that processes are distinguished by name, and have no CPU time once they have
+// ended.
 func TestProcesses(t *testing.T) {
 	f := ownFleet(t, "ready")
 	for _, name := range []string{"v1", "v2"} {

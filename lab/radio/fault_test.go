@@ -14,7 +14,7 @@ import (
 	"statnet/test/must"
 )
 
-// TestConfig: defaults, the victim's own configuration, and what is refused.
+// TestConfig checks the defaults, the victim's own configuration, and invalid configurations.
 func TestConfig(t *testing.T) {
 	c := Config{}.WithDefaults()
 	if c.Patches != 3 || c.Kind != patch.Statnet || c.Fault != None || c.At != 3*time.Second || c.For != 8*time.Second {

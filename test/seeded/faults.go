@@ -1,16 +1,16 @@
 package seeded
 
-// Fault is a check removed or weakened.
+// Fault removes or weakens one check in the source code.
 type Fault struct {
-	Name string // what is wrong, as one would report it
-	In   string // package with the line, from the module's root
-	Old  string // what stands there, exactly once in all its files
-	New  string // what is put in its place
-	Pkg  string // where the test is, from the module's root
-	Test string // that must fail
+	Name string // describes the fault as a bug report would
+	In   string // the package to change, relative to the module's root
+	Old  string // the source text to replace, which occurs exactly once in the package
+	New  string // the replacement
+	Pkg  string // the test's package, relative to the module's root
+	Test string // the test that must fail
 }
 
-// Faults is the list that make seeded goes through.
+// Faults lists the faults that make seeded applies, one at a time.
 var Faults = []Fault{
 	// Erasure.
 	{"an erasure leaves the patient's rows in free pages", "store",
@@ -28,14 +28,14 @@ var Faults = []Fault{
 	{"a reading of a file is accepted without the check on the whole file", "ecg/file",
 		"func (v verdict) fits() bool { return v.problem == \"\" }", "func (v verdict) fits() bool { return true }", "ecg/file", "TestReadingIsRightOrRefused"},
 
-	// What is on disk.
+	// Durability and integrity of stored data.
 	{"signer.journal is not synced before a signature leaves", "chain/signer",
 		"\tif err == nil {\n\t\terr = s.file.Sync()\n\t}", "", "test/chaos", "TestNothingLeavesBeforeItIsOnDisk"},
 	{"raft.db and ledger.db are not synced", "internal/disk",
 		"Timeout: lockWait, NoFreelistSync: true,", "Timeout: lockWait, NoSync: true, NoFreelistSync: true,", "test/chaos", "TestNothingLeavesBeforeItIsOnDisk"},
 	{"a file's new name is not synced", "internal/disk",
 		"if err := errors.Join(syncFolder(d), d.Close()); err != nil {", "if err := errors.Join(d.Close()); err != nil {", "test/chaos", "TestNothingLeavesBeforeItIsOnDisk"},
-	{"a blob is given without its digest being checked", "chain/blob",
+	{"a blob is served without its digest being checked", "chain/blob",
 		"if sha256.Sum256(data) != d {", "if sha256.Sum256(data) != d && false {", "chain/blob", "TestDamage"},
 	{"a wiped directory returns under the old identity", "chain",
 		"if string(data) != hex.EncodeToString(want[:])+\"\\n\" {", "if string(data) != hex.EncodeToString(want[:])+\"\\n\" && false {", "chain", "TestInstance"},
@@ -46,7 +46,7 @@ var Faults = []Fault{
 	{"the machine's id depends on its directory alone", "internal/host",
 		"return hashMachine(dir, hardware().id)", "return LegacyMachine(dir)", "internal/host", "TestSpecsMachine"},
 
-	// What is signed is what was shown.
+	// Signatures cover exactly the previewed content.
 	{"a new token leaves older ones valid", "commands/issuer",
 		"unusable == nil && tok.Identity.Path() == node {", "unusable == nil && tok.Identity.Path() == node && false {", "commands/issuer", "TestANewTokenVoidsOlderOnes"},
 	{"a stored token replaces a waiting request", "commands/issuer",
@@ -62,24 +62,24 @@ var Faults = []Fault{
 	{"the fields of a join request are not validated", "wire",
 		"return j, j.Check()", "return j, nil", "wire", "TestJoinRequestsAreWellFormed"},
 
-	// What officers are shown of a policy, and what is derived for them.
+	// Policy previews and derived policies.
 	{"the preview applies a document to the policy in force", "chain/fsm",
 		"return s.base.WithDocument(doc)", "return s.Cluster().WithDocument(doc)", "commands/roster", "TestAnOmittedGatewayIsShownToRevert"},
 	{"the preview omits a change of the policy's end", "commands/roster",
 		"case end == old:", "case end == old || true:", "commands/roster", "TestThePreviewShowsEveryDifference"},
 	{"a derived policy has no end", "commands/roster",
 		", To: s.Policy().To}", "}", "commands/roster", "TestAGatewayLeavesThePolicyItsEnd"},
-	{"a new patient is named in every rule of her doctor", "commands/roster",
+	{"a new patient is named in every rule of the patient's doctor", "commands/roster",
 		"return !namesCohort(r) })", "return !namesCohort(r) && false })", "commands/roster", "TestWhichRulesNameANewPatient"},
 
-	// Newer rules of the ledger.
-	{"rules 5 accept the outcome declined_importing", "chain/fsm",
+	// Upgrades of the ledger protocol.
+	{"protocol version 5 accepts the outcome declined_importing", "chain/fsm",
 		"record.DeclinedImporting && q.rules.version < PresenceVersion:", "record.DeclinedImporting && false:", "chain/fsm", "TestImportingIsAnOutcomeSinceRules6"},
 	{"a verifier approves any ROSTER that another one proposes", "roles/verifier",
 		"!reflect.DeepEqual(*b, want) {", "!reflect.DeepEqual(*b, want) && false {", "roles/verifier", "TestVerifiersApproveOnlyNewerRules"},
-	{"a quorum begins rules that need every verifier", "chain/fsm",
+	{"a quorum activates a protocol version that needs every verifier", "chain/fsm",
 		"case leavesLegacy && b.Rules != TallyVersion:", "case false:", "chain/fsm", "TestRules5Begin"},
-	{"a verifier approves a sum under older rules", "roles/verifier",
+	{"a verifier approves a sum under an older protocol version", "roles/verifier",
 		"case record.TallyBody:\n\t\treturn v.checkRules(ctx, wire.CodeUnavailable)", "case record.TallyBody:", "roles/verifier", "TestQueriesOfOlderBuildsEnd"},
 
 	// Replacing a server, and the seeds of sub-keys.
@@ -91,7 +91,7 @@ var Faults = []Fault{
 		"if path != old {", "if true {", "chain/fsm", "TestReplacingAServerNeedsEveryQuorum"},
 	{"the approvals of a replacement are counted but not verified", "chain/fsm",
 		"QuorumKeys(quorums)); err != nil {", "QuorumKeys(quorums)); err != nil && false {", "chain/fsm", "TestApprovalsOfAReplacementAreNotReplayed"},
-	{"a server is replaced under rules 5", "chain/fsm",
+	{"a server is replaced under protocol version 5", "chain/fsm",
 		"case s.d.Rules < PresenceVersion:\n\t\treturn nil, refuse(Unsupported, \"ROSTER: replacing", "case false:\n\t\treturn nil, refuse(Unsupported, \"ROSTER: replacing", "chain/fsm", "TestWhichServersCannotBeReplaced"},
 	{"a replaced server returns with its old key", "chain/fsm",
 		"if s.keyWasUsed(r.Key) {", "if false {", "chain/fsm", "TestWhichServersCannotBeReplaced"},
@@ -99,31 +99,31 @@ var Faults = []Fault{
 		"k.Status, k.Reason = KeyRetired, reason", "k.Reason = reason", "chain/fsm", "TestAReplacementRetiresTheKey"},
 	{"seeds are protected by TLS alone", "roles/server",
 		"return st.ProtocolVersion() >= fsm.PresenceVersion }", "return false }", "roles/server", "TestSeedsAreSealedSinceRules6"},
-	{"a seed is taken from anyone with the dealer's certificate", "roles/server",
+	{"a seed is accepted from anyone with the dealer's certificate", "roles/server",
 		"d.signedBytes(sealed), signature) {", "d.signedBytes(sealed), signature) && false {", "roles/server", "TestASeedNeedsItsDealersRecordKey"},
 	{"retired seeds stay in the free pages of server.db", "roles/server",
 		"if err == nil && stale {", "if err == nil && false {", "roles/server", "TestAnInterruptedErasureIsCompleted"},
 
-	// Raft and what a bad leader can do.
+	// Raft and Byzantine leaders.
 	{"no applied check: entries that were applied can be overwritten", "chain/raftstore",
 		"if l.Index <= s.applied.Load() {", "if l.Index <= s.applied.Load() && false {", "chain/raftstore", "TestAppliedCannotBeReplaced"},
 	{"no applied check: entries that were applied can be deleted", "chain/raftstore",
 		"suffix && min <= applied && applied > s.reset.Load() {", "suffix && applied > 1<<62 {", "chain", "TestIntruder"},
 	{"a raft log that lost applied entries is used", "chain",
 		"case bytes.Equal(restored, restoredTo(applied)):", "case len(restored) >= 0:", "chain", "TestShortRaftLog"},
-	{"an entry that raft brings again is applied again", "chain",
+	{"an entry that raft redelivers is applied twice", "chain",
 		"if l.Index <= n.ledger.applied { // Raft", "if false { // Raft", "chain", "TestAppliedOnce"},
 	{"a leader may change the voters", "chain",
 		"if l.Index > n.ledger.applied && !n.allowsVoters(c) {", "if l.Index > n.ledger.applied && !n.allowsVoters(c) && false {", "chain", "TestVotersChange"},
 	{"a snapshot's root is not compared", "chain",
 		"if root != m.Root {", "if root != m.Root && false {", "chain", "TestRefusedSnapshots"},
-	{"any term is taken over", "chain",
+	{"any raft term is adopted", "chain",
 		"if term < own || term-own <= maxTermStep {", "if true {", "chain", "TestAbsurdAnswers"},
-	{"whatever a leader sends is stored, also what raft cannot read", "chain",
+	{"a leader's entries are stored even if raft cannot decode them", "chain",
 		"term, err, c.Addr = c.Term, checkEntries(c), c.ID", "term, c.Addr = c.Term, c.ID", "chain", "TestMalformedEntries"},
-	{"verifiers that listen on 0.0.0.0 are one candidate to each other", "chain",
+	{"verifiers that listen on 0.0.0.0 share one candidate identity", "chain",
 		"func (s *checkedTransport) LocalAddr() raft.ServerAddress { return s.self }", "func (s *checkedTransport) LocalAddr() raft.ServerAddress { return s.NetworkTransport.LocalAddr() }", "chain", "TestOneVoteATerm"},
-	{"a leader offers a snapshot for ever that its follower is ahead of", "chain",
+	{"a leader keeps offering a snapshot that is older than its follower's state", "chain",
 		"if err != nil && strings.Contains(err.Error(), errOlder.Error()) {", "if err != nil && strings.Contains(err.Error(), errOlder.Error()) && false {", "chain", "TestNewerSnapshotIsTaken"},
 	{"no barrier follows a CUT", "chain",
 		"\tn.announceCommit()\n", "", "chain", "TestCutIsSignedWithoutCommitTimeout"},
@@ -134,12 +134,12 @@ var Faults = []Fault{
 	{"entries go through raft's pipeline, which can stop for good", "chain",
 		"rpcsInFlight = 1", "rpcsInFlight = 2", "chain", "TestAbsurdAnswers"},
 
-	// What a signature means.
+	// Checkpoint signatures and Merkle proofs.
 	{"the signer skips the consistency check", "chain/signer",
 		"if err := merkle.VerifyConsistency(last.Size, cp.Size, last.Root, cp.Root, proof); err != nil {", "if err := merkle.VerifyConsistency(last.Size, cp.Size, last.Root, cp.Root, proof); err != nil && false {", "chain/signer", "TestRules"},
-	{"no CheckTree: any proof of consistency will do", "chain/merkle",
+	{"no CheckTree: any consistency proof is accepted", "chain/merkle",
 		"if err := tlog.CheckTree(proof, int64(to), rootTo, int64(from), rootFrom); err != nil {", "if err := tlog.CheckTree(proof, int64(to), rootTo, int64(from), rootFrom); err != nil && false {", "chain/merkle", "TestBounds"},
-	{"no CheckRecord: any proof of inclusion will do", "chain/merkle",
+	{"no CheckRecord: any inclusion proof is accepted", "chain/merkle",
 		"if err := tlog.CheckRecord(proof, int64(size), root, int64(index), leaf); err != nil {", "if err := tlog.CheckRecord(proof, int64(size), root, int64(index), leaf); err != nil && false {", "chain", "TestCheckTicket"},
 	{"no domain separation in the leaf hash", "chain/merkle",
 		"{ return tlog.RecordHash(leaf) }", "{ return sha256.Sum256(leaf) }", "chain/merkle", "TestDomainSeparation"},
@@ -147,27 +147,27 @@ var Faults = []Fault{
 		"case 2*q <= n+f:", "case false:", "chain/fsm", "TestQuorumRuleAtGenesis"},
 	{"one signature short of the quorum is enough", "chain/note",
 		"if q.Quorum < 1 || have < q.Quorum {", "if q.Quorum < 1 || have < q.Quorum-1 {", "chain/note", "TestQuorum"},
-	{"a line's signature is not verified", "chain/note",
+	{"a cosignature is not verified", "chain/note",
 		"if !l.verify(c, text) {", "if !l.verify(c, text) && false {", "chain/note", "TestQuorum"},
 
-	// The rules.
+	// The state machine and disclosure control.
 	{"a record's signature is not verified", "chain/fsm",
 		"if err := e.Verify(s.d.Origin, pub[:]); err != nil {", "if err := e.Verify(s.d.Origin, pub[:]); err != nil && false {", "chain/fsm", "TestSignatureRefusals"},
 	{"any role signs any record", "chain/fsm",
 		"err != nil || !slices.Contains(want, role) {", "err != nil || false && !slices.Contains(want, role) {", "chain/fsm", "TestGenesisRefusals"},
-	{"other bytes under a used idem key are accepted", "chain/fsm",
+	{"other bytes under a used idempotency key are accepted", "chain/fsm",
 		"\tif old, ok := s.d.Idem[key]; ok {\n\t\treturn Result{}, refuse(Conflict,", "\tif old, ok := s.d.Idem[key]; ok && false {\n\t\treturn Result{}, refuse(Conflict,", "chain/fsm", "TestIdempotence"},
 	{"ledger time is the largest claim", "chain/fsm",
 		"now := max(s.d.LedgerMS, times[s.rules.f])", "now := max(s.d.LedgerMS, times[len(times)-1])", "chain/fsm", "TestLedgerTime"},
 	{"a CUT needs no quorum of clocks", "chain/fsm",
 		"if len(c.Claims) < s.rules.q {", "if len(c.Claims) < 1 {", "chain/fsm", "TestCutRefusals"},
-	{"a server believes whoever signs an answer in a gateway's name", "chain/fsm",
+	{"a server accepts any signature on an answer in a gateway's name", "chain/fsm",
 		"return s.reader != \"\" && s.reader != e.Signer", "return s.reader != e.Signer", "chain/fsm", "TestVouched"},
 	{"one ciphertext may be in a sum twice", "chain/fsm",
 		"if summed[c] {", "if summed[c] && false {", "chain/fsm", "TestTake"},
-	{"two answers give away the few who are in one of them only", "chain/disclosure",
+	{"the difference of two results discloses a few patients", "chain/disclosure",
 		"case released && dominated(outside, k):", "case released && dominated(outside, k) && false:", "chain/disclosure", "TestTwoAnswersGiveNobodyAway"},
-	{"an answer leaves out whomever its asker likes", "chain/disclosure",
+	{"the querier chooses which patients are suppressed", "chain/disclosure",
 		"&& slices.Equal(p.Query.Without, q.Record.Without) &&", "&& (true || slices.Equal(p.Query.Without, q.Record.Without)) &&", "chain/disclosure", "TestOnlyThePlan"},
 	{"a backdated CUT ends the gateways' time at once", "roles/verifier",
 		"if logged.Before(v.started) ||", "if !logged.Before(v.started) ||", "roles/verifier", "TestCommitteeIgnoresABackdatedStart"},
@@ -185,19 +185,19 @@ var Faults = []Fault{
 		"if len(q.Without) > 0 && r.version >= PresenceVersion {", "if len(q.Without) < 0 && r.version >= PresenceVersion {", "chain/fsm", "TestGapsKeepTheGrain"},
 	{"an answer declares epochs outside of its query", "chain/fsm",
 		"if !allWithin(epochs.Spans(), q.Record.Spans(p)) {", "if !allWithin(epochs.Spans(), q.Record.Spans(p)) && false {", "chain/fsm", "TestDeclarations"},
-	{"asking twice isolates the patients of a gateway that was away", "roles/verifier",
+	{"a repeated query isolates the patients of a gateway that was offline", "roles/verifier",
 		"if !planned.ok || !ok {", "if !planned.ok || !ok && false {", "roles/verifier", "TestCommitteeIsolatesNobody"},
 	{"one verifier accepts SAMPLEs alone", "chain/fsm",
 		"if err := s.requireApprovals(record.TypeBatch, 0, b.Body, b.Approvals); err != nil {", "if err := s.requireApprovals(record.TypeBatch, 0, b.Body, b.Approvals); err != nil && false {", "chain/fsm", "TestBatchRefusals"},
-	{"a verifier approves SAMPLEs that it has not judged", "roles/verifier",
+	{"a verifier approves SAMPLEs that it has not verified", "roles/verifier",
 		"if !v.pool.matchesBatch(leaves, body) {", "if false && !v.pool.matchesBatch(leaves, body) {", "roles/verifier", "TestApproval"},
 	{"an answer opens older commitments than it must", "chain/fsm",
 		"if !slices.Equal(a.Opened, Opened(", "if false && !slices.Equal(a.Opened, Opened(", "chain/fsm", "TestOpenedCommitments"},
-	{"an hour that only one patient recorded is opened with the others", "chain/fsm",
+	{"an hour that only one patient recorded is decrypted with the others", "chain/fsm",
 		"case q.hasSmallCell(q.CellPatients()):", "case false:", "chain/fsm", "TestACellOfTooFewPatientsIsNeverOpened"},
-	{"a SAMPLE accepted after the question counts", "chain/samples",
+	{"a SAMPLE accepted after the query counts", "chain/samples",
 		"if binary.BigEndian.Uint64(decided) < leaf {", "if binary.BigEndian.Uint64(decided) < leaf || true {", "chain/fsm", "TestPlaces"},
-	{"rules 5 accept beatless and idle SAMPLEs", "chain/fsm",
+	{"protocol version 5 accepts beatless and idle SAMPLEs", "chain/fsm",
 		"|| p.Idle) && s.d.Rules < PresenceVersion:", "|| p.Idle) && false:", "chain/fsm", "TestBeatlessAndIdleAreKnownSinceRules6"},
 	{"a beatless epoch names a recorded one that does not exist", "chain/fsm",
 		"n != 0 && t.LastRecorded()+n != p.Epoch {", "n != 0 && false {", "chain/fsm", "TestABeatlessEpochFollowsARecordedOne"},
@@ -213,11 +213,11 @@ var Faults = []Fault{
 		"err != nil || beatless {", "err != nil || beatless && false {", "roles/gateway", "TestAnHourIsCommittedWhateverTheCause"},
 	{"an unproven sum contains epochs that its answer does not declare", "roles/gateway",
 		"sums = g.recordedSums", "_ = g.recordedSums", "roles/gateway", "TestAPatchOnATableCommitsToNothing"},
-	{"a SAMPLE may come when its epoch is long over", "chain/fsm",
+	{"a SAMPLE is accepted long after its epoch", "chain/fsm",
 		"case now > end+maxSampleAgeMS:", "case false:", "chain/fsm", "TestSampleTimes"},
-	{"a SAMPLE leaves an epoch out that its gateway has committed to", "roles/verifier",
+	{"a SAMPLE omits an epoch that its gateway has committed to", "roles/verifier",
 		"case rec.Previous < last:", "case false:", "roles/verifier", "TestPool"},
-	{"a SAMPLE is judged before the one that it follows is here", "roles/verifier",
+	{"a SAMPLE is verified before its predecessor has arrived", "roles/verifier",
 		"case rec.Previous > last || len(own)", "case len(own)", "roles/verifier", "TestPool"},
 	{"the proofs of a SAMPLE start from any commitment", "chain/fsm",
 		"t := tip(c.Patient)\n", "t := Link{Epoch: tip(c.Patient).Epoch}\n", "roles/verifier", "TestEpochStatements"},
@@ -235,9 +235,9 @@ var Faults = []Fault{
 		"(s.d.Rules < PresenceVersion || !s.hasConsequence(e))", "true", "chain/fsm", "TestAForkIsLoggedBeyondTheEvidenceLimit"},
 	{"evidence of a fork is dropped from a full queue", "roles/verifier",
 		"\t\t\tv.fileEvidence(ctx, e)\n\t\t}\n\t}\n}\n\n// queueEvidence", "\t\t\tv.queueEvidence(e)\n\t\t}\n\t}\n}\n\n// queueEvidence", "roles/verifier", "TestAForkIsFiledWhileTheQueueIsFull"},
-	{"a gateway is called silent before its deadline", "roles/verifier",
+	{"a gateway is declared unresponsive before its deadline", "roles/verifier",
 		"needsDeadline(line) && b.passed(answersEnd) && ", "needsDeadline(line) && ", "roles/verifier", "TestCommitteeGivesGatewaysTheirTime"},
-	{"an answer that came in time is called missing", "roles/verifier",
+	{"an answer that came in time is declared missing", "roles/verifier",
 		" && (len(own) != 1 || !own[0].onTime)", "", "roles/verifier", "TestCommitteeApprovesNoFalseReason"},
 	{"an answer is excluded on the proposer's word", "roles/verifier",
 		"return r != nil && (r.code == line.Code", "return r == nil || (r.code == line.Code", "roles/verifier", "TestCommitteeChecksEveryExclusion"},
@@ -251,19 +251,19 @@ var Faults = []Fault{
 		"if err := box.checkDecryptionSet(q, b.Servers); err != nil {", "if err := box.checkDecryptionSet(q, b.Servers); err != nil && false {", "roles/verifier", "TestCommitteeLetsNoProposerChooseARejectedServer"},
 	{"a proposer may spend the second TALLY on an offline server", "roles/verifier",
 		"\treturn byStanding\n", "\treturn byRejection\n", "roles/verifier", "TestCommitteeLetsNoProposerWasteTheSecondTally"},
-	{"evidence is believed without the accused's signature", "chain/fsm",
+	{"evidence is accepted without the accused's signature", "chain/fsm",
 		"if a.Verify(s.d.Origin, key[:]) == nil {", "if true || a.Verify(s.d.Origin, key[:]) == nil {", "chain/fsm", "TestEvidence"},
 	{"two encodings of one record", "chain/record",
 		"if !bytes.Equal(again, data) {", "if !bytes.Equal(again, data) && false {", "chain/record", "TestOneEncoding"},
 
 	// Readers.
-	{"a reader takes a shorter checkpoint of another ledger", "chain",
+	{"a reader accepts a shorter checkpoint of another ledger", "chain",
 		"if err := f.checkConsistent(s); err != nil {", "if err := f.checkConsistent(s); err != nil && false {", "chain", "TestFork"},
 	{"the checkpoint that another has seen is not compared", "chain",
 		"\tif root != s.Root {\n\t\treturn newForkError(f.ledger, f.checkpoint(), s)", "\tif root != s.Root && false {\n\t\treturn newForkError(f.ledger, f.checkpoint(), s)", "chain", "TestTwoForksToTwoReaders"},
 	{"a ticket's query may be anywhere", "chain",
 		"if err := merkle.VerifyInclusion(t.Index, s.Size, s.Root, merkle.LeafHash(t.Leaf), t.Proof); err != nil {", "if err := merkle.VerifyInclusion(t.Index, s.Size, s.Root, merkle.LeafHash(t.Leaf), t.Proof); err != nil && false {", "chain", "TestCheckTicket"},
-	{"a ticket is good for ever", "chain",
+	{"a ticket never expires", "chain",
 		"!now.Before(end) {", "!now.Before(end) && false {", "chain", "TestCheckTicket"},
 	{"a receipt's records may be of any ledger", "chain/receipt",
 		"if err := merkle.VerifyInclusion(r.Index, cp.Size, cp.Root, merkle.LeafHash(r.Leaf), hashes(r.Proof)); err != nil {", "if err := merkle.VerifyInclusion(r.Index, cp.Size, cp.Root, merkle.LeafHash(r.Leaf), hashes(r.Proof)); err != nil && false {", "chain/receipt", "TestMutationsOfTheReceipt"},
@@ -272,34 +272,34 @@ var Faults = []Fault{
 	{"a receipt's archive may be written in two ways", "chain/receipt",
 		"if bytes.Equal(again.Bytes(), data) {", "if true || bytes.Equal(again.Bytes(), data) {", "chain/receipt", "TestMutationsOfTheArchive"},
 
-	// Who may call, and who acts on what.
+	// Authorisation of calls and of each role's actions.
 	{"every role may call every method", "wire",
 		"return m != nil && slices.Contains(m.roles, role)", "return m != nil || slices.Contains([]string{}, role)", "wire", "TestMethodByRole"},
-	{"a method that nobody listed is served", "wire",
+	{"an unlisted method is served", "wire",
 		"return m != nil && slices.Contains(m.roles, role)", "return m == nil || slices.Contains(m.roles, role)", "wire", "TestUnlistedMethodIsRefused"},
 	{"a ticket needs no quorum under its checkpoint", "chain",
 		"s, err := f.verifyNote(t.Note)", "s, err := anyKeyPolicy(f.origin, f.rosters()).Open(t.Note)", "chain", "TestCheckTicket"},
 	{"a server distributes without a ticket", "roles/server",
 		"if _, _, err := s.Ledger.CheckTicket(ctx, ticket, s.Now()); err != nil {", "if _, _, err := s.Ledger.CheckTicket(ctx, ticket, s.Now()); err != nil && false {", "roles/server", "TestATicketIsChecked"},
-	{"a server opens before a sum is accepted", "roles/server",
+	{"a server decrypts before a sum is accepted", "roles/server",
 		"if q.Phase != fsm.Switch {", "if q.Phase == fsm.Closed {", "roles/server", "TestGateRefuses"},
-	{"a server opens another sum than the accepted one", "roles/server",
+	{"a server decrypts a sum other than the accepted one", "roles/server",
 		"if g.s.HE.OpeningContext(keys.OpeningOf(q)) != octx {", "if g.s.HE.OpeningContext(keys.OpeningOf(q)) != octx && false {", "roles/server", "TestGateRefuses"},
-	{"a server opens for fewer patients than the policy wants", "roles/server",
+	{"a server decrypts for fewer patients than the policy requires", "roles/server",
 		"if q.Participants() < plan.Minimum {", "if false {", "roles/server", "TestGateCountsWhoAnswered"},
-	{"a ciphertext is opened twice", "crypto/he",
+	{"a ciphertext is decrypted twice", "crypto/he",
 		"if found && !reissue {", "if found && !reissue && false {", "crypto/he", "TestCiphertextIsOpenedOnce"},
-	{"a second share is made for one opening", "crypto/he",
+	{"a second share is made for one decryption", "crypto/he",
 		"\tif found {\n\t\treturn p.newShare(", "\tif found && false {\n\t\treturn p.newShare(", "crypto/he", "TestShareIsStoredAndResent"},
-	{"a question that nobody opened keeps its budget", "roles/gateway",
+	{"a query that was never decrypted keeps its budget", "roles/gateway",
 		"opened[id] = q.Released()", "opened[id] = q.Released() || true", "roles/gateway", "TestBudgetComesBack"},
-	{"a patch that nobody wears counts towards the minimum cohort", "roles/gateway",
+	{"an unworn patch counts towards the minimum cohort", "roles/gateway",
 		"{ return t.N > 0 || t.Pauses > 0 }", "{ return t != (stat.Totals{}) }", "roles/gateway", "TestOnlyHeartbeatsMakeAParticipant"},
-	{"a gateway answers before it takes in what was accepted", "roles/gateway",
+	{"a gateway answers before it applies the accepted SAMPLEs", "roles/gateway",
 		"errors.Join(g.committer.syncDecisions(ctx), g.committer.refresh(ctx, anyAge))", "g.committer.refresh(ctx, anyAge)", "roles/gateway", "TestQuestionsWhileCatchingUp"},
 	{"a verifier proposes SAMPLEs that the newest BATCH has accepted", "roles/verifier",
 		"if v.caughtUp(s) {\n\t\t\tv.pool.dropDecided(s)\n\t\t\tl, previous", "if true {\n\t\t\tv.pool.dropDecided(s)\n\t\t\tl, previous", "roles/verifier", "TestAcceptedSamplesAreNotProposedAgain"},
-	{"a heart's rate leaves rejected beats out", "stat",
+	{"the heart rate omits rejected beats", "stat",
 		"fraction(s.N+s.REJ, s.OBS)", "fraction(s.N, s.OBS)", "stat", "TestResultsFollowTheDefinitions"},
 	{"a verifier's plan may change the query", "roles/querier",
 		"if !sameQuery(&rec, plan.Query) {", "if !sameQuery(&rec, plan.Query) && false {", "roles/querier", "TestWhatAPlanMayChange"},
@@ -315,7 +315,7 @@ var Faults = []Fault{
 		"case before.batch != now.batch && before.at.Before(before.handover):", "case false:", "roles/gateway", "TestAStayIsCommittedAndAnswered"},
 	{"a chain whose rows were deleted is continued", "roles/gateway",
 		"com.Previous == 0 && signedBefore(", "false && signedBefore(", "roles/gateway", "TestDeletedSyntheticDataCostsTheOthersNothing"},
-	{"a gateway records a patient whom the policy does not give to it", "roles/gateway/intake",
+	{"a gateway records a patient whom the policy does not assign to it", "roles/gateway/intake",
 		"return c.cfg.Assigned == nil || c.cfg.Assigned(patient)", "return true", "roles/gateway/intake", "TestPatchesFollowPolicyAndConfiguration"},
 	{"a patch that another patient wears is assigned", "commands/patch",
 		"if a.reassign || slices.ContainsFunc(", "if true || slices.ContainsFunc(", "commands/patch", "TestAssign"},
@@ -323,7 +323,7 @@ var Faults = []Fault{
 		"if a.synthetic && stored == gateway.RealRecordings {", "if false {", "commands/patch", "TestSyntheticNeverReplacesRealRecordings"},
 
 	// Proofs.
-	{"a verifier votes valid without looking at the proofs", "roles/verifier",
+	{"a verifier votes valid without verifying the proofs", "roles/verifier",
 		"bad, err := v.proofQueue.verify(ctx, e.proofs, items)\n", "bad, err := []int(nil), error(nil)\n", "roles/verifier", "TestSamplesAreJudged"},
 	{"missing proofs are looked for before new ones", "roles/verifier",
 		"a.retryAt.Compare(b.retryAt)", "b.retryAt.Compare(a.retryAt)", "roles/verifier", "TestWithheldProofsHoldUpNobody"},
@@ -331,23 +331,23 @@ var Faults = []Fault{
 		" || len(own) >= maxPending:", ":", "roles/verifier", "TestWithheldProofsHoldUpNobody"},
 	{"a patient whose commitments cannot be opened costs the others the answer", "roles/gateway",
 		"case store.IsUnreadable(err) || errors.Is(err, errChainLost):", "case false:", "roles/gateway", "TestAPatientWhoCannotBeRead"},
-	{"a SAMPLE that is taken back while its proofs travel ends the gateway", "roles/gateway",
+	{"a SAMPLE that is withdrawn while its proofs are in transit stops the gateway", "roles/gateway",
 		"case errors.Is(err, store.ErrSample):", "case errors.Is(err, store.ErrSample) && false:", "roles/gateway", "TestASampleIsTakenBackWhileItsProofsTravel"},
 	{"a verifier that hangs on a ciphertext costs a gateway its answer", "internal/node/quorum",
 		"start(len(all) - roster.Quorum)", "start(0)", "internal/node/quorum", "TestPutBlob"},
 	{"a gateway signs an epoch to which another machine has committed in its name", "roles/gateway",
 		"if last > before.last {", "if last > before.last && false {", "roles/gateway", "TestAnotherCopyWasHere"},
-	{"a gateway signs an epoch behind one that was refused meanwhile", "roles/gateway",
+	{"a gateway signs an epoch after one that was refused meanwhile", "roles/gateway",
 		"if err := c.syncDecisions(ctx); err != nil { // the", "if err := ctx.Err(); err != nil { // the", "roles/gateway", "TestASampleIsTakenBackWhileItsProofsTravel"},
-	{"an epoch is stored before one that was taken back meanwhile", "roles/gateway",
+	{"an epoch is stored before one that was withdrawn meanwhile", "roles/gateway",
 		"if c.rewind {\n\t\treturn nil", "if c.rewind && false {\n\t\treturn nil", "roles/gateway", "TestEpochsBeforeOneInProgress"},
-	{"a node signs keys of proofs that it has not computed", "internal/node/contributor",
+	{"a node signs proving keys that it has not computed", "internal/node/contributor",
 		"if !own && !c.Insecure {", "if !own && !c.Insecure && false {", "internal/node/contributor", "TestWhatIsNotApproved"},
-	{"keys of proofs start without one of the nodes", "chain/fsm",
+	{"a trusted setup starts without one of the nodes", "chain/fsm",
 		"return keys, len(keys)", "return keys, len(keys) - 1", "chain/fsm", "TestWhoStartsProofs"},
-	{"an old copy of a server's files can open once more", "roles/server",
+	{"an old copy of a server's files can decrypt a second time", "roles/server",
 		"if s.CatchUp != nil {", "if false {", "roles/server", "TestRestartDuringAKeyRotation"},
-	{"a proof's statement does not name the question", "crypto/zk",
+	{"a proof's statement does not name the query", "crypto/zk",
 		"[]byte(st.Origin), st.QueryID[:], []byte(st.Gateway)", "[]byte(st.Origin), []byte(st.Gateway)", "crypto/zk", "TestProofsDoNotMove"},
 	{"a batch of proofs is added without weights", "crypto/zk",
 		"w[i].SetBytes(buf[16*i : 16*i+16])", "w[i].SetOne()", "crypto/zk", "TestCancellingProofs"},
@@ -368,12 +368,12 @@ var Faults = []Fault{
 	{"keys without a second phase are loaded (delta = gamma)", "crypto/zk",
 		"if g.Delta.Equal(&g.Gamma) {", "if g.Delta.Equal(&g.Gamma) && false {", "crypto/zk", "TestLoadRefusesKeysOfNoFinishedSetup"},
 
-	// Notes and courses.
-	{"notes of version 2 are committed before rules 6", "roles/gateway",
+	// Notes and patient trends.
+	{"notes of version 2 are committed before protocol version 6", "roles/gateway",
 		"\t\t\tnotes = notes.Version1()\n", "", "roles/gateway", "TestNotesVersion2BeginWithRules6"},
 	{"notes of version 2 list other pauses than they commit to", "ecg/strip",
 		"if o.pausesDigest() != committed {", "if o.pausesDigest() != committed && false {", "ecg/strip", "TestVersion2ThatIsRefused"},
-	{"a course of rules 5 must have the size of rules 6", "chain/validate",
+	{"a trend of protocol version 5 must have the size of version 6", "chain/validate",
 		"if v.Query.ProtocolVersion() < fsm.PresenceVersion {", "if v.Query.ProtocolVersion() < fsm.TallyVersion {", "chain/validate", "TestTheSizeOfACourseFollowsTheRules"},
 	// The gateway's service and its bonds.
 	{"a gateway on the kernel stack gets the capabilities of raw HCI", "commands/setup",

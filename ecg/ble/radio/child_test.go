@@ -130,7 +130,7 @@ func TestWhatTheParentSays(t *testing.T) {
 	}
 }
 
-// advert is what a device in range says.
+// advert is the advertisement of a device in range.
 type advert struct {
 	goble.Advertisement // nil: nothing else is asked
 	name                string
@@ -259,7 +259,7 @@ func TestHeartbeats(t *testing.T) {
 	})
 }
 
-// blocked is a pipe that nobody reads until it is let go.
+// blocked is a pipe whose writes block until it is released.
 type blocked chan struct{}
 
 func (b blocked) Write(p []byte) (int, error) { <-b; return 0, io.ErrClosedPipe }

@@ -69,8 +69,8 @@ func bubble(t *testing.T, name string, test func(*testing.T)) {
 	})
 }
 
-// peripheral is a patch as the library shows it to its client. What a test does not
-// set works.
+// peripheral is a patch as the library presents it to its client. Operations succeed unless a test
+// configures them otherwise.
 type peripheral struct {
 	goble.Client // nil: nothing else is called
 	conn         *memConn

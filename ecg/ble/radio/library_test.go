@@ -19,8 +19,9 @@ import (
 	"statnet/test/must"
 )
 
-// These tests are about the library, in one process over memory. They pin what
-// our rules rest on: if one fails, go-ble has changed and a rule with it.
+// These tests exercise go-ble itself, in one process over an in-memory connection. They pin the
+// behaviour that this package's rules rely on. If one fails, go-ble has changed and a rule needs
+// review.
 
 // memConn is one end of a connection; a PDU is a message.
 type memConn struct {
@@ -175,8 +176,8 @@ func TestSlowHandlerLosesNotifications(t *testing.T) {
 	}
 }
 
-// TestRequestHoldsUpNotifications pins why nothing is requested while a patch
-// streams: until the answer comes nothing is delivered, then what 16 places hold.
+// TestRequestHoldsUpNotifications pins the reason that no request is sent while a patch streams. No
+// notification is delivered until the response arrives, and then only the 16 that the queue holds.
 func TestRequestHoldsUpNotifications(t *testing.T) {
 	handled := make(chan struct{}, 100)
 	b := newBench(t, false, func([]byte) { handled <- struct{}{} })

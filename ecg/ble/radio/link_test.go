@@ -40,7 +40,7 @@ func TestALinkFromDialToStop(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p, lib := newPeripheral(), &library{}
 		k := connectorOf(t, lib, p)
-		k.patch.Start = append([]ble.Write{{Value: ble.Bytes{1}}}, k.patch.Start...) // nobody replies to the first
+		k.patch.Start = append([]ble.Write{{Value: ble.Bytes{1}}}, k.patch.Start...) // the first write gets no reply
 		k.patch.MTU = p.mtu                                                          // just enough
 		stop := testkit.Go(t, func(ctx context.Context) error { k.connect(ctx); return nil })
 		synctest.Wait()
@@ -385,8 +385,8 @@ func TestDial(t *testing.T) {
 	}
 }
 
-// TestPatchIsLeftAloneToSleep: it is told to stop, and dialled again only after its SleepMS, each
-// time. A request that arrives without a link does not end the next one.
+// TestPatchIsLeftAloneToSleep checks that a patch is sent its stop command and is dialled again only
+// after its SleepMS, each time. A request that arrives without a link must not end the next link.
 func TestPatchIsLeftAloneToSleep(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		links, drop := make(chan *peripheral, 1), make(chan ble.Drop, 1)
@@ -468,7 +468,7 @@ func TestTheClosedLinkGetsTheReason(t *testing.T) {
 	if len(b.reason) != 0 {
 		t.Error("a reason out of nothing")
 	}
-	for range 2 { // the second is of a link that nobody tracks
+	for range 2 { // the second is for an untracked link
 		k.child.adapter.disconnected(evt.DisconnectionComplete{0, 64, 0, 0x13})
 	}
 	if got := b.disconnectReason(); got != "HCI reason 13" || len(a.reason) != 0 {

@@ -15,8 +15,8 @@ func data(patch uint16, v byte) ble.Frame {
 	return ble.Frame{Kind: ble.KindData, Patch: patch, Value: []byte{v}}
 }
 
-// TestOverflowIsReported: what does not fit is counted, and reported before the next
-// frame of that patch.
+// TestOverflowIsReported checks that frames that do not fit are counted, and that the count is
+// reported before that patch's next frame.
 func TestOverflowIsReported(t *testing.T) {
 	q := newQueue()
 	for range maxData + 10 {
@@ -54,7 +54,7 @@ func TestNothingFollowsTheExit(t *testing.T) {
 	}
 }
 
-// TestWriterWritesFrames: what is pushed is read back, the last frame too.
+// TestWriterWritesFrames checks that every pushed frame is read back, including the last.
 func TestWriterWritesFrames(t *testing.T) {
 	var out bytes.Buffer
 	q := newQueue()

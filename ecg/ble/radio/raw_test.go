@@ -247,7 +247,7 @@ func TestLibraryHasThePrivateFields(t *testing.T) {
 	}
 }
 
-// FuzzTap: no packet makes the tap panic or changes the length of what is written.
+// FuzzTap checks that no packet makes the tap panic or changes the number of bytes written.
 func FuzzTap(f *testing.F) {
 	for _, s := range []string{"043e0c020100010504030201c000c4", "043e0c020100010504030201c0ffc4", "043e1301004000", "0240200600020006000b09", "04"} {
 		f.Add(packet(s))

@@ -21,8 +21,8 @@ import (
 	"statnet/test/wardtest"
 )
 
-// TestRunEndsWithItsContext: each role starts from its files with its double, and
-// gives back what it had opened.
+// TestRunEndsWithItsContext checks that each role starts from its files with its double, and releases
+// its resources when its context ends.
 func TestRunEndsWithItsContext(t *testing.T) {
 	over, cancel := context.WithCancel(t.Context())
 	cancel()

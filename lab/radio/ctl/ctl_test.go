@@ -43,7 +43,7 @@ func (p *pipe) Close() error {
 	return nil
 }
 
-// send sends hexadecimal bytes to the controller and lets it work; got returns what came back.
+// send sends hexadecimal bytes to the controller and lets it work; got returns the response.
 func (p *pipe) send(t *testing.T, s string) {
 	t.Helper()
 	b, err := hex.DecodeString(strings.ReplaceAll(s, " ", ""))

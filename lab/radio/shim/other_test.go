@@ -10,7 +10,8 @@ import (
 	"testing"
 )
 
-// TestRefusedWithItsReason: on linux/386 socket calls cannot be told apart.
+// TestRefusedWithItsReason checks that Start explains its refusal. On linux/386, socket calls cannot
+// be distinguished.
 func TestRefusedWithItsReason(t *testing.T) {
 	_, err := Start(exec.Command("true"), "", nil)
 	for _, err := range []error{Available(), Exec(3, nil), err} {

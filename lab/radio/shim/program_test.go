@@ -37,7 +37,7 @@ func TestMain(m *testing.M) {
 	}
 }
 
-// talk sends a packet and prints what comes back.
+// talk sends a packet and prints the response.
 func talk(name string) error {
 	fd, err := unix.Socket(unix.AF_BLUETOOTH, unix.SOCK_RAW|unix.SOCK_CLOEXEC, unix.BTPROTO_HCI)
 	if err != nil {
@@ -102,7 +102,7 @@ func TestProgramGetsOurSockets(t *testing.T) {
 	}
 }
 
-// TestAvailable is what the kernel says of itself.
+// TestAvailable compares the availability check with the seccomp actions that the kernel lists.
 func TestAvailable(t *testing.T) {
 	actions, err := os.ReadFile("/proc/sys/kernel/seccomp/actions_avail")
 	if err != nil {

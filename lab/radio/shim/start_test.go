@@ -17,8 +17,8 @@ import (
 	"statnet/test/must"
 )
 
-// TestWrap: the command runs behind shim-exec, which is told the number of the
-// descriptor that is added to those of the caller.
+// TestWrap checks that the command runs behind shim-exec, which is given the number of the descriptor
+// that is added to the caller's.
 func TestWrap(t *testing.T) {
 	own, sock := os.Stdin, os.Stdout
 	cmd := exec.Command("/bin/prog", "a", "b")
@@ -114,7 +114,8 @@ func TestReceive(t *testing.T) {
 	}
 }
 
-// TestExecTellsTheSupervisor: whoever started it waits for a listener, or a reason.
+// TestExecTellsTheSupervisor checks that Exec sends its error to the supervisor, which waits for
+// either a listener or an error.
 func TestExecTellsTheSupervisor(t *testing.T) {
 	absent := filepath.Join(t.TempDir(), "absent")
 	for want, argv := range map[string][]string{"needs a command after --": nil, absent: {absent}} {
