@@ -135,8 +135,14 @@ func TestDestroyClears(t *testing.T) {
 	ct, ew := encrypted(t, encryptor(t, net.pk, 0), 7)
 	ew.Destroy()
 	ct.Destroy()
-	if !zero8(ew.U) || !zero8(ew.E0) || !zero8(ew.E1) || ew.M[0] != 0 || !ct.c0.equal(c.newPoly()) || !ct.c1.equal(c.newPoly()) {
-		t.Error("Witness.Destroy or Ciphertext.Destroy leaves values")
+	if !zero8(ew.U) || !zero8(ew.E0) || !zero8(ew.E1) {
+		t.Error("Witness.Destroy leaves the randomness")
+	}
+	if ew.M[0] != 0 {
+		t.Error("Witness.Destroy leaves the message")
+	}
+	if !ct.c0.equal(c.newPoly()) || !ct.c1.equal(c.newPoly()) {
+		t.Error("Ciphertext.Destroy leaves values")
 	}
 }
 

@@ -28,9 +28,12 @@ func testToken(t *testing.T, ca *CA, id Identity) *Token {
 func TestTokenRoundTrip(t *testing.T) {
 	tok := testToken(t, newTestCA(t, cluster), gw1)
 	got, err := ParseToken(tok.Text())
-	if err != nil || got.Text() != tok.Text() || got.Identity != gw1 || got.Issuer != tok.Issuer || got.Root != tok.Root || !got.Expires.Equal(tok.Expires) {
-		t.Errorf("ParseToken(Text()) = %+v, %v", got, err)
-	}
+	must.OK(t, err)
+	must.Equal(t, got.Text(), tok.Text())
+	must.Equal(t, got.Identity, gw1)
+	must.Equal(t, got.Issuer, tok.Issuer)
+	must.Equal(t, got.Root, tok.Root)
+	must.Equal(t, got.Expires, tok.Expires)
 	if got.Lookup() != tok.Lookup() || len(got.Lookup()) != 32 {
 		t.Errorf("Lookup = %q, want %q, 32 digits", got.Lookup(), tok.Lookup())
 	}

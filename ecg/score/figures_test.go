@@ -95,8 +95,16 @@ func TestSummaryAndPool(t *testing.T) {
 		}
 	}
 	g := Pool([]View{one, {TP: 1, FN: 0, FP: 1, Off: []float64{11}}, {}})
-	if g.TP != 9 || g.FN != 2 || g.FP != 1 || g.Off != 2 || math.Abs(float64(g.AvgSe)-0.9) > 1e-9 || g.AvgPPV != 0.75 || math.Abs(float64(g.WorstF1)-2./3) > 1e-9 {
-		t.Errorf("pooled = %+v", g)
+	must.Equal(t, g.TP, 9)
+	must.Equal(t, g.FN, 2)
+	must.Equal(t, g.FP, 1)
+	must.Equal(t, g.Off, 2)
+	must.Equal(t, g.AvgPPV, 0.75)
+	if math.Abs(float64(g.AvgSe)-0.9) > 1e-9 {
+		t.Errorf("average sensitivity = %g, want 0.9", g.AvgSe)
+	}
+	if math.Abs(float64(g.WorstF1)-2./3) > 1e-9 {
+		t.Errorf("worst F1 = %g, want 2/3", g.WorstF1)
 	}
 	if math.Abs(float64(g.Jit)-1) > 1e-9 { // 1.5, 0.5, 0.5, 1.5 and 0 from their own medians
 		t.Errorf("pooled jitter = %g, want 1", g.Jit)
@@ -132,7 +140,9 @@ func TestTable(t *testing.T) {
 		}
 	}
 	r := NewReport(recs)
-	if r.Records["100"].EC57.TP != 2 || r.Records["102"].Full.FN != 2 || r.Records["100"].Detections != 2 || r.Gross["ec57-nop"].Beats != 2 || r.Stats != nil {
-		t.Errorf("report = %+v", r)
-	}
+	must.Equal(t, r.Records["100"].EC57.TP, 2)
+	must.Equal(t, r.Records["102"].Full.FN, 2)
+	must.Equal(t, r.Records["100"].Detections, 2)
+	must.Equal(t, r.Gross["ec57-nop"].Beats, 2)
+	must.Equal(t, r.Stats, nil)
 }

@@ -63,9 +63,11 @@ func TestIntervalsAreJudged(t *testing.T) {
 // starts a segment and its interval is not used.
 func TestOverlappingIntervalIsNotUsed(t *testing.T) {
 	got, _, err := beatsOf("time_ms,rr_ms\n1000,800\n1300,800\n2100,800\n", 0, Options{})
-	if err != nil || len(got) != 4 || got[2].Flags != ecg.First || got[2].RR != 0 || got[3].RR != 800 {
-		t.Errorf("beats = %v, %v, want the overlapping row as a first beat", got, err)
-	}
+	must.OK(t, err)
+	must.Equal(t, len(got), 4)
+	must.Equal(t, got[2].Flags, ecg.First)
+	must.Equal(t, got[2].RR, 0)
+	must.Equal(t, got[3].RR, 800)
 }
 
 // intervals of the tests below, in ms; no two neighbours are alike.
@@ -183,8 +185,11 @@ func TestTimesOfArrival(t *testing.T) {
 		}
 		last = b.At
 	}
-	if err != nil || n != 600 || first != 2 || last/1000 < int64(at)-2000 || last/1000 > int64(at)+2000 {
-		t.Errorf("%d intervals in %d segments until %d ms, %v, want 600 in 2 until about %d", n, first, last/1000, err, at)
+	must.OK(t, err)
+	must.Equal(t, n, 600)
+	must.Equal(t, first, 2)
+	if last/1000 < int64(at)-2000 || last/1000 > int64(at)+2000 {
+		t.Errorf("last beat at %d ms, want within 2 s of %d", last/1000, at)
 	}
 	if want := "RR intervals in milliseconds, with times of arrival, column 2, 600 rows, 1 gap"; says != want {
 		t.Errorf("says %q, want %q", says, want)

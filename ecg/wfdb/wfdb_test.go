@@ -97,9 +97,13 @@ func TestHeaderDefaults(t *testing.T) {
 	if s := h.Signals[0]; s.Gain != 200 || s.Units != "mV" || s.Baseline != 0 || s.HasSum {
 		t.Errorf("signal 0 = %+v, want gain 200 per mV", s)
 	}
-	if s := h.Signals[1]; s.Gain != 200 || s.Units != "uV" || s.Baseline != 3 || s.ADCZero != 7 || s.Checksum != -1 || s.Name != "lead II" {
-		t.Errorf("signal 1 = %+v", s)
-	}
+	lead := h.Signals[1]
+	must.Equal(t, lead.Gain, 200)
+	must.Equal(t, lead.Units, "uV")
+	must.Equal(t, lead.Baseline, 3)
+	must.Equal(t, lead.ADCZero, 7)
+	must.Equal(t, lead.Checksum, -1)
+	must.Equal(t, lead.Name, "lead II")
 	if h = header(t, "x 1 0 10\nx.dat 16\n"); h.RateMilliHz != 250_000 {
 		t.Errorf("rate 0 = %d mHz, want the format's default of 250 Hz", h.RateMilliHz)
 	}
@@ -168,9 +172,11 @@ func TestRefusedHeaders(t *testing.T) {
 func TestALeadThatWasTurnedRound(t *testing.T) {
 	h := header(t, "x 1 360 10\nx.dat 16 -200(24) 11 1024\n")
 	s := h.Signals[0]
-	if low, high := s.rails(); s.Gain != -200 || s.upright(-176) != 200 || low != -2023 || high != 24 {
-		t.Errorf("gain %g, 1 mV is %d counts, rails %d and %d; want -200, 200, -2023, 24", s.Gain, s.upright(-176), low, high)
-	}
+	low, high := s.rails()
+	must.Equal(t, s.Gain, -200)
+	must.Equal(t, s.upright(-176), 200)
+	must.Equal(t, low, -2023)
+	must.Equal(t, high, 24)
 	r := Record{Header: h}
 	if cfg, err := r.Config(0, ecg.Tuning{}); err != nil || cfg.NanovoltPerCount != 5000 {
 		t.Errorf("Config = %+v, %v, want 5000 nV a count", cfg, err)
@@ -203,9 +209,13 @@ func TestWrittenRecordsAreReadBack(t *testing.T) {
 				t.Errorf("signal %d = %v, %v, %q, want %v", i, got, err, r.Doubts(), want)
 			}
 		}
-		if cfg, err := r.Config(0, ecg.Tuning{}); err != nil || cfg.RateMilliHz != 360_000 || cfg.NanovoltPerCount != 5000 || cfg.RailLow != -32_768 || cfg.RailHigh != 32_767 || r.Comments[0] != " made by a test" {
-			t.Errorf("Config = %+v, %v, want 360 Hz, 5000 nV a count, rails of 16 bits", cfg, err)
-		}
+		cfg, err := r.Config(0, ecg.Tuning{})
+		must.OK(t, err)
+		must.Equal(t, cfg.RateMilliHz, 360_000)
+		must.Equal(t, cfg.NanovoltPerCount, 5000)
+		must.Equal(t, cfg.RailLow, -32_768)
+		must.Equal(t, cfg.RailHigh, 32_767)
+		must.Equal(t, r.Comments[0], " made by a test")
 	}
 }
 

@@ -58,14 +58,17 @@ func TestBench(t *testing.T) {
 	}
 	var r bench.Report
 	must.OK(t, json.Unmarshal([]byte(out), &r))
-	if r.Schema != bench.Schema || r.Rows != 600 || r.Servers != 3 || r.Verifiers != 3 || len(r.Sizes) != 1 {
-		t.Fatalf("report = %+v", r)
-	}
+	must.Equal(t, r.Schema, bench.Schema)
+	must.Equal(t, r.Rows, 600)
+	must.Equal(t, r.Servers, 3)
+	must.Equal(t, r.Verifiers, 3)
+	must.Equal(t, len(r.Sizes), 1)
 	s := r.Sizes[0]
-	// Three hearts with intervals of 999, 998 and 997 ms on average.
-	if s.Providers != 3 || s.Own != 1 || s.Runs != 2 || s.HeartRate != 60.12024 {
-		t.Errorf("size = %+v, want 2 questions to 3 providers, one of them a process, and 60.12024/min", s)
-	}
+	must.Equal(t, s.Providers, 3)
+	must.Equal(t, s.Own, 1)
+	must.Equal(t, s.Runs, 2)
+	// The three patients' mean intervals are 999, 998 and 997 ms.
+	must.Equal(t, s.HeartRate, 60.12024)
 	sum := 0.0
 	for _, phase := range bench.Phases {
 		took, ok := s.Median[phase]
@@ -80,14 +83,22 @@ func TestBench(t *testing.T) {
 		}
 	}
 	// The median of two runs is their mean, so the phases add up.
-	if total := s.Median["total"]; s.Least <= 0 || total < s.Least || total > s.Most || sum < total-1 || sum > total+1 {
-		t.Errorf("total %v ms from %v to %v, phases add up to %v", total, s.Least, s.Most, sum)
+	total := s.Median["total"]
+	if s.Least <= 0 || total < s.Least || total > s.Most {
+		t.Errorf("median %v ms, want it within a positive range, got %v to %v", total, s.Least, s.Most)
+	}
+	if sum < total-1 || sum > total+1 {
+		t.Errorf("phases add up to %v ms, want %v", sum, total)
 	}
 	if s.Bytes.Ciphertext != 108_592 || s.Bytes.Records <= 0 || s.Bytes.Receipt <= s.Bytes.Records {
 		t.Errorf("bytes = %+v", s.Bytes)
 	}
-	if r.Single.Encrypt <= 0 || r.Single.Decrypt <= 0 || r.Single.Prove != 0 || len(r.Published) == 0 || len(r.Notes) == 0 {
-		t.Errorf("single %+v, published %v, notes %v", r.Single, r.Published, r.Notes)
+	if r.Single.Encrypt <= 0 || r.Single.Decrypt <= 0 {
+		t.Errorf("single = %+v, want times for encryption and decryption", r.Single)
+	}
+	must.Equal(t, r.Single.Prove, 0)
+	if len(r.Published) == 0 || len(r.Notes) == 0 {
+		t.Errorf("published %v, notes %v, want both", r.Published, r.Notes)
 	}
 	if svg, err := os.ReadFile(plot); err != nil || !bytes.HasPrefix(svg, []byte("<svg")) {
 		t.Errorf("plot = %.20q, %v", svg, err)

@@ -130,7 +130,9 @@ func TestFlagsAndTheirDefaults(t *testing.T) {
 	if fmt.Sprint(got) != fmt.Sprint(want) {
 		t.Errorf("flags = %v\nwant    %v", got, want)
 	}
-	if p := Synthetic(time.Hour, false, at(t, "12:33:00")); p.Spec.Name != "demo.example" || p.Spec.Servers != 3 || p.Spec.Verifiers != 3 || p.Description != "9 synthetic patches on 3 gateways" {
-		t.Errorf("plan = %+v", p)
-	}
+	p := Synthetic(time.Hour, false, at(t, "12:33:00"))
+	must.Equal(t, p.Spec.Name, "demo.example")
+	must.Equal(t, p.Spec.Servers, 3)
+	must.Equal(t, p.Spec.Verifiers, 3)
+	must.Equal(t, p.Description, "9 synthetic patches on 3 gateways")
 }

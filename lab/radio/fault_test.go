@@ -17,9 +17,11 @@ import (
 // TestConfig checks the defaults, the victim's own configuration, and invalid configurations.
 func TestConfig(t *testing.T) {
 	c := Config{}.WithDefaults()
-	if c.Patches != 3 || c.Kind != patch.Statnet || c.Fault != None || c.At != 3*time.Second || c.For != 8*time.Second {
-		t.Errorf("defaults = %+v", c)
-	}
+	must.Equal(t, c.Patches, 3)
+	must.Equal(t, c.Kind, patch.Statnet)
+	must.Equal(t, c.Fault, None)
+	must.Equal(t, c.At, 3*time.Second)
+	must.Equal(t, c.For, 8*time.Second)
 	if c := (Config{Fault: Cycle}).WithDefaults(); c.For != 14*time.Second {
 		t.Errorf("cycle lasts %v, want 14 s", c.For)
 	}

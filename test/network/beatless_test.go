@@ -12,6 +12,7 @@ import (
 	"statnet/config"
 	"statnet/ecg/event"
 	"statnet/stat"
+	"statnet/test/must"
 )
 
 // arrest is an ECG whose heart stops after 290 s and beats again after 910 s, so that its second
@@ -58,7 +59,10 @@ func TestBeatlessEpochsWithProofs(t *testing.T) {
 		t.Fatalf("course: partial %t, %s", a.Partial(), marshal(t, a.Result))
 	}
 	c := courses[0]
-	if c.Missing != "" || c.Beats != 0 || c.AnalysedSeconds == 0 || len(c.Events) == 0 || c.Events[0].Kind != event.Asystole {
-		t.Errorf("got %s, want no beats, and asystole from the notes", marshal(t, c))
+	must.Equal(t, c.Missing, "")
+	must.Equal(t, c.Beats, 0)
+	if c.AnalysedSeconds == 0 || len(c.Events) == 0 {
+		t.Fatalf("got %s, want analysed time and events from the notes", marshal(t, c))
 	}
+	must.Equal(t, c.Events[0].Kind, event.Asystole)
 }

@@ -18,6 +18,7 @@ import (
 	"statnet/lab/cheat/double"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -128,9 +129,11 @@ func TestAProvenAnswerWithAGap(t *testing.T) {
 	check(t, n, a, "gw-1", "gw-2")
 	gaps := a.Query.Record.Without
 	late := record.Span{From: uint64(first.To.Unix()), To: uint64(then.To.Unix())}
-	if len(gaps) != 2 || gaps[0].Span() != late || gaps[1].Span() != late || a.Result.Patients.Count != 6 || !a.Proven {
-		t.Errorf("left out: %v, of %d patients, proven %t; want the last five minutes of two of six", gaps, a.Result.Patients.Count, a.Proven)
-	}
+	must.Equal(t, len(gaps), 2)
+	must.Equal(t, gaps[0].Span(), late)
+	must.Equal(t, gaps[1].Span(), late)
+	must.Equal(t, a.Result.Patients.Count, 6)
+	must.Equal(t, a.Proven, true)
 
 	whole, bare := testkit.Write(t, n.File("whole.tar"), a.Receipt), n.File("bare.tar")
 	mustRun(t, n.On("dr-a", "report", fmt.Sprintf("%x", a.Query.ID), "--receipt", bare)...)

@@ -18,6 +18,7 @@ import (
 	"github.com/go-ble/ble/linux/hci"
 
 	"statnet/ecg/ble"
+	"statnet/test/must"
 )
 
 // TestABadOrder is refused before the adapter is touched.
@@ -66,9 +67,12 @@ func TestAChildFromHelloToStop(t *testing.T) {
 			}
 			synctest.Wait()
 			got := c.out.take(nil)
-			if f := got[0]; f.Kind != ble.KindHello || f.Version != ble.Version || f.Adapter != 0 || f.Address != c.adapter.address || f.Patches != 1 {
-				t.Errorf("first frame %+v, want hello", f)
-			}
+			hello := got[0]
+			must.Equal(t, hello.Kind, ble.KindHello)
+			must.Equal(t, hello.Version, ble.Version)
+			must.Equal(t, hello.Adapter, 0)
+			must.Equal(t, hello.Address, c.adapter.address)
+			must.Equal(t, hello.Patches, 1)
 			if f := got[len(got)-1]; len(got) != 4 || f.Kind != ble.KindDown || f.Cause != ble.CauseStop {
 				t.Errorf("frames %+v, want hello, up, a value, down", got)
 			}

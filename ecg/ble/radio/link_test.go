@@ -15,6 +15,7 @@ import (
 	"github.com/go-ble/ble/linux/hci/evt"
 
 	"statnet/ecg/ble"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -59,8 +60,14 @@ func TestALinkFromDialToStop(t *testing.T) {
 		if len(got) != 4 {
 			t.Fatalf("frames %+v, want up, two values, down", got)
 		}
-		if f := got[0]; f.Kind != ble.KindUp || f.Patch != 3 || f.MTU != 247 || f.Battery != 90 || f.Text != "Maker/H1/2.0/b" || f.At.Boot == 0 {
-			t.Errorf("up = %+v", f)
+		up := got[0]
+		must.Equal(t, up.Kind, ble.KindUp)
+		must.Equal(t, up.Patch, 3)
+		must.Equal(t, up.MTU, 247)
+		must.Equal(t, up.Battery, 90)
+		must.Equal(t, up.Text, "Maker/H1/2.0/b")
+		if up.At.Boot == 0 {
+			t.Error("the up frame has no time since boot")
 		}
 		if a, b := got[1], got[2]; a.Stream != ble.StreamECG || a.Value[0] != 1 || b.Stream != ble.StreamBattery || b.Value[0] != 80 {
 			t.Errorf("values %+v, %+v, want 1 of the signal and 80 of the battery", a, b)
