@@ -80,8 +80,8 @@ func exits(ts *testscript.TestScript, neg bool, args []string) {
 	}
 }
 
-// TestEveryCommandExplainsItself: a line in the list, and errors instead of
-// exits.
+// TestEveryCommandExplainsItself checks that every command has a short description, and returns
+// errors instead of exiting.
 func TestEveryCommandExplainsItself(t *testing.T) {
 	for _, c := range under(commands.Root()) {
 		if c.Short == "" {
@@ -102,7 +102,7 @@ func under(c *cobra.Command) []*cobra.Command {
 	return all
 }
 
-// TestExitCodesAreTheSameEverywhere: the constants, the help and the manual.
+// TestExitCodesAreTheSameEverywhere checks that the constants, the help and the manual agree.
 func TestExitCodesAreTheSameEverywhere(t *testing.T) {
 	topic, _, err := commands.Root().Find([]string{"exit-codes"})
 	must.OK(t, err)
@@ -152,9 +152,10 @@ func TestCommandsOfThePagesExist(t *testing.T) {
 	}
 }
 
-// TestReleasedInterfaceStays: scripts, bookmarks and node.yaml files of users rest on
-// every line of testdata/released-commands.txt, which the newest release has written; it
-// had every line of the one before. New commands, flags and fields need no line there.
+// TestReleasedInterfaceStays checks that every line of testdata/released-commands.txt still holds,
+// because users' scripts, bookmarks and node.yaml files depend on them. The newest release wrote
+// that file, which had every line of the one before. New commands, flags and fields need no line
+// there.
 func TestReleasedInterfaceStays(t *testing.T) {
 	released := testkit.Read(t, "testdata/released-commands.txt")
 	today := offered(t, commands.Root())

@@ -90,14 +90,14 @@ func (s slowClocks) ClaimTime(ctx context.Context, id string, previous uint64) (
 	}
 }
 
-// TestSlowClocks: ledger time goes on, though late, where every verifier is slow.
+// TestSlowClocks checks that ledger time still advances, though late, when every verifier is slow.
 func TestSlowClocks(t *testing.T) {
 	t.Parallel()
 	h := started(t, fsmtest.Options{}, func(c *Config) { c.Peers = slowClocks{c.Peers, refreshWait + 100*time.Millisecond} })
 	h.cosigned(2)
 }
 
-// TestOneCutForAll: records that wait for fresh ledger time wait for one CUT.
+// TestOneCutForAll checks that records that wait for fresh ledger time share one CUT.
 func TestOneCutForAll(t *testing.T) {
 	t.Parallel()
 	h := started(t, fsmtest.Options{}, nil)
@@ -130,8 +130,8 @@ func TestOneCutForAll(t *testing.T) {
 	}
 }
 
-// TestCutIsSignedWithoutCommitTimeout: followers sign the newest CUT although no record follows it
-// and Raft's commit timeout never expires.
+// TestCutIsSignedWithoutCommitTimeout checks that followers sign the newest CUT although no record
+// follows it and Raft's commit timeout never expires.
 func TestCutIsSignedWithoutCommitTimeout(t *testing.T) {
 	t.Parallel()
 	h := started(t, fsmtest.Options{}, func(c *Config) { c.tuning.commit = time.Hour })
@@ -148,7 +148,7 @@ func TestCutIsSignedWithoutCommitTimeout(t *testing.T) {
 	})
 }
 
-// TestNoBarrierUnderOlderRules: verifiers of an older build never receive a barrier.
+// TestNoBarrierUnderOlderRules checks that verifiers of an older build never receive a barrier.
 func TestNoBarrierUnderOlderRules(t *testing.T) {
 	t.Parallel()
 	h := started(t, fsmtest.Options{Rules: fsm.TallyVersion}, nil)

@@ -92,7 +92,7 @@ func TestEditedLedger(t *testing.T) {
 	}
 }
 
-// TestInstance: a wiped or copied data directory never comes back under its id.
+// TestInstance checks that a wiped or copied data directory can never rejoin under its id.
 func TestInstance(t *testing.T) {
 	t.Parallel()
 	h := newHarness(t, fsmtest.Options{}, looseState)

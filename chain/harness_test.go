@@ -44,7 +44,7 @@ type harness struct {
 
 	mu    sync.Mutex
 	addrs map[string]string // raft address of GENESIS -> where it listens now
-	older map[string]bool   // likewise -> it speaks the raft of before rules 5
+	older map[string]bool   // same key -> whether it speaks the Raft of builds before protocol version 5
 	nodes map[string]*member
 	now   func() time.Time
 	edit  func(*Config)   // of every node that is opened

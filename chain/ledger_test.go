@@ -112,7 +112,7 @@ func TestLedgerOfAnother(t *testing.T) {
 	}
 }
 
-// TestPrivateLedgerOnWindows: an open file cannot be deleted there, only a closed one.
+// TestPrivateLedgerOnWindows covers Windows, where a file can be deleted only after it is closed.
 func TestPrivateLedgerOnWindows(t *testing.T) {
 	t.Setenv("TMPDIR", t.TempDir())
 	l := (*ledger)(nil)
@@ -134,7 +134,7 @@ func TestPrivateLedgerOnWindows(t *testing.T) {
 	}
 }
 
-// TestManifestSize: at its limit a manifest is read, beyond it refused.
+// TestManifestSize checks that a manifest is read at the size limit and refused beyond it.
 func TestManifestSize(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {

@@ -97,8 +97,8 @@ func TestLeaderWithoutRoom(t *testing.T) {
 	}
 }
 
-// TestLoneLeaderWithoutRoomWarnsOnce: no other verifier can take leadership over, and every record
-// tries again.
+// TestLoneLeaderWithoutRoomWarnsOnce covers a leader that has no other verifier to transfer
+// leadership to, and retries with every record.
 func TestLoneLeaderWithoutRoomWarnsOnce(t *testing.T) {
 	t.Parallel()
 	var full atomic.Bool

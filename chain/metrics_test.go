@@ -61,8 +61,8 @@ func TestLeafMetrics(t *testing.T) {
 	}
 }
 
-// TestRaftLog: a peer that is down is one line a minute, a clean stop none. Errors
-// have the key "err", as in every other line.
+// TestRaftLog checks that a peer that is down logs one line a minute and a clean stop logs none.
+// Errors have the key "err", as in every other line.
 func TestRaftLog(t *testing.T) {
 	var out bytes.Buffer
 	now := time.Unix(1795000000, 0)

@@ -229,7 +229,8 @@ func TestTwoOfFourAreNotEnough(t *testing.T) {
 	h.submit("v1", leaf) // the same bytes, as the error says
 }
 
-// TestFirstElectionNeedsNoTimeout: a new cluster elects a leader as soon as its last verifier runs.
+// TestFirstElectionNeedsNoTimeout checks that a new cluster elects a leader as soon as its last
+// verifier runs.
 func TestFirstElectionNeedsNoTimeout(t *testing.T) {
 	t.Parallel()
 	h := started(t, fsmtest.Options{}, func(c *Config) { c.Heartbeat = time.Hour })

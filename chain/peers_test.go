@@ -12,8 +12,8 @@ import (
 	"statnet/test/must"
 )
 
-// TestClaims: a CUT carries the clocks of q verifiers, each signed by its own key and
-// for this CUT.
+// TestClaims checks that a CUT carries the clock readings of q verifiers, each signed by its own
+// key and for this CUT.
 func TestClaims(t *testing.T) {
 	t.Parallel()
 	l, _ := asking(t, 1)
@@ -87,8 +87,8 @@ func TestAnswersOfPeers(t *testing.T) {
 	}
 }
 
-// TestReadsOfANode: no root, proof or ticket of leaves that are not there, or not
-// under a checkpoint.
+// TestReadsOfANode checks that a node gives no root, proof or ticket for leaves that are absent or
+// not yet under a checkpoint.
 func TestReadsOfANode(t *testing.T) {
 	t.Parallel()
 	l, id := asking(t, 1)

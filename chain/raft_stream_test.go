@@ -97,8 +97,8 @@ func TestIdle(t *testing.T) {
 	})
 }
 
-// TestTooManySilent: the 65th connection without a byte closes the first, and none that
-// has spoken.
+// TestTooManySilent checks that the 65th connection that has sent nothing closes the first such
+// connection, and none that has sent data.
 func TestTooManySilent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, connect, stop := reading(t)

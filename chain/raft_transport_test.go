@@ -74,8 +74,8 @@ func TestAbsurdAnswers(t *testing.T) {
 	}
 }
 
-// TestVotesOverClosedConnections: a peer closes connections that were silent for
-// 30 s, raft keeps them. A vote must not be lost with one.
+// TestVotesOverClosedConnections checks that no vote is lost on a stale connection. A peer closes
+// connections after 30 s of idleness, but Raft keeps them.
 func TestVotesOverClosedConnections(t *testing.T) {
 	t.Parallel()
 	asking := inTerm(t, 7)
@@ -141,8 +141,9 @@ type everywhere struct{ net.Listener }
 // Addr implements net.Listener.
 func (everywhere) Addr() net.Addr { return &net.TCPAddr{IP: net.IPv6unspecified, Port: 7200} }
 
-// TestOneVoteATerm: verifiers that listen on 0.0.0.0 give each other the same address,
-// by which raft tells candidates apart. Two votes in one term are two leaders.
+// TestOneVoteATerm checks that a verifier votes once per term even if all listen on 0.0.0.0. They
+// then report the same address, by which Raft tells candidates apart, and two votes in one term
+// could elect two leaders.
 func TestOneVoteATerm(t *testing.T) {
 	t.Parallel()
 	h, in := attacked(t, func(c *Config) { c.Listener = everywhere{c.Listener} })

@@ -185,7 +185,7 @@ func TestConfirmRoot(t *testing.T) {
 	}
 }
 
-// TestCaughtUp: a new verifier votes once it has all leaves but the newest 64.
+// TestCaughtUp checks that a new verifier votes once it has all leaves but the newest 64.
 func TestCaughtUp(t *testing.T) {
 	t.Parallel()
 	l := fsmtest.New(t, fsmtest.Options{})

@@ -101,8 +101,8 @@ func TestCorruption(t *testing.T) {
 	}
 }
 
-// TestRepairAfterSnapshotThatEndsWithBarrier: the Raft log of a node that received such a snapshot
-// begins two entries after the snapshot's last command.
+// TestRepairAfterSnapshotThatEndsWithBarrier covers a node that received such a snapshot. Its Raft
+// log begins two entries after the snapshot's last command.
 func TestRepairAfterSnapshotThatEndsWithBarrier(t *testing.T) {
 	t.Parallel()
 	h := behind(t)

@@ -121,8 +121,8 @@ var liars = map[string]liar{
 	"half a root":     {root: func(b []byte) []byte { return b[:16] }},
 }
 
-// TestRestoreAmongLiars: f of the peers send other leaves and report other roots. The node
-// restores from the honest ones.
+// TestRestoreAmongLiars checks that a node restores from the honest peers while f others send false
+// leaves and roots.
 func TestRestoreAmongLiars(t *testing.T) {
 	t.Parallel()
 	for name, lie := range liars {

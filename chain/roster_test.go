@@ -79,8 +79,8 @@ func TestKeyHandover(t *testing.T) {
 	}
 }
 
-// TestLaterKeys: the journal of a later key is made once. Where it is lost, the key
-// must not sign again.
+// TestLaterKeys checks that the journal of a later key is created once. If it is lost, the key must
+// not sign again.
 func TestLaterKeys(t *testing.T) {
 	t.Parallel()
 	h := newHarness(t, single, looseState)

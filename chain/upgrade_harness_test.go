@@ -21,7 +21,7 @@ import (
 type updating struct {
 	*harness
 	knows  sync.Map      // by id: whether it runs the new build
-	signed []note.Signed // co-signed before the update, largest last
+	signed []note.Signed // cosigned before the upgrade, largest last
 }
 
 var (
@@ -103,7 +103,7 @@ func (u *updating) begun(ids ...string) {
 		if err != nil || s.Origin != n.origin+"/5" || n.Status().Diverged != "" {
 			u.t.Errorf("%s shows %q, %v, diverged %q; want a note of %s/5", id, n.Checkpoint(), err, n.Status().Diverged, n.origin)
 		}
-		u.signedItsOwn(n) // since rules 5
+		u.signedItsOwn(n) // since protocol version 5
 	}
 }
 

@@ -54,7 +54,7 @@ func (h *harness) putBack(id, dir string) {
 	must.OK(h.t, errors.Join(os.RemoveAll(h.path(id)), os.CopyFS(h.path(id), os.DirFS(dir))))
 }
 
-// TestReplacedBefore: v5 took the place of v4 before the update, which v1 has missed.
+// TestReplacedBefore covers a v1 that missed the replacement of v4 by v5 before the upgrade.
 func TestReplacedBefore(t *testing.T) {
 	t.Parallel()
 	u := newUpdating(t)

@@ -55,7 +55,8 @@ func TestManyMistakesGiveAShortError(t *testing.T) {
 	}
 }
 
-// TestBoundsAdmitLongLists: the keys of different items are not added up, in any style.
+// TestBoundsAdmitLongLists checks that the keys of different list items are not added up, in any
+// YAML style.
 func TestBoundsAdmitLongLists(t *testing.T) {
 	for _, item := range []string{"- id: a#\n  list:\n  - x\n", "-\n  id: a#\n  list:\n    # why\n    - x\n", "- {id: a#, list: []}\n",
 		"- {\n  \"id\":\n  \"a#\",\n  \"list\": [x,],\n  }\n", "- id:\n    a#\n  list: [x]\n", "- ? id\n  : a#\n"} {

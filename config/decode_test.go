@@ -18,8 +18,8 @@ func gateway(t *testing.T, lines string) *Node {
 	return n
 }
 
-// TestDigitsOfAKeyStayDigits: YAML would read some keys as numbers, and 1e10 as
-// 10000000000.
+// TestDigitsOfAKeyStayDigits checks that a key is kept as text even if YAML would read it as a
+// number, such as 1e10 as 10000000000.
 func TestDigitsOfAKeyStayDigits(t *testing.T) {
 	type file struct {
 		Key Hex `yaml:"key"`
@@ -55,7 +55,7 @@ func TestDefaultsAreFilled(t *testing.T) {
 	must.Equal(t, zero.WithDefaults().WithDefaults(), zero.WithDefaults())
 }
 
-// TestDefaultsFitTheirKeys: every default and every enum word is a value.
+// TestDefaultsFitTheirKeys checks that every default and every enumerated word is a valid value.
 func TestDefaultsFitTheirKeys(t *testing.T) {
 	for _, k := range NodeScalars() {
 		words := k.Enum
@@ -75,8 +75,8 @@ func TestDefaultsFitTheirKeys(t *testing.T) {
 	}
 }
 
-// TestKeysRefuseTextOfAnotherType: flags and environment variables are held to
-// the type of their key.
+// TestKeysRefuseTextOfAnotherType checks that flags and environment variables must have the type of
+// their key.
 func TestKeysRefuseTextOfAnotherType(t *testing.T) {
 	wrong := map[string]string{"true or false": "yes", "a whole number": "1.5", "a duration": "30", "a size": "16GB"}
 	seen := map[string]bool{}
@@ -127,7 +127,7 @@ func TestClusterKeepsItsBytes(t *testing.T) {
 	}
 }
 
-// FuzzDecode: no bytes make the decoder panic, and every problem has a place in
+// FuzzDecode checks that no input makes the decoder panic, and that every problem has a position in
 // the file.
 func FuzzDecode(f *testing.F) {
 	for _, data := range wrong(f) {

@@ -97,7 +97,8 @@ func TestSubKeys(t *testing.T) {
 	}
 }
 
-// TestMembersAreBounded: a record of the ledger lists them all.
+// TestMembersAreBounded checks the limit on members, which exists because one ledger record lists
+// them all.
 func TestMembersAreBounded(t *testing.T) {
 	c := sample(t)
 	for _, tt := range []struct {

@@ -58,7 +58,8 @@ func TestSamplesAreValid(t *testing.T) {
 	}
 }
 
-// TestClusterName: the name stands in certificates and in the ledger's origin.
+// TestClusterName checks the rules for the name, which appears in certificates and in the ledger's
+// origin.
 func TestClusterName(t *testing.T) {
 	data := testkit.Read(t, "../deploy/cluster.yaml")
 	for _, name := range []string{"Ward", "ward a", "ward/a", strings.Repeat("w", 101)} {
@@ -69,7 +70,7 @@ func TestClusterName(t *testing.T) {
 	}
 }
 
-// TestSchemasAreGenerated: `make generate` was run.
+// TestSchemasAreGenerated checks that `make generate` was run.
 func TestSchemasAreGenerated(t *testing.T) {
 	for _, kind := range []string{NodeSchema, ClusterSchema, WardSchema} {
 		text, err := Schema(kind)

@@ -63,8 +63,8 @@ func TestWrongFilesAreExplained(t *testing.T) {
 	}
 }
 
-// TestEveryProblemHasAPlace: whatever is wrong, the caret stands inside the
-// file, and key and message are there.
+// TestEveryProblemHasAPlace checks that every problem has a key, a message and a caret inside the
+// file.
 func TestEveryProblemHasAPlace(t *testing.T) {
 	for file, data := range wrong(t) {
 		lines := strings.Split(string(data), "\n")

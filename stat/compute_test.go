@@ -84,7 +84,7 @@ func TestGoldenResults(t *testing.T) {
 	testkit.Golden(t, filepath.Join("testdata", "results.golden.json"), got.Bytes())
 }
 
-// TestAbsentValues: a divisor of zero gives no value, never 0 or NaN.
+// TestAbsentValues checks that a divisor of zero gives an absent value, never 0 or NaN.
 func TestAbsentValues(t *testing.T) {
 	none := stat.Sums{Providers: 1}
 	one := openParts(t, [][]stat.Totals{{totalsOf(0, 800)}})
@@ -113,8 +113,8 @@ func TestAbsentValues(t *testing.T) {
 	}
 }
 
-// TestPartsAddUp: within + between = total for any cohort, as printed, and a
-// single patient has nothing between.
+// TestPartsAddUp checks that within + between = total for any cohort, as printed, and that a single
+// patient has no between-patient part.
 func TestPartsAddUp(t *testing.T) {
 	r := rand.New(rand.NewPCG(5, 6))
 	for range 200 {
@@ -141,7 +141,7 @@ func TestPartsAddUp(t *testing.T) {
 	}
 }
 
-// TestVarianceIsExact: sums near 2^62 that a float64 cannot hold.
+// TestVarianceIsExact uses sums near 2^62 that a float64 cannot hold.
 func TestVarianceIsExact(t *testing.T) {
 	const n = 3_000_000_000
 	s := stat.Sums{Providers: 1, Patients: 1, N: n, S1: n*1000 + 1, S2: n*1_000_000 + 2001, Sel: 0xffff}

@@ -42,8 +42,8 @@ func TestQuantilesLieInTheirBin(t *testing.T) {
 	}
 }
 
-// TestHighestRate: one early beat is no heart rate of 300, and five minutes of a fast one
-// are found among hours of others.
+// TestHighestRate checks that one premature beat is not reported as 300/min, and that five minutes
+// of a fast rate are found among hours of others.
 func TestHighestRate(t *testing.T) {
 	var x stat.Totals
 	for rr, n := range map[int32]int{210: 1, 410: 731, 990: 3600, 1450: 200} { // 410 ms: 146 a minute for 5 minutes

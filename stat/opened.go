@@ -11,9 +11,9 @@ var openedNames = [numValues]struct{ name, unit string }{
 	{"analysable_epochs", "1"}, {"irregular_epochs", "1"}, {"pauses", "1"}, {"fast_time", "ms"}, {"slow_time", "ms"},
 }
 
-// opened lists the selected integers. Bins are hidden like the histogram's
-// cells: both are shown to the same reader. If the histogram has wider bins, the
-// fine ones are left out: the difference of the two would show hidden cells.
+// opened lists the selected integers. Bins are suppressed like the histogram's cells, because the
+// same reader sees both. If the histogram has wider bins, the fine ones are omitted, since the
+// difference of the two would disclose suppressed cells.
 func (c computation) opened() Opened {
 	out := Opened{{Name: "providers", Unit: "1", Sum: c.s.Providers}}
 	for j, v := range c.s.values() {

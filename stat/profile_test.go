@@ -84,7 +84,7 @@ func TestProfile(t *testing.T) {
 	}
 }
 
-// TestWindowsOfAnyLength: a querier can name any two times.
+// TestWindowsOfAnyLength covers arbitrary windows, since a querier can name any two times.
 func TestWindowsOfAnyLength(t *testing.T) {
 	for _, to := range []int64{math.MaxInt64, math.MaxInt64 / 86_400 * 86_400, 73 * 3600, 0, -300} {
 		if cells, err := stat.Cells(0, to); !errors.Is(err, stat.ErrProfile) {

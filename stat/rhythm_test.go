@@ -109,8 +109,8 @@ func epochOf(a, b int32, beats int, observed, rejected uint64) (t stat.Totals) {
 	return t
 }
 
-// TestBurden: one patient with a quiet, an irregular, a short and an empty epoch, and
-// another whose irregular one has two pauses.
+// TestBurden uses one patient with a quiet, an irregular, a short and an empty epoch, and another
+// whose irregular epoch has two pauses.
 func TestBurden(t *testing.T) {
 	var one stat.Totals
 	for _, e := range []stat.Totals{epochOf(1210, 1220, 200, 300, 0), epochOf(550, 610, 400, 300, 4), epochOf(550, 610, 400, 149, 0), {OBS: 200}} {

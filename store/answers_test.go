@@ -127,8 +127,8 @@ func TestSaveAnswerRefusesWhatIsTooLarge(t *testing.T) {
 	}
 }
 
-// TestBudgetIsOfOneDay: a spent day does not touch the next one, nor a patient
-// whose name begins alike.
+// TestBudgetIsOfOneDay checks that an exhausted budget affects neither the next day nor a patient
+// whose name has the same prefix.
 func TestBudgetIsOfOneDay(t *testing.T) {
 	s := open(t)
 	save := func(id byte, patient string, day int64) error {

@@ -23,7 +23,8 @@ func TestAFlatEpochHasNotes(t *testing.T) {
 	}
 }
 
-// TestRecordedWindow: of three observed hours, the epochs 0, 1 and 30 have a heartbeat and the others noise.
+// TestRecordedWindow uses three observed hours in which epochs 0, 1 and 30 have a heartbeat and the
+// others have noise.
 func TestRecordedWindow(t *testing.T) {
 	s := open(t)
 	b := store.PatientBatch{Segments: []store.Segment{{From: firstHour * epochUs, To: (firstHour + 36) * epochUs}}}

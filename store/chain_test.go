@@ -177,8 +177,8 @@ func drift(n int, us int64) (out []ecg.Beat) {
 	return out
 }
 
-// TestEpochAfterALostOne: when an epoch was not accepted, the next one cannot
-// make a pair across it.
+// TestEpochAfterALostOne checks that an epoch makes no pair across a previous epoch that was not
+// accepted.
 func TestEpochAfterALostOne(t *testing.T) {
 	s := open(t)
 	add(t, s, store.PatientBatch{Beats: train(start+epochUs-2*second, 900, 800, 700, 600)})
@@ -222,8 +222,8 @@ func TestBeatsAndSumsMustAgree(t *testing.T) {
 	}
 }
 
-// TestTheFirstBeatEndsInItsEpoch: a pair across the border whose interval ends
-// more than 8 ms before it cannot be proven, so it is none.
+// TestTheFirstBeatEndsInItsEpoch checks that a pair across the epoch boundary is not counted if its
+// interval ends more than 8 ms before the boundary, because it cannot be proven.
 func TestTheFirstBeatEndsInItsEpoch(t *testing.T) {
 	for rr, pairs := range map[int32]uint64{492: 1, 491: 0, 500: 1} {
 		s := open(t)

@@ -86,7 +86,7 @@ func TestErrorsNameNoPatient(t *testing.T) {
 	}
 }
 
-// TestDamagedFiles: files cut short or overwritten are refused, never a crash.
+// TestDamagedFiles checks that truncated or overwritten files are refused without a crash.
 func TestDamagedFiles(t *testing.T) {
 	s := open(t)
 	add(t, s, store.PatientBatch{Beats: train(start+second, slices.Repeat([]int32{800}, 5000)...)})
@@ -137,7 +137,7 @@ func TestPowerCutWhileWriting(t *testing.T) {
 	}
 }
 
-// TestDamagedStores: files that bbolt can read, but that are no whole store.
+// TestDamagedStores covers files that bbolt can read but that are not a complete store.
 func TestDamagedStores(t *testing.T) {
 	for _, name := range []string{"budget", "patients"} {
 		s := open(t)

@@ -42,8 +42,8 @@ type interrupting struct {
 
 func (b interrupting) Err() error { return b.do() }
 
-// TestAnInterruptedErasureIsFinished: another patient is recorded between the transactions of an
-// erasure, which is interrupted after one more of them each time.
+// TestAnInterruptedErasureIsFinished records another patient between the transactions of an
+// erasure, and interrupts the erasure one transaction later each time.
 func TestAnInterruptedErasureIsFinished(t *testing.T) {
 	s, _ := manyBeats(t)
 	crash, recorded, steps, limit := errors.New("crash"), 0, 0, 1
@@ -82,7 +82,8 @@ func TestAnInterruptedErasureIsFinished(t *testing.T) {
 	}
 }
 
-// TestAnErasureWaitsForReaders: a transaction that began before the erasure keeps its pages.
+// TestAnErasureWaitsForReaders checks that a transaction that began before the erasure keeps its
+// pages.
 func TestAnErasureWaitsForReaders(t *testing.T) {
 	s := twoPatients(t)
 	commit(t, s, epoch0)
@@ -92,8 +93,8 @@ func TestAnErasureWaitsForReaders(t *testing.T) {
 	}
 }
 
-// TestAnExportHoldsNoTransaction: its reader may take any time, so the file must be able to grow
-// meanwhile. bbolt cannot remap it while a transaction is open.
+// TestAnExportHoldsNoTransaction checks that the file can grow during an export, whose reader may
+// take any time. bbolt cannot remap the file while a transaction is open.
 func TestAnExportHoldsNoTransaction(t *testing.T) {
 	s, want := manyBeats(t)
 	got := 0

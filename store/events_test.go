@@ -23,7 +23,8 @@ func between(kind event.Kind, from, to int64) event.Event {
 	return event.Event{Kind: kind, From: start + from*second, To: start + to*second, Continued: from == 0, Continues: to == 300}
 }
 
-// TestEventsOfTwoRunsAreKept: the gateway stops after 100 s of an epoch and runs again 30 s later.
+// TestEventsOfTwoRunsAreKept covers a gateway that stops 100 s into an epoch and restarts 30 s
+// later.
 func TestEventsOfTwoRunsAreKept(t *testing.T) {
 	s := open(t)
 	add(t, s, analysed(-600, between(event.Pause, 10, 14), between(event.SignalLost, 100, 300)))
@@ -60,7 +61,8 @@ func bucketRows(t *testing.T, s *file, bucket string) (rows [][]byte) {
 	return rows
 }
 
-// TestEventsLeaveTheNotesRowAsItWas, so that an earlier build can read it, and are deleted with it.
+// TestEventsLeaveTheNotesRowAsItWas checks that an earlier build can still read the notes row, and
+// that the events are deleted with it.
 func TestEventsLeaveTheNotesRowAsItWas(t *testing.T) {
 	s := open(t)
 	add(t, s, analysed(-600, between(event.Pause, 10, 14)))

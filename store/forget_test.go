@@ -48,7 +48,7 @@ func TestForget(t *testing.T) {
 	}
 }
 
-// TestDropCommitments: those through an epoch.
+// TestDropCommitments checks that commitments are dropped up to and including an epoch.
 func TestDropCommitments(t *testing.T) {
 	s := twoPatients(t)
 	commit(t, s, 5, 6, 8)
@@ -66,8 +66,8 @@ func TestDropCommitments(t *testing.T) {
 	}
 }
 
-// TestErase: no byte of the patient's heartbeats, sums or openings is left in the file, and the
-// other's chain goes on.
+// TestErase checks that no byte of the patient's heartbeats, sums or openings is left in the file,
+// and that the other patient's chain continues.
 func TestErase(t *testing.T) {
 	s := open(t)
 	secret := bytes.Repeat([]byte("her opening "), 8)

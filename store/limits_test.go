@@ -72,7 +72,8 @@ func TestAtTheLimits(t *testing.T) {
 	}
 }
 
-// TestBeatsInARange: half open, in order, until the reader has enough.
+// TestBeatsInARange checks that the range is half open, and that beats come in order until the
+// caller stops.
 func TestBeatsInARange(t *testing.T) {
 	s := open(t)
 	add(t, s, store.PatientBatch{Beats: []ecg.Beat{{At: start + 3, RR: 3}, {At: start + 1, RR: 1}, {At: start + 2, RR: 2}}})
@@ -102,7 +103,7 @@ func TestBeatsInARange(t *testing.T) {
 	}
 }
 
-// TestSamplesInOrder: from an epoch on, until the reader has enough.
+// TestSamplesInOrder checks that SAMPLEs come in order from a given epoch until the caller stops.
 func TestSamplesInOrder(t *testing.T) {
 	s := twoPatients(t)
 	commit(t, s, 5, 6, 7)

@@ -26,8 +26,8 @@ func rhythmAt(t *testing.T, s *file, k int64, a, b int32) {
 	add(t, s, store.PatientBatch{Beats: beats, Segments: []store.Segment{{From: from, To: (k + 1) * epochUs}}})
 }
 
-// TestRhythmBesideThePrefixSums: epochs that an older build closed cannot be analysed,
-// and nothing else is lost.
+// TestRhythmBesideThePrefixSums checks that epochs closed by an older build count as not
+// analysable, and that nothing else is lost.
 func TestRhythmBesideThePrefixSums(t *testing.T) {
 	s := open(t)
 	const k = 5984434
@@ -50,7 +50,8 @@ func TestRhythmBesideThePrefixSums(t *testing.T) {
 	}
 }
 
-// TestPauses: more than three seconds, in a good signal, and no lost patch.
+// TestPauses checks that a pause needs more than three seconds in a good signal, and that a lost
+// patch is not one.
 func TestPauses(t *testing.T) {
 	for _, tt := range []struct {
 		name string

@@ -170,8 +170,8 @@ func TestClosedStore(t *testing.T) {
 	}
 }
 
-// TestChecksumOfARow: it covers the row's kind, patient and key, in this form, or
-// existing stores could not be read.
+// TestChecksumOfARow pins the checksum over a row's kind, patient and key. Any change would make
+// existing stores unreadable.
 func TestChecksumOfARow(t *testing.T) {
 	s := open(t)
 	add(t, s, store.PatientBatch{Beats: train(start+second, 800)})

@@ -66,8 +66,8 @@ func newestOf(t *testing.T, s *file, id string, k int64) int64 {
 	return c.Epoch
 }
 
-// TestAnEpochIsCommittedOnce: a second commitment would open the same sums in two ways, and a
-// second record would be evidence.
+// TestAnEpochIsCommittedOnce checks that an epoch cannot be committed twice. A second commitment
+// would open the same sums in two ways, and a second record would be evidence of equivocation.
 func TestAnEpochIsCommittedOnce(t *testing.T) {
 	s := twoPatients(t)
 	commit(t, s, 5)
@@ -97,7 +97,7 @@ func TestAnEpochIsCommittedOnce(t *testing.T) {
 	if c, _, _ := s.Commitment(patient, 5); c.Proof != nil || c.State == nil {
 		t.Errorf("after acceptance: proof %x, state %x, want no proof and the state", c.Proof, c.State)
 	}
-	if err := errors.Join(s.AcceptSample(5, 106), s.CutSamples(5)); err != nil { // heard late
+	if err := errors.Join(s.AcceptSample(5, 106), s.CutSamples(5)); err != nil { // the acceptance arrives late
 		t.Error(err)
 	}
 	if sm, _, err := s.Sample(5); err != nil || sm.Status != store.SampleAccepted || sm.Index != 105 {
@@ -138,8 +138,8 @@ func TestARefusedSampleTakesWhatIsBehindIt(t *testing.T) {
 	}
 }
 
-// TestSamplesOfEarlierBuilds: those could leave a SAMPLE undecided before an accepted one, a dead
-// commitment in either, and a commitment without a SAMPLE.
+// TestSamplesOfEarlierBuilds covers states that earlier builds could leave: an undecided SAMPLE
+// before an accepted one, a dead commitment in either, and a commitment without a SAMPLE.
 func TestSamplesOfEarlierBuilds(t *testing.T) {
 	s := twoPatients(t)
 	commit(t, s, 5, 6, 7, 8)
@@ -164,7 +164,7 @@ func TestSamplesOfEarlierBuilds(t *testing.T) {
 	commit(t, s, 8)
 }
 
-// TestAllPatientsOrNone: an epoch is one transaction.
+// TestAllPatientsOrNone checks that an epoch is committed in one transaction.
 func TestAllPatientsOrNone(t *testing.T) {
 	s := twoPatients(t)
 	if err := s.Commit(5, map[string]store.Commitment{patient: commitment(5, 0), "p-9999": commitment(5, 0)}); !errors.Is(err, store.ErrPatient) {

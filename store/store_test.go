@@ -107,7 +107,8 @@ func train(at int64, rrs ...int32) (out []ecg.Beat) {
 	return out
 }
 
-// TestPairsBelongToTheLaterBeat: the previous beat may lie in the epoch before.
+// TestPairsBelongToTheLaterBeat checks that a pair counts in the later beat's epoch, even if the
+// previous beat is in the epoch before.
 func TestPairsBelongToTheLaterBeat(t *testing.T) {
 	s := open(t)
 	beats := train(start+epochUs-2*second, 900, 800, 700, 600) // at −1.1, −0.3, +0.4, +1.0 s around the boundary
@@ -230,8 +231,8 @@ func TestObservedSeconds(t *testing.T) {
 	}
 }
 
-// TestGrowingSegmentAcrossClosing: a segment reported minute by minute while
-// epochs close loses nothing.
+// TestGrowingSegmentAcrossClosing checks that a segment reported minute by minute loses nothing
+// while epochs close.
 func TestGrowingSegmentAcrossClosing(t *testing.T) {
 	s := open(t)
 	for m := range int64(10) {
@@ -255,8 +256,8 @@ func TestGrowingSegmentAcrossClosing(t *testing.T) {
 	}
 }
 
-// TestAnyOrderOfBatchesGivesTheSameTotals: splitting, repeating and closing at
-// any time between changes nothing.
+// TestAnyOrderOfBatchesGivesTheSameTotals checks that splitting batches, repeating them and closing
+// epochs in between do not change the totals.
 func TestAnyOrderOfBatchesGivesTheSameTotals(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	var rrs []int32

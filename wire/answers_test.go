@@ -99,7 +99,7 @@ func TestItems(t *testing.T) {
 	wantCode(t, "GetHanded of too many", server.GetHanded(ctx, query, make([][]byte, MaxFetch+1), take), CodeTooLarge)
 }
 
-// TestHandedIsBounded: one answer lists no more than MaxHanded.
+// TestHandedIsBounded checks that one response lists at most MaxHanded items.
 func TestHandedIsBounded(t *testing.T) {
 	node := &fakeNode{items: make([]Item, MaxHanded+1)}
 	ids, err := verifierOf(t, node, "server/s1").Handed(t.Context(), make([]byte, 32))
@@ -149,7 +149,8 @@ func TestHostileHandIn(t *testing.T) {
 	wantCode(t, "nothing at all", sendRaw(t, conn, answerHandIn), CodeMalformed)
 }
 
-// TestTransfersAreBounded: a peer may move maxTransfers items at once, whatever others do.
+// TestTransfersAreBounded checks that each peer may transfer maxTransfers items at once,
+// independently of other peers.
 func TestTransfersAreBounded(t *testing.T) {
 	v := startServer(t, "verifier/v1", &fakeNode{})
 	conn := connTo(t, dialAs(t, "gateway/gw-1", v), v.path)

@@ -232,7 +232,8 @@ func TestOperatorsInvite(t *testing.T) {
 	wantCode(t, "a server leaves an officer's signature", dialAs(t, "server/s1", op).Issuer("op-1").Sign(t.Context(), "server/s4", sig), CodeMalformed)
 }
 
-// TestJoinRequestsAreWellFormed: no field can carry another field, a path or a control character.
+// TestJoinRequestsAreWellFormed checks that no field can contain another field, a path or a control
+// character.
 func TestJoinRequestsAreWellFormed(t *testing.T) {
 	for _, address := range []string{"v5.home.lan:7100", "V_5.lan.:1", "10.0.0.5:7100", "[fe80::1%eth0]:7100"} {
 		if _, err := ParseJoin(JoinRequest{Node: "verifier/v5", Address: address, Raft: address}.Encode()); err != nil {

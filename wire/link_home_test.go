@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// TestLinkFollowsItsHome: the link leaves a server that still runs, and expects the next one's name
-// in the certificate.
+// TestLinkFollowsItsHome checks that the link leaves a server that still runs, and expects the next
+// server's name in the certificate.
 func TestLinkFollowsItsHome(t *testing.T) {
 	first := startServer(t, "server/s1", &fakeNode{hub: hasTasks(Task{QueryID: queryID(1), Ticket: []byte("s1")})})
 	second := startServer(t, "server/s2", &fakeNode{hub: hasTasks(Task{QueryID: queryID(2), Ticket: []byte("s2")})})

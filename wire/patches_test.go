@@ -46,7 +46,7 @@ func TestPatchesReachTheirReaders(t *testing.T) {
 	}
 }
 
-// TestPatchesInPages: an answer stays below the limit of a message.
+// TestPatchesInPages checks that each response stays below the message size limit.
 func TestPatchesInPages(t *testing.T) {
 	s := startServer(t, "server/s1", &fakeNode{})
 	const gateways = 12 // 6 MiB

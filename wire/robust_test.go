@@ -183,8 +183,8 @@ func idsOf(ids map[string]string) func(string) (string, bool) {
 	return func(address string) (string, bool) { id, ok := ids[address]; return id, ok }
 }
 
-// TestNoLayersOfGRPCReachAReader: a message says which address or certificate,
-// not which library.
+// TestNoLayersOfGRPCReachAReader checks that an error names the address or certificate at fault,
+// not the library.
 func TestNoLayersOfGRPCReachAReader(t *testing.T) {
 	for _, tt := range []struct {
 		name string

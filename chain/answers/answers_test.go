@@ -210,7 +210,7 @@ func BenchmarkAdd(b *testing.B) {
 	})
 }
 
-// TestCheck: an item comes with the blobs that its record names, in its order.
+// TestCheck checks that an item must come with the blobs that its record names, in that order.
 func TestCheck(t *testing.T) {
 	l := fsmtest.New(t, fsmtest.Options{})
 	a, b := []byte("a share"), []byte("its proof")

@@ -184,7 +184,7 @@ func TestDamage(t *testing.T) {
 	}
 }
 
-// TestEach: every blob is listed, and nothing else that lies in the directory.
+// TestEach checks that every blob is listed, and no other file in the directory is.
 func TestEach(t *testing.T) {
 	dir := t.TempDir()
 	s := open(t, dir, 100)
@@ -240,8 +240,8 @@ func TestFailedWrite(t *testing.T) {
 	}
 }
 
-// TestInTheWay: a folder where a file belongs is an error that names it, and
-// changes nothing.
+// TestInTheWay checks that a folder in a file's place causes an error that names it, and changes
+// nothing.
 func TestInTheWay(t *testing.T) {
 	dir := t.TempDir()
 	s := open(t, dir, 100)
@@ -273,7 +273,7 @@ func TestLeftovers(t *testing.T) {
 	}
 }
 
-// TestLink: the directory may be a link to a larger disk.
+// TestLink checks that the directory may be a symbolic link, for example to a larger disk.
 func TestLink(t *testing.T) {
 	dir := t.TempDir()
 	link := filepath.Join(dir, "link")

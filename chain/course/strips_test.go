@@ -38,7 +38,8 @@ func steady(epochs int, rates map[int]int) course.Course {
 	return c
 }
 
-// TestTheWorstOfEachKindComesFirst, although 20 asystoles are more urgent than most of them.
+// TestTheWorstOfEachKindComesFirst checks that the worst event of each kind is selected, although
+// 20 asystoles are more urgent than most of them.
 func TestTheWorstOfEachKindComesFirst(t *testing.T) {
 	c := steady(100, map[int]int{70: 35, 75: 125}) // these two epochs were not analysed
 	events := map[int][]event.Event{

@@ -69,7 +69,8 @@ func TestABeatlessEpochFollowsARecordedOne(t *testing.T) {
 	}
 }
 
-// TestBeatlessEpochsCountInCoursesOnly: in the last hour one patient has only a beatless epoch.
+// TestBeatlessEpochsCountInCoursesOnly uses a patient whose only epoch in the last hour is
+// beatless.
 func TestBeatlessEpochsCountInCoursesOnly(t *testing.T) {
 	l := fsmtest.Keyed(t, fsmtest.Options{Proofs: true, Statistics: "mean, series, course"})
 	last, her := l.LastEpoch(), record.PseudonymOf(l.Cluster.Name, "p-0001")

@@ -139,7 +139,7 @@ func TestSuspendedWhileAListWaits(t *testing.T) {
 	}
 }
 
-// TestNoOfficers: without officers in cluster.yaml the policy cannot change.
+// TestNoOfficers checks that the policy cannot change if cluster.yaml has no officers.
 func TestNoOfficers(t *testing.T) {
 	c := fsmtest.ClusterOf(t, fsmtest.Options{})
 	c.Officers = nil
@@ -147,7 +147,7 @@ func TestNoOfficers(t *testing.T) {
 	refused(t, l, "operator/op-1", l.Policy(wards, "officer/dpo-1"), fsm.WrongRole, "")
 }
 
-// TestNames: messages and logs show these.
+// TestNames pins the names that appear in messages and logs.
 func TestNames(t *testing.T) {
 	for _, tt := range []struct {
 		got  fmt.Stringer

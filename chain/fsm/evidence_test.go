@@ -180,8 +180,9 @@ func replayBasis(t *testing.T, l *fsmtest.Ledger) *fsm.State {
 	return s
 }
 
-// TestAForkIsLoggedBeyondTheEvidenceLimit: a verifier cannot protect its key by filling the ledger
-// with harmless evidence against itself. One fork is enough, so the limit holds for the second.
+// TestAForkIsLoggedBeyondTheEvidenceLimit checks that a verifier cannot protect its key by filling
+// the ledger with harmless evidence against itself. One fork is enough, so the limit applies to the
+// second.
 func TestAForkIsLoggedBeyondTheEvidenceLimit(t *testing.T) {
 	l := newLedger(t)
 	fillEvidence(t, l, "verifier/v2")

@@ -112,7 +112,8 @@ func TestStolenGateway(t *testing.T) {
 	}
 }
 
-// TestVerifiersChange: a list waits for its CUT, whose checkpoint both sign.
+// TestVerifiersChange checks that a new list of verifiers takes effect at its CUT, whose checkpoint
+// both lists sign.
 func TestVerifiersChange(t *testing.T) {
 	l := newLedger(t)
 	five := verifiers(append(l.VerifierList(), verifierOf("v5", 5)), 1, 4)
@@ -149,8 +150,8 @@ func TestVerifiersChange(t *testing.T) {
 	refused(t, l, "operator/op-1", l.Roster(verifiers(rest, 1, 3)), fsm.Malformed, "")
 }
 
-// TestEffectiveSize: the list counts from the first checkpoint that reaches the
-// size its approvers named.
+// TestEffectiveSize checks that a list of verifiers takes effect at the first checkpoint that
+// reaches the size its approvers named.
 func TestEffectiveSize(t *testing.T) {
 	l := newLedger(t)
 	b := verifiers(append(l.VerifierList(), verifierOf("v5", 5)), 1, 4)
@@ -222,7 +223,7 @@ func TestNotAsked(t *testing.T) {
 	check("gw-1 came back", l.Ask(l.QueryRecord()), l.Gateways[:2], removed)
 }
 
-// TestMovedPatientsAreNotMissing: gw-1 has taken over from gw-3.
+// TestMovedPatientsAreNotMissing covers patients who have moved from gw-3 to gw-1.
 func TestMovedPatientsAreNotMissing(t *testing.T) {
 	l := newLedger(t)
 	l.Must("operator/op-1", l.Roster(record.RosterBody{Kind: record.RosterMembers, Removed: []string{"gateway/gw-3"}}))

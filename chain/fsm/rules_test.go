@@ -68,7 +68,7 @@ func fifth(size uint64) record.RosterBody {
 // continues, open queries end, one with an accepted sum counts as released, and checkpoints get a
 // new origin.
 func TestRules5Begin(t *testing.T) {
-	cluster, leaves := olderLedger(t, "rules-4") // ends with the ROSTER of rules 5
+	cluster, leaves := olderLedger(t, "rules-4") // ends with the ROSTER that starts protocol version 5
 	l := fsmtest.Continue(t, cluster, leaves[:len(leaves)-1])
 	questions, now := l.State.OpenQueries(), l.State.Verifiers()
 	size, before, lists := l.State.Size(), reserved(l), l.State.Rosters()

@@ -147,7 +147,8 @@ func TestStatements(t *testing.T) {
 	}
 }
 
-// TestStatementsOfServers: each polynomial of a server's part stands in its own place.
+// TestStatementsOfServers checks that each polynomial of a server's contribution goes into the
+// right field of the statement.
 func TestStatementsOfServers(t *testing.T) {
 	c := fsmtest.NewHE(t)
 	members := []he.Member{{ID: "s1"}, {ID: "s2"}}

@@ -175,7 +175,7 @@ func lastLine(n []byte) []byte {
 	return []byte(s[strings.LastIndex(s, "\n")+1:] + "\n")
 }
 
-// TestMedianTime: it lies between honest clocks where fewer than half are wrong.
+// TestMedianTime checks that the median lies between honest clocks if fewer than half are wrong.
 func TestMedianTime(t *testing.T) {
 	p := policy(1, "v1", "v2", "v3", "v4")
 	for _, tt := range []struct {
@@ -303,7 +303,7 @@ func TestPolicyText(t *testing.T) {
 	}
 }
 
-// TestPolicySize: 64 cosigners are read, 65 are not.
+// TestPolicySize checks that a policy may have 64 cosigners but not 65.
 func TestPolicySize(t *testing.T) {
 	p := note.Policy{Origin: "w", Quorum: 64}
 	for i := range 65 {

@@ -155,7 +155,8 @@ func TestJoinedBySnapshot(t *testing.T) {
 	}
 }
 
-// TestAppliedGrows: raft's replay at start brings smaller indexes again.
+// TestAppliedGrows checks that the applied index never decreases, although Raft replays smaller
+// indexes at start.
 func TestAppliedGrows(t *testing.T) {
 	s := open(t)
 	for _, tt := range [][2]uint64{{5, 5}, {3, 5}, {5, 5}, {6, 6}} {
@@ -165,7 +166,7 @@ func TestAppliedGrows(t *testing.T) {
 	}
 }
 
-// TestLargestEntry: an entry of 1 MiB is stored and found again at the next start.
+// TestLargestEntry checks that an entry of 1 MiB is stored and found again at the next start.
 func TestLargestEntry(t *testing.T) {
 	s := open(t, &raft.Log{Index: 1, Data: make([]byte, MaxEntry-3), Extensions: []byte("ext")})
 	err := s.Close()
@@ -183,7 +184,7 @@ func TestLargestEntry(t *testing.T) {
 	}
 }
 
-// TestForgedEntry: bytes with the right checksum that encodeEntry never writes.
+// TestForgedEntry covers entries that have a valid checksum but that encodeEntry never writes.
 func TestForgedEntry(t *testing.T) {
 	good, err := encodeEntry(&raft.Log{Index: 7, Term: 2, Data: []byte("abc")})
 	must.OK(t, err)

@@ -112,8 +112,8 @@ func (d *smallDisk) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// TestSignedMessage: a querier signs the origin with its length, and a digest of all
-// members with their names and lengths. Receipts of earlier versions stay valid.
+// TestSignedMessage pins the message that a querier signs: the origin with its length, and a digest
+// of all members with their names and lengths. Receipts of earlier versions must stay valid.
 func TestSignedMessage(t *testing.T) {
 	f := newFixture(t)
 	var members []byte

@@ -207,8 +207,8 @@ func TestReceiptWithKeyProofs(t *testing.T) {
 	everyRecordCounts(t, f.receipt, f.policy, onlyCuts)
 }
 
-// TestReceiptsWhenProofsStart: a receipt says whether its answer has proofs, however
-// the cluster began, and holds the record that started them.
+// TestReceiptsWhenProofsStart checks that a receipt says whether its result has proofs, however the
+// cluster began, and holds the record that enabled them.
 func TestReceiptsWhenProofsStart(t *testing.T) {
 	l := fsmtest.Keyed(t, fsmtest.Options{})
 	check := func(want string) {

@@ -156,8 +156,8 @@ func TestEveryByteCounts(t *testing.T) {
 	}
 }
 
-// TestEveryRecordCounts: whatever record is doubled, swapped or another, Verify refuses, even if the
-// querier signs the receipt again.
+// TestEveryRecordCounts checks that Verify refuses a receipt with any record duplicated, swapped or
+// replaced, even if the querier signs it again.
 func TestEveryRecordCounts(t *testing.T) {
 	f := newFixture(t)
 	everyRecordCounts(t, f.receipt, f.policy, onlyCuts)

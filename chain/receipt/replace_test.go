@@ -10,8 +10,8 @@ import (
 	"statnet/test/must"
 )
 
-// TestReceiptsAcrossReplacedServers: a receipt verifies, down to its key and its sum, whether it was
-// collected before or after a later replacement.
+// TestReceiptsAcrossReplacedServers checks that a receipt verifies, including its key and its sum,
+// whether it was collected before or after a later server replacement.
 func TestReceiptsAcrossReplacedServers(t *testing.T) {
 	for _, proofs := range []bool{false, true} {
 		t.Run(fmt.Sprint("proofs ", proofs), func(t *testing.T) {

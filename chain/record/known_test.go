@@ -107,14 +107,14 @@ func TestIdemKeys(t *testing.T) {
 	}
 }
 
-// TestOrigin: the name of a ledger holds half the SHA-256 of its first leaf.
+// TestOrigin checks that a ledger's origin contains half the SHA-256 of its first leaf.
 func TestOrigin(t *testing.T) {
 	if got, want := Origin("ward.example", nil), "ward.example/e3b0c44298fc1c149afbf4c8996fb924"; got != want {
 		t.Errorf("origin %s, want %s", got, want)
 	}
 }
 
-// TestNames: output and messages show these.
+// TestNames pins the names that appear in output and messages.
 func TestNames(t *testing.T) {
 	for _, tt := range []struct {
 		got  fmt.Stringer

@@ -158,7 +158,7 @@ func TestMoreRefusals(t *testing.T) {
 	}
 }
 
-// TestLargestLeaf: a leaf of 64 KiB is sealed, read and carried by raft.
+// TestLargestLeaf checks that a leaf of 64 KiB can be sealed, read and carried by Raft.
 func TestLargestLeaf(t *testing.T) {
 	s := testSigner("verifier/v1")
 	evidence := func(size int) *Evidence {
@@ -206,8 +206,8 @@ func TestSignerFails(t *testing.T) {
 	}
 }
 
-// TestPatients: pseudonyms are the first half of a digest, and a cohort's digest does
-// not depend on the order in which its patients are listed.
+// TestPatients checks that pseudonyms are the first half of a digest, and that a cohort's digest
+// does not depend on the order of its patients.
 func TestPatients(t *testing.T) {
 	h := sha256.Sum256([]byte("statnet/v1/pseudonym\x00ward.example\x00p-0001"))
 	if got := PseudonymOf("ward.example", "p-0001"); !bytes.Equal(got[:], h[:16]) {
@@ -227,7 +227,7 @@ func TestPatients(t *testing.T) {
 	}
 }
 
-// TestCodes: the runs of a VERDICT come apart leaf by leaf.
+// TestCodes checks that the runs of a VERDICT expand to one code per leaf.
 func TestCodes(t *testing.T) {
 	codes := map[uint64]Code{9: CodeValid, 5: CodeValid, 6: CodeValid, 7: CodeInvalid, 8: CodeInvalid}
 	v := &Verdict{Items: []VerdictRun{{First: 5, Count: 2, Code: CodeValid}, {First: 7, Count: 2, Code: CodeInvalid}, {First: 9, Count: 1, Code: CodeValid}}}

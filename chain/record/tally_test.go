@@ -17,7 +17,8 @@ func openedAnswer() *Answer {
 		Opened: []Opened{{Start: digest(1), End: digest(2)}}}
 }
 
-// TestKnownAnswersOfThreeRecords: the encodings were written by hand after RFC 8949.
+// TestKnownAnswersOfThreeRecords compares with encodings that were derived from RFC 8949 without
+// the encoder.
 func TestKnownAnswersOfThreeRecords(t *testing.T) {
 	h := func(b string) string { return "5820" + strings.Repeat(b, 32) }
 	text := func(head, s string) string { return head + hex.EncodeToString([]byte(s)) }
@@ -53,7 +54,7 @@ func TestKnownAnswersOfThreeRecords(t *testing.T) {
 	}
 }
 
-// TestTallyAndEndRefusals: each is one change away from a good one.
+// TestTallyAndEndRefusals uses records that each differ from a valid one by a single change.
 func TestTallyAndEndRefusals(t *testing.T) {
 	id := Hash{1}
 	for _, tt := range []struct {

@@ -10,7 +10,7 @@ import (
 	"statnet/test/must"
 )
 
-// TestBeatlessEpochsAreNotRecorded, also after the runs were counted again.
+// TestBeatlessEpochsAreNotRecorded checks that this still holds after the runs are counted again.
 func TestBeatlessEpochsAreNotRecorded(t *testing.T) {
 	l := fsmtest.New(t, fsmtest.Options{Proofs: true})
 	first, her := l.LastEpoch()-10, l.Own(gw1)[0]
@@ -34,7 +34,8 @@ func TestBeatlessEpochsAreNotRecorded(t *testing.T) {
 	}
 }
 
-// TestAnIdleGatewayIsNotLate: only the newest SAMPLE says whether a gateway has more to commit to.
+// TestAnIdleGatewayIsNotLate checks that only the newest SAMPLE determines whether a gateway has
+// more to commit to.
 func TestAnIdleGatewayIsNotLate(t *testing.T) {
 	l := fsmtest.New(t, fsmtest.Options{Proofs: true})
 	first := l.LastEpoch() - 9

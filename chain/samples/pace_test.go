@@ -108,7 +108,7 @@ func TestCommitted(t *testing.T) {
 	}
 }
 
-// TestSpan: lengths of time as people say them.
+// TestSpan checks the human-readable form of durations.
 func TestSpan(t *testing.T) {
 	for d, want := range map[time.Duration]string{0: "1 min", 59 * time.Minute: "59 min", 3599 * time.Second: "1 h", 460 * time.Minute: "7 h 40 min",
 		48*time.Hour - time.Minute: "47 h 59 min", 48 * time.Hour: "2 days"} {

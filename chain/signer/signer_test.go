@@ -167,8 +167,8 @@ func journal(t *testing.T) []byte {
 	return testkit.Read(t, path)
 }
 
-// TestLastDoesNotWait: the ledger asks for the last signature under its own lock,
-// which must not wait for this journal's fsync.
+// TestLastDoesNotWait checks that Last does not wait for the journal's fsync, because the ledger
+// calls it under its own lock.
 func TestLastDoesNotWait(t *testing.T) {
 	s, _ := signed(t, tree(5, "leaf-"), 3)
 	s.mu.Lock() // as Sign does while it writes
@@ -301,7 +301,7 @@ func TestRead(t *testing.T) {
 	}
 }
 
-// TestBrokenDisk: after a failed write nothing more is signed.
+// TestBrokenDisk checks that nothing more is signed after a failed write.
 func TestBrokenDisk(t *testing.T) {
 	path, m := create(t), tree(20, "leaf-")
 	s := open(t, path, m)
@@ -341,7 +341,7 @@ func TestClosed(t *testing.T) {
 	}
 }
 
-// TestMissingJournal: a journal that is not there is neither an empty nor a damaged one.
+// TestMissingJournal checks that a missing journal is treated as neither empty nor damaged.
 func TestMissingJournal(t *testing.T) {
 	id, k := identity()
 	path := filepath.Join(t.TempDir(), "signer.journal")

@@ -31,8 +31,8 @@ func write(t *testing.T, servers int) *provision.Written {
 	return wardtest.Write(t, provision.Spec{Gateways: 1, Servers: servers, Verifiers: 1, Patients: 1})
 }
 
-// TestFirstRound: turns are taken in the order of the roster, and every command
-// says which one comes next.
+// TestFirstRound checks that turns follow the order of the roster, and that every command names the
+// next one.
 func TestFirstRound(t *testing.T) {
 	w, other, larger := write(t, 1), write(t, 1), write(t, 2)
 	dir := filepath.Join(t.TempDir(), "keys")
@@ -81,7 +81,8 @@ func TestFirstRound(t *testing.T) {
 	}
 }
 
-// TestInstallTestKeys: they are installed as such, and only before the first start.
+// TestInstallTestKeys checks that test keys are marked as such, and can be installed only before
+// the first start.
 func TestInstallTestKeys(t *testing.T) {
 	keys, _ := fsmtest.InsecureKeys(t)
 	w := write(t, 1)

@@ -59,8 +59,8 @@ func TestFilesThatCannotBeRead(t *testing.T) {
 	}
 }
 
-// TestANewcomerNeedsNoCopyOfTheProofKeys: it fetches them, whereas a node of cluster.yaml needs
-// them to start.
+// TestANewcomerNeedsNoCopyOfTheProofKeys checks that a joining node may fetch the keys, whereas a
+// node in cluster.yaml needs them to start.
 func TestANewcomerNeedsNoCopyOfTheProofKeys(t *testing.T) {
 	w := wardtest.Small(t, provision.Spec{})
 	n := wardtest.Open(t, w.Written, "dr-a").Config

@@ -272,7 +272,8 @@ func TestHRVOfDetectedBeats(t *testing.T) {
 	}
 }
 
-// TestPausesNeedAGoodSignal, between two beats that are not further apart than a heart pauses.
+// TestPausesNeedAGoodSignal checks that a pause needs a good signal between two beats that are a
+// plausible time apart.
 func TestPausesNeedAGoodSignal(t *testing.T) {
 	for _, tt := range []struct {
 		name          string

@@ -78,8 +78,8 @@ func TestFormatsOfBeats(t *testing.T) {
 	must.Equal(t, detectionTable([]*detection{d}).Cells, [][]string{{"x", "250 Hz", "7 s", "5", "2", "1", "2"}})
 }
 
-// TestWhereResultsGo: a folder takes lists of samples for `ecg score`, unless a
-// format is named; one stream takes one record, unless the format tells them apart.
+// TestWhereResultsGo checks that a folder receives sample lists for `ecg score` unless a format is
+// named, and that a stream takes only one record unless the format tells records apart.
 func TestWhereResultsGo(t *testing.T) {
 	for _, tt := range []struct {
 		o       detectOptions
@@ -110,7 +110,8 @@ func TestWhereResultsGo(t *testing.T) {
 	}
 }
 
-// TestIntervals: the two of a segment share a beat, those of two segments do not.
+// TestIntervals checks that consecutive intervals share a beat within a segment, but not across
+// segments.
 func TestIntervals(t *testing.T) {
 	d := fiveBeats(t)
 	for i := range d.beats {
@@ -139,7 +140,8 @@ func TestIntervals(t *testing.T) {
 	}
 }
 
-// TestHRVSaysWhatWasLeftOut: from more than a tenth on.
+// TestHRVSaysWhatWasLeftOut checks that a note appears once more than a tenth of the intervals are
+// rejected.
 func TestHRVSaysWhatWasLeftOut(t *testing.T) {
 	for share, notes := range map[float64]int{0.1: 1, 0.25: 2} {
 		r := hrvResult{Record: "x", From: "detect", Beats: "clean", Limits: "none", Rejected: &share, Counts: beatCounts{Detected: 9}, Screening: screen.Counts{Windows: 4, Irregular: 1, Tachycardia: 2, Bradycardia: 3, Pauses: 5}}
@@ -180,7 +182,8 @@ func TestRangeOfIntervalPlots(t *testing.T) {
 	}
 }
 
-// TestStripShowsMillivolts, whatever the record's unit, and no more than its start.
+// TestStripShowsMillivolts checks that the strip is in millivolts whatever the record's unit, and
+// shows only the record's start.
 func TestStripShowsMillivolts(t *testing.T) {
 	for unit, gain := range map[string]float64{"mV": 1000, "uV": 1, "V": 1e6, "µV": 1} {
 		counts := make([]int32, 250*20)
@@ -247,7 +250,7 @@ func TestFilesThatCannotBeUsed(t *testing.T) {
 	}
 }
 
-// TestScoreFiles: the whole view and the files of a run that finds every beat.
+// TestScoreFiles checks the full view and the output files of a run that finds every beat.
 func TestScoreFiles(t *testing.T) {
 	dir := t.TempDir()
 	mustRun(t, "synth", "--out", filepath.Join(dir, "s"), "--seconds", "60")

@@ -21,7 +21,7 @@ import (
 )
 
 // TestListOfIntervals checks the figures computed from a list of intervals, the note on how the
-// file was interpreted, and that errors do not quote its content.
+// file was interpreted, and that detect refuses the file.
 func TestListOfIntervals(t *testing.T) {
 	file := written(t, "rr.txt", "0.800\n0.850\n0.900\n0.850\n")
 	out, notes, err := execute("hrv", file, "--output", "json")
@@ -38,7 +38,8 @@ func TestListOfIntervals(t *testing.T) {
 	}
 }
 
-// TestTenDaysOfIntervals: their figures need no room for each of them.
+// TestTenDaysOfIntervals checks that the figures are computed without holding every interval in
+// memory.
 func TestTenDaysOfIntervals(t *testing.T) {
 	const n = 240 * 3600 * 10 / 8
 	file := written(t, "rr.txt", strings.Repeat("780\n820\n800\n", n/3))
@@ -74,7 +75,8 @@ func TestNoBeatsHaveAReason(t *testing.T) {
 	}
 }
 
-// TestLabels: of a record without signals, in ticks of their own, in another file.
+// TestLabels covers annotations of a record without signals, with their own time resolution, and in
+// another file.
 func TestLabels(t *testing.T) {
 	dir := t.TempDir()
 	base := filepath.Join(dir, "r")
@@ -96,7 +98,8 @@ func TestLabels(t *testing.T) {
 	}
 }
 
-// TestSignalForcesTheChoice, also of signal 0, if that is a voltage at all.
+// TestSignalForcesTheChoice checks that --signal selects any signal that is a voltage, including
+// signal 0.
 func TestSignalForcesTheChoice(t *testing.T) {
 	for _, tt := range []struct{ first, flags, want string }{
 		{"200/mV 16 0 0 0 0 RESP", "", "signal 1 (II)"},
@@ -112,7 +115,8 @@ func TestSignalForcesTheChoice(t *testing.T) {
 	}
 }
 
-// TestAdviceInventsNoRate: a user would follow it, whatever the recorder's is.
+// TestAdviceInventsNoRate checks that the advice suggests no sampling rate, because a user would
+// follow it whatever the recorder's rate is.
 func TestAdviceInventsNoRate(t *testing.T) {
 	for _, text := range []string{"3.5\n-17.25\n4.5\n2.25\n", "81\n493\n937\n1378\n1786\n", "peak;x\n81;N\n493;N\n937;N\n1378;N\n"} {
 		_, err := run("hrv", written(t, "x.txt", text))

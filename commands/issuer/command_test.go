@@ -167,7 +167,7 @@ func TestFiguresOfTheIssuer(t *testing.T) {
 	}
 }
 
-// TestFailedStartClosesItsListeners: their ports are free for the next try.
+// TestFailedStartClosesItsListeners checks that the ports are free for the next attempt.
 func TestFailedStartClosesItsListeners(t *testing.T) {
 	o := startOffice(t)
 	n := wardtest.Open(t, o.Written, "op-1")
@@ -193,7 +193,7 @@ func TestFailedStartClosesItsListeners(t *testing.T) {
 	fails("root.pem: no such file")
 }
 
-// TestCloseReleasesTheLedger: the issuer can be started again at once.
+// TestCloseReleasesTheLedger checks that the issuer can be restarted at once.
 func TestCloseReleasesTheLedger(t *testing.T) {
 	n := wardtest.Open(t, wardtest.Small(t, provision.Spec{Issuer: true}).Written, "op-1")
 	for range 2 {

@@ -71,7 +71,8 @@ func TestATokenReachesTheIssuer(t *testing.T) {
 	}
 }
 
-// TestAVerifierTakesAnothersPlace: its address comes with the token.
+// TestAVerifierTakesAnothersPlace checks that the replacing verifier's address comes with the
+// token.
 func TestAVerifierTakesAnothersPlace(t *testing.T) {
 	o := startOffice(t)
 	v1 := o.Cluster.Verifiers[0]

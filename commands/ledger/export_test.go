@@ -69,7 +69,8 @@ func TestExport(t *testing.T) {
 	}
 }
 
-// TestExportHoldsAThousandRecordsAMember, so that one is in memory at a time.
+// TestExportHoldsAThousandRecordsAMember checks the archive's member size, which lets export hold
+// one member in memory at a time.
 func TestExportHoldsAThousandRecordsAMember(t *testing.T) {
 	for size, want := range map[uint64]int{1000: 1, 1001: 2} {
 		var b bytes.Buffer

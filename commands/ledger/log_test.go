@@ -85,8 +85,8 @@ func TestOlderRecordsAreExplained(t *testing.T) {
 	}
 }
 
-// TestShowPrintsTheWholeRecord: byte strings in hexadecimal, lists as lists, outcomes in words,
-// and the names that programs read.
+// TestShowPrintsTheWholeRecord checks that show prints byte strings in hexadecimal, lists as lists
+// and outcomes in words, under the names that programs read.
 func TestShowPrintsTheWholeRecord(t *testing.T) {
 	l := fsmtest.New(t, fsmtest.Options{})
 	l.Keygen()

@@ -107,8 +107,8 @@ func TestWithinAnAnswer(t *testing.T) {
 	}
 }
 
-// TestLogMarksIndividualLevelQueries: the same cohort query is marked once the querier may name
-// every patient.
+// TestLogMarksIndividualLevelQueries checks that the same cohort query is marked once the querier
+// may name every patient.
 func TestLogMarksIndividualLevelQueries(t *testing.T) {
 	_, w := ward(t, func(l *fsmtest.Ledger) {
 		l.Keygen()

@@ -17,8 +17,8 @@ import (
 	"statnet/test/testkit"
 )
 
-// TestWhatIsNotAReceiptIsRefused: exit code 2 for a wrong argument, which is
-// not the same as a receipt that fails its check.
+// TestWhatIsNotAReceiptIsRefused checks that a wrong argument gives exit code 2, unlike a receipt
+// that fails verification.
 func TestWhatIsNotAReceiptIsRefused(t *testing.T) {
 	dir := t.TempDir()
 	big := filepath.Join(dir, "big.tar")

@@ -173,8 +173,8 @@ func TestEndOfTheRadioIsExplained(t *testing.T) {
 	})
 }
 
-// TestTrySamples: beats are found in the samples of an H10, none is lost between
-// frames, and no interval reaches over an interruption.
+// TestTrySamples checks that beats are found in the samples of an H10, that none is lost between
+// frames, and that no interval spans an interruption.
 func TestTrySamples(t *testing.T) {
 	const rate, perFrame = 130, 73
 	g, err := synth.New(synth.Config{RateMilliHz: rate * 1000, Rhythm: synth.Sinus, Seed: 1})
@@ -215,7 +215,8 @@ func TestTrySamples(t *testing.T) {
 	}
 }
 
-// TestOneFrameHasARate: that of the profile, until the device's clock says more.
+// TestOneFrameHasARate checks that the profile's sampling rate is reported until the device's clock
+// gives a measured one.
 func TestOneFrameHasARate(t *testing.T) {
 	frame := ble.Frame{Kind: ble.KindData, Stream: ble.StreamECG, Value: make([]byte, 10+3*73), At: ble.Stamp{Boot: 1e9, Unix: 1_795_000_000e9}}
 	if got := try(t, "polar-pmd", ble.Frame{Kind: ble.KindUp}, frame); got.Frames != 1 || math.Abs(got.RateHz-130) > 0.01 {
@@ -299,7 +300,7 @@ func TestSettings(t *testing.T) {
 	}
 }
 
-// TestChosen: the patch to try is one of node.yaml, or one by its address.
+// TestChosen checks that the patch to try can be one from node.yaml or one given by its address.
 func TestChosen(t *testing.T) {
 	node := []string{"--config", nodeYAML(t)}
 	const address = "c0:11:22:33:44:55"

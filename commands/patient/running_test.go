@@ -137,7 +137,8 @@ func TestEraseWaitsAndSaysSo(t *testing.T) {
 	})
 }
 
-// TestRetiredGatewaysAreNamed: an earlier machine with this gateway's id is still to do.
+// TestRetiredGatewaysAreNamed checks that an earlier machine with this gateway's id is listed as
+// still to do.
 func TestRetiredGatewaysAreNamed(t *testing.T) {
 	at := func(day int) time.Time { return time.Date(2026, 11, day, 8, 0, 0, 0, time.UTC) }
 	w := whereaboutsOf("p-0001", "gw-1", gateway.PatientInfo{Holdings: []fsm.Holding{

@@ -241,7 +241,8 @@ func TestReportFormatFollowsTheExtension(t *testing.T) {
 	}
 }
 
-// TestRefusedPage: after a failed check no digit can be taken for a result.
+// TestRefusedPage checks that the page for a failed verification has no figure that could be taken
+// for a result.
 func TestRefusedPage(t *testing.T) {
 	q, a := partialResult(t)
 	cause := &cli.Error{Code: cli.VerificationFailed, What: "VERIFICATION FAILED: share of server/s2 rejected (leaf 41236)", Cause: "proof does not verify", Next: "statnet status"}

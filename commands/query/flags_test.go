@@ -17,7 +17,7 @@ import (
 	"statnet/test/testkit"
 )
 
-// TestFlagErrors: every error names the flag, the value and one that works.
+// TestFlagErrors checks that every error names the flag, its value and a valid value.
 func TestFlagErrors(t *testing.T) {
 	now := time.Date(2026, 11, 20, 12, 0, 0, 0, time.UTC)
 	good := flags{stat: "mean", signal: "rr", window: "24h", timeout: 2 * time.Minute}
@@ -113,7 +113,7 @@ func TestNothingBetween(t *testing.T) {
 	}
 }
 
-// TestFlagsBecomeAQuestion: with the smallest and largest values that are allowed.
+// TestFlagsBecomeAQuestion uses the smallest and largest values that are allowed.
 func TestFlagsBecomeAQuestion(t *testing.T) {
 	now := time.Date(2026, 11, 20, 12, 0, 0, 0, time.UTC)
 	for _, tt := range []struct {
@@ -139,8 +139,8 @@ func TestFlagsBecomeAQuestion(t *testing.T) {
 	}
 }
 
-// TestPathsAreCheckedBeforeTheQuestion: one that cannot be written costs no opening. Nothing is
-// left there, and an older file stays until the new one is whole.
+// TestPathsAreCheckedBeforeTheQuestion checks that an unwritable path costs no decryption. No
+// partial file is left, and an older file stays until the new one is complete.
 func TestPathsAreCheckedBeforeTheQuestion(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, "r.tar")

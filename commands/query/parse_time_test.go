@@ -17,7 +17,7 @@ func in(t testing.TB, zone string) *time.Location {
 	return loc
 }
 
-// TestWhen: a Thursday in Berlin, an hour ahead of UTC.
+// TestWhen parses times on a Thursday in Berlin, an hour ahead of UTC.
 func TestWhen(t *testing.T) {
 	now := time.Date(2026, 12, 24, 9, 30, 0, 0, in(t, "Europe/Berlin"))
 	const day = "2006-01-02"
@@ -151,14 +151,14 @@ func TestDaysOfTheCalendar(t *testing.T) {
 			t.Errorf("%s in %s: %v to %v, %v; want %v", tt.text, tt.zone, from, to, err, tt.want)
 		}
 	}
-	// 2:30 was left out: clocks showed 3:30.
+	// 2:30 was skipped that night, and clocks showed 3:30.
 	gap, err := parseTime("2026-03-29 02:30", time.Date(2026, 3, 30, 9, 0, 0, 0, in(t, "Europe/Berlin")))
 	if want := time.Date(2026, 3, 29, 1, 30, 0, 0, time.UTC); err != nil || !gap.from.Equal(want) {
 		t.Errorf("2:30 on 29 March = %v, %v, want %v", gap.from, err, want)
 	}
 }
 
-// FuzzTimes: no text makes a window that ends before it begins.
+// FuzzTimes checks that no input yields a window that ends before it begins.
 func FuzzTimes(f *testing.F) {
 	f.Add("yesterday", "", "", int64(1_793_000_000))
 	f.Add("", "Monday 8:00", "now", int64(1_793_000_000))

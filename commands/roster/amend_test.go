@@ -320,8 +320,8 @@ func TestTwoOfficersSignAnAmendment(t *testing.T) {
 	run(dischargePatient("p-0002"), "", one, two)
 }
 
-// TestAGatewayLeavesThePolicyItsEnd: officers have allowed queries for a day. Giving a new gateway
-// its patients neither extends that nor revives it.
+// TestAGatewayLeavesThePolicyItsEnd checks that giving a new gateway its patients neither extends
+// nor revives a policy that officers approved for one day.
 func TestAGatewayLeavesThePolicyItsEnd(t *testing.T) {
 	for name, later := range map[string]uint64{"in force": 3600_000, "over": 48 * 3600_000} {
 		t.Run(name, func(t *testing.T) {

@@ -38,8 +38,8 @@ func TestAServerIsReplacedByName(t *testing.T) {
 	}
 }
 
-// TestAReplacementSaysWhatIsMissing: operators and officers cannot stand in for servers, nor
-// servers and operators for officers.
+// TestAReplacementSaysWhatIsMissing checks that operators and officers cannot stand in for servers,
+// nor servers and operators for officers.
 func TestAReplacementSaysWhatIsMissing(t *testing.T) {
 	l, j := fsmtest.New(t, fsmtest.Options{Approvals: 1}), replacesS3()
 	s1 := terminalOf(t, l, "server/s1")
@@ -68,7 +68,7 @@ func TestAReplacementSaysWhatIsMissing(t *testing.T) {
 	}
 }
 
-// TestAServerIsReplacedByFile, which an officer signs with policy approve.
+// TestAServerIsReplacedByFile checks a replacement whose file an officer signs with policy approve.
 func TestAServerIsReplacedByFile(t *testing.T) {
 	t.Chdir(t.TempDir())
 	l := fsmtest.New(t, fsmtest.Options{Approvals: 1})

@@ -44,7 +44,8 @@ func (m *terminal) approveName(t *testing.T, j *wire.JoinRequest, yes bool, fing
 	return a.choose(t.Context(), []wire.JoinRequest{*j}, id, by)
 }
 
-// TestAnApprovalIsBoundToWhatWasSeen, in a preview or as a fingerprint.
+// TestAnApprovalIsBoundToWhatWasSeen checks that an approval is bound to the previewed proposal or
+// to the given fingerprint.
 func TestAnApprovalIsBoundToWhatWasSeen(t *testing.T) {
 	t.Chdir(t.TempDir())
 	l := fsmtest.New(t, fsmtest.Options{Approvals: 1})
@@ -87,8 +88,8 @@ func TestAnApprovalIsBoundToWhatWasSeen(t *testing.T) {
 	}
 }
 
-// TestAFileIsSignedAsItWasShown: it cannot be exchanged after the preview, and its document cannot
-// differ from its body.
+// TestAFileIsSignedAsItWasShown checks that the file cannot be exchanged after the preview, and
+// that its document cannot differ from its body.
 func TestAFileIsSignedAsItWasShown(t *testing.T) {
 	t.Chdir(t.TempDir())
 	l := fsmtest.New(t, fsmtest.Options{Approvals: 1})
@@ -147,7 +148,8 @@ func TestAnAddressIsOnlyAnAddress(t *testing.T) {
 	}
 }
 
-// TestThePreviewComparesRosters: it shows the effect of a change, and not its wording.
+// TestThePreviewComparesRosters checks that the preview shows the effect of a change, and not its
+// wording.
 func TestThePreviewComparesRosters(t *testing.T) {
 	l := fsmtest.New(t, fsmtest.Options{Approvals: 1})
 	check := func(b body, want string) {

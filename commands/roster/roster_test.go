@@ -109,7 +109,7 @@ func TestChangesAreDescribed(t *testing.T) {
 	}
 }
 
-// TestAServerMoves: its address is that of the record from the next leaf on.
+// TestAServerMoves checks that the address in the record applies from the next leaf on.
 func TestAServerMoves(t *testing.T) {
 	l := fsmtest.New(t, fsmtest.Options{})
 	b := made(t, l, MemberChange{Move: []string{"server/s2=new.example:7000"}}.body)
@@ -160,7 +160,7 @@ func handAround(t *testing.T, l *fsmtest.Ledger, b body) {
 	}
 }
 
-// TestWhoMayNotSign: another role, another key, and a file with a false signature.
+// TestWhoMayNotSign covers another role, another key, and a file with a false signature.
 func TestWhoMayNotSign(t *testing.T) {
 	l := fsmtest.New(t, fsmtest.Options{})
 	b := made(t, l, leaves("gateway/gw-1"))

@@ -74,8 +74,8 @@ func TestBackup(t *testing.T) {
 	}
 }
 
-// TestNoBackupWithoutTheNewestCertificate: the old certificate may expire before the backup is
-// needed.
+// TestNoBackupWithoutTheNewestCertificate guards against a backup of an old certificate, which may
+// expire before the backup is needed.
 func TestNoBackupWithoutTheNewestCertificate(t *testing.T) {
 	folder := filepath.Join(write(t), "gw-1")
 	renewed := hasRun(t, folder, "node.pem", "torn")

@@ -115,7 +115,8 @@ func TestHeartsAreMadeUpOnlyWhenAsked(t *testing.T) {
 	}
 }
 
-// TestInitSaysWhatRenewsCertificates: without an issuer, nothing does.
+// TestInitSaysWhatRenewsCertificates checks that init says that certificates are not renewed
+// without an issuer.
 func TestInitSaysWhatRenewsCertificates(t *testing.T) {
 	for _, tt := range []struct{ flag, want string }{{"--issuer", "renewed while this runs: statnet issuer"}, {"--issuer=false", "nothing renews them"}} {
 		out, _, err := run(t, "init", filepath.Join(t.TempDir(), "ward"), "--gateways", "1", "--servers", "1", "--verifiers", "1", "--patients", "1", tt.flag)
@@ -125,7 +126,8 @@ func TestInitSaysWhatRenewsCertificates(t *testing.T) {
 	}
 }
 
-// TestKindOfAFile: by keys that only one kind has, at the beginning of a line.
+// TestKindOfAFile checks that a file's kind is recognised by keys unique to that kind, at the
+// beginning of a line.
 func TestKindOfAFile(t *testing.T) {
 	for text, want := range map[string]string{
 		"version: 1\nservers: []\nroots: []\n": config.ClusterSchema, "servers:\n  - {id: s1, record_key: ab}\n": config.ClusterSchema,

@@ -12,9 +12,9 @@ import (
 	"statnet/wire"
 )
 
-// TestOlderBuildsAreNamed: before the ledger upgrade, older nodes still work and an updated
-// gateway is not ok. Afterwards an older gateway is not ok, and an older server, which has exited,
-// is known from a verifier's report.
+// TestOlderBuildsAreNamed checks the status around a ledger upgrade. Before it, older nodes still
+// work and an updated gateway is not ok. Afterwards an older gateway is not ok, and an older
+// server, which has exited, is known from a verifier's report.
 func TestOlderBuildsAreNamed(t *testing.T) {
 	c := &config.Cluster{Verifiers: []config.Verifier{{ID: "v1"}}, Servers: []config.Server{{ID: "s1"}, {ID: "s2"}, {ID: "s3"}},
 		Gateways: []config.Gateway{{ID: "gw-1", Server: "s1"}, {ID: "gw-2", Server: "s1"}}}

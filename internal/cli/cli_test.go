@@ -15,7 +15,7 @@ import (
 	"statnet/test/must"
 )
 
-// TestExitCodesAreStable: scripts branch on these numbers.
+// TestExitCodesAreStable pins the exit codes, because scripts branch on them.
 func TestExitCodesAreStable(t *testing.T) {
 	want := map[Code]int{OK: 0, Unexpected: 1, Usage: 2, Partial: 3, NotAuthorised: 4, VerificationFailed: 5, Refused: 6, Unavailable: 7, Interrupted: 130}
 	if len(Codes) != len(want) || len(meanings) != len(want) {

@@ -251,8 +251,8 @@ func TestGuard(t *testing.T) {
 	}
 }
 
-// TestAFileInUseIsNotReadAsDamaged: a writer's pages on their way would look
-// like damage, and a frightened operator would throw a good file away.
+// TestAFileInUseIsNotReadAsDamaged checks that a file in use is reported as locked. Pages that are
+// being written would look like damage, and an operator might discard a good file.
 func TestAFileInUseIsNotReadAsDamaged(t *testing.T) {
 	db, path := fresh(t)
 	if err := CheckBolt(path, 0); !errors.Is(err, ErrLocked) {

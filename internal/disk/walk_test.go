@@ -157,7 +157,7 @@ func TestFree(t *testing.T) {
 	}
 }
 
-// TestAFailedWriteLeavesNothing: neither a temporary file nor a lock.
+// TestAFailedWriteLeavesNothing checks that neither a temporary file nor a lock remains.
 func TestAFailedWriteLeavesNothing(t *testing.T) {
 	dir := t.TempDir()
 	must.OK(t, os.MkdirAll(filepath.Join(dir, "taken", "x"), 0o700))
@@ -189,7 +189,7 @@ func TestAFailedWriteLeavesNothing(t *testing.T) {
 	}
 }
 
-// TestOpeningWritesNothing: a start costs no page of an SD card.
+// TestOpeningWritesNothing checks that opening a file writes no page, which spares SD cards.
 func TestOpeningWritesNothing(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "x.db")
 	build(t, path)

@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// TestNoCallOutlivesTheLoop, which gets replies as they come and may leave after any. Call i of
-// three takes 3-i hours, and a second to notice that it is cancelled.
+// TestNoCallOutlivesTheLoop uses a loop that gets replies as they come and may exit after any. Call
+// i of three takes 3-i hours, and a second to notice that it is cancelled.
 func TestNoCallOutlivesTheLoop(t *testing.T) {
 	for enough, want := range map[int]time.Duration{1: time.Hour + time.Second, 2: 2*time.Hour + time.Second, 4: 3 * time.Hour} {
 		synctest.Test(t, func(t *testing.T) {

@@ -129,7 +129,7 @@ func TestAnswers(t *testing.T) {
 	}
 }
 
-// TestAnswersEndWithTheirReceiver: it wants no more after an error.
+// TestAnswersEndWithTheirReceiver checks that fetching stops once the receiver returns an error.
 func TestAnswersEndWithTheirReceiver(t *testing.T) {
 	t.Parallel()
 	all := itemsOf(t, 20)

@@ -79,7 +79,7 @@ func TestFirstOf(t *testing.T) {
 	}
 }
 
-// TestHonest: f verifiers may claim any size.
+// TestHonest checks the choice of a ledger size when f verifiers may claim any size.
 func TestHonest(t *testing.T) {
 	for _, tt := range []struct {
 		sizes []uint64

@@ -23,9 +23,9 @@ import (
 	"statnet/test/testkit"
 )
 
-// TestAnUnlistedNode: with a key that cluster.yaml does not have, Open refuses,
-// a command gives up with exit code 4; a stopped process does not run, and a
-// server is refused at once: no ROSTER gives it another key.
+// TestAnUnlistedNode covers a key that cluster.yaml does not list. Open refuses it, a command gives
+// up with exit code 4, and a stopped process does not run. A server is refused at once, because no
+// ROSTER can give it another key.
 func TestAnUnlistedNode(t *testing.T) {
 	t.Parallel()
 	w := write(t, provision.Spec{BasePort: 1})

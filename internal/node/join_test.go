@@ -98,8 +98,8 @@ func newcomer(t *testing.T, w *provision.Written, id string) (f files, key *pki.
 	return files{cfg, w.Cluster, w.Genesis}, keys.Record
 }
 
-// TestANewcomerJoins: once a ROSTER names it, and from then on without anybody to
-// ask.
+// TestANewcomerJoins checks that a new node joins once a ROSTER names it, and later starts without
+// contacting a verifier.
 func TestANewcomerJoins(t *testing.T) {
 	t.Parallel()
 	w, stop := running(t)

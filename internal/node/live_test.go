@@ -122,8 +122,8 @@ func TestWhatIsMissing(t *testing.T) {
 	says(verifier, "") // its list waits for a checkpoint that it has to sign
 }
 
-// TestAForkIsKept: both checkpoints and a file for each verifier that signed both.
-// The node reads the files again at its next start.
+// TestAForkIsKept checks that both checkpoints are stored, with a file for each verifier that
+// signed both. The node reads the files again at its next start.
 func TestAForkIsKept(t *testing.T) {
 	one, other := fsmtest.New(t, fsmtest.Options{}), fsmtest.New(t, fsmtest.Options{})
 	one.Cut(1)

@@ -30,7 +30,7 @@ func TestOlderBuilds(t *testing.T) {
 	}
 }
 
-// TestALongListOfIDsIsCut, so that it fits into the text of an error.
+// TestALongListOfIDsIsCut checks that a long list is truncated to fit into an error message.
 func TestALongListOfIDsIsCut(t *testing.T) {
 	all := strings.Repeat("gw, ", maxListed-1) + "gw"
 	for n, want := range map[int]string{maxListed: all, maxListed + 1: all + " and 1 more"} {

@@ -36,7 +36,8 @@ func TestACommandWithSudoKeepsTheOwner(t *testing.T) {
 	}
 }
 
-// TestACertificateThatCannotBeReadIsReported, and the one before is used.
+// TestACertificateThatCannotBeReadIsReported checks that the failure is reported and the previous
+// certificate is used.
 func TestACertificateThatCannotBeReadIsReported(t *testing.T) {
 	f := read(t, write(t, provision.Spec{}), "gw-1")
 	file := filepath.Join(f.Node.DataDir, node.RenewedFile)

@@ -11,7 +11,7 @@ import (
 	"statnet/wire"
 )
 
-// TestOneRefusalToPlanIsNotFinal: four verifiers, one of which may be Byzantine.
+// TestOneRefusalToPlanIsNotFinal uses four verifiers, one of which may be Byzantine.
 func TestOneRefusalToPlanIsNotFinal(t *testing.T) {
 	down := errors.New("connection refused")
 	refuses := func(text string) error { return wire.NewError(wire.CodePolicy, "%s", text) }

@@ -129,8 +129,8 @@ func TestWritesOverTheNetwork(t *testing.T) {
 	}
 }
 
-// TestGetBlobGoesOnToTheNext: other bytes than those of the digest are as good
-// as none.
+// TestGetBlobGoesOnToTheNext checks that bytes that do not match the digest are treated like a
+// missing blob.
 func TestGetBlobGoesOnToTheNext(t *testing.T) {
 	t.Parallel()
 	data := []byte("share")
@@ -154,8 +154,8 @@ func TestATicketOfAnyVerifier(t *testing.T) {
 	}
 }
 
-// TestTheNextBlobIsAskedOfWhoGaveTheLast: a verifier that has none, or hangs,
-// delays the first of many. How long: TestFirstOf.
+// TestTheNextBlobIsAskedOfWhoGaveTheLast checks that a verifier that has no blobs, or hangs, delays
+// only the first of many. TestFirstOf covers the length of the delay.
 func TestTheNextBlobIsAskedOfWhoGaveTheLast(t *testing.T) {
 	t.Parallel()
 	data := []byte("ciphertext")
@@ -204,8 +204,8 @@ func TestRefusalsKeepTheirCode(t *testing.T) {
 	}
 }
 
-// TestAnswering: two nodes are enough. The wait is for those that may still
-// come, and costs nothing where all have answered.
+// TestAnswering checks that two responding nodes are enough. The call waits for those that may
+// still respond, and not at all once every node has.
 func TestAnswering(t *testing.T) {
 	const never = time.Hour
 	refused := errors.New("connection refused")

@@ -129,8 +129,8 @@ func TestDeletedSyntheticDataCostsTheOthersNothing(t *testing.T) {
 	}
 }
 
-// TestNothingIsSignedUnderAnOutdatedPolicy: the POLICY that moves a patient reaches this copy of the
-// ledger only when the gateway catches up.
+// TestNothingIsSignedUnderAnOutdatedPolicy covers a POLICY that moves a patient, and that reaches
+// this copy of the ledger only when the gateway catches up.
 func TestNothingIsSignedUnderAnOutdatedPolicy(t *testing.T) {
 	resting(t, func(t *testing.T, w *world) {
 		k := w.prove(t)
@@ -185,7 +185,7 @@ func TestAPatchOfAnotherGatewaysPatientWaits(t *testing.T) {
 	})
 }
 
-// TestAnEnrolledGatewayStarts: only the ledger has this gateway, and cluster.yaml does not.
+// TestAnEnrolledGatewayStarts covers a gateway that is in the ledger but not in cluster.yaml.
 func TestAnEnrolledGatewayStarts(t *testing.T) {
 	w := newWorld(t, withCluster(func(c *config.Cluster) { c.Gateways = c.Gateways[1:] }),
 		func(w *world, cfg *Config, _ *record.Query) { cfg.Live = w.inForce })

@@ -84,8 +84,8 @@ func (w *world) expectFlags(t *testing.T, base int64, want string) {
 
 const wholeHour = "0:0 1:1 2:2 3:3 4:4 5:5 6:6 7:7 8:8 9:9 10:10 11:11 12:12 idle"
 
-// TestAnHourIsCommittedWhateverTheCause: a recording ends in six hours without beats. The SAMPLEs
-// have the same flags and sizes for every cause, and the states the same sums.
+// TestAnHourIsCommittedWhateverTheCause uses a recording that ends in six hours without beats. The
+// SAMPLEs must have the same flags and sizes for every cause, and the states the same sums.
 func TestAnHourIsCommittedWhateverTheCause(t *testing.T) {
 	const recorded = firstEpoch + 2 - 72
 	var first []string
@@ -188,7 +188,8 @@ func TestWhereTheHourEnds(t *testing.T) {
 	}
 }
 
-// TestAFutureEpochDoesNotDelayTheStart: a file closes the epoch in which it ends, which may not be over.
+// TestAFutureEpochDoesNotDelayTheStart covers an imported file that closes the epoch in which it
+// ends, although that epoch may not be over.
 func TestAFutureEpochDoesNotDelayTheStart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := arrested(t, fsmtest.Options{Proofs: true}, "flat", firstEpoch+2, 1)

@@ -186,7 +186,8 @@ func TestTheCommitterEndsWithItsStore(t *testing.T) {
 	}
 }
 
-// TestGatewaysPostOneAfterTheOther: each has its second of the minute after an epoch.
+// TestGatewaysPostOneAfterTheOther checks that each gateway has its own second in the minute after
+// an epoch.
 func TestGatewaysPostOneAfterTheOther(t *testing.T) {
 	seconds := map[time.Duration]bool{}
 	for i := range 20 {

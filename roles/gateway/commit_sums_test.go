@@ -135,7 +135,8 @@ func TestRealRecordsHaveTheCircuitsSums(t *testing.T) {
 	}
 }
 
-// TestPlaintextIsTheOneOfStat: gateway, circuit and querier lay sums out alike.
+// TestPlaintextIsTheOneOfStat checks that gateway, circuit and querier use the same layout of the
+// sums.
 func TestPlaintextIsTheOneOfStat(t *testing.T) {
 	_, end := sameSums(t, storeOf(t, listOf(3000)))
 	for j := range 16 {

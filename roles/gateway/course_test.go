@@ -65,7 +65,8 @@ func TestACourseOpensTheCommittedStates(t *testing.T) {
 	w.compare(t, c, firstEpoch+1)
 }
 
-// TestTheLongestCourseCanBeStored: with proofs each part has the commitments of all its epochs beside it.
+// TestTheLongestCourseCanBeStored covers a course with proofs, where each part is stored with the
+// commitments of all its epochs.
 func TestTheLongestCourseCanBeStored(t *testing.T) {
 	var chain record.Chain
 	for k := range uint32(stat.MaxCourse + 1) {
@@ -119,7 +120,7 @@ func (w *world) compare(t *testing.T, c course.Course, from int64) {
 	}
 }
 
-// TestACourseNeedsItsKey: without the querier's key nothing is sealed.
+// TestACourseNeedsItsKey checks that nothing is sealed without the querier's key.
 func TestACourseNeedsItsKey(t *testing.T) {
 	w := newWorldOf(t, fsmtest.Options{Statistics: "course"}, func(w *world, _ *Config, q *record.Query) { askCourse(w, q) })
 	w.blobs = nil

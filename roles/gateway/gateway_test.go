@@ -188,8 +188,8 @@ func openNode(t *testing.T, log *slog.Logger) *node.Node {
 	return wardtest.OpenWith(t, wardtest.Write(t, provision.Spec{Gateways: 1, Servers: 1, Verifiers: 1, Patients: 1, BasePort: 1}), "gw-1", log)
 }
 
-// TestOpen: a gateway holds its files until it is closed, and one that cannot be
-// opened holds none.
+// TestOpen checks that a gateway holds its files until it is closed, and holds none if opening
+// fails.
 func TestOpen(t *testing.T) {
 	logs := &testkit.Log{}
 	n := openNode(t, logs.Logger())

@@ -71,8 +71,8 @@ func TestLogsAndErrorsLeakNothing(t *testing.T) {
 	})
 }
 
-// TestADamagedHeartbeatIsNotLogged: the log says whose data are damaged, by
-// pseudonym, and in which epoch. The row's key is the time of a heartbeat.
+// TestADamagedHeartbeatIsNotLogged checks that the log identifies damaged data by pseudonym and
+// epoch only. The row's key is the time of a heartbeat.
 func TestADamagedHeartbeatIsNotLogged(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newCommitWorld(t)

@@ -97,7 +97,8 @@ func TestGist(t *testing.T) {
 	}
 }
 
-// TestIdlePatchHidesItsLink: an event keeps the link of an idle patch up, and servers see the size of a report.
+// TestIdlePatchHidesItsLink checks that an idle patch's state does not reveal its link. An event
+// keeps the link up, and servers see the size of a report.
 func TestIdlePatchHidesItsLink(t *testing.T) {
 	w := newWorld(t)
 	var states [][]PatchState

@@ -155,8 +155,8 @@ func profileOf(q *record.Query) {
 	q.Params = stat.Question{Statistic: stat.Profile, Signal: stat.RR, Cells: 0b111}.Params()
 }
 
-// TestManyPatientsTakeSeveralParts: each patient is in one part, and only the
-// first part counts the gateway.
+// TestManyPatientsTakeSeveralParts checks that each patient is in one part, and that only the first
+// part counts the gateway.
 func TestManyPatientsTakeSeveralParts(t *testing.T) {
 	eachWay(t, 18, func(t *testing.T, w *world) {
 		w.ask(firstEpoch)

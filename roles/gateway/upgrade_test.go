@@ -43,7 +43,7 @@ func TestCommitsGoOnDuringAnUpgrade(t *testing.T) {
 			pass(2 * time.Minute)
 			w.vote(t, record.CodeValid)
 			pass(time.Minute)
-			if halfDay == 16 { // under rules 6 the beatless hour comes first, and fills a BATCH
+			if halfDay == 16 { // under protocol version 6 the beatless hour comes first, and fills a BATCH
 				w.vote(t, record.CodeValid)
 				pass(time.Minute)
 			}

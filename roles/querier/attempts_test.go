@@ -55,7 +55,8 @@ func gapsOf(rec *record.Query, patients ...record.Pseudonym) (out []record.Gap) 
 	return out
 }
 
-// TestWhatAPlanMayChange: a valid plan takes one call; after an invalid one the next verifier plans.
+// TestWhatAPlanMayChange checks that a valid plan takes one call, and that the next verifier plans
+// after an invalid one.
 func TestWhatAPlanMayChange(t *testing.T) {
 	w, q := wardOf(t, fsmtest.Keyed(t, fsmtest.Options{Statistics: "mean, variance, series"}))
 	w.CatchUp(t, q.Ledger)
@@ -99,8 +100,8 @@ func TestWhatAPlanMayChange(t *testing.T) {
 	}
 }
 
-// TestFalsePlansBlockNoQuery: the first verifier's plans are well-formed but wrong. The query is
-// answered in full with another verifier's plan.
+// TestFalsePlansBlockNoQuery covers a first verifier whose plans are well-formed but wrong. The
+// query is answered in full with another verifier's plan.
 func TestFalsePlansBlockNoQuery(t *testing.T) {
 	for _, tt := range []struct {
 		name    string
@@ -148,8 +149,8 @@ func TestFalsePlansBlockNoQuery(t *testing.T) {
 	}
 }
 
-// TestConfirmedPlanIsNotSentAgain: a second verifier returns the plans that failed, so the failure
-// is final and no gateway is asked a third time.
+// TestConfirmedPlanIsNotSentAgain covers a second verifier that returns the plans that failed. The
+// failure is then final, and no gateway is asked a third time.
 func TestConfirmedPlanIsNotSentAgain(t *testing.T) {
 	w, q := newWard(t)
 	v := &byzantinePlanner{ward: w, falsify: func(*disclosure.Planned) {}}

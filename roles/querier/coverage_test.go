@@ -68,7 +68,8 @@ func TestTimeCovered(t *testing.T) {
 	}
 }
 
-// TestTimeCoveredByASeries: an hour without heartbeats is covered, a failed one is not.
+// TestTimeCoveredByASeries checks that an hour without heartbeats counts as covered, and that a
+// failed one does not.
 func TestTimeCoveredByASeries(t *testing.T) {
 	hour := func(i uint64) record.Span { return record.Span{From: i * 3600, To: (i + 1) * 3600} }
 	answered := []*Result{{time: timeCovered{{1}: {requested: 3600, covered: 3600, bounds: hour(0)}}}}
@@ -81,8 +82,8 @@ func TestTimeCoveredByASeries(t *testing.T) {
 	}
 }
 
-// TestPartialResultSaysSoFirst: gw-3 does not answer, and gw-2 is one or two epochs behind with its
-// commitments, which is too little to count as catching up.
+// TestPartialResultSaysSoFirst covers a gw-3 that does not answer, and a gw-2 whose commitments are
+// one or two epochs behind, which is too little to count as catching up.
 func TestPartialResultSaysSoFirst(t *testing.T) {
 	for behind, want := range []string{
 		"Partial result: covers 1 h for 4 of 6 patients, nothing for 2.",
@@ -129,7 +130,8 @@ func TestPartialResultSaysSoFirst(t *testing.T) {
 	}
 }
 
-// TestWhenALagIsReported: a gateway whose commitments stand still is reported for an hour.
+// TestWhenALagIsReported checks that a gateway whose commitments have stalled is reported for an
+// hour.
 func TestWhenALagIsReported(t *testing.T) {
 	for minutes, want := range map[uint64]int{20: 1, 55: 1, 65: 0} {
 		l := fsmtest.New(t, fsmtest.Options{Proofs: true, Gateways: 2})

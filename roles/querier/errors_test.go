@@ -35,7 +35,8 @@ func TestRefusalsHaveAnExitCode(t *testing.T) {
 	}
 }
 
-// TestRulesInPlainWords: a page names no rule, but for one that it does not know.
+// TestRulesInPlainWords checks that a page shows a policy code only if it has no explanation for
+// it.
 func TestRulesInPlainWords(t *testing.T) {
 	q := &Querier{ID: "dr-a", Cluster: &config.Cluster{}}
 	for rule, want := range map[string]Explanation{

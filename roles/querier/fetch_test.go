@@ -63,7 +63,7 @@ func TestPaidAnswerIsFetchedAgain(t *testing.T) {
 	}
 }
 
-// TestFetchEndsWithItsContext: Ctrl-C does not wait for the next try.
+// TestFetchEndsWithItsContext checks that Ctrl-C does not wait for the next attempt.
 func TestFetchEndsWithItsContext(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx := testkit.Within(t, 10*time.Second)

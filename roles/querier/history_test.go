@@ -18,7 +18,8 @@ import (
 	"statnet/test/testkit"
 )
 
-// TestKeep: whole or not at all, for its owner only, nothing left beside it.
+// TestKeep checks that the file is written atomically, for its owner only, and leaves no other file
+// behind.
 func TestKeep(t *testing.T) {
 	q := &Querier{Dir: t.TempDir()}
 	id := record.Hash{1}

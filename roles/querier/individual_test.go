@@ -11,7 +11,8 @@ import (
 	"statnet/test/queriertest"
 )
 
-// TestHistoryMarksIndividualLevelQueries: the list needs no network, so the mark is stored with the query.
+// TestHistoryMarksIndividualLevelQueries checks that the mark is stored with the query, since the
+// list is shown without the network.
 func TestHistoryMarksIndividualLevelQueries(t *testing.T) {
 	for _, individual := range []bool{false, true} {
 		w, q := newWard(t)

@@ -95,7 +95,7 @@ func TestInterrupted(t *testing.T) {
 	})
 }
 
-// TestQuestionThatMayStillCome: it was kept, but no verifier has it yet.
+// TestQuestionThatMayStillCome covers a query that is stored locally but that no verifier has yet.
 func TestQuestionThatMayStillCome(t *testing.T) {
 	for _, tt := range []struct {
 		away int
@@ -162,8 +162,8 @@ policy:
 	})
 }
 
-// TestWhenAQuestionCannotComeAnyMore: the ledger takes it until the time that it
-// names.
+// TestWhenAQuestionCannotComeAnyMore checks that the ledger accepts a query until the time that the
+// query names.
 func TestWhenAQuestionCannotComeAnyMore(t *testing.T) {
 	_, q := newWard(t)
 	var now int64

@@ -54,8 +54,8 @@ func TestUnfinishedGateways(t *testing.T) {
 	}
 }
 
-// TestAnHourYetToCome: no gateway has heartbeats of it, and one is about to: a series lacks that
-// hour, and does not take it for empty.
+// TestAnHourYetToCome covers an hour for which no gateway has heartbeats yet, but one soon will. A
+// series must report that hour as missing, not as empty.
 func TestAnHourYetToCome(t *testing.T) {
 	for back, empty := range map[uint64]bool{96: false, 2: true} {
 		l := fsmtest.New(t, fsmtest.Options{Proofs: true, Gateways: 2})
@@ -76,7 +76,7 @@ func TestAnHourYetToCome(t *testing.T) {
 	}
 }
 
-// TestWhoIsLeftOut: by pseudonym, if few can be meant.
+// TestWhoIsLeftOut checks that omitted patients are named by pseudonym if there are few candidates.
 func TestWhoIsLeftOut(t *testing.T) {
 	a, b := record.Pseudonym{0xa1}, record.Pseudonym{0xb2}
 	for _, tt := range []struct {

@@ -133,7 +133,7 @@ func TestAskedBeforeTheUpdate(t *testing.T) {
 	}
 }
 
-// TestListThatIsGone: without the list nothing is claimed about anybody.
+// TestListThatIsGone checks that nothing is claimed about any patient once the list is gone.
 func TestListThatIsGone(t *testing.T) {
 	w, q := newWard(t)
 	id := w.L.Ask(w.L.QueryRecord())
@@ -168,8 +168,8 @@ func TestTooCloseToAnEarlierQuestion(t *testing.T) {
 	onPage(t, err, "Gateway gw-2 is offline now, and the difference from your result of Wed 18 Nov, 11:10 could identify a few patients")
 }
 
-// TestProfileComesAgainWithoutSmallCells: without proofs, only the answers to the first attempt show
-// which hours these are.
+// TestProfileComesAgainWithoutSmallCells covers a cluster without proofs, where only the answers to
+// the first attempt show which hours have too few patients.
 func TestProfileComesAgainWithoutSmallCells(t *testing.T) {
 	w, q := wardOf(t, fsmtest.New(t, fsmtest.Options{Statistics: "mean, series"}))
 	w.L.Keygen()

@@ -165,8 +165,8 @@ func TestPatientsLeftOutAreNamed(t *testing.T) {
 	}
 }
 
-// TestSuspendedIsExcluded: every gateway that was asked answered, and three patients
-// are missing all the same.
+// TestSuspendedIsExcluded checks that the result is partial although every gateway that was asked
+// answered, because three patients are missing.
 func TestSuspendedIsExcluded(t *testing.T) {
 	l := fsmtest.New(t, fsmtest.Options{})
 	l.Keygen()

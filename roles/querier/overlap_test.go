@@ -30,8 +30,9 @@ func TestOverlapIsExplained(t *testing.T) {
 	onPage(t, err, "M"+reason)
 }
 
-// TestHowToLiftTheRestriction of two unproven results from before rules 6: the refusal and the note
-// on a trimmed result give one command, which the policy allows and which covers both.
+// TestHowToLiftTheRestriction covers two unproven results from before protocol version 6. The
+// refusal and the note on a trimmed result must give one command, which the policy allows and which
+// covers both.
 func TestHowToLiftTheRestriction(t *testing.T) {
 	l := fsmtest.Keyed(t, fsmtest.Options{Rules: fsm.PresenceVersion - 1})
 	now := l.QueryRecord().To

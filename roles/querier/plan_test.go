@@ -15,7 +15,8 @@ import (
 	"statnet/test/must"
 )
 
-// TestSnap: inwards to whole epochs, and only to those that have settled.
+// TestSnap checks that a window is rounded inwards to whole epochs, and only to those that have
+// settled.
 func TestSnap(t *testing.T) {
 	const e = 300
 	base := int64(1_795_000_200) // a multiple of 300
@@ -56,7 +57,7 @@ func TestSnap(t *testing.T) {
 	}
 }
 
-// TestSnapSaysWhatIsWrong: the longest window is 2^17 epochs, and none begins
+// TestSnapSaysWhatIsWrong checks the errors for a window that is longer than 2^17 epochs, or begins
 // before 1970 or in the future.
 func TestSnapSaysWhatIsWrong(t *testing.T) {
 	now := time.Date(2026, 11, 20, 12, 0, 0, 0, time.UTC)
@@ -186,7 +187,7 @@ func TestPlanFollowsTheRuleThatAllows(t *testing.T) {
 	}
 }
 
-// TestPlanFollowsTheLedger: a POLICY record replaces that of cluster.yaml.
+// TestPlanFollowsTheLedger checks that a POLICY record replaces the policy in cluster.yaml.
 func TestPlanFollowsTheLedger(t *testing.T) {
 	w, q := newWard(t)
 	ask := lastHour(q)

@@ -12,8 +12,8 @@ import (
 	"statnet/test/queriertest"
 )
 
-// TestSeriesSaysWhatIsMissing: an hour without an answer, or with an answer that
-// lacks a gateway, makes the series partial, which is exit code 3.
+// TestSeriesSaysWhatIsMissing checks that an hour without a result, or with a result that lacks a
+// gateway, makes the series partial (exit code 3).
 func TestSeriesSaysWhatIsMissing(t *testing.T) {
 	notOpened := &cli.Error{Code: cli.Refused, What: "too few patients", Err: errNoResult}
 	silent := &cli.Error{Code: cli.Unavailable, What: "no quorum"}
@@ -70,7 +70,7 @@ func TestSeriesSaysWhatIsMissing(t *testing.T) {
 	}
 }
 
-// TestSeriesOfNoWindow: a window that ends before it begins is refused, not answered.
+// TestSeriesOfNoWindow checks that a window that ends before it begins is refused.
 func TestSeriesOfNoWindow(t *testing.T) {
 	now := time.Unix(1_795_000_200, 0)
 	q := &Querier{Now: func() time.Time { return now }}

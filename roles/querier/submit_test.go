@@ -66,7 +66,8 @@ func TestCoordinatorHasTimeToAnswer(t *testing.T) {
 	}
 }
 
-// TestServersAreReached: over the network, and one that is down is an error.
+// TestServersAreReached checks that servers are reached over the network, and that one that is down
+// gives an error.
 func TestServersAreReached(t *testing.T) {
 	w := wardtest.Small(t, provision.Spec{})
 	s1, asker := wardtest.Open(t, w.Written, "s1"), New(wardtest.Open(t, w.Written, "dr-a"), nil)

@@ -23,8 +23,8 @@ func olderAre(ids ...string) func(context.Context) []string {
 	return func(context.Context) []string { return slices.Clone(ids) }
 }
 
-// TestNoQueryUnderOlderRules: nothing is registered, and the error and a dry run name the nodes
-// to update.
+// TestNoQueryUnderOlderRules checks that nothing is registered, and that the error and a dry run
+// name the nodes to update.
 func TestNoQueryUnderOlderRules(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, q := wardOf(t, fsmtest.Keyed(t, fsmtest.Options{Rules: fsm.TallyVersion}))
@@ -43,7 +43,8 @@ func TestNoQueryUnderOlderRules(t *testing.T) {
 	})
 }
 
-// TestOlderBuildsExplainWhatIsMissing, on the command line and on a page, and nothing else.
+// TestOlderBuildsExplainWhatIsMissing checks that older builds are given as the cause of missing
+// responses and of no other error, on the command line and on a page.
 func TestOlderBuildsExplainWhatIsMissing(t *testing.T) {
 	_, q := wardOf(t, fsmtest.Keyed(t, fsmtest.Options{}))
 	q.OlderBuilds = olderAre("v1", "gw-1")

@@ -68,7 +68,7 @@ func TestAServerFindsQuestions(t *testing.T) {
 	}
 }
 
-// TestABrokenStreamKeepsNoOtherGatewayWaiting: s1 has two gateways.
+// TestABrokenStreamKeepsNoOtherGatewayWaiting uses s1, which has two gateways.
 func TestABrokenStreamKeepsNoOtherGatewayWaiting(t *testing.T) {
 	w := worldOf(t, fsmtest.Keyed(t, fsmtest.Options{Gateways: 4, Servers: 2}), "s1")
 	id, _ := asked(t, w)

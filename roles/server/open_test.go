@@ -134,8 +134,8 @@ func TestOpenedServerAnswers(t *testing.T) {
 	}
 }
 
-// TestCommandNeedsItsAddress: a port that is in use is explained, and the vault is
-// free for the next start.
+// TestCommandNeedsItsAddress checks that a port in use is explained, and that the vault is free for
+// the next start.
 func TestCommandNeedsItsAddress(t *testing.T) {
 	w := wardtest.Small(t, provision.Spec{})
 	for _, tt := range []struct{ id, want string }{{"s1", "its address is in use"}, {"dr-a", "role is querier, must be server"}} {

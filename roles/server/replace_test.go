@@ -16,8 +16,8 @@ import (
 	"statnet/test/testkit"
 )
 
-// TestSeedsAreSealedSinceRules6: the holder of a server's certificate learns no seed. Under rules 5
-// seeds are bare, as released builds expect them.
+// TestSeedsAreSealedSinceRules6 checks that the holder of a server's certificate learns no seed.
+// Under protocol version 5 seeds are unsealed, as released builds expect.
 func TestSeedsAreSealedSinceRules6(t *testing.T) {
 	for rules, wantBare := range map[int]bool{5: true, 6: false} {
 		w := newWard(t, fsmtest.Options{Rules: rules})
@@ -33,7 +33,7 @@ func TestSeedsAreSealedSinceRules6(t *testing.T) {
 	}
 }
 
-// TestASeedNeedsItsDealersRecordKey: a certificate in the dealer's name is not enough.
+// TestASeedNeedsItsDealersRecordKey checks that a certificate in the dealer's name is not enough.
 func TestASeedNeedsItsDealersRecordKey(t *testing.T) {
 	w := newWorld(t, fsmtest.Options{}) // server s2, key generation 1
 	size, err := w.HE.Size(he.KindSeed, 0)
@@ -110,7 +110,8 @@ func TestSurvivorsEraseARetiredKey(t *testing.T) {
 	}
 }
 
-// TestAnInterruptedErasureIsCompleted: the seed was deleted, but the file was not yet rewritten.
+// TestAnInterruptedErasureIsCompleted covers an interruption after the seed was deleted but before
+// the file was rewritten.
 func TestAnInterruptedErasureIsCompleted(t *testing.T) {
 	v, seed := newVault(t, t.TempDir()+"/data"), bytes.Repeat([]byte("seed"), 8)
 	_, err := v.putIfAbsent(bucketSeed, setKey(1, 0b011), seed)

@@ -61,8 +61,8 @@ func TestVaultKeepsTheFirst(t *testing.T) {
 	}
 }
 
-// TestVaultCountsNoFurtherThanItsLimit: a damaged or huge count never reads as
-// openings that are left.
+// TestVaultCountsNoFurtherThanItsLimit checks that a damaged or huge count is never read as
+// remaining decryptions.
 func TestVaultCountsNoFurtherThanItsLimit(t *testing.T) {
 	v := newVault(t, filepath.Join(t.TempDir(), "data"))
 	put := func(generation uint64, value []byte) {

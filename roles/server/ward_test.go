@@ -131,7 +131,7 @@ func TestAMissingSeedIsComplainedAbout(t *testing.T) {
 	}
 }
 
-// TestAStepThatCameTooLateIsNoFailure: the ledger has it already, or has moved on.
+// TestAStepThatCameTooLateIsNoFailure covers a step that the ledger already has, or has moved past.
 func TestAStepThatCameTooLateIsNoFailure(t *testing.T) {
 	w := newWorld(t, fsmtest.Options{})
 	g := &generator{s: w.Server}
@@ -153,7 +153,8 @@ func TestAStepThatCameTooLateIsNoFailure(t *testing.T) {
 	}
 }
 
-// TestTheNextKeyIsMadeInTime: with 32 openings left, and after one that failed.
+// TestTheNextKeyIsMadeInTime checks that key generation starts when 32 decryptions are left, and
+// after a failed one.
 func TestTheNextKeyIsMadeInTime(t *testing.T) {
 	w := newWorld(t, fsmtest.Options{})
 	for _, tt := range []struct {

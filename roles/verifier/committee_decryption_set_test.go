@@ -130,8 +130,8 @@ func TestCommitteeFallsBackOnARejectedServer(t *testing.T) {
 	}
 }
 
-// TestCommitteeDoesWithoutServersThatWithholdShares: with 3 of 5, two of them can spoil both TALLYs of
-// one query, but not of the next.
+// TestCommitteeDoesWithoutServersThatWithholdShares checks that with a threshold of 3 of 5, two
+// servers can spoil both TALLYs of one query, but not those of the next.
 func TestCommitteeDoesWithoutServersThatWithholdShares(t *testing.T) {
 	inCommittee(t, fsmtest.Options{Servers: 5, Threshold: 3}, func(t *testing.T, c *committee) {
 		c.withholding(2, 5)

@@ -32,9 +32,9 @@ func (c *committee) approveAll(proposer *member, kind record.Type, body any) {
 	}
 }
 
-// TestCommitteeChecksEveryExclusion: the proposer has seen gw-3's valid answer before the other
-// verifiers, and excludes it under each code that exists. Only after the deadline may it call the
-// answer missing or unavailable, and it may never blame the gateway.
+// TestCommitteeChecksEveryExclusion uses a proposer that has seen gw-3's valid answer before the
+// other verifiers, and excludes it under each code that exists. Only after the deadline may it call
+// the answer missing or unavailable, and it may never blame the gateway.
 func TestCommitteeChecksEveryExclusion(t *testing.T) {
 	for _, late := range []bool{false, true} {
 		for _, served := range []bool{false, true} {
@@ -119,8 +119,8 @@ func TestCommitteeWaitsForNoGatewayThatHasAnswered(t *testing.T) {
 	}
 }
 
-// TestCommitteeWithAProposerWhoseClockIsAhead: the others approve at their own deadline, and the
-// proposer need not ask again.
+// TestCommitteeWithAProposerWhoseClockIsAhead checks that the other verifiers approve at their own
+// deadline, and that the proposer need not ask again.
 func TestCommitteeWithAProposerWhoseClockIsAhead(t *testing.T) {
 	inCommittee(t, fsmtest.Options{}, func(t *testing.T, c *committee) {
 		id, sent := c.answered(nil)
@@ -138,7 +138,8 @@ func TestCommitteeWithAProposerWhoseClockIsAhead(t *testing.T) {
 	})
 }
 
-// TestCommitteeGivesACourseItsTime: a course has no TALLY, so its END carries the list.
+// TestCommitteeGivesACourseItsTime covers a course, which has no TALLY, so that its END carries the
+// list.
 func TestCommitteeGivesACourseItsTime(t *testing.T) {
 	inCommittee(t, fsmtest.Options{Statistics: "course"}, func(t *testing.T, c *committee) {
 		id := c.ask(func(q *record.Query) { c.l.ByName(fsmtest.Asking(q, stat.Course, 0), "p-0001") })
@@ -148,7 +149,8 @@ func TestCommitteeGivesACourseItsTime(t *testing.T) {
 	})
 }
 
-// TestCommitteeApprovesNoEndOfALaterTally: the proposer could log it as soon as that TALLY is there.
+// TestCommitteeApprovesNoEndOfALaterTally checks that such an END is not approved in advance,
+// because the proposer could log it as soon as that TALLY exists.
 func TestCommitteeApprovesNoEndOfALaterTally(t *testing.T) {
 	inCommittee(t, fsmtest.Options{}, func(t *testing.T, c *committee) {
 		id := c.ask(nil)

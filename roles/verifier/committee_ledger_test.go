@@ -101,7 +101,7 @@ func (s *memory) Leaf(index uint64) (leaf []byte, err error) {
 	return leaf, nil
 }
 
-// Wait implements Ledger: everything is co-signed.
+// Wait implements Ledger. Every leaf counts as cosigned.
 func (s *memory) Wait(ctx context.Context, size uint64) (now uint64, err error) {
 	err = s.Until(ctx, func(st *fsm.State) bool { now = st.Size(); return now > size })
 	return now, err

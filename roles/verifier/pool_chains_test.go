@@ -37,7 +37,7 @@ func (b *bench) approvesList(t *testing.T, leaves ...[]byte) bool {
 	return b.approveBatch(t.Context(), "v2", &body) == nil
 }
 
-// logBatch logs and indexes a BATCH of these SAMPLEs. The pool has not heard of it yet.
+// logBatch logs and indexes a BATCH of these SAMPLEs, without notifying the pool.
 func (b *bench) logBatch(t *testing.T, leaves ...[]byte) {
 	t.Helper()
 	body, data := b.batchOf(t, leaves)
@@ -69,7 +69,8 @@ policy:
 `))
 }
 
-// TestASecondResetWaitsForTheNextBatch: the gateway loses nothing, and holds up no other gateway.
+// TestASecondResetWaitsForTheNextBatch checks that the gateway loses nothing and delays no other
+// gateway.
 func TestASecondResetWaitsForTheNextBatch(t *testing.T) {
 	b := batchBench(t)
 	last, patient := b.l.LastEpoch(), b.l.Own(gw1)[0]
@@ -89,7 +90,8 @@ func TestASecondResetWaitsForTheNextBatch(t *testing.T) {
 	}
 }
 
-// TestAMovedPatientHasOneGatewayInABatch: the previous gateway goes first, and both get through.
+// TestAMovedPatientHasOneGatewayInABatch checks that the previous gateway goes first, and that both
+// are accepted.
 func TestAMovedPatientHasOneGatewayInABatch(t *testing.T) {
 	for _, reset := range []bool{false, true} {
 		b := batchBench(t)
@@ -105,8 +107,9 @@ func TestAMovedPatientHasOneGatewayInABatch(t *testing.T) {
 	}
 }
 
-// TestAnOvertakenSampleIsNotApproved: its proof starts from a commitment that is no longer the
-// patient's newest, so the index would link it to one from which it does not follow.
+// TestAnOvertakenSampleIsNotApproved covers a proof that starts from a commitment that is no longer
+// the patient's newest. The index would link the SAMPLE to a commitment from which it does not
+// follow.
 func TestAnOvertakenSampleIsNotApproved(t *testing.T) {
 	for _, tt := range []struct {
 		name  string

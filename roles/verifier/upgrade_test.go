@@ -20,8 +20,8 @@ import (
 	"statnet/wire"
 )
 
-// mixed is a committee on a ledger of rules 5 in which some verifiers play the build of those
-// rules: they neither propose nor approve newer ones, and do all else.
+// mixed is a committee on a ledger of protocol version 5 in which some verifiers act as the build
+// of that version. They neither propose nor approve a newer version, and otherwise work normally.
 type mixed struct {
 	*committee
 	old     sync.Map     // ids of the verifiers that play the older build
@@ -117,8 +117,8 @@ func (x *mixed) cut() {
 	})
 }
 
-// TestRulesBeginWithTheLastVerifier: a quorum is not enough, a rollback holds the rules up again,
-// and the status names the verifiers that are missing.
+// TestRulesBeginWithTheLastVerifier checks that a quorum is not enough for a protocol upgrade, that
+// a rollback blocks it again, and that the status names the missing verifiers.
 func TestRulesBeginWithTheLastVerifier(t *testing.T) {
 	inMixed(t, fsmtest.Options{}, func(t *testing.T, x *mixed) {
 		waits := fmt.Sprintf("rules %d begin when all 4 verifiers know them", fsm.Version)
@@ -140,8 +140,8 @@ func TestRulesBeginWithTheLastVerifier(t *testing.T) {
 	})
 }
 
-// TestRulesBeginWithoutARemovedVerifier: a dead verifier holds the rules up until a quorum has
-// removed it under the older rules, and until that list has taken over.
+// TestRulesBeginWithoutARemovedVerifier checks that a dead verifier blocks a protocol upgrade until
+// a quorum has removed it under the older version and the new list has taken effect.
 func TestRulesBeginWithoutARemovedVerifier(t *testing.T) {
 	inMixed(t, fsmtest.Options{}, func(t *testing.T, x *mixed) {
 		x.members[3].halt()
@@ -156,8 +156,8 @@ func TestRulesBeginWithoutARemovedVerifier(t *testing.T) {
 	})
 }
 
-// TestRulesWaitForAVerifierThatJoins: a newcomer has no say before its list takes over, and must
-// approve from then on.
+// TestRulesWaitForAVerifierThatJoins checks that a joining verifier has no say before its list
+// takes effect, and must approve from then on.
 func TestRulesWaitForAVerifierThatJoins(t *testing.T) {
 	inMixed(t, fsmtest.Options{}, func(t *testing.T, x *mixed) {
 		const path = "verifier/v5"
@@ -189,8 +189,8 @@ func TestRulesWaitForAVerifierThatJoins(t *testing.T) {
 	})
 }
 
-// TestVerifiersApproveOnlyNewerRules: an approval counts for any kind of ROSTER that verifiers
-// sign, so one verifier must not obtain a change of the roster this way.
+// TestVerifiersApproveOnlyNewerRules checks that one verifier cannot obtain a roster change this
+// way. An approval counts for any kind of ROSTER that verifiers sign.
 func TestVerifiersApproveOnlyNewerRules(t *testing.T) {
 	b := newBenchOf(t, fsmtest.Options{Rules: fsm.TallyVersion})
 	rules := func(seq, rules uint64) record.RosterBody {
@@ -214,8 +214,9 @@ func TestVerifiersApproveOnlyNewerRules(t *testing.T) {
 	}
 }
 
-// TestQueriesOfOlderBuildsEnd: updated verifiers validate no answer under older rules, but a query
-// that an older build has registered ends, and takes an opening only if it had a TALLY.
+// TestQueriesOfOlderBuildsEnd checks that a query registered by an older build ends, although
+// updated verifiers validate no answer under an older protocol version. It costs a decryption only
+// if it had a TALLY.
 func TestQueriesOfOlderBuildsEnd(t *testing.T) {
 	inMixed(t, fsmtest.Options{}, func(t *testing.T, x *mixed) {
 		x.expectRules(fsm.TallyVersion)
@@ -251,8 +252,8 @@ func TestQueriesOfOlderBuildsEnd(t *testing.T) {
 	})
 }
 
-// TestEightDaysWithAnOldVerifier: SAMPLEs expire after seven days, so they must be accepted during
-// an update, also across a rollback. So must a new collective key.
+// TestEightDaysWithAnOldVerifier checks that SAMPLEs, which expire after seven days, are accepted
+// during an update and across a rollback. So is a new collective key.
 func TestEightDaysWithAnOldVerifier(t *testing.T) {
 	inMixed(t, fsmtest.Options{Proofs: true}, func(t *testing.T, x *mixed) {
 		var epochs []uint64

@@ -40,8 +40,8 @@ func (l *ledger) cut(d time.Duration) {
 // LedgerTime implements Ledger.
 func (l *ledger) LedgerTime() int64 { return l.ms.Load() }
 
-// TestTimeIsAskedWhileTheLedgerIsRead: a node does so inside View and Until. A
-// clock that took the ledger's lock again would stop it for ever.
+// TestTimeIsAskedWhileTheLedgerIsRead checks that the clock can be read inside View and Until, as a
+// node does. A clock that took the ledger's lock again would deadlock.
 func TestTimeIsAskedWhileTheLedgerIsRead(t *testing.T) {
 	l, c := newLedger(t), at("", 0)
 	c.Follow(l)
@@ -100,7 +100,7 @@ func TestLedgerTimeRunsOn(t *testing.T) {
 	}
 }
 
-// TestNeverBeforeTheLastGoodTime: a Raspberry Pi wakes up in 1970.
+// TestNeverBeforeTheLastGoodTime covers a Raspberry Pi whose clock starts in 1970.
 func TestNeverBeforeTheLastGoodTime(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
@@ -141,7 +141,8 @@ func TestNeverBeforeTheLastGoodTime(t *testing.T) {
 	}
 }
 
-// TestTheFileIsWrittenNowAndThen: an SD card does not bear a write at each CUT.
+// TestTheFileIsWrittenNowAndThen checks that the file is not written at every CUT, which would wear
+// out an SD card.
 func TestTheFileIsWrittenNowAndThen(t *testing.T) {
 	dir := t.TempDir()
 	c := Open(dir)

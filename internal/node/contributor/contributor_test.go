@@ -115,7 +115,8 @@ func TestTurn(t *testing.T) {
 	}
 }
 
-// TestFilesComeByDigest: to names of a ceremony only.
+// TestFilesComeByDigest checks that files are fetched by digest, and stored only under a ceremony's
+// file names.
 func TestFilesComeByDigest(t *testing.T) {
 	f := newFixture(t, false)
 	first := f.begin(t, Contributors(f.l.Cluster)...)
@@ -143,8 +144,8 @@ func TestFilesComeByDigest(t *testing.T) {
 	}
 }
 
-// TestReplayKeepsTheKeys, and removes nothing but the files that they were made of: the
-// node has everything else beside them.
+// TestReplayKeepsTheKeys checks that a replay keeps the keys and removes only the files that they
+// were made from, since the node keeps other files beside them.
 func TestReplayKeepsTheKeys(t *testing.T) {
 	f := newFixture(t, false)
 	other := filepath.Join(f.Dir, "server.db")
@@ -180,7 +181,8 @@ func (f *fixture) asks(t *testing.T, manifest record.Hash, change func(*record.R
 	return enc
 }
 
-// TestWhatIsNotApproved: above all keys that this node has not computed itself.
+// TestWhatIsNotApproved covers the proposals that a node refuses, above all keys that it has not
+// computed itself.
 func TestWhatIsNotApproved(t *testing.T) {
 	f := newFixture(t, false)
 	for name, tt := range map[string]struct {
@@ -218,8 +220,8 @@ func (f *fixture) bring(t *testing.T, keys string, manifest []byte) (files []wir
 	return files
 }
 
-// TestOthersKeysAreNotApproved: a node that accepts test keys does not vouch for keys that call
-// themselves those of a ceremony.
+// TestOthersKeysAreNotApproved checks that a node that accepts test keys does not vouch for keys
+// that claim to come from a ceremony.
 func TestOthersKeysAreNotApproved(t *testing.T) {
 	cache, _ := fsmtest.InsecureKeys(t)
 	text := bytes.Replace(testkit.Read(t, cache, "manifest.json"), []byte(`"insecure-setup"`), []byte(`"ceremony"`), 1)

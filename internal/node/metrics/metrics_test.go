@@ -71,8 +71,8 @@ func TestFiguresAreShown(t *testing.T) {
 	}
 }
 
-// TestAForeignPageIsRefused: a name that resolves to this machine is not this
-// machine's name.
+// TestAForeignPageIsRefused checks that a request with a foreign Host header is refused, even if
+// that name resolves to this machine.
 func TestAForeignPageIsRefused(t *testing.T) {
 	url := serve(t, func() []Sample { return nil })
 	for host, want := range map[string]int{
@@ -108,7 +108,8 @@ func TestServeReportsAListenerThatFails(t *testing.T) {
 	}
 }
 
-// TestAFigureThatCannotBeShown is an error of the scrape, not a figure left out.
+// TestAFigureThatCannotBeShown checks that a metric that cannot be rendered fails the scrape
+// instead of being omitted.
 func TestAFigureThatCannotBeShown(t *testing.T) {
 	url := serve(t, func() []Sample { return []Sample{{Name: "link_up", Label: "gateway", Of: "\xff"}} })
 	if code, body := get(t, url+"/metrics", ""); code != http.StatusInternalServerError {

@@ -122,7 +122,8 @@ func TestTheConfigurationIsFound(t *testing.T) {
 	}
 }
 
-// TestNoNodeMustBeInClusterYAML: it may have joined later, which the ledger knows.
+// TestNoNodeMustBeInClusterYAML checks that a node need not be in cluster.yaml, because it may have
+// joined later through the ledger.
 func TestNoNodeMustBeInClusterYAML(t *testing.T) {
 	w := ward(t)
 	for _, id := range []string{"s1", "gw-1", "dr-a"} {

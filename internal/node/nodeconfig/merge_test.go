@@ -77,7 +77,7 @@ func TestFlagBeatsEnvironmentBeatsFileBeatsDefault(t *testing.T) {
 	}
 }
 
-// TestTrapsOfViper: each was measured with viper v1.21.0 and its own decoder.
+// TestTrapsOfViper covers pitfalls that were each observed with viper v1.21.0 and its own decoder.
 func TestTrapsOfViper(t *testing.T) {
 	for _, tt := range []struct {
 		name, text string

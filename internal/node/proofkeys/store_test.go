@@ -15,8 +15,8 @@ import (
 	"statnet/test/testkit"
 )
 
-// TestKeysAreFetched: once, by digest, and again if one was damaged; test keys are
-// refused unless they are accepted.
+// TestKeysAreFetched checks that keys are fetched once, by digest, and again if one was damaged.
+// Test keys are refused unless the node accepts them.
 func TestKeysAreFetched(t *testing.T) {
 	cache, manifest := fsmtest.InsecureKeys(t)
 	own, err := zk.Load(cache, manifest, zk.Options{})

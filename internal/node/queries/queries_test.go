@@ -133,7 +133,8 @@ func TestAFailedStepIsTriedAgain(t *testing.T) {
 	})
 }
 
-// TestOpenQuestionsAreBounded: more are begun when others have ended.
+// TestOpenQuestionsAreBounded checks that queries beyond the limit start only when others have
+// ended.
 func TestOpenQuestionsAreBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		live, all, _ := follow(t, fsmtest.Options{})

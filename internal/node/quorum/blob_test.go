@@ -11,7 +11,8 @@ import (
 	"statnet/wire"
 )
 
-// TestHandIn: three of four must have an item, unless two refuse it.
+// TestHandIn checks that a submission succeeds once three of four verifiers have the item, and
+// fails if two refuse it.
 func TestHandIn(t *testing.T) {
 	invalid := wire.NewError(wire.CodeMalformed, "proof does not verify")
 	for _, tt := range []struct {
@@ -52,7 +53,8 @@ func TestHandIn(t *testing.T) {
 	}
 }
 
-// TestHandInBeginsWithTheFirst, also if it was slow or others would come before it.
+// TestHandInBeginsWithTheFirst checks that a submission starts with the first verifier, even if it
+// was slow or others would rank before it.
 func TestHandInBeginsWithTheFirst(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, _, _ := four(nil, nil, nil, nil)

@@ -154,7 +154,7 @@ func TestSubmit(t *testing.T) {
 	}
 }
 
-// TestPutBlob: three of four must have it, and no more are sent it.
+// TestPutBlob checks that a blob is sent to three of four verifiers, and to no more.
 func TestPutBlob(t *testing.T) {
 	full := wire.NewError(wire.CodeDiskLow, "full")
 	for _, tt := range []struct {
@@ -191,7 +191,7 @@ func TestPutBlob(t *testing.T) {
 	}
 }
 
-// TestAnOutageIsOutlasted: a client tries again, with growing pauses.
+// TestAnOutageIsOutlasted checks that a client retries with growing pauses.
 func TestAnOutageIsOutlasted(t *testing.T) {
 	for name, write := range map[string]func(context.Context, *Client) error{
 		"Submit":  func(ctx context.Context, c *Client) error { _, err := c.Submit(ctx, leafBytes); return err },
@@ -215,7 +215,8 @@ func TestAnOutageIsOutlasted(t *testing.T) {
 	}
 }
 
-// TestEachNodeBeginsWithAnotherVerifier, so that load spreads.
+// TestEachNodeBeginsWithAnotherVerifier checks that nodes start with different verifiers, which
+// spreads the load.
 func TestEachNodeBeginsWithAnotherVerifier(t *testing.T) {
 	all := []Verifier{&double{}, &double{}, &double{}, &double{}}
 	first := map[int]bool{}

@@ -40,8 +40,8 @@ func offeredSources(t *testing.T, message string) (sources []config.Source) {
 	return sources
 }
 
-// TestADoubtFailsOnePatch: the other patch records, and the state and the log have lines for
-// node.yaml that work.
+// TestADoubtFailsOnePatch checks that the other patch keeps recording, and that the state and the
+// log suggest valid lines for node.yaml.
 func TestADoubtFailsOnePatch(t *testing.T) {
 	counts := rowsOf(0, 5000, func(i int) string { return fmt.Sprint(spike(i) + 600) })
 	doubtful := rrSourceOf(testkit.Write(t, filepath.Join(t.TempDir(), "it's #1, a: b.txt"), counts))
@@ -77,7 +77,7 @@ func TestADoubtFailsOnePatch(t *testing.T) {
 	}
 }
 
-// TestDoubtfulListsNeedADeclaration: released builds read these as they seemed.
+// TestDoubtfulListsNeedADeclaration covers ambiguous lists, whose content released builds guessed.
 func TestDoubtfulListsNeedADeclaration(t *testing.T) {
 	for name, row := range map[string]func(i int) string{
 		"times in milliseconds": func(i int) string { return fmt.Sprint(800*(i+1) + i*37%60) },
@@ -99,7 +99,7 @@ func TestDoubtfulListsNeedADeclaration(t *testing.T) {
 	}
 }
 
-// TestKindDoesNotDeclareTheContent: either kind reads either content.
+// TestKindDoesNotDeclareTheContent checks that either kind of source reads either kind of content.
 func TestKindDoesNotDeclareTheContent(t *testing.T) {
 	signal := testkit.Write(t, filepath.Join(t.TempDir(), "ecg.csv"), "ECG uV\n"+rowsOf(0, 5000, func(i int) string { return fmt.Sprint(spike(i)) }))
 	for _, src := range []config.Source{{File: rrFile(t, 100)}, {File: signal, RateHz: 250}} {

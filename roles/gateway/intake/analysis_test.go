@@ -70,7 +70,8 @@ func TestRestartWithinAnEpoch(t *testing.T) {
 	}
 }
 
-// TestTheDominantBeatSurvivesARestart, unless the patient has another device then.
+// TestTheDominantBeatSurvivesARestart checks that the dominant beat is kept across a restart,
+// unless the patient's device has changed.
 func TestTheDominantBeatSurvivesARestart(t *testing.T) {
 	s := radioOf(t, "statnet-patch")
 	r := receive(t, s, sourceState{}, newHeart(t).until(1500)...)

@@ -100,8 +100,9 @@ func TestAFinishedImportIsNotJudgedAgain(t *testing.T) {
 	}
 }
 
-// TestAnInterruptedImportIsReplaced: an earlier build took the samples of an ECG for intervals and
-// stopped after a batch. The store ends as if only the declared reading had been imported.
+// TestAnInterruptedImportIsReplaced covers an earlier build that took the samples of an ECG for
+// intervals and stopped after a batch. The store must end as if only the declared reading had been
+// imported.
 func TestAnInterruptedImportIsReplaced(t *testing.T) {
 	path := testkit.Write(t, filepath.Join(t.TempDir(), "counts.txt"), rowsOf(0, bulkBeats+500, func(i int) string { return fmt.Sprint(spike(i) + 600) }))
 	misread := config.Source{Kind: config.SourceRR, File: path, Start: listStart, Content: "rr", Unit: "ms"}

@@ -13,8 +13,8 @@ import (
 	"statnet/test/testkit"
 )
 
-// TestMovesenseFirmwareIsRecognised: one profile records a sensor whose firmware is updated and
-// rolled back, and then the same again.
+// TestMovesenseFirmwareIsRecognised checks that one profile records a sensor whose firmware is
+// updated and rolled back, and then the same again.
 func TestMovesenseFirmwareIsRecognised(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, mem, boot := radioOf(t, "movesense-ble-ecg"), newMemory(), time.Now()

@@ -84,9 +84,9 @@ func TestAClockThatWasAhead(t *testing.T) {
 	})
 }
 
-// TestAFailedPatchDoesNotStopTheOthers: one patch of two cannot be resumed.
-// The others' heartbeats come in as before, the operator sees which one failed,
-// and once it can be resumed it is.
+// TestAFailedPatchDoesNotStopTheOthers covers one patch of two that cannot be resumed. The other's
+// heartbeats arrive as before, the operator sees which one failed, and it resumes as soon as it
+// can.
 func TestAFailedPatchDoesNotStopTheOthers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		mem := newMemory()

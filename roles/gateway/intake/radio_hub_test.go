@@ -81,8 +81,8 @@ func drain(ctx context.Context, h *hub) {
 	}
 }
 
-// TestOneBadPatchIsLeftOut: it crashes every run a second after it is dialled.
-// Within 90 s the others run unbroken.
+// TestOneBadPatchIsLeftOut uses a patch that crashes every run a second after it is dialled. Within
+// 90 s the others must run without interruption.
 func TestOneBadPatchIsLeftOut(t *testing.T) {
 	for bad := range 3 {
 		synctest.Test(t, func(t *testing.T) {
@@ -120,7 +120,7 @@ func TestOneBadPatchIsLeftOut(t *testing.T) {
 	}
 }
 
-// TestRadioRestartsEverLater: 0.2 s, doubling to 10 s.
+// TestRadioRestartsEverLater checks that the restart delay begins at 0.2 s and doubles up to 10 s.
 func TestRadioRestartsEverLater(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := hubOf(t, radioPatch("a", "c0:00:00:00:00:01", "polar-pmd"))
@@ -145,8 +145,8 @@ func TestRadioRestartsEverLater(t *testing.T) {
 	})
 }
 
-// TestHowAChildEnded: patches show the cause that the child gave, and "adapter gone"
-// for a crash; only a crash has a trace for the log.
+// TestHowAChildEnded checks that patches show the cause that the child gave, or "adapter gone"
+// after a crash. Only a crash logs a trace.
 func TestHowAChildEnded(t *testing.T) {
 	for _, tt := range []struct {
 		end     *bluetooth.EndError
@@ -220,7 +220,8 @@ func TestALongRunWithDataIsForgiven(t *testing.T) {
 	})
 }
 
-// TestEveryPatchLeftOut: no child is started, and the status says why.
+// TestEveryPatchLeftOut checks that no child is started when every patch is quarantined, and that
+// the status says why.
 func TestEveryPatchLeftOut(t *testing.T) {
 	h := hubOf(t, statnetPatches(1)...)
 	h.start = func(ble.Order) radio { t.Error("a child without patches"); return nil }

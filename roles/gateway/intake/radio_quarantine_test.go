@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// TestQuarantine step by step: the third crash of a minute has patches added one by
-// one, and the one that was added last before two crashes is left out.
+// TestQuarantine checks that after the third crash in a minute patches are added one by one, and
+// that the one added last before two crashes is quarantined.
 func TestQuarantine(t *testing.T) {
 	q, now := newQuarantine(), time.Unix(0, 0)
 	next := func(want ...int) {
@@ -55,7 +55,8 @@ func TestQuarantine(t *testing.T) {
 	}
 }
 
-// TestTheOnlyPatchIsLeftOut, too; then it is tried like a new one.
+// TestTheOnlyPatchIsLeftOut checks that a sole patch is quarantined too, and is later tried like a
+// new one.
 func TestTheOnlyPatchIsLeftOut(t *testing.T) {
 	q, now := newQuarantine(), time.Unix(0, 0)
 	for i := range 5 {

@@ -124,8 +124,8 @@ func secondsOf(b store.PatientBatch) (observed, gaps float64) {
 	return observed, gaps
 }
 
-// TestRadioPatchGivesTheSameHeart: a minute over the radio gives the intervals
-// that the detector finds in the same samples without one.
+// TestRadioPatchGivesTheSameHeart checks that a minute over the radio gives the intervals that the
+// detector finds in the same samples directly.
 func TestRadioPatchGivesTheSameHeart(t *testing.T) {
 	const frames = 940
 	var want []int32
@@ -158,7 +158,8 @@ func TestRadioPatchGivesTheSameHeart(t *testing.T) {
 	}
 }
 
-// TestLossIsAGapRecord: frames lost, repeated, overflowed, a link down, rubbish.
+// TestLossIsAGapRecord covers lost, repeated, overflowed and malformed frames, and a link that goes
+// down.
 func TestLossIsAGapRecord(t *testing.T) {
 	type edit func(i int, f ble.Frame) []ble.Frame
 	keep := func(_ int, f ble.Frame) []ble.Frame { return []ble.Frame{f} }
@@ -221,8 +222,8 @@ func TestLossIsAGapRecord(t *testing.T) {
 	}
 }
 
-// TestRestartOfARadioPatchRepeatsNothing: a process that resumes from the committed state
-// takes none of the frames again, and its gap begins where the state ended.
+// TestRestartOfARadioPatchRepeatsNothing checks that a process that resumes from the committed
+// state takes no frame twice, and that its gap begins where the state ended.
 func TestRestartOfARadioPatchRepeatsNothing(t *testing.T) {
 	s := radioOf(t, "statnet-patch")
 	sent := newHeart(t).until(630)
@@ -342,7 +343,8 @@ func TestHeartRatePatch(t *testing.T) {
 	}
 }
 
-// TestUnreadableFramesDropTheLink: twenty in a row, once.
+// TestUnreadableFramesDropTheLink checks that twenty unreadable frames in a row drop the link,
+// once.
 func TestUnreadableFramesDropTheLink(t *testing.T) {
 	s := radioOf(t, "statnet-patch")
 	drops, r := dropsOf(s), receive(t, s, sourceState{})

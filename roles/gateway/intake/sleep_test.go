@@ -169,7 +169,8 @@ func TestSilentStrapIsDisconnected(t *testing.T) {
 	}
 }
 
-// TestStrapThatStaysAwakeIsDisconnectedAgain, each time after a whole epoch without events.
+// TestStrapThatStaysAwakeIsDisconnectedAgain checks that the strap is disconnected again after each
+// whole epoch without events.
 func TestStrapThatStaysAwakeIsDisconnectedAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newStrap(t)

@@ -110,7 +110,8 @@ func TestRecordGivesTheDetectorsBeats(t *testing.T) {
 	}
 }
 
-// TestImportIsRecognised: by its content and place, not by its name.
+// TestImportIsRecognised checks that an import is recognised by its content and place, not by its
+// name.
 func TestImportIsRecognised(t *testing.T) {
 	list := rrSourceOf(rrFile(t, 100))
 	later := list
@@ -208,8 +209,8 @@ func TestListIsStoredExactly(t *testing.T) {
 	}
 }
 
-// TestCutOffImportGoesOn: the process dies after the first batch of a long
-// list; its successor ends with the same store as one that never died.
+// TestCutOffImportGoesOn covers a process that dies after the first batch of a long list. Its
+// successor must end with the same store as an uninterrupted import.
 func TestCutOffImportGoesOn(t *testing.T) {
 	src := rrSourceOf(rrFile(t, bulkBeats+5000))
 	whole, cut := openStore(t), openStore(t)
@@ -239,8 +240,8 @@ func TestCutOffImportGoesOn(t *testing.T) {
 	}
 }
 
-// TestBadListFailsThePatchOnly: the line is named, its text is not, because it
-// is a heartbeat and errors are logged.
+// TestBadListFailsThePatchOnly checks that the error names the line but does not quote it, because
+// it is a heartbeat and errors are logged.
 func TestBadListFailsThePatchOnly(t *testing.T) {
 	for _, line := range []string{"1300,-987", "98765,812,7", "98765,a987", "0,98765"} {
 		file := testkit.Write(t, filepath.Join(t.TempDir(), "beats.csv"), "time_ms,rr_ms\n500,800\n"+line+"\n1300,800\n2100,800\n2900,800\n")
@@ -262,8 +263,8 @@ func TestBadListFailsThePatchOnly(t *testing.T) {
 	}
 }
 
-// TestRateOfAnEarlierBuild: a text that was stored at another sampling rate is not stored
-// again beside it.
+// TestRateOfAnEarlierBuild checks that a text file that was stored at another sampling rate is not
+// stored a second time.
 func TestRateOfAnEarlierBuild(t *testing.T) {
 	path := testkit.Write(t, filepath.Join(t.TempDir(), "ecg.csv"), "uV\n"+strings.Repeat("-10\n1000\n-5\n", 1234))
 	at := func(rate int) source {

@@ -52,7 +52,7 @@ func TestSynthHistoryIsWholeEpochs(t *testing.T) {
 	})
 }
 
-// TestSynthHistoryWithStart: the history does not depend on when the process starts.
+// TestSynthHistoryWithStart checks that the history does not depend on when the process starts.
 func TestSynthHistoryWithStart(t *testing.T) {
 	const history = 10 * time.Minute
 	for _, tt := range []struct {
@@ -114,8 +114,8 @@ func TestLivePatchClosesEpochsBehindIt(t *testing.T) {
 	})
 }
 
-// TestRestartRepeatsNothing: two runs with a pause that is too long to catch up
-// give rising beats, a gap for the pause and no interval across it.
+// TestRestartRepeatsNothing checks that two runs with a pause too long to catch up give ascending
+// beats, a gap for the pause, and no interval across it.
 func TestRestartRepeatsNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		mem := newMemory()
@@ -147,8 +147,8 @@ func TestRestartRepeatsNothing(t *testing.T) {
 	})
 }
 
-// TestRestartCatchesUp: an hour off is made up for. The state of an earlier build, which kept its
-// detector, serves as well.
+// TestRestartCatchesUp checks that an hour of downtime is filled in, even from the state of an
+// earlier build, which included its detector.
 func TestRestartCatchesUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		mem := newMemory()
@@ -160,7 +160,7 @@ func TestRestartCatchesUp(t *testing.T) {
 	})
 }
 
-// TestClockJumpIsAGap: a Raspberry Pi learns the time an hour late.
+// TestClockJumpIsAGap covers a Raspberry Pi that learns the time an hour late.
 func TestClockJumpIsAGap(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		mem := newMemory()
@@ -184,8 +184,8 @@ func TestClockJumpIsAGap(t *testing.T) {
 	})
 }
 
-// TestSynthPatientSurvivesARestart: the rate of every hour follows from the seed and the time,
-// whichever run of the source generates it, and the patient has a night.
+// TestSynthPatientSurvivesARestart checks that the rate of every hour follows from the seed and the
+// time, whichever run of the source generates it, and that the patient has a night.
 func TestSynthPatientSurvivesARestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		// beats counts those of the five minutes before now, in the run after the given one.

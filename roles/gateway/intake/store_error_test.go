@@ -38,8 +38,8 @@ func TestAStoreThatFailsEndsTheCollector(t *testing.T) {
 	}
 }
 
-// TestWhenAHistoryIsComplete: when a batch reaches to half a minute before the start.
-// The last patch to do so flushes.
+// TestWhenAHistoryIsComplete checks that a history is complete once a batch reaches half a minute
+// before the start, and that the last patch to get there flushes.
 func TestWhenAHistoryIsComplete(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		mem := newMemory()

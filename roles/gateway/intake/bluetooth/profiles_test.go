@@ -42,8 +42,8 @@ func TestSpecsMovesense(t *testing.T) {
 	}
 }
 
-// TestSpecsHeartyPatch: the device is recognised by the name that it advertises, because the
-// standard profile reads its intervals 2.3 % too short.
+// TestSpecsHeartyPatch checks that the device is recognised by the name that it advertises, because
+// the standard profile reads its intervals 2.3 % too short.
 func TestSpecsHeartyPatch(t *testing.T) {
 	all, err := Profiles(nil)
 	must.OK(t, err)

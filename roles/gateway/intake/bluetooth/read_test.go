@@ -126,7 +126,8 @@ func TestEndErrors(t *testing.T) {
 	}
 }
 
-// TestTheChildIsThisProgram, without the parent's environment.
+// TestTheChildIsThisProgram checks that the child runs this program without the parent's
+// environment.
 func TestTheChildIsThisProgram(t *testing.T) {
 	cmd := (&Child{}).command(os.Stdin, os.Stdout, os.Stderr)
 	if cmd.Path != "/proc/self/exe" || !slices.Equal(cmd.Args[1:], []string{"radio"}) || !slices.Equal(cmd.Env, []string{"LOGXI=*=OFF", "GOTRACEBACK=single"}) ||
@@ -138,7 +139,8 @@ func TestTheChildIsThisProgram(t *testing.T) {
 	}
 }
 
-// TestABadOrderIsNotSent, and the child that waits for it is ended.
+// TestABadOrderIsNotSent checks that a bad order is not sent, and that the child waiting for it is
+// stopped.
 func TestABadOrderIsNotSent(t *testing.T) {
 	c := childThat("stream")
 	c.Order = ble.Order{Version: ble.Version + 1}
@@ -147,7 +149,8 @@ func TestABadOrderIsNotSent(t *testing.T) {
 	}
 }
 
-// TestOnlyAGatewayStartsTheRadio: there must be a pipe for frames, and an order.
+// TestOnlyAGatewayStartsTheRadio checks that the radio process starts only with a pipe for frames
+// and an order.
 func TestOnlyAGatewayStartsTheRadio(t *testing.T) {
 	null, err := os.Open(os.DevNull)
 	must.OK(t, err)
