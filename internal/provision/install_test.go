@@ -15,7 +15,7 @@ import (
 	"statnet/test/testkit"
 )
 
-// fakeManifest names keys that nobody has.
+// fakeManifest lists keys that do not exist.
 var fakeManifest = func() string {
 	none := strings.Repeat("0", 64)
 	var circuits []string
@@ -56,7 +56,7 @@ func TestInstallProofs(t *testing.T) {
 			t.Errorf("%s: proofs %+v, %v", n.Path(), node.Proofs, err)
 		}
 		_, err = os.Stat(filepath.Join(n.Dir, ProofsDir, "epoch.pk"))
-		if has := err == nil; has != (n.Role == config.RoleGateway || n.Role == config.RoleVerifier) { // who joins later fetches it from verifiers
+		if has := err == nil; has != (n.Role == config.RoleGateway || n.Role == config.RoleVerifier) { // nodes that join later fetch it from verifiers
 			t.Errorf("%s has the proving key of epochs: %v", n.Path(), has)
 		}
 		if _, err := os.Stat(filepath.Join(n.Dir, ProofsDir, "keyswitch.vk")); err != nil {

@@ -119,8 +119,8 @@ func TestJoinedDirectoryIsComplete(t *testing.T) {
 	})
 }
 
-// TestAVerifierJoins with three keys and an instance of its own, and in a cluster
-// with proofs with the keys to check them.
+// TestAVerifierJoins checks that a new verifier gets three keys, its own instance and, in a cluster
+// with proofs, the verifying keys.
 func TestAVerifierJoins(t *testing.T) {
 	w := mustWrite(t, Spec{Gateways: 1, Patients: 1, Servers: 1, Verifiers: 1, Proofs: Proofs{Manifest: [32]byte{7}, File: "proofs/manifest.json"}})
 	id := pki.Identity{Cluster: w.Cluster.Name, Role: pki.RoleVerifier, ID: "v9"}
@@ -155,7 +155,7 @@ func TestAVerifierJoins(t *testing.T) {
 	}
 }
 
-// TestKeysThatNobodyKnowsAreDiscarded, with the directory if it was made for them.
+// TestKeysThatNobodyKnowsAreDiscarded also checks that a directory created for the keys is removed.
 func TestKeysThatNobodyKnowsAreDiscarded(t *testing.T) {
 	id := pki.Identity{Cluster: "ward.example", Role: pki.RoleQuerier, ID: "dr-z"}
 	here := t.TempDir()

@@ -46,7 +46,7 @@ func TestLedgerAfterAnother(t *testing.T) {
 	}
 	next := mustWrite(t, Spec{Verifiers: 1, Gateways: 1, Patients: 1, Servers: 1, After: p})
 	names(t, next.Dir, next.Cluster, p)
-	_, err = InstallProofs(next.Dir, fakeKeys(t), false) // signs the first record anew
+	_, err = InstallProofs(next.Dir, fakeKeys(t), false) // signs the genesis record again
 	must.OK(t, err)
 	cluster, err := config.ReadCluster(filepath.Join(next.Dir, ClusterFile))
 	must.OK(t, err)
@@ -66,7 +66,7 @@ func names(t *testing.T, dir string, cluster *config.Cluster, p *record.Predeces
 }
 
 // runVerifier runs a cluster's only verifier until it has signed a checkpoint,
-// and returns that. While it runs nobody else reads its ledger.
+// and returns that. No other process can read the ledger while it runs.
 func runVerifier(t *testing.T, w *Written, v Node) (last []byte) {
 	t.Helper()
 	n := nodeIn(t, v.Dir)
@@ -87,7 +87,7 @@ func runVerifier(t *testing.T, w *Written, v Node) (last []byte) {
 	return node.Checkpoint()
 }
 
-// TestOnlyAGenesisIsOne: the first record is read before it is signed anew.
+// TestOnlyAGenesisIsOne checks that the first record is validated before it is signed again.
 func TestOnlyAGenesisIsOne(t *testing.T) {
 	w := mustWrite(t, small)
 	key := keyIn(t, filepath.Join(w.Dir, "s1", "record.key"), "server/s1")

@@ -59,7 +59,7 @@ func wantFirst(t *testing.T, cluster *config.Cluster, dir string) {
 	}
 }
 
-// TestEveryNodeCanStart: each directory alone has what its node reads.
+// TestEveryNodeCanStart checks that each node's directory has all the files that the node needs.
 func TestEveryNodeCanStart(t *testing.T) {
 	w := mustWrite(t, Spec{})
 	if got, want := len(w.Nodes), 4+3+3+1+1; got != want {
@@ -249,7 +249,8 @@ func TestSpecIsFollowed(t *testing.T) {
 	}
 }
 
-// TestAdjustHasTheLastWord, also about a Bluetooth patch, which has an address and no source.
+// TestAdjustHasTheLastWord checks that Adjust overrides the defaults, also for a Bluetooth patch,
+// which has an address and no source.
 func TestAdjustHasTheLastWord(t *testing.T) {
 	patch := config.Patch{ID: "patch-1", Patient: "p-0001", Address: "c0:de:00:00:00:01", AddressType: "random", Profile: "statnet-patch"}
 	w := mustWrite(t, Spec{Gateways: 1, Adjust: func(c *config.Cluster, nodes map[string]*config.Node) {
@@ -317,14 +318,14 @@ func TestDefaults(t *testing.T) {
 	}
 }
 
-// TestClusterFileSaysWhatItPromises to who reads it.
+// TestClusterFileSaysWhatItPromises checks the comment that states the ledger's fault tolerance.
 func TestClusterFileSaysWhatItPromises(t *testing.T) {
 	for _, tt := range []struct {
 		spec Spec
 		want string
 	}{
-		{Spec{Verifiers: 4}, "# Up to 1 of 4 verifiers may lie; 3 signatures make a checkpoint.\n"},
-		{Spec{Verifiers: 3}, "# Up to 1 of 3 verifiers may lie; 3 signatures make a checkpoint. One silent verifier stops queries.\n"},
+		{Spec{Verifiers: 4}, "# Up to 1 of 4 verifiers may be Byzantine; a checkpoint needs 3 signatures.\n"},
+		{Spec{Verifiers: 3}, "# Up to 1 of 3 verifiers may be Byzantine; a checkpoint needs 3 signatures. Queries stop if one verifier is offline.\n"},
 		{Spec{Verifiers: 3, Adjust: func(c *config.Cluster, _ map[string]*config.Node) {
 			c.Ledger = config.Ledger{FaultModel: config.CrashOnly, Quorum: 2}
 		}}, "# " + config.CrashOnlyWarning + "\n"},
@@ -336,7 +337,7 @@ func TestClusterFileSaysWhatItPromises(t *testing.T) {
 	}
 }
 
-// TestWhatReadsBackDifferentlyIsNotWritten.
+// TestWhatReadsBackDifferentlyIsNotWritten checks that a file must parse to the intended values.
 func TestWhatReadsBackDifferentlyIsNotWritten(t *testing.T) {
 	w := mustWrite(t, small)
 	other := *w.Cluster

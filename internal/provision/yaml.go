@@ -21,35 +21,35 @@ import (
 // change. readBack and checkNode verify that they parse to the intended values.
 
 func clusterYAML(c *config.Cluster, now time.Time) []byte {
-	promise := fmt.Sprintf("Up to %d of %d verifiers may lie; %d signatures make a checkpoint.", c.F(), c.N(), c.Q())
+	promise := fmt.Sprintf("Up to %d of %d verifiers may be Byzantine; a checkpoint needs %d signatures.", c.F(), c.N(), c.Q())
 	switch c.Mode() {
 	case config.ModeNotLive:
-		promise += " One silent verifier stops queries."
+		promise += " Queries stop if one verifier is offline."
 	case config.ModeCrashOnly:
 		promise = config.CrashOnlyWarning
 	}
 	return renderDocument(fmt.Sprintf(`# cluster.yaml of %s, written by statnet init on %s.
-# The same bytes on every node: their SHA-256 is in the ledger's first record, so
-# after that a change here is a change of the cluster. "statnet help config"
-# explains every key.
+# This file must be identical on every node. Its SHA-256 is in the ledger's first
+# record, so editing it afterwards describes a different cluster.
+# "statnet help config" explains every key.
 `, c.Name, now.Format(time.DateOnly)), c, map[string]string{
 		"ledger":    promise,
-		"opening":   fmt.Sprintf("%d of %d servers together open a result; fewer learn nothing.", c.Opening.Threshold, len(c.Servers)),
-		"proofs":    "Every record about heartbeats carries a zero-knowledge proof; these are its keys.",
-		"servers":   "The first one coordinates.",
-		"approvals": "So many signatures change the roster (operators) and the policy (officers).",
-		"policy":    "Who may ask what about whom. What is not listed is refused.",
+		"opening":   fmt.Sprintf("Threshold decryption needs %d of %d servers; fewer learn nothing.", c.Opening.Threshold, len(c.Servers)),
+		"proofs":    "The keys of the zero-knowledge proofs that every record about heartbeats carries.",
+		"servers":   "The first server is the coordinator.",
+		"approvals": "The number of signatures needed to change the roster (operators) and the policy (officers).",
+		"policy":    "The access policy. A query is refused unless a rule allows it.",
 	})
 }
 
 func wardYAML(w *config.Ward, now time.Time) []byte {
 	return renderDocument(fmt.Sprintf(`# ward.yaml of %s, written by statnet init on %s. "statnet init -f ward.yaml DIR"
-# makes a cluster like this one, with keys of its own. "statnet help config" explains
-# every key; a change here changes no cluster that exists.
+# creates a cluster like this one, with new keys. Editing this file does not affect
+# an existing cluster. "statnet help config" explains every key.
 `, w.Name, now.Format(time.DateOnly)), w, map[string]string{
-		"servers":   "The first one coordinates.",
-		"operators": "Certificates are issued on the first one's machine.",
-		"policy":    "Who may ask what about whom. What is not listed is refused.",
+		"servers":   "The first server is the coordinator.",
+		"operators": "Certificates are issued on the first operator's machine.",
+		"policy":    "The access policy. A query is refused unless a rule allows it.",
 	})
 }
 
@@ -137,8 +137,8 @@ var nodeTemplate = template.Must(template.New("").Funcs(template.FuncMap{
 		return strings.TrimSuffix(out.String(), "\n")
 	},
 }).Parse(`# NODE.yaml of {{.Role}}/{{.ID}}. Paths are relative to this file's directory. A flag
-# wins over an environment variable (STATNET_DATA_DIR for data_dir), which wins
-# over this file. "statnet help config" explains every key.
+# overrides an environment variable (STATNET_DATA_DIR for data_dir), which
+# overrides this file. "statnet help config" explains every key.
 version: 1
 role: {{.Role}}
 id: {{text .ID}}
@@ -155,13 +155,14 @@ log: {{line .Log}}
 keys:
 {{lines .Keys}}
 {{- if or .Proofs.Manifest .Proofs.Insecure}}
-proofs: {{line .Proofs}}{{if .Proofs.Insecure}} # TEST KEYS: whoever made them can forge every proof{{end}}
+proofs: {{line .Proofs}}{{if .Proofs.Insecure}} # TEST KEYS: their creator can forge every proof{{end}}
 {{- end}}
 {{- if .Renew.On}}
-renew: {{line .Renew}} # before the certificate ends
+renew: {{line .Renew}} # renews the certificate before it expires
 {{- end}}
 {{- if .Issuer.On}}
-# Nodes renew at listen, newcomers show their token at enrol_listen; whoever has the keys in dir can connect as any node.
+# Nodes renew their certificates at listen, and new nodes present their token at enrol_listen.
+# Anyone who has the keys in dir can connect as any node.
 issuer: {{line .Issuer}}
 {{- end}}
 {{- if eq .Role "gateway"}}
@@ -173,7 +174,7 @@ flush_interval: {{.FlushInterval}} # a power cut loses at most this much
 radio: {{line .Radio}}
 {{- end}}
 {{- if .Patches}}
-patches: # where each patient's heartbeats come from
+patches: # the source of each patient's heartbeats
 {{- range .Patches}}
   - {{line .}}
 {{- end}}
