@@ -108,7 +108,7 @@ func layOut(h *wfdb.Header, size int64) error {
 		s.PerFrame, s.Empty = int(left/each), left == 0
 	}
 	if recordBytes(h.Signals) == 0 {
-		return errors.New("neither signal 0 nor any other has samples")
+		return errors.New("neither signal 0 nor any other signal has samples")
 	}
 	return nil
 }
@@ -152,7 +152,7 @@ func parseSignal(field func(from, width int) []byte, format int) wfdb.Signal {
 		s.Fault = "it holds annotations"
 	}
 	if !(low < high && low >= -1<<31 && high < 1<<31) {
-		s.Fault = cmp.Or(s.Fault, "its digital range is none")
+		s.Fault = cmp.Or(s.Fault, "its digital range is invalid")
 	}
 	perUnit := (high - low) / (most - least)
 	if s.Fault != "" || math.IsNaN(perUnit) || math.IsInf(perUnit, 0) || perUnit == 0 {
@@ -198,7 +198,7 @@ func parseNumber(field []byte) float64 {
 func findGaps(f *io.SectionReader, h *wfdb.Header, seconds float64) error {
 	notes := slices.IndexFunc(h.Signals, func(s wfdb.Signal) bool { return isAnnotations(s) && !s.Empty })
 	if notes < 0 {
-		return errors.New("its data records say nowhere when they began")
+		return errors.New("its data records have no start times")
 	}
 	first, size, at := h.Signals[0].Offset, recordBytes(h.Signals), recordBytes(h.Signals[:notes])
 	end, b := 0.0, make([]byte, 40)
@@ -209,7 +209,7 @@ func findGaps(f *io.SectionReader, h *wfdb.Header, seconds float64) error {
 		}
 		begin, err := onset(b[:n])
 		if err == nil && i > 0 && begin < end-0.0005 {
-			err = errors.New("began before the one before had ended")
+			err = errors.New("begins before the previous one ends")
 		}
 		switch {
 		case err != nil && h.Samples > 0 && i >= h.Samples:
@@ -230,7 +230,7 @@ func onset(annotations []byte) (float64, error) {
 	field, _, ok := bytes.Cut(annotations, []byte{0x14})
 	begin, err := strconv.ParseFloat(string(field), 64)
 	if !ok || err != nil || !(math.Abs(begin) <= maxOnset) {
-		return 0, errors.New("does not say when it began")
+		return 0, errors.New("has no start time")
 	}
 	return begin, nil
 }

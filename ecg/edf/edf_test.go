@@ -158,8 +158,8 @@ func TestRefusedFiles(t *testing.T) {
 		"no time":        {write(t, edf, "", "0", 2, []channel{good}), "length of a data record"},
 		"no samples":     {write(t, edf, "", "1", 2, []channel{none}), "signal 0"},
 		"no range":       {write(t, edf, "", "1", 2, []channel{flat}), "signal 0"},
-		"no onsets":      {write(t, edf, "EDF+D", "1", 2, []channel{good}), "when they began"},
-		"out of order":   {write(t, edf, "EDF+D", "1", 2, []channel{good, {"EDF Annotations", "", [2]float64{-1, 1}, [2]int{-32768, 32767}, 8, nil, []string{"+5\x14\x14", "+3\x14\x14"}}}), "data record 1 began before"},
+		"no onsets":      {write(t, edf, "EDF+D", "1", 2, []channel{good}), "no start times"},
+		"out of order":   {write(t, edf, "EDF+D", "1", 2, []channel{good, {"EDF Annotations", "", [2]float64{-1, 1}, [2]int{-32768, 32767}, 8, nil, []string{"+5\x14\x14", "+3\x14\x14"}}}), "data record 1 begins before"},
 		"not there":      {filepath.Join(t.TempDir(), "x.edf"), "no such file"},
 		"without a unit": {write(t, edf, "", "1", 2, []channel{still}), "none of its signals"},
 	} {

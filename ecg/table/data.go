@@ -111,7 +111,7 @@ func (t *Table) backwards(rows iter.Seq[row]) iter.Seq[row] {
 		size := 0
 		for r := range rows {
 			if size += len(r.text) + 1; size > maxBackwards || len(all) > 3*maxBackwards {
-				t.refuse("its times fall, and a table whose newest row is first is read up to %d MB only; sort it by time", maxBackwards>>20)
+				t.refuse("its times decrease, and a table with the newest row first is limited to %d MB; sort it by time", maxBackwards>>20)
 				return
 			}
 			all = binary.LittleEndian.AppendUint32(append(all, r.text...), uint32(r.line))

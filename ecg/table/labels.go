@@ -149,10 +149,10 @@ func (t *Table) reportLabels(f *Facts) {
 		}
 	}
 	if n := t.tally.otherKinds; n > 0 {
-		f.warn("column %d names several kinds of value: only the rows with intervals are read, and %s of other kinds left out", t.kindPlace+1, plural(n, "row"))
+		f.warn("column %d names several kinds of value: only the rows with intervals are read, ignoring %s of other kinds", t.kindPlace+1, plural(n, "row"))
 	}
 	if n := t.tally.stray; n > 0 {
 		f.Passed += n
-		f.warn("%s left out, in columns that are empty in the first rows", plural(n, "number"))
+		f.warn("%s ignored in columns that are empty in the first rows", plural(n, "number"))
 	}
 }

@@ -242,9 +242,9 @@ func (r *reading) inferUnit(series []float64, wanted, said unit, h hints) {
 	case r.kind == asIntervals && typical >= 25 && typical < 200:
 		r.refuse(heartRates, r.column())
 	case c.role == isTime:
-		r.refuse("column %d holds times, but not those of heartbeats, and no column beside it RR intervals or an ECG", r.column())
+		r.refuse("column %d holds times, but not those of heartbeats, and no other column holds RR intervals or an ECG", r.column())
 	default:
-		r.refuse("column %d: its numbers are no intervals between heartbeats in ms or s", r.column())
+		r.refuse("column %d: its numbers are not intervals between heartbeats in ms or s", r.column())
 	}
 	r.requireVariation(series, h)
 }
@@ -276,7 +276,7 @@ func (r *reading) compareWithTimes(h hints) {
 	case nearlyConstant(sorted(c.sample)):
 		r.doubt = fmt.Errorf("column %d: its numbers neither vary nor fill the times beside them, as intervals between heartbeats do", r.column())
 	case steps >= 5 && apart >= time.Minute:
-		r.refuse("column %d: one number in %s is no heartbeat, but an average", r.column(), apart.Round(time.Second/10))
+		r.refuse("column %d: one number every %s is an average, not a single heartbeat", r.column(), apart.Round(time.Second/10))
 	case steps >= 5:
 		r.requireConfirmation("column %d: one number in %s is perhaps an average, and no heartbeat", r.column(), apart.Round(time.Second/10))
 	}

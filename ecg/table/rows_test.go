@@ -83,7 +83,7 @@ func TestIntervalsOnOneLine(t *testing.T) {
 		"beside a type":        {text: "a;b\n1;" + strings.ReplaceAll(strings.TrimSpace(wrap(30, " ")), "\n", "\n1;")},
 		"decimals, no pairs":   {text: rows("hr;rr\n", func(b beat) string { return fmt.Sprintf("71;%d,%03d", b.rr, b.i%2*250) })},
 		"quoted cells":         {text: rows("\"rr\",\"status\"\n", func(b beat) string { return fmt.Sprintf(`"%d","0"`, b.rr) })},
-		"above a total":        {text: "RR\n" + commas + "\nTotal: 50700\n", warns: "left out"},
+		"above a total":        {text: "RR\n" + commas + "\nTotal: 50700\n", warns: "ignored"},
 	})
 }
 
@@ -108,7 +108,7 @@ func TestOrderAndOriginOfTimes(t *testing.T) {
 		"German dates":        {text: reverseRows("Zeit;RR\n", stamped(midnight, "02.01.2006 15:04:05,000"))},
 		"back over midnight":  {text: reverseRows("time;RR\n", stamped(midnight, "15:04:05.000"))},
 		"with a rising index": {text: reverseRows("no,time,rr\n", func(b beat) string { return fmt.Sprint(60-b.i, ",", withUnixTime(b)) })},
-		"with a total":        {text: reverseRows("timestamp,rr\n", withUnixTime) + "Total,50700\n", warns: "left out"},
+		"with a total":        {text: reverseRows("timestamp,rr\n", withUnixTime) + "Total,50700\n", warns: "ignored"},
 		"beats, newest first": {text: reverseRows("R peak [s]\n", func(b beat) string { return fmt.Sprint(seconds(b.at)) }), lost: []int{0}},
 		"negative times":      {text: rows("t [s];RR\n", func(b beat) string { return comma("%.3f;", seconds(b.at-20_000)) + bareInterval(b) })},
 		"all negative":        {text: rows("time_ms,rr_ms\n", func(b beat) string { return fmt.Sprint(b.at-90_000, ",", b.rr) })},
@@ -167,12 +167,12 @@ func TestRepeatedHeading(t *testing.T) {
 		"times begin again":   {text: restarted(head, head, -heart()[29].at, elapsed), gaps: 1, warns: warns},
 		"with title and unit": {text: restarted("Logger\n"+head+"ms,ms\n", "Logger\n"+head+"ms,ms\n", 9000, elapsed), gaps: 1, warns: warns},
 		"without times":       {text: restarted("RR [s]\n", "RR [s]\n", 0, inDecimalCommas), gaps: 1, warns: warns},
-		"below a subtotal":    {text: restarted(head, "Total,25400\n"+head, 60_000, withUnixTime), gaps: 1, warns: "left out"},
+		"below a subtotal":    {text: restarted(head, "Total,25400\n"+head, 60_000, withUnixTime), gaps: 1, warns: "ignored"},
 	})
 }
 
 func TestSummaryRows(t *testing.T) {
-	const warns = "left out"
+	const warns = "ignored"
 	sum := heart()[59].at
 	timed, indexed, bare := rows("time,rr\n", withUnixTime), rows("no,rr\n", withIndex), rows("RR\n", bareInterval)
 	classed := rows("class;rr\n", func(b beat) string { return "N;" + inDecimalCommas(b) })

@@ -49,7 +49,7 @@ func (t *Table) readSamples(out *signal) {
 		if t.times != nil && hasCell(cells, t.times.places[0]) { // else its time is that of the row above
 			at := t.sampleTime(cells)
 			if at < p.last-1e6 {
-				t.warn("the time falls at %s; the samples were joined without a gap", t.where(t.line))
+				t.warn("the time goes backwards at %s; the samples were joined without a gap", t.where(t.line))
 			}
 			n = p.skipped(at)
 		} else if t.times != nil && math.IsNaN(p.last) {

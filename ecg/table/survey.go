@@ -130,7 +130,7 @@ func (r *report) candidate(s *section, i int, o Options) Candidate {
 		l.remark("column %s is read; column %d%s could be chosen instead", spellPick(l.values.places, 0), others[0]+1, strings.Repeat(" or a later one", min(len(others)-1, 1)))
 	}
 	if r.unseen > 0 {
-		l.remark("the file has too many sections: %s not looked at", plural(r.unseen, "section"))
+		l.remark("the file has too many sections: %s not examined", plural(r.unseen, "section"))
 	}
 	return c
 }

@@ -184,7 +184,7 @@ func TestNothingIsLeftOutSilently(t *testing.T) {
 		"a second person, if chosen": {text: people, o: Options{Column: "2"}, warning: "column 1 names 2 people"},
 		"people as numbers":          {text: list("patient;rr\n", "1;{rr}\n") + list("", "2;{rr}\n"), question: "names 2 people"},
 		"labels without a heading":   {text: list("", "secret-1,{rr}\n") + list("", "secret-2,{rr}\n"), warning: "2 different labels"},
-		"a column that fills later":  {text: "note,RR 1,RR 2\n" + many("1111,{rr},\n") + "1111,800,810\n", warning: "1 number left out"},
+		"a column that fills later":  {text: "note,RR 1,RR 2\n" + many("1111,{rr},\n") + "1111,800,810\n", warning: "1 number ignored"},
 		"a second section":           {text: rows("RR\n", bareInterval) + rows("\nafter the pause\n", bareInterval), warning: "60 rows could be read"},
 		"two unnamed sections":       {text: rows("[a]\n", bareInterval) + rows("[b]\n", bareInterval), question: "section 1 has 60 rows"},
 		"a much longer section":      {text: "[a]\nRR\n" + strings.Repeat(list("", "{rr}\n"), 2100) + "[b]\nIBI\n" + strings.Repeat(list("", "{rr}\n"), 4300), question: "other sections"},

@@ -129,9 +129,9 @@ func (r row) cellOfLabel() []byte {
 func (t *Table) skipSummary(held []row) []row {
 	held = slices.DeleteFunc(held, func(r row) bool { return r.cells == nil })
 	if n := len(held); n == 1 {
-		t.warn("%s holds a total or a mean and was left out", t.where(held[0].line))
+		t.warn("%s holds a total or a mean and was ignored", t.where(held[0].line))
 	} else if n > 1 {
-		t.warn("%d rows from %s on hold totals or means and were left out", n, t.where(held[0].line))
+		t.warn("%d rows from %s on hold totals or means and were ignored", n, t.where(held[0].line))
 	}
 	return held[:0]
 }

@@ -77,7 +77,7 @@ func ParseHeader(text []byte) (Header, error) {
 		}
 	}
 	if want < 0 {
-		return Header{}, errors.New("no record line: it is empty")
+		return Header{}, errors.New("no record line: the header is empty")
 	}
 	if segments > 0 {
 		want = 0
@@ -125,9 +125,9 @@ func (l *line) record(h *Header) (signals, segments int) {
 	l.want(len(l.fields) >= 2, "want a record line, NAME NSIG, e.g. 100 2 360 650000")
 	name, parts, segmented := strings.Cut(l.field(0), "/")
 	if segmented {
-		segments = int(l.parseInt(parts, 1, maxSegments, "record name: a folder in it, or a number of segments that is not 1 to %d", maxSegments))
+		segments = int(l.parseInt(parts, 1, maxSegments, "record name: contains a folder, or its number of segments is not 1 to %d", maxSegments))
 	}
-	l.want(recordName.MatchString(name), "record name: want letters, digits, -, _ and points")
+	l.want(recordName.MatchString(name), "record name: want letters, digits, -, _ and dots")
 	signals = int(l.parseInt(l.field(1), 0, maxSignals, "number of signals: want 0 to %d", maxSignals))
 	h.Name, h.RateMilliHz, h.Samples = name, l.rate(l.field(2)), l.length(l.field(3))
 	h.Start = baseTime(l.field(4), l.field(5))

@@ -76,8 +76,8 @@ func (l *line) signal(before []Signal) Signal {
 	s := Signal{File: l.field(0), HasSum: len(l.fields) > 6, Name: strings.Join(l.fields[min(8, len(l.fields)):], " ")}
 	l.want(len(l.fields) >= 2, "want a signal line, FILE FORMAT, e.g. 100.dat 212")
 	l.want(!strings.ContainsAny(s.File, `/\:`) && s.File != "." && s.File != ".." && s.File != "-",
-		"signal file: its name has a folder in it, or is none; it must lie beside the header, under a plain name")
-	l.want(!strings.ContainsFunc(s.File, unicode.IsControl), "signal file: its name has control characters in it")
+		"signal file: its name contains a folder or is not a file name; want a plain file name beside the header")
+	l.want(!strings.ContainsFunc(s.File, unicode.IsControl), "signal file: its name contains control characters")
 	l.format(&s)
 	hasBaseline := l.gain(&s)
 	number := func(i int, name string, least, most int64) int64 {
@@ -93,7 +93,7 @@ func (l *line) signal(before []Signal) Signal {
 	}
 	for i, o := range before {
 		alike := o.Format == s.Format && o.Offset == s.Offset && before[len(before)-1].File == s.File
-		l.want(o.File != s.File || s.Format == noFormat || alike, "signals %d and %d share a file but not its format and place", i, len(before))
+		l.want(o.File != s.File || s.Format == noFormat || alike, "signals %d and %d share a file, but differ in format or offset, or are not adjacent", i, len(before))
 	}
 	return s
 }

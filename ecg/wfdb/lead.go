@@ -51,7 +51,7 @@ func (r *Record) Measured(unit string) {
 				s.Units = "mV"
 			}
 		}
-		r.warn(fmt.Sprintf("signal %d names no unit, and is taken for %s", i, s.Units))
+		r.warn(fmt.Sprintf("signal %d names no unit; assuming %s", i, s.Units))
 	}
 }
 

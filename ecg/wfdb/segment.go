@@ -54,10 +54,10 @@ func (r *Record) readSegment(s Segment, signal int, to receiver) error {
 		return err
 	}
 	if len(part.Segments) > 0 || cmp.Or(part.announced, part.Samples) != s.Samples || part.RateMilliHz != r.RateMilliHz {
-		return fmt.Errorf("record %s: segment %s has another length or rate than it says", r.Name, s.Name)
+		return fmt.Errorf("record %s: segment %s is nested, or its length or rate differs from the record's header", r.Name, s.Name)
 	}
 	if part.Samples > s.Samples { // the next segment has its place
-		part.Samples, part.doubts = s.Samples, []string{"its file is longer than announced, and the rest is left out"}
+		part.Samples, part.doubts = s.Samples, []string{"its file is longer than announced, and the rest is ignored"}
 	}
 	at := signal // of segments that are all alike
 	if at >= len(part.Signals) || part.Signals[at].Name != want.Name {

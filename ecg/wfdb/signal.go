@@ -154,7 +154,7 @@ func (r *Record) readFile(signal int, to receiver) error {
 }
 
 func checksumWarning(signal int) string {
-	return fmt.Sprintf("the samples of signal %d have another checksum than in the header; perhaps the file is damaged", signal)
+	return fmt.Sprintf("the checksum of signal %d does not match the header; the file may be damaged", signal)
 }
 
 // withGaps puts the samples that were not recorded between those of a signal.

@@ -137,7 +137,7 @@ func InFile(files fs.FS, path string, read func(file *io.SectionReader) (Header,
 	}
 	if h.Intact > 0 && h.Intact < r.Samples {
 		r.Samples = h.Intact
-		r.warn("the end of the file is left out: it holds no valid data records")
+		r.warn("the end of the file is ignored: it holds no valid data records")
 	}
 	r.noteLength()
 	return r, nil
@@ -287,7 +287,7 @@ func (r *Record) Config(signal int, t ecg.Tuning) (ecg.Config, error) {
 	nv, _, ok := s.resolution()
 	switch {
 	case !s.IsVoltage():
-		return ecg.Config{}, fmt.Errorf("record %s: signal %d is no voltage, and so no ECG: its unit is %q", r.Name, signal, s.Units)
+		return ecg.Config{}, fmt.Errorf("record %s: signal %d is not an ECG, because it is not a voltage: its unit is %q", r.Name, signal, s.Units)
 	case !r.HasECGRate(signal):
 		return ecg.Config{}, fmt.Errorf("record %s: signal %d is sampled at %.7g Hz, and an ECG needs %d to %d Hz", r.Name, signal, float64(rate)/1000, ecg.MinRateHz, ecg.MaxRateHz)
 	case !ok:
