@@ -34,9 +34,9 @@ func (e entry) Answer() string {
 	case e.Shown == nil:
 		return "Not fetched yet"
 	case e.Shown.Why != nil:
-		return "No answer"
+		return "No result"
 	case e.Shown.Page.Stopped():
-		return "No number: a check failed"
+		return "No result: a check failed"
 	case e.leadsWithFinding():
 		return e.Shown.Page.Finding.Title
 	}
@@ -47,7 +47,7 @@ func (e entry) Answer() string {
 func (e entry) Detail() string {
 	switch {
 	case e.Shown == nil:
-		return "It runs on without you, and its answer can be read when it is there."
+		return "The query continues in the cluster. You can fetch its result when it is complete."
 	case e.Shown.Why != nil:
 		return cmp.Or(e.Shown.Why.Cause, e.Shown.Why.What) + "."
 	case e.Shown.Page.Stopped():
@@ -183,10 +183,10 @@ const perPage = 50
 func (s *server) serveAnswers(w http.ResponseWriter, r *http.Request) {
 	all, err := s.desk.listEntries()
 	if err != nil {
-		s.renderError(w, http.StatusInternalServerError, "Your questions cannot be read", err.Error())
+		s.renderError(w, http.StatusInternalServerError, "Your queries cannot be read", err.Error())
 		return
 	}
-	p := answersPage{frame: s.frame("Answers"), News: newsOf(all)}
+	p := answersPage{frame: s.frame("Results"), News: newsOf(all)}
 	if p.Busy = slices.ContainsFunc(s.desk.currentTasks(), task.isPending); p.Busy {
 		p.Every = 5
 	}
@@ -209,7 +209,7 @@ func (s *server) findEntry(w http.ResponseWriter, r *http.Request) (entry, bool)
 		}
 		return e, true
 	}
-	s.renderError(w, http.StatusNotFound, "There is no such question", "Nothing with this address was asked from this computer.")
+	s.renderError(w, http.StatusNotFound, "There is no such query", "No query with this ID was run on this computer.")
 	return entry{}, false
 }
 
@@ -234,10 +234,10 @@ func (s *server) serveAnswer(w http.ResponseWriter, r *http.Request) {
 	}
 	sheet, err := e.Shown.Page.Sheet()
 	if err != nil {
-		s.renderError(w, http.StatusInternalServerError, "The answer cannot be shown", err.Error())
+		s.renderError(w, http.StatusInternalServerError, "The result cannot be shown", err.Error())
 		return
 	}
-	p := answerPage{s.frame("Answers"), e, sheet}
+	p := answerPage{s.frame("Results"), e, sheet}
 	p.Title = e.What + " of " + e.Whom + ", " + e.Window()
 	s.render(w, "answer", p)
 }
@@ -267,7 +267,7 @@ func (s *server) serveFile(w http.ResponseWriter, r *http.Request) {
 		_, _ = w.Write(e.Shown.FHIR)
 	default:
 		w.Header().Del("Content-Disposition")
-		s.renderError(w, http.StatusNotFound, "There is no such file", "This question has none of that name.")
+		s.renderError(w, http.StatusNotFound, "There is no such file", "This query has no file of that name.")
 	}
 }
 

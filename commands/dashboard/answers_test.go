@@ -9,7 +9,8 @@ import (
 	"statnet/stat"
 )
 
-// TestListNamesQuestions by what they were taken of, and says what their numbers leave out.
+// TestListNamesQuestions checks that the list names a query by its statistic and signal, and shows
+// the note of a figure.
 func TestListNamesQuestions(t *testing.T) {
 	for _, tt := range []struct {
 		question stat.Question
@@ -43,7 +44,7 @@ func TestListNamesQuestions(t *testing.T) {
 	}
 }
 
-// TestListSaysTheFinding where it matters more than the numbers.
+// TestListSaysTheFinding checks that an abnormal or unassessable finding replaces the first figure.
 func TestListSaysTheFinding(t *testing.T) {
 	for finding, want := range map[*report.Finding]string{
 		nil:                              "SDNN 16 ms",

@@ -39,9 +39,9 @@ type form struct {
 // commonStatistics lists the most common statistics. The form offers others only if the policy withholds one
 // of these.
 var commonStatistics = []choice{
-	{Value: string(stat.Arrhythmia), Text: "how much of it was irregular? pauses, heart rate, SDNN"},
-	{Value: string(stat.Profile), Text: "heart rate, day and night; of one patient irregular times, too"},
-	{Value: string(stat.Summary), Text: "fastest, slowest and everything between"},
+	{Value: string(stat.Arrhythmia), Text: "irregular-rhythm burden, pauses, heart rate and SDNN"},
+	{Value: string(stat.Profile), Text: "hourly heart rate; for one patient also periods of irregular rhythm"},
+	{Value: string(stat.Summary), Text: "range and distribution of the heart rate"},
 }
 
 func formOf(c *config.Cluster, id string) form {
@@ -75,9 +75,9 @@ func formOf(c *config.Cluster, id string) form {
 // cohortHint describes a cohort to a querier who is about to choose it.
 func cohortHint(c *config.Cluster, id string, cohort *config.Cohort) string {
 	if countUnnamed(c, id, cohort) == 0 {
-		return cli.Count(len(cohort.Patients), "patient") + ", all of whom you may name"
+		return cli.Count(len(cohort.Patients), "patient") + ", all of whom you may query by name"
 	}
-	return cli.Count(len(cohort.Patients), "patient") + "; nobody is singled out"
+	return cli.Count(len(cohort.Patients), "patient") + "; the result is an aggregate"
 }
 
 // countUnnamed returns how many patients of a cohort no rule lets the querier name.
@@ -99,7 +99,7 @@ func differencingWarning(c *config.Cluster, id, cohort string, least int) string
 	if others == len(h.Patients) || others == 0 || others >= 2*least {
 		return ""
 	}
-	return fmt.Sprintf("You may ask about all but %s of %s by name. Do not subtract what you know of these from another doctor’s result: that would disclose the others’ data.", cli.Count(others, "patient"), cohort)
+	return fmt.Sprintf("You may query all but %s of %s by name. Do not subtract your results for named patients from another doctor’s result, because that would disclose the remaining patients’ data.", cli.Count(others, "patient"), cohort)
 }
 
 func hasChoice(list []choice, value string) bool {
@@ -266,7 +266,7 @@ func (s *server) previewAndQueue(w http.ResponseWriter, r *http.Request, title s
 // queueTask queues a task and redirects to the page that shows its progress.
 func (s *server) queueTask(w http.ResponseWriter, r *http.Request, t *task) {
 	if !s.desk.enqueue(t) {
-		s.renderAskPage(w, r.PostForm, &querier.Explanation{What: "Too many questions wait already", Next: "ask again when some are answered"}, nil)
+		s.renderAskPage(w, r.PostForm, &querier.Explanation{What: "Too many queries are waiting", Next: "try again when some have finished"}, nil)
 		return
 	}
 	page := "/ask"
@@ -291,21 +291,21 @@ func (t task) Steps() []step {
 	}
 	p := t.Progress
 	steps := []step{
-		{Title: "Written down", Text: "Your question is signed and in the ledger."},
-		{Title: "Gateways encrypt", Text: "Each adds up its own patients’ heartbeats."},
-		{Title: "Verifiers check", Text: "Every answer, before anything is opened."},
-		{Title: "Servers add", Text: "They add what they cannot read."},
-		{Title: "You open", Text: "This computer checks all of it again."},
+		{Title: "Query logged", Text: "Your query is signed and recorded in the ledger."},
+		{Title: "Gateways encrypt", Text: "Each gateway encrypts the sums of its own patients."},
+		{Title: "Verifiers check", Text: "They check each gateway’s answer before anything is decrypted."},
+		{Title: "Servers re-encrypt", Text: "They re-encrypt the total for you without seeing it."},
+		{Title: "You decrypt", Text: "This computer verifies the result and decrypts it."},
 	}
 	if p.Added > 0 {
 		steps[1].Text = fmt.Sprintf("%d of %d have answered.", p.Added, p.Asked)
 	}
 	if p.Stage == querier.Replanning {
-		steps[2].Text = "Disclosure control decides what the result must leave out."
+		steps[2].Text = "Disclosure control decides which data must be suppressed."
 	}
 	done := map[querier.Stage]int{querier.Registered: 1, querier.Answering: 1, querier.Replanning: 2, querier.Opening: 3, querier.Closed: 4}[p.Stage]
 	if t.Statistic == stat.Course { // a course is not aggregated
-		steps[1] = step{Title: "Gateways seal", Text: "Each its own patients’ day, for you alone."}
+		steps[1] = step{Title: "Gateways encrypt", Text: "Each gateway encrypts its patients’ trends for you alone."}
 		steps = slices.Delete(steps, 3, 4)
 		done = min(done, 3)
 	}
@@ -339,7 +339,7 @@ func (s *server) serveProgress(w http.ResponseWriter, _ *http.Request) {
 // tasksPage returns a page with the current tasks, titled after the newest.
 func (s *server) tasksPage() askPage {
 	tasks := s.desk.currentTasks()
-	p := askPage{frame: s.frame("Ask"), Tasks: tasks}
+	p := askPage{frame: s.frame("Query"), Tasks: tasks}
 	if len(tasks) > 0 {
 		p.Title = tasks[0].Heading()
 	}

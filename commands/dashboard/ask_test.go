@@ -9,7 +9,7 @@ import (
 	"statnet/config"
 )
 
-// TestForm offers what the policy allows, and reads fields as flags are read.
+// TestForm checks that the form offers what the policy allows, and parses its fields like flags.
 func TestForm(t *testing.T) {
 	c := &config.Cluster{Cohorts: []config.Cohort{{ID: "ward-a", Patients: []string{"p-1", "p-2", "p-3"}}}, Policy: []config.Rule{
 		{Querier: "dr-a", Statistics: []string{"mean", "arrhythmia"}, Cohorts: []string{"ward-a"}, MinCohort: 3, Purpose: "clinical"},
@@ -60,7 +60,7 @@ func TestForm(t *testing.T) {
 	}
 }
 
-// TestCare: who could subtract what she knows by name is asked not to.
+// TestCare checks that a querier who could mount a differencing attack with named patients is warned.
 func TestCare(t *testing.T) {
 	ward := []string{"p-1", "p-2", "p-3", "p-4", "p-5"}
 	for named, want := range map[int]bool{0: false, 1: true, 2: true, 5: false} {

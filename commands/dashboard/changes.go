@@ -60,7 +60,7 @@ func describeChange(before, after entry) (text string, moved bool) {
 	case !ok || !both || is.Name != was.Name:
 		return "", false
 	case before.Shown.Page.Whom != after.Shown.Page.Whom:
-		return "other patients: not comparable", false
+		return "not comparable: different patients", false
 	case x == y:
 		text = "as before"
 	case y > x:

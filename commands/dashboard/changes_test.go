@@ -10,20 +10,20 @@ import (
 	"statnet/roles/querier"
 )
 
-// at is an answer about the two hours before a time, asked then.
+// at returns the entry of a query, run at day, for the two hours before it.
 func at(day time.Time, key, whom, rate string, weekly bool) entry {
 	return entry{key: key, Length: 2 * time.Hour, StoredQuery: querier.StoredQuery{Weekly: weekly, Record: &record.Query{NotAfter: uint64(day.Add(5 * time.Minute).UnixMilli())}},
 		Shown: &querier.StoredOutcome{From: day.Add(-2 * time.Hour), To: day, Page: &report.Page{Whom: whom, Badge: report.Badge{Icon: report.IconOK}, Figures: []report.Figure{{Name: "Mean heart rate", Value: rate, Unit: "/min"}}}}}
 }
 
-// TestChange compares what can be compared.
+// TestChange checks that only results with the same patients and first figure are compared.
 func TestChange(t *testing.T) {
 	day := time.Date(2026, 12, 21, 9, 0, 0, 0, time.UTC)
 	for _, tt := range []struct{ whomThen, whomNow, then, now, want string }{
 		{"p", "p", "73", "76", "up from 73 /min"},
 		{"p", "p", "1\u202f073", "76", "down from 1\u202f073 /min"},
 		{"p", "p", "76", "76", "as before"},
-		{"9 of 9 patients", "6 of 9 patients", "73", "76", "other patients: not comparable"},
+		{"9 of 9 patients", "6 of 9 patients", "73", "76", "not comparable: different patients"},
 		{"p", "p", "–", "76", ""},
 	} {
 		got, moved := describeChange(at(day.AddDate(0, 0, -1), "", tt.whomThen, tt.then, false), at(day, "", tt.whomNow, tt.now, false))
@@ -62,7 +62,7 @@ func TestChange(t *testing.T) {
 	}
 }
 
-// TestTheOrderOfWindows: the night was asked about from its end to its beginning.
+// TestTheOrderOfWindows checks that results are compared in window order, not in query order.
 func TestTheOrderOfWindows(t *testing.T) {
 	four := time.Date(2026, 12, 24, 4, 0, 0, 0, time.Local)
 	about := func(to, asked time.Time, value string) entry {
@@ -81,7 +81,7 @@ func TestTheOrderOfWindows(t *testing.T) {
 	}
 }
 
-// TestDue: a reminder waits from Monday until the question is asked again.
+// TestDue checks that a reminder is due from Monday until the query is repeated.
 func TestDue(t *testing.T) {
 	monday := time.Date(2026, 12, 21, 8, 0, 0, 0, time.Local)
 	asked := at(monday.AddDate(0, 0, -4), "k", "p", "73", true)

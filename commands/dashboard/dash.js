@@ -1,4 +1,4 @@
-// Everything works without this; it saves reloading.
+// The pages work without this script, which mainly updates them without a reload.
 "use strict";
 const page = document.body.dataset, lost = document.getElementById("lost"), print = document.getElementById("print");
 // The session's cookie is valid only under its base path. Local storage belongs to this port alone, so it can lead a bookmark there.
@@ -23,7 +23,7 @@ addEventListener("load", markStrip);
 async function renew() {
   try {
     const answer = await fetch(page.renew);
-    if (answer.status === 403) return location.replace("/"); // another browser was let in
+    if (answer.status === 403) return location.replace("/"); // another browser has signed in
     if (!answer.ok) throw new Error(answer.status);
     const now = new DOMParser().parseFromString(await answer.text(), "text/html");
     for (const part of now.querySelectorAll(".live")) {
@@ -34,7 +34,7 @@ async function renew() {
     page.every = now.body.dataset.every ?? "";
     lost.textContent = "";
   } catch {
-    lost.textContent = "statnet dashboard does not answer: is it still running?";
+    lost.textContent = "The dashboard is not responding. Check that statnet dashboard is still running.";
   }
   follow();
 }

@@ -15,8 +15,8 @@ import (
 	"statnet/test/wardtest"
 )
 
-// pagesOf serves the pages of one member of a new cluster; nobody else runs. The last result
-// is the addresses that were told.
+// pagesOf serves the dashboard of one member of a new cluster, whose other nodes do not run.
+// The channel receives the sign-in addresses that the dashboard prints.
 func pagesOf(t *testing.T, id string) (*server, chan string) {
 	t.Helper()
 	s, told := openServer(t, id)
@@ -41,7 +41,7 @@ func openServer(t *testing.T, id string) (*server, chan string) {
 // eightOClock is when most tests of pages begin.
 var eightOClock = time.Date(2026, 12, 22, 8, 0, 0, 0, time.Local)
 
-// entered returns a server and a browser that was let in. No socket is between them, so they can
+// entered returns a server and a signed-in browser. They do not use a socket, so they can
 // run in virtual time.
 func entered(t *testing.T, id string) (*server, *browser) {
 	t.Helper()
@@ -110,7 +110,7 @@ func (b *browser) post(path string, form url.Values) (int, string) {
 	return b.send(b.request(http.MethodPost, path, form))
 }
 
-// page is what is shown at a path.
+// page returns the body of the page at path.
 func (b *browser) page(path string) string {
 	b.Helper()
 	_, text := b.get(path)

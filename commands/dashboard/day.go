@@ -36,7 +36,7 @@ func (d day) Window() string {
 // Old returns a warning if the window ended at least 12 hours ago, and otherwise "".
 func (d day) Old() string {
 	if hours := int(time.Since(d.To()).Hours()); hours >= 12 {
-		return fmt.Sprintf("%d hours old: ask again", hours)
+		return fmt.Sprintf("%d hours old: repeat the query", hours)
 	}
 	return ""
 }
@@ -72,9 +72,9 @@ func (d day) Heading() string {
 	look, dark, all := d.countIn(lookFirst), d.countIn(unjudged), cli.Count(len(d.Patients), "patient")
 	switch {
 	case look > 0:
-		return fmt.Sprintf("%d of %s to look at", look, all)
+		return fmt.Sprintf("%d of %s to review", look, all)
 	case dark > 0:
-		return fmt.Sprintf("Nothing new; %d of %s cannot be judged", dark, all)
+		return fmt.Sprintf("Nothing new; %d of %s not assessable", dark, all)
 	}
 	return "Nothing new in " + all
 }
@@ -123,7 +123,7 @@ func (d *desk) loadDay(e entry) (day, error) {
 	}
 	read, err := d.readings.all()
 	if err != nil {
-		out.Trouble = append(out.Trouble, "What you have read before is not known: "+err.Error()+".")
+		out.Trouble = append(out.Trouble, "Your earlier readings could not be loaded: "+err.Error()+".")
 	}
 	for _, c := range whole.Courses {
 		out.Patients = append(out.Patients, patientOf(c, known.of(c.Patient), read, out.From(), out.To()))

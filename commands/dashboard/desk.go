@@ -31,7 +31,7 @@ const (
 )
 
 // headings holds the prefix of a task's heading for each state.
-var headings = map[string]string{waiting: "Waiting for the one before: ", running: "Running: ", answered: "Answered: ", failed: "No answer: "}
+var headings = map[string]string{waiting: "Queued: ", running: "Running: ", answered: "Finished: ", failed: "No result: "}
 
 // task is a query that was started, or a result that was fetched, since the dashboard began.
 type task struct {
@@ -188,16 +188,16 @@ func (d *desk) runTask(ctx context.Context, t *task) {
 // cannot run.
 var plainAdvice = map[cli.Code]string{
 	cli.NotAuthorised: "ask an operator for permission",
-	cli.Refused:       "ask something else that is offered here",
-	cli.Unavailable:   "see under Ward what is offline, and ask again",
-	cli.Interrupted:   "fetch its answer under Answers",
+	cli.Refused:       "choose another of the queries offered here",
+	cli.Unavailable:   "check on the Ward page which nodes are offline, then repeat the query",
+	cli.Interrupted:   "fetch the result on the Results page",
 }
 
 // whyOf words an error for a user who does not know the command line.
 func whyOf(err error) *querier.Explanation {
 	var known *cli.Error
 	if !errors.As(err, &known) {
-		return &querier.Explanation{What: "The question could not be asked", Cause: err.Error()}
+		return &querier.Explanation{What: "The query could not be run", Cause: err.Error()}
 	}
 	why := querier.Explain(known)
 	if known.Code == cli.Usage {

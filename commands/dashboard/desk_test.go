@@ -17,7 +17,7 @@ import (
 	"statnet/test/testkit"
 )
 
-// TestNoCommandLine: what a page says of an error is nothing that can only be typed.
+// TestNoCommandLine checks that errors on a page mention no commands or flags.
 func TestNoCommandLine(t *testing.T) {
 	now := time.Date(2026, 12, 22, 12, 0, 0, 0, time.UTC)
 	ask := func(f query.Form) error { _, err := f.Ask(now); return err }
@@ -35,11 +35,11 @@ func TestNoCommandLine(t *testing.T) {
 		{snap(-5*time.Minute, 0), "ended at least 3m ago, e.g. 1h", "", ""},
 		{snap(-500*24*time.Hour, 0), "499 days are too long, at most 455, e.g. 24h", "", plainAdvice[cli.Refused]},
 		{&cli.Error{Code: cli.Unavailable, What: "the ledger is not available", Cause: "1 of 3 verifiers reachable", Next: "statnet status shows which nodes to start"},
-			"the ledger is not available", "1 of 3 verifiers reachable", "see under Ward what is offline, and ask again"},
+			"the ledger is not available", "1 of 3 verifiers reachable", "check on the Ward page which nodes are offline, then repeat the query"},
 		{&cli.Error{Code: cli.Refused, What: "cohort too small", Cause: "only 2 patients", Next: "ask about a larger cohort"}, "cohort too small", "only 2 patients", "ask about a larger cohort"},
 		{&cli.Error{Code: cli.Unavailable, What: "query 0eabf8ec: no_answers", Cause: "gw-1: declined_no_data", Next: "ask about another time", Err: &querier.PlainError{Text: "Nothing was recorded at that time"}},
 			"Nothing was recorded at that time", "", "ask about another time"},
-		{errors.New("disk full"), "The question could not be asked", "disk full", ""},
+		{errors.New("disk full"), "The query could not be run", "disk full", ""},
 	} {
 		why := whyOf(tt.err)
 		if !strings.HasSuffix(why.What, tt.what) || why.Cause != tt.cause || why.Next != tt.next {
@@ -51,7 +51,7 @@ func TestNoCommandLine(t *testing.T) {
 	}
 }
 
-// TestTasks: what has ended stands on the page until the next question, and a queue has an end.
+// TestTasks checks that a finished task is shown until the next query, and that the queue is bounded.
 func TestTasks(t *testing.T) {
 	d := &desk{queue: make(chan *task, 2)}
 	if !d.enqueue(&task{Title: "first"}) || !d.enqueue(&task{Title: "second"}) || d.enqueue(&task{Title: "third"}) {
@@ -70,7 +70,7 @@ func TestTasks(t *testing.T) {
 	}
 }
 
-// TestListedAnswers are read once; one whose check failed may still get better.
+// TestListedAnswers checks that a stored result is cached unless its verification failed.
 func TestListedAnswers(t *testing.T) {
 	s, _ := pagesOf(t, "dr-a")
 	k := querier.StoredQuery{ID: record.Hash{1}, Record: &record.Query{Cohort: "all"}}

@@ -12,7 +12,7 @@ import (
 	"statnet/test/testkit"
 )
 
-// TestNamesAreReadOrReported: no cell is lost or shown in another column without a word.
+// TestNamesAreReadOrReported checks that no cell is dropped or moved to another column silently.
 func TestNamesAreReadOrReported(t *testing.T) {
 	const titles = "patient,name,born,place,known\n"
 	const line = "p-5,Erika Muster,1941-11-23,bed 11,\n"

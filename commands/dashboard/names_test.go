@@ -25,7 +25,7 @@ func inUTF16(text string) string {
 	return string(out)
 }
 
-// TestNames are read as spreadsheets save them, or refused by what is wrong.
+// TestNames checks that tables are read as spreadsheets save them, or refused with the reason.
 func TestNames(t *testing.T) {
 	latin, err := charmap.Windows1252.NewEncoder().String("patient;name;born\r\np-0002;Müller–Großmann, Zoë;12.03.1950\r\n")
 	must.OK(t, err)
@@ -99,7 +99,7 @@ func TestOnlyExactTermsAreKnown(t *testing.T) {
 	}
 }
 
-// TestAnyNameIsReadBack: what a spreadsheet writes, with any separator, comes back.
+// TestAnyNameIsReadBack checks that names survive a round trip with any separator.
 func TestAnyNameIsReadBack(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		name := strings.Join(strings.Fields(rapid.StringMatching(`[\PC\n]{1,30}`).Draw(t, "name")), " ")
@@ -112,7 +112,7 @@ func TestAnyNameIsReadBack(t *testing.T) {
 	})
 }
 
-// FuzzNames: no file makes it panic, and what it gives is text.
+// FuzzNames checks that the parser never panics and returns valid text.
 func FuzzNames(f *testing.F) {
 	for _, seed := range []string{"patient,name\np-1,\"x\"\n", "sep=;\r\npatient;born\r\np-1;1.1.50", "\xff\xfep\x00", "patient\r\"", "patient,patient\n1,2",
 		"Ward 3\nPatient;Nachname;Vorname;Geburtsdatum;Zimmer\np-1;A;B;23-Nov-41 00:00;11;\n", "patient,name,born,\np-1,A, B,15303,\n"} {

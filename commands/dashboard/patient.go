@@ -44,7 +44,7 @@ func (s *server) findPatient(w http.ResponseWriter, r *http.Request) (d day, i i
 		d, err = s.desk.loadDay(e)
 	}
 	if i = slices.IndexFunc(d.Patients, func(p patient) bool { return p.Patient == r.PathValue("patient") }); err != nil || i < 0 {
-		s.renderError(w, http.StatusNotFound, "Nothing is known of this patient", "No answer on this computer is about a patient of this name. Ask again under Today.")
+		s.renderError(w, http.StatusNotFound, "No data for this patient", "No result on this computer includes this patient. Repeat the query on the Today page.")
 		return d, i, false
 	}
 	if of != "" {
@@ -104,7 +104,7 @@ func (s *server) storeReading(w http.ResponseWriter, r *http.Request) {
 	who, verdict := d.Patients[i], r.PostFormValue("verdict")
 	j := slices.IndexFunc(who.Found, func(f found) bool { return findingKey(f.Kind) == r.PostFormValue("finding") })
 	if j < 0 || verdict != "" && !slices.Contains(verdicts, verdict) {
-		s.renderError(w, http.StatusUnprocessableEntity, "There is no such finding", "Go back, and read the page again.")
+		s.renderError(w, http.StatusUnprocessableEntity, "There is no such finding", "Go back and reload the page.")
 		return
 	}
 	f := who.Found[j]
@@ -119,7 +119,7 @@ func (s *server) storeReading(w http.ResponseWriter, r *http.Request) {
 	err := s.desk.readings.put(reading{Patient: who.Patient, Finding: findingKey(f.Kind), Verdict: verdict, Note: note,
 		Read: time.Now().UTC().Truncate(time.Second), Times: epochsOf(f.Events...)})
 	if err != nil {
-		s.renderError(w, http.StatusInternalServerError, "Your reading was not kept", err.Error())
+		s.renderError(w, http.StatusInternalServerError, "Your reading was not stored", err.Error())
 		return
 	}
 	pane, _ := strconv.Atoi(r.PostFormValue("pane"))

@@ -52,7 +52,7 @@ func joinSentences(parts ...string) (text string) {
 // that was not read.
 func (p patient) Text() string {
 	if p.Finding.Moved {
-		return joinSentences("Gateway " + p.Gateway + " has the patient now, and nothing of this time")
+		return joinSentences("The patient is now on gateway " + p.Gateway + ", which has no data for this period")
 	}
 	if p.Missing != "" {
 		return joinSentences(p.explainMissing().Title, p.explainMissing().Text, p.Finding.Elsewhere)
@@ -142,19 +142,19 @@ func (f readingForm) Buttons() (out []button) {
 
 // missingReasons words why a patient has no data, by [stat.PatientCourse.Missing].
 var missingReasons = map[string]need{
-	"no_answer":          {"Gateway %s did not answer", "See under Ward what it needs, then ask again."},
-	"no_data":            {"Nothing was recorded", "See under Ward whether the patch is worn and heard."},
-	"declined_no_data":   {"Nothing was recorded", "See under Ward whether the patch is worn and heard."},
-	"declined_importing": {"Gateway %s is still importing its recordings", "See under Ward how far it is, then ask again."},
-	"check_failed":       {"A check failed", "So no number is shown. Tell an operator that it was the answer of gateway %s."},
-	"declined_budget":    {"Asked about too often today", "Gateway %s answers again after midnight UTC."},
-	"suspended":          {"Gateway %s is suspended", "It contradicted itself. Ask an operator."},
+	"no_answer":          {"Gateway %s did not answer", "Check its status on the Ward page, then repeat the query."},
+	"no_data":            {"Nothing was recorded", "Check on the Ward page that the patch is worn and connected."},
+	"declined_no_data":   {"Nothing was recorded", "Check on the Ward page that the patch is worn and connected."},
+	"declined_importing": {"Gateway %s is still importing its recordings", "Check its progress on the Ward page, then repeat the query."},
+	"check_failed":       {"A check failed", "No values are shown. Tell an operator that the answer of gateway %s failed verification."},
+	"declined_budget":    {"The daily query limit is reached", "Gateway %s will answer again after midnight UTC."},
+	"suspended":          {"Gateway %s is suspended", "It signed conflicting records. Contact an operator."},
 }
 
 func (p patient) explainMissing() need {
 	why, ok := missingReasons[p.Missing]
 	if !ok {
-		why = need{"No answer of gateway %s", "The reason: " + strings.ReplaceAll(p.Missing, "_", " ") + ". Ask an operator."}
+		why = need{"No data from gateway %s", "Reason: " + strings.ReplaceAll(p.Missing, "_", " ") + ". Contact an operator."}
 	}
 	gateway := cmp.Or(p.Gateway, "unknown")
 	return need{strings.ReplaceAll(why.Title, "%s", gateway), strings.ReplaceAll(why.Text, "%s", gateway)}

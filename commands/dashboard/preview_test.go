@@ -25,8 +25,8 @@ import (
 	"statnet/test/testkit"
 )
 
-// TestProposal: a doctor reads what would be missing before anybody is asked, and her yes asks the
-// same question.
+// TestProposal checks that the page shows what would be missing before the query is sent, and that
+// confirming submits the same query.
 func TestProposal(t *testing.T) {
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := entered(t, "dr-a")
@@ -41,7 +41,7 @@ func TestProposal(t *testing.T) {
 		}
 		typed.Set("window", "24h")
 		if code, text := b.post("/ask", typed); code != http.StatusSeeOther || len(s.desk.currentTasks()) != 1 {
-			t.Errorf("her yes: %d %s", code, text)
+			t.Errorf("after confirming: %d %s", code, text)
 		}
 	})
 }
@@ -89,7 +89,7 @@ var hiddenField = regexp.MustCompile(`<input type="hidden" name="([^"]*)" value=
 // TestPartialResultNeedsConfirmation follows a query from the form through the preview. After a
 // released result, one patient goes on recording, so a longer window would isolate that patient.
 func TestPartialResultNeedsConfirmation(t *testing.T) {
-	const card = "Not everything would be answered"
+	const card = "The result would be incomplete"
 	testkit.At(t, time.UnixMilli(fsmtest.StartMS).Add(2*time.Hour+10*time.Minute), func(t *testing.T) {
 		l := fsmtest.Keyed(t, fsmtest.Options{Proofs: true})
 		l.Sample(l.LastEpoch()-1, l.LastEpoch())
@@ -113,7 +113,7 @@ func TestPartialResultNeedsConfirmation(t *testing.T) {
 		if code != http.StatusOK || len(s.desk.currentTasks()) != 0 {
 			t.Fatalf("got status %d and %d queries, want the card and no query:\n%s", code, len(s.desk.currentTasks()), page)
 		}
-		for _, want := range []string{card, "<b>Partial result: covers 1 h 5 min for 5 of 6 patients, 1 h for 1.</b>", "Suppressed: 1 patient", "Ask for the rest"} {
+		for _, want := range []string{card, "<b>Partial result: covers 1 h 5 min for 5 of 6 patients, 1 h for 1.</b>", "Suppressed: 1 patient", "Run the query anyway"} {
 			if !strings.Contains(page, want) {
 				t.Errorf("the page lacks %q:\n%s", want, page)
 			}

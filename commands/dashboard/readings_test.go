@@ -15,7 +15,7 @@ import (
 	"statnet/test/testkit"
 )
 
-// TestDangerousFindingsNeverMoveDown, whatever names.csv and the readings say. The others do.
+// TestDangerousFindingsNeverMoveDown checks that names.csv and readings demote only the other findings.
 func TestDangerousFindingsNeverMoveDown(t *testing.T) {
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := entered(t, "dr-a")
@@ -35,13 +35,13 @@ func TestDangerousFindingsNeverMoveDown(t *testing.T) {
 		testkit.Write(t, filepath.Join(s.desk.querier.Dir, namesFile), table)
 		text := b.page("/")
 		compare(t, listed(text)[:5], append(dangerous, "p-0008: Non-sustained VT.*", "p-0009: No signal since 02:00")...)
-		if !strings.Contains(text, "<h1>5 of 10 patients to look at</h1>") || strings.Count(text, "Check the patient first, then the patch.</strong>") != 2 {
+		if !strings.Contains(text, "<h1>5 of 10 patients to review</h1>") || strings.Count(text, "Check the patient first, then the patch.</strong>") != 2 {
 			t.Errorf("after reading everything:\n%s", text)
 		}
 	})
 }
 
-// TestARemarkHidesNothing, and a known AF hides no tachycardia.
+// TestARemarkHidesNothing checks that a remark hides no finding, and known AF no tachycardia.
 func TestARemarkHidesNothing(t *testing.T) {
 	for _, tt := range []struct {
 		day, known string
@@ -78,7 +78,7 @@ func TestANewEventShowsAgain(t *testing.T) {
 		b.post("/patients/p-0001/read", url.Values{"finding": {"pauses"}, "verdict": {"confirmed"}, "seen": {seen}})
 		text := b.page("/")
 		compare(t, listed(text), "p-0001: Pause, 4 s at 08:30")
-		if !strings.Contains(text, "1 of 1 patient to look at") || !strings.Contains(text, "new since your reading") {
+		if !strings.Contains(text, "1 of 1 patient to review") || !strings.Contains(text, "new since your reading") {
 			t.Errorf("with a new pause:\n%s", text)
 		}
 		if text := b.page("/patients/p-0001"); strings.Contains(text, `aria-pressed="true"`) {
@@ -87,7 +87,7 @@ func TestANewEventShowsAgain(t *testing.T) {
 	})
 }
 
-// TestNotes are bounded, stay text, outlast a verdict without one, and move nothing down by themselves.
+// TestNotes checks that notes are bounded and escaped, survive a later verdict, and demote no finding.
 func TestNotes(t *testing.T) {
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := entered(t, "dr-a")

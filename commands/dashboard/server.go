@@ -119,7 +119,7 @@ func (s *server) handler() http.Handler {
 	inside.HandleFunc("GET /ward", s.serveWard)
 	inside.HandleFunc("GET /dash.css", s.serveStyle) // pages link to it under their base path
 	inside.HandleFunc("/", func(w http.ResponseWriter, _ *http.Request) {
-		s.renderError(w, http.StatusNotFound, "There is no such page", "Choose one above.")
+		s.renderError(w, http.StatusNotFound, "There is no such page", "Choose a page from the menu above.")
 	})
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /enter/{token}", s.enter)

@@ -12,7 +12,7 @@ import (
 	"statnet/test/testkit"
 )
 
-// TestOneBrowser: the address lets one browser in, once, and nobody without it.
+// TestOneBrowser checks that signing in needs the address, which admits one browser once.
 func TestOneBrowser(t *testing.T) {
 	s, told := pagesOf(t, "dr-a")
 	site := "http://" + s.host
@@ -24,7 +24,7 @@ func TestOneBrowser(t *testing.T) {
 	if code, _ := first.get(entrance); code != http.StatusSeeOther {
 		t.Fatalf("the address: %d", code)
 	}
-	if code, text := first.get("/ask"); code != http.StatusOK || !strings.Contains(text, "What do you want to know?") {
+	if code, text := first.get("/ask"); code != http.StatusOK || !strings.Contains(text, "<h1>New query</h1>") {
 		t.Errorf("the first browser sees %d %s", code, text)
 	}
 	for _, address := range []string{entrance, "/", "/answers", "/ward", "/progress"} {
@@ -32,8 +32,8 @@ func TestOneBrowser(t *testing.T) {
 			t.Errorf("another browser at %s: %d %s", address, code, text)
 		}
 	}
-	// The first one was closed, and forgot its cookie. The address that lets her in again is
-	// told where the program runs, once, and on no page.
+	// The first browser was closed and lost its cookie. The new address is printed once in the
+	// terminal, and appears on no page.
 	if <-told != site+entrance || len(told) != 1 {
 		t.Fatalf("%d more addresses were told, want one", len(told))
 	}
@@ -53,7 +53,7 @@ func TestOneBrowser(t *testing.T) {
 	}
 }
 
-// TestOtherPages: what another page in the same browser sends changes nothing.
+// TestOtherPages checks that cross-origin, misdirected and oversized requests are refused.
 func TestOtherPages(t *testing.T) {
 	s, b := entered(t, "dr-a")
 	form := url.Values{"whom": {"cohort all"}, "window": {"24h"}, "what": {"mean"}}
@@ -81,7 +81,7 @@ func TestOtherPages(t *testing.T) {
 	}
 }
 
-// TestOperator sees the ward and can ask nothing.
+// TestOperator checks that an operator sees the Ward page and cannot run queries.
 func TestOperator(t *testing.T) {
 	_, b := entered(t, "op-1")
 	if code, text := b.get("/ward"); code != http.StatusOK || !strings.Contains(text, "Gateway gw-1") || strings.Contains(text, `href="/answers"`) {
@@ -92,11 +92,11 @@ func TestOperator(t *testing.T) {
 	}
 }
 
-// TestTitles: a tab says what it shows, and how old it is.
+// TestTitles checks that every page has a title and states its age.
 func TestTitles(t *testing.T) {
 	s, b := entered(t, "dr-a")
 	for address, want := range map[string]string{
-		"/ask": "Ask", "/answers": "Answers", "/ward": "(3) Ward", "/nowhere": "There is no such page",
+		"/ask": "Query", "/answers": "Results", "/ward": "(3) Ward", "/nowhere": "There is no such page",
 	} {
 		if text := b.page(address); !strings.Contains(text, "<title>"+want+" · statnet</title>") || !strings.Contains(text, "dr-a · as of ") {
 			t.Errorf("%s has not the title %q, or no age:\n%s", address, want, text)
@@ -106,12 +106,12 @@ func TestTitles(t *testing.T) {
 		t.Errorf("the ward does not renew itself:\n%s", text)
 	}
 	s.desk.enqueue(&task{Title: "Rhythm of p-1"})
-	if text := b.page("/progress"); !strings.Contains(text, "<title>Waiting for the one before: Rhythm of p-1 · statnet</title>") || !strings.Contains(text, `data-every="1"`) {
+	if text := b.page("/progress"); !strings.Contains(text, "<title>Queued: Rhythm of p-1 · statnet</title>") || !strings.Contains(text, `data-every="1"`) {
 		t.Errorf("while a question waits:\n%s", text)
 	}
 }
 
-// TestPagesMarkIndividualLevelData wherever they show a result about named patients.
+// TestPagesMarkIndividualLevelData checks every page that shows a result for named patients.
 func TestPagesMarkIndividualLevelData(t *testing.T) {
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		_, b := morning(t)

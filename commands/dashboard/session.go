@@ -132,6 +132,6 @@ func (w basedWriter) rebaseLinks(page string) string {
 func (s *server) refuseClient(w http.ResponseWriter) {
 	s.entrance()
 	w.WriteHeader(http.StatusForbidden)
-	s.render(w, "message", message{Title: "This browser is not let in",
-		Text: "The pages are open to one browser at a time. To use this one, open the last address in the window where statnet dashboard was started. It works once."})
+	s.render(w, "message", message{Title: "This browser is not signed in",
+		Text: "The dashboard admits one browser at a time. To use this one, open the last address in the window where statnet dashboard was started. Each address works only once."})
 }

@@ -16,13 +16,13 @@ func (s *server) noECG(d day, who patient) string {
 	case slices.ContainsFunc(d.Patients, func(p patient) bool { return len(p.ECG) > 0 }) || mayECG(cluster, s.desk.querier.ID, []string{who.Patient}):
 		return "This patch sends no ECG."
 	case len(cluster.Officers) == 0:
-		return "The policy gives you no right to see ECG."
+		return "The access policy does not allow you to see the ECG."
 	}
 	var officers []string
 	for _, o := range cluster.Officers {
 		officers = append(officers, o.ID)
 	}
-	return "The policy gives you no right to see ECG. Ask " + strings.Join(officers, " or ") + ", who signs it."
+	return "The access policy does not allow you to see the ECG. Ask " + strings.Join(officers, " or ") + ", who signs the policy."
 }
 
 // mayECG reports whether one rule of the policy lets a querier see the courses of all the patients

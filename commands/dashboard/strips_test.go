@@ -13,7 +13,7 @@ import (
 	"statnet/test/testkit"
 )
 
-// TestUnclearPauses rank behind all findings, and their reason is said.
+// TestUnclearPauses checks that pauses in a disturbed signal rank last and name the possible cause.
 func TestUnclearPauses(t *testing.T) {
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := entered(t, "dr-a")
@@ -40,7 +40,7 @@ func TestUnclearPauses(t *testing.T) {
 	})
 }
 
-// TestMayECG: one rule must let her see the ECG of all of them, beside their course.
+// TestMayECG checks that a single rule must grant both the trend and the ECG of all the patients.
 func TestMayECG(t *testing.T) {
 	c := &config.Cluster{Policy: []config.Rule{
 		{Querier: "dr-a", Statistics: []string{"course", "ecg"}, Signals: []string{"rr"}, Patients: []string{"p-1", "p-2"}},
@@ -57,7 +57,7 @@ func TestMayECG(t *testing.T) {
 	}
 }
 
-// TestWhyNoECG: who has no right hears whom to ask; who has one, that the patch sends none.
+// TestWhyNoECG checks the reason for a missing ECG, with and without the right to see it.
 func TestWhyNoECG(t *testing.T) {
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := entered(t, "dr-a")
@@ -78,7 +78,7 @@ func TestWhyNoECG(t *testing.T) {
 		}
 		policy := s.desk.node.Cluster.Policy
 		policy[0].Statistics = slices.DeleteFunc(policy[0].Statistics, func(s string) bool { return s == "ecg" })
-		if got := why(); got != "The policy gives you no right to see ECG. Ask dpo-1, who signs it." {
+		if got := why(); got != "The access policy does not allow you to see the ECG. Ask dpo-1, who signs the policy." {
 			t.Errorf("without the right: %q", got)
 		}
 		policy[0].Statistics = append(policy[0].Statistics, "ecg")

@@ -104,12 +104,12 @@ func (s *server) todayPage() (p todayPage, ok bool) {
 func (s *server) renderDay(w http.ResponseWriter, e entry) {
 	d, err := s.desk.loadDay(e)
 	if err != nil {
-		s.renderError(w, http.StatusInternalServerError, "The answer cannot be shown", err.Error())
+		s.renderError(w, http.StatusInternalServerError, "The result cannot be shown", err.Error())
 		return
 	}
 	d.Of = "?of=" + e.ID
 	p := todayOf(&d)
-	p.frame = s.frame("Answers")
+	p.frame = s.frame("Results")
 	s.render(w, "today", p)
 }
 
@@ -128,7 +128,7 @@ func (p *todayPage) addTasks(tasks []task) {
 func todayOf(d *day) todayPage {
 	p := todayPage{Day: d, Hatch: chart.Hatch, Axis: chart.Course{From: d.From(), To: d.To()}.RowAxis()}
 	for g, height := range []float64{lookFirst: 62, unjudged: 40, nothingNew: 34} {
-		this := group{Title: []string{"Look first", "Cannot be judged", "Nothing new"}[g], Class: []string{"look", "none", "calm"}[g]}
+		this := group{Title: []string{"Review first", "Not assessable", "Nothing new"}[g], Class: []string{"look", "none", "calm"}[g]}
 		for i, who := range d.Patients {
 			if who.group() != g {
 				continue

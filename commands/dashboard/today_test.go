@@ -20,7 +20,7 @@ import (
 	"statnet/test/testkit"
 )
 
-// morning serves the pages of a doctor who has asked about ten patients.
+// morning serves the dashboard of a doctor who has queried ten patients.
 func morning(t *testing.T) (*server, *browser) {
 	t.Helper()
 	s, b := entered(t, "dr-a")
@@ -28,7 +28,7 @@ func morning(t *testing.T) (*server, *browser) {
 	return s, b
 }
 
-// keepDay keeps an answer about the 24 hours before a time, and returns its id.
+// keepDay stores a result for the 24 hours before to, and returns its ID.
 func keepDay(t *testing.T, s *server, to time.Time, ward func(time.Time) []stat.PatientCourse) string {
 	t.Helper()
 	to = to.Truncate(5 * time.Minute)
@@ -39,7 +39,7 @@ func keepDay(t *testing.T, s *server, to time.Time, ward func(time.Time) []stat.
 
 var heads = regexp.MustCompile(`(?s)<article class="who"><div class="name"><a href="/patients/([^"?]*).*?<div class="found"><b>(.*?)</b>`)
 
-// listed are the patients of a page with what is said of each, in its order.
+// listed returns the patients of a page with their headlines, in page order.
 func listed(page string) (out []string) {
 	for _, m := range heads.FindAllStringSubmatch(page, -1) {
 		out = append(out, m[1]+": "+m[2])
@@ -56,7 +56,7 @@ func compare(t *testing.T, got []string, want ...string) {
 	}
 }
 
-// TestToday puts first who has most to look at, and moves down what was read, also tomorrow. An
+// TestToday checks that the most urgent patient comes first and that reviewed findings move down. An
 // epoch, a day or a year may end while the doctor reads.
 func TestToday(t *testing.T) {
 	for _, start := range []time.Time{
@@ -76,7 +76,7 @@ func readToday(t *testing.T) {
 	compare(t, listed(text), "p-0002: Pause, 5.8 s at .*", "p-0001: Tachycardia, .*", "p-0004: Irregular rhythm.*", "p-0003: Irregular rhythm.* 30 min from .*",
 		"p-0006: No signal since .*", "p-0010: Nothing is known .*",
 		"p-0005: Nothing found in 24 h", "p-0007: Nothing found in 23 h 30 min", "p-0008: Nothing found in 24 h", "p-0009: Nothing found in 24 h")
-	for _, want := range []string{"<h1>5 of 10 patients to look at</h1>", "Synthetic patients: 10 of 10.", "Gateway gw-3 did not answer", "<strong>Check the patient first",
+	for _, want := range []string{"<h1>5 of 10 patients to review</h1>", "Synthetic patients: 10 of 10.", "Gateway gw-3 did not answer", "<strong>Check the patient first",
 		"Not read: 30 min without signal", "All of the time was read", "From five-minute means. Not looked for: ventricular rhythms", "no alarm system"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("the page lacks %q:\n%s", want, text)
@@ -107,7 +107,7 @@ func readToday(t *testing.T) {
 	compare(t, listed(b.page("/"))[:5], "p-0002: Pause, .*", "p-0001: Tachycardia, .*", "p-0004: .*", "p-0003: Irregular .*", "p-0006: .*")
 }
 
-// TestAFastDayWithoutEvents stands among those to look at until the doctor has read it.
+// TestAFastDayWithoutEvents checks that a tachycardic mean rate is listed first until it is reviewed.
 func TestAFastDayWithoutEvents(t *testing.T) {
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := entered(t, "dr-a")
@@ -118,19 +118,19 @@ func TestAFastDayWithoutEvents(t *testing.T) {
 		})
 		text := b.page("/")
 		compare(t, listed(text), "p-0001: Mean rate in the tachycardic range, 115/min in 24 h")
-		if !strings.Contains(text, "Look first") {
-			t.Errorf("the patient is not under Look first:\n%s", text)
+		if !strings.Contains(text, "Review first") {
+			t.Errorf("the patient is not under Review first:\n%s", text)
 		}
 		if code, text := b.post("/patients/p-0001/read", url.Values{"finding": {"fast"}, "verdict": {"confirmed"}}); code != http.StatusSeeOther {
 			t.Fatalf("reading = %d %s", code, text)
 		}
-		if text = b.page("/"); strings.Contains(text, "Look first") || !strings.Contains(b.page("/patients/p-0001"), "Mean rate in the tachycardic range") {
-			t.Errorf("after the reading, the patient is under Look first or has lost the finding:\n%s", text)
+		if text = b.page("/"); strings.Contains(text, "Review first") || !strings.Contains(b.page("/patients/p-0001"), "Mean rate in the tachycardic range") {
+			t.Errorf("after the reading, the patient is under Review first or has lost the finding:\n%s", text)
 		}
 	})
 }
 
-// TestWrongReadings change nothing, and a damaged file is not written over.
+// TestWrongReadings checks that invalid readings are not stored and a damaged file is not overwritten.
 func TestWrongReadings(t *testing.T) {
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := morning(t)
@@ -149,13 +149,13 @@ func TestWrongReadings(t *testing.T) {
 		if data, _ := os.ReadFile(s.desk.readings.path); string(data) != "{" {
 			t.Errorf("the damaged file is now %s", data)
 		}
-		if text := b.page("/"); !strings.Contains(text, "What you have read before is not known") {
+		if text := b.page("/"); !strings.Contains(text, "Your earlier readings could not be loaded") {
 			t.Errorf("today does not say so:\n%s", text)
 		}
 	})
 }
 
-// TestNamesStay: pages have names, as text; nothing else has.
+// TestNamesStay checks that names are escaped on pages and written to no file.
 func TestNamesStay(t *testing.T) {
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := morning(t)
@@ -189,13 +189,13 @@ func TestNamesStay(t *testing.T) {
 	})
 }
 
-// TestAskDay asks about all whom the policy lets her name, and that page is then the first one.
+// TestAskDay checks that Today is the first page if the policy grants trends, and queries all named patients.
 func TestAskDay(t *testing.T) {
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := entered(t, "dr-a")
 		policy := s.desk.node.Cluster.Policy
 		policy[0].Statistics = slices.DeleteFunc(policy[0].Statistics, func(s string) bool { return s == string(stat.Course) })
-		if text := b.page("/"); !strings.Contains(text, "What do you want to know?") || strings.Contains(text, ">Today</a>") || !strings.Contains(text, `value="patient p-0001"`) {
+		if text := b.page("/"); !strings.Contains(text, "<h1>New query</h1>") || strings.Contains(text, ">Today</a>") || !strings.Contains(text, `value="patient p-0001"`) {
 			t.Errorf("without that right:\n%s", text)
 		}
 		policy[0].Statistics = append(policy[0].Statistics, string(stat.Course))
@@ -214,14 +214,14 @@ func TestAskDay(t *testing.T) {
 		if tasks := s.desk.currentTasks(); len(tasks) != 1 || tasks[0].Title != "the last 24 hours of 3 patients" || tasks[0].Statistic != stat.Course || len(tasks[0].Steps()) != 4 {
 			t.Errorf("asked %+v", tasks)
 		}
-		if text := b.page("/"); !strings.Contains(text, "Waiting for the one before: the last 24 hours") || !strings.Contains(text, `data-renew="/" data-every="1"`) {
+		if text := b.page("/"); !strings.Contains(text, "Queued: the last 24 hours") || !strings.Contains(text, `data-renew="/" data-every="1"`) {
 			t.Errorf("while it runs:\n%s", text)
 		}
 	})
 }
 
-// TestOtherDays: an earlier answer opens from the list, with its patients; one question about a
-// single patient does not push the ward off the first page.
+// TestOtherDays checks that an earlier result opens from the list with its patients, and that a query
+// for one patient does not replace the ward on the first page.
 func TestOtherDays(t *testing.T) {
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := morning(t)
@@ -235,7 +235,7 @@ func TestOtherDays(t *testing.T) {
 			t.Errorf("the list says\n%s", text)
 		}
 		text := b.page("/answers/" + old)
-		if !strings.Contains(text, `href="/patients/p-0002?of=`+old+`"`) || !strings.Contains(text, "30 hours old: ask again") {
+		if !strings.Contains(text, `href="/patients/p-0002?of=`+old+`"`) || !strings.Contains(text, "30 hours old: repeat the query") {
 			t.Errorf("an earlier answer:\n%s", text)
 		}
 		text = b.page("/patients/p-0002?of=" + old)
@@ -250,11 +250,11 @@ func TestOtherDays(t *testing.T) {
 	})
 }
 
-// TestMissingPatients: a page says why there is no number, and has none.
+// TestMissingPatients checks that a missing patient has a reason and no figures.
 func TestMissingPatients(t *testing.T) {
 	now := eightOClock
 	for reason, want := range map[string]string{"no_answer": "Gateway gw-1 did not answer", "no_data": "Nothing was recorded", "check_failed": "A check failed",
-		"declined_clock": "No answer of gateway gw-1"} {
+		"declined_clock": "No data from gateway gw-1"} {
 		p := patientOf(stat.PatientCourse{Patient: "p-1", Gateway: "gw-1", Missing: reason}, person{}, nil, now.Add(-24*time.Hour), now)
 		if p.group() != unjudged || !strings.HasPrefix(p.Text(), want) || p.Page(holterID).Figures != nil || (p.Advice() != "") != (reason == "no_data") || strings.Contains(p.Text(), "%") {
 			t.Errorf("%s: group %d, %q, %q", reason, p.group(), p.Head(), p.Text())
@@ -262,7 +262,7 @@ func TestMissingPatients(t *testing.T) {
 	}
 }
 
-// TestNamed: one question must fit one rule of the policy.
+// TestNamed checks that the patients of one query all come from one policy rule.
 func TestNamed(t *testing.T) {
 	rule := func(who, statistic, signal string, patients ...string) config.Rule {
 		return config.Rule{Querier: who, Statistics: []string{statistic}, Signals: []string{signal}, Patients: patients}

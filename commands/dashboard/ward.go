@@ -65,7 +65,7 @@ func wardOf(c *status.Cluster, patches *status.Patches, now time.Time) wardPage 
 			if n.Health == "ok" {
 				well[n.Role]++
 			} else {
-				p.Needs = append(p.Needs, need{report.Capitalise(n.Role) + " " + id + ": " + n.Health + ".", "Questions are answered while enough others are well. Tell whoever runs that machine" + strings.TrimSuffix(": "+n.Remedy, ": ") + "."})
+				p.Needs = append(p.Needs, need{report.Capitalise(n.Role) + " " + id + ": " + n.Health + ".", "Queries work as long as enough other nodes are healthy. Tell the administrator of that machine" + strings.TrimSuffix(": "+n.Remedy, ": ") + "."})
 			}
 			continue
 		}
@@ -80,7 +80,7 @@ func wardOf(c *status.Cluster, patches *status.Patches, now time.Time) wardPage 
 		} else if n.Running() {
 			p.Needs = append(p.Needs, need{"Gateway " + id + ": " + n.Health + ".", "It has power and network. For the operator: " + n.Remedy + "."})
 		} else {
-			p.Needs = append(p.Needs, need{"Gateway " + id + ": " + n.Health + ".", "Check its power, then its network. Until it is back, its patients are in no answer."})
+			p.Needs = append(p.Needs, need{"Gateway " + id + ": " + n.Health + ".", "Check its power, then its network. Its patients are missing from results until it is back."})
 		}
 		p.Gateways = append(p.Gateways, g)
 	}
@@ -97,7 +97,7 @@ func wardOf(c *status.Cluster, patches *status.Patches, now time.Time) wardPage 
 		}
 	}
 	if servers, verifiers := well[config.RoleServer], well[config.RoleVerifier]; servers+verifiers+len(p.Gateways) == len(c.Nodes) {
-		p.Others = fmt.Sprintf("All %s and %s are well.", cli.Count(servers, "server"), cli.Count(verifiers, "verifier"))
+		p.Others = fmt.Sprintf("All %s and %s are healthy.", cli.Count(servers, "server"), cli.Count(verifiers, "verifier"))
 	}
 	return p
 }
@@ -118,11 +118,11 @@ func patchOf(x status.Patch, now time.Time) (v patchView, needs []need) {
 		v.Icon = "none"
 	case quiet > status.Silence:
 		v.Icon, v.Silent = "look", true
-		title := "No heartbeat of " + x.Patient + " yet."
+		title := "No heartbeat from " + x.Patient + " yet."
 		if !x.LastBeat.IsZero() {
-			title = "No heartbeat of " + x.Patient + " since " + v.Last + "."
+			title = "No heartbeat from " + x.Patient + " since " + v.Last + "."
 		}
-		needs = append(needs, need{title, "The patch says: " + cmp.Or(x.State, "nothing") + ". Check the patient first, then that the patch is worn and near its gateway."})
+		needs = append(needs, need{title, "Patch status: " + cmp.Or(x.State, "unknown") + ". Check the patient first, then that the patch is worn and near its gateway."})
 	}
 	if x.Battery != nil {
 		v.Battery, v.Charge, v.Low = fmt.Sprintf("%d %%", *x.Battery), 0.25*float64(*x.Battery), *x.Battery < gateway.LowBattery

@@ -9,7 +9,7 @@ import (
 	"statnet/roles/gateway"
 )
 
-// TestWard puts first what needs somebody, and once: patches of a silent gateway do not.
+// TestWard checks that each problem is listed once: an offline gateway's patches are not listed too.
 func TestWard(t *testing.T) {
 	now := time.Date(2026, 12, 22, 12, 0, 0, 0, time.Local)
 	low := 9
@@ -26,7 +26,7 @@ func TestWard(t *testing.T) {
 	for _, n := range p.Needs {
 		needs = append(needs, n.Title)
 	}
-	want := "Server s2: unreachable.\nGateway gw-2: not attached to s1.\nNo heartbeat of p-2 since today 11:00.\nThe patch of p-10 has 9 % of its battery left."
+	want := "Server s2: unreachable.\nGateway gw-2: not attached to s1.\nNo heartbeat from p-2 since today 11:00.\nThe patch of p-10 has 9 % of its battery left."
 	if got := strings.Join(needs, "\n"); got != want {
 		t.Errorf("needs\n%s\nwant\n%s", got, want)
 	}

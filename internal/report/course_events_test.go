@@ -42,7 +42,8 @@ func holterWard(t *testing.T) Input {
 	return in
 }
 
-// TestACourseHasItsEvents in terminal, spreadsheet and FHIR, each with the same finding; test/fhir reads the bundle.
+// TestACourseHasItsEvents checks that terminal, CSV and FHIR have the events and the same finding.
+// test/fhir validates the bundle.
 func TestACourseHasItsEvents(t *testing.T) {
 	in := holterWard(t)
 	o := in.Output
@@ -87,7 +88,7 @@ func TestACourseHasItsEvents(t *testing.T) {
 // brokenText matches what is left when a part of a sentence is empty, and a plural after 1.
 var brokenText = regexp.MustCompile(`\pL +[,.;:]|\d [,;]|\(\)|[,;:] *[,;.]|\.\.|\b1 (patient|pause|beat|episode|gateway|answer|hour|minute)s\b|%!`)
 
-// TestNoTextIsBroken for one patient alone, with a minimum cohort of one, whatever is known of the patient.
+// TestNoTextIsBroken checks the sentences for a single patient, with a minimum cohort of one.
 func TestNoTextIsBroken(t *testing.T) {
 	in := holterWard(t)
 	older := fourPatients(t)

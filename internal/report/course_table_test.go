@@ -41,7 +41,7 @@ func fourPatients(t *testing.T) Input {
 	return in
 }
 
-// TestACourseHasItsNumbers in every form; test/fhir reads the bundles.
+// TestACourseHasItsNumbers checks the values in every output format. test/fhir validates the bundles.
 func TestACourseHasItsNumbers(t *testing.T) {
 	in := fourPatients(t)
 	in.Output.Providers.Synthetic = 1

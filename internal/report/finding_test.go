@@ -8,7 +8,7 @@ import (
 	"statnet/stat"
 )
 
-// TestFinding: first what is most dangerous, and calm only where enough was judged.
+// TestFinding checks that the most dangerous finding leads, and that a normal one needs enough data.
 func TestFinding(t *testing.T) {
 	const day = 24 * time.Hour
 	raised, quiet := true, false
@@ -67,7 +67,7 @@ func TestFinding(t *testing.T) {
 	}
 }
 
-// TestRecordedLength: variability belongs to the time that was recorded.
+// TestRecordedLength checks that variability is reported for the recorded time.
 func TestRecordedLength(t *testing.T) {
 	for seconds, want := range map[uint64]time.Duration{0: 0, 1800: 30 * time.Minute, 83_000: 24 * time.Hour, 86_400: 24 * time.Hour} {
 		o := Output{Window: OutputWindow{From: time.Unix(0, 0), To: time.Unix(86_400, 0)}, Result: stat.Result{Patients: stat.Cell{Count: 2}},

@@ -13,7 +13,7 @@ import (
 	"statnet/test/testkit"
 )
 
-func init() { time.Local = time.UTC } // what people read is in their own time
+func init() { time.Local = time.UTC } // reports use local time
 
 // golden compares got with testdata/name.
 func golden(t *testing.T, name, got string) {

@@ -51,7 +51,7 @@ func WithPatients(r Page, all []stat.PatientCourse, from, to time.Time) Page {
 
 // Page draws the report. Its element ids begin with id, which must be safe in a URL fragment.
 func (h Holter) Page(id string) HolterSection {
-	out := HolterSection{ID: id, Title: h.Patient, Finding: h.Finding.Finding, NoECG: "No ECG of this time was kept."}
+	out := HolterSection{ID: id, Title: h.Patient, Finding: h.Finding.Finding, NoECG: "No ECG was stored for this time."}
 	if len(h.ECG) == 0 {
 		out.NoECG = "This result has no ECG of this patient."
 	}

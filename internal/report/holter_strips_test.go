@@ -18,7 +18,7 @@ import (
 	"statnet/test/must"
 )
 
-// recorded is a shared record's strips of 30 s, by their begin in seconds.
+// recorded returns a shared record's 30 s strips, keyed by their start in seconds.
 func recordedStrips(t *testing.T, name string) func(from float64) stat.ECG {
 	t.Helper()
 	rec, err := wfdb.Open(filepath.Join(ecgtest.Dir(t), "mitdb", name))
@@ -34,8 +34,8 @@ func recordedStrips(t *testing.T, name string) func(from float64) stat.ECG {
 	}
 }
 
-// TestHeartbeatsOnAStrip are where a cardiologist's labels have them, in records of many rhythms,
-// or none is shown.
+// TestHeartbeatsOnAStrip checks, in records of many rhythms, that a strip's beat marks either match
+// the reference annotations or are omitted.
 func TestHeartbeatsOnAStrip(t *testing.T) {
 	strips, shown, wrong, all := 0, 0, 0, 0
 	for _, name := range ecgtest.Names {
@@ -74,7 +74,7 @@ func TestHeartbeatsOnAStrip(t *testing.T) {
 	}
 }
 
-// TestUnsureHeartbeats are not shown: none where a gateway noted a pause, none in a bad signal.
+// TestUnsureHeartbeats checks that no beat is marked in a pause or in a poor signal.
 func TestUnsureHeartbeats(t *testing.T) {
 	e := courses.ECG(time.Unix(1_800_000_000, 0), synth.Sinus, 70, 5873)
 	pause := stat.Event{Kind: event.Pause, From: e.From.Add(12 * time.Second), To: e.From.Add(17873 * time.Millisecond)}

@@ -24,7 +24,7 @@ func holterOf(name string) report.Holter {
 	return report.HolterOf(courses.Case(name, "p-0001", dayEnd), dayStart, dayEnd)
 }
 
-// TestEveryStripIsShown, that of the most urgent event first, and every event links to its own.
+// TestEveryStripIsShown checks that strips are ordered by urgency and that each event links to its own.
 func TestEveryStripIsShown(t *testing.T) {
 	for _, name := range courses.Cases {
 		h := holterOf(name)
@@ -88,7 +88,7 @@ func TestAnUnreliableRateIsNotDrawn(t *testing.T) {
 	}
 }
 
-// TestHundredsOfEvents fold away, and none is lost.
+// TestHundredsOfEvents checks that a long list of events is collapsed but complete.
 func TestHundredsOfEvents(t *testing.T) {
 	d := days.New(dayStart, true)
 	for i := range 400 {
@@ -101,11 +101,11 @@ func TestHundredsOfEvents(t *testing.T) {
 	}
 }
 
-// TestReportOfACourse needs nothing from elsewhere, keeps names as text, and has no broken link.
+// TestReportOfACourse checks that the report is self-contained, escapes names and has no broken link.
 func TestReportOfACourse(t *testing.T) {
 	all := []stat.PatientCourse{courses.Case("healthy", `"><script>`, dayEnd), {Patient: "p-0002", Gateway: "gw-1", Missing: "no_answer"}, courses.Case("arrest", "p-0003", dayEnd)}
 	var b strings.Builder
-	r := report.WithPatients(report.Page{Origin: []report.Line{{Name: "Check again", Text: "statnet ledger verify", Code: true}}}, all, dayStart, dayEnd)
+	r := report.WithPatients(report.Page{Origin: []report.Line{{Name: "To verify", Text: "statnet ledger verify", Code: true}}}, all, dayStart, dayEnd)
 	must.OK(t, r.Write(&b))
 	text := b.String()
 	if r.Patients[0].Title != "p-0003" || strings.Count(text, `class="trace"`) != len(all[0].ECG)+len(all[2].ECG) {
@@ -114,7 +114,7 @@ func TestReportOfACourse(t *testing.T) {
 	if bad := regexp.MustCompile(`<script|https?://|@import|url\([^d#]|ZgotmplZ`).FindString(text); bad != "" {
 		t.Errorf("the report has %q", bad)
 	}
-	if !regexp.MustCompile(`<details[^>]*><summary>[^<]*</summary><dl><dt>Check again`).MatchString(text) || !strings.Contains(text, "no alarm system") {
+	if !regexp.MustCompile(`<details[^>]*><summary>[^<]*</summary><dl><dt>To verify`).MatchString(text) || !strings.Contains(text, "no alarm system") {
 		t.Error("the command is not folded away, or the disclaimer is missing")
 	}
 	links := map[string]bool{}

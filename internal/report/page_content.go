@@ -52,7 +52,7 @@ func badgeOf(o Output) Badge {
 		Text: fmt.Sprintf("%d of %d %s answered.", o.Providers.Included, o.Providers.Asked, plural(o.Providers.Asked, "gateway"))}
 	switch {
 	case v.Keys != "":
-		b.Icon, b.Title = IconWarning, "Proofs rest on test keys"
+		b.Icon, b.Title = IconWarning, "Proofs use test keys"
 	case v.Proofs == "none":
 		b.Icon, b.Title = IconWarning, "Checked, without proofs"
 	}
@@ -203,16 +203,16 @@ func chartsOf(o Output) (out []template.HTML) {
 func (in Input) provenance() []Line {
 	o := in.Output
 	purpose := map[string]string{"clinical": "for treatment", "research": "for research"}[in.Purpose]
-	lines := []Line{{Name: "Asked", Text: fmt.Sprintf("by %s, %s", in.Querier, purpose)}}
+	lines := []Line{{Name: "Queried", Text: fmt.Sprintf("by %s, %s", in.Querier, purpose)}}
 	for _, l := range proofLines(o) {
 		lines = append(lines, Line{Name: Capitalise(l[0]), Text: l[1]})
 	}
-	lines = append(lines, Line{Name: "Question", Text: o.QueryID, Code: true})
+	lines = append(lines, Line{Name: "Query ID", Text: o.QueryID, Code: true})
 	if o.Verification.Receipt != "" {
-		return append(lines, Line{Name: "Check again", Text: "statnet ledger verify " + o.Verification.Receipt, Code: true},
-			Line{Name: "Receipt", Text: "Keep this file with the page: the check needs no network, also years from now."})
+		return append(lines, Line{Name: "To verify", Text: "statnet ledger verify " + o.Verification.Receipt, Code: true},
+			Line{Name: "Receipt", Text: "Keep the receipt file with this report. It can be verified offline, even years from now."})
 	}
-	return append(lines, Line{Name: "Receipt", Text: "none was written: ask with --receipt FILE"})
+	return append(lines, Line{Name: "Receipt", Text: "No receipt was saved. To save one, run the query with --receipt FILE."})
 }
 
 // FailurePage returns the page about a query whose verification failed. It contains no number that
@@ -224,19 +224,19 @@ func FailurePage(querier, cohort string, from, to time.Time, cause *cli.Error) P
 	}
 	return Page{
 		Title: "No result: a check failed", When: title,
-		Badge: Badge{Icon: IconStop, Title: "Not verified", Text: "No value was shown to anybody."},
-		Finding: &Finding{Stop: true, Title: "A part of the answer did not pass its check. This page therefore shows no number.",
-			Text: "It says nothing about any patient’s heart: neither that all is well nor that something is wrong."},
+		Badge: Badge{Icon: IconStop, Title: "Not verified", Text: "No values were displayed."},
+		Finding: &Finding{Stop: true, Title: "Part of the result failed verification, so this page shows no values.",
+			Text: "The failure neither suggests nor rules out a cardiac problem in any patient."},
 		Next: []Message{
-			{Title: "Treat as if you had not asked.", Text: "If you are worried about somebody, take a pulse or an ECG."},
-			{Title: "Give this page to the operator.", Text: "The lines below say which machine to look at. It may be a fault or an attempt to deceive; the ledger keeps the evidence either way."},
-			{Title: "Ask again once the operator says so.", Text: "Patients and patches need nothing. An earlier report that was checked stays valid."},
+			{Title: "Do not base any decision on this query.", Text: "If you are concerned about a patient, take the pulse or record an ECG."},
+			{Title: "Give this page to the operator.", Text: "The details below identify the machine to examine. The cause may be a fault or tampering; in both cases the ledger keeps the evidence."},
+			{Title: "Repeat the query when the operator has solved the problem.", Text: "The failure requires no action on patients or patches. Earlier verified reports remain valid."},
 		},
 		Origin: []Line{
-			{Name: "Asked", Text: "by " + querier + ", " + time.Now().Format("Mon 2 Jan 2006, 15:04 MST")},
+			{Name: "Queried", Text: "by " + querier + ", " + time.Now().Format("Mon 2 Jan 2006, 15:04 MST")},
 			{Name: "Window", Text: FormatWindow(from, to)},
 			{Name: "Message", Text: cause.What, Code: true}, {Name: "Cause", Text: cause.Cause, Code: true},
-			{Name: "Then", Text: cause.Next, Code: true},
+			{Name: "Next", Text: cause.Next, Code: true},
 		},
 		Foot: "statnet",
 	}

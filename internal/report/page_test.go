@@ -19,7 +19,7 @@ import (
 	"statnet/test/testkit"
 )
 
-// TestPage: what a specialist reads, from nowhere else, and small enough to be mailed.
+// TestPage checks the report's content, and that it is self-contained and small enough for e-mail.
 func TestPage(t *testing.T) {
 	for statistic, want := range map[stat.Statistic][]string{
 		stat.Summary:    {"Heart rhythm of ward-a, 1 hour", "4 of 6 patients", "2 of 3 gateways answered", "Gateway gw-3 is missing", "SDNN", "RR intervals", "within patients"},
@@ -41,7 +41,8 @@ func TestPage(t *testing.T) {
 	}
 }
 
-// TestNoBrokenText: a count names its time in words, and nothing is hidden of one patient, in stored pages too.
+// TestNoBrokenText checks that a count states its period and that a single patient's page has no
+// note on suppression, in new and in stored pages.
 func TestNoBrokenText(t *testing.T) {
 	if f := (field{exact: "22", recordedTime: "161 min"}).figure(); f.Value != "22" || f.Unit != "in 161 min" {
 		t.Errorf("the figure reads %q %q, want 22 in 161 min", f.Value, f.Unit)
@@ -57,7 +58,7 @@ func TestNoBrokenText(t *testing.T) {
 	}
 }
 
-// TestNamesStayText in every kind of document.
+// TestNamesStayText checks that every output format escapes names.
 func TestNamesStayText(t *testing.T) {
 	for _, name := range []string{`<script>alert(1)</script>`, `"><img src=x onerror=y>`, `=1+1`, "@SUM(1)", "Müller & Söhne"} {
 		in := inputOf(t, stat.Question{Statistic: stat.Summary, Signal: stat.RR})
@@ -78,7 +79,7 @@ func TestNamesStayText(t *testing.T) {
 	}
 }
 
-// TestBundle has every number exactly, under one subject.
+// TestBundle checks that the FHIR bundle has the exact values, all under one subject.
 func TestBundle(t *testing.T) {
 	in := inputOf(t, stat.Question{Statistic: stat.Summary, Signal: stat.RR})
 	in.Patients = []string{"p-0001"}
@@ -120,7 +121,7 @@ func TestBundle(t *testing.T) {
 	}
 }
 
-// TestLengthOfAWindow: half an hour is no hour, and 90 minutes are no two.
+// TestLengthOfAWindow checks that 30 and 90 minutes are not rounded to whole hours.
 func TestLengthOfAWindow(t *testing.T) {
 	for minutes, want := range map[int][2]string{5: {"5 min", "5 minutes"}, 30: {"30 min", "30 minutes"}, 60: {"1 h", "1 hour"}, 90: {"90 min", "90 minutes"},
 		175: {"175 min", "175 minutes"}, 205: {"3 h", "3 hours"}, 1440: {"24 h", "24 hours"}} {
@@ -131,8 +132,8 @@ func TestLengthOfAWindow(t *testing.T) {
 	}
 }
 
-// TestEveryStatisticHasItsNumbers in every document, and no list of nothing, which FHIR
-// forbids.
+// TestEveryStatisticHasItsNumbers checks every output format, and that the bundle has no empty
+// array, which FHIR forbids.
 func TestEveryStatisticHasItsNumbers(t *testing.T) {
 	questions := map[stat.Question][3]string{ // in the sheet, in the bundle, in the lines of a program
 		{Statistic: stat.Variance, Signal: stat.RR}:                 {"RR variance,381,ms²,in 1 h", "RR variance between patients", "variance,381."},
@@ -177,7 +178,7 @@ func keep(t *testing.T, name, bundle string) {
 	}
 }
 
-// TestHoursSayWhatTheyLeaveOut: cells of a profile know accepted beats only.
+// TestHoursSayWhatTheyLeaveOut checks the caveat that a profile counts only accepted beats.
 func TestHoursSayWhatTheyLeaveOut(t *testing.T) {
 	in := inputOf(t, stat.Question{Statistic: stat.Profile, Signal: stat.RR, Cells: 1})
 	for rejected, want := range map[uint64]bool{48: false, 17600: true} {
@@ -205,7 +206,7 @@ func TestSubject(t *testing.T) {
 	}
 }
 
-// TestEveryOutputMarksIndividualLevelData, and no output marks an ordinary cohort result.
+// TestEveryOutputMarksIndividualLevelData also checks that an ordinary cohort result is not marked.
 func TestEveryOutputMarksIndividualLevelData(t *testing.T) {
 	for _, tt := range []struct {
 		name   string

@@ -75,7 +75,7 @@ func demo(t *testing.T, args ...string) (entrance func() string) {
 	return pages(t, append([]string{"demo", "--proofs=false", "--dashboard"}, args...)...)
 }
 
-// tab is a tab of a browser that notes what no page may do.
+// tab is a browser tab that fails the test if a page makes an external request.
 type tab struct {
 	*testing.T
 	ctx  context.Context
@@ -150,8 +150,8 @@ func (b *tab) text(selector string) string {
 	return get(b, "read "+selector, chromedp.Text(selector))
 }
 
-// look holds the page to the rules, on a desk by day and by night and on a phone, and keeps
-// a picture of it in $SHOTS, if that is set.
+// look checks the page's accessibility and width at phone and desktop sizes, light and dark, and saves
+// screenshots in $SHOTS, if that is set.
 func (b *tab) look(name string) {
 	b.Helper()
 	rules, err := os.ReadFile(os.Getenv("AXE"))
@@ -201,16 +201,16 @@ func (b *tab) printed(name string, sheets int) {
 	}
 }
 
-// TestDashboard is a newcomer's way: the demonstration, then questions without a manual.
+// TestDashboard follows a new user from the demo's first page through several queries.
 func TestDashboard(t *testing.T) {
-	// A day by the hour ends with the last whole hour: an hour of history may lie behind it.
+	// An hourly profile ends at the last whole hour, so one hour of history might not reach it.
 	addresses := demo(t, "--stat", "mean", "--history", "2h")
 	entrance := addresses()
 	host := strings.Split(entrance, "/")[2]
 	b := launch(t, host)
 
 	b.do("open without the address", chromedp.Navigate("http://"+host))
-	if got := b.text("h1"); got != "This browser is not let in" {
+	if got := b.text("h1"); got != "This browser is not signed in" {
 		t.Errorf("without the address: %q", got)
 	}
 	b.do("enter", chromedp.Navigate(entrance), chromedp.WaitVisible("h1"))
@@ -221,9 +221,9 @@ func TestDashboard(t *testing.T) {
 	}
 	b.look("ask")
 
-	// Ask, follow, read.
+	// Run a query, follow its progress and read the result.
 	b.do("choose", chromedp.Click(`input[value="patient p-0002"]`), chromedp.Click(`#other`), chromedp.SendKeys(`input[name=from]`, "2 Hours"))
-	if got, want := b.text(".say"), "Rhythm and variability of patient p-0002, over the time you give."; got != want {
+	if got, want := b.text(".say"), "Rhythm and variability of patient p-0002, over the period that you enter."; got != want {
 		t.Errorf("the question is spelled out as %q, want %q", got, want)
 	}
 	b.do("ask", chromedp.Click("form.two .btn"), chromedp.WaitVisible(".steps"))
@@ -251,7 +251,7 @@ func TestDashboard(t *testing.T) {
 	}
 	b.do("remind", chromedp.Click(`tbody tr:first-child button[aria-pressed=false]`), chromedp.WaitVisible(`tbody tr:first-child button[aria-pressed=true]`))
 	b.look("answers")
-	// The hour before is asked about second: the last hour is compared with it.
+	// The earlier hour is queried second, and the later hour must still be compared with it.
 	for _, hour := range [][2]string{{"an hour ago", "now"}, {"2 hours ago", "an hour ago"}} {
 		b.open("/ask?whom=patient+p-0002")
 		b.do("ask about an hour", chromedp.Click(`#other`), chromedp.SendKeys(`input[name=from]`, hour[0]),
@@ -265,14 +265,14 @@ func TestDashboard(t *testing.T) {
 	}
 	b.look("hours")
 	b.open("/ward")
-	if got := b.text("main"); !strings.Contains(got, "Gateway gw-3") || !strings.Contains(got, "All 3 servers and 3 verifiers are well.") {
+	if got := b.text("main"); !strings.Contains(got, "Gateway gw-3") || !strings.Contains(got, "All 3 servers and 3 verifiers are healthy.") {
 		t.Errorf("the ward:\n%s", got)
 	}
 	b.look("ward")
 	get(b, "make the page old", chromedp.Evaluate[bool](`document.getElementById("ward").textContent = "old"; renew(); true`))
 	b.do("see it renew itself", chromedp.WaitVisible(".gw"))
 
-	// The day by the hour is one question, and its answer is kept like others.
+	// The hourly profile is one query, and its result is stored like any other.
 	b.open("/ask?whom=patient+p-0002")
 	b.do("choose the day", chromedp.Click(`input[value="profile"]`), chromedp.Click("form.two .btn"), chromedp.WaitVisible(".steps"))
 	b.answered()
@@ -292,7 +292,7 @@ func TestDashboard(t *testing.T) {
 		t.Errorf("another port receives the cookie %q, want none", got)
 	}
 
-	// What cannot be asked is said on the page, and what was typed stays.
+	// The page explains an invalid query and keeps the input.
 	b.open("/ask")
 	b.do("mistype", chromedp.Click(`#other`), chromedp.SendKeys(`input[name=from]`, `<script>alert(1)</script>`),
 		chromedp.Click("form.two .btn"), chromedp.WaitVisible("[role=alert]"))
@@ -312,7 +312,7 @@ func TestDashboard(t *testing.T) {
 	b.do("come back", chromedp.Navigate(addresses()), chromedp.WaitVisible("nav a"))
 }
 
-// TestLostConnection: a page that lost its program says so, and goes on when it is back.
+// TestLostConnection checks that a page reports a lost connection and resumes afterwards.
 func TestLostConnection(t *testing.T) {
 	entrance := demo(t, "--stat", "mean", "--history", "2h")()
 	b := launch(t, strings.Split(entrance, "/")[2])
@@ -327,7 +327,7 @@ func TestLostConnection(t *testing.T) {
 		must.OK(t, err)
 	}
 	offline(true)
-	get(b, "see that it is lost", chromedp.Poll[bool](`document.getElementById("lost").textContent.includes("does not answer")`))
+	get(b, "see that it is lost", chromedp.Poll[bool](`document.getElementById("lost").textContent.includes("is not responding")`))
 	offline(false)
 	get(b, "see that it is back", chromedp.Poll[bool](`document.getElementById("lost").textContent == ""`))
 	b.answered()

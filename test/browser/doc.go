@@ -2,6 +2,6 @@
 //
 //	make browser
 //
-// which installs the browser, and the rules of accessibility that pages are held to, if
+// which installs the browser, and the accessibility rules that pages must meet, if
 // they are missing. `make screenshot` uses the same browser for the picture in the README.
 package browser

@@ -34,7 +34,7 @@ func TestScreenshot(t *testing.T) {
 	_, err := chromedp.Call(b.ctx, emulation.SetEmulatedMedia, light)
 	must.OK(t, err)
 	b.do("enter", chromedp.EmulateViewport(screenshotWidth, 1000), chromedp.Navigate(entrance), chromedp.WaitVisible(".who"))
-	if got := b.text("main"); !strings.Contains(got, "Look first") || !strings.Contains(got, "Synthetic patients: 9 of 9") {
+	if got := b.text("main"); !strings.Contains(got, "Review first") || !strings.Contains(got, "Synthetic patients: 9 of 9") {
 		t.Fatalf("the page has no finding, or does not mark its patients as synthetic:\n%s", got)
 	}
 	height := get(b, "measure the page", chromedp.Evaluate[int64](

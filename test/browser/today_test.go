@@ -31,7 +31,7 @@ const namesCSV = "\xef\xbb\xbfname;patient;born;place;known\r\n" +
 	"\"Steiner, Karl\";p-0004;1945-01-31;bed 9;atrial fibrillation\r\n\"Aydin, Selim\";p-0005;1967-02-02;bed 1;\r\n\"Meier, Anna\";p-0006;1960-05-05;bed 7;\r\n" +
 	"<b>Brunner</b>;p-0007;1963;bed 10;\r\n\"Costa, Rui\";p-0008;1946-09-09;bed 5;\r\n\"Frei, Hans\";p-0009;1952-08-01;bed 6;\r\n\"Weiss, Paul\";p-0010;1957-11-11;bed 15;\r\n"
 
-// silent is the address of a machine that answers nobody.
+// silent returns an address that accepts connections and never responds.
 func silent(t *testing.T) string {
 	t.Helper()
 	lis := testkit.Listen(t)
@@ -39,7 +39,7 @@ func silent(t *testing.T) string {
 	return lis.Addr().String()
 }
 
-// morning starts the pages of a doctor who asked before the network went away.
+// morning starts the dashboard of a doctor who has a stored result and no network.
 func morning(t *testing.T, ward func(time.Time) []stat.PatientCourse) (entrance string) {
 	t.Helper()
 	w := wardtest.Write(t, provision.Spec{Gateways: 3, Servers: 1, Verifiers: 1, Patients: 10,
@@ -52,7 +52,7 @@ func morning(t *testing.T, ward func(time.Time) []stat.PatientCourse) (entrance 
 	return pages(t, "dashboard", "--config", wardtest.File(w, "dr-a"), "--browser=false")()
 }
 
-// toScale: on paper 30 seconds of ECG are 750 mm long, and a millivolt is as high as the gain of each strip says.
+// toScale checks that 30 s of ECG print 750 mm long, and that each strip has the given gain in mm/mV.
 func (b *tab) toScale(gains ...float64) {
 	b.Helper()
 	if _, err := chromedp.Call(b.ctx, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{Media: "print"}); err != nil {
@@ -91,12 +91,12 @@ func (b *tab) changeGain() {
 	}
 }
 
-// TestDemo opens on made-up patients, those who need a look first.
+// TestDemo checks that the demo opens on its synthetic patients, the most urgent first.
 func TestDemo(t *testing.T) {
 	entrance := demo(t)()
 	b := launch(t, strings.Split(entrance, "/")[2])
 	b.do("enter", chromedp.Navigate(entrance), chromedp.WaitVisible(".who"))
-	if got := b.text("main"); !regexp.MustCompile(`(?s)4 of 9 patients to look at.*Synthetic patients: 9 of 9.*Look first\s.*p-0002\s+Pause.*p-0003\s+Non-sustained VT.*p-0005\s.*Irregular.*p-0007\s+No signal since.*Nothing new\s.*Not looked for`).MatchString(got) {
+	if got := b.text("main"); !regexp.MustCompile(`(?s)4 of 9 patients to review.*Synthetic patients: 9 of 9.*Review first\s.*p-0002\s+Pause.*p-0003\s+Non-sustained VT.*p-0005\s.*Irregular.*p-0007\s+No signal since.*Nothing new\s.*Not looked for`).MatchString(got) {
 		t.Errorf("the demonstration opens on\n%s", got)
 	}
 	b.look("demo")
@@ -105,12 +105,12 @@ func TestDemo(t *testing.T) {
 	b.printed("demo-patient", 4)
 }
 
-// TestToday: a doctor sees who needs her first, reads a finding, and finds it moved down.
+// TestToday checks that the most urgent patient comes first, and moves down after a reading.
 func TestToday(t *testing.T) {
 	entrance := morning(t, courses.Ward)
 	b := launch(t, strings.Split(entrance, "/")[2])
 	b.do("enter", chromedp.Navigate(entrance), chromedp.WaitVisible(".who"))
-	if got := b.text("h1"); got != "4 of 10 patients to look at" {
+	if got := b.text("h1"); got != "4 of 10 patients to review" {
 		t.Errorf("the page begins with %q", got)
 	}
 	if got := b.text(".who"); !strings.Contains(got, "Huber, Maria") || !strings.Contains(got, "Pause, 5.8 s") {
@@ -146,7 +146,7 @@ func TestToday(t *testing.T) {
 	b.look("list")
 	b.printed("list", 1)
 	b.open("/")
-	if got := b.text("h1"); got != "3 of 10 patients to look at" {
+	if got := b.text("h1"); got != "3 of 10 patients to review" {
 		t.Errorf("after reading, the page begins with %q", got)
 	}
 	if got := b.text(".calm"); !regexp.MustCompile(`(?s)Huber, Maria.*Confirmed, today`).MatchString(got) || !strings.Contains(got, note) {

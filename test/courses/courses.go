@@ -111,12 +111,12 @@ func Keep(dir string, asked, to time.Time, patients []stat.PatientCourse) (strin
 	answer := querier.StoredOutcome{From: from, To: to, Courses: patients, Page: &report.Page{Title: "Heart rhythm, 24 hours",
 		Badge:    report.Badge{Icon: report.IconOK, Title: "Checked by 3 of 4 verifiers", Text: "Fixed before you asked."},
 		Warnings: []report.Message{{Title: "Synthetic patients: 10 of 10.", Text: "Their heartbeats are simulated."}},
-		Origin: []report.Line{{Name: "Asked", Text: "by dr-a, for treatment"},
+		Origin: []report.Line{{Name: "Queried", Text: "by dr-a, for treatment"},
 			{Name: "Proofs", Text: "full: every epoch, answer, sub-key and share, checked by the verifiers"},
 			{Name: "Not proven", Text: "that the beats come from a heart, and that none was omitted"},
-			{Name: "Question", Text: id, Code: true},
-			{Name: "Check again", Text: "statnet ledger verify " + filepath.Join(dir, "queries", id, "receipt.tar"), Code: true},
-			{Name: "Receipt", Text: "Keep this file with the page: the check needs no network, also years from now."}}}}
+			{Name: "Query ID", Text: id, Code: true},
+			{Name: "To verify", Text: "statnet ledger verify " + filepath.Join(dir, "queries", id, "receipt.tar"), Code: true},
+			{Name: "Receipt", Text: "Keep the receipt file with this report. It can be verified offline, even years from now."}}}}
 	folder := filepath.Join(dir, "queries", id)
 	if err := os.MkdirAll(folder, 0o700); err != nil {
 		return "", err

@@ -12,7 +12,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// shapes lists the elements of a drawing, which must be whole XML, with the class or the text that
+// shapes lists the elements of a drawing, which must be well-formed XML, with the class or the text that
 // tells them apart.
 func shapes(t interface{ Fatalf(string, ...any) }, drawing string) (out []string) {
 	d := xml.NewDecoder(strings.NewReader("<p>" + drawing + "</p>"))
@@ -46,7 +46,7 @@ func count(list []string, what string) (n int) {
 	return n
 }
 
-// TestCourse: a gap is hatched and breaks the line; what is known is not orange.
+// TestCourse checks that a gap is hatched and breaks the line, and that known events are not orange.
 func TestCourse(t *testing.T) {
 	from := time.Date(2026, 12, 17, 8, 0, 0, 0, time.UTC)
 	c := Course{From: from, To: from.Add(24 * time.Hour), Events: []Event{
@@ -125,7 +125,7 @@ func TestClockOfALongNight(t *testing.T) {
 
 var places = regexp.MustCompile(` (?:x|x1|x2|cx|width)="([^"]*)"`)
 
-// TestNothingLeavesTheChart, whatever was recorded.
+// TestNothingLeavesTheChart checks that extreme data is drawn inside the chart.
 func TestNothingLeavesTheChart(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		from := time.Unix(300*rapid.Int64Range(0, 1e7).Draw(t, "from"), 0).UTC()

@@ -39,8 +39,8 @@ func TestAround(t *testing.T) {
 	}
 }
 
-// TestCurvesSheet: a point ten times as far is as much further on a logarithmic axis, what
-// is quoted has no line, and the file is whole XML whatever a curve is called.
+// TestCurvesSheet checks that the axes are logarithmic, that quoted figures have no line, and that
+// the file is well-formed XML for any curve name.
 func TestCurvesSheet(t *testing.T) {
 	x, y := Range{Low: 1, High: 100, Log: true}, Range{Low: 1, High: 100, Log: true}
 	svg := CurvesSheet([]string{"a < b"}, Curves{Plot{X: x, Y: y}, []Curve{
@@ -81,7 +81,7 @@ func TestTicksAreRoundAndFew(t *testing.T) {
 	}
 }
 
-// TestSheet is whole XML, whatever a record is called, and draws every point.
+// TestSheet checks that the sheet draws every point and is well-formed XML for any record name.
 func TestSheet(t *testing.T) {
 	p := Plot{Title: `<script>alert("1")</script> & Ä`, X: Range{High: 10}, Y: Range{Low: -1, High: 1}, Lines: [][]Point{{{0, 0}, {10, 1}}}, Marks: [3][]Point{{{1, 0}, {2, 0}}, nil, {{3, 0}}}, Equal: true}
 	svg := Sheet([3]string{"one", "two", "three"}, Plot{Title: "empty"}, p)

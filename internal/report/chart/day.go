@@ -41,7 +41,7 @@ func Profile(hours []Hour) template.HTML {
 	}
 	label := fmt.Sprintf("Heart rate by hour: nothing is known of these %d hours.", len(hours))
 	if known > 0 {
-		label = fmt.Sprintf("Heart rate by hour, %d of %d hours known, on average %.0f beats a minute. The table below has every hour.", known, len(hours), sum/float64(known))
+		label = fmt.Sprintf("Heart rate by hour, %d of %d hours known, on average %.0f beats per minute. The table below has every hour.", known, len(hours), sum/float64(known))
 	}
 	return twice(label, Wide, func(c *canvas) float64 {
 		p := &profile{canvas: c, hours: hours, top: 24, height: 120, scale: usualScale}
@@ -62,7 +62,7 @@ func Profile(hours []Hour) template.HTML {
 		}
 		p.bottom = p.top + p.height
 		p.step = (c.w - 38) / float64(max(len(hours), 1))
-		c.text(0, 12, start, "b", "Heart rate, beats a minute")
+		c.text(0, 12, start, "b", "Heart rate, beats per minute")
 		if c.narrow {
 			c.text(0, 27, start, "", legend)
 		} else {

@@ -116,7 +116,7 @@ func TestStripSaysWhatIsOnIt(t *testing.T) {
 	}
 }
 
-// TestAnyStripIsDrawn, however short and wild.
+// TestAnyStripIsDrawn checks very short strips and extreme amplitudes.
 func TestAnyStripIsDrawn(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := quiet(0, rapid.Float64Range(50, 1000).Draw(t, "rate"))
