@@ -86,7 +86,7 @@ func (x *repositoryIndex) isStale(dir, span string) bool {
 	if !pathSpan.MatchString(strings.TrimSuffix(span, "()")) || strings.HasPrefix(span, "./") || strings.HasPrefix(span, "../") {
 		return false
 	}
-	if strings.HasPrefix(span, "dist/") { // build output, which depends on the targets that have run
+	if strings.HasPrefix(span, "dist/") || strings.HasPrefix(span, ".cache/") { // build output, which depends on the targets that have run
 		return false
 	}
 	if x.names[span] || exists(span) || exists(path.Join(dir, span)) {
