@@ -142,7 +142,7 @@ func (f readingForm) Buttons() (out []button) {
 
 // missingReasons words why a patient has no data, by [stat.PatientCourse.Missing].
 var missingReasons = map[string]need{
-	"no_answer":          {"Gateway %s did not answer", "Check its status on the Ward page, then repeat the query."},
+	"no_answer":          {"Gateway %s did not answer", "Check the Ward page and repeat the query."},
 	"no_data":            {"Nothing was recorded", "Check on the Ward page that the patch is worn and connected."},
 	"declined_no_data":   {"Nothing was recorded", "Check on the Ward page that the patch is worn and connected."},
 	"declined_importing": {"Gateway %s is still importing its recordings", "Check its progress on the Ward page, then repeat the query."},
