@@ -73,11 +73,18 @@ func TestAProofUnderWayIsNotStoredAfterAnErasure(t *testing.T) {
 			must.OK(t, err)
 		}
 		w.placeSecond(false)
-		w.expectErasure(t, "")
-		must.OK(t, w.committer.saveCommitments(k, made))
-		if _, there, err := w.Store.Commitment("p-0002", k); there || err != nil {
-			t.Fatalf("her commitment is stored after the erasure: %t, %v", there, err)
+		expectDiscarded := func(when string) {
+			t.Helper()
+			must.OK(t, w.committer.saveCommitments(k, made))
+			if _, there, err := w.Store.Commitment("p-0002", k); there || err != nil {
+				t.Fatalf("the patient's commitment is stored %s: %t, %v", when, there, err)
+			}
 		}
+		_, err = w.pendingWork(members[1])
+		must.OK(t, err)
+		expectDiscarded("between the erasure's checks and the deletion")
+		w.expectErasure(t, "")
+		expectDiscarded("after the erasure")
 		if again := w.commit(t); again != k {
 			t.Errorf("the other patient's next commitment is of epoch %d, want %d", again, k)
 		}
