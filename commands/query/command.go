@@ -97,25 +97,25 @@ func (f *flags) parse(now time.Time) (querier.Request, error) {
 	var ask querier.Request
 	f.stat, f.signal = parseStatistic(f.stat), strings.ToLower(f.signal)
 	if f.stat == "" {
-		return ask, querier.UsageErrorf("%s: required, e.g. %s", querier.Arg{"stat", ""}, querier.Arg{"stat", "variance"})
+		return ask, querier.UsageErrorf("%s: required, e.g. %s", querier.Arg{Name: "stat"}, querier.Arg{Name: "stat", Value: "variance"})
 	}
 	if !slices.Contains(config.Statistics(), f.stat) {
-		return ask, querier.UsageErrorf("%s: unknown, must be one of %s", querier.Arg{"stat", f.stat}, strings.Join(config.Statistics(), " "))
+		return ask, querier.UsageErrorf("%s: unknown, must be one of %s", querier.Arg{Name: "stat", Value: f.stat}, strings.Join(config.Statistics(), " "))
 	}
 	if what := f.checkParameters(); what != "" {
 		return ask, querier.UsageErrorf("%s", what)
 	}
 	if f.timeout < 10*time.Second || f.timeout > 24*time.Hour {
-		return ask, querier.UsageErrorf("%s: must lie between 10s and 24h, e.g. 2m", querier.Arg{"timeout", config.Duration(f.timeout).String()})
+		return ask, querier.UsageErrorf("%s: must lie between 10s and 24h, e.g. 2m", querier.Arg{Name: "timeout", Value: config.Duration(f.timeout).String()})
 	}
 	if f.stat == string(stat.Course) && f.cohort != "" {
-		return ask, querier.UsageErrorf("%s: --stat course takes named patients, e.g. %s; the default is all patients you may name", querier.Arg{"cohort", f.cohort}, querier.Arg{"patient", "p-0001"})
+		return ask, querier.UsageErrorf("%s: --stat course takes named patients, e.g. %s; the default is all patients you may name", querier.Arg{Name: "cohort", Value: f.cohort}, querier.Arg{Name: "patient", Value: "p-0001"})
 	}
 	if f.stat == string(stat.Course) && !f.timeoutSet {
 		f.timeout = courseTimeout
 	}
 	if len(f.patients) > 0 && f.cohort != "" {
-		return ask, querier.UsageErrorf("%s and %s: give one of them", querier.Arg{"patient", strings.Join(f.patients, " ")}, querier.Arg{"cohort", f.cohort})
+		return ask, querier.UsageErrorf("%s and %s: give one of them", querier.Arg{Name: "patient", Value: strings.Join(f.patients, " ")}, querier.Arg{Name: "cohort", Value: f.cohort})
 	}
 	ask = querier.Request{
 		Question: stat.Question{Statistic: stat.Statistic(f.stat), Signal: stat.Signal(f.signal),
@@ -128,7 +128,7 @@ func (f *flags) parse(now time.Time) (querier.Request, error) {
 		typed.Cells = 1 // a placeholder: the cells depend on the snapped window
 	}
 	if err := typed.Validate(); err != nil {
-		return ask, querier.UsageErrorf("%s %s: %v, e.g. %s", querier.Arg{"stat", f.stat}, querier.Arg{"signal", f.signal}, err, querier.Arg{"signal", "rr"})
+		return ask, querier.UsageErrorf("%s %s: %v, e.g. %s", querier.Arg{Name: "stat", Value: f.stat}, querier.Arg{Name: "signal", Value: f.signal}, err, querier.Arg{Name: "signal", Value: "rr"})
 	}
 	var err error
 	ask.From, ask.To, err = f.parseWindow(now)
@@ -171,14 +171,14 @@ func (f *flags) checkParameters() string {
 // parseWindow returns the window that --window, or --from and --to, describe. Without an error,
 // from is before to.
 func (f *flags) parseWindow(now time.Time) (from, to time.Time, err error) {
-	window, start, end := querier.Arg{"window", f.window}, querier.Arg{"from", f.from}, querier.Arg{"to", f.to}
+	window, start, end := querier.Arg{Name: "window", Value: f.window}, querier.Arg{Name: "from", Value: f.from}, querier.Arg{Name: "to", Value: f.to}
 	switch {
 	case f.window != "" && (f.from != "" || f.to != ""):
 		return from, to, querier.UsageErrorf("%s and %s, %s: give the one or the others", window, querier.Arg{Name: "from"}, querier.Arg{Name: "to"})
 	case f.window != "":
 		return parseSpan(window, now)
 	case f.from == "":
-		return from, to, querier.UsageErrorf("%s: required, or %s and %s, e.g. %s", window, start, querier.Arg{Name: "to"}, querier.Arg{"window", "24h"})
+		return from, to, querier.UsageErrorf("%s: required, or %s and %s, e.g. %s", window, start, querier.Arg{Name: "to"}, querier.Arg{Name: "window", Value: "24h"})
 	case f.to == "", strings.EqualFold(strings.TrimSpace(f.to), "now"):
 		return parseSpan(start, now)
 	}
@@ -197,9 +197,9 @@ func parseSpan(p querier.Arg, now time.Time) (from, to time.Time, err error) {
 	case w.length:
 		from, to = querier.WindowEndingNow(now.Sub(from), now)
 	case p.Name == "window" && w.from.Equal(w.to):
-		err = querier.UsageErrorf("%s: is a time, not how long, e.g. %s", p, querier.Arg{"window", "yesterday"})
+		err = querier.UsageErrorf("%s: is a time, not how long, e.g. %s", p, querier.Arg{Name: "window", Value: "yesterday"})
 	case !from.Before(to):
-		err = querier.UsageErrorf("%s: must be before now, e.g. %s", p, querier.Arg{p.Name, "yesterday"})
+		err = querier.UsageErrorf("%s: must be before now, e.g. %s", p, querier.Arg{Name: p.Name, Value: "yesterday"})
 	}
 	return from, to, err
 }
@@ -222,12 +222,12 @@ func parseRange(start, end querier.Arg, now time.Time) (from, to time.Time, err 
 	switch {
 	case !from.Before(to) && last.clock && !from.After(now): // --to means the next day, so suggest both a day earlier
 		err = querier.UsageErrorf("%s: %s is still to come, e.g. %s %s", end, formatTime(to.AddDate(0, 0, 1), now),
-			querier.Arg{"from", formatTime(from.AddDate(0, 0, -1), now)}, querier.Arg{"to", formatTime(to, now)})
+			querier.Arg{Name: "from", Value: formatTime(from.AddDate(0, 0, -1), now)}, querier.Arg{Name: "to", Value: formatTime(to, now)})
 	case !from.Before(to):
-		err = querier.UsageErrorf("%s: must be before %s, e.g. %s %s", start, end, querier.Arg{"from", "2h"}, querier.Arg{"to", "1h"})
+		err = querier.UsageErrorf("%s: must be before %s, e.g. %s %s", start, end, querier.Arg{Name: "from", Value: "2h"}, querier.Arg{Name: "to", Value: "1h"})
 	case last.clock && first.from.Equal(first.to) && dayBefore.After(from): // Monday 8:00 to 12:00
 		const day = "Mon 2 Jan 15:04"
-		err = querier.UsageErrorf("%s: is %s or %s, e.g. %s", end, dayBefore.Format(day), to.Format(day), querier.Arg{"to", dayBefore.Format(day)})
+		err = querier.UsageErrorf("%s: is %s or %s, e.g. %s", end, dayBefore.Format(day), to.Format(day), querier.Arg{Name: "to", Value: dayBefore.Format(day)})
 	}
 	return from, to, err
 }

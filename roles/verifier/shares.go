@@ -186,7 +186,8 @@ func (b *inbox) validateShare(ctx context.Context, q *fsm.Query, s share, blobs 
 	if err != nil {
 		return &validate.Fault{Code: record.CodeInvalid, Text: err.Error()}, nil
 	}
-	bad, err := v.proofQueue.verify(ctx, manifest, []zk.Item{{Statement: keys.ShareStatement(v.Origin, st), Proof: blobs[1]}})
+	proof := blobs[len(blobs)-1] // the caller has matched the blobs with the digests of share and proof
+	bad, err := v.proofQueue.verify(ctx, manifest, []zk.Item{{Statement: keys.ShareStatement(v.Origin, st), Proof: proof}})
 	if err != nil {
 		return nil, err
 	}
