@@ -32,7 +32,7 @@ func released(t *testing.T, commit string) string {
 	if out, err := source.CombinedOutput(); err != nil {
 		t.Skipf("the history has no commit %s: %v\n%s", commit, err, out)
 	}
-	old := filepath.Join(dir, "statnet-released")
+	old := filepath.Join(dir, "statnet-"+commit)
 	if err := program.Build(".", dir, old); err != nil {
 		t.Fatalf("%s: %v", commit, err)
 	}
@@ -251,7 +251,11 @@ func (u *rolling) answersOlder() {
 // olderBuilds checks that a querier and a verifier of the older build name the remedy.
 func (u *rolling) olderBuilds(putBack string) {
 	u.t.Helper()
-	u.olderQuerierHears("this machine runs an older build; install the newest statnet on it")
+	cause := "this machine runs an older build; install the newest statnet on it"
+	if strings.HasSuffix(u.old, firstRelease) { // its querier does not print a verifier's reason
+		cause = "the ledger is not available"
+	}
+	u.olderQuerierHears(cause)
 	u.kill("v1")
 	if _, errs, _ := program.Run(30*time.Second, u.old, "verifier", "--config", u.file("v1")); !strings.Contains(errs, putBack) {
 		u.t.Errorf("the older build in a directory of the newest rules says\n%s", errs)
