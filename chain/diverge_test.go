@@ -200,11 +200,12 @@ func TestRefusedSnapshots(t *testing.T) {
 		edit func(*manifest)
 		ok   bool
 	}{
-		{"own", func(*manifest) {}, true},
 		{"other root", func(m *manifest) { m.Root[0] ^= 1 }, false},
 		{"more leaves", func(m *manifest) { m.Size++ }, false},
 		{"fewer leaves at a later entry", func(m *manifest) { m.Applied++; m.Size-- }, false},
 		{"an entry after the snapshot's", func(m *manifest) { m.Applied += 6 }, false},
+		// This case comes last, because a stored snapshot could make the others fail for another reason.
+		{"own", func(*manifest) {}, true},
 	}
 	for _, tt := range tests {
 		m := good
