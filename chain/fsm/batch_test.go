@@ -56,7 +56,7 @@ func TestOpenedCommitments(t *testing.T) {
 	if err := l.State.CheckAnswer(q, gw1, a); err != nil || len(a.AllPatients()) != 1 || a.Omitted != 0 {
 		t.Errorf("an hour that one of two has recorded: %v, %d in the answer, %d omitted; want 1 and none", err, len(a.AllPatients()), a.Omitted)
 	}
-	l.Accept(gw1, anew(l, l.LastEpoch()-2))
+	l.Accept(gw1, resettingSample(l, l.LastEpoch()-2))
 	l.Cut(1000)
 	id := l.Ask(profile(l, 0b101))
 	without := func(a *record.Answer) {

@@ -130,8 +130,8 @@ func TestPlaces(t *testing.T) {
 	}
 }
 
-// anew returns gw-1's SAMPLE of an epoch, which resets the chain of its first patient.
-func anew(l *fsmtest.Ledger, epoch uint64) *record.Sample {
+// resettingSample returns gw-1's SAMPLE of an epoch, which resets the chain of its first patient.
+func resettingSample(l *fsmtest.Ledger, epoch uint64) *record.Sample {
 	s := l.SampleRecord(gw1, epoch)
 	s.Anew = []record.Pseudonym{s.Patients[0].Patient}
 	return s
@@ -148,7 +148,7 @@ func TestChainBeginsAnew(t *testing.T) {
 	before := l.Query(l.Ask(l.QueryRecord()))
 	ps := l.Own(gw1)
 	old := l.State.Bounds(before, ps)
-	again := anew(l, last-4)
+	again := resettingSample(l, last-4)
 	if x, err := l.Show(gw1, again); err != nil || x.Base[0] != (fsm.Link{}) || x.Base[1].Epoch != last-8 {
 		t.Errorf("proofs start from %+v, %v; want from nothing for the first, from epoch %d for the other", x, err, last-8)
 	}
