@@ -30,6 +30,6 @@ func (c computation) note(r *Result) {
 		add(Hint)
 	}
 	if r.Parts != nil && c.q.Statistic != Variance && s.Patients > 1 {
-		add("parts split the variance, not its root")
+		add("the within- and between-patient parts add up to the variance, not to the standard deviation")
 	}
 }

@@ -246,7 +246,7 @@ func TestWriteFile(t *testing.T) {
 
 func TestGuard(t *testing.T) {
 	err := Guard("x.db", func() error { panic("page 7: bad") })
-	if !damaged(err) || err.Error() != "ledger damaged: x.db: page 7: bad" {
+	if !damaged(err) || err.Error() != "x.db is damaged: page 7: bad" {
 		t.Errorf("panic = %v", err)
 	}
 }

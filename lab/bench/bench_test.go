@@ -108,7 +108,7 @@ func TestTable(t *testing.T) {
 		}
 		text += "\n" + strings.Join(cells, "|")
 	}
-	for _, want := range []string{"total, ms|12|0", "CPU of a provider, ms|not known|3.0", "encryption, ms|0.50|", quoted + ":\n  encryption on a Raspberry Pi: 95 ms\n  decryption: 570 µs\n  Drynx, mean: 2.6 s\n  Drynx, 600 providers: 9.7 s"} {
+	for _, want := range []string{"total, ms|12|0", "CPU of a gateway, ms|not known|3.0", "encryption, ms|0.50|", quoted + ":\n  encryption on a Raspberry Pi: 95 ms\n  decryption: 570 µs\n  Drynx, mean: 2.6 s\n  Drynx, 600 providers: 9.7 s"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("no %q in\n%s", want, text)
 		}

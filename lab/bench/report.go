@@ -143,5 +143,5 @@ func (p Published) String() string {
 
 // roles lists the roles in table order.
 var roles = []struct{ name, label string }{
-	{config.RoleGateway, "provider"}, {config.RoleServer, "server"}, {config.RoleVerifier, "verifier"}, {config.RoleQuerier, "doctor's machine"},
+	{config.RoleGateway, "gateway"}, {config.RoleServer, "server"}, {config.RoleVerifier, "verifier"}, {config.RoleQuerier, "querier"},
 }

@@ -91,7 +91,7 @@ func (c *Collector) runSource(ctx context.Context, p patch) (failed, err error) 
 // patch fails with its next batch.
 func (c *Collector) checkReadable(patient string) error {
 	if slices.Contains(c.cfg.Buffer.Total().Unreadable, patient) {
-		return errors.New("her rows in gateway.db are damaged: nothing of her is stored")
+		return errors.New("the patient's rows in gateway.db are damaged, so no new heartbeats are stored")
 	}
 	return nil
 }
