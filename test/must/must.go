@@ -30,6 +30,9 @@ func Is(t testing.TB, err, target error) {
 // Equal stops the test with a diff unless got equals want. It compares unexported fields too,
 // and uses a type's Equal method if there is one.
 func Equal[T any](t testing.TB, got, want T, opts ...cmp.Option) {
+	if len(opts) == 0 && reflect.DeepEqual(got, want) {
+		return // cmp takes seconds for a few megabytes, because it visits every byte
+	}
 	all := cmp.Options{cmp.Exporter(func(reflect.Type) bool { return true }), cmp.Options(opts)}
 	if !cmp.Equal(want, got, all) {
 		t.Helper()
