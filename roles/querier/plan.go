@@ -92,6 +92,9 @@ func (p *draftQuery) individualLevel() bool { return p.plan.Individual || p.reco
 // gateways enforce it.
 func (q *Querier) planQuery(ctx context.Context, ask Request, coordinator string) (*draftQuery, error) {
 	p, err := q.newDraft(ask, coordinator)
+	if err != nil && q.catchUp(ctx) { // the stored ledger copy may predate a grant or an admission
+		p, err = q.newDraft(ask, coordinator)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -14,8 +14,7 @@ import (
 // other addresses, than the querier has tried.
 func (q *Querier) serversChanged(ctx context.Context) bool {
 	tried := q.Cluster.Servers
-	size, online := q.probeLedger(ctx)
-	if !online || q.waitUntil(ctx, contactTimeout, func(s *fsm.State) bool { return s.Size() >= size }) != nil {
+	if !q.catchUp(ctx) {
 		return false
 	}
 	q.refreshPolicy()
