@@ -13,10 +13,10 @@ import (
 )
 
 // TestEightFastPatches: nothing is lost, and the library sends no command that
-// the virtual controller does not know.
+// the virtual controller does not know. It runs alone, because the start of 31
+// other radios delays its connections.
 func TestEightFastPatches(t *testing.T) {
 	full(t)
-	t.Parallel()
 	d := drive(t, radio.Config{Patches: 8, RateHz: 500}, 12*time.Second)
 	for i, p := range d.radio.Patches {
 		l := d.lossOf(i)
