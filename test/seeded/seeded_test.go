@@ -55,7 +55,7 @@ func (f Fault) find(t *testing.T, module string) string {
 func TestFaultsAreCaught(t *testing.T) {
 	only := os.Getenv("STATNET_SEEDED")
 	if os.Getenv("STATNET_NIGHTLY") == "" && only == "" {
-		t.Skip("builds every package again for each fault, about 8 minutes: make seeded, or STATNET_NIGHTLY=1")
+		t.Skip("builds every package again for each fault, about 25 minutes: make seeded, or STATNET_NIGHTLY=1")
 	}
 	module, err := filepath.Abs(root)
 	must.OK(t, err)
