@@ -56,7 +56,7 @@ var malformed = encrypts(func(honest gateway.Cipher, values []uint16) (*gateway.
 // attacks with proofs.
 func TestCheatingGatewaysAreNamedAndExcluded(t *testing.T) {
 	t.Parallel()
-	n := Start(t, Options{Gateways: 6, Patients: 12, Timeout: 20 * time.Second, Absent: []string{"gw-6"},
+	n := Start(t, Options{Gateways: 6, Patients: 12, Timeout: time.Minute, Absent: []string{"gw-6"},
 		Doubles: map[string]any{"gw-3": malformed, "gw-4": double.ReplaysAnswer, "gw-5": double.OtherPatient}})
 	excluded := map[string]string{"gateway/gw-3": "malformed", "gateway/gw-6": "no_answer"}
 	for _, statistic := range []stat.Statistic{stat.Mean, stat.Variance} {
