@@ -4,7 +4,7 @@ set -euo pipefail
 cd "$(dirname "$0")/../.."
 axe=4.10.3 # rules of accessibility, https://github.com/dequelabs/axe-core, MPL 2.0
 cache="${XDG_CACHE_HOME:-$HOME/.cache}/statnet/axe-$axe"
-command -v chromium >/dev/null || { apt-get update -qq && apt-get install -y -qq chromium >/dev/null; }
+command -v chromium >/dev/null || { apt-get update -qq && apt-get install -y -qq --no-install-recommends chromium fonts-liberation >/dev/null; }
 if [ -z "${SCREENSHOT:-}" ] && [ ! -s "$cache/axe.min.js" ]; then
 	mkdir -p "$cache"
 	npm pack --silent --pack-destination "$cache" "axe-core@$axe" >/dev/null
