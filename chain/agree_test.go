@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"math/rand/v2"
-	"os"
 	"slices"
 	"sync"
 	"testing"
@@ -12,6 +11,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -21,7 +21,7 @@ import (
 func TestAllAgree(t *testing.T) {
 	t.Parallel()
 	rounds := 4
-	if os.Getenv("STATNET_NIGHTLY") != "" {
+	if level.Long {
 		rounds = 60
 	}
 	// Four verifiers, because while one is stopped, one that lags needs two to

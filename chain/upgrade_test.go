@@ -5,12 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"iter"
-	"os"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/hashicorp/raft"
+
+	"statnet/test/level"
 )
 
 // TestUpdate installs the new build machine by machine. Until three of four run it, the older
@@ -19,7 +20,7 @@ import (
 func TestUpdate(t *testing.T) {
 	t.Parallel()
 	orders := [][]string{{"v3", "v1", "v4", "v2"}}
-	if os.Getenv("STATNET_NIGHTLY") != "" {
+	if level.Long {
 		orders = slices.Collect(permutations([]string{"v1", "v2", "v3", "v4"}))
 	}
 	for _, order := range orders {

@@ -3,7 +3,6 @@ package receipt_test
 import (
 	"bytes"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -13,6 +12,7 @@ import (
 	"statnet/chain/receipt"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -143,7 +143,7 @@ func checkOf(err error) string {
 // and visits every member.
 func TestEveryByteCounts(t *testing.T) {
 	f, step := newFixture(t), 101
-	if os.Getenv("STATNET_NIGHTLY") != "" {
+	if level.Long {
 		step = 1
 	}
 	good := archive(t, f.receipt)

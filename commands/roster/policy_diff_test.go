@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
-	"os"
 	"reflect"
 	"slices"
 	"strings"
@@ -15,6 +14,7 @@ import (
 	"statnet/chain/record"
 	"statnet/config"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -123,7 +123,7 @@ func TestThePreviewShowsEveryDifference(t *testing.T) {
 	l := fsmtest.New(t, fsmtest.Options{Approvals: 1})
 	now, changed := uint64(l.State.LedgerTime()/1000), 0
 	rounds := 100
-	if os.Getenv("STATNET_FULL") != "" {
+	if level.Long {
 		rounds = 3000
 	}
 	for range rounds {

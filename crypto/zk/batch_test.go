@@ -3,7 +3,6 @@ package zk
 import (
 	"fmt"
 	"math/big"
-	"os"
 	"slices"
 	"testing"
 
@@ -11,6 +10,7 @@ import (
 	"github.com/consensys/gnark-crypto/ecc/bn254/fr"
 	groth16 "github.com/consensys/gnark/backend/groth16/bn254"
 
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -80,7 +80,7 @@ func TestBatchNamesTheBadProof(t *testing.T) {
 			wantBad(t, k, items, place.at)
 		}
 		for at := range 16 {
-			if c == Epoch && os.Getenv("STATNET_FULL") != "1" {
+			if c == Epoch && !level.Long {
 				break // every place is one too many for a second circuit
 			}
 			items := slices.Clone(all[:16])

@@ -1,9 +1,9 @@
 package zk
 
 import (
-	"os"
 	"testing"
 
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -57,7 +57,7 @@ func TestCircuitsArePinned(t *testing.T) {
 
 func TestProveAndVerifyToy(t *testing.T) {
 	for _, tt := range figures {
-		if tt.c == Answer16 && os.Getenv("STATNET_FULL") != "1" {
+		if tt.c == Answer16 && !level.Long {
 			continue // it is answer4 with more patients, and its set-up takes longest
 		}
 		t.Run(string(tt.c), func(t *testing.T) { toyKeys(t, tt.c) }) // makes and verifies one proof

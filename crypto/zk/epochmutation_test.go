@@ -3,19 +3,20 @@ package zk
 import (
 	"math/big"
 	"math/rand/v2"
-	"os"
 	"strings"
 	"testing"
 
 	"github.com/consensys/gnark-crypto/ecc/bn254/fr"
+
+	"statnet/test/level"
 )
 
 // TestEverySecretInputOfTheEpochMatters changes one secret input of an honest
 // proof at a time, challenges fixed. None may go unnoticed. By default one in
-// 97; with STATNET_FULL=1 each.
+// 97; with -tags long each.
 func TestEverySecretInputOfTheEpochMatters(t *testing.T) {
 	step := 97
-	if os.Getenv("STATNET_FULL") == "1" && !testing.Short() {
+	if level.Long && !testing.Short() {
 		step = 1
 	}
 	comp := toyCompiled(t, Epoch)

@@ -19,7 +19,7 @@ import (
 // memory is its own, and beside R in each of them: what depends on the machine
 // cancels in the ratio. About a minute of CPU.
 //
-//	STATNET_FULL=1 go test -run '^$' -bench Figures -benchtime 1x ./crypto/zk
+//	go test -tags long -run '^$' -bench Figures -benchtime 1x ./crypto/zk
 func BenchmarkFigures(b *testing.B) {
 	fullKeys(b) // make them once, before any child wants them
 	for range b.N {

@@ -2,7 +2,6 @@ package zk
 
 import (
 	"fmt"
-	"os"
 	"slices"
 	"testing"
 
@@ -10,6 +9,7 @@ import (
 	"github.com/consensys/gnark/constraint/solver"
 	"github.com/consensys/gnark/frontend"
 
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -35,7 +35,7 @@ func TestAlteredWiresAreRefused(t *testing.T) {
 		comp := f.p.compiled
 		last := len(honest) - 1
 		for name, at := range map[string]int{"first secret input": comp.public + 1, "an error": comp.public + 100, "Mask1's neighbour": comp.public + comp.secret - 2, "an internal wire": last} {
-			if os.Getenv("STATNET_FULL") != "1" && at == comp.public+100 {
+			if !level.Long && at == comp.public+100 {
 				continue
 			}
 			t.Run(fmt.Sprintf("%s/%s", c, name), func(t *testing.T) {
@@ -147,11 +147,11 @@ func chosenAttacks() []chosen {
 // chosen, and with gamma as the verifier will derive it and only x chosen. Each
 // time every constraint holds and the pairing equation holds for the chosen
 // challenges, so the attack is real; Verify hashes, and refuses. Without
-// STATNET_FULL=1 each attack runs once, the ways taking turns.
+// -tags long each attack runs once, the ways taking turns.
 func TestChosenChallengesAreRefused(t *testing.T) {
 	for i, at := range chosenAttacks() {
 		for _, derived := range []bool{false, true} {
-			if os.Getenv("STATNET_FULL") != "1" && derived != (i%2 == 0) {
+			if !level.Long && derived != (i%2 == 0) {
 				continue
 			}
 			t.Run(fmt.Sprintf("%s/%s/derived gamma %v", at.cheat.c, at.cheat.name, derived), func(t *testing.T) {

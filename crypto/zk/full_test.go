@@ -6,6 +6,7 @@ import (
 	"sync"
 	"testing"
 
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -30,8 +31,8 @@ var full struct {
 // cost several seconds of CPU.
 func fullKeys(t testing.TB) *Keys {
 	t.Helper()
-	if testing.Short() || os.Getenv("STATNET_FULL") != "1" {
-		t.Skip("full-size proofs need STATNET_FULL=1 and no -short")
+	if testing.Short() || !level.Long {
+		t.Skip("full-size proofs need -tags long and no -short")
 	}
 	dir := cacheDir(t)
 	full.once.Do(func() {

@@ -1,7 +1,6 @@
 package zk
 
 import (
-	"os"
 	"reflect"
 	"slices"
 	"strings"
@@ -12,6 +11,7 @@ import (
 	"github.com/consensys/gnark/frontend"
 	"github.com/consensys/gnark/frontend/schema"
 
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -37,7 +37,7 @@ var free = []string{"Digest", "Mask0", "Mask1"}
 // TestEveryInputIsConstrained changes one input of an honest witness at a time,
 // with the challenges fixed, and requires that some constraint fails. By
 // default it takes the first, the last and two other inputs of every list; with
-// STATNET_FULL=1 it takes all of them (some minutes).
+// -tags long it takes all of them (some minutes).
 func TestEveryInputIsConstrained(t *testing.T) {
 	for _, tt := range []struct {
 		c  Circuit
@@ -52,7 +52,7 @@ func TestEveryInputIsConstrained(t *testing.T) {
 				t.Fatalf("%d names for %d inputs", len(names), len(honest))
 			}
 			for i := range honest {
-				if os.Getenv("STATNET_FULL") != "1" && !representative(names, i) {
+				if !level.Long && !representative(names, i) {
 					continue
 				}
 				in := slices.Clone(honest)

@@ -3,7 +3,6 @@ package file_test
 import (
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -11,6 +10,7 @@ import (
 
 	"statnet/ecg/file"
 	"statnet/ecg/table"
+	"statnet/test/level"
 	"statnet/test/testkit"
 )
 
@@ -26,7 +26,7 @@ var rareLayouts = []uint64{1563, 1565, 1587, 2081, 2206, 3772}
 // a wrong result, and the user must be able to get the right one from a refused file.
 func TestReadingIsRightOrRefused(t *testing.T) {
 	rounds := uint64(120)
-	if os.Getenv("STATNET_FULL") != "" {
+	if level.Long {
 		rounds = 1000
 	}
 	seeds := slices.Clone(rareLayouts)

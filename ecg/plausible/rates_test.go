@@ -14,11 +14,12 @@ import (
 	"statnet/ecg/plausible"
 	"statnet/ecg/wfdb"
 	"statnet/test/ecgtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
 // full selects the long form of the measurements, whose figures are in docs/performance.md.
-var full = os.Getenv("STATNET_FULL") != ""
+var full = level.Long
 
 func choose(short, long int) int {
 	if full {

@@ -2,7 +2,6 @@ package synth_test
 
 import (
 	"math"
-	"os"
 	"slices"
 	"testing"
 	"time"
@@ -11,6 +10,7 @@ import (
 	"statnet/ecg/event"
 	"statnet/ecg/rhythm"
 	"statnet/ecg/synth"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -62,10 +62,10 @@ func (a analysis) checkBeats(t *testing.T, patient uint64) {
 	}
 }
 
-// TestAnalysisFindsNoEventInHealthyPatients covers whole days with STATNET_FULL=1.
+// TestAnalysisFindsNoEventInHealthyPatients covers whole days with -tags long.
 func TestAnalysisFindsNoEventInHealthyPatients(t *testing.T) {
 	span := 10 * time.Minute
-	if os.Getenv("STATNET_FULL") == "1" {
+	if level.Long {
 		span = 24 * time.Hour
 	}
 	for patient := uint64(1); patient <= 9; patient++ {
@@ -79,7 +79,7 @@ func TestAnalysisFindsNoEventInHealthyPatients(t *testing.T) {
 
 func TestAnalysisFindsTheVTRunOfTheDemoAtAnyHour(t *testing.T) {
 	step := 6
-	if os.Getenv("STATNET_FULL") == "1" {
+	if level.Long {
 		step = 1
 	}
 	for hour := 0; hour < 24; hour += step {

@@ -2,13 +2,13 @@ package synth
 
 import (
 	"math"
-	"os"
 	"slices"
 	"testing"
 	"time"
 
 	"statnet/ecg"
 	"statnet/stat"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -84,10 +84,10 @@ func TestAConfiguredRateHoldsDayAndNight(t *testing.T) {
 }
 
 // TestHealthyPatientsAreQuietAllDay applies the gateway's rules to every epoch of a day.
-// STATNET_FULL=1 tries more patients than those of the demo.
+// -tags long tries more patients than those of the demo.
 func TestHealthyPatientsAreQuietAllDay(t *testing.T) {
 	patients := uint64(9)
-	if os.Getenv("STATNET_FULL") == "1" {
+	if level.Long {
 		patients = 200
 	}
 	const epoch = int64(stat.EpochSeconds * time.Second)

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/program"
 )
@@ -38,8 +39,8 @@ func TestNoChildOutlivesTheDemo(t *testing.T) {
 		{"SIGKILL during start-up", "hangs", []step{{"3 ready", syscall.SIGKILL}}, true},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			if tt.full && os.Getenv("STATNET_FULL") == "" {
-				t.Skip("set STATNET_FULL=1")
+			if tt.full && !level.Long {
+				t.Skip("needs -tags long")
 			}
 			if tt.steps[0].signal == syscall.SIGHUP && signal.Ignored(syscall.SIGHUP) {
 				t.Skip("under nohup the demo ignores SIGHUP")

@@ -4,7 +4,6 @@ package verifier
 
 import (
 	"fmt"
-	"os"
 	"sync"
 	"syscall"
 	"testing"
@@ -15,6 +14,7 @@ import (
 	"statnet/chain/record"
 	"statnet/crypto/zk"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -26,11 +26,9 @@ const providers = 6
 // parsing, building statements from the ledger, batch verification and addition. It excludes the
 // network, the disk and the gateways' time. Making the real answers first takes ten seconds of CPU.
 //
-//	STATNET_FULL=1 STATNET_ZK_CACHE=DIR go test -run '^$' -bench Answers -benchtime 1x ./roles/verifier
+//	STATNET_ZK_CACHE=DIR go test -tags long -run '^$' -bench Answers -benchtime 1x ./roles/verifier
 func BenchmarkAnswers(b *testing.B) {
-	if os.Getenv("STATNET_FULL") != "1" {
-		b.Skip("real proofs; needs STATNET_FULL=1")
-	}
+	level.SkipUnlessLong(b, "real proofs")
 	r := newRealBench(b, fsmtest.Options{Proofs: true, MinCohort: 1, Gateways: providers, Patients: 4}, zk.Answer4)
 	r.keygen(b, nil)
 	r.l.Confirm()

@@ -4,7 +4,7 @@
 //
 //	radio.Radio ──shim──▶ statnet radio ──fd 3──▶ driver: restarts, losses, gaps
 //
-// `make test` runs 15 seconds of it, `make ble` all (STATNET_FULL=1), and
+// `make test` runs 15 seconds of it, `make ble` all (-tags long), and
 // STATNET_SOAK=1h watches the memory for longer. It needs seccomp user
 // notification and skips without it, unless CI=true. Nothing here has met a real
 // adapter.

@@ -11,18 +11,19 @@ import (
 	"statnet/ecg/ble"
 	"statnet/lab/radio"
 	"statnet/lab/radio/patch"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
 // isFull asks for everything: `make ble` does, `make test` has 20 seconds.
-func isFull() bool { return os.Getenv("STATNET_FULL") == "1" }
+func isFull() bool { return level.Long }
 
 // full skips a test that is too slow for `make test`.
 func full(t *testing.T) {
 	t.Helper()
 	if !isFull() {
-		t.Skip("takes long: make ble, or STATNET_FULL=1")
+		t.Skip("takes long: make ble, or -tags long")
 	}
 }
 

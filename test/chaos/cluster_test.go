@@ -23,12 +23,13 @@ import (
 	"statnet/chain/record"
 	"statnet/lab/fleet"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
 // nightly selects the long forms, with the plan's figures.
-var nightly = os.Getenv("STATNET_NIGHTLY") != ""
+var nightly = level.Long
 
 // parallel lets short forms run beside each other: they mostly wait. The long
 // ones measure, each alone. A run with -short does without all of them: raft's

@@ -10,6 +10,6 @@
 // node works across network namespaces, so a test can talk to both sides of a
 // partition.
 //
-// Short forms run with the other tests; STATNET_NIGHTLY=1 runs the long ones
+// Short forms run with the other tests; -tags long runs the long ones
 // (`make nightly`). docs/performance.md lists them with their results.
 package chaos

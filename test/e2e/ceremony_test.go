@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"statnet/commands/status"
+	"statnet/test/level"
 	"statnet/test/program"
 	"statnet/test/testkit"
 )
@@ -19,7 +20,7 @@ import (
 // about earlier times. It takes test keys, which every node accepts.
 func TestProofsStart(t *testing.T) {
 	if withProofs() != "--proofs" {
-		t.Skip("set STATNET_ZK_CACHE to a folder with keys, or STATNET_FULL=1")
+		t.Skip("set STATNET_ZK_CACHE to a folder with keys, or -tags long")
 	}
 	keys := os.Getenv("STATNET_ZK_CACHE")
 	if keys == "" {
@@ -77,9 +78,7 @@ func (c *cluster) proven(t *testing.T, length time.Duration) []string {
 // TestCeremony checks that two nodes and an operator's machine complete a trusted setup while queries
 // are running.
 func TestCeremony(t *testing.T) {
-	if os.Getenv("STATNET_NIGHTLY") != "1" {
-		t.Skip("an hour; needs STATNET_NIGHTLY=1")
-	}
+	level.SkipUnlessLong(t, "an hour")
 	c := deploy(t, "--gateways", "1", "--servers", "1", "--verifiers", "1", "--patients", "3")
 	c.start("v1", "s1", "gw-1")
 	dir := filepath.Join(t.TempDir(), "keys")

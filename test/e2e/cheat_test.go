@@ -3,9 +3,10 @@
 package e2e
 
 import (
-	"os"
 	"strings"
 	"testing"
+
+	"statnet/test/level"
 )
 
 // TestCheats lets one node of a demonstration cheat at a time. The exit code is
@@ -13,13 +14,13 @@ import (
 // files of the gateways and ends with 1 if a cheat was not caught.
 func TestCheats(t *testing.T) {
 	if withProofs() != "--proofs" {
-		t.Skip("set STATNET_ZK_CACHE to a folder with keys, or STATNET_FULL=1")
+		t.Skip("set STATNET_ZK_CACHE to a folder with keys, or -tags long")
 	}
 	const invalid = " is proof_invalid, by the signed objection of v"
 	for _, tt := range []struct {
 		cheat string
 		code  int
-		often bool // also runs without STATNET_FULL, because test/network does not cover it
+		often bool // also runs without -tags long, because test/network does not cover it
 		says  []string
 		shown string // in the answer itself
 	}{
@@ -43,8 +44,8 @@ func TestCheats(t *testing.T) {
 		{"v1=fork", 0, false, []string{"verifier/v1 equivocated by signing two ledgers", "result    correct"}, ""},
 	} {
 		t.Run(tt.cheat, func(t *testing.T) {
-			if !tt.often && os.Getenv("STATNET_FULL") != "1" {
-				t.Skip("set STATNET_FULL=1 for every cheat")
+			if !tt.often && !level.Long {
+				t.Skip("needs -tags long for every cheat")
 			}
 			history := "10m"
 			if tt.cheat == "gw-1=range" || tt.cheat == "gw-1=rhythm" { // which loses an epoch of at least two

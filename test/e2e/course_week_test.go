@@ -4,7 +4,6 @@ package e2e
 
 import (
 	"cmp"
-	"os"
 	"path/filepath"
 	"testing"
 	"time"
@@ -14,17 +13,18 @@ import (
 	"statnet/ecg/event"
 	"statnet/internal/provision"
 	"statnet/stat"
+	"statnet/test/level"
 )
 
 // TestCourseOfAWeek queries the longest window with ECG about 16 patients of one gateway. The size of
 // an answer depends on the window alone, so half an hour of recordings reaches every limit. With
-// STATNET_FULL=1 the first patient has recorded the whole week.
+// -tags long the first patient has recorded the whole week.
 func TestCourseOfAWeek(t *testing.T) {
 	t.Parallel()
 	const patients, week = 16, 7 * 24 * time.Hour
 	window, to := latest(week)
 	history := map[string]time.Duration{}
-	if os.Getenv("STATNET_FULL") == "1" {
+	if level.Long {
 		history["p-0001"] = week
 	}
 	recorded := func(patient string) time.Duration { return cmp.Or(history[patient], 30*time.Minute) }

@@ -5,7 +5,6 @@ package e2e
 import (
 	"bytes"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"testing"
@@ -14,6 +13,7 @@ import (
 	"statnet/ecg/event"
 	"statnet/stat"
 	"statnet/test/ecgtest"
+	"statnet/test/level"
 	"statnet/test/testkit"
 )
 
@@ -95,13 +95,13 @@ func (d day) write(t *testing.T) (record string, second time.Duration) {
 }
 
 // TestWholeDays replays a day through gateway, ledger and querier: the right event comes first, with its
-// strip, and nothing else is reported. Only the cardiac arrest runs without STATNET_FULL=1.
+// strip, and nothing else is reported. Only the cardiac arrest runs without -tags long.
 func TestWholeDays(t *testing.T) {
 	t.Parallel()
 	for _, d := range days {
 		t.Run(d.name, func(t *testing.T) {
-			if d.name != "arrest" && os.Getenv("STATNET_FULL") != "1" {
-				t.Skip("needs STATNET_FULL=1")
+			if d.name != "arrest" && !level.Long {
+				t.Skip("needs -tags long")
 			}
 			record, second := d.write(t)
 			out, _ := succeeds(t, "demo", "--proofs=false", "--stat", "course", "--ecg", "--output", "json", "--record", record)

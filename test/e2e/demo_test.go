@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"statnet/test/ecgtest"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -66,7 +67,7 @@ func (s *totals) detected(t *testing.T, record string) {
 // withProofs turns the proofs of a demo on where their keys are at hand, or
 // everything is to be tested: making them takes more than a minute.
 func withProofs() string {
-	if os.Getenv("STATNET_ZK_CACHE") != "" || os.Getenv("STATNET_FULL") == "1" {
+	if os.Getenv("STATNET_ZK_CACHE") != "" || level.Long {
 		return "--proofs"
 	}
 	return "--proofs=false"

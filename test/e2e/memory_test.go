@@ -21,6 +21,7 @@ import (
 	"statnet/internal/provision"
 	"statnet/lab/fleet"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -39,9 +40,7 @@ type measuredGateway struct {
 // proves three epochs of every patient, and answers two queries. There is one gateway of each size
 // for every GOMEMLIMIT in the comma-separated $STATNET_BENCH_LIMITS.
 func BenchmarkGatewayMemory(b *testing.B) {
-	if os.Getenv("STATNET_FULL") != "1" {
-		b.Skip("two minutes of proofs; needs STATNET_FULL=1")
-	}
+	level.SkipUnlessLong(b, "two minutes of proofs")
 	for b.Loop() {
 		var all []*measuredGateway
 		for limit := range strings.SplitSeq(cmp.Or(os.Getenv("STATNET_BENCH_LIMITS"), "off,200MiB"), ",") {

@@ -5,7 +5,6 @@ package e2e
 import (
 	"encoding/json"
 	"fmt"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -14,6 +13,7 @@ import (
 	"statnet/stat"
 	"statnet/store"
 	"statnet/test/ecgtest"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -78,7 +78,7 @@ func TestRhythmOfRecordings(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(filepath.Dir(ecgtest.Dir(t)), "af")
 	proofs := "--proofs=false"
-	if os.Getenv("STATNET_FULL") == "1" {
+	if level.Long {
 		proofs = "--proofs"
 	}
 	for name, statistic := range map[string]stat.Statistic{"06995": stat.Profile, "08215": stat.Burden} {

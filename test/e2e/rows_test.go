@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/program"
 	"statnet/test/testkit"
@@ -54,9 +55,7 @@ type prepared struct {
 // run only queries; stored networks are good for a week, after which a ledger takes no
 // more heartbeats of that age.
 func BenchmarkRows(b *testing.B) {
-	if os.Getenv("STATNET_FULL") != "1" {
-		b.Skip("ten minutes of proofs; needs STATNET_FULL=1")
-	}
+	level.SkipUnlessLong(b, "ten minutes of proofs")
 	dir := os.Getenv("STATNET_BENCH_DIR")
 	if dir == "" {
 		dir = b.TempDir()

@@ -20,6 +20,7 @@ import (
 	"statnet/config"
 	"statnet/internal/provision"
 	"statnet/stat"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/program"
 )
@@ -54,7 +55,7 @@ func TestSequenceOverRecords(t *testing.T) {
 			if !proofs {
 				t.Parallel()
 			} else if withProofs() != "--proofs" {
-				t.Skip("set STATNET_ZK_CACHE to a folder with keys, or STATNET_FULL=1")
+				t.Skip("set STATNET_ZK_CACHE to a folder with keys, or -tags long")
 			}
 			hour := pastHour()
 			w := startWard(t, mitRecords(t, hour.Add(-4*epoch)), provision.Spec{Verifiers: 1, Servers: 1, Gateways: 1}, proofs)
@@ -67,9 +68,7 @@ func TestSequenceOverRecords(t *testing.T) {
 
 // TestSequenceOverAProvenDay has the three patients that the default policy requires.
 func TestSequenceOverAProvenDay(t *testing.T) {
-	if os.Getenv("STATNET_FULL") != "1" {
-		t.Skip("898 epoch proofs; needs STATNET_FULL=1")
-	}
+	level.SkipUnlessLong(t, "898 epoch proofs")
 	end := pastHour()
 	w := startWard(t, dayOfIntervals(t, 3, end), provision.Spec{Verifiers: 1, Servers: 1, Gateways: 1}, true)
 	w.runSequence(end.Add(-epoch))

@@ -5,7 +5,6 @@ package e2e
 import (
 	"encoding/json"
 	"fmt"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
@@ -14,6 +13,7 @@ import (
 	"time"
 
 	"statnet/chain/fsm"
+	"statnet/test/level"
 	"statnet/test/program"
 )
 
@@ -58,14 +58,14 @@ func TestRollingUpdate(t *testing.T) {
 
 // TestRollingUpdateOfTheFirst is the same of the first release, in the other order.
 func TestRollingUpdateOfTheFirst(t *testing.T) {
-	if os.Getenv("STATNET_FULL") != "1" {
-		t.Skip("four minutes; needs STATNET_FULL=1. What that build left behind is updated by test/released")
+	if !level.Long {
+		t.Skip("four minutes; needs -tags long. What that build left behind is updated by test/released")
 	}
 	rollingUpdate(t, firstRelease, "v1", "v2", "v3", "v4", "s1", "s2", "s3", "gw-1", "gw-2")
 }
 
 func rollingUpdate(t *testing.T, commit string, nodes ...string) {
-	if os.Getenv("STATNET_FULL") != "1" {
+	if !level.Long {
 		t.Parallel()
 	}
 	old := released(t, commit)
@@ -78,9 +78,7 @@ func rollingUpdate(t *testing.T, commit string, nodes ...string) {
 		update(t, old, c, "20s", nodes...)
 	})
 	t.Run("with proofs", func(t *testing.T) {
-		if os.Getenv("STATNET_FULL") != "1" {
-			t.Skip("five minutes; needs STATNET_FULL=1")
-		}
+		level.SkipUnlessLong(t, "five minutes")
 		t.Setenv("STATNET_ZK_CACHE", t.TempDir()) // for keys of that build
 		c := newCluster(t, filepath.Join(t.TempDir(), "ward"), old)
 		if out, errs, code := program.Run(15*time.Minute, old, "demo", "--keep", c.dir, "--proofs"); code != 0 { // it makes keys

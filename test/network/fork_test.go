@@ -12,6 +12,7 @@ import (
 	"statnet/internal/node"
 	"statnet/lab/cheat/double"
 	"statnet/stat"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -21,7 +22,7 @@ import (
 // evidence against every verifier. statnet ledger evidence confirms that evidence without having seen
 // either ledger.
 func TestForkedLedger(t *testing.T) {
-	if os.Getenv("STATNET_NIGHTLY") == "" {
+	if !level.Long {
 		t.Skip("starts nine nodes; chain.TestTwoForksToTwoReaders is the short form")
 	}
 	n := Start(t, Options{Gateways: 1, Patients: 3})

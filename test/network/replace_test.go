@@ -14,17 +14,18 @@ import (
 	"statnet/internal/provision"
 	"statnet/roles/querier"
 	"statnet/stat"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
 // TestAServerIsReplaced destroys s1, which deals two sub-keys and serves gw-1, and replaces it by s4
 // while every other node keeps running. Then s4 restarts and a verifier rebuilds its ledger.
-// With STATNET_FULL the cluster has proofs.
+// With -tags long the cluster has proofs.
 func TestAServerIsReplaced(t *testing.T) {
 	t.Parallel()
 	opt := Options{Gateways: 2, Patients: 4}
-	if os.Getenv("STATNET_FULL") != "" {
+	if level.Long {
 		opt.Proofs, opt.Timeout = testKeys(t), 3*time.Minute
 	}
 	n := Start(t, opt)

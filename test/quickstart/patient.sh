@@ -27,31 +27,20 @@ query_json() {
 untrimmed='.individual_level and .partial == null and .left_out == null'
 verified='.verification.status == "verified" and .providers.included == 3 and .patients >= 5 and .beats > 0'
 
-# check_windows JOB queries the last hour, day and week twice, and requires verified, untrimmed results. A query costs
-# six CPU-seconds, so the short form requires an untrimmed plan for each window, and queries only once, after the move.
+# check_windows JOB queries the last hour, day and week twice, and requires verified, untrimmed results.
 check_windows() {
-	local windows=(1h 24h 7d) window queries=() plans=()
-	if is_short; then
-		plans=("${windows[@]}")
-		if [ "$1" = move ]; then queries=(1h); fi
-	else
-		queries=("${windows[@]}" "${windows[@]}")
-	fi
-	for window in "${queries[@]}"; do
+	local windows=(1h 24h 7d 1h 24h 7d) window
+	for window in "${windows[@]}"; do
 		query_json --window "$window" || fail "after $1, --window $window ends with exit code $?: $(cat "$base/result")"
 		check_json "$base/result" "$untrimmed and $verified"
 	done
-	for window in "${plans[@]}"; do
-		query_json --window "$window" --dry-run || fail "after $1, the dry run of --window $window ends with exit code $?"
-		check_json "$base/result" "$untrimmed and .verdict == \"complete\""
-	done
-	step "after $1${queries[*]:+, verified and untrimmed: ${queries[*]}}${plans[*]:+, planned untrimmed: ${plans[*]}}"
+	step "after $1, verified and untrimmed: ${windows[*]}"
 }
 
 # await_own_heartbeats waits, in the nightly form, until a verified result contains the patient's heartbeats
 # of an epoch that ends after this call. That takes up to nine minutes.
 await_own_heartbeats() {
-	[ -n "${STATNET_NIGHTLY:-}" ] || return 0
+	[ -n "$long" ] || return 0
 	local from=$(((EPOCHSECONDS + 30) / 300 * 300))
 	patience=1200 pause=20 await has_own_heartbeats "$(date --utc --date "@$from" +%FT%TZ)"
 	step "a verified result has $(jq .beats "$base/result") heartbeats of $patient"
@@ -143,7 +132,7 @@ follow_patient() {
 	export_heartbeats gw-1 $patient
 	last=$(tail -n 1 "$base/heartbeats")
 	on admin "$(request 'Show who has queried a patient')" | tee "$base/said"
-	[ -z "${STATNET_NIGHTLY:-}" ] || grep -q 'dr-a,.*,yes,' "$base/said" || fail "her access log has no result with her data"
+	[ -z "$long" ] || grep -q 'dr-a,.*,yes,' "$base/said" || fail "her access log has no result with her data"
 	check_windows export
 
 	step "she is discharged"

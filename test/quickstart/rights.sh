@@ -14,12 +14,8 @@ grant_and_revoke() {
 
 	step "she is granted a right"
 	on admin "$(block 'Grant or revoke a right' 1 | grep 'grant dr-b')"
-	if is_short; then
-		as_dr_b --dry-run > /dev/null
-	else
-		as_dr_b > "$base/result"
-		check_json "$base/result" "$verified and (.individual_level | not)"
-	fi
+	as_dr_b > "$base/result"
+	check_json "$base/result" "$verified and (.individual_level | not)"
 	refused 6 as_dr_b --stat rmssd
 
 	step "the right is revoked"

@@ -2,11 +2,13 @@
 # Runs the manual's commands on machines with a real systemd (machines.sh): from the package to the
 # first result, a patient's stay (patient.sh), a doctor's rights (rights.sh), an update to the next package
 # while queries run, lost disks, a lost server (server.sh), new nodes.
-#   run.sh PACKAGE.deb NEXT.deb MANUAL.md
-# The patients are synthetic. Needs root. CI=true replaces most queries by dry runs;
-# STATNET_NIGHTLY=1 adds the checks that wait for the next five-minute epoch.
+#   run.sh [--long] PACKAGE.deb NEXT.deb MANUAL.md
+# The patients are synthetic. Needs root.
+# --long adds the checks that wait for the next five-minute epoch.
 set -euo pipefail
 trap "exit 130" INT TERM # which process 1 would ignore
+export long=${long:-}
+if [ "$1" = --long ]; then long=yes && shift; fi
 package=$(realpath "$1") next=$(realpath "$2") manual=$(realpath "$3")
 
 if [ $$ != 1 ]; then # all that follows ends with process 1 of its namespace
@@ -25,7 +27,6 @@ fi
 
 nodes=(v1 v2 v3 v4 s1 s2 s3 gw-1 gw-2 gw-3)
 role() { case $1 in v*) echo verifier ;; s*) echo server ;; gw*) echo gateway ;; admin) echo issuer ;; esac }
-is_short() { [ "${CI:-}" = true ] && [ -z "${STATNET_NIGHTLY:-}" ]; }
 step() { echo "== $SECONDS s: $*"; }
 fail() {
 	echo "FAILED: $*"
@@ -183,14 +184,14 @@ on gw-1 "sudo systemctl start statnet-gateway"
 
 step "disks are lost"
 # A gateway has nothing to say before its next epoch can be asked about, up to eight minutes later.
-for name in s3 ${STATNET_NIGHTLY:+gw-1}; do
+for name in s3 ${long:+gw-1}; do
 	passphrase=$(on "$name" "sudo statnet backup $name.age" | sed -n 's/^passphrase: //p')
 	on "$name" "sudo systemctl disable --now statnet-$(role "$name"); sudo rm -r /etc/statnet /var/lib/statnet"
 	on "$name" "echo $passphrase | sudo statnet restore $name.age; sudo systemctl enable --now statnet-$(role "$name")"
 done
 await inside s3 journalctl --unit statnet-server --grep 'collective key active.*generation=2'
 await all_ok
-if [ -n "${STATNET_NIGHTLY:-}" ]; then patience=900 pause=20 await answered; fi # the policy limits repeats
+if [ -n "$long" ]; then patience=900 pause=20 await answered; fi # the policy limits repeats
 
 replace_server
 

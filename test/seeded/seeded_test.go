@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -54,8 +55,8 @@ func (f Fault) find(t *testing.T, module string) string {
 // whose name or package holds WORD.
 func TestFaultsAreCaught(t *testing.T) {
 	only := os.Getenv("STATNET_SEEDED")
-	if os.Getenv("STATNET_NIGHTLY") == "" && only == "" {
-		t.Skip("builds every package again for each fault, about 25 minutes: make seeded, or STATNET_NIGHTLY=1")
+	if !level.Long && only == "" {
+		t.Skip("builds every package again for each fault, about 25 minutes: make seeded, or -tags long")
 	}
 	module, err := filepath.Abs(root)
 	must.OK(t, err)
