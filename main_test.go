@@ -121,7 +121,7 @@ func TestExitCodesAreTheSameEverywhere(t *testing.T) {
 // TestCommandsOfThePagesExist runs nothing: it checks that every make target and
 // every statnet command that the README or a page of docs shows is one that exists.
 func TestCommandsOfThePagesExist(t *testing.T) {
-	makefile := testkit.Read(t, "Makefile")
+	makefile := append(testkit.Read(t, "Makefile"), testkit.Read(t, "deploy/release.mk")...)
 	pages, err := filepath.Glob("docs/*.md")
 	must.OK(t, err)
 	root := commands.Root()

@@ -26,6 +26,7 @@ func TestDependenciesAreCompiledOnce(t *testing.T) {
 		t.Skip("make is not installed")
 	}
 	makefile := testkit.Read(t, filepath.Join(root, "Makefile"))
+	packaging := testkit.Read(t, filepath.Join(root, "deploy/release.mk"))
 	for _, tt := range []struct{ name, goflags, cgo, want string }{
 		{"a fresh machine", "", "", "-trimpath CGO_ENABLED=0"},
 		{"the user has settings", "-gcflags=all=-l", "1", "-gcflags=all=-l -trimpath CGO_ENABLED=0"},
@@ -34,6 +35,8 @@ func TestDependenciesAreCompiledOnce(t *testing.T) {
 			dir := t.TempDir()
 			t.Chdir(dir)
 			testkit.Write(t, "Makefile", makefile)
+			must.OK(t, os.Mkdir("deploy", 0o700))
+			testkit.Write(t, "deploy/release.mk", packaging)
 			must.OK(t, os.WriteFile("go", []byte(recordingGo), 0o700))
 			t.Setenv("PATH", dir+string(os.PathListSeparator)+os.Getenv("PATH"))
 			t.Setenv("GO", "go")
