@@ -65,9 +65,9 @@ func (n *Node) takeSignJobs() []signJob {
 // hold mu.
 func (n *Node) awaitsHandover(size uint64) bool {
 	lists := n.rosters()
-	rules := lists[len(lists)-1].Rules // a quorum has vouched for the rosters of earlier versions
+	newest := lists[len(lists)-1] // a quorum has vouched for the rosters of earlier versions
 	for i, r := range lists {
-		if i > 0 && lists[i-1].Rules == rules && r.From < size && n.newest.Size < r.From {
+		if i > 0 && lists[i-1].SharesOrigin(newest) && r.From < size && n.newest.Size < r.From {
 			return true
 		}
 	}

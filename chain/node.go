@@ -28,7 +28,7 @@ type Node struct {
 	log             *slog.Logger
 	newState        stateFactory
 	legacyGenesis   bool         // GENESIS has a protocol version before 5
-	awaitsUpgrade   bool         // the ledger still has one: see upgrade.go
+	awaitsUpgrade   bool         // the ledger still has one: see legacy_upgrade.go
 	upgrade         upgradeState // used only while awaitsUpgrade
 	store           *raftstore.Store
 	signers         []keySigner // one per cosigning key, oldest first; none if diverged

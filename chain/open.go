@@ -64,7 +64,7 @@ func (n *Node) readGenesis() (self record.GenesisVerifier, err error) {
 		return self, err
 	}
 	n.origin, n.genesis = origin, fsm.FirstRoster(g)
-	n.legacyGenesis = g.FSM < fsm.TallyVersion && !n.cfg.tuning.legacyBuild
+	n.legacyGenesis = !fsm.TallyRecords.In(g.FSM) && !n.cfg.tuning.legacyBuild
 	n.awaitsUpgrade = n.legacyGenesis // until openLedger finds that the upgrade has happened
 	if n.cfg.Join != nil {
 		self = *n.cfg.Join

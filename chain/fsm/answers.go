@@ -122,19 +122,19 @@ func (q *Query) authenticateAnswer(leaf []byte) (gateway string, a *record.Answe
 		return "", nil, refuse(Malformed, "%s by %s is not an ANSWER to this query", e.Type, e.Signer)
 	case !slices.Contains(q.Asked, e.Signer):
 		return "", nil, refuse(WrongRole, "ANSWER by %s, which was not asked", e.Signer)
-	case a.Outcome == record.DeclinedImporting && q.rules.version < PresenceVersion:
-		return "", nil, refuse(Unsupported, "ANSWER by %s: outcome %d needs protocol version %d", e.Signer, a.Outcome, PresenceVersion)
+	case a.Outcome == record.DeclinedImporting && !q.Has(ImportingOutcome):
+		return "", nil, refuse(Unsupported, "ANSWER by %s: outcome %d needs protocol version %d", e.Signer, a.Outcome, ImportingOutcome.Since())
 	}
-	key := q.rules.keys[e.Signer]
-	if err := e.Verify(q.rules.origin, key[:]); err != nil {
+	key := q.settings.keys[e.Signer]
+	if err := e.Verify(q.settings.origin, key[:]); err != nil {
 		return "", nil, refuse(BadSignature, "%v", err)
 	}
 	return e.Signer, a, nil
 }
 
 func (q *Query) checkForm(signer string, a *record.Answer) error {
-	if a.HomeServer != q.rules.homeServer[signer] {
-		return refuse(Malformed, "ANSWER by %s: home server is %s, not %s", signer, q.rules.homeServer[signer], a.HomeServer)
+	if a.HomeServer != q.settings.homeServer[signer] {
+		return refuse(Malformed, "ANSWER by %s: home server is %s, not %s", signer, q.settings.homeServer[signer], a.HomeServer)
 	}
 	if a.Declined() {
 		return nil
@@ -146,7 +146,7 @@ func (q *Query) checkForm(signer string, a *record.Answer) error {
 	case !q.Blind() && len(a.Cells) > 0:
 		return refuse(Malformed, "ANSWER by %s: counts the patients of its cells, which verifiers do", signer)
 	case len(a.Samples) > 0 || a.LogRows != 0:
-		return refuse(Unsupported, "ANSWER by %s names leaves or rows, which protocol version %d removed", signer, TallyVersion)
+		return refuse(Unsupported, "ANSWER by %s names leaves or rows, which protocol version %d removed", signer, TallyRecords.Since())
 	case q.Proven() != (len(a.Opened) > 0):
 		return refuse(Malformed, "ANSWER by %s: commitments that proofs open: %t, want %t", signer, !q.Proven(), q.Proven())
 	}
@@ -164,7 +164,7 @@ func (q *Query) checkParts(signer string, a *record.Answer) error {
 			return refuse(Malformed, "ANSWER by %s: part %d sums %d patients, at most %d fit", signer, i, len(p.Patients), q.PartSize)
 		}
 		for _, patient := range p.Patients {
-			if !contains(q.rules.patients[signer], patient) || !contains(q.Patients, patient) || len(q.Record.Spans(patient)) == 0 {
+			if !contains(q.settings.patients[signer], patient) || !contains(q.Patients, patient) || len(q.Record.Spans(patient)) == 0 {
 				return refuseByPolicy("P1", "ANSWER by %s: part %d is about a patient who was not asked for or is not its own", signer, i)
 			}
 		}

@@ -19,33 +19,33 @@ import (
 //
 // A server's replacement (kind 4) needs several quorums; see [State.ReplacementQuorums].
 func (s *State) Approvers(t record.Type, kind uint8) (keys map[string][32]byte, need int) {
-	r, keys := s.rules, map[string][32]byte{}
+	cfg, keys := s.settings, map[string][32]byte{}
 	switch {
 	case t == record.TypePolicy:
-		for _, o := range r.cluster.Officers {
+		for _, o := range cfg.cluster.Officers {
 			keys[config.RoleOfficer+"/"+o.ID] = fixed32(o.RecordKey)
 		}
-		return keys, r.cluster.Approvals.Officers
+		return keys, cfg.cluster.Approvals.Officers
 	case t == record.TypeBatch, t == record.TypeTally, t == record.TypeEnd, kind == record.RosterVerifiers, kind == record.RosterRules:
-		for _, v := range r.verifiers {
-			keys[v] = r.keys[v]
+		for _, v := range cfg.verifiers {
+			keys[v] = cfg.keys[v]
 		}
 		if t == record.TypeRoster && kind == record.RosterRules {
-			return keys, r.n // a build cannot approve a version that it does not support
+			return keys, cfg.n // a build cannot approve a version that it does not support
 		}
-		return keys, r.q
+		return keys, cfg.q
 	case kind == record.RosterProofs: // each has contributed to the trusted setup
-		for _, path := range slices.Concat(r.servers, r.verifiers) {
-			keys[path] = r.keys[path]
+		for _, path := range slices.Concat(cfg.servers, cfg.verifiers) {
+			keys[path] = cfg.keys[path]
 		}
 		return keys, len(keys)
 	}
-	for _, o := range r.cluster.Operators {
+	for _, o := range cfg.cluster.Operators {
 		if path := config.RoleOperator + "/" + o.ID; !o.Removed {
-			keys[path] = r.keys[path]
+			keys[path] = cfg.keys[path]
 		}
 	}
-	return keys, r.cluster.Approvals.Operators
+	return keys, cfg.cluster.Approvals.Operators
 }
 
 // CheckApprovals verifies the approvals of a record's body and returns their number. They must be
@@ -75,7 +75,7 @@ func (s *State) requireApprovals(t record.Type, kind uint8, body any, approvals 
 	}
 	keys, need := s.Approvers(t, kind)
 	if b, ok := body.(record.RosterBody); ok && b.Size != 0 {
-		need = s.rules.q // the upgrade to version 5 needs only a quorum; see upgrade.go
+		need = s.settings.q // the upgrade to version 5 needs only a quorum; see legacy_upgrade.go
 	}
 	if len(keys) == 0 {
 		return refuse(WrongRole, "%s: cannot be approved: cluster.yaml names no officers", t)

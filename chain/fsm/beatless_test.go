@@ -13,7 +13,7 @@ import (
 // TestBeatlessAndIdleAreKnownSinceRules6 checks that version 5 refuses both flags, as its released
 // builds do.
 func TestBeatlessAndIdleAreKnownSinceRules6(t *testing.T) {
-	for rules, want := range map[int]fsm.Code{fsm.TallyVersion: fsm.Unsupported, fsm.PresenceVersion: ""} {
+	for rules, want := range map[int]fsm.Code{fsm.TallyVersion: fsm.Unsupported, int(fsm.BeatlessEpochs): ""} {
 		l := fsmtest.New(t, fsmtest.Options{Rules: rules, Proofs: true})
 		last := l.LastEpoch()
 		l.Sample(last - 1)

@@ -24,7 +24,7 @@ func PolicyAt(origin string, lists []Roster, size uint64) note.Policy {
 		}
 	}
 	p := policyOfRoster(origin, lists[at], size)
-	if at > 0 && lists[at].From == size && lists[at].Rules == lists[at-1].Rules {
+	if at > 0 && lists[at].From == size && lists[at].SharesOrigin(lists[at-1]) {
 		old := policyOfRoster(origin, lists[at-1], size)
 		p.Handover = &old
 	}

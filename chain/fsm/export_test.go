@@ -14,7 +14,7 @@ var (
 
 // Allowed checks a query against the policy of cluster.yaml alone, without a ledger.
 func Allowed(cluster *config.Cluster, querier string, q *record.Query) (Plan, error) {
-	return newRules(cluster, nil).authorise(querier, q, nil)
+	return newSettings(cluster, nil).authorise(querier, q, nil)
 }
 
 // AtLeaf returns the query registered at a leaf index, or nil.

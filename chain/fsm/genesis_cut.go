@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"slices"
 
 	"statnet/chain/record"
@@ -12,33 +13,33 @@ func (s *State) validateGenesis(index uint64, e record.Envelope, g *record.Genes
 	if s.d.Size != 0 || index != 0 {
 		return nil, refuse(WrongPhase, "GENESIS at leaf %d", index)
 	}
-	if g.Cluster != s.rules.cluster.Digest {
-		return nil, refuse(Stale, "GENESIS names cluster.yaml %x, this one is %x", g.Cluster[:8], s.rules.cluster.Digest[:8])
+	if g.Cluster != s.settings.cluster.Digest {
+		return nil, refuse(Stale, "GENESIS names cluster.yaml %x, this one is %x", g.Cluster[:8], s.settings.cluster.Digest[:8])
 	}
 	model := config.Byzantine
 	if g.Mode == record.ModeCrashOnly {
 		model = config.CrashOnly
 	}
-	if mode, err := config.CheckQuorum(model, s.rules.n, s.rules.f, s.rules.q); err != nil || record.FaultMode(mode) != g.Mode {
+	if mode, err := config.CheckQuorum(model, s.settings.n, s.settings.f, s.settings.q); err != nil || record.FaultMode(mode) != g.Mode {
 		return nil, refuse(Malformed, "GENESIS: n, f, q, mode = %d, %d, %d, %d: %v", g.N, g.F, g.Q, g.Mode, err)
 	}
-	if s.rules.sets == nil {
-		return nil, refuse(Malformed, "GENESIS: %d of %d servers need too many sub-keys", s.rules.threshold, len(s.rules.servers))
+	if s.settings.sets == nil {
+		return nil, refuse(Malformed, "GENESIS: %d of %d servers need too many sub-keys", s.settings.threshold, len(s.settings.servers))
 	}
-	if g.FSM > Version {
+	if IsUnknown(g.FSM) {
 		return nil, newerVersionError(g.FSM)
 	}
-	want := Genesis(s.rules.cluster, g.UnixMS)
-	want.Previous, want.FSM = g.Previous, max(1, g.FSM)
+	want := Genesis(s.settings.cluster, g.UnixMS)
+	want.Previous, want.FSM = g.Previous, cmp.Or(g.FSM, 1)
 	if enc, err := record.Encode(want); err != nil || string(enc) != string(e.PayloadBytes) {
 		return nil, refuse(Malformed, "GENESIS: roster is not that of cluster.yaml")
 	}
 	return func() bool {
 		s.d.Origin = record.Origin(g.Name, e.Raw)
-		s.d.LedgerMS, s.d.Rules = g.UnixMS, g.FSM
+		s.d.LedgerMS, s.d.Protocol = g.UnixMS, g.FSM
 		s.d.Rosters = FirstRoster(g)
-		s.installRules(s.base, s.rules)
-		s.d.updateMemberships(s.rules, 0)
+		s.installSettings(s.base, s.settings)
+		s.d.updateMemberships(s.settings, 0)
 		return true
 	}, nil
 }
@@ -49,15 +50,15 @@ func (s *State) validateCut(index uint64, c *record.Cut) (effect, error) {
 	if !s.followsLast(c.Previous, s.d.LastCut, index) {
 		return nil, refuse(Stale, "CUT follows leaf %d, the last one is leaf %d", c.Previous, s.d.LastCut)
 	}
-	if len(c.Claims) < s.rules.q {
-		return nil, refuse(Malformed, "CUT: %d claims, quorum is %d", len(c.Claims), s.rules.q)
+	if len(c.Claims) < s.settings.q {
+		return nil, refuse(Malformed, "CUT: %d claims, quorum is %d", len(c.Claims), s.settings.q)
 	}
 	times := make([]uint64, 0, len(c.Claims))
 	for _, cl := range c.Claims {
-		if !slices.Contains(s.rules.verifiers, cl.Path) {
+		if !slices.Contains(s.settings.verifiers, cl.Path) {
 			return nil, refuse(UnknownSigner, "CUT: claim of %s, not a verifier", cl.Path)
 		}
-		if pub := s.rules.keys[cl.Path]; !s.checkpointed {
+		if pub := s.settings.keys[cl.Path]; !s.checkpointed {
 			if err := cl.Verify(s.d.Origin, c.Previous, pub[:]); err != nil {
 				return nil, refuse(BadSignature, "CUT: %v", err)
 			}
@@ -65,7 +66,7 @@ func (s *State) validateCut(index uint64, c *record.Cut) (effect, error) {
 		times = append(times, cl.UnixMS)
 	}
 	slices.Sort(times)
-	now := max(s.d.LedgerMS, times[s.rules.f])
+	now := max(s.d.LedgerMS, times[s.settings.f])
 	return func() bool {
 		if now > s.d.LedgerMS {
 			s.d.LedgerMS, s.d.TimeCut = now, index

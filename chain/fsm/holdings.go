@@ -40,7 +40,7 @@ type History struct {
 // History returns the changes up to now. Every snapshot lists them all, so a restored state has the
 // same history as one that applied every leaf.
 func (s *State) History() History {
-	h := History{cluster: s.rules.own.cluster, basis: s.Basis(), rosters: s.Rosters()}
+	h := History{cluster: s.settings.own.cluster, basis: s.Basis(), rosters: s.Rosters()}
 	for _, p := range append(slices.Clone(s.d.Policies), s.d.Policy) {
 		if p.Leaf != 0 {
 			h.policies = append(h.policies, p.Leaf)

@@ -11,7 +11,7 @@ import (
 // TestImportingIsAnOutcomeSinceRules6 checks that version 5 refuses the outcome, as its released
 // builds do.
 func TestImportingIsAnOutcomeSinceRules6(t *testing.T) {
-	for rules, want := range map[int]fsm.Code{fsm.TallyVersion: fsm.Unsupported, fsm.PresenceVersion: ""} {
+	for rules, want := range map[int]fsm.Code{fsm.TallyVersion: fsm.Unsupported, int(fsm.ImportingOutcome): ""} {
 		l := fsmtest.Keyed(t, fsmtest.Options{Rules: rules})
 		id := l.Ask(l.QueryRecord())
 		leaf := l.Seal(gw1, &record.Answer{QueryID: id, Outcome: record.DeclinedImporting, HomeServer: "server/s1"})

@@ -11,14 +11,14 @@ import (
 // markIndividualLevel returns plan marked as Individual if the querier could run the same query on
 // each of its patients by name, and plan unchanged otherwise. Patients that no gateway holds are in
 // no sum and are ignored. The stricter limits of the cohort's rule and the naming rules apply.
-func (r *rules) markIndividualLevel(querier string, question stat.Question, q *record.Query, patients []record.Pseudonym, plan Plan) Plan {
-	if r.version < PresenceVersion || q.Purpose != clinical {
+func (cfg *settings) markIndividualLevel(querier string, question stat.Question, q *record.Query, patients []record.Pseudonym, plan Plan) Plan {
+	if !cfg.has(IndividualQueries) || q.Purpose != clinical {
 		return plan
 	}
 	marked := plan
 	marked.Individual = true
-	unnamed, _ := partition(patients, r.held)
-	for _, g := range r.grants[querier] {
+	unnamed, _ := partition(patients, cfg.held)
+	for _, g := range cfg.grants[querier] {
 		if len(g.named) == 0 || !g.covers(question, q) || !g.allowsWindows(q) {
 			continue
 		}

@@ -113,15 +113,15 @@ func (s *State) NextKeyGeneration() (uint64, bool) {
 
 // SubKeySets returns the sets of servers that share a sub-key, as masks (bit i-1
 // is server i in roster order), in lexicographic order.
-func (s *State) SubKeySets() []uint16 { return slices.Clone(s.rules.sets) }
+func (s *State) SubKeySets() []uint16 { return slices.Clone(s.settings.sets) }
 
 // Verifiers returns the verifiers' paths in roster order.
-func (s *State) Verifiers() []string { return slices.Clone(s.rules.verifiers) }
+func (s *State) Verifiers() []string { return slices.Clone(s.settings.verifiers) }
 
 // validateKeygen validates one record of the distributed key generation. A round opens only when
 // the previous one is complete, so no server can choose its contribution after seeing another's.
 func (s *State) validateKeygen(index uint64, signer string, p *record.KeyGen) (effect, error) {
-	if p.Set != 0 && !slices.Contains(s.rules.sets, p.Set) {
+	if p.Set != 0 && !slices.Contains(s.settings.sets, p.Set) {
 		return nil, refuse(Malformed, "KEYGEN by %s: %#x is not a sub-key set", signer, p.Set)
 	}
 	k := s.d.Keygens[p.Epoch]
@@ -162,8 +162,8 @@ func (s *State) validateKeygenStart(index uint64, signer string, p *record.KeyGe
 		Commits: map[string]Entry{signer: {index, p.Digest}}, Nonces: map[string]Entry{},
 		KeyCommits: map[uint16]Entry{}, Keys: map[uint16]Entry{}, Confirms: map[uint16]map[string]uint64{}, KeyProofs: map[uint16]*KeyProof{},
 	}
-	if s.d.Rules >= PresenceVersion {
-		k.Servers = s.rules.serverMembers()
+	if s.Has(ServerReplacement) {
+		k.Servers = s.settings.serverMembers()
 	}
 	return func() bool {
 		if old := s.d.Keygens[s.d.Latest]; old != nil && old.Status == KeyRunning {
@@ -210,7 +210,7 @@ func (s *State) validateKeygenRound(index uint64, signer string, k *Key, p *reco
 // validateConfirmation validates a set member's confirmation of, or complaint about, its dealer's
 // key share.
 func (s *State) validateConfirmation(index uint64, signer string, k *Key, p *record.KeyGen) (func(), error) {
-	if !slices.Contains(s.rules.members(p.Set), signer) {
+	if !slices.Contains(s.settings.members(p.Set), signer) {
 		return nil, refuse(WrongRole, "KEYGEN by %s, which is not in set %#x", signer, p.Set)
 	}
 	if err := s.checkRoundOpen(signer, k, p.Round); err != nil {
@@ -238,13 +238,13 @@ func (s *State) checkRoundOpen(signer string, k *Key, round uint8) error {
 	open := true
 	switch round {
 	case record.RoundNonce:
-		open = len(k.Commits) == len(s.rules.servers)
+		open = len(k.Commits) == len(s.settings.servers)
 	case record.RoundKeyCommit:
-		open = len(k.Nonces) == len(s.rules.servers)
+		open = len(k.Nonces) == len(s.settings.servers)
 	case record.RoundKey, record.RoundComplaint: // members have their seeds after round 3
-		open = len(k.KeyCommits) == len(s.rules.sets)
+		open = len(k.KeyCommits) == len(s.settings.sets)
 	case record.RoundConfirm:
-		open = len(k.Keys) == len(s.rules.sets)
+		open = len(k.Keys) == len(s.settings.sets)
 	}
 	if !open {
 		return refuse(WrongPhase, "KEYGEN by %s: round %d before the previous round is complete", signer, round)
@@ -253,7 +253,7 @@ func (s *State) checkRoundOpen(signer string, k *Key, round uint8) error {
 }
 
 func (s *State) checkDealer(signer string, p *record.KeyGen) error {
-	if dealer := s.rules.members(p.Set)[0]; dealer != signer {
+	if dealer := s.settings.members(p.Set)[0]; dealer != signer {
 		return refuse(WrongRole, "KEYGEN by %s: the dealer of set %#x is %s", signer, p.Set, dealer)
 	}
 	return nil
@@ -261,8 +261,8 @@ func (s *State) checkDealer(signer string, p *record.KeyGen) error {
 
 // nonceCommitment returns H("statnet/v1/crs-commit"; params id, key generation, i, r_i).
 func (s *State) nonceCommitment(generation uint64, server string, nonce record.Hash) record.Hash {
-	i := uint64(slices.Index(s.rules.servers, server) + 1)
-	return labelledHash("statnet/v1/crs-commit", s.rules.cluster.Params, be64(generation), be64(i), nonce[:])
+	i := uint64(slices.Index(s.settings.servers, server) + 1)
+	return labelledHash("statnet/v1/crs-commit", s.settings.cluster.Params, be64(generation), be64(i), nonce[:])
 }
 
 // labelledHash returns the domain-separated hash H(label; x1, x2, ...). One length byte precedes

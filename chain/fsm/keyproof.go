@@ -68,8 +68,8 @@ func (s *State) decideKeyShare(index, leaf uint64, c record.Code) {
 // activateIfComplete activates a key generation once every member of every set has confirmed its
 // sub-key and, with proofs, every sub-key's proof is accepted.
 func (s *State) activateIfComplete(index uint64, k *Key) {
-	for _, set := range s.rules.sets {
-		if len(k.Confirms[set]) < len(s.rules.members(set)) {
+	for _, set := range s.settings.sets {
+		if len(k.Confirms[set]) < len(s.settings.members(set)) {
 			return
 		}
 		if k.Proven() && k.KeyProofs[set].Decision != Accepted {

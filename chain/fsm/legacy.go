@@ -18,13 +18,17 @@ import (
 //	VERDICT      in phase 0 a vote on key shares; no effect otherwise
 //	SAMPLE       no effect; chain/samples reads its commitments
 //
-// Their signatures, and all other types of record, are validated as usual.
+// Their signatures, and all other types of record, are validated as usual. The versions differ thus:
+//
+//	2: no AGGREGATE of attempt 0; an AUDIT is at most a week old
+//	3: burden, pauses and profiles, with proofs
+//	4: BATCH replaces SAMPLEs and the VERDICTs on them
 
 // BatchVersion is the first protocol version in which SAMPLEs are not logged.
 const BatchVersion = 4
 
 // isLegacy reports whether the ledger still has a protocol version before 5.
-func (s *State) isLegacy() bool { return s.d.Rules < TallyVersion }
+func (s *State) isLegacy() bool { return !s.Has(TallyRecords) }
 
 // validateLegacy returns the effect of a record of protocol versions 1 to 4. It accepts every
 // record that such a ledger holds, but refuses a receipt that lacks a record to which its RESULT or
@@ -32,7 +36,7 @@ func (s *State) isLegacy() bool { return s.d.Rules < TallyVersion }
 func (s *State) validateLegacy(index uint64, e record.Envelope) (effect, error) {
 	switch p := e.Payload.(type) {
 	case *record.Tally, *record.End:
-		return nil, refuse(Unsupported, "%s by %s: needs protocol version %d, the ledger has %d", e.Type, e.Signer, TallyVersion, s.d.Rules)
+		return nil, refuse(Unsupported, "%s by %s: needs protocol version %d, the ledger has %d", e.Type, e.Signer, TallyVersion, s.d.Protocol)
 	case *record.Verdict:
 		if p.Phase == record.PhaseSetup {
 			return func() bool { return s.applyKeyVotes(index, e.Signer, p) }, nil
@@ -182,7 +186,7 @@ func (s *State) applyKeyVotes(index uint64, verifier string, v *record.Verdict) 
 		if p.Votes = append(p.Votes, verifier); !slices.Contains(k.Leaves, index) {
 			k.Leaves = append(k.Leaves, index)
 		}
-		if len(p.Votes) == s.rules.q {
+		if len(p.Votes) == s.settings.q {
 			s.decideKeyShare(index, c.First, record.CodeValid)
 			changed = true
 		}

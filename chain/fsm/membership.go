@@ -27,12 +27,12 @@ type Membership struct {
 // updateMemberships updates the lists to match r. A cohort changes at from, the time that the
 // policy states. A right to query by name lasts until the policy that ends it is logged, because
 // the querier can use it until then.
-func (d *data) updateMemberships(r *rules, from uint64) {
+func (d *data) updateMemberships(cfg *settings, from uint64) {
 	now := map[string][]record.Pseudonym{}
-	for id, c := range r.cohorts {
+	for id, c := range cfg.cohorts {
 		now[id] = c.patients
 	}
-	for querier, all := range r.grants { // a querier's path cannot collide with a cohort id
+	for querier, all := range cfg.grants { // a querier's path cannot collide with a cohort id
 		var named []record.Pseudonym
 		for _, g := range all {
 			if g.Purpose == clinical {
@@ -51,7 +51,7 @@ func (d *data) updateMemberships(r *rules, from uint64) {
 	}
 	for name, patients := range now {
 		from := from
-		if strings.HasPrefix(name, record.RoleQuerier+"/") && d.Rules >= PresenceVersion {
+		if strings.HasPrefix(name, record.RoleQuerier+"/") && DatedRights.In(d.Protocol) {
 			from = max(from, d.LedgerMS/1000)
 		}
 		if d.Lists[name] = withMembers(d.Lists[name], patients, from); len(d.Lists[name]) == 0 {
@@ -121,7 +121,7 @@ func (s *State) EverListed(patient record.Pseudonym) bool {
 			return true
 		}
 	}
-	for _, held := range s.rules.patients {
+	for _, held := range s.settings.patients {
 		if contains(held, patient) {
 			return true
 		}

@@ -18,21 +18,21 @@ type NotAsked struct {
 // NotAsked returns the gateways with patients of q that were suspended or removed when q was
 // registered. Patients that a POLICY has moved to another gateway do not count as missing.
 func (q *Query) NotAsked() []NotAsked {
-	if q.rules == nil {
+	if q.settings == nil {
 		return nil
 	}
-	return q.rules.notAsked(q.Patients)
+	return q.settings.notAsked(q.Patients)
 }
 
-func (r *rules) notAsked(patients []record.Pseudonym) []NotAsked {
+func (cfg *settings) notAsked(patients []record.Pseudonym) []NotAsked {
 	out := []NotAsked{}
-	for _, path := range sortedKeys(r.patients) {
-		if _, bad := r.suspended[path]; bad && len(intersect(r.patients[path], patients)) > 0 {
+	for _, path := range sortedKeys(cfg.patients) {
+		if _, bad := cfg.suspended[path]; bad && len(intersect(cfg.patients[path], patients)) > 0 {
 			out = append(out, NotAsked{path, "suspended"})
 		}
 	}
-	for _, g := range r.cluster.Gateways {
-		if g.Removed && len(intersect(pseudonyms(r.cluster.Name, g.Patients), r.orphans(patients))) > 0 {
+	for _, g := range cfg.cluster.Gateways {
+		if g.Removed && len(intersect(pseudonyms(cfg.cluster.Name, g.Patients), cfg.orphans(patients))) > 0 {
 			out = append(out, NotAsked{record.RoleGateway + "/" + g.ID, "removed"})
 		}
 	}
@@ -40,8 +40,8 @@ func (r *rules) notAsked(patients []record.Pseudonym) []NotAsked {
 }
 
 // orphans returns the patients that no gateway of the roster holds.
-func (r *rules) orphans(patients []record.Pseudonym) []record.Pseudonym {
-	for _, held := range r.patients {
+func (cfg *settings) orphans(patients []record.Pseudonym) []record.Pseudonym {
+	for _, held := range cfg.patients {
 		patients = subtract(patients, held)
 	}
 	return patients
@@ -53,9 +53,9 @@ func subtract(a, b []record.Pseudonym) []record.Pseudonym {
 }
 
 // noGatewayError returns the refusal for a query that no gateway could answer.
-func (r *rules) noGatewayError(patients []record.Pseudonym) error {
+func (cfg *settings) noGatewayError(patients []record.Pseudonym) error {
 	var why []string
-	for _, g := range r.notAsked(patients) {
+	for _, g := range cfg.notAsked(patients) {
 		why = append(why, fmt.Sprintf("%s is %s", g.Path, g.Reason))
 	}
 	if len(why) == 0 {

@@ -7,12 +7,12 @@ import (
 
 // partSize returns the number of patients that one part of an answer may hold. It refuses a query
 // whose sums could wrap around, because the result would be wrong without any error.
-func (r *rules) partSize(question stat.Question, q *record.Query, c cohort) (partSize int, err error) {
+func (cfg *settings) partSize(question stat.Question, q *record.Query, c cohort) (partSize int, err error) {
 	if question.Statistic == stat.Course {
 		return 1, checkOnePartEach(c)
 	}
 	epochs := int64((q.To - q.From) / record.WindowGrain) // a QUERY's times are below 2^40
-	limit, err := r.proofLimits(uint64(epochs), question.Selection().NeedsBins())
+	limit, err := cfg.proofLimits(uint64(epochs), question.Selection().NeedsBins())
 	if err != nil {
 		return 0, err
 	}

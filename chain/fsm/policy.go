@@ -42,7 +42,7 @@ func (s *State) validatePolicy(index uint64, p *record.Policy) (effect, error) {
 		s.d.Policies = append(s.d.Policies, s.d.Policy)
 		s.d.Policy = PolicyEntry{Leaf: index, Seq: b.Seq, From: b.From, To: b.To}
 		s.doc = doc
-		s.installRules(s.base, next)
+		s.installSettings(s.base, next)
 		s.d.updateMemberships(next, b.From)
 		return true
 	}, nil
@@ -65,7 +65,7 @@ func (s *State) ClusterUnder(document []byte) (*config.Cluster, error) {
 	return s.base.WithDocument(doc)
 }
 
-func (s *State) checkPolicy(index uint64, b *record.PolicyBody) (*config.Document, *rules, error) {
+func (s *State) checkPolicy(index uint64, b *record.PolicyBody) (*config.Document, *settings, error) {
 	now := s.d.LedgerMS / 1000
 	switch {
 	case b.To != 0 && b.To <= b.From:
@@ -82,7 +82,7 @@ func (s *State) checkPolicy(index uint64, b *record.PolicyBody) (*config.Documen
 	if err != nil {
 		return nil, nil, refuse(Malformed, "POLICY: %v", oneLine(err))
 	}
-	next, err := s.deriveRules(s.base, doc, index, s.d.Suspended)
+	next, err := s.deriveSettings(s.base, doc, index, s.d.Suspended)
 	return doc, next, err
 }
 
@@ -97,7 +97,7 @@ func (s *State) Authorise(querier string, q *record.Query) (Plan, error) {
 	if err := errors.Join(s.checkRhythmProvable(q), s.checkHourlyEdges(q), s.checkCourseAge(q), s.checkWindowProvable(q)); err != nil {
 		return Plan{}, err
 	}
-	plan, err := s.rules.authorise(querier, q, s.PatientsOf(q))
+	plan, err := s.settings.authorise(querier, q, s.PatientsOf(q))
 	if err != nil {
 		return Plan{}, err
 	}
@@ -112,18 +112,18 @@ func (s *State) Authorise(querier string, q *record.Query) (Plan, error) {
 // Patients, gateways and PartSize come from the ledger, because proofs and other nodes depend on
 // them: an answer with different parts would be refused.
 func (q *Query) PlanFor(own *config.Cluster) (Plan, error) {
-	if q.rules == nil {
+	if q.settings == nil {
 		return Plan{}, refuse(Stale, "query is not registered on a ledger")
 	}
-	plan, err := q.rules.authorise(q.Querier, q.Record, q.Patients)
+	plan, err := q.settings.authorise(q.Querier, q.Record, q.Patients)
 	if err != nil || q.Record.PolicyLeaf != 0 {
 		return plan, err
 	}
-	rules := q.rules.own // the ledger began with the same cluster.yaml
-	if rules.cluster != own {
-		rules = newRules(own, nil)
+	cfg := q.settings.own // the ledger began with the same cluster.yaml
+	if cfg.cluster != own {
+		cfg = newSettings(own, nil)
 	}
-	mine, err := rules.authorise(q.Querier, q.Record, nil)
+	mine, err := cfg.authorise(q.Querier, q.Record, nil)
 	if err != nil {
 		return Plan{}, err
 	}
@@ -137,10 +137,10 @@ func (q *Query) PlanFor(own *config.Cluster) (Plan, error) {
 // Held returns a gateway's patients, sorted, and the path of its home server, according to the
 // roster and policy at the QUERY's leaf. Both are empty if the gateway was not a member then.
 func (q *Query) Held(gateway string) (patients []record.Pseudonym, home string) {
-	if q.rules == nil {
+	if q.settings == nil {
 		return nil, ""
 	}
-	return slices.Clone(q.rules.patients[gateway]), q.rules.homeServer[gateway]
+	return slices.Clone(q.settings.patients[gateway]), q.settings.homeServer[gateway]
 }
 
 // checkRepeats enforces policy rule P6, which limits repetitions of the same query. A query that

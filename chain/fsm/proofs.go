@@ -33,11 +33,11 @@ func isFieldElement(b []byte) bool { return len(b) == 32 && bytes.Compare(b, fie
 
 // Proofs reports whether the cluster uses zero-knowledge proofs. Every SAMPLE must then carry them,
 // and so must key generations and queries that start now; see [Key.Proven] and [Query.Proven].
-func (s *State) Proofs() bool { return s.rules.cluster.Proofs.On() }
+func (s *State) Proofs() bool { return s.settings.cluster.Proofs.On() }
 
 // Manifest returns the digest of the manifest of the current proving and verifying keys, or the
 // zero hash without proofs.
-func (s *State) Manifest() record.Hash { return fixed32(s.rules.cluster.Proofs.Manifest) }
+func (s *State) Manifest() record.Hash { return fixed32(s.settings.cluster.Proofs.Manifest) }
 
 // ProofsFrom returns the Unix time in seconds from which gateways commit to heartbeats, or 0 if the
 // cluster started with proofs. Earlier windows cannot be proven.
@@ -50,13 +50,13 @@ func (q *Query) Proven() bool { return q.Proofs != record.Hash{} }
 func (k *Key) Proven() bool { return k.Proofs != record.Hash{} }
 
 // ProofSystem returns the name of the current proof system, or [record.ProofNone].
-func (s *State) ProofSystem() string { return s.rules.proofSystem() }
+func (s *State) ProofSystem() string { return s.settings.proofSystem() }
 
-func (r *rules) proofSystem() string {
-	if !r.cluster.Proofs.On() {
+func (cfg *settings) proofSystem() string {
+	if !cfg.cluster.Proofs.On() {
 		return record.ProofNone
 	}
-	return cmp.Or(r.cluster.Proofs.System, record.ProofGroth16)
+	return cmp.Or(cfg.cluster.Proofs.System, record.ProofGroth16)
 }
 
 // checkWindowProvable refuses a query that would be answered without proofs under a key that
@@ -80,7 +80,7 @@ func (s *State) manifestFor(p *record.Query, k *Key) record.Hash {
 // ProofSystem returns the proof system that the query's ANSWERs must name.
 func (q *Query) ProofSystem() string {
 	if q.Proven() {
-		return q.rules.proofSystem()
+		return q.settings.proofSystem()
 	}
 	return record.ProofNone
 }
@@ -184,8 +184,8 @@ func Opened(bounds []Bound) []record.Opened {
 
 // proofLimits refuses a window that no proof covers, and returns the maximum number of patients in
 // a part. These are the circuits' limits; those of package stat are currently as tight.
-func (s *rules) proofLimits(epochs uint64, histogram bool) (patients int, err error) {
-	if !s.cluster.Proofs.On() {
+func (cfg *settings) proofLimits(epochs uint64, histogram bool) (patients int, err error) {
+	if !cfg.cluster.Proofs.On() {
 		return MaxProofPatients, nil
 	}
 	if epochs > MaxProofEpochs {

@@ -32,7 +32,7 @@ func (s *State) prune(cut uint64) {
 			delete(s.d.Queries, id)
 		}
 	}
-	if s.d.Rules >= PresenceVersion { // one server can make any number of key generations fail
+	if s.Has(KeygenPruning) { // one server can make any number of key generations fail
 		maps.DeleteFunc(s.d.Keygens, func(generation uint64, k *Key) bool {
 			return k.Status == KeyAborted && generation != s.d.Latest && s.d.LedgerMS >= k.StartedMS+retentionDays*dayMS
 		})
@@ -67,7 +67,7 @@ func (s *State) checkHourlyEdges(q *record.Query) error {
 		return refuseByPolicy("P4", "window of %s to %s: sums older than 90 days are kept by the hour", formatUnix(q.From), formatUnix(q.To))
 	}
 	for _, g := range q.Without {
-		if s.d.Rules >= PresenceVersion && (g.From%s.Grain(g.From) != 0 || g.To%s.Grain(g.To) != 0) {
+		if s.Has(HourlyGaps) && (g.From%s.Grain(g.From) != 0 || g.To%s.Grain(g.To) != 0) {
 			return refuseByPolicy("P4", "gap from %s to %s: sums older than 90 days are kept by the hour", formatUnix(g.From), formatUnix(g.To))
 		}
 	}

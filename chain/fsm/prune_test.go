@@ -90,7 +90,7 @@ policy:
 // after eight days. Keys that were in use stay, and so does the newest generation, which numbers
 // the next one.
 func TestFailedKeyGenerationsAreForgotten(t *testing.T) {
-	for rules, want := range map[int][]uint64{fsm.TallyVersion: {1, 2, 3, 4, 5}, fsm.PresenceVersion: {1, 4, 5}} {
+	for rules, want := range map[int][]uint64{fsm.TallyVersion: {1, 2, 3, 4, 5}, int(fsm.KeygenPruning): {1, 4, 5}} {
 		l := ledgerOf(t, fsmtest.Options{Rules: rules})
 		abort := func(generation uint64) {
 			l.KeygenUntil(generation, record.RoundKey)

@@ -31,7 +31,7 @@ func (q *Query) IncludedPatients() []record.Pseudonym {
 // PatientsWithoutGateway returns those of the sorted patients for whom no gateway answers now: they were
 // discharged, or their gateway was removed or is suspended.
 func (s *State) PatientsWithoutGateway(patients []record.Pseudonym) []record.Pseudonym {
-	_, unheld := partition(patients, s.rules.held)
+	_, unheld := partition(patients, s.settings.held)
 	return unheld
 }
 
@@ -45,11 +45,11 @@ type Reader struct {
 
 // Readers returns the queriers that may query a cohort containing one of the patients, by path.
 func (s *State) Readers(patients []record.Pseudonym) (out []Reader) {
-	for _, path := range sortedKeys(s.rules.grants) {
+	for _, path := range sortedKeys(s.settings.grants) {
 		r := Reader{Path: path, Named: map[record.Pseudonym]uint64{}}
-		for _, g := range s.rules.grants[path] {
+		for _, g := range s.settings.grants[path] {
 			for _, id := range g.Cohorts {
-				if c := s.rules.cohorts[id].patients; slices.ContainsFunc(patients, func(p record.Pseudonym) bool { return contains(c, p) }) {
+				if c := s.settings.cohorts[id].patients; slices.ContainsFunc(patients, func(p record.Pseudonym) bool { return contains(c, p) }) {
 					if least := g.minCohort(); len(r.Cohorts) == 0 || least < r.Least {
 						r.Least = least
 					}

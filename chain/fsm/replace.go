@@ -42,24 +42,24 @@ func QuorumKeys(quorums []Quorum) map[string][32]byte {
 // decrypt together, so a replacement gives no coalition a power that it did not have. The error is
 // a [Refusal] that says why this server cannot be replaced at all.
 func (s *State) ReplacementQuorums(old string) ([]Quorum, error) {
-	r := s.rules
-	survivors := Quorum{Role: config.RoleServer, Keys: map[string][32]byte{}, Need: r.threshold}
-	for _, path := range r.servers {
+	cfg := s.settings
+	survivors := Quorum{Role: config.RoleServer, Keys: map[string][32]byte{}, Need: cfg.threshold}
+	for _, path := range cfg.servers {
 		if path != old {
-			survivors.Keys[path] = r.keys[path]
+			survivors.Keys[path] = cfg.keys[path]
 		}
 	}
 	officers, operators := Quorum{Role: config.RoleOfficer}, Quorum{Role: config.RoleOperator}
 	officers.Keys, officers.Need = s.Approvers(record.TypePolicy, 0)
 	operators.Keys, operators.Need = s.Approvers(record.TypeRoster, record.RosterMembers)
 	switch {
-	case s.d.Rules < PresenceVersion:
-		return nil, refuse(Unsupported, "ROSTER: replacing a server needs protocol version %d, the ledger has %d; update every node first", PresenceVersion, s.d.Rules)
-	case !slices.Contains(r.servers, old):
-		return nil, refuse(Stale, "ROSTER: %s is not a server of the roster, which has %s", old, strings.Join(r.servers, ", "))
+	case !s.Has(ServerReplacement):
+		return nil, refuse(Unsupported, "ROSTER: replacing a server needs protocol version %d, the ledger has %d; update every node first", ServerReplacement.Since(), s.d.Protocol)
+	case !slices.Contains(cfg.servers, old):
+		return nil, refuse(Stale, "ROSTER: %s is not a server of the roster, which has %s", old, strings.Join(cfg.servers, ", "))
 	case len(survivors.Keys) < survivors.Need:
 		return nil, refuse(WrongRole, "ROSTER: %s cannot be replaced: the threshold is %d of %d servers, so the other %d are too few to approve it",
-			old, r.threshold, len(r.servers), len(survivors.Keys))
+			old, cfg.threshold, len(cfg.servers), len(survivors.Keys))
 	case len(officers.Keys) == 0:
 		return nil, refuse(WrongRole, "ROSTER: %s cannot be replaced: officers must approve it, and cluster.yaml names none", old)
 	}
@@ -104,7 +104,7 @@ func (s *State) validateReplacement(index uint64, b *record.RosterBody) (effect,
 	if err != nil {
 		return nil, refuse(Malformed, "ROSTER: %v", oneLine(err))
 	}
-	next, err := s.deriveRules(base, s.doc, s.d.Policy.Leaf, s.d.Suspended)
+	next, err := s.deriveSettings(base, s.doc, s.d.Policy.Leaf, s.d.Suspended)
 	if err != nil {
 		return nil, err
 	}
@@ -113,7 +113,7 @@ func (s *State) validateReplacement(index uint64, b *record.RosterBody) (effect,
 		s.retireKeys(fmt.Sprintf("%s replaced %s (leaf %d)", r.New, r.Old, index))
 		s.d.RosterSeq = b.Seq
 		s.d.MemberLeaves = append(s.d.MemberLeaves, index)
-		s.installRules(base, next)
+		s.installSettings(base, next)
 		return true
 	}, nil
 }
@@ -128,12 +128,12 @@ func (s *State) keyWasUsed(key [32]byte) bool {
 	return slices.ContainsFunc(allVerifiers(s.d.Rosters), func(v record.GenesisVerifier) bool { return v.CosignKey == key })
 }
 
-// retireKeys retires every active key and aborts a running key generation. The rules in force must
+// retireKeys retires every active key and aborts a running key generation. The settings in force must
 // still be those from before the replacement.
 func (s *State) retireKeys(reason string) {
 	for _, k := range s.d.Keygens {
 		if k.Servers == nil {
-			k.Servers = s.rules.serverMembers()
+			k.Servers = s.settings.serverMembers()
 		}
 		switch k.Status {
 		case KeyActive:
@@ -146,10 +146,10 @@ func (s *State) retireKeys(reason string) {
 }
 
 // serverMembers returns the servers with their record keys, in roster order.
-func (r *rules) serverMembers() []record.Member {
+func (cfg *settings) serverMembers() []record.Member {
 	var members []record.Member
-	for _, path := range r.servers {
-		members = append(members, record.Member{Path: path, Key: r.keys[path]})
+	for _, path := range cfg.servers {
+		members = append(members, record.Member{Path: path, Key: cfg.keys[path]})
 	}
 	return members
 }
@@ -157,7 +157,7 @@ func (r *rules) serverMembers() []record.Member {
 // RetiredThrough returns the newest key generation that began before a server was replaced, or zero.
 // Nothing is decrypted under it or under an older one.
 func (s *State) RetiredThrough() (generation uint64) {
-	current := s.rules.serverMembers()
+	current := s.settings.serverMembers()
 	for _, k := range s.d.Keygens {
 		if k.Servers != nil && !slices.Equal(k.Servers, current) {
 			generation = max(generation, k.Generation)
@@ -174,7 +174,7 @@ func (s *State) AwaitedServers() []string {
 	if k != nil && k.Status == KeyActive {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(s.rules.servers), func(path string) bool {
+	return slices.DeleteFunc(slices.Clone(s.settings.servers), func(path string) bool {
 		return k != nil && k.Status == KeyRunning && k.Commits[path] != Entry{}
 	})
 }

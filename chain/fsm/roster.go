@@ -29,7 +29,7 @@ type Roster struct {
 
 	Excluded []ExcludedKey `cbor:"Excluded"` // cosigning keys that equivocated, from any list
 
-	Rules uint64 `cbor:"Rules,omitempty"` // protocol version in its checkpoints' origin, or 0; see upgrade.go
+	Rules uint64 `cbor:"Rules,omitempty"` // protocol version in its checkpoints' origin, or 0; see legacy_upgrade.go
 }
 
 // Rosters returns every list of verifiers, oldest first; the first is GENESIS's.
@@ -43,18 +43,18 @@ func (s *State) Rosters() []Roster {
 
 // Cluster returns cluster.yaml with the roster and policy in force applied. Callers must not modify
 // it. It stays valid, but does not reflect later changes.
-func (s *State) Cluster() *config.Cluster { return s.rules.cluster }
+func (s *State) Cluster() *config.Cluster { return s.settings.cluster }
 
 // IsMember reports whether a node is in the roster, or in a pending list of verifiers. TLS listeners
 // check it at every handshake and call.
 func (s *State) IsMember(path string) bool {
-	_, ok := s.rules.keys[path]
+	_, ok := s.settings.keys[path]
 	return ok || s.pending != nil && s.pending.isVerifier(path)
 }
 
 // RecordKey returns the public key with which a node currently signs records.
 func (s *State) RecordKey(path string) ([32]byte, bool) {
-	k, ok := s.rules.keys[path]
+	k, ok := s.settings.keys[path]
 	return k, ok
 }
 
@@ -88,4 +88,4 @@ func (s *State) Basis() []uint64 {
 
 func (s *State) newestRoster() *Roster { return &s.d.Rosters[len(s.d.Rosters)-1] }
 
-func (r *rules) isVerifier(path string) bool { return slices.Contains(r.verifiers, path) }
+func (cfg *settings) isVerifier(path string) bool { return slices.Contains(cfg.verifiers, path) }

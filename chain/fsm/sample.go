@@ -57,8 +57,8 @@ func (s *State) checkCommitments(signer string, p *record.Sample, now uint64) er
 		return refuse(Unsupported, "SAMPLE by %s: this cluster has no proofs", signer)
 	case p.ProofSystem != s.ProofSystem():
 		return refuse(Unsupported, "SAMPLE by %s: proof system %.32q, this cluster has %q", signer, p.ProofSystem, s.ProofSystem())
-	case (len(p.Beatless) > 0 || p.Idle) && s.d.Rules < PresenceVersion:
-		return refuse(Unsupported, "SAMPLE by %s: the flags beatless and idle need protocol version %d", signer, PresenceVersion)
+	case (len(p.Beatless) > 0 || p.Idle) && !s.Has(BeatlessEpochs):
+		return refuse(Unsupported, "SAMPLE by %s: the flags beatless and idle need protocol version %d", signer, BeatlessEpochs.Since())
 	case p.Epoch == 0 || p.Epoch >= maxEpochNumber:
 		return refuse(Malformed, "SAMPLE by %s: epoch %d is not within [1, %d)", signer, p.Epoch, maxEpochNumber)
 	case now < end:
@@ -67,7 +67,7 @@ func (s *State) checkCommitments(signer string, p *record.Sample, now uint64) er
 		return refuse(Late, "SAMPLE by %s: epoch %d ended %d s ago, more than 7 days", signer, p.Epoch, (now-end)/1000)
 	}
 	for i, c := range p.Patients {
-		if !contains(s.rules.patients[signer], c.Patient) {
+		if !contains(s.settings.patients[signer], c.Patient) {
 			return refuseByPolicy("P1", "SAMPLE by %s: entry %d is about a patient who is not its own", signer, i)
 		}
 		if !isFieldElement(c.Commitment) {

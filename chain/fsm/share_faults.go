@@ -41,7 +41,7 @@ func (s *State) ShareFaults() map[byte]ShareFault {
 		}
 	}
 	faults := map[byte]ShareFault{}
-	for i, server := range s.rules.servers {
+	for i, server := range s.settings.servers {
 		faults[byte(i+1)] = ShareFault{Rejected: rejected.after(server, delivered[server]), Missed: missed.after(server, delivered[server])}
 	}
 	return faults

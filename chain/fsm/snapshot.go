@@ -55,7 +55,7 @@ func Restore(cluster *config.Cluster, snap []byte, leaf func(index uint64) ([]by
 	if err != nil {
 		return nil, err
 	}
-	s = &State{d: in.Data, rules: s.rules, base: s.base, doc: s.doc, pendingBase: s.pendingBase, pending: s.pending,
+	s = &State{d: in.Data, settings: s.settings, base: s.base, doc: s.doc, pendingBase: s.pendingBase, pending: s.pending,
 		open: map[record.Hash]*Query{}}
 	for _, q := range s.d.Queries {
 		if q.Phase != Closed {
@@ -68,12 +68,12 @@ func Restore(cluster *config.Cluster, snap []byte, leaf func(index uint64) ([]by
 		if err != nil {
 			return nil, err
 		}
-		q.rules = old.rules
+		q.settings = old.settings
 	}
 	return s, nil
 }
 
-// restorer replays the leaves that determine a set of rules, and caches the result for each basis.
+// restorer replays the leaves that determine the settings, and caches the result for each basis.
 type restorer struct {
 	cluster *config.Cluster
 	leaf    func(uint64) ([]byte, error)

@@ -27,7 +27,7 @@ type data struct {
 	Latest   uint64                    `cbor:"Latest"` // newest key generation begun, 0 = none
 
 	// Membership and policy; see roster.go, policy.go, evidence.go.
-	Rules        uint64                   `cbor:"Rules"`        // ledger protocol version in force
+	Protocol     uint64                   `cbor:"Rules"`        // ledger protocol version in force
 	Rosters      []Roster                 `cbor:"Rosters"`      // lists of verifiers, oldest first
 	RosterSeq    uint64                   `cbor:"RosterSeq"`    // of the newest ROSTER
 	MemberLeaves []uint64                 `cbor:"MemberLeaves"` // ROSTERs of kinds 1 to 4, ascending
@@ -81,9 +81,6 @@ func (s *State) Size() uint64 { return s.d.Size }
 
 // Origin returns the ledger's name, which is empty before GENESIS.
 func (s *State) Origin() string { return s.d.Origin }
-
-// ProtocolVersion returns the ledger protocol version under which the next leaf is validated.
-func (s *State) ProtocolVersion() uint64 { return s.d.Rules }
 
 // LedgerTime returns the agreed time in Unix milliseconds. GENESIS sets it, and only CUTs advance
 // it.

@@ -7,15 +7,13 @@ import (
 	"statnet/chain/record"
 )
 
-// TallyVersion is the first protocol version in which answers and key-switch shares are submitted to
-// the verifiers instead of being logged. A query then takes three records for any number of
-// gateways:
+// Answers and key-switch shares are submitted to the verifiers instead of being logged, so a query
+// takes three records for any number of gateways:
 //
 //	QUERY ─▶ answers, off the ledger ─▶ TALLY: the sum and its patients ─▶ shares, off it ─▶ END
 //	  └──────────────────────── END with a reason ◀──────────────────────────┘
 //
 // From its TALLY on, a result counts as released to the querier, whatever the END says.
-const TallyVersion = 5
 
 // Tally is a logged TALLY. Its contents are shared, so callers must not modify them.
 type Tally struct {
@@ -35,8 +33,8 @@ func (q *Query) LatestTally() *Tally {
 // ProposerOrder returns the verifiers in the order in which they propose the TALLY. Each takes over if
 // those before it are unresponsive. The order rotates between queries to spread the work.
 func (q *Query) ProposerOrder() []string {
-	first := int(q.Leaf % uint64(len(q.rules.verifiers)))
-	return slices.Concat(q.rules.verifiers[first:], q.rules.verifiers[:first])
+	first := int(q.Leaf % uint64(len(q.settings.verifiers)))
+	return slices.Concat(q.settings.verifiers[first:], q.settings.verifiers[:first])
 }
 
 // LastTally returns the leaf index of the newest TALLY of any query, or 0 if there is none.
@@ -56,8 +54,8 @@ func (s *State) validateTally(index uint64, q *Query, t *record.Tally) (effect, 
 		return nil, refuseByPolicy("P3", "%d patients in the sum, policy requires %d", len(in), q.Minimum)
 	case q.hasSmallCell(b.Cells):
 		return nil, refuseByPolicy("P3", "a cell of the profile has fewer patients than policy requires")
-	case len(b.Servers) != s.rules.threshold || int(b.Servers[len(b.Servers)-1]) > len(s.rules.servers):
-		return nil, refuse(Malformed, "TALLY: servers %v are not %d of %d", b.Servers, s.rules.threshold, len(s.rules.servers))
+	case len(b.Servers) != s.settings.threshold || int(b.Servers[len(b.Servers)-1]) > len(s.settings.servers):
+		return nil, refuse(Malformed, "TALLY: servers %v are not %d of %d", b.Servers, s.settings.threshold, len(s.settings.servers))
 	}
 	check := s.checkFirstTally
 	if b.Attempt == record.AttemptReissue {
@@ -207,11 +205,11 @@ func (q *Query) DecryptedOutcome(gateways uint64) record.Outcome {
 
 // SuppressedGateways returns the gateways that are not asked because the query suppresses all their patients.
 func (q *Query) SuppressedGateways() (paths []string) {
-	if len(q.Record.Without) == 0 || q.rules == nil {
+	if len(q.Record.Without) == 0 || q.settings == nil {
 		return nil
 	}
-	for _, path := range sortedKeys(q.rules.patients) {
-		if _, bad := q.rules.suspended[path]; !bad && !slices.Contains(q.Asked, path) && len(intersect(q.rules.patients[path], q.Patients)) > 0 {
+	for _, path := range sortedKeys(q.settings.patients) {
+		if _, bad := q.settings.suspended[path]; !bad && !slices.Contains(q.Asked, path) && len(intersect(q.settings.patients[path], q.Patients)) > 0 {
 			paths = append(paths, path)
 		}
 	}

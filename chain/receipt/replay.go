@@ -21,7 +21,7 @@ func (c *checker) replayRecords() error {
 			if id != (record.Hash{}) {
 				return fail("record", itemName(index, e), "a second query")
 			}
-			id, c.report.legacy = e.QueryID(), c.state.ProtocolVersion() < fsm.TallyVersion
+			id, c.report.legacy = e.QueryID(), !c.state.Has(fsm.TallyRecords)
 			c.report.querierKey, _ = c.state.RecordKey(e.Signer) // Step refuses a signer without a key
 		}
 		res, err := c.state.Step(index, e.Command())

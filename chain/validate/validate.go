@@ -140,7 +140,7 @@ func (v *Validator) parseAnswer(a *Answer) (items []zk.Item, f *Fault) {
 // It checks the digests, and that every patient's sealed data has the same fixed size.
 func (v *Validator) checkSealed(a *Answer, perPart int) *Fault {
 	size := course.SealedSize(v.Query.Record)
-	if v.Query.ProtocolVersion() < fsm.PresenceVersion {
+	if !v.Query.Has(fsm.NotesV2) {
 		size = course.SealedSizeV1(v.Query.Record)
 	}
 	for i, part := range a.Record.Parts {

@@ -157,8 +157,8 @@ func TestCourses(t *testing.T) {
 // sizes.
 func TestTheSizeOfACourseFollowsTheRules(t *testing.T) {
 	for rules, size := range map[int]func(epochs int) int{
-		fsm.TallyVersion:    func(epochs int) int { return 1024 + 216*epochs + 1136 },
-		fsm.PresenceVersion: func(epochs int) int { return 1024 + 358*epochs + 1136 },
+		fsm.TallyVersion: func(epochs int) int { return 1024 + 216*epochs + 1136 },
+		int(fsm.NotesV2): func(epochs int) int { return 1024 + 358*epochs + 1136 },
 	} {
 		l := fsmtest.Keyed(t, fsmtest.Options{Rules: rules})
 		j := &validate.Validator{Origin: l.State.Origin(), Query: l.Query(l.Ask(l.QueryRecord()))}

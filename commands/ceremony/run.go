@@ -47,11 +47,11 @@ type coordinator struct {
 
 func (c *coordinator) run(ctx context.Context) (leaf uint64, body *record.RosterBody, err error) {
 	var cluster *config.Cluster
-	var rules uint64
-	if err := c.viewLedger(ctx, func(s *fsm.State) { cluster, rules = s.Cluster(), s.ProtocolVersion() }); err != nil {
+	var writable bool
+	if err := c.viewLedger(ctx, func(s *fsm.State) { cluster, writable = s.Cluster(), s.Has(fsm.TallyRecords) }); err != nil {
 		return 0, nil, err
 	}
-	if rules < fsm.TallyVersion { // fail before hours of work
+	if !writable { // fail before hours of work
 		return 0, nil, &cli.Error{Code: cli.Unavailable, What: "the ledger cannot accept new proof keys yet", Cause: chain.Updating, Next: "statnet status shows which verifiers to update"}
 	}
 	for _, s := range cluster.Servers { // they may have moved, or replaced those of cluster.yaml

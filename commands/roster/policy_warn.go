@@ -80,7 +80,7 @@ func cohortWarnings(s *fsm.State, next *config.Cluster, querier string, h config
 	}
 	newcomers := without(h.Patients, old.Patients)
 	lost := func(former []string) []string {
-		if s.ProtocolVersion() < fsm.PresenceVersion {
+		if !s.Has(fsm.IndividualQueries) {
 			return nil
 		}
 		before := common(union(old.Patients, former), heldPatients(now))

@@ -91,7 +91,7 @@ const upgradeIsAutomatic = "it starts automatically once the verifiers are updat
 // builds, which propose and approve an upgrade and expect each step to succeed.
 func upgradeChange(n uint64) func(*fsm.State) (body, error) {
 	return func(s *fsm.State) (body, error) {
-		if n > fsm.Version {
+		if fsm.IsUnknown(n) {
 			return body{}, fmt.Errorf("--rules %d: not known to this build, must be at most %d", n, fsm.Version)
 		}
 		return body{roster: &record.RosterBody{Seq: s.RosterSeq() + 1, Kind: record.RosterRules, Rules: n}}, nil

@@ -85,7 +85,7 @@ func (n Node) Importing() bool { return strings.HasPrefix(n.Health, importing) }
 func (s *gatewayReports) gatewayStatus(g config.Gateway, suspended string) Node {
 	n := Node{Path: config.RoleGateway + "/" + g.ID, Role: config.RoleGateway, Health: "not attached to " + g.Server, Committed: s.details[committed+g.ID]}
 	if server, ok := s.attached[g.ID]; ok {
-		n.Health, n.Detail, n.Rules = "ok", map[string]string{attachedTo: server}, max(1, parseNumber(s.details[wire.RulesKnown+" "+g.ID]))
+		n.Health, n.Detail, n.Rules = "ok", map[string]string{attachedTo: server}, cmp.Or(parseNumber(s.details[wire.RulesKnown+" "+g.ID]), 1)
 		if made := s.details[wire.SyntheticPrefix+g.ID]; made != "" {
 			n.Detail["synthetic_patients"] = made
 		}

@@ -15,18 +15,20 @@ import (
 func (c *Cluster) findOutdated(reports map[string]string) {
 	c.Newest = fsm.Version
 	for _, n := range c.Nodes {
-		c.Newest = max(c.Newest, n.Rules)
+		if fsm.IsOlder(c.Newest, n.Rules) {
+			c.Newest = n.Rules
+		}
 	}
 	for i, n := range c.Nodes {
 		_, reported := reports[wire.RulesKnown+" "+n.Path]
-		if n.Rules == 0 && reported || n.Rules != 0 && n.Rules < c.Newest {
+		if n.Rules == 0 && reported || n.Rules != 0 && fsm.IsOlder(n.Rules, c.Newest) {
 			c.TooOld = append(c.TooOld, n.Path)
 		}
 		switch {
 		case n.Role != config.RoleGateway || n.Health != "ok" || c.Rules == 0:
-		case n.Rules < c.Rules:
+		case fsm.IsOlder(n.Rules, c.Rules):
 			c.Nodes[i].Health = wire.GatewayTooOld
-		case n.Rules > c.Rules && n.Rules >= fsm.TallyVersion: // a released server does not pass the gateway's own report on
+		case fsm.IsOlder(c.Rules, n.Rules) && fsm.TallyRecords.In(n.Rules): // a released server does not pass the gateway's own report on
 			c.Nodes[i].Health = wire.GatewayTooNew(c.Rules)
 		}
 	}

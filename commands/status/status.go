@@ -16,6 +16,7 @@ import (
 	"sync"
 	"time"
 
+	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/chain/samples"
 	"statnet/config"
@@ -172,12 +173,14 @@ func (c *Cluster) addNode(m config.Member, a response) {
 // that its build supports. The first release reports none and supports version 1.
 func (c *Cluster) extractVersions(detail map[string]string) uint64 {
 	known := parseNumber(detail[wire.RulesKnown])
-	c.Rules = max(c.Rules, parseNumber(detail[wire.RulesActive]))
+	if active := parseNumber(detail[wire.RulesActive]); fsm.IsOlder(c.Rules, active) {
+		c.Rules = active
+	}
 	c.Waits = cmp.Or(c.Waits, detail[wire.RulesWait])
 	maps.DeleteFunc(detail, func(key, _ string) bool {
 		return key == wire.RulesKnown || key == wire.RulesActive || key == wire.RulesWait
 	})
-	return max(1, known)
+	return cmp.Or(known, 1)
 }
 
 // parseNumber returns 0 for a missing or invalid number.
@@ -196,7 +199,7 @@ func (c *Cluster) protocolNote() string {
 		return c.Waits
 	case len(c.TooOld) > 0:
 		return fmt.Sprintf("ledger protocol version %d; too old for protocol version %d: %s", c.Rules, c.Newest, strings.Join(c.TooOld, ", "))
-	case c.Rules < c.Newest:
+	case fsm.IsOlder(c.Rules, c.Newest):
 		return fmt.Sprintf("ledger protocol version %d; every node supports %d, so the upgrade starts automatically", c.Rules, c.Newest)
 	}
 	note := fmt.Sprintf("ledger protocol version %d: builds that do not support it can no longer run this cluster", c.Rules)

@@ -47,7 +47,7 @@ func olderBuilds(members []config.Member, statuses []wire.NodeStatus) (ids []str
 		text, said := current[m.Path()]
 		rules, _ := strconv.ParseUint(text, 10, 32) // the first release names none
 		reported := slices.ContainsFunc(statuses, func(st wire.NodeStatus) bool { return st.Detail[wire.RulesKnown+" "+m.Path()] != "" })
-		if said && rules < fsm.Version || !said && reported {
+		if said && fsm.IsOutdated(rules) || !said && reported {
 			ids = append(ids, m.ID)
 		}
 	}

@@ -33,14 +33,14 @@ func (c *committer) readEpoch(m member, k int64, after store.Chain) (e store.Epo
 // beatlessThrough returns the last epoch that may follow a patient's newest commitment without
 // beats, or 0 if none may.
 func (c *committer) beatlessThrough(m member, newest store.Commitment) (int64, error) {
-	if !c.g.ledgerSatisfies(hasBeatlessRules) || newest.Epoch <= int64(c.foreignHead(m.id).Epoch) {
+	if !c.g.ledgerSatisfies(allowsBeatless) || newest.Epoch <= int64(c.foreignHead(m.id).Epoch) {
 		return 0, nil
 	}
 	last, err := c.lastRecorded(m, newest)
 	return last + record.MaxBeatless, err
 }
 
-func hasBeatlessRules(s *fsm.State) bool { return s.ProtocolVersion() >= fsm.PresenceVersion }
+func allowsBeatless(s *fsm.State) bool { return s.Has(fsm.BeatlessEpochs) }
 
 // lastRecorded returns the epoch of the newest commitment, up to com, that changed the sums. A
 // SAMPLE's beatless flag is derived from it, and thus from the committed states alone. The
@@ -70,7 +70,7 @@ func haveEqualSums(a, b store.Commitment) bool {
 // epoch is proven or closed, and no running patch is within its hour.
 func (c *committer) isIdleAfter(k int64) (bool, error) {
 	newest, err := c.store.LastSample()
-	if err != nil || newest > k || !c.g.ledgerSatisfies(hasBeatlessRules) {
+	if err != nil || newest > k || !c.g.ledgerSatisfies(allowsBeatless) {
 		return false, err
 	}
 	if _, waiting, err := c.nextEpoch(); err != nil || len(waiting) > 0 {

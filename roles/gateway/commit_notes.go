@@ -18,7 +18,7 @@ import (
 func (c *committer) rho(m member, k int64) (rho [20]byte, err error) {
 	notes, ok, err := c.store.Notes(m.id, k)
 	if ok {
-		if !c.g.ledgerSatisfies(func(s *fsm.State) bool { return s.ProtocolVersion() >= fsm.PresenceVersion }) {
+		if !c.g.ledgerSatisfies(func(s *fsm.State) bool { return s.Has(fsm.NotesV2) }) {
 			notes = notes.Version1()
 		}
 		return notes.Rho(), nil

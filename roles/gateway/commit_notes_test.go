@@ -74,7 +74,7 @@ func TestNotesVersion2BeginWithRules6(t *testing.T) {
 	w.open(t)
 	w.accept(t, 1)
 	w.ledger.change(func() {
-		l.Must(l.Verifiers[0], l.Roster(record.RosterBody{Kind: record.RosterRules, Rules: fsm.PresenceVersion}))
+		l.Must(l.Verifiers[0], l.Roster(record.RosterBody{Kind: record.RosterRules, Rules: fsm.NotesV2.Since()}))
 	})
 	w.accept(t, 2)
 	var key *course.Key

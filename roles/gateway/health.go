@@ -30,7 +30,7 @@ func (g *Gateway) fault() string {
 		return clockFault
 	case radio != nil && !radio.Up:
 		return wire.HealthNoAdapter + ": its patches record nothing; the radio is " + radio.State
-	case rules < fsm.Version:
+	case fsm.IsOutdated(rules):
 		return wire.GatewayTooNew(rules)
 	case g.failures.noCollectiveKey.Load():
 		return "cannot load the collective key: it answers no query"

@@ -60,7 +60,7 @@ func (q *Querier) findBacklog(ctx context.Context, asked []string, w Window, bel
 	proven, before := false, false
 	q.Ledger.View(func(s *fsm.State) {
 		batch, proven = s.LastBatch(), s.Proofs() && uint64(w.From) >= s.ProofsFrom()
-		before = predatesTallies(s, 0)
+		before = s.PredatesTallies(0)
 	})
 	switch {
 	case !proven, batch == 0 && before: // commitments from before the upgrade to protocol version 5 remain valid

@@ -178,14 +178,6 @@ func (q *Querier) collectReceipt(ctx context.Context, id record.Hash) (*receipt.
 	return rcpt, nil
 }
 
-// predatesTallies reports whether a leaf is from before ledger protocol version 5. Queries of that
-// time have no list of answers.
-func predatesTallies(s *fsm.State, leaf uint64) bool {
-	lists := s.Rosters()
-	i := slices.IndexFunc(lists, func(r fsm.Roster) bool { return r.Rules != 0 })
-	return s.ProtocolVersion() < fsm.TallyVersion || i >= 0 && leaf < lists[i].Leaf
-}
-
 // decrypt fetches the aggregate and the key-switch shares by their digests in the ledger, and
 // decrypts the sums with the one-time key. It verifies that the sums count exactly the accepted
 // gateways, and no more patients than their answers name.

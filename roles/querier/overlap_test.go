@@ -34,7 +34,7 @@ func TestOverlapIsExplained(t *testing.T) {
 // refusal and the note on a trimmed result must give one command, which the policy allows and which
 // covers both.
 func TestHowToLiftTheRestriction(t *testing.T) {
-	l := fsmtest.Keyed(t, fsmtest.Options{Rules: fsm.PresenceVersion - 1})
+	l := fsmtest.Keyed(t, fsmtest.Options{Rules: int(fsm.DeclaredEpochs) - 1})
 	now := l.QueryRecord().To
 	hoursAgo := func(from, to uint64) *record.Query {
 		rec := l.QueryRecord()

@@ -46,7 +46,7 @@ func (q *Querier) Preview(ctx context.Context, ask Request) (*Forecast, error) {
 	var key *fsm.Key
 	err := q.Ledger.Until(ctx, func(s *fsm.State) bool {
 		key, _ = s.CurrentKey()
-		return key != nil && s.ProtocolVersion() == fsm.Version
+		return key != nil && s.IsCurrent()
 	})
 	if err != nil || key.Reserved >= fsm.MaxOpenings && ask.Question.Statistic != stat.Course {
 		return q.previewByPolicy(ask, unknownLedger)
@@ -150,7 +150,7 @@ func (q *Querier) syncAndPreview(ctx context.Context, ask Request) (f *Forecast,
 		ready := false
 		err = q.waitUntil(ctx, catchUpTimeout, func(s *fsm.State) bool {
 			_, keyed := s.CurrentKey()
-			ready = keyed && s.ProtocolVersion() == fsm.Version
+			ready = keyed && s.IsCurrent()
 			return s.Size() >= size
 		})
 		if err != nil || !ready {

@@ -51,7 +51,7 @@ func (k StoredQuery) Repeat(length time.Duration, now time.Time) (Request, error
 
 func (q *Querier) resume(ctx context.Context, k StoredQuery, again Request) (*Result, error) {
 	clock := newStopwatch(q.Now)
-	if err := q.waitForLedger(ctx, 0); err != nil {
+	if err := q.waitForLedger(ctx, mayHoldResults); err != nil {
 		return nil, err
 	}
 	query, err := q.waitForQuery(ctx, k)

@@ -69,7 +69,7 @@ func (q *Querier) register(ctx context.Context, ask Request) (*registeredQuery, 
 // submit plans and submits a query once. It stores the one-time key and the signed QUERY before it
 // sends them, so that the result of an interrupted query can be fetched later.
 func (q *Querier) submit(ctx context.Context, ask Request) (*registeredQuery, error) {
-	if err := q.waitForLedger(ctx, fsm.Version); err != nil { // the key may have been retired since the last attempt
+	if err := q.waitForLedger(ctx, acceptsQueries); err != nil { // the key may have been retired since the last attempt
 		return nil, err
 	}
 	q.refreshPolicy()

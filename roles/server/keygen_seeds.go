@@ -58,7 +58,7 @@ func (g *generator) dealSeed(ctx context.Context, crs he.CRS, set he.Set, c *he.
 
 // sealsSeeds reports whether seeds are encrypted and signed. Under older protocol versions a member
 // may run a build that accepts only bare seeds.
-func sealsSeeds(st *fsm.State) bool { return st.ProtocolVersion() >= fsm.PresenceVersion }
+func sealsSeeds(st *fsm.State) bool { return st.Has(fsm.SealedSeeds) }
 
 // ReceiveSeed stores a seed from the dealer of a set. Only the first seed for a set is stored. It
 // is checked later, when the dealer's sub-key is in the ledger.

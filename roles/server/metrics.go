@@ -43,7 +43,7 @@ func (s *Server) metrics() []metrics.Sample {
 	for _, id := range attached {
 		g, ok := s.Links.Gateway(id)
 		out = append(out, metrics.Sample{Name: "gateway_healthy", Help: "1 if the attached gateway can record and answer; otherwise statnet status shows the reason", Label: "gateway", Of: id,
-			Value: metrics.Bool(ok && g.Fault == "" && !g.Import.Running && uint64(g.Rules) >= rules)})
+			Value: metrics.Bool(ok && g.Fault == "" && !g.Import.Running && !fsm.IsOlder(uint64(g.Rules), rules))})
 	}
 	return out
 }

@@ -18,7 +18,7 @@ import (
 // followQueries runs a [shareWorker] for every open query. It waits until the ledger has this
 // build's protocol version.
 func (s *Server) followQueries(ctx context.Context) error {
-	if err := s.Ledger.Until(ctx, func(st *fsm.State) bool { return st.ProtocolVersion() == fsm.Version }); err != nil {
+	if err := s.Ledger.Until(ctx, (*fsm.State).IsCurrent); err != nil {
 		return err
 	}
 	return queries.Follow(ctx, s.Ledger, s.Log, func(id record.Hash) queries.Worker { return &shareWorker{s: s, id: id} })

@@ -86,7 +86,7 @@ func (s *Server) health() (health string, serving bool) {
 		return "cannot read its key share: " + err.Error(), false
 	case used >= he.MaxOpenings:
 		return fmt.Sprintf("has used up key generation %d%s", generation, waits), true
-	case rules < fsm.Version:
+	case fsm.IsOutdated(rules):
 		return fmt.Sprintf("%s, which has rules %d: it decrypts no result", wire.HealthTooNew, rules), true
 	}
 	if s.clockFault != nil {

@@ -34,7 +34,7 @@ type holdouts struct {
 
 // upgradeDue reports whether the ledger has older rules than this build.
 func (v *Verifier) upgradeDue() (due bool) {
-	v.Ledger.View(func(s *fsm.State) { due = s.ProtocolVersion() < fsm.Version })
+	v.Ledger.View(func(s *fsm.State) { due = !s.IsCurrent() })
 	return due
 }
 
@@ -128,7 +128,7 @@ func lacksRules(err error) bool {
 // approveRules returns nil if b is the next ROSTER and only begins rules that this build knows.
 // These may be older than its own, so that the other verifiers need not wait for a second update.
 func (v *Verifier) approveRules(_ context.Context, _ string, b *record.RosterBody) (err error) {
-	if b.Rules > fsm.Version {
+	if fsm.IsUnknown(b.Rules) {
 		return wire.NewError(string(fsm.Unsupported), "approve rules %d: this build knows rules up to %d", b.Rules, fsm.Version)
 	}
 	v.Ledger.View(func(s *fsm.State) {
@@ -150,7 +150,7 @@ func (v *Verifier) upgradeProgress() (text string) {
 	v.Ledger.View(func(s *fsm.State) {
 		lists := s.Rosters()
 		switch newest := lists[len(lists)-1]; {
-		case s.ProtocolVersion() >= fsm.Version:
+		case s.IsCurrent():
 		case newest.From == fsm.Pending:
 			text = fmt.Sprintf("rules %d begin when the verifiers of leaf %d have taken over; until then only the older build serves queries", fsm.Version, newest.Leaf)
 		default:

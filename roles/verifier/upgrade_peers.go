@@ -25,7 +25,7 @@ func (v *Verifier) noteCaller(ctx context.Context) {
 	if peer.Role != record.RoleServer && peer.Role != record.RoleGateway {
 		return
 	}
-	if rules := wire.PeerRules(ctx); rules < fsm.Version {
+	if rules := wire.PeerRules(ctx); fsm.IsOutdated(rules) {
 		v.outdated.Store(peer.Path(), rules)
 	} else {
 		v.outdated.Delete(peer.Path())
@@ -53,7 +53,7 @@ func (v *Verifier) pauseReason(ctx context.Context) string {
 	switch {
 	case v.upgradeDue():
 		return v.upgradeNotice()
-	case wire.PeerFrom(ctx).Role == record.RoleQuerier && wire.PeerRules(ctx) < fsm.Version:
+	case wire.PeerFrom(ctx).Role == record.RoleQuerier && fsm.IsOutdated(wire.PeerRules(ctx)):
 		return updateThisMachine
 	}
 	return ""

@@ -10,7 +10,7 @@ import (
 // Ask brings q up to date, registers it and posts the CUT that starts its clock.
 func (l *Ledger) Ask(q *record.Query) record.Hash {
 	l.T.Helper()
-	if q.Cohort != "" && l.State.ProtocolVersion() >= fsm.TallyVersion {
+	if q.Cohort != "" && l.State.Has(fsm.TallyRecords) {
 		q.Batch, q.Tally, q.CohortHash = l.State.LastBatch(), l.State.LastTally(), record.CohortDigest(l.State.PatientsOf(q))
 	}
 	res, err := l.Post("querier/dr-a", q)

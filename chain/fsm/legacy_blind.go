@@ -7,9 +7,9 @@ import (
 )
 
 // Blind reports whether the recorded epochs in the query's sum are unknown: it has no proofs and
-// is older than [PresenceVersion]. Disclosure control allows no later sum to split a blind result.
+// predates [DeclaredEpochs]. Disclosure control allows no later sum to split a blind result.
 func (q *Query) Blind() bool {
-	return !q.Proven() && q.rules != nil && q.rules.version < PresenceVersion
+	return !q.Proven() && q.settings != nil && !q.Has(DeclaredEpochs)
 }
 
 // BlindWindow reports whether a blind result restricts q, and returns the window of one query that

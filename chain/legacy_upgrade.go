@@ -26,7 +26,7 @@ import (
 //  2. A verifier fetches the leaves. If they include everything that it ever
 //     signed, it marks its directory and approves.
 //  3. The leader appends a ROSTER with a quorum of approvals to Raft's log. The
-//     first valid one decides: see upgrade_files.go.
+//     first valid one decides: see legacy_files.go.
 
 // ErrUpgraded is returned by [Node.Run] when the verifiers have agreed on the
 // upgrade to protocol version 5. The upgrade takes effect when the node is

@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"fmt"
+	"slices"
 
 	"statnet/chain/record"
 )
@@ -16,6 +17,10 @@ import (
 // This upgrade therefore needs only a quorum. A verifier that missed it follows later, and earlier
 // cosignatures are worthless after it.
 
+// TallyVersion is the protocol version to which a ledger of versions 1 to 4 is upgraded: the first
+// with [TallyRecords].
+const TallyVersion = 5
+
 // CheckpointOrigin returns the origin line of checkpoints under a list of verifiers with the given
 // [Roster.Rules]. Records keep the ledger's own origin.
 func CheckpointOrigin(origin string, version uint64) string {
@@ -23,6 +28,17 @@ func CheckpointOrigin(origin string, version uint64) string {
 		return origin
 	}
 	return fmt.Sprintf("%s/%d", origin, version)
+}
+
+// SharesOrigin reports whether two lists of verifiers sign checkpoints with the same origin line,
+// which holds unless the upgrade to protocol version 5 lies between them.
+func (r Roster) SharesOrigin(other Roster) bool { return r.Rules == other.Rules }
+
+// PredatesTallies reports whether a leaf is from before protocol version 5. Queries of that time
+// have no list of answers.
+func (s *State) PredatesTallies(leaf uint64) bool {
+	i := slices.IndexFunc(s.d.Rosters, func(r Roster) bool { return r.Rules != 0 })
+	return s.isLegacy() || i >= 0 && leaf < s.d.Rosters[i].Leaf
 }
 
 // IsCheckpointOrigin reports whether checkpoint is a valid origin line for the ledger with the given origin.
@@ -33,11 +49,11 @@ func IsCheckpointOrigin(origin, checkpoint string) bool {
 // checkVersion5Upgrade checks that a ROSTER names a ledger size exactly if it upgrades to version
 // 5, and that the size is the current one.
 func (s *State) checkVersion5Upgrade(index uint64, b *record.RosterBody) error {
-	switch leavesLegacy := b.Rules >= TallyVersion && s.d.Rules < TallyVersion; {
+	switch leavesLegacy := b.Rules >= TallyVersion && s.d.Protocol < TallyVersion; {
 	case leavesLegacy != (b.Size != 0):
-		return refuse(Malformed, "ROSTER: upgrade from protocol version %d to %d with size %d: version %d starts automatically once a quorum of verifiers supports it", s.d.Rules, b.Rules, b.Size, TallyVersion)
+		return refuse(Malformed, "ROSTER: upgrade from protocol version %d to %d with size %d: version %d starts automatically once a quorum of verifiers supports it", s.d.Protocol, b.Rules, b.Size, TallyVersion)
 	case leavesLegacy && b.Rules != TallyVersion: // later versions need every verifier, not a quorum
-		return refuse(Malformed, "ROSTER: upgrade from protocol version %d to %d: version %d must start first", s.d.Rules, b.Rules, TallyVersion)
+		return refuse(Malformed, "ROSTER: upgrade from protocol version %d to %d: version %d must start first", s.d.Protocol, b.Rules, TallyVersion)
 	case leavesLegacy && b.Size != index:
 		return refuse(Stale, "ROSTER: protocol version %d continues from %d leaves, the ledger has %d", b.Rules, b.Size, index)
 	}

@@ -10,9 +10,9 @@ import (
 	"statnet/stat"
 )
 
-// rules is a roster and a policy, indexed for the state machine. It is immutable once it is in
-// force, so a query can keep the rules of its own leaf.
-type rules struct {
+// settings holds a roster and a policy, indexed for the state machine. It is immutable once it is in
+// force, so a query can keep the settings of its own leaf.
+type settings struct {
 	cluster    *config.Cluster
 	n, f, q    int
 	keys       map[string][32]byte // record keys by node path
@@ -29,7 +29,7 @@ type rules struct {
 	suspended  map[string]uint64  // leaf of EVIDENCE, by gateway
 	version    uint64             // ledger protocol version; 0 without a ledger
 	origin     string             // of the ledger
-	own        *rules             // the rules of cluster.yaml alone, before any ROSTER and POLICY
+	own        *settings          // the settings of cluster.yaml alone, before any ROSTER and POLICY
 }
 
 // cohort is a set of patients with the gateways that hold them. Computing one takes milliseconds
@@ -69,21 +69,21 @@ func (g grant) minCohort() uint64 {
 	return uint64(max(g.MinCohort, 1))
 }
 
-func newRules(c *config.Cluster, suspended map[string]uint64) *rules {
-	r := &rules{
+func newSettings(c *config.Cluster, suspended map[string]uint64) *settings {
+	cfg := &settings{
 		cluster: c, n: c.N(), f: c.F(), q: c.Q(), threshold: c.Opening.Threshold,
 		keys: map[string][32]byte{}, patients: map[string][]record.Pseudonym{}, homeServer: map[string]string{},
 		grants: map[string][]grant{},
 	}
 	for _, m := range c.Members() {
 		if len(m.RecordKey) == 32 {
-			r.keys[m.Path()] = [32]byte(m.RecordKey)
+			cfg.keys[m.Path()] = [32]byte(m.RecordKey)
 		}
 		switch m.Role {
 		case config.RoleVerifier:
-			r.verifiers = append(r.verifiers, m.Path())
+			cfg.verifiers = append(cfg.verifiers, m.Path())
 		case config.RoleServer:
-			r.servers = append(r.servers, m.Path())
+			cfg.servers = append(cfg.servers, m.Path())
 		}
 	}
 	for _, g := range c.Gateways {
@@ -91,35 +91,35 @@ func newRules(c *config.Cluster, suspended map[string]uint64) *rules {
 		if g.Removed {
 			continue
 		}
-		r.patients[path] = pseudonyms(c.Name, g.Patients)
-		r.homeServer[path] = record.RoleServer + "/" + g.Server
+		cfg.patients[path] = pseudonyms(c.Name, g.Patients)
+		cfg.homeServer[path] = record.RoleServer + "/" + g.Server
 	}
 	for _, p := range c.Policy {
 		path := record.RoleQuerier + "/" + p.Querier
-		r.grants[path] = append(r.grants[path], grant{Rule: p, named: pseudonyms(c.Name, p.Patients)})
+		cfg.grants[path] = append(cfg.grants[path], grant{Rule: p, named: pseudonyms(c.Name, p.Patients)})
 	}
-	r.sets = subKeySets(len(r.servers), r.threshold)
-	r.setSuspended(suspended)
-	return r
+	cfg.sets = subKeySets(len(cfg.servers), cfg.threshold)
+	cfg.setSuspended(suspended)
+	return cfg
 }
 
 // setSuspended excludes the given gateways from queries and recomputes the cohorts. It may be
-// called only while r is being built.
-func (r *rules) setSuspended(gateways map[string]uint64) {
-	r.suspended, r.cohorts, r.held = gateways, map[string]cohort{}, nil
-	for path, patients := range r.patients {
+// called only while cfg is being built.
+func (cfg *settings) setSuspended(gateways map[string]uint64) {
+	cfg.suspended, cfg.cohorts, cfg.held = gateways, map[string]cohort{}, nil
+	for path, patients := range cfg.patients {
 		if _, bad := gateways[path]; !bad {
-			r.held = append(r.held, patients...)
+			cfg.held = append(cfg.held, patients...)
 		}
 	}
-	r.held = record.SortPseudonyms(r.held)
-	for _, h := range r.cluster.Cohorts {
-		r.cohorts[h.ID] = r.cohortOf(pseudonyms(r.cluster.Name, h.Patients), nil)
+	cfg.held = record.SortPseudonyms(cfg.held)
+	for _, h := range cfg.cluster.Cohorts {
+		cfg.cohorts[h.ID] = cfg.cohortOf(pseudonyms(cfg.cluster.Name, h.Patients), nil)
 	}
 }
 
 // cohortOf returns the cohort of some sorted patients under the gaps of q. A nil q has no gaps.
-func (r *rules) cohortOf(patients []record.Pseudonym, q *record.Query) cohort {
+func (cfg *settings) cohortOf(patients []record.Pseudonym, q *record.Query) cohort {
 	c := cohort{patients: patients, digest: record.CohortDigest(patients)}
 	spans := func(p record.Pseudonym) int {
 		if q == nil {
@@ -130,12 +130,12 @@ func (r *rules) cohortOf(patients []record.Pseudonym, q *record.Query) cohort {
 	for _, p := range patients {
 		c.retained += min(spans(p), 1)
 	}
-	for _, path := range sortedKeys(r.patients) {
-		if _, bad := r.suspended[path]; bad {
+	for _, path := range sortedKeys(cfg.patients) {
+		if _, bad := cfg.suspended[path]; bad {
 			continue
 		}
 		n := 0
-		for _, p := range intersect(r.patients[path], patients) {
+		for _, p := range intersect(cfg.patients[path], patients) {
 			n += spans(p)
 		}
 		if n > 0 {
@@ -176,9 +176,9 @@ func subKeySets(n, t int) []uint16 {
 
 // members returns the servers of a sub-key set, ascending; the first is its
 // dealer.
-func (r *rules) members(set uint16) []string {
+func (cfg *settings) members(set uint16) []string {
 	var out []string
-	for i, s := range r.servers {
+	for i, s := range cfg.servers {
 		if set&(1<<i) != 0 {
 			out = append(out, s)
 		}
@@ -233,15 +233,15 @@ type Plan struct {
 
 // authorise checks a query against the policy and returns its plan. patients are the members of its
 // cohort; nil stands for the current members.
-func (r *rules) authorise(querier string, q *record.Query, patients []record.Pseudonym) (Plan, error) {
+func (cfg *settings) authorise(querier string, q *record.Query, patients []record.Pseudonym) (Plan, error) {
 	question, err := stat.ParseQuestion(q.Statistic, q.Params)
 	if err != nil {
 		return Plan{}, refuse(Malformed, "QUERY: %v", err)
 	}
-	if q.PolicyLeaf != r.policyLeaf {
-		return Plan{}, refuse(Stale, "policy is that of leaf %d, not leaf %d (leaf 0 is cluster.yaml)", r.policyLeaf, q.PolicyLeaf)
+	if q.PolicyLeaf != cfg.policyLeaf {
+		return Plan{}, refuse(Stale, "policy is that of leaf %d, not leaf %d (leaf 0 is cluster.yaml)", cfg.policyLeaf, q.PolicyLeaf)
 	}
-	g, err := r.findGrant(querier, question, q)
+	g, err := cfg.findGrant(querier, question, q)
 	if err != nil {
 		return Plan{}, err
 	}
@@ -260,20 +260,20 @@ func (r *rules) authorise(querier string, q *record.Query, patients []record.Pse
 	}
 	var c cohort
 	if q.Cohort == "" {
-		if len(q.Without) > 0 && r.version >= PresenceVersion { // gaps would cut finer than the grain
+		if len(q.Without) > 0 && cfg.has(GaplessNamedQueries) { // gaps would cut finer than the grain
 			return Plan{}, refuse(Malformed, "QUERY: a query by name suppresses nothing, this one has %d gaps", len(q.Without))
 		}
-		c = r.cohortOf(q.Pseudonyms, nil)
+		c = cfg.cohortOf(q.Pseudonyms, nil)
 	} else {
-		if c = r.cohorts[q.Cohort]; patients == nil {
+		if c = cfg.cohorts[q.Cohort]; patients == nil {
 			patients = c.patients
 		}
 		if len(q.Without) > 0 || !slices.Equal(patients, c.patients) {
-			c = r.cohortOf(patients, q)
+			c = cfg.cohortOf(patients, q)
 		}
 		d.Apart = g.minCohort()
 		d.Minimum = max(d.Minimum, d.Apart)
-		d = r.markIndividualLevel(querier, question, q, c.patients, d)
+		d = cfg.markIndividualLevel(querier, question, q, c.patients, d)
 	}
 	if c.digest != q.CohortHash {
 		return Plan{}, refuse(Stale, "QUERY: cohort digest is not that of the cohort in force")
@@ -285,10 +285,10 @@ func (r *rules) authorise(querier string, q *record.Query, patients []record.Pse
 		return Plan{}, refuseByPolicy("P3", "cohort has %d patients, policy requires %d", n, d.Minimum)
 	}
 	if len(c.asked) == 0 {
-		return Plan{}, r.noGatewayError(c.patients)
+		return Plan{}, cfg.noGatewayError(c.patients)
 	}
 	d.Patients, d.Asked = c.patients, c.asked
-	d.PartSize, err = r.partSize(question, q, c)
+	d.PartSize, err = cfg.partSize(question, q, c)
 	return d, err
 }
 
@@ -299,11 +299,11 @@ func (g grant) covers(question stat.Question, q *record.Query) bool {
 
 // findGrant returns the querier's first policy rule that allows the query. It refuses with P1 for a
 // cohort, and with P2 for named patients.
-func (r *rules) findGrant(querier string, question stat.Question, q *record.Query) (grant, error) {
-	if len(r.grants[querier]) == 0 {
+func (cfg *settings) findGrant(querier string, question stat.Question, q *record.Query) (grant, error) {
+	if len(cfg.grants[querier]) == 0 {
 		return grant{}, refuseByPolicy("P1", "%s may ask nothing", querier)
 	}
-	for _, g := range r.grants[querier] {
+	for _, g := range cfg.grants[querier] {
 		if !g.covers(question, q) {
 			continue
 		}
