@@ -112,9 +112,15 @@ func selectValues(values ...int) Selection {
 // derive it separately from the registered query. It returns 0, which
 // Validate refuses, if q is not valid, and for a course, which has no sum.
 func (q Question) Selection() Selection {
-	if q.Validate() != nil || q.Statistic == Course {
+	if q.Validate() != nil {
 		return 0
 	}
+	return q.components()
+}
+
+// components returns the selection of a valid q. A statistic without a case selects nothing, so
+// that a new one cannot release the sums of another.
+func (q Question) components() Selection {
 	hr := q.Signal == HR
 	moments := selectValues(valueS1, valueS2, valueWRR)
 	if hr {
@@ -168,7 +174,9 @@ func (q Question) Selection() Selection {
 			s |= SelCellRhythm
 		}
 		return s
-	default: // Arrhythmia
+	case Arrhythmia:
 		return moments | selectValues(valueM, valueD2, valueNN50, valueNIRR) | rhythm
+	default: // Course has no sums
+		return 0
 	}
 }

@@ -1,0 +1,22 @@
+package stat
+
+import "testing"
+
+// TestAnUnknownStatisticSelectsNoSums bypasses Validate, as a statistic does that was added to
+// [Statistics] and to nothing else.
+func TestAnUnknownStatisticSelectsNoSums(t *testing.T) {
+	for _, signal := range []Signal{RR, HR} {
+		if got := (Question{Statistic: "skewness", Signal: signal}).components(); got != 0 {
+			t.Errorf("skewness of %s selects %#x, want nothing", signal, got)
+		}
+	}
+}
+
+func TestEveryStatisticButCourseSelectsSums(t *testing.T) {
+	for _, s := range Statistics() {
+		got := Question{Statistic: s, Signal: RR}.components()
+		if want := s != Course; (got != 0) != want {
+			t.Errorf("%s selects %#x, want sums: %t; each statistic needs a case in Question.components", s, got, want)
+		}
+	}
+}
