@@ -8,7 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"statnet/test/ecgtest"
 	"statnet/test/testkit"
 )
 
@@ -78,9 +77,9 @@ func TestSpreadsheetDatesGiveAnAge(t *testing.T) {
 	}
 }
 
-// TestSharedNamesCases opens Today with each case, applied to the ward's irregular patient.
-func TestSharedNamesCases(t *testing.T) {
-	dir := ecgtest.File(t, "..", "cases", "files")
+// TestAwkwardNamesFiles opens Today with each case, applied to the ward's irregular patient.
+func TestAwkwardNamesFiles(t *testing.T) {
+	dir := filepath.Join("testdata", "names")
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := morning(t)
 		order := func(page string) []string { return mapPatients(listed(page)) }
@@ -99,15 +98,15 @@ func TestSharedNamesCases(t *testing.T) {
 			}
 		}
 		for file, texts := range map[string][]string{
-			"n_comma_in_name.csv":      {"names.csv: line 2: more cells than titles", "<b>p-0004</b>"},
-			"n_known_part_of_word.csv": {"Erika Muster"},
-			"n_known_ruled_out.csv":    {"Erika Muster"},
-			"n_other_titles.csv":       {"Erika Muster", "85 y", "Zimmer 11"},
-			"n_title_line.csv":         {"Erika Muster", "85 y", "Bett 11"},
+			"comma_in_name.csv":      {"names.csv: line 2: more cells than titles", "<b>p-0004</b>"},
+			"known_part_of_word.csv": {"Erika Muster"},
+			"known_ruled_out.csv":    {"Erika Muster"},
+			"other_titles.csv":       {"Erika Muster", "85 y", "Zimmer 11"},
+			"title_line.csv":         {"Erika Muster", "85 y", "Bett 11"},
 		} {
 			check(string(testkit.Read(t, dir, file)), texts...)
 		}
-		ruledOut := string(testkit.Read(t, dir, "n_known_ruled_out.csv"))
+		ruledOut := string(testkit.Read(t, dir, "known_ruled_out.csv"))
 		for _, remark := range []string{"r/o AF", "suspected AF", "possible AF", "family history of AF", "V.a. Vorhofflimmern", "Kammerflimmern 2019"} {
 			check(strings.Replace(ruledOut, "AF ruled out", remark, 1))
 		}

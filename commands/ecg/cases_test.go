@@ -12,12 +12,11 @@ import (
 	_ "time/tzdata"
 
 	"statnet/internal/cli"
-	"statnet/test/ecgtest"
 	"statnet/test/must"
 )
 
-// sharedCase is the right outcome of `ecg hrv` for a file that was once misread or refused.
-type sharedCase struct {
+// fileCase is the right outcome of `ecg hrv` for a file that was once misread or refused.
+type fileCase struct {
 	args      string  // the file and flags
 	intervals int     // of a list, exactly
 	beats     int     // of an ECG; the detector may miss one at either end
@@ -26,52 +25,52 @@ type sharedCase struct {
 	refused   bool
 }
 
-var sharedCases = []sharedCase{
-	{args: "a_counts_above_zero.txt", refused: true, says: "--content ecg .*--rate HZ"},
-	{args: "a_counts_above_zero.txt --rate 250", beats: 17, meanMS: 855},
-	{args: "a_leads_as_headings.csv", refused: true, says: "--content ecg .*--rate HZ"},
-	{args: "a_leads_as_headings.csv --rate 250", beats: 17, meanMS: 855},
-	{args: "a_millivolts_above_zero.csv", refused: true, says: "--content ecg .*--rate HZ"},
-	{args: "a_millivolts_above_zero.csv --rate 250", beats: 17, meanMS: 855},
-	{args: "a_rate_and_label_in_comments.txt", beats: 17, meanMS: 855, says: "250 Hz"},
-	{args: "b_ecg_in_one_cell.csv", beats: 17, meanMS: 855, says: "300 Hz"},
-	{args: "b_ecg_in_packets.json --rate 125", beats: 18, meanMS: 855},
-	{args: "b_ecg_on_one_line.txt --rate 250", beats: 17, meanMS: 855},
-	{args: "b_heading_then_one_line.csv", intervals: 120, meanMS: 841.5},
-	{args: "c_rate_above_long_rr.txt", intervals: 1100, meanMS: 839.6},
-	{args: "c_rate_above_long_rr.txt --unit ms", intervals: 1100, meanMS: 839.6},
-	{args: "c_rr_behind_other_arrays.json", intervals: 60, meanMS: 844.1},
-	{args: "c_two_readings.json", beats: 14, meanMS: 860, says: "warning"},
-	{args: "d_1024hz.edf", beats: 14, meanMS: 860, says: "1024 Hz"},
-	{args: "d_2000hz.csv", beats: 9, meanMS: 851, says: "2000 Hz"},
-	{args: "e_1024ths_beside_ms.csv", intervals: 60, meanMS: 844.1, says: "column 4"},
-	{args: "e_events_of_two_kinds.csv", intervals: 60, meanMS: 844.1},
-	{args: "e_intervals_in_samples.csv --rate 250", intervals: 60, meanMS: 844.1},
-	{args: "e_pulse_wave_first.csv", beats: 23, meanMS: 856, says: "column 3"},
-	{args: "e_slow_channel_first.edf", beats: 17, meanMS: 855, says: "signal 1"},
-	{args: "e_two_people.csv", refused: true, says: "column 1"},
-	{args: "f_empty_annotations.edf", beats: 17, meanMS: 855},
-	{args: "f_more_records_than_said.edf", beats: 35, meanMS: 844},
-	{args: "f_small_mv.hea", beats: 17, meanMS: 855},
-	{args: "f_wrong_unit.edf --unit mV", beats: 17, meanMS: 855},
-	{args: "g_end_of_summer_time.csv", intervals: 60, meanMS: 844.1},
-	{args: "g_gap_flag.json", intervals: 52, meanMS: 846.6, says: "1 gap"},
-	{args: "g_heading_again.csv", intervals: 60, meanMS: 844.1, says: "1 gap"},
-	{args: "g_newest_first.csv", intervals: 60, meanMS: 844.1},
-	{args: "g_times_below_zero.csv", beats: 17, meanMS: 855, says: "250 Hz"},
-	{args: "h_rr.csv.gz", intervals: 60, meanMS: 844.1},
-	{args: "h_rr.xlsx", intervals: 60, meanMS: 844.1},
-	{args: "h_rr_in_xml.sml", refused: true, says: "XML"},
+var fileCases = []fileCase{
+	{args: "counts_above_zero.txt", refused: true, says: "--content ecg .*--rate HZ"},
+	{args: "counts_above_zero.txt --rate 250", beats: 17, meanMS: 855},
+	{args: "leads_as_headings.csv", refused: true, says: "--content ecg .*--rate HZ"},
+	{args: "leads_as_headings.csv --rate 250", beats: 17, meanMS: 855},
+	{args: "millivolts_above_zero.csv", refused: true, says: "--content ecg .*--rate HZ"},
+	{args: "millivolts_above_zero.csv --rate 250", beats: 17, meanMS: 855},
+	{args: "rate_and_label_in_comments.txt", beats: 17, meanMS: 855, says: "250 Hz"},
+	{args: "ecg_in_one_cell.csv", beats: 17, meanMS: 855, says: "300 Hz"},
+	{args: "ecg_in_packets.json --rate 125", beats: 18, meanMS: 855},
+	{args: "ecg_on_one_line.txt --rate 250", beats: 17, meanMS: 855},
+	{args: "heading_then_one_line.csv", intervals: 120, meanMS: 841.5},
+	{args: "rate_above_long_rr.txt", intervals: 1100, meanMS: 839.6},
+	{args: "rate_above_long_rr.txt --unit ms", intervals: 1100, meanMS: 839.6},
+	{args: "rr_behind_other_arrays.json", intervals: 60, meanMS: 844.1},
+	{args: "two_readings.json", beats: 14, meanMS: 860, says: "warning"},
+	{args: "1024hz.edf", beats: 14, meanMS: 860, says: "1024 Hz"},
+	{args: "2000hz.csv", beats: 9, meanMS: 851, says: "2000 Hz"},
+	{args: "1024ths_beside_ms.csv", intervals: 60, meanMS: 844.1, says: "column 4"},
+	{args: "events_of_two_kinds.csv", intervals: 60, meanMS: 844.1},
+	{args: "intervals_in_samples.csv --rate 250", intervals: 60, meanMS: 844.1},
+	{args: "pulse_wave_first.csv", beats: 23, meanMS: 856, says: "column 3"},
+	{args: "slow_channel_first.edf", beats: 17, meanMS: 855, says: "signal 1"},
+	{args: "two_people.csv", refused: true, says: "column 1"},
+	{args: "empty_annotations.edf", beats: 17, meanMS: 855},
+	{args: "more_records_than_said.edf", beats: 35, meanMS: 844},
+	{args: "small_mv.hea", beats: 17, meanMS: 855},
+	{args: "wrong_unit.edf --unit mV", beats: 17, meanMS: 855},
+	{args: "end_of_summer_time.csv", intervals: 60, meanMS: 844.1},
+	{args: "gap_flag.json", intervals: 52, meanMS: 846.6, says: "1 gap"},
+	{args: "heading_again.csv", intervals: 60, meanMS: 844.1, says: "1 gap"},
+	{args: "newest_first.csv", intervals: 60, meanMS: 844.1},
+	{args: "times_below_zero.csv", beats: 17, meanMS: 855, says: "250 Hz"},
+	{args: "rr.csv.gz", intervals: 60, meanMS: 844.1},
+	{args: "rr.xlsx", intervals: 60, meanMS: 844.1},
+	{args: "rr_in_xml.sml", refused: true, says: "XML"},
 }
 
-// TestSharedCases takes its expected figures from the series that the files were written from.
-func TestSharedCases(t *testing.T) {
-	dir := ecgtest.File(t, "..", "cases", "files")
+// The files are synthetic. The expected figures are those of the series that they were written from.
+func TestAwkwardFiles(t *testing.T) {
+	dir := filepath.Join("testdata", "files")
 	berlin, err := time.LoadLocation("Europe/Berlin")
 	must.OK(t, err)
 	defer func(local *time.Location) { time.Local = local }(time.Local)
 	time.Local = berlin // one file spans the end of its summer time
-	for _, want := range sharedCases {
+	for _, want := range fileCases {
 		t.Run(want.args, func(t *testing.T) {
 			args := strings.Fields(want.args)
 			out, notes, err := execute(append([]string{"hrv", filepath.Join(dir, args[0]), "--output", "json"}, args[1:]...)...)
@@ -90,7 +89,7 @@ func TestSharedCases(t *testing.T) {
 	}
 }
 
-func (want sharedCase) checkFigures(t *testing.T, out string) {
+func (want fileCase) checkFigures(t *testing.T, out string) {
 	t.Helper()
 	var got hrvResult
 	must.OK(t, json.Unmarshal([]byte(out), &got))

@@ -9,7 +9,6 @@ import (
 
 	"statnet/config"
 	"statnet/internal/cli"
-	"statnet/test/ecgtest"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -57,8 +56,8 @@ func TestValidateFindsTheNodesFile(t *testing.T) {
 }
 
 func TestValidateKnowsPolicyDocuments(t *testing.T) {
-	policy := string(testkit.Read(t, ecgtest.File(t, "..", "cases", "files", "y_policy.yaml")))
-	file := filepath.Join(t.TempDir(), "y_policy.yaml")
+	policy := string(testkit.Read(t, "testdata", "policy.yaml"))
+	file := filepath.Join(t.TempDir(), "policy.yaml")
 	for _, text := range []string{policy, policy + "gateways:\n  - {id: gw-1, server: s1, patients: [p-0001]}\n"} {
 		if out, _, err := run(t, "config", "validate", testkit.Write(t, file, text)); err != nil || !strings.Contains(out, "ok (policy document") {
 			t.Errorf("%s: %q, %v", text, out, err)
@@ -66,7 +65,7 @@ func TestValidateKnowsPolicyDocuments(t *testing.T) {
 	}
 	refused(t, "is a policy document", "config", "show", file)
 	for _, tt := range []struct{ from, to, want string }{
-		{"[mean]", "[mode]", "y_policy.yaml:5:"},
+		{"[mean]", "[mode]", "policy.yaml:5:"},
 		{"cohorts: [all]", "cohorts: [icu]", `"icu" is not the id of a cohort`},
 		{"clinical", "research", "less than 10"},
 		{"p-0003", "p-0002", "p-0002"},
