@@ -57,8 +57,8 @@ func (b *bent) weights(gamma fr.Element, x *fr.Element) solver.Option {
 		beta.Mul(&alpha, &y).Div(&beta, x)
 		beta.Neg(&beta)
 	}
-	return solver.OverrideHint(solver.GetHintID(weightsHint), func(m *big.Int, in, out []*big.Int) error {
-		if err := weightsHint(m, in, out); err != nil || len(out) != b.d.size() {
+	return solver.OverrideHint(weightsID, func(m *big.Int, in, out []*big.Int) error {
+		if err := computeWeights(m, in, out); err != nil || len(out) != b.d.size() {
 			return err
 		}
 		for at, v := range map[int]fr.Element{0: alpha, len(out) - 1: beta} {

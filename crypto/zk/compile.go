@@ -53,6 +53,9 @@ func compile(d definition, sh shape) (*compiled, error) {
 		return nil, fmt.Errorf("compile circuit %s: %w", d.name, err)
 	}
 	r := ccs.(*cs.R1CS)
+	if _, used := r.MHintsDependencies[weightsID]; used {
+		r.MHintsDependencies[weightsID] = weightsName // the builder wrote the id in decimal, and the name is hashed
+	}
 	c := &compiled{r1cs: r, lists: r.CommitmentInfo.(constraint.Groth16Commitments), public: r.GetNbPublicVariables() - 1, secret: r.GetNbSecretVariables()}
 	if err := c.check(d.rounds); err != nil {
 		return nil, fmt.Errorf("compile circuit %s: %w", d.name, err)

@@ -1,6 +1,7 @@
 package zk
 
 import (
+	"fmt"
 	"math/big"
 
 	"github.com/consensys/gnark-crypto/ecc/bn254/fr"
@@ -69,8 +70,17 @@ func (d digits) pack(v []int8) []uint64 {
 
 // weights returns MU, computed by the prover. The caller commits to it before x.
 func (d digits) weights(api frontend.API, gamma frontend.Variable, packed []frontend.Variable) ([]frontend.Variable, error) {
+	builder, ok := api.Compiler().(hintByID)
+	if !ok {
+		return nil, fmt.Errorf("add the hint for weights: %T has no method NewHintForId", api.Compiler())
+	}
 	in := append([]frontend.Variable{d.group, gamma}, packed...)
-	return api.Compiler().NewHint(weightsHint, d.size(), in...)
+	return builder.NewHintForId(weightsID, d.size(), in...)
+}
+
+// hintByID is a method of gnark's builder that [frontend.Compiler] omits.
+type hintByID interface {
+	NewHintForId(id solver.HintID, outputs int, in ...frontend.Variable) ([]frontend.Variable, error)
 }
 
 // table constrains packed and mu as above. Strides are gamma^(group·j).
@@ -101,9 +111,15 @@ func (d digits) evaluate(api frontend.API, mu, low []frontend.Variable) frontend
 	return sumOf(api, parts)
 }
 
-// weightsHint returns MU_v = sum of gamma^(group·j) over j with U_j = v. Its Go
-// name is part of the compiled circuits: do not move or rename it.
-func weightsHint(_ *big.Int, in, out []*big.Int) error {
+// The compiled circuits refer to [computeWeights] by this name and id, so both must stay. By default gnark
+// derives them from the function's import path, and renaming the module would invalidate every key.
+const (
+	weightsName               = "statnet/crypto/zk.weightsHint"
+	weightsID   solver.HintID = 0x7e3c76f2 // the 32-bit FNV-1a hash of weightsName
+)
+
+// computeWeights is the hint that returns MU_v = sum of gamma^(group·j) over j with U_j = v.
+func computeWeights(_ *big.Int, in, out []*big.Int) error {
 	var step, p, gamma fr.Element
 	gamma.SetBigInt(in[1])
 	step.Exp(gamma, in[0])
@@ -122,4 +138,4 @@ func weightsHint(_ *big.Int, in, out []*big.Int) error {
 	return nil
 }
 
-func init() { solver.RegisterHint(weightsHint) }
+func init() { solver.RegisterNamedHint(computeWeights, weightsID) }
