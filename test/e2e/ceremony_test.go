@@ -3,8 +3,10 @@
 package e2e
 
 import (
+	"bytes"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -12,7 +14,7 @@ import (
 
 	"statnet/commands/status"
 	"statnet/test/level"
-	"statnet/test/program"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -78,33 +80,57 @@ func (c *cluster) proven(t *testing.T, length time.Duration) []string {
 // TestCeremony checks that two nodes and an operator's machine complete a trusted setup while queries
 // are running.
 func TestCeremony(t *testing.T) {
-	level.SkipUnlessLong(t, "an hour")
+	level.SkipUnlessLong(t, "a trusted setup of full size")
+	const (
+		limit   = 3 * time.Hour
+		repeats = 30 // the default policy answers one query 32 times
+	)
 	c := deploy(t, "--gateways", "1", "--servers", "1", "--verifiers", "1", "--patients", "3")
 	c.start("v1", "s1", "gw-1")
-	dir := filepath.Join(t.TempDir(), "keys")
-	began := time.Now()
-	var out, errs string
-	code := -1
-	done := make(chan struct{})
-	go func() {
-		defer close(done)
-		out, errs, code = program.Run(2*time.Hour, binary, "ceremony", "run", dir, "--since", "40m", "--config", c.file("op-1"))
-	}()
-	slowest := time.Duration(0)
 	hour, _ := latest(time.Hour)
-	for waiting := true; waiting; {
-		asked := time.Now()
-		c.asked(t, "checked", hour...)
-		slowest = max(slowest, time.Since(asked))
-		select {
-		case <-done:
-			waiting = false
-		case <-time.After(time.Minute):
-		}
+	c.asked(t, "checked", hour...)
+
+	var out, errs bytes.Buffer
+	ceremony := exec.CommandContext(testkit.Within(t, limit), binary,
+		"ceremony", "run", filepath.Join(t.TempDir(), "keys"), "--since", "40m", "--config", c.file("op-1"))
+	ceremony.Stdout, ceremony.Stderr = &out, &errs
+	began := time.Now()
+	must.OK(t, ceremony.Start())
+	ended := make(chan error, 1)
+	go func() { ended <- ceremony.Wait() }()
+
+	answered, slowest, err := c.queryUntil(t, ended, limit/repeats, hour)
+	t.Logf("ceremony run: %s; the slowest of %d queries meanwhile took %s\n%s",
+		time.Since(began).Round(time.Second), answered, slowest.Round(time.Millisecond), &errs)
+	if err != nil || strings.Contains(out.String(), "INSECURE") {
+		t.Fatalf("ceremony run: %v\n%s%s", err, &out, &errs)
 	}
-	t.Logf("ceremony run: %s; the slowest answer meanwhile took %s\n%s", time.Since(began).Round(time.Second), slowest.Round(time.Millisecond), errs)
-	if code != 0 || strings.Contains(out, "INSECURE") {
-		t.Fatalf("ceremony run = %d\n%s%s", code, out, errs)
+	if answered == 0 {
+		t.Error("no query was answered during the ceremony")
 	}
 	c.asked(t, "verified", append(c.proven(t, 30*time.Minute), "--reverify")...)
+}
+
+// queryUntil repeats a query without proofs until a ceremony has ended, and returns the ceremony's
+// error. The last step of a ceremony turns proofs on, so a query may fail just before the end.
+func (c *cluster) queryUntil(t *testing.T, ended <-chan error, every time.Duration, window []string) (answered int, slowest time.Duration, err error) {
+	t.Helper()
+	args := append([]string{"query", "--config", c.file("dr-a"), "--stat", "mean", "--timeout", "1m"}, window...)
+	for tick := time.Tick(every); ; answered++ {
+		select {
+		case err := <-ended:
+			return answered, slowest, err
+		case <-tick:
+		}
+		began := time.Now()
+		if out, errs, code := run(t, args...); code != 0 {
+			select {
+			case err := <-ended:
+				return answered, slowest, err
+			case <-time.After(testkit.Patience):
+				t.Fatalf("a query during the ceremony = %d\n%s%s", code, out, errs)
+			}
+		}
+		slowest = max(slowest, time.Since(began))
+	}
 }
