@@ -1,10 +1,11 @@
+//go:build e2e
+
 package ble
 
 import (
 	"os/exec"
 	"strings"
 	"testing"
-	"time"
 
 	"statnet/lab/radio"
 )
@@ -20,7 +21,7 @@ func TestAssignKeepsTheOtherLink(t *testing.T) {
 	if err != nil || !strings.Contains(string(out), "p-0002 had this patch") {
 		t.Fatalf("patch assign: %v\n%s", err, out)
 	}
-	g.await(t, "the patch is connected again", time.Minute, func() bool { return moved.Counts().Connections > before })
+	g.await(t, "the patch is connected again", func() bool { return moved.Counts().Connections > before })
 	if s, l := g.radio.Air.Counts().Sessions, kept.Counts().Connections; s != sessions || l != links || !strings.Contains(string(out), "connected") {
 		t.Errorf("%d more radio children and %d more links of the other patch, want none\n%s", s-sessions, l-links, out)
 	}

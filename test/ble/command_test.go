@@ -1,3 +1,5 @@
+//go:build e2e
+
 package ble
 
 import (
@@ -9,6 +11,7 @@ import (
 	"time"
 
 	"statnet/lab/radio/patch"
+	"statnet/test/level"
 	"statnet/test/program"
 )
 
@@ -88,11 +91,8 @@ func longer(args []string, errs string) bool {
 // every proof was checked; the demonstration itself compares it with the hearts
 // and fails if it is 0.1 % off. STATNET_ZK_CACHE names a folder of test keys.
 func TestDemo(t *testing.T) {
-	full(t)
+	level.SkipUnlessLong(t, "whole epochs take up to ten minutes")
 	needShim(t)
-	if end, ok := t.Deadline(); ok && time.Until(end) < 15*time.Minute {
-		t.Skip("whole epochs take up to 10 minutes: make ble, or go test -timeout 20m")
-	}
 	t.Parallel()
 	for _, kind := range []patch.Kind{patch.Statnet, patch.PolarPMD} {
 		t.Run(string(kind), func(t *testing.T) {

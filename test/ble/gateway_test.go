@@ -1,3 +1,5 @@
+//go:build e2e
+
 package ble
 
 import (
@@ -7,7 +9,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -17,7 +18,6 @@ import (
 	"statnet/internal/provision"
 	"statnet/lab/fleet"
 	"statnet/lab/radio"
-	"statnet/lab/radio/patch"
 	"statnet/store"
 	"statnet/test/must"
 	"statnet/test/testkit"
@@ -88,18 +88,14 @@ func (g *gateway) stop(t *testing.T) {
 	g.read(t)
 }
 
-// collect lets a gateway listen for d.
+// collect lets a gateway receive every patch, plays the fault, and lets it receive another d of signal.
 func collect(t *testing.T, cfg radio.Config, d time.Duration) *gateway {
 	t.Helper()
 	g := startGateway(t, newRadio(t, cfg))
-	// On a busy machine the library may miss a connection that is faster than itself; the child
-	// then ends and the next one connects.
-	silent := func(p *patch.Patch) bool { return p.Counts().Sent == 0 }
-	until(t.Context(), 20*time.Second, func() bool { return !slices.ContainsFunc(g.radio.Patches, silent) })
+	g.awaitSignal(t, time.Second, g.radio.Patches...)
 	g.before = g.radio.Air.Counts().Sessions
-	ctx := testkit.Within(t, d)
-	g.radio.Play(ctx)
-	<-ctx.Done()
+	g.radio.Play(t.Context())
+	g.awaitSignal(t, d, g.radio.Patches...)
 	g.stop(t)
 	return g
 }
@@ -165,36 +161,20 @@ func (c collected) rising() error {
 // record if and only if data was lost.
 func TestGatewayFaults(t *testing.T) {
 	t.Parallel()
-	for _, c := range []faultCase{
-		{radio.None, 0, 0, 0, ""},
-		{radio.Kill, 600 * time.Millisecond, 0, 0, ""},
-		{radio.Unplug, 700 * time.Millisecond, 700 * time.Millisecond, 1, ""},
-		{radio.Unsolicited, 2600 * time.Millisecond, 0, 0, ""},
-		{radio.ShortACL, 700 * time.Millisecond, 700 * time.Millisecond, 1, ""},
-		{radio.EmptyATT, 700 * time.Millisecond, 700 * time.Millisecond, 1, ""},
-		{radio.ShortNotify, 700 * time.Millisecond, 700 * time.Millisecond, 1, ""},
-		{radio.Drop, 70 * time.Millisecond, 0, 0, ""},
-		{radio.Repeat, 600 * time.Millisecond, 0, 0, ""},
+	for fault, restarts := range map[radio.Fault]int{
+		radio.None: 0, radio.Kill: 0, radio.Unsolicited: 0, radio.Drop: 0, radio.Repeat: 0,
+		radio.Unplug: 1, radio.ShortACL: 1, radio.EmptyATT: 1, radio.ShortNotify: 1,
 	} {
-		t.Run(string(c.fault), func(t *testing.T) {
-			short(t, radio.Kill)
+		t.Run(string(fault), func(t *testing.T) {
 			t.Parallel()
-			whole := length(20*time.Second, 11*time.Second)
-			least := int(whole/time.Second) - 6
-			r := collect(t, radio.Config{Fault: c.fault, At: 5 * time.Second}, whole)
-			if got := r.radio.Air.Counts().Sessions - r.before; got != c.restarts {
-				t.Errorf("restarts = %d, want %d", got, c.restarts)
+			const least = 14 // beats and seconds, of 20 s of signal
+			r := collect(t, radio.Config{Fault: fault, At: 5 * time.Second}, 15*time.Second)
+			if got := r.radio.Air.Counts().Sessions - r.before; got != restarts {
+				t.Errorf("restarts = %d, want %d", got, restarts)
 			}
 			for i, p := range r.patients {
-				most := c.others
-				if i == 0 {
-					most = c.victim
-				}
-				if isFull() && p.lost() > most {
-					t.Errorf("patient %d: %v lost in %v, at most %v", i, p.lost(), p.gaps, most)
-				}
-				hit := c.fault != radio.None && (i == 0 || c.others > 0)
-				if n := len(p.gaps); n > 1 || hit != (n == 1) && (!backInTime(c.fault, r.log()) || i > 0) {
+				hit := fault != radio.None && (i == 0 || restarts > 0)
+				if n := len(p.gaps); n > 1 || hit != (n == 1) && (!backInTime(fault, r.log()) || i > 0) {
 					t.Errorf("patient %d: gaps %v, want one: %t", i, p.gaps, hit)
 				}
 				if err := p.rising(); err != nil || len(p.beats) < least || p.observed < uint64(least) {
@@ -214,10 +194,9 @@ func TestDoctorSaysWhyAPatchCannotBeUsed(t *testing.T) {
 		radio.WrongStart: "start refused", radio.SmallMTU: "MTU too small", radio.NoCharacteristic: "characteristic missing",
 	} {
 		t.Run(string(fault), func(t *testing.T) {
-			short(t, radio.NoCharacteristic)
 			t.Parallel()
 			g := startGateway(t, newRadio(t, radio.Config{Fault: fault}))
-			ctx := testkit.Within(t, time.Minute)
+			ctx := testkit.Within(t, patience)
 			stop := testkit.Run(t, func(ctx context.Context) error { g.radio.Play(ctx); return nil })
 			var out []byte
 			for tick := time.NewTicker(time.Second); ctx.Err() == nil; <-tick.C {

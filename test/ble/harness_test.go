@@ -1,3 +1,5 @@
+//go:build e2e
+
 package ble
 
 import (
@@ -26,25 +28,21 @@ import (
 // binary is the program under test.
 var binary string
 
-// TestMain lets all tests run at once, as they mostly wait.
+// TestMain lets many tests run at once, as they mostly wait.
 func TestMain(m *testing.M) {
 	flag.Parse()
-	if err := flag.Set("test.parallel", "32"); err != nil {
+	if err := flag.Set("test.parallel", "12"); err != nil {
 		panic(err)
 	}
-	if testing.Short() || shim.Available() != nil {
+	if shim.Available() != nil {
 		os.Exit(m.Run())
 	}
 	os.Exit(program.Main(m, &binary))
 }
 
-// needShim skips the test if the shim is unavailable, and in a short run, because real processes
-// follow the radio's timing, which a busy machine cannot meet.
+// needShim skips the test if the shim is unavailable.
 func needShim(t testing.TB) {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("starts radios and gateways: make e2e")
-	}
 	if err := shim.Available(); err != nil {
 		if os.Getenv("CI") == "true" && runtime.GOARCH != "386" { // which can never run it
 			t.Fatal(err)
@@ -70,7 +68,7 @@ type driver struct {
 	events   []event
 	children int
 	stderr   *testkit.Log
-	cpu      time.Duration // of ended children
+	played   time.Duration // when the fault was over; 0 before that
 }
 
 type value struct {
@@ -87,27 +85,13 @@ func newRadio(t testing.TB, cfg radio.Config) *radio.Radio {
 	return radio
 }
 
-// drive lets children run under cfg's radio for d.
-func drive(t testing.TB, cfg radio.Config, d time.Duration) *driver {
-	t.Helper()
-	return driveRadio(t, newRadio(t, cfg), d, nil)
-}
-
-func driveRadio(t testing.TB, radio *radio.Radio, d time.Duration, edit func(*ble.Order)) *driver {
-	t.Helper()
-	ctx := testkit.Within(t, d)
-	dr := newDriver(t, radio, edit)
-	dr.run(t, ctx)
-	return dr
-}
-
 // patience is how long a test waits before it gives up. A passing test needs far less.
-const patience = 2 * time.Minute
+const patience = testkit.Patience
 
 // until polls a condition that depends on other processes, and reports whether it held in time.
-func until(ctx context.Context, most time.Duration, is func() bool) bool {
+func until(ctx context.Context, is func() bool) bool {
 	for start := time.Now(); !is(); {
-		if time.Since(start) > most || !clock.Sleep(ctx, 20*time.Millisecond) {
+		if time.Since(start) > patience || !clock.Sleep(ctx, 20*time.Millisecond) {
 			return false
 		}
 	}
@@ -121,7 +105,7 @@ func driveUntil(t testing.TB, cfg radio.Config, edit func(*ble.Order), enough fu
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
 	dr := newDriver(t, newRadio(t, cfg), edit)
-	go func() { defer cancel(); until(ctx, patience, func() bool { return enough(dr) }) }()
+	go func() { defer cancel(); until(ctx, func() bool { return enough(dr) }) }()
 	dr.run(t, ctx)
 	if !enough(dr) {
 		t.Errorf("not within %v; events %s", patience, dr.story())
@@ -141,7 +125,13 @@ func newDriver(t testing.TB, radio *radio.Radio, edit func(*ble.Order)) *driver 
 func (d *driver) run(t testing.TB, ctx context.Context) {
 	t.Helper()
 	played := make(chan struct{})
-	go func() { defer close(played); d.radio.Play(ctx) }()
+	go func() {
+		defer close(played)
+		d.radio.Play(ctx)
+		d.mu.Lock()
+		defer d.mu.Unlock()
+		d.played = time.Since(d.start)
+	}()
 	for ctx.Err() == nil {
 		if err := d.child(ctx); err != nil {
 			t.Fatalf("child %d: %v\n%s", d.children, err, d.stderr)
@@ -182,22 +172,8 @@ func (d *driver) child(ctx context.Context) error {
 		_ = cmd.Process.Kill()
 	}
 	_ = cmd.Wait()
-	d.cpu += cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
 	<-ended
 	return readErr
-}
-
-// busy returns how much longer than 100 ms the first child took to open its adapter. It estimates the
-// extra time that this machine needs to replace a child, compared with an idle one.
-func (d *driver) busy() time.Duration {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	for _, e := range d.events {
-		if e.Kind == ble.KindHello {
-			return max(0, e.at-100*time.Millisecond)
-		}
-	}
-	return 0
 }
 
 // read keeps frames until the child ends.

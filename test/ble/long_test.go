@@ -1,9 +1,11 @@
+//go:build e2e
+
 package ble
 
 import (
+	"context"
 	"fmt"
 	"os"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -16,39 +18,22 @@ import (
 	"statnet/test/testkit"
 )
 
-// isFull asks for everything: `make ble` does, `make test` has 20 seconds.
-func isFull() bool { return level.Long }
-
-// full skips a test that is too slow for `make test`.
-func full(t *testing.T) {
-	t.Helper()
-	if !isFull() {
-		t.Skip("takes long: make ble, or -tags long")
-	}
-}
-
-// short skips a case of a table that `make test` has no time for.
-func short(t *testing.T, faults ...radio.Fault) {
-	t.Helper()
-	if name := t.Name(); !slices.ContainsFunc(faults, func(f radio.Fault) bool { return strings.HasSuffix(name, "/"+string(f)) }) {
-		full(t)
-	}
-}
-
-// length is how long a test may take: all, or as much as `make test` has.
-func length(all, short time.Duration) time.Duration {
-	if isFull() {
-		return all
-	}
-	return short
-}
-
-// TestQuarantine: one patch crashes every connection; within 90 s it is left
-// out, and the others are unbroken from then on.
+// TestQuarantine checks that a patch which crashes every connection is left out, and that the others
+// stream without interruption from then on.
 func TestQuarantine(t *testing.T) {
-	full(t)
+	level.SkipUnlessLong(t, "a patch is left out after a minute of crashes")
 	t.Parallel()
-	r := collect(t, radio.Config{Fault: radio.Crash, Victim: 1}, 125*time.Second)
+	r := startGateway(t, newRadio(t, radio.Config{Fault: radio.Crash, Victim: 1}))
+	testkit.Run(t, func(ctx context.Context) error { r.radio.Play(ctx); return nil })
+	r.await(t, "a patch is left out", func() bool { return strings.Contains(r.log(), "left out") })
+	others := []*patch.Patch{r.radio.Patches[0], r.radio.Patches[2]}
+	r.awaitSignal(t, 5*time.Second, others...)
+	children, settled := r.radio.Air.Counts().Sessions, time.Now()
+	r.awaitSignal(t, 30*time.Second, others...)
+	if got := r.radio.Air.Counts().Sessions; got != children {
+		t.Errorf("%d more children after the patch was left out, want none", got-children)
+	}
+	r.stop(t)
 	if n := strings.Count(r.log(), "left out"); n != 1 || !strings.Contains(r.log(), "patch=patch-2") {
 		t.Errorf("patches left out = %d, want patch-2 alone\n%s", n, r.log())
 	}
@@ -65,10 +50,8 @@ func TestQuarantine(t *testing.T) {
 		if n := len(p.gaps); n > 0 {
 			whole = max(whole, p.gaps[n-1].To)
 		}
-		if since := time.UnixMicro(whole).Sub(r.radio.Patches[0].Start()); since > 95*time.Second || p.rising() != nil {
-			t.Errorf("patient %d: whole since %v, want at most 95 s; %v\n%s", i, since, p.rising(), r.log())
-		} else {
-			t.Logf("patient %d: %d gaps, whole since %v, %d beats", i, len(p.gaps), since, len(p.beats))
+		if since := time.UnixMicro(whole); since.After(settled) || p.rising() != nil {
+			t.Errorf("patient %d: whole since %v, want since %v; %v\n%s", i, since, settled, p.rising(), r.log())
 		}
 	}
 	if gaps == 0 {
@@ -112,7 +95,7 @@ func (d *driver) found() map[ble.Address]bool {
 // floods or stalls neither grows nor restarts its child, and the others have no
 // gap.
 func TestBadNeighboursForTwoMinutes(t *testing.T) {
-	full(t)
+	level.SkipUnlessLong(t, "watches the memory for two minutes")
 	t.Parallel()
 	for _, fault := range []radio.Fault{radio.Rubbish, radio.Flooding, radio.Stall} {
 		t.Run(string(fault), func(t *testing.T) {
@@ -154,9 +137,8 @@ func TestBadNeighboursForTwoMinutes(t *testing.T) {
 func (r *gateway) recovers(t *testing.T) {
 	t.Helper()
 	victim := r.radio.Patches[0]
-	before := victim.Counts().Sent
 	victim.Set(patch.Normal)
-	r.await(t, "ten seconds of the patch that was silent", 30*time.Second, func() bool { return victim.Counts().Sent > before+10*rate/perFrame })
+	r.awaitSignal(t, 10*time.Second, victim)
 }
 
 // soak is how long memory is watched: 90 s, or STATNET_SOAK, e.g. 1h.

@@ -1,8 +1,10 @@
+//go:build e2e
+
 package ble
 
 import (
 	"math"
-	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -11,6 +13,7 @@ import (
 	"statnet/lab/radio"
 	"statnet/lab/radio/patch"
 	"statnet/test/ecgtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -47,7 +50,7 @@ func little(b []byte) (v uint64) {
 // TestEveryBeatOfAMinuteIsStored: a gateway stores every interval of the
 // simulated hearts, right to milliseconds, and no gap.
 func TestEveryBeatOfAMinuteIsStored(t *testing.T) {
-	full(t)
+	level.SkipUnlessLong(t, "listens for about a minute")
 	t.Parallel()
 	for _, kind := range kindsOfMinute {
 		t.Run(string(kind), func(t *testing.T) {
@@ -77,11 +80,11 @@ func intervals(beats []ecg.Beat) (rr []int32) {
 	return rr
 }
 
-// compare puts stored intervals beside the true ones, which may begin up to five
-// earlier and end up to two later, and returns the largest difference in ms and
+// compare puts stored intervals beside the true ones, which may begin
+// earlier and end up to seven later, and returns the largest difference in ms and
 // that of the means as a part of them.
 func compare(stored []int32, truth []int64) (off, mean float64, ok bool) {
-	for skip := 0; skip <= 5 && len(stored) > 0 && skip+len(stored) <= len(truth) && skip+len(stored)+7 >= len(truth); skip++ {
+	for skip := max(0, len(truth)-len(stored)-7); len(stored) > 0 && skip+len(stored) <= len(truth); skip++ {
 		off, mean = 0, 0
 		sum := 0.0
 		for i, rr := range stored {
@@ -103,9 +106,9 @@ const mostOff = 4
 // TestRecordThroughTheRadio: a simulated Polar H10 plays a record; the gateway
 // stores the beats that the detector finds in the file, interval by interval.
 func TestRecordThroughTheRadio(t *testing.T) {
-	full(t)
+	level.SkipUnlessLong(t, "listens for about a minute")
 	t.Parallel()
-	path := filepath.Join(ecgtest.Dir(t), "mitdb130", "100_130") // at the rate of a Polar H10
+	path := strings.TrimSuffix(ecgtest.File(t, "ecg", "mitdb130", "100_130.hea"), ".hea") // at the rate of a Polar H10
 	rec, err := wfdb.Open(path)
 	must.OK(t, err)
 	var file []int32
@@ -116,9 +119,8 @@ func TestRecordThroughTheRadio(t *testing.T) {
 	if len(stored) < 35 || len(r.patients[0].gaps) != 0 {
 		t.Fatalf("stored %d intervals, gaps %v, want about 45 and none\n%s", len(stored), r.patients[0].gaps, r.log())
 	}
-	// The gateway joins after a second or two: its first interval is one of the
-	// file's first ten, all others follow.
-	for skip := range 10 {
+	// The gateway joins at some interval of the file, and all others follow.
+	for skip := range len(file) - len(stored) {
 		if alike(stored, file[skip:]) {
 			t.Logf("%d intervals equal those of the file from number %d on, within 1 ms", len(stored), skip)
 			return

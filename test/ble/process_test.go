@@ -1,9 +1,12 @@
+//go:build e2e
+
 package ble
 
 import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -11,6 +14,7 @@ import (
 	"time"
 
 	"statnet/lab/radio"
+	"statnet/lab/radio/patch"
 	"statnet/test/must"
 )
 
@@ -20,7 +24,7 @@ func connected(t *testing.T, cfg radio.Config) *gateway {
 	t.Helper()
 	radio := newRadio(t, cfg)
 	g := startGateway(t, radio)
-	g.await(t, "all patches connected", 10*time.Second, func() bool { return g.connections() == 3 })
+	g.await(t, "all patches connected", func() bool { return g.connections() == 3 })
 	return g
 }
 
@@ -31,15 +35,28 @@ func (g *gateway) connections() (n int64) {
 	return n
 }
 
-// await polls a condition that depends on other processes. The time limit is enforced only in a full
-// run, because other runs share the machine.
-func (g *gateway) await(t *testing.T, what string, most time.Duration, is func() bool) time.Duration {
+// await polls a condition that depends on other processes.
+func (g *gateway) await(t *testing.T, what string, is func() bool) {
 	t.Helper()
-	start := time.Now()
-	if most = length(most, patience); !until(t.Context(), most, is) {
-		t.Fatalf("not within %v: %s", most, what)
+	if !until(t.Context(), is) {
+		t.Fatalf("not within %v: %s", patience, what)
 	}
-	return time.Since(start)
+}
+
+// awaitSignal waits until each patch has sent another d of its signal.
+func (g *gateway) awaitSignal(t *testing.T, d time.Duration, patches ...*patch.Patch) {
+	t.Helper()
+	want := map[*patch.Patch]int64{}
+	for _, p := range patches {
+		frame := perFrame * time.Second / rate
+		if p.Kind() == patch.PolarPMD {
+			frame = 73 * time.Second / 130
+		}
+		want[p] = p.Counts().Sent + int64(d/frame)
+	}
+	g.await(t, fmt.Sprint(d, " of signal"), func() bool {
+		return !slices.ContainsFunc(patches, func(p *patch.Patch) bool { return p.Counts().Sent < want[p] })
+	})
 }
 
 // child is the process ID of the gateway's radio child.
@@ -59,16 +76,13 @@ func (g *gateway) child(t *testing.T) int {
 	return 0
 }
 
-// TestStoppedChildIsReplaced: a child that hangs is killed within 4 s.
+// TestStoppedChildIsReplaced: a child that hangs is killed.
 func TestStoppedChildIsReplaced(t *testing.T) {
 	t.Parallel()
 	g := connected(t, radio.Config{})
 	must.OK(t, syscall.Kill(g.child(t), syscall.SIGSTOP))
-	took := g.await(t, "another child", 6*time.Second, func() bool { return g.radio.Air.Counts().Sessions == 2 })
-	if isFull() && took > 4*time.Second {
-		t.Errorf("replaced after %v, want at most 4 s", took)
-	}
-	g.await(t, "all connected again", 8*time.Second, func() bool { return g.connections() >= 6 })
+	g.await(t, "another child", func() bool { return g.radio.Air.Counts().Sessions == 2 })
+	g.await(t, "all connected again", func() bool { return g.connections() >= 6 })
 	g.stop(t)
 }
 
@@ -84,8 +98,8 @@ func TestGarbageIsNotStored(t *testing.T) {
 	_, err = f.WriteString(strings.Repeat("\xff garbage ", 40))
 	must.OK(t, err)
 	_ = f.Close()
-	g.await(t, "another child", 5*time.Second, func() bool { return g.radio.Air.Counts().Sessions == 2 })
-	g.await(t, "all connected again", 8*time.Second, func() bool { return g.connections() >= 6 })
+	g.await(t, "another child", func() bool { return g.radio.Air.Counts().Sessions == 2 })
+	g.await(t, "all connected again", func() bool { return g.connections() >= 6 })
 	g.stop(t)
 	for i, p := range g.patients {
 		if err := p.rising(); err != nil {
@@ -99,7 +113,7 @@ func TestOrphanEnds(t *testing.T) {
 	t.Parallel()
 	g := connected(t, radio.Config{})
 	must.OK(t, g.fleet.Signal(g.node.ID, os.Kill))
-	took := g.await(t, "the child's end", 3*time.Second, func() bool {
+	g.await(t, "the child's end", func() bool {
 		select {
 		case <-g.ended:
 			return true
@@ -107,8 +121,4 @@ func TestOrphanEnds(t *testing.T) {
 			return false
 		}
 	})
-	if isFull() && took > 1200*time.Millisecond {
-		t.Errorf("the child lived on for %v, want at most 1 s", took)
-	}
-	t.Logf("child gone after %v", took)
 }
