@@ -8,7 +8,7 @@
 version: "2"
 
 run:
-  timeout: 30m # CI runs it at the lowest priority
+  timeout: 30m
   build-tags: [e2e]
 
 linters:

@@ -2,12 +2,14 @@ package store_test
 
 import (
 	"bufio"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strconv"
+	"syscall"
 	"testing"
 	"time"
 
@@ -107,7 +109,10 @@ func runAndKill(t *testing.T, env, path string, pause time.Duration) (acknowledg
 	cmd.Stderr = os.Stderr
 	out, err := cmd.StdoutPipe()
 	must.OK(t, err)
-	must.OK(t, cmd.Start())
+	if err = cmd.Start(); errors.Is(err, syscall.ENOEXEC) {
+		t.Skip("a test in an emulator cannot start itself")
+	}
+	must.OK(t, err)
 	var timer *time.Timer
 	lines := bufio.NewScanner(out)
 	for lines.Scan() {

@@ -8,9 +8,9 @@ import (
 	"path/filepath"
 	"runtime"
 	"slices"
-	"strings"
 	"testing"
 
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -19,35 +19,40 @@ import (
 // patients.
 var crossCircuits = []Circuit{Epoch, Answer4, KeyShare, KeySwitch}
 
-// TestKeysCrossMachines makes toy keys and proofs here and gives them to the same
-// tests built for other machines, in STATNET_ZK_CROSS as EMULATOR BINARY;... (`make
-// cross`): they load the keys, verify the proofs made here, and prove; their proofs are
-// verified here.
+// emulators names the program of Debian's qemu-user-static that runs each architecture.
+var emulators = map[string]string{"arm": "qemu-arm-static", "arm64": "qemu-aarch64-static"}
+
+// TestKeysCrossMachines makes toy keys and proofs here, and gives them to the same test built for
+// other architectures. That loads the keys, verifies the proofs and makes its own, which are verified here.
 func TestKeysCrossMachines(t *testing.T) {
 	if dir := os.Getenv("STATNET_ZK_CROSS_DIR"); dir != "" {
 		crossed(t, dir)
 		return
 	}
-	others := os.Getenv("STATNET_ZK_CROSS")
-	if others == "" {
-		t.Skip("no test binaries of other machines; make cross has them")
-	}
+	level.SkipUnlessLong(t, "proves in emulators")
 	dir := t.TempDir()
 	writeToyKeys(t, dir, crossCircuits...)
 	k := loadToyKeys(t, dir)
 	for _, c := range crossCircuits {
 		must.OK(t, os.WriteFile(proofFile(dir, runtime.GOARCH, c), provenSample(t, k, c).Proof, 0o600))
 	}
-	for _, other := range strings.Split(others, ";") {
-		emulator, binary, _ := strings.Cut(other, " ")
-		t.Run(filepath.Base(binary), func(t *testing.T) {
+	for arch, emulator := range emulators {
+		t.Run(arch, func(t *testing.T) {
+			if _, err := exec.LookPath(emulator); err != nil {
+				t.Skip(err)
+			}
+			binary := filepath.Join(t.TempDir(), "zk.test")
+			build := exec.CommandContext(t.Context(), "go", "test", "-c", "-o", binary)
+			build.Env = append(os.Environ(), "CGO_ENABLED=0", "GOARCH="+arch, "GOARM=6")
+			if out, err := build.CombinedOutput(); err != nil {
+				t.Fatalf("build for %s: %v\n%s", arch, err, out)
+			}
 			cmd := exec.CommandContext(t.Context(), emulator, binary, "-test.run", "^TestKeysCrossMachines$", "-test.v", "-test.timeout", "30m")
 			cmd.Env = append(os.Environ(), "STATNET_ZK_CROSS_DIR="+dir, "STATNET_ZK_CROSS_FROM="+runtime.GOARCH)
 			out, err := cmd.CombinedOutput()
 			t.Logf("%s", out)
 			must.OK(t, err)
 			for _, c := range crossCircuits {
-				arch := strings.TrimSuffix(binary[strings.LastIndex(binary, "-")+1:], ".test")
 				verifyFile(t, k, proofFile(dir, arch, c), c)
 			}
 		})

@@ -4,12 +4,12 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math/rand/v2"
-	"os"
-	"path/filepath"
 	"slices"
 	"testing"
 
 	"statnet/stat"
+	"statnet/test/ecgtest"
+	"statnet/test/testkit"
 )
 
 // The tests below compare the circuit and State.Apply with the plain arithmetic of package stat by
@@ -226,17 +226,7 @@ type recordBeat struct{ at, before, rr int64 }
 // (annot(5) of the WFDB Applications Guide), by epoch.
 func recordBeats(t *testing.T, record string) [][]recordBeat {
 	t.Helper()
-	root := os.Getenv("STATNET_DATA")
-	if root == "" {
-		root = filepath.Join("..", "..", "..", "shared", "data")
-	}
-	b, err := os.ReadFile(filepath.Join(root, "ecg", "mitdb", record+".atr"))
-	if err != nil {
-		if os.Getenv("CI") == "true" {
-			t.Fatalf("shared data: %v", err)
-		}
-		t.Skipf("shared data absent (set STATNET_DATA): %v", err)
-	}
+	b := testkit.Read(t, ecgtest.File(t, "ecg", "mitdb", record+".atr"))
 	var out [][]recordBeat
 	var at, last int64
 	for i := 0; i+2 <= len(b); i += 2 {

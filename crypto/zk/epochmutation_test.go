@@ -13,10 +13,10 @@ import (
 
 // TestEverySecretInputOfTheEpochMatters changes one secret input of an honest
 // proof at a time, challenges fixed. None may go unnoticed. By default one in
-// 97; with -tags long each.
+// 97 is changed, in a long run each.
 func TestEverySecretInputOfTheEpochMatters(t *testing.T) {
 	step := 97
-	if level.Long && !testing.Short() {
+	if level.Long {
 		step = 1
 	}
 	comp := toyCompiled(t, Epoch)

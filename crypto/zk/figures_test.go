@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"statnet/test/must"
+	"statnet/test/testkit"
 )
 
 // BenchmarkFigures prints the circuit tables of docs/performance.md.
@@ -19,7 +20,7 @@ import (
 // memory is its own, and beside R in each of them: what depends on the machine
 // cancels in the ratio. About a minute of CPU.
 //
-//	go test -tags long -run '^$' -bench Figures -benchtime 1x ./crypto/zk
+//	go test -run '^$' -bench Figures -benchtime 1x ./crypto/zk
 func BenchmarkFigures(b *testing.B) {
 	fullKeys(b) // make them once, before any child wants them
 	for range b.N {
@@ -30,7 +31,7 @@ func BenchmarkFigures(b *testing.B) {
 			f.Setup, f.Compile, f.SetupPeakMB = made.Setup, made.Compile, made.SetupPeakMB
 			all = append(all, f)
 		}
-		printFigures(all, cacheDir(b))
+		printFigures(all, testkit.KeyCache(b))
 		for _, f := range all {
 			b.ReportMetric(f.ratio(), string(f.Circuit)+"-prove/R")
 		}
@@ -95,7 +96,7 @@ func TestFigureApart(t *testing.T) {
 }
 
 func figureOf(t *testing.T, c Circuit) figure {
-	dir := cacheDir(t)
+	dir := testkit.KeyCache(t)
 	hash, err := Insecure(dir, nil)
 	must.OK(t, err)
 	k, err := Load(dir, hash, Options{Prove: []Circuit{c}})

@@ -146,8 +146,8 @@ func chosenAttacks() []chosen {
 // TestChosenChallengesAreRefused runs every attack twice: with both challenges
 // chosen, and with gamma as the verifier will derive it and only x chosen. Each
 // time every constraint holds and the pairing equation holds for the chosen
-// challenges, so the attack is real; Verify hashes, and refuses. Without
-// -tags long each attack runs once, the ways taking turns.
+// challenges, so the attack is real; Verify hashes, and refuses. Except in
+// a long run, each attack runs once, the ways taking turns.
 func TestChosenChallengesAreRefused(t *testing.T) {
 	for i, at := range chosenAttacks() {
 		for _, derived := range []bool{false, true} {

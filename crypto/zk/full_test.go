@@ -1,25 +1,11 @@
 package zk
 
 import (
-	"os"
-	"path/filepath"
 	"sync"
 	"testing"
 
-	"statnet/test/level"
-	"statnet/test/must"
+	"statnet/test/testkit"
 )
-
-// cacheDir is where insecure keys of full size stay between runs.
-func cacheDir(t testing.TB) string {
-	t.Helper()
-	if dir := os.Getenv("STATNET_ZK_CACHE"); dir != "" {
-		return dir
-	}
-	base, err := os.UserCacheDir()
-	must.OK(t, err)
-	return filepath.Join(base, "statnet", "zk")
-}
 
 var full struct {
 	once sync.Once
@@ -27,14 +13,10 @@ var full struct {
 	err  error
 }
 
-// fullKeys returns keys of full size with all provers, or skips the test: they
-// cost several seconds of CPU.
+// fullKeys returns keys of full size with all provers. A short run skips the test.
 func fullKeys(t testing.TB) *Keys {
 	t.Helper()
-	if testing.Short() || !level.Long {
-		t.Skip("full-size proofs need -tags long and no -short")
-	}
-	dir := cacheDir(t)
+	dir := testkit.KeyCache(t)
 	full.once.Do(func() {
 		hash, err := Insecure(dir, func(c Circuit, done, total int) { t.Logf("set-up %d of %d %s", done, total, c) })
 		if err != nil {

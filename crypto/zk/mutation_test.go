@@ -36,8 +36,8 @@ var free = []string{"Digest", "Mask0", "Mask1"}
 
 // TestEveryInputIsConstrained changes one input of an honest witness at a time,
 // with the challenges fixed, and requires that some constraint fails. By
-// default it takes the first, the last and two other inputs of every list; with
-// -tags long it takes all of them (some minutes).
+// default it takes the first, the last and two other inputs of every list; in a
+// long run it takes all of them (some minutes).
 func TestEveryInputIsConstrained(t *testing.T) {
 	for _, tt := range []struct {
 		c  Circuit

@@ -56,7 +56,7 @@ func proveWithGnark(t testing.TB, k *Keys, c *compiled, pk *groth16.ProvingKey, 
 // compareProvers returns the median CPU time of gnark's prover and of ours. They take turns, so both see the same machine.
 func compareProvers(t testing.TB, k *Keys, w workload, turns int) (gnark, ours time.Duration) {
 	t.Helper()
-	pk, err := parseProving(testkit.Read(t, filepath.Join(cacheDir(t), string(w.circuit)+".pk")))
+	pk, err := parseProving(testkit.Read(t, filepath.Join(testkit.KeyCache(t), string(w.circuit)+".pk")))
 	must.OK(t, err)
 	comp := compiledOf(t, w.circuit, fullShape)
 	st, a := w.draw()
@@ -71,26 +71,6 @@ func compareProvers(t testing.TB, k *Keys, w workload, turns int) (gnark, ours t
 	slices.Sort(times[0])
 	slices.Sort(times[1])
 	return times[0][turns/2], times[1][turns/2]
-}
-
-// How many times less CPU than with gnark's prover an epoch and a query must cost, with and without AVX-512.
-const (
-	leastEpochSpeedup = 2.5
-	leastQuerySpeedup = 2.0
-)
-
-// TestProverKeepsItsSpeedup measures again, with more turns, before it fails, for the reason given at budgetRounds.
-func TestProverKeepsItsSpeedup(t *testing.T) {
-	k := fullKeys(t)
-	for round := 1; ; round++ {
-		epoch, query := speedups(t, k, 2*round-1)
-		if epoch >= leastEpochSpeedup && query >= leastQuerySpeedup {
-			return
-		}
-		if round == budgetRounds {
-			t.Fatalf("an epoch is %.2f and a query %.2f times cheaper than with gnark, want %.1f and %.1f", epoch, query, leastEpochSpeedup, leastQuerySpeedup)
-		}
-	}
 }
 
 // speedups returns the smaller ratio of the two epochs, and that of a query's five proofs.

@@ -62,7 +62,7 @@ func (a analysis) checkBeats(t *testing.T, patient uint64) {
 	}
 }
 
-// TestAnalysisFindsNoEventInHealthyPatients covers whole days with -tags long.
+// TestAnalysisFindsNoEventInHealthyPatients covers whole days in a long run.
 func TestAnalysisFindsNoEventInHealthyPatients(t *testing.T) {
 	span := 10 * time.Minute
 	if level.Long {

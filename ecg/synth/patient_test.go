@@ -84,7 +84,7 @@ func TestAConfiguredRateHoldsDayAndNight(t *testing.T) {
 }
 
 // TestHealthyPatientsAreQuietAllDay applies the gateway's rules to every epoch of a day.
-// -tags long tries more patients than those of the demo.
+// A long run tries more patients than those of the demo.
 func TestHealthyPatientsAreQuietAllDay(t *testing.T) {
 	patients := uint64(9)
 	if level.Long {

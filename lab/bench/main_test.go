@@ -48,7 +48,7 @@ func run(ctx context.Context, t *testing.T, dir string, errs io.Writer, args ...
 // and the others share one.
 func TestBench(t *testing.T) {
 	if testing.Short() {
-		t.Skip("starts a network: make e2e")
+		t.Skip("starts a network")
 	}
 	dir, plot := t.TempDir(), filepath.Join(t.TempDir(), "plot.svg")
 	var errs bytes.Buffer
@@ -109,7 +109,7 @@ func TestBench(t *testing.T) {
 // TestInterrupted: Ctrl-C ends the nodes and leaves nothing behind.
 func TestInterrupted(t *testing.T) {
 	if testing.Short() {
-		t.Skip("starts a second network: make e2e")
+		t.Skip("starts a second network")
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()

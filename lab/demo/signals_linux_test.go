@@ -39,8 +39,8 @@ func TestNoChildOutlivesTheDemo(t *testing.T) {
 		{"SIGKILL during start-up", "hangs", []step{{"3 ready", syscall.SIGKILL}}, true},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			if tt.full && !level.Long {
-				t.Skip("needs -tags long")
+			if tt.full {
+				level.SkipUnlessLong(t, "starts another demo")
 			}
 			if tt.steps[0].signal == syscall.SIGHUP && signal.Ignored(syscall.SIGHUP) {
 				t.Skip("under nohup the demo ignores SIGHUP")

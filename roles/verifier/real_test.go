@@ -23,13 +23,9 @@ import (
 	"statnet/test/must"
 )
 
-// realKeys loads full-size test keys from $STATNET_ZK_CACHE, which zk.Insecure
-// fills in about a minute. CI sets it; a run with -short has no minute.
+// realKeys loads test keys of full size.
 func realKeys(t testing.TB, prove ...zk.Circuit) *zk.Keys {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("real proofs: make budgets")
-	}
 	dir, manifest := fsmtest.InsecureKeys(t)
 	k, err := zk.Load(dir, manifest, zk.Options{Prove: prove})
 	must.OK(t, err)

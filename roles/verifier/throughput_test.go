@@ -26,7 +26,7 @@ const providers = 6
 // parsing, building statements from the ledger, batch verification and addition. It excludes the
 // network, the disk and the gateways' time. Making the real answers first takes ten seconds of CPU.
 //
-//	STATNET_ZK_CACHE=DIR go test -tags long -run '^$' -bench Answers -benchtime 1x ./roles/verifier
+//	go test -tags long -run '^$' -bench Answers -benchtime 1x ./roles/verifier
 func BenchmarkAnswers(b *testing.B) {
 	level.SkipUnlessLong(b, "real proofs")
 	r := newRealBench(b, fsmtest.Options{Proofs: true, MinCohort: 1, Gateways: providers, Patients: 4}, zk.Answer4)

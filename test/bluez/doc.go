@@ -6,5 +6,33 @@
 //
 // Pairing, key storage, address resolution, L2CAP and the straps' attribute server are those of
 // the kernel and of BlueZ. The tests supply the controllers and the straps' values.
-// CONTRIBUTING.md lists the scenarios and the limits.
+// The straps' ECG has a Polar H10's frames at 130 Hz and an RR interval of 800 ms, and the gateway
+// runs under the shipped unit.
+//
+//	make bluez                                      # the part that CI runs
+//	make bluez-all                                  # every test
+//	test/bluez/run.sh -test.run TestLegacyPairing   # one test
+//
+// The first checks in a packet capture that Secure Connections pairing and encryption precede any
+// notification. It also covers impostors, lost keys, changing private addresses, restarts, pairing
+// beside a streaming strap, and legacy pairing. The second adds unpaired straps, an unplugged or
+// blocked adapter, and the upgrade of a gateway that used raw HCI.
+//
+// The host must run Debian, and needs neither KVM nor Bluetooth. run.sh installs QEMU if it is
+// missing, which needs root, and builds the guest from the host's Debian mirror in .cache/bluez. The
+// guest's clock counts instructions and skips idle time, so the host's load changes no timeout. The
+// journal and a btmon capture of each test remain in dist/bluez, where pairing.txt is the decoded
+// capture of one pairing.
+//
+// These tests do not replace a trial with hardware:
+//
+//   - The controllers have neither a cipher nor a radio. They compare the two keys of a link and report
+//     it as encrypted, and they lose packets only when a strap leaves their range. The tests bring their
+//     own because BlueZ's btvirt 5.66 confuses the handles of a controller with two links.
+//   - The straps run BlueZ, not a manufacturer's firmware. They share the gateway's kernel and, except
+//     in the upgrade tests, its bluetoothd.
+//   - The guest is amd64 with Debian 12, not a Raspberry Pi, and its packages are unpacked without their
+//     installation scripts. In the upgrade test without BlueZ, dpkg, systemd and the system bus know no
+//     BlueZ, and the strap's bluetoothd runs on a private bus.
+//   - The query runs on one server and one verifier, without proofs.
 package bluez

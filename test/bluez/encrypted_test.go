@@ -22,7 +22,7 @@ type ward struct {
 }
 
 // TestEncryptedLink follows two straps from their pairing to a query result. Each step builds on
-// the previous one. make bluez runs this test.
+// the previous one.
 func TestEncryptedLink(t *testing.T) {
 	w := &ward{machine: newMachine(t)}
 	w.installBuild(t)

@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # Runs the tests of this directory in a QEMU guest with Debian's kernel, systemd and BlueZ.
 #   run.sh [TEST FLAG...]
-# OLD_DEB and NEW_DEB name the packages for the update tests. The guest has no network, needs no KVM, and leaves its
+# TAGS=e2e,long adds the long tests. OLD_DEB and NEW_DEB name the packages for the update tests.
+# The guest has no network, needs no KVM, and leaves its
 # journal and its btmon captures in dist/bluez. Its clock counts instructions, skips idle time and always starts at
 # the same date, so neither the load of the host nor the time of day affects a test.
 set -euo pipefail
@@ -71,7 +72,7 @@ add_tests() {
 	local root=$tmp/tests
 	mkdir -p "$root"/{rig,etc/systemd/system}
 	go build -ldflags '-s -w' -o "$root/rig/statnet" .
-	go test -c -tags e2e -ldflags '-s -w' -o "$root/rig/tests" ./test/bluez
+	go test -c -tags "${TAGS:-e2e}" -ldflags '-s -w' -o "$root/rig/tests" ./test/bluez
 	cp -r deploy/systemd "$root/rig"
 	[ -z "${OLD_DEB:-}" ] || { cp "$OLD_DEB" "$root/rig/old.deb" && cp "$NEW_DEB" "$root/rig/new.deb"; }
 	printf '%s\n' -test.v "$@" >"$root/rig/flags"

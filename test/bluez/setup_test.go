@@ -7,10 +7,12 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"statnet/test/level"
 )
 
 // TestLegacyPairing: a strap without Secure Connections needs --legacy, and its line in node.yaml
-// needs legacy_pairing. make bluez runs this test.
+// needs legacy_pairing.
 func TestLegacyPairing(t *testing.T) {
 	m := newMachine(t)
 	m.installBuild(t)
@@ -33,6 +35,7 @@ func TestLegacyPairing(t *testing.T) {
 // TestUnpairedStrap: a strap that needs no pairing streams without encryption, and the commands
 // say so. A strap that needs it makes patch test recommend pairing.
 func TestUnpairedStrap(t *testing.T) {
+	level.SkipUnlessLong(t, "minutes of emulation")
 	m := newMachine(t)
 	m.installBuild(t)
 	m.startBluetooth(t)
@@ -51,6 +54,7 @@ func TestUnpairedStrap(t *testing.T) {
 
 // TestRecovery: a running gateway resumes after bluetoothd has restarted, and after its adapter was unplugged.
 func TestRecovery(t *testing.T) {
+	level.SkipUnlessLong(t, "minutes of emulation")
 	m := newMachine(t)
 	m.installBuild(t)
 	m.startBluetooth(t)
@@ -75,6 +79,7 @@ func TestRecovery(t *testing.T) {
 
 // TestBlockedAdapter: the unit lifts an rfkill soft block, and doctor accepts the result.
 func TestBlockedAdapter(t *testing.T) {
+	level.SkipUnlessLong(t, "minutes of emulation")
 	m := newMachine(t)
 	m.installBuild(t)
 	m.startBluetooth(t)

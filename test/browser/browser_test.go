@@ -31,7 +31,13 @@ import (
 // binary is the program under test.
 var binary string
 
-func TestMain(m *testing.M) { os.Exit(program.Main(m, &binary)) }
+func TestMain(m *testing.M) {
+	if os.Getenv("AXE") == "" {
+		fmt.Println("skipped: these tests need Chromium and axe-core, which make browser installs")
+		return
+	}
+	os.Exit(program.Main(m, &binary))
+}
 
 // pages starts a command that serves pages until Ctrl-C. The function that it returns waits for
 // the next address that opens them.

@@ -1,4 +1,4 @@
-//go:build linux
+//go:build e2e && linux
 
 package chaos
 
@@ -28,18 +28,11 @@ import (
 	"statnet/test/testkit"
 )
 
-// nightly selects the long forms, with the plan's figures.
-var nightly = level.Long
-
 // parallel lets short forms run beside each other: they mostly wait. The long
-// ones measure, each alone. A run with -short does without all of them: raft's
-// times are real here.
+// ones measure, each alone.
 func parallel(t *testing.T) {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("starts verifiers: make e2e")
-	}
-	if !nightly && os.Getenv(envInside) == "" {
+	if !level.Long && os.Getenv(envInside) == "" {
 		t.Parallel()
 	}
 }

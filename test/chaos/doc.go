@@ -10,6 +10,8 @@
 // node works across network namespaces, so a test can talk to both sides of a
 // partition.
 //
-// Short forms run with the other tests; -tags long runs the long ones
-// (`make nightly`). docs/performance.md lists them with their results.
+// The tests have the build tag e2e, and the tag long selects their long forms, whose results are in
+// docs/performance.md. The suite has three gaps: it injects I/O errors but does not drop unsynced pages
+// as a power cut would, it does not partition a node while that node is being added, and its soak test
+// has no gateways.
 package chaos

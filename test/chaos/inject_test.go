@@ -1,4 +1,4 @@
-//go:build linux
+//go:build e2e && linux
 
 package chaos
 
@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 )
 
 // alone configures a ledger of one verifier, whose disk holds the only copy of an acknowledged record.
@@ -30,7 +31,7 @@ func (x injection) String() string { return fmt.Sprintf("%s %d %s", x.what, x.k,
 // injections are those of k = 1..200 for the long form, a sample for the short.
 func injections() (all []injection) {
 	ks := []int{1, 4, 21}
-	if nightly {
+	if level.Long {
 		ks = nil
 		for k := 1; k <= 200; k++ {
 			ks = append(ks, k)

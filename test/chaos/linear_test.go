@@ -1,4 +1,4 @@
-//go:build linux
+//go:build e2e && linux
 
 package chaos
 
@@ -12,6 +12,7 @@ import (
 	"github.com/anishathalye/porcupine"
 
 	"statnet/chain/fsm"
+	"statnet/test/level"
 )
 
 const registers = 12 // records of one history that compete: same signer and day
@@ -106,7 +107,7 @@ func (c *cluster) outcome(leaf []byte, node int) got {
 func TestLinearizable(t *testing.T) {
 	parallel(t)
 	histories, stopped, killed := 8, 4, 6
-	if nightly {
+	if level.Long {
 		histories, stopped, killed = 40, 4, 6
 	}
 	c := newCluster(t, three)

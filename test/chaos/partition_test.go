@@ -1,4 +1,4 @@
-//go:build linux
+//go:build e2e && linux
 
 package chaos
 
@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -104,7 +105,7 @@ func TestPartition(t *testing.T) {
 		return
 	}
 	rounds := 4
-	if nightly {
+	if level.Long {
 		rounds = 12
 	}
 	w := newWired(t)
@@ -150,7 +151,7 @@ func TestPartition(t *testing.T) {
 		heal()
 		after, took := w.agree()
 		longest = max(longest, took)
-		if nightly && took > 5*time.Second { // the short form runs beside other tests
+		if level.Long && took > 5*time.Second { // the short form runs beside other tests
 			t.Errorf("round %d: equal roots %v after healing, want < 5 s", round, took)
 		}
 		w.put(refused, w.ids...)

@@ -1,4 +1,4 @@
-//go:build linux
+//go:build e2e && linux
 
 package chaos
 
@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -108,7 +109,7 @@ func TestSlowFollower(t *testing.T) {
 	parallel(t)
 	const writers = 4
 	each := 100
-	if nightly {
+	if level.Long {
 		each = 1000
 	}
 	c := newCluster(t, three)
@@ -155,7 +156,7 @@ func TestSlowFollower(t *testing.T) {
 	if behind := r.Status.Size - sizes["slow"]; behind < 20 {
 		t.Errorf("%s was only %d leaves behind: its line was not too slow", slow, behind)
 	}
-	if nightly && p99["slow"] > 2*p99["fast"] { // the short form runs beside other tests
+	if level.Long && p99["slow"] > 2*p99["fast"] { // the short form runs beside other tests
 		t.Errorf("p99 = %v with a slow follower, %v before: want less than twice", p99["slow"], p99["fast"])
 	}
 	t.Logf("p99 %v, with %s at 1 Mbit/s %v; it was %d leaves behind and caught up in %v",

@@ -1,10 +1,12 @@
-//go:build linux
+//go:build e2e && linux
 
 package chaos
 
 import (
 	"testing"
 	"time"
+
+	"statnet/test/level"
 )
 
 // perLeaf is the memory that a leaf occupies permanently: its idempotency key, in a map that grows by
@@ -17,7 +19,7 @@ const perLeaf = 160
 func TestSoak(t *testing.T) {
 	parallel(t)
 	warm, long, pace := 4*time.Second, 6*time.Second, 20*time.Millisecond
-	if nightly {
+	if level.Long {
 		warm, long, pace = time.Minute, 29*time.Minute, 300*time.Millisecond
 	}
 	c := newCluster(t, three)

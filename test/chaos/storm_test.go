@@ -1,4 +1,4 @@
-//go:build linux
+//go:build e2e && linux
 
 package chaos
 
@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"statnet/chain/fsm"
+	"statnet/test/level"
 )
 
 // writers send the records that they are given until each is acknowledged.
@@ -97,7 +98,7 @@ func TestStorm(t *testing.T) {
 	parallel(t)
 	const each = 200
 	rounds := 3
-	if nightly {
+	if level.Long {
 		rounds = auditDays * three.Gateways / each
 	}
 	c := newCluster(t, three)
@@ -127,7 +128,7 @@ func TestStorm(t *testing.T) {
 func TestFailover(t *testing.T) {
 	parallel(t)
 	n := 2
-	if nightly {
+	if level.Long {
 		n = 20
 	}
 	for _, tt := range []struct {
@@ -156,7 +157,7 @@ func TestFailover(t *testing.T) {
 			slices.Sort(took)
 			median, longest := took[len(took)/2], took[len(took)-1]
 			t.Logf("%d leaders %s, heartbeat 500 ms: next acknowledgement median %v, max %v", n, tt.name, median, longest)
-			if nightly && (median > 1500*time.Millisecond || longest > 5*time.Second) { // the short form runs beside other tests
+			if level.Long && (median > 1500*time.Millisecond || longest > 5*time.Second) { // the short form runs beside other tests
 				t.Errorf("median = %v, longest = %v, want < 1.5 s and < 5 s", median, longest)
 			}
 		})

@@ -5,7 +5,6 @@ package e2e
 import (
 	"bytes"
 	"fmt"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
@@ -21,13 +20,7 @@ import (
 // TestProofsStart: a cluster that runs without proofs gets some. From then on nothing is answered
 // about earlier times. It takes test keys, which every node accepts.
 func TestProofsStart(t *testing.T) {
-	if withProofs() != "--proofs" {
-		t.Skip("set STATNET_ZK_CACHE to a folder with keys, or -tags long")
-	}
-	keys := os.Getenv("STATNET_ZK_CACHE")
-	if keys == "" {
-		keys = filepath.Join(t.TempDir(), "keys")
-	}
+	keys := testkit.KeyCache(t)
 	succeeds(t, "ceremony", "insecure", keys)
 	c := deploy(t, "--gateways", "1", "--servers", "2", "--verifiers", "1", "--patients", "3")
 	nodes := []string{"v1", "s1", "s2", "gw-1"}

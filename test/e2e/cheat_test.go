@@ -13,14 +13,11 @@ import (
 // that of docs/cheats.md; the demonstration itself compares the answer with the
 // files of the gateways and ends with 1 if a cheat was not caught.
 func TestCheats(t *testing.T) {
-	if withProofs() != "--proofs" {
-		t.Skip("set STATNET_ZK_CACHE to a folder with keys, or -tags long")
-	}
 	const invalid = " is proof_invalid, by the signed objection of v"
 	for _, tt := range []struct {
 		cheat string
 		code  int
-		often bool // also runs without -tags long, because test/network does not cover it
+		often bool // runs outside a long run, too, because test/network does not cover it
 		says  []string
 		shown string // in the answer itself
 	}{
@@ -44,8 +41,8 @@ func TestCheats(t *testing.T) {
 		{"v1=fork", 0, false, []string{"verifier/v1 equivocated by signing two ledgers", "result    correct"}, ""},
 	} {
 		t.Run(tt.cheat, func(t *testing.T) {
-			if !tt.often && !level.Long {
-				t.Skip("needs -tags long for every cheat")
+			if !tt.often {
+				level.SkipUnlessLong(t, "starts a cluster with proofs")
 			}
 			history := "10m"
 			if tt.cheat == "gw-1=range" || tt.cheat == "gw-1=rhythm" { // which loses an epoch of at least two

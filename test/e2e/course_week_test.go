@@ -17,8 +17,8 @@ import (
 )
 
 // TestCourseOfAWeek queries the longest window with ECG about 16 patients of one gateway. The size of
-// an answer depends on the window alone, so half an hour of recordings reaches every limit. With
-// -tags long the first patient has recorded the whole week.
+// an answer depends on the window alone, so half an hour of recordings reaches every limit. In a
+// long run the first patient has recorded the whole week.
 func TestCourseOfAWeek(t *testing.T) {
 	t.Parallel()
 	const patients, week = 16, 7 * 24 * time.Hour

@@ -95,13 +95,13 @@ func (d day) write(t *testing.T) (record string, second time.Duration) {
 }
 
 // TestWholeDays replays a day through gateway, ledger and querier: the right event comes first, with its
-// strip, and nothing else is reported. Only the cardiac arrest runs without -tags long.
+// strip, and nothing else is reported. All days but the cardiac arrest need a long run.
 func TestWholeDays(t *testing.T) {
 	t.Parallel()
 	for _, d := range days {
 		t.Run(d.name, func(t *testing.T) {
-			if d.name != "arrest" && !level.Long {
-				t.Skip("needs -tags long")
+			if d.name != "arrest" {
+				level.SkipUnlessLong(t, "replays a day of ECG")
 			}
 			record, second := d.write(t)
 			out, _ := succeeds(t, "demo", "--proofs=false", "--stat", "course", "--ecg", "--output", "json", "--record", record)

@@ -7,14 +7,12 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
-	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
 	"testing"
 
 	"statnet/test/ecgtest"
-	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -64,19 +62,10 @@ func (s *totals) detected(t *testing.T, record string) {
 	}
 }
 
-// withProofs turns the proofs of a demo on where their keys are at hand, or
-// everything is to be tested: making them takes more than a minute.
-func withProofs() string {
-	if os.Getenv("STATNET_ZK_CACHE") != "" || level.Long {
-		return "--proofs"
-	}
-	return "--proofs=false"
-}
-
 // TestDemoOfRealRecordsIsExact compares the system's result for real ECG with sums computed directly
 // from the detector's output. Every epoch, answer, sub-key and share is proven.
 func TestDemoOfRealRecordsIsExact(t *testing.T) {
-	args := []string{"demo", withProofs(), "--output", "json", "--stat", "summary"}
+	args := []string{"demo", "--proofs", "--output", "json", "--stat", "summary"}
 	var want totals
 	for _, r := range []string{"100", "119", "208"} {
 		r = filepath.Join(ecgtest.Dir(t), "mitdb", r)
@@ -109,7 +98,7 @@ func TestDemoOfRealRecordsIsExact(t *testing.T) {
 	if observed > length || observed < 0.99*length {
 		t.Errorf("%.0f s observed of %.0f", observed, length)
 	}
-	if proven := withProofs() == "--proofs"; proven != (a.Verification.Keys == "INSECURE TEST KEYS") || proven != strings.Contains(errs, "PROOFS: INSECURE TEST KEYS") {
+	if a.Verification.Keys != "INSECURE TEST KEYS" || !strings.Contains(errs, "PROOFS: INSECURE TEST KEYS") {
 		t.Errorf("keys = %q; somebody must say that they are test keys:\n%s", a.Verification.Keys, errs)
 	}
 }

@@ -3,12 +3,10 @@
 package e2e
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
 	"math"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -23,6 +21,7 @@ import (
 	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/program"
+	"statnet/test/testkit"
 )
 
 // These tests run a treating doctor's usual queries, move the window and run them again. Every result
@@ -54,8 +53,6 @@ func TestSequenceOverRecords(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			if !proofs {
 				t.Parallel()
-			} else if withProofs() != "--proofs" {
-				t.Skip("set STATNET_ZK_CACHE to a folder with keys, or -tags long")
 			}
 			hour := pastHour()
 			w := startWard(t, mitRecords(t, hour.Add(-4*epoch)), provision.Spec{Verifiers: 1, Servers: 1, Gateways: 1}, proofs)
@@ -109,7 +106,7 @@ func startWard(t *testing.T, in *input, spec provision.Spec, proofs bool) *ward 
 	}
 	w := &ward{cluster: provisioned(t, spec), t: t, in: in, proofs: proofs}
 	if proofs {
-		keys := cmp.Or(os.Getenv("STATNET_ZK_CACHE"), filepath.Join(t.TempDir(), "keys"))
+		keys := testkit.KeyCache(t)
 		succeeds(t, "ceremony", "insecure", keys)
 		succeeds(t, "ceremony", "install", keys, w.dir)
 	}

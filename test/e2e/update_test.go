@@ -58,9 +58,7 @@ func TestRollingUpdate(t *testing.T) {
 
 // TestRollingUpdateOfTheFirst is the same of the first release, in the other order.
 func TestRollingUpdateOfTheFirst(t *testing.T) {
-	if !level.Long {
-		t.Skip("four minutes; needs -tags long. What that build left behind is updated by test/released")
-	}
+	level.SkipUnlessLong(t, "four minutes; test/released updates the files of that build")
 	rollingUpdate(t, firstRelease, "v1", "v2", "v3", "v4", "s1", "s2", "s3", "gw-1", "gw-2")
 }
 

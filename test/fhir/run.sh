@@ -10,5 +10,5 @@ if [ ! -d "$cache/node_modules/@medplum/definitions" ]; then
 fi
 bundles=$(mktemp -d)
 trap 'rm -r "$bundles"' EXIT
-BUNDLES="$bundles" go test -count=1 -run '^Test(EveryStatistic|ACourse|OnePatient)Has|^TestEveryOutputMarks' ./internal/report
+BUNDLES="$bundles" go test -count=1 ./internal/report
 node test/fhir/check.mjs "$cache" "$bundles"/*.json

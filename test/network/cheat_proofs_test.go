@@ -4,7 +4,6 @@ package network
 
 import (
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -22,8 +21,7 @@ import (
 	"statnet/test/testkit"
 )
 
-// testKeys are the proofs' keys in $STATNET_ZK_CACHE: making them takes more
-// than a minute.
+// testKeys returns the settings of a cluster with insecure proving keys.
 func testKeys(t *testing.T) provision.Proofs {
 	t.Helper()
 	dir, m := fsmtest.InsecureKeys(t)
@@ -137,7 +135,7 @@ func TestAProvenAnswerWithAGap(t *testing.T) {
 
 	whole, bare := testkit.Write(t, n.File("whole.tar"), a.Receipt), n.File("bare.tar")
 	mustRun(t, n.On("dr-a", "report", fmt.Sprintf("%x", a.Query.ID), "--receipt", bare)...)
-	for _, args := range [][]string{{whole, "--reverify", "--keys", os.Getenv("STATNET_ZK_CACHE")}, {whole}, {bare}} {
+	for _, args := range [][]string{{whole, "--reverify", "--keys", testkit.KeyCache(t)}, {whole}, {bare}} {
 		if out := mustRun(t, append(n.On("dr-a", "ledger", "verify"), args...)...); !strings.HasSuffix(out, "OK\n") {
 			t.Errorf("ledger verify %v:\n%s", args[1:], out)
 		}

@@ -21,7 +21,7 @@ import (
 
 // TestAServerIsReplaced destroys s1, which deals two sub-keys and serves gw-1, and replaces it by s4
 // while every other node keeps running. Then s4 restarts and a verifier rebuilds its ledger.
-// With -tags long the cluster has proofs.
+// In a long run the cluster has proofs.
 func TestAServerIsReplaced(t *testing.T) {
 	t.Parallel()
 	opt := Options{Gateways: 2, Patients: 4}

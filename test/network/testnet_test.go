@@ -82,7 +82,7 @@ func heard(t *testing.T, n *Net, id string, words ...string) {
 func long(t *testing.T, opt Options) *Net {
 	t.Helper()
 	if testing.Short() {
-		t.Skip("starts nine nodes or more: make networks")
+		t.Skip("starts nine nodes or more")
 	}
 	t.Parallel()
 	return Start(t, opt)

@@ -16,7 +16,7 @@ import (
 // recordingGo stands in for the go command. For every call that would compile, it appends a line to
 // $CALLS: the cgo setting, GOFLAGS and the arguments.
 const recordingGo = `#!/bin/sh
-if [ "$1" = env ]; then echo "$GOFLAGS"; else echo "CGO_ENABLED=$CGO_ENABLED $GOFLAGS $*" >> "$CALLS"; fi
+if [ "$1" = env ]; then echo "$GOFLAGS"; elif [ "$1" != list ]; then echo "CGO_ENABLED=$CGO_ENABLED $GOFLAGS $*" >> "$CALLS"; fi
 `
 
 // TestDependenciesAreCompiledOnce checks that the targets for this machine, and the builds that
@@ -55,7 +55,7 @@ func TestDependenciesAreCompiledOnce(t *testing.T) {
 					}
 				}
 			}
-			for _, target := range []string{"demo", "build", "test", "e2e", "networks", "budgets", "lint", "deb-amd64"} {
+			for _, target := range []string{"demo", "build", "test", "test-all", "lint", "deb-amd64"} {
 				check("make "+target, exec.Command("make", target).Run)
 			}
 			check("program.Build", func() error { return program.Build("statnet", "", "statnet") })
