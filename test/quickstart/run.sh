@@ -123,6 +123,9 @@ if [ -e "${STATNET_ZK_CACHE:-}/manifest.json" ]; then # making test keys takes a
 	chown -R "$ada" "$base/homes/admin/keys"
 fi
 on admin "$(block 'Set up' 2 | sed 's/statnet init /&--history 10m /')"
+on admin "sudo install -d -m 0755 /media/usb" # stands for every USB stick
+on admin "$(block 'Set up' 5)"
+on admin "rmdir ward/officers; test ! -e ward/ca" || fail "the manual leaves an officer's key or the root key on the operator's machine"
 
 step "the nodes, three commands each"
 [ "$({ block 'Set up' 1 && block 'Set up' 3; } | wc -l)" -le 3 ] || fail "the manual has more than three commands for a node"
