@@ -2,18 +2,19 @@ package released
 
 import (
 	"crypto/sha256"
-	"encoding/hex"
 	"encoding/json"
 	"fmt"
 	"os"
 	"path/filepath"
 	"reflect"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"statnet/chain"
 	"statnet/chain/fsm"
+	"statnet/chain/merkle"
 	"statnet/chain/record"
 	"statnet/ecg/strip"
 	"statnet/test/must"
@@ -76,11 +77,23 @@ func TestNotesAndStrips(t *testing.T) {
 // TestSnapshotEqualsReplay: a verifier that starts from the release's ledger.state has the same
 // state as one that replays every leaf. A key that Restore no longer knew would be lost silently.
 func TestSnapshotEqualsReplay(t *testing.T) {
-	for _, release := range withRules5 {
-		dir := Unpack(t, "../../testdata/"+release+".tar.gz")
+	if testing.Short() {
+		t.Skip("it opens five verifiers twice")
+	}
+	for _, release := range slices.Concat(withRules5, withRules6, []string{"released-c37d8ccb/replaced"}) {
+		archive, folder, _ := strings.Cut(release, "/")
+		dir := filepath.Join(Unpack(t, "../../testdata/"+archive+".tar.gz"), folder)
+		snapshot := testkit.Read(t, dir, "v1/data/ledger.state")
 		digest := func() (d record.Hash) {
-			v, err := chain.Open(verifierConfig(t, dir))
+			cfg := verifierConfig(t, dir)
+			v, err := chain.Open(cfg)
 			must.OK(t, err)
+			// A verifier silently ignores a snapshot that it cannot read or that does not fit its leaves.
+			state, err := fsm.Restore(cfg.Cluster, snapshot[merkle.HashSize:len(snapshot)-4], v.Leaf)
+			must.OK(t, err)
+			root, err := v.Root(state.Size())
+			must.OK(t, err)
+			must.Equal(t, root, snapshot[:merkle.HashSize])
 			v.View(func(s *fsm.State) { d = s.Digest() })
 			must.OK(t, v.Close())
 			return d
@@ -97,20 +110,9 @@ func TestSnapshotEqualsReplay(t *testing.T) {
 // each cell in key 8.
 func TestProfileAnswerKeepsItsCells(t *testing.T) {
 	dir := Unpack(t, "../../testdata/released-fa279e18-no-proofs.tar.gz")
-	id, err := hex.DecodeString(readAnswer(t, filepath.Join(dir, "answer-profile.json")).ID)
-	must.OK(t, err)
-	query, stored := record.Hash(id), openAnswers(t, dir)
-	ids, err := stored.IDs(query)
-	must.OK(t, err)
 	var got []uint64
-	for _, id := range ids {
-		item, err := stored.Get(query, id)
-		must.OK(t, err)
-		e, err := record.Decode(item.Leaf)
-		must.OK(t, err)
-		if a, ok := e.Payload.(*record.Answer); ok {
-			got = append(got, a.Cells...)
-		}
+	for _, a := range storedAnswers(t, dir, readAnswer(t, filepath.Join(dir, "answer-profile.json"))) {
+		got = append(got, a.Cells...)
 	}
 	if want := []uint64{3, 3}; !slices.Equal(got, want) {
 		t.Errorf("patients in each cell = %v, want %v", got, want)

@@ -35,11 +35,18 @@ import (
 )
 
 // TestCommitments checks that a gateway can open the commitments that verifiers store. It uses ledgers
-// that began with protocol versions 4 and 5, and one that went through versions 1 to 4 and holds
+// that began with protocol versions 4, 5 and 6, and one that went through versions 1 to 4 and holds
 // SAMPLEs itself.
 func TestCommitments(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it compares every commitment of four clusters")
+	}
 	root := Unpack(t, "../../testdata/released-c94b860.tar.gz")
-	for dir, rules := range map[string]uint64{root: 4, filepath.Join(root, "updated"): 4, Unpack(t, "../../testdata/released-fa279e18.tar.gz"): 5} {
+	for dir, rules := range map[string]uint64{
+		root: 4, filepath.Join(root, "updated"): 4,
+		Unpack(t, "../../testdata/released-fa279e18.tar.gz"): 5,
+		Unpack(t, "../../testdata/released-c37d8ccb.tar.gz"): 6,
+	} {
 		v, s := openVerifier(t, dir), openStore(t, dir)
 		sameRoot(t, v, readAnswer(t, filepath.Join(dir, "answer.json")))
 		index := openIndex(t, dir)
@@ -98,7 +105,7 @@ func readAgain(t *testing.T, dir string, v *chain.Node, want answer) (patients [
 		must.OK(t, err)
 		shown = withCorrectedCodes(t, shown)
 		stored := decoded(t, shown)
-		if len(got.Courses) > 0 {
+		if len(got.Courses) > 0 && !want.hasEvents() {
 			checkCorrectedCourse(t, got, shown)
 			fields := stored.(map[string]any)
 			delete(fields, "csv")
@@ -112,7 +119,11 @@ func readAgain(t *testing.T, dir string, v *chain.Node, want answer) (patients [
 	a, err := q.Fetch(t.Context(), kept, querier.Request{Reverify: want.whole})
 	must.OK(t, err)
 	if kept.Question().Statistic == stat.Course { // it has no sums, and no server takes part
-		sameCourses(t, encoded(t, a.Result.Value), want.Value)
+		if want.hasEvents() {
+			sameCoursesWithEvents(t, encoded(t, a.Result.Value), want.Value)
+		} else {
+			sameCourses(t, encoded(t, a.Result.Value), want.Value)
+		}
 		return kept.Patients
 	}
 	if got := decoded(t, encoded(t, a.Result.Sums)); !holds(got, want.Sums) {
@@ -125,9 +136,9 @@ func readAgain(t *testing.T, dir string, v *chain.Node, want answer) (patients [
 	return kept.Patients
 }
 
-// sameShare looks for the server's share in its vault, which never makes a second one.
+// sameShare looks for the first server's share in its vault, which never makes a second one.
 func sameShare(t *testing.T, dir string, hctx *he.Context, a *querier.Result) {
-	vault, err := server.OpenVault(filepath.Join(dir, "s1/data"))
+	vault, err := server.OpenVault(filepath.Join(dir, fmt.Sprintf("s%d/data", a.Query.Ending.Shares[0].Server)))
 	must.OK(t, err)
 	defer vault.Close()
 	opening := keys.OpeningOf(a.Query)
@@ -176,7 +187,7 @@ func openVerifier(t *testing.T, dir string) *chain.Node {
 }
 
 // afterReleases is later than every record in the archives.
-var afterReleases = time.Date(2026, 12, 26, 13, 0, 0, 0, time.UTC)
+var afterReleases = time.Date(2026, 12, 28, 1, 0, 0, 0, time.UTC)
 
 func verifierConfig(t *testing.T, dir string) chain.Config {
 	t.Helper()
@@ -260,7 +271,12 @@ func openIndex(t *testing.T, dir string) *samples.Index {
 
 func openStore(t *testing.T, dir string) *store.Store {
 	t.Helper()
-	s, err := store.Open(filepath.Join(dir, "gw-1/data/gateway.db"), store.Options{})
+	return openStoreOf(t, dir, "gw-1")
+}
+
+func openStoreOf(t *testing.T, dir, gateway string) *store.Store {
+	t.Helper()
+	s, err := store.Open(filepath.Join(dir, gateway, "data/gateway.db"), store.Options{})
 	must.OK(t, err)
 	t.Cleanup(func() { must.OK(t, s.Close()) })
 	return s

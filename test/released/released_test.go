@@ -24,11 +24,15 @@ import (
 	"statnet/test/testkit"
 )
 
+// twoGateways is the archive in which one patient was moved and another discharged.
+const twoGateways = "released-c37d8ccb-no-proofs"
+
 // Archives in testdata, without ".tar.gz".
 var (
 	beforeRules5 = []string{"released-cluster", "released-c94b860"}
 	withRules5   = []string{"released-fa279e18", "released-fa279e18-no-proofs"}
-	releases     = slices.Concat(beforeRules5, withRules5)
+	withRules6   = []string{"released-c37d8ccb", twoGateways}
+	releases     = slices.Concat(beforeRules5, withRules5, withRules6)
 )
 
 // answer is the output of the released `statnet query --output json`. Figures derived from the sums
@@ -57,9 +61,16 @@ func TestReleasedFilesOpen(t *testing.T) {
 			v := openVerifier(t, dir)
 			for _, file := range match(t, dir, "answer*.json") {
 				t.Run(filepath.Base(file), func(t *testing.T) {
+					if testing.Short() && filepath.Base(file) != "answer.json" {
+						t.Skip("the short level reads one result of each archive")
+					}
 					want := readAnswer(t, file)
 					sameRoot(t, v, want)
-					heartbeats(t, dir, want, readAgain(t, dir, v, want))
+					held := placement{"gw-1": readAgain(t, dir, v, want)}
+					if release == twoGateways {
+						held = placements[filepath.Base(file)]
+					}
+					heartbeats(t, dir, want, held)
 				})
 			}
 		})
@@ -85,23 +96,30 @@ func readFiles(t *testing.T, dir string) {
 	}
 }
 
-// heartbeats adds up the gateway's stored heartbeats of the named patients, or of all.
-func heartbeats(t *testing.T, dir string, want answer, named []string) {
-	s := openStore(t, dir)
-	must.OK(t, s.Samples(0, func(int64, store.Sample) error { return nil }))
-	ids, err := s.Patients()
-	must.OK(t, err)
-	if len(named) > 0 {
-		ids = named
-	}
+// placement lists patients by gateway. An empty list stands for all patients in the gateway's store.
+type placement map[string][]string
+
+// heartbeats adds up the patients' stored heartbeats, and compares the sums with the printed ones.
+func heartbeats(t *testing.T, dir string, want answer, held placement) {
 	var sum stat.Totals
-	for _, id := range ids {
-		must.OK(t, s.Beats(id, 0, 1<<62, func(ecg.Beat) error { return nil }))
-		w, err := s.Window(id, want.Window.From.Unix()/record.WindowGrain, want.Window.To.Unix()/record.WindowGrain)
+	var patients uint64
+	for gateway, named := range held {
+		s := openStoreOf(t, dir, gateway)
+		must.OK(t, s.Samples(0, func(int64, store.Sample) error { return nil }))
+		ids, err := s.Patients()
 		must.OK(t, err)
-		sum.Add(w)
+		if len(named) > 0 {
+			ids = named
+		}
+		for _, id := range ids {
+			must.OK(t, s.Beats(id, 0, 1<<62, func(ecg.Beat) error { return nil }))
+			w, err := s.Window(id, want.Window.From.Unix()/record.WindowGrain, want.Window.To.Unix()/record.WindowGrain)
+			must.OK(t, err)
+			sum.Add(w)
+			patients++
+		}
 	}
-	for name, got := range map[string]uint64{"patients": uint64(len(ids)), "count": sum.N, "sum": sum.S1, "sum_squares": sum.S2, "observed_seconds": sum.OBS,
+	for name, got := range map[string]uint64{"patients": patients, "count": sum.N, "sum": sum.S1, "sum_squares": sum.S2, "observed_seconds": sum.OBS,
 		"rejected_beats": sum.REJ, "analysable_epochs": sum.Analysable, "irregular_epochs": sum.Irregular, "pauses": sum.Pauses} {
 		if w, ok := want.Sums[name]; ok && w != float64(got) {
 			t.Errorf("%s = %d, want %v", name, got, w)
@@ -137,6 +155,9 @@ func TestPackedHeartbeats(t *testing.T) {
 
 // TestCeremoniesGoOn: one of the release can be continued, another was ended.
 func TestCeremoniesGoOn(t *testing.T) {
+	if testing.Short() {
+		t.Skip("opening a ceremony compiles the circuits")
+	}
 	dir := Unpack(t, "../../testdata/released-c94b860.tar.gz")
 	c, err := ceremony.Open(filepath.Join(dir, "ceremony"), ceremony.Full, nil)
 	must.OK(t, err)
@@ -198,6 +219,9 @@ func TestNotesBegin(t *testing.T) {
 // TestRulesBegin: a verifier alone brings its ledger to rules 5, with all leaves. Package
 // verifier takes it from there to the newest rules.
 func TestRulesBegin(t *testing.T) {
+	if testing.Short() {
+		t.Skip("each verifier waits for its election")
+	}
 	for _, release := range beforeRules5 {
 		dir := Unpack(t, "../../testdata/"+release+".tar.gz")
 		cfg := verifierConfig(t, dir)
@@ -221,6 +245,9 @@ func TestRulesBegin(t *testing.T) {
 // TestRepair looks at a directory in which no newer build has run. Its cluster has no other
 // verifier to fetch anything from.
 func TestRepair(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it repairs the verifier of every archive")
+	}
 	for _, release := range releases {
 		dir := Unpack(t, "../../testdata/"+release+".tar.gz")
 		blobs := match(t, dir, "v1/data/blobs/*/*")

@@ -1,0 +1,116 @@
+package released
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"path/filepath"
+	"reflect"
+	"slices"
+	"testing"
+	"time"
+
+	"statnet/chain/record"
+	"statnet/ecg/event"
+	"statnet/ecg/strip"
+	"statnet/store"
+	"statnet/test/must"
+)
+
+// courseWithEvents is the measured part of a course that was printed from notes of version 2.
+type courseWithEvents struct {
+	course
+	Gateway string
+	Events  []struct {
+		Kind     event.Kind
+		From, To time.Time
+		Rate     int `json:"heart_rate"`
+	}
+	Totals []struct {
+		Kind  event.Kind
+		Count int
+	} `json:"event_totals"`
+	VentricularBeats int `json:"ventricular_beats"`
+}
+
+// hasEvents reports whether the result is a course from a release that knew events.
+func (a answer) hasEvents() bool { return bytes.Contains(a.Value, []byte(`"event_totals"`)) }
+
+func decodeCoursesWithEvents(t *testing.T, value []byte) (all []courseWithEvents) {
+	t.Helper()
+	must.OK(t, json.Unmarshal(value, &all))
+	if len(all) == 0 || len(all[0].Epochs) == 0 {
+		t.Fatalf("no course with epochs in %.200s", value)
+	}
+	return all
+}
+
+// sameCoursesWithEvents accepts the pseudonym in place of the discharged patient's id, which the policy
+// in force no longer holds. The courses are sorted by that name, so their order is not compared.
+func sameCoursesWithEvents(t *testing.T, got, want []byte) {
+	t.Helper()
+	pseudonym := record.PseudonymOf("ward.example", discharged)
+	got = bytes.ReplaceAll(got, hex.AppendEncode(nil, pseudonym[:]), []byte(discharged))
+	byPatient := func(value []byte) map[string]courseWithEvents {
+		courses := map[string]courseWithEvents{}
+		for _, c := range decodeCoursesWithEvents(t, value) {
+			courses[c.Patient] = c
+		}
+		return courses
+	}
+	if !reflect.DeepEqual(byPatient(got), byPatient(want)) {
+		t.Errorf("course %.2000s, want %.2000s", got, want)
+	}
+}
+
+// TestNotesHoldThePrintedEvents checks a gateway's notes of version 2 against the courses that the
+// release printed: a ventricular tachycardia, pauses with their strips, and a lost signal.
+func TestNotesHoldThePrintedEvents(t *testing.T) {
+	dir := Unpack(t, "../../testdata/released-c37d8ccb.tar.gz")
+	s := openStore(t, dir)
+	var kinds []event.Kind
+	for _, file := range []string{"answer-events.json", "answer-course.json"} {
+		for _, want := range decodeCoursesWithEvents(t, readAnswer(t, filepath.Join(dir, file)).Value) {
+			events, ventricular := storedEvents(t, s, want.course)
+			must.Equal(t, ventricular, want.VentricularBeats)
+			for _, e := range want.Events {
+				starts := func(stored event.Event) bool {
+					return stored.Kind == e.Kind && stored.From == e.From.UnixMicro() && stored.Rate == e.Rate
+				}
+				if !slices.ContainsFunc(events, starts) {
+					t.Errorf("%s: the notes lack %+v", want.Patient, e)
+				}
+				kinds = append(kinds, e.Kind)
+			}
+		}
+	}
+	must.Equal(t, slices.Compact(kinds), []event.Kind{event.VentricularTachycardia, event.SignalLost, event.Pause})
+}
+
+// storedEvents returns the events and the number of ventricular beats in the notes of a printed
+// course's epochs. It compares their pauses and strips with the course.
+func storedEvents(t *testing.T, s *store.Store, want course) (events []event.Event, ventricular int) {
+	t.Helper()
+	for i, epoch := range want.Epochs {
+		k := epoch.From.Unix() / record.WindowGrain
+		opening, ok, err := s.Notes(want.Patient, k)
+		must.OK(t, err)
+		if !ok || opening.Notes.Events == nil {
+			t.Fatalf("%s has no notes of version 2 in epoch %d", want.Patient, k)
+		}
+		notes := opening.Notes
+		events, ventricular = append(events, notes.Events.Events...), ventricular+notes.Events.VentricularBeats
+		must.Equal(t, len(notes.Pauses), epoch.Pauses)
+		if len(want.ECG) == 0 {
+			continue
+		}
+		packed, err := s.Strip(want.Patient, k)
+		must.OK(t, err)
+		must.Equal(t, sha256.Sum256(packed), notes.Strip)
+		got, err := strip.Decode(packed)
+		must.OK(t, err)
+		must.Equal(t, got.Microvolts, want.ECG[i].Microvolts)
+	}
+	return events, ventricular
+}
