@@ -44,6 +44,9 @@ func TestMain(m *testing.M) {
 
 // TestScripts meets the command line as a user does: see testdata/script.
 func TestScripts(t *testing.T) {
+	if testing.Short() {
+		t.Skip("the scripts start the program many times, and one compiles the circuits")
+	}
 	testscript.Run(t, testscript.Params{
 		Dir:                 "testdata/script",
 		RequireExplicitExec: true,
