@@ -2,7 +2,6 @@ package ecg_test
 
 import (
 	"math"
-	"path/filepath"
 	"slices"
 	"testing"
 
@@ -92,21 +91,23 @@ func TestBeatsOfRecordsWithStillness(t *testing.T) {
 		{"pause8", 150.7, 158.7, 0}, {"pause15", 150.7, 165.7, 0}, {"pause40", 150.7, 190.7, 0}, {"standstill25", 150.7, 175.7, 0},
 		{"asystole607", 213.1, 294, 1},
 	} {
-		r := real{}
-		var err error
-		if r.rec, err = wfdb.Open(ecgtest.Case(t, tt.name)); err == nil {
-			err = r.hear(ecg.DefaultTuning())
-		}
-		must.OK(t, err)
-		index := func(s float64) int {
-			return slices.IndexFunc(r.beats, func(b ecg.Beat) bool { return math.Abs(float64(b.At)/1e6-s) < 0.15 })
-		}
-		if from, to := index(tt.from), index(tt.to); from < 0 || to < 0 || to-from-1 > tt.most {
-			t.Errorf("%s: the beats at %g and %g s have the numbers %d and %d, want at most %d between", tt.name, tt.from, tt.to, from, to, tt.most)
-		}
-		if tt.name == "pause8" && r.beats[index(tt.to)].Flags&ecg.Quality != 0 {
-			t.Error("pause8: the beat after the pause is marked as of bad quality, so the pause is not counted")
-		}
+		t.Run(tt.name, func(t *testing.T) {
+			r := real{}
+			var err error
+			if r.rec, err = wfdb.Open(ecgtest.Case(t, tt.name)); err == nil {
+				err = r.hear(ecg.DefaultTuning())
+			}
+			must.OK(t, err)
+			index := func(s float64) int {
+				return slices.IndexFunc(r.beats, func(b ecg.Beat) bool { return math.Abs(float64(b.At)/1e6-s) < 0.15 })
+			}
+			if from, to := index(tt.from), index(tt.to); from < 0 || to < 0 || to-from-1 > tt.most {
+				t.Errorf("%s: the beats at %g and %g s have the numbers %d and %d, want at most %d between", tt.name, tt.from, tt.to, from, to, tt.most)
+			}
+			if tt.name == "pause8" && r.beats[index(tt.to)].Flags&ecg.Quality != 0 {
+				t.Error("pause8: the beat after the pause is marked as of bad quality, so the pause is not counted")
+			}
+		})
 	}
 }
 
@@ -152,9 +153,9 @@ func TestOnlyAFlatTopIsAnOverload(t *testing.T) {
 
 // The Creighton records label the beats of the fast, wide rhythms that precede fibrillation.
 func TestGatesOnFastWideRhythms(t *testing.T) {
-	paths, _ := filepath.Glob(filepath.Join(ecgtest.File(t, "events", "cudb"), "*.hea"))
+	paths := ecgtest.Records(t, "events/cudb")
 	g := score.Pool(all(t, len(paths), func(i int) (score.View, error) {
-		r, err := listen(paths[i][:len(paths[i])-len(".hea")], ecg.DefaultTuning())
+		r, err := listen(paths[i], ecg.DefaultTuning())
 		if err != nil {
 			return score.View{}, err
 		}

@@ -167,7 +167,7 @@ type reference map[string]json.Number
 func TestHRVEqualsReference(t *testing.T) {
 	dir := ecgtest.Dir(t)
 	var rows map[string]map[string]json.RawMessage
-	must.OK(t, json.Unmarshal(testkit.Read(t, dir, "hrv_reference.json"), &rows))
+	must.OK(t, json.Unmarshal(testkit.Read(t, ecgtest.File(t, "ecg", "hrv_reference.json")), &rows))
 	for _, name := range ecgtest.Names {
 		var nn, all reference
 		must.OK(t, errors.Join(json.Unmarshal(rows[name]["nn"], &nn), json.Unmarshal(rows[name]["all"], &all)))

@@ -50,17 +50,25 @@ func TestEventsOfKnownCases(t *testing.T) {
 		kind    event.Kind
 		seconds float64
 	}{{"pause7", event.Pause, 7}, {"pause8", event.Pause, 8}, {"pause15", event.Asystole, 15}, {"pause40", event.Asystole, 40}, {"standstill25", event.Asystole, 25}} {
-		p := eventsOf(t, ecgtest.Case(t, tt.name))
-		if e := p.Events; len(e) != 1 || e[0].Kind != tt.kind || math.Abs(e[0].StartS-150.7) > 0.1 || math.Abs(e[0].EndS-e[0].StartS-tt.seconds) > 0.1 || p.Unread > 0 {
-			t.Errorf("%s: %+v, want only %s of %g s from 150.7 s", tt.name, p, tt.kind, tt.seconds)
-		}
+		t.Run(tt.name, func(t *testing.T) {
+			p := eventsOf(t, ecgtest.Case(t, tt.name))
+			if e := p.Events; len(e) != 1 || e[0].Kind != tt.kind || math.Abs(e[0].StartS-150.7) > 0.1 || math.Abs(e[0].EndS-e[0].StartS-tt.seconds) > 0.1 || p.Unread > 0 {
+				t.Errorf("%s: %+v, want only %s of %g s from 150.7 s", tt.name, p, tt.kind, tt.seconds)
+			}
+		})
 	}
+}
+
+func TestEventsOfTachycardiaThatEndsInAsystole(t *testing.T) {
 	p := eventsOf(t, ecgtest.Case(t, "asystole607"))
 	ventricular := p.spans(event.VentricularFibrillation, event.VentricularTachycardia).Cover(score.Span{From: 82, To: 214})
 	still := p.spans(event.Asystole, event.Pause).Cover(score.Span{From: 214, To: 301})
 	if ventricular < 125 || still < 84 || len(p.spans(event.Asystole)) != 1 {
 		t.Errorf("asystole607: %.0f of 132 s ventricular, then %.0f of 87 s without a beat: %+v", ventricular, still, p.Events)
 	}
+}
+
+func TestOverloadsAreNoEvents(t *testing.T) {
 	for _, e := range eventsOf(t, ecgtest.Case(t, "q1804")).Events {
 		if !e.Kind.Unread() {
 			t.Errorf("q1804: %s, want only artefact and lost signal", e.Describe)
@@ -74,22 +82,27 @@ func TestHRVAndDetectDoNotHideStillness(t *testing.T) {
 		pauses     uint64
 		unreliable bool
 	}{{"pause7", 1, false}, {"pause8", 1, false}, {"pause15", 1, true}, {"pause40", 1, true}, {"standstill25", 1, true}, {"asystole607", 2, true}, {"q1804", 0, false}} {
-		var got hrvResult
-		out, warned, err := execute("hrv", ecgtest.Case(t, tt.name), "--output", "json")
-		if err == nil {
-			err = json.Unmarshal([]byte(out), &got)
-		}
-		if err != nil || got.Screening.Pauses != tt.pauses || (got.Unreliable != "") != tt.unreliable || strings.Contains(warned, "ecg events") != tt.unreliable {
-			t.Fatalf("hrv %s: %d pauses, unreliable %q, warning %q, %v; want %d, %t", tt.name, got.Screening.Pauses, got.Unreliable, warned, err, tt.pauses, tt.unreliable)
-		}
-		if tt.name == "q1804" && math.Abs(*got.Derived.MeanHR-52) > 1 {
-			t.Errorf("hrv q1804: %.1f /min, want 52", *got.Derived.MeanHR)
-		}
-		_, warned, _ = execute("detect", ecgtest.Case(t, tt.name))
-		if want := tt.unreliable || tt.name == "pause8"; strings.Contains(warned, "ecg events") != want {
-			t.Errorf("detect %s: %q, want a pointer to `ecg events`: %t", tt.name, warned, want)
-		}
+		t.Run(tt.name, func(t *testing.T) {
+			var got hrvResult
+			out, warned, err := execute("hrv", ecgtest.Case(t, tt.name), "--output", "json")
+			if err == nil {
+				err = json.Unmarshal([]byte(out), &got)
+			}
+			if err != nil || got.Screening.Pauses != tt.pauses || (got.Unreliable != "") != tt.unreliable || strings.Contains(warned, "ecg events") != tt.unreliable {
+				t.Fatalf("hrv %s: %d pauses, unreliable %q, warning %q, %v; want %d, %t", tt.name, got.Screening.Pauses, got.Unreliable, warned, err, tt.pauses, tt.unreliable)
+			}
+			if tt.name == "q1804" && math.Abs(*got.Derived.MeanHR-52) > 1 {
+				t.Errorf("hrv q1804: %.1f /min, want 52", *got.Derived.MeanHR)
+			}
+			_, warned, _ = execute("detect", ecgtest.Case(t, tt.name))
+			if want := tt.unreliable || tt.name == "pause8"; strings.Contains(warned, "ecg events") != want {
+				t.Errorf("detect %s: %q, want a pointer to `ecg events`: %t", tt.name, warned, want)
+			}
+		})
 	}
+}
+
+func TestHRVHonoursThePauseThreshold(t *testing.T) {
 	if out := mustRun(t, "hrv", ecgtest.Case(t, "pause15"), "--pause-ms", "20000", "--output", "json"); !strings.Contains(out, `"pauses": 0`) {
 		t.Errorf("a pause of 15 s counts with --pause-ms 20000:\n%s", out)
 	}

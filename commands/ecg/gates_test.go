@@ -2,7 +2,6 @@ package ecg
 
 import (
 	"math/bits"
-	"path/filepath"
 	"testing"
 
 	"statnet/ecg"
@@ -64,8 +63,9 @@ func TestEventGates(t *testing.T) {
 	if bits.UintSize == 32 {
 		t.Skip("too slow on 32 bit; TestEventsOfKnownCases runs there")
 	}
-	paths, err := score.DevelopmentSet(filepath.Dir(ecgtest.File(t, "events")))
-	must.OK(t, err)
+	paths := append(ecgtest.Records(t, "events/*db"), ecgtest.Records(t, "ecg/mitdb")...)
+	// The monitors count only towards the gates on pauses, so the test goes on if this part is skipped.
+	t.Run("with the monitors", func(t *testing.T) { paths = append(paths, ecgtest.Monitors(t)...) })
 	for name, hz := range map[string]int{"own rate": 0, "130 Hz": 130} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

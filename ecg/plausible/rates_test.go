@@ -54,10 +54,7 @@ func (e errorRates) check(t *testing.T, limit float64) {
 
 func sharedFiles(t *testing.T, patterns ...string) (paths []string) {
 	for _, pattern := range patterns {
-		found, _ := filepath.Glob(filepath.Join(filepath.Dir(ecgtest.Dir(t)), pattern))
-		if len(found) == 0 {
-			t.Fatalf("no shared file matches %s", pattern)
-		}
+		found := ecgtest.Glob(t, pattern)
 		paths = append(paths, found[:choose(min(2, len(found)), len(found))]...)
 	}
 	return paths

@@ -195,10 +195,10 @@ func TestRecordedCases(t *testing.T) {
 		"q1804":        nil,
 		"asystole607":  {{event.VentricularTachycardia, 82, 214, 2, 0}, {event.Asystole, 214, 294, 2, 0}, {event.Pause, 294, 301.5, 1, 0}},
 	} {
-		record, err := wfdb.Open(ecgtest.Case(t, name))
-		must.OK(t, err)
 		for _, phase := range []time.Duration{0, 80 * time.Second, 146 * time.Second} {
 			t.Run(fmt.Sprint(name, " from ", phase), func(t *testing.T) {
+				record, err := wfdb.Open(ecgtest.Case(t, name))
+				must.OK(t, err)
 				r := analyse(t, record, phase)
 				r.events = slices.DeleteFunc(r.events, func(e event.Event) bool {
 					return e.Kind.Unread() || name == "asystole607" && e.Priority() == event.PriorityNonSustainedVT // salvos follow

@@ -17,7 +17,8 @@ func reported(k event.Kind, from, to float64, rate int) event.Event {
 
 // TestLabelsScoreThemselvesPerfectly also pins how many labels the development set has.
 func TestLabelsScoreThemselvesPerfectly(t *testing.T) {
-	paths, err := DevelopmentSet(filepath.Dir(ecgtest.File(t, "events")))
+	ecgtest.Monitors(t) // the part of the set that is not downloaded
+	paths, err := DevelopmentSet(filepath.Dir(ecgtest.Dir(t)))
 	must.OK(t, err)
 	var all []Counts
 	for _, path := range paths {

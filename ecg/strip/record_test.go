@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"statnet/ecg"
+	"statnet/ecg/score"
 	"statnet/ecg/strip"
 	"statnet/ecg/wfdb"
 	"statnet/test/ecgtest"
@@ -30,9 +31,9 @@ func play(t testing.TB, rec *wfdb.Record) (all []strip.Trace) {
 }
 
 // shared opens one of the recordings that all tests share.
-func shared(t testing.TB, set, name string) *wfdb.Record {
+func shared(t testing.TB, name string) *wfdb.Record {
 	t.Helper()
-	rec, err := wfdb.Open(filepath.Join(ecgtest.Dir(t), set, name))
+	rec, err := wfdb.Open(filepath.Join(ecgtest.Dir(t), "mitdb", name))
 	must.OK(t, err)
 	return rec
 }
@@ -44,7 +45,7 @@ func TestPausesOfRealHearts(t *testing.T) {
 	for _, name := range ecgtest.Names {
 		labels, err := wfdb.ReadAnnotations(filepath.Join(ecgtest.Dir(t), "mitdb", name+".atr"))
 		must.OK(t, err)
-		for _, trace := range play(t, shared(t, "mitdb", name)) {
+		for _, trace := range play(t, shared(t, name)) {
 			for _, p := range trace.Notes.Pauses {
 				end := trace.Epoch*300_000 + int64(p.End) - start/1000
 				missed := slices.ContainsFunc(labels, func(a wfdb.Annotation) bool {
@@ -71,7 +72,9 @@ func TestPausesOfRealHearts(t *testing.T) {
 func TestSizeOfStrips(t *testing.T) {
 	total, most, n := 0, 0, 0
 	for _, name := range ecgtest.Names {
-		for _, trace := range play(t, shared(t, "mitdb130", name+"_130")) {
+		rec, err := score.Resample(shared(t, name), 0, 130)
+		must.OK(t, err)
+		for _, trace := range play(t, rec) {
 			s, err := strip.Decode(trace.Strip)
 			if err != nil || sha256.Sum256(trace.Strip) != trace.Notes.Strip {
 				t.Fatalf("record %s: %v, or another digest", name, err)

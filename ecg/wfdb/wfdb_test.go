@@ -15,7 +15,6 @@ import (
 )
 
 func TestSharedRecordsMatchTheirChecksums(t *testing.T) {
-	dir := ecgtest.Dir(t)
 	for _, tt := range []struct {
 		path        string
 		signals     int
@@ -27,19 +26,22 @@ func TestSharedRecordsMatchTheirChecksums(t *testing.T) {
 		{"mitdb/104", 2, nil, []int16{-14371, 17572}, 650_000, 360},
 		{"mitdb130/100_130", 1, []int32{-116}, []int16{23917}, 234_723, 130},
 	} {
-		r := record(t, dir, tt.path)
-		if len(r.Signals) != tt.signals || r.Samples != tt.samples || r.RateMilliHz != 1000*tt.hz {
-			t.Errorf("%s: %d signals, %d samples, %d mHz", tt.path, len(r.Signals), r.Samples, r.RateMilliHz)
-		}
-		for i, want := range tt.sums {
-			c, err := r.Counts(i)
-			if got := r.Signals[i].Checksum; err != nil || got != want || len(r.Doubts()) > 0 { // the sum was compared
-				t.Errorf("%s: checksum of signal %d = %d, %v, %q, want %d", tt.path, i, got, err, r.Doubts(), want)
+		t.Run(tt.path, func(t *testing.T) {
+			r, err := Open(ecgtest.File(t, "ecg", tt.path+".hea"))
+			must.OK(t, err)
+			if len(r.Signals) != tt.signals || r.Samples != tt.samples || r.RateMilliHz != 1000*tt.hz {
+				t.Errorf("%s: %d signals, %d samples, %d mHz", tt.path, len(r.Signals), r.Samples, r.RateMilliHz)
 			}
-			if tt.first != nil && c[0] != tt.first[i] {
-				t.Errorf("%s: first sample of signal %d = %d, want %d", tt.path, i, c[0], tt.first[i])
+			for i, want := range tt.sums {
+				c, err := r.Counts(i)
+				if got := r.Signals[i].Checksum; err != nil || got != want || len(r.Doubts()) > 0 { // the sum was compared
+					t.Errorf("%s: checksum of signal %d = %d, %v, %q, want %d", tt.path, i, got, err, r.Doubts(), want)
+				}
+				if tt.first != nil && c[0] != tt.first[i] {
+					t.Errorf("%s: first sample of signal %d = %d, want %d", tt.path, i, c[0], tt.first[i])
+				}
 			}
-		}
+		})
 	}
 }
 

@@ -76,7 +76,7 @@ func computed(t *testing.T, ward string, q stat.Question, a opened) string {
 // gateway's file. The tests of package stat compare that analysis with reference annotations.
 func TestRhythmOfRecordings(t *testing.T) {
 	t.Parallel()
-	dir := filepath.Join(filepath.Dir(ecgtest.Dir(t)), "af")
+	dir := ecgtest.File(t, "af")
 	proofs := "--proofs=false"
 	if level.Long {
 		proofs = "--proofs"

@@ -1,63 +1,113 @@
-// Package ecgtest finds the real recordings that tests are checked against. Only
-// tests import it.
+// Package ecgtest finds the real recordings that tests are checked against. README.md says where they come
+// from, and when a test without them is skipped or fails. Only tests import this package.
 package ecgtest
 
 import (
+	"cmp"
+	_ "embed"
 	"os"
+	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
 	"statnet/test/must"
 )
 
-// Env names the directory with shared data; without it, ../shared/data beside
-// the module is taken.
+// Env names the data directory. The default is ../shared/data, and a relative path starts at the module.
 const Env = "STATNET_DATA"
 
-// Dir returns the directory with the ECG records: mitdb, mitdb130, cinc2014 and
-// hrv_reference.json.
+// manifest is a file that only the maintainers' full collection has.
+const manifest = "ecg/MANIFEST"
+
+//go:embed SHA256SUMS
+var checksums string
+
+// Names lists the records in ecg/mitdb.
+var Names = []string{"100", "104", "108", "113", "116", "119", "200", "203", "207", "208", "222", "232"}
+
+// Dir returns the directory that holds mitdb, with the records of [Names].
 func Dir(t testing.TB) string {
 	t.Helper()
-	return filepath.Dir(filepath.Dir(File(t, "ecg", "mitdb", "100.hea")))
+	return filepath.Dir(filepath.Dir(Glob(t, "ecg/mitdb/*")[0]))
 }
 
-// File returns a file of the shared data. Without it a test is skipped, in CI it fails.
+// File returns the path of a file in the data directory, and ends the test if it is missing.
 func File(t testing.TB, name ...string) string {
 	t.Helper()
-	dir := os.Getenv(Env)
-	if dir == "" {
-		dir = filepath.Join(moduleRoot(t), "..", "shared", "data")
+	file := filepath.Join(dataDir(t), filepath.Join(name...))
+	if _, err := os.Stat(file); err != nil {
+		missing(t, path.Join(name...))
 	}
-	path := filepath.Join(dir, filepath.Join(name...))
-	if _, err := os.Stat(path); err != nil {
-		without(t, err.Error())
-	}
-	return path
+	return file
 }
 
-func without(t testing.TB, what string) {
+// Glob returns the files in the data directory that match a pattern with slashes. It ends the test if
+// there are none, or if the download of the matching files is incomplete.
+func Glob(t testing.TB, pattern string) []string {
 	t.Helper()
-	end := t.Skipf
-	if os.Getenv("CI") == "true" {
-		end = t.Fatalf
+	for _, name := range downloads() {
+		if ok, _ := path.Match(pattern, name); ok {
+			File(t, name)
+		}
 	}
-	end("%s: set %s to the shared data", what, Env)
+	files, err := filepath.Glob(filepath.Join(dataDir(t), pattern))
+	must.OK(t, err)
+	if len(files) == 0 {
+		missing(t, pattern)
+	}
+	return files
+}
+
+// Records returns the WFDB records in the directories that match a pattern, by path without extension.
+func Records(t testing.TB, dirs string) (records []string) {
+	t.Helper()
+	for _, file := range Glob(t, dirs+"/*") {
+		if record, ok := strings.CutSuffix(file, ".hea"); ok {
+			records = append(records, record)
+		}
+	}
+	return records
 }
 
 // Monitors lists the records of disturbed monitors, by path without extension.
 func Monitors(t testing.TB) []string {
 	t.Helper()
-	dir := filepath.Join(Dir(t), "cinc2014")
-	files, err := filepath.Glob(filepath.Join(dir, "*.hea"))
-	must.OK(t, err)
-	if len(files) == 0 {
-		without(t, "no records in "+dir)
+	return Records(t, "ecg/cinc2014")
+}
+
+// downloads lists the files that download.sh fetches.
+func downloads() (names []string) {
+	for line := range strings.Lines(checksums) {
+		names = append(names, strings.Fields(line)[1])
 	}
-	for i := range files {
-		files[i] = strings.TrimSuffix(files[i], ".hea")
+	return names
+}
+
+// missing ends a test that lacks a file. The test fails if CI should have had the file, and is skipped otherwise.
+func missing(t testing.TB, name string) {
+	t.Helper()
+	dir := dataDir(t)
+	_, err := os.Stat(filepath.Join(dir, manifest))
+	expected, advice := err == nil, "only the maintainers' full collection has it (see test/ecgtest/README.md)"
+	if slices.Contains(downloads(), name) {
+		expected, advice = true, "run `make data`, or set "+Env
 	}
-	return files
+	end := t.Skipf
+	if expected && os.Getenv("CI") == "true" {
+		end = t.Fatalf
+	}
+	end("%s is missing: %s", filepath.Join(dir, name), advice)
+}
+
+func dataDir(t testing.TB) string {
+	t.Helper()
+	dir := cmp.Or(os.Getenv(Env), "../shared/data")
+	if filepath.IsAbs(dir) {
+		return dir
+	}
+	return filepath.Join(moduleRoot(t), dir)
 }
 
 // moduleRoot walks up from the test's directory to go.mod.
@@ -75,13 +125,4 @@ func moduleRoot(t testing.TB) string {
 		}
 		dir = up
 	}
-}
-
-// Names lists the shared records.
-var Names = []string{"100", "104", "108", "113", "116", "119", "200", "203", "207", "208", "222", "232"}
-
-// Case returns the path, without extension, of a short record whose events are known.
-func Case(t testing.TB, name string) string {
-	t.Helper()
-	return strings.TrimSuffix(File(t, "..", "cases", "events", name+".hea"), ".hea")
 }
