@@ -30,7 +30,7 @@ type applyResult struct {
 // is on disk.
 func (m *raftFSM) ApplyBatch(logs []*raft.Log) []any {
 	n := (*Node)(m)
-	if n.awaitsUpgrade {
+	if n.AwaitsUpgrade() {
 		return n.queueOffers(logs)
 	}
 	n.mu.Lock()
@@ -171,7 +171,7 @@ func (m *raftFSM) Snapshot() (raft.FSMSnapshot, error) {
 	if n.halted != nil {
 		return nil, n.halted
 	}
-	if n.awaitsUpgrade || n.raftApplied < n.ledger.applied { // the latter holds after a start, until Raft has replayed its log
+	if n.AwaitsUpgrade() || n.raftApplied < n.ledger.applied { // the latter holds after a start, until Raft has replayed its log
 		return nil, raft.ErrNothingNewToSnapshot
 	}
 	return manifest{Applied: n.ledger.applied, Size: n.ledger.tree.Size(), Root: n.ledger.tree.Root(), Note: n.newest.Note}, nil

@@ -66,7 +66,7 @@ func (n *Node) joinLines(cp note.Checkpoint) note.Signed {
 // verifier. The checkpoint itself is not trusted: it is compared with the local
 // tree, now or when the tree has reached its size.
 func (n *Node) AcceptNote(_ context.Context, data []byte) error {
-	if n.awaitsUpgrade {
+	if n.AwaitsUpgrade() {
 		return fmt.Errorf("accept note: %w", n.errUpdating())
 	}
 	n.mu.RLock()
@@ -182,13 +182,4 @@ func anyKeyPolicy(origin string, lists []fsm.Roster) note.Policy {
 type keySigner struct {
 	*signer.Signer
 	cosigner note.Cosigner
-}
-
-// noteOrigin returns the origin that the note in data names, if checkpoints of
-// this ledger may use it. Otherwise it returns origin.
-func noteOrigin(data []byte, origin string) string {
-	if cp, err := note.ParseUnverified(data); err == nil && fsm.IsCheckpointOrigin(origin, cp.Origin) {
-		return cp.Origin
-	}
-	return origin
 }

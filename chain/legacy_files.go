@@ -8,6 +8,7 @@ import (
 
 	"statnet/chain/fsm"
 	"statnet/chain/merkle"
+	"statnet/chain/note"
 	"statnet/chain/raftstore"
 	"statnet/chain/record"
 	"statnet/internal/disk"
@@ -42,20 +43,20 @@ func (n *Node) openLogs() error {
 	if err := n.openLedger(); err != nil {
 		return err
 	}
-	if n.legacyGenesis {
+	if n.upgrade.legacyGenesis {
 		if err := n.createOnce(upgradeDir, n.raftFile(), makeRaftLog); err != nil {
 			return err
 		}
 	}
 	var err error
-	if n.store, err = raftstore.Open(n.raftFile()); err != nil || !n.legacyGenesis {
+	if n.store, err = raftstore.Open(n.raftFile()); err != nil || !n.upgrade.legacyGenesis {
 		return err
 	}
 	data, err := n.store.Get(keyUpgradePoint)
 	if errors.Is(err, raftstore.ErrNotFound) {
 		return nil
 	}
-	if err == nil && n.awaitsUpgrade {
+	if err == nil && n.upgrade.pending {
 		if err = errors.Join(n.ledger.close(), n.applyUpgrade(data)); err == nil {
 			err = n.openLedger()
 		}
@@ -72,7 +73,7 @@ func (n *Node) openLogs() error {
 
 func (n *Node) openLedger() (err error) {
 	n.ledger, err = openLedger(n.ledgerFile(), disk.OpenBolt, n.cfg.Genesis, n.cfg.Cluster, n.newState)
-	n.awaitsUpgrade = err == nil && n.legacyGenesis && n.ledger.state.ProtocolVersion() < fsm.TallyVersion
+	n.upgrade.pending = err == nil && n.upgrade.legacyGenesis && n.ledger.state.ProtocolVersion() < fsm.TallyVersion
 	return err
 }
 
@@ -127,32 +128,10 @@ func (n *Node) moveLedger() error {
 	return errors.Join(err, disk.SyncDir(n.cfg.Dir), disk.SyncDir(n.upgradedFile("")))
 }
 
-// createOnce calls make to create the file at path if it has never existed. The
-// ledger records the creation under name, so a file that is lost later is
-// reported as damage.
-func (n *Node) createOnce(name, path string, make func(path string) error) error {
-	made, err := n.ledger.readValue(bucketState, name)
-	if err != nil || made != nil && exists(path) {
-		return err
-	}
-	if made != nil {
-		return disk.Damaged(path, "missing: the record of votes or signatures is lost; set the node up again under a new id")
-	}
-	if !exists(path) {
-		if err := make(path); err != nil {
-			return err
-		}
-	}
-	if err := n.ledger.writeValue(bucketState, name, []byte{1}); err != nil {
-		return fmt.Errorf("write %s: %w", n.ledger.path, err)
-	}
-	return nil
-}
-
 // upgradedFile returns the path of a file that older builds must not read. It
 // is in upgradeDir if the ledger started before protocol version 5.
 func (n *Node) upgradedFile(name string) string {
-	if n.legacyGenesis {
+	if n.upgrade.legacyGenesis {
 		name = filepath.Join(upgradeDir, name)
 	}
 	return n.file(name)
@@ -172,7 +151,7 @@ func (n *Node) ledgerFile() string {
 // journalFile returns the path of a signer journal for the current
 // checkpointOrigin.
 func (n *Node) journalFile(name string) string {
-	if n.awaitsUpgrade {
+	if n.upgrade.pending {
 		return n.file(name)
 	}
 	return n.upgradedFile(name)
@@ -180,10 +159,16 @@ func (n *Node) journalFile(name string) string {
 
 // checkpointOrigin returns the origin of the checkpoints that this node signs.
 func (n *Node) checkpointOrigin() string {
-	if n.legacyGenesis && !n.awaitsUpgrade {
+	if n.upgrade.legacyGenesis && !n.upgrade.pending {
 		return fsm.CheckpointOrigin(n.origin, fsm.TallyVersion)
 	}
 	return n.origin
+}
+
+// predatesUpgrade reports whether the node has upgraded its ledger since s was
+// cosigned. The current journal then knows nothing of s.
+func (n *Node) predatesUpgrade(s note.Signed) bool {
+	return s.Origin == n.origin && n.checkpointOrigin() != n.origin
 }
 
 // stagedFile returns the path of the staging file for the ledger with the given

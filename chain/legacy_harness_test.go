@@ -66,7 +66,7 @@ func proposal(t *testing.T, n *Node) (b record.RosterBody) {
 // waitNoMore blocks until these verifiers have upgraded.
 func (h *harness) waitNoMore(ids ...string) {
 	h.t.Helper()
-	h.all(fmt.Sprintf("rules 5 at %v", ids), func(n *Node) bool { return !n.awaitsUpgrade }, ids...)
+	h.all(fmt.Sprintf("rules 5 at %v", ids), func(n *Node) bool { return !n.AwaitsUpgrade() }, ids...)
 }
 
 func (u *updating) hasNew(id string) bool {

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/hashicorp/raft"
+
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 )
@@ -56,6 +58,15 @@ func (n *Node) probeVerifier(ctx context.Context, v record.GenesisVerifier) (why
 		return tooOld
 	}
 	return noAnswer
+}
+
+// reportUpgrade adds to the status of a running node what a pending upgrade
+// waits for.
+func (n *Node) reportUpgrade(s *Status) {
+	if n.upgrade.pending && s.Raft != raft.Shutdown.String() {
+		s.Raft, s.Leader = "Waiting", "" // this Raft only decides the upgrade, so the ledger has no leader
+		s.UpgradeWait, s.Updating = n.upgradeProgress(), n.updatingText()
+	}
 }
 
 // upgradeProgress describes what the upgrade is waiting for, for status pages.

@@ -35,7 +35,7 @@ func (n *Node) Approve(ctx context.Context, from string, body []byte) ([]byte, e
 	switch {
 	case halted != nil:
 		return nil, fmt.Errorf("approve upgrade: %w", halted)
-	case !n.awaitsUpgrade || r == nil:
+	case !n.upgrade.pending || r == nil:
 		return nil, fmt.Errorf("approve upgrade to protocol version %d: this verifier is not waiting for it", b.Rules)
 	case b.Kind != record.RosterRules || b.Rules != fsm.TallyVersion:
 		return nil, fmt.Errorf("approve upgrade: ROSTER has kind %d and protocol version %d, want %d and %d", b.Kind, b.Rules, record.RosterRules, fsm.TallyVersion)

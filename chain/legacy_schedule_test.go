@@ -54,7 +54,7 @@ func (u *updating) try(day uint64) {
 	ctx, cancel := context.WithTimeout(u.t.Context(), 700*time.Millisecond) // an election may end within
 	defer cancel()
 	for _, id := range u.ids {
-		if n := u.node(id); n != nil && !n.awaitsUpgrade {
+		if n := u.node(id); n != nil && !n.AwaitsUpgrade() {
 			if _, err := n.Submit(ctx, u.audit("gateway/gw-1", day)); err == nil {
 				break
 			}

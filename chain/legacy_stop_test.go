@@ -61,7 +61,7 @@ func TestStoppedBetweenWrites(t *testing.T) {
 		{"ledger moved", func() error { return n.moveLedger() }},
 		{"ledger", func() error { return n.rewriteLedger(n.ledger, b) }}, // as in Open, without the later steps
 		{"journal", func() error {
-			n.awaitsUpgrade = false
+			n.upgrade.pending = false
 			v := n.genesis[0].Verifiers[0]
 			return signer.Create(n.journalFile("signer.journal"), n.identity(v))
 		}},
@@ -77,7 +77,7 @@ func TestStoppedBetweenWrites(t *testing.T) {
 			t.Fatalf("%s: %v", writes[last].name, err)
 		}
 		u.install("v1")
-		u.eventually("rules 5 at v1 after "+writes[last].name, func() bool { return !u.node("v1").awaitsUpgrade })
+		u.eventually("rules 5 at v1 after "+writes[last].name, func() bool { return !u.node("v1").AwaitsUpgrade() })
 		if left, _ := filepath.Glob(u.path("v1") + "/" + upgradeDir + "/leaves-*"); len(left) > 0 {
 			t.Errorf("%s: %v are left over", writes[last].name, left)
 		}

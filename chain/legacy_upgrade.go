@@ -1,6 +1,7 @@
 package chain
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -43,8 +44,12 @@ var errApproved = errors.New("this verifier has approved rules 5: install the ne
 // upgrade.
 const upgradeRetry = 200 * time.Millisecond
 
-// upgradeState is the state of a verifier that awaits the upgrade.
+// upgradeState is a verifier's position relative to the upgrade. All fields but
+// the first two are used only while the upgrade is pending.
 type upgradeState struct {
+	legacyGenesis bool // GENESIS has a protocol version before 5
+	pending       bool // the ledger still has one
+
 	changed signal
 
 	replayMu     sync.Mutex // held while leaves are fetched and replayed
@@ -54,6 +59,28 @@ type upgradeState struct {
 	mu       sync.Mutex
 	offers   []upgradeOffer      // in Raft's order
 	notReady map[string][]string // ids of verifiers that are not ready, by the reason from probeVerifier
+}
+
+// initUpgrade records whether the ledger began before protocol version 5.
+func (n *Node) initUpgrade(g *record.Genesis) {
+	n.upgrade.legacyGenesis = g.FSM < fsm.TallyVersion && !n.cfg.tuning.legacyBuild
+	n.upgrade.pending = n.upgrade.legacyGenesis // until openLedger finds that the upgrade has happened
+}
+
+// AwaitsUpgrade reports whether the node is waiting for its ledger's upgrade to
+// protocol version 5. Until then it applies and signs nothing.
+func (n *Node) AwaitsUpgrade() bool { return n.upgrade.pending }
+
+// upgradeLoops returns what a node runs instead of its usual loops while it
+// awaits the upgrade.
+func (n *Node) upgradeLoops() []func(context.Context) error {
+	return []func(context.Context) error{n.offerLoop, n.proposeLoop, n.probeLoop}
+}
+
+// isApprovalMark reports whether a divergence mark only records an approval of
+// the upgrade. Such a mark stops older builds, but not this one.
+func (n *Node) isApprovalMark(mark []byte) bool {
+	return n.upgrade.legacyGenesis && bytes.Contains(mark, []byte(errApproved.Error()))
 }
 
 // upgradeOffer is a Raft entry or snapshot that names a ledger to upgrade from.

@@ -27,9 +27,7 @@ type Node struct {
 	cfg             Config
 	log             *slog.Logger
 	newState        stateFactory
-	legacyGenesis   bool         // GENESIS has a protocol version before 5
-	awaitsUpgrade   bool         // the ledger still has one: see legacy_upgrade.go
-	upgrade         upgradeState // used only while awaitsUpgrade
+	upgrade         upgradeState // see legacy_upgrade.go
 	store           *raftstore.Store
 	signers         []keySigner // one per cosigning key, oldest first; none if diverged
 	blobs           *blob.Store
@@ -75,8 +73,8 @@ func (n *Node) Run(ctx context.Context) error {
 		return err
 	}
 	loops := []func(context.Context) error{n.cutLoop, n.signLoop, n.restoreLoop, n.retainLoop, n.votersLoop, n.pushAll}
-	if n.awaitsUpgrade {
-		loops = []func(context.Context) error{n.offerLoop, n.proposeLoop, n.probeLoop}
+	if n.AwaitsUpgrade() {
+		loops = n.upgradeLoops()
 	}
 	eg, work := errgroup.WithContext(ctx)
 	for _, loop := range loops {
@@ -135,10 +133,6 @@ func (n *Node) haltedErr() error {
 	return n.halted
 }
 
-// AwaitsUpgrade reports whether the node is waiting for its ledger's upgrade to
-// protocol version 5. Until then it applies and signs nothing.
-func (n *Node) AwaitsUpgrade() bool { return n.awaitsUpgrade }
-
 // Blobs returns this verifier's store of ciphertexts and proofs.
 func (n *Node) Blobs() *blob.Store { return n.blobs }
 
@@ -171,10 +165,7 @@ func (n *Node) Status() Status {
 		_, id := r.LeaderWithID()
 		s.Raft, s.Leader, s.Term = r.State().String(), string(id), r.CurrentTerm()
 	}
-	if n.awaitsUpgrade && s.Raft != raft.Shutdown.String() {
-		s.Raft, s.Leader = "Waiting", "" // this Raft only decides the upgrade, so the ledger has no leader
-		s.UpgradeWait, s.Updating = n.upgradeProgress(), n.updatingText()
-	}
+	n.reportUpgrade(&s)
 	n.mu.RLock()
 	defer n.mu.RUnlock()
 	s.Size, s.Root, s.Cosigned = n.ledger.tree.Size(), n.ledger.tree.Root(), n.newest.Size

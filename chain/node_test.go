@@ -41,8 +41,8 @@ func TestCluster(t *testing.T) {
 	h.start()
 	leader := h.leader()
 	follower := h.after(leader)
-	if n := h.node(leader); n.awaitsUpgrade || exists(n.file(upgradeDir)) {
-		t.Errorf("a cluster that begins with rules 5 waits: %t, or keeps a second raft log", n.awaitsUpgrade)
+	if n := h.node(leader); n.AwaitsUpgrade() || exists(n.file(upgradeDir)) {
+		t.Errorf("a cluster that begins with rules 5 waits: %t, or keeps a second raft log", n.AwaitsUpgrade())
 	}
 	q := h.keygenAndAsk(follower)
 

@@ -64,8 +64,7 @@ func (n *Node) readGenesis() (self record.GenesisVerifier, err error) {
 		return self, err
 	}
 	n.origin, n.genesis = origin, fsm.FirstRoster(g)
-	n.legacyGenesis = !fsm.TallyRecords.In(g.FSM) && !n.cfg.tuning.legacyBuild
-	n.awaitsUpgrade = n.legacyGenesis // until openLedger finds that the upgrade has happened
+	n.initUpgrade(g)
 	if n.cfg.Join != nil {
 		self = *n.cfg.Join
 	}
@@ -161,7 +160,7 @@ func (n *Node) openSigners(self record.GenesisVerifier) error {
 	if err := n.checkJournal(); err != nil {
 		return err
 	}
-	if !n.awaitsUpgrade {
+	if !n.AwaitsUpgrade() {
 		n.queueLastCut() // the process may have ended between applying a CUT and signing it
 	}
 	return nil
@@ -204,4 +203,26 @@ func makeRaftLog(path string) error {
 		return err
 	}
 	return errors.Join(s.Close(), disk.SyncDir(filepath.Dir(path)))
+}
+
+// createOnce calls make to create the file at path if it has never existed. The
+// ledger records the creation under name, so a file that is lost later is
+// reported as damage.
+func (n *Node) createOnce(name, path string, make func(path string) error) error {
+	made, err := n.ledger.readValue(bucketState, name)
+	if err != nil || made != nil && exists(path) {
+		return err
+	}
+	if made != nil {
+		return disk.Damaged(path, "missing: the record of votes or signatures is lost; set the node up again under a new id")
+	}
+	if !exists(path) {
+		if err := make(path); err != nil {
+			return err
+		}
+	}
+	if err := n.ledger.writeValue(bucketState, name, []byte{1}); err != nil {
+		return fmt.Errorf("write %s: %w", n.ledger.path, err)
+	}
+	return nil
 }

@@ -85,7 +85,7 @@ func (n *Node) startRaft() error {
 		return fmt.Errorf("bootstrap raft: %w", err)
 	}
 	founders := n.genesis[0].Verifiers // only the last one campaigns early: several would split the vote
-	campaigns := !n.awaitsUpgrade && n.Size() == 1 && n.term() == 1 && founders[len(founders)-1].ID == n.cfg.ID
+	campaigns := !n.AwaitsUpgrade() && n.Size() == 1 && n.term() == 1 && founders[len(founders)-1].ID == n.cfg.ID
 	err := withoutPanic(func() error {
 		cached, err := raft.NewLogCache(maxAppendEntries, logStore{n.store, &n.snapshots.newest})
 		if err != nil {
@@ -164,7 +164,7 @@ func (n *Node) bootstrap() error {
 	snaps, err2 := n.snapshots.List()
 	list := n.activeRoster()
 	votes := slices.ContainsFunc(list.Verifiers, func(v record.GenesisVerifier) bool { return v.ID == n.cfg.ID })
-	if err := errors.Join(err1, err2); err != nil || last > 0 || len(snaps) > 0 || !votes || !n.awaitsUpgrade && n.ledger.applied > 0 {
+	if err := errors.Join(err1, err2); err != nil || last > 0 || len(snaps) > 0 || !votes || !n.AwaitsUpgrade() && n.ledger.applied > 0 {
 		return err
 	}
 	term := uint64(1 + slices.IndexFunc(n.rosters(), func(r fsm.Roster) bool { return r.From == list.From }))

@@ -1,18 +1,15 @@
 package chain
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"log/slog"
 	"maps"
-	"os"
 	"slices"
 
 	"statnet/chain/blob"
-	"statnet/chain/raftstore"
 	"statnet/chain/signer"
 	"statnet/internal/disk"
 )
@@ -85,12 +82,10 @@ func repair(ctx context.Context, cfg Config, fresh stateFactory) (done RepairRep
 type repairer struct {
 	done *RepairReport
 
-	n    *Node // provides the roster, keys and paths; its files are opened one by one
-	id   signer.Identity
-	last signer.Entry // the journal's last entry
-
-	marked       bool   // the directory is marked with errApproved
-	upgradePoint []byte // the encoded upgradePoint, or nil before the upgrade
+	n       *Node // provides the roster, keys and paths; its files are opened one by one
+	id      signer.Identity
+	last    signer.Entry  // the journal's last entry
+	upgrade upgradeTraces // see legacy_repair.go
 }
 
 // checkRepairable refuses a data directory that is foreign, unused or diverged.
@@ -108,40 +103,10 @@ func (r *repairer) checkRepairable() error {
 	if err := r.readUpgradeState(); err != nil {
 		return err
 	}
-	if exists(r.n.file(divergedFile)) && !r.marked {
+	if exists(r.n.file(divergedFile)) && !r.upgrade.marked {
 		return fmt.Errorf("%s: %w: it contradicts the cluster and is evidence", r.n.file(divergedFile), ErrDiverged)
 	}
 	r.id = r.n.identity(self)
-	return nil
-}
-
-// readUpgradeState determines whether the verifier has upgraded to protocol
-// version 5. One that still awaits the upgrade is repaired as an older build
-// would repair it.
-func (r *repairer) readUpgradeState() error {
-	n := r.n
-	if !n.legacyGenesis {
-		return nil
-	}
-	why, err := os.ReadFile(n.file(divergedFile))
-	if err != nil && !errors.Is(err, os.ErrNotExist) {
-		return err
-	}
-	r.marked = bytes.Contains(why, []byte(errApproved.Error()))
-	if exists(n.raftFile()) {
-		s, err := raftstore.Open(n.raftFile())
-		if errors.Is(err, disk.ErrLocked) {
-			return err
-		}
-		if err == nil {
-			r.upgradePoint, err = s.Get(keyUpgradePoint)
-			err = errors.Join(err, s.Close())
-		}
-		if err != nil && !errors.Is(err, raftstore.ErrNotFound) {
-			return fmt.Errorf("%w: %w", ErrIrreparable, err)
-		}
-	}
-	n.awaitsUpgrade, n.legacyGenesis = false, r.upgradePoint != nil
 	return nil
 }
 

@@ -27,9 +27,7 @@ func (r *repairer) buildLedger(leaves *bolt.DB, base manifest, s note.Signed) er
 				return err
 			}
 			errs := []error{putValue(tx, bucketState, "signed", be64(r.last.Size)), putHead(tx, l.applied, &l.tree), putValue(tx, bucketState, "restored", restoredTo(l.applied))}
-			if r.marked {
-				errs = append(errs, putValue(tx, bucketState, "diverged", []byte(errApproved.Error())))
-			}
+			errs = append(errs, r.upgrade.putMark(tx))
 			if s.Size <= l.tree.Size() {
 				errs = append(errs, putValue(tx, bucketNote, "newest", s.Note))
 			}

@@ -12,7 +12,6 @@ import (
 
 	"statnet/chain/note"
 	"statnet/chain/raftstore"
-	"statnet/chain/record"
 	"statnet/chain/signer"
 	"statnet/internal/disk"
 )
@@ -90,10 +89,8 @@ func (r *repairer) baseManifest() (m manifest, err error) {
 		return m, fmt.Errorf("read raft log: %w", err)
 	}
 	if len(snaps) == 0 {
-		if r.upgradePoint != nil {
-			var b upgradePoint
-			err := record.DecodeStrict(r.upgradePoint, &b)
-			return manifest{Applied: b.Applied, Size: b.Size, Root: b.Root}, err
+		if r.upgrade.point != nil {
+			return r.upgrade.manifest()
 		}
 		if first > 1 {
 			return m, fmt.Errorf("%w: raft.db begins at entry %d and no snapshot says what came before", ErrIrreparable, first)

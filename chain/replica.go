@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"sync"
 	"time"
 
@@ -150,17 +149,7 @@ func (r *replica) verifyNote(data []byte) (note.Signed, error) {
 	if err != nil {
 		return note.Signed{}, err
 	}
-	lists := r.rosters()
-	if lists[len(lists)-1].Rules == 0 && noteOrigin(data, r.origin) != r.origin {
-		// The note is from after an upgrade to protocol version 5 that this
-		// replica has not reached. The same quorum applies, under the new
-		// origin.
-		lists = slices.Clone(lists)
-		for i := range lists {
-			lists[i].Rules = fsm.TallyVersion
-		}
-	}
-	return fsm.PolicyAt(r.origin, lists, cp.Size).Verify(data)
+	return fsm.PolicyAt(r.origin, r.rostersFor(data), cp.Size).Verify(data)
 }
 
 // loadNote loads the stored note and checks that the leaves are consistent with

@@ -47,7 +47,7 @@ var (
 // trace. An error from Restore, in contrast, would leave Raft at the snapshot's
 // index.
 func (n *Node) requestRestore(m manifest) error {
-	if n.awaitsUpgrade {
+	if n.AwaitsUpgrade() {
 		n.queueOffer(upgradeOffer{m: m})
 		return errFetching
 	}

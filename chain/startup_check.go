@@ -18,10 +18,10 @@ func (n *Node) checkStoredState() error {
 	if err != nil {
 		return err
 	}
-	if reason != nil && !(n.legacyGenesis && bytes.Contains(reason, []byte(errApproved.Error()))) {
+	if reason != nil && !n.isApprovalMark(reason) {
 		return fmt.Errorf("%w, on an earlier run: %s", ErrDiverged, reason)
 	}
-	if !n.awaitsUpgrade {
+	if !n.AwaitsUpgrade() {
 		if err := n.checkRaftLog(); err != nil {
 			return err
 		}
@@ -104,7 +104,7 @@ func (n *Node) checkJournal() error {
 	if len(stored) == 8 && binary.BigEndian.Uint64(stored) > last {
 		return disk.Damaged(n.journalFile("signer.journal"), "it ends at size %d, size %d was signed", last, binary.BigEndian.Uint64(stored))
 	}
-	if before := n.newest.Origin == n.origin && n.checkpointOrigin() != n.origin; !before && n.newest.Size > last && slices.Contains(n.newest.Signers, n.cfg.ID) {
+	if !n.predatesUpgrade(n.newest) && n.newest.Size > last && slices.Contains(n.newest.Signers, n.cfg.ID) {
 		return disk.Damaged(n.journalFile("signer.journal"), "it ends at size %d, a co-signed note of size %d has this node's cosignature", last, n.newest.Size)
 	}
 	return nil

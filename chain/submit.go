@@ -31,7 +31,7 @@ const (
 // itself retries in that case until ctx ends, or for 2 s if ctx has no
 // deadline.
 func (n *Node) Submit(ctx context.Context, leaf []byte) (uint64, error) {
-	if n.awaitsUpgrade {
+	if n.AwaitsUpgrade() {
 		return 0, n.errUpdating()
 	}
 	if _, ok := ctx.Deadline(); !ok {
@@ -111,7 +111,7 @@ func (n *Node) Lead(ctx context.Context, leaf []byte) (uint64, error) {
 		return index, nil
 	}
 	r := n.raftIfLeader()
-	if r == nil || n.awaitsUpgrade {
+	if r == nil || n.AwaitsUpgrade() {
 		return 0, fmt.Errorf("%w: not the leader", ErrUnavailable)
 	}
 	return n.applyAsLeader(ctx, r, cmd, leaf)

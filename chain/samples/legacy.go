@@ -2,7 +2,11 @@ package samples
 
 import (
 	"context"
+	"encoding/binary"
+	"errors"
 	"slices"
+
+	bolt "go.etcd.io/bbolt"
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
@@ -129,4 +133,41 @@ func (l *legacyReplay) reject(leaf uint64) {
 			l.reject(rest[at])
 		}
 	}
+}
+
+// RollBack removes the BATCHes after leaf, because the upgrade to protocol version 5 may have
+// truncated the ledger. Earlier BATCHes stay, since no other verifier may have their lists.
+func (x *Index) RollBack(leaf uint64) error {
+	return x.db.Update(func(tx *bolt.Tx) error {
+		var gone [][]byte
+		lists := tx.Bucket([]byte(bucketList))
+		err := lists.ForEach(func(digest, at []byte) error {
+			if binary.BigEndian.Uint64(at) > leaf {
+				gone = append(gone, digest)
+			}
+			return nil
+		})
+		for _, digest := range gone {
+			err = errors.Join(err, lists.Delete(digest))
+		}
+		if err != nil {
+			return err
+		}
+		c := tx.Bucket([]byte(bucketBatch)).Cursor()
+		k, items := c.Last()
+		for ; k != nil && binary.BigEndian.Uint64(k) > leaf; k, items = c.Last() {
+			for ; len(items) >= itemSize; items = items[itemSize:] {
+				if err := deleteSample(tx, items[:itemSize]); err != nil {
+					return err
+				}
+			}
+			if err := c.Delete(); err != nil {
+				return err
+			}
+		}
+		if k == nil {
+			k = be64(0)
+		}
+		return errors.Join(rebuildRuns(tx), put(tx, bucketState, []byte("at"), k))
+	})
 }

@@ -105,7 +105,7 @@ func openVerifier(n *node.Node, api, raft net.Listener, o options) (*Verifier, e
 }
 
 // openIndex opens the index of accepted commitments. It recreates a damaged index, and rolls back
-// one that holds BATCHes which the ledger dropped in the upgrade to protocol version 5.
+// one that is ahead of the ledger.
 func openIndex(file string, ledger Ledger, log *slog.Logger) (*samples.Index, error) {
 	index, err := samples.Open(file)
 	if damage := (*disk.DamageError)(nil); errors.As(err, &damage) {
@@ -115,21 +115,7 @@ func openIndex(file string, ledger Ledger, log *slog.Logger) (*samples.Index, er
 	if err != nil {
 		return nil, err
 	}
-	var last uint64
-	ledger.View(func(s *fsm.State) { last = s.LastBatch() })
-	if at, ok := index.At(); ok && at > last {
-		log.Info("the ledger was truncated by an upgrade; rolling back the commitment index", "batch", last, "was", at)
-		err = index.RollBack(last)
-	}
-	if at, ok := index.At(); ok && at == 0 && err == nil { // the commitments from before the first BATCH may be gone too
-		if err = index.Close(); err == nil {
-			return recreateIndex(file)
-		}
-	}
-	if err != nil {
-		return nil, errors.Join(err, index.Close())
-	}
-	return index, nil
+	return rollBackIndex(index, file, ledger, log)
 }
 
 func recreateIndex(file string) (*samples.Index, error) {
