@@ -14,6 +14,14 @@ import (
 	"statnet/internal/disk"
 )
 
+// MaxEvidenceFiles bounds the number of files in a directory of evidence.
+const MaxEvidenceFiles = 64
+
+const (
+	maxEvidenceDoc = 1 << 20 // bytes of an evidence file
+	evidenceSchema = "statnet.evidence.v1"
+)
+
 // EvidenceFile is the JSON form in which operators exchange evidence.
 type EvidenceFile struct {
 	Schema  string `json:"schema"` // "statnet.evidence.v1"
@@ -33,7 +41,7 @@ func WriteEvidence(dir, origin string, e *record.Evidence) (string, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return "", fmt.Errorf("write evidence: %w", err)
 	}
-	if files, err := os.ReadDir(dir); err == nil && len(files) >= maxEvidence {
+	if files, err := os.ReadDir(dir); err == nil && len(files) >= MaxEvidenceFiles {
 		return "", fmt.Errorf("write evidence: %s has %d files already", dir, len(files)) // a Byzantine node can produce any amount
 	}
 	data, err := json.MarshalIndent(EvidenceFile{evidenceSchema, origin, e.Kind, e.Accused, hex.EncodeToString(payload)}, "", "  ")

@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"statnet/chain/internal/ledger"
 	"statnet/chain/merkle"
 	"statnet/chain/note"
 )
@@ -54,11 +55,11 @@ func (f *Follower) Run(ctx context.Context) error {
 	}
 	err := eg.Wait()
 	if err == nil || ctx.Err() != nil && errors.Is(err, ctx.Err()) {
-		f.stop(ErrStopped)
+		f.replica.Stop(ErrStopped)
 		return nil
 	}
 	err = f.reportFork(fmt.Errorf("follow ledger: %w", err))
-	f.stop(err)
+	f.replica.Stop(err)
 	return err
 }
 
@@ -71,7 +72,7 @@ func (f *Follower) watchRosterVerifiers(ctx context.Context, eg *errgroup.Group)
 		known[v.ID] = v.Address
 	}
 	for size, number := uint64(0), len(f.cfg.Sources); ; {
-		for _, v := range f.newestRoster().Verifiers {
+		for _, v := range f.replica.NewestRoster().Verifiers {
 			address, watched := known[v.ID]
 			if address == v.Address {
 				continue
@@ -85,7 +86,7 @@ func (f *Follower) watchRosterVerifiers(ctx context.Context, eg *errgroup.Group)
 			f.log.Info("following a verifier added by a ROSTER", "verifier", v.ID, "address", v.Address, "source", src.number)
 			eg.Go(func() error { return f.watchSource(ctx, src) })
 		}
-		if err := f.await(ctx, func() bool { return f.ledger.tree.Size() > size }); err != nil {
+		if err := f.replica.Await(ctx, func() bool { return f.replica.Tree.Size() > size }); err != nil {
 			return nil // Run returns the reason
 		}
 		size = f.Size()
@@ -97,19 +98,19 @@ func (f *Follower) watchRosterVerifiers(ctx context.Context, eg *errgroup.Group)
 func (f *Follower) watchSource(ctx context.Context, src numberedSource) error {
 	pause := sourcePause
 	for ctx.Err() == nil {
-		before := f.checkpoint().Size
+		before := f.replica.NewestNote().Size
 		err := f.consumeFeed(ctx, src, before)
 		if fatal := (fatalError{}); errors.As(err, &fatal) {
 			return fatal.error
 		}
-		if f.checkpoint().Size > before {
+		if f.replica.NewestNote().Size > before {
 			pause = sourcePause
 			continue
 		}
 		if err != nil && ctx.Err() == nil {
 			f.log.Debug("follow verifier", "source", src.number, "err", err)
 		}
-		wait(ctx, nil, time.After(pause))
+		ledger.Wait(ctx, nil, time.After(pause))
 		pause = min(2*pause, maxSourcePause)
 	}
 	return nil
@@ -134,7 +135,7 @@ func (f *Follower) consumeFeed(ctx context.Context, src numberedSource, size uin
 // for the newest note.
 func (f *Follower) catchUp(ctx context.Context, src numberedSource, data []byte) (err error) {
 	if len(data) == 0 {
-		call, cancel := context.WithTimeout(ctx, peerCall)
+		call, cancel := context.WithTimeout(ctx, ledger.CallTimeout)
 		defer cancel()
 		if data, err = src.Checkpoint(call); err != nil {
 			return fmt.Errorf("get checkpoint: %w", err)
@@ -163,15 +164,15 @@ func (f *Follower) fetchChunk(ctx context.Context, src numberedSource, data []by
 	case <-ctx.Done():
 		return false, ctx.Err()
 	}
-	if cp, err := note.ParseUnverified(data); err == nil && cp.Size <= f.checkpoint().Size {
-		if root, err := f.ledger.root(cp.Size); err == nil && root == cp.Root {
+	if cp, err := note.ParseUnverified(data); err == nil && cp.Size <= f.replica.NewestNote().Size {
+		if root, err := f.replica.Root(cp.Size); err == nil && root == cp.Root {
 			return false, nil // already known from another source
 		}
 	}
-	f.mu.RLock()
-	s, err := f.verifyNote(data)
-	tree := f.ledger.tree.Clone()
-	f.mu.RUnlock()
+	f.replica.RLock()
+	s, err := f.replica.VerifyNote(data)
+	tree := f.replica.Tree.Clone()
+	f.replica.RUnlock()
 	if errors.Is(err, note.ErrQuorum) && ahead.Size > tree.Size() {
 		s, err = ahead, nil
 	}
@@ -181,14 +182,14 @@ func (f *Follower) fetchChunk(ctx context.Context, src numberedSource, data []by
 	if s.Size <= tree.Size() {
 		return false, f.checkCoveredNote(s, tree.Size())
 	}
-	leaves, err := fetchProvenLeaves(ctx, src, tree, s.Checkpoint)
+	leaves, err := ledger.FetchProvenLeaves(ctx, src, tree, s.Checkpoint)
 	if err != nil {
 		return false, f.diagnoseMismatch(ctx, src, s, err)
 	}
 	if err := f.appendLeaves(leaves, s); err != nil {
 		return false, fatalError{err}
 	}
-	return f.checkpoint().Size < s.Size, nil
+	return f.replica.NewestNote().Size < s.Size, nil
 }
 
 // checkCoveredNote compares this copy with a note that is no larger than it. It
@@ -198,7 +199,7 @@ func (f *Follower) checkCoveredNote(s note.Signed, size uint64) error {
 	if err := f.checkConsistent(s); err != nil {
 		return fatalError{err}
 	}
-	if s.Size == size && s.Size > f.checkpoint().Size {
+	if s.Size == size && s.Size > f.replica.NewestNote().Size {
 		if err := f.appendLeaves(nil, s); err != nil {
 			return fatalError{err}
 		}
@@ -215,18 +216,18 @@ func (f *Follower) diagnoseMismatch(ctx context.Context, src numberedSource, s n
 		return cause
 	}
 	f.log.Warn("a verifier's leaves do not lead to its checkpoint", "source", src.number, "size", s.Size)
-	f.mu.RLock()
-	size, root := f.ledger.tree.Size(), f.ledger.tree.Root()
-	f.mu.RUnlock()
-	if err := verifyPrefix(ctx, src, size, root, s.Checkpoint); !errors.Is(err, merkle.ErrProof) {
+	f.replica.RLock()
+	size, root := f.replica.Tree.Size(), f.replica.Tree.Root()
+	f.replica.RUnlock()
+	if err := ledger.VerifyPrefix(ctx, src, size, root, s.Checkpoint); !errors.Is(err, merkle.ErrProof) {
 		return cause
 	}
-	faulty := f.newestRoster().F
-	f.mu.Lock()
-	defer f.mu.Unlock()
+	faulty := f.replica.NewestRoster().F
+	f.replica.Lock()
+	defer f.replica.Unlock()
 	f.unproven[src.number] = s.Note
 	if uint64(len(f.unproven)) > faulty {
-		return fatalError{&ForkError{First: f.newest.Note, Second: s.Note}}
+		return fatalError{&ForkError{First: f.replica.Newest.Note, Second: s.Note}}
 	}
 	return cause
 }

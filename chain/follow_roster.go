@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"statnet/chain/fsm"
+	"statnet/chain/internal/ledger"
 	"statnet/chain/merkle"
 	"statnet/chain/note"
 )
@@ -20,31 +21,31 @@ const maxLookahead = 1 << 20
 //
 //	local copy ─ leaf ─ leaf ─ ROSTER (approved by q) ─ CUT ─ leaf … ─▶ root = the note's?
 //	rosters:     old ────────────────────────────────────▶ new          signed by q of new?
-func (f *Follower) verifyAcrossRosters(ctx context.Context, src leafSource, data []byte) (s note.Signed, err error) {
+func (f *Follower) verifyAcrossRosters(ctx context.Context, src ledger.Source, data []byte) (s note.Signed, err error) {
 	cp, err := note.ParseUnverified(data)
 	if err != nil {
 		return s, err
 	}
-	f.mu.RLock()
-	tree, lists := f.ledger.tree.Clone(), f.rosters()
-	f.mu.RUnlock()
-	if cp.Size <= tree.Size() || cp.Size-tree.Size() > maxLookahead || cp.Origin != noteOrigin(data, f.origin) {
+	f.replica.RLock()
+	tree, lists := f.replica.Tree.Clone(), f.replica.Rosters()
+	f.replica.RUnlock()
+	if cp.Size <= tree.Size() || cp.Size-tree.Size() > maxLookahead || cp.Origin != ledger.NoteOrigin(data, f.replica.Origin) {
 		return s, fmt.Errorf("note of %d leaves, this copy has %d: %w", cp.Size, tree.Size(), note.ErrQuorum)
 	}
 	for tree.Size() < cp.Size {
-		leaves, err := fetchLeaves(ctx, src, tree.Size(), cp.Size)
+		leaves, err := ledger.FetchLeaves(ctx, src, tree.Size(), cp.Size)
 		if err != nil {
 			return s, err
 		}
 		for _, leaf := range leaves {
-			lists = fsm.NextRosters(f.origin, lists, tree.Size(), leaf)
+			lists = fsm.NextRosters(f.replica.Origin, lists, tree.Size(), leaf)
 			tree.Append(merkle.LeafHash(leaf))
 		}
 	}
 	if tree.Root() != cp.Root {
 		return s, fmt.Errorf("root of %d leaves: %w", cp.Size, merkle.ErrProof)
 	}
-	if s, err = fsm.PolicyAt(f.origin, lists, cp.Size).Verify(data); err == nil {
+	if s, err = fsm.PolicyAt(f.replica.Origin, lists, cp.Size).Verify(data); err == nil {
 		f.log.Info("verifiers changed", "size", s.Size, "signers", s.Signers)
 	}
 	return s, err

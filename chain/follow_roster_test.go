@@ -7,7 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"statnet/chain/fsm"
+	"statnet/chain/internal/ledger"
+	"statnet/chain/internal/ledgertest"
 	"statnet/chain/merkle"
 	"statnet/chain/note"
 	"statnet/chain/record"
@@ -18,14 +19,14 @@ import (
 
 // forkedBy returns evidence that a verifier signed two roots of one size.
 func forkedBy(l *fsmtest.Ledger, id string) *record.Evidence {
-	sign := func(root byte) []byte { return noteBy(l.State.Origin(), 5, merkle.Hash{root}, id).Note }
-	return equivocationEvidence(record.EvidenceTwoRoots, "verifier/"+id, sign(1), sign(2))
+	sign := func(root byte) []byte { return ledgertest.NoteBy(l.State.Origin(), 5, merkle.Hash{root}, id).Note }
+	return ledger.EquivocationEvidence(record.EvidenceTwoRoots, "verifier/"+id, sign(1), sign(2))
 }
 
 // TestShownEvidence checks that a reader with evidence against v1 needs q other
 // cosignatures from then on, and that its existing copy stays valid.
 func TestShownEvidence(t *testing.T) {
-	l, id := asking(t, 1)
+	l, id := ledgertest.Asking(t, 1)
 	before := l.State.Size()
 	file := copiedFile(t, l, before)
 	l.Settle(id, l.Replies(id))
@@ -33,15 +34,15 @@ func TestShownEvidence(t *testing.T) {
 	other.Second = bytes.Replace(other.Second, []byte("ward"), []byte("warm"), 1) // shows nothing
 	shown := FollowerConfig{File: file, Evidence: []*record.Evidence{forkedBy(l, "v1"), other}}
 	f := openWith(t, l, shown, src)
-	if f.checkpoint().Size != before {
-		t.Errorf("the copy of before ends at %d, want %d", f.checkpoint().Size, before)
+	if f.replica.NewestNote().Size != before {
+		t.Errorf("the copy of before ends at %d, want %d", f.replica.NewestNote().Size, before)
 	}
-	if err := followFor(t, f, l.State.Size(), 2*time.Second); err == nil {
+	if err := ledgertest.FollowFor(t, f, l.State.Size(), 2*time.Second); err == nil {
 		t.Error("followed a note that v1 was needed for")
 	}
 	must.OK(t, f.Close())
 	src.Note = func([]byte) []byte { return l.Note(src.Size, "verifier/v2", "verifier/v3", "verifier/v4") }
-	if err := follow(t, openWith(t, l, shown, src), l.State.Size()); err != nil {
+	if err := ledgertest.Follow(t, openWith(t, l, shown, src), l.State.Size()); err != nil {
 		t.Errorf("follow the others: %v", err)
 	}
 }
@@ -50,11 +51,11 @@ func TestShownEvidence(t *testing.T) {
 // is read, even after all those in cluster.yaml have stopped responding. One
 // that has only moved is dialled at its new address and counts once.
 func TestLaterVerifiers(t *testing.T) {
-	l, _ := asking(t, 1)
-	v5 := newcomer(5)
+	l, _ := ledgertest.Asking(t, 1)
+	v5 := ledgertest.Newcomer(5)
 	five := append(slices.Clone(l.VerifierList()), v5)
 	five[1].Address = "127.0.0.1:7902"
-	from := changeVerifiers(l, 4, five)
+	from := ledgertest.ChangeVerifiers(l, 4, five)
 	l.Cut(2000)
 
 	sign := func(s *script, by ...string) { s.Note = func([]byte) []byte { return l.Note(s.Size, by...) } }
@@ -65,7 +66,7 @@ func TestLaterVerifiers(t *testing.T) {
 	var asked []record.GenesisVerifier
 	var log testkit.Log
 	f := openWith(t, l, FollowerConfig{Log: log.Logger(), Later: func(v record.GenesisVerifier) Source { asked = append(asked, v); return later }}, old)
-	if err := follow(t, f, l.State.Size()); err != nil {
+	if err := ledgertest.Follow(t, f, l.State.Size()); err != nil {
 		t.Fatalf("follow v5: %v", err)
 	}
 	if len(asked) != 2 || asked[0].Address != five[1].Address || asked[1].Address != v5.Address {
@@ -79,9 +80,9 @@ func TestLaterVerifiers(t *testing.T) {
 // TestReaderFarBehind checks that a note from unknown verifiers counts once the
 // leaves up to it show that a quorum admitted them.
 func TestReaderFarBehind(t *testing.T) {
-	l, _ := asking(t, 1)
+	l, _ := ledgertest.Asking(t, 1)
 	old := l.VerifierList()
-	changeVerifiers(l, 3, []record.GenesisVerifier{old[0], old[3], newcomer(5), newcomer(6)})
+	ledgertest.ChangeVerifiers(l, 3, []record.GenesisVerifier{old[0], old[3], ledgertest.Newcomer(5), ledgertest.Newcomer(6)})
 	l.Cut(2000)
 	src := newScript(l)
 	src.Note = func([]byte) []byte { return l.Note(src.Size, "verifier/v4", "verifier/v5", "verifier/v6") }
@@ -99,7 +100,7 @@ func TestReaderFarBehind(t *testing.T) {
 		{"two signatures", size, func([]byte) []byte { return l.Note(size, "verifier/v4", "verifier/v5") }, nil, note.ErrQuorum},
 		{"the verifiers of before", size, func([]byte) []byte { return l.Note(size, "verifier/v1", "verifier/v2", "verifier/v3") }, nil, note.ErrQuorum},
 		{"no leaves", size, src.Note, func([][]byte) [][]byte { return nil }, nil},
-		{"more leaves than asked for", size, src.Note, func(in [][]byte) [][]byte { return append(in, make([][]byte, maxEntries)...) }, nil},
+		{"more leaves than asked for", size, src.Note, func(in [][]byte) [][]byte { return append(in, make([][]byte, ledger.MaxEntries)...) }, nil},
 		{"another leaf", size, src.Note, func(in [][]byte) [][]byte { return append([][]byte{[]byte("x")}, in[1:]...) }, merkle.ErrProof},
 	} {
 		bad := newScript(l)
@@ -110,22 +111,7 @@ func TestReaderFarBehind(t *testing.T) {
 			t.Errorf("%s: %v, want an error (%v)", tt.name, err, tt.want)
 		}
 	}
-	if err := follow(t, f, size); err != nil {
+	if err := ledgertest.Follow(t, f, size); err != nil {
 		t.Errorf("follow v4, v5 and v6: %v", err)
-	}
-}
-
-// TestAwaitsHandover checks that no verifier signs beyond a roster change until the
-// checkpoint at From has both quorums.
-func TestAwaitsHandover(t *testing.T) {
-	n := &Node{replica: replica{genesis: []fsm.Roster{{}, {From: 10}}}}
-	for _, tt := range []struct {
-		cosigned, size uint64
-		want           bool
-	}{{5, 9, false}, {5, 10, false}, {5, 11, true}, {9, 11, true}, {10, 11, false}} {
-		n.newest.Size = tt.cosigned
-		if got := n.awaitsHandover(tt.size); got != tt.want {
-			t.Errorf("size %d, cosigned %d: %v, want %v", tt.size, tt.cosigned, got, tt.want)
-		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 
 	"statnet/chain/fsm"
+	"statnet/chain/internal/ledger"
 	"statnet/chain/merkle"
 	"statnet/chain/note"
 	"statnet/chain/record"
@@ -36,43 +37,48 @@ type FollowerConfig struct {
 	Evidence []*record.Evidence
 	File     string       // bbolt file for the leaves and the newest note; "" for a temporary one
 	Log      *slog.Logger // default slog.Default
+
+	// NewState is nil except in the tests of chain/consensus, which substitute a
+	// simpler state machine.
+	NewState ledger.StateFactory
 }
 
 // Follower is a verified copy of the ledger. Every leaf in it is covered by a
 // quorum-cosigned checkpoint that is consistent with all earlier ones. Servers,
 // gateways and queriers act only on this copy. It is safe for concurrent use.
 type Follower struct {
-	replica
-	cfg FollowerConfig
-	log *slog.Logger
+	replica ledger.Replica
+	cfg     FollowerConfig
+	log     *slog.Logger
 
 	slot     chan struct{}  // held by the source that is extending the copy
-	unproven map[int][]byte // by source: a cosigned note not shown to extend this copy; guarded by mu
+	unproven map[int][]byte // by source: a cosigned note not shown to extend this copy; guarded by the replica's lock
 }
 
 // NewFollower opens and checks the file and replays its leaves. It returns
 // [disk.ErrLocked] if another process has the file open.
-func NewFollower(cfg FollowerConfig) (*Follower, error) { return newFollower(cfg, realState) }
-
-func newFollower(cfg FollowerConfig, fresh stateFactory) (*Follower, error) {
+func NewFollower(cfg FollowerConfig) (*Follower, error) {
+	if cfg.NewState == nil {
+		cfg.NewState = ledger.RealState
+	}
 	f := &Follower{cfg: cfg, log: cmp.Or(cfg.Log, slog.Default()), slot: make(chan struct{}, 1), unproven: map[int][]byte{}}
-	g, origin, err := genesisOf(cfg.Genesis)
+	g, origin, err := ledger.GenesisOf(cfg.Genesis)
 	if err != nil {
 		return nil, fmt.Errorf("open ledger copy: %w", err)
 	}
 	if cfg.Cluster == nil || g.Cluster != cfg.Cluster.Digest {
 		return nil, errors.New("open ledger copy: GENESIS names another cluster.yaml")
 	}
-	f.origin, f.genesis = origin, fsm.FirstRoster(g)
-	if f.ledger, err = openLedger(cfg.File, disk.OpenAfterCut, cfg.Genesis, cfg.Cluster, fresh); err != nil {
+	f.replica.Origin, f.replica.Genesis = origin, fsm.FirstRoster(g)
+	if f.replica.Ledger, err = ledger.Open(cfg.File, disk.OpenAfterCut, cfg.Genesis, cfg.Cluster, cfg.NewState); err != nil {
 		return nil, fmt.Errorf("open ledger copy: %w", err)
 	}
-	f.ledger.state.AssumeCheckpointed("") // see appendLeaves
-	if err := f.loadNote(); err != nil {
+	f.replica.State.AssumeCheckpointed("") // see appendLeaves
+	if err := f.replica.LoadNote(); err != nil {
 		if errors.Is(err, ErrDiverged) {
-			err = disk.Damaged(f.ledger.path, "%v", err) // a damaged copy can be fetched again
+			err = disk.Damaged(f.replica.Path, "%v", err) // a damaged copy can be fetched again
 		}
-		return nil, errors.Join(fmt.Errorf("open ledger copy: %w", err), f.ledger.close())
+		return nil, errors.Join(fmt.Errorf("open ledger copy: %w", err), f.replica.Close())
 	}
 	f.excludeForkedKeys(cfg.Evidence)
 	return f, nil
@@ -82,11 +88,11 @@ func newFollower(cfg FollowerConfig, fresh stateFactory) (*Follower, error) {
 // ledgers, for all notes larger than the newest.
 func (f *Follower) excludeForkedKeys(shown []*record.Evidence) {
 	for _, e := range shown {
-		if f.ledger.state.CheckEvidence(e) != nil {
+		if f.replica.State.CheckEvidence(e) != nil {
 			continue // about another ledger, or a verifier that this copy does not know yet
 		}
-		if key := f.ledger.state.ForkedKey(e); key != ([32]byte{}) {
-			f.excluded = append(f.excluded, fsm.ExcludedKey{Key: key, Leaf: f.newest.Size})
+		if key := f.replica.State.ForkedKey(e); key != ([32]byte{}) {
+			f.replica.Excluded = append(f.replica.Excluded, fsm.ExcludedKey{Key: key, Leaf: f.replica.Newest.Size})
 			f.log.Warn("a verifier signed two ledgers: its signature does not count", "verifier", e.Accused)
 		}
 	}
@@ -102,30 +108,30 @@ func (f *Follower) reportFork(err error) error {
 
 // Close releases the file. It must not be called while Run is running.
 func (f *Follower) Close() error {
-	f.stop(ErrStopped)
-	return f.ledger.close()
+	f.replica.Stop(ErrStopped)
+	return f.replica.Close()
 }
 
 // appendLeaves applies and stores leaves that the caller has proved to be under
 // s, in one transaction. It stores s too if the leaves reach its size. If a
 // leaf needs a newer build, the leaves before it are still stored.
 func (f *Follower) appendLeaves(leaves [][]byte, s note.Signed) error {
-	f.mu.Lock()
-	defer f.mu.Unlock()
+	f.replica.Lock()
+	defer f.replica.Unlock()
 	var newer error
 	covered := false // the copy now ends at s
-	err := f.ledger.db.Update(func(tx *bolt.Tx) error {
-		if err := f.ledger.replayLeaves(tx, leaves...); errors.Is(err, fsm.ErrNewer) {
+	err := f.replica.DB.Update(func(tx *bolt.Tx) error {
+		if err := f.replica.ReplayLeaves(tx, leaves...); errors.Is(err, fsm.ErrNewer) {
 			newer = err
 		} else if err != nil {
 			return err
 		}
-		if covered = f.ledger.tree.Size() == s.Size && f.policyAt(s.Size).CheckQuorum(s) == nil; covered {
-			if err := putValue(tx, bucketNote, "newest", s.Note); err != nil {
+		if covered = f.replica.Tree.Size() == s.Size && f.replica.PolicyAt(s.Size).CheckQuorum(s) == nil; covered {
+			if err := ledger.PutValue(tx, ledger.BucketNote, "newest", s.Note); err != nil {
 				return err
 			}
 		}
-		return f.ledger.putHead(tx)
+		return f.replica.PutHead(tx)
 	})
 	if err != nil {
 		// The state in memory may be ahead of the file, so the Follower must
@@ -133,16 +139,46 @@ func (f *Follower) appendLeaves(leaves [][]byte, s note.Signed) error {
 		return fmt.Errorf("apply leaves: %w", err)
 	}
 	if covered {
-		f.newest = s
+		f.replica.Newest = s
 	}
 	clear(f.unproven)
-	f.changed.broadcast()
+	f.replica.Changed.Broadcast()
 	return newer
 }
 
+// View calls fn with the current state under the read lock. fn must not retain
+// the state or call the Follower's methods.
+func (f *Follower) View(fn func(*fsm.State)) { f.replica.View(fn) }
+
+// Until blocks until cond holds, and evaluates it under the read lock after
+// every change. A nil result means that cond held at some moment, even if it no
+// longer does. cond must not call the Follower's methods.
+func (f *Follower) Until(ctx context.Context, cond func(*fsm.State) bool) error {
+	return f.replica.Until(ctx, cond)
+}
+
+// LedgerTime returns [fsm.State.LedgerTime]. It takes no lock, so it may be
+// called from within View.
+func (f *Follower) LedgerTime() int64 { return f.replica.LedgerTime() }
+
+// Checkpoint returns the newest quorum-cosigned note, or nil if there is none
+// yet.
+func (f *Follower) Checkpoint() []byte { return f.replica.Checkpoint() }
+
+// Policy returns the cosignature policy for a checkpoint of size leaves,
+// according to the rosters that the Follower knows.
+func (f *Follower) Policy(size uint64) note.Policy { return f.replica.Policy(size) }
+
+// Size returns the number of leaves, which is at least the size of the newest
+// checkpoint.
+func (f *Follower) Size() uint64 { return f.replica.Size() }
+
+// Leaf returns one leaf.
+func (f *Follower) Leaf(index uint64) ([]byte, error) { return f.replica.Leaf(index) }
+
 // WaitForCheckpoint blocks until the copy has at least size leaves and a checkpoint.
 func (f *Follower) WaitForCheckpoint(ctx context.Context, size uint64) error {
-	return f.await(ctx, func() bool { return f.ledger.tree.Size() >= size && len(f.newest.Note) > 0 })
+	return f.replica.Await(ctx, func() bool { return f.replica.Tree.Size() >= size && len(f.replica.Newest.Note) > 0 })
 }
 
 // Proof returns the inclusion proof of leaf index in the tree of size leaves.
@@ -150,8 +186,8 @@ func (f *Follower) Proof(index, size uint64) ([]record.Hash, error) {
 	if own := f.Size(); size > own {
 		return nil, fmt.Errorf("ledger copy has %d leaves, want %d: %w", own, size, ErrNotFound)
 	}
-	hs, err := merkle.ProveInclusion(index, size, f.ledger)
-	return recordHashes(hs), err
+	hs, err := merkle.ProveInclusion(index, size, f.replica.Ledger)
+	return ledger.RecordHashes(hs), err
 }
 
 // CheckNote compares another node's newest checkpoint with this copy. Nodes
@@ -179,12 +215,12 @@ func (f *Follower) CheckNote(data []byte) error {
 // checkConsistent returns a [*ForkError] if s contradicts this copy, which must
 // have at least s.Size leaves.
 func (f *Follower) checkConsistent(s note.Signed) error {
-	root, err := f.ledger.root(s.Size)
+	root, err := f.replica.Root(s.Size)
 	if err != nil {
 		return fmt.Errorf("check note: %w", err)
 	}
 	if root != s.Root {
-		return newForkError(f.ledger, f.checkpoint(), s)
+		return ledger.NewForkError(f.replica.Ledger, f.replica.NewestNote(), s)
 	}
 	return nil
 }

@@ -14,12 +14,13 @@ import (
 	bolt "go.etcd.io/bbolt"
 
 	"statnet/chain/fsm"
+	"statnet/chain/internal/ledger"
+	"statnet/chain/internal/ledgertest"
 	"statnet/chain/merkle"
 	"statnet/chain/record"
 	"statnet/internal/disk"
 	"statnet/test/fsmtest"
 	"statnet/test/must"
-	"statnet/test/testkit"
 )
 
 // script is an honest or Byzantine source that serves a test ledger as it was
@@ -76,7 +77,7 @@ func openWith(t testing.TB, l *fsmtest.Ledger, cfg FollowerConfig, sources ...So
 func copied(t testing.TB, l *fsmtest.Ledger) *Follower {
 	t.Helper()
 	f := newTestFollower(t, l, "", newScript(l))
-	must.OK(t, follow(t, f, l.State.Size()))
+	must.OK(t, ledgertest.Follow(t, f, l.State.Size()))
 	return f
 }
 
@@ -86,29 +87,15 @@ func copiedFile(t testing.TB, l *fsmtest.Ledger, size uint64) string {
 	file, src := filepath.Join(t.TempDir(), "ledger.db"), newScript(l)
 	src.Size = size
 	f := newTestFollower(t, l, file, src)
-	must.OK(t, errors.Join(follow(t, f, size), f.Close()))
+	must.OK(t, errors.Join(ledgertest.Follow(t, f, size), f.Close()))
 	return file
 }
 
-// follow runs f until its checkpoint covers size leaves.
-func follow(t testing.TB, f *Follower, size uint64) error {
-	t.Helper()
-	return followFor(t, f, size, time.Minute)
-}
-
-func followFor(t testing.TB, f *Follower, size uint64, limit time.Duration) error {
-	t.Helper()
-	ctx := testkit.Within(t, limit)
-	stop := testkit.Go(t, f.Run)
-	err := f.await(ctx, func() bool { return f.newest.Size >= size })
-	return cmp.Or(stop(), err)
-}
-
 func TestFollow(t *testing.T) {
-	l, id := asking(t, 1)
+	l, id := ledgertest.Asking(t, 1)
 	file := filepath.Join(t.TempDir(), "ledger.db")
 	f := newTestFollower(t, l, file, newScript(l))
-	must.OK(t, follow(t, f, l.State.Size()))
+	must.OK(t, ledgertest.Follow(t, f, l.State.Size()))
 	f.View(func(s *fsm.State) {
 		if _, ok := s.Query(id); !ok || s.Digest() != l.State.Digest() {
 			t.Error("copy has another state than the ledger")
@@ -140,7 +127,7 @@ func TestFollow(t *testing.T) {
 	if f.Size() != size {
 		t.Errorf("after reopening: %d leaves, want %d", f.Size(), size)
 	}
-	if err := follow(t, f, l.State.Size()); err != nil {
+	if err := ledgertest.Follow(t, f, l.State.Size()); err != nil {
 		t.Error(err)
 	}
 }
@@ -157,7 +144,7 @@ func toHashes(p []record.Hash) (out []merkle.Hash) {
 // not reported as a fork. Listed before an honest source, it does not keep the
 // copy from being correct and complete.
 func TestBadSources(t *testing.T) {
-	l, id := asking(t, 1)
+	l, id := ledgertest.Asking(t, 1)
 	seen := l.State.Size()
 	l.Settle(id, l.Replies(id))
 	for range 3 { // the rest takes more than one call
@@ -195,12 +182,12 @@ func TestBadSources(t *testing.T) {
 			file, bad := copiedFile(t, l, seen), newScript(l)
 			tt.cheat(bad)
 			f := newTestFollower(t, l, file, &always{bad})
-			if err := followFor(t, f, size, 200*time.Millisecond); !errors.Is(err, context.DeadlineExceeded) || f.checkpoint().Size != seen || f.Size() != seen {
+			if err := ledgertest.FollowFor(t, f, size, 200*time.Millisecond); !errors.Is(err, context.DeadlineExceeded) || f.replica.NewestNote().Size != seen || f.Size() != seen {
 				t.Errorf("alone: %v, copy has %d leaves, want the %d that were seen", err, f.Size(), seen)
 			}
 			must.OK(t, f.Close())
 			f = newTestFollower(t, l, file, &always{bad}, newScript(l))
-			if err := follow(t, f, size); err != nil {
+			if err := ledgertest.Follow(t, f, size); err != nil {
 				t.Error(err)
 			}
 			f.View(func(s *fsm.State) {
@@ -215,7 +202,7 @@ func TestBadSources(t *testing.T) {
 // TestFork shows a follower a second ledger, cosigned by the same quorum, that is longer than, as
 // long as, or shorter than the one it has seen.
 func TestFork(t *testing.T) {
-	a, b := tallied(t, 1), tallied(t, 2)
+	a, b := ledgertest.Tallied(t, 1), ledgertest.Tallied(t, 2)
 	long := a.State.Size()
 	equal := long - 1
 	tests := []struct {
@@ -232,7 +219,7 @@ func TestFork(t *testing.T) {
 			one.Size, two.Size = tt.see, tt.see
 			var kept error
 			f := openWith(t, a, FollowerConfig{File: copiedFile(t, a, tt.own), Forked: func(err error) { kept = err }}, &always{one}, &always{two})
-			err := follow(t, f, long+1)
+			err := ledgertest.Follow(t, f, long+1)
 			var fork *ForkError
 			if !errors.As(err, &fork) || !errors.Is(err, ErrFork) {
 				t.Fatalf("follow the other ledger: %v, want a fork", err)
@@ -270,20 +257,20 @@ func TestRules(t *testing.T) {
 		"no record":    func(*fsmtest.Ledger, record.Hash) []byte { return []byte("junk") },
 		"a leaf twice": func(l *fsmtest.Ledger, id record.Hash) []byte { return l.Leaves[l.Query(id).Leaf] },
 	} {
-		l, id := asking(t, 1)
+		l, id := ledgertest.Asking(t, 1)
 		l.Settle(id, l.Replies(id))
-		smuggle(l, leaf(l, id))
+		ledgertest.Smuggle(l, leaf(l, id))
 		src := newScript(l)
 		src.Size = uint64(len(l.Leaves))
 		f := newTestFollower(t, l, "", src)
-		if err := follow(t, f, src.Size); !errors.Is(err, ErrRules) {
+		if err := ledgertest.Follow(t, f, src.Size); !errors.Is(err, ErrRules) {
 			t.Errorf("follow %s: %v, want ErrRules", name, err)
 		}
 	}
 }
 
 func TestFollowerFiles(t *testing.T) {
-	l, _ := asking(t, 1)
+	l, _ := ledgertest.Asking(t, 1)
 	file := copiedFile(t, l, l.State.Size())
 	f := newTestFollower(t, l, file)
 	_, err := NewFollower(FollowerConfig{Genesis: l.Leaves[0], Cluster: l.Cluster, File: file})
@@ -303,7 +290,7 @@ func TestFollowerFiles(t *testing.T) {
 // TestReadsOfACopy checks that a copy proves only the leaves it holds, and
 // reports when it has a checkpoint.
 func TestReadsOfACopy(t *testing.T) {
-	l, _ := asking(t, 1)
+	l, _ := ledgertest.Asking(t, 1)
 	f := newTestFollower(t, l, "", newScript(l))
 	over, cancel := context.WithCancel(t.Context())
 	cancel()
@@ -311,7 +298,7 @@ func TestReadsOfACopy(t *testing.T) {
 		t.Errorf("GENESIS without a checkpoint: %v, want to wait", err)
 	}
 	size := l.State.Size()
-	must.OK(t, follow(t, f, size))
+	must.OK(t, ledgertest.Follow(t, f, size))
 	if err := f.WaitForCheckpoint(over, size); err != nil {
 		t.Errorf("all leaves and a checkpoint: %v", err)
 	}
@@ -349,21 +336,21 @@ func TestReadsOfACopy(t *testing.T) {
 // their note adopts the note, and that one whose note contradicts its leaves is
 // damaged.
 func TestStoredNote(t *testing.T) {
-	l, _ := asking(t, 1)
-	other, _ := asking(t, 2)
+	l, _ := ledgertest.Asking(t, 1)
+	other, _ := ledgertest.Asking(t, 2)
 	size := l.State.Size()
 	file := copiedFile(t, l, size)
-	editFile(t, file, func(tx *bolt.Tx) error { return tx.Bucket([]byte(bucketNote)).Delete([]byte("newest")) })
+	ledgertest.EditFile(t, file, func(tx *bolt.Tx) error { return tx.Bucket([]byte(ledger.BucketNote)).Delete([]byte("newest")) })
 	f := newTestFollower(t, l, file, newScript(l))
 	if f.Size() != size || f.Checkpoint() != nil {
 		t.Fatalf("%d leaves, note %q; want %d and none", f.Size(), f.Checkpoint(), size)
 	}
-	if err := errors.Join(follow(t, f, size), f.Close()); err != nil {
+	if err := errors.Join(ledgertest.Follow(t, f, size), f.Close()); err != nil {
 		t.Errorf("take the note up: %v", err)
 	}
 	for name, note := range map[string][]byte{"another ledger's": other.Note(size), "of two verifiers": l.Note(size, l.Verifiers[:2]...), "cut short": l.Note(size)[:10]} {
-		editFile(t, file, func(tx *bolt.Tx) error { return putValue(tx, bucketNote, "newest", note) })
-		if _, err := NewFollower(FollowerConfig{Genesis: l.Leaves[0], Cluster: l.Cluster, File: file}); damaged(err) == "" {
+		ledgertest.EditFile(t, file, func(tx *bolt.Tx) error { return ledger.PutValue(tx, ledger.BucketNote, "newest", note) })
+		if _, err := NewFollower(FollowerConfig{Genesis: l.Leaves[0], Cluster: l.Cluster, File: file}); ledgertest.DamagedFile(err) == "" {
 			t.Errorf("a note %s: %v, want damage", name, err)
 		}
 	}
@@ -372,7 +359,7 @@ func TestStoredNote(t *testing.T) {
 // TestFollowerAndABoaster checks that a feed that delivers less than it
 // announces is ended, so that a verifier cannot keep a gateway busy.
 func TestFollowerAndABoaster(t *testing.T) {
-	l, _ := asking(t, 1)
+	l, _ := ledgertest.Asking(t, 1)
 	src := &boasts{script: newScript(l)}
 	f := newTestFollower(t, l, "", src)
 	if err := f.consumeFeed(t.Context(), numberedSource{Source: src}, 0); !errors.Is(err, errMissingLeaves) || src.heard != 0 {
@@ -380,5 +367,36 @@ func TestFollowerAndABoaster(t *testing.T) {
 	}
 	if f.Size() != l.State.Size() {
 		t.Errorf("%d leaves, want the %d that are there", f.Size(), l.State.Size())
+	}
+}
+
+// TestCopyFileGone checks that every operation that cannot read or write a
+// copy's file reports it.
+func TestCopyFileGone(t *testing.T) {
+	t.Parallel()
+	l, id := ledgertest.Asking(t, 1)
+	size := l.State.Size()
+	f := newTestFollower(t, l, copiedFile(t, l, size)) // it has not run, so it has not stopped either
+	s, older := ledgertest.Verified(t, f, l.Note(size)), ledgertest.Verified(t, f, l.Note(size-1))
+	ticket := marshalled(t, ticketOf(t, l, l.Query(id).Leaf, size))
+	must.OK(t, f.replica.DB.Close())
+	for _, tt := range []struct {
+		name string
+		err  error
+	}{
+		{"a copy's leaf", ledgertest.ErrorOf(f.Leaf(1))},
+		{"a copy's proof", ledgertest.ErrorOf(f.Proof(1, size))},
+		{"a copy's comparison of a note", f.checkCoveredNote(older, size)},
+		{"a copy's check of a note", f.CheckNote(l.Note(size - 1))},
+		{"a copy's stored note", f.replica.LoadNote()},
+		{"a copy's new leaves", f.appendLeaves([][]byte{l.Seal("gateway/gw-1", l.AnswerRecord(id, "gateway/gw-1"))}, s)},
+		{"a copy's check of a ticket", func() error {
+			_, _, err := f.CheckTicket(t.Context(), ticket, time.UnixMilli(int64(l.NowMS)))
+			return err
+		}()},
+	} {
+		if tt.err == nil {
+			t.Errorf("%s without the file: no error", tt.name)
+		}
 	}
 }

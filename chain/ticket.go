@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"time"
 
+	"statnet/chain/internal/ledger"
 	"statnet/chain/merkle"
 	"statnet/chain/note"
 	"statnet/chain/record"
@@ -90,14 +91,14 @@ func (f *Follower) CheckTicket(ctx context.Context, ticket []byte, now time.Time
 	if q, err := f.queryInCopy(t, now); err == nil {
 		return q, t.Index, nil
 	}
-	f.mu.RLock()
-	s, err := anyKeyPolicy(noteOrigin(t.Note, f.origin), f.rosters()).Open(t.Note)
-	f.mu.RUnlock()
+	f.replica.RLock()
+	s, err := ledger.AnyKeyPolicy(ledger.NoteOrigin(t.Note, f.replica.Origin), f.replica.Rosters()).Open(t.Note)
+	f.replica.RUnlock()
 	if err != nil {
 		return nil, 0, fmt.Errorf("%w: %w", ErrTicket, err)
 	}
 	// The rosters up to the note's size determine its quorum.
-	if err := f.await(ctx, func() bool { return f.ledger.tree.Size() >= s.Size }); err != nil {
+	if err := f.replica.Await(ctx, func() bool { return f.replica.Tree.Size() >= s.Size }); err != nil {
 		return nil, 0, fmt.Errorf("check ticket: follow the ledger to %d leaves: %w", s.Size, err)
 	}
 	if q, err := f.queryInCopy(t, now); err == nil {
@@ -120,14 +121,14 @@ func (f *Follower) queryInCopy(t Ticket, now time.Time) (*record.Query, error) {
 	if err != nil {
 		return nil, err
 	}
-	f.mu.RLock()
-	defer f.mu.RUnlock()
-	if f.newest.Size <= t.Index || !bytes.Equal(leaf, t.Leaf) {
+	f.replica.RLock()
+	defer f.replica.RUnlock()
+	if f.replica.Newest.Size <= t.Index || !bytes.Equal(leaf, t.Leaf) {
 		return nil, ErrTicket
 	}
-	q, err := queryOf(f.origin, f.ledger.state.RecordKey, leaf)
+	q, err := queryOf(f.replica.Origin, f.replica.State.RecordKey, leaf)
 	if err == nil {
-		err = checkTimes(q, f.newest, now)
+		err = checkTimes(q, f.replica.Newest, now)
 	}
 	return q, err
 }
@@ -135,16 +136,16 @@ func (f *Follower) queryInCopy(t Ticket, now time.Time) (*record.Query, error) {
 // openTicket verifies a ticket against the rosters of this copy, which must
 // have reached the size of the ticket's note.
 func (f *Follower) openTicket(t Ticket, now time.Time) (*record.Query, note.Signed, error) {
-	f.mu.RLock()
-	defer f.mu.RUnlock()
-	s, err := f.verifyNote(t.Note)
+	f.replica.RLock()
+	defer f.replica.RUnlock()
+	s, err := f.replica.VerifyNote(t.Note)
 	if err != nil {
 		return nil, s, err
 	}
 	if err := merkle.VerifyInclusion(t.Index, s.Size, s.Root, merkle.LeafHash(t.Leaf), t.Proof); err != nil {
 		return nil, s, err
 	}
-	q, err := queryOf(f.origin, f.ledger.state.RecordKey, t.Leaf)
+	q, err := queryOf(f.replica.Origin, f.replica.State.RecordKey, t.Leaf)
 	if err == nil {
 		err = checkTimes(q, s, now)
 	}

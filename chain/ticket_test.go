@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"statnet/chain/internal/ledgertest"
 	"statnet/chain/merkle"
 	"statnet/chain/note"
 	"statnet/chain/record"
@@ -34,7 +35,7 @@ func marshalled(t testing.TB, ticket Ticket) []byte {
 }
 
 func TestCheckTicket(t *testing.T) {
-	l, id := asking(t, 1)
+	l, id := ledgertest.Asking(t, 1)
 	f := copied(t, l)
 	leaf := l.Query(id).Leaf
 	size := l.State.Size()
@@ -45,7 +46,7 @@ func TestCheckTicket(t *testing.T) {
 		f(&c)
 		return c
 	}
-	other, otherID := asking(t, 2)
+	other, otherID := ledgertest.Asking(t, 2)
 	elsewhere := fsmtest.New(t, fsmtest.Options{Gateways: 2})
 	q := l.Query(id).Record
 	late := time.UnixMilli(int64(q.NotAfter + q.TimeoutMS))
@@ -128,7 +129,7 @@ func TestTicketForm(t *testing.T) {
 // TestQueryOf checks that a quorum's cosignatures do not replace the querier's
 // signature.
 func TestQueryOf(t *testing.T) {
-	l, id := asking(t, 1)
+	l, id := ledgertest.Asking(t, 1)
 	good := l.Leaves[l.Query(id).Leaf]
 	record1 := l.Query(id).Record
 	forged := bytes.Clone(good)
@@ -155,8 +156,8 @@ func TestQueryOf(t *testing.T) {
 // TestFollowerTicket checks that a ticket's note must be consistent with the
 // ledger that this node has seen.
 func TestFollowerTicket(t *testing.T) {
-	a, id := asking(t, 1)
-	b, idB := asking(t, 2)
+	a, id := ledgertest.Asking(t, 1)
+	b, idB := ledgertest.Asking(t, 2)
 	now := time.UnixMilli(int64(a.NowMS))
 	size := a.State.Size()
 	src := newScript(a)
@@ -164,7 +165,7 @@ func TestFollowerTicket(t *testing.T) {
 	f := newTestFollower(t, a, filepath.Join(t.TempDir(), "ledger.db"), src)
 	ctx := testkit.Within(t, testkit.Patience)
 	testkit.Run(t, f.Run)
-	must.OK(t, f.await(ctx, func() bool { return f.newest.Size == size-2 }))
+	must.OK(t, f.replica.Await(ctx, func() bool { return f.replica.Newest.Size == size-2 }))
 	good := marshalled(t, ticketOf(t, a, a.Query(id).Leaf, size))
 	short, stop := context.WithTimeout(ctx, 50*time.Millisecond)
 	if _, _, err := f.CheckTicket(short, good, now); !errors.Is(err, context.DeadlineExceeded) {
@@ -182,7 +183,7 @@ func TestFollowerTicket(t *testing.T) {
 }
 
 func FuzzTicket(f *testing.F) {
-	l, id := asking(f, 1)
+	l, id := ledgertest.Asking(f, 1)
 	good := marshalled(f, ticketOf(f, l, l.Query(id).Leaf, l.State.Size()))
 	f.Add(good)
 	query := l.Leaves[l.Query(id).Leaf]
@@ -201,7 +202,7 @@ func FuzzTicket(f *testing.F) {
 }
 
 func TestCheckNote(t *testing.T) {
-	a, b := tallied(t, 1), tallied(t, 2)
+	a, b := ledgertest.Tallied(t, 1), ledgertest.Tallied(t, 2)
 	size, f := a.State.Size(), copied(t, a)
 	own, other := a.Note(size), b.Note(size)
 	b.Cut(30)

@@ -14,7 +14,7 @@ import (
 // open, because Raft would otherwise keep reading from a removed verifier.
 //
 // Accept returns a [*tls.Conn] whose handshake runs during the first read.
-// Package chain limits how long that may take, and how long a connection may be
+// Package consensus limits how long that may take, and how long a connection may be
 // idle.
 //
 // Raft's server id is not bound to the certificate, so any verifier in the
@@ -36,7 +36,7 @@ func (l raftListener) Close() error {
 	return l.Listener.Close()
 }
 
-// DialRaft returns the dial function for package chain. idOf maps a Raft
+// DialRaft returns the dial function for package consensus. idOf maps a Raft
 // address to its verifier ("127.0.0.1:7201" -> "v1"), and the peer must
 // authenticate as that verifier.
 func DialRaft(creds pki.Credentials, idOf func(address string) (string, bool)) func(ctx context.Context, address string) (net.Conn, error) {

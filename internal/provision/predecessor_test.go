@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"statnet/chain"
+	"statnet/chain/consensus"
 	"statnet/chain/record"
 	"statnet/config"
 	"statnet/internal/disk"
@@ -73,8 +74,8 @@ func runVerifier(t *testing.T, w *Written, v Node) (last []byte) {
 	key := keyIn(t, n.Keys.RecordKeyFile, v.Path())
 	cosign := keyIn(t, n.Keys.CosignKeyFile, v.Path())
 	lis := testkit.Listen(t)
-	node, err := chain.Open(chain.Config{Dir: n.DataDir, ID: v.ID, Genesis: w.Genesis, Cluster: w.Cluster, RecordKey: key, CosignKey: cosign.PrivateKey(),
-		Peers: struct{ chain.Peers }{}, Listener: lis, Dial: func(context.Context, string) (net.Conn, error) { return nil, errors.New("nobody else") }, Now: time.Now, Log: slog.New(slog.DiscardHandler)})
+	node, err := consensus.Open(consensus.Config{Dir: n.DataDir, ID: v.ID, Genesis: w.Genesis, Cluster: w.Cluster, RecordKey: key, CosignKey: cosign.PrivateKey(),
+		Peers: struct{ consensus.Peers }{}, Listener: lis, Dial: func(context.Context, string) (net.Conn, error) { return nil, errors.New("nobody else") }, Now: time.Now, Log: slog.New(slog.DiscardHandler)})
 	must.OK(t, err)
 	ctx := testkit.Within(t, testkit.Patience)
 	defer testkit.Run(t, node.Run)()

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"statnet/chain"
 	"statnet/chain/answers"
+	"statnet/chain/consensus"
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
@@ -33,7 +33,7 @@ func withSoleApprover(t *testing.T, test func(*testing.T, *soleApprover)) {
 func newSoleApprover(t *testing.T) *soleApprover {
 	t.Helper()
 	b := newBenchOf(t, fsmtest.Options{})
-	b.Peers, b.KeepAnswers = emptyPeers{b.Peers}, chain.DefaultRetention
+	b.Peers, b.KeepAnswers = emptyPeers{b.Peers}, consensus.DefaultRetention
 	b.key = fsmtest.NewKey(t, b.HE, b.Cluster, 1)
 	b.l.Keygen()
 	b.asker = orFatal(b.HE.NewQuerierKey(1))(t)

@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"statnet/chain"
+	"statnet/chain/consensus"
 	"statnet/chain/fsm"
 	"statnet/internal/host"
 	"statnet/internal/node"
@@ -22,7 +22,7 @@ func Command() *cobra.Command {
 		Args:  cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			err := runOnce(cmd)
-			for errors.Is(err, chain.ErrUpgraded) { // an upgrade takes effect when the files are reopened
+			for errors.Is(err, consensus.ErrUpgraded) { // an upgrade takes effect when the files are reopened
 				err = runOnce(cmd)
 			}
 			return err
@@ -64,7 +64,7 @@ func runOnce(cmd *cobra.Command) error {
 	host.Serving()
 	n.Log.Info("verifier runs", "id", cfg.ID, "listen", cfg.Listen, "raft", cfg.RaftListen, "cluster", n.Cluster.Name)
 	err = v.Run(cmd.Context())
-	if errors.Is(err, chain.ErrUpgraded) {
+	if errors.Is(err, consensus.ErrUpgraded) {
 		n.Log.Info("ledger upgraded to a new protocol version; reopening the verifier's files", "rules", fsm.Version)
 	}
 	return err

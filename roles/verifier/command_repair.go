@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"statnet/chain"
+	"statnet/chain/consensus"
 	"statnet/internal/cli"
 	"statnet/internal/disk"
 	"statnet/internal/node"
@@ -43,12 +44,12 @@ file is damaged, remove the verifier from the roster and enrol it under a new id
 	}
 }
 
-func repair(ctx context.Context, n *node.Node) (chain.RepairReport, error) {
+func repair(ctx context.Context, n *node.Node) (consensus.RepairReport, error) {
 	cosign, err := loadCosignKey(n)
 	if err != nil {
-		return chain.RepairReport{}, err
+		return consensus.RepairReport{}, err
 	}
-	return chain.Repair(ctx, chain.Config{
+	return consensus.Repair(ctx, consensus.Config{
 		Dir: n.Config.DataDir, ID: n.Config.ID, Genesis: n.Genesis, Cluster: n.Cluster, Join: n.Entry(),
 		RecordKey: n.Key, CosignKey: cosign, Peers: peers{n}, Now: time.Now, Log: n.Log,
 	})
@@ -58,16 +59,16 @@ func repair(ctx context.Context, n *node.Node) (chain.RepairReport, error) {
 func explainRepair(n *node.Node, err error) error {
 	what := "repair " + n.Config.Path()
 	switch {
-	case errors.Is(err, chain.ErrIrreparable):
+	case errors.Is(err, consensus.ErrIrreparable):
 		return &cli.Error{Code: cli.Unexpected, What: what + ": this verifier cannot be repaired", Cause: err.Error(), Err: err,
 			Next: "keep " + n.Config.DataDir + " as evidence; on the operator's machine: sudo statnet token create --role verifier --id NEW --replaces " + n.Config.ID}
 	case errors.Is(err, chain.ErrDiverged):
 		return &cli.Error{Code: cli.VerificationFailed, What: "VERIFICATION FAILED: two ledgers: " + n.Config.Path(), Cause: err.Error(), Err: err,
 			Next: "keep " + n.Config.DataDir + " as evidence and call the other operators"}
-	case errors.Is(err, chain.ErrNoPeer):
+	case errors.Is(err, consensus.ErrNoPeer):
 		return &cli.Error{Code: cli.Unavailable, What: what + ": the other verifiers did not supply the missing data", Cause: err.Error(), Err: err,
 			Next: "statnet status, and run it again when they are up"}
-	case errors.Is(err, chain.ErrUnused):
+	case errors.Is(err, consensus.ErrUnused):
 		return &cli.Error{Code: cli.Usage, What: what + ": no verifier has run there", Cause: err.Error(), Err: err,
 			Next: "check data_dir in " + n.Config.File + "; a verifier that lost its data may only come back under a new id"}
 	case errors.Is(err, disk.ErrLocked):
@@ -86,11 +87,11 @@ type Repairs struct {
 	Lost    []string `json:"blobs_lost,omitempty"` // damaged here and unavailable from every peer
 }
 
-func repairOutput(d chain.RepairReport) Repairs {
+func repairOutput(d consensus.RepairReport) Repairs {
 	return Repairs{Schema: "statnet.repair.v1", Damage: d.Ledger, Leaves: d.Leaves, Checked: d.Checked, Fetched: d.Fetched, Lost: d.Lost}
 }
 
-func repairRows(d chain.RepairReport) cli.Rows {
+func repairRows(d consensus.RepairReport) cli.Rows {
 	rows := cli.Rows{Head: []string{"file", "result"}}
 	ledger := "whole"
 	if d.Ledger != "" {

@@ -7,8 +7,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"statnet/chain"
 	"statnet/chain/blob"
+	"statnet/chain/consensus"
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
@@ -45,7 +45,7 @@ func (l *life) write() error {
 type memory struct {
 	*fsmtest.Live
 	blobs *blob.Store
-	says  chain.Status
+	says  consensus.Status
 	now   func() time.Time
 	write func() error              // is called before and after it takes a record or a blob
 	old   atomic.Pointer[fsm.State] // nil: it is not behind
@@ -66,10 +66,10 @@ func (s *memory) Until(ctx context.Context, cond func(*fsm.State) bool) error {
 	return s.Live.Until(ctx, func(now *fsm.State) bool { return cond(cmp.Or(s.old.Load(), now)) })
 }
 
-func (s *memory) Run(ctx context.Context) error { <-ctx.Done(); return ctx.Err() }
-func (s *memory) Blobs() *blob.Store            { return s.blobs }
-func (s *memory) Metrics() (m chain.Metrics)    { return m }
-func (s *memory) Status() chain.Status          { return s.says }
+func (s *memory) Run(ctx context.Context) error  { <-ctx.Done(); return ctx.Err() }
+func (s *memory) Blobs() *blob.Store             { return s.blobs }
+func (s *memory) Metrics() (m consensus.Metrics) { return m }
+func (s *memory) Status() consensus.Status       { return s.says }
 
 // PutBlob implements Ledger.
 func (s *memory) PutBlob(d [32]byte, b []byte) error {

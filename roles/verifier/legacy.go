@@ -9,8 +9,8 @@ import (
 	"statnet/wire"
 )
 
-// This build takes no part in a ledger of protocol version 1 to 4 until package chain has upgraded
-// it to version 5. That upgrade may drop leaves which no quorum has cosigned.
+// This build takes no part in a ledger of protocol version 1 to 4 until package consensus has
+// upgraded it to version 5. That upgrade may drop leaves which no quorum has cosigned.
 
 // checkActive returns an error while [Verifier.Waits] is set. Every call that could lead to a
 // signature begins with it.

@@ -12,9 +12,9 @@ import (
 	"path/filepath"
 	"time"
 
-	"statnet/chain"
 	"statnet/chain/answers"
 	"statnet/chain/blob"
+	"statnet/chain/consensus"
 	"statnet/chain/fsm"
 	"statnet/chain/samples"
 	"statnet/config"
@@ -65,7 +65,7 @@ func openVerifier(n *node.Node, api, raft net.Listener, o options) (*Verifier, e
 		return nil, err
 	}
 	p := peers{n}
-	ledger, err := chain.Open(chain.Config{
+	ledger, err := consensus.Open(consensus.Config{
 		Dir: n.Config.DataDir, ID: n.Config.ID, Genesis: n.Genesis, Cluster: n.Cluster,
 		RecordKey: n.Key, CosignKey: cosign, MoreCosignKeys: more, Peers: p, Now: time.Now, Log: n.Log, Heartbeat: o.heartbeat,
 		Join:     n.Entry(),
@@ -127,12 +127,12 @@ func recreateIndex(file string) (*samples.Index, error) {
 
 // answerRetention returns how long submitted items are retained, which is as long as other blobs.
 func answerRetention(c *config.Node) time.Duration {
-	return cmp.Or(c.KeepBlobs.Std(), chain.DefaultRetention)
+	return cmp.Or(c.KeepBlobs.Std(), consensus.DefaultRetention)
 }
 
 // ledgerLimits converts the limits in NODE.yaml. A zero value selects the ledger's default.
-func ledgerLimits(l config.Limits) chain.Limits {
-	return chain.Limits{BlobFree: l.BlobFree.Bytes(), RecordFree: l.RecordFree.Bytes(), Rate: l.RecordRate, Burst: l.RecordBurst}
+func ledgerLimits(l config.Limits) consensus.Limits {
+	return consensus.Limits{BlobFree: l.BlobFree.Bytes(), RecordFree: l.RecordFree.Bytes(), Rate: l.RecordRate, Burst: l.RecordBurst}
 }
 
 // loadCosignKey loads the key that signs checkpoints. It must be the key in the roster, because no

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"statnet/chain"
+	"statnet/chain/consensus"
 	"statnet/chain/fsm"
 	"statnet/chain/merkle"
 	"statnet/chain/record"
@@ -233,10 +234,10 @@ func TestRepairIsExplained(t *testing.T) {
 		code cli.Code
 		says string
 	}{
-		{chain.ErrIrreparable, cli.Unexpected, "--id NEW --replaces "},
+		{consensus.ErrIrreparable, cli.Unexpected, "--id NEW --replaces "},
 		{chain.ErrDiverged, cli.VerificationFailed, "keep data as evidence"},
-		{chain.ErrNoPeer, cli.Unavailable, "run it again when they are up"},
-		{chain.ErrUnused, cli.Usage, "check data_dir in node.yaml"},
+		{consensus.ErrNoPeer, cli.Unavailable, "run it again when they are up"},
+		{consensus.ErrUnused, cli.Usage, "check data_dir in node.yaml"},
 		{disk.ErrLocked, cli.Usage, "stop it first"},
 		{os.ErrPermission, cli.Usage, "its data directory cannot be written"},
 	} {
@@ -246,11 +247,11 @@ func TestRepairIsExplained(t *testing.T) {
 		}
 	}
 	for _, tt := range []struct {
-		done chain.RepairReport
+		done consensus.RepairReport
 		want []string // of the last column
 	}{
-		{chain.RepairReport{Checked: 3}, []string{"whole", "whole", "whole", "3 checked, 0 fetched"}},
-		{chain.RepairReport{Ledger: "a page is torn", Leaves: 12, Checked: 3, Fetched: 1, Lost: []string{"ab"}},
+		{consensus.RepairReport{Checked: 3}, []string{"whole", "whole", "whole", "3 checked, 0 fetched"}},
+		{consensus.RepairReport{Ledger: "a page is torn", Leaves: 12, Checked: 3, Fetched: 1, Lost: []string{"ab"}},
 			[]string{"whole", "whole", "was damaged (a page is torn); rebuilt with 12 records, the old file is ledger.db.damaged", "3 checked, 1 fetched", "lost: ab"}},
 	} {
 		var got []string

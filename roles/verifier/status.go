@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"statnet/chain"
+	"statnet/chain/consensus"
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/chain/samples"
@@ -22,7 +23,7 @@ import (
 
 // health returns "ok" or what is wrong with this verifier, apart from an upgrade that is due. See
 // [wire.NodeStatus.Serving] for serving.
-func (v *Verifier) health(st chain.Status) (health string, serving bool) {
+func (v *Verifier) health(st consensus.Status) (health string, serving bool) {
 	switch {
 	case st.Diverged != "":
 		return "diverged: " + st.Diverged, false

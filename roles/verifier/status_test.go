@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"statnet/chain"
+	"statnet/chain/consensus"
 	"statnet/chain/record"
 	"statnet/chain/samples"
 	"statnet/config"
@@ -23,14 +23,14 @@ func TestStatus(t *testing.T) {
 	b.show(t, gw2, b.l.SampleRecord(gw2, epoch))
 	b.l.Ask(b.l.QueryRecord())
 	for _, tt := range []struct {
-		status chain.Status
+		status consensus.Status
 		health string
 	}{
-		{chain.Status{Leader: "v2", Size: 7, Raft: "Follower", Cosigned: 5}, "ok"},
-		{chain.Status{}, "no leader"},
-		{chain.Status{Raft: "Waiting", UpgradeWait: "when", Updating: "updated"}, "updated"},
-		{chain.Status{Diverged: "leaf 3"}, "diverged: leaf 3"},
-		{chain.Status{Leader: "v2", Full: "disk nearly full"}, "disk nearly full"},
+		{consensus.Status{Leader: "v2", Size: 7, Raft: "Follower", Cosigned: 5}, "ok"},
+		{consensus.Status{}, "no leader"},
+		{consensus.Status{Raft: "Waiting", UpgradeWait: "when", Updating: "updated"}, "updated"},
+		{consensus.Status{Diverged: "leaf 3"}, "diverged: leaf 3"},
+		{consensus.Status{Leader: "v2", Full: "disk nearly full"}, "disk nearly full"},
 	} {
 		b.ledger.says = tt.status
 		st, err := b.status(t.Context())

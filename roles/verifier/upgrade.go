@@ -17,8 +17,8 @@ import (
 
 // From protocol version 5 on, an upgrade is an ordinary ROSTER that every current verifier has
 // approved. The code and the status call a protocol version "rules". Until that ROSTER is logged,
-// the ledger keeps the older version and the older build can take over again. Package chain first
-// upgrades a ledger of version 1 to 4 to version 5.
+// the ledger keeps the older version and the older build can take over again. Package consensus
+// first upgrades a ledger of version 1 to 4 to version 5.
 //
 //	each updated verifier ─ROSTER of kind 2─▶ all others ─n approvals─▶ ledger
 //	                                            └─refusal, timeout─▶ holdouts ─▶ status

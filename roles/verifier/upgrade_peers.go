@@ -95,7 +95,7 @@ func (v *Verifier) reportUpgrade(ctx context.Context, st *wire.NodeStatus) {
 	for path, rules := range v.outdatedCallers() {
 		st.Detail[wire.RulesKnown+" "+path] = fmt.Sprint(rules)
 	}
-	if st.Detail[wire.RulesWait] != "" { // package chain says what rules 5 wait for
+	if st.Detail[wire.RulesWait] != "" { // package consensus says what rules 5 wait for
 		return
 	}
 	st.Detail[wire.RulesWait] = v.upgradeProgress()

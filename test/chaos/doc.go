@@ -1,7 +1,7 @@
 // Package chaos injects faults into a ledger of real processes: crashes, stops,
 // partitions, delays, full disks and failing system calls.
 //
-//	test ── spec.json ──▶ node (this binary again) ── chain.Open, chain.Run
+//	test ── spec.json ──▶ node (this binary again) ── consensus.Open, Node.Run
 //	  │                      ▲ raft over TCP, peers over TCP
 //	  └── unix socket ───────┘ submit, status, leaves
 //

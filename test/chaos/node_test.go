@@ -19,7 +19,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"statnet/chain"
+	"statnet/chain/consensus"
 	"statnet/config"
 	"statnet/test/fsmtest"
 	"statnet/test/must"
@@ -111,7 +111,7 @@ func (s spec) joinNetwork(ctx context.Context) error {
 }
 
 // open opens a ledger node as roles/verifier does, but with test keys and without TLS.
-func (s spec) open(m marks) (*chain.Node, error) {
+func (s spec) open(m marks) (*consensus.Node, error) {
 	cluster, err := config.ParseCluster("cluster.yaml", s.Cluster)
 	if err != nil {
 		return nil, err
@@ -124,7 +124,7 @@ func (s spec) open(m marks) (*chain.Node, error) {
 	for id, addr := range s.Peers {
 		p.to[id] = &remote{network: "tcp", addr: addr}
 	}
-	return chain.Open(chain.Config{
+	return consensus.Open(consensus.Config{
 		Dir: s.Dir, ID: s.ID, Genesis: s.Genesis, Cluster: cluster,
 		RecordKey: fsmtest.Signer("verifier/" + s.ID), CosignKey: fsmtest.CosignKey("verifier/" + s.ID),
 		Listener: l, Peers: p, Heartbeat: s.Heartbeat,
@@ -133,7 +133,7 @@ func (s spec) open(m marks) (*chain.Node, error) {
 		},
 		Now:    func() time.Time { return time.UnixMilli(fsmtest.StartMS + time.Now().UnixMilli() - s.StartedMS) },
 		Log:    slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelInfo})),
-		Limits: chain.Limits{Rate: -1, RecordFree: 1, BlobFree: 1},
+		Limits: consensus.Limits{Rate: -1, RecordFree: 1, BlobFree: 1},
 	})
 }
 

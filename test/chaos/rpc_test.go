@@ -13,8 +13,8 @@ import (
 	"sync"
 	"time"
 
-	"statnet/chain"
 	"statnet/chain/blob"
+	"statnet/chain/consensus"
 	"statnet/chain/fsm"
 	"statnet/chain/note"
 	"statnet/chain/record"
@@ -36,14 +36,14 @@ type Reply struct {
 	Index  uint64
 	Data   []byte
 	List   [][]byte
-	Status chain.Status
+	Status consensus.Status
 	Digest record.Hash // of the state, together with Status.Size
 	Stats  map[string]int
 }
 
 // API is a node's for its peers and for the test.
 type API struct {
-	node *chain.Node
+	node *consensus.Node
 	marks
 }
 
@@ -95,7 +95,7 @@ func (a *API) answer(ctx context.Context, q Request, r *Reply) (err error) {
 }
 
 // status is the node's, with the digest of the state it describes.
-func (r *Reply) status(n *chain.Node) {
+func (r *Reply) status(n *consensus.Node) {
 	for size := uint64(0); ; {
 		r.Status = n.Status()
 		n.View(func(st *fsm.State) { r.Digest, size = st.Digest(), st.Size() })
@@ -210,9 +210,9 @@ func (r *remote) drop(c *rpc.Client) {
 	_ = c.Close()
 }
 
-// peers implements chain.Peers over remotes.
+// peers implements consensus.Peers over remotes.
 type peers struct {
-	chain.Peers // nothing else is asked
+	consensus.Peers // nothing else is asked
 
 	to map[string]*remote
 	marks
@@ -224,13 +224,13 @@ func (p *peers) call(ctx context.Context, id, method string, q Request) (Reply, 
 	return p.to[id].call(ctx, method, q)
 }
 
-// Forward implements chain.Peers.
+// Forward implements consensus.Peers.
 func (p *peers) Forward(ctx context.Context, id string, leaf []byte) (uint64, error) {
 	r, err := p.call(ctx, id, "Forward", Request{Leaf: leaf})
 	return r.Index, err
 }
 
-// PushNote implements chain.Peers.
+// PushNote implements consensus.Peers.
 func (p *peers) PushNote(ctx context.Context, id string, data []byte) error {
 	if cp, err := note.ParseUnverified(data); err == nil {
 		p.mark("note", cp.Size)
@@ -239,25 +239,25 @@ func (p *peers) PushNote(ctx context.Context, id string, data []byte) error {
 	return err
 }
 
-// ClaimTime implements chain.Peers.
+// ClaimTime implements consensus.Peers.
 func (p *peers) ClaimTime(ctx context.Context, id string, previous uint64) ([]byte, error) {
 	r, err := p.call(ctx, id, "ClaimTime", Request{From: previous})
 	return r.Data, err
 }
 
-// FetchLeaves implements chain.Peers.
+// FetchLeaves implements consensus.Peers.
 func (p *peers) FetchLeaves(ctx context.Context, id string, from uint64, max int) ([][]byte, error) {
 	r, err := p.call(ctx, id, "Entries", Request{From: from, Max: max})
 	return r.List, err
 }
 
-// Root implements chain.Peers.
+// Root implements consensus.Peers.
 func (p *peers) Root(ctx context.Context, id string, size uint64) ([]byte, error) {
 	r, err := p.call(ctx, id, "Root", Request{From: size})
 	return r.Data, err
 }
 
-// Consistency implements chain.Peers.
+// Consistency implements consensus.Peers.
 func (p *peers) Consistency(ctx context.Context, id string, from, to uint64) ([][]byte, error) {
 	r, err := p.call(ctx, id, "Consistency", Request{From: from, To: to})
 	return r.List, err

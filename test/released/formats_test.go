@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"statnet/chain"
+	"statnet/chain/consensus"
 	"statnet/chain/fsm"
 	"statnet/chain/merkle"
 	"statnet/chain/record"
@@ -86,7 +86,7 @@ func TestSnapshotEqualsReplay(t *testing.T) {
 		snapshot := testkit.Read(t, dir, "v1/data/ledger.state")
 		digest := func() (d record.Hash) {
 			cfg := verifierConfig(t, dir)
-			v, err := chain.Open(cfg)
+			v, err := consensus.Open(cfg)
 			must.OK(t, err)
 			// A verifier silently ignores a snapshot that it cannot read or that does not fit its leaves.
 			state, err := fsm.Restore(cfg.Cluster, snapshot[merkle.HashSize:len(snapshot)-4], v.Leaf)

@@ -44,11 +44,13 @@ func TestStoredKeysStay(t *testing.T) {
 // messages. Each is declared at package level, with a comment that names the code that matches it.
 var matchedTexts = map[string][]string{
 	"chain": {
+		"the network is being updated",
+		"disk nearly full",
+	},
+	"chain/consensus": {
 		"this verifier has approved rules 5: install the newer statnet again",
 		"older than what this node has applied",
 		"fetching leaves from peers",
-		"the network is being updated",
-		"disk nearly full",
 	},
 	"chain/fsm":            {"refused by policy ", "(question "},
 	"chain/samples":        {"catching_up "},

@@ -16,6 +16,7 @@ import (
 
 	"statnet/chain"
 	"statnet/chain/answers"
+	"statnet/chain/consensus"
 	"statnet/chain/fsm"
 	"statnet/chain/keys"
 	"statnet/chain/note"
@@ -84,7 +85,7 @@ func agree(t *testing.T, s *store.Store, ledger *fsm.State, id string) {
 	}
 }
 
-func sameRoot(t *testing.T, v *chain.Node, want answer) {
+func sameRoot(t *testing.T, v *consensus.Node, want answer) {
 	c := want.Verification.Checkpoint
 	root, err := v.Root(c.Size)
 	if err != nil || fmt.Sprintf("%x", root) != c.Root {
@@ -95,7 +96,7 @@ func sameRoot(t *testing.T, v *chain.Node, want answer) {
 // readAgain reads the result as `statnet report` does, from the verifier's ledger, the querier's
 // stored key and the server's share. It checks that the querier's stored copy loads completely, too.
 // It returns the patients that the query names.
-func readAgain(t *testing.T, dir string, v *chain.Node, want answer) (patients []string) {
+func readAgain(t *testing.T, dir string, v *consensus.Node, want answer) (patients []string) {
 	q := openQuerier(t, dir, v)
 	q.Now = func() time.Time { return want.Window.To.Add(time.Hour) }
 	kept, err := q.Find(want.ID)
@@ -155,7 +156,7 @@ func sameShare(t *testing.T, dir string, hctx *he.Context, a *querier.Result) {
 }
 
 // openQuerier opens the files of a querier that knows one verifier.
-func openQuerier(t *testing.T, dir string, v *chain.Node) *querier.Querier {
+func openQuerier(t *testing.T, dir string, v *consensus.Node) *querier.Querier {
 	t.Helper()
 	policy, err := note.ParsePolicy(testkit.Read(t, dir, "record-3.proof.policy"))
 	must.OK(t, err)
@@ -178,9 +179,9 @@ func openQuerier(t *testing.T, dir string, v *chain.Node) *querier.Querier {
 }
 
 // openVerifier opens the files of a verifier that does not run.
-func openVerifier(t *testing.T, dir string) *chain.Node {
+func openVerifier(t *testing.T, dir string) *consensus.Node {
 	t.Helper()
-	n, err := chain.Open(verifierConfig(t, dir))
+	n, err := consensus.Open(verifierConfig(t, dir))
 	must.OK(t, err)
 	t.Cleanup(func() { must.OK(t, n.Close()) })
 	return n
@@ -189,7 +190,7 @@ func openVerifier(t *testing.T, dir string) *chain.Node {
 // afterReleases is later than every record in the archives.
 var afterReleases = time.Date(2026, 12, 28, 1, 0, 0, 0, time.UTC)
 
-func verifierConfig(t *testing.T, dir string) chain.Config {
+func verifierConfig(t *testing.T, dir string) consensus.Config {
 	t.Helper()
 	data := filepath.Join(dir, "v1")
 	cluster, err := config.ReadCluster(filepath.Join(dir, "cluster.yaml"))
@@ -201,14 +202,14 @@ func verifierConfig(t *testing.T, dir string) chain.Config {
 	listener := testkit.Listen(t) // raft does not run
 	start := time.Now()
 	now := func() time.Time { return afterReleases.Add(time.Since(start)) }
-	return chain.Config{Dir: filepath.Join(data, "data"), ID: "v1", Genesis: testkit.Read(t, dir, "genesis.cbor"), Cluster: cluster,
+	return consensus.Config{Dir: filepath.Join(data, "data"), ID: "v1", Genesis: testkit.Read(t, dir, "genesis.cbor"), Cluster: cluster,
 		RecordKey: key, CosignKey: cosign.(ed25519.PrivateKey), Listener: listener, Now: now, Log: slog.New(slog.DiscardHandler),
 		Dial:  func(context.Context, string) (net.Conn, error) { return nil, errors.ErrUnsupported },
-		Peers: struct{ chain.Peers }{}}
+		Peers: struct{ consensus.Peers }{}}
 }
 
 // source is how a follower sees a verifier.
-type source struct{ *chain.Node }
+type source struct{ *consensus.Node }
 
 func (s source) Entries(_ context.Context, from uint64, most int) ([][]byte, error) {
 	return s.Node.Entries(from, most)
@@ -228,7 +229,7 @@ func (s source) Consistency(_ context.Context, from, to uint64) ([][]byte, error
 // verifiers is how a querier sees them that only reads.
 type verifiers struct {
 	querier.Verifiers // nothing else is asked
-	node              *chain.Node
+	node              *consensus.Node
 	index             *samples.Index
 	answers           *answers.Store
 }

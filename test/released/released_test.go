@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"statnet/chain"
+	"statnet/chain/consensus"
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/commands"
@@ -226,12 +226,12 @@ func TestRulesBegin(t *testing.T) {
 		dir := Unpack(t, "../../testdata/"+release+".tar.gz")
 		cfg := verifierConfig(t, dir)
 		cfg.Heartbeat = 100 * time.Millisecond
-		old, err := chain.Open(cfg)
+		old, err := consensus.Open(cfg)
 		must.OK(t, err)
 		size := old.Size()
 		root, err := old.Root(size)
 		must.OK(t, err)
-		if err := old.Run(t.Context()); !errors.Is(err, chain.ErrUpgraded) {
+		if err := old.Run(t.Context()); !errors.Is(err, consensus.ErrUpgraded) {
 			t.Fatalf("%s: %v, want that the rules begin", release, err)
 		}
 		v, rules := openVerifier(t, dir), uint64(0)
@@ -253,7 +253,7 @@ func TestRepair(t *testing.T) {
 		blobs := match(t, dir, "v1/data/blobs/*/*")
 		must.OK(t, os.WriteFile(blobs[0], []byte("other"), 0o600))
 		lost := filepath.Base(filepath.Dir(blobs[0])) + filepath.Base(blobs[0])
-		done, err := chain.Repair(t.Context(), verifierConfig(t, dir))
+		done, err := consensus.Repair(t.Context(), verifierConfig(t, dir))
 		if err != nil || done.Ledger != "" || done.Checked != len(blobs) || strings.Join(done.Lost, " ") != lost {
 			t.Errorf("%s: %+v, %v; want a whole ledger, and %s lost of %d blobs", release, done, err, lost, len(blobs))
 		}

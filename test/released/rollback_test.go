@@ -9,7 +9,7 @@ import (
 
 	"github.com/fxamacker/cbor/v2"
 
-	"statnet/chain"
+	"statnet/chain/consensus"
 	"statnet/chain/fsm"
 	"statnet/chain/merkle"
 	"statnet/chain/record"
@@ -27,7 +27,7 @@ func TestSnapshotsAcrossTheUpgrade(t *testing.T) {
 		stored := file[merkle.HashSize : len(file)-4] // between root and checksum
 		must.OK(t, os.Remove(filepath.Join(dir, "v1/data/ledger.state")))
 		cfg := verifierConfig(t, dir)
-		v, err := chain.Open(cfg)
+		v, err := consensus.Open(cfg)
 		must.OK(t, err)
 		defer v.Close()
 		restored, err := fsm.Restore(cfg.Cluster, stored, v.Leaf)

@@ -66,6 +66,7 @@ var layers = []struct {
 	// A gateway's notes on an epoch, which accompany its sums.
 	{"chain/course", []string{"chain/record", "crypto/zk", "ecg/event", "ecg/strip", "stat"}},
 	{"chain/receipt", []string{"chain/...", "stat", "crypto/...", "config", "ecg/strip"}},
+	{ledgerTest, []string{"chain/...", "internal/disk", "test/..."}},
 	{"chain/...", []string{"chain/...", "stat", "crypto/...", "config", "internal/disk", "internal/fanout"}},
 	{"wire/pb", nil},
 	{"wire", []string{"wire/pb", "crypto/pki", "config"}},
@@ -117,6 +118,12 @@ var layers = []struct {
 	{"test/must", nil},
 	{"test/...", []string{"..."}},
 }
+
+// ledgerTest is the one package of test helpers outside test/, where it could not import chain/internal.
+const ledgerTest = "chain/internal/ledgertest"
+
+// isEquipment reports whether a folder holds code for tests only.
+func isEquipment(folder string) bool { return matches("test/...", folder) || folder == ledgerTest }
 
 // below lists the packages that roles, commands and the laboratory build on.
 var below = []string{"stat", "ecg/...", "crypto/...", "chain/...", "store", "wire/...", "config", "internal/..."}
@@ -170,14 +177,35 @@ func TestLaboratoryStaysOutOfTheWard(t *testing.T) {
 	}
 }
 
-// TestEquipmentStaysOutOfTheProgram checks that packages used only by tests are under test/,
+// TestOnlyVerifiersRunConsensus checks that every other role reads the ledger through package chain,
+// regardless of the layers table. A command that needs a verifier's replica belongs to roles/verifier.
+func TestOnlyVerifiersRunConsensus(t *testing.T) {
+	t.Chdir(root)
+	const consensus, verifier = "chain/consensus", "roles/verifier"
+	found := false
+	for _, f := range sources(t) {
+		if !slices.Contains(f.ours, consensus) {
+			continue
+		}
+		if f.folder == verifier {
+			found = true
+		} else if !matches("test/...", f.folder) {
+			t.Errorf("%s imports %s: only %s and test helpers may", f.path, consensus, verifier)
+		}
+	}
+	if !found {
+		t.Errorf("%s does not import %s: give this test the new names", verifier, consensus)
+	}
+}
+
+// TestEquipmentStaysOutOfTheProgram checks that the program imports no test helpers,
 // regardless of the layers table.
 func TestEquipmentStaysOutOfTheProgram(t *testing.T) {
 	t.Chdir(root)
 	for _, f := range sources(t) {
 		for _, target := range slices.Concat(f.ours, f.others) {
-			if !matches("test/...", f.folder) && (matches("test/...", target) || matches("testing/...", target)) {
-				t.Errorf("%s imports %s: only tests and what is below test may", f.path, target)
+			if !isEquipment(f.folder) && (isEquipment(target) || matches("testing/...", target)) {
+				t.Errorf("%s imports %s: only tests and their helpers may", f.path, target)
 			}
 		}
 	}

@@ -34,7 +34,7 @@ func TestVersionsAreComparedInOnePlace(t *testing.T) {
 	t.Chdir(root)
 	seen := map[string]bool{}
 	for _, f := range sources(t) {
-		if matches("test/...", f.folder) {
+		if isEquipment(f.folder) {
 			continue
 		}
 		fset := token.NewFileSet()

@@ -33,7 +33,7 @@ const (
 	tolerance  = time.Minute     // how far an unsynchronised clock may lag behind the ledger
 )
 
-// Ledger is a node's own copy of the ledger. It is implemented by chain.Follower and chain.Node.
+// Ledger is a node's own copy of the ledger. It is implemented by chain.Follower and consensus.Node.
 type Ledger interface {
 	// LedgerTime returns the newest ledger time in Unix milliseconds, or 0 if there is none. It
 	// must take no lock, because nodes ask for the time while reading the ledger.

@@ -20,7 +20,7 @@ import (
 // subject to their own deadlines.
 const MaxOpen = 64
 
-// Ledger is a node's own copy of the ledger. It is implemented by chain.Follower and chain.Node.
+// Ledger is a node's own copy of the ledger. It is implemented by chain.Follower and consensus.Node.
 type Ledger interface {
 	View(func(*fsm.State))
 	Until(ctx context.Context, cond func(*fsm.State) bool) error

@@ -1,0 +1,235 @@
+package consensus
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"statnet/chain/fsm"
+	"statnet/chain/internal/ledger"
+	"statnet/chain/record"
+)
+
+// Delays after which the leader posts a CUT, in milliseconds.
+const (
+	cutAfterEvent = 20      // after QUERY, TALLY, END or KEYGEN
+	cutWhileBusy  = 1_000   // while some leaves are not under a checkpoint
+	cutIdle       = 300_000 // otherwise, to keep ledger time and cosignatures fresh
+	cutRetry      = 200     // after an attempt that failed
+	staleTime     = 10_000  // ledger time older than this is renewed before a QUERY
+)
+
+// How long the leader waits for the other verifiers' clock readings.
+const (
+	clocksWait  = 1500 * time.Millisecond // long enough that ledger time advances even on slow machines
+	refreshWait = 500 * time.Millisecond  // while a record waits for the CUT
+)
+
+// cutView is the part of the state that determines when a CUT is due.
+type cutView struct {
+	last  uint64 // leaf index of the newest CUT, or 0
+	wants bool   // a later leaf needs a CUT soon
+	busy  bool   // there are later leaves
+}
+
+// cutClock schedules the next CUT by this node's clock. Every node runs one, so
+// that a new leader continues the old leader's schedule.
+type cutClock struct {
+	last                    uint64
+	cutAt, wantedAt, busyAt int64 // when first seen here, Unix ms; 0 if not
+	triedAt                 int64
+}
+
+// nextDue returns the time at which the next CUT should be posted, in Unix
+// milliseconds.
+func (c *cutClock) nextDue(v cutView, now int64) int64 {
+	if c.cutAt == 0 || v.last != c.last {
+		*c = cutClock{last: v.last, cutAt: now}
+	}
+	// A clock that was set back must not put the next CUT into the future.
+	c.cutAt, c.wantedAt = min(c.cutAt, now), min(c.wantedAt, now)
+	c.busyAt, c.triedAt = min(c.busyAt, now), min(c.triedAt, now)
+	if v.wants && c.wantedAt == 0 {
+		c.wantedAt = now
+	}
+	if v.busy && c.busyAt == 0 {
+		c.busyAt = now
+	}
+	at := c.cutAt + cutIdle
+	if v.last == 0 {
+		at = now // no reader can use a ledger without a checkpoint
+	}
+	if v.wants {
+		at = min(at, c.wantedAt+cutAfterEvent)
+	}
+	if v.busy {
+		at = min(at, c.busyAt+cutWhileBusy)
+	}
+	if c.triedAt != 0 {
+		at = max(at, c.triedAt+cutRetry)
+	}
+	return at
+}
+
+func (n *Node) cutView() cutView {
+	n.replica.RLock()
+	defer n.replica.RUnlock()
+	last := n.replica.State.LastCut()
+	return cutView{last: last, wants: n.wantsCut, busy: n.replica.Tree.Size() > last+1}
+}
+
+// cutLoop posts CUTs while this node leads.
+func (n *Node) cutLoop(ctx context.Context) error {
+	var clock cutClock
+	for {
+		next := n.replica.Changed.Next()
+		now, view := n.cfg.Now().UnixMilli(), n.cutView()
+		pause := time.Duration(clock.nextDue(view, now)-now) * time.Millisecond
+		if pause <= 0 {
+			clock.triedAt, pause = now, cutRetry*time.Millisecond
+			if n.raftIfLeader() != nil {
+				if err := n.postCut(ctx, view.last, clocksWait); err != nil {
+					n.log.Debug("post CUT", "err", err)
+				}
+			}
+		}
+		if !ledger.Wait(ctx, next, time.After(pause)) {
+			return nil
+		}
+	}
+}
+
+// postCut collects a quorum of clock readings within limit and submits the CUT
+// that follows the one at leaf previous. It does nothing if that CUT has been
+// posted in the meantime.
+func (n *Node) postCut(ctx context.Context, previous uint64, limit time.Duration) error {
+	n.cutMu.Lock() // concurrent calls would sign two records under one idempotency key
+	defer n.cutMu.Unlock()
+	if ctx.Err() != nil || n.cutView().last != previous {
+		return ctx.Err()
+	}
+	ctx, cancel := context.WithTimeout(ctx, submitTimeout)
+	defer cancel()
+	leaf, err := n.loadOrSealCut(ctx, previous, limit)
+	if err != nil {
+		return err
+	}
+	if _, err := n.Lead(ctx, leaf); err != nil {
+		return err
+	}
+	n.announceCommit()
+	return nil
+}
+
+// announceCommit appends a Raft barrier, without waiting for it. Followers
+// learn that an entry is committed from the next entry, or else after 50 to 100
+// ms. A CUT is usually the last entry, and its checkpoint needs their
+// signatures.
+//
+// A ledger of an older protocol version gets no barriers. It may still have
+// verifiers of an older build, whose repair fails after a snapshot that ends
+// with one.
+func (n *Node) announceCommit() {
+	var barriers bool
+	n.View(func(s *fsm.State) { barriers = s.Has(fsm.CommitBarriers) })
+	if r := n.raftIfLeader(); r != nil && barriers {
+		r.Barrier(enqueueTimeout)
+	}
+}
+
+// loadOrSealCut returns this node's only CUT after the one at leaf previous.
+// The record is stored before it is sent, because a second one with different
+// claims would share its idempotency key and be evidence of equivocation.
+func (n *Node) loadOrSealCut(ctx context.Context, previous uint64, limit time.Duration) ([]byte, error) {
+	for _, key := range []string{"cut", droppedCut(previous)} {
+		old, err := n.replica.ReadValue(ledger.BucketState, key)
+		if err != nil {
+			return nil, err
+		}
+		if c := cutOf(old, n.cfg.RecordKey.Path()); c != nil && c.Previous == previous {
+			return old, nil
+		}
+	}
+	claims, err := n.collectClaims(ctx, previous, limit)
+	if err != nil {
+		return nil, err
+	}
+	leaf, err := record.Seal(n.replica.Origin, n.cfg.RecordKey, &record.Cut{Previous: previous, Claims: claims})
+	if err != nil {
+		return nil, fmt.Errorf("seal CUT: %w", err)
+	}
+	return leaf, n.replica.WriteValue(ledger.BucketState, "cut", leaf)
+}
+
+// cutOf returns the CUT in leaf if its signer is by, and otherwise nil.
+func cutOf(leaf []byte, by string) *record.Cut {
+	e, err := record.Decode(leaf)
+	if err != nil || e.Signer != by {
+		return nil
+	}
+	c, _ := e.Payload.(*record.Cut)
+	return c
+}
+
+// collectClaims returns the first quorum of valid clock readings, sorted by
+// signer.
+func (n *Node) collectClaims(ctx context.Context, previous uint64, limit time.Duration) ([]record.Claim, error) {
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	list := n.replica.ActiveRoster()
+	var got []record.Claim
+	err := askVerifiers(ctx, list.Verifiers, int(list.Q), func(ctx context.Context, id string) ([]byte, error) {
+		if id == n.cfg.ID {
+			return n.Claim(ctx, previous)
+		}
+		return n.cfg.Peers.ClaimTime(ctx, id, previous)
+	}, func(v record.GenesisVerifier, data []byte) error {
+		c, err := record.ParseClaim(data)
+		if err == nil && c.Path != record.RoleVerifier+"/"+v.ID {
+			err = fmt.Errorf("clock reading is signed by %s, want verifier/%s", c.Path, v.ID)
+		}
+		if err == nil {
+			err = c.Verify(n.replica.Origin, previous, v.RecordKey[:])
+		}
+		if err == nil {
+			got = append(got, c)
+		}
+		return err
+	})
+	if err != nil {
+		return nil, fmt.Errorf("collect clock readings: got %d, want %d: %w", len(got), list.Q, err)
+	}
+	slices.SortFunc(got, func(a, b record.Claim) int { return cmp.Compare(a.Path, b.Path) })
+	return got, nil
+}
+
+// Claim returns a signed reading of this machine's clock for the CUT that
+// follows the one at leaf previousCut. That must be the newest CUT here,
+// because a leader could use readings collected in advance to hold ledger time
+// back. A node that lags waits for the leaf until ctx ends.
+func (n *Node) Claim(ctx context.Context, previousCut uint64) ([]byte, error) {
+	if err := n.haltedErr(); err != nil {
+		return nil, fmt.Errorf("claim time: %w", err)
+	}
+	if n.AwaitsUpgrade() {
+		return nil, fmt.Errorf("claim time: %w", n.errUpdating())
+	}
+	var last uint64
+	err := n.replica.Await(ctx, func() bool {
+		last = n.replica.State.LastCut()
+		return last >= previousCut
+	})
+	if err != nil {
+		return nil, fmt.Errorf("claim time after leaf %d: %w", previousCut, err)
+	}
+	if last != previousCut {
+		return nil, fmt.Errorf("claim time after leaf %d: the last CUT is leaf %d", previousCut, last)
+	}
+	c, err := record.SignClaim(n.replica.Origin, n.cfg.RecordKey, previousCut, uint64(n.cfg.Now().UnixMilli()))
+	if err != nil {
+		return nil, fmt.Errorf("claim time: %w", err)
+	}
+	return c.Marshal()
+}

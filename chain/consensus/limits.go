@@ -1,0 +1,166 @@
+package consensus
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"sync"
+	"time"
+
+	"statnet/chain"
+	"statnet/chain/blob"
+	"statnet/internal/disk"
+)
+
+// Defaults of Limits.
+const (
+	defaultBlobFree   = 2 << 30 // bytes
+	defaultRecordFree = 1 << 30 // bytes
+	defaultRate       = 20      // records per second and signer
+	defaultBurst      = 100
+)
+
+func (l Limits) withDefaults(dir string) Limits {
+	l.BlobFree = cmp.Or(l.BlobFree, defaultBlobFree)
+	l.RecordFree = cmp.Or(l.RecordFree, defaultRecordFree)
+	l.Rate = cmp.Or(l.Rate, defaultRate)
+	l.Burst = cmp.Or(l.Burst, defaultBurst)
+	if l.Free == nil {
+		l.Free = func() (int64, error) { return disk.Free(dir) }
+	}
+	return l
+}
+
+// checkFreeSpace refuses new input if fewer than need bytes are free. Entries
+// that Raft has committed are not subject to it: they are written until a write
+// fails, which halts the node.
+func (n *Node) checkFreeSpace(what string, need int64) error {
+	free, err := n.cfg.Limits.Free()
+	if err != nil {
+		return fmt.Errorf("%w: %w", chain.ErrDiskLow, err)
+	}
+	if free < need {
+		return fmt.Errorf("refuse %s: %w: %d bytes free, at least %d are kept free", what, chain.ErrDiskLow, free, need)
+	}
+	return nil
+}
+
+// diskWarning describes what this node refuses for lack of disk space. It
+// returns "" if there is enough.
+func (n *Node) diskWarning() string {
+	l := n.cfg.Limits
+	free, err := l.Free()
+	if err != nil { // checkFreeSpace refuses everything in this case
+		return "cannot measure its free disk space, and refuses records: " + err.Error()
+	}
+	for _, kind := range []struct {
+		what string
+		need int64
+	}{{"records", l.RecordFree}, {"ciphertexts", l.BlobFree}} {
+		if free < kind.need {
+			return fmt.Sprintf("%s: %d MiB free, %s are refused below %d MiB", chain.DiskNearlyFull, free>>20, kind.what, kind.need>>20)
+		}
+	}
+	return ""
+}
+
+// yieldPause limits how often a leader that is short of disk space transfers
+// leadership, in case all verifiers are.
+const yieldPause = 30 * time.Second
+
+// yieldWarnPause is the least time between two warnings about a failed
+// leadership transfer.
+const yieldWarnPause = time.Hour
+
+// checkRoomForRecord refuses records while the disk is nearly full. A leader in
+// that state would block the whole cluster, so it transfers leadership and
+// returns [chain.ErrUnavailable], which makes the caller retry.
+func (n *Node) checkRoomForRecord() error {
+	err := n.checkFreeSpace("record", n.cfg.Limits.RecordFree)
+	r := n.raftIfLeader()
+	if err == nil || r == nil {
+		return err
+	}
+	now := n.cfg.Now()
+	n.replica.Lock()
+	soon := now.Sub(n.yielded) < yieldPause
+	if !soon {
+		n.yielded = now
+	}
+	n.replica.Unlock()
+	if soon {
+		return err
+	}
+	if transfer := r.LeadershipTransfer().Error(); transfer != nil {
+		n.replica.Lock()
+		n.yielded = time.Time{} // the next record may try again
+		level := slog.LevelDebug
+		if now.Sub(n.yieldWarned).Abs() >= yieldWarnPause {
+			level, n.yieldWarned = slog.LevelWarn, now
+		}
+		n.replica.Unlock()
+		n.log.Log(context.Background(), level, "transfer leadership", "reason", err, "err", transfer)
+		return err
+	}
+	n.log.Warn("leadership transferred", "reason", err)
+	return fmt.Errorf("%w: leadership was transferred: %w", chain.ErrUnavailable, errors.New(err.Error())) // must not wrap ErrDiskLow, which Submit does not retry
+}
+
+// PutBlob stores a blob that a record will refer to. digest must be its
+// SHA-256. A blob that no record refers to is deleted after eight days.
+func (n *Node) PutBlob(digest blob.Digest, data []byte) error {
+	if err := n.checkFreeSpace("blob", n.cfg.Limits.BlobFree); err != nil {
+		return err
+	}
+	if err := n.blobs.Put(digest, data); err != nil {
+		return err
+	}
+	return n.blobs.Touch(digest, time.UnixMilli(n.LedgerTime()))
+}
+
+// RoomForBlobs returns an error if the disk is nearly full, or if that many
+// more bytes would exceed the blob quota.
+func (n *Node) RoomForBlobs(bytes int64) error {
+	return errors.Join(n.checkFreeSpace("blob", n.cfg.Limits.BlobFree), n.blobs.CheckQuota(bytes))
+}
+
+// rateLimiter holds a token bucket for each signer. Only enrolled signers reach
+// it, so the roster bounds its size.
+type rateLimiter struct {
+	mu      sync.Mutex
+	buckets map[string]*tokenBucket // by path
+}
+
+type tokenBucket struct {
+	tokens float64
+	at     time.Time
+}
+
+// allow takes a token from signer's bucket and reports whether there was one.
+// Setting the clock back adds no tokens.
+func (r *rateLimiter) allow(signer string, now time.Time, l Limits) bool {
+	if l.Rate < 0 {
+		return true
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	b := r.buckets[signer]
+	if b == nil {
+		if r.buckets == nil {
+			r.buckets = map[string]*tokenBucket{}
+		}
+		b = &tokenBucket{tokens: float64(l.Burst), at: now}
+		r.buckets[signer] = b
+	}
+	if d := now.Sub(b.at); d > 0 {
+		b.tokens = min(float64(l.Burst), b.tokens+d.Seconds()*float64(l.Rate))
+	}
+	b.at = now
+	if b.tokens < 1 {
+		return false
+	}
+	b.tokens--
+	return true
+}

@@ -1,0 +1,197 @@
+package consensus
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"path/filepath"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/hashicorp/raft"
+	"golang.org/x/sync/errgroup"
+
+	"statnet/chain"
+	"statnet/chain/blob"
+	"statnet/chain/internal/ledger"
+	"statnet/chain/note"
+	"statnet/chain/raftstore"
+	"statnet/chain/record"
+)
+
+// Node is a verifier's replica of the ledger. Its methods may be called from
+// any goroutine before, during and after Run, but leaves are added and signed
+// only during Run.
+type Node struct {
+	replica         ledger.Replica
+	cfg             Config
+	log             *slog.Logger
+	newState        ledger.StateFactory
+	upgrade         upgradeState // see legacy_upgrade.go
+	store           *raftstore.Store
+	signers         []keySigner // one per cosigning key, oldest first; none if diverged
+	blobs           *blob.Store
+	snapshots       *snapshotStore
+	restoreRequests chan manifest // from Raft's goroutine to restoreLoop
+	copying         atomic.Bool   // leaves are being fetched; see Status.Restoring
+	rates           rateLimiter
+
+	closed sync.Once
+
+	cutMu sync.Mutex // held while a CUT is being posted
+
+	raft          atomic.Pointer[raft.Raft] // nil unless running
+	stopTransport func()                    // set before the raft field
+
+	// Guarded by the replica's lock.
+	leafMetrics leafMetrics // for Metrics
+	raftApplied uint64      // newest entry that Raft has applied in this run
+	voting      raftVoters
+	wantsCut    bool      // a leaf after the last CUT needs another soon
+	yielded     time.Time // last leadership transfer for lack of disk space
+	yieldWarned time.Time // last warning that such a transfer failed
+	toSign      []signJob
+	lines       map[string][]heldLine // by verifier id: its newest cosignatures
+	ownNewest   note.Checkpoint       // newest checkpoint signed here; Size 0 if none
+	suspects    []suspicion           // contradictions that wait for NextEvidence
+	outdated    map[string]bool       // verifiers that lack the newest note
+}
+
+// Run votes, applies and signs until ctx is cancelled. It then transfers
+// leadership, closes all files and returns nil. A diverged node serves reads
+// until ctx is cancelled; any other halt makes Run return an error. Run may be
+// called only once.
+//
+// After [ErrUpgraded] the caller must open the node again.
+func (n *Node) Run(ctx context.Context) error {
+	defer n.Close()
+	if err := n.haltedErr(); err != nil {
+		_ = n.cfg.Listener.Close() // so peers notice at once that this node does not vote
+		return n.serveReads(ctx, err)
+	}
+	if err := n.startRaft(); err != nil {
+		return err
+	}
+	loops := []func(context.Context) error{n.cutLoop, n.signLoop, n.restoreLoop, n.retainLoop, n.votersLoop, n.pushAll}
+	if n.AwaitsUpgrade() {
+		loops = n.upgradeLoops()
+	}
+	eg, work := errgroup.WithContext(ctx)
+	for _, loop := range loops {
+		eg.Go(func() error { return loop(work) })
+	}
+	eg.Go(func() error {
+		_ = n.replica.Await(work, func() bool { return false }) // until a loop ends or the node halts
+		return n.haltedErr()
+	})
+	err := eg.Wait()
+	n.stopRaft(err == nil || errors.Is(err, ErrUpgraded))
+	if err == nil || ctx.Err() != nil && errors.Is(err, context.Canceled) {
+		return nil
+	}
+	return n.serveReads(ctx, err)
+}
+
+// serveReads keeps a diverged node's files open for readers until ctx ends,
+// because they are evidence. It returns any other reason for halting as an
+// error.
+func (n *Node) serveReads(ctx context.Context, err error) error {
+	if !errors.Is(err, chain.ErrDiverged) {
+		return fmt.Errorf("verifier %s: %w", n.cfg.ID, err)
+	}
+	<-ctx.Done()
+	return nil
+}
+
+// Close releases the node's files. Run calls it, so it is needed only for a
+// node that never ran.
+func (n *Node) Close() (err error) {
+	n.closed.Do(func() {
+		n.replica.Stop(chain.ErrStopped)
+		err = errors.Join(n.closeFiles(), n.cfg.Listener.Close())
+	})
+	return err
+}
+
+// closeFiles closes whichever files have been opened.
+func (n *Node) closeFiles() (err error) {
+	for _, s := range n.signers {
+		err = errors.Join(err, s.Close())
+	}
+	if n.store != nil {
+		err = errors.Join(err, n.store.Close())
+	}
+	if n.replica.Ledger != nil {
+		err = errors.Join(err, n.replica.Close())
+	}
+	return err
+}
+
+func (n *Node) haltedErr() error {
+	n.replica.RLock()
+	defer n.replica.RUnlock()
+	return n.replica.Halted
+}
+
+// Blobs returns this verifier's store of ciphertexts and proofs.
+func (n *Node) Blobs() *blob.Store { return n.blobs }
+
+// Status describes a node's progress and health.
+type Status struct {
+	Size        uint64      // leaves applied
+	Root        record.Hash // Merkle root of those leaves
+	Raft        string      // "Leader", "Follower", "Candidate", "Shutdown", or "Waiting" for the upgrade
+	Leader      string      // the leader's id, or "" if unknown
+	Term        uint64      // Raft term; it rises with each election
+	Cosigned    uint64      // size of the newest quorum-cosigned checkpoint
+	Signed      uint64      // size of the newest checkpoint signed by this node
+	Halted      string      // why the node stopped voting and signing, or ""
+	Diverged    string      // equal to Halted if its files contradict the cluster's
+	Full        string      // what it refuses for lack of disk space, or ""
+	UpgradeWait string      // what the upgrade to protocol version 5 waits for, or ""
+	Updating    string      // the same, as queriers are told
+
+	Restoring bool // leaves are being fetched from other verifiers
+}
+
+// Status reports the node's state.
+func (n *Node) Status() Status {
+	s := Status{Raft: raft.Shutdown.String(), Signed: n.lastSigned(), Full: n.diskWarning(), Restoring: n.copying.Load()}
+	if r := n.raftIfRunning(); r != nil {
+		_, id := r.LeaderWithID()
+		s.Raft, s.Leader, s.Term = r.State().String(), string(id), r.CurrentTerm()
+	}
+	n.reportUpgrade(&s)
+	n.replica.RLock()
+	defer n.replica.RUnlock()
+	s.Size, s.Root, s.Cosigned = n.replica.Tree.Size(), n.replica.Tree.Root(), n.replica.Newest.Size
+	if n.replica.Halted != nil {
+		s.Halted = n.replica.Halted.Error()
+		if errors.Is(n.replica.Halted, chain.ErrDiverged) {
+			s.Diverged = s.Halted
+		}
+	}
+	return s
+}
+
+func (n *Node) lastSigned() (size uint64) {
+	for _, s := range n.signers {
+		size = max(size, s.Last().Size)
+	}
+	return size
+}
+
+// Wait blocks until the newest quorum-cosigned note covers more than size
+// leaves, and returns the note's size.
+func (n *Node) Wait(ctx context.Context, size uint64) (uint64, error) {
+	var got uint64
+	err := n.replica.Await(ctx, func() bool {
+		got = n.replica.Newest.Size
+		return got > size
+	})
+	return got, err
+}
+
+func (n *Node) file(name string) string { return filepath.Join(n.cfg.Dir, name) }

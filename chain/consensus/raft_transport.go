@@ -1,0 +1,216 @@
+package consensus
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"net"
+	"slices"
+	"sync"
+	"syscall"
+
+	"github.com/hashicorp/raft"
+)
+
+// maxTermStep is how far another verifier's term may be ahead of the local one.
+// Raft adopts any larger term, and the term after 2^64-1 is 0, so one request
+// could otherwise end all elections for ever. With this bound an attacker needs
+// 2^32 requests, each with a disk write. A node that is further behind cannot
+// catch up, which never happens among honest verifiers.
+const maxTermStep = 1 << 32
+
+var errTermTooHigh = errors.New("raft term is too far ahead")
+
+// checkedTransport wraps Raft's transport. It refuses malformed requests, and
+// terms that are too far ahead in both requests and vote responses. It also
+// identifies candidates by their roster entry: Raft grants one vote per term to
+// an address, and verifiers that listen on 0.0.0.0 would all present the same
+// one.
+type checkedTransport struct {
+	*raft.NetworkTransport
+	self    raft.ServerAddress // this node's address in the roster
+	current func() uint64
+	log     *slog.Logger
+	calls   chan raft.RPC
+	done    chan struct{}
+	stop    sync.Once
+	work    sync.WaitGroup
+	beating sync.RWMutex // read-locked while Raft handles a heartbeat
+}
+
+func newCheckedTransport(t *raft.NetworkTransport, self raft.ServerAddress, current func() uint64, log *slog.Logger) *checkedTransport {
+	s := &checkedTransport{NetworkTransport: t, self: self, current: current, log: log, calls: make(chan raft.RPC), done: make(chan struct{})}
+	s.work.Go(s.filterRPCs)
+	return s
+}
+
+// filterRPCs forwards the valid incoming requests to Raft until the transport
+// is closed.
+func (s *checkedTransport) filterRPCs() {
+	for {
+		select {
+		case rpc := <-s.NetworkTransport.Consumer():
+			if s.rejectInvalid(rpc) {
+				continue
+			}
+			select {
+			case s.calls <- rpc:
+			case <-s.done:
+				return
+			}
+		case <-s.done:
+			return
+		}
+	}
+}
+
+// rejectInvalid responds with an error to a request that no honest verifier
+// sends, and reports whether it did. In every request it replaces the sender's
+// address by its id.
+func (s *checkedTransport) rejectInvalid(rpc raft.RPC) bool {
+	var term uint64
+	var err error
+	switch c := rpc.Command.(type) {
+	case *raft.AppendEntriesRequest:
+		term, err, c.Addr = c.Term, checkEntries(c), c.ID
+	case *raft.RequestVoteRequest:
+		term, err, c.Addr = c.Term, checkSender(c.ID), c.ID
+	case *raft.RequestPreVoteRequest:
+		term, err, c.Addr = c.Term, checkSender(c.ID), c.ID
+	case *raft.InstallSnapshotRequest:
+		term, err, c.Addr = c.Term, checkConfiguration(c.Configuration), c.ID
+	}
+	switch {
+	case s.termTooHigh(term):
+		err = errTermTooHigh
+	case err != nil:
+		s.log.Error("raft message refused: malformed", "err", err)
+	default:
+		return false
+	}
+	rpc.Respond(nil, err)
+	return true
+}
+
+// checkSender refuses a candidate without an id, because Raft would not check
+// that it is a voter.
+func checkSender(id []byte) error {
+	if len(id) == 0 {
+		return errors.New("candidate has no id")
+	}
+	return nil
+}
+
+func (s *checkedTransport) termTooHigh(term uint64) bool {
+	own := s.current()
+	if term < own || term-own <= maxTermStep {
+		return false
+	}
+	s.log.Error("raft message refused: term is too far ahead", "term", term, "own", own)
+	return true
+}
+
+// LocalAddr implements raft.Transport.
+func (s *checkedTransport) LocalAddr() raft.ServerAddress { return s.self }
+
+// Consumer implements raft.Transport.
+func (s *checkedTransport) Consumer() <-chan raft.RPC { return s.calls }
+
+// SetHeartbeatHandler implements [raft.Transport]. Heartbeats bypass Consumer:
+// they are handled on their connection's goroutine and may write a term. Raft
+// does not wait for them at shutdown, so Close does.
+func (s *checkedTransport) SetHeartbeatHandler(handle func(raft.RPC)) {
+	s.NetworkTransport.SetHeartbeatHandler(func(rpc raft.RPC) {
+		s.beating.RLock()
+		defer s.beating.RUnlock()
+		select {
+		case <-s.done:
+		default:
+			if !s.rejectInvalid(rpc) {
+				handle(rpc)
+			}
+		}
+	})
+}
+
+// retryClosedConn repeats call while it fails on a connection that the peer has
+// closed. Raft pools connections that may have been idle for hours, and a vote
+// lost on one costs an election. Once the pool is exhausted, Raft dials a new
+// connection.
+func retryClosedConn(call func() error) error {
+	err := call()
+	for range raftPool {
+		if !wasClosed(err) {
+			break
+		}
+		err = call()
+	}
+	return err
+}
+
+func wasClosed(err error) bool {
+	gone := []error{io.EOF, io.ErrUnexpectedEOF, net.ErrClosed, syscall.ECONNRESET, syscall.EPIPE}
+	return slices.ContainsFunc(gone, func(gone error) bool { return errors.Is(err, gone) })
+}
+
+// RequestVote implements raft.Transport.
+func (s *checkedTransport) RequestVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
+	err := retryClosedConn(func() error { return s.NetworkTransport.RequestVote(id, target, args, resp) })
+	if err == nil && s.termTooHigh(resp.Term) {
+		return errTermTooHigh
+	}
+	return err
+}
+
+// RequestPreVote implements raft.WithPreVote.
+func (s *checkedTransport) RequestPreVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
+	err := retryClosedConn(func() error { return s.NetworkTransport.RequestPreVote(id, target, args, resp) })
+	if err == nil && s.termTooHigh(resp.Term) {
+		return errTermTooHigh
+	}
+	return err
+}
+
+// Close implements raft.WithClose.
+func (s *checkedTransport) Close() error {
+	s.beating.Lock()
+	s.stop.Do(func() { close(s.done) })
+	s.beating.Unlock()
+	err := s.NetworkTransport.Close()
+	s.work.Wait()
+	return err
+}
+
+// checkEntries refuses entries that Raft would store and then panic on, at once
+// or at every start, because it trusts its leader. The content of commands is
+// left to the state machine.
+func checkEntries(a *raft.AppendEntriesRequest) error {
+	for i, e := range a.Entries {
+		if e == nil {
+			return fmt.Errorf("entry %d of %d is missing", i, len(a.Entries))
+		}
+		if want := a.PrevLogEntry + 1 + uint64(i); e.Index != want || e.Term > a.Term {
+			return fmt.Errorf("entry %d of term %d, want entry %d of a term up to %d", e.Index, e.Term, want, a.Term)
+		}
+		switch e.Type {
+		case raft.LogCommand, raft.LogNoop, raft.LogBarrier:
+		case raft.LogConfiguration:
+			if err := checkConfiguration(e.Data); err != nil {
+				return fmt.Errorf("entry %d: %w", e.Index, err)
+			}
+		default: // includes the two unused types of Raft's old protocol
+			return fmt.Errorf("entry %d has type %d", e.Index, e.Type)
+		}
+	}
+	return nil
+}
+
+// checkConfiguration refuses an encoded configuration on which Raft's decoder
+// would panic.
+func checkConfiguration(data []byte) error {
+	return withoutPanic(func() error {
+		raft.DecodeConfiguration(data)
+		return nil
+	})
+}

@@ -1,0 +1,158 @@
+package consensus
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"maps"
+	"slices"
+
+	"statnet/chain"
+	"statnet/chain/blob"
+	"statnet/chain/internal/ledger"
+	"statnet/chain/signer"
+	"statnet/internal/disk"
+)
+
+// RepairReport describes what [Repair] found and did.
+type RepairReport struct {
+	Ledger  string   // the damage to ledger.db, or ""
+	Leaves  uint64   // size of the rebuilt ledger, if it was damaged
+	Checked int      // blobs whose digest was verified
+	Fetched int      // blobs fetched from peers
+	Lost    []string // digests of blobs that were damaged here and that no peer has
+}
+
+// ErrIrreparable reports damage to the record of this verifier's votes or
+// signatures, which no peer can restore. Without it the verifier could vote or
+// sign twice, so its id must not be used again.
+var ErrIrreparable = errors.New("cannot be repaired: no peer can restore this verifier's votes and signatures")
+
+// ErrUnused reports a data directory in which no verifier has run.
+var ErrUnused = errors.New("nothing to repair: no verifier has run here")
+
+// ErrNoPeer reports that the other verifiers did not provide the data that a
+// repair needs.
+var ErrNoPeer = errors.New("no other verifier provides the required data")
+
+// Repair repairs the data directory of a verifier that is not running. It
+// rebuilds a damaged ledger.db from peers' leaves, up to a quorum-cosigned
+// checkpoint and with the Raft indexes from raft.db, and keeps the old file as
+// ledger.db.damaged. It also fetches damaged and missing blobs.
+//
+// Repair never rebuilds raft.db, the signer journal or instance-id. It returns
+// [ErrIrreparable] if raft.db or the journal is damaged, or if the rebuilt
+// ledger lacks leaves that the journal has signed.
+func Repair(ctx context.Context, cfg Config) (RepairReport, error) {
+	return repair(ctx, cfg, ledger.RealState)
+}
+
+func repair(ctx context.Context, cfg Config, fresh ledger.StateFactory) (done RepairReport, err error) {
+	defer func() {
+		if err != nil {
+			err = fmt.Errorf("repair verifier %s: %w", cfg.ID, err)
+		}
+	}()
+	r := &repairer{done: &done, n: &Node{cfg: cfg, log: cmp.Or(cfg.Log, slog.Default()), newState: fresh}}
+	if err := r.checkRepairable(); err != nil {
+		return done, err
+	}
+	n, err := open(cfg, fresh)
+	if damage := (*disk.DamageError)(nil); errors.As(err, &damage) {
+		if damage.File != r.n.ledgerFile() {
+			return done, fmt.Errorf("%w: %w", ErrIrreparable, err)
+		}
+		done.Ledger = damage.Reason
+		if err := r.rebuild(ctx); err != nil {
+			return done, err
+		}
+		if n, err = open(cfg, fresh); err != nil {
+			return done, fmt.Errorf("still damaged: %w", err)
+		}
+	}
+	if err != nil {
+		return done, err
+	}
+	if err = n.haltedErr(); err == nil {
+		err = r.repairBlobs(ctx, n)
+	}
+	return done, errors.Join(err, n.closeFiles())
+}
+
+type repairer struct {
+	done *RepairReport
+
+	n       *Node // provides the roster, keys and paths; its files are opened one by one
+	id      signer.Identity
+	last    signer.Entry  // the journal's last entry
+	upgrade upgradeTraces // see legacy_repair.go
+}
+
+// checkRepairable refuses a data directory that is foreign, unused or diverged.
+func (r *repairer) checkRepairable() error {
+	self, err := r.n.readGenesis()
+	if err != nil {
+		return err
+	}
+	if err := chain.CheckInstance(r.n.cfg.Dir, self.Instance); err != nil {
+		return err
+	}
+	if !exists(r.n.file("ledger.db")) && !exists(r.n.file("raft.db")) && !exists(r.n.file("signer.journal")) {
+		return fmt.Errorf("%s: %w", r.n.cfg.Dir, ErrUnused)
+	}
+	if err := r.readUpgradeState(); err != nil {
+		return err
+	}
+	if exists(r.n.file(divergedFile)) && !r.upgrade.marked {
+		return fmt.Errorf("%s: %w: it contradicts the cluster and is evidence", r.n.file(divergedFile), chain.ErrDiverged)
+	}
+	r.id = r.n.identity(self)
+	return nil
+}
+
+// repairBlobs verifies the digest of every stored blob, and fetches those that
+// are damaged, or missing although retention requires them.
+func (r *repairer) repairBlobs(ctx context.Context, n *Node) error {
+	damaged := map[blob.Digest]bool{}
+	err := n.blobs.Each(func(d blob.Digest) error {
+		r.done.Checked++
+		_, err := n.blobs.Get(d, blob.MaxBlob)
+		if errors.Is(err, blob.ErrDamaged) {
+			damaged[d] = true
+			return nil
+		}
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	wanted := maps.Clone(damaged)
+	if err := n.forEachRetainedBlob(n.LedgerTime(), func(d blob.Digest) { wanted[d] = true }); err != nil {
+		return err
+	}
+	for d := range wanted {
+		if _, here := n.blobs.Has(d); !here && n.fetchBlob(ctx, d) {
+			r.done.Fetched++
+			delete(damaged, d)
+		}
+	}
+	for d := range damaged {
+		r.done.Lost = append(r.done.Lost, fmt.Sprintf("%x", d))
+	}
+	slices.Sort(r.done.Lost)
+	return ctx.Err()
+}
+
+func (n *Node) fetchBlob(ctx context.Context, d blob.Digest) bool {
+	for _, v := range n.others() {
+		call, cancel := context.WithTimeout(ctx, ledger.CallTimeout)
+		data, err := n.cfg.Peers.Blob(call, v.ID, d[:], blob.MaxBlob)
+		cancel()
+		if err == nil && n.blobs.Put(d, data) == nil {
+			return true
+		}
+	}
+	return false
+}

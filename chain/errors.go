@@ -1,0 +1,47 @@
+package chain
+
+import (
+	"errors"
+
+	"statnet/chain/internal/ledger"
+)
+
+// Errors that callers branch on. A record that the state machine rejects yields
+// a *fsm.Refusal instead.
+var (
+	// ErrUnavailable reports that the outcome of a submission is unknown: the
+	// record may yet enter the ledger. It is safe to resend the same bytes.
+	ErrUnavailable = errors.New("ledger unavailable, outcome unknown: resend the same bytes")
+	// ErrDiverged reports that a verifier's own files contradict the
+	// cluster's. It serves reads; it never votes or signs again.
+	ErrDiverged = ledger.ErrDiverged
+	// ErrInstance reports a data directory other than the one the roster names.
+	// The record of a verifier's votes and signatures is lost.
+	ErrInstance = errors.New("instance-id differs from the roster's")
+	// ErrNotCosigned reports a leaf that no quorum-cosigned checkpoint covers
+	// yet.
+	ErrNotCosigned = errors.New("not covered by a co-signed checkpoint yet")
+	// ErrNotFound reports a query or leaf that is not in this ledger.
+	ErrNotFound = ledger.ErrNotFound
+	// ErrFork reports two quorum-cosigned checkpoints that contradict each
+	// other. It is wrapped in a [*ForkError].
+	ErrFork = ledger.ErrFork
+	// ErrRules reports that the state machine rejects a leaf under a
+	// quorum-cosigned checkpoint. Either the quorum accepted an invalid record,
+	// or it runs a different protocol.
+	ErrRules = ledger.ErrRules
+	// ErrTicket reports a ticket that must not be answered.
+	ErrTicket = errors.New("ticket refused")
+	// ErrDiskLow reports a record or blob that was refused because the disk is
+	// nearly full.
+	ErrDiskLow = errors.New("disk_low")
+	// ErrRate reports a signer that exceeds its rate limit.
+	ErrRate = errors.New("rate")
+	// ErrStopped reports a call after the node or follower stopped.
+	ErrStopped = ledger.ErrStopped
+)
+
+// ForkError carries transferable proof that a quorum equivocated: its fields
+// First and Second are two notes of inconsistent ledgers. Its method Evidence
+// accuses each verifier that signed both.
+type ForkError = ledger.ForkError

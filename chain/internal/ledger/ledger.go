@@ -1,0 +1,339 @@
+package ledger
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync/atomic"
+
+	bolt "go.etcd.io/bbolt"
+
+	"statnet/chain/fsm"
+	"statnet/chain/merkle"
+	"statnet/chain/record"
+	"statnet/config"
+	"statnet/internal/disk"
+)
+
+// Buckets of ledger.db. Values in the last two carry a CRC32C. Leaves and
+// hashes are checked against each other instead.
+const (
+	BucketLeaf  = "leaf"  // be64 index -> leaf
+	BucketHash  = "hash"  // be64 index -> leaf hash || every node it completed
+	BucketKey   = "key"   // idempotency key -> be64 index
+	BucketNote  = "note"  // "newest" -> quorum-cosigned note
+	BucketState = "state" // "head" -> be64 applied || be64 size || root, and others
+)
+
+// Limits of one Entries call.
+const (
+	MaxEntries    = 1000
+	maxEntryBytes = 1 << 20
+)
+
+// StepFunc is the type of [fsm.State.Step]. Tests substitute a simpler state
+// machine.
+type StepFunc func(s *fsm.State, index uint64, command []byte) (fsm.Result, error)
+
+// StateFactory returns the empty state of a cluster, and the function that
+// advances it.
+type StateFactory func(*config.Cluster) (*fsm.State, StepFunc)
+
+// RealState is the [StateFactory] of chain/fsm.
+func RealState(c *config.Cluster) (*fsm.State, StepFunc) { return fsm.New(c), (*fsm.State).Step }
+
+// Ledger holds the leaves on disk, the Merkle tree over them, and the state
+// that results from applying them. Reading the database needs no lock. The
+// other fields are guarded by the owner's lock.
+type Ledger struct {
+	Path string
+	temp string // directory of a temporary ledger, otherwise ""
+	DB   *bolt.DB
+
+	State       *fsm.State
+	StepState   StepFunc
+	Time        atomic.Int64 // state.LedgerTime, for readers without a lock
+	Tree        merkle.Frontier
+	Applied     uint64 // Raft index; always 0 in a follower
+	SaveStateAt uint64 // tree size at which the next state snapshot is due
+}
+
+// Open opens or creates the file at path and replays the leaves after the
+// state snapshot, or all leaves if there is none. An empty path selects a
+// temporary file.
+func Open(path string, open openBolt, genesis []byte, cluster *config.Cluster, fresh StateFactory) (*Ledger, error) {
+	temp := ""
+	if path == "" {
+		var err error
+		if temp, err = os.MkdirTemp("", "statnet-ledger-"); err != nil {
+			return nil, fmt.Errorf("open temporary ledger: %w", err)
+		}
+		path = filepath.Join(temp, "ledger.db")
+	}
+	db, err := OpenFile(path, open)
+	if err != nil {
+		return nil, errors.Join(err, removeTemp(temp))
+	}
+	l := New(db, path, cluster, fresh)
+	l.temp = temp
+	_ = removeTemp(temp) // the open file outlives its name; on Windows this fails, and close removes it
+	if err = disk.Guard(path, func() error { return l.replayStored(cluster) }); err == nil {
+		err = l.ensureGenesis(genesis)
+	}
+	if err != nil {
+		return nil, errors.Join(err, l.Close())
+	}
+	return l, nil
+}
+
+// GenesisOf decodes leaf 0 and returns it with the ledger's origin. Its
+// signature is verified later, when the leaf is applied.
+func GenesisOf(leaf []byte) (*record.Genesis, string, error) {
+	e, err := record.Decode(leaf)
+	if err != nil {
+		return nil, "", fmt.Errorf("read GENESIS: %w", err)
+	}
+	g, ok := e.Payload.(*record.Genesis)
+	if !ok {
+		return nil, "", fmt.Errorf("read GENESIS: leaf 0 is %s", e.Type)
+	}
+	return g, record.Origin(g.Name, leaf), nil
+}
+
+// removeTemp removes the directory of a temporary ledger. Tests make it fail as
+// it does on Windows.
+var removeTemp = os.RemoveAll
+
+// Close closes the file, and removes it if it is temporary.
+func (l *Ledger) Close() error { return errors.Join(l.DB.Close(), removeTemp(l.temp)) }
+
+// New returns a ledger over db that has not replayed any leaf yet.
+func New(db *bolt.DB, path string, cluster *config.Cluster, fresh StateFactory) *Ledger {
+	l := &Ledger{Path: path, DB: db, SaveStateAt: SaveStateEvery}
+	l.State, l.StepState = fresh(cluster)
+	return l
+}
+
+// Step applies a command to the state, but not to the tree or the disk.
+func (l *Ledger) Step(index uint64, command []byte) (fsm.Result, error) {
+	res, err := l.StepState(l.State, index, command)
+	l.Time.Store(l.State.LedgerTime())
+	return res, err
+}
+
+type openBolt func(path string, buckets ...string) (*bolt.DB, error)
+
+// OpenFile opens the database of a ledger without replaying its leaves.
+func OpenFile(path string, open openBolt) (*bolt.DB, error) {
+	return open(path, BucketLeaf, BucketHash, BucketKey, BucketNote, BucketState)
+}
+
+// replayStored replays the stored leaves after the state snapshot and compares
+// the result with the stored head. Earlier leaves are checked against their
+// hashes whenever they are read.
+func (l *Ledger) replayStored(cluster *config.Cluster) error {
+	return l.DB.View(func(tx *bolt.Tx) error {
+		l.LoadState(cluster)
+		l.Time.Store(l.State.LedgerTime())
+		hashes, keys := tx.Bucket([]byte(BucketHash)), tx.Bucket([]byte(BucketKey))
+		c := tx.Bucket([]byte(BucketLeaf)).Cursor()
+		for k, leaf := c.Seek(BE64(l.Tree.Size())); k != nil; k, leaf = c.Next() {
+			index := l.Tree.Size()
+			if !bytes.Equal(k, BE64(index)) {
+				return disk.Damaged(l.Path, "leaf %d missing", index)
+			}
+			tree := l.Tree.Clone()
+			if !bytes.Equal(hashes.Get(k), joinHashes(tree.Append(merkle.LeafHash(leaf)))) {
+				return disk.Damaged(l.Path, "leaf %d: hash mismatch", index)
+			}
+			err := l.ReplayLeaves(nil, bytes.Clone(leaf))
+			if errors.Is(err, ErrRules) {
+				return disk.Damaged(l.Path, "%v", err)
+			}
+			if err != nil {
+				return err // the leaf is intact, but may need a newer build
+			}
+			if cmd, err := record.Command(leaf); err != nil || !bytes.Equal(keys.Get(cmd[:32]), k) {
+				return disk.Damaged(l.Path, "leaf %d: idempotency key mismatch", index)
+			}
+		}
+		return l.checkHead(tx)
+	})
+}
+
+// checkHead compares the replayed tree with the head that was written last, to
+// detect a ledger that has lost its newest leaves.
+func (l *Ledger) checkHead(tx *bolt.Tx) error {
+	head, err := l.getValue(tx, BucketState, "head")
+	if err != nil {
+		return err
+	}
+	if head == nil && l.Tree.Size() == 0 {
+		return nil
+	}
+	if len(head) != 48 {
+		return disk.Damaged(l.Path, "head has %d bytes, want 48", len(head))
+	}
+	root := l.Tree.Root()
+	if size := binary.BigEndian.Uint64(head[8:]); size != l.Tree.Size() || !bytes.Equal(head[16:], root[:]) {
+		return disk.Damaged(l.Path, "head says %d leaves, there are %d", size, l.Tree.Size())
+	}
+	l.Applied = binary.BigEndian.Uint64(head)
+	return nil
+}
+
+// ensureGenesis writes GENESIS as leaf 0 of an empty ledger, or checks that it
+// is leaf 0 already.
+func (l *Ledger) ensureGenesis(genesis []byte) error {
+	if l.Tree.Size() > 0 {
+		first, err := l.Leaf(0)
+		if err == nil && !bytes.Equal(first, genesis) {
+			return fmt.Errorf("open %s: it belongs to another ledger (leaf 0 is not this GENESIS)", l.Path)
+		}
+		return err
+	}
+	cmd, err := record.Command(genesis)
+	if err != nil {
+		return fmt.Errorf("read GENESIS: %w", err)
+	}
+	return l.DB.Update(func(tx *bolt.Tx) error {
+		if _, err := l.ApplyCommand(tx, cmd); err != nil {
+			return fmt.Errorf("apply GENESIS: %w", err)
+		}
+		return l.PutHead(tx)
+	})
+}
+
+// ApplyCommand steps the state machine and, if the command becomes a leaf,
+// stores it in tx. A nil tx applies it in memory only. After any error other
+// than a refusal, state and disk may differ and the caller must stop. The
+// caller writes the head, once per transaction.
+func (l *Ledger) ApplyCommand(tx *bolt.Tx, cmd []byte) (fsm.Result, error) {
+	res, err := l.Step(l.Tree.Size(), cmd)
+	if err != nil || res.Duplicate {
+		return res, err
+	}
+	if tx == nil {
+		l.Tree.Append(merkle.LeafHash(cmd[32:]))
+		return res, nil
+	}
+	return res, PutLeaf(tx, &l.Tree, cmd)
+}
+
+// ReplayLeaves applies leaves that are already part of a ledger, and stops at
+// the first error. A leaf that is refused or is a duplicate yields [ErrRules].
+func (l *Ledger) ReplayLeaves(tx *bolt.Tx, leaves ...[]byte) error {
+	for _, leaf := range leaves {
+		index := l.Tree.Size()
+		cmd, err := record.Command(leaf)
+		if err != nil {
+			return fmt.Errorf("leaf %d: %w: %w", index, ErrRules, err)
+		}
+		res, err := l.ApplyCommand(tx, cmd)
+		switch _, refused := fsm.AsRefusal(err); {
+		case refused:
+			return fmt.Errorf("leaf %d: %w: %w", index, ErrRules, err)
+		case err != nil:
+			return fmt.Errorf("leaf %d: %w", index, err)
+		case res.Duplicate:
+			return fmt.Errorf("leaf %d: %w: duplicate of leaf %d", index, ErrRules, res.Index)
+		}
+	}
+	return nil
+}
+
+// PutLeaf stores the leaf in cmd and appends it to tree.
+func PutLeaf(tx *bolt.Tx, tree *merkle.Frontier, cmd []byte) error {
+	k := BE64(tree.Size())
+	leaf := tx.Bucket([]byte(BucketLeaf))
+	hash := tx.Bucket([]byte(BucketHash))
+	leaf.FillPercent, hash.FillPercent = 0.95, 0.95 // keys only grow
+	return errors.Join(
+		leaf.Put(k, cmd[32:]),
+		hash.Put(k, joinHashes(tree.Append(merkle.LeafHash(cmd[32:])))),
+		tx.Bucket([]byte(BucketKey)).Put(cmd[:32], k))
+}
+
+// PutHead writes the head in tx, and a state snapshot if one is due.
+func (l *Ledger) PutHead(tx *bolt.Tx) error {
+	return errors.Join(PutHead(tx, l.Applied, &l.Tree), l.saveState(tx))
+}
+
+// PutHead records the applied Raft index with the size and root of tree.
+func PutHead(tx *bolt.Tx, applied uint64, tree *merkle.Frontier) error {
+	root := tree.Root()
+	return PutValue(tx, BucketState, "head", slices.Concat(BE64(applied), BE64(tree.Size()), root[:]))
+}
+
+// ReadHashes implements [merkle.Reader].
+func (l *Ledger) ReadHashes(indexes []int64) ([]merkle.Hash, error) {
+	out := make([]merkle.Hash, len(indexes))
+	err := l.DB.View(func(tx *bolt.Tx) error {
+		b := tx.Bucket([]byte(BucketHash))
+		for i, x := range indexes {
+			leaf, level := merkle.SplitStoredIndex(uint64(x))
+			v := b.Get(BE64(leaf))
+			if len(v) < (level+1)*merkle.HashSize {
+				return fmt.Errorf("stored hash %d: %w", x, merkle.ErrRange)
+			}
+			out[i] = merkle.Hash(v[level*merkle.HashSize:])
+		}
+		return nil
+	})
+	return out, err
+}
+
+// Root returns the Merkle root of the first size leaves.
+func (l *Ledger) Root(size uint64) (merkle.Hash, error) { return merkle.Root(size, l) }
+
+// Leaf reads one leaf and checks its hash.
+func (l *Ledger) Leaf(index uint64) ([]byte, error) {
+	es, err := l.Entries(index, 1)
+	if err != nil {
+		return nil, err
+	}
+	if len(es) == 0 {
+		return nil, fmt.Errorf("leaf %d: %w", index, ErrNotFound)
+	}
+	return es[0], nil
+}
+
+// Entries reads leaves starting at index from, within the limits of one call.
+// It checks each leaf's hash, because bbolt does not detect corrupt data.
+func (l *Ledger) Entries(from uint64, max int) ([][]byte, error) {
+	var out [][]byte
+	total := 0
+	err := l.DB.View(func(tx *bolt.Tx) error {
+		hashes := tx.Bucket([]byte(BucketHash))
+		c := tx.Bucket([]byte(BucketLeaf)).Cursor()
+		for k, v := c.Seek(BE64(from)); k != nil && len(out) < min(max, MaxEntries); k, v = c.Next() {
+			if total += len(v); total > maxEntryBytes && len(out) > 0 {
+				break
+			}
+			h, stored := merkle.LeafHash(v), hashes.Get(k)
+			if len(stored) < merkle.HashSize || !bytes.Equal(stored[:merkle.HashSize], h[:]) {
+				return disk.Damaged(l.Path, "leaf %x: hash mismatch", k)
+			}
+			out = append(out, bytes.Clone(v))
+		}
+		return nil
+	})
+	return out, err
+}
+
+// FindLeaf returns the index of the leaf that is byte for byte the record in
+// cmd.
+func (l *Ledger) FindLeaf(cmd []byte) (index uint64, ok bool) {
+	_ = l.DB.View(func(tx *bolt.Tx) error {
+		k := tx.Bucket([]byte(BucketKey)).Get(cmd[:32])
+		if len(k) == 8 && bytes.Equal(tx.Bucket([]byte(BucketLeaf)).Get(k), cmd[32:]) {
+			index, ok = binary.BigEndian.Uint64(k), true
+		}
+		return nil
+	})
+	return index, ok
+}
