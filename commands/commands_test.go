@@ -3,6 +3,7 @@ package commands
 import (
 	"bytes"
 	"errors"
+	"io"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -39,7 +40,8 @@ func TestWrongUse(t *testing.T) {
 		{"version --colour", "unknown flag: --colour", "statnet version --help"},
 		{"query --windows 1h", "unknown flag: --windows; did you mean --window?", "statnet query --help"},
 		{"query --win 1h", "unknown flag: --win; did you mean --window?", "statnet query --help"},
-		{"query --wi 1h", "unknown flag: --wi", "statnet query --help"}, // too short to guess
+		{"roster propose --rule 6", "unknown flag: --rule", "statnet roster propose --help"}, // --rules is hidden
+		{"query --wi 1h", "unknown flag: --wi", "statnet query --help"},                      // too short to guess
 		{"query --min-cohort -1", "--min-cohort -1: must be a whole number from 0 on, e.g. 3", "statnet query --help"},
 		{"query --quantile half", "--quantile half: must be a number, e.g. 0.9", "statnet query --help"},
 		{"version --quiet=maybe", "--quiet maybe: must be true or false, e.g. true", "statnet version --help"},
@@ -109,4 +111,24 @@ func TestEveryCommandHasAGroup(t *testing.T) {
 		}
 	}
 	must.Equal(t, ungrouped, []string{"version"})
+}
+
+// TestObsoleteItemsAreHiddenAndStillWork checks help and completion. The manual pages omit what the
+// help omits.
+func TestObsoleteItemsAreHiddenAndStillWork(t *testing.T) {
+	for _, tt := range []struct{ parent, hidden, shown, use, says string }{
+		{"ecg", "score", "synth", "score a b --window-ms 0", "--window-ms 0: must be above 0"},
+		{"roster propose", "--rules", "--reason", "--rules 6 --remove gateway/gw-1 --out x.json", "--rules: cannot be combined"},
+	} {
+		for _, args := range []string{tt.parent + " --help", cobra.ShellCompRequestCmd + " " + tt.parent + " " + tt.hidden[:1]} {
+			var out bytes.Buffer
+			must.OK(t, Run(t.Context(), strings.Fields(args), &out, io.Discard))
+			if strings.Contains(out.String(), tt.hidden) || !strings.Contains(out.String(), tt.shown) {
+				t.Errorf("statnet %s prints\n%s\nwant %s without %s", args, &out, tt.shown, tt.hidden)
+			}
+		}
+		if _, err := run(t, strings.Fields(tt.parent+" "+tt.use)...); err == nil || !strings.Contains(err.Error(), tt.says) {
+			t.Errorf("statnet %s %s: %v, want the command's own check %q", tt.parent, tt.use, err, tt.says)
+		}
+	}
 }

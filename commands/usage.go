@@ -62,7 +62,7 @@ func flagMessage(cmd *cobra.Command, err error) string {
 	case errors.As(err, &unknown):
 		near := ""
 		cmd.Flags().VisitAll(func(f *pflag.Flag) {
-			if n := unknown.GetSpecifiedName(); len(n) > 2 && (strings.HasPrefix(n, f.Name) || strings.HasPrefix(f.Name, n)) {
+			if n := unknown.GetSpecifiedName(); !f.Hidden && len(n) > 2 && (strings.HasPrefix(n, f.Name) || strings.HasPrefix(f.Name, n)) {
 				near = "; did you mean --" + f.Name + "?"
 			}
 		})

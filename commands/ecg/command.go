@@ -22,7 +22,7 @@ import (
 
 // Command returns the `ecg` command.
 func Command() *cobra.Command {
-	c := &cobra.Command{Use: "ecg", Short: "Analyse ECG files, score beat detection, generate test ECG"}
+	c := &cobra.Command{Use: "ecg", Short: "Analyse ECG files and generate test ECG"}
 	c.AddCommand(detectCommand(), scoreCommand(), hrvCommand(), eventsCommand(), synthCommand())
 	return c
 }
@@ -43,7 +43,7 @@ func detectCommand() *cobra.Command {
 	}
 	f := c.Flags()
 	f.StringVar(&o.output, cli.FlagOutput, "", strings.Join(detectFormats, ", ")+" (default csv)")
-	f.BoolVar(&o.samples, "samples-only", false, "sample indices only, one per line, as input for statnet ecg score")
+	f.BoolVar(&o.samples, "samples-only", false, "sample indices only, one per line")
 	f.IntVar(&o.decimals, "decimals", 0, "decimals of --samples-only, 0 to 3")
 	f.StringVar(&o.outDir, "out-dir", "", "write DIR/RECORD.txt (samples only), or DIR/RECORD.FORMAT with --output")
 	o.source.addFlags(c)
@@ -80,9 +80,10 @@ func requireRecords(cmd *cobra.Command, args []string) error {
 func scoreCommand() *cobra.Command {
 	o := scoreOptions{}
 	c := &cobra.Command{
-		Use:   "score REFDIR DETDIR",
-		Short: "Score the detections in DETDIR against the annotations REFDIR/RECORD.atr (ANSI/AAMI EC57, as bxb)",
-		Args:  cli.Exactly[*cobra.Command](2, "REFDIR and DETDIR", "statnet ecg score mitdb detected"),
+		Use:    "score REFDIR DETDIR",
+		Short:  "Score the detections in DETDIR against the annotations REFDIR/RECORD.atr (ANSI/AAMI EC57, as bxb)",
+		Hidden: true, // serves the development of the detector
+		Args:   cli.Exactly[*cobra.Command](2, "REFDIR and DETDIR", "statnet ecg score mitdb detected"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			o.quiet, _ = cmd.Flags().GetBool(cli.FlagQuiet)
 			return scoreDir(cmd.OutOrStdout(), cmd.ErrOrStderr(), args[0], args[1], o)

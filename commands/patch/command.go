@@ -124,7 +124,7 @@ var verified = map[string]bool{"heart-rate-service": true, "polar-pmd": true}
 
 func listCommand() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "list [--profiles FILE]", Short: "List the known device profiles", Args: cobra.NoArgs,
+		Use: "list [--profiles FILE]", Aliases: []string{"profiles"}, Short: "List the known device profiles", Args: cobra.NoArgs,
 		Long: "Lists the built-in profiles and those of node.yaml and --profiles. The column\nCHECKED shows which ones were tested against data captured from a real device.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			s, err := loadSettings(cmd.Flags())

@@ -137,6 +137,7 @@ A protocol upgrade needs no proposal: ` + upgradeIsAutomatic + `.`,
 	f.Uint64Var(&verifiers.Effective, "effective", 0, "ledger size at which the new verifiers take over (default: the next checkpoint)")
 	f.BoolVar(&verifiers.Force, "force", false, "abort open queries, if there are any")
 	f.Uint64Var(&rules, "rules", 0, "obsolete; a protocol upgrade needs no proposal: "+upgradeIsAutomatic)
+	_ = f.MarkHidden("rules")
 	return cmd
 }
 
