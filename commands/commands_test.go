@@ -31,8 +31,8 @@ func TestWrongUse(t *testing.T) {
 		{"versoin", "statnet versoin: no such command; did you mean version?", "statnet --help"},
 		{"xyzzy", "statnet xyzzy: no such command", "statnet --help"},
 		{"config validat x", "statnet config validat: no such command; did you mean validate?", "statnet config --help"},
-		{"help nosuch", "statnet help nosuch: no such topic, e.g. statnet help query", "statnet --help"},
-		{"help version now", "statnet help version now: no such topic, e.g. statnet help query", "statnet --help"},
+		{"help nosuch", "statnet help nosuch: no such topic; try statnet help query", "statnet --help"},
+		{"help version now", "statnet help version now: no such topic; try statnet help query", "statnet --help"},
 		{"version now", "statnet version: unexpected argument now; usage: statnet version", "statnet version --help"},
 		{"ledger show", "statnet ledger show: no argument given; usage: statnet ledger show INDEX", "statnet ledger show --help"},
 		{"ledger show 1 2", "statnet ledger show: unexpected argument 2; usage: statnet ledger show INDEX", "statnet ledger show --help"},
@@ -45,8 +45,8 @@ func TestWrongUse(t *testing.T) {
 		{"query --min-cohort -1", "--min-cohort -1: must be a whole number from 0 on, e.g. 3", "statnet query --help"},
 		{"query --quantile half", "--quantile half: must be a number, e.g. 0.9", "statnet query --help"},
 		{"version --quiet=maybe", "--quiet maybe: must be true or false, e.g. true", "statnet version --help"},
-		{"init x --history 30", "--history 30: has no unit, e.g. 1h", "statnet init --help"},
-		{"policy propose --for 30", "--for 30: has no unit, e.g. 24h", "statnet policy propose --help"},
+		{"init x --history 30", "--history 30: has no unit; try 1h", "statnet init --help"},
+		{"policy propose --for 30", "--for 30: has no unit; try 24h", "statnet policy propose --help"},
 		{"version --config", "flag needs an argument: --config", "statnet version --help"},
 	} {
 		out, err := run(t, strings.Fields(tt.args)...)

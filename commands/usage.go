@@ -14,7 +14,7 @@ import (
 func runHelp(cmd *cobra.Command, args []string) error {
 	topic, rest, err := cmd.Root().Find(args)
 	if err != nil || len(rest) > 0 {
-		return cli.Usagef("statnet --help", "statnet help %s: no such topic, e.g. statnet help query", strings.Join(args, " "))
+		return cli.Usagef("statnet --help", "statnet help %s: no such topic; try statnet help query", strings.Join(args, " "))
 	}
 	topic.InitDefaultHelpFlag()
 	return topic.Help()
@@ -52,9 +52,9 @@ func flagMessage(cmd *cobra.Command, err error) string {
 		if !ok {
 			must = strings.TrimLeft(strings.TrimPrefix(errors.Unwrap(value).Error(), value.GetValue()), ": ")
 			if good := f.DefValue; good == "0s" { // zero means "not set", so it is no useful example
-				must += ", e.g. 24h"
+				must += "; try 24h"
 			} else if good != "" {
-				must += ", e.g. " + good
+				must += "; try " + good
 			}
 			return "--" + f.Name + " " + value.GetValue() + ": " + must
 		}

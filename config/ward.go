@@ -193,7 +193,11 @@ func (w *Ward) problems() (ps Problems) {
 		return h[:]
 	})
 	c.Roots = []Hex{c.Params}
+	shared := w.checkSharedHosts(&ps)
 	for _, p := range c.problems() {
+		if shared[p.Key] {
+			continue
+		}
 		// A duplicate id also duplicates the placeholder keys, and checkHosts reports a missing
 		// address as a missing host. Neither is reported twice.
 		key := p.Key[strings.LastIndex(p.Key, ".")+1:]
@@ -217,6 +221,50 @@ func (w *Ward) problems() (ps Problems) {
 		}
 	}
 	return ps
+}
+
+// checkSharedHosts reports once for each host that several verifiers, or several servers, would
+// listen on its default ports. It returns the keys of the addresses that this explains.
+func (w *Ward) checkSharedHosts(ps *Problems) (explained map[string]bool) {
+	explained = map[string]bool{}
+	check := func(list string, ids, hosts []string, keys ...string) {
+		for first, host := range hosts {
+			if host == "" || slices.Index(hosts, host) != first {
+				continue
+			}
+			sharing := []string{ids[first]}
+			for i := first + 1; i < len(hosts); i++ {
+				if hosts[i] == host {
+					sharing = append(sharing, ids[i])
+					for _, key := range keys {
+						explained[fmt.Sprintf("%s[%d].%s", list, i, key)] = true
+					}
+				}
+			}
+			if len(sharing) > 1 {
+				ps.add(fmt.Sprintf("%s[%d].host", list, first), "", "%s share a host: give each its own port in %s", strings.Join(sharing, ", "), strings.Join(keys, " and "))
+			}
+		}
+	}
+	ids, hosts := make([]string, len(w.Verifiers)), make([]string, len(w.Verifiers))
+	for i, v := range w.Verifiers {
+		if isAt(v.Address, v.Host, VerifierPort) && isAt(v.Raft, v.Host, RaftPort) {
+			ids[i], hosts[i] = v.ID, v.Host
+		}
+	}
+	check("verifiers", ids, hosts, "address", "raft")
+	ids, hosts = make([]string, len(w.Servers)), make([]string, len(w.Servers))
+	for i, s := range w.Servers {
+		if isAt(s.Address, s.Host, ServerPort) {
+			ids[i], hosts[i] = s.ID, s.Host
+		}
+	}
+	check("servers", ids, hosts, "address")
+	return explained
+}
+
+func isAt(address, host string, port int) bool {
+	return address == net.JoinHostPort(host, strconv.Itoa(port))
 }
 
 // checkHosts checks that hosts have no port, and that no two nodes would share a folder in the

@@ -3,9 +3,11 @@ package config
 import (
 	"errors"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -128,7 +130,7 @@ func TestWardsThatAreRefused(t *testing.T) {
 		"one name in two lists":    {"{id: dr-a}", "{id: s1}", "queriers[0].id: id s1 is already used by servers[0].id"},
 		"the name of a folder":     {"{id: dr-a}", "{id: ca}", "id ca is already used by the certificate authority"},
 		"a name twice":             {"{id: s2, host", "{id: s1, host", "servers[1].id: id s1 is already used by servers[0].id"},
-		"two nodes on one address": {"host: s2.home.lan", "host: s1.home.lan", "address s1.home.lan:7000 is already used"},
+		"two nodes on one address": {"host: s2.home.lan", "address: s1.home.lan:7000", "address s1.home.lan:7000 is already used"},
 		"a patch of a stranger":    {"patients: [p-0004, p-0005]", "patients: [p-0004]\n    patches: [{id: a, patient: p-0005, source: {kind: synth, live: true}}]", `gateways[2].patches[0].patient: "p-0005" is not in patients of gw-3`},
 		"a patient twice":          {"patient: p-0002", "patient: p-0001", "patient p-0001 is already used"},
 		"a policy for nobody":      {"querier: dr-a", "querier: dr-b", `policy[0].querier: "dr-b" is not the id of a querier`},
@@ -142,6 +144,19 @@ func TestWardsThatAreRefused(t *testing.T) {
 			t.Errorf("%s: said more than once: %v", name, err)
 		}
 	}
+}
+
+func TestASharedHostIsReportedOnce(t *testing.T) {
+	text := regexp.MustCompile(`host: [vs]\d\.home\.lan`).ReplaceAll(testkit.Read(t, "../deploy/ward.yaml"), []byte("host: 127.0.0.1"))
+	_, err := ParseWard("ward.yaml", text)
+	var got []string
+	for _, p := range AsProblems(err) {
+		got = append(got, p.Key+": "+p.Message)
+	}
+	must.Equal(t, got, []string{
+		"verifiers[0].host: v1, v2, v3, v4 share a host: give each its own port in address and raft",
+		"servers[0].host: s1, s2, s3 share a host: give each its own port in address",
+	})
 }
 
 func FuzzParseWard(f *testing.F) {

@@ -95,7 +95,7 @@ func (t Tuning) Validate() error {
 	var errs []error
 	for _, l := range t.limits() {
 		if *l.value < l.lowest || *l.value > l.highest {
-			errs = append(errs, fmt.Errorf("%s: %d is outside [%d, %d], e.g. %d", l.name, *l.value, l.lowest, l.highest, l.paper))
+			errs = append(errs, fmt.Errorf("%s: %d is outside [%d, %d]; try %d", l.name, *l.value, l.lowest, l.highest, l.paper))
 		}
 	}
 	return errors.Join(errs...)
@@ -106,10 +106,10 @@ func (t Tuning) Validate() error {
 func (c Config) Validate() error {
 	var errs []error
 	if c.RateMilliHz < 100_000 || c.RateMilliHz > 1_000_000 {
-		errs = append(errs, fmt.Errorf("rate: %d mHz is outside [100, 1000] Hz, e.g. 250 Hz", c.RateMilliHz))
+		errs = append(errs, fmt.Errorf("rate: %d mHz is outside [100, 1000] Hz; try 250 Hz", c.RateMilliHz))
 	}
 	if c.NanovoltPerCount < 1 || c.NanovoltPerCount > 10_000_000 {
-		errs = append(errs, fmt.Errorf("nanovolt per count: %d is outside [1, 10000000], e.g. 5000", c.NanovoltPerCount))
+		errs = append(errs, fmt.Errorf("nanovolt per count: %d is outside [1, 10000000]; try 5000", c.NanovoltPerCount))
 	}
 	if c.RailLow > c.RailHigh {
 		errs = append(errs, fmt.Errorf("rails: low %d above high %d", c.RailLow, c.RailHigh))

@@ -93,7 +93,7 @@ func (q Question) Validate() error {
 		}
 	}
 	is := func(one ...Statistic) bool { return slices.Contains(one, q.Statistic) }
-	refuse(!is(Statistics()...), "statistic %.40q: unknown, e.g. mean", string(q.Statistic))
+	refuse(!is(Statistics()...), "statistic %.40q: unknown; try mean", string(q.Statistic))
 	refuse(q.Signal != RR && q.Signal != HR, "signal %.40q: must be rr or hr", string(q.Signal))
 	refuse(q.Signal == HR && is(rrOnly...), "signal hr: %s is defined on rr only", q.Statistic)
 	refuse(is(Quantile) && (q.QuantilePPM < 1 || q.QuantilePPM > 999_999), "quantile %d ppm: must lie strictly between 0 and 1, e.g. 0.9", q.QuantilePPM)

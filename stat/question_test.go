@@ -87,7 +87,7 @@ func TestParseQuestionRefuses(t *testing.T) {
 
 func TestValidateNamesEveryProblem(t *testing.T) {
 	err := stat.Question{Statistic: "mode", Signal: "bp", QuantilePPM: 1, Bins: 1}.Validate()
-	for _, want := range []string{"statistic", "signal", "quantile", "bins", "e.g. mean"} {
+	for _, want := range []string{"statistic", "signal", "quantile", "bins", "try mean"} {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("Validate = %v, want it to name %s", err, want)
 		}

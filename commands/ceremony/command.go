@@ -246,7 +246,7 @@ func openCeremony(cmd *cobra.Command, dir string) (*ceremony.Ceremony, error) {
 	c, err := ceremony.Open(dir, circuits, progressPrinter(cmd))
 	switch {
 	case errors.Is(err, os.ErrNotExist):
-		return nil, cli.Usagef("statnet ceremony begin "+dir+" --cluster CLUSTER.yaml", "%s: no ceremony has begun there, e.g. statnet ceremony begin %s", dir, dir)
+		return nil, cli.Usagef("statnet ceremony begin "+dir+" --cluster CLUSTER.yaml", "%s: no ceremony has begun there; try statnet ceremony begin %s", dir, dir)
 	case errors.Is(err, ceremony.ErrTranscript):
 		return nil, verificationError(dir, err)
 	}

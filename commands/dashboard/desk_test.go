@@ -31,8 +31,8 @@ func TestNoCommandLine(t *testing.T) {
 	}{
 		{ask(query.Form{}), "what: required, e.g. RR variance", "", ""},
 		{ask(query.Form{Statistic: "mean", Signal: "rr", Window: "24h", From: "1h"}), "24h and from, to: give the one or the others", "", ""},
-		{snap(time.Hour, 2*time.Hour), "lies in the future, e.g. 24h", "", ""},
-		{snap(-5*time.Minute, 0), "ended at least 3m ago, e.g. 1h", "", ""},
+		{snap(time.Hour, 2*time.Hour), "lies in the future; try 24h", "", ""},
+		{snap(-5*time.Minute, 0), "ended at least 3m ago; try 1h", "", ""},
 		{snap(-500*24*time.Hour, 0), "499 days are too long, at most 455, e.g. 24h", "", plainAdvice[cli.Refused]},
 		{&cli.Error{Code: cli.Unavailable, What: "the ledger is not available", Cause: "1 of 3 verifiers reachable", Next: "statnet status shows which nodes to start"},
 			"the ledger is not available", "1 of 3 verifiers reachable", "check on the Ward page which nodes are offline, then repeat the query"},

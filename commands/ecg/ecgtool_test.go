@@ -365,7 +365,7 @@ func TestUsageErrorsNameFlagValueAndExample(t *testing.T) {
 		{[]string{"hrv", base, "--limits", "3000-200"}, "--limits 3000-200: must be LOW-HIGH"},
 		{[]string{"hrv", base, "--from", "x"}, "--from x: must be atr or detect"},
 		{[]string{"hrv", base, "--beats", "nn"}, "--beats nn: needs beat labels"},
-		{[]string{"hrv", base, "--pause-ms", "999"}, "screening limits: pause_ms: 999 is outside [1000, 60000], e.g. 3000"},
+		{[]string{"hrv", base, "--pause-ms", "999"}, "screening limits: pause_ms: 999 is outside [1000, 60000]; try 3000"},
 		{[]string{"hrv", base, "--pause-ms", "60001"}, "pause_ms: 60001 is outside"},
 		{[]string{"synth"}, "--out: required"},
 		{[]string{"synth", "--out", base, "--rate", "50"}, "--rate 50: must be 100 to 1000"},

@@ -91,7 +91,7 @@ func (o *hrvOptions) newAccumulator() (f *hrvAccumulator, err error) {
 		return nil, err
 	}
 	if f.pauseMS < 1000 || f.pauseMS > 60_000 {
-		return nil, cli.Usagef("statnet ecg hrv --help", "screening limits: pause_ms: %d is outside [1000, 60000], e.g. %d", f.pauseMS, stat.MinPause)
+		return nil, cli.Usagef("statnet ecg hrv --help", "screening limits: pause_ms: %d is outside [1000, 60000]; try %d", f.pauseMS, stat.MinPause)
 	}
 	return f, nil
 }

@@ -80,7 +80,7 @@ not certify.`,
 
 func noIssuerError(c *config.Node) error {
 	return cli.Usagef("statnet init --issuer DIR creates a cluster with an issuer",
-		"%s: issuer: missing, e.g. issuer: {listen: 0.0.0.0:7301, enrol_listen: 0.0.0.0:7302, address: ca.example.org:7301, enrol_address: ca.example.org:7302}", c.File)
+		"%s: issuer: missing; try issuer: {listen: 0.0.0.0:7301, enrol_listen: 0.0.0.0:7302, address: ca.example.org:7301, enrol_address: ca.example.org:7302}", c.File)
 }
 
 func tokenCreateCommand() *cobra.Command {
@@ -302,7 +302,7 @@ func (o *Outcome) rows() cli.Rows {
 		role, _, _ := strings.Cut(o.Node, "/")
 		r.Notes = append(r.Notes, "", "the node is waiting for approval; "+node.ApprovalHint(role)+":", "  "+o.Approve)
 		if role == pki.RoleServer {
-			r.Notes = append(r.Notes, "on the operator's machine add: --officer-key ward/"+provision.OfficerKey)
+			r.Notes = append(r.Notes, "on the operator's machine add: "+officerKeyFlag)
 		}
 	} else if o.Propose != "" {
 		r.Notes = append(r.Notes, "", "the node joins once operators have signed this (statnet roster approve):", "  "+o.Propose)

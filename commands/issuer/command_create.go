@@ -30,7 +30,7 @@ func createCommand() *cobra.Command {
 		Long: `Writes ROLE.pem and ROLE.key for each role into issuer.dir of the operator's node,
 signed by the root in --ca. Existing files are kept as ROLE.pem.old and ROLE.key.old.
 Afterwards, restart the issuer and take the root key offline again: no node needs it.`,
-		Example: "  statnet issuer create --ca ward/ca --config op-1/node.yaml",
+		Example: "  statnet issuer create --ca /media/usb/ca --config op-1/node.yaml",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			setup, err := nodeconfig.Load(cmd.Flags(), pki.RoleOperator) // its certificate may have expired
 			if err != nil {
@@ -41,7 +41,7 @@ Afterwards, restart the issuer and take the root key offline again: no node need
 				return noIssuerError(c)
 			}
 			if ca == "" {
-				return cli.Usagef("statnet issuer create --help", "--ca: required, the folder with root.pem and root.key, e.g. --ca ward/ca")
+				return cli.Usagef("statnet issuer create --help", "--ca: required, the folder with root.pem and root.key, e.g. --ca /media/usb/ca")
 			}
 			root, err := pki.LoadCA(setup.Cluster.Name, filepath.Join(ca, "root.pem"), filepath.Join(ca, "root.key"), time.Now())
 			if err != nil {

@@ -97,7 +97,7 @@ func enroll(ctx context.Context, r Request, keys *provision.NewKeys) (*Outcome, 
 		out.Fingerprint = filed.Fingerprint()
 		out.Approve = "sudo statnet roster approve " + id.ID + " --fingerprint " + out.Fingerprint + " --yes"
 		if len(filed.Patients) > 0 {
-			out.Approve += " --officer-key ward/" + provision.OfficerKey
+			out.Approve += " " + officerKeyFlag
 		}
 	}
 	if id.Role == pki.RoleQuerier {
@@ -247,3 +247,7 @@ func badResponseError(id pki.Identity, err error) error {
 	return &cli.Error{Code: cli.VerificationFailed, What: "VERIFICATION FAILED: issuer: its answer for " + id.Path(), Cause: err.Error(), Err: err,
 		Next: "tell the operator; the token is spent and nothing was kept"}
 }
+
+// officerKeyFlag appears in hints. Its path is that of the manual, which keeps the officers' keys
+// off every node.
+const officerKeyFlag = "--officer-key /media/usb/dpo-1.key"

@@ -43,7 +43,7 @@ func TestATokenReachesTheIssuer(t *testing.T) {
 	}
 	dir := filepath.Join(t.TempDir(), "gw-9")
 	out, _, err := statnet(t, token, "enroll", "-", "--dir", dir)
-	if want := "\n  sudo statnet roster approve gw-9 --fingerprint " + o.waits(t)[0].Fingerprint() + " --yes --officer-key ward/officers/dpo-1.key\n"; err != nil || !strings.Contains(out, want) {
+	if want := "\n  sudo statnet roster approve gw-9 --fingerprint " + o.waits(t)[0].Fingerprint() + " --yes --officer-key /media/usb/dpo-1.key\n"; err != nil || !strings.Contains(out, want) {
 		t.Errorf("enroll = %s, %v, want %q", out, err, want)
 	}
 	got := o.waits(t)

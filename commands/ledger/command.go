@@ -48,7 +48,7 @@ func pairRows(pairs ...any) cli.Rows {
 // checkIndex returns a usage error if the ledger has no record with this index.
 func (l *Ledger) checkIndex(what string, index uint64) error {
 	if size := l.Signed.Size; index >= size {
-		return cli.Usagef("statnet ledger log", "%s %d: the ledger has %s, e.g. %d for the last one", what, index, cli.Count(size, "record"), size-1)
+		return cli.Usagef("statnet ledger log", "%s %d: the ledger has %s; try %d for the last one", what, index, cli.Count(size, "record"), size-1)
 	}
 	return nil
 }

@@ -48,7 +48,7 @@ func TestLog(t *testing.T) {
 		{"--all --from 1 --count 2", []uint64{1, 2}, ""},
 		{"--count 1", []uint64{0}, ""},
 		{"--from 3", []uint64{}, ""},
-		{"--from 4", nil, "--from 4: the ledger has 4 records, e.g. 3"},
+		{"--from 4", nil, "--from 4: the ledger has 4 records; try 3"},
 		{"--count 0", nil, "--count 0: must be at least 1"},
 	} {
 		args := strings.Fields("log " + tt.args)
@@ -77,7 +77,7 @@ func TestShow(t *testing.T) {
 	if out, err := run(t, w, "show", "2"); err != nil || !strings.Contains(out, "ROSTER") {
 		t.Errorf("show 2 = %s, %v, want the ROSTER", out, err)
 	}
-	for index, want := range map[string]string{"4": "INDEX 4: the ledger has 4 records, e.g. 3 for the last one", "x": "INDEX x: must be a whole number"} {
+	for index, want := range map[string]string{"4": "INDEX 4: the ledger has 4 records; try 3 for the last one", "x": "INDEX x: must be a whole number"} {
 		if _, err := run(t, w, "show", index); cli.CodeOf(err) != cli.Usage || !strings.Contains(err.Error(), want) {
 			t.Errorf("show %s: %v, want %q", index, err, want)
 		}
@@ -199,7 +199,7 @@ func TestProofOfOneRecord(t *testing.T) {
 	if err := merkle.VerifyInclusion(3, signed.Size, signed.Root, merkle.LeafHash(leaf), hashes); err != nil || lines[1] != "index 3" || !bytes.Equal(leaf, v.l.Leaves[3]) {
 		t.Errorf("proof of record %s: %v, want one of record 3", lines[1], err)
 	}
-	for index, want := range map[string]string{"4": "the ledger has 4 records, e.g. 3 for the last one", "-2": "must be the index of a record"} {
+	for index, want := range map[string]string{"4": "the ledger has 4 records; try 3 for the last one", "-2": "must be the index of a record"} {
 		if _, err := run(t, w, "export", file, "--tlog-proof="+index); cli.CodeOf(err) != cli.Usage || !strings.Contains(err.Error(), want) {
 			t.Errorf("--tlog-proof %s: %v, want %q", index, err, want)
 		}

@@ -98,7 +98,7 @@ func (a *assignment) readArguments(args []string) (err error) {
 	_, known := bluetooth.Find(a.profiles, a.profile)
 	switch {
 	case a.synthetic && (len(args) > 1 || a.profile != "" || a.addressType != "" || a.unencrypted || a.legacy || a.reassign):
-		return cli.Usagef(assignHelp, "--synthetic: takes neither ADDRESS nor a flag for Bluetooth, e.g. statnet patch assign p-0010 --synthetic")
+		return cli.Usagef(assignHelp, "--synthetic: takes neither ADDRESS nor a flag for Bluetooth; try statnet patch assign p-0010 --synthetic")
 	case a.synthetic:
 		return nil
 	case len(args) < 2:

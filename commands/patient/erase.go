@@ -70,8 +70,8 @@ func (e eraser) preview(w whereabouts) error {
 	if others := w.others(); len(others) > 0 {
 		cause += "; other gateways that have held the patient: " + strings.Join(others, ", ")
 	}
-	return &cli.Error{Code: cli.Usage, What: "nothing is deleted yet", Cause: cause,
-		Next: "the same command with --yes; to keep a copy for the patient, first statnet patient export " + e.patient}
+	return &cli.Error{Code: cli.Usage, Preview: true, What: "nothing is deleted yet", Cause: cause,
+		Next: "to keep a copy for the patient, first run statnet patient export " + e.patient + "; to delete the records, add --yes"}
 }
 
 // run deletes the bond, the entry in node.yaml and the records, in this order: after a crash the

@@ -197,7 +197,7 @@ func parseSpan(p querier.Arg, now time.Time) (from, to time.Time, err error) {
 	case w.length:
 		from, to = querier.WindowEndingNow(now.Sub(from), now)
 	case p.Name == "window" && w.from.Equal(w.to):
-		err = querier.UsageErrorf("%s: is a time, not how long, e.g. %s", p, querier.Arg{Name: "window", Value: "yesterday"})
+		err = querier.UsageErrorf("%s: is a time, not how long; try %s", p, querier.Arg{Name: "window", Value: "yesterday"})
 	case !from.Before(to):
 		err = querier.UsageErrorf("%s: must be before now, e.g. %s", p, querier.Arg{Name: p.Name, Value: "yesterday"})
 	}
@@ -221,13 +221,13 @@ func parseRange(start, end querier.Arg, now time.Time) (from, to time.Time, err 
 	dayBefore := to.AddDate(0, 0, -1)
 	switch {
 	case !from.Before(to) && last.clock && !from.After(now): // --to means the next day, so suggest both a day earlier
-		err = querier.UsageErrorf("%s: %s is still to come, e.g. %s %s", end, formatTime(to.AddDate(0, 0, 1), now),
+		err = querier.UsageErrorf("%s: %s is still to come; try %s %s", end, formatTime(to.AddDate(0, 0, 1), now),
 			querier.Arg{Name: "from", Value: formatTime(from.AddDate(0, 0, -1), now)}, querier.Arg{Name: "to", Value: formatTime(to, now)})
 	case !from.Before(to):
 		err = querier.UsageErrorf("%s: must be before %s, e.g. %s %s", start, end, querier.Arg{Name: "from", Value: "2h"}, querier.Arg{Name: "to", Value: "1h"})
 	case last.clock && first.from.Equal(first.to) && dayBefore.After(from): // Monday 8:00 to 12:00
 		const day = "Mon 2 Jan 15:04"
-		err = querier.UsageErrorf("%s: is %s or %s, e.g. %s", end, dayBefore.Format(day), to.Format(day), querier.Arg{Name: "to", Value: dayBefore.Format(day)})
+		err = querier.UsageErrorf("%s: is %s or %s; try %s", end, dayBefore.Format(day), to.Format(day), querier.Arg{Name: "to", Value: dayBefore.Format(day)})
 	}
 	return from, to, err
 }

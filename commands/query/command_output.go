@@ -48,7 +48,7 @@ func (d *delivery) checkFlags() string {
 		return "--subject: only with a FHIR report, e.g. --report x.json"
 	}
 	if strings.HasSuffix(d.subject, "|") {
-		return fmt.Sprintf("--subject %s: has no value, e.g. '%[1]s12345'", d.subject)
+		return fmt.Sprintf("--subject %s: has no value; try '%[1]s12345'", d.subject)
 	}
 	if d.report != "" && !slices.Contains(reportExtensions, extensionOf(d.report)) {
 		return fmt.Sprintf("--report %s: must end in .html, .csv or .json, e.g. report.html", d.report)

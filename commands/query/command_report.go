@@ -71,6 +71,9 @@ func printHistory(cmd *cobra.Command, q *querier.Querier, format cli.Format) err
 	}
 	out := []HistoryEntry{}
 	rows := cli.Rows{Head: []string{"query", "asked", "question", "window", "whom", "state", "handling"}}
+	if format == cli.Table { // scripts rely on the column's name in CSV
+		rows.Head[2] = "statistic"
+	}
 	for _, k := range kept {
 		a := historyEntry(q, k)
 		out = append(out, a)

@@ -224,7 +224,7 @@ func TestListMarksIndividualLevelQueries(t *testing.T) {
 }
 
 func TestSubjectNeedsAValue(t *testing.T) {
-	for subject, want := range map[string]string{"12345": "", "urn:oid:1.2|": "--subject urn:oid:1.2|: has no value, e.g. 'urn:oid:1.2|12345'"} {
+	for subject, want := range map[string]string{"12345": "", "urn:oid:1.2|": "--subject urn:oid:1.2|: has no value; try 'urn:oid:1.2|12345'"} {
 		must.Equal(t, (&delivery{report: "x.json", subject: subject}).checkFlags(), want)
 	}
 }

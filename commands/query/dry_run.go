@@ -146,13 +146,24 @@ func (out *Plan) describeCourse(d querier.Draft) {
 	}
 }
 
+// subjectCells returns the rows that say what a query is about.
+func subjectCells(p Plan, format cli.Format) [][]string {
+	window := []string{"window", p.From.Format(time.RFC3339) + " to " + p.To.Format(time.RFC3339)}
+	policy, queries := []string{"policy", p.Policy + ", " + p.Purpose}, fmt.Sprint(p.Questions)
+	if format != cli.Table { // scripts rely on these rows in CSV
+		return [][]string{{"question", p.Statistic + " of " + p.Signal}, window, {"questions", queries}, policy,
+			{"patients", fmt.Sprintf("%s, %d, at least %d must take part", cmp.Or(p.Cohort, "named patients"), p.Patients, p.MinCohort)}}
+	}
+	whom := []string{"cohort", fmt.Sprintf("%s (%s; minimum %d)", p.Cohort, cli.Count(p.Patients, "patient"), p.MinCohort)}
+	if p.Cohort == "" {
+		whom = []string{"patients", fmt.Sprintf("%d named (minimum %d)", p.Patients, p.MinCohort)}
+	}
+	return [][]string{{"statistic", report.NameOf(stat.Statistic(p.Statistic), stat.Signal(p.Signal))}, window, {"queries", queries}, policy, whom}
+}
+
 func planRows(p Plan, format cli.Format) cli.Rows {
 	r := cli.Rows{Head: []string{"what", "value"}}
-	r.Add("question", p.Statistic+" of "+p.Signal)
-	r.Add("window", p.From.Format(time.RFC3339)+" to "+p.To.Format(time.RFC3339))
-	r.Add("questions", p.Questions)
-	r.Add("policy", fmt.Sprintf("%s, %s", p.Policy, p.Purpose))
-	r.Add("patients", fmt.Sprintf("%s, %d, at least %d must take part", cmp.Or(p.Cohort, "named patients"), p.Patients, p.MinCohort))
+	r.Cells = subjectCells(p, format)
 	if len(p.Named) > 0 {
 		r.Add("about", strings.Join(p.Named, " "))
 	}

@@ -156,3 +156,12 @@ func TestWhatACourseWouldTell(t *testing.T) {
 		}
 	}
 }
+
+func TestTheTerminalRewordsAPlanAndCSVDoesNot(t *testing.T) {
+	p := Plan{Statistic: "variance", Signal: "rr", Questions: 1, Policy: "allowed", Purpose: "clinical", Cohort: "all", Patients: 9, MinCohort: 3}
+	window, policy := []string{"window", "0001-01-01T00:00:00Z to 0001-01-01T00:00:00Z"}, []string{"policy", "allowed, clinical"}
+	must.Equal(t, subjectCells(p, cli.Table), [][]string{{"statistic", "RR variance"}, window, {"queries", "1"}, policy, {"cohort", "all (9 patients; minimum 3)"}})
+	must.Equal(t, subjectCells(p, cli.CSV), [][]string{{"question", "variance of rr"}, window, {"questions", "1"}, policy, {"patients", "all, 9, at least 3 must take part"}})
+	p.Cohort = ""
+	must.Equal(t, subjectCells(p, cli.Table)[4], []string{"patients", "9 named (minimum 3)"})
+}

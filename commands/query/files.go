@@ -33,7 +33,7 @@ func checkWritable(flag, path, example string) error {
 	if errors.As(err, &beneath) {
 		err = beneath.Err // its path is that of the temporary file
 	}
-	return cli.Usagef("ls -ld "+filepath.Dir(path), "%s %s: cannot be written there (%v), e.g. %s", flag, path, err, example)
+	return cli.Usagef("ls -ld "+filepath.Dir(path), "%s %s: cannot be written there (%v); try %s", flag, path, err, example)
 }
 
 // isDevice reports whether a file must be written in place, as /dev/stderr must.

@@ -98,12 +98,12 @@ func TestTimes(t *testing.T) {
 // and suggests a valid one.
 func TestNothingBetween(t *testing.T) {
 	for _, tt := range []struct{ now, from, to, want string }{
-		{"08:22", "8:00", "20:00", `--to 20:00: today 20:00 is still to come, e.g. --from "yesterday 08:00" --to "yesterday 20:00"`},
-		{"08:22", "yesterday 21:00", "20:00", `--to 20:00: today 20:00 is still to come, e.g. --from "Tue 22 Dec 21:00" --to "yesterday 20:00"`},
-		{"08:22", "8:00", "8:00", `--to 8:00: tomorrow 08:00 is still to come, e.g. --from "yesterday 08:00" --to "today 08:00"`},
+		{"08:22", "8:00", "20:00", `--to 20:00: today 20:00 is still to come; try --from "yesterday 08:00" --to "yesterday 20:00"`},
+		{"08:22", "yesterday 21:00", "20:00", `--to 20:00: today 20:00 is still to come; try --from "Tue 22 Dec 21:00" --to "yesterday 20:00"`},
+		{"08:22", "8:00", "8:00", `--to 8:00: tomorrow 08:00 is still to come; try --from "yesterday 08:00" --to "today 08:00"`},
 		{"08:22", "now", "now", `--from now: must be before now, e.g. --from yesterday`},
 		{"08:22", "25 Dec 2026", "8:00", `--from "25 Dec 2026": must be before --to 8:00, e.g. --from 2h --to 1h`},
-		{"07:59", "last night", "", `--from "last night": has no hours of its own, e.g. from yesterday 20:00 to now`},
+		{"07:59", "last night", "", `--from "last night": has no hours of its own; try from yesterday 20:00 to now`},
 	} {
 		now, err := time.ParseInLocation("2006-01-02 15:04", "2026-12-24 "+tt.now, in(t, "Europe/Berlin"))
 		must.OK(t, err)

@@ -53,13 +53,13 @@ func parseAgo(text string, now time.Time) (time.Time, error) {
 	})
 	text = ago.ReplaceAllString(text, "$1$2")
 	if _, err := time.Parse("15.04", text); err == nil {
-		return now, timeErrorf("has no unit, e.g. %s", strings.Replace(text, ".", ":", 1))
+		return now, timeErrorf("has no unit; try %s", strings.Replace(text, ".", ":", 1))
 	}
 	if _, err := strconv.ParseFloat(text, 64); err == nil {
-		return now, timeError("has no unit, e.g. 24h")
+		return now, timeError("has no unit; try 24h")
 	}
 	if number, ok := strings.CutSuffix(text, "M"); ok {
-		return now, timeErrorf("is minutes or months, e.g. %s min or %[1]s months", strings.TrimSpace(number))
+		return now, timeErrorf("is minutes or months; try %s min or %[1]s months", strings.TrimSpace(number))
 	}
 	if m := months.FindStringSubmatch(text); m != nil {
 		n, err := strconv.Atoi(m[1])

@@ -91,7 +91,7 @@ func parsePhrase(text string, now time.Time) (timeSpec, error) {
 	case day == "now" && clock == "":
 		return timeSpec{from: now, to: now}, nil
 	case slices.Contains(words, "night"):
-		return timeSpec{}, timeErrorf("has no hours of its own, e.g. from yesterday 20:00 to %s", map[bool]string{true: "now", false: "8:00"}[now.Hour() < 8])
+		return timeSpec{}, timeErrorf("has no hours of its own; try from yesterday 20:00 to %s", map[bool]string{true: "now", false: "8:00"}[now.Hour() < 8])
 	}
 	first, next, err := parseDays(day, time.Date(now.Year(), now.Month(), now.Day(), 0, 0, 0, 0, time.UTC))
 	if err != nil {
@@ -121,7 +121,7 @@ func parseDays(day string, today time.Time) (first, next time.Time, err error) {
 		name, last := strings.CutPrefix(day, "last ")
 		back := (int(today.Weekday()) - indexByPrefix(weekdays, name) + 7) % 7
 		if back == 0 && !last {
-			return first, next, timeErrorf("is today or a week ago, e.g. today or last %s", today.Weekday())
+			return first, next, timeErrorf("is today or a week ago; try today or last %s", today.Weekday())
 		}
 		first = today.AddDate(0, 0, -cmp.Or(back, 7))
 	default:
@@ -163,11 +163,11 @@ func parseDate(words []string, today time.Time) (time.Time, error) {
 			continue
 		}
 		if weekday, ok := said["weekday"]; ok && weekday != int(d.Weekday()) {
-			return d, timeErrorf("is a %s, e.g. %s", d.Weekday(), d.Format("2 January 2006"))
+			return d, timeErrorf("is a %s; try %s", d.Weekday(), d.Format("2 January 2006"))
 		}
 		return d, nil
 	}
-	return today, timeErrorf("is no day of the calendar, e.g. 1 %s", month)
+	return today, timeErrorf("is no day of the calendar; try 1 %s", month)
 }
 
 // parseDateWord classifies a word as a day, weekday, month or year. kind is empty for any other
@@ -201,7 +201,7 @@ func parseNumericDate(day, separator, month, year string) ([]string, error) {
 	second, _ := strconv.Atoi(month)
 	if !inOrder && first <= 12 && first > 0 && first != second {
 		if second <= 12 && second > 0 {
-			return nil, timeErrorf("is %d %s or %d %s, e.g. %s-%02[3]d-%02[1]d", first, time.Month(second), second, time.Month(first), year)
+			return nil, timeErrorf("is %d %s or %d %s; try %s-%02[3]d-%02[1]d", first, time.Month(second), second, time.Month(first), year)
 		}
 		day, second = month, first
 	}
@@ -229,7 +229,7 @@ func resolveClock(day, clock string, first, next, now time.Time) (timeSpec, erro
 		return timeSpec{}, errNoTime
 	}
 	if clock == "midnight" && day != "" {
-		return timeSpec{}, timeErrorf("is where that day begins or where it ends, e.g. %s 0:00 or %s 0:00", first.Format("2 Jan 2006"), next.Format("2 Jan 2006"))
+		return timeSpec{}, timeErrorf("is where that day begins or where it ends; try %s 0:00 or %s 0:00", first.Format("2 Jan 2006"), next.Format("2 Jan 2006"))
 	}
 	since, _ := parseClock(clock)
 	times := instantsOf(first.Add(since), now.Location())
@@ -237,7 +237,7 @@ func resolveClock(day, clock string, first, next, now time.Time) (timeSpec, erro
 		times = instantsOf(first.Add(since).AddDate(0, 0, -1), now.Location())
 	}
 	if inFull := strings.Contains(day, strconv.Itoa(first.Year())); len(times) > 1 && !inFull { // a full date means the first, which scripts rely on
-		return timeSpec{}, timeErrorf("came twice, as clocks went back, e.g. %s or %s", times[0].Format(time.RFC3339), times[1].Format(time.RFC3339))
+		return timeSpec{}, timeErrorf("came twice, as clocks went back; try %s or %s", times[0].Format(time.RFC3339), times[1].Format(time.RFC3339))
 	}
 	return timeSpec{from: times[0], to: times[0], clock: day == ""}, nil
 }

@@ -61,7 +61,7 @@ func TestOneApprovalLetsAGatewayIn(t *testing.T) {
 	j := asks("gateway/gw-9", func(j *wire.JoinRequest) { j.Patients = []string{"p-0010", "p-0011"} })
 	officer := officerKey(t, "officer/dpo-1")
 	_, shown, err := letIn(t, l, "operator/op-1", j, false, officer)
-	for _, want := range []string{"+ gateway/gw-9 joins: record key ", "+ patient p-0011 is admitted to gateway/gw-9\n", "~ cohort ward-a gains p-0010 p-0011: 8 patients"} {
+	for _, want := range []string{"+ gateway/gw-9 joins: record key ", "+ patient p-0011 is admitted to gateway/gw-9\n", "~ cohort ward-a gains p-0010 p-0011, and then has 8 patients"} {
 		if !strings.Contains(shown, want) {
 			t.Errorf("shown is %q, want %q", shown, want)
 		}

@@ -109,7 +109,9 @@ func TestTheTreatingDoctorIsNeverTrimmed(t *testing.T) {
 		{dischargePatient("p-0010"), ""},
 		{admitPatient("p-0010", "gw-3", nil, ids("dr-a")), "gw-3"},
 	} {
-		wantLines(t, linesWith("!", w.do(step.amendment).Changes))
+		before := w.State.Cluster()
+		warned := linesWith("!", w.do(step.amendment).Changes)
+		wantLines(t, without(warned, departureWarnings(before, w.State.Cluster())))
 		if got := gatewaysByPatient(w.State.Cluster())["p-0010"]; got != step.gateway {
 			t.Errorf("after %s: at gateway %q, want %q", step.name, got, step.gateway)
 		}
@@ -125,7 +127,7 @@ func TestTheTreatingDoctorIsNeverTrimmed(t *testing.T) {
 func TestEachCommandNamesTheNextStep(t *testing.T) {
 	w := newWard(t, treating)
 	out := w.do(admitPatient("p-0010", "gw-1", nil, ids("dr-a")))
-	wantLines(t, out.Changes[:3], "+ patient p-0010 is admitted to gateway/gw-1", "~ cohort ward-a gains p-0010: 7 patients", "~ dr-a, rule 1: patients gains p-0010")
+	wantLines(t, out.Changes[:3], "+ patient p-0010 is admitted to gateway/gw-1", "~ cohort ward-a gains p-0010, and then has 7 patients", "~ dr-a, rule 1: patients gains p-0010")
 	wantLines(t, out.rows().Notes[2:], "next: on gw-1, unless the patient's patch is assigned there: sudo statnet patch assign p-0010 ADDRESS")
 	want := Patient{ID: "p-0010", Gateway: "gw-1", Cohorts: ids("ward-a"), Doctors: ids("dr-a")}
 	listed := patientsOf(w.State.Cluster()).Patients
@@ -144,6 +146,8 @@ func TestEachCommandNamesTheNextStep(t *testing.T) {
 // TestThePreviewWarns also checks each warning of a loss, and its absence, against the ledger.
 func TestThePreviewWarns(t *testing.T) {
 	const loses = "! dr-a loses individual-level results about cohort ward-a, because the querier may not name "
+	const earlier = "! results about earlier times will lack what gw-3 recorded of p-0006: save the reports that you need first"
+	const stay, lost = "! the recordings stay on gw-3 until they are erased", "! dr-a can no longer query p-0006"
 	admit := func(cohorts, doctors string) amendment {
 		return admitPatient("p-0010", "gw-1", ids(cohorts), ids(doctors))
 	}
@@ -159,8 +163,9 @@ func TestThePreviewWarns(t *testing.T) {
 			"refuse queries that overlap earlier results; if the querier treats them all, statnet policy grant dr-b --cohort ward-a --by-name and --doctor dr-b on admission avoid that"}},
 		"another cohort": {"", admit("room-1", ""), []string{"! p-0010 does not join cohort ward-a, which had every patient; --cohort ward-a adds the patient"}},
 		"below min_cohort": {"querier: dr-b, statistics: [mean], cohorts: [ward-a], min_cohort: 6", dischargePatient("p-0006"),
-			[]string{"! queries of dr-b about cohort ward-a are refused: it has 5 patients, and min_cohort is 6"}},
-		"at min_cohort": {"querier: dr-b, statistics: [mean], cohorts: [ward-a], min_cohort: 5", dischargePatient("p-0006"), nil},
+			[]string{"! queries of dr-b about cohort ward-a are refused: it has 5 patients, and min_cohort is 6", earlier, stay, lost}},
+		"at min_cohort": {"querier: dr-b, statistics: [mean], cohorts: [ward-a], min_cohort: 5", dischargePatient("p-0006"), []string{earlier, stay, lost}},
+		"a move":        {"", movePatient("p-0006", "gw-1"), []string{earlier, "! after the move, assign each patch on gw-1"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWard(t, slices.DeleteFunc([]string{treating, tt.other}, func(r string) bool { return r == "" })...)

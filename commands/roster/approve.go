@@ -208,9 +208,8 @@ func (by consent) showUnsigned(out *Outcome) error {
 	if out.Kind == Server && len(out.Missing) > 0 {
 		fmt.Fprintln(by.show, strings.Join(out.missingLines(), "\n"))
 	}
-	return &cli.Error{Code: cli.Usage, Err: errNotSigned, What: fmt.Sprintf("not signed yet: %s %d", out.Kind, out.Seq),
-		Cause: "a signature confirms that the signer has read the change shown above",
-		Next:  fmt.Sprintf("the same command with --yes, if %s approves", by.signer.Path())}
+	return &cli.Error{Code: cli.Usage, Preview: true, Err: errNotSigned, What: fmt.Sprintf("%s %d is not signed yet", out.Kind, out.Seq),
+		Next: fmt.Sprintf("if %s has read the change above and approves it, add --yes", by.signer.Path())}
 }
 
 // awaitInForce waits for the change in leaf to take effect, and reports whether it has. A new list

@@ -179,7 +179,7 @@ operator's machine with --officer-key, in any order. Each command prints who mus
 still sign.
 
 ` + fingerprintHelp,
-		Example: "  statnet roster approve change.json --yes\n  sudo statnet roster approve gw-4 --yes --doctor dr-a --officer-key ward/officers/dpo-1.key",
+		Example: "  statnet roster approve change.json --yes\n  sudo statnet roster approve gw-4 --yes --doctor dr-a --officer-key /media/usb/dpo-1.key",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return withNode(cmd, func(n *node.Node) (result, error) {
 				l := ledgerOf(n)

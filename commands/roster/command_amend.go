@@ -39,8 +39,8 @@ func asAmendingCommand(cmd *cobra.Command, of func(arg string) (amendment, error
 		}, config.RoleOperator); err != nil || !out.Preview {
 			return err
 		}
-		return &cli.Error{Code: cli.Usage, What: "nothing is changed yet", Cause: "without --yes the change is only shown",
-			Next: "the same command with --yes --officer-key KEY; with --yes alone it writes a proposal for the officers"}
+		return &cli.Error{Code: cli.Usage, Preview: true, What: "nothing is changed yet",
+			Next: "to apply it, add --yes --officer-key FILE; --yes alone writes a proposal for the officers"}
 	}
 	f := cmd.Flags()
 	f.BoolVar(&by.yes, "yes", false, "make the change; without it the change is only shown")
@@ -68,7 +68,7 @@ patient joins every cohort that has all patients or, with --cohort, those cohort
 Each --doctor may query the patient by name. The patient is added to the doctor's rules
 that name all patients of the same cohorts; failing that, to the doctor's clinical rule
 with the most patients; failing that, to a new rule for every statistic but ecg.`,
-		Example: "  sudo statnet patient admit p-0010 --gateway gw-1 --doctor dr-a --officer-key ward/officers/dpo-1.key --yes",
+		Example: "  sudo statnet patient admit p-0010 --gateway gw-1 --doctor dr-a --officer-key /media/usb/dpo-1.key --yes",
 		Args:    cli.Exactly[*cobra.Command](1, "PATIENT", "statnet patient admit p-0010 --gateway gw-1"),
 	}
 	f := cmd.Flags()
@@ -87,7 +87,7 @@ func patientMove() *cobra.Command {
 		Long: `Amends the policy to assign PATIENT to another gateway. Cohorts and doctors are
 unchanged. The old gateway keeps its recordings, and queries do not include them
 while the patient is assigned elsewhere.`,
-		Example: "  sudo statnet patient move p-0010 --gateway gw-2 --officer-key ward/officers/dpo-1.key --yes",
+		Example: "  sudo statnet patient move p-0010 --gateway gw-2 --officer-key /media/usb/dpo-1.key --yes",
 		Args:    cli.Exactly[*cobra.Command](1, "PATIENT", "statnet patient move p-0010 --gateway gw-2"),
 	}
 	cmd.Flags().StringVar(&gateway, "gateway", "", "gateway that records the patient from now on")
@@ -102,7 +102,7 @@ func patientDischarge() *cobra.Command {
 		Long: `Amends the policy so that it no longer names PATIENT. A cohort or rule that has no
 other patient is removed too. The patient's data stays on the gateways, which the
 command lists, until statnet patient erase deletes it; no query includes it.`,
-		Example: "  sudo statnet patient discharge p-0010 --officer-key ward/officers/dpo-1.key --yes",
+		Example: "  sudo statnet patient discharge p-0010 --officer-key /media/usb/dpo-1.key --yes",
 		Args:    cli.Exactly[*cobra.Command](1, "PATIENT", "statnet patient discharge p-0010"),
 	}, func(patient string) (amendment, error) { return dischargePatient(patient), nil })
 }
@@ -133,8 +133,8 @@ func policyGrant() *cobra.Command {
 that is omitted is taken from the querier's existing rule or, for a first rule, from
 the default. A limit that is given applies to these rights even if the querier already
 had them.`,
-		Example: "  sudo statnet policy grant dr-b --cohort all --stat mean,variance --officer-key ward/officers/dpo-1.key --yes\n" +
-			"  sudo statnet policy grant dr-c --cohort all --by-name --officer-key ward/officers/dpo-1.key --yes",
+		Example: "  sudo statnet policy grant dr-b --cohort all --stat mean,variance --officer-key /media/usb/dpo-1.key --yes\n" +
+			"  sudo statnet policy grant dr-c --cohort all --by-name --officer-key /media/usb/dpo-1.key --yes",
 		Args: cli.Exactly[*cobra.Command](1, "QUERIER", "statnet policy grant dr-b --cohort all"),
 	}
 	f := cmd.Flags()
@@ -166,8 +166,8 @@ func policyRevoke() *cobra.Command {
 		Long: `Amends the policy to revoke rights of QUERIER: all of them without flags, and each
 flag narrows the selection. --cohort does not affect the right to query the cohort's
 patients by name; --patient does. Earlier results stay on the querier's machine.`,
-		Example: "  sudo statnet policy revoke dr-b --officer-key ward/officers/dpo-1.key --yes\n" +
-			"  sudo statnet policy revoke dr-a --patient p-0001 --stat ecg --officer-key ward/officers/dpo-1.key --yes",
+		Example: "  sudo statnet policy revoke dr-b --officer-key /media/usb/dpo-1.key --yes\n" +
+			"  sudo statnet policy revoke dr-a --patient p-0001 --stat ecg --officer-key /media/usb/dpo-1.key --yes",
 		Args: cli.Exactly[*cobra.Command](1, "QUERIER", "statnet policy revoke dr-b"),
 	}
 	f := cmd.Flags()

@@ -107,7 +107,7 @@ func loadOfficers(s *fsm.State, files []string) (out []record.Signer, err error)
 func loadOfficer(s *fsm.State, file string) (*pki.RecordKey, error) {
 	key, err := pki.LoadRecordKey(file, config.RoleOfficer)
 	if err != nil {
-		return nil, cli.Usagef("ls ward/officers", "--officer-key %s: %v", file, err)
+		return nil, cli.Usagef("give the key file of an officer; statnet init wrote them to the folder officers", "--officer-key %s: %v", file, err)
 	}
 	officers, _ := s.Approvers(record.TypePolicy, 0)
 	for path, public := range officers {
@@ -115,5 +115,5 @@ func loadOfficer(s *fsm.State, file string) (*pki.RecordKey, error) {
 			return pki.LoadRecordKey(file, path)
 		}
 	}
-	return nil, cli.Usagef("ls ward/officers", "--officer-key %s: is not the key of %s", file, strings.Join(sortedPaths(officers), " or "))
+	return nil, cli.Usagef("give the key file of an officer; statnet init wrote them to the folder officers", "--officer-key %s: is not the key of %s", file, strings.Join(sortedPaths(officers), " or "))
 }

@@ -124,7 +124,7 @@ func cohortChanges(now, next *config.Cluster) (out []string) {
 		if old, ok := now.Cohort(h.ID); !ok {
 			out = append(out, "+ "+describe(h))
 		} else if change := setChange(old.Patients, h.Patients); change != "" {
-			out = append(out, fmt.Sprintf("~ cohort %s %s: %s", h.ID, change, countPatients(len(h.Patients))))
+			out = append(out, fmt.Sprintf("~ cohort %s %s, and then has %s", h.ID, change, countPatients(len(h.Patients))))
 		}
 	}
 	return out

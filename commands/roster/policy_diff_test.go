@@ -25,7 +25,8 @@ func TestAnOmittedGatewayIsShownToRevert(t *testing.T) {
 	_, rest, _ := strings.Cut(string(policyText(w.State)), "cohorts:\n")
 	b := made(t, w.Ledger, PolicyChange{Document: []byte("version: 1\ncohorts:\n" + rest)}.body)
 	changes := b.changes(w.State)
-	wantLines(t, changes[:len(changes)-1], "~ patient p-0001 moves from gateway/gw-2 to gateway/gw-1")
+	wantLines(t, changes[:len(changes)-1], "~ patient p-0001 moves from gateway/gw-2 to gateway/gw-1",
+		"! results about earlier times will lack what gw-2 recorded of p-0001: save the reports that you need first", "! after the move, assign each patch on gw-1")
 }
 
 // subset returns at least so many of the names, in a random order.

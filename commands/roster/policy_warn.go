@@ -40,7 +40,39 @@ func warnings(s *fsm.State, next *config.Cluster) []string {
 			out = append(out, admissionWarnings(now, next, t.patient)...)
 		}
 	}
-	return append(out, disclosureWarnings(s, now, next)...)
+	return slices.Concat(out, departureWarnings(now, next), disclosureWarnings(s, now, next))
+}
+
+// departureWarnings says what queries lose when patients move or are discharged, once for all
+// patients who take the same way.
+func departureWarnings(now, next *config.Cluster) (out []string) {
+	type way struct{ from, to string }
+	var ways []way
+	patients, held := map[way][]string{}, heldPatients(now)
+	for _, t := range transfers(now, next) {
+		if !slices.Contains(held, t.patient) { // newly admitted, or already in no result
+			continue
+		}
+		w := way{t.from, t.to}
+		if patients[w] == nil {
+			ways = append(ways, w)
+		}
+		patients[w] = append(patients[w], t.patient)
+	}
+	for _, w := range ways {
+		after := "the recordings stay on " + w.from + " until they are erased"
+		if w.to != "" {
+			after = "after the move, assign each patch on " + w.to
+		}
+		out = append(out, fmt.Sprintf("! results about earlier times will lack what %s recorded of %s: save the reports that you need first", w.from, joinNames(patients[w])), "! "+after)
+	}
+	discharged := without(patientIDs(now), patientIDs(next))
+	for _, id := range memberIDs(next, config.RoleQuerier) {
+		if lost := common(namedPatients(now, id), discharged); len(lost) > 0 {
+			out = append(out, fmt.Sprintf("! %s can no longer query %s", id, joinNames(lost)))
+		}
+	}
+	return out
 }
 
 // heldPatients returns the patients for whom a gateway in the roster answers.

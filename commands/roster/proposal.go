@@ -16,6 +16,7 @@ import (
 	"io"
 	"os"
 	"slices"
+	"strings"
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
@@ -149,6 +150,11 @@ func (b body) check(s *fsm.State) error {
 // address into the roster.
 func (b body) validate(s *fsm.State) error {
 	if err := b.check(s); err != nil {
+		if b.removesOfficer() { // the ledger says that the officer is not in the roster
+			return &cli.Error{Code: cli.Refused, What: "an officer's key cannot be revoked in this version", Err: err,
+				Cause: "cluster.yaml fixes the officers for the life of the ledger",
+				Next:  "to replace an officer, start a ledger that follows this one: see --after in statnet init --help"}
+		}
 		return refusedBy(err)
 	}
 	for _, address := range b.newAddresses(s) {
@@ -157,6 +163,10 @@ func (b body) validate(s *fsm.State) error {
 		}
 	}
 	return nil
+}
+
+func (b body) removesOfficer() bool {
+	return b.roster != nil && slices.ContainsFunc(b.roster.Removed, func(path string) bool { return strings.HasPrefix(path, config.RoleOfficer+"/") })
 }
 
 func (b body) newAddresses(s *fsm.State) (out []string) {

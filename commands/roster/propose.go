@@ -122,7 +122,7 @@ func (c VerifierChange) body(s *fsm.State) (body, error) {
 	for _, id := range c.Remove {
 		i := indexOf(list, id)
 		if i < 0 {
-			return body{}, fmt.Errorf("--remove-verifier %s: not a verifier, e.g. %s", id, now.Verifiers[0].ID)
+			return body{}, fmt.Errorf("--remove-verifier %s: not a verifier; try %s", id, now.Verifiers[0].ID)
 		}
 		list = slices.Delete(list, i, i+1)
 	}

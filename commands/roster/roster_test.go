@@ -89,7 +89,7 @@ func TestChangesAreDescribed(t *testing.T) {
 			[]string{"~ verifier/v1: address 127.0.0.1:7101 becomes new.example:7100", "~ verifier/v1: raft 127.0.0.1:7201 becomes new.example:7200",
 				"quorum: 3 of 4 must sign and 1 may be faulty; it was 3 of 4, and 1"}},
 		{"a new policy for an hour", PolicyChange{Document: []byte(newPolicy), For: hour}.body, []string{
-			"~ cohort ward-a loses p-0006: 5 patients",
+			"~ cohort ward-a loses p-0006, and then has 5 patients",
 			"- dr-a, rule 1: may query mean variance of rr about cohorts ward-a room-1 and each of p-0001 for purpose clinical; min_cohort 3, grain 5m, max_repeats 300, budget 1000",
 			"+ dr-b, rule 1: may query mean of rr about cohorts ward-a for purpose clinical; min_cohort 4, grain 5m, max_repeats 3, budget 1000",
 			"~ the policy had no end, and now ends at 2026-11-18T12:10:00Z",
@@ -200,7 +200,7 @@ func TestWrongFlagsAreNamed(t *testing.T) {
 	}{
 		{MemberChange{Add: []string{"gateway/gw-9"}}.body, "--add gateway/gw-9: must be path=key, e.g. gateway/gw-9=00"},
 		{MemberChange{Add: []string{"gateway/gw-9=abcd"}}.body, "--add gateway/gw-9=abcd: must be path=key"},
-		{verifiers(func(c *VerifierChange) { c.Remove = []string{"v9"} }), "--remove-verifier v9: not a verifier, e.g. v1"},
+		{verifiers(func(c *VerifierChange) { c.Remove = []string{"v9"} }), "--remove-verifier v9: not a verifier; try v1"},
 		{verifiers(func(c *VerifierChange) { c.Cosign = []string{"v9=" + keyOf("verifier/v9")} }), "must be id=key of a verifier, e.g. v1=00"},
 		{verifiers(func(c *VerifierChange) { c.Cosign = []string{"v1=ab"} }), "--cosign-key v1=ab: must be id=key"},
 		{verifiers(func(c *VerifierChange) { c.Add = []string{"id=v5"} }), "--add-verifier id=v5: six fields are needed"},
@@ -442,5 +442,15 @@ func TestThePolicyInForceCanBeProposed(t *testing.T) {
 	}
 	if text := string(policyText(l.State)); !strings.Contains(text, "# The policy of ward.example: the POLICY of leaf ") {
 		t.Errorf("the policy does not say where it stands:\n%s", text)
+	}
+}
+
+func TestAnOfficerCannotBeRemoved(t *testing.T) {
+	l := fsmtest.New(t, fsmtest.Options{})
+	_, err := buildChange(l.State, MemberChange{Remove: []string{"officer/dpo-1"}}.body)
+	var out strings.Builder
+	must.Equal(t, cli.Report(&out, err), cli.Refused)
+	if got := out.String(); !strings.HasPrefix(got, "error: an officer's key cannot be revoked") || strings.Contains(got, "not in the roster") {
+		t.Errorf("the refusal is\n%s", got)
 	}
 }

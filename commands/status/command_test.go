@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"net"
 	"slices"
 	"strings"
@@ -13,11 +12,11 @@ import (
 
 	"go.uber.org/goleak"
 
-	"statnet/chain/record"
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/internal/provision"
 	"statnet/roles/gateway"
+	"statnet/test/must"
 	"statnet/test/wardtest"
 	"statnet/wire"
 )
@@ -171,11 +170,8 @@ func TestPatchesTable(t *testing.T) {
 		t.Errorf("notes %q", rows.Notes)
 	}
 	p.add(&gateway.PatchReport{Gateway: "gw-3", At: now, Patches: []gateway.PatchState{state("p-5", gateway.OmittedPrefix+"store is damaged", now), state("p-6", "failed: no such file", now)}})
-	lost := strings.Join(p.lostPatients("ward.example"), "\n")
-	if her := fmt.Sprintf("gw-3: patient %x: in no answer: store is damaged\n", record.PseudonymOf("ward.example", "p-5")); !strings.HasPrefix(lost, her) ||
-		strings.Count(lost, "\n") != 1 || strings.Contains(lost, "p-6") {
-		t.Errorf("lost are %q", lost)
-	}
+	lost := strings.Join(p.lostPatients(), "\n")
+	must.Equal(t, lost, "gw-3: patient p-5: in no answer: store is damaged\ngw-3: patient p-6: failed: no such file")
 	p.add(&gateway.PatchReport{Gateway: "gw-4", At: now, Patches: []gateway.PatchState{{Patient: "p-7", Patch: "patch-7", State: "waiting: the policy"}}})
 	if got := strings.Join(p.waitingPatches(), "\n"); got != "gw-4: patch-7: waiting: the policy" || !strings.Contains(p.rows(cli.Table, now).Notes[0], "patch remove") {
 		t.Errorf("waiting are %q, with the notes %q", got, p.rows(cli.Table, now).Notes)

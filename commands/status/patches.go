@@ -12,7 +12,6 @@ import (
 
 	"statnet/chain"
 	"statnet/chain/fsm"
-	"statnet/chain/record"
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/internal/node"
@@ -134,10 +133,10 @@ func (p *Patches) markOffline(down map[string]bool) {
 }
 
 // lostPatients lists, by pseudonym and with the cause, the patients whose data no longer arrives.
-func (p *Patches) lostPatients(cluster string) (out []string) {
+func (p *Patches) lostPatients() (out []string) {
 	for _, x := range p.Patches {
 		if strings.HasPrefix(x.State, gateway.OmittedPrefix) || strings.HasPrefix(x.State, string(intake.Failed)) {
-			out = append(out, fmt.Sprintf("%s: patient %x: %s", x.Gateway, record.PseudonymOf(cluster, x.Patient), x.State))
+			out = append(out, fmt.Sprintf("%s: patient %s: %s", x.Gateway, x.Patient, x.State))
 		}
 	}
 	return out
@@ -169,7 +168,7 @@ func (c *Cluster) addPatchWarnings(ctx context.Context, n *node.Node) {
 		}
 	}
 	p, _ := src.Patches(ctx, n) // statnet status --patches reports the error
-	c.Lost, c.Waiting = p.lostPatients(n.Cluster.Name), p.waitingPatches()
+	c.Lost, c.Waiting = p.lostPatients(), p.waitingPatches()
 }
 
 // rows returns one row per patch. The cells of the CSV keep their released wording.

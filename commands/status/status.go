@@ -189,8 +189,18 @@ func parseNumber(text string) uint64 {
 	return n
 }
 
-// protocolNote states the ledger's protocol version, and whether an upgrade is pending or a
-// downgrade is possible.
+// protocolVersion returns the ledger's protocol version for the summary, or "" if no node reports it.
+func (c *Cluster) protocolVersion() string {
+	switch {
+	case c.Rules == 0:
+		return ""
+	case c.Waits == "" && len(c.TooOld) == 0 && c.Rules >= c.Newest:
+		return fmt.Sprintf("%d, up to date", c.Rules)
+	}
+	return fmt.Sprint(c.Rules)
+}
+
+// protocolNote says what is still to be upgraded, or returns "" if nothing is.
 func (c *Cluster) protocolNote() string {
 	switch {
 	case c.Rules == 0:
@@ -202,11 +212,10 @@ func (c *Cluster) protocolNote() string {
 	case fsm.IsOlder(c.Rules, c.Newest):
 		return fmt.Sprintf("ledger protocol version %d; every node supports %d, so the upgrade starts automatically", c.Rules, c.Newest)
 	}
-	note := fmt.Sprintf("ledger protocol version %d: builds that do not support it can no longer run this cluster", c.Rules)
 	if slices.ContainsFunc(c.Nodes, func(n Node) bool { return n.Detail["proof_system"] == record.ProofGroth16 }) {
-		note += "; the proof keys do not support burden and profiles: replace them with statnet ceremony run NEW"
+		return "the proof keys do not support burden and profiles: replace them with statnet ceremony run NEW"
 	}
-	return note
+	return ""
 }
 
 // listUnhealthy lists the nodes that are not ok, as the cause of exit code 7.

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"statnet/chain/fsm"
+	"statnet/chain/record"
 	"statnet/config"
 	"statnet/test/must"
 	"statnet/wire"
@@ -172,13 +173,14 @@ func TestMembersInForce(t *testing.T) {
 	}
 }
 
-// TestRulesNote checks the note about pending upgrades and impossible downgrades.
+// TestRulesNote checks the note about pending upgrades.
 func TestRulesNote(t *testing.T) {
 	for want, c := range map[string]*Cluster{
 		"": {Newest: 2},
-		"ledger protocol version 1; too old for protocol version 2: gateway/gw-1, server/s1":      {Rules: 1, Newest: 2, TooOld: []string{"gateway/gw-1", "server/s1"}},
-		"ledger protocol version 1; too old for protocol version 2: server/s1":                    {Rules: 1, Newest: 2, TooOld: []string{"server/s1"}},
-		"ledger protocol version 2: builds that do not support it can no longer run this cluster": {Rules: 2, Newest: 2},
+		"ledger protocol version 1; too old for protocol version 2: gateway/gw-1, server/s1": {Rules: 1, Newest: 2, TooOld: []string{"gateway/gw-1", "server/s1"}},
+		"ledger protocol version 1; too old for protocol version 2: server/s1":               {Rules: 1, Newest: 2, TooOld: []string{"server/s1"}},
+		"the proof keys do not support burden and profiles: replace them with statnet ceremony run NEW": {
+			Rules: 2, Newest: 2, Nodes: []Node{{Detail: map[string]string{"proof_system": record.ProofGroth16}}}},
 		"rules 5 begin when 3 of 4 verifiers know them; too old: v3, v4": {
 			Rules: 4, Newest: 5, TooOld: []string{"verifier/v3", "verifier/v4"}, Waits: "rules 5 begin when 3 of 4 verifiers know them; too old: v3, v4"},
 		"ledger protocol version 4; every node supports 5, so the upgrade starts automatically": {Rules: 4, Newest: 5},

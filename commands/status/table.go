@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"statnet/chain/fsm"
+	"statnet/chain/record"
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/wire"
@@ -24,10 +26,17 @@ const (
 	otherKey     = ".other"
 )
 
+// These details count the decryptions that remain under the collective key. The terminal shows how
+// many were made, because the key is renewed in time and the rest is no quota.
+const (
+	ledgerOpenings = "openings_left"
+	serverOpenings = "openings_left_here"
+)
+
 // roleColumns lists the columns that follow "node" and "health" in the table of each role.
 var roleColumns = map[string][]detailLabel{
 	config.RoleVerifier: {{raftKey, "raft"}, {"leader", "leader"}, {ledgerKey, "ledger"}, {"cosigned", "cosigned"}, {"samples_undecided", "pending commitments"}},
-	config.RoleServer:   {{ledgerKey, "ledger"}, {"key_epoch", "key generation"}, {"openings_left_here", "decryptions left"}},
+	config.RoleServer:   {{ledgerKey, "ledger"}, {"key_epoch", "key generation"}, {serverOpenings, "took part in"}},
 	config.RoleGateway:  {{attachedTo, "server"}, {committedKey, "committed until"}, {"synthetic_patients", "synthetic patients"}},
 }
 
@@ -35,7 +44,7 @@ var roleColumns = map[string][]detailLabel{
 // once, from the verifier with the longest ledger.
 var ledgerDetails = []detailLabel{
 	{"ledger_time", "ledger time"}, {"open_queries", "open queries"}, {"key_epoch", "key generation"},
-	{"openings_left", "decryptions left"}, {"proof_system", "proof system"}, {wire.ProofKeys, "proof keys"},
+	{ledgerOpenings, "key use"}, {"proof_system", "proof system"}, {wire.ProofKeys, "proof keys"},
 }
 
 // print writes the status in format f. The terminal gets one table per role and a summary.
@@ -87,7 +96,17 @@ func (n Node) cell(key string) string {
 	case otherKey:
 		return n.unknownDetails()
 	}
-	return n.Detail[key]
+	value := n.Detail[key]
+	used := fsm.MaxOpenings - int(min(parseNumber(value), fsm.MaxOpenings))
+	switch {
+	case value == "", key == "proof_system" && value == record.ProofNone: // the row "proofs" says so
+		return ""
+	case key == serverOpenings:
+		return cli.Count(used, "decryption")
+	case key == ledgerOpenings:
+		return fmt.Sprintf("%d of %d decryptions; the key is renewed automatically", used, fsm.MaxOpenings)
+	}
+	return value
 }
 
 // unknownDetails returns the details that have no place of their own, such as those of a newer build.
@@ -128,8 +147,11 @@ func (n Node) displayHealth() string {
 func (c *Cluster) summaryCells() [][]string {
 	cells := [][]string{
 		{"cluster", fmt.Sprintf("%s (cluster.yaml %s…)", c.Name, c.Digest[:16])},
-		{"fault model", c.FaultModel},
+		{"fault model", strings.Replace(c.FaultModel, ", not live", "; queries halt if one verifier stops", 1)},
 		{"proofs", c.Proofs},
+	}
+	if version := c.protocolVersion(); version != "" {
+		cells = append(cells, []string{"protocol version", version})
 	}
 	var newest Node
 	for _, n := range c.Nodes {
@@ -138,17 +160,21 @@ func (c *Cluster) summaryCells() [][]string {
 		}
 	}
 	for _, d := range ledgerDetails {
-		if value := newest.Detail[d.key]; value != "" {
+		if value := newest.cell(d.key); value != "" {
 			cells = append(cells, []string{d.label, value})
 		}
 	}
 	return cells
 }
 
-// notes returns the lines below the summary: the protocol version, warnings, and the remedy of
-// every unhealthy node.
+// notes returns the lines below the summary: pending upgrades, warnings, and the remedy of every
+// unhealthy node.
 func (c *Cluster) notes() []string {
-	notes := slices.Concat([]string{c.protocolNote(), c.outdatedNote()}, c.Lost, c.Waiting)
+	var healthy string
+	if c.Healthy() {
+		healthy = fmt.Sprintf("All %d nodes are healthy.", len(c.Nodes))
+	}
+	notes := slices.Concat([]string{healthy, c.protocolNote(), c.outdatedNote()}, c.Lost, c.Waiting)
 	if c.Keys != "" {
 		notes = append(notes, "PROOFS: "+c.Keys)
 	}

@@ -271,3 +271,10 @@ func TestFullDiskIsNoBug(t *testing.T) {
 		t.Errorf("exit code %d:\n%s", code, &b)
 	}
 }
+
+func TestAPreviewIsNotPrintedAsAnError(t *testing.T) {
+	var out strings.Builder
+	code := Report(&out, &Error{Code: Usage, Preview: true, What: "nothing is changed yet", Next: "to apply it, add --yes"})
+	must.Equal(t, out.String(), "Preview only: nothing is changed yet.\nTo apply it, add --yes.\n")
+	must.Equal(t, code, Usage)
+}

@@ -70,7 +70,10 @@ type Error struct {
 	// Reported is set if the error has been printed already, for example by a child process. [Report]
 	// then only returns the exit code.
 	Reported bool
-	Err      error // the underlying error; may be nil
+	// Preview is set if the command has only shown what --yes would do. [Report] then prints What,
+	// Cause and Next as sentences, because nothing has failed.
+	Preview bool
+	Err     error // the underlying error; may be nil
 }
 
 // Error returns What and Cause in one line, for logs and for wrapping.

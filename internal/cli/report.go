@@ -23,6 +23,10 @@ func Report(w io.Writer, err error) Code {
 	if e.Reported {
 		return e.Code
 	}
+	if e.Preview {
+		printSentences(w, "preview only: "+e.What, e.Cause, e.Next)
+		return e.Code
+	}
 	if e.Detail != "" {
 		fmt.Fprintln(w, printableLines(strings.TrimRight(e.Detail, "\n")))
 	}
@@ -37,6 +41,15 @@ func Report(w io.Writer, err error) Code {
 		fmt.Fprintln(w, Printable(line))
 	}
 	return e.Code
+}
+
+// printSentences writes each text that is not empty as a sentence on its own line.
+func printSentences(w io.Writer, texts ...string) {
+	for _, text := range texts {
+		if line := []rune(oneLine(text)); len(line) > 0 {
+			fmt.Fprintf(w, "%c%s.\n", unicode.ToUpper(line[0]), string(line[1:]))
+		}
+	}
 }
 
 // oneLine collapses white space and escapes control characters, so that a library's message cannot

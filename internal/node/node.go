@@ -88,7 +88,7 @@ func open(cfg *config.Node, cluster *config.Cluster, genesis []byte, log *slog.L
 		return nil, err
 	}
 	if err := disk.MakeFolder(cfg.DataDir); err != nil {
-		return nil, fmt.Errorf("data_dir %s: cannot be made, e.g. data_dir: data: %w", cfg.DataDir, err)
+		return nil, fmt.Errorf("data_dir %s: cannot be made (%w); try data_dir: data", cfg.DataDir, err)
 	}
 	n.Log = log
 	if n.renewedErr != nil {

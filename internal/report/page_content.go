@@ -63,6 +63,10 @@ func badgeOf(o Output) Badge {
 // data, followed by those of the verification.
 func warningsOf(o Output) (out []Message) {
 	for _, e := range o.Providers.Excluded {
+		if e.hadNoData() {
+			out = append(out, Message{Title: "Gateway " + e.ID + " has no heartbeats.", Text: "Its patients are not included in this result."})
+			continue
+		}
 		out = append(out, Message{Title: "Gateway " + e.ID + " is missing", Text: "(" + strings.ReplaceAll(e.Reason, "_", " ") + "). Its patients are not included in this result."})
 	}
 	if o.Providers.Synthetic > 0 {

@@ -3,6 +3,8 @@ package report
 import (
 	"fmt"
 	"strings"
+
+	"statnet/stat"
 )
 
 // Shortfall states the time that a partial result covers. It is computed from the signed QUERY and
@@ -46,11 +48,37 @@ func (l *LeftOut) Open() string {
 	return ""
 }
 
+// hadNoData reports whether the gateway answered that it has no heartbeats in the window.
+func (e Excluded) hadNoData() bool { return e.Reason == "declined_no_data" }
+
+// describe returns the gateway and the reason of its exclusion, for a reader. A gateway without
+// heartbeats has declined nothing, although its code says so.
+func (e Excluded) describe() string {
+	if e.hadNoData() {
+		return e.ID + ": no heartbeats"
+	}
+	return e.ID + ": " + e.Reason
+}
+
+// ExplainPartial adds to the text of a partial result which gateways have no heartbeats. It leaves
+// a series as it is, because its exclusions may hold for single hours only.
+func (o *Output) ExplainPartial() {
+	var idle []string
+	for _, e := range o.Providers.Excluded {
+		if e.hadNoData() {
+			idle = append(idle, e.ID)
+		}
+	}
+	if o.Partial != nil && len(idle) > 0 && o.Statistic != stat.Series {
+		o.Partial.Text = strings.TrimSpace(o.Partial.Text + " This window has no heartbeats on " + ListNames(idle) + "; the patients there may have worn no patch.")
+	}
+}
+
 // DescribeMissing says what a partial result lacks.
 func DescribeMissing(o Output) string {
 	var parts []string
 	for _, e := range o.Providers.Excluded {
-		parts = append(parts, e.ID+": "+e.Reason)
+		parts = append(parts, e.describe())
 	}
 	var gone patientsByReason
 	for _, c := range CoursesOf(o.Result) {

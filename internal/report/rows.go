@@ -48,7 +48,11 @@ func exactRows(o Output) cli.Rows {
 // addCaveats adds the excluded gateways, synthetic patients, suppressed data and notes.
 func addCaveats(o Output, r *cli.Rows, format cli.Format) {
 	for _, e := range o.Providers.Excluded {
-		r.Add("  excluded", e.ID+": "+e.Reason)
+		if format == cli.Table {
+			r.Add("  excluded", e.describe())
+		} else {
+			r.Add("  excluded", e.ID+": "+e.Reason)
+		}
 	}
 	if n := o.Providers.Synthetic; n > 0 {
 		r.Add("SYNTHETIC", cli.Count(int(n), "patient")+" with synthetic data")

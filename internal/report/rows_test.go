@@ -50,9 +50,9 @@ func TestTerminalStatesTheRecordedTimeOnce(t *testing.T) {
 
 func TestVerificationLine(t *testing.T) {
 	v := Verification{Proofs: "full", Quorum: 3, Verifiers: 4, FaultModel: "byzantine f=1"}
-	must.Equal(t, describeVerification(v), "by 3 of 4 verifiers (byzantine f=1), with proofs")
+	must.Equal(t, describeVerification(v), "by 3 of 4 verifiers (safe with 1 dishonest), with proofs")
 	v.Reverified = true
-	must.Equal(t, describeVerification(v), "by 3 of 4 verifiers (byzantine f=1) and here, with proofs")
+	must.Equal(t, describeVerification(v), "by 3 of 4 verifiers (safe with 1 dishonest) and here, with proofs")
 }
 
 func TestAFindingThatNeedsALookComesFirst(t *testing.T) {
@@ -60,5 +60,23 @@ func TestAFindingThatNeedsALookComesFirst(t *testing.T) {
 	for look, want := range map[bool]string{false: "Mean RR interval", true: "finding"} {
 		o.Finding = &OutputFinding{Title: "A finding.", Look: look}
 		must.Equal(t, Rows(o, cli.Table).Cells[0][0], want)
+	}
+}
+
+func TestTheFaultModelIsExplained(t *testing.T) {
+	must.Equal(t, describeFaultModel("byzantine f=1, not live"), "safe with 1 dishonest")
+	must.Equal(t, describeFaultModel("crash-only"), "crash-only")
+}
+
+func TestAGatewayWithoutHeartbeatsHasDeclinedNothing(t *testing.T) {
+	o := Output{Partial: &Shortfall{}, Providers: Providers{Asked: 3, Included: 1, Excluded: []Excluded{{ID: "gw-2", Reason: "no_answer"}, {ID: "gw-3", Reason: "declined_no_data"}}}}
+	o.ExplainPartial()
+	must.Equal(t, o.Partial.Text, "This window has no heartbeats on gw-3; the patients there may have worn no patch.")
+	must.Equal(t, DescribeMissing(o), "1 of 3 gateways included; gw-2: no_answer, gw-3: no heartbeats")
+	must.Equal(t, warningsOf(o)[1].Title, "Gateway gw-3 has no heartbeats.")
+	for format, want := range map[cli.Format]string{cli.Table: "gw-3: no heartbeats", cli.CSV: "gw-3: declined_no_data"} {
+		var r cli.Rows
+		addCaveats(o, &r, format)
+		must.Equal(t, r.Cells[1][1], want)
 	}
 }

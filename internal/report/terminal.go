@@ -61,7 +61,17 @@ func describeVerification(v Verification) string {
 	if v.Reverified {
 		here = " and here"
 	}
-	return fmt.Sprintf("by %d of %d verifiers (%s)%s, %s", v.Quorum, v.Verifiers, v.FaultModel, here, proofs)
+	return fmt.Sprintf("by %d of %d verifiers (%s)%s, %s", v.Quorum, v.Verifiers, describeFaultModel(v.FaultModel), here, proofs)
+}
+
+// describeFaultModel says what a value of [Verification.FaultModel] means for a result. Whether the
+// ledger is live does not matter once the result exists.
+func describeFaultModel(model string) string {
+	var f int
+	if _, err := fmt.Sscanf(model, "byzantine f=%d", &f); err != nil {
+		return model
+	}
+	return fmt.Sprintf("safe with %d dishonest", f)
 }
 
 // valueRows returns the numbers of a result, ordered and rounded as on the page.

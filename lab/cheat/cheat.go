@@ -149,7 +149,7 @@ func Parse(text string, nodes []string) (Cheat, error) {
 		return Cheat{}, fmt.Errorf("a %s can cheat by %s, e.g. %s=%s", role, strings.Join(Names(role), ", "), who, Names(role)[0])
 	}
 	if len(k.Only) > 0 && !slices.Contains(k.Only, who) {
-		return Cheat{}, fmt.Errorf("%s has no occasion for %s in a demonstration, e.g. %s=%s", who, how, k.Only[0], how)
+		return Cheat{}, fmt.Errorf("%s has no occasion for %s in a demonstration; try %s=%s", who, how, k.Only[0], how)
 	}
 	return Cheat{Node: who, Kind: k}, nil
 }

@@ -21,7 +21,7 @@ func TestParse(t *testing.T) {
 		{text: "gw-1=", says: "a gateway can cheat by value"},
 		{text: "gw-1=fork", says: "a gateway can cheat by value"},
 		{text: "v1=drop", says: "a verifier can cheat by approve-all"},
-		{text: "s2=drop", says: "e.g. s1=drop"},
+		{text: "s2=drop", says: "try s1=drop"},
 		{text: "s1=share", says: "s1 has no occasion for share"},
 	} {
 		c, err := cheat.Parse(tt.text, nodes)

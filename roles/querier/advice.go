@@ -61,12 +61,12 @@ func (q *Querier) explainRefusedDraft(ask Request, rec *record.Query, refusal er
 
 // notAdmittedError returns the usage error for a patient whom the policy in force assigns to no
 // gateway.
-func (q *Querier) notAdmittedError(patient string, rule config.Rule) error {
-	e := UsageErrorf("%s: not admitted, %s", Arg{"patient", patient}, q.examplePatient(rule))
+func (q *Querier) notAdmittedError(patient string) error {
+	e := UsageErrorf("%s: is not admitted", Arg{"patient", patient})
 	e.Cause = "the policy in force has no such patient"
 	if !config.ValidID(patient) {
 		patient = "PATIENT"
 	}
-	e.Next = fmt.Sprintf("check the name; for a new patient, ask an operator to run: statnet patient admit %s --gateway GATEWAY --doctor %s", patient, q.ID)
+	e.Next = fmt.Sprintf("statnet patient list shows who is admitted; for a new patient, ask an operator to run: statnet patient admit %s --gateway GATEWAY --doctor %s", patient, q.ID)
 	return e
 }

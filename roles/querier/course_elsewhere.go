@@ -1,9 +1,12 @@
 package querier
 
 import (
+	"maps"
 	"slices"
 
 	"statnet/chain/fsm"
+	"statnet/chain/record"
+	"statnet/internal/report"
 	"statnet/stat"
 )
 
@@ -47,4 +50,41 @@ func periodsElsewhere(holdings []fsm.Holding, gateway string, query *fsm.Query) 
 	}
 	slices.Reverse(out)
 	return out
+}
+
+// move names a patient who changed gateway, and an earlier gateway that a query does not ask.
+type move struct{ patient, from string }
+
+// movesOf returns the moves of patients that put a part of a query's window out of its reach. They
+// only serve explanations, so it returns none if the ledger's history cannot be read.
+func (q *Querier) movesOf(rec *record.Query, patients []record.Pseudonym) (out []move) {
+	var history fsm.History
+	q.Ledger.View(func(s *fsm.State) { history = s.History() })
+	from, to := unixTime(rec.From), unixTime(rec.To)
+	all, err := history.Holdings(q.Ledger.Leaf, from)
+	if err != nil {
+		q.Log.Debug("cannot read the patients' earlier gateways", "err", err)
+	}
+	for _, id := range slices.Sorted(maps.Keys(all)) {
+		if !slices.Contains(patients, record.PseudonymOf(q.Cluster.Name, id)) {
+			continue
+		}
+		held := slices.DeleteFunc(all[id], func(h fsm.Holding) bool { return h.Leaf > rec.PolicyLeaf })
+		for _, h := range held {
+			m := move{id, h.Gateway}
+			if h.Gateway != held[len(held)-1].Gateway && h.From.Before(to) && h.To.After(from) && !slices.Contains(out, m) {
+				out = append(out, m)
+			}
+		}
+	}
+	return out
+}
+
+// describeMoves says where the recordings are that a query cannot read.
+func describeMoves(moves []move) string {
+	var parts []string
+	for _, m := range moves {
+		parts = append(parts, m.patient+" was on "+m.from)
+	}
+	return "at that time " + report.ListNames(parts) + ", and a query cannot read what was recorded before a move"
 }

@@ -17,9 +17,9 @@ import (
 	"statnet/test/queriertest"
 )
 
-// TestACourseSaysWhereEarlierDataIs moves p-0004 from gw-2 to gw-1, which has no data of that
-// patient.
-func TestACourseSaysWhereEarlierDataIs(t *testing.T) {
+// afterAMove moves p-0004 from gw-2 to gw-1, which has no data of that patient.
+func afterAMove(t *testing.T) (*morning, *Querier) {
+	t.Helper()
 	m, q := newMorning(t, false)
 	m.Change(func(l *fsmtest.Ledger) {
 		l.Must("operator/op-1", l.Policy(queriertest.CoursePolicy+
@@ -27,6 +27,53 @@ func TestACourseSaysWhereEarlierDataIs(t *testing.T) {
 		l.Cut(1000)
 	})
 	q.Ledger = m.Follower(t)
+	return m, q
+}
+
+const movedText = "t that time p-0004 was on gw-2, and a query cannot read what was recorded before a move"
+
+func TestAQueryWithoutAnswersNamesTheMove(t *testing.T) {
+	m, q := afterAMove(t)
+	m.OnQuery = func(id record.Hash) {
+		m.Change(func(l *fsmtest.Ledger) {
+			list := declined(record.DeclinedNoData, "gateway/gw-1")(l, id)
+			m.Hold(list)
+			m.Settle(id, list)
+		})
+	}
+	_, err := q.Run(t.Context(), courseAsk(q, "p-0004"))
+	queriertest.CheckError(t, err, cli.Unavailable, "; a"+movedText+"\n", "next:  ask about the time since the move")
+	onPage(t, err, "A"+movedText)
+	q.Ledger = m.Follower(t)
+	_, err = q.Run(t.Context(), courseAsk(q, "p-0001"))
+	onPage(t, err, "Nothing was recorded at that time")
+}
+
+func TestSuppressionNamesTheMove(t *testing.T) {
+	m, q := afterAMove(t)
+	m.CatchUp(t, q.Ledger)
+	for _, tt := range []struct {
+		name, patient string
+		change        func(*record.Query)
+		want          bool
+	}{
+		{"the patient who moved", "p-0004", func(*record.Query) {}, true},
+		{"another patient", "p-0001", func(*record.Query) {}, false},
+		{"a window after the move", "p-0004", func(r *record.Query) { r.From, r.To = r.To+3600, r.To+7200 }, false},
+		{"a query before the move", "p-0004", func(r *record.Query) { r.PolicyLeaf-- }, false},
+	} {
+		rec := m.L.QueryRecord()
+		rec.PolicyLeaf = m.L.State.Policy().Leaf
+		tt.change(rec)
+		rec.Without = []record.Gap{{Patient: record.PseudonymOf(q.Cluster.Name, tt.patient), From: rec.From, To: rec.To}}
+		if got := q.describeSuppression(rec, plannedEpochs{100, 60, ""}, false).Text; strings.Contains(got, movedText) != tt.want {
+			t.Errorf("%s: %q, want the move named: %t", tt.name, got, tt.want)
+		}
+	}
+}
+
+func TestACourseSaysWhereEarlierDataIs(t *testing.T) {
+	_, q := afterAMove(t)
 	a, err := q.Run(t.Context(), courseAsk(q, "p-0001", "p-0004"))
 	must.OK(t, err)
 	o, all := q.output(a), report.CoursesOf(a.Result)

@@ -113,7 +113,7 @@ func (q *Querier) noCommonRuleError(ask Request, rules []config.Rule, known []st
 	strangers := slices.DeleteFunc(slices.Clone(ask.Patients), func(p string) bool { return slices.Contains(known, p) })
 	for _, p := range strangers {
 		if _, ok := q.Cluster.GatewayOf(p); !ok {
-			return q.notAdmittedError(p, rules[0])
+			return q.notAdmittedError(p)
 		}
 	}
 	e := &cli.Error{Code: cli.Refused, What: "plan the query: refused by policy"}

@@ -66,7 +66,7 @@ func (q *Querier) verifyAndDecrypt(ctx context.Context, r *registeredQuery, cloc
 	// The records are authentic, but they could belong to another query.
 	query := checked.Query
 	if query.ID != r.id {
-		return nil, verificationError("question", "query "+shortID(query.ID), errors.New("the receipt belongs to another query"))
+		return nil, verificationError("receipt", "query "+shortID(query.ID), errors.New("the receipt belongs to another query"))
 	}
 	if err := q.reverify(ctx, r.ask, rcpt, checked); err != nil {
 		return nil, err
@@ -81,7 +81,7 @@ func (q *Querier) verifyAndDecrypt(ctx context.Context, r *registeredQuery, cloc
 	}
 	late := q.backlogAt(ctx, query)
 	notAsked := q.suppressedGateways(ctx, query)
-	checked.Warnings = slices.Concat(checked.Warnings, omissionWarnings(query), importWarnings(query, notAsked), late.catchingUp, late.lagging)
+	checked.Warnings = slices.Concat(checked.Warnings, omissionWarnings(query, q.patientNames()), importWarnings(query, notAsked), late.catchingUp, late.lagging)
 	a := &Result{Query: query, Window: r.window, Ask: r.ask, Result: result, Report: checked, Proven: query.Proven(), Timing: clock.stop(), partial: len(late.catchingUp) > 0,
 		LeftOut: q.describeSuppression(query.Record, r.covered, query.Individual), covered: r.covered, notAsked: notAsked}
 	a.time = q.measureResult(a, late)

@@ -40,7 +40,7 @@ func TestRefusalsHaveAnExitCode(t *testing.T) {
 func TestRulesInPlainWords(t *testing.T) {
 	q := &Querier{ID: "dr-a", Cluster: &config.Cluster{}}
 	for rule, want := range map[string]Explanation{
-		"P0":  {What: "This is more than one question can be about"},
+		"P0":  {What: "This is more than one query can cover"},
 		"P6":  {What: "You have asked the same too often"},
 		"P99": {What: "ask: refused by policy", Cause: "P99: the sums could overflow"},
 	} {

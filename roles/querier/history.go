@@ -161,14 +161,14 @@ func (q *Querier) Find(prefix string) (StoredQuery, error) {
 		return StoredQuery{}, err
 	}
 	if len(ids) == 0 {
-		return StoredQuery{}, cli.Usagef("statnet query --help", "ID %s: no query is stored in %s, e.g. statnet query --stat mean --window 24h", prefix, q.Dir)
+		return StoredQuery{}, cli.Usagef("statnet query --help", "ID %s: no query is stored in %s; try statnet query --stat mean --window 24h", prefix, q.Dir)
 	}
 	found := slices.DeleteFunc(slices.Clone(ids), func(id record.Hash) bool {
 		return !strings.HasPrefix(hex.EncodeToString(id[:]), strings.ToLower(prefix))
 	})
 	switch {
 	case prefix == "" || len(found) == 0:
-		return StoredQuery{}, cli.Usagef(next, "ID %s: no stored query has this prefix, e.g. %s", prefix, shortID(ids[0]))
+		return StoredQuery{}, cli.Usagef(next, "ID %s: no stored query has this prefix; try %s", prefix, shortID(ids[0]))
 	case len(found) > 1:
 		return StoredQuery{}, cli.Usagef(next, "ID %s: %d queries have this prefix, give more digits, e.g. %s", prefix, len(found), shortID(found[0]))
 	}

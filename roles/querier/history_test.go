@@ -80,7 +80,7 @@ func TestFind(t *testing.T) {
 	if err != nil || !k.From.Equal(time.Unix(299, 0)) || !k.To.Equal(time.Unix(901, 0)) || k.Read || !askedAt(k.Record).Equal(now.Add(16*time.Minute)) {
 		t.Errorf("Find(all digits) = %+v, %v", k, err)
 	}
-	if _, err := q.Find("xyz"); cli.CodeOf(err) != cli.Usage || !strings.Contains(err.Error(), "ID xyz: no stored query has this prefix, e.g. ") {
+	if _, err := q.Find("xyz"); cli.CodeOf(err) != cli.Usage || !strings.Contains(err.Error(), "ID xyz: no stored query has this prefix; try ") {
 		t.Errorf("Find(xyz) = %v", err)
 	}
 	// A damaged query is an error for Find, but hides no other query from the list.

@@ -175,3 +175,17 @@ func TestWhenAQuestionCannotComeAnyMore(t *testing.T) {
 		}
 	}
 }
+
+func TestAQueryBeforeTheFirstKey(t *testing.T) {
+	for away, want := range map[int]string{
+		0: "no collective key is active\ncause: the servers are still generating the collective key and wait for server/s1, server/s2, server/s3\n",
+		2: "the ledger is not available\ncause: 2 of 4 verifiers reachable",
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			w, q := wardOf(t, fsmtest.New(t, fsmtest.Options{}))
+			w.Offline = away
+			_, err := q.Run(t.Context(), lastHour(q))
+			queriertest.CheckError(t, err, cli.Unavailable, want)
+		})
+	}
+}

@@ -78,17 +78,17 @@ func TestAnHourYetToCome(t *testing.T) {
 
 // TestWhoIsLeftOut checks that omitted patients are named by pseudonym if there are few candidates.
 func TestWhoIsLeftOut(t *testing.T) {
-	a, b := record.Pseudonym{0xa1}, record.Pseudonym{0xb2}
+	const a, b = "p-1", "p-2"
 	for _, tt := range []struct {
 		omitted int
-		missing []record.Pseudonym
+		missing []string
 		want    string
 	}{
-		{0, []record.Pseudonym{a}, ""},
-		{1, []record.Pseudonym{a}, fmt.Sprintf("gw-1 omitted 1 of its patients (%x), although", a)},
-		{2, []record.Pseudonym{a, b}, fmt.Sprintf("gw-1 omitted 2 of its patients (%x %x), although", a, b)},
-		{1, []record.Pseudonym{a, b}, fmt.Sprintf("gw-1 omitted 1 of its patients (among %x %x), although", a, b)},
-		{1, slices.Repeat([]record.Pseudonym{a}, 7), "gw-1 omitted 1 of its patients, although"},
+		{0, []string{a}, ""},
+		{1, []string{a}, "gw-1 omitted 1 of its patients (p-1), although"},
+		{2, []string{a, b}, "gw-1 omitted 2 of its patients (p-1, p-2), although"},
+		{1, []string{a, b}, "gw-1 omitted 1 of its patients (among p-1, p-2), although"},
+		{1, slices.Repeat([]string{a}, 7), "gw-1 omitted 1 of its patients, although"},
 		{1, nil, "gw-1 omitted 1 of its patients, although"},
 	} {
 		if got := strings.Join(describeOmissions("gw-1", 0, tt.omitted, tt.missing...), "\n"); !strings.HasPrefix(got, tt.want) || (got == "") != (tt.want == "") {

@@ -33,7 +33,7 @@ func TestEveryEndIsExplained(t *testing.T) {
 	}{
 		{"gateways are silent", nothing, record.OutcomeNoAnswers, cli.Unavailable, "No gateway answered in time", []string{"no gateway answered within 66 s", "gw-1: no_answer", "next:  statnet status"}},
 		{"no heartbeats", declined(record.DeclinedNoData, all...), record.OutcomeNoAnswers, cli.Unavailable, "Nothing was recorded at that time",
-			[]string{"no gateway has heartbeats of this window", "next:  ask about another time"}},
+			[]string{"cause: the gateways that were asked have no heartbeats in this window\n", "next:  ask about another time"}},
 		{"gateways are importing", declined(record.DeclinedImporting, all...), record.OutcomeNoAnswers, cli.Unavailable, "The gateways are still importing their recordings",
 			[]string{"cause: gateways are still importing their history; gw-1: declined_importing", "next:  statnet status shows how far"}},
 		{"too few patients without those being imported", func(l *fsmtest.Ledger, id record.Hash) []byte {
@@ -53,7 +53,7 @@ func TestEveryEndIsExplained(t *testing.T) {
 			[]string{"one of [server/s1 server/s2] stopped during threshold decryption; nothing was decrypted; gw-3: no_answer", "next:  repeat the query: the other servers will decrypt"}},
 		{"a wrong share", summed, record.OutcomeShareInvalid, cli.VerificationFailed, "A check failed, so there is no number",
 			[]string{"VERIFICATION FAILED: share of server/s2: rejected by 3 of 4 verifiers (leaf "}},
-		{"the verifiers change", nothing, record.OutcomeRosterChanged, cli.Unavailable, "The cluster changed while the question ran", []string{"the verifiers, a server or the ledger protocol version changed during the query; nothing was decrypted\n"}},
+		{"the verifiers change", nothing, record.OutcomeRosterChanged, cli.Unavailable, "The cluster changed while the query ran", []string{"the verifiers, a server or the ledger protocol version changed during the query; nothing was decrypted\n"}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			w, q := newWard(t)

@@ -55,6 +55,7 @@ func (q *Querier) output(a *Result) report.Output {
 		o.Providers.Asked++
 		o.Providers.Excluded = append(o.Providers.Excluded, report.Excluded{ID: trimRole(g.Path), Reason: g.Reason})
 	}
+	o.ExplainPartial()
 	o.AddFinding()
 	for part, took := range a.Timing {
 		o.Timing[part] = took.Milliseconds()

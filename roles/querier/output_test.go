@@ -159,10 +159,15 @@ func TestPatientsLeftOutAreNamed(t *testing.T) {
 	a.Parts[0].Patients, a.Opened, a.Omitted = l.Own(gw1)[:1], a.Opened[:1], 1
 	query := l.Query(id)
 	must.OK(t, query.LoadAnswers(l.RepliesOf(id, map[string]*record.Answer{gw1: a, gw2: l.AnswerRecord(id, gw2), gw3: l.AnswerRecord(id, gw3)})))
-	got := omissionWarnings(query)
-	if len(got) != 2 || !strings.HasPrefix(got[0], "gw-1 omitted 1 of its patients") || !strings.HasPrefix(got[1], "gw-3 reset the commitment chains of 2 of its patients") {
+	names := patientNames{l.Own(gw1)[1]: "p-1", l.Own(gw2)[1]: "p-2"}
+	got := omissionWarnings(query, names)
+	if len(got) != 2 || !strings.HasPrefix(got[0], "gw-1 omitted 1 of its patients (p-1)") || !strings.HasPrefix(got[1], "gw-3 reset the commitment chains of 2 of its patients") {
 		t.Errorf("warnings = %q, want one about a patient of gw-1, and one about those of gw-3", got)
 	}
+	query.Record.Pseudonyms = query.Patients // as if the querier had named them
+	query.Answers[gw2].Record.Parts[0].Patients = l.Own(gw2)[:1]
+	must.Equal(t, omissionWarnings(query, names)[1], "p-2 has no heartbeats on gw-2 in this window and is not in the result")
+	must.Equal(t, names.of(l.Own(gw2)), []string{"a patient who was discharged since", "p-2"})
 }
 
 // TestSuspendedIsExcluded checks that the result is partial although every gateway that was asked

@@ -36,7 +36,7 @@ const (
 
 // plainRules words the refusal by each policy rule for the dashboard.
 var plainRules = map[string]string{
-	"P0": "This is more than one question can be about",
+	"P0": "This is more than one query can cover",
 	"P1": "The policy does not let you ask this",
 	"P2": "The policy does not let you ask this about these patients",
 	"P3": "Too few patients would be in the answer",
@@ -53,7 +53,7 @@ var plainOutcomes = map[record.Outcome]string{
 	record.OutcomeCellTooSmall:  "Some of the hours are about too few patients",
 	record.OutcomeNoVerdicts:    "Too few verifiers checked the answers in time",
 	record.OutcomeShareMissing:  "A server stopped before the answer was complete",
-	record.OutcomeRosterChanged: "The cluster changed while the question ran",
+	record.OutcomeRosterChanged: "The cluster changed while the query ran",
 }
 
 // plainReasons words, for the dashboard, an exclusion that all gateways have in common.
@@ -62,7 +62,7 @@ var plainReasons = map[record.Code]string{
 	record.ExcludedDeclined + record.Code(record.DeclinedNoData): "Nothing was recorded at that time",
 	declinedImporting: "The gateways are still importing their recordings",
 	record.ExcludedDeclined + record.Code(record.DeclinedBudget): "These patients were asked about too often today",
-	record.ExcludedDeclined + record.Code(record.DeclinedPolicy): "The gateways do not allow this question",
+	record.ExcludedDeclined + record.Code(record.DeclinedPolicy): "The gateways do not allow this query",
 }
 
 // describeOutcome says in the dashboard's words why a query has no result.

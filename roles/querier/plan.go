@@ -61,11 +61,11 @@ func Snap(from, to, now time.Time) (Window, error) {
 	span := from.Local().Format(day) + " to " + to.Local().Format(day)
 	switch {
 	case from.Unix() < 0:
-		return Window{}, UsageErrorf("window %s: starts before 1970, e.g. %s", span, Arg{"window", "24h"})
+		return Window{}, UsageErrorf("window %s: starts before 1970; try %s", span, Arg{"window", "24h"})
 	case from.After(now):
-		return Window{}, UsageErrorf("window %s: lies in the future, e.g. %s", span, Arg{"window", "24h"})
+		return Window{}, UsageErrorf("window %s: lies in the future; try %s", span, Arg{"window", "24h"})
 	case f >= t:
-		return Window{}, UsageErrorf("window %s: holds no whole 5-minute epoch that ended at least %v ago, e.g. %s", span, config.Duration(EpochDelay), Arg{"window", "1h"})
+		return Window{}, UsageErrorf("window %s: holds no whole 5-minute epoch that ended at least %v ago; try %s", span, config.Duration(EpochDelay), Arg{"window", "1h"})
 	case (t-f)/grain > stat.MaxEpochs:
 		long := UsageErrorf("window %s: %d days are too long, at most %d, e.g. %s", span, (t-f)/86400, stat.MaxEpochs/288, Arg{"window", "24h"})
 		long.Code, long.Cause = cli.Refused, "the sums could overflow; the query was not sent"
@@ -183,7 +183,7 @@ func (q *Querier) setSubject(rec *record.Query, ask Request) (config.Rule, error
 	rule := rules[max(slices.IndexFunc(rules, ask.allowedBy), 0)] // if none allows it, checkPolicy gives the reason later
 	rec.Purpose = cmp.Or(ask.Purpose, rule.Purpose)
 	if len(ask.Patients) > 0 {
-		return rule, q.setPatients(rec, ask.Patients, rule)
+		return rule, q.setPatients(rec, ask.Patients)
 	}
 	rec.Cohort = ask.Cohort
 	if rec.Cohort == "" && len(rule.Cohorts) > 0 {
@@ -210,10 +210,10 @@ func (a Request) coveredBy(r config.Rule) bool {
 	return (a.Purpose == "" || r.Purpose == a.Purpose) && fsm.Covers(r, a.Question) && slices.Contains(r.Signals, string(a.Question.Signal))
 }
 
-func (q *Querier) setPatients(rec *record.Query, patients []string, rule config.Rule) error {
+func (q *Querier) setPatients(rec *record.Query, patients []string) error {
 	for _, p := range patients {
 		if _, ok := q.Cluster.GatewayOf(p); !ok {
-			return q.notAdmittedError(p, rule)
+			return q.notAdmittedError(p)
 		}
 		rec.Pseudonyms = append(rec.Pseudonyms, record.PseudonymOf(q.Cluster.Name, p))
 	}
@@ -267,15 +267,6 @@ func snapToPolicyGrain(w Window, grain config.Duration) (Window, error) {
 	return Window{from, to}, nil
 }
 
-// examplePatient returns the end of a usage error: a patient whom the rule names, or that it names
-// none.
-func (q *Querier) examplePatient(rule config.Rule) string {
-	if len(rule.Patients) == 0 {
-		return "and the policy lets " + q.ID + " ask about no single patient"
-	}
-	return "e.g. " + rule.Patients[0]
-}
-
 // checkMinCohort refuses a --min-cohort that exceeds the number of patients, before the query is
 // sent.
 func (q *Querier) checkMinCohort(rec *record.Query, ask Request) error {
@@ -286,7 +277,7 @@ func (q *Querier) checkMinCohort(rec *record.Query, ask Request) error {
 	if ask.MinCohort <= n {
 		return nil
 	}
-	return &cli.Error{Code: cli.Refused, What: fmt.Sprintf("--min-cohort %d: %s %d, e.g. --min-cohort %d", ask.MinCohort, whom, n, n),
+	return &cli.Error{Code: cli.Refused, What: fmt.Sprintf("--min-cohort %d: %s %d; try --min-cohort %d", ask.MinCohort, whom, n, n),
 		Cause: "no result could meet --min-cohort; the query was not sent", Next: "ask about a larger cohort, or a smaller --min-cohort"}
 }
 

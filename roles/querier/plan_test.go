@@ -125,10 +125,10 @@ func TestPlanFollowsTheRuleThatAllows(t *testing.T) {
 		{"a patient for research", Request{Patients: []string{"p-0001"}, Purpose: "research"}, "", "", nil, Window{}, "P2: ", cli.Refused},
 		{"another signal", Request{Question: stat.Question{Statistic: stat.Mean, Signal: stat.HR}}, "", "", nil, Window{}, "P1: ", cli.Refused},
 		{"a cohort that is not there", Request{Cohort: "icu"}, "", "", nil, Window{}, "--cohort icu: not in the policy, which has: ward-a room-1", cli.Usage},
-		{"a patient that is not there", Request{Patients: []string{"p-0001", "p-9"}}, "", "", nil, Window{}, "--patient p-9: not admitted, e.g. p-0001", cli.Usage},
+		{"a patient that is not there", Request{Patients: []string{"p-0001", "p-9"}}, "", "", nil, Window{}, "--patient p-9: is not admitted", cli.Usage},
 		{"less than the grain", Request{Purpose: "research", From: time.Unix(at(-60), 0)}, "", "", nil, Window{}, "holds no whole 1h", cli.Usage},
 		{"as many as there are", Request{MinCohort: 10}, "clinical", "ward-a", nil, Window{at(-120), at(0)}, "", cli.OK},
-		{"more than there are", Request{MinCohort: 11}, "", "", nil, Window{}, "--min-cohort 11: cohort ward-a has 10, e.g. --min-cohort 10", cli.Refused},
+		{"more than there are", Request{MinCohort: 11}, "", "", nil, Window{}, "--min-cohort 11: cohort ward-a has 10; try --min-cohort 10", cli.Refused},
 		{"more than are named", Request{MinCohort: 2, Patients: []string{"p-0001"}}, "", "", nil, Window{}, "--min-cohort 2: the patients named are 1", cli.Refused},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

@@ -115,13 +115,13 @@ func TestNobodyCanAnswerYet(t *testing.T) {
 	older := fsmtest.New(t, fsmtest.Options{Rules: fsm.TallyVersion - 1})
 	older.Keygen()
 	for why, l := range map[string]*fsmtest.Ledger{
-		"the generation of the collective key is in progress":                   fsmtest.New(t, fsmtest.Options{}),
+		"cause: the servers are still generating the collective key":            fsmtest.New(t, fsmtest.Options{}),
 		"cause: the network is being updated: the verifiers run an older build": older,
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			w, q := wardOf(t, l)
 			a, err := q.Run(t.Context(), lastHour(q))
-			queriertest.CheckError(t, err, cli.Unavailable, why, "next:  statnet status")
+			queriertest.CheckError(t, err, cli.Unavailable, why, "statnet status")
 			if a != nil || len(w.Taken) != 0 {
 				t.Errorf("answer %v, %d questions on the ledger, want none", a, len(w.Taken))
 			}

@@ -33,7 +33,21 @@ func (q *Querier) keyRetiredError() error {
 	if !retired {
 		return nil
 	}
-	cause := "a server was replaced, which retired the key; the servers are generating the next one"
+	return noKeyError("a server was replaced, which retired the key; the servers are generating the next one", awaited)
+}
+
+// firstKeyError returns exit code 7 if the ledger has begun and has no collective key yet, and
+// otherwise nil.
+func (q *Querier) firstKeyError() (err error) {
+	q.Ledger.View(func(s *fsm.State) {
+		if _, active := s.CurrentKey(); !active && s.Size() > 0 && s.RetiredThrough() == 0 {
+			err = noKeyError("the servers are still generating the collective key", s.AwaitedServers())
+		}
+	})
+	return err
+}
+
+func noKeyError(cause string, awaited []string) error {
 	if len(awaited) > 0 {
 		cause += " and wait for " + strings.Join(awaited, ", ")
 	}

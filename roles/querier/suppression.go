@@ -3,6 +3,7 @@ package querier
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -39,7 +40,7 @@ func (q *Querier) describeSuppression(rec *record.Query, a plannedEpochs, indivi
 	l := &report.LeftOut{Percent: 100 * a.Left / a.Recorded, Patients: len(who)}
 	what := "hours with too few patients" // of a profile
 	if len(who) > 0 {
-		what = cli.Count(len(who), "patient")
+		what = "data of " + cli.Count(len(who), "patient")
 	}
 	if !hull.Empty() && hull != rec.Window() {
 		what += ", " + report.FormatWindow(unixTime(hull.From), unixTime(hull.To))
@@ -48,6 +49,9 @@ func (q *Querier) describeSuppression(rec *record.Query, a plannedEpochs, indivi
 	if earlier != nil && !individual {
 		l.Nearest, l.Own = fmt.Sprintf("%x", earlier.ID), earlier.Querier == q.Signer.Path()
 		why = fmt.Sprintf("Compared with %s, this result could otherwise identify a few patients.", q.describeResultOf(earlier))
+	}
+	if moves := q.movesOf(rec, slices.Collect(maps.Keys(who))); len(moves) > 0 {
+		why = report.Capitalise(describeMoves(moves)) + ". " + why
 	}
 	l.Text = "Suppressed: " + what + ". " + why
 	if advice, command := q.liftAdvice(rec); advice != "" && !individual {

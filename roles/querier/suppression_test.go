@@ -41,8 +41,8 @@ func TestWhatIsLeftOut(t *testing.T) {
 		open    bool
 	}{
 		{"nothing", nil, plannedEpochs{100, 100, ""}, "", "", false},
-		{"two patients", all, plannedEpochs{100, 66, near}, "", "Answered for 66 % of the recorded time. Suppressed: 2 patients. Compared with your result of Wed 18 Nov, 11:10, this result could otherwise identify a few patients.", true},
-		{"ten minutes of one", part, plannedEpochs{1000, 999, near}, "", "Answered for 99 % of the recorded time. Suppressed: 1 patient, Wed 18 Nov 2026, 10:10 to 10:20 UTC. Compared with", false},
+		{"two patients", all, plannedEpochs{100, 66, near}, "", "Answered for 66 % of the recorded time. Suppressed: data of 2 patients. Compared with your result of Wed 18 Nov, 11:10, this result could otherwise identify a few patients.", true},
+		{"ten minutes of one", part, plannedEpochs{1000, 999, near}, "", "Answered for 99 % of the recorded time. Suppressed: data of 1 patient, Wed 18 Nov 2026, 10:10 to 10:20 UTC. Compared with", false},
 		{"the only one there", part, plannedEpochs{100, 90, ""}, "", "to 10:20 UTC. Too few other patients were recorded at that time to protect them.", false},
 		{"beside another doctor's answer", all, plannedEpochs{100, 66, near}, "querier/dr-b", "Compared with dr-a's result of Wed 18 Nov, 11:10,", false},
 		{"a discharged patient", nil, plannedEpochs{100, 60, ""}, "", "", false},

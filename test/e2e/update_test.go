@@ -188,7 +188,7 @@ func updateFromRules4(t *testing.T, old string, c *cluster, timeout string, node
 // finish checks a cluster in which every node has this build. A verifier that is put back to the
 // older build must say the given text.
 func (u *rolling) finish(t *testing.T, putBack string, nodes ...string) {
-	u.says(fmt.Sprintf("ledger protocol version %d: builds that do not support it can no longer run this cluster", fsm.Version), "status")
+	u.says(fmt.Sprintf(" %d, up to date", fsm.Version), "status")
 	u.asked.again(t)
 	u.sameLedger(u.before, u.verifiers)
 	if out, errs, code := run(t, "ledger", "verify", u.receipt, "--config", u.file("op-1")); code != 0 || !strings.HasSuffix(out, "OK\n") {

@@ -125,7 +125,7 @@ func TestChangesOfALivingCluster(t *testing.T) {
 		mustRun(t, with("policy", "propose", "--document", n.File("policy.yaml"), "--out", n.File("policy.json"))...)
 		key := filepath.Join(filepath.Dir(n.Dir("op-1")), provision.OfficerKey)
 		approve := with("policy", "approve", n.File("policy.json"), "--key", key, "--officer", "dpo-1")
-		fails(t, cli.Usage, "cohort all loses p-0001 p-0002 p-0003: 6 patients", approve...)
+		fails(t, cli.Usage, "cohort all loses p-0001 p-0002 p-0003, and then has 6 patients", approve...)
 		fails(t, cli.NotAuthorised, "may not sign", with("policy", "approve", n.File("policy.json"), "--key", key, "--officer", "dpo-2", "--yes")...)
 		mustRun(t, append(approve, "--yes")...)
 		testkit.Eventually(t, "the policy counts", func() bool { // once the doctor's copy has the policy: one gateway of three patients is left

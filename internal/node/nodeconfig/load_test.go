@@ -167,7 +167,7 @@ func TestExplain(t *testing.T) {
 	}{
 		{known, cli.Unavailable, "error: explained\n"},
 		{config.Problems{problem}, cli.Usage, "error: read it: 1 problem\n"},
-		{config.Problems{problem, problem}, cli.Usage, "error: read it: 2 problems\ncause: the configuration is not one that statnet can run with\nnext:  statnet config validate ward/node.yaml"},
+		{config.Problems{problem, problem}, cli.Usage, "error: read it: 2 problems\ncause: the configuration is invalid\nnext:  statnet config validate ward/node.yaml"},
 		{os.ErrNotExist, cli.Usage, "cause: file does not exist\nnext:  ls ward"},
 		{errors.New("torn"), cli.Usage, "cause: torn\nnext:  statnet config validate ward/node.yaml"},
 	} {

@@ -165,7 +165,7 @@ func Explain(what, path string, err error) error {
 	if problems := config.AsProblems(err); problems != nil {
 		return &cli.Error{
 			Code: cli.Usage, Err: err, Detail: problems.Error(), Next: next,
-			What: what + ": " + problems.Count(), Cause: "the configuration is not one that statnet can run with",
+			What: what + ": " + problems.Count(), Cause: "the configuration is invalid",
 		}
 	}
 	if errors.Is(err, fs.ErrNotExist) {

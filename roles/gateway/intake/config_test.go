@@ -63,7 +63,7 @@ func TestWhatCannotBeCollected(t *testing.T) {
 func TestMissingFiles(t *testing.T) {
 	start := time.Date(2026, 11, 20, 0, 0, 0, 0, time.UTC)
 	for want, source := range map[string]config.Source{
-		"e.g. file: beats.csv": {Kind: "rr", File: "x"}, "e.g. file: ecg/100 for ecg/100.hea": {Kind: "wfdb", File: "x", Start: start},
+		"try file: beats.csv": {Kind: "rr", File: "x"}, "try file: ecg/100 for ecg/100.hea": {Kind: "wfdb", File: "x", Start: start},
 		"": {Kind: "rr", File: rrFile(t, 3)},
 	} {
 		patches := []config.Patch{{ID: "a", Source: source}}
