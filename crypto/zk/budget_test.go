@@ -11,9 +11,6 @@ import (
 	"statnet/test/must"
 )
 
-// mostProve is the most CPU that a proof of each circuit's sample may cost, in R.
-var mostProve = map[Circuit]float64{Epoch: 2.2, Answer4: 4, Answer16: 6, KeyShare: 3.3, KeySwitch: 6}
-
 // Most CPU of verifying, in R: 5 ms alone, 1.2 ms in a batch of 128, statement
 // and evaluation included, where R is 157 ms.
 const (

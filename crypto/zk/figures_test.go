@@ -15,6 +15,9 @@ import (
 	"statnet/test/testkit"
 )
 
+// mostProve is the most CPU that a proof of each circuit's sample may cost, in R.
+var mostProve = map[Circuit]float64{Epoch: 2.2, Answer4: 4, Answer16: 6, KeyShare: 3.3, KeySwitch: 6}
+
 // BenchmarkFigures prints the circuit tables of docs/performance.md.
 // Each circuit is measured in processes of its own, so that the peak of
 // memory is its own, and beside R in each of them: what depends on the machine
