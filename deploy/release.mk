@@ -1,68 +1,128 @@
-# Archives, Debian packages and installation. The Makefile includes this file, and defines GO, VERSION and LDFLAGS.
+# Archives, Debian packages, releases and installation. The Makefile includes this file, and defines GO, VERSION, LDFLAGS and need.
+# The rules need the GNU forms of tar, install and touch.
 
-PLATFORMS     = linux-armv6 linux-armv7 linux-arm64 linux-amd64 windows-amd64 darwin-arm64 darwin-amd64
-DEB_PLATFORMS = $(filter linux-armv6 linux-arm64 linux-amd64,$(PLATFORMS))
-DEB_TARGET    = dist/
-PREFIX       ?= /usr/local
+PLATFORMS = linux-armv6 linux-armv7 linux-arm64 linux-amd64 windows-amd64 darwin-arm64 darwin-amd64
+PREFIX   ?= /usr/local
 
-# The go command fetches and builds this tool. It is not a dependency of statnet.
-NFPM ?= github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.45.2
+# A Debian package must name a maintainer. The default is a placeholder, because the project has no mail address.
+MAINTAINER ?= statnet <root@localhost>
+
+# Results go to OUT and intermediate files to WORK. Two runs of make at the same time need different directories.
+OUT        = dist
+WORK       = dist
+DEB_TARGET = $(OUT)/
+
+# The go command fetches and builds these tools. They are not dependencies of statnet.
+NFPM        ?= github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.45.2
+CYCLONEDX   ?= github.com/CycloneDX/cyclonedx-gomod/cmd/cyclonedx-gomod@v1.10.0
+GOVULNCHECK ?= golang.org/x/vuln/cmd/govulncheck@v1.3.0
 
 BINARIES = $(PLATFORMS:%=binary-%)
 NOTICES  = $(PLATFORMS:%=notices-%)
-ARCHIVES = $(PLATFORMS:%=archive-%)
-DEBS     = $(DEB_PLATFORMS:linux-%=deb-%)
+FOLDERS  = $(PLATFORMS:%=folder-%)
+SBOMS    = $(PLATFORMS:%=sbom-%)
+TARBALLS = $(addprefix archive-,$(filter-out windows-%,$(PLATFORMS)))
+ZIPS     = $(addprefix archive-,$(filter windows-%,$(PLATFORMS)))
+DEBS     = $(patsubst linux-%,deb-%,$(filter linux-armv6 linux-arm64 linux-amd64,$(PLATFORMS)))
 
-.PHONY: dist deb lintian pages install $(BINARIES) $(NOTICES) $(ARCHIVES) $(DEBS)
+.PHONY: release release-check lintian vulncheck dist deb sbom pages install
+.PHONY: $(BINARIES) $(NOTICES) $(FOLDERS) $(SBOMS) $(TARBALLS) $(ZIPS) $(DEBS)
+
+# Every file in an archive or a package has the time of the commit.
+commit_time = $(shell git show -s --format=%ct 2>/dev/null || echo 0)
 
 # In a rule for one platform, $* is its name.
-os   = $(word 1,$(subst -, ,$*))
-arch = $(word 2,$(subst -, ,$*))
-exe  = $(if $(filter windows,$(os)),.exe)
+os          = $(word 1,$(subst -, ,$*))
+arch        = $(word 2,$(subst -, ,$*))
 go_platform = GOOS=$(os) $(if $(filter armv%,$(arch)),GOARCH=arm GOARM=$(arch:armv%=%),GOARCH=$(arch))
+exe         = $(if $(filter windows,$(os)),.exe)
+binary      = $(WORK)/statnet-$*$(exe)
+name        = statnet-$(VERSION)-$*
+members     = $(addprefix $(name)/,LICENSE THIRD-PARTY-NOTICES.txt statnet$(exe))
 
+release: ## build the archives, Debian packages, SBOMs and SHA256SUMS of this commit in dist/release
+	rm -rf dist/release dist/release-work
+	mkdir -p dist/release
+	$(MAKE) dist deb sbom OUT=dist/release WORK=dist/release-work VERSION='$(VERSION)'
+	rm -r dist/release-work
+	cd dist/release && LC_ALL=C sh -c 'sha256sum statnet*' > SHA256SUMS
+
+# release-check builds the release twice. The second build has another directory, umask, time zone and time, and an empty build cache.
+release-check:
+	@test -z "$$(git status --porcelain)" || { echo "release-check: a clone would lack the uncommitted changes" >&2; exit 1; }
+	$(MAKE) release
+	tmp=$$(mktemp -d) && trap 'rm -rf "$$tmp"' EXIT && umask 077 && \
+	  git clone --quiet . "$$tmp/clone" && \
+	  TZ=UTC-13 GOCACHE="$$tmp/cache" $(MAKE) -C "$$tmp/clone" release VERSION='$(VERSION)' && \
+	  diff dist/release/SHA256SUMS "$$tmp/clone/dist/release/SHA256SUMS"
+
+# lintian checks the last release that was built, and builds one if there is none.
+lintian:
+	test -f dist/release/SHA256SUMS || $(MAKE) release
+	@$(call need,lintian,lintian)
+	lintian --allow-root --fail-on error,warning dist/release/*.deb
+
+# govulncheck fetches the Go vulnerability database.
+vulncheck:
+	$(GO) run $(GOVULNCHECK) ./...
+
+dist: $(TARBALLS) $(ZIPS)
+deb: $(DEBS)
+sbom: $(SBOMS)
+
+# VERSION names the commit. The go command's own stamp would differ between checkouts of it.
 $(BINARIES): binary-%:
-	$(go_platform) $(GO) build -ldflags '$(LDFLAGS)' -o dist/statnet-$*$(exe) .
+	$(go_platform) $(GO) build -buildvcs=false -ldflags '$(LDFLAGS)' -o $(binary) .
 
 $(NOTICES): notices-%:
-	@mkdir -p dist
-	$(GO) run ./deploy/notices $* dist/notices-$*.txt
+	@mkdir -p $(WORK)
+	$(GO) run ./deploy/notices $* $(WORK)/notices-$*.txt
 
 # Manual pages and shell completions.
 pages:
-	$(GO) run ./deploy/man dist
+	$(GO) run ./deploy/man $(WORK)
 
-dist: $(ARCHIVES)
+# The contents of an archive.
+$(FOLDERS): folder-%: binary-% notices-%
+	install -D -m 0755 $(binary) $(WORK)/$(name)/statnet$(exe)
+	install -m 0644 $(WORK)/notices-$*.txt $(WORK)/$(name)/THIRD-PARTY-NOTICES.txt
+	install -m 0644 LICENSE $(WORK)/$(name)
+	touch -d @$(commit_time) $(WORK)/$(name)/*
 
-$(ARCHIVES): archive-%: binary-% notices-%
-	rm -rf dist/archive/statnet-$* && mkdir -p dist/archive/statnet-$*
-	cp dist/statnet-$*$(exe) dist/archive/statnet-$*/statnet$(exe)
-	cp dist/notices-$*.txt dist/archive/statnet-$*/THIRD-PARTY-NOTICES.txt
-	cp LICENSE dist/archive/statnet-$*
-	tar -czf dist/statnet-$*.tar.gz -C dist/archive statnet-$*
-	rm -r dist/archive/statnet-$*
+$(TARBALLS): archive-%: folder-%
+	tar -c --format=ustar --owner=0 --group=0 --numeric-owner -I 'gzip -n' -f $(OUT)/$(name).tar.gz -C $(WORK) $(members)
+	rm -r $(WORK)/$(name)
 
-deb: $(DEBS)
+# A zip file stores local times. -X omits owners and access times.
+$(ZIPS): archive-%: folder-%
+	@$(call need,zip,zip)
+	cd $(WORK) && TZ=UTC zip -q -X archive-$*.zip $(members)
+	mv $(WORK)/archive-$*.zip $(OUT)/$(name).zip
+	rm -r $(WORK)/$(name)
 
-# The version has no hyphen, which Debian reads as a revision.
-$(DEBS): export DEB_VERSION = $(subst -,+,$(shell git describe --tags --match 'v[0-9]*' 2>/dev/null | sed 's/^v//; s/-\([a-z]\)/~\1/' | grep . || echo "0.0.0~$$(git show -s --format=%cd --date=format:%Y%m%d%H%M%S).$(VERSION)"))
-$(DEBS): export SOURCE_DATE_EPOCH = $(shell git show -s --format=%ct 2>/dev/null || echo 0)
+# The SBOM lists the modules that the binary's build information names. The tool detects licences in downloaded modules,
+# and warns that it cannot download statnet itself.
+$(SBOMS): sbom-%: binary-%
+	$(GO) run $(CYCLONEDX) bin -json -std -licenses -short-purls -noserial -notimestamp -version '$(VERSION)' -output $(OUT)/$(name).cdx.json $(binary)
+
+# A package's version has no hyphen, which Debian reads as a revision. The tag v1.2.0-rc1 becomes 1.2.0~rc1, and a commit
+# without an earlier tag 0.0.0~DATE.VERSION.
+tagged_version   = $(shell git describe --tags --abbrev=8 --match 'v[0-9]*' 2>/dev/null | sed 's/^v//; s/-\([a-z]\)/~\1/')
+untagged_version = 0.0.0~$(shell git show -s --format=%cd --date=format:%Y%m%d%H%M%S 2>/dev/null).$(VERSION)
+
+$(DEBS): export DEB_VERSION = $(subst -,+,$(or $(tagged_version),$(untagged_version)))
+$(DEBS): export DEB_MAINTAINER = $(MAINTAINER)
+$(DEBS): export SOURCE_DATE_EPOCH = $(commit_time)
 $(DEBS): deb-%: binary-linux-% notices-linux-% pages
-	printf 'statnet (%s) unstable; urgency=medium\n\n  * Build of %s. CHANGELOG.md lists the changes.\n\n -- statnet <root@localhost>  %s\n' \
-	  "$$DEB_VERSION" '$(VERSION)' "$$(git show -s --format=%cD 2>/dev/null)" | gzip -9n > dist/changelog-$*.gz
-	DIST_ARCH=$* DEB_ARCH=$(*:armv6=armhf) $(GO) run $(NFPM) package --config deploy/deb/nfpm.yaml --packager deb --target $(DEB_TARGET)
-
-lintian:
-	@command -v lintian >/dev/null || { apt-get update -qq && apt-get install -y -qq --no-install-recommends lintian >/dev/null; }
-	rm -rf dist/lintian && mkdir -p dist/lintian
-	$(MAKE) deb DEB_TARGET=dist/lintian/
-	lintian --allow-root --fail-on error,warning dist/lintian/*.deb
+	printf 'statnet (%s) unstable; urgency=medium\n\n  * Build of %s. CHANGELOG.md lists the changes.\n\n -- %s  %s\n' \
+	  "$$DEB_VERSION" '$(VERSION)' "$$DEB_MAINTAINER" "$$(git show -s --format=%cD 2>/dev/null)" | gzip -9n > $(WORK)/changelog-$*.gz
+	WORK=$(WORK) DIST_ARCH=$* DEB_ARCH=$(*:armv6=armhf) $(GO) run $(NFPM) package --config deploy/deb/nfpm.yaml --packager deb --target $(DEB_TARGET)
 
 install: build pages ## install the program, services and manual pages below PREFIX (as root)
 	install -D -m 0755 statnet $(DESTDIR)$(PREFIX)/bin/statnet
 	install -d $(DESTDIR)$(PREFIX)/share/man/man1 $(DESTDIR)/etc/systemd/system/statnet-.service.d $(DESTDIR)/etc/systemd/system/bluetooth.service.d $(DESTDIR)/etc/sysusers.d
-	install -m 0644 dist/man/*.gz $(DESTDIR)$(PREFIX)/share/man/man1
-	install -D -m 0644 dist/completion/statnet.bash $(DESTDIR)$(PREFIX)/share/bash-completion/completions/statnet
+	install -m 0644 $(WORK)/man/*.gz $(DESTDIR)$(PREFIX)/share/man/man1
+	install -D -m 0644 $(WORK)/completion/statnet.bash $(DESTDIR)$(PREFIX)/share/bash-completion/completions/statnet
 	install -m 0644 deploy/systemd/*.service $(DESTDIR)/etc/systemd/system
 	install -m 0644 deploy/systemd/statnet-.service.d/common.conf $(DESTDIR)/etc/systemd/system/statnet-.service.d
 	install -m 0644 deploy/systemd/bluetooth.service.d/statnet.conf $(DESTDIR)/etc/systemd/system/bluetooth.service.d

@@ -1,11 +1,11 @@
-# The Debian package, for nfpm; "make deb" sets the variables. Nothing is removed with it
+# The Debian package, for nfpm; deploy/release.mk sets the variables. Nothing is removed with it
 # but what it brought: /etc/statnet and /var/lib/statnet hold keys and heartbeats.
 name: statnet
 arch: ${DEB_ARCH}
 version: ${DEB_VERSION}
 section: net
 priority: optional
-maintainer: statnet <root@localhost>
+maintainer: ${DEB_MAINTAINER}
 description: |-
   Encrypted statistics about the heartbeats of many patients
   statnet computes heart rate variability and rhythm statistics over a cohort
@@ -23,16 +23,16 @@ scripts:
   preremove: deploy/deb/prerm
   postremove: deploy/deb/postrm
 contents:
-  - {src: "dist/statnet-linux-${DIST_ARCH}", dst: /usr/bin/statnet, expand: true, file_info: {mode: 0755}}
+  - {src: "${WORK}/statnet-linux-${DIST_ARCH}", dst: /usr/bin/statnet, expand: true, file_info: {mode: 0755}}
   - {src: "deploy/systemd/*.service", dst: /usr/lib/systemd/system/, file_info: {mode: 0644}}
   - {src: deploy/systemd/statnet-.service.d/common.conf, dst: /usr/lib/systemd/system/statnet-.service.d/common.conf, file_info: {mode: 0644}}
   - {src: deploy/systemd/bluetooth.service.d/statnet.conf, dst: /usr/lib/systemd/system/bluetooth.service.d/statnet.conf, file_info: {mode: 0644}}
   - {src: deploy/systemd/statnet.sysusers, dst: /usr/lib/sysusers.d/statnet.conf, file_info: {mode: 0644}}
   - {src: deploy/systemd/journald.conf, dst: /usr/share/statnet/journald.conf, file_info: {mode: 0644}} # for the operator to copy
-  - {src: "dist/man/*.1.gz", dst: /usr/share/man/man1/, file_info: {mode: 0644}}
-  - {src: dist/completion/statnet.bash, dst: /usr/share/bash-completion/completions/statnet, file_info: {mode: 0644}}
-  - {src: dist/completion/_statnet, dst: /usr/share/zsh/vendor-completions/_statnet, file_info: {mode: 0644}}
-  - {src: dist/completion/statnet.fish, dst: /usr/share/fish/vendor_completions.d/statnet.fish, file_info: {mode: 0644}}
+  - {src: "${WORK}/man/*.1.gz", dst: /usr/share/man/man1/, expand: true, file_info: {mode: 0644}}
+  - {src: "${WORK}/completion/statnet.bash", dst: /usr/share/bash-completion/completions/statnet, expand: true, file_info: {mode: 0644}}
+  - {src: "${WORK}/completion/_statnet", dst: /usr/share/zsh/vendor-completions/_statnet, expand: true, file_info: {mode: 0644}}
+  - {src: "${WORK}/completion/statnet.fish", dst: /usr/share/fish/vendor_completions.d/statnet.fish, expand: true, file_info: {mode: 0644}}
   - {src: "deploy/*.yaml", dst: /usr/share/doc/statnet/examples/, file_info: {mode: 0644}}
   # No tree: its folders would get the files' mode, and only root could read them.
   - {src: "docs/*.*", dst: /usr/share/doc/statnet/docs/, file_info: {mode: 0644}}
@@ -40,7 +40,7 @@ contents:
   - {src: "docs/reference/*", dst: /usr/share/doc/statnet/docs/reference/, file_info: {mode: 0644}}
   - {src: README.md, dst: /usr/share/doc/statnet/README.md, file_info: {mode: 0644}}
   - {src: CHANGELOG.md, dst: /usr/share/doc/statnet/CHANGELOG.md, file_info: {mode: 0644}}
-  - {src: "dist/changelog-${DIST_ARCH}.gz", dst: /usr/share/doc/statnet/changelog.gz, expand: true, file_info: {mode: 0644}}
+  - {src: "${WORK}/changelog-${DIST_ARCH}.gz", dst: /usr/share/doc/statnet/changelog.gz, expand: true, file_info: {mode: 0644}}
   - {src: deploy/deb/copyright, dst: /usr/share/doc/statnet/copyright, file_info: {mode: 0644}}
-  - {src: "dist/notices-linux-${DIST_ARCH}.txt", dst: /usr/share/doc/statnet/THIRD-PARTY-NOTICES.txt, expand: true, file_info: {mode: 0644}}
+  - {src: "${WORK}/notices-linux-${DIST_ARCH}.txt", dst: /usr/share/doc/statnet/THIRD-PARTY-NOTICES.txt, expand: true, file_info: {mode: 0644}}
   - {src: deploy/deb/lintian-overrides, dst: /usr/share/lintian/overrides/statnet, file_info: {mode: 0644}}
