@@ -26,10 +26,10 @@ var (
 	// ErrFork reports two quorum-cosigned checkpoints that contradict each
 	// other. It is wrapped in a [*ForkError].
 	ErrFork = ledger.ErrFork
-	// ErrRules reports that the state machine rejects a leaf under a
+	// ErrProtocol reports that the state machine rejects a leaf under a
 	// quorum-cosigned checkpoint. Either the quorum accepted an invalid record,
 	// or it runs a different protocol.
-	ErrRules = ledger.ErrRules
+	ErrProtocol = ledger.ErrProtocol
 	// ErrTicket reports a ticket that must not be answered.
 	ErrTicket = errors.New("ticket refused")
 	// ErrDiskLow reports a record or blob that was refused because the disk is

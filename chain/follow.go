@@ -40,7 +40,7 @@ type numberedSource struct {
 // Run follows the ledger until ctx is cancelled and then returns nil. It
 // watches all sources at once and takes leaves from whichever has new ones, so
 // an unresponsive or Byzantine verifier causes no delay. It fails with
-// [ErrFork], [ErrRules] or a write error, which calls that are waiting on the
+// [ErrFork], [ErrProtocol] or a write error, which calls that are waiting on the
 // Follower also receive.
 func (f *Follower) Run(ctx context.Context) error {
 	if len(f.cfg.Sources) == 0 {

@@ -247,9 +247,9 @@ func (a *always) Feed(ctx context.Context, _ uint64, got func(size uint64, note 
 	return got(a.Size, note)
 }
 
-// TestRules checks that a follower rejects an invalid leaf even if a quorum has
+// TestCosignedInvalidLeaf checks that a follower rejects an invalid leaf even if a quorum has
 // cosigned it.
-func TestRules(t *testing.T) {
+func TestCosignedInvalidLeaf(t *testing.T) {
 	for name, leaf := range map[string]func(l *fsmtest.Ledger, id record.Hash) []byte{
 		"a forged CLOSE": func(l *fsmtest.Ledger, id record.Hash) []byte {
 			return l.Seal("verifier/v1", &record.Close{QueryID: id, Participants: 99})
@@ -263,8 +263,8 @@ func TestRules(t *testing.T) {
 		src := newScript(l)
 		src.Size = uint64(len(l.Leaves))
 		f := newTestFollower(t, l, "", src)
-		if err := ledgertest.Follow(t, f, src.Size); !errors.Is(err, ErrRules) {
-			t.Errorf("follow %s: %v, want ErrRules", name, err)
+		if err := ledgertest.Follow(t, f, src.Size); !errors.Is(err, ErrProtocol) {
+			t.Errorf("follow %s: %v, want ErrProtocol", name, err)
 		}
 	}
 }

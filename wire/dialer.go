@@ -32,10 +32,10 @@ func (p keepaliveParams) withDefaults() keepaliveParams {
 // DialerConfig configures a [Dialer]. It must not be modified after
 // [NewDialer].
 type DialerConfig struct {
-	Credentials pki.Credentials
-	Addresses   map[string]string // path ("verifier/v1") -> host:port
-	Log         *slog.Logger      // nil discards
-	Rules       uint64            // newest ledger protocol version of this build: see PeerRules
+	Credentials    pki.Credentials
+	Addresses      map[string]string // path ("verifier/v1") -> host:port
+	Log            *slog.Logger      // nil discards
+	LedgerProtocol uint64            // newest ledger protocol version of this build: see PeerProtocol
 
 	timeoutScale float64 // multiplies the timeouts of calls, for tests; 0 means 1
 	ping         keepaliveParams
@@ -141,7 +141,7 @@ func newClientConn(cfg DialerConfig, path, address string, dial func(context.Con
 	conn, err := grpc.NewClient("passthrough:///"+address,
 		grpc.WithTransportCredentials(loggedCredentials{creds, cfg.Log.With("peer", path)}),
 		grpc.WithContextDialer(dial),
-		grpc.WithUserAgent(fmt.Sprint(rulesAgent, cfg.Rules)),
+		grpc.WithUserAgent(fmt.Sprint(protocolAgent, cfg.LedgerProtocol)),
 		grpc.WithDefaultServiceConfig(serviceConfig()),
 		grpc.WithConnectParams(grpc.ConnectParams{
 			Backoff:           backoff.Config{BaseDelay: 200 * time.Millisecond, Multiplier: 1.6, Jitter: 0.2, MaxDelay: 5 * time.Second},

@@ -27,7 +27,7 @@ func TestSecondMachineIsTurnedAway(t *testing.T) {
 	address := serve(t, "server/s1", s, testkit.Listen(t)).address
 	first := startLink(t, "gw-1", address, on("pi"), func(c *LinkConfig) { c.Synthetic = func() uint32 { return 3 } })
 	first.attached(t)
-	if g, ok := hub.Gateway("gw-1"); !ok || g.Synthetic != 3 || g.Rules != 1 {
+	if g, ok := hub.Gateway("gw-1"); !ok || g.Synthetic != 3 || g.LedgerProtocol != 1 {
 		t.Errorf("gw-1 says %+v, %v; want 3 synthetic patients and the oldest rules", g, ok)
 	}
 	if got := hub.Rival("gw-1"); got != "" {

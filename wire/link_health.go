@@ -35,8 +35,8 @@ const GatewayTooOld = HealthTooOld + ": it records, but neither answers nor comm
 
 // GatewayTooNew returns the health of a gateway whose build needs a newer
 // protocol version than the ledger has.
-func GatewayTooNew(ledgerRules uint64) string {
-	return fmt.Sprintf("%s, which has rules %d: it records, but answers no query", HealthTooNew, ledgerRules)
+func GatewayTooNew(ledgerProtocol uint64) string {
+	return fmt.Sprintf("%s, which has rules %d: it records, but answers no query", HealthTooNew, ledgerProtocol)
 }
 
 // currentHealth returns the gateway's health now.

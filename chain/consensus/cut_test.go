@@ -149,10 +149,10 @@ func TestCutIsSignedWithoutCommitTimeout(t *testing.T) {
 	})
 }
 
-// TestNoBarrierUnderOlderRules checks that verifiers of an older build never receive a barrier.
-func TestNoBarrierUnderOlderRules(t *testing.T) {
+// TestNoBarrierUnderOlderProtocol checks that verifiers of an older build never receive a barrier.
+func TestNoBarrierUnderOlderProtocol(t *testing.T) {
 	t.Parallel()
-	h := started(t, fsmtest.Options{Rules: fsm.TallyVersion}, nil)
+	h := started(t, fsmtest.Options{Protocol: fsm.TallyVersion}, nil)
 	h.cosigned(h.write("v1", 1) + 1)
 	h.cosigned(h.write("v1", 2) + 1)
 	for i := range h.lastIndex("v1") {

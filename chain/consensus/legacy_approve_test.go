@@ -185,7 +185,7 @@ func TestFirstValidEntryCounts(t *testing.T) {
 // must approve. Only that leader's requests are approved.
 func TestTooFewToBegin(t *testing.T) {
 	t.Parallel()
-	h := newHarness(t, fsmtest.Options{Verifiers: 5, Quorum: 4, Rules: fsm.BatchVersion}, looseState)
+	h := newHarness(t, fsmtest.Options{Verifiers: 5, Quorum: 4, Protocol: fsm.BatchVersion}, looseState)
 	h.start("v1", "v2", "v3")
 	h.eventually("a leader", func() bool {
 		return slices.ContainsFunc(h.running(), func(id string) bool { return h.node(id).raftIfLeader() != nil })

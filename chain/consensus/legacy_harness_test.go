@@ -25,8 +25,8 @@ type updating struct {
 }
 
 var (
-	older        played
-	beforeRules5 = fsmtest.Options{Rules: fsm.BatchVersion}
+	older           played
+	beforeProtocol5 = fsmtest.Options{Protocol: fsm.BatchVersion}
 )
 
 func playOlder(c *Config) { c.tuning.legacyBuild = true }
@@ -35,7 +35,7 @@ func playOlder(c *Config) { c.tuning.legacyBuild = true }
 // start with the new one.
 func newUpdating(t *testing.T) *updating {
 	t.Helper()
-	u := &updating{harness: older.harness(t, beforeRules5, func(h *harness) {
+	u := &updating{harness: older.harness(t, beforeProtocol5, func(h *harness) {
 		h.edit = playOlder
 		h.start()
 		h.cosigned(h.writeDays("v1", 0, 6) + 1)

@@ -38,8 +38,8 @@ func (n *Node) Approve(ctx context.Context, from string, body []byte) ([]byte, e
 		return nil, fmt.Errorf("approve upgrade: %w", halted)
 	case !n.upgrade.pending || r == nil:
 		return nil, fmt.Errorf("approve upgrade to protocol version %d: this verifier is not waiting for it", b.Rules)
-	case b.Kind != record.RosterRules || b.Rules != fsm.TallyVersion:
-		return nil, fmt.Errorf("approve upgrade: ROSTER has kind %d and protocol version %d, want %d and %d", b.Kind, b.Rules, record.RosterRules, fsm.TallyVersion)
+	case b.Kind != record.RosterProtocol || b.Rules != fsm.TallyVersion:
+		return nil, fmt.Errorf("approve upgrade: ROSTER has kind %d and protocol version %d, want %d and %d", b.Kind, b.Rules, record.RosterProtocol, fsm.TallyVersion)
 	case b.Size == 0:
 		return n.lastSignedBody()
 	}
@@ -54,7 +54,7 @@ func (n *Node) Approve(ctx context.Context, from string, body []byte) ([]byte, e
 }
 
 func upgradeBody() record.RosterBody {
-	return record.RosterBody{Kind: record.RosterRules, Rules: fsm.TallyVersion}
+	return record.RosterBody{Kind: record.RosterProtocol, Rules: fsm.TallyVersion}
 }
 
 func (n *Node) lastSignedBody() ([]byte, error) {

@@ -50,7 +50,7 @@ func TestReadersGoOver(t *testing.T) {
 // ticket. The ledger is replayed with and without the state snapshot.
 func TestQuestionDuringUpdate(t *testing.T) {
 	t.Parallel()
-	h := newHarness(t, beforeRules5, ledger.RealState)
+	h := newHarness(t, beforeProtocol5, ledger.RealState)
 	h.edit = playOlder
 	h.start()
 	q := h.keygenAndAsk("v1")

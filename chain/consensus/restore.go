@@ -112,7 +112,7 @@ func (n *Node) restoreSnapshot(ctx context.Context, m manifest) error {
 	if errors.Is(err, merkle.ErrProof) {
 		err = errors.Join(err, n.checkOwnPrefix(ctx, own, m.Note))
 	}
-	if errors.Is(err, chain.ErrRules) {
+	if errors.Is(err, chain.ErrProtocol) {
 		err = fmt.Errorf("%w: the peers' ledger: %w", chain.ErrDiverged, err)
 	}
 	if errors.Is(err, chain.ErrDiverged) || errors.Is(err, fsm.ErrNewer) {

@@ -45,7 +45,7 @@ func (n *Node) replayTo(size uint64) (*ledger.Ledger, error) {
 // checkpoint to. It stores them in the staging file at path (be64 index ->
 // leaf), resuming an earlier attempt, and returns that file and the state
 // replayed in memory. The node's ledger is not changed. A leaf that the state
-// machine rejects yields [chain.ErrRules].
+// machine rejects yields [chain.ErrProtocol].
 func (n *Node) stageLeaves(ctx context.Context, path string, own uint64, to note.Checkpoint) (*bolt.DB, *ledger.Ledger, error) {
 	n.copying.Store(true)
 	defer n.copying.Store(false)

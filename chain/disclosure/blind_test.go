@@ -13,7 +13,7 @@ import (
 // that was released without proofs cannot be divided until a new result has contained all of it.
 func TestOneQueryLiftsTheRestriction(t *testing.T) {
 	for _, lift := range []bool{false, true} {
-		w := newWard(t, fsmtest.Options{Gateways: 3, Patients: 3, Rules: 5}, "", 1)
+		w := newWard(t, fsmtest.Options{Gateways: 3, Patients: 3, Protocol: 5}, "", 1)
 		w.record(24)
 		old := w.releaseBlind(w.want(24, 0, variance()))
 		x := outcomes{released: sumsOf(old.Record, old.IncludedPatients())}
@@ -55,7 +55,7 @@ func TestABlindResultIsTakenWhole(t *testing.T) {
 		"she has moved, and her data has not": {[]int{1}, 5, 0, 10},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c := newCluster(t, fsmtest.Options{Gateways: 3, Patients: 2, Rules: 5})
+			c := newCluster(t, fsmtest.Options{Gateways: 3, Patients: 2, Protocol: 5})
 			c.wear(usual, usual, usual, usual, usual, usual)
 			c.releaseBlind(c.want(3, 1, mean()))
 			c.upgrade()
@@ -75,7 +75,7 @@ func TestABlindResultIsTakenWhole(t *testing.T) {
 // result has shown them.
 func TestNoSquaresBesideBlindSquares(t *testing.T) {
 	for first, wantUndivided := range map[stat.Question]bool{mean(): false, variance(): true} {
-		c := newCluster(t, fsmtest.Options{Gateways: 3, Patients: 2, Rules: 5})
+		c := newCluster(t, fsmtest.Options{Gateways: 3, Patients: 2, Protocol: 5})
 		c.releaseBlind(c.want(3, 1, first))
 		c.upgrade()
 		q, err := c.ask(doctor, c.want(4, 0, variance()), c.Gateways...)
@@ -90,12 +90,12 @@ func TestNoSquaresBesideBlindSquares(t *testing.T) {
 // TestOneHistoryWithAndWithoutProofs checks that a cluster that starts proofs later suppresses the
 // same data as one that always or never had them: the last hour of one patient.
 func TestOneHistoryWithAndWithoutProofs(t *testing.T) {
-	for _, rules := range []int{5, 6} {
-		c := newCluster(t, fsmtest.Options{Gateways: 3, Patients: 2, Rules: rules})
+	for _, protocol := range []int{5, 6} {
+		c := newCluster(t, fsmtest.Options{Gateways: 3, Patients: 2, Protocol: protocol})
 		others, hers := []int{4, 3, 2, 0}, []int{4, 3, 2, 1, 0}
 		c.Cut(3600_000 - c.NowMS%3600_000 + 600_000)
 		c.wear(others, others, others, hers, others, others)
-		if rules == 5 {
+		if protocol == 5 {
 			c.releaseBlind(c.want(4, 1, mean()))
 		} else if _, err := c.ask(doctor, c.want(4, 1, mean()), c.Gateways...); err != nil {
 			t.Fatal(err)
@@ -114,7 +114,7 @@ func TestOneHistoryWithAndWithoutProofs(t *testing.T) {
 		must.Equal(t, q.Proven(), true)
 		must.Equal(t, q.Outcome.Opened(), true)
 		if got := c.suppressedEpochs(q); got != 1 {
-			t.Errorf("first result under version %d: %d epochs suppressed, want 1", rules, got)
+			t.Errorf("first result under version %d: %d epochs suppressed, want 1", protocol, got)
 		}
 	}
 }

@@ -85,7 +85,7 @@ func inBothModes(t *testing.T, name string, f func(t *testing.T, proofs bool)) {
 // upgrade moves the ledger to the newest protocol version.
 func (c *cluster) upgrade() {
 	if c.State.ProtocolVersion() < fsm.Version {
-		c.Must(c.Verifiers[0], c.Roster(record.RosterBody{Kind: record.RosterRules, Rules: fsm.Version}))
+		c.Must(c.Verifiers[0], c.Roster(record.RosterBody{Kind: record.RosterProtocol, Rules: fsm.Version}))
 		c.Cut(20)
 	}
 }

@@ -64,7 +64,7 @@ func ParsePlanned(data []byte) (*Planned, error) {
 func (x *Planner) Plan(s *fsm.State, by string, want *record.Query, first *fsm.Query) (*Planned, error) {
 	q := *want
 	q.Without, q.Batch, q.Tally, q.CohortHash = nil, 0, 0, record.CohortDigest(s.PatientsOf(&q))
-	rules, err := s.Authorise(by, &q)
+	allowed, err := s.Authorise(by, &q)
 	if err != nil || q.Cohort == "" {
 		return &Planned{Query: &q}, err
 	}
@@ -74,12 +74,12 @@ func (x *Planner) Plan(s *fsm.State, by string, want *record.Query, first *fsm.Q
 	}
 	q.Batch, q.Tally = s.LastBatch(), s.LastTally()
 	draft := &fsm.Query{Leaf: s.Size(), Querier: by, Record: &q, Proofs: key.Proofs,
-		Patients: rules.Patients, Minimum: rules.Minimum, Apart: rules.Apart, Individual: rules.Individual}
+		Patients: allowed.Patients, Minimum: allowed.Minimum, Apart: allowed.Apart, Individual: allowed.Individual}
 	p, err := x.plan(s, draft, first)
 	if err != nil {
 		return nil, err
 	}
-	if err := p.checkRemainingData(int(rules.Minimum)); err != nil || len(p.Query.Without) == 0 && string(p.Query.Params) == string(q.Params) {
+	if err := p.checkRemainingData(int(allowed.Minimum)); err != nil || len(p.Query.Without) == 0 && string(p.Query.Params) == string(q.Params) {
 		return p, err
 	}
 	_, err = s.Authorise(by, p.Query) // gaps leave fewer patients and more spans, so check the limits again

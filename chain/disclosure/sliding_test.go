@@ -134,15 +134,15 @@ func TestEveryHourForThreeDays(t *testing.T) {
 // TestDifferencingWithoutProofs has an adversary query windows of a small ward, each again with one
 // edge moved a little, while gateways fail. The first two results may be blind.
 func TestDifferencingWithoutProofs(t *testing.T) {
-	for _, rules := range []int{5, fsm.Version} {
+	for _, protocol := range []int{5, fsm.Version} {
 		isolated, unguarded, released := 0, 0, 0
 		for seed := range uint64(8) {
-			w := newWard(t, fsmtest.Options{Gateways: 5, Patients: 1, Rules: rules}, "", seed)
+			w := newWard(t, fsmtest.Options{Gateways: 5, Patients: 1, Protocol: protocol}, "", seed)
 			w.off = 24
 			w.record(12)
 			var x outcomes
 			for _, q := range []*record.Query{w.want(12, 9, mean()), w.want(7, 5, mean())} {
-				if rules == fsm.Version {
+				if protocol == fsm.Version {
 					w.count(&x, doctor, q, w.Gateways...)
 				} else if len(w.recordedBy(q, w.Gateways)) >= k {
 					x.released = append(x.released, sumsOf(q, w.releaseBlind(q).IncludedPatients())...)
@@ -166,9 +166,9 @@ func TestDifferencingWithoutProofs(t *testing.T) {
 			}
 			isolated, unguarded, released = isolated+w.isolated(x.released, 0), unguarded+w.isolated(x.untrimmed, 0), released+len(x.released)
 		}
-		t.Logf("begun with rules %d: %d results, %d patients isolated, %d without the rule", rules, released, isolated, unguarded)
+		t.Logf("begun with rules %d: %d results, %d patients isolated, %d without the rule", protocol, released, isolated, unguarded)
 		if isolated > 0 || unguarded == 0 {
-			t.Errorf("begun with rules %d: %d patients are isolated, %d without the rule; want none and some", rules, isolated, unguarded)
+			t.Errorf("begun with rules %d: %d patients are isolated, %d without the rule; want none and some", protocol, isolated, unguarded)
 		}
 	}
 }

@@ -26,11 +26,11 @@ func (s *State) Approvers(t record.Type, kind uint8) (keys map[string][32]byte, 
 			keys[config.RoleOfficer+"/"+o.ID] = fixed32(o.RecordKey)
 		}
 		return keys, cfg.cluster.Approvals.Officers
-	case t == record.TypeBatch, t == record.TypeTally, t == record.TypeEnd, kind == record.RosterVerifiers, kind == record.RosterRules:
+	case t == record.TypeBatch, t == record.TypeTally, t == record.TypeEnd, kind == record.RosterVerifiers, kind == record.RosterProtocol:
 		for _, v := range cfg.verifiers {
 			keys[v] = cfg.keys[v]
 		}
-		if t == record.TypeRoster && kind == record.RosterRules {
+		if t == record.TypeRoster && kind == record.RosterProtocol {
 			return keys, cfg.n // a build cannot approve a version that it does not support
 		}
 		return keys, cfg.q

@@ -10,18 +10,18 @@ import (
 	"statnet/test/fsmtest"
 )
 
-// TestBeatlessAndIdleAreKnownSinceRules6 checks that version 5 refuses both flags, as its released
+// TestBeatlessAndIdleAreKnownSinceProtocol6 checks that version 5 refuses both flags, as its released
 // builds do.
-func TestBeatlessAndIdleAreKnownSinceRules6(t *testing.T) {
-	for rules, want := range map[int]fsm.Code{fsm.TallyVersion: fsm.Unsupported, int(fsm.BeatlessEpochs): ""} {
-		l := fsmtest.New(t, fsmtest.Options{Rules: rules, Proofs: true})
+func TestBeatlessAndIdleAreKnownSinceProtocol6(t *testing.T) {
+	for protocol, want := range map[int]fsm.Code{fsm.TallyVersion: fsm.Unsupported, int(fsm.BeatlessEpochs): ""} {
+		l := fsmtest.New(t, fsmtest.Options{Protocol: protocol, Proofs: true})
 		last := l.LastEpoch()
 		l.Sample(last - 1)
 		idle := l.SampleRecord(gw1, last)
 		idle.Idle = true
 		for _, s := range []*record.Sample{idle, fsmtest.Beatless(l.SampleRecord(gw1, last), 0, 1)} {
 			if _, err := l.Show(gw1, s); code(err) != want {
-				t.Errorf("rules %d, idle %t: %v, want code %q", rules, s.Idle, err, want)
+				t.Errorf("rules %d, idle %t: %v, want code %q", protocol, s.Idle, err, want)
 			}
 		}
 	}

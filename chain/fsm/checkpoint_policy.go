@@ -37,7 +37,7 @@ func FirstRoster(g *record.Genesis) []Roster {
 }
 
 func policyOfRoster(origin string, r Roster, size uint64) note.Policy {
-	origin = CheckpointOrigin(origin, r.Rules)
+	origin = CheckpointOrigin(origin, r.Protocol)
 	p := note.Policy{Origin: origin, Quorum: int(min(r.Q, math.MaxInt32))}
 	for _, v := range r.Verifiers {
 		if r.excludes(v, size) {
@@ -121,7 +121,7 @@ func NextRosters(origin string, lists []Roster, index uint64, leaf []byte) []Ros
 			return lists
 		}
 		next := newRoster(index, b)
-		next.Excluded, next.Rules = last.Excluded, last.Rules
+		next.Excluded, next.Protocol = last.Excluded, last.Protocol
 		return append(slices.Clone(lists), next)
 	}
 	return lists

@@ -43,7 +43,7 @@ func TestDeclarations(t *testing.T) {
 			})},
 		"in a query by name": {answer: whole, want: fsm.Malformed, query: func(l *fsmtest.Ledger, q *record.Query) { l.ByName(q, "p-0001") }},
 		"with proofs":        {answer: whole, want: fsm.Malformed, options: fsmtest.Options{Proofs: true}},
-		"under rules 5":      {answer: whole, want: fsm.Malformed, options: fsmtest.Options{Rules: 5}},
+		"under rules 5":      {answer: whole, want: fsm.Malformed, options: fsmtest.Options{Protocol: 5}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := ledgerOf(t, tt.options)

@@ -214,10 +214,10 @@ func TestAGatewayIsSuspendedBeyondTheEvidenceLimit(t *testing.T) {
 	refused(t, l, "verifier/v3", second, fsm.Late, "")
 }
 
-// TestTheEvidenceLimitOfRules5 checks that version 5 has no exception to the limit, because its
+// TestTheEvidenceLimitOfProtocol5 checks that version 5 has no exception to the limit, because its
 // released builds must reach the same state.
-func TestTheEvidenceLimitOfRules5(t *testing.T) {
-	l := ledgerOf(t, fsmtest.Options{Rules: fsm.TallyVersion})
+func TestTheEvidenceLimitOfProtocol5(t *testing.T) {
+	l := ledgerOf(t, fsmtest.Options{Protocol: fsm.TallyVersion})
 	fillEvidence(t, l, "verifier/v2")
 	refused(t, l, "verifier/v3", fork(t, l, "v2", 4, 9), fsm.Late, "")
 }

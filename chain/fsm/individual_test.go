@@ -60,7 +60,7 @@ func TestIndividualLevelNeedsEveryPatientByName(t *testing.T) {
 		"rules 5":              {rules: []string{mean + all}, version: 5},
 	} {
 		t.Run(name, func(t *testing.T) {
-			l := fsmtest.Keyed(t, fsmtest.Options{Rules: tt.version})
+			l := fsmtest.Keyed(t, fsmtest.Options{Protocol: tt.version})
 			grantByName(l, allSix, "", tt.rules...)
 			q := lastHours(l)
 			if tt.profile {

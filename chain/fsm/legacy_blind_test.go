@@ -11,7 +11,7 @@ import (
 // TestBlindWindow checks that one window covers all unproven results of version 5, and that it is
 // no longer proposed once a result has covered them with all of their patients.
 func TestBlindWindow(t *testing.T) {
-	l := fsmtest.Keyed(t, fsmtest.Options{Rules: 5})
+	l := fsmtest.Keyed(t, fsmtest.Options{Protocol: 5})
 	now := l.QueryRecord().To
 	hours := func(from, to uint64) *record.Query {
 		q := l.QueryRecord()
@@ -20,7 +20,7 @@ func TestBlindWindow(t *testing.T) {
 	}
 	l.Run(hours(9, 7))
 	l.Run(hours(4, 2))
-	l.Must(l.Verifiers[0], l.Roster(record.RosterBody{Kind: record.RosterRules, Rules: fsm.Version}))
+	l.Must(l.Verifiers[0], l.Roster(record.RosterBody{Kind: record.RosterProtocol, Rules: fsm.Version}))
 	expect := func(when string, q *record.Query, want record.Span) {
 		t.Helper()
 		if got, restricts := l.State.BlindWindow(q); got != want || restricts == want.Empty() {

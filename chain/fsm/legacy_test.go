@@ -66,7 +66,7 @@ func TestOlderLedgers(t *testing.T) {
 // TestOlderQuestionsWereAllowed checks that legacy queries are not held to the hourly grain beyond
 // 90 days, which versions 1 to 3 did not have.
 func TestOlderQuestionsWereAllowed(t *testing.T) {
-	l := fsmtest.Keyed(t, fsmtest.Options{Rules: 3})
+	l := fsmtest.Keyed(t, fsmtest.Options{Protocol: 3})
 	r := l.QueryRecord()
 	r.To = (r.To-100*oneDay/1000)/3600*3600 + 300
 	r.From = r.To - 3600
@@ -79,7 +79,7 @@ func TestOlderQuestionsWereAllowed(t *testing.T) {
 // TestOlderVotesOnAKeyShare checks that each verifier's vote counts once, because a single one
 // could have written the last leaves of a legacy ledger.
 func TestOlderVotesOnAKeyShare(t *testing.T) {
-	l := fsmtest.New(t, fsmtest.Options{Rules: 3, Proofs: true})
+	l := fsmtest.New(t, fsmtest.Options{Protocol: 3, Proofs: true})
 	l.KeygenUntil(1, record.RoundConfirm+1)
 	var valid []record.VerdictRun
 	for _, r := range record.Runs(pending(l)) {

@@ -22,7 +22,7 @@ import (
 const TallyVersion = 5
 
 // CheckpointOrigin returns the origin line of checkpoints under a list of verifiers with the given
-// [Roster.Rules]. Records keep the ledger's own origin.
+// [Roster.Protocol]. Records keep the ledger's own origin.
 func CheckpointOrigin(origin string, version uint64) string {
 	if version == 0 {
 		return origin
@@ -32,12 +32,12 @@ func CheckpointOrigin(origin string, version uint64) string {
 
 // SharesOrigin reports whether two lists of verifiers sign checkpoints with the same origin line,
 // which holds unless the upgrade to protocol version 5 lies between them.
-func (r Roster) SharesOrigin(other Roster) bool { return r.Rules == other.Rules }
+func (r Roster) SharesOrigin(other Roster) bool { return r.Protocol == other.Protocol }
 
 // PredatesTallies reports whether a leaf is from before protocol version 5. Queries of that time
 // have no list of answers.
 func (s *State) PredatesTallies(leaf uint64) bool {
-	i := slices.IndexFunc(s.d.Rosters, func(r Roster) bool { return r.Rules != 0 })
+	i := slices.IndexFunc(s.d.Rosters, func(r Roster) bool { return r.Protocol != 0 })
 	return s.isLegacy() || i >= 0 && leaf < s.d.Rosters[i].Leaf
 }
 
@@ -68,7 +68,7 @@ func (s *State) startVersion5(index uint64, b *record.RosterBody) {
 
 // version5Roster returns the same list of verifiers under the new protocol version.
 func version5Roster(last Roster, index uint64, b *record.RosterBody) Roster {
-	last.Leaf, last.From, last.Effective, last.Seq, last.Rules = index, index+1, index+1, b.Seq, b.Rules
+	last.Leaf, last.From, last.Effective, last.Seq, last.Protocol = index, index+1, index+1, b.Seq, b.Rules
 	return last
 }
 
@@ -85,7 +85,7 @@ func (r Roster) Approved(origin string, p *record.Roster) bool {
 // nextRostersAtVersion5 is [NextRosters] for the ROSTER that upgrades to version 5.
 func nextRostersAtVersion5(origin string, lists []Roster, index uint64, p *record.Roster) []Roster {
 	last := lists[len(lists)-1]
-	if p.Body.Size != index || last.From == Pending || p.Body.Rules <= last.Rules || !last.Approved(origin, p) {
+	if p.Body.Size != index || last.From == Pending || p.Body.Rules <= last.Protocol || !last.Approved(origin, p) {
 		return lists
 	}
 	return append(lists[:len(lists):len(lists)], version5Roster(last, index, &p.Body))

@@ -72,8 +72,8 @@ func TestWhoStartsProofs(t *testing.T) {
 	short, odd, beside, none := good, good, good, good
 	none.Manifest = make([]byte, 32)
 	short.Manifest, odd.From, beside.Removed = good.Manifest[1:], next+1, []string{"gateway/gw-1"}
-	rules := keysOf(1, next)
-	rules.Rules = 2
+	upgrade := keysOf(1, next)
+	upgrade.Rules = 2
 	for _, tt := range []struct {
 		name string
 		r    record.RosterBody
@@ -88,7 +88,7 @@ func TestWhoStartsProofs(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) { refused(t, l, "operator/op-1", l.Roster(tt.r, tt.by...), tt.code, "") })
 	}
 	for name, body := range map[string]record.RosterBody{
-		"no keys": none, "a short digest": short, "inside an epoch": odd, "rules beside them": rules,
+		"no keys": none, "a short digest": short, "inside an epoch": odd, "rules beside them": upgrade,
 		"keys in a change of members": {Kind: record.RosterMembers, Removed: []string{"gateway/gw-1"}, Manifest: good.Manifest},
 	} {
 		if _, err := record.Seal(l.State.Origin(), fsmtest.Signer("operator/op-1"), l.Roster(body)); err == nil {

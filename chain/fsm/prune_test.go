@@ -90,8 +90,8 @@ policy:
 // after eight days. Keys that were in use stay, and so does the newest generation, which numbers
 // the next one.
 func TestFailedKeyGenerationsAreForgotten(t *testing.T) {
-	for rules, want := range map[int][]uint64{fsm.TallyVersion: {1, 2, 3, 4, 5}, int(fsm.KeygenPruning): {1, 4, 5}} {
-		l := ledgerOf(t, fsmtest.Options{Rules: rules})
+	for protocol, want := range map[int][]uint64{fsm.TallyVersion: {1, 2, 3, 4, 5}, int(fsm.KeygenPruning): {1, 4, 5}} {
+		l := ledgerOf(t, fsmtest.Options{Protocol: protocol})
 		abort := func(generation uint64) {
 			l.KeygenUntil(generation, record.RoundKey)
 			l.Must("server/s2", &record.KeyGen{Epoch: generation, Round: record.RoundComplaint, Set: 3})
@@ -104,7 +104,7 @@ func TestFailedKeyGenerationsAreForgotten(t *testing.T) {
 				}
 			}
 			if !slices.Equal(got, want) {
-				t.Errorf("rules %d, %s: key generations = %v, want %v", rules, when, got, want)
+				t.Errorf("rules %d, %s: key generations = %v, want %v", protocol, when, got, want)
 			}
 		}
 		abort(2)
@@ -122,14 +122,14 @@ func TestFailedKeyGenerationsAreForgotten(t *testing.T) {
 		check("after 10 days", want...)
 		for _, s := range l.KeygenRound(2, record.RoundCommit) {
 			if _, err := l.Post(s.Path, s.Record); code(err) == "" {
-				t.Errorf("rules %d: generation 2 begins again: %v, want a refusal", rules, err)
+				t.Errorf("rules %d: generation 2 begins again: %v, want a refusal", protocol, err)
 			}
 		}
 		if k, ok := l.State.CurrentKey(); !ok || k.Generation != 4 {
-			t.Errorf("rules %d: generation 4 is not the current key", rules)
+			t.Errorf("rules %d: generation 4 is not the current key", protocol)
 		}
 		if got := l.Keygen(); got != 6 {
-			t.Errorf("rules %d: next generation = %d, want 6", rules, got)
+			t.Errorf("rules %d: next generation = %d, want 6", protocol, got)
 		}
 	}
 }

@@ -105,7 +105,7 @@ func TestVouched(t *testing.T) {
 		{"gateway/gw-1", "gateway/gw-2", true, true},
 		{"gateway/gw-1", "querier/dr-a", true, false},
 	} {
-		l := ledgerOf(t, fsmtest.Options{Rules: fsm.BatchVersion}) // which has ANSWERs
+		l := ledgerOf(t, fsmtest.Options{Protocol: fsm.BatchVersion}) // which has ANSWERs
 		id := l.Ask(l.QueryRecord())
 		var p record.Payload
 		switch tt.signer {

@@ -81,7 +81,7 @@ func TestApprovalsOfAReplacementAreNotReplayed(t *testing.T) {
 }
 
 func TestWhichServersCannotBeReplaced(t *testing.T) {
-	older := fsmtest.New(t, fsmtest.Options{Rules: 5})
+	older := fsmtest.New(t, fsmtest.Options{Protocol: 5})
 	wantRefusal(t, older, older.Roster(older.Replacement("server/s3", "server/s4"), replacers...), fsm.Unsupported, "needs protocol version 6")
 	all := fsmtest.New(t, fsmtest.Options{Threshold: 3})
 	wantRefusal(t, all, all.Roster(all.Replacement("server/s3", "server/s4"), replacers...), fsm.WrongRole, "the threshold is 3 of 3 servers")

@@ -29,7 +29,7 @@ type Roster struct {
 
 	Excluded []ExcludedKey `cbor:"Excluded"` // cosigning keys that equivocated, from any list
 
-	Rules uint64 `cbor:"Rules,omitempty"` // protocol version in its checkpoints' origin, or 0; see legacy_upgrade.go
+	Protocol uint64 `cbor:"Rules,omitempty"` // protocol version in its checkpoints' origin, or 0; see legacy_upgrade.go
 }
 
 // Rosters returns every list of verifiers, oldest first; the first is GENESIS's.

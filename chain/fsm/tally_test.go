@@ -268,7 +268,7 @@ func TestNothingElseIsLogged(t *testing.T) {
 	} {
 		refused(t, l, path, p, fsm.Unsupported, "")
 	}
-	old := ledgerOf(t, fsmtest.Options{Rules: fsm.BatchVersion})
+	old := ledgerOf(t, fsmtest.Options{Protocol: fsm.BatchVersion})
 	id = old.Ask(old.QueryRecord())
 	refused(t, old, "verifier/v1", old.TallyRecord(id), fsm.Unsupported, "")
 	refused(t, old, "verifier/v1", old.EndOf(record.EndBody{QueryID: id, Outcome: record.OutcomeNoAnswers}), fsm.Unsupported, "")

@@ -119,7 +119,7 @@ type Roster struct {
 const (
 	RosterVerifiers = 0 // replaces the list of verifiers
 	RosterMembers   = 1 // adds and removes gateways, queriers and operators, moves servers
-	RosterRules     = 2 // upgrades the ledger protocol version
+	RosterProtocol  = 2 // upgrades the ledger protocol version
 	RosterProofs    = 3 // sets the proving and verifying keys
 	RosterServer    = 4 // replaces one server, since version 6
 )
@@ -138,7 +138,7 @@ type RosterBody struct {
 	Removed   []string          `cbor:"8,keyasint,omitempty"`
 	Reason    string            `cbor:"9,keyasint,omitempty"`
 	Force     bool              `cbor:"10,keyasint,omitempty"` // aborts open queries
-	Rules     uint64            `cbor:"11,keyasint,omitempty"` // kind 2: the new protocol version
+	Rules     uint64            `cbor:"11,keyasint,omitempty"` // kind 2: the new protocol version; ledger show prints this name
 	Moved     []Moved           `cbor:"12,keyasint,omitempty"` // kind 1, since version 2
 	Manifest  []byte            `cbor:"13,keyasint,omitempty"` // kind 3, since version 2: SHA-256 of the keys' manifest.json
 	From      uint64            `cbor:"14,keyasint,omitempty"` // kind 3: Unix seconds; earlier windows have no proofs
@@ -186,7 +186,7 @@ func (r *Roster) check() error {
 		return malformed("ROSTER: unknown kind %d", r.Body.Kind)
 	case (r.Body.Kind == RosterServer) != (r.Body.Replace != nil):
 		return malformed("ROSTER: kind %d, but kind %d and no other names a server's replacement", r.Body.Kind, RosterServer)
-	case (r.Body.Kind == RosterRules) != (r.Body.Rules != 0):
+	case (r.Body.Kind == RosterProtocol) != (r.Body.Rules != 0):
 		return malformed("ROSTER: kind %d with protocol version %d", r.Body.Kind, r.Body.Rules)
 	case r.Body.Kind != RosterProofs && (r.Body.Manifest != nil || r.Body.From != 0 || r.Body.System != ""):
 		return malformed("ROSTER: kind %d with proving keys", r.Body.Kind)
@@ -194,7 +194,7 @@ func (r *Roster) check() error {
 		return malformed("ROSTER: manifest of %d bytes, from %d s", len(r.Body.Manifest), r.Body.From)
 	case r.Body.System != "" && r.Body.System != ProofRhythm:
 		return malformed("ROSTER: proof system %.32q", r.Body.System)
-	case (r.Body.Size != 0) != (len(r.Body.Root) == len(Hash{})) || r.Body.Size == 0 && r.Body.Root != nil || r.Body.Size != 0 && r.Body.Kind != RosterRules:
+	case (r.Body.Size != 0) != (len(r.Body.Root) == len(Hash{})) || r.Body.Size == 0 && r.Body.Root != nil || r.Body.Size != 0 && r.Body.Kind != RosterProtocol:
 		return malformed("ROSTER: kind %d with size %d, root of %d bytes", r.Body.Kind, r.Body.Size, len(r.Body.Root))
 	case r.Body.Seq == 0:
 		return malformed("ROSTER: seq 0")

@@ -84,7 +84,7 @@ func TestAtTheLimits(t *testing.T) {
 		{"bad verifiers", edited(func(g *Genesis) {
 			g.N, g.F, g.Q, g.Verifiers = 2, 1, 2, append(g.Verifiers, GenesisVerifier{ID: "v2"})
 		})},
-		{"rules", edited(func(r *Roster) { r.Body.Kind, r.Body.Rules = RosterRules, 2 })},
+		{"rules", edited(func(r *Roster) { r.Body.Kind, r.Body.Rules = RosterProtocol, 2 })},
 		{"reason and size", edited(func(r *Roster) {
 			far := uint64(1 << 62)
 			r.Body.Kind, r.Body.Reason, r.Body.Effective = RosterMembers, strings.Repeat("x", MaxReason), &far
@@ -112,7 +112,7 @@ func TestMoreRefusals(t *testing.T) {
 		p    Payload
 	}{
 		{"roster of kind 3", edited(func(r *Roster) { r.Body.Kind, r.Body.Rules = 3, 2 })},
-		{"rules without a number", edited(func(r *Roster) { r.Body.Kind = RosterRules })},
+		{"rules without a number", edited(func(r *Roster) { r.Body.Kind = RosterProtocol })},
 		{"rules beside members", edited(func(r *Roster) { r.Body.Kind, r.Body.Rules = RosterMembers, 2 })},
 		{"roster of no number", edited(func(r *Roster) { r.Body.Seq = 0 })},
 		{"reason of 501 bytes", edited(func(r *Roster) { r.Body.Reason = strings.Repeat("x", MaxReason+1) })},

@@ -150,7 +150,7 @@ func TestLogged(t *testing.T) {
 	for _, file := range []string{"testdata/rules1.json.gz", "testdata/rules3.json.gz"} {
 		var old struct {
 			Cluster     string   // cluster.yaml
-			Leaves      [][]byte // some are behind the ROSTER that ended these rules
+			Leaves      [][]byte // some are behind the ROSTER that ended this protocol version
 			Commitments []string // sorted
 		}
 		z, err := gzip.NewReader(bytes.NewReader(testkit.Read(t, file)))

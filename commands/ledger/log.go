@@ -136,7 +136,7 @@ func summariseRoster(b *record.RosterBody) string {
 	switch b.Kind {
 	case record.RosterVerifiers:
 		return cli.Count(len(b.Verifiers), "verifier")
-	case record.RosterRules:
+	case record.RosterProtocol:
 		return fmt.Sprintf("protocol version %d", b.Rules)
 	case record.RosterProofs:
 		return fmt.Sprintf("proof keys %x, from %s", b.Manifest[:8], formatTime(b.From))

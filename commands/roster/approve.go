@@ -150,7 +150,7 @@ type consent struct {
 // signs a server's replacement with the officers' keys in the files officerKeys.
 func (by consent) approve(ctx context.Context, l *ledger, b body, list []record.Approval, file string, officerKeys []string, keep func([]Approval) error) (*Outcome, error) {
 	out := b.outcome(file)
-	if b.kind() == Rules {
+	if b.kind() == Protocol {
 		out.Changes = b.changes(nil)
 		return out, nil
 	}

@@ -64,7 +64,7 @@ func rosterShow() *cobra.Command {
 func rosterPropose() *cobra.Command {
 	var members MemberChange
 	verifiers := VerifierChange{F: -1, Q: -1}
-	var rules uint64
+	var protocol uint64
 	var out, replace string
 	var move []string
 	cmd := &cobra.Command{
@@ -97,7 +97,7 @@ A protocol upgrade needs no proposal: ` + upgradeIsAutomatic + `.`,
 			switch {
 			case out == "":
 				return cli.Usagef(cmd.CommandPath()+" --help", "--out: required, e.g. --out change.json")
-			case replace != "" && (wants || verifiers.isSet() || rules > 0):
+			case replace != "" && (wants || verifiers.isSet() || protocol > 0):
 				return cli.Usagef(cmd.CommandPath()+" --help", "--replace-server: cannot be combined with other changes; make two proposals")
 			case replace != "":
 				server, err := parseReplacement(replace)
@@ -106,10 +106,10 @@ A protocol upgrade needs no proposal: ` + upgradeIsAutomatic + `.`,
 				}
 				server.Reason = members.Reason
 				change = server.body
-			case rules > 0 && (wants || verifiers.isSet()):
+			case protocol > 0 && (wants || verifiers.isSet()):
 				return cli.Usagef(cmd.CommandPath()+" --help", "--rules: cannot be combined with other changes; make two proposals")
-			case rules > 0:
-				change = upgradeChange(rules)
+			case protocol > 0:
+				change = upgradeChange(protocol)
 			case wants && verifiers.isSet():
 				return cli.Usagef(cmd.CommandPath()+" --help", "--add, --remove and --move of a server: cannot be combined with changes of verifiers; make two proposals")
 			case verifiers.isSet():
@@ -136,7 +136,7 @@ A protocol upgrade needs no proposal: ` + upgradeIsAutomatic + `.`,
 	f.IntVar(&verifiers.Q, "quorum", -1, "number of verifiers that must sign (default: unchanged)")
 	f.Uint64Var(&verifiers.Effective, "effective", 0, "ledger size at which the new verifiers take over (default: the next checkpoint)")
 	f.BoolVar(&verifiers.Force, "force", false, "abort open queries, if there are any")
-	f.Uint64Var(&rules, "rules", 0, "obsolete; a protocol upgrade needs no proposal: "+upgradeIsAutomatic)
+	f.Uint64Var(&protocol, "rules", 0, "obsolete; a protocol upgrade needs no proposal: "+upgradeIsAutomatic)
 	_ = f.MarkHidden("rules")
 	return cmd
 }

@@ -21,7 +21,7 @@ func (b body) changes(s *fsm.State) (lines []string) {
 		lines = verifierChanges(s, b.roster)
 	case Server:
 		lines = serverChanges(s, b.roster)
-	case Rules:
+	case Protocol:
 		lines = []string{"a protocol upgrade needs no proposal or signature: " + upgradeIsAutomatic}
 	default:
 		lines = memberChanges(s, b.roster)

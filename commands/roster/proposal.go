@@ -36,7 +36,7 @@ const Schema = "statnet.proposal.v1"
 const (
 	Members   = "members"   // ROSTER kind 1: gateways, queriers, operators
 	Verifiers = "verifiers" // ROSTER kind 0
-	Rules     = "rules"     // ROSTER kind 2, which no longer needs signatures
+	Protocol  = "rules"     // ROSTER kind 2, which no longer needs signatures
 	Server    = "server"    // ROSTER kind 4: a lost server is replaced
 	Policy    = "policy"    // POLICY
 )
@@ -68,8 +68,8 @@ func (b body) kind() string {
 		return Policy
 	case b.roster.Kind == record.RosterVerifiers:
 		return Verifiers
-	case b.roster.Kind == record.RosterRules:
-		return Rules
+	case b.roster.Kind == record.RosterProtocol:
+		return Protocol
 	case b.roster.Kind == record.RosterServer:
 		return Server
 	}
@@ -102,7 +102,7 @@ func (b body) recordType() record.Type {
 func (b body) quorums(s *fsm.State) []fsm.Quorum {
 	var q fsm.Quorum
 	switch b.kind() {
-	case Rules:
+	case Protocol:
 		return nil
 	case Server:
 		quorums, _ := s.ReplacementQuorums(b.roster.Replace.Old) // check has reported the error
@@ -136,7 +136,7 @@ func (b body) check(s *fsm.State) error {
 		next = s.Policy().Seq + 1
 	}
 	switch {
-	case b.kind() == Rules:
+	case b.kind() == Protocol:
 		return nil
 	case b.seq() != next:
 		return fmt.Errorf("the proposal is change %d, but the next change is %d: another change came first; propose it again", b.seq(), next)

@@ -94,7 +94,7 @@ func upgradeChange(n uint64) func(*fsm.State) (body, error) {
 		if fsm.IsUnknown(n) {
 			return body{}, fmt.Errorf("--rules %d: not known to this build, must be at most %d", n, fsm.Version)
 		}
-		return body{roster: &record.RosterBody{Seq: s.RosterSeq() + 1, Kind: record.RosterRules, Rules: n}}, nil
+		return body{roster: &record.RosterBody{Seq: s.RosterSeq() + 1, Kind: record.RosterProtocol, Rules: n}}, nil
 	}
 }
 

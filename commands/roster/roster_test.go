@@ -404,11 +404,11 @@ func TestProposeAndApprove(t *testing.T) {
 	}
 }
 
-// TestNewerRulesNeedNoSignature checks that each step of an old upgrade script succeeds, before and
-// after the upgrade, and says that it was not needed.
-func TestNewerRulesNeedNoSignature(t *testing.T) {
+// TestNewerProtocolNeedsNoSignature checks that each step of an old upgrade script succeeds, before
+// and after the upgrade, and says that it was not needed.
+func TestNewerProtocolNeedsNoSignature(t *testing.T) {
 	for _, now := range []int{fsm.TallyVersion - 1, fsm.TallyVersion} {
-		l := fsmtest.New(t, fsmtest.Options{Rules: now})
+		l := fsmtest.New(t, fsmtest.Options{Protocol: now})
 		size, file := l.State.Size(), filepath.Join(t.TempDir(), "rules.json")
 		proposed, err := propose(t.Context(), ledgerIn(l, "operator/op-1"), file, upgradeChange(fsm.TallyVersion))
 		must.OK(t, err)
@@ -418,7 +418,7 @@ func TestNewerRulesNeedNoSignature(t *testing.T) {
 			t.Fatalf("with rules %d: %v, %d new records", now, err, l.State.Size()-size)
 		}
 		for _, out := range []*Outcome{proposed, approved} {
-			if r := out.rows(); out.Kind != Rules || out.Needed != 0 || !strings.HasPrefix(r.Cells[1][1], "a protocol upgrade needs no proposal or signature") || len(r.Notes) != 0 {
+			if r := out.rows(); out.Kind != Protocol || out.Needed != 0 || !strings.HasPrefix(r.Cells[1][1], "a protocol upgrade needs no proposal or signature") || len(r.Notes) != 0 {
 				t.Errorf("with rules %d: %+v", now, out)
 			}
 		}

@@ -27,7 +27,7 @@ const committed = wire.CommittedPrefix
 
 // peerPrefixes lists the prefixes of the detail keys that describe another node. Such details are
 // shown in that node's row.
-var peerPrefixes = []string{wire.MemberPrefix, wire.SuspendedPrefix, wire.RivalPrefix, wire.SyntheticPrefix, wire.ImportingPrefix, wire.UnhealthyPrefix, samples.PacePrefix, wire.RulesKnown + " ", committed}
+var peerPrefixes = []string{wire.MemberPrefix, wire.SuspendedPrefix, wire.RivalPrefix, wire.SyntheticPrefix, wire.ImportingPrefix, wire.UnhealthyPrefix, samples.PacePrefix, wire.ProtocolKnown + " ", committed}
 
 // extract moves the reports about other nodes out of a's detail. For a gateway's last commitment
 // the latest time wins, because a verifier may lag. The reports are not verified; `statnet ledger
@@ -85,7 +85,7 @@ func (n Node) Importing() bool { return strings.HasPrefix(n.Health, importing) }
 func (s *gatewayReports) gatewayStatus(g config.Gateway, suspended string) Node {
 	n := Node{Path: config.RoleGateway + "/" + g.ID, Role: config.RoleGateway, Health: "not attached to " + g.Server, Committed: s.details[committed+g.ID]}
 	if server, ok := s.attached[g.ID]; ok {
-		n.Health, n.Detail, n.Rules = "ok", map[string]string{attachedTo: server}, cmp.Or(parseNumber(s.details[wire.RulesKnown+" "+g.ID]), 1)
+		n.Health, n.Detail, n.Protocol = "ok", map[string]string{attachedTo: server}, cmp.Or(parseNumber(s.details[wire.ProtocolKnown+" "+g.ID]), 1)
 		if made := s.details[wire.SyntheticPrefix+g.ID]; made != "" {
 			n.Detail["synthetic_patients"] = made
 		}

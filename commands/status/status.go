@@ -40,7 +40,7 @@ type Node struct {
 	Committed  string            `json:"committed,omitempty"` // gateways: end of the newest epoch that verifiers accepted, "never"
 	LedgerSize uint64            `json:"ledger_size,omitempty"`
 	Raft       string            `json:"raft,omitempty"`
-	Rules      uint64            `json:"rules,omitempty"` // newest ledger protocol version that its build supports
+	Protocol   uint64            `json:"rules,omitempty"` // newest ledger protocol version that its build supports
 	Detail     map[string]string `json:"detail,omitempty"`
 	CatchingUp *samples.Pace     `json:"catching_up,omitempty"` // gateways that are proving a backlog; results lack the unproven part
 }
@@ -54,12 +54,12 @@ type Cluster struct {
 	Proofs     string `json:"proofs"`         // "none" or "full"
 	Keys       string `json:"keys,omitempty"` // "INSECURE TEST KEYS" if the proof keys are known to be test keys
 
-	Rules  uint64   `json:"rules"`                // active ledger protocol version; 0 if no node reports it
-	Newest uint64   `json:"rules_newest"`         // newest version that any node or this program supports
-	TooOld []string `json:"too_old,omitempty"`    // nodes that do not support Newest
-	Waits  string   `json:"rules_wait,omitempty"` // the condition for the upgrade, as a waiting verifier reports it
-	Nodes  []Node   `json:"nodes"`
-	Lost   []string `json:"patients_lost,omitempty"` // patients whose data no longer arrives, among those that this node may know
+	Protocol uint64   `json:"rules"`                // active ledger protocol version; 0 if no node reports it
+	Newest   uint64   `json:"rules_newest"`         // newest version that any node or this program supports
+	TooOld   []string `json:"too_old,omitempty"`    // nodes that do not support Newest
+	Waits    string   `json:"rules_wait,omitempty"` // the condition for the upgrade, as a waiting verifier reports it
+	Nodes    []Node   `json:"nodes"`
+	Lost     []string `json:"patients_lost,omitempty"` // patients whose data no longer arrives, among those that this node may know
 
 	Waiting []string `json:"patches_waiting,omitempty"` // patches whose patients the policy does not assign to their gateways
 
@@ -166,19 +166,19 @@ func (c *Cluster) addNode(m config.Member, a response) {
 		c.Proofs, c.manifest = "full", record.Hash(manifest)
 	}
 	c.Nodes = append(c.Nodes, Node{Path: m.Path(), Role: m.Role, Health: a.Health, Version: a.Version, LedgerSize: a.LedgerSize, Raft: a.RaftState,
-		Rules: c.extractVersions(a.Detail), Detail: a.Detail})
+		Protocol: c.extractVersions(a.Detail), Detail: a.Detail})
 }
 
 // extractVersions moves the ledger protocol versions out of a node's detail, and returns the newest
 // that its build supports. The first release reports none and supports version 1.
 func (c *Cluster) extractVersions(detail map[string]string) uint64 {
-	known := parseNumber(detail[wire.RulesKnown])
-	if active := parseNumber(detail[wire.RulesActive]); fsm.IsOlder(c.Rules, active) {
-		c.Rules = active
+	known := parseNumber(detail[wire.ProtocolKnown])
+	if active := parseNumber(detail[wire.ProtocolActive]); fsm.IsOlder(c.Protocol, active) {
+		c.Protocol = active
 	}
-	c.Waits = cmp.Or(c.Waits, detail[wire.RulesWait])
+	c.Waits = cmp.Or(c.Waits, detail[wire.ProtocolWait])
 	maps.DeleteFunc(detail, func(key, _ string) bool {
-		return key == wire.RulesKnown || key == wire.RulesActive || key == wire.RulesWait
+		return key == wire.ProtocolKnown || key == wire.ProtocolActive || key == wire.ProtocolWait
 	})
 	return cmp.Or(known, 1)
 }
@@ -192,25 +192,25 @@ func parseNumber(text string) uint64 {
 // protocolVersion returns the ledger's protocol version for the summary, or "" if no node reports it.
 func (c *Cluster) protocolVersion() string {
 	switch {
-	case c.Rules == 0:
+	case c.Protocol == 0:
 		return ""
-	case c.Waits == "" && len(c.TooOld) == 0 && c.Rules >= c.Newest:
-		return fmt.Sprintf("%d, up to date", c.Rules)
+	case c.Waits == "" && len(c.TooOld) == 0 && c.Protocol >= c.Newest:
+		return fmt.Sprintf("%d, up to date", c.Protocol)
 	}
-	return fmt.Sprint(c.Rules)
+	return fmt.Sprint(c.Protocol)
 }
 
 // protocolNote says what is still to be upgraded, or returns "" if nothing is.
 func (c *Cluster) protocolNote() string {
 	switch {
-	case c.Rules == 0:
+	case c.Protocol == 0:
 		return ""
 	case c.Waits != "":
 		return c.Waits
 	case len(c.TooOld) > 0:
-		return fmt.Sprintf("ledger protocol version %d; too old for protocol version %d: %s", c.Rules, c.Newest, strings.Join(c.TooOld, ", "))
-	case fsm.IsOlder(c.Rules, c.Newest):
-		return fmt.Sprintf("ledger protocol version %d; every node supports %d, so the upgrade starts automatically", c.Rules, c.Newest)
+		return fmt.Sprintf("ledger protocol version %d; too old for protocol version %d: %s", c.Protocol, c.Newest, strings.Join(c.TooOld, ", "))
+	case fsm.IsOlder(c.Protocol, c.Newest):
+		return fmt.Sprintf("ledger protocol version %d; every node supports %d, so the upgrade starts automatically", c.Protocol, c.Newest)
 	}
 	if slices.ContainsFunc(c.Nodes, func(n Node) bool { return n.Detail["proof_system"] == record.ProofGroth16 }) {
 		return "the proof keys do not support burden and profiles: replace them with statnet ceremony run NEW"

@@ -81,21 +81,21 @@ func TestSummary(t *testing.T) {
 		"server/s2":   away,
 	})
 	want := []Node{
-		{Path: "verifier/v1", Role: "verifier", Health: "ok", Version: "v1.0", LedgerSize: 9, Raft: "leader", Detail: map[string]string{"leader": "v1"}, Rules: fsm.Version},
+		{Path: "verifier/v1", Role: "verifier", Health: "ok", Version: "v1.0", LedgerSize: 9, Raft: "leader", Detail: map[string]string{"leader": "v1"}, Protocol: fsm.Version},
 		{Path: "verifier/v2", Role: "verifier", Health: "unreachable"},
-		{Path: "server/s1", Role: "server", Health: "disk is full", Detail: map[string]string{}, Rules: 1},
+		{Path: "server/s1", Role: "server", Health: "disk is full", Detail: map[string]string{}, Protocol: 1},
 		{Path: "server/s2", Role: "server", Health: "unreachable"},
-		{Path: "gateway/gw-1", Role: "gateway", Health: notCommitted, Committed: "never", Detail: map[string]string{"attached_to": "s1"}, Rules: fsm.Version},
+		{Path: "gateway/gw-1", Role: "gateway", Health: notCommitted, Committed: "never", Detail: map[string]string{"attached_to": "s1"}, Protocol: fsm.Version},
 		{Path: "gateway/gw-2", Role: "gateway", Health: "not attached to s1"},
 		{Path: "gateway/gw-3", Role: "gateway", Health: "unknown: s2 is unreachable"},
-		{Path: "gateway/gw-4", Role: "gateway", Health: "ok", Detail: map[string]string{"attached_to": "s1"}, Rules: 1},
+		{Path: "gateway/gw-4", Role: "gateway", Health: "ok", Detail: map[string]string{"attached_to": "s1"}, Protocol: 1},
 	}
 	must.Equal(t, got.Nodes, want)
 	if got.Proofs != "full" || !strings.HasPrefix(got.Digest, "ab00") {
 		t.Errorf("proofs %q, digest %s, want full and ab00…", got.Proofs, got.Digest)
 	}
-	if got.Rules != 1 || got.Newest != fsm.Version || got.Waits != "later" || !slices.Equal(got.TooOld, []string{"server/s1", "gateway/gw-4"}) {
-		t.Errorf("rules %d, newest %d, too old %v, they wait: %q; want 1, %d, s1 and gw-4, later", got.Rules, got.Newest, got.TooOld, got.Waits, fsm.Version)
+	if got.Protocol != 1 || got.Newest != fsm.Version || got.Waits != "later" || !slices.Equal(got.TooOld, []string{"server/s1", "gateway/gw-4"}) {
+		t.Errorf("rules %d, newest %d, too old %v, they wait: %q; want 1, %d, s1 and gw-4, later", got.Protocol, got.Newest, got.TooOld, got.Waits, fsm.Version)
 	}
 	if got := summarise(&config.Cluster{}, nil); got.Proofs != "none" {
 		t.Errorf("proofs %q in a cluster without, want none", got.Proofs)
@@ -173,17 +173,17 @@ func TestMembersInForce(t *testing.T) {
 	}
 }
 
-// TestRulesNote checks the note about pending upgrades.
-func TestRulesNote(t *testing.T) {
+// TestProtocolNote checks the note about pending upgrades.
+func TestProtocolNote(t *testing.T) {
 	for want, c := range map[string]*Cluster{
 		"": {Newest: 2},
-		"ledger protocol version 1; too old for protocol version 2: gateway/gw-1, server/s1": {Rules: 1, Newest: 2, TooOld: []string{"gateway/gw-1", "server/s1"}},
-		"ledger protocol version 1; too old for protocol version 2: server/s1":               {Rules: 1, Newest: 2, TooOld: []string{"server/s1"}},
+		"ledger protocol version 1; too old for protocol version 2: gateway/gw-1, server/s1": {Protocol: 1, Newest: 2, TooOld: []string{"gateway/gw-1", "server/s1"}},
+		"ledger protocol version 1; too old for protocol version 2: server/s1":               {Protocol: 1, Newest: 2, TooOld: []string{"server/s1"}},
 		"the proof keys do not support burden and profiles: replace them with statnet ceremony run NEW": {
-			Rules: 2, Newest: 2, Nodes: []Node{{Detail: map[string]string{"proof_system": record.ProofGroth16}}}},
+			Protocol: 2, Newest: 2, Nodes: []Node{{Detail: map[string]string{"proof_system": record.ProofGroth16}}}},
 		"rules 5 begin when 3 of 4 verifiers know them; too old: v3, v4": {
-			Rules: 4, Newest: 5, TooOld: []string{"verifier/v3", "verifier/v4"}, Waits: "rules 5 begin when 3 of 4 verifiers know them; too old: v3, v4"},
-		"ledger protocol version 4; every node supports 5, so the upgrade starts automatically": {Rules: 4, Newest: 5},
+			Protocol: 4, Newest: 5, TooOld: []string{"verifier/v3", "verifier/v4"}, Waits: "rules 5 begin when 3 of 4 verifiers know them; too old: v3, v4"},
+		"ledger protocol version 4; every node supports 5, so the upgrade starts automatically": {Protocol: 4, Newest: 5},
 	} {
 		if got := c.protocolNote(); got != want {
 			t.Errorf("note = %q, want %q", got, want)

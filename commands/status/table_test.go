@@ -17,7 +17,7 @@ func sampleCluster() *Cluster {
 			"key_epoch": "1", "openings_left": left, "proof_system": "none",
 		}}
 	}
-	return &Cluster{Name: "ward.example", Digest: strings.Repeat("ab", 32), FaultModel: "byzantine f=1, not live", Rules: 6, Newest: 6, Proofs: "full", Keys: insecureKeys, Nodes: []Node{
+	return &Cluster{Name: "ward.example", Digest: strings.Repeat("ab", 32), FaultModel: "byzantine f=1, not live", Protocol: 6, Newest: 6, Proofs: "full", Keys: insecureKeys, Nodes: []Node{
 		verifier("v1", "Follower", 40, "254"),
 		verifier("v2", "Leader", 41, "253"),
 		{Path: "server/s1", Role: "server", Health: "ok", LedgerSize: 40, Detail: map[string]string{"key_epoch": "1", "openings_left_here": "253", "new": "2", "empty": ""}},
@@ -37,13 +37,13 @@ func TestPrint(t *testing.T) {
 }
 
 func TestAHealthyClusterSaysOnlyThat(t *testing.T) {
-	c := &Cluster{Rules: 6, Newest: 6, Nodes: []Node{{Path: "verifier/v1", Health: "ok"}, {Path: "server/s1", Health: "ok"}}}
+	c := &Cluster{Protocol: 6, Newest: 6, Nodes: []Node{{Path: "verifier/v1", Health: "ok"}, {Path: "server/s1", Health: "ok"}}}
 	must.Equal(t, c.notes(), []string{"", "All 2 nodes are healthy."})
 }
 
 func TestTheVersionIsUpToDateOnlyIfNothingIsPending(t *testing.T) {
-	for _, c := range []*Cluster{{Rules: 5, Newest: 6}, {Rules: 5, Newest: 5, TooOld: []string{"server/s1"}}, {Rules: 5, Newest: 5, Waits: "too old: v3"}} {
+	for _, c := range []*Cluster{{Protocol: 5, Newest: 6}, {Protocol: 5, Newest: 5, TooOld: []string{"server/s1"}}, {Protocol: 5, Newest: 5, Waits: "too old: v3"}} {
 		must.Equal(t, c.protocolVersion(), "5")
 	}
-	must.Equal(t, (&Cluster{Rules: 5, Newest: 5}).protocolVersion(), "5, up to date")
+	must.Equal(t, (&Cluster{Protocol: 5, Newest: 5}).protocolVersion(), "5, up to date")
 }

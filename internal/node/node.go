@@ -97,7 +97,7 @@ func open(cfg *config.Node, cluster *config.Cluster, genesis []byte, log *slog.L
 	if n.ZK != nil && n.ZK.Insecure() {
 		log.Warn(InsecureProofs, "manifest", cfg.Proofs.Manifest)
 	}
-	n.Dialer = wire.NewDialer(wire.DialerConfig{Credentials: n.Credentials, Addresses: addresses(cluster), Log: log, Rules: fsm.Version})
+	n.Dialer = wire.NewDialer(wire.DialerConfig{Credentials: n.Credentials, Addresses: addresses(cluster), Log: log, LedgerProtocol: fsm.Version})
 	n.Verifiers = newVerifiers(n.Dialer, n.Live, cfg.Path())
 	n.Proofs = n.proofKeys()
 	return n, nil

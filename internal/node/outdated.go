@@ -38,16 +38,16 @@ func (n *Node) OlderBuilds(ctx context.Context) []string {
 func olderBuilds(members []config.Member, statuses []wire.NodeStatus) (ids []string) {
 	current := map[string]string{} // by path: the newest protocol version that the node supports
 	for _, st := range statuses {
-		current[st.Path] = st.Detail[wire.RulesKnown]
+		current[st.Path] = st.Detail[wire.ProtocolKnown]
 		for _, gateway := range st.Attached {
-			current[config.RoleGateway+"/"+gateway] = st.Detail[wire.RulesKnown+" "+gateway]
+			current[config.RoleGateway+"/"+gateway] = st.Detail[wire.ProtocolKnown+" "+gateway]
 		}
 	}
 	for _, m := range members {
 		text, said := current[m.Path()]
-		rules, _ := strconv.ParseUint(text, 10, 32) // the first release names none
-		reported := slices.ContainsFunc(statuses, func(st wire.NodeStatus) bool { return st.Detail[wire.RulesKnown+" "+m.Path()] != "" })
-		if said && fsm.IsOutdated(rules) || !said && reported {
+		protocol, _ := strconv.ParseUint(text, 10, 32) // the first release names none
+		reported := slices.ContainsFunc(statuses, func(st wire.NodeStatus) bool { return st.Detail[wire.ProtocolKnown+" "+m.Path()] != "" })
+		if said && fsm.IsOutdated(protocol) || !said && reported {
 			ids = append(ids, m.ID)
 		}
 	}

@@ -139,7 +139,7 @@ func TestTheHourOfARunningPatch(t *testing.T) {
 func TestWhereTheHourEnds(t *testing.T) {
 	const recorded = firstEpoch - 10
 	for name, tt := range map[string]struct {
-		rules    int
+		protocol int
 		beatless int64
 		before   func(*testing.T, *world)
 		want     string
@@ -176,7 +176,7 @@ func TestWhereTheHourEnds(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				w := arrested(t, fsmtest.Options{Proofs: true, Rules: tt.rules}, "asystole", recorded, tt.beatless)
+				w := arrested(t, fsmtest.Options{Proofs: true, Protocol: tt.protocol}, "asystole", recorded, tt.beatless)
 				if w.atRest(t); tt.before != nil {
 					tt.before(t, w)
 				}

@@ -58,10 +58,10 @@ func TestKilledBeforeTheCommitment(t *testing.T) {
 	}
 }
 
-// TestNotesVersion2BeginWithRules6 analyses two epochs under protocol version 5. Only the one
+// TestNotesVersion2BeginWithProtocol6 analyses two epochs under protocol version 5. Only the one
 // committed after the upgrade has its events in the commitment, and a patient trend opens both.
-func TestNotesVersion2BeginWithRules6(t *testing.T) {
-	l := fsmtest.New(t, fsmtest.Options{Proofs: true, Patients: 1, Statistics: "course", Rules: fsm.TallyVersion})
+func TestNotesVersion2BeginWithProtocol6(t *testing.T) {
+	l := fsmtest.New(t, fsmtest.Options{Proofs: true, Patients: 1, Statistics: "course", Protocol: fsm.TallyVersion})
 	l.Keygen()
 	w := newCommitWorldOf(t, l, []string{patient}, func(w *world) {
 		st, b := w.openStore(t), store.PatientBatch{}
@@ -74,7 +74,7 @@ func TestNotesVersion2BeginWithRules6(t *testing.T) {
 	w.open(t)
 	w.accept(t, 1)
 	w.ledger.change(func() {
-		l.Must(l.Verifiers[0], l.Roster(record.RosterBody{Kind: record.RosterRules, Rules: fsm.NotesV2.Since()}))
+		l.Must(l.Verifiers[0], l.Roster(record.RosterBody{Kind: record.RosterProtocol, Rules: fsm.NotesV2.Since()}))
 	})
 	w.accept(t, 2)
 	var key *course.Key

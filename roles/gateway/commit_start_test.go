@@ -130,7 +130,7 @@ func TestBothPatientsOfAnEpochAreCommitted(t *testing.T) {
 // but neither answers nor commits, and that it commits them all after the upgrade.
 func TestHeartbeatsWaitForAnUpdate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := fsmtest.New(t, fsmtest.Options{Proofs: true, Patients: 2, Rules: fsm.TallyVersion - 1})
+		l := fsmtest.New(t, fsmtest.Options{Proofs: true, Patients: 2, Protocol: fsm.TallyVersion - 1})
 		l.Keygen()
 		w := newCommitWorldOf(t, l, l.Cluster.Gateways[0].Patients)
 		defer w.live(t)()
@@ -144,7 +144,7 @@ func TestHeartbeatsWaitForAnUpdate(t *testing.T) {
 			t.Errorf("%d SAMPLEs, %d proofs, %d blobs sent, ready %t; want none, and it ready", n, w.rec.proven(), len(w.sent()), w.isReady())
 		}
 		w.ledger.change(func() {
-			l.Must(l.Verifiers[0], l.Roster(record.RosterBody{Kind: record.RosterRules, Rules: fsm.TallyVersion, Size: l.State.Size(), Root: make([]byte, 32)}))
+			l.Must(l.Verifiers[0], l.Roster(record.RosterBody{Kind: record.RosterProtocol, Rules: fsm.TallyVersion, Size: l.State.Size(), Root: make([]byte, 32)}))
 			l.Cut(1000)
 		})
 		pass(time.Minute)

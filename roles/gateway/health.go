@@ -18,8 +18,8 @@ type failures struct {
 // fault returns why this gateway cannot record or answer, or "" if it can. Every node of the
 // cluster may read the text, so it says nothing about a single patch or patient.
 func (g *Gateway) fault() string {
-	var size, rules uint64
-	g.Ledger.View(func(s *fsm.State) { size, rules = s.Size(), s.ProtocolVersion() })
+	var size, protocol uint64
+	g.Ledger.View(func(s *fsm.State) { size, protocol = s.Size(), s.ProtocolVersion() })
 	clockFault, radio := g.Config.Clock.Fault(), g.collector.Status().Radio
 	switch {
 	case g.failures.tooOld.Load():
@@ -30,8 +30,8 @@ func (g *Gateway) fault() string {
 		return clockFault
 	case radio != nil && !radio.Up:
 		return wire.HealthNoAdapter + ": its patches record nothing; the radio is " + radio.State
-	case fsm.IsOutdated(rules):
-		return wire.GatewayTooNew(rules)
+	case fsm.IsOutdated(protocol):
+		return wire.GatewayTooNew(protocol)
 	case g.failures.noCollectiveKey.Load():
 		return "cannot load the collective key: it answers no query"
 	case g.failures.noProvingKeys.Load():

@@ -97,7 +97,7 @@ func dialLink(n *node.Node, ledger *chain.Follower, take func(Task), importing f
 	}
 	return wire.DialLink(wire.LinkConfig{
 		Credentials: n.Credentials, Server: home.ID, Address: home.Address, Log: n.Log, Checkpoint: ledger.Checkpoint,
-		Rules: fsm.Version, Synthetic: synthetic, Import: importing,
+		LedgerProtocol: fsm.Version, Synthetic: synthetic, Import: importing,
 		Machine: host.LegacyMachine(n.Config.DataDir), Hardware: host.Machine(n.Config.DataDir), Fault: fault, OnServerTime: n.Clock.Observe,
 		OnTask: func(t wire.Task) {
 			if len(t.QueryID) == 32 {

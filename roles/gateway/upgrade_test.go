@@ -18,7 +18,7 @@ import (
 func TestCommitsGoOnDuringAnUpgrade(t *testing.T) {
 	const step = 12 * 3600 / record.WindowGrain
 	synctest.Test(t, func(t *testing.T) {
-		l := fsmtest.New(t, fsmtest.Options{Proofs: true, Patients: 2, Rules: fsm.TallyVersion})
+		l := fsmtest.New(t, fsmtest.Options{Proofs: true, Patients: 2, Protocol: fsm.TallyVersion})
 		l.Keygen()
 		w := newCommitWorldOf(t, l, l.Cluster.Gateways[0].Patients)
 		stop := w.live(t)
@@ -32,7 +32,7 @@ func TestCommitsGoOnDuringAnUpgrade(t *testing.T) {
 		for halfDay := range int64(17) {
 			if halfDay == 16 {
 				w.ledger.change(func() {
-					l.Must(l.Verifiers[0], l.Roster(record.RosterBody{Kind: record.RosterRules, Rules: fsm.Version}))
+					l.Must(l.Verifiers[0], l.Roster(record.RosterBody{Kind: record.RosterProtocol, Rules: fsm.Version}))
 				})
 			}
 			stop() // a gateway at work would poll all day

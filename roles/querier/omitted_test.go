@@ -100,8 +100,8 @@ func TestWhoIsLeftOut(t *testing.T) {
 // TestCommittedBeforeTheUpdate checks that gateways' commitments carry over into ledger protocol
 // version 5, even before its first BATCH.
 func TestCommittedBeforeTheUpdate(t *testing.T) {
-	l := fsmtest.New(t, fsmtest.Options{Proofs: true, Rules: fsm.TallyVersion - 1})
-	l.Must("verifier/v1", l.Roster(record.RosterBody{Kind: record.RosterRules, Rules: fsm.TallyVersion, Size: l.State.Size(), Root: make([]byte, 32)}))
+	l := fsmtest.New(t, fsmtest.Options{Proofs: true, Protocol: fsm.TallyVersion - 1})
+	l.Must("verifier/v1", l.Roster(record.RosterBody{Kind: record.RosterProtocol, Rules: fsm.TallyVersion, Size: l.State.Size(), Root: make([]byte, 32)}))
 	w, q := wardOf(t, l)
 	w.CatchUp(t, q.Ledger)
 	if got := q.catchUpWarnings(t.Context(), nil, Window{}, math.MaxUint64, w.Now()); len(got) != 0 || q.Ledger.Size() != l.State.Size() {

@@ -106,10 +106,10 @@ func (w *ward) ends(id record.Hash, why record.Outcome, near record.Hash, list [
 // TestAskedBeforeTheUpdate checks that a query from before protocol version 5 keeps the exit code
 // of its outcome, although its answers are no longer known.
 func TestAskedBeforeTheUpdate(t *testing.T) {
-	l := fsmtest.New(t, fsmtest.Options{Rules: fsm.TallyVersion - 1})
+	l := fsmtest.New(t, fsmtest.Options{Protocol: fsm.TallyVersion - 1})
 	l.Keygen()
 	id := l.Ask(l.QueryRecord())
-	l.Must("verifier/v1", l.Roster(record.RosterBody{Kind: record.RosterRules, Rules: fsm.TallyVersion, Size: l.State.Size(), Root: make([]byte, 32)}))
+	l.Must("verifier/v1", l.Roster(record.RosterBody{Kind: record.RosterProtocol, Rules: fsm.TallyVersion, Size: l.State.Size(), Root: make([]byte, 32)}))
 	w, q := wardOf(t, l)
 	w.CatchUp(t, q.Ledger)
 	query := *l.Query(id)

@@ -34,7 +34,7 @@ func TestOverlapIsExplained(t *testing.T) {
 // refusal and the note on a trimmed result must give one command, which the policy allows and which
 // covers both.
 func TestHowToLiftTheRestriction(t *testing.T) {
-	l := fsmtest.Keyed(t, fsmtest.Options{Rules: int(fsm.DeclaredEpochs) - 1})
+	l := fsmtest.Keyed(t, fsmtest.Options{Protocol: int(fsm.DeclaredEpochs) - 1})
 	now := l.QueryRecord().To
 	hoursAgo := func(from, to uint64) *record.Query {
 		rec := l.QueryRecord()
@@ -43,7 +43,7 @@ func TestHowToLiftTheRestriction(t *testing.T) {
 	}
 	l.Run(hoursAgo(9, 7))
 	earlier, _ := l.Run(hoursAgo(4, 2))
-	l.Must(l.Verifiers[0], l.Roster(record.RosterBody{Kind: record.RosterRules, Rules: fsm.Version}))
+	l.Must(l.Verifiers[0], l.Roster(record.RosterBody{Kind: record.RosterProtocol, Rules: fsm.Version}))
 	w, q := wardOf(t, l)
 	w.CatchUp(t, q.Ledger)
 

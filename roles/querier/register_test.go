@@ -112,7 +112,7 @@ func TestQuestionIsKeptBeforeItIsSent(t *testing.T) {
 // TestNobodyCanAnswerYet checks that no query is sent without a collective key or during an
 // upgrade, and that the error says why.
 func TestNobodyCanAnswerYet(t *testing.T) {
-	older := fsmtest.New(t, fsmtest.Options{Rules: fsm.TallyVersion - 1})
+	older := fsmtest.New(t, fsmtest.Options{Protocol: fsm.TallyVersion - 1})
 	older.Keygen()
 	for why, l := range map[string]*fsmtest.Ledger{
 		"cause: the servers are still generating the collective key":            fsmtest.New(t, fsmtest.Options{}),

@@ -23,11 +23,11 @@ func olderAre(ids ...string) func(context.Context) []string {
 	return func(context.Context) []string { return slices.Clone(ids) }
 }
 
-// TestNoQueryUnderOlderRules checks that nothing is registered, and that the error and a dry run
+// TestNoQueryUnderOlderProtocol checks that nothing is registered, and that the error and a dry run
 // name the nodes to update.
-func TestNoQueryUnderOlderRules(t *testing.T) {
+func TestNoQueryUnderOlderProtocol(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w, q := wardOf(t, fsmtest.Keyed(t, fsmtest.Options{Rules: fsm.TallyVersion}))
+		w, q := wardOf(t, fsmtest.Keyed(t, fsmtest.Options{Protocol: fsm.TallyVersion}))
 		q.OlderBuilds = olderAre("v4", "gw-2")
 		_, err := q.Run(t.Context(), lastHour(q))
 		queriertest.CheckError(t, err, cli.Unavailable, chain.Updating, describeTooOld([]string{"v4", "gw-2"}), "names the machines to update")

@@ -88,7 +88,7 @@ func (w *world) Attached() []string { return []string{"gw-1", "gw-2", "gw-3"} }
 
 // Gateway implements Links.
 func (w *world) Gateway(string) (wire.AttachedGateway, bool) {
-	return wire.AttachedGateway{Rules: 1}, true
+	return wire.AttachedGateway{LedgerProtocol: 1}, true
 }
 
 // Rival implements Links.

@@ -11,11 +11,11 @@ import (
 
 // metrics returns this server's Prometheus samples.
 func (s *Server) metrics() []metrics.Sample {
-	var size, rules, generation uint64
+	var size, protocol, generation uint64
 	var open int
 	var gateways []config.Gateway
 	s.Ledger.View(func(l *fsm.State) {
-		size, rules, open, gateways = l.Size(), l.ProtocolVersion(), len(l.OpenQueries()), l.Cluster().Gateways
+		size, protocol, open, gateways = l.Size(), l.ProtocolVersion(), len(l.OpenQueries()), l.Cluster().Gateways
 		if k, ok := l.CurrentKey(); ok {
 			generation = k.Generation
 		}
@@ -43,7 +43,7 @@ func (s *Server) metrics() []metrics.Sample {
 	for _, id := range attached {
 		g, ok := s.Links.Gateway(id)
 		out = append(out, metrics.Sample{Name: "gateway_healthy", Help: "1 if the attached gateway can record and answer; otherwise statnet status shows the reason", Label: "gateway", Of: id,
-			Value: metrics.Bool(ok && g.Fault == "" && !g.Import.Running && !fsm.IsOlder(uint64(g.Rules), rules))})
+			Value: metrics.Bool(ok && g.Fault == "" && !g.Import.Running && !fsm.IsOlder(uint64(g.LedgerProtocol), protocol))})
 	}
 	return out
 }

@@ -27,7 +27,7 @@ type reporting struct{ Links }
 
 // Gateway implements Links.
 func (reporting) Gateway(id string) (wire.AttachedGateway, bool) {
-	return map[string]wire.AttachedGateway{"gw-1": {Rules: fsm.Version, Fault: "wrong clock"}, "gw-2": {Rules: fsm.Version}, "gw-3": {Rules: 1}}[id], true
+	return map[string]wire.AttachedGateway{"gw-1": {LedgerProtocol: fsm.Version, Fault: "wrong clock"}, "gw-2": {LedgerProtocol: fsm.Version}, "gw-3": {LedgerProtocol: 1}}[id], true
 }
 
 // TestStatus checks that the status shows anything that is missing, and how long the key lasts.

@@ -16,19 +16,19 @@ import (
 	"statnet/test/testkit"
 )
 
-// TestSeedsAreSealedSinceRules6 checks that the holder of a server's certificate learns no seed.
+// TestSeedsAreSealedSinceProtocol6 checks that the holder of a server's certificate learns no seed.
 // Under protocol version 5 seeds are unsealed, as released builds expect.
-func TestSeedsAreSealedSinceRules6(t *testing.T) {
-	for rules, wantBare := range map[int]bool{5: true, 6: false} {
-		w := newWard(t, fsmtest.Options{Rules: rules})
+func TestSeedsAreSealedSinceProtocol6(t *testing.T) {
+	for protocol, wantBare := range map[int]bool{5: true, 6: false} {
+		w := newWard(t, fsmtest.Options{Protocol: protocol})
 		w.makeKey(t, 12)
 		if _, ok := w.ledger.State.CurrentKey(); !ok {
-			t.Fatalf("rules %d: no key", rules)
+			t.Fatalf("rules %d: no key", protocol)
 		}
 		seed, err := w.servers[1].Vault.Seed(1, 0b011)
 		must.OK(t, err)
 		if bare := slices.ContainsFunc(w.dealt, func(sent []byte) bool { return bytes.Contains(sent, seed) }); bare != wantBare {
-			t.Errorf("rules %d: the seed was sent bare: %t, want %t", rules, bare, wantBare)
+			t.Errorf("rules %d: the seed was sent bare: %t, want %t", protocol, bare, wantBare)
 		}
 	}
 }

@@ -18,7 +18,7 @@ import (
 func (s *Server) status(ctx context.Context) (wire.NodeStatus, error) {
 	st := wire.NodeStatus{
 		Path: s.path(), Role: record.RoleServer, Version: cli.Version(), ClockMS: time.Now().UnixMilli(),
-		Attached: s.Links.Attached(), Detail: map[string]string{wire.RulesKnown: fmt.Sprint(fsm.Version)},
+		Attached: s.Links.Attached(), Detail: map[string]string{wire.ProtocolKnown: fmt.Sprint(fsm.Version)},
 	}
 	st.Health, st.Serving = s.health()
 	for _, gw := range st.Attached {
@@ -27,13 +27,13 @@ func (s *Server) status(ctx context.Context) (wire.NodeStatus, error) {
 	// The status command of a released build shows every attached gateway as ok, so an unhealthy
 	// one is omitted for it. It prints the fault in this server's line. A released querier needs no
 	// such help, because the verifiers tell it to update.
-	if wire.PeerFrom(ctx).Role != record.RoleQuerier && wire.PeerRules(ctx) == 0 {
+	if wire.PeerFrom(ctx).Role != record.RoleQuerier && wire.PeerProtocol(ctx) == 0 {
 		st.Attached = slices.DeleteFunc(slices.Clone(st.Attached), func(gw string) bool { return st.Detail[wire.UnhealthyPrefix+gw] != "" })
 	}
 	var generation uint64
 	s.Ledger.View(func(l *fsm.State) {
 		st.LedgerSize, generation = l.Size(), currentGeneration(l)
-		st.Detail[wire.RulesActive] = fmt.Sprint(l.ProtocolVersion())
+		st.Detail[wire.ProtocolActive] = fmt.Sprint(l.ProtocolVersion())
 	})
 	if n, err := s.Vault.Openings(generation); err == nil && s.opener(generation) != nil { // health reports the error
 		st.Detail["key_epoch"] = fmt.Sprint(generation)
@@ -45,7 +45,7 @@ func (s *Server) status(ctx context.Context) (wire.NodeStatus, error) {
 // describeGateway adds what this server knows of an attached gateway to the detail of a status.
 func (s *Server) describeGateway(id string, detail map[string]string) {
 	g, _ := s.Links.Gateway(id)
-	detail[wire.RulesKnown+" "+id] = fmt.Sprint(g.Rules)
+	detail[wire.ProtocolKnown+" "+id] = fmt.Sprint(g.LedgerProtocol)
 	if g.Synthetic > 0 {
 		detail[wire.SyntheticPrefix+id] = fmt.Sprint(g.Synthetic)
 	}
@@ -63,11 +63,11 @@ func (s *Server) describeGateway(id string, detail map[string]string) {
 // health returns "ok" or why this server cannot take part in a query. See
 // [wire.NodeStatus.Serving] for serving.
 func (s *Server) health() (health string, serving bool) {
-	var size, rules, generation uint64
+	var size, protocol, generation uint64
 	var retired bool
 	var waits string
 	s.Ledger.View(func(l *fsm.State) {
-		size, rules, generation, retired = l.Size(), l.ProtocolVersion(), currentGeneration(l), l.RetiredThrough() > 0
+		size, protocol, generation, retired = l.Size(), l.ProtocolVersion(), currentGeneration(l), l.RetiredThrough() > 0
 		if awaited := l.AwaitedServers(); len(awaited) > 0 {
 			waits = "; the next key waits for " + strings.Join(awaited, ", ")
 		}
@@ -86,8 +86,8 @@ func (s *Server) health() (health string, serving bool) {
 		return "cannot read its key share: " + err.Error(), false
 	case used >= he.MaxOpenings:
 		return fmt.Sprintf("has used up key generation %d%s", generation, waits), true
-	case fsm.IsOutdated(rules):
-		return fmt.Sprintf("%s, which has rules %d: it decrypts no result", wire.HealthTooNew, rules), true
+	case fsm.IsOutdated(protocol):
+		return fmt.Sprintf("%s, which has rules %d: it decrypts no result", wire.HealthTooNew, protocol), true
 	}
 	if s.clockFault != nil {
 		if fault := s.clockFault(); fault != "" {

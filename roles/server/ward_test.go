@@ -180,7 +180,7 @@ func TestTheNextKeyIsMadeInTime(t *testing.T) {
 
 // TestDealt checks that a seed is accepted only from the dealer of a set, by its members, and once.
 func TestDealt(t *testing.T) {
-	w := newWorld(t, fsmtest.Options{Rules: 5}) // server s2, key generation 1; seeds are not sealed
+	w := newWorld(t, fsmtest.Options{Protocol: 5}) // server s2, key generation 1; seeds are not sealed
 	size, err := w.HE.Size(he.KindSeed, 0)
 	must.OK(t, err)
 	set12, set13, set23 := uint16(0b011), uint16(0b101), uint16(0b110)

@@ -125,7 +125,7 @@ func (v *Verifier) submitItem(ctx context.Context, peer string, item answers.Ite
 	}
 	q, box, err := v.awaitQuery(ctx, e.QueryID(), nil)
 	if err == nil && e.Type == record.TypeAnswer {
-		err = v.checkRules(ctx, wire.CodeUnavailable)
+		err = v.checkNotPaused(ctx, wire.CodeUnavailable)
 	}
 	stored := v.Answers.Has(e.QueryID(), item.ID())
 	if r, ok := fsm.AsRefusal(err); ok && r.Code == fsm.Late && stored {

@@ -46,9 +46,9 @@ func TestIndexAheadOfTheLedger(t *testing.T) {
 	}
 }
 
-// TestCommitmentsOfOlderRules checks that commitments from logged SAMPLEs survive the upgrade to
+// TestCommitmentsOfOlderProtocol checks that commitments from logged SAMPLEs survive the upgrade to
 // protocol version 5, even on a verifier that has no index yet.
-func TestCommitmentsOfOlderRules(t *testing.T) {
+func TestCommitmentsOfOlderProtocol(t *testing.T) {
 	f := orFatal(os.Open("../../chain/samples/testdata/rules3.json.gz"))(t)
 	defer f.Close()
 	var old struct {

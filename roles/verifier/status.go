@@ -50,9 +50,9 @@ func (v *Verifier) health(st consensus.Status) (health string, serving bool) {
 func (v *Verifier) status(ctx context.Context) (wire.NodeStatus, error) {
 	st := v.Ledger.Status()
 	health, serving := v.health(st)
-	detail := map[string]string{wire.RulesKnown: fmt.Sprint(fsm.Version), wire.RulesWait: st.UpgradeWait, "cosigned": fmt.Sprint(st.Cosigned), "leader": st.Leader, "proof_system": record.ProofNone}
+	detail := map[string]string{wire.ProtocolKnown: fmt.Sprint(fsm.Version), wire.ProtocolWait: st.UpgradeWait, "cosigned": fmt.Sprint(st.Cosigned), "leader": st.Leader, "proof_system": record.ProofNone}
 	v.Ledger.View(func(s *fsm.State) {
-		detail[wire.RulesActive] = fmt.Sprint(s.ProtocolVersion())
+		detail[wire.ProtocolActive] = fmt.Sprint(s.ProtocolVersion())
 		addMembers(s, detail)
 		detail["open_queries"] = fmt.Sprint(len(s.OpenQueries()))
 		if s.Proofs() {

@@ -16,7 +16,7 @@ import (
 )
 
 // From protocol version 5 on, an upgrade is an ordinary ROSTER that every current verifier has
-// approved. The code and the status call a protocol version "rules". Until that ROSTER is logged,
+// approved. The status calls a protocol version "rules". Until that ROSTER is logged,
 // the ledger keeps the older version and the older build can take over again. Package consensus
 // first upgrades a ledger of version 1 to 4 to version 5.
 //
@@ -26,22 +26,22 @@ import (
 // upgradeRetry is the pause between two upgrade proposals.
 const upgradeRetry = 2 * time.Second
 
-// holdouts lists the verifiers, by id in roster order, that did not approve this build's rules.
+// holdouts lists the verifiers, by id in roster order, that did not approve this build's protocol.
 type holdouts struct {
-	tooOld       []string // their build does not know the rules
+	tooOld       []string // their build does not know the protocol
 	unresponsive []string // they did not answer, or their ledger is not at the same ROSTER
 }
 
-// upgradeDue reports whether the ledger has older rules than this build.
+// upgradeDue reports whether the ledger has an older protocol than this build.
 func (v *Verifier) upgradeDue() (due bool) {
 	v.Ledger.View(func(s *fsm.State) { due = !s.IsCurrent() })
 	return due
 }
 
-// upgradeLedger proposes this build's rules until the ledger has them or ctx ends.
+// upgradeLedger proposes this build's protocol until the ledger has it or ctx ends.
 func (v *Verifier) upgradeLedger(ctx context.Context) error {
 	for logged := ""; v.upgradeDue(); {
-		if err := v.proposeRules(ctx); err != nil && ctx.Err() == nil {
+		if err := v.proposeProtocol(ctx); err != nil && ctx.Err() == nil {
 			v.Log.Debug("newer ledger rules were not accepted", "rules", fsm.Version, "err", err)
 		}
 		if text := v.upgradeProgress(); text != logged && text != "" {
@@ -55,21 +55,21 @@ func (v *Verifier) upgradeLedger(ctx context.Context) error {
 	return nil
 }
 
-// proposeRules asks every other verifier to approve this build's rules, and submits the ROSTER
+// proposeProtocol asks every other verifier to approve this build's protocol, and submits the ROSTER
 // if all do. It notes those that do not.
-func (v *Verifier) proposeRules(ctx context.Context) (err error) {
+func (v *Verifier) proposeProtocol(ctx context.Context) (err error) {
 	var body record.RosterBody
 	var keys map[string][32]byte
 	v.Ledger.View(func(s *fsm.State) {
-		body = rulesRoster(s, fsm.Version)
-		keys, _ = s.Approvers(record.TypeRoster, record.RosterRules)
+		body = protocolRoster(s, fsm.Version)
+		keys, _ = s.Approvers(record.TypeRoster, record.RosterProtocol)
 		err = s.CheckRoster(&body)
 	})
 	if _, member := keys[v.Signer.Path()]; err != nil || !member {
 		v.holdouts.Store(nil)
 		return err
 	}
-	approvals, missing, err := v.collectRulesApprovals(ctx, body, keys)
+	approvals, missing, err := v.collectProtocolApprovals(ctx, body, keys)
 	if v.holdouts.Store(missing); err != nil || len(approvals) < len(keys) {
 		return err
 	}
@@ -77,14 +77,14 @@ func (v *Verifier) proposeRules(ctx context.Context) (err error) {
 	return v.submitRecord(ctx, &record.Roster{Body: body, Approvals: approvals})
 }
 
-// rulesRoster returns the body of the next ROSTER if it begins the given rules.
-func rulesRoster(s *fsm.State, rules uint64) record.RosterBody {
-	return record.RosterBody{Seq: s.RosterSeq() + 1, Kind: record.RosterRules, Rules: rules}
+// protocolRoster returns the body of the next ROSTER if it begins the given protocol.
+func protocolRoster(s *fsm.State, protocol uint64) record.RosterBody {
+	return record.RosterBody{Seq: s.RosterSeq() + 1, Kind: record.RosterProtocol, Rules: protocol}
 }
 
-// collectRulesApprovals returns the valid approvals of body, including this verifier's. Unlike
+// collectProtocolApprovals returns the valid approvals of body, including this verifier's. Unlike
 // [Verifier.collectApprovals] it continues after a refusal, because operators need every holdout named.
-func (v *Verifier) collectRulesApprovals(ctx context.Context, body record.RosterBody, keys map[string][32]byte) ([]record.Approval, *holdouts, error) {
+func (v *Verifier) collectProtocolApprovals(ctx context.Context, body record.RosterBody, keys map[string][32]byte) ([]record.Approval, *holdouts, error) {
 	own, err := record.Approve(v.Origin, v.Signer, record.TypeRoster, body)
 	if err != nil {
 		return nil, nil, err
@@ -109,7 +109,7 @@ func (v *Verifier) collectRulesApprovals(ctx context.Context, body record.Roster
 	}
 	missing := &holdouts{}
 	for _, id := range others {
-		if err, answered := answers[id]; lacksRules(err) {
+		if err, answered := answers[id]; lacksProtocol(err) {
 			missing.tooOld = append(missing.tooOld, id)
 		} else if err != nil || !answered {
 			missing.unresponsive = append(missing.unresponsive, id)
@@ -118,21 +118,21 @@ func (v *Verifier) collectRulesApprovals(ctx context.Context, body record.Roster
 	return approvals, missing, nil
 }
 
-// lacksRules reports whether err is how a build refuses rules that it does not know: the build
-// of rules 5 with CodePhase, earlier builds with CodeMalformed or, lacking the call, with
-// CodeInternal, and later builds as [Verifier.approveRules] does.
-func lacksRules(err error) bool {
+// lacksProtocol reports whether err is how a build refuses a version that it does not know: the build
+// of protocol version 5 with CodePhase, earlier builds with CodeMalformed or, lacking the call, with
+// CodeInternal, and later builds as [Verifier.approveProtocol] does.
+func lacksProtocol(err error) bool {
 	return slices.Contains([]string{wire.CodePhase, wire.CodeMalformed, wire.CodeInternal, string(fsm.Unsupported)}, wire.Code(err))
 }
 
-// approveRules returns nil if b is the next ROSTER and only begins rules that this build knows.
-// These may be older than its own, so that the other verifiers need not wait for a second update.
-func (v *Verifier) approveRules(_ context.Context, _ string, b *record.RosterBody) (err error) {
+// approveProtocol returns nil if b is the next ROSTER and only begins a version that this build knows.
+// It may be older than its own, so that the other verifiers need not wait for a second update.
+func (v *Verifier) approveProtocol(_ context.Context, _ string, b *record.RosterBody) (err error) {
 	if fsm.IsUnknown(b.Rules) {
 		return wire.NewError(string(fsm.Unsupported), "approve rules %d: this build knows rules up to %d", b.Rules, fsm.Version)
 	}
 	v.Ledger.View(func(s *fsm.State) {
-		if want := rulesRoster(s, b.Rules); !reflect.DeepEqual(*b, want) {
+		if want := protocolRoster(s, b.Rules); !reflect.DeepEqual(*b, want) {
 			err = fmt.Errorf("got a ROSTER of kind %d with seq %d, want kind %d with seq %d and no other change", b.Kind, b.Seq, want.Kind, want.Seq)
 			return
 		}
@@ -144,7 +144,7 @@ func (v *Verifier) approveRules(_ context.Context, _ string, b *record.RosterBod
 	return nil
 }
 
-// upgradeProgress says what this build's rules wait for. It is empty once the ledger has them.
+// upgradeProgress says what this build's protocol waits for. It is empty once the ledger has it.
 func (v *Verifier) upgradeProgress() (text string) {
 	missing := v.holdouts.Load()
 	v.Ledger.View(func(s *fsm.State) {

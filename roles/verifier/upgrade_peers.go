@@ -16,7 +16,7 @@ import (
 // A released build cannot learn of an update by itself, but it prints a verifier's health and the
 // text of a refusal. So a verifier notes which callers run an older build and names them there.
 
-// updateThisMachine is what a querier of an older build is told once the ledger has newer rules.
+// updateThisMachine is what a querier of an older build is told once the ledger has a newer protocol.
 const updateThisMachine = chain.Updating + ": this machine runs an older build; install the newest statnet on it"
 
 // noteCaller remembers whether a server or gateway that calls runs an older build.
@@ -25,21 +25,21 @@ func (v *Verifier) noteCaller(ctx context.Context) {
 	if peer.Role != record.RoleServer && peer.Role != record.RoleGateway {
 		return
 	}
-	if rules := wire.PeerRules(ctx); fsm.IsOutdated(rules) {
-		v.outdated.Store(peer.Path(), rules)
+	if protocol := wire.PeerProtocol(ctx); fsm.IsOutdated(protocol) {
+		v.outdated.Store(peer.Path(), protocol)
 	} else {
 		v.outdated.Delete(peer.Path())
 	}
 }
 
-// outdatedCallers returns, by path, the rules claimed by the servers and gateways of the roster
-// whose last call came from an older build.
+// outdatedCallers returns, by path, the protocol versions claimed by the servers and gateways of
+// the roster whose last call came from an older build.
 func (v *Verifier) outdatedCallers() map[string]uint64 {
 	out := map[string]uint64{}
 	v.Ledger.View(func(s *fsm.State) {
-		for path, rules := range v.outdated.Range {
+		for path, protocol := range v.outdated.Range {
 			if _, member := s.RecordKey(path.(string)); member {
-				out[path.(string)] = rules.(uint64)
+				out[path.(string)] = protocol.(uint64)
 			}
 		}
 	})
@@ -53,7 +53,7 @@ func (v *Verifier) pauseReason(ctx context.Context) string {
 	switch {
 	case v.upgradeDue():
 		return v.upgradeNotice()
-	case wire.PeerFrom(ctx).Role == record.RoleQuerier && fsm.IsOutdated(wire.PeerRules(ctx)):
+	case wire.PeerFrom(ctx).Role == record.RoleQuerier && fsm.IsOutdated(wire.PeerProtocol(ctx)):
 		return updateThisMachine
 	}
 	return ""
@@ -92,13 +92,13 @@ func appendCause(causes, ids []string, singular, plural string) []string {
 
 // reportUpgrade adds to a status what an upgrade waits for and which callers are too old.
 func (v *Verifier) reportUpgrade(ctx context.Context, st *wire.NodeStatus) {
-	for path, rules := range v.outdatedCallers() {
-		st.Detail[wire.RulesKnown+" "+path] = fmt.Sprint(rules)
+	for path, protocol := range v.outdatedCallers() {
+		st.Detail[wire.ProtocolKnown+" "+path] = fmt.Sprint(protocol)
 	}
-	if st.Detail[wire.RulesWait] != "" { // package consensus says what rules 5 wait for
+	if st.Detail[wire.ProtocolWait] != "" { // package consensus says what version 5 waits for
 		return
 	}
-	st.Detail[wire.RulesWait] = v.upgradeProgress()
+	st.Detail[wire.ProtocolWait] = v.upgradeProgress()
 	if reason := v.pauseReason(ctx); reason != "" && st.Health == "ok" {
 		st.Health, st.Serving = reason, true
 	}

@@ -19,9 +19,9 @@ func TestOlderCallersAreNamed(t *testing.T) {
 	w := wardtest.Small(t, provision.Spec{})
 	v := orFatal(Open(wardtest.Open(t, w.Written, "v1"), w.API, w.Raft, WithHeartbeat(50*time.Millisecond)))(t)
 	defer wardtest.Start(t, v.Run, &v.Ready)()
-	as := func(id string, rules uint64) *wire.VerifierClient {
+	as := func(id string, protocol uint64) *wire.VerifierClient {
 		n := wardtest.Open(t, w.Written, id)
-		d := wire.NewDialer(wire.DialerConfig{Credentials: n.Credentials, Addresses: map[string]string{"verifier/v1": n.Cluster.Verifiers[0].Address}, Rules: rules})
+		d := wire.NewDialer(wire.DialerConfig{Credentials: n.Credentials, Addresses: map[string]string{"verifier/v1": n.Cluster.Verifiers[0].Address}, LedgerProtocol: protocol})
 		t.Cleanup(func() { d.Close() })
 		return d.Verifier("v1")
 	}
@@ -43,10 +43,10 @@ func TestOlderCallersAreNamed(t *testing.T) {
 			t.Errorf("health = %q, want %q", got, want)
 		}
 	}
-	for _, rules := range []uint64{0, fsm.Version} {
-		orFatal(as("s1", rules).Checkpoint(ctx))(t)
-		if _, listed := orFatal(current.Status(ctx))(t).Detail[wire.RulesKnown+" server/s1"]; listed != (rules == 0) {
-			t.Errorf("a server that claims rules %d is listed as older: %t", rules, listed)
+	for _, protocol := range []uint64{0, fsm.Version} {
+		orFatal(as("s1", protocol).Checkpoint(ctx))(t)
+		if _, listed := orFatal(current.Status(ctx))(t).Detail[wire.ProtocolKnown+" server/s1"]; listed != (protocol == 0) {
+			t.Errorf("a server that claims rules %d is listed as older: %t", protocol, listed)
 		}
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"statnet/wire"
 )
 
-// A build serves queries under its own rules only. While the ledger has older rules, this
+// A build serves queries under its own protocol only. While the ledger has an older protocol, this
 // verifier plans no query, takes no answer and approves no result. It still helps to end the
 // queries that older builds register, because an open query holds one of the key's openings and
 // blocks a change of verifiers:
@@ -16,8 +16,8 @@ import (
 //	without a TALLY  END "no verdicts" at the usual deadline, which returns the opening
 //	with a TALLY     the usual END: older verifiers have released the result already
 
-// checkRules returns an error with the given wire code if queries pause for an upgrade.
-func (v *Verifier) checkRules(ctx context.Context, code string) error {
+// checkNotPaused returns an error with the given wire code if queries pause for an upgrade.
+func (v *Verifier) checkNotPaused(ctx context.Context, code string) error {
 	if reason := v.pauseReason(ctx); reason != "" {
 		return wire.NewError(code, "%s", reason)
 	}
@@ -29,10 +29,10 @@ func (v *Verifier) checkRules(ctx context.Context, code string) error {
 func (v *Verifier) checkSignable(ctx context.Context, body any) error {
 	switch b := body.(type) {
 	case record.TallyBody:
-		return v.checkRules(ctx, wire.CodeUnavailable)
+		return v.checkNotPaused(ctx, wire.CodeUnavailable)
 	case record.EndBody:
 		if b.Tally == 0 && b.List != (record.Hash{}) {
-			return v.checkRules(ctx, wire.CodeUnavailable)
+			return v.checkNotPaused(ctx, wire.CodeUnavailable)
 		}
 	}
 	return nil

@@ -30,7 +30,7 @@ type mixed struct {
 
 // inMixed runs a test in which v4 plays the older build at first.
 func inMixed(t *testing.T, o fsmtest.Options, test func(*testing.T, *mixed)) {
-	o.Rules = fsm.TallyVersion
+	o.Protocol = fsm.TallyVersion
 	synctest.Test(t, func(t *testing.T) {
 		x := &mixed{}
 		x.old.Store("v4", true)
@@ -70,8 +70,8 @@ func (x *mixed) install(m *member, old bool) {
 	m.start()
 }
 
-// expectRules checks the ledger's rules after every verifier has proposed newer ones again.
-func (x *mixed) expectRules(want uint64) {
+// expectProtocol checks the ledger's protocol after every verifier has proposed a newer one again.
+func (x *mixed) expectProtocol(want uint64) {
 	x.t.Helper()
 	time.Sleep(2 * (upgradeRetry + approveTimeout))
 	x.live.View(func(s *fsm.State) {
@@ -86,8 +86,8 @@ func (x *mixed) expectStatus(health, wait string) {
 	x.t.Helper()
 	st := wire.NodeStatus{Health: "ok", Detail: map[string]string{}}
 	x.members[0].on.Load().reportUpgrade(x.t.Context(), &st)
-	if st.Health != health || st.Detail[wire.RulesWait] != wait || st.Serving != (health != "ok") {
-		x.t.Errorf("health %q, waits %q, serving %t; want %q and %q", st.Health, st.Detail[wire.RulesWait], st.Serving, health, wait)
+	if st.Health != health || st.Detail[wire.ProtocolWait] != wait || st.Serving != (health != "ok") {
+		x.t.Errorf("health %q, waits %q, serving %t; want %q and %q", st.Health, st.Detail[wire.ProtocolWait], st.Serving, health, wait)
 	}
 }
 
@@ -117,48 +117,48 @@ func (x *mixed) cut() {
 	})
 }
 
-// TestRulesBeginWithTheLastVerifier checks that a quorum is not enough for a protocol upgrade, that
-// a rollback blocks it again, and that the status names the missing verifiers.
-func TestRulesBeginWithTheLastVerifier(t *testing.T) {
+// TestProtocolBeginsWithTheLastVerifier checks that a quorum is not enough for a protocol upgrade,
+// that a rollback blocks it again, and that the status names the missing verifiers.
+func TestProtocolBeginsWithTheLastVerifier(t *testing.T) {
 	inMixed(t, fsmtest.Options{}, func(t *testing.T, x *mixed) {
 		waits := fmt.Sprintf("rules %d begin when all 4 verifiers know them", fsm.Version)
-		x.expectRules(fsm.TallyVersion)
+		x.expectProtocol(fsm.TallyVersion)
 		x.expectStatus(chain.Updating+": v4 runs an older build", waits+"; too old: v4")
 
 		x.install(x.members[1], true)
 		x.members[2].hangs.Store(true)
-		x.expectRules(fsm.TallyVersion)
+		x.expectProtocol(fsm.TallyVersion)
 		x.expectStatus(chain.Updating+": v2, v4 run an older build; v3 does not answer", waits+"; too old: v2, v4; no answer: v3")
 
 		x.members[2].hangs.Store(false)
 		x.install(x.members[3], false)
-		x.expectRules(fsm.TallyVersion)
+		x.expectProtocol(fsm.TallyVersion)
 		x.install(x.members[1], false)
-		x.expectRules(fsm.Version)
+		x.expectProtocol(fsm.Version)
 		x.expectStatus("ok", "")
 		x.ended()
 	})
 }
 
-// TestRulesBeginWithoutARemovedVerifier checks that a dead verifier blocks a protocol upgrade until
-// a quorum has removed it under the older version and the new list has taken effect.
-func TestRulesBeginWithoutARemovedVerifier(t *testing.T) {
+// TestProtocolBeginsWithoutARemovedVerifier checks that a dead verifier blocks a protocol upgrade
+// until a quorum has removed it under the older version and the new list has taken effect.
+func TestProtocolBeginsWithoutARemovedVerifier(t *testing.T) {
 	inMixed(t, fsmtest.Options{}, func(t *testing.T, x *mixed) {
 		x.members[3].halt()
-		x.expectRules(fsm.TallyVersion)
+		x.expectProtocol(fsm.TallyVersion)
 		x.expectStatus(chain.Updating+": v4 does not answer", fmt.Sprintf("rules %d begin when all 4 verifiers know them; no answer: v4", fsm.Version))
 		leaf := x.changeVerifiers(1, 3, 3, func(all []record.GenesisVerifier) []record.GenesisVerifier { return all[:3] })
 		x.cut()
-		x.expectRules(fsm.TallyVersion)
+		x.expectProtocol(fsm.TallyVersion)
 		x.expectStatus(chain.Updating, fmt.Sprintf("rules %d begin when the verifiers of leaf %d have taken over; until then only the older build serves queries", fsm.Version, leaf))
 		x.cut()
-		x.expectRules(fsm.Version)
+		x.expectProtocol(fsm.Version)
 	})
 }
 
-// TestRulesWaitForAVerifierThatJoins checks that a joining verifier has no say before its list
+// TestProtocolWaitsForAVerifierThatJoins checks that a joining verifier has no say before its list
 // takes effect, and must approve from then on.
-func TestRulesWaitForAVerifierThatJoins(t *testing.T) {
+func TestProtocolWaitsForAVerifierThatJoins(t *testing.T) {
 	inMixed(t, fsmtest.Options{}, func(t *testing.T, x *mixed) {
 		const path = "verifier/v5"
 		newcomer := &member{c: x.committee, id: "v5", dir: t.TempDir()}
@@ -170,7 +170,7 @@ func TestRulesWaitForAVerifierThatJoins(t *testing.T) {
 		for _, m := range x.members {
 			m.start()
 		}
-		x.expectRules(fsm.TallyVersion)
+		x.expectProtocol(fsm.TallyVersion)
 		if h := newcomer.on.Load().holdouts.Load(); h != nil {
 			t.Errorf("a verifier outside the roster asked for approvals: %+v", h)
 		}
@@ -180,35 +180,35 @@ func TestRulesWaitForAVerifierThatJoins(t *testing.T) {
 				CosignKey: [32]byte(fsmtest.CosignKey(path).Public().(ed25519.PublicKey)), RecordKey: [32]byte(fsmtest.Signer(path).Public())})
 		})
 		x.install(x.members[3], false)
-		x.expectRules(fsm.TallyVersion)
+		x.expectProtocol(fsm.TallyVersion)
 		x.cut()
-		x.expectRules(fsm.TallyVersion)
+		x.expectProtocol(fsm.TallyVersion)
 		x.expectStatus(chain.Updating+": v5 runs an older build", fmt.Sprintf("rules %d begin when all 5 verifiers know them; too old: v5", fsm.Version))
 		x.install(newcomer, false)
-		x.expectRules(fsm.Version)
+		x.expectProtocol(fsm.Version)
 	})
 }
 
-// TestVerifiersApproveOnlyNewerRules checks that one verifier cannot obtain a roster change this
+// TestVerifiersApproveOnlyANewerProtocol checks that one verifier cannot obtain a roster change this
 // way. An approval counts for any kind of ROSTER that verifiers sign.
-func TestVerifiersApproveOnlyNewerRules(t *testing.T) {
-	b := newBenchOf(t, fsmtest.Options{Rules: fsm.TallyVersion})
-	rules := func(seq, rules uint64) record.RosterBody {
-		return record.RosterBody{Seq: seq, Kind: record.RosterRules, Rules: rules}
+func TestVerifiersApproveOnlyANewerProtocol(t *testing.T) {
+	b := newBenchOf(t, fsmtest.Options{Protocol: fsm.TallyVersion})
+	upgrade := func(seq, protocol uint64) record.RosterBody {
+		return record.RosterBody{Seq: seq, Kind: record.RosterProtocol, Rules: protocol}
 	}
 	for name, tt := range map[string]struct {
 		body record.RosterBody
 		code string
 	}{
-		"this build's rules": {rules(1, fsm.Version), ""},
-		"a later build's":    {rules(1, fsm.Version+1), string(fsm.Unsupported)},
-		"the rules in force": {rules(1, fsm.TallyVersion), wire.CodeStale},
-		"a later ROSTER":     {rules(2, fsm.Version), wire.CodeStale},
+		"this build's rules": {upgrade(1, fsm.Version), ""},
+		"a later build's":    {upgrade(1, fsm.Version+1), string(fsm.Unsupported)},
+		"the rules in force": {upgrade(1, fsm.TallyVersion), wire.CodeStale},
+		"a later ROSTER":     {upgrade(2, fsm.Version), wire.CodeStale},
 		"fewer verifiers":    {record.RosterBody{Seq: 1, Verifiers: b.l.VerifierList()[:3], F: new(uint64(0)), Q: new(uint64(2))}, wire.CodeStale},
 		"other proof keys":   {record.RosterBody{Seq: 1, Kind: record.RosterProofs, Manifest: []byte(strings.Repeat("k", 32))}, wire.CodeStale},
 	} {
 		_, err := b.approveRecord(t.Context(), "v2", record.TypeRoster, orFatal(record.EncodeStrict(tt.body))(t))
-		if wire.Code(err) != tt.code || (err == nil) != (tt.code == "") || lacksRules(err) != (tt.body.Rules > fsm.Version) {
+		if wire.Code(err) != tt.code || (err == nil) != (tt.code == "") || lacksProtocol(err) != (tt.body.Rules > fsm.Version) {
 			t.Errorf("%s: %v, want code %q", name, err, tt.code)
 		}
 	}
@@ -219,7 +219,7 @@ func TestVerifiersApproveOnlyNewerRules(t *testing.T) {
 // if it had a TALLY.
 func TestQueriesOfOlderBuildsEnd(t *testing.T) {
 	inMixed(t, fsmtest.Options{}, func(t *testing.T, x *mixed) {
-		x.expectRules(fsm.TallyVersion)
+		x.expectProtocol(fsm.TallyVersion)
 		v1 := x.members[0].on.Load()
 		id, sent := x.answered(nil)
 		_, planErr := v1.planQuery(t.Context(), "querier/dr-a", orFatal(record.Encode(x.query(id).Record))(t))
@@ -265,14 +265,14 @@ func TestEightDaysWithAnOldVerifier(t *testing.T) {
 		}
 		x.live.Change(func(*fsmtest.Ledger) { x.keygen(t, nil) })
 		x.upload()
-		x.expectRules(fsm.TallyVersion)
+		x.expectProtocol(fsm.TallyVersion)
 		x.live.View(func(s *fsm.State) {
 			if _, waiting := s.PendingKeys(); len(waiting) != 0 {
 				t.Errorf("%d key shares are not judged, want none", len(waiting))
 			}
 		})
 		x.install(x.members[3], false)
-		x.expectRules(fsm.Version)
+		x.expectProtocol(fsm.Version)
 		epochs = append(epochs, x.commitEpoch())
 		for _, m := range x.members {
 			for _, epoch := range epochs {

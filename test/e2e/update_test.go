@@ -19,9 +19,9 @@ import (
 
 // Builds whose clusters every later one takes over.
 const (
-	firstRelease  = "25a2644"  // rules 1
-	lastOfBefore  = "c94b860"  // rules 4: the last build before rules 5
-	rules5Release = "fa279e18" // rules 5
+	firstRelease     = "25a2644"  // protocol version 1
+	lastOfBefore     = "c94b860"  // protocol version 4: the last build before protocol version 5
+	protocol5Release = "fa279e18" // protocol version 5
 )
 
 // released builds a commit out of the repository's history.
@@ -67,9 +67,9 @@ func rollingUpdate(t *testing.T, commit string, nodes ...string) {
 		t.Parallel()
 	}
 	old := released(t, commit)
-	update := updateFromRules4
-	if commit == rules5Release {
-		update = updateFromRules5
+	update := updateFromProtocol4
+	if commit == protocol5Release {
+		update = updateFromProtocol5
 	}
 	t.Run("without proofs", func(t *testing.T) {
 		c := deployAs(t, old, "--gateways", "2", "--servers", "3", "--verifiers", "4", "--patients", "6")
@@ -167,8 +167,9 @@ func beginUpdate(t *testing.T, old string, c *cluster, timeout string, nodes ...
 	return u
 }
 
-// updateFromRules4 installs this build on one node after another, in a cluster of rules 1 to 4.
-func updateFromRules4(t *testing.T, old string, c *cluster, timeout string, nodes ...string) {
+// updateFromProtocol4 installs this build on one node after another, in a cluster of protocol
+// versions 1 to 4.
+func updateFromProtocol4(t *testing.T, old string, c *cluster, timeout string, nodes ...string) {
 	u := beginUpdate(t, old, c, timeout, nodes...)
 	for _, n := range nodes {
 		if role(n) == "verifier" {
@@ -225,7 +226,7 @@ func (u *rolling) verifier(n string) {
 	}
 	u.says("the network is being updated: ", "query", u.yesterday...)
 	u.record(u.gateways...)
-	if len(u.verifiers) == 4 && role(u.first) == "verifier" { // servers and gateways of this build wait for rules 5
+	if len(u.verifiers) == 4 && role(u.first) == "verifier" { // servers and gateways of this build wait for protocol version 5
 		u.replace(u.old, n)
 		u.answersOlder()
 		u.replace(binary, n)

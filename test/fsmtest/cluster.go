@@ -24,7 +24,7 @@ type Options struct {
 	Approvals                 int // needed to change the roster or the policy; 0 means 2
 	CrashOnly                 bool
 	Proofs                    bool // enable proofs, with a manifest that names no real keys
-	Rules                     int  // protocol version in GENESIS; 0 means the newest
+	Protocol                  int  // protocol version in GENESIS; 0 means the newest
 
 	Statistics string // that dr-a may ask for; mean and variance if empty
 }
@@ -105,7 +105,7 @@ func ClusterYAML(o Options) []byte {
 	}
 	if o.Proofs {
 		system := record.ProofRhythm
-		if o.Rules == 1 || o.Rules == 2 {
+		if o.Protocol == 1 || o.Protocol == 2 {
 			system = record.ProofGroth16
 		}
 		fmt.Fprintf(&b, "proofs: {manifest: %s, system: %s}\n", strings.Repeat("cd", 32), system)

@@ -49,7 +49,7 @@ type Ledger struct {
 // New returns a ledger with GENESIS and its first CUT.
 func New(t testing.TB, o Options) *Ledger {
 	t.Helper()
-	return begin(t, ClusterOf(t, o), cmp.Or(uint64(o.Rules), fsm.Version))
+	return begin(t, ClusterOf(t, o), cmp.Or(uint64(o.Protocol), fsm.Version))
 }
 
 // Keyed is like [New] with an active collective key, which has no real secrets.
@@ -89,11 +89,11 @@ func NewCluster(t testing.TB, cluster *config.Cluster) *Ledger {
 	return begin(t, cluster, fsm.Version)
 }
 
-func begin(t testing.TB, cluster *config.Cluster, rules uint64) *Ledger {
+func begin(t testing.TB, cluster *config.Cluster, protocol uint64) *Ledger {
 	t.Helper()
 	l := empty(t, cluster)
 	g := fsm.Genesis(cluster, StartMS)
-	g.FSM = rules
+	g.FSM = protocol
 	l.Must("operator/op-1", g)
 	l.Cut(0)
 	if l.State.Proofs() {

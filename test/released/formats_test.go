@@ -80,7 +80,7 @@ func TestSnapshotEqualsReplay(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it opens five verifiers twice")
 	}
-	for _, release := range slices.Concat(withRules5, withRules6, []string{"released-c37d8ccb/replaced"}) {
+	for _, release := range slices.Concat(withProtocol5, withProtocol6, []string{"released-c37d8ccb/replaced"}) {
 		archive, folder, _ := strings.Cut(release, "/")
 		dir := filepath.Join(Unpack(t, "../../testdata/"+archive+".tar.gz"), folder)
 		snapshot := testkit.Read(t, dir, "v1/data/ledger.state")
@@ -106,8 +106,8 @@ func TestSnapshotEqualsReplay(t *testing.T) {
 	}
 }
 
-// TestProfileAnswerKeepsItsCells: without proofs, an ANSWER under rules 5 counts the patients of
-// each cell in key 8.
+// TestProfileAnswerKeepsItsCells: without proofs, an ANSWER under protocol version 5 counts the
+// patients of each cell in key 8.
 func TestProfileAnswerKeepsItsCells(t *testing.T) {
 	dir := Unpack(t, "../../testdata/released-fa279e18-no-proofs.tar.gz")
 	var got []uint64

@@ -43,7 +43,7 @@ func TestCommitments(t *testing.T) {
 		t.Skip("it compares every commitment of four clusters")
 	}
 	root := Unpack(t, "../../testdata/released-c94b860.tar.gz")
-	for dir, rules := range map[string]uint64{
+	for dir, protocol := range map[string]uint64{
 		root: 4, filepath.Join(root, "updated"): 4,
 		Unpack(t, "../../testdata/released-fa279e18.tar.gz"): 5,
 		Unpack(t, "../../testdata/released-c37d8ccb.tar.gz"): 6,
@@ -53,7 +53,7 @@ func TestCommitments(t *testing.T) {
 		index := openIndex(t, dir)
 		v.View(func(ledger *fsm.State) {
 			ledger.SetCommitments(index)
-			if at, ok := index.At(); !ok || at != ledger.LastBatch() || ledger.ProtocolVersion() != rules {
+			if at, ok := index.At(); !ok || at != ledger.LastBatch() || ledger.ProtocolVersion() != protocol {
 				t.Errorf("commitments through leaf %d, %t, want %d; rules %d", at, ok, ledger.LastBatch(), ledger.ProtocolVersion())
 			}
 			for _, g := range ledger.Cluster().Gateways {

@@ -29,10 +29,10 @@ const twoGateways = "released-c37d8ccb-no-proofs"
 
 // Archives in testdata, without ".tar.gz".
 var (
-	beforeRules5 = []string{"released-cluster", "released-c94b860"}
-	withRules5   = []string{"released-fa279e18", "released-fa279e18-no-proofs"}
-	withRules6   = []string{"released-c37d8ccb", twoGateways}
-	releases     = slices.Concat(beforeRules5, withRules5, withRules6)
+	beforeProtocol5 = []string{"released-cluster", "released-c94b860"}
+	withProtocol5   = []string{"released-fa279e18", "released-fa279e18-no-proofs"}
+	withProtocol6   = []string{"released-c37d8ccb", twoGateways}
+	releases        = slices.Concat(beforeProtocol5, withProtocol5, withProtocol6)
 )
 
 // answer is the output of the released `statnet query --output json`. Figures derived from the sums
@@ -196,7 +196,7 @@ func holds(got, want any) bool {
 // TestNotesBegin checks that an upgraded gateway continues with its store, and that the epochs it
 // closes from then on have notes.
 func TestNotesBegin(t *testing.T) {
-	for _, release := range beforeRules5 {
+	for _, release := range beforeProtocol5 {
 		s := openStore(t, Unpack(t, "../../testdata/"+release+".tar.gz"))
 		ids, err := s.Patients()
 		must.OK(t, err)
@@ -216,13 +216,13 @@ func TestNotesBegin(t *testing.T) {
 	}
 }
 
-// TestRulesBegin: a verifier alone brings its ledger to rules 5, with all leaves. Package
-// verifier takes it from there to the newest rules.
-func TestRulesBegin(t *testing.T) {
+// TestProtocolBegins: a verifier alone brings its ledger to protocol version 5, with all leaves.
+// Package verifier takes it from there to the newest protocol.
+func TestProtocolBegins(t *testing.T) {
 	if testing.Short() {
 		t.Skip("each verifier waits for its election")
 	}
-	for _, release := range beforeRules5 {
+	for _, release := range beforeProtocol5 {
 		dir := Unpack(t, "../../testdata/"+release+".tar.gz")
 		cfg := verifierConfig(t, dir)
 		cfg.Heartbeat = 100 * time.Millisecond
@@ -234,10 +234,10 @@ func TestRulesBegin(t *testing.T) {
 		if err := old.Run(t.Context()); !errors.Is(err, consensus.ErrUpgraded) {
 			t.Fatalf("%s: %v, want that the rules begin", release, err)
 		}
-		v, rules := openVerifier(t, dir), uint64(0)
-		v.View(func(s *fsm.State) { rules = s.ProtocolVersion() })
-		if got, err := v.Root(size); err != nil || string(got) != string(root) || rules != fsm.TallyVersion || v.Size() != size+1 {
-			t.Errorf("%s: %d leaves with rules %d, %v; want %d with rules %d behind the %d of before", release, v.Size(), rules, err, size+1, fsm.TallyVersion, size)
+		v, protocol := openVerifier(t, dir), uint64(0)
+		v.View(func(s *fsm.State) { protocol = s.ProtocolVersion() })
+		if got, err := v.Root(size); err != nil || string(got) != string(root) || protocol != fsm.TallyVersion || v.Size() != size+1 {
+			t.Errorf("%s: %d leaves with rules %d, %v; want %d with rules %d behind the %d of before", release, v.Size(), protocol, err, size+1, fsm.TallyVersion, size)
 		}
 	}
 }

@@ -17,11 +17,11 @@ import (
 	"statnet/test/testkit"
 )
 
-// TestSnapshotsAcrossTheUpgrade: under rules 5 this build stores the state that the release stored,
-// so the release can take over again. And the release's state, which ends before the ROSTER of the
-// newest rules, goes on behind that leaf like one that was replayed.
+// TestSnapshotsAcrossTheUpgrade: under protocol version 5 this build stores the state that the
+// release stored, so the release can take over again. And the release's state, which ends before
+// the ROSTER of the newest protocol, goes on behind that leaf like one that was replayed.
 func TestSnapshotsAcrossTheUpgrade(t *testing.T) {
-	for _, release := range withRules5 {
+	for _, release := range withProtocol5 {
 		dir := Unpack(t, "../../testdata/"+release+".tar.gz")
 		file := testkit.Read(t, dir, "v1/data/ledger.state")
 		stored := file[merkle.HashSize : len(file)-4] // between root and checksum
@@ -47,7 +47,7 @@ func TestSnapshotsAcrossTheUpgrade(t *testing.T) {
 			t.Errorf("%s: this build stores another state of %d leaves than the release", release, restored.Size())
 		}
 
-		body := record.RosterBody{Seq: restored.RosterSeq() + 1, Kind: record.RosterRules, Rules: fsm.Version}
+		body := record.RosterBody{Seq: restored.RosterSeq() + 1, Kind: record.RosterProtocol, Rules: fsm.Version}
 		approval, err := record.Approve(restored.Origin(), cfg.RecordKey, record.TypeRoster, body)
 		must.OK(t, err)
 		leaf, err := record.Seal(restored.Origin(), cfg.RecordKey, &record.Roster{Body: body, Approvals: []record.Approval{approval}})

@@ -74,13 +74,13 @@ var Faults = []Fault{
 
 	// Upgrades of the ledger protocol.
 	{"protocol version 5 accepts the outcome declined_importing", "chain/fsm",
-		"record.DeclinedImporting && !q.Has(ImportingOutcome):", "record.DeclinedImporting && false:", "chain/fsm", "TestImportingIsAnOutcomeSinceRules6"},
+		"record.DeclinedImporting && !q.Has(ImportingOutcome):", "record.DeclinedImporting && false:", "chain/fsm", "TestImportingIsAnOutcomeSinceProtocol6"},
 	{"a verifier approves any ROSTER that another one proposes", "roles/verifier",
-		"!reflect.DeepEqual(*b, want) {", "!reflect.DeepEqual(*b, want) && false {", "roles/verifier", "TestVerifiersApproveOnlyNewerRules"},
+		"!reflect.DeepEqual(*b, want) {", "!reflect.DeepEqual(*b, want) && false {", "roles/verifier", "TestVerifiersApproveOnlyANewerProtocol"},
 	{"a quorum activates a protocol version that needs every verifier", "chain/fsm",
-		"case leavesLegacy && b.Rules != TallyVersion:", "case false:", "chain/fsm", "TestRules5Begin"},
+		"case leavesLegacy && b.Rules != TallyVersion:", "case false:", "chain/fsm", "TestProtocol5Begins"},
 	{"a verifier approves a sum under an older protocol version", "roles/verifier",
-		"case record.TallyBody:\n\t\treturn v.checkRules(ctx, wire.CodeUnavailable)", "case record.TallyBody:", "roles/verifier", "TestQueriesOfOlderBuildsEnd"},
+		"case record.TallyBody:\n\t\treturn v.checkNotPaused(ctx, wire.CodeUnavailable)", "case record.TallyBody:", "roles/verifier", "TestQueriesOfOlderBuildsEnd"},
 
 	// Replacing a server, and the seeds of sub-keys.
 	{"operators replace a server without the surviving servers", "chain/fsm",
@@ -98,7 +98,7 @@ var Faults = []Fault{
 	{"a replaced server's key stays in use", "chain/fsm",
 		"k.Status, k.Reason = KeyRetired, reason", "k.Reason = reason", "chain/fsm", "TestAReplacementRetiresTheKey"},
 	{"seeds are protected by TLS alone", "roles/server",
-		"return st.Has(fsm.SealedSeeds) }", "return false }", "roles/server", "TestSeedsAreSealedSinceRules6"},
+		"return st.Has(fsm.SealedSeeds) }", "return false }", "roles/server", "TestSeedsAreSealedSinceProtocol6"},
 	{"a seed is accepted from anyone with the dealer's certificate", "roles/server",
 		"d.signedBytes(sealed), signature) {", "d.signedBytes(sealed), signature) && false {", "roles/server", "TestASeedNeedsItsDealersRecordKey"},
 	{"retired seeds stay in the free pages of server.db", "roles/server",
@@ -128,7 +128,7 @@ var Faults = []Fault{
 	{"no barrier follows a CUT", "chain/consensus",
 		"\tn.announceCommit()\n", "", "chain/consensus", "TestCutIsSignedWithoutCommitTimeout"},
 	{"a barrier is sent to verifiers of older builds", "chain/consensus",
-		"s.Has(fsm.CommitBarriers)", "s.Has(fsm.TallyRecords)", "chain/consensus", "TestNoBarrierUnderOlderRules"},
+		"s.Has(fsm.CommitBarriers)", "s.Has(fsm.TallyRecords)", "chain/consensus", "TestNoBarrierUnderOlderProtocol"},
 	{"a repair stops at the barrier that ends a received snapshot", "chain/consensus",
 		"max(l.Applied, r.n.snapshots.lastIndex()) + 1", "l.Applied + 1", "chain/consensus", "TestRepairAfterSnapshotThatEndsWithBarrier"},
 	{"entries go through raft's pipeline, which can stop for good", "chain/consensus",
@@ -198,7 +198,7 @@ var Faults = []Fault{
 	{"a SAMPLE accepted after the query counts", "chain/samples",
 		"if binary.BigEndian.Uint64(decided) < leaf {", "if binary.BigEndian.Uint64(decided) < leaf || true {", "chain/fsm", "TestPlaces"},
 	{"protocol version 5 accepts beatless and idle SAMPLEs", "chain/fsm",
-		"|| p.Idle) && !s.Has(BeatlessEpochs):", "|| p.Idle) && false:", "chain/fsm", "TestBeatlessAndIdleAreKnownSinceRules6"},
+		"|| p.Idle) && !s.Has(BeatlessEpochs):", "|| p.Idle) && false:", "chain/fsm", "TestBeatlessAndIdleAreKnownSinceProtocol6"},
 	{"a beatless epoch names a recorded one that does not exist", "chain/fsm",
 		"n != 0 && t.LastRecorded()+n != p.Epoch {", "n != 0 && false {", "chain/fsm", "TestABeatlessEpochFollowsARecordedOne"},
 	{"beatless epochs are accepted beyond the hour", "chain/record",
@@ -370,11 +370,11 @@ var Faults = []Fault{
 
 	// Notes and patient trends.
 	{"notes of version 2 are committed before protocol version 6", "roles/gateway",
-		"\t\t\tnotes = notes.Version1()\n", "", "roles/gateway", "TestNotesVersion2BeginWithRules6"},
+		"\t\t\tnotes = notes.Version1()\n", "", "roles/gateway", "TestNotesVersion2BeginWithProtocol6"},
 	{"notes of version 2 list other pauses than they commit to", "ecg/strip",
 		"if o.pausesDigest() != committed {", "if o.pausesDigest() != committed && false {", "ecg/strip", "TestVersion2ThatIsRefused"},
 	{"a trend of protocol version 5 must have the size of version 6", "chain/validate",
-		"if !v.Query.Has(fsm.NotesV2) {", "if !v.Query.Has(fsm.TallyRecords) {", "chain/validate", "TestTheSizeOfACourseFollowsTheRules"},
+		"if !v.Query.Has(fsm.NotesV2) {", "if !v.Query.Has(fsm.TallyRecords) {", "chain/validate", "TestTheSizeOfACourseFollowsTheProtocol"},
 	// The gateway's service and its bonds.
 	{"a gateway on the kernel stack gets the capabilities of raw HCI", "commands/setup",
 		"n.Role == config.RoleGateway && !n.Radio.Kernel()", "n.Role == config.RoleGateway", "commands/setup", "TestDropInFollowsTheStack"},

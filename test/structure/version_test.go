@@ -16,15 +16,15 @@ import (
 // follows it through local variables. A new name for a version must be added here.
 var (
 	// versionFields are the fields that hold a version.
-	versionFields = []string{"FSM", "Rules"}
+	versionFields = []string{"FSM", "Rules", "Protocol", "LedgerProtocol", "ledgerProtocol"}
 	// versionKeys are the keys under which nodes report a version in their status.
-	versionKeys = []string{"RulesActive", "RulesKnown"}
+	versionKeys = []string{"ProtocolActive", "ProtocolKnown"}
 	// versionCalls are the functions and methods that return a version.
-	versionCalls = []string{"ProtocolVersion", "Since", "PeerRules", "GetRules"}
+	versionCalls = []string{"ProtocolVersion", "Since", "PeerProtocol", "GetRules"}
 	// versionsOf lists, by package, the constants and fields whose names mean other things elsewhere.
-	versionsOf = map[string][]string{"fsm": {"Version", "TallyVersion", "BatchVersion", "Protocol", "version"}, "status": {"Newest"}}
+	versionsOf = map[string][]string{"fsm": {"Version", "TallyVersion", "BatchVersion", "version"}, "status": {"Newest"}}
 	// versionVariables are versions wherever they are declared as uint64.
-	versionVariables = []string{"rules", "protocol"}
+	versionVariables = []string{"protocol", "ledgerProtocol"}
 )
 
 // TestVersionsAreComparedInOnePlace checks that the program asks for a feature of the ledger
@@ -70,10 +70,10 @@ func TestVersionComparisonsAreFound(t *testing.T) {
 		{"x", "_ = n > fsm.Version", 1},
 		{"x", "_ = (g.FSM + 1) != n", 1},
 		{"x", "_ = n >= fsm.NotesV2.Since()", 1},
-		{"x", "_ = parse(detail[wire.RulesKnown]) < 6", 1},
+		{"x", "_ = parse(detail[wire.ProtocolKnown]) < 6", 1},
 		{"x", "var size, v int; view(func() { size, v = s.Size(), s.ProtocolVersion() }); w := v; _ = w < 6 && size < 6", 1},
-		{"x", "var v = wire.PeerRules(ctx); _ = v < 6", 1},
-		{"x", "_ = func(rules uint64) bool { return rules < 6 }", 1},
+		{"x", "var v = wire.PeerProtocol(ctx); _ = v < 6", 1},
+		{"x", "_ = func(protocol uint64) bool { return protocol < 6 }", 1},
 		{"x", "switch s.ProtocolVersion() { case 5: }", 1},
 		{"x", "switch n { case 1, fsm.Version: }", 1},
 		{"x", "switch { case b.Rules > 5: }", 1},
@@ -84,7 +84,7 @@ func TestVersionComparisonsAreFound(t *testing.T) {
 
 		{"x", "_ = s.Has(fsm.NotesV2) && fsm.IsOlder(a.Rules, b.Rules)", 0},
 		{"x", "_ = b.Rules != 0", 0},
-		{"x", "_ = key == wire.RulesKnown", 0},
+		{"x", "_ = key == wire.ProtocolKnown", 0},
 		{"x", "rules := c.Rules(id); _ = len(rules) > 1", 0},
 		{"x", "_ = h.Version > Version", 0}, // of a file format
 		{"x", "_ = time.Since(start) > limit", 0},

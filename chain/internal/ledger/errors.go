@@ -8,6 +8,6 @@ var (
 	ErrDiverged = errors.New("ledger diverged")
 	ErrNotFound = errors.New("not in the ledger")
 	ErrFork     = errors.New("two ledgers")
-	ErrRules    = errors.New("co-signed leaf breaks the rules")
+	ErrProtocol = errors.New("co-signed leaf breaks the rules")
 	ErrStopped  = errors.New("ledger stopped")
 )

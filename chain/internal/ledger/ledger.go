@@ -151,7 +151,7 @@ func (l *Ledger) replayStored(cluster *config.Cluster) error {
 				return disk.Damaged(l.Path, "leaf %d: hash mismatch", index)
 			}
 			err := l.ReplayLeaves(nil, bytes.Clone(leaf))
-			if errors.Is(err, ErrRules) {
+			if errors.Is(err, ErrProtocol) {
 				return disk.Damaged(l.Path, "%v", err)
 			}
 			if err != nil {
@@ -225,22 +225,22 @@ func (l *Ledger) ApplyCommand(tx *bolt.Tx, cmd []byte) (fsm.Result, error) {
 }
 
 // ReplayLeaves applies leaves that are already part of a ledger, and stops at
-// the first error. A leaf that is refused or is a duplicate yields [ErrRules].
+// the first error. A leaf that is refused or is a duplicate yields [ErrProtocol].
 func (l *Ledger) ReplayLeaves(tx *bolt.Tx, leaves ...[]byte) error {
 	for _, leaf := range leaves {
 		index := l.Tree.Size()
 		cmd, err := record.Command(leaf)
 		if err != nil {
-			return fmt.Errorf("leaf %d: %w: %w", index, ErrRules, err)
+			return fmt.Errorf("leaf %d: %w: %w", index, ErrProtocol, err)
 		}
 		res, err := l.ApplyCommand(tx, cmd)
 		switch _, refused := fsm.AsRefusal(err); {
 		case refused:
-			return fmt.Errorf("leaf %d: %w: %w", index, ErrRules, err)
+			return fmt.Errorf("leaf %d: %w: %w", index, ErrProtocol, err)
 		case err != nil:
 			return fmt.Errorf("leaf %d: %w", index, err)
 		case res.Duplicate:
-			return fmt.Errorf("leaf %d: %w: duplicate of leaf %d", index, ErrRules, res.Index)
+			return fmt.Errorf("leaf %d: %w: duplicate of leaf %d", index, ErrProtocol, res.Index)
 		}
 	}
 	return nil

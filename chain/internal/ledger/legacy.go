@@ -25,10 +25,10 @@ func NoteOrigin(data []byte, origin string) string {
 // access.
 func (r *Replica) rostersFor(data []byte) []fsm.Roster {
 	lists := r.Rosters()
-	if lists[len(lists)-1].Rules == 0 && NoteOrigin(data, r.Origin) != r.Origin {
+	if lists[len(lists)-1].Protocol == 0 && NoteOrigin(data, r.Origin) != r.Origin {
 		lists = slices.Clone(lists)
 		for i := range lists {
-			lists[i].Rules = fsm.TallyVersion
+			lists[i].Protocol = fsm.TallyVersion
 		}
 	}
 	return lists

@@ -11,12 +11,12 @@ import (
 	"statnet/test/must"
 )
 
-// TestNewerRules checks that a new protocol version starts at the next leaf once every verifier has
+// TestNewerProtocol checks that a new protocol version starts at the next leaf once every verifier has
 // approved it, and that older leaves keep theirs.
-func TestNewerRules(t *testing.T) {
-	l := fsmtest.New(t, fsmtest.Options{Rules: 1})
+func TestNewerProtocol(t *testing.T) {
+	l := fsmtest.New(t, fsmtest.Options{Protocol: 1})
 	l.Must(gw1, &record.Audit{Day: l.NowMS/oneDay - 400}) // as those of today may not say
-	two := record.RosterBody{Kind: record.RosterRules, Rules: 2}
+	two := record.RosterBody{Kind: record.RosterProtocol, Rules: 2}
 	f := uint64(1)
 	for _, tt := range []struct {
 		name string
@@ -25,10 +25,10 @@ func TestNewerRules(t *testing.T) {
 	}{
 		{"a quorum, not all", l.Roster(two, l.Verifiers[:3]...), fsm.WrongRole},
 		{"operators", l.Roster(two, "operator/op-1", "operator/op-2"), fsm.UnknownSigner},
-		{"the rules in force", l.Roster(record.RosterBody{Kind: record.RosterRules, Rules: 1}), fsm.Stale},
-		{"a change of members beside them", l.Roster(record.RosterBody{Kind: record.RosterRules, Rules: 2, Removed: []string{gw1}}), fsm.Malformed},
-		{"a quorum beside them", l.Roster(record.RosterBody{Kind: record.RosterRules, Rules: 2, F: &f}), fsm.Malformed},
-		{"rules to come, by a quorum", l.Roster(record.RosterBody{Kind: record.RosterRules, Rules: fsm.Version + 1}, l.Verifiers[:3]...), fsm.WrongRole},
+		{"the rules in force", l.Roster(record.RosterBody{Kind: record.RosterProtocol, Rules: 1}), fsm.Stale},
+		{"a change of members beside them", l.Roster(record.RosterBody{Kind: record.RosterProtocol, Rules: 2, Removed: []string{gw1}}), fsm.Malformed},
+		{"a quorum beside them", l.Roster(record.RosterBody{Kind: record.RosterProtocol, Rules: 2, F: &f}), fsm.Malformed},
+		{"rules to come, by a quorum", l.Roster(record.RosterBody{Kind: record.RosterProtocol, Rules: fsm.Version + 1}, l.Verifiers[:3]...), fsm.WrongRole},
 	} {
 		t.Run(tt.name, func(t *testing.T) { refused(t, l, "operator/op-1", tt.r, tt.code, "") })
 	}
@@ -38,12 +38,12 @@ func TestNewerRules(t *testing.T) {
 	}
 }
 
-// TestRulesToCome checks that a build stops at an unsupported protocol version instead of refusing
-// the leaf, which other nodes accept.
-func TestRulesToCome(t *testing.T) {
+// TestUnsupportedProtocol checks that a build stops at an unsupported protocol version instead of
+// refusing the leaf, which other nodes accept.
+func TestUnsupportedProtocol(t *testing.T) {
 	l := newLedger(t)
 	before := l.State.Digest()
-	next := record.RosterBody{Kind: record.RosterRules, Rules: fsm.Version + 1}
+	next := record.RosterBody{Kind: record.RosterProtocol, Rules: fsm.Version + 1}
 	_, err := l.Post("operator/op-1", l.Roster(next))
 	if _, refusal := fsm.AsRefusal(err); refusal || !errors.Is(err, fsm.ErrNewer) || l.State.Digest() != before {
 		t.Errorf("rules %d: %v, want ErrNewer and no change", next.Rules, err)
@@ -61,13 +61,13 @@ func TestRulesToCome(t *testing.T) {
 
 // fifth returns the ROSTER body that starts version 5 at the next leaf.
 func fifth(size uint64) record.RosterBody {
-	return record.RosterBody{Kind: record.RosterRules, Rules: 5, Size: size, Root: make([]byte, 32)}
+	return record.RosterBody{Kind: record.RosterProtocol, Rules: 5, Size: size, Root: make([]byte, 32)}
 }
 
-// TestRules5Begin checks the upgrade to version 5: a quorum approves the size from which the ledger
-// continues, open queries end, one with an accepted sum counts as released, and checkpoints get a
-// new origin.
-func TestRules5Begin(t *testing.T) {
+// TestProtocol5Begins checks the upgrade to version 5: a quorum approves the size from which the
+// ledger continues, open queries end, one with an accepted sum counts as released, and checkpoints
+// get a new origin.
+func TestProtocol5Begins(t *testing.T) {
 	cluster, leaves := olderLedger(t, "rules-4") // ends with the ROSTER that starts protocol version 5
 	l := fsmtest.Continue(t, cluster, leaves[:len(leaves)-1])
 	questions, now := l.State.OpenQueries(), l.State.Verifiers()
@@ -77,8 +77,8 @@ func TestRules5Begin(t *testing.T) {
 		r    *record.Roster
 		code fsm.Code
 	}{
-		{"all approve, no size", l.Roster(record.RosterBody{Kind: record.RosterRules, Rules: 5}), fsm.Malformed},
-		{"rules 6 at once", l.Roster(record.RosterBody{Kind: record.RosterRules, Rules: 6, Size: size, Root: make([]byte, 32)}), fsm.Malformed},
+		{"all approve, no size", l.Roster(record.RosterBody{Kind: record.RosterProtocol, Rules: 5}), fsm.Malformed},
+		{"rules 6 at once", l.Roster(record.RosterBody{Kind: record.RosterProtocol, Rules: 6, Size: size, Root: make([]byte, 32)}), fsm.Malformed},
 		{"a leaf less", l.Roster(fifth(size - 1)), fsm.Stale},
 		{"a leaf more", l.Roster(fifth(size + 1)), fsm.Stale},
 		{"fewer than a quorum", l.Roster(fifth(size), now[:2]...), fsm.WrongRole},

@@ -12,15 +12,15 @@ import (
 	"statnet/chain/fsm"
 )
 
-// TestRollingUpdateFromRules5 takes a cluster of the release with rules 5 to this build, machine by
-// machine, with one step back before the newest rules begin.
-func TestRollingUpdateFromRules5(t *testing.T) {
-	rollingUpdate(t, rules5Release, "v1", "v2", "v3", "v4", "s1", "s2", "s3", "gw-1", "gw-2")
+// TestRollingUpdateFromProtocol5 takes a cluster of the release with protocol version 5 to this
+// build, machine by machine, with one step back before the newest protocol begins.
+func TestRollingUpdateFromProtocol5(t *testing.T) {
+	rollingUpdate(t, protocol5Release, "v1", "v2", "v3", "v4", "s1", "s2", "s3", "gw-1", "gw-2")
 }
 
-// updateFromRules5 updates a node of each role and puts them back. Then it updates all nodes but s3
-// and gw-2, which the newest rules leave behind, and at last those two.
-func updateFromRules5(t *testing.T, old string, c *cluster, timeout string, nodes ...string) {
+// updateFromProtocol5 updates a node of each role and puts them back. Then it updates all nodes but s3
+// and gw-2, which the newest protocol leaves behind, and at last those two.
+func updateFromProtocol5(t *testing.T, old string, c *cluster, timeout string, nodes ...string) {
 	u := beginUpdate(t, old, c, timeout, nodes...)
 	install := func(build string, nodes ...string) {
 		t.Helper()

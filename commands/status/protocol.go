@@ -15,21 +15,21 @@ import (
 func (c *Cluster) findOutdated(reports map[string]string) {
 	c.Newest = fsm.Version
 	for _, n := range c.Nodes {
-		if fsm.IsOlder(c.Newest, n.Rules) {
-			c.Newest = n.Rules
+		if fsm.IsOlder(c.Newest, n.Protocol) {
+			c.Newest = n.Protocol
 		}
 	}
 	for i, n := range c.Nodes {
-		_, reported := reports[wire.RulesKnown+" "+n.Path]
-		if n.Rules == 0 && reported || n.Rules != 0 && fsm.IsOlder(n.Rules, c.Newest) {
+		_, reported := reports[wire.ProtocolKnown+" "+n.Path]
+		if n.Protocol == 0 && reported || n.Protocol != 0 && fsm.IsOlder(n.Protocol, c.Newest) {
 			c.TooOld = append(c.TooOld, n.Path)
 		}
 		switch {
-		case n.Role != config.RoleGateway || n.Health != "ok" || c.Rules == 0:
-		case fsm.IsOlder(n.Rules, c.Rules):
+		case n.Role != config.RoleGateway || n.Health != "ok" || c.Protocol == 0:
+		case fsm.IsOlder(n.Protocol, c.Protocol):
 			c.Nodes[i].Health = wire.GatewayTooOld
-		case fsm.IsOlder(c.Rules, n.Rules) && fsm.TallyRecords.In(n.Rules): // a released server does not pass the gateway's own report on
-			c.Nodes[i].Health = wire.GatewayTooNew(c.Rules)
+		case fsm.IsOlder(c.Protocol, n.Protocol) && fsm.TallyRecords.In(n.Protocol): // a released server does not pass the gateway's own report on
+			c.Nodes[i].Health = wire.GatewayTooNew(c.Protocol)
 		}
 	}
 }
