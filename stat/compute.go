@@ -16,28 +16,28 @@ const (
 	unitMixed = "mixed" // the members of the value name their own
 )
 
-// Compute answers q from decrypted sums, showing every cell. See ComputeCohort.
-func Compute(q Question, s Sums) (Result, error) { return ComputeCohort(q, s, 1) }
+// Compute evaluates spec on decrypted sums, showing every cell. See ComputeCohort.
+func Compute(spec Spec, s Sums) (Result, error) { return ComputeCohort(spec, s, 1) }
 
-// ComputeCohort answers q from the decrypted sums of a cohort query: cells that
+// ComputeCohort evaluates spec on the decrypted sums of a cohort query: cells that
 // describe fewer than k patients are hidden as "<k". A histogram bin with fewer
 // than k beats describes fewer than k patients; a cohort with 1..k−1 patients
 // hides everything.
 //
 // A value whose divisor is 0 is absent and a note says why. ComputeCohort
 // trusts s: Decode has checked it.
-func ComputeCohort(q Question, s Sums, k uint64) (Result, error) {
-	if err := q.Validate(); err != nil {
+func ComputeCohort(spec Spec, s Sums, k uint64) (Result, error) {
+	if err := spec.Validate(); err != nil {
 		return Result{}, fmt.Errorf("compute: %w", err)
 	}
-	if need := q.Selection(); s.Sel|SelFirstPart|need != s.Sel|SelFirstPart {
-		return Result{}, fmt.Errorf("compute %s of %s: opened %04x, needs %04x: %w", q.Statistic, q.Signal,
+	if need := spec.Selection(); s.Sel|SelFirstPart|need != s.Sel|SelFirstPart {
+		return Result{}, fmt.Errorf("compute %s of %s: opened %04x, needs %04x: %w", spec.Statistic, spec.Signal,
 			uint16(s.Sel), uint16(need), ErrNotOpened)
 	}
-	c := computation{q: q, s: &s, k: max(k, 1)}
-	r := Result{Statistic: q.Statistic, Signal: q.Signal, Unit: c.unit(),
+	c := computation{spec: spec, s: &s, k: max(k, 1)}
+	r := Result{Statistic: spec.Statistic, Signal: spec.Signal, Unit: c.unit(),
 		Beats: Cell{Count: s.N}, Patients: Cell{Count: s.Patients},
-		ObservedSeconds: Cell{Count: s.OBS, Closed: q.Closed}, RejectedBeats: Cell{Count: s.REJ, Closed: q.Closed}}
+		ObservedSeconds: Cell{Count: s.OBS, Closed: spec.Closed}, RejectedBeats: Cell{Count: s.REJ, Closed: spec.Closed}}
 	if s.Patients > 0 && s.Patients < c.k {
 		return c.hide(r), nil
 	}
@@ -49,24 +49,24 @@ func ComputeCohort(q Question, s Sums, k uint64) (Result, error) {
 
 // computation holds one call's inputs; nothing in it changes.
 type computation struct {
-	q Question
-	s *Sums
-	k uint64
+	spec Spec
+	s    *Sums
+	k    uint64
 }
 
 // unit returns the unit of the value.
 func (c computation) unit() string {
-	switch c.q.Statistic {
+	switch c.spec.Statistic {
 	case Count:
 		return unitBeats
 	case Variance:
-		return c.q.Signal.unit() + "2"
+		return c.spec.Signal.unit() + "2"
 	case PNN50, CV:
 		return unitRatio
 	case Summary, Arrhythmia, Burden, Profile, Series:
 		return unitMixed
 	}
-	return c.q.Signal.unit()
+	return c.spec.Signal.unit()
 }
 
 // hide returns the result of a cohort that is too small to show anything of.
@@ -80,7 +80,7 @@ func (c computation) hide(r Result) Result {
 
 func (c computation) fill(r *Result) {
 	s := c.s
-	switch c.q.Statistic {
+	switch c.spec.Statistic {
 	case Count:
 		r.Value.Number = decimal(whole(s.N))
 	case Sum:
@@ -88,14 +88,14 @@ func (c computation) fill(r *Result) {
 	case Mean:
 		r.Value.Number = decimal(c.mean())
 		r.Also = []Labelled{{"heart_rate", Quantity{decimal(s.heartRate()), "1/min"}}}
-		if c.q.Signal == HR {
+		if c.spec.Signal == HR {
 			r.Also = []Labelled{c.instantaneous()}
 		}
 	case Variance:
 		r.Value.Number, r.Parts = decimal(c.variance()), c.parts()
 	case StdDev:
 		r.Value.Number, r.Parts = root(c.variance()), c.parts()
-		if c.q.Signal == RR && s.Patients > 1 {
+		if c.spec.Signal == RR && s.Patients > 1 {
 			r.Also = []Labelled{{"sdnn", Quantity{c.sdnn(), "ms"}}}
 		}
 	case RMSSD:
@@ -105,12 +105,12 @@ func (c computation) fill(r *Result) {
 	case CV:
 		r.Value.Number = c.cv()
 	case Quantile:
-		r.Quantile = decimal(big.NewRat(int64(c.q.QuantilePPM), 1_000_000))
-		c.fillLocated(r, quantile(cells(s, c.q.Signal), c.q.QuantilePPM))
+		r.Quantile = decimal(big.NewRat(int64(c.spec.QuantilePPM), 1_000_000))
+		c.fillLocated(r, quantile(cells(s, c.spec.Signal), c.spec.QuantilePPM))
 	case Median:
-		c.fillLocated(r, quantile(cells(s, c.q.Signal), 500_000))
+		c.fillLocated(r, quantile(cells(s, c.spec.Signal), 500_000))
 	case Min, Max:
-		c.fillLocated(r, c.extreme(c.q.Statistic))
+		c.fillLocated(r, c.extreme(c.spec.Statistic))
 	case Histogram:
 		r.Value.Object = c.histogram()
 	case Summary:
@@ -120,7 +120,7 @@ func (c computation) fill(r *Result) {
 	case Burden:
 		r.Value.Object = c.burden()
 	case Profile:
-		r.Value.Object, r.Also = c.course(), c.whole()
+		r.Value.Object, r.Also = c.profile(), c.whole()
 	case Series:
 		r.Value.Object, r.Parts = c.point(), c.parts()
 	}
@@ -130,7 +130,7 @@ func (c computation) fill(r *Result) {
 // is in tenths, so its sums are divided by 10 and its squares by 100.
 func (c computation) moments() (n, sum, squares, w *big.Int, tenth int64) {
 	n = integer(c.s.N)
-	if c.q.Signal == HR {
+	if c.spec.Signal == HR {
 		return n, integer(c.s.H1), integer(c.s.H2), integer(c.s.WH), 10
 	}
 	return n, integer(c.s.S1), integer(c.s.S2), integer(c.s.WRR), 1
@@ -144,7 +144,7 @@ func (c computation) sum() *big.Rat {
 // mean is S1/N, and for HR the heart rate. The mean of instantaneous rates is larger by
 // about a factor 1+CV² and never replaces it.
 func (c computation) mean() *big.Rat {
-	if c.q.Signal == HR {
+	if c.spec.Signal == HR {
 		return c.s.heartRate()
 	}
 	return fraction(c.s.S1, c.s.N)
@@ -199,14 +199,14 @@ func (c computation) variance() *big.Rat { return c.perFreedom(c.squaresAbout())
 func (c computation) parts() *Parts {
 	total := c.squaresAbout()
 	_, _, _, w, tenth := c.moments()
-	if c.perFreedom(total) == nil || c.q.Undivided {
+	if c.perFreedom(total) == nil || c.spec.Undivided {
 		return nil
 	}
 	inside := ratio(w, big.NewInt(tenth*tenth))
 	if inside.Cmp(total) > 0 {
 		inside = total
 	}
-	p := Parts{Within: decimal(c.perFreedom(inside)), Unit: c.q.Signal.unit() + "2"}
+	p := Parts{Within: decimal(c.perFreedom(inside)), Unit: c.spec.Signal.unit() + "2"}
 	p.Between = minus(decimal(c.variance()), p.Within)
 	return &p
 }

@@ -49,9 +49,9 @@ func ward(t *testing.T) stat.Sums {
 }
 
 // compute returns the result of q. Cells of fewer than k patients are suppressed.
-func compute(t *testing.T, q stat.Question, s stat.Sums, k uint64) stat.Result {
+func compute(t *testing.T, spec stat.Spec, s stat.Sums, k uint64) stat.Result {
 	t.Helper()
-	r, err := stat.ComputeCohort(q, s, k)
+	r, err := stat.ComputeCohort(spec, s, k)
 	must.OK(t, err)
 	return r
 }
@@ -68,15 +68,15 @@ func jsonOf(t *testing.T, value any) []byte {
 func TestGoldenResults(t *testing.T) {
 	s := ward(t)
 	var got bytes.Buffer
-	for _, q := range append(questions(), stat.Question{Statistic: stat.Histogram, Signal: stat.RR, Bins: 8}) {
+	for _, spec := range append(specs(), stat.Spec{Statistic: stat.Histogram, Signal: stat.RR, Bins: 8}) {
 		for _, k := range []uint64{1, 3} {
-			s.Sel = q.Selection()
-			r := compute(t, q, s, k)
+			s.Sel = spec.Selection()
+			r := compute(t, spec, s, k)
 			b := jsonOf(t, r)
 			if k == 3 && !strings.Contains(string(b), `"patients":"\u003c3"`) {
-				t.Errorf("%s of %s of 2 patients, at least 3 wanted: not hidden", q.Statistic, q.Signal)
+				t.Errorf("%s of %s of 2 patients, at least 3 wanted: not hidden", spec.Statistic, spec.Signal)
 			}
-			if k == 1 || q == (stat.Question{Statistic: stat.Mean, Signal: stat.RR}) {
+			if k == 1 || spec == (stat.Spec{Statistic: stat.Mean, Signal: stat.RR}) {
 				got.Write(append(b, '\n'))
 			}
 		}
@@ -88,27 +88,27 @@ func TestGoldenResults(t *testing.T) {
 func TestAbsentValues(t *testing.T) {
 	none := stat.Sums{Providers: 1}
 	one := openParts(t, [][]stat.Totals{{totalsOf(0, 800)}})
-	for _, q := range questions() {
-		none.Sel = q.Selection()
-		r := compute(t, q, none, 1)
+	for _, spec := range specs() {
+		none.Sel = spec.Selection()
+		r := compute(t, spec, none, 1)
 		b := jsonOf(t, r)
-		if slices.Contains([]stat.Statistic{stat.Count, stat.Sum}, q.Statistic) {
+		if slices.Contains([]stat.Statistic{stat.Count, stat.Sum}, spec.Statistic) {
 			if r.Value.Number != "0" {
-				t.Errorf("%s of no beats = %s, want 0", q.Statistic, r.Value.Number)
+				t.Errorf("%s of no beats = %s, want 0", spec.Statistic, r.Value.Number)
 			}
 		} else if r.Value.Object == nil && !r.Value.Absent() {
-			t.Errorf("%s of no beats = %s, want an absent value", q.Statistic, r.Value.Number)
+			t.Errorf("%s of no beats = %s, want an absent value", spec.Statistic, r.Value.Number)
 		}
 		if bytes.Contains(b, []byte("NaN")) || r.Parts != nil || len(r.Notes) == 0 {
-			t.Errorf("%s of no beats: %s, want no parts, no NaN and a note", q.Statistic, b)
+			t.Errorf("%s of no beats: %s, want no parts, no NaN and a note", spec.Statistic, b)
 		}
-		if q.Statistic == stat.Profile {
+		if spec.Statistic == stat.Profile {
 			continue
 		}
-		r = compute(t, q, one, 1)
-		needsTwo := slices.Contains([]stat.Statistic{stat.Variance, stat.StdDev, stat.RMSSD, stat.PNN50, stat.CV}, q.Statistic)
+		r = compute(t, spec, one, 1)
+		needsTwo := slices.Contains([]stat.Statistic{stat.Variance, stat.StdDev, stat.RMSSD, stat.PNN50, stat.CV}, spec.Statistic)
 		if needsTwo != r.Value.Absent() {
-			t.Errorf("%s of one beat: absent = %v, want %v", q.Statistic, r.Value.Absent(), needsTwo)
+			t.Errorf("%s of one beat: absent = %v, want %v", spec.Statistic, r.Value.Absent(), needsTwo)
 		}
 	}
 }
@@ -127,7 +127,7 @@ func TestPartsAddUp(t *testing.T) {
 		}
 		s := openParts(t, [][]stat.Totals{patients})
 		for _, signal := range []stat.Signal{stat.RR, stat.HR} {
-			res := compute(t, stat.Question{Statistic: stat.Variance, Signal: signal}, s, 1)
+			res := compute(t, stat.Spec{Statistic: stat.Variance, Signal: signal}, s, 1)
 			total, _ := res.Value.Number.Float()
 			within, _ := res.Parts.Within.Float()
 			between, ok := res.Parts.Between.Float()
@@ -145,7 +145,7 @@ func TestPartsAddUp(t *testing.T) {
 func TestVarianceIsExact(t *testing.T) {
 	const n = 3_000_000_000
 	s := stat.Sums{Providers: 1, Patients: 1, N: n, S1: n*1000 + 1, S2: n*1_000_000 + 2001, Sel: 0xffff}
-	r := compute(t, stat.Question{Statistic: stat.Variance, Signal: stat.RR}, s, 1)
+	r := compute(t, stat.Spec{Statistic: stat.Variance, Signal: stat.RR}, s, 1)
 	// Σ(x−1000)² = 2001 − 2000·1 = 1, so the variance is 1/n to ten places.
 	if r.Value.Number != "0" {
 		t.Errorf("variance of n equal intervals and one 1 ms longer = %s, want 0 (3.3e-10 rounded)", r.Value.Number)
@@ -154,17 +154,17 @@ func TestVarianceIsExact(t *testing.T) {
 
 func TestComputeRefusesOtherSums(t *testing.T) {
 	s := ward(t)
-	s.Sel = stat.Question{Statistic: stat.Mean, Signal: stat.RR}.Selection()
-	if _, err := stat.Compute(stat.Question{Statistic: stat.Variance, Signal: stat.RR}, s); !errors.Is(err, stat.ErrNotOpened) {
+	s.Sel = stat.Spec{Statistic: stat.Mean, Signal: stat.RR}.Selection()
+	if _, err := stat.Compute(stat.Spec{Statistic: stat.Variance, Signal: stat.RR}, s); !errors.Is(err, stat.ErrNotOpened) {
 		t.Errorf("variance of sums without squares: %v, want ErrNotOpened", err)
 	}
-	if _, err := stat.Compute(stat.Question{Statistic: "mode", Signal: stat.RR}, s); !errors.Is(err, stat.ErrQuestion) {
-		t.Errorf("unknown statistic: %v, want ErrQuestion", err)
+	if _, err := stat.Compute(stat.Spec{Statistic: "mode", Signal: stat.RR}, s); !errors.Is(err, stat.ErrSpec) {
+		t.Errorf("unknown statistic: %v, want ErrSpec", err)
 	}
 }
 
 func TestScreeningFlagIsLabelled(t *testing.T) {
-	r := compute(t, stat.Question{Statistic: stat.Arrhythmia, Signal: stat.RR}, ward(t), 1)
+	r := compute(t, stat.Spec{Statistic: stat.Arrhythmia, Signal: stat.RR}, ward(t), 1)
 	b := jsonOf(t, r)
 	const line = "screening hint, not a diagnosis; not a medical device"
 	if strings.Count(string(b), line) != 2 {

@@ -249,23 +249,23 @@ func printed(r stat.Result) map[string]stat.Decimal {
 // which has the results of the same beats.
 func TestResultsFollowTheDefinitions(t *testing.T) {
 	s := ward(t)
-	for _, q := range questions() {
-		if q.Statistic == stat.Burden || q.Statistic == stat.Profile {
+	for _, spec := range specs() {
+		if spec.Statistic == stat.Burden || spec.Statistic == stat.Profile {
 			continue // rhythm_test.go, profile_test.go
 		}
-		d := definition{patients: wardBeats(), rejected: 80, observed: 590, signal: q.Signal}
-		r := compute(t, q, s, 1)
+		d := definition{patients: wardBeats(), rejected: 80, observed: 590, signal: spec.Signal}
+		r := compute(t, spec, s, 1)
 		want := d.statistics()
 		for name, got := range printed(r) {
 			if e, ok := want[name]; !ok || !e.printedAs(got) {
-				t.Errorf("%s of %s: %s = %s, want %v", q.Statistic, q.Signal, name, got, e)
+				t.Errorf("%s of %s: %s = %s, want %v", spec.Statistic, spec.Signal, name, got, e)
 			}
 		}
 		if r.Parts != nil && !d.within().printedAs(r.Parts.Within) {
-			t.Errorf("%s of %s: within patients = %s, want %v", q.Statistic, q.Signal, r.Parts.Within, d.within())
+			t.Errorf("%s of %s: within patients = %s, want %v", spec.Statistic, spec.Signal, r.Parts.Within, d.within())
 		}
 		if h, ok := r.Value.Object.(stat.HistogramValue); ok {
-			compareBins(t, q.Signal, h.Bins, d.bins())
+			compareBins(t, spec.Signal, h.Bins, d.bins())
 		}
 	}
 }

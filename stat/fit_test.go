@@ -11,11 +11,11 @@ import (
 )
 
 func TestCheckFit(t *testing.T) {
-	base := stat.Question{Statistic: stat.Mean, Signal: stat.RR}.Selection()
-	histogram := stat.Question{Statistic: stat.Histogram, Signal: stat.RR}.Selection()
-	rmssd := stat.Question{Statistic: stat.RMSSD, Signal: stat.RR}.Selection()
-	variance := stat.Question{Statistic: stat.Variance, Signal: stat.RR}.Selection()
-	rate := stat.Question{Statistic: stat.Variance, Signal: stat.HR}.Selection()
+	base := stat.Spec{Statistic: stat.Mean, Signal: stat.RR}.Selection()
+	histogram := stat.Spec{Statistic: stat.Histogram, Signal: stat.RR}.Selection()
+	rmssd := stat.Spec{Statistic: stat.RMSSD, Signal: stat.RR}.Selection()
+	variance := stat.Spec{Statistic: stat.Variance, Signal: stat.RR}.Selection()
+	rate := stat.Spec{Statistic: stat.Variance, Signal: stat.HR}.Selection()
 	for _, tt := range []struct {
 		name            string
 		parts, patients int
@@ -56,7 +56,7 @@ func TestCheckFit(t *testing.T) {
 }
 
 func TestPartSizeShrinksWithTheWindow(t *testing.T) {
-	rate := stat.Question{Statistic: stat.Variance, Signal: stat.HR}.Selection()
+	rate := stat.Spec{Statistic: stat.Variance, Signal: stat.HR}.Selection()
 	for _, tt := range []struct {
 		epochs int64
 		want   int
@@ -94,15 +94,15 @@ func TestExtremesStayWithinTheirBounds(t *testing.T) {
 			epoch.Reject()
 		}
 		epoch.OBS = stat.EpochSeconds
-		for _, q := range questions() {
-			encodeLongest(t, name, q, epoch)
+		for _, spec := range specs() {
+			encodeLongest(t, name, spec, epoch)
 		}
 	}
 }
 
-func encodeLongest(t *testing.T, name string, q stat.Question, epoch stat.Totals) {
+func encodeLongest(t *testing.T, name string, spec stat.Spec, epoch stat.Totals) {
 	t.Helper()
-	sel := q.Selection() &^ stat.SelHistogram // a bin may be too large: that is Encode's to say
+	sel := spec.Selection() &^ stat.SelHistogram // a bin may be too large: that is Encode's to say
 	longest := int64(1)
 	for step := int64(1 << 17); step > 0; step /= 2 {
 		if stat.CheckFit(1, stat.MaxPatients, longest+step, sel) == nil {
@@ -111,7 +111,7 @@ func encodeLongest(t *testing.T, name string, q stat.Question, epoch stat.Totals
 	}
 	patients := slices.Repeat([]stat.Totals{scale(epoch, uint64(longest))}, stat.MaxPatients)
 	if _, err := stat.Encode(patients, sel); err != nil {
-		t.Errorf("%s: %s of %s over %d epochs: Encode = %v, want what fits to be encoded", name, q.Statistic, q.Signal, longest, err)
+		t.Errorf("%s: %s of %s over %d epochs: Encode = %v, want what fits to be encoded", name, spec.Statistic, spec.Signal, longest, err)
 	}
 }
 

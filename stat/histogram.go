@@ -62,7 +62,7 @@ type located struct {
 
 // extreme answers Min and Max of the window's intervals, or of its heart rate.
 func (c computation) extreme(s Statistic) *located {
-	if c.q.Signal == HR {
+	if c.spec.Signal == HR {
 		return c.sustained(s)
 	}
 	return extreme(cells(c.s, RR), s, c.s.REJ > 0)
@@ -143,8 +143,8 @@ func quantile(c []cell, ppm uint32) *located {
 }
 
 func (c computation) histogram() HistogramValue {
-	n := cmp.Or(c.q.Bins, NumBins)
-	bins := merge(cells(c.s, c.q.Signal), n)
+	n := cmp.Or(c.spec.Bins, NumBins)
+	bins := merge(cells(c.s, c.spec.Signal), n)
 	counts := make([]uint64, n)
 	for i, b := range bins {
 		counts[i] = b.count

@@ -24,19 +24,19 @@ func TestQuantilesLieInTheirBin(t *testing.T) {
 		ppm := uint32(1 + r.IntN(999_999))
 		rank := int((uint64(len(values))*uint64(ppm) + 999_999) / 1_000_000) // smallest rank reaching the quantile
 		for _, tt := range []struct {
-			q    stat.Question
+			spec stat.Spec
 			want int32
 		}{
-			{stat.Question{Statistic: stat.Quantile, Signal: stat.RR, QuantilePPM: ppm}, values[rank-1]},
-			{stat.Question{Statistic: stat.Min, Signal: stat.RR}, values[0]},
-			{stat.Question{Statistic: stat.Max, Signal: stat.RR}, values[len(values)-1]},
+			{stat.Spec{Statistic: stat.Quantile, Signal: stat.RR, QuantilePPM: ppm}, values[rank-1]},
+			{stat.Spec{Statistic: stat.Min, Signal: stat.RR}, values[0]},
+			{stat.Spec{Statistic: stat.Max, Signal: stat.RR}, values[len(values)-1]},
 		} {
-			res := compute(t, tt.q, s, 1)
+			res := compute(t, tt.spec, s, 1)
 			from, _ := res.Resolved.From.Float()
 			to, _ := res.Resolved.To.Float()
 			got, _ := res.Value.Number.Float()
 			if float64(tt.want) < from || float64(tt.want) > to || got < from || got > to {
-				t.Fatalf("%s at %d ppm = %v in [%v, %v], true value %d", tt.q.Statistic, ppm, got, from, to, tt.want)
+				t.Fatalf("%s at %d ppm = %v in [%v, %v], true value %d", tt.spec.Statistic, ppm, got, from, to, tt.want)
 			}
 		}
 	}
@@ -53,7 +53,7 @@ func TestHighestRate(t *testing.T) {
 	}
 	s := openParts(t, [][]stat.Totals{{x}})
 	for statistic, want := range map[stat.Statistic][3]float64{stat.Max: {142, 146, 151}, stat.Min: {41, 41.6, 43}} {
-		r := compute(t, stat.Question{Statistic: statistic, Signal: stat.HR}, s, 1)
+		r := compute(t, stat.Spec{Statistic: statistic, Signal: stat.HR}, s, 1)
 		from, _ := r.Resolved.From.Float()
 		got, _ := r.Value.Number.Float()
 		to, _ := r.Resolved.To.Float()
@@ -72,8 +72,8 @@ func TestRejectedBeatsLieBeyond(t *testing.T) {
 	for rejected, want := range map[uint64][2]stat.Decimal{0: {"640", "1290"}, 1: {"660", "1260"}} {
 		x.REJ = rejected
 		s := openParts(t, [][]stat.Totals{{x}})
-		least := compute(t, stat.Question{Statistic: stat.Min, Signal: stat.RR}, s, 1)
-		most := compute(t, stat.Question{Statistic: stat.Max, Signal: stat.RR}, s, 1)
+		least := compute(t, stat.Spec{Statistic: stat.Min, Signal: stat.RR}, s, 1)
+		most := compute(t, stat.Spec{Statistic: stat.Max, Signal: stat.RR}, s, 1)
 		if got := [2]stat.Decimal{least.Value.Number, most.Value.Number}; got != want {
 			t.Errorf("%d rejected: shortest and longest %v, want %v", rejected, got, want)
 		}
@@ -94,7 +94,7 @@ func TestSmallCellsAreHidden(t *testing.T) {
 	}
 	patients[0].Bins[stat.Bin(900)], patients[0].Bins[stat.Bin(700)] = 2, 60
 	s := openParts(t, [][]stat.Totals{patients})
-	r := compute(t, stat.Question{Statistic: stat.Histogram, Signal: stat.RR}, s, 3)
+	r := compute(t, stat.Spec{Statistic: stat.Histogram, Signal: stat.RR}, s, 3)
 	bins := r.Value.Object.(stat.HistogramValue).Bins
 	if got := bins[stat.Bin(900)].Count.String(); got != "<3" {
 		t.Errorf("bin of 2 beats = %s, want <3", got)
@@ -117,16 +117,16 @@ func TestSmallCellsAreHidden(t *testing.T) {
 	// The bin that holds the maximum has 21 beats.
 	for k, absent := range map[uint64]bool{21: false, 22: true} {
 		s.Patients = k
-		r, err := stat.ComputeCohort(stat.Question{Statistic: stat.Max, Signal: stat.RR}, s, k)
+		r, err := stat.ComputeCohort(stat.Spec{Statistic: stat.Max, Signal: stat.RR}, s, k)
 		if err != nil || r.Value.Absent() != absent {
 			t.Errorf("maximum in a bin of 21 beats, k = %d: absent = %v, %v, want %v", k, r.Value.Absent(), err, absent)
 		}
-		all := compute(t, stat.Question{Statistic: stat.Summary, Signal: stat.RR}, s, k)
+		all := compute(t, stat.Spec{Statistic: stat.Summary, Signal: stat.RR}, s, k)
 		if q, _ := all.Value.Object.(stat.Members).Get("max"); q.Value.Absent() != absent {
 			t.Errorf("maximum in the summary, k = %d: %q, want absent = %v", k, q.Value, absent)
 		}
 	}
-	r = compute(t, stat.Question{Statistic: stat.Histogram, Signal: stat.RR, Bins: 8}, s, 3)
+	r = compute(t, stat.Spec{Statistic: stat.Histogram, Signal: stat.RR, Bins: 8}, s, 3)
 	if _, ok := r.Sums.Get("bins"); ok {
 		t.Error("fine bins are shown beside wide ones: their difference shows hidden cells")
 	}
@@ -135,7 +135,7 @@ func TestSmallCellsAreHidden(t *testing.T) {
 // TestWideBinsHoldTheBeatsBetweenTheirEdges counts the beats again.
 func TestWideBinsHoldTheBeatsBetweenTheirEdges(t *testing.T) {
 	for _, n := range []int{2, 8, 63} {
-		r := compute(t, stat.Question{Statistic: stat.Histogram, Signal: stat.RR, Bins: n}, ward(t), 1)
+		r := compute(t, stat.Spec{Statistic: stat.Histogram, Signal: stat.RR, Bins: n}, ward(t), 1)
 		bins := r.Value.Object.(stat.HistogramValue).Bins
 		if len(bins) != n || bins[0].From != "200" || bins[n-1].To != "3000" {
 			t.Errorf("%d bins from %s to %s, want %d from 200 to 3000", len(bins), bins[0].From, bins[len(bins)-1].To, n)
@@ -165,7 +165,7 @@ func TestFineBinsBesideWideOnes(t *testing.T) {
 		k     uint64
 		shown bool
 	}{{8, 1, true}, {8, 2, false}, {stat.NumBins, 2, true}, {0, 2, true}} {
-		r := compute(t, stat.Question{Statistic: stat.Histogram, Signal: stat.RR, Bins: tt.bins}, s, tt.k)
+		r := compute(t, stat.Spec{Statistic: stat.Histogram, Signal: stat.RR, Bins: tt.bins}, s, tt.k)
 		if _, ok := r.Sums.Get("bins"); ok != tt.shown {
 			t.Errorf("%d bins, k = %d: the fine ones are among the sums: %t, want %t", tt.bins, tt.k, ok, tt.shown)
 		}

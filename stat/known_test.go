@@ -194,7 +194,7 @@ func byEpoch(ivs []interval) []stat.Totals {
 func raised(t *testing.T, x stat.Totals) bool {
 	t.Helper()
 	s := stat.Sums{Providers: 1, Patients: 1, N: x.N, S1: x.S1, S2: x.S2, M: x.M, D2: x.D2, NN50: x.NN50, NIRR: x.NIRR, REJ: x.REJ, Sel: 0xffff}
-	r := compute(t, stat.Question{Statistic: stat.Arrhythmia, Signal: stat.RR}, s, 1)
+	r := compute(t, stat.Spec{Statistic: stat.Arrhythmia, Signal: stat.RR}, s, 1)
 	return *r.Value.Object.(stat.Members).Flags[0].Raised
 }
 

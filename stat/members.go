@@ -30,7 +30,7 @@ func (c computation) summary() Members {
 	s := c.s
 	var m Members
 	c.rhythm(&m)
-	if c.q.Signal == HR {
+	if c.spec.Signal == HR {
 		m.add("heart_rate", decimal(c.mean()), "1/min")
 		m.add("instantaneous_mean", decimal(times(fraction(s.H1, s.N), 1, 10)), "1/min")
 		m.add("instantaneous_variance", decimal(c.variance()), "1/min2")
@@ -40,7 +40,7 @@ func (c computation) summary() Members {
 		m.add("heart_rate", decimal(s.heartRate()), "1/min")
 		c.variability(&m)
 	}
-	bins, unit := cells(s, c.q.Signal), c.q.Signal.unit()
+	bins, unit := cells(s, c.spec.Signal), c.spec.Signal.unit()
 	m.add("min", c.shown(c.extreme(Min)), unit)
 	m.add("quartile1", c.shown(quantile(bins, 250_000)), unit)
 	m.add("median", c.shown(quantile(bins, 500_000)), unit)
@@ -59,7 +59,7 @@ func (c computation) sdnn() Decimal {
 	switch s := c.s; {
 	case s.Patients <= 1:
 		return root(c.variance())
-	case s.N <= s.Patients || c.q.Undivided:
+	case s.N <= s.Patients || c.spec.Undivided:
 		return ""
 	default:
 		return root(fraction(s.WRR, s.N-s.Patients))
@@ -114,7 +114,7 @@ func irregular(s *Sums) Flag {
 }
 
 func (c computation) point() SeriesPoint {
-	unit := c.q.Signal.unit()
+	unit := c.spec.Signal.unit()
 	return SeriesPoint{Mean: Quantity{decimal(c.mean()), unit}, StdDev: Quantity{root(c.variance()), unit},
 		HeartRate: Quantity{decimal(c.s.heartRate()), "1/min"},
 		Beats:     &Cell{Count: c.s.N}, Patients: &Cell{Count: c.s.Patients}}

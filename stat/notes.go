@@ -16,20 +16,20 @@ func (c computation) note(r *Result) {
 		// drops 37 to 62 % of the beats.
 		add("%s %% of the beats were rejected: read variability with care", times(fraction(s.REJ, s.N+s.REJ), 100, 1).FloatString(1))
 	}
-	if c.q.Signal == HR {
-		switch c.q.Statistic {
+	if c.spec.Signal == HR {
+		switch c.spec.Statistic {
 		case Mean, Series, Summary:
 			add("heart rate is all beats per time; the mean of instantaneous rates is a different number")
 		}
-		switch c.q.Statistic {
+		switch c.spec.Statistic {
 		case Sum, Variance, StdDev, Series, Summary:
 			add("sums, variances and deviations are of instantaneous heart rates")
 		}
 	}
-	if c.q.Statistic == Arrhythmia {
+	if c.spec.Statistic == Arrhythmia {
 		add(Hint)
 	}
-	if r.Parts != nil && c.q.Statistic != Variance && s.Patients > 1 {
+	if r.Parts != nil && c.spec.Statistic != Variance && s.Patients > 1 {
 		add("the within- and between-patient parts add up to the variance, not to the standard deviation")
 	}
 }

@@ -21,7 +21,7 @@ func (c computation) opened() Opened {
 			out = append(out, OpenedSum{Name: openedNames[j].name, Unit: openedNames[j].unit, Sum: *v})
 		}
 	}
-	merged := c.q.Bins != 0 && c.q.Bins != NumBins
+	merged := c.spec.Bins != 0 && c.spec.Bins != NumBins
 	if c.s.Sel.Histogram() && !(c.k > 1 && merged) {
 		out = append(out, OpenedSum{Name: "bins", Unit: "1", Bins: c.hideSmall(c.s.Bins[:])})
 	}

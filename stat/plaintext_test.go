@@ -55,15 +55,15 @@ func TestEncodeCountsPatients(t *testing.T) {
 // and no others.
 func TestUnselectedComponentsAreZero(t *testing.T) {
 	patient := exampleEpoch()
-	for _, q := range questions() {
-		sel := q.Selection()
+	for _, spec := range specs() {
+		sel := spec.Selection()
 		p := encode(t, sel, patient)
 		for i, c := range p {
 			selected := i == 0 ||
 				i < 57 && i > 0 && sel>>((i-1)/4)&1 == 1 ||
 				i >= 128 && sel.Histogram()
 			if c != 0 && !selected {
-				t.Errorf("%s of %s: coefficient %d = %d, want 0", q.Statistic, q.Signal, i, c)
+				t.Errorf("%s of %s: coefficient %d = %d, want 0", spec.Statistic, spec.Signal, i, c)
 			}
 		}
 		later, err := stat.Encode([]stat.Totals{patient}, sel.LaterPart())
@@ -71,9 +71,9 @@ func TestUnselectedComponentsAreZero(t *testing.T) {
 			t.Errorf("coefficient 0 of the first and a later part = %d, %d (%v), want 1, 0", p[0], later[0], err)
 		}
 		if s, err := stat.Decode(widen(p), sel); err != nil {
-			t.Errorf("%s of %s: Decode = %v", q.Statistic, q.Signal, err)
-		} else if _, err := stat.Compute(q, s); err != nil {
-			t.Errorf("%s of %s: Compute = %v", q.Statistic, q.Signal, err)
+			t.Errorf("%s of %s: Decode = %v", spec.Statistic, spec.Signal, err)
+		} else if _, err := stat.Compute(spec, s); err != nil {
+			t.Errorf("%s of %s: Compute = %v", spec.Statistic, spec.Signal, err)
 		}
 	}
 }
@@ -95,7 +95,7 @@ func TestSelections(t *testing.T) {
 		{stat.Summary, stat.RR, 0xdc7f}, {stat.Summary, stat.HR, 0xef07},
 		{stat.Arrhythmia, stat.RR, 0x5cff}, {stat.Arrhythmia, stat.HR, 0}, {"mode", stat.RR, 0},
 	} {
-		if got := (stat.Question{Statistic: tt.statistic, Signal: tt.signal}).Selection(); got != tt.want {
+		if got := (stat.Spec{Statistic: tt.statistic, Signal: tt.signal}).Selection(); got != tt.want {
 			t.Errorf("selection of %s of %s = %04x, want %04x", tt.statistic, tt.signal, uint16(got), uint16(tt.want))
 		}
 	}
@@ -269,7 +269,7 @@ func FuzzDecode(f *testing.F) {
 		seed = append(seed, byte(v), byte(v>>8), 0, 0)
 	}
 	f.Add(seed, uint64(everything), uint16(3))
-	f.Add(make([]byte, 4*stat.K), uint64(stat.Question{Statistic: stat.Profile, Signal: stat.RR, Rhythm: true, Cells: 5}.Selection()), uint16(1))
+	f.Add(make([]byte, 4*stat.K), uint64(stat.Spec{Statistic: stat.Profile, Signal: stat.RR, Rhythm: true, Cells: 5}.Selection()), uint16(1))
 	f.Fuzz(func(t *testing.T, b []byte, sel uint64, k uint16) {
 		c := make([]uint32, min(len(b)/4, stat.K+1))
 		for i := range c {
@@ -279,12 +279,12 @@ func FuzzDecode(f *testing.F) {
 		if err != nil {
 			return
 		}
-		for _, q := range questions() {
-			if need := q.Selection(); s.Sel|need != s.Sel {
+		for _, spec := range specs() {
+			if need := spec.Selection(); s.Sel|need != s.Sel {
 				continue
 			}
-			if _, err := stat.ComputeCohort(q, s, uint64(k)); err != nil {
-				t.Fatalf("compute %s of decoded sums: %v", q.Statistic, err)
+			if _, err := stat.ComputeCohort(spec, s, uint64(k)); err != nil {
+				t.Fatalf("compute %s of decoded sums: %v", spec.Statistic, err)
 			}
 		}
 	})

@@ -144,7 +144,7 @@ type ProfileCell struct {
 	AnalysableSeconds *uint64  `json:"analysable_seconds,omitempty"`
 }
 
-func (c computation) course() []ProfileCell {
+func (c computation) profile() []ProfileCell {
 	out := make([]ProfileCell, NumCells)
 	for i := range out {
 		p, s := &out[i], &c.s.Cells[i]

@@ -39,19 +39,19 @@ func TestProfile(t *testing.T) {
 		day.Add(c)
 		sums = append(sums, stat.SumCell([]stat.Totals{c}))
 	}
-	q := stat.Question{Statistic: stat.Profile, Signal: stat.RR, Cells: 0b0111, Closed: true}
+	spec := stat.Spec{Statistic: stat.Profile, Signal: stat.RR, Cells: 0b0111, Closed: true}
 	var p stat.Plaintext
 	for _, rhythm := range []bool{false, true} {
-		q.Rhythm = rhythm
+		spec.Rhythm = rhythm
 		var err error
-		p, err = stat.EncodeProfile([]stat.Totals{day}, sums, q.Selection())
+		p, err = stat.EncodeProfile([]stat.Totals{day}, sums, spec.Selection())
 		must.OK(t, err)
-		open, err := stat.Decode(widen(p), q.Selection())
+		open, err := stat.Decode(widen(p), spec.Selection())
 		must.OK(t, err)
 		if open.N != 700 || open.Cells[3] != (stat.CellSums{}) || open.OBS != 0 || open.REJ != 0 || day.OBS == 0 {
 			t.Errorf("%d beats in open cells, closed cell %+v, of the window %d s, %d rejected; want 700, and nothing", open.N, open.Cells[3], open.OBS, open.REJ)
 		}
-		r, err := stat.Compute(q, open)
+		r, err := stat.Compute(spec, open)
 		if err == nil {
 			err = r.Date(0, 4*3600, []uint64{1, 1, 0, 1}, 1)
 		}
@@ -71,15 +71,15 @@ func TestProfile(t *testing.T) {
 		}
 	}
 	for name, sel := range map[string]stat.Selection{
-		"number of beats beside cells": q.Selection() | 1<<1, "histogram beside cells": q.Selection() | stat.SelHistogram,
-		"burden beside cells": q.Selection() | stat.SelRhythm, "25 cells": q.Selection() | 1<<44, "irregular time of no cells": 1 | stat.SelCellRhythm,
+		"number of beats beside cells": spec.Selection() | 1<<1, "histogram beside cells": spec.Selection() | stat.SelHistogram,
+		"burden beside cells": spec.Selection() | stat.SelRhythm, "25 cells": spec.Selection() | 1<<44, "irregular time of no cells": 1 | stat.SelCellRhythm,
 	} {
 		if err := sel.Validate(); !errors.Is(err, stat.ErrSelection) {
 			t.Errorf("%s: %v, want a refusal", name, err)
 		}
 	}
 	p[244] = 1
-	if _, err := stat.Decode(widen(p), q.Selection()); !errors.Is(err, stat.ErrMalformed) {
+	if _, err := stat.Decode(widen(p), spec.Selection()); !errors.Is(err, stat.ErrMalformed) {
 		t.Errorf("a closed cell with a number: %v", err)
 	}
 }

@@ -75,7 +75,7 @@ func (c Cell) MarshalJSON() ([]byte, error) {
 	return []byte(c.String()), nil
 }
 
-// Result is the computed value of a [Question]. Its JSON fields are those of statnet.query.v1 and
+// Result is the computed value of a [Spec]. Its JSON fields are those of statnet.query.v1 and
 // may be embedded there, since it has no MarshalJSON of its own.
 type Result struct {
 	Statistic Statistic   `json:"stat"`

@@ -70,7 +70,7 @@ func (c computation) burden() Members {
 // rhythm adds the rhythm figures to m, if the query asks for them.
 func (c computation) rhythm(m *Members) {
 	s := c.s
-	if !c.q.Rhythm && c.q.Statistic != Burden {
+	if !c.spec.Rhythm && c.spec.Statistic != Burden {
 		return
 	}
 	m.add("irregular_burden", decimal(fraction(s.Irregular, s.Analysable)), unitRatio)

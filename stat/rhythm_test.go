@@ -119,10 +119,10 @@ func TestBurden(t *testing.T) {
 	other := epochOf(700, 900, 300, 300, 2)
 	other.Pauses = 2
 	sums := openParts(t, [][]stat.Totals{{one}, {other}})
-	for _, q := range []stat.Question{{Statistic: stat.Burden}, {Statistic: stat.Summary, Rhythm: true}, {Statistic: stat.Arrhythmia, Rhythm: true}} {
-		q.Signal = stat.RR
-		sums.Sel = q.Selection()
-		r := compute(t, q, sums, 1)
+	for _, spec := range []stat.Spec{{Statistic: stat.Burden}, {Statistic: stat.Summary, Rhythm: true}, {Statistic: stat.Arrhythmia, Rhythm: true}} {
+		spec.Signal = stat.RR
+		sums.Sel = spec.Selection()
+		r := compute(t, spec, sums, 1)
 		m := r.Value.Object.(stat.Members)
 		const observed = 1249_000 // of them 706 s in accepted intervals
 		for name, want := range map[string]float64{
@@ -132,13 +132,13 @@ func TestBurden(t *testing.T) {
 		} {
 			v, ok := m.Get(name)
 			if got, _ := v.Value.Float(); !ok || math.Abs(got-want) > 1e-6 {
-				t.Errorf("%s: %s = %q, want %f", q.Statistic, name, v.Value, want)
+				t.Errorf("%s: %s = %q, want %f", spec.Statistic, name, v.Value, want)
 			}
 		}
-		if q.Rhythm = false; q.Statistic != stat.Burden {
-			sums.Sel = q.Selection()
-			if _, ok := compute(t, q, sums, 1).Value.Object.(stat.Members).Get("irregular_burden"); ok {
-				t.Errorf("%s without rhythm has a burden", q.Statistic)
+		if spec.Rhythm = false; spec.Statistic != stat.Burden {
+			sums.Sel = spec.Selection()
+			if _, ok := compute(t, spec, sums, 1).Value.Object.(stat.Members).Get("irregular_burden"); ok {
+				t.Errorf("%s without rhythm has a burden", spec.Statistic)
 			}
 		}
 	}

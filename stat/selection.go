@@ -55,7 +55,7 @@ const (
 	selPatients Selection = 1 << valuePatients
 )
 
-// ErrSelection reports a selection mask that no [Question] produces.
+// ErrSelection reports a selection mask that no [Spec] produces.
 var ErrSelection = errors.New("selection mask is not valid")
 
 // LaterPart returns the mask of a gateway's second and later parts: the same
@@ -107,33 +107,33 @@ func selectValues(values ...int) Selection {
 	return s
 }
 
-// Selection returns the components that q releases: the fewest from which its
+// Selection returns the components that spec releases: the fewest from which its
 // value, parts and data quality follow. Gateways, verifiers and the querier
 // derive it separately from the registered query. It returns 0, which
-// Validate refuses, if q is not valid, and for a course, which has no sum.
-func (q Question) Selection() Selection {
-	if q.Validate() != nil {
+// Validate refuses, if spec is not valid, and for a course, which has no sum.
+func (spec Spec) Selection() Selection {
+	if spec.Validate() != nil {
 		return 0
 	}
-	return q.components()
+	return spec.components()
 }
 
-// components returns the selection of a valid q. A statistic without a case selects nothing, so
+// components returns the selection of a valid spec. A statistic without a case selects nothing, so
 // that a new one cannot release the sums of another.
-func (q Question) components() Selection {
-	hr := q.Signal == HR
+func (spec Spec) components() Selection {
+	hr := spec.Signal == HR
 	moments := selectValues(valueS1, valueS2, valueWRR)
 	if hr {
 		moments = selectValues(valueH1, valueH2, valueWH)
 	}
-	if q.Undivided {
+	if spec.Undivided {
 		moments &^= 1<<valueWRR | 1<<valueWH
 	}
 	rhythm := Selection(0)
-	if q.Rhythm {
+	if spec.Rhythm {
 		rhythm = SelRhythm | 1<<valueS1
 	}
-	switch q.Statistic {
+	switch spec.Statistic {
 	case Count:
 		return selectValues()
 	case Burden:
@@ -166,11 +166,11 @@ func (q Question) components() Selection {
 		}
 		return moments | selectValues(valueM, valueD2, valueNN50) | SelHistogram | rhythm
 	case Profile:
-		s := SelFirstPart | selPatients | Selection(q.Cells)<<selCells
-		if !q.Closed {
+		s := SelFirstPart | selPatients | Selection(spec.Cells)<<selCells
+		if !spec.Closed {
 			s |= 1<<valueOBS | 1<<valueREJ
 		}
-		if q.Rhythm {
+		if spec.Rhythm {
 			s |= SelCellRhythm
 		}
 		return s

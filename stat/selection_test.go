@@ -6,7 +6,7 @@ import "testing"
 // [Statistics] and to nothing else.
 func TestAnUnknownStatisticSelectsNoSums(t *testing.T) {
 	for _, signal := range []Signal{RR, HR} {
-		if got := (Question{Statistic: "skewness", Signal: signal}).components(); got != 0 {
+		if got := (Spec{Statistic: "skewness", Signal: signal}).components(); got != 0 {
 			t.Errorf("skewness of %s selects %#x, want nothing", signal, got)
 		}
 	}
@@ -14,9 +14,9 @@ func TestAnUnknownStatisticSelectsNoSums(t *testing.T) {
 
 func TestEveryStatisticButCourseSelectsSums(t *testing.T) {
 	for _, s := range Statistics() {
-		got := Question{Statistic: s, Signal: RR}.components()
+		got := Spec{Statistic: s, Signal: RR}.components()
 		if want := s != Course; (got != 0) != want {
-			t.Errorf("%s selects %#x, want sums: %t; each statistic needs a case in Question.components", s, got, want)
+			t.Errorf("%s selects %#x, want sums: %t; each statistic needs a case in Spec.components", s, got, want)
 		}
 	}
 }

@@ -41,9 +41,9 @@ func TestHours(t *testing.T) {
 
 func TestJoin(t *testing.T) {
 	s := ward(t)
-	q := stat.Question{Statistic: stat.Series, Signal: stat.RR}
-	shown := compute(t, q, s, 1)
-	hidden := compute(t, q, s, 3)
+	spec := stat.Spec{Statistic: stat.Series, Signal: stat.RR}
+	shown := compute(t, spec, s, 1)
+	hidden := compute(t, spec, s, 3)
 	windows := []stat.Window{{0, 3600}, {3600, 7200}, {7200, 10800}}
 	r, err := stat.Join(windows, []*stat.Result{&shown, nil, &hidden})
 	must.OK(t, err)
@@ -57,7 +57,7 @@ func TestJoin(t *testing.T) {
 	if points[1].From != 3600 || r.Beats.Count != 500 || len(r.Notes) != 2 {
 		t.Errorf("joined = %+v, want hour 1 at 3600, 500 beats and two notes", r)
 	}
-	mean := compute(t, stat.Question{Statistic: stat.Mean, Signal: stat.RR}, s, 1)
+	mean := compute(t, stat.Spec{Statistic: stat.Mean, Signal: stat.RR}, s, 1)
 	if _, err := stat.Join(windows[:1], []*stat.Result{&mean}); !errors.Is(err, stat.ErrSeries) {
 		t.Errorf("Join of a mean = %v, want ErrSeries", err)
 	}

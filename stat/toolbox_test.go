@@ -45,20 +45,20 @@ func compareReference(t *testing.T, name string, want hrv) {
 	t.Helper()
 	s := stat.Sums{Providers: 1, Patients: 1, N: want.N, S1: want.Sum, S2: want.Sumsq, M: want.M, D2: want.Sumdsq, NN50: want.NN50, Sel: 0xffff}
 	for _, tt := range []struct {
-		q    stat.Question
+		spec stat.Spec
 		want float64
 	}{
-		{stat.Question{Statistic: stat.Mean, Signal: stat.RR}, want.MeanRR},
-		{stat.Question{Statistic: stat.Mean, Signal: stat.HR}, want.MeanHR},
-		{stat.Question{Statistic: stat.Variance, Signal: stat.RR}, want.Var},
-		{stat.Question{Statistic: stat.StdDev, Signal: stat.RR}, want.SDNN},
-		{stat.Question{Statistic: stat.RMSSD, Signal: stat.RR}, want.RMSSD},
-		{stat.Question{Statistic: stat.PNN50, Signal: stat.RR}, want.PNN50},
-		{stat.Question{Statistic: stat.CV, Signal: stat.RR}, want.CV},
+		{stat.Spec{Statistic: stat.Mean, Signal: stat.RR}, want.MeanRR},
+		{stat.Spec{Statistic: stat.Mean, Signal: stat.HR}, want.MeanHR},
+		{stat.Spec{Statistic: stat.Variance, Signal: stat.RR}, want.Var},
+		{stat.Spec{Statistic: stat.StdDev, Signal: stat.RR}, want.SDNN},
+		{stat.Spec{Statistic: stat.RMSSD, Signal: stat.RR}, want.RMSSD},
+		{stat.Spec{Statistic: stat.PNN50, Signal: stat.RR}, want.PNN50},
+		{stat.Spec{Statistic: stat.CV, Signal: stat.RR}, want.CV},
 	} {
-		r := compute(t, tt.q, s, 1)
+		r := compute(t, tt.spec, s, 1)
 		if got, _ := r.Value.Number.Float(); math.Abs(got-tt.want) > 1.5e-6 {
-			t.Errorf("%s: %s of %s = %s, want %f", name, tt.q.Statistic, tt.q.Signal, r.Value.Number, tt.want)
+			t.Errorf("%s: %s of %s = %s, want %f", name, tt.spec.Statistic, tt.spec.Signal, r.Value.Number, tt.want)
 		}
 	}
 }
@@ -68,7 +68,7 @@ func compareReference(t *testing.T, name string, want hrv) {
 func TestPooledRecords(t *testing.T) {
 	s := stat.Sums{Patients: 48, N: 82809, S1: 66375764, S2: 56528846236, M: 78364, D2: 711801965, NN50: 16738, Sel: 0xffff}
 	for statistic, want := range map[stat.Statistic]float64{stat.Mean: 801.5525, stat.Variance: 40155.3502, stat.RMSSD: 95.3062} {
-		r := compute(t, stat.Question{Statistic: statistic, Signal: stat.RR}, s, 1)
+		r := compute(t, stat.Spec{Statistic: statistic, Signal: stat.RR}, s, 1)
 		if got, _ := r.Value.Number.Float(); math.Abs(got-want) > 5e-5 {
 			t.Errorf("pooled %s = %s, want %.4f", statistic, r.Value.Number, want)
 		}

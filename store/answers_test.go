@@ -73,7 +73,7 @@ func TestBudgetIsSpentWithTheAnswerOrNotAtAll(t *testing.T) {
 
 // A budget is refunded once, and only if the sum was not decrypted. The ciphertexts are deleted,
 // but the record that the query was answered remains.
-func TestClosingAQuestion(t *testing.T) {
+func TestClosingAQuery(t *testing.T) {
 	for name, tt := range map[string]struct {
 		opened bool
 		want   uint64

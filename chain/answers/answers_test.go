@@ -38,29 +38,29 @@ var items = []answers.Item{
 	{Leaf: []byte("a share"), Blobs: [][]byte{{}, []byte("after an empty one")}},
 }
 
-func add(t *testing.T, s *answers.Store, question record.Hash, items ...answers.Item) {
+func add(t *testing.T, s *answers.Store, queryID record.Hash, items ...answers.Item) {
 	t.Helper()
 	for _, it := range items {
-		if err := s.Add(question, it); err != nil {
+		if err := s.Add(queryID, it); err != nil {
 			t.Fatalf("add %q: %v", it.Leaf, err)
 		}
 	}
 }
 
 // holds checks that a query has exactly the items in want.
-func holds(t *testing.T, s *answers.Store, question record.Hash, want ...answers.Item) {
+func holds(t *testing.T, s *answers.Store, queryID record.Hash, want ...answers.Item) {
 	t.Helper()
 	for _, it := range want {
-		if got, err := s.Get(question, it.ID()); err != nil {
+		if got, err := s.Get(queryID, it.ID()); err != nil {
 			t.Errorf("get %q: %v", it.Leaf, err)
 		} else if diff := cmp.Diff(it, got); diff != "" {
 			t.Errorf("get %q (-want +got):\n%s", it.Leaf, diff)
 		}
-		if !s.Has(question, it.ID()) {
+		if !s.Has(queryID, it.ID()) {
 			t.Errorf("Has(%q) = false, want true", it.Leaf)
 		}
 	}
-	if got, err := s.IDs(question); err != nil || len(got) != len(want) {
+	if got, err := s.IDs(queryID); err != nil || len(got) != len(want) {
 		t.Errorf("%d items, %v; want %d", len(got), err, len(want))
 	}
 }
@@ -83,7 +83,7 @@ func TestWhatIsAddedStays(t *testing.T) {
 	}
 }
 
-func TestQuestionsAndDelete(t *testing.T) {
+func TestQueriesAndDelete(t *testing.T) {
 	dir := t.TempDir()
 	a, b := record.Hash{0xa}, record.Hash{0xb}
 	s := open(t, dir, nil)

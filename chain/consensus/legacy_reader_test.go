@@ -45,10 +45,10 @@ func TestReadersGoOver(t *testing.T) {
 	}
 }
 
-// TestQuestionDuringUpdate uses the real state machine. An open query ends at
+// TestQueryDuringUpdate uses the real state machine. An open query ends at
 // the upgrade, another is registered under version 5, and a reader accepts its
 // ticket. The ledger is replayed with and without the state snapshot.
-func TestQuestionDuringUpdate(t *testing.T) {
+func TestQueryDuringUpdate(t *testing.T) {
 	t.Parallel()
 	h := newHarness(t, beforeProtocol5, ledger.RealState)
 	h.edit = playOlder

@@ -27,14 +27,14 @@ const (
 
 // SealedSize returns the length of each part of an ANSWER to q.
 func SealedSize(q *record.Query) int {
-	question, _ := stat.ParseQuestion(q.Statistic, q.Params) // the state machine has validated it
-	return Size(int((q.To-q.From)/record.WindowGrain), question.ECG) + Overhead
+	spec, _ := stat.ParseSpec(q.Statistic, q.Params) // the state machine has validated it
+	return Size(int((q.To-q.From)/record.WindowGrain), spec.ECG) + Overhead
 }
 
 // SealedSizeV1 is [SealedSize] for a query that was registered before protocol version 6.
 func SealedSizeV1(q *record.Query) int {
-	question, _ := stat.ParseQuestion(q.Statistic, q.Params) // the state machine has validated it
-	return size(int((q.To-q.From)/record.WindowGrain), question.ECG, nextSizeV1, stripSizeV1) + Overhead
+	spec, _ := stat.ParseSpec(q.Statistic, q.Params) // the state machine has validated it
+	return size(int((q.To-q.From)/record.WindowGrain), spec.ECG, nextSizeV1, stripSizeV1) + Overhead
 }
 
 // Key is a querier's one-time key pair for the courses of one query.

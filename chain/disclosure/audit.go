@@ -64,17 +64,17 @@ func (a *audit) plan(unresponsive map[record.Pseudonym]bool) *Planned {
 			want[patient] = spans
 		}
 	}
-	question, _ := stat.ParseQuestion(q.Statistic, q.Params) // the state machine has validated it
-	if question.Statistic == stat.Profile {
-		a.closeCells(p, &question, all, want)
+	spec, _ := stat.ParseSpec(q.Statistic, q.Params) // the state machine has validated it
+	if spec.Statistic == stat.Profile {
+		a.closeCells(p, &spec, all, want)
 	} else {
 		p.Wanted, p.availableEpochs, p.availablePatients = all.Epochs(), want.Epochs(), len(want)
 		want = a.releasable(want)
 		p.Left, p.retainedPatients = want.Epochs(), len(want)
 	}
 	q.Without = a.gaps(want, unresponsive, unheld)
-	question.Undivided = question.Undivided || releasesSquares(&q) && !a.mayReleaseSquares(&q, want)
-	q.Params = question.Params()
+	spec.Undivided = spec.Undivided || releasesSquares(&q) && !a.mayReleaseSquares(&q, want)
+	q.Params = spec.Params()
 	if p.Left < p.Wanted && a.query.Audited() {
 		p.Near = nearestReleased(a.state, &q, all)
 	}
@@ -128,13 +128,13 @@ func (a *audit) releasable(want Sum) Sum {
 
 // closeCells closes the cells of a profile that may not be released whole, and fills in the counts
 // of p.
-func (a *audit) closeCells(p *Planned, question *stat.Question, all, want Sum) {
+func (a *audit) closeCells(p *Planned, spec *stat.Spec, all, want Sum) {
 	var sums []Sum
 	for _, w := range windowsOf(p.Query) {
 		sums = append(sums, want.within(w))
 		p.Wanted += all.within(w).Epochs()
 	}
-	remaining := question.Cells
+	remaining := spec.Cells
 	for i, whole := range a.releasableWhole(sums) {
 		cell := uint32(1) << bits.TrailingZeros32(remaining)
 		remaining &^= cell
@@ -142,13 +142,13 @@ func (a *audit) closeCells(p *Planned, question *stat.Question, all, want Sum) {
 			p.availableEpochs += sums[i].Epochs() // the policy closes the other cells, regardless of earlier results
 		}
 		if !whole {
-			question.Cells &^= cell
+			spec.Cells &^= cell
 			continue
 		}
 		p.retainedPatients, p.Left = max(p.retainedPatients, len(sums[i])), p.Left+sums[i].Epochs()
 	}
 	cells, _ := stat.Cells(int64(p.Query.From), int64(p.Query.To)) // the state machine has validated it
-	question.Closed = question.Cells != 1<<len(cells)-1
+	spec.Closed = spec.Cells != 1<<len(cells)-1
 }
 
 // releasableWhole reports for each sum whether it may be released without suppression, given that

@@ -74,7 +74,7 @@ func TestABlindResultIsTakenWhole(t *testing.T) {
 // TestNoSquaresBesideBlindSquares checks that a variance is not divided into its parts where a blind
 // result has shown them.
 func TestNoSquaresBesideBlindSquares(t *testing.T) {
-	for first, wantUndivided := range map[stat.Question]bool{mean(): false, variance(): true} {
+	for first, wantUndivided := range map[stat.Spec]bool{mean(): false, variance(): true} {
 		c := newCluster(t, fsmtest.Options{Gateways: 3, Patients: 2, Protocol: 5})
 		c.releaseBlind(c.want(3, 1, first))
 		c.upgrade()

@@ -58,21 +58,21 @@ policy: [{querier: dr-a, statistics: [mean, variance, series], patients: [%s], %
 }
 
 // want returns a query about ward-a for some hours before now.
-func (c *cluster) want(from, to int, q stat.Question) *record.Query {
+func (c *cluster) want(from, to int, spec stat.Spec) *record.Query {
 	r := c.QueryRecord()
 	now := c.NowMS / 1000 / 3600 * 3600
 	r.From, r.To, r.PolicyLeaf = now-uint64(from)*3600, now-uint64(to)*3600, c.State.Policy().Leaf
-	r.Statistic, r.Params = string(q.Statistic), q.Params()
+	r.Statistic, r.Params = string(spec.Statistic), spec.Params()
 	return r
 }
 
-func mean() stat.Question { return stat.Question{Statistic: stat.Mean, Signal: stat.RR} }
+func mean() stat.Spec { return stat.Spec{Statistic: stat.Mean, Signal: stat.RR} }
 
-func profile(cells uint32) stat.Question {
-	return stat.Question{Statistic: stat.Profile, Signal: stat.RR, Cells: cells}
+func profile(cells uint32) stat.Spec {
+	return stat.Spec{Statistic: stat.Profile, Signal: stat.RR, Cells: cells}
 }
 
-func variance() stat.Question { return stat.Question{Statistic: stat.Variance, Signal: stat.RR} }
+func variance() stat.Spec { return stat.Spec{Statistic: stat.Variance, Signal: stat.RR} }
 
 // inBothModes runs a test with proofs and without.
 func inBothModes(t *testing.T, name string, f func(t *testing.T, proofs bool)) {

@@ -168,8 +168,8 @@ func (x *Planner) contentOf(q *fsm.Query, declared Sum) (Sum, error) {
 // releasesSquares reports whether the result of q includes the within-patient sums of squares,
 // which are taken about each patient's own mean.
 func releasesSquares(q *record.Query) bool {
-	question, err := stat.ParseQuestion(q.Statistic, q.Params)
-	return err == nil && question.Divides() && !question.Undivided
+	spec, err := stat.ParseSpec(q.Statistic, q.Params)
+	return err == nil && spec.Divides() && !spec.Undivided
 }
 
 // readersOf returns the queriers that may learn a result about some patients. The last one is the

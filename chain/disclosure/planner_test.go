@@ -21,7 +21,7 @@ func TestTwoAnswersGiveNobodyAway(t *testing.T) {
 	one := func(others, hers []int) [][]int { return [][]int{others, others, others, hers, others, others} }
 	type asked struct {
 		from, to int
-		question stat.Question
+		spec     stat.Spec
 		gateways []string
 		lacks    int    // epochs
 		rule     string // that refuses it
@@ -47,7 +47,7 @@ func TestTwoAnswersGiveNobodyAway(t *testing.T) {
 			c := newCluster(t, fsmtest.Options{Proofs: proofs, Gateways: 3, Patients: 2})
 			c.wear(tt.worn...)
 			for i, x := range []asked{tt.first, tt.then} {
-				q, err := c.ask([]string{doctor, colleague}[i], c.want(x.from, x.to, x.question), x.gateways...)
+				q, err := c.ask([]string{doctor, colleague}[i], c.want(x.from, x.to, x.spec), x.gateways...)
 				r, refused := fsm.AsRefusal(err)
 				switch {
 				case x.rule == "P3" && !proofs && err == nil && q.Outcome == record.OutcomeCohortTooSmall: // only the answers show it

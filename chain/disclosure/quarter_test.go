@@ -100,17 +100,17 @@ func quarter(t *testing.T, proofs bool) {
 			h.admit()
 		}
 		h.recordDay()
-		questions := []*record.Query{h.want(24, 0, mean())}
+		queries := []*record.Query{h.want(24, 0, mean())}
 		if from := 1 + h.r.IntN(23); h.r.IntN(3) == 0 {
-			questions = append(questions, h.want(from, from-1, mean()))
+			queries = append(queries, h.want(from, from-1, mean()))
 		}
 		if day%7 == 6 {
-			questions = append(questions, h.want(7*24, 0, mean()))
+			queries = append(queries, h.want(7*24, 0, mean()))
 		}
 		if day%14 == 3 {
-			questions = append(questions, h.want(24, 0, profile(1<<24-1)))
+			queries = append(queries, h.want(24, 0, profile(1<<24-1)))
 		}
-		for _, want := range questions {
+		for _, want := range queries {
 			gateways := slices.DeleteFunc(slices.Clone(h.Gateways), func(string) bool { return h.r.IntN(40) == 0 })
 			h.count(&cohortOnly, colleague, want, gateways...)
 			h.count(&treating, doctor, want, gateways...)

@@ -64,9 +64,9 @@ func (w *ward) record(hours int) {
 }
 
 // put runs a query about some hours before now, which all gateways answer.
-func (w *ward) put(x *outcomes, by string, from, to int, question stat.Question) *fsm.Query {
+func (w *ward) put(x *outcomes, by string, from, to int, spec stat.Spec) *fsm.Query {
 	w.T.Helper()
-	return w.count(x, by, w.want(from, to, question), w.Gateways...)
+	return w.count(x, by, w.want(from, to, spec), w.Gateways...)
 }
 
 // isolated counts the patients whom the differencing adversary finds in some sums, if it knows the
@@ -101,9 +101,9 @@ func TestEveryHourForThreeDays(t *testing.T) {
 			o.Proofs = proofs
 			w := newWard(t, o, patientList(size), 1)
 			var cohortOnly, treating outcomes
-			both := func(from, to int, question stat.Question) {
-				w.put(&treating, doctor, from, to, question)
-				w.put(&cohortOnly, colleague, from, to, question)
+			both := func(from, to int, spec stat.Spec) {
+				w.put(&treating, doctor, from, to, spec)
+				w.put(&cohortOnly, colleague, from, to, spec)
 			}
 			w.record(26)
 			both(2, 0, variance())

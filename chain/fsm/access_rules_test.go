@@ -14,13 +14,13 @@ import (
 // TestRuleCoversOnlyItsStatistics checks the statistics that a rule allows under another name or
 // only together with a second right.
 func TestRuleCoversOnlyItsStatistics(t *testing.T) {
-	summary, trend := stat.Question{Statistic: stat.Summary}, stat.Question{Statistic: stat.Course}
-	withRhythm := stat.Question{Statistic: stat.Summary, Rhythm: true}
-	withECG := stat.Question{Statistic: stat.Course, ECG: true}
+	summary, trend := stat.Spec{Statistic: stat.Summary}, stat.Spec{Statistic: stat.Course}
+	withRhythm := stat.Spec{Statistic: stat.Summary, Rhythm: true}
+	withECG := stat.Spec{Statistic: stat.Course, ECG: true}
 	for _, tt := range []struct {
-		granted  []string
-		question stat.Question
-		want     bool
+		granted []string
+		spec    stat.Spec
+		want    bool
 	}{
 		{[]string{"mean"}, summary, false},
 		{[]string{"summary"}, summary, true},
@@ -32,11 +32,11 @@ func TestRuleCoversOnlyItsStatistics(t *testing.T) {
 		{[]string{"course"}, withECG, false},
 		{[]string{config.ECG}, withECG, false},
 		{[]string{"course", config.ECG}, withECG, true},
-		{[]string{"mean"}, stat.Question{Statistic: stat.Profile}, false},
-		{[]string{"profile"}, stat.Question{Statistic: stat.Profile}, true},
+		{[]string{"mean"}, stat.Spec{Statistic: stat.Profile}, false},
+		{[]string{"profile"}, stat.Spec{Statistic: stat.Profile}, true},
 	} {
-		if got := fsm.Covers(config.Rule{Statistics: tt.granted}, tt.question); got != tt.want {
-			t.Errorf("Covers(%v, %+v) = %t, want %t", tt.granted, tt.question, got, tt.want)
+		if got := fsm.Covers(config.Rule{Statistics: tt.granted}, tt.spec); got != tt.want {
+			t.Errorf("Covers(%v, %+v) = %t, want %t", tt.granted, tt.spec, got, tt.want)
 		}
 	}
 }

@@ -11,7 +11,7 @@ import (
 // markIndividualLevel returns plan marked as Individual if the querier could run the same query on
 // each of its patients by name, and plan unchanged otherwise. Patients that no gateway holds are in
 // no sum and are ignored. The stricter limits of the cohort's rule and the naming rules apply.
-func (cfg *settings) markIndividualLevel(querier string, question stat.Question, q *record.Query, patients []record.Pseudonym, plan Plan) Plan {
+func (cfg *settings) markIndividualLevel(querier string, spec stat.Spec, q *record.Query, patients []record.Pseudonym, plan Plan) Plan {
 	if !cfg.has(IndividualQueries) || q.Purpose != clinical {
 		return plan
 	}
@@ -19,7 +19,7 @@ func (cfg *settings) markIndividualLevel(querier string, question stat.Question,
 	marked.Individual = true
 	unnamed, _ := partition(patients, cfg.held)
 	for _, g := range cfg.grants[querier] {
-		if len(g.named) == 0 || !g.covers(question, q) || !g.allowsWindows(q) {
+		if len(g.named) == 0 || !g.covers(spec, q) || !g.allowsWindows(q) {
 			continue
 		}
 		var named []record.Pseudonym

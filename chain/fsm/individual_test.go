@@ -40,7 +40,7 @@ func lastHours(l *fsmtest.Ledger) *record.Query {
 
 func TestIndividualLevelNeedsEveryPatientByName(t *testing.T) {
 	const mean, all = "statistics: [mean], ", "patients: [" + allSix + "]"
-	profile := stat.Question{Statistic: stat.Profile, Signal: stat.RR, Cells: 0b11}
+	profile := stat.Spec{Statistic: stat.Profile, Signal: stat.RR, Cells: 0b11}
 	for name, tt := range map[string]struct {
 		rules   []string
 		profile bool

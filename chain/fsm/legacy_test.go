@@ -63,9 +63,9 @@ func TestOlderLedgers(t *testing.T) {
 	}
 }
 
-// TestOlderQuestionsWereAllowed checks that legacy queries are not held to the hourly grain beyond
+// TestOlderQueriesWereAllowed checks that legacy queries are not held to the hourly grain beyond
 // 90 days, which versions 1 to 3 did not have.
-func TestOlderQuestionsWereAllowed(t *testing.T) {
+func TestOlderQueriesWereAllowed(t *testing.T) {
 	l := fsmtest.Keyed(t, fsmtest.Options{Protocol: 3})
 	r := l.QueryRecord()
 	r.To = (r.To-100*oneDay/1000)/3600*3600 + 300

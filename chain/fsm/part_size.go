@@ -7,16 +7,16 @@ import (
 
 // partSize returns the number of patients that one part of an answer may hold. It refuses a query
 // whose sums could wrap around, because the result would be wrong without any error.
-func (cfg *settings) partSize(question stat.Question, q *record.Query, c cohort) (partSize int, err error) {
-	if question.Statistic == stat.Course {
+func (cfg *settings) partSize(spec stat.Spec, q *record.Query, c cohort) (partSize int, err error) {
+	if spec.Statistic == stat.Course {
 		return 1, checkOnePartEach(c)
 	}
 	epochs := int64((q.To - q.From) / record.WindowGrain) // a QUERY's times are below 2^40
-	limit, err := cfg.proofLimits(uint64(epochs), question.Selection().NeedsBins())
+	limit, err := cfg.proofLimits(uint64(epochs), spec.Selection().NeedsBins())
 	if err != nil {
 		return 0, err
 	}
-	size := min(limit, stat.PartSize(epochs, question.Selection()))
+	size := min(limit, stat.PartSize(epochs, spec.Selection()))
 	parts := 0
 	for i, path := range c.asked {
 		if size > 0 {
@@ -27,7 +27,7 @@ func (cfg *settings) partSize(question stat.Question, q *record.Query, c cohort)
 			parts += n
 		}
 	}
-	if err := stat.CheckFit(max(parts, 1), max(size, 1), epochs, question.Selection()); err != nil {
+	if err := stat.CheckFit(max(parts, 1), max(size, 1), epochs, spec.Selection()); err != nil {
 		return 0, refuseByPolicy("P0", "the sums could overflow: %v", err)
 	}
 	return size, nil

@@ -24,9 +24,9 @@ func (q *Query) Profile() bool { return q.Record.Statistic == string(stat.Profil
 // checkRhythmProvable refuses a query about the rhythm if the cluster's proof system does not cover
 // it.
 func (s *State) checkRhythmProvable(q *record.Query) error {
-	question, err := stat.ParseQuestion(q.Statistic, q.Params)
+	spec, err := stat.ParseSpec(q.Statistic, q.Params)
 	switch {
-	case err != nil || !question.NeedsRhythm():
+	case err != nil || !spec.NeedsRhythm():
 		return nil // authorise reports malformed parameters
 	case s.ProofSystem() == record.ProofGroth16:
 		return refuse(Unsupported, "QUERY: the proving keys do not cover the rhythm; statnet ceremony run makes new ones")
@@ -35,19 +35,19 @@ func (s *State) checkRhythmProvable(q *record.Query) error {
 }
 
 // profileCost validates the cells of a profile and returns the number of open ones.
-func (g grant) profileCost(question stat.Question, q *record.Query) (open int, err error) {
+func (g grant) profileCost(spec stat.Spec, q *record.Query) (open int, err error) {
 	cells, err := stat.Cells(int64(q.From), int64(q.To))
 	if err != nil {
 		return 0, refuseByPolicy("P0", "%v", err)
 	}
-	if question.Cells>>len(cells) != 0 {
+	if spec.Cells>>len(cells) != 0 {
 		return 0, refuse(Malformed, "QUERY: opens cells beyond the end of its window")
 	}
-	if question.Rhythm && len(q.Pseudonyms) != 1 {
+	if spec.Rhythm && len(q.Pseudonyms) != 1 {
 		return 0, refuseByPolicy("P2", "the irregular time of each cell is shown of one named patient only")
 	}
 	for i, c := range cells {
-		if question.Cells>>i&1 == 0 {
+		if spec.Cells>>i&1 == 0 {
 			continue
 		}
 		open++
@@ -60,15 +60,15 @@ func (g grant) profileCost(question stat.Question, q *record.Query) (open int, e
 
 // cells returns the cells of a profile and the mask of the open ones, or nil for any other query.
 func (q *Query) cells() ([]stat.Window, uint32) {
-	question, err := stat.ParseQuestion(q.Record.Statistic, q.Record.Params)
-	if err != nil || question.Statistic != stat.Profile {
+	spec, err := stat.ParseSpec(q.Record.Statistic, q.Record.Params)
+	if err != nil || spec.Statistic != stat.Profile {
 		return nil, 0
 	}
 	cells, err := stat.Cells(int64(q.Record.From), int64(q.Record.To))
 	if err != nil {
 		return nil, 0 // registration has refused it
 	}
-	return cells, question.Cells
+	return cells, spec.Cells
 }
 
 // CellPatients returns the number of patients with heartbeats in each cell of a profile, from the

@@ -76,24 +76,24 @@ func TestVerifiersCountWhoIsInACell(t *testing.T) {
 
 func TestWhatAProfileMayOpen(t *testing.T) {
 	l := night(t, fsmtest.Options{Proofs: true})
-	allowed := func(change func(q *record.Query, question *stat.Question)) error {
-		q, question := profile(l, 0b111), stat.Question{Statistic: stat.Profile, Signal: stat.RR, Cells: 0b111}
-		change(q, &question)
-		q.Params = question.Params()
+	allowed := func(change func(q *record.Query, spec *stat.Spec)) error {
+		q, spec := profile(l, 0b111), stat.Spec{Statistic: stat.Profile, Signal: stat.RR, Cells: 0b111}
+		change(q, &spec)
+		q.Params = spec.Params()
 		_, err := l.State.Authorise("querier/dr-a", q)
 		return err
 	}
 	for _, tt := range []struct {
 		name   string
-		change func(q *record.Query, question *stat.Question)
+		change func(q *record.Query, spec *stat.Spec)
 		want   string
 	}{
-		{"all cells", func(*record.Query, *stat.Question) {}, ""},
-		{"irregular time of one named patient", func(q *record.Query, question *stat.Question) { l.ByName(q, "p-0001"); question.Rhythm = true }, ""},
-		{"irregular time of a cohort", func(_ *record.Query, question *stat.Question) { question.Rhythm = true }, "one named patient"},
-		{"a cell beyond the end", func(_ *record.Query, question *stat.Question) { question.Cells = 0b1000 }, "beyond the end"},
-		{"four days", func(q *record.Query, _ *stat.Question) { q.From = q.To - 96*3600 }, "at most 72"},
-		{"half an hour more", func(q *record.Query, _ *stat.Question) { q.From -= 1800 }, "multiple"},
+		{"all cells", func(*record.Query, *stat.Spec) {}, ""},
+		{"irregular time of one named patient", func(q *record.Query, spec *stat.Spec) { l.ByName(q, "p-0001"); spec.Rhythm = true }, ""},
+		{"irregular time of a cohort", func(_ *record.Query, spec *stat.Spec) { spec.Rhythm = true }, "one named patient"},
+		{"a cell beyond the end", func(_ *record.Query, spec *stat.Spec) { spec.Cells = 0b1000 }, "beyond the end"},
+		{"four days", func(q *record.Query, _ *stat.Spec) { q.From = q.To - 96*3600 }, "at most 72"},
+		{"half an hour more", func(q *record.Query, _ *stat.Spec) { q.From -= 1800 }, "multiple"},
 	} {
 		err := allowed(tt.change)
 		if tt.want == "" && err != nil || tt.want != "" && (err == nil || !strings.Contains(err.Error(), tt.want)) {

@@ -103,7 +103,7 @@ func TestAnyHistory(t *testing.T) {
 			if err == nil && res.Duplicate != same {
 				r.Fatalf("duplicate %t, but state unchanged %t", res.Duplicate, same)
 			}
-			checkQuestion(r, &l, l.Query(id))
+			checkQuery(r, &l, l.Query(id))
 		}
 		q := l.Query(id)
 		key, _ := l.State.LatestKey()
@@ -113,9 +113,9 @@ func TestAnyHistory(t *testing.T) {
 	t.Logf("phase, TALLYs and key reached: %v", reached)
 }
 
-// checkQuestion checks that a query counts as released from its TALLY on, and so do its
+// checkQuery checks that a query counts as released from its TALLY on, and so do its
 // decryptions.
-func checkQuestion(r *rapid.T, l *fsmtest.Ledger, q *fsm.Query) {
+func checkQuery(r *rapid.T, l *fsmtest.Ledger, q *fsm.Query) {
 	n := len(q.Tallies)
 	if q.Released() != (n > 0) || q.Phase == fsm.Switch && n == 0 || q.Phase == fsm.Open && n > 0 || n > 0 && q.Participants() < q.Minimum || n > 2 {
 		r.Fatalf("%s after %d TALLYs of %d patients, spent %t", q.Phase, n, q.Participants(), q.Released())

@@ -70,7 +70,7 @@ func fifth(size uint64) record.RosterBody {
 func TestProtocol5Begins(t *testing.T) {
 	cluster, leaves := olderLedger(t, "rules-4") // ends with the ROSTER that starts protocol version 5
 	l := fsmtest.Continue(t, cluster, leaves[:len(leaves)-1])
-	questions, now := l.State.OpenQueries(), l.State.Verifiers()
+	queries, now := l.State.OpenQueries(), l.State.Verifiers()
 	size, before, lists := l.State.Size(), reserved(l), l.State.Rosters()
 	for _, tt := range []struct {
 		name string
@@ -90,7 +90,7 @@ func TestProtocol5Begins(t *testing.T) {
 	if l.State.ProtocolVersion() != 5 || len(l.State.OpenQueries()) != 0 || reserved(l) != before-2 {
 		t.Errorf("rules %d, %d open questions, %d openings; want 5, none, %d", l.State.ProtocolVersion(), len(l.State.OpenQueries()), reserved(l), before-2)
 	}
-	for _, was := range questions {
+	for _, was := range queries {
 		if q := l.Query(was.ID); q.Released() != (was.Phase == fsm.Switch) || q.Outcome != record.OutcomeRosterChanged {
 			t.Errorf("a question in %s: it counts: %t, outcome %s; want that of one with a sum only, roster changed", was.Phase, q.Released(), q.Outcome)
 		}

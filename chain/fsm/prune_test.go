@@ -45,8 +45,8 @@ func TestForgottenIsRefused(t *testing.T) {
 	}
 }
 
-// TestOldQuestionsStillCount checks that policy rule P6 still counts old queries.
-func TestOldQuestionsStillCount(t *testing.T) {
+// TestOldQueriesStillCount checks that policy rule P6 still counts old queries.
+func TestOldQueriesStillCount(t *testing.T) {
 	for _, proofs := range []bool{false, true} {
 		l := ledgerOf(t, fsmtest.Options{Proofs: proofs})
 		leaf := l.Must("operator/op-1", l.Policy(`version: 1

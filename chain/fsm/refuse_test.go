@@ -165,7 +165,7 @@ func TestQueryRefusals(t *testing.T) {
 		edit func(*record.Query)
 	}{
 		{"statistic that is not listed", fsm.PolicyRule, "P1", func(q *record.Query) { fsmtest.Asking(q, stat.Median, 0) }},
-		{"signal that is not listed", fsm.PolicyRule, "P1", func(q *record.Query) { q.Params = stat.Question{Statistic: stat.Mean, Signal: stat.HR}.Params() }},
+		{"signal that is not listed", fsm.PolicyRule, "P1", func(q *record.Query) { q.Params = stat.Spec{Statistic: stat.Mean, Signal: stat.HR}.Params() }},
 		{"cohort that is not listed", fsm.PolicyRule, "P1", func(q *record.Query) { q.Cohort = "ward-b" }},
 		{"another purpose", fsm.PolicyRule, "P1", func(q *record.Query) { q.Purpose = "research" }},
 		{"named patient of another doctor", fsm.PolicyRule, "P2", func(q *record.Query) { l.ByName(q, "p-0002") }},

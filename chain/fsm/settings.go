@@ -198,20 +198,20 @@ func contains(sorted []record.Pseudonym, p record.Pseudonym) bool {
 
 // Covers reports whether a policy rule allows a statistic. The right to a statistic includes the
 // right to its parts. A summary or profile may include the rhythm only if the rule allows that too.
-func Covers(r config.Rule, q stat.Question) bool {
+func Covers(r config.Rule, spec stat.Spec) bool {
 	has := func(s stat.Statistic) bool { return slices.Contains(r.Statistics, string(s)) }
 	rhythm := has(stat.Burden) || has(stat.Arrhythmia)
-	switch q.Statistic {
+	switch spec.Statistic {
 	case stat.Burden:
 		return rhythm
 	case stat.Course:
-		return has(stat.Course) && (!q.ECG || has(config.ECG))
+		return has(stat.Course) && (!spec.ECG || has(config.ECG))
 	case stat.Profile:
-		return (has(stat.Profile) || has(stat.Series)) && (rhythm || !q.Rhythm)
+		return (has(stat.Profile) || has(stat.Series)) && (rhythm || !spec.Rhythm)
 	case stat.Summary:
-		return has(stat.Summary) && (rhythm || !q.Rhythm)
+		return has(stat.Summary) && (rhythm || !spec.Rhythm)
 	}
-	return has(q.Statistic)
+	return has(spec.Statistic)
 }
 
 // Plan is the outcome of checking a query against the policy: its participants and limits.
@@ -234,14 +234,14 @@ type Plan struct {
 // authorise checks a query against the policy and returns its plan. patients are the members of its
 // cohort; nil stands for the current members.
 func (cfg *settings) authorise(querier string, q *record.Query, patients []record.Pseudonym) (Plan, error) {
-	question, err := stat.ParseQuestion(q.Statistic, q.Params)
+	spec, err := stat.ParseSpec(q.Statistic, q.Params)
 	if err != nil {
 		return Plan{}, refuse(Malformed, "QUERY: %v", err)
 	}
 	if q.PolicyLeaf != cfg.policyLeaf {
 		return Plan{}, refuse(Stale, "policy is that of leaf %d, not leaf %d (leaf 0 is cluster.yaml)", cfg.policyLeaf, q.PolicyLeaf)
 	}
-	g, err := cfg.findGrant(querier, question, q)
+	g, err := cfg.findGrant(querier, spec, q)
 	if err != nil {
 		return Plan{}, err
 	}
@@ -249,9 +249,9 @@ func (cfg *settings) authorise(querier string, q *record.Query, patients []recor
 		return Plan{}, refuseByPolicy("P4", "window of %d s to %d s does not begin and end at a multiple of %s", q.From, q.To, g.Grain)
 	}
 	d := Plan{Minimum: max(1, q.MinCohort), Apart: 1, MaxRepeats: g.MaxRepeats, Budget: g.Budget, Cost: 1}
-	switch question.Statistic {
+	switch spec.Statistic {
 	case stat.Profile:
-		d.Cost, err = g.profileCost(question, q)
+		d.Cost, err = g.profileCost(spec, q)
 	case stat.Course:
 		d.Cost, err = g.courseCost(q)
 	}
@@ -273,7 +273,7 @@ func (cfg *settings) authorise(querier string, q *record.Query, patients []recor
 		}
 		d.Apart = g.minCohort()
 		d.Minimum = max(d.Minimum, d.Apart)
-		d = cfg.markIndividualLevel(querier, question, q, c.patients, d)
+		d = cfg.markIndividualLevel(querier, spec, q, c.patients, d)
 	}
 	if c.digest != q.CohortHash {
 		return Plan{}, refuse(Stale, "QUERY: cohort digest is not that of the cohort in force")
@@ -288,23 +288,23 @@ func (cfg *settings) authorise(querier string, q *record.Query, patients []recor
 		return Plan{}, cfg.noGatewayError(c.patients)
 	}
 	d.Patients, d.Asked = c.patients, c.asked
-	d.PartSize, err = cfg.partSize(question, q, c)
+	d.PartSize, err = cfg.partSize(spec, q, c)
 	return d, err
 }
 
 // covers reports whether the rule allows the statistic, signal and purpose of a query.
-func (g grant) covers(question stat.Question, q *record.Query) bool {
-	return Covers(g.Rule, question) && slices.Contains(g.Signals, string(question.Signal)) && g.Purpose == q.Purpose
+func (g grant) covers(spec stat.Spec, q *record.Query) bool {
+	return Covers(g.Rule, spec) && slices.Contains(g.Signals, string(spec.Signal)) && g.Purpose == q.Purpose
 }
 
 // findGrant returns the querier's first policy rule that allows the query. It refuses with P1 for a
 // cohort, and with P2 for named patients.
-func (cfg *settings) findGrant(querier string, question stat.Question, q *record.Query) (grant, error) {
+func (cfg *settings) findGrant(querier string, spec stat.Spec, q *record.Query) (grant, error) {
 	if len(cfg.grants[querier]) == 0 {
 		return grant{}, refuseByPolicy("P1", "%s may ask nothing", querier)
 	}
 	for _, g := range cfg.grants[querier] {
-		if !g.covers(question, q) {
+		if !g.covers(spec, q) {
 			continue
 		}
 		if q.Cohort != "" && slices.Contains(g.Cohorts, q.Cohort) {
@@ -316,10 +316,10 @@ func (cfg *settings) findGrant(querier string, question stat.Question, q *record
 	}
 	if q.Cohort == "" {
 		return grant{}, refuseByPolicy("P2", "%s may not ask %s of %s about these patients for purpose %q",
-			querier, question.Statistic, question.Signal, q.Purpose)
+			querier, spec.Statistic, spec.Signal, q.Purpose)
 	}
 	return grant{}, refuseByPolicy("P1", "%s may not ask %s of %s about cohort %q for purpose %q",
-		querier, question.Statistic, question.Signal, q.Cohort, q.Purpose)
+		querier, spec.Statistic, spec.Signal, q.Cohort, q.Purpose)
 }
 
 // Genesis returns the only GENESIS that [State.Step] accepts for a cluster. One of its operators

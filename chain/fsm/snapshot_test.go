@@ -106,8 +106,8 @@ func receipt(cluster *config.Cluster, ledger [][]byte, q *fsm.Query, key *fsm.Ke
 	return s, nil
 }
 
-// TestReplayOfAQuestion checks that the leaves of a receipt reproduce the query's state.
-func TestReplayOfAQuestion(t *testing.T) {
+// TestReplayOfAQuery checks that the leaves of a receipt reproduce the query's state.
+func TestReplayOfAQuery(t *testing.T) {
 	for _, proofs := range []bool{false, true} {
 		l, ids := stations(t, proofs)
 		for _, id := range ids {

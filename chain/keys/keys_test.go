@@ -129,7 +129,7 @@ func TestStatements(t *testing.T) {
 	ct := fsmtest.Encrypted(t, w.HE, w.Key.Public, 1)
 	c0, c1 := ct.Residues()
 	key, bounds := orFatal(keys.PrepareKey(w.Key.Public))(t), w.State.Bounds(w.Query(id), own)
-	first := uint64(stat.Question{Statistic: stat.Mean, Signal: stat.RR}.Selection())
+	first := uint64(stat.Spec{Statistic: stat.Mean, Signal: stat.RR}.Selection())
 	for part, sel := range []uint64{first, first &^ (1 << 14)} { // only the first part counts the gateway
 		want := zk.AnswerStatement{
 			Origin: w.State.Origin(), QueryID: id, Gateway: gw, PKID: w.Key.Public.ID(), Part: uint16(part), From: ask.From / 300, To: ask.To / 300, Sel: sel,

@@ -51,11 +51,11 @@ func PrepareKey(pk *he.PublicKey) (AnswerKey, error) {
 // each build the statement from the ledger and the ciphertext alone.
 func AnswerStatement(origin string, q *fsm.Query, gateway string, part int, patients []record.Pseudonym, opened []record.Opened,
 	key AnswerKey, digest record.Hash, ct *he.Ciphertext) (zk.AnswerStatement, error) {
-	question, err := stat.ParseQuestion(q.Record.Statistic, q.Record.Params)
+	spec, err := stat.ParseSpec(q.Record.Statistic, q.Record.Params)
 	if err != nil {
 		return zk.AnswerStatement{}, err
 	}
-	sel := question.Selection()
+	sel := spec.Selection()
 	if part > 0 {
 		sel = sel.LaterPart()
 	}

@@ -51,9 +51,9 @@ func TestWithoutHasOneEncoding(t *testing.T) {
 	}
 }
 
-// TestKnownQuestions checks encodings derived from RFC 8949. Fields that older queries lack take no
+// TestKnownQueries checks encodings derived from RFC 8949. Fields that older queries lack take no
 // bytes, so their hashes are unchanged.
-func TestKnownQuestions(t *testing.T) {
+func TestKnownQueries(t *testing.T) {
 	zero, text := strings.Repeat("00", 32), func(head, s string) string { return head + hex.EncodeToString([]byte(s)) }
 	old := "0150" + strings.Repeat("00", 16) + "02" + text("64", "mean") + "0340" + "04190e10" + "05191c20" + "06" + text("64", "ward") +
 		"075820" + zero + "0800" + "09" + text("68", "clinical") + "0a5820" + zero + "0b5820" + zero + "0c00" + "0d00" + "0e00" + "0f192710" + "10" + text("69", "server/s1")

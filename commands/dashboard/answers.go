@@ -103,7 +103,7 @@ func (d *desk) listEntries() ([]entry, error) {
 	tasks := d.currentTasks()
 	var out []entry
 	for _, k := range slices.DeleteFunc(kept, querier.StoredQuery.Repeated) {
-		e := entry{StoredQuery: k, ID: fmt.Sprintf("%x", k.ID), What: report.NameOf(k.Question().Statistic, k.Question().Signal), Whom: describeSubject(k.Record.Cohort, k.Patients), When: formatDayTime(k.Asked(), time.Now()), Length: k.To.Sub(k.From)}
+		e := entry{StoredQuery: k, ID: fmt.Sprintf("%x", k.ID), What: report.NameOf(k.Spec().Statistic, k.Spec().Signal), Whom: describeSubject(k.Record.Cohort, k.Patients), When: formatDayTime(k.Asked(), time.Now()), Length: k.To.Sub(k.From)}
 		if s := d.cachedSummary(k); s != nil {
 			e.Shown, e.Length = s, s.To.Sub(s.From)
 		} else if k.Record.Statistic == string(stat.Series) || slices.ContainsFunc(tasks, func(t task) bool { return t.ID == e.ID && t.State == running }) {
@@ -285,12 +285,12 @@ func (s *server) repeatQuery(w http.ResponseWriter, r *http.Request) {
 		}})
 		return
 	}
-	question, err := e.Repeat(e.Length, time.Now().Truncate(time.Second))
+	request, err := e.Repeat(e.Length, time.Now().Truncate(time.Second))
 	if err != nil {
 		s.renderAskPage(w, nil, whyOf(err), nil)
 		return
 	}
-	s.previewAndQueue(w, r, title, question)
+	s.previewAndQueue(w, r, title, request)
 }
 
 // toggleReminder toggles the reminder of a query, and clears it on the query's other repetitions.

@@ -9,31 +9,31 @@ import (
 	"statnet/stat"
 )
 
-// TestListNamesQuestions checks that the list names a query by its statistic and signal, and shows
+// TestListNamesQueries checks that the list names a query by its statistic and signal, and shows
 // the note of a figure.
-func TestListNamesQuestions(t *testing.T) {
+func TestListNamesQueries(t *testing.T) {
 	for _, tt := range []struct {
-		question stat.Question
-		want     string
+		spec stat.Spec
+		want string
 	}{
-		{stat.Question{Statistic: stat.Max, Signal: stat.RR}, "Longest interval"},
-		{stat.Question{Statistic: stat.Max, Signal: stat.HR}, "Fastest beats (five minutes of them)"},
-		{stat.Question{Statistic: stat.StdDev, Signal: stat.HR}, "Deviation of heart rates"},
-		{stat.Question{Statistic: stat.RMSSD, Signal: stat.RR}, "RMSSD"},
-		{stat.Question{Statistic: stat.Summary, Signal: stat.HR}, "Distribution"},
+		{stat.Spec{Statistic: stat.Max, Signal: stat.RR}, "Longest interval"},
+		{stat.Spec{Statistic: stat.Max, Signal: stat.HR}, "Fastest beats (five minutes of them)"},
+		{stat.Spec{Statistic: stat.StdDev, Signal: stat.HR}, "Deviation of heart rates"},
+		{stat.Spec{Statistic: stat.RMSSD, Signal: stat.RR}, "RMSSD"},
+		{stat.Spec{Statistic: stat.Summary, Signal: stat.HR}, "Distribution"},
 	} {
-		k := querier.StoredQuery{Record: &record.Query{Statistic: string(tt.question.Statistic), Params: tt.question.Params()}}
-		if got := report.NameOf(k.Question().Statistic, k.Question().Signal); got != tt.want {
-			t.Errorf("%s of %s is called %q, want %q", tt.question.Statistic, tt.question.Signal, got, tt.want)
+		k := querier.StoredQuery{Record: &record.Query{Statistic: string(tt.spec.Statistic), Params: tt.spec.Params()}}
+		if got := report.NameOf(k.Spec().Statistic, k.Spec().Signal); got != tt.want {
+			t.Errorf("%s of %s is called %q, want %q", tt.spec.Statistic, tt.spec.Signal, got, tt.want)
 		}
 	}
 	for _, s := range stat.Statistics() {
 		for _, signal := range []stat.Signal{stat.RR, stat.HR} {
-			q := stat.Question{Statistic: s, Signal: signal, Cells: 1}
+			spec := stat.Spec{Statistic: s, Signal: signal, Cells: 1}
 			if s != stat.Profile {
-				q.Cells = 0
+				spec.Cells = 0
 			}
-			if got := report.NameOf(s, signal); q.Validate() == nil && got == string(s) {
+			if got := report.NameOf(s, signal); spec.Validate() == nil && got == string(s) {
 				t.Errorf("%s of %s has no name that people read", s, signal)
 			}
 		}

@@ -127,7 +127,7 @@ func cohortTitle(cohort string) string {
 // statisticChoices returns the choices among the allowed statistics, for the signal rr.
 func statisticChoices(statistics []string) (out []choice) {
 	for _, c := range commonStatistics {
-		if fsm.Covers(config.Rule{Statistics: statistics}, stat.Question{Statistic: stat.Statistic(c.Value)}) {
+		if fsm.Covers(config.Rule{Statistics: statistics}, stat.Spec{Statistic: stat.Statistic(c.Value)}) {
 			out = append(out, c)
 		}
 	}
@@ -226,12 +226,12 @@ func typedForm(v url.Values) query.Form {
 func (s *server) submitForm(w http.ResponseWriter, r *http.Request) {
 	now := time.Now().Truncate(time.Second)
 	f := typedForm(r.PostForm)
-	question, err := f.Ask(now)
+	request, err := f.Ask(now)
 	if err != nil {
 		s.renderAskPage(w, r.PostForm, whyOf(err), nil)
 		return
 	}
-	s.previewAndQueue(w, r, report.NameOf(question.Question.Statistic, stat.RR)+" of "+describeSubject(f.Cohort, question.Patients), s.desk.querier.ChooseHourlyStatistic(question))
+	s.previewAndQueue(w, r, report.NameOf(request.Spec.Statistic, stat.RR)+" of "+describeSubject(f.Cohort, request.Patients), s.desk.querier.ChooseHourlyStatistic(request))
 }
 
 // previewTimeout bounds the wait for the forecast of a query.
@@ -239,15 +239,15 @@ const previewTimeout = 3 * time.Second
 
 // previewAndQueue queues a query. If the result would be partial or refused, it shows that instead and lets
 // the querier decide. If that cannot be predicted, the page says so while the query runs.
-func (s *server) previewAndQueue(w http.ResponseWriter, r *http.Request, title string, question querier.Request) {
-	t := &task{Title: title, Statistic: question.Question.Statistic, get: func(ctx context.Context) (*querier.Result, error) { return s.desk.querier.Run(ctx, question) }}
+func (s *server) previewAndQueue(w http.ResponseWriter, r *http.Request, title string, request querier.Request) {
+	t := &task{Title: title, Statistic: request.Spec.Statistic, get: func(ctx context.Context) (*querier.Result, error) { return s.desk.querier.Run(ctx, request) }}
 	if r.PostForm.Get("sure") != "" {
 		s.queueTask(w, r, t)
 		return
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), previewTimeout)
 	defer cancel()
-	switch forecast, err := s.desk.preview(ctx, question); {
+	switch forecast, err := s.desk.preview(ctx, request); {
 	case err != nil && forecast.Unknown == "":
 		s.renderAskPage(w, r.PostForm, whyOf(err), nil)
 	case forecast.Partial != nil:

@@ -83,7 +83,7 @@ func (d day) Heading() string {
 // rule of the policy, so it takes the rule that names the most.
 func nameablePatients(c *config.Cluster, id string) (patients []string) {
 	for _, r := range c.Rules(id) {
-		if len(r.Patients) > len(patients) && slices.Contains(r.Signals, string(stat.RR)) && fsm.Covers(r, stat.Question{Statistic: stat.Course, Signal: stat.RR}) {
+		if len(r.Patients) > len(patients) && slices.Contains(r.Signals, string(stat.RR)) && fsm.Covers(r, stat.Spec{Statistic: stat.Course, Signal: stat.RR}) {
 			patients = r.Patients
 		}
 	}

@@ -29,7 +29,7 @@ func (s *server) noECG(d day, who patient) string {
 // with their ECG.
 func mayECG(c *config.Cluster, id string, patients []string) bool {
 	return slices.ContainsFunc(c.Rules(id), func(r config.Rule) bool {
-		return fsm.Covers(r, stat.Question{Statistic: stat.Course, Signal: stat.RR, ECG: true}) &&
+		return fsm.Covers(r, stat.Spec{Statistic: stat.Course, Signal: stat.RR, ECG: true}) &&
 			!slices.ContainsFunc(patients, func(p string) bool { return !slices.Contains(r.Patients, p) })
 	})
 }

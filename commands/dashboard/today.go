@@ -173,12 +173,12 @@ const dayTimeout = 20 * time.Second
 func (s *server) queryLastDay(w http.ResponseWriter, r *http.Request) {
 	cluster, _ := s.desk.roster()
 	patients := nameablePatients(cluster, s.desk.querier.ID)
-	question, err := query.Form{Statistic: string(stat.Mean), Signal: string(stat.RR), Window: "24h"}.Ask(time.Now().Truncate(time.Second))
+	request, err := query.Form{Statistic: string(stat.Mean), Signal: string(stat.RR), Window: "24h"}.Ask(time.Now().Truncate(time.Second))
 	if err != nil {
 		s.renderAskPage(w, nil, whyOf(err), nil)
 		return
 	}
-	question.Question, question.Patients, question.Timeout = stat.Question{Statistic: stat.Course, Signal: stat.RR, ECG: mayECG(cluster, s.desk.querier.ID, patients)}, patients, dayTimeout
+	request.Spec, request.Patients, request.Timeout = stat.Spec{Statistic: stat.Course, Signal: stat.RR, ECG: mayECG(cluster, s.desk.querier.ID, patients)}, patients, dayTimeout
 	s.queueTask(w, r, &task{Title: "the last 24 hours of " + cli.Count(len(patients), "patient"), Statistic: stat.Course,
-		get: func(ctx context.Context) (*querier.Result, error) { return s.desk.querier.Run(ctx, question) }})
+		get: func(ctx context.Context) (*querier.Result, error) { return s.desk.querier.Run(ctx, request) }})
 }

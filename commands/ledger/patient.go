@@ -11,8 +11,8 @@ import (
 	"statnet/stat"
 )
 
-// Question is a query that concerned a patient.
-type Question struct {
+// Query is a query that concerned a patient.
+type Query struct {
 	Line
 	Asked  time.Time `json:"asked"`            // UTC
 	Cohort string    `json:"cohort,omitempty"` // the cohort that included the patient; empty for a query by name
@@ -20,13 +20,13 @@ type Question struct {
 }
 
 // queriesAbout returns at most count queries about the patient id, starting at record from.
-func (l *Ledger) queriesAbout(ctx context.Context, id string, from uint64, count int) ([]Question, error) {
+func (l *Ledger) queriesAbout(ctx context.Context, id string, from uint64, count int) ([]Query, error) {
 	patient := record.PseudonymOf(l.node.Cluster.Name, id)
 	if err := l.checkKnown(id, patient); err != nil {
 		return nil, err
 	}
 	courses, rows := map[record.Hash]course{}, 0
-	all, err := selectRecords(l, from, count, func(x Line, e record.Envelope) (q Question, is bool) {
+	all, err := selectRecords(l, from, count, func(x Line, e record.Envelope) (q Query, is bool) {
 		asked, ok := e.Payload.(*record.Query)
 		if ok {
 			l.View(func(s *fsm.State) { q, is = describeQuery(s, e.QueryID(), asked, patient) })
@@ -65,8 +65,8 @@ func (l *Ledger) checkKnown(id string, patient record.Pseudonym) error {
 // describeQuery describes a query and reports whether it concerned the patient. After 90 days the
 // state drops the queries without a TALLY: those without a result, and all patient trends, which
 // [Ledger.resolveCourses] then looks up.
-func describeQuery(s *fsm.State, id record.Hash, asked *record.Query, patient record.Pseudonym) (out Question, is bool) {
-	out = Question{Cohort: asked.Cohort, Asked: time.UnixMilli(int64(asked.NotAfter) - record.MaxAheadMS/2).UTC()}
+func describeQuery(s *fsm.State, id record.Hash, asked *record.Query, patient record.Pseudonym) (out Query, is bool) {
+	out = Query{Cohort: asked.Cohort, Asked: time.UnixMilli(int64(asked.NotAfter) - record.MaxAheadMS/2).UTC()}
 	q, patients := s.PeekQuery(id), []record.Pseudonym(nil)
 	if q == nil {
 		out.Within, patients = "no answer", s.PatientsOf(asked)
@@ -100,7 +100,7 @@ func describeInclusion(q *fsm.Query, patient record.Pseudonym) string {
 	return "yes"
 }
 
-func queryRows(all []Question, format cli.Format) cli.Rows {
+func queryRows(all []Query, format cli.Format) cli.Rows {
 	rows := cli.Rows{Head: []string{"index", "query", "asked", "by", "for", "about", "in the answer", "handling"}}
 	for _, q := range all {
 		about := "by name"

@@ -24,7 +24,7 @@ type course struct {
 
 // resolveCourses decides for each course, from its END and its list, whether the patient is in the
 // result. A course without an END keeps what the state says.
-func (l *Ledger) resolveCourses(ctx context.Context, all []Question, courses map[record.Hash]course, patient record.Pseudonym) error {
+func (l *Ledger) resolveCourses(ctx context.Context, all []Query, courses map[record.Hash]course, patient record.Pseudonym) error {
 	if len(courses) == 0 {
 		return nil
 	}

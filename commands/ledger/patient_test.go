@@ -57,7 +57,7 @@ func TestWhoHasAskedAboutAPatient(t *testing.T) {
 		{"p-0003", []string{gone[0], gone[1], "2027-02-19 11:10 by cohort ward-a yes", gone[3]}},
 	} {
 		var got []string
-		for _, q := range printed[[]Question](t, w, strings.Fields("log --patient "+tt.args)...) {
+		for _, q := range printed[[]Query](t, w, strings.Fields("log --patient "+tt.args)...) {
 			about := "name"
 			if q.Cohort != "" {
 				about = "cohort " + q.Cohort

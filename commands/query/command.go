@@ -118,12 +118,12 @@ func (f *flags) parse(now time.Time) (querier.Request, error) {
 		return ask, querier.UsageErrorf("%s and %s: give one of them", querier.Arg{Name: "patient", Value: strings.Join(f.patients, " ")}, querier.Arg{Name: "cohort", Value: f.cohort})
 	}
 	ask = querier.Request{
-		Question: stat.Question{Statistic: stat.Statistic(f.stat), Signal: stat.Signal(f.signal),
+		Spec: stat.Spec{Statistic: stat.Statistic(f.stat), Signal: stat.Signal(f.signal),
 			QuantilePPM: uint32(f.quantile*1e6 + 0.5), Bins: f.bins, ECG: f.ecg},
 		Cohort: f.cohort, Patients: f.patients, MinCohort: f.minCohort, Purpose: f.purpose, Timeout: f.timeout,
 		Reverify: f.reverify, WithBlobs: f.withBlobs,
 	}
-	typed := ask.Question
+	typed := ask.Spec
 	if typed.Statistic == stat.Profile {
 		typed.Cells = 1 // a placeholder: the cells depend on the snapped window
 	}
@@ -136,7 +136,7 @@ func (f *flags) parse(now time.Time) (querier.Request, error) {
 }
 
 // checkParameters returns the first problem with the statistic's flags, or "".
-// [stat.Question.Validate] checks some of them again, but cannot name flags in its errors.
+// [stat.Spec.Validate] checks some of them again, but cannot name flags in its errors.
 func (f *flags) checkParameters() string {
 	switch {
 	case f.signal != string(stat.RR) && f.signal != string(stat.HR):

@@ -38,7 +38,7 @@ Without ID, it lists the queries stored in the data directory, and needs no netw
 				if err != nil {
 					return err
 				}
-				if d.reverify && kept.Question().Statistic == stat.Course {
+				if d.reverify && kept.Spec().Statistic == stat.Course {
 					return cli.Usagef("statnet report --help", "%s", notReverified)
 				}
 				return d.deliver(cmd, q, setup, func(ctx context.Context) (*querier.Result, error) {
@@ -84,7 +84,7 @@ func printHistory(cmd *cobra.Command, q *querier.Querier, format cli.Format) err
 }
 
 func historyEntry(q *querier.Querier, k querier.StoredQuery) HistoryEntry {
-	a := HistoryEntry{QueryID: fmt.Sprintf("%x", k.ID), Asked: k.Asked().Truncate(time.Second), Statistic: k.Record.Statistic, Signal: string(k.Question().Signal),
+	a := HistoryEntry{QueryID: fmt.Sprintf("%x", k.ID), Asked: k.Asked().Truncate(time.Second), Statistic: k.Record.Statistic, Signal: string(k.Spec().Signal),
 		From: time.Unix(int64(k.Record.From), 0).UTC(), To: time.Unix(int64(k.Record.To), 0).UTC(), Whom: k.Record.Cohort, State: q.State(k),
 		Marking: cli.Mark(k.Individual || k.Record.Cohort == "")}
 	if n := len(k.Record.Pseudonyms); n > 0 {

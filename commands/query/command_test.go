@@ -48,12 +48,12 @@ func TestCommandsWithoutANetwork(t *testing.T) {
 			return asJSON[Plan](t, Command(), append(args, "--config", file, "--dry-run", "--from", day+"T00:30:00Z", "--to", day+"T03:00:00Z")...)
 		}
 		p := plan("--stat", "variance")
-		if p.Questions != 1 || p.Patients != 5 || p.MinCohort != 3 || p.Cohort != provision.CohortAll || p.Purpose != "clinical" || p.Policy != "allowed" ||
+		if p.Queries != 1 || p.Patients != 5 || p.MinCohort != 3 || p.Cohort != provision.CohortAll || p.Purpose != "clinical" || p.Policy != "allowed" ||
 			!slices.Equal(p.Gateways, []string{"gw-1", "gw-2"}) || p.Ciphertext != 108_592 || p.Proof != 0 || p.To.Sub(p.From) != 150*time.Minute {
 			t.Errorf("plan = %+v", p)
 		}
-		if p := plan("--stat", "series"); p.Questions != 3 { // 0:30 to 1:00, 1:00 to 2:00, 2:00 to 3:00
-			t.Errorf("a series of %d questions, want 3", p.Questions)
+		if p := plan("--stat", "series"); p.Queries != 3 { // 0:30 to 1:00, 1:00 to 2:00, 2:00 to 3:00
+			t.Errorf("a series of %d questions, want 3", p.Queries)
 		}
 		if p := plan("--stat", "mean", "--patient", "p-0004"); p.Patients != 1 || p.Cohort != "" || !slices.Equal(p.Gateways, []string{"gw-2"}) {
 			t.Errorf("plan of one patient = %+v", p)
@@ -87,7 +87,7 @@ func TestCommandsWithoutANetwork(t *testing.T) {
 
 // TestListNamesWhom checks that the list counts the patients of a query by name.
 func TestListNamesWhom(t *testing.T) {
-	k := querier.StoredQuery{Read: true, Record: &record.Query{Statistic: "mean", Params: stat.Question{Statistic: stat.Mean, Signal: stat.HR}.Params(), Pseudonyms: make([]record.Pseudonym, 2)}}
+	k := querier.StoredQuery{Read: true, Record: &record.Query{Statistic: "mean", Params: stat.Spec{Statistic: stat.Mean, Signal: stat.HR}.Params(), Pseudonyms: make([]record.Pseudonym, 2)}}
 	if a := historyEntry(&querier.Querier{}, k); a.Whom != "2 named" || a.Signal != "hr" || a.State != "read" {
 		t.Errorf("line = %+v", a)
 	}

@@ -24,7 +24,7 @@ type Plan struct {
 	Signal     string        `json:"signal"`
 	From       time.Time     `json:"from"`
 	To         time.Time     `json:"to"`
-	Questions  int           `json:"questions"` // more than 1 for a series
+	Queries    int           `json:"questions"` // more than 1 for a series
 	Policy     string        `json:"policy"`    // "allowed"; a refusal is an error
 	Purpose    string        `json:"purpose"`
 	Cohort     string        `json:"cohort,omitempty"`
@@ -79,8 +79,8 @@ func describePlan(q *querier.Querier, f *querier.Forecast) (Plan, error) {
 	d := f.Draft()
 	from, to := int64(d.Record.From), int64(d.Record.To)
 	out := Plan{
-		Schema: "statnet.plan.v1", Statistic: string(d.Question.Statistic), Signal: string(d.Question.Signal),
-		From: time.Unix(from, 0).UTC(), To: time.Unix(to, 0).UTC(), Questions: 1,
+		Schema: "statnet.plan.v1", Statistic: string(d.Spec.Statistic), Signal: string(d.Spec.Signal),
+		From: time.Unix(from, 0).UTC(), To: time.Unix(to, 0).UTC(), Queries: 1,
 		Policy: "allowed", Purpose: d.Record.Purpose, Cohort: d.Record.Cohort,
 		Patients: d.Patients, MinCohort: d.MinCohort, Gateways: d.Gateways, Ciphertext: size,
 		Verdict: verdictOf(f), Unknown: f.Unknown, Partial: f.Partial, LeftOut: f.LeftOut, Warnings: f.Warnings, Marking: f.Marking,
@@ -94,15 +94,15 @@ func describePlan(q *querier.Querier, f *querier.Forecast) (Plan, error) {
 	if q.Cluster.Proofs.On() {
 		out.Proof = record.ProofSize
 	}
-	if d.Question.Statistic == stat.Course {
+	if d.Spec.Statistic == stat.Course {
 		out.describeCourse(d)
 	}
-	if d.Question.Statistic == stat.Series {
+	if d.Spec.Statistic == stat.Series {
 		hours, err := stat.Hours(from, to)
 		if err != nil {
 			return out, cli.Usagef("statnet query --help", "--stat series: %v", err)
 		}
-		out.Questions = len(hours)
+		out.Queries = len(hours)
 	}
 	return out, nil
 }
@@ -135,7 +135,7 @@ func (out *Plan) verdictText() string {
 func (out *Plan) describeCourse(d querier.Draft) {
 	out.Ciphertext, out.Proof, out.Named, out.Others = course.SealedSize(d.Record), 0, d.Named, d.OtherPatients
 	released := "every five minutes of these patients, and their sums since enrolment"
-	if d.Question.ECG {
+	if d.Spec.ECG {
 		released += "; also 30-second strips of their ECG"
 	}
 	out.Learns = []PartyLearns{
@@ -149,7 +149,7 @@ func (out *Plan) describeCourse(d querier.Draft) {
 // subjectCells returns the rows that say what a query is about.
 func subjectCells(p Plan, format cli.Format) [][]string {
 	window := []string{"window", p.From.Format(time.RFC3339) + " to " + p.To.Format(time.RFC3339)}
-	policy, queries := []string{"policy", p.Policy + ", " + p.Purpose}, fmt.Sprint(p.Questions)
+	policy, queries := []string{"policy", p.Policy + ", " + p.Purpose}, fmt.Sprint(p.Queries)
 	if format != cli.Table { // scripts rely on these rows in CSV
 		return [][]string{{"question", p.Statistic + " of " + p.Signal}, window, {"questions", queries}, policy,
 			{"patients", fmt.Sprintf("%s, %d, at least %d must take part", cmp.Or(p.Cohort, "named patients"), p.Patients, p.MinCohort)}}

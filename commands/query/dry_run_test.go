@@ -43,7 +43,7 @@ func TestDryRunGivesTheVerdict(t *testing.T) {
 		{"individual-level without proofs", false, func(s setup) { individual(s); s.ask.From = s.ask.From.Add(-time.Hour) }, cli.OK, "complete", "The query would"},
 		{"by name without proofs", false, func(s setup) { s.ask.Patients = []string{"p-0001"} }, cli.OK, "complete", "The query would"},
 		{"a cohort without proofs", false, func(setup) {}, cli.OK, "unknown", "Cannot know the verdict: without proofs"},
-		{"a series", true, func(s setup) { s.ask.Question.Statistic = stat.Series }, cli.OK, "unknown", "Cannot know the verdict: each hour"},
+		{"a series", true, func(s setup) { s.ask.Spec.Statistic = stat.Series }, cli.OK, "unknown", "Cannot know the verdict: each hour"},
 		{"nothing is committed", true, func(s setup) { s.ask.From, s.ask.To = s.ask.From.Add(-9*time.Hour), s.ask.To.Add(-9*time.Hour) }, cli.OK, "unknown", "Cannot know the verdict: no heartbeats"},
 		{"no verifier answers", true, func(s setup) { s.Fail(errors.New("connection refused"), "Checkpoint") }, cli.OK, "unknown", "Cannot know the verdict: no verifier answers."},
 	} {
@@ -126,7 +126,7 @@ func TestDryRunWhileAGatewayCatchesUp(t *testing.T) {
 func TestDryRunStatesThatECGIsReleased(t *testing.T) {
 	for _, ecg := range []bool{false, true} {
 		var plan Plan
-		plan.describeCourse(querier.Draft{Record: &record.Query{}, Question: stat.Question{Statistic: stat.Course, ECG: ecg}})
+		plan.describeCourse(querier.Draft{Record: &record.Query{}, Spec: stat.Spec{Statistic: stat.Course, ECG: ecg}})
 		if you := plan.Learns[len(plan.Learns)-1]; you.Party != "you" || strings.Contains(you.What, "ECG") != ecg {
 			t.Errorf("with ECG %t: got %+v", ecg, you)
 		}
@@ -141,7 +141,7 @@ func TestWhatACourseWouldTell(t *testing.T) {
 	l.Cut(1000)
 	_, q := newQuerier(t, l)
 	course := lastHour(q)
-	course.Question.Statistic = stat.Course
+	course.Spec.Statistic = stat.Course
 	var out bytes.Buffer
 	must.OK(t, dryRun(t.Context(), &out, q, course, false, cli.Table))
 	for _, want := range []string{"p-0001 p-0003 p-0004 p-0005\n", "p-0006, whom another rule names", "for each patient, sealed to you", "nothing that they could decrypt"} {
@@ -158,7 +158,7 @@ func TestWhatACourseWouldTell(t *testing.T) {
 }
 
 func TestTheTerminalRewordsAPlanAndCSVDoesNot(t *testing.T) {
-	p := Plan{Statistic: "variance", Signal: "rr", Questions: 1, Policy: "allowed", Purpose: "clinical", Cohort: "all", Patients: 9, MinCohort: 3}
+	p := Plan{Statistic: "variance", Signal: "rr", Queries: 1, Policy: "allowed", Purpose: "clinical", Cohort: "all", Patients: 9, MinCohort: 3}
 	window, policy := []string{"window", "0001-01-01T00:00:00Z to 0001-01-01T00:00:00Z"}, []string{"policy", "allowed, clinical"}
 	must.Equal(t, subjectCells(p, cli.Table), [][]string{{"statistic", "RR variance"}, window, {"queries", "1"}, policy, {"cohort", "all (9 patients; minimum 3)"}})
 	must.Equal(t, subjectCells(p, cli.CSV), [][]string{{"question", "variance of rr"}, window, {"questions", "1"}, policy, {"patients", "all, 9, at least 3 must take part"}})

@@ -35,7 +35,7 @@ func newQuerier(t *testing.T, l *fsmtest.Ledger) (*queriertest.Cluster, *querier
 // lastHour returns a query that the policy of fsmtest allows.
 func lastHour(q *querier.Querier) querier.Request {
 	now := q.Now()
-	return querier.Request{Question: stat.Question{Statistic: stat.Mean, Signal: stat.RR}, From: now.Add(-time.Hour), To: now, Timeout: 2 * time.Minute}
+	return querier.Request{Spec: stat.Spec{Statistic: stat.Mean, Signal: stat.RR}, From: now.Add(-time.Hour), To: now, Timeout: 2 * time.Minute}
 }
 
 func unixTime(s uint64) time.Time { return time.Unix(int64(s), 0).UTC() }
@@ -47,10 +47,10 @@ func partialResult(t *testing.T) (*querier.Querier, *querier.Result) {
 	t.Helper()
 	l := fsmtest.Keyed(t, fsmtest.Options{})
 	query, _ := queriertest.RunQuery(l, "gateway/gw-1", "gateway/gw-2")
-	question := stat.Question{Statistic: stat.Mean, Signal: stat.RR}
+	spec := stat.Spec{Statistic: stat.Mean, Signal: stat.RR}
 	return &querier.Querier{ID: "dr-a", Cluster: l.Cluster}, &querier.Result{
 		Query: query, Window: querier.Window{From: int64(query.Record.From), To: int64(query.Record.To)},
-		Ask: querier.Request{Question: question}, Result: queriertest.Result(t, question), Report: &receipt.Report{Query: query},
+		Ask: querier.Request{Spec: spec}, Result: queriertest.Result(t, spec), Report: &receipt.Report{Query: query},
 	}
 }
 

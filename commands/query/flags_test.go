@@ -113,8 +113,8 @@ func TestNothingBetween(t *testing.T) {
 	}
 }
 
-// TestFlagsBecomeAQuestion uses the smallest and largest values that are allowed.
-func TestFlagsBecomeAQuestion(t *testing.T) {
+// TestFlagsBecomeASpec uses the smallest and largest values that are allowed.
+func TestFlagsBecomeASpec(t *testing.T) {
 	now := time.Date(2026, 11, 20, 12, 0, 0, 0, time.UTC)
 	for _, tt := range []struct {
 		name string
@@ -122,14 +122,14 @@ func TestFlagsBecomeAQuestion(t *testing.T) {
 		want querier.Request // without its window
 	}{
 		{"the smallest", flags{stat: "quantile", signal: "rr", quantile: 0.000001, timeout: 10 * time.Second},
-			querier.Request{Question: stat.Question{Statistic: stat.Quantile, Signal: stat.RR, QuantilePPM: 1}, Timeout: 10 * time.Second}},
+			querier.Request{Spec: stat.Spec{Statistic: stat.Quantile, Signal: stat.RR, QuantilePPM: 1}, Timeout: 10 * time.Second}},
 		{"the largest", flags{stat: "quantile", signal: "hr", quantile: 0.999999, timeout: 24 * time.Hour},
-			querier.Request{Question: stat.Question{Statistic: stat.Quantile, Signal: stat.HR, QuantilePPM: 999_999}, Timeout: 24 * time.Hour}},
+			querier.Request{Spec: stat.Spec{Statistic: stat.Quantile, Signal: stat.HR, QuantilePPM: 999_999}, Timeout: 24 * time.Hour}},
 		{"two bins", flags{stat: "histogram", signal: "rr", bins: 2, timeout: time.Minute, cohort: "ward-a", purpose: "research", minCohort: 12},
-			querier.Request{Question: stat.Question{Statistic: stat.Histogram, Signal: stat.RR, Bins: 2}, Timeout: time.Minute, Cohort: "ward-a", Purpose: "research", MinCohort: 12}},
+			querier.Request{Spec: stat.Spec{Statistic: stat.Histogram, Signal: stat.RR, Bins: 2}, Timeout: time.Minute, Cohort: "ward-a", Purpose: "research", MinCohort: 12}},
 		{"64 bins", flags{stat: "histogram", signal: "rr", bins: 64, timeout: time.Minute, patients: []string{"p-1", "p-2"}, purpose: "clinical",
 			delivery: delivery{receipt: "r.tar", withBlobs: true, reverify: true}},
-			querier.Request{Question: stat.Question{Statistic: stat.Histogram, Signal: stat.RR, Bins: 64}, Timeout: time.Minute, Patients: []string{"p-1", "p-2"}, Purpose: "clinical", Reverify: true, WithBlobs: true}},
+			querier.Request{Spec: stat.Spec{Statistic: stat.Histogram, Signal: stat.RR, Bins: 64}, Timeout: time.Minute, Patients: []string{"p-1", "p-2"}, Purpose: "clinical", Reverify: true, WithBlobs: true}},
 	} {
 		tt.f.window = "1h"
 		got, err := tt.f.parse(now)
@@ -139,9 +139,9 @@ func TestFlagsBecomeAQuestion(t *testing.T) {
 	}
 }
 
-// TestPathsAreCheckedBeforeTheQuestion checks that an unwritable path costs no decryption. No
+// TestPathsAreCheckedBeforeTheQuery checks that an unwritable path costs no decryption. No
 // partial file is left, and an older file stays until the new one is complete.
-func TestPathsAreCheckedBeforeTheQuestion(t *testing.T) {
+func TestPathsAreCheckedBeforeTheQuery(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, "r.tar")
 	testkit.Write(t, path, "old")
@@ -177,5 +177,5 @@ func TestAdvisedCommandParses(t *testing.T) {
 	at := func(hour int) time.Time { return time.Date(2026, 11, 18, hour, 10, 0, 0, time.UTC) }
 	ask, err := Form{Statistic: flag("stat"), Signal: flag("signal"), Cohort: flag("cohort"), From: flag("from"), To: flag("to")}.Ask(at(11))
 	must.OK(t, err)
-	must.Equal(t, ask, querier.Request{Question: stat.Question{Statistic: stat.Mean, Signal: stat.RR}, Cohort: "ward-a", From: at(2), To: at(9), Timeout: defaultTimeout})
+	must.Equal(t, ask, querier.Request{Spec: stat.Spec{Statistic: stat.Mean, Signal: stat.RR}, Cohort: "ward-a", From: at(2), To: at(9), Timeout: defaultTimeout})
 }

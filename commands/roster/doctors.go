@@ -62,13 +62,13 @@ func keepIndividualLevel(now, next *config.Cluster, doctor, patient string) {
 			continue
 		}
 		before := common(h.Patients, heldPatients(now))
-		for _, q := range cohortQueries() {
-			if unnamed, allowed := unnamedIn(now.Rules(doctor), q, id, before); !allowed || len(unnamed) > 0 {
+		for _, spec := range cohortQueries() {
+			if unnamed, allowed := unnamedIn(now.Rules(doctor), spec, id, before); !allowed || len(unnamed) > 0 {
 				continue
 			}
 			for _, r := range clinicalRules(next, doctor) {
-				unnamed, _ := unnamedIn(next.Rules(doctor), q, id, []string{patient})
-				if len(unnamed) > 0 && allowsClinical(*r, q) && len(common(r.Patients, before)) > 0 {
+				unnamed, _ := unnamedIn(next.Rules(doctor), spec, id, []string{patient})
+				if len(unnamed) > 0 && allowsClinical(*r, spec) && len(common(r.Patients, before)) > 0 {
 					r.Patients = union(r.Patients, unnamed)
 				}
 			}

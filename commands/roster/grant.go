@@ -225,7 +225,7 @@ func (g grant) checkRevoked(c *config.Cluster) error {
 		for _, kept := range r.Statistics {
 			cut.Statistics = []string{kept}
 			for _, name := range g.Statistics {
-				if overlap(r, cut) && kept != name && fsm.Covers(cut, stat.Question{Statistic: stat.Statistic(name)}) {
+				if overlap(r, cut) && kept != name && fsm.Covers(cut, stat.Spec{Statistic: stat.Statistic(name)}) {
 					return cli.Usagef(fmt.Sprintf("the same command with --stat %s,%s", name, kept), "--stat %s: %s could still query it, because %s includes it", name, g.Querier, kept)
 				}
 			}

@@ -164,9 +164,9 @@ func recentMembers(s *fsm.State, c *config.Cluster, cohort string) []string {
 // querier's old rules to be audited under the next ones. before and after are the cohort's
 // patients.
 func newlyUnnamed(old, next []config.Rule, cohort string, before, after []string) (out []string) {
-	for _, q := range cohortQueries() {
-		if unnamed, allowed := unnamedIn(old, q, cohort, before); allowed && len(unnamed) == 0 {
-			unnamed, _ = unnamedIn(next, q, cohort, after)
+	for _, spec := range cohortQueries() {
+		if unnamed, allowed := unnamedIn(old, spec, cohort, before); allowed && len(unnamed) == 0 {
+			unnamed, _ = unnamedIn(next, spec, cohort, after)
 			out = union(out, unnamed)
 		}
 	}
@@ -176,32 +176,32 @@ func newlyUnnamed(old, next []config.Rule, cohort string, before, after []string
 // unnamedIn reports whether rules allow a clinical query about a cohort, and returns those of its
 // patients about whom they do not allow the same by name, for every window. Without any, the
 // ledger marks the query as individual-level.
-func unnamedIn(rules []config.Rule, q stat.Question, cohort string, patients []string) (unnamed []string, allowed bool) {
-	i := slices.IndexFunc(rules, func(r config.Rule) bool { return allowsClinical(r, q) && slices.Contains(r.Cohorts, cohort) })
+func unnamedIn(rules []config.Rule, spec stat.Spec, cohort string, patients []string) (unnamed []string, allowed bool) {
+	i := slices.IndexFunc(rules, func(r config.Rule) bool { return allowsClinical(r, spec) && slices.Contains(r.Cohorts, cohort) })
 	if i < 0 {
 		return nil, false
 	}
 	for _, r := range rules {
-		if allowsClinical(r, q) && rules[i].Grain%r.Grain == 0 {
+		if allowsClinical(r, spec) && rules[i].Grain%r.Grain == 0 {
 			patients = without(patients, r.Patients)
 		}
 	}
 	return patients, true
 }
 
-func allowsClinical(r config.Rule, q stat.Question) bool {
-	return r.Purpose == clinical && fsm.Covers(r, q) && slices.Contains(r.Signals, string(q.Signal))
+func allowsClinical(r config.Rule, spec stat.Spec) bool {
+	return r.Purpose == clinical && fsm.Covers(r, spec) && slices.Contains(r.Signals, string(spec.Signal))
 }
 
 // cohortQueries lists the kinds of cohort query that rules can tell apart.
-func cohortQueries() (out []stat.Question) {
+func cohortQueries() (out []stat.Spec) {
 	for _, statistic := range stat.Statistics() {
 		for _, signal := range []stat.Signal{stat.RR, stat.HR} {
 			if statistic != stat.Course {
-				out = append(out, stat.Question{Statistic: statistic, Signal: signal})
+				out = append(out, stat.Spec{Statistic: statistic, Signal: signal})
 			}
 			if statistic == stat.Summary || statistic == stat.Profile {
-				out = append(out, stat.Question{Statistic: statistic, Signal: signal, Rhythm: true})
+				out = append(out, stat.Spec{Statistic: statistic, Signal: signal, Rhythm: true})
 			}
 		}
 	}

@@ -54,17 +54,17 @@ func idsOf(items []wire.Item) (ids [][]byte) {
 // itemsOf are n signed records of each kind with their blobs.
 func itemsOf(t *testing.T, n int) (out []wire.Item) {
 	t.Helper()
-	question, server := record.Hash{1}, fsmtest.Signer("server/s1")
+	queryID, server := record.Hash{1}, fsmtest.Signer("server/s1")
 	for i := range n {
 		a, b := []byte{byte(i), 'a'}, []byte{byte(i), 'b'}
 		for _, r := range []struct {
 			payload record.Payload
 			blobs   [][]byte
 		}{
-			{&record.KeySwitch{QueryID: question, Share: sha256.Sum256(a), ShareSize: 2, Proof: sha256.Sum256(b), ProofSize: 2, Attempt: record.AttemptTotal}, [][]byte{a, b}},
-			{&record.Answer{QueryID: question, HomeServer: "server/s1", ProofSystem: record.ProofNone, Parts: []record.Part{
+			{&record.KeySwitch{QueryID: queryID, Share: sha256.Sum256(a), ShareSize: 2, Proof: sha256.Sum256(b), ProofSize: 2, Attempt: record.AttemptTotal}, [][]byte{a, b}},
+			{&record.Answer{QueryID: queryID, HomeServer: "server/s1", ProofSystem: record.ProofNone, Parts: []record.Part{
 				{Ciphertext: sha256.Sum256(a), Patients: []record.Pseudonym{{1}}}, {Ciphertext: sha256.Sum256(b), Patients: []record.Pseudonym{{2}}}}}, [][]byte{a, b}},
-			{&record.Answer{QueryID: question, HomeServer: "server/s1", Outcome: record.DeclinedNoData, LogRows: uint8(i)}, nil},
+			{&record.Answer{QueryID: queryID, HomeServer: "server/s1", Outcome: record.DeclinedNoData, LogRows: uint8(i)}, nil},
 		} {
 			leaf, err := record.Seal("test", server, r.payload)
 			must.OK(t, err)

@@ -34,11 +34,11 @@ func emptyInput() Input {
 	}}
 }
 
-// inputOf returns emptyInput with the result of a question about four patients.
-func inputOf(t *testing.T, question stat.Question) Input {
+// inputOf returns emptyInput with the result of a query about four patients.
+func inputOf(t *testing.T, spec stat.Spec) Input {
 	t.Helper()
 	in := emptyInput()
-	in.setResult(queriertest.Result(t, question))
+	in.setResult(queriertest.Result(t, spec))
 	return in
 }
 

@@ -25,7 +25,7 @@ func TestPage(t *testing.T) {
 		stat.Summary:    {"Heart rhythm of ward-a, 1 hour", "4 of 6 patients", "2 of 3 gateways answered", "Gateway gw-3 is missing", "SDNN", "RR intervals", "within patients"},
 		stat.Arrhythmia: {"The sums of 1 h show no slow, fast or irregular rhythm.", "not a medical device"},
 	} {
-		in := inputOf(t, stat.Question{Statistic: statistic, Signal: stat.RR})
+		in := inputOf(t, stat.Spec{Statistic: statistic, Signal: stat.RR})
 		data, err := in.HTML()
 		if err != nil || len(data) > 300_000 {
 			t.Fatalf("%s: %d bytes, %v", statistic, len(data), err)
@@ -47,7 +47,7 @@ func TestNoBrokenText(t *testing.T) {
 	if f := (field{exact: "22", recordedTime: "161 min"}).figure(); f.Value != "22" || f.Unit != "in 161 min" {
 		t.Errorf("the figure reads %q %q, want 22 in 161 min", f.Value, f.Unit)
 	}
-	in := inputOf(t, stat.Question{Statistic: stat.Summary, Signal: stat.RR})
+	in := inputOf(t, stat.Spec{Statistic: stat.Summary, Signal: stat.RR})
 	in.MinCohort = 1
 	if note := in.Page().Note; note != "" {
 		t.Errorf("with a minimum of one patient the page says %q", note)
@@ -61,7 +61,7 @@ func TestNoBrokenText(t *testing.T) {
 // TestNamesStayText checks that every output format escapes names.
 func TestNamesStayText(t *testing.T) {
 	for _, name := range []string{`<script>alert(1)</script>`, `"><img src=x onerror=y>`, `=1+1`, "@SUM(1)", "Müller & Söhne"} {
-		in := inputOf(t, stat.Question{Statistic: stat.Summary, Signal: stat.RR})
+		in := inputOf(t, stat.Spec{Statistic: stat.Summary, Signal: stat.RR})
 		in.Cohort = name
 		if page := document(t, in.HTML); strings.Contains(page, "<script") || strings.Contains(page, "<img") {
 			t.Errorf("%s is markup in the page", name)
@@ -81,7 +81,7 @@ func TestNamesStayText(t *testing.T) {
 
 // TestBundle checks that the FHIR bundle has the exact values, all under one subject.
 func TestBundle(t *testing.T) {
-	in := inputOf(t, stat.Question{Statistic: stat.Summary, Signal: stat.RR})
+	in := inputOf(t, stat.Spec{Statistic: stat.Summary, Signal: stat.RR})
 	in.Patients = []string{"p-0001"}
 	var b struct {
 		Entry []struct {
@@ -135,7 +135,7 @@ func TestLengthOfAWindow(t *testing.T) {
 // TestEveryStatisticHasItsNumbers checks every output format, and that the bundle has no empty
 // array, which FHIR forbids.
 func TestEveryStatisticHasItsNumbers(t *testing.T) {
-	questions := map[stat.Question][3]string{ // in the sheet, in the bundle, in the lines of a program
+	specs := map[stat.Spec][3]string{ // in the sheet, in the bundle, in the lines of a program
 		{Statistic: stat.Variance, Signal: stat.RR}:                 {"RR variance,381,ms²,in 1 h", "RR variance between patients", "variance,381."},
 		{Statistic: stat.StdDev, Signal: stat.RR}:                   {"SDNN,16,ms,in 1 h", "80404-7", "sdnn,16.001818 ms"},
 		{Statistic: stat.Max, Signal: stat.HR}:                      {"Fastest beats (five minutes of them),76,/min,", "Fastest beats", "max,"},
@@ -146,9 +146,9 @@ func TestEveryStatisticHasItsNumbers(t *testing.T) {
 		{Statistic: stat.Summary, Signal: stat.HR}:                  {"Variance of", "Mean instantaneous rate", "instantaneous_mean,"},
 		{Statistic: stat.Arrhythmia, Signal: stat.RR, Rhythm: true}: {"The rhythm cannot be judged: analysable in 0 min of 1 h.", "Pauses over 3 s", "pauses_over_3s,0 pauses"},
 	}
-	for question, want := range questions {
-		t.Run(string(question.Statistic)+" of "+string(question.Signal), func(t *testing.T) {
-			in := inputOf(t, question)
+	for spec, want := range specs {
+		t.Run(string(spec.Statistic)+" of "+string(spec.Signal), func(t *testing.T) {
+			in := inputOf(t, spec)
 			at := time.Date(2026, 11, 18, 10, 0, 0, 0, time.UTC).Unix()
 			must.OK(t, in.Output.Result.Date(at, at+3600, []uint64{4}, 3))
 			in.Output.AddFinding()
@@ -180,7 +180,7 @@ func keep(t *testing.T, name, bundle string) {
 
 // TestHoursSayWhatTheyLeaveOut checks the caveat that a profile counts only accepted beats.
 func TestHoursSayWhatTheyLeaveOut(t *testing.T) {
-	in := inputOf(t, stat.Question{Statistic: stat.Profile, Signal: stat.RR, Cells: 1})
+	in := inputOf(t, stat.Spec{Statistic: stat.Profile, Signal: stat.RR, Cells: 1})
 	for rejected, want := range map[uint64]bool{48: false, 17600: true} {
 		in.Output.Coverage.RejectedBeats.Count = rejected
 		last := valueRows(in.Output)
@@ -192,7 +192,7 @@ func TestHoursSayWhatTheyLeaveOut(t *testing.T) {
 
 // TestSubject checks the identifier under which a FHIR bundle files the patient.
 func TestSubject(t *testing.T) {
-	in := inputOf(t, stat.Question{Statistic: stat.Mean, Signal: stat.RR})
+	in := inputOf(t, stat.Spec{Statistic: stat.Mean, Signal: stat.RR})
 	if _, err := in.FHIR("12345"); err == nil {
 		t.Error("a cohort is somebody's patient")
 	}
@@ -218,7 +218,7 @@ func TestEveryOutputMarksIndividualLevelData(t *testing.T) {
 		{"by name", func(in *Input) { in.setPatients("p-0001") }, true},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			in := inputOf(t, stat.Question{Statistic: stat.Mean, Signal: stat.RR})
+			in := inputOf(t, stat.Spec{Statistic: stat.Mean, Signal: stat.RR})
 			tt.change(&in)
 			o := in.Output
 			fhir := bundleOf(t, in, "")

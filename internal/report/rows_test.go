@@ -10,23 +10,23 @@ import (
 )
 
 func TestTerminalOutput(t *testing.T) {
-	for _, question := range []stat.Question{
+	for _, spec := range []stat.Spec{
 		{Statistic: stat.Mean, Signal: stat.RR},
 		{Statistic: stat.Variance, Signal: stat.RR},
 		{Statistic: stat.Histogram, Signal: stat.RR, Bins: 16},
 		{Statistic: stat.Arrhythmia, Signal: stat.RR},
 		{Statistic: stat.Series, Signal: stat.RR},
 	} {
-		t.Run(string(question.Statistic), func(t *testing.T) {
-			in := inputOf(t, question)
-			if question.Statistic == stat.Series {
+		t.Run(string(spec.Statistic), func(t *testing.T) {
+			in := inputOf(t, spec)
+			if spec.Statistic == stat.Series {
 				hours, err := stat.Hours(in.Output.Window.From.Unix(), in.Output.Window.To.Unix())
 				must.OK(t, err)
 				joined, err := stat.Join(hours, []*stat.Result{&in.Output.Result, nil})
 				must.OK(t, err)
 				in.setResult(joined)
 			}
-			golden(t, string(question.Statistic)+".txt", printedAs(t, cli.Table, in.Output))
+			golden(t, string(spec.Statistic)+".txt", printedAs(t, cli.Table, in.Output))
 		})
 	}
 }
@@ -40,7 +40,7 @@ func TestSeriesWithoutAnHour(t *testing.T) {
 
 // TestTerminalStatesTheRecordedTimeOnce uses a summary, whose every number depends on that time.
 func TestTerminalStatesTheRecordedTimeOnce(t *testing.T) {
-	o := inputOf(t, stat.Question{Statistic: stat.Summary, Signal: stat.RR}).Output
+	o := inputOf(t, stat.Spec{Statistic: stat.Summary, Signal: stat.RR}).Output
 	o.Coverage.ObservedSeconds.Count = 4 * 25 * 60
 	table := printedAs(t, cli.Table, o)
 	if strings.Count(table, "25 min") != 1 || !strings.Contains(table, "42 % of the window, 25 min per patient\n") {
@@ -56,7 +56,7 @@ func TestVerificationLine(t *testing.T) {
 }
 
 func TestAFindingThatNeedsALookComesFirst(t *testing.T) {
-	o := inputOf(t, stat.Question{Statistic: stat.Mean, Signal: stat.RR}).Output
+	o := inputOf(t, stat.Spec{Statistic: stat.Mean, Signal: stat.RR}).Output
 	for look, want := range map[bool]string{false: "Mean RR interval", true: "finding"} {
 		o.Finding = &OutputFinding{Title: "A finding.", Look: look}
 		must.Equal(t, Rows(o, cli.Table).Cells[0][0], want)

@@ -83,7 +83,7 @@ func MeasureSingle(ctx context.Context, rows int, proofKeys *zk.Keys) (s Single,
 	return s, err
 }
 
-var selection = stat.Question{Statistic: stat.Mean, Signal: stat.HR}.Selection()
+var selection = stat.Spec{Statistic: stat.Mean, Signal: stat.HR}.Selection()
 
 // medianMS returns the median duration of n calls in ms, truncated to a
 // hundredth.

@@ -57,7 +57,7 @@ func openClient(ctx context.Context, w *provision.Written) (*client, error) {
 	q.Followed = true
 	ctx, stop := context.WithCancel(ctx)
 	d := &client{Querier: q, node: n, stop: stop, ended: make(chan error, 1)}
-	d.ask = querier.Request{Question: stat.Question{Statistic: stat.Mean, Signal: stat.HR}, Timeout: timeout}
+	d.ask = querier.Request{Spec: stat.Spec{Statistic: stat.Mean, Signal: stat.HR}, Timeout: timeout}
 	go func() { d.ended <- q.Ledger.Run(ctx) }()
 	return d, nil
 }
@@ -195,13 +195,13 @@ func cpuByRole(f *fleet.Fleet, w *provision.Written) (map[string]time.Duration, 
 
 // perNode returns the CPU time in ms per node and query for each role, or nil
 // if it is unknown.
-func perNode(before, after map[string]time.Duration, questions int, nodes map[string]int) map[string]float64 {
+func perNode(before, after map[string]time.Duration, queries int, nodes map[string]int) map[string]float64 {
 	if after == nil {
 		return nil
 	}
 	out := map[string]float64{}
 	for role, t := range after {
-		out[role] = ms((t - before[role]) / time.Duration(questions*nodes[role]))
+		out[role] = ms((t - before[role]) / time.Duration(queries*nodes[role]))
 	}
 	return out
 }

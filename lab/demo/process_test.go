@@ -24,7 +24,7 @@ func TestMain(m *testing.M) {
 func standIn(as string, args []string) int {
 	switch args[0] {
 	case "query":
-		return question(as, args)
+		return fakeQuery(as, args)
 	case "dashboard":
 		return dashboardStandIn(as)
 	case "demo":
@@ -52,8 +52,8 @@ func dashboardStandIn(as string) int {
 	return program.Node("silent")
 }
 
-// question prints its arguments, and writes a result if --copy is given.
-func question(as string, args []string) (code int) {
+// fakeQuery prints its arguments, and writes a result if --copy is given.
+func fakeQuery(as string, args []string) (code int) {
 	_, _ = fmt.Sscan(strings.TrimPrefix(as, "refused "), &code) // 0 without one
 	if slices.Contains(args, "--dry-run") && !strings.HasPrefix(as, "refused") {
 		return 0

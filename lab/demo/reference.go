@@ -56,7 +56,7 @@ type comparison struct {
 // them.
 func compareWithStores(written *provision.Written, l *findings, a map[string]json.RawMessage) (comparison, error) {
 	q := l.query
-	question, err := stat.ParseQuestion(q.Record.Statistic, q.Record.Params)
+	spec, err := stat.ParseSpec(q.Record.Statistic, q.Record.Params)
 	if err != nil {
 		return comparison{}, err
 	}
@@ -69,11 +69,11 @@ func compareWithStores(written *provision.Written, l *findings, a map[string]jso
 			return comparison{}, fmt.Errorf("store of %s: %w", id, err)
 		}
 		patients += len(sums)
-		cells, err := storedCells(written, id, l, question)
+		cells, err := storedCells(written, id, l, spec)
 		if err != nil {
 			return comparison{}, err
 		}
-		part, err := stat.EncodeProfile(sums, cells, question.Selection())
+		part, err := stat.EncodeProfile(sums, cells, spec.Selection())
 		if err != nil {
 			return comparison{}, err
 		}
@@ -81,11 +81,11 @@ func compareWithStores(written *provision.Written, l *findings, a map[string]jso
 			total[i] += uint32(c)
 		}
 	}
-	opened, err := stat.Decode(total, question.Selection())
+	opened, err := stat.Decode(total, spec.Selection())
 	if err != nil {
 		return comparison{}, err
 	}
-	want, err := stat.ComputeCohort(question, opened, q.Minimum)
+	want, err := stat.ComputeCohort(spec, opened, q.Minimum)
 	if err != nil {
 		return comparison{}, err
 	}
@@ -97,8 +97,8 @@ func compareWithStores(written *provision.Written, l *findings, a map[string]jso
 
 // storedCells returns the cells of a profile, each read as a separate window,
 // or nil for other statistics.
-func storedCells(written *provision.Written, id string, l *findings, question stat.Question) (out []stat.CellSums, err error) {
-	if question.Statistic != stat.Profile {
+func storedCells(written *provision.Written, id string, l *findings, spec stat.Spec) (out []stat.CellSums, err error) {
+	if spec.Statistic != stat.Profile {
 		return nil, nil
 	}
 	cells, err := stat.Cells(int64(l.query.Record.From), int64(l.query.Record.To))

@@ -68,8 +68,8 @@ func TestWhoIsStartedHow(t *testing.T) {
 	}
 }
 
-// TestQuestionsWindow: `statnet query` is asked about the plan's window, in UTC.
-func TestQuestionsWindow(t *testing.T) {
+// TestQueryWindow: `statnet query` is asked about the plan's window, in UTC.
+func TestQueryWindow(t *testing.T) {
 	d, w := written(t, "0")
 	d.Plan.From, d.Plan.To = at(t, "12:00:00"), at(t, "12:30:00")
 	d.Query = []string{"--stat", "mean"}

@@ -40,17 +40,17 @@ func TestBudgetOfADay(t *testing.T) {
 		ward, _ := cfg.Cluster.Cohort("ward-a")
 		q.PolicyLeaf = w.ledger.l.Must("operator/op-1", w.ledger.l.Policy(fmt.Sprintf(twoADay, strings.Join(ward.Patients, ", "))))
 	})
-	for question, want := range []struct {
+	for i, want := range []struct {
 		outcome record.AnswerOutcome
 		spent   uint64
 	}{{record.Answered, 1}, {record.Answered, 2}, {record.DeclinedBudget, 2}} {
-		if question > 0 {
+		if i > 0 {
 			w.ask(firstEpoch)
 		}
 		sent := len(w.sent())
 		for range 2 {
 			if a := w.answered(t); a.Outcome != want.outcome || !slices.Equal(w.spent(t), []uint64{want.spent, want.spent}) {
-				t.Errorf("question %d: answer = %+v, %v spent, want outcome %d and %d", question, a, w.spent(t), want.outcome, want.spent)
+				t.Errorf("question %d: answer = %+v, %v spent, want outcome %d and %d", i, a, w.spent(t), want.outcome, want.spent)
 			}
 		}
 		if want.outcome == record.DeclinedBudget && len(w.sent()) != sent {

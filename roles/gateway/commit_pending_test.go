@@ -12,19 +12,19 @@ import (
 	"statnet/test/must"
 )
 
-// TestQuestionsWhileCatchingUp sends each query right after a BATCH, before the gateway has
+// TestQueriesWhileCatchingUp sends each query right after a BATCH, before the gateway has
 // fetched its decisions. The answers must use the same commitments as the verifiers.
-func TestQuestionsWhileCatchingUp(t *testing.T) {
+func TestQueriesWhileCatchingUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		const questions = 12
+		const queries = 12
 		w := newCommitWorld(t)
 		w.path = filepath.Join(t.TempDir(), "longer.db")
-		w.fill(t, firstEpoch-questions, questions, "p-0001", "p-0002")
+		w.fill(t, firstEpoch-queries, queries, "p-0001", "p-0002")
 		w.atRest(t)
-		for i := range questions {
+		for i := range queries {
 			k := w.commit(t)
 			w.vote(t, record.CodeValid)
-			w.ask(firstEpoch - questions)
+			w.ask(firstEpoch - queries)
 			a, wrong := w.judged(t)
 			if wrong != nil || a.Outcome != record.Answered || a.Patients() != 2 {
 				t.Errorf("question %d, behind epoch %d: outcome %d of %d patients, judged %v", i, k-firstEpoch, a.Outcome, a.Patients(), wrong)

@@ -39,13 +39,13 @@ func (g *Gateway) sealCourse(p *plan, x contribution, key []byte) (part store.Pa
 	} else {
 		c.Points, err = g.closedPoints(p, x.member)
 	}
-	if err == nil && p.question.ECG {
+	if err == nil && p.spec.ECG {
 		c.Strips, err = g.readStrips(x.member, c.RankStrips(endOf(p.from-1), endOf(p.to-1)))
 	}
 	if err != nil {
 		return part, err
 	}
-	plain, err := c.Encode(int(p.to-p.from), p.question.ECG)
+	plain, err := c.Encode(int(p.to-p.from), p.spec.ECG)
 	if err != nil {
 		return part, err
 	}

@@ -18,7 +18,7 @@ func askCourse(w *world, q *record.Query) *course.Key {
 	if err != nil {
 		panic(err)
 	}
-	q.Statistic, q.Params = string(stat.Course), stat.Question{Statistic: stat.Course, Signal: stat.RR}.Params()
+	q.Statistic, q.Params = string(stat.Course), stat.Spec{Statistic: stat.Course, Signal: stat.RR}.Params()
 	q.Cohort, q.MinCohort, q.Pseudonyms = "", 1, []record.Pseudonym{record.PseudonymOf(w.ledger.l.Cluster.Name, patient)}
 	q.CohortHash, q.QuerierKey = record.CohortDigest(q.Pseudonyms), sha256.Sum256(key.Public())
 	w.blobs = map[record.Hash][]byte{q.QuerierKey: key.Public()}

@@ -87,7 +87,7 @@ func (m member) wrapError(err error) error { return fmt.Errorf("patient %x: %w",
 // plan is a permitted query with the parameters of this gateway's answer.
 type plan struct {
 	query    *fsm.Query
-	question stat.Question
+	spec     stat.Spec
 	from, to int64    // epochs, half open
 	members  []member // sorted by pseudonym, as are the parts of an answer
 	partSize int      // maximum number of contributions in one part
@@ -115,7 +115,7 @@ func (g *Gateway) planAnswer(registered *fsm.Query) (*plan, error) {
 	if !bytes.Equal(q.ParamsID[:], g.Config.Cluster.Params) {
 		return nil, decline(record.DeclinedPolicy, "query uses parameter set %x, want this cluster's %s", q.ParamsID[:8], g.Config.Cluster.Params)
 	}
-	question, err := stat.ParseQuestion(q.Statistic, q.Params)
+	spec, err := stat.ParseSpec(q.Statistic, q.Params)
 	if err != nil {
 		return nil, &declined{record.DeclinedPolicy, err}
 	}
@@ -128,7 +128,7 @@ func (g *Gateway) planAnswer(registered *fsm.Query) (*plan, error) {
 		}
 	}
 	return &plan{
-		query: registered, question: question, members: members, partSize: allowed.PartSize,
+		query: registered, spec: spec, members: members, partSize: allowed.PartSize,
 		from: int64(q.From / record.WindowGrain), to: int64(q.To / record.WindowGrain),
 		cost: uint64(allowed.Cost), budget: uint64(max(allowed.Budget, 1)), // 0 would be no limit
 	}, nil

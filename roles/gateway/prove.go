@@ -20,7 +20,7 @@ const maxEncryptions = 3
 // unprovable ciphertext is destroyed and replaced, because publishing it would leak information
 // about its randomness.
 func (g *Gateway) makePart(ctx context.Context, p *plan, c Cipher, i int, part []contribution) (store.Part, error) {
-	sel := p.question.Selection()
+	sel := p.spec.Selection()
 	if i > 0 {
 		sel = sel.LaterPart() // only the first part counts this gateway
 	}

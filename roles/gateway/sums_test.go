@@ -64,10 +64,10 @@ func (w *world) taken(t *testing.T) *record.Answer {
 	return a
 }
 
-// TestAnAnswerHoldsWhatTheQuestionTakes queries all of the first patient's time, two spans of
+// TestAnAnswerHoldsWhatTheSpecTakes queries all of the first patient's time, two spans of
 // the second's and none of the third's. The answer is stored and submitted once with all its
 // parts.
-func TestAnAnswerHoldsWhatTheQuestionTakes(t *testing.T) {
+func TestAnAnswerHoldsWhatTheSpecTakes(t *testing.T) {
 	eachWay(t, 3, func(t *testing.T, w *world) {
 		patients := record.SortPseudonyms(w.ledger.l.Own("gateway/gw-1"))
 		gap := func(p record.Pseudonym, from, to uint64) record.Gap {
@@ -118,13 +118,13 @@ func TestAnAnswerHoldsWhatTheQuestionTakes(t *testing.T) {
 					t.Errorf("%s: patient %d is declared as recorded in %v, want %v", name, i, got, recorded)
 				}
 			}
-			question, err := stat.ParseQuestion(q.Record.Statistic, q.Record.Params)
+			spec, err := stat.ParseSpec(q.Record.Statistic, q.Record.Params)
 			must.OK(t, err)
 			cells := make([]stat.CellSums, tt.cells)
 			if len(cells) > 0 { // all is in the last hour
 				cells[len(cells)-1] = stat.SumCell(windows)
 			}
-			plain, err := stat.EncodeProfile(windows, cells, question.Selection())
+			plain, err := stat.EncodeProfile(windows, cells, spec.Selection())
 			must.OK(t, err)
 			if got := w.encrypted(); !slices.Equal(got, plain[:]) {
 				t.Errorf("%s: encrypted %v, by the closed epochs it is %v", name, got, plain)
@@ -152,7 +152,7 @@ func (w *world) encrypted() []uint16 {
 // profileOf asks for the last three hours, an hour each.
 func profileOf(q *record.Query) {
 	q.From, q.Statistic = q.To-3*3600, string(stat.Profile)
-	q.Params = stat.Question{Statistic: stat.Profile, Signal: stat.RR, Cells: 0b111}.Params()
+	q.Params = stat.Spec{Statistic: stat.Profile, Signal: stat.RR, Cells: 0b111}.Params()
 }
 
 // TestManyPatientsTakeSeveralParts checks that each patient is in one part, and that only the first

@@ -15,12 +15,12 @@ import (
 // adviseGrant returns the command with which an operator can have the policy allow a query. A
 // placeholder stands for a name that the querier did not give or that the policy does not know.
 func (q *Querier) adviseGrant(ask Request) string {
-	statistics := string(ask.Question.Statistic)
-	if ask.Question.ECG {
+	statistics := string(ask.Spec.Statistic)
+	if ask.Spec.ECG {
 		statistics += "," + config.ECG
 	}
-	command := fmt.Sprintf("statnet policy grant %s %s --stat %s --signal %s", q.ID, q.subjectFlag(ask), statistics, ask.Question.Signal)
-	if ask.Purpose == "research" && len(ask.Patients) == 0 && ask.Question.Statistic != stat.Course {
+	command := fmt.Sprintf("statnet policy grant %s %s --stat %s --signal %s", q.ID, q.subjectFlag(ask), statistics, ask.Spec.Signal)
+	if ask.Purpose == "research" && len(ask.Patients) == 0 && ask.Spec.Statistic != stat.Course {
 		command += " --purpose research"
 	}
 	return "ask an operator to run: " + command
@@ -28,7 +28,7 @@ func (q *Querier) adviseGrant(ask Request) string {
 
 // subjectFlag returns the flag of `policy grant` that names the cohort or the patients of a query.
 func (q *Querier) subjectFlag(ask Request) string {
-	if len(ask.Patients) > 0 || ask.Question.Statistic == stat.Course {
+	if len(ask.Patients) > 0 || ask.Spec.Statistic == stat.Course {
 		unknown := func(p string) bool { _, ok := q.Cluster.GatewayOf(p); return !ok }
 		if len(ask.Patients) == 0 || slices.ContainsFunc(ask.Patients, unknown) {
 			return "--patient PATIENT"

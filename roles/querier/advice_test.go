@@ -33,7 +33,7 @@ func TestADoctorWithoutRightsIsSentToThePolicy(t *testing.T) {
 	} {
 		q.ID = tt.querier
 		ask := tt.ask
-		ask.Question = stat.Question{Statistic: tt.statistic, Signal: stat.RR}
+		ask.Spec = stat.Spec{Statistic: tt.statistic, Signal: stat.RR}
 		ask.From, ask.To, ask.Timeout = q.Now().Add(-2*time.Hour), q.Now().Add(-time.Hour), time.Minute
 		_, err := q.newDraft(ask, "server/s1")
 		e, ok := errors.AsType[*cli.Error](err)

@@ -77,7 +77,7 @@ func TestAnswer(t *testing.T) {
 			if err != nil || len(receipt.Blobs) != tt.blobs {
 				t.Errorf("%d blobs in the receipt, want %d (%v)", len(receipt.Blobs), tt.blobs, err)
 			}
-			kept := theQuestion(t, q) // a querier that has disconnected gets the same result from statnet report
+			kept := theQuery(t, q) // a querier that has disconnected gets the same result from statnet report
 			q.Ledger = w.Follower(t)
 			if later, err := q.Fetch(t.Context(), kept, tt.again); err != nil || !reflect.DeepEqual(later.Result, a.Result) {
 				t.Errorf("read again: %+v, %v", later, err)
@@ -89,7 +89,7 @@ func TestAnswer(t *testing.T) {
 // play lets two of three gateways answer. Their ciphertexts are not stored as separate blobs.
 func (w *ward) play(world *fsmtest.Real, id record.Hash) {
 	query := world.Query(id)
-	question, err := stat.ParseQuestion(query.Record.Statistic, query.Record.Params)
+	spec, err := stat.ParseSpec(query.Record.Statistic, query.Record.Params)
 	must.OK(w.L.T, err)
 	to, err := world.HE.ParseQuerierBlob(1, w.Blobs[query.Record.QuerierKey])
 	must.OK(w.L.T, err)
@@ -98,7 +98,7 @@ func (w *ward) play(world *fsmtest.Real, id record.Hash) {
 			return nil
 		}
 		patients := []stat.Totals{queriertest.OneHour(800), queriertest.OneHour(820)}
-		values, err := stat.EncodeProfile(patients, []stat.CellSums{stat.SumCell(patients)}, question.Selection())
+		values, err := stat.EncodeProfile(patients, []stat.CellSums{stat.SumCell(patients)}, spec.Selection())
 		must.OK(w.L.T, err)
 		return values[:]
 	})

@@ -82,7 +82,7 @@ func (q *Querier) runAttempt(ctx context.Context, ask Request) (*Result, error) 
 // plan as too_close, unless the plan has left too little data to get that far.
 func (t *attempts) noteFailure(p *draftQuery, outcome record.Outcome, err error) {
 	tooLittle := outcome == record.OutcomeCohortTooSmall || outcome == record.OutcomeNoAnswers
-	trimmed := len(p.record.Without) > 0 || p.ask.Question.Closed
+	trimmed := len(p.record.Without) > 0 || p.ask.Spec.Closed
 	t.failed[planKeyOf(p.record)] = err
 	t.suspect = t.suspect || outcome == record.OutcomeTooClose || tooLittle && trimmed
 }

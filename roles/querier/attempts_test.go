@@ -38,12 +38,12 @@ func (v *byzantinePlanner) Plan(ctx context.Context, query []byte) ([]byte, erro
 	return plan.Marshal()
 }
 
-// editQuestion falsifies the parameters of a plan.
-func editQuestion(edit func(*stat.Question)) func(*disclosure.Planned) {
+// editSpec falsifies the parameters of a plan.
+func editSpec(edit func(*stat.Spec)) func(*disclosure.Planned) {
 	return func(p *disclosure.Planned) {
-		question, _ := stat.ParseQuestion(p.Query.Statistic, p.Query.Params)
-		edit(&question)
-		p.Query.Params = question.Params()
+		spec, _ := stat.ParseSpec(p.Query.Statistic, p.Query.Params)
+		edit(&spec)
+		p.Query.Params = spec.Params()
 	}
 }
 
@@ -69,12 +69,12 @@ func TestWhatAPlanMayChange(t *testing.T) {
 	}{
 		{"nothing", stat.Mean, func(*disclosure.Planned) {}, true},
 		{"a gap", stat.Mean, func(p *disclosure.Planned) { p.Query.Without = gapsOf(p.Query, patients[0]) }, true},
-		{"no squares", stat.Variance, editQuestion(func(q *stat.Question) { q.Undivided = true }), true},
-		{"a closed cell", stat.Profile, editQuestion(func(q *stat.Question) { q.Cells, q.Closed = 0b101, true }), true},
-		{"a closed cell that is not declared", stat.Profile, editQuestion(func(q *stat.Question) { q.Cells = 0b101 }), false},
-		{"no totals although all cells are open", stat.Profile, editQuestion(func(q *stat.Question) { q.Closed = true }), false},
-		{"another cell", stat.Profile, editQuestion(func(q *stat.Question) { q.Cells = 0b1111 }), false},
-		{"another signal", stat.Mean, editQuestion(func(q *stat.Question) { q.Signal = stat.HR }), false},
+		{"no squares", stat.Variance, editSpec(func(spec *stat.Spec) { spec.Undivided = true }), true},
+		{"a closed cell", stat.Profile, editSpec(func(spec *stat.Spec) { spec.Cells, spec.Closed = 0b101, true }), true},
+		{"a closed cell that is not declared", stat.Profile, editSpec(func(spec *stat.Spec) { spec.Cells = 0b101 }), false},
+		{"no totals although all cells are open", stat.Profile, editSpec(func(spec *stat.Spec) { spec.Closed = true }), false},
+		{"another cell", stat.Profile, editSpec(func(spec *stat.Spec) { spec.Cells = 0b1111 }), false},
+		{"another signal", stat.Mean, editSpec(func(spec *stat.Spec) { spec.Signal = stat.HR }), false},
 		{"another cohort digest", stat.Mean, func(p *disclosure.Planned) { p.Query.CohortHash[0]++ }, false},
 		{"another window", stat.Mean, func(p *disclosure.Planned) { p.Query.From += 300 }, false},
 		{"malformed parameters", stat.Mean, func(p *disclosure.Planned) { p.Query.Params = []byte("v9") }, false},
@@ -86,7 +86,7 @@ func TestWhatAPlanMayChange(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			end := q.Now().Truncate(time.Hour)
-			ask := Request{Question: stat.Question{Statistic: tt.statistic, Signal: stat.RR}, From: end.Add(-3 * time.Hour), To: end, Timeout: time.Minute}
+			ask := Request{Spec: stat.Spec{Statistic: tt.statistic, Signal: stat.RR}, From: end.Add(-3 * time.Hour), To: end, Timeout: time.Minute}
 			v := &byzantinePlanner{ward: w, falsify: tt.falsify}
 			q.Verifiers, w.Rotations = v, 0
 			if _, err := q.planQuery(t.Context(), ask, q.anyServer()); err != nil || (v.calls == 1) != tt.valid || v.calls > 2 {

@@ -71,7 +71,7 @@ func (q *Querier) noECGRuleError(ask Request, r config.Rule) error {
 
 // withoutECG returns the same query without ECG strips.
 func (a Request) withoutECG() Request {
-	a.Question.ECG = false
+	a.Spec.ECG = false
 	return a
 }
 
@@ -119,7 +119,7 @@ func (q *Querier) noCommonRuleError(ask Request, rules []config.Rule, known []st
 	e := &cli.Error{Code: cli.Refused, What: "plan the query: refused by policy"}
 	if len(strangers) > 0 {
 		what := "course"
-		if ask.Question.ECG {
+		if ask.Spec.ECG {
 			what = "course with ECG"
 		}
 		e.Cause = fmt.Sprintf("no rule lets %s see the %s of %s", q.ID, what, report.ListNames(strangers))

@@ -129,7 +129,7 @@ func (m *morning) answer(t *testing.T, id record.Hash) {
 
 func courseAsk(q *Querier, patients ...string) Request {
 	ask := lastHour(q)
-	ask.Question, ask.Patients, ask.Timeout = stat.Question{Statistic: stat.Course, Signal: stat.RR}, patients, 20*time.Second
+	ask.Spec, ask.Patients, ask.Timeout = stat.Spec{Statistic: stat.Course, Signal: stat.RR}, patients, 20*time.Second
 	return ask
 }
 
@@ -160,7 +160,7 @@ func TestACourseIsOpenedAndKept(t *testing.T) {
 		if err != nil || !reflect.DeepEqual(checked.Courses, all) {
 			t.Errorf("the receipt shows %+v, %v", checked, err)
 		}
-		kept := theQuestion(t, q)
+		kept := theQuery(t, q)
 		if shown, err := q.LoadOutcome(kept); err != nil || !reflect.DeepEqual(shown.Courses, all) {
 			t.Errorf("kept for later: %+v, %v", shown.Courses, err)
 		}
@@ -252,7 +252,7 @@ func TestCourseRefusalNamesTheMissingRight(t *testing.T) {
 			cluster := *q.Cluster
 			cluster.Policy, q.Cluster = tt.policy, &cluster
 			ask := courseAsk(q, tt.patients...)
-			ask.Question.ECG = true
+			ask.Spec.ECG = true
 			_, err := q.resolvePatients(ask)
 			queriertest.CheckError(t, err, cli.Refused, "plan the query: refused by policy", tt.want)
 		})

@@ -58,7 +58,7 @@ func TestTimeCovered(t *testing.T) {
 			rec := w.L.QueryRecord()
 			rec.From, rec.To, rec.Without = from, from+3*hour, tt.without
 			if tt.cells != 0 {
-				rec.Statistic, rec.Params = string(stat.Profile), stat.Question{Statistic: stat.Profile, Signal: stat.RR, Cells: tt.cells, Closed: true}.Params()
+				rec.Statistic, rec.Params = string(stat.Profile), stat.Spec{Statistic: stat.Profile, Signal: stat.RR, Cells: tt.cells, Closed: true}.Params()
 			}
 			got := q.measureTime(rec, q.currentHolders(), w.L.Gateways[:tt.gateways], tt.late).shortfall(Window{from, from + 3*hour}, nil)
 			if got.String() != tt.want || got != nil && (got.RequestedSeconds != 18*hour || got.RequestedSeconds-got.CoveredSeconds != tt.missing) {

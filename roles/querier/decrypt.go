@@ -101,7 +101,7 @@ func (q *Querier) verifyAndDecrypt(ctx context.Context, r *registeredQuery, cloc
 
 // computeResult decrypts the sums or courses, and computes the requested statistic.
 func (q *Querier) computeResult(ctx context.Context, r *registeredQuery, rcpt *receipt.Receipt, checked *receipt.Report) (result stat.Result, err error) {
-	if r.ask.Question.Statistic == stat.Course {
+	if r.ask.Spec.Statistic == stat.Course {
 		return q.openCourses(ctx, r, rcpt, checked)
 	}
 	sums, err := q.decrypt(ctx, r, checked)
@@ -109,13 +109,13 @@ func (q *Querier) computeResult(ctx context.Context, r *registeredQuery, rcpt *r
 		return result, err
 	}
 	query := checked.Query
-	if result, err = stat.ComputeCohort(r.ask.Question, sums, query.Minimum); err != nil {
+	if result, err = stat.ComputeCohort(r.ask.Spec, sums, query.Minimum); err != nil {
 		return result, verificationError("sums", "the decrypted integers", err)
 	}
 	if n := query.Participants(); sums.Patients == 0 || sums.Patients > n {
 		result.Patients.Count = n // every beat was rejected, or some patients occupy two slots
 	}
-	if note := describeClosedCells(r.ask.Question, r.window); note != "" {
+	if note := describeClosedCells(r.ask.Spec, r.window); note != "" {
 		result.Notes = append(result.Notes, note)
 	}
 	return result, result.Date(r.window.From, r.window.To, query.CellPatients(), query.Minimum)
@@ -125,7 +125,7 @@ func (q *Querier) computeResult(ctx context.Context, r *registeredQuery, rcpt *r
 // it also repeats the verifiers' work: it aggregates the ciphertexts and verifies the proofs, if
 // the cluster uses proofs.
 func (q *Querier) reverify(ctx context.Context, ask Request, rcpt *receipt.Receipt, checked *receipt.Report) error {
-	if !ask.Reverify && !ask.WithBlobs || ask.Question.Statistic == stat.Course {
+	if !ask.Reverify && !ask.WithBlobs || ask.Spec.Statistic == stat.Course {
 		return nil // the receipt of a course is always complete
 	}
 	handed, err := q.fetchAnswerBlobs(ctx, checked)
@@ -203,7 +203,7 @@ func (q *Querier) decrypt(ctx context.Context, r *registeredQuery, checked *rece
 	if err != nil {
 		return none, verificationError("shares", "query "+shortID(query.ID), err)
 	}
-	sums, err := stat.Decode(coeffs, r.ask.Question.Selection())
+	sums, err := stat.Decode(coeffs, r.ask.Spec.Selection())
 	if err != nil {
 		return none, verificationError("sums", "the decrypted coefficients", err)
 	}

@@ -52,8 +52,8 @@ func TestRulesInPlainWords(t *testing.T) {
 	}
 }
 
-// TestAllowedQuestion is an example of the first rule that can make one.
-func TestAllowedQuestion(t *testing.T) {
+// TestAllowedQuery is an example of the first rule that can make one.
+func TestAllowedQuery(t *testing.T) {
 	mean := config.Rule{Querier: "dr-a", Statistics: []string{"mean", "sum"}, Signals: []string{"hr", "rr"}, Purpose: "clinical"}
 	cohort, patient := mean, mean
 	cohort.Cohorts, cohort.Patients = []string{"ward-a", "icu"}, []string{"p-1"}

@@ -145,12 +145,12 @@ func (q *Querier) Remind(k StoredQuery, weekly bool) error {
 	return err
 }
 
-// Question returns the statistic and its parameters. If a newer build wrote parameters that this
+// Spec returns the statistic and its parameters. If a newer build wrote parameters that this
 // one cannot parse, only Statistic is reliable.
-func (k StoredQuery) Question() stat.Question {
-	q, err := stat.ParseQuestion(k.Record.Statistic, k.Record.Params)
+func (k StoredQuery) Spec() stat.Spec {
+	spec, err := stat.ParseSpec(k.Record.Statistic, k.Record.Params)
 	if err != nil {
-		q.Statistic = stat.Statistic(k.Record.Statistic)
+		spec.Statistic = stat.Statistic(k.Record.Statistic)
 	}
-	return q
+	return spec
 }

@@ -94,8 +94,8 @@ func TestFind(t *testing.T) {
 	}
 }
 
-// theQuestion is the one that was asked.
-func theQuestion(t *testing.T, q *Querier) StoredQuery {
+// theQuery is the one that was asked.
+func theQuery(t *testing.T, q *Querier) StoredQuery {
 	t.Helper()
 	kept, err := q.History()
 	if err != nil || len(kept) != 1 {
@@ -164,7 +164,7 @@ func TestShown(t *testing.T) {
 		if _, err := q.Run(t.Context(), crowd); cli.CodeOf(err) != cli.Refused {
 			t.Fatal(err)
 		}
-		kept := theQuestion(t, q)
+		kept := theQuery(t, q)
 		s, err := q.LoadOutcome(kept)
 		if err != nil || s.Page != nil || s.Why == nil || s.Why.What != "Too few patients are in the answer: 2, and it needs 3" {
 			t.Errorf("shown %+v, %v", s, err)
@@ -173,7 +173,7 @@ func TestShown(t *testing.T) {
 			t.Errorf("about %v, want %v", got, want)
 		}
 		again, err := kept.Repeat(s.To.Sub(s.From), q.Now())
-		if err != nil || again.To.Sub(again.From) != crowd.To.Sub(crowd.From) || again.Question != crowd.Question {
+		if err != nil || again.To.Sub(again.From) != crowd.To.Sub(crowd.From) || again.Spec != crowd.Spec {
 			t.Errorf("asked again as %+v, %v", again, err)
 		}
 	})

@@ -22,7 +22,7 @@ func TestHistoryMarksIndividualLevelQueries(t *testing.T) {
 		w.OnQuery = tooFew(w)
 		_, err := q.Run(t.Context(), lastHour(q))
 		queriertest.CheckError(t, err, cli.Refused, "only 2 patients")
-		must.Equal(t, theQuestion(t, q).Individual, individual)
+		must.Equal(t, theQuery(t, q).Individual, individual)
 	}
 }
 
@@ -47,7 +47,7 @@ func TestIndividualLevelResultsAreMarked(t *testing.T) {
 		{"by name", func(a *Result) { a.Query.Record.Cohort, a.Ask.Patients = "", []string{"p-0001"} }, true},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			q, a := answeredTo(t, stat.Question{Statistic: stat.Mean, Signal: stat.RR})
+			q, a := answeredTo(t, stat.Spec{Statistic: stat.Mean, Signal: stat.RR})
 			tt.change(a)
 			must.Equal(t, q.ReportInput(a).Output.Marking, cli.Mark(tt.marked))
 		})

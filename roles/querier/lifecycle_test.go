@@ -18,9 +18,9 @@ import (
 	"statnet/test/queriertest"
 )
 
-// TestWhatStopsAQuestion checks the errors of a query that stalls, and the advice on fetching its
+// TestWhatStopsAQuery checks the errors of a query that stalls, and the advice on fetching its
 // result later.
-func TestWhatStopsAQuestion(t *testing.T) {
+func TestWhatStopsAQuery(t *testing.T) {
 	for _, tt := range []struct {
 		name   string
 		change func(w *ward, q *Querier)
@@ -48,15 +48,15 @@ func TestWhatStopsAQuestion(t *testing.T) {
 	}
 }
 
-// TestLeftQuestionIsFetched interrupts the querier as soon as the query is on the ledger, and
+// TestLeftQueryIsFetched interrupts the querier as soon as the query is on the ledger, and
 // fetches the outcome later.
-func TestLeftQuestionIsFetched(t *testing.T) {
+func TestLeftQueryIsFetched(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, q := newWard(t)
 		ctx, leave := context.WithCancel(t.Context())
 		w.OnQuery = func(record.Hash) { leave() }
 		_, err := q.Run(ctx, lastHour(q))
-		kept := theQuestion(t, q)
+		kept := theQuery(t, q)
 		id := hexOf(kept.ID)[:16]
 		queriertest.CheckError(t, err, cli.Interrupted, "query "+id+" continues", "next:  statnet report "+id+"\n")
 		if state := q.State(kept); state != "not read" {
@@ -95,8 +95,8 @@ func TestInterrupted(t *testing.T) {
 	})
 }
 
-// TestQuestionThatMayStillCome covers a query that is stored locally but that no verifier has yet.
-func TestQuestionThatMayStillCome(t *testing.T) {
+// TestQueryThatMayStillCome covers a query that is stored locally but that no verifier has yet.
+func TestQueryThatMayStillCome(t *testing.T) {
 	for _, tt := range []struct {
 		away int
 		want string
@@ -150,7 +150,7 @@ policy:
 		})
 		w.OnQuery = tooFew(w)
 		const nine = (fsmtest.StartMS/1000/3600 - 2) * 3600
-		ask := Request{Question: stat.Question{Statistic: stat.Series, Signal: stat.RR}, From: time.Unix(nine, 0), To: time.Unix(nine+5400, 0), Timeout: time.Minute}
+		ask := Request{Spec: stat.Spec{Statistic: stat.Series, Signal: stat.RR}, From: time.Unix(nine, 0), To: time.Unix(nine+5400, 0), Timeout: time.Minute}
 		_, err := q.Run(t.Context(), ask)
 		queriertest.CheckError(t, err, cli.Refused, "only 2 patients accepted, policy requires 3") // of the six patients on the ward at the time
 		if len(w.Taken) != 2 || w.Taken[0].From != nine || w.Taken[0].To != nine+3600 || w.Taken[1].From != nine+3600 || w.Taken[1].To != nine+5400 {
@@ -162,9 +162,9 @@ policy:
 	})
 }
 
-// TestWhenAQuestionCannotComeAnyMore checks that the ledger accepts a query until the time that the
+// TestWhenAQueryCannotComeAnyMore checks that the ledger accepts a query until the time that the
 // query names.
-func TestWhenAQuestionCannotComeAnyMore(t *testing.T) {
+func TestWhenAQueryCannotComeAnyMore(t *testing.T) {
 	_, q := newWard(t)
 	var now int64
 	q.Ledger.View(func(s *fsm.State) { now = s.LedgerTime() })

@@ -143,9 +143,9 @@ func TestListThatIsGone(t *testing.T) {
 	queriertest.CheckError(t, q.explainNoResult(t.Context(), w.L.Query(id)), cli.Unavailable, "fetch the list of answers", "verifiers delete this after 90 days")
 }
 
-// TestTooCloseToAnEarlierQuestion checks that the retry is planned without the unresponsive
+// TestTooCloseToAnEarlierQuery checks that the retry is planned without the unresponsive
 // gateways, and that the refusal names them.
-func TestTooCloseToAnEarlierQuestion(t *testing.T) {
+func TestTooCloseToAnEarlierQuery(t *testing.T) {
 	w, q := newWard(t)
 	first := w.Complete()
 	w.OnQuery = func(id record.Hash) {
@@ -161,7 +161,7 @@ func TestTooCloseToAnEarlierQuestion(t *testing.T) {
 		t.Errorf("%d queries, want the plan of the retry to be refused", len(w.Taken))
 	}
 	queriertest.CheckError(t, err, cli.Refused, "refused by disclosure control: overlaps query "+shortID(first), "gateway gw-2 is offline now, and most of the data would have to be suppressed", "or again when gw-2 can answer")
-	err = q.explainNoResult(t.Context(), w.L.Query(theQuestion(t, q).ID))
+	err = q.explainNoResult(t.Context(), w.L.Query(theQuery(t, q).ID))
 	queriertest.CheckError(t, err, cli.Refused, "too_close_to_earlier: refused by disclosure control: overlaps query "+shortID(first),
 		"gateway gw-2 is offline now, and the difference from your result of Wed 18 Nov, 11:10 could identify a few patients; nothing was decrypted",
 		"next:  open that one: statnet report "+shortID(first)+", ask from Wed 18 Nov, 11:10 on, or again when gw-2 can answer")
@@ -187,13 +187,13 @@ func TestProfileComesAgainWithoutSmallCells(t *testing.T) {
 		})
 	}
 	ask := lastHour(q)
-	ask.Question.Statistic, ask.From = stat.Profile, ask.To.Add(-3*time.Hour)
+	ask.Spec.Statistic, ask.From = stat.Profile, ask.To.Add(-3*time.Hour)
 	_, err := q.Run(t.Context(), ask)
 	queriertest.CheckError(t, err, cli.Unavailable, "no gateway answered within 66 s")
 	var cells []uint32
 	for _, rec := range w.Taken {
-		question, _ := stat.ParseQuestion(rec.Statistic, rec.Params)
-		cells = append(cells, question.Cells)
+		spec, _ := stat.ParseSpec(rec.Statistic, rec.Params)
+		cells = append(cells, spec.Cells)
 	}
 	if !slices.Equal(cells, []uint32{0b111, 0b101}) {
 		t.Errorf("asked about cells %b, want 111 and 101", cells)

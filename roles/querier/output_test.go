@@ -46,10 +46,10 @@ func answered(t *testing.T) (*Querier, *Result) {
 }
 
 // answeredTo is like answered, with the result of the given statistic.
-func answeredTo(t *testing.T, question stat.Question) (*Querier, *Result) {
+func answeredTo(t *testing.T, spec stat.Spec) (*Querier, *Result) {
 	t.Helper()
 	q, a := answered(t)
-	a.Ask.Question, a.Result = question, queriertest.Result(t, question)
+	a.Ask.Spec, a.Result = spec, queriertest.Result(t, spec)
 	return q, a
 }
 
@@ -63,16 +63,16 @@ func printedAs(t *testing.T, format cli.Format, o report.Output) string {
 
 // TestOutput is the JSON that programs read.
 func TestOutput(t *testing.T) {
-	for _, question := range []stat.Question{
+	for _, spec := range []stat.Spec{
 		{Statistic: stat.Mean, Signal: stat.RR},
 		{Statistic: stat.Variance, Signal: stat.RR},
 		{Statistic: stat.Histogram, Signal: stat.RR, Bins: 16},
 		{Statistic: stat.Arrhythmia, Signal: stat.RR},
 		{Statistic: stat.Series, Signal: stat.RR},
 	} {
-		t.Run(string(question.Statistic), func(t *testing.T) {
-			q, a := answeredTo(t, question)
-			if question.Statistic == stat.Series {
+		t.Run(string(spec.Statistic), func(t *testing.T) {
+			q, a := answeredTo(t, spec)
+			if spec.Statistic == stat.Series {
 				hours, err := stat.Hours(a.Window.From, a.Window.To)
 				must.OK(t, err)
 				a.Result, err = stat.Join(hours, []*stat.Result{&a.Result, nil})
@@ -81,7 +81,7 @@ func TestOutput(t *testing.T) {
 			o := q.output(a)
 			data, err := report.EncodeJSON(o)
 			must.OK(t, err)
-			golden(t, string(question.Statistic)+".json", data)
+			golden(t, string(spec.Statistic)+".json", data)
 			claims(t, data)
 		})
 	}

@@ -70,18 +70,18 @@ func (q *Querier) liftAdvice(rec *record.Query) (advice, command string) {
 	from, to := unixTime(window.From/grain*grain), unixTime((window.To+grain-1)/grain*grain)
 	advice = "results from before the update restrict this window; to lift that, ask once about " + report.FormatWindow(from, to) + ", with all gateways up"
 	return advice, fmt.Sprintf("statnet query --stat %s --signal %s --cohort %s --purpose %s --from %s --to %s",
-		ask.Question.Statistic, ask.Question.Signal, ask.Cohort, ask.Purpose, from.Format(time.RFC3339), to.Format(time.RFC3339))
+		ask.Spec.Statistic, ask.Spec.Signal, ask.Cohort, ask.Purpose, from.Format(time.RFC3339), to.Format(time.RFC3339))
 }
 
 // liftingQuery returns a query about rec's cohort that the policy allows and that is one sum over
 // its window, and the grain of that window in seconds.
 func (q *Querier) liftingQuery(rec *record.Query) (ask Request, grain uint64) {
-	ask = Request{Question: StoredQuery{Record: rec}.Question(), Cohort: rec.Cohort, Purpose: rec.Purpose}
+	ask = Request{Spec: StoredQuery{Record: rec}.Spec(), Cohort: rec.Cohort, Purpose: rec.Purpose}
 	rules := q.Cluster.Rules(q.ID)
 	for _, statistic := range slices.Concat([]stat.Statistic{stat.Mean}, stat.Statistics()) {
 		other := ask
-		other.Question = stat.Question{Statistic: statistic, Signal: ask.Question.Signal}
-		if i := slices.IndexFunc(rules, other.allowedBy); i >= 0 && other.Question.Validate() == nil && statistic != series && statistic != stat.Course {
+		other.Spec = stat.Spec{Statistic: statistic, Signal: ask.Spec.Signal}
+		if i := slices.IndexFunc(rules, other.allowedBy); i >= 0 && other.Spec.Validate() == nil && statistic != series && statistic != stat.Course {
 			return other, max(uint64(rules[i].Grain.Std()/time.Second), record.WindowGrain)
 		}
 	}

@@ -68,7 +68,7 @@ func TestHowToLiftTheRestriction(t *testing.T) {
 		t.Errorf("a window between the two results gets the advice %q", advice)
 	}
 
-	ask := Request{Question: stat.Question{Statistic: stat.Mean, Signal: stat.RR}, Cohort: "ward-a", Purpose: "clinical", Timeout: 2 * time.Minute, // the command's flags
+	ask := Request{Spec: stat.Spec{Statistic: stat.Mean, Signal: stat.RR}, Cohort: "ward-a", Purpose: "clinical", Timeout: 2 * time.Minute, // the command's flags
 		From: time.Date(2026, 11, 18, 2, 10, 0, 0, time.UTC), To: time.Date(2026, 11, 18, 9, 10, 0, 0, time.UTC)}
 	if p, err := q.newDraft(ask, q.anyServer()); err != nil || p.record.Window() != hoursAgo(9, 2).Window() {
 		t.Errorf("the command plans %+v, %v; want the window of both results", p, err)

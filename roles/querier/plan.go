@@ -29,7 +29,7 @@ const maxAhead = 5 * time.Minute
 
 // Request is a query as the user requested it, before it is planned.
 type Request struct {
-	Question  stat.Question
+	Spec      stat.Spec
 	From, To  time.Time // half open; snapped inwards to whole epochs
 	Cohort    string    // if Patients is empty too, "" selects the first cohort that the policy grants
 	Patients  []string  // named patients instead of a cohort
@@ -77,7 +77,7 @@ func Snap(from, to, now time.Time) (Window, error) {
 // draftQuery is a QUERY that is not signed yet, with the one-time key for its result.
 type draftQuery struct {
 	record  *record.Query
-	ask     Request // completed by completeQuestion and resolvePatients
+	ask     Request // completed by completeSpec and resolvePatients
 	key     resultKey
 	window  Window
 	plan    fsm.Plan
@@ -103,7 +103,7 @@ func (q *Querier) planQuery(ctx context.Context, ask Request, coordinator string
 	if key == nil { // retired a moment ago: the next attempt waits for a key
 		return nil, &fsm.Refusal{Code: fsm.Stale, Text: "no collective key is active"}
 	}
-	if p.key, err = q.newKey(ask.Question.Statistic, key.Generation); err != nil {
+	if p.key, err = q.newKey(ask.Spec.Statistic, key.Generation); err != nil {
 		return nil, err
 	}
 	p.record.KeyLeaf, p.record.QuerierKey = key.ActiveLeaf, sha256.Sum256(p.key.public())
@@ -118,7 +118,7 @@ func (q *Querier) newDraft(ask Request, coordinator string) (*draftQuery, error)
 	if err != nil {
 		return nil, err
 	}
-	switch ask.Question.Statistic {
+	switch ask.Spec.Statistic {
 	case stat.Profile:
 		window, err = snapToHours(window)
 	case stat.Course:
@@ -130,7 +130,7 @@ func (q *Querier) newDraft(ask Request, coordinator string) (*draftQuery, error)
 		return nil, err
 	}
 	rec := &record.Query{
-		Statistic: string(ask.Question.Statistic),
+		Statistic: string(ask.Spec.Statistic),
 		From:      uint64(window.From), To: uint64(window.To), MinCohort: max(1, ask.MinCohort),
 		ParamsID: q.HE.ID(), Coordinator: coordinator, PolicyLeaf: q.policyLeaf,
 		NotAfter: uint64(q.Now().Add(maxAhead).UnixMilli()), TimeoutMS: uint64(ask.Timeout.Milliseconds()),
@@ -153,7 +153,7 @@ func (q *Querier) newDraft(ask Request, coordinator string) (*draftQuery, error)
 	if err := q.checkMinCohort(rec, ask); err != nil {
 		return nil, err
 	}
-	if ask.Question, err = q.completeQuestion(rec, ask.Question); err != nil {
+	if ask.Spec, err = q.completeSpec(rec, ask.Spec); err != nil {
 		return nil, err
 	}
 	allowed, err := q.checkPolicy(rec)
@@ -207,7 +207,7 @@ func (a Request) allowedBy(r config.Rule) bool {
 // coveredBy reports whether a rule allows the statistic, signal and purpose, regardless of the
 // patients.
 func (a Request) coveredBy(r config.Rule) bool {
-	return (a.Purpose == "" || r.Purpose == a.Purpose) && fsm.Covers(r, a.Question) && slices.Contains(r.Signals, string(a.Question.Signal))
+	return (a.Purpose == "" || r.Purpose == a.Purpose) && fsm.Covers(r, a.Spec) && slices.Contains(r.Signals, string(a.Spec.Signal))
 }
 
 func (q *Querier) setPatients(rec *record.Query, patients []string) error {

@@ -46,16 +46,16 @@ func (q *Querier) applyPlan(p *draftQuery, data []byte) error {
 	if err != nil {
 		return fmt.Errorf("decode plan: %w", err)
 	}
-	got, err := stat.ParseQuestion(p.record.Statistic, plan.Query.Params)
+	got, err := stat.ParseSpec(p.record.Statistic, plan.Query.Params)
 	if err != nil {
 		return fmt.Errorf("decode plan: %w", err)
 	}
-	question := p.ask.Question
-	question.Closed = question.Cells&^got.Cells != 0
-	question.Cells &= got.Cells
-	question.Undivided = got.Undivided
+	spec := p.ask.Spec
+	spec.Closed = spec.Cells&^got.Cells != 0
+	spec.Cells &= got.Cells
+	spec.Undivided = got.Undivided
 	rec := *p.record
-	rec.Params, rec.Without, rec.Batch, rec.Tally = question.Params(), plan.Query.Without, plan.Query.Batch, plan.Query.Tally
+	rec.Params, rec.Without, rec.Batch, rec.Tally = spec.Params(), plan.Query.Without, plan.Query.Batch, plan.Query.Tally
 	if !sameQuery(&rec, plan.Query) {
 		return fmt.Errorf("validate plan: it changes the query, %s %q, beyond what disclosure control may change", rec.Statistic, p.record.Params)
 	}
@@ -66,7 +66,7 @@ func (q *Querier) applyPlan(p *draftQuery, data []byte) error {
 	if most := int64(len(allowed.Patients)) * int64((rec.To-rec.From)/record.WindowGrain); plan.Left < 0 || plan.Left > plan.Wanted || int64(plan.Wanted) > most {
 		return fmt.Errorf("validate plan: it keeps %d of %d epochs, and the window has %d", plan.Left, plan.Wanted, most)
 	}
-	p.record, p.ask.Question, p.plan = &rec, question, allowed
+	p.record, p.ask.Spec, p.plan = &rec, spec, allowed
 	p.covered = plannedEpochs{plan.Wanted, plan.Left, fmt.Sprintf("%x", plan.Near)}
 	return nil
 }

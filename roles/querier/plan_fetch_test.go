@@ -15,7 +15,7 @@ import (
 // replanning is a verifier that plans a different query from the one it was given.
 type replanning struct {
 	*ward
-	as stat.Question
+	as stat.Spec
 }
 
 func (v replanning) Plan(ctx context.Context, query []byte) ([]byte, error) {
@@ -30,23 +30,23 @@ func (v replanning) Plan(ctx context.Context, query []byte) ([]byte, error) {
 	return v.ward.Plan(ctx, query)
 }
 
-// TestAPlanChangesNoQuestion checks that the planning verifier cannot choose what the querier
+// TestAPlanChangesNoSpec checks that the planning verifier cannot choose what the querier
 // signs. The other verifiers compare the plan only with their own plan of the signed query, so they
 // would not notice.
-func TestAPlanChangesNoQuestion(t *testing.T) {
-	for name, tt := range map[string]struct{ asked, planned stat.Question }{
+func TestAPlanChangesNoSpec(t *testing.T) {
+	for name, tt := range map[string]struct{ asked, planned stat.Spec }{
 		"another quantile": {
-			stat.Question{Statistic: stat.Quantile, Signal: stat.RR, QuantilePPM: 990_000},
-			stat.Question{Statistic: stat.Quantile, Signal: stat.RR, QuantilePPM: 500_000}},
+			stat.Spec{Statistic: stat.Quantile, Signal: stat.RR, QuantilePPM: 990_000},
+			stat.Spec{Statistic: stat.Quantile, Signal: stat.RR, QuantilePPM: 500_000}},
 		"fewer bins": {
-			stat.Question{Statistic: stat.Histogram, Signal: stat.RR},
-			stat.Question{Statistic: stat.Histogram, Signal: stat.RR, Bins: 2}},
+			stat.Spec{Statistic: stat.Histogram, Signal: stat.RR},
+			stat.Spec{Statistic: stat.Histogram, Signal: stat.RR, Bins: 2}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w, q := wardOf(t, fsmtest.Keyed(t, fsmtest.Options{Statistics: "quantile, histogram"}))
 			w.CatchUp(t, q.Ledger)
 			end := q.Now().Truncate(time.Hour)
-			ask := Request{Question: tt.asked, From: end.Add(-3 * time.Hour), To: end, Timeout: time.Minute}
+			ask := Request{Spec: tt.asked, From: end.Add(-3 * time.Hour), To: end, Timeout: time.Minute}
 			honest, err := q.planQuery(t.Context(), ask, q.anyServer())
 			must.OK(t, err)
 

@@ -116,14 +116,14 @@ func TestPlanFollowsTheRuleThatAllows(t *testing.T) {
 		{"nothing said", Request{}, "clinical", "ward-a", nil, Window{at(-120), at(0)}, "", cli.OK},
 		{"a cohort", Request{Cohort: "room-1"}, "", "", nil, Window{}, "P3: cohort has 2 patients, policy requires 3", cli.Refused},
 		{"a purpose with a coarser grain", Request{Purpose: "research"}, "research", "ward-a", nil, Window{at(-70), at(-10)}, "", cli.OK},
-		{"a statistic, whose first rule has no cohort", Request{Question: stat.Question{Statistic: stat.RMSSD}}, "research", "ward-a", nil, Window{at(-70), at(-10)}, "", cli.OK},
-		{"a cohort of a later rule, with a finer grain", Request{Question: stat.Question{Statistic: stat.Sum}, Cohort: "room-1"}, "clinical", "room-1", nil, Window{at(-120), at(0)}, "", cli.OK},
+		{"a statistic, whose first rule has no cohort", Request{Spec: stat.Spec{Statistic: stat.RMSSD}}, "research", "ward-a", nil, Window{at(-70), at(-10)}, "", cli.OK},
+		{"a cohort of a later rule, with a finer grain", Request{Spec: stat.Spec{Statistic: stat.Sum}, Cohort: "room-1"}, "clinical", "room-1", nil, Window{at(-120), at(0)}, "", cli.OK},
 		{"a patient", Request{Patients: []string{"p-0001"}}, "clinical", "", []string{"p-0001"}, Window{at(-120), at(0)}, "", cli.OK},
-		{"patients of a later rule, one of them twice", Request{Question: stat.Question{Statistic: stat.RMSSD}, Patients: []string{"p-0004", "p-0003", "p-0004"}},
+		{"patients of a later rule, one of them twice", Request{Spec: stat.Spec{Statistic: stat.RMSSD}, Patients: []string{"p-0004", "p-0003", "p-0004"}},
 			"clinical", "", []string{"p-0003", "p-0004"}, Window{at(-120), at(0)}, "", cli.OK},
 		{"patients of two rules", Request{Patients: []string{"p-0001", "p-0003"}}, "", "", nil, Window{}, "P2: querier/dr-a may not ask mean of rr about these patients", cli.Refused},
 		{"a patient for research", Request{Patients: []string{"p-0001"}, Purpose: "research"}, "", "", nil, Window{}, "P2: ", cli.Refused},
-		{"another signal", Request{Question: stat.Question{Statistic: stat.Mean, Signal: stat.HR}}, "", "", nil, Window{}, "P1: ", cli.Refused},
+		{"another signal", Request{Spec: stat.Spec{Statistic: stat.Mean, Signal: stat.HR}}, "", "", nil, Window{}, "P1: ", cli.Refused},
 		{"a cohort that is not there", Request{Cohort: "icu"}, "", "", nil, Window{}, "--cohort icu: not in the policy, which has: ward-a room-1", cli.Usage},
 		{"a patient that is not there", Request{Patients: []string{"p-0001", "p-9"}}, "", "", nil, Window{}, "--patient p-9: is not admitted", cli.Usage},
 		{"less than the grain", Request{Purpose: "research", From: time.Unix(at(-60), 0)}, "", "", nil, Window{}, "holds no whole 1h", cli.Usage},
@@ -133,7 +133,7 @@ func TestPlanFollowsTheRuleThatAllows(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			ask := tt.ask
-			ask.Question.Statistic, ask.Question.Signal = cmp.Or(ask.Question.Statistic, stat.Mean), cmp.Or(ask.Question.Signal, stat.RR)
+			ask.Spec.Statistic, ask.Spec.Signal = cmp.Or(ask.Spec.Statistic, stat.Mean), cmp.Or(ask.Spec.Signal, stat.RR)
 			if ask.From.IsZero() {
 				ask.From = time.Unix(at(-120), 0)
 			}
@@ -171,7 +171,7 @@ func TestPlanFollowsTheRuleThatAllows(t *testing.T) {
 		})
 	}
 	// Two equal requests must become different queries.
-	ask := Request{Question: stat.Question{Statistic: stat.Mean, Signal: stat.RR}, From: time.Unix(at(-120), 0), To: time.Unix(at(0), 0)}
+	ask := Request{Spec: stat.Spec{Statistic: stat.Mean, Signal: stat.RR}, From: time.Unix(at(-120), 0), To: time.Unix(at(0), 0)}
 	one, err1 := q.newDraft(ask, "server/s1")
 	two, err2 := q.newDraft(ask, "server/s1")
 	if err1 != nil || err2 != nil || one.record.Nonce == two.record.Nonce {
@@ -191,7 +191,7 @@ func TestPlanFollowsTheRuleThatAllows(t *testing.T) {
 func TestPlanFollowsTheLedger(t *testing.T) {
 	w, q := newWard(t)
 	ask := lastHour(q)
-	ask.Question.Statistic = stat.RMSSD
+	ask.Spec.Statistic = stat.RMSSD
 	if _, err := q.newDraft(ask, "server/s1"); cli.CodeOf(err) != cli.Refused {
 		t.Errorf("before the POLICY: %v, want exit code 6", err)
 	}
@@ -210,7 +210,7 @@ policy:
 	if err != nil || p.record.PolicyLeaf != leaf || p.record.Cohort != "ward-b" || len(p.plan.Patients) != 3 {
 		t.Errorf("after the POLICY of leaf %d: %+v, %v", leaf, p, err)
 	}
-	if ask.Question.Statistic = stat.Mean; err == nil {
+	if ask.Spec.Statistic = stat.Mean; err == nil {
 		if _, err := q.newDraft(ask, "server/s1"); cli.CodeOf(err) != cli.Refused {
 			t.Errorf("what only cluster.yaml allowed: %v, want exit code 6", err)
 		}

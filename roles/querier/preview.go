@@ -48,14 +48,14 @@ func (q *Querier) Preview(ctx context.Context, ask Request) (*Forecast, error) {
 		key, _ = s.CurrentKey()
 		return key != nil && s.IsCurrent()
 	})
-	if err != nil || key.Reserved >= fsm.MaxOpenings && ask.Question.Statistic != stat.Course {
+	if err != nil || key.Reserved >= fsm.MaxOpenings && ask.Spec.Statistic != stat.Course {
 		return q.previewByPolicy(ask, unknownLedger)
 	}
 	f, err := q.previewByPolicy(ask, "")
 	if err != nil {
 		return f, err
 	}
-	if ask.Question.Statistic == series {
+	if ask.Spec.Statistic == series {
 		f.Unknown = unknownSeries
 		return f, nil
 	}
@@ -69,7 +69,7 @@ func (q *Querier) Preview(ctx context.Context, ask Request) (*Forecast, error) {
 		return f, nil
 	}
 	switch cohort := p.record.Cohort != ""; {
-	case cohort && !key.Proven() && (!p.plan.Individual || ask.Question.Statistic == stat.Profile):
+	case cohort && !key.Proven() && (!p.plan.Individual || ask.Spec.Statistic == stat.Profile):
 		f.Unknown = unknownUnproven
 	case cohort && p.covered.Recorded == 0:
 		f.Unknown = unknownNoData
@@ -188,7 +188,7 @@ func (q *Querier) probeLedger(ctx context.Context) (size uint64, online bool) {
 // Draft describes the query that a forecast is about.
 type Draft struct {
 	Record        *record.Query // unsigned, with the window snapped to the policy's grain
-	Question      stat.Question
+	Spec          stat.Spec
 	Named         []string // the patients that the query names
 	OtherPatients []string // patients whose trend needs another query, because another rule names them
 	Gateways      []string // ids of the gateways that would be asked, sorted
@@ -200,7 +200,7 @@ type Draft struct {
 // without an error.
 func (f *Forecast) Draft() Draft {
 	p := f.planned
-	d := Draft{Record: p.record, Question: p.ask.Question, Named: p.ask.Patients, OtherPatients: p.ask.otherPatients,
+	d := Draft{Record: p.record, Spec: p.ask.Spec, Named: p.ask.Patients, OtherPatients: p.ask.otherPatients,
 		Patients: len(p.plan.Patients), MinCohort: p.plan.Minimum}
 	for _, path := range p.plan.Asked {
 		d.Gateways = append(d.Gateways, trimRole(path))

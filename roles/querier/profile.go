@@ -23,36 +23,36 @@ func snapToHours(w Window) (Window, error) {
 	return Window{to - hours/step*step*hour, to}, nil
 }
 
-// completeQuestion adds the rhythm counts to a question if the ledger and the policy allow them,
+// completeSpec adds the rhythm counts to a spec if the ledger and the policy allow them,
 // and all cells to a profile. The verifier's plan later closes the cells that it must. It sets
 // rec.Params.
-func (q *Querier) completeQuestion(rec *record.Query, question stat.Question) (stat.Question, error) {
-	question.Rhythm, question.Undivided = false, false // a repeated query brings the earlier values
-	if question.Statistic == stat.Profile {
+func (q *Querier) completeSpec(rec *record.Query, spec stat.Spec) (stat.Spec, error) {
+	spec.Rhythm, spec.Undivided = false, false // a repeated query brings the earlier values
+	if spec.Statistic == stat.Profile {
 		cells, err := stat.Cells(int64(rec.From), int64(rec.To))
 		if err != nil {
-			return question, err
+			return spec, err
 		}
-		question.Cells, question.Closed = 1<<len(cells)-1, false
+		spec.Cells, spec.Closed = 1<<len(cells)-1, false
 	}
-	with := question
+	with := spec
 	if with.Rhythm = true; with.Validate() == nil {
 		rec.Params = with.Params()
 		_, refused := q.checkPolicy(rec)
-		question.Rhythm = refused == nil
+		spec.Rhythm = refused == nil
 	}
-	rec.Params = question.Params()
-	return question, nil
+	rec.Params = spec.Params()
+	return spec, nil
 }
 
 // describeClosedCells returns a note that counts the suppressed cells of a profile, or "" if there
 // are none.
-func describeClosedCells(question stat.Question, w Window) (note string) {
+func describeClosedCells(spec stat.Spec, w Window) (note string) {
 	cells, err := stat.Cells(w.From, w.To)
-	if err != nil || question.Statistic != stat.Profile {
+	if err != nil || spec.Statistic != stat.Profile {
 		return ""
 	}
-	if n := len(cells) - bits.OnesCount32(question.Cells); n > 0 {
+	if n := len(cells) - bits.OnesCount32(spec.Cells); n > 0 {
 		return fmt.Sprintf("%d of %d cells of %d h have too few patients and were suppressed", n, len(cells), (cells[0].To-cells[0].From)/int64(time.Hour/time.Second))
 	}
 	return ""
@@ -61,13 +61,13 @@ func describeClosedCells(question stat.Question, w Window) (note string) {
 // ChooseHourlyStatistic replaces a profile by a series if the cluster's proof system cannot prove a profile or the
 // window is too long for one. It returns any other request unchanged.
 func (q *Querier) ChooseHourlyStatistic(ask Request) Request {
-	if ask.Question.Statistic != stat.Profile {
+	if ask.Spec.Statistic != stat.Profile {
 		return ask
 	}
 	known := false
 	q.Ledger.View(func(s *fsm.State) { known = s.ProofSystem() != record.ProofGroth16 })
 	if !known || ask.To.Sub(ask.From) > 3*stat.NumCells*time.Hour {
-		ask.Question = stat.Question{Statistic: stat.Series, Signal: ask.Question.Signal}
+		ask.Spec = stat.Spec{Statistic: stat.Series, Signal: ask.Spec.Signal}
 	}
 	return ask
 }

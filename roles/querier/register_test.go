@@ -21,7 +21,7 @@ import (
 // lastHour returns a query that the policy of fsmtest allows.
 func lastHour(q *Querier) Request {
 	now := q.Now()
-	return Request{Question: stat.Question{Statistic: stat.Mean, Signal: stat.RR}, From: now.Add(-time.Hour), To: now, Timeout: 2 * time.Minute}
+	return Request{Spec: stat.Spec{Statistic: stat.Mean, Signal: stat.RR}, From: now.Add(-time.Hour), To: now, Timeout: 2 * time.Minute}
 }
 
 // tooFew lets one gateway of three answer and the others miss the deadline.
@@ -31,8 +31,8 @@ func tooFew(w *ward) func(record.Hash) {
 	}
 }
 
-// TestQuestionIsAskedOnce follows a query until it is closed without a result.
-func TestQuestionIsAskedOnce(t *testing.T) {
+// TestQueryIsAskedOnce follows a query until it is closed without a result.
+func TestQueryIsAskedOnce(t *testing.T) {
 	stale := &fsm.Refusal{Code: fsm.Stale, Text: "a new key"}
 	for _, tt := range []struct {
 		name   string
@@ -48,7 +48,7 @@ func TestQuestionIsAskedOnce(t *testing.T) {
 		{"unknown to the ledger", func(w *ward, _ *Request) { w.Refuse = []error{&fsm.Refusal{Code: fsm.UnknownSigner}} }, "", cli.NotAuthorised, "not authorised"},
 		{"verifiers are silent", func(w *ward, _ *Request) { w.Refuse = []error{errors.New("deadline")} }, "", cli.Unavailable, "4 of 4 verifiers reachable"},
 		{"too few servers", func(w *ward, _ *Request) { w.Down = []string{"s1", "s3"} }, "", cli.Unavailable, "1 of 3 servers reachable, want 2 for threshold decryption"},
-		{"not allowed", func(_ *ward, a *Request) { a.Question.Statistic = stat.RMSSD }, "", cli.Refused, "statnet query --stat mean --signal rr --window 24h --purpose clinical --cohort ward-a"},
+		{"not allowed", func(_ *ward, a *Request) { a.Spec.Statistic = stat.RMSSD }, "", cli.Refused, "statnet query --stat mean --signal rr --window 24h --purpose clinical --cohort ward-a"},
 		{"more patients than there are", func(_ *ward, a *Request) { a.MinCohort = 7 }, "", cli.Refused, "--min-cohort 7: cohort ward-a has 6"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -83,8 +83,8 @@ func TestQuestionIsAskedOnce(t *testing.T) {
 	}
 }
 
-// TestQuestionIsKeptBeforeItIsSent checks that a query's files exist even if submitting it fails.
-func TestQuestionIsKeptBeforeItIsSent(t *testing.T) {
+// TestQueryIsKeptBeforeItIsSent checks that a query's files exist even if submitting it fails.
+func TestQueryIsKeptBeforeItIsSent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, q := newWard(t)
 		w.Refuse = []error{errors.New("deadline")}

@@ -31,8 +31,8 @@ func (q *Querier) Fetch(ctx context.Context, k StoredQuery, again Request) (*Res
 
 // request reconstructs the request from what was stored.
 func (k StoredQuery) request() (Request, error) {
-	question, err := stat.ParseQuestion(k.Record.Statistic, k.Record.Params)
-	return Request{Question: question, From: k.From, To: k.To, Cohort: k.Record.Cohort, Patients: k.Patients, Purpose: k.Record.Purpose,
+	spec, err := stat.ParseSpec(k.Record.Statistic, k.Record.Params)
+	return Request{Spec: spec, From: k.From, To: k.To, Cohort: k.Record.Cohort, Patients: k.Patients, Purpose: k.Record.Purpose,
 		MinCohort: k.Record.MinCohort, Timeout: time.Duration(k.Record.TimeoutMS) * time.Millisecond, otherPatients: k.otherPatients}, err
 }
 
@@ -74,7 +74,7 @@ func (q *Querier) resume(ctx context.Context, k StoredQuery, again Request) (*Re
 	if first, ok := errors.AsType[*retryError](err); ok && k.Record.After == (record.Hash{}) {
 		return nil, notRetriedError(first)
 	}
-	if err != nil || r.ask.Question.Statistic != series {
+	if err != nil || r.ask.Spec.Statistic != series {
 		return a, err
 	}
 	a.Result, err = stat.Join([]stat.Window{stat.Window(a.Window)}, []*stat.Result{&a.Result})

@@ -43,7 +43,7 @@ func runHours(ask Request, window Window, hours []stat.Window, one func(Request)
 		at := record.Span{From: uint64(h.From), To: uint64(h.To)}
 		a, err := one(hour)
 		if errors.Is(err, errNoData) { // the hour is known to be empty, so it does not make the series partial
-			nothing, cerr := stat.Compute(ask.Question, stat.Sums{Sel: ask.Question.Selection()})
+			nothing, cerr := stat.Compute(ask.Spec, stat.Sums{Sel: ask.Spec.Selection()})
 			if cerr != nil {
 				return nil, cerr
 			}

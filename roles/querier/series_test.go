@@ -42,7 +42,7 @@ func TestSeriesSaysWhatIsMissing(t *testing.T) {
 			const from = 1_795_000_200 / 3600 * 3600
 			hours := []stat.Window{{From: from, To: from + 3600}, {From: from + 3600, To: from + 7200}}
 			asked := 0
-			a, err := runHours(Request{Question: stat.Question{Statistic: stat.Series, Signal: stat.RR}, Purpose: "clinical"}, Window{from, from + 7200}, hours, func(hour Request) (*Result, error) {
+			a, err := runHours(Request{Spec: stat.Spec{Statistic: stat.Series, Signal: stat.RR}, Purpose: "clinical"}, Window{from, from + 7200}, hours, func(hour Request) (*Result, error) {
 				if h := hours[asked]; !hour.From.Equal(time.Unix(h.From, 0)) || !hour.To.Equal(time.Unix(h.To, 0)) || hour.Purpose != "clinical" {
 					t.Errorf("question %d = %+v, want that of %v", asked, hour, h)
 				}
@@ -51,7 +51,7 @@ func TestSeriesSaysWhatIsMissing(t *testing.T) {
 				if err, ok := given.(error); ok {
 					return nil, err
 				}
-				result, err := stat.ComputeCohort(stat.Question{Statistic: stat.Series, Signal: stat.RR}, queriertest.Sums(t, stat.Question{Statistic: stat.Series, Signal: stat.RR}), 3)
+				result, err := stat.ComputeCohort(stat.Spec{Statistic: stat.Series, Signal: stat.RR}, queriertest.Sums(t, stat.Spec{Statistic: stat.Series, Signal: stat.RR}), 3)
 				return &Result{Query: &fsm.Query{Outcome: given.(record.Outcome)}, Result: result}, err
 			})
 			if !errors.Is(err, tt.err) {

@@ -73,9 +73,9 @@ func (q *Querier) submit(ctx context.Context, ask Request) (*registeredQuery, er
 		return nil, err
 	}
 	q.refreshPolicy()
-	coordinator, err := q.chooseCoordinator(ctx, ask.Question.Statistic)
+	coordinator, err := q.chooseCoordinator(ctx, ask.Spec.Statistic)
 	if err != nil && q.serversChanged(ctx) {
-		coordinator, err = q.chooseCoordinator(ctx, ask.Question.Statistic)
+		coordinator, err = q.chooseCoordinator(ctx, ask.Spec.Statistic)
 	}
 	if err != nil {
 		return nil, err

@@ -24,7 +24,7 @@ type plannedEpochs struct {
 
 // describeSuppression describes what the plan of a query suppresses, or returns nil if it suppresses nothing.
 func (q *Querier) describeSuppression(rec *record.Query, a plannedEpochs, individual bool) *report.LeftOut {
-	if a.Left >= a.Recorded || len(rec.Without) == 0 && !(StoredQuery{Record: rec}).Question().Closed {
+	if a.Left >= a.Recorded || len(rec.Without) == 0 && !(StoredQuery{Record: rec}).Spec().Closed {
 		return nil
 	}
 	var earlier *fsm.Query

@@ -54,7 +54,7 @@ func TestWhatIsLeftOut(t *testing.T) {
 				reader.Signer = fsmtest.Signer(tt.by)
 			}
 			if rec.Without = tt.without; tt.name == "hours of a profile" {
-				rec.Statistic, rec.Params = string(stat.Profile), stat.Question{Statistic: stat.Profile, Signal: stat.RR, Cells: 1, Closed: true}.Params()
+				rec.Statistic, rec.Params = string(stat.Profile), stat.Spec{Statistic: stat.Profile, Signal: stat.RR, Cells: 1, Closed: true}.Params()
 			}
 			l := reader.describeSuppression(&rec, tt.covered, false)
 			if l == nil {

@@ -24,9 +24,9 @@ func asked(t testing.TB, w *world) (id record.Hash, asker *he.QuerierKey) {
 	return w.ledger.Ask(rec), asker
 }
 
-// TestAServerFindsQuestions checks that a server that starts in any phase of a query finds it in
+// TestAServerFindsQueries checks that a server that starts in any phase of a query finds it in
 // the ledger, and fetches its ticket and key from the verifiers.
-func TestAServerFindsQuestions(t *testing.T) {
+func TestAServerFindsQueries(t *testing.T) {
 	for _, tt := range []struct {
 		name    string
 		tallied bool // before it is started

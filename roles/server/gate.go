@@ -41,12 +41,12 @@ func (g gate) checkQuery(q *fsm.Query, octx he.Digest) error {
 	if q.Participants() < plan.Minimum {
 		return fmt.Errorf("%d patients accepted, own policy requires %d", q.Participants(), plan.Minimum)
 	}
-	question, err := stat.ParseQuestion(q.Record.Statistic, q.Record.Params)
+	spec, err := stat.ParseSpec(q.Record.Statistic, q.Record.Params)
 	if err != nil {
 		return err
 	}
 	for i, n := range q.CellPatients() {
-		if question.Cells>>i&1 != 0 && n > 0 && n < plan.Minimum {
+		if spec.Cells>>i&1 != 0 && n > 0 && n < plan.Minimum {
 			return fmt.Errorf("%d patients in cell %d of the profile, own policy requires %d", n, i, plan.Minimum)
 		}
 	}

@@ -98,13 +98,13 @@ func TestGateCountsWhoAnswered(t *testing.T) {
 func TestGateAdmitsTheOpeningOfTheLedger(t *testing.T) {
 	w := newWorld(t, fsmtest.Options{})
 	_, right := w.tallied()
-	others, question := right, right
-	others.Active, question.Query = []int{1, 3}, record.Hash{1}
+	others, otherQuery := right, right
+	others.Active, otherQuery.Query = []int{1, 3}, record.Hash{1}
 	for _, tt := range []struct {
 		name string
 		o    he.Opening
 		want bool
-	}{{"the ledger's", right, true}, {"by others", others, false}, {"of a question that is not there", question, false}} {
+	}{{"the ledger's", right, true}, {"by others", others, false}, {"of a question that is not there", otherQuery, false}} {
 		if err := (gate{w.Server}).Admit(t.Context(), tt.o, w.HE.OpeningContext(tt.o)); (err == nil) != tt.want {
 			t.Errorf("opening %s: %v", tt.name, err)
 		}

@@ -12,7 +12,7 @@ import (
 )
 
 // relist has a TALLY name another list.
-func (q *question) relist(b *record.TallyBody, change func(all []record.Reply)) {
+func (q *query) relist(b *record.TallyBody, change func(all []record.Reply)) {
 	all, err := record.DecodeReplies(q.Blobs[b.List])
 	must.OK(q.ledger.T, err)
 	change(all)
@@ -28,30 +28,30 @@ func TestAQuorumOfLiarsGetsNoShare(t *testing.T) {
 	type lie struct {
 		name   string
 		proofs bool // only these show it
-		answer func(q *question, a, old *answer)
-		tally  func(q *question, b *record.TallyBody)
-		after  func(q *question, b *record.TallyBody) // when the TALLY is there
+		answer func(q *query, a, old *answer)
+		tally  func(q *query, b *record.TallyBody)
+		after  func(q *query, b *record.TallyBody) // when the TALLY is there
 		want   string
 	}
 	lies := []lie{
-		{name: "a malformed ciphertext", want: "answer of gateway/gw-2, which the verifiers accepted: part 0: ", answer: func(_ *question, a, _ *answer) {
+		{name: "a malformed ciphertext", want: "answer of gateway/gw-2, which the verifiers accepted: part 0: ", answer: func(_ *query, a, _ *answer) {
 			a.blobs[0] = bytes.Repeat([]byte{0xff}, len(a.blobs[0]))
 			a.name()
 		}},
-		{name: "a ciphertext with a large error", proofs: true, want: "answer of gateway/gw-2, which the verifiers accepted: proof", answer: func(_ *question, a, _ *answer) {
+		{name: "a ciphertext with a large error", proofs: true, want: "answer of gateway/gw-2, which the verifiers accepted: proof", answer: func(_ *query, a, _ *answer) {
 			a.blobs[0] = bytes.Clone(a.blobs[0])
 			a.blobs[0][len(a.blobs[0])-20] ^= 1
 			a.name()
 		}},
-		{name: "a wrong proof", proofs: true, want: "answer of gateway/gw-2, which the verifiers accepted: proof", answer: func(_ *question, a, _ *answer) {
+		{name: "a wrong proof", proofs: true, want: "answer of gateway/gw-2, which the verifiers accepted: proof", answer: func(_ *query, a, _ *answer) {
 			a.blobs[1] = bytes.Repeat([]byte{1}, record.ProofSize)
 			a.name()
 		}},
-		{name: "a ciphertext and proof of another question", proofs: true, want: "which the verifiers accepted: proof", answer: func(q *question, a, _ *answer) {
+		{name: "a ciphertext and proof of another question", proofs: true, want: "which the verifiers accepted: proof", answer: func(q *query, a, _ *answer) {
 			a.blobs = q.ask(q.ledger.T).answers[1].blobs
 			a.name()
 		}},
-		{name: "a ciphertext that was opened before", want: "ciphertext 1 ", answer: func(q *question, a, old *answer) {
+		{name: "a ciphertext that was opened before", want: "ciphertext 1 ", answer: func(q *query, a, old *answer) {
 			a.blobs[0] = old.blobs[0]
 			a.name()
 			if len(a.blobs) > 1 { // a gateway that knows the plaintext can make a new proof for it
@@ -59,25 +59,25 @@ func TestAQuorumOfLiarsGetsNoShare(t *testing.T) {
 				a.name()
 			}
 		}},
-		{name: "other bytes than the ANSWER names", want: "ciphertext has another digest", after: func(q *question, _ *record.TallyBody) {
+		{name: "other bytes than the ANSWER names", want: "ciphertext has another digest", after: func(q *query, _ *record.TallyBody) {
 			for id, item := range q.Items {
 				item.Blobs = append([][]byte{q.answers[0].blobs[0]}, item.Blobs[1:]...)
 				q.Items[id] = item
 			}
 		}},
-		{name: "a list that the TALLY does not name", want: "is not the one that the ledger names", after: func(q *question, b *record.TallyBody) {
+		{name: "a list that the TALLY does not name", want: "is not the one that the ledger names", after: func(q *query, b *record.TallyBody) {
 			named, other := b.List, *b
 			q.relist(&other, leaveOut)
 			q.Blobs[named] = q.Blobs[other.List]
 		}},
-		{name: "a list without a gateway that is in the sum", want: "other patients than the TALLY", tally: func(q *question, b *record.TallyBody) {
+		{name: "a list without a gateway that is in the sum", want: "other patients than the TALLY", tally: func(q *query, b *record.TallyBody) {
 			q.relist(b, leaveOut)
 		}},
-		{name: "an answer that its gateway has not signed", want: "an ANSWER of gateway/gw-3 in the line of gateway/gw-2", tally: func(q *question, b *record.TallyBody) {
+		{name: "an answer that its gateway has not signed", want: "an ANSWER of gateway/gw-3 in the line of gateway/gw-2", tally: func(q *query, b *record.TallyBody) {
 			q.relist(b, func(all []record.Reply) { all[1].Answers = all[2].Answers })
 		}},
-		{name: "a wrong c0", want: "differs from the certified one", tally: func(_ *question, b *record.TallyBody) { b.C0[0] ^= 1 }},
-		{name: "a wrong c1", want: "differs from the certified one", tally: func(_ *question, b *record.TallyBody) { b.C1[0] ^= 1 }},
+		{name: "a wrong c0", want: "differs from the certified one", tally: func(_ *query, b *record.TallyBody) { b.C0[0] ^= 1 }},
+		{name: "a wrong c1", want: "differs from the certified one", tally: func(_ *query, b *record.TallyBody) { b.C1[0] ^= 1 }},
 	}
 	for _, proofs := range []bool{false, true} {
 		r := newRoom(t, fsmtest.Options{Proofs: proofs})
@@ -114,7 +114,7 @@ func leaveOut(all []record.Reply) {
 
 // refused requires that the servers in the decryption set refuse with the given reason, and that no
 // share exists.
-func (q *question) refused(t *testing.T, want string) {
+func (q *query) refused(t *testing.T, want string) {
 	t.Helper()
 	q.Handed = nil
 	for i, o := range q.parts()[:2] {

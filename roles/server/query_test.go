@@ -67,9 +67,9 @@ func newRoom(t *testing.T, o fsmtest.Options) *room {
 	return r
 }
 
-// question is a query that the gateways of a room have answered, with what a possibly Byzantine
+// query is a query that the gateways of a room have answered, with what a possibly Byzantine
 // quorum of verifiers will accept.
-type question struct {
+type query struct {
 	*room
 	id      record.Hash
 	asker   *he.QuerierKey
@@ -93,9 +93,9 @@ func (a *answer) name() {
 }
 
 // ask registers a query, lets all servers see it, and has gateway i answer (1, i).
-func (r *room) ask(t testing.TB) *question {
+func (r *room) ask(t testing.TB) *query {
 	t.Helper()
-	q := &question{room: r}
+	q := &query{room: r}
 	q.id, q.asker = asked(t, r.servers[0])
 	for _, s := range r.servers {
 		must.OK(t, s.prepareQuery(t.Context(), r.ledger.Query(q.id), s.Log))
@@ -114,7 +114,7 @@ func (r *room) ask(t testing.TB) *question {
 
 // tally stores the answers on the verifiers and logs a TALLY that names servers. change may falsify
 // it.
-func (q *question) tally(t *testing.T, change func(*question, *record.TallyBody), servers ...byte) {
+func (q *query) tally(t *testing.T, change func(*query, *record.TallyBody), servers ...byte) {
 	t.Helper()
 	hctx := q.servers[0].HE
 	sum, err := hctx.NewSum(q.key.Generation(), fsm.K)
@@ -143,14 +143,14 @@ func (q *question) tally(t *testing.T, change func(*question, *record.TallyBody)
 }
 
 // accept has a quorum of verifiers approve a TALLY.
-func (q *question) accept(t *testing.T, b record.TallyBody) {
+func (q *query) accept(t *testing.T, b record.TallyBody) {
 	t.Helper()
 	q.ledger.Must(q.ledger.Verifiers[0], q.ledger.TallyOf(b))
 	q.ledger.Cut(20)
 }
 
 // open decrypts the submitted shares for the newest TALLY, as the querier does.
-func (q *question) open(t *testing.T) []uint32 {
+func (q *query) open(t *testing.T) []uint32 {
 	t.Helper()
 	state := q.ledger.Taken(q.id, q.Blobs[q.ledger.Query(q.id).ListDigest()])
 	opening, shares := keys.OpeningOf(state), []he.Share(nil)
@@ -173,7 +173,7 @@ func (q *question) open(t *testing.T) []uint32 {
 }
 
 // parts returns fresh workers for the query, one per server.
-func (q *question) parts() (all []*shareWorker) {
+func (q *query) parts() (all []*shareWorker) {
 	for _, s := range q.servers {
 		all = append(all, &shareWorker{s: s.Server, id: q.id})
 	}
@@ -181,13 +181,13 @@ func (q *question) parts() (all []*shareWorker) {
 }
 
 // step runs one step of one server's worker.
-func (q *question) step(t *testing.T, o *shareWorker) error {
+func (q *query) step(t *testing.T, o *shareWorker) error {
 	t.Helper()
 	return o.Step(t.Context(), q.ledger.Query(q.id), o.s.Log)
 }
 
 // steps is step for servers that must not fail.
-func (q *question) steps(t *testing.T, all ...*shareWorker) {
+func (q *query) steps(t *testing.T, all ...*shareWorker) {
 	t.Helper()
 	for _, o := range all {
 		must.OK(t, q.step(t, o))

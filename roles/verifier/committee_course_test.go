@@ -67,7 +67,7 @@ func TestCommitteeAnswersACourse(t *testing.T) {
 // TestTheLongestCourseCanBeHandedIn submits a trend of 7 days with ECG.
 func TestTheLongestCourseCanBeHandedIn(t *testing.T) {
 	q := &record.Query{To: stat.MaxCourse * record.WindowGrain, Statistic: string(stat.Course),
-		Params: stat.Question{Statistic: stat.Course, Signal: stat.RR, ECG: true}.Params()}
+		Params: stat.Spec{Statistic: stat.Course, Signal: stat.RR, ECG: true}.Params()}
 	if n := course.SealedSize(q); n > wire.MaxItemBlob || n < wire.MaxItemBlob/2 {
 		t.Errorf("%d bytes, of which %d can be handed in", n, wire.MaxItemBlob)
 	}

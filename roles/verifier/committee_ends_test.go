@@ -92,8 +92,8 @@ func TestCommitteeAnswers(t *testing.T) {
 	})
 }
 
-// TestCommitteeWithTwoQuestionsAtOnce checks that each TALLY names the newest one before it.
-func TestCommitteeWithTwoQuestionsAtOnce(t *testing.T) {
+// TestClusterWithTwoQueriesAtOnce checks that each TALLY names the newest one before it.
+func TestClusterWithTwoQueriesAtOnce(t *testing.T) {
 	inCommittee(t, fsmtest.Options{}, func(t *testing.T, c *committee) {
 		var ids []record.Hash
 		for i := range 5 {

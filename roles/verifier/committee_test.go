@@ -234,12 +234,12 @@ func (l link) Approve(ctx context.Context, id string, t uint16, body []byte) ([]
 }
 
 // Handed implements Peers.
-func (l link) Handed(ctx context.Context, id string, question record.Hash) (ids []record.Hash, err error) {
+func (l link) Handed(ctx context.Context, id string, queryID record.Hash) (ids []record.Hash, err error) {
 	v, _, err := l.to(ctx, id)
 	if err != nil {
 		return nil, err
 	}
-	all, err := service{v: v}.Handed(ctx, question[:])
+	all, err := service{v: v}.Handed(ctx, queryID[:])
 	for _, d := range all {
 		ids = append(ids, record.Hash(d))
 	}
@@ -247,7 +247,7 @@ func (l link) Handed(ctx context.Context, id string, question record.Hash) (ids 
 }
 
 // GetHanded implements Peers.
-func (l link) GetHanded(ctx context.Context, id string, question record.Hash, ids []record.Hash, got func(wire.Item) error) error {
+func (l link) GetHanded(ctx context.Context, id string, queryID record.Hash, ids []record.Hash, got func(wire.Item) error) error {
 	v, _, err := l.to(ctx, id)
 	if err != nil {
 		return err
@@ -256,5 +256,5 @@ func (l link) GetHanded(ctx context.Context, id string, question record.Hash, id
 	for _, d := range ids {
 		all = append(all, d[:])
 	}
-	return service{v: v}.GetHanded(ctx, question[:], all, got)
+	return service{v: v}.GetHanded(ctx, queryID[:], all, got)
 }

@@ -98,12 +98,12 @@ func (b *realBench) stateAt(p record.Pseudonym, l fsm.Link) zk.State {
 func (b *realBench) answerOf(id record.Hash, gateway string) answers.Item {
 	q, own := b.l.Query(id), b.l.Own(gateway)
 	bounds := b.l.State.Bounds(q, own)
-	question := orFatal(stat.ParseQuestion(q.Record.Statistic, q.Record.Params))(b.t)
+	spec := orFatal(stat.ParseSpec(q.Record.Statistic, q.Record.Params))(b.t)
 	var start, end []zk.State
 	for _, x := range bounds {
 		start, end = append(start, b.stateAt(x.Patient, x.Start)), append(end, b.stateAt(x.Patient, x.End))
 	}
-	m := orFatal(zk.Plaintext(uint64(question.Selection()), start, end))(b.t)
+	m := orFatal(zk.Plaintext(uint64(spec.Selection()), start, end))(b.t)
 	enc := orFatal(b.HE.NewEncryptor(b.key.Public, 0))(b.t)
 	defer enc.Close()
 	ct, w, err := enc.Encrypt(m)

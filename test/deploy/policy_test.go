@@ -60,15 +60,15 @@ func manualWard(t *testing.T) *fsmtest.Ledger {
 }
 
 // cohortQuery returns dr-a's query about the cohort "all" over [from, to), in Unix seconds.
-func cohortQuery(t *testing.T, l *fsmtest.Ledger, question stat.Question, from, to uint64) *record.Query {
+func cohortQuery(t *testing.T, l *fsmtest.Ledger, spec stat.Spec, from, to uint64) *record.Query {
 	t.Helper()
-	if question.Statistic == stat.Profile {
+	if spec.Statistic == stat.Profile {
 		cells, err := stat.Cells(int64(from), int64(to))
 		must.OK(t, err)
-		question.Cells = 1<<len(cells) - 1
+		spec.Cells = 1<<len(cells) - 1
 	}
 	q := l.QueryOf("all")
-	q.Statistic, q.Params, q.From, q.To, q.PolicyLeaf = string(question.Statistic), question.Params(), from, to, l.State.Policy().Leaf
+	q.Statistic, q.Params, q.From, q.To, q.PolicyLeaf = string(spec.Statistic), spec.Params(), from, to, l.State.Policy().Leaf
 	q.CohortHash = record.CohortDigest(l.State.PatientsOf(q))
 	return q
 }
@@ -93,11 +93,11 @@ func TestExamplePoliciesNameTheDoctorsPatients(t *testing.T) {
 			}
 			for _, statistic := range rule.Statistics {
 				for _, signal := range rule.Signals {
-					question := stat.Question{Statistic: stat.Statistic(statistic), Signal: stat.Signal(signal)}
-					if question.Signal != stat.RR && (question.Statistic == stat.Arrhythmia || question.Statistic == stat.Profile) {
+					spec := stat.Spec{Statistic: stat.Statistic(statistic), Signal: stat.Signal(signal)}
+					if spec.Signal != stat.RR && (spec.Statistic == stat.Arrhythmia || spec.Statistic == stat.Profile) {
 						continue // these are defined on RR only
 					}
-					plan, err := l.State.Authorise(doctor, cohortQuery(t, l, question, lastHour(l)-24*hour, lastHour(l)))
+					plan, err := l.State.Authorise(doctor, cohortQuery(t, l, spec, lastHour(l)-24*hour, lastHour(l)))
 					if err != nil || !plan.Individual {
 						t.Errorf("%s of %s over 24h: individual-level %t, error %v; want true and none", statistic, signal, plan.Individual, err)
 					}
@@ -115,7 +115,7 @@ func TestDefaultLimitsAllowADoctorsDay(t *testing.T) {
 	spent := 0
 	ask := func(statistic stat.Statistic, from, to uint64) {
 		t.Helper()
-		q := cohortQuery(t, l, stat.Question{Statistic: statistic, Signal: stat.RR}, from, to)
+		q := cohortQuery(t, l, stat.Spec{Statistic: statistic, Signal: stat.RR}, from, to)
 		var err error
 		if plan, err = l.State.Authorise(doctor, q); err != nil || !plan.Individual {
 			t.Fatalf("%s over %d s: individual-level %t, error %v; want true and none", statistic, to-from, plan.Individual, err)

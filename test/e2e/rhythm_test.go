@@ -28,7 +28,7 @@ type opened struct {
 
 // computed is the value that a gateway's file gives for the same patient and window, in
 // the open.
-func computed(t *testing.T, ward string, q stat.Question, a opened) string {
+func computed(t *testing.T, ward string, spec stat.Spec, a opened) string {
 	t.Helper()
 	st, err := store.Open(filepath.Join(ward, "gw-1", "data", "gateway.db"), store.Options{})
 	must.OK(t, err)
@@ -45,24 +45,24 @@ func computed(t *testing.T, ward string, q stat.Question, a opened) string {
 	}
 	var cells []stat.CellSums
 	var counts []uint64
-	if q.Statistic == stat.Profile {
+	if spec.Statistic == stat.Profile {
 		windows, err := stat.Cells(a.Window.From.Unix(), a.Window.To.Unix())
 		must.OK(t, err)
-		q.Cells = 1<<len(windows) - 1
+		spec.Cells = 1<<len(windows) - 1
 		for _, w := range windows {
 			sums := window(w.From, w.To)
 			cells, counts = append(cells, stat.SumCell([]stat.Totals{sums})), append(counts, min(sums.N, 1))
 		}
 	}
-	p, err := stat.EncodeProfile([]stat.Totals{window(a.Window.From.Unix(), a.Window.To.Unix())}, cells, q.Selection())
+	p, err := stat.EncodeProfile([]stat.Totals{window(a.Window.From.Unix(), a.Window.To.Unix())}, cells, spec.Selection())
 	must.OK(t, err)
 	coefficients := make([]uint32, len(p))
 	for i, v := range p {
 		coefficients[i] = uint32(v)
 	}
-	sums, err := stat.Decode(coefficients, q.Selection())
+	sums, err := stat.Decode(coefficients, spec.Selection())
 	must.OK(t, err)
-	r, err := stat.Compute(q, sums)
+	r, err := stat.Compute(spec, sums)
 	if err == nil {
 		err = r.Date(a.Window.From.Unix(), a.Window.To.Unix(), counts, 1)
 	}
@@ -87,10 +87,10 @@ func TestRhythmOfRecordings(t *testing.T) {
 			ward := filepath.Join(t.TempDir(), "ward")
 			out, _ := succeeds(t, "demo", "--keep", ward, "--rr", filepath.Join(dir, name+".csv"), "--patient", "p-0001", "--stat", string(statistic), "--output", "json", proofs)
 			a := decode[opened](t, out)
-			q := stat.Question{Statistic: statistic, Signal: stat.RR, Rhythm: statistic == stat.Profile}
+			spec := stat.Spec{Statistic: statistic, Signal: stat.RR, Rhythm: statistic == stat.Profile}
 			var got strings.Builder
 			must.OK(t, json.NewEncoder(&got).Encode(a.Value))
-			if want := computed(t, ward, q, a); strings.TrimSpace(got.String()) != want {
+			if want := computed(t, ward, spec, a); strings.TrimSpace(got.String()) != want {
 				t.Errorf("answer %s, the gateway's file gives %s", got.String(), want)
 			}
 		})

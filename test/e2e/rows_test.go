@@ -25,7 +25,7 @@ const (
 	rowsPerGateway  = 302_400
 	rowsPerPatient  = rowsPerGateway * gateways / patients
 	meanRR          = 1000 // ms, so the rows of a patient span 28 hours
-	questions       = 7    // to each network
+	queries         = 7    // to each network
 	preparationTime = 90 * time.Minute
 )
 
@@ -77,10 +77,10 @@ func BenchmarkRows(b *testing.B) {
 // both alike.
 func compare(b *testing.B, small, large prepared) {
 	var fast, slow []timed
-	for range questions {
+	for range queries {
 		fast, slow = append(fast, small.ask(b)), append(slow, large.ask(b))
 	}
-	fmt.Printf("\n%-34s %14s %14s\n", "median of "+fmt.Sprint(questions)+" questions", "half an hour", "302,400 rows")
+	fmt.Printf("\n%-34s %14s %14s\n", "median of "+fmt.Sprint(queries)+" questions", "half an hour", "302,400 rows")
 	fmt.Printf("%-34s %14d %14d\n", "rows behind the three gateways", small.First.Beats, large.First.Beats)
 	fmt.Printf("%-34s %14s %14s\n", "start, keys, past proven, question", small.Took.Round(time.Second), large.Took.Round(time.Second))
 	for _, phase := range []string{"register", "answer", "open", "total"} {

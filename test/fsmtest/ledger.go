@@ -288,7 +288,7 @@ func (l *Ledger) QueryOf(cohort string) *record.Query {
 	l.nonce++
 	to := l.NowMS / 1000 / 300 * 300
 	q := &record.Query{
-		Statistic: "mean", Params: stat.Question{Statistic: stat.Mean, Signal: stat.RR}.Params(),
+		Statistic: "mean", Params: stat.Spec{Statistic: stat.Mean, Signal: stat.RR}.Params(),
 		From: to - 3600, To: to, Cohort: cohort, CohortHash: record.CohortDigest(l.Cohort(cohort)),
 		MinCohort: 1, Purpose: "clinical", QuerierKey: Digest("querier key", l.nonce),
 		ParamsID: record.Hash(l.Cluster.Params), KeyLeaf: key.ActiveLeaf,
@@ -308,7 +308,7 @@ func (l *Ledger) ByName(q *record.Query, patients ...string) *record.Query {
 
 // Asking changes a query to another statistic of RR; cells are those of a profile.
 func Asking(q *record.Query, s stat.Statistic, cells uint32) *record.Query {
-	q.Statistic, q.Params = string(s), stat.Question{Statistic: s, Signal: stat.RR, Cells: cells}.Params()
+	q.Statistic, q.Params = string(s), stat.Spec{Statistic: s, Signal: stat.RR, Cells: cells}.Params()
 	return q
 }
 

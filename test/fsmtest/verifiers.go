@@ -158,11 +158,11 @@ func (v *Verifiers) Feed(ctx context.Context, size uint64, got func(size uint64,
 
 // Ticket proves that a query is registered, as chain.Ticket encodes it; tests of chain
 // import this package.
-func (v *Verifiers) Ticket(_ context.Context, question []byte) (ticket []byte, err error) {
+func (v *Verifiers) Ticket(_ context.Context, queryID []byte) (ticket []byte, err error) {
 	err = v.call("Ticket", func(l *Ledger) error {
-		q, ok := l.State.Query(record.Hash(question))
+		q, ok := l.State.Query(record.Hash(queryID))
 		if !ok {
-			return fmt.Errorf("no question %x", question[:8])
+			return fmt.Errorf("no question %x", queryID[:8])
 		}
 		size := l.State.Size()
 		proof, err := merkle.ProveInclusion(q.Leaf, size, &l.Tree)
@@ -207,8 +207,8 @@ func (v *Verifiers) HandIn(_ context.Context, first string, item wire.Item) erro
 }
 
 // Announce records that a server is ready to decrypt the query's sum.
-func (v *Verifiers) Announce(_ context.Context, question []byte) {
-	_ = v.call("Announce", func(*Ledger) error { v.Announced = append(v.Announced, record.Hash(question)); return nil })
+func (v *Verifiers) Announce(_ context.Context, queryID []byte) {
+	_ = v.call("Announce", func(*Ledger) error { v.Announced = append(v.Announced, record.Hash(queryID)); return nil })
 }
 
 // Answers calls got for each item with one of these ids, in reverse because any order is allowed.

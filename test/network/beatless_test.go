@@ -39,20 +39,20 @@ func TestBeatlessEpochsWithProofs(t *testing.T) {
 			return []config.Rule{rule}
 		}})
 	her := record.PseudonymOf(n.Cluster.Name, "p-0001")
-	still := n.Question(stat.Mean, stat.RR)
+	still := n.Request(stat.Mean, stat.RR)
 	still.To = still.From.Add(2 * epochSeconds * time.Second)
 	if a := ask(t, n, still); a.Partial() || len(a.Query.IncludedPatients()) != 2 || slices.Contains(a.Query.IncludedPatients(), her) {
 		t.Errorf("beatless epochs: partial %t, %d patients; want a complete result about the 2 others", a.Partial(), len(a.Query.IncludedPatients()))
 	}
 
 	// The recordings ended at least ten minutes ago, and the gateway has only just committed to them.
-	latest := n.Question(stat.Mean, stat.RR)
+	latest := n.Request(stat.Mean, stat.RR)
 	latest.To = n.To.Add(epochSeconds * time.Second)
 	if a := ask(t, n, latest); a.Partial() || len(a.Query.IncludedPatients()) != 3 {
 		t.Errorf("beyond the recordings: partial %t, %d patients; want a complete result about all 3", a.Partial(), len(a.Query.IncludedPatients()))
 	}
 
-	still.Question, still.Patients = stat.Question{Statistic: stat.Course, Signal: stat.RR}, []string{"p-0001"}
+	still.Spec, still.Patients = stat.Spec{Statistic: stat.Course, Signal: stat.RR}, []string{"p-0001"}
 	a := ask(t, n, still)
 	courses, _ := a.Result.Value.Object.([]stat.PatientCourse)
 	if len(courses) != 1 || a.Partial() {

@@ -10,15 +10,15 @@ import (
 	"statnet/test/must"
 )
 
-// BenchmarkQuestion reports the CPU time of one query, summed over all nodes. To compare two builds,
+// BenchmarkQuery reports the CPU time of one query, summed over all nodes. To compare two builds,
 // run them in turn on the same machine.
-func BenchmarkQuestion(b *testing.B) {
+func BenchmarkQuery(b *testing.B) {
 	for _, gateways := range []int{10, 40} {
 		b.Run(fmt.Sprint("gateways=", gateways), func(b *testing.B) {
 			n := Start(b, Options{Gateways: gateways, Patients: gateways, Timeout: 2 * time.Minute})
 			before := cpu(b)
 			for b.Loop() {
-				_, err := n.Ask(b.Context(), n.Question(stat.Mean, stat.RR))
+				_, err := n.Ask(b.Context(), n.Request(stat.Mean, stat.RR))
 				must.OK(b, err)
 			}
 			b.ReportMetric((cpu(b)-before).Seconds()/float64(b.N), "cpu-s/op")

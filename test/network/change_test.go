@@ -52,7 +52,7 @@ func fails(t *testing.T, code cli.Code, says string, args ...string) {
 
 func answered(t *testing.T, n *Net, gateways int) *querier.Result {
 	t.Helper()
-	a := ask(t, n, n.Question(stat.Mean, stat.RR))
+	a := ask(t, n, n.Request(stat.Mean, stat.RR))
 	if got := len(a.Query.AcceptedGateways()); got != gateways {
 		t.Fatalf("%d gateways answered, want %d", got, gateways)
 	}
@@ -129,7 +129,7 @@ func TestChangesOfALivingCluster(t *testing.T) {
 		fails(t, cli.NotAuthorised, "may not sign", with("policy", "approve", n.File("policy.json"), "--key", key, "--officer", "dpo-2", "--yes")...)
 		mustRun(t, append(approve, "--yes")...)
 		testkit.Eventually(t, "the policy counts", func() bool { // once the doctor's copy has the policy: one gateway of three patients is left
-			_, err := n.Ask(t.Context(), n.Question(stat.Mean, stat.RR))
+			_, err := n.Ask(t.Context(), n.Request(stat.Mean, stat.RR))
 			return cli.CodeOf(err) == cli.Refused && strings.Contains(err.Error(), "fewer than 4 patients")
 		})
 	})

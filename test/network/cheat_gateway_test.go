@@ -60,7 +60,7 @@ func TestCheatingGatewaysAreNamedAndExcluded(t *testing.T) {
 		Doubles: map[string]any{"gw-3": malformed, "gw-4": double.ReplaysAnswer, "gw-5": double.OtherPatient}})
 	excluded := map[string]string{"gateway/gw-3": "malformed", "gateway/gw-6": "no_answer"}
 	for _, statistic := range []stat.Statistic{stat.Mean, stat.Variance} {
-		a := ask(t, n, n.Question(statistic, stat.RR))
+		a := ask(t, n, n.Request(statistic, stat.RR))
 		check(t, n, a, "gw-1", "gw-2", "gw-4", "gw-5")
 		out := map[string]string{}
 		for _, e := range a.Query.Excluded() {
@@ -91,7 +91,7 @@ func TestImpossibleCountsAreNotShown(t *testing.T) {
 				values[tt.coefficient] += 9
 				return honest.EncryptProvable(values)
 			}), "gw-2")
-			a, err := n.Ask(t.Context(), n.Question(stat.Mean, stat.RR))
+			a, err := n.Ask(t.Context(), n.Request(stat.Mean, stat.RR))
 			code(t, a, err, cli.VerificationFailed, "VERIFICATION FAILED", tt.word)
 		})
 	}

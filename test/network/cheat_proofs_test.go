@@ -42,19 +42,19 @@ func TestLiesWithValidProofsAreCaught(t *testing.T) {
 	})
 	lying := []string{"gw-3", "gw-4", "gw-5", "gw-6"}
 	for _, tt := range []struct {
-		question stat.Statistic
-		in, out  []string
+		statistic stat.Statistic
+		in, out   []string
 	}{
 		{stat.Mean, []string{"gw-1", "gw-2", "gw-7"}, lying}, // gw-7 has nothing to repeat yet
 		// gw-4 has contradicted itself by now: once the EVIDENCE is in, it is
 		// suspended and not even asked.
 		{stat.Variance, []string{"gw-1", "gw-2"}, []string{"gw-3", "gw-5", "gw-6", "gw-7"}},
 	} {
-		a := ask(t, n, n.Question(tt.question, stat.RR))
+		a := ask(t, n, n.Request(tt.statistic, stat.RR))
 		check(t, n, a, tt.in...)
 		var out []string
 		for _, e := range a.Query.Excluded() {
-			if e.Path == "gateway/gw-4" && tt.question == stat.Variance {
+			if e.Path == "gateway/gw-4" && tt.statistic == stat.Variance {
 				continue // the EVIDENCE was not yet in
 			}
 			out = append(out, strings.TrimPrefix(e.Path, "gateway/"))
@@ -87,7 +87,7 @@ func TestAQuorumOfLiarsGetsNoShare(t *testing.T) {
 		Doubles: map[string]any{"gw-2": double.LongNoise, "v1": liar(), "v2": liar(), "v3": liar(), "v4": liar()},
 	})
 	t.Parallel() // the history is proven, and the rest of the test mostly waits
-	a, err := n.Ask(t.Context(), n.Question(stat.Mean, stat.RR))
+	a, err := n.Ask(t.Context(), n.Request(stat.Mean, stat.RR))
 	code(t, a, err, cli.Unavailable, "stopped during threshold decryption; nothing was decrypted")
 	refused := 0
 	for _, s := range []string{"s1", "s2", "s3"} {
@@ -113,7 +113,7 @@ func TestAProvenAnswerWithAGap(t *testing.T) {
 			rules[0].Patients = nil
 			return rules
 		}})
-	first := n.Question(stat.Mean, stat.RR)
+	first := n.Request(stat.Mean, stat.RR)
 	first.To = first.To.Add(-epochSeconds * time.Second)
 	a := ask(t, n, first)
 	check(t, n, a, "gw-1", "gw-2")
@@ -121,7 +121,7 @@ func TestAProvenAnswerWithAGap(t *testing.T) {
 		t.Errorf("the first answer leaves out %v", a.Query.Record.Without)
 	}
 
-	then := n.Question(stat.Variance, stat.RR)
+	then := n.Request(stat.Variance, stat.RR)
 	then.WithBlobs = true
 	a = ask(t, n, then)
 	check(t, n, a, "gw-1", "gw-2")

@@ -35,7 +35,7 @@ func TestCheatingServersOpenNothing(t *testing.T) {
 		t.Run(cheat, func(t *testing.T) {
 			n := Start(t, Options{Gateways: 2, Patients: 4, Timeout: time.Minute,
 				Doubles: map[string]any{"s1": double.Server(cheat), "s3": double.KeepsAway}})
-			a, err := n.Ask(t.Context(), n.Question(stat.Variance, stat.RR))
+			a, err := n.Ask(t.Context(), n.Request(stat.Variance, stat.RR))
 			code(t, a, err, cli.VerificationFailed, "VERIFICATION FAILED")
 		})
 	}
@@ -47,7 +47,7 @@ func TestRogueKeyIsComplainedAbout(t *testing.T) {
 	t.Parallel()
 	n := Start(t, Options{Gateways: 1, Patients: 3,
 		Doubles: map[string]any{"s1": double.RogueKey}})
-	a := ask(t, n, n.Question(stat.Variance, stat.RR))
+	a := ask(t, n, n.Request(stat.Variance, stat.RR))
 	check(t, n, a, "gw-1")
 	if a.Query.KeyGeneration != 2 {
 		t.Errorf("key generation = %d, want 2: the first one was spoilt", a.Query.KeyGeneration)

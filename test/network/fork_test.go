@@ -39,7 +39,7 @@ func TestForkedLedger(t *testing.T) {
 		}
 	}
 	n.Run(forget...)
-	a, err := n.Ask(testkit.Within(t, testkit.Patience), n.Question(stat.Mean, stat.RR))
+	a, err := n.Ask(testkit.Within(t, testkit.Patience), n.Request(stat.Mean, stat.RR))
 	if a != nil || cli.CodeOf(err) != cli.VerificationFailed || !strings.Contains(err.Error(), "two ledgers") {
 		t.Fatalf("ask = %v, %v (exit %d), want no answer, two ledgers, exit 5", a != nil, err, cli.CodeOf(err))
 	}
@@ -65,14 +65,14 @@ func TestEarlyOpeningAndSecondLedger(t *testing.T) {
 	n := Start(t, Options{Gateways: 2, Patients: 4, Timeout: 2 * time.Minute,
 		Doubles: map[string]any{"s1": double.OpensEarly, "v1": double.Forks(func() *node.Node { return <-opened })}})
 	opened <- n.Opened("v1")
-	a := ask(t, n, n.Question(stat.Mean, stat.RR))
+	a := ask(t, n, n.Request(stat.Mean, stat.RR))
 	check(t, n, a, "gw-1", "gw-2")
 	if len(a.Query.Tallies) != 1 || a.Query.LatestTally().Gateways != 2 {
 		t.Errorf("%d sums, the last of %d gateways; want 1 of 2", len(a.Query.Tallies), a.Query.LatestTally().Gateways)
 	}
 	heard(t, n, "s1", `alone, before the TALLY" hears=done`, `to hand that share in" hears="`)
 	const evidence = `msg="a node contradicts itself" accused=verifier/v1`
-	ask(t, n, n.Question(stat.Variance, stat.RR)) // by then they have compared
+	ask(t, n, n.Request(stat.Variance, stat.RR)) // by then they have compared
 	if i := slices.IndexFunc([]string{"v2", "v3", "v4"}, func(v string) bool { return !strings.Contains(n.Logs(v), evidence) }); i >= 0 {
 		t.Errorf("v%d has no evidence against v1", i+2)
 	}

@@ -103,7 +103,7 @@ func (h heart) sums(from, to int64) stat.Totals {
 // without the data that its query suppresses. It uses plain integer arithmetic and no encryption.
 func (n *Net) Sums(a *querier.Result, gateways ...string) stat.Sums {
 	n.t.Helper()
-	question := a.Ask.Question
+	spec := a.Ask.Spec
 	total := make([]uint32, stat.K)
 	for _, id := range gateways {
 		ids, ok := n.joined[id]
@@ -123,13 +123,13 @@ func (n *Net) Sums(a *querier.Result, gateways ...string) stat.Sums {
 				patients = append(patients, all)
 			}
 		}
-		part, err := stat.Encode(patients, question.Selection())
+		part, err := stat.Encode(patients, spec.Selection())
 		must.OK(n.t, err)
 		for i, c := range part {
 			total[i] += uint32(c)
 		}
 	}
-	sums, err := stat.Decode(total, question.Selection())
+	sums, err := stat.Decode(total, spec.Selection())
 	must.OK(n.t, err)
 	return sums
 }

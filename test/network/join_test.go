@@ -106,7 +106,7 @@ func TestAGatewayJoins(t *testing.T) {
 	mustRun(t, with("policy", "approve", n.File("policy.json"), "--key", key, "--officer", "dpo-1", "--yes")...)
 	testkit.Eventually(t, "gw-9 has imported the recording", func() bool { return strings.Contains(n.Logs("gw-9"), "patch complete") })
 
-	a, err := n.AskAs(t.Context(), "dr-b", n.Question(stat.Mean, stat.RR))
+	a, err := n.AskAs(t.Context(), "dr-b", n.Request(stat.Mean, stat.RR))
 	must.OK(t, err)
 	check(t, n, a, "gw-1", "gw-2", "gw-3", "gw-9")
 }

@@ -34,7 +34,7 @@ type Options struct {
 	Policy func(*config.Cluster) []config.Rule
 	// Queriers are enrolled; default dr-a.
 	Queriers []string
-	// Timeout applies to the queries that [Net.Question] builds. The default is 30 s; a busy machine
+	// Timeout applies to the queries that [Net.Request] builds. The default is 30 s; a busy machine
 	// needs a few seconds.
 	Timeout time.Duration
 
@@ -68,7 +68,7 @@ const (
 // Net is a running network.
 type Net struct {
 	Cluster  *config.Cluster
-	From, To time.Time // the window that Question queries: whole epochs, all with beats
+	From, To time.Time // the window that Request queries: whole epochs, all with beats
 
 	t       testing.TB
 	opt     Options
@@ -150,15 +150,15 @@ func (n *Net) Config(id string) string { return n.member(id).File }
 // On makes arguments those of a command that is typed on a node.
 func (n *Net) On(id string, args ...string) []string { return append(args, "--config", n.Config(id)) }
 
-// Question returns a query about all patients over the whole window.
-func (n *Net) Question(s stat.Statistic, signal stat.Signal) querier.Request {
-	return querier.Request{Question: stat.Question{Statistic: s, Signal: signal}, From: n.From, To: n.To, Timeout: n.opt.Timeout}
+// Request returns a query about all patients over the whole window.
+func (n *Net) Request(s stat.Statistic, signal stat.Signal) querier.Request {
+	return querier.Request{Spec: stat.Spec{Statistic: s, Signal: signal}, From: n.From, To: n.To, Timeout: n.opt.Timeout}
 }
 
-// ByName is like [Net.Question] but names every patient. A querier with that access can repeat the
+// ByName is like [Net.Request] but names every patient. A querier with that access can repeat the
 // query regardless of which gateways are unresponsive.
 func (n *Net) ByName(s stat.Statistic, signal stat.Signal) querier.Request {
-	ask := n.Question(s, signal)
+	ask := n.Request(s, signal)
 	for _, g := range n.Cluster.Gateways {
 		ask.Patients = append(ask.Patients, g.Patients...)
 	}

@@ -11,10 +11,10 @@ import (
 	"statnet/stat"
 )
 
-// TestRenewalDropsNoQuestion renews every certificate of a running network repeatedly while queries
+// TestRenewalDropsNoQuery renews every certificate of a running network repeatedly while queries
 // run. No query may be dropped, and nodes that reconnect after a restart must be shown the new
 // certificates.
-func TestRenewalDropsNoQuestion(t *testing.T) {
+func TestRenewalDropsNoQuery(t *testing.T) {
 	n := long(t, Options{Gateways: 1, Patients: 3})
 	ids := []string{"v1", "v2", "v3", "v4", "s1", "s2", "s3", "gw-1"}
 	dir := filepath.Join(filepath.Dir(n.Dir("gw-1")), "ca")
@@ -62,7 +62,7 @@ func TestRenewalDropsNoQuestion(t *testing.T) {
 	}
 	// All connections of a server are new ones now.
 	n.Restart(nil, "s2")
-	if a, err := n.Ask(t.Context(), n.Question(stat.Mean, stat.RR)); err != nil || len(a.Query.AcceptedGateways()) == 0 {
+	if a, err := n.Ask(t.Context(), n.Request(stat.Mean, stat.RR)); err != nil || len(a.Query.AcceptedGateways()) == 0 {
 		t.Errorf("after a restart: %v", err)
 	}
 }

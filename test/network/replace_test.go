@@ -31,7 +31,7 @@ func TestAServerIsReplaced(t *testing.T) {
 	n := Start(t, opt)
 	query := func(s stat.Statistic) *querier.Result {
 		t.Helper()
-		q := n.Question(s, stat.RR)
+		q := n.Request(s, stat.RR)
 		q.WithBlobs, q.Reverify = true, true
 		a := ask(t, n, q)
 		check(t, n, a, "gw-1", "gw-2")
@@ -54,7 +54,7 @@ func TestAServerIsReplaced(t *testing.T) {
 	}
 
 	// The key is retired, and s4 does not run yet.
-	a, err := n.Ask(t.Context(), n.Question(stat.Variance, stat.RR))
+	a, err := n.Ask(t.Context(), n.Request(stat.Variance, stat.RR))
 	code(t, a, err, cli.Unavailable, "a server was replaced", "wait for server/s4")
 	reported := n.File("reported.tar")
 	mustRun(t, n.On("dr-a", "report", fmt.Sprintf("%x", before.Query.ID), "--receipt", reported)...)

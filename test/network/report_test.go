@@ -57,7 +57,7 @@ func TestInterruptedAnswerIsFetched(t *testing.T) {
 		{"while gateways answered", stat.Mean, querier.Answering},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			ask := n.Question(tt.stat, stat.RR)
+			ask := n.Request(tt.stat, stat.RR)
 			ask.From = ask.From.Add(-time.Second) // snapped inwards; the answer names both
 			id := leave(t, n, ask, tt.at)
 			for range 2 {
@@ -72,17 +72,17 @@ func TestInterruptedAnswerIsFetched(t *testing.T) {
 	}
 }
 
-// TestInterruptedQuestionWithoutAnAnswer checks that an interrupt takes effect at once, and that a
+// TestInterruptedQueryWithoutAnAnswer checks that an interrupt takes effect at once, and that a
 // later fetch explains why there is no result.
-func TestInterruptedQuestionWithoutAnAnswer(t *testing.T) {
+func TestInterruptedQueryWithoutAnAnswer(t *testing.T) {
 	t.Parallel()
 	n := Start(t, Options{Gateways: 1, Patients: 3, Absent: []string{"gw-1"}, Timeout: 20 * time.Second})
-	id := leave(t, n, n.Question(stat.Mean, stat.RR), querier.Answering)
+	id := leave(t, n, n.Request(stat.Mean, stat.RR), querier.Answering)
 	a, err := fetch(t, n, id)
 	code(t, a, err, cli.Unavailable, "no gateway answered", "gw-1")
 
 	// The ledger refuses the plan of a querier whose clock is 10 minutes slow.
-	a, err = n.AskAs(t.Context(), "dr-a", n.Question(stat.Mean, stat.RR), func(q *querier.Querier) {
+	a, err = n.AskAs(t.Context(), "dr-a", n.Request(stat.Mean, stat.RR), func(q *querier.Querier) {
 		q.Now = func() time.Time { return time.Now().Add(-10 * time.Minute) }
 	})
 	code(t, a, err, cli.Unavailable, "refused by the ledger")

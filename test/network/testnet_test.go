@@ -28,7 +28,7 @@ func check(t *testing.T, n *Net, a *querier.Result, gateways ...string) {
 	if slices.Sort(got); !slices.Equal(got, gateways) {
 		t.Errorf("gateways in the sum = %v, want %v", got, gateways)
 	}
-	want, err := stat.ComputeCohort(a.Ask.Question, n.Sums(a, gateways...), a.Query.Minimum)
+	want, err := stat.ComputeCohort(a.Ask.Spec, n.Sums(a, gateways...), a.Query.Minimum)
 	must.OK(t, err)
 	if g, w := marshal(t, a.Result), marshal(t, want); g != w {
 		t.Errorf("answer = %s\nwant     %s", g, w)
@@ -94,19 +94,19 @@ var everybody = []string{"gw-1", "gw-2", "gw-3"}
 func TestHonestNetworkAnswers(t *testing.T) {
 	t.Parallel()
 	n := Start(t, Options{Queriers: []string{"dr-a", "dr-b"}, Policy: bothDoctors, Timeout: 2 * time.Minute})
-	for _, q := range []stat.Question{
+	for _, spec := range []stat.Spec{
 		{Statistic: stat.Summary, Signal: stat.RR},
 		{Statistic: stat.Variance, Signal: stat.RR},
 		{Statistic: stat.Mean, Signal: stat.HR},
 		{Statistic: stat.Histogram, Signal: stat.RR, Bins: 16},
 		{Statistic: stat.Arrhythmia, Signal: stat.RR},
 	} {
-		about := n.Question(q.Statistic, q.Signal)
-		about.Question = q
+		about := n.Request(spec.Statistic, spec.Signal)
+		about.Spec = spec
 		a := ask(t, n, about)
 		check(t, n, a, everybody...)
 		if a.Partial() || a.Query.KeyGeneration != 1 {
-			t.Errorf("%s: partial %v, key generation %d; want complete, under the first key", q.Statistic, a.Partial(), a.Query.KeyGeneration)
+			t.Errorf("%s: partial %v, key generation %d; want complete, under the first key", spec.Statistic, a.Partial(), a.Query.KeyGeneration)
 		}
 		if testing.Short() {
 			return
@@ -130,7 +130,7 @@ func twoAtOnce(t *testing.T, n *Net) {
 	var wg sync.WaitGroup
 	answers, errs := make([]*querier.Result, 2), make([]error, 2)
 	for i, dr := range []string{"dr-a", "dr-b"} {
-		wg.Go(func() { answers[i], errs[i] = n.AskAs(t.Context(), dr, n.Question(stat.Mean, stat.RR)) })
+		wg.Go(func() { answers[i], errs[i] = n.AskAs(t.Context(), dr, n.Request(stat.Mean, stat.RR)) })
 	}
 	wg.Wait()
 	for i := range answers {
@@ -147,7 +147,7 @@ func twoAtOnce(t *testing.T, n *Net) {
 // onePatient checks that only the patient's gateway is queried, and that an auditor accepts the
 // receipt.
 func onePatient(t *testing.T, n *Net) {
-	q := n.Question(stat.Mean, stat.RR)
+	q := n.Request(stat.Mean, stat.RR)
 	q.Patients = []string{"p-0001"}
 	a := ask(t, n, q)
 	if got := a.Query.Asked; !slices.Equal(got, []string{"gateway/gw-1"}) {
@@ -158,16 +158,16 @@ func onePatient(t *testing.T, n *Net) {
 	}
 }
 
-func TestQuestionsBeyondThePolicyComputeNothing(t *testing.T) {
+func TestQueriesBeyondThePolicyComputeNothing(t *testing.T) {
 	n := long(t, Options{Queriers: []string{"dr-a", "dr-x"}, Policy: func(c *config.Cluster) []config.Rule {
 		return []config.Rule{{Querier: "dr-a", Statistics: []string{"mean"}, Signals: []string{"rr"},
 			Cohorts: []string{c.Cohorts[0].ID}, MinCohort: 3, Purpose: "clinical"}}
 	}})
-	a, err := n.AskAs(t.Context(), "dr-x", n.Question(stat.Mean, stat.RR))
+	a, err := n.AskAs(t.Context(), "dr-x", n.Request(stat.Mean, stat.RR))
 	code(t, a, err, cli.NotAuthorised, "dr-x")
-	a, err = n.Ask(t.Context(), n.Question(stat.Variance, stat.RR))
+	a, err = n.Ask(t.Context(), n.Request(stat.Variance, stat.RR))
 	code(t, a, err, cli.Refused, "P1")
-	q := n.Question(stat.Mean, stat.RR)
+	q := n.Request(stat.Mean, stat.RR)
 	q.Patients = []string{"p-0001"}
 	a, err = n.Ask(t.Context(), q)
 	code(t, a, err, cli.Refused, "P2")
@@ -175,7 +175,7 @@ func TestQuestionsBeyondThePolicyComputeNothing(t *testing.T) {
 	// A program that does not ask its own copy of the policy hears it from f+1
 	// verifiers.
 	for _, dr := range []string{"dr-a", "dr-x"} {
-		a, err = n.AskAs(t.Context(), dr, n.Question(stat.Variance, stat.RR), permissive)
+		a, err = n.AskAs(t.Context(), dr, n.Request(stat.Variance, stat.RR), permissive)
 		code(t, a, err, cli.Refused, "policy")
 	}
 	for _, gw := range everybody {

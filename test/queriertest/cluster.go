@@ -34,7 +34,7 @@ type Cluster struct {
 	Unhealthy []string             // the complaints of some that do
 	ShownNote []byte               // replaces the verifiers' checkpoint if not nil
 	Rotations int                  // how often RotatePlanner was called
-	OnQuery   func(id record.Hash) // plays the other roles once a question is on the ledger
+	OnQuery   func(id record.Hash) // plays the other roles once a query is on the ledger
 }
 
 // New returns a cluster that serves l.

@@ -20,17 +20,17 @@ func RunQuery(l *fsmtest.Ledger, gateways ...string) (q *fsm.Query, size uint64)
 	return q, size
 }
 
-// Result returns the result of a question about two gateways with two patients each. Each patient
+// Result returns the result of a query about two gateways with two patients each. Each patient
 // has one hour of intervals near 800 ms.
-func Result(t *testing.T, q stat.Question) stat.Result {
+func Result(t *testing.T, spec stat.Spec) stat.Result {
 	t.Helper()
-	r, err := stat.ComputeCohort(q, Sums(t, q), 3)
+	r, err := stat.ComputeCohort(spec, Sums(t, spec), 3)
 	must.OK(t, err)
 	return r
 }
 
 // Sums returns the decrypted sums from which [Result] is computed.
-func Sums(t *testing.T, q stat.Question) stat.Sums {
+func Sums(t *testing.T, spec stat.Spec) stat.Sums {
 	t.Helper()
 	coeffs := make([]uint32, stat.K)
 	for gateway := range 2 {
@@ -38,13 +38,13 @@ func Sums(t *testing.T, q stat.Question) stat.Sums {
 		for p := range 2 {
 			patients = append(patients, OneHour(int32(800+20*gateway+10*p)))
 		}
-		part, err := stat.EncodeProfile(patients, []stat.CellSums{stat.SumCell(patients)}, q.Selection())
+		part, err := stat.EncodeProfile(patients, []stat.CellSums{stat.SumCell(patients)}, spec.Selection())
 		must.OK(t, err)
 		for i, c := range part {
 			coeffs[i] += uint32(c)
 		}
 	}
-	s, err := stat.Decode(coeffs, q.Selection())
+	s, err := stat.Decode(coeffs, spec.Selection())
 	must.OK(t, err)
 	return s
 }

@@ -119,7 +119,7 @@ func readAgain(t *testing.T, dir string, v *consensus.Node, want answer) (patien
 	}
 	a, err := q.Fetch(t.Context(), kept, querier.Request{Reverify: want.whole})
 	must.OK(t, err)
-	if kept.Question().Statistic == stat.Course { // it has no sums, and no server takes part
+	if kept.Spec().Statistic == stat.Course { // it has no sums, and no server takes part
 		if want.hasEvents() {
 			sameCoursesWithEvents(t, encoded(t, a.Result.Value), want.Value)
 		} else {

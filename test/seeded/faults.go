@@ -296,7 +296,7 @@ var Faults = []Fault{
 	{"an unworn patch counts towards the minimum cohort", "roles/gateway",
 		"{ return t.N > 0 || t.Pauses > 0 }", "{ return t != (stat.Totals{}) }", "roles/gateway", "TestOnlyHeartbeatsMakeAParticipant"},
 	{"a gateway answers before it applies the accepted SAMPLEs", "roles/gateway",
-		"errors.Join(g.committer.syncDecisions(ctx), g.committer.refresh(ctx, anyAge))", "g.committer.refresh(ctx, anyAge)", "roles/gateway", "TestQuestionsWhileCatchingUp"},
+		"errors.Join(g.committer.syncDecisions(ctx), g.committer.refresh(ctx, anyAge))", "g.committer.refresh(ctx, anyAge)", "roles/gateway", "TestQueriesWhileCatchingUp"},
 	{"a verifier proposes SAMPLEs that the newest BATCH has accepted", "roles/verifier",
 		"if v.caughtUp(s) {\n\t\t\tv.pool.dropDecided(s)\n\t\t\tl, previous", "if true {\n\t\t\tv.pool.dropDecided(s)\n\t\t\tl, previous", "roles/verifier", "TestAcceptedSamplesAreNotProposedAgain"},
 	{"the heart rate omits rejected beats", "stat",

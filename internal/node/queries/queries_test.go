@@ -79,8 +79,8 @@ func follow(t *testing.T, o fsmtest.Options) (*fsmtest.Live, *team, *testkit.Log
 	return live, all, log
 }
 
-// TestAQuestionIsAccompanied from its registration to its end, by one worker.
-func TestAQuestionIsAccompanied(t *testing.T) {
+// TestAQueryIsAccompanied from its registration to its end, by one worker.
+func TestAQueryIsAccompanied(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		live, all, log := follow(t, fsmtest.Options{})
 		var id record.Hash
@@ -133,9 +133,9 @@ func TestAFailedStepIsTriedAgain(t *testing.T) {
 	})
 }
 
-// TestOpenQuestionsAreBounded checks that queries beyond the limit start only when others have
+// TestOpenQueriesAreBounded checks that queries beyond the limit start only when others have
 // ended.
-func TestOpenQuestionsAreBounded(t *testing.T) {
+func TestOpenQueriesAreBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		live, all, _ := follow(t, fsmtest.Options{})
 		var ids []record.Hash

@@ -57,9 +57,9 @@ func (s Signal) unit() string {
 	return "ms"
 }
 
-// Question is the statistic of a query with its signal and parameters. The cohort and the window
+// Spec is the statistic of a query with its signal and parameters. The cohort and the window
 // are not part of it. The zero value is invalid.
-type Question struct {
+type Spec struct {
 	Statistic   Statistic
 	Signal      Signal
 	QuantilePPM uint32 // Quantile only: 1..999,999 parts per million
@@ -78,124 +78,124 @@ type Question struct {
 	Undivided bool
 }
 
-// ErrQuestion reports an invalid [Question].
-var ErrQuestion = errors.New("not a question that statnet answers")
+// ErrSpec reports an invalid [Spec].
+var ErrSpec = errors.New("not a question that statnet answers")
 
 // rrOnly are defined on intervals: TF has no successive differences of rates.
 var rrOnly = []Statistic{RMSSD, PNN50, CV, Arrhythmia, Burden, Profile, Course}
 
-// Validate reports every problem of q at once, each with a value that works.
-func (q Question) Validate() error {
+// Validate reports every problem of spec at once, each with a value that works.
+func (spec Spec) Validate() error {
 	var errs []error
 	refuse := func(wrong bool, format string, args ...any) {
 		if wrong {
 			errs = append(errs, fmt.Errorf(format, args...))
 		}
 	}
-	is := func(one ...Statistic) bool { return slices.Contains(one, q.Statistic) }
-	refuse(!is(Statistics()...), "statistic %.40q: unknown; try mean", string(q.Statistic))
-	refuse(q.Signal != RR && q.Signal != HR, "signal %.40q: must be rr or hr", string(q.Signal))
-	refuse(q.Signal == HR && is(rrOnly...), "signal hr: %s is defined on rr only", q.Statistic)
-	refuse(is(Quantile) && (q.QuantilePPM < 1 || q.QuantilePPM > 999_999), "quantile %d ppm: must lie strictly between 0 and 1, e.g. 0.9", q.QuantilePPM)
-	refuse(!is(Quantile) && q.QuantilePPM != 0, "quantile %d ppm: only for statistic quantile", q.QuantilePPM)
-	refuse(is(Histogram) && q.Bins != 0 && (q.Bins < 2 || q.Bins > NumBins), "bins %d: must be 2..64, e.g. 16", q.Bins)
-	refuse(!is(Histogram) && q.Bins != 0, "bins %d: only for statistic histogram", q.Bins)
-	refuse(q.Rhythm && (q.Signal != RR || !is(Summary, Arrhythmia, Profile)), "rhythm: only with summary, arrhythmia and profile of rr")
-	refuse(q.Undivided && !q.Divides(), "undivided: %s has no parts within and between patients", q.Statistic)
-	refuse(q.ECG && !is(Course), "ecg: only with course")
-	refuse(q.Closed && !is(Profile), "closed: only a profile has cells")
-	refuse(is(Profile) != (q.Cells != 0) || q.Cells>>NumCells != 0, "cells %#x: a profile opens 1 to %d, no other statistic any", q.Cells, NumCells)
+	is := func(one ...Statistic) bool { return slices.Contains(one, spec.Statistic) }
+	refuse(!is(Statistics()...), "statistic %.40q: unknown; try mean", string(spec.Statistic))
+	refuse(spec.Signal != RR && spec.Signal != HR, "signal %.40q: must be rr or hr", string(spec.Signal))
+	refuse(spec.Signal == HR && is(rrOnly...), "signal hr: %s is defined on rr only", spec.Statistic)
+	refuse(is(Quantile) && (spec.QuantilePPM < 1 || spec.QuantilePPM > 999_999), "quantile %d ppm: must lie strictly between 0 and 1, e.g. 0.9", spec.QuantilePPM)
+	refuse(!is(Quantile) && spec.QuantilePPM != 0, "quantile %d ppm: only for statistic quantile", spec.QuantilePPM)
+	refuse(is(Histogram) && spec.Bins != 0 && (spec.Bins < 2 || spec.Bins > NumBins), "bins %d: must be 2..64, e.g. 16", spec.Bins)
+	refuse(!is(Histogram) && spec.Bins != 0, "bins %d: only for statistic histogram", spec.Bins)
+	refuse(spec.Rhythm && (spec.Signal != RR || !is(Summary, Arrhythmia, Profile)), "rhythm: only with summary, arrhythmia and profile of rr")
+	refuse(spec.Undivided && !spec.Divides(), "undivided: %s has no parts within and between patients", spec.Statistic)
+	refuse(spec.ECG && !is(Course), "ecg: only with course")
+	refuse(spec.Closed && !is(Profile), "closed: only a profile has cells")
+	refuse(is(Profile) != (spec.Cells != 0) || spec.Cells>>NumCells != 0, "cells %#x: a profile opens 1 to %d, no other statistic any", spec.Cells, NumCells)
 	if len(errs) > 0 {
-		return fmt.Errorf("%w: %w", ErrQuestion, errors.Join(errs...))
+		return fmt.Errorf("%w: %w", ErrSpec, errors.Join(errs...))
 	}
 	return nil
 }
 
-// NeedsRhythm reports whether q needs the rhythm counts, which exist since protocol version 3.
-func (q Question) NeedsRhythm() bool {
-	return q.Rhythm || slices.Contains([]Statistic{Burden, Profile, Course}, q.Statistic)
+// NeedsRhythm reports whether spec needs the rhythm counts, which exist since protocol version 3.
+func (spec Spec) NeedsRhythm() bool {
+	return spec.Rhythm || slices.Contains([]Statistic{Burden, Profile, Course}, spec.Statistic)
 }
 
-// Divides reports whether q's statistic has parts within and between patients.
-func (q Question) Divides() bool {
-	return slices.Contains([]Statistic{Variance, StdDev, Summary, Arrhythmia, Series}, q.Statistic)
+// Divides reports whether spec's statistic has parts within and between patients.
+func (spec Spec) Divides() bool {
+	return slices.Contains([]Statistic{Variance, StdDev, Summary, Arrhythmia, Series}, spec.Statistic)
 }
 
-// maxParams bounds the input of [ParseQuestion]. The longest encoding is shorter.
+// maxParams bounds the input of [ParseSpec]. The longest encoding is shorter.
 const maxParams = 64
 
-// Params returns the canonical parameters of a valid q: readable text such as "v1 rr", "v1 rr
-// quantile=900000" or "v1 hr bins=16". Each [Question] has one encoding, so equal values have equal
+// Params returns the canonical parameters of a valid spec: readable text such as "v1 rr", "v1 rr
+// quantile=900000" or "v1 hr bins=16". Each [Spec] has one encoding, so equal values have equal
 // bytes and digests.
-func (q Question) Params() []byte {
-	s := "v1 " + string(q.Signal)
-	if q.QuantilePPM != 0 {
-		s += " quantile=" + strconv.FormatUint(uint64(q.QuantilePPM), 10)
+func (spec Spec) Params() []byte {
+	s := "v1 " + string(spec.Signal)
+	if spec.QuantilePPM != 0 {
+		s += " quantile=" + strconv.FormatUint(uint64(spec.QuantilePPM), 10)
 	}
-	if q.Bins != 0 && q.Bins != NumBins {
-		s += " bins=" + strconv.Itoa(q.Bins)
+	if spec.Bins != 0 && spec.Bins != NumBins {
+		s += " bins=" + strconv.Itoa(spec.Bins)
 	}
-	if q.Rhythm {
+	if spec.Rhythm {
 		s += " rhythm=1"
 	}
-	if q.Undivided {
+	if spec.Undivided {
 		s += " undivided=1"
 	}
-	if q.ECG {
+	if spec.ECG {
 		s += " ecg=1"
 	}
-	if q.Closed {
+	if spec.Closed {
 		s += " closed=1"
 	}
-	if q.Cells != 0 {
-		s += " cells=" + strconv.FormatUint(uint64(q.Cells), 10)
+	if spec.Cells != 0 {
+		s += " cells=" + strconv.FormatUint(uint64(spec.Cells), 10)
 	}
 	return []byte(s)
 }
 
-// ParseQuestion decodes the statistic and parameters of a registered query. It accepts exactly the
-// bytes that [Question.Params] writes for a valid [Question].
-func ParseQuestion(statistic string, params []byte) (Question, error) {
+// ParseSpec decodes the statistic and parameters of a registered query. It accepts exactly the
+// bytes that [Spec.Params] writes for a valid [Spec].
+func ParseSpec(statistic string, params []byte) (Spec, error) {
 	if len(params) > maxParams {
-		return Question{}, fmt.Errorf("parse question: %d bytes of parameters, at most %d: %w", len(params), maxParams, ErrQuestion)
+		return Spec{}, fmt.Errorf("parse question: %d bytes of parameters, at most %d: %w", len(params), maxParams, ErrSpec)
 	}
 	fields := strings.Split(string(params), " ")
 	if len(fields) < 2 || fields[0] != "v1" {
-		return Question{}, fmt.Errorf("parse question: parameters %q do not start with a known version: %w", params, ErrQuestion)
+		return Spec{}, fmt.Errorf("parse question: parameters %q do not start with a known version: %w", params, ErrSpec)
 	}
-	q := Question{Statistic: Statistic(statistic), Signal: Signal(fields[1])}
+	spec := Spec{Statistic: Statistic(statistic), Signal: Signal(fields[1])}
 	for _, f := range fields[2:] {
 		name, text, _ := strings.Cut(f, "=")
 		n, err := strconv.ParseUint(text, 10, 31) // 31 bits: Bins is an int, also on 32-bit machines
 		if err != nil {
-			return Question{}, fmt.Errorf("parse question: parameter %q: %w", f, ErrQuestion)
+			return Spec{}, fmt.Errorf("parse question: parameter %q: %w", f, ErrSpec)
 		}
 		switch name {
 		case "quantile":
-			q.QuantilePPM = uint32(n)
+			spec.QuantilePPM = uint32(n)
 		case "bins":
-			q.Bins = int(n)
+			spec.Bins = int(n)
 		case "rhythm":
-			q.Rhythm = n == 1
+			spec.Rhythm = n == 1
 		case "undivided":
-			q.Undivided = n == 1
+			spec.Undivided = n == 1
 		case "ecg":
-			q.ECG = n == 1
+			spec.ECG = n == 1
 		case "closed":
-			q.Closed = n == 1
+			spec.Closed = n == 1
 		case "cells":
-			q.Cells = uint32(n)
+			spec.Cells = uint32(n)
 		default:
-			return Question{}, fmt.Errorf("parse question: parameter %q is unknown: %w", name, ErrQuestion)
+			return Spec{}, fmt.Errorf("parse question: parameter %q is unknown: %w", name, ErrSpec)
 		}
 	}
-	if err := q.Validate(); err != nil {
-		return Question{}, fmt.Errorf("parse question: %w", err)
+	if err := spec.Validate(); err != nil {
+		return Spec{}, fmt.Errorf("parse question: %w", err)
 	}
 	// Comparing with the one canonical encoding refuses leading zeros, repeated
 	// or reordered fields and written-out defaults in a single place.
-	if string(q.Params()) != string(params) {
-		return Question{}, fmt.Errorf("parse question: parameters %q, canonical is %q: %w", params, q.Params(), ErrQuestion)
+	if string(spec.Params()) != string(params) {
+		return Spec{}, fmt.Errorf("parse question: parameters %q, canonical is %q: %w", params, spec.Params(), ErrSpec)
 	}
-	return q, nil
+	return spec, nil
 }
