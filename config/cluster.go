@@ -26,22 +26,22 @@ const (
 // node, and the genesis record pins its SHA-256. A Cluster must not be modified after
 // [ReadCluster].
 type Cluster struct {
-	Version   int        `yaml:"version" required:"true" enum:"1" example:"1" doc:"version of this file's format"`
-	Name      string     `yaml:"name" required:"true" example:"ward.example" doc:"name of the cluster, in every certificate and in the ledger's origin; lower-case DNS form, at most 100 characters"`
-	Params    Hex        `yaml:"params" required:"true" example:"057929a0c0e338b2740b72688e0a571e7b1cdfc08d88b0fada9ac40f52b034e8" doc:"identifier of the encryption's parameter set, 32 bytes"`
-	Roots     []Hex      `yaml:"roots" required:"true" example:"[<64 hexadecimal digits>]" doc:"SHA-256 of the DER bytes of each root certificate that this cluster trusts"`
-	Ledger    Ledger     `yaml:"ledger" required:"true" example:"{fault_model: byzantine, faulty: 1, quorum: 3}" doc:"fault model and quorum of the verifiers"`
-	Opening   Opening    `yaml:"opening" example:"{threshold: 2}" doc:"threshold of the collective key: how many servers decrypt a result together"`
-	Proofs    Proofs     `yaml:"proofs" example:"{manifest: <64 hexadecimal digits>}" doc:"the zero-knowledge proofs that every record about heartbeats must carry. If absent, the cluster has no proofs, and its results say so"`
-	Verifiers []Verifier `yaml:"verifiers" required:"true" example:"[{id: v1, address: v1.example.org:7100, raft: v1.example.org:7200, record_key: <64 hex>, cosign_key: <64 hex>, instance: <32 hex>}]" doc:"nodes that verify proofs and replicate the ledger"`
-	Servers   []Server   `yaml:"servers" required:"true" example:"[{id: s1, address: s1.example.org:7000, record_key: <64 hex>}]" doc:"nodes that hold shares of the collective key; the first one coordinates"`
-	Gateways  []Gateway  `yaml:"gateways" required:"true" example:"[{id: gw-1, server: s1, record_key: <64 hex>, patients: [p-0001]}]" doc:"nodes that record and store the patients' heartbeats"`
-	Queriers  []Querier  `yaml:"queriers" required:"true" example:"[{id: dr-a, record_key: <64 hex>}]" doc:"the parties that may run queries; policy says which"`
-	Approvals Approvals  `yaml:"approvals" example:"{operators: 1, officers: 1}" doc:"number of signatures needed to change the roster or the policy"`
-	Operators []Operator `yaml:"operators" required:"true" example:"[{id: op-1, record_key: <64 hex>}]" doc:"the parties that may change the roster; the first one signed the genesis record"`
-	Officers  []Officer  `yaml:"officers" example:"[{id: dpo-1, record_key: <64 hex>}]" doc:"data protection officers, who may change the policy; without any, it cannot be changed"`
-	Cohorts   []Cohort   `yaml:"cohorts" example:"[{id: ward-a, patients: [p-0001, p-0002]}]" doc:"named groups of patients"`
-	Policy    []Rule     `yaml:"policy" example:"[{querier: dr-a, statistics: [mean], signals: [rr], cohorts: [ward-a], patients: [p-0001, p-0002], min_cohort: 3, purpose: clinical}]" doc:"access rules; a query that no rule allows is refused"`
+	Version    int        `yaml:"version" required:"true" enum:"1" example:"1" doc:"version of this file's format"`
+	Name       string     `yaml:"name" required:"true" example:"ward.example" doc:"name of the cluster, in every certificate and in the ledger's origin; lower-case DNS form, at most 100 characters"`
+	Params     Hex        `yaml:"params" required:"true" example:"057929a0c0e338b2740b72688e0a571e7b1cdfc08d88b0fada9ac40f52b034e8" doc:"identifier of the encryption's parameter set, 32 bytes"`
+	Roots      []Hex      `yaml:"roots" required:"true" example:"[<64 hexadecimal digits>]" doc:"SHA-256 of the DER bytes of each root certificate that this cluster trusts"`
+	Ledger     Ledger     `yaml:"ledger" required:"true" example:"{fault_model: byzantine, faulty: 1, quorum: 3}" doc:"fault model and quorum of the verifiers"`
+	Decryption Decryption `yaml:"opening" example:"{threshold: 2}" doc:"threshold of the collective key: how many servers decrypt a result together"`
+	Proofs     Proofs     `yaml:"proofs" example:"{manifest: <64 hexadecimal digits>}" doc:"the zero-knowledge proofs that every record about heartbeats must carry. If absent, the cluster has no proofs, and its results say so"`
+	Verifiers  []Verifier `yaml:"verifiers" required:"true" example:"[{id: v1, address: v1.example.org:7100, raft: v1.example.org:7200, record_key: <64 hex>, cosign_key: <64 hex>, instance: <32 hex>}]" doc:"nodes that verify proofs and replicate the ledger"`
+	Servers    []Server   `yaml:"servers" required:"true" example:"[{id: s1, address: s1.example.org:7000, record_key: <64 hex>}]" doc:"nodes that hold shares of the collective key; the first one coordinates"`
+	Gateways   []Gateway  `yaml:"gateways" required:"true" example:"[{id: gw-1, server: s1, record_key: <64 hex>, patients: [p-0001]}]" doc:"nodes that record and store the patients' heartbeats"`
+	Queriers   []Querier  `yaml:"queriers" required:"true" example:"[{id: dr-a, record_key: <64 hex>}]" doc:"the parties that may run queries; policy says which"`
+	Approvals  Approvals  `yaml:"approvals" example:"{operators: 1, officers: 1}" doc:"number of signatures needed to change the roster or the policy"`
+	Operators  []Operator `yaml:"operators" required:"true" example:"[{id: op-1, record_key: <64 hex>}]" doc:"the parties that may change the roster; the first one signed the genesis record"`
+	Officers   []Officer  `yaml:"officers" example:"[{id: dpo-1, record_key: <64 hex>}]" doc:"data protection officers, who may change the policy; without any, it cannot be changed"`
+	Cohorts    []Cohort   `yaml:"cohorts" example:"[{id: ward-a, patients: [p-0001, p-0002]}]" doc:"named groups of patients"`
+	Policy     []Rule     `yaml:"policy" example:"[{querier: dr-a, statistics: [mean], signals: [rr], cohorts: [ward-a], patients: [p-0001, p-0002], min_cohort: 3, purpose: clinical}]" doc:"access rules; a query that no rule allows is refused"`
 
 	Raw    []byte   `yaml:"-"` // the file as read
 	Digest [32]byte `yaml:"-"` // SHA-256 of Raw
@@ -54,8 +54,8 @@ type Ledger struct {
 	Quorum     int    `yaml:"quorum" required:"true" example:"3" doc:"q, the number of signatures that a checkpoint or a verdict needs"`
 }
 
-// Opening configures threshold decryption.
-type Opening struct {
+// Decryption configures threshold decryption.
+type Decryption struct {
 	Threshold int `yaml:"threshold" example:"2" doc:"t, the number of servers needed to decrypt a result; fewer learn nothing. Default: floor(n/2)+1 of n servers, or n if that needs more than 16 sub-keys"`
 }
 
@@ -170,7 +170,7 @@ func parseCluster(file string, data []byte) (*Cluster, *document, error) {
 
 // WithDefaults returns a copy in which absent keys have their defaults.
 func (c Cluster) WithDefaults() Cluster {
-	c.Opening.Threshold = cmp.Or(c.Opening.Threshold, DefaultThreshold(len(c.Servers)))
+	c.Decryption.Threshold = cmp.Or(c.Decryption.Threshold, DefaultThreshold(len(c.Servers)))
 	fillDefaults(reflect.ValueOf(&c.Approvals).Elem())
 	c.Policy = rulesWithDefaults(c.Policy)
 	return c

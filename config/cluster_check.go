@@ -33,7 +33,7 @@ func (c *Cluster) checkTrust(ps *Problems) {
 		good := DefaultQuorum(min(max(c.N(), 1), MaxVerifiers))
 		ps.addCross("ledger", fmt.Sprintf("ledger: {fault_model: %s, faulty: %d, quorum: %d}", good.FaultModel, good.Faulty, good.Quorum), "%v", err)
 	}
-	n, t := len(c.Servers), c.Opening.Threshold
+	n, t := len(c.Servers), c.Decryption.Threshold
 	example := fmt.Sprintf("threshold: %d", DefaultThreshold(n))
 	switch {
 	case n > MaxServers:

@@ -22,19 +22,19 @@ const (
 // Ward is ward.yaml, the operator's description of a cluster before any keys exist. Its keys are
 // named as in cluster.yaml and, for patches, as in node.yaml.
 type Ward struct {
-	Version   int            `yaml:"version" required:"true" enum:"1" example:"1" doc:"version of this file's format"`
-	Name      string         `yaml:"name" required:"true" example:"ward.example" doc:"name of the cluster; lower-case DNS form, at most 100 characters"`
-	Ledger    Ledger         `yaml:"ledger" example:"{fault_model: byzantine, faulty: 1, quorum: 3}" doc:"fault model and quorum of the verifiers. Default: the strongest that their number allows"`
-	Opening   Opening        `yaml:"opening" example:"{threshold: 2}" doc:"threshold of the collective key: how many servers decrypt a result together"`
-	Verifiers []WardVerifier `yaml:"verifiers" required:"true" example:"[{id: v1, host: v1.home.lan}]" doc:"nodes that verify proofs and replicate the ledger: 4, 7, 10 tolerate 1, 2, 3 faulty ones"`
-	Servers   []WardServer   `yaml:"servers" required:"true" example:"[{id: s1, host: s1.home.lan}]" doc:"nodes that hold shares of the collective key; the first one coordinates"`
-	Gateways  []WardGateway  `yaml:"gateways" required:"true" example:"[{id: gw-1, server: s1, patches: [{id: patch-1, patient: p-0001, address: \"c0:11:22:33:44:55\", address_type: random, profile: polar-pmd}]}]" doc:"nodes near the patients; they need no fixed address"`
-	Queriers  []Person       `yaml:"queriers" required:"true" example:"[{id: dr-a}]" doc:"the parties that may run queries; policy says which"`
-	Approvals Approvals      `yaml:"approvals" example:"{operators: 1, officers: 1}" doc:"number of signatures needed to change the roster or the policy"`
-	Operators []WardOperator `yaml:"operators" example:"[{id: op-1, host: admin.home.lan}]" doc:"the parties that may change the roster; the first one issues certificates. Default: op-1"`
-	Officers  []Person       `yaml:"officers" example:"[{id: dpo-1}]" doc:"data protection officers, who may change the policy. Default: dpo-1"`
-	Cohorts   []Cohort       `yaml:"cohorts" example:"[{id: ward-a, patients: [p-0001, p-0002]}]" doc:"named groups of patients. Default: all, with every patient"`
-	Policy    []Rule         `yaml:"policy" example:"[{querier: dr-a, statistics: [mean], signals: [rr], cohorts: [all], patients: [p-0001, p-0002], min_cohort: 3, purpose: clinical}]" doc:"access rules; a query that no rule allows is refused"`
+	Version    int            `yaml:"version" required:"true" enum:"1" example:"1" doc:"version of this file's format"`
+	Name       string         `yaml:"name" required:"true" example:"ward.example" doc:"name of the cluster; lower-case DNS form, at most 100 characters"`
+	Ledger     Ledger         `yaml:"ledger" example:"{fault_model: byzantine, faulty: 1, quorum: 3}" doc:"fault model and quorum of the verifiers. Default: the strongest that their number allows"`
+	Decryption Decryption     `yaml:"opening" example:"{threshold: 2}" doc:"threshold of the collective key: how many servers decrypt a result together"`
+	Verifiers  []WardVerifier `yaml:"verifiers" required:"true" example:"[{id: v1, host: v1.home.lan}]" doc:"nodes that verify proofs and replicate the ledger: 4, 7, 10 tolerate 1, 2, 3 faulty ones"`
+	Servers    []WardServer   `yaml:"servers" required:"true" example:"[{id: s1, host: s1.home.lan}]" doc:"nodes that hold shares of the collective key; the first one coordinates"`
+	Gateways   []WardGateway  `yaml:"gateways" required:"true" example:"[{id: gw-1, server: s1, patches: [{id: patch-1, patient: p-0001, address: \"c0:11:22:33:44:55\", address_type: random, profile: polar-pmd}]}]" doc:"nodes near the patients; they need no fixed address"`
+	Queriers   []Person       `yaml:"queriers" required:"true" example:"[{id: dr-a}]" doc:"the parties that may run queries; policy says which"`
+	Approvals  Approvals      `yaml:"approvals" example:"{operators: 1, officers: 1}" doc:"number of signatures needed to change the roster or the policy"`
+	Operators  []WardOperator `yaml:"operators" example:"[{id: op-1, host: admin.home.lan}]" doc:"the parties that may change the roster; the first one issues certificates. Default: op-1"`
+	Officers   []Person       `yaml:"officers" example:"[{id: dpo-1}]" doc:"data protection officers, who may change the policy. Default: dpo-1"`
+	Cohorts    []Cohort       `yaml:"cohorts" example:"[{id: ward-a, patients: [p-0001, p-0002]}]" doc:"named groups of patients. Default: all, with every patient"`
+	Policy     []Rule         `yaml:"policy" example:"[{querier: dr-a, statistics: [mean], signals: [rr], cohorts: [all], patients: [p-0001, p-0002], min_cohort: 3, purpose: clinical}]" doc:"access rules; a query that no rule allows is refused"`
 }
 
 // Person is a querier or an officer, which has a key but no address.
@@ -155,7 +155,7 @@ func (w Ward) withPatients() Ward {
 // Cluster returns the cluster.yaml of the ward. key supplies each node's keys: "record_key" for all
 // nodes, and also "cosign_key" and "instance" for verifiers.
 func (w *Ward) Cluster(key func(path, kind string) Hex) *Cluster {
-	c := &Cluster{Version: 1, Name: w.Name, Ledger: w.Ledger, Opening: w.Opening, Approvals: w.Approvals, Cohorts: w.Cohorts, Policy: w.Policy}
+	c := &Cluster{Version: 1, Name: w.Name, Ledger: w.Ledger, Decryption: w.Decryption, Approvals: w.Approvals, Cohorts: w.Cohorts, Policy: w.Policy}
 	c.Params, _ = hex.DecodeString(ParamsID) // our own constant
 	record := func(role, id string) Hex { return key(role+"/"+id, "record_key") }
 	for _, v := range w.Verifiers {

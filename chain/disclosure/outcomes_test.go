@@ -26,7 +26,7 @@ func (x *outcomes) String() string {
 // recorded. It returns the query if its result was released.
 func (c *cluster) count(x *outcomes, by string, want *record.Query, gateways ...string) *fsm.Query {
 	c.T.Helper()
-	if key, _ := c.State.CurrentKey(); key.Reserved >= fsm.MaxOpenings {
+	if key, _ := c.State.CurrentKey(); key.Reserved >= fsm.MaxDecryptions {
 		c.Keygen()
 	}
 	mine, fresh := *want, c.QueryRecord()

@@ -13,7 +13,7 @@ import (
 //	QUERY ─▶ answers, encrypted to the querier's one-time key ─▶ END with their list
 //
 // It has no sum, so it needs no TALLY and no threshold decryption, and does not count towards
-// [MaxOpenings]. It counts as released from QUERY on, because a single verifier could pass the
+// [MaxDecryptions]. It counts as released from QUERY on, because a single verifier could pass the
 // encrypted answers to the querier.
 
 // Course reports whether the query asks for a patient trend.

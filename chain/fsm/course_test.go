@@ -28,9 +28,9 @@ func course(l *fsmtest.Ledger) *record.Query {
 	return l.ByName(fsmtest.Asking(l.QueryRecord(), stat.Course, 0), "p-0001")
 }
 
-// TestACourseNeedsNoOpening checks that a course takes two records and no decryption, and counts as
+// TestACourseNeedsNoDecryption checks that a course takes two records and no decryption, and counts as
 // released from its QUERY on.
-func TestACourseNeedsNoOpening(t *testing.T) {
+func TestACourseNeedsNoDecryption(t *testing.T) {
 	for _, proofs := range []bool{false, true} {
 		l := morning(t, fsmtest.Options{Proofs: proofs})
 		id := l.Ask(course(l))

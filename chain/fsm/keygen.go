@@ -53,7 +53,7 @@ type Key struct {
 	KeyProofs  map[uint16]*KeyProof         `cbor:"KeyProofs"`  // round 4 with proofs, by sub-key set; empty without
 	Leaves     []uint64                     `cbor:"Leaves"`     // its KEYGENs and the BATCHes that accepted the proofs, ascending
 	ActiveLeaf uint64                       `cbor:"ActiveLeaf"` // the CONFIRM or BATCH that activated it; QUERY names it
-	Reserved   uint64                       `cbor:"Reserved"`   // decryptions made or reserved, up to [MaxOpenings]
+	Reserved   uint64                       `cbor:"Reserved"`   // decryptions made or reserved, up to [MaxDecryptions]
 }
 
 func (k *Key) clone() *Key {

@@ -54,7 +54,7 @@ func TestQuorumRuleAtGenesis(t *testing.T) {
 	refused(t, l, "operator/op-1", fsm.Genesis(&c, fsmtest.StartMS), fsm.Malformed, "")
 
 	c = *fsmtest.New(t, fsmtest.Options{Servers: 7, Threshold: 7}).Cluster
-	c.Opening.Threshold = 4 // 35 sub-keys
+	c.Decryption.Threshold = 4 // 35 sub-keys
 	l = &fsmtest.Ledger{T: t, Cluster: &c, State: fsm.New(&c)}
 	refused(t, l, "operator/op-1", fsm.Genesis(&c, fsmtest.StartMS), fsm.Malformed, "")
 }

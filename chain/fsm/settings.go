@@ -71,7 +71,7 @@ func (g grant) minCohort() uint64 {
 
 func newSettings(c *config.Cluster, suspended map[string]uint64) *settings {
 	cfg := &settings{
-		cluster: c, n: c.N(), f: c.F(), q: c.Q(), threshold: c.Opening.Threshold,
+		cluster: c, n: c.N(), f: c.F(), q: c.Q(), threshold: c.Decryption.Threshold,
 		keys: map[string][32]byte{}, patients: map[string][]record.Pseudonym{}, homeServer: map[string]string{},
 		grants: map[string][]grant{},
 	}

@@ -102,8 +102,8 @@ func (s *State) checkSecondTally(_ uint64, q *Query, b *record.TallyBody) error 
 	if bytes.Equal(first.Servers, b.Servers) {
 		return refuse(Malformed, "TALLY 2: the same servers again")
 	}
-	if s.d.Keygens[q.KeyGeneration].Reserved >= MaxOpenings {
-		return refuseByPolicy("P8", "key generation %d has used all of its %d decryptions", q.KeyGeneration, MaxOpenings)
+	if s.d.Keygens[q.KeyGeneration].Reserved >= MaxDecryptions {
+		return refuseByPolicy("P8", "key generation %d has used all of its %d decryptions", q.KeyGeneration, MaxDecryptions)
 	}
 	first.Servers, first.Attempt = b.Servers, b.Attempt
 	if !first.Same(*b) {

@@ -54,16 +54,16 @@ func TestAnswersAtOnce(t *testing.T) {
 // decryption.
 func TestVerifiersChangeMeanwhile(t *testing.T) {
 	l := newLedger(t)
-	waiting, opening, late := l.Ask(l.QueryRecord()), l.Ask(l.QueryRecord()), l.Ask(l.QueryRecord())
-	l.Must("verifier/v1", l.TallyRecord(opening))
+	waiting, decrypting, late := l.Ask(l.QueryRecord()), l.Ask(l.QueryRecord()), l.Ask(l.QueryRecord())
+	l.Must("verifier/v1", l.TallyRecord(decrypting))
 	five := verifiers(append(l.VerifierList(), verifierOf("v5", 5)), 1, 4)
 	refused(t, l, "verifier/v1", l.Roster(five), fsm.WrongPhase, "")
 	five.Force = true
 	l.Must("verifier/v1", l.Roster(five))
 	l.Must("verifier/v1", l.TallyRecord(late)) // the old list counts until the CUT
-	end := l.EndRecord(opening)
+	end := l.EndRecord(decrypting)
 	cut := l.Cut(1000)
-	for id, spent := range map[record.Hash]bool{waiting: false, opening: true, late: true} {
+	for id, spent := range map[record.Hash]bool{waiting: false, decrypting: true, late: true} {
 		q := l.Query(id)
 		must.Equal(t, q.Phase, fsm.Closed)
 		must.Equal(t, q.Outcome, record.OutcomeRosterChanged)
@@ -81,20 +81,20 @@ func TestVerifiersChangeMeanwhile(t *testing.T) {
 	l.Must("verifier/v1", l.TallyOf(l.TallyBody(id), l.State.Verifiers()[1:]...))
 }
 
-// TestOpeningsRunOut checks that each query reserves a decryption at QUERY, and that a second TALLY
+// TestDecryptionsRunOut checks that each query reserves a decryption at QUERY, and that a second TALLY
 // needs another.
-func TestOpeningsRunOut(t *testing.T) {
+func TestDecryptionsRunOut(t *testing.T) {
 	l := ledgerOf(t, fsmtest.Options{Gateways: 1, Patients: 3})
 	id := l.Ask(l.QueryRecord())
 	l.Must("verifier/v1", l.TallyRecord(id))
-	for range fsm.MaxOpenings - 1 {
+	for range fsm.MaxDecryptions - 1 {
 		l.Must("querier/dr-a", l.QueryRecord())
 	}
 	refused(t, l, "querier/dr-a", l.QueryRecord(), fsm.PolicyRule, "P8")
 	again := *l.Query(id).LatestTally().TallyBody
 	again.Attempt, again.Servers = record.AttemptReissue, []byte{2, 3}
 	refused(t, l, "verifier/v1", l.TallyOf(again), fsm.PolicyRule, "P8")
-	last := l.State.OpenQueries()[fsm.MaxOpenings-1]
+	last := l.State.OpenQueries()[fsm.MaxDecryptions-1]
 	l.Finish(last.ID)
 	l.Must("verifier/v1", l.TallyOf(again))
 	refused(t, l, "querier/dr-a", l.QueryRecord(), fsm.PolicyRule, "P8")

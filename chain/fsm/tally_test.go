@@ -272,7 +272,7 @@ func TestNothingElseIsLogged(t *testing.T) {
 	id = old.Ask(old.QueryRecord())
 	refused(t, old, "verifier/v1", old.TallyRecord(id), fsm.Unsupported, "")
 	refused(t, old, "verifier/v1", old.EndOf(record.EndBody{QueryID: id, Outcome: record.OutcomeNoAnswers}), fsm.Unsupported, "")
-	for _, v := range old.Verifiers { // the first one ends it, and gives its opening back
+	for _, v := range old.Verifiers { // the first one ends it, and gives its decryption back
 		old.Must(v, &record.Close{QueryID: id, Outcome: record.OutcomeNoAnswers})
 	}
 	if got := reserved(old); got != 0 {

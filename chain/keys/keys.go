@@ -51,7 +51,7 @@ func CRS(hctx *he.Context, cluster *config.Cluster, k *fsm.Key) (he.CRS, error) 
 			ID: s.ID, Key: s.RecordKey, Commit: k.Commits[path].Digest, Nonce: nonce.Digest,
 		})
 	}
-	crs, err := hctx.NewCRS(k.Generation, cluster.Opening.Threshold, members)
+	crs, err := hctx.NewCRS(k.Generation, cluster.Decryption.Threshold, members)
 	if err != nil {
 		return he.CRS{}, fmt.Errorf("key generation %d: %w", k.Generation, err)
 	}

@@ -89,19 +89,19 @@ func TestKeyOfTheLedger(t *testing.T) {
 	}
 }
 
-func TestOpeningOf(t *testing.T) {
+func TestDecryptionOf(t *testing.T) {
 	l := fsmtest.Keyed(t, fsmtest.Options{})
 	ask := l.QueryRecord()
 	id := l.Ask(ask)
 	list := l.Replies(id)
 	l.Settle(id, list)
 	q := l.Taken(id, list)
-	want := he.Opening{Generation: 1, Query: id, Attempt: he.FirstAttempt, K: 256, C0: fsmtest.Digest("c0", id), C1: fsmtest.Digest("c1", id),
+	want := he.Decryption{Generation: 1, Query: id, Attempt: he.FirstAttempt, K: 256, C0: fsmtest.Digest("c0", id), C1: fsmtest.Digest("c1", id),
 		QuerierKey: ask.QuerierKey, Active: []int{1, 2}}
 	for _, g := range []string{"gateway/gw-1", "gateway/gw-2", "gateway/gw-3"} {
 		want.Ciphertexts = append(want.Ciphertexts, fsmtest.Digest("ciphertext", id, g))
 	}
-	must.Equal(t, keys.OpeningOf(q), want)
+	must.Equal(t, keys.DecryptionOf(q), want)
 }
 
 // TestStatements checks that the statements of proofs follow from the ledger alone.

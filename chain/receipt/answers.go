@@ -44,9 +44,9 @@ func (r *Receipt) Trim(report *Report) { r.Blobs = slices.Clone(report.baseBlobs
 
 // checkSum recomputes the sum of the accepted ciphertexts and compares it with the ledger's.
 func (v *reverifier) checkSum() error {
-	o := keys.OpeningOf(v.Query)
+	dec := keys.DecryptionOf(v.Query)
 	item := fmt.Sprintf("leaf %d", v.Query.LatestTally().Leaf)
-	sum, err := v.he.NewSum(o.Generation, o.K)
+	sum, err := v.he.NewSum(dec.Generation, dec.K)
 	if err != nil {
 		return &Failure{Check: "sum", Item: item, Err: err}
 	}
@@ -55,7 +55,7 @@ func (v *reverifier) checkSum() error {
 			return err
 		}
 	}
-	if c0, c1 := sum.Hashes(); c0 != o.C0 || c1 != o.C1 {
+	if c0, c1 := sum.Hashes(); c0 != dec.C0 || c1 != dec.C1 {
 		return fail("sum", item, "is not the sum of the accepted ciphertexts")
 	}
 	v.sum = sum

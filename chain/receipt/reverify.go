@@ -216,7 +216,7 @@ func (v *reverifier) checkShare(s record.EndShare, to *he.QuerierPublicKey) erro
 	if to == nil {
 		return nil
 	}
-	st, err := v.he.ShareStatement(v.material.CRS, keys.OpeningOf(v.Query), int(s.Server), v.material.Subs, v.sum, to, data)
+	st, err := v.he.ShareStatement(v.material.CRS, keys.DecryptionOf(v.Query), int(s.Server), v.material.Subs, v.sum, to, data)
 	if err != nil {
 		return &Failure{Check: "proofs", Item: name, Err: err}
 	}

@@ -140,7 +140,7 @@ func progressLine(w io.Writer) (show func(querier.Progress), end func()) {
 	return func(p querier.Progress) {
 		var steps []string
 		for stage := querier.Registered; stage <= p.Stage; stage++ {
-			if stage == querier.Opening && p.Added == 0 || stage == querier.Closed && p.Stage == querier.Replanning {
+			if stage == querier.Decrypting && p.Added == 0 || stage == querier.Closed && p.Stage == querier.Replanning {
 				continue // the attempt ended before this stage
 			}
 			at := p

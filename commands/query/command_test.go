@@ -279,7 +279,7 @@ func TestProgressLine(t *testing.T) {
 	show(querier.Progress{Stage: querier.Registered})
 	show(querier.Progress{Stage: querier.Answering, Asked: 3})
 	line("registered → asked 3")
-	show(querier.Progress{Stage: querier.Opening, Asked: 3, Added: 2})
+	show(querier.Progress{Stage: querier.Decrypting, Asked: 3, Added: 2})
 	line("registered → aggregated 2/3 → decrypting")
 	show(querier.Progress{Stage: querier.Closed, Asked: 3, Added: 2})
 	line("registered → aggregated 2/3 → decrypting → co-signed\n")

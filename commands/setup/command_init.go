@@ -240,7 +240,7 @@ func printInit(cmd *cobra.Command, globals cli.Globals, w *provision.Written, af
 		rows.Add(n.Path(), n.File, addresses[n.Path()])
 	}
 	rows.Notes = []string{
-		"", fmt.Sprintf("cluster %s, ledger %s, %d of %d servers needed to decrypt", w.Cluster.Name, w.Cluster.FaultModel(), w.Cluster.Opening.Threshold, len(w.Cluster.Servers)),
+		"", fmt.Sprintf("cluster %s, ledger %s, %d of %d servers needed to decrypt", w.Cluster.Name, w.Cluster.FaultModel(), w.Cluster.Decryption.Threshold, len(w.Cluster.Servers)),
 		"keep " + filepath.Join(w.Dir, "ca", "root.key") + " away from every node",
 		describeValidity(w),
 	}

@@ -29,14 +29,14 @@ const (
 // These details count the decryptions that remain under the collective key. The terminal shows how
 // many were made, because the key is renewed in time and the rest is no quota.
 const (
-	ledgerOpenings = "openings_left"
-	serverOpenings = "openings_left_here"
+	ledgerDecryptions = "openings_left"
+	serverDecryptions = "openings_left_here"
 )
 
 // roleColumns lists the columns that follow "node" and "health" in the table of each role.
 var roleColumns = map[string][]detailLabel{
 	config.RoleVerifier: {{raftKey, "raft"}, {"leader", "leader"}, {ledgerKey, "ledger"}, {"cosigned", "cosigned"}, {"samples_undecided", "pending commitments"}},
-	config.RoleServer:   {{ledgerKey, "ledger"}, {"key_epoch", "key generation"}, {serverOpenings, "took part in"}},
+	config.RoleServer:   {{ledgerKey, "ledger"}, {"key_epoch", "key generation"}, {serverDecryptions, "took part in"}},
 	config.RoleGateway:  {{attachedTo, "server"}, {committedKey, "committed until"}, {"synthetic_patients", "synthetic patients"}},
 }
 
@@ -44,7 +44,7 @@ var roleColumns = map[string][]detailLabel{
 // once, from the verifier with the longest ledger.
 var ledgerDetails = []detailLabel{
 	{"ledger_time", "ledger time"}, {"open_queries", "open queries"}, {"key_epoch", "key generation"},
-	{ledgerOpenings, "key use"}, {"proof_system", "proof system"}, {wire.ProofKeys, "proof keys"},
+	{ledgerDecryptions, "key use"}, {"proof_system", "proof system"}, {wire.ProofKeys, "proof keys"},
 }
 
 // print writes the status in format f. The terminal gets one table per role and a summary.
@@ -97,14 +97,14 @@ func (n Node) cell(key string) string {
 		return n.unknownDetails()
 	}
 	value := n.Detail[key]
-	used := fsm.MaxOpenings - int(min(parseNumber(value), fsm.MaxOpenings))
+	used := fsm.MaxDecryptions - int(min(parseNumber(value), fsm.MaxDecryptions))
 	switch {
 	case value == "", key == "proof_system" && value == record.ProofNone: // the row "proofs" says so
 		return ""
-	case key == serverOpenings:
+	case key == serverDecryptions:
 		return cli.Count(used, "decryption")
-	case key == ledgerOpenings:
-		return fmt.Sprintf("%d of %d decryptions; the key is renewed automatically", used, fsm.MaxOpenings)
+	case key == ledgerDecryptions:
+		return fmt.Sprintf("%d of %d decryptions; the key is renewed automatically", used, fsm.MaxDecryptions)
 	}
 	return value
 }

@@ -56,12 +56,12 @@ func TestLargeErrorAttack(t *testing.T) {
 	c.setValue(ct.c1, 0, v.Add(v, new(big.Int).Lsh(big.NewInt(1), 75)))
 	q := net.ask(t, "q", 4096, []int{1, 3}, honest, ct.Bytes())
 
-	refuse := gateFunc(func(Opening, Digest) error { return errNo })
+	refuse := gateFunc(func(Decryption, Digest) error { return errNo })
 	log := new(MemoryLog)
-	if _, err := q.share(t, newOpener(t, net.keys[0], refuse, log)); !errors.Is(err, ErrGate) {
+	if _, err := q.share(t, newDecryptor(t, net.keys[0], refuse, log)); !errors.Is(err, ErrGate) {
 		t.Errorf("uncertified ciphertext: error %v, want %v", err, ErrGate)
 	}
-	if n, _ := log.Openings(1); n != 0 {
+	if n, _ := log.Decryptions(1); n != 0 {
 		t.Errorf("openings after a refusal = %d, want 0", n)
 	}
 
@@ -90,13 +90,13 @@ func openedPhase(t testing.TB, q *query, shares []Share) *poly {
 	t.Helper()
 	c := q.net.c
 	x, h0, h1, sum := c.newPoly(), c.newPoly(), c.newPoly(), c.newPoly()
-	p, err := c.parseC0(q.o.K, q.o.C0, q.prefix)
+	p, err := c.parseC0(q.dec.K, q.dec.C0, q.prefix)
 	must.OK(t, err)
 	x.copyFrom(p)
 	for _, s := range shares {
-		must.OK(t, c.parseShare(q.o.Generation, q.o.K, s.Data, h0, h1))
+		must.OK(t, c.parseShare(q.dec.Generation, q.dec.K, s.Data, h0, h1))
 		for l, ql := range c.params.Q {
-			addInto(x[l][:q.o.K], h0[l], ql)
+			addInto(x[l][:q.dec.K], h0[l], ql)
 		}
 		c.f.add(sum, h1, sum)
 	}
@@ -113,8 +113,8 @@ func TestAveragingAttack(t *testing.T) {
 	one, mean := 0.0, make([]float64, 64)
 	for range times {
 		var shares []Share
-		for _, j := range q.o.Active {
-			b, err := net.keys[j-1].makeShare(q.o, q.sum, q.public(t), nil)
+		for _, j := range q.dec.Active {
+			b, err := net.keys[j-1].makeShare(q.dec, q.sum, q.public(t), nil)
 			must.OK(t, err)
 			shares = append(shares, Share{Data: b})
 		}
@@ -127,7 +127,7 @@ func TestAveragingAttack(t *testing.T) {
 	if got := slices.Max(mean); got > one/5 {
 		t.Errorf("largest mean noise 2^%.1f, of one share 2^%.1f: averaging should remove it", math.Log2(got), math.Log2(one))
 	}
-	p := newOpener(t, net.keys[0], admitAll, new(MemoryLog))
+	p := newDecryptor(t, net.keys[0], admitAll, new(MemoryLog))
 	digests := map[Digest]bool{}
 	for range times {
 		digests[q.opened(t, p).Digest] = true
@@ -145,16 +145,16 @@ func TestMixedActiveSets(t *testing.T) {
 	ct := net.encrypt(t, 1, 2, 3)
 	first := net.ask(t, "q", 64, []int{1, 2}, ct)
 	second := *first
-	second.o.Active, second.o.Attempt = []int{1, 3}, LastAttempt
+	second.dec.Active, second.dec.Attempt = []int{1, 3}, LastAttempt
 	a, b := first.shares(t), second.shares(t)
 	// Server 1 of S = {1,2} and server 3 of S = {1,3} count {1,3} wrongly.
 	mixed := []Share{a[0], b[1]}
-	if _, err := first.key.Open(net.crs.Committee, second.o, second.prefix, mixed); !errors.Is(err, ErrDigest) {
+	if _, err := first.key.Decrypt(net.crs.Committee, second.dec, second.prefix, mixed); !errors.Is(err, ErrDigest) {
 		t.Errorf("mixed shares: error %v, want %v", err, ErrDigest)
 	}
-	x, err := c.parseC0(64, second.o.C0, second.prefix)
+	x, err := c.parseC0(64, second.dec.C0, second.prefix)
 	must.OK(t, err)
-	got, err := first.key.addShares(second.o, x, mixed)
+	got, err := first.key.addShares(second.dec, x, mixed)
 	must.OK(t, err)
 	right := 0
 	for i, v := range got {
@@ -175,31 +175,31 @@ func TestOpenRefuses(t *testing.T) {
 	shares := q.shares(t)
 	for _, tt := range []struct {
 		name   string
-		change func(o *Opening, prefix *[]byte, s []Share) []Share
+		change func(dec *Decryption, prefix *[]byte, s []Share) []Share
 		want   error
 	}{
-		{"nothing changed", func(_ *Opening, _ *[]byte, s []Share) []Share { return s }, nil},
-		{"shares in another order", func(_ *Opening, _ *[]byte, s []Share) []Share { return []Share{s[1], s[0]} }, nil},
-		{"coordinator alters c0", func(_ *Opening, p *[]byte, s []Share) []Share { *p = flip(*p, 60); return s }, ErrDigest},
-		{"coordinator sends another c0", func(_ *Opening, p *[]byte, s []Share) []Share { *p = other.prefix; return s }, ErrDigest},
-		{"coordinator alters a share", func(_ *Opening, _ *[]byte, s []Share) []Share { s[1].Data = flip(s[1].Data, 500); return s }, ErrDigest},
-		{"share missing", func(_ *Opening, _ *[]byte, s []Share) []Share { return s[:1] }, ErrActiveSet},
-		{"share twice", func(_ *Opening, _ *[]byte, s []Share) []Share { return []Share{s[0], s[0]} }, ErrActiveSet},
-		{"one share too many", func(_ *Opening, _ *[]byte, s []Share) []Share { return append(s, s[0]) }, ErrActiveSet},
-		{"share of an inactive server", func(_ *Opening, _ *[]byte, s []Share) []Share { s[1].Server = 3; return s }, ErrActiveSet},
-		{"share of another opening", func(_ *Opening, _ *[]byte, s []Share) []Share { s[1].Context[0]++; return s }, ErrDigest},
-		{"other query id", func(o *Opening, _ *[]byte, s []Share) []Share { o.Query[0]++; return s }, ErrDigest},
-		{"other K", func(o *Opening, _ *[]byte, s []Share) []Share { o.K = 5; return s }, ErrDigest},
-		{"K = 0", func(o *Opening, _ *[]byte, s []Share) []Share { o.K = 0; return s }, ErrCount},
-		{"K > N", func(o *Opening, _ *[]byte, s []Share) []Share { o.K = 17; return s }, ErrCount},
-		{"other generation", func(o *Opening, _ *[]byte, s []Share) []Share { o.Generation = 2; return s }, ErrGeneration},
-		{"other querier key", func(o *Opening, _ *[]byte, s []Share) []Share { o.QuerierKey = other.o.QuerierKey; return s }, ErrDigest},
-		{"other list", func(o *Opening, _ *[]byte, s []Share) []Share { o.Ciphertexts = other.o.Ciphertexts; return s }, ErrDigest},
-		{"other sum", func(o *Opening, _ *[]byte, s []Share) []Share { o.C1[0]++; return s }, ErrDigest},
+		{"nothing changed", func(_ *Decryption, _ *[]byte, s []Share) []Share { return s }, nil},
+		{"shares in another order", func(_ *Decryption, _ *[]byte, s []Share) []Share { return []Share{s[1], s[0]} }, nil},
+		{"coordinator alters c0", func(_ *Decryption, p *[]byte, s []Share) []Share { *p = flip(*p, 60); return s }, ErrDigest},
+		{"coordinator sends another c0", func(_ *Decryption, p *[]byte, s []Share) []Share { *p = other.prefix; return s }, ErrDigest},
+		{"coordinator alters a share", func(_ *Decryption, _ *[]byte, s []Share) []Share { s[1].Data = flip(s[1].Data, 500); return s }, ErrDigest},
+		{"share missing", func(_ *Decryption, _ *[]byte, s []Share) []Share { return s[:1] }, ErrActiveSet},
+		{"share twice", func(_ *Decryption, _ *[]byte, s []Share) []Share { return []Share{s[0], s[0]} }, ErrActiveSet},
+		{"one share too many", func(_ *Decryption, _ *[]byte, s []Share) []Share { return append(s, s[0]) }, ErrActiveSet},
+		{"share of an inactive server", func(_ *Decryption, _ *[]byte, s []Share) []Share { s[1].Server = 3; return s }, ErrActiveSet},
+		{"share of another opening", func(_ *Decryption, _ *[]byte, s []Share) []Share { s[1].Context[0]++; return s }, ErrDigest},
+		{"other query id", func(dec *Decryption, _ *[]byte, s []Share) []Share { dec.Query[0]++; return s }, ErrDigest},
+		{"other K", func(dec *Decryption, _ *[]byte, s []Share) []Share { dec.K = 5; return s }, ErrDigest},
+		{"K = 0", func(dec *Decryption, _ *[]byte, s []Share) []Share { dec.K = 0; return s }, ErrCount},
+		{"K > N", func(dec *Decryption, _ *[]byte, s []Share) []Share { dec.K = 17; return s }, ErrCount},
+		{"other generation", func(dec *Decryption, _ *[]byte, s []Share) []Share { dec.Generation = 2; return s }, ErrGeneration},
+		{"other querier key", func(dec *Decryption, _ *[]byte, s []Share) []Share { dec.QuerierKey = other.dec.QuerierKey; return s }, ErrDigest},
+		{"other list", func(dec *Decryption, _ *[]byte, s []Share) []Share { dec.Ciphertexts = other.dec.Ciphertexts; return s }, ErrDigest},
+		{"other sum", func(dec *Decryption, _ *[]byte, s []Share) []Share { dec.C1[0]++; return s }, ErrDigest},
 	} {
-		o, prefix := q.o.clone(), q.prefix
-		s := tt.change(&o, &prefix, slices.Clone(shares))
-		if _, err := q.key.Open(net.crs.Committee, o, prefix, s); !errors.Is(err, tt.want) {
+		dec, prefix := q.dec.clone(), q.prefix
+		s := tt.change(&dec, &prefix, slices.Clone(shares))
+		if _, err := q.key.Decrypt(net.crs.Committee, dec, prefix, s); !errors.Is(err, tt.want) {
 			t.Errorf("%s: error %v, want %v", tt.name, err, tt.want)
 		}
 	}
@@ -207,44 +207,44 @@ func TestOpenRefuses(t *testing.T) {
 	bad := slices.Clone(shares)
 	bad[1].Data = bad[1].Data[:len(bad[1].Data)-1]
 	bad[1].Digest = DigestOf(bad[1].Data)
-	if _, err := q.key.Open(net.crs.Committee, q.o, q.prefix, bad); !errors.Is(err, ErrEncoding) {
+	if _, err := q.key.Decrypt(net.crs.Committee, q.dec, q.prefix, bad); !errors.Is(err, ErrEncoding) {
 		t.Errorf("short share: error %v, want %v", err, ErrEncoding)
 	}
 }
 
-// TestOpeningContextBindsEverything: changing any field changes octx.
-func TestOpeningContextBindsEverything(t *testing.T) {
+// TestDecryptionContextBindsEverything: changing any field changes octx.
+func TestDecryptionContextBindsEverything(t *testing.T) {
 	c := tiny(t, 16)
-	base := Opening{Generation: 1, Attempt: 1, K: 4, Ciphertexts: []Digest{{1}, {2}}, Active: []int{1, 2}}
-	want := c.OpeningContext(base)
+	base := Decryption{Generation: 1, Attempt: 1, K: 4, Ciphertexts: []Digest{{1}, {2}}, Active: []int{1, 2}}
+	want := c.DecryptionContext(base)
 	seen := map[Digest]string{want: "base"}
-	for name, change := range map[string]func(*Opening){
-		"generation":  func(o *Opening) { o.Generation = 2 },
-		"query":       func(o *Opening) { o.Query[31] = 1 },
-		"attempt":     func(o *Opening) { o.Attempt = 2 },
-		"K":           func(o *Opening) { o.K = 5 },
-		"list order":  func(o *Opening) { o.Ciphertexts = []Digest{{2}, {1}} },
-		"list length": func(o *Opening) { o.Ciphertexts = o.Ciphertexts[:1] },
-		"c0":          func(o *Opening) { o.C0[0] = 1 },
-		"c1":          func(o *Opening) { o.C1[0] = 1 },
-		"querier key": func(o *Opening) { o.QuerierKey[0] = 1 },
-		"active set":  func(o *Opening) { o.Active = []int{1, 3} },
+	for name, change := range map[string]func(*Decryption){
+		"generation":  func(dec *Decryption) { dec.Generation = 2 },
+		"query":       func(dec *Decryption) { dec.Query[31] = 1 },
+		"attempt":     func(dec *Decryption) { dec.Attempt = 2 },
+		"K":           func(dec *Decryption) { dec.K = 5 },
+		"list order":  func(dec *Decryption) { dec.Ciphertexts = []Digest{{2}, {1}} },
+		"list length": func(dec *Decryption) { dec.Ciphertexts = dec.Ciphertexts[:1] },
+		"c0":          func(dec *Decryption) { dec.C0[0] = 1 },
+		"c1":          func(dec *Decryption) { dec.C1[0] = 1 },
+		"querier key": func(dec *Decryption) { dec.QuerierKey[0] = 1 },
+		"active set":  func(dec *Decryption) { dec.Active = []int{1, 3} },
 	} {
-		o := base.clone()
-		change(&o)
-		d := c.OpeningContext(o)
+		dec := base.clone()
+		change(&dec)
+		d := c.DecryptionContext(dec)
 		if old, ok := seen[d]; ok {
 			t.Errorf("%s: the same context as %s", name, old)
 		}
 		seen[d] = name
 	}
-	if got := tiny(t, 32).OpeningContext(base); got == want {
+	if got := tiny(t, 32).DecryptionContext(base); got == want {
 		t.Error("params id is not part of the context")
 	}
 	// Share logs have stored this form since the first release.
 	stored := base.clone()
 	stored.Attempt, stored.Active = 0, nil
-	if got := c.subject(base); got != c.OpeningContext(stored) {
+	if got := c.subject(base); got != c.DecryptionContext(stored) {
 		t.Error("a share log would not know again what it has opened")
 	}
 }

@@ -83,7 +83,7 @@ func BenchmarkMakeShare(b *testing.B) {
 	q := net.ask(b, "q", 256, []int{1, 2}, net.encrypt(b, benchMessage()...))
 	to := q.public(b)
 	for b.Loop() {
-		_, err := net.keys[0].makeShare(q.o, q.sum, to, nil)
+		_, err := net.keys[0].makeShare(q.dec, q.sum, to, nil)
 		must.OK(b, err)
 	}
 }
@@ -93,7 +93,7 @@ func BenchmarkOpen(b *testing.B) {
 	q := net.ask(b, "q", 256, []int{1, 2}, net.encrypt(b, benchMessage()...))
 	shares := q.shares(b)
 	for b.Loop() {
-		_, err := q.key.Open(net.crs.Committee, q.o, q.prefix, shares)
+		_, err := q.key.Decrypt(net.crs.Committee, q.dec, q.prefix, shares)
 		must.OK(b, err)
 	}
 }

@@ -4,9 +4,9 @@
 // unless t servers collude.
 //
 //	gateway                        servers 1..n                              querier
-//	m ──Encrypt──▶ (c0, c1) ──▶ Sum: add, add, add ──▶ c0[0..K) ───────────▶ Open ──▶ Σm
+//	m ──Encrypt──▶ (c0, c1) ──▶ Sum: add, add, add ──▶ c0[0..K) ───────────▶ Decrypt ──▶ Σm
 //	   under the collective key      │                                        ▲
-//	                                 └─▶ Opener, t of n, each with sub-keys ──┘
+//	                                 └─▶ Decryptor, t of n, with sub-keys ────┘
 //	                                     (gate, smudging, key switch)  t shares
 //
 // The scheme is additive BFV over Z_Q[X]/(X^4096+1) with a collective key made
@@ -15,12 +15,12 @@
 // nothing. DESIGN.md tells why it is built this way and what it does not do.
 //
 // Arithmetic comes from package ring of lattigo v2, behind ring.go; samplers,
-// bytes, key generation, decoding and opening are ours. Nothing a peer sent
+// bytes, key generation, decoding and decryption are ours. Nothing a peer sent
 // reaches the library before it went through a Parse function of this package.
 //
 // The package does not check signatures, identities, proofs that a ciphertext,
 // a sub-key or a share is well formed, or which queries may be decrypted. The
-// roles do that, and an Opener cannot be built without a Gate.
+// roles do that, and a Decryptor cannot be built without a Gate.
 //
 // Go gives no hard constant-time guarantee. Samplers and reductions here avoid
 // branches on secrets, the library's reductions usually compile to conditional

@@ -47,14 +47,14 @@ var (
 	// that the ledger fixed.
 	ErrDigest = errors.New("digest differs from the ledger's")
 
-	// ErrGate reports that the gate refused an opening. No share was made.
+	// ErrGate reports that the gate refused a decryption. No share was made.
 	ErrGate = errors.New("opening refused")
 
-	// ErrOpened reports a ciphertext that stands in another opening. Opening
+	// ErrDecrypted reports a ciphertext that stands in another decryption. Decrypting
 	// it twice would reveal the difference of two sums.
-	ErrOpened = errors.New("ciphertext was opened in another context")
+	ErrDecrypted = errors.New("ciphertext was opened in another context")
 
-	// ErrExhausted reports that the key generation has no openings left.
+	// ErrExhausted reports that the key generation has no decryptions left.
 	ErrExhausted = errors.New("no openings left in this key generation")
 
 	// ErrClosed reports use after Close or Destroy.

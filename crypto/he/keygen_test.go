@@ -242,7 +242,7 @@ func TestQuerierKeySurvivesARestart(t *testing.T) {
 	file, err := q.key.Export()
 	must.OK(t, err)
 	q.key.Destroy()
-	if _, err := q.key.Open(net.crs.Committee, q.o, q.prefix, shares); !errors.Is(err, ErrClosed) {
+	if _, err := q.key.Decrypt(net.crs.Committee, q.dec, q.prefix, shares); !errors.Is(err, ErrClosed) {
 		t.Errorf("destroyed key: error %v, want %v", err, ErrClosed)
 	}
 	q.key, err = c.RestoreQuerierKey(1, file)

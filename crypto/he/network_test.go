@@ -161,14 +161,14 @@ type query struct {
 	key    *QuerierKey
 	cts    [][]byte
 	sum    *Sum
-	o      Opening
+	dec    Decryption
 	prefix []byte
 }
 
 func (n *network) ask(t testing.TB, id string, k int, active []int, cts ...[]byte) *query {
 	t.Helper()
 	q := &query{net: n, key: n.querierKey(t)}
-	q.o = Opening{
+	q.dec = Decryption{
 		Generation: n.crs.Generation, Query: sha256.Sum256([]byte(id)), Attempt: FirstAttempt,
 		K: k, QuerierKey: q.key.Public().Digest(), Active: active,
 	}
@@ -179,11 +179,11 @@ func (n *network) ask(t testing.TB, id string, k int, active []int, cts ...[]byt
 // list sets the accepted ciphertexts and their sum.
 func (q *query) list(t testing.TB, cts ...[]byte) {
 	t.Helper()
-	q.cts, q.sum, q.o.Ciphertexts = cts, q.net.sum(t, q.o.K, cts...), nil
+	q.cts, q.sum, q.dec.Ciphertexts = cts, q.net.sum(t, q.dec.K, cts...), nil
 	for _, b := range cts {
-		q.o.Ciphertexts = append(q.o.Ciphertexts, DigestOf(b))
+		q.dec.Ciphertexts = append(q.dec.Ciphertexts, DigestOf(b))
 	}
-	q.o.C0, q.o.C1 = q.sum.Hashes()
+	q.dec.C0, q.dec.C1 = q.sum.Hashes()
 	q.prefix = q.sum.C0()
 }
 
@@ -208,28 +208,28 @@ func fetch(cts [][]byte) func() ([]byte, error) {
 }
 
 // gateFunc is a Gate for tests.
-type gateFunc func(Opening, Digest) error
+type gateFunc func(Decryption, Digest) error
 
-func (f gateFunc) Admit(_ context.Context, o Opening, octx Digest) error { return f(o, octx) }
+func (f gateFunc) Admit(_ context.Context, dec Decryption, octx Digest) error { return f(dec, octx) }
 
 // admitAll is a gate that trusts its caller. The tests in attack_test.go show why that is unsafe.
-var admitAll = gateFunc(func(Opening, Digest) error { return nil })
+var admitAll = gateFunc(func(Decryption, Digest) error { return nil })
 
-func newOpener(t testing.TB, key *ServerKey, gate Gate, log ShareLog) *Opener {
+func newDecryptor(t testing.TB, key *ServerKey, gate Gate, log ShareLog) *Decryptor {
 	t.Helper()
-	p, err := key.ctx.NewOpener(key, gate, log, nil)
+	p, err := key.ctx.NewDecryptor(key, gate, log, nil)
 	must.OK(t, err)
 	return p
 }
 
 // share asks an opener whose server has fetched every ciphertext.
-func (q *query) share(t testing.TB, p *Opener) (*Share, error) {
+func (q *query) share(t testing.TB, p *Decryptor) (*Share, error) {
 	t.Helper()
-	return p.Share(t.Context(), q.o, q.public(t), fetch(q.cts))
+	return p.Share(t.Context(), q.dec, q.public(t), fetch(q.cts))
 }
 
 // opened returns the share of an opener that must give one.
-func (q *query) opened(t testing.TB, p *Opener) *Share {
+func (q *query) opened(t testing.TB, p *Decryptor) *Share {
 	t.Helper()
 	s, err := q.share(t, p)
 	must.OK(t, err)
@@ -240,9 +240,9 @@ func (q *query) opened(t testing.TB, p *Opener) *Share {
 func (q *query) shares(t testing.TB) []Share {
 	t.Helper()
 	var out []Share
-	for _, j := range q.o.Active {
-		s := q.opened(t, newOpener(t, q.net.keys[j-1], admitAll, new(MemoryLog)))
-		must.OK(t, q.net.c.CheckShare(q.o.Generation, q.o.K, s.Data))
+	for _, j := range q.dec.Active {
+		s := q.opened(t, newDecryptor(t, q.net.keys[j-1], admitAll, new(MemoryLog)))
+		must.OK(t, q.net.c.CheckShare(q.dec.Generation, q.dec.K, s.Data))
 		out = append(out, *s)
 	}
 	return out
@@ -250,11 +250,11 @@ func (q *query) shares(t testing.TB) []Share {
 
 func (q *query) wantOpen(t testing.TB, shares []Share, want ...uint32) {
 	t.Helper()
-	got, err := q.key.Open(q.net.crs.Committee, q.o, q.prefix, shares)
+	got, err := q.key.Decrypt(q.net.crs.Committee, q.dec, q.prefix, shares)
 	must.OK(t, err)
-	want = append(want, make([]uint32, q.o.K-len(want))...)
+	want = append(want, make([]uint32, q.dec.K-len(want))...)
 	if !slices.Equal(got, want) {
-		t.Errorf("active %v: opened %v, want %v", q.o.Active, got[:min(8, len(got))], want[:min(8, len(want))])
+		t.Errorf("active %v: opened %v, want %v", q.dec.Active, got[:min(8, len(got))], want[:min(8, len(want))])
 	}
 }
 

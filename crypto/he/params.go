@@ -15,9 +15,9 @@ const (
 	// 65,535 · 4,095 = 268,365,825 < T.
 	MaxSummands = 65535
 
-	// MaxOpenings is the number of openings, re-issues included, of one key
+	// MaxDecryptions is the number of decryptions, re-issues included, of one key
 	// generation. Smudging losses add up: 256 of them cost 8 bits.
-	MaxOpenings = 256
+	MaxDecryptions = 256
 
 	// LimbBits is the width of a plaintext value: values are below 1<<LimbBits.
 	LimbBits = 12

@@ -33,7 +33,7 @@ func TestSplittingChangesNoSum(t *testing.T) {
 		active := rapid.SampledFrom(subsets(com.N, com.T)).Draw(rt, "active")
 		q := net.ask(t, "q", k, active, rapid.Permutation(cts).Draw(rt, "order of the list")...)
 		shares := rapid.Permutation(q.shares(t)).Draw(rt, "order of shares")
-		got, err := q.key.Open(com, q.o, q.prefix, shares)
+		got, err := q.key.Decrypt(com, q.dec, q.prefix, shares)
 		if err != nil {
 			rt.Fatal(err)
 		}

@@ -72,7 +72,7 @@ func (k *QuerierKey) Export() ([]byte, error) {
 }
 
 // RestoreQuerierKey derives a key pair again from what Export gave. The caller
-// compares Public().Digest() with the query it belongs to; Open does too.
+// compares Public().Digest() with the query it belongs to; Decrypt does too.
 func (c *Context) RestoreQuerierKey(generation uint64, b []byte) (*QuerierKey, error) {
 	body, err := c.body(kindQuerierSecret, generation, noK, b)
 	if err != nil {

@@ -34,7 +34,7 @@ func (p *QuerierPublicKey) Bytes() []byte {
 }
 
 // ParseQuerierKey reads a querier's public key. The caller compares its Digest
-// with the signed query's; Opener.Share does too.
+// with the signed query's; Decryptor.Share does too.
 func (c *Context) ParseQuerierKey(generation uint64, b []byte) (*QuerierPublicKey, error) {
 	body, err := c.body(KindQuerierKey, generation, noK, b)
 	if err != nil {

@@ -6,55 +6,55 @@ import (
 	"slices"
 )
 
-// Open adds the shares of an opening to c0, the prefix of the sum as Sum.C0
+// Decrypt adds the shares of a decryption to c0, the prefix of the sum as Sum.C0
 // encodes it, and decrypts. It returns K sums modulo T. Shares may
 // come in any order; there must be exactly one of every active server, all of
-// this opening.
+// this decryption.
 //
 // Every input is compared with what the ledger fixed before anything is added.
-// Open does not check the ledger itself, nor proofs: the caller must have.
-func (k *QuerierKey) Open(com Committee, o Opening, c0 []byte, shares []Share) ([]uint32, error) {
-	out, err := k.open(com, o, c0, shares)
+// Decrypt does not check the ledger itself, nor proofs: the caller must have.
+func (k *QuerierKey) Decrypt(com Committee, dec Decryption, c0 []byte, shares []Share) ([]uint32, error) {
+	out, err := k.decrypt(com, dec, c0, shares)
 	if err != nil {
-		return nil, fmt.Errorf("open query %x: %w", o.Query[:8], err)
+		return nil, fmt.Errorf("open query %x: %w", dec.Query[:8], err)
 	}
 	return out, nil
 }
 
-func (k *QuerierKey) open(com Committee, o Opening, c0 []byte, shares []Share) ([]uint32, error) {
+func (k *QuerierKey) decrypt(com Committee, dec Decryption, c0 []byte, shares []Share) ([]uint32, error) {
 	if k.s == nil {
 		return nil, ErrClosed
 	}
 	c := k.public.ctx
-	if o.Generation != k.public.generation {
-		return nil, fmt.Errorf("opening of generation %d, querier key of generation %d: %w", o.Generation, k.public.generation, ErrGeneration)
+	if dec.Generation != k.public.generation {
+		return nil, fmt.Errorf("opening of generation %d, querier key of generation %d: %w", dec.Generation, k.public.generation, ErrGeneration)
 	}
-	if err := c.checkOpening(com, &o); err != nil {
+	if err := c.checkDecryption(com, &dec); err != nil {
 		return nil, err
 	}
-	if got := k.public.Digest(); got != o.QuerierKey {
-		return nil, fmt.Errorf("querier key has digest %x, the query names %x: %w", got, o.QuerierKey, ErrDigest)
+	if got := k.public.Digest(); got != dec.QuerierKey {
+		return nil, fmt.Errorf("querier key has digest %x, the query names %x: %w", got, dec.QuerierKey, ErrDigest)
 	}
-	if err := checkShares(o, c.OpeningContext(o), shares); err != nil {
+	if err := checkShares(dec, c.DecryptionContext(dec), shares); err != nil {
 		return nil, err
 	}
-	x, err := c.parseC0(o.K, o.C0, c0)
+	x, err := c.parseC0(dec.K, dec.C0, c0)
 	if err != nil {
 		return nil, err
 	}
-	return k.addShares(o, x, shares)
+	return k.addShares(dec, x, shares)
 }
 
 // checkShares requires one share of every active server, of this context, with
 // the recorded digest. Shares of different active sets add up to garbage.
-func checkShares(o Opening, octx Digest, shares []Share) error {
-	if len(shares) != len(o.Active) {
-		return fmt.Errorf("%d shares for servers %v: %w", len(shares), o.Active, ErrActiveSet)
+func checkShares(dec Decryption, octx Digest, shares []Share) error {
+	if len(shares) != len(dec.Active) {
+		return fmt.Errorf("%d shares for servers %v: %w", len(shares), dec.Active, ErrActiveSet)
 	}
 	seen := make(map[int]bool, len(shares))
 	for _, s := range shares {
-		if seen[s.Server] || !slices.Contains(o.Active, s.Server) {
-			return fmt.Errorf("share of server %d, active are %v: %w", s.Server, o.Active, ErrActiveSet)
+		if seen[s.Server] || !slices.Contains(dec.Active, s.Server) {
+			return fmt.Errorf("share of server %d, active are %v: %w", s.Server, dec.Active, ErrActiveSet)
 		}
 		seen[s.Server] = true
 		if s.Context != octx {
@@ -68,12 +68,12 @@ func checkShares(o Opening, octx Digest, shares []Share) error {
 }
 
 // addShares computes Decode(c0 + sum h0 + (sum h1)·s).
-func (k *QuerierKey) addShares(o Opening, x *poly, shares []Share) ([]uint32, error) {
+func (k *QuerierKey) addShares(dec Decryption, x *poly, shares []Share) ([]uint32, error) {
 	c := k.public.ctx
 	h0, h1, sum := c.temp(), c.temp(), c.newPoly()
 	defer c.release(h0, h1)
 	for _, s := range shares {
-		if err := c.parseShare(o.Generation, o.K, s.Data, h0, h1); err != nil {
+		if err := c.parseShare(dec.Generation, dec.K, s.Data, h0, h1); err != nil {
 			return nil, fmt.Errorf("share of server %d: %w", s.Server, err)
 		}
 		for l, q := range c.params.Q {
@@ -88,7 +88,7 @@ func (k *QuerierKey) addShares(o Opening, x *poly, shares []Share) ([]uint32, er
 		addInto(x[l], h1[l], q)
 	}
 	defer x.destroy()
-	return c.decode(x, o.K), nil
+	return c.decode(x, dec.K), nil
 }
 
 // decode returns the first k plaintext coefficients of x = c0 + c1·s:

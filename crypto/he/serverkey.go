@@ -7,7 +7,7 @@ import (
 )
 
 // ServerKey holds the sub-keys of one server for one generation. It decrypts
-// nothing: its only use is an Opener, whose Close destroys it.
+// nothing: its only use is a Decryptor, whose Close destroys it.
 type ServerKey struct {
 	hidden
 	ctx    *Context
@@ -104,7 +104,7 @@ func (c *Context) NewServerKey(server int, crs CRS, seeds []*Seed, reveals []*Pu
 // Generation returns the key generation.
 func (k *ServerKey) Generation() uint64 { return k.crs.Generation }
 
-// Committee returns how many servers hold the key and how many open.
+// Committee returns how many servers hold the key and how many decrypt.
 func (k *ServerKey) Committee() Committee { return k.crs.Committee }
 
 // Destroy clears the sub-keys. Call it when the last query of the generation is

@@ -2,7 +2,7 @@ package he
 
 import "fmt"
 
-// Share is one server's key-switch share for one opening. A reader of the
+// Share is one server's key-switch share for one decryption. A reader of the
 // ledger builds it from a KEYSWITCH record: server and digest from the record,
 // context from the AGGREGATE record that it names, data from S1 or a verifier.
 type Share struct {
@@ -17,14 +17,14 @@ type Share struct {
 // fresh v, e', e_sm. There is no smudging on h1: s_q would multiply it. Prove,
 // if not nil, sees the share and its mask before the mask is destroyed; its
 // error means that there is no share.
-func (k *ServerKey) makeShare(o Opening, sum *Sum, to *QuerierPublicKey, prove func(share []byte, m *mask) error) ([]byte, error) {
+func (k *ServerKey) makeShare(dec Decryption, sum *Sum, to *QuerierPublicKey, prove func(share []byte, m *mask) error) ([]byte, error) {
 	c := k.ctx
-	sigma, err := k.sigma(o.Active)
+	sigma, err := k.sigma(dec.Active)
 	if err != nil {
 		return nil, err
 	}
 	defer sigma.destroy()
-	m, err := c.drawMask(o.K)
+	m, err := c.drawMask(dec.K)
 	if err != nil {
 		return nil, err
 	}
@@ -32,8 +32,8 @@ func (k *ServerKey) makeShare(o Opening, sum *Sum, to *QuerierPublicKey, prove f
 	a := c.expandUniform("querier", to.seed[:])
 	c.f.toKey(a)
 	h0, h1 := c.switchKey(sigma, sum.c1, a, to.b, m)
-	b := c.newMessage(KindShare, o.Generation, polySize(o.K)+polySize(c.params.N))
-	b = appendPoly(appendPoly(b, h0, o.K), h1, c.params.N)
+	b := c.newMessage(KindShare, dec.Generation, polySize(dec.K)+polySize(c.params.N))
+	b = appendPoly(appendPoly(b, h0, dec.K), h1, c.params.N)
 	if prove != nil {
 		if err := prove(b, m); err != nil {
 			return nil, err

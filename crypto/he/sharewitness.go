@@ -25,7 +25,7 @@ type ShareStatement struct {
 }
 
 // ShareWitness is the secret input to the proof of a share. The three errors
-// follow from it and the statement. The Opener destroys it when the prover has
+// follow from it and the statement. The Decryptor destroys it when the prover has
 // returned.
 type ShareWitness struct {
 	hidden
@@ -51,24 +51,24 @@ type ShareProver interface {
 // alone: the revealed sub-keys (order of Committee.Sets), the sum that the
 // caller added itself, and the querier's key. Prover and verifier get it so; it
 // refuses a share that is not canonical.
-func (c *Context) ShareStatement(crs CRS, o Opening, server int, reveals []*PublicSubKey, sum *Sum, to *QuerierPublicKey, share []byte) (ShareStatement, error) {
-	b, err := c.SharePublic(crs, o.Active, server, reveals)
+func (c *Context) ShareStatement(crs CRS, dec Decryption, server int, reveals []*PublicSubKey, sum *Sum, to *QuerierPublicKey, share []byte) (ShareStatement, error) {
+	b, err := c.SharePublic(crs, dec.Active, server, reveals)
 	if err != nil {
 		return ShareStatement{}, err
 	}
-	if c0, c1 := sum.Hashes(); c0 != o.C0 || c1 != o.C1 {
+	if c0, c1 := sum.Hashes(); c0 != dec.C0 || c1 != dec.C1 {
 		return ShareStatement{}, fmt.Errorf("statement of a share: sum differs from the opening's: %w", ErrDigest)
 	}
-	if got := to.Digest(); got != o.QuerierKey {
+	if got := to.Digest(); got != dec.QuerierKey {
 		return ShareStatement{}, fmt.Errorf("statement of a share: querier key has digest %x: %w", got[:8], ErrDigest)
 	}
 	h0, h1 := c.newPoly(), c.newPoly()
-	if err := c.parseShare(o.Generation, o.K, share, h0, h1); err != nil {
+	if err := c.parseShare(dec.Generation, dec.K, share, h0, h1); err != nil {
 		return ShareStatement{}, fmt.Errorf("statement of a share: %w", err)
 	}
 	s := ShareStatement{
-		Context: c.OpeningContext(o), Server: server, Share: DigestOf(share), A: c.Common(crs), B: b,
-		C1: sum.c1.residues(), H0: h0.head(o.K).residues(), H1: h1.residues(),
+		Context: c.DecryptionContext(dec), Server: server, Share: DigestOf(share), A: c.Common(crs), B: b,
+		C1: sum.c1.residues(), H0: h0.head(dec.K).residues(), H1: h1.residues(),
 	}
 	s.BQ, s.AQ = to.Residues()
 	return s, nil

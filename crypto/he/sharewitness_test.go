@@ -82,20 +82,20 @@ func TestShareWitnessFitsItsStatement(t *testing.T) {
 		q := net.ask(t, "q", 4, tc.active, net.encrypt(t, 1, 2), net.encrypt(t, 3))
 		for _, j := range tc.active {
 			p := &checkingProver{t: t, c: c}
-			opener, err := c.NewOpener(net.keys[j-1], admitAll, new(MemoryLog), p)
+			decryptor, err := c.NewDecryptor(net.keys[j-1], admitAll, new(MemoryLog), p)
 			must.OK(t, err)
-			s, err := q.share(t, opener)
+			s, err := q.share(t, decryptor)
 			if err != nil || string(s.Proof) != "proof" || p.n != 1 {
 				t.Fatalf("Share = %v, %v after %d proofs", s, err, p.n)
 			}
-			st, err := c.ShareStatement(net.crs, q.o, j, net.reveals, q.sum, q.public(t), s.Data)
+			st, err := c.ShareStatement(net.crs, q.dec, j, net.reveals, q.sum, q.public(t), s.Data)
 			if err != nil || !reflect.DeepEqual(st, p.last) {
 				t.Errorf("%d of %d, server %d: a verifier's statement differs (%v)", tc.th, tc.n, j, err)
 			}
 			if !zero8(p.seen.Sigma) || !zero8(p.seen.V) {
 				t.Fatal("the witness outlived its proof")
 			}
-			again, err := opener.Share(t.Context(), q.o, q.public(t), fetch(nil))
+			again, err := decryptor.Share(t.Context(), q.dec, q.public(t), fetch(nil))
 			if err != nil || p.n != 1 || string(again.Proof) != "proof" {
 				t.Errorf("second call: %v after %d proofs, want the stored share", err, p.n)
 			}
@@ -109,28 +109,28 @@ func TestNoShareWithoutItsProof(t *testing.T) {
 	net := newNetwork(t, c, 1, 3, 2)
 	q := net.ask(t, "q", 4, []int{1, 2}, net.encrypt(t, 1))
 	log, broken := new(MemoryLog), errors.New("no proof today")
-	opener, err := c.NewOpener(net.keys[0], admitAll, log, &checkingProver{t: t, c: c, err: broken})
+	decryptor, err := c.NewDecryptor(net.keys[0], admitAll, log, &checkingProver{t: t, c: c, err: broken})
 	must.OK(t, err)
-	if s, err := q.share(t, opener); !errors.Is(err, broken) || s != nil {
+	if s, err := q.share(t, decryptor); !errors.Is(err, broken) || s != nil {
 		t.Errorf("Share = %v, %v, want %v", s, err, broken)
 	}
-	if n, _ := log.Openings(1); n != 0 {
+	if n, _ := log.Decryptions(1); n != 0 {
 		t.Errorf("%d openings are counted", n)
 	}
 }
 
 // TestShareStatementRefusals: the sum and the querier's key must be those of
-// the opening, and the share canonical.
+// the decryption, and the share canonical.
 func TestShareStatementRefusals(t *testing.T) {
 	c := tiny(t, 16)
 	net := newNetwork(t, c, 1, 3, 2)
 	q, other := net.ask(t, "q", 4, []int{1, 2}, net.encrypt(t, 1)), net.ask(t, "r", 4, []int{1, 2}, net.encrypt(t, 1))
 	s := q.shares(t)[0]
 	for name, err := range map[string]error{
-		"other sum":        second(c.ShareStatement(net.crs, q.o, 1, net.reveals, other.sum, q.public(t), s.Data)),
-		"other querier":    second(c.ShareStatement(net.crs, q.o, 1, net.reveals, q.sum, other.public(t), s.Data)),
-		"short share":      second(c.ShareStatement(net.crs, q.o, 1, net.reveals, q.sum, q.public(t), s.Data[:len(s.Data)-1])),
-		"sub-keys missing": second(c.ShareStatement(net.crs, q.o, 1, net.reveals[1:], q.sum, q.public(t), s.Data)),
+		"other sum":        second(c.ShareStatement(net.crs, q.dec, 1, net.reveals, other.sum, q.public(t), s.Data)),
+		"other querier":    second(c.ShareStatement(net.crs, q.dec, 1, net.reveals, q.sum, other.public(t), s.Data)),
+		"short share":      second(c.ShareStatement(net.crs, q.dec, 1, net.reveals, q.sum, q.public(t), s.Data[:len(s.Data)-1])),
+		"sub-keys missing": second(c.ShareStatement(net.crs, q.dec, 1, net.reveals[1:], q.sum, q.public(t), s.Data)),
 	} {
 		if err == nil {
 			t.Errorf("%s: no error", name)

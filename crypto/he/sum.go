@@ -18,7 +18,7 @@ type Sum struct {
 	parsed     *Ciphertext // room for AddEncoded; nil before its first call
 }
 
-// NewSum returns an empty sum of which k coefficients will be opened.
+// NewSum returns an empty sum of which k coefficients will be decrypted.
 func (c *Context) NewSum(generation uint64, k int) (*Sum, error) {
 	if err := c.checkK(k); err != nil {
 		return nil, fmt.Errorf("new sum: %w", err)
@@ -30,7 +30,7 @@ func (c *Context) NewSum(generation uint64, k int) (*Sum, error) {
 }
 
 // Add adds one ciphertext. It does not notice that the same one comes twice:
-// the list of digests in the Opening must.
+// the list of digests in the Decryption must.
 func (s *Sum) Add(t *Ciphertext) error {
 	if t.ctx.params.ID != s.ctx.params.ID {
 		return fmt.Errorf("add ciphertext %d: %w", s.n+1, ErrParams)

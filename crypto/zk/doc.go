@@ -5,7 +5,7 @@
 //	beats of an epoch ──ProveEpoch──▶ Com_old → Com_new          (SAMPLE)
 //	committed states  ──ProveAnswer─▶ ciphertext of their sums   (ANSWER)
 //	sub-key           ──ProveKeyShare▶ its public part           (KEYGEN)
-//	sub-keys, opening ──ProveKeySwitch▶ key-switch share         (KEYSWITCH)
+//	sub-keys, sum     ──ProveKeySwitch▶ key-switch share         (KEYSWITCH)
 //	                                        │ 196 or 228 bytes
 //	                                        ▼
 //	ledger ──statement──▶ Verify, VerifyBatch ──▶ verdict

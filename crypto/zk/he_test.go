@@ -118,7 +118,7 @@ func TestCiphertextsOfHeAreProvable(t *testing.T) {
 	wantSolved(t, fullShape, st, at)
 }
 
-// captured records the inputs that an Opener passes to its prover, and refuses to prove.
+// captured records the inputs that a Decryptor passes to its prover, and refuses to prove.
 type captured struct {
 	st KeySwitchStatement
 	w  KeySwitchWitness
@@ -135,7 +135,7 @@ func (c *captured) ProveShare(_ context.Context, s he.ShareStatement, w *he.Shar
 
 type openGate struct{}
 
-func (openGate) Admit(context.Context, he.Opening, he.Digest) error { return nil }
+func (openGate) Admit(context.Context, he.Decryption, he.Digest) error { return nil }
 
 func TestSharesOfHeAreProvable(t *testing.T) {
 	net := newHeNetwork(t)
@@ -146,13 +146,13 @@ func TestSharesOfHeAreProvable(t *testing.T) {
 	must.OK(t, sum.Add(ct))
 	qk, err := net.c.NewQuerierKey(7)
 	must.OK(t, err)
-	o := he.Opening{Generation: 7, Attempt: he.FirstAttempt, K: Opened, Ciphertexts: []he.Digest{ct.Digest()}, QuerierKey: qk.Public().Digest(), Active: []int{1, 3}}
-	o.C0, o.C1 = sum.Hashes()
-	for i, j := range o.Active { // server 1 owns two sub-keys, server 3 one
+	dec := he.Decryption{Generation: 7, Attempt: he.FirstAttempt, K: Opened, Ciphertexts: []he.Digest{ct.Digest()}, QuerierKey: qk.Public().Digest(), Active: []int{1, 3}}
+	dec.C0, dec.C1 = sum.Hashes()
+	for i, j := range dec.Active { // server 1 owns two sub-keys, server 3 one
 		var got captured
-		p, err := net.c.NewOpener(net.serverKey(t, j), openGate{}, new(he.MemoryLog), &got)
+		p, err := net.c.NewDecryptor(net.serverKey(t, j), openGate{}, new(he.MemoryLog), &got)
 		must.OK(t, err)
-		_, err = p.Share(t.Context(), o, qk.Public(), func() ([]byte, error) { return ct.Bytes(), nil })
+		_, err = p.Share(t.Context(), dec, qk.Public(), func() ([]byte, error) { return ct.Bytes(), nil })
 		must.OK(t, err)
 		a, err := keySwitchAttempt(fullShape, got.st, got.w)
 		must.OK(t, err)

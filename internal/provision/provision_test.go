@@ -192,7 +192,7 @@ func TestNothingIsLeftOfAWrongSpec(t *testing.T) {
 		want string
 	}{
 		{"unsafe quorum", Spec{Adjust: func(c *config.Cluster, _ map[string]*config.Node) { c.Ledger.Quorum = 2 }}, "2q > n+f"},
-		{"threshold of one", Spec{Adjust: func(c *config.Cluster, _ map[string]*config.Node) { c.Opening.Threshold = 1 }}, "lets any single server"},
+		{"threshold of one", Spec{Adjust: func(c *config.Cluster, _ map[string]*config.Node) { c.Decryption.Threshold = 1 }}, "lets any single server"},
 		{"a patient twice", Spec{PatientsOf: [][]string{{"p-1"}, {"p-1"}}}, "already used"},
 		{"name that is none", Spec{Name: "Ward!"}, ""},
 		{"addresses missing", Spec{Addresses: &Addresses{}}, ""},

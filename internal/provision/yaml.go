@@ -34,7 +34,7 @@ func clusterYAML(c *config.Cluster, now time.Time) []byte {
 # "statnet help config" explains every key.
 `, c.Name, now.Format(time.DateOnly)), c, map[string]string{
 		"ledger":    promise,
-		"opening":   fmt.Sprintf("Threshold decryption needs %d of %d servers; fewer learn nothing.", c.Opening.Threshold, len(c.Servers)),
+		"opening":   fmt.Sprintf("Threshold decryption needs %d of %d servers; fewer learn nothing.", c.Decryption.Threshold, len(c.Servers)),
 		"proofs":    "The keys of the zero-knowledge proofs that every record about heartbeats carries.",
 		"servers":   "The first server is the coordinator.",
 		"approvals": "The number of signatures needed to change the roster (operators) and the policy (officers).",

@@ -21,10 +21,10 @@ func TestPhases(t *testing.T) {
 	begin := time.Unix(1_795_000_000, 0)
 	at := func(ms int) time.Time { return begin.Add(time.Duration(ms) * time.Millisecond) }
 	laps := map[string]time.Duration{"register": 100 * time.Millisecond, "answer": 800 * time.Millisecond, "open": 50 * time.Millisecond, "total": 950 * time.Millisecond}
-	seen := map[querier.Stage]time.Time{querier.Registered: at(90), querier.Answering: at(101), querier.Opening: at(600), querier.Closed: at(900)}
+	seen := map[querier.Stage]time.Time{querier.Registered: at(90), querier.Answering: at(101), querier.Decrypting: at(600), querier.Closed: at(900)}
 	want := map[string]float64{"register": 100, "answers": 500, "shares": 300, "decrypt": 50, "total": 950}
 	must.Equal(t, phases(begin, laps, seen), want)
-	delete(seen, querier.Opening)
+	delete(seen, querier.Decrypting)
 	want["answers"], want["shares"] = 800, 0
 	must.Equal(t, phases(begin, laps, seen), want)
 }

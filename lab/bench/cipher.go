@@ -32,10 +32,10 @@ const (
 
 // committee is a throwaway threshold key whose servers all run in this process.
 type committee struct {
-	he      *he.Context
-	crs     he.CRS
-	public  *he.PublicKey
-	openers []*he.Opener // of the active servers 1 and 2
+	he         *he.Context
+	crs        he.CRS
+	public     *he.PublicKey
+	decryptors []*he.Decryptor // of the active servers 1 and 2
 }
 
 // MeasureSingle measures the encryption and decryption of one gateway's sums
@@ -143,11 +143,11 @@ func newCommittee() (*committee, error) {
 		if err != nil {
 			return nil, err
 		}
-		o, err := ctx.NewOpener(key, admitAll{}, new(he.MemoryLog), nil)
+		o, err := ctx.NewDecryptor(key, admitAll{}, new(he.MemoryLog), nil)
 		if err != nil {
 			return nil, err
 		}
-		c.openers = append(c.openers, o)
+		c.decryptors = append(c.decryptors, o)
 	}
 	return c, nil
 }
@@ -157,7 +157,7 @@ func newCommittee() (*committee, error) {
 type admitAll struct{}
 
 // Admit implements he.Gate.
-func (admitAll) Admit(context.Context, he.Opening, he.Digest) error { return nil }
+func (admitAll) Admit(context.Context, he.Decryption, he.Digest) error { return nil }
 
 // timeDecryption decrypts ct through the committee and returns the time in ms
 // of the querier's part.
@@ -179,12 +179,12 @@ func (c *committee) timeDecryption(ctx context.Context, ct []byte) (float64, err
 	if err := sum.Add(parsed); err != nil {
 		return 0, err
 	}
-	o := he.Opening{Generation: 1, Query: sha256.Sum256(ct), Attempt: he.FirstAttempt, K: k, Ciphertexts: []he.Digest{he.DigestOf(ct)},
+	dec := he.Decryption{Generation: 1, Query: sha256.Sum256(ct), Attempt: he.FirstAttempt, K: k, Ciphertexts: []he.Digest{he.DigestOf(ct)},
 		QuerierKey: doctor.Public().Digest(), Active: []int{1, 2}}
-	o.C0, o.C1 = sum.Hashes()
+	dec.C0, dec.C1 = sum.Hashes()
 	var shares []he.Share
-	for _, server := range c.openers {
-		s, err := server.Share(ctx, o, doctor.Public(), func() ([]byte, error) { return ct, nil })
+	for _, server := range c.decryptors {
+		s, err := server.Share(ctx, dec, doctor.Public(), func() ([]byte, error) { return ct, nil })
 		if err != nil {
 			return 0, err
 		}
@@ -192,7 +192,7 @@ func (c *committee) timeDecryption(ctx context.Context, ct []byte) (float64, err
 	}
 	prefix := sum.C0()
 	return medianMS(repeats, func() error {
-		_, err := doctor.Open(c.crs.Committee, o, prefix, shares)
+		_, err := doctor.Decrypt(c.crs.Committee, dec, prefix, shares)
 		return err
 	})
 }

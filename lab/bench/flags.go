@@ -24,7 +24,7 @@ const (
 	defaultRows  = 302_400 // one heartbeat a second for three and a half days
 	minProviders = 3       // the smallest cohort has three patients
 	maxProviders = 1000
-	maxRuns      = fsm.MaxOpenings - 1 // decryptions allowed under one collective key, less the warm-up query
+	maxRuns      = fsm.MaxDecryptions - 1 // decryptions allowed under one collective key, less the warm-up query
 	maxRows      = 30 * 24 * 3600
 )
 

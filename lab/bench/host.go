@@ -37,15 +37,15 @@ func Host(ctx context.Context, dir string, first, last int, log *slog.Logger, re
 		return fmt.Errorf("host gateways %d to %d: the cluster has %d", first, last, len(cluster.Gateways))
 	}
 	gateways := make([]*hosted, last-first)
-	var opening errgroup.Group
-	opening.SetLimit(runtime.NumCPU())
+	var g errgroup.Group
+	g.SetLimit(runtime.NumCPU())
 	for i := range gateways {
-		opening.Go(func() (err error) {
+		g.Go(func() (err error) {
 			gateways[i], err = openGateway(filepath.Join(dir, cluster.Gateways[first+i].ID, provision.NodeFile), cluster, genesis, log)
 			return err
 		})
 	}
-	err = opening.Wait()
+	err = g.Wait()
 	defer func() {
 		for _, g := range gateways {
 			g.close()

@@ -112,7 +112,7 @@ func (d *client) measureQuery(ctx context.Context) (r measurement, err error) {
 // stage.
 func phases(begin time.Time, laps map[string]time.Duration, seen map[querier.Stage]time.Time) map[string]float64 {
 	registered, closed := begin.Add(laps["register"]), seen[querier.Closed]
-	tallied, ok := seen[querier.Opening]
+	tallied, ok := seen[querier.Decrypting]
 	if !ok { // the TALLY was cosigned together with the END
 		tallied = closed
 	}

@@ -184,22 +184,22 @@ func (q *Querier) collectReceipt(ctx context.Context, id record.Hash) (*receipt.
 func (q *Querier) decrypt(ctx context.Context, r *registeredQuery, checked *receipt.Report) (stat.Sums, error) {
 	var none stat.Sums
 	query := checked.Query
-	opening := keys.OpeningOf(query)
-	prefix, err := q.fetchHEBlob(ctx, query, opening.C0, he.KindPrefix, opening.K)
+	decryption := keys.DecryptionOf(query)
+	prefix, err := q.fetchHEBlob(ctx, query, decryption.C0, he.KindPrefix, decryption.K)
 	if err != nil {
 		return none, err
 	}
-	octx := q.HE.OpeningContext(opening)
+	octx := q.HE.DecryptionContext(decryption)
 	var shares []he.Share
 	for _, s := range query.Ending.Shares {
-		data, err := q.fetchHEBlob(ctx, query, s.Share, he.KindShare, opening.K)
+		data, err := q.fetchHEBlob(ctx, query, s.Share, he.KindShare, decryption.K)
 		if err != nil {
 			return none, err
 		}
 		shares = append(shares, he.Share{Server: int(s.Server), Context: octx, Digest: s.Share, Data: data})
 	}
-	committee := he.Committee{N: len(q.Cluster.Servers), T: q.Cluster.Opening.Threshold}
-	coeffs, err := r.key.sum.Open(committee, opening, prefix, shares)
+	committee := he.Committee{N: len(q.Cluster.Servers), T: q.Cluster.Decryption.Threshold}
+	coeffs, err := r.key.sum.Decrypt(committee, decryption, prefix, shares)
 	if err != nil {
 		return none, verificationError("shares", "query "+shortID(query.ID), err)
 	}

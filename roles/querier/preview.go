@@ -48,7 +48,7 @@ func (q *Querier) Preview(ctx context.Context, ask Request) (*Forecast, error) {
 		key, _ = s.CurrentKey()
 		return key != nil && s.IsCurrent()
 	})
-	if err != nil || key.Reserved >= fsm.MaxOpenings && ask.Spec.Statistic != stat.Course {
+	if err != nil || key.Reserved >= fsm.MaxDecryptions && ask.Spec.Statistic != stat.Course {
 		return q.previewByPolicy(ask, unknownLedger)
 	}
 	f, err := q.previewByPolicy(ask, "")

@@ -15,7 +15,7 @@ type Stage int
 const (
 	Registered Stage = iota + 1
 	Answering
-	Opening
+	Decrypting
 	Closed
 	Replanning // in place of Closed: the answers show that something must be suppressed
 )
@@ -37,7 +37,7 @@ func (p Progress) String() string {
 		return fmt.Sprintf("aggregated %d/%d", p.Added, p.Asked)
 	case p.Stage == Answering:
 		return fmt.Sprintf("asked %d", p.Asked)
-	case p.Stage == Opening:
+	case p.Stage == Decrypting:
 		return "decrypting"
 	case p.Stage == Closed:
 		return "co-signed"
@@ -56,7 +56,7 @@ func progressOf(q *fsm.Query) Progress {
 	case fsm.Open:
 		p.Stage = Answering
 	case fsm.Switch:
-		p.Stage = Opening
+		p.Stage = Decrypting
 	case fsm.Closed:
 		if q.Outcome == record.OutcomeTooClose {
 			p.Stage = Replanning

@@ -128,7 +128,7 @@ func (q *Querier) submit(ctx context.Context, ask Request) (*registeredQuery, er
 // reachable than threshold decryption needs, because the query would spend the patients' budget
 // without a result. A course is not decrypted by servers, so one is enough for it.
 func (q *Querier) chooseCoordinator(ctx context.Context, s stat.Statistic) (string, error) {
-	need, task := q.Cluster.Opening.Threshold, "for threshold decryption"
+	need, task := q.Cluster.Decryption.Threshold, "for threshold decryption"
 	if s == stat.Course {
 		need, task = 1, "to relay the query"
 	}

@@ -39,7 +39,7 @@ func (c comes) Up(ctx context.Context, id string) error {
 
 // TestCoordinatorHasTimeToAnswer checks that a slow link or a busy server does not fail a query.
 func TestCoordinatorHasTimeToAnswer(t *testing.T) {
-	cluster := &config.Cluster{Opening: config.Opening{Threshold: 2},
+	cluster := &config.Cluster{Decryption: config.Decryption{Threshold: 2},
 		Servers: []config.Server{{ID: "s1"}, {ID: "s2"}, {ID: "s3"}}}
 	for _, tt := range []struct {
 		name    string
@@ -88,7 +88,7 @@ func TestProgressFollowsTheLedger(t *testing.T) {
 	id := l.Ask(l.QueryRecord())
 	must.Equal(t, progressOf(l.Query(id)), Progress{Stage: Answering, QueryID: id, Asked: 3})
 	l.Must(l.Verifiers[0], l.TallyRecord(id, l.Gateways[:2]...))
-	must.Equal(t, progressOf(l.Query(id)), Progress{Stage: Opening, QueryID: id, Asked: 3, Added: 2})
+	must.Equal(t, progressOf(l.Query(id)), Progress{Stage: Decrypting, QueryID: id, Asked: 3, Added: 2})
 	l.Finish(id)
 	must.Equal(t, progressOf(l.Query(id)), Progress{Stage: Closed, QueryID: id, Asked: 3, Added: 2})
 	id = l.Ask(l.QueryRecord())

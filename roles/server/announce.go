@@ -47,7 +47,7 @@ func (s *Server) announceReadiness(ctx context.Context) error {
 // canDecrypt reports whether this server has the keys to make its share for a query, and its own
 // copy of the policy allows the query.
 func (s *Server) canDecrypt(q *fsm.Query) bool {
-	if s.opener(q.KeyGeneration) == nil {
+	if s.decryptor(q.KeyGeneration) == nil {
 		return false
 	}
 	if _, err := s.Vault.QuerierKey(q.ID); err != nil {

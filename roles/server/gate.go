@@ -20,9 +20,9 @@ type gate struct{ s *Server }
 // Admit refuses a decryption unless everything that it depends on is in the cosigned ledger. It
 // checks the policy again, from this server's own cluster.yaml. The answers themselves are
 // validated as they are summed; see [Server.validCiphertexts].
-func (g gate) Admit(_ context.Context, o he.Opening, octx he.Digest) error {
+func (g gate) Admit(_ context.Context, dec he.Decryption, octx he.Digest) error {
 	var q *fsm.Query
-	g.s.Ledger.View(func(st *fsm.State) { q, _ = st.Query(o.Query) })
+	g.s.Ledger.View(func(st *fsm.State) { q, _ = st.Query(dec.Query) })
 	if q == nil {
 		return errors.New("query is not on the co-signed ledger")
 	}
@@ -53,7 +53,7 @@ func (g gate) checkQuery(q *fsm.Query, octx he.Digest) error {
 	g.s.mu.Lock()
 	q.Answers = g.s.answers[q.ID] // Take checked them against the list, which all TALLYs of a query share
 	g.s.mu.Unlock()
-	if g.s.HE.OpeningContext(keys.OpeningOf(q)) != octx {
+	if g.s.HE.DecryptionContext(keys.DecryptionOf(q)) != octx {
 		return errors.New("the decryption context does not match the TALLY in the ledger")
 	}
 	return nil
@@ -80,8 +80,8 @@ func (p shareProver) ProveShare(ctx context.Context, st he.ShareStatement, w *he
 }
 
 // opener returns the holder of this server's key share for a generation, or nil if it has none.
-func (s *Server) opener(generation uint64) *he.Opener {
+func (s *Server) decryptor(generation uint64) *he.Decryptor {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.openers[generation]
+	return s.decryptors[generation]
 }

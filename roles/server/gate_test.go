@@ -24,13 +24,13 @@ func stricter(c *config.Cluster, least int) *config.Cluster {
 }
 
 // tallied returns a query whose TALLY accepts the answers of the given gateways, or of all, and its
-// opening. The server has read the list of answers.
-func (w *world) tallied(gateways ...string) (record.Hash, he.Opening) {
+// decryption. The server has read the list of answers.
+func (w *world) tallied(gateways ...string) (record.Hash, he.Decryption) {
 	id := w.ledger.Ask(w.ledger.QueryRecord())
 	w.ledger.Must("verifier/v1", w.ledger.TallyRecord(id, gateways...))
 	q := w.ledger.Taken(id, w.ledger.Replies(id, gateways...))
 	w.answers[id] = q.Answers
-	return id, keys.OpeningOf(q)
+	return id, keys.DecryptionOf(q)
 }
 
 // TestGateRefuses takes away one condition at a time, of the ledger and of this server's own
@@ -66,13 +66,13 @@ func TestGateRefuses(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			w := newWorld(t, fsmtest.Options{Statistics: "mean, series"})
-			id, opening := w.tallied()
+			id, decryption := w.tallied()
 			w.Cluster = stricter(w.Cluster, tt.least)
 			q := w.ledger.Query(id)
 			if tt.change != nil {
 				tt.change(q)
 			}
-			err := gate{w.Server}.checkQuery(q, w.HE.OpeningContext(opening))
+			err := gate{w.Server}.checkQuery(q, w.HE.DecryptionContext(decryption))
 			if got := err != nil; got != (tt.want != "") || got && !strings.Contains(err.Error(), tt.want) {
 				t.Errorf("gate = %v, want %q", err, tt.want)
 			}
@@ -85,27 +85,27 @@ func TestGateRefuses(t *testing.T) {
 func TestGateCountsWhoAnswered(t *testing.T) {
 	for least, want := range map[int]string{4: "<nil>", 5: "4 patients accepted, own policy requires 5"} {
 		w := newWorld(t, fsmtest.Options{})
-		_, opening := w.tallied("gateway/gw-1", "gateway/gw-2")
+		_, decryption := w.tallied("gateway/gw-1", "gateway/gw-2")
 		w.Cluster = stricter(w.Cluster, least)
-		if got := fmt.Sprint(gate{w.Server}.Admit(t.Context(), opening, w.HE.OpeningContext(opening))); got != want {
+		if got := fmt.Sprint(gate{w.Server}.Admit(t.Context(), decryption, w.HE.DecryptionContext(decryption))); got != want {
 			t.Errorf("gate with a minimum of %d = %s, want %s", least, got, want)
 		}
 	}
 }
 
-// TestGateAdmitsTheOpeningOfTheLedger checks that the gate admits only the decryption that the
+// TestGateAdmitsTheDecryptionOfTheLedger checks that the gate admits only the decryption that the
 // ledger specifies, including its set of servers.
-func TestGateAdmitsTheOpeningOfTheLedger(t *testing.T) {
+func TestGateAdmitsTheDecryptionOfTheLedger(t *testing.T) {
 	w := newWorld(t, fsmtest.Options{})
 	_, right := w.tallied()
 	others, otherQuery := right, right
 	others.Active, otherQuery.Query = []int{1, 3}, record.Hash{1}
 	for _, tt := range []struct {
 		name string
-		o    he.Opening
+		dec  he.Decryption
 		want bool
 	}{{"the ledger's", right, true}, {"by others", others, false}, {"of a question that is not there", otherQuery, false}} {
-		if err := (gate{w.Server}).Admit(t.Context(), tt.o, w.HE.OpeningContext(tt.o)); (err == nil) != tt.want {
+		if err := (gate{w.Server}).Admit(t.Context(), tt.dec, w.HE.DecryptionContext(tt.dec)); (err == nil) != tt.want {
 			t.Errorf("opening %s: %v", tt.name, err)
 		}
 	}

@@ -16,9 +16,9 @@ import (
 	"statnet/internal/node/quorum"
 )
 
-// spareOpenings is how many decryptions a key generation has left when the next one is started, so
+// spareDecryptions is how many decryptions a key generation has left when the next one is started, so
 // that queries continue without a pause.
-const spareOpenings = 32
+const spareDecryptions = 32
 
 // runKeygen takes part in every distributed key generation until ctx is done. The rounds are:
 //
@@ -86,7 +86,7 @@ func (g *generator) advance(ctx context.Context, latest *fsm.Key, next uint64, f
 	case latest.Status == fsm.KeyRunning:
 		return g.continueGeneration(ctx, latest)
 	}
-	if latest.Reserved+spareOpenings >= he.MaxOpenings || latest.Generation == g.lost || proofs && !latest.Proven() {
+	if latest.Reserved+spareDecryptions >= he.MaxDecryptions || latest.Generation == g.lost || proofs && !latest.Proven() {
 		return g.commitNonce(ctx, next)
 	}
 	return nil

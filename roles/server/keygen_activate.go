@@ -53,18 +53,18 @@ func (g *generator) eraseRetired(through uint64) {
 	}
 	g.erased = through
 	s := g.s
-	var retired []*he.Opener
+	var retired []*he.Decryptor
 	s.mu.Lock()
-	for generation, opener := range s.openers {
+	for generation, decryptor := range s.decryptors {
 		if generation <= through {
-			retired = append(retired, opener)
-			delete(s.openers, generation)
+			retired = append(retired, decryptor)
+			delete(s.decryptors, generation)
 			delete(s.answerKeys, generation)
 		}
 	}
 	s.mu.Unlock()
-	for _, opener := range retired {
-		opener.Close() // it waits for a share in progress, which takes s.mu
+	for _, decryptor := range retired {
+		decryptor.Close() // it waits for a share in progress, which takes s.mu
 	}
 	if err := s.Vault.eraseThrough(through); err != nil {
 		s.Log.Error("retired sub-keys are not erased; the next start tries again", "err", err)
@@ -77,7 +77,7 @@ func (g *generator) eraseRetired(through uint64) {
 func (s *Server) checkNoRollback(generation uint64) error {
 	var made int
 	s.Ledger.View(func(st *fsm.State) { made = st.SharesBy(s.path(), generation) })
-	known, err := s.Vault.Openings(generation)
+	known, err := s.Vault.Decryptions(generation)
 	if err == nil && known < made {
 		err = fmt.Errorf("%w: server.db is an old copy, with %d openings of %d that the ledger has", ErrNoKey, known, made)
 	}
@@ -87,7 +87,7 @@ func (s *Server) checkNoRollback(generation uint64) error {
 // activateKey builds this server's opener for an active key generation.
 func (g *generator) activateKey(ctx context.Context, k *fsm.Key) error {
 	s := g.s
-	if s.opener(k.Generation) != nil {
+	if s.decryptor(k.Generation) != nil {
 		return nil
 	}
 	if err := s.checkNoRollback(k.Generation); err != nil {
@@ -113,7 +113,7 @@ func (g *generator) activateKey(ctx context.Context, k *fsm.Key) error {
 	if err != nil {
 		return fmt.Errorf("build this server's share of key generation %d: %w", k.Generation, err)
 	}
-	opener, err := s.HE.NewOpener(key, gate{s}, s.Vault, s.shareProver(k))
+	decryptor, err := s.HE.NewDecryptor(key, gate{s}, s.Vault, s.shareProver(k))
 	if err != nil {
 		return err
 	}
@@ -124,7 +124,7 @@ func (g *generator) activateKey(ctx context.Context, k *fsm.Key) error {
 		}
 	}
 	s.mu.Lock()
-	s.openers[k.Generation], s.answerKeys[k.Generation] = opener, answers
+	s.decryptors[k.Generation], s.answerKeys[k.Generation] = decryptor, answers
 	s.mu.Unlock()
 	id := m.Key.ID()
 	s.Log.Info("collective key active", "generation", k.Generation, "key", fmt.Sprintf("%x", id[:8]))

@@ -83,7 +83,7 @@ func TestRestartDuringAKeyRotation(t *testing.T) {
 				t.Errorf("the part is lost: %t, the log says %q", tt.lost, &log)
 			}
 			for _, generation := range []uint64{old, current.Generation} {
-				if has := w.opener(generation) != nil; has == tt.lost {
+				if has := w.decryptor(generation) != nil; has == tt.lost {
 					t.Errorf("can open under key generation %d: %v", generation, has)
 				}
 			}
@@ -130,13 +130,13 @@ func TestNothingIsPostedWithoutTheVault(t *testing.T) {
 		{"prove a sub-key", func() error { _, err := g.proveKey(t.Context(), record.Hash{}, crs, set, c); return err }},
 		{"open", func() error { return g.activateKey(t.Context(), k) }},
 		{"take a querier's key", func() error { return w.Vault.PutQuerierKey(record.Hash{1}, nil) }},
-		{"count openings", func() error { _, err := w.Vault.Openings(2); return err }},
+		{"count openings", func() error { _, err := w.Vault.Decryptions(2); return err }},
 	} {
 		if err := step.take(); !errors.Is(err, bolterrors.ErrDatabaseNotOpen) || len(v.Submitted) > 0 {
 			t.Errorf("%s: %v, %d records", step.name, err, len(v.Submitted))
 		}
 	}
-	if w.opener(k.Generation) != nil {
+	if w.decryptor(k.Generation) != nil {
 		t.Error("the server says that it can open")
 	}
 }

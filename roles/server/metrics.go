@@ -26,10 +26,10 @@ func (s *Server) metrics() []metrics.Sample {
 		{Name: "ledger_size", Help: "records of the ledger that this node has checked", Value: float64(size)},
 		{Name: "open_queries", Help: "queries that are not closed", Value: float64(open)},
 		{Name: "key_epoch", Help: "key generation in force on the ledger, 0 for none", Value: float64(generation)},
-		{Name: "key_part_held", Help: "1 if this server holds its share of that key", Value: metrics.Bool(s.opener(generation) != nil)},
+		{Name: "key_part_held", Help: "1 if this server holds its share of that key", Value: metrics.Bool(s.decryptor(generation) != nil)},
 	}
-	if n, err := s.Vault.Openings(generation); err == nil {
-		out = append(out, metrics.Sample{Name: "openings_left", Help: "threshold decryptions that this server will still take part in under that key", Value: float64(he.MaxOpenings - n)})
+	if n, err := s.Vault.Decryptions(generation); err == nil {
+		out = append(out, metrics.Sample{Name: "openings_left", Help: "threshold decryptions that this server will still take part in under that key", Value: float64(he.MaxDecryptions - n)})
 	}
 	attached := s.Links.Attached()
 	for _, g := range gateways {

@@ -61,7 +61,7 @@ func TestStatus(t *testing.T) {
 			if err != nil || st.Health != tt.health || st.Path != "server/s2" || st.LedgerSize != w.ledger.State.Size() || len(st.Attached) != 3 {
 				t.Errorf("status = %+v, %v, want %q", st, err, tt.health)
 			}
-			if left := st.Detail["openings_left_here"]; tt.held == 1 && (left != fmt.Sprint(he.MaxOpenings-1) || st.Detail["key_epoch"] != "2") {
+			if left := st.Detail["openings_left_here"]; tt.held == 1 && (left != fmt.Sprint(he.MaxDecryptions-1) || st.Detail["key_epoch"] != "2") {
 				t.Errorf("detail = %v, want all openings of key 2 but one", st.Detail)
 			}
 			if got := st.Detail["unhealthy gw-1"]; got != "wrong clock" {
@@ -72,7 +72,7 @@ func TestStatus(t *testing.T) {
 				got[s.Name+s.Of] = s.Value
 			}
 			want := map[string]float64{"ledger_size": float64(w.ledger.State.Size()), "open_queries": 0, "key_epoch": tt.key, "key_part_held": tt.held,
-				"openings_left": he.MaxOpenings - tt.held, "link_upgw-2": 1, "gateway_rivalgw-2": 0, // gw-1 and gw-3 belong to others
+				"openings_left": he.MaxDecryptions - tt.held, "link_upgw-2": 1, "gateway_rivalgw-2": 0, // gw-1 and gw-3 belong to others
 				"healthy": tt.held, "gateway_healthygw-1": 0, "gateway_healthygw-2": 1, "gateway_healthygw-3": 0}
 			if fmt.Sprint(got) != fmt.Sprint(want) {
 				t.Errorf("metrics = %v, want %v", got, want)

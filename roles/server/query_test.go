@@ -153,7 +153,7 @@ func (q *query) accept(t *testing.T, b record.TallyBody) {
 func (q *query) open(t *testing.T) []uint32 {
 	t.Helper()
 	state := q.ledger.Taken(q.id, q.Blobs[q.ledger.Query(q.id).ListDigest()])
-	opening, shares := keys.OpeningOf(state), []he.Share(nil)
+	decryption, shares := keys.DecryptionOf(state), []he.Share(nil)
 	for _, item := range q.Handed {
 		e, err := record.Decode(item.Leaf)
 		must.OK(t, err)
@@ -165,9 +165,9 @@ func (q *query) open(t *testing.T) []uint32 {
 			continue
 		}
 		server := 1 + slices.Index(state.Servers, e.Signer)
-		shares = append(shares, he.Share{Server: server, Context: q.servers[0].HE.OpeningContext(opening), Digest: rec.Share, Data: item.Blobs[0]})
+		shares = append(shares, he.Share{Server: server, Context: q.servers[0].HE.DecryptionContext(decryption), Digest: rec.Share, Data: item.Blobs[0]})
 	}
-	got, err := q.asker.Open(he.Committee{N: 3, T: 2}, opening, q.Blobs[opening.C0], shares)
+	got, err := q.asker.Decrypt(he.Committee{N: 3, T: 2}, decryption, q.Blobs[decryption.C0], shares)
 	must.OK(t, err)
 	return got
 }

@@ -88,7 +88,7 @@ func TestSurvivorsEraseARetiredKey(t *testing.T) {
 	if err == nil {
 		err = survivor.Vault.Store(he.ShareRecord{Generation: 1, Share: []byte{1}})
 	}
-	if err != nil || survivor.opener(1) == nil || !bytes.Contains(testkit.Read(t, survivor.Vault.path), seed) {
+	if err != nil || survivor.decryptor(1) == nil || !bytes.Contains(testkit.Read(t, survivor.Vault.path), seed) {
 		t.Fatalf("s2 has no sub-key of the first generation: %v", err)
 	}
 
@@ -98,14 +98,14 @@ func TestSurvivorsEraseARetiredKey(t *testing.T) {
 	w.makeKey(t, 12)
 
 	for _, s := range w.servers {
-		if s.opener(1) != nil || s.opener(2) == nil {
-			t.Errorf("%s can decrypt under the retired key: %t, under the new one: %t", s.ID, s.opener(1) != nil, s.opener(2) != nil)
+		if s.decryptor(1) != nil || s.decryptor(2) == nil {
+			t.Errorf("%s can decrypt under the retired key: %t, under the new one: %t", s.ID, s.decryptor(1) != nil, s.decryptor(2) != nil)
 		}
 	}
 	if _, err := survivor.Vault.Seed(1, 0b110); !errors.Is(err, ErrNoKey) || bytes.Contains(testkit.Read(t, survivor.Vault.path), seed) {
 		t.Errorf("the retired seed is still in server.db: %v", err)
 	}
-	if n, err := survivor.Vault.Openings(1); n != 1 || err != nil {
+	if n, err := survivor.Vault.Decryptions(1); n != 1 || err != nil {
 		t.Errorf("%d decryptions remembered, %v; want 1", n, err)
 	}
 }

@@ -8,7 +8,7 @@
 //	ledger ─▶ keygen ─▶ KEYGEN records, seeds to other members
 //
 // A server trusts only the cosigned ledger and its own checks and arithmetic. It trusts no other
-// server. In names, an "opening" is one threshold decryption.
+// server.
 package server
 
 import (
@@ -125,7 +125,7 @@ type Server struct {
 	announceNow chan struct{} // capacity 1; wakes announceReadiness
 
 	mu         sync.Mutex
-	openers    map[uint64]*he.Opener                  // by key generation; guarded by mu
+	decryptors map[uint64]*he.Decryptor               // by key generation; guarded by mu
 	answerKeys map[uint64]keys.AnswerKey              // by key generation, if it uses proofs; guarded by mu
 	tickets    map[record.Hash][]byte                 // of the open queries sent to the gateways; guarded by mu
 	answers    map[record.Hash]map[string]*fsm.Answer // answers that a TALLY accepts, by query and gateway; guarded by mu
@@ -143,7 +143,7 @@ func (s *Server) init(roster *config.Cluster) error {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.openers = map[uint64]*he.Opener{}
+	s.decryptors = map[uint64]*he.Decryptor{}
 	s.answerKeys = map[uint64]keys.AnswerKey{}
 	s.tickets = map[record.Hash][]byte{}
 	s.answers = map[record.Hash]map[string]*fsm.Answer{}
@@ -180,7 +180,7 @@ func (s *Server) Run(ctx context.Context) error {
 func (s *Server) Close() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for _, o := range s.openers {
+	for _, o := range s.decryptors {
 		o.Close()
 	}
 	return s.release()

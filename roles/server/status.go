@@ -35,9 +35,9 @@ func (s *Server) status(ctx context.Context) (wire.NodeStatus, error) {
 		st.LedgerSize, generation = l.Size(), currentGeneration(l)
 		st.Detail[wire.ProtocolActive] = fmt.Sprint(l.ProtocolVersion())
 	})
-	if n, err := s.Vault.Openings(generation); err == nil && s.opener(generation) != nil { // health reports the error
+	if n, err := s.Vault.Decryptions(generation); err == nil && s.decryptor(generation) != nil { // health reports the error
 		st.Detail["key_epoch"] = fmt.Sprint(generation)
-		st.Detail["openings_left_here"] = fmt.Sprint(he.MaxOpenings - n)
+		st.Detail["openings_left_here"] = fmt.Sprint(he.MaxDecryptions - n)
 	}
 	return st, nil
 }
@@ -72,7 +72,7 @@ func (s *Server) health() (health string, serving bool) {
 			waits = "; the next key waits for " + strings.Join(awaited, ", ")
 		}
 	})
-	used, err := s.Vault.Openings(generation)
+	used, err := s.Vault.Decryptions(generation)
 	switch {
 	case size == 0:
 		return wire.HealthNoLedger, false
@@ -80,11 +80,11 @@ func (s *Server) health() (health string, serving bool) {
 		return "a replacement has retired the collective key" + waits, true
 	case generation == 0:
 		return "the collective key is not generated yet", false
-	case s.opener(generation) == nil:
+	case s.decryptor(generation) == nil:
 		return fmt.Sprintf("has no part of key generation %d", generation), false
 	case err != nil:
 		return "cannot read its key share: " + err.Error(), false
-	case used >= he.MaxOpenings:
+	case used >= he.MaxDecryptions:
 		return fmt.Sprintf("has used up key generation %d%s", generation, waits), true
 	case fsm.IsOutdated(protocol):
 		return fmt.Sprintf("%s, which has rules %d: it decrypts no result", wire.HealthTooNew, protocol), true

@@ -23,10 +23,10 @@ const (
 	bucketDealer  = "dealer"  // be64 generation | be16 set -> he.Contribution.Export
 	bucketSeed    = "seed"    // be64 generation | be16 set -> he.ExportSeed
 	bucketQuerier = "querier" // query id -> querier's public key
-	bucketShare   = "share"   // opening context -> share
-	bucketProof   = "proof"   // opening context -> proof of the share; set -> proof of a sub-key
+	bucketShare   = "share"   // decryption context -> share
+	bucketProof   = "proof"   // decryption context -> proof of the share; set -> proof of a sub-key
 	bucketOpened  = "opened"  // ciphertext digest -> he.Opened
-	bucketCount   = "count"   // be64 generation -> be64 openings
+	bucketCount   = "count"   // be64 generation -> be64 decryptions
 )
 
 // ErrNoKey reports that the vault lacks a key or secret that was asked for.
@@ -167,19 +167,19 @@ func (v *Vault) Share(octx he.Digest) (share, proof []byte, found bool, err erro
 }
 
 // Last implements he.ShareLog.
-func (v *Vault) Last(ciphertext he.Digest) (o he.Opened, found bool, err error) {
+func (v *Vault) Last(ciphertext he.Digest) (last he.Decrypted, found bool, err error) {
 	b, err := v.get(bucketOpened, ciphertext[:])
 	if err != nil || b == nil {
-		return o, false, err
+		return last, false, err
 	}
-	if err := cbor.Unmarshal(b, &o); err != nil {
-		return o, false, fmt.Errorf("read opening of ciphertext %x: %w", ciphertext[:8], err)
+	if err := cbor.Unmarshal(b, &last); err != nil {
+		return last, false, fmt.Errorf("read opening of ciphertext %x: %w", ciphertext[:8], err)
 	}
-	return o, true, nil
+	return last, true, nil
 }
 
-// Openings implements he.ShareLog.
-func (v *Vault) Openings(generation uint64) (int, error) {
+// Decryptions implements he.ShareLog.
+func (v *Vault) Decryptions(generation uint64) (int, error) {
 	b, err := v.get(bucketCount, generationKey(generation))
 	if err != nil || b == nil {
 		return 0, err
@@ -188,13 +188,13 @@ func (v *Vault) Openings(generation uint64) (int, error) {
 		return 0, fmt.Errorf("read openings of generation %d: %d bytes", generation, len(b))
 	}
 	// A count beyond the limit means "none left", whatever its size.
-	return int(min(binary.BigEndian.Uint64(b), he.MaxOpenings)), nil
+	return int(min(binary.BigEndian.Uint64(b), he.MaxDecryptions)), nil
 }
 
 // Store implements he.ShareLog. It writes the share, its proof, the ciphertext digests and the
 // count in one transaction.
 func (v *Vault) Store(r he.ShareRecord) error {
-	opened, err := cbor.Marshal(r.Opened)
+	opened, err := cbor.Marshal(r.Decrypted)
 	if err != nil {
 		return fmt.Errorf("store share: %w", err)
 	}
@@ -202,14 +202,14 @@ func (v *Vault) Store(r he.ShareRecord) error {
 	defer v.mu.RUnlock()
 	err = v.db.Update(func(tx *bolt.Tx) error {
 		shares := tx.Bucket([]byte(bucketShare))
-		if shares.Get(r.Opened.Context[:]) != nil {
+		if shares.Get(r.Decrypted.Context[:]) != nil {
 			return errors.New("a share under this context is already there")
 		}
-		if err := shares.Put(r.Opened.Context[:], r.Share); err != nil {
+		if err := shares.Put(r.Decrypted.Context[:], r.Share); err != nil {
 			return err
 		}
 		if len(r.Proof) > 0 {
-			if err := tx.Bucket([]byte(bucketProof)).Put(r.Opened.Context[:], r.Proof); err != nil {
+			if err := tx.Bucket([]byte(bucketProof)).Put(r.Decrypted.Context[:], r.Proof); err != nil {
 				return err
 			}
 		}
@@ -226,7 +226,7 @@ func (v *Vault) Store(r he.ShareRecord) error {
 		return counts.Put(generationKey(r.Generation), binary.BigEndian.AppendUint64(nil, n+1))
 	})
 	if err != nil {
-		return fmt.Errorf("store share %x: %w", r.Opened.Context[:8], err)
+		return fmt.Errorf("store share %x: %w", r.Decrypted.Context[:8], err)
 	}
 	return nil
 }

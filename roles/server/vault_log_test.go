@@ -17,7 +17,7 @@ func TestVaultIsAShareLog(t *testing.T) {
 	rec := func(octx byte, generation uint64, attempt uint32, cts ...he.Digest) he.ShareRecord {
 		return he.ShareRecord{
 			Generation:  generation,
-			Opened:      he.Opened{Context: he.Digest{octx}, Subject: he.Digest{0xee}, Attempt: attempt, Active: []int{1, 3, 16}},
+			Decrypted:   he.Decrypted{Context: he.Digest{octx}, Subject: he.Digest{0xee}, Attempt: attempt, Active: []int{1, 3, 16}},
 			Ciphertexts: cts,
 			Share:       bytes.Repeat([]byte{octx}, 57712),
 			Proof:       bytes.Repeat([]byte{octx}, int(generation)-5), // empty in generation 5
@@ -29,7 +29,7 @@ func TestVaultIsAShareLog(t *testing.T) {
 		store   he.ShareRecord
 		refused bool
 		last    map[he.Digest]he.ShareRecord // expected from Last afterwards
-		count   map[uint64]int               // expected from Openings afterwards
+		count   map[uint64]int               // expected from Decryptions afterwards
 		kept    []he.ShareRecord             // expected from Share afterwards
 	}{
 		{first, false, map[he.Digest]he.ShareRecord{a: first, b: first}, map[uint64]int{5: 1, 6: 0}, []he.ShareRecord{first}},
@@ -52,20 +52,20 @@ func checkLog(t *testing.T, log he.ShareLog, last map[he.Digest]he.ShareRecord, 
 	t.Helper()
 	for d, want := range last {
 		o, found, err := log.Last(d)
-		w := want.Opened
+		w := want.Decrypted
 		if err != nil || !found || o.Context != w.Context || o.Subject != w.Subject || o.Attempt != w.Attempt || !slices.Equal(o.Active, w.Active) {
 			t.Errorf("Last(%x) = %v, %v, %v, want %v", d[:1], o, found, err, w)
 		}
 	}
 	for generation, want := range count {
-		if n, err := log.Openings(generation); err != nil || n != want {
-			t.Errorf("Openings(%d) = %d, %v, want %d", generation, n, err, want)
+		if n, err := log.Decryptions(generation); err != nil || n != want {
+			t.Errorf("Decryptions(%d) = %d, %v, want %d", generation, n, err, want)
 		}
 	}
 	for _, want := range kept {
-		b, proof, found, err := log.Share(want.Opened.Context)
+		b, proof, found, err := log.Share(want.Decrypted.Context)
 		if err != nil || !found || !bytes.Equal(b, want.Share) || !bytes.Equal(proof, want.Proof) {
-			t.Errorf("Share(%x) = %d and %d bytes, %v, %v, want the %d and %d stored", want.Opened.Context[:1], len(b), len(proof), found, err, len(want.Share), len(want.Proof))
+			t.Errorf("Share(%x) = %d and %d bytes, %v, %v, want the %d and %d stored", want.Decrypted.Context[:1], len(b), len(proof), found, err, len(want.Share), len(want.Proof))
 		}
 	}
 	if o, found, err := log.Last(he.Digest{0xff}); err != nil || found {

@@ -70,11 +70,11 @@ func TestVaultCountsNoFurtherThanItsLimit(t *testing.T) {
 		must.OK(t, err)
 	}
 	put(1, binary.BigEndian.AppendUint64(nil, 1<<63))
-	if n, err := v.Openings(1); err != nil || n != he.MaxOpenings {
-		t.Errorf("openings = %d, %v, want %d", n, err, he.MaxOpenings)
+	if n, err := v.Decryptions(1); err != nil || n != he.MaxDecryptions {
+		t.Errorf("openings = %d, %v, want %d", n, err, he.MaxDecryptions)
 	}
 	put(2, []byte{1})
-	if n, err := v.Openings(2); err == nil {
+	if n, err := v.Decryptions(2); err == nil {
 		t.Errorf("openings of a damaged count = %d, want an error", n)
 	}
 }

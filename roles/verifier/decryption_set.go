@@ -59,7 +59,7 @@ func requiredOrder(q *fsm.Query) func(a, b candidate) int {
 // candidates returns all servers in roster order, and how many of them a TALLY names.
 func (b *inbox) candidates(q *fsm.Query) (all []candidate, need int) {
 	var faults map[byte]fsm.ShareFault
-	b.v.Ledger.View(func(s *fsm.State) { faults, need = s.ShareFaults(), s.Cluster().Opening.Threshold })
+	b.v.Ledger.View(func(s *fsm.State) { faults, need = s.ShareFaults(), s.Cluster().Decryption.Threshold })
 	for i, path := range q.Servers {
 		c := candidate{server: byte(i + 1), ShareFault: faults[byte(i+1)]}
 		if c.standing = b.standingOf(q, c); path == q.Record.Coordinator {

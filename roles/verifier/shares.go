@@ -182,7 +182,7 @@ func (b *inbox) validateShare(ctx context.Context, q *fsm.Query, s share, blobs 
 		return &validate.Fault{Code: record.CodeInvalid, Text: "querier's key: " + err.Error()}, nil
 	}
 	q.Answers = t.q.Answers
-	st, err := v.HE.ShareStatement(m.CRS, keys.OpeningOf(q), int(s.Server), m.Subs, t.sum, to, blobs[0])
+	st, err := v.HE.ShareStatement(m.CRS, keys.DecryptionOf(q), int(s.Server), m.Subs, t.sum, to, blobs[0])
 	if err != nil {
 		return &validate.Fault{Code: record.CodeInvalid, Text: err.Error()}, nil
 	}

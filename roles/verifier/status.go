@@ -64,7 +64,7 @@ func (v *Verifier) status(ctx context.Context) (wire.NodeStatus, error) {
 		detail["ledger_time"] = time.UnixMilli(s.LedgerTime()).UTC().Format(time.RFC3339)
 		if k, ok := s.CurrentKey(); ok {
 			detail["key_epoch"] = fmt.Sprint(k.Generation)
-			detail["openings_left"] = fmt.Sprint(fsm.MaxOpenings - min(k.Reserved, fsm.MaxOpenings))
+			detail["openings_left"] = fmt.Sprint(fsm.MaxDecryptions - min(k.Reserved, fsm.MaxDecryptions))
 		}
 	})
 	v.addCatchingUp(detail)

@@ -10,10 +10,10 @@ import (
 
 // A build serves queries under its own protocol only. While the ledger has an older protocol, this
 // verifier plans no query, takes no answer and approves no result. It still helps to end the
-// queries that older builds register, because an open query holds one of the key's openings and
+// queries that older builds register, because an open query holds one of the key's decryptions and
 // blocks a change of verifiers:
 //
-//	without a TALLY  END "no verdicts" at the usual deadline, which returns the opening
+//	without a TALLY  END "no verdicts" at the usual deadline, which returns the decryption
 //	with a TALLY     the usual END: older verifiers have released the result already
 
 // checkNotPaused returns an error with the given wire code if queries pause for an upgrade.

@@ -91,7 +91,7 @@ func (x *mixed) expectStatus(health, wait string) {
 	}
 }
 
-// reserved returns how many openings of the current key are taken.
+// reserved returns how many decryptions of the current key are taken.
 func (x *mixed) reserved() (n int) {
 	x.live.View(func(s *fsm.State) {
 		key, _ := s.CurrentKey()

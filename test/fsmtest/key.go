@@ -48,7 +48,7 @@ func NewKey(t testing.TB, hctx *he.Context, cluster *config.Cluster, generation 
 		k.members = append(k.members, he.Member{ID: s.ID, Key: s.RecordKey, Commit: hctx.NonceCommit(generation, i+1, nonce), Nonce: nonce})
 	}
 	var err error
-	k.CRS, err = hctx.NewCRS(generation, cluster.Opening.Threshold, k.members)
+	k.CRS, err = hctx.NewCRS(generation, cluster.Decryption.Threshold, k.members)
 	check(err)
 	var commits []he.Digest
 	for _, set := range k.CRS.Committee.Sets() {
@@ -89,9 +89,9 @@ func Encrypted(t testing.TB, hctx *he.Context, key *he.PublicKey, row ...uint16)
 // have the ciphertexts cts. Servers count from 1. prover is nil for a share without proof.
 func (k *Key) Share(t testing.TB, server int, q *fsm.Query, to *he.QuerierPublicKey, prover he.ShareProver, cts ...[]byte) *he.Share {
 	t.Helper()
-	opener, err := k.he.NewOpener(k.Keys[server-1], Admit{}, &he.MemoryLog{}, prover)
+	decryptor, err := k.he.NewDecryptor(k.Keys[server-1], Admit{}, &he.MemoryLog{}, prover)
 	must.OK(t, err)
-	share, err := opener.Share(context.Background(), keys.OpeningOf(q), to, func() (next []byte, err error) {
+	share, err := decryptor.Share(context.Background(), keys.DecryptionOf(q), to, func() (next []byte, err error) {
 		next, cts = cts[0], cts[1:]
 		return next, nil
 	})

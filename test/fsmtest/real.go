@@ -76,7 +76,7 @@ func (r *Real) Play(id record.Hash, to *he.QuerierPublicKey, values func(gateway
 	r.Put(list)
 	q := r.Taken(id, list)
 	var shares []record.EndShare
-	for i := range r.Cluster.Opening.Threshold {
+	for i := range r.Cluster.Decryption.Threshold {
 		share := record.EndShare{Server: byte(i + 1), Share: r.Put(r.Key.Share(r.T, i+1, q, to, nil, cts...).Data)}
 		share.Proof, _ = r.proof("share", i)
 		shares = append(shares, share)
@@ -88,7 +88,7 @@ func (r *Real) Play(id record.Hash, to *he.QuerierPublicKey, values func(gateway
 type Admit struct{}
 
 // Admit implements he.Gate.
-func (Admit) Admit(context.Context, he.Opening, he.Digest) error { return nil }
+func (Admit) Admit(context.Context, he.Decryption, he.Digest) error { return nil }
 
 // Tally has a quorum accept answers and their sum, and returns their list.
 func (l *Ledger) Tally(id record.Hash, answers map[string]*record.Answer, c0, c1 record.Hash) []byte {

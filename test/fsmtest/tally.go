@@ -74,7 +74,7 @@ func (l *Ledger) TallyBody(id record.Hash, gateways ...string) record.TallyBody 
 func (l *Ledger) tallyBody(q *fsm.Query, list []byte) record.TallyBody {
 	b := q.TallyBody(sha256.Sum256(list))
 	b.Newest, b.Cells, b.C0, b.C1 = l.State.LastTally(), l.State.CellPatients(q), Digest("c0", q.ID), Digest("c1", q.ID)
-	for i := range l.Cluster.Opening.Threshold {
+	for i := range l.Cluster.Decryption.Threshold {
 		b.Servers = append(b.Servers, byte(i+1))
 	}
 	return b

@@ -56,10 +56,10 @@ func TestForkedLedger(t *testing.T) {
 	fails(t, cli.Usage, "do not match the payload", "ledger", "evidence", files[0], "--config", n.Config("op-1"))
 }
 
-// TestEarlyOpeningAndSecondLedger runs two attacks during one query: s1 bypasses its gate to make a
+// TestEarlyDecryptionAndSecondLedger runs two attacks during one query: s1 bypasses its gate to make a
 // decryption share of a single answer, and v1 equivocates by signing a second ledger. No node accepts
 // the share, all others hold evidence against v1, and the result is correct.
-func TestEarlyOpeningAndSecondLedger(t *testing.T) {
+func TestEarlyDecryptionAndSecondLedger(t *testing.T) {
 	t.Parallel()
 	opened := make(chan *node.Node, 1)
 	n := Start(t, Options{Gateways: 2, Patients: 4, Timeout: 2 * time.Minute,

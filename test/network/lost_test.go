@@ -27,8 +27,8 @@ func TestNodesLostOnTheWay(t *testing.T) {
 	}{
 		{"Q5 a verifier that judges", nil, querier.Answering, []string{"v2"}},
 		{"Q6 the coordinator once its gateway has answered", nil, querier.Answering, []string{"s1"}},
-		{"Q7 an opener before its share", keepsShares, querier.Opening, []string{"s2"}},
-		{"Q8 a verifier before the end", nil, querier.Opening, []string{"v2"}},
+		{"Q7 an opener before its share", keepsShares, querier.Decrypting, []string{"s2"}},
+		{"Q8 a verifier before the end", nil, querier.Decrypting, []string{"v2"}},
 		{"Q9 all servers once it is closed", nil, querier.Closed, []string{"s1", "s2", "s3"}},
 		{"Q9 all gateways once it is closed", nil, querier.Closed, everybody},
 	} {

@@ -27,7 +27,7 @@ import (
 // of the same name.
 func TestStoredKeysStay(t *testing.T) {
 	testkit.StoredKeys(t, "testdata/stored-keys-cbor.txt", "cbor", map[string]reflect.Type{
-		"opening": reflect.TypeFor[he.Opened](),
+		"opening": reflect.TypeFor[he.Decrypted](),
 	})
 	testkit.StoredKeys(t, "testdata/stored-keys-json.txt", "json", map[string]reflect.Type{
 		"evidence":   reflect.TypeFor[chain.EvidenceFile](),

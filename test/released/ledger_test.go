@@ -142,14 +142,14 @@ func sameShare(t *testing.T, dir string, hctx *he.Context, a *querier.Result) {
 	vault, err := server.OpenVault(filepath.Join(dir, fmt.Sprintf("s%d/data", a.Query.Ending.Shares[0].Server)))
 	must.OK(t, err)
 	defer vault.Close()
-	opening := keys.OpeningOf(a.Query)
-	share, _, found, err := vault.Share(hctx.OpeningContext(opening))
+	decryption := keys.DecryptionOf(a.Query)
+	share, _, found, err := vault.Share(hctx.DecryptionContext(decryption))
 	if err != nil || !found || he.DigestOf(share) != he.Digest(a.Query.Ending.Shares[0].Share) {
 		t.Errorf("the vault's share: found %t, %v, digest %x; want that of the ledger", found, err, he.DigestOf(share))
 	}
-	opening.Attempt, opening.Active = 0, nil
-	for _, d := range opening.Ciphertexts {
-		if last, found, err := vault.Last(d); err != nil || !found || last.Subject != hctx.OpeningContext(opening) {
+	decryption.Attempt, decryption.Active = 0, nil
+	for _, d := range decryption.Ciphertexts {
+		if last, found, err := vault.Last(d); err != nil || !found || last.Subject != hctx.DecryptionContext(decryption) {
 			t.Errorf("the vault does not know what it opened with ciphertext %x: found %t, %v", d[:8], found, err)
 		}
 	}

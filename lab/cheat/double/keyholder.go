@@ -42,19 +42,19 @@ func (p *keyHolder) makeShare(ctx context.Context, q *fsm.Query, active []int, c
 	if err != nil {
 		return nil, err
 	}
-	o := he.Opening{Generation: q.KeyGeneration, Query: q.ID, Attempt: he.FirstAttempt, K: fsm.K,
+	dec := he.Decryption{Generation: q.KeyGeneration, Query: q.ID, Attempt: he.FirstAttempt, K: fsm.K,
 		Ciphertexts: []he.Digest{he.DigestOf(ciphertext)}, QuerierKey: q.Record.QuerierKey, Active: active}
-	o.C0, o.C1 = sum.Hashes()
+	dec.C0, dec.C1 = sum.Hashes()
 	var prover he.ShareProver
 	if currentManifest(p.s.Ledger) != (record.Hash{}) {
 		prover = claimant{p, claims}
 	}
-	opener, err := p.s.HE.NewOpener(key, openGate{}, &he.MemoryLog{}, prover)
+	decryptor, err := p.s.HE.NewDecryptor(key, openGate{}, &he.MemoryLog{}, prover)
 	if err != nil {
 		return nil, err
 	}
-	defer opener.Close()
-	return opener.Share(ctx, o, to, func() ([]byte, error) { return ciphertext, nil })
+	defer decryptor.Close()
+	return decryptor.Share(ctx, dec, to, func() ([]byte, error) { return ciphertext, nil })
 }
 
 // sumOf sums ciphertexts as the honest nodes do.
@@ -79,7 +79,7 @@ func sumOf(h *he.Context, generation uint64, all ...[]byte) (*he.Sum, error) {
 type openGate struct{}
 
 // Admit implements he.Gate.
-func (openGate) Admit(context.Context, he.Opening, he.Digest) error { return nil }
+func (openGate) Admit(context.Context, he.Decryption, he.Digest) error { return nil }
 
 // claimant proves shares under the context of another decryption.
 type claimant struct {

@@ -81,8 +81,8 @@ func decryptsOtherSum(change func(ctx context.Context, s *server.Server, q *fsm.
 			if err != nil {
 				return nil, nil, err
 			}
-			o := keys.OpeningOf(q)
-			share, err := p.makeShare(ctx, q, o.Active, encodeSum(all[0], sum), s.HE.OpeningContext(o))
+			dec := keys.DecryptionOf(q)
+			share, err := p.makeShare(ctx, q, dec.Active, encodeSum(all[0], sum), s.HE.DecryptionContext(dec))
 			logAttempt(s.Log, "a share of another sum than the accepted one", err)
 			if err != nil {
 				return nil, nil, err

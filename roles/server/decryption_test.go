@@ -39,7 +39,7 @@ func TestServersOpenWhatATallyAccepts(t *testing.T) {
 				t.Errorf("%v proofs of sub-keys and shares, want %v", made, want)
 			}
 			for i, want := range []int{0, 1, 1} {
-				if made, err := q.servers[i].Vault.Openings(1); made != want || err != nil {
+				if made, err := q.servers[i].Vault.Decryptions(1); made != want || err != nil {
 					t.Errorf("s%d has made %d shares, %v, want %d", i+1, made, err, want)
 				}
 			}
@@ -79,7 +79,7 @@ func TestAShareIsMadeOnce(t *testing.T) {
 				t.Error("another share was handed in")
 			}
 		}
-		if made, err := s.Vault.Openings(1); made != 1 || err != nil {
+		if made, err := s.Vault.Decryptions(1); made != 1 || err != nil {
 			t.Errorf("%d shares made, %v, want 1", made, err)
 		}
 		s.Server.tickets[q.id] = []byte("ticket")

@@ -118,12 +118,12 @@ func (q *query) refused(t *testing.T, want string) {
 	t.Helper()
 	q.Handed = nil
 	for i, o := range q.parts()[:2] {
-		before, err := o.s.Vault.Openings(1)
+		before, err := o.s.Vault.Decryptions(1)
 		must.OK(t, err)
 		if err := q.step(t, o); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("s%d: %v, want %q", i+1, err, want)
 		}
-		if after, err := o.s.Vault.Openings(1); after != before || err != nil {
+		if after, err := o.s.Vault.Decryptions(1); after != before || err != nil {
 			t.Errorf("s%d has stored a share, %v", i+1, err)
 		}
 	}

@@ -86,7 +86,7 @@ func (o *shareWorker) End(*fsm.Query) {
 // makeShare returns this server's signed key-switch share for the sum that the newest TALLY
 // accepts. If it has made that share before, it returns the stored one. This is query step Q7.
 func (s *Server) makeShare(ctx context.Context, q *fsm.Query, log *slog.Logger) (*wire.Item, error) {
-	opener, to, err := s.keysFor(q)
+	decryptor, to, err := s.keysFor(q)
 	if err != nil {
 		return nil, err
 	}
@@ -103,7 +103,7 @@ func (s *Server) makeShare(ctx context.Context, q *fsm.Query, log *slog.Logger) 
 	s.mu.Unlock()
 	next, stop := s.validCiphertexts(ctx, q)
 	defer stop()
-	share, err := opener.Share(ctx, keys.OpeningOf(q), to, next)
+	share, err := decryptor.Share(ctx, keys.DecryptionOf(q), to, next)
 	if err != nil {
 		return nil, fmt.Errorf("make share: %w", err)
 	}
@@ -119,9 +119,9 @@ func (s *Server) makeShare(ctx context.Context, q *fsm.Query, log *slog.Logger) 
 }
 
 // keysFor returns this server's share of the query's collective key, and the querier's public key.
-func (s *Server) keysFor(q *fsm.Query) (*he.Opener, *he.QuerierPublicKey, error) {
-	opener := s.opener(q.KeyGeneration)
-	if opener == nil {
+func (s *Server) keysFor(q *fsm.Query) (*he.Decryptor, *he.QuerierPublicKey, error) {
+	decryptor := s.decryptor(q.KeyGeneration)
+	if decryptor == nil {
 		return nil, nil, fmt.Errorf("this server holds no share of key generation %d", q.KeyGeneration)
 	}
 	data, err := s.Vault.QuerierKey(q.ID)
@@ -132,5 +132,5 @@ func (s *Server) keysFor(q *fsm.Query) (*he.Opener, *he.QuerierPublicKey, error)
 	if err != nil {
 		return nil, nil, fmt.Errorf("querier's key: %w", err)
 	}
-	return opener, to, nil
+	return decryptor, to, nil
 }
