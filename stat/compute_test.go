@@ -86,7 +86,7 @@ func TestGoldenResults(t *testing.T) {
 
 // TestAbsentValues checks that a divisor of zero gives an absent value, never 0 or NaN.
 func TestAbsentValues(t *testing.T) {
-	none := stat.Sums{Providers: 1}
+	none := stat.Sums{Gateways: 1}
 	one := openParts(t, [][]stat.Totals{{totalsOf(0, 800)}})
 	for _, spec := range specs() {
 		none.Sel = spec.Selection()
@@ -144,7 +144,7 @@ func TestPartsAddUp(t *testing.T) {
 // TestVarianceIsExact uses sums near 2^62 that a float64 cannot hold.
 func TestVarianceIsExact(t *testing.T) {
 	const n = 3_000_000_000
-	s := stat.Sums{Providers: 1, Patients: 1, N: n, S1: n*1000 + 1, S2: n*1_000_000 + 2001, Sel: 0xffff}
+	s := stat.Sums{Gateways: 1, Patients: 1, N: n, S1: n*1000 + 1, S2: n*1_000_000 + 2001, Sel: 0xffff}
 	r := compute(t, stat.Spec{Statistic: stat.Variance, Signal: stat.RR}, s, 1)
 	// Σ(x−1000)² = 2001 − 2000·1 = 1, so the variance is 1/n to ten places.
 	if r.Value.Number != "0" {

@@ -52,8 +52,8 @@ func TestKnownWindowPlaintext(t *testing.T) {
 	}
 	s, err := stat.Decode(widen(got), 0xffff)
 	must.OK(t, err)
-	if s.WRR != 71981 || s.WH != 91132 || s.Providers != 1 || s.Patients != 1 {
-		t.Errorf("W_RR, W_h, providers, patients = %d, %d, %d, %d, want 71981, 91132, 1, 1", s.WRR, s.WH, s.Providers, s.Patients)
+	if s.WRR != 71981 || s.WH != 91132 || s.Gateways != 1 || s.Patients != 1 {
+		t.Errorf("W_RR, W_h, providers, patients = %d, %d, %d, %d, want 71981, 91132, 1, 1", s.WRR, s.WH, s.Gateways, s.Patients)
 	}
 }
 
@@ -193,7 +193,7 @@ func byEpoch(ivs []interval) []stat.Totals {
 
 func raised(t *testing.T, x stat.Totals) bool {
 	t.Helper()
-	s := stat.Sums{Providers: 1, Patients: 1, N: x.N, S1: x.S1, S2: x.S2, M: x.M, D2: x.D2, NN50: x.NN50, NIRR: x.NIRR, REJ: x.REJ, Sel: 0xffff}
+	s := stat.Sums{Gateways: 1, Patients: 1, N: x.N, S1: x.S1, S2: x.S2, M: x.M, D2: x.D2, NN50: x.NN50, NIRR: x.NIRR, REJ: x.REJ, Sel: 0xffff}
 	r := compute(t, stat.Spec{Statistic: stat.Arrhythmia, Signal: stat.RR}, s, 1)
 	return *r.Value.Object.(stat.Members).Flags[0].Raised
 }

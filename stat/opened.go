@@ -15,7 +15,7 @@ var openedNames = [numValues]struct{ name, unit string }{
 // same reader sees both. If the histogram has wider bins, the fine ones are omitted, since the
 // difference of the two would disclose suppressed cells.
 func (c computation) opened() Opened {
-	out := Opened{{Name: "providers", Unit: "1", Sum: c.s.Providers}}
+	out := Opened{{Name: "providers", Unit: "1", Sum: c.s.Gateways}}
 	for j, v := range c.s.values() {
 		if c.s.Sel.has(j) {
 			out = append(out, OpenedSum{Name: openedNames[j].name, Unit: openedNames[j].unit, Sum: *v})

@@ -49,8 +49,8 @@ var (
 
 // Sums are the totals of a whole query, as the querier decrypts them.
 type Sums struct {
-	Providers uint64 // gateways whose vectors were added
-	Patients  uint64 // patients with at least one accepted beat in the window
+	Gateways uint64 // gateways whose vectors were added
+	Patients uint64 // patients with at least one accepted beat in the window
 
 	N, S1, S2, M, D2, NN50, NIRR, H1, H2, OBS, REJ uint64 // as in Totals
 
@@ -185,7 +185,7 @@ func within(n, sum, squares uint64) (uint64, error) {
 // ErrImpossible sums that no set of beats has. Query step Q9.
 //
 // A refusal means that a gateway or a server is Byzantine or a key was wrong; sums that
-// pass may still come from invented beats. The caller compares Providers with
+// pass may still come from invented beats. The caller compares Gateways with
 // the number of accepted answers and Patients with the cohort.
 func Decode(coeffs []uint32, sel Selection) (Sums, error) {
 	if err := sel.Validate(); err != nil {
@@ -199,7 +199,7 @@ func Decode(coeffs []uint32, sel Selection) (Sums, error) {
 			return Sums{}, fmt.Errorf("decode coefficient %d: above %d: %w", i, limit, ErrMalformed)
 		}
 	}
-	s := Sums{Providers: uint64(coeffs[0]), Sel: sel}
+	s := Sums{Gateways: uint64(coeffs[0]), Sel: sel}
 	for j, v := range s.values() {
 		*v = join(coeffs[firstAt+valueLimbs*j:][:valueLimbs])
 	}

@@ -162,8 +162,8 @@ func TestLargestSumsDoNotWrap(t *testing.T) {
 	if want := uint64(stat.MaxParts) * (1<<48 - 1); s.OBS != want || s.REJ != want {
 		t.Errorf("sum of %d largest values = %d, %d, want %d", stat.MaxParts, s.OBS, s.REJ, want)
 	}
-	if s.Providers != stat.MaxParts {
-		t.Errorf("providers = %d, want %d", s.Providers, stat.MaxParts)
+	if s.Gateways != stat.MaxParts {
+		t.Errorf("providers = %d, want %d", s.Gateways, stat.MaxParts)
 	}
 }
 
@@ -204,7 +204,7 @@ func TestAnySplitGivesTheSameSums(t *testing.T) {
 			}
 		}
 		many := openParts(t, parts)
-		many.Providers = one.Providers
+		many.Gateways = one.Gateways
 		if one != many {
 			t.Fatalf("sums of %d patients at two gateways = %+v, want %+v", patients, many, one)
 		}

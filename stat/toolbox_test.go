@@ -43,7 +43,7 @@ func TestReferenceToolbox(t *testing.T) {
 
 func compareReference(t *testing.T, name string, want hrv) {
 	t.Helper()
-	s := stat.Sums{Providers: 1, Patients: 1, N: want.N, S1: want.Sum, S2: want.Sumsq, M: want.M, D2: want.Sumdsq, NN50: want.NN50, Sel: 0xffff}
+	s := stat.Sums{Gateways: 1, Patients: 1, N: want.N, S1: want.Sum, S2: want.Sumsq, M: want.M, D2: want.Sumdsq, NN50: want.NN50, Sel: 0xffff}
 	for _, tt := range []struct {
 		spec stat.Spec
 		want float64

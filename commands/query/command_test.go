@@ -172,7 +172,7 @@ func TestAnswerIsDelivered(t *testing.T) {
 				return
 			}
 			var o struct {
-				Providers    report.Providers
+				Gateways     report.Gateways `json:"providers"`
 				Verification report.Verification
 			}
 			must.OK(t, json.Unmarshal(out.Bytes(), &o))
@@ -180,8 +180,8 @@ func TestAnswerIsDelivered(t *testing.T) {
 			if tt.warning != "" {
 				receipt = q.ReceiptOf(a.Query.ID) // where one is kept in any case
 			}
-			if o.Providers.Included != 2 || o.Verification.Receipt != receipt {
-				t.Errorf("printed %d providers, receipt %s; want 2, %s", o.Providers.Included, o.Verification.Receipt, receipt)
+			if o.Gateways.Included != 2 || o.Verification.Receipt != receipt {
+				t.Errorf("printed %d providers, receipt %s; want 2, %s", o.Gateways.Included, o.Verification.Receipt, receipt)
 			}
 			if slices.Contains(files, "copy.json") {
 				archive, err1 := os.ReadFile(tt.d.receipt)

@@ -45,7 +45,7 @@ func TestRogueKeyAttack(t *testing.T) {
 	}
 }
 
-// TestLargeErrorAttack: a provider adds 2^75 to c1. The result stays right, and
+// TestLargeErrorAttack: a gateway adds 2^75 to c1. The result stays right, and
 // its author and the querier together read the whole key out of the noise. Only
 // a certificate that every summand has small u, e0, e1 stops it: the gate.
 func TestLargeErrorAttack(t *testing.T) {

@@ -103,7 +103,7 @@ func TestNoTextIsBroken(t *testing.T) {
 		for _, all := range [][]stat.PatientCourse{{c}, {c, c}} {
 			in.setResult(CourseResult(all))
 			o := in.Output
-			o.Providers.Synthetic = 1
+			o.Gateways.Synthetic = 1
 			text := printedAs(t, cli.Table, o)
 			if broken := brokenText.FindString(text); broken != "" || o.Finding.Title == "" {
 				t.Errorf("broken text %q in\n%s", broken, text)

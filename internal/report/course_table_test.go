@@ -44,7 +44,7 @@ func fourPatients(t *testing.T) Input {
 // TestACourseHasItsNumbers checks the values in every output format. test/fhir validates the bundles.
 func TestACourseHasItsNumbers(t *testing.T) {
 	in := fourPatients(t)
-	in.Output.Providers.Synthetic = 1
+	in.Output.Gateways.Synthetic = 1
 	o := in.Output
 	golden(t, "course.txt", printedAs(t, cli.Table, o))
 	golden(t, "course.csv", printedAs(t, cli.CSV, o))

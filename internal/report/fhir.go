@@ -184,7 +184,7 @@ func (in Input) FHIR(subject string) ([]byte, error) {
 	if l := o.LeftOut; l != nil {
 		report.Conclusion += " " + l.Title() + " " + l.Text
 	}
-	if n := o.Providers.Synthetic; n > 0 {
+	if n := o.Gateways.Synthetic; n > 0 {
 		b.meta.Security = []coding{{"http://terminology.hl7.org/CodeSystem/v3-ActReason", "HTEST", "test health data"}}
 		report.Conclusion = describeSynthetic(o) + " " + report.Conclusion
 	}

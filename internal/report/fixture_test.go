@@ -26,8 +26,8 @@ func emptyInput() Input {
 	from := time.Date(2026, 11, 18, 10, 10, 0, 0, time.UTC)
 	return Input{Querier: "dr-a", Cluster: "ward.example", Purpose: "clinical", Cohort: "ward-a", Eligible: 6, MinCohort: 3, Output: Output{
 		Schema: Schema, QueryID: "0c63db3099cd4fafa9069c93c4108e380fafe1fb6ea26c6e5ff28eefb74321f5",
-		Window:    OutputWindow{From: from, To: from.Add(time.Hour)},
-		Providers: Providers{Asked: 3, Included: 2, Excluded: []Excluded{{ID: "gw-3", Reason: "no_answer"}}},
+		Window:   OutputWindow{From: from, To: from.Add(time.Hour)},
+		Gateways: Gateways{Asked: 3, Included: 2, Excluded: []Excluded{{ID: "gw-3", Reason: "no_answer"}}},
 		Verification: Verification{Status: "checked", Proofs: "none", Answers: 2, Verifiers: 4, Quorum: 3, FaultModel: "byzantine f=1",
 			Checkpoint: OutputCheckpoint{Size: 26}},
 		Timing: map[string]int64{"total": 1234},

@@ -23,7 +23,7 @@ type Output struct {
 	cli.Marking
 	Finding *OutputFinding `json:"finding,omitempty"` // nil if the statistic screens for nothing
 	stat.Result
-	Providers    Providers        `json:"providers"`
+	Gateways     Gateways         `json:"providers"`
 	Coverage     Coverage         `json:"coverage"`
 	LeftOut      *LeftOut         `json:"left_out,omitempty"` // what disclosure control suppressed
 	Verification Verification     `json:"verification"`
@@ -52,8 +52,8 @@ type OutputWindow struct {
 // Length returns the duration of the window that the result covers.
 func (w OutputWindow) Length() time.Duration { return w.To.Sub(w.From) }
 
-// Providers says which gateways have contributed to a result.
-type Providers struct {
+// Gateways says which gateways have contributed to a result.
+type Gateways struct {
 	Asked    int        `json:"asked"` // gateways that hold patients of the cohort
 	Included int        `json:"included"`
 	Excluded []Excluded `json:"excluded"`

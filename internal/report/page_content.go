@@ -49,7 +49,7 @@ func (in Input) Page() Page {
 func badgeOf(o Output) Badge {
 	v := o.Verification
 	b := Badge{Icon: IconOK, Title: fmt.Sprintf("Checked by %d of %d verifiers", v.Quorum, v.Verifiers),
-		Text: fmt.Sprintf("%d of %d %s answered.", o.Providers.Included, o.Providers.Asked, plural(o.Providers.Asked, "gateway"))}
+		Text: fmt.Sprintf("%d of %d %s answered.", o.Gateways.Included, o.Gateways.Asked, plural(o.Gateways.Asked, "gateway"))}
 	switch {
 	case v.Keys != "":
 		b.Icon, b.Title = IconWarning, "Proofs use test keys"
@@ -62,14 +62,14 @@ func badgeOf(o Output) Badge {
 // warningsOf returns the page's warnings about excluded gateways, synthetic patients and suppressed
 // data, followed by those of the verification.
 func warningsOf(o Output) (out []Message) {
-	for _, e := range o.Providers.Excluded {
+	for _, e := range o.Gateways.Excluded {
 		if e.hadNoData() {
 			out = append(out, Message{Title: "Gateway " + e.ID + " has no heartbeats.", Text: "Its patients are not included in this result."})
 			continue
 		}
 		out = append(out, Message{Title: "Gateway " + e.ID + " is missing", Text: "(" + strings.ReplaceAll(e.Reason, "_", " ") + "). Its patients are not included in this result."})
 	}
-	if o.Providers.Synthetic > 0 {
+	if o.Gateways.Synthetic > 0 {
 		out = append(out, Message{Title: describeSynthetic(o), Text: "Their heartbeats are simulated."})
 	}
 	if l := o.LeftOut; l != nil {
@@ -82,7 +82,7 @@ func warningsOf(o Output) (out []Message) {
 }
 
 func describeSynthetic(o Output) string {
-	return fmt.Sprintf("Synthetic patients: %d of %s.", o.Providers.Synthetic, o.Patients)
+	return fmt.Sprintf("Synthetic patients: %d of %s.", o.Gateways.Synthetic, o.Patients)
 }
 
 // recordedPercent returns the recorded share of the window in per cent, or "" if it is suppressed

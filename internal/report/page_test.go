@@ -155,7 +155,7 @@ func TestEveryStatisticHasItsNumbers(t *testing.T) {
 			o := in.Output
 			lines, sheet, bundle := printedAs(t, cli.CSV, o), document(t, in.CSV), bundleOf(t, in, "")
 			keep(t, "ward", bundle)
-			in.Patients, in.Output.Providers.Synthetic = []string{"p-0001"}, 1
+			in.Patients, in.Output.Gateways.Synthetic = []string{"p-0001"}, 1
 			keep(t, "patient", bundleOf(t, in, "12345"))
 			for i, got := range []string{sheet, bundle, lines} {
 				if !strings.Contains(got, want[i]) {

@@ -64,7 +64,7 @@ func (e Excluded) describe() string {
 // a series as it is, because its exclusions may hold for single hours only.
 func (o *Output) ExplainPartial() {
 	var idle []string
-	for _, e := range o.Providers.Excluded {
+	for _, e := range o.Gateways.Excluded {
 		if e.hadNoData() {
 			idle = append(idle, e.ID)
 		}
@@ -77,7 +77,7 @@ func (o *Output) ExplainPartial() {
 // DescribeMissing says what a partial result lacks.
 func DescribeMissing(o Output) string {
 	var parts []string
-	for _, e := range o.Providers.Excluded {
+	for _, e := range o.Gateways.Excluded {
 		parts = append(parts, e.describe())
 	}
 	var gone patientsByReason
@@ -92,5 +92,5 @@ func DescribeMissing(o Output) string {
 	if len(parts) == 0 {
 		return "some of the time asked for is missing: see the warnings"
 	}
-	return fmt.Sprintf("%d of %d gateways included; %s", o.Providers.Included, o.Providers.Asked, strings.Join(parts, ", "))
+	return fmt.Sprintf("%d of %d gateways included; %s", o.Gateways.Included, o.Gateways.Asked, strings.Join(parts, ", "))
 }

@@ -34,7 +34,7 @@ func exactRows(o Output) cli.Rows {
 	r.Add("patients", o.Patients.String())
 	r.Add("observed", fmt.Sprintf("%s of %d s", o.Coverage.ObservedSeconds, o.Coverage.ExpectedSeconds))
 	r.Add("rejected beats", o.Coverage.RejectedBeats.String())
-	r.Add("providers", fmt.Sprintf("%d of %d", o.Providers.Included, o.Providers.Asked))
+	r.Add("providers", fmt.Sprintf("%d of %d", o.Gateways.Included, o.Gateways.Asked))
 	addCaveats(o, &r, cli.CSV)
 	v := o.Verification
 	r.Add(v.Status, fmt.Sprintf("%s, %d of %d verifiers must agree (%s), ledger of %d records",
@@ -47,14 +47,14 @@ func exactRows(o Output) cli.Rows {
 
 // addCaveats adds the excluded gateways, synthetic patients, suppressed data and notes.
 func addCaveats(o Output, r *cli.Rows, format cli.Format) {
-	for _, e := range o.Providers.Excluded {
+	for _, e := range o.Gateways.Excluded {
 		if format == cli.Table {
 			r.Add("  excluded", e.describe())
 		} else {
 			r.Add("  excluded", e.ID+": "+e.Reason)
 		}
 	}
-	if n := o.Providers.Synthetic; n > 0 {
+	if n := o.Gateways.Synthetic; n > 0 {
 		r.Add("SYNTHETIC", cli.Count(int(n), "patient")+" with synthetic data")
 	}
 	if l := o.LeftOut; l != nil {

@@ -33,7 +33,7 @@ func TestTerminalOutput(t *testing.T) {
 
 // TestSeriesWithoutAnHour covers a partial result to which every gateway has contributed.
 func TestSeriesWithoutAnHour(t *testing.T) {
-	if got, want := DescribeMissing(Output{Providers: Providers{Asked: 3, Included: 3}}), "some of the time asked for is missing: see the warnings"; got != want {
+	if got, want := DescribeMissing(Output{Gateways: Gateways{Asked: 3, Included: 3}}), "some of the time asked for is missing: see the warnings"; got != want {
 		t.Errorf("missing = %q, want %q", got, want)
 	}
 }
@@ -69,7 +69,7 @@ func TestTheFaultModelIsExplained(t *testing.T) {
 }
 
 func TestAGatewayWithoutHeartbeatsHasDeclinedNothing(t *testing.T) {
-	o := Output{Partial: &Shortfall{}, Providers: Providers{Asked: 3, Included: 1, Excluded: []Excluded{{ID: "gw-2", Reason: "no_answer"}, {ID: "gw-3", Reason: "declined_no_data"}}}}
+	o := Output{Partial: &Shortfall{}, Gateways: Gateways{Asked: 3, Included: 1, Excluded: []Excluded{{ID: "gw-2", Reason: "no_answer"}, {ID: "gw-3", Reason: "declined_no_data"}}}}
 	o.ExplainPartial()
 	must.Equal(t, o.Partial.Text, "This window has no heartbeats on gw-3; the patients there may have worn no patch.")
 	must.Equal(t, DescribeMissing(o), "1 of 3 gateways included; gw-2: no_answer, gw-3: no heartbeats")

@@ -29,7 +29,7 @@ func terminalRows(o Output) cli.Rows {
 	}
 	r.Add("patients", o.Patients.String())
 	r.Add("beats", formatCell(o.Beats)+" accepted, "+formatCell(o.Coverage.RejectedBeats)+" rejected")
-	r.Add("gateways", fmt.Sprintf("%d of %d", o.Providers.Included, o.Providers.Asked))
+	r.Add("gateways", fmt.Sprintf("%d of %d", o.Gateways.Included, o.Gateways.Asked))
 	addCaveats(o, &r, cli.Table)
 	r.Add(o.Verification.Status, describeVerification(o.Verification))
 	r.Cells = wrapRows(slices.Concat(r.Cells, proofLimits(o), closingRows(o)))

@@ -40,7 +40,7 @@ const (
 type Bench struct {
 	Binary    string // this program
 	Dir       string // where clusters are written, one after the other; exists
-	Providers []int  // numbers of gateways to measure, in this order
+	Gateways  []int  // numbers of gateways to measure, in this order
 	Rows      int    // heartbeats per gateway, at one per second; whole epochs
 	Runs      int    // measured queries per size
 	AtMost    time.Duration
@@ -52,7 +52,7 @@ type Bench struct {
 
 // Run measures every size. After an error it also returns the sizes that were finished.
 func (b *Bench) Run(ctx context.Context) (sizes []Size, err error) {
-	for _, n := range b.Providers {
+	for _, n := range b.Gateways {
 		s, err := b.measure(ctx, n)
 		if err != nil {
 			return sizes, fmt.Errorf("%d gateways: %w", n, err)
@@ -65,27 +65,27 @@ func (b *Bench) Run(ctx context.Context) (sizes []Size, err error) {
 
 // measure measures one size in a new cluster, which it removes before it
 // returns.
-func (b *Bench) measure(ctx context.Context, providers int) (s Size, err error) {
+func (b *Bench) measure(ctx context.Context, gateways int) (s Size, err error) {
 	dir, err := os.MkdirTemp(b.Dir, "cluster-")
 	if err != nil {
 		return s, err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
-	w, err := b.provision(filepath.Join(dir, "cluster"), providers)
+	w, err := b.provision(filepath.Join(dir, "cluster"), gateways)
 	if err != nil {
 		return s, err
 	}
 	to := time.Now().Add(-querier.EpochDelay).Truncate(stat.EpochSeconds * time.Second).UTC()
 	from := to.Add(-time.Duration(b.Rows) * time.Second)
-	b.Progress("%d gateways: storing %d heartbeats for each", providers, b.Rows)
+	b.Progress("%d gateways: storing %d heartbeats for each", gateways, b.Rows)
 	all, err := fillStores(ctx, w, b.Rows, from, b.Progress)
 	if err != nil {
 		return s, err
 	}
 	f := &fleet.Fleet{Binary: b.Binary, LogDir: dir, Abort: b.Abort}
 	defer f.Stop()
-	own := min(b.Own, providers)
-	b.Progress("%d gateways: starting %d verifiers, %d servers and the gateways, %d of them as separate processes", providers, b.Verifiers, servers, own)
+	own := min(b.Own, gateways)
+	b.Progress("%d gateways: starting %d verifiers, %d servers and the gateways, %d of them as separate processes", gateways, b.Verifiers, servers, own)
 	if err := startNodes(ctx, f, w, own); err != nil {
 		return s, err
 	}
@@ -95,31 +95,31 @@ func (b *Bench) measure(ctx context.Context, providers int) (s Size, err error) 
 	}
 	defer func() { err = errors.Join(err, d.close()) }()
 	d.ask.From, d.ask.To, d.want = from, to, all
-	b.Progress("%d gateways: running %d queries", providers, b.Runs)
+	b.Progress("%d gateways: running %d queries", gateways, b.Runs)
 	s, err = b.measureQueries(ctx, d, func() (map[string]time.Duration, error) { return cpuByRole(f, w) })
-	s.Providers, s.Own = providers, own
+	s.Gateways, s.Own = gateways, own
 	return s, err
 }
 
 // provision writes a cluster in which every gateway has one patient.
-func (b *Bench) provision(dir string, providers int) (*provision.Written, error) {
+func (b *Bench) provision(dir string, gateways int) (*provision.Written, error) {
 	addresses, err := fleet.FreeAddresses(servers, b.Verifiers)
 	if err != nil {
 		return nil, err
 	}
 	return provision.Write(dir, provision.Spec{
-		Name: "bench.example", Gateways: providers, Patients: providers, Servers: servers, Verifiers: b.Verifiers, Addresses: addresses, LogLevel: "warn",
+		Name: "bench.example", Gateways: gateways, Patients: gateways, Servers: servers, Verifiers: b.Verifiers, Addresses: addresses, LogLevel: "warn",
 		Sources: func(int, string) []config.Source { return nil }, // the stores are filled directly
 		Policy: func(c *config.Cluster) []config.Rule {
 			return []config.Rule{{Querier: c.Queriers[0].ID, Statistics: []string{string(stat.Mean)}, Signals: []string{string(stat.HR)}, Cohorts: []string{c.Cohorts[0].ID},
-				MinCohort: min(3, providers), Purpose: "clinical", MaxRepeats: b.Runs + 1, Budget: b.Runs + 1}}
+				MinCohort: min(3, gateways), Purpose: "clinical", MaxRepeats: b.Runs + 1, Budget: b.Runs + 1}}
 		},
 	})
 }
 
 // startTimeout bounds the start of a network.
-func startTimeout(providers int) time.Duration {
-	return 2*time.Minute + time.Duration(providers)*time.Second
+func startTimeout(gateways int) time.Duration {
+	return 2*time.Minute + time.Duration(gateways)*time.Second
 }
 
 // rangeSeparator joins the IDs of the first and last gateway in the name of a

@@ -99,7 +99,7 @@ func TestFreeMemory(t *testing.T) {
 // figures and marks quoted ones.
 func TestTable(t *testing.T) {
 	r := &Report{Rows: 300, Published: published, Single: Single{Encrypt: 0.5, Decrypt: 0.4},
-		Sizes: []Size{{Providers: 10, Runs: 2, Median: map[string]float64{"total": 12.4}}, {Providers: 30, Runs: 2, Processor: map[string]float64{"gateway": 3}}}}
+		Sizes: []Size{{Gateways: 10, Runs: 2, Median: map[string]float64{"total": 12.4}}, {Gateways: 30, Runs: 2, Processor: map[string]float64{"gateway": 3}}}}
 	rows := r.rows()
 	text := strings.Join(rows.Notes, "\n")
 	for _, cells := range rows.Cells {

@@ -50,7 +50,7 @@ has cached its test keys, or with --proofs.`,
 		},
 	}
 	fs := cmd.Flags()
-	fs.StringVar(&f.providers, "providers", "10,30,100,300,600,1000", "numbers of gateways to measure, 3 to 1000 each")
+	fs.StringVar(&f.gateways, "providers", "10,30,100,300,600,1000", "numbers of gateways to measure, 3 to 1000 each")
 	fs.IntVar(&f.runs, "runs", 20, "queries per size")
 	fs.StringVar(&f.atMost, "at-most", "10m", "time limit per size, after which it ends with fewer queries")
 	fs.IntVar(&f.rows, "rows", defaultRows, "heartbeats that each gateway stores, one per second; a multiple of 300")
@@ -106,7 +106,7 @@ func (f *flags) run(cmd *cobra.Command, globals cli.Globals) error {
 	if r.Machine, err = thisMachine(b.Dir); err != nil {
 		return err
 	}
-	most := slices.Max(b.Providers)
+	most := slices.Max(b.Gateways)
 	if b.Own = f.processes; b.Own < 0 {
 		b.Own = r.Machine.maxProcesses(most)
 	}

@@ -13,7 +13,7 @@ import (
 
 // flags holds the command's flags, not yet validated.
 type flags struct {
-	providers                        string
+	gateways                         string
 	runs, rows, verifiers, processes int
 	atMost, plot                     string
 	proofs                           bool
@@ -21,22 +21,22 @@ type flags struct {
 
 // Limits of the flags.
 const (
-	defaultRows  = 302_400 // one heartbeat a second for three and a half days
-	minProviders = 3       // the smallest cohort has three patients
-	maxProviders = 1000
-	maxRuns      = fsm.MaxDecryptions - 1 // decryptions allowed under one collective key, less the warm-up query
-	maxRows      = 30 * 24 * 3600
+	defaultRows = 302_400 // one heartbeat a second for three and a half days
+	minGateways = 3       // the smallest cohort has three patients
+	maxGateways = 1000
+	maxRuns     = fsm.MaxDecryptions - 1 // decryptions allowed under one collective key, less the warm-up query
+	maxRows     = 30 * 24 * 3600
 )
 
 // bench validates the flags and returns the benchmark that they describe.
 func (f *flags) bench() (*Bench, error) {
 	b := &Bench{Runs: f.runs, Rows: f.rows, Verifiers: f.verifiers}
-	for _, text := range strings.Split(f.providers, ",") {
+	for _, text := range strings.Split(f.gateways, ",") {
 		n, err := strconv.Atoi(strings.TrimSpace(text))
-		if err != nil || n < minProviders || n > maxProviders {
-			return nil, usage("--providers %s: must be numbers from %d to %d, e.g. 10,30,100", f.providers, minProviders, maxProviders)
+		if err != nil || n < minGateways || n > maxGateways {
+			return nil, usage("--providers %s: must be numbers from %d to %d, e.g. 10,30,100", f.gateways, minGateways, maxGateways)
 		}
-		b.Providers = append(b.Providers, n)
+		b.Gateways = append(b.Gateways, n)
 	}
 	if f.runs < 1 || f.runs > maxRuns {
 		return nil, usage("--runs %d: must lie between 1 and %d, e.g. 20", f.runs, maxRuns)
@@ -47,8 +47,8 @@ func (f *flags) bench() (*Bench, error) {
 	if f.verifiers < 3 || f.verifiers > 7 {
 		return nil, usage("--verifiers %d: must lie between 3 and 7, e.g. 4", f.verifiers)
 	}
-	if f.processes < -1 || f.processes > maxProviders {
-		return nil, usage("--processes %d: must lie between 0 and %d, or be -1 for as many as fit, e.g. 10", f.processes, maxProviders)
+	if f.processes < -1 || f.processes > maxGateways {
+		return nil, usage("--processes %d: must lie between 0 and %d, or be -1 for as many as fit, e.g. 10", f.processes, maxGateways)
 	}
 	d, err := config.ParseDuration(f.atMost)
 	if err != nil || d.Std() < time.Second {

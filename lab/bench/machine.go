@@ -59,9 +59,9 @@ func freeMemory(file string) uint64 {
 
 // maxProcesses returns how many of the gateways this machine can run as
 // separate processes.
-func (m machine) maxProcesses(providers int) int {
-	n := min(providers, ownPerCore*m.Cores)
-	for n > 0 && m.Memory > 0 && memoryOf(providers, n) > m.Memory {
+func (m machine) maxProcesses(gateways int) int {
+	n := min(gateways, ownPerCore*m.Cores)
+	for n > 0 && m.Memory > 0 && memoryOf(gateways, n) > m.Memory {
 		n--
 	}
 	return n
@@ -69,24 +69,24 @@ func (m machine) maxProcesses(providers int) int {
 
 // memoryOf estimates the memory of a cluster with own gateways in separate
 // processes.
-func memoryOf(providers, own int) uint64 {
-	return baseMemory + uint64(own)*ownMemory + uint64(providers-own)*shareMemory
+func memoryOf(gateways, own int) uint64 {
+	return baseMemory + uint64(own)*ownMemory + uint64(gateways-own)*shareMemory
 }
 
 // checkCapacity returns a usage error if the cluster would not fit in memory or
 // on disk.
-func (m machine) checkCapacity(providers, own, rows int) error {
-	memory, disk := memoryOf(providers, own), uint64(providers)*uint64(storeBytes*rows+fixedBytes)
+func (m machine) checkCapacity(gateways, own, rows int) error {
+	memory, disk := memoryOf(gateways, own), uint64(gateways)*uint64(storeBytes*rows+fixedBytes)
 	switch {
 	case m.Memory > 0 && memory > m.Memory:
-		return tooSmall(providers, "memory", memory, m.Memory, "--providers or --processes")
+		return tooSmall(gateways, "memory", memory, m.Memory, "--providers or --processes")
 	case m.Disk > 0 && disk > m.Disk:
-		return tooSmall(providers, "disk", disk, m.Disk, "--providers or --rows, or set TMPDIR to a larger disk")
+		return tooSmall(gateways, "disk", disk, m.Disk, "--providers or --rows, or set TMPDIR to a larger disk")
 	}
 	return nil
 }
 
-func tooSmall(providers int, what string, needs, has uint64, less string) error {
-	return &cli.Error{Code: cli.Usage, What: fmt.Sprintf("--providers %d: this machine is too small", providers),
+func tooSmall(gateways int, what string, needs, has uint64, less string) error {
+	return &cli.Error{Code: cli.Usage, What: fmt.Sprintf("--providers %d: this machine is too small", gateways),
 		Cause: fmt.Sprintf("%.1f GiB of %s are needed, %.1f GiB are free", float64(needs)/(1<<30), what, float64(has)/(1<<30)), Next: "a smaller " + less}
 }

@@ -64,7 +64,7 @@ func TestBench(t *testing.T) {
 	must.Equal(t, r.Verifiers, 3)
 	must.Equal(t, len(r.Sizes), 1)
 	s := r.Sizes[0]
-	must.Equal(t, s.Providers, 3)
+	must.Equal(t, s.Gateways, 3)
 	must.Equal(t, s.Own, 1)
 	must.Equal(t, s.Runs, 2)
 	// The three patients' mean intervals are 999, 998 and 997 ms.

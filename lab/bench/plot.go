@@ -15,8 +15,8 @@ func (r *Report) plot() string {
 		time.Curves = append(time.Curves, r.curve(phase, func(s Size) float64 { return s.Median[phase] }))
 	}
 	for _, p := range r.Published {
-		if p.Providers > 0 {
-			time.Curves = append(time.Curves, chart.Curve{Name: p.What + " (published)", Quoted: true, Points: []chart.Point{{X: float64(p.Providers), Y: p.MS}}})
+		if p.Gateways > 0 {
+			time.Curves = append(time.Curves, chart.Curve{Name: p.What + " (published)", Quoted: true, Points: []chart.Point{{X: float64(p.Gateways), Y: p.MS}}})
 		}
 	}
 	cpu := chart.Curves{Plot: chart.Plot{Title: "CPU time per node and query", XLabel: "gateways", YLabel: "ms"}}
@@ -37,7 +37,7 @@ func (r *Report) curve(name string, value func(Size) float64) chart.Curve {
 	c := chart.Curve{Name: name}
 	for _, s := range r.Sizes {
 		if v := value(s); v > 0 {
-			c.Points = append(c.Points, chart.Point{X: float64(s.Providers), Y: v})
+			c.Points = append(c.Points, chart.Point{X: float64(s.Gateways), Y: v})
 		}
 	}
 	return c

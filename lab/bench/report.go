@@ -27,7 +27,7 @@ type Report struct {
 
 // Size holds the measurements for one number of gateways.
 type Size struct {
-	Providers int                `json:"providers"`
+	Gateways  int                `json:"providers"`
 	Own       int                `json:"own_processes"` // gateways that ran as separate processes
 	Runs      int                `json:"runs"`
 	HeartRate float64            `json:"heart_rate"` // the result, which was correct in every run
@@ -47,9 +47,9 @@ type Bytes struct {
 
 // Published is a figure quoted from a publication.
 type Published struct {
-	What      string  `json:"what"`
-	MS        float64 `json:"ms"`
-	Providers int     `json:"providers,omitempty"` // 0 if not stated
+	What     string  `json:"what"`
+	MS       float64 `json:"ms"`
+	Gateways int     `json:"providers,omitempty"` // 0 if not stated
 }
 
 // published holds the figures quoted for comparison.
@@ -57,7 +57,7 @@ var published = []Published{
 	{What: "encryption on a Raspberry Pi", MS: 95},
 	{What: "decryption", MS: 0.57},
 	{What: "Drynx, mean", MS: 2600},
-	{What: "Drynx", MS: 9700, Providers: 600},
+	{What: "Drynx", MS: 9700, Gateways: 600},
 }
 
 // notes returns the description of the method that is printed below the table.
@@ -80,7 +80,7 @@ func notes(r *Report) []string {
 func (r *Report) rows() cli.Rows {
 	out := cli.Rows{Head: []string{"providers"}}
 	for _, s := range r.Sizes {
-		out.Head = append(out.Head, strconv.Itoa(s.Providers))
+		out.Head = append(out.Head, strconv.Itoa(s.Gateways))
 	}
 	row := func(name string, value func(Size) string) {
 		cells := []string{name}
@@ -129,8 +129,8 @@ const quoted = "Quoted from publications, on other machines, not measured here"
 // String returns the figure as one line of text.
 func (p Published) String() string {
 	text := p.What
-	if p.Providers > 0 {
-		text += fmt.Sprintf(", %d providers", p.Providers)
+	if p.Gateways > 0 {
+		text += fmt.Sprintf(", %d providers", p.Gateways)
 	}
 	if p.MS < 1 {
 		return fmt.Sprintf("%s: %.0f µs", text, 1000*p.MS)

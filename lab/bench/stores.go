@@ -25,7 +25,7 @@ var wobble = [...]int32{0, 24, 40, 31, 6, -21, -38, -42}
 
 // baseRR returns the mean RR interval in ms of a gateway's patient. Heart rates
 // range from 60 to 63/min.
-func baseRR(provider int) int32 { return 999 - int32(provider%50) }
+func baseRR(gateway int) int32 { return 999 - int32(gateway%50) }
 
 // plainSums holds the plaintext sums with which the result is compared.
 type plainSums struct{ beats, sumRR uint64 }
@@ -40,7 +40,7 @@ const batch = 36 * stat.EpochSeconds
 // fillStore stores one gateway's heartbeats as an import would, and closes
 // their epochs so that a query finds prefix sums. The window is rows seconds
 // long.
-func fillStore(file, origin, patient string, provider, rows int, from time.Time) (h plainSums, err error) {
+func fillStore(file, origin, patient string, gateway, rows int, from time.Time) (h plainSums, err error) {
 	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
 		return h, err
 	}
@@ -54,7 +54,7 @@ func fillStore(file, origin, patient string, provider, rows int, from time.Time)
 		begin := at
 		var beats []ecg.Beat
 		for i := first; i < min(first+batch, rows); i++ {
-			rr := baseRR(provider) + wobble[i%len(wobble)]
+			rr := baseRR(gateway) + wobble[i%len(wobble)]
 			at += int64(rr) * 1000
 			beats = append(beats, ecg.Beat{At: at, RR: rr})
 			h.beats, h.sumRR = h.beats+1, h.sumRR+uint64(rr)

@@ -62,7 +62,7 @@ func TestAnswer(t *testing.T) {
 			a, err := q.Run(t.Context(), ask)
 			must.OK(t, err)
 			o := q.output(a)
-			if p, v := o.Providers, o.Verification; o.Patients.Count != 4 || p.Asked != 3 || p.Included != 2 || len(p.Excluded) != 1 || p.Excluded[0] != (report.Excluded{ID: "gw-3", Reason: "no_answer"}) ||
+			if p, v := o.Gateways, o.Verification; o.Patients.Count != 4 || p.Asked != 3 || p.Included != 2 || len(p.Excluded) != 1 || p.Excluded[0] != (report.Excluded{ID: "gw-3", Reason: "no_answer"}) ||
 				v.Status != tt.status || v.Answers != 2 || v.Reverified != tt.again.Reverify || !a.Partial() {
 				t.Errorf("%d patients, providers %+v, verification %+v", o.Patients.Count, p, v)
 			}

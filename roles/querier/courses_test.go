@@ -150,8 +150,8 @@ func TestACourseIsOpenedAndKept(t *testing.T) {
 			t.Errorf("proofs %t: %q\nwant %q", proofs, said, want)
 		}
 		o := q.output(a)
-		if !a.Partial() || o.Patients.Count != 2 || o.Providers.Included != 2 || o.Finding == nil || !strings.Contains(o.Finding.Title, "(p-0003)") {
-			t.Errorf("%d patients, providers %+v, finding %+v", o.Patients.Count, o.Providers, o.Finding)
+		if !a.Partial() || o.Patients.Count != 2 || o.Gateways.Included != 2 || o.Finding == nil || !strings.Contains(o.Finding.Title, "(p-0003)") {
+			t.Errorf("%d patients, providers %+v, finding %+v", o.Patients.Count, o.Gateways, o.Finding)
 		}
 		if notes := strings.Join(a.Result.Notes, " "); !strings.Contains(notes, "--patient p-0006") {
 			t.Errorf("notes %q do not say who was left out", notes)

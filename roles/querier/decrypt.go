@@ -207,8 +207,8 @@ func (q *Querier) decrypt(ctx context.Context, r *registeredQuery, checked *rece
 	if err != nil {
 		return none, verificationError("sums", "the decrypted coefficients", err)
 	}
-	if accepted := uint64(len(query.AcceptedGateways())); sums.Providers != accepted {
-		return none, verificationError("providers", "coefficient 0", fmt.Errorf("the sum counts %d gateways, the ledger accepted %d", sums.Providers, accepted))
+	if accepted := uint64(len(query.AcceptedGateways())); sums.Gateways != accepted {
+		return none, verificationError("providers", "coefficient 0", fmt.Errorf("the sum counts %d gateways, the ledger accepted %d", sums.Gateways, accepted))
 	}
 	places := 0 // with proofs a patient may occupy more than one slot
 	for _, gateway := range query.AcceptedGateways() {

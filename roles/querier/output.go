@@ -19,7 +19,7 @@ func (q *Querier) output(a *Result) report.Output {
 	o := report.Output{
 		Schema: report.Schema, QueryID: fmt.Sprintf("%x", a.Query.ID), Result: a.Result,
 		Window: report.OutputWindow{From: from, To: to}, Marking: cli.Mark(a.individual || individualLevel(a.Query)),
-		Providers: report.Providers{Asked: len(a.Query.Asked), Included: len(a.Query.AcceptedGateways()), Excluded: []report.Excluded{}},
+		Gateways: report.Gateways{Asked: len(a.Query.Asked), Included: len(a.Query.AcceptedGateways()), Excluded: []report.Excluded{}},
 		Coverage: report.Coverage{
 			ExpectedSeconds: uint64(a.Window.To-a.Window.From) * a.Result.Patients.Count,
 			ObservedSeconds: a.Result.ObservedSeconds, RejectedBeats: a.Result.RejectedBeats,
@@ -43,17 +43,17 @@ func (q *Querier) output(a *Result) report.Output {
 	}
 	o.Window.Requested.From, o.Window.Requested.To = a.Ask.From.UTC(), a.Ask.To.UTC()
 	for _, e := range a.Query.Excluded() {
-		o.Providers.Excluded = append(o.Providers.Excluded, report.Excluded{ID: trimRole(e.Path), Reason: e.Code.String()})
+		o.Gateways.Excluded = append(o.Gateways.Excluded, report.Excluded{ID: trimRole(e.Path), Reason: e.Code.String()})
 	}
-	o.Providers.Asked += len(a.notAsked)
-	o.Providers.Excluded = append(o.Providers.Excluded, a.notAsked...)
+	o.Gateways.Asked += len(a.notAsked)
+	o.Gateways.Excluded = append(o.Gateways.Excluded, a.notAsked...)
 
 	for _, path := range a.Query.AcceptedGateways() {
-		o.Providers.Synthetic += a.Query.Answers[path].Record.Synthetic
+		o.Gateways.Synthetic += a.Query.Answers[path].Record.Synthetic
 	}
 	for _, g := range a.Query.NotAsked() {
-		o.Providers.Asked++
-		o.Providers.Excluded = append(o.Providers.Excluded, report.Excluded{ID: trimRole(g.Path), Reason: g.Reason})
+		o.Gateways.Asked++
+		o.Gateways.Excluded = append(o.Gateways.Excluded, report.Excluded{ID: trimRole(g.Path), Reason: g.Reason})
 	}
 	o.ExplainPartial()
 	o.AddFinding()

@@ -95,16 +95,16 @@ func claims(t *testing.T, data []byte) {
 	}
 	var o struct {
 		Verification struct{ Status, Proofs string }
-		Providers    struct {
+		Gateways     struct {
 			Included, Asked int
 			Excluded        []report.Excluded
-		}
+		} `json:"providers"`
 	}
 	must.OK(t, json.Unmarshal(data, &o))
 	if o.Verification.Status != "checked" || o.Verification.Proofs != "none" {
 		t.Errorf("verification = %+v, want checked and none", o.Verification)
 	}
-	if p := o.Providers; p.Asked != 3 || p.Included != 2 || len(p.Excluded) != 1 || p.Excluded[0] != (report.Excluded{ID: "gw-3", Reason: "no_answer"}) {
+	if p := o.Gateways; p.Asked != 3 || p.Included != 2 || len(p.Excluded) != 1 || p.Excluded[0] != (report.Excluded{ID: "gw-3", Reason: "no_answer"}) {
 		t.Errorf("providers = %+v, want 2 of 3 without gw-3", p)
 	}
 }
@@ -186,8 +186,8 @@ func TestSuspendedIsExcluded(t *testing.T) {
 	a := &Result{Query: query, Report: &receipt.Report{}}
 	a.Query.Answers["gateway/gw-1"].Record.Synthetic = 2
 	q := &Querier{ID: "dr-a", Cluster: l.Cluster}
-	want := report.Providers{Asked: 3, Included: 2, Excluded: []report.Excluded{{ID: "gw-3", Reason: "suspended"}}, Synthetic: 2}
-	must.Equal(t, q.output(a).Providers, want)
+	want := report.Gateways{Asked: 3, Included: 2, Excluded: []report.Excluded{{ID: "gw-3", Reason: "suspended"}}, Synthetic: 2}
+	must.Equal(t, q.output(a).Gateways, want)
 	if a.Query.Outcome != record.OutcomeComplete || !a.Partial() {
 		t.Errorf("outcome %s, partial %v; want complete by the ledger, and partial for the asker", a.Query.Outcome, a.Partial())
 	}

@@ -18,9 +18,9 @@ import (
 	"statnet/test/must"
 )
 
-// providers is how many gateways have real answers, of four patients each. More are the same
+// gateways is how many gateways have real answers, of four patients each. More are the same
 // ones again.
-const providers = 6
+const gateways = 6
 
 // BenchmarkAnswers measures one verifier's throughput from submitted bytes to the sum: reading,
 // parsing, building statements from the ledger, batch verification and addition. It excludes the
@@ -29,7 +29,7 @@ const providers = 6
 //	go test -tags long -run '^$' -bench Answers -benchtime 1x ./roles/verifier
 func BenchmarkAnswers(b *testing.B) {
 	level.SkipUnlessLong(b, "real proofs")
-	r := newRealBench(b, fsmtest.Options{Proofs: true, MinCohort: 1, Gateways: providers, Patients: 4}, zk.Answer4)
+	r := newRealBench(b, fsmtest.Options{Proofs: true, MinCohort: 1, Gateways: gateways, Patients: 4}, zk.Answer4)
 	r.keygen(b, nil)
 	r.l.Confirm()
 	last := r.l.LastEpoch()

@@ -25,8 +25,8 @@ func TestClusterOutlivesItsNodes(t *testing.T) {
 
 	t.Run("one patient", func(t *testing.T) {
 		a := c.query(t, 0, "", "--stat", "mean", "--patient", "p-0001", "--window", "1h")
-		if a.of(t, 1, 1); a.Providers.Asked != 1 {
-			t.Errorf("%d gateways were asked, want 1", a.Providers.Asked)
+		if a.of(t, 1, 1); a.Gateways.Asked != 1 {
+			t.Errorf("%d gateways were asked, want 1", a.Gateways.Asked)
 		}
 	})
 	t.Run("a querier without the right computes nothing", func(t *testing.T) {

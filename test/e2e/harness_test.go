@@ -81,7 +81,7 @@ type answer struct {
 		Label string  `json:"label"`
 		Value float64 `json:"value"`
 	} `json:"also"`
-	Providers struct {
+	Gateways struct {
 		Asked, Included int
 		Excluded        []struct{ ID, Reason string }
 	} `json:"providers"`
@@ -113,8 +113,8 @@ func (a answer) sum(t *testing.T, name string) int64 {
 // of wants an answer to be of so many gateways and patients.
 func (a answer) of(t *testing.T, gateways int, patients int64) {
 	t.Helper()
-	if a.Providers.Included != gateways || a.sum(t, "patients") != patients {
-		t.Errorf("included, patients = %d, %d, want %d, %d", a.Providers.Included, a.sum(t, "patients"), gateways, patients)
+	if a.Gateways.Included != gateways || a.sum(t, "patients") != patients {
+		t.Errorf("included, patients = %d, %d, want %d, %d", a.Gateways.Included, a.sum(t, "patients"), gateways, patients)
 	}
 }
 

@@ -81,7 +81,7 @@ func measureMemory(b *testing.B, all []*measuredGateway) {
 	}
 	for _, statistic := range []string{"summary", "variance"} {
 		out, _ := succeeds(b, append([]string{"query", "--config", c.file("dr-a"), "--stat", statistic, "--timeout", "3m", "--output", "json"}, window...)...)
-		if a := decode[answer](b, out); a.Verification.Proofs != "full" || a.Providers.Included != len(all) {
+		if a := decode[answer](b, out); a.Verification.Proofs != "full" || a.Gateways.Included != len(all) {
 			b.Fatalf("result = %s, want proven answers of %d gateways", out, len(all))
 		}
 	}

@@ -149,8 +149,8 @@ func (w *ward) ask(querier string, statistic stat.Statistic, window ...string) r
 		w.t.Fatalf("statnet %s = %d, want 0\n%s%s", strings.Join(args, " "), code, out, errs)
 	}
 	r := decode[result](w.t, out)
-	if proven := r.Verification.Status == "verified"; proven != w.proofs || r.Providers.Included != r.Providers.Asked {
-		w.t.Errorf("%s %v: %s, from %d of %d gateways; want all, and proofs %t", statistic, window, r.Verification.Status, r.Providers.Included, r.Providers.Asked, w.proofs)
+	if proven := r.Verification.Status == "verified"; proven != w.proofs || r.Gateways.Included != r.Gateways.Asked {
+		w.t.Errorf("%s %v: %s, from %d of %d gateways; want all, and proofs %t", statistic, window, r.Verification.Status, r.Gateways.Included, r.Gateways.Asked, w.proofs)
 	}
 	return r
 }
