@@ -16,7 +16,7 @@ import (
 	"statnet/test/queriertest"
 )
 
-// byzantinePlanner is a committee in which the first verifier, or every one, falsifies its plans.
+// byzantinePlanner is a set of verifiers in which the first, or every one, falsifies its plans.
 type byzantinePlanner struct {
 	*ward
 	falsify func(*disclosure.Planned)

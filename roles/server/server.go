@@ -45,7 +45,7 @@ type Ledger interface {
 
 var _ Ledger = (*chain.Follower)(nil)
 
-// Verifiers is a client of the whole committee. It submits a record to any verifier, stores a blob
+// Verifiers is a client of all verifiers. It submits a record to any verifier, stores a blob
 // on a quorum, and fetches a blob from any verifier that has it.
 type Verifiers interface {
 	Submit(ctx context.Context, leaf []byte) (uint64, error)

@@ -20,9 +20,9 @@ import (
 // soleApprover is verifier v1 with one open query. Nothing runs in the background, so a test puts
 // records on the ledger and moves the clock itself.
 type soleApprover struct {
-	*committee // without members
-	id         record.Hash
-	box        *inbox
+	*cluster // without members
+	id       record.Hash
+	box      *inbox
 }
 
 // withSoleApprover runs a test in a synctest bubble, where the verifier's timeouts cannot expire early.
@@ -37,7 +37,7 @@ func newSoleApprover(t *testing.T) *soleApprover {
 	b.key = fsmtest.NewKey(t, b.HE, b.Cluster, 1)
 	b.l.Keygen()
 	b.asker = orFatal(b.HE.NewQuerierKey(1))(t)
-	a := &soleApprover{committee: &committee{t: t, bench: b, live: b.ledger.Live, now: b.ledger.now}}
+	a := &soleApprover{cluster: &cluster{t: t, bench: b, live: b.ledger.Live, now: b.ledger.now}}
 	a.register()
 	return a
 }

@@ -20,10 +20,10 @@ import (
 	"statnet/wire"
 )
 
-// mixed is a committee on a ledger of protocol version 5 in which some verifiers act as the build
+// mixed is a cluster on a ledger of protocol version 5 in which some verifiers act as the build
 // of that version. They neither propose nor approve a newer version, and otherwise work normally.
 type mixed struct {
-	*committee
+	*cluster
 	old     sync.Map     // ids of the verifiers that play the older build
 	skipped atomic.Int64 // how far the clocks were set forward
 }
@@ -34,9 +34,9 @@ func inMixed(t *testing.T, o fsmtest.Options, test func(*testing.T, *mixed)) {
 	synctest.Test(t, func(t *testing.T) {
 		x := &mixed{}
 		x.old.Store("v4", true)
-		newCommittee(t, o, func(c *committee) {
+		newCluster(t, o, func(c *cluster) {
 			now := c.now
-			x.committee, c.now = c, func() time.Time { return now().Add(time.Duration(x.skipped.Load())) }
+			x.cluster, c.now = c, func() time.Time { return now().Add(time.Duration(x.skipped.Load())) }
 			for _, m := range c.members {
 				m.approves(x.approver(m))
 			}
@@ -161,7 +161,7 @@ func TestProtocolBeginsWithoutARemovedVerifier(t *testing.T) {
 func TestProtocolWaitsForAVerifierThatJoins(t *testing.T) {
 	inMixed(t, fsmtest.Options{}, func(t *testing.T, x *mixed) {
 		const path = "verifier/v5"
-		newcomer := &member{c: x.committee, id: "v5", dir: t.TempDir()}
+		newcomer := &member{c: x.cluster, id: "v5", dir: t.TempDir()}
 		newcomer.approves(x.approver(newcomer))
 		for _, m := range x.members { // they read the list of members
 			m.halt()

@@ -58,7 +58,7 @@ func TestRogueKeyIsComplainedAbout(t *testing.T) {
 }
 
 // TestOneBadVerifierDecidesNothing runs a Byzantine verifier, v2, and a gateway with a malformed
-// ciphertext, gw-3. The result must be that of gw-1 and gw-2. The committee tests of roles/verifier
+// ciphertext, gw-3. The result must be that of gw-1 and gw-2. The cluster tests of roles/verifier
 // cover more attacks, one at a time.
 func TestOneBadVerifierDecidesNothing(t *testing.T) {
 	t.Parallel()

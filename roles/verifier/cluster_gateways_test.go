@@ -15,7 +15,7 @@ import (
 )
 
 // excludes requires that a query's list excludes exactly one gateway, and returns the reason.
-func (c *committee) excludes(id record.Hash, gateway string) record.Code {
+func (c *cluster) excludes(id record.Hash, gateway string) record.Code {
 	c.t.Helper()
 	got := c.taken(id).Excluded()
 	if len(got) != 1 || got[0].Path != gateway {
@@ -24,16 +24,16 @@ func (c *committee) excludes(id record.Hash, gateway string) record.Code {
 	return got[0].Code
 }
 
-// TestCommitteeHearsOfAnswersByOthers checks that an answer counts even if it reached only one
+// TestClusterHearsOfAnswersByOthers checks that an answer counts even if it reached only one
 // verifier, and without waiting for the gateways' deadline.
-func TestCommitteeHearsOfAnswersByOthers(t *testing.T) {
+func TestClusterHearsOfAnswersByOthers(t *testing.T) {
 	for _, tt := range []struct {
 		name string
 		to   []int // places in Turns
 	}{
 		{"not the first", []int{1, 2, 3}}, {"not the second", []int{0, 2, 3}}, {"the last alone", []int{3}},
 	} {
-		runCommittee(t, tt.name, fsmtest.Options{}, func(t *testing.T, c *committee) {
+		runCluster(t, tt.name, fsmtest.Options{}, func(t *testing.T, c *cluster) {
 			id, sent := c.answered(nil)
 			var to []int
 			for _, place := range tt.to {
@@ -47,10 +47,10 @@ func TestCommitteeHearsOfAnswersByOthers(t *testing.T) {
 	}
 }
 
-// TestCommitteeWithALateGateway checks that a gateway is excluded at 55 % of the timeout, and that
+// TestClusterWithALateGateway checks that a gateway is excluded at 55 % of the timeout, and that
 // its late answer is refused.
-func TestCommitteeWithALateGateway(t *testing.T) {
-	inCommittee(t, fsmtest.Options{MinCohort: 1}, func(t *testing.T, c *committee) {
+func TestClusterWithALateGateway(t *testing.T) {
+	inCluster(t, fsmtest.Options{MinCohort: 1}, func(t *testing.T, c *cluster) {
 		id, sent := c.answered(nil)
 		c.give(sent[0], sent[2])
 		c.adds(id, delay{66 * time.Second, 68 * time.Second}, sent[0], sent[2])
@@ -69,33 +69,33 @@ func TestCommitteeWithALateGateway(t *testing.T) {
 	})
 }
 
-// TestCommitteeWithABadAnswer checks that an invalid answer is excluded without waiting for
+// TestClusterWithABadAnswer checks that an invalid answer is excluded without waiting for
 // another. With proofs, an answer must prove that it opens the accepted commitments.
-func TestCommitteeWithABadAnswer(t *testing.T) {
+func TestClusterWithABadAnswer(t *testing.T) {
 	type items = []answers.Item
 	for _, tt := range []struct {
 		name    string
 		proofs  bool
-		item    func(c *committee, id record.Hash, honest, earlier items) answers.Item
+		item    func(c *cluster, id record.Hash, honest, earlier items) answers.Item
 		refused bool // at once
 		want    record.Code
 	}{
-		{"no ciphertext", false, func(c *committee, id record.Hash, _, _ items) answers.Item { return c.malformed(id, gw3) }, true, record.CodeMalformed},
-		{"a copied ciphertext", false, func(c *committee, id record.Hash, honest, _ items) answers.Item {
+		{"no ciphertext", false, func(c *cluster, id record.Hash, _, _ items) answers.Item { return c.malformed(id, gw3) }, true, record.CodeMalformed},
+		{"a copied ciphertext", false, func(c *cluster, id record.Hash, honest, _ items) answers.Item {
 			return c.answerWith(id, gw3, honest[0].Blobs[0], nil)
 		}, false, record.CodeMalformed},
-		{"a ciphertext of an earlier question", false, func(c *committee, id record.Hash, _, earlier items) answers.Item {
+		{"a ciphertext of an earlier question", false, func(c *cluster, id record.Hash, _, earlier items) answers.Item {
 			return c.answerWith(id, gw3, earlier[2].Blobs[0], nil)
 		}, true, record.CodeMalformed},
-		{"declined", false, func(c *committee, id record.Hash, _, _ items) answers.Item {
+		{"declined", false, func(c *cluster, id record.Hash, _, _ items) answers.Item {
 			return c.declined(id, gw3, record.DeclinedBudget)
 		}, false, record.ExcludedDeclined + record.Code(record.DeclinedBudget)},
-		{"a proof that does not verify", true, func(c *committee, id record.Hash, _, _ items) answers.Item { return c.unproven(id, gw3) }, true, record.CodeInvalid},
-		{"a proof of other commitments", true, func(c *committee, id record.Hash, _, _ items) answers.Item {
+		{"a proof that does not verify", true, func(c *cluster, id record.Hash, _, _ items) answers.Item { return c.unproven(id, gw3) }, true, record.CodeInvalid},
+		{"a proof of other commitments", true, func(c *cluster, id record.Hash, _, _ items) answers.Item {
 			return c.answerWith(id, gw3, c.ciphertext(c.t, 1), func(a *record.Answer) { a.Opened[0].End = a.Opened[1].End })
 		}, true, record.CodeInvalid},
 	} {
-		runCommittee(t, tt.name, fsmtest.Options{Proofs: tt.proofs, MinCohort: 1}, func(t *testing.T, c *committee) {
+		runCluster(t, tt.name, fsmtest.Options{Proofs: tt.proofs, MinCohort: 1}, func(t *testing.T, c *cluster) {
 			earlier := c.ended()
 			id, sent := c.answered(func(q *record.Query) {
 				if !tt.proofs { // each heartbeat is opened once
@@ -118,7 +118,7 @@ func TestCommitteeWithABadAnswer(t *testing.T) {
 }
 
 // ended runs a query to its end and returns its answers.
-func (c *committee) ended() []answers.Item {
+func (c *cluster) ended() []answers.Item {
 	c.t.Helper()
 	id, sent := c.answered(nil)
 	c.give(sent...)
@@ -127,9 +127,9 @@ func (c *committee) ended() []answers.Item {
 	return sent
 }
 
-// TestCommitteeWithAGatewayOfTwoAnswers checks that neither answer of an equivocating gateway
+// TestClusterWithAGatewayOfTwoAnswers checks that neither answer of an equivocating gateway
 // counts, that the list shows both, and that the gateway is suspended.
-func TestCommitteeWithAGatewayOfTwoAnswers(t *testing.T) {
+func TestClusterWithAGatewayOfTwoAnswers(t *testing.T) {
 	for _, tt := range []struct {
 		name string
 		to   [2][]int
@@ -137,7 +137,7 @@ func TestCommitteeWithAGatewayOfTwoAnswers(t *testing.T) {
 		{"each to two verifiers", [2][]int{{0, 1}, {2, 3}}},
 		{"both to all", [2][]int{{0, 1, 2, 3}, {0, 1, 2, 3}}},
 	} {
-		runCommittee(t, tt.name, fsmtest.Options{MinCohort: 1}, func(t *testing.T, c *committee) {
+		runCluster(t, tt.name, fsmtest.Options{MinCohort: 1}, func(t *testing.T, c *cluster) {
 			id, sent := c.answered(nil)
 			other := c.answer(id, gw3, 77)
 			c.giveTo(sent[2], tt.to[0]...)
@@ -150,10 +150,10 @@ func TestCommitteeWithAGatewayOfTwoAnswers(t *testing.T) {
 	}
 }
 
-// TestCommitteeBlamesNoGatewayForWhoBringsItsAnswer checks that an answer relayed with altered
+// TestClusterBlamesNoGatewayForWhoBringsItsAnswer checks that an answer relayed with altered
 // blobs is refused, and that the genuine one is accepted afterwards.
-func TestCommitteeBlamesNoGatewayForWhoBringsItsAnswer(t *testing.T) {
-	inCommittee(t, fsmtest.Options{}, func(t *testing.T, c *committee) {
+func TestClusterBlamesNoGatewayForWhoBringsItsAnswer(t *testing.T) {
+	inCluster(t, fsmtest.Options{}, func(t *testing.T, c *cluster) {
 		id, sent := c.answered(nil)
 		changed := answers.Item{Leaf: sent[1].Leaf, Blobs: [][]byte{sent[0].Blobs[0]}}
 		for _, m := range c.members {
@@ -168,12 +168,12 @@ func TestCommitteeBlamesNoGatewayForWhoBringsItsAnswer(t *testing.T) {
 	})
 }
 
-// TestCommitteeWithOneThatLacksCommitments checks that a query succeeds without one verifier that
+// TestClusterWithOneThatLacksCommitments checks that a query succeeds without one verifier that
 // cannot check answers. If two cannot, their objections end the query from 70 % of its timeout on.
-func TestCommitteeWithOneThatLacksCommitments(t *testing.T) {
+func TestClusterWithOneThatLacksCommitments(t *testing.T) {
 	for place := range 4 {
 		for _, two := range []bool{false, true}[:2-min(place, 1)] {
-			runCommittee(t, fmt.Sprintf("place %d, two %t", place, two), fsmtest.Options{Proofs: true}, func(t *testing.T, c *committee) {
+			runCluster(t, fmt.Sprintf("place %d, two %t", place, two), fsmtest.Options{Proofs: true}, func(t *testing.T, c *cluster) {
 				id, sent := c.answered(nil)
 				synctest.Wait() // a verifier that cannot check the plan approves no list at all
 				if c.behind.Store(c.turn(id, place).id); two {
@@ -199,10 +199,10 @@ func TestCommitteeWithOneThatLacksCommitments(t *testing.T) {
 	}
 }
 
-// TestCommitteeWaitsForNoLateAnswer checks that a list may include or omit an answer that arrived
+// TestClusterWaitsForNoLateAnswer checks that a list may include or omit an answer that arrived
 // after 55 % of the timeout. Otherwise a trickle of late answers could delay the sum indefinitely.
-func TestCommitteeWaitsForNoLateAnswer(t *testing.T) {
-	inCommittee(t, fsmtest.Options{MinCohort: 1}, func(t *testing.T, c *committee) {
+func TestClusterWaitsForNoLateAnswer(t *testing.T) {
+	inCluster(t, fsmtest.Options{MinCohort: 1}, func(t *testing.T, c *cluster) {
 		id, sent := c.answered(nil)
 		c.mute(true)
 		c.give(sent[0], sent[1])

@@ -15,7 +15,7 @@ import (
 )
 
 // tallied registers a query, submits all answers and waits for the TALLY.
-func (c *committee) tallied(servers ...int) (id record.Hash, q *fsm.Query) {
+func (c *cluster) tallied(servers ...int) (id record.Hash, q *fsm.Query) {
 	c.t.Helper()
 	id, sent := c.answered(nil)
 	c.serve(id, servers...)
@@ -24,12 +24,12 @@ func (c *committee) tallied(servers ...int) (id record.Hash, q *fsm.Query) {
 	return id, c.adds(id, anyTime, sent...)
 }
 
-// TestCommitteeReplacesASilentServer checks that an unresponsive server is replaced after a tenth
+// TestClusterReplacesASilentServer checks that an unresponsive server is replaced after a tenth
 // of the timeout, and that a server which has sent its share stays in the decryption set.
-func TestCommitteeReplacesASilentServer(t *testing.T) {
+func TestClusterReplacesASilentServer(t *testing.T) {
 	for _, proofs := range []bool{false, true} {
 		for silent := 1; silent <= 3; silent++ {
-			runCommittee(t, fmt.Sprintf("server %d, proofs %t", silent, proofs), fsmtest.Options{Proofs: proofs}, func(t *testing.T, c *committee) {
+			runCluster(t, fmt.Sprintf("server %d, proofs %t", silent, proofs), fsmtest.Options{Proofs: proofs}, func(t *testing.T, c *cluster) {
 				c.deliver = func(server int, share answers.Item) {
 					if server != silent {
 						c.hand(share) // the query may be over
@@ -51,9 +51,9 @@ func TestCommitteeReplacesASilentServer(t *testing.T) {
 	}
 }
 
-// TestCommitteeWaitsForASlowServer covers the case in which no other server can replace it.
-func TestCommitteeWaitsForASlowServer(t *testing.T) {
-	inCommittee(t, fsmtest.Options{}, func(t *testing.T, c *committee) {
+// TestClusterWaitsForASlowServer covers the case in which no other server can replace it.
+func TestClusterWaitsForASlowServer(t *testing.T) {
+	inCluster(t, fsmtest.Options{}, func(t *testing.T, c *cluster) {
 		c.deliver = func(server int, share answers.Item) {
 			c.open.Go(func() { // meanwhile it says that it can open
 				if server == 3 {
@@ -69,8 +69,8 @@ func TestCommitteeWaitsForASlowServer(t *testing.T) {
 	})
 }
 
-// TestCommitteeWithAWrongShare checks that an invalid share ends the query with that outcome.
-func TestCommitteeWithAWrongShare(t *testing.T) {
+// TestClusterWithAWrongShare checks that an invalid share ends the query with that outcome.
+func TestClusterWithAWrongShare(t *testing.T) {
 	for _, tt := range []struct {
 		name   string
 		proofs bool
@@ -81,7 +81,7 @@ func TestCommitteeWithAWrongShare(t *testing.T) {
 		{"is no share, and one verifier has it", false, []int{1}, func(data, _ []byte) { copy(data[len(data)/2:], bytes.Repeat([]byte{0xff}, 16)) }},
 		{"proof does not verify", true, nil, func(_, proof []byte) { proof[0] = 'x' }},
 	} {
-		runCommittee(t, tt.name, fsmtest.Options{Proofs: tt.proofs}, func(t *testing.T, c *committee) {
+		runCluster(t, tt.name, fsmtest.Options{Proofs: tt.proofs}, func(t *testing.T, c *cluster) {
 			c.deliver = func(server int, share answers.Item) {
 				if server != 2 {
 					c.hand(share) // the query may be over
@@ -105,10 +105,10 @@ func TestCommitteeWithAWrongShare(t *testing.T) {
 	}
 }
 
-// TestCommitteeWithoutShares checks that the query ends at 95 % of its timeout. Its result still
+// TestClusterWithoutShares checks that the query ends at 95 % of its timeout. Its result still
 // counts as released, because servers may have given shares to the querier.
-func TestCommitteeWithoutShares(t *testing.T) {
-	inCommittee(t, fsmtest.Options{}, func(t *testing.T, c *committee) {
+func TestClusterWithoutShares(t *testing.T) {
+	inCluster(t, fsmtest.Options{}, func(t *testing.T, c *cluster) {
 		c.deliver = func(int, answers.Item) {}
 		id, _ := c.tallied(1, 2, 3)
 		c.ends(id, delay{112 * time.Second, 115 * time.Second}, record.OutcomeShareMissing)
@@ -120,10 +120,10 @@ func TestCommitteeWithoutShares(t *testing.T) {
 	})
 }
 
-// TestCommitteeWithALedgerThatIsBehind checks that a verifier holds a share until its ledger has
+// TestClusterWithALedgerThatIsBehind checks that a verifier holds a share until its ledger has
 // the TALLY, and tells the server to retry if that takes long.
-func TestCommitteeWithALedgerThatIsBehind(t *testing.T) {
-	inCommittee(t, fsmtest.Options{}, func(t *testing.T, c *committee) {
+func TestClusterWithALedgerThatIsBehind(t *testing.T) {
+	inCluster(t, fsmtest.Options{}, func(t *testing.T, c *cluster) {
 		id, sent := c.answered(nil)
 		last := c.turn(id, 3)
 		ledger := last.on.Load().Ledger.(*memory)
@@ -140,10 +140,10 @@ func TestCommitteeWithALedgerThatIsBehind(t *testing.T) {
 	})
 }
 
-// TestCommitteeTakesOnlyWhatServersHaveSigned checks that a share must be signed for the newest
+// TestClusterTakesOnlyWhatServersHaveSigned checks that a share must be signed for the newest
 // TALLY, and that no server is blamed for shares that others submit in its name.
-func TestCommitteeTakesOnlyWhatServersHaveSigned(t *testing.T) {
-	inCommittee(t, fsmtest.Options{}, func(t *testing.T, c *committee) {
+func TestClusterTakesOnlyWhatServersHaveSigned(t *testing.T) {
+	inCluster(t, fsmtest.Options{}, func(t *testing.T, c *cluster) {
 		take := c.hold()
 		id, q := c.tallied(1, 2, 3)
 		time.Sleep(2 * time.Second)

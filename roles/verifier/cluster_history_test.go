@@ -9,12 +9,12 @@ import (
 	"statnet/test/must"
 )
 
-// TestCommitteePlansFromDeclarations follows a query without proofs whose window has an hour in which
+// TestClusterPlansFromDeclarations follows a query without proofs whose window has an hour in which
 // only one patient recorded. The first attempt ends without a decryption, and the second one
 // suppresses that hour. The verifier that plans it was down during the earlier result, and gets that
 // result's list of answers without waiting for a query.
-func TestCommitteePlansFromDeclarations(t *testing.T) {
-	inCommittee(t, fsmtest.Options{}, func(t *testing.T, c *committee) {
+func TestClusterPlansFromDeclarations(t *testing.T) {
+	inCluster(t, fsmtest.Options{}, func(t *testing.T, c *cluster) {
 		lastHour, alone := c.l.QueryRecord().Window(), c.l.Own(gw3)[0]
 		c.l.Worn = func(p record.Pseudonym, epoch uint64) bool {
 			return epoch >= lastHour.From/record.WindowGrain || p == alone

@@ -12,40 +12,40 @@ import (
 	"statnet/test/must"
 )
 
-// TestCommitteeWithAProposerThatLies checks that honest verifiers approve neither a list that lacks
+// TestClusterWithAProposerThatLies checks that honest verifiers approve neither a list that lacks
 // a timely answer nor a sum that does not match its list, and that the next verifier then proposes
 // the correct TALLY.
-func TestCommitteeWithAProposerThatLies(t *testing.T) {
+func TestClusterWithAProposerThatLies(t *testing.T) {
 	all, two := []int{0, 1, 2}, []int{0, 2}
 	for _, tt := range []struct {
 		name  string
-		lines func(c *committee, l []record.Reply)
+		lines func(c *cluster, l []record.Reply)
 		added []int // the answers in the sum
 		body  func(*record.TallyBody)
 	}{
-		{"drops an answer", func(c *committee, l []record.Reply) {
+		{"drops an answer", func(c *cluster, l []record.Reply) {
 			l[1] = record.Reply{Gateway: l[1].Gateway, Code: record.ExcludedMissing}
 		}, two, nil},
-		{"calls an answer invalid", func(c *committee, l []record.Reply) { l[1].Code = record.CodeInvalid }, two, nil},
-		{"calls one answer two", func(c *committee, l []record.Reply) {
+		{"calls an answer invalid", func(c *cluster, l []record.Reply) { l[1].Code = record.CodeInvalid }, two, nil},
+		{"calls one answer two", func(c *cluster, l []record.Reply) {
 			l[1].Code, l[1].Answers = record.CodeMalformed, [][]byte{l[1].Answers[0], l[1].Answers[0]}
 		}, two, nil},
-		{"drops one with its own objection", func(c *committee, l []record.Reply) {
+		{"drops one with its own objection", func(c *cluster, l []record.Reply) {
 			l[1].Code, l[1].Objections = record.CodeInvalid, c.objections(l[1], "verifier/v1")
 		}, two, nil},
-		{"drops one with an objection shown twice", func(c *committee, l []record.Reply) {
+		{"drops one with an objection shown twice", func(c *cluster, l []record.Reply) {
 			l[1].Code, l[1].Objections = record.CodeInvalid, c.objections(l[1], "verifier/v1", "verifier/v1")
 		}, two, nil},
-		{"drops one with a gateway's objection", func(c *committee, l []record.Reply) {
+		{"drops one with a gateway's objection", func(c *cluster, l []record.Reply) {
 			l[1].Code, l[1].Objections = record.CodeInvalid, c.objections(l[1], "verifier/v1", "gateway/gw-1")
 		}, two, nil},
-		{"drops one with a forged objection", func(c *committee, l []record.Reply) {
+		{"drops one with a forged objection", func(c *cluster, l []record.Reply) {
 			l[1].Code, l[1].Objections = record.CodeInvalid, c.objections(l[1], "verifier/v1", "verifier/v2", "verifier/v3", "verifier/v4")
 			for _, leaf := range l[1].Objections[1:] {
 				leaf[len(leaf)-1] ^= 1
 			}
 		}, two, nil},
-		{"drops one with objections to another", func(c *committee, l []record.Reply) {
+		{"drops one with objections to another", func(c *cluster, l []record.Reply) {
 			l[1].Code, l[1].Objections = record.CodeInvalid, c.objections(l[0], "verifier/v1", "verifier/v2")
 		}, two, nil},
 		{"adds an answer twice", nil, []int{0, 1, 2, 0}, nil},
@@ -54,7 +54,7 @@ func TestCommitteeWithAProposerThatLies(t *testing.T) {
 		{"names fewer gateways", nil, all, func(b *record.TallyBody) { b.Gateways-- }},
 		{"names an earlier TALLY", nil, all, func(b *record.TallyBody) { b.Newest = 1 }},
 	} {
-		runCommittee(t, tt.name, fsmtest.Options{}, func(t *testing.T, c *committee) {
+		runCluster(t, tt.name, fsmtest.Options{}, func(t *testing.T, c *cluster) {
 			id, sent := c.answered(nil)
 			liar := c.muted(id, 0)
 			c.give(sent...)
@@ -76,10 +76,10 @@ func TestCommitteeWithAProposerThatLies(t *testing.T) {
 	}
 }
 
-// TestCommitteeFilesAFalseObjection checks that a signed objection to a valid answer becomes
+// TestClusterFilesAFalseObjection checks that a signed objection to a valid answer becomes
 // evidence.
-func TestCommitteeFilesAFalseObjection(t *testing.T) {
-	inCommittee(t, fsmtest.Options{}, func(t *testing.T, c *committee) {
+func TestClusterFilesAFalseObjection(t *testing.T) {
+	inCluster(t, fsmtest.Options{}, func(t *testing.T, c *cluster) {
 		id, sent := c.answered(nil)
 		liar := c.muted(id, 0)
 		c.give(sent...)
@@ -96,14 +96,14 @@ func TestCommitteeFilesAFalseObjection(t *testing.T) {
 }
 
 // shown stores a list on a Byzantine verifier, from which the others can fetch it.
-func (c *committee) shown(liar *member, lines []record.Reply) []byte {
+func (c *cluster) shown(liar *member, lines []record.Reply) []byte {
 	list := orFatal(record.EncodeSequence(lines))(c.t) // record.EncodeReplies may refuse it
 	must.OK(c.t, liar.on.Load().Ledger.PutBlob(sha256.Sum256(list), list))
 	return list
 }
 
 // lie returns a TALLY of the given list with the sum of arbitrary answers.
-func (c *committee) lie(liar *member, id record.Hash, lines []record.Reply, added ...answers.Item) record.TallyBody {
+func (c *cluster) lie(liar *member, id record.Hash, lines []record.Reply, added ...answers.Item) record.TallyBody {
 	c.t.Helper()
 	q, list := c.query(id), c.shown(liar, lines)
 	if err := q.LoadAnswers(list); err != nil {
@@ -115,19 +115,19 @@ func (c *committee) lie(liar *member, id record.Hash, lines []record.Reply, adde
 	return b
 }
 
-// TestCommitteeAddsNoInvalidAnswer covers a proposer that calls an invalid answer valid.
-func TestCommitteeAddsNoInvalidAnswer(t *testing.T) {
+// TestClusterAddsNoInvalidAnswer covers a proposer that calls an invalid answer valid.
+func TestClusterAddsNoInvalidAnswer(t *testing.T) {
 	for _, tt := range []struct {
 		name   string
 		proofs bool
-		item   func(c *committee, id record.Hash, first answers.Item) answers.Item
+		item   func(c *cluster, id record.Hash, first answers.Item) answers.Item
 	}{
-		{"without a right proof", true, func(c *committee, id record.Hash, _ answers.Item) answers.Item { return c.unproven(id, gw3) }},
-		{"with a copied ciphertext", false, func(c *committee, id record.Hash, first answers.Item) answers.Item {
+		{"without a right proof", true, func(c *cluster, id record.Hash, _ answers.Item) answers.Item { return c.unproven(id, gw3) }},
+		{"with a copied ciphertext", false, func(c *cluster, id record.Hash, first answers.Item) answers.Item {
 			return c.answerWith(id, gw3, first.Blobs[0], nil)
 		}},
 	} {
-		runCommittee(t, tt.name, fsmtest.Options{Proofs: tt.proofs}, func(t *testing.T, c *committee) {
+		runCluster(t, tt.name, fsmtest.Options{Proofs: tt.proofs}, func(t *testing.T, c *cluster) {
 			id, sent := c.answered(nil)
 			sent[2] = tt.item(c, id, sent[0])
 			liar := c.muted(id, 0)
@@ -146,7 +146,7 @@ func TestCommitteeAddsNoInvalidAnswer(t *testing.T) {
 }
 
 // objections are signed VERDICTs against the answer of a line.
-func (c *committee) objections(l record.Reply, by ...string) (out [][]byte) {
+func (c *cluster) objections(l record.Reply, by ...string) (out [][]byte) {
 	e := orFatal(record.Decode(l.Answers[0]))(c.t)
 	for _, path := range by {
 		rec := record.Objection(e.QueryID(), 1, sha256.Sum256(l.Answers[0]), record.CodeInvalid, "none/1")
@@ -156,7 +156,7 @@ func (c *committee) objections(l record.Reply, by ...string) (out [][]byte) {
 }
 
 // refuse checks that no honest verifier signs a Byzantine proposal.
-func (c *committee) refuse(liar *member, kind record.Type, body any) {
+func (c *cluster) refuse(liar *member, kind record.Type, body any) {
 	c.t.Helper()
 	for _, m := range c.members {
 		if m == liar {

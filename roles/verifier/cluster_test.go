@@ -21,9 +21,9 @@ import (
 	"statnet/wire"
 )
 
-// committee runs all verifiers of a cluster in one testing/synctest bubble. They share one ledger
+// cluster runs all verifiers in one testing/synctest bubble. They share one ledger
 // and have their own files. Ciphertexts and shares are real.
-type committee struct {
+type cluster struct {
 	*bench // its keys, also without proofs
 
 	t       *testing.T
@@ -37,9 +37,9 @@ type committee struct {
 	sent    sync.Map                             // ciphertexts by digest
 }
 
-// member is a verifier of the committee, which can be stopped and started again.
+// member is a verifier of the cluster, which can be stopped and started again.
 type member struct {
-	c    *committee
+	c    *cluster
 	id   string
 	dir  string
 	on   atomic.Pointer[Verifier] // nil: it does not run
@@ -65,21 +65,21 @@ type approver = func(ctx context.Context, by string, t record.Type, body []byte)
 
 func (m *member) approves(how approver) { m.double.Store(&how) }
 
-// inCommittee runs a test with a committee of its own.
-func inCommittee(t *testing.T, o fsmtest.Options, test func(*testing.T, *committee)) {
-	synctest.Test(t, func(t *testing.T) { test(t, newCommittee(t, o)) })
+// inCluster runs a test with a cluster of its own.
+func inCluster(t *testing.T, o fsmtest.Options, test func(*testing.T, *cluster)) {
+	synctest.Test(t, func(t *testing.T) { test(t, newCluster(t, o)) })
 }
 
-// runCommittee is inCommittee for a row of a table.
-func runCommittee(t *testing.T, name string, o fsmtest.Options, test func(*testing.T, *committee)) {
-	t.Run(name, func(t *testing.T) { inCommittee(t, o, test) })
+// runCluster is inCluster for a row of a table.
+func runCluster(t *testing.T, name string, o fsmtest.Options, test func(*testing.T, *cluster)) {
+	t.Run(name, func(t *testing.T) { inCluster(t, o, test) })
 }
 
-// newCommittee returns a committee with a key, a querier and all verifiers running. prepare runs
+// newCluster returns a cluster with a key, a querier and all verifiers running. prepare runs
 // before they start.
-func newCommittee(t *testing.T, o fsmtest.Options, prepare ...func(*committee)) *committee {
+func newCluster(t *testing.T, o fsmtest.Options, prepare ...func(*cluster)) *cluster {
 	t.Helper()
-	c := &committee{t: t, bench: newBenchOf(t, o)}
+	c := &cluster{t: t, bench: newBenchOf(t, o)}
 	l := c.l
 	if o.Proofs {
 		c.keygen(t, nil)
@@ -118,7 +118,7 @@ func newCommittee(t *testing.T, o fsmtest.Options, prepare ...func(*committee)) 
 }
 
 // lacks reports whether a member gets no list of commitments.
-func (c *committee) lacks(id string) bool {
+func (c *cluster) lacks(id string) bool {
 	ids, _ := c.behind.Load().(string)
 	return strings.Contains(ids, id)
 }
@@ -177,7 +177,7 @@ func (m *member) answers(v *Verifier) bool {
 
 // link is how a member reaches the others.
 type link struct {
-	c    *committee
+	c    *cluster
 	from *member
 }
 

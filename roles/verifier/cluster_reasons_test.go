@@ -9,9 +9,9 @@ import (
 	"statnet/test/fsmtest"
 )
 
-// TestCommitteeEndsWithAReason checks that a query without a result ends as soon as all gateways
+// TestClusterEndsWithAReason checks that a query without a result ends as soon as all gateways
 // have answered, and not only at the deadline for a TALLY.
-func TestCommitteeEndsWithAReason(t *testing.T) {
+func TestClusterEndsWithAReason(t *testing.T) {
 	for _, tt := range []struct {
 		name    string
 		edit    func(*record.Query)
@@ -27,7 +27,7 @@ func TestCommitteeEndsWithAReason(t *testing.T) {
 			fsmtest.Asking(q, stat.Profile, 0b111).From = q.To - 3*3600
 		}, 0, false, record.OutcomeTooClose, 0},
 	} {
-		runCommittee(t, tt.name, fsmtest.Options{Statistics: "mean, series"}, func(t *testing.T, c *committee) {
+		runCluster(t, tt.name, fsmtest.Options{Statistics: "mean, series"}, func(t *testing.T, c *cluster) {
 			id := c.ask(tt.edit)
 			lastHour := c.query(id).Record.To/record.WindowGrain - 12
 			c.l.Worn = func(p record.Pseudonym, epoch uint64) bool { return epoch >= lastHour || p == c.l.Own(gw3)[0] }
@@ -46,10 +46,10 @@ func TestCommitteeEndsWithAReason(t *testing.T) {
 	}
 }
 
-// TestCommitteeIsolatesNobody checks that a sum is not decrypted if its difference from an earlier
+// TestClusterIsolatesNobody checks that a sum is not decrypted if its difference from an earlier
 // result would disclose a few patients.
-func TestCommitteeIsolatesNobody(t *testing.T) {
-	inCommittee(t, fsmtest.Options{}, func(t *testing.T, c *committee) {
+func TestClusterIsolatesNobody(t *testing.T) {
+	inCluster(t, fsmtest.Options{}, func(t *testing.T, c *cluster) {
 		c.ended()
 		first := c.l.State.OpenQueries()
 		id, sent := c.answered(nil)

@@ -15,20 +15,20 @@ import (
 )
 
 // turn returns the member at a position in a query's Turns.
-func (c *committee) turn(id record.Hash, place int) *member {
+func (c *cluster) turn(id record.Hash, place int) *member {
 	path := c.query(id).ProposerOrder()[place]
 	return c.members[slices.IndexFunc(c.members, func(m *member) bool { return "verifier/"+m.id == path })]
 }
 
 // muted is like turn, and stops that member from proposing.
-func (c *committee) muted(id record.Hash, place int) *member {
+func (c *cluster) muted(id record.Hash, place int) *member {
 	m := c.turn(id, place)
 	m.mute.Store(true)
 	return m
 }
 
 // mute stops or resumes the proposals of all members.
-func (c *committee) mute(all bool) {
+func (c *cluster) mute(all bool) {
 	for _, m := range c.members {
 		m.mute.Store(all)
 	}
@@ -49,7 +49,7 @@ func (m *member) lines(id record.Hash) []record.Reply {
 }
 
 // answered registers a query and submits every gateway's answer to all reachable verifiers.
-func (c *committee) answered(edit func(*record.Query)) (id record.Hash, sent []answers.Item) {
+func (c *cluster) answered(edit func(*record.Query)) (id record.Hash, sent []answers.Item) {
 	c.t.Helper()
 	id = c.ask(edit)
 	for i, g := range c.query(id).Asked {
@@ -58,12 +58,12 @@ func (c *committee) answered(edit func(*record.Query)) (id record.Hash, sent []a
 	return id, sent
 }
 
-// TestCommitteeWithASilentVerifier checks that a query succeeds while one verifier is down or
+// TestClusterWithASilentVerifier checks that a query succeeds while one verifier is down or
 // hangs, whatever its turn.
-func TestCommitteeWithASilentVerifier(t *testing.T) {
+func TestClusterWithASilentVerifier(t *testing.T) {
 	for place := range 4 {
 		for _, hangs := range []bool{false, true} {
-			runCommittee(t, fmt.Sprintf("place %d, hangs %t", place, hangs), fsmtest.Options{}, func(t *testing.T, c *committee) {
+			runCluster(t, fmt.Sprintf("place %d, hangs %t", place, hangs), fsmtest.Options{}, func(t *testing.T, c *cluster) {
 				id, sent := c.answered(nil)
 				silent := c.turn(id, place)
 				if silent.hangs.Store(hangs); !hangs {
@@ -84,9 +84,9 @@ func TestCommitteeWithASilentVerifier(t *testing.T) {
 	}
 }
 
-// TestCommitteeWithOneThatApprovesEverything checks that an invalid answer is still excluded.
-func TestCommitteeWithOneThatApprovesEverything(t *testing.T) {
-	inCommittee(t, fsmtest.Options{}, func(t *testing.T, c *committee) {
+// TestClusterWithOneThatApprovesEverything checks that an invalid answer is still excluded.
+func TestClusterWithOneThatApprovesEverything(t *testing.T) {
+	inCluster(t, fsmtest.Options{}, func(t *testing.T, c *cluster) {
 		id, sent := c.answered(nil)
 		liar := c.turn(id, 2)
 		liar.approves(func(ctx context.Context, by string, k record.Type, body []byte) ([]byte, error) {
@@ -102,11 +102,11 @@ func TestCommitteeWithOneThatApprovesEverything(t *testing.T) {
 	})
 }
 
-// TestCommitteeWithOneThatObjectsToEverything checks that the answers still count, and that the
+// TestClusterWithOneThatObjectsToEverything checks that the answers still count, and that the
 // objections become evidence against their signer.
-func TestCommitteeWithOneThatObjectsToEverything(t *testing.T) {
+func TestClusterWithOneThatObjectsToEverything(t *testing.T) {
 	for place := range 4 {
-		runCommittee(t, fmt.Sprint("place ", place), fsmtest.Options{}, func(t *testing.T, c *committee) {
+		runCluster(t, fmt.Sprint("place ", place), fsmtest.Options{}, func(t *testing.T, c *cluster) {
 			id, sent := c.answered(nil)
 			liar := c.muted(id, place)
 			liar.approves(func(context.Context, string, record.Type, []byte) ([]byte, error) {
@@ -126,7 +126,7 @@ func TestCommitteeWithOneThatObjectsToEverything(t *testing.T) {
 }
 
 // accuses waits and then requires EVIDENCE against exactly these nodes.
-func (c *committee) accuses(want ...string) {
+func (c *cluster) accuses(want ...string) {
 	c.t.Helper()
 	time.Sleep(time.Minute)
 	var who []string

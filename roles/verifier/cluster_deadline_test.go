@@ -9,10 +9,10 @@ import (
 	"statnet/test/must"
 )
 
-// TestCommitteeIgnoresABackdatedStart has a Raft leader start a query's timeout with clock readings that
+// TestClusterIgnoresABackdatedStart has a Raft leader start a query's timeout with clock readings that
 // are four minutes old. The gateways get their time all the same.
-func TestCommitteeIgnoresABackdatedStart(t *testing.T) {
-	inCommittee(t, fsmtest.Options{}, func(t *testing.T, c *committee) {
+func TestClusterIgnoresABackdatedStart(t *testing.T) {
+	inCluster(t, fsmtest.Options{}, func(t *testing.T, c *cluster) {
 		time.Sleep(4 * time.Minute)
 		var id record.Hash
 		c.live.Change(func(l *fsmtest.Ledger) { // its clock has stood still
@@ -31,7 +31,7 @@ func TestCommitteeIgnoresABackdatedStart(t *testing.T) {
 // TestARestartForgetsNoObjection checks that an answer which a verifier could not check, and has stored
 // since, does not count as valid after a restart: the verifier may have found it invalid.
 func TestARestartForgetsNoObjection(t *testing.T) {
-	inCommittee(t, fsmtest.Options{}, func(t *testing.T, c *committee) {
+	inCluster(t, fsmtest.Options{}, func(t *testing.T, c *cluster) {
 		id, m := c.ask(nil), c.members[0]
 		item := c.malformed(id, gw3)
 		_, box, err := m.on.Load().findOpenQuery(id)

@@ -15,12 +15,12 @@ import (
 )
 
 // giveOnly submits an item to one member, which may refuse it.
-func (c *committee) giveOnly(item answers.Item, m *member) {
+func (c *cluster) giveOnly(item answers.Item, m *member) {
 	c.hand(item, slices.Index(c.members, m))
 }
 
 // approveAll checks that every other verifier signs a member's proposal.
-func (c *committee) approveAll(proposer *member, kind record.Type, body any) {
+func (c *cluster) approveAll(proposer *member, kind record.Type, body any) {
 	c.t.Helper()
 	for _, m := range c.members {
 		if m == proposer {
@@ -32,13 +32,13 @@ func (c *committee) approveAll(proposer *member, kind record.Type, body any) {
 	}
 }
 
-// TestCommitteeChecksEveryExclusion uses a proposer that has seen gw-3's valid answer before the
+// TestClusterChecksEveryExclusion uses a proposer that has seen gw-3's valid answer before the
 // other verifiers, and excludes it under each code that exists. Only after the deadline may it call
 // the answer missing or unavailable, and it may never blame the gateway.
-func TestCommitteeChecksEveryExclusion(t *testing.T) {
+func TestClusterChecksEveryExclusion(t *testing.T) {
 	for _, late := range []bool{false, true} {
 		for _, served := range []bool{false, true} {
-			runCommittee(t, fmt.Sprintf("late %t, served %t", late, served), fsmtest.Options{}, func(t *testing.T, c *committee) {
+			runCluster(t, fmt.Sprintf("late %t, served %t", late, served), fsmtest.Options{}, func(t *testing.T, c *cluster) {
 				id, sent := c.answered(nil)
 				c.mute(true)
 				liar := c.turn(id, 3)
@@ -66,14 +66,14 @@ func TestCommitteeChecksEveryExclusion(t *testing.T) {
 	}
 }
 
-// TestCommitteeApprovesNoFalseReason gives a false reason for an exclusion that is itself
+// TestClusterApprovesNoFalseReason gives a false reason for an exclusion that is itself
 // justified.
-func TestCommitteeApprovesNoFalseReason(t *testing.T) {
-	for name, answer := range map[string]func(*committee, record.Hash) answers.Item{
-		"malformed": func(c *committee, id record.Hash) answers.Item { return c.malformed(id, gw3) },
-		"declined":  func(c *committee, id record.Hash) answers.Item { return c.declined(id, gw3, record.DeclinedBudget) },
+func TestClusterApprovesNoFalseReason(t *testing.T) {
+	for name, answer := range map[string]func(*cluster, record.Hash) answers.Item{
+		"malformed": func(c *cluster, id record.Hash) answers.Item { return c.malformed(id, gw3) },
+		"declined":  func(c *cluster, id record.Hash) answers.Item { return c.declined(id, gw3, record.DeclinedBudget) },
 	} {
-		runCommittee(t, name, fsmtest.Options{}, func(t *testing.T, c *committee) {
+		runCluster(t, name, fsmtest.Options{}, func(t *testing.T, c *cluster) {
 			id, sent := c.answered(nil)
 			c.mute(true)
 			liar := c.turn(id, 0)
@@ -93,21 +93,21 @@ func TestCommitteeApprovesNoFalseReason(t *testing.T) {
 	}
 }
 
-// TestCommitteeWaitsForNoGatewayThatHasAnswered covers an excluded answer that has reached only the
+// TestClusterWaitsForNoGatewayThatHasAnswered covers an excluded answer that has reached only the
 // proposer.
-func TestCommitteeWaitsForNoGatewayThatHasAnswered(t *testing.T) {
+func TestClusterWaitsForNoGatewayThatHasAnswered(t *testing.T) {
 	type items = []answers.Item
-	for name, answer := range map[string]func(*committee, record.Hash, items) items{
-		"malformed": func(c *committee, id record.Hash, _ items) items { return items{c.malformed(id, gw3)} },
-		"declined": func(c *committee, id record.Hash, _ items) items {
+	for name, answer := range map[string]func(*cluster, record.Hash, items) items{
+		"malformed": func(c *cluster, id record.Hash, _ items) items { return items{c.malformed(id, gw3)} },
+		"declined": func(c *cluster, id record.Hash, _ items) items {
 			return items{c.declined(id, gw3, record.DeclinedNoData)}
 		},
-		"copied": func(c *committee, id record.Hash, s items) items {
+		"copied": func(c *cluster, id record.Hash, s items) items {
 			return items{c.answerWith(id, gw3, s[0].Blobs[0], nil)}
 		},
-		"two": func(c *committee, id record.Hash, s items) items { return items{s[2], c.answer(id, gw3, 77)} },
+		"two": func(c *cluster, id record.Hash, s items) items { return items{s[2], c.answer(id, gw3, 77)} },
 	} {
-		runCommittee(t, name, fsmtest.Options{}, func(t *testing.T, c *committee) {
+		runCluster(t, name, fsmtest.Options{}, func(t *testing.T, c *cluster) {
 			id, sent := c.answered(nil)
 			for _, item := range answer(c, id, sent) {
 				c.giveOnly(item, c.turn(id, 0))
@@ -119,10 +119,10 @@ func TestCommitteeWaitsForNoGatewayThatHasAnswered(t *testing.T) {
 	}
 }
 
-// TestCommitteeWithAProposerWhoseClockIsAhead checks that the other verifiers approve at their own
+// TestClusterWithAProposerWhoseClockIsAhead checks that the other verifiers approve at their own
 // deadline, and that the proposer need not ask again.
-func TestCommitteeWithAProposerWhoseClockIsAhead(t *testing.T) {
-	inCommittee(t, fsmtest.Options{}, func(t *testing.T, c *committee) {
+func TestClusterWithAProposerWhoseClockIsAhead(t *testing.T) {
+	inCluster(t, fsmtest.Options{}, func(t *testing.T, c *cluster) {
 		id, sent := c.answered(nil)
 		c.mute(true)
 		c.give(sent[:2]...)
@@ -138,10 +138,10 @@ func TestCommitteeWithAProposerWhoseClockIsAhead(t *testing.T) {
 	})
 }
 
-// TestCommitteeGivesACourseItsTime covers a course, which has no TALLY, so that its END carries the
+// TestClusterGivesACourseItsTime covers a course, which has no TALLY, so that its END carries the
 // list.
-func TestCommitteeGivesACourseItsTime(t *testing.T) {
-	inCommittee(t, fsmtest.Options{Statistics: "course"}, func(t *testing.T, c *committee) {
+func TestClusterGivesACourseItsTime(t *testing.T) {
+	inCluster(t, fsmtest.Options{Statistics: "course"}, func(t *testing.T, c *cluster) {
 		id := c.ask(func(q *record.Query) { c.l.ByName(fsmtest.Asking(q, stat.Course, 0), "p-0001") })
 		liar := c.muted(id, 3)
 		list := c.shown(liar, liar.lines(id))
@@ -149,10 +149,10 @@ func TestCommitteeGivesACourseItsTime(t *testing.T) {
 	})
 }
 
-// TestCommitteeApprovesNoEndOfALaterTally checks that such an END is not approved in advance,
+// TestClusterApprovesNoEndOfALaterTally checks that such an END is not approved in advance,
 // because the proposer could log it as soon as that TALLY exists.
-func TestCommitteeApprovesNoEndOfALaterTally(t *testing.T) {
-	inCommittee(t, fsmtest.Options{}, func(t *testing.T, c *committee) {
+func TestClusterApprovesNoEndOfALaterTally(t *testing.T) {
+	inCluster(t, fsmtest.Options{}, func(t *testing.T, c *cluster) {
 		id := c.ask(nil)
 		c.mute(true)
 		time.Sleep(97 * time.Second)

@@ -13,7 +13,7 @@ import (
 )
 
 // insist submits an item, as real nodes do, until a quorum has accepted or refused it.
-func (c *committee) insist(item answers.Item) {
+func (c *cluster) insist(item answers.Item) {
 	for done := 0; c.t.Context().Err() == nil; time.Sleep(500 * time.Millisecond) {
 		done = 0
 		for _, err := range c.hand(item) {
@@ -27,14 +27,14 @@ func (c *committee) insist(item answers.Item) {
 	}
 }
 
-// TestCommitteeAfterAStop kills a verifier at each of its writes and signatures. Another one is
+// TestClusterAfterAStop kills a verifier at each of its writes and signatures. Another one is
 // down, so the quorum needs it to resume from its files. It must never sign two conflicting
 // statements.
-func TestCommitteeAfterAStop(t *testing.T) {
+func TestClusterAfterAStop(t *testing.T) {
 	for place := range 2 {
 		for at := int64(1); ; at++ {
 			killed := true
-			runCommittee(t, fmt.Sprintf("place %d, write %d", place, at), fsmtest.Options{MinCohort: 1}, func(t *testing.T, c *committee) {
+			runCluster(t, fmt.Sprintf("place %d, write %d", place, at), fsmtest.Options{MinCohort: 1}, func(t *testing.T, c *cluster) {
 				id, sent := c.answered(nil)
 				sent[2] = c.malformed(id, gw3)
 				c.turn(id, 3).halt()
@@ -59,9 +59,9 @@ func TestCommitteeAfterAStop(t *testing.T) {
 	}
 }
 
-// TestCommitteeAfterAPowerCut checks that no gateway or server has to submit an item again.
-func TestCommitteeAfterAPowerCut(t *testing.T) {
-	inCommittee(t, fsmtest.Options{}, func(t *testing.T, c *committee) {
+// TestClusterAfterAPowerCut checks that no gateway or server has to submit an item again.
+func TestClusterAfterAPowerCut(t *testing.T) {
+	inCluster(t, fsmtest.Options{}, func(t *testing.T, c *cluster) {
 		cut := func(give ...answers.Item) {
 			c.mute(true)
 			c.give(give...)
@@ -85,10 +85,10 @@ func TestCommitteeAfterAPowerCut(t *testing.T) {
 	})
 }
 
-// TestCommitteeObjectsOnce checks that a verifier which objected because it could not check an
+// TestClusterObjectsOnce checks that a verifier which objected because it could not check an
 // answer signs no second VERDICT once it can.
-func TestCommitteeObjectsOnce(t *testing.T) {
-	inCommittee(t, fsmtest.Options{Proofs: true}, func(t *testing.T, c *committee) {
+func TestClusterObjectsOnce(t *testing.T) {
+	inCluster(t, fsmtest.Options{Proofs: true}, func(t *testing.T, c *cluster) {
 		id := c.ask(nil)
 		bad, m := c.unproven(id, gw3), c.members[0]
 		c.behind.Store(m.id)
@@ -112,7 +112,7 @@ func TestCommitteeObjectsOnce(t *testing.T) {
 }
 
 // noTwoWords checks that no verifier has signed two VERDICTs on one answer, in any member's store.
-func (c *committee) noTwoWords(id record.Hash) {
+func (c *cluster) noTwoWords(id record.Hash) {
 	said := map[record.Hash][]byte{}
 	for _, m := range c.members {
 		v := m.on.Load()

@@ -14,7 +14,7 @@ import (
 )
 
 // plan has a member plan a query.
-func (c *committee) plan(m *member, q *record.Query) (*record.Query, error) {
+func (c *cluster) plan(m *member, q *record.Query) (*record.Query, error) {
 	c.t.Helper()
 	payload := orFatal(record.Encode(q))(c.t)
 	data, err := m.on.Load().planQuery(c.t.Context(), "querier/dr-a", payload)
@@ -24,12 +24,12 @@ func (c *committee) plan(m *member, q *record.Query) (*record.Query, error) {
 	return orFatal(disclosure.ParsePlanned(data))(c.t).Query, nil
 }
 
-// TestCommitteeOpensOnlyThePlan checks that a query ends without a result if its querier or the
+// TestClusterOpensOnlyThePlan checks that a query ends without a result if its querier or the
 // planning verifier chose which patients it suppresses, whatever the gateways answer and that
 // verifier proposes.
-func TestCommitteeOpensOnlyThePlan(t *testing.T) {
+func TestClusterOpensOnlyThePlan(t *testing.T) {
 	for _, proofs := range []bool{false, true} {
-		inCommittee(t, fsmtest.Options{Proofs: proofs}, func(t *testing.T, c *committee) {
+		inCluster(t, fsmtest.Options{Proofs: proofs}, func(t *testing.T, c *cluster) {
 			id, sent := c.answered(func(q *record.Query) {
 				q.Without = []record.Gap{{Patient: c.l.State.PatientsOf(q)[0], From: q.From, To: q.To}}
 			})
@@ -41,7 +41,7 @@ func TestCommitteeOpensOnlyThePlan(t *testing.T) {
 }
 
 // whole submits all answers and returns their TALLY, whether or not it may be decrypted.
-func (c *committee) whole(proposer *member, id record.Hash, sent []answers.Item) record.TallyBody {
+func (c *cluster) whole(proposer *member, id record.Hash, sent []answers.Item) record.TallyBody {
 	c.t.Helper()
 	c.give(sent...)
 	body := c.lie(proposer, id, proposer.lines(id), sent...)
@@ -49,10 +49,10 @@ func (c *committee) whole(proposer *member, id record.Hash, sent []answers.Item)
 	return body
 }
 
-// TestCommitteeWithTwoDoctorsAtOnce plans two queries before either has a result. The second result
+// TestClusterWithTwoDoctorsAtOnce plans two queries before either has a result. The second result
 // is audited against the first, even if its sum was proposed earlier.
-func TestCommitteeWithTwoDoctorsAtOnce(t *testing.T) {
-	inCommittee(t, fsmtest.Options{}, func(t *testing.T, c *committee) {
+func TestClusterWithTwoDoctorsAtOnce(t *testing.T) {
+	inCluster(t, fsmtest.Options{}, func(t *testing.T, c *cluster) {
 		half := c.l.QueryRecord().From + 1800 // before it only one patient has recorded
 		c.l.Worn = func(p record.Pseudonym, epoch uint64) bool {
 			return epoch >= half/record.WindowGrain || p == c.l.Own(gw3)[0]
@@ -73,10 +73,10 @@ func TestCommitteeWithTwoDoctorsAtOnce(t *testing.T) {
 	})
 }
 
-// TestCommitteePlansWithoutSilentGateways retries a query that disclosure control refused because a
+// TestClusterPlansWithoutSilentGateways retries a query that disclosure control refused because a
 // gateway was offline. The retry suppresses that gateway's patients and does not wait for it.
-func TestCommitteePlansWithoutSilentGateways(t *testing.T) {
-	inCommittee(t, fsmtest.Options{Proofs: true, Gateways: 4}, func(t *testing.T, c *committee) {
+func TestClusterPlansWithoutSilentGateways(t *testing.T) {
+	inCluster(t, fsmtest.Options{Proofs: true, Gateways: 4}, func(t *testing.T, c *cluster) {
 		c.ended()
 		first, sent := c.answered(nil)
 		c.give(sent[:3]...)

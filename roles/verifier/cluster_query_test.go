@@ -18,7 +18,7 @@ import (
 )
 
 // ask registers a query, which edit may change.
-func (c *committee) ask(edit func(*record.Query)) (id record.Hash) {
+func (c *cluster) ask(edit func(*record.Query)) (id record.Hash) {
 	c.t.Helper()
 	c.live.Change(func(l *fsmtest.Ledger) {
 		l.NowMS = uint64(c.now().UnixMilli())
@@ -33,13 +33,13 @@ func (c *committee) ask(edit func(*record.Query)) (id record.Hash) {
 }
 
 // answer is a gateway's honest answer with a real ciphertext of m.
-func (c *committee) answer(id record.Hash, gateway string, m uint16) answers.Item {
+func (c *cluster) answer(id record.Hash, gateway string, m uint16) answers.Item {
 	c.t.Helper()
 	return c.answerWith(id, gateway, c.ciphertext(c.t, m), nil)
 }
 
 // declined returns an answer that declines, and so has no ciphertext.
-func (c *committee) declined(id record.Hash, gateway string, why record.AnswerOutcome) (item answers.Item) {
+func (c *cluster) declined(id record.Hash, gateway string, why record.AnswerOutcome) (item answers.Item) {
 	c.live.Change(func(l *fsmtest.Ledger) {
 		item.Leaf = l.Seal(gateway, &record.Answer{QueryID: id, Outcome: why, HomeServer: l.AnswerRecord(id, gateway).HomeServer})
 	})
@@ -47,14 +47,14 @@ func (c *committee) declined(id record.Hash, gateway string, why record.AnswerOu
 }
 
 // malformed returns an answer whose ciphertext does not parse.
-func (c *committee) malformed(id record.Hash, gateway string) answers.Item {
+func (c *cluster) malformed(id record.Hash, gateway string) answers.Item {
 	bad := c.ciphertext(c.t, 1)
 	copy(bad[len(bad)/2:], bytes.Repeat([]byte{0xff}, 16))
 	return c.answerWith(id, gateway, bad, nil)
 }
 
 // unproven is an answer whose proof does not verify.
-func (c *committee) unproven(id record.Hash, gateway string) answers.Item {
+func (c *cluster) unproven(id record.Hash, gateway string) answers.Item {
 	bad := c.proof(record.ProofSize, 'x')
 	item := c.answerWith(id, gateway, c.ciphertext(c.t, 1), func(a *record.Answer) { a.Parts[0].Proof = he.DigestOf(bad) })
 	item.Blobs[1] = bad
@@ -62,7 +62,7 @@ func (c *committee) unproven(id record.Hash, gateway string) answers.Item {
 }
 
 // answerWith signs an answer with this ciphertext; edit may change it before.
-func (c *committee) answerWith(id record.Hash, gateway string, ct []byte, edit func(*record.Answer)) (item answers.Item) {
+func (c *cluster) answerWith(id record.Hash, gateway string, ct []byte, edit func(*record.Answer)) (item answers.Item) {
 	c.t.Helper()
 	c.sent.Store(he.DigestOf(ct), ct)
 	c.live.Change(func(l *fsmtest.Ledger) {
@@ -82,7 +82,7 @@ func (c *committee) answerWith(id record.Hash, gateway string, ct []byte, edit f
 }
 
 // hand submits an item to the given members, or to all, and returns their errors.
-func (c *committee) hand(item answers.Item, to ...int) []error {
+func (c *cluster) hand(item answers.Item, to ...int) []error {
 	if to == nil {
 		for i := range c.members {
 			to = append(to, i)
@@ -105,7 +105,7 @@ func (c *committee) hand(item answers.Item, to ...int) []error {
 }
 
 // give submits items to all members and fails on a refusal.
-func (c *committee) give(items ...answers.Item) {
+func (c *cluster) give(items ...answers.Item) {
 	c.t.Helper()
 	for _, item := range items {
 		c.giveTo(item)
@@ -113,7 +113,7 @@ func (c *committee) give(items ...answers.Item) {
 }
 
 // giveTo is like hand, but fails on a refusal.
-func (c *committee) giveTo(item answers.Item, to ...int) {
+func (c *cluster) giveTo(item answers.Item, to ...int) {
 	c.t.Helper()
 	if err := errors.Join(c.hand(item, to...)...); err != nil {
 		c.t.Errorf("hand in: %v", err)
@@ -122,7 +122,7 @@ func (c *committee) giveTo(item answers.Item, to ...int) {
 
 // serve simulates servers until the query is closed. Like real ones, they poll the verifiers every
 // second.
-func (c *committee) serve(id record.Hash, servers ...int) {
+func (c *cluster) serve(id record.Hash, servers ...int) {
 	for _, server := range servers {
 		c.open.Go(func() {
 			for last := uint64(0); ; time.Sleep(time.Second) {
@@ -149,7 +149,7 @@ func (c *committee) serve(id record.Hash, servers ...int) {
 }
 
 // share returns a server's key-switch share for the newest TALLY.
-func (c *committee) share(id record.Hash, server int) answers.Item {
+func (c *cluster) share(id record.Hash, server int) answers.Item {
 	q := c.taken(id)
 	var cts [][]byte
 	for _, d := range q.AcceptedCiphertexts() {
@@ -165,12 +165,12 @@ func (c *committee) share(id record.Hash, server int) answers.Item {
 }
 
 // ProveShare implements he.ShareProver.
-func (c *committee) ProveShare(_ context.Context, st he.ShareStatement, _ *he.ShareWitness) ([]byte, error) {
+func (c *cluster) ProveShare(_ context.Context, st he.ShareStatement, _ *he.ShareWitness) ([]byte, error) {
 	return c.proof(record.ProofSize, 'p', byte(st.Server)), nil
 }
 
 // hold withholds shares until take is called.
-func (c *committee) hold() (take func() []answers.Item) {
+func (c *cluster) hold() (take func() []answers.Item) {
 	var mu sync.Mutex
 	var held []answers.Item
 	c.deliver = func(_ int, share answers.Item) {
@@ -186,7 +186,7 @@ func (c *committee) hold() (take func() []answers.Item) {
 }
 
 // shareOf signs any bytes as a server's share; its proof may be nil.
-func (c *committee) shareOf(q *fsm.Query, server int, data, proof []byte) answers.Item {
+func (c *cluster) shareOf(q *fsm.Query, server int, data, proof []byte) answers.Item {
 	t := q.LatestTally()
 	ks := &record.KeySwitch{QueryID: q.ID, Aggregate: t.Leaf, Share: he.DigestOf(data), ShareSize: uint64(len(data)), Attempt: t.Attempt}
 	blobs := [][]byte{data}
@@ -196,13 +196,13 @@ func (c *committee) shareOf(q *fsm.Query, server int, data, proof []byte) answer
 	return answers.Item{Leaf: orFatal(record.Seal(c.Origin, fsmtest.Signer(q.Servers[server-1]), ks))(c.t), Blobs: blobs}
 }
 
-func (c *committee) query(id record.Hash) (q *fsm.Query) {
+func (c *cluster) query(id record.Hash) (q *fsm.Query) {
 	c.live.View(func(s *fsm.State) { q, _ = s.Query(id) })
 	return q
 }
 
 // taken returns a query with the list that its TALLY or END names applied.
-func (c *committee) taken(id record.Hash) *fsm.Query {
+func (c *cluster) taken(id record.Hash) *fsm.Query {
 	q := c.query(id)
 	digest := q.ListDigest()
 	for _, m := range c.members {
@@ -225,7 +225,7 @@ func within(d time.Duration) delay { return delay{0, d} }
 var atOnce, anyTime = within(0), within(10 * time.Minute)
 
 // until waits for a phase of a query.
-func (c *committee) until(id record.Hash, d delay, phase fsm.Phase) *fsm.Query {
+func (c *cluster) until(id record.Hash, d delay, phase fsm.Phase) *fsm.Query {
 	c.t.Helper()
 	ctx := testkit.Within(c.t, anyTime.most)
 	began := time.Now()
@@ -237,7 +237,7 @@ func (c *committee) until(id record.Hash, d delay, phase fsm.Phase) *fsm.Query {
 }
 
 // ends waits for the end of a query.
-func (c *committee) ends(id record.Hash, d delay, want record.Outcome) *fsm.Query {
+func (c *cluster) ends(id record.Hash, d delay, want record.Outcome) *fsm.Query {
 	c.t.Helper()
 	q := c.until(id, d, fsm.Closed)
 	if q.Outcome != want {
@@ -247,7 +247,7 @@ func (c *committee) ends(id record.Hash, d delay, want record.Outcome) *fsm.Quer
 }
 
 // adds waits for the TALLY of a query, which must hold the sum of these answers.
-func (c *committee) adds(id record.Hash, d delay, items ...answers.Item) *fsm.Query {
+func (c *cluster) adds(id record.Hash, d delay, items ...answers.Item) *fsm.Query {
 	c.t.Helper()
 	q := c.until(id, d, fsm.Switch)
 	if q.LatestTally() == nil {

@@ -13,15 +13,15 @@ import (
 )
 
 // upload gives all blobs of the bench to a quorum.
-func (c *committee) upload() {
+func (c *cluster) upload() {
 	for _, m := range c.members[:c.Cluster.Q()] {
 		orFatal(0, c.blobs.Each(func(d blob.Digest) error { return m.on.Load().storeBlob(d, orFatal(c.blobs.Get(d, blob.MaxBlob))(c.t)) }))(c.t)
 	}
 }
 
-// TestCommitteeJudgesAKey checks that verifiers accept valid key shares at once and abort the key
+// TestClusterJudgesAKey checks that verifiers accept valid key shares at once and abort the key
 // generation for an invalid one, even if the first verifier is unresponsive.
-func TestCommitteeJudgesAKey(t *testing.T) {
+func TestClusterJudgesAKey(t *testing.T) {
 	for _, tt := range []struct {
 		name   string
 		bad    bool // the proof of one share
@@ -32,7 +32,7 @@ func TestCommitteeJudgesAKey(t *testing.T) {
 		{"a wrong share", true, false, 3 * time.Second},
 		{"a silent verifier", false, true, 2*keysTurn + 3*time.Second},
 	} {
-		runCommittee(t, tt.name, fsmtest.Options{Proofs: true}, func(t *testing.T, c *committee) {
+		runCluster(t, tt.name, fsmtest.Options{Proofs: true}, func(t *testing.T, c *cluster) {
 			if tt.silent {
 				c.members[3].halt()
 			}
@@ -69,11 +69,11 @@ func TestCommitteeJudgesAKey(t *testing.T) {
 	}
 }
 
-// TestCommitteeRefusesASample checks that a SAMPLE with an invalid proof is refused, even if no
+// TestClusterRefusesASample checks that a SAMPLE with an invalid proof is refused, even if no
 // other gateway has sent one.
-func TestCommitteeRefusesASample(t *testing.T) {
+func TestClusterRefusesASample(t *testing.T) {
 	for _, others := range []int{0, 2} {
-		inCommittee(t, fsmtest.Options{Proofs: true}, func(t *testing.T, c *committee) {
+		inCluster(t, fsmtest.Options{Proofs: true}, func(t *testing.T, c *cluster) {
 			time.Sleep(2 * record.WindowGrain * time.Second)
 			var leaves [][]byte
 			var epoch uint64

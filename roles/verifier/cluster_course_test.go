@@ -16,7 +16,7 @@ import (
 
 // course returns a gateway's answer for a patient trend, which edit may change. Verifiers cannot
 // read the sealed data.
-func (c *committee) course(id record.Hash, gateway string, edit func(*answers.Item, *record.Answer)) (item answers.Item) {
+func (c *cluster) course(id record.Hash, gateway string, edit func(*answers.Item, *record.Answer)) (item answers.Item) {
 	c.live.Change(func(l *fsmtest.Ledger) {
 		a, q := l.AnswerRecord(id, gateway), l.Query(id)
 		sealed := make([]byte, course.SealedSize(q.Record))
@@ -33,10 +33,10 @@ func (c *committee) course(id record.Hash, gateway string, edit func(*answers.It
 	return item
 }
 
-// TestCommitteeAnswersACourse checks that a patient trend ends as soon as the gateways have
+// TestClusterAnswersACourse checks that a patient trend ends as soon as the gateways have
 // answered, without a sum or servers. A gateway that opens other states than the accepted ones is
 // excluded.
-func TestCommitteeAnswersACourse(t *testing.T) {
+func TestClusterAnswersACourse(t *testing.T) {
 	lie := func(item *answers.Item, a *record.Answer) {
 		item.Blobs[1] = item.Blobs[1][:len(item.Blobs[1])-36]
 		a.Parts[0].Proof, a.Parts[0].ProofSize = sha256.Sum256(item.Blobs[1]), uint64(len(item.Blobs[1]))
@@ -51,7 +51,7 @@ func TestCommitteeAnswersACourse(t *testing.T) {
 		"the last epoch left out": {true, lie, record.OutcomeNoAnswers},
 		"a length that says much": {false, func(i *answers.Item, _ *record.Answer) { i.Blobs[0] = i.Blobs[0][1:] }, record.OutcomeNoAnswers},
 	} {
-		runCommittee(t, name, fsmtest.Options{Proofs: tt.proofs, Statistics: "course"}, func(t *testing.T, c *committee) {
+		runCluster(t, name, fsmtest.Options{Proofs: tt.proofs, Statistics: "course"}, func(t *testing.T, c *cluster) {
 			id := c.ask(func(q *record.Query) { c.l.ByName(fsmtest.Asking(q, stat.Course, 0), "p-0001") })
 			if said := c.hand(c.course(id, c.query(id).Asked[0], tt.edit)); (said[0] == nil) != (tt.edit == nil) {
 				t.Errorf("verifiers say %v", said)

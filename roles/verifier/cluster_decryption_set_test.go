@@ -13,7 +13,7 @@ import (
 )
 
 // withholding has these servers announce themselves and send no share.
-func (c *committee) withholding(servers ...int) {
+func (c *cluster) withholding(servers ...int) {
 	c.deliver = func(server int, share answers.Item) {
 		if !slices.Contains(servers, server) {
 			c.hand(share) // the query may be over
@@ -22,7 +22,7 @@ func (c *committee) withholding(servers ...int) {
 }
 
 // finish waits for the end of a query, and until the servers have noticed it.
-func (c *committee) finish(id record.Hash, d delay, want record.Outcome) *fsm.Query {
+func (c *cluster) finish(id record.Hash, d delay, want record.Outcome) *fsm.Query {
 	c.t.Helper()
 	q := c.ends(id, d, want)
 	c.open.Wait()
@@ -30,7 +30,7 @@ func (c *committee) finish(id record.Hash, d delay, want record.Outcome) *fsm.Qu
 }
 
 // rejectServer2 runs a query that ends with an invalid share of server 2, which is honest afterwards.
-func (c *committee) rejectServer2() {
+func (c *cluster) rejectServer2() {
 	c.t.Helper()
 	c.deliver = func(server int, share answers.Item) {
 		if server == 2 {
@@ -46,7 +46,7 @@ func (c *committee) rejectServer2() {
 }
 
 // decryptedBy checks the servers of each TALLY of a query.
-func (c *committee) decryptedBy(q *fsm.Query, want ...[]byte) {
+func (c *cluster) decryptedBy(q *fsm.Query, want ...[]byte) {
 	c.t.Helper()
 	var got [][]byte
 	for _, t := range q.Tallies {
@@ -64,10 +64,10 @@ func reissue(q *fsm.Query, servers ...byte) record.TallyBody {
 	return body
 }
 
-// TestCommitteeRemembersAnInvalidShare checks that later queries avoid the server without delay,
+// TestClusterRemembersAnInvalidShare checks that later queries avoid the server without delay,
 // even after all verifiers have restarted.
-func TestCommitteeRemembersAnInvalidShare(t *testing.T) {
-	inCommittee(t, fsmtest.Options{}, func(t *testing.T, c *committee) {
+func TestClusterRemembersAnInvalidShare(t *testing.T) {
+	inCluster(t, fsmtest.Options{}, func(t *testing.T, c *cluster) {
 		c.rejectServer2()
 		for range 2 {
 			id, _ := c.tallied(1, 2, 3)
@@ -80,10 +80,10 @@ func TestCommitteeRemembersAnInvalidShare(t *testing.T) {
 	})
 }
 
-// TestCommitteeLetsNoProposerChooseARejectedServer covers the first TALLY, before any server has
+// TestClusterLetsNoProposerChooseARejectedServer covers the first TALLY, before any server has
 // announced itself, and the second, which replaces a slow server.
-func TestCommitteeLetsNoProposerChooseARejectedServer(t *testing.T) {
-	inCommittee(t, fsmtest.Options{}, func(t *testing.T, c *committee) {
+func TestClusterLetsNoProposerChooseARejectedServer(t *testing.T) {
+	inCluster(t, fsmtest.Options{}, func(t *testing.T, c *cluster) {
 		c.rejectServer2()
 		c.withholding(3)
 		id, sent := c.answered(nil)
@@ -108,9 +108,9 @@ func TestCommitteeLetsNoProposerChooseARejectedServer(t *testing.T) {
 	})
 }
 
-// TestCommitteeFallsBackOnARejectedServer checks that a repaired server is used when another one
+// TestClusterFallsBackOnARejectedServer checks that a repaired server is used when another one
 // fails, and that a valid share restores its standing.
-func TestCommitteeFallsBackOnARejectedServer(t *testing.T) {
+func TestClusterFallsBackOnARejectedServer(t *testing.T) {
 	for _, tt := range []struct {
 		name    string
 		running []int
@@ -119,7 +119,7 @@ func TestCommitteeFallsBackOnARejectedServer(t *testing.T) {
 		{"server 3 is down", []int{1, 2}, delay{12 * time.Second, 16 * time.Second}},
 		{"server 3 withholds its share", []int{1, 2, 3}, delay{82 * time.Second, 88 * time.Second}},
 	} {
-		runCommittee(t, tt.name, fsmtest.Options{}, func(t *testing.T, c *committee) {
+		runCluster(t, tt.name, fsmtest.Options{}, func(t *testing.T, c *cluster) {
 			c.rejectServer2()
 			c.withholding(3)
 			id, _ := c.tallied(tt.running...)
@@ -130,10 +130,10 @@ func TestCommitteeFallsBackOnARejectedServer(t *testing.T) {
 	}
 }
 
-// TestCommitteeDoesWithoutServersThatWithholdShares checks that with a threshold of 3 of 5, two
+// TestClusterDoesWithoutServersThatWithholdShares checks that with a threshold of 3 of 5, two
 // servers can spoil both TALLYs of one query, but not those of the next.
-func TestCommitteeDoesWithoutServersThatWithholdShares(t *testing.T) {
-	inCommittee(t, fsmtest.Options{Servers: 5, Threshold: 3}, func(t *testing.T, c *committee) {
+func TestClusterDoesWithoutServersThatWithholdShares(t *testing.T) {
+	inCluster(t, fsmtest.Options{Servers: 5, Threshold: 3}, func(t *testing.T, c *cluster) {
 		c.withholding(2, 5)
 		id, _ := c.tallied(1, 2, 3, 4, 5)
 		c.decryptedBy(c.finish(id, anyTime, record.OutcomeShareMissing), []byte{2, 3, 4}, []byte{3, 4, 5})
@@ -144,10 +144,10 @@ func TestCommitteeDoesWithoutServersThatWithholdShares(t *testing.T) {
 	})
 }
 
-// TestCommitteeLetsNoProposerWasteTheSecondTally checks that the second and last TALLY cannot name
+// TestClusterLetsNoProposerWasteTheSecondTally checks that the second and last TALLY cannot name
 // an offline server.
-func TestCommitteeLetsNoProposerWasteTheSecondTally(t *testing.T) {
-	inCommittee(t, fsmtest.Options{Servers: 5, Threshold: 3}, func(t *testing.T, c *committee) {
+func TestClusterLetsNoProposerWasteTheSecondTally(t *testing.T) {
+	inCluster(t, fsmtest.Options{Servers: 5, Threshold: 3}, func(t *testing.T, c *cluster) {
 		take := c.hold()
 		id, q := c.tallied(1, 2, 3, 4)
 		c.mute(true)

@@ -10,10 +10,10 @@ import (
 	"statnet/test/fsmtest"
 )
 
-// TestCommitteeApprovesNoFalseEnd checks that a Byzantine verifier can end a query neither early
+// TestClusterApprovesNoFalseEnd checks that a Byzantine verifier can end a query neither early
 // nor with a false outcome.
-func TestCommitteeApprovesNoFalseEnd(t *testing.T) {
-	inCommittee(t, fsmtest.Options{}, func(t *testing.T, c *committee) {
+func TestClusterApprovesNoFalseEnd(t *testing.T) {
+	inCluster(t, fsmtest.Options{}, func(t *testing.T, c *cluster) {
 		take := c.hold()
 		id, sent := c.answered(nil)
 		c.serve(id, 2, 3)
@@ -60,10 +60,10 @@ func TestCommitteeApprovesNoFalseEnd(t *testing.T) {
 	})
 }
 
-// TestCommitteeOpensNothingTooClose checks that verifiers enforce disclosure control, which the
+// TestClusterOpensNothingTooClose checks that verifiers enforce disclosure control, which the
 // state machine leaves to them.
-func TestCommitteeOpensNothingTooClose(t *testing.T) {
-	inCommittee(t, fsmtest.Options{}, func(t *testing.T, c *committee) {
+func TestClusterOpensNothingTooClose(t *testing.T) {
+	inCluster(t, fsmtest.Options{}, func(t *testing.T, c *cluster) {
 		c.ended()
 		id, sent := c.answered(nil)
 		liar := c.muted(id, 0)
@@ -79,10 +79,10 @@ func TestCommitteeOpensNothingTooClose(t *testing.T) {
 	})
 }
 
-// TestCommitteeAnswers checks that with only honest nodes a query ends as soon as all gateways have
+// TestClusterAnswers checks that with only honest nodes a query ends as soon as all gateways have
 // answered.
-func TestCommitteeAnswers(t *testing.T) {
-	inCommittee(t, fsmtest.Options{}, func(t *testing.T, c *committee) {
+func TestClusterAnswers(t *testing.T) {
+	inCluster(t, fsmtest.Options{}, func(t *testing.T, c *cluster) {
 		id, sent := c.answered(nil)
 		c.serve(id, 1, 2, 3)
 		time.Sleep(2 * time.Second)
@@ -94,7 +94,7 @@ func TestCommitteeAnswers(t *testing.T) {
 
 // TestClusterWithTwoQueriesAtOnce checks that each TALLY names the newest one before it.
 func TestClusterWithTwoQueriesAtOnce(t *testing.T) {
-	inCommittee(t, fsmtest.Options{}, func(t *testing.T, c *committee) {
+	inCluster(t, fsmtest.Options{}, func(t *testing.T, c *cluster) {
 		var ids []record.Hash
 		for i := range 5 {
 			id, sent := c.answered(func(q *record.Query) { q.From, q.To = q.From-uint64(i)*3600, q.To-uint64(i)*3600 })
