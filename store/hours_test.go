@@ -170,6 +170,9 @@ func TestKilledWhilePacking(t *testing.T) {
 // TestFullStore checks that every kind of write stops before the size limit, and resumes once
 // beats are deleted.
 func TestFullStore(t *testing.T) {
+	if testing.Short() {
+		t.Skip("fills a whole store")
+	}
 	const most = 24 << 20
 	full := filepath.Join(t.TempDir(), "full.db")
 	s, err := store.Open(full, store.Options{MaxSize: most})

@@ -209,6 +209,9 @@ func TestNoLayersOfGRPCReachAReader(t *testing.T) {
 // TestHealthFollowsTheNodesOwnStatus checks that the health reported to a supervisor matches the
 // node's status, both in a single check and during a watch.
 func TestHealthFollowsTheNodesOwnStatus(t *testing.T) {
+	if testing.Short() {
+		t.Skip("waits for the next health report")
+	}
 	t.Parallel()
 	var health atomic.Value
 	health.Store("ok")

@@ -34,6 +34,9 @@ func write(t *testing.T, servers int) *provision.Written {
 // TestFirstRound checks that turns follow the order of the roster, and that every command names the
 // next one.
 func TestFirstRound(t *testing.T) {
+	if testing.Short() {
+		t.Skip("computes a round of a trusted setup")
+	}
 	w, other, larger := write(t, 1), write(t, 1), write(t, 2)
 	dir := filepath.Join(t.TempDir(), "keys")
 	cluster := filepath.Join(w.Dir, "cluster.yaml")

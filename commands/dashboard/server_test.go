@@ -55,6 +55,9 @@ func TestOneBrowser(t *testing.T) {
 
 // TestOtherPages checks that cross-origin, misdirected and oversized requests are refused.
 func TestOtherPages(t *testing.T) {
+	if testing.Short() {
+		t.Skip("sends oversized requests")
+	}
 	s, b := entered(t, "dr-a")
 	form := url.Values{"whom": {"cohort all"}, "window": {"24h"}, "what": {"mean"}}
 	for _, tt := range []struct {
@@ -94,6 +97,9 @@ func TestOperator(t *testing.T) {
 
 // TestTitles checks that every page has a title and states its age.
 func TestTitles(t *testing.T) {
+	if testing.Short() {
+		t.Skip("renders every page of a ward")
+	}
 	s, b := entered(t, "dr-a")
 	for address, want := range map[string]string{
 		"/ask": "Query", "/answers": "Results", "/ward": "(3) Ward", "/nowhere": "There is no such page",

@@ -200,6 +200,9 @@ func TestClockAndDisk(t *testing.T) {
 // TestCommand runs beside a gateway whose server and verifier listen: only its
 // certificate can be wrong.
 func TestCommand(t *testing.T) {
+	if testing.Short() {
+		t.Skip("waits for real connections")
+	}
 	for _, tt := range []struct {
 		name  string
 		since time.Duration // of its certificate, which lives for an hour

@@ -60,6 +60,9 @@ func scoreEvents(t *testing.T, path string, hz int) score.Counts {
 }
 
 func TestEventGates(t *testing.T) {
+	if testing.Short() {
+		t.Skip("analyses hours of ECG")
+	}
 	if bits.UintSize == 32 {
 		t.Skip("too slow on 32 bit; TestEventsOfKnownCases runs there")
 	}

@@ -41,6 +41,9 @@ func TestListOfIntervals(t *testing.T) {
 // TestTenDaysOfIntervals checks that the figures are computed without holding every interval in
 // memory.
 func TestTenDaysOfIntervals(t *testing.T) {
+	if testing.Short() {
+		t.Skip("reads ten days of intervals")
+	}
 	const n = 240 * 3600 * 10 / 8
 	file := written(t, "rr.txt", strings.Repeat("780\n820\n800\n", n/3))
 	var before, after runtime.MemStats

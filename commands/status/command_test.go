@@ -58,6 +58,9 @@ func TestCommand(t *testing.T) {
 // TestRemovedNode checks that a removed node learns of its removal, instead of seeing the others as
 // unreachable.
 func TestRemovedNode(t *testing.T) {
+	if testing.Short() {
+		t.Skip("waits for unreachable nodes")
+	}
 	w := wardtest.Small(t, provision.Spec{})
 	serve(t, w, "v1", w.API, wire.NodeStatus{Health: "ok"}, false)
 	out, err := run(t, w.Written, "op-1")
@@ -91,6 +94,9 @@ func serve(t *testing.T, w wardtest.Ward, id string, l net.Listener, s wire.Node
 
 // TestInForce checks that the members come from a verifier, or from cluster.yaml if none responds.
 func TestInForce(t *testing.T) {
+	if testing.Short() {
+		t.Skip("waits for unreachable nodes")
+	}
 	w := wardtest.Small(t, provision.Spec{})
 	n := wardtest.Open(t, w.Written, "op-1")
 	gateways := func(c *config.Cluster) (ids []string) {

@@ -56,6 +56,9 @@ func wantBad(t *testing.T, k *Keys, items []Item, want ...int) {
 }
 
 func TestBatchesOfGoodProofs(t *testing.T) {
+	if testing.Short() {
+		t.Skip("makes many proofs")
+	}
 	k := toyKeys(t, Epoch, KeyShare)
 	wantBad(t, k, nil)
 	for _, c := range []Circuit{Epoch, KeyShare} {
@@ -70,6 +73,9 @@ func TestBatchesOfGoodProofs(t *testing.T) {
 }
 
 func TestBatchNamesTheBadProof(t *testing.T) {
+	if testing.Short() {
+		t.Skip("makes many proofs")
+	}
 	k := toyKeys(t, Epoch, KeyShare)
 	for c, most := range map[Circuit]int{Epoch: 16, KeyShare: 128} {
 		all := provenSamples(t, k, c, most)

@@ -21,6 +21,9 @@ import (
 // and computes the unblinded proof. No point may confirm the guess, nor may e(A, B), which the factor
 // t alone would leave unchanged.
 func TestProofsDoNotConfirmAGuessedWitness(t *testing.T) {
+	if testing.Short() {
+		t.Skip("makes many proofs")
+	}
 	for _, c := range []Circuit{Epoch, Answer4, KeyShare, KeySwitch} {
 		k, p := toyKeys(t, c), toyOf(t, c).prover
 		st, a := sampleOf(t, c, toyShape)

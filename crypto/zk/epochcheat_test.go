@@ -439,6 +439,9 @@ func setLast(c *epochCircuit, rr uint64) {
 }
 
 func TestEveryRuleOfTheEpochStopsACheat(t *testing.T) {
+	if testing.Short() {
+		t.Skip("compiles a circuit for each rule")
+	}
 	for _, tt := range cheats {
 		t.Run(tt.name, func(t *testing.T) {
 			f := newEpochForger(t, 1000, tt.in)

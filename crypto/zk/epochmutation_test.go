@@ -15,6 +15,9 @@ import (
 // proof at a time, challenges fixed. None may go unnoticed. By default one in
 // 97 is changed, in a long run each.
 func TestEverySecretInputOfTheEpochMatters(t *testing.T) {
+	if testing.Short() {
+		t.Skip("solves the circuit for each input")
+	}
 	step := 97
 	if level.Long {
 		step = 1

@@ -29,6 +29,9 @@ func TestForgerIsAProver(t *testing.T) {
 
 // TestAlteredWiresAreRefused proves wires that violate one or two constraints.
 func TestAlteredWiresAreRefused(t *testing.T) {
+	if testing.Short() {
+		t.Skip("makes many proofs")
+	}
 	for _, c := range []Circuit{Answer4, KeyShare, KeySwitch} {
 		f := newForger(t, c)
 		st, honest := f.honest()
@@ -149,6 +152,9 @@ func chosenAttacks() []chosen {
 // challenges, so the attack is real; Verify hashes, and refuses. Except in
 // a long run, each attack runs once, the ways taking turns.
 func TestChosenChallengesAreRefused(t *testing.T) {
+	if testing.Short() {
+		t.Skip("forges a proof for each attack")
+	}
 	for i, at := range chosenAttacks() {
 		for _, derived := range []bool{false, true} {
 			if !level.Long && derived != (i%2 == 0) {

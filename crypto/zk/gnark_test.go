@@ -94,6 +94,9 @@ func wantSameProof(t *testing.T, k *Keys, p *proving, pk *groth16.ProvingKey, st
 }
 
 func TestProverMatchesGnark(t *testing.T) {
+	if testing.Short() {
+		t.Skip("proves every circuit with two provers")
+	}
 	for _, c := range []Circuit{Epoch, Answer4, KeyShare, KeySwitch} {
 		st, a := sampleOf(t, c, toyShape)
 		wantSameProof(t, toyKeys(t, c), toyOf(t, c).prover, toyOf(t, c).pair.Proving, st, a)
@@ -121,6 +124,9 @@ func TestFullSizeProverMatchesGnark(t *testing.T) {
 
 // TestSolverMatchesGnark changes random inputs: both solvers must then refuse, or find the same wires.
 func TestSolverMatchesGnark(t *testing.T) {
+	if testing.Short() {
+		t.Skip("solves every circuit with two solvers")
+	}
 	r := mathrand.New(mathrand.NewPCG(1, 1))
 	hints := map[solver.HintID]nativeHint{
 		randomizeID: func(_, _ fr.Vector) error { return nil },
@@ -158,6 +164,9 @@ func TestSolverMatchesGnark(t *testing.T) {
 // TestSetupMatchesGnark gives both the same random numbers, from which they draw τ, α, β, γ and δ first. They draw the
 // secrets of the commitments in different ways, so those parts are compared by proving with gnark's keys.
 func TestSetupMatchesGnark(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs two setups")
+	}
 	comp, theirs := toyCompiled(t, KeyShare), KeyPair{new(groth16.ProvingKey), new(groth16.VerifyingKey)}
 	withRandomness(mathrand.NewChaCha8([32]byte{}), func() { must.OK(t, groth16.Setup(comp.r1cs, theirs.Proving, theirs.Verifying)) })
 	k, p := keysOf(t, KeyShare, toyShape, theirs)

@@ -48,6 +48,9 @@ func cheatShape(c Circuit) shape {
 // one group that stops it is gone. So no group can be dropped unnoticed, and no
 // cheat is refused for another reason than it claims.
 func TestEveryGroupStopsItsCheat(t *testing.T) {
+	if testing.Short() {
+		t.Skip("compiles a circuit for each group")
+	}
 	for _, ch := range slices.Concat(answerCheats, keyShareCheats, keySwitchCheats) {
 		t.Run(string(ch.c)+"/"+ch.name, func(t *testing.T) {
 			sh := cheatShape(ch.c)

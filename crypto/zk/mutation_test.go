@@ -39,6 +39,9 @@ var free = []string{"Digest", "Mask0", "Mask1"}
 // default it takes the first, the last and two other inputs of every list; in a
 // long run it takes all of them (some minutes).
 func TestEveryInputIsConstrained(t *testing.T) {
+	if testing.Short() {
+		t.Skip("solves a circuit for each input")
+	}
 	for _, tt := range []struct {
 		c  Circuit
 		sh shape

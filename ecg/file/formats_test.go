@@ -18,6 +18,9 @@ import (
 // TestSameBeatsInEveryFormat: the first minutes of the shared records, written once more
 // in every format that can hold them.
 func TestSameBeatsInEveryFormat(t *testing.T) {
+	if testing.Short() {
+		t.Skip("converts every record into every format")
+	}
 	for _, name := range ecgtest.Names {
 		original, err := Open(filepath.Join(ecgtest.Dir(t), "mitdb", name), Options{})
 		must.OK(t, err)

@@ -27,6 +27,9 @@ func hum(ms int) int32 { return int32(ms%20/10*2-1) * int32(ms%10*(10-ms%10)) * 
 
 // The bound between two epochs falls before, into and after each event.
 func TestEventsDoNotDependOnWhereEpochsEnd(t *testing.T) {
+	if testing.Short() {
+		t.Skip("analyses each event at many offsets")
+	}
 	const vt, vf = event.VentricularTachycardia, event.VentricularFibrillation
 	for name, tt := range map[string]struct {
 		heart *heart

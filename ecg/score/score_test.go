@@ -116,6 +116,9 @@ func detect(t *testing.T, record string) []byte {
 // The reference script and this package print the same bytes. The script comes
 // with the shared data, beside them; without it or python3 the test is skipped.
 func TestEqualsReferenceScript(t *testing.T) {
+	if testing.Short() {
+		t.Skip("scores every record with two programs")
+	}
 	data := ecgtest.Dir(t)
 	script := filepath.Join(data, "..", "..", "tools", "score.py")
 	python, err := exec.LookPath("python3")

@@ -41,6 +41,9 @@ func shared(t testing.TB, name string) *wfdb.Record {
 // TestPausesOfRealHearts: in no pause does the ECG move as it does where an electrode moved. Which
 // are true is known from the records' labels: no heartbeat lies in them.
 func TestPausesOfRealHearts(t *testing.T) {
+	if testing.Short() {
+		t.Skip("analyses whole records")
+	}
 	paused, lost := 0, 0
 	for _, name := range ecgtest.Names {
 		labels, err := wfdb.ReadAnnotations(filepath.Join(ecgtest.Dir(t), "mitdb", name+".atr"))

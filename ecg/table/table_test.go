@@ -352,6 +352,9 @@ func (e *endless) Read(b []byte) (int, error) {
 
 // TestTenDaysInFlatMemory checks that allocations do not grow with the length of a list or an ECG.
 func TestTenDaysInFlatMemory(t *testing.T) {
+	if testing.Short() {
+		t.Skip("reads ten days of data")
+	}
 	for _, tt := range []struct {
 		lines string
 		rows  int

@@ -36,6 +36,9 @@ func running(t *testing.T) (w *provision.Written, stop func()) {
 
 // TestReadARunningLedger as a command does, which keeps nothing on disk.
 func TestReadARunningLedger(t *testing.T) {
+	if testing.Short() {
+		t.Skip("waits for real connections")
+	}
 	t.Parallel()
 	w, stop := running(t)
 	n := open(t, w, "gw-1")

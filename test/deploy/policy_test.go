@@ -110,6 +110,9 @@ func TestExamplePoliciesNameTheDoctorsPatients(t *testing.T) {
 // TestDefaultLimitsAllowADoctorsDay runs a doctor's usual queries every hour for a day, and twice
 // in the first hour. The default grain, max_repeats and budget must allow all of them.
 func TestDefaultLimitsAllowADoctorsDay(t *testing.T) {
+	if testing.Short() {
+		t.Skip("plans the queries of a whole day")
+	}
 	l := exampleWard(t)
 	var plan fsm.Plan
 	spent := 0

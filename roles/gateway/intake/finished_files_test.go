@@ -85,6 +85,9 @@ var statesOfRelease = map[string]string{
 // TestAFinishedImportIsNotJudgedAgain also checks that a file with other content does not count
 // as imported.
 func TestAFinishedImportIsNotJudgedAgain(t *testing.T) {
+	if testing.Short() {
+		t.Skip("imports long files")
+	}
 	others := earlierImports(t, 7)
 	for name, src := range earlierImports(t, 0) {
 		t.Run(name, func(t *testing.T) {

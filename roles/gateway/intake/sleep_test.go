@@ -123,6 +123,9 @@ func (s *strap) total(kind event.Kind) (d time.Duration) {
 // TestSilentStrapIsDisconnected twice in a row: after an hour, never during an event, and with the
 // same states at the same times whatever the cause. Its beats end in minute 6 of every 100.
 func TestSilentStrapIsDisconnected(t *testing.T) {
+	if testing.Short() {
+		t.Skip("analyses hours of signal")
+	}
 	const worn, round = 6 * time.Minute, 100 * time.Minute
 	for _, tt := range []struct {
 		name         string

@@ -76,6 +76,9 @@ func wfdbSourceOf(t testing.TB, name string) config.Source {
 }
 
 func TestRecordGivesTheDetectorsBeats(t *testing.T) {
+	if testing.Short() {
+		t.Skip("analyses a whole record")
+	}
 	for _, name := range []string{"100", "119", "208"} {
 		t.Run(name, func(t *testing.T) {
 			src := wfdbSourceOf(t, name)
@@ -212,6 +215,9 @@ func TestListIsStoredExactly(t *testing.T) {
 // TestCutOffImportGoesOn covers a process that dies after the first batch of a long list. Its
 // successor must end with the same store as an uninterrupted import.
 func TestCutOffImportGoesOn(t *testing.T) {
+	if testing.Short() {
+		t.Skip("imports a long list twice")
+	}
 	src := rrSourceOf(rrFile(t, bulkBeats+5000))
 	whole, cut := openStore(t), openStore(t)
 	collect(t, whole, src)
