@@ -60,6 +60,9 @@ func TestForkedLedger(t *testing.T) {
 // decryption share of a single answer, and v1 equivocates by signing a second ledger. No node accepts
 // the share, all others hold evidence against v1, and the result is correct.
 func TestEarlyDecryptionAndSecondLedger(t *testing.T) {
+	if testing.Short() {
+		t.Skip("starts a second network")
+	}
 	t.Parallel()
 	opened := make(chan *node.Node, 1)
 	n := Start(t, Options{Gateways: 2, Patients: 4, Timeout: 2 * time.Minute,
