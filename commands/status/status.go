@@ -194,7 +194,7 @@ func (c *Cluster) protocolVersion() string {
 	switch {
 	case c.Protocol == 0:
 		return ""
-	case c.Waits == "" && len(c.TooOld) == 0 && c.Protocol >= c.Newest:
+	case c.Waits == "" && len(c.TooOld) == 0 && !fsm.IsOlder(c.Protocol, c.Newest):
 		return fmt.Sprintf("%d, up to date", c.Protocol)
 	}
 	return fmt.Sprint(c.Protocol)
