@@ -193,6 +193,9 @@ func TestObserve(t *testing.T) {
 // either direction. Ledger time must stay between the honest clocks and never
 // go back, at the leader and at a follower.
 func TestWrongClocks(t *testing.T) {
+	if testing.Short() {
+		t.Skip("starts a cluster for each clock")
+	}
 	t.Parallel()
 	const year = 365 * 24 * time.Hour
 	var off atomic.Int64 // of v1, nanoseconds

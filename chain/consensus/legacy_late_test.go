@@ -23,6 +23,9 @@ func (u *updating) leaveBehind() {
 // gets a snapshot. Entries that the older builds' Raft refused do not matter,
 // nor does an unreadable old log.
 func TestLateVerifier(t *testing.T) {
+	if testing.Short() {
+		t.Skip("waits for a snapshot")
+	}
 	t.Parallel()
 	u := newUpdating(t)
 	u.leaveBehind()

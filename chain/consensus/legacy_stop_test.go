@@ -18,6 +18,9 @@ import (
 // TestStoppedBetweenWrites stops v1, whose Raft log has the upgrade, after each
 // of the writes that apply it.
 func TestStoppedBetweenWrites(t *testing.T) {
+	if testing.Short() {
+		t.Skip("upgrades a cluster for each write")
+	}
 	t.Parallel()
 	u := newUpdating(t)
 	u.leaveBehind()
@@ -89,6 +92,9 @@ func TestStoppedBetweenWrites(t *testing.T) {
 // TestStoppedWhileApproving checks that an approval or proposal by v1 before it stopped does not
 // keep the others from reaching another agreement.
 func TestStoppedWhileApproving(t *testing.T) {
+	if testing.Short() {
+		t.Skip("upgrades several clusters")
+	}
 	t.Parallel()
 	u := newUpdating(t)
 	for _, id := range u.ids {
@@ -142,6 +148,9 @@ func TestApproverKeepsTheLeaves(t *testing.T) {
 // TestRepairUpdated rebuilds ledger.db in an upgraded directory, and in one
 // that still awaits the upgrade after the others have completed it.
 func TestRepairUpdated(t *testing.T) {
+	if testing.Short() {
+		t.Skip("upgrades and repairs a cluster")
+	}
 	t.Parallel()
 	u := newUpdating(t)
 	u.install("v1", "v2", "v3")

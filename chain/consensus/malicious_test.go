@@ -150,6 +150,9 @@ func begins(t *testing.T, n *Node, was [][]byte) {
 // own checks allow. No applied leaf may change, no node may equivocate, and the
 // cluster must continue.
 func TestIntruder(t *testing.T) {
+	if testing.Short() {
+		t.Skip("waits for elections after each attack")
+	}
 	t.Parallel()
 	h, in := attacked(t, nil)
 	forged := func(n byte) *raft.Log { return command(t, h.audit("gateway/gw-2", 500, n)) }
@@ -256,6 +259,9 @@ func TestIntruder(t *testing.T) {
 // longest, so it would be elected and the records would become part of every
 // ledger.
 func TestFalseCommit(t *testing.T) {
+	if testing.Short() {
+		t.Skip("waits for elections")
+	}
 	t.Parallel()
 	h, in := attacked(t, func(c *Config) {
 		if c.ID == victim {

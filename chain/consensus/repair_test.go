@@ -106,6 +106,9 @@ func TestCorruption(t *testing.T) {
 // TestRepairAfterSnapshotThatEndsWithBarrier covers a node that received such a snapshot. Its Raft
 // log begins two entries after the snapshot's last command.
 func TestRepairAfterSnapshotThatEndsWithBarrier(t *testing.T) {
+	if testing.Short() {
+		t.Skip("waits for a snapshot")
+	}
 	t.Parallel()
 	h := behind(t)
 	h.all("a snapshot that ends with a barrier", func(n *Node) bool {

@@ -98,6 +98,9 @@ func TestRestore(t *testing.T) {
 // and after the snapshot file is committed. The leader's newest snapshot is an
 // older one.
 func TestRestoreCutShort(t *testing.T) {
+	if testing.Short() {
+		t.Skip("restarts a cluster twice")
+	}
 	t.Parallel()
 	for _, named := range []bool{false, true} {
 		h := behind(t)

@@ -89,6 +89,9 @@ func (h *harness) join(old string, by record.GenesisVerifier, seq uint64) (index
 // TestNewVerifier replaces v4 by v5, a fresh node with a new id, through a ROSTER.
 // It catches up by a snapshot, signs, and the old one is out.
 func TestNewVerifier(t *testing.T) {
+	if testing.Short() {
+		t.Skip("waits for a snapshot")
+	}
 	t.Parallel()
 	h := started(t, fsmtest.Options{}, eager)
 	h.writeDays("v1", 0, 15)

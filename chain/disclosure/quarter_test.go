@@ -73,7 +73,12 @@ func (h *hospital) admit() {
 // fail. Cohort-only queriers are refused at most 2 % of the time, and no combination of their
 // results isolates fewer than three patients. Without disclosure control some do. The treating
 // doctor sends the same queries, which are never refused and have no patient suppressed.
-func TestQuarter(t *testing.T) { inBothModes(t, "", quarter) }
+func TestQuarter(t *testing.T) {
+	if testing.Short() {
+		t.Skip("audits three months of queries")
+	}
+	inBothModes(t, "", quarter)
+}
 
 func quarter(t *testing.T, proofs bool) {
 	days := 90

@@ -95,6 +95,9 @@ func (w *ward) isolated(sums []Sum, named int) int {
 // first, and then query the last 24 hours every hour. The verifier restarts in between, and for one
 // hour only one patient records.
 func TestEveryHourForThreeDays(t *testing.T) {
+	if testing.Short() {
+		t.Skip("audits three days of queries")
+	}
 	for _, o := range []fsmtest.Options{{Gateways: 3, Patients: 3}, {Gateways: 5, Patients: 1}} {
 		size := o.Gateways * o.Patients
 		inBothModes(t, fmt.Sprint(size, " patients"), func(t *testing.T, proofs bool) {
@@ -134,6 +137,9 @@ func TestEveryHourForThreeDays(t *testing.T) {
 // TestDifferencingWithoutProofs has an adversary query windows of a small ward, each again with one
 // edge moved a little, while gateways fail. The first two results may be blind.
 func TestDifferencingWithoutProofs(t *testing.T) {
+	if testing.Short() {
+		t.Skip("audits many pairs of queries")
+	}
 	for _, protocol := range []int{5, fsm.Version} {
 		isolated, unguarded, released := 0, 0, 0
 		for seed := range uint64(8) {

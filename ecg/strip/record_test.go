@@ -73,6 +73,9 @@ func TestPausesOfRealHearts(t *testing.T) {
 
 // TestSizeOfStrips checks the storage that a day of real ECG takes at the sampling rate of patches.
 func TestSizeOfStrips(t *testing.T) {
+	if testing.Short() {
+		t.Skip("analyses whole records")
+	}
 	total, most, n := 0, 0, 0
 	for _, name := range ecgtest.Names {
 		rec, err := score.Resample(shared(t, name), 0, 130)

@@ -31,6 +31,9 @@ func (c *cluster) insist(item answers.Item) {
 // down, so the quorum needs it to resume from its files. It must never sign two conflicting
 // statements.
 func TestClusterAfterAStop(t *testing.T) {
+	if testing.Short() {
+		t.Skip("starts a cluster for each write")
+	}
 	for place := range 2 {
 		for at := int64(1); ; at++ {
 			killed := true
