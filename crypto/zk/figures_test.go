@@ -15,8 +15,9 @@ import (
 	"statnet/test/testkit"
 )
 
-// mostProve is the most CPU that a proof of each circuit's sample may cost, in R.
-var mostProve = map[Circuit]float64{Epoch: 2.2, Answer4: 4, Answer16: 6, KeyShare: 3.3, KeySwitch: 6}
+// mostProve is the most CPU that a proof of each circuit's sample may cost, in R. The ratio depends on the
+// processor's caches: Answer16 costs 4.7 R on an AMD EPYC, and 6 to 7 R on a shared Intel Xeon.
+var mostProve = map[Circuit]float64{Epoch: 2.5, Answer4: 5, Answer16: 8, KeyShare: 3.8, KeySwitch: 7.5}
 
 // BenchmarkFigures prints the circuit tables of docs/performance.md.
 // Each circuit is measured in processes of its own, so that the peak of
