@@ -40,7 +40,7 @@ func TestCourseOfAWeek(t *testing.T) {
 	})
 	c.start("v1", "s1", "gw-1")
 	receipt := filepath.Join(t.TempDir(), "week.receipt")
-	out, _ := succeeds(t, append([]string{"query", "--config", c.file("dr-a"), "--output", "json", "--stat", "course", "--ecg", "--receipt", receipt}, window...)...)
+	out, _ := succeeds(t, append([]string{"query", "--config", c.file("dr-a"), "--output", "json", "--stat", "course", "--ecg", "--timeout", "2m", "--receipt", receipt}, window...)...)
 	courses := decode[struct{ Value []stat.PatientCourse }](t, out).Value
 	if len(courses) != patients {
 		t.Fatalf("%d patients, want %d", len(courses), patients)

@@ -56,5 +56,5 @@ func TestImportingGateway(t *testing.T) {
 	}
 	must.OK(t, err)
 	awaitStatus(0, "")
-	c.query(t, 7, "no gateway has heartbeats", append(ask, "--patient", "p-0004")...)
+	c.query(t, 7, "have no heartbeats in this window", append(ask, "--patient", "p-0004")...)
 }
