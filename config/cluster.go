@@ -161,7 +161,7 @@ func ParseCluster(file string, data []byte) (*Cluster, error) {
 }
 
 func parseCluster(file string, data []byte) (*Cluster, *document, error) {
-	c, doc, err := load(file, data, (*Cluster).problems)
+	c, doc, err := load(file, data, func(c *Cluster) Problems { return append(c.problems(), checkNoFormer(c.Policy)...) })
 	if err == nil {
 		c.Raw, c.Digest = data, sha256.Sum256(data)
 	}

@@ -27,10 +27,17 @@ func (c Course) Epochs() (out []stat.Epoch) {
 }
 
 // Describe returns the trend, pauses and events of a patient over the window [from, to), without strips.
-func (c Course) Describe(patient, gateway string, from, to time.Time) stat.PatientCourse {
-	epochs := c.Epochs()
+// It joins the courses of her stays, which may be in any order but must have no epoch in common.
+func Describe(patient, gateway string, from, to time.Time, stays ...Course) stat.PatientCourse {
+	var epochs []stat.Epoch
+	var points []Point
+	for _, c := range stays {
+		epochs, points = append(epochs, c.Epochs()...), append(points, c.Points[min(1, len(c.Points)):]...)
+	}
+	slices.SortFunc(epochs, func(a, b stat.Epoch) int { return cmp.Compare(a.Number, b.Number) })
+	slices.SortFunc(points, func(a, b Point) int { return cmp.Compare(a.Epoch, b.Epoch) })
 	of := stat.CourseOf(patient, gateway, epochs)
-	for _, p := range c.Points[min(1, len(c.Points)):] {
+	for _, p := range points {
 		begin := time.Unix(int64(p.Epoch)*stat.EpochSeconds, 0).UTC()
 		for _, pause := range p.Notes.Notes.Pauses {
 			end := begin.Add(time.Duration(pause.End) * time.Millisecond)
@@ -53,7 +60,7 @@ func (c Course) RankStrips(from, to time.Time) []int64 {
 			s.withStrip[int64(p.Epoch)], all = p.Notes.Notes.Events, append(all, int64(p.Epoch))
 		}
 	}
-	seen := c.Describe("", "", from, to)
+	seen := Describe("", "", from, to, c)
 	s.addEvents(seen.Events)
 	slices.SortStableFunc(seen.Episodes, func(a, b stat.Episode) int { return cmp.Compare(b.To.Sub(b.From), a.To.Sub(a.From)) })
 	for _, e := range seen.Episodes[:min(mostEpisodes, len(seen.Episodes))] {

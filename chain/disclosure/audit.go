@@ -2,7 +2,6 @@ package disclosure
 
 import (
 	"math/bits"
-	"slices"
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
@@ -53,17 +52,17 @@ func (a *audit) audiences(h *History) []Audience {
 }
 
 // plan returns a copy of the query with its gaps, its closed cells and the release of its squares
-// decided. unresponsive holds the patients whose gateways did not answer the first attempt.
-func (a *audit) plan(unresponsive map[record.Pseudonym]bool) *Planned {
+// decided. unresponsive holds the segments whose gateways did not answer the first attempt.
+func (a *audit) plan(unresponsive Sum) *Planned {
 	q := *a.query.Record
-	unheld := setOf(a.state.PatientsWithoutGateway(a.query.Patients))
-	all, want := a.cohortEpochs(unheld), Sum{}
-	p := &Planned{Query: &q, isolated: a.countIsolated(unheld)}
+	all, want := a.possible, Sum{}
+	p := &Planned{Query: &q, isolated: a.countIsolated()}
 	for patient, spans := range all {
-		if p.isolated == 0 && !unresponsive[patient] {
-			want[patient] = spans
+		if p.isolated == 0 {
+			want.set(patient, minus(spans, unresponsive[patient]))
 		}
 	}
+	want = a.dropPartialHours(want)
 	spec, _ := stat.ParseSpec(q.Statistic, q.Params) // the state machine has validated it
 	if spec.Statistic == stat.Profile {
 		a.closeCells(p, &spec, all, want)
@@ -72,7 +71,7 @@ func (a *audit) plan(unresponsive map[record.Pseudonym]bool) *Planned {
 		want = a.releasable(want)
 		p.Left, p.retainedPatients = want.Epochs(), len(want)
 	}
-	q.Without = a.gaps(want, unresponsive, unheld)
+	q.Without = a.gaps(want, unresponsive)
 	spec.Undivided = spec.Undivided || releasesSquares(&q) && !a.mayReleaseSquares(&q, want)
 	q.Params = spec.Params()
 	if p.Left < p.Wanted && a.query.Audited() {
@@ -81,37 +80,16 @@ func (a *audit) plan(unresponsive map[record.Pseudonym]bool) *Planned {
 	return p
 }
 
-func setOf(patients []record.Pseudonym) map[record.Pseudonym]bool {
-	out := make(map[record.Pseudonym]bool, len(patients))
-	for _, p := range patients {
-		out[p] = true
-	}
-	return out
-}
-
-// cohortEpochs returns the epochs that an answer may contain, limited for each patient to the
-// periods of membership in the cohort.
-func (a *audit) cohortEpochs(unheld map[record.Pseudonym]bool) Sum {
-	all := Sum{}
-	for _, stay := range a.state.Memberships(a.query.Record.Cohort, a.query.Record.Window()) {
-		if p := stay.Patient; !unheld[p] {
-			all.set(p, union(all[p], clip(a.possible[p], epochsOf(record.Span{From: stay.From, To: stay.To}))))
-		}
-	}
-	return a.dropPartialHours(all)
-}
-
 // countIsolated returns the number of patients that the querier may not query by name if the cohort
 // has fewer than k of them, and 0 otherwise. The querier could subtract all other patients, so
 // nothing about such a cohort is released.
-func (a *audit) countIsolated(unheld map[record.Pseudonym]bool) int {
+func (a *audit) countIsolated() int {
 	if a.readers == nil {
 		return 0
 	}
 	querier := a.readers[len(a.readers)-1]
-	held := slices.DeleteFunc(slices.Clone(a.query.Patients), func(p record.Pseudonym) bool { return unheld[p] })
 	if querier.countUnknown(a.query.Patients) < querier.K {
-		return querier.countUnknown(held)
+		return querier.countUnknown(sortedPatients(a.asked))
 	}
 	return 0
 }
@@ -170,8 +148,8 @@ func (a *audit) releasableWhole(sums []Sum) []bool {
 }
 
 // mayReleaseSquares reports whether the result of q, with the content s, may include the
-// within-patient sums of squares. A patient with a gap rules that out, because there would be two
-// means, one on either side of the gap.
+// within-patient sums of squares. A patient with two segments rules that out, because there would be
+// two means, one on either side of the gap or the move.
 func (a *audit) mayReleaseSquares(q *record.Query, s Sum) bool {
 	for p, runs := range s {
 		if len(overlapping(spansOf(q, p), Span{runs[0].From, runs[len(runs)-1].To})) > 1 {

@@ -29,15 +29,12 @@ func (a *audit) dropPartialHours(s Sum) Sum {
 }
 
 // gaps returns the gaps that restrict the query's answers to the sum s, which must have no partial
-// hours. A patient that no gateway holds needs no gap.
-func (a *audit) gaps(s Sum, unresponsive, unheld map[record.Pseudonym]bool) (out []record.Gap) {
+// hours. Time for which no gateway is asked needs no gap.
+func (a *audit) gaps(s, unresponsive Sum) (out []record.Gap) {
 	window := epochsOf(a.query.Record.Window())
 	for _, p := range a.query.Patients {
-		if unheld[p] {
-			continue
-		}
 		for _, gap := range minus([]Span{window}, s[p]) {
-			if gap = a.shrinkToHours(gap, window); unresponsive[p] || len(overlapping(a.possible[p], gap)) > 0 {
+			if gap = a.shrinkToHours(gap, window); len(overlapping(unresponsive[p], gap))+len(overlapping(a.possible[p], gap)) > 0 {
 				out = append(out, record.Gap{Patient: p, From: gap.From * record.WindowGrain, To: gap.To * record.WindowGrain})
 			}
 		}

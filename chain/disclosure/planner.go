@@ -129,7 +129,7 @@ func (x *Planner) addToHistory(s *fsm.State, h *History, q *fsm.Query) error {
 	if q.Proven() && !x.hasCommitments(s, q) {
 		return ErrBehind
 	}
-	all, err := x.contentOf(q, x.declared[q.ListDigest()])
+	all, err := x.contentOf(s, q, x.declared[q.ListDigest()])
 	if err != nil {
 		return err
 	}
@@ -145,21 +145,21 @@ func (x *Planner) addToHistory(s *fsm.State, h *History, q *fsm.Query) error {
 
 // contentOf returns the epochs in the sum of a query: those that its answers declare, or those with
 // commitments. For a blind query it returns all the time that the query covers.
-func (x *Planner) contentOf(q *fsm.Query, declared Sum) (Sum, error) {
+func (x *Planner) contentOf(s *fsm.State, q *fsm.Query, declared Sum) (Sum, error) {
 	if q.Declares() {
 		return declared, nil
 	}
 	all := Sum{}
-	for _, p := range q.IncludedPatients() {
-		for _, span := range spansOf(q.Record, p) {
-			runs := []Span{span}
+	for p, spans := range q.SummedSpans() {
+		for _, span := range spans {
+			runs := []Span{epochsOf(span)}
 			if q.Proven() {
 				var err error
-				if runs, _, err = x.committedSpans(p, span, q.Leaf); err != nil {
+				if runs, _, err = x.committedSpans(s, q, p, span); err != nil {
 					return nil, err
 				}
 			}
-			all.set(p, append(all[p], runs...))
+			all.set(p, union(all[p], runs))
 		}
 	}
 	return all, nil
@@ -178,12 +178,7 @@ func readersOf(s *fsm.State, by string, minCohort uint64, patients []record.Pseu
 	querier := Reader{Name: by, KnownBefore: func(record.Pseudonym) uint64 { return 0 }}
 	var out []Reader
 	for _, r := range s.Readers(patients) {
-		x := Reader{Name: r.Path, K: int(r.Least), Cohorts: r.Cohorts, KnownBefore: func(p record.Pseudonym) uint64 {
-			if until := r.Named[p]; until != record.Always {
-				return (until + record.WindowGrain - 1) / record.WindowGrain
-			}
-			return record.Always
-		}}
+		x := Reader{Name: r.Path, K: int(r.Least), Cohorts: r.Cohorts, KnownBefore: KnownBefore(r.Named)}
 		if r.Path == by {
 			querier = x
 			continue
@@ -192,6 +187,16 @@ func readersOf(s *fsm.State, by string, minCohort uint64, patients []record.Pseu
 	}
 	querier.K = int(minCohort)
 	return append(out, querier)
+}
+
+// KnownBefore converts the result of [fsm.State.NamedUntil] to a [Reader.KnownBefore].
+func KnownBefore(namedUntil map[record.Pseudonym]uint64) func(record.Pseudonym) uint64 {
+	return func(p record.Pseudonym) uint64 {
+		if until := namedUntil[p]; until != record.Always {
+			return (until + record.WindowGrain - 1) / record.WindowGrain
+		}
+		return record.Always
+	}
 }
 
 // nearestReleased returns the released query whose window is closest to that of q, for an END and

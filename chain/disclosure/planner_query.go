@@ -52,7 +52,7 @@ func ParsePlanned(data []byte) (*Planned, error) {
 	return &Planned{Query: q.(*record.Query), Wanted: int(p.Wanted), Left: int(p.Left), Near: p.Near}, nil
 }
 
-// Plan completes a query that the querier by is about to register. It fills in the cohort digest,
+// Plan completes a query that the querier by is about to register. It fills in the subject,
 // the gaps, closed cells and squares that [Plan] requires, and the BATCH and TALLY on which they
 // depend. first is the attempt that the query repeats, with its answers loaded, or nil. Without
 // proofs nothing is known about recorded epochs before a first attempt, so only a second one is
@@ -63,7 +63,8 @@ func ParsePlanned(data []byte) (*Planned, error) {
 // plan may be non-nil even then, to explain the refusal.
 func (x *Planner) Plan(s *fsm.State, by string, want *record.Query, first *fsm.Query) (*Planned, error) {
 	q := *want
-	q.Without, q.Batch, q.Tally, q.CohortHash = nil, 0, 0, record.CohortDigest(s.PatientsOf(&q))
+	q.Without, q.Batch, q.Tally = nil, 0, 0
+	s.SetSubject(by, &q)
 	allowed, err := s.Authorise(by, &q)
 	if err != nil || q.Cohort == "" {
 		return &Planned{Query: &q}, err
@@ -73,9 +74,7 @@ func (x *Planner) Plan(s *fsm.State, by string, want *record.Query, first *fsm.Q
 		return nil, &fsm.Refusal{Code: fsm.Stale, Text: "QUERY: no collective key is active yet"}
 	}
 	q.Batch, q.Tally = s.LastBatch(), s.LastTally()
-	draft := &fsm.Query{Leaf: s.Size(), Querier: by, Record: &q, Proofs: key.Proofs,
-		Patients: allowed.Patients, Minimum: allowed.Minimum, Apart: allowed.Apart, Individual: allowed.Individual}
-	p, err := x.plan(s, draft, first)
+	p, err := x.plan(s, s.Draft(by, &q, allowed, key), first)
 	if err != nil {
 		return nil, err
 	}
@@ -94,21 +93,23 @@ func (x *Planner) plan(s *fsm.State, q, first *fsm.Query) (*Planned, error) {
 	if err != nil {
 		return nil, err
 	}
-	return a.plan(unresponsivePatients(first)), nil
+	return a.plan(unresponsiveSegments(first)), nil
 }
 
-// unresponsivePatients returns the patients whose gateways were asked in an attempt and are not in
-// its sum.
-func unresponsivePatients(attempt *fsm.Query) map[record.Pseudonym]bool {
+// unresponsiveSegments returns the segments whose gateways were asked in an attempt, and have neither
+// answered nor stated that they have no data.
+func unresponsiveSegments(attempt *fsm.Query) Sum {
+	out := Sum{}
 	if attempt == nil {
-		return nil
+		return out
 	}
-	var patients []record.Pseudonym
-	for _, gateway := range attempt.Excluded() {
-		held, _ := attempt.Held(gateway.Path)
-		patients = append(patients, held...)
+	for _, x := range attempt.Segments() {
+		_, asked := slices.BinarySearch(attempt.Asked, x.Gateway)
+		if a := attempt.Answers[x.Gateway]; asked && (a == nil || !a.Stands()) {
+			out.Add(x.Patient, epochsOf(x.Span))
+		}
 	}
-	return setOf(patients)
+	return out
 }
 
 // checkRemainingData refuses a query that would retain too few patients or too few epochs.
@@ -157,7 +158,7 @@ func (x *Planner) MayDecrypt(s *fsm.State, q, first *fsm.Query) (near record.Has
 	if err != nil {
 		return near, false, err
 	}
-	all, err := x.contentOf(q, sumOf(q.Declared()))
+	all, err := x.contentOf(s, q, sumOf(q.Declared()))
 	if err != nil {
 		return near, false, err
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
@@ -13,6 +14,7 @@ import (
 // window. It is the only place in which the audits of queries with and without proofs differ.
 type presence struct {
 	known    bool // false before any gateway has declared its epochs
+	asked    Sum  // the stays for which a gateway can be asked, whatever the query's gaps
 	recorded Sum  // epochs with heartbeats
 	idle     Sum  // epochs without any
 	possible Sum  // epochs that an answer may contain: the recorded ones, and those still undeclared
@@ -21,32 +23,49 @@ type presence struct {
 // presenceOf reads the commitments that were accepted before q or, without proofs, the declarations
 // in the loaded answers of the given attempts. An attempt may be nil.
 func (x *Planner) presenceOf(s *fsm.State, q *fsm.Query, attempts ...*fsm.Query) (presence, error) {
-	out := presence{recorded: Sum{}, idle: Sum{}, possible: Sum{}}
-	window := epochsOf(q.Record.Window())
-	if q.Proven() {
-		if !x.hasCommitments(s, q) {
-			return out, ErrBehind
-		}
-		for _, p := range q.Patients {
-			runs, conclusive, err := x.committedSpans(p, window, q.Leaf)
+	out := presence{known: q.Proven(), asked: Sum{}, recorded: Sum{}, idle: Sum{}, possible: Sum{}}
+	if q.Proven() && !x.hasCommitments(s, q) {
+		return out, ErrBehind
+	}
+	for _, stay := range q.AnswerableStays() {
+		p, possible := stay.Patient, []Span{epochsOf(stay.Span)}
+		out.asked.Add(p, possible[0])
+		if q.Proven() {
+			runs, conclusive, err := x.committedSpans(s, q, p, stay.Span)
 			if err != nil {
 				return out, err
 			}
-			out.recorded.set(p, runs)
-			out.idle.set(p, minus([]Span{conclusive}, runs))
+			out.recorded.set(p, union(out.recorded[p], runs))
+			out.idle.set(p, union(out.idle[p], minus([]Span{conclusive}, runs)))
+			possible = runs
 		}
-		out.known, out.possible = true, out.recorded
-		return out, nil
-	}
-	for _, p := range q.Patients {
-		out.possible.Add(p, window)
+		out.possible.set(p, union(out.possible[p], possible))
 	}
 	for _, attempt := range attempts {
-		if attempt != nil && attempt.Declares() {
+		if attempt == nil {
+			continue
+		}
+		if out.dropWithheld(attempt); attempt.Declares() {
 			out.addDeclarations(attempt)
 		}
 	}
 	return out, nil
+}
+
+// dropWithheld removes the segments of which a gateway has stated that it has nothing, as after an
+// erasure. The release history keeps their epochs, so a plan must suppress other patients to cover them.
+func (k *presence) dropWithheld(answered *fsm.Query) {
+	for gateway, a := range answered.Answers {
+		if !a.Stands() || len(a.Record.Omissions) == 0 {
+			continue
+		}
+		summed := answered.AnsweredSegments(gateway, a.Record)
+		for _, x := range answered.SegmentsAt(gateway) {
+			if !slices.Contains(summed, x) {
+				k.possible.set(x.Patient, minus(k.possible[x.Patient], []Span{epochsOf(x.Span)}))
+			}
+		}
+	}
 }
 
 // addDeclarations adds the declarations in the answers to a query. A patient without a declaration
@@ -75,10 +94,10 @@ func (x *Planner) hasCommitments(s *fsm.State, q *fsm.Query) bool {
 	return begun && at >= cmp.Or(q.Record.Batch, s.LastBatch())
 }
 
-// committedSpans returns the runs of a patient's commitments in a window; see
+// committedSpans returns the runs of the commitments that q opens in a span of one stay; see
 // samples.Index.Recorded.
-func (x *Planner) committedSpans(p record.Pseudonym, window Span, leaf uint64) (runs []Span, conclusive Span, err error) {
-	all, known, err := x.commitments.Recorded(p, record.Span(window), leaf)
+func (x *Planner) committedSpans(s *fsm.State, q *fsm.Query, p record.Pseudonym, span record.Span) (runs []Span, conclusive Span, err error) {
+	all, known, err := x.commitments.Recorded(s.ChainOfSpan(q, p, span), record.Span(epochsOf(span)), q.Leaf)
 	if err != nil {
 		return nil, Span{}, fmt.Errorf("read the committed epochs of a patient: %w", err)
 	}
@@ -89,8 +108,7 @@ func (x *Planner) committedSpans(p record.Pseudonym, window Span, leaf uint64) (
 	return runs, Span(known), nil
 }
 
-// spansOf returns the epochs that a query covers for a patient: the window minus that patient's
-// gaps.
+// spansOf returns the epochs that a query covers for a patient: one span for each segment.
 func spansOf(q *record.Query, p record.Pseudonym) (out []Span) {
 	for _, s := range q.Spans(p) {
 		out = append(out, epochsOf(s))

@@ -22,6 +22,9 @@ func (q *Query) ListDigest() (digest record.Hash) {
 // TALLY or END, the list must be the one that it names, and must agree with the TALLY. It does
 // not check ciphertexts or proofs, or whether the opened commitments were accepted.
 func (q *Query) LoadAnswers(list []byte) error {
+	if _, err := q.loadSettings(); err != nil {
+		return err
+	}
 	digest := record.Hash(sha256.Sum256(list))
 	if named := q.ListDigest(); (q.LatestTally() != nil || q.Ending != nil) && named != digest {
 		return refuse(Malformed, "list %x is not the one that the ledger names", digest[:8])
@@ -76,10 +79,12 @@ func (q *Query) readReply(r record.Reply) (last *Answer, err error) {
 		}
 		last = &Answer{Decision: Rejected, Reason: r.Code, Record: a, ID: sha256.Sum256(leaf)}
 		if r.Code == record.CodeValid {
+			last.Decision, last.Reason = Accepted, 0
+		}
+		if last.Decision == Accepted || last.Stands() && q.Has(Stays) {
 			if err := q.checkForm(gateway, a); err != nil {
 				return nil, err
 			}
-			last.Decision, last.Reason = Accepted, 0
 		}
 	}
 	return last, nil
@@ -93,12 +98,12 @@ func (q *Query) TallyBody(list record.Hash) record.TallyBody {
 		cells = q.CellPatients()
 	}
 	return record.TallyBody{QueryID: q.ID, Attempt: record.AttemptTotal, List: list, Patients: record.PatientBitmap(q.Patients, q.acceptedPatients()),
-		Cells: cells, Gateways: uint64(len(q.AcceptedGateways()))}
+		Cells: cells, Gateways: uint64(len(q.AcceptedGateways())), Without: q.unsummedTime()}
 }
 
 // matches reports whether a TALLY agrees with the body derived from the answers.
 func (t *Tally) matches(b record.TallyBody) bool {
-	return slices.Equal(t.Patients, b.Patients) && slices.Equal(t.Cells, b.Cells) && t.Gateways == b.Gateways
+	return slices.Equal(t.Patients, b.Patients) && slices.Equal(t.Cells, b.Cells) && t.Gateways == b.Gateways && slices.Equal(t.Without, b.Without)
 }
 
 // ReadAnswer decodes a signed ANSWER and validates it against the query, as far as the record and
@@ -125,19 +130,20 @@ func (q *Query) authenticateAnswer(leaf []byte) (gateway string, a *record.Answe
 	case a.Outcome == record.DeclinedImporting && !q.Has(ImportingOutcome):
 		return "", nil, refuse(Unsupported, "ANSWER by %s: outcome %d needs protocol version %d", e.Signer, a.Outcome, ImportingOutcome.Since())
 	}
-	key := q.settings.keys[e.Signer]
-	if err := e.Verify(q.settings.origin, key[:]); err != nil {
+	key := q.settings().keys[e.Signer]
+	if err := e.Verify(q.settings().origin, key[:]); err != nil {
 		return "", nil, refuse(BadSignature, "%v", err)
 	}
 	return e.Signer, a, nil
 }
 
 func (q *Query) checkForm(signer string, a *record.Answer) error {
-	if a.HomeServer != q.settings.homeServer[signer] {
-		return refuse(Malformed, "ANSWER by %s: home server is %s, not %s", signer, q.settings.homeServer[signer], a.HomeServer)
+	if a.HomeServer != q.HomeServer(signer) {
+		return refuse(Malformed, "ANSWER by %s: home server is %s, not %s", signer, q.HomeServer(signer), a.HomeServer)
 	}
-	if a.Declined() {
-		return nil
+	own := q.SegmentsAt(signer)
+	if err := q.checkOmissions(signer, a, own); err != nil || a.Declined() {
+		return err
 	}
 	cells, _ := q.cells()
 	switch {
@@ -150,21 +156,21 @@ func (q *Query) checkForm(signer string, a *record.Answer) error {
 	case q.Proven() != (len(a.Opened) > 0):
 		return refuse(Malformed, "ANSWER by %s: commitments that proofs open: %t, want %t", signer, !q.Proven(), q.Proven())
 	}
-	if err := cmp.Or(q.checkParts(signer, a), q.checkDeclared(signer, a)); err != nil {
+	if err := cmp.Or(q.checkParts(signer, a, own), q.checkDeclared(signer, a, own)); err != nil {
 		return err
 	}
 	return q.checkProofSystem(signer, a)
 }
 
-// checkParts checks the size of each part, and that its patients belong to both the query and the
+// checkParts checks the size of each part, and that each of its patients has a segment at the
 // gateway.
-func (q *Query) checkParts(signer string, a *record.Answer) error {
+func (q *Query) checkParts(signer string, a *record.Answer, own []Segment) error {
 	for i, p := range a.Parts {
 		if len(p.Patients) > q.PartSize {
 			return refuse(Malformed, "ANSWER by %s: part %d sums %d patients, at most %d fit", signer, i, len(p.Patients), q.PartSize)
 		}
 		for _, patient := range p.Patients {
-			if !contains(q.settings.patients[signer], patient) || !contains(q.Patients, patient) || len(q.Record.Spans(patient)) == 0 {
+			if len(spansOf(own, patient)) == 0 {
 				return refuseByPolicy("P1", "ANSWER by %s: part %d is about a patient who was not asked for or is not its own", signer, i)
 			}
 		}

@@ -1,8 +1,6 @@
 package fsm
 
 import (
-	"slices"
-
 	"statnet/chain/record"
 )
 
@@ -74,8 +72,8 @@ func (s *State) validateBatch(index uint64, b *record.Batch) (effect, error) {
 }
 
 // CheckSample validates the signature, patients and time of a SAMPLE that is not on the ledger. tip
-// returns the commitment that a patient's chain must continue. The caller must verify the proofs.
-func (s *State) CheckSample(leaf []byte, nowMS uint64, tip func(record.Pseudonym) Link) (*Sample, error) {
+// returns the commitment that a chain must continue. The caller must verify the proofs.
+func (s *State) CheckSample(leaf []byte, nowMS uint64, tip func(ChainID) Link) (*Sample, error) {
 	e, err := record.Decode(leaf)
 	if err != nil {
 		return nil, decodeRefusal(err)
@@ -94,16 +92,16 @@ func (s *State) CheckSample(leaf []byte, nowMS uint64, tip func(record.Pseudonym
 		return nil, refuse(Malformed, "SAMPLE by %s: epoch %d follows epoch %d", e.Signer, p.Epoch, p.Previous)
 	}
 	x := &Sample{Gateway: e.Signer, Epoch: p.Epoch, Proofs: s.Manifest(), Record: p}
-	if x.Base, err = proofBases(e.Signer, p, tip); err != nil {
+	if x.Base, err = s.proofBases(e.Signer, p, tip); err != nil {
 		return nil, err
 	}
 	return x, nil
 }
 
 // proofBases returns, for each patient of a SAMPLE, the commitment from which the proof must start.
-func proofBases(signer string, p *record.Sample, tip func(record.Pseudonym) Link) (out []Link, err error) {
+func (s *State) proofBases(signer string, p *record.Sample, tip func(ChainID) Link) (out []Link, err error) {
 	for i, c := range p.Patients {
-		t := tip(c.Patient)
+		t := tip(s.ChainAt(c.Patient, p.Epoch))
 		if p.Epoch <= t.Epoch {
 			return nil, refuse(Stale, "SAMPLE by %s: entry %d of epoch %d, leaf %d has epoch %d", signer, i, p.Epoch, t.Leaf, t.Epoch)
 		}
@@ -116,68 +114,4 @@ func proofBases(signer string, p *record.Sample, tip func(record.Pseudonym) Link
 		out = append(out, t)
 	}
 	return out, nil
-}
-
-// CheckAnswer checks that an ANSWER opens the right commitments and states its omissions correctly.
-// Verifiers call it, because [State.Step] has no access to commitments.
-func (s *State) CheckAnswer(q *Query, gateway string, a *record.Answer) error {
-	if !q.Proven() || a.Declined() {
-		return nil
-	}
-	err := s.checkOpened(gateway, q, a)
-	if err == nil && q.Course() {
-		err = s.checkChains(gateway, q, a)
-	}
-	if err != nil {
-		return err
-	}
-	omitted, reset := s.Omissions(q, gateway, a.AllPatients())
-	if a.Omitted != omitted || !slices.Equal(a.Anew, reset) {
-		return refuse(Malformed, "ANSWER by %s: states %d omitted patients and %d reset chains, want %d and %d", gateway, a.Omitted, len(a.Anew), omitted, len(reset))
-	}
-	return nil
-}
-
-// Omissions returns the omissions that a gateway's ANSWER about the patients in must state. omitted
-// counts the gateway's other patients that have commitments in the queried time, and reset lists
-// the included patients whose chains were reset in it.
-func (s *State) Omissions(q *Query, gateway string, in []record.Pseudonym) (omitted uint64, reset []record.Pseudonym) {
-	sorted := record.SortPseudonyms(slices.Clone(in))
-	held, _ := q.Held(gateway)
-	last := record.Pseudonym{}
-	for _, b := range s.Bounds(q, intersect(held, q.Patients)) {
-		if b.End.By != gateway || b.Patient == last { // another gateway's patient, or a further span of the same one
-			continue
-		}
-		last = b.Patient
-		if !contains(sorted, b.Patient) {
-			omitted++
-		} else if b.Start.Leaf == 0 && b.End.First != 0 {
-			reset = append(reset, b.Patient)
-		}
-	}
-	return omitted, reset
-}
-
-// acceptedSinceReset is like [State.AcceptedLink], but ignores commitments from before the chain's last
-// reset below leaf.
-func (s *State) acceptedSinceReset(p record.Pseudonym, epoch, leaf uint64) Link {
-	l := s.AcceptedLink(p, epoch, leaf)
-	if l.First != s.AcceptedLink(p, maxEpochNumber, leaf).First {
-		return Link{}
-	}
-	return l
-}
-
-// boundOf returns the commitments that enclose a span of a patient's time, as accepted below leaf.
-func (s *State) boundOf(w record.Span, leaf uint64, p record.Pseudonym) Bound {
-	return Bound{Patient: p, Span: w, Start: s.acceptedSinceReset(p, w.From/record.WindowGrain, leaf), End: s.acceptedSinceReset(p, w.To/record.WindowGrain, leaf)}
-}
-
-// recordedIn returns the patients that have a commitment to a recorded epoch in the window,
-// accepted below leaf.
-func (s *State) recordedIn(w record.Span, leaf uint64, patients []record.Pseudonym) []record.Pseudonym {
-	return slices.DeleteFunc(slices.Clone(patients), func(p record.Pseudonym) bool {
-		return s.AcceptedLink(p, w.From/record.WindowGrain, leaf).Epoch >= s.AcceptedLink(p, w.To/record.WindowGrain, leaf).LastRecorded()
-	})
 }

@@ -41,12 +41,11 @@ func (s *State) checkCourseAge(q *record.Query) error {
 	return nil
 }
 
-// Links returns the commitments that a course opens for a patient, ascending. The first is the
-// newest one before the window, or the zero [Link]; the others lie in the window. Commitments from
-// before a reset of the chain are ignored.
-func (s *State) Links(q *Query, patient record.Pseudonym) (out []Link) {
-	b := s.boundOf(q.Record.Window(), q.Leaf, patient)
-	for l := b.End; l.Epoch > b.Start.Epoch && l.First == b.End.First; l = s.AcceptedLink(patient, l.Epoch, q.Leaf) {
+// Links returns the commitments that a course opens for a bound, ascending. The first is its Start, and
+// the others lie in its span.
+func (s *State) Links(q *Query, b Bound) (out []Link) {
+	chain := s.ChainOfSpan(q, b.Patient, b.Span)
+	for l := b.End; l.Epoch > b.Start.Epoch && l.First == b.End.First; l = s.linkBefore(chain, l.Epoch*record.WindowGrain, q.Leaf) {
 		out = append(out, l)
 	}
 	out = append(out, b.Start)
@@ -64,10 +63,10 @@ func ChainOf(links []Link) (c record.Chain) {
 	return c
 }
 
-// checkChains checks that each part of a course names the accepted commitments.
-func (s *State) checkChains(signer string, q *Query, a *record.Answer) error {
+// checkChains checks that each part of a course names the accepted commitments of its bound.
+func (s *State) checkChains(signer string, q *Query, a *record.Answer, bounds []Bound) error {
 	for i, p := range a.Parts {
-		if chain := ChainOf(s.Links(q, p.Patients[0])); p.Proof != chain.Digest() || p.ProofSize != uint64(len(chain)) {
+		if chain := ChainOf(s.Links(q, bounds[i])); p.Proof != chain.Digest() || p.ProofSize != uint64(len(chain)) {
 			return refuse(Malformed, "ANSWER by %s: part %d does not open the accepted commitments of the window", signer, i)
 		}
 	}

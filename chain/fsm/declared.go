@@ -2,7 +2,6 @@ package fsm
 
 import (
 	"fmt"
-	"maps"
 
 	"statnet/chain/record"
 )
@@ -27,8 +26,8 @@ func (q *Query) MaxDeclared() int {
 }
 
 // checkDeclared checks that an answer has declarations exactly if the query needs them, and that
-// each lies within the time that the query covers for its patient.
-func (q *Query) checkDeclared(signer string, a *record.Answer) error {
+// each lies within a segment of its patient at the gateway.
+func (q *Query) checkDeclared(signer string, a *record.Answer, own []Segment) error {
 	if declares := len(a.Recorded) > 0; declares != q.Declares() {
 		return refuse(Malformed, "ANSWER by %s: declares recorded epochs: %t, want %t", signer, declares, q.Declares())
 	}
@@ -36,7 +35,7 @@ func (q *Query) checkDeclared(signer string, a *record.Answer) error {
 		return refuse(TooLarge, "ANSWER by %s: declares recorded epochs in %d bytes, limit %d", signer, size, q.MaxDeclared())
 	}
 	for p, epochs := range a.Declared() {
-		if !allWithin(epochs.Spans(), q.Record.Spans(p)) {
+		if !allWithin(epochs.Spans(), record.Join(spansOf(own, p))) {
 			return refuse(Malformed, "ANSWER by %s: declares epochs that the query does not cover", signer)
 		}
 	}
@@ -48,10 +47,20 @@ func (q *Query) Declared() map[record.Pseudonym]record.Epochs {
 	out := map[record.Pseudonym]record.Epochs{}
 	for _, a := range q.Answers {
 		if a.Decision == Accepted {
-			maps.Insert(out, a.Record.Declared())
+			addDeclared(out, a.Record)
 		}
 	}
 	return out
+}
+
+// addDeclared adds the declarations of an answer. A patient who has moved is in several answers.
+func addDeclared(to map[record.Pseudonym]record.Epochs, a *record.Answer) {
+	for p, epochs := range a.Declared() {
+		if to[p] != nil {
+			epochs = record.EncodeEpochs(record.Join(append(to[p].Spans(), epochs.Spans()...)))
+		}
+		to[p] = epochs
+	}
 }
 
 // DeclaredIn is [Query.Declared] for a list that a TALLY names. It checks no signature, because a
@@ -74,7 +83,7 @@ func DeclaredIn(list []byte) (map[record.Pseudonym]record.Epochs, error) {
 		if !ok {
 			return nil, fmt.Errorf("decode the answer of %s: got %s, want ANSWER", line.Gateway, e.Type)
 		}
-		maps.Insert(out, a.Declared())
+		addDeclared(out, a)
 	}
 	return out, nil
 }

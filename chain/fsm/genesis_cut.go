@@ -71,6 +71,7 @@ func (s *State) validateCut(index uint64, c *record.Cut) (effect, error) {
 		if now > s.d.LedgerMS {
 			s.d.LedgerMS, s.d.TimeCut = now, index
 		}
+		s.d.dateDepartures(s.d.LastCut)
 		s.d.LastCut = index
 		s.prune(index)
 		s.startQueryClocks(index)

@@ -9,18 +9,19 @@ import (
 // Blind reports whether the recorded epochs in the query's sum are unknown: it has no proofs and
 // predates [DeclaredEpochs]. Disclosure control allows no later sum to split a blind result.
 func (q *Query) Blind() bool {
-	return !q.Proven() && q.settings != nil && !q.Has(DeclaredEpochs)
+	return !q.Proven() && q.logged != nil && !q.Has(DeclaredEpochs)
 }
 
 // BlindWindow reports whether a blind result restricts q, and returns the window of one query that
 // lifts the restriction for all blind results about q's patients. It ignores results that no query
-// can cover any more, because they precede the proofs or contain a patient whom no gateway holds.
+// can cover any more, because they precede the proofs or contain a patient for whose
+// earlier time no gateway answers.
 func (s *State) BlindWindow(q *record.Query) (window record.Span, restricts bool) {
 	released, patients := s.ReleasedQueries(0), s.PatientsOf(q)
 	window = record.Span{From: record.Always}
 	for i, old := range released {
 		w := old.Record.Window()
-		if !old.Blind() || w.From < s.d.ProofsFrom || len(intersect(old.included, patients)) == 0 || len(s.PatientsWithoutGateway(old.included)) > 0 {
+		if !old.Blind() || w.From < s.d.ProofsFrom || len(intersect(old.included, patients)) == 0 || slices.ContainsFunc(old.included, s.leftBeforeUpgrade) {
 			continue
 		}
 		if !slices.ContainsFunc(released[i+1:], old.coveredBy) {
@@ -35,6 +36,12 @@ func (s *State) BlindWindow(q *record.Query) (window record.Span, restricts bool
 	return record.Span{From: window.From / from * from, To: (window.To + to - 1) / to * to}, true
 }
 
+// leftBeforeUpgrade reports whether no gateway answers for a patient's time before [Stays].
+func (s *State) leftBeforeUpgrade(p record.Pseudonym) bool {
+	stay, _ := s.stayAt(p, 0)
+	return !s.settings.answers(stay.Gateway)
+}
+
 // coveredBy reports whether one sum of a later result, with known epochs, contains all of q's.
 func (q *Query) coveredBy(later *Query) bool {
 	if later.Blind() || !anyContains(Windows(later.Record), q.Record.Window()) {
@@ -47,7 +54,7 @@ func (q *Query) coveredBy(later *Query) bool {
 
 // anyContains reports whether one of the spans contains x.
 func anyContains(spans []record.Span, x record.Span) bool {
-	return slices.ContainsFunc(spans, func(s record.Span) bool { return s.Intersect(x) == x })
+	return slices.ContainsFunc(spans, func(s record.Span) bool { return s.Contains(x) })
 }
 
 // allWithin reports whether each inner span lies in one of the outer ones.

@@ -24,7 +24,16 @@ type Membership struct {
 // The first members of a list count as members for all earlier times, about which the ledger has no
 // information.
 
-// updateMemberships updates the lists to match r. A cohort changes at from, the time that the
+// membershipTime returns the time at which a POLICY that states from changes the cohorts. It is a full
+// hour if gateways have thinned out their sums of that time already.
+func (s *State) membershipTime(from uint64) uint64 {
+	if grain := s.Grain(from); s.Has(Stays) && grain > record.WindowGrain {
+		return from / grain * grain
+	}
+	return from
+}
+
+// updateMemberships updates the lists to match cfg. A cohort changes at from, the time that the
 // policy states. A right to query by name lasts until the policy that ends it is logged, because
 // the querier can use it until then.
 func (d *data) updateMemberships(cfg *settings, from uint64) {
@@ -101,6 +110,26 @@ func (s *State) Memberships(cohort string, w record.Span) (out []Membership) {
 	return out
 }
 
+// Edges returns the times at which a segment of a patient can begin or end although no window does,
+// in Unix seconds and in no order. A gateway that thins out old sums must keep those at these times.
+func (s *State) Edges(p record.Pseudonym) (out []uint64) {
+	for _, stay := range s.d.Stays[p] {
+		out = append(out, stay.From, stay.To)
+	}
+	for _, list := range s.d.Lists {
+		for _, m := range list {
+			if m.Patient == p {
+				out = append(out, m.From, m.To)
+			}
+		}
+	}
+	out = slices.DeleteFunc(out, func(at uint64) bool { return at == 0 || at == record.Always })
+	for i := range out {
+		out[i] = epochStart(out[i])
+	}
+	return out
+}
+
 // PatientsOf returns the patients of a query, sorted: those that it names, or the members of its
 // cohort at any time in its window.
 func (s *State) PatientsOf(q *record.Query) (out []record.Pseudonym) {
@@ -111,22 +140,6 @@ func (s *State) PatientsOf(q *record.Query) (out []record.Pseudonym) {
 		out = append(out, x.Patient)
 	}
 	return slices.Compact(out)
-}
-
-// EverListed reports whether a patient has ever been on a policy's list, or currently belongs to a
-// gateway.
-func (s *State) EverListed(patient record.Pseudonym) bool {
-	for _, list := range s.d.Lists {
-		if slices.ContainsFunc(list, func(x Membership) bool { return x.Patient == patient }) {
-			return true
-		}
-	}
-	for _, held := range s.settings.patients {
-		if contains(held, patient) {
-			return true
-		}
-	}
-	return false
 }
 
 // policiesSince returns the leaf indexes of the superseded POLICYs that were in force at or after a

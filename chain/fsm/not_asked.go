@@ -8,54 +8,41 @@ import (
 	"statnet/chain/record"
 )
 
-// NotAsked is a gateway that holds patients of a query but is not asked. These patients are missing
+// NotAsked is a gateway that held patients of a query but is not asked. Their time there is missing
 // from the result, and the querier must be told.
 type NotAsked struct {
 	Path   string
 	Reason string // "suspended" or "removed"
 }
 
-// NotAsked returns the gateways with patients of q that were suspended or removed when q was
-// registered. Patients that a POLICY has moved to another gateway do not count as missing.
-func (q *Query) NotAsked() []NotAsked {
-	if q.settings == nil {
-		return nil
-	}
-	return q.settings.notAsked(q.Patients)
-}
+// NotAsked returns the gateways with stays of q that were suspended or removed when q was registered.
+func (q *Query) NotAsked() []NotAsked { return q.settings().notAsked(q.Record, q.Patients) }
 
-func (cfg *settings) notAsked(patients []record.Pseudonym) []NotAsked {
+func (cfg *settings) notAsked(q *record.Query, patients []record.Pseudonym) []NotAsked {
 	out := []NotAsked{}
-	for _, path := range sortedKeys(cfg.patients) {
-		if _, bad := cfg.suspended[path]; bad && len(intersect(cfg.patients[path], patients)) > 0 {
+	for _, path := range cfg.gatewaysOf(q, patients...) {
+		if _, member := cfg.homeServer[path]; !member {
+			out = append(out, NotAsked{path, "removed"})
+		} else if !cfg.answers(path) {
 			out = append(out, NotAsked{path, "suspended"})
-		}
-	}
-	for _, g := range cfg.cluster.Gateways {
-		if g.Removed && len(intersect(pseudonyms(cfg.cluster.Name, g.Patients), cfg.orphans(patients))) > 0 {
-			out = append(out, NotAsked{record.RoleGateway + "/" + g.ID, "removed"})
 		}
 	}
 	return out
 }
 
-// orphans returns the patients that no gateway of the roster holds.
-func (cfg *settings) orphans(patients []record.Pseudonym) []record.Pseudonym {
-	for _, held := range cfg.patients {
-		patients = subtract(patients, held)
+// SuppressedGateways returns the gateways that are not asked because the query suppresses all their stays.
+func (q *Query) SuppressedGateways() []string {
+	if len(q.Record.Without) == 0 {
+		return nil
 	}
-	return patients
-}
-
-// subtract returns the members of a that are not in b; both are sorted.
-func subtract(a, b []record.Pseudonym) []record.Pseudonym {
-	return slices.DeleteFunc(slices.Clone(a), func(p record.Pseudonym) bool { return contains(b, p) })
+	cfg := q.settings()
+	return slices.DeleteFunc(cfg.gatewaysOf(q.Record, q.Patients...), func(path string) bool { return !cfg.answers(path) || slices.Contains(q.Asked, path) })
 }
 
 // noGatewayError returns the refusal for a query that no gateway could answer.
-func (cfg *settings) noGatewayError(patients []record.Pseudonym) error {
+func (cfg *settings) noGatewayError(q *record.Query, patients []record.Pseudonym) error {
 	var why []string
-	for _, g := range cfg.notAsked(patients) {
+	for _, g := range cfg.notAsked(q, patients) {
 		why = append(why, fmt.Sprintf("%s is %s", g.Path, g.Reason))
 	}
 	if len(why) == 0 {

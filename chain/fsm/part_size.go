@@ -33,7 +33,7 @@ func (cfg *settings) partSize(spec stat.Spec, q *record.Query, c cohort) (partSi
 	return size, nil
 }
 
-// checkOnePartEach refuses a course for which a gateway has more patients than an ANSWER has parts.
+// checkOnePartEach refuses a course for which a gateway has more segments than an ANSWER has parts.
 func checkOnePartEach(c cohort) error {
 	for i, path := range c.asked {
 		if c.spans[i] > record.MaxParts {

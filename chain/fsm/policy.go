@@ -1,8 +1,8 @@
 package fsm
 
 import (
+	"cmp"
 	"errors"
-	"slices"
 	"time"
 
 	"statnet/chain/record"
@@ -43,7 +43,7 @@ func (s *State) validatePolicy(index uint64, p *record.Policy) (effect, error) {
 		s.d.Policy = PolicyEntry{Leaf: index, Seq: b.Seq, From: b.From, To: b.To}
 		s.doc = doc
 		s.installSettings(s.base, next)
-		s.d.updateMemberships(next, b.From)
+		s.d.updateMemberships(next, s.membershipTime(b.From))
 		return true
 	}, nil
 }
@@ -83,7 +83,10 @@ func (s *State) checkPolicy(index uint64, b *record.PolicyBody) (*config.Documen
 		return nil, nil, refuse(Malformed, "POLICY: %v", oneLine(err))
 	}
 	next, err := s.deriveSettings(s.base, doc, index, s.d.Suspended)
-	return doc, next, err
+	if err != nil {
+		return nil, nil, err
+	}
+	return doc, next, s.checkFormerPatients(next)
 }
 
 func formatUnix(s uint64) string { return time.Unix(int64(s), 0).UTC().Format(time.RFC3339) } // package record bounds s
@@ -101,7 +104,7 @@ func (s *State) Authorise(querier string, q *record.Query) (Plan, error) {
 	if err != nil {
 		return Plan{}, err
 	}
-	return plan, s.checkRepeats(querier, q, plan)
+	return plan, cmp.Or(s.checkSubject(querier, q, plan.Patients), s.checkRepeats(querier, q, plan))
 }
 
 // PlanFor authorises a registered query again, as a server or gateway does before it acts. It
@@ -112,14 +115,15 @@ func (s *State) Authorise(querier string, q *record.Query) (Plan, error) {
 // Patients, gateways and PartSize come from the ledger, because proofs and other nodes depend on
 // them: an answer with different parts would be refused.
 func (q *Query) PlanFor(own *config.Cluster) (Plan, error) {
-	if q.settings == nil {
-		return Plan{}, refuse(Stale, "query is not registered on a ledger")
+	logged, err := q.loadSettings()
+	if err != nil {
+		return Plan{}, err
 	}
-	plan, err := q.settings.authorise(q.Querier, q.Record, q.Patients)
+	plan, err := logged.authorise(q.Querier, q.Record, q.Patients)
 	if err != nil || q.Record.PolicyLeaf != 0 {
 		return plan, err
 	}
-	cfg := q.settings.own // the ledger began with the same cluster.yaml
+	cfg := logged.own // the ledger began with the same cluster.yaml
 	if cfg.cluster != own {
 		cfg = newSettings(own, nil)
 	}
@@ -132,15 +136,6 @@ func (q *Query) PlanFor(own *config.Cluster) (Plan, error) {
 	plan.MaxRepeats = min(plan.MaxRepeats, mine.MaxRepeats)
 	plan.Budget = min(plan.Budget, mine.Budget)
 	return plan, nil
-}
-
-// Held returns a gateway's patients, sorted, and the path of its home server, according to the
-// roster and policy at the QUERY's leaf. Both are empty if the gateway was not a member then.
-func (q *Query) Held(gateway string) (patients []record.Pseudonym, home string) {
-	if q.settings == nil {
-		return nil, ""
-	}
-	return slices.Clone(q.settings.patients[gateway]), q.settings.homeServer[gateway]
 }
 
 // checkRepeats enforces policy rule P6, which limits repetitions of the same query. A query that

@@ -93,12 +93,12 @@ func (q *Query) answeredCells() []uint64 {
 		for i, n := range a.Record.Cells { // before version 6
 			out[i] += n
 		}
-		for _, epochs := range a.Record.Recorded {
-			runs := epochs.Spans()
-			for i, w := range cells {
-				if slices.ContainsFunc(runs, func(run record.Span) bool { return !run.Intersect(spanOf(w)).Empty() }) {
-					out[i]++
-				}
+	}
+	for _, epochs := range q.Declared() {
+		runs := epochs.Spans()
+		for i, w := range cells {
+			if slices.ContainsFunc(runs, func(run record.Span) bool { return !run.Intersect(spanOf(w)).Empty() }) {
+				out[i]++
 			}
 		}
 	}
@@ -120,12 +120,19 @@ func (q *Query) hasSmallCell(cells []uint64) bool {
 // counts commitments with proofs, and the answers' declarations without.
 func (s *State) CellPatients(q *Query) []uint64 {
 	out := q.answeredCells()
-	if !q.Proven() {
+	if !q.Proven() || out == nil {
 		return out
 	}
-	cells, _ := q.cells()
-	for i, w := range cells {
-		out[i] = uint64(len(s.recordedIn(spanOf(w), q.Leaf, q.acceptedPatients())))
+	in := make([][]record.Pseudonym, len(out))
+	for _, b := range s.Bounds(q, q.summedSegments()) {
+		for i, cell := range s.CellBounds(q, b) {
+			if cell.recorded() {
+				in[i] = append(in[i], b.Patient)
+			}
+		}
+	}
+	for i := range out {
+		out[i] = uint64(len(record.SortPseudonyms(in[i])))
 	}
 	return out
 }

@@ -3,7 +3,6 @@ package fsm
 import (
 	"bytes"
 	"cmp"
-	"slices"
 
 	"statnet/chain/record"
 )
@@ -80,7 +79,7 @@ func (s *State) manifestFor(p *record.Query, k *Key) record.Hash {
 // ProofSystem returns the proof system that the query's ANSWERs must name.
 func (q *Query) ProofSystem() string {
 	if q.Proven() {
-		return q.settings.proofSystem()
+		return q.settings().proofSystem()
 	}
 	return record.ProofNone
 }
@@ -122,64 +121,6 @@ func (q *Query) checkProofSystem(signer string, a *record.Answer) error {
 		seen[p.Proof] = i
 	}
 	return nil
-}
-
-func (s *State) checkOpened(signer string, q *Query, a *record.Answer) error {
-	patients := a.AllPatients()
-	if !slices.Equal(a.Opened, Opened(s.Bounds(q, slices.Compact(slices.Clone(patients))))) {
-		return refuse(Malformed, "ANSWER by %s: opens other commitments than its patients' newest in the queried time, or there are none", signer)
-	}
-	return nil
-}
-
-// Bound holds the two commitments that enclose a span of a patient's time. The patient's
-// contribution is the difference between the states committed in End and Start.
-type Bound struct {
-	Patient    record.Pseudonym
-	Span       record.Span // Unix seconds
-	Start, End Link        // the zero Link is genesis: no SAMPLE yet
-}
-
-// Bounds returns the bounds that an answer about the given patients must open, in their order.
-// There is one for each span that the query covers for a patient and that has a commitment. An
-// ANSWER must omit a patient without any.
-//
-// A bound consists of the newest commitments before the span's start and before its end that were
-// accepted below the QUERY's leaf. They are fixed once the QUERY is logged, so gateways, verifiers
-// and readers agree whenever they look. Commitments from before a reset of the chain are ignored.
-//
-// A span with only beatless epochs counts in a course but not in a sum, where it would add a
-// patient to the minimum cohort.
-func (s *State) Bounds(q *Query, patients []record.Pseudonym) (out []Bound) {
-	for _, p := range patients {
-		for _, span := range q.Record.Spans(p) {
-			if b := s.boundOf(span, q.Leaf, p); b.Start.Epoch != b.End.Epoch && (q.Course() || b.End.LastRecorded() > b.Start.Epoch) {
-				out = append(out, b)
-			}
-		}
-	}
-	return out
-}
-
-// CellBounds divides a bound by the cells of a profile, so that each End is the next Start. Cells
-// outside its span are empty.
-func (s *State) CellBounds(q *Query, b Bound) (out []Bound) {
-	cells, _ := q.cells()
-	for _, w := range cells {
-		in := func(at int64) uint64 { return min(max(uint64(at), b.Span.From), b.Span.To) }
-		out = append(out, s.boundOf(record.Span{From: in(w.From), To: in(w.To)}, q.Leaf, b.Patient))
-	}
-	return out
-}
-
-// Opened returns the commitments of the bounds as an ANSWER lists them in key 11. They are public
-// inputs of its proofs.
-func Opened(bounds []Bound) []record.Opened {
-	out := make([]record.Opened, len(bounds))
-	for i, b := range bounds {
-		out[i] = record.Opened{Start: b.Start.Commitment, End: b.End.Commitment}
-	}
-	return out
 }
 
 // proofLimits refuses a window that no proof covers, and returns the maximum number of patients in

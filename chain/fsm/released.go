@@ -28,42 +28,65 @@ func (q *Query) IncludedPatients() []record.Pseudonym {
 	return q.acceptedPatients()
 }
 
-// PatientsWithoutGateway returns those of the sorted patients for whom no gateway answers now: they were
-// discharged, or their gateway was removed or is suspended.
-func (s *State) PatientsWithoutGateway(patients []record.Pseudonym) []record.Pseudonym {
-	_, unheld := partition(patients, s.settings.held)
-	return unheld
-}
-
 // Reader is a querier that may query cohorts.
 type Reader struct {
 	Path    string
 	Least   uint64                      // smallest minimum cohort size among its rules for these cohorts
-	Cohorts [][]record.Pseudonym        // each sorted
-	Named   map[record.Pseudonym]uint64 // Unix time in seconds until which it could query each patient by name
+	Cohorts [][]record.Pseudonym        // the present and former members of each, sorted
+	Named   map[record.Pseudonym]uint64 // see [State.NamedUntil]
 }
 
-// Readers returns the queriers that may query a cohort containing one of the patients, by path.
+// Readers returns the queriers that may query a cohort to which one of the patients has ever
+// belonged, by path.
 func (s *State) Readers(patients []record.Pseudonym) (out []Reader) {
+	members := map[string][]record.Pseudonym{}
+	for id := range s.settings.cohorts {
+		if all := s.Members(id); slices.ContainsFunc(patients, func(p record.Pseudonym) bool { return contains(all, p) }) {
+			members[id] = all
+		}
+	}
 	for _, path := range sortedKeys(s.settings.grants) {
-		r := Reader{Path: path, Named: map[record.Pseudonym]uint64{}}
+		r := Reader{Path: path}
 		for _, g := range s.settings.grants[path] {
 			for _, id := range g.Cohorts {
-				if c := s.settings.cohorts[id].patients; slices.ContainsFunc(patients, func(p record.Pseudonym) bool { return contains(c, p) }) {
-					if least := g.minCohort(); len(r.Cohorts) == 0 || least < r.Least {
-						r.Least = least
-					}
-					r.Cohorts = append(r.Cohorts, c)
+				if members[id] == nil {
+					continue
 				}
+				if least := g.minCohort(); len(r.Cohorts) == 0 || least < r.Least {
+					r.Least = least
+				}
+				r.Cohorts = append(r.Cohorts, members[id])
 			}
 		}
-		if len(r.Cohorts) == 0 {
-			continue
+		if len(r.Cohorts) > 0 {
+			r.Named = s.NamedUntil(path)
+			out = append(out, r)
 		}
-		for _, x := range s.d.Lists[path] {
-			r.Named[x.Patient] = max(r.Named[x.Patient], x.To)
+	}
+	return out
+}
+
+// Members returns the present and former members of a cohort, sorted.
+func (s *State) Members(cohort string) (out []record.Pseudonym) {
+	for _, x := range s.d.Lists[cohort] {
+		out = append(out, x.Patient)
+	}
+	return slices.Compact(out)
+}
+
+// NamedUntil returns the Unix time until which a querier could query each patient by name. It is
+// [record.Always] while she still can.
+func (s *State) NamedUntil(querier string) map[record.Pseudonym]uint64 {
+	out := map[record.Pseudonym]uint64{}
+	for _, x := range s.d.Lists[querier] {
+		out[x.Patient] = max(out[x.Patient], x.To)
+	}
+	for p, until := range out {
+		for _, stay := range s.d.Stays[p] { // a right that ends with a stay covers the stay's last epoch
+			if !stay.Lasts() && stay.Ended <= until {
+				out[p] = max(out[p], stay.To)
+			}
 		}
-		out = append(out, r)
 	}
 	return out
 }

@@ -10,7 +10,7 @@ const (
 	epochMS        = record.WindowGrain * 1000
 )
 
-// Link is one entry in a patient's chain of commitments. The zero Link is the start of a chain:
+// Link is one entry in a chain of commitments. The zero Link is the start of a chain:
 // epoch 0, no leaf, and the commitment to the empty state.
 type Link struct {
 	Epoch      uint64
@@ -36,18 +36,6 @@ type Sample struct {
 	Base    []Link         // parallel to Record.Patients: the commitment from which each proof starts
 }
 
-// AcceptedLink returns [Commitments.Newest] from the state's index, or the zero [Link] if it has no
-// index.
-func (s *State) AcceptedLink(p record.Pseudonym, epoch, leaf uint64) Link {
-	if s.commitments == nil {
-		return Link{}
-	}
-	return s.commitments.Newest(p, epoch, leaf)
-}
-
-// Head returns a patient's newest accepted commitment, or the zero [Link] if there is none.
-func (s *State) Head(p record.Pseudonym) Link { return s.AcceptedLink(p, maxEpochNumber, s.d.Size) }
-
 // checkCommitments validates the content of a SAMPLE against the roster, the proof system and the
 // time.
 func (s *State) checkCommitments(signer string, p *record.Sample, now uint64) error {
@@ -63,11 +51,13 @@ func (s *State) checkCommitments(signer string, p *record.Sample, now uint64) er
 		return refuse(Malformed, "SAMPLE by %s: epoch %d is not within [1, %d)", signer, p.Epoch, maxEpochNumber)
 	case now < end:
 		return refuse(WrongPhase, "SAMPLE by %s: epoch %d ends at %d ms, ledger time is %d ms", signer, p.Epoch, end, now)
+	case s.Has(Stays) && s.d.LedgerMS < end-epochMS: // otherwise a stay could still end before this epoch
+		return refuse(WrongPhase, "SAMPLE by %s: epoch %d begins at %d ms, ledger time is %d ms", signer, p.Epoch, end-epochMS, s.d.LedgerMS)
 	case now > end+maxSampleAgeMS:
 		return refuse(Late, "SAMPLE by %s: epoch %d ended %d s ago, more than 7 days", signer, p.Epoch, (now-end)/1000)
 	}
 	for i, c := range p.Patients {
-		if !contains(s.settings.patients[signer], c.Patient) {
+		if stay, _ := s.stayAt(c.Patient, p.Epoch*record.WindowGrain); stay.Gateway != signer {
 			return refuseByPolicy("P1", "SAMPLE by %s: entry %d is about a patient who is not its own", signer, i)
 		}
 		if !isFieldElement(c.Commitment) {

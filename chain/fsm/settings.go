@@ -19,10 +19,10 @@ type settings struct {
 	verifiers  []string            // roster order
 	servers    []string            // roster order; index 1 is servers[0]
 	threshold  int
-	sets       []uint16 // sub-key sets, lexicographic; bit i-1 is server i
-	patients   map[string][]record.Pseudonym
-	held       []record.Pseudonym // patients of all gateways that are not suspended, sorted
-	homeServer map[string]string  // gateway path -> server path
+	sets       []uint16                       // sub-key sets, lexicographic; bit i-1 is server i
+	placements map[record.Pseudonym]placement // of the admitted patients, also at removed gateways
+	patients   map[string][]record.Pseudonym  // the same by gateway, sorted, without removed gateways
+	homeServer map[string]string              // gateway path -> server path
 	cohorts    map[string]cohort
 	grants     map[string][]grant // by querier path
 	policyLeaf uint64             // POLICY record of the policy; 0 is cluster.yaml's own
@@ -37,15 +37,34 @@ type settings struct {
 type cohort struct {
 	patients []record.Pseudonym // sorted
 	digest   record.Hash
-	asked    []string // gateways that hold at least one of them and are not suspended, sorted
-	spans    []int    // parallel to asked: the number of patient spans in each gateway's answer
-	retained int      // patients that the query does not suppress entirely
+	asked    []string // gateways that have a segment of theirs and may answer, sorted
+	spans    []int    // parallel to asked: the number of segments at each gateway
+	retained int      // patients with a segment
 }
 
 // grant is one rule of the policy, with the pseudonyms of the patients that it names.
 type grant struct {
 	config.Rule
-	named []record.Pseudonym // sorted
+	named  []record.Pseudonym // sorted
+	former map[record.Pseudonym][]config.FormerPatient
+}
+
+func newGrant(cluster string, r config.Rule) grant {
+	g := grant{Rule: r, named: pseudonyms(cluster, r.Patients), former: map[record.Pseudonym][]config.FormerPatient{}}
+	for _, f := range r.Former {
+		p := record.PseudonymOf(cluster, f.Patient)
+		g.former[p] = append(g.former[p], f)
+	}
+	return g
+}
+
+// names reports whether the rule lets its querier read all that a query covers of a patient. For a
+// former patient it relies on the stays in the query, which [State.checkSubject] has checked.
+func (g grant) names(q *record.Query, p record.Pseudonym) bool {
+	has := func(a record.Access) bool {
+		return slices.ContainsFunc(q.StaysOf(p), func(x record.Stay) bool { return x.Access == a })
+	}
+	return contains(g.named, p) || g.former[p] != nil && has(record.GrantedFormer) && !has(record.Granted)
 }
 
 // Purposes of a query.
@@ -73,7 +92,7 @@ func newSettings(c *config.Cluster, suspended map[string]uint64) *settings {
 	cfg := &settings{
 		cluster: c, n: c.N(), f: c.F(), q: c.Q(), threshold: c.Decryption.Threshold,
 		keys: map[string][32]byte{}, patients: map[string][]record.Pseudonym{}, homeServer: map[string]string{},
-		grants: map[string][]grant{},
+		grants: map[string][]grant{}, placements: map[record.Pseudonym]placement{},
 	}
 	for _, m := range c.Members() {
 		if len(m.RecordKey) == 32 {
@@ -87,59 +106,55 @@ func newSettings(c *config.Cluster, suspended map[string]uint64) *settings {
 		}
 	}
 	for _, g := range c.Gateways {
-		path := record.RoleGateway + "/" + g.ID
-		if g.Removed {
-			continue
-		}
-		cfg.patients[path] = pseudonyms(c.Name, g.Patients)
-		cfg.homeServer[path] = record.RoleServer + "/" + g.Server
+		cfg.addGateway(g)
 	}
 	for _, p := range c.Policy {
 		path := record.RoleQuerier + "/" + p.Querier
-		cfg.grants[path] = append(cfg.grants[path], grant{Rule: p, named: pseudonyms(c.Name, p.Patients)})
+		cfg.grants[path] = append(cfg.grants[path], newGrant(c.Name, p))
 	}
 	cfg.sets = subKeySets(len(cfg.servers), cfg.threshold)
 	cfg.setSuspended(suspended)
 	return cfg
 }
 
-// setSuspended excludes the given gateways from queries and recomputes the cohorts. It may be
-// called only while cfg is being built.
-func (cfg *settings) setSuspended(gateways map[string]uint64) {
-	cfg.suspended, cfg.cohorts, cfg.held = gateways, map[string]cohort{}, nil
-	for path, patients := range cfg.patients {
-		if _, bad := gateways[path]; !bad {
-			cfg.held = append(cfg.held, patients...)
+func (cfg *settings) addGateway(g config.Gateway) {
+	path := gatewayPath(g.ID)
+	var own []record.Pseudonym
+	for _, id := range g.Patients {
+		p := record.PseudonymOf(cfg.cluster.Name, id)
+		if _, elsewhere := cfg.placements[p]; !elsewhere || !g.Removed {
+			cfg.placements[p] = placement{id: id, gateway: path}
 		}
+		own = append(own, p)
 	}
-	cfg.held = record.SortPseudonyms(cfg.held)
-	for _, h := range cfg.cluster.Cohorts {
-		cfg.cohorts[h.ID] = cfg.cohortOf(pseudonyms(cfg.cluster.Name, h.Patients), nil)
+	if !g.Removed {
+		cfg.patients[path], cfg.homeServer[path] = record.SortPseudonyms(own), record.RoleServer+"/"+g.Server
 	}
 }
 
-// cohortOf returns the cohort of some sorted patients under the gaps of q. A nil q has no gaps.
+// setSuspended excludes the given gateways from queries and recomputes the cohorts. It may be
+// called only while cfg is being built.
+func (cfg *settings) setSuspended(gateways map[string]uint64) {
+	cfg.suspended, cfg.cohorts = gateways, map[string]cohort{}
+	for _, h := range cfg.cluster.Cohorts {
+		cfg.cohorts[h.ID] = cfg.cohortOf(pseudonyms(cfg.cluster.Name, h.Patients), &record.Query{To: record.Always})
+	}
+}
+
+// cohortOf returns the cohort of some sorted patients under the stays and gaps of q.
 func (cfg *settings) cohortOf(patients []record.Pseudonym, q *record.Query) cohort {
 	c := cohort{patients: patients, digest: record.CohortDigest(patients)}
-	spans := func(p record.Pseudonym) int {
-		if q == nil {
-			return 1
-		}
-		return len(q.Spans(p))
-	}
+	spans := map[string]int{}
 	for _, p := range patients {
-		c.retained += min(spans(p), 1)
+		segments := cfg.segmentsOf(q, p)
+		c.retained += min(len(segments), 1)
+		for _, x := range segments {
+			spans[x.Gateway]++
+		}
 	}
-	for _, path := range sortedKeys(cfg.patients) {
-		if _, bad := cfg.suspended[path]; bad {
-			continue
-		}
-		n := 0
-		for _, p := range intersect(cfg.patients[path], patients) {
-			n += spans(p)
-		}
-		if n > 0 {
-			c.asked, c.spans = append(c.asked, path), append(c.spans, n)
+	for _, path := range sortedKeys(spans) {
+		if cfg.answers(path) {
+			c.asked, c.spans = append(c.asked, path), append(c.spans, spans[path])
 		}
 	}
 	return c
@@ -217,7 +232,7 @@ func Covers(r config.Rule, spec stat.Spec) bool {
 // Plan is the outcome of checking a query against the policy: its participants and limits.
 type Plan struct {
 	Patients []record.Pseudonym // sorted
-	Asked    []string           // gateways that own at least one of them, sorted
+	Asked    []string           // gateways that have a segment of theirs and may answer, sorted
 	Minimum  uint64             // patients that the sum must contain
 	PartSize int                // patients that one part of an ANSWER may hold
 
@@ -263,12 +278,12 @@ func (cfg *settings) authorise(querier string, q *record.Query, patients []recor
 		if len(q.Without) > 0 && cfg.has(GaplessNamedQueries) { // gaps would cut finer than the grain
 			return Plan{}, refuse(Malformed, "QUERY: a query by name suppresses nothing, this one has %d gaps", len(q.Without))
 		}
-		c = cfg.cohortOf(q.Pseudonyms, nil)
+		c = cfg.cohortOf(q.Pseudonyms, &record.Query{From: q.From, To: q.To, Stays: q.Stays}) // gaps from before GaplessNamedQueries do not count
 	} else {
 		if c = cfg.cohorts[q.Cohort]; patients == nil {
 			patients = c.patients
 		}
-		if len(q.Without) > 0 || !slices.Equal(patients, c.patients) {
+		if len(q.Without)+len(q.Stays) > 0 || !slices.Equal(patients, c.patients) {
 			c = cfg.cohortOf(patients, q)
 		}
 		d.Apart = g.minCohort()
@@ -285,7 +300,7 @@ func (cfg *settings) authorise(querier string, q *record.Query, patients []recor
 		return Plan{}, refuseByPolicy("P3", "cohort has %d patients, policy requires %d", n, d.Minimum)
 	}
 	if len(c.asked) == 0 {
-		return Plan{}, cfg.noGatewayError(c.patients)
+		return Plan{}, cfg.noGatewayError(q, c.patients)
 	}
 	d.Patients, d.Asked = c.patients, c.asked
 	d.PartSize, err = cfg.partSize(spec, q, c)
@@ -310,7 +325,7 @@ func (cfg *settings) findGrant(querier string, spec stat.Spec, q *record.Query) 
 		if q.Cohort != "" && slices.Contains(g.Cohorts, q.Cohort) {
 			return g, nil
 		}
-		if q.Cohort == "" && q.Purpose == clinical && len(intersect(q.Pseudonyms, g.named)) == len(q.Pseudonyms) {
+		if q.Cohort == "" && q.Purpose == clinical && !slices.ContainsFunc(q.Pseudonyms, func(p record.Pseudonym) bool { return !g.names(q, p) }) {
 			return g, nil
 		}
 	}

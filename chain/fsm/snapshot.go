@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"fmt"
+	"sync"
 
 	"github.com/fxamacker/cbor/v2"
 
@@ -11,7 +12,7 @@ import (
 
 // snapshotFormat must change whenever the meaning of data does. A snapshot in another format is not
 // read, and the leaves are applied again.
-const snapshotFormat = 3
+const snapshotFormat = 4
 
 // snapshot is the stored form of a [State]. It omits everything that can be derived from
 // cluster.yaml and the leaves of [State.Basis].
@@ -39,9 +40,11 @@ var snapshotMode = func() cbor.DecMode {
 	return m
 }()
 
-// Restore rebuilds a state from a snapshot. It reads only GENESIS and the leaves in the
-// [State.Basis] of the state and its queries. The result behaves like the state that applied every
-// leaf.
+// Restore rebuilds a state from a snapshot. The result behaves like the state that applied every leaf.
+//
+// Restore reads only GENESIS and the [State.Basis] of the state and its open queries. A closed query
+// calls leaf later, when it first needs its roster and policy, so the time of a restore does not grow
+// with the number of policies.
 func Restore(cluster *config.Cluster, snap []byte, leaf func(index uint64) ([]byte, error)) (*State, error) {
 	in := snapshot{Data: newData()}
 	if err := snapshotMode.Unmarshal(snap, &in); err != nil {
@@ -50,7 +53,7 @@ func Restore(cluster *config.Cluster, snap []byte, leaf func(index uint64) ([]by
 	if in.Format != snapshotFormat {
 		return nil, fmt.Errorf("state in format %d, this build reads %d", in.Format, snapshotFormat)
 	}
-	r := restorer{cluster: cluster, leaf: leaf, known: map[string]*State{}}
+	r := &restorer{cluster: cluster, leaf: leaf, known: map[string]*State{}}
 	s, err := r.replayBasis((&State{d: in.Data}).Basis())
 	if err != nil {
 		return nil, err
@@ -58,17 +61,16 @@ func Restore(cluster *config.Cluster, snap []byte, leaf func(index uint64) ([]by
 	s = &State{d: in.Data, settings: s.settings, base: s.base, doc: s.doc, pendingBase: s.pendingBase, pending: s.pending,
 		open: map[record.Hash]*Query{}}
 	for _, q := range s.d.Queries {
-		if q.Phase != Closed {
-			s.open[q.ID] = q
-		}
 		if len(q.Tallies) > 0 {
 			q.included, _ = record.PatientsInBitmap(q.Patients, q.Tallies[0].Patients)
 		}
-		old, err := r.replayBasis(q.Basis)
-		if err != nil {
+		if q.logged = r.settingsOf(q.Basis); q.Phase == Closed {
+			continue
+		}
+		s.open[q.ID] = q
+		if _, err := q.logged(); err != nil {
 			return nil, err
 		}
-		q.settings = old.settings
 	}
 	return s, nil
 }
@@ -77,10 +79,25 @@ func Restore(cluster *config.Cluster, snap []byte, leaf func(index uint64) ([]by
 type restorer struct {
 	cluster *config.Cluster
 	leaf    func(uint64) ([]byte, error)
-	known   map[string]*State
+
+	mu    sync.Mutex
+	known map[string]*State // guarded by mu
+}
+
+// settingsOf returns a function that replays a basis when it is first called.
+func (r *restorer) settingsOf(basis []uint64) func() (*settings, error) {
+	return sync.OnceValues(func() (*settings, error) {
+		s, err := r.replayBasis(basis)
+		if err != nil {
+			return nil, err
+		}
+		return s.settings, nil
+	})
 }
 
 func (r *restorer) replayBasis(leaves []uint64) (*State, error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
 	name := fmt.Sprint(leaves)
 	if s, ok := r.known[name]; ok {
 		return s, nil

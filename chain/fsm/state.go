@@ -38,6 +38,11 @@ type data struct {
 	Suspended    map[string]uint64        `cbor:"Suspended"`    // leaf of EVIDENCE, by gateway
 	Evidence     map[record.Hash]Evidence `cbor:"Evidence"`     // by evidenceID
 
+	// See stay.go and holdings.go.
+	Stays    map[record.Pseudonym][]Stay `cbor:"Stays"`              // oldest first
+	Departed []record.Pseudonym          `cbor:"Departed,omitempty"` // patients with a stay that ended since the last CUT, sorted
+	Tenures  map[string][]tenure         `cbor:"Tenures"`            // by gateway, oldest first
+
 	// With proofs only; see batch.go.
 	ProofsFrom uint64                   `cbor:"ProofsFrom"` // Unix seconds; 0: from the beginning
 	LastBatch  uint64                   `cbor:"LastBatch"`
@@ -60,6 +65,7 @@ func newData() data {
 		Idem: map[record.Hash]idemEntry{}, Queries: map[record.Hash]*Query{},
 		Keygens: map[uint64]*Key{}, Refused: map[string]refusedSample{},
 		Keys: map[string][][32]byte{}, Suspended: map[string]uint64{}, Evidence: map[record.Hash]Evidence{},
+		Stays: map[record.Pseudonym][]Stay{}, Tenures: map[string][]tenure{},
 	}
 }
 

@@ -33,8 +33,9 @@ func (q *Query) LatestTally() *Tally {
 // ProposerOrder returns the verifiers in the order in which they propose the TALLY. Each takes over if
 // those before it are unresponsive. The order rotates between queries to spread the work.
 func (q *Query) ProposerOrder() []string {
-	first := int(q.Leaf % uint64(len(q.settings.verifiers)))
-	return slices.Concat(q.settings.verifiers[first:], q.settings.verifiers[:first])
+	all := q.settings().verifiers
+	first := int(q.Leaf % uint64(max(len(all), 1)))
+	return slices.Concat(all[first:], all[:first])
 }
 
 // LastTally returns the leaf index of the newest TALLY of any query, or 0 if there is none.
@@ -50,6 +51,8 @@ func (s *State) validateTally(index uint64, q *Query, t *record.Tally) (effect, 
 		return nil, refuse(WrongPhase, "TALLY: a course has no sum")
 	case !ok || b.Gateways > uint64(len(q.Asked)) || len(b.Cells) != len(cells):
 		return nil, refuse(Malformed, "TALLY: patients, gateways or cells do not match the query")
+	case len(b.Without) > 0 && !q.Has(Stays):
+		return nil, refuse(Unsupported, "TALLY: segments need protocol version %d", Stays.Since())
 	case uint64(len(in)) < q.Minimum:
 		return nil, refuseByPolicy("P3", "%d patients in the sum, policy requires %d", len(in), q.Minimum)
 	case q.hasSmallCell(b.Cells):
@@ -201,17 +204,4 @@ func (q *Query) DecryptedOutcome(gateways uint64) record.Outcome {
 		return record.OutcomePartial
 	}
 	return record.OutcomeComplete
-}
-
-// SuppressedGateways returns the gateways that are not asked because the query suppresses all their patients.
-func (q *Query) SuppressedGateways() (paths []string) {
-	if len(q.Record.Without) == 0 || q.settings == nil {
-		return nil
-	}
-	for _, path := range sortedKeys(q.settings.patients) {
-		if _, bad := q.settings.suspended[path]; !bad && !slices.Contains(q.Asked, path) && len(intersect(q.settings.patients[path], q.Patients)) > 0 {
-			paths = append(paths, path)
-		}
-	}
-	return paths
 }

@@ -12,7 +12,7 @@ import (
 // To change the protocol, raise Version and add one [Feature] for each independent change. Other
 // code asks for a feature by name: test/structure rejects a comparison of version numbers outside
 // this file and the legacy*.go files, which handle versions 1 to 4.
-const Version = 6
+const Version = 7
 
 // Feature is a part of the ledger protocol that older versions lack. Its value is the version since
 // which it holds, and must not change once that version is released.
@@ -56,6 +56,19 @@ const (
 	UpgradeAbortsQueries Feature = 6
 )
 
+// Features of protocol version 7.
+const (
+	// BatchRefusals means that only a BATCH refuses a SAMPLE that its gateway has signed in due form.
+	BatchRefusals Feature = 7
+	// FormerPatients means that a rule of the policy may keep the right to a discharged patient's admission.
+	FormerPatients Feature = 7
+	// OfficerChanges means that a ROSTER may revoke and replace the key of a data protection officer.
+	OfficerChanges Feature = 7
+	// Stays means that each gateway commits and answers for the time in which it held a patient, and
+	// that its answer lists what it omits.
+	Stays Feature = 7
+)
+
 // Since returns the first protocol version that has f, for use in messages.
 func (f Feature) Since() uint64 { return uint64(f) }
 
@@ -74,7 +87,7 @@ func (s *State) IsCurrent() bool { return s.d.Protocol == Version }
 
 // Has reports whether f applied when the query was registered. It is false if no state has
 // registered the query.
-func (q *Query) Has(f Feature) bool { return q.settings != nil && q.settings.has(f) }
+func (q *Query) Has(f Feature) bool { return f.In(q.Protocol) }
 
 func (cfg *settings) has(f Feature) bool { return f.In(cfg.version) }
 

@@ -66,21 +66,23 @@ func (c *checker) decryptCourses() error {
 		c.report.NotChecked = append(c.report.NotChecked, keyMissing)
 		return nil
 	}
-	names, missing := c.patientIDs(), c.locatePatients()
 	c.report.Courses = nil
-	states := 0
+	states, segments := 0, map[record.Pseudonym][]fsm.Segment{}
+	for _, x := range q.Segments() {
+		segments[x.Patient] = append(segments[x.Patient], x)
+	}
 	for _, p := range q.Patients {
-		of := stat.PatientCourse{Patient: names[p], Gateway: missing[p].gateway, Missing: missing[p].why}
-		if answer := q.Answers[record.RoleGateway+"/"+of.Gateway]; of.Missing == "" {
-			opened, err := decryptCourse(q, key, blobs, answer.Record, of.Gateway, p)
-			if err != nil {
-				c.warn("%s: %v", of.Patient, err)
-				of.Missing = MissingCheck
-			} else {
-				of = describeCourse(of, opened, q.Record)
+		of := c.withoutData(p, segments[p])
+		switch stays, err := decryptStays(q, key, blobs, segments[p]); {
+		case err != nil:
+			c.warn("%s: %v", of.Patient, err)
+			of.Missing = MissingCheck
+		case len(stays) > 0:
+			of = describeCourse(of, stays, q.Record)
+			for _, opened := range stays {
 				states += len(opened.Points) - 1
-				c.warnOfOmittedPauses(of.Patient, opened)
 			}
+			c.warnOfOmittedPauses(of.Patient, stays)
 		}
 		c.report.Courses = append(c.report.Courses, of)
 	}
@@ -92,11 +94,13 @@ func (c *checker) decryptCourses() error {
 }
 
 // warnOfOmittedPauses reports the epochs whose pauses are counted, but missing from the list.
-func (c *checker) warnOfOmittedPauses(patient string, opened course.Course) {
+func (c *checker) warnOfOmittedPauses(patient string, stays []course.Course) {
 	n := 0
-	for _, p := range opened.Points {
-		if p.PausesOmitted() {
-			n++
+	for _, opened := range stays {
+		for _, p := range opened.Points {
+			if p.PausesOmitted() {
+				n++
+			}
 		}
 	}
 	if n > 0 {
@@ -104,14 +108,36 @@ func (c *checker) warnOfOmittedPauses(patient string, opened course.Course) {
 	}
 }
 
-// decryptCourse decrypts and verifies the states of one patient.
-func decryptCourse(q *fsm.Query, key *course.Key, blobs map[record.Hash][]byte, a *record.Answer, gateway string, p record.Pseudonym) (c course.Course, err error) {
-	part := a.Parts[slices.IndexFunc(a.Parts, func(x record.Part) bool { return x.Patients[0] == p })]
+// decryptStays decrypts and verifies the parts that the accepted answers have of one patient's
+// segments. With proofs each segment is a part. Without, one part holds all that a gateway has.
+func decryptStays(q *fsm.Query, key *course.Key, blobs map[record.Hash][]byte, segments []fsm.Segment) (stays []course.Course, err error) {
+	spans := map[string][]record.Span{}
+	for _, x := range segments {
+		spans[x.Gateway] = append(spans[x.Gateway], x.Span)
+	}
+	for _, path := range q.AcceptedGateways() {
+		for _, part := range q.Answers[path].Record.Parts {
+			if spans[path] == nil || part.Patients[0] != segments[0].Patient {
+				continue
+			}
+			c, err := decryptCourse(q, key, blobs, part, path, spans[path])
+			if err != nil {
+				return nil, err
+			}
+			stays = append(stays, c)
+		}
+	}
+	return stays, nil
+}
+
+// decryptCourse decrypts and verifies one part, whose states must lie in the spans.
+func decryptCourse(q *fsm.Query, key *course.Key, blobs map[record.Hash][]byte, part record.Part, path string, spans []record.Span) (c course.Course, err error) {
+	_, gateway, _ := record.SplitPath(path)
 	sealed, ok := blobs[part.Ciphertext]
 	if !ok {
 		return c, fmt.Errorf("what %s has sealed is not here", gateway)
 	}
-	plain, err := key.Open(sealed, course.Context{Query: q.ID, Gateway: record.RoleGateway + "/" + gateway, Patient: p})
+	plain, err := key.Open(sealed, course.Context{Query: q.ID, Gateway: path, Patient: part.Patients[0]})
 	if err == nil {
 		c, err = course.Decode(plain)
 	}
@@ -120,7 +146,7 @@ func decryptCourse(q *fsm.Query, key *course.Key, blobs map[record.Hash][]byte, 
 	}
 	outside := func(p course.Point) bool {
 		at := uint64(p.Epoch) * record.WindowGrain
-		return at < q.Record.From || at >= q.Record.To
+		return !slices.ContainsFunc(spans, func(s record.Span) bool { return s.From <= at && at < s.To })
 	}
 	switch {
 	case q.Proven() && c.Chain().Digest() != part.Proof:
@@ -138,63 +164,40 @@ func decryptCourse(q *fsm.Query, key *course.Key, blobs map[record.Hash][]byte, 
 }
 
 // describeCourse converts a patient's decrypted states and ECG strips to the clinical result.
-func describeCourse(of stat.PatientCourse, c course.Course, q *record.Query) stat.PatientCourse {
-	of = c.Describe(of.Patient, of.Gateway, time.Unix(int64(q.From), 0), time.Unix(int64(q.To), 0))
-	for _, packed := range c.Strips {
-		if s, err := strip.Decode(packed); err == nil { // a strip in a later build's format is skipped
-			of.ECG = append(of.ECG, stat.ECG{From: time.UnixMicro(s.From).UTC(), RateHz: float64(s.RateMilliHz) / 1000, Microvolts: s.Microvolts})
+func describeCourse(of stat.PatientCourse, stays []course.Course, q *record.Query) stat.PatientCourse {
+	of = course.Describe(of.Patient, of.Gateway, time.Unix(int64(q.From), 0), time.Unix(int64(q.To), 0), stays...)
+	for _, c := range stays {
+		for _, packed := range c.Strips {
+			if s, err := strip.Decode(packed); err == nil { // a strip in a later build's format is skipped
+				of.ECG = append(of.ECG, stat.ECG{From: time.UnixMicro(s.From).UTC(), RateHz: float64(s.RateMilliHz) / 1000, Microvolts: s.Microvolts})
+			}
 		}
 	}
 	slices.SortFunc(of.ECG, func(a, b stat.ECG) int { return a.From.Compare(b.From) })
 	return of
 }
 
-// whereabouts names a patient's gateway and, if the result has no data on the patient, the reason.
-type whereabouts struct{ gateway, why string }
-
-// locatePatients returns the whereabouts of every patient of the query.
-func (c *checker) locatePatients() map[record.Pseudonym]whereabouts {
-	q, out := c.report.Query, map[record.Pseudonym]whereabouts{}
-	put := func(path, why string, patients []record.Pseudonym) {
-		_, id, _ := record.SplitPath(path)
-		for _, p := range patients {
-			out[p] = whereabouts{id, why}
-		}
+// withoutData returns the course of a patient of whom no answer has data. It names the gateway of her
+// last segment, and why that gateway has sent nothing.
+func (c *checker) withoutData(p record.Pseudonym, segments []fsm.Segment) stat.PatientCourse {
+	q, of := c.report.Query, stat.PatientCourse{Patient: hex.EncodeToString(p[:]), Missing: MissingData}
+	if id, ok := c.state.PatientID(p); ok {
+		of.Patient = id
 	}
+	if len(segments) == 0 {
+		return of
+	}
+	path := segments[len(segments)-1].Gateway
+	_, of.Gateway, _ = record.SplitPath(path)
 	for _, g := range q.NotAsked() {
-		held, _ := q.Held(g.Path)
-		if _, id, _ := record.SplitPath(g.Path); held == nil { // the gateway was removed
-			for _, p := range c.state.Cluster().PatientsAt(id) {
-				held = append(held, record.PseudonymOf(c.cluster.Name, p))
-			}
-		}
-		put(g.Path, g.Reason, held)
-	}
-	for _, path := range q.Asked {
-		held, _ := q.Held(path)
-		put(path, MissingData, held)
-		if a := q.Answers[path]; a != nil && a.Decision == fsm.Accepted {
-			put(path, "", a.Record.AllPatients())
+		if g.Path == path {
+			of.Missing = g.Reason
 		}
 	}
 	for _, e := range q.Excluded() {
-		held, _ := q.Held(e.Path)
-		put(e.Path, e.Code.String(), held)
-	}
-	return out
-}
-
-// patientIDs maps the pseudonyms in the ledger to patient ids, or to their hex form if the roster
-// has none.
-func (c *checker) patientIDs() map[record.Pseudonym]string {
-	out := map[record.Pseudonym]string{}
-	for _, p := range c.report.Query.Patients {
-		out[p] = hex.EncodeToString(p[:])
-	}
-	for _, g := range c.state.Cluster().Gateways {
-		for _, id := range g.Patients {
-			out[record.PseudonymOf(c.cluster.Name, id)] = id
+		if e.Path == path {
+			of.Missing = e.Code.String()
 		}
 	}
-	return out
+	return of
 }

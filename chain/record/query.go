@@ -74,6 +74,10 @@ type Query struct {
 	Batch   uint64 `cbor:"19,keyasint,omitempty"` // leaf of the newest BATCH, or 0
 	Tally   uint64 `cbor:"20,keyasint,omitempty"` // leaf of the newest TALLY of any query, or 0
 	After   Hash   `cbor:"21,keyasint,omitzero"`  // id of the first attempt, if it ended as OutcomeTooClose and this is the second
+
+	// Stays lists the stays in the window of each patient who did not spend all of it at her present
+	// gateway, or whose time the query does not cover in full. Since protocol version 7.
+	Stays []Stay `cbor:"22,keyasint,omitempty"` // ascending by patient and time
 }
 
 // Type implements Payload.
@@ -102,7 +106,7 @@ func (q *Query) check() error {
 	case !ascending(q.Pseudonyms):
 		return malformed("QUERY: pseudonyms not ascending")
 	}
-	return cmp.Or(q.checkGaps(), checkServer("QUERY: coordinator", q.Coordinator))
+	return cmp.Or(q.checkGaps(), q.checkStays(), checkServer("QUERY: coordinator", q.Coordinator))
 }
 
 func checkServer(what, path string) error {
@@ -169,7 +173,7 @@ type Answer struct {
 
 	// Omitted counts the query's patients that have commitments in its window but are not in the
 	// answer. Anew lists the included patients whose commitment chains were reset within the
-	// window, sorted; their data from before the reset is missing. Since protocol version 4.
+	// window, sorted; their data from before the reset is missing. Protocol versions 4 to 6.
 	Omitted uint64      `cbor:"9,keyasint,omitempty"`
 	Anew    []Pseudonym `cbor:"10,keyasint,omitempty"`
 
@@ -180,6 +184,10 @@ type Answer struct {
 	// Recorded declares each patient's recorded epochs in an answer without proofs, parallel to
 	// [Answer.AllPatients]. It replaces Cells since protocol version 6.
 	Recorded []Epochs `cbor:"12,keyasint,omitempty"`
+
+	// Omissions states what the answer lacks, ascending by patient and time. An answer that declines
+	// with [DeclinedNoData] may have them too. It replaces Omitted and Anew since protocol version 7.
+	Omissions []Omission `cbor:"13,keyasint,omitempty"`
 }
 
 // Opened is a pair of commitments to one patient's running sums. The patient's contribution to an
@@ -243,7 +251,7 @@ func (a *Answer) check() error {
 	case a.LogRows > 63:
 		return malformed("ANSWER: row bucket %d", a.LogRows)
 	}
-	return cmp.Or(a.checkParts(), a.checkRecorded(), checkRuns("ANSWER: samples", a.Samples), checkServer("ANSWER: home server", a.HomeServer))
+	return cmp.Or(a.checkParts(), a.checkRecorded(), a.checkOmissions(), checkRuns("ANSWER: samples", a.Samples), checkServer("ANSWER: home server", a.HomeServer))
 }
 
 // checkParts checks that no ciphertext and no patient is counted twice.

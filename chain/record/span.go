@@ -1,6 +1,7 @@
 package record
 
 import (
+	"cmp"
 	"math"
 	"slices"
 )
@@ -17,6 +18,45 @@ func (s Span) Empty() bool { return s.From >= s.To }
 // Intersect returns the intersection of two spans, which may be empty.
 func (s Span) Intersect(o Span) Span { return Span{max(s.From, o.From), min(s.To, o.To)} }
 
+// Contains reports whether o lies within s.
+func (s Span) Contains(o Span) bool { return s.From <= o.From && o.To <= s.To }
+
+// onGrain reports whether the span consists of one or more whole epochs.
+func (s Span) onGrain() bool { return !s.Empty() && s.From%WindowGrain == 0 && s.To%WindowGrain == 0 }
+
+// Join returns the union of the spans as spans that ascend and do not touch.
+func Join(spans []Span) (out []Span) {
+	for _, s := range sortedSpans(spans) {
+		if n := len(out); n > 0 && s.From <= out[n-1].To {
+			out[n-1].To = max(out[n-1].To, s.To)
+		} else if !s.Empty() {
+			out = append(out, s)
+		}
+	}
+	return out
+}
+
+func sortedSpans(spans []Span) []Span {
+	return slices.SortedFunc(slices.Values(spans), func(a, b Span) int { return cmp.Compare(a.From, b.From) })
+}
+
+// Subtract returns the parts of s that lie in none of the holes, ascending.
+func Subtract(s Span, holes ...Span) (out []Span) {
+	for _, h := range sortedSpans(holes) {
+		if h = h.Intersect(s); h.Empty() {
+			continue
+		}
+		if s.From < h.From {
+			out = append(out, Span{s.From, h.From})
+		}
+		s.From = h.To
+	}
+	if !s.Empty() {
+		out = append(out, s)
+	}
+	return out
+}
+
 // Gap is an interval of one patient's time that a query suppresses.
 type Gap struct {
 	_       struct{} `cbor:",toarray"`
@@ -31,31 +71,32 @@ func (g Gap) Span() Span { return Span{g.From, g.To} }
 // Window returns the interval that the query is about.
 func (q *Query) Window() Span { return Span{q.From, q.To} }
 
-// Spans returns the intervals that the query covers for a patient: the window minus that patient's
-// gaps, ascending and disjoint. There are none if the patient is suppressed entirely.
+// Spans returns the intervals that the query covers for a patient, ascending and disjoint: those of
+// [Query.Covered] for each of her stays. There are none if the patient is suppressed entirely.
 func (q *Query) Spans(p Pseudonym) (out []Span) {
-	first, _ := slices.BinarySearchFunc(q.Without, p, func(g Gap, p Pseudonym) int { return comparePseudonyms(g.Patient, p) })
-	left := q.Window()
-	for _, g := range q.Without[first:] {
-		if g.Patient != p {
-			break
-		}
-		if before := (Span{left.From, g.From}); !before.Empty() {
-			out = append(out, before)
-		}
-		left.From = g.To
-	}
-	if !left.Empty() {
-		out = append(out, left)
+	for _, stay := range q.StaysOf(p) {
+		out = append(out, q.Covered(stay)...)
 	}
 	return out
+}
+
+// Covered returns the parts of a stay that the query covers: the stay minus its patient's gaps.
+func (q *Query) Covered(stay Stay) []Span {
+	if !stay.Covered() {
+		return nil
+	}
+	var gaps []Span
+	for _, g := range entriesOf(q.Without, stay.Patient, func(g Gap) Pseudonym { return g.Patient }) {
+		gaps = append(gaps, g.Span())
+	}
+	return Subtract(stay.Span(), gaps...)
 }
 
 // checkGaps checks that the gaps lie in the window and are in canonical form: sorted, and with
 // adjacent gaps of a patient merged.
 func (q *Query) checkGaps() error {
 	for i, g := range q.Without {
-		if g.Span().Empty() || g.From < q.From || g.To > q.To || g.From%WindowGrain != 0 || g.To%WindowGrain != 0 {
+		if !g.Span().onGrain() || g.From < q.From || g.To > q.To {
 			return malformed("QUERY: gap [%d, %d) is empty, outside the window or not on multiples of %d s", g.From, g.To, WindowGrain)
 		}
 		if i == 0 {

@@ -31,6 +31,10 @@ type TallyBody struct {
 	C0       Hash     `cbor:"7,keyasint"`           // SHA-256(Poly(K) c0)
 	C1       Hash     `cbor:"8,keyasint"`           // SHA-256(Poly(4096) c1)
 	Servers  []byte   `cbor:"9,keyasint"`           // that decrypt, as ascending indexes from 1 in roster order
+
+	// Without lists the segments that a proven sum lacks although it has their patient. Since protocol
+	// version 7.
+	Without []Gap `cbor:"10,keyasint,omitempty"`
 }
 
 // Type implements Payload.

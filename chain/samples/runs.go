@@ -6,6 +6,7 @@ import (
 
 	bolt "go.etcd.io/bbolt"
 
+	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/internal/disk"
 )
@@ -39,12 +40,13 @@ func readRun(tx *bolt.Tx, k, v []byte) (r run, err error) {
 	return run{from: u(k[len(k)-4:]), to: u(v), before: u(v[4:]), begun: u(v[8:]), first: binary.BigEndian.Uint64(v[12:])}, nil
 }
 
-// appendEpoch adds an epoch to a patient's runs. It must be later than all of the patient's others.
+// appendEpoch adds an epoch to a patient's runs. It must be later than the others of its stay, but
+// the gateway of a later stay may have committed first.
 func appendEpoch(tx *bolt.Tx, p record.Pseudonym, epoch uint32, first uint64) error {
 	next := run{from: epoch, to: epoch + 1, begun: epoch, first: first}
-	if k, v := seekBefore(tx.Bucket([]byte(bucketRun)).Cursor(), p[:], maxEpoch); bytes.HasPrefix(k, p[:]) {
+	if k, v := seekBefore(tx.Bucket([]byte(bucketRun)).Cursor(), p[:], uint64(epoch)+1); bytes.HasPrefix(k, p[:]) {
 		last, err := readRun(tx, k, v)
-		if err != nil {
+		if err != nil || epoch < last.to {
 			return err
 		}
 		next.before = last.before + last.to - last.from
@@ -91,12 +93,13 @@ func ensureRuns(tx *bolt.Tx) error {
 	return rebuildRuns(tx)
 }
 
-// Recorded returns the runs of a patient's recorded epochs that an answer about window sums, if it
+// Recorded returns the runs of a chain's recorded epochs that an answer about window sums, if it
 // opens the commitments that were accepted below leaf. known is the part of the window that the
-// patient's chain covers, from its last reset to its newest commitment. All spans are in epochs.
-func (x *Index) Recorded(p record.Pseudonym, window record.Span, leaf uint64) (runs []record.Span, known record.Span, err error) {
+// chain covers, from its last reset to its newest commitment. All spans are in epochs.
+func (x *Index) Recorded(chain fsm.ChainID, window record.Span, leaf uint64) (runs []record.Span, known record.Span, err error) {
+	p, end := chain.Patient, min(chain.Span.To/record.WindowGrain, maxEpoch)
 	err = x.db.View(func(tx *bolt.Tx) error {
-		if known, err = coveredSpan(tx, p, window, leaf); err != nil || known.Empty() {
+		if known, err = coveredSpan(tx, p, window, end, leaf); err != nil || known.Empty() {
 			return err
 		}
 		c := tx.Bucket([]byte(bucketRun)).Cursor()
@@ -120,20 +123,20 @@ func (x *Index) Recorded(p record.Pseudonym, window record.Span, leaf uint64) (r
 }
 
 // coveredSpan cuts a window to the part of a patient's chain since its last reset, as the chain
-// stood below leaf.
-func coveredSpan(tx *bolt.Tx, p record.Pseudonym, window record.Span, leaf uint64) (record.Span, error) {
+// stood below leaf. The chain has no epoch from stayEnd on.
+func coveredSpan(tx *bolt.Tx, p record.Pseudonym, window record.Span, stayEnd, leaf uint64) (record.Span, error) {
 	// The search starts at the first commitment after the window. Starting from the newest one, it
 	// would pass every commitment that was accepted since leaf.
 	end := window.To
 	if k, _ := tx.Bucket([]byte(bucketLink)).Cursor().Seek(epochKey(p[:], end)); bytes.HasPrefix(k, p[:]) {
 		end = uint64(binary.BigEndian.Uint32(k[len(p):])) + 1
 	}
-	last, row, err := findRowBefore(tx, p, end, leaf)
+	last, row, err := findRowBefore(tx, p, min(end, stayEnd), leaf)
 	if err != nil || row == nil {
 		return record.Span{}, err
 	}
 	c := tx.Bucket([]byte(bucketRun)).Cursor()
-	for k, v := seekBefore(c, p[:], maxEpoch); bytes.HasPrefix(k, p[:]); k, v = c.Prev() {
+	for k, v := seekBefore(c, p[:], stayEnd); bytes.HasPrefix(k, p[:]); k, v = c.Prev() {
 		if r, err := readRun(tx, k, v); err != nil || r.first < max(leaf, 1) {
 			return window.Intersect(record.Span{From: uint64(r.begun), To: last + 1}), err
 		}

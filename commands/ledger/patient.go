@@ -49,15 +49,10 @@ func (l *Ledger) queriesAbout(ctx context.Context, id string, from uint64, count
 // checkKnown returns a usage error if no policy has ever listed the patient or assigned the patient
 // to a gateway.
 func (l *Ledger) checkKnown(id string, patient record.Pseudonym) error {
-	var listed bool
-	var history fsm.History
-	l.View(func(s *fsm.State) { listed, history = s.EverListed(patient), s.History() })
-	if listed {
+	var known bool
+	l.View(func(s *fsm.State) { _, known = s.PatientID(patient) })
+	if known {
 		return nil
-	}
-	all, err := history.Holdings(l.Leaf, time.Time{})
-	if err != nil || len(all[id]) > 0 {
-		return err
 	}
 	return cli.Usagef("statnet policy show lists the patients", "--patient %s: no policy of this cluster has ever named this patient", id)
 }

@@ -64,11 +64,8 @@ func connect(ctx context.Context, s *nodeconfig.Setup, command, id string, read 
 	g := &localGateway{records: st, close: st.Close, erase: func(id string) (gateway.Erasure, error) { return eraseStopped(ctx, st, id) }}
 	if g.Stored, err = st.Patients(); err == nil {
 		g.Stale, err = read(func(f *chain.Follower) error {
-			var history fsm.History
-			f.View(func(s *fsm.State) { history = s.History() })
-			all, err := history.Holdings(f.Leaf, time.Time{})
-			g.Holdings = all[id]
-			return err
+			f.View(func(s *fsm.State) { g.Holdings = s.Holdings(id) })
+			return nil
 		})
 	}
 	if err != nil {

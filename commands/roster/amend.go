@@ -78,7 +78,7 @@ func refusedPolicy(err error) error {
 func amend(ctx context.Context, l *ledger, a amendment, by signing) (out *Outcome, err error) {
 	err = l.read(ctx, func(c ledgerCopy) error {
 		for attempt := 1; ; attempt++ {
-			d := draft{held: readHoldings(c)}
+			var d draft
 			c.View(func(s *fsm.State) { err = d.prepare(s, l.origin, a, by) })
 			if out = d.out; err != nil || d.policy == nil || !by.yes {
 				return err
@@ -112,7 +112,6 @@ func awaitPolicy(ctx context.Context, c ledgerCopy, seq uint64) bool {
 // draft is one attempt at an amendment. Its body is empty if there is nothing to do.
 type draft struct {
 	body
-	held      holdings
 	out       *Outcome
 	approvals []record.Approval
 	file      string
@@ -129,7 +128,7 @@ func (d *draft) prepare(s *fsm.State, origin string, a amendment, by signing) er
 		return err
 	}
 	if len(clusterChanges(s.Cluster(), next)) == 0 {
-		d.out, err = nothingToDo(s, a, d.held)
+		d.out, err = nothingToDo(s, a)
 		return err
 	}
 	if d.body, err = derivePolicy(s, next); err != nil {
@@ -150,21 +149,21 @@ func (d *draft) prepare(s *fsm.State, origin string, a amendment, by signing) er
 		}
 	}
 	d.out = d.outcome("")
-	d.out.Changes, d.out.Needed, d.out.Next, d.out.Preview = d.changes(s), need, d.nextStepsWith(s, d.held), !by.yes
+	d.out.Changes, d.out.Needed, d.out.Next, d.out.Preview = d.changes(s), need, d.nextSteps(s), !by.yes
 	for _, x := range d.approvals {
 		d.out.Approvals = append(d.out.Approvals, x.Path)
 	}
 	return nil
 }
 
-func nothingToDo(s *fsm.State, a amendment, h holdings) (*Outcome, error) {
+func nothingToDo(s *fsm.State, a amendment) (*Outcome, error) {
 	out := body{policy: &record.PolicyBody{Seq: s.Policy().Seq}}.outcome("")
 	out.Changes, out.Unchanged = []string{"nothing to do: " + a.done}, true
 	if t := a.repeated; t != nil {
 		if t.to == "" && h != nil && len(h[t.patient]) == 0 { // a typing error must not pass for a discharge
 			return nil, cli.Usagef("statnet patient list", "PATIENT %s: was never admitted", t.patient)
 		}
-		out.Next = t.nextSteps(h)
+		out.Next = t.nextSteps(s)
 	}
 	return out, nil
 }

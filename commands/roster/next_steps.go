@@ -3,32 +3,15 @@ package roster
 import (
 	"fmt"
 	"strings"
-	"time"
 
 	"statnet/chain/fsm"
 	"statnet/config"
 )
 
-// holdings lists, by patient, the periods in which each gateway held the patient. It is nil if the
-// ledger's history was not read.
-type holdings map[string][]fsm.Holding
-
-// readHoldings returns nil if the history cannot be read. It only serves advice, and its failure
-// must not prevent a change.
-func readHoldings(c ledgerCopy) holdings {
-	var history fsm.History
-	c.View(func(s *fsm.State) { history = s.History() })
-	all, err := history.Holdings(c.Leaf, time.Time{})
-	if err != nil {
-		return nil
-	}
-	return all
-}
-
-// gateways lists the gateways that ever held a patient, oldest first. retired are those that have
+// gatewaysOf lists the gateways that ever held a patient, oldest first. retired are those that have
 // left the roster or now have another key.
-func (h holdings) gateways(patient string) (running, retired []string) {
-	for _, period := range h[patient] {
+func gatewaysOf(s *fsm.State, patient string) (running, retired []string) {
+	for _, period := range s.Holdings(patient) {
 		if period.Retired == "" {
 			running = union(running, []string{period.Gateway})
 		} else {
@@ -39,9 +22,7 @@ func (h holdings) gateways(patient string) (running, retired []string) {
 }
 
 // nextSteps lists the steps that remain once a policy is in force. It returns nil for a roster.
-func (b body) nextSteps(s *fsm.State) []string { return b.nextStepsWith(s, nil) }
-
-func (b body) nextStepsWith(s *fsm.State, h holdings) (out []string) {
+func (b body) nextSteps(s *fsm.State) (out []string) {
 	if b.policy == nil {
 		return nil
 	}
@@ -52,7 +33,7 @@ func (b body) nextStepsWith(s *fsm.State, h holdings) (out []string) {
 	}
 	moved := transfers(now, next)
 	for _, t := range moved {
-		out = append(out, t.nextSteps(h)...)
+		out = append(out, t.nextSteps(s)...)
 	}
 	for _, id := range memberIDs(next, config.RoleQuerier) {
 		if len(moved) == 0 && len(ruleChanges(now.Rules(id), next.Rules(id))) > 0 {
@@ -70,17 +51,14 @@ func describeRights(querier string, rules []config.Rule) string {
 }
 
 // nextSteps lists the steps to take on the gateways after a patient's admission, move or discharge.
-func (t transfer) nextSteps(h holdings) (out []string) {
-	running, retired := h.gateways(t.patient)
+func (t transfer) nextSteps(s *fsm.State) (out []string) {
+	running, retired := gatewaysOf(s, t.patient)
 	if t.to != "" {
 		out = append(out, fmt.Sprintf("on %s, unless the patient's patch is assigned there: sudo statnet patch assign %s ADDRESS", t.to, t.patient))
 		if earlier := without(union(running, []string{t.from}), []string{t.to, ""}); len(earlier) > 0 {
 			out = append(out, fmt.Sprintf("what was recorded of %s on %s stays there until it is erased, and queries do not include it", t.patient, strings.Join(earlier, " and ")))
 		}
 		return out
-	}
-	if h == nil {
-		return []string{fmt.Sprintf("export and erase the data of %s on every gateway that ever held the patient; statnet patient discharge %[1]s lists them", t.patient)}
 	}
 	if len(running) > 0 {
 		on := "on " + strings.Join(running, " and on ")

@@ -213,10 +213,8 @@ func (g *Gateway) encryptSums(ctx context.Context, p *plan) (parts []store.Part,
 func (g *Gateway) declarePatients(rec *record.Answer, p *plan, all []contribution, unreadable uint64) error {
 	if p.query.Proven() { // the commitments already tell verifiers which patients are in a cell
 		rec.Opened = fsm.Opened(project(all, boundOf))
-		g.Ledger.View(func(s *fsm.State) { rec.Omitted, rec.Anew = s.Omissions(p.query, g.path, rec.AllPatients()) })
 		return nil
 	}
-	rec.Omitted = unreadable
 	if !p.query.Declares() {
 		return nil
 	}
@@ -258,7 +256,7 @@ func (g *Gateway) cipherFor(ctx context.Context, q *fsm.Query) (Cipher, error) {
 
 // homeOf returns the home server that the ledger gave this gateway when q was registered.
 func (g *Gateway) homeOf(q *fsm.Query) string {
-	if _, home := q.Held(g.path); home != "" {
+	if home := q.HomeServer(g.path); home != "" {
 		return home
 	}
 	return g.home

@@ -63,11 +63,8 @@ func (g *Gateway) describePatient(ctx context.Context, id string) (info PatientI
 	if err := g.catchUpBriefly(ctx); err != nil {
 		info.Stale = err.Error()
 	}
-	var history fsm.History
-	g.Ledger.View(func(s *fsm.State) { history = s.History() })
-	all, err := history.Holdings(g.Leaf, time.Time{})
-	info.Holdings = all[id]
-	return info, err
+	g.Ledger.View(func(s *fsm.State) { info.Holdings = s.Holdings(id) })
+	return info, nil
 }
 
 func (g *Gateway) catchUpBriefly(ctx context.Context) error {

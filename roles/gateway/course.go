@@ -58,7 +58,7 @@ func (g *Gateway) sealCourse(p *plan, x contribution, key []byte) (part store.Pa
 // epoch in it.
 func (g *Gateway) committedPoints(p *plan, x contribution) (points []course.Point, err error) {
 	var links []fsm.Link
-	g.Ledger.View(func(s *fsm.State) { links = s.Links(p.query, x.pseudonym) })
+	g.Ledger.View(func(s *fsm.State) { links = s.Links(p.query, x.Bound) })
 	for i, l := range links {
 		var point course.Point
 		if point.State, err = g.stateAt(x.member, l); err != nil {

@@ -84,8 +84,7 @@ func (g *Gateway) pendingWork(m member) (string, error) {
 func (g *Gateway) openQueriesAbout(m member) (ids []record.Hash) {
 	g.Ledger.View(func(s *fsm.State) {
 		for _, q := range s.OpenQueries() {
-			held, _ := q.Held(g.path)
-			if q.Phase == fsm.Open && slices.Contains(q.Asked, g.path) && slices.Contains(held, m.pseudonym) && slices.Contains(q.Patients, m.pseudonym) {
+			if q.Phase == fsm.Open && slices.Contains(q.Asked, g.path) && slices.ContainsFunc(q.SegmentsAt(g.path), func(x fsm.Segment) bool { return x.Patient == m.pseudonym }) {
 				ids = append(ids, q.ID)
 			}
 		}

@@ -13,7 +13,7 @@ func (g *Gateway) metrics() []metrics.Sample {
 	g.Ledger.View(func(l *fsm.State) {
 		size = l.Size()
 		for _, ps := range g.own.pseudonyms() {
-			committed = max(committed, l.Head(ps).Epoch)
+			committed = max(committed, l.HeadAt(g.path, ps).Epoch)
 		}
 	})
 	rows := g.Buffer.Total()

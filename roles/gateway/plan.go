@@ -119,14 +119,14 @@ func (g *Gateway) planAnswer(registered *fsm.Query) (*plan, error) {
 	if err != nil {
 		return nil, &declined{record.DeclinedPolicy, err}
 	}
-	held, _ := registered.Held(g.path)
-	g.patients() // register any patient that a recent POLICY has admitted
 	var members []member
-	for _, ps := range allowed.Patients { // sorted, which keeps the parts sorted
-		if id, ok := g.own.find(ps); ok && slices.Contains(held, ps) && len(q.Spans(ps)) > 0 {
-			members = append(members, member{id, ps})
+	g.Ledger.View(func(s *fsm.State) {
+		for _, x := range registered.SegmentsAt(g.path) { // sorted, which keeps the parts sorted
+			id, _ := s.PatientID(x.Patient)
+			members = append(members, g.own.add(g.Config.Cluster.Name, id)...)
 		}
-	}
+	})
+	members = slices.Compact(members)
 	return &plan{
 		query: registered, spec: spec, members: members, partSize: allowed.PartSize,
 		from: int64(q.From / record.WindowGrain), to: int64(q.To / record.WindowGrain),

@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"statnet/chain/course"
@@ -148,13 +149,14 @@ func (g *Gateway) readSpan(q *fsm.Query, m member, b fsm.Bound) (x contribution,
 // boundsOf returns the spans of a patient's time that q covers. For a proven query these are the
 // spans with commitments that were accepted before q and that this store can open.
 func (g *Gateway) boundsOf(q *fsm.Query, m member) (out []fsm.Bound) {
+	segments := slices.DeleteFunc(q.SegmentsAt(g.path), func(x fsm.Segment) bool { return x.Patient != m.pseudonym })
 	if !q.Proven() {
-		for _, span := range q.Record.Spans(m.pseudonym) {
-			out = append(out, fsm.Bound{Patient: m.pseudonym, Span: span})
+		for _, x := range segments {
+			out = append(out, fsm.Bound{Patient: m.pseudonym, Span: x.Span})
 		}
 		return out
 	}
-	g.Ledger.View(func(s *fsm.State) { out = s.Bounds(q, []record.Pseudonym{m.pseudonym}) })
+	g.Ledger.View(func(s *fsm.State) { out = s.Bounds(q, segments) })
 	if len(out) > 0 && out[len(out)-1].End.Epoch <= g.committer.foreignHead(m.id).Epoch {
 		return nil
 	}

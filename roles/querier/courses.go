@@ -23,9 +23,7 @@ func (q *Querier) openCourses(ctx context.Context, r *registeredQuery, rcpt *rec
 	if err := rcpt.AddCourse(checked, r.key.course, sealed); err != nil {
 		return result, verificationError("courses", "query "+shortID(r.id), err)
 	}
-	if err := q.addElsewhere(checked.Query, checked.Courses); err != nil {
-		checked.Warnings = append(checked.Warnings, fmt.Sprintf("cannot determine whether earlier data is on other gateways: %v", err))
-	}
+	q.addElsewhere(checked.Query, checked.Courses)
 	result = report.CourseResult(checked.Courses)
 	var wrong []string
 	for _, c := range checked.Courses {

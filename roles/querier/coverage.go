@@ -81,9 +81,8 @@ func (q *Querier) measureResult(a *Result, late backlog) timeCovered {
 		}
 	}
 	for _, gateway := range slices.Concat(query.Asked, query.SuppressedGateways()) {
-		held, _ := query.Held(gateway)
-		for _, p := range held {
-			holders[p] = gateway
+		for _, x := range query.SegmentsAt(gateway) {
+			holders[x.Patient] = gateway
 		}
 	}
 	for _, c := range report.CoursesOf(a.Result) {

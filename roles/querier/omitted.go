@@ -59,14 +59,13 @@ func (n patientNames) of(patients []record.Pseudonym) (out []string) {
 // missingPatients returns the patients of an accepted gateway whom the query includes and its
 // answer does not list.
 func missingPatients(q *fsm.Query, gateway string) (out []record.Pseudonym) {
-	held, _ := q.Held(gateway)
 	in := q.Answers[gateway].Record.AllPatients()
-	for _, p := range held {
-		if slices.Contains(q.Patients, p) && !slices.Contains(in, p) && len(q.Record.Spans(p)) > 0 {
-			out = append(out, p)
+	for _, x := range q.SegmentsAt(gateway) {
+		if !slices.Contains(in, x.Patient) {
+			out = append(out, x.Patient)
 		}
 	}
-	return out
+	return slices.Compact(out)
 }
 
 // maxCandidates is the largest number of candidates that a warning lists.

@@ -149,7 +149,7 @@ func (q *Querier) newDraft(ask Request, coordinator string) (*draftQuery, error)
 		return nil, err
 	}
 	rec.From, rec.To, rec.After = uint64(window.From), uint64(window.To), ask.after
-	q.Ledger.View(func(s *fsm.State) { rec.CohortHash = record.CohortDigest(s.PatientsOf(rec)) })
+	q.Ledger.View(func(s *fsm.State) { s.SetSubject(q.Signer.Path(), rec) })
 	if err := q.checkMinCohort(rec, ask); err != nil {
 		return nil, err
 	}

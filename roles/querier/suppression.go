@@ -3,7 +3,6 @@ package querier
 import (
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -49,9 +48,6 @@ func (q *Querier) describeSuppression(rec *record.Query, a plannedEpochs, indivi
 	if earlier != nil && !individual {
 		l.Nearest, l.Own = fmt.Sprintf("%x", earlier.ID), earlier.Querier == q.Signer.Path()
 		why = fmt.Sprintf("Compared with %s, this result could otherwise identify a few patients.", q.describeResultOf(earlier))
-	}
-	if moves := q.movesOf(rec, slices.Collect(maps.Keys(who))); len(moves) > 0 {
-		why = report.Capitalise(describeMoves(moves)) + ". " + why
 	}
 	l.Text = "Suppressed: " + what + ". " + why
 	if advice, command := q.liftAdvice(rec); advice != "" && !individual {

@@ -55,7 +55,7 @@ func (s *Server) distributeQuery(ctx context.Context, q *fsm.Query, log *slog.Lo
 	sent := 0
 	for _, gw := range s.Links.Attached() {
 		path := record.RoleGateway + "/" + gw
-		if _, home := q.Held(path); home != s.path() || !slices.Contains(q.Asked, path) {
+		if q.HomeServer(path) != s.path() || !slices.Contains(q.Asked, path) {
 			continue
 		}
 		if err := s.Links.Send(gw, s.newTask(q, ticket)); err != nil {

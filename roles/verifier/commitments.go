@@ -87,7 +87,7 @@ func (v *Verifier) updateIndex(ctx context.Context) error {
 }
 
 // newestCommitments returns the epoch of a gateway's newest accepted SAMPLE and the newest accepted
-// commitment of each patient.
+// commitment of each patient's latest stay there.
 func (v *Verifier) newestCommitments(gateway string, patients [][]byte) (last uint64, heads []wire.Committed, err error) {
 	v.Ledger.View(func(s *fsm.State) {
 		if !v.caughtUp(s) {
@@ -96,7 +96,7 @@ func (v *Verifier) newestCommitments(gateway string, patients [][]byte) (last ui
 		}
 		last = v.Index.Last(gateway)
 		for _, p := range patients {
-			h := s.Head(record.Pseudonym(p))
+			h := s.HeadAt(gateway, record.Pseudonym(p))
 			heads = append(heads, wire.Committed{Epoch: h.Epoch, Commitment: h.Commitment[:]})
 		}
 	})

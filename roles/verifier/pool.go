@@ -127,7 +127,7 @@ func (p *pool) addSample(s *fsm.State, leaf []byte, now time.Time) (index uint64
 	case rec.Previous < last:
 		return 0, nil, refusal(fsm.Stale, "SAMPLE does not follow the gateway's last one")
 	}
-	x, err := s.CheckSample(leaf, uint64(now.UnixMilli()), func(ps record.Pseudonym) fsm.Link { return chainTip(s, own, ps) })
+	x, err := s.CheckSample(leaf, uint64(now.UnixMilli()), func(c fsm.ChainID) fsm.Link { return chainTip(s, own, c) })
 	if err != nil {
 		return 0, nil, err
 	}
@@ -143,15 +143,15 @@ func (p *pool) addSample(s *fsm.State, leaf []byte, now time.Time) (index uint64
 
 // chainTip returns the commitment that a patient's next one must continue: the newest in the
 // gateway's queue, or else the newest accepted one.
-func chainTip(s *fsm.State, own []*entry, ps record.Pseudonym) fsm.Link {
+func chainTip(s *fsm.State, own []*entry, chain fsm.ChainID) fsm.Link {
 	for _, o := range slices.Backward(own) {
 		for i, c := range o.sample.Record.Patients {
-			if c.Patient == ps {
+			if s.ChainAt(c.Patient, o.sample.Epoch) == chain {
 				return fsm.Link{Epoch: o.sample.Epoch, Commitment: record.Hash(c.Commitment), Beatless: o.sample.Record.BeatlessAt(i)}
 			}
 		}
 	}
-	return s.Head(ps)
+	return s.Head(chain)
 }
 
 // refreshKeyShares makes the pool's key shares match those that are pending in the ledger.

@@ -103,7 +103,7 @@ func addCommitted(s *fsm.State, cluster *config.Cluster, detail map[string]strin
 	for _, g := range cluster.Gateways {
 		newest := uint64(0)
 		for _, p := range g.Patients {
-			newest = max(newest, s.Head(record.PseudonymOf(cluster.Name, p)).Epoch)
+			newest = max(newest, s.HeadAt(record.RoleGateway+"/"+g.ID, record.PseudonymOf(cluster.Name, p)).Epoch)
 		}
 		through := wire.NeverCommitted
 		if newest > 0 {

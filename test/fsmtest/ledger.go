@@ -329,9 +329,8 @@ func (l *Ledger) pseudonyms(ids []string) []record.Pseudonym {
 	return record.SortPseudonyms(out)
 }
 
-// Own returns a gateway's patients.
+// Own returns the patients that a gateway holds now.
 func (l *Ledger) Own(path string) []record.Pseudonym {
 	_, id, _ := record.SplitPath(path)
-	g, _ := l.Cluster.Gateway(id)
-	return l.pseudonyms(g.Patients)
+	return l.pseudonyms(l.State.Cluster().PatientsAt(id))
 }

@@ -1,6 +1,7 @@
 package fsmtest
 
 import (
+	"bytes"
 	"slices"
 
 	"statnet/chain/fsm"
@@ -10,8 +11,10 @@ import (
 // Ask brings q up to date, registers it and posts the CUT that starts its clock.
 func (l *Ledger) Ask(q *record.Query) record.Hash {
 	l.T.Helper()
-	if q.Cohort != "" && l.State.Has(fsm.TallyRecords) {
-		q.Batch, q.Tally, q.CohortHash = l.State.LastBatch(), l.State.LastTally(), record.CohortDigest(l.State.PatientsOf(q))
+	if l.State.Has(fsm.TallyRecords) {
+		if l.State.SetSubject("querier/dr-a", q); q.Cohort != "" {
+			q.Batch, q.Tally = l.State.LastBatch(), l.State.LastTally()
+		}
 	}
 	res, err := l.Post("querier/dr-a", q)
 	if err != nil {
@@ -33,43 +36,75 @@ func (l *Ledger) Query(id record.Hash) *fsm.Query {
 
 // AnswerRecord returns a gateway's honest answer.
 func (l *Ledger) AnswerRecord(id record.Hash, gateway string) *record.Answer {
+	return l.AnswerWithout(id, gateway, 0)
+}
+
+// AnswerWithout is like [Ledger.AnswerRecord] for a gateway that has nothing of some patients, for a cause.
+func (l *Ledger) AnswerWithout(id record.Hash, gateway string, cause record.Cause, lacks ...record.Pseudonym) *record.Answer {
 	q := l.Query(id)
-	own := slices.DeleteFunc(l.Own(gateway), func(p record.Pseudonym) bool { return !slices.Contains(q.Patients, p) || len(q.Record.Spans(p)) == 0 })
-	places := l.State.Bounds(q, own)
-	if q.Proven() && len(places) > 0 { // omit the patients without data in the window
-		own = nil
-		for _, b := range places {
-			own = append(own, b.Patient)
+	a := &record.Answer{QueryID: id, ProofSystem: q.ProofSystem(), HomeServer: q.HomeServer(gateway)}
+	var segments []fsm.Segment
+	var own []record.Pseudonym
+	for _, x := range q.SegmentsAt(gateway) {
+		if slices.Contains(lacks, x.Patient) {
+			a.Omissions = append(a.Omissions, record.Omission{Patient: x.Patient, From: x.From, To: x.To, Cause: cause})
+		} else {
+			segments, own = append(segments, x), record.SortPseudonyms(append(own, x.Patient))
 		}
 	}
-	_, gw, _ := record.SplitPath(gateway)
-	g, _ := l.Cluster.Gateway(gw)
-	home, _ := l.State.Cluster().ServerOrSuccessor(g.Server)
-	a := &record.Answer{QueryID: id, ProofSystem: record.ProofNone, HomeServer: "server/" + home.ID,
-		Parts: []record.Part{{Ciphertext: Digest("ciphertext", id, gateway), Patients: own}}}
+	if len(segments) == 0 && len(lacks) > 0 {
+		return &record.Answer{QueryID: id, Outcome: record.DeclinedNoData, HomeServer: a.HomeServer, Omissions: a.Omissions}
+	}
+	a.Parts = []record.Part{{Ciphertext: Digest("ciphertext", id, gateway), Patients: own}}
 	if q.Proven() {
-		a.ProofSystem = q.ProofSystem()
-		a.Parts[0].Proof, a.Parts[0].ProofSize = Digest("answer proof", id, gateway), record.ProofSize
-		if a.Opened = fsm.Opened(places); len(places) == 0 { // refused, as it should be
-			a.Opened = make([]record.Opened, len(own))
-		}
-		a.Omitted, a.Anew = l.State.Omissions(q, gateway, own)
+		l.open(q, gateway, a, l.State.Bounds(q, segments))
 	}
 	if q.Course() {
-		a.Parts = l.courses(q, gateway, own)
+		a.Parts = l.courses(q, gateway, a.Parts[0].Patients, l.State.Bounds(q, segments))
 	}
 	if !q.Proven() && !q.Course() {
-		l.declare(q, a)
+		l.declare(q, a, segments)
 	}
 	return a
 }
 
+// open makes an answer open the bounds, and state the data that resets have lost.
+func (l *Ledger) open(q *fsm.Query, gateway string, a *record.Answer, bounds []fsm.Bound) {
+	part := &a.Parts[0]
+	part.Proof, part.ProofSize = Digest("answer proof", q.ID, gateway), record.ProofSize
+	if len(bounds) == 0 { // refused, as it should be
+		a.Opened = make([]record.Opened, len(part.Patients))
+		return
+	}
+	part.Patients, a.Opened = nil, fsm.Opened(bounds)
+	for _, b := range bounds {
+		part.Patients = append(part.Patients, b.Patient)
+	}
+	if !q.Has(fsm.Stays) {
+		return
+	}
+	for _, x := range l.State.UnstatedOmissions(q, gateway, a) {
+		lost := record.Omission{Patient: x.Patient, From: x.From, To: x.To, Cause: record.CauseLost}
+		for _, b := range l.State.Bounds(q, []fsm.Segment{x}) {
+			lost.To = l.State.Links(q, b)[1].Epoch * record.WindowGrain
+		}
+		a.Omissions = append(a.Omissions, lost)
+	}
+	slices.SortStableFunc(a.Omissions, func(a, b record.Omission) int { return bytes.Compare(a.Patient[:], b.Patient[:]) })
+}
+
 // declare removes the patients without heartbeats from an answer without proofs, and declares the
 // recorded epochs of the others as the query's protocol version requires.
-func (l *Ledger) declare(q *fsm.Query, a *record.Answer) {
+func (l *Ledger) declare(q *fsm.Query, a *record.Answer, segments []fsm.Segment) {
 	var in []record.Pseudonym
 	for _, p := range a.Parts[0].Patients {
-		runs := l.wornIn(p, q.Record.Spans(p))
+		var spans []record.Span
+		for _, x := range segments {
+			if x.Patient == p {
+				spans = append(spans, x.Span)
+			}
+		}
+		runs := l.wornIn(p, record.Join(spans))
 		if len(runs) == 0 {
 			continue
 		}
@@ -78,7 +113,7 @@ func (l *Ledger) declare(q *fsm.Query, a *record.Answer) {
 		}
 	}
 	if a.Parts[0].Patients = in; in == nil {
-		*a = record.Answer{QueryID: a.QueryID, Outcome: record.DeclinedNoData, HomeServer: a.HomeServer}
+		*a = record.Answer{QueryID: a.QueryID, Outcome: record.DeclinedNoData, HomeServer: a.HomeServer, Omissions: a.Omissions}
 		return
 	}
 	for range l.State.CellBounds(q, fsm.Bound{}) {
@@ -129,12 +164,12 @@ func (l *Ledger) Run(q *record.Query) (id record.Hash, size uint64) {
 	return id, l.Finish(id)
 }
 
-// courses returns the parts of an answer to a course, one for each patient.
-func (l *Ledger) courses(q *fsm.Query, gateway string, patients []record.Pseudonym) (parts []record.Part) {
-	for _, p := range patients {
-		part := record.Part{Ciphertext: Digest("course", q.ID, gateway, p), Patients: []record.Pseudonym{p}}
-		if q.Proven() {
-			chain := fsm.ChainOf(l.State.Links(q, p))
+// courses returns the parts of an answer to a course, one for each entry of patients.
+func (l *Ledger) courses(q *fsm.Query, gateway string, patients []record.Pseudonym, bounds []fsm.Bound) (parts []record.Part) {
+	for i, p := range patients {
+		part := record.Part{Ciphertext: Digest("course", q.ID, gateway, p, i), Patients: []record.Pseudonym{p}}
+		if q.Proven() && i < len(bounds) {
+			chain := fsm.ChainOf(l.State.Links(q, bounds[i]))
 			part.Proof, part.ProofSize = chain.Digest(), uint64(len(chain))
 		}
 		parts = append(parts, part)

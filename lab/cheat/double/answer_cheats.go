@@ -206,7 +206,9 @@ func LeavesOut(g *gateway.Gateway) {
 			a.Parts[0].Patients, a.Opened = a.Parts[0].Patients[1:], a.Opened[1:]
 			g.Ledger.View(func(s *fsm.State) {
 				if q, ok := s.Query(a.QueryID); ok {
-					a.Omitted, a.Anew = s.Omissions(q, g.Signer.Path(), a.AllPatients())
+					for _, x := range s.UnstatedOmissions(q, g.Signer.Path(), a) {
+						a.Omissions = append(a.Omissions, record.Omission{Patient: x.Patient, From: x.From, To: x.To, Cause: record.CauseNoBeats})
+					}
 				}
 			})
 		}
