@@ -160,7 +160,7 @@ func nothingToDo(s *fsm.State, a amendment) (*Outcome, error) {
 	out := body{policy: &record.PolicyBody{Seq: s.Policy().Seq}}.outcome("")
 	out.Changes, out.Unchanged = []string{"nothing to do: " + a.done}, true
 	if t := a.repeated; t != nil {
-		if t.to == "" && h != nil && len(h[t.patient]) == 0 { // a typing error must not pass for a discharge
+		if t.to == "" && len(s.Holdings(t.patient)) == 0 { // a typing error must not pass for a discharge
 			return nil, cli.Usagef("statnet patient list", "PATIENT %s: was never admitted", t.patient)
 		}
 		out.Next = t.nextSteps(s)
