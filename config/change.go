@@ -15,14 +15,14 @@ func (c *Cluster) WithVerifiers(verifiers []Verifier, f, q int) (*Cluster, error
 	return out.validated()
 }
 
-// WithMembers returns a copy of the cluster after removing and then adding gateways, queriers and
-// operators. A node in both lists gets a new key. A removed gateway's patients stay in their
-// cohorts, but no gateway answers for them. A new gateway has no patients until a policy document
-// assigns some.
+// WithMembers returns a copy of the cluster after removing and then adding gateways, queriers,
+// operators and officers. A member in both lists gets a new key. A removed gateway's patients stay
+// in their cohorts, but no gateway answers for them. A new gateway has no patients until a policy
+// document assigns some.
 func (c *Cluster) WithMembers(added []Member, removed []string) (*Cluster, error) {
 	out := c.clone()
 	for _, path := range removed {
-		if _, ok := out.RecordKey(path); !ok {
+		if !out.lists(path) {
 			return nil, fmt.Errorf("%s is not in the roster", path)
 		}
 		_, gone, err := out.memberEntry(path)
@@ -32,7 +32,7 @@ func (c *Cluster) WithMembers(added []Member, removed []string) (*Cluster, error
 		*gone = true
 	}
 	for _, m := range added {
-		if _, ok := out.RecordKey(m.Path()); ok {
+		if out.lists(m.Path()) {
 			return nil, fmt.Errorf("%s is in the roster already", m.Path())
 		}
 		key, gone, err := out.memberEntry(m.Path())
@@ -42,6 +42,12 @@ func (c *Cluster) WithMembers(added []Member, removed []string) (*Cluster, error
 		*gone, *key = false, slices.Clone(m.RecordKey)
 	}
 	return out.validated()
+}
+
+// lists reports whether path names a node of the roster or an officer in force.
+func (c *Cluster) lists(path string) bool {
+	_, isNode := c.RecordKey(path)
+	return isNode || slices.ContainsFunc(c.OfficersInForce(), func(o Officer) bool { return o.Path() == path })
 }
 
 // WithServerAt returns a copy of the cluster in which the server at path, such as "server/s1", has
@@ -102,11 +108,12 @@ func (c *Cluster) clone() *Cluster {
 	out.Gateways = slices.Clone(c.Gateways)
 	out.Queriers = slices.Clone(c.Queriers)
 	out.Operators = slices.Clone(c.Operators)
+	out.Officers = slices.Clone(c.Officers)
 	return &out
 }
 
-// memberEntry returns the fields of a node that a ROSTER of kind 1 may change. It adds an entry for
-// a node that has never been in the roster.
+// memberEntry returns the fields of a member that a ROSTER of kind 1 may change. It adds an entry for
+// a member that has never been in the roster.
 func (c *Cluster) memberEntry(path string) (key *Hex, removed *bool, err error) {
 	switch role, id, _ := strings.Cut(path, "/"); role {
 	case RoleGateway:
@@ -118,8 +125,15 @@ func (c *Cluster) memberEntry(path string) (key *Hex, removed *bool, err error) 
 	case RoleOperator:
 		o := findOrAdd(&c.Operators, c.Operator, id, Operator{ID: id})
 		return &o.RecordKey, &o.Removed, nil
+	case RoleOfficer:
+		o := findOrAdd(&c.Officers, c.officer, id, Officer{ID: id})
+		return &o.RecordKey, &o.Removed, nil
 	}
-	return nil, nil, fmt.Errorf("%s: only gateways, queriers and operators can be added or removed individually", path)
+	return nil, nil, fmt.Errorf("%s: only gateways, queriers, operators and officers can be added or removed individually", path)
+}
+
+func (c *Cluster) officer(id string) (*Officer, bool) {
+	return find(c.Officers, func(o *Officer) bool { return o.ID == id })
 }
 
 func findOrAdd[T any](list *[]T, find func(id string) (*T, bool), id string, fresh T) *T {

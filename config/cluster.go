@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"reflect"
+	"slices"
 )
 
 // ParamsID is the identifier of the one parameter set of the encryption,
@@ -124,6 +125,16 @@ type Operator struct {
 type Officer struct {
 	ID        string `yaml:"id" required:"true" example:"dpo-1" doc:"name of the officer"`
 	RecordKey Hex    `yaml:"record_key" required:"true" example:"<64 hexadecimal digits>" doc:"Ed25519 public key that signs policies, 32 bytes"`
+
+	Removed bool `yaml:"-"` // by a ROSTER record: the key is revoked
+}
+
+// Path returns the name of the officer in approvals, such as "officer/dpo-1".
+func (o Officer) Path() string { return RoleOfficer + "/" + o.ID }
+
+// OfficersInForce returns the officers whose keys are not revoked.
+func (c *Cluster) OfficersInForce() []Officer {
+	return slices.DeleteFunc(slices.Clone(c.Officers), func(o Officer) bool { return o.Removed })
 }
 
 // Cohort is a named group of patients.

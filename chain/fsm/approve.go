@@ -17,13 +17,14 @@ import (
 //	ROSTER 2, protocol version   every verifier
 //	ROSTER 3, proving keys       every server and verifier
 //
-// A server's replacement (kind 4) needs several quorums; see [State.ReplacementQuorums].
+// A server's replacement (kind 4) and a change of officers (kind 1) need several quorums; see
+// [State.JointQuorums].
 func (s *State) Approvers(t record.Type, kind uint8) (keys map[string][32]byte, need int) {
 	cfg, keys := s.settings, map[string][32]byte{}
 	switch {
 	case t == record.TypePolicy:
-		for _, o := range cfg.cluster.Officers {
-			keys[config.RoleOfficer+"/"+o.ID] = fixed32(o.RecordKey)
+		for _, o := range cfg.cluster.OfficersInForce() {
+			keys[o.Path()] = fixed32(o.RecordKey)
 		}
 		return keys, cfg.cluster.Approvals.Officers
 	case t == record.TypeBatch, t == record.TypeTally, t == record.TypeEnd, kind == record.RosterVerifiers, kind == record.RosterProtocol:

@@ -2,40 +2,12 @@ package fsm
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
 	"statnet/chain/record"
 	"statnet/config"
 )
-
-// Quorum is one group of approvers, of which Need must sign.
-type Quorum struct {
-	Role string              // "server", "officer" or "operator"
-	Keys map[string][32]byte // record keys, by path
-	Need int
-}
-
-// Missing returns how many approvals the quorum still lacks. It does not verify signatures.
-func (q Quorum) Missing(approvals []record.Approval) int {
-	missing := q.Need
-	for path := range q.Keys {
-		if slices.ContainsFunc(approvals, func(a record.Approval) bool { return a.Path == path }) {
-			missing--
-		}
-	}
-	return max(missing, 0)
-}
-
-// QuorumKeys returns the keys of all members of the quorums, for [CheckApprovals].
-func QuorumKeys(quorums []Quorum) map[string][32]byte {
-	keys := map[string][32]byte{}
-	for _, q := range quorums {
-		maps.Copy(keys, q.Keys)
-	}
-	return keys
-}
 
 // ReplacementQuorums returns the quorums that must all approve the replacement of the server with
 // the path old: surviving servers, officers and operators. As many servers must approve as can
@@ -49,9 +21,7 @@ func (s *State) ReplacementQuorums(old string) ([]Quorum, error) {
 			survivors.Keys[path] = cfg.keys[path]
 		}
 	}
-	officers, operators := Quorum{Role: config.RoleOfficer}, Quorum{Role: config.RoleOperator}
-	officers.Keys, officers.Need = s.Approvers(record.TypePolicy, 0)
-	operators.Keys, operators.Need = s.Approvers(record.TypeRoster, record.RosterMembers)
+	officers, operators := s.officerQuorum(), s.operatorQuorum()
 	switch {
 	case !s.Has(ServerReplacement):
 		return nil, refuse(Unsupported, "ROSTER: replacing a server needs protocol version %d, the ledger has %d; update every node first", ServerReplacement.Since(), s.d.Protocol)
@@ -63,25 +33,10 @@ func (s *State) ReplacementQuorums(old string) ([]Quorum, error) {
 	case len(officers.Keys) == 0:
 		return nil, refuse(WrongRole, "ROSTER: %s cannot be replaced: officers must approve it, and cluster.yaml names none", old)
 	}
+	if err := s.CheckOfficerQuorum(); err != nil {
+		return nil, err
+	}
 	return []Quorum{survivors, officers, operators}, nil
-}
-
-// checkReplacementApprovals verifies the approvals of a ROSTER of kind 4. Each one signs the
-// ledger's origin and the whole body.
-func (s *State) checkReplacementApprovals(r *record.Roster) error {
-	quorums, err := s.ReplacementQuorums(r.Body.Replace.Old)
-	if err != nil {
-		return err
-	}
-	if _, err := CheckApprovals(s.d.Origin, record.TypeRoster, r.Body, r.Approvals, QuorumKeys(quorums)); err != nil {
-		return err
-	}
-	for _, q := range quorums {
-		if missing := q.Missing(r.Approvals); missing > 0 {
-			return refuse(WrongRole, "ROSTER: %d approvals by %ss, %d are needed to replace a server", q.Need-missing, q.Role, q.Need)
-		}
-	}
-	return nil
 }
 
 // validateReplacement validates a ROSTER that gives a server's position and gateways to a new
@@ -118,7 +73,7 @@ func (s *State) validateReplacement(index uint64, b *record.RosterBody) (effect,
 	}, nil
 }
 
-// keyWasUsed reports whether any node has ever had the key, for records or for checkpoints.
+// keyWasUsed reports whether any node or officer has ever had the key, for records or for checkpoints.
 func (s *State) keyWasUsed(key [32]byte) bool {
 	for _, keys := range s.d.Keys {
 		if slices.Contains(keys, key) {

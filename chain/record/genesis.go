@@ -1,5 +1,7 @@
 package record
 
+import "strings"
+
 // FaultMode is the fault model that the verifiers' quorum satisfies.
 type FaultMode uint8
 
@@ -118,7 +120,7 @@ type Roster struct {
 // Kinds of a ROSTER.
 const (
 	RosterVerifiers = 0 // replaces the list of verifiers
-	RosterMembers   = 1 // adds and removes gateways, queriers and operators, moves servers
+	RosterMembers   = 1 // adds and removes gateways, queriers, operators and (since version 7) officers, moves servers
 	RosterProtocol  = 2 // upgrades the ledger protocol version
 	RosterProofs    = 3 // sets the proving and verifying keys
 	RosterServer    = 4 // replaces one server, since version 6
@@ -216,7 +218,23 @@ func (r *Roster) check() error {
 			return malformed("ROSTER: address of %d bytes, limit %d", len(m.Address), maxAddress)
 		}
 	}
-	return checkPaths(r.Body.Added, r.Body.Verifiers)
+	for _, m := range r.Body.Added {
+		if _, _, err := SplitMemberPath(m.Path); err != nil {
+			return err
+		}
+	}
+	return checkPaths(nil, r.Body.Verifiers)
+}
+
+// RoleOfficer is the role in the path of a data protection officer, who approves records but is no node.
+const RoleOfficer = "officer"
+
+// SplitMemberPath is like [SplitPath], but also accepts the path of an officer.
+func SplitMemberPath(path string) (role, id string, err error) {
+	if id, ok := strings.CutPrefix(path, RoleOfficer+"/"); ok && idPattern.MatchString(id) {
+		return RoleOfficer, id, nil
+	}
+	return SplitPath(path)
 }
 
 // maxAddress bounds host:port, bytes: a name in DNS has at most 253.

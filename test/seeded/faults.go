@@ -82,6 +82,24 @@ var Faults = []Fault{
 	{"a verifier approves a sum under an older protocol version", "roles/verifier",
 		"case record.TallyBody:\n\t\treturn v.checkNotPaused(ctx, wire.CodeUnavailable)", "case record.TallyBody:", "roles/verifier", "TestQueriesOfOlderBuildsEnd"},
 
+	// Changing the officers.
+	{"operators change the officers alone", "chain/fsm",
+		"case ChangesOfficers(b):", "case false:", "chain/fsm", "TestAChangeOfOfficersNeedsTheOthersAndTheOperators"},
+	{"officers change the officers without the operators", "chain/fsm",
+		"[]Quorum{officers, s.operatorQuorum()}", "[]Quorum{officers, {Keys: s.operatorQuorum().Keys}}", "chain/fsm", "TestAChangeOfOfficersNeedsTheOthersAndTheOperators"},
+	{"an officer's key approves its own revocation", "chain/fsm",
+		"delete(officers.Keys, path)", "", "chain/fsm", "TestAChangeOfOfficersNeedsTheOthersAndTheOperators"},
+	{"one officer revokes all others at once", "chain/fsm",
+		"others--", "others -= len(b.Removed)", "chain/fsm", "TestAChangeOfOfficersNeedsTheOthersAndTheOperators"},
+	{"a revoked key still approves", "chain/fsm",
+		"range cfg.cluster.OfficersInForce() {", "range cfg.cluster.Officers {", "chain/fsm", "TestARevokedKeySignsNothing"},
+	{"a revoked key returns as a node's", "chain/fsm",
+		"s.officerWith(record.KeyID(m.Key[:])) != \"\" || ", "", "chain/fsm", "TestARevokedKeyNeverReturns"},
+	{"an officer gets a node's earlier key", "chain/fsm",
+		" || IsOfficer(m.Path) && s.keyWasUsed(m.Key)", "", "chain/fsm", "TestARevokedKeyNeverReturns"},
+	{"the officers change under protocol version 6", "chain/fsm",
+		"if !s.Has(OfficerChanges) {", "if false {", "chain/fsm", "TestOfficersChangeFromVersion7On"},
+
 	// Replacing a server, and the seeds of sub-keys.
 	{"operators replace a server without the surviving servers", "chain/fsm",
 		"[]Quorum{survivors, officers, operators}", "[]Quorum{{Keys: survivors.Keys}, officers, operators}", "chain/fsm", "TestReplacingAServerNeedsEveryQuorum"},
