@@ -39,6 +39,7 @@ type Outcome struct {
 	Fingerprint string    `json:"fingerprint,omitempty"` // of the join request or proposal file
 	Missing     []Missing `json:"missing,omitempty"`     // approvals that are still required
 	newcomer    string    // id of the server that replaces another
+	joint       bool      // several groups must approve
 
 	// For a gateway that joins with patients: the leaf of the policy that assigns them, or else the
 	// proposal that officers must sign.
@@ -48,7 +49,7 @@ type Outcome struct {
 }
 
 func (b body) outcome(file string) *Outcome {
-	out := &Outcome{Schema: "statnet.change.v1", File: file, Kind: b.kind(), Seq: b.seq(), Approvals: []string{}}
+	out := &Outcome{Schema: "statnet.change.v1", File: file, Kind: b.kind(), Seq: b.seq(), Approvals: []string{}, joint: b.needsJointApproval()}
 	if b.kind() == Server {
 		out.newcomer = strings.TrimPrefix(b.roster.Replace.New, serverPrefix)
 	}
@@ -75,7 +76,7 @@ func (o Outcome) rows() cli.Rows {
 		r.Add("leaf", *o.Leaf)
 	}
 	switch {
-	case o.Leaf == nil && o.Kind == Server:
+	case o.Leaf == nil && o.joint:
 		r.Notes = append([]string{""}, o.missingLines()...)
 	case o.Kind == Server:
 		r.Notes = []string{"", "the change is on the ledger; queries pause until the servers have generated a new key: statnet status"}
@@ -147,7 +148,7 @@ type consent struct {
 
 // approve previews the changes that b would make. If the signer has consented, it adds a signature
 // to list, passes the list to keep, and submits the record once it has enough signatures. It also
-// signs a server's replacement with the officers' keys in the files officerKeys.
+// signs a server's replacement or a change of officers with the keys in the files officerKeys.
 func (by consent) approve(ctx context.Context, l *ledger, b body, list []record.Approval, file string, officerKeys []string, keep func([]Approval) error) (*Outcome, error) {
 	out := b.outcome(file)
 	if b.kind() == Protocol {
@@ -173,11 +174,11 @@ func (by consent) approve(ctx context.Context, l *ledger, b body, list []record.
 	})
 }
 
-// signAll adds the signer's approval and, to a server's replacement, the officers'. For a preview,
-// out says which approvals are missing without them.
+// signAll adds the signer's approval and, to a roster change that needs them, the officers'. For a
+// preview, out says which approvals are missing without them.
 func (by consent) signAll(s *fsm.State, origin string, b body, list []record.Approval, officerKeys []string, out *Outcome) ([]record.Approval, error) {
 	signers := []record.Signer{by.signer}
-	if b.kind() == Server {
+	if b.needsJointApproval() {
 		officers, err := loadOfficers(s, officerKeys)
 		if err != nil {
 			return nil, err
@@ -191,8 +192,12 @@ func (by consent) signAll(s *fsm.State, origin string, b body, list []record.App
 			return nil, err
 		}
 	}
+	valid := withoutRevoked(s, list)
+	if len(valid) < len(list) {
+		out.Changes = append(out.Changes, "! this proposal was signed with a key that is now revoked; that signature no longer counts")
+	}
 	if !by.yes {
-		out.Missing = missingApprovals(b.quorums(s), list)
+		out.Missing = missingApprovals(b.quorums(s), valid)
 	}
 	return signed, nil
 }
@@ -205,7 +210,7 @@ func (by consent) showUnsigned(out *Outcome) error {
 	for _, c := range out.Changes {
 		fmt.Fprintln(by.show, c)
 	}
-	if out.Kind == Server && len(out.Missing) > 0 {
+	if out.joint && len(out.Missing) > 0 {
 		fmt.Fprintln(by.show, strings.Join(out.missingLines(), "\n"))
 	}
 	return &cli.Error{Code: cli.Usage, Preview: true, Err: errNotSigned, What: fmt.Sprintf("%s %d is not signed yet", out.Kind, out.Seq),
@@ -227,11 +232,13 @@ func awaitInForce(ctx context.Context, c ledgerCopy, leaf uint64) bool {
 	return err == nil && !later
 }
 
-// sign checks the proposal against the ledger and adds one approval.
+// sign checks the proposal against the ledger and adds one approval. It drops the approvals by
+// keys that have been revoked.
 func sign(s *fsm.State, origin string, b body, list []record.Approval, signer record.Signer, out *Outcome) ([]record.Approval, error) {
-	if err := b.validate(s); err != nil {
+	if err := cmp.Or(checkNotRevoked(s, signer), b.validate(s)); err != nil {
 		return nil, err
 	}
+	list = withoutRevoked(s, list)
 	keys, need := b.approvers(s)
 	if key, ok := keys[signer.Path()]; !ok || signer.KeyID() != record.KeyID(key[:]) {
 		return nil, &cli.Error{Code: cli.NotAuthorised, What: fmt.Sprintf("approve: %s may not sign this change, or not with this key", signer.Path()),

@@ -43,7 +43,7 @@ func rosterCommand() *cobra.Command {
 func rosterShow() *cobra.Command {
 	return &cobra.Command{
 		Use: "show", Short: "List the current members and pending join requests", Args: cobra.NoArgs,
-		Long: "Reads the ledger from the verifiers and lists every node of the roster in force, with its keys.",
+		Long: "Reads the ledger from the verifiers and lists every node and officer in force, with their keys.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return withNode(cmd, func(n *node.Node) (result, error) {
 				var r Roster
@@ -75,6 +75,11 @@ the record.
 
 Verifiers are changed in a proposal of their own. The new list takes effect at the
 first checkpoint after its record, which both old and new verifiers sign.
+
+--remove officer/ID revokes an officer's key for good, and --add officer/ID=KEY adds
+an officer or a new key (statnet policy keygen). The operators must sign, and as many
+of the other officers as a policy needs, or all of them if they are fewer. The only
+officer's key cannot be revoked.
 
 --move changes the address of a server or verifier. --replace-server replaces a
 server that is lost for good; a threshold of the surviving servers, the officers and
@@ -124,8 +129,8 @@ A protocol upgrade needs no proposal: ` + upgradeIsAutomatic + `.`,
 	}
 	f := cmd.Flags()
 	f.StringVar(&out, "out", "", "proposal file to write")
-	f.StringArrayVar(&members.Add, "add", nil, "PATH=KEY: add a gateway, querier or operator, e.g. gateway/gw-9=<64 hex>")
-	f.StringArrayVar(&members.Remove, "remove", nil, "PATH: remove a gateway, querier or operator, e.g. gateway/gw-1")
+	f.StringArrayVar(&members.Add, "add", nil, "PATH=KEY: add a gateway, querier, operator or officer, e.g. gateway/gw-9=<64 hex>")
+	f.StringArrayVar(&members.Remove, "remove", nil, "PATH: remove a gateway, querier, operator or officer, e.g. gateway/gw-1")
 	f.StringArrayVar(&move, "move", nil, "PATH=HOST:PORT: new address of a server, e.g. server/s1=s1.home.lan:7000; a verifier has two, verifier/v1=v1.home.lan:7100,v1.home.lan:7200")
 	f.StringVar(&replace, "replace-server", "", "replace a lost server: "+replacementExample)
 	f.StringVar(&members.Reason, "reason", "", "reason, shown to the signers and recorded on the ledger")
@@ -176,7 +181,8 @@ the assignment of its patients, and each --doctor may query them by name.
 
 The replacement of a lost server is approved on each surviving server, and on the
 operator's machine with --officer-key, in any order. Each command prints who must
-still sign.
+still sign. Officers also sign a change of officers, with --officer-key or with
+statnet policy approve.
 
 ` + fingerprintHelp,
 		Example: "  statnet roster approve change.json --yes\n  sudo statnet roster approve gw-4 --yes --doctor dr-a --officer-key /media/usb/dpo-1.key",
@@ -192,7 +198,7 @@ still sign.
 		},
 	}
 	cmd.Flags().BoolVar(&yes, "yes", false, "sign; without it the change is only shown")
-	cmd.Flags().Var((*repeatedString)(&officerKeys), "officer-key", "key of a data protection officer, to sign the assignment of a new gateway's patients or a server's replacement; repeat it for each officer")
+	cmd.Flags().Var((*repeatedString)(&officerKeys), "officer-key", "key of a data protection officer, to sign the assignment of a new gateway's patients, a server's replacement or a change of officers; repeat it for each officer")
 	cmd.Flags().StringVar(&fingerprint, "fingerprint", "", "refuse unless the request or proposal has this fingerprint, as enroll or propose printed it")
 	cmd.Flags().StringSliceVar(&doctors, "doctor", nil, "querier who treats a new gateway's patients and may query them by name; repeatable")
 	return cmd
@@ -232,7 +238,7 @@ replaces the whole policy, and the data protection officers must sign it.`,
 
 func policyCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "policy", Short: "Show or change the access policy"}
-	cmd.AddCommand(policyPropose(), policyApprove(), policyShow(), policyGrant(), policyRevoke())
+	cmd.AddCommand(policyPropose(), policyApprove(), policyShow(), policyGrant(), policyRevoke(), policyKeygen())
 	return cmd
 }
 
@@ -254,6 +260,28 @@ func policyShow() *cobra.Command {
 	}
 }
 
+func policyKeygen() *cobra.Command {
+	return &cobra.Command{
+		Use: "keygen FILE", Short: "Generate a new key for a data protection officer",
+		Args: cli.Exactly[*cobra.Command](1, "FILE", "statnet policy keygen dpo-1.key"),
+		Long: `Writes a new private key to FILE, which must not exist, and prints its public record
+key. It needs no node and no network, so an officer can run it on any machine. The key
+signs nothing until a roster change adds it (statnet roster propose --add).`,
+		Example: "  statnet policy keygen /media/usb/dpo-1-new.key",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			globals, err := cli.GlobalsFrom(cmd.Flags())
+			if err != nil {
+				return err
+			}
+			key, err := generateOfficerKey(args[0])
+			if err != nil {
+				return err
+			}
+			return cli.Print(cmd.OutOrStdout(), globals.Output, key, key.rows())
+		},
+	}
+}
+
 func policyApprove() *cobra.Command {
 	var yes bool
 	var key, id, fingerprint string
@@ -262,6 +290,7 @@ func policyApprove() *cobra.Command {
 		Long: `Shows what the proposal in FILE would change in the current policy and, with --yes,
 signs it with an officer's key. An officer runs no node, so the command connects with
 an operator's --config, and submits the policy once enough officers have signed.
+FILE can also be a change of officers or a server's replacement.
 
 ` + fingerprintHelp,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -280,7 +309,7 @@ an operator's --config, and submits the policy once enough officers have signed.
 	}
 	f := cmd.Flags()
 	f.StringVar(&key, "key", "", "the officer's key file")
-	f.StringVar(&id, "officer", "", "the officer's id in cluster.yaml, e.g. dpo-1")
+	f.StringVar(&id, "officer", "", "the officer's id, as roster show lists it, e.g. dpo-1")
 	f.StringVar(&fingerprint, "fingerprint", "", "refuse unless the proposal has this fingerprint, as propose printed it")
 	f.BoolVar(&yes, "yes", false, "sign; without it the change is only shown")
 	return cmd

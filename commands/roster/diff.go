@@ -61,6 +61,9 @@ func memberChanges(s *fsm.State, b *record.RosterBody) []string {
 			out = append(out, fmt.Sprintf("~ %s: its suspension for the evidence of leaf %d ENDS", m.Path, leaf))
 		}
 	}
+	if fsm.ChangesOfficers(b) {
+		out = append(out, officerChanges(b, next)...)
+	}
 	if len(out) == 0 {
 		out = append(out, "nothing changes")
 	}

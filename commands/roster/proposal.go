@@ -10,13 +10,13 @@ package roster
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
 	"io"
 	"os"
 	"slices"
-	"strings"
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
@@ -34,7 +34,7 @@ const Schema = "statnet.proposal.v1"
 
 // Kinds of a proposal.
 const (
-	Members   = "members"   // ROSTER kind 1: gateways, queriers, operators
+	Members   = "members"   // ROSTER kind 1: gateways, queriers, operators, officers
 	Verifiers = "verifiers" // ROSTER kind 0
 	Protocol  = "rules"     // ROSTER kind 2, which no longer needs signatures
 	Server    = "server"    // ROSTER kind 4: a lost server is replaced
@@ -98,15 +98,19 @@ func (b body) recordType() record.Type {
 	return record.TypeRoster
 }
 
+// needsJointApproval reports whether officers and other groups must all approve the body.
+func (b body) needsJointApproval() bool { return b.kind() == Server || b.changesOfficers() }
+
 // quorums returns the groups that must all approve a body that has passed [body.check].
 func (b body) quorums(s *fsm.State) []fsm.Quorum {
+	if b.needsJointApproval() {
+		quorums, _ := s.JointQuorums(b.roster) // check has reported the error
+		return quorums
+	}
 	var q fsm.Quorum
 	switch b.kind() {
 	case Protocol:
 		return nil
-	case Server:
-		quorums, _ := s.ReplacementQuorums(b.roster.Replace.Old) // check has reported the error
-		return quorums
 	case Policy:
 		q.Role = config.RoleOfficer
 		q.Keys, q.Need = s.Approvers(record.TypePolicy, 0)
@@ -141,7 +145,7 @@ func (b body) check(s *fsm.State) error {
 	case b.seq() != next:
 		return fmt.Errorf("the proposal is change %d, but the next change is %d: another change came first; propose it again", b.seq(), next)
 	case b.policy != nil:
-		return s.CheckPolicy(b.policy)
+		return cmp.Or(s.CheckOfficerQuorum(), s.CheckPolicy(b.policy))
 	}
 	return s.CheckRoster(b.roster)
 }
@@ -150,11 +154,6 @@ func (b body) check(s *fsm.State) error {
 // address into the roster.
 func (b body) validate(s *fsm.State) error {
 	if err := b.check(s); err != nil {
-		if b.removesOfficer() { // the ledger says that the officer is not in the roster
-			return &cli.Error{Code: cli.Refused, What: "an officer's key cannot be revoked in this version", Err: err,
-				Cause: "cluster.yaml fixes the officers for the life of the ledger",
-				Next:  "to replace an officer, start a ledger that follows this one: see --after in statnet init --help"}
-		}
 		return refusedBy(err)
 	}
 	for _, address := range b.newAddresses(s) {
@@ -163,10 +162,6 @@ func (b body) validate(s *fsm.State) error {
 		}
 	}
 	return nil
-}
-
-func (b body) removesOfficer() bool {
-	return b.roster != nil && slices.ContainsFunc(b.roster.Removed, func(path string) bool { return strings.HasPrefix(path, config.RoleOfficer+"/") })
 }
 
 func (b body) newAddresses(s *fsm.State) (out []string) {

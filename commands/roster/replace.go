@@ -90,9 +90,13 @@ func missingApprovals(quorums []fsm.Quorum, list []record.Approval) (out []Missi
 	return out
 }
 
-// missingLines lists the approvals that a replacement still needs, and where to give them.
+// missingLines lists the approvals that a joint change still needs, and where to give them.
 func (o Outcome) missingLines() []string {
-	out := []string{"the replacement waits for these approvals, in any order:"}
+	what := "change"
+	if o.Kind == Server {
+		what = "replacement"
+	}
+	out := []string{"the " + what + " waits for these approvals, in any order:"}
 	for _, m := range o.Missing {
 		where, flag := "on that "+m.Role+"'s machine", ""
 		if m.Role == config.RoleOfficer {

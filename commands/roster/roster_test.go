@@ -266,7 +266,7 @@ func TestRosterShowsWhoTakesPart(t *testing.T) {
 	if r.Seq != 1 || r.Quorum != 3 || r.Faulty != 1 || len(r.Suspended)+len(r.NotCounted) != 0 {
 		t.Errorf("roster = %+v, want change 1, 3 to sign, 1 faulty", r)
 	}
-	if rows := r.rows(); len(rows.Notes) != 2 || !strings.Contains(rows.Notes[1], "roster change 1, policy of leaf 0 (0: cluster.yaml), 3 verifiers must sign, 1 may be faulty") {
+	if rows := r.rows(); len(rows.Notes) != 3 || !strings.Contains(rows.Notes[1], "roster change 1, policy of leaf 0 (0: cluster.yaml), 3 verifiers must sign, 1 may be faulty") {
 		t.Errorf("notes = %q", rows.Notes)
 	}
 }
@@ -442,15 +442,5 @@ func TestThePolicyInForceCanBeProposed(t *testing.T) {
 	}
 	if text := string(policyText(l.State)); !strings.Contains(text, "# The policy of ward.example: the POLICY of leaf ") {
 		t.Errorf("the policy does not say where it stands:\n%s", text)
-	}
-}
-
-func TestAnOfficerCannotBeRemoved(t *testing.T) {
-	l := fsmtest.New(t, fsmtest.Options{})
-	_, err := buildChange(l.State, MemberChange{Remove: []string{"officer/dpo-1"}}.body)
-	var out strings.Builder
-	must.Equal(t, cli.Report(&out, err), cli.Refused)
-	if got := out.String(); !strings.HasPrefix(got, "error: an officer's key cannot be revoked") || strings.Contains(got, "not in the roster") {
-		t.Errorf("the refusal is\n%s", got)
 	}
 }

@@ -3,6 +3,7 @@ package roster
 import (
 	"encoding/hex"
 	"fmt"
+	"slices"
 	"strings"
 
 	"statnet/chain/fsm"
@@ -22,6 +23,9 @@ type Roster struct {
 	Faulty    int      `json:"faulty"`
 	Members   []Member `json:"members"`
 	Suspended []string `json:"suspended"`
+
+	Officers      []Member `json:"officers"`       // in force
+	OfficerQuorum int      `json:"officer_quorum"` // officers that must sign a policy
 
 	NotCounted []string `json:"not_counted"` // verifiers that have equivocated
 
@@ -48,7 +52,7 @@ func waitingNodes(list []wire.JoinRequest) (out []Waiting) {
 	return out
 }
 
-// Member is one node of the roster.
+// Member is one node or officer of the roster.
 type Member struct {
 	Path    string `json:"path"`
 	Address string `json:"address,omitempty"`
@@ -59,6 +63,7 @@ type Member struct {
 func rosterOf(s *fsm.State) Roster {
 	c := s.Cluster()
 	out := Roster{Schema: "statnet.roster.v1", Seq: s.RosterSeq(), Policy: s.Policy().Leaf, Quorum: c.Q(), Faulty: c.F(), Suspended: []string{}, NotCounted: []string{}}
+	out.Officers, out.OfficerQuorum = officersOf(c), c.Approvals.Officers
 	for _, m := range c.Members() {
 		member := Member{Path: m.Path(), Address: m.Address, Key: hex.EncodeToString(m.RecordKey)}
 		if v, ok := c.Verifier(m.ID); ok && m.Role == config.RoleVerifier {
@@ -85,10 +90,11 @@ func rosterOf(s *fsm.State) Roster {
 
 func (s Roster) rows() cli.Rows {
 	r := cli.Rows{Head: []string{"node", "address", "record key", "cosign key"}}
-	for _, m := range s.Members {
+	for _, m := range slices.Concat(s.Members, s.Officers) {
 		r.Add(m.Path, cli.Printable(m.Address), m.Key, m.Cosign)
 	}
 	r.Notes = []string{"", fmt.Sprintf("roster change %d, policy of leaf %d (0: cluster.yaml), %d verifiers must sign, %d may be faulty", s.Seq, s.Policy, s.Quorum, s.Faulty)}
+	r.Notes = append(r.Notes, describePolicyQuorum(s.Officers, s.OfficerQuorum))
 	if s.VerifiersFrom > 0 {
 		r.Notes = append(r.Notes, fmt.Sprintf("the new verifiers take over at the first checkpoint of at least %d records", s.VerifiersFrom))
 	}
