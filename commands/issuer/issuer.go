@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net"
 	"os"
-	"slices"
 	"strings"
 	"time"
 
@@ -14,7 +13,7 @@ import (
 
 	"statnet/chain"
 	"statnet/chain/fsm"
-	"statnet/config"
+	"statnet/chain/record"
 	"statnet/crypto/pki"
 	"statnet/internal/cli"
 	"statnet/internal/node"
@@ -126,8 +125,9 @@ func (i *Issuer) Waiting(context.Context) (list []wire.JoinRequest, err error) {
 
 // Sign implements wire.IssuerHandler.
 func (i *Issuer) Sign(_ context.Context, node string, a wire.Approval) error {
-	if id, officer := strings.CutPrefix(a.Path, config.RoleOfficer+"/"); officer &&
-		!slices.ContainsFunc(i.node.Cluster.Officers, func(o config.Officer) bool { return o.ID == id }) {
+	var officers map[string][32]byte
+	i.ledger.View(func(s *fsm.State) { officers, _ = s.Approvers(record.TypePolicy, 0) })
+	if _, inForce := officers[a.Path]; fsm.IsOfficer(a.Path) && !inForce {
 		return wire.NewError(wire.CodeMalformed, "%.80q is not an officer of this cluster", a.Path)
 	}
 	return requestsOf(i.node).addApproval(node, a)
