@@ -1,6 +1,8 @@
 package setup
 
 import (
+	"encoding/json"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -100,4 +102,19 @@ operators: [{id: op-1, host: admin.local}]
 			t.Errorf("%s: %q, %v; want success with %q", tt.command, stderr, err, tt.want)
 		}
 	}
+}
+
+func TestInitRecommendsASecondOfficer(t *testing.T) {
+	one := filepath.Join(t.TempDir(), "one")
+	stdout, stderr, err := run(t, "init", one, "--gateways", "1", "--patients", "1", "--output", "json")
+	must.OK(t, err)
+	must.Equal(t, json.Valid([]byte(stdout)), true)
+	must.Equal(t, stderr, "warning: the cluster has one officer, whose key cannot be replaced if it is lost; name two officers in ward.yaml\n")
+
+	ward, err := os.ReadFile(filepath.Join(one, "ward.yaml"))
+	must.OK(t, err)
+	two := testkit.Write(t, filepath.Join(t.TempDir(), "ward.yaml"), strings.Replace(string(ward), "  - {id: dpo-1}", "  - {id: dpo-1}\n  - {id: dpo-2}", 1))
+	_, stderr, err = run(t, "init", filepath.Join(t.TempDir(), "two"), "-f", two)
+	must.OK(t, err)
+	must.Equal(t, stderr, "")
 }

@@ -42,9 +42,10 @@ gives every patient a synthetic ECG. Gateways get radio.stack: kernel, so their
 Bluetooth patches need bluetoothd. For raw HCI without bluetoothd, change it to
 hci, or run them with STATNET_RADIO_STACK=hci.
 
-If a ledger has lost its quorum for good, start a successor with --after. Name the
-node.yaml of a stopped node of the old cluster, preferably the one with the longest
-ledger. Its last checkpoint is verified and written into the new genesis record.
+If a ledger has lost its quorum or its only officer's key for good, start a successor
+with --after. Name the node.yaml of a stopped node of the old cluster, preferably the
+one with the longest ledger. Its last checkpoint is verified and written into the new
+genesis record.
 Nothing else carries over: all keys are new, and no heartbeats are moved.`,
 		Example: "  statnet init ward --gateways 3 --servers 3 --verifiers 4 --patients 9\n  statnet init trial --synthetic\n  statnet init -f ward.yaml ward\n  statnet server --config ward/s1/node.yaml",
 		Args:    cli.Exactly[*cobra.Command](1, "DIR", "statnet init ward"),
@@ -150,6 +151,9 @@ func runInit(cmd *cobra.Command, dir string, spec provision.Spec) error {
 		}
 	}
 	nodeconfig.WarnMDNS(cmd.ErrOrStderr(), addresses...)
+	if len(written.Cluster.Officers) == 1 {
+		fmt.Fprintln(cmd.ErrOrStderr(), "warning: the cluster has one officer, whose key cannot be replaced if it is lost; name two officers in ward.yaml")
+	}
 	return printInit(cmd, globals, written, spec.After)
 }
 
