@@ -46,11 +46,7 @@ func (a *Answer) checkOmissions() error {
 		if !o.Span().onGrain() || o.Cause < CauseLost || o.Cause > CauseNoBeats {
 			return malformed("ANSWER: omission [%d, %d) with cause %d", o.From, o.To, o.Cause)
 		}
-		if i == 0 {
-			continue
-		}
-		last := a.Omissions[i-1]
-		if c := comparePseudonyms(last.Patient, o.Patient); c > 0 || c == 0 && last.To > o.From {
+		if i > 0 && !precedes(a.Omissions[i-1].Patient, a.Omissions[i-1].To, o.Patient, o.From) {
 			return malformed("ANSWER: omissions are not ascending and disjoint")
 		}
 	}

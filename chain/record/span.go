@@ -24,6 +24,13 @@ func (s Span) Contains(o Span) bool { return s.From <= o.From && o.To <= s.To }
 // onGrain reports whether the span consists of one or more whole epochs.
 func (s Span) onGrain() bool { return !s.Empty() && s.From%WindowGrain == 0 && s.To%WindowGrain == 0 }
 
+// precedes reports whether an interval of patient a that ends at end may come before one of patient b
+// that begins at begin, in a list that is sorted by patient and time.
+func precedes(a Pseudonym, end uint64, b Pseudonym, begin uint64) bool {
+	order := comparePseudonyms(a, b)
+	return order < 0 || order == 0 && end <= begin
+}
+
 // Join returns the union of the spans as spans that ascend and do not touch.
 func Join(spans []Span) (out []Span) {
 	for _, s := range sortedSpans(spans) {

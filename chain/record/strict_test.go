@@ -421,7 +421,7 @@ func FuzzDecode(f *testing.F) {
 
 // FuzzPayload reaches the payloads without a valid envelope around them.
 func FuzzPayload(f *testing.F) {
-	for _, p := range append(samples(), openedAnswer()) {
+	for _, p := range append(append(samples(), openedAnswer()), payloadsWithStays()...) {
 		raw, err := Encode(p)
 		must.OK(f, err)
 		f.Add(uint16(p.Type()), raw)

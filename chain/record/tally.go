@@ -56,8 +56,21 @@ func (t *Tally) check() error {
 		return malformed("TALLY: %d cells, at most %d", len(b.Cells), MaxCells)
 	case b.Gateways == 0 || len(b.Patients) == 0:
 		return malformed("TALLY: of %d gateways and no patients", b.Gateways)
+	case !segmentsAscend(b.Without):
+		return malformed("TALLY: segments are not whole epochs, ascending and disjoint")
 	}
 	return checkServers("TALLY", b.Servers)
+}
+
+// segmentsAscend reports whether the segments are whole epochs, are sorted by patient and time, and do
+// not overlap. Unlike the gaps of a query they may touch, because one stay may begin where another ends.
+func segmentsAscend(segments []Gap) bool {
+	for i, g := range segments {
+		if !g.Span().onGrain() || i > 0 && !precedes(segments[i-1].Patient, segments[i-1].To, g.Patient, g.From) {
+			return false
+		}
+	}
+	return true
 }
 
 // Same reports whether two bodies have the same encoding.
