@@ -23,7 +23,7 @@ func TestBeatlessEpochsAreNotRecorded(t *testing.T) {
 	}
 	want := []record.Span{{From: first, To: first + 1}, {From: first + 3, To: first + 4}}
 	for _, when := range []string{"as they came", "counted again"} {
-		runs, known, err := l.Index.Recorded(her, record.Span{From: first, To: first + 10}, l.State.Size())
+		runs, known, err := l.Index.Recorded(l.State.ChainAt(her, first), record.Span{From: first, To: first + 10}, l.State.Size())
 		if err != nil || !slices.Equal(runs, want) || known.To != first+5 {
 			t.Errorf("%s: got %v in %v, %v; want %v in five epochs", when, runs, known, err, want)
 		}

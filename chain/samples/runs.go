@@ -97,9 +97,10 @@ func ensureRuns(tx *bolt.Tx) error {
 // opens the commitments that were accepted below leaf. known is the part of the window that the
 // chain covers, from its last reset to its newest commitment. All spans are in epochs.
 func (x *Index) Recorded(chain fsm.ChainID, window record.Span, leaf uint64) (runs []record.Span, known record.Span, err error) {
-	p, end := chain.Patient, min(chain.Span.To/record.WindowGrain, maxEpoch)
+	p := chain.Patient
+	stay := record.Span{From: chain.Span.From / record.WindowGrain, To: min(chain.Span.To/record.WindowGrain, maxEpoch)}
 	err = x.db.View(func(tx *bolt.Tx) error {
-		if known, err = coveredSpan(tx, p, window, end, leaf); err != nil || known.Empty() {
+		if known, err = coveredSpan(tx, p, window, stay, leaf); err != nil || known.Empty() {
 			return err
 		}
 		c := tx.Bucket([]byte(bucketRun)).Cursor()
@@ -122,24 +123,31 @@ func (x *Index) Recorded(chain fsm.ChainID, window record.Span, leaf uint64) (ru
 	return runs, known, err
 }
 
-// coveredSpan cuts a window to the part of a patient's chain since its last reset, as the chain
-// stood below leaf. The chain has no epoch from stayEnd on.
-func coveredSpan(tx *bolt.Tx, p record.Pseudonym, window record.Span, stayEnd, leaf uint64) (record.Span, error) {
+// coveredSpan cuts a window to the part of a stay's chain since its last reset, as the chain stood
+// below leaf.
+func coveredSpan(tx *bolt.Tx, p record.Pseudonym, window, stay record.Span, leaf uint64) (record.Span, error) {
 	// The search starts at the first commitment after the window. Starting from the newest one, it
 	// would pass every commitment that was accepted since leaf.
-	end := window.To
-	if k, _ := tx.Bucket([]byte(bucketLink)).Cursor().Seek(epochKey(p[:], end)); bytes.HasPrefix(k, p[:]) {
-		end = uint64(binary.BigEndian.Uint32(k[len(p):])) + 1
-	}
-	last, row, err := findRowBefore(tx, p, min(end, stayEnd), leaf)
-	if err != nil || row == nil {
+	last, row, err := findRowBefore(tx, p, min(firstEpochFrom(tx, p, window.To)+1, stay.To), leaf)
+	if err != nil || row == nil || last < stay.From {
 		return record.Span{}, err
 	}
 	c := tx.Bucket([]byte(bucketRun)).Cursor()
-	for k, v := seekBefore(c, p[:], stayEnd); bytes.HasPrefix(k, p[:]); k, v = c.Prev() {
+	for k, v := seekBefore(c, p[:], stay.To); bytes.HasPrefix(k, p[:]); k, v = c.Prev() {
 		if r, err := readRun(tx, k, v); err != nil || r.first < max(leaf, 1) {
-			return window.Intersect(record.Span{From: uint64(r.begun), To: last + 1}), err
+			// A run knows nothing of stays, so it may have begun in an earlier one.
+			begun := max(uint64(r.begun), firstEpochFrom(tx, p, stay.From))
+			return window.Intersect(record.Span{From: begun, To: last + 1}), err
 		}
 	}
 	return record.Span{}, disk.Damaged(tx.DB().Path(), "commitment of epoch %d is in no run", last)
+}
+
+// firstEpochFrom returns the epoch of a patient's first commitment from the given epoch on, or the
+// given one if there is none.
+func firstEpochFrom(tx *bolt.Tx, p record.Pseudonym, epoch uint64) uint64 {
+	if k, _ := tx.Bucket([]byte(bucketLink)).Cursor().Seek(epochKey(p[:], epoch)); bytes.HasPrefix(k, p[:]) {
+		return uint64(binary.BigEndian.Uint32(k[len(p):]))
+	}
+	return epoch
 }

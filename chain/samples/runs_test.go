@@ -55,7 +55,7 @@ func TestRecordedEpochs(t *testing.T) {
 				wantKnown = window.Intersect(record.Span{From: chain[0], To: chain[len(chain)-1] + 1})
 			}
 			want := slices.DeleteFunc(chain, func(e uint64) bool { return e < window.From || e >= window.To })
-			runs, known, err := x.Recorded(p, window, asOf*10)
+			runs, known, err := x.Recorded(l.State.ChainAt(p, from), window, asOf*10)
 			var got []uint64
 			for _, run := range runs {
 				for e := run.From; e < run.To; e++ {

@@ -18,7 +18,7 @@ func TestASampleAcceptedTwiceCountsOnce(t *testing.T) {
 		l.Batch([]string{gateway}, l.SampleRecord(gateway, epoch))
 	}
 	window := record.Span{From: last - 2, To: last + 1}
-	runs, _, err := l.Index.Recorded(l.Own(gateway)[0], window, l.State.Size())
+	runs, _, err := l.Index.Recorded(l.State.ChainAt(l.Own(gateway)[0], last), window, l.State.Size())
 	if want := []record.Span{window}; err != nil || !slices.Equal(runs, want) {
 		t.Errorf("runs = %v, error %v; want %v", runs, err, want)
 	}
