@@ -97,7 +97,8 @@ func TestBeatlessEpochsCountInCoursesOnly(t *testing.T) {
 	}
 
 	q = l.Query(l.Ask(l.ByName(fsmtest.Asking(l.QueryRecord(), stat.Course, 0), "p-0001")))
-	if err := l.State.CheckAnswer(q, gw1, l.AnswerRecord(q.ID, gw1)); err != nil || len(l.State.Links(q, her)) != 2 {
-		t.Errorf("course: %v, %d commitments; want the one before the window and the beatless one", err, len(l.State.Links(q, her)))
+	links := l.State.Links(q, l.State.Bounds(q, q.Segments())[0])
+	if err := l.State.CheckAnswer(q, gw1, l.AnswerRecord(q.ID, gw1)); err != nil || len(links) != 2 {
+		t.Errorf("course: %v, %d commitments; want the one before the window and the beatless one", err, len(links))
 	}
 }

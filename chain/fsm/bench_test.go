@@ -45,3 +45,25 @@ func BenchmarkPlanFor(b *testing.B) {
 		})
 	}
 }
+
+// BenchmarkRestore restores a ward of seven patients, in which a result was released during each admission.
+func BenchmarkRestore(b *testing.B) {
+	for _, admissions := range []int{1, 10, 100} {
+		b.Run(fmt.Sprint(admissions), func(b *testing.B) {
+			w := newWard(b, fsmtest.Options{})
+			for i := range admissions {
+				delete(w.At, fmt.Sprintf("p-%04d", 99+i))
+				w.Place(fmt.Sprintf("p-%04d", 100+i), "gw-1")
+				w.cutAt((i + 1) * 24 * 60)
+				w.Run(w.Want(fsmtest.Doctor, w.span(i*24*60, (i+1)*24*60)))
+			}
+			snap, err := w.State.Snapshot()
+			must.OK(b, err)
+			for b.Loop() {
+				_, err := fsm.Restore(w.Cluster, snap, w.LeafAt)
+				must.OK(b, err)
+			}
+			b.ReportMetric(float64(len(snap)), "snapshot-bytes")
+		})
+	}
+}

@@ -169,19 +169,20 @@ func TestNames(t *testing.T) {
 	}
 }
 
-// TestHeld checks that a query keeps the gateways' patients of its own leaf after later changes.
-func TestHeld(t *testing.T) {
+// TestAQueryKeepsItsSegments checks that a query keeps the gateways' patients of its own leaf after later changes.
+func TestAQueryKeepsItsSegments(t *testing.T) {
 	l := newLedger(t)
-	q := l.Query(l.Ask(l.QueryRecord()))
-	l.Must("operator/op-1", l.Roster(record.RosterBody{Kind: record.RosterMembers, Removed: []string{"gateway/gw-2"}}))
-	if ps, home := q.Held("gateway/gw-2"); !slices.Equal(ps, l.Own("gateway/gw-2")) || home != "server/s2" {
-		t.Errorf("gw-2 holds %v for %s, want its own patients for server/s2", ps, home)
+	q, own := l.Query(l.Ask(l.QueryRecord())), l.Own(gw2)
+	l.Must("operator/op-1", l.Roster(record.RosterBody{Kind: record.RosterMembers, Removed: []string{gw2}}))
+	want := []fsm.Segment{{Patient: own[0], Gateway: gw2, Span: q.Record.Window()}, {Patient: own[1], Gateway: gw2, Span: q.Record.Window()}}
+	if got, home := q.SegmentsAt(gw2), q.HomeServer(gw2); !slices.Equal(got, want) || home != "server/s2" {
+		t.Errorf("gw-2 has %v for %s, want its own patients for server/s2", got, home)
 	}
-	if ps, home := q.Held("gateway/gw-9"); ps != nil || home != "" {
-		t.Errorf("a stranger holds %v for %q", ps, home)
+	if got, home := q.SegmentsAt("gateway/gw-9"), q.HomeServer("gateway/gw-9"); got != nil || home != "" {
+		t.Errorf("a stranger has %v for %q", got, home)
 	}
-	if ps, home := new(fsm.Query).Held("gateway/gw-2"); ps != nil || home != "" {
-		t.Errorf("in a query of no ledger gw-2 holds %v for %q", ps, home)
+	if none := (&fsm.Query{Record: q.Record, Patients: q.Patients}); none.SegmentsAt(gw2) != nil || none.HomeServer(gw2) != "" {
+		t.Errorf("in a query of no ledger gw-2 has %v for %q", none.SegmentsAt(gw2), none.HomeServer(gw2))
 	}
 	if _, err := new(fsm.Query).PlanFor(l.Cluster); err == nil {
 		t.Error("a query of no ledger has a plan")

@@ -60,7 +60,7 @@ func TestACourseOpensWhatWasAccepted(t *testing.T) {
 	l := morning(t, fsmtest.Options{Proofs: true})
 	id := l.Ask(course(l))
 	q := l.Query(id)
-	links := l.State.Links(q, q.Patients[0])
+	links := l.State.Links(q, l.State.Bounds(q, q.Segments())[0])
 	if n := len(links); n != 3 || links[0].Epoch != links[2].Epoch-18 {
 		t.Fatalf("%d commitments, want the one before the hour and two in it: %v", n, links)
 	}

@@ -13,10 +13,10 @@ import (
 func (s *State) checkFormerPatients(next *settings) error {
 	for _, querier := range sortedKeys(next.grants) {
 		for _, g := range next.grants[querier] {
+			if g.Former != nil && !s.Has(FormerPatients) { // an older build refuses even the key with an empty list
+				return refuse(Unsupported, "POLICY: former patients need protocol version %d", FormerPatients.Since())
+			}
 			for _, f := range g.Former {
-				if !s.Has(FormerPatients) {
-					return refuse(Unsupported, "POLICY: former patients need protocol version %d", FormerPatients.Since())
-				}
 				if err := s.checkFormerPatient(querier, f, next); err != nil && !s.replay { // an excerpt lacks the stays
 					return err
 				}

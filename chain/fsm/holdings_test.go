@@ -48,23 +48,20 @@ policy: [{querier: dr-a, statistics: [mean], signals: [rr], cohorts: [ward-a], m
 	}
 	for _, tt := range []struct {
 		patient string
-		since   time.Time
 		want    []string
 	}{
-		{"p-0001", time.Time{}, []string{"gw-1 -1 ", "gw-2 1-3 replaced", "gw-2 3-4 ", "gw-1 5- "}},
-		{"p-0001", begin.Add(270 * time.Minute), []string{"gw-1 -4 ", "gw-1 5- "}},
-		{"p-0002", time.Time{}, []string{"gw-1 - "}},
-		{"p-0005", time.Time{}, []string{"gw-3 -6 removed"}},
-		{"p-9999", time.Time{}, nil},
+		{"p-0001", []string{"gw-1 -1 ", "gw-2 1-3 replaced", "gw-2 3-4 ", "gw-1 5- "}},
+		{"p-0002", []string{"gw-1 - "}},
+		{"p-0005", []string{"gw-3 -6 removed"}},
+		{"p-9999", nil},
 	} {
 		for _, s := range []*fsm.State{l.State, l.Restored()} {
-			all, err := s.History().Holdings(l.LeafAt, tt.since)
 			var got []string
-			for _, h := range all[tt.patient] {
+			for _, h := range s.Holdings(tt.patient) {
 				got = append(got, fmt.Sprintf("%s %s-%s %s", h.Gateway, hour(h.From), hour(h.To), h.Retired))
 			}
-			if err != nil || !slices.Equal(got, tt.want) {
-				t.Errorf("%s since %s: got %q, %v, want %q", tt.patient, tt.since, got, err, tt.want)
+			if !slices.Equal(got, tt.want) {
+				t.Errorf("%s: got %q, want %q", tt.patient, got, tt.want)
 			}
 		}
 	}

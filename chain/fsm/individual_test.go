@@ -95,12 +95,27 @@ func TestIndividualLevelFollowsThePolicy(t *testing.T) {
 	}
 }
 
-// TestADischargeKeepsIndividualLevel checks that a patient who was in the window counts only as
-// long as a gateway holds that patient.
-func TestADischargeKeepsIndividualLevel(t *testing.T) {
-	for name, discharged := range map[string]bool{"discharged": true, "moved to another ward": false} {
+// TestTheTreatingDoctorStaysIndividualLevel checks that a patient who has left the ward, and whom the
+// doctor may no longer name, is left out of her query instead of making it an audited one.
+func TestTheTreatingDoctorStaysIndividualLevel(t *testing.T) {
+	for name, gateways := range map[string]string{"discharged": "gateways: [{id: gw-3, server: s3, patients: [p-0005]}]\n", "moved to another ward": ""} {
 		t.Run(name, func(t *testing.T) {
 			l := fsmtest.Keyed(t, fsmtest.Options{})
+			grantByName(l, firstFive, gateways, "statistics: [mean], patients: ["+firstFive+"]")
+			q := l.Query(l.Ask(lastHours(l)))
+			if len(q.Patients) != 6 || len(q.Segments()) != 5 || !q.Individual {
+				t.Errorf("%d patients, %d segments, individual-level: %t; want 6, 5, true", len(q.Patients), len(q.Segments()), q.Individual)
+			}
+		})
+	}
+}
+
+// TestIndividualLevelBeforeStays checks that under protocol version 6 a patient who was in the window
+// counts only as long as a gateway holds that patient.
+func TestIndividualLevelBeforeStays(t *testing.T) {
+	for name, discharged := range map[string]bool{"discharged": true, "moved to another ward": false} {
+		t.Run(name, func(t *testing.T) {
+			l := fsmtest.Keyed(t, fsmtest.Options{Protocol: 6})
 			gateways := ""
 			if discharged {
 				gateways = "gateways: [{id: gw-3, server: s3, patients: [p-0005]}]\n"

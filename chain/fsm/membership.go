@@ -24,13 +24,28 @@ type Membership struct {
 // The first members of a list count as members for all earlier times, about which the ledger has no
 // information.
 
-// membershipTime returns the time at which a POLICY that states from changes the cohorts. It is a full
-// hour if gateways have thinned out their sums of that time already.
-func (s *State) membershipTime(from uint64) uint64 {
-	if grain := s.Grain(from); s.Has(Stays) && grain > record.WindowGrain {
-		return from / grain * grain
+// noteBackdated remembers the time that a POLICY states, if gateways have thinned out their sums of that
+// time already. The lists keep the stated time, because a replay lacks the CUTs that show its age.
+func (s *State) noteBackdated(from uint64) {
+	if s.Has(Stays) && s.Grain(from) == coarseHour {
+		s.d.Backdated = append(s.d.Backdated, from)
 	}
-	return from
+}
+
+// edgeGrain returns the number of seconds to which a membership's edge at a Unix time is rounded. It is an
+// hour if gateways may have thinned out their sums of that time before they knew to keep the edge.
+func (s *State) edgeGrain(at uint64) uint64 {
+	if at*1000+fineRetentionMS < s.d.StaysFromMS || slices.Contains(s.d.Backdated, at) {
+		return coarseHour
+	}
+	return record.WindowGrain
+}
+
+// spanOfMembership returns the epochs of a membership that a query covers. An epoch belongs to the members at
+// its end, and a thinned-out hour only to those who were members throughout.
+func (s *State) spanOfMembership(m Membership) record.Span {
+	from, to := s.edgeGrain(m.From), s.edgeGrain(m.To)
+	return record.Span{From: (epochStart(m.From) + from - 1) / from * from, To: m.To / to * to}
 }
 
 // updateMemberships updates the lists to match cfg. A cohort changes at from, the time that the

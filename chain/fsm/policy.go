@@ -43,7 +43,8 @@ func (s *State) validatePolicy(index uint64, p *record.Policy) (effect, error) {
 		s.d.Policy = PolicyEntry{Leaf: index, Seq: b.Seq, From: b.From, To: b.To}
 		s.doc = doc
 		s.installSettings(s.base, next)
-		s.d.updateMemberships(next, s.membershipTime(b.From))
+		s.d.updateMemberships(next, b.From)
+		s.noteBackdated(b.From)
 		return true
 	}, nil
 }

@@ -223,15 +223,19 @@ func TestNotAsked(t *testing.T) {
 	check("gw-1 came back", l.Ask(l.QueryRecord()), l.Gateways[:2], removed)
 }
 
-// TestMovedPatientsAreNotMissing covers patients who have moved from gw-3 to gw-1.
-func TestMovedPatientsAreNotMissing(t *testing.T) {
+// TestPatientsWhoLeftARemovedGateway covers patients who have moved from gw-3 to gw-1. Only their time at
+// gw-3 is missing.
+func TestPatientsWhoLeftARemovedGateway(t *testing.T) {
 	l := newLedger(t)
-	l.Must("operator/op-1", l.Roster(record.RosterBody{Kind: record.RosterMembers, Removed: []string{"gateway/gw-3"}}))
+	l.Must("operator/op-1", l.Roster(record.RosterBody{Kind: record.RosterMembers, Removed: []string{gw3}}))
 	l.Must("operator/op-1", l.Policy(moved))
-	q := l.QueryRecord()
-	q.PolicyLeaf = l.State.Policy().Leaf
-	if got := l.Query(l.Ask(q)); len(got.NotAsked()) != 0 || !slices.Equal(got.Asked, []string{"gateway/gw-1", "gateway/gw-2"}) {
-		t.Errorf("asked %v, not asked %v; want gw-1 and gw-2, and nobody missing", got.Asked, got.NotAsked())
+	for _, want := range [][]fsm.NotAsked{{{Path: gw3, Reason: "removed"}}, nil} {
+		q := l.QueryRecord()
+		q.PolicyLeaf = l.State.Policy().Leaf
+		if got := l.Query(l.Ask(q)); !slices.Equal(got.NotAsked(), want) || !slices.Equal(got.Asked, []string{gw1, gw2}) {
+			t.Errorf("asked %v, not asked %v; want gw-1 and gw-2, and %v", got.Asked, got.NotAsked(), want)
+		}
+		l.Cut(2 * 3600_000)
 	}
 }
 

@@ -64,7 +64,7 @@ func (g grant) names(q *record.Query, p record.Pseudonym) bool {
 	has := func(a record.Access) bool {
 		return slices.ContainsFunc(q.StaysOf(p), func(x record.Stay) bool { return x.Access == a })
 	}
-	return contains(g.named, p) || g.former[p] != nil && has(record.GrantedFormer) && !has(record.Granted)
+	return contains(g.named, p) || g.former[p] != nil && !has(record.Granted) && (has(record.GrantedFormer) || !has(record.NoRight))
 }
 
 // Purposes of a query.
@@ -296,15 +296,25 @@ func (cfg *settings) authorise(querier string, q *record.Query, patients []recor
 	if slices.ContainsFunc(q.Without, func(g record.Gap) bool { return !contains(c.patients, g.Patient) }) {
 		return Plan{}, refuse(Malformed, "QUERY: suppresses a patient who is not in the cohort")
 	}
-	if n := uint64(c.retained); n < d.Minimum {
-		return Plan{}, refuseByPolicy("P3", "cohort has %d patients, policy requires %d", n, d.Minimum)
-	}
-	if len(c.asked) == 0 {
-		return Plan{}, cfg.noGatewayError(q, c.patients)
+	if err := cfg.checkCohortSize(q, c, d.Minimum); err != nil {
+		return Plan{}, err
 	}
 	d.Patients, d.Asked = c.patients, c.asked
 	d.PartSize, err = cfg.partSize(spec, q, c)
 	return d, err
+}
+
+// checkCohortSize refuses a query with fewer than the minimum of patients, or without a gateway to ask.
+func (cfg *settings) checkCohortSize(q *record.Query, c cohort, minimum uint64) error {
+	switch n := uint64(c.retained); {
+	case n == 0 && q.Cohort == "":
+		return refuseByPolicy("P3", "none of these patients has a stay in the window that a gateway answers for")
+	case n < minimum:
+		return refuseByPolicy("P3", "cohort has %d patients, policy requires %d", n, minimum)
+	case len(c.asked) == 0:
+		return cfg.noGatewayError(q, c.patients)
+	}
+	return nil
 }
 
 // covers reports whether the rule allows the statistic, signal and purpose of a query.

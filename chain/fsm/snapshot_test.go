@@ -2,6 +2,7 @@ package fsm_test
 
 import (
 	"fmt"
+	"io"
 	"slices"
 	"testing"
 
@@ -64,8 +65,8 @@ func TestRestoredAnywhere(t *testing.T) {
 				if !ok {
 					continue
 				}
-				held, home := q.Held(l.Gateways[3])
-				if wasHeld, _ := was.Held(l.Gateways[3]); q.Participants() != was.Participants() || len(held) != len(wasHeld) || (home != "") != (id == ids[1]) {
+				held, home := q.SegmentsAt(l.Gateways[3]), q.HomeServer(l.Gateways[3])
+				if wasHeld := was.SegmentsAt(l.Gateways[3]); q.Participants() != was.Participants() || !slices.Equal(held, wasHeld) || (home != "") != (id == ids[1]) {
 					t.Fatalf("restored at leaf %d: %d patients, %d of them of gw-4 for %q; want %d, %d", at, q.Participants(), len(held), home, was.Participants(), len(wasHeld))
 				}
 			}
@@ -152,4 +153,31 @@ func TestReplayKeepsTheOrder(t *testing.T) {
 		}
 		index++
 	}
+}
+
+// TestAClosedQueryLoadsItsPolicyOnDemand restores a state whose only query ran under an earlier policy.
+func TestAClosedQueryLoadsItsPolicyOnDemand(t *testing.T) {
+	w := movedWard(t, fsmtest.Options{})
+	was := w.ask(fsmtest.Colleague, 0, 120)
+	list := w.Replies(was.ID)
+	w.Settle(was.ID, list)
+	w.Finish(was.ID)
+	w.Place("p-0003", "gw-3")
+	snap, err := w.State.Snapshot()
+	must.OK(t, err)
+
+	q, _ := w.Restored().Query(was.ID)
+	must.OK(t, q.LoadAnswers(list))
+	must.Equal(t, q.AcceptedGateways(), w.Gateways)
+	must.Equal(t, q.Segments(), was.Segments())
+
+	s, err := fsm.Restore(w.Cluster, snap, func(index uint64) ([]byte, error) {
+		if index == was.Record.PolicyLeaf {
+			return nil, io.ErrUnexpectedEOF
+		}
+		return w.LeafAt(index)
+	})
+	must.OK(t, err)
+	q, _ = s.Query(was.ID)
+	must.Is(t, q.LoadAnswers(list), io.ErrUnexpectedEOF)
 }

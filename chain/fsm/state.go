@@ -34,7 +34,7 @@ type data struct {
 	Policy       PolicyEntry              `cbor:"Policy"`       // in force
 	Policies     []PolicyEntry            `cbor:"Policies"`     // those before, oldest first
 	Lists        map[string][]Membership  `cbor:"Lists"`        // see membership.go
-	Keys         map[string][][32]byte    `cbor:"Keys"`         // every record key that a node has had, oldest first, by path
+	Keys         map[string][][32]byte    `cbor:"Keys"`         // every record key that a node or officer has had, oldest first, by path
 	Suspended    map[string]uint64        `cbor:"Suspended"`    // leaf of EVIDENCE, by gateway
 	Evidence     map[record.Hash]Evidence `cbor:"Evidence"`     // by evidenceID
 
@@ -42,6 +42,10 @@ type data struct {
 	Stays    map[record.Pseudonym][]Stay `cbor:"Stays"`              // oldest first
 	Departed []record.Pseudonym          `cbor:"Departed,omitempty"` // patients with a stay that ended since the last CUT, sorted
 	Tenures  map[string][]tenure         `cbor:"Tenures"`            // by gateway, oldest first
+
+	// See [State.edgeGrain].
+	StaysFromMS uint64   `cbor:"StaysFromMS,omitempty"` // ledger time at which [Stays] began
+	Backdated   []uint64 `cbor:"Backdated,omitempty"`   // times that POLICYs stated, Unix seconds
 
 	// With proofs only; see batch.go.
 	ProofsFrom uint64                   `cbor:"ProofsFrom"` // Unix seconds; 0: from the beginning

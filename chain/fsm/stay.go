@@ -70,6 +70,9 @@ func (d *data) newPeriod() Period {
 // updateStays ends the stays that cfg no longer has, and begins its new ones.
 func (d *data) updateStays(cfg *settings) {
 	now := d.newPeriod()
+	if cfg.has(Stays) && d.StaysFromMS == 0 {
+		d.StaysFromMS = d.LedgerMS
+	}
 	for p, stays := range d.Stays {
 		last := &stays[len(stays)-1]
 		if !last.Lasts() || cfg.placements[p].gateway == last.Gateway {

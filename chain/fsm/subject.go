@@ -59,7 +59,7 @@ func (s *State) periodsOf(q *record.Query) map[record.Pseudonym][]record.Span {
 		out[p] = []record.Span{q.Window()}
 	}
 	for _, m := range s.Memberships(q.Cohort, q.Window()) {
-		own, next := out[m.Patient], record.Span{From: epochStart(m.From), To: epochStart(m.To)}
+		own, next := out[m.Patient], s.spanOfMembership(m)
 		if n := len(own); n > 0 && own[n-1].To >= next.From {
 			own[n-1].To = max(own[n-1].To, next.To)
 		} else {
