@@ -134,8 +134,7 @@ func (p *Planned) checkRemainingData(minimum int) error {
 // have succeeded on the same state.
 //
 // After a change of the policy the plan of an audited query cannot be recomputed, and only
-// [Planner.MayDecrypt] checks it. An individual-level query has no such second check, so its gaps must
-// then equal those under the new policy.
+// [Planner.MayDecrypt] checks it. The plan of an individual-level query depends on no later policy.
 func (x *Planner) MatchesPlan(s *fsm.State, q, first *fsm.Query) bool {
 	if q.Record.Cohort == "" || q.Audited() && q.Record.PolicyLeaf != s.Policy().Leaf {
 		return true
