@@ -74,8 +74,8 @@ func TestNotesAndStrips(t *testing.T) {
 	}
 }
 
-// TestSnapshotEqualsReplay: a verifier that starts from the release's ledger.state has the same
-// state as one that replays every leaf. A key that Restore no longer knew would be lost silently.
+// TestSnapshotEqualsReplay: a release's ledger.state lacks the stays and is not restored. A verifier
+// that finds it applies the leaves, and has the same state as one that does not.
 func TestSnapshotEqualsReplay(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it opens five verifiers twice")
@@ -88,20 +88,17 @@ func TestSnapshotEqualsReplay(t *testing.T) {
 			cfg := verifierConfig(t, dir)
 			v, err := consensus.Open(cfg)
 			must.OK(t, err)
-			// A verifier silently ignores a snapshot that it cannot read or that does not fit its leaves.
-			state, err := fsm.Restore(cfg.Cluster, snapshot[merkle.HashSize:len(snapshot)-4], v.Leaf)
-			must.OK(t, err)
-			root, err := v.Root(state.Size())
-			must.OK(t, err)
-			must.Equal(t, root, snapshot[:merkle.HashSize])
+			if _, err := fsm.Restore(cfg.Cluster, snapshot[merkle.HashSize:len(snapshot)-4], v.Leaf); err == nil || !strings.Contains(err.Error(), "format 3") {
+				t.Errorf("%s: restore: got %v, want a refusal of format 3", release, err)
+			}
 			v.View(func(s *fsm.State) { d = s.Digest() })
 			must.OK(t, v.Close())
 			return d
 		}
-		restored := digest()
+		withFile := digest()
 		must.OK(t, os.Remove(filepath.Join(dir, "v1/data/ledger.state")))
-		if replayed := digest(); restored != replayed {
-			t.Errorf("%s: restored state has digest %x, replayed state %x", release, restored, replayed)
+		if replayed := digest(); withFile != replayed {
+			t.Errorf("%s: the state has digest %x with ledger.state, %x without", release, withFile, replayed)
 		}
 	}
 }

@@ -38,10 +38,6 @@ var exports = []struct{ gateway, patient string }{{"gw-1", "p-0003"}, {"gw-2", "
 func TestHoldingsEqualTheExportedOnes(t *testing.T) {
 	dir := Unpack(t, "../../testdata/"+twoGateways+".tar.gz")
 	v := openVerifier(t, dir)
-	var history fsm.History
-	v.View(func(s *fsm.State) { history = s.History() })
-	holdings, err := history.Holdings(v.Leaf, time.Time{})
-	must.OK(t, err)
 	cell := func(at time.Time) string {
 		if at.IsZero() {
 			return ""
@@ -55,9 +51,11 @@ func TestHoldingsEqualTheExportedOnes(t *testing.T) {
 		for _, row := range rows[1:] {
 			want = append(want, row[:4])
 		}
-		for _, h := range holdings[e.patient] {
-			got = append(got, []string{h.Gateway, cell(h.From), cell(h.To), h.Retired})
-		}
+		v.View(func(s *fsm.State) {
+			for _, h := range s.Holdings(e.patient) {
+				got = append(got, []string{h.Gateway, cell(h.From), cell(h.To), h.Retired})
+			}
+		})
 		must.Equal(t, got, want)
 	}
 }

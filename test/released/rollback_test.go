@@ -1,10 +1,10 @@
 package released
 
 import (
-	"os"
 	"path/filepath"
 	"reflect"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/fxamacker/cbor/v2"
@@ -17,51 +17,79 @@ import (
 	"statnet/test/testkit"
 )
 
-// TestSnapshotsAcrossTheUpgrade: under protocol version 5 this build stores the state that the
-// release stored, so the release can take over again. And the release's state, which ends before
-// the ROSTER of the newest protocol, goes on behind that leaf like one that was replayed.
+// storedState is a decoded ledger.state.
+type storedState struct {
+	_      struct{} `cbor:",toarray"`
+	Format uint64
+	Data   map[string]any
+}
+
+// dropStays removes what format 4 has added to format 3.
+func (s storedState) dropStays() {
+	delete(s.Data, "Stays")
+	delete(s.Data, "Tenures")
+	for _, q := range s.Data["Queries"].(map[any]any) {
+		delete(q.(map[any]any), "Protocol")
+	}
+}
+
+// TestSnapshotsAcrossTheUpgrade: from a release's leaves this build derives the state that the release
+// stored, and the stays. It stores them in another format, so a release that takes over again applies
+// the leaves too. A restored state goes on behind the ROSTER of the newest protocol like a replayed one.
 func TestSnapshotsAcrossTheUpgrade(t *testing.T) {
-	for _, release := range withProtocol5 {
-		dir := Unpack(t, "../../testdata/"+release+".tar.gz")
+	for _, release := range slices.Concat(withProtocol5, withProtocol6, []string{"released-c37d8ccb/replaced"}) {
+		archive, folder, _ := strings.Cut(release, "/")
+		dir := filepath.Join(Unpack(t, "../../testdata/"+archive+".tar.gz"), folder)
 		file := testkit.Read(t, dir, "v1/data/ledger.state")
-		stored := file[merkle.HashSize : len(file)-4] // between root and checksum
-		must.OK(t, os.Remove(filepath.Join(dir, "v1/data/ledger.state")))
-		cfg := verifierConfig(t, dir)
-		v, err := consensus.Open(cfg)
+		var got, want storedState
+		must.OK(t, cbor.Unmarshal(file[merkle.HashSize:len(file)-4], &want)) // between root and checksum
+		cfg, v := verifierConfig(t, dir), openVerifier(t, dir)
+		replayed := replay(t, cfg, v, want.Data["Size"].(uint64))
+		root, err := v.Root(replayed.Size())
 		must.OK(t, err)
-		defer v.Close()
-		restored, err := fsm.Restore(cfg.Cluster, stored, v.Leaf)
-		must.OK(t, err)
-		replayed := fsm.New(cfg.Cluster)
-		for i := range restored.Size() {
-			leaf, err := v.Leaf(i)
-			must.OK(t, err)
-			step(t, replayed, leaf)
-		}
+		must.Equal(t, root, file[:merkle.HashSize])
 		written, err := replayed.Snapshot()
 		must.OK(t, err)
-		var got, want any
 		must.OK(t, cbor.Unmarshal(written, &got))
-		must.OK(t, cbor.Unmarshal(stored, &want))
-		if !reflect.DeepEqual(got, want) {
-			t.Errorf("%s: this build stores another state of %d leaves than the release", release, restored.Size())
+		if got.dropStays(); got.Format == want.Format || !reflect.DeepEqual(got.Data, want.Data) {
+			t.Errorf("%s: this build stores another state of %d leaves than the release, or its format %d", release, replayed.Size(), got.Format)
 		}
 
-		body := record.RosterBody{Seq: restored.RosterSeq() + 1, Kind: record.RosterProtocol, Rules: fsm.Version}
-		approval, err := record.Approve(restored.Origin(), cfg.RecordKey, record.TypeRoster, body)
+		restored, err := fsm.Restore(cfg.Cluster, written, v.Leaf)
 		must.OK(t, err)
-		leaf, err := record.Seal(restored.Origin(), cfg.RecordKey, &record.Roster{Body: body, Approvals: []record.Approval{approval}})
-		must.OK(t, err)
-		step(t, restored, leaf)
-		step(t, replayed, leaf)
+		upgrade(t, cfg, restored)
+		upgrade(t, cfg, replayed)
 		if restored.ProtocolVersion() != fsm.Version || restored.Digest() != replayed.Digest() {
 			t.Errorf("%s: rules %d, digest %x; want %d and %x", release, restored.ProtocolVersion(), restored.Digest(), fsm.Version, replayed.Digest())
 		}
-		// The release replays these leaves when it restores a state, so it refuses this one.
+		// A build replays these leaves when it restores a state, so an older one refuses this state.
 		if !slices.Contains(restored.Basis(), restored.Size()-1) {
 			t.Errorf("%s: basis %v lacks the ROSTER of the newest rules", release, restored.Basis())
 		}
 	}
+}
+
+// replay returns the state of a verifier's first leaves.
+func replay(t *testing.T, cfg consensus.Config, v *consensus.Node, size uint64) *fsm.State {
+	t.Helper()
+	s := fsm.New(cfg.Cluster)
+	for i := range size {
+		leaf, err := v.Leaf(i)
+		must.OK(t, err)
+		step(t, s, leaf)
+	}
+	return s
+}
+
+// upgrade has the only verifier start the newest protocol version.
+func upgrade(t *testing.T, cfg consensus.Config, s *fsm.State) {
+	t.Helper()
+	body := record.RosterBody{Seq: s.RosterSeq() + 1, Kind: record.RosterProtocol, Rules: fsm.Version}
+	approval, err := record.Approve(s.Origin(), cfg.RecordKey, record.TypeRoster, body)
+	must.OK(t, err)
+	leaf, err := record.Seal(s.Origin(), cfg.RecordKey, &record.Roster{Body: body, Approvals: []record.Approval{approval}})
+	must.OK(t, err)
+	step(t, s, leaf)
 }
 
 func step(t *testing.T, s *fsm.State, leaf []byte) {
