@@ -6,6 +6,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 // TestBatchRefusals checks the approvals and the order of BATCHes.
@@ -53,8 +54,8 @@ func TestOpenedCommitments(t *testing.T) {
 	middle.From, middle.To = middle.From-3600, middle.To-3600
 	q := l.Query(l.Ask(middle))
 	a := l.AnswerRecord(q.ID, gw1)
-	if err := l.State.CheckAnswer(q, gw1, a); err != nil || len(a.AllPatients()) != 1 || a.Omitted != 0 {
-		t.Errorf("an hour that one of two has recorded: %v, %d in the answer, %d omitted; want 1 and none", err, len(a.AllPatients()), a.Omitted)
+	if err := l.State.CheckAnswer(q, gw1, a); err != nil || len(a.AllPatients()) != 1 || len(a.Omissions) != 0 {
+		t.Errorf("an hour that one of two has recorded: %v, %d in the answer, %d omitted; want 1 and none", err, len(a.AllPatients()), len(a.Omissions))
 	}
 	l.Accept(gw1, resettingSample(l, l.LastEpoch()-2))
 	l.Cut(1000)
@@ -74,10 +75,9 @@ func TestOpenedCommitments(t *testing.T) {
 		{"an older end", fsm.Malformed, func(a *record.Answer) { a.Opened[1].End = a.Opened[1].Start }},
 		{"another start", fsm.Malformed, func(a *record.Answer) { a.Opened[0].Start[0] ^= 1 }},
 		{"commitments of the other patient", fsm.Malformed, func(a *record.Answer) { a.Opened[0], a.Opened[1] = a.Opened[1], a.Opened[0] }},
-		{"a patient left out", "", func(a *record.Answer) { without(a); a.Omitted = 1 }},
+		{"a patient left out", "", func(a *record.Answer) { *a = *l.AnswerWithout(id, gw1, record.CauseLost, l.Own(gw1)[1]) }},
 		{"a patient left out in silence", fsm.Malformed, without},
-		{"nobody left out, it says one", fsm.Malformed, func(a *record.Answer) { a.Omitted = 1 }},
-		{"hides who began anew", fsm.Malformed, func(a *record.Answer) { a.Anew = nil }},
+		{"hides the reset of a chain", fsm.Malformed, func(a *record.Answer) { a.Omissions = nil }},
 	} {
 		a := l.AnswerRecord(id, gw1)
 		tt.edit(a)
@@ -92,19 +92,21 @@ func TestOpenedCommitments(t *testing.T) {
 	}
 }
 
-// TestMovedPatientsAreNotOmitted checks that data recorded by another gateway does not count as
-// omitted.
+// TestMovedPatientsAreNotOmitted checks that data recorded by another gateway counts as omitted only in
+// that gateway's answer.
 func TestMovedPatientsAreNotOmitted(t *testing.T) {
 	l := ledgerOf(t, fsmtest.Options{Proofs: true})
+	stayed, left := l.Own(gw1), l.Own("gateway/gw-3")
 	l.Must("operator/op-1", l.Policy(moved))
 	r := l.QueryRecord()
 	r.PolicyLeaf = l.State.Policy().Leaf
 	q := l.Query(l.Ask(r))
-	if held, _ := q.Held(gw1); len(held) != 4 {
-		t.Fatalf("gw-1 holds %d patients, want its own and those of gw-3", len(held))
-	}
-	if omitted, _ := l.State.Omissions(q, gw1, l.Own(gw1)); omitted != 0 {
-		t.Errorf("%d patients are omitted, want none", omitted)
+	for gateway, want := range map[string][]record.Pseudonym{gw1: stayed, "gateway/gw-3": left} {
+		var got []record.Pseudonym
+		for _, x := range l.State.UnstatedOmissions(q, gateway, &record.Answer{}) {
+			got = append(got, x.Patient)
+		}
+		must.Equal(t, got, want)
 	}
 }
 
@@ -119,10 +121,10 @@ func TestOneBatchOfManyEpochs(t *testing.T) {
 	l.Cut(1000)
 	id := l.Ask(l.QueryRecord())
 	a := l.AnswerRecord(id, gw1)
-	if err := l.State.CheckAnswer(l.Query(id), gw1, a); err != nil || a.Omitted != 0 || len(a.Parts[0].Patients) != 2 {
-		t.Errorf("%v, %d patients, %d omitted; want 2 and none", err, len(a.Parts[0].Patients), a.Omitted)
+	if err := l.State.CheckAnswer(l.Query(id), gw1, a); err != nil || len(a.Omissions) != 0 || len(a.Parts[0].Patients) != 2 {
+		t.Errorf("%v, %d patients, %d omitted; want 2 and none", err, len(a.Parts[0].Patients), len(a.Omissions))
 	}
-	if omitted, _ := l.State.Omissions(l.Query(id), gw1, nil); omitted != 2 {
+	if omitted := len(l.State.UnstatedOmissions(l.Query(id), gw1, &record.Answer{})); omitted != 2 {
 		t.Errorf("an answer without them omits %d, want 2", omitted)
 	}
 }

@@ -1,6 +1,7 @@
 package fsm_test
 
 import (
+	"errors"
 	"slices"
 	"testing"
 
@@ -108,7 +109,7 @@ func TestPlaces(t *testing.T) {
 	q.NotAfter = l.NowMS + 300_000
 	query := l.Query(l.Ask(q))
 	slow := l.Accept(gw2, l.SampleOf(gw2, a+5, two))
-	got := l.State.Bounds(query, []record.Pseudonym{one, two})
+	got := slices.Concat(l.State.Bounds(query, query.SegmentsAt(gw1)[:1]), l.State.Bounds(query, query.SegmentsAt(gw2)[:1]))
 	for _, tt := range []struct {
 		name      string
 		got, want uint64
@@ -125,7 +126,7 @@ func TestPlaces(t *testing.T) {
 	if c := got[0].End.Commitment; !slices.Equal(c[:], fsmtest.Commitment(one, a)) {
 		t.Errorf("commitment = %x, want that of epoch %d", c, a)
 	}
-	if h := l.State.Head(two); h.Leaf != slow {
+	if h := l.State.HeadAt(gw2, two); h.Leaf != slow {
 		t.Errorf("head = leaf %d, want %d", h.Leaf, slow)
 	}
 }
@@ -147,7 +148,7 @@ func TestChainBeginsAnew(t *testing.T) {
 	l.Cut(1000)
 	before := l.Query(l.Ask(l.QueryRecord()))
 	ps := l.Own(gw1)
-	old := l.State.Bounds(before, ps)
+	old := l.State.Bounds(before, before.SegmentsAt(gw1))
 	again := resettingSample(l, last-4)
 	if x, err := l.Show(gw1, again); err != nil || x.Base[0] != (fsm.Link{}) || x.Base[1].Epoch != last-8 {
 		t.Errorf("proofs start from %+v, %v; want from nothing for the first, from epoch %d for the other", x, err, last-8)
@@ -156,6 +157,7 @@ func TestChainBeginsAnew(t *testing.T) {
 	l.Sample(last - 2)
 	l.Cut(1000)
 
+	both := &record.Answer{Parts: []record.Part{{Patients: ps}}}
 	across := l.QueryRecord()
 	past := l.QueryRecord()
 	past.From, past.To = (last-35)*300, (last-6)*300
@@ -163,13 +165,12 @@ func TestChainBeginsAnew(t *testing.T) {
 		name       string
 		q          *record.Query
 		start, end uint64 // epochs of the patient's place; 0 for none
-		says       []record.Pseudonym
 	}{
-		{"across", across, 0, last - 2, again.Anew},
-		{"before", past, 0, 0, nil},
+		{"across", across, 0, last - 2},
+		{"before", past, 0, 0},
 	} {
 		q := l.Query(l.Ask(tt.q))
-		others := l.State.Bounds(q, ps)
+		others := l.State.Bounds(q, q.SegmentsAt(gw1))
 		var hers fsm.Bound
 		if others[0].Patient == ps[0] {
 			hers, others = others[0], others[1:]
@@ -177,11 +178,48 @@ func TestChainBeginsAnew(t *testing.T) {
 		if hers.Start.Epoch != tt.start || hers.End.Epoch != tt.end || len(others) != 1 {
 			t.Errorf("%s: %+v, %+v, want her epochs %d to %d, and the other's as ever", tt.name, hers, others, tt.start, tt.end)
 		}
-		if _, got := l.State.Omissions(q, gw1, ps); !slices.Equal(got, tt.says) {
-			t.Errorf("%s: an answer says that %x began anew, want %x", tt.name, got, tt.says)
+		if lost := l.State.UnstatedOmissions(q, gw1, both); len(lost) != 1 || lost[0].Patient != ps[0] {
+			t.Errorf("%s: an answer must state omissions in %v, want one in her segment", tt.name, lost)
 		}
 	}
-	if _, lost := l.State.Omissions(before, gw1, ps); !slices.Equal(l.State.Bounds(before, ps), old) || len(lost) != 0 {
-		t.Errorf("a question from before: %v, was %v", l.State.Bounds(before, ps), old)
+	now := l.State.Bounds(before, before.SegmentsAt(gw1))
+	if !slices.Equal(now, old) || len(l.State.UnstatedOmissions(before, gw1, both)) != 0 {
+		t.Errorf("a question from before: %v, was %v", now, old)
+	}
+}
+
+// TestWhoRefusesASample checks which refusals are left to a BATCH, and that protocol version 6 leaves
+// none to it.
+func TestWhoRefusesASample(t *testing.T) {
+	for _, protocol := range []int{6, 7} {
+		l := fsmtest.New(t, fsmtest.Options{Proofs: true, Protocol: protocol})
+		last := l.LastEpoch()
+		for _, tt := range []struct {
+			name string
+			want record.Code // of the BATCH; 0 if the refusal is immediate
+			edit func(*record.Sample)
+		}{
+			{"another's patient", record.CodePolicy, func(s *record.Sample) { s.Patients = l.SampleRecord(gw2, last).Patients }},
+			{"another proof system", record.CodePolicy, func(s *record.Sample) { s.ProofSystem = record.ProofNone }},
+			{"too old", record.CodePolicy, func(s *record.Sample) { s.Epoch -= 8 * 288 }},
+			{"a short commitment", record.CodeMalformed, func(s *record.Sample) { s.Patients[0].Commitment = []byte{1} }},
+			{"beatless without a recorded epoch", record.CodeMalformed, func(s *record.Sample) { fsmtest.Beatless(s, 0, 1) }},
+			{"follows itself", 0, func(s *record.Sample) { s.Previous = s.Epoch }},
+			{"a future epoch in another proof system", 0, func(s *record.Sample) { s.Epoch, s.ProofSystem = last+1000, record.ProofNone }},
+		} {
+			s := l.SampleRecord(gw1, last)
+			tt.edit(s)
+			_, err := l.Show(gw1, s)
+			var got record.Code
+			if fault, ok := errors.AsType[*fsm.SampleFault](err); ok {
+				got = fault.Code
+			}
+			if !l.State.Has(fsm.BatchRefusals) {
+				tt.want = 0
+			}
+			if err == nil || got != tt.want {
+				t.Errorf("version %d, %s: %v, for a BATCH with code %d; want a refusal with code %d", protocol, tt.name, err, got, tt.want)
+			}
+		}
 	}
 }
