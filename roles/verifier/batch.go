@@ -3,7 +3,7 @@ package verifier
 import (
 	"context"
 	"crypto/sha256"
-	"maps"
+	"errors"
 	"slices"
 	"time"
 
@@ -50,24 +50,60 @@ func (v *Verifier) batchRound(ctx context.Context) (failed bool) {
 	if err := v.validatePending(ctx); err != nil && ctx.Err() == nil {
 		v.Log.Warn("cannot validate SAMPLEs and key shares", "err", err)
 	}
+	return errors.Join(v.proposeKeys(ctx), v.proposeSuspects(ctx), v.proposeSamples(ctx)) != nil
+}
+
+// proposeKeys proposes the validated key shares, if they are due.
+func (v *Verifier) proposeKeys(ctx context.Context) error {
 	v.Ledger.View(v.pool.refreshKeyShares) // another verifier may have logged a BATCH meanwhile
-	for _, take := range []func() batchList{v.pool.keyList, v.pool.sampleList} {
-		if l := take(); l.empty() || !v.batchDue(l) {
-			continue
-		}
-		l, previous := v.currentList(take)
-		if l.empty() {
-			continue
-		}
-		log := v.Log.With("samples", len(l.leaves), "refused", len(l.refused), "keys", len(l.keys))
-		if err := v.proposeBatch(ctx, l, previous); err == nil {
-			log.Info("SAMPLEs and key shares accepted")
-		} else if ctx.Err() == nil {
-			log.Info("SAMPLEs and key shares not accepted yet", "err", err)
-			failed = true
-		}
+	l, previous := v.currentList(v.pool.keyList)
+	if l.empty() || !v.batchDue(l) {
+		return nil
 	}
-	return failed
+	return v.proposeBatch(ctx, l, previous)
+}
+
+// proposeSamples proposes the SAMPLEs of the gateways that are not suspects, if they are due.
+func (v *Verifier) proposeSamples(ctx context.Context) error {
+	d := &v.disputes
+	l, previous := v.currentList(func() batchList {
+		l := v.pool.sampleList(func(gateway string) bool { return !d.isSuspect(gateway) })
+		if l.empty() {
+			d.failingSince = time.Time{}
+		}
+		return l
+	})
+	if l.empty() || !v.batchDue(l) {
+		return nil
+	}
+	err := v.proposeBatch(ctx, l, previous)
+	if err == nil {
+		d.failingSince = time.Time{}
+	} else if isDissent(err) && d.listDisputed(l.gateways(), v.Now()) {
+		v.Log.Warn("verifiers disagree on SAMPLEs; proposing their gateways in smaller groups", "gateways", len(l.newest))
+	}
+	return err
+}
+
+// proposeSuspects proposes the SAMPLEs of the next group of suspects; see [disputes].
+func (v *Verifier) proposeSuspects(ctx context.Context) error {
+	d := &v.disputes
+	l, previous := v.currentList(func() batchList {
+		judged := v.pool.judgedGateways()
+		d.release(func(gateway string) bool { return !judged[gateway] })
+		group := d.nextGroup(v.Now())
+		return v.pool.sampleList(func(gateway string) bool { return group[gateway] })
+	})
+	if l.empty() {
+		return nil
+	}
+	err := v.proposeBatch(ctx, l, previous)
+	if err == nil {
+		d.groupApproved(l.gateways())
+	} else if isDissent(err) {
+		d.groupDisputed(l.gateways(), v.Now())
+	}
+	return err
 }
 
 // allCommitting reports whether cond holds for the path of every gateway that a BATCH waits for.
@@ -82,8 +118,8 @@ func allCommitting(s *fsm.State, cond func(path string) bool) bool {
 }
 
 // batchDue reports whether a BATCH for l is due and it is this verifier's turn to propose it. A
-// BATCH is due once every gateway has reached the newest epoch in l, or batchWait after that
-// epoch's end. The order of turns rotates with the leaf index of the last BATCH.
+// BATCH is due once every gateway but the suspects has reached the newest epoch in l, or batchWait
+// after that epoch's end. The order of turns rotates with the leaf index of the last BATCH.
 func (v *Verifier) batchDue(l batchList) bool {
 	now, newest := v.Now(), uint64(0)
 	for _, epoch := range l.newest {
@@ -91,7 +127,9 @@ func (v *Verifier) batchDue(l batchList) bool {
 	}
 	all, turn := true, 0
 	v.Ledger.View(func(s *fsm.State) {
-		all = allCommitting(s, func(path string) bool { return max(l.newest[path], v.Index.Last(path)) >= newest })
+		all = allCommitting(s, func(path string) bool {
+			return v.disputes.isSuspect(path) || max(l.newest[path], v.Index.Last(path)) >= newest
+		})
 		place, n := slices.Index(s.Verifiers(), record.RoleVerifier+"/"+v.ID), len(s.Verifiers())
 		turn = (place + n - int(s.LastBatch()%uint64(n))) % n
 	})
@@ -113,12 +151,7 @@ func (v *Verifier) batchDue(l batchList) bool {
 // The list is empty until the index has that BATCH: the pool may still hold SAMPLEs that it accepted,
 // and the proposer's own approval does not pass through [Verifier.approveBatch].
 func (v *Verifier) currentList(take func() batchList) (l batchList, previous uint64) {
-	v.Ledger.View(func(s *fsm.State) {
-		if v.caughtUp(s) {
-			v.pool.dropDecided(s)
-			l, previous = take(), s.LastBatch()
-		}
-	})
+	v.viewPool(func(s *fsm.State) { l, previous = take(), s.LastBatch() })
 	return l, previous
 }
 
@@ -131,7 +164,14 @@ func (v *Verifier) proposeBatch(ctx context.Context, l batchList, previous uint6
 	}
 	body := record.BatchBody{List: sha256.Sum256(data), Count: uint64(len(l.leaves)), Refused: l.refused, Keys: l.keys, Previous: previous}
 	v.proposed.Store(&proposal{digest: body.List, data: data})
-	return v.approveAndSubmit(ctx, approveTimeout, body, func(a []record.Approval) record.Payload { return &record.Batch{Body: body, Approvals: a} })
+	err = v.approveAndSubmit(ctx, approveTimeout, body, func(a []record.Approval) record.Payload { return &record.Batch{Body: body, Approvals: a} })
+	log := v.Log.With("samples", len(l.leaves), "refused", len(l.refused), "keys", len(l.keys))
+	if err == nil {
+		log.Info("SAMPLEs and key shares accepted")
+	} else if ctx.Err() == nil {
+		log.Info("SAMPLEs and key shares not accepted yet", "err", err)
+	}
+	return err
 }
 
 // proposal is the encoded list of a proposed BATCH, which approvers fetch from this verifier.
@@ -150,15 +190,6 @@ func (v *Verifier) findBatchList(digest record.Hash) []byte {
 
 // approveBatch returns nil if the BATCH that verifier by proposes matches this verifier's verdicts.
 func (v *Verifier) approveBatch(ctx context.Context, by string, body *record.BatchBody) error {
-	fresh := false
-	v.Ledger.View(func(s *fsm.State) {
-		if fresh = v.caughtUp(s) && s.LastBatch() == body.Previous; fresh {
-			v.pool.dropDecided(s) // updateIndex may not have done so yet
-		}
-	})
-	if !fresh {
-		return wire.NewError(wire.CodeStale, "the BATCH does not follow the newest one that this verifier has indexed")
-	}
 	list, err := v.findBlob(ctx, body.List, record.MaxList, by)
 	if err != nil {
 		return wire.NewError(wire.CodeNotFound, "%v", err)
@@ -167,94 +198,16 @@ func (v *Verifier) approveBatch(ctx context.Context, by string, body *record.Bat
 	if err != nil || uint64(len(leaves)) != body.Count {
 		return wire.NewError(wire.CodeMalformed, "list %x does not hold the number of SAMPLEs that the BATCH states", body.List[:8])
 	}
-	if !v.pool.matchesBatch(leaves, body) {
+	fresh, matches := false, false
+	v.viewPool(func(s *fsm.State) { fresh, matches = s.LastBatch() == body.Previous, v.pool.matchesBatch(leaves, body) })
+	if !fresh {
+		return wire.NewError(wire.CodeStale, "the BATCH does not follow the newest one that this verifier has indexed")
+	}
+	if !matches {
 		for _, leaf := range leaves { // the gateway may not have reached this verifier
 			_, _ = v.submitSample(leaf)
 		}
 		return wire.NewError(wire.CodePhase, "this verifier has not validated every entry of the BATCH, or has a different verdict")
 	}
 	return nil
-}
-
-// batchList is the content of a BATCH that this verifier would propose: either validated SAMPLEs,
-// each after its predecessor, or validated key shares.
-type batchList struct {
-	leaves  [][]byte
-	refused []record.Refused
-	keys    []record.KeyDecision
-	newest  map[string]uint64 // epoch, by gateway
-	since   time.Time         // when the first entry was validated
-}
-
-func (l *batchList) empty() bool { return l.since.IsZero() }
-
-// noteEntry lowers l.since to the time at which e was validated.
-func (l *batchList) noteEntry(e *entry) {
-	if l.since.IsZero() || e.validatedAt.Before(l.since) {
-		l.since = e.validatedAt
-	}
-}
-
-// sampleList returns the validated SAMPLEs that one BATCH can decide. The others wait for the next
-// BATCH.
-func (p *pool) sampleList() (l batchList) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	l.newest = map[string]uint64{}
-	fitting := p.countFitting()
-	for _, gateway := range slices.Sorted(maps.Keys(p.queues)) {
-		for _, o := range p.queues[gateway][:fitting[gateway]] {
-			l.noteEntry(o)
-			if l.newest[gateway] = o.sample.Epoch; o.code.Rejects() {
-				l.refused = append(l.refused, record.Refused{Gateway: gateway, Epoch: o.sample.Epoch, Code: o.code})
-			} else {
-				l.leaves = append(l.leaves, o.leaf)
-			}
-		}
-	}
-	return l
-}
-
-// keyList returns the validated key shares in ledger order.
-func (p *pool) keyList() (l batchList) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	for _, leaf := range slices.Sorted(maps.Keys(p.keys)) {
-		if e := p.keys[leaf]; e.code != 0 {
-			l.noteEntry(e)
-			l.keys = append(l.keys, record.KeyDecision{Leaf: leaf, Code: e.code})
-		}
-	}
-	return l
-}
-
-// matchesBatch reports whether this verifier has reached the verdict of the BATCH on each of its
-// entries, and whether its SAMPLEs are a prefix of each gateway's queue.
-func (p *pool) matchesBatch(leaves [][]byte, b *record.BatchBody) bool {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	at := map[string]int{} // position in each gateway's queue
-	next := func(gateway string) *entry {
-		if own := p.queues[gateway]; at[gateway] < len(own) {
-			at[gateway]++
-			return own[at[gateway]-1]
-		}
-		return nil
-	}
-	chains := batchChains{}
-	for _, leaf := range leaves {
-		e, err := record.Decode(leaf)
-		if err != nil {
-			return false
-		}
-		if o := next(e.Signer); o == nil || o.code != record.CodeValid || o.digest != sha256.Sum256(leaf) || !chains.add(o.sample) {
-			return false
-		}
-	}
-	for _, r := range b.Refused {
-		if o := next(r.Gateway); o == nil || !o.code.Rejects() || o.sample.Epoch != r.Epoch || o.code != r.Code {
-			return false
-		}
-	}
-	return !slices.ContainsFunc(b.Keys, func(j record.KeyDecision) bool { return p.keys[j.Leaf] == nil || p.keys[j.Leaf].code != j.Code })
 }

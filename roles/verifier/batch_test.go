@@ -25,11 +25,11 @@ func TestAcceptedSamplesAreNotProposedAgain(t *testing.T) {
 	}
 	b.round(t)
 	leaf, data := b.accept(t, batchList{leaves: [][]byte{first}})
-	if l, _ := b.currentList(b.pool.sampleList); !l.empty() {
+	if l, _ := b.currentList(b.wholeList); !l.empty() {
 		t.Errorf("before the BATCH is indexed: %d SAMPLEs proposed, want none", len(l.leaves))
 	}
 	must.OK(t, b.Index.Add(leaf, 0, data))
-	if l, previous := b.currentList(b.pool.sampleList); previous != leaf || !slices.EqualFunc(l.leaves, [][]byte{second}, slices.Equal) {
+	if l, previous := b.currentList(b.wholeList); previous != leaf || !slices.EqualFunc(l.leaves, [][]byte{second}, slices.Equal) {
 		t.Errorf("after it is indexed: %d SAMPLEs proposed behind leaf %d, want only the second, behind leaf %d", len(l.leaves), previous, leaf)
 	}
 }
@@ -49,7 +49,7 @@ func TestLastSampleIsJudgedAtOnce(t *testing.T) {
 			_, err := b.submitSample(b.signed(t, tt.gateway, b.l.LastEpoch(), 0, false))
 			must.OK(t, err)
 			synctest.Wait()
-			if got := len(b.pool.sampleList().leaves); got != tt.judged {
+			if got := len(b.wholeList().leaves); got != tt.judged {
 				t.Errorf("after the SAMPLE of %s: %d judged, want %d", tt.gateway, got, tt.judged)
 			}
 		}

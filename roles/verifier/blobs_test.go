@@ -33,17 +33,17 @@ func TestEpochProofs(t *testing.T) {
 	_, err := b.submitSample(b.l.Seal(gw1, rec))
 	must.OK(t, err)
 	b.round(t)
-	l := b.pool.sampleList()
+	l := b.wholeList()
 	if len(l.leaves) != 1 {
 		t.Fatalf("%d SAMPLEs are judged valid, want the one", len(l.leaves))
 	}
 	leaf, list := b.accept(t, l)
 	must.OK(t, b.Index.Add(leaf, 0, list))
-	if b.pool.dropDecided(b.l.State); len(b.pool.proofs.by) != len(rec.Patients) {
+	if b.updatePool(); len(b.pool.proofs.by) != len(rec.Patients) {
 		t.Errorf("%d proofs after the BATCH, want all %d", len(b.pool.proofs.by), len(rec.Patients))
 	}
 	b.l.Cut(2 * uint64(epochProofAge.Milliseconds()))
-	if b.pool.dropDecided(b.l.State); len(b.pool.proofs.by) != 0 {
+	if b.updatePool(); len(b.pool.proofs.by) != 0 {
 		t.Errorf("%d proofs are still here two hours later", len(b.pool.proofs.by))
 	}
 }

@@ -22,7 +22,7 @@ func (c *cluster) course(id record.Hash, gateway string, edit func(*answers.Item
 		sealed := make([]byte, course.SealedSize(q.Record))
 		item.Blobs = [][]byte{sealed}
 		if q.Proven() {
-			item.Blobs = append(item.Blobs, fsm.ChainOf(l.State.Links(q, q.Patients[0])))
+			item.Blobs = append(item.Blobs, fsm.ChainOf(l.State.Links(q, l.State.Bounds(q, q.SegmentsAt(gateway))[0])))
 		}
 		if edit != nil {
 			edit(&item, a)

@@ -78,7 +78,9 @@ func TestClusterRefusesASample(t *testing.T) {
 			var leaves [][]byte
 			var epoch uint64
 			c.live.Change(func(l *fsmtest.Ledger) {
-				epoch = uint64(c.now().Unix())/record.WindowGrain - 1
+				l.NowMS = uint64(c.now().UnixMilli())
+				l.Cut(0)
+				epoch = l.LastEpoch()
 				for i, gateway := range l.Gateways[:1+others] {
 					leaves = append(leaves, c.signed(t, gateway, epoch, l.Index.Last(gateway), i == 0))
 				}

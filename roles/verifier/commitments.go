@@ -82,7 +82,7 @@ func (v *Verifier) updateIndex(ctx context.Context) error {
 			return fmt.Errorf("BATCH of leaf %d: %w", leaf, err)
 		}
 	}
-	v.Ledger.View(v.pool.dropDecided)
+	v.updatePool()
 	return nil
 }
 

@@ -26,8 +26,8 @@ const (
 	unresponsive                 // it is offline, and has sent no share for the first TALLY
 )
 
-// candidate is a server that a TALLY could name for threshold decryption.
-type candidate struct {
+// decryptor is a server that a TALLY could name for threshold decryption.
+type decryptor struct {
 	fsm.ShareFault
 	server      byte // index from 1
 	standing    standing
@@ -35,10 +35,10 @@ type candidate struct {
 }
 
 // byRejection puts servers without a rejected share first, then those whose rejection is oldest.
-func byRejection(a, b candidate) int { return cmp.Compare(a.Rejected, b.Rejected) }
+func byRejection(a, b decryptor) int { return cmp.Compare(a.Rejected, b.Rejected) }
 
 // byStanding orders servers by their standing in this query, then by their faults in others.
-func byStanding(a, b candidate) int {
+func byStanding(a, b decryptor) int {
 	order := cmp.Compare(a.standing, b.standing)
 	if order != 0 || a.standing == delivered {
 		return order
@@ -49,7 +49,7 @@ func byStanding(a, b candidate) int {
 // requiredOrder returns the order that approvers enforce for the query's next TALLY. For the first
 // one it rests on the ledger alone, because verifiers may not have heard from the servers yet. The
 // second one is the last, so it must also respect which servers are there.
-func requiredOrder(q *fsm.Query) func(a, b candidate) int {
+func requiredOrder(q *fsm.Query) func(a, b decryptor) int {
 	if q.LatestTally() == nil {
 		return byRejection
 	}
@@ -57,11 +57,11 @@ func requiredOrder(q *fsm.Query) func(a, b candidate) int {
 }
 
 // candidates returns all servers in roster order, and how many of them a TALLY names.
-func (b *inbox) candidates(q *fsm.Query) (all []candidate, need int) {
+func (b *inbox) candidates(q *fsm.Query) (all []decryptor, need int) {
 	var faults map[byte]fsm.ShareFault
 	b.v.Ledger.View(func(s *fsm.State) { faults, need = s.ShareFaults(), s.Cluster().Decryption.Threshold })
 	for i, path := range q.Servers {
-		c := candidate{server: byte(i + 1), ShareFault: faults[byte(i+1)]}
+		c := decryptor{server: byte(i + 1), ShareFault: faults[byte(i+1)]}
 		if c.standing = b.standingOf(q, c); path == q.Record.Coordinator {
 			c.coordinator = 1
 		}
@@ -71,7 +71,7 @@ func (b *inbox) candidates(q *fsm.Query) (all []candidate, need int) {
 }
 
 // standingOf derives a server's standing from what this verifier has received for the query.
-func (b *inbox) standingOf(q *fsm.Query, c candidate) standing {
+func (b *inbox) standingOf(q *fsm.Query, c decryptor) standing {
 	named := q.LatestTally() != nil && slices.Contains(q.LatestTally().Servers, c.server)
 	if named {
 		good, _ := b.sharesOf(q)
@@ -102,7 +102,7 @@ func (b *inbox) standingOf(q *fsm.Query, c candidate) standing {
 func (b *inbox) chooseDecryptionSet(q *fsm.Query) (servers []byte) {
 	all, need := b.candidates(q)
 	required := requiredOrder(q)
-	slices.SortStableFunc(all, func(x, y candidate) int {
+	slices.SortStableFunc(all, func(x, y decryptor) int {
 		return cmp.Or(required(x, y), byStanding(x, y), cmp.Compare(x.coordinator, y.coordinator))
 	})
 	for _, c := range all[:min(need, len(all))] {

@@ -63,7 +63,7 @@ func TestCommitmentsOfOlderProtocol(t *testing.T) {
 		t.Fatalf("caught up %t, %v", b.caughtUp(b.l.State), err)
 	}
 	for _, p := range append(b.l.Own(gw1), b.l.Own(gw2)...) {
-		if got, want := b.Index.Newest(p, 1<<24, 1<<60), b.l.State.Head(p); got != want || got.Leaf == 0 {
+		if got, want := b.Index.Newest(p, 1<<24, 1<<60), b.l.State.Head(b.l.State.ChainAt(p, b.l.LastEpoch())); got != want || got.Leaf == 0 {
 			t.Errorf("newest commitment of %x: %+v, want %+v", p[:3], got, want)
 		}
 	}

@@ -4,9 +4,18 @@ import (
 	"crypto/sha256"
 	"slices"
 	"testing"
+	"time"
 
+	"statnet/chain/fsm"
 	"statnet/chain/record"
+	"statnet/crypto/zk"
+	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
+
+// beforeStays selects the protocol version in which a patient has one chain at all her gateways, and
+// verifiers refuse a SAMPLE when it arrives.
+var beforeStays = fsmtest.Options{Protocol: 6}
 
 // offerOf submits and validates a SAMPLE about one patient.
 func (b *bench) offerOf(t *testing.T, gateway string, patient record.Pseudonym, epoch, previous uint64, reset bool) []byte {
@@ -47,8 +56,8 @@ func (b *bench) logBatch(t *testing.T, leaves ...[]byte) {
 // nextBatch checks that the verifier proposes and approves exactly these SAMPLEs, and logs them.
 func (b *bench) nextBatch(t *testing.T, want ...[]byte) {
 	t.Helper()
-	b.pool.dropDecided(b.l.State)
-	if got := b.pool.sampleList().leaves; !slices.EqualFunc(got, want, slices.Equal) {
+	b.updatePool()
+	if got := b.wholeList().leaves; !slices.EqualFunc(got, want, slices.Equal) {
 		t.Fatalf("the verifier proposes %d SAMPLEs, want %d others", len(got), len(want))
 	}
 	if !b.approvesList(t, want...) {
@@ -94,7 +103,7 @@ func TestASecondResetWaitsForTheNextBatch(t *testing.T) {
 // are accepted.
 func TestAMovedPatientHasOneGatewayInABatch(t *testing.T) {
 	for _, reset := range []bool{false, true} {
-		b := batchBench(t)
+		b := batchBenchOf(t, beforeStays)
 		last, patient := b.l.LastEpoch(), b.l.Own(gw2)[0]
 		before := b.offerOf(t, gw2, patient, last-2, 0, reset)
 		b.moveToGateway1()
@@ -123,14 +132,89 @@ func TestAnOvertakenSampleIsNotApproved(t *testing.T) {
 		{"a reset in a later epoch", 1, true, true},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			b := batchBench(t)
+			b := batchBenchOf(t, beforeStays)
 			last, patient := b.l.LastEpoch(), b.l.Own(gw2)[0]
 			waiting := b.offerOf(t, gw2, patient, last-tt.age, 0, tt.reset)
 			b.moveToGateway1()
 			b.logBatch(t, b.offerOf(t, gw1, patient, last-2, 0, false))
-			if got := b.approvesList(t, waiting); got != tt.want || (len(b.pool.sampleList().leaves) == 1) != tt.want {
-				t.Errorf("approved: %t, %d SAMPLEs proposed; want approved and proposed: %t", got, len(b.pool.sampleList().leaves), tt.want)
+			if got := b.approvesList(t, waiting); got != tt.want || (len(b.wholeList().leaves) == 1) != tt.want {
+				t.Errorf("approved: %t, %d SAMPLEs proposed; want approved and proposed: %t", got, len(b.wholeList().leaves), tt.want)
 			}
 		})
 	}
+}
+
+// pass logs a CUT some epochs later.
+func (b *bench) pass(epochs uint64) {
+	b.l.Cut(epochs * record.WindowGrain * 1000)
+	b.clock = time.UnixMilli(int64(b.l.NowMS))
+}
+
+// moveAndWait moves p-0004 from gw-2 to gw-1 and lets five epochs pass. It returns her pseudonym and the
+// first epoch of her new stay.
+func (b *bench) moveAndWait() (her record.Pseudonym, first uint64) {
+	her = record.PseudonymOf(b.l.Cluster.Name, "p-0004")
+	b.moveToGateway1()
+	b.pass(5)
+	return her, b.l.State.StaysOf(her)[1].From / record.WindowGrain
+}
+
+// TestTheFormerGatewayFinishesItsBacklog accepts the commitments of a patient's first stay after those
+// of her second. Neither chain disturbs the other, even if the first is reset.
+func TestTheFormerGatewayFinishesItsBacklog(t *testing.T) {
+	for _, reset := range []bool{false, true} {
+		b := batchBench(t)
+		her, first := b.moveAndWait()
+		b.nextBatch(t, b.offerOf(t, gw2, her, first-3, 0, false))
+		b.nextBatch(t, b.offerOf(t, gw1, her, first, 0, false))
+		waiting := b.offerOf(t, gw1, her, first+1, first, false)
+		b.logBatch(t, b.offerOf(t, gw2, her, first-2, first-3, reset), b.offerOf(t, gw2, her, first-1, first-2, false))
+		b.nextBatch(t, waiting)
+
+		afterGap := first - 3
+		if reset {
+			afterGap = 0
+		}
+		starts := map[uint64]uint64{}
+		for _, item := range b.items {
+			st := item.Statement.(zk.EpochStatement)
+			starts[uint64(st.Epoch)] = uint64(st.EpochOld)
+		}
+		must.Equal(t, starts, map[uint64]uint64{first - 3: 0, first - 2: afterGap, first - 1: first - 2, first: 0, first + 1: first})
+		must.Equal(t, b.l.State.HeadAt(gw2, her).Epoch, first-1)
+		must.Equal(t, b.l.State.HeadAt(gw1, her).Epoch, first+1)
+		must.Equal(t, b.l.State.HeadAt(gw1, her).First, b.Index.Newest(her, first+1, b.l.State.Size()).First)
+	}
+}
+
+// TestASampleOutsideTheStayIsRefusedByABatch covers both sides of a move.
+func TestASampleOutsideTheStayIsRefusedByABatch(t *testing.T) {
+	b := batchBench(t)
+	her, first := b.moveAndWait()
+	early, late := b.offerOf(t, gw1, her, first-1, 0, false), b.offerOf(t, gw2, her, first, 0, false)
+	l := b.wholeList()
+	must.Equal(t, l.refused, []record.Refused{{Gateway: gw1, Epoch: first - 1, Code: record.CodePolicy}, {Gateway: gw2, Epoch: first, Code: record.CodePolicy}})
+	must.Equal(t, b.approvesRefusals(t, l.refused...), true)
+	must.Equal(t, b.approvesList(t, early), false)
+	b.l.Refuse(l.refused...)
+	_, err := b.submitSample(late)
+	must.Equal(t, codeOf(err), fsm.Stale)
+	must.Equal(t, b.pool.countPending(), 0)
+}
+
+// TestAReadmissionStartsAChain checks that a pending commitment of an earlier stay at the same gateway is
+// not the base of the next stay, and that the two stays cannot both be reset in one BATCH.
+func TestAReadmissionStartsAChain(t *testing.T) {
+	b := batchBench(t)
+	her, before := record.PseudonymOf(b.l.Cluster.Name, "p-0002"), b.l.LastEpoch()
+	b.discharge()
+	b.pass(3)
+	b.moveToGateway1() // lists her again
+	b.pass(5)
+	after := b.l.LastEpoch() - 1
+	old, first := b.offerOf(t, gw1, her, before, 0, true), b.offerOf(t, gw1, her, after, before, false)
+	must.Equal(t, b.items[1].Statement.(zk.EpochStatement).EpochOld, 0)
+	reset := b.offerOf(t, gw1, her, after+1, after, true)
+	b.nextBatch(t, old, first)
+	b.nextBatch(t, reset)
 }

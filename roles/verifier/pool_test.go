@@ -1,6 +1,7 @@
 package verifier
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"testing"
 	"time"
@@ -15,10 +16,22 @@ import (
 // batchBench is verifier v1 of a cluster whose SAMPLEs are accepted by BATCHes.
 func batchBench(t *testing.T) *bench {
 	t.Helper()
-	b := newBenchOf(t, fsmtest.Options{Proofs: true, Gateways: 2})
+	return batchBenchOf(t, fsmtest.Options{})
+}
+
+// batchBenchOf is batchBench with further options. It has two gateways by default.
+func batchBenchOf(t *testing.T, o fsmtest.Options) *bench {
+	t.Helper()
+	o.Proofs, o.Gateways = true, cmp.Or(o.Gateways, 2)
+	b := newBenchOf(t, o)
 	b.l.Cut(900_000)
 	b.clock = time.UnixMilli(int64(b.l.NowMS))
 	return b
+}
+
+// wholeList returns the list of all gateways' validated SAMPLEs.
+func (b *bench) wholeList() batchList {
+	return b.pool.sampleList(func(string) bool { return true })
 }
 
 // signed returns a SAMPLE that follows another epoch and whose proofs v1 has. Invalid proofs begin
@@ -59,7 +72,7 @@ func codeOf(err error) fsm.Code {
 	return ""
 }
 
-// TestPool checks that SAMPLEs queue in chain order, are validated, and leave the pool with a
+// TestPool checks that SAMPLEs wait in chain order, are validated, and leave the pool with a
 // BATCH.
 func TestPool(t *testing.T) {
 	b := batchBench(t)
@@ -88,7 +101,7 @@ func TestPool(t *testing.T) {
 	offer(b.signed(t, gw2, last, 0, false), "")
 
 	b.round(t)
-	l := b.pool.sampleList()
+	l := b.wholeList()
 	must.Equal(t, len(l.leaves), 2)
 	must.Equal(t, len(l.refused), 2) // the invalid SAMPLE and the one that builds on it
 	must.Equal(t, l.refused[0].Epoch, last-1)
@@ -110,7 +123,7 @@ func TestPool(t *testing.T) {
 		t.Errorf("while the list is missing: %v, want %s", err, fsm.WrongPhase)
 	}
 	must.OK(t, b.Index.Add(leaf, 0, list))
-	b.pool.dropDecided(b.l.State)
+	b.updatePool()
 	if at, err := b.submitSample(a1); at != leaf || err != nil {
 		t.Errorf("accepted: leaf %d, %v; want %d", at, err, leaf)
 	}
@@ -136,20 +149,20 @@ func TestWhatRestsOnARefusedSample(t *testing.T) {
 	}
 	bad, behind := b.signed(t, gw1, last-1, 0, true), b.signed(t, gw1, last, last-1, false)
 	offer(bad)
-	l := b.pool.sampleList()
+	l := b.wholeList()
 	if _, err := b.submitSample(behind); err != nil || len(l.refused) != 1 {
 		t.Fatalf("offered behind an invalid one: %v, refused %v", err, l.refused)
 	}
 	b.l.Refuse(l.refused...)
-	b.pool.dropDecided(b.l.State)
+	b.updatePool()
 	if got := offer(behind); got != fsm.Stale {
 		t.Errorf("offered again: %q, want %s", got, fsm.Stale)
 	}
-	if l := b.pool.sampleList(); len(l.leaves) != 0 {
+	if l := b.wholeList(); len(l.leaves) != 0 {
 		t.Errorf("%d SAMPLEs are to be accepted", len(l.leaves))
 	}
-	if got := offer(b.signed(t, gw1, last, 0, false)); got != "" || len(b.pool.sampleList().leaves) != 1 {
-		t.Errorf("the same epoch behind the last accepted one: %q, %d to be accepted", got, len(b.pool.sampleList().leaves))
+	if got := offer(b.signed(t, gw1, last, 0, false)); got != "" || len(b.wholeList().leaves) != 1 {
+		t.Errorf("the same epoch behind the last accepted one: %q, %d to be accepted", got, len(b.wholeList().leaves))
 	}
 }
 

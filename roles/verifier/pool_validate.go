@@ -25,6 +25,7 @@ const (
 
 // validatePending verifies the proofs of up to poolRound due entries and records the verdicts.
 func (v *Verifier) validatePending(ctx context.Context) error {
+	v.updatePool()
 	v.Ledger.View(v.pool.refreshKeyShares)
 	due := v.pool.dueEntries(v.Now())
 	fetch, cancel := context.WithTimeout(ctx, poolFetch)

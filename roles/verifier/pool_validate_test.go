@@ -14,20 +14,20 @@ import (
 )
 
 // show submits a SAMPLE to v1, after those that are pending.
-func (b *bench) show(t testing.TB, gateway string, s *record.Sample) *entry {
+func (b *bench) show(t testing.TB, gateway string, s *record.Sample) *candidate {
 	t.Helper()
-	if own := b.pool.queues[gateway]; len(own) > 0 {
-		s.Previous = own[len(own)-1].sample.Epoch
+	if own := b.pool.candidates[gateway]; len(own) > 0 {
+		s.Previous = own[len(own)-1].record.Epoch
 	}
 	if _, err := b.submitSample(b.l.Seal(gateway, s)); err != nil {
 		t.Fatalf("SAMPLE of epoch %d by %s: %v", s.Epoch, gateway, err)
 	}
-	own := b.pool.queues[gateway]
+	own := b.pool.candidates[gateway]
 	return own[len(own)-1]
 }
 
 // sample shows a SAMPLE of gw-1 whose proofs are stored, the last one as made by edit.
-func (b *bench) sample(t testing.TB, epoch uint64, edit func(proof []byte) []byte) *entry {
+func (b *bench) sample(t testing.TB, epoch uint64, edit func(proof []byte) []byte) *candidate {
 	t.Helper()
 	s := b.l.SampleRecord(gw1, epoch)
 	for i := range s.Patients {
@@ -176,7 +176,7 @@ func TestNothingIsSaidWithoutChecking(t *testing.T) {
 	if err := b.validatePending(t.Context()); err == nil {
 		t.Error("no error")
 	}
-	if l, k := b.pool.sampleList(), b.pool.keyList(); !l.empty() || !k.empty() {
+	if l, k := b.wholeList(), b.pool.keyList(); !l.empty() || !k.empty() {
 		t.Errorf("%d SAMPLEs and %d key shares are judged, want none", len(l.leaves)+len(l.refused), len(k.keys))
 	}
 }

@@ -68,7 +68,7 @@ func (b *realBench) commit(epoch uint64) {
 		_, _ = rand.Read(in.Rho[:])
 		state := orFatal(old.Apply(in))(b.t)
 		com := state.Commit()
-		head := b.l.State.Head(c.Patient)
+		head := b.l.State.HeadAt(gw1, c.Patient)
 		st := zk.EpochStatement{Origin: b.Origin, Gateway: gw1, Pseudonym: c.Patient,
 			ComOld: old.Commit(), ComNew: com, EpochOld: uint32(head.Epoch), Epoch: uint32(epoch)}
 		proof := orFatal(b.zk.ProveEpoch(b.t.Context(), st, zk.EpochWitness{Old: old, Input: in}))(b.t)
@@ -81,7 +81,7 @@ func (b *realBench) commit(epoch uint64) {
 		b.t.Errorf("v1 says %s about the SAMPLE of epoch %d, want valid", x.code, epoch)
 	}
 	b.l.Accept(gw1, s)
-	b.pool.dropDecided(b.l.State)
+	b.updatePool()
 }
 
 // stateAt is a patient's state under a link.
@@ -97,7 +97,7 @@ func (b *realBench) stateAt(p record.Pseudonym, l fsm.Link) zk.State {
 // answerOf is a gateway's proven answer.
 func (b *realBench) answerOf(id record.Hash, gateway string) answers.Item {
 	q, own := b.l.Query(id), b.l.Own(gateway)
-	bounds := b.l.State.Bounds(q, own)
+	bounds := b.l.State.Bounds(q, q.SegmentsAt(gateway))
 	spec := orFatal(stat.ParseSpec(q.Record.Statistic, q.Record.Params))(b.t)
 	var start, end []zk.State
 	for _, x := range bounds {
