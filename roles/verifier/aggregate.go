@@ -49,12 +49,12 @@ func (b *inbox) buildList() (list []byte, lines []record.Reply, err error) {
 func (b *inbox) classifyReply(r *reply, seen map[record.Hash]bool) (record.Code, [][]byte) {
 	against := b.sortedObjections(r.id)
 	switch {
-	case r.record.Declined():
-		return record.ExcludedDeclined + record.Code(r.record.Outcome), nil
 	case r.code != record.CodeValid:
 		return r.code, against
 	case b.hasEnoughObjections(r.id, against):
 		return record.CodeUnavailable, against // a quorum would not approve it
+	case r.record.Declined():
+		return record.ExcludedDeclined + record.Code(r.record.Outcome), nil
 	case noteCiphertexts(r.record, seen):
 		return record.CodeMalformed, nil
 	}

@@ -78,7 +78,7 @@ func (b *inbox) confirmsLine(line record.Reply, seen map[record.Hash]bool) bool 
 		}
 		return true
 	case line.Code > record.ExcludedDeclined:
-		return true
+		return valid || !b.mustStateOmissions(record.AnswerOutcome(line.Code-record.ExcludedDeclined))
 	case !line.Code.Rejects() && line.Code != record.CodeUnavailable:
 		return false
 	case timedOut, len(own) == maxPerSigner, b.hasEnoughObjections(id, line.Objections):

@@ -16,10 +16,7 @@ import (
 func (b *inbox) validateAnswer(ctx context.Context, gateway string, r *reply, item answers.Item) error {
 	r.code = record.CodeValid
 	if r.record.Declined() {
-		if len(item.Blobs) > 0 {
-			return refusal(fsm.Malformed, "an ANSWER that declines must not have ciphertexts")
-		}
-		return nil
+		return b.validateDeclined(gateway, r, item)
 	}
 	validator, err := b.v.validatorFor(ctx, b.q)
 	if err != nil {
@@ -44,11 +41,38 @@ func (b *inbox) validateAnswer(ctx context.Context, gateway string, r *reply, it
 		r.code, r.text = record.CodeMalformed, "the answer replays a ciphertext of an earlier answer"
 		return nil
 	}
-	b.v.Ledger.View(func(s *fsm.State) { err = s.CheckAnswer(b.q, gateway, r.record) })
-	if err != nil {
-		r.code, r.text = record.CodeInvalid, err.Error()
-	}
+	b.checkCommitments(gateway, r)
 	return nil
+}
+
+// validateDeclined is [inbox.validateAnswer] for an answer that declines.
+func (b *inbox) validateDeclined(gateway string, r *reply, item answers.Item) error {
+	switch {
+	case len(item.Blobs) > 0:
+		return refusal(fsm.Malformed, "an ANSWER that declines must not have ciphertexts")
+	case !b.mustStateOmissions(r.record.Outcome):
+		return nil
+	case b.v.lacksCommitments(b.q):
+		return errBehind
+	}
+	b.checkCommitments(gateway, r)
+	return nil
+}
+
+// mustStateOmissions reports whether an answer that declines with an outcome is checked against the
+// commitments. A gateway could otherwise hide committed time by claiming to have no data, and the
+// result would not say that it lacks any.
+func (b *inbox) mustStateOmissions(o record.AnswerOutcome) bool {
+	return o == record.DeclinedNoData && b.q.Proven() && b.q.Has(fsm.Stays)
+}
+
+// checkCommitments rejects an answer that does not account for the accepted commitments.
+func (b *inbox) checkCommitments(gateway string, r *reply) {
+	b.v.Ledger.View(func(s *fsm.State) {
+		if err := s.CheckAnswer(b.q, gateway, r.record); err != nil {
+			r.code, r.text = record.CodeInvalid, err.Error()
+		}
+	})
 }
 
 // lacksCommitments reports whether the index may lack commitments that answers to q open.
