@@ -171,6 +171,7 @@ func (c *Cluster) checkPolicy(ps *Problems) {
 		checkRepeats(ps, at+".statistics", r.Statistics)
 		checkRepeats(ps, at+".signals", r.Signals)
 		checkRepeats(ps, at+".cohorts", r.Cohorts)
+		r.checkFormer(ps, at)
 		r.checkPurpose(ps, at)
 	}
 }

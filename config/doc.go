@@ -18,6 +18,7 @@
 //	required  "true" if the key must be written
 //	example   a valid value
 //	enum      the values allowed, separated by "|"
+//	document  "true" if only a policy document may have the key; the schemas and the reference omit it
 //
 // The package does not check who owns a public key, whether addresses are reachable, or whether
 // certificates are valid. It checks the permissions of key files but never opens them.

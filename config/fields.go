@@ -19,6 +19,7 @@ type field struct {
 	required bool
 	reload   bool // a running process applies a new value on SIGHUP
 	quoted   bool // must be quoted, because YAML might otherwise read a number
+	document bool // only a policy document may have the key
 }
 
 // fieldsOf lists the keys of a struct type in the order of the source.
@@ -31,12 +32,18 @@ func fieldsOf(t reflect.Type) []field {
 			continue
 		}
 		f := field{index: i, key: key, doc: tag.Get("doc"), def: tag.Get("default"), example: tag.Get("example"), required: tag.Get("required") == "true", quoted: tag.Get("quoted") == "true", reload: tag.Get("reload") == "true"}
+		f.document = tag.Get("document") == "true"
 		if enum := tag.Get("enum"); enum != "" {
 			f.enum = strings.Split(enum, "|")
 		}
 		out = append(out, f)
 	}
 	return out
+}
+
+// fileFields is like fieldsOf, without the keys that node.yaml, cluster.yaml and ward.yaml cannot have.
+func fileFields(t reflect.Type) []field {
+	return slices.DeleteFunc(fieldsOf(t), func(f field) bool { return f.document })
 }
 
 // sample returns the example line for an error message.

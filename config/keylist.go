@@ -64,7 +64,7 @@ func WardKeys() []Key { return keysOfType(reflect.TypeFor[Ward](), "") }
 
 func keysOfType(t reflect.Type, path string) []Key {
 	var out []Key
-	for _, f := range fieldsOf(t) {
+	for _, f := range fileFields(t) {
 		ft, at := t.Field(f.index).Type, join(path, f.key)
 		out = append(out, Key{Path: at, Type: describeType(ft), Doc: f.doc, Default: f.def, Example: f.example, Enum: f.enum, Required: f.required, Reload: f.reload})
 		if isTextual(ft) {

@@ -2,7 +2,6 @@ package config
 
 import (
 	"cmp"
-	"fmt"
 	"reflect"
 	"slices"
 	"time"
@@ -16,20 +15,12 @@ type Rule struct {
 	Signals    []string        `yaml:"signals" required:"true" enum:"rr|hr" example:"[rr, hr]" doc:"allowed signals: rr in ms, hr in 1/min"`
 	Cohorts    []string        `yaml:"cohorts" example:"[ward-a]" doc:"allowed cohorts; the first one is the default for a query that names none"`
 	Patients   []string        `yaml:"patients" example:"[p-0001]" doc:"patients whom this querier treats and may query by name; only with purpose clinical. Disclosure control does not restrict a query about a cohort whose patients are all named here"`
-	Former     []FormerPatient `yaml:"former" example:"[{patient: p-0002, admission: 1, until: 2027-03-28T00:00:00Z}]" doc:"discharged patients whose past admission this querier may still query by name; only in a policy document, where statnet patient discharge writes it"`
+	Former     []FormerPatient `yaml:"former" document:"true" example:"[{patient: p-0002, admission: 1, until: 2027-03-28T00:00:00Z}]" doc:"discharged patients whose past admission this querier may still query by name; statnet patient discharge writes it"`
 	MinCohort  int             `yaml:"min_cohort" required:"true" example:"3" doc:"minimum number of patients in a cohort result; research: at least 10"`
 	Purpose    string          `yaml:"purpose" required:"true" enum:"clinical|research" example:"clinical" doc:"clinical: treatment; research: registered cohorts only"`
 	Grain      Duration        `yaml:"grain" example:"1h" doc:"windows begin and end at multiples of this, a multiple of 5m; research: at least 1h. Default: 5m, research 1h"`
 	MaxRepeats int             `yaml:"max_repeats" example:"32" doc:"how often the querier may query the same statistic of the same patients over the same window. Default: 32"`
 	Budget     int             `yaml:"budget" example:"1000" doc:"queries per day (UTC) about one patient, from all queriers together, that a gateway answers. Default: 1000"`
-}
-
-// FormerPatient keeps a querier's right to one admission of a patient after her discharge. It grants nothing
-// about her other admissions.
-type FormerPatient struct {
-	Patient   string    `yaml:"patient" json:"patient" required:"true" example:"p-0002" doc:"pseudonym of the patient"`
-	Admission int       `yaml:"admission" json:"admission" required:"true" example:"1" doc:"which of the patient's admissions, counted from 1; a move is no new admission"`
-	Until     time.Time `yaml:"until" json:"until" required:"true" example:"2027-03-28T00:00:00Z" doc:"ledger time at which the right expires"`
 }
 
 // Defaults of a Rule.
@@ -72,26 +63,11 @@ func (c *Cluster) ShowsECG(patient string) bool {
 	})
 }
 
-// HasFormer reports whether the rule has an entry for a former patient, even an expired one.
-func (r Rule) HasFormer(patient string) bool {
-	return slices.ContainsFunc(r.Former, func(f FormerPatient) bool { return f.Patient == patient })
-}
-
-// checkNoFormer refuses former patients in the policy with which a ledger begins.
-func checkNoFormer(policy []Rule) (ps Problems) {
-	for i, r := range policy {
-		if len(r.Former) > 0 {
-			ps.add(fmt.Sprintf("policy[%d].former", i), "", "a new cluster has no former patients")
-		}
-	}
-	return ps
-}
-
 func (r Rule) checkPurpose(ps *Problems, at string) {
 	switch {
 	case len(r.Cohorts) == 0 && len(r.Patients) == 0 && len(r.Former) == 0:
 		ps.add(at, "cohorts: [ward-a]", "allows nothing: it names neither cohorts nor patients")
-	case r.Purpose == "research" && len(r.Patients)+len(r.Former) > 0:
+	case r.Purpose == "research" && len(r.Patients) > 0:
 		ps.add(at+".patients", "purpose: clinical", "purpose research never allows single patients")
 	}
 	switch {

@@ -81,7 +81,7 @@ func schemaOf(t reflect.Type) *schema {
 func objectSchema(t reflect.Type) *schema {
 	closed := false
 	s := &schema{Type: "object", Properties: map[string]*schema{}, Closed: &closed}
-	for _, f := range fieldsOf(t) {
+	for _, f := range fileFields(t) {
 		ft := t.Field(f.index).Type
 		p := schemaOf(ft)
 		p.Description = f.doc

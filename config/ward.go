@@ -193,6 +193,7 @@ func (w *Ward) problems() (ps Problems) {
 		return h[:]
 	})
 	c.Roots = []Hex{c.Params}
+	ps = checkNoFormer(w.Policy)
 	shared := w.checkSharedHosts(&ps)
 	for _, p := range c.problems() {
 		if shared[p.Key] {
