@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/internal/cli"
 	"statnet/internal/node"
@@ -65,7 +66,8 @@ records (CUT) are omitted unless --all is given.
 
 With --patient, lists every query about that patient, whether by name or through a
 cohort that included the patient at the time: the querier, the time, the purpose,
-and whether the patient is in the result.`,
+and whether the patient is in the result. The list covers all of the patient's stays,
+and includes queries that were asked after a move or a discharge.`,
 		Example: "  statnet ledger log --patient p-0001 --output csv",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if count < 1 {
@@ -133,6 +135,7 @@ func showCommand() *cobra.Command {
 				rows := pairRows("index", s.Index, "type", s.Type, "signer", s.Signer, "leaf hash", s.LeafHash, "payload", string(s.Payload))
 				if e, err := record.Decode(leaf); err == nil { // decodeRecord has already succeeded
 					s.Marking = l.marking(e)
+					l.View(func(state *fsm.State) { addStayRows(&rows, state, e.Payload) })
 				}
 				if s.IndividualLevel {
 					rows.Add("handling", s.Handling)

@@ -3,6 +3,7 @@ package ledger
 import (
 	"context"
 	"slices"
+	"strings"
 	"time"
 
 	"statnet/chain/fsm"
@@ -17,6 +18,9 @@ type Query struct {
 	Asked  time.Time `json:"asked"`            // UTC
 	Cohort string    `json:"cohort,omitempty"` // the cohort that included the patient; empty for a query by name
 	Within string    `json:"in_the_answer"`    // see describeInclusion
+
+	// LeftOut says why the query covers none of the patient's stays; see describeAccess. Within is then "no".
+	LeftOut string `json:"left_out,omitempty"`
 }
 
 // queriesAbout returns at most count queries about the patient id, starting at record from.
@@ -34,7 +38,7 @@ func (l *Ledger) queriesAbout(ctx context.Context, id string, from uint64, count
 		if !is {
 			return q, false
 		}
-		if asked.Statistic == string(stat.Course) {
+		if asked.Statistic == string(stat.Course) && q.LeftOut == "" {
 			courses[e.QueryID()] = course{rows, asked}
 		}
 		q.Line, rows = x, rows+1
@@ -46,8 +50,7 @@ func (l *Ledger) queriesAbout(ctx context.Context, id string, from uint64, count
 	return all, l.resolveCourses(ctx, all, courses, patient)
 }
 
-// checkKnown returns a usage error if no policy has ever listed the patient or assigned the patient
-// to a gateway.
+// checkKnown returns a usage error if no policy has ever assigned the patient to a gateway.
 func (l *Ledger) checkKnown(id string, patient record.Pseudonym) error {
 	var known bool
 	l.View(func(s *fsm.State) { _, known = s.PatientID(patient) })
@@ -73,6 +76,10 @@ func describeQuery(s *fsm.State, id record.Hash, asked *record.Query, patient re
 		if q.Started {
 			out.Asked = time.UnixMilli(int64(q.T0)).UTC()
 		}
+	}
+	if stays := asked.StaysOf(patient); !slices.ContainsFunc(stays, record.Stay.Covered) {
+		// No gateway may answer for her, whatever becomes of the query.
+		out.Within, out.LeftOut = "no", describeAccess(stays[len(stays)-1].Access)
 	}
 	return out, slices.Contains(patients, patient)
 }
@@ -101,6 +108,9 @@ func queryRows(all []Query, format cli.Format) cli.Rows {
 		about := "by name"
 		if q.Cohort != "" {
 			about = "cohort " + q.Cohort
+		}
+		if q.LeftOut != "" && format == cli.Table {
+			q.Within += " (" + strings.ReplaceAll(q.LeftOut, "_", " ") + ")"
 		}
 		rows.AddMarked(format, q.Marking, q.Index, q.Query, q.Asked.Format("2006-01-02 15:04"), q.Signer, q.Summary, about, q.Within)
 	}

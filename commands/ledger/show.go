@@ -5,8 +5,11 @@ import (
 	"encoding/json"
 	"fmt"
 	"reflect"
+	"strings"
 
+	"statnet/chain/fsm"
 	"statnet/chain/record"
+	"statnet/internal/cli"
 )
 
 // Shown is the output of `statnet ledger show`.
@@ -58,8 +61,42 @@ func toJSONValue(v reflect.Value) any {
 		}
 		return list
 	}
-	if s, ok := v.Interface().(fmt.Stringer); ok {
-		return s.String()
+	switch x := v.Interface().(type) {
+	case record.Access:
+		return describeAccess(x)
+	case fmt.Stringer:
+		return x.String()
 	}
 	return v.Interface()
+}
+
+// describeAccess names the ground on which a query covers a stay, or leaves it out.
+func describeAccess(a record.Access) string {
+	return [...]string{record.Granted: "granted", record.GrantedFormer: "granted_former", record.NoRight: string(fsm.NoRight),
+		record.BeforeUpgrade: string(fsm.BeforeUpgrade), record.NotAdmitted: "not_admitted"}[a] // record.Decode refuses other values
+}
+
+// addStayRows adds the stays that a QUERY states and the segments that a TALLY lacks, with the patients' ids.
+func addStayRows(rows *cli.Rows, s *fsm.State, p record.Payload) {
+	describe := func(patient record.Pseudonym, span record.Span) string {
+		id, ok := s.PatientID(patient)
+		if !ok {
+			id = "an unknown patient"
+		}
+		return fmt.Sprintf("%s, %s to %s", id, formatTime(span.From), formatTime(span.To))
+	}
+	switch p := p.(type) {
+	case *record.Query:
+		for _, x := range p.Stays {
+			text := describe(x.Patient, x.Span())
+			if x.Gateway != "" {
+				text += " at " + x.Gateway
+			}
+			rows.Add("stay", text+": "+strings.ReplaceAll(describeAccess(x.Access), "_", " "))
+		}
+	case *record.Tally:
+		for _, x := range p.Body.Without {
+			rows.Add("not in the sum", describe(x.Patient, x.Span()))
+		}
+	}
 }
