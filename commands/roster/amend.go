@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"slices"
+	"time"
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
@@ -23,8 +24,8 @@ const maxAttempts = 4
 // else that the edit does not touch.
 type amendment struct {
 	name string // of its proposal file, without ".json"
-	// edit changes a copy of the cluster in force. It replaces lists of names and never writes to them.
-	edit     func(s *fsm.State, c *config.Cluster) error
+	// edit changes a copy of the cluster in force, at a ledger time. It replaces lists and never writes to them.
+	edit     func(s *fsm.State, c *config.Cluster, now time.Time) error
 	done     string    // the state that the edit brings about, for a repeated command
 	repeated *transfer // whose next steps a repeated command prints; nil for none
 }
@@ -36,12 +37,16 @@ type signing struct {
 	file string   // for a proposal that lacks signatures; "": named after the amendment
 }
 
-// apply returns the cluster in force after the edit.
-func (a amendment) apply(s *fsm.State) (*config.Cluster, error) {
+// apply returns the cluster in force after the edit at a ledger time. An edit that changes
+// anything also prunes the rights to former patients.
+func (a amendment) apply(s *fsm.State, now time.Time) (*config.Cluster, error) {
 	c := *s.Cluster()
 	c.Gateways, c.Cohorts, c.Policy = slices.Clone(c.Gateways), slices.Clone(c.Cohorts), slices.Clone(c.Policy)
-	if err := a.edit(s, &c); err != nil {
+	if err := a.edit(s, &c, now); err != nil {
 		return nil, err
+	}
+	if len(clusterChanges(s.Cluster(), &c)) > 0 {
+		pruneFormer(&c, now)
 	}
 	if problems := config.AsProblems(c.Validate()); len(problems) > 0 {
 		return nil, refusedPolicy(fmt.Errorf("%s: %s", problems[0].Key, problems[0].Message))
@@ -123,7 +128,7 @@ func (d *draft) prepare(s *fsm.State, origin string, a amendment, by signing) er
 	if err != nil {
 		return err
 	}
-	next, err := a.apply(s)
+	next, err := a.apply(s, ledgerTime(s))
 	if err != nil {
 		return err
 	}
@@ -138,10 +143,10 @@ func (d *draft) prepare(s *fsm.State, origin string, a amendment, by signing) er
 	if len(keys) == 0 {
 		return refusedPolicy(errors.New("cluster.yaml names no data protection officer, so the policy cannot be changed"))
 	}
+	if err := d.chooseFile(s, origin, a, by.file); err != nil && by.yes { // a preview shows the proposal that --yes would resume
+		return err
+	}
 	if by.yes {
-		if err := d.chooseFile(s, origin, a.name, by.file); err != nil {
-			return err
-		}
 		for _, officer := range officers {
 			if d.approvals, err = sign(s, origin, d.body, d.approvals, officer, new(Outcome)); err != nil {
 				return err
@@ -163,7 +168,7 @@ func nothingToDo(s *fsm.State, a amendment) (*Outcome, error) {
 		if t.to == "" && len(s.Holdings(t.patient)) == 0 { // a typing error must not pass for a discharge
 			return nil, cli.Usagef("statnet patient list", "PATIENT %s: was never admitted", t.patient)
 		}
-		out.Next = t.nextSteps(s)
+		out.Next = t.nextSteps(s, s.Cluster())
 	}
 	return out, nil
 }
@@ -171,15 +176,15 @@ func nothingToDo(s *fsm.State, a amendment) (*Outcome, error) {
 // chooseFile finds the file for the proposal. It resumes the same proposal with its signatures, so
 // that each officer can run the same command, and it overwrites only a proposal that the ledger
 // can no longer accept.
-func (d *draft) chooseFile(s *fsm.State, origin, name, chosen string) error {
+func (d *draft) chooseFile(s *fsm.State, origin string, a amendment, chosen string) error {
 	for n := 1; ; n++ {
 		switch {
 		case chosen != "":
 			d.file = chosen
 		case n == 1:
-			d.file = name + ".json"
+			d.file = a.name + ".json"
 		default:
-			d.file = fmt.Sprintf("%s-%d.json", name, n)
+			d.file = fmt.Sprintf("%s-%d.json", a.name, n)
 		}
 		if _, err := os.Lstat(d.file); err != nil { // writing reports any other cause than absence
 			return nil
@@ -188,7 +193,7 @@ func (d *draft) chooseFile(s *fsm.State, origin, name, chosen string) error {
 			if b.check(s) != nil {
 				return nil
 			}
-			if bytes.Equal(b.policy.Document, d.policy.Document) && b.policy.To == d.policy.To {
+			if a.derived(s, b.policy) && b.policy.To == d.policy.To {
 				d.body, d.approvals, d.resumed = b, approvals, true
 				return nil
 			}
@@ -197,6 +202,13 @@ func (d *draft) chooseFile(s *fsm.State, origin, name, chosen string) error {
 			return cli.Usagef("choose another name", "--out %s: the file exists, and a proposal is never overwritten", chosen)
 		}
 	}
+}
+
+// derived reports whether a proposal has the document that the amendment gave at the time at which the
+// proposal begins. The expiry of a right depends on that time, and officers may sign on different days.
+func (a amendment) derived(s *fsm.State, b *record.PolicyBody) bool {
+	then, err := a.apply(s, time.Unix(int64(b.From), 0).UTC())
+	return err == nil && bytes.Equal(b.Document, documentText(then))
 }
 
 // policyProposalIn reads a file if it is a proposal of a policy for this ledger.

@@ -1,6 +1,7 @@
 package roster
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"io"
@@ -8,10 +9,12 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"statnet/chain/record"
 	"statnet/config"
 	"statnet/internal/cli"
+	"statnet/stat"
 	"statnet/test/fsmtest"
 	"statnet/test/must"
 	"statnet/test/testkit"
@@ -33,8 +36,13 @@ type ward struct {
 // newWard has the cohorts ward-a, of all six patients, and room-1, and the given rules.
 func newWard(t *testing.T, rules ...string) ward {
 	t.Helper()
+	return newWardOf(t, fsmtest.Options{Approvals: 1}, rules...)
+}
+
+func newWardOf(t *testing.T, o fsmtest.Options, rules ...string) ward {
+	t.Helper()
 	t.Chdir(t.TempDir())
-	w := ward{fsmtest.Keyed(t, fsmtest.Options{Approvals: 1}), t, officerKey(t, "officer/dpo-1")}
+	w := ward{fsmtest.Keyed(t, o), t, officerKey(t, "officer/dpo-1")}
 	rules = slices.Clone(rules)
 	for i, r := range rules {
 		for _, field := range []string{"signals: [rr]", "min_cohort: 3", "purpose: clinical"} {
@@ -90,10 +98,14 @@ func ids(text string) []string { return strings.Fields(text) }
 // marks it as individual-level.
 func (w ward) individual(hours uint64) bool {
 	w.t.Helper()
+	return w.Query(w.Ask(w.queryOver(hours))).Individual
+}
+
+// queryOver returns a query about ward-a over the last hours.
+func (w ward) queryOver(hours uint64) *record.Query {
 	q := w.QueryRecord()
 	q.From, q.PolicyLeaf = q.To-hours*3600, w.State.Policy().Leaf
-	q.CohortHash = record.CohortDigest(w.State.PatientsOf(q))
-	return w.Query(w.Ask(q)).Individual
+	return q
 }
 
 // TestTheTreatingDoctorIsNeverTrimmed follows a patient through two stays.
@@ -106,12 +118,11 @@ func TestTheTreatingDoctorIsNeverTrimmed(t *testing.T) {
 		{admitPatient("p-0010", "gw-1", nil, ids("dr-a")), "gw-1"},
 		{movePatient("p-0010", "gw-2"), "gw-2"},
 		{movePatient("p-0010", "gw-1"), "gw-1"},
-		{dischargePatient("p-0010"), ""},
+		{dischargePatient("p-0010", defaultAccess), ""},
 		{admitPatient("p-0010", "gw-3", nil, ids("dr-a")), "gw-3"},
 	} {
-		before := w.State.Cluster()
-		warned := linesWith("!", w.do(step.amendment).Changes)
-		wantLines(t, without(warned, departureWarnings(before, w.State.Cluster())))
+		warned := linesWith("! dr-a", w.do(step.amendment).Changes)
+		wantLines(t, without(warned, linesWith("! dr-a may query p-0010", warned)))
 		if got := gatewaysByPatient(w.State.Cluster())["p-0010"]; got != step.gateway {
 			t.Errorf("after %s: at gateway %q, want %q", step.name, got, step.gateway)
 		}
@@ -130,24 +141,25 @@ func TestEachCommandNamesTheNextStep(t *testing.T) {
 	wantLines(t, out.Changes[:3], "+ patient p-0010 is admitted to gateway/gw-1", "~ cohort ward-a gains p-0010, and then has 7 patients", "~ dr-a, rule 1: patients gains p-0010")
 	wantLines(t, out.rows().Notes[2:], "next: on gw-1, unless the patient's patch is assigned there: sudo statnet patch assign p-0010 ADDRESS")
 	want := Patient{ID: "p-0010", Gateway: "gw-1", Cohorts: ids("ward-a"), Doctors: ids("dr-a")}
-	listed := patientsOf(w.State.Cluster()).Patients
+	listed := patientsOf(w.State.Cluster(), ledgerTime(w.State)).Patients
 	must.Equal(t, len(listed), 7)
 	must.Equal(t, listed[6], want)
 	w.Cut(600_000)
 	wantLines(t, w.do(movePatient("p-0010", "gw-2")).Next, "on gw-2, unless the patient's patch is assigned there: sudo statnet patch assign p-0010 ADDRESS",
-		"what was recorded of p-0010 on gw-1 stays there until it is erased, and queries do not include it")
+		"what was recorded of p-0010 on gw-1 stays there until it is erased, and queries include it")
 	w.Cut(600_000)
-	erase := []string{"on gw-1 and on gw-2, for a copy of the patient's data: sudo statnet patient export p-0010", "on gw-1 and on gw-2, to delete the patient's data: sudo statnet patient erase p-0010 --yes"}
-	wantLines(t, w.do(dischargePatient("p-0010")).Next, erase...)
-	again, _ := w.try(dischargePatient("p-0010"), true)
+	erase := []string{"on gw-1 and on gw-2, for a copy of the patient's data: sudo statnet patient export p-0010", "on gw-1 and on gw-2, to delete the patient's data: sudo statnet patient erase p-0010 --yes",
+		"to end the right of dr-a to query p-0010 before it expires: sudo statnet policy revoke dr-a --patient p-0010"}
+	wantLines(t, w.do(dischargePatient("p-0010", defaultAccess)).Next, erase...)
+	again, _ := w.try(dischargePatient("p-0010", defaultAccess), true)
 	wantLines(t, again.Next, erase...)
 }
 
 // TestThePreviewWarns also checks each warning of a loss, and its absence, against the ledger.
 func TestThePreviewWarns(t *testing.T) {
 	const loses = "! dr-a loses individual-level results about cohort ward-a, because the querier may not name "
-	const earlier = "! results about earlier times will lack what gw-3 recorded of p-0006: save the reports that you need first"
-	const stay, lost = "! the recordings stay on gw-3 until they are erased", "! dr-a can no longer query p-0006"
+	const stay = "! a discharge erases nothing: results about earlier times include p-0006 until the data is erased on gw-3"
+	const kept = "! dr-a may query p-0006 by name until 2027-02-17T00:00:00Z, only about admission 1: at gw-3, from the start of the ledger to this discharge"
 	admit := func(cohorts, doctors string) amendment {
 		return admitPatient("p-0010", "gw-1", ids(cohorts), ids(doctors))
 	}
@@ -162,10 +174,13 @@ func TestThePreviewWarns(t *testing.T) {
 		"audited querier": {"querier: dr-b, statistics: [mean], cohorts: [ward-a]", admit("", "dr-a"), []string{"! dr-b may not name p-0010, new in cohort ward-a: disclosure control may trim or " +
 			"refuse queries that overlap earlier results; if the querier treats them all, statnet policy grant dr-b --cohort ward-a --by-name and --doctor dr-b on admission avoid that"}},
 		"another cohort": {"", admit("room-1", ""), []string{"! p-0010 does not join cohort ward-a, which had every patient; --cohort ward-a adds the patient"}},
-		"below min_cohort": {"querier: dr-b, statistics: [mean], cohorts: [ward-a], min_cohort: 6", dischargePatient("p-0006"),
-			[]string{"! queries of dr-b about cohort ward-a are refused: it has 5 patients, and min_cohort is 6", earlier, stay, lost}},
-		"at min_cohort": {"querier: dr-b, statistics: [mean], cohorts: [ward-a], min_cohort: 5", dischargePatient("p-0006"), []string{earlier, stay, lost}},
-		"a move":        {"", movePatient("p-0006", "gw-1"), []string{earlier, "! after the move, assign each patch on gw-1"}},
+		"below min_cohort": {"querier: dr-b, statistics: [mean], cohorts: [ward-a], min_cohort: 6", dischargePatient("p-0006", defaultAccess),
+			[]string{"! queries of dr-b about cohort ward-a are refused: it has 5 patients, and min_cohort is 6", stay, kept}},
+		"at min_cohort": {"querier: dr-b, statistics: [mean], cohorts: [ward-a], min_cohort: 5", dischargePatient("p-0006", defaultAccess), []string{stay, kept}},
+		"no access": {"", dischargePatient("p-0006", 0), []string{
+			"! results of dr-a about cohort ward-a stay individual-level, and leave out its former members p-0006, whom the querier may not name", stay, "! dr-a can no longer query p-0006 (admission 1)"}},
+		"a move": {"", movePatient("p-0006", "gw-1"), []string{"! results about earlier times include what gw-3 recorded of p-0006 only while gw-3 is in the roster and answers",
+			"! after the move, assign each patch on gw-1"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWard(t, slices.DeleteFunc([]string{treating, tt.other}, func(r string) bool { return r == "" })...)
@@ -179,16 +194,30 @@ func TestThePreviewWarns(t *testing.T) {
 	}
 }
 
-// TestReadmissionElsewhereIsWarnedOf checks a patient who returns to another cohort, and is still
-// in past windows of the former one.
-func TestReadmissionElsewhereIsWarnedOf(t *testing.T) {
+// TestASuspendedGatewaysPatientsDoNotCount revokes the right to a patient for whom no gateway is asked.
+func TestASuspendedGatewaysPatientsDoNotCount(t *testing.T) {
 	w := newWard(t, treating)
-	w.do(dischargePatient("p-0006"))
-	w.Cut(2 * 3600_000)
-	wantLines(t, linesWith("! dr-a", w.do(admitPatient("p-0006", "gw-1", ids("room-1"), nil)).Changes),
-		"! dr-a loses individual-level results about cohort ward-a for windows in which it had p-0006, whom the querier may not name; --doctor dr-a on admission avoids that")
-	if !w.individual(1) || w.individual(24) {
-		t.Error("want individual-level results over 1 h, and none over 24 h")
+	a := w.AnswerRecord(w.Ask(w.queryOver(1)), "gateway/gw-3")
+	b := *a
+	b.LogRows++
+	both := [][]byte{w.Seal("gateway/gw-3", a), w.Seal("gateway/gw-3", &b)}
+	slices.SortFunc(both, bytes.Compare)
+	w.Must("verifier/v1", &record.Evidence{Kind: record.EvidenceTwoRecords, Accused: "gateway/gw-3", First: both[0], Second: both[1]})
+	wantLines(t, linesWith("!", w.do(revokeRights(grant{Querier: "dr-a", Patients: ids("p-0006")})).Changes))
+	must.Equal(t, w.individual(1), true)
+}
+
+// TestReadmissionElsewhereCostsTheDoctorNothing checks a patient who returns to another cohort, and is still
+// in past windows of the former one.
+func TestReadmissionElsewhereCostsTheDoctorNothing(t *testing.T) {
+	for _, access := range []time.Duration{0, defaultAccess} {
+		w := newWard(t, treating)
+		w.do(dischargePatient("p-0006", access))
+		w.Cut(2 * 3600_000)
+		wantLines(t, linesWith("! dr-a", w.do(admitPatient("p-0006", "gw-1", ids("room-1"), nil)).Changes))
+		if !w.individual(1) || !w.individual(24) {
+			t.Errorf("with access for %s: want individual-level results over 1 h and over 24 h", access)
+		}
 	}
 }
 
@@ -228,15 +257,20 @@ func TestWhichRulesNameANewPatient(t *testing.T) {
 
 func TestTheLastPatientLeaves(t *testing.T) {
 	w := newWard(t, treating, "querier: dr-b, statistics: [mean], cohorts: [room-1], min_cohort: 1")
-	w.do(dischargePatient("p-0001"))
-	wantLines(t, linesWith("-", w.do(dischargePatient("p-0002")).Changes), "- patient p-0002 is discharged from gateway/gw-1", "- cohort room-1: 1 patient: p-0002",
+	w.do(dischargePatient("p-0001", defaultAccess))
+	changes := w.do(dischargePatient("p-0002", defaultAccess)).Changes
+	wantLines(t, linesWith("! cohort", changes), "! cohort room-1 is removed with its last patient, so queries about it are refused, also about earlier times, until "+
+		"statnet patient admit --cohort room-1 and statnet policy grant restore it; rights to query its former patients by name do not depend on it")
+	wantLines(t, linesWith("-", changes), "- patient p-0002 is discharged from gateway/gw-1", "- cohort room-1: 1 patient: p-0002",
 		"- dr-b, rule 1: may query mean of rr about cohorts room-1 for purpose clinical; min_cohort 1, grain 5m, max_repeats 32, budget 1000")
 	for _, p := range ids("p-0003 p-0004 p-0005 p-0006") {
-		w.do(dischargePatient(p))
+		w.do(dischargePatient(p, defaultAccess))
 	}
-	if c := w.State.Cluster(); len(patientIDs(c))+len(c.Cohorts)+len(c.Policy) > 0 {
+	if c := w.State.Cluster(); len(patientIDs(c))+len(c.Cohorts) > 0 || len(c.Policy) != 1 || len(c.Policy[0].Former) != 6 {
 		t.Errorf("an empty ward has the policy\n%s", documentText(c))
 	}
+	w.Cut(600_000)
+	must.Equal(t, w.readable("p-0006", stat.Mean), ids("gw-3"))
 	w.do(admitPatient("p-0010", "gw-1", ids("room-1"), ids("dr-a")))
 	wantLines(t, cohortsOf(w.State.Cluster(), "p-0010"), "room-1")
 }
@@ -253,10 +287,11 @@ func TestWrongAmendmentsAreNamed(t *testing.T) {
 		"--cohort ward: is not a cohort of the policy":                         admitPatient("p-0010", "gw-1", ids("ward"), nil),
 		"PATIENT p-0001: is admitted to gateway gw-1":                          admitPatient("p-0001", "gw-2", nil, nil),
 		"PATIENT p-0010: is not admitted":                                      movePatient("p-0010", "gw-2"),
-		"PATIENT p-0010: was never admitted":                                   dischargePatient("p-0010"),
+		"PATIENT p-0010: was never admitted":                                   dischargePatient("p-0010", defaultAccess),
 		"QUERIER dr-x: is not a querier":                                       revokeRights(grant{Querier: "dr-x"}),
 		"--cohort or --patient: required":                                      grantRights(grant{Querier: "dr-b"}, false),
 		"--patient p-0010: is not admitted":                                    grantRights(grant{Querier: "dr-b", Patients: ids("p-0010")}, false),
+		"--patient p-0011: is not admitted, and never was":                     revokeRights(grant{Querier: "dr-a", Patients: ids("p-0011")}),
 		"--stat maen: must be one of":                                          revokeRights(grant{Querier: "dr-a", Statistics: ids("maen")}),
 		"dr-b could still query it, because arrhythmia includes it":            revokeRights(grant{Querier: "dr-b", Statistics: ids("burden")}),
 		"purpose research never allows single patients":                        grantRights(grant{Querier: "dr-b", Cohorts: cohort, Purpose: research}, true),
@@ -265,8 +300,9 @@ func TestWrongAmendmentsAreNamed(t *testing.T) {
 			t.Errorf("got %v, want %q and no record", err, want)
 		}
 	}
-	w.do(movePatient("p-0005", "gw-1")) // from the gateway that has left
-	wantLines(t, w.do(dischargePatient("p-0005")).Next[2:], "the former gateway gw-3 also held p-0005: if its disk still exists, erase the data there or destroy it")
+	wantLines(t, w.do(movePatient("p-0005", "gw-1")).Next[1:], // from the gateway that has left
+		"what was recorded of p-0005 on gw-3 stays there until it is erased, and queries do not include it")
+	wantLines(t, w.do(dischargePatient("p-0005", defaultAccess)).Next[2:3], "the former gateway gw-3 also held p-0005: if its disk still exists, erase the data there or destroy it")
 }
 
 // TestAnotherOperatorComesFirst checks that neither of two simultaneous changes is lost.
@@ -321,8 +357,8 @@ func TestTwoOfficersSignAnAmendment(t *testing.T) {
 		t.Errorf("policy approve: %+v, %v; want a leaf and next steps", out, err)
 	}
 	testkit.Write(t, "discharge-p-0010.json", "my notes")
-	run(dischargePatient("p-0010"), "discharge-p-0010-2.json", one)
-	run(dischargePatient("p-0002"), "", one, two)
+	run(dischargePatient("p-0010", defaultAccess), "discharge-p-0010-2.json", one)
+	run(dischargePatient("p-0002", defaultAccess), "", one, two)
 }
 
 // TestAGatewayLeavesThePolicyItsEnd checks that giving a new gateway its patients neither extends
@@ -350,7 +386,7 @@ func TestAmendmentsKeepThePolicysEnd(t *testing.T) {
 	w := newWard(t, treating)
 	from := uint64(w.State.LedgerTime() / 1000)
 	w.Must("operator/op-1", w.PolicyOf(record.PolicyBody{Seq: 2, Document: documentText(w.State.Cluster()), From: from, To: from + 3600}))
-	all := []amendment{admitPatient("p-0010", "gw-1", nil, nil), movePatient("p-0001", "gw-2"), dischargePatient("p-0002"),
+	all := []amendment{admitPatient("p-0010", "gw-1", nil, nil), movePatient("p-0001", "gw-2"), dischargePatient("p-0002", defaultAccess),
 		grantRights(grant{Querier: "dr-b", Cohorts: ids("ward-a")}, false), revokeRights(grant{Querier: "dr-a"})}
 	for _, a := range all {
 		if w.do(a); w.State.Policy().To != from+3600 {

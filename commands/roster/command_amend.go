@@ -1,6 +1,9 @@
 package roster
 
 import (
+	"errors"
+	"time"
+
 	"github.com/spf13/cobra"
 
 	"statnet/chain/fsm"
@@ -85,8 +88,8 @@ func patientMove() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "move PATIENT --gateway ID", Short: "Move a patient to another gateway",
 		Long: `Amends the policy to assign PATIENT to another gateway. Cohorts and doctors are
-unchanged. The old gateway keeps its recordings, and queries do not include them
-while the patient is assigned elsewhere.`,
+unchanged. The old gateway keeps its recordings and answers for the time in which it
+held the patient, so results about earlier times need it to keep running.`,
 		Example: "  sudo statnet patient move p-0010 --gateway gw-2 --officer-key /media/usb/dpo-1.key --yes",
 		Args:    cli.Exactly[*cobra.Command](1, "PATIENT", "statnet patient move p-0010 --gateway gw-2"),
 	}
@@ -97,25 +100,57 @@ while the patient is assigned elsewhere.`,
 }
 
 func patientDischarge() *cobra.Command {
-	return asAmendingCommand(&cobra.Command{
-		Use: "discharge PATIENT", Short: "Remove a patient from the gateway, all cohorts and all rules",
-		Long: `Amends the policy so that it no longer names PATIENT. A cohort or rule that has no
-other patient is removed too. The patient's data stays on the gateways, which the
-command lists, until statnet patient erase deletes it; no query includes it.`,
-		Example: "  sudo statnet patient discharge p-0010 --officer-key /media/usb/dpo-1.key --yes",
-		Args:    cli.Exactly[*cobra.Command](1, "PATIENT", "statnet patient discharge p-0010"),
-	}, func(patient string) (amendment, error) { return dischargePatient(patient), nil })
+	access := accessPeriod(defaultAccess)
+	cmd := &cobra.Command{
+		Use: "discharge PATIENT", Short: "End a patient's admission; the doctors keep access to it for a time",
+		Long: `Amends the policy to remove PATIENT from the gateway, all cohorts and all rules. A
+cohort that has no other patient is removed too.
+
+A discharge erases nothing. Results about earlier times include the patient until
+statnet patient erase has run on every gateway that the command lists.
+
+Each doctor who could query the patient by name keeps that right, for this admission
+only, until the first midnight (UTC) after --keep-access. statnet policy revoke ends
+it sooner. If the policy document is full, the rights that expire first end early.`,
+		Example: "  sudo statnet patient discharge p-0010 --officer-key /media/usb/dpo-1.key --yes\n" +
+			"  sudo statnet patient discharge p-0011 --keep-access none --officer-key /media/usb/dpo-1.key --yes",
+		Args: cli.Exactly[*cobra.Command](1, "PATIENT", "statnet patient discharge p-0010"),
+	}
+	cmd.Flags().Var(&access, "keep-access", "how long the patient's doctors may still query this admission by name, or none")
+	return asAmendingCommand(cmd, func(patient string) (amendment, error) {
+		return dischargePatient(patient, time.Duration(access)), nil
+	})
+}
+
+// accessPeriod is the value of --keep-access: a duration, or "none" for 0.
+type accessPeriod config.Duration
+
+func (p *accessPeriod) String() string { return config.Duration(*p).String() }
+
+func (p *accessPeriod) Type() string { return "duration" }
+
+func (p *accessPeriod) Set(value string) error {
+	if value == "none" {
+		*p = 0
+		return nil
+	}
+	d, err := config.ParseDuration(value)
+	if err != nil || d < 0 {
+		return errors.New("must be none or a period, e.g. 30d")
+	}
+	*p = accessPeriod(d)
+	return nil
 }
 
 func patientList() *cobra.Command {
 	return &cobra.Command{
 		Use: "list", Short: "List the admitted patients with their gateways, cohorts and doctors", Args: cobra.NoArgs,
-		Long: "Reads the policy in force from the ledger, on any node's or doctor's machine. A\npatient's doctors are the queriers who may query the patient by name.",
+		Long: "Reads the policy in force from the ledger, on any node's or doctor's machine. A\npatient's doctors are the queriers who may query the patient by name. The\ndischarged patients whom a doctor may still query follow the table.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return withNode(cmd, func(n *node.Node) (result, error) {
 				var list Patients
 				err := ledgerOf(n).view(cmd.Context(), func(s *fsm.State) error {
-					list = patientsOf(s.Cluster())
+					list = patientsOf(s.Cluster(), ledgerTime(s))
 					return nil
 				})
 				return list, err
@@ -132,7 +167,7 @@ func policyGrant() *cobra.Command {
 		Long: `Amends the policy to add the rights given by the flags to those of QUERIER. A limit
 that is omitted is taken from the querier's existing rule or, for a first rule, from
 the default. A limit that is given applies to these rights even if the querier already
-had them.`,
+had them. The querier's rights to discharged patients do not change.`,
 		Example: "  sudo statnet policy grant dr-b --cohort all --stat mean,variance --officer-key /media/usb/dpo-1.key --yes\n" +
 			"  sudo statnet policy grant dr-c --cohort all --by-name --officer-key /media/usb/dpo-1.key --yes",
 		Args: cli.Exactly[*cobra.Command](1, "QUERIER", "statnet policy grant dr-b --cohort all"),
@@ -165,7 +200,8 @@ func policyRevoke() *cobra.Command {
 		Use: "revoke QUERIER", Short: "Revoke some or all of a querier's rights",
 		Long: `Amends the policy to revoke rights of QUERIER: all of them without flags, and each
 flag narrows the selection. --cohort does not affect the right to query the cohort's
-patients by name; --patient does. Earlier results stay on the querier's machine.`,
+patients by name; --patient does, also for a discharged patient. Earlier results stay
+on the querier's machine.`,
 		Example: "  sudo statnet policy revoke dr-b --officer-key /media/usb/dpo-1.key --yes\n" +
 			"  sudo statnet policy revoke dr-a --patient p-0001 --stat ecg --officer-key /media/usb/dpo-1.key --yes",
 		Args: cli.Exactly[*cobra.Command](1, "QUERIER", "statnet policy revoke dr-b"),

@@ -29,7 +29,7 @@ func addToTreatingRules(now, next *config.Cluster, doctor, patient string) {
 	cohorts, held := cohortsOf(next, patient), heldPatients(now)
 	own := clinicalRules(next, doctor)
 	if len(own) == 0 {
-		next.Policy = append(next.Policy, grant{Querier: doctor, Patients: []string{patient}}.withDefaults(nil))
+		next.Policy = addRule(next.Policy, grant{Querier: doctor, Patients: []string{patient}}.withDefaults(nil), false)
 		return
 	}
 	namesCohort := func(r *config.Rule) bool {
@@ -76,10 +76,11 @@ func keepIndividualLevel(now, next *config.Cluster, doctor, patient string) {
 	}
 }
 
-// clinicalRules returns pointers into the policy of c.
+// clinicalRules returns pointers into the policy of c. It omits a rule that has only former patients,
+// whose statistics were not meant for anyone else.
 func clinicalRules(c *config.Cluster, querier string) (out []*config.Rule) {
 	for i, r := range c.Policy {
-		if r.Querier == querier && r.Purpose == clinical {
+		if r.Querier == querier && r.Purpose == clinical && len(r.Cohorts)+len(r.Patients) > 0 {
 			out = append(out, &c.Policy[i])
 		}
 	}

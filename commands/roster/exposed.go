@@ -3,7 +3,7 @@ package roster
 import (
 	"fmt"
 	"slices"
-	"strings"
+	"sync"
 
 	"statnet/chain/disclosure"
 	"statnet/chain/fsm"
@@ -18,43 +18,36 @@ import (
 //	released sum of p-1 … p-5  −  newly named p-1 p-2 p-3  =  p-4 and p-5
 
 // disclosureWarnings returns a warning for each querier to whom the policy of next would disclose a
-// patient.
-func disclosureWarnings(s *fsm.State, now, next *config.Cluster) (out []string) {
-	var h *disclosure.History
+// present or former patient.
+func disclosureWarnings(s *fsm.State, next *config.Cluster) (out []string) {
+	history := sync.OnceValue(func() *disclosure.History { return releaseHistory(s) })
 	for _, person := range next.Queriers {
-		path := config.RoleQuerier + "/" + person.ID
-		more := namedPatients(next, person.ID)
-		known := map[record.Pseudonym]uint64{} // the epoch until which the querier has ever had access by name
-		for _, x := range s.Memberships(path, record.Span{To: record.Always}) {
-			known[x.Patient] = max(known[x.Patient], x.To/record.WindowGrain)
-			if x.To == record.Always {
-				known[x.Patient] = record.Always
-			}
-		}
-		more = slices.DeleteFunc(more, func(id string) bool { return known[record.PseudonymOf(next.Name, id)] == record.Always })
+		known := s.NamedUntil(config.RoleQuerier + "/" + person.ID)
+		more := slices.DeleteFunc(namedPatients(next, person.ID), func(id string) bool { return known[record.PseudonymOf(next.Name, id)] == record.Always })
 		if len(more) == 0 {
 			continue
 		}
-		if h == nil {
-			h = releaseHistory(s)
-		}
-		before := exposedPatients(h, readerOf(path, person.ID, known, now, next))
+		readers := []disclosure.Reader{readerOf(s, person.ID, next), pastReaderOf(s, person.ID)}
+		before := idsOf(s, exposedPatients(history(), readers, known))
 		for _, id := range more {
 			known[record.PseudonymOf(next.Name, id)] = record.Always
 		}
-		var alone []string
-		after := exposedPatients(h, readerOf(path, person.ID, known, now, next))
-		for _, id := range patientIDs(next) {
-			if p := record.PseudonymOf(next.Name, id); slices.Contains(after, p) && !slices.Contains(before, p) {
-				alone = append(alone, id)
-			}
-		}
-		if len(alone) > 0 {
+		if alone := without(idsOf(s, exposedPatients(history(), readers, known)), before); len(alone) > 0 {
 			out = append(out, fmt.Sprintf("! DISCLOSES %s: %s may name %s from now on, and can subtract them from earlier cohort results",
-				strings.Join(alone, " "), person.ID, strings.Join(more, " ")))
+				joinNames(alone), person.ID, joinNames(more)))
 		}
 	}
 	return out
+}
+
+// idsOf returns the ids of present and former patients, sorted.
+func idsOf(s *fsm.State, patients []record.Pseudonym) (out []string) {
+	for _, p := range patients {
+		id, _ := s.PatientID(p) // every member of a cohort has had a stay
+		out = append(out, id)
+	}
+	slices.Sort(out)
+	return slices.Compact(out)
 }
 
 // namedPatients lists the patients that a querier may query by name.
@@ -81,12 +74,13 @@ func patientIDs(c *config.Cluster) (out []string) {
 func releaseHistory(s *fsm.State) *disclosure.History {
 	h := disclosure.NewHistory()
 	for _, q := range s.ReleasedQueries(0) {
+		summed := q.SummedSpans()
 		for _, w := range fsm.Windows(q.Record) {
 			sum := disclosure.Sum{}
-			for _, p := range q.IncludedPatients() {
-				for _, x := range q.Record.Spans(p) {
+			for p, spans := range summed {
+				for _, x := range spans {
 					if x = x.Intersect(w); !x.Empty() {
-						sum[p] = append(sum[p], disclosure.Span{From: x.From / record.WindowGrain, To: x.To / record.WindowGrain})
+						sum.Add(p, disclosure.Span{From: x.From / record.WindowGrain, To: x.To / record.WindowGrain})
 					}
 				}
 			}
@@ -96,30 +90,48 @@ func releaseHistory(s *fsm.State) *disclosure.History {
 	return h
 }
 
-// readerOf describes a querier to disclosure control, with the cohorts that it may query in any of
-// the clusters.
-func readerOf(path, id string, known map[record.Pseudonym]uint64, clusters ...*config.Cluster) disclosure.Reader {
-	r := disclosure.Reader{Name: path, KnownBefore: func(p record.Pseudonym) uint64 { return known[p] }}
-	for _, c := range clusters {
+// readerOf describes a querier to disclosure control, with the present and former members of the
+// cohorts that it may query now or under next.
+func readerOf(s *fsm.State, id string, next *config.Cluster) disclosure.Reader {
+	r := disclosure.Reader{Name: config.RoleQuerier + "/" + id}
+	for _, c := range []*config.Cluster{s.Cluster(), next} {
 		for _, rule := range c.Rules(id) {
 			for _, name := range rule.Cohorts {
 				cohort, _ := c.Cohort(name)
-				var patients []record.Pseudonym
+				members := s.Members(name)
 				for _, p := range cohort.Patients {
-					patients = append(patients, record.PseudonymOf(c.Name, p))
+					members = append(members, record.PseudonymOf(c.Name, p))
 				}
-				r.Cohorts, r.K = append(r.Cohorts, patients), max(r.K, rule.MinCohort)
+				r.Cohorts, r.K = append(r.Cohorts, record.SortPseudonyms(members)), max(r.K, rule.MinCohort)
 			}
 		}
 	}
 	return r
 }
 
-// exposedPatients lists the patients whom a reader can isolate by subtracting the data that it
-// knows by name.
-func exposedPatients(h *disclosure.History, r disclosure.Reader) (out []record.Pseudonym) {
-	for _, a := range h.Audiences(r.Name, []disclosure.Reader{r})[1:] { // the first audience knows no patient by name
-		out = append(out, a.Exposed()...)
+// pastReaderOf describes a querier by the cohorts about which it has received results. It keeps those
+// results when it loses the right to a cohort, or when the cohort is removed with its last patient.
+func pastReaderOf(s *fsm.State, id string) disclosure.Reader {
+	r, seen := disclosure.Reader{Name: config.RoleQuerier + "/" + id}, map[string]bool{}
+	for _, q := range s.ReleasedQueries(0) {
+		if q.Querier != r.Name {
+			continue
+		}
+		if r.K = max(r.K, int(q.Apart)); !seen[q.Record.Cohort] {
+			r.Cohorts, seen[q.Record.Cohort] = append(r.Cohorts, s.Members(q.Record.Cohort)), true
+		}
+	}
+	return r
+}
+
+// exposedPatients lists the patients whom any of the readers can isolate by subtracting the data that it
+// knows by name. known is as [fsm.State.NamedUntil] returns it.
+func exposedPatients(h *disclosure.History, readers []disclosure.Reader, known map[record.Pseudonym]uint64) (out []record.Pseudonym) {
+	for _, r := range readers {
+		r.KnownBefore = disclosure.KnownBefore(known)
+		for _, a := range h.Audiences(r.Name, []disclosure.Reader{r})[1:] { // the first audience knows no patient by name
+			out = append(out, a.Exposed()...)
+		}
 	}
 	return out
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"time"
 
 	"statnet/chain/fsm"
 	"statnet/config"
@@ -23,13 +24,10 @@ var allSignals = []string{string(stat.RR), string(stat.HR)}
 // its flag is absent.
 type grant config.Rule
 
-// check refuses names that the policy does not know.
+// check refuses cohorts, statistics, signals and purposes that the policy does not know.
 func (g grant) check(c *config.Cluster) error {
 	if unknown := without(g.Cohorts, cohortIDs(c)); len(unknown) > 0 {
 		return unknownCohort(c, unknown[0])
-	}
-	if unknown := without(g.Patients, patientIDs(c)); len(unknown) > 0 {
-		return cli.Usagef("statnet patient list", "--patient %s: is not admitted", unknown[0])
 	}
 	for _, f := range []struct {
 		flag         string
@@ -78,9 +76,12 @@ func (g grant) withDefaults(own []config.Rule) config.Rule {
 // grantRights returns the amendment that adds rights to a querier's. With byName the querier may
 // also query the cohorts' current patients by name.
 func grantRights(g grant, byName bool) amendment {
-	edit := func(_ *fsm.State, c *config.Cluster) error {
+	edit := func(_ *fsm.State, c *config.Cluster, _ time.Time) error {
 		if err := cmp.Or(checkQuerier(c, "QUERIER", g.Querier), g.check(c)); err != nil {
 			return err
+		}
+		if unknown := without(g.Patients, patientIDs(c)); len(unknown) > 0 {
+			return cli.Usagef("statnet patient list", "--patient %s: is not admitted", unknown[0])
 		}
 		if len(g.Cohorts)+len(g.Patients) == 0 {
 			return cli.Usagef("statnet policy grant --help", "--cohort or --patient: required; the policy has the cohorts: %s", cmp.Or(joinNames(cohortIDs(c)), "none"))
@@ -120,7 +121,7 @@ func addRule(policy []config.Rule, r config.Rule, limitsApply bool) []config.Rul
 	for i, o := range policy {
 		// Two rules become one if that allows no more than they do, and overrides no later limits.
 		sameKind := sameSet(o.Statistics, r.Statistics) && sameSet(o.Signals, r.Signals)
-		sameSubjects := sameSet(o.Cohorts, r.Cohorts) && sameSet(o.Patients, r.Patients)
+		sameSubjects := sameSet(o.Cohorts, r.Cohorts) && sameSet(o.Patients, r.Patients) && len(o.Former) == 0
 		widens := sameKind || sameSubjects && (sameSet(o.Statistics, r.Statistics) || sameSet(o.Signals, r.Signals))
 		if o.Querier == r.Querier && o.Purpose == r.Purpose && sameLimits(o, r) && widens && !slices.ContainsFunc(policy[i:], otherLimits) {
 			o.Statistics, o.Signals = union(o.Statistics, r.Statistics), union(o.Signals, r.Signals)
@@ -135,11 +136,12 @@ func sameLimits(a, b config.Rule) bool {
 	return a.MinCohort == b.MinCohort && a.Grain == b.Grain && a.MaxRepeats == b.MaxRepeats && a.Budget == b.Budget
 }
 
-// overlap reports whether two rules list a common querier, purpose, statistic, signal, and cohort
-// or patient.
+// overlap reports whether two rules list a common querier, purpose, statistic, signal, and cohort,
+// patient or former patient.
 func overlap(a, b config.Rule) bool {
+	former, _ := splitFormer(a.Former, b.Former)
 	return a.Querier == b.Querier && a.Purpose == b.Purpose && len(common(a.Statistics, b.Statistics)) > 0 &&
-		len(common(a.Signals, b.Signals)) > 0 && len(common(a.Cohorts, b.Cohorts))+len(common(a.Patients, b.Patients)) > 0
+		len(common(a.Signals, b.Signals)) > 0 && len(common(a.Cohorts, b.Cohorts))+len(common(a.Patients, b.Patients))+len(former) > 0
 }
 
 // allowsAll reports whether some rules together list everything that r does.
@@ -167,6 +169,7 @@ func subtract(r, cut config.Rule) []config.Rule {
 	others, statistics := r, r
 	others.Cohorts, others.Patients = without(r.Cohorts, cut.Cohorts), without(r.Patients, cut.Patients)
 	statistics.Cohorts, statistics.Patients = common(r.Cohorts, cut.Cohorts), common(r.Patients, cut.Patients)
+	statistics.Former, others.Former = splitFormer(r.Former, cut.Former)
 	signals := statistics
 	statistics.Statistics = without(r.Statistics, cut.Statistics)
 	signals.Statistics, signals.Signals = common(r.Statistics, cut.Statistics), without(r.Signals, cut.Signals)
@@ -177,17 +180,22 @@ func subtract(r, cut config.Rule) []config.Rule {
 }
 
 func allowsNothing(r config.Rule) bool {
-	return len(r.Statistics) == 0 || len(r.Signals) == 0 || len(r.Cohorts)+len(r.Patients) == 0
+	return len(r.Statistics) == 0 || len(r.Signals) == 0 || len(r.Cohorts)+len(r.Patients)+len(r.Former) == 0
 }
 
 // revokeRights takes rights from a querier. An absent flag stands for every value.
 func revokeRights(g grant) amendment {
-	edit := func(_ *fsm.State, c *config.Cluster) error {
+	edit := func(s *fsm.State, c *config.Cluster, _ time.Time) error {
 		if _, known := c.Querier(g.Querier); !known { // the rules of a removed querier can go, too
 			return checkQuerier(c, "QUERIER", g.Querier)
 		}
 		if err := g.check(c); err != nil {
 			return err
+		}
+		for _, p := range g.Patients {
+			if len(staysOf(s, p)) == 0 {
+				return cli.Usagef("statnet patient list", "--patient %s: is not admitted, and never was", p)
+			}
 		}
 		for _, purpose := range []string{clinical, research} {
 			if g.Purpose == "" || g.Purpose == purpose {
@@ -212,8 +220,11 @@ func (g grant) revoked(c *config.Cluster, purpose string) config.Rule {
 	if len(r.Signals) == 0 {
 		r.Signals = allSignals
 	}
+	r.Former = formerOf(c.Rules(g.Querier))
 	if len(r.Cohorts)+len(r.Patients) == 0 {
 		r.Cohorts, r.Patients = cohortIDs(c), patientIDs(c)
+	} else {
+		r.Former = slices.DeleteFunc(r.Former, func(f config.FormerPatient) bool { return !slices.Contains(g.Patients, f.Patient) })
 	}
 	return r
 }

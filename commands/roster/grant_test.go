@@ -5,8 +5,8 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
+	"time"
 
-	"statnet/chain/fsm"
 	"statnet/config"
 	"statnet/test/fsmtest"
 	"statnet/test/must"
@@ -39,7 +39,7 @@ func TestGrantAndRevoke(t *testing.T) {
 	}
 }
 
-// right is a querier, purpose, statistic, signal, and cohort or patient.
+// right is a querier, purpose, statistic, signal, and cohort, patient or former patient.
 type right [5]string
 
 // rightsOf returns the rights that rules grant, each with the budget of the first rule that grants
@@ -49,7 +49,7 @@ func rightsOf(rules ...config.Rule) map[right]int {
 	for _, r := range slices.Backward(rules) {
 		for _, statistic := range r.Statistics {
 			for _, signal := range r.Signals {
-				for _, subject := range slices.Concat(r.Cohorts, r.Patients) {
+				for _, subject := range slices.Concat(r.Cohorts, r.Patients, describeFormer(r.Former)) {
 					out[right{r.Querier, r.Purpose, statistic, signal, subject}] = r.Budget
 				}
 			}
@@ -61,9 +61,14 @@ func rightsOf(rules ...config.Rule) map[right]int {
 // TestGrantAndRevokeChangeExactlyTheirRights compares random sequences with a set of single rights.
 func TestGrantAndRevokeChangeExactlyTheirRights(t *testing.T) {
 	r := rand.New(rand.NewPCG(3, 4))
-	var s *fsm.State // neither edit reads it
+	s := fsmtest.New(t, fsmtest.Options{}).State
 	c := *fsmtest.ClusterOf(t, fsmtest.Options{})
-	for range 400 {
+	now := ledgerTime(s)
+	for round := range 400 {
+		if round%10 == 0 && len(c.Policy) > 0 { // as if a patient of one rule had been discharged and readmitted
+			rule := &c.Policy[r.IntN(len(c.Policy))]
+			rule.Former = append(slices.Clip(rule.Former), config.FormerPatient{Patient: pick(r, "p-0001", "p-0002"), Admission: round + 1, Until: now.Add(time.Hour)})
+		}
 		g := grant{Querier: pick(r, "dr-a", "dr-b"), Purpose: clinical, Statistics: subset(r, ids("mean variance count"), 1), Signals: subset(r, allSignals, 1),
 			Cohorts: subset(r, cohortIDs(&c), 1), Patients: subset(r, ids("p-0001 p-0002"), 0)}
 		want, revoke := rightsOf(c.Policy...), r.IntN(2) == 0
@@ -72,9 +77,15 @@ func TestGrantAndRevokeChangeExactlyTheirRights(t *testing.T) {
 			g.Budget = r.IntN(3)
 			a = grantRights(g, false)
 		}
-		must.OK(t, a.edit(s, &c))
+		listed := config.Rule(g)
+		for _, f := range formerOf(c.Policy) {
+			if revoke && slices.Contains(g.Patients, f.Patient) {
+				listed.Former = append(listed.Former, f)
+			}
+		}
+		must.OK(t, a.edit(s, &c, now))
 		got := rightsOf(c.Policy...)
-		for x := range rightsOf(config.Rule(g)) {
+		for x := range rightsOf(listed) {
 			switch {
 			case revoke:
 				delete(want, x)
@@ -89,7 +100,7 @@ func TestGrantAndRevokeChangeExactlyTheirRights(t *testing.T) {
 		}
 		again := c
 		again.Policy = slices.Clone(c.Policy)
-		if err := a.edit(s, &again); err != nil || len(clusterChanges(&c, &again)) > 0 {
+		if err := a.edit(s, &again, now); err != nil || len(clusterChanges(&c, &again)) > 0 {
 			t.Fatalf("%s %+v again: %q, %v", a.name, g, clusterChanges(&c, &again), err)
 		}
 	}

@@ -2,6 +2,7 @@ package roster
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"statnet/chain/fsm"
@@ -33,7 +34,7 @@ func (b body) nextSteps(s *fsm.State) (out []string) {
 	}
 	moved := transfers(now, next)
 	for _, t := range moved {
-		out = append(out, t.nextSteps(s)...)
+		out = append(out, t.nextSteps(s, next)...)
 	}
 	for _, id := range memberIDs(next, config.RoleQuerier) {
 		if len(moved) == 0 && len(ruleChanges(now.Rules(id), next.Rules(id))) > 0 {
@@ -50,16 +51,12 @@ func describeRights(querier string, rules []config.Rule) string {
 	return "statnet policy show prints all rules of " + querier + ", which apply from the next query on"
 }
 
-// nextSteps lists the steps to take on the gateways after a patient's admission, move or discharge.
-func (t transfer) nextSteps(s *fsm.State) (out []string) {
-	running, retired := gatewaysOf(s, t.patient)
+// nextSteps lists the steps to take after a patient's admission, move or discharge, once next is in force.
+func (t transfer) nextSteps(s *fsm.State, next *config.Cluster) (out []string) {
 	if t.to != "" {
-		out = append(out, fmt.Sprintf("on %s, unless the patient's patch is assigned there: sudo statnet patch assign %s ADDRESS", t.to, t.patient))
-		if earlier := without(union(running, []string{t.from}), []string{t.to, ""}); len(earlier) > 0 {
-			out = append(out, fmt.Sprintf("what was recorded of %s on %s stays there until it is erased, and queries do not include it", t.patient, strings.Join(earlier, " and ")))
-		}
-		return out
+		return t.stepsAfterArrival(s)
 	}
+	running, retired := gatewaysOf(s, t.patient)
 	if len(running) > 0 {
 		on := "on " + strings.Join(running, " and on ")
 		out = append(out, fmt.Sprintf("%s, for a copy of the patient's data: sudo statnet patient export %s", on, t.patient),
@@ -68,5 +65,35 @@ func (t transfer) nextSteps(s *fsm.State) (out []string) {
 	for _, id := range retired {
 		out = append(out, fmt.Sprintf("the former gateway %s also held %s: if its disk still exists, erase the data there or destroy it", id, t.patient))
 	}
+	for _, id := range memberIDs(next, config.RoleQuerier) {
+		if slices.ContainsFunc(formerRights(next.Rules(id), ledgerTime(s)), func(f config.FormerPatient) bool { return f.Patient == t.patient }) {
+			out = append(out, fmt.Sprintf("to end the right of %s to query %s before it expires: sudo statnet policy revoke %[1]s --patient %[2]s", id, t.patient))
+		}
+	}
 	return out
 }
+
+// stepsAfterArrival names the patch to assign, and says whether queries include what other gateways have
+// recorded of the patient.
+func (t transfer) stepsAfterArrival(s *fsm.State) []string {
+	out := []string{fmt.Sprintf("on %s, unless the patient's patch is assigned there: sudo statnet patch assign %s ADDRESS", t.to, t.patient)}
+	running, _ := gatewaysOf(s, t.patient)
+	earlier := without(union(running, []string{t.from}), []string{t.to, ""})
+	var answering []string
+	for _, stay := range staysOf(s, t.patient) {
+		if s.Has(fsm.Stays) && !stay.Span().Empty() {
+			answering = append(answering, gatewayID(stay))
+		}
+	}
+	included := common(earlier, common(running, answering))
+	const stays = "what was recorded of %s on %s stays there until it is erased, and queries %s it"
+	if len(included) > 0 {
+		out = append(out, fmt.Sprintf(stays, t.patient, strings.Join(included, " and "), "include"))
+	}
+	if others := without(earlier, included); len(others) > 0 {
+		out = append(out, fmt.Sprintf(stays, t.patient, strings.Join(others, " and "), "do not include"))
+	}
+	return out
+}
+
+func gatewayID(stay fsm.Stay) string { return strings.TrimPrefix(stay.Gateway, config.RoleGateway+"/") }

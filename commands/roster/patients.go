@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"time"
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
@@ -17,7 +18,7 @@ const cohortAll = "all"
 // admitPatient returns the amendment that assigns a patient to a gateway, cohorts and doctors. If
 // the patient is already at that gateway, it only adds the cohorts and doctors.
 func admitPatient(patient, gateway string, cohorts, doctors []string) amendment {
-	edit := func(s *fsm.State, c *config.Cluster) error {
+	edit := func(s *fsm.State, c *config.Cluster, _ time.Time) error {
 		if !config.ValidID(patient) {
 			return cli.Usagef("statnet patient list", "PATIENT %q: must be a pseudonym of 1 to 63 of a-z, 0-9 and '-', e.g. p-0010", patient)
 		}
@@ -47,7 +48,7 @@ func admitPatient(patient, gateway string, cohorts, doctors []string) amendment 
 // movePatient returns the amendment that assigns a patient to another gateway. Cohorts and doctors
 // are unchanged.
 func movePatient(patient, gateway string) amendment {
-	edit := func(_ *fsm.State, c *config.Cluster) error {
+	edit := func(_ *fsm.State, c *config.Cluster, _ time.Time) error {
 		to, err := gatewayInRoster(c, gateway)
 		if err != nil {
 			return err
@@ -65,13 +66,16 @@ func movePatient(patient, gateway string) amendment {
 }
 
 // dischargePatient returns the amendment that removes a patient from the gateway, all cohorts and
-// all rules. A policy cannot have an empty cohort, or a rule without cohorts and patients, so these
-// are removed with their last patient.
-func dischargePatient(patient string) amendment {
-	edit := func(_ *fsm.State, c *config.Cluster) error {
+// all rules. Her doctors keep their right to this admission for a period, unless that is 0. A policy
+// cannot have an empty cohort, or a rule without a subject, so these are removed with their last patient.
+func dischargePatient(patient string, access time.Duration) amendment {
+	edit := func(s *fsm.State, c *config.Cluster, now time.Time) error {
 		g, ok := c.GatewayOf(patient)
 		if !ok {
 			return nil
+		}
+		if access > 0 && s.Has(fsm.FormerPatients) {
+			keepAccess(s, c, patient, now, access)
 		}
 		gone := []string{patient}
 		g.Patients = without(g.Patients, gone)

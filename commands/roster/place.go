@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"strings"
+	"time"
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
@@ -33,7 +34,7 @@ func (a *admission) previewPlacement(s *fsm.State) ([]string, error) {
 		}
 		return nil, nil
 	}
-	next, err := placePatients(a.JoinRequest, a.doctors).apply(s)
+	next, err := placePatients(a.JoinRequest, a.doctors).apply(s, ledgerTime(s))
 	if err != nil {
 		return nil, err
 	}
@@ -51,7 +52,7 @@ func (a *admission) previewPlacement(s *fsm.State) ([]string, error) {
 // and server of a gateway that it replaces. New patients join every cohort that has all patients.
 func placePatients(j wire.JoinRequest, doctors []string) amendment {
 	_, id, _ := strings.Cut(j.Node, "/")
-	edit := func(s *fsm.State, c *config.Cluster) error {
+	edit := func(s *fsm.State, c *config.Cluster, _ time.Time) error {
 		if _, ok := c.Gateway(id); !ok { // only in the preview
 			c.Gateways = append(c.Gateways, config.Gateway{ID: id, RecordKey: j.RecordKey})
 		}

@@ -165,6 +165,7 @@ func fieldChanges(old, next config.Rule) (out []string) {
 		{"cohorts", setChange(old.Cohorts, next.Cohorts)},
 		{"default cohort", defaultCohortChange(old.Cohorts, next.Cohorts)},
 		{"patients", setChange(old.Patients, next.Patients)},
+		{"former", setChange(describeFormer(old.Former), describeFormer(next.Former))},
 		{"min_cohort", valueChange(old.MinCohort, next.MinCohort)},
 		{"purpose", valueChange(old.Purpose, next.Purpose)},
 		{"grain", valueChange(old.Grain, next.Grain)},
@@ -216,6 +217,9 @@ func describeRule(r config.Rule, i int) string {
 	}
 	if len(r.Patients) > 0 {
 		about = append(about, "each of "+joinNames(r.Patients))
+	}
+	if len(r.Former) > 0 {
+		about = append(about, "former patients "+joinNames(describeFormer(r.Former)))
 	}
 	return fmt.Sprintf("%s, rule %d: may query %s of %s about %s for purpose %s; min_cohort %d, grain %s, max_repeats %d, budget %d",
 		r.Querier, i+1, joinNames(r.Statistics), joinNames(r.Signals), strings.Join(about, " and "), r.Purpose, r.MinCohort, r.Grain, r.MaxRepeats, r.Budget)

@@ -26,7 +26,7 @@ func TestAnOmittedGatewayIsShownToRevert(t *testing.T) {
 	b := made(t, w.Ledger, PolicyChange{Document: []byte("version: 1\ncohorts:\n" + rest)}.body)
 	changes := b.changes(w.State)
 	wantLines(t, changes[:len(changes)-1], "~ patient p-0001 moves from gateway/gw-2 to gateway/gw-1",
-		"! results about earlier times will lack what gw-2 recorded of p-0001: save the reports that you need first", "! after the move, assign each patch on gw-1")
+		"! results about earlier times include what gw-2 recorded of p-0001 only while gw-2 is in the roster and answers", "! after the move, assign each patch on gw-1")
 }
 
 // subset returns at least so many of the names, in a random order.
@@ -129,7 +129,7 @@ func TestThePreviewShowsEveryDifference(t *testing.T) {
 	}
 	for range rounds {
 		before, oldEnd := l.State.Cluster(), l.State.Policy().To
-		next, _ := amendment{edit: func(*fsm.State, *config.Cluster) error { return nil }}.apply(l.State)
+		next, _ := amendment{edit: func(*fsm.State, *config.Cluster, time.Time) error { return nil }}.apply(l.State, ledgerTime(l.State))
 		for range 1 + r.IntN(2) {
 			mutate(r, next)
 		}
@@ -188,7 +188,8 @@ func TestEveryFieldOfARuleIsShownAndKept(t *testing.T) {
 	old := config.Rule{Querier: "dr-a", Statistics: ids("mean"), Signals: ids("rr"), Cohorts: ids("ward-a"), Patients: ids("p-0001"), MinCohort: 3, Purpose: clinical,
 		Grain: config.DefaultGrain, MaxRepeats: 32, Budget: 1000}
 	other := config.Rule{Querier: "dr-b", Statistics: ids("count"), Signals: ids("hr"), Cohorts: ids("room-1"), Patients: ids("p-0002"), MinCohort: 17, Purpose: research,
-		Grain: config.Duration(7 * 24 * time.Hour), MaxRepeats: 19, Budget: 23}
+		Grain: config.Duration(7 * 24 * time.Hour), MaxRepeats: 19, Budget: 23,
+		Former: []config.FormerPatient{{Patient: "p-0003", Admission: 2, Until: time.Date(2027, 3, 28, 1, 2, 3, 4, time.UTC)}}}
 	doc, err := config.ParseDocument("policy.yaml", documentText(&config.Cluster{Policy: []config.Rule{other}}))
 	must.OK(t, err)
 	must.Equal(t, doc.Policy[0], other)
@@ -196,6 +197,9 @@ func TestEveryFieldOfARuleIsShownAndKept(t *testing.T) {
 		key, value, next := reflect.TypeOf(old).Field(i).Tag.Get("yaml"), reflect.ValueOf(other).Field(i), old
 		reflect.ValueOf(&next).Elem().Field(i).Set(value)
 		text := strings.Trim(fmt.Sprint(value.Interface()), "[]")
+		if key == "former" {
+			text = "p-0003 (admission 2, until 2027-03-28T01:02:03.000000004Z)"
+		}
 		if got := joinNames(fieldChanges(old, next)); value.IsZero() || !strings.Contains(got, key) || !strings.Contains(got, text) || !strings.Contains(describeRule(next, 0), text) {
 			t.Errorf("%s becomes %q: the preview has %q and %q", key, text, got, describeRule(next, 0))
 		}

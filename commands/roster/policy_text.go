@@ -3,7 +3,9 @@ package roster
 import (
 	"bytes"
 	"fmt"
+	"slices"
 	"strings"
+	"time"
 
 	"statnet/chain/fsm"
 	"statnet/config"
@@ -19,7 +21,11 @@ func policyText(s *fsm.State) []byte {
 	if p.To != 0 {
 		from += " until " + formatUnix(p.To)
 	}
-	return append(fmt.Appendf(nil, "# The policy of %s: %s.\n", c.Name, from), documentText(c)...)
+	text := fmt.Appendf(nil, "# The policy of %s: %s.\n", c.Name, from)
+	if now := ledgerTime(s); slices.ContainsFunc(formerOf(c.Policy), func(f config.FormerPatient) bool { return f.Expired(now) }) {
+		text = fmt.Appendf(text, "# Entries of former with an until of %s or earlier have expired, and grant nothing.\n", now.Format(time.RFC3339))
+	}
+	return append(text, documentText(c)...)
 }
 
 // documentText returns the policy document with the gateways, cohorts and rules of c. Officers sign
@@ -48,6 +54,12 @@ func documentText(c *config.Cluster) []byte {
 			if len(l.values) > 0 {
 				fmt.Fprintf(&b, "    %s: %s\n", l.key, yamlList(l.values))
 			}
+		}
+		if len(r.Former) > 0 { // a build of protocol version 6 refuses the key
+			b.WriteString("    former:\n")
+		}
+		for _, f := range r.Former {
+			fmt.Fprintf(&b, "      - {patient: %q, admission: %d, until: %s}\n", f.Patient, f.Admission, formatExpiry(f))
 		}
 		fmt.Fprintf(&b, "    min_cohort: %d\n    purpose: %s\n    grain: %s\n    max_repeats: %d\n    budget: %d\n", r.MinCohort, r.Purpose, r.Grain, r.MaxRepeats, r.Budget)
 	}

@@ -18,7 +18,7 @@ const (
 )
 
 // lookBack is the longest window for which the preview considers a cohort's former members.
-const lookBack = 7 * 24 * time.Hour
+const lookBack = 7 * day
 
 // warnings lists the consequences of a change that its lines do not state: queries that will be
 // refused or trimmed, and patients whom a new right discloses. Each line begins with "!".
@@ -40,45 +40,24 @@ func warnings(s *fsm.State, next *config.Cluster) []string {
 			out = append(out, admissionWarnings(now, next, t.patient)...)
 		}
 	}
-	return slices.Concat(out, departureWarnings(now, next), disclosureWarnings(s, now, next))
-}
-
-// departureWarnings says what queries lose when patients move or are discharged, once for all
-// patients who take the same way.
-func departureWarnings(now, next *config.Cluster) (out []string) {
-	type way struct{ from, to string }
-	var ways []way
-	patients, held := map[way][]string{}, heldPatients(now)
-	for _, t := range transfers(now, next) {
-		if !slices.Contains(held, t.patient) { // newly admitted, or already in no result
-			continue
-		}
-		w := way{t.from, t.to}
-		if patients[w] == nil {
-			ways = append(ways, w)
-		}
-		patients[w] = append(patients[w], t.patient)
-	}
-	for _, w := range ways {
-		after := "the recordings stay on " + w.from + " until they are erased"
-		if w.to != "" {
-			after = "after the move, assign each patch on " + w.to
-		}
-		out = append(out, fmt.Sprintf("! results about earlier times will lack what %s recorded of %s: save the reports that you need first", w.from, joinNames(patients[w])), "! "+after)
-	}
-	discharged := without(patientIDs(now), patientIDs(next))
-	for _, id := range memberIDs(next, config.RoleQuerier) {
-		if lost := common(namedPatients(now, id), discharged); len(lost) > 0 {
-			out = append(out, fmt.Sprintf("! %s can no longer query %s", id, joinNames(lost)))
-		}
-	}
-	return out
+	return slices.Concat(out, removedCohortWarnings(now, next), departureWarnings(s, next), formerWarnings(s, next), disclosureWarnings(s, next))
 }
 
 // heldPatients returns the patients for whom a gateway in the roster answers.
 func heldPatients(c *config.Cluster) (out []string) {
 	for _, g := range c.Gateways {
 		if !g.Removed {
+			out = append(out, g.Patients...)
+		}
+	}
+	return out
+}
+
+// answeredPatients is like [heldPatients], without the patients of suspended gateways. Only they decide
+// whether a query is individual-level.
+func answeredPatients(s *fsm.State, c *config.Cluster) (out []string) {
+	for _, g := range c.Gateways {
+		if _, suspended := s.Suspended(config.RoleGateway + "/" + g.ID); !g.Removed && !suspended {
 			out = append(out, g.Patients...)
 		}
 	}
@@ -115,14 +94,18 @@ func cohortWarnings(s *fsm.State, next *config.Cluster, querier string, h config
 		if !s.Has(fsm.IndividualQueries) {
 			return nil
 		}
-		before := common(union(old.Patients, former), heldPatients(now))
-		return newlyUnnamed(now.Rules(querier), rules, h.ID, before, common(union(h.Patients, former), heldPatients(next)))
+		before := common(union(old.Patients, former), answeredPatients(s, now))
+		return newlyUnnamed(now.Rules(querier), rules, h.ID, before, common(union(h.Patients, former), answeredPatients(s, next)))
 	}
 	if unnamed := lost(nil); len(unnamed) > 0 {
 		return []string{fmt.Sprintf("! %s loses individual-level results about cohort %s, because the querier may not name %s: disclosure control may trim or refuse the queries%s",
 			querier, h.ID, joinNames(unnamed), doctorHint(querier, unnamed, newcomers))}
 	}
-	if unnamed := lost(recentMembers(s, next, h.ID)); len(unnamed) > 0 {
+	if s.Has(fsm.Stays) {
+		if left := newlyLeftOut(s, next, querier, *old, h); len(left) > 0 {
+			return []string{fmt.Sprintf("! results of %s about cohort %s stay individual-level, and leave out its former members %s, whom the querier may not name", querier, h.ID, joinNames(left))}
+		}
+	} else if unnamed := lost(common(recentMembers(s, h.ID), patientIDs(next))); len(unnamed) > 0 {
 		return []string{fmt.Sprintf("! %s loses individual-level results about cohort %s for windows in which it had %s, whom the querier may not name%s",
 			querier, h.ID, joinNames(unnamed), doctorHint(querier, unnamed, without(patientIDs(next), patientIDs(now))))}
 	}
@@ -150,14 +133,48 @@ func auditedHint(c *config.Cluster, querier, cohort string) string {
 	return "; admission to other cohorts only, with --cohort, avoids that"
 }
 
-// recentMembers returns the patients of c who were in a cohort during the last [lookBack].
-func recentMembers(s *fsm.State, c *config.Cluster, cohort string) []string {
+// recentMembers returns the patients who were in a cohort during the last [lookBack], sorted.
+func recentMembers(s *fsm.State, cohort string) []string {
 	now := uint64(s.LedgerTime() / 1000)
-	stayed := map[record.Pseudonym]bool{}
+	var members []record.Pseudonym
 	for _, x := range s.Memberships(cohort, record.Span{From: now - min(now, uint64(lookBack/time.Second)), To: record.Always}) {
-		stayed[x.Patient] = true
+		members = append(members, x.Patient)
 	}
-	return slices.DeleteFunc(patientIDs(c), func(p string) bool { return !stayed[record.PseudonymOf(c.Name, p)] })
+	return idsOf(s, members)
+}
+
+// newlyLeftOut returns the recent members of a cohort whom the querier's individual-level results leave out
+// under next, and did not leave out before. A querier who may name every present member stays
+// individual-level, and the ledger removes the former members to whom she has no right.
+func newlyLeftOut(s *fsm.State, next *config.Cluster, querier string, old, h config.Cohort) []string {
+	recent := recentMembers(s, h.ID)
+	leftOut := func(c *config.Cluster, members []string) (out []string) {
+		rules, present := c.Rules(querier), common(members, answeredPatients(s, c))
+		readable := withFormerAsNamed(rules, ledgerTime(s))
+		for _, spec := range cohortQueries() {
+			if unnamed, allowed := unnamedIn(rules, spec, h.ID, present); allowed && len(unnamed) == 0 {
+				unnamed, _ = unnamedIn(readable, spec, h.ID, without(recent, members))
+				out = union(out, unnamed)
+			}
+		}
+		return out
+	}
+	return without(leftOut(next, h.Patients), leftOut(s.Cluster(), old.Patients))
+}
+
+// withFormerAsNamed returns a copy of the rules that also names the former patients whose rights have not
+// expired.
+func withFormerAsNamed(rules []config.Rule, now time.Time) []config.Rule {
+	rules = slices.Clone(rules)
+	for i, r := range rules {
+		rules[i].Patients = slices.Clone(r.Patients)
+		for _, f := range r.Former {
+			if !f.Expired(now) {
+				rules[i].Patients = append(rules[i].Patients, f.Patient)
+			}
+		}
+	}
+	return rules
 }
 
 // newlyUnnamed returns the patients who cause a cohort query that was individual-level under the
