@@ -71,6 +71,16 @@ var Faults = []Fault{
 		", To: s.Policy().To}", "}", "commands/roster", "TestAGatewayLeavesThePolicyItsEnd"},
 	{"a new patient is named in every rule of the patient's doctor", "commands/roster",
 		"return !namesCohort(r) })", "return !namesCohort(r) && false })", "commands/roster", "TestWhichRulesNameANewPatient"},
+	{"a new patient is named in the rule of a former one", "commands/roster",
+		"r.Purpose == clinical && len(r.Cohorts)+len(r.Patients) > 0 {", "r.Purpose == clinical {", "commands/roster", "TestANewPatientDoesNotInheritTheRuleOfAFormerOne"},
+	{"a grant widens the right to a former patient", "commands/roster",
+		" && len(o.Former) == 0", "", "commands/roster", "TestAGrantDoesNotWidenTheRightToAFormerPatient"},
+	{"a revocation leaves the right to a former patient", "commands/roster",
+		"r.Former = formerOf(c.Rules(g.Querier))", "r.Former = nil", "commands/roster", "TestRevokeEndsTheRightToAFormerPatient"},
+	{"the DISCLOSES warning forgets a cohort's former members", "commands/roster",
+		"members := s.Members(name)", "members := s.Members(name)[:0]", "commands/roster", "TestAGrantWarnsOfReadersOfFormerMembers"},
+	{"the DISCLOSES warning forgets a cohort that the querier has lost", "commands/roster",
+		", pastReaderOf(s, person.ID)}", "}", "commands/roster", "TestAGrantWarnsOfResultsAboutALostCohort"},
 
 	// Upgrades of the ledger protocol.
 	{"protocol version 5 accepts the outcome declined_importing", "chain/fsm",
