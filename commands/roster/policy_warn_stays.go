@@ -77,7 +77,7 @@ func formerWarnings(s *fsm.State, next *config.Cluster) (out []string) {
 			out = append(out, fmt.Sprintf("! %s can no longer query %s", id, joinNames(lost)))
 		}
 	}
-	return append(out, roomWarnings(next)...)
+	return append(out, roomWarnings(now, next)...)
 }
 
 // lostAdmissions describes the admissions that a querier had and no longer has, either as a right of their
@@ -110,10 +110,11 @@ func describeAdmission(s *fsm.State, f config.FormerPatient) string {
 	return fmt.Sprintf("admission %d: at %s, from %s to %s", f.Admission, strings.Join(gateways, " and "), from, to)
 }
 
-// roomWarnings warns from nine tenths of the size at which [pruneFormer] ends rights early.
-func roomWarnings(next *config.Cluster) []string {
+// roomWarnings warns of a change that leaves the document with nine tenths of the size at which
+// [pruneFormer] ends rights early.
+func roomWarnings(now, next *config.Cluster) []string {
 	size := len(documentText(next))
-	if len(formerOf(next.Policy)) == 0 || size < documentRoom*9/10 {
+	if len(formerOf(next.Policy)) == 0 || size < documentRoom*9/10 || len(clusterChanges(now, next)) == 0 {
 		return nil
 	}
 	return []string{fmt.Sprintf("! the policy document has %d bytes; above %d, a change ends the rights to former patients that expire first: "+
