@@ -194,7 +194,7 @@ func (d *draft) chooseFile(s *fsm.State, origin string, a amendment, chosen stri
 				return nil
 			}
 			if a.derived(s, b.policy) && b.policy.To == d.policy.To {
-				d.body, d.approvals, d.resumed = b, approvals, true
+				d.body, d.approvals, d.resumed = b, withoutRevoked(s, approvals), true
 				return nil
 			}
 		}

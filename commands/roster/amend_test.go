@@ -361,6 +361,22 @@ func TestTwoOfficersSignAnAmendment(t *testing.T) {
 	run(dischargePatient("p-0002", defaultAccess), "", one, two)
 }
 
+func TestARevokedKeyAmendsNothing(t *testing.T) {
+	w := newWardOf(t, fsmtest.Options{}, treating)
+	move := movePatient("p-0001", "gw-2")
+	_, err := w.try(move, true)
+	must.OK(t, err)
+	revokeOfficer(t, w.Ledger, "officer/dpo-1", "officer/dpo-2", "officer/dpo-3")
+	_, err = w.try(move, true)
+	wantReport(t, err, cli.NotAuthorised, "this key of officer/dpo-1 is revoked")
+
+	w.key = officerKey(t, "officer/dpo-2")
+	out, err := w.try(move, true)
+	must.OK(t, err)
+	must.Equal(t, out.File, "move-p-0001.json")
+	must.Equal(t, out.Approvals, ids("officer/dpo-2"))
+}
+
 // TestAGatewayLeavesThePolicyItsEnd checks that giving a new gateway its patients neither extends
 // nor revives a policy that officers approved for one day.
 func TestAGatewayLeavesThePolicyItsEnd(t *testing.T) {

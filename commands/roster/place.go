@@ -110,6 +110,9 @@ func loadOfficer(s *fsm.State, file string) (*pki.RecordKey, error) {
 	if err != nil {
 		return nil, cli.Usagef("give the key file of an officer; statnet init wrote them to the folder officers", "--officer-key %s: %v", file, err)
 	}
+	if err := checkNotRevoked(s, key); err != nil {
+		return nil, err
+	}
 	officers, _ := s.Approvers(record.TypePolicy, 0)
 	for path, public := range officers {
 		if slices.Equal(public[:], key.Public()) {
