@@ -27,6 +27,18 @@ func Compute(spec Spec, s Sums) (Result, error) { return ComputeCohort(spec, s, 
 // A value whose divisor is 0 is absent and a note says why. ComputeCohort
 // trusts s: Decode has checked it.
 func ComputeCohort(spec Spec, s Sums, k uint64) (Result, error) {
+	return computation{spec: spec, s: &s, k: max(k, 1), patients: s.Patients}.result()
+}
+
+// ComputeSegments is [ComputeCohort] for the sums of a known number of patients of whom some have
+// several segments, as after a move. Sums.Patients then counts segments, and the within-patient squares
+// are those within segments. They give neither the SDNN of several patients nor the parts of a variance.
+func ComputeSegments(spec Spec, s Sums, k, patients uint64) (Result, error) {
+	return computation{spec: spec, s: &s, k: max(k, 1), patients: min(s.Patients, patients), segmented: true}.result()
+}
+
+func (c computation) result() (Result, error) {
+	spec, s := c.spec, c.s
 	if err := spec.Validate(); err != nil {
 		return Result{}, fmt.Errorf("compute: %w", err)
 	}
@@ -34,11 +46,10 @@ func ComputeCohort(spec Spec, s Sums, k uint64) (Result, error) {
 		return Result{}, fmt.Errorf("compute %s of %s: opened %04x, needs %04x: %w", spec.Statistic, spec.Signal,
 			uint16(s.Sel), uint16(need), ErrNotOpened)
 	}
-	c := computation{spec: spec, s: &s, k: max(k, 1)}
 	r := Result{Statistic: spec.Statistic, Signal: spec.Signal, Unit: c.unit(),
-		Beats: Cell{Count: s.N}, Patients: Cell{Count: s.Patients},
+		Beats: Cell{Count: s.N}, Patients: Cell{Count: c.patients},
 		ObservedSeconds: Cell{Count: s.OBS, Closed: spec.Closed}, RejectedBeats: Cell{Count: s.REJ, Closed: spec.Closed}}
-	if s.Patients > 0 && s.Patients < c.k {
+	if c.patients > 0 && c.patients < c.k {
 		return c.hide(r), nil
 	}
 	c.fill(&r)
@@ -52,6 +63,9 @@ type computation struct {
 	spec Spec
 	s    *Sums
 	k    uint64
+
+	patients  uint64 // with accepted beats
+	segmented bool   // see [ComputeSegments]
 }
 
 // unit returns the unit of the value.
@@ -95,7 +109,7 @@ func (c computation) fill(r *Result) {
 		r.Value.Number, r.Parts = decimal(c.variance()), c.parts()
 	case StdDev:
 		r.Value.Number, r.Parts = root(c.variance()), c.parts()
-		if c.spec.Signal == RR && s.Patients > 1 {
+		if c.spec.Signal == RR && c.patients > 1 {
 			r.Also = []Labelled{{"sdnn", Quantity{c.sdnn(), "ms"}}}
 		}
 	case RMSSD:
@@ -199,11 +213,11 @@ func (c computation) variance() *big.Rat { return c.perFreedom(c.squaresAbout())
 func (c computation) parts() *Parts {
 	total := c.squaresAbout()
 	_, _, _, w, tenth := c.moments()
-	if c.perFreedom(total) == nil || c.spec.Undivided {
+	if c.perFreedom(total) == nil || c.spec.Undivided || c.segmented && c.patients > 1 {
 		return nil
 	}
 	inside := ratio(w, big.NewInt(tenth*tenth))
-	if inside.Cmp(total) > 0 {
+	if inside.Cmp(total) > 0 || c.segmented { // all of one patient's variance is within
 		inside = total
 	}
 	p := Parts{Within: decimal(c.perFreedom(inside)), Unit: c.spec.Signal.unit() + "2"}

@@ -10,8 +10,8 @@ import (
 // is a list with one for each patient.
 type PatientCourse struct {
 	Patient         string        `json:"patient"`
-	Gateway         string        `json:"gateway"`
-	Missing         string        `json:"missing,omitempty"` // why there is no data: a reason of providers.excluded, or "no_data" or "check_failed"
+	Gateway         string        `json:"gateway"`           // her last one in the window
+	Missing         string        `json:"missing,omitempty"` // why there is no data: a reason of providers.excluded or of an [Absence], "no_data" or "check_failed"
 	HeartRate       Decimal       `json:"heart_rate"`        // of all beats, 1/min
 	RecordedSeconds uint64        `json:"recorded_seconds"`
 	Beats           uint64        `json:"beats"` // accepted or not
@@ -27,9 +27,10 @@ type PatientCourse struct {
 	EventTotals      []EventTotal `json:"event_totals"`
 	AnalysedSeconds  uint64       `json:"analysed_seconds"`  // of epochs whose ECG the gateway searched for events
 	VentricularBeats uint64       `json:"ventricular_beats"` // in those epochs
-	UnreadSeconds    uint64       `json:"unread_seconds"`    // of the window: no signal, artefact, or on another gateway
+	UnreadSeconds    uint64       `json:"unread_seconds"`    // of the window: no signal, artefact, Absences and Elsewhere
 
-	Elsewhere []Elsewhere `json:"elsewhere,omitempty"` // oldest first
+	Absences  []Absence   `json:"absences,omitempty"`  // oldest first
+	Elsewhere []Elsewhere `json:"elsewhere,omitempty"` // likewise
 }
 
 // Pause is an interval of more than 3 s between two heartbeats.

@@ -57,9 +57,9 @@ func (c computation) summary() Members {
 // reported under another name.
 func (c computation) sdnn() Decimal {
 	switch s := c.s; {
-	case s.Patients <= 1:
+	case c.patients <= 1:
 		return root(c.variance())
-	case s.N <= s.Patients || c.spec.Undivided:
+	case s.N <= s.Patients || c.spec.Undivided || c.segmented:
 		return ""
 	default:
 		return root(fraction(s.WRR, s.N-s.Patients))
@@ -71,7 +71,7 @@ func (c computation) variability(m *Members) {
 	s := c.s
 	m.add("variance", decimal(c.variance()), "ms2")
 	m.add("sdnn", c.sdnn(), "ms")
-	if s.Patients > 1 {
+	if c.patients > 1 {
 		m.add("pooled_stddev", root(c.variance()), "ms")
 	}
 	m.add("rmssd", root(fraction(s.D2, s.M)), "ms")
@@ -117,7 +117,7 @@ func (c computation) point() SeriesPoint {
 	unit := c.spec.Signal.unit()
 	return SeriesPoint{Mean: Quantity{decimal(c.mean()), unit}, StdDev: Quantity{root(c.variance()), unit},
 		HeartRate: Quantity{decimal(c.s.heartRate()), "1/min"},
-		Beats:     &Cell{Count: c.s.N}, Patients: &Cell{Count: c.s.Patients}}
+		Beats:     &Cell{Count: c.s.N}, Patients: &Cell{Count: c.patients}}
 }
 
 func (m *Members) add(label string, v Decimal, unit string) {

@@ -29,7 +29,22 @@ func (c computation) note(r *Result) {
 	if c.spec.Statistic == Arrhythmia {
 		add(Hint)
 	}
-	if r.Parts != nil && c.spec.Statistic != Variance && s.Patients > 1 {
+	if r.Parts != nil && c.spec.Statistic != Variance && c.patients > 1 {
 		add("the within- and between-patient parts add up to the variance, not to the standard deviation")
 	}
+}
+
+// ExplainUndivided notes why a result about several patients lacks the figures that need the
+// within-patient squares. why is a clause. It does nothing if the statistic has no such figure.
+func (r *Result) ExplainUndivided(why string) {
+	spec := Spec{Statistic: r.Statistic, Signal: r.Signal}
+	if !spec.Divides() || r.Statistic == Series || r.Patients.Count < 2 {
+		return
+	}
+	what := "the parts of the variance within and between patients"
+	if r.Signal == RR && r.Statistic != Variance {
+		what = "SDNN and " + what
+	}
+	r.Withheld = what + " are withheld, because " + why
+	r.Notes = append(r.Notes, r.Withheld)
 }

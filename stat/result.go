@@ -90,6 +90,7 @@ type Result struct {
 	Sums      Opened      `json:"sums"`                 // the decrypted integers, to recompute Value from
 	Parts     *Parts      `json:"parts,omitempty"`
 	Notes     []string    `json:"notes,omitempty"` // caveats for the reader
+	Withheld  string      `json:"-"`               // the one of Notes that [Result.ExplainUndivided] has added
 
 	// ObservedSeconds and RejectedBeats belong to the coverage of the output.
 	ObservedSeconds Cell `json:"-"`
