@@ -7,7 +7,8 @@
 //
 // A course needs no further proof. Each commitment was proven to follow from the previous one, and
 // binds the notes of its epoch, which bind its ECG strip. The states are running totals, so the
-// querier also learns the patient's sums since enrolment.
+// querier also learns the patient's sums since enrolment. Each stay has states of its own, and [Describe]
+// joins them.
 package course
 
 import (

@@ -3,7 +3,6 @@ package receipt
 import (
 	"cmp"
 	"crypto/sha256"
-	"encoding/hex"
 	"fmt"
 	"slices"
 	"time"
@@ -67,22 +66,22 @@ func (c *checker) decryptCourses() error {
 		return nil
 	}
 	c.report.Courses = nil
-	states, segments := 0, map[record.Pseudonym][]fsm.Segment{}
-	for _, x := range q.Segments() {
-		segments[x.Patient] = append(segments[x.Patient], x)
-	}
+	states, records, exclusions := 0, recordsOf(q), exclusionsOf(q)
 	for _, p := range q.Patients {
-		of := c.withoutData(p, segments[p])
-		switch stays, err := decryptStays(q, key, blobs, segments[p]); {
+		of := c.emptyCourse(p, records[p], exclusions)
+		switch stays, gateway, err := decryptStays(q, key, blobs, records[p]); {
 		case err != nil:
 			c.warn("%s: %v", of.Patient, err)
-			of.Missing = MissingCheck
+			of.Gateway, of.Missing = gateway, MissingCheck
 		case len(stays) > 0:
 			of = describeCourse(of, stays, q.Record)
 			for _, opened := range stays {
 				states += len(opened.Points) - 1
 			}
 			c.warnOfOmittedPauses(of.Patient, stays)
+		}
+		if q.Has(fsm.Stays) {
+			markAbsences(&of, q.Record, records[p])
 		}
 		c.report.Courses = append(c.report.Courses, of)
 	}
@@ -108,46 +107,42 @@ func (c *checker) warnOfOmittedPauses(patient string, stays []course.Course) {
 	}
 }
 
-// decryptStays decrypts and verifies the parts that the accepted answers have of one patient's
-// segments. With proofs each segment is a part. Without, one part holds all that a gateway has.
-func decryptStays(q *fsm.Query, key *course.Key, blobs map[record.Hash][]byte, segments []fsm.Segment) (stays []course.Course, err error) {
-	spans := map[string][]record.Span{}
-	for _, x := range segments {
-		spans[x.Gateway] = append(spans[x.Gateway], x.Span)
-	}
-	for _, path := range q.AcceptedGateways() {
-		for _, part := range q.Answers[path].Record.Parts {
-			if spans[path] == nil || part.Patients[0] != segments[0].Patient {
-				continue
-			}
-			c, err := decryptCourse(q, key, blobs, part, path, spans[path])
-			if err != nil {
-				return nil, err
-			}
-			stays = append(stays, c)
+// decryptStays decrypts and verifies the parts of one patient, of which no two may have an epoch in
+// common. With an error it returns the id of the gateway at fault.
+func decryptStays(q *fsm.Query, key *course.Key, blobs map[record.Hash][]byte, r *patientRecord) (stays []course.Course, gateway string, err error) {
+	seen := map[uint32]bool{}
+	for _, part := range r.parts {
+		gateway = gatewayID(part.gateway)
+		c, err := decryptCourse(q, key, blobs, part, r)
+		if err != nil {
+			return nil, gateway, err
 		}
+		for _, p := range c.Points[1:] {
+			if seen[p.Epoch] {
+				return nil, gateway, fmt.Errorf("%s has opened the same five minutes twice", gateway)
+			}
+			seen[p.Epoch] = true
+		}
+		stays = append(stays, c)
 	}
-	return stays, nil
+	return stays, "", nil
 }
 
-// decryptCourse decrypts and verifies one part, whose states must lie in the spans.
-func decryptCourse(q *fsm.Query, key *course.Key, blobs map[record.Hash][]byte, part record.Part, path string, spans []record.Span) (c course.Course, err error) {
-	_, gateway, _ := record.SplitPath(path)
+// decryptCourse decrypts and verifies one part, whose states must lie in the patient's segments at its gateway.
+func decryptCourse(q *fsm.Query, key *course.Key, blobs map[record.Hash][]byte, part sealedPart, r *patientRecord) (c course.Course, err error) {
+	gateway := gatewayID(part.gateway)
 	sealed, ok := blobs[part.Ciphertext]
 	if !ok {
 		return c, fmt.Errorf("what %s has sealed is not here", gateway)
 	}
-	plain, err := key.Open(sealed, course.Context{Query: q.ID, Gateway: path, Patient: part.Patients[0]})
+	plain, err := key.Open(sealed, course.Context{Query: q.ID, Gateway: part.gateway, Patient: part.Patients[0]})
 	if err == nil {
 		c, err = course.Decode(plain)
 	}
 	if err != nil {
 		return c, fmt.Errorf("%s: %w", gateway, err)
 	}
-	outside := func(p course.Point) bool {
-		at := uint64(p.Epoch) * record.WindowGrain
-		return !slices.ContainsFunc(spans, func(s record.Span) bool { return s.From <= at && at < s.To })
-	}
+	outside := func(p course.Point) bool { return !r.hasEpoch(part.gateway, p.Epoch) }
 	switch {
 	case q.Proven() && c.Chain().Digest() != part.Proof:
 		return c, fmt.Errorf("%s has opened other states than it had committed to", gateway)
@@ -163,9 +158,10 @@ func decryptCourse(q *fsm.Query, key *course.Key, blobs map[record.Hash][]byte, 
 	return c, nil
 }
 
-// describeCourse converts a patient's decrypted states and ECG strips to the clinical result.
+// describeCourse converts a patient's decrypted states and ECG strips to the clinical result. Each
+// stay brings its own selection of strips, and all are kept.
 func describeCourse(of stat.PatientCourse, stays []course.Course, q *record.Query) stat.PatientCourse {
-	of = course.Describe(of.Patient, of.Gateway, time.Unix(int64(q.From), 0), time.Unix(int64(q.To), 0), stays...)
+	of = course.Describe(of.Patient, of.Gateway, unixTime(q.From), unixTime(q.To), stays...)
 	for _, c := range stays {
 		for _, packed := range c.Strips {
 			if s, err := strip.Decode(packed); err == nil { // a strip in a later build's format is skipped
@@ -174,30 +170,5 @@ func describeCourse(of stat.PatientCourse, stays []course.Course, q *record.Quer
 		}
 	}
 	slices.SortFunc(of.ECG, func(a, b stat.ECG) int { return a.From.Compare(b.From) })
-	return of
-}
-
-// withoutData returns the course of a patient of whom no answer has data. It names the gateway of her
-// last segment, and why that gateway has sent nothing.
-func (c *checker) withoutData(p record.Pseudonym, segments []fsm.Segment) stat.PatientCourse {
-	q, of := c.report.Query, stat.PatientCourse{Patient: hex.EncodeToString(p[:]), Missing: MissingData}
-	if id, ok := c.state.PatientID(p); ok {
-		of.Patient = id
-	}
-	if len(segments) == 0 {
-		return of
-	}
-	path := segments[len(segments)-1].Gateway
-	_, of.Gateway, _ = record.SplitPath(path)
-	for _, g := range q.NotAsked() {
-		if g.Path == path {
-			of.Missing = g.Reason
-		}
-	}
-	for _, e := range q.Excluded() {
-		if e.Path == path {
-			of.Missing = e.Code.String()
-		}
-	}
 	return of
 }

@@ -331,6 +331,10 @@ var Faults = []Fault{
 		"if err := merkle.VerifyInclusion(r.Index, cp.Size, cp.Root, merkle.LeafHash(r.Leaf), hashes(r.Proof)); err != nil {", "if err := merkle.VerifyInclusion(r.Index, cp.Size, cp.Root, merkle.LeafHash(r.Leaf), hashes(r.Proof)); err != nil && false {", "chain/receipt", "TestMutationsOfTheReceipt"},
 	{"a receipt's result may be changed afterwards", "chain/receipt",
 		"ed25519.Verify(report.querierKey[:], r.signedBytes(origin), r.Signature[:])", "(true || ed25519.Verify(report.querierKey[:], r.signedBytes(origin), r.Signature[:]))", "chain/receipt", "TestMutationsOfTheReceipt"},
+	{"a gateway's trend may have states of another stay", "chain/receipt",
+		"return !r.hasEpoch(part.gateway, p.Epoch) }", "return false }", "chain/receipt", "TestAGatewayOpensNoStateOfAnotherStay"},
+	{"a trend may count the same five minutes twice", "chain/receipt",
+		"if seen[p.Epoch] {", "if seen[p.Epoch] && false {", "chain/receipt", "TestNoEpochIsOpenedTwice"},
 	{"a receipt's archive may be written in two ways", "chain/receipt",
 		"if bytes.Equal(again.Bytes(), data) {", "if true || bytes.Equal(again.Bytes(), data) {", "chain/receipt", "TestMutationsOfTheArchive"},
 
