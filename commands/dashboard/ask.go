@@ -26,6 +26,7 @@ import (
 type choice struct {
 	ID, Value, Title, Text, Says string
 	Checked                      bool
+	Former                       bool // a discharged patient
 }
 
 // form holds the choices that the policy allows one querier.
@@ -64,12 +65,27 @@ func formOf(c *config.Cluster, id string) form {
 		statistics, purposes = append(statistics, r.Statistics...), append(purposes, r.Purpose)
 	}
 	slices.SortFunc(f.Patients, func(a, b choice) int { return compareNatural(a.Title, b.Title) })
+	f.addFormerPatients(c.Rules(id), time.Now())
 	f.What = statisticChoices(statistics)
 	f.Purpose = map[string]string{"clinical": "For treatment", "research": "For research"}[cmp.Or(append(purposes, "")...)]
 	for _, t := range [][2]string{{"24h", "24 hours"}, {"72h", "3 days"}, {"168h", "7 days"}} {
 		f.Times = append(f.Times, choice{Value: t[0], Title: "Last " + t[1], Says: "over the last " + t[1]})
 	}
 	return f
+}
+
+// addFormerPatients offers the discharged patients to whose admission a rule still keeps the right.
+func (f *form) addFormerPatients(rules []config.Rule, now time.Time) {
+	var all []config.FormerPatient
+	for _, r := range rules {
+		all = append(all, r.Former...)
+	}
+	slices.SortFunc(all, func(a, b config.FormerPatient) int { return compareNatural(a.Patient, b.Patient) })
+	for _, p := range all {
+		if now.Before(p.Until) && !hasChoice(f.Patients, "patient "+p.Patient) {
+			f.Patients = append(f.Patients, choice{Value: "patient " + p.Patient, Title: p.Patient + " (discharged)", Says: "patient " + p.Patient, Former: true})
+		}
+	}
 }
 
 // cohortHint describes a cohort to a querier who is about to choose it.
@@ -193,10 +209,13 @@ func (s *server) renderAskPage(w http.ResponseWriter, typed url.Values, wrong *q
 	cluster, _ := s.desk.roster()
 	p := s.tasksPage()
 	p.Form, p.Typed, p.Wrong, p.Left = formOf(cluster, s.desk.querier.ID), typed, wrong, left
-	if p.Today { // single patients have pages of their own, which lead here
-		p.Form.Patients = slices.DeleteFunc(p.Form.Patients, func(c choice) bool { return c.Value != typed.Get("whom") })
+	if p.Today { // present patients have pages of their own, which lead here
+		p.Form.Patients = slices.DeleteFunc(p.Form.Patients, func(c choice) bool { return !c.Former && c.Value != typed.Get("whom") })
 	}
 	p.Form.selectChoices(typed)
+	if left != nil {
+		left.Partial.Text = s.desk.knownNames().insert(left.Partial.Text)
+	}
 	entries, err := s.desk.listEntries()
 	if err != nil {
 		s.log.Warn("cannot read the stored queries", "err", err)
@@ -339,7 +358,7 @@ func (s *server) serveProgress(w http.ResponseWriter, _ *http.Request) {
 // tasksPage returns a page with the current tasks, titled after the newest.
 func (s *server) tasksPage() askPage {
 	tasks := s.desk.currentTasks()
-	p := askPage{frame: s.frame("Query"), Tasks: tasks}
+	p := askPage{frame: s.frame("Query"), Tasks: s.desk.knownNames().inTasks(tasks)}
 	if len(tasks) > 0 {
 		p.Title = tasks[0].Heading()
 	}

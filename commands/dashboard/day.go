@@ -20,6 +20,7 @@ type day struct {
 	Patients []patient // by urgency
 	Trouble  []string  // errors in reading names.csv and read.json
 	Of       string    // query string of its pages' addresses; empty for the page Today
+	known    names
 }
 
 // From returns the start of the window in the local time zone.
@@ -121,6 +122,7 @@ func (d *desk) loadDay(e entry) (day, error) {
 	if err != nil {
 		out.Trouble = append(out.Trouble, namesFile+": "+err.Error()+".")
 	}
+	out.known = known
 	read, err := d.readings.all()
 	if err != nil {
 		out.Trouble = append(out.Trouble, "Your earlier readings could not be loaded: "+err.Error()+".")

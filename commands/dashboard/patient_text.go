@@ -55,7 +55,7 @@ func (p patient) Text() string {
 		return joinSentences("The patient is now on gateway " + p.Gateway + ", which has no data for this period")
 	}
 	if p.Missing != "" {
-		return joinSentences(p.explainMissing().Title, p.explainMissing().Text, p.Finding.Elsewhere)
+		return joinSentences(p.explainMissing().Title, p.explainMissing().Text, p.Finding.Absences, p.Finding.Elsewhere)
 	}
 	out := slices.DeleteFunc(slices.Clone(p.Open.Also), func(s string) bool { return s == p.ending() })
 	for i, f := range p.Found {
@@ -73,9 +73,9 @@ func (p patient) Text() string {
 		}
 	}
 	if p.group() == lookFirst {
-		return joinSentences(append(out, p.Background(), p.Open.Doubt, p.Finding.Elsewhere)...)
+		return joinSentences(append(out, p.Background(), p.Open.Doubt, p.Finding.Absences, p.Finding.Elsewhere)...)
 	}
-	return joinSentences(append(out, p.Background(), p.Finding.Elsewhere, p.Finding.NotRead)...)
+	return joinSentences(append(out, p.Background(), p.Finding.Absences, p.Finding.Elsewhere, p.Finding.NotRead)...)
 }
 
 // status describes the doctor's reading of a finding with its note, or returns "" if there is none.
@@ -149,6 +149,12 @@ var missingReasons = map[string]need{
 	"check_failed":       {"A check failed", "No values are shown. Tell an operator that the answer of gateway %s failed verification."},
 	"declined_budget":    {"The daily query limit is reached", "Gateway %s will answer again after midnight UTC."},
 	"suspended":          {"Gateway %s is suspended", "It signed conflicting records. Contact an operator."},
+	"data_lost":          {"The recording on gateway %s was lost", "Contact an operator."},
+	"erased":             {"The recording on gateway %s was erased", ""},
+	"not_committed":      {"Gateway %s has not committed its recording yet", "Check its progress on the Ward page, then repeat the query."},
+	"no_right":           {"The access policy does not allow you to see this stay", ""},
+	"before_upgrade":     {"This stay ended before the cluster was updated, and no query reads it", ""},
+	stat.NotAdmitted:     {"The patient had no stay in this period", ""},
 }
 
 func (p patient) explainMissing() need {

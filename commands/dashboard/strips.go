@@ -15,11 +15,11 @@ func (s *server) noECG(d day, who patient) string {
 	switch {
 	case slices.ContainsFunc(d.Patients, func(p patient) bool { return len(p.ECG) > 0 }) || mayECG(cluster, s.desk.querier.ID, []string{who.Patient}):
 		return "This patch sends no ECG."
-	case len(cluster.Officers) == 0:
+	case len(cluster.OfficersInForce()) == 0:
 		return "The access policy does not allow you to see the ECG."
 	}
 	var officers []string
-	for _, o := range cluster.Officers {
+	for _, o := range cluster.OfficersInForce() {
 		officers = append(officers, o.ID)
 	}
 	return "The access policy does not allow you to see the ECG. Ask " + strings.Join(officers, " or ") + ", who signs the policy."
@@ -30,6 +30,6 @@ func (s *server) noECG(d day, who patient) string {
 func mayECG(c *config.Cluster, id string, patients []string) bool {
 	return slices.ContainsFunc(c.Rules(id), func(r config.Rule) bool {
 		return fsm.Covers(r, stat.Spec{Statistic: stat.Course, Signal: stat.RR, ECG: true}) &&
-			!slices.ContainsFunc(patients, func(p string) bool { return !slices.Contains(r.Patients, p) })
+			!slices.ContainsFunc(patients, func(p string) bool { return !slices.Contains(r.Patients, p) && !r.HasFormer(p) })
 	})
 }

@@ -78,7 +78,7 @@ func (s *server) todayPage() (p todayPage, ok bool) {
 		}
 	}
 	p.frame = s.frame("Today")
-	p.addTasks(s.desk.currentTasks())
+	p.addTasks(s.desk.knownNames().inTasks(s.desk.currentTasks()))
 	if i := slices.IndexFunc(entries, entry.isCourse); i >= 0 && (p.Day == nil || entries[i].ID != newest.ID) && (!entries[i].Readable() || entries[i].Shown.Page.Stopped()) && len(p.Tasks) == 0 {
 		p.Last = &entries[i]
 	}
@@ -126,6 +126,8 @@ func (p *todayPage) addTasks(tasks []task) {
 }
 
 func todayOf(d *day) todayPage {
+	page := d.known.inPage(d.Page()) // a patient's own page may be printed, so only the list names others
+	d.Shown.Page = &page
 	p := todayPage{Day: d, Hatch: chart.Hatch, Axis: chart.Course{From: d.From(), To: d.To()}.RowAxis()}
 	for g, height := range []float64{lookFirst: 62, unjudged: 40, nothingNew: 34} {
 		this := group{Title: []string{"Review first", "Not assessable", "Nothing new"}[g], Class: []string{"look", "none", "calm"}[g]}

@@ -96,7 +96,7 @@ func TestListNamesWhom(t *testing.T) {
 // TestAnswerIsDelivered checks that a result is printed even if its files cannot be written,
 // because it has spent budget, and that a failed query prints and writes nothing.
 func TestAnswerIsDelivered(t *testing.T) {
-	complete := func(a *querier.Result) { a.Query.Outcome = record.OutcomeComplete }
+	complete := func(a *querier.Result) { a.Incomplete = false }
 	none := errors.New("no answer")
 	for _, tt := range []struct {
 		name     string

@@ -67,7 +67,7 @@ func dryRun(ctx context.Context, w io.Writer, q *querier.Querier, ask querier.Re
 		return err
 	}
 	return &cli.Error{Code: cli.Partial, What: "the result would be partial",
-		Cause: cmp.Or(strings.Join(f.Warnings, "; "), "a gateway is suspended or removed, or all its patients are suppressed"), Next: "statnet status"}
+		Cause: strings.Join(append([]string{strings.TrimSuffix(f.Partial.Text, ".")}, f.Warnings...), "; "), Next: "statnet status"}
 }
 
 // describePlan returns the JSON form of a forecast.
@@ -112,7 +112,7 @@ func verdictOf(f *querier.Forecast) string {
 	switch {
 	case f.Unknown != "":
 		return "unknown"
-	case f.Partial != nil || f.Incomplete:
+	case f.Partial != nil:
 		return "partial"
 	}
 	return "complete"
@@ -125,8 +125,6 @@ func (out *Plan) verdictText() string {
 		return "Cannot know the verdict: " + out.Unknown + "."
 	case out.Partial != nil:
 		return out.Partial.String()
-	case out.Verdict == "partial":
-		return "The result would be partial."
 	}
 	return "The query would be answered in full if its gateways and the servers answer."
 }

@@ -48,10 +48,12 @@ func partialResult(t *testing.T) (*querier.Querier, *querier.Result) {
 	l := fsmtest.Keyed(t, fsmtest.Options{})
 	query, _ := queriertest.RunQuery(l, "gateway/gw-1", "gateway/gw-2")
 	spec := stat.Spec{Statistic: stat.Mean, Signal: stat.RR}
-	return &querier.Querier{ID: "dr-a", Cluster: l.Cluster}, &querier.Result{
+	a := &querier.Result{
 		Query: query, Window: querier.Window{From: int64(query.Record.From), To: int64(query.Record.To)},
 		Ask: querier.Request{Spec: spec}, Result: queriertest.Result(t, spec), Report: &receipt.Report{Query: query},
 	}
+	a.Incomplete = true
+	return &querier.Querier{ID: "dr-a", Cluster: l.Cluster}, a
 }
 
 // storeQuery puts into a querier's data directory a query that was planned at the given time.

@@ -67,6 +67,9 @@ func eventRows(o Output) (rows [][]string) {
 		if text := unlistedText(p.PatientCourse); text != "" {
 			rows = append(rows, []string{"  event", text})
 		}
+		if p.finding.Absences != "" {
+			rows = append(rows, []string{"  absent", p.finding.Absences})
+		}
 		if p.finding.Elsewhere != "" {
 			rows = append(rows, []string{"  earlier data", listElsewhere(p.PatientCourse, window)})
 		}

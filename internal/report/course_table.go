@@ -63,7 +63,10 @@ func patientTable(o Output) [][]string {
 
 // whyMissing says why a patient has no data.
 func whyMissing(c stat.PatientCourse) string {
-	why := c.Gateway + ": " + strings.ReplaceAll(c.Missing, "_", " ")
+	why := strings.ReplaceAll(c.Missing, "_", " ")
+	if c.Gateway != "" {
+		why = c.Gateway + ": " + why
+	}
 	if n := len(c.Elsewhere); n > 0 {
 		why += "; earlier data on " + c.Elsewhere[n-1].Gateway
 	}

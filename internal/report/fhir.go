@@ -179,10 +179,13 @@ func (in Input) FHIR(subject string) ([]byte, error) {
 		report.Conclusion = f.Title + " " + f.Text
 	}
 	if s := o.Partial; s != nil {
-		report.Conclusion = s.Title + " " + report.Conclusion
+		report.Conclusion = s.String() + " " + report.Conclusion
 	}
 	if l := o.LeftOut; l != nil {
 		report.Conclusion += " " + l.Title() + " " + l.Text
+	}
+	if o.Withheld != "" {
+		report.Conclusion += " " + joinSentences(o.Withheld)
 	}
 	if n := o.Gateways.Synthetic; n > 0 {
 		b.meta.Security = []coding{{"http://terminology.hl7.org/CodeSystem/v3-ActReason", "HTEST", "test health data"}}

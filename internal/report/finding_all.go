@@ -74,7 +74,7 @@ func FindingOfAll(all []stat.PatientCourse, window time.Duration) *Finding {
 	}
 	return &Finding{Look: len(found) > 0, Unjudged: len(found) == 0 && unclear.patients > 0,
 		Title: joinSentences(parts[0], advise("check %s first, then the patch", check), advise("look at the ECG of %s", look)),
-		Text:  joinSentences(append(parts[1:], elsewhereInAll(all, window), describeNotAssessedInAll(all), notADiagnosis)...)}
+		Text:  joinSentences(append(parts[1:], missingInAll(all), elsewhereInAll(all, window), describeNotAssessedInAll(all), notADiagnosis)...)}
 }
 
 func advise(format string, patients []string) string {

@@ -35,7 +35,8 @@ type CourseFinding struct {
 	Advice    string   // empty if there is nothing to do
 	Doubt     string   // why a negative finding would be unreliable; empty if it is reliable
 	NotRead   string   // the time without signal or with artefact
-	Elsewhere string   // where earlier data is, if the window reaches back before a move
+	Absences  string   // the time that is missing, or in which the patient was not admitted
+	Elsewhere string   // where earlier data is; see [stat.Elsewhere]
 	NotSought string   // what was not looked for
 
 	Pauses    uint64 // over 3 s, with the asystoles
@@ -57,8 +58,8 @@ func FindingOf(c stat.PatientCourse, window time.Duration) CourseFinding {
 	if IsMissing(c) {
 		return findingOfMissing(c, window)
 	}
-	f := CourseFinding{Doubt: limitationOf(c, window), NotRead: describeUnread(c, window), Elsewhere: describeElsewhere(c, window), NotSought: describeNotAssessed(c),
-		Pauses: c.Total(event.Pause).Count + c.Total(event.Asystole).Count}
+	f := CourseFinding{Doubt: limitationOf(c, window), NotRead: describeUnread(c, window), Absences: describeAbsences(c, window), Elsewhere: describeElsewhere(c, window),
+		NotSought: describeNotAssessed(c), Pauses: c.Total(event.Pause).Count + c.Total(event.Asystole).Count}
 	f.selectEvents(c)
 	f.Mean = unusualMean(c)
 	manyMisfits := float64(c.RejectedBeats) > manyRejected*float64(c.Beats)
@@ -79,10 +80,13 @@ func FindingOf(c stat.PatientCourse, window time.Duration) CourseFinding {
 		}
 	default:
 		f.Headline = "Nothing found in " + event.FormatDuration(timeRead(c, window))
+		if _, missing := absentTime(c); missing > 0 {
+			f.Headline += ", but the result lacks " + event.FormatDuration(missing)
+		}
 	}
 	f.Title = joinSentences(f.Headline, ending, f.Advice)
 	also := slices.DeleteFunc(slices.Clone(f.Also), func(s string) bool { return s == ending })
-	f.Text = joinSentences(append(also, doubt, f.Elsewhere, f.NotRead, f.NotSought, notADiagnosis)...)
+	f.Text = joinSentences(append(also, doubt, f.Absences, f.Elsewhere, f.NotRead, f.NotSought, notADiagnosis)...)
 	return f
 }
 
@@ -115,10 +119,11 @@ func describeMean(e stat.Event) string {
 // findingOfMissing returns the finding of a patient without data. It advises a check of the
 // patient if the signal may have ended before the window began.
 func findingOfMissing(c stat.PatientCourse, window time.Duration) CourseFinding {
-	f := CourseFinding{Headline: "Nothing is known of this time (" + whyMissing(c) + ")", Doubt: whyMissing(c), Elsewhere: describeElsewhere(c, window)}
-	text := joinSentences(f.Elsewhere, notADiagnosis)
+	f := CourseFinding{Headline: "Nothing is known of this time (" + whyMissing(c) + ")", Doubt: whyMissing(c),
+		Absences: describeAbsences(c, window), Elsewhere: describeElsewhere(c, window)}
+	text := joinSentences(f.Absences, f.Elsewhere, notADiagnosis)
 	switch {
-	case !strings.HasSuffix(c.Missing, receipt.MissingData):
+	case !strings.HasSuffix(c.Missing, receipt.MissingData), endsAbsent(c):
 	case f.Elsewhere != "" && window-timeElsewhere(c) <= signalEndsAfter: // the new gateway has had no time to record
 		f.Headline, f.Doubt, f.Moved, text = f.Elsewhere, "moved to "+c.Gateway, true, notADiagnosis
 	default:

@@ -27,7 +27,11 @@ func timeRead(c stat.PatientCourse, window time.Duration) time.Duration {
 // limitationOf returns why a negative finding in a course would be unreliable, or "" if it is
 // reliable.
 func limitationOf(c stat.PatientCourse, window time.Duration) string {
-	r := rhythmSummary{patients: 1, counted: true, recorded: timeRead(c, window), window: window, rejected: float64(c.RejectedBeats) / float64(max(c.Beats, 1))}
+	notAdmitted, missing := absentTime(c)
+	if missing > missingForDoubt {
+		return "the result lacks " + event.FormatDuration(missing)
+	}
+	r := rhythmSummary{patients: 1, counted: true, recorded: timeRead(c, window), window: window - notAdmitted, rejected: float64(c.RejectedBeats) / float64(max(c.Beats, 1))}
 	for _, f := range c.FiveMinutes {
 		if f.Analysable {
 			r.analysable++
@@ -36,15 +40,21 @@ func limitationOf(c stat.PatientCourse, window time.Duration) string {
 	return r.limitation()
 }
 
-// describeUnread says how much of the window was on other gateways, had no signal, or was artefact.
+// describeUnread says how much of the window was outside the stays, is missing, was on other gateways, had no signal, or was artefact.
 func describeUnread(c stat.PatientCourse, window time.Duration) string {
 	artefact := min(c.Total(event.Artefact).Seconds, c.UnreadSeconds)
 	var parts []string
 	lost := c.UnreadSeconds - artefact
-	for _, p := range c.Elsewhere {
-		if n := min(p.UnreadSeconds, lost); n > 0 {
-			parts, lost = append(parts, event.FormatDuration(seconds(n))+" on gateway "+p.Gateway), lost-n
+	take := func(n uint64, what string) {
+		if n = min(n, lost); n > 0 {
+			parts, lost = append(parts, event.FormatDuration(seconds(n))+" "+what), lost-n
 		}
+	}
+	notAdmitted, missing := absentTime(c)
+	take(uint64(notAdmitted/time.Second), "not admitted")
+	take(uint64(missing/time.Second), "missing")
+	for _, p := range c.Elsewhere {
+		take(p.UnreadSeconds, "on gateway "+p.Gateway)
 	}
 	if lost > 0 {
 		text := event.FormatDuration(seconds(lost)) + " without signal"

@@ -2,6 +2,7 @@ package report
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -85,4 +86,13 @@ func FormatSeconds(seconds uint64) string {
 	default:
 		return fmt.Sprintf("%d h %d min", h, m)
 	}
+}
+
+// FormatRange returns the shortest and the longest of some durations in seconds, or one if they are equal.
+func FormatRange(seconds []uint64) string {
+	least, most := slices.Min(seconds), slices.Max(seconds)
+	if least == most {
+		return FormatSeconds(least)
+	}
+	return FormatSeconds(least) + " to " + FormatSeconds(most)
 }

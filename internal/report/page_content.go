@@ -59,21 +59,24 @@ func badgeOf(o Output) Badge {
 	return b
 }
 
-// warningsOf returns the page's warnings about excluded gateways, synthetic patients and suppressed
-// data, followed by those of the verification.
+// warningsOf returns the page's warnings about excluded gateways, synthetic patients, suppressed
+// data and withheld figures, followed by those of the verification.
 func warningsOf(o Output) (out []Message) {
 	for _, e := range o.Gateways.Excluded {
 		if e.hadNoData() {
-			out = append(out, Message{Title: "Gateway " + e.ID + " has no heartbeats.", Text: "Its patients are not included in this result."})
+			out = append(out, Message{Title: "Gateway " + e.ID + " has no heartbeats.", Text: "This result includes no recording from it."})
 			continue
 		}
-		out = append(out, Message{Title: "Gateway " + e.ID + " is missing", Text: "(" + strings.ReplaceAll(e.Reason, "_", " ") + "). Its patients are not included in this result."})
+		out = append(out, Message{Title: "Gateway " + e.ID + " is missing", Text: "(" + strings.ReplaceAll(e.Reason, "_", " ") + "). This result includes no recording from it."})
 	}
 	if o.Gateways.Synthetic > 0 {
 		out = append(out, Message{Title: describeSynthetic(o), Text: "Their heartbeats are simulated."})
 	}
 	if l := o.LeftOut; l != nil {
 		out = append(out, Message{Title: l.Title(), Text: strings.TrimSpace(l.Text + " " + l.Lift)})
+	}
+	if o.Withheld != "" {
+		out = append(out, Message{Title: "Note:", Text: o.Withheld})
 	}
 	for _, w := range o.Verification.Warnings {
 		out = append(out, Message{Title: "Note:", Text: w})

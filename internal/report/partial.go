@@ -3,17 +3,18 @@ package report
 import (
 	"fmt"
 	"strings"
-
-	"statnet/stat"
 )
 
 // Shortfall states the time that a partial result covers. It is computed from the signed QUERY and
-// the ledger. Time in which a patient recorded nothing is not missing for that reason.
+// its answers. Time in which a patient wore no patch, or was not admitted, is not missing.
 type Shortfall struct {
 	Title            string `json:"title"`
 	Text             string `json:"text,omitempty"`
 	RequestedSeconds uint64 `json:"requested_seconds"` // summed over the patients
 	CoveredSeconds   uint64 `json:"covered_seconds"`   // likewise
+
+	Missing  []MissingPart `json:"missing"`                    // by reason, patient and time; see [Shortfall.SetMissing]
+	Unlisted int           `json:"missing_unlisted,omitempty"` // parts for which Missing has no room
 }
 
 // String returns title and text; it is empty for nil, a result that is not partial.
@@ -60,37 +61,15 @@ func (e Excluded) describe() string {
 	return e.ID + ": " + e.Reason
 }
 
-// ExplainPartial adds to the text of a partial result which gateways have no heartbeats. It leaves
-// a series as it is, because its exclusions may hold for single hours only.
-func (o *Output) ExplainPartial() {
-	var idle []string
-	for _, e := range o.Gateways.Excluded {
-		if e.hadNoData() {
-			idle = append(idle, e.ID)
-		}
-	}
-	if o.Partial != nil && len(idle) > 0 && o.Statistic != stat.Series {
-		o.Partial.Text = strings.TrimSpace(o.Partial.Text + " This window has no heartbeats on " + ListNames(idle) + "; the patients there may have worn no patch.")
-	}
-}
-
-// DescribeMissing says what a partial result lacks.
+// DescribeMissing says in one line what a partial result lacks: the excluded gateways, if there are any,
+// and the reasons.
 func DescribeMissing(o Output) string {
-	var parts []string
+	var excluded []string
 	for _, e := range o.Gateways.Excluded {
-		parts = append(parts, e.describe())
+		excluded = append(excluded, e.describe())
 	}
-	var gone patientsByReason
-	for _, c := range CoursesOf(o.Result) {
-		if IsMissing(c) {
-			gone.add(c.Patient, whyMissing(c))
-		}
+	if excluded == nil {
+		return o.Partial.String()
 	}
-	if gone.patients > 0 {
-		return "without " + gone.String()
-	}
-	if len(parts) == 0 {
-		return "some of the time asked for is missing: see the warnings"
-	}
-	return fmt.Sprintf("%d of %d gateways included; %s", o.Gateways.Included, o.Gateways.Asked, strings.Join(parts, ", "))
+	return strings.TrimSpace(fmt.Sprintf("%d of %d gateways included; %s. %s", o.Gateways.Included, o.Gateways.Asked, strings.Join(excluded, ", "), o.Partial))
 }

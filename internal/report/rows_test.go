@@ -33,9 +33,8 @@ func TestTerminalOutput(t *testing.T) {
 
 // TestSeriesWithoutAnHour covers a partial result to which every gateway has contributed.
 func TestSeriesWithoutAnHour(t *testing.T) {
-	if got, want := DescribeMissing(Output{Gateways: Gateways{Asked: 3, Included: 3}}), "some of the time asked for is missing: see the warnings"; got != want {
-		t.Errorf("missing = %q, want %q", got, want)
-	}
+	o := Output{Partial: &Shortfall{Title: "Partial.", Text: "An hour is missing."}, Gateways: Gateways{Asked: 3, Included: 3}}
+	must.Equal(t, DescribeMissing(o), "Partial. An hour is missing.")
 }
 
 // TestTerminalStatesTheRecordedTimeOnce uses a summary, whose every number depends on that time.
@@ -69,10 +68,8 @@ func TestTheFaultModelIsExplained(t *testing.T) {
 }
 
 func TestAGatewayWithoutHeartbeatsHasDeclinedNothing(t *testing.T) {
-	o := Output{Partial: &Shortfall{}, Gateways: Gateways{Asked: 3, Included: 1, Excluded: []Excluded{{ID: "gw-2", Reason: "no_answer"}, {ID: "gw-3", Reason: "declined_no_data"}}}}
-	o.ExplainPartial()
-	must.Equal(t, o.Partial.Text, "This window has no heartbeats on gw-3; the patients there may have worn no patch.")
-	must.Equal(t, DescribeMissing(o), "1 of 3 gateways included; gw-2: no_answer, gw-3: no heartbeats")
+	o := Output{Partial: &Shortfall{Title: "Partial."}, Gateways: Gateways{Asked: 3, Included: 1, Excluded: []Excluded{{ID: "gw-2", Reason: "no_answer"}, {ID: "gw-3", Reason: "declined_no_data"}}}}
+	must.Equal(t, DescribeMissing(o), "1 of 3 gateways included; gw-2: no_answer, gw-3: no heartbeats. Partial.")
 	must.Equal(t, warningsOf(o)[1].Title, "Gateway gw-3 has no heartbeats.")
 	for format, want := range map[cli.Format]string{cli.Table: "gw-3: no heartbeats", cli.CSV: "gw-3: declined_no_data"} {
 		var r cli.Rows

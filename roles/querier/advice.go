@@ -15,6 +15,9 @@ import (
 // adviseGrant returns the command with which an operator can have the policy allow a query. A
 // placeholder stands for a name that the querier did not give or that the policy does not know.
 func (q *Querier) adviseGrant(ask Request) string {
+	if slices.ContainsFunc(ask.Patients, q.isFormerPatient) {
+		return askOfficer
+	}
 	statistics := string(ask.Spec.Statistic)
 	if ask.Spec.ECG {
 		statistics += "," + config.ECG
@@ -47,9 +50,13 @@ func (q *Querier) subjectFlag(ask Request) string {
 // explainRefusedDraft explains the policy's refusal of a drafted query. If no rule of the querier allows
 // the query, the advice also says how to get one.
 func (q *Querier) explainRefusedDraft(ask Request, rec *record.Query, refusal error) error {
+	ask.Cohort, ask.Purpose = rec.Cohort, rec.Purpose
+	if err := q.explainStays(ask, rec, refusal); err != nil {
+		return err
+	}
 	err := q.explainRefusal("plan the query", refusal)
-	ask.Cohort, ask.Purpose = rec.Cohort, ""
-	granted := slices.ContainsFunc(q.Cluster.Rules(q.ID), ask.allowedBy) // for some purpose
+	ask.Purpose = ""
+	granted := slices.ContainsFunc(q.rules(), ask.allowedBy) // for some purpose
 	if r, ok := refusalOf(refusal); ok && (r.Rule == "P1" || r.Rule == "P2") && !granted {
 		if e, ok := errors.AsType[*cli.Error](err); ok {
 			ask.Purpose = rec.Purpose
@@ -59,8 +66,7 @@ func (q *Querier) explainRefusedDraft(ask Request, rec *record.Query, refusal er
 	return err
 }
 
-// notAdmittedError returns the usage error for a patient whom the policy in force assigns to no
-// gateway.
+// notAdmittedError returns the usage error for a patient who was never admitted.
 func (q *Querier) notAdmittedError(patient string) error {
 	e := UsageErrorf("%s: is not admitted", Arg{"patient", patient})
 	e.Cause = "the policy in force has no such patient"

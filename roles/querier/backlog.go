@@ -3,6 +3,7 @@ package querier
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -15,33 +16,45 @@ const (
 	// paceTimeout bounds the search for gateways whose commitments are behind.
 	paceTimeout = 5 * time.Second
 
-	// longestLag separates two cases that look alike on the ledger. A gateway whose commitments end
-	// earlier than this before now, and do not advance, is taken to have recorded nothing since.
+	// longestLag bounds the routine delay of a gateway's commitments. A forecast takes a gateway whose
+	// commitments end earlier than this before now, and do not advance, to have recorded nothing since.
 	longestLag = time.Hour
 )
 
-// backlog describes the gateways whose commitments end before a window does. With proofs they
-// answer about the committed part only.
+// backlog describes the gateways whose commitments end before a window does. It says how long a gateway
+// will take to catch up, and forecasts the omissions where no answer states them.
 type backlog struct {
-	committed  map[string]committedPart // by gateway path
-	catchingUp []string                 // warnings about gateways that are proving their past: exit code 3
-	lagging    []string                 // warnings about gateways that are a few epochs behind
+	through    map[string]uint64 // end of the newest accepted epoch in Unix seconds, by gateway path
+	catchingUp map[string]string // a warning about each of them that is proving its past
 }
 
-// committedPart is the part of a window that a gateway has committed to.
-type committedPart struct {
-	through uint64 // end of its newest accepted epoch, Unix seconds
-	seconds uint64 // at most so much of the window has commitments
-}
-
-// catchUpWarningsAt returns the warnings about gateways that were catching up when a query was logged.
-func (q *Querier) catchUpWarningsAt(ctx context.Context, query *fsm.Query) []string {
-	return q.backlogAt(ctx, query).catchingUp
-}
+// warnings returns the warnings about the gateways that are catching up.
+func (b backlog) warnings() []string { return slices.Compact(sortedValues(b.catchingUp)) }
 
 // catchUpWarnings returns the warnings about gateways that are catching up; see [Querier.findBacklog].
 func (q *Querier) catchUpWarnings(ctx context.Context, asked []string, w Window, below uint64, now time.Time) []string {
-	return q.findBacklog(ctx, asked, w, below, now, 0).catchingUp
+	return q.findBacklog(ctx, asked, w, below, now, 0).warnings()
+}
+
+// applyTo returns a copy of a query in which the answers of the late gateways omit the time to which
+// they have not committed.
+func (b backlog) applyTo(query *fsm.Query) *fsm.Query {
+	out := *query
+	out.Answers = maps.Clone(query.Answers)
+	for path, through := range b.through {
+		if query.Answers[path] == nil {
+			continue
+		}
+		a := *query.Answers[path]
+		a.Record = &record.Answer{}
+		for _, x := range query.SegmentsAt(path) {
+			if x.To > through {
+				a.Record.Omissions = append(a.Record.Omissions, record.Omission{Patient: x.Patient, From: max(x.From, through), To: x.To, Cause: record.CauseNotCommitted})
+			}
+		}
+		out.Answers[path] = &a
+	}
+	return &out
 }
 
 // backlogAt returns the backlog at the time when a query was logged.
@@ -50,7 +63,11 @@ func (q *Querier) backlogAt(ctx context.Context, query *fsm.Query) backlog {
 		return backlog{}
 	}
 	w := Window{int64(query.Record.From), int64(query.Record.To)}
-	return q.findBacklog(ctx, query.Asked, w, query.Leaf, time.UnixMilli(int64(query.T0)), longestLag)
+	maxLag := longestLag
+	if query.Has(fsm.Stays) { // its answers say which gateways lag
+		maxLag = 0
+	}
+	return q.findBacklog(ctx, query.Asked, w, query.Leaf, time.UnixMilli(int64(query.T0)), maxLag)
 }
 
 // findBacklog reads how far the asked gateways had committed below a leaf, at the given time. It
@@ -62,15 +79,19 @@ func (q *Querier) findBacklog(ctx context.Context, asked []string, w Window, bel
 		batch, proven = s.LastBatch(), s.Proofs() && uint64(w.From) >= s.ProofsFrom()
 		before = s.PredatesTallies(0)
 	})
+	b := backlog{through: map[string]uint64{}, catchingUp: map[string]string{}}
 	switch {
 	case !proven, batch == 0 && before: // commitments from before the upgrade to protocol version 5 remain valid
-		return backlog{}
+		return b
 	case batch == 0:
-		return backlog{catchingUp: []string{"no gateway has committed to any heartbeats yet: the gateways have only just started"}}
+		for _, path := range asked {
+			b.through[path], b.catchingUp[path] = 0, "no gateway has committed to any heartbeats yet: the gateways have only just started"
+		}
+		return b
 	}
 	ctx, cancel := context.WithTimeout(ctx, paceTimeout)
 	defer cancel()
-	b, read := backlog{committed: map[string]committedPart{}}, q.sampleReader(ctx)
+	read := q.sampleReader(ctx)
 	asked = slices.Sorted(slices.Values(asked))
 	batch, err := read.Before(below, batch)
 	if err == nil {
@@ -109,14 +130,14 @@ func (b *backlog) addCatchingUp(read samples.Reader, batch uint64, asked []strin
 	})
 	has, err := read.Committed(batch, late, from, to)
 	for _, path := range late {
-		part, length := "a part", to.Sub(from)
+		part := "a part"
 		if d, ok := has[path]; ok {
-			part, length = samples.Span(d), d
+			part = samples.Span(d)
 		} else if err == nil {
-			part, length = "nothing", 0
+			part = "nothing"
 		}
-		b.committed[path] = committedPart{uint64(all[path].Through.Unix()), uint64(length.Seconds())}
-		b.catchingUp = append(b.catchingUp, fmt.Sprintf("%s has committed %s of the %s asked for, and is catching up: %s", trimRole(path), part, samples.Span(to.Sub(from)), all[path].Rest()))
+		b.through[path] = uint64(all[path].Through.Unix())
+		b.catchingUp[path] = fmt.Sprintf("%s has committed %s of the %s asked for, and is catching up: %s", trimRole(path), part, samples.Span(to.Sub(from)), all[path].Rest())
 	}
 	return err
 }
@@ -127,12 +148,10 @@ func (b *backlog) addLagging(read samples.Reader, batch uint64, asked []string, 
 	all, err := read.Through(batch, asked, now, maxLag)
 	for _, path := range asked {
 		through, ok := all[path]
-		if _, known := b.committed[path]; known || !ok || through.Unix() >= w.To || now.Sub(through) > maxLag {
+		if _, known := b.through[path]; known || !ok || through.Unix() >= w.To || now.Sub(through) > maxLag {
 			continue
 		}
-		b.committed[path] = committedPart{uint64(through.Unix()), uint64(w.To - w.From)}
-		b.lagging = append(b.lagging, fmt.Sprintf("%s has committed up to %s only: it is %s behind, or has recorded nothing since",
-			trimRole(path), through.Local().Format("15:04"), samples.Span(unixTime(uint64(w.To)).Sub(through))))
+		b.through[path] = uint64(through.Unix())
 	}
 	return err
 }

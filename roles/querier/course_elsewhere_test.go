@@ -3,12 +3,12 @@ package querier
 import (
 	"fmt"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
+	"statnet/crypto/zk"
 	"statnet/internal/cli"
 	"statnet/internal/report"
 	"statnet/stat"
@@ -17,69 +17,46 @@ import (
 	"statnet/test/queriertest"
 )
 
-// afterAMove moves p-0004 from gw-2 to gw-1, which has no data of that patient.
-func afterAMove(t *testing.T) (*morning, *Querier) {
+// movedBeforeTheUpgrade moves p-0004 from gw-2 to gw-1, which has no data of her, and then upgrades the
+// ledger. The last hour lies before the move.
+func movedBeforeTheUpgrade(t *testing.T) (*morning, *Querier) {
 	t.Helper()
-	m, q := newMorning(t, false)
-	m.Change(func(l *fsmtest.Ledger) {
-		l.Must("operator/op-1", l.Policy(queriertest.CoursePolicy+
-			"gateways: [{id: gw-1, server: s1, patients: [p-0001, p-0002, p-0004]}, {id: gw-2, server: s2, patients: [p-0003]}]\n"))
-		l.Cut(1000)
-	})
-	q.Ledger = m.Follower(t)
+	l := fsmtest.Keyed(t, fsmtest.Options{Protocol: int(fsm.Stays.Since()) - 1})
+	w := queriertest.TreatAll(l)
+	w.Cut(1000)
+	w.Place("p-0004", "gw-1")
+	l.Must("verifier/v1", l.Roster(record.RosterBody{Kind: record.RosterProtocol, Rules: fsm.Version}))
+	w.Cut(1000)
+	m := &morning{states: map[record.Pseudonym][]zk.State{record.PseudonymOf(l.Cluster.Name, "p-0001"): beating(l.LastEpoch()-14, 15, false)}}
+	var q *Querier
+	m.ward, q = wardOf(t, l)
+	m.OnQuery = func(id record.Hash) { m.Change(func(*fsmtest.Ledger) { m.answer(t, id) }) }
 	return m, q
 }
 
-const movedText = "t that time p-0004 was on gw-2, and a query cannot read what was recorded before a move"
-
-func TestAQueryWithoutAnswersNamesTheMove(t *testing.T) {
-	m, q := afterAMove(t)
+func TestAQueryWithoutAnswersNamesAStayBeforeTheUpgrade(t *testing.T) {
+	m, q := movedBeforeTheUpgrade(t)
 	m.OnQuery = func(id record.Hash) {
-		m.Change(func(l *fsmtest.Ledger) {
-			list := declined(record.DeclinedNoData, "gateway/gw-1")(l, id)
-			m.Hold(list)
-			m.Settle(id, list)
-		})
+		m.Change(func(l *fsmtest.Ledger) { m.Settle(id, declined(record.DeclinedNoData, "gateway/gw-1")(l, id)) })
 	}
+	const why = "issing: 50 min of p-0004 (18 Nov 10:15 to 11:05), because that stay on gw-2 ended before the cluster was updated, and no query reads it"
 	_, err := q.Run(t.Context(), courseAsk(q, "p-0004"))
-	queriertest.CheckError(t, err, cli.Unavailable, "; a"+movedText+"\n", "next:  ask about the time since the move")
-	onPage(t, err, "A"+movedText)
+	queriertest.CheckError(t, err, cli.Unavailable, "; m"+why+"\n")
+	onPage(t, err, "No recording of that time can be read. M"+why)
 	q.Ledger = m.Follower(t)
 	_, err = q.Run(t.Context(), courseAsk(q, "p-0001"))
 	onPage(t, err, "Nothing was recorded at that time")
 }
 
-func TestSuppressionNamesTheMove(t *testing.T) {
-	m, q := afterAMove(t)
-	m.CatchUp(t, q.Ledger)
-	for _, tt := range []struct {
-		name, patient string
-		change        func(*record.Query)
-		want          bool
-	}{
-		{"the patient who moved", "p-0004", func(*record.Query) {}, true},
-		{"another patient", "p-0001", func(*record.Query) {}, false},
-		{"a window after the move", "p-0004", func(r *record.Query) { r.From, r.To = r.To+3600, r.To+7200 }, false},
-		{"a query before the move", "p-0004", func(r *record.Query) { r.PolicyLeaf-- }, false},
-	} {
-		rec := m.L.QueryRecord()
-		rec.PolicyLeaf = m.L.State.Policy().Leaf
-		tt.change(rec)
-		rec.Without = []record.Gap{{Patient: record.PseudonymOf(q.Cluster.Name, tt.patient), From: rec.From, To: rec.To}}
-		if got := q.describeSuppression(rec, plannedEpochs{100, 60, ""}, false).Text; strings.Contains(got, movedText) != tt.want {
-			t.Errorf("%s: %q, want the move named: %t", tt.name, got, tt.want)
-		}
-	}
-}
-
 func TestACourseSaysWhereEarlierDataIs(t *testing.T) {
-	_, q := afterAMove(t)
+	_, q := movedBeforeTheUpgrade(t)
 	a, err := q.Run(t.Context(), courseAsk(q, "p-0001", "p-0004"))
 	must.OK(t, err)
 	o, all := q.output(a), report.CoursesOf(a.Result)
 	want := []stat.Elsewhere{{Gateway: "gw-2", From: o.Window.From, To: o.Window.To, BeganEarlier: true}}
 	must.Equal(t, all[0].Elsewhere, nil)
 	must.Equal(t, all[1].Elsewhere, want)
+	must.Equal(t, a.Partial(), true)
 	if f := report.FindingOf(all[1], o.Window.Length()); !strings.HasPrefix(f.Title, "Earlier data is on gateway gw-2 (until ") || f.Advice != "" {
 		t.Errorf("her finding: %q", f.Title)
 	}
@@ -91,22 +68,17 @@ func TestACourseSaysWhereEarlierDataIs(t *testing.T) {
 	}
 }
 
+// TestPeriodsElsewhere covers a query from before the ledger kept stays.
 func TestPeriodsElsewhere(t *testing.T) {
-	holdings := []fsm.Holding{
-		{Gateway: "gw-3", To: unixTime(50)},
-		{Gateway: "gw-1", From: unixTime(50), To: unixTime(120), Leaf: 1},
-		{Gateway: "gw-2", From: unixTime(120), To: unixTime(130), Leaf: 2, Retired: fsm.GatewayReplaced},
-		{Gateway: "gw-2", From: unixTime(130), To: unixTime(150), Leaf: 3},
-		{Gateway: "gw-1", From: unixTime(150), To: unixTime(190), Leaf: 4},
-		{Gateway: "gw-3", From: unixTime(190), Leaf: 9}, // after the query
+	stay := func(gateway string, began, ended, leaf uint64) fsm.Stay {
+		return fsm.Stay{Gateway: "gateway/" + gateway, Period: fsm.Period{Began: began, Ended: ended, Leaf: leaf}}
 	}
+	stays := []fsm.Stay{stay("gw-3", 0, 50, 0), stay("gw-1", 50, 120, 1), stay("gw-2", 120, 150, 2), stay("gw-1", 150, 190, 4), stay("gw-3", 190, record.Always, 9)}
 	for proofs, want := range map[record.Hash][]string{{}: {"gw-2 120-150"}, {1}: {"gw-1 100-120", "gw-2 120-150"}} {
 		var got []string
-		for _, p := range periodsElsewhere(holdings, "gw-1", &fsm.Query{Leaf: 5, Proofs: proofs, Record: &record.Query{From: 100, To: 200}}) {
+		for _, p := range periodsElsewhere(stays, "gw-1", &fsm.Query{Leaf: 5, Proofs: proofs, Record: &record.Query{From: 100, To: 200}}) {
 			got = append(got, fmt.Sprintf("%s %d-%d", p.Gateway, p.From.Unix(), p.To.Unix()))
 		}
-		if !slices.Equal(got, want) {
-			t.Errorf("got %q, want %q", got, want)
-		}
+		must.Equal(t, got, want)
 	}
 }

@@ -15,19 +15,24 @@ import (
 )
 
 // resolvePatients checks the patients of a course against the policy. If ask names none, it fills
-// in those of the rule that names the most, and records the patients of other rules in
+// in the present patients of the rule that names the most, and records those of other rules in
 // ask.otherPatients.
 func (q *Querier) resolvePatients(ask Request) (Request, error) {
-	all := q.Cluster.Rules(q.ID)
+	for _, p := range ask.Patients {
+		if err := q.checkFormerPatient(p); err != nil {
+			return ask, err
+		}
+	}
+	all := q.rules()
 	rules := slices.DeleteFunc(slices.Clone(all), func(r config.Rule) bool {
-		return len(r.Patients) == 0 || !ask.coveredBy(r)
+		return len(ask.nameable(r)) == 0 || !ask.coveredBy(r)
 	})
 	if len(all) > 0 && len(rules) == 0 {
 		return ask, q.noCourseRuleError(ask, all)
 	}
 	var known []string
 	for _, r := range rules {
-		known = append(known, r.Patients...)
+		known = append(known, ask.nameable(r)...)
 	}
 	known = unique(known)
 	if len(ask.Patients) == 0 && len(rules) > 0 {
@@ -45,12 +50,26 @@ func (q *Querier) resolvePatients(ask Request) (Request, error) {
 	return ask, q.noCommonRuleError(ask, rules, known)
 }
 
+// nameable returns the patients of a rule that the course could be about. A former patient is in a course
+// only by name.
+func (a Request) nameable(r config.Rule) []string {
+	if len(a.Patients) == 0 {
+		return r.Patients
+	}
+	return patientsOf(r)
+}
+
 // unique returns the names sorted and without duplicates.
 func unique(names []string) []string { return slices.Compact(slices.Sorted(slices.Values(names))) }
 
 // noCourseRuleError refuses a course that no rule with named patients covers, and says what the policy lacks.
 func (q *Querier) noCourseRuleError(ask Request, all []config.Rule) error {
 	next := q.adviseGrant(ask)
+	if i := slices.IndexFunc(all, func(r config.Rule) bool { return len(r.Former) > 0 && ask.coveredBy(r) }); i >= 0 {
+		next = "name a discharged patient: " + patientFlags([]string{all[i].Former[0].Patient})
+		return &cli.Error{Code: cli.Refused, What: "plan the query: refused by policy", Cause: "no rule lets " + q.ID + " see the course of a present patient", Next: next,
+			Err: &PlainError{Text: "The policy names no present patient for you", error: errNoResult}}
+	}
 	if rule, found := closestRule(ask, all); found {
 		if ask.withoutECG().coveredBy(rule) {
 			return q.noECGRuleError(ask, rule)
@@ -65,7 +84,7 @@ func (q *Querier) noCourseRuleError(ask Request, all []config.Rule) error {
 // noECGRuleError refuses a course with ECG that a rule would allow without it.
 func (q *Querier) noECGRuleError(ask Request, r config.Rule) error {
 	return &cli.Error{Code: cli.Refused, What: "plan the query: refused by policy", Next: "ask without --ecg, or " + q.adviseOnRule(ask, r),
-		Cause: fmt.Sprintf("the rule that lets %s see the course of %s does not include their ECG", q.ID, report.ListNames(r.Patients)),
+		Cause: fmt.Sprintf("the rule that lets %s see the course of %s does not include their ECG", q.ID, report.ListNames(ask.nameable(r))),
 		Err:   &PlainError{Text: "The policy does not let you see the ECG of these patients", Next: "An operator can propose a change of the policy", error: errNoResult}}
 }
 
@@ -80,11 +99,11 @@ func (a Request) withoutECG() Request {
 func closestRule(ask Request, all []config.Rule) (rule config.Rule, found bool) {
 	best := -1
 	for _, r := range all {
-		if len(r.Patients) == 0 {
+		if len(ask.nameable(r)) == 0 {
 			continue
 		}
 		score := 0
-		if !slices.ContainsFunc(ask.Patients, func(p string) bool { return !slices.Contains(r.Patients, p) }) {
+		if !slices.ContainsFunc(ask.Patients, func(p string) bool { return !namesPatient(r, p) }) {
 			score += 2
 		}
 		if ask.withoutECG().coveredBy(r) {
@@ -100,7 +119,7 @@ func closestRule(ask Request, all []config.Rule) (rule config.Rule, found bool) 
 // adviseOnRule says how a rule that does not cover a course would have to change.
 func (q *Querier) adviseOnRule(ask Request, r config.Rule) string {
 	if ask.Purpose = ""; ask.coveredBy(r) {
-		return fmt.Sprintf("ask with --purpose %s, as the rule that names %s for %s requires", r.Purpose, report.ListNames(r.Patients), q.ID)
+		return fmt.Sprintf("ask with --purpose %s, as the rule that names %s for %s requires", r.Purpose, report.ListNames(ask.nameable(r)), q.ID)
 	}
 	if len(ask.Patients) == 0 {
 		ask.Patients = r.Patients
@@ -112,8 +131,8 @@ func (q *Querier) adviseOnRule(ask Request, r config.Rule) string {
 func (q *Querier) noCommonRuleError(ask Request, rules []config.Rule, known []string) error {
 	strangers := slices.DeleteFunc(slices.Clone(ask.Patients), func(p string) bool { return slices.Contains(known, p) })
 	for _, p := range strangers {
-		if _, ok := q.Cluster.GatewayOf(p); !ok {
-			return q.notAdmittedError(p)
+		if err := q.checkPatient(p); err != nil {
+			return err
 		}
 	}
 	e := &cli.Error{Code: cli.Refused, What: "plan the query: refused by policy"}
@@ -126,7 +145,7 @@ func (q *Querier) noCommonRuleError(ask Request, rules []config.Rule, known []st
 		e.Next = fmt.Sprintf("ask about %s, or %s", report.ListNames(known), q.adviseGrant(ask))
 	} else {
 		e.Cause = "no single rule names all of these patients, and a query must fit one rule"
-		e.Next = "ask about those of one rule: " + patientFlags(rules[0].Patients)
+		e.Next = "ask about those of one rule: " + patientFlags(patientsOf(rules[0]))
 	}
 	e.Err = &PlainError{Text: plainRules["P2"], error: errNoResult}
 	return e

@@ -12,166 +12,156 @@ import (
 	"statnet/internal/report"
 )
 
-// patientTime is how much of one patient's time a query requests and its result covers, in seconds.
+// coverage says for each patient with a stay in a window what a query requests and its result lacks.
+type coverage map[record.Pseudonym]patientTime
+
+// patientTime is one patient's entry in a [coverage].
 type patientTime struct {
-	requested, covered uint64
-	bounds             record.Span // of the covered time
+	id        string
+	requested []record.Span // her stays, joined
+	missing   []fsm.Missing // parts of them, ascending
 }
 
-func (t *patientTime) addCovered(s record.Span) {
-	if !s.Empty() {
-		t.addTime(patientTime{covered: s.To - s.From, bounds: s})
+// newCoverage returns the coverage of a result that is about the segments and lacks the missing parts.
+func (q *Querier) newCoverage(segments []fsm.Segment, missing []fsm.Missing) coverage {
+	c := coverage{}
+	for _, x := range segments {
+		if x.Gateway != "" {
+			c.add(x.Patient, patientTime{requested: []record.Span{x.Span}})
+		}
+	}
+	for _, m := range missing {
+		c.add(m.Patient, patientTime{requested: []record.Span{m.Span}, missing: []fsm.Missing{m}})
+	}
+	q.Ledger.View(func(s *fsm.State) {
+		for p, t := range c {
+			t.id = patientID(s, p)
+			c[p] = t
+		}
+	})
+	return c
+}
+
+// patientID returns the id by which the policy has named a patient.
+func patientID(s *fsm.State, p record.Pseudonym) string {
+	if id, ok := s.PatientID(p); ok {
+		return id
+	}
+	return "an unknown patient"
+}
+
+// add adds to a patient's entry. Its missing parts must follow those that the entry has; one that
+// continues the last is joined with it.
+func (c coverage) add(p record.Pseudonym, more patientTime) {
+	t := c[p]
+	t.id, t.requested = more.id, record.Join(append(t.requested, more.requested...))
+	for _, m := range more.missing {
+		if n := len(t.missing) - 1; n >= 0 && t.missing[n].To == m.From && t.missing[n].Gateway == m.Gateway && t.missing[n].Reason == m.Reason {
+			t.missing[n].To = m.To
+		} else {
+			t.missing = append(t.missing, m)
+		}
+	}
+	c[p] = t
+}
+
+// join adds the coverage of a later window.
+func (c coverage) join(later coverage) {
+	for p, t := range later {
+		c.add(p, t)
 	}
 }
 
-func (t *patientTime) addTime(o patientTime) {
-	if t.covered == 0 {
-		t.bounds = o.bounds
-	} else if o.covered > 0 {
-		t.bounds = record.Span{From: min(t.bounds.From, o.bounds.From), To: max(t.bounds.To, o.bounds.To)}
+// covered returns the requested time that the result has.
+func (t patientTime) covered() (out []record.Span) {
+	holes := make([]record.Span, len(t.missing))
+	for i, m := range t.missing {
+		holes[i] = m.Span
 	}
-	t.requested, t.covered = t.requested+o.requested, t.covered+o.covered
-}
-
-// timeCovered has an entry for each patient of a query.
-type timeCovered map[record.Pseudonym]patientTime
-
-// measureTime returns the time that a result covers: the patients' stays in the cohort without
-// gaps, closed cells and uncommitted epochs. holders maps each patient who counts to a gateway;
-// included lists the gateways in the result.
-func (q *Querier) measureTime(rec *record.Query, holders map[record.Pseudonym]string, included []string, late backlog) timeCovered {
-	var stays []fsm.Membership
-	q.Ledger.View(func(s *fsm.State) { stays = s.Memberships(rec.Cohort, rec.Window()) })
-	for _, p := range rec.Pseudonyms {
-		stays = append(stays, fsm.Membership{Patient: p, From: rec.From, To: rec.To})
-	}
-	included = slices.Sorted(slices.Values(included))
-	out, open := timeCovered{}, fsm.Windows(rec)
-	for _, stay := range stays {
-		gateway, counts := holders[stay.Patient]
-		if !counts {
-			continue
-		}
-		limit, behind := late.committed[gateway]
-		if !behind {
-			limit = committedPart{through: record.Always, seconds: record.Always}
-		}
-		if _, in := slices.BinarySearch(included, gateway); !in {
-			limit = committedPart{}
-		}
-		t := out[stay.Patient]
-		t.requested += stay.To - stay.From
-		for _, span := range rec.Spans(stay.Patient) {
-			for _, cell := range open {
-				t.addCovered(span.Intersect(cell).Intersect(record.Span{From: stay.From, To: min(stay.To, limit.through)}))
-			}
-		}
-		t.covered = min(t.covered, limit.seconds)
-		out[stay.Patient] = t
+	for _, span := range t.requested {
+		out = append(out, record.Subtract(span, holes...)...)
 	}
 	return out
 }
 
-// measureResult returns the time that the result of a closed query covers.
-func (q *Querier) measureResult(a *Result, late backlog) timeCovered {
-	query, holders := a.Query, map[record.Pseudonym]string{}
-	if len(query.NotAsked()) > 0 { // otherwise a patient without a gateway was discharged, and does not count
-		for _, p := range query.Patients {
-			holders[p] = ""
-		}
+func secondsOf(spans []record.Span) (n uint64) {
+	for _, s := range spans {
+		n += s.To - s.From
 	}
-	for _, gateway := range slices.Concat(query.Asked, query.SuppressedGateways()) {
-		for _, x := range query.SegmentsAt(gateway) {
-			holders[x.Patient] = gateway
-		}
-	}
-	for _, c := range report.CoursesOf(a.Result) {
-		if report.IsMissing(c) {
-			holders[record.PseudonymOf(q.Cluster.Name, c.Patient)] = ""
-		}
-	}
-	return q.measureTime(query.Record, holders, query.AcceptedGateways(), late)
+	return n
 }
 
-// joinHours adds up the time covered by the hours of a series. An hour without heartbeats counts
-// as covered, and a failed one as missing.
-func joinHours(answered []*Result, empty, failed []record.Span) timeCovered {
-	out := timeCovered{}
-	for _, a := range answered {
-		for p, hour := range a.time {
-			t := out[p]
-			t.addTime(hour)
-			out[p] = t
+// parts returns the missing parts for a reader, in no order.
+func (c coverage) parts() (out []report.MissingPart) {
+	for _, t := range c {
+		for _, m := range t.missing {
+			out = append(out, report.MissingPart{Patient: t.id, Gateway: trimRole(m.Gateway), From: unixTime(m.From), To: unixTime(m.To), Reason: string(m.Reason)})
 		}
-	}
-	for p, t := range out {
-		for _, hour := range slices.Concat(empty, failed) {
-			t.requested += hour.To - hour.From
-		}
-		for _, hour := range empty {
-			t.addCovered(hour)
-		}
-		out[p] = t
 	}
 	return out
 }
 
-// shortfall describes what is covered of a window, or returns nil if all requested time is.
-func (c timeCovered) shortfall(w Window, suppressed *report.LeftOut) *report.Shortfall {
-	s, all := &report.Shortfall{}, slices.Collect(maps.Values(c))
-	for _, t := range all {
-		s.RequestedSeconds, s.CoveredSeconds = s.RequestedSeconds+t.requested, s.CoveredSeconds+t.covered
-	}
-	if s.CoveredSeconds == s.RequestedSeconds {
+// shortfall describes what is covered of a window and what is missing, or returns nil if nothing is.
+func (c coverage) shortfall(w Window, suppressed *report.LeftOut) *report.Shortfall {
+	parts := c.parts()
+	if len(parts) == 0 {
 		return nil
 	}
-	window, first := report.FormatSeconds(uint64(w.To-w.From)), all[0]
-	if first.covered == 0 || slices.ContainsFunc(all, func(t patientTime) bool { return t != first }) {
-		s.Title = "Partial result: covers " + describeGroups(all, window) + "."
+	s, all := &report.Shortfall{}, slices.Collect(maps.Values(c))
+	first, alike := all[0].covered(), true
+	for _, t := range all {
+		covered := t.covered()
+		s.RequestedSeconds, s.CoveredSeconds = s.RequestedSeconds+secondsOf(t.requested), s.CoveredSeconds+secondsOf(covered)
+		alike = alike && slices.Equal(covered, first) && slices.Equal(t.requested, all[0].requested)
+	}
+	if !alike || len(first) == 0 {
+		s.Title = "Partial result: covers " + describeGroups(all, uint64(w.To-w.From)) + "."
 	} else {
-		s.Title = fmt.Sprintf("Partial result: covers %s of the %s requested.", report.FormatSeconds(first.covered), window)
-		if first.bounds.To-first.bounds.From == first.covered {
-			s.Text = "That is " + report.FormatWindow(unixTime(first.bounds.From), unixTime(first.bounds.To)) + "."
+		s.Title = fmt.Sprintf("Partial result: covers %s of the %s requested.", report.FormatSeconds(secondsOf(first)), report.FormatSeconds(secondsOf(all[0].requested)))
+		if len(first) == 1 {
+			s.Text = "That is " + report.FormatWindow(unixTime(first[0].From), unixTime(first[0].To)) + "."
 		}
 	}
-	if suppressed != nil {
-		s.Text = strings.TrimSpace(s.Text + " " + suppressed.Title())
+	if s.SetMissing(parts); suppressed != nil {
+		s.Text += " " + suppressed.Title()
 	}
 	return s
 }
 
-// describeGroups says for how many patients all, some and none of the window is covered.
-func describeGroups(all []patientTime, window string) string {
-	var whole, none int
-	var some []uint64
+// describeGroups says for how many patients all, some and none of their time in a window of so many
+// seconds is covered.
+func describeGroups(all []patientTime, window uint64) string {
+	var whole, some []uint64
+	none := 0
 	for _, t := range all {
-		switch t.covered {
-		case t.requested:
-			whole++
-		case 0:
+		switch covered := secondsOf(t.covered()); {
+		case len(t.missing) == 0:
+			whole = append(whole, covered)
+		case covered == 0:
 			none++
 		default:
-			some = append(some, t.covered)
+			some = append(some, covered)
 		}
 	}
 	var parts []string
 	of := " of " + cli.Count(len(all), "patient")
-	add := func(n int, time string) {
-		if n > 0 {
-			parts, of = append(parts, fmt.Sprintf("%s for %d%s", time, n, of)), ""
-		}
+	add := func(n int, time string) { parts, of = append(parts, fmt.Sprintf("%s for %d%s", time, n, of)), "" }
+	switch {
+	case len(whole) == 0:
+	case slices.Min(whole) < window:
+		add(len(whole), "the whole stay")
+	default:
+		add(len(whole), report.FormatSeconds(window))
 	}
-	add(whole, window)
-	if len(some) > 0 {
-		time := report.FormatSeconds(slices.Min(some))
-		if slices.Max(some) > slices.Min(some) {
-			time += " to " + report.FormatSeconds(slices.Max(some))
-		}
-		if whole == 0 {
-			time += " of " + window
-		}
-		add(len(some), time)
+	switch {
+	case len(some) == 0:
+	case len(whole) == 0:
+		add(len(some), report.FormatRange(some)+" of "+report.FormatSeconds(window))
+	default:
+		add(len(some), report.FormatRange(some))
 	}
-	add(none, "nothing")
+	if none > 0 {
+		add(none, "nothing")
+	}
 	return strings.Join(parts, ", ")
 }

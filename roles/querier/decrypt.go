@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -33,17 +32,15 @@ type Result struct {
 	Hours      int                      // number of queries of a series; otherwise 0
 	LeftOut    *report.LeftOut          // what disclosure control suppressed; nil if nothing
 	covered    plannedEpochs
-	time       timeCovered
 	individual bool              // an hour of a series is individual-level data
 	notAsked   []report.Excluded // gateways whose patients are all suppressed
-	partial    bool              // an hour of a series is missing, or a gateway is catching up
+	omitted    []string          // those of the warnings that [omissionWarnings] has returned
+	completeness
 }
 
-// Partial reports whether the result lacks a gateway, a named patient, an hour of a series, or time
-// that a gateway has yet to commit to. Suppression of some of a gateway's data does not count.
-func (a *Result) Partial() bool {
-	return a.partial || slices.ContainsFunc(report.CoursesOf(a.Result), report.IsMissing) || a.Query.Outcome == record.OutcomePartial || len(a.Query.NotAsked()) > 0
-}
+// Partial reports whether the result lacks some of its patients' time, which means exit code 3.
+// Suppression of some of a gateway's data does not count, nor does a short delay of its commitments.
+func (a *Result) Partial() bool { return a.Incomplete }
 
 // verifyAndDecrypt builds the receipt of a closed query, verifies it as an auditor would, and
 // decrypts the result; it is query step Q8. It returns a result only if every check has passed, and
@@ -79,12 +76,10 @@ func (q *Querier) verifyAndDecrypt(ctx context.Context, r *registeredQuery, cloc
 	if !r.ask.WithBlobs {
 		rcpt.Trim(checked)
 	}
-	late := q.backlogAt(ctx, query)
-	notAsked := q.suppressedGateways(ctx, query)
-	checked.Warnings = slices.Concat(checked.Warnings, omissionWarnings(query, q.patientNames()), importWarnings(query, notAsked), late.catchingUp, late.lagging)
-	a := &Result{Query: query, Window: r.window, Ask: r.ask, Result: result, Report: checked, Proven: query.Proven(), Timing: clock.stop(), partial: len(late.catchingUp) > 0,
-		LeftOut: q.describeSuppression(query.Record, r.covered, query.Individual), covered: r.covered, notAsked: notAsked}
-	a.time = q.measureResult(a, late)
+	a := &Result{Query: query, Window: r.window, Ask: r.ask, Result: result, Report: checked, Proven: query.Proven(),
+		LeftOut: q.describeSuppression(query.Record, r.covered, query.Individual), covered: r.covered}
+	q.assessResult(ctx, a)
+	a.Timing = clock.stop()
 	if a.Proven {
 		keys, err := q.Proofs(ctx, query.Proofs)
 		switch {
@@ -109,11 +104,8 @@ func (q *Querier) computeResult(ctx context.Context, r *registeredQuery, rcpt *r
 		return result, err
 	}
 	query := checked.Query
-	if result, err = stat.ComputeCohort(r.ask.Spec, sums, query.Minimum); err != nil {
+	if result, err = computeStatistic(r.ask.Spec, sums, query); err != nil {
 		return result, verificationError("sums", "the decrypted integers", err)
-	}
-	if n := query.Participants(); sums.Patients == 0 || sums.Patients > n {
-		result.Patients.Count = n // every beat was rejected, or some patients occupy two slots
 	}
 	if note := describeClosedCells(r.ask.Spec, r.window); note != "" {
 		result.Notes = append(result.Notes, note)
@@ -210,11 +202,7 @@ func (q *Querier) decrypt(ctx context.Context, r *registeredQuery, checked *rece
 	if accepted := uint64(len(query.AcceptedGateways())); sums.Gateways != accepted {
 		return none, verificationError("providers", "coefficient 0", fmt.Errorf("the sum counts %d gateways, the ledger accepted %d", sums.Gateways, accepted))
 	}
-	places := 0 // with proofs a patient may occupy more than one slot
-	for _, gateway := range query.AcceptedGateways() {
-		places += len(query.Answers[gateway].Record.AllPatients())
-	}
-	if sums.Patients > uint64(places) {
+	if places := len(summedPatients(query)); sums.Patients > uint64(places) {
 		return none, verificationError("patients", "the sum", fmt.Errorf("the sum counts %d patients, the accepted answers name %d", sums.Patients, places))
 	}
 	return sums, nil

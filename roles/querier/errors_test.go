@@ -18,7 +18,8 @@ import (
 // TestRefusalsHaveAnExitCode covers an unauthorised querier, a refusal by the policy and a
 // transient refusal.
 func TestRefusalsHaveAnExitCode(t *testing.T) {
-	q := &Querier{ID: "dr-a", Cluster: &config.Cluster{}}
+	_, q := newWard(t)
+	q.Cluster = &config.Cluster{}
 	for _, tt := range []struct {
 		err  error
 		code cli.Code
@@ -38,7 +39,8 @@ func TestRefusalsHaveAnExitCode(t *testing.T) {
 // TestRulesInPlainWords checks that a page shows a policy code only if it has no explanation for
 // it.
 func TestRulesInPlainWords(t *testing.T) {
-	q := &Querier{ID: "dr-a", Cluster: &config.Cluster{}}
+	_, q := newWard(t)
+	q.Cluster = &config.Cluster{}
 	for rule, want := range map[string]Explanation{
 		"P0":  {What: "This is more than one query can cover"},
 		"P6":  {What: "You have asked the same too often"},
@@ -69,7 +71,8 @@ func TestAllowedQuery(t *testing.T) {
 		{[]config.Rule{{Querier: "dr-a", Signals: []string{"rr"}}, {Querier: "dr-a", Statistics: []string{"mean"}}}, "ask an operator to run: statnet policy grant dr-a --cohort COHORT"},
 		{[]config.Rule{{Querier: "dr-b"}}, "ask an operator to run: statnet policy grant dr-a --cohort COHORT"},
 	} {
-		q := &Querier{ID: "dr-a", Cluster: &config.Cluster{Policy: tt.rules}}
+		_, q := newWard(t)
+		q.Cluster = &config.Cluster{Policy: tt.rules}
 		if got := q.suggestAllowedQuery(); got != tt.want {
 			t.Errorf("allowed by %+v = %q, want %q", tt.rules, got, tt.want)
 		}

@@ -1,7 +1,6 @@
 package querier
 
 import (
-	"context"
 	"slices"
 
 	"statnet/chain/fsm"
@@ -19,20 +18,6 @@ func isImporting(e record.Excluded) bool { return e.Code == declinedImporting }
 
 // anyImporting reports whether a gateway declined the query because of its import.
 func anyImporting(query *fsm.Query) bool { return slices.ContainsFunc(query.Excluded(), isImporting) }
-
-// reasonInFirstAttempt returns why a gateway that a retry does not ask was missing from the first
-// attempt: declinedImporting if it said so, otherwise [record.ExcludedMissing].
-func (q *Querier) reasonInFirstAttempt(ctx context.Context, first *fsm.Query, gateway string) record.Code {
-	if len(first.Answers) == 0 {
-		if _, err := q.fetchReplies(ctx, first); err != nil { // the result is valid without the reason
-			q.Log.Debug("cannot read the answers to the first attempt", "query", shortID(first.ID), "err", err)
-		}
-	}
-	if slices.Contains(first.Excluded(), record.Excluded{Path: gateway, Code: declinedImporting}) {
-		return declinedImporting
-	}
-	return record.ExcludedMissing
-}
 
 // importWarnings names the gateways that are missing from a result because of their import, in
 // this query or in the attempt that it retries.

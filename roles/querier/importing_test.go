@@ -31,7 +31,7 @@ func TestImportingGatewaysAreNamed(t *testing.T) {
 	}
 	retry := w.L.Query(w.L.Ask(rec))
 	w.CatchUp(t, q.Ledger)
-	notAsked := q.suppressedGateways(t.Context(), retry)
+	notAsked := suppressedGateways(retry, q.firstAttempt(t.Context(), retry))
 	if want := []report.Excluded{{ID: "gw-2", Reason: "declined_importing"}}; !slices.Equal(notAsked, want) {
 		t.Errorf("not asked in the retry = %v, want %v", notAsked, want)
 	}

@@ -1,13 +1,14 @@
 package querier
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
+	"statnet/internal/report"
+	"statnet/stat"
 )
 
 // omissionWarnings returns warnings about patients whom a gateway omitted from its answer although
@@ -16,56 +17,68 @@ import (
 // it contains a heartbeat, and a gateway must omit a patient who has none. The warning therefore
 // names both explanations.
 //
-// The answer itself declares the number of omitted patients, and verifiers compare it with the
-// commitments.
-func omissionWarnings(q *fsm.Query, names patientNames) (warnings []string) {
-	for _, path := range q.AcceptedGateways() {
-		a, missing := q.Answers[path].Record, names.of(missingPatients(q, path))
-		warnings = append(warnings, describeOmissions(trimRole(path), len(a.Anew), int(a.Omitted), missing...)...)
-		if a.Omitted == 0 && len(q.Record.Pseudonyms) > 0 { // in a cohort it is normal that some wear no patch
-			for _, patient := range missing {
-				warnings = append(warnings, fmt.Sprintf("%s has no heartbeats on %s in this window and is not in the result", patient, trimRole(path)))
+// The answer itself declares its omissions, and verifiers compare them with the commitments. Before
+// [fsm.Stays] it only counts the patients, and also those whose chains it has reset.
+func omissionWarnings(q *fsm.Query, id func(record.Pseudonym) string) (warnings []string) {
+	for _, path := range q.Asked {
+		answer := q.Answers[path]
+		if answer == nil || !answer.Stands() {
+			continue
+		}
+		a := answer.Record
+		var names []string
+		for _, o := range a.Omissions {
+			if o.Cause == record.CauseNoBeats {
+				names = append(names, id(o.Patient))
 			}
 		}
+		omitted := len(unique(names))
+		if a.Omitted > 0 {
+			for _, x := range q.SegmentsAt(path) {
+				if !slices.Contains(a.AllPatients(), x.Patient) {
+					names = append(names, id(x.Patient))
+				}
+			}
+			omitted = int(a.Omitted)
+		}
+		warnings = append(warnings, describeOmissions(trimRole(path), len(a.Anew), omitted, unique(names)...)...)
 	}
 	return warnings
 }
 
-// patientNames maps the hashes by which the ledger knows patients to their ids in the policy.
-type patientNames map[record.Pseudonym]string
-
-// patientNames returns the names of the admitted patients.
-func (q *Querier) patientNames() patientNames {
-	names := patientNames{}
-	q.Ledger.View(func(s *fsm.State) {
-		for _, g := range s.Cluster().Gateways {
-			for _, id := range g.Patients {
-				names[record.PseudonymOf(q.Cluster.Name, id)] = id
-			}
-		}
-	})
-	return names
-}
-
-// of returns the sorted names of patients.
-func (n patientNames) of(patients []record.Pseudonym) (out []string) {
-	for _, p := range patients {
-		out = append(out, cmp.Or(n[p], "a patient who was discharged since"))
+// absentPatientWarnings names the patients whom a query names and its result does not include, although it
+// lacks nothing of them. In a cohort it is normal that some wear no patch, and in a series that some
+// hours are empty.
+func absentPatientWarnings(q *fsm.Query, c coverage, id func(record.Pseudonym) string) (warnings []string) {
+	if q.Record.Statistic == string(stat.Series) {
+		return nil
 	}
-	slices.Sort(out)
-	return out
-}
-
-// missingPatients returns the patients of an accepted gateway whom the query includes and its
-// answer does not list.
-func missingPatients(q *fsm.Query, gateway string) (out []record.Pseudonym) {
-	in := q.Answers[gateway].Record.AllPatients()
-	for _, x := range q.SegmentsAt(gateway) {
-		if !slices.Contains(in, x.Patient) {
-			out = append(out, x.Patient)
+	included := map[record.Pseudonym]bool{}
+	for _, p := range q.IncludedPatients() {
+		included[p] = true
+	}
+	var idle, away []string
+	for _, p := range q.Record.Pseudonyms {
+		if t, admitted := c[p]; !admitted {
+			away = append(away, id(p))
+		} else if !included[p] && len(t.missing) == 0 {
+			idle = append(idle, id(p))
 		}
 	}
-	return slices.Compact(out)
+	return slices.Concat(
+		sayOf(idle, "has no heartbeats in this window and is not in the result", "have no heartbeats in this window and are not in the result"),
+		sayOf(away, "was not admitted in this window and is not in the result", "were not admitted in this window and are not in the result"))
+}
+
+// sayOf returns a sentence about one patient or several, or none.
+func sayOf(ids []string, one, several string) []string {
+	switch len(ids) {
+	case 0:
+		return nil
+	case 1:
+		return []string{ids[0] + " " + one}
+	}
+	return []string{report.ListNames(unique(ids)) + " " + several}
 }
 
 // maxCandidates is the largest number of candidates that a warning lists.

@@ -20,7 +20,7 @@ func TestUnfinishedGateways(t *testing.T) {
 	l := fsmtest.New(t, fsmtest.Options{Proofs: true, Gateways: 2})
 	w, early := wardOf(t, l)
 	w.CatchUp(t, early.Ledger)
-	if got := early.catchUpWarnings(t.Context(), nil, Window{}, math.MaxUint64, w.Now()); len(got) != 1 || !strings.HasPrefix(got[0], "no gateway has committed") {
+	if got := early.catchUpWarnings(t.Context(), l.Gateways, Window{}, math.MaxUint64, w.Now()); len(got) != 1 || !strings.HasPrefix(got[0], "no gateway has committed") {
 		t.Errorf("before the first BATCH: %q", got)
 	}
 	w, q := wardOf(t, l)
@@ -104,7 +104,7 @@ func TestCommittedBeforeTheUpdate(t *testing.T) {
 	l.Must("verifier/v1", l.Roster(record.RosterBody{Kind: record.RosterProtocol, Rules: fsm.TallyVersion, Size: l.State.Size(), Root: make([]byte, 32)}))
 	w, q := wardOf(t, l)
 	w.CatchUp(t, q.Ledger)
-	if got := q.catchUpWarnings(t.Context(), nil, Window{}, math.MaxUint64, w.Now()); len(got) != 0 || q.Ledger.Size() != l.State.Size() {
+	if got := q.catchUpWarnings(t.Context(), l.Gateways, Window{}, math.MaxUint64, w.Now()); len(got) != 0 || q.Ledger.Size() != l.State.Size() {
 		t.Errorf("with %d of %d leaves: %q, want no warning", q.Ledger.Size(), l.State.Size(), got)
 	}
 }

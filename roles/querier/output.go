@@ -32,7 +32,7 @@ func (q *Querier) output(a *Result) report.Output {
 			},
 			NotChecked: a.Report.NotChecked, Warnings: a.Report.Warnings,
 		},
-		LeftOut: a.LeftOut, Partial: a.time.shortfall(a.Window, a.LeftOut),
+		LeftOut: a.LeftOut, Partial: a.coverage.shortfall(a.Window, a.LeftOut),
 		Timing: map[string]int64{},
 	}
 	if a.Proven {
@@ -47,15 +47,11 @@ func (q *Querier) output(a *Result) report.Output {
 	}
 	o.Gateways.Asked += len(a.notAsked)
 	o.Gateways.Excluded = append(o.Gateways.Excluded, a.notAsked...)
-
-	for _, path := range a.Query.AcceptedGateways() {
-		o.Gateways.Synthetic += a.Query.Answers[path].Record.Synthetic
-	}
+	o.Gateways.Synthetic = countSynthetic(a.Query)
 	for _, g := range a.Query.NotAsked() {
 		o.Gateways.Asked++
 		o.Gateways.Excluded = append(o.Gateways.Excluded, report.Excluded{ID: trimRole(g.Path), Reason: g.Reason})
 	}
-	o.ExplainPartial()
 	o.AddFinding()
 	for part, took := range a.Timing {
 		o.Timing[part] = took.Milliseconds()

@@ -142,34 +142,6 @@ func TestProofsAreNamed(t *testing.T) {
 	}
 }
 
-// TestPatientsLeftOutAreNamed uses three gateways: gw-1 recorded two patients in the window and
-// answers about one, gw-2 has one patient without a recording, and gw-3 has a new disk.
-func TestPatientsLeftOutAreNamed(t *testing.T) {
-	const gw1, gw2, gw3 = "gateway/gw-1", "gateway/gw-2", "gateway/gw-3"
-	l := fsmtest.New(t, fsmtest.Options{Proofs: true})
-	l.Keygen()
-	epoch := l.LastEpoch()
-	l.Accept(gw3, l.SampleRecord(gw3, epoch-2))
-	anew := l.SampleRecord(gw3, epoch)
-	anew.Anew = l.Own(gw3)
-	l.Batch(l.Gateways, l.SampleRecord(gw1, epoch), l.SampleOf(gw2, epoch, l.Own(gw2)[0]), anew)
-	l.Cut(20)
-	id := l.Ask(l.QueryRecord())
-	a := l.AnswerRecord(id, gw1)
-	a.Parts[0].Patients, a.Opened, a.Omitted = l.Own(gw1)[:1], a.Opened[:1], 1
-	query := l.Query(id)
-	must.OK(t, query.LoadAnswers(l.RepliesOf(id, map[string]*record.Answer{gw1: a, gw2: l.AnswerRecord(id, gw2), gw3: l.AnswerRecord(id, gw3)})))
-	names := patientNames{l.Own(gw1)[1]: "p-1", l.Own(gw2)[1]: "p-2"}
-	got := omissionWarnings(query, names)
-	if len(got) != 2 || !strings.HasPrefix(got[0], "gw-1 omitted 1 of its patients (p-1)") || !strings.HasPrefix(got[1], "gw-3 reset the commitment chains of 2 of its patients") {
-		t.Errorf("warnings = %q, want one about a patient of gw-1, and one about those of gw-3", got)
-	}
-	query.Record.Pseudonyms = query.Patients // as if the querier had named them
-	query.Answers[gw2].Record.Parts[0].Patients = l.Own(gw2)[:1]
-	must.Equal(t, omissionWarnings(query, names)[1], "p-2 has no heartbeats on gw-2 in this window and is not in the result")
-	must.Equal(t, names.of(l.Own(gw2)), []string{"a patient who was discharged since", "p-2"})
-}
-
 // TestSuspendedIsExcluded checks that the result is partial although every gateway that was asked
 // answered, because three patients are missing.
 func TestSuspendedIsExcluded(t *testing.T) {
@@ -183,9 +155,8 @@ func TestSuspendedIsExcluded(t *testing.T) {
 	l.Must("verifier/v1", &record.Evidence{Kind: record.EvidenceTwoRecords, Accused: "gateway/gw-3", First: pair[0], Second: pair[1]})
 
 	query, _ := queriertest.RunQuery(l)
-	a := &Result{Query: query, Report: &receipt.Report{}}
+	q, a := assessed(t, l, query)
 	a.Query.Answers["gateway/gw-1"].Record.Synthetic = 2
-	q := &Querier{ID: "dr-a", Cluster: l.Cluster}
 	want := report.Gateways{Asked: 3, Included: 2, Excluded: []report.Excluded{{ID: "gw-3", Reason: "suspended"}}, Synthetic: 2}
 	must.Equal(t, q.output(a).Gateways, want)
 	if a.Query.Outcome != record.OutcomeComplete || !a.Partial() {

@@ -30,8 +30,10 @@ func Explain(e *cli.Error) *Explanation {
 }
 
 const (
-	checkFailed   = "A check failed, so there is no number"
-	couldIdentify = "Together with earlier results, this one could identify a few patients"
+	checkFailed     = "A check failed, so there is no number"
+	nothingRecorded = "Nothing was recorded at that time"
+	nothingReadable = "No recording of that time can be read"
+	couldIdentify   = "Together with earlier results, this one could identify a few patients"
 )
 
 // plainRules words the refusal by each policy rule for the dashboard.
@@ -59,7 +61,7 @@ var plainOutcomes = map[record.Outcome]string{
 // plainReasons words, for the dashboard, an exclusion that all gateways have in common.
 var plainReasons = map[record.Code]string{
 	record.ExcludedMissing: "No gateway answered in time",
-	record.ExcludedDeclined + record.Code(record.DeclinedNoData): "Nothing was recorded at that time",
+	record.ExcludedDeclined + record.Code(record.DeclinedNoData): nothingRecorded,
 	declinedImporting: "The gateways are still importing their recordings",
 	record.ExcludedDeclined + record.Code(record.DeclinedBudget): "These patients were asked about too often today",
 	record.ExcludedDeclined + record.Code(record.DeclinedPolicy): "The gateways do not allow this query",

@@ -138,7 +138,7 @@ func (q *Querier) newDraft(ask Request, coordinator string) (*draftQuery, error)
 	if _, err := rand.Read(rec.Nonce[:]); err != nil {
 		return nil, err
 	}
-	rule, err := q.setSubject(rec, ask)
+	rule, err := q.setWhom(rec, ask)
 	if err != nil {
 		return nil, err
 	}
@@ -149,18 +149,30 @@ func (q *Querier) newDraft(ask Request, coordinator string) (*draftQuery, error)
 		return nil, err
 	}
 	rec.From, rec.To, rec.After = uint64(window.From), uint64(window.To), ask.after
-	q.Ledger.View(func(s *fsm.State) { s.SetSubject(q.Signer.Path(), rec) })
 	if err := q.checkMinCohort(rec, ask); err != nil {
 		return nil, err
 	}
 	if ask.Spec, err = q.completeSpec(rec, ask.Spec); err != nil {
 		return nil, err
 	}
-	allowed, err := q.checkPolicy(rec)
+	allowed, err := q.authorise(rec)
 	if err != nil {
 		return nil, q.explainRefusedDraft(ask, rec, err)
 	}
+	if err := checkSize(rec); err != nil {
+		return nil, err
+	}
 	return &draftQuery{record: rec, ask: ask, window: window, plan: allowed}, nil
+}
+
+// authorise states the subject of a query whose parameters are final, because the querier's rights to
+// a stay depend on them, and applies the policy in force to it.
+func (q *Querier) authorise(rec *record.Query) (plan fsm.Plan, err error) {
+	q.Ledger.View(func(s *fsm.State) {
+		s.SetSubject(q.Signer.Path(), rec)
+		plan, err = s.Authorise(q.Signer.Path(), rec)
+	})
+	return plan, err
 }
 
 // checkPolicy applies the policy in force to a query.
@@ -172,15 +184,15 @@ func (q *Querier) checkPolicy(rec *record.Query) (plan fsm.Plan, err error) {
 // anyServer stands for the coordinator in a draft that is not sent.
 func (q *Querier) anyServer() string { return record.RoleServer + "/" + q.Cluster.Servers[0].ID }
 
-// setSubject fills in the cohort or the patients and the purpose, and returns the rule that
+// setWhom fills in the cohort or the patients and the purpose, and returns the rule that
 // supplied the defaults: the first that allows the query, or else the querier's first.
-func (q *Querier) setSubject(rec *record.Query, ask Request) (config.Rule, error) {
-	rules := q.Cluster.Rules(q.ID)
+func (q *Querier) setWhom(rec *record.Query, ask Request) (config.Rule, error) {
+	rules := q.rules()
 	if len(rules) == 0 {
 		return config.Rule{}, &cli.Error{Code: cli.NotAuthorised, What: "plan the query: " + q.ID + " may run no query",
 			Cause: "the policy in force has no rule for this querier", Next: q.adviseGrant(ask)}
 	}
-	rule := rules[max(slices.IndexFunc(rules, ask.allowedBy), 0)] // if none allows it, checkPolicy gives the reason later
+	rule := rules[max(slices.IndexFunc(rules, ask.allowedBy), 0)] // if none allows it, authorise gives the reason later
 	rec.Purpose = cmp.Or(ask.Purpose, rule.Purpose)
 	if len(ask.Patients) > 0 {
 		return rule, q.setPatients(rec, ask.Patients)
@@ -197,7 +209,7 @@ func (a Request) allowedBy(r config.Rule) bool {
 	whom := len(r.Cohorts) > 0
 	switch {
 	case len(a.Patients) > 0:
-		whom = !slices.ContainsFunc(a.Patients, func(p string) bool { return !slices.Contains(r.Patients, p) })
+		whom = !slices.ContainsFunc(a.Patients, func(p string) bool { return !namesPatient(r, p) })
 	case a.Cohort != "":
 		whom = slices.Contains(r.Cohorts, a.Cohort)
 	}
@@ -212,8 +224,8 @@ func (a Request) coveredBy(r config.Rule) bool {
 
 func (q *Querier) setPatients(rec *record.Query, patients []string) error {
 	for _, p := range patients {
-		if _, ok := q.Cluster.GatewayOf(p); !ok {
-			return q.notAdmittedError(p)
+		if err := q.checkPatient(p); err != nil {
+			return err
 		}
 		rec.Pseudonyms = append(rec.Pseudonyms, record.PseudonymOf(q.Cluster.Name, p))
 	}
@@ -273,6 +285,7 @@ func (q *Querier) checkMinCohort(rec *record.Query, ask Request) error {
 	n, whom := uint64(len(rec.Pseudonyms)), "the patients named are"
 	if c, ok := q.Cluster.Cohort(rec.Cohort); ok {
 		n, whom = uint64(len(c.Patients)), "cohort "+rec.Cohort+" has"
+		q.Ledger.View(func(s *fsm.State) { n = max(n, uint64(len(s.PatientsOf(rec)))) }) // with its former members
 	}
 	if ask.MinCohort <= n {
 		return nil

@@ -3,9 +3,12 @@ package querier
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
+	"slices"
 
 	"statnet/chain/disclosure"
+	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/internal/cli"
 	"statnet/internal/report"
@@ -32,10 +35,28 @@ func (q *Querier) fetchPlan(ctx context.Context, p *draftQuery) error {
 		if invalid = q.applyPlan(p, data); invalid == nil {
 			return nil
 		}
+		if errors.Is(invalid, errOtherSubject) && q.subjectChanged(ctx, p.record) {
+			return &fsm.Refusal{Code: fsm.Stale, Text: "the stays of the patients have changed"}
+		}
 		q.Log.Warn("a verifier returned an invalid plan", "step", "Q1", "err", invalid)
 		q.Verifiers.RotatePlanner()
 	}
+	if errors.Is(invalid, record.ErrTooLarge) && len(p.record.Stays) > 0 { // with the gaps
+		return tooManyStaysError(p.record)
+	}
 	return unavailableError("plan the query: no verifier returned a valid plan", invalid, "statnet status")
+}
+
+// errOtherSubject reports a plan about other patients or stays. Either side's ledger may be behind.
+var errOtherSubject = errors.New("validate plan: it has other patients or stays than the query")
+
+// subjectChanged brings the ledger copy up to date and reports whether a draft's subject is outdated.
+func (q *Querier) subjectChanged(ctx context.Context, rec *record.Query) bool {
+	now := *rec
+	if q.catchUp(ctx) {
+		q.Ledger.View(func(s *fsm.State) { s.SetSubject(q.Signer.Path(), &now) })
+	}
+	return !sameQuery(rec, &now)
 }
 
 // applyPlan validates a verifier's plan and applies it to the draft. A plan may add gaps, close
@@ -50,6 +71,9 @@ func (q *Querier) applyPlan(p *draftQuery, data []byte) error {
 	if err != nil {
 		return fmt.Errorf("decode plan: %w", err)
 	}
+	if plan.Query.CohortHash != p.record.CohortHash || !slices.Equal(plan.Query.Stays, p.record.Stays) {
+		return errOtherSubject
+	}
 	spec := p.ask.Spec
 	spec.Closed = spec.Cells&^got.Cells != 0
 	spec.Cells &= got.Cells
@@ -58,6 +82,9 @@ func (q *Querier) applyPlan(p *draftQuery, data []byte) error {
 	rec.Params, rec.Without, rec.Batch, rec.Tally = spec.Params(), plan.Query.Without, plan.Query.Batch, plan.Query.Tally
 	if !sameQuery(&rec, plan.Query) {
 		return fmt.Errorf("validate plan: it changes the query, %s %q, beyond what disclosure control may change", rec.Statistic, p.record.Params)
+	}
+	if checkSize(&rec) != nil { // it has an encoding, as sameQuery has shown
+		return fmt.Errorf("validate plan: %w", record.ErrTooLarge)
 	}
 	allowed, err := q.checkPolicy(&rec)
 	if err != nil {

@@ -98,29 +98,10 @@ func (q *Querier) predictCoverage(ctx context.Context, f *Forecast, proven bool)
 	if proven {
 		late = q.findBacklog(ctx, p.plan.Asked, p.window, math.MaxUint64, q.Now(), longestLag)
 	}
-	holders := q.currentHolders()
+	draft := late.applyTo(q.draftOf(p.record))
+	c := q.assess(draft, draft.Missing(nil), late, q.Now())
 	f.LeftOut = q.describeSuppression(p.record, p.covered, p.plan.Individual)
-	f.Partial = q.measureTime(p.record, holders, p.plan.Asked, late).shortfall(p.window, f.LeftOut)
-	f.Warnings = slices.Concat(late.catchingUp, late.lagging)
-	f.Incomplete = len(late.catchingUp) > 0 || slices.ContainsFunc(p.plan.Patients, func(patient record.Pseudonym) bool {
-		gateway, held := holders[patient]
-		_, asked := slices.BinarySearch(p.plan.Asked, gateway)
-		return held && !asked
-	})
-}
-
-// currentHolders maps each patient to a gateway of the roster, or to the removed one that held the
-// patient last.
-func (q *Querier) currentHolders() map[record.Pseudonym]string {
-	holders := map[record.Pseudonym]string{}
-	for _, g := range q.Cluster.Gateways {
-		for _, id := range g.Patients {
-			if p := record.PseudonymOf(q.Cluster.Name, id); !g.Removed || holders[p] == "" {
-				holders[p] = record.RoleGateway + "/" + g.ID
-			}
-		}
-	}
-	return holders
+	f.Partial, f.Warnings, f.Incomplete = c.coverage.shortfall(p.window, f.LeftOut), c.late, c.Incomplete
 }
 
 // DryRun is [Querier.Preview] for a process that does not follow the ledger yet: it first brings

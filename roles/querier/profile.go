@@ -38,7 +38,7 @@ func (q *Querier) completeSpec(rec *record.Query, spec stat.Spec) (stat.Spec, er
 	with := spec
 	if with.Rhythm = true; with.Validate() == nil {
 		rec.Params = with.Params()
-		_, refused := q.checkPolicy(rec)
+		_, refused := q.authorise(rec)
 		spec.Rhythm = refused == nil
 	}
 	rec.Params = spec.Params()

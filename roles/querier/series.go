@@ -7,8 +7,10 @@ import (
 	"slices"
 	"time"
 
+	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/internal/cli"
+	"statnet/internal/report"
 	"statnet/stat"
 )
 
@@ -25,53 +27,99 @@ func (q *Querier) runSeries(ctx context.Context, ask Request) (*Result, error) {
 	if err != nil {
 		return nil, UsageErrorf("%s: %v", Arg{"stat", "series"}, err)
 	}
-	return runHours(ask, window, hours, func(hour Request) (*Result, error) { return q.runWindow(ctx, hour) })
+	return runHours(ask, window, hours, func(hour Request) (*Result, error) { return q.runWindow(ctx, hour) }, q.coverageOfHour)
+}
+
+// coverageOfHour returns the coverage of an hour of a series whose query ended with an error. answered is
+// the query about another hour.
+func (q *Querier) coverageOfHour(answered *record.Query, hour stat.Window, cause error) coverage {
+	rec := *answered
+	rec.From, rec.To, rec.Without = uint64(hour.From), uint64(hour.To), nil
+	q.Ledger.View(func(s *fsm.State) { s.SetSubject(q.Signer.Path(), &rec) })
+	draft := q.draftOf(&rec)
+	if errors.Is(cause, errNoData) {
+		return q.newCoverage(draft.Segments(), nil)
+	}
+	missing := draft.Missing(nil)
+	if lacks, ok := errors.AsType[*lackingError](cause); ok {
+		missing = lacks.missing
+	}
+	return q.newCoverage(nil, withRest(missing, draft.Segments(), report.QueryFailed))
 }
 
 // runHours calls one for each hour and joins the results. The series is partial if an hour is
-// missing or partial.
-func runHours(ask Request, window Window, hours []stat.Window, one func(Request) (*Result, error)) (*Result, error) {
-	var last *Result
-	var lastErr error
-	results := make([]*stat.Result, len(hours))
-	var answered []*Result
-	var empty, lost []record.Span // hours without heartbeats, and hours that failed
-	partial, proven := false, true
+// missing or partial. unanswered is [Querier.coverageOfHour].
+func runHours(ask Request, window Window, hours []stat.Window, one func(Request) (*Result, error), unanswered func(*record.Query, stat.Window, error) coverage) (*Result, error) {
+	results, errs := make([]*Result, len(hours)), make([]error, len(hours))
 	for i, h := range hours {
 		hour := ask
 		hour.From, hour.To = time.Unix(h.From, 0), time.Unix(h.To, 0)
-		at := record.Span{From: uint64(h.From), To: uint64(h.To)}
-		a, err := one(hour)
-		if errors.Is(err, errNoData) { // the hour is known to be empty, so it does not make the series partial
-			nothing, cerr := stat.Compute(ask.Spec, stat.Sums{Sel: ask.Spec.Selection()})
-			if cerr != nil {
-				return nil, cerr
-			}
-			results[i], lastErr, empty = &nothing, err, append(empty, at)
-			continue
-		}
-		if errors.Is(err, errNoResult) || cli.CodeOf(err) == cli.Unavailable {
-			lastErr, partial, lost = err, true, append(lost, at)
-			continue
-		}
-		if err != nil {
+		switch a, err := one(hour); {
+		case err == nil:
+			results[i] = a
+		case errors.Is(err, errNoResult), cli.CodeOf(err) == cli.Unavailable:
+			errs[i] = err
+		default:
 			return nil, err
 		}
-		partial, proven = partial || a.Partial(), proven && a.Proven
-		results[i], last, answered = &a.Result, a, append(answered, a)
 	}
-	if last == nil {
-		return nil, lastErr
+	answered := slices.DeleteFunc(slices.Clone(results), func(a *Result) bool { return a == nil })
+	if len(answered) == 0 {
+		return nil, errs[len(errs)-1]
 	}
-	joined, err := stat.Join(hours, results)
+	out := joinResults(answered)
+	out.Window, out.Ask, out.Hours, out.coverage = window, ask, len(hours), coverage{}
+	for i, a := range results {
+		if a != nil {
+			out.coverage.join(a.coverage)
+			continue
+		}
+		lacks := unanswered(out.Query.Record, hours[i], errs[i])
+		out.coverage.join(lacks)
+		out.Incomplete = out.Incomplete || len(lacks.parts()) > 0
+	}
+	var err error
+	if out.Result, err = joinValues(ask.Spec, hours, results, errs); err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+// joinResults returns the last of the answered hours, with what holds for all of them.
+func joinResults(answered []*Result) *Result {
+	out := *answered[len(answered)-1]
+	out.LeftOut = joinSuppression(answered)
+	for _, a := range answered {
+		out.Incomplete, out.Proven, out.individual = out.Incomplete || a.Incomplete, out.Proven && a.Proven, out.individual || a.Query.Individual
+		for _, warning := range a.omitted {
+			if !slices.Contains(out.Report.Warnings, warning) {
+				out.Report.Warnings = append(out.Report.Warnings, warning)
+			}
+		}
+	}
+	return &out
+}
+
+// joinValues returns the value of a series. An hour has a result or an error; one without heartbeats is
+// known to be empty.
+func joinValues(spec stat.Spec, hours []stat.Window, results []*Result, errs []error) (stat.Result, error) {
+	nothing, err := stat.Compute(spec, stat.Sums{Sel: spec.Selection()})
 	if err != nil {
-		return nil, verificationError("series", "joined hours", err)
+		return nothing, err
+	}
+	values := make([]*stat.Result, len(hours))
+	for i, a := range results {
+		if a != nil {
+			values[i] = &a.Result
+		} else if errors.Is(errs[i], errNoData) {
+			values[i] = &nothing
+		}
+	}
+	joined, err := stat.Join(hours, values)
+	if err != nil {
+		return joined, verificationError("series", "joined hours", err)
 	}
 	joined.Notes = append(joined.Notes, fmt.Sprintf(
 		"%d queries, one per hour; query id, gateways, checkpoint and time are those of the last one answered", len(hours)))
-	out := *last
-	out.Result, out.Window, out.Ask, out.Hours, out.partial, out.Proven = joined, window, ask, len(hours), partial, proven
-	out.individual = slices.ContainsFunc(answered, func(a *Result) bool { return a.Query.Individual })
-	out.LeftOut, out.time = joinSuppression(answered), joinHours(answered, empty, lost)
-	return &out, nil
+	return joined, nil
 }

@@ -20,6 +20,9 @@ func TestSeriesSaysWhatIsMissing(t *testing.T) {
 	forged := &cli.Error{Code: cli.VerificationFailed, What: "VERIFICATION FAILED"}
 	notAllowed := &cli.Error{Code: cli.Refused, What: "refused by policy"}
 	nobody := &cli.Error{Code: cli.Unavailable, What: "no answers", Err: errNoData}
+	w, q := newWard(t)
+	w.CatchUp(t, q.Ledger)
+	rec := w.L.QueryRecord()
 	full, lacks := record.OutcomeComplete, record.OutcomePartial
 	for _, tt := range []struct {
 		name    string
@@ -52,8 +55,8 @@ func TestSeriesSaysWhatIsMissing(t *testing.T) {
 					return nil, err
 				}
 				result, err := stat.ComputeCohort(stat.Spec{Statistic: stat.Series, Signal: stat.RR}, queriertest.Sums(t, stat.Spec{Statistic: stat.Series, Signal: stat.RR}), 3)
-				return &Result{Query: &fsm.Query{Outcome: given.(record.Outcome)}, Result: result}, err
-			})
+				return &Result{Query: &fsm.Query{Record: rec}, Result: result, completeness: completeness{Incomplete: given == lacks}}, err
+			}, q.coverageOfHour)
 			if !errors.Is(err, tt.err) {
 				t.Fatalf("error = %v, want %v", err, tt.err)
 			}

@@ -1,9 +1,9 @@
 package querier
 
 import (
+	"cmp"
 	"context"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -87,16 +87,17 @@ func (q *Querier) describeResultOf(earlier *fsm.Query) string {
 func formatDayTime(t time.Time) string { return t.Local().Format("Mon 2 Jan, 15:04") }
 
 // suppressedGateways returns the gateways that were not asked because all their patients are
-// suppressed: they were unresponsive or importing in the first attempt, or an earlier result lacks
-// them.
-func (q *Querier) suppressedGateways(ctx context.Context, query *fsm.Query) (out []report.Excluded) {
-	first := q.lookUp(query.Record.After)
-	for _, path := range query.SuppressedGateways() {
-		reason := "left_out"
-		if first != nil && slices.Contains(first.Asked, path) {
-			reason = q.reasonInFirstAttempt(ctx, first, path).String()
+// suppressed: they were excluded from the first attempt, which may be nil, or an earlier result
+// lacks them.
+func suppressedGateways(query, first *fsm.Query) (out []report.Excluded) {
+	reasons := map[string]string{}
+	if first != nil {
+		for _, e := range first.Excluded() {
+			reasons[e.Path] = e.Code.String()
 		}
-		out = append(out, report.Excluded{ID: trimRole(path), Reason: reason})
+	}
+	for _, path := range query.SuppressedGateways() {
+		out = append(out, report.Excluded{ID: trimRole(path), Reason: cmp.Or(reasons[path], "left_out")})
 	}
 	return out
 }

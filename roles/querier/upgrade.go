@@ -9,7 +9,6 @@ import (
 
 	"statnet/chain"
 	"statnet/chain/fsm"
-	"statnet/chain/record"
 	"statnet/internal/cli"
 	"statnet/internal/node"
 )
@@ -40,7 +39,7 @@ func (q *Querier) upgradeWarnings(ctx context.Context) []string {
 // query that lacked a node. The ledger records such nodes only as missing.
 func (q *Querier) nameOlderBuilds(ctx context.Context, a *Result, err error) {
 	if err == nil {
-		if a.Query.Outcome == record.OutcomePartial {
+		if a.Partial() {
 			for _, warning := range q.upgradeWarnings(ctx) {
 				q.Log.Warn(warning) // for scripts that keep only standard error
 				a.Report.Warnings = append(a.Report.Warnings, warning)

@@ -12,7 +12,6 @@ import (
 	"statnet/chain"
 	"statnet/chain/fsm"
 	"statnet/chain/receipt"
-	"statnet/chain/record"
 	"statnet/internal/cli"
 	"statnet/test/fsmtest"
 	"statnet/test/must"
@@ -27,7 +26,7 @@ func olderAre(ids ...string) func(context.Context) []string {
 // name the nodes to update.
 func TestNoQueryUnderOlderProtocol(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w, q := wardOf(t, fsmtest.Keyed(t, fsmtest.Options{Protocol: fsm.TallyVersion}))
+		w, q := wardOf(t, fsmtest.Keyed(t, fsmtest.Options{Protocol: fsm.Version - 1}))
 		q.OlderBuilds = olderAre("v4", "gw-2")
 		_, err := q.Run(t.Context(), lastHour(q))
 		queriertest.CheckError(t, err, cli.Unavailable, chain.Updating, describeTooOld([]string{"v4", "gw-2"}), "names the machines to update")
@@ -63,10 +62,10 @@ func TestOlderBuildsExplainWhatIsMissing(t *testing.T) {
 			t.Errorf("cause %q, page %q; want %q and %q", tt.err.Cause, page, tt.cause, tt.page)
 		}
 	}
-	for outcome, want := range map[record.Outcome]bool{record.OutcomePartial: true, record.OutcomeComplete: false} {
-		a := &Result{Query: &fsm.Query{Outcome: outcome}, Report: &receipt.Report{}}
+	for _, want := range []bool{true, false} {
+		a := &Result{completeness: completeness{Incomplete: want}, Report: &receipt.Report{}}
 		if q.nameOlderBuilds(t.Context(), a, nil); strings.Contains(fmt.Sprint(a.Report.Warnings), both) != want {
-			t.Errorf("%s: warnings %q, want the older builds named: %t", outcome, a.Report.Warnings, want)
+			t.Errorf("warnings %q, want the older builds named: %t", a.Report.Warnings, want)
 		}
 	}
 }

@@ -1,0 +1,55 @@
+package dashboard
+
+import (
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"statnet/internal/report"
+)
+
+// knownNames returns the rows of namesFile that can be read. The page Today reports its faults.
+func (d *desk) knownNames() names {
+	known, _ := readNames(filepath.Join(d.querier.Dir, namesFile))
+	return known
+}
+
+// idLike matches a word that may be a patient's id.
+var idLike = regexp.MustCompile(`\w+(?:[-.]\w+)*`)
+
+// insert puts each patient's name before her id in a sentence. It leaves ids that consist of digits or of
+// letters alone, which may be a number or a word of the sentence.
+func (n names) insert(text string) string {
+	const digits = "0123456789"
+	return idLike.ReplaceAllStringFunc(text, func(id string) string {
+		if name := n.of(id).Name; name != "" && strings.ContainsAny(id, digits+"-") && strings.Trim(id, digits) != "" {
+			return name + " (" + id + ")"
+		}
+		return id
+	})
+}
+
+// inPage returns a copy of a page with names in its warnings and in what it lacks.
+func (n names) inPage(p report.Page) report.Page {
+	if p.Partial != nil {
+		p.Partial = &report.Message{Title: p.Partial.Title, Text: n.insert(p.Partial.Text)}
+	}
+	p.Warnings = slices.Clone(p.Warnings)
+	for i, w := range p.Warnings {
+		p.Warnings[i].Text = n.insert(w.Text)
+	}
+	return p
+}
+
+// inTasks puts names into the explanations of a copy of the tasks, and returns that copy.
+func (n names) inTasks(tasks []task) []task {
+	for i, t := range tasks {
+		if t.Why != nil {
+			why := *t.Why
+			why.What = n.insert(why.What)
+			tasks[i].Why = &why
+		}
+	}
+	return tasks
+}

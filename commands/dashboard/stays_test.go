@@ -1,0 +1,81 @@
+package dashboard
+
+import (
+	"encoding/json"
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"statnet/config"
+	"statnet/internal/report"
+	"statnet/roles/querier"
+	"statnet/stat"
+	"statnet/test/days"
+	"statnet/test/must"
+	"statnet/test/testkit"
+)
+
+// TestPagesSayWhyTimeIsMissing: p-0001 has lost 6 h, p-0002 is erased, and p-0003 was discharged 6 h ago.
+func TestPagesSayWhyTimeIsMissing(t *testing.T) {
+	testkit.At(t, eightOClock, func(t *testing.T) {
+		s, b := entered(t, "dr-a")
+		keepDay(t, s, time.Now(), func(to time.Time) []stat.PatientCourse {
+			from := to.Add(-24 * time.Hour)
+			lost, left := days.New(from, true), days.New(from, true)
+			clear(lost.Epoch[:6*12])
+			clear(left.Epoch[18*12:])
+			all := []stat.PatientCourse{lost.Course("p-0001"), {Patient: "p-0002", Gateway: "gw-3", Missing: "erased"}, left.Course("p-0003")}
+			all[0].AddAbsence(stat.Absence{Reason: "data_lost", Gateway: "gw-2", From: from, To: from.Add(6 * time.Hour)})
+			all[1].AddAbsence(stat.Absence{Reason: "erased", Gateway: "gw-3", From: from, To: to, Ongoing: true})
+			all[2].AddAbsence(stat.Absence{Reason: stat.NotAdmitted, From: to.Add(-6 * time.Hour), To: to, Ongoing: true})
+			return all
+		})
+		compare(t, listed(b.page("/")), "p-0001: The rhythm cannot be judged: the result lacks 6 h", `p-0002: Nothing is known of this time \(gw-3: erased\)`, "p-0003: Nothing found in 18 h")
+		for patient, want := range map[string]string{"p-0001": "the recording on gw-2 was lost", "p-0002": "gateway gw-3 was erased", "p-0003": "Not admitted from"} {
+			for _, path := range []string{"/", "/patients/" + patient} {
+				page := b.page(path)
+				if !strings.Contains(page, want) || strings.Contains(page, "without signal") || strings.Contains(page, "Check the patient") {
+					t.Errorf("%s lacks %q, or speaks of a lost signal", path, want)
+				}
+			}
+		}
+	})
+}
+
+func TestOnlyTheListNamesThePatientsOfAWarning(t *testing.T) {
+	testkit.At(t, eightOClock, func(t *testing.T) {
+		s, b := morning(t)
+		dir := s.desk.querier.Dir
+		must.OK(t, os.WriteFile(filepath.Join(dir, namesFile), []byte("patient,name\np-0777,Test Name\n"), 0o600))
+		stored, err := filepath.Glob(filepath.Join(dir, "queries", "*", "answer.json"))
+		must.OK(t, err)
+		var shown querier.StoredOutcome
+		data, err := os.ReadFile(stored[0])
+		must.OK(t, errors.Join(err, json.Unmarshal(data, &shown)))
+		shown.Page.Partial = &report.Message{Title: "Partial result.", Text: "Missing: 1 h of p-0777."}
+		shown.Page.Warnings = []report.Message{{Text: "p-0777 has no heartbeats"}}
+		data, err = json.Marshal(shown)
+		must.OK(t, errors.Join(err, os.WriteFile(stored[0], data, 0o600)))
+		export := "/answers/" + filepath.Base(filepath.Dir(stored[0])) + "/report.html"
+		for path, want := range map[string]int{"/": 2, "/patients/" + shown.Courses[0].Patient: 0, export: 0} {
+			must.Equal(t, strings.Count(b.page(path), "Test Name (p-0777)"), want)
+		}
+	})
+}
+
+func TestNamesReplaceWholeIDsOnly(t *testing.T) {
+	known := names{"p-1": {Name: "A"}, "10": {Name: "B"}, "of": {Name: "C"}}
+	must.Equal(t, known.insert("10 min of p-1, p-10 and p-1."), "10 min of A (p-1), p-10 and A (p-1).")
+}
+
+func TestTheFormOffersAFormerPatientWhileTheRightLasts(t *testing.T) {
+	rules := []config.Rule{{Former: []config.FormerPatient{{Patient: "p-2", Until: eightOClock}, {Patient: "p-2", Until: eightOClock.Add(-time.Hour)}}}}
+	for now, want := range map[time.Time]int{eightOClock.Add(-2 * time.Hour): 1, eightOClock.Add(-time.Second): 1, eightOClock: 0} {
+		var f form
+		f.addFormerPatients(rules, now)
+		must.Equal(t, len(f.Patients), want)
+	}
+}

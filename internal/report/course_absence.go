@@ -1,0 +1,108 @@
+package report
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"statnet/ecg/event"
+	"statnet/internal/cli"
+	"statnet/stat"
+)
+
+// missingForDoubt is how much time a course may lack before a negative finding is unreliable. The newest
+// epochs are often still on their way to the ledger.
+const missingForDoubt = 15 * time.Minute
+
+// absentTime returns for how much of the window the patient was not admitted, and how much else the
+// course lacks.
+func absentTime(c stat.PatientCourse) (notAdmitted, missing time.Duration) {
+	for _, a := range c.Absences {
+		if a.Reason == stat.NotAdmitted {
+			notAdmitted += seconds(a.UnreadSeconds)
+		} else {
+			missing += seconds(a.UnreadSeconds)
+		}
+	}
+	return notAdmitted, missing
+}
+
+// endsAbsent reports whether the course says nothing about the end of its window, for a known reason.
+func endsAbsent(c stat.PatientCourse) bool {
+	return len(c.Absences) > 0 && c.Absences[len(c.Absences)-1].Ongoing
+}
+
+// describeAbsences says which periods a course lacks and why; empty if it has no absence.
+func describeAbsences(c stat.PatientCourse, window time.Duration) string {
+	clock := Clock(window)
+	var parts []string
+	for _, a := range c.Absences[:min(len(c.Absences), maxNamed)] {
+		period := "from " + clock(a.From) + " to " + clock(a.To)
+		if a.Reason == stat.NotAdmitted {
+			parts = append(parts, "not admitted "+period)
+		} else {
+			parts = append(parts, "missing "+period+", "+because(a.Reason, a.Gateway))
+		}
+	}
+	if more := len(c.Absences) - len(parts); more > 0 {
+		parts = append(parts, "and "+cli.Count(more, "more period"))
+	}
+	return Capitalise(strings.Join(parts, "; "))
+}
+
+// missingInAll names the patients whose courses have data but lack some of their time.
+func missingInAll(all []stat.PatientCourse) string {
+	var parts []string
+	for _, c := range all {
+		if _, missing := absentTime(c); missing > 0 {
+			parts = append(parts, event.FormatDuration(missing)+" of "+c.Patient)
+		}
+	}
+	if parts == nil {
+		return ""
+	}
+	return "Missing from this result: " + ListNames(parts)
+}
+
+// describeElsewhere says where a patient's earlier data is; empty if the window has none.
+func describeElsewhere(c stat.PatientCourse, window time.Duration) string {
+	if len(c.Elsewhere) == 0 {
+		return ""
+	}
+	return "Earlier data is " + listElsewhere(c, window) + ", and not in this result"
+}
+
+func listElsewhere(c stat.PatientCourse, window time.Duration) string {
+	clock := Clock(window)
+	var parts []string
+	for _, p := range c.Elsewhere {
+		period := "from " + clock(p.From) + " to " + clock(p.To)
+		if p.BeganEarlier {
+			period = "until " + clock(p.To)
+		}
+		parts = append(parts, fmt.Sprintf("on gateway %s (%s)", p.Gateway, period))
+	}
+	return strings.Join(parts, " and ")
+}
+
+// elsewhereInAll is describeElsewhere for several patients.
+func elsewhereInAll(all []stat.PatientCourse, window time.Duration) string {
+	var parts []string
+	for _, c := range all {
+		if len(c.Elsewhere) > 0 {
+			parts = append(parts, "of "+c.Patient+" "+listElsewhere(c, window))
+		}
+	}
+	if parts == nil {
+		return ""
+	}
+	return "Not in this result: earlier data " + ListNames(parts)
+}
+
+// timeElsewhere returns how much of the window the patient was on earlier gateways.
+func timeElsewhere(c stat.PatientCourse) (d time.Duration) {
+	for _, p := range c.Elsewhere {
+		d += p.To.Sub(p.From)
+	}
+	return d
+}

@@ -1,0 +1,153 @@
+package querier
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"statnet/chain/fsm"
+	"statnet/chain/receipt"
+	"statnet/chain/record"
+	"statnet/internal/report"
+	"statnet/stat"
+)
+
+// Everything that a result says about what it lacks derives from [fsm.Query.Missing]:
+//
+//	answers, or a forecast of them ─▶ missing parts ─┬─▶ coverage ─▶ partial
+//	                                                 └─▶ exit code 3, warnings
+
+// completeness is what a result, or the forecast of one, lacks.
+type completeness struct {
+	coverage   coverage
+	Incomplete bool     // exit code 3; see [Result.Partial]
+	late       []string // warnings about gateways that have yet to commit
+}
+
+// assessResult sets what a decrypted result lacks, and adds the warnings and notes about it.
+func (q *Querier) assessResult(ctx context.Context, a *Result) {
+	query, first := a.Query, q.firstAttempt(ctx, a.Query)
+	late := q.backlogAt(ctx, query)
+	missing := query.Missing(first)
+	if !query.Has(fsm.Stays) { // its answers state no omissions, and its gaps also stand for time outside the cohort
+		missing = slices.DeleteFunc(late.applyTo(query).Missing(first), func(m fsm.Missing) bool { return m.Reason == fsm.Suppressed && a.LeftOut == nil })
+	}
+	missing = q.addFailedChecks(query, missing, report.CoursesOf(a.Result))
+	a.completeness = q.assess(query, missing, late, time.UnixMilli(int64(query.T0)))
+	a.notAsked = suppressedGateways(query, first)
+	q.Ledger.View(func(s *fsm.State) {
+		id := func(p record.Pseudonym) string { return patientID(s, p) }
+		a.omitted = omissionWarnings(query, id)
+		a.Report.Warnings = slices.Concat(a.Report.Warnings, a.omitted, absentPatientWarnings(query, a.coverage, id), importWarnings(query, a.notAsked), a.late)
+	})
+	if note := describeIdleGateways(a); note != "" {
+		a.Result.Notes = append(a.Result.Notes, note)
+	}
+}
+
+// firstAttempt returns the attempt that a query repeats, with its answers loaded. It returns nil if there
+// is none, or if they cannot be fetched: the result is valid without them.
+func (q *Querier) firstAttempt(ctx context.Context, query *fsm.Query) *fsm.Query {
+	first := q.lookUp(query.Record.After)
+	if first == nil {
+		return nil
+	}
+	if _, err := q.fetchReplies(ctx, first); err != nil {
+		q.Log.Debug("cannot read the answers to the first attempt", "query", shortID(first.ID), "err", err)
+		return nil
+	}
+	return first
+}
+
+// addFailedChecks adds the time of the patients whose courses failed verification.
+func (q *Querier) addFailedChecks(query *fsm.Query, missing []fsm.Missing, courses []stat.PatientCourse) []fsm.Missing {
+	failed := map[record.Pseudonym]bool{}
+	for _, c := range courses {
+		failed[record.PseudonymOf(q.Cluster.Name, c.Patient)] = c.Missing == receipt.MissingCheck
+	}
+	return withRest(missing, slices.DeleteFunc(query.Segments(), func(x fsm.Segment) bool { return !failed[x.Patient] }), receipt.MissingCheck)
+}
+
+// withRest returns the missing parts and, with a reason, the rest of the segments. The result ascends in time.
+func withRest(missing []fsm.Missing, segments []fsm.Segment, reason fsm.Reason) []fsm.Missing {
+	known := map[record.Pseudonym][]record.Span{}
+	for _, m := range missing {
+		known[m.Patient] = append(known[m.Patient], m.Span)
+	}
+	out := slices.Clone(missing)
+	for _, x := range segments {
+		for _, x.Span = range record.Subtract(x.Span, known[x.Patient]...) {
+			out = append(out, fsm.Missing{Segment: x, Reason: reason})
+		}
+	}
+	slices.SortStableFunc(out, func(a, b fsm.Missing) int { return cmp.Compare(a.From, b.From) })
+	return out
+}
+
+// assess returns the completeness of a query that was asked at a time and lacks the missing parts. Two
+// kinds of parts are routine and leave the exit code 0: suppressed time, unless it is all that a gateway
+// has, and the last epochs of a gateway that has answered and is not catching up.
+func (q *Querier) assess(query *fsm.Query, missing []fsm.Missing, late backlog, now time.Time) completeness {
+	c := completeness{coverage: q.newCoverage(query.Segments(), missing)}
+	unasked, warnings := query.SuppressedGateways(), map[string]string{}
+	for _, m := range missing {
+		a, catchingUp := query.Answers[m.Gateway], late.catchingUp[m.Gateway]
+		switch {
+		case m.Reason == fsm.Suppressed:
+			c.Incomplete = c.Incomplete || slices.Contains(unasked, m.Gateway)
+		case m.Reason == fsm.NotCommitted && catchingUp != "":
+			c.Incomplete, warnings[m.Gateway] = true, catchingUp
+		case m.Reason == fsm.NotCommitted && a != nil && a.Decision == fsm.Accepted && now.Sub(unixTime(m.From)) <= longestLag:
+			warnings[m.Gateway] = cmp.Or(warnings[m.Gateway], fmt.Sprintf("%s has committed up to %s only: it is %s behind",
+				trimRole(m.Gateway), unixTime(m.From).Local().Format("15:04"), report.FormatSeconds(query.Record.To-m.From)))
+		default:
+			c.Incomplete = true
+		}
+	}
+	c.late = sortedValues(warnings)
+	return c
+}
+
+// sortedValues returns the values of a map in the order of their keys.
+func sortedValues(m map[string]string) (values []string) {
+	for _, key := range slices.Sorted(maps.Keys(m)) {
+		values = append(values, m[key])
+	}
+	return values
+}
+
+// describeIdleGateways returns a note that names the gateways whose patients wore no patch, or "".
+func describeIdleGateways(a *Result) string {
+	var idle []string
+	for _, e := range a.Query.Excluded() {
+		if hadNoData(e) && len(a.Query.Answers[e.Path].Record.Omissions) == 0 {
+			idle = append(idle, trimRole(e.Path))
+		}
+	}
+	if idle == nil || !a.Query.Has(fsm.Stays) { // an older answer does not tell an unworn patch from lost data
+		return ""
+	}
+	note := "the patients of " + report.ListNames(idle) + " wore no patch"
+	if n := a.Result.Patients; !n.Hidden() && len(a.coverage.parts()) == 0 {
+		note = fmt.Sprintf("%d of %d patients were recorded; %s", n.Count, len(a.coverage), note)
+	}
+	return note
+}
+
+// draftOf returns the query that a record would become if every gateway answered it in full.
+func (q *Querier) draftOf(rec *record.Query) (draft *fsm.Query) {
+	q.Ledger.View(func(s *fsm.State) {
+		draft = s.Draft(q.Signer.Path(), rec, fsm.Plan{Patients: s.PatientsOf(rec)}, &fsm.Key{})
+	})
+	complete := &fsm.Answer{Decision: fsm.Accepted, Record: &record.Answer{}}
+	for _, x := range draft.AnswerableStays() {
+		if len(rec.Covered(record.Stay{Patient: x.Patient, From: x.From, To: x.To})) > 0 {
+			draft.Answers[x.Gateway] = complete
+		}
+	}
+	draft.Asked = slices.Sorted(maps.Keys(draft.Answers))
+	return draft
+}

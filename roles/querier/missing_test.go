@@ -1,0 +1,261 @@
+package querier
+
+import (
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"statnet/chain/disclosure"
+	"statnet/chain/fsm"
+	"statnet/chain/receipt"
+	"statnet/chain/record"
+	"statnet/internal/cli"
+	"statnet/internal/report"
+	"statnet/stat"
+	"statnet/test/fsmtest"
+	"statnet/test/must"
+	"statnet/test/queriertest"
+)
+
+const gw1, gw2, gw3 = "gateway/gw-1", "gateway/gw-2", "gateway/gw-3"
+
+// assessed returns the result of a query whose answers are loaded, without a value. lists are those of
+// earlier attempts.
+func assessed(t *testing.T, l *fsmtest.Ledger, query *fsm.Query, lists ...[]byte) (*Querier, *Result) {
+	t.Helper()
+	w, q := wardOf(t, l)
+	for _, list := range lists {
+		w.Blobs[sha256.Sum256(list)] = list
+	}
+	if l.State.Proofs() {
+		w.HoldBatches()
+	}
+	w.CatchUp(t, q.Ledger)
+	a := &Result{Query: query, Window: Window{int64(query.Record.From), int64(query.Record.To)}, Report: &receipt.Report{}}
+	a.Result.Patients.Count = query.Participants()
+	q.assessResult(t.Context(), a)
+	return q, a
+}
+
+// listMissing returns the missing parts of the JSON output.
+func listMissing(s *report.Shortfall) (out []string) {
+	if s == nil {
+		return nil
+	}
+	for _, m := range s.Missing {
+		out = append(out, fmt.Sprintf("%s %s %s-%s %s", m.Patient, m.Gateway, m.From.Format("15:04"), m.To.Format("15:04"), m.Reason))
+	}
+	return out
+}
+
+func pseudonymOf(id string) record.Pseudonym { return record.PseudonymOf("ward.example", id) }
+
+// allWornBut returns a [fsmtest.Ledger.Worn] for patients of whom some wear no patch.
+func allWornBut(ids ...string) func(record.Pseudonym, uint64) bool {
+	return func(p record.Pseudonym, _ uint64) bool {
+		return !slices.ContainsFunc(ids, func(id string) bool { return pseudonymOf(id) == p })
+	}
+}
+
+// askAndLoad registers a query, and returns it with the honest answers after an edit.
+func askAndLoad(l *fsmtest.Ledger, rec *record.Query, edit func(id record.Hash, answers map[string]*record.Answer)) (*fsm.Query, []byte) {
+	rec.PolicyLeaf = l.State.Policy().Leaf
+	id := l.Ask(rec)
+	answers := queriertest.HonestAnswers(l, id, l.Query(id).Asked...)
+	if edit != nil {
+		edit(id, answers)
+	}
+	list := l.RepliesOf(id, answers)
+	return l.Taken(id, list), list
+}
+
+// TestAResultSaysWhatItLacks lets gw-1 omit a part of p-0001 from the two hours up to 11:10.
+func TestAResultSaysWhatItLacks(t *testing.T) {
+	for _, tt := range []struct {
+		name     string
+		cause    record.Cause
+		from, to uint64 // minutes into the window
+		missing  []string
+		partial  bool
+		warning  string
+	}{
+		{"a lost disk", record.CauseLost, 0, 20, []string{"p-0001 gw-1 09:10-09:30 data_lost"}, true, ""},
+		{"an erasure", record.CauseErased, 0, 120, []string{"p-0001 gw-1 09:10-11:10 erased"}, true, ""},
+		{"the last epochs", record.CauseNotCommitted, 110, 120, []string{"p-0001 gw-1 11:00-11:10 not_committed"}, false, "gw-1 has committed up to 11:00 only: it is 10 min behind"},
+		{"almost an hour", record.CauseNotCommitted, 65, 120, []string{"p-0001 gw-1 10:15-11:10 not_committed"}, false, "gw-1 has committed up to 10:15 only: it is 55 min behind"},
+		{"more than an hour", record.CauseNotCommitted, 55, 120, []string{"p-0001 gw-1 10:05-11:10 not_committed"}, true, ""},
+		{"no usable beat", record.CauseNoBeats, 0, 120, nil, false, "gw-1 omitted 1 of its patients (p-0001), although it recorded them in this window"},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			l := fsmtest.Keyed(t, fsmtest.Options{})
+			rec := l.QueryRecord()
+			rec.From -= 3600
+			query, _ := askAndLoad(l, rec, func(id record.Hash, answers map[string]*record.Answer) {
+				if tt.to-tt.from == 120 {
+					answers[gw1] = l.AnswerWithout(id, gw1, tt.cause, pseudonymOf("p-0001"))
+				}
+				answers[gw1].Omissions = []record.Omission{{Patient: pseudonymOf("p-0001"), From: rec.From + 60*tt.from, To: rec.From + 60*tt.to, Cause: tt.cause}}
+			})
+			q, a := assessed(t, l, query)
+			must.Equal(t, listMissing(q.output(a).Partial), tt.missing)
+			must.Equal(t, a.Partial(), tt.partial)
+			warning, _, _ := strings.Cut(strings.Join(a.Report.Warnings, "\n"), ": they had")
+			must.Equal(t, warning, tt.warning)
+		})
+	}
+}
+
+func TestEveryReasonHasWords(t *testing.T) {
+	for _, reason := range []fsm.Reason{fsm.GatewaySilent, fsm.GatewayExcluded, fsm.DataLost, fsm.NotCommitted, fsm.Erased, fsm.Suppressed, fsm.NoRight, fsm.BeforeUpgrade} {
+		if got := report.DescribeParts([]report.MissingPart{{Reason: string(reason)}})[0]; strings.HasSuffix(got, "because "+strings.ReplaceAll(string(reason), "_", " ")) {
+			t.Errorf("%s: %q", reason, got)
+		}
+	}
+}
+
+func TestAnUnwornPatchIsNotMissing(t *testing.T) {
+	l := fsmtest.Keyed(t, fsmtest.Options{})
+	queriertest.TreatAll(l)
+	l.Worn = allWornBut("p-0005", "p-0006")
+	query, _ := askAndLoad(l, l.QueryRecord(), nil)
+	q, a := assessed(t, l, query)
+	must.Equal(t, a.Partial(), false)
+	must.Equal(t, q.output(a).Partial, nil)
+	must.Equal(t, a.Result.Notes, []string{"4 of 6 patients were recorded; the patients of gw-3 wore no patch"})
+	must.Equal(t, a.Report.Warnings, nil)
+
+	query, _ = askAndLoad(l, l.ByName(l.QueryRecord(), "p-0001", "p-0005"), nil)
+	_, a = assessed(t, l, query)
+	must.Equal(t, a.Partial(), false)
+	must.Equal(t, a.Report.Warnings, []string{"p-0005 has no heartbeats in this window and is not in the result"})
+}
+
+// TestARetryKeepsTheReasonsOfItsFirstAttempt has five gateways, of which the patients of gw-3 wear no patch.
+func TestARetryKeepsTheReasonsOfItsFirstAttempt(t *testing.T) {
+	for _, silent := range []bool{false, true} {
+		l := fsmtest.Keyed(t, fsmtest.Options{Gateways: 5})
+		l.Worn = allWornBut("p-0005", "p-0006")
+		first, list := askAndLoad(l, l.QueryRecord(), func(_ record.Hash, answers map[string]*record.Answer) {
+			if silent {
+				delete(answers, gw2)
+			}
+		})
+		l.EndAs(record.EndBody{QueryID: first.ID, Outcome: record.OutcomeTooClose, List: sha256.Sum256(list)})
+		rec := l.QueryRecord()
+		rec.After = first.ID
+		plan, err := disclosure.NewPlanner(l.Index).Plan(l.State, "querier/dr-a", rec, first)
+		must.OK(t, err)
+		retry, _ := askAndLoad(l, plan.Query, nil)
+		q, a := assessed(t, l, retry, list)
+		want := map[bool][]string{true: {"p-0003 gw-2 10:10-11:10 gateway_silent", "p-0004 gw-2 10:10-11:10 gateway_silent"}}
+		must.Equal(t, listMissing(q.output(a).Partial), want[silent])
+		must.Equal(t, a.Partial(), silent)
+	}
+}
+
+func TestSuppressionCountsOnlyIfItRemovesAGateway(t *testing.T) {
+	for n, want := range map[int]bool{1: false, 2: true} {
+		l := fsmtest.Keyed(t, fsmtest.Options{})
+		rec := l.QueryRecord()
+		rec.Without = gapsOf(rec, l.Own(gw1)[:n]...)
+		query, _ := askAndLoad(l, rec, nil)
+		q, a := assessed(t, l, query)
+		must.Equal(t, len(q.output(a).Partial.Missing), n)
+		must.Equal(t, a.Partial(), want)
+	}
+}
+
+// TestTimeOutsideAStayIsNotMissing discharges two patients in the middle of the window. dr-a keeps her right
+// to p-0001 only.
+func TestTimeOutsideAStayIsNotMissing(t *testing.T) {
+	w := queriertest.TreatAll(fsmtest.Keyed(t, fsmtest.Options{}))
+	w.Cut(25 * 60_000)
+	queriertest.DischargeAndKeep(w, "p-0001", 24*time.Hour)
+	w.Discharge("p-0003")
+	w.Cut(35 * 60_000)
+	query, _ := askAndLoad(w.Ledger, w.QueryRecord(), nil)
+	q, a := assessed(t, w.Ledger, query)
+	got := q.output(a).Partial
+	must.Equal(t, listMissing(got), []string{"p-0003 gw-2 11:10-11:35 no_right"})
+	must.Equal(t, got.Title, "Partial result: covers the whole stay for 5 of 6 patients, nothing for 1.")
+	must.Equal(t, got.RequestedSeconds, 4*3600+2*25*60)
+	must.Equal(t, a.Partial(), true)
+
+	w.Cut(3600_000)
+	query, _ = askAndLoad(w.Ledger, w.ByName(w.QueryRecord(), "p-0001", "p-0002"), nil)
+	_, a = assessed(t, w.Ledger, query)
+	must.Equal(t, a.Partial(), false)
+	must.Equal(t, a.Report.Warnings, []string{"p-0001 was not admitted in this window and is not in the result"})
+}
+
+// TestAnOlderResultIsStillDescribed uses protocol version 6: gw-1 omits a patient, gw-2 is one epoch behind,
+// and gw-3 has a new disk.
+func TestAnOlderResultIsStillDescribed(t *testing.T) {
+	l := fsmtest.Keyed(t, fsmtest.Options{Proofs: true, Protocol: int(fsm.Stays.Since()) - 1})
+	epoch := l.LastEpoch()
+	l.SampleBy([]string{gw2, gw3}, epoch-1)
+	anew := l.SampleRecord(gw3, epoch)
+	anew.Anew = l.Own(gw3)
+	l.Batch([]string{gw1, gw3}, l.SampleRecord(gw1, epoch), anew)
+	l.Cut(20)
+	query, _ := askAndLoad(l, l.QueryRecord(), func(id record.Hash, answers map[string]*record.Answer) {
+		answers[gw1] = l.AnswerWithout(id, gw1, record.CauseNoBeats, pseudonymOf("p-0002"))
+		answers[gw1].Omissions, answers[gw1].Omitted, answers[gw3].Anew = nil, 1, l.Own(gw3)
+	})
+	q, a := assessed(t, l, query)
+	want := []string{"gw-1 omitted 1 of its patients (p-0002)", "gw-3 reset the commitment chains of 2 of its patients", "gw-2 has committed up to 11:05 only"}
+	if !slices.EqualFunc(a.Report.Warnings, want, strings.HasPrefix) {
+		t.Errorf("warnings = %q, want them to begin with %q", a.Report.Warnings, want)
+	}
+	must.Equal(t, listMissing(q.output(a).Partial), []string{"p-0003 gw-2 11:05-11:10 not_committed", "p-0004 gw-2 11:05-11:10 not_committed"})
+	must.Equal(t, a.Partial(), false)
+}
+
+func TestAQueryWithoutAResultSaysWhy(t *testing.T) {
+	for cause, want := range map[record.Cause]string{record.CauseErased: "was erased", record.CauseLost: "was lost"} {
+		w, q := newWard(t)
+		query, list := askAndLoad(w.L, w.L.ByName(w.L.QueryRecord(), "p-0001"), func(id record.Hash, answers map[string]*record.Answer) {
+			answers[gw1] = w.L.AnswerWithout(id, gw1, cause, pseudonymOf("p-0001"))
+		})
+		w.Settle(query.ID, list)
+		w.CatchUp(t, q.Ledger)
+		err := q.explainNoResult(t.Context(), w.L.Query(query.ID))
+		why := "issing: 1 h of p-0001 (18 Nov 10:10 to 11:10), because the recording on gw-1 " + want
+		queriertest.CheckError(t, err, cli.Unavailable, "; m"+why+"\n")
+		onPage(t, err, "No recording of that time can be read. M"+why)
+		must.Equal(t, errors.Is(err, errNoData), false) // a series would take the hour for empty
+	}
+}
+
+// TestASeriesJoinsWhatItsHoursLack asks about p-0001 and p-0003. gw-1 has lost the first two hours, the third
+// fails, and the fourth is empty.
+func TestASeriesJoinsWhatItsHoursLack(t *testing.T) {
+	l := fsmtest.Keyed(t, fsmtest.Options{})
+	queriertest.TreatAll(l)
+	const from = (fsmtest.StartMS/1000/3600 - 4) * 3600 // 07:00
+	hours, err := stat.Hours(from, from+4*3600)
+	must.OK(t, err)
+	spec := stat.Spec{Statistic: stat.Series, Signal: stat.RR}
+	var q *Querier
+	a, err := runHours(Request{Spec: spec}, Window{from, from + 4*3600}, hours, func(hour Request) (a *Result, _ error) {
+		if err := map[int]error{9: errNoResult, 10: errNoData}[hour.From.Hour()]; err != nil {
+			return nil, err
+		}
+		rec := l.ByName(fsmtest.Asking(l.QueryRecord(), stat.Series, 0), "p-0001", "p-0003")
+		rec.From, rec.To = uint64(hour.From.Unix()), uint64(hour.To.Unix())
+		query, _ := askAndLoad(l, rec, func(id record.Hash, answers map[string]*record.Answer) {
+			answers[gw1] = l.AnswerWithout(id, gw1, record.CauseLost, pseudonymOf("p-0001"))
+		})
+		q, a = assessed(t, l, query)
+		a.Result = queriertest.Result(t, spec)
+		return a, nil
+	}, func(rec *record.Query, hour stat.Window, err error) coverage { return q.coverageOfHour(rec, hour, err) })
+	must.OK(t, err)
+	got := q.output(a).Partial
+	must.Equal(t, listMissing(got), []string{"p-0001 gw-1 07:00-09:00 data_lost", "p-0001 gw-1 09:00-10:00 query_failed", "p-0003 gw-2 09:00-10:00 query_failed"})
+	must.Equal(t, []uint64{got.RequestedSeconds, got.CoveredSeconds}, []uint64{8 * 3600, 4 * 3600})
+}
