@@ -1,0 +1,26 @@
+package fsm
+
+import (
+	"slices"
+
+	"statnet/chain/record"
+)
+
+// HasAnswered reports whether the ledger shows that a gateway has answered a released query. The state
+// has no answers, so it infers them from complete results and from the patients in a sum. A patient who
+// was at several gateways within a window without proofs counts for each of them.
+func (s *State) HasAnswered(gateway string) bool {
+	for _, q := range s.d.Queries {
+		if !q.Released() || !slices.Contains(q.Asked, gateway) {
+			continue
+		}
+		if q.Phase == Closed && q.Outcome == record.OutcomeComplete {
+			return true
+		}
+		summed := q.SummedSpans()
+		if slices.ContainsFunc(q.SegmentsAt(gateway), func(x Segment) bool { return slices.Contains(summed[x.Patient], x.Span) }) {
+			return true
+		}
+	}
+	return false
+}
