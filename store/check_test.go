@@ -23,7 +23,7 @@ func (s *Store) Check() error {
 		}
 		_ = tx.Bucket(bucketPatients).ForEachBucket(func(id []byte) error {
 			p := s.patient(tx, string(id))
-			for _, k := range append([]kind{kindHours, kindRhythm, kindNotes, kindStrips, kindRuns}, enrolled...) {
+			for _, k := range append([]kind{kindHours, kindRhythm, kindNotes, kindStrips, kindRuns, kindAccepted, kindLost}, enrolled...) {
 				rows(p.table(k))
 			}
 			_, state := p.value(kindState)

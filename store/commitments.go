@@ -37,14 +37,15 @@ func (s *Store) Commitment(id string, k int64) (c Commitment, ok bool, err error
 }
 
 // Newest returns the patient's latest commitment before epoch k that has not been withdrawn,
-// which is the one that epoch k continues. ok is false if there is none.
+// which is the one that epoch k continues. ok is false if there is none. If the search meets a
+// damaged row, c has the epoch of that row.
 func (s *Store) Newest(id string, k int64) (c Commitment, ok bool, err error) {
 	c, _, ok, err = s.newestMatching(id, k, func(sm Sample) bool { return sm.Status < SampleRejected })
 	return c, ok, err
 }
 
 // NewestAccepted returns the patient's newest commitment of an epoch before epoch whose SAMPLE
-// was accepted by a leaf below leaf, and that leaf; ok is false if there is none.
+// was accepted by a leaf below leaf, and that leaf. Its other results are those of [Store.Newest].
 func (s *Store) NewestAccepted(id string, epoch int64, leaf uint64) (c Commitment, at uint64, ok bool, err error) {
 	return s.newestMatching(id, epoch, func(sm Sample) bool { return sm.Status == SampleAccepted && sm.Index < leaf })
 }
@@ -72,8 +73,8 @@ func (s *Store) newestMatching(id string, k int64, wanted func(Sample) bool) (c 
 			}
 		}
 	})
-	if !ok {
-		c = Commitment{}
+	if err != nil {
+		c = Commitment{Epoch: c.Epoch}
 	}
 	return c, at, ok, err
 }
@@ -84,38 +85,27 @@ func (p patient) commitment(k int64) (Commitment, bool, error) {
 }
 
 // decodeCommitment decodes the result of reading a commitment row. ok is false if there was no
-// row.
+// row. Of a damaged row it returns only the epoch.
 func (p patient) decodeCommitment(key, body []byte, unread error) (c Commitment, ok bool, err error) {
-	if body == nil {
-		return c, false, unread
-	}
-	if err := cbor.Unmarshal(body, &c); err != nil || c.Epoch != keyTime(key) {
+	switch {
+	case body == nil && unread == nil:
+		return c, false, nil
+	case body != nil && cbor.Unmarshal(body, &c) == nil && c.Epoch == keyTime(key):
+		return c, true, nil
+	case len(key) != 8:
 		return Commitment{}, false, p.table(kindCommits).damaged(key, "")
 	}
-	return c, true, nil
+	return Commitment{Epoch: keyTime(key)}, false, p.table(kindCommits).damaged(key, "")
 }
 
-// DropCommitments deletes the patient's commitments up to and including epoch through. It
-// prepares a reset, when the ledger holds a different chain up to that epoch.
-func (s *Store) DropCommitments(id string, through int64) error {
-	err := s.update(func(tx *bolt.Tx) error {
-		p, err := s.knownPatient(tx, id)
-		if err != nil {
-			return err
-		}
-		return p.table(kindCommits).delete(nil, timeKey(through+1))
-	})
-	return wrap(err, "drop commitments through epoch %d", through)
-}
-
-// FirstCommitment returns the epoch of the patient's oldest commitment that is not marked Dead.
-// ok is false if there is none.
+// FirstCommitment returns the epoch of the patient's oldest commitment that is not marked Dead, even
+// if it is damaged. ok is false if there is none.
 func (s *Store) FirstCommitment(id string) (epoch int64, ok bool, err error) {
 	err = s.viewPatient(id, func(p patient) error {
 		for k := int64(0); ; k = epoch + 1 {
-			c, found, err := p.decodeCommitment(p.table(kindCommits).first(k))
-			if epoch, ok = c.Epoch, found; !c.Dead {
-				return err
+			c, _, _ := p.decodeCommitment(p.table(kindCommits).first(k))
+			if epoch, ok = c.Epoch, c.Epoch != 0; !c.Dead {
+				return nil
 			}
 		}
 	})

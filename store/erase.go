@@ -25,34 +25,31 @@ const (
 	eraseAnswers = 256
 )
 
-// Erase deletes a departed patient's data and leaves no trace of it in the file. Beyond what
-// [Store.Forget] does, it deletes the patient's budget charges and overwrites the free pages,
-// where bbolt leaves deleted rows. Only the id remains, in SAMPLEs and as a bucket name.
+// BeginErasure makes a departed patient's data unreadable, and [Store.FinishErasures] then leaves no
+// trace of it in the file. Beyond what [Store.Forget] does, an erasure deletes the patient's budget
+// charges and overwrites the free pages, where bbolt leaves deleted rows. Only the id and the end of the
+// erased time remain. The epochs below until, in which the patient's stays lie, take no data again.
 //
 // Other patients may be recorded meanwhile, but the caller must ensure that nothing more is
-// written for this one. found reports whether there was anything to erase. After an error, Erase
-// or [Store.FinishErasures] completes the work.
-func (s *Store) Erase(ctx context.Context, id string) (found bool, err error) {
+// written for this one. found reports whether there was anything to erase.
+func (s *Store) BeginErasure(id string, until int64) (found bool, err error) {
 	s.erasing.Lock()
 	defer s.erasing.Unlock()
 	err = s.update(func(tx *bolt.Tx) (err error) {
-		found, err = s.beginErasure(tx, id)
+		found, err = s.beginErasure(tx, id, until)
 		return err
 	})
-	if err == nil {
-		err = s.finishErasures(ctx)
-	}
 	return found, wrap(err, "erase a patient's recordings")
 }
 
-// FinishErasures completes any erasure that a crash or a cancelled command interrupted.
+// FinishErasures completes every erasure that has begun, even before a crash.
 func (s *Store) FinishErasures(ctx context.Context) error {
 	s.erasing.Lock()
 	defer s.erasing.Unlock()
 	return wrap(s.finishErasures(ctx), "finish an erasure")
 }
 
-func (s *Store) beginErasure(tx *bolt.Tx, id string) (found bool, err error) {
+func (s *Store) beginErasure(tx *bolt.Tx, id string, until int64) (found bool, err error) {
 	all, err := tx.CreateBucketIfNotExists(bucketErasing)
 	if err != nil {
 		return false, err
@@ -68,7 +65,7 @@ func (s *Store) beginErasure(tx *bolt.Tx, id string) (found bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	return found, s.resetPatient(tx, id, func() error { return tx.Bucket(bucketPatients).MoveBucket([]byte(id), entry) })
+	return found, s.resetPatient(tx, id, until, func() error { return tx.Bucket(bucketPatients).MoveBucket([]byte(id), entry) })
 }
 
 // hasRecords reports whether the patient has a row or the state of a source.

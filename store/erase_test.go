@@ -28,6 +28,14 @@ func manyBeats(t *testing.T) (s *file, n int) {
 	return s, len(beats)
 }
 
+// erase runs a whole erasure.
+func (s *file) erase(ctx context.Context, id string) (found bool, err error) {
+	if found, err = s.BeginErasure(id, 0); err != nil {
+		return false, err
+	}
+	return found, s.FinishErasures(ctx)
+}
+
 func hasTraces(t *testing.T, s *file) bool {
 	t.Helper()
 	data := testkit.Read(t, s.path)
@@ -55,7 +63,7 @@ func TestAnInterruptedErasureIsFinished(t *testing.T) {
 		_, err := s.Append(store.Batch{other: {Beats: []ecg.Beat{{At: start + int64(recorded)*second, RR: 1000}}}})
 		return err
 	}}
-	found, err := s.Erase(ctx, patient)
+	found, err := s.erase(ctx, patient)
 	must.Is(t, err, crash)
 	must.Equal(t, found, true)
 	if _, left, _ := s.LastBeat(patient); left {
@@ -77,7 +85,7 @@ func TestAnInterruptedErasureIsFinished(t *testing.T) {
 	if err := errors.Join(s.Check(), s.EachBeat(other, func(ecg.Beat) error { got++; return nil })); err != nil || got != recorded {
 		t.Errorf("the other patient has %d of %d beats, %v", got, recorded, err)
 	}
-	if found, err := s.Erase(t.Context(), patient); found || err != nil {
+	if found, err := s.erase(t.Context(), patient); found || err != nil {
 		t.Errorf("second erasure: found %t, %v, want nothing", found, err)
 	}
 }

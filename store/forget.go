@@ -8,10 +8,10 @@ import (
 
 // Forget deletes all of a patient's recordings, as when a real source replaces a synthetic one.
 // Answers and budgets remain. Committed epochs stay closed, because a gateway commits to each
-// epoch only once.
+// epoch only once. [Store.Absent] reports the deleted time.
 func (s *Store) Forget(id string) error {
 	err := s.update(func(tx *bolt.Tx) error {
-		return s.resetPatient(tx, id, func() error { return tx.Bucket(bucketPatients).DeleteBucket([]byte(id)) })
+		return s.resetPatient(tx, id, 0, func() error { return tx.Bucket(bucketPatients).DeleteBucket([]byte(id)) })
 	})
 	return wrap(err, "forget a patient's recordings")
 }
@@ -31,25 +31,25 @@ func (p patient) discardFrom(from int64) error {
 	return err
 }
 
-// resetPatient replaces the patient's bucket with an empty one. remove must delete or move the
-// old bucket.
-func (s *Store) resetPatient(tx *bolt.Tx, id string, remove func() error) error {
+// resetPatient replaces the patient's bucket with one that has only the mark of the erased time. The
+// epochs below closed stay closed, and so do the committed ones. remove must delete or move the old
+// bucket.
+func (s *Store) resetPatient(tx *bolt.Tx, id string, closed int64, remove func() error) error {
 	p := s.patient(tx, id)
 	if p.b == nil {
 		return nil
 	}
-	closed := int64(0)
-	if rows := p.table(kindCommits); rows.b != nil { // damaged rows can be forgotten, too
-		if key, _, _ := rows.last(maxEpoch); key != nil {
-			closed = keyTime(key) + 1
-		}
+	erased := p.dataEnd()
+	if p.hasRecords() {
+		erased = max(erased, closed)
 	}
+	closed = max(closed, p.endOfRows(kindCommits, 1))
 	if err := remove(); err != nil {
 		return err
 	}
 	p, err := s.enrol(tx, id)
-	if err != nil || closed == 0 {
+	if err != nil {
 		return err
 	}
-	return p.setValue(kindClosed, timeKey(closed))
+	return errors.Join(p.setValue(kindClosed, timeKey(closed)), p.setValue(kindErased, timeKey(erased)))
 }

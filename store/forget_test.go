@@ -48,12 +48,12 @@ func TestForget(t *testing.T) {
 	}
 }
 
-// TestDropCommitments checks that commitments are dropped up to and including an epoch.
+// TestDropCommitments checks that commitments are dropped only within a run, which is then lost.
 func TestDropCommitments(t *testing.T) {
 	s := twoPatients(t)
 	commit(t, s, 5, 6, 8)
-	must.OK(t, s.DropCommitments(patient, 6))
-	for k, want := range map[int64]bool{5: false, 6: false, 8: true} {
+	must.OK(t, s.DropCommitments(patient, store.Run{From: 6, To: 7}))
+	for k, want := range map[int64]bool{5: true, 6: false, 8: true} {
 		if _, ok, err := s.Commitment(patient, k); ok != want || err != nil {
 			t.Errorf("commitment of epoch %d is there: %v, %v; want %v", k, ok, err, want)
 		}
@@ -61,8 +61,12 @@ func TestDropCommitments(t *testing.T) {
 	if got := newestOf(t, s, other, 7); got != 6 {
 		t.Errorf("the other patient's head is epoch %d, want 6", got)
 	}
-	if err := s.DropCommitments("p-9999", 6); !errors.Is(err, store.ErrPatient) {
-		t.Errorf("of a stranger: %v, want %v", err, store.ErrPatient)
+	must.OK(t, s.DropCommitments("p-9999", store.Run{To: 3})) // a new disk has no data of her
+	s.restart(t)
+	for id, want := range map[string][]store.Run{patient: {{From: 6, To: 7}}, "p-9999": {{To: 3}}, other: nil} {
+		absent, err := s.Absent(id)
+		must.OK(t, err)
+		must.Equal(t, absent, store.Absent{Lost: want})
 	}
 }
 
@@ -86,7 +90,7 @@ func TestErase(t *testing.T) {
 	send(t, s, epoch0)
 	must.OK(t, s.AcceptSample(epoch0, 9))
 	for range 2 { // again, as after a full disk
-		_, err := s.Erase(t.Context(), patient)
+		_, err := s.erase(t.Context(), patient)
 		must.OK(t, err)
 	}
 	if data := testkit.Read(t, s.path); bytes.Contains(data, secret) || bytes.Contains(data, binary.BigEndian.AppendUint32(nil, 813)) {

@@ -12,7 +12,7 @@ import (
 // Layout of the file, format version 2. Integers are big endian, so that keys sort by time.
 // Every value outside meta ends in a CRC-32C.
 //
-//	meta      format, cluster
+//	meta      format, cluster; loss: "new", or until (8) leaf (8)
 //	patients  <id>  beats     at us (8)             → rr (4) flags (2)
 //	                hours     hour, us (8)          → beats of a past hour, packed
 //	                segments  from us (8)           → to us (8)
@@ -25,15 +25,17 @@ import (
 //	                events    epoch (8)             → their summary; with it the notes are of version 2
 //	                strips    epoch (8)             → 30 s of ECG, packed
 //	                runs      epoch (8)             → end (8) of the run of recorded epochs that starts there
-//	                state, closed (8), indexed (8); of earlier builds also late (8)
+//	                accepted  epoch (8)             → end (8) of the run of accepted commitments that starts there
+//	                lost      epoch (8)             → end (8) of the epochs whose commitments cannot be opened
+//	                state, closed (8), indexed (8), covered (8), erased (8); of earlier builds also late (8)
 //	samples   epoch (8)     → CBOR: status, patients, leaf, index
 //	answers   query id (32) → open or closed (1) CBOR
 //	budget    patient 0 day (4) → units (8); without 0 and day: before days were counted
 //	erasing   patient 0 number (8)  <id> → a patient's former bucket, until its erasure is complete
 //
-// Rhythm, notes, events, strips and runs have their own buckets, so that builds which predate
-// them can use the same file. Epochs closed by such a build are not analysable and have no
-// notes. Their runs are added later.
+// Rhythm, notes, events, strips and the three kinds of runs have their own buckets, so that builds
+// which predate them can use the same file. Epochs closed by such a build are not analysable and
+// have no notes. Their runs are added later.
 var (
 	kindBeats    = kind{name: []byte("beats"), size: 6, locate: ofTime}
 	kindHours    = kind{name: []byte("hours"), optional: true, locate: ofTime}
@@ -47,11 +49,15 @@ var (
 	kindEvents   = kind{name: []byte("events"), optional: true, locate: ofEpoch}
 	kindStrips   = kind{name: []byte("strips"), optional: true, locate: ofEpoch}
 	kindRuns     = kind{name: []byte("runs"), size: 8, optional: true, locate: ofEpoch}
+	kindAccepted = kind{name: []byte("accepted"), size: 8, optional: true, locate: ofEpoch}
+	kindLost     = kind{name: []byte("lost"), size: 8, optional: true, locate: ofEpoch}
 
 	kindState   = kind{name: []byte("state")}
 	kindClosed  = kind{name: []byte("closed"), size: 8}
 	kindThinned = kind{name: []byte("thinned"), size: 8} // the epoch below which rows are thinned out
 	kindIndexed = kind{name: []byte("indexed"), size: 8} // the epoch below which runs are complete
+	kindCovered = kind{name: []byte("covered"), size: 8} // likewise for the runs of accepted commitments
+	kindErased  = kind{name: []byte("erased"), size: 8}  // see [Absent]
 
 	kindSamples = kind{name: []byte("samples"), locate: ofEpoch}
 	kindAnswers = kind{name: []byte("answers"), locate: func(id []byte) string { return fmt.Sprintf(" %x", id[:4]) }}
@@ -65,7 +71,11 @@ var (
 
 	keyFormat  = []byte("format")
 	keyCluster = []byte("cluster")
+	keyLoss    = []byte("loss")
 )
+
+// lossUndecided is the value of keyLoss in a newly created store; see [Store.Loss].
+const lossUndecided = "new"
 
 // kind describes one kind of row.
 type kind struct {

@@ -68,13 +68,7 @@ func (p patient) recorded(from, to int64) (runs []Run, err error) {
 	if err != nil {
 		return nil, err
 	}
-	rows := p.table(kindRuns)
-	first, _, _ := rows.last(from + 1) // the call of each below reports a damaged row
-	err = rows.each(first, timeKey(to), func(key, body []byte) error {
-		runs = appendRun(runs, Run{max(keyTime(key), from), min(keyTime(body), to)})
-		return nil
-	})
-	if err != nil {
+	if runs, err = p.readRuns(kindRuns, from, to); err != nil {
 		return nil, err
 	}
 	rest, _ := p.scanRecorded(max(from, indexed), to, maxEpoch)
@@ -82,6 +76,31 @@ func (p patient) recorded(from, to int64) (runs []Run, err error) {
 		runs = appendRun(runs, r)
 	}
 	return runs, nil
+}
+
+// readRuns returns the parts of the stored runs of a kind that lie in [from, to).
+func (p patient) readRuns(k kind, from, to int64) (runs []Run, err error) {
+	rows := p.table(k)
+	first, _, _ := rows.last(from + 1) // the call of each below reports a damaged row
+	err = rows.each(first, timeKey(to), func(key, body []byte) error {
+		runs = appendRun(runs, Run{max(keyTime(key), from), min(keyTime(body), to)})
+		return nil
+	})
+	return runs, err
+}
+
+// putRuns stores runs that follow the stored ones. A damaged last run stays as it is, and
+// readRuns reports it.
+func (p patient) putRuns(k kind, runs []Run) error {
+	if key, body, err := p.table(k).last(maxEpoch); err == nil && key != nil && len(runs) > 0 && keyTime(body) == runs[0].From {
+		runs[0].From = keyTime(key)
+	}
+	for _, r := range runs {
+		if err := p.table(k).put(timeKey(r.From), timeKey(r.To)); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // appendRun appends r to the ascending runs, merging it with the last one if they touch.
@@ -135,15 +154,5 @@ func (p patient) indexRecorded() (more bool, err error) {
 		return false, err
 	}
 	runs, next := p.scanRecorded(indexed, closed, indexStep)
-	rows := p.table(kindRuns)
-	// A damaged last run stays as it is, and Recorded reports it.
-	if key, body, err := rows.last(maxEpoch); err == nil && key != nil && len(runs) > 0 && keyTime(body) == runs[0].From {
-		runs[0].From = keyTime(key)
-	}
-	for _, r := range runs {
-		if err := p.table(kindRuns).put(timeKey(r.From), timeKey(r.To)); err != nil {
-			return false, err
-		}
-	}
-	return next < closed, p.setValue(kindIndexed, timeKey(next))
+	return next < closed, errors.Join(p.putRuns(kindRuns, runs), p.setValue(kindIndexed, timeKey(next)))
 }

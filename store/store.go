@@ -72,7 +72,7 @@ func (s *Store) prepare(cluster string) error {
 		}
 		meta := tx.Bucket(bucketMeta)
 		version := binary.BigEndian.AppendUint32(nil, formatVersion)
-		return errors.Join(meta.Put(keyFormat, version), meta.Put(keyCluster, []byte(cluster)))
+		return errors.Join(meta.Put(keyFormat, version), meta.Put(keyCluster, []byte(cluster)), meta.Put(keyLoss, []byte(lossUndecided)))
 	})
 }
 

@@ -30,6 +30,7 @@ type Keep struct {
 	Beats  time.Duration                      // at least MinKeep
 	Strips func(patient string) time.Duration // nil keeps no strips
 	Hours  bool                               // thin out sums and commitments older than fineFor to one per hour
+	Edges  map[string][]int64                 // by patient: further epochs at whose start the thinned sums stay exact
 }
 
 // Tidy applies the retention policy to one day of one patient. It packs and later deletes beats,
@@ -57,6 +58,9 @@ func fineFrom(now time.Time) int64 { return now.Add(-fineFor).UnixMicro() / hour
 
 func (p patient) tidy(now time.Time, keep Keep) (more bool, err error) {
 	if more, err = p.indexRecorded(); more || err != nil { // it reads what is deleted below
+		return more, err
+	}
+	if more, err = p.indexCommitted(); more || err != nil { // likewise
 		return more, err
 	}
 	drop, strips := now.Add(-max(keep.Beats, MinKeep)), now
@@ -88,7 +92,7 @@ func (p patient) tidy(now time.Time, keep Keep) (more bool, err error) {
 		}
 	}
 	if keep.Hours && !more {
-		more, err = p.thin(fineFrom(now))
+		more, err = p.thin(fineFrom(now), keep.Edges[p.id])
 	}
 	return more, err
 }
@@ -125,9 +129,9 @@ func (p patient) packBeats(pack, drop int64) (more bool, err error) {
 	return more, p.table(kindBeats).delete(nil, timeKey(end))
 }
 
-// thin thins out one day. It keeps the last sums and commitment of each hour, and the patient's
-// very first ones.
-func (p patient) thin(before int64) (more bool, err error) {
+// thin thins out one day. It keeps the last sums and commitment before each full hour and each edge,
+// and the patient's very first ones.
+func (p patient) thin(before int64, edges []int64) (more bool, err error) {
 	done, err := p.epochValue(kindThinned)
 	if err != nil || done >= before {
 		return false, err
@@ -142,11 +146,15 @@ func (p patient) thin(before int64) (more bool, err error) {
 	end := min(done+24*hourEpochs, before)
 	for _, rows := range []table{p.table(kindSums), p.table(kindRhythm), p.table(kindCommits)} {
 		first, _, _ := rows.first(0)
-		for hour := done; first != nil && hour < end; hour += hourEpochs {
-			newest, _, _ := rows.last(hour + hourEpochs)
-			if err := rows.delete(timeKey(max(hour, keyTime(first)+1)), newest); err != nil {
+		for from, to := done, done+1; first != nil && to <= end; to++ {
+			if to%hourEpochs != 0 && !slices.Contains(edges, to) {
+				continue
+			}
+			newest, _, _ := rows.last(to)
+			if err := rows.delete(timeKey(max(from, keyTime(first)+1)), newest); err != nil {
 				return false, err
 			}
+			from = to
 		}
 	}
 	return end < before, p.setValue(kindThinned, timeKey(end))

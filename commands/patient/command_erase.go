@@ -22,7 +22,8 @@ func eraseCommand() *cobra.Command {
 commitments on the ledger, which then reveal nothing. It also removes the patient's
 patch from node.yaml and deletes its Bluetooth bond. The pseudonym and the recording
 times remain on the ledger. Other patients are unaffected, and receipts of earlier
-results stay valid.
+results stay valid. Later results about that time say that it was erased. A move or
+a discharge alone erases nothing.
 
 The command refuses while the policy assigns the patient to this gateway. The
 gateway may be running or stopped. Right after a discharge or a move, it waits until

@@ -61,10 +61,13 @@ func connect(ctx context.Context, s *nodeconfig.Setup, command, id string, read 
 	if err != nil {
 		return nil, err
 	}
-	g := &localGateway{records: st, close: st.Close, erase: func(id string) (gateway.Erasure, error) { return eraseStopped(ctx, st, id) }}
+	var until int64
+	g := &localGateway{records: st, close: st.Close, erase: func(id string) (gateway.Erasure, error) { return eraseStopped(ctx, st, id, until) }}
 	if g.Stored, err = st.Patients(); err == nil {
 		g.Stale, err = read(func(f *chain.Follower) error {
-			f.View(func(s *fsm.State) { g.Holdings = s.Holdings(id) })
+			f.View(func(state *fsm.State) {
+				g.Holdings, until = state.Holdings(id), gateway.EndOfStays(state, s.Node.ID, id)
+			})
 			return nil
 		})
 	}
@@ -112,16 +115,19 @@ func readAvailable(ctx context.Context, openNode func() (*node.Node, error)) led
 
 // eraseStopped erases a patient from the store of a stopped gateway, unless a signed SAMPLE about
 // the patient is waiting for its BATCH. Verifiers may request that SAMPLE's proofs again, and it
-// also holds other patients' commitments.
-func eraseStopped(ctx context.Context, st *store.Store, id string) (e gateway.Erasure, err error) {
+// also holds other patients' commitments. until is the result of [gateway.EndOfStays].
+func eraseStopped(ctx context.Context, st *store.Store, id string, until int64) (e gateway.Erasure, err error) {
 	err = st.Samples(0, func(_ int64, sm store.Sample) error {
 		if !sm.Status.Final() && sm.Status != store.SampleProven && slices.Contains(sm.Patients, id) {
 			e.Pending = gateway.PendingSample
 		}
 		return nil
 	})
-	if err == nil && e.Pending == "" {
-		e.Found, err = st.Erase(ctx, id)
+	if err != nil || e.Pending != "" {
+		return e, err
 	}
-	return e, err
+	if e.Found, err = st.BeginErasure(id, until); err != nil {
+		return e, err
+	}
+	return e, st.FinishErasures(ctx)
 }

@@ -116,6 +116,32 @@ func TestAMovedPatientOnARunningGateway(t *testing.T) {
 	}
 }
 
+// TestAStoppedGatewayErasesAWholeStay checks that the former gateway marks the stay as erased to its end,
+// which lies after the last heartbeat, and names the present gateway.
+func TestAStoppedGatewayErasesAWholeStay(t *testing.T) {
+	w := running(t)
+	now := time.Now().Unix() / 300
+	recordedIn(t, w, now-12, "p-0001")
+	patients := &cobra.Command{Use: "patient"}
+	patients.AddCommand(roster.PatientCommands()...)
+	_, _, err := wardtest.Type(t.Context(), patients, "--config", wardtest.File(w, "op-1"), "move", "p-0001", "--gateway", "gw-2",
+		"--officer-key", filepath.Join(w.Dir, "officers", "dpo-1.key"), "--yes")
+	must.OK(t, err)
+	out, err := run(t, w, "erase", "p-0001", "--yes")
+	if want := "after the patient's discharge, on gw-2, sudo statnet patient erase p-0001 --yes"; err != nil || !strings.Contains(out, want) {
+		t.Fatalf("erase: %q, %v, want %q", out, err, want)
+	}
+	st := opened(t, w)
+	defer st.Close()
+	absent, err := st.Absent("p-0001")
+	must.OK(t, err)
+	closed, err := st.ClosedThrough("p-0001")
+	must.OK(t, err)
+	if closed < now || absent.Erased < closed {
+		t.Errorf("erased before epoch %d and closed before %d, want at least %d", absent.Erased, closed, now)
+	}
+}
+
 // TestEraseWaitsAndSaysSo checks that erase reports once why it is waiting, and gives up after
 // --wait.
 func TestEraseWaitsAndSaysSo(t *testing.T) {

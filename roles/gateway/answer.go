@@ -159,11 +159,11 @@ func (g *Gateway) buildAnswer(ctx context.Context, q *fsm.Query) (a store.Answer
 	if q.Course() {
 		buildParts = g.sealCourses
 	}
-	parts, all, unreadable, err := buildParts(ctx, p)
+	parts, all, omissions, err := buildParts(ctx, p)
 	if err != nil {
 		return a, err
 	}
-	rec := &record.Answer{QueryID: q.ID, Outcome: record.Answered, ProofSystem: q.ProofSystem(), HomeServer: g.homeOf(q)}
+	rec := &record.Answer{QueryID: q.ID, Outcome: record.Answered, ProofSystem: q.ProofSystem(), HomeServer: g.homeOf(q), Omissions: omissions}
 	for part := range slices.Chunk(all, p.partSize) {
 		made := parts[len(rec.Parts)]
 		line := record.Part{Ciphertext: made.Digest, Patients: project(part, pseudonymOf)}
@@ -173,11 +173,11 @@ func (g *Gateway) buildAnswer(ctx context.Context, q *fsm.Query) (a store.Answer
 		rec.Parts = append(rec.Parts, line)
 	}
 	a.Parts = parts
-	patients := slices.Compact(project(all, memberOf))
+	patients := slices.Compact(project(all, patientOf)) // a patient with several segments is charged once
 	if rec.Synthetic, err = g.countSynthetic(patients); err != nil {
 		return a, err
 	}
-	if err := g.declarePatients(rec, p, all, unreadable); err != nil {
+	if err := g.declarePatients(rec, p, all); err != nil {
 		return store.Answer{}, err
 	}
 	a.Spent = g.budgetCharges(p, patients)
@@ -190,27 +190,26 @@ func (g *Gateway) buildAnswer(ctx context.Context, q *fsm.Query) (a store.Answer
 
 // encryptSums encrypts the participating patients' sums under the collective key, one ciphertext
 // for every p.partSize contributions. The other results are those of collectSums.
-func (g *Gateway) encryptSums(ctx context.Context, p *plan) (parts []store.Part, all []contribution, unreadable uint64, err error) {
+func (g *Gateway) encryptSums(ctx context.Context, p *plan) (parts []store.Part, all []contribution, omissions []record.Omission, err error) {
 	cipher, err := g.cipherFor(ctx, p.query)
 	if err != nil {
-		return nil, nil, 0, err
+		return nil, nil, nil, err
 	}
-	if all, unreadable, err = g.collectSums(ctx, p); err != nil {
-		return nil, nil, 0, err
+	if all, omissions, err = g.collectSums(ctx, p); err != nil {
+		return nil, nil, nil, err
 	}
 	for part := range slices.Chunk(all, p.partSize) {
 		made, err := g.makePart(ctx, p, cipher, len(parts), part)
 		if err != nil {
-			return nil, nil, 0, fmt.Errorf("part %d: %w", len(parts), err)
+			return nil, nil, nil, fmt.Errorf("part %d: %w", len(parts), err)
 		}
 		parts = append(parts, made)
 	}
-	return parts, all, unreadable, nil
+	return parts, all, omissions, nil
 }
 
-// declarePatients fills in the fields of an ANSWER that tell verifiers which data it includes
-// and how many patients it omits.
-func (g *Gateway) declarePatients(rec *record.Answer, p *plan, all []contribution, unreadable uint64) error {
+// declarePatients fills in the fields of an ANSWER that tell verifiers which data it includes.
+func (g *Gateway) declarePatients(rec *record.Answer, p *plan, all []contribution) error {
 	if p.query.Proven() { // the commitments already tell verifiers which patients are in a cell
 		rec.Opened = fsm.Opened(project(all, boundOf))
 		return nil

@@ -45,8 +45,8 @@ func (c chainChecker) commitValid(t *testing.T, k int64, patients ...string) {
 	t.Helper()
 	c.beatIn(t, k, patients...)
 	tips := map[record.Pseudonym]fsm.Link{}
-	for _, m := range c.patients() {
-		tips[m.pseudonym] = c.ledger.tip(m.pseudonym)
+	for _, s := range c.staysIn(k) {
+		tips[s.pseudonym] = c.ledger.tip(c.ledger.l.State.ChainAt(s.pseudonym, uint64(k)))
 	}
 	before := len(c.samples())
 	for range 2 { // the first attempt may be taken back before it is signed
@@ -70,41 +70,38 @@ func (c chainChecker) commitValid(t *testing.T, k int64, patients ...string) {
 // expectValidAnswer requires an answer that verifiers accept, with the given number of patients.
 func (w *world) expectValidAnswer(t *testing.T, when string, patients int) {
 	t.Helper()
-	w.ask(firstEpoch, func(q *record.Query) {
-		q.CohortHash = record.CohortDigest(w.ledger.l.State.PatientsOf(q))
-	})
+	w.ask(firstEpoch)
 	if a, wrong := w.judged(t); wrong != nil || a.Patients() != patients {
 		t.Fatalf("%s: an answer about %d patients, judged %v, want %d\n%s", when, a.Patients(), wrong, patients, w.logs)
 	}
 }
 
-// TestAStayIsCommittedAndAnswered admits a patient to a running gateway, and moves the patient
-// away and back. The former gateway's last SAMPLE is accepted only after the return.
-func TestAStayIsCommittedAndAnswered(t *testing.T) {
-	resting(t, func(t *testing.T, w *world) {
+// TestAMoveUnderVersion6ResetsTheChain admits a patient to a running gateway, and moves the patient
+// away and back. The other gateway's last SAMPLE is accepted only after the return. After the upgrade,
+// the answer states the time before the reset as lost.
+func TestAMoveUnderVersion6ResetsTheChain(t *testing.T) {
+	restingUnder(t, 6, func(t *testing.T, w *world) {
 		c, k, l := checkChains(w), int64(firstEpoch+3), w.ledger.l
 		w.accept(t, 3)
 		w.enact(newcomerHere)
 		c.commitValid(t, k, "p-0001", "p-0002", "p-0009")
 		w.vote(t, record.CodeValid)
-		w.expectValidAnswer(t, "admitted", 3)
 
 		w.enact(newcomerElsewhere)
 		c.commitValid(t, k+1, "p-0001", "p-0002")
 		w.vote(t, record.CodeValid)
-		w.expectValidAnswer(t, "moved", 2)
 
-		late := l.SampleOf("gateway/gw-2", uint64(k+1), record.PseudonymOf(l.Cluster.Name, "p-0009"))
+		late := l.SampleOf("gateway/gw-2", uint64(k+1), w.memberOf("p-0009").pseudonym)
 		late.Anew = []record.Pseudonym{late.Patients[0].Patient}
 		w.enact(newcomerHere)
 		must.OK(t, w.committer.refresh(t.Context(), anyAge))
 		l.Accept("gateway/gw-2", late)
-		w.expectValidAnswer(t, "back, before her first epoch here", 2)
 		for i := range int64(2) {
 			c.commitValid(t, k+2+i, "p-0001", "p-0002", "p-0009")
 			w.vote(t, record.CodeValid)
-			w.expectValidAnswer(t, "back", 3)
 		}
+		w.upgrade()
+		w.expectOmissions(t, firstEpoch, "p-0009 lost 3-5")
 	})
 }
 
@@ -124,24 +121,34 @@ func TestDeletedSyntheticDataCostsTheOthersNothing(t *testing.T) {
 			w.expectValidAnswer(t, "after the deletion", 2)
 			c.commitValid(t, k+1, "p-0001", "p-0002", "p-0009")
 			w.vote(t, record.CodeValid)
-			w.expectValidAnswer(t, "with her real source", 3)
+			w.expectOmissions(t, firstEpoch, "p-0009 erased 3-4")
 		})
 	}
 }
 
-// TestNothingIsSignedUnderAnOutdatedPolicy covers a POLICY that moves a patient, and that reaches
-// this copy of the ledger only when the gateway catches up.
+// TestNothingIsSignedUnderAnOutdatedPolicy covers a POLICY that ends a stay before the epoch, and that
+// reaches this copy of the ledger only when the gateway catches up. If the patient has returned since,
+// the proof continues the wrong chain.
 func TestNothingIsSignedUnderAnOutdatedPolicy(t *testing.T) {
-	resting(t, func(t *testing.T, w *world) {
-		k := w.prove(t)
-		w.CatchUp = func(context.Context) error {
-			w.enact(policyOf("p-0001", "p-0002, p-0003, p-0004", "p-0001"))
-			return nil
-		}
-		if _, err := w.committer.seal(t.Context(), w.row(t, k)); !errors.Is(err, errMoved) {
-			t.Errorf("seal = %v, want %v", err, errMoved)
-		}
-	})
+	for _, returns := range []bool{false, true} {
+		resting(t, func(t *testing.T, w *world) {
+			w.accept(t, 3)
+			const k = firstEpoch + 6
+			w.record(t, k, 1, "p-0002")
+			w.at(k, time.Minute)
+			w.CatchUp = func(context.Context) error {
+				if w.place(""); returns {
+					w.cutAt(endOf(k - 2))
+					w.place("gw-1")
+				}
+				w.cutAt(endOf(k))
+				return nil
+			}
+			must.OK(t, w.committer.proveEpoch(t.Context(), k, w.staysOfSecond()))
+			_, err := w.committer.seal(t.Context(), w.row(t, k))
+			must.Is(t, err, errMoved)
+		})
+	}
 }
 
 // TestAPatchOfAnotherGatewaysPatientWaits starts a gateway with such a patch, admits and discharges

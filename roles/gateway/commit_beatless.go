@@ -30,14 +30,14 @@ func (c *committer) readEpoch(m member, k int64, after store.Chain) (e store.Epo
 	return c.store.Epoch(m.id, k, after)
 }
 
-// beatlessThrough returns the last epoch that may follow a patient's newest commitment without
-// beats, or 0 if none may.
-func (c *committer) beatlessThrough(m member, newest store.Commitment) (int64, error) {
-	if !c.g.ledgerSatisfies(allowsBeatless) || newest.Epoch <= int64(c.foreignHead(m.id).Epoch) {
+// beatlessThrough returns the last epoch that may follow a stay's newest commitment without
+// beats, or 0 if none may. The first commitment of a chain is never beatless.
+func (c *committer) beatlessThrough(s stay, newest store.Commitment) (int64, error) {
+	if !c.g.ledgerSatisfies(allowsBeatless) || newest.Epoch == 0 {
 		return 0, nil
 	}
-	last, err := c.lastRecorded(m, newest)
-	return last + record.MaxBeatless, err
+	last, err := c.lastRecorded(s.member, newest)
+	return min(last+record.MaxBeatless, s.To-1), err
 }
 
 func allowsBeatless(s *fsm.State) bool { return s.Has(fsm.BeatlessEpochs) }
@@ -67,7 +67,7 @@ func haveEqualSums(a, b store.Commitment) bool {
 }
 
 // isIdleAfter reports whether the SAMPLE of epoch k is the last one unless beats return: no later
-// epoch is proven or closed, and no running patch is within its hour.
+// epoch is proven or closed, and no stay that will close more epochs is within its hour.
 func (c *committer) isIdleAfter(k int64) (bool, error) {
 	newest, err := c.store.LastSample()
 	if err != nil || newest > k || !c.g.ledgerSatisfies(allowsBeatless) {
@@ -76,33 +76,28 @@ func (c *committer) isIdleAfter(k int64) (bool, error) {
 	if _, waiting, err := c.nextEpoch(); err != nil || len(waiting) > 0 {
 		return false, err
 	}
-	for _, m := range c.g.patients() {
-		if c.g.collector.State(m.id) != intake.Running || c.abandonCause(m.id) != nil {
+	for _, s := range c.g.staysIn(k + 1) {
+		if s.lasts() && c.g.collector.State(s.id) != intake.Running || c.abandonCause(s.key()) != nil {
 			continue
 		}
-		com, _, err := c.store.Newest(m.id, k+1)
+		com, err := c.newestOf(s, k+1)
 		if err != nil {
 			return false, err
 		}
-		if through, err := c.beatlessThrough(m, com); err != nil || through > k {
+		if through, err := c.beatlessThrough(s, com); err != nil || through > k {
 			return false, err
 		}
 	}
 	return true, nil
 }
 
-// notedEpochs returns the closed epochs of a window that a gateway with proofs would commit to: the
-// recorded ones, and those of the hour after each.
-func (g *Gateway) notedEpochs(p *plan, m member) (map[int64]bool, error) {
-	closed, err := g.closedThrough(m.id)
-	if err != nil || closed <= p.from {
-		return nil, err
-	}
-	end := min(p.to, closed)
-	runs, err := g.Store.Recorded(m.id, max(p.from-record.MaxBeatless, 0), end)
+// notedEpochs returns those of a stay's closed epochs in [from, to) that a gateway with proofs would
+// commit to: the recorded ones, and those of the hour after each.
+func (g *Gateway) notedEpochs(s stay, from, to int64) (map[int64]bool, error) {
+	runs, err := g.Store.Recorded(s.id, max(from-record.MaxBeatless, s.From), to)
 	noted := map[int64]bool{}
 	for _, r := range runs {
-		for k := max(r.From, p.from); k < min(r.To+record.MaxBeatless, end); k++ {
+		for k := max(r.From, from); k < min(r.To+record.MaxBeatless, to); k++ {
 			noted[k] = true
 		}
 	}

@@ -147,7 +147,7 @@ func TestWhereTheHourEnds(t *testing.T) {
 		"rules 5":                  {fsm.TallyVersion, 12, nil, "0:0"},
 		"a recording that ends":    {0, 0, nil, "0:0 idle"},
 		"one that ends soon after": {0, 2, nil, "0:0 1:1 2:2 idle"},
-		"a discharged patient": {0, 12, func(t *testing.T, w *world) {
+		"a discharged patient under version 6": {6, 12, func(t *testing.T, w *world) {
 			w.accept(t, 2)
 			l := w.ledger.l
 			w.ledger.change(func() {

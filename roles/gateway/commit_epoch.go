@@ -3,7 +3,6 @@ package gateway
 import (
 	"bytes"
 	"context"
-	"encoding/hex"
 	"errors"
 	"fmt"
 
@@ -36,21 +35,21 @@ func epochInput(e store.Epoch, system string, rho [20]byte) zk.EpochInput {
 	return in
 }
 
-// commitEpoch creates and proves one patient's commitment for epoch k. ok is false if the store
+// commitEpoch creates and proves a stay's commitment for epoch k. ok is false if the store
 // has no sums for that epoch.
-func (c *committer) commitEpoch(ctx context.Context, m member, k int64) (com store.Commitment, ok bool, err error) {
-	before, old, err := c.predecessor(m, k)
+func (c *committer) commitEpoch(ctx context.Context, s stay, k int64) (com store.Commitment, ok bool, err error) {
+	before, old, err := c.predecessor(s, k)
 	if store.IsUnreadable(err) {
 		err = fmt.Errorf("%w: %w", errChainLost, err)
 	}
 	if err != nil {
 		return com, false, err
 	}
-	epoch, ok, err := c.readEpoch(m, k, before.End)
+	epoch, ok, err := c.readEpoch(s.member, k, before.End)
 	if err != nil || !ok {
 		return com, false, err
 	}
-	rho, err := c.rho(m, k)
+	rho, err := c.rho(s.member, k)
 	if err != nil {
 		return com, false, err
 	}
@@ -60,7 +59,7 @@ func (c *committer) commitEpoch(ctx context.Context, m member, k int64) (com sto
 		return com, false, err
 	}
 	st := zk.EpochStatement{
-		Origin: c.g.origin, Gateway: c.g.path, Pseudonym: m.pseudonym,
+		Origin: c.g.origin, Gateway: c.g.path, Pseudonym: s.pseudonym,
 		ComOld: old.Commit(), ComNew: state.Commit(), EpochOld: old.Epoch, Epoch: state.Epoch,
 	}
 	proof, err := c.g.Prover.ProveEpoch(ctx, c.keys, st, zk.EpochWitness{Old: old, Input: input})
@@ -71,23 +70,22 @@ func (c *committer) commitEpoch(ctx context.Context, m member, k int64) (com sto
 		Value: st.ComNew[:], Proof: proof, End: epoch.End}, true, nil
 }
 
-// predecessor returns the commitment that epoch k continues, with its state. Both are zero at
-// enrolment and when the chain is reset; before a reset it deletes the superseded commitments.
-func (c *committer) predecessor(m member, k int64) (com store.Commitment, state zk.State, err error) {
-	other := c.foreignHead(m.id)
-	if other.Epoch != 0 {
-		if err := c.store.DropCommitments(m.id, int64(other.Epoch)); err != nil {
-			return com, state, err
-		}
-	}
-	com, ok, err := c.store.Newest(m.id, k)
-	if err == nil && ok {
+// predecessor returns the commitment that epoch k continues, with its state. Both are zero at the
+// start of a stay and when its chain is reset.
+func (c *committer) predecessor(s stay, k int64) (com store.Commitment, state zk.State, err error) {
+	if com, err = c.newestOf(s, k); err == nil && com.Epoch != 0 {
 		state, err = openState(com)
-	} else if err == nil && other.Epoch != 0 {
-		c.log.Warn("commitment chain reset: the patient's earlier commitments cannot be opened here and are in no answer",
-			"patient", hex.EncodeToString(m.pseudonym[:]), "after_epoch", other.Epoch)
 	}
 	return com, state, err
+}
+
+// newestOf returns a stay's newest commitment before epoch k, or the zero value if there is none.
+func (c *committer) newestOf(s stay, k int64) (store.Commitment, error) {
+	com, _, err := c.store.Newest(s.id, min(k, s.To))
+	if com.Epoch < s.From && (err == nil || store.IsUnreadable(err)) {
+		return store.Commitment{}, nil
+	}
+	return com, err
 }
 
 // openState parses a stored state and checks it against its commitment.

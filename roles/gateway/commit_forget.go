@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"maps"
 	"slices"
 
 	"statnet/store"
@@ -30,15 +31,14 @@ func (s forgettingStore) Forget(patient string) error {
 func (c *committer) forgetPatient(id string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	delete(c.lost, id)
-	delete(c.sampled, id)
+	maps.DeleteFunc(c.lost, func(s stayID, _ error) bool { return s.patient == id })
 	c.rewind = true
 	c.deletions.Add(1)
 }
 
-// signedBefore reports whether one of the rows is a signed SAMPLE before epoch k that names a patient.
-func signedBefore(rows []row, k int64, patient string) bool {
+// signedBefore reports whether one of the rows is a signed SAMPLE before epoch k that continues a stay's chain.
+func signedBefore(rows []row, k int64, s stay) bool {
 	return slices.ContainsFunc(rows, func(r row) bool {
-		return r.epoch < k && r.Status == store.SampleSealed && slices.Contains(r.Patients, patient)
+		return r.epoch < k && s.has(r.epoch) && r.Status == store.SampleSealed && slices.Contains(r.Patients, s.id)
 	})
 }

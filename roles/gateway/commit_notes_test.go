@@ -77,6 +77,7 @@ func TestNotesVersion2BeginWithProtocol6(t *testing.T) {
 		l.Must(l.Verifiers[0], l.Roster(record.RosterBody{Kind: record.RosterProtocol, Rules: fsm.NotesV2.Since()}))
 	})
 	w.accept(t, 2)
+	w.upgrade()
 	var key *course.Key
 	w.ask(firstEpoch, func(q *record.Query) { key = askCourse(w, q) })
 	a, err := w.judged(t)

@@ -2,7 +2,6 @@ package gateway
 
 import (
 	"path/filepath"
-	"strings"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -84,21 +83,20 @@ func TestALostDiskAndASilentPatch(t *testing.T) {
 	})
 }
 
-// TestAPatientWhoWasElsewhere moves a patient to another gateway and back. This gateway's
-// earlier commitments are no longer the current chain and appear in no answer.
+// TestAPatientWhoWasElsewhere moves a patient to another gateway and back under protocol version 6. This
+// gateway's earlier commitments are no longer the current chain, and are lost after the upgrade.
 func TestAPatientWhoWasElsewhere(t *testing.T) {
-	resting(t, func(t *testing.T, w *world) {
-		l := w.ledger.l
-		w.accept(t, 1)
-		her, all := record.PseudonymOf(l.Cluster.Name, "p-0002"), strings.Join(l.Cluster.Cohorts[0].Patients, ", ")
-		w.ledger.change(func() {
-			l.Must("operator/op-1", l.Policy(policyOf("p-0001", "p-0002, p-0003, p-0004", all)))
-			s := l.SampleOf("gateway/gw-2", firstEpoch+1, her)
-			s.Anew = []record.Pseudonym{her}
-			l.Accept("gateway/gw-2", s)
-			l.Must("operator/op-1", l.Policy(policyOf("p-0001, p-0002", "p-0003, p-0004", all)))
-		})
-		w.expectAnswer(t, 1, 0, 0) // without declaring the patient omitted
+	restingUnder(t, 6, func(t *testing.T, w *world) {
+		w.accept(t, 3)
+		her := w.memberOf("p-0002").pseudonym
+		w.cutAt(endOf(firstEpoch + 3))
+		w.place("gw-2")
+		s := w.ledger.l.SampleOf("gateway/gw-2", firstEpoch+3, her)
+		s.Anew = []record.Pseudonym{her}
+		w.ledger.l.Accept("gateway/gw-2", s)
+		w.place("gw-1")
+		w.upgrade()
+		w.expectOmissions(t, firstEpoch, "p-0002 lost 0-4")
 	})
 }
 
@@ -106,19 +104,16 @@ func TestAPatientWhoWasElsewhere(t *testing.T) {
 // answers still cover the time before the erasure.
 func TestOthersGoOnWhenAPatientIsErased(t *testing.T) {
 	resting(t, func(t *testing.T, w *world) {
-		l := w.ledger.l
 		w.accept(t, 2)
-		must.OK(t, w.committer.syncDecisions(t.Context()))
-		rest := strings.ReplaceAll(strings.Join(l.Cluster.Cohorts[0].Patients, ", "), "p-0002, ", "")
-		w.ledger.change(func() { l.Must("operator/op-1", l.Policy(policyOf("p-0001", "p-0003, p-0004", rest))) })
-		_, err := w.Store.Erase(t.Context(), "p-0002")
-		must.OK(t, err)
+		w.takeBatch(t)
+		w.place("")
+		w.expectErasure(t, "")
 		w.atRest(t)
 		k := w.commit(t)
 		w.vote(t, record.CodeValid)
 		if c, ok, err := w.Store.Commitment("p-0001", k); !ok || err != nil || c.Previous != k-1 {
 			t.Errorf("commitment of epoch %d follows epoch %d, %t, %v; want the one before the other patient was erased", k, c.Previous, ok, err)
 		}
-		w.expectAnswer(t, 1, 0, 0) // the remaining patient, from the first epoch
+		w.expectOmissions(t, firstEpoch, "p-0002 erased 0-3")
 	})
 }

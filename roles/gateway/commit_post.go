@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -26,6 +27,7 @@ func (c *committer) post(ctx context.Context, r row) (done bool, err error) {
 	try, cancel := context.WithTimeout(ctx, postTime)
 	defer cancel()
 	batch, err := c.offerSample(try, r)
+	var refused *fsm.Refusal
 	switch {
 	case try.Err() != nil: // err may come from a verifier that was only briefly offline
 		return false, ctx.Err()
@@ -36,15 +38,22 @@ func (c *committer) post(ctx context.Context, r row) (done bool, err error) {
 		return true, c.withdrawFrom(r.epoch)
 	case errors.Is(err, store.ErrSample):
 		return true, nil // withdrawn during the upload of its proofs
-	case err == nil:
-		c.lastOffer = time.Now()
-		c.posted.Store(r.epoch)
-		if r.epoch > c.logged {
-			c.logged = r.epoch
-			c.log.Info("epoch committed", "epoch", r.epoch, "patients", len(r.Patients), "leaf", batch)
-		}
+	case errors.As(err, &refused):
+		outcome, err := c.handleRefusal(try, r.epoch, err)
+		return outcome == withdrawn, cmp.Or(err, ctx.Err())
+	case err != nil:
+		return true, err
 	}
-	return true, c.storeDecision(r.epoch, batch, err)
+	c.lastOffer = time.Now()
+	c.posted.Store(r.epoch)
+	if r.epoch > c.logged {
+		c.logged = r.epoch
+		c.log.Info("epoch committed", "epoch", r.epoch, "patients", len(r.Patients), "leaf", batch)
+	}
+	if batch == 0 {
+		return true, nil
+	}
+	return true, c.store.AcceptSample(r.epoch, batch)
 }
 
 // offerSample offers r to the verifiers and returns the leaf of the BATCH that accepted it, or 0
@@ -65,21 +74,6 @@ func (c *committer) offerSample(ctx context.Context, r row) (batch uint64, err e
 	return c.g.writes.OfferUntil(ctx, r.Leaf)
 }
 
-// storeDecision stores the verifiers' response to the SAMPLE of epoch k: the accepting BATCH (0
-// while pending), or a refusal in err. Both the commit loop and a query may call it for the same
-// SAMPLE.
-func (c *committer) storeDecision(k int64, batch uint64, err error) error {
-	var refused *fsm.Refusal
-	if errors.As(err, &refused) {
-		c.log.Error("SAMPLE refused: its epoch is in no answer", "epoch", k, "err", err)
-		return c.withdrawFrom(k)
-	}
-	if err != nil || batch == 0 {
-		return err
-	}
-	return c.store.AcceptSample(k, batch)
-}
-
 // seal uploads the proofs, signs the SAMPLE and stores it before it leaves the process.
 func (c *committer) seal(ctx context.Context, r row) (leaf []byte, err error) {
 	deletions := c.deletions.Load()
@@ -94,25 +88,23 @@ func (c *committer) seal(ctx context.Context, r row) (leaf []byte, err error) {
 	}
 	rec := &record.Sample{Epoch: uint64(r.epoch)}
 	c.g.Ledger.View(func(s *fsm.State) { rec.ProofSystem = s.ProofSystem() })
-	for _, m := range c.g.patients() { // sorted by pseudonym, as the record is
-		if !slices.Contains(r.Patients, m.id) {
-			continue
-		}
-		com, reset, err := c.checkContinuity(m, r.epoch)
+	stays := c.staysOf(r)
+	for _, s := range stays { // sorted by pseudonym, as the record is
+		com, reset, err := c.checkContinuity(s, r.epoch)
 		if err != nil {
 			return nil, err
 		}
-		rec.Patients = append(rec.Patients, record.Commitment{Patient: m.pseudonym, Commitment: com.Value, Proof: blobDigest(com.Proof), ProofSize: uint64(len(com.Proof))})
-		if reset || com.Previous == 0 && signedBefore(waiting, r.epoch, m.id) {
-			rec.Anew = append(rec.Anew, m.pseudonym)
+		rec.Patients = append(rec.Patients, record.Commitment{Patient: s.pseudonym, Commitment: com.Value, Proof: blobDigest(com.Proof), ProofSize: uint64(len(com.Proof))})
+		if reset || com.Previous == 0 && signedBefore(waiting, r.epoch, s) {
+			rec.Anew = append(rec.Anew, s.pseudonym)
 		}
-		last, err := c.lastRecorded(m, com)
+		last, err := c.lastRecorded(s.member, com)
 		if err != nil {
 			return nil, err
 		}
 		rec.Beatless = append(rec.Beatless, uint8(r.epoch-last))
 	}
-	if len(rec.Patients) != len(r.Patients) { // a POLICY has removed a patient
+	if len(rec.Patients) != len(r.Patients) { // a POLICY has ended a stay before this epoch
 		return nil, errMoved
 	}
 	if slices.Max(rec.Beatless) == 0 {
@@ -130,7 +122,7 @@ func (c *committer) seal(ctx context.Context, r row) (leaf []byte, err error) {
 	if rec.Previous, err = c.previousSample(r.epoch); err != nil {
 		return nil, err
 	}
-	if err := c.checkUnchanged(ctx, r, deletions); err != nil {
+	if err := c.checkUnchanged(ctx, r, stays, deletions); err != nil {
 		return nil, err
 	}
 	if leaf, err = record.Seal(c.g.origin, c.g.Signer, rec); err != nil {
@@ -139,15 +131,24 @@ func (c *committer) seal(ctx context.Context, r row) (leaf []byte, err error) {
 	return leaf, c.store.SealSample(r.epoch, leaf)
 }
 
+// staysOf returns the stays in which the patients of r spent its epoch.
+func (c *committer) staysOf(r row) []stay {
+	return slices.DeleteFunc(c.g.staysIn(r.epoch), func(s stay) bool { return !slices.Contains(r.Patients, s.id) })
+}
+
 // checkUnchanged is the last step before signing, because a refused SAMPLE costs all its
-// patients the epoch. It returns errMoved if rows were deleted meanwhile or the newest POLICY
-// removes a patient. It catches up first, since this copy of the ledger may be behind after an
-// outage.
-func (c *committer) checkUnchanged(ctx context.Context, r row, deletions uint64) error {
+// patients the epoch. It returns errMoved if rows were deleted meanwhile or the epoch now lies in
+// other stays. It catches up first, since this copy of the ledger may be behind after an outage, and
+// waits until ledger time has reached the epoch, after which no stay can end before it.
+func (c *committer) checkUnchanged(ctx context.Context, r row, stays []stay, deletions uint64) error {
 	if err := c.g.CatchUp(ctx); err != nil {
 		return err
 	}
-	if c.deletions.Load() != deletions || slices.ContainsFunc(r.Patients, func(id string) bool { return !c.g.isAssigned(id) }) {
+	begun := func(s *fsm.State) bool { return !s.Has(fsm.Stays) || s.LedgerTime() >= endOf(r.epoch-1).UnixMilli() }
+	if err := c.g.Ledger.Until(ctx, begun); err != nil {
+		return err
+	}
+	if c.deletions.Load() != deletions || !slices.EqualFunc(stays, c.staysOf(r), func(a, b stay) bool { return a.key() == b.key() }) {
 		return errMoved
 	}
 	return nil
@@ -176,19 +177,17 @@ func (c *committer) putProofs(ctx context.Context, r row) error {
 	return nil
 }
 
-// checkContinuity returns the patient's commitment of epoch k, or errMoved unless it starts
-// where the chain on the ledger ends. reset reports whether the commitment resets the chain.
-func (c *committer) checkContinuity(m member, k int64) (com store.Commitment, reset bool, err error) {
-	com, ok, err := c.store.Commitment(m.id, k)
-	before, _, unread := c.store.Newest(m.id, k)
-	if err = errors.Join(err, unread); store.IsUnreadable(err) {
-		return com, false, errMoved
-	}
-	other := int64(c.foreignHead(m.id).Epoch)
-	if err == nil && (!ok || com.Previous != before.Epoch || k <= other || before.Epoch != 0 && before.Epoch <= other) {
+// checkContinuity returns a stay's commitment of epoch k, or errMoved unless it starts where the
+// stay's chain on the ledger ends. reset reports whether the commitment resets the chain.
+func (c *committer) checkContinuity(s stay, k int64) (com store.Commitment, reset bool, err error) {
+	com, ok, err := c.store.Commitment(s.id, k)
+	before, beforeErr := c.newestOf(s, k)
+	foreign, foreignErr := c.foreignHead(s)
+	err = errors.Join(err, beforeErr, foreignErr)
+	if store.IsUnreadable(err) || err == nil && (!ok || com.Previous != before.Epoch || k <= foreign) {
 		err = errMoved
 	}
-	return com, other != 0 && com.Previous == 0, err
+	return com, foreign != 0 && com.Previous == 0, err
 }
 
 // previousSample returns the epoch of the SAMPLE that precedes epoch k, or 0 if there is none.
@@ -246,7 +245,7 @@ func (c *committer) syncDecisions(ctx context.Context) error {
 
 // pollSamples offers the signed, undecided SAMPLEs to the verifiers, oldest first, and stores
 // the decisions. It stops at the first pending one, since all later ones are pending too. sure
-// is false if too few verifiers confirm that, or if a SAMPLE was refused.
+// is false if too few verifiers confirm that, or if a SAMPLE was withdrawn.
 func (c *committer) pollSamples(ctx context.Context) (sure bool, err error) {
 	waiting, err := c.undecided()
 	if err != nil {
@@ -262,11 +261,15 @@ func (c *committer) pollSamples(ctx context.Context) (sure bool, err error) {
 			}
 		}
 		batch, sure, refused := c.g.writes.Offer(ctx, r.Leaf)
-		if refused == nil && batch == 0 {
+		if refused != nil {
+			outcome, err := c.handleRefusal(ctx, r.epoch, refused)
+			return outcome == unaccepted, err // a withdrawal changes the later SAMPLEs too, so the caller must retry
+		}
+		if batch == 0 {
 			return sure, nil
 		}
-		if err := c.storeDecision(r.epoch, batch, refused); err != nil || refused != nil {
-			return false, err // a refusal also withdraws the later SAMPLEs, so the caller must retry
+		if err := c.store.AcceptSample(r.epoch, batch); err != nil {
+			return false, err
 		}
 	}
 	return true, nil

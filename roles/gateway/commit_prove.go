@@ -2,7 +2,6 @@ package gateway
 
 import (
 	"context"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"slices"
@@ -28,104 +27,115 @@ const (
 	sampleAge = 7 * 24 * time.Hour
 )
 
+// errSampleFull means that an epoch has too many stays. A full gateway has them when one patient
+// leaves and the history of the next reaches back.
+var errSampleFull = fmt.Errorf("one SAMPLE holds at most %d patients", record.MaxSamples)
+
 // proveNext proves the oldest uncommitted epoch and returns 0, or returns how long to wait if
 // none is ready.
 func (c *committer) proveNext(ctx context.Context) (wait time.Duration, err error) {
-	k, ids, err := c.nextEpoch()
+	k, stays, err := c.nextEpoch()
 	if err != nil {
 		return 0, err
 	}
-	if len(ids) == 0 {
+	if len(stays) == 0 {
 		return c.untilNextEpoch()
 	}
 	if ok, err := c.tryComplete(k); err != nil || !ok {
 		return epochPoll, err
 	}
-	if k, ids, err = c.nextEpoch(); err != nil { // the epoch's set of patients is now final
+	if k, stays, err = c.nextEpoch(); err != nil { // the epoch's set of patients is now final
 		return 0, err
 	}
-	return 0, c.proveEpoch(ctx, k, ids)
+	return 0, c.proveEpoch(ctx, k, stays)
 }
 
-// nextEpoch returns the oldest closed epoch after the newest SAMPLE, and the patients to commit
-// in it. ids is empty if there is no such epoch yet.
-func (c *committer) nextEpoch() (k int64, ids []member, err error) {
+// nextEpoch returns the oldest closed epoch after the newest SAMPLE, and the stays to commit
+// in it. due is empty if there is no such epoch yet.
+func (c *committer) nextEpoch() (k int64, due []stay, err error) {
 	c.mu.Lock()
 	if c.rewind {
 		clear(c.skipped)
 		c.rewind = false
 	}
 	c.mu.Unlock()
+	stays := c.g.recentStays()
+	if err := c.g.closeEndedStays(stays); err != nil {
+		return 0, nil, err
+	}
 	newest, err := c.store.LastSample()
 	if err != nil {
 		return 0, nil, err
 	}
-	for _, m := range c.g.patients() {
-		e, ok, err := c.nextEpochOf(m, newest)
+	for _, s := range stays {
+		e, ok, err := c.nextEpochOf(s, newest)
 		switch {
 		case store.IsUnreadable(err):
-			c.abandonPatient(m, err)
+			c.abandonStay(s, err)
 		case err != nil:
-			return 0, nil, fmt.Errorf("find the next epoch to commit: %w", m.wrapError(err))
-		case !ok || len(ids) > 0 && e > k:
-		case len(ids) == 0 || e < k:
-			k, ids = e, []member{m}
+			return 0, nil, fmt.Errorf("find the next epoch to commit: %w", s.wrapError(err))
+		case !ok || len(due) > 0 && e > k:
+		case len(due) == 0 || e < k:
+			k, due = e, []stay{s}
 		default:
-			ids = append(ids, m)
+			due = append(due, s)
 		}
 	}
-	return k, ids, nil
+	return k, due, nil
 }
 
-// nextEpochOf returns the patient's first closed, uncommitted epoch after the newest SAMPLE.
+// nextEpochOf returns a stay's first closed, uncommitted epoch after the newest SAMPLE.
 // Earlier epochs are excluded because there is one SAMPLE per epoch and each names its
 // predecessor. Within an hour of the last recorded commitment every epoch qualifies; after that
 // only recorded ones do.
-func (c *committer) nextEpochOf(m member, newest int64) (k int64, ok bool, err error) {
-	if c.abandonCause(m.id) != nil {
+func (c *committer) nextEpochOf(s stay, newest int64) (k int64, ok bool, err error) {
+	if c.abandonCause(s.key()) != nil || c.skipped[s.key()] >= s.To {
 		return 0, false, nil
 	}
-	before, _, err := c.store.Newest(m.id, newest+1)
+	before, err := c.newestOf(s, newest+1)
 	if err != nil {
 		return 0, false, err
 	}
-	k = max(before.Epoch+1, int64(c.foreignHead(m.id).Epoch)+1, c.skipped[m.id], c.since.Load())
-	through, err := c.beatlessThrough(m, before)
+	foreign, err := c.foreignHead(s)
+	if err != nil {
+		return 0, false, err
+	}
+	k = max(s.From, before.Epoch+1, foreign+1, c.skipped[s.key()], c.since.Load())
+	through, err := c.beatlessThrough(s, before)
 	if err != nil {
 		return 0, false, err
 	}
 	first := max(k, newest+1)
-	if k, ok, err = c.nextRecorded(m, k, newest); err != nil || first > through || ok && k == first {
+	if k, ok, err = c.nextRecorded(s, k, newest); err != nil || first > through || ok && k == first {
 		return k, ok, err
 	}
-	closed, err := c.store.ClosedThrough(m.id)
+	closed, err := c.store.ClosedThrough(s.id)
 	if store.IsUnreadable(err) { // no further epoch will be closed
 		return k, ok, nil
 	}
-	c.skipped[m.id] = first
+	c.skipped[s.key()] = first
 	return first, first < closed && !c.g.Config.Clock.Now().Before(endOf(first)), err
 }
 
-// nextRecorded returns the patient's first recorded epoch that is at least k and later than
-// newest.
-func (c *committer) nextRecorded(m member, k, newest int64) (_ int64, ok bool, err error) {
+// nextRecorded returns a stay's first recorded epoch that is at least k and later than newest.
+func (c *committer) nextRecorded(s stay, k, newest int64) (_ int64, ok bool, err error) {
 	for {
-		k, ok, err = c.store.NextEpoch(m.id, k)
+		k, ok, err = c.store.NextEpoch(s.id, k)
 		if errors.Is(err, store.ErrPatient) {
 			return 0, false, nil // enrolled, but no data yet
 		}
 		if err == nil {
-			c.skipped[m.id] = k
+			c.skipped[s.key()] = k
 		}
-		if err != nil || !ok || k > newest {
+		if ok = ok && k < s.To; err != nil || !ok || k > newest {
 			return k, ok, err
 		}
 		sm, _, err := c.store.Sample(k)
 		if err != nil {
 			return 0, false, err
 		}
-		if !slices.Contains(sm.Patients, m.id) { // otherwise the SAMPLE was refused
-			c.log.Warn("heartbeats came after their epoch's SAMPLE: they are in no answer", "patient", hex.EncodeToString(m.pseudonym[:]), "epoch", k)
+		if !slices.Contains(sm.Patients, s.id) { // otherwise the SAMPLE was refused
+			c.log.Warn("heartbeats came after their epoch's SAMPLE: they are in no answer", "patient", s.logName(), "epoch", k)
 		}
 		k++
 	}
@@ -134,45 +144,48 @@ func (c *committer) nextRecorded(m member, k, newest int64) (_ int64, ok bool, e
 // tryComplete reports whether no patient can still add to epoch k. After silentPatchWait it
 // closes the epoch for patients whose patch is unresponsive.
 func (c *committer) tryComplete(k int64) (bool, error) {
-	open, err := c.g.unclosed(c.g.patients(), k)
+	open, err := c.g.unclosed(c.g.staysIn(k), k)
 	if err != nil || c.g.Config.Clock.Now().Sub(endOf(k)) <= silentPatchWait {
 		return len(open) == 0, err
 	}
-	if slices.ContainsFunc(open, func(m member) bool { return c.g.collector.Importing(m.id) }) {
+	if slices.ContainsFunc(open, func(s stay) bool { return c.g.collector.Importing(s.id) }) {
 		return false, nil // wait for an import that was added to the running gateway
 	}
-	for _, m := range open {
-		c.log.Warn("epoch closed without an unresponsive patch", "patient", hex.EncodeToString(m.pseudonym[:]), "epoch", k)
-		if err := c.store.CloseEpochs(m.id, k+1); err != nil {
+	for _, s := range open {
+		c.log.Warn("epoch closed without an unresponsive patch", "patient", s.logName(), "epoch", k)
+		if err := c.store.CloseEpochs(s.id, k+1); err != nil {
 			return false, err
 		}
 	}
 	return true, nil
 }
 
-// proveEpoch proves and stores the given patients' commitments for epoch k. A patient whose
-// proof fails is logged and omitted.
-func (c *committer) proveEpoch(ctx context.Context, k int64, members []member) error {
+// proveEpoch proves and stores the given stays' commitments for epoch k. A patient whose
+// proof fails, or for whom the SAMPLE has no room, is logged and omitted.
+func (c *committer) proveEpoch(ctx context.Context, k int64, stays []stay) error {
 	if c.g.Config.Clock.Now().Sub(endOf(k)) > sampleAge {
-		return c.skipExpired(k, members)
+		return c.skipExpired(k, stays)
 	}
 	start := time.Now()
 	made := map[string]store.Commitment{}
-	for _, m := range members {
-		com, ok, err := c.commitEpoch(ctx, m, k)
+	for _, s := range stays {
+		com, ok, err := store.Commitment{}, false, errSampleFull
+		if len(made) < record.MaxSamples {
+			com, ok, err = c.commitEpoch(ctx, s, k)
+		}
 		switch {
 		case ctx.Err() != nil:
 			return ctx.Err()
 		case errors.Is(err, errChainLost):
-			c.abandonPatient(m, err)
+			c.abandonStay(s, err)
 			continue
 		case err != nil:
-			c.log.Error("epoch not committed", "patient", hex.EncodeToString(m.pseudonym[:]), "epoch", k, "err", err)
+			c.log.Error("epoch not committed", "patient", s.logName(), "epoch", k, "err", err)
 		}
 		if ok {
-			made[m.id] = com
+			made[s.id] = com
 		} else {
-			c.skipped[m.id] = k + 1
+			c.skipped[s.key()] = k + 1
 		}
 	}
 	if len(made) == 0 {
@@ -185,24 +198,27 @@ func (c *committer) proveEpoch(ctx context.Context, k int64, members []member) e
 	return nil
 }
 
-// abandonPatient stops committing for a patient whose chain cannot be continued.
-func (c *committer) abandonPatient(m member, why error) {
-	c.log.Error("patient can no longer be committed", "patient", hex.EncodeToString(m.pseudonym[:]), "err", why)
+// abandonStay stops committing for a stay whose chain cannot be continued.
+func (c *committer) abandonStay(s stay, why error) {
+	c.log.Error("patient can no longer be committed", "patient", s.logName(), "err", why)
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.lost[m.id] = why
+	c.lost[s.key()] = why
 }
 
-// abandonCause returns the error with which a patient was abandoned, or nil.
-func (c *committer) abandonCause(patient string) error {
+// abandonCause returns the error with which a stay was abandoned, or nil.
+func (c *committer) abandonCause(s stayID) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.lost[patient]
+	return c.lost[s]
 }
 
 // saveCommitments stores an epoch's commitments. It discards them if earlier epochs were
-// withdrawn since this one was chosen, because those would otherwise be skipped for good.
+// withdrawn since this one was chosen, because those would otherwise be skipped for good, or if a
+// patient was erased.
 func (c *committer) saveCommitments(k int64, made map[string]store.Commitment) error {
+	c.g.erasing.Lock()
+	defer c.g.erasing.Unlock()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.rewind {
@@ -236,12 +252,12 @@ func (c *committer) loadProvingKeys(ctx context.Context) (ok bool, err error) {
 }
 
 // skipExpired skips the epochs that the ledger would refuse as too old.
-func (c *committer) skipExpired(k int64, members []member) error {
+func (c *committer) skipExpired(k int64, stays []stay) error {
 	oldest := c.g.Config.Clock.Now().Add(-sampleAge).Unix()/record.WindowGrain + 1
-	for _, m := range members {
+	for _, s := range stays {
 		c.log.Warn("heartbeats older than 7 days are in no answer: the ledger takes no SAMPLE about them",
-			"patient", hex.EncodeToString(m.pseudonym[:]), "from_epoch", k, "to_epoch", oldest)
-		c.skipped[m.id] = oldest
+			"patient", s.logName(), "from_epoch", k, "to_epoch", oldest)
+		c.skipped[s.key()] = oldest
 	}
 	return nil
 }
@@ -257,7 +273,7 @@ func (c *committer) untilNextEpoch() (time.Duration, error) {
 	if now.Sub(endOf(k-1)) > lateCloseWait {
 		return next, nil
 	}
-	open, err := c.g.unclosed(c.g.patients(), k-1)
+	open, err := c.g.unclosed(c.g.staysIn(k-1), k-1)
 	if len(open) > 0 {
 		next = min(next, epochPoll)
 	}

@@ -15,6 +15,7 @@ import (
 	"statnet/ecg"
 	"statnet/roles/gateway/intake"
 	"statnet/store"
+	"statnet/test/fsmtest"
 	"statnet/test/must"
 )
 
@@ -91,7 +92,7 @@ func TestTheAgeOfAnEpoch(t *testing.T) {
 		w := newCommitWorld(t)
 		w.open(t)
 		w.at(firstEpoch, tt.after)
-		if err := w.committer.proveEpoch(t.Context(), firstEpoch, w.patients()); err != nil {
+		if err := w.committer.proveEpoch(t.Context(), firstEpoch, w.stays()); err != nil {
 			t.Error(err)
 		}
 		if got := w.rec.proven(); got != tt.want || w.logs.Count(fmt.Sprintf("from_epoch=%d to_epoch=%d", firstEpoch, firstEpoch+2)) != 2-tt.want {
@@ -125,11 +126,11 @@ func TestAPatientWhoseProofFails(t *testing.T) {
 }
 
 // TestNoProofLeavesForASampleThatIsTakenBack checks that a withdrawn SAMPLE uploads no proof,
-// even for patients whose chains are unchanged.
+// even for patients whose chains are unchanged. Both causes exist only under protocol version 6.
 func TestNoProofLeavesForASampleThatIsTakenBack(t *testing.T) {
 	for name, change := range map[string]func(*world){
 		"another gateway has committed to her": func(w *world) {
-			w.ledger.l.Accept("gateway/gw-2", w.ledger.l.SampleOf("gateway/gw-2", firstEpoch, w.patients()[1].pseudonym))
+			w.ledger.l.Accept("gateway/gw-2", w.ledger.l.SampleOf("gateway/gw-2", firstEpoch, w.stays()[1].pseudonym))
 		},
 		"a POLICY has taken her away": func(w *world) {
 			w.Config.Live = w.inForce
@@ -137,7 +138,7 @@ func TestNoProofLeavesForASampleThatIsTakenBack(t *testing.T) {
 		},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			w := newCommitWorld(t)
+			w := newCommitWorldOf(t, fsmtest.Keyed(t, fsmtest.Options{Proofs: true, Patients: 2, Protocol: 6}), []string{"p-0001", "p-0002"})
 			w.open(t)
 			k := w.prove(t)
 			change(w)
@@ -158,10 +159,10 @@ func TestTheCommitterEndsWithItsStore(t *testing.T) {
 	w := newCommitWorld(t)
 	w.open(t)
 	c := w.committer
-	must.OK(t, c.proveEpoch(t.Context(), firstEpoch, w.patients()))
+	must.OK(t, c.proveEpoch(t.Context(), firstEpoch, w.stays()))
 	first := w.row(t, firstEpoch)
 	w.shut(t)
-	m, ctx := w.patients()[0], t.Context()
+	m, ctx := w.stays()[0], t.Context()
 	for name, do := range map[string]func() error{
 		"start":                   func() error { return c.run(ctx) },
 		"go on":                   func() error { _, err := c.step(ctx); return err },
@@ -177,8 +178,8 @@ func TestTheCommitterEndsWithItsStore(t *testing.T) {
 		"look at the newest":      func() error { _, _, err := c.predecessor(m, firstEpoch); return err },
 		"seal":                    func() error { _, err := c.seal(ctx, first); return err },
 		"take back":               func() error { return c.withdrawFrom(firstEpoch) },
-		"note":                    func() error { return c.storeDecision(firstEpoch, 7, nil) },
-		"open a state":            func() error { _, err := w.stateAt(m, fsm.Link{Leaf: 1, Epoch: firstEpoch}); return err },
+		"handle a refusal":        func() error { _, err := c.handleRefusal(ctx, firstEpoch, errBroken); return err },
+		"open a state":            func() error { _, err := w.stateAt(m.member, fsm.Link{Leaf: 1, Epoch: firstEpoch}); return err },
 	} {
 		if err := do(); !errors.Is(err, berrors.ErrDatabaseNotOpen) {
 			t.Errorf("%s: %v, want %v", name, err, berrors.ErrDatabaseNotOpen)

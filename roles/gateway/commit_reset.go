@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 	"time"
 
 	"statnet/chain/fsm"
@@ -13,40 +14,33 @@ import (
 	"statnet/store"
 )
 
-// Continuing a commitment chain requires the opening of its last commitment. If the disk was
-// lost, or a POLICY moved the patient here from another gateway, the chain is reset and restarts
-// after the patient's last epoch on the ledger. Earlier commitments then appear in no answer.
+// Continuing a commitment chain requires the opening of its last commitment. If the disk was lost or
+// the rows were deleted, the stay's chain is reset and restarts after its last epoch on the ledger.
+// Answers state the earlier time as omitted. Before [fsm.Stays] a move resets the chain too.
 
 // errOldStore means that the store lacks a SAMPLE that this gateway has signed.
 var errOldStore = errors.New("gateway.db is an old copy: the ledger has a later record of this gateway")
 
 // accepted is the verifiers' report of this gateway's accepted commitments.
 type accepted struct {
-	at           time.Time           // time of the report; zero forces a refresh
-	policy       uint64              // leaf of the POLICY in force at that time
-	deletions    uint64              // committer.deletions at that time
-	batch        uint64              // leaf of the newest BATCH at that time
-	handover     time.Time           // until this time every new BATCH forces a refresh; see handoverTime
-	last         uint64              // epoch of the newest SAMPLE
-	foreignHeads map[string]fsm.Link // by patient: the newest commitment, if this store cannot open it
+	basis reportBasis
+	at    time.Time // time of the report; zero forces a refresh
+	last  uint64    // epoch of the newest SAMPLE
+}
+
+// reportBasis holds what a report depends on. A change of any field forces a refresh.
+type reportBasis struct {
+	policy, batch uint64 // leaves of the newest POLICY and BATCH
+	deletions     uint64 // committer.deletions
 }
 
 const (
-	// anyAge makes refresh accept any report obtained since the newest POLICY.
+	// anyAge makes refresh accept any report whose basis has not changed.
 	anyAge = time.Duration(math.MaxInt64)
 
 	// claimLifetime is the shortest time in which another machine can take over this gateway's
 	// link to the server and lose it again; see [wire.Link.Claim].
 	claimLifetime = time.Minute
-
-	// handoverTime is how long after a POLICY or a deletion a SAMPLE signed before it may still
-	// be accepted and advance a patient's chain. Such a SAMPLE comes from the patient's former
-	// gateway or from the deleted rows.
-	handoverTime = 15 * time.Minute
-
-	// unknownLeaf stands in for the BATCH of a foreign commitment, which verifiers do not
-	// report.
-	unknownLeaf = 1
 )
 
 func (c *committer) lastReport() accepted {
@@ -55,41 +49,43 @@ func (c *committer) lastReport() accepted {
 	return c.report
 }
 
-// foreignHead returns the patient's newest commitment on the ledger if this store cannot open
-// it, and otherwise the zero Link.
-func (c *committer) foreignHead(patient string) fsm.Link { return c.lastReport().foreignHeads[patient] }
+// foreignHead returns the epoch of a stay's newest commitment on the ledger that this store cannot
+// open, or 0 if there is none.
+func (c *committer) foreignHead(s stay) (epoch int64, err error) {
+	absent, err := c.store.Absent(s.id)
+	for _, r := range absent.Lost {
+		if s.has(r.To - 1) {
+			epoch = r.To - 1
+		}
+	}
+	return epoch, err
+}
 
-// refresh updates the verifiers' report if it is older than age or predates the newest POLICY,
-// which may have assigned a new patient. A deletion, or a BATCH during a handover, also forces
-// an update. It blocks until a quorum replies; recording continues meanwhile.
+// refresh updates the verifiers' report if it is older than age or its basis has changed, and stores
+// the foreign heads. It blocks until a quorum replies; recording continues meanwhile.
 func (c *committer) refresh(ctx context.Context, age time.Duration) error {
 	before := c.lastReport()
-	now := accepted{foreignHeads: map[string]fsm.Link{}, deletions: c.deletions.Load(), handover: before.handover}
-	c.g.Ledger.View(func(s *fsm.State) { now.policy, now.batch = s.Policy().Leaf, s.LastBatch() })
-	switch {
-	case before.policy != now.policy || before.deletions != now.deletions:
-		now.handover = time.Now().Add(handoverTime)
-	case before.batch != now.batch && before.at.Before(before.handover):
-	case !before.at.IsZero() && time.Since(before.at) < age:
+	basis := reportBasis{deletions: c.deletions.Load()}
+	c.g.Ledger.View(func(s *fsm.State) { basis.policy, basis.batch = s.Policy().Leaf, s.LastBatch() })
+	if basis == before.basis && !before.at.IsZero() && time.Since(before.at) < age {
 		return nil
 	}
-	patients := c.g.patients()
-	last, newest, err := c.fetchHeads(ctx, patients)
+	stays := latestOfEach(c.g.recentStays()) // verifiers report no others
+	last, heads, err := c.fetchHeads(ctx, stays)
 	if err != nil {
 		return err
 	}
 	if last > before.last {
 		err = c.checkStoreCurrent(int64(last))
 	}
-	for i, m := range patients {
+	for i, s := range stays {
 		if err == nil {
-			now.foreignHeads[m.id], err = c.headIfForeign(m, newest[i], last)
+			err = c.resetIfForeign(s, heads[i])
 		}
 	}
-	now.last, now.at = last, time.Now()
+	now := accepted{basis: basis, at: time.Now(), last: last}
 	if err != nil { // force another refresh
-		now = before
-		now.at = time.Time{}
+		now = accepted{last: before.last}
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -97,64 +93,53 @@ func (c *committer) refresh(ctx context.Context, age time.Duration) error {
 	return err
 }
 
-// fetchHeads asks the verifiers for the newest accepted SAMPLE and each patient's newest
-// commitment, retrying until ctx is done.
-func (c *committer) fetchHeads(ctx context.Context, members []member) (last uint64, newest []Committed, err error) {
+// fetchHeads asks the verifiers for the newest accepted SAMPLE and for the newest commitment of each
+// patient's latest stay, retrying until ctx is done.
+func (c *committer) fetchHeads(ctx context.Context, stays []stay) (last uint64, heads []Committed, err error) {
 	var patients [][]byte
-	for _, m := range members {
-		patients = append(patients, m.pseudonym[:])
+	for _, s := range stays {
+		patients = append(patients, s.pseudonym[:])
 	}
 	for wait := time.Duration(0); ; {
-		if last, newest, err = c.g.Committed(ctx, patients); err == nil {
-			return last, newest, nil
-		}
-		c.log.Debug("cannot fetch the accepted commitments yet", "err", err)
-		if !backOff(ctx, &wait) {
-			return 0, nil, ctx.Err()
+		some := patients[len(heads):min(len(heads)+record.MaxSamples, len(patients))] // a request has a limit
+		last, more, err := c.g.Committed(ctx, some)
+		if err != nil {
+			c.log.Debug("cannot fetch the accepted commitments yet", "err", err)
+			if !backOff(ctx, &wait) {
+				return 0, nil, ctx.Err()
+			}
+		} else if heads = append(heads, more...); len(heads) >= len(patients) {
+			return last, heads, nil
 		}
 	}
 }
 
-// headIfForeign returns newest as a Link if this store cannot open it, and otherwise the zero
-// Link. A foreign commitment comes from another gateway, or from a store that this one has lost.
-func (c *committer) headIfForeign(m member, newest Committed, last uint64) (l fsm.Link, err error) {
-	if newest.Epoch == 0 || len(newest.Commitment) != 32 {
-		return l, nil
+// resetIfForeign drops a stay's commitments up to its head on the ledger if this store cannot open that
+// head. The next commitment then resets the chain.
+func (c *committer) resetIfForeign(s stay, head Committed) error {
+	epoch := int64(head.Epoch)
+	if epoch == 0 || !s.has(epoch) {
+		return nil
 	}
-	own, ok, err := c.store.Commitment(m.id, int64(newest.Epoch))
-	if store.IsUnreadable(err) || ok && bytes.Equal(own.Value, newest.Commitment) {
-		return l, nil // the row exists, although it may be damaged
+	own, ok, err := c.store.Commitment(s.id, epoch)
+	if store.IsUnreadable(err) || ok && bytes.Equal(own.Value, head.Commitment) {
+		return nil // the row exists, although it may be damaged
 	}
 	if err != nil && !errors.Is(err, store.ErrPatient) {
-		return l, err
+		return err
 	}
-	l = fsm.Link{Epoch: newest.Epoch, Leaf: unknownLeaf, Commitment: record.Hash(newest.Commitment)}
-	lost, err := c.lostThrough(last)
-	if l.Epoch <= lost {
-		l.By = c.g.path
+	lost := store.Run{From: s.From, To: epoch + 1}
+	switch absent, err := c.store.Absent(s.id); {
+	case store.IsUnreadable(err): // the committer abandons the stay
+		return nil
+	case err != nil || slices.Contains(absent.Lost, lost) || s.To <= absent.Erased:
+		return err
 	}
-	return l, err
+	c.log.Warn("commitment chain reset: the patient's earlier commitments cannot be opened here and are in no answer", "patient", s.logName(), "after_epoch", epoch)
+	return c.store.DropCommitments(s.id, lost)
 }
 
 var errStop = errors.New("stop iteration")
-
-// lostThrough returns the last epoch that this gateway committed before its store was created,
-// or 0. The store's first signed SAMPLE names that epoch; until there is one, the result is
-// last.
-func (c *committer) lostThrough(last uint64) (uint64, error) {
-	err := c.store.Samples(0, func(_ int64, sm store.Sample) error {
-		s := recordOf(sm)
-		if s == nil {
-			return nil // not signed yet
-		}
-		last = s.Previous
-		return errStop
-	})
-	if errors.Is(err, errStop) {
-		err = nil
-	}
-	return last, err
-}
 
 // checkStoreCurrent returns errOldStore if the store lacks the gateway's newest accepted SAMPLE,
 // which is that of epoch. A store without any SAMPLE that old counts as new, and commits only

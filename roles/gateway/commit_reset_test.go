@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"statnet/chain/record"
+	"statnet/test/fsmtest"
 	"statnet/test/must"
 )
 
@@ -53,11 +54,11 @@ func TestAnOldCopyIsRefused(t *testing.T) {
 	w := newCommitWorld(t)
 	w.open(t)
 	c := w.committer
-	must.OK(t, c.proveEpoch(t.Context(), firstEpoch, w.patients()))
+	must.OK(t, c.proveEpoch(t.Context(), firstEpoch, w.stays()))
 	if err := c.refresh(t.Context(), anyAge); err != nil {
 		t.Errorf("a store that is ahead of the ledger: %v", err)
 	}
-	w.foreign(w.patients()[0], firstEpoch+1)
+	w.foreign(w.stays()[0], firstEpoch+1)
 	w.open(t)
 	if err := w.committer.refresh(t.Context(), anyAge); !errors.Is(err, errOldStore) {
 		t.Errorf("refresh = %v, want %v", err, errOldStore)
@@ -73,7 +74,7 @@ func TestAnotherCopyWasHere(t *testing.T) {
 		c := w.committer
 		w.accept(t, 1)
 		k := w.prove(t)
-		w.foreign(w.patients()[0], uint64(k))
+		w.foreign(w.stays()[0], uint64(k))
 		time.Sleep(claimLifetime)
 		if done, err := c.post(t.Context(), w.row(t, k)); err != nil || done {
 			t.Fatal(done, err)
@@ -86,11 +87,11 @@ func TestAnotherCopyWasHere(t *testing.T) {
 	})
 }
 
-// TestAPatientFromAnotherGateway checks that a moved patient keeps the same pseudonym and is in
-// answers about the time after the move.
+// TestAPatientFromAnotherGateway checks that under protocol version 6 a moved patient's chain is reset
+// after the other gateway's last commitment.
 func TestAPatientFromAnotherGateway(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := provenLedger(t, 2)
+		l := fsmtest.Keyed(t, fsmtest.Options{Proofs: true, Patients: 2, Protocol: 6})
 		l.Accept("gateway/gw-2", l.SampleRecord("gateway/gw-2", firstEpoch))
 		l.Must("operator/op-1", l.Policy(policyOf("p-0001, p-0002, p-0003", "p-0004", "p-0001, p-0002, p-0003, p-0004")))
 		w := newCommitWorldOf(t, l, []string{"p-0001", "p-0002", "p-0003"})
@@ -113,4 +114,24 @@ func TestAPatientFromAnotherGateway(t *testing.T) {
 			t.Errorf("she is in the SAMPLEs of epochs %v, want those that gw-2 has not committed", epochs)
 		}
 	})
+}
+
+// TestOneVerifierCannotResetAChain covers the reports of a head with f = 1.
+func TestOneVerifierCannotResetAChain(t *testing.T) {
+	head := func(epoch uint64, commitment string) Committed {
+		return Committed{Epoch: epoch, Commitment: []byte(commitment)}
+	}
+	for name, tt := range map[string]struct {
+		reports []Committed
+		want    string // "" for an error
+	}{
+		"a later epoch":                  {[]Committed{head(9, "lie"), head(5, "true"), head(5, "true")}, "true"},
+		"another commitment":             {[]Committed{head(5, "true"), head(5, "lie"), head(5, "true")}, "true"},
+		"an epoch between honest ones":   {[]Committed{head(7, "new"), head(6, "lie"), head(5, "old")}, ""},
+		"one of two honest ones is late": {[]Committed{head(5, "true"), head(5, "lie"), head(4, "old")}, ""},
+	} {
+		if got, err := agreedHead(tt.reports, 1); string(got.Commitment) != tt.want || (err != nil) != (tt.want == "") {
+			t.Errorf("%s: %q, %v; want %q", name, got.Commitment, err, tt.want)
+		}
+	}
 }

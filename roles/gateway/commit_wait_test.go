@@ -73,7 +73,7 @@ func TestASampleIsTakenBackWhileItsProofsTravel(t *testing.T) {
 				pass(time.Minute)
 				w.expectStatus(t, firstEpoch, "rejected", "accepted", "accepted")
 				for _, s := range w.samples()[1:] {
-					for i, m := range w.patients() { // sorted, as the record is
+					for i, m := range w.stays() { // sorted, as the record is
 						if c, ok, err := w.Store.Commitment(m.id, int64(s.Epoch)); err != nil || !ok || !bytes.Equal(c.Value, s.Patients[i].Commitment) {
 							t.Errorf("SAMPLE of epoch +%d names another commitment than the store (%t, %v)", s.Epoch-firstEpoch, ok, err)
 						}
@@ -124,7 +124,7 @@ func TestEpochsBeforeOneInProgress(t *testing.T) {
 	w.open(t)
 	c := w.committer
 	for _, k := range []int64{firstEpoch, firstEpoch + 1} {
-		must.OK(t, c.proveEpoch(t.Context(), k, w.patients()))
+		must.OK(t, c.proveEpoch(t.Context(), k, w.stays()))
 	}
 	third, whose, err := c.nextEpoch()
 	if err != nil || third != firstEpoch+2 {

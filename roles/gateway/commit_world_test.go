@@ -131,15 +131,23 @@ func (w *world) vote(t *testing.T, code record.Code) {
 	})
 }
 
+// asVerifier calls f with the state as verifiers have it: with the commitments of all gateways.
+func (w *world) asVerifier(f func(*fsm.State)) {
+	w.ledger.View(func(s *fsm.State) {
+		s.SetCommitments(w.ledger.l.Index)
+		defer s.SetCommitments(ownCommitments{w.Gateway, s})
+		f(s)
+	})
+}
+
 // committed returns the verifiers' report of the patients' newest commitments.
 func (w *world) committed(_ context.Context, patients [][]byte) (last uint64, newest []Committed, err error) {
-	w.ledger.View(func(*fsm.State) {
-		index := w.ledger.l.Index
+	w.asVerifier(func(s *fsm.State) {
 		for _, p := range patients {
-			h := index.Newest(record.Pseudonym(p), 1<<24, 1<<60)
+			h := s.HeadAt(w.Gateway.path, record.Pseudonym(p))
 			newest = append(newest, Committed{Epoch: h.Epoch, Commitment: h.Commitment[:]})
 		}
-		last = index.Last(w.ledger.l.Gateways[0])
+		last = w.ledger.l.Index.Last(w.Gateway.path)
 	})
 	return last, newest, nil
 }
@@ -177,12 +185,17 @@ func (w *world) atRest(t *testing.T) {
 	t.Helper()
 	w.open(t)
 	w.Keys = realKey{t}
+	must.OK(t, w.decideLoss(t.Context()))
 }
 
 // resting runs a test of a gateway at rest, by the bubble's clock.
-func resting(t *testing.T, test func(t *testing.T, w *world)) {
+func resting(t *testing.T, test func(t *testing.T, w *world)) { restingUnder(t, fsm.Version, test) }
+
+// restingUnder is resting for a ledger that begins with a protocol version.
+func restingUnder(t *testing.T, protocol int, test func(t *testing.T, w *world)) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newCommitWorld(t)
+		l := fsmtest.Keyed(t, fsmtest.Options{Proofs: true, Patients: 2, Statistics: "mean, series, course", Protocol: protocol})
+		w := newCommitWorldOf(t, l, []string{"p-0001", "p-0002"})
 		w.roster = w.inForce
 		w.atRest(t)
 		test(t, w)
@@ -272,23 +285,37 @@ func (w *world) ask(from int64, change ...func(*record.Query)) {
 func (w *world) judged(t *testing.T) (a *record.Answer, wrong error) {
 	t.Helper()
 	a = w.answered(t)
-	w.ledger.View(func(s *fsm.State) {
-		q, _ := s.Query(w.id)
-		s.SetCommitments(w.ledger.l.Index)
-		wrong = s.CheckAnswer(q, "gateway/gw-1", a)
-		s.SetCommitments(ownCommitments{w.Gateway})
-	})
+	w.asVerifier(func(s *fsm.State) { wrong = s.CheckAnswer(s.PeekQuery(w.id), w.Gateway.path, a) })
 	return a, wrong
 }
 
 // expectAnswer queries all data and requires an answer that verifiers accept, with the given
-// numbers of included, omitted and reset patients.
-func (w *world) expectAnswer(t *testing.T, patients, omitted, anew int) {
+// numbers of included patients, of omitted ones, and of included ones who lack a part of their time.
+func (w *world) expectAnswer(t *testing.T, patients, omitted, partial int) {
 	t.Helper()
 	w.ask(firstEpoch)
-	if a, wrong := w.judged(t); wrong != nil || a.Patients() != patients || a.Omitted != uint64(omitted) || len(a.Anew) != anew {
-		t.Errorf("an answer of %d patients without %d, %d anew, judged %v; want %d, %d and %d", a.Patients(), a.Omitted, len(a.Anew), wrong, patients, omitted, anew)
+	a, wrong := w.judged(t)
+	if out, short := countLacking(a); wrong != nil || a.Patients() != patients || out != omitted || short != partial {
+		t.Errorf("an answer of %d patients without %d, %d in part, judged %v; want %d, %d and %d", a.Patients(), out, short, wrong, patients, omitted, partial)
 	}
+}
+
+// countLacking counts the patients who are omitted from an answer, and those who are in it in part. It
+// ignores epochs that are not committed yet.
+func countLacking(a *record.Answer) (omitted, partial int) {
+	seen := map[record.Pseudonym]bool{}
+	for _, o := range a.Omissions {
+		switch {
+		case seen[o.Patient] || o.Cause == record.CauseNotCommitted:
+			continue
+		case slices.Contains(a.AllPatients(), o.Patient):
+			partial++
+		default:
+			omitted++
+		}
+		seen[o.Patient] = true
+	}
+	return omitted, partial
 }
 
 // expectStatus requires the given statuses of consecutive SAMPLEs. "none" means that there is
@@ -313,7 +340,7 @@ func (w *world) expectSamples(t *testing.T, n int, when string) (shown []*record
 }
 
 // foreign has a SAMPLE of this gateway accepted that its store does not know.
-func (w *world) foreign(m member, epoch uint64) {
+func (w *world) foreign(m stay, epoch uint64) {
 	w.ledger.l.Accept("gateway/gw-1", w.ledger.l.SampleOf("gateway/gw-1", epoch, m.pseudonym))
 }
 

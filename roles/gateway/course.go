@@ -5,45 +5,42 @@ import (
 
 	"statnet/chain/course"
 	"statnet/chain/fsm"
+	"statnet/chain/record"
 	"statnet/crypto/zk"
 	"statnet/ecg/strip"
 	"statnet/stat"
 	"statnet/store"
 )
 
-// sealCourses encrypts each patient's states in the window to the querier. Patient trends are
-// not aggregated, so there is one part per patient. The other results are those of collectSums.
-func (g *Gateway) sealCourses(ctx context.Context, p *plan) (parts []store.Part, all []contribution, unreadable uint64, err error) {
+// sealCourses encrypts the patients' states in their segments to the querier. Patient trends are
+// not aggregated, so there is one part per contribution. The other results are those of collectSums.
+func (g *Gateway) sealCourses(ctx context.Context, p *plan) (parts []store.Part, all []contribution, omissions []record.Omission, err error) {
 	key, err := g.Fetch(ctx, p.query.Record.QuerierKey, course.PublicSize)
 	if err != nil {
-		return nil, nil, 0, err
+		return nil, nil, nil, err
 	}
-	if all, unreadable, err = g.collectSums(ctx, p); err != nil {
-		return nil, nil, 0, err
+	if all, omissions, err = g.collectSums(ctx, p); err != nil {
+		return nil, nil, nil, err
 	}
 	for _, x := range all {
 		part, err := g.sealCourse(p, x, key)
 		if err != nil {
-			return nil, nil, 0, x.wrapError(err)
+			return nil, nil, nil, x.wrapError(err)
 		}
 		parts = append(parts, part)
 	}
-	return parts, all, unreadable, nil
+	return parts, all, omissions, nil
 }
 
 func (g *Gateway) sealCourse(p *plan, x contribution, key []byte) (part store.Part, err error) {
-	var c course.Course
+	c := course.Course{Points: x.points}
 	if p.query.Proven() {
-		c.Points, err = g.committedPoints(p, x)
 		part.Proof = zk.Proof(c.Chain())
-	} else {
-		c.Points, err = g.closedPoints(p, x.member)
 	}
-	if err == nil && p.spec.ECG {
-		c.Strips, err = g.readStrips(x.member, c.RankStrips(endOf(p.from-1), endOf(p.to-1)))
-	}
-	if err != nil {
-		return part, err
+	if p.spec.ECG {
+		if c.Strips, err = g.readStrips(x.member, c.RankStrips(endOf(p.from-1), endOf(p.to-1))); err != nil {
+			return part, err
+		}
 	}
 	plain, err := c.Encode(int(p.to-p.from), p.spec.ECG)
 	if err != nil {
@@ -54,11 +51,11 @@ func (g *Gateway) sealCourse(p *plan, x contribution, key []byte) (part store.Pa
 	return part, err
 }
 
-// committedPoints returns a patient's states at the start of the window and after each committed
+// committedPoints returns a patient's states at the start of a segment and after each committed
 // epoch in it.
-func (g *Gateway) committedPoints(p *plan, x contribution) (points []course.Point, err error) {
+func (g *Gateway) committedPoints(q *fsm.Query, x contribution) (points []course.Point, err error) {
 	var links []fsm.Link
-	g.Ledger.View(func(s *fsm.State) { links = s.Links(p.query, x.Bound) })
+	g.Ledger.View(func(s *fsm.State) { links = s.Links(q, x.Bound) })
 	for i, l := range links {
 		var point course.Point
 		if point.State, err = g.stateAt(x.member, l); err != nil {
@@ -86,36 +83,48 @@ func committedNotes(o strip.Opening, rho [20]byte) strip.Opening {
 	return strip.Opening{}
 }
 
-// closedPoints is committedPoints for an unproven query. Its sums count from the start of the
-// window.
-func (g *Gateway) closedPoints(p *plan, m member) ([]course.Point, error) {
-	closed, err := g.closedThrough(m.id)
+// closedPoints is committedPoints for a stay's closed epochs in an unproven query. Its sums count
+// from the start of the span. noted reports whether a gateway with proofs would have a commitment.
+func (g *Gateway) closedPoints(s stay, span record.Span) (points []course.Point, noted bool, err error) {
+	from, to := epochAt(span.From), epochAt(span.To)
+	epochs, err := g.notedEpochs(s, from, to)
 	if err != nil {
-		return nil, err
-	}
-	noted, err := g.notedEpochs(p, m)
-	if err != nil {
-		return nil, err
+		return nil, false, err
 	}
 	points, sum := []course.Point{{}}, stat.Totals{}
-	for k := p.from; k < min(p.to, closed); k++ {
-		t, err := g.Store.Window(m.id, k, k+1)
+	for k := from; k < to; k++ {
+		t, err := g.Store.Window(s.id, k, k+1)
 		if err != nil {
-			return nil, err
+			return nil, false, err
 		}
-		if t == (stat.Totals{}) && !noted[k] {
+		if t == (stat.Totals{}) && !epochs[k] {
 			continue
 		}
 		sum.Add(t)
 		point := course.Point{State: course.StateOf(uint32(k), sum)}
-		if noted[k] {
-			if point.Notes, err = g.readNotes(m, point.Epoch); err != nil {
-				return nil, err
+		if epochs[k] {
+			if point.Notes, err = g.readNotes(s.member, point.Epoch); err != nil {
+				return nil, false, err
 			}
 		}
 		points = append(points, point)
 	}
-	return points, nil
+	return points, len(epochs) > 0, nil
+}
+
+// appendPoints appends the unproven points of a later segment, whose sums then continue the earlier ones.
+func appendPoints(points, later []course.Point) []course.Point {
+	if len(points) == 0 || len(later) == 0 {
+		return append(points, later...)
+	}
+	base := course.Totals(points[len(points)-1].State)
+	for _, p := range later[1:] {
+		sum := course.Totals(p.State)
+		sum.Add(base)
+		p.State = course.StateOf(p.Epoch, sum)
+		points = append(points, p)
+	}
+	return points
 }
 
 // readNotes returns the notes of an epoch. Damaged notes count as absent, since the sums are

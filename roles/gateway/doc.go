@@ -1,6 +1,6 @@
 // Package gateway implements the node that holds patient data. It stores its patients'
 // heartbeats on its own disk, commits to their sums every five minutes, and answers queries with
-// encrypted sums.
+// encrypted sums. It does both for the stays that the ledger gives it, also after a patient has left.
 //
 //	patches ──intake──▶ store (bbolt) ──▶ commit: prove ▸ post SAMPLE ▸ BATCH
 //	                       │ S_to − S_from

@@ -2,7 +2,6 @@ package gateway
 
 import (
 	"context"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"slices"
@@ -10,7 +9,6 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/roles/gateway/intake"
-	"statnet/store"
 )
 
 // Erasure is the result of one attempt to erase a patient.
@@ -31,9 +29,7 @@ const (
 
 var errStillHeld = errors.New("the policy still gives the patient to this gateway")
 
-// erasePatient erases a patient while recording continues for the others. It first ensures that
-// the source, the buffer, the committer and open queries can write no more of the patient's
-// data.
+// erasePatient erases a patient while recording continues for the others.
 func (g *Gateway) erasePatient(ctx context.Context, id string) (e Erasure, err error) {
 	if err := g.catchUpBriefly(ctx); err != nil {
 		return Erasure{Pending: pendingLedger + ": " + err.Error()}, nil
@@ -41,19 +37,33 @@ func (g *Gateway) erasePatient(ctx context.Context, id string) (e Erasure, err e
 	if own, ok := g.Config.Live().Gateway(g.Config.ID); ok && !own.Removed && slices.Contains(own.Patients, id) {
 		return e, errStillHeld
 	}
-	pseudonym := record.PseudonymOf(g.Config.Cluster.Name, id)
-	if e.Pending, err = g.pendingWork(member{id, pseudonym}); e.Pending != "" || err != nil {
+	m := g.memberOf(id)
+	if e, err = g.beginErasure(m); e.Pending != "" || err != nil {
+		return e, err
+	}
+	if err := g.Store.FinishErasures(ctx); err != nil {
+		return e, err
+	}
+	g.Config.Log.Info("patient erased", "patient", m.logName())
+	return e, nil
+}
+
+// beginErasure makes a patient's records unreadable, unless the source, a SAMPLE or an open query still
+// needs them. Epochs that are not committed yet never will be.
+func (g *Gateway) beginErasure(m member) (e Erasure, err error) {
+	g.erasing.Lock()
+	defer g.erasing.Unlock()
+	if e.Pending, err = g.pendingWork(m); e.Pending != "" || err != nil {
 		return e, err
 	}
 	if err := g.collector.Flush(); err != nil {
 		return e, err
 	}
-	if e.Found, err = g.Store.Erase(ctx, id); err != nil {
-		return e, err
-	}
-	g.committer.forgetPatient(id)
-	g.Config.Log.Info("patient erased", "patient", hex.EncodeToString(pseudonym[:]))
-	return e, nil
+	var until int64
+	g.Ledger.View(func(s *fsm.State) { until = EndOfStays(s, g.Config.ID, m.id) })
+	e.Found, err = g.Store.BeginErasure(m.id, until)
+	g.committer.forgetPatient(m.id)
+	return e, err
 }
 
 // pendingWork describes the work that still needs a departed patient's records, or returns "".
@@ -61,7 +71,6 @@ func (g *Gateway) pendingWork(m member) (string, error) {
 	if g.collector.State(m.id) == intake.Running {
 		return pendingPatch, nil
 	}
-	g.committer.discardUnsaved()
 	waiting, err := g.committer.undecided()
 	if err != nil {
 		return "", err
@@ -79,8 +88,8 @@ func (g *Gateway) pendingWork(m member) (string, error) {
 	return "", nil
 }
 
-// openQueriesAbout returns the queries about the patient that were registered while this gateway
-// held the patient and that still accept answers.
+// openQueriesAbout returns the queries that ask this gateway about a segment of the patient and
+// still accept answers.
 func (g *Gateway) openQueriesAbout(m member) (ids []record.Hash) {
 	g.Ledger.View(func(s *fsm.State) {
 		for _, q := range s.OpenQueries() {
@@ -90,19 +99,4 @@ func (g *Gateway) openQueriesAbout(m member) (ids []record.Hash) {
 		}
 	})
 	return ids
-}
-
-// discardUnsaved prevents the epoch that is being proven from being stored, because its patients
-// may have been chosen under an earlier policy. The committer proves it again.
-func (c *committer) discardUnsaved() {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.rewind = true
-}
-
-// erasedHere reports whether this gateway signed a commitment that its store can no longer open: the
-// SAMPLE is there, and the patient's rows were erased.
-func (o ownCommitments) erasedHere(id string, l fsm.Link) bool {
-	sm, ok, err := o.g.Store.Sample(int64(l.Epoch))
-	return err == nil && ok && sm.Status == store.SampleAccepted && slices.Contains(sm.Patients, id)
 }

@@ -2,23 +2,11 @@ package gateway
 
 import (
 	"errors"
-	"strings"
 	"testing"
 
-	"statnet/chain/record"
 	"statnet/store"
 	"statnet/test/must"
 )
-
-// placeSecond logs a policy in which gw-1 has p-0001 and, if held, p-0002.
-func (w *world) placeSecond(held bool) {
-	l := w.ledger.l
-	own, cohort := "p-0001, p-0002", strings.Join(l.Cluster.Cohorts[0].Patients, ", ")
-	if !held {
-		own, cohort = "p-0001", strings.ReplaceAll(cohort, "p-0002, ", "")
-	}
-	w.ledger.change(func() { l.Must("operator/op-1", l.Policy(policyOf(own, "p-0003, p-0004", cohort))) })
-}
 
 // expectErasure tries to erase p-0002, and wants it to be done or to wait for pending.
 func (w *world) expectErasure(t *testing.T, pending string) {
@@ -44,7 +32,7 @@ func TestAnErasureWaitsForWhatNeedsHerRecords(t *testing.T) {
 			t.Fatalf("while the policy has her: %v, want %v", err, errStillHeld)
 		}
 		w.ask(firstEpoch)
-		w.placeSecond(false)
+		w.place("")
 		w.expectErasure(t, PendingSample)
 		w.takeBatch(t)
 		w.expectErasure(t, pendingQuery)
@@ -53,60 +41,65 @@ func TestAnErasureWaitsForWhatNeedsHerRecords(t *testing.T) {
 		}
 		w.expectErasure(t, "")
 		w.accept(t, 1)
-		w.expectAnswer(t, 1, 0, 0)
+		w.expectOmissions(t, firstEpoch, "p-0002 erased 0-3")
 	})
 }
 
 // TestAProofUnderWayIsNotStoredAfterAnErasure covers an epoch whose patients were chosen before
-// the discharge. The other patient's commitment is made again.
+// the erasure. The other patient's commitment is made again.
 func TestAProofUnderWayIsNotStoredAfterAnErasure(t *testing.T) {
 	resting(t, func(t *testing.T, w *world) {
 		w.accept(t, 1)
 		w.takeBatch(t)
-		k, members, err := w.committer.nextEpoch()
-		if err != nil || len(members) != 2 {
-			t.Fatal(members, err)
+		k, stays, err := w.committer.nextEpoch()
+		if err != nil || len(stays) != 2 {
+			t.Fatal(stays, err)
 		}
 		made := map[string]store.Commitment{}
-		for _, m := range members {
+		for _, m := range stays {
 			made[m.id], _, err = w.committer.commitEpoch(t.Context(), m, k)
 			must.OK(t, err)
 		}
-		w.placeSecond(false)
-		expectDiscarded := func(when string) {
-			t.Helper()
-			must.OK(t, w.committer.saveCommitments(k, made))
-			if _, there, err := w.Store.Commitment("p-0002", k); there || err != nil {
-				t.Fatalf("the patient's commitment is stored %s: %t, %v", when, there, err)
-			}
-		}
-		_, err = w.pendingWork(members[1])
-		must.OK(t, err)
-		expectDiscarded("between the erasure's checks and the deletion")
+		w.place("")
 		w.expectErasure(t, "")
-		expectDiscarded("after the erasure")
+		must.OK(t, w.committer.saveCommitments(k, made))
+		if _, there, err := w.Store.Commitment("p-0002", k); there || err != nil {
+			t.Fatalf("the patient's commitment is stored after the erasure: %t, %v", there, err)
+		}
 		if again := w.commit(t); again != k {
 			t.Errorf("the other patient's next commitment is of epoch %d, want %d", again, k)
 		}
+		w.commitAll(t)
+		must.Equal(t, w.epochsOf("p-0002"), "0")
 	})
 }
 
-// TestAnErasedPatientIsReadmitted checks that answers declare the patient omitted until the new
-// chain begins. The verifiers require that, because they still have the old commitments.
+// TestAnErasedPatientIsReadmitted erases a patient at her former gateway while another one holds her, and
+// brings her back. Her source delivers the erased time again, which must stay erased.
 func TestAnErasedPatientIsReadmitted(t *testing.T) {
-	resting(t, func(t *testing.T, w *world) {
-		w.accept(t, 3)
-		w.takeBatch(t)
-		w.placeSecond(false)
+	onAWard(t, func(t *testing.T, w *world) {
+		w.place("gw-2")
 		w.expectErasure(t, "")
-		w.placeSecond(true)
-		w.expectAnswer(t, 1, 1, 0)
-		w.ask(firstEpoch, func(q *record.Query) { q.To = (firstEpoch + 1) * record.WindowGrain })
-		if a, wrong := w.judged(t); wrong != nil || a.Omitted != 1 {
-			t.Errorf("a window before her last commitment: %d omitted, judged %v", a.Omitted, wrong)
-		}
-		w.beatIn(t, firstEpoch+3, "p-0001", "p-0002")
-		w.accept(t, 1)
-		w.expectAnswer(t, 2, 0, 1)
+		w.expectOmissions(t, firstEpoch, "p-0002 erased 0-3")
+		w.passTo(t, 6)
+		w.place("gw-1")
+		w.record(t, firstEpoch, 8, "p-0002")
+		w.passTo(t, 8)
+		w.atRest(t)
+		w.expectOmissions(t, firstEpoch, "p-0002 erased 0-4")
+		w.expectBeats(t, firstEpoch, w.beats(t, "p-0001", 0, 3)+w.beats(t, "p-0002", 7, 8))
+		must.Equal(t, w.beats(t, "p-0002", 0, 4), 0)
+		must.Equal(t, w.logs.Count("chain reset"), 0)
+	})
+}
+
+// TestAnErasureDoesNotWaitForOtherSegments covers an open query about the patient's time at another
+// gateway.
+func TestAnErasureDoesNotWaitForOtherSegments(t *testing.T) {
+	onAWard(t, func(t *testing.T, w *world) {
+		w.place("gw-2")
+		w.passTo(t, 6)
+		w.ask(firstEpoch + 4)
+		w.expectErasure(t, "")
 	})
 }

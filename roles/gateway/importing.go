@@ -3,7 +3,6 @@ package gateway
 import (
 	"slices"
 
-	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/wire"
 )
@@ -14,24 +13,16 @@ func (g *Gateway) importProgress() wire.Import {
 	return wire.Import{Running: running, Percent: uint32(percent)}
 }
 
-// noDataOutcome returns the outcome for a query that cannot be answered for lack of these patients'
-// heartbeats: DeclinedImporting if the heartbeats are still to come from their history, otherwise
-// DeclinedNoData.
-func (g *Gateway) noDataOutcome(q *fsm.Query, patients []member) record.AnswerOutcome {
-	if slices.ContainsFunc(patients, func(m member) bool { return g.collector.Importing(m.id) || g.awaitsCommitment(q, m) }) {
-		return record.DeclinedImporting
+// declineNoData declines a query for lack of the heartbeats of some segments. The outcome is
+// DeclinedImporting if they are still to come from a history or from the backlog of a starting
+// gateway. Otherwise it is DeclinedNoData, with the omissions.
+func (g *Gateway) declineNoData(p *plan, lacking []segment, omissions []record.Omission, reason error) error {
+	uncommitted := slices.ContainsFunc(omissions, func(o record.Omission) bool { return o.Cause == record.CauseNotCommitted })
+	if uncommitted && p.query.Proven() && !g.committer.backlogDone() ||
+		slices.ContainsFunc(lacking, func(x segment) bool { return g.collector.Importing(x.id) }) {
+		return &declined{outcome: record.DeclinedImporting, reason: reason}
 	}
-	return record.DeclinedNoData
-}
-
-// awaitsCommitment reports whether the patient has heartbeats in the window of a proven query
-// while the gateway is still committing its backlog.
-func (g *Gateway) awaitsCommitment(q *fsm.Query, m member) bool {
-	if !q.Proven() || g.committer.backlogDone() {
-		return false
-	}
-	stored, err := g.closedSums(m, fsm.Bound{Span: q.Record.Window()})
-	return err == nil && hasBeats(stored)
+	return &declined{outcome: record.DeclinedNoData, reason: reason, omissions: omissions}
 }
 
 // backlogDone reports whether every epoch stored at start-up has been committed and decided.

@@ -9,11 +9,14 @@ import (
 
 // metrics returns the gateway's monitoring metrics. None describes an individual patient.
 func (g *Gateway) metrics() []metrics.Sample {
+	stays := latestOfEach(g.stays())
 	var size, committed uint64
 	g.Ledger.View(func(l *fsm.State) {
 		size = l.Size()
-		for _, ps := range g.own.pseudonyms() {
-			committed = max(committed, l.HeadAt(g.path, ps).Epoch)
+		for _, s := range stays {
+			if head := l.HeadAt(g.path, s.pseudonym); head.Leaf != unknownLeaf {
+				committed = max(committed, head.Epoch)
+			}
 		}
 	})
 	rows := g.Buffer.Total()
@@ -29,7 +32,7 @@ func (g *Gateway) metrics() []metrics.Sample {
 		return out
 	}
 	out = append(out, metrics.Sample{Name: "committed_through_seconds", Help: "end of the newest epoch that verifiers accepted, Unix time, 0 for none",
-		Value: float64(secondsThrough(committed))})
+		Value: float64(secondsThrough(max(committed, g.committer.lastReport().last)))})
 	open, err := g.committer.undecided()
 	if err != nil {
 		return out

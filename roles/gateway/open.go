@@ -137,8 +137,27 @@ func fetchCommitted(ctx context.Context, n *node.Node, patients [][]byte) (last 
 	slices.SortFunc(all, func(a, b answer) int { return cmp.Compare(b.last, a.last) })
 	last = all[live.F()].last
 	for i := range patients {
-		slices.SortFunc(all, func(a, b answer) int { return cmp.Compare(b.newest[i].Epoch, a.newest[i].Epoch) })
-		newest = append(newest, all[live.F()].newest[i])
+		head, err := agreedHead(project(all, func(a answer) Committed { return a.newest[i] }), live.F())
+		if err != nil {
+			return 0, nil, fmt.Errorf("fetch accepted commitments: %w", err)
+		}
+		newest = append(newest, head)
 	}
 	return last, newest, nil
+}
+
+// agreedHead returns the reported head with the (f+1)th highest epoch. More than f verifiers must report
+// it, because the gateway deletes its commitments if it cannot open the head.
+func agreedHead(reports []Committed, f int) (Committed, error) {
+	slices.SortFunc(reports, func(a, b Committed) int { return cmp.Compare(b.Epoch, a.Epoch) })
+	votes := map[string]int{}
+	for _, r := range reports {
+		if r.Epoch != reports[f].Epoch {
+			continue
+		}
+		if votes[string(r.Commitment)]++; r.Epoch == 0 || votes[string(r.Commitment)] > f {
+			return r, nil
+		}
+	}
+	return Committed{}, fmt.Errorf("fewer than %d verifiers agree on a commitment of epoch %d", f+1, reports[f].Epoch)
 }

@@ -159,6 +159,10 @@ func (g *Gateway) patchStates() (out []PatchState) {
 			ids = append(ids, p.Patient)
 		}
 	}
+	latest := map[string]stayID{}
+	for _, s := range g.recentStays() {
+		latest[s.id] = s.key()
+	}
 	for _, id := range ids {
 		s := PatchState{Patient: id, State: "no patch"}
 		if p, ok := patches[id]; ok {
@@ -171,7 +175,7 @@ func (g *Gateway) patchStates() (out []PatchState) {
 			}
 			s.MadeUp = p.Synthetic
 		}
-		if why := g.committer.abandonCause(id); why != nil && !s.Waits() {
+		if why := g.committer.abandonCause(latest[id]); why != nil && !s.Waits() {
 			s.State = OmittedPrefix + why.Error()
 		}
 		if b, ok, err := g.Store.LastBeat(id); err == nil && ok {

@@ -73,14 +73,18 @@ func (l *ledger) apply(leaf []byte) (index uint64, err error) {
 	return index, err
 }
 
-// tip is a patient's newest commitment, waiting or accepted.
-func (l *ledger) tip(p record.Pseudonym) fsm.Link {
+// tip is a chain's newest commitment, waiting or accepted.
+func (l *ledger) tip(chain fsm.ChainID) fsm.Link {
 	for _, s := range slices.Backward(l.shown[len(l.shown)-len(l.waiting):]) {
-		if i := slices.IndexFunc(s.Patients, func(c record.Commitment) bool { return c.Patient == p }); i >= 0 {
+		if i := slices.IndexFunc(s.Patients, func(c record.Commitment) bool { return l.l.State.ChainAt(c.Patient, s.Epoch) == chain }); i >= 0 {
 			return fsm.Link{Epoch: s.Epoch, Beatless: s.BeatlessAt(i)}
 		}
 	}
-	return l.l.Index.Newest(p, 1<<24, 1<<60)
+	head := l.l.Index.Newest(chain.Patient, uint64(epochAt(chain.Span.To)), 1<<60)
+	if head.Epoch < uint64(epochAt(chain.Span.From)) {
+		return fsm.Link{}
+	}
+	return head
 }
 
 // show returns the verifiers' response to a SAMPLE.

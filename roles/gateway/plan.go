@@ -13,11 +13,13 @@ import (
 	"statnet/store"
 )
 
-// declined is the error for a query that this gateway will not answer. The outcome is signed and
-// submitted; the reason stays in the gateway's log.
+// declined is the error for a query that this gateway will not answer. The outcome and the omissions
+// are signed and submitted; the reason stays in the gateway's log.
 type declined struct {
 	outcome record.AnswerOutcome
 	reason  error // names patients by pseudonym only
+
+	omissions []record.Omission // only with record.DeclinedNoData
 }
 
 // Error implements error.
@@ -27,7 +29,7 @@ func (d *declined) Error() string { return outcomeText(d.outcome) + ": " + d.rea
 func (d *declined) Unwrap() error { return d.reason }
 
 func decline(o record.AnswerOutcome, format string, args ...any) error {
-	return &declined{o, fmt.Errorf(format, args...)}
+	return &declined{outcome: o, reason: fmt.Errorf(format, args...)}
 }
 
 // outcomeText describes an outcome for the log.
@@ -59,15 +61,15 @@ func (g *Gateway) refuse(ctx context.Context, q *fsm.Query, cause error) (store.
 		return store.Answer{}, cause
 	case errors.As(cause, &d):
 		g.queryLog(q.ID).Warn("declined", "outcome", outcomeText(d.outcome), "reason", d.reason)
-		return g.signRefusal(q, d.outcome)
+		return g.signRefusal(q, d.outcome, d.omissions...)
 	}
 	g.queryLog(q.ID).Error("declined", "outcome", outcomeText(record.DeclinedInternal), "reason", cause)
 	return g.signRefusal(q, record.DeclinedInternal)
 }
 
-// signRefusal signs an ANSWER that declines q. It contains an outcome code and names no patient.
-func (g *Gateway) signRefusal(q *fsm.Query, o record.AnswerOutcome) (store.Answer, error) {
-	leaf, err := record.Seal(g.origin, g.Signer, &record.Answer{QueryID: q.ID, Outcome: o, HomeServer: g.homeOf(q)})
+// signRefusal signs an ANSWER that declines q. It names patients only in its omissions.
+func (g *Gateway) signRefusal(q *fsm.Query, o record.AnswerOutcome, omissions ...record.Omission) (store.Answer, error) {
+	leaf, err := record.Seal(g.origin, g.Signer, &record.Answer{QueryID: q.ID, Outcome: o, HomeServer: g.homeOf(q), Omissions: omissions})
 	return store.Answer{Leaf: leaf}, err
 }
 
@@ -75,24 +77,24 @@ func (g *Gateway) signRefusal(q *fsm.Query, o record.AnswerOutcome) (store.Answe
 // ANSWER for it, not even a refusal.
 var errNotAsked = errors.New("query covers no patient of this gateway")
 
-// member identifies one of this gateway's patients.
-type member struct {
-	id        string // as in cluster.yaml; never leaves the process
-	pseudonym record.Pseudonym
+// segment is the time of one stay about which a query asks; see [fsm.Segment].
+type segment struct {
+	stay
+	span record.Span
 }
 
-// wrapError adds the patient's pseudonym to err, because the store's errors name no patient.
-func (m member) wrapError(err error) error { return fmt.Errorf("patient %x: %w", m.pseudonym, err) }
+// epochs returns the segment's epochs, half open.
+func (x segment) epochs() (from, to int64) { return epochAt(x.span.From), epochAt(x.span.To) }
 
 // plan is a permitted query with the parameters of this gateway's answer.
 type plan struct {
 	query    *fsm.Query
 	spec     stat.Spec
-	from, to int64    // epochs, half open
-	members  []member // sorted by pseudonym, as are the parts of an answer
-	partSize int      // maximum number of contributions in one part
-	budget   uint64   // each patient's daily budget
-	cost     uint64   // budget units that this answer costs
+	from, to int64     // epochs, half open
+	segments []segment // sorted by pseudonym and time, as are the parts of an answer
+	partSize int       // maximum number of contributions in one part
+	budget   uint64    // each patient's daily budget
+	cost     uint64    // budget units that this answer costs
 }
 
 // planAnswer checks the policy, the overflow bounds and the window against this gateway's own
@@ -107,7 +109,7 @@ func (g *Gateway) planAnswer(registered *fsm.Query) (*plan, error) {
 	// gateway's parts), before anything is computed or encrypted.
 	allowed, err := registered.PlanFor(g.Config.Cluster)
 	if err != nil {
-		return nil, &declined{record.DeclinedPolicy, err}
+		return nil, &declined{outcome: record.DeclinedPolicy, reason: err}
 	}
 	if !slices.Contains(allowed.Asked, g.path) {
 		return nil, errNotAsked
@@ -117,19 +119,28 @@ func (g *Gateway) planAnswer(registered *fsm.Query) (*plan, error) {
 	}
 	spec, err := stat.ParseSpec(q.Statistic, q.Params)
 	if err != nil {
-		return nil, &declined{record.DeclinedPolicy, err}
+		return nil, &declined{outcome: record.DeclinedPolicy, reason: err}
 	}
-	var members []member
-	g.Ledger.View(func(s *fsm.State) {
-		for _, x := range registered.SegmentsAt(g.path) { // sorted, which keeps the parts sorted
-			id, _ := s.PatientID(x.Patient)
-			members = append(members, g.own.add(g.Config.Cluster.Name, id)...)
-		}
-	})
-	members = slices.Compact(members)
 	return &plan{
-		query: registered, spec: spec, members: members, partSize: allowed.PartSize,
+		query: registered, spec: spec, segments: g.segmentsOf(registered), partSize: allowed.PartSize,
 		from: int64(q.From / record.WindowGrain), to: int64(q.To / record.WindowGrain),
 		cost: uint64(allowed.Cost), budget: uint64(max(allowed.Budget, 1)), // 0 would be no limit
 	}, nil
+}
+
+// segmentsOf returns the segments about which q asks this gateway. It waits for an erasure that made its
+// checks before q arrived; a later one waits for the answer.
+func (g *Gateway) segmentsOf(q *fsm.Query) (out []segment) {
+	g.erasing.Lock()
+	defer g.erasing.Unlock()
+	g.Ledger.View(func(s *fsm.State) {
+		for _, x := range q.SegmentsAt(g.path) {
+			for _, held := range s.StaysOf(x.Patient) {
+				if held.Span().Contains(x.Span) {
+					out = append(out, segment{g.stayOf(held), x.Span})
+				}
+			}
+		}
+	})
+	return out
 }

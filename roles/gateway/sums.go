@@ -2,41 +2,46 @@ package gateway
 
 import (
 	"context"
-	"encoding/hex"
 	"errors"
 	"fmt"
-	"slices"
-	"time"
+	"sort"
 
 	"statnet/chain/course"
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/crypto/zk"
-	"statnet/internal/node/clock"
-	"statnet/roles/gateway/intake"
 	"statnet/stat"
 	"statnet/store"
 )
 
-// closedPoll is the polling interval while a live patch has not closed the query's window.
-const closedPoll = time.Second
-
 // contribution is one patient's input to an answer. In a proven answer a patient has one for
-// each span of time that the query covers; otherwise one contribution covers all spans.
+// each segment; otherwise one contribution covers all her segments.
 type contribution struct {
 	member
 	fsm.Bound // the span and, with proofs, the commitments that are opened
 	window    stat.Totals
-	cells     []stat.Totals // one per cell of a profile
-	recorded  []record.Span // the time with heartbeats, if the answer declares it
+	cells     []stat.Totals  // one per cell of a profile
+	recorded  []record.Span  // the time with heartbeats, if the answer declares it
+	points    []course.Point // of a course
+	noted     bool           // a course has an epoch with notes
 }
 
-func memberOf(x contribution) member              { return x.member }
+// add merges the contribution of a later segment into x.
+func (x *contribution) add(later contribution) {
+	x.window.Add(later.window)
+	for i, t := range later.cells {
+		x.cells[i].Add(t)
+	}
+	x.recorded = record.Join(append(x.recorded, later.recorded...))
+	x.points = appendPoints(x.points, later.points)
+}
+
+func patientOf(x contribution) member             { return x.member }
 func pseudonymOf(x contribution) record.Pseudonym { return x.pseudonym }
 func boundOf(x contribution) fsm.Bound            { return x.Bound }
 
-// project returns one attribute of every contribution.
-func project[T any](all []contribution, of func(contribution) T) []T {
+// project returns one attribute of every element.
+func project[E, T any](all []E, of func(E) T) []T {
 	out := make([]T, len(all))
 	for i, x := range all {
 		out[i] = of(x)
@@ -51,76 +56,93 @@ func project[T any](all []contribution, of func(contribution) T) []T {
 // nothing else.
 func hasBeats(t stat.Totals) bool { return t.N > 0 || t.Pauses > 0 }
 
-// collectSums returns the contributions to an answer. Each patient is included completely or not
-// at all. unreadable counts the patients omitted because their rows are damaged or their states
-// are not in this store, as after a move from another gateway.
-func (g *Gateway) collectSums(ctx context.Context, p *plan) (in []contribution, unreadable uint64, err error) {
+// collectSums returns the contributions to an answer, and what they lack. It declines if there is no
+// contribution.
+func (g *Gateway) collectSums(ctx context.Context, p *plan) (in []contribution, omissions []record.Omission, err error) {
+	if err := g.decideLoss(ctx); err != nil {
+		return nil, nil, err
+	}
 	if p.query.Proven() {
 		g.syncCommitments(ctx, p.query)
 	} else if err := g.awaitClosed(ctx, p); err != nil {
-		return nil, 0, err
+		return nil, nil, err
 	}
-	var lost error
-	for _, m := range p.members {
-		own, err := g.contributionsOf(p, m)
-		switch {
-		case store.IsUnreadable(err) || errors.Is(err, errChainLost):
-			g.queryLog(p.query.ID).Warn("patient omitted from the answer", "patient", hex.EncodeToString(m.pseudonym[:]), "err", err)
-			unreadable, lost = unreadable+1, m.wrapError(err)
-		case err != nil:
-			return nil, 0, &declined{record.DeclinedInternal, m.wrapError(err)}
-		}
-		in = append(in, own...)
-	}
-	switch {
-	case len(in) > 0:
-		return in, unreadable, nil
-	case lost != nil:
-		return nil, 0, &declined{record.DeclinedInternal, lost}
-	default:
-		return nil, 0, decline(g.noDataOutcome(p.query, p.members), "no heartbeats of %d patients in %d epochs", len(p.members), p.to-p.from)
-	}
-}
-
-// contributionsOf returns one patient's contributions, or none if they contain no heartbeats. A
-// patient trend also includes a patient who has only notes, regardless of their content, because
-// other nodes can see which patients an answer includes.
-func (g *Gateway) contributionsOf(p *plan, m member) (out []contribution, err error) {
-	var all stat.Totals
-	for _, b := range g.boundsOf(p.query, m) {
-		x, err := g.readSpan(p.query, m, b)
+	for rest := p.segments; len(rest) > 0; {
+		n := sort.Search(len(rest), func(i int) bool { return rest[i].member != rest[0].member })
+		own, omitted, err := g.contributionsOf(p, rest[:n])
 		if err != nil {
-			return nil, err
+			return nil, nil, rest[0].wrapError(err)
 		}
-		all.Add(x.window)
-		if len(out) == 0 || p.query.Proven() {
-			out = append(out, x)
-			continue
-		}
-		out[0].window, out[0].recorded = all, append(out[0].recorded, x.recorded...)
-		for i, t := range x.cells {
-			out[0].cells[i].Add(t)
-		}
+		in, omissions, rest = append(in, own...), append(omissions, omitted...), rest[n:]
 	}
-	if hasBeats(all) || p.query.Course() && p.query.Proven() {
-		return out, nil
+	if len(in) == 0 {
+		return nil, nil, g.declineNoData(p, p.segments, omissions, fmt.Errorf("no heartbeats in %d segments of %d epochs", len(p.segments), p.to-p.from))
 	}
-	if !p.query.Course() {
-		return nil, nil
-	}
-	if noted, err := g.notedEpochs(p, m); err != nil || len(noted) == 0 {
-		return nil, err
-	}
-	return out, nil
+	return in, omissions, nil
 }
 
-// readSpan returns a patient's contribution for one span.
-func (g *Gateway) readSpan(q *fsm.Query, m member, b fsm.Bound) (x contribution, err error) {
-	x = contribution{member: m, Bound: b}
+// reading is the result of reading one segment.
+type reading struct {
+	segment
+	sums    *contribution // nil if the segment is damaged or, with proofs, has no commitment
+	damaged bool
+}
+
+// contributionsOf returns the contributions and omissions of one patient's segments. There is no
+// contribution if they contain no heartbeats. A patient trend also includes a patient who has only
+// notes, regardless of their content, because other nodes can see which patients an answer includes.
+func (g *Gateway) contributionsOf(p *plan, segments []segment) (in []contribution, omissions []record.Omission, err error) {
+	readings, included := make([]reading, len(segments)), false
+	for i, x := range segments {
+		if readings[i], err = g.readSegment(p.query, x); err != nil {
+			return nil, nil, err
+		}
+		sums := readings[i].sums
+		included = included || sums != nil && (hasBeats(sums.window) || sums.noted)
+	}
+	for _, r := range readings {
+		omitted, err := g.omissionsOf(p, r, included)
+		if err != nil {
+			return nil, nil, err
+		}
+		switch omissions = append(omissions, omitted...); {
+		case !included || r.sums == nil:
+		case len(in) == 0 || p.query.Proven():
+			in = append(in, *r.sums)
+		default:
+			in[0].add(*r.sums)
+		}
+	}
+	return in, omissions, nil
+}
+
+// readSegment reads a segment completely or not at all. For a proven query it opens the commitments
+// that were accepted before the query.
+func (g *Gateway) readSegment(q *fsm.Query, x segment) (reading, error) {
+	bounds := []fsm.Bound{{Patient: x.pseudonym, Span: x.span}}
+	if q.Proven() {
+		g.Ledger.View(func(s *fsm.State) {
+			bounds = s.Bounds(q, []fsm.Segment{{Patient: x.pseudonym, Gateway: g.path, Span: x.span}})
+		})
+	}
+	if len(bounds) == 0 {
+		return reading{segment: x}, nil
+	}
+	sums, err := g.readSpan(q, x.stay, bounds[0])
+	if store.IsUnreadable(err) || errors.Is(err, errChainLost) {
+		g.queryLog(q.ID).Warn("patient omitted from the answer", "patient", x.logName(), "err", err)
+		return reading{segment: x, damaged: true}, nil
+	}
+	return reading{segment: x, sums: &sums}, err
+}
+
+// readSpan returns a stay's contribution for one span.
+func (g *Gateway) readSpan(q *fsm.Query, s stay, b fsm.Bound) (x contribution, err error) {
+	x = contribution{member: s.member, Bound: b}
 	sums := g.committedSums
 	if !q.Proven() {
 		// More epochs may close during the reads below, which must all cover the same epochs.
-		if b.Span, err = g.closedPart(m, b.Span); err != nil {
+		if b.Span, err = g.closedPart(s.member, b.Span); err != nil {
 			return x, err
 		}
 		sums = g.closedSums
@@ -129,38 +151,26 @@ func (g *Gateway) readSpan(q *fsm.Query, m member, b fsm.Bound) (x contribution,
 		}
 	}
 	var cells []fsm.Bound
-	g.Ledger.View(func(s *fsm.State) { cells = s.CellBounds(q, b) })
+	g.Ledger.View(func(state *fsm.State) { cells = state.CellBounds(q, b) })
 	x.cells = make([]stat.Totals, len(cells))
 	for i, cell := range cells {
-		if x.cells[i], err = sums(m, cell); err != nil {
+		if x.cells[i], err = sums(s.member, cell); err != nil {
 			return x, err
 		}
 	}
-	if x.window, err = sums(m, b); err != nil || !q.Declares() || b.Span.Empty() {
-		return x, err
-	}
-	runs, err := g.Store.Recorded(m.id, int64(b.Span.From/stat.EpochSeconds), int64(b.Span.To/stat.EpochSeconds))
-	for _, r := range runs {
-		x.recorded = append(x.recorded, record.Span{From: uint64(r.From) * stat.EpochSeconds, To: uint64(r.To) * stat.EpochSeconds})
+	switch x.window, err = sums(s.member, b); {
+	case err != nil || b.Span.Empty():
+	case q.Course() && q.Proven():
+		x.points, err = g.committedPoints(q, x)
+		x.noted = true
+	case q.Course():
+		x.points, x.noted, err = g.closedPoints(s, b.Span)
+	case q.Declares():
+		var runs []store.Run
+		runs, err = g.Store.Recorded(s.id, epochAt(b.Span.From), epochAt(b.Span.To))
+		x.recorded = project(runs, spanOf)
 	}
 	return x, err
-}
-
-// boundsOf returns the spans of a patient's time that q covers. For a proven query these are the
-// spans with commitments that were accepted before q and that this store can open.
-func (g *Gateway) boundsOf(q *fsm.Query, m member) (out []fsm.Bound) {
-	segments := slices.DeleteFunc(q.SegmentsAt(g.path), func(x fsm.Segment) bool { return x.Patient != m.pseudonym })
-	if !q.Proven() {
-		for _, x := range segments {
-			out = append(out, fsm.Bound{Patient: m.pseudonym, Span: x.Span})
-		}
-		return out
-	}
-	g.Ledger.View(func(s *fsm.State) { out = s.Bounds(q, segments) })
-	if len(out) > 0 && out[len(out)-1].End.Epoch <= g.committer.foreignHead(m.id).Epoch {
-		return nil
-	}
-	return out
 }
 
 // committedSums returns the difference between the committed states at the two ends of b. It
@@ -184,7 +194,7 @@ func (g *Gateway) boundStates(m member, b fsm.Bound) (start, end zk.State, err e
 // stateAt returns the opening of a commitment on the ledger.
 func (g *Gateway) stateAt(m member, l fsm.Link) (state zk.State, err error) {
 	if l.Leaf == 0 {
-		return state, nil // enrolment
+		return state, nil // the start of the chain
 	}
 	c, ok, err := g.Store.Commitment(m.id, int64(l.Epoch))
 	if errors.Is(err, store.ErrPatient) { // no data yet
@@ -222,7 +232,7 @@ func (g *Gateway) closedPart(m member, span record.Span) (record.Span, error) {
 
 // closedSums returns a patient's sums over closed epochs.
 func (g *Gateway) closedSums(m member, b fsm.Bound) (t stat.Totals, err error) {
-	from, to := int64(b.Span.From/stat.EpochSeconds), int64(b.Span.To/stat.EpochSeconds)
+	from, to := epochAt(b.Span.From), epochAt(b.Span.To)
 	if from >= to {
 		return t, nil
 	}
@@ -239,54 +249,5 @@ func (g *Gateway) recordedSums(m member, b fsm.Bound) (stat.Totals, error) {
 	if b.Span.Empty() {
 		return stat.Totals{}, nil
 	}
-	return g.Store.RecordedWindow(m.id, int64(b.Span.From/stat.EpochSeconds), int64(b.Span.To/stat.EpochSeconds))
-}
-
-// awaitClosed blocks until no beat can still enter any patient's window. It does not wait for
-// patches that have ended or failed.
-func (g *Gateway) awaitClosed(ctx context.Context, p *plan) error {
-	for wait := time.Duration(0); ; wait = closedPoll { // no wait at first: the beats may be in the buffer
-		open, err := g.unclosed(p.members, p.to-1)
-		if err != nil || len(open) == 0 {
-			return err
-		}
-		if !clock.Sleep(ctx, wait) {
-			return decline(g.noDataOutcome(p.query, open), "the window of %d patients is not closed yet", len(open))
-		}
-		if err := g.collector.Flush(); err != nil {
-			return err
-		}
-	}
-}
-
-// unclosed returns the patients whose running patch may still add to epoch k.
-func (g *Gateway) unclosed(members []member, k int64) (open []member, err error) {
-	for _, m := range members {
-		closed, err := g.closedThrough(m.id)
-		if err != nil {
-			return nil, err
-		}
-		if closed <= k && g.collector.State(m.id) == intake.Running {
-			open = append(open, m)
-		}
-	}
-	return open, nil
-}
-
-// closedForGood lies beyond every epoch. It marks a patient whose rows are damaged, and for whom
-// nothing more can be stored.
-const closedForGood = 1 << 24
-
-func (g *Gateway) closedThrough(patient string) (int64, error) {
-	closed, err := g.Store.ClosedThrough(patient)
-	if errors.Is(err, store.ErrPatient) {
-		return 0, nil // enrolled, but no data yet
-	}
-	if store.IsUnreadable(err) {
-		return closedForGood, nil // so that no caller waits for this patient
-	}
-	if err != nil {
-		return 0, fmt.Errorf("read closed epochs: %w", err)
-	}
-	return closed, nil
+	return g.Store.RecordedWindow(m.id, epochAt(b.Span.From), epochAt(b.Span.To))
 }

@@ -93,7 +93,7 @@ func TestAnAnswerHoldsWhatTheSpecTakes(t *testing.T) {
 			for i, p := range patients {
 				var all stat.Totals
 				for _, e := range tt.epochs[i] {
-					sums, err := w.Store.Window(w.own.ids[p], firstEpoch+e[0], firstEpoch+e[1])
+					sums, err := w.Store.Window(w.idOf(p), firstEpoch+e[0], firstEpoch+e[1])
 					must.OK(t, err)
 					if all.Add(sums); q.Proven() {
 						want, windows = append(want, p), append(windows, sums)
@@ -103,8 +103,8 @@ func TestAnAnswerHoldsWhatTheSpecTakes(t *testing.T) {
 					want, windows = append(want, p), append(windows, all)
 				}
 			}
-			if a.Omitted != 0 || !slices.Equal(a.AllPatients(), want) {
-				t.Errorf("%s: places of %x without %d; want %x", name, a.AllPatients(), a.Omitted, want)
+			if len(a.Omissions) != 0 || !slices.Equal(a.AllPatients(), want) {
+				t.Errorf("%s: places of %x without %d; want %x", name, a.AllPatients(), len(a.Omissions), want)
 			}
 			declared := maps.Collect(a.Declared())
 			for i, p := range patients {
@@ -240,7 +240,7 @@ func TestWindow(t *testing.T) {
 		{"nobody", "p-0009", 0, 3, stat.Totals{}},
 	} {
 		span := record.Span{From: (firstEpoch + tt.from) * 300, To: (firstEpoch + tt.to) * 300}
-		got, err := w.readSpan(w.ledger.l.Query(w.id), member{id: tt.patient}, fsm.Bound{Span: span})
+		got, err := w.readSpan(w.ledger.l.Query(w.id), stay{member: member{id: tt.patient}}, fsm.Bound{Span: span})
 		if err != nil || got.window != tt.want || len(got.recorded) != min(int(tt.want.N), 1) {
 			t.Errorf("%s: %+v in %v, %v, want %+v", tt.name, got.window, got.recorded, err, tt.want)
 		}

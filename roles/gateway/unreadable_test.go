@@ -2,6 +2,7 @@ package gateway
 
 import (
 	"bytes"
+	"encoding/binary"
 	"encoding/hex"
 	"errors"
 	"strings"
@@ -62,8 +63,9 @@ func TestAPatientWhoCannotBeRead(t *testing.T) {
 				her := record.PseudonymOf(w.Config.Cluster.Name, "p-0002")
 				broken := strings.Contains(kinds, "commits") // otherwise earlier commitments can still be opened
 				a, wrong := w.judged(t)
-				if wrong != nil || k != firstEpoch+2 || (a.Patients() == 1) != broken || (a.Omitted == 1) != broken {
-					t.Errorf("epoch %d is committed; an answer of %d patients without %d, judged %v", k-firstEpoch, a.Patients(), a.Omitted, wrong)
+				omitted, _ := countLacking(a)
+				if wrong != nil || k != firstEpoch+2 || (a.Patients() == 1) != broken || (omitted == 1) != broken {
+					t.Errorf("epoch %d is committed; an answer of %d patients without %d, judged %v", k-firstEpoch, a.Patients(), omitted, wrong)
 				}
 				if log := w.logs.String(); !strings.Contains(log, "patient="+hex.EncodeToString(her[:])) || strings.Contains(log, "p-0002") {
 					t.Errorf("the log does not name her by her pseudonym alone:\n%s", log)
@@ -77,7 +79,7 @@ func TestAPatientWhoCannotBeRead(t *testing.T) {
 }
 
 // TestSumsThatCannotBeRead is the same without proofs. If no patient remains, the query is
-// declined.
+// declined with the omissions.
 func TestSumsThatCannotBeRead(t *testing.T) {
 	for _, damaged := range [][]string{{"p-0002"}, {"p-0001", "p-0002"}} {
 		w := newWorld(t, func(w *world, _ *Config, _ *record.Query) {
@@ -86,8 +88,30 @@ func TestSumsThatCannotBeRead(t *testing.T) {
 			}
 		})
 		left := 2 - len(damaged)
-		if a := w.answered(t); a.Patients() != left || a.Omitted != uint64(left) || a.Declined() != (left == 0) {
+		if a := w.answered(t); a.Patients() != left || len(a.Omissions) != len(damaged) || a.Omissions[0].Cause != record.CauseLost || (a.Outcome == record.DeclinedNoData) != (left == 0) {
 			t.Errorf("%d damaged: answered %+v", len(damaged), a)
 		}
 	}
+}
+
+// TestADamagedStartIsNotTakenForTheStartOfTheChain damages only the commitment before the window. Opening
+// the zero state instead would add that epoch to the sum. Later windows do not need the row.
+func TestADamagedStartIsNotTakenForTheStartOfTheChain(t *testing.T) {
+	resting(t, func(t *testing.T, w *world) {
+		w.accept(t, 3)
+		w.edit(t, "p-0002", func(p *bolt.Bucket) error {
+			return p.Bucket([]byte("commits")).Put(binary.BigEndian.AppendUint64(nil, firstEpoch), []byte("none"))
+		})
+		w.atRest(t)
+		w.expectOmissions(t, firstEpoch+1, "p-0002 lost 1-3")
+		w.expectOmissions(t, firstEpoch+2)
+	})
+}
+
+// deleteCommitment removes one commitment of a patient while the gateway is off.
+func (w *world) deleteCommitment(t *testing.T, patient string, epoch uint64) {
+	t.Helper()
+	w.edit(t, patient, func(p *bolt.Bucket) error {
+		return p.Bucket([]byte("commits")).Delete(binary.BigEndian.AppendUint64(nil, epoch))
+	})
 }

@@ -109,6 +109,20 @@ func worldOf(t testing.TB, l *fsmtest.Ledger) *world {
 // fill stores beats of some epochs and closes them, while the gateway is off.
 func (w *world) fill(t testing.TB, from, count int64, patients ...string) {
 	t.Helper()
+	st := w.openStore(t)
+	_, err := st.Append(beatsOf(from, count, patients...))
+	must.OK(t, errors.Join(err, st.Close()))
+}
+
+// record is fill for a gateway that is open.
+func (w *world) record(t testing.TB, from, count int64, patients ...string) {
+	t.Helper()
+	_, err := w.Store.Append(beatsOf(from, count, patients...))
+	must.OK(t, err)
+}
+
+// beatsOf returns beats that fill some epochs, with a watermark that closes them.
+func beatsOf(from, count int64, patients ...string) store.Batch {
 	batch, at, end := store.Batch{}, from*microsPerEpoch+1000, (from+count)*microsPerEpoch
 	for i, p := range patients {
 		b := store.PatientBatch{Segments: []store.Segment{{From: at, To: end}}, Until: end + microsPerSecond}
@@ -119,9 +133,7 @@ func (w *world) fill(t testing.TB, from, count int64, patients ...string) {
 		}
 		batch[p] = b
 	}
-	st := w.openStore(t)
-	_, err := st.Append(batch)
-	must.OK(t, errors.Join(err, st.Close()))
+	return batch
 }
 
 // shut closes the gateway's store, if it has one.
