@@ -69,7 +69,7 @@ var Kinds = []Kind{
 		Doctor:  "the correct result of the other gateways; this one is excluded as proof_invalid"},
 	{Name: "omit", Role: "gateway", Code: cli.OK,
 		Attempt: "omits one of its patients, with a valid proof about the others",
-		Noticed: "no node refuses it, because no proof shows that a patient had to be included. It is visible to all: the answer must state how many patients with accepted epochs in the window it omits",
+		Noticed: "no node refuses it, because no proof shows that a patient had to be included. It is visible to all: the answer must state each patient with accepted epochs in the window whom it omits",
 		Doctor:  "a correct result about one patient fewer than the cohort has, and a warning that this gateway left one out"},
 
 	{Name: "drop", Role: "server", Only: []string{"s1"}, Code: cli.VerificationFailed, Partner: "s3=absent",

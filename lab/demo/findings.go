@@ -255,8 +255,8 @@ func (l *findings) addRejections(list func(digest record.Hash) ([]byte, error)) 
 		if r.Code.Rejects() {
 			l.blamed[r.Gateway] = true
 			l.lines = append(l.lines, fmt.Sprintf("leaf %d: the answer of %s is %s%s", leaf, r.Gateway, r.Code, objectors(r.Objections)))
-		} else if r.Code == record.CodeValid && q.Answers[r.Gateway].Record.Omitted > 0 {
-			l.omitted[r.Gateway] = int(q.Answers[r.Gateway].Record.Omitted)
+		} else if n := countOmitted(q.Answers[r.Gateway]); n > 0 {
+			l.omitted[r.Gateway] = n
 			l.lines = append(l.lines, fmt.Sprintf("leaf %d: the answer of %s omits %d of the patients who have accepted SAMPLEs in the window", leaf, r.Gateway, l.omitted[r.Gateway]))
 		}
 	}
@@ -268,6 +268,21 @@ func (l *findings) addRejections(list func(digest record.Hash) ([]byte, error)) 
 		}
 	}
 	return nil
+}
+
+// countOmitted returns how many patients an accepted answer leaves out altogether, for another cause
+// than a missing commitment.
+func countOmitted(a *fsm.Answer) int {
+	if a == nil || a.Decision != fsm.Accepted {
+		return 0
+	}
+	omitted, included := map[record.Pseudonym]bool{}, a.Record.AllPatients()
+	for _, o := range a.Record.Omissions {
+		if o.Cause != record.CauseNotCommitted && !slices.Contains(included, o.Patient) {
+			omitted[o.Patient] = true
+		}
+	}
+	return len(omitted)
 }
 
 // objectors returns a clause naming the verifiers that signed the objections,

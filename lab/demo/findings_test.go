@@ -62,9 +62,7 @@ func findIn(t *testing.T, wrong bool) {
 	l.Cut(1000)
 
 	id := l.Ask(l.QueryRecord())
-	short := l.AnswerRecord(id, "gateway/gw-2")
-	short.Parts[0].Patients, short.Opened = short.Parts[0].Patients[:1], short.Opened[:1]
-	short.Omitted = 1
+	short := l.AnswerWithout(id, "gateway/gw-2", record.CauseNoBeats, l.Own("gateway/gw-2")[1])
 	false3 := l.Seal("gateway/gw-3", l.AnswerRecord(id, "gateway/gw-3"))
 	objects := func(by string, place int, answer []byte) []byte {
 		return l.Seal(by, record.Objection(id, place, sha256.Sum256(answer), record.CodeInvalid, "zk/1"))

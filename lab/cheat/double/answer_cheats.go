@@ -2,6 +2,7 @@ package double
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -189,7 +190,7 @@ func OtherPatient(g *gateway.Gateway) {
 }
 
 // LeavesOut makes a gateway answer without its first patient, with a valid proof. The answer
-// declares the omission, because a wrong count of omitted patients would be refused.
+// states that she has no heartbeats, because verifiers refuse an omission that is not stated.
 func LeavesOut(g *gateway.Gateway) {
 	forgeAnswers(g, func(ctx context.Context, l *answerForger, d *draft) (zk.Proof, error) {
 		if len(d.w.Start) < 2 {
@@ -203,12 +204,17 @@ func LeavesOut(g *gateway.Gateway) {
 			return nil, err
 		}
 		d.editRecord = func(a *record.Answer) {
+			left := a.Parts[0].Patients[0]
+			a.Omissions = slices.DeleteFunc(a.Omissions, func(o record.Omission) bool { return o.Patient == left && o.Cause == record.CauseNotCommitted })
 			a.Parts[0].Patients, a.Opened = a.Parts[0].Patients[1:], a.Opened[1:]
 			g.Ledger.View(func(s *fsm.State) {
 				if q, ok := s.Query(a.QueryID); ok {
 					for _, x := range s.UnstatedOmissions(q, g.Signer.Path(), a) {
 						a.Omissions = append(a.Omissions, record.Omission{Patient: x.Patient, From: x.From, To: x.To, Cause: record.CauseNoBeats})
 					}
+					slices.SortFunc(a.Omissions, func(x, y record.Omission) int {
+						return cmp.Or(bytes.Compare(x.Patient[:], y.Patient[:]), cmp.Compare(x.From, y.From))
+					})
 				}
 			})
 		}
