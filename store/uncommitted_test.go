@@ -43,14 +43,14 @@ func TestUncommitted(t *testing.T) {
 		}
 		must.Equal(t, got, want)
 	}
-	for _, age := range []time.Duration{0, 0, 100 * oneDay} {
+	for range 2 {
 		expect(0, 23, store.Run{0, 2}, store.Run{7, 8}, store.Run{10, 11}, store.Run{15, 16}, store.Run{22, 24})
 		expect(12, 19, store.Run{15, 16}, store.Run{20, 24})
-		tidy(t, s, time.UnixMicro(first*epochUs).Add(age), 3650*oneDay)
+		tidy(t, s, time.UnixMicro(first*epochUs), 3650*oneDay)
 	}
-	expect(12, 23, store.Run{15, 16}, store.Run{22, 24})
 	must.OK(t, s.AcceptSample(first+23, 9))
-	expect(12, 23, store.Run{15, 16}, store.Run{22, 23})
+	tidy(t, s, time.UnixMicro(first*epochUs).Add(100*oneDay), 3650*oneDay)
+	expect(0, 23, store.Run{0, 2}, store.Run{7, 8}, store.Run{10, 11}, store.Run{15, 16}, store.Run{22, 23})
 
 	// An older build has no index, and leaves one commitment of each hour.
 	s.restart(t, func(tx *bolt.Tx) error {

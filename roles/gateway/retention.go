@@ -58,7 +58,7 @@ func (g *Gateway) tidy(ctx context.Context) (err error) {
 // stripRetention returns how long a patient's ECG strips are kept. Revoking the right to a present
 // patient's ECG deletes them, but a move or a discharge erases nothing.
 func (g *Gateway) stripRetention(patient string) time.Duration {
-	if g.showsECG(patient) || !g.isAssigned(patient) {
+	if g.Config.Live().ShowsECG(patient) || !g.isAssigned(patient) {
 		return g.Config.KeepStrips
 	}
 	return 0

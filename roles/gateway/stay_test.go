@@ -10,6 +10,7 @@ import (
 
 	"statnet/chain/course"
 	"statnet/chain/record"
+	"statnet/config"
 	"statnet/ecg/strip"
 	"statnet/store"
 	"statnet/test/fsmtest"
@@ -187,4 +188,11 @@ func TestStripsOutliveAStay(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestARightToAnEarlierAdmissionRecordsNoECG(t *testing.T) {
+	rule := config.Rule{Statistics: []string{config.ECG}, Patients: []string{"p-0001"}, Former: []config.FormerPatient{{Patient: "p-0002", Admission: 1}}}
+	g := &Gateway{Config: Config{Live: func() *config.Cluster { return &config.Cluster{Policy: []config.Rule{rule}} }}}
+	must.Equal(t, g.recordsECG("p-0001"), true)
+	must.Equal(t, g.recordsECG("p-0002"), false)
 }
