@@ -52,13 +52,12 @@ func TestCommitments(t *testing.T) {
 		sameRoot(t, v, readAnswer(t, filepath.Join(dir, "answer.json")))
 		index := openIndex(t, dir)
 		v.View(func(ledger *fsm.State) {
-			ledger.SetCommitments(index)
 			if at, ok := index.At(); !ok || at != ledger.LastBatch() || ledger.ProtocolVersion() != protocol {
 				t.Errorf("commitments through leaf %d, %t, want %d; rules %d", at, ok, ledger.LastBatch(), ledger.ProtocolVersion())
 			}
 			for _, g := range ledger.Cluster().Gateways {
 				for _, id := range g.Patients {
-					agree(t, s, ledger, id)
+					agree(t, s, ledger, index, id)
 				}
 			}
 		})
@@ -66,7 +65,7 @@ func TestCommitments(t *testing.T) {
 }
 
 // agree compares every accepted commitment of a patient.
-func agree(t *testing.T, s *store.Store, ledger *fsm.State, id string) {
+func agree(t *testing.T, s *store.Store, ledger *fsm.State, index fsm.Commitments, id string) {
 	n := 0
 	for epoch := int64(1 << 24); ; n++ {
 		c, leaf, ok, err := s.NewestAccepted(id, epoch, 1<<62)
@@ -74,7 +73,7 @@ func agree(t *testing.T, s *store.Store, ledger *fsm.State, id string) {
 		if !ok {
 			break
 		}
-		link := ledger.AcceptedLink(record.PseudonymOf(ledger.Cluster().Name, id), uint64(epoch), ledger.Size())
+		link := index.Newest(record.PseudonymOf(ledger.Cluster().Name, id), uint64(epoch), ledger.Size())
 		if link.Epoch != uint64(c.Epoch) || link.Leaf != leaf || string(link.Commitment[:]) != string(c.Value) {
 			t.Fatalf("%s: epoch %d, leaf %d, commitment %x; want %d, %d, %x", id, link.Epoch, link.Leaf, link.Commitment, c.Epoch, leaf, c.Value)
 		}

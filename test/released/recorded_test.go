@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/chain/samples"
 	"statnet/store"
@@ -26,7 +27,7 @@ func TestBeatlessEpochs(t *testing.T) {
 	must.Equal(t, runs, []store.Run{{From: start, To: end}})
 
 	index, patient := openIndex(t, dir), record.PseudonymOf("ward.example", printed.Patient)
-	spans, _, err := index.Recorded(patient, record.Span{To: 1 << 24}, 1<<62)
+	spans, _, err := index.Recorded(fsm.ChainID{Patient: patient, Span: record.Span{To: record.Always}}, record.Span{To: 1 << 24}, 1<<62)
 	must.OK(t, err)
 	must.Equal(t, spans, []record.Span{{From: uint64(start), To: uint64(end)}})
 
