@@ -16,6 +16,8 @@ type Membership struct {
 	From, To uint64 // Unix seconds
 }
 
+func (m Membership) lasts() bool { return m.To == record.Always }
+
 // A cohort consists of the patients that belonged to it at the time, so the state keeps the lists
 // of all policies:
 //
@@ -74,28 +76,31 @@ func (d *data) updateMemberships(cfg *settings, from uint64) {
 		}
 	}
 	for name, patients := range now {
-		from := from
-		if strings.HasPrefix(name, record.RoleQuerier+"/") && DatedRights.In(d.Protocol) {
+		from, list, isRight := from, d.Lists[name], strings.HasPrefix(name, record.RoleQuerier+"/")
+		if isRight && DatedRights.In(d.Protocol) {
 			from = max(from, d.LedgerMS/1000)
 		}
-		if d.Lists[name] = withMembers(d.Lists[name], patients, from); len(d.Lists[name]) == 0 {
+		began := slices.ContainsFunc(list, Membership.lasts)
+		if !isRight && Stays.In(d.Protocol) { // a cohort that was empty for a time keeps its past
+			began = len(list) > 0
+		}
+		if d.Lists[name] = withMembers(list, patients, from, began); len(d.Lists[name]) == 0 {
 			delete(d.Lists, name)
 		}
 	}
 }
 
-// withMembers returns the list changed to hold exactly the given patients from a time on.
-func withMembers(list []Membership, patients []record.Pseudonym, from uint64) (out []Membership) {
-	lasts := func(s Membership) bool { return s.To == record.Always }
-	began := slices.ContainsFunc(list, lasts)
+// withMembers returns the list changed to hold exactly the given patients from a time on. Unless the
+// list began earlier, they are its first members.
+func withMembers(list []Membership, patients []record.Pseudonym, from uint64, began bool) (out []Membership) {
 	there := map[record.Pseudonym]bool{}
 	for _, s := range list {
 		switch {
 		case !began && contains(patients, s.Patient):
 			continue
-		case lasts(s) && !contains(patients, s.Patient):
+		case s.lasts() && !contains(patients, s.Patient):
 			s.To = from
-		case lasts(s):
+		case s.lasts():
 			there[s.Patient] = true
 		}
 		if s.From < s.To {

@@ -223,6 +223,20 @@ func TestAPastWindowKeepsItsSegments(t *testing.T) {
 	must.Equal(t, w.segmentsOf(w.ask(fsmtest.Colleague, 120, 160), "p-0001"), []string{"gw-2 120..125", "gw-3 125..130", "gw-1 150..160"})
 }
 
+// TestAnEmptyCohortKeepsItsPast closes a room, and reopens it with other patients.
+func TestAnEmptyCohortKeepsItsPast(t *testing.T) {
+	w := newWard(t, fsmtest.Options{})
+	room := func(minute int, cohort string) {
+		w.cutAt(minute)
+		w.Must("operator/op-1", w.Policy(strings.Replace(w.Document(), "cohorts: [{", "cohorts: ["+cohort+"{", 1)))
+	}
+	room(0, "{id: room-2, patients: [p-0003]}, ")
+	room(60, "")
+	room(120, "{id: room-2, patients: [p-0003, p-0004]}, ")
+	must.Equal(t, w.State.PatientsOf(&record.Query{Cohort: "room-2", From: w.unix(0), To: w.unix(60)}), []record.Pseudonym{w.Pseudonym("p-0003")})
+	must.Equal(t, len(w.State.Memberships("room-2", w.span(60, 120))), 0)
+}
+
 // TestAnOldMembershipEndsOnTheHour changes the ward at minute 82. Gateways keep their sums of that edge
 // unless they have thinned them out before they learn of it.
 func TestAnOldMembershipEndsOnTheHour(t *testing.T) {
