@@ -1,6 +1,7 @@
 package released
 
 import (
+	"maps"
 	"path/filepath"
 	"reflect"
 	"slices"
@@ -24,18 +25,19 @@ type storedState struct {
 	Data   map[string]any
 }
 
-// dropStays removes what format 4 has added to format 3.
-func (s storedState) dropStays() {
+// dropFormat4 removes what format 4 has added to format 3.
+func (s storedState) dropFormat4() {
 	delete(s.Data, "Stays")
 	delete(s.Data, "Tenures")
+	maps.DeleteFunc(s.Data["Keys"].(map[any]any), func(path, _ any) bool { return fsm.IsOfficer(path.(string)) })
 	for _, q := range s.Data["Queries"].(map[any]any) {
 		delete(q.(map[any]any), "Protocol")
 	}
 }
 
 // TestSnapshotsAcrossTheUpgrade: from a release's leaves this build derives the state that the release
-// stored, and the stays. It stores them in another format, so a release that takes over again applies
-// the leaves too. A restored state goes on behind the ROSTER of the newest protocol like a replayed one.
+// stored, plus the stays and the officers' keys. It uses another format, so a release that takes over again
+// applies the leaves too. A restored state goes on behind the ROSTER of the newest protocol like a replayed one.
 func TestSnapshotsAcrossTheUpgrade(t *testing.T) {
 	for _, release := range slices.Concat(withProtocol5, withProtocol6, []string{"released-c37d8ccb/replaced"}) {
 		archive, folder, _ := strings.Cut(release, "/")
@@ -51,7 +53,7 @@ func TestSnapshotsAcrossTheUpgrade(t *testing.T) {
 		written, err := replayed.Snapshot()
 		must.OK(t, err)
 		must.OK(t, cbor.Unmarshal(written, &got))
-		if got.dropStays(); got.Format == want.Format || !reflect.DeepEqual(got.Data, want.Data) {
+		if got.dropFormat4(); got.Format == want.Format || !reflect.DeepEqual(got.Data, want.Data) {
 			t.Errorf("%s: this build stores another state of %d leaves than the release, or its format %d", release, replayed.Size(), got.Format)
 		}
 
