@@ -71,3 +71,31 @@ func TestTheTreatingDoctorIsNeverSuppressed(t *testing.T) {
 		}
 	})
 }
+
+// TestADoctorRemembersErasedPatients discharges and erases three patients of a released result. The doctor
+// could name two of them, so a result about the other three would give her the third.
+func TestADoctorRemembersErasedPatients(t *testing.T) {
+	for name, by := range map[string]string{"control: a querier who names none": colleague, "the doctor": doctor} {
+		t.Run(name, func(t *testing.T) {
+			c := newCluster(t, fsmtest.Options{Proofs: true, Gateways: 3, Patients: 2})
+			w := fsmtest.NewWard(c.Ledger, "p-0001", "p-0003")
+			c.eachInTheLastHour(6)
+			_, err := c.ask(by, c.want(1, 0, mean()), c.Gateways...)
+			must.OK(t, err)
+			var erased []record.Pseudonym
+			for _, id := range []string{"p-0001", "p-0003", "p-0005"} {
+				w.Discharge(id)
+				erased = append(erased, w.Pseudonym(id))
+			}
+			q, err := c.register(by, c.want(1, 0, mean()), nil)
+			must.OK(t, err)
+			answers := map[string]*record.Answer{}
+			for _, g := range q.Asked {
+				answers[g] = c.AnswerWithout(q.ID, g, record.CauseErased, erased...)
+			}
+			_, released, err := c.planner.MayDecrypt(c.State, c.Taken(q.ID, c.RepliesOf(q.ID, answers)), nil)
+			must.OK(t, err)
+			must.Equal(t, released, by == colleague)
+		})
+	}
+}
