@@ -75,6 +75,21 @@ func TestEachStayHasItsOwnChain(t *testing.T) {
 	})
 }
 
+// TestTheBeatlessHourEndsWithTheStay restarts the gateway after a stay's last commitment, so that it
+// searches for epochs afresh. Later epochs are closed and within the hour.
+func TestTheBeatlessHourEndsWithTheStay(t *testing.T) {
+	resting(t, func(t *testing.T, w *world) {
+		w.place("gw-2")
+		must.OK(t, w.Store.CloseEpochs("p-0002", firstEpoch+6))
+		w.passTo(t, 6)
+		must.Equal(t, w.epochsOf("p-0002"), "0 1 2 3b")
+		w.atRest(t)
+		_, due, err := w.committer.nextEpoch()
+		must.OK(t, err)
+		must.Equal(t, len(due), 0)
+	})
+}
+
 func TestACourseCoversOnlyTheSegments(t *testing.T) {
 	onAWard(t, func(t *testing.T, w *world) {
 		w.twoStays(t)

@@ -388,7 +388,7 @@ var Faults = []Fault{
 	{"a damaged commitment passes for the start of its chain", "roles/gateway",
 		"fsm.Link{Epoch: cmp.Or(l.Epoch, epoch-1), Leaf: unknownLeaf}", "fsm.Link{Epoch: cmp.Or(l.Epoch, epoch-1)}", "roles/gateway", "TestADamagedStartIsNotTakenForTheStartOfTheChain"},
 	{"a gateway commits to epochs beyond a stay", "roles/gateway",
-		"min(last+record.MaxBeatless, s.To-1)", "last + record.MaxBeatless", "roles/gateway", "TestEachStayHasItsOwnChain"},
+		"min(last+record.MaxBeatless, s.To-1)", "last + record.MaxBeatless", "roles/gateway", "TestTheBeatlessHourEndsWithTheStay"},
 	{"thinning deletes the sums at a move", "store",
 		" && !slices.Contains(edges, to) {", " {", "roles/gateway", "TestThinningKeepsTheSumsAtAMove"},
 	{"a chain whose rows were deleted is continued", "roles/gateway",
