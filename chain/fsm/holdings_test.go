@@ -17,7 +17,7 @@ func TestHoldingsNameEveryGateway(t *testing.T) {
 	l := fsmtest.New(t, fsmtest.Options{})
 	begin := time.UnixMilli(l.State.LedgerTime())
 	place := func(first, second string) {
-		l.Must("operator/op-1", l.PolicyOf(record.PolicyBody{Seq: l.State.Policy().Seq + 1, From: uint64(begin.Unix()), // proposed long before
+		l.Must("operator/op-1", l.PolicyOf(record.PolicyBody{Seq: l.State.Policy().Seq + 1, From: l.State.Policy().From, // proposed long before
 			Document: fmt.Appendf(nil, `version: 1
 gateways: [{id: gw-1, server: s1, patients: [p-0002%s]}, {id: gw-2, server: s2, patients: [p-0003, p-0004%s]}]
 cohorts: [{id: ward-a, patients: [p-0002, p-0003]}]

@@ -26,18 +26,10 @@ func (m Membership) lasts() bool { return m.To == record.Always }
 // The first members of a list count as members for all earlier times, about which the ledger has no
 // information.
 
-// noteBackdated remembers the time that a POLICY states, if gateways have thinned out their sums of that
-// time already. The lists keep the stated time, because a replay lacks the CUTs that show its age.
-func (s *State) noteBackdated(from uint64) {
-	if s.Has(Stays) && s.Grain(from) == coarseHour {
-		s.d.Backdated = append(s.d.Backdated, from)
-	}
-}
-
 // edgeGrain returns the number of seconds to which a membership's edge at a Unix time is rounded. It is an
 // hour if gateways may have thinned out their sums of that time before they knew to keep the edge.
 func (s *State) edgeGrain(at uint64) uint64 {
-	if at*1000+fineRetentionMS < s.d.StaysFromMS || slices.Contains(s.d.Backdated, at) {
+	if at*1000+fineRetentionMS < s.d.StaysFromMS {
 		return coarseHour
 	}
 	return record.WindowGrain
@@ -50,9 +42,9 @@ func (s *State) spanOfMembership(m Membership) record.Span {
 	return record.Span{From: (epochStart(m.From) + from - 1) / from * from, To: m.To / to * to}
 }
 
-// updateMemberships updates the lists to match cfg. A cohort changes at from, the time that the
-// policy states. A right to query by name lasts until the policy that ends it is logged, because
-// the querier can use it until then.
+// updateMemberships updates the lists to match cfg. A cohort changes at from, which is [PolicyEntry.From].
+// A right to query by name lasts until the policy that ends it is logged, because the querier can use
+// it until then.
 func (d *data) updateMemberships(cfg *settings, from uint64) {
 	now := map[string][]record.Pseudonym{}
 	for id, c := range cfg.cohorts {
@@ -162,18 +154,18 @@ func (s *State) PatientsOf(q *record.Query) (out []record.Pseudonym) {
 	return slices.Compact(out)
 }
 
-// policiesSince returns the leaf indexes of the superseded POLICYs that were in force at or after a
-// time.
-func (s *State) policiesSince(from uint64) (leaves []uint64) {
-	next := s.d.Policy.From
+// pinPolicies records the leaves from which a replay derives the members of q's cohort: the superseded
+// POLICYs that were in force during or after its window, and the CUTs that date the changes.
+func (s *State) pinPolicies(q *Query) {
+	next := s.d.Policy
 	for _, p := range slices.Backward(s.d.Policies) {
-		if next <= from {
+		if next.From <= q.Record.From {
 			break
 		}
-		if next = p.From; p.Leaf != 0 {
-			leaves = append(leaves, p.Leaf)
+		s.pinCuts(q, next.TimeCut)
+		if next = p; p.Leaf != 0 {
+			q.Policies = append(q.Policies, p.Leaf)
 		}
 	}
-	slices.Reverse(leaves)
-	return leaves
+	slices.Reverse(q.Policies)
 }

@@ -15,6 +15,10 @@ type PolicyEntry struct {
 	Seq  uint64 `cbor:"Seq"`
 	From uint64 `cbor:"From"` // Unix seconds
 	To   uint64 `cbor:"To"`   // Unix seconds; 0 = open end
+
+	// Since [Stays], From is the ledger time at which the POLICY was logged, and TimeCut is the leaf of the
+	// CUT that set that time. Before, From is the time that the POLICY states.
+	TimeCut uint64 `cbor:"TimeCut,omitempty"`
 }
 
 // Policy returns the policy in force. QUERY key 13 names its leaf.
@@ -41,10 +45,12 @@ func (s *State) validatePolicy(index uint64, p *record.Policy) (effect, error) {
 	return func() bool {
 		s.d.Policies = append(s.d.Policies, s.d.Policy)
 		s.d.Policy = PolicyEntry{Leaf: index, Seq: b.Seq, From: b.From, To: b.To}
+		if s.Has(Stays) { // officers may sign days after the proposal, and results about those days must stand
+			s.d.Policy.From, s.d.Policy.TimeCut = max(b.From, s.d.LedgerMS/1000), s.d.TimeCut
+		}
 		s.doc = doc
 		s.installSettings(s.base, next)
-		s.d.updateMemberships(next, b.From)
-		s.noteBackdated(b.From)
+		s.d.updateMemberships(next, s.d.Policy.From)
 		return true
 	}, nil
 }

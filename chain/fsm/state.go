@@ -43,9 +43,7 @@ type data struct {
 	Departed []record.Pseudonym          `cbor:"Departed,omitempty"` // patients with a stay that ended since the last CUT, sorted
 	Tenures  map[string][]tenure         `cbor:"Tenures"`            // by gateway, oldest first
 
-	// See [State.edgeGrain].
-	StaysFromMS uint64   `cbor:"StaysFromMS,omitempty"` // ledger time at which [Stays] began
-	Backdated   []uint64 `cbor:"Backdated,omitempty"`   // times that POLICYs stated, Unix seconds
+	StaysFromMS uint64 `cbor:"StaysFromMS,omitempty"` // ledger time at which [Stays] began; see [State.edgeGrain]
 
 	// With proofs only; see batch.go.
 	ProofsFrom uint64                   `cbor:"ProofsFrom"` // Unix seconds; 0: from the beginning

@@ -242,14 +242,12 @@ func TestAnEmptyCohortKeepsItsPast(t *testing.T) {
 func TestAnOldMembershipEndsOnTheHour(t *testing.T) {
 	exact, hourly := []string{"gw-1 0..80", "gw-1 80..180"}, []string{"gw-1 0..60", "gw-1 120..180"}
 	for name, tt := range map[string]struct {
-		loggedOn, upgradedOn int // days; 0 is at once
-		want                 []string
+		upgradedOn int // day; 0 is before the change
+		want       []string
 	}{
-		"logged at once":         {0, 0, exact},
-		"logged after 89 days":   {89, 0, exact},
-		"logged after 91 days":   {91, 0, hourly},
-		"upgraded after 89 days": {0, 89, exact},
-		"upgraded after 91 days": {0, 91, hourly},
+		"upgraded before":        {0, exact},
+		"upgraded after 89 days": {89, exact},
+		"upgraded after 91 days": {91, hourly},
 	} {
 		t.Run(name, func(t *testing.T) {
 			const day = 24 * 60
@@ -257,7 +255,7 @@ func TestAnOldMembershipEndsOnTheHour(t *testing.T) {
 			if tt.upgradedOn == 0 {
 				w.upgrade()
 			}
-			w.cutAt(82 + tt.loggedOn*day)
+			w.cutAt(82)
 			w.At["p-0007"] = "gw-1"
 			document := strings.Replace(w.Document(), "ward-a, patients: [p-0001, ", "ward-a, patients: [", 1) // to another ward
 			w.Must("operator/op-1", w.PolicyOf(record.PolicyBody{Seq: w.State.Policy().Seq + 1, From: w.unix(82), Document: []byte(document)}))
@@ -271,6 +269,30 @@ func TestAnOldMembershipEndsOnTheHour(t *testing.T) {
 			must.Equal(t, w.replayed(w.ask(fsmtest.Colleague, 60, 120).ID).Patients, q.Patients)
 		})
 	}
+}
+
+// TestALateSignatureChangesNoPastWindow proposes a discharge and an admission at minute 62, and logs them at
+// minute 182. A receipt must derive the same members as the ledger, although it lacks most CUTs.
+func TestALateSignatureChangesNoPastWindow(t *testing.T) {
+	w := newWard(t, fsmtest.Options{})
+	w.cutAt(62)
+	delete(w.At, "p-0001")
+	w.At["p-0007"] = "gw-1"
+	proposed := w.Policy(w.Document())
+	w.cutAt(182)
+	before := w.ask(fsmtest.Colleague, 120, 180)
+	w.Must("operator/op-1", proposed)
+	w.cutAt(240)
+	w.Place("p-0008", "gw-2")
+	w.cutAt(300)
+
+	after := w.ask(fsmtest.Colleague, 120, 180)
+	must.Equal(t, after.Segments(), before.Segments())
+	must.Equal(t, w.segmentsOf(after, "p-0001"), []string{"gw-1 120..180"})
+	must.Equal(t, w.replayed(after.ID).Segments(), before.Segments())
+	across := w.ask(fsmtest.Colleague, 120, 240)
+	must.Equal(t, slices.Concat(w.segmentsOf(across, "p-0001"), w.segmentsOf(across, "p-0007")), []string{"gw-1 120..180", "gw-1 180..240"})
+	must.Equal(t, w.replayed(across.ID).Segments(), across.Segments())
 }
 
 func TestAStayOutlastsItsGateway(t *testing.T) {

@@ -125,7 +125,7 @@ func summarisePayload(p record.Payload) string {
 	case *record.Roster:
 		return summariseRoster(&p.Body)
 	case *record.Policy:
-		return "in force from " + formatTime(p.Body.From)
+		return "proposed at " + formatTime(p.Body.From)
 	case *record.Evidence:
 		return "against " + p.Accused
 	}

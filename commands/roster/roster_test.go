@@ -93,7 +93,7 @@ func TestChangesAreDescribed(t *testing.T) {
 			"- dr-a, rule 1: may query mean variance of rr about cohorts ward-a room-1 and each of p-0001 for purpose clinical; min_cohort 3, grain 5m, max_repeats 300, budget 1000",
 			"+ dr-b, rule 1: may query mean of rr about cohorts ward-a for purpose clinical; min_cohort 4, grain 5m, max_repeats 3, budget 1000",
 			"~ the policy had no end, and now ends at 2026-11-18T12:10:00Z",
-			"in force from 2026-11-18T11:10:00Z on, until 2026-11-18T12:10:00Z: after that all queries are refused"}},
+			"in force from its submission on, until 2026-11-18T12:10:00Z: after that all queries are refused"}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			l := fsmtest.New(t, fsmtest.Options{})
@@ -134,7 +134,7 @@ func TestPolicyWithoutAnEnd(t *testing.T) {
 	if err != nil || b.policy.To != 0 || b.policy.From != uint64(l.State.LedgerTime()/1000) {
 		t.Fatalf("policy = %+v, %v, want it from now on", b.policy, err)
 	}
-	if got := b.changes(l.State); got[len(got)-1] != "in force from 2026-11-18T11:10:00Z on" {
+	if got := b.changes(l.State); got[len(got)-1] != "in force from its submission on" {
 		t.Errorf("changes = %q", got)
 	}
 	same := PolicyChange{Document: []byte("version: 1\ncohorts:\n  - {id: ward-a, patients: [p-0001, p-0002, p-0003, p-0004, p-0005, p-0006]}\n  - {id: room-1, patients: [p-0001, p-0002]}\n" +
