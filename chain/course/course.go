@@ -7,7 +7,7 @@
 //
 // A course needs no further proof. Each commitment was proven to follow from the previous one, and
 // binds the notes of its epoch, which bind its ECG strip. The states are running totals, so the
-// querier also learns the patient's sums since enrolment. Each stay has states of its own, and [Describe]
+// querier also learns the patient's sums since the stay began. Each stay has states of its own, and [Describe]
 // joins them.
 package course
 
@@ -167,7 +167,7 @@ func (p *Point) readDelta(r *bytes.Reader, later bool) error {
 	return err
 }
 
-// Totals returns the sums since enrolment that a state holds.
+// Totals returns the sums since the stay began that a state holds.
 func Totals(s zk.State) stat.Totals {
 	return stat.Totals{N: s.N, S1: s.S1, S2: s.S2, M: s.M, D2: s.D2, NN50: s.NN50, NIRR: s.NIRR,
 		H1: s.H1, H2: s.H2, OBS: s.OBS, REJ: s.REJ, Bins: s.Bins,

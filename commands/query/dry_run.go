@@ -132,7 +132,7 @@ func (out *Plan) verdictText() string {
 // describeCourse adapts the plan to a course, which is sealed to the querier instead of aggregated.
 func (out *Plan) describeCourse(d querier.Draft) {
 	out.Ciphertext, out.Proof, out.Named, out.Others = course.SealedSize(d.Record), 0, d.Named, d.OtherPatients
-	released := "every five minutes of these patients, and their sums since enrolment"
+	released := "every five minutes of these patients, and their sums since the stay began"
 	if d.Spec.ECG {
 		released += "; also 30-second strips of their ECG"
 	}
