@@ -69,7 +69,7 @@ func TestChangesOfALivingCluster(t *testing.T) {
 	t.Run("stolen gateway", func(t *testing.T) {
 		fails(t, cli.Usage, "--out", with("roster", "propose", "--remove", "gateway/gw-1")...)
 		fails(t, cli.Refused, "not in the roster", with("roster", "propose", "--remove", "gateway/gw-9", "--out", n.File("x.json"))...)
-		fails(t, cli.Refused, "only gateways, queriers and operators", with("roster", "propose", "--remove", "server/s1", "--out", n.File("x.json"))...)
+		fails(t, cli.Refused, "only gateways, queriers, operators and officers", with("roster", "propose", "--remove", "server/s1", "--out", n.File("x.json"))...)
 		mustRun(t, with("roster", "propose", "--remove", "gateway/gw-1", "--reason", "stolen", "--out", n.File("gw.json"))...)
 		fails(t, cli.Usage, "never overwritten", with("roster", "propose", "--remove", "gateway/gw-1", "--out", n.File("gw.json"))...)
 		fails(t, cli.Usage, "gateway/gw-1 leaves", with("roster", "approve", n.File("gw.json"))...) // shown, not signed
