@@ -56,6 +56,7 @@ func TestAReceiptOpensACourse(t *testing.T) {
 	must.OK(t, f.receipt.AddCourse(report, key, sealed))
 	sign(t, f.receipt, f.policy)
 	again := f.report()
+	must.OK(t, f.receipt.Reverify(again, nil, nil)) // it needs no blob of the collective key
 	if said := again.NotChecked[len(again.NotChecked)-1]; said != "result.json: its numbers are the word of querier/dr-a" {
 		t.Errorf("of a course, which has no sum, it says: %s", said)
 	}

@@ -96,8 +96,12 @@ func (r *Receipt) AddBlobs(report *Report, fetch func(digest record.Hash) ([]byt
 // Reverify adds lines to it.
 //
 // It does not verify the commitments that the answers open. Each depends on its predecessor, back
-// to the patient's enrolment, and a receipt does not hold that history.
+// to the beginning of the stay, and a receipt does not hold that history. A course has neither a sum
+// nor proofs of its own, so [Check] has left nothing to do for it.
 func (r *Receipt) Reverify(report *Report, hctx *he.Context, keys Keys) error {
+	if report.Query.Course() {
+		return nil
+	}
 	v := &reverifier{Report: report, he: hctx, blobs: r.blobsByDigest(), checkers: map[record.Hash]Checker{}, items: map[record.Hash][]namedProof{}}
 	for _, manifest := range []record.Hash{report.Key.Proofs, report.Query.Proofs} {
 		if manifest == (record.Hash{}) || v.checkers[manifest] != nil {
