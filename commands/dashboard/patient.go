@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"statnet/chain/record"
 	"statnet/internal/report"
 	"statnet/internal/report/chart"
 )
@@ -23,6 +24,7 @@ type patientPage struct {
 	Day     day
 	Patient patient
 	Next    *patient // by urgency
+	Moves   string   // see describeMoves
 	Holter  template.HTML
 	Hatch   template.HTML
 }
@@ -61,6 +63,8 @@ func (s *server) servePatient(w http.ResponseWriter, r *http.Request) {
 	who := d.Patients[i]
 	p := patientPage{frame: s.frame("Today"), Day: d, Patient: who, Hatch: chart.Hatch}
 	p.Title = who.Patient // browsers keep titles, and some send them elsewhere
+	stays := d.Record.StaysOf(record.PseudonymOf(s.desk.node.Cluster.Name, who.Patient))
+	p.Moves = describeMoves(stays, report.Clock(d.To().Sub(d.From())))
 	if i+1 < len(d.Patients) {
 		p.Next = &d.Patients[i+1]
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"statnet/chain/record"
 	"statnet/internal/report"
 	"statnet/stat"
 )
@@ -76,6 +77,21 @@ func (p patient) Text() string {
 		return joinSentences(append(out, p.Background(), p.Open.Doubt, p.Finding.Absences, p.Finding.Elsewhere)...)
 	}
 	return joinSentences(append(out, p.Background(), p.Finding.Absences, p.Finding.Elsewhere, p.Finding.NotRead)...)
+}
+
+// describeMoves says where a trend passes from one gateway to the next, or returns "". The former gateway
+// keeps the epoch of the move but records only its beginning, so the trend has a short loss of signal there.
+func describeMoves(stays []record.Stay, clock func(time.Time) string) string {
+	var moves []string
+	for i := 1; i < len(stays); i++ {
+		if from, to := stays[i-1], stays[i]; from.Covered() && to.Covered() && from.To == to.From && from.Gateway != to.Gateway {
+			moves = append(moves, fmt.Sprintf("from gateway %s to %s shortly before %s", from.Gateway, to.Gateway, clock(time.Unix(int64(to.From), 0))))
+		}
+	}
+	if len(moves) == 0 {
+		return ""
+	}
+	return "Moved " + strings.Join(moves, ", and ") + ". A move leaves a few minutes without signal."
 }
 
 // status describes the doctor's reading of a finding with its note, or returns "" if there is none.

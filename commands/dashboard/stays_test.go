@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"statnet/chain/record"
 	"statnet/config"
 	"statnet/internal/report"
 	"statnet/roles/querier"
@@ -43,6 +44,31 @@ func TestPagesSayWhyTimeIsMissing(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestOnlyAdjacentStaysOnTwoGatewaysAreAMove(t *testing.T) {
+	const gap = ". A move leaves a few minutes without signal."
+	stay := func(gateway string, from, to uint64, access record.Access) record.Stay {
+		return record.Stay{Gateway: gateway, From: from * 3600, To: to * 3600, Access: access}
+	}
+	first := stay("gw-1", 0, 1, record.Granted)
+	for name, tt := range map[string]struct {
+		stays []record.Stay
+		want  string
+	}{
+		"one stay": {[]record.Stay{first}, ""},
+		"a move":   {[]record.Stay{first, stay("gw-2", 1, 2, record.Granted)}, "Moved from gateway gw-1 to gw-2 shortly before 01:00" + gap},
+		"and back": {[]record.Stay{first, stay("gw-2", 1, 2, record.Granted), stay("gw-1", 2, 3, record.Granted)},
+			"Moved from gateway gw-1 to gw-2 shortly before 01:00, and from gateway gw-2 to gw-1 shortly before 02:00" + gap},
+		"a later readmission":   {[]record.Stay{first, stay("gw-2", 2, 3, record.Granted)}, ""},
+		"the same gateway":      {[]record.Stay{first, stay("gw-1", 1, 2, record.Granted)}, ""},
+		"no right to the next":  {[]record.Stay{first, stay("gw-2", 1, 2, record.NoRight)}, ""},
+		"the first is not read": {[]record.Stay{stay("gw-1", 0, 1, record.BeforeUpgrade), stay("gw-2", 1, 2, record.Granted)}, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			must.Equal(t, describeMoves(tt.stays, func(at time.Time) string { return at.UTC().Format("15:04") }), tt.want)
+		})
+	}
 }
 
 func TestOnlyTheListNamesThePatientsOfAWarning(t *testing.T) {

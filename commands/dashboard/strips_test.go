@@ -81,6 +81,12 @@ func TestWhyNoECG(t *testing.T) {
 		if got := why(); got != "The access policy does not allow you to see the ECG. Ask dpo-1, who signs the policy." {
 			t.Errorf("without the right: %q", got)
 		}
+		officers := &s.desk.node.Cluster.Officers
+		(*officers)[0].Removed = true
+		*officers = append(*officers, config.Officer{ID: "dpo-2"})
+		if got := why(); got != "The access policy does not allow you to see the ECG. Ask dpo-2, who signs the policy." {
+			t.Errorf("after the key of dpo-1 was revoked: %q", got)
+		}
 		policy[0].Statistics = append(policy[0].Statistics, "ecg")
 		if got := why(); got != "This patch sends no ECG." {
 			t.Errorf("with the right: %q", got)
