@@ -17,6 +17,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"statnet/commands/status"
+	"statnet/internal/report"
 	"statnet/lab/fleet"
 	"statnet/roles/querier"
 	"statnet/stat"
@@ -89,6 +91,7 @@ type answer struct {
 		Status, Proofs, Keys string
 		Reverified           bool
 	} `json:"verification"`
+	Partial *report.Shortfall `json:"partial"`
 }
 
 func parse(t *testing.T, stdout string) answer {
@@ -227,6 +230,43 @@ func (c *cluster) stop() {
 	if c.fleet.Stop(); time.Since(asked) > fleet.Grace {
 		c.t.Errorf("a node did not leave within %v of SIGTERM", fleet.Grace)
 	}
+}
+
+// signed adds to an operator's command the flags that put its change of the policy in force.
+func (c *cluster) signed(args ...string) []string {
+	return append(args, "--officer-key", filepath.Join(c.dir, "officers", "dpo-1.key"), "--yes")
+}
+
+// committed returns the end of the newest epoch that verifiers have accepted of all the gateways.
+func (c *cluster) committed(gateways ...string) time.Time {
+	c.t.Helper()
+	out, _, _ := run(c.t, "status", "--config", c.file("op-1"), "--output", "json")
+	through := make([]time.Time, len(gateways))
+	for _, n := range decode[status.Cluster](c.t, out).Nodes {
+		if i := slices.Index(gateways, strings.TrimPrefix(n.Path, "gateway/")); i >= 0 {
+			through[i], _ = time.Parse(time.RFC3339, n.Committed) // "never" gives the zero time
+		}
+	}
+	return slices.MinFunc(through, time.Time.Compare)
+}
+
+// awaitCommitments waits until verifiers have accepted the gateways' epochs before end.
+func (c *cluster) awaitCommitments(end time.Time, gateways ...string) {
+	c.t.Helper()
+	<-time.After(time.Until(end))
+	c.waitFor(func() error {
+		if got := c.committed(gateways...); got.Before(end) {
+			return fmt.Errorf("%v have committed through %v, want %v", gateways, got, end)
+		}
+		return nil
+	})
+}
+
+// awaitQueryable waits until a window with proofs may end at end.
+func (c *cluster) awaitQueryable(end time.Time, gateways ...string) {
+	c.t.Helper()
+	<-time.After(time.Until(end.Add(querier.EpochDelay)))
+	c.awaitCommitments(end, gateways...)
 }
 
 // patient is how long a test waits for an expected event in a cluster.

@@ -14,6 +14,7 @@ import (
 
 	"statnet/chain/fsm"
 	"statnet/test/level"
+	"statnet/test/must"
 	"statnet/test/program"
 )
 
@@ -22,6 +23,7 @@ const (
 	firstRelease     = "25a2644"  // protocol version 1
 	lastOfBefore     = "c94b860"  // protocol version 4: the last build before protocol version 5
 	protocol5Release = "fa279e18" // protocol version 5
+	protocol6Release = "c37d8ccb" // protocol version 6
 )
 
 // released builds a commit out of the repository's history.
@@ -53,27 +55,25 @@ func (c *cluster) replace(build string, nodes ...string) {
 // before ledger protocol version 5 to this build. This build's queries are answered once the ledger
 // has upgraded itself to version 5 and then to the newest version.
 func TestRollingUpdate(t *testing.T) {
-	rollingUpdate(t, lastOfBefore, "gw-1", "gw-2", "s1", "s2", "s3", "v4", "v3", "v2", "v1")
+	rollingUpdate(t, lastOfBefore, updateFromProtocol4, "gw-1", "gw-2", "s1", "s2", "s3", "v4", "v3", "v2", "v1")
 }
 
 // TestRollingUpdateOfTheFirst is the same of the first release, in the other order.
 func TestRollingUpdateOfTheFirst(t *testing.T) {
 	level.SkipUnlessLong(t, "four minutes; test/released updates the files of that build")
-	rollingUpdate(t, firstRelease, "v1", "v2", "v3", "v4", "s1", "s2", "s3", "gw-1", "gw-2")
+	rollingUpdate(t, firstRelease, updateFromProtocol4, "v1", "v2", "v3", "v4", "s1", "s2", "s3", "gw-1", "gw-2")
 }
 
-func rollingUpdate(t *testing.T, commit string, nodes ...string) {
+// rollingUpdate starts clusters of a released build, without and with proofs, and has update take each
+// to this build.
+func rollingUpdate(t *testing.T, commit string, update func(*testing.T, *rolling), nodes ...string) {
 	if !level.Long {
 		t.Parallel()
 	}
 	old := released(t, commit)
-	update := updateFromProtocol4
-	if commit == protocol5Release {
-		update = updateFromProtocol5
-	}
 	t.Run("without proofs", func(t *testing.T) {
 		c := deployAs(t, old, "--gateways", "2", "--servers", "3", "--verifiers", "4", "--patients", "6")
-		update(t, old, c, "20s", nodes...)
+		update(t, beginUpdate(old, c, "20s", nodes...))
 	})
 	t.Run("with proofs", func(t *testing.T) {
 		level.SkipUnlessLong(t, "five minutes")
@@ -83,7 +83,7 @@ func rollingUpdate(t *testing.T, commit string, nodes ...string) {
 			t.Fatalf("demo = %d\n%s%s", code, out, errs)
 		}
 		// The demo has three verifiers, and all must sign.
-		update(t, old, c, "90s", slices.DeleteFunc(append(slices.Clone(nodes), "gw-3"), func(n string) bool { return n == "v4" })...)
+		update(t, beginUpdate(old, c, "90s", slices.DeleteFunc(append(slices.Clone(nodes), "gw-3"), func(n string) bool { return n == "v4" })...))
 		if commit == firstRelease {
 			rhythm(t, c)
 		}
@@ -129,20 +129,28 @@ func rhythm(t *testing.T, c *cluster) {
 type rolling struct {
 	*cluster
 	old                 string   // build
-	verifiers, gateways []string // in the order of the update
+	nodes               []string // in the order of the update
+	verifiers, gateways []string // likewise
 	yesterday           []string // arguments of a query
 	asked               *asking
-	receipt, id         string   // of the older build's query
-	before              [][]byte // the leaves at that time
-	first               string   // the node that is updated first
+	results             []olderResult
+	before              [][]byte // the leaves after the last of them
 	new                 int      // verifiers that have this build
 	dead                string   // a verifier that is away when the third of four is updated
 }
 
-// beginUpdate starts the nodes with the older build, keeps a receipt of it, and has this build
-// repeat that query from now on. Every query has the given timeout.
-func beginUpdate(t *testing.T, old string, c *cluster, timeout string, nodes ...string) *rolling {
-	u := &rolling{cluster: c, old: old, first: nodes[0]}
+// olderResult is the result of a query of the older build.
+type olderResult struct {
+	answer
+	QueryID string `json:"query_id"`
+	Window  struct{ From, To time.Time }
+	receipt string // file
+}
+
+// beginUpdate starts the nodes with the older build, and keeps its result about the last day. Every
+// query has the given timeout.
+func beginUpdate(old string, c *cluster, timeout string, nodes ...string) *rolling {
+	u := &rolling{cluster: c, old: old, nodes: nodes}
 	for _, n := range nodes {
 		switch role(n) {
 		case "verifier":
@@ -153,51 +161,74 @@ func beginUpdate(t *testing.T, old string, c *cluster, timeout string, nodes ...
 	}
 	c.watchGateways(u.gateways)
 	c.start(nodes...)
-	u.receipt = filepath.Join(t.TempDir(), "receipt.tar")
-	out, errs, code := runAs(t, old, "query", "--config", c.file("dr-a"), "--output", "json", "--timeout", timeout,
-		"--stat", "variance", "--window", "24h", "--receipt", u.receipt)
-	if code != 0 {
-		t.Fatalf("query of the older build = %d\n%s", code, errs)
-	}
-	first := decode[timed](t, out)
-	u.before, u.id = c.leaves("v1"), decode[map[string]any](t, out)["query_id"].(string)
-	u.yesterday = []string{"--output", "json", "--timeout", timeout, "--stat", "variance",
-		"--from", first.Window.From.Format(time.RFC3339), "--to", first.Window.To.Format(time.RFC3339)}
-	u.asked = c.askAlways(fmt.Sprint(parse(t, out).Sums), u.yesterday...)
+	query := []string{"--output", "json", "--timeout", timeout, "--stat", "variance"}
+	day := u.keepResult(append(query, "--window", "24h")...).Window
+	u.yesterday = slices.Concat(query, between(day.From, day.To))
 	return u
+}
+
+// keepResult runs a query with the older build, and keeps its result and receipt.
+func (u *rolling) keepResult(args ...string) olderResult {
+	u.t.Helper()
+	receipt := filepath.Join(u.t.TempDir(), "receipt.tar")
+	r := decode[olderResult](u.t, u.older("dr-a", append([]string{"query", "--receipt", receipt}, args...)...))
+	if r.receipt = receipt; len(r.Sums) == 0 {
+		u.t.Fatalf("the older build's result has no sums: %+v", r)
+	}
+	u.results, u.before = append(u.results, r), u.leaves("v1")
+	return r
+}
+
+// older runs a command of the older build on a node's machine, and requires exit code 0.
+func (u *rolling) older(node string, args ...string) (stdout string) {
+	u.t.Helper()
+	out, errs, code := runAs(u.t, u.old, append(args, "--config", u.file(node))...)
+	if code != 0 {
+		u.t.Fatalf("statnet %s of the older build = %d\n%s%s", strings.Join(args, " "), code, out, errs)
+	}
+	return out
+}
+
+// repeatQuery has this build repeat the older build's last query from now on. It must get the same
+// sums, with the given exit code.
+func (u *rolling) repeatQuery(code int) {
+	u.asked = u.askAlways(code, fmt.Sprint(u.results[len(u.results)-1].Sums), u.yesterday...)
 }
 
 // updateFromProtocol4 installs this build on one node after another, in a cluster of protocol
 // versions 1 to 4.
-func updateFromProtocol4(t *testing.T, old string, c *cluster, timeout string, nodes ...string) {
-	u := beginUpdate(t, old, c, timeout, nodes...)
-	for _, n := range nodes {
+func updateFromProtocol4(t *testing.T, u *rolling) {
+	u.repeatQuery(0)
+	for _, n := range u.nodes {
 		if role(n) == "verifier" {
 			u.verifier(n)
 		} else {
-			c.replace(binary, n)
-			c.record(u.gateways...)
+			u.replace(binary, n)
+			u.record(u.gateways...)
 		}
 	}
 	if u.dead != "" {
-		c.says(fmt.Sprintf("rules %d begin when all 4 verifiers know them; no answer: %s", fsm.Version, u.dead), "status")
-		c.replace(binary, u.dead)
+		u.says(fmt.Sprintf("rules %d begin when all 4 verifiers know them; no answer: %s", fsm.Version, u.dead), "status")
+		u.replace(binary, u.dead)
 	}
-	u.finish(t, "install the newer statnet again", nodes...)
+	u.finish(t, "install the newer statnet again")
 }
 
 // finish checks a cluster in which every node has this build. A verifier that is put back to the
 // older build must say the given text.
-func (u *rolling) finish(t *testing.T, putBack string, nodes ...string) {
+func (u *rolling) finish(t *testing.T, putBack string) {
 	u.says(fmt.Sprintf(" %d, up to date", fsm.Version), "status")
 	u.asked.again(t)
 	u.sameLedger(u.before, u.verifiers)
-	if out, errs, code := run(t, "ledger", "verify", u.receipt, "--config", u.file("op-1")); code != 0 || !strings.HasSuffix(out, "OK\n") {
-		t.Errorf("the older build's receipt = %d\n%s%s", code, out, errs)
+	for _, r := range u.results {
+		if out, errs, code := run(t, "ledger", "verify", r.receipt, "--config", u.file("op-1")); code != 0 || !strings.HasSuffix(out, "OK\n") {
+			t.Errorf("the older build's receipt = %d\n%s%s", code, out, errs)
+		}
+		out, _ := succeeds(t, "report", r.QueryID, "--config", u.file("dr-a"), "--output", "json")
+		must.Equal(t, decode[answer](t, out).Sums, r.Sums)
 	}
-	succeeds(t, "report", u.id, "--config", u.file("dr-a"))
 	u.olderBuilds(putBack)
-	u.replace(binary, nodes...)
+	u.replace(binary, u.nodes...)
 	u.record(u.gateways...)
 	u.asked.again(t)
 	u.asked.stop()
@@ -226,7 +257,7 @@ func (u *rolling) verifier(n string) {
 	}
 	u.says("the network is being updated: ", "query", u.yesterday...)
 	u.record(u.gateways...)
-	if len(u.verifiers) == 4 && role(u.first) == "verifier" { // servers and gateways of this build wait for protocol version 5
+	if len(u.verifiers) == 4 && role(u.nodes[0]) == "verifier" { // servers and gateways of this build wait for protocol version 5
 		u.replace(u.old, n)
 		u.answersOlder()
 		u.replace(binary, n)

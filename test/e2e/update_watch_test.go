@@ -122,20 +122,24 @@ type asking struct {
 	stop    func()
 }
 
-// askAlways asks until stop; every answer must have these sums.
-func (c *cluster) askAlways(want string, args ...string) *asking {
+// askAlways asks until stop. It counts the results that have the given exit code and include every
+// gateway, and each of them must have the wanted sums.
+func (c *cluster) askAlways(exit int, want string, args ...string) *asking {
 	a := &asking{}
 	args = append([]string{"query", "--config", c.file("dr-a"), "--data-dir", filepath.Join(c.t.TempDir(), "asking")}, args...)
 	a.stop = testkit.Run(c.t, func(ctx context.Context) error {
 		for last := time.Now(); clock.Sleep(ctx, 500*time.Millisecond); {
-			if out, _, code := program.Run(patient, binary, args...); code == 0 {
-				var got answer
-				if err := json.Unmarshal([]byte(out), &got); err != nil || fmt.Sprint(got.Sums) != want {
-					c.t.Errorf("sums = %v, %v; want %s", got.Sums, err, want)
-				}
-				a.pause, last = max(a.pause, time.Since(last)), time.Now()
-				a.answers.Add(1)
+			out, _, code := program.Run(patient, binary, args...)
+			var got answer
+			err := json.Unmarshal([]byte(out), &got)
+			if code != exit || got.Gateways.Included < got.Gateways.Asked {
+				continue
 			}
+			if err != nil || fmt.Sprint(got.Sums) != want {
+				c.t.Errorf("sums = %v, %v; want %s", got.Sums, err, want)
+			}
+			a.pause, last = max(a.pause, time.Since(last)), time.Now()
+			a.answers.Add(1)
 		}
 		return nil
 	})
