@@ -1,0 +1,237 @@
+//go:build e2e
+
+package e2e
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/cookiejar"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"statnet/config"
+	"statnet/ecg/event"
+	"statnet/internal/provision"
+	"statnet/stat"
+	"statnet/store"
+	"statnet/test/level"
+	"statnet/test/must"
+	"statnet/test/testkit"
+)
+
+// mover is the patient who has a run of ventricular tachycardia on gw-1, and is then moved to gw-2.
+const mover = "p-0001"
+
+// TestMovedPatientKeepsHerRecord moves and then discharges a patient in a cluster with proofs. Her
+// record and the ward's sums must not change.
+//
+// The first epoch on her new gateway can be queried 8 to 13 minutes after the move. Only a long run waits
+// for it, and so has the move in the middle of its last window.
+func TestMovedPatientKeepsHerRecord(t *testing.T) {
+	if level.Long {
+		t.Parallel()
+	}
+	c := startProvenWard(t)
+	_, end := latest(0)
+	start := end.Add(-time.Hour)
+	c.awaitCommitments(end, "gw-1", "gw-2")
+	want := c.readRecord(t, start, end)
+
+	succeeds(t, c.signed("patient", "move", mover, "--gateway", "gw-2", "--config", c.file("op-1"))...)
+	succeeds(t, "patch", "assign", mover, "--synthetic", "--config", c.file("gw-2"))
+	moved := time.Now().UTC()
+	after := c.readRecord(t, start, end)
+	after.mustEqual(t, want)
+	if level.Long {
+		end = moved.Truncate(epoch).Add(2 * epoch)
+		c.awaitQueryable(end, "gw-1", "gw-2")
+		after = c.readRecord(t, start, end)
+		must.Equal(t, after.trend.Gateway, "gw-2")
+	}
+	c.checkToday(t, after.trend.Events[0])
+
+	succeeds(t, c.signed("patient", "discharge", mover, "--config", c.file("op-1"))...)
+	discharged := c.readRecord(t, start, end)
+	discharged.mustEqual(t, after)
+
+	c.stop()
+	for _, r := range []wardRecord{after, discharged} {
+		c.verifies(t, "ok  proofs: ", r.wardReceipt, "--reverify")
+		c.verifies(t, "ok  states: ", r.trendReceipt)
+	}
+	c.checkAgainstStores(t, after, start, end)
+}
+
+// verifies requires that `ledger verify` accepts a receipt, and that it has made a check.
+func (c *cluster) verifies(t *testing.T, check string, args ...string) {
+	t.Helper()
+	out, _ := succeeds(t, append([]string{"ledger", "verify", "--config", c.file("op-1")}, args...)...)
+	if !strings.HasSuffix(out, "OK\n") || !strings.Contains(out, check) {
+		t.Errorf("ledger verify %v lacks %q or OK:\n%s", args, check, out)
+	}
+}
+
+// startProvenWard starts two gateways with two live synthetic patients each. dr-a may see their ECG.
+func startProvenWard(t *testing.T) *cluster {
+	t.Helper()
+	c := provisioned(t, provision.Spec{
+		Verifiers: 1, Servers: 1, PatientsOf: [][]string{{mover, "p-0002"}, {"p-0003", "p-0004"}},
+		Sources: func(gateway int, patient string) []config.Source {
+			sources := provision.Synthetic(config.Duration(20*time.Minute))(gateway, patient)
+			if patient == mover {
+				sources[0].Rhythm = "vt" // in its eighth minute
+			}
+			return sources
+		},
+		Policy: func(c *config.Cluster) []config.Rule {
+			rules := provision.DefaultPolicy(c)
+			rules[0].Statistics = append(rules[0].Statistics, config.ECG)
+			return rules
+		},
+	})
+	keys := testkit.KeyCache(t)
+	succeeds(t, "ceremony", "insecure", keys)
+	succeeds(t, "ceremony", "install", keys, c.dir)
+	c.start("v1", "s1", "gw-1", "gw-2")
+	return c
+}
+
+// wardRecord is what dr-a learns about one window.
+type wardRecord struct {
+	ward  answer // the variance of all patients
+	trend stat.PatientCourse
+
+	wardReceipt, trendReceipt string // files
+}
+
+// readRecord queries the ward's variance and the mover's trend. Both must be proven and lack nothing, and the
+// trend must have her ventricular tachycardia as its most urgent event, with a strip.
+func (c *cluster) readRecord(t *testing.T, from, to time.Time) (r wardRecord) {
+	t.Helper()
+	dir := t.TempDir()
+	r.wardReceipt, r.trendReceipt = filepath.Join(dir, "ward.tar"), filepath.Join(dir, "trend.tar")
+	ask := func(args ...string) answer {
+		t.Helper()
+		a := c.query(t, 0, "", slices.Concat(args, between(from, to), []string{"--timeout", "3m"})...)
+		must.Equal(t, a.Verification.Status, "verified")
+		must.Equal(t, a.Partial, nil)
+		return a
+	}
+	r.ward = ask("--stat", "variance", "--receipt", r.wardReceipt, "--with-blobs")
+	trend := ask("--stat", "course", "--ecg", "--patient", mover, "--receipt", r.trendReceipt)
+	r.trend = decode[[]stat.PatientCourse](t, string(trend.Value))[0]
+	if len(r.trend.Events) == 0 || r.trend.Events[0].Kind != event.VentricularTachycardia {
+		t.Fatalf("events = %+v, want a ventricular tachycardia first", r.trend.Events)
+	}
+	vt := r.trend.Events[0]
+	if !slices.ContainsFunc(r.trend.ECG, func(s stat.ECG) bool { return s.From.Before(vt.From) && s.End().After(vt.To) }) {
+		t.Fatalf("none of %d strips shows the event %+v", len(r.trend.ECG), vt)
+	}
+	return r
+}
+
+func (r wardRecord) mustEqual(t *testing.T, want wardRecord) {
+	t.Helper()
+	must.Equal(t, r.ward.Sums, want.ward.Sums)
+	must.Equal(t, r.trend, want.trend)
+}
+
+// checkAgainstStores compares a record with the sums in the stopped gateways' files. gw-2 answers for the
+// mover from the epoch after her last one on gw-1.
+func (c *cluster) checkAgainstStores(t *testing.T, r wardRecord, start, end time.Time) {
+	t.Helper()
+	var stores [2]*store.Store
+	for i := range stores {
+		var err error
+		stores[i], err = store.Open(filepath.Join(c.dir, fmt.Sprint("gw-", i+1), "data", "gateway.db"), store.Options{})
+		must.OK(t, err)
+		defer stores[i].Close()
+	}
+	from, to := start.Unix()/stat.EpochSeconds, end.Unix()/stat.EpochSeconds
+	handover, err := stores[0].ClosedThrough(mover)
+	must.OK(t, err)
+	must.Equal(t, handover < to, level.Long)
+	var ward totals
+	add := func(st *store.Store, patient string, from, to int64) (beats uint64) {
+		if from >= to {
+			return 0
+		}
+		w, err := st.Window(patient, from, to)
+		must.OK(t, err)
+		if w.N == 0 {
+			t.Errorf("%s has no beats in the epochs from %d to %d", patient, from, to)
+		}
+		ward.n, ward.s1, ward.s2 = ward.n+int64(w.N), ward.s1+int64(w.S1), ward.s2+int64(w.S2)
+		return w.N
+	}
+	beats := add(stores[0], mover, from, min(handover, to)) + add(stores[1], mover, handover, to)
+	must.Equal(t, r.trend.Beats-r.trend.RejectedBeats, beats)
+	for i := 1; i < 4; i++ {
+		add(stores[i/2], patientID(i), from, to)
+	}
+	must.Equal(t, totals{n: r.ward.sum(t, "count"), s1: r.ward.sum(t, "sum"), s2: r.ward.sum(t, "sum_squares")}, ward)
+}
+
+// checkToday has the dashboard query the last day. The mover must come first, with her event and its ECG.
+func (c *cluster) checkToday(t *testing.T, vt stat.Event) {
+	t.Helper()
+	open := c.dashboard(t)
+	open(http.MethodPost, "/today")
+	var today string
+	c.waitFor(func() error {
+		if today = open(http.MethodGet, "/"); strings.Contains(today, "data-renew") {
+			return fmt.Errorf("the query of Today has not ended:\n%s", today)
+		}
+		return nil
+	})
+	first := regexp.MustCompile(`(?s)<article class="who">.*?</article>`).FindString(today)
+	for _, want := range []string{`href="/patients/` + mover, "Non-sustained VT", vt.From.Local().Format("15:04"), `id="trace-0"`} {
+		if !strings.Contains(first, want) {
+			t.Errorf("the first row of Today lacks %q:\n%s", want, today)
+		}
+	}
+	own := open(http.MethodGet, "/patients/"+mover)
+	if !strings.Contains(own, "Non-sustained VT") || !strings.Contains(own, `class="ecg`) {
+		t.Errorf("her page lacks the event or its strip:\n%s", own)
+	}
+	if level.Long && !strings.Contains(own, "Moved from gateway gw-1 to gw-2") {
+		t.Errorf("her page does not mention the move:\n%s", own)
+	}
+	for _, wrong := range []string{"Earlier data is on", "No signal since"} {
+		if strings.Contains(today+own, wrong) {
+			t.Errorf("Today or her page says %q", wrong)
+		}
+	}
+}
+
+// dashboard starts the dashboard of dr-a, and returns a function that fetches a page in its session.
+func (c *cluster) dashboard(t *testing.T) (open func(method, path string) string) {
+	t.Helper()
+	must.OK(t, c.fleet.Spawn("dashboard", "dashboard", "--config", c.file("dr-a"), "--browser=false"))
+	var entrance []string
+	testkit.Eventually(t, "the address of the dashboard", func() bool {
+		entrance = regexp.MustCompile(`open (http://[\d.:]+)(/enter/\S+)\n`).FindStringSubmatch(string(testkit.Read(t, c.log("dashboard"))))
+		return entrance != nil
+	})
+	jar, err := cookiejar.New(nil)
+	must.OK(t, err)
+	open = func(method, path string) string {
+		t.Helper()
+		request, err := http.NewRequestWithContext(testkit.Within(t, testkit.Patience), method, entrance[1]+path, nil)
+		must.OK(t, err)
+		response, err := (&http.Client{Jar: jar}).Do(request)
+		must.OK(t, err)
+		defer response.Body.Close()
+		page, err := io.ReadAll(response.Body)
+		must.OK(t, err)
+		must.Equal(t, response.StatusCode, http.StatusOK)
+		return string(page)
+	}
+	open(http.MethodGet, entrance[2])
+	return open
+}
