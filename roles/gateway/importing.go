@@ -15,10 +15,12 @@ func (g *Gateway) importProgress() wire.Import {
 
 // declineNoData declines a query for lack of the heartbeats of some segments. The outcome is
 // DeclinedImporting if they are still to come from a history or from the backlog of a starting
-// gateway. Otherwise it is DeclinedNoData, with the omissions.
+// gateway. Otherwise it is DeclinedNoData, with the omissions. A backlog must not hide data that is gone for
+// good, as on the first start after a lost disk.
 func (g *Gateway) declineNoData(p *plan, lacking []segment, omissions []record.Omission, reason error) error {
-	uncommitted := slices.ContainsFunc(omissions, func(o record.Omission) bool { return o.Cause == record.CauseNotCommitted })
-	if uncommitted && p.query.Proven() && !g.committer.backlogDone() ||
+	causes := project(omissions, func(o record.Omission) record.Cause { return o.Cause })
+	gone := slices.Contains(causes, record.CauseLost) || slices.Contains(causes, record.CauseErased)
+	if slices.Contains(causes, record.CauseNotCommitted) && !gone && p.query.Proven() && !g.committer.backlogDone() ||
 		slices.ContainsFunc(lacking, func(x segment) bool { return g.collector.Importing(x.id) }) {
 		return &declined{outcome: record.DeclinedImporting, reason: reason}
 	}

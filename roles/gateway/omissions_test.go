@@ -102,6 +102,18 @@ func TestALostDiskIsStated(t *testing.T) {
 	})
 }
 
+// TestABacklogHidesNoLostDisk asks before the new store's first commitment.
+func TestABacklogHidesNoLostDisk(t *testing.T) {
+	resting(t, func(t *testing.T, w *world) {
+		w.passTo(t, 3)
+		w.loseDisk(t)
+		w.record(t, firstEpoch+3, 1, "p-0001")
+		w.skipTo(4)
+		a := w.expectOmissions(t, firstEpoch, "p-0001 lost 0-3", "p-0001 not committed 3-4", "p-0002 lost 0-3")
+		must.Equal(t, a.Outcome, record.DeclinedNoData)
+	})
+}
+
 // TestWhatShowsALostDiskWithoutProofs starts a new store that has imported epoch 2 of one patient.
 func TestWhatShowsALostDiskWithoutProofs(t *testing.T) {
 	summing := func(gateways ...string) func(*fsmtest.Ledger) {

@@ -391,6 +391,8 @@ var Faults = []Fault{
 		"max(b.From, s.d.LedgerMS/1000), s.d.TimeCut", "b.From, s.d.TimeCut", "chain/fsm", "TestALateSignatureChangesNoPastWindow"},
 	{"a receipt lacks the CUT that dates a discharge", "chain/fsm",
 		"s.pinCuts(q, next.TimeCut)", "s.pinCuts(q, 0)", "chain/fsm", "TestALateSignatureChangesNoPastWindow"},
+	{"a backlog hides a lost disk", "roles/gateway",
+		" && !gone && p.query.Proven()", " && (gone || true) && p.query.Proven()", "roles/gateway", "TestABacklogHidesNoLostDisk"},
 	{"a gateway commits to epochs beyond a stay", "roles/gateway",
 		"min(last+record.MaxBeatless, s.To-1)", "last + record.MaxBeatless", "roles/gateway", "TestTheBeatlessHourEndsWithTheStay"},
 	{"thinning deletes the sums at a move", "store",
