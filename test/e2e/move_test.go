@@ -62,7 +62,7 @@ func TestMovedPatientKeepsHerRecord(t *testing.T) {
 	c.stop()
 	for _, r := range []wardRecord{after, discharged} {
 		c.verifies(t, "ok  proofs: ", r.wardReceipt, "--reverify")
-		c.verifies(t, "ok  states: ", r.trendReceipt)
+		c.verifies(t, "ok  states: ", r.trendReceipt, "--reverify")
 	}
 	c.checkAgainstStores(t, after, start, end)
 }
