@@ -1,5 +1,5 @@
 # A patient's stay, for run.sh: the manual's commands from admission to erasure. Meanwhile no service restarts, the
-# other patients of both gateways lose no heartbeat, and the treating doctor's results stay complete.
+# other patients of both gateways lose no heartbeat, and the treating doctor's results stay complete until the erasure.
 # shellcheck shell=bash disable=SC2154
 
 patient=p-0006 # as the manual has it
@@ -17,6 +17,7 @@ query_json() {
 	while :; do
 		code=0
 		on dr-a "$(block 'Set up' 4 | grep query) --timeout 5m --quiet --output json $*" > "$base/result" || code=$?
+		if succeeded $code "$base/result"; then code=0; fi
 		[ $SECONDS -lt $end ] || return $code
 		jq --exit-status --raw-output 'select(.left_out == null) | (.verification // .).warnings[]? | select(test("behind|catching up"))' \
 			"$base/result" || return $code
@@ -24,7 +25,7 @@ query_json() {
 	done
 }
 
-untrimmed='.individual_level and .partial == null and .left_out == null'
+untrimmed() { echo ".individual_level and .left_out == null and (.partial == null or (.partial.missing | length > 0 and all($destroyed)))"; }
 verified='.verification.status == "verified" and .providers.included == 3 and .patients >= 5 and .beats > 0'
 
 # check_windows JOB queries the last hour, day and week twice, and requires verified, untrimmed results.
@@ -32,7 +33,7 @@ check_windows() {
 	local windows=(1h 24h 7d 1h 24h 7d) window
 	for window in "${windows[@]}"; do
 		query_json --window "$window" || fail "after $1, --window $window ends with exit code $?: $(cat "$base/result")"
-		check_json "$base/result" "$untrimmed and $verified"
+		check_json "$base/result" "$(untrimmed) and $verified"
 	done
 	step "after $1, verified and untrimmed: ${windows[*]}"
 }
@@ -45,7 +46,7 @@ await_own_heartbeats() {
 	patience=1200 pause=20 await has_own_heartbeats "$(date --utc --date "@$from" +%FT%TZ)"
 	step "a verified result has $(jq .beats "$base/result") heartbeats of $patient"
 	query_json --window 1h || fail "the query ends with exit code $?: $(cat "$base/result")"
-	check_json "$base/result" "$untrimmed and $verified and .patients == 6"
+	check_json "$base/result" "$(untrimmed) and $verified and .patients == 6"
 }
 
 has_own_heartbeats() {
@@ -148,7 +149,9 @@ follow_patient() {
 		refused 2 on "$gateway" "$(request "Export a patient's data")"
 		refused 1 inside "$gateway" grep $patient /etc/statnet/node.yaml
 	done
+	destroyed=".reason == \"erased\" and .patient == \"$patient\""
 	check_windows erase
+	[ -z "$long" ] || check_json "$base/result" '.partial.missing | any(.gateway == "gw-1")'
 
 	ended=$(utc)
 	[ "$(pids)" = "$before" ] || fail "a service has restarted"

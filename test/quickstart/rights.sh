@@ -5,7 +5,7 @@
 as_dr_b() { on dr-a "statnet query --config dr-b/node.yaml --stat mean --cohort all --window 24h --timeout 5m --quiet --output json $*"; }
 
 grant_and_revoke() {
-	local token
+	local token code=0
 	step "a second doctor joins"
 	token=$(on admin "sudo statnet token create --role querier --id dr-b")
 	on dr-a "statnet enroll $token --dir dr-b" > /dev/null
@@ -14,7 +14,8 @@ grant_and_revoke() {
 
 	step "she is granted a right"
 	on admin "$(block 'Grant or revoke a right' 1 | grep 'grant dr-b')"
-	as_dr_b > "$base/result"
+	as_dr_b > "$base/result" || code=$?
+	succeeded $code "$base/result" || fail "the query of dr-b ends with exit code $code: $(cat "$base/result")"
 	check_json "$base/result" "$verified and (.individual_level | not)"
 	refused 6 as_dr_b --stat rmssd
 

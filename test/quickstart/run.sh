@@ -76,12 +76,27 @@ waits() { service "$1" StatusText | grep 'waits for the rest of the cluster' || 
 capabilities() { inside "$1" grep "^CapBnd:.0*$2\$" "/proc/$(pid_of "$1")/status" || fail "$1 does not have the capabilities $2"; }
 dropins=/etc/systemd/system/statnet-gateway.service.d
 
+# destroyed is a jq condition on a missing part of a result: it holds for the data that this run has erased or lost.
+# Whether a window covers that data depends on where the five-minute epochs end, so a result may lack it or not.
+destroyed=false
+
+# succeeded CODE FILE reports whether a query ended with exit code 0, or with 3 only because of the destroyed data.
+# FILE has its result as JSON. A gateway that is merely late with an epoch does not change the exit code.
+succeeded() {
+	[ "$1" = 0 ] || { [ "$1" = 3 ] && ! grep -q 'catching up' "$2" &&
+		jq --exit-status ".partial.missing | any($destroyed) and all($destroyed or .reason == \"not_committed\")" "$2" > /dev/null; }
+}
+
 # answered FLAG… runs the manual's query once and reports whether all gateways gave a proven answer.
 # Its timeout allows for thirteen machines on two busy processors. answer_is_complete fails the test
 # otherwise.
 answered() {
-	on dr-a "$(block 'Set up' 4 | grep query) --timeout 5m $*" > "$base/answer" 2>&1 &&
-		grep -q '^gateways *3 of 3' "$base/answer" && grep -q '^verified' "$base/answer"
+	local code=0
+	on dr-a "$(block 'Set up' 4 | grep query) --timeout 5m $*" > "$base/answer" 2>&1 || code=$?
+	if [ $code = 3 ]; then
+		on dr-a "statnet report $(sed -n 's/^query  *\([0-9a-f]*\)$/\1/p' "$base/answer") --quiet --output json" > "$base/answer.json" || true
+	fi
+	succeeded $code "$base/answer.json" && grep -q '^gateways *3 of 3' "$base/answer" && grep -q '^verified' "$base/answer"
 }
 answer_is_complete() { answered "$@" || fail "$(cat "$base/answer")"; }
 
@@ -192,6 +207,7 @@ for name in s3 ${long:+gw-1}; do
 	on "$name" "sudo systemctl disable --now statnet-$(role "$name"); sudo rm -r /etc/statnet /var/lib/statnet"
 	on "$name" "echo $passphrase | sudo statnet restore $name.age; sudo systemctl enable --now statnet-$(role "$name")"
 done
+[ -z "$long" ] || destroyed+=' or .reason == "data_lost" and .gateway == "gw-1"'
 await inside s3 journalctl --unit statnet-server --grep 'collective key active.*generation=2'
 await all_ok
 if [ -n "$long" ]; then patience=900 pause=20 await answered; fi # the policy limits repeats
