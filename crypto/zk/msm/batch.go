@@ -121,3 +121,29 @@ func (a *batchAdder) addSpecial(j int) {
 	addOne(sum, sum, next)
 	a.special = append(a.special, j)
 }
+
+// double doubles a.sum in the first n lanes by the tangent rule. It overwrites a.next.
+//
+//	λ = 3·x²/(2·y),  x3 = λ² - 2·x,  y3 = λ·(x - x3) - y
+func (a *batchAdder) double(n int) {
+	x, y, u := a.sum.x.head(n), a.sum.y.head(n), a.next.x.head(n)
+	slope, s, t := a.slope.head(n), a.s.head(n), a.t.head(n)
+	s.add(y, y)
+	for j := range n {
+		if s[0][j].IsZero() && (s[1] == nil || s[1][j].IsZero()) {
+			s[0][j].SetOne() // the point at infinity: its slope is then 0, and it stays (0, 0)
+		}
+	}
+	t.inverse(s, a.work)
+	u.square(x, a.work)
+	s.add(u, u)
+	s.add(s, u)
+	slope.mul(s, t, a.work)
+	t.square(slope, a.work)
+	t.sub(t, x)
+	t.sub(t, x)
+	s.sub(x, t)
+	a.sum.x, a.t = a.t, a.sum.x // t holds x3
+	u.mul(slope, s, a.work)
+	y.sub(u, y)
+}

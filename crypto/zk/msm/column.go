@@ -21,6 +21,12 @@ func (c column) head(n int) column {
 	return column{c[0][:n], c[1][:n]}
 }
 
+// add sets c to x + y. It may alias both.
+func (c column) add(x, y column) {
+	c[0].Add(x[0], y[0])
+	c[1].Add(x[1], y[1])
+}
+
 // sub sets c to x - y. It may alias both.
 func (c column) sub(x, y column) {
 	c[0].Sub(x[0], y[0])

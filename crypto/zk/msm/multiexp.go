@@ -41,7 +41,7 @@ func (b *Basis[P]) MultiExp(scalars []fr.Element) P {
 	}
 	points, digits := b.mergeEqualScalars(scalars)
 	c := bestWindow(digits, func(int) int { return 1 })
-	windows := (scalarBits-1)/c + 1
+	windows := maxBitLen(digits)/c + 1
 
 	// A task has enough digits to keep all lanes busy, and few enough for the cache.
 	perTask := max(1, min(32*maxLanes/(len(digits)+1), windows/4))

@@ -33,6 +33,14 @@ func (s *scalar) bitLen() int {
 	return 0
 }
 
+// maxBitLen returns the length of the longest magnitude in bits.
+func maxBitLen(scalars []scalar) (n int) {
+	for i := range scalars {
+		n = max(n, scalars[i].bitLen())
+	}
+	return n
+}
+
 // digit returns digit w of s to the base 2^c in Booth's signed recoding: its magnitude, at most 2^(c-1), and 1 if it is
 // negative. A digit depends only on its own bits and on the one below them, so windows are independent of each other.
 func (s *scalar) digit(c, w int) (magnitude, negative int32) {
