@@ -63,7 +63,17 @@ type Keys struct {
 type NodeProofs struct {
 	Manifest string `yaml:"manifest" example:"keys/manifest.json" doc:"path of manifest.json; the keys NAME.pk and NAME.vk are in its folder. Required if cluster.yaml has proofs; a node fetches later keys automatically"`
 	Insecure bool   `yaml:"insecure" example:"false" doc:"whether to accept test keys, whose creator can forge any proof. Default: false"`
+	Ceremony string `yaml:"ceremony" enum:"auto|manual" example:"auto" doc:"auto: the servers and verifiers of a new cluster without proof keys create them in a trusted setup ceremony of their own accord; all of them must have this value. manual: only statnet ceremony run starts one. Default: manual"`
 }
+
+// Values of proofs.ceremony in node.yaml, and of proofs in ward.yaml.
+const (
+	CeremonyAuto   = "auto"
+	CeremonyManual = "manual"
+)
+
+// Automatic reports whether the cluster is meant to create its proof keys without an operator.
+func (p NodeProofs) Automatic() bool { return p.Ceremony == CeremonyAuto }
 
 // Radio holds the Bluetooth settings of a gateway.
 type Radio struct {

@@ -10,7 +10,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"statnet/chain/record"
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/internal/node/nodeconfig"
@@ -154,7 +153,7 @@ func runInit(cmd *cobra.Command, dir string, spec provision.Spec) error {
 	if len(written.Cluster.Officers) == 1 {
 		fmt.Fprintln(cmd.ErrOrStderr(), "warning: the cluster has one officer, whose key cannot be replaced if it is lost; name two officers in ward.yaml")
 	}
-	return printInit(cmd, globals, written, spec.After)
+	return printInit(cmd, globals, written, spec)
 }
 
 // checkInit validates the flags, so that an error can name the flag, which provision does not know.
@@ -219,7 +218,7 @@ func describeValidity(w *provision.Written) string {
 	return "certificates are valid for one year and nothing renews them; without --issuer=false they renew themselves"
 }
 
-func printInit(cmd *cobra.Command, globals cli.Globals, w *provision.Written, after *record.Predecessor) error {
+func printInit(cmd *cobra.Command, globals cli.Globals, w *provision.Written, spec provision.Spec) error {
 	type node struct {
 		Path    string `json:"path"`
 		Config  string `json:"config"`
@@ -248,7 +247,10 @@ func printInit(cmd *cobra.Command, globals cli.Globals, w *provision.Written, af
 		"keep " + filepath.Join(w.Dir, "ca", "root.key") + " away from every node",
 		describeValidity(w),
 	}
-	if after != nil {
+	if spec.Ward == nil || spec.Ward.Proofs == "" {
+		rows.Notes = append(rows.Notes, `proofs are off; to turn them on, run init -f with "proofs: auto" in ward.yaml, or statnet ceremony run on the running cluster`)
+	}
+	if after := spec.After; after != nil {
 		out.After = after.Origin
 		rows.Notes = append(rows.Notes, "the ledger follows "+after.Origin)
 	}

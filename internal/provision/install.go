@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"time"
 
 	"statnet/config"
@@ -90,6 +91,9 @@ func checkNeverStarted(dir string, cluster *config.Cluster) error {
 	return nil
 }
 
+// ceremonyLine is the setting that [Write] makes for "proofs: auto". Installed keys replace it.
+var ceremonyLine = regexp.MustCompile(`(?m)^proofs: \{ceremony: auto\}\n`)
+
 // installNode writes one node's files.
 func installNode(dir, role, keysDir string, clusterText, genesis []byte, insecure bool) error {
 	file := filepath.Join(dir, NodeFile)
@@ -105,6 +109,7 @@ func installNode(dir, role, keysDir string, clusterText, genesis []byte, insecur
 		return err
 	}
 	if n.Proofs.Manifest == "" {
+		text = ceremonyLine.ReplaceAll(text, nil)
 		text = fmt.Appendf(text, "\n# Keys of the zero-knowledge proofs; cluster.yaml pins their manifest.\nproofs: {manifest: %s, insecure: %t}\n",
 			ProofsDir+"/"+manifestFile, insecure)
 		if _, err := config.ParseNode(NodeFile, text); err != nil {

@@ -44,7 +44,8 @@ type Spec struct {
 	BasePort  int        // servers +1.., verifiers +101.., raft +201..; default 7000
 	Addresses *Addresses // explicit addresses, instead of Host and BasePort
 
-	Proofs Proofs // zero: a cluster without proofs
+	Proofs       Proofs // zero: a cluster without proof keys
+	AutoCeremony bool   // like "proofs: auto" in ward.yaml; without effect if Proofs names keys
 
 	After *record.Predecessor // the ledger that this one follows, see LastCheckpoint; default none
 

@@ -12,6 +12,9 @@ import (
 // ward builds the Ward that the spec's other fields describe.
 func (s Spec) ward() *config.Ward {
 	w := config.Ward{Version: 1, Name: s.Name, Ledger: config.DefaultQuorum(s.Verifiers), Decryption: config.Decryption{Threshold: config.DefaultThreshold(s.Servers)}}
+	if s.AutoCeremony {
+		w.Proofs = config.CeremonyAuto
+	}
 	for i, address := range s.Addresses.Verifiers {
 		w.Verifiers = append(w.Verifiers, config.WardVerifier{ID: fmt.Sprintf("v%d", i+1), Address: address, Raft: s.Addresses.Raft[i]})
 	}
@@ -67,6 +70,9 @@ func (s Spec) nodes(c *config.Cluster) map[string]*config.Node {
 		}
 		if s.Proofs.on() && m.Role != config.RoleOperator {
 			n.Proofs = config.NodeProofs{Manifest: s.Proofs.File, Insecure: s.Proofs.Insecure}
+		}
+		if !s.Proofs.on() && s.Ward.Proofs == config.CeremonyAuto {
+			n.Proofs.Ceremony = config.CeremonyAuto
 		}
 		if issuer.Address != "" {
 			n.Renew = config.Renew{Issuer: issuer.ID, Address: issuer.Address}

@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"statnet/config"
+	"statnet/test/must"
 )
 
 // aPatch is one as people write it: keys that have a default may be absent.
@@ -77,4 +78,31 @@ func TestEveryValidWardIsWritten(t *testing.T) {
 			t.Fatalf("the gateway has\n%+v\nthe file\n%+v", got.Patches, ward.Gateways[0].Patches)
 		}
 	})
+}
+
+func TestTheCeremonyIsAutomaticOnlyIfAskedAndWithoutKeys(t *testing.T) {
+	auto := small
+	auto.AutoCeremony = true
+	withKeys := auto
+	withKeys.Proofs = Proofs{Manifest: [32]byte{1}, File: "proofs/manifest.json"}
+	installed := mustWrite(t, auto)
+	_, err := InstallProofs(installed.Dir, fakeKeys(t), false)
+	must.OK(t, err)
+	for name, tt := range map[string]struct {
+		cluster *Written
+		want    bool
+	}{
+		"not asked":            {mustWrite(t, small), false},
+		"asked":                {mustWrite(t, auto), true},
+		"keys from the start":  {mustWrite(t, withKeys), false},
+		"keys installed later": {installed, false},
+	} {
+		for _, n := range tt.cluster.Nodes {
+			node, err := config.ReadNode(n.File)
+			must.OK(t, err)
+			if got := node.Proofs.Automatic(); got != tt.want {
+				t.Errorf("%s: %s: automatic ceremony %t, want %t", name, n.Path(), got, tt.want)
+			}
+		}
+	}
 }

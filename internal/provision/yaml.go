@@ -154,7 +154,7 @@ raft_listen: {{text .RaftListen}} # for the other verifiers only
 log: {{line .Log}}
 keys:
 {{lines .Keys}}
-{{- if or .Proofs.Manifest .Proofs.Insecure}}
+{{- if or .Proofs.Manifest .Proofs.Insecure .Proofs.Ceremony}}
 proofs: {{line .Proofs}}{{if .Proofs.Insecure}} # TEST KEYS: their creator can forge every proof{{end}}
 {{- end}}
 {{- if .Renew.On}}
