@@ -36,13 +36,15 @@ type Cluster struct {
 	Proofs     Proofs     `yaml:"proofs" example:"{manifest: <64 hexadecimal digits>}" doc:"the zero-knowledge proofs that every record about heartbeats must carry. If absent, the cluster has no proofs, and its results say so"`
 	Verifiers  []Verifier `yaml:"verifiers" required:"true" example:"[{id: v1, address: v1.example.org:7100, raft: v1.example.org:7200, record_key: <64 hex>, cosign_key: <64 hex>, instance: <32 hex>}]" doc:"nodes that verify proofs and replicate the ledger"`
 	Servers    []Server   `yaml:"servers" required:"true" example:"[{id: s1, address: s1.example.org:7000, record_key: <64 hex>}]" doc:"nodes that hold shares of the collective key; the first one coordinates"`
-	Gateways   []Gateway  `yaml:"gateways" required:"true" example:"[{id: gw-1, server: s1, record_key: <64 hex>, patients: [p-0001]}]" doc:"nodes that record and store the patients' heartbeats"`
-	Queriers   []Querier  `yaml:"queriers" required:"true" example:"[{id: dr-a, record_key: <64 hex>}]" doc:"the parties that may run queries; policy says which"`
+	Gateways   []Gateway  `yaml:"gateways" example:"[{id: gw-1, server: s1, record_key: <64 hex>, patients: [p-0001]}]" doc:"nodes that record and store the patients' heartbeats"`
+	Queriers   []Querier  `yaml:"queriers" example:"[{id: dr-a, record_key: <64 hex>}]" doc:"the parties that may run queries; policy says which"`
 	Approvals  Approvals  `yaml:"approvals" example:"{operators: 1, officers: 1}" doc:"number of signatures needed to change the roster or the policy"`
 	Operators  []Operator `yaml:"operators" required:"true" example:"[{id: op-1, record_key: <64 hex>}]" doc:"the parties that may change the roster; the first one signed the genesis record"`
 	Officers   []Officer  `yaml:"officers" example:"[{id: dpo-1, record_key: <64 hex>}]" doc:"data protection officers, who may change the policy; without any, it cannot be changed"`
 	Cohorts    []Cohort   `yaml:"cohorts" example:"[{id: ward-a, patients: [p-0001, p-0002]}]" doc:"named groups of patients"`
 	Policy     []Rule     `yaml:"policy" example:"[{querier: dr-a, statistics: [mean], signals: [rr], cohorts: [ward-a], patients: [p-0001, p-0002], min_cohort: 3, purpose: clinical}]" doc:"access rules; a query that no rule allows is refused"`
+
+	SharedComputer []string `yaml:"shared_computer" example:"[server/s1, verifier/v1]" doc:"the servers and verifiers that were created on one computer, whose administrator has all their keys; status and results say what that leaves unprotected"`
 
 	Raw    []byte   `yaml:"-"` // the file as read
 	Digest [32]byte `yaml:"-"` // SHA-256 of Raw
@@ -172,7 +174,9 @@ func ParseCluster(file string, data []byte) (*Cluster, error) {
 }
 
 func parseCluster(file string, data []byte) (*Cluster, *document, error) {
-	c, doc, err := load(file, data, func(c *Cluster) Problems { return append(c.problems(), checkNoFormer(c.Policy)...) })
+	c, doc, err := load(file, data, func(c *Cluster) Problems {
+		return slices.Concat(c.problems(), checkNoFormer(c.Policy), c.checkSharedComputer())
+	})
 	if err == nil {
 		c.Raw, c.Digest = data, sha256.Sum256(data)
 	}

@@ -24,16 +24,17 @@ const (
 type Ward struct {
 	Version    int            `yaml:"version" required:"true" enum:"1" example:"1" doc:"version of this file's format"`
 	Name       string         `yaml:"name" required:"true" example:"ward.example" doc:"name of the cluster; lower-case DNS form, at most 100 characters"`
+	Host       string         `yaml:"host" example:"192.168.1.10" doc:"fixed address or name of one computer that runs the issuer and every verifier and server without a host of its own, as statnet up does"`
 	Proofs     string         `yaml:"proofs" enum:"auto|manual" example:"auto" doc:"auto: the servers and verifiers create the proof keys when the cluster first runs. manual: the cluster has no proofs until statnet ceremony run. Default: manual for init, auto for up"`
 	Ledger     Ledger         `yaml:"ledger" example:"{fault_model: byzantine, faulty: 1, quorum: 3}" doc:"fault model and quorum of the verifiers. Default: the strongest that their number allows"`
 	Decryption Decryption     `yaml:"opening" example:"{threshold: 2}" doc:"threshold of the collective key: how many servers decrypt a result together"`
-	Verifiers  []WardVerifier `yaml:"verifiers" required:"true" example:"[{id: v1, host: v1.home.lan}]" doc:"nodes that verify proofs and replicate the ledger: 4, 7, 10 tolerate 1, 2, 3 faulty ones"`
-	Servers    []WardServer   `yaml:"servers" required:"true" example:"[{id: s1, host: s1.home.lan}]" doc:"nodes that hold shares of the collective key; the first one coordinates"`
-	Gateways   []WardGateway  `yaml:"gateways" required:"true" example:"[{id: gw-1, server: s1, patches: [{id: patch-1, patient: p-0001, address: \"c0:11:22:33:44:55\", address_type: random, profile: polar-pmd}]}]" doc:"nodes near the patients; they need no fixed address"`
-	Queriers   []Person       `yaml:"queriers" required:"true" example:"[{id: dr-a}]" doc:"the parties that may run queries; policy says which"`
+	Verifiers  []WardVerifier `yaml:"verifiers" example:"[{id: v1, host: v1.home.lan}]" doc:"nodes that verify proofs and replicate the ledger: 4, 7, 10 tolerate 1, 2, 3 faulty ones. Required without host; default with it: v1 to v4"`
+	Servers    []WardServer   `yaml:"servers" example:"[{id: s1, host: s1.home.lan}]" doc:"nodes that hold shares of the collective key; the first one coordinates. Required without host; default with it: s1 to s3"`
+	Gateways   []WardGateway  `yaml:"gateways" example:"[{id: gw-1, server: s1, patches: [{id: patch-1, patient: p-0001, address: \"c0:11:22:33:44:55\", address_type: random, profile: polar-pmd}]}]" doc:"nodes near the patients; they need no fixed address, and may also join later by token"`
+	Queriers   []Person       `yaml:"queriers" example:"[{id: dr-a}]" doc:"the parties that may run queries; policy says which"`
 	Approvals  Approvals      `yaml:"approvals" example:"{operators: 1, officers: 1}" doc:"number of signatures needed to change the roster or the policy"`
 	Operators  []WardOperator `yaml:"operators" example:"[{id: op-1, host: admin.home.lan}]" doc:"the parties that may change the roster; the first one issues certificates. Default: op-1"`
-	Officers   []Person       `yaml:"officers" example:"[{id: dpo-1}]" doc:"data protection officers, who may change the policy. Default: dpo-1"`
+	Officers   []Person       `yaml:"officers" example:"[{id: dpo-1}]" doc:"data protection officers, who may change the policy. Default: dpo-1, and with host also dpo-2"`
 	Cohorts    []Cohort       `yaml:"cohorts" example:"[{id: ward-a, patients: [p-0001, p-0002]}]" doc:"named groups of patients. Default: all, with every patient"`
 	Policy     []Rule         `yaml:"policy" example:"[{querier: dr-a, statistics: [mean], signals: [rr], cohorts: [all], patients: [p-0001, p-0002], min_cohort: 3, purpose: clinical}]" doc:"access rules; a query that no rule allows is refused"`
 }
@@ -92,6 +93,9 @@ func ParseWard(file string, data []byte) (*Ward, error) {
 
 // WithDefaults returns a copy in which absent keys have their defaults.
 func (w Ward) WithDefaults() Ward {
+	if w.Host != "" {
+		w = w.onSharedComputer()
+	}
 	if w.Ledger == (Ledger{}) {
 		w.Ledger = DefaultQuorum(min(max(len(w.Verifiers), 1), MaxVerifiers))
 	}
@@ -179,6 +183,11 @@ func (w *Ward) Cluster(key func(path, kind string) Hex) *Cluster {
 	for _, o := range w.Officers {
 		c.Officers = append(c.Officers, Officer{ID: o.ID, RecordKey: record(RoleOfficer, o.ID)})
 	}
+	for _, m := range c.Members() {
+		if w.IsOnHost(m.Address) {
+			c.SharedComputer = append(c.SharedComputer, m.Path())
+		}
+	}
 	*c = c.WithDefaults()
 	return c
 }
@@ -195,6 +204,17 @@ func (w *Ward) problems() (ps Problems) {
 	})
 	c.Roots = []Hex{c.Params}
 	ps = checkNoFormer(w.Policy)
+	if w.Proofs != "" && w.Proofs != CeremonyAuto && w.Proofs != CeremonyManual {
+		ps.add("proofs", "proofs: auto", "%q is not one of auto, manual", w.Proofs)
+	}
+	if w.Host != "" && (!isHost(w.Host) || net.ParseIP(w.Host).IsUnspecified()) { // every address would repeat the problem
+		ps.add("host", "host: 192.168.1.10", "%q is not a name or address at which gateways can reach this computer", w.Host)
+		return ps
+	}
+	if len(w.Verifiers) == 0 || len(w.Servers) == 0 {
+		ps.add("host", "host: 192.168.1.10", "required, unless the file lists verifiers and servers")
+		return ps
+	}
 	shared := w.checkSharedHosts(&ps)
 	for _, p := range c.problems() {
 		if shared[p.Key] {
@@ -265,6 +285,11 @@ func (w *Ward) checkSharedHosts(ps *Problems) (explained map[string]bool) {
 	return explained
 }
 
+// isHost reports whether s could be the name or address of a machine, without a port.
+func isHost(s string) bool {
+	return !strings.ContainsAny(s, " /") && (!strings.Contains(s, ":") || net.ParseIP(s) != nil)
+}
+
 func isAt(address, host string, port int) bool {
 	return address == net.JoinHostPort(host, strconv.Itoa(port))
 }
@@ -281,7 +306,7 @@ func (w *Ward) checkHosts(ps *Problems) {
 		if folders[id] == "" || !strings.HasPrefix(folders[id], list) { // a duplicate within one list is already reported
 			folders.claim(ps, at+".id", id, "id")
 		}
-		if strings.ContainsAny(host, " /") || strings.Contains(host, ":") && net.ParseIP(host) == nil {
+		if !isHost(host) {
 			ps.add(at+".host", "host: v1.home.lan", "%q is not the name or address of a machine; to choose a port, use address", host)
 		}
 	}

@@ -33,12 +33,13 @@ func clusterYAML(c *config.Cluster, now time.Time) []byte {
 # record, so editing it afterwards describes a different cluster.
 # "statnet help config" explains every key.
 `, c.Name, now.Format(time.DateOnly)), c, map[string]string{
-		"ledger":    promise,
-		"opening":   fmt.Sprintf("Threshold decryption needs %d of %d servers; fewer learn nothing.", c.Decryption.Threshold, len(c.Servers)),
-		"proofs":    "The keys of the zero-knowledge proofs that every record about heartbeats carries.",
-		"servers":   "The first server is the coordinator.",
-		"approvals": "The number of signatures needed to change the roster (operators) and the policy (officers).",
-		"policy":    "The access policy. A query is refused unless a rule allows it.",
+		"ledger":          promise,
+		"opening":         fmt.Sprintf("Threshold decryption needs %d of %d servers; fewer learn nothing.", c.Decryption.Threshold, len(c.Servers)),
+		"proofs":          "The keys of the zero-knowledge proofs that every record about heartbeats carries.",
+		"servers":         "The first server is the coordinator.",
+		"shared_computer": "These nodes share one computer, whose administrator has all their keys.",
+		"approvals":       "The number of signatures needed to change the roster (operators) and the policy (officers).",
+		"policy":          "The access policy. A query is refused unless a rule allows it.",
 	})
 }
 
@@ -91,12 +92,13 @@ func writeBlock(out *bytes.Buffer, indent string, of reflect.Value, comments map
 	}
 }
 
-// entries returns the required and the non-zero keys of a mapping. It omits host, which the
-// addresses already contain.
+// entries returns the required and the non-zero keys of a mapping. It omits a node's host, which
+// its addresses already contain.
 func entries(of reflect.Value) (keys []string, values []reflect.Value) {
+	isWard := of.Type() == reflect.TypeFor[config.Ward]()
 	for i := range of.NumField() {
 		tag, v := of.Type().Field(i).Tag, of.Field(i)
-		if key := tag.Get("yaml"); key != "-" && key != "host" && (tag.Get("required") == "true" || !v.IsZero()) {
+		if key := tag.Get("yaml"); key != "-" && (key != "host" || isWard) && (tag.Get("required") == "true" || !v.IsZero()) {
 			keys, values = append(keys, key), append(values, v)
 		}
 	}

@@ -1,0 +1,41 @@
+package config
+
+import (
+	"fmt"
+	"slices"
+)
+
+// SharedComputerWarning returns one line on what is not protected because nodes share a computer.
+// It returns "" if too few of the cluster's current servers and verifiers are listed in
+// shared_computer to break a guarantee. A replacement always has a new id, and so is never listed.
+func (c *Cluster) SharedComputerWarning() string {
+	shared := map[string]int{}
+	for _, m := range c.Members() {
+		if slices.Contains(c.SharedComputer, m.Path()) {
+			shared[m.Role]++
+		}
+	}
+	const decrypts = "Its administrator can decrypt every gateway's sums."
+	switch servers, verifiers := shared[RoleServer], shared[RoleVerifier]; {
+	case servers > 0 && servers == len(c.Servers):
+		return "All servers run on one computer. " + decrypts
+	case servers > 0 && servers >= c.Decryption.Threshold:
+		return fmt.Sprintf("%d of %d servers run on one computer. %s", servers, len(c.Servers), decrypts)
+	case verifiers > max(c.F(), 1):
+		return fmt.Sprintf("%d of %d verifiers run on one computer. The ledger does not tolerate its failure or a dishonest administrator.", verifiers, c.N())
+	}
+	return ""
+}
+
+// checkSharedComputer checks that the file lists only its own servers and verifiers. It is no part
+// of [Cluster.Validate], because the list outlives the nodes that the ledger replaces.
+func (c *Cluster) checkSharedComputer() (ps Problems) {
+	members := c.Members()
+	for i, path := range c.SharedComputer {
+		if !slices.ContainsFunc(members, func(m Member) bool { return m.Path() == path && (m.Role == RoleServer || m.Role == RoleVerifier) }) {
+			ps.addCross(fmt.Sprintf("shared_computer[%d]", i), "shared_computer: [server/s1, verifier/v1]", "%q is not the path of a server or verifier", path)
+		}
+	}
+	checkRepeats(&ps, "shared_computer", c.SharedComputer)
+	return ps
+}

@@ -1,0 +1,74 @@
+package config
+
+import (
+	"net"
+	"slices"
+	"strconv"
+)
+
+// BasePort is the port from which those on a shared computer are counted: servers from +1, verifiers
+// from +101, Raft from +201, and the issuer +301 and +302.
+const BasePort = ServerPort
+
+// onSharedComputer fills in the defaults of a ward with the key host: four verifiers, three
+// servers, the issuer and two officers. A node without a machine of its own gets a port there.
+func (w Ward) onSharedComputer() Ward {
+	w.Verifiers, w.Servers, w.Operators = slices.Clone(w.Verifiers), slices.Clone(w.Servers), slices.Clone(w.Operators)
+	if len(w.Verifiers) == 0 {
+		w.Verifiers = []WardVerifier{{ID: "v1"}, {ID: "v2"}, {ID: "v3"}, {ID: "v4"}}
+	}
+	if len(w.Servers) == 0 {
+		w.Servers = []WardServer{{ID: "s1"}, {ID: "s2"}, {ID: "s3"}}
+	}
+	if len(w.Operators) == 0 {
+		w.Operators = []WardOperator{{ID: "op-1"}}
+	}
+	if len(w.Officers) == 0 {
+		w.Officers = []Person{{"dpo-1"}, {"dpo-2"}}
+	}
+	place := func(address *string, host string, port int) {
+		if *address == "" && (host == "" || host == w.Host) {
+			*address = net.JoinHostPort(w.Host, strconv.Itoa(port))
+		}
+	}
+	for i := range w.Verifiers {
+		v := &w.Verifiers[i]
+		place(&v.Address, v.Host, VerifierPort+1+i)
+		place(&v.Raft, v.Host, RaftPort+1+i)
+	}
+	for i := range w.Servers {
+		place(&w.Servers[i].Address, w.Servers[i].Host, ServerPort+1+i)
+	}
+	issuer := &w.Operators[0]
+	place(&issuer.Address, issuer.Host, IssuerPort)
+	place(&issuer.EnrolAddress, issuer.Host, EnrolPort)
+	return w
+}
+
+// IsOnHost reports whether a host:port is on the ward's shared computer.
+func (w *Ward) IsOnHost(address string) bool {
+	host, _, err := net.SplitHostPort(address)
+	return err == nil && host != "" && host == w.Host
+}
+
+// MovePorts shifts every port on the shared computer by the distance from [BasePort] to base.
+func (w *Ward) MovePorts(base int) {
+	move := func(addresses ...*string) {
+		for _, address := range addresses {
+			if w.IsOnHost(*address) {
+				_, text, _ := net.SplitHostPort(*address)
+				port, _ := strconv.Atoi(text) // ParseWard has checked it
+				*address = net.JoinHostPort(w.Host, strconv.Itoa(port+base-BasePort))
+			}
+		}
+	}
+	for i := range w.Verifiers {
+		move(&w.Verifiers[i].Address, &w.Verifiers[i].Raft)
+	}
+	for i := range w.Servers {
+		move(&w.Servers[i].Address)
+	}
+	for i := range w.Operators {
+		move(&w.Operators[i].Address, &w.Operators[i].EnrolAddress)
+	}
+}
