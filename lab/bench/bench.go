@@ -23,8 +23,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"statnet/config"
+	"statnet/internal/fleet"
 	"statnet/internal/provision"
-	"statnet/lab/fleet"
 	"statnet/roles/querier"
 	"statnet/stat"
 )

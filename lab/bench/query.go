@@ -14,9 +14,9 @@ import (
 	"statnet/chain/fsm"
 	"statnet/config"
 	"statnet/crypto/he"
+	"statnet/internal/fleet"
 	"statnet/internal/node"
 	"statnet/internal/provision"
-	"statnet/lab/fleet"
 	"statnet/roles/querier"
 	"statnet/stat"
 )

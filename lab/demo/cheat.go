@@ -10,9 +10,9 @@ import (
 
 	"statnet/config"
 	"statnet/internal/cli"
+	"statnet/internal/fleet"
 	"statnet/internal/provision"
 	"statnet/lab/cheat"
-	"statnet/lab/fleet"
 )
 
 // bftVerifiers is the smallest number of verifiers that tolerates one Byzantine

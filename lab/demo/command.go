@@ -13,9 +13,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"statnet/internal/cli"
+	"statnet/internal/fleet"
 	"statnet/internal/recording"
 	"statnet/lab/cheat"
-	"statnet/lab/fleet"
 	"statnet/lab/radio"
 	"statnet/lab/radio/patch"
 )

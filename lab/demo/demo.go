@@ -24,8 +24,8 @@ import (
 
 	"statnet/config"
 	"statnet/internal/cli"
+	"statnet/internal/fleet"
 	"statnet/internal/provision"
-	"statnet/lab/fleet"
 )
 
 // startTimeout bounds the start of the cluster, most of which is spent

@@ -15,10 +15,10 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/config"
+	"statnet/internal/fleet"
 	"statnet/internal/node"
 	"statnet/internal/provision"
 	"statnet/lab/cheat"
-	"statnet/lab/fleet"
 )
 
 const (

@@ -15,8 +15,8 @@ import (
 
 	"statnet/config"
 	"statnet/ecg"
+	"statnet/internal/fleet"
 	"statnet/internal/provision"
-	"statnet/lab/fleet"
 	"statnet/lab/radio"
 	"statnet/store"
 	"statnet/test/must"

@@ -21,7 +21,7 @@ import (
 
 	"statnet/chain"
 	"statnet/chain/record"
-	"statnet/lab/fleet"
+	"statnet/internal/fleet"
 	"statnet/test/fsmtest"
 	"statnet/test/level"
 	"statnet/test/must"

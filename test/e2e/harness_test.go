@@ -18,8 +18,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"statnet/commands/status"
+	"statnet/internal/fleet"
 	"statnet/internal/report"
-	"statnet/lab/fleet"
 	"statnet/roles/querier"
 	"statnet/stat"
 	"statnet/test/must"

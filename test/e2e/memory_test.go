@@ -18,8 +18,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"statnet/config"
+	"statnet/internal/fleet"
 	"statnet/internal/provision"
-	"statnet/lab/fleet"
 	"statnet/test/fsmtest"
 	"statnet/test/level"
 	"statnet/test/must"

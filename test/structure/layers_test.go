@@ -76,6 +76,8 @@ var layers = []struct {
 	{"internal/node/nodeconfig", []string{"config", "internal/cli", "internal/disk"}},
 	// fsm.Genesis is the one first record that a ledger accepts.
 	{"internal/provision", []string{"config", "crypto/pki", "crypto/zk", "chain", "chain/record", "chain/fsm", "internal/node/proofkeys"}},
+	// `up`, the demo and the tests run nodes as child processes.
+	{"internal/fleet", []string{"internal/host", "internal/provision"}},
 	// Every role needs the ledger's time, its open queries and a way to write to it.
 	{"internal/node/clock", []string{"chain/fsm", "internal/disk", "internal/host"}},
 	{"internal/node/queries", []string{"chain/fsm", "chain/record"}},

@@ -1,6 +1,6 @@
 // Package wardtest provisions a cluster on disk for in-process tests, reserves
 // its ports, opens its nodes and runs commands on them. It starts no process;
-// lab/fleet does.
+// internal/fleet does.
 package wardtest
 
 import (
