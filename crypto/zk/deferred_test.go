@@ -30,7 +30,7 @@ func TestDeferredKeysDoNotDependOnTheirFolder(t *testing.T) {
 	}
 }
 
-// TestKeysOfACeremonyAreNeverDeferred uses a key that only a self-test can refuse.
+// TestKeysOfACeremonyAreNeverDeferred uses a key whose form is valid.
 func TestKeysOfACeremonyAreNeverDeferred(t *testing.T) {
 	dir, hash, pins := toyDir(t, func(_ Circuit, p *KeyPair) {
 		p.Proving = cloneProving(p.Proving)
@@ -43,14 +43,7 @@ func TestKeysOfACeremonyAreNeverDeferred(t *testing.T) {
 		t.Errorf("a wrong test key returned the proof %x", proof)
 	}
 
-	m, _, err := findManifest(filepath.Join(dir, manifestName))
-	must.OK(t, err)
-	w, err := newKeyWriter(dir, System, "ceremony", [32]byte{1})
-	must.OK(t, err)
-	w.m.Circuits = m.Circuits
-	hash, err = w.finish()
-	must.OK(t, err)
-	if _, err := load(dir, hash, toyShape, pins, deferKeyShare); !errors.Is(err, ErrKeys) {
+	if _, err := load(dir, asCeremony(t, dir), toyShape, pins, deferKeyShare); !errors.Is(err, ErrKeys) {
 		t.Errorf("start with a wrong key of a ceremony: error %v, want %v", err, ErrKeys)
 	}
 }

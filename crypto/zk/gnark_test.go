@@ -167,7 +167,7 @@ func TestSetupMatchesGnark(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs two setups")
 	}
-	comp, theirs := toyCompiled(t, KeyShare), KeyPair{new(groth16.ProvingKey), new(groth16.VerifyingKey)}
+	comp, theirs := toyCompiled(t, KeyShare), KeyPair{Proving: new(groth16.ProvingKey), Verifying: new(groth16.VerifyingKey)}
 	withRandomness(mathrand.NewChaCha8([32]byte{}), func() { must.OK(t, groth16.Setup(comp.r1cs, theirs.Proving, theirs.Verifying)) })
 	k, p := keysOf(t, KeyShare, toyShape, theirs)
 	st, a := sampleOf(t, KeyShare, toyShape)

@@ -4,6 +4,9 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/consensys/gnark-crypto/ecc/bn254"
+
+	"statnet/crypto/zk/msm"
 	"statnet/test/must"
 )
 
@@ -29,12 +32,23 @@ func toyOf(t testing.TB, c Circuit) *toyCircuit {
 	toy.mu.Lock()
 	defer toy.mu.Unlock()
 	if toy.circuits[c] == nil {
-		pair, err := setup(toyCompiled(t, c))
+		secret, err := newTrapdoor(toyCompiled(t, c))
 		must.OK(t, err)
+		pair := pairFrom(t, toyCompiled(t, c), secret)
 		k, prover := keysOf(t, c, toyShape, pair)
 		toy.circuits[c] = &toyCircuit{k.circuits[c], prover, pair}
 	}
 	return toy.circuits[c]
+}
+
+// pairFrom returns keys with Lagrange points, as a ceremony does.
+func pairFrom(t testing.TB, c *compiled, secret *trapdoor) KeyPair {
+	t.Helper()
+	pair, err := keysFrom(c, secret)
+	must.OK(t, err)
+	_, _, generator, _ := bn254.Generators()
+	pair.Lagrange = msm.Multiples(generator, lagrangeAt(&pair.Proving.Domain, secret.tau))
+	return pair
 }
 
 // toyKeys returns keys of toy size for some circuits.

@@ -15,10 +15,11 @@ import (
 	groth16 "github.com/consensys/gnark/backend/groth16/bn254"
 )
 
-// Size limits for key files. The largest real ones have 2 kB and 21 MB.
+// Size limits for key files. The largest real ones have 2 kB, 21 MB and 4 MB.
 const (
 	maxVerifyingKey = 16 << 10
 	maxProvingKey   = 64 << 20
+	maxLagrange     = 8 << 20
 )
 
 // readHashed reads a file of at most limit bytes and compares its SHA-256
@@ -122,8 +123,8 @@ func (v *verifying) checkLists(lists [][]int) error {
 	return nil
 }
 
-// parseProving decodes a proving key whose hash has been checked. A mismatch
-// with the verifying key shows only when a proof is verified.
+// parseProving decodes a proving key whose hash has been checked. It leaves the
+// points to checkKey.
 func parseProving(b []byte) (*groth16.ProvingKey, error) {
 	key := new(groth16.ProvingKey)
 	n, err := key.UnsafeReadFrom(bytes.NewReader(b))

@@ -38,6 +38,9 @@ type manifestEntry struct {
 	CCS         string `json:"ccs"` // SHA-256 of the compiled constraints
 	PK          string `json:"pk"`  // SHA-256 of the .pk file
 	VK          string `json:"vk"`  // SHA-256 of the .vk file
+
+	// Lagrange is the SHA-256 of the .lagrange file. Test keys and the keys of earlier versions have none.
+	Lagrange string `json:"lagrange,omitempty"`
 }
 
 func (m *manifest) insecure() bool { return m.Origin != originCeremony }
@@ -96,7 +99,11 @@ func (m *manifest) check() error {
 		if e.Circuit != string(want[i]) || e.Gnark != gnarkVersion || e.Constraints < 1 {
 			return fmt.Errorf("circuit %d is %.32q of gnark %.16q, want %q of %s: %w", i, e.Circuit, e.Gnark, string(want[i]), gnarkVersion, ErrEncoding)
 		}
-		for _, h := range []string{e.CCS, e.PK, e.VK} {
+		hashes := []string{e.CCS, e.PK, e.VK}
+		if e.Lagrange != "" {
+			hashes = append(hashes, e.Lagrange)
+		}
+		for _, h := range hashes {
 			if _, err := parseHash(h); err != nil {
 				return fmt.Errorf("circuit %s: %w", e.Circuit, err)
 			}
@@ -152,7 +159,8 @@ func SystemOf(text []byte) (string, error) {
 func ManifestFile(manifest [32]byte) File { return File{manifestName, manifest, maxManifest} }
 
 // Files returns the key files that [Load] needs to verify all circuits and to
-// prove those in prove. text is the content of the manifest.
+// prove those in prove. text is the content of the manifest. Files with
+// different names can have the same digest.
 func Files(text []byte, prove []Circuit) ([]File, error) {
 	m, err := parseManifest(text)
 	if err != nil {
@@ -162,9 +170,14 @@ func Files(text []byte, prove []Circuit) ([]File, error) {
 	for _, e := range m.Circuits { // parseManifest has read the digests
 		vk, _ := parseHash(e.VK)
 		out = append(out, File{e.Circuit + ".vk", vk, maxVerifyingKey})
-		if slices.Contains(prove, Circuit(e.Circuit)) {
-			pk, _ := parseHash(e.PK)
-			out = append(out, File{e.Circuit + ".pk", pk, maxProvingKey})
+		if !slices.Contains(prove, Circuit(e.Circuit)) {
+			continue
+		}
+		pk, _ := parseHash(e.PK)
+		out = append(out, File{e.Circuit + ".pk", pk, maxProvingKey})
+		if e.Lagrange != "" {
+			lagrange, _ := parseHash(e.Lagrange)
+			out = append(out, File{e.Circuit + ".lagrange", lagrange, maxLagrange})
 		}
 	}
 	return out, nil

@@ -33,8 +33,8 @@ type commitmentKey struct {
 }
 
 // newProving copies what it needs from pk. It returns [ErrKeys] if the key does
-// not match the circuit's size or if a commitment would not be hiding. A
-// mismatch with the verifying key shows only when a proof is verified.
+// not match the circuit's size or if a commitment would not be hiding.
+// checkKey compares it with the verifying key.
 func newProving(c *compiled, pk *groth16.ProvingKey) (*proving, error) {
 	if err := checkCommitmentKeys(c, pk); err != nil {
 		return nil, err

@@ -26,11 +26,22 @@ type trapdoor struct {
 // setup makes test keys by a single-party trusted setup: ePrint 2016/260, section 3.2, with the commitments of ePrint
 // 2022/1072. The keys have the form and the distribution of gnark's, whose setup doubles 254 times for every point.
 func setup(c *compiled) (KeyPair, error) {
+	secret, err := newTrapdoor(c)
+	if err != nil {
+		return KeyPair{}, err
+	}
+	return keysFrom(c, secret)
+}
+
+func newTrapdoor(c *compiled) (*trapdoor, error) {
 	r := make(fr.Vector, 6+len(c.lists))
 	if err := r.SetRandom(); err != nil {
-		return KeyPair{}, fmt.Errorf("read randomness: %w", err)
+		return nil, fmt.Errorf("read randomness: %w", err)
 	}
-	secret := trapdoor{r[0], r[1], r[2], r[3], r[4], r[5], r[6:]}
+	return &trapdoor{r[0], r[1], r[2], r[3], r[4], r[5], r[6:]}, nil
+}
+
+func keysFrom(c *compiled, secret *trapdoor) (KeyPair, error) {
 	pk, vk := &groth16.ProvingKey{Domain: *fft.NewDomain(uint64(c.r1cs.GetNbConstraints()))}, new(groth16.VerifyingKey)
 	var g1 multiples[bn254.G1Affine]
 	var g2 multiples[bn254.G2Affine]
@@ -71,7 +82,7 @@ func setup(c *compiled) (KeyPair, error) {
 	for _, sigma := range sigmas {
 		vk.CommitmentKeys = append(vk.CommitmentKeys, pedersen.VerifyingKey{G: two[3], GSigmaNeg: sigma})
 	}
-	return KeyPair{pk, vk}, vk.Precompute()
+	return KeyPair{Proving: pk, Verifying: vk}, vk.Precompute()
 }
 
 // quotientBasis returns τ^i·(τ^n - 1)/δ for i < n-1, in bit-reversed order.
@@ -81,11 +92,17 @@ func (t *trapdoor) quotientBasis(d *fft.Domain) fr.Vector {
 	return basis[:len(basis)-1]
 }
 
-// evaluateWires evaluates the three polynomials of every wire at tau.
-func (c *compiled) evaluateWires(d *fft.Domain, tau fr.Element) (u, v, w fr.Vector) {
+// lagrangeAt evaluates the Lagrange basis of the domain at tau.
+func lagrangeAt(d *fft.Domain, tau fr.Element) fr.Vector {
 	lagrange := newPowers(tau, int(d.Cardinality))
 	d.FFTInverse(lagrange, fft.DIF)
 	utils.BitReverse(lagrange)
+	return fr.Vector(lagrange)
+}
+
+// evaluateWires evaluates the three polynomials of every wire at tau.
+func (c *compiled) evaluateWires(d *fft.Domain, tau fr.Element) (u, v, w fr.Vector) {
+	lagrange := lagrangeAt(d, tau)
 	sides := [3]fr.Vector{make(fr.Vector, c.wires()), make(fr.Vector, c.wires()), make(fr.Vector, c.wires())}
 	for i, row := range c.r1cs.GetR1Cs() {
 		for s, side := range []constraint.LinearExpression{row.L, row.R, row.O} {
