@@ -34,6 +34,7 @@ import (
 	"statnet/config"
 	"statnet/crypto/zk"
 	"statnet/crypto/zk/ceremony"
+	"statnet/internal/disk"
 	"statnet/internal/host"
 	"statnet/internal/node"
 	"statnet/internal/node/proofkeys"
@@ -57,9 +58,9 @@ type Config struct {
 // NonceFile is the file in the data directory that holds a node's share of the beacons.
 const NonceFile = "ceremony.nonce"
 
-// replayed is the name of a marker file beside keys that this node computed itself. It holds the
-// digest of the transcript.
-const replayed = "replayed"
+// replayed ends the name of the file that marks keys as computed by this node. The file holds the
+// digest of the transcript. It lies beside the keys' folder, where no upload can reach it.
+const replayed = ".replayed"
 
 // maxFrom bounds how far from now proofs may start: a week, plus time to collect signatures.
 const maxFrom = 8 * 24 * time.Hour
@@ -211,7 +212,7 @@ func (c *Contributor) Turn(_ context.Context, transcript []byte, files []wire.Ce
 	if err := c.discardOtherCeremony(t); err != nil {
 		return wire.Turn{}, err
 	}
-	missing, err := c.placeFiles(c.dir, files, ceremony.IsFile)
+	missing, err := c.placeFiles(c.dir, files, func(f wire.CeremonyFile) bool { return ceremony.IsFile(f.Name) })
 	if err != nil || len(missing) > 0 {
 		return wire.Turn{Missing: missing}, err
 	}
@@ -232,10 +233,10 @@ func (c *Contributor) Turn(_ context.Context, transcript []byte, files []wire.Ce
 // computedManifest returns the manifest digest of the keys that this node computed from a
 // transcript, or nil if it has not done so.
 func (c *Contributor) computedManifest(transcript [32]byte) []byte {
-	marks, err := filepath.Glob(filepath.Join(filepath.Dir(c.Keys.Folder(record.Hash{})), "*", replayed))
+	marks, err := filepath.Glob(filepath.Join(filepath.Dir(c.Keys.Folder(record.Hash{})), "*"+replayed))
 	for _, path := range marks {
 		of, readErr := os.ReadFile(path)
-		manifest, nameErr := hex.DecodeString(filepath.Base(filepath.Dir(path)))
+		manifest, nameErr := hex.DecodeString(strings.TrimSuffix(filepath.Base(path), replayed))
 		if errors.Join(err, readErr, nameErr) == nil && bytes.Equal(of, transcript[:]) {
 			return manifest
 		}
@@ -281,10 +282,10 @@ func (c *Contributor) replay(ctx context.Context, transcript [32]byte) (wire.Tur
 	folder := c.Keys.Folder(manifest)
 	err = errors.Join(os.RemoveAll(folder), os.MkdirAll(filepath.Dir(folder), 0o700))
 	if err == nil {
-		err = os.WriteFile(filepath.Join(keys, replayed), transcript[:], 0o600)
+		err = os.Rename(keys, folder)
 	}
 	if err == nil {
-		err = os.Rename(keys, folder)
+		err = disk.WriteFile(folder+replayed, transcript[:])
 	}
 	if err == nil {
 		err = errors.Join(os.RemoveAll(c.dir), os.RemoveAll(c.inbox()))
@@ -303,14 +304,13 @@ func (c *Contributor) Approve(_ context.Context, body []byte, files []wire.Cerem
 	if turn, ok, err := c.pollJob(id); ok {
 		return turn, err
 	}
-	folder := c.Keys.Folder(record.Hash(b.Manifest))
-	_, err = os.Stat(filepath.Join(folder, replayed))
+	_, err = os.Stat(c.Keys.Folder(record.Hash(b.Manifest)) + replayed)
 	own := err == nil
 	if !own && !c.Insecure {
 		return wire.Turn{}, wire.NewError(wire.CodeStale, "this node has not computed keys %x itself, and accepts no test keys (proofs: {insecure: true})", b.Manifest[:8])
 	}
 	if !own {
-		missing, err := c.placeFiles(folder, files, func(name string) bool { return filepath.Base(name) == name && name[0] != '.' })
+		missing, err := c.placeTestKeys(record.Hash(b.Manifest), files)
 		if err != nil || len(missing) > 0 {
 			return wire.Turn{Missing: missing}, err
 		}
