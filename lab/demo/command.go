@@ -26,10 +26,16 @@ func Command() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "demo",
 		Short: "Start a local cluster with synthetic patients and run a query",
-		Long: `Runs the whole system on this machine without any configuration: 9 synthetic ECG patches, 3 gateways, 3 servers,
+		Long: `Runs the whole system on this machine without any configuration: synthetic ECG patches, 3 gateways, 3 servers,
 3 verifiers and a querier. Each node is a separate process, and TLS (on loopback), the ledger, the encryption and the
-proofs are real. The demo runs one query. A second querier, who may query only cohorts, then attempts a differencing
-attack on one patient, which disclosure control prevents. Finally the cluster is stopped and removed.
+proofs are real. Finally the cluster is stopped and removed.
+
+Without flags, the demo gives a tour on one screen, with 6 patients: a proven query, a patient's arrhythmia, a querier
+who is refused, a gateway that falsifies its sum, and a receipt that is verified offline. It quotes the main lines of
+each command's output.
+
+With any flag, the demo runs one query about 9 patients and prints its whole result. A second querier, who may query only
+cohorts, then attempts a differencing attack on one patient, which disclosure control prevents.
 
 --radio gives each gateway three simulated Bluetooth patches, which its radio process receives through the real Bluetooth
 stack (go-ble). It needs Linux 5.14, but no hardware and no privileges. It runs in real time and takes 4 to 9 minutes,
@@ -47,6 +53,7 @@ The proving and verifying keys come from a single-party trusted setup (PROOFS: I
 in a few seconds, and cached in statnet/proofs under the user's cache folder or in $STATNET_ZK_CACHE. --proofs=false
 runs without proofs.`,
 		Example: `  statnet demo
+  statnet demo --stat summary --report day.html
   statnet demo --stat mean --signal hr --output json
   statnet demo --radio --stat mean
   statnet demo --dashboard --proofs=false --history 24h
@@ -57,6 +64,9 @@ runs without proofs.`,
 			globals, err := cli.GlobalsFrom(cmd.Flags())
 			if err != nil {
 				return err
+			}
+			if cmd.Flags().NFlag() == 0 {
+				return runInTerminal(cmd, globals, &Demo{Plan: tourPlan(time.Now()), Now: time.Now, Temporary: true, Proofs: true, Tour: true}, "")
 			}
 			plan, radio, err := f.plan(cmd.Flags(), time.Now())
 			if err != nil {

@@ -1,6 +1,6 @@
 // Package demo runs the whole system on one machine. It provisions a cluster,
-// starts every node as a separate process, runs one query and stops the
-// cluster.
+// starts every node as a separate process, runs one query or the tour, and
+// stops the cluster.
 //
 //	plan ─▶ provision ─▶ verifiers, servers, gateways ─▶ statnet query ─▶ result
 //	                     (this binary, real TLS on loopback, real files)
@@ -59,6 +59,9 @@ type Demo struct {
 	Temporary    bool // Dir is deleted afterwards
 	Differencing bool // a second querier, limited to cohorts, attempts a differencing attack
 	Dashboard    bool // the cluster stays up for queries from a browser
+	Tour         bool // the scenes of the tour replace the query; Plan is that of tourPlan
+
+	workDir string // of commands; "" for that of this process
 }
 
 // Run runs the demo and returns the exit code of its query. Every process that
@@ -75,12 +78,17 @@ func (d *Demo) Run(ctx context.Context) (cli.Code, error) {
 	}
 	// Report errors in the query's flags before spending time on keys and
 	// nodes.
-	if code, err := d.dryRun(ctx, spec); err != nil || code != cli.OK {
-		return code, err
+	if !d.Tour {
+		if code, err := d.dryRun(ctx, spec); err != nil || code != cli.OK {
+			return code, err
+		}
 	}
 	written, err := d.writeCluster(ctx, spec)
 	if err != nil {
 		return cli.Unexpected, err
+	}
+	if d.Tour {
+		d.introduceTour()
 	}
 	f, err := d.newFleet(written)
 	if err != nil {
@@ -94,6 +102,8 @@ func (d *Demo) Run(ctx context.Context) (cli.Code, error) {
 		return cli.Unavailable, err
 	}
 	switch {
+	case d.Tour:
+		return d.runTour(ctx, f, written)
 	case d.Radio != nil:
 		return d.runRadio(ctx, written)
 	case d.Trial != nil:
@@ -263,7 +273,7 @@ func (d *Demo) runQuery(ctx context.Context, written *provision.Written, out io.
 // runCommand runs this program with args and returns its exit code.
 func (d *Demo) runCommand(ctx context.Context, out io.Writer, args ...string) (cli.Code, error) {
 	cmd := exec.CommandContext(ctx, d.Binary, args...)
-	cmd.Stdout, cmd.Stderr = out, d.Err
+	cmd.Dir, cmd.Stdout, cmd.Stderr = d.workDir, out, d.Err
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
 	cmd.WaitDelay = fleet.Grace
 	err := fleet.RunChild(cmd, d.Abort)

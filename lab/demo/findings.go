@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"statnet/chain"
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/config"
@@ -91,47 +92,52 @@ func (l *findings) lostWholeWindow(c cheat.Cheat) bool {
 
 // readLedger verifies the ledger from its first record, as the querier does,
 // and returns the findings in it.
-func readLedger(ctx context.Context, written *provision.Written, t *trial) (*findings, error) {
+func readLedger(ctx context.Context, written *provision.Written, t *trial) (l *findings, err error) {
+	err = followLedger(ctx, written, written.Of(config.RoleQuerier)[0].ID, func(ctx context.Context, n *node.Node, f *chain.Follower) error {
+		if t.Kind.Convicts { // evidence may come after the end
+			wait, cancel := context.WithTimeout(ctx, evidenceWait)
+			defer cancel()
+			for size := uint64(0); !accused(f, size, t.Kind.Role+"/"+t.Node); size = f.Size() {
+				if f.Until(wait, func(s *fsm.State) bool { return s.Size() > size }) != nil {
+					break // no evidence came in time
+				}
+			}
+		}
+		l, err = collectFindings(f, func(digest record.Hash) ([]byte, error) {
+			return n.Verifiers.GetBlob(ctx, digest[:], record.MaxReplies)
+		})
+		return err
+	})
+	return l, err
+}
+
+// followLedger opens a querier and its copy of the ledger, and calls use when
+// no query is open in that copy. The copy keeps following until use returns.
+func followLedger(ctx context.Context, written *provision.Written, querier string, use func(context.Context, *node.Node, *chain.Follower) error) error {
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
-	n, err := openQuerier(written)
+	cfg, err := config.ReadNode(nodeFile(written, querier))
 	if err != nil {
-		return nil, err
+		return err
+	}
+	n, err := node.Open(cfg, written.Cluster, written.Genesis, slog.New(slog.DiscardHandler))
+	if err != nil {
+		return err
 	}
 	defer n.Close()
 	f, err := n.Follower()
 	if err != nil {
-		return nil, err
+		return err
 	}
 	defer f.Close()
 	stopped := make(chan error, 1)
 	follow, stop := context.WithCancel(ctx)
 	go func() { stopped <- f.Run(follow) }()
 	defer func() { stop(); <-stopped }()
-	err = f.Until(ctx, func(s *fsm.State) bool { return s.Size() > 0 && len(s.OpenQueries()) == 0 })
-	if err != nil {
-		return nil, err
+	if err := f.Until(ctx, func(s *fsm.State) bool { return s.Size() > 0 && len(s.OpenQueries()) == 0 }); err != nil {
+		return err
 	}
-	if t.Kind.Convicts { // evidence may come after the end
-		wait, cancel := context.WithTimeout(ctx, evidenceWait)
-		defer cancel()
-		for size := uint64(0); !accused(f, size, t.Kind.Role+"/"+t.Node); size = f.Size() {
-			if f.Until(wait, func(s *fsm.State) bool { return s.Size() > size }) != nil {
-				break // no evidence came in time
-			}
-		}
-	}
-	return collectFindings(f, func(digest record.Hash) ([]byte, error) {
-		return n.Verifiers.GetBlob(ctx, digest[:], record.MaxReplies)
-	})
-}
-
-func openQuerier(written *provision.Written) (*node.Node, error) {
-	cfg, err := config.ReadNode(written.Of(config.RoleQuerier)[0].File)
-	if err != nil {
-		return nil, err
-	}
-	return node.Open(cfg, written.Cluster, written.Genesis, slog.New(slog.DiscardHandler))
+	return use(ctx, n, f)
 }
 
 // accused reports whether the first size leaves hold EVIDENCE against path.

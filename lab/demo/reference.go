@@ -33,15 +33,23 @@ func (d *Demo) queryWithCopy(ctx context.Context, written *provision.Written) (m
 	if err != nil || !hasResult(code) {
 		return nil, code, err
 	}
-	var a map[string]json.RawMessage
-	text, err := os.ReadFile(file)
-	if err == nil {
-		err = json.Unmarshal(text, &a)
-	}
+	a, err := readCopy(file)
 	if err != nil {
-		return nil, cli.Unexpected, fmt.Errorf("read the copy of the result: %w", err)
+		return nil, cli.Unexpected, err
 	}
 	return a, code, nil
+}
+
+// readCopy returns the fields of the JSON result that `query --copy` wrote.
+func readCopy(file string) (fields map[string]json.RawMessage, err error) {
+	text, err := os.ReadFile(file)
+	if err == nil {
+		err = json.Unmarshal(text, &fields)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("read the copy of the result: %w", err)
+	}
+	return fields, nil
 }
 
 // comparison is the outcome of comparing a result with its plaintext
@@ -139,7 +147,7 @@ func compareFields(want stat.Result, a map[string]json.RawMessage, patients, gat
 // from the commitments, because that epoch's beats count nowhere.
 func storedTotals(written *provision.Written, id string, l *findings, from, to uint64) (sums []stat.Totals, err error) {
 	path := record.RoleGateway + "/" + id
-	cfg, err := config.ReadNode(filepath.Join(written.Dir, id, provision.NodeFile))
+	cfg, err := config.ReadNode(nodeFile(written, id))
 	if err != nil {
 		return nil, err
 	}

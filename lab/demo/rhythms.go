@@ -11,14 +11,19 @@ var abnormalRhythms = map[string]synth.Rhythm{"p-0002": synth.SSS, "p-0003": syn
 
 // withFindings gives four synthetic patients an arrhythmia or a detached patch.
 func (p Plan) withFindings() Plan {
+	p.Description += ", four with findings"
+	return p.withRhythms(abnormalRhythms)
+}
+
+// withRhythms replaces the rhythms of some synthetic patients.
+func (p Plan) withRhythms(byPatient map[string]synth.Rhythm) Plan {
 	healthy := p.Spec.Sources
 	p.Spec.Sources = func(gateway int, patient string) []config.Source {
 		sources := healthy(gateway, patient)
-		if rhythm, ill := abnormalRhythms[patient]; ill {
+		if rhythm, ill := byPatient[patient]; ill {
 			sources[0].Rhythm = string(rhythm)
 		}
 		return sources
 	}
-	p.Description += ", four with findings"
 	return p
 }
