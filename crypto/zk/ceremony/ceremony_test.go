@@ -79,6 +79,7 @@ func writeToy(dir string, transcript Hash, keys map[zk.Circuit]zk.KeyPair) (Hash
 		}
 		h := sha256.Sum256(append(pk.Bytes(), vk.Bytes()...))
 		manifest = append(manifest, h[:]...)
+		manifest = append(manifest, content{ones: [][]g1{keys[name].Lagrange}}.encode()...)
 		if err := errors.Join(os.WriteFile(filepath.Join(dir, string(name)+".pk"), pk.Bytes(), 0o644),
 			os.WriteFile(filepath.Join(dir, string(name)+".vk"), vk.Bytes(), 0o644)); err != nil {
 			return Hash{}, err
@@ -123,6 +124,15 @@ func begun(t testing.TB, paths ...string) folder {
 	f := folder{filepath.Join(t.TempDir(), "ceremony"), toy(t), ms}
 	_, err := Begin(f.dir, f.set, "ward.example", contributors, nil)
 	must.OK(t, err)
+	return f
+}
+
+// asVersion turns a ceremony without turns into one that an earlier build began.
+func (f folder) asVersion(t testing.TB, version int) folder {
+	t.Helper()
+	c := f.open(t)
+	c.t.Head.Version = version
+	must.OK(t, c.save())
 	return f
 }
 
@@ -175,7 +185,8 @@ func TestCeremony(t *testing.T) {
 	if got, err := f.open(t).Verify(); err != nil || got != manifest {
 		t.Fatalf("Verify = %x, %v, want %x", got, err, manifest)
 	}
-	keys, err := f.open(t).replay()
+	c := f.open(t)
+	keys, err := c.replay(c.auditAll)
 	must.OK(t, err)
 	for i, y := range []int{32, 1 << 20} {
 		name, ccs := f.set.circuits[i].name, f.set.circuits[i].ccs

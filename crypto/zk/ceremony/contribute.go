@@ -1,12 +1,6 @@
 package ceremony
 
-import (
-	"crypto/rand"
-	"crypto/sha256"
-	"errors"
-	"fmt"
-	"os"
-)
+import "fmt"
 
 // Signer signs a node's turns with its record key.
 type Signer interface {
@@ -14,9 +8,10 @@ type Signer interface {
 	Sign(msg []byte) ([]byte, error)
 }
 
-// Contribute takes the next turn, which must be the signer's. nonceFile, of
-// mode 0600, stores the signer's beacon nonce until it is revealed, and the
-// hashes of the signer's turns for [Transcript.Own].
+// Contribute takes the next turn, which must be the signer's. Before it applies
+// a secret, it checks the files that [Ceremony.Needs] lists. nonceFile, of mode
+// 0600, stores the signer's beacon nonce until it is revealed, and the hashes of
+// the signer's turns for [Transcript.Own].
 func (c *Ceremony) Contribute(s Signer, nonceFile string) (Round, error) {
 	round, by, ok := c.t.Due()
 	if !ok {
@@ -54,16 +49,63 @@ func (c *Ceremony) perform(e *Entry, nonceFile string) error {
 		e.Value = &value
 		return err
 	}
+	switch {
+	case c.NeedsSeal():
+		return fmt.Errorf("phase 2 has no start yet: seal phase 1 first (statnet ceremony seal): %w", ErrTurn)
+	case c.t.Head.compressed():
+		return c.contributeCompressed(e)
+	}
+	a, err := c.auditAs(e.By, nonceFile)
+	if err != nil {
+		return err
+	}
+	if e.Round == RoundPhase1 {
+		return c.updatePowers(e, a.powers)
+	}
+	if err := a.checkStart(); err != nil {
+		return err
+	}
+	e.Inputs = a.inputs
+	return c.updateParameters(e, a.parameters)
+}
+
+// auditAs checks all contributions since this node's previous one. The node signed that one only after it had checked all
+// before it, and the hash chain fixes their digests, so it checks no file twice.
+func (c *Ceremony) auditAs(path, nonceFile string) (*audit, error) {
+	if err := c.t.Own(path, nonceFile); err != nil {
+		return nil, err
+	}
+	a, err := c.newAudit(c.t.lastBy(path))
+	if err != nil {
+		return nil, err
+	}
+	return a, a.checkEntries(c.t)
+}
+
+// updatePowers writes the contribution of e to phase 1. p is the checked contribution before it, or nil.
+func (c *Ceremony) updatePowers(e *Entry, p *powers) error {
+	name := fileNames(c.t.Head, e.Round, e.By)[0]
+	u := randomUpdate(phase1Factors, challengeOf(e.Previous, name))
+	if p == nil {
+		p = firstPowers(int(c.t.Head.Domain), u)
+	} else {
+		p.apply(u)
+	}
+	f, err := c.store(name, p.content().encode())
+	e.Files = []File{f}
+	return err
+}
+
+// updateParameters writes the contribution of e to phase 2. Each circuit gets factors of its own.
+func (c *Ceremony) updateParameters(e *Entry, checked []*parameters) error {
 	for i, name := range fileNames(c.t.Head, e.Round, e.By) {
-		out, err := c.contribution(e.Round, i)
+		p := checked[i]
+		p.apply(randomUpdate(len(p.secrets), challengeOf(e.Previous, name)))
+		f, err := c.store(name, p.content().encode())
 		if err != nil {
 			return err
 		}
-		if err := c.write(name, out); err != nil {
-			return err
-		}
-		c.report("%s: %d bytes", name, len(out))
-		e.Files = append(e.Files, File{Name: name, SHA256: sha256.Sum256(out)})
+		e.Files = append(e.Files, f)
 	}
 	return nil
 }
@@ -81,111 +123,4 @@ func (c *Ceremony) nonce(e *Entry, nonceFile string) (value Hash, err error) {
 		value = commitTo(e.By, value)
 	}
 	return value, err
-}
-
-// contribution computes this turn's i-th file from the previous contributor's.
-func (c *Ceremony) contribution(r Round, i int) ([]byte, error) {
-	done := c.t.entriesOf(r)
-	if r == RoundPhase1 {
-		if len(done) == 0 {
-			return contributePhase1(nil, c.t.Head.Domain)
-		}
-		before, err := c.read(done[len(done)-1].Files[i])
-		if err != nil {
-			return nil, err
-		}
-		return contributePhase1(before, c.t.Head.Domain)
-	}
-	circuit := c.set.circuits[i]
-	if len(done) == 0 {
-		start, err := c.readStart(circuit)
-		if errors.Is(err, os.ErrNotExist) {
-			return nil, fmt.Errorf("phase 2 has no start yet: seal phase 1 first (statnet ceremony seal): %w", ErrTurn)
-		}
-		if err != nil {
-			return nil, err
-		}
-		return circuit.contributePhase2(start, true)
-	}
-	before, err := c.read(done[len(done)-1].Files[i])
-	if err != nil {
-		return nil, err
-	}
-	return circuit.contributePhase2(before, false)
-}
-
-// recordTurn appends the hash of a turn to the nonce file.
-func recordTurn(file string, e Entry) error {
-	f, err := os.OpenFile(file, os.O_WRONLY|os.O_APPEND, 0)
-	if err != nil {
-		return fmt.Errorf("remember the turn: %w", err)
-	}
-	h := e.hash()
-	_, err = f.Write(h[:])
-	return errors.Join(err, f.Close())
-}
-
-// Own checks that every turn signed as path is recorded in nonceFile. It
-// returns [ErrTranscript] if there is no such turn, or if one is not recorded,
-// which means that another party holds the node's record key.
-func (t *Transcript) Own(path, nonceFile string) error {
-	b, err := os.ReadFile(nonceFile)
-	if err != nil {
-		return fmt.Errorf("find own turns: %w", err)
-	}
-	if _, err := readNonce(nonceFile, t.Head.hash()); err != nil {
-		return fmt.Errorf("find own turns: %w", err)
-	}
-	taken := map[Hash]bool{}
-	for ; len(b) >= len(Hash{}); b = b[len(Hash{}):] {
-		taken[Hash(b[:len(Hash{})])] = true
-	}
-	n := 0
-	for i, e := range t.Entries {
-		if e.By != path {
-			continue
-		}
-		if n++; !taken[e.hash()] {
-			return fmt.Errorf("entry %d (%s by %s) was not made here: %w", i, e.Round, e.By, ErrTranscript)
-		}
-	}
-	if n == 0 {
-		return fmt.Errorf("no turn of %s: %w", path, ErrTranscript)
-	}
-	return nil
-}
-
-// newNonce draws a nonce for the ceremony with this head and stores it in a
-// file of mode 0600. It reuses the nonce of an interrupted turn, but never that
-// of another ceremony.
-func newNonce(file string, head Hash) (Hash, error) {
-	if info, err := os.Stat(file); err == nil && info.Size() > int64(len(head)) {
-		if n, err := readNonce(file, head); err == nil {
-			return n, nil
-		}
-	}
-	var n Hash
-	rand.Read(n[:])
-	if err := os.WriteFile(file, append(n[:], head[:]...), 0o600); err != nil {
-		return n, fmt.Errorf("store nonce: %w", err)
-	}
-	return n, nil
-}
-
-// readNonce reads a nonce file, which holds the nonce, the hash of its
-// ceremony's head and the hashes of the turns taken. The first release wrote
-// only the nonce.
-func readNonce(file string, head Hash) (Hash, error) {
-	b, err := os.ReadFile(file)
-	if err != nil {
-		return Hash{}, err
-	}
-	switch {
-	case len(b) == len(head):
-	case len(b) < 2*len(head) || len(b)%len(head) != 0:
-		return Hash{}, fmt.Errorf("%s has %d bytes, it was damaged", file, len(b))
-	case Hash(b[len(head):2*len(head)]) != head:
-		return Hash{}, fmt.Errorf("%s is of another ceremony", file)
-	}
-	return Hash(b[:len(head)]), nil
 }

@@ -2,22 +2,21 @@ package ceremony
 
 import (
 	"crypto/rand"
-	"crypto/sha256"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
-	"strings"
 )
 
-// Ceremony is the state of a trusted setup, stored in a directory.
+// Ceremony is the state of a trusted setup, stored in a directory. Methods that
+// change it must not run concurrently with others.
 type Ceremony struct {
 	dir      string
 	set      *Setting
 	progress func(line string)
 	t        *Transcript
+	received *audit // of the contribution that Accept adopted last, or nil
 }
 
 const transcriptFile = "transcript.json"
@@ -88,8 +87,8 @@ func (c *Ceremony) System() string { return c.set.system }
 // turns are done.
 func (c *Ceremony) Due() (r Round, by Contributor, ok bool) { return c.t.Due() }
 
-// NeedsSeal reports whether Seal has to run before the next turn, or after the
-// last one.
+// NeedsSeal reports whether Seal or Prepare has to run before the next turn, or
+// after the last one.
 func (c *Ceremony) NeedsSeal() bool {
 	if c.t.finished() {
 		return true
@@ -97,142 +96,11 @@ func (c *Ceremony) NeedsSeal() bool {
 	if !c.t.complete(RoundReveal) || len(c.t.entriesOf(RoundPhase2)) > 0 {
 		return false
 	}
-	for _, x := range c.set.circuits {
-		if _, err := os.Stat(filepath.Join(c.dir, filepath.FromSlash(startName(x)))); err != nil {
-			return true
-		}
-	}
-	return false
-}
-
-// fileNames lists the files of a turn.
-func fileNames(h Head, r Round, by string) []string {
-	i := slices.IndexFunc(h.Contributors, func(c Contributor) bool { return c.Path == by })
-	node := fmt.Sprintf("%02d-%s.bin", i+1, strings.ReplaceAll(by, "/", "-"))
-	switch r {
-	case RoundPhase1:
-		return []string{"phase1/" + node}
-	case RoundPhase2:
-		var out []string
-		for _, c := range h.Circuits {
-			out = append(out, "phase2/"+c.Name+"/"+node)
-		}
-		return out
-	}
-	return nil
-}
-
-// Needs returns the input files of the next turn or, once all turns are done,
-// the files from which the keys are derived.
-func (c *Ceremony) Needs() (files []File, err error) {
-	round, _, ok := c.t.Due()
-	if done := c.t.entriesOf(round); ok && len(done) > 0 {
-		return done[len(done)-1].Files, nil
-	}
-	if !ok {
-		for _, e := range c.t.Entries {
-			files = append(files, e.Files...)
-		}
-	}
-	if !ok || round == RoundPhase2 {
-		for _, x := range c.set.circuits {
-			b, err := c.readStart(x)
-			if err != nil {
-				return nil, err
-			}
-			files = append(files, File{Name: startName(x), SHA256: sha256.Sum256(b)})
-		}
-	}
-	return files, nil
+	return slices.ContainsFunc(c.startNames(), func(name string) bool { return !c.has(name) })
 }
 
 // Transcript returns the content of transcript.json.
 func (c *Ceremony) Transcript() ([]byte, error) { return c.t.encode() }
-
-// Accept adopts a transcript that extends this one by exactly one turn. It
-// fetches that turn's files with get and checks their digests.
-func (c *Ceremony) Accept(transcript []byte, get func(File) ([]byte, error)) error {
-	t, err := Parse(transcript)
-	if err != nil {
-		return fmt.Errorf("accept turn: %w", err)
-	}
-	if n := len(c.t.Entries); !t.Continues(c.t) || len(t.Entries) != n+1 || t.Entries[n].Previous != c.t.last() {
-		return fmt.Errorf("accept turn: the transcript does not extend the local one by one turn: %w", ErrTranscript)
-	}
-	for _, f := range t.Entries[len(t.Entries)-1].Files {
-		b, err := get(f)
-		if err == nil && sha256.Sum256(b) != f.SHA256 {
-			err = fmt.Errorf("%s has another digest: %w", f.Name, ErrTranscript)
-		}
-		if err == nil {
-			err = c.write(f.Name, b)
-		}
-		if err != nil {
-			return fmt.Errorf("accept turn: %w", err)
-		}
-	}
-	c.t = t
-	return c.save()
-}
-
-var fileName = regexp.MustCompile(`^(phase1|phase2/[a-z0-9]+)/[0-9]{2,3}-[a-z0-9.-]+\.bin$`)
-
-// IsFile reports whether a file of a ceremony may have this name in its folder.
-func IsFile(name string) bool { return fileName.MatchString(name) && !strings.Contains(name, "..") }
-
-func startName(c circuit) string { return "phase2/" + string(c.name) + "/00-start.bin" }
-
-// maxFile bounds any file of a ceremony in bytes: phase 1 for 2^20 points.
-const maxFile = 256 << 20
-
-// read returns a file whose digest the transcript holds.
-func (c *Ceremony) read(f File) ([]byte, error) {
-	b, err := readFile(filepath.Join(c.dir, filepath.FromSlash(f.Name)), maxFile)
-	if errors.Is(err, os.ErrNotExist) {
-		return nil, fmt.Errorf("%s is missing: %w", f.Name, ErrTranscript)
-	}
-	if err != nil {
-		return nil, err
-	}
-	if got := Hash(sha256.Sum256(b)); got != f.SHA256 {
-		return nil, fmt.Errorf("%s has SHA-256 %x…, the transcript says %x…: %w", f.Name, got[:8], f.SHA256[:8], ErrTranscript)
-	}
-	return b, nil
-}
-
-func (c *Ceremony) readStart(x circuit) ([]byte, error) {
-	return readFile(filepath.Join(c.dir, filepath.FromSlash(startName(x))), maxFile)
-}
-
-func readFile(path string, limit int64) ([]byte, error) {
-	info, err := os.Stat(path)
-	if err != nil {
-		return nil, err
-	}
-	if !info.Mode().IsRegular() || info.Size() > limit {
-		return nil, fmt.Errorf("%s: %d bytes, not a file of a ceremony: %w", path, info.Size(), ErrTranscript)
-	}
-	return os.ReadFile(path)
-}
-
-// write writes a file atomically, so that an interrupted turn leaves no partial
-// file.
-func (c *Ceremony) write(name string, b []byte) error {
-	path := filepath.Join(c.dir, filepath.FromSlash(name))
-	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
-		return err
-	}
-	tmp, err := os.CreateTemp(filepath.Dir(path), ".part-*")
-	if err != nil {
-		return err
-	}
-	defer os.Remove(tmp.Name())
-	_, err = tmp.Write(b)
-	if err := errors.Join(err, tmp.Chmod(0o644), tmp.Sync(), tmp.Close()); err != nil {
-		return fmt.Errorf("write %s: %w", name, err)
-	}
-	return os.Rename(tmp.Name(), path)
-}
 
 func (c *Ceremony) save() error {
 	b, err := c.t.encode()

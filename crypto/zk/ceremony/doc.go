@@ -1,25 +1,28 @@
 // Package ceremony implements the multi-party trusted setup for a network's
-// Groth16 proving and verifying keys (Bowe, Gabizon, Miers, ePrint 2017/1050;
-// the arithmetic is gnark's mpcsetup). All verifiers and servers contribute, so
-// that none of them can forge proofs.
+// Groth16 proving and verifying keys (Bowe, Gabizon, Miers, ePrint 2017/1050).
+// All verifiers and servers contribute, so that none of them can forge proofs.
 //
-//	commit ──▶ phase 1 ───────▶ reveal ──▶ Seal ───────▶ phase 2 ───────▶ reveal ──▶ Seal ──▶ keys
-//	(to a      (powers of tau,  (beacon    (starts of    (one file per    (beacon    (manifest,
-//	 nonce)     one file each)   of phase 1) phase 2)     circuit each)    of phase 2) .pk, .vk)
+//	commit ──▶ phase 1 ───────▶ reveal ──▶ Prepare ──▶ phase 2 ───────▶ reveal ──▶ Prepare ──▶ SealAs
+//	(to a      (powers of tau,             (beacon,    (one file per               (beacon)    (keys and
+//	 nonce)     one file each)              wires)      circuit each)                           manifest)
 //
-// In every step but Seal, the contributors take turns in a fixed order. Each
-// phase is finalised with a random beacon that the contributors generate by
-// commit and reveal. The nonce that is revealed first is itself a commitment to
-// the second.
+// In the five rounds, the contributors take turns in a fixed order. Each phase
+// is finalised with a random beacon that the contributors generate by commit and
+// reveal. The nonce that is revealed first is itself a commitment to the second.
 //
-// All state is in one directory, which passes from node to node. The transcript
-// is a hash chain of signed entries. [Ceremony.Verify] replays it without any
-// secret, so it is publicly verifiable at any later time.
+// A coordinator relays the files, checks each contribution on receipt
+// ([Ceremony.Accept]), and computes what follows a phase ([Ceremony.Prepare]).
+// No contributor trusts it: each checks every file once, in its next turn or in
+// [Ceremony.SealAs], and assembles the keys from checked points only. One
+// directory can also pass from node to node, with [Ceremony.Seal] after each
+// phase. The transcript is a hash chain of signed entries. [Ceremony.Verify]
+// replays it without any secret, so it is publicly verifiable at any later time.
 //
 // The keys are sound if at least one contributor was honest and erased its
 // randomness (the toxic waste), so contribute in a process that then exits, on
-// a machine that does not swap. Erasure cannot be verified. Proofs are
-// zero-knowledge even if all contributors collude.
+// a machine that does not swap. Erasure cannot be verified. If all contributors
+// collude, they can forge proofs, and no privacy is claimed either: see the
+// trusted setup in docs/security.md.
 package ceremony
 
 import "errors"

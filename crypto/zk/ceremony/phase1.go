@@ -1,114 +1,102 @@
 package ceremony
 
 import (
-	"bytes"
-	"encoding/binary"
+	"errors"
 	"fmt"
-	"io"
 	"slices"
 
-	"github.com/consensys/gnark/backend/groth16/bn254/mpcsetup"
+	"github.com/consensys/gnark-crypto/ecc/bn254/fr"
+	"github.com/consensys/gnark-crypto/ecc/bn254/mpcsetup"
+
+	"statnet/crypto/zk/msm"
 )
 
-// Encoded sizes in bytes of compressed points, an update proof, and a challenge
-// with its length.
+// The factors of an update to phase 1.
 const (
-	sizeG1        = 32
-	sizeG2        = 64
-	sizeUpdate    = sizeG1 + sizeG2
-	sizeChallenge = 1 + 32
+	factorTau = iota
+	factorAlpha
+	factorBeta
+	phase1Factors
 )
 
-// phase1Size is the exact size of a contribution: three update proofs, the
-// domain, beta in G2, and powers of tau, alone and times alpha and beta.
-func phase1Size(domain uint64) uint64 {
-	return 3*sizeUpdate + 8 + sizeG2 + (2*domain-2)*sizeG1 + (domain-1)*sizeG2 + 2*domain*sizeG1 + sizeChallenge
+// powers is the state of phase 1 for a domain of n points, with the proofs of the update that led to it.
+type powers struct {
+	proofs      []mpcsetup.UpdateProof
+	tau         []g1 // τ^i for i < 2n-1
+	alpha, beta []g1 // α·τ^i and β·τ^i for i < n
+	tau2        []g2 // τ^i for i < n
+	beta2       []g2 // β alone
 }
 
-// readPhase1 decodes a contribution. It checks the size and domain first,
-// because gnark allocates according to the domain it reads. gnark checks that
-// the points are on the curve and in the subgroup.
-func readPhase1(b []byte, domain uint64) (*mpcsetup.Phase1, error) {
-	if uint64(len(b)) != phase1Size(domain) || binary.BigEndian.Uint64(b[3*sizeUpdate:]) != domain || b[len(b)-sizeChallenge] != sizeChallenge-1 {
-		return nil, fmt.Errorf("%d bytes, not a contribution to phase 1 for %d points: %w", len(b), domain, ErrTranscript)
+func newPowers(n int) *powers {
+	return &powers{make([]mpcsetup.UpdateProof, phase1Factors), make([]g1, 2*n-1), make([]g1, n), make([]g1, n), make([]g2, n), make([]g2, 1)}
+}
+
+func (p *powers) content() content {
+	return content{p.proofs, [][]g1{p.tau, p.alpha, p.beta}, [][]g2{p.tau2, p.beta2}}
+}
+
+// firstPowers returns the result of the first update, which consists of multiples of the generators.
+func firstPowers(n int, u update) *powers {
+	tau, alpha, beta := u.geometric(n)
+	ones := msm.Multiples(generator1, slices.Concat(tau, alpha, beta)) // they share one table
+	return &powers{u.proofs, ones[:len(tau)], ones[len(tau):][:n], ones[len(tau)+n:], msm.Multiples(generator2, tau[:n]), msm.Multiples(generator2, beta[:1])}
+}
+
+// apply updates p in place. If the factors are secret, p must have passed check: multiples of a point outside G2 would
+// reveal part of them.
+func (p *powers) apply(u update) {
+	n := len(p.tau2)
+	tau, alpha, beta := u.geometric(n)
+	msm.Scale(p.tau, tau)
+	msm.Scale(p.alpha, alpha)
+	msm.Scale(p.beta, beta)
+	msm.Scale(p.tau2, tau[:n])
+	msm.Scale(p.beta2, beta[:1])
+	p.proofs = u.proofs
+}
+
+// geometric returns the scalars by which u multiplies the three vectors of G1.
+func (u update) geometric(n int) (tau, alpha, beta fr.Vector) {
+	tau, alpha, beta = make(fr.Vector, 2*n-1), make(fr.Vector, n), make(fr.Vector, n)
+	tau[0].SetOne()
+	for i := 1; i < len(tau); i++ {
+		tau[i].Mul(&tau[i-1], &u.factors[factorTau])
 	}
-	p := new(mpcsetup.Phase1)
-	return p, readExactly(p, b)
+	alpha.ScalarMul(tau[:n], &u.factors[factorAlpha])
+	beta.ScalarMul(tau[:n], &u.factors[factorBeta])
+	return tau, alpha, beta
 }
 
-// serial is implemented by mpcsetup's objects.
-type serial interface {
-	io.ReaderFrom
-	io.WriterTo
-}
-
-// readExactly decodes all of b into p and requires the encoding to be
-// canonical.
-func readExactly(p serial, b []byte) error {
-	n, err := p.ReadFrom(bytes.NewReader(b))
-	if err != nil || n != int64(len(b)) {
-		return fmt.Errorf("%w: decode: %d of %d bytes, %v", ErrTranscript, n, len(b), err)
+// check verifies that p is an update of before, which is nil for the first, by factors that its author knows.
+func (p *powers) check(before *powers, challenge Hash) error {
+	sum, weights, ok := msm.RandomSumInG2(p.tau2)
+	if !ok || !p.beta2[0].IsInSubGroup() {
+		return errSubgroup
 	}
-	again, err := encode(p)
-	if err != nil || !bytes.Equal(again, b) {
-		return fmt.Errorf("encoding is not canonical: %w", ErrTranscript)
+	if before == nil {
+		ones := []g1{generator1, generator1}
+		before = &powers{tau: ones, alpha: ones, beta: ones, beta2: []g2{generator2}}
+	}
+	for i, changes := range [phase1Factors][]mpcsetup.ValueUpdate{
+		factorTau:   {multiplied(before.tau[1], p.tau[1])},
+		factorAlpha: {multiplied(before.alpha[0], p.alpha[0])},
+		factorBeta:  {multiplied(before.beta[0], p.beta[0]), multiplied(before.beta2[0], p.beta2[0])},
+	} {
+		if err := p.proofs[i].Verify(challenge[:], byte(i), changes...); err != nil {
+			return fmt.Errorf("update of %s: %w", [...]string{"τ", "α", "β"}[i], err)
+		}
+	}
+
+	// Each of these runs v must satisfy v[i] = t[i]·v[0], where t holds the logarithms of tau2. The first run, which starts at
+	// the generator, equates t with the logarithms of tau, and the second then gives t[i+1] = τ·t[i].
+	if p.tau[0] != generator1 {
+		return errors.New("the powers of τ do not start at the generator")
+	}
+	for _, v := range [][]g1{p.tau, p.tau[1:], p.tau[len(weights)-1:], p.alpha, p.beta} {
+		if !sameRatio(v[0], combine(v[:len(weights)], weights), generator2, sum) {
+			return errors.New("the points are not successive powers of one τ")
+		}
 	}
 	return nil
-}
-
-func encode(p io.WriterTo) ([]byte, error) {
-	var buf bytes.Buffer
-	if _, err := p.WriteTo(&buf); err != nil {
-		return nil, fmt.Errorf("encode contribution: %w", err)
-	}
-	return buf.Bytes(), nil
-}
-
-// contributePhase1 adds fresh randomness to the previous contribution, which is
-// nil for the first. The randomness is never stored and is lost when the
-// process exits.
-func contributePhase1(before []byte, domain uint64) ([]byte, error) {
-	p := mpcsetup.NewPhase1(domain)
-	if before != nil {
-		var err error
-		if p, err = readPhase1(before, domain); err != nil {
-			return nil, err
-		}
-	}
-	p.Contribute()
-	return encode(p)
-}
-
-// replayPhase1 verifies every contribution against the previous one and applies
-// the beacon. It calls read once for each contributor, in order.
-func replayPhase1(domain uint64, beacon []byte, by []string, read func(i int) ([]byte, error)) (*mpcsetup.SrsCommons, error) {
-	before := mpcsetup.NewPhase1(domain)
-	for i, path := range by {
-		b, err := read(i)
-		if err != nil {
-			return nil, err
-		}
-		p, err := readPhase1(b, domain)
-		if err != nil {
-			return nil, fmt.Errorf("phase 1 of %s: %w", path, err)
-		}
-		if err := before.Verify(p); err != nil {
-			return nil, fmt.Errorf("phase 1 of %s: %w: %w", path, ErrTranscript, err)
-		}
-		before = p
-	}
-	commons := before.Seal(beacon)
-	return &commons, nil
-}
-
-// truncate returns the part of the commons that serves a smaller domain. It
-// shares no memory with c: the second phase works in place.
-func truncate(c *mpcsetup.SrsCommons, domain uint64) *mpcsetup.SrsCommons {
-	out := &mpcsetup.SrsCommons{}
-	out.G1.Tau = slices.Clone(c.G1.Tau[:2*domain-1])
-	out.G1.AlphaTau = slices.Clone(c.G1.AlphaTau[:domain])
-	out.G1.BetaTau = slices.Clone(c.G1.BetaTau[:domain])
-	out.G2.Tau = slices.Clone(c.G2.Tau[:domain])
-	out.G2.Beta = c.G2.Beta
-	return out
 }

@@ -1,123 +1,148 @@
 package ceremony
 
 import (
-	"bytes"
-	"encoding/binary"
 	"fmt"
+	"math/bits"
+	"slices"
 
-	groth16 "github.com/consensys/gnark/backend/groth16/bn254"
-	"github.com/consensys/gnark/backend/groth16/bn254/mpcsetup"
+	"github.com/consensys/gnark-crypto/ecc/bn254/fr"
+	"github.com/consensys/gnark-crypto/ecc/bn254/mpcsetup"
 	"github.com/consensys/gnark/constraint"
 
-	"statnet/crypto/zk"
+	"statnet/crypto/zk/msm"
 )
 
-// field is one run of bytes in a file of phase 2. Runs with a count begin with
-// its four bytes.
-type field struct {
-	size    int
-	counted bool
-	count   int
+// parameters is the state of phase 2 for one circuit, with the proofs of the update that led to it. Its secrets are δ and
+// then one σ for each commitment of the circuit. Each has a proof, a vector and a point of G2.
+type parameters struct {
+	proofs  []mpcsetup.UpdateProof
+	delta   []g1   // δ alone
+	vectors [][]g1 // the quotient's basis Z and the private wires, divided by δ; then each commitment's wires, times its σ
+	secrets []g2
 }
 
-// layout returns the fields of a phase 2 file for this circuit: the number of
-// commitments, delta, the private basis, the powers times the vanishing
-// polynomial, delta in G2, the committed bases, their sigmas and the update
-// proofs.
-func (c circuit) layout() []field {
-	internal, secret, _ := c.ccs.GetNbVariables()
-	commitments := c.ccs.CommitmentInfo.(constraint.Groth16Commitments)
-	committed := 0
-	var bases []field
-	for _, x := range commitments.GetPrivateCommitted() {
-		committed += len(x)
-		bases = append(bases, points(len(x)))
-	}
-	n := len(commitments)
-	out := []field{{size: 2}, {size: sizeG1}, points(internal + secret - committed - n), points(int(c.domain()) - 1), {size: sizeG2}}
-	out = append(out, bases...)
-	return append(out, field{size: n * sizeG2}, field{size: (1 + n) * sizeUpdate})
+func (p *parameters) content() content {
+	return content{p.proofs, append([][]g1{p.delta}, p.vectors...), [][]g2{p.secrets}}
 }
 
-func points(n int) field { return field{size: 4 + n*sizeG1, counted: true, count: n} }
+func (c circuit) commitments() constraint.Groth16Commitments {
+	return c.ccs.CommitmentInfo.(constraint.Groth16Commitments)
+}
 
-// readPhase2 decodes a file of phase 2: the start, which has no challenge, or a
-// contribution. All counts are checked before the library allocates by them.
-func (c circuit) readPhase2(b []byte, start bool) (*mpcsetup.Phase2, error) {
-	challenge := sizeChallenge
-	if start {
-		challenge = 1
+// partition returns the wires that the verifier supplies, which are the public inputs and the challenges, and the wires that
+// are neither those nor in a commitment.
+func (c circuit) partition() (public, private []int) {
+	challenges, committed := c.commitments().CommitmentIndexes(), make([]bool, c.wireCount())
+	for _, wire := range slices.Concat(c.commitments().GetPrivateCommitted()...) {
+		committed[wire] = true
 	}
-	total := challenge
-	for _, f := range c.layout() {
-		total += f.size
-	}
-	bad := fmt.Errorf("%d bytes, not a file of phase 2 for circuit %s: %w", len(b), c.name, ErrTranscript)
-	n := len(c.ccs.CommitmentInfo.(constraint.Groth16Commitments))
-	if len(b) != total || int(b[total-challenge]) != challenge-1 || int(binary.BigEndian.Uint16(b)) != n {
-		return nil, bad
-	}
-	at := 0
-	for _, f := range c.layout() {
-		if f.counted && binary.BigEndian.Uint32(b[at:]) != uint32(f.count) {
-			return nil, bad
+	for wire := range committed {
+		if wire < c.ccs.GetNbPublicVariables() || slices.Contains(challenges, wire) {
+			public = append(public, wire)
+		} else if !committed[wire] {
+			private = append(private, wire)
 		}
-		at += f.size
 	}
-	p := new(mpcsetup.Phase2)
-	return p, readExactly(p, b)
+	return public, private
 }
 
-// start returns the first contributor's input for phase 2. It is deterministic,
-// and Verify recomputes it.
-func (c circuit) start(commons *mpcsetup.SrsCommons) ([]byte, error) {
-	p := new(mpcsetup.Phase2)
-	p.Initialize(c.ccs, truncate(commons, c.domain()))
-	return encode(p)
+// secretCount returns the number of secrets in phase 2.
+func (c circuit) secretCount() int { return 1 + len(c.commitments()) }
+
+func (c circuit) newParameters() *parameters {
+	_, private := c.partition()
+	p := &parameters{make([]mpcsetup.UpdateProof, c.secretCount()), make([]g1, 1), nil, make([]g2, c.secretCount())}
+	p.vectors = append(p.vectors, make([]g1, int(c.domain())-1+len(private)))
+	for _, list := range c.commitments().GetPrivateCommitted() {
+		p.vectors = append(p.vectors, make([]g1, len(list)))
+	}
+	return p
 }
 
-// contributePhase2 adds fresh randomness to the file before.
-func (c circuit) contributePhase2(before []byte, start bool) ([]byte, error) {
-	p, err := c.readPhase2(before, start)
-	if err != nil {
-		return nil, err
+// firstParameters returns the start of phase 2, in which every secret is 1. It costs one addition per point, which is less
+// than a check would, so each node computes it for itself.
+func (c circuit) firstParameters(p *powers, w *wires) *parameters {
+	_, private := c.partition()
+	first := &parameters{delta: []g1{generator1}, secrets: slices.Repeat([]g2{generator2}, c.secretCount())}
+	first.vectors = append(first.vectors, append(p.quotientBasis(int(c.domain())), pick(w.k, private)...))
+	for _, list := range c.commitments().GetPrivateCommitted() {
+		first.vectors = append(first.vectors, pick(w.k, list))
 	}
-	p.Contribute()
-	return encode(p)
+	return first
 }
 
-// replayPhase2 recomputes the start, verifies every contribution against the
-// previous one, applies the beacon and returns the keys. It calls read with -1
-// for the start, then once for each contributor.
-func (c circuit) replayPhase2(commons *mpcsetup.SrsCommons, beacon []byte, by []string, read func(i int) ([]byte, error)) (zk.KeyPair, error) {
-	own := truncate(commons, c.domain())
-	before := new(mpcsetup.Phase2)
-	evaluations := before.Initialize(c.ccs, own)
-	want, err := encode(before)
-	if err != nil {
-		return zk.KeyPair{}, err
+// quotientBasis returns τ^i·(τ^n - 1) for i < n-1, in bit-reversed order.
+func (p *powers) quotientBasis(n int) []g1 {
+	terms := make([]msm.Term, 0, 2*n)
+	for i := range n - 1 {
+		at := int32(bits.Reverse32(uint32(i)) >> (32 - bits.TrailingZeros(uint(n))))
+		terms = append(terms, msm.Term{Sum: at, Point: int32(n + i)}, msm.Term{Sum: at, Point: int32(i), Negative: true})
 	}
-	given, err := read(-1)
-	if err != nil {
-		return zk.KeyPair{}, err
-	}
-	if !bytes.Equal(given, want) {
-		return zk.KeyPair{}, fmt.Errorf("start of phase 2 for circuit %s does not follow from phase 1: %w", c.name, ErrTranscript)
-	}
-	for i, path := range by {
-		b, err := read(i)
-		if err != nil {
-			return zk.KeyPair{}, err
+	return msm.Sums(p.tau[:2*n-1], terms, n-1)
+}
+
+// apply updates p in place. If the factors are secret, p must have passed check.
+func (p *parameters) apply(u update) {
+	msm.Scale(p.delta, u.factors[:1])
+	msm.Scale(p.secrets, u.factors)
+	for i, by := range u.factors {
+		if i == 0 {
+			by.Inverse(&by)
 		}
-		p, err := c.readPhase2(b, false)
-		if err != nil {
-			return zk.KeyPair{}, fmt.Errorf("phase 2 of %s: %w", path, err)
-		}
-		if err := before.Verify(p); err != nil {
-			return zk.KeyPair{}, fmt.Errorf("phase 2 of %s for circuit %s: %w: %w", path, c.name, ErrTranscript, err)
-		}
-		before = p
+		scaleAll(p.vectors[i], by)
 	}
-	pk, vk := before.Seal(own, &evaluations, beacon)
-	return zk.KeyPair{Proving: pk.(*groth16.ProvingKey), Verifying: vk.(*groth16.VerifyingKey)}, nil
+	p.proofs = u.proofs
+}
+
+// scaleAll multiplies all points by one scalar, and equal points once.
+func scaleAll(points []g1, by fr.Element) {
+	position, at := make(map[g1]int, len(points)), make([]int, len(points))
+	distinct := make([]g1, 0, len(points))
+	for i, p := range points {
+		j, ok := position[p]
+		if !ok {
+			j = len(distinct)
+			position[p], distinct = j, append(distinct, p)
+		}
+		at[i] = j
+	}
+	msm.Scale(distinct, slices.Repeat([]fr.Element{by}, len(distinct)))
+	for i, j := range at {
+		points[i] = distinct[j]
+	}
+}
+
+// summary stands for parameters in a check: each vector is replaced by its sum under random weights. All files of a circuit
+// are summed under the same weights, so that one sum serves the check of its own file and that of the next.
+type summary struct {
+	proofs  []mpcsetup.UpdateProof
+	delta   g1
+	sums    []g1
+	secrets []g2
+}
+
+func (p *parameters) summarise(weights fr.Vector) summary {
+	s := summary{proofs: p.proofs, delta: p.delta[0], secrets: p.secrets}
+	for _, v := range p.vectors {
+		s.sums = append(s.sums, combine(v, weights))
+	}
+	return s
+}
+
+// check verifies that s is an update of before by factors that its author knows.
+func (s summary) check(before summary, challenge Hash) error {
+	if !all([][]g2{s.secrets}, (*g2).IsInSubGroup) {
+		return errSubgroup
+	}
+	for i := range s.proofs {
+		secret := multiplied(before.secrets[i], s.secrets[i])
+		name, changes := "σ", []mpcsetup.ValueUpdate{secret, multiplied(before.sums[i], s.sums[i])}
+		if i == 0 { // δ divides its vector
+			name, changes = "δ", []mpcsetup.ValueUpdate{secret, multiplied(before.delta, s.delta), multiplied(s.sums[i], before.sums[i])}
+		}
+		if err := s.proofs[i].Verify(challenge[:], byte(i), changes...); err != nil {
+			return fmt.Errorf("update of %s: %w", name, err)
+		}
+	}
+	return nil
 }

@@ -25,7 +25,7 @@ func TestNeedsSeal(t *testing.T) {
 	var told []string
 	c, err := Begin(dir, set, "ward.example", contributors, func(line string) { told = append(told, line) })
 	must.OK(t, err)
-	if h := c.Head(); h.Network != "ward.example" || !slices.Equal(h.Contributors, contributors) || h.Version != 2 || h.Domain != set.domain() {
+	if h := c.Head(); h.Network != "ward.example" || !slices.Equal(h.Contributors, contributors) || h.Version != 3 || h.Domain != set.domain() {
 		t.Errorf("head = %+v", h)
 	}
 	for i, step := range []struct {
@@ -47,7 +47,7 @@ func TestNeedsSeal(t *testing.T) {
 			t.Fatalf("step %d: %v", i+1, err)
 		}
 	}
-	must.OK(t, os.Remove(filepath.Join(dir, "phase2/large/00-start.bin")))
+	must.OK(t, os.Remove(filepath.Join(dir, "phase2/large/00-wires.bin")))
 	if !c.NeedsSeal() {
 		t.Error("finished keys can be made again at any time")
 	}
@@ -202,7 +202,7 @@ func TestFilesAreBounded(t *testing.T) {
 // and can go on once the file is as it was.
 func TestNothingFollowsADamagedFile(t *testing.T) {
 	f := begun(t, "server/s1", "server/s2")
-	damage := func(name string) { flip(name, 36)(t, f.dir) } // of a start, how many points follow
+	damage := func(name string) { flip(name, 36)(t, f.dir) }
 	for _, round := range rounds {
 		if round == RoundPhase2 {
 			damage("phase1/02-server-s2.bin")
@@ -216,7 +216,7 @@ func TestNothingFollowsADamagedFile(t *testing.T) {
 		for i, m := range f.ms {
 			before := map[Round]string{RoundPhase1: "phase1/01-server-s1.bin", RoundPhase2: "phase2/large/01-server-s1.bin"}[round]
 			if i == 0 && round == RoundPhase2 {
-				before = "phase2/large/00-start.bin"
+				before = "phase2/large/00-wires.bin"
 			}
 			if before != "" && (i == 1 || round == RoundPhase2) {
 				damage(before)

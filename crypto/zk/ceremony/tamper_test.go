@@ -6,6 +6,8 @@ import (
 	"crypto/sha256"
 	"encoding/json"
 	"errors"
+	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"strings"
@@ -90,40 +92,29 @@ func restart(name string, contribute func(dir string) ([]byte, error)) tampering
 }
 
 // tamperings returns the attacks on the ceremony of ms, by name.
-func tamperings(set *Setting, ms []member) map[string]tampering {
+func tamperings(set *Setting, ms []member, version int) map[string]tampering {
 	signed := func(change tampering) tampering {
 		return func(t *testing.T, dir string) {
 			change(t, dir)
 			resign(ms, nil)(t, dir)
 		}
 	}
-	return map[string]tampering{
+	attacks := map[string]tampering{
 		"contribution altered":             flip("phase1/02-server-s2.bin", 5000),
 		"phase 1 altered and signed again": signed(flip("phase1/02-server-s2.bin", -100)),
 		"phase 2 altered and signed again": signed(flip("phase2/large/03-verifier-v1.bin", -60)),
 		"phase 1 swapped and signed again": signed(swap("phase1/01-server-s1.bin", "phase1/02-server-s2.bin")),
 		"phase 2 swapped and signed again": signed(swap("phase2/small/01-server-s1.bin", "phase2/small/02-server-s2.bin")),
 		"circuits' files swapped":          signed(swap("phase2/small/01-server-s1.bin", "phase2/large/01-server-s1.bin")),
-		"phase 1 begun anew": signed(restart("phase1/02-server-s2.bin", func(string) ([]byte, error) {
-			return contributePhase1(nil, set.domain())
-		})),
-		"phase 2 begun anew": signed(restart("phase2/large/02-server-s2.bin", func(dir string) ([]byte, error) {
-			start, err := os.ReadFile(filepath.Join(dir, "phase2/large/00-start.bin"))
-			if err != nil {
-				return nil, err
-			}
-			return set.circuits[1].contributePhase2(start, true)
-		})),
-		"start of phase 2 altered": flip("phase2/small/00-start.bin", 40),
-		"proving key altered":      flip("keys/large.pk", 900),
-		"verifying key altered":    flip("keys/small.vk", 300),
-		"contribution missing":     remove("phase2/small/02-server-s2.bin"),
-		"key missing":              remove("keys/small.pk"),
-		"entry missing":            resign(ms, func(t *Transcript) { t.Entries = append(t.Entries[:4], t.Entries[5:]...) }),
-		"last entry missing":       resign(ms, func(t *Transcript) { t.Entries = t.Entries[:len(t.Entries)-1] }),
-		"phase 2 skipped":          resign(ms, func(t *Transcript) { t.Entries = t.Entries[:9] }),
-		"nonce altered":            resign(ms, func(t *Transcript) { t.Entries[6].Value[0] ^= 1 }),
-		"second nonce altered":     resign(ms, func(t *Transcript) { t.Entries[12].Value[0] ^= 1 }),
+		"proving key altered":              flip("keys/large.pk", 900),
+		"verifying key altered":            flip("keys/small.vk", 300),
+		"contribution missing":             remove("phase2/small/02-server-s2.bin"),
+		"key missing":                      remove("keys/small.pk"),
+		"entry missing":                    resign(ms, func(t *Transcript) { t.Entries = append(t.Entries[:4], t.Entries[5:]...) }),
+		"last entry missing":               resign(ms, func(t *Transcript) { t.Entries = t.Entries[:len(t.Entries)-1] }),
+		"phase 2 skipped":                  resign(ms, func(t *Transcript) { t.Entries = t.Entries[:9] }),
+		"nonce altered":                    resign(ms, func(t *Transcript) { t.Entries[6].Value[0] ^= 1 }),
+		"second nonce altered":             resign(ms, func(t *Transcript) { t.Entries[12].Value[0] ^= 1 }),
 		"nonce and its commitment altered": resign(ms, func(t *Transcript) {
 			t.Entries[6].Value[0] ^= 1
 			v := commitTo(t.Entries[6].By, *t.Entries[6].Value)
@@ -136,20 +127,50 @@ func tamperings(set *Setting, ms []member) map[string]tampering {
 		}),
 		"file outside the directory": resign(ms, func(t *Transcript) { t.Entries[3].Files[0].Name = "../ceremony/phase1/01-server-s1.bin" }),
 		"file cut":                   signed(change("phase1/03-verifier-v1.bin", func(b []byte) []byte { return b[:len(b)-1] })),
-		"count of 2^32": signed(change("phase2/large/02-server-s2.bin", func(b []byte) []byte {
-			copy(b[34:], "\xff\xff\xff\xff")
-			return b
-		})),
-		"domain of 2^60": signed(change("phase1/02-server-s2.bin", func(b []byte) []byte { b[3*sizeUpdate] = 0x10; return b })),
 	}
+	own := map[string]tampering{
+		"wires altered":         flip("phase2/small/00-wires.bin", 400),
+		"wires missing":         remove("phase2/large/00-wires.bin"),
+		"first beacon missing":  remove("phase1/00-beacon.bin"),
+		"second beacon missing": remove("phase2/large/00-beacon.bin"),
+		"inputs missing":        resign(ms, func(t *Transcript) { t.Entries[10].Inputs = nil }),
+	}
+	if version == 2 {
+		own = map[string]tampering{
+			"phase 1 begun anew": signed(restart("phase1/02-server-s2.bin", func(string) ([]byte, error) {
+				return contributePhase1(nil, set.domain())
+			})),
+			"phase 2 begun anew": signed(restart("phase2/large/02-server-s2.bin", func(dir string) ([]byte, error) {
+				start, err := os.ReadFile(filepath.Join(dir, "phase2/large/00-start.bin"))
+				if err != nil {
+					return nil, err
+				}
+				return set.circuits[1].contributePhase2(start, true)
+			})),
+			"start of phase 2 altered": flip("phase2/small/00-start.bin", 40),
+			"count of 2^32": signed(change("phase2/large/02-server-s2.bin", func(b []byte) []byte {
+				copy(b[34:], "\xff\xff\xff\xff")
+				return b
+			})),
+			"domain of 2^60": signed(change("phase1/02-server-s2.bin", func(b []byte) []byte { b[3*sizeUpdate] = 0x10; return b })),
+		}
+	}
+	maps.Copy(attacks, own)
+	return attacks
 }
 
 // TestTamperedCeremony checks that Open or Verify rejects each change to the ceremony's directory.
 func TestTamperedCeremony(t *testing.T) {
-	f := begun(t, "server/s1", "server/s2", "verifier/v1")
+	for _, version := range []int{2, Version} {
+		checkTamperings(t, version)
+	}
+}
+
+func checkTamperings(t *testing.T, version int) {
+	f := begun(t, "server/s1", "server/s2", "verifier/v1").asVersion(t, version)
 	f.hold(t)
-	for name, tamper := range tamperings(f.set, f.ms) {
-		t.Run(name, func(t *testing.T) {
+	for name, tamper := range tamperings(f.set, f.ms, version) {
+		t.Run(fmt.Sprintf("version %d, %s", version, name), func(t *testing.T) {
 			t.Parallel()
 			copied := testkit.Copy(t, f.dir)
 			tamper(t, copied)

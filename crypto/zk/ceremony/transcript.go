@@ -2,6 +2,7 @@ package ceremony
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/ed25519"
 	"encoding/json"
 	"fmt"
@@ -9,10 +10,10 @@ import (
 	"strconv"
 )
 
-// Version is the format version of new transcripts. Version 1 transcripts can
-// still be read and continued; they have no last round and use one beacon for
-// both phases.
-const Version = 2
+// Version is the format version of new transcripts. Versions 1 and 2 can still
+// be continued and verified. They store gnark's compressed files, and version 1
+// has no last round and uses one beacon for both phases.
+const Version = 3
 
 // Head holds the ceremony's parameters. Its hash starts the chain of entries.
 type Head struct {
@@ -23,6 +24,9 @@ type Head struct {
 	Circuits     []Circuit     `json:"circuits"`
 	Domain       uint64        `json:"domain"` // of phase 1
 }
+
+// compressed reports whether the ceremony uses gnark's files and arithmetic.
+func (h Head) compressed() bool { return h.Version < 3 }
 
 // Contributor is a node whose turn comes once in every round.
 type Contributor struct {
@@ -77,7 +81,8 @@ type Entry struct {
 	By        string    `json:"by"`
 	Value     *Hash     `json:"value,omitempty"` // commit: hash of the nonce; reveals: the nonce
 	Files     []File    `json:"files,omitempty"`
-	Previous  Hash      `json:"previous"` // hash of the entry before, or of the head
+	Inputs    []File    `json:"inputs,omitempty"` // phase 2: the wires, as the contributor checked them
+	Previous  Hash      `json:"previous"`         // hash of the entry before, or of the head
 	Signature Signature `json:"signature"`
 }
 
@@ -157,6 +162,25 @@ func (t *Transcript) entriesOf(r Round) []Entry {
 	return out
 }
 
+// lastOf returns the index of the newest entry of a round, or -1.
+func (t *Transcript) lastOf(r Round) int {
+	return t.lastIndex(func(e Entry) bool { return e.Round == r })
+}
+
+// lastBy returns the index of a node's newest contribution to a phase, or -1.
+func (t *Transcript) lastBy(path string) int {
+	return t.lastIndex(func(e Entry) bool { return e.By == path && len(e.Files) > 0 })
+}
+
+func (t *Transcript) lastIndex(match func(Entry) bool) int {
+	for i, e := range slices.Backward(t.Entries) {
+		if match(e) {
+			return i
+		}
+	}
+	return -1
+}
+
 // check replays turns, chain, signatures and nonces.
 func (t *Transcript) check() error {
 	h := t.Head
@@ -194,14 +218,8 @@ func (t *Transcript) checkEntry(e Entry, commits map[string]Hash) error {
 	case (e.Value != nil) != (round != RoundPhase1 && round != RoundPhase2):
 		return fmt.Errorf("value: %w", ErrTranscript)
 	}
-	want := fileNames(t.Head, round, by.Path)
-	if len(want) != len(e.Files) {
-		return fmt.Errorf("%d files, want %d: %w", len(e.Files), len(want), ErrTranscript)
-	}
-	for i, name := range want {
-		if e.Files[i].Name != name {
-			return fmt.Errorf("file %q, want %q: %w", e.Files[i].Name, name, ErrTranscript)
-		}
+	if err := cmp.Or(checkNames(e.Files, fileNames(t.Head, round, by.Path)), checkNames(e.Inputs, inputNames(t.Head, round))); err != nil {
+		return err
 	}
 	if !ed25519.Verify(by.Key[:], e.signed(), e.Signature[:]) {
 		return fmt.Errorf("signature: %w", ErrTranscript)
@@ -213,6 +231,18 @@ func (t *Transcript) checkEntry(e Entry, commits map[string]Hash) error {
 		return fmt.Errorf("nonce is not the one committed to: %w", ErrTranscript)
 	}
 	commits[e.By] = *e.Value
+	return nil
+}
+
+func checkNames(files []File, want []string) error {
+	if len(want) != len(files) {
+		return fmt.Errorf("%d files, want %d: %w", len(files), len(want), ErrTranscript)
+	}
+	for i, name := range want {
+		if files[i].Name != name {
+			return fmt.Errorf("file %q, want %q: %w", files[i].Name, name, ErrTranscript)
+		}
+	}
 	return nil
 }
 
@@ -277,7 +307,7 @@ func (e Entry) signed() []byte {
 	if e.Value != nil {
 		fields[3] = e.Value[:]
 	}
-	for _, f := range e.Files {
+	for _, f := range slices.Concat(e.Files, e.Inputs) {
 		fields = append(fields, []byte(f.Name), f.SHA256[:])
 	}
 	h := hashFields("statnet/v1/ceremony/turn", fields...)

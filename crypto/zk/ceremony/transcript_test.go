@@ -70,10 +70,7 @@ func TestBeaconOfPhase2(t *testing.T) {
 // TestFirstVersion: a ceremony that the first release began can be ended, and verified
 // for ever.
 func TestFirstVersion(t *testing.T) {
-	f := begun(t, "server/s1", "server/s2")
-	c := f.open(t)
-	c.t.Head.Version = 1
-	must.OK(t, c.save())
+	f := begun(t, "server/s1", "server/s2").asVersion(t, 1)
 	manifest := f.hold(t)
 	if got, err := f.open(t).Verify(); err != nil || got != manifest {
 		t.Errorf("Verify = %x, %v, want %x", got, err, manifest)
@@ -81,4 +78,13 @@ func TestFirstVersion(t *testing.T) {
 	if n := len(f.open(t).t.Entries); n != 8 {
 		t.Errorf("%d turns, want four rounds of two", n)
 	}
+}
+
+// TestReleasedCeremonyVerifies replays a toy ceremony that the code of c37d8ccb wrote.
+func TestReleasedCeremonyVerifies(t *testing.T) {
+	c, err := Open("testdata/version2", given(toy(t)), nil)
+	must.OK(t, err)
+	manifest, err := c.Verify()
+	must.OK(t, err)
+	must.Equal(t, hex.EncodeToString(manifest[:]), "5707050897c712337382d7cb8a2f5834b139c17f549473126485d04b1c9fbe58")
 }

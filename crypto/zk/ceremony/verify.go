@@ -6,50 +6,87 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/consensys/gnark/backend/groth16/bn254/mpcsetup"
-
 	"statnet/crypto/zk"
 )
 
-// Seal finalises a phase. After the first nonces are revealed it writes the
-// start of phase 2. After the last turn it writes the keys and returns the
-// SHA-256 of their manifest with done set. Seal is deterministic and uses no
-// secret, so any node may run it.
+// Seal checks all contributions and finalises a phase. After the first nonces
+// are revealed it writes the start of phase 2. After the last turn it writes the
+// keys and returns the SHA-256 of their manifest with done set. Seal is
+// deterministic and uses no secret, so any node may run it.
 func (c *Ceremony) Seal() (manifest Hash, done bool, err error) {
 	switch {
 	case c.t.finished():
-		keys, err := c.replay()
-		if err != nil {
-			return Hash{}, false, fmt.Errorf("seal keys: %w", err)
-		}
-		m, err := c.set.write(filepath.Join(c.dir, KeysDir), c.t.Digest(), keys)
-		if err != nil {
-			return Hash{}, false, fmt.Errorf("seal keys: %w", err)
-		}
-		return m, true, nil
-	case c.t.complete(RoundReveal) && !c.t.complete(RoundPhase2):
-		return Hash{}, false, c.startPhase2()
+		manifest, err = c.sealKeys(c.auditAll)
+		return manifest, err == nil, err
+	case !c.t.complete(RoundReveal) || c.t.complete(RoundPhase2):
+		return Hash{}, false, c.turnMissing()
+	case c.t.Head.compressed():
+		return Hash{}, false, c.startCompressed()
 	}
-	r, by, _ := c.t.Due()
-	return Hash{}, false, fmt.Errorf("seal: %s has not had its turn (%s) yet: %w", by.Path, r, ErrTurn)
+	a := &audit{c: c}
+	if err = a.checkEntries(&Transcript{c.t.Head, c.t.Entries[:c.t.lastOf(RoundReveal)]}); err == nil {
+		err = c.deriveWires(a.powers)
+	}
+	if err != nil {
+		return Hash{}, false, fmt.Errorf("seal phase 1: %w", err)
+	}
+	return Hash{}, false, nil
 }
 
-func (c *Ceremony) startPhase2() error {
-	commons, err := c.replayPhase1()
-	if err != nil {
-		return fmt.Errorf("seal phase 1: %w", err)
+// SealAs is the last [Ceremony.Seal] for the contributor with this path. It
+// requires that the contributor made its turns itself ([Transcript.Own]), and
+// checks only the files that it has not checked in them.
+func (c *Ceremony) SealAs(path, nonceFile string) (manifest Hash, err error) {
+	if !c.t.finished() {
+		return Hash{}, c.turnMissing()
 	}
-	for _, x := range c.set.circuits {
-		b, err := x.start(commons)
+	if err := c.t.Own(path, nonceFile); err != nil {
+		return Hash{}, fmt.Errorf("seal keys: %w", err)
+	}
+	return c.sealKeys(func() (*audit, error) { return c.auditAs(path, nonceFile) })
+}
+
+func (c *Ceremony) turnMissing() error {
+	r, by, _ := c.t.Due()
+	return fmt.Errorf("seal: %s has not had its turn (%s) yet: %w", by.Path, r, ErrTurn)
+}
+
+func (c *Ceremony) sealKeys(checkEntries func() (*audit, error)) (manifest Hash, err error) {
+	keys, err := c.replay(func() (*audit, error) {
+		a, err := checkEntries()
 		if err != nil {
-			return fmt.Errorf("start phase 2 of circuit %s: %w", x.name, err)
+			return nil, err
 		}
-		if err := c.write(startName(x), b); err != nil {
-			return fmt.Errorf("start phase 2 of circuit %s: %w", x.name, err)
-		}
-		c.report("%s: %d bytes", startName(x), len(b))
+		return a, c.applyLastBeacon()
+	})
+	if err == nil {
+		manifest, err = c.set.write(c.path(KeysDir), c.t.Digest(), keys)
 	}
-	return nil
+	if err != nil {
+		return Hash{}, fmt.Errorf("seal keys: %w", err)
+	}
+	return manifest, nil
+}
+
+// replay returns the keys of a finished ceremony, whose entries checkEntries checks.
+func (c *Ceremony) replay(checkEntries func() (*audit, error)) (map[zk.Circuit]zk.KeyPair, error) {
+	if c.t.Head.compressed() {
+		return c.replayCompressed()
+	}
+	a, err := checkEntries()
+	if err != nil {
+		return nil, err
+	}
+	return a.finish()
+}
+
+// auditAll checks all entries.
+func (c *Ceremony) auditAll() (*audit, error) {
+	if err := c.checkFiles(); err != nil {
+		return nil, err
+	}
+	a := &audit{c: c}
+	return a, a.checkEntries(c.t)
 }
 
 // Verify replays the whole ceremony, compares the resulting keys byte for byte
@@ -61,7 +98,7 @@ func (c *Ceremony) Verify() (manifest Hash, err error) {
 		r, by, _ := c.t.Due()
 		return Hash{}, fmt.Errorf("verify ceremony: not finished, %s has not had its turn (%s): %w", by.Path, r, ErrTurn)
 	}
-	keys, err := c.replay()
+	keys, err := c.replay(c.auditAll)
 	if err != nil {
 		return Hash{}, fmt.Errorf("verify ceremony: %w", err)
 	}
@@ -108,7 +145,7 @@ func (c *Ceremony) compareKeys(replayed string) error {
 }
 
 // checkFiles checks the digests of all files. It finds a damaged file in a
-// second, where the replay would take minutes to reach it.
+// second, long before the replay would reach it.
 func (c *Ceremony) checkFiles() error {
 	for _, e := range c.t.Entries {
 		for _, f := range e.Files {
@@ -118,51 +155,4 @@ func (c *Ceremony) checkFiles() error {
 		}
 	}
 	return nil
-}
-
-func (c *Ceremony) replayPhase1() (*mpcsetup.SrsCommons, error) {
-	if err := c.checkFiles(); err != nil {
-		return nil, err
-	}
-	entries := c.t.entriesOf(RoundPhase1)
-	commons, err := replayPhase1(c.t.Head.Domain, c.t.beacon(RoundPhase1), paths(entries), func(i int) ([]byte, error) {
-		c.report("phase 1: %s", entries[i].By)
-		return c.read(entries[i].Files[0])
-	})
-	if err != nil {
-		return nil, err
-	}
-	c.report("phase 1: %d contributions, sealed", len(entries))
-	return commons, nil
-}
-
-func (c *Ceremony) replay() (map[zk.Circuit]zk.KeyPair, error) {
-	commons, err := c.replayPhase1()
-	if err != nil {
-		return nil, err
-	}
-	entries := c.t.entriesOf(RoundPhase2)
-	keys := map[zk.Circuit]zk.KeyPair{}
-	for j, x := range c.set.circuits {
-		pair, err := x.replayPhase2(commons, c.t.beacon(RoundPhase2), paths(entries), func(i int) ([]byte, error) {
-			if i < 0 {
-				return c.readStart(x)
-			}
-			return c.read(entries[i].Files[j])
-		})
-		if err != nil {
-			return nil, err
-		}
-		keys[x.name] = pair
-		c.report("phase 2, circuit %s: %d contributions, sealed", x.name, len(entries))
-	}
-	return keys, nil
-}
-
-func paths(entries []Entry) []string {
-	var out []string
-	for _, e := range entries {
-		out = append(out, e.By)
-	}
-	return out
 }

@@ -1,0 +1,95 @@
+package ceremony
+
+import (
+	"crypto/sha256"
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+)
+
+// Needs returns the files that the next turn reads: those that its contributor has to check, and the one from which it checks
+// them. Once all turns are done, Needs returns all files.
+func (c *Ceremony) Needs() ([]File, error) {
+	round, by, ok := c.t.Due()
+	switch {
+	case !ok:
+		return c.filesFrom(0)
+	case round != RoundPhase1 && round != RoundPhase2:
+		return nil, c.Rejected()
+	case !c.t.Head.compressed():
+		return c.filesFrom(max(0, c.t.lastBy(by.Path)))
+	case c.t.lastOf(round) >= 0:
+		return c.t.Entries[c.t.lastOf(round)].Files, nil
+	case round == RoundPhase2:
+		return c.digests(c.startNames())
+	}
+	return nil, nil
+}
+
+// NeedsOf returns the files that [Ceremony.SealAs] reads on the node with this path, once all turns are done.
+func (c *Ceremony) NeedsOf(path string) ([]File, error) {
+	if c.t.Head.compressed() || !c.t.finished() {
+		return c.Needs()
+	}
+	return c.filesFrom(max(0, c.t.lastBy(path)))
+}
+
+// filesFrom returns the files of the entries from an index on, and the derived files that lie between and after them.
+func (c *Ceremony) filesFrom(first int) (files []File, err error) {
+	if err := c.Rejected(); err != nil {
+		return nil, err
+	}
+	for _, e := range c.t.Entries[first:] {
+		files = append(files, e.Files...)
+	}
+	var derived []string
+	if c.t.complete(RoundReveal) {
+		if c.t.Entries[first].Inputs == nil {
+			derived = c.startNames()
+		}
+		files = append(files, c.t.Entries[first].Inputs...)
+	}
+	for _, x := range c.set.circuits {
+		if name := phase2Beacon(string(x.name)); c.t.finished() && c.has(name) { // a node computes what is missing
+			derived = append(derived, name)
+		}
+	}
+	more, err := c.digests(derived)
+	return append(files, more...), err
+}
+
+func (c *Ceremony) digests(derived []string) (files []File, err error) {
+	for _, name := range derived {
+		b, err := c.readDerived(name)
+		if err != nil {
+			return nil, err
+		}
+		files = append(files, File{name, sha256.Sum256(b)})
+	}
+	return files, nil
+}
+
+// Prune deletes from a contributor's own directory the files that it has checked and will not read again. The directory can
+// then serve only this contributor's turns and its [Ceremony.SealAs].
+func (t *Transcript) Prune(dir, path string) error {
+	own := t.lastBy(path)
+	if t.Head.compressed() || own < 0 {
+		return nil
+	}
+	var names []string
+	for _, e := range t.Entries[:own] {
+		for _, f := range e.Files {
+			names = append(names, f.Name)
+		}
+	}
+	if t.Entries[own].Round == RoundPhase2 {
+		names = append(names, phase1Beacon)
+	}
+	for _, name := range slices.DeleteFunc(names, func(name string) bool { return !IsFile(name) }) {
+		if err := os.Remove(filepath.Join(dir, filepath.FromSlash(name))); err != nil && !errors.Is(err, os.ErrNotExist) {
+			return err
+		}
+	}
+	return nil
+}
