@@ -37,7 +37,7 @@ var methodTable = map[string]string{
 	"GatewayLinkService/Attach": "g",
 	"ServerService/Deal":        "s",
 	"QueryService/Run":          "q",
-	"CeremonyService/Put":       "o", "CeremonyService/Get": "o", "CeremonyService/Turn": "o", "CeremonyService/Approve": "o",
+	"CeremonyService/Put":       "vo", "CeremonyService/Get": "vo", "CeremonyService/Turn": "vo", "CeremonyService/Approve": "vo",
 	"EnrolService/Renew": "gsvqo", "EnrolService/Enrol": "", "EnrolService/Invite": "o", "EnrolService/Waiting": "svo", "EnrolService/Sign": "svo",
 	"StatusService/Get": "gsvqo", "StatusService/GetPatches": "qo",
 

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"statnet/wire/pb"
 )
 
@@ -48,6 +50,9 @@ func (l *Link) currentHealth() *pb.Health {
 	if l.cfg.Synthetic != nil {
 		h.Synthetic = l.cfg.Synthetic()
 	}
+	if l.cfg.History != nil {
+		h.History = uint32(l.cfg.History())
+	}
 	return h
 }
 
@@ -59,7 +64,7 @@ func (l *Link) reportHealth(ctx context.Context, s *session) {
 	tick := time.NewTicker(healthCheckEvery)
 	defer tick.Stop()
 	for sent, sentAt := s.health, time.Now(); ; {
-		if now := l.currentHealth(); now.GetFault() != sent.GetFault() || now.GetSynthetic() != sent.GetSynthetic() || time.Since(sentAt) >= healthReportEvery {
+		if now := l.currentHealth(); !proto.Equal(now, sent) || time.Since(sentAt) >= healthReportEvery {
 			select {
 			case <-ctx.Done():
 				return
@@ -86,7 +91,7 @@ func (l *Link) handleServerTime(m *pb.ServerTime) {
 func (h *LinkHub) setHealth(l *link, m *pb.Health) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	l.fault = cleanText(m.GetFault())
+	l.fault, l.history = cleanText(m.GetFault()), History(m.GetHistory())
 	if m != nil { // released gateways send no health
 		l.synthetic = m.GetSynthetic()
 	}

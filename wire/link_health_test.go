@@ -46,3 +46,11 @@ func TestHealthIsReportedOnceAMinute(t *testing.T) {
 		})
 	}
 }
+
+func TestAChangeOfHistoryReachesTheServer(t *testing.T) {
+	s := startServer(t, "server/s1", &fakeNode{})
+	var history atomic.Uint32
+	startLink(t, "gw-1", s.address, func(c *LinkConfig) { c.History = func() History { return History(history.Load()) } }).attached(t)
+	history.Store(uint32(HistoryTooOld))
+	testkit.Eventually(t, "the report", func() bool { got, _ := s.hub.Gateway("gw-1"); return got.History == HistoryTooOld })
+}

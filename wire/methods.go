@@ -54,6 +54,8 @@ var (
 	signers   = []string{pki.RoleOperator, pki.RoleVerifier, pki.RoleServer}                 // may approve roster changes
 	readers   = []string{pki.RoleVerifier, pki.RoleServer, pki.RoleQuerier, pki.RoleGateway} // may read answers
 
+	coordinators = []string{pki.RoleOperator, pki.RoleVerifier} // may run a ceremony
+
 	up   = grpc.StreamDesc{ClientStreams: true}
 	down = grpc.StreamDesc{ServerStreams: true}
 	both = grpc.StreamDesc{ClientStreams: true, ServerStreams: true}
@@ -106,17 +108,17 @@ var (
 var (
 	statusGet = call[none, *pb.StatusServiceGetResponse]{declare("StatusService/Get", pki.Roles, "get status of", callTimeout, retry), nil, nil}
 
-	// An operator's machine carries the files of a ceremony from node to node.
-	ceremonyPut  = stream[pb.PutRequest, pb.Empty]{declare("CeremonyService/Put", operators, "put file to", blobTimeout, noRetry), up}
-	ceremonyGet  = stream[pb.Bytes, pb.GetResponse]{declare("CeremonyService/Get", operators, "get file from", blobTimeout, noRetry), down}
-	ceremonyTurn = call[*pb.TurnRequest, *pb.TurnResponse]{declare("CeremonyService/Turn", operators, "ask for the turn of", callTimeout, noRetry),
+	// A coordinator carries the files of a ceremony from node to node. The handler decides which verifier may be one.
+	ceremonyPut  = stream[pb.PutRequest, pb.Empty]{declare("CeremonyService/Put", coordinators, "put file to", blobTimeout, noRetry), up}
+	ceremonyGet  = stream[pb.Bytes, pb.GetResponse]{declare("CeremonyService/Get", coordinators, "get file from", blobTimeout, noRetry), down}
+	ceremonyTurn = call[*pb.TurnRequest, *pb.TurnResponse]{declare("CeremonyService/Turn", coordinators, "ask for the turn of", callTimeout, noRetry),
 		func(r *pb.TurnRequest) error {
 			return cmp.Or(checkFiles(r.GetFiles()), checkNonEmpty("transcript", r.GetTranscript(), maxTranscript))
 		},
 		func(r *pb.TurnResponse) error {
 			return cmp.Or(checkList("digest", r.GetMissing(), maxCeremonyFiles, digestSize), checkMaxLen("transcript", r.GetTranscript(), maxTranscript), checkMaxLen("manifest", r.GetManifest(), digestSize))
 		}}
-	ceremonyApprove = call[*pb.ApproveRequest, *pb.ApproveResponse]{declare("CeremonyService/Approve", operators, "ask for the approval of", blobTimeout, noRetry),
+	ceremonyApprove = call[*pb.ApproveRequest, *pb.ApproveResponse]{declare("CeremonyService/Approve", coordinators, "ask for the approval of", blobTimeout, noRetry),
 		func(r *pb.ApproveRequest) error {
 			return cmp.Or(checkFiles(r.GetFiles()), checkNonEmpty("body", r.GetBody(), MaxLeaf))
 		},

@@ -32,15 +32,6 @@ func findKeys(dir string) (keys string, test bool, err error) {
 	return keys, loaded.Insecure(), nil
 }
 
-// roundText describes the contribution of each round.
-var roundText = map[ceremony.Round]string{
-	ceremony.RoundCommit: "commitment to a nonce",
-	ceremony.RoundPhase1: "contribution to phase 1",
-	ceremony.RoundReveal: "nonce revealed",
-	ceremony.RoundPhase2: "contribution to phase 2",
-	ceremony.RoundFinish: "second nonce revealed",
-}
-
 // explain turns an error of a ceremony into a [cli.Error].
 func explain(dir string, c *ceremony.Ceremony, err error) error {
 	switch {

@@ -39,23 +39,18 @@ func Command() *cobra.Command {
 knows the setup's secret can forge proofs. In a ceremony, every server and verifier
 contributes its own secret and then discards it, so a forger would need them all.
 
-On a running cluster, one command on an operator's machine runs the whole ceremony:
+A new cluster whose ward.yaml says "proofs: auto" holds its ceremony by itself, and
+statnet status shows the progress. On any other running cluster, an operator starts it:
 
   statnet ceremony run DIR --config ward/op-1/node.yaml
-
-Before the first start it can be run by hand. Its directory is then carried from
-node to node (by rsync or USB stick), and its transcript says whose turn is next:
-
-  statnet ceremony begin DIR --cluster ward/cluster.yaml
-  statnet ceremony contribute DIR --config ward/s1/node.yaml    (and s2, s3, v1, ...: three rounds)
-  statnet ceremony seal DIR
-  statnet ceremony contribute DIR --config ward/s1/node.yaml    (and s2, s3, v1, ...: two rounds)
-  statnet ceremony seal DIR
-  statnet ceremony verify DIR --cluster ward/cluster.yaml       (anyone, at any time)
-  statnet ceremony install DIR ward                             (before the cluster's first start)`,
+  statnet ceremony verify DIR --cluster ward/cluster.yaml       (anyone, at any time)`,
 		Args: cobra.NoArgs,
 	}
-	cmd.AddCommand(runCommand(), beginCommand(), contributeCommand(), sealCommand(), verifyCommand(), installCommand(), insecureCommand())
+	cmd.AddCommand(runCommand(), verifyCommand(), installCommand(), insecureCommand())
+	for _, step := range []*cobra.Command{beginCommand(), contributeCommand(), sealCommand()} {
+		step.Hidden = true // nodes and the scripts of released builds run them
+		cmd.AddCommand(step)
+	}
 	return cmd
 }
 
@@ -118,7 +113,7 @@ server or verifier, whose record key signs the contribution.`,
 			if err != nil {
 				return explain(args[0], c, err)
 			}
-			progressPrinter(cmd)(fmt.Sprintf("%s: %s done", setup.Node.Path(), roundText[round]))
+			progressPrinter(cmd)(fmt.Sprintf("%s: %s done", setup.Node.Path(), contributor.RoundText[round]))
 			return printNextTurn(cmd, args[0], c)
 		},
 	}

@@ -20,15 +20,16 @@ func runCommand() *cobra.Command {
 		Use:   "run DIR",
 		Short: "Run a whole ceremony on a live cluster and enable proofs",
 		Long: `Coordinates a whole ceremony from an operator's machine. Every server and verifier
-contributes in the background, at the lowest priority, while queries continue. Each
+contributes in the background, at a lower priority, while queries continue. Each
 then computes the keys from the transcript, and approves them only if its own
 contributions are included. Finally the ledger activates the keys. Results say
 "checked" until then, and "verified" afterwards.
 
 DIR holds the ceremony's files. The command can be interrupted, and resumes when it
-is run again. It takes about an hour, or several on Raspberry Pis. A later version
-with new circuits gets its keys in the same way. If DIR holds test keys (statnet
-ceremony insecure), they are activated at once, provided that the nodes accept them.`,
+is run again. It takes minutes on PCs, and much longer on Raspberry Pis. Update every
+node first, because earlier builds reject the new keys. A later version with new circuits
+gets its keys in the same way. If DIR holds test keys (statnet ceremony insecure), they
+are activated at once, provided that the nodes accept them.`,
 		Example: "  statnet ceremony run keys --config ward/op-1/node.yaml",
 		Args:    cli.Exactly[*cobra.Command](1, "DIR", "statnet ceremony run keys --config ward/op-1/node.yaml"),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -40,8 +41,7 @@ ceremony insecure), they are activated at once, provided that the nodes accept t
 				return err
 			}
 			defer n.Close()
-			c := &coordinator{n: n, dir: args[0], since: since.Std(), progress: progressPrinter(cmd)}
-			leaf, body, err := c.run(cmd.Context())
+			leaf, body, err := coordinate(cmd.Context(), n, args[0], since.Std(), progressPrinter(cmd))
 			if err != nil {
 				return err
 			}

@@ -16,6 +16,7 @@ import (
 	"log/slog"
 	"path/filepath"
 	"sync/atomic"
+	"time"
 
 	"statnet/chain"
 	"statnet/chain/fsm"
@@ -44,6 +45,7 @@ type Node struct {
 	Config      *config.Node
 	Cluster     *config.Cluster
 	Genesis     []byte      // leaf 0
+	Created     time.Time   // of GENESIS
 	Origin      string      // of the ledger
 	Policy      note.Policy // the signatures that a checkpoint needs
 	Credentials pki.Credentials
@@ -167,6 +169,7 @@ func (n *Node) openGenesis() error {
 	if !ok {
 		return fmt.Errorf("%s is a ledger record, but not the first one: %s", n.Config.Genesis, e.Type)
 	}
+	n.Created = time.UnixMilli(int64(g.UnixMS))
 	// Check the most common mistake first: one of the two files was edited, or comes from
 	// another cluster.
 	if g.Cluster != n.Cluster.Digest {

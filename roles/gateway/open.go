@@ -14,6 +14,7 @@ import (
 	"statnet/config"
 	"statnet/internal/host"
 	"statnet/internal/node"
+	"statnet/internal/node/contributor"
 	"statnet/store"
 	"statnet/wire"
 )
@@ -38,8 +39,7 @@ func Open(n *node.Node) (g *Gateway, err error) {
 			err = errors.Join(err, release())
 		}
 	}()
-	link, err := dialLink(n, follower, func(t Task) { g.Take(t) }, func() wire.Import { return g.importProgress() }, func() string { return g.fault() },
-		func() uint32 { return g.syntheticPatches() })
+	link, err := dialLink(n, follower, func() *Gateway { return g })
 	if err != nil {
 		return nil, err
 	}
@@ -90,18 +90,28 @@ func countSyntheticPatches(patches []config.Patch) (n uint32) {
 	return n
 }
 
-func dialLink(n *node.Node, ledger *chain.Follower, take func(Task), importing func() wire.Import, fault func() string, synthetic func() uint32) (*wire.Link, error) {
+// dialLink returns the link to the home server. The link calls gateway only once it runs.
+func dialLink(n *node.Node, ledger *chain.Follower, gateway func() *Gateway) (*wire.Link, error) {
 	home, err := homeIn(n.Live(), n.Config.ID)
 	if err != nil {
 		return nil, err
 	}
 	return wire.DialLink(wire.LinkConfig{
 		Credentials: n.Credentials, Server: home.ID, Address: home.Address, Log: n.Log, Checkpoint: ledger.Checkpoint,
-		LedgerProtocol: fsm.Version, Synthetic: synthetic, Import: importing,
-		Machine: host.LegacyMachine(n.Config.DataDir), Hardware: host.Machine(n.Config.DataDir), Fault: fault, OnServerTime: n.Clock.Observe,
+		LedgerProtocol: fsm.Version,
+		Synthetic:      func() uint32 { return gateway().syntheticPatches() },
+		Import:         func() wire.Import { return gateway().importProgress() },
+		Fault:          func() string { return gateway().fault() },
+		History: func() wire.History {
+			if n.Clock.Now().Sub(n.Created) > contributor.MaxAge { // no server needs to know any more
+				return wire.HistoryUnknown
+			}
+			return gateway().history()
+		},
+		Machine: host.LegacyMachine(n.Config.DataDir), Hardware: host.Machine(n.Config.DataDir), OnServerTime: n.Clock.Observe,
 		OnTask: func(t wire.Task) {
 			if len(t.QueryID) == 32 {
-				take(Task{QueryID: [32]byte(t.QueryID), Ticket: t.Ticket, Deadline: t.Deadline})
+				gateway().Take(Task{QueryID: [32]byte(t.QueryID), Ticket: t.Ticket, Deadline: t.Deadline})
 			}
 		},
 		AwaitMove: func(ctx context.Context, current wire.Home) (wire.Home, error) {

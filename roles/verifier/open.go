@@ -100,6 +100,7 @@ func openVerifier(n *node.Node, api, raft net.Listener, o options) (*Verifier, e
 	s.RegisterStatus(v.status)
 	c := contributor.ForNode(n, ledger.View)
 	s.RegisterCeremony(c)
+	v.ceremony = c.Progress
 	v.Serve = func(ctx context.Context) error { return c.Serve(ctx, s, api) }
 	return v, nil
 }

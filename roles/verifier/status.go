@@ -17,6 +17,7 @@ import (
 	"statnet/chain/samples"
 	"statnet/config"
 	"statnet/internal/cli"
+	"statnet/internal/node/contributor"
 	"statnet/internal/node/metrics"
 	"statnet/wire"
 )
@@ -68,6 +69,7 @@ func (v *Verifier) status(ctx context.Context) (wire.NodeStatus, error) {
 		}
 	})
 	v.addCatchingUp(detail)
+	v.addCeremony(detail)
 	out := wire.NodeStatus{
 		Path: v.Signer.Path(), Role: record.RoleVerifier, Version: cli.Version(), Health: health,
 		LedgerSize: st.Size, Root: st.Root[:], RaftState: st.Raft, Detail: detail, ClockMS: time.Now().UnixMilli(), Serving: serving,
@@ -125,6 +127,18 @@ func (v *Verifier) addCatchingUp(detail map[string]string) {
 	for path, pace := range all {
 		if line, err := json.Marshal(pace); err == nil {
 			detail[samples.PacePrefix+strings.TrimPrefix(path, record.RoleGateway+"/")] = string(line)
+		}
+	}
+}
+
+// addCeremony adds to detail the progress of the automatic ceremony, if this verifier coordinates one.
+func (v *Verifier) addCeremony(detail map[string]string) {
+	if v.ceremony == nil {
+		return
+	}
+	if progress, ok := v.ceremony(); ok {
+		if line, err := json.Marshal(progress); err == nil {
+			detail[contributor.StatusKey] = string(line)
 		}
 	}
 }

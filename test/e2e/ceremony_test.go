@@ -3,15 +3,13 @@
 package e2e
 
 import (
-	"bytes"
 	"fmt"
-	"os/exec"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
 	"statnet/commands/status"
+	"statnet/internal/node/contributor"
 	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
@@ -70,60 +68,47 @@ func (c *cluster) proven(t *testing.T, length time.Duration) []string {
 	return window
 }
 
-// TestCeremony checks that two nodes and an operator's machine complete a trusted setup while queries
-// are running.
+// TestCeremony follows the automatic ceremony of a new cluster at full size, with a power cut in its
+// middle. The hour before the keys existed gives the same value with proofs as without.
 func TestCeremony(t *testing.T) {
 	level.SkipUnlessLong(t, "a trusted setup of full size")
-	const (
-		limit   = 3 * time.Hour
-		repeats = 30 // the default policy answers one query 32 times
-	)
-	c := deploy(t, "--gateways", "1", "--servers", "1", "--verifiers", "1", "--patients", "3")
-	c.start("v1", "s1", "gw-1")
-	hour, _ := latest(time.Hour)
-	c.asked(t, "checked", hour...)
-
-	var out, errs bytes.Buffer
-	ceremony := exec.CommandContext(testkit.Within(t, limit), binary,
-		"ceremony", "run", filepath.Join(t.TempDir(), "keys"), "--since", "40m", "--config", c.file("op-1"))
-	ceremony.Stdout, ceremony.Stderr = &out, &errs
+	c := deploy(t, "--gateways", "1", "--servers", "3", "--verifiers", "4", "--patients", "3")
+	nodes := []string{"v1", "v2", "v3", "v4", "s1", "s2", "s3", "gw-1"}
+	for _, n := range append(nodes, "dr-a") {
+		testkit.Edit(t, c.file(n), func(was []byte) []byte { return append(was, "proofs: {ceremony: auto}\n"...) })
+	}
 	began := time.Now()
-	must.OK(t, ceremony.Start())
-	ended := make(chan error, 1)
-	go func() { ended <- ceremony.Wait() }()
+	c.start(nodes...)
+	window, _ := latest(30 * time.Minute)
+	mean := append([]string{"--stat", "mean", "--timeout", "10m"}, window...)
+	before := c.query(t, 0, "", mean...)
+	must.Equal(t, before.Verification.Status, "checked")
 
-	answered, slowest, err := c.queryUntil(t, ended, limit/repeats, hour)
-	t.Logf("ceremony run: %s; the slowest of %d queries meanwhile took %s\n%s",
-		time.Since(began).Round(time.Second), answered, slowest.Round(time.Millisecond), &errs)
-	if err != nil || strings.Contains(out.String(), "INSECURE") {
-		t.Fatalf("ceremony run: %v\n%s%s", err, &out, &errs)
-	}
-	if answered == 0 {
-		t.Error("no query was answered during the ceremony")
-	}
-	c.asked(t, "verified", append(c.proven(t, 30*time.Minute), "--reverify")...)
+	const phase2 = 3*7 + 2 // the second turn of the fourth round
+	c.awaitCeremony(t, func(s status.Cluster) bool { return s.Ceremony != nil && s.Ceremony.Step >= phase2 })
+	c.kill(nodes...)
+	c.start(nodes...)
+	c.awaitCeremony(t, func(s status.Cluster) bool { return s.Proofs == "full" && s.Ceremony == nil && s.Keys == "" })
+	t.Logf("the ceremony took %s", time.Since(began).Round(time.Second))
+
+	c.proven(t, 30*time.Minute)
+	after := c.query(t, 0, "", append(mean, "--reverify")...)
+	must.Equal(t, after.Verification.Status, "verified")
+	must.Equal(t, after.Value, before.Value)
 }
 
-// queryUntil repeats a query without proofs until a ceremony has ended, and returns the ceremony's
-// error. The last step of a ceremony turns proofs on, so a query may fail just before the end.
-func (c *cluster) queryUntil(t *testing.T, ended <-chan error, every time.Duration, window []string) (answered int, slowest time.Duration, err error) {
+// awaitCeremony waits until the status satisfies done. It fails as soon as the ceremony needs an operator.
+func (c *cluster) awaitCeremony(t *testing.T, done func(status.Cluster) bool) {
 	t.Helper()
-	args := append([]string{"query", "--config", c.file("dr-a"), "--stat", "mean", "--timeout", "1m"}, window...)
-	for tick := time.Tick(every); ; answered++ {
-		select {
-		case err := <-ended:
-			return answered, slowest, err
-		case <-tick:
+	ctx := testkit.Within(t, 2*time.Hour)
+	for tick := time.Tick(5 * time.Second); ; <-tick {
+		out, _, _ := run(t, "status", "--config", c.file("dr-a"), "--output", "json")
+		s := decode[status.Cluster](t, out)
+		if done(s) {
+			return
 		}
-		began := time.Now()
-		if out, errs, code := run(t, args...); code != 0 {
-			select {
-			case err := <-ended:
-				return answered, slowest, err
-			case <-time.After(testkit.Patience):
-				t.Fatalf("a query during the ceremony = %d\n%s%s", code, out, errs)
-			}
+		if ctx.Err() != nil || s.Ceremony != nil && s.Ceremony.State != contributor.Running {
+			t.Fatalf("the ceremony does not finish\n%s", out)
 		}
-		slowest = max(slowest, time.Since(began))
 	}
 }

@@ -1161,6 +1161,7 @@ type Health struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Fault         string                 `protobuf:"bytes,1,opt,name=fault,proto3" json:"fault,omitempty"`
 	Synthetic     uint32                 `protobuf:"varint,2,opt,name=synthetic,proto3" json:"synthetic,omitempty"` // as in Hello: patches change while a gateway runs
+	History       uint32                 `protobuf:"varint,3,opt,name=history,proto3" json:"history,omitempty"`     // a History of package wire
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1205,6 +1206,13 @@ func (x *Health) GetFault() string {
 func (x *Health) GetSynthetic() uint32 {
 	if x != nil {
 		return x.Synthetic
+	}
+	return 0
+}
+
+func (x *Health) GetHistory() uint32 {
+	if x != nil {
+		return x.History
 	}
 	return 0
 }
@@ -2440,10 +2448,11 @@ const file_statnet_proto_rawDesc = "" +
 	"\tsynthetic\x18\x06 \x01(\rR\tsynthetic\x12*\n" +
 	"\x06import\x18\a \x01(\v2\x12.statnet.v1.ImportR\x06import\x12*\n" +
 	"\x06health\x18\b \x01(\v2\x12.statnet.v1.HealthR\x06health\x12\x1a\n" +
-	"\bhardware\x18\t \x01(\fR\bhardwareJ\x04\b\x03\x10\x04\"<\n" +
+	"\bhardware\x18\t \x01(\fR\bhardwareJ\x04\b\x03\x10\x04\"V\n" +
 	"\x06Health\x12\x14\n" +
 	"\x05fault\x18\x01 \x01(\tR\x05fault\x12\x1c\n" +
-	"\tsynthetic\x18\x02 \x01(\rR\tsynthetic\"%\n" +
+	"\tsynthetic\x18\x02 \x01(\rR\tsynthetic\x12\x18\n" +
+	"\ahistory\x18\x03 \x01(\rR\ahistory\"%\n" +
 	"\n" +
 	"ServerTime\x12\x17\n" +
 	"\aunix_ms\x18\x01 \x01(\x03R\x06unixMs\"<\n" +

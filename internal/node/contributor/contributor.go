@@ -1,12 +1,13 @@
 // Package contributor is a running node's part in the trusted setup, the ceremony that creates
-// the proving and verifying keys. An operator's machine relays the files between nodes (statnet
-// ceremony run).
+// the proving and verifying keys. A [Coordinator] relays the files between the nodes. It runs on
+// an operator's machine (statnet ceremony run) or, in a new cluster whose nodes have
+// proofs: {ceremony: auto}, in the first verifier.
 //
 //	Turn    ─▶ statnet ceremony contribute: a process that contributes and then discards its secret
 //	Turn    ─▶ statnet ceremony seal: replays the whole transcript, which gives the keys
 //	Approve ─▶ a signature, if the keys match and include this node's own contributions
 //
-// Jobs run one at a time, in the background and at the lowest priority. The caller polls by
+// Jobs run one at a time, in the background and at a lower priority. The coordinator polls by
 // repeating its request.
 package contributor
 
@@ -53,6 +54,12 @@ type Config struct {
 	Log      *slog.Logger
 	// Run runs `statnet ceremony WHAT DIR` in a separate process.
 	Run func(ctx context.Context, what, dir string) error
+
+	// The remaining fields are needed only for an automatic ceremony.
+	Automatic   bool
+	Created     time.Time                                    // of GENESIS
+	Coordinator func(dir string) *Coordinator                // verifiers only
+	Gateway     func(id string) (wire.AttachedGateway, bool) // servers only; see [wire.LinkHub.Gateway]
 }
 
 // NonceFile is the file in the data directory that holds a node's share of the beacons.
@@ -62,6 +69,8 @@ const NonceFile = "ceremony.nonce"
 // digest of the transcript. It lies beside the keys' folder, where no upload can reach it.
 const replayed = ".replayed"
 
+const transcriptFile = "transcript.json"
+
 // maxFrom bounds how far from now proofs may start: a week, plus time to collect signatures.
 const maxFrom = 8 * 24 * time.Hour
 
@@ -70,6 +79,9 @@ type Contributor struct {
 	Config
 	dir  string // of the ceremony
 	jobs chan *job
+	auto automatic
+
+	requests sync.Mutex // held during Turn and Approve, which move files
 
 	mu   sync.Mutex
 	last *job // the newest; guarded by mu
@@ -84,15 +96,18 @@ type job struct {
 	err  error
 }
 
-// ForNode returns the Contributor of an opened node.
+// ForNode returns the Contributor of an opened node. A server must set [Config.Gateway] before it serves.
 func ForNode(n *node.Node, view func(func(*fsm.State))) *Contributor {
 	return New(Config{
 		Dir: n.Config.DataDir, Origin: n.Origin, Signer: n.Key, View: view, Keys: n.Proofs, Insecure: n.Config.Proofs.Insecure,
-		Now: n.Clock.Now, Log: n.Log, Run: newRunner(n.Config.File),
+		Now: n.Clock.Now, Log: n.Log, Run: newRunner(n.Config.File), Automatic: n.Config.Proofs.Automatic(), Created: n.Created,
+		Coordinator: func(dir string) *Coordinator {
+			return NewCoordinator(n, dir, func(line string) { n.Log.Info("trusted setup", "progress", line) })
+		},
 	})
 }
 
-// newRunner returns a [Config.Run] that runs statnet with the given node.yaml at the lowest
+// newRunner returns a [Config.Run] that runs statnet with the given node.yaml at a lower
 // priority.
 func newRunner(file string) func(ctx context.Context, what, dir string) error {
 	return func(ctx context.Context, what, dir string) error {
@@ -100,7 +115,7 @@ func newRunner(file string) func(ctx context.Context, what, dir string) error {
 		if err != nil {
 			return err
 		}
-		out, err := host.Background(ctx, program, "ceremony", what, dir, "--config", file).CombinedOutput()
+		out, err := host.RunBackground(ctx, program, "ceremony", what, dir, "--config", file)
 		if err != nil {
 			lines := strings.Split(strings.TrimSpace(string(out)), "\n")
 			return fmt.Errorf("statnet ceremony %s: %w: %s", what, err, strings.Join(lines[max(0, len(lines)-3):], "; "))
@@ -114,11 +129,14 @@ func New(cfg Config) *Contributor {
 	return &Contributor{Config: cfg, dir: filepath.Join(cfg.Dir, "ceremony"), jobs: make(chan *job, 1)}
 }
 
-// Serve serves s on lis and runs the requested jobs until ctx is done.
+// Serve serves s on lis, runs the requested jobs and coordinates an automatic ceremony until ctx is done.
 func (c *Contributor) Serve(ctx context.Context, s *wire.Server, lis net.Listener) error {
 	eg, ctx := errgroup.WithContext(ctx)
 	eg.Go(func() error { return s.Serve(ctx, lis) })
 	eg.Go(func() error { c.runJobs(ctx); return nil })
+	if c.Automatic && strings.HasPrefix(c.Signer.Path(), config.RoleVerifier+"/") {
+		eg.Go(func() error { c.coordinate(ctx); return nil })
+	}
 	return eg.Wait()
 }
 
@@ -190,17 +208,12 @@ func toWireError(err error) error {
 
 // Turn implements [wire.CeremonyHandler]. It makes this node's contribution or, once all
 // contributions are made, replays the transcript.
-func (c *Contributor) Turn(_ context.Context, transcript []byte, files []wire.CeremonyFile) (wire.Turn, error) {
-	t, err := ceremony.Parse(transcript)
-	if err == nil {
-		c.View(func(s *fsm.State) { err = CheckRoster(t.Head, s.Cluster()) })
-	}
+func (c *Contributor) Turn(ctx context.Context, transcript []byte, files []wire.CeremonyFile) (wire.Turn, error) {
+	c.requests.Lock()
+	defer c.requests.Unlock()
+	t, err := c.parseTurn(ctx, transcript)
 	if err != nil {
-		return wire.Turn{}, toWireError(err)
-	}
-	_, by, more := t.Due()
-	if more && by.Path != c.Signer.Path() {
-		return wire.Turn{}, wire.NewError(wire.CodeStale, "it is the turn of %s", by.Path)
+		return wire.Turn{}, err
 	}
 	id := sha256.Sum256(transcript)
 	if turn, ok, err := c.pollJob(id); ok {
@@ -209,7 +222,7 @@ func (c *Contributor) Turn(_ context.Context, transcript []byte, files []wire.Ce
 	if manifest := c.computedManifest(id); manifest != nil {
 		return wire.Turn{Manifest: manifest}, nil
 	}
-	if err := c.discardOtherCeremony(t); err != nil {
+	if err := cmp.Or(c.rememberTranscript(transcript), c.discardOtherCeremony(t)); err != nil {
 		return wire.Turn{}, err
 	}
 	missing, err := c.placeFiles(c.dir, files, func(f wire.CeremonyFile) bool { return ceremony.IsFile(f.Name) })
@@ -217,10 +230,10 @@ func (c *Contributor) Turn(_ context.Context, transcript []byte, files []wire.Ce
 		return wire.Turn{Missing: missing}, err
 	}
 	return c.startJob(id, func(ctx context.Context) (wire.Turn, error) {
-		if err := os.WriteFile(c.transcript(), transcript, 0o600); err != nil {
+		if err := disk.WriteFile(c.transcript(), transcript); err != nil {
 			return wire.Turn{}, err
 		}
-		if more {
+		if _, _, more := t.Due(); more {
 			return c.contribute(ctx)
 		}
 		if err := t.Own(c.Signer.Path(), filepath.Join(c.Dir, NonceFile)); err != nil {
@@ -228,6 +241,29 @@ func (c *Contributor) Turn(_ context.Context, transcript []byte, files []wire.Ce
 		}
 		return c.replay(ctx, id)
 	})
+}
+
+// parseTurn decodes the transcript of a request, and checks that the caller may ask this node for its
+// next step.
+func (c *Contributor) parseTurn(ctx context.Context, transcript []byte) (*ceremony.Transcript, error) {
+	automatic, err := c.admit(ctx)
+	if err != nil {
+		return nil, err
+	}
+	t, err := ceremony.Parse(transcript)
+	if err == nil {
+		err = CheckRoster(t.Head, c.cluster())
+	}
+	if err != nil {
+		return nil, toWireError(err)
+	}
+	if _, by, more := t.Due(); more && by.Path != c.Signer.Path() {
+		return nil, wire.NewError(wire.CodeStale, "it is the turn of %s", by.Path)
+	}
+	if automatic {
+		err = c.checkSameCeremony(t)
+	}
+	return t, err
 }
 
 // computedManifest returns the manifest digest of the keys that this node computed from a
@@ -244,7 +280,7 @@ func (c *Contributor) computedManifest(transcript [32]byte) []byte {
 	return nil
 }
 
-func (c *Contributor) transcript() string { return filepath.Join(c.dir, "transcript.json") }
+func (c *Contributor) transcript() string { return filepath.Join(c.dir, transcriptFile) }
 
 // discardOtherCeremony deletes the files of an earlier ceremony that t does not continue.
 func (c *Contributor) discardOtherCeremony(t *ceremony.Transcript) error {
@@ -294,18 +330,20 @@ func (c *Contributor) replay(ctx context.Context, transcript [32]byte) (wire.Tur
 }
 
 // Approve implements [wire.CeremonyHandler]. It signs the record that activates the keys, if
-// this node computed them itself. A node that accepts test keys receives those with the request.
-func (c *Contributor) Approve(_ context.Context, body []byte, files []wire.CeremonyFile) (wire.Turn, error) {
-	b, err := c.parseActivation(body)
+// this node computed them itself. A node that accepts test keys receives those with an
+// operator's request.
+func (c *Contributor) Approve(ctx context.Context, body []byte, files []wire.CeremonyFile) (wire.Turn, error) {
+	c.requests.Lock()
+	defer c.requests.Unlock()
+	b, err := c.parseActivation(ctx, body)
 	if err != nil {
-		return wire.Turn{}, toWireError(err)
+		return wire.Turn{}, err
 	}
 	id := sha256.Sum256(body)
 	if turn, ok, err := c.pollJob(id); ok {
 		return turn, err
 	}
-	_, err = os.Stat(c.Keys.Folder(record.Hash(b.Manifest)) + replayed)
-	own := err == nil
+	own := c.hasComputed(b)
 	if !own && !c.Insecure {
 		return wire.Turn{}, wire.NewError(wire.CodeStale, "this node has not computed keys %x itself, and accepts no test keys (proofs: {insecure: true})", b.Manifest[:8])
 	}
@@ -321,20 +359,36 @@ func (c *Contributor) Approve(_ context.Context, body []byte, files []wire.Cerem
 	})
 }
 
+// hasComputed reports whether this node has computed the keys that b activates.
+func (c *Contributor) hasComputed(b record.RosterBody) bool {
+	_, err := os.Stat(c.Keys.Folder(record.Hash(b.Manifest)) + replayed)
+	return err == nil
+}
+
 // parseActivation decodes a record that activates proving and verifying keys. It checks that the
-// ledger would accept the record and that it takes effect within maxFrom of now.
-func (c *Contributor) parseActivation(body []byte) (b record.RosterBody, err error) {
-	if err := record.DecodeStrict(body, &b); err != nil {
+// ledger would accept the record and that the caller may propose it. An operator's record must take
+// effect within maxFrom of now.
+func (c *Contributor) parseActivation(ctx context.Context, body []byte) (b record.RosterBody, err error) {
+	automatic, err := c.admit(ctx)
+	if err != nil {
 		return b, err
 	}
+	if err := record.DecodeStrict(body, &b); err != nil {
+		return b, toWireError(err)
+	}
 	if b.Kind != record.RosterProofs || len(b.Manifest) != len(record.Hash{}) {
-		return b, errors.New("record does not activate proof keys")
+		return b, wire.NewError(wire.CodeStale, "record does not activate proof keys")
 	}
-	c.View(func(s *fsm.State) { err = s.CheckRoster(&b) })
-	if from := time.Unix(int64(b.From), 0); err == nil && from.Sub(c.Now()).Abs() > maxFrom {
-		err = fmt.Errorf("proofs would begin at %s", from.UTC().Format(time.RFC3339))
+	if c.View(func(s *fsm.State) { err = s.CheckRoster(&b) }); err != nil {
+		return b, toWireError(err)
 	}
-	return b, err
+	if automatic {
+		return b, c.checkAutomaticActivation(b)
+	}
+	if from := time.Unix(int64(b.From), 0); from.Sub(c.Now()).Abs() > maxFrom {
+		return b, wire.NewError(wire.CodeStale, "proofs would begin at %s", from.UTC().Format(time.RFC3339))
+	}
+	return b, nil
 }
 
 // signActivation approves b if the keys match its claims. own says whether this node computed
@@ -357,14 +411,22 @@ func (c *Contributor) signActivation(ctx context.Context, b record.RosterBody, o
 	return record.EncodeStrict(a)
 }
 
-// Contributors returns all servers and then all verifiers, in roster order.
-func Contributors(c *config.Cluster) (out []ceremony.Contributor) {
+// members returns all servers and then all verifiers, in roster order.
+func members(c *config.Cluster) (out []config.Member) {
 	for _, role := range []string{config.RoleServer, config.RoleVerifier} {
 		for _, m := range c.Members() {
 			if m.Role == role {
-				out = append(out, ceremony.Contributor{Path: m.Path(), Key: ceremony.Hash(m.RecordKey)})
+				out = append(out, m)
 			}
 		}
+	}
+	return out
+}
+
+// Contributors returns the contributors of a cluster's ceremony: all servers and then all verifiers.
+func Contributors(c *config.Cluster) (out []ceremony.Contributor) {
+	for _, m := range members(c) {
+		out = append(out, ceremony.Contributor{Path: m.Path(), Key: ceremony.Hash(m.RecordKey)})
 	}
 	return out
 }

@@ -99,7 +99,10 @@ func (c *Contributor) placeTestKeys(manifest record.Hash, files []wire.CeremonyF
 const spare = 512 << 20
 
 // PutBlob implements wire.CeremonyHandler.
-func (c *Contributor) PutBlob(_ context.Context, digest, data []byte) error {
+func (c *Contributor) PutBlob(ctx context.Context, digest, data []byte) error {
+	if _, err := c.admit(ctx); err != nil {
+		return err
+	}
 	path := c.inboxPath(digest)
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return err
@@ -112,7 +115,10 @@ func (c *Contributor) PutBlob(_ context.Context, digest, data []byte) error {
 
 // GetBlob implements [wire.CeremonyHandler]. It serves the files that this node's newest turn
 // wrote.
-func (c *Contributor) GetBlob(_ context.Context, digest []byte) ([]byte, error) {
+func (c *Contributor) GetBlob(ctx context.Context, digest []byte) ([]byte, error) {
+	if _, err := c.admit(ctx); err != nil {
+		return nil, err
+	}
 	var found []byte
 	err := filepath.WalkDir(c.dir, func(path string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() {

@@ -42,6 +42,9 @@ type Config struct {
 	Own      string       // directory of manually installed keys; "" for none
 	Prove    []zk.Circuit // circuits for which this node makes proofs
 	Insecure bool         // test keys are accepted
+	// RequireLagrange and CheckedDir are those of [zk.Options].
+	RequireLagrange bool
+	CheckedDir      string
 	// Fetch retrieves a file of at most max bytes by its SHA-256 from any node that has it.
 	Fetch func(ctx context.Context, digest []byte, max int64) ([]byte, error)
 	// Loaded, if not nil, is called for each set of keys loaded after the start.
@@ -115,7 +118,7 @@ func (s *Store) load(ctx context.Context, manifest record.Hash) (*zk.Keys, error
 	if err := s.fetchMissing(ctx, dir, manifest); err != nil {
 		return nil, err
 	}
-	return zk.Load(dir, manifest, zk.Options{Prove: s.cfg.Prove, DeferTestKeys: true})
+	return zk.Load(dir, manifest, zk.Options{Prove: s.cfg.Prove, DeferTestKeys: true, RequireLagrange: s.cfg.RequireLagrange, CheckedDir: s.cfg.CheckedDir})
 }
 
 // Folder returns the directory for the keys of a manifest.

@@ -1,0 +1,28 @@
+package gateway
+
+import (
+	"testing"
+	"time"
+
+	"statnet/internal/node/contributor"
+	"statnet/roles/gateway/intake"
+	"statnet/test/must"
+	"statnet/wire"
+)
+
+// TestHistory checks both sides of the age up to which proofs may begin by themselves.
+func TestHistory(t *testing.T) {
+	w := newWorld(t)
+	limit := endOf(firstEpoch).Add(contributor.MaxAge)
+	for now, want := range map[time.Time]wire.History{
+		endOf(firstEpoch + 3):   wire.HistoryProvable,
+		limit.Add(-time.Second): wire.HistoryProvable,
+		limit:                   wire.HistoryTooOld,
+	} {
+		w.Config.Clock = clockOf(func() time.Time { return now })
+		must.Equal(t, w.history(), want)
+	}
+	w.Config.Clock = clockOf(func() time.Time { return endOf(firstEpoch + 3) })
+	w.collector = fakeCollector{collector: w.collector, states: map[string]intake.State{"p-0001": intake.Waiting}}
+	must.Equal(t, w.history(), wire.HistoryUnknown) // its source has yet to start
+}
