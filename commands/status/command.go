@@ -31,6 +31,9 @@ func Of(ctx context.Context, n *node.Node) *Cluster {
 	c := pollCluster(ctx, n.Dialer, n.Cluster)
 	c.localDir = localClusterDir(n)
 	c.addRemedies()
+	if n.Config.Proofs.Automatic() {
+		c.expectCeremony()
+	}
 	if c.Proofs != "none" && usesTestKeys(ctx, n, c.manifest) {
 		c.Keys = insecureKeys
 	}

@@ -61,6 +61,8 @@ func (c *Cluster) remedyFor(n Node) string {
 		return "start the verifiers; if they run, on the machine of " + id + ": sudo statnet doctor"
 	case is(unknownHealth):
 		return "start the server of " + id + ", then run statnet status again"
+	case slices.Contains(c.shared, n.Path):
+		return fmt.Sprintf("on the shared computer: sudo statnet up; if it runs: journalctl -u statnet-ward-%s@%s, or logs/%[2]s.log in the ward's folder", role, id)
 	case n.Running() && c.localDir != "":
 		return "read the log of " + id
 	case n.Running():

@@ -21,6 +21,7 @@ import (
 	"statnet/chain/samples"
 	"statnet/config"
 	"statnet/internal/node"
+	"statnet/internal/node/contributor"
 	"statnet/wire"
 )
 
@@ -54,6 +55,9 @@ type Cluster struct {
 	Proofs     string `json:"proofs"`         // "none" or "full"
 	Keys       string `json:"keys,omitempty"` // "INSECURE TEST KEYS" if the proof keys are known to be test keys
 
+	Ceremony       *contributor.Progress `json:"ceremony,omitempty"`        // while proofs are set up automatically
+	SharedComputer string                `json:"shared_computer,omitempty"` // what is not protected while servers share a computer
+
 	Protocol uint64   `json:"rules"`                // active ledger protocol version; 0 if no node reports it
 	Newest   uint64   `json:"rules_newest"`         // newest version that any node or this program supports
 	TooOld   []string `json:"too_old,omitempty"`    // nodes that do not support Newest
@@ -65,6 +69,7 @@ type Cluster struct {
 
 	manifest record.Hash     // identifies the proof keys, as a verifier reports them
 	servers  []config.Server // with their current addresses
+	shared   []string        // paths of the nodes that statnet up runs
 	refused  int             // number of verifiers that refused this node's certificate
 	localDir string          // parent of all nodes' folders, if the whole cluster is on this machine
 }
@@ -131,7 +136,7 @@ func pollPending(ctx context.Context, d *wire.Dialer, c *config.Cluster, respons
 // reports of attachment with the verifiers' reports of commitments.
 func summarise(c *config.Cluster, responses map[string]response) *Cluster {
 	now, suspended := currentMembers(c, responses)
-	out := &Cluster{servers: now.Servers, Schema: "statnet.status.v1", Name: c.Name, Digest: fmt.Sprintf("%x", c.Digest), FaultModel: c.FaultModel(), Proofs: "none"}
+	out := &Cluster{servers: now.Servers, shared: c.SharedComputer, Schema: "statnet.status.v1", Name: c.Name, Digest: fmt.Sprintf("%x", c.Digest), FaultModel: c.FaultModel(), Proofs: "none"}
 	if c.Proofs.On() {
 		out.Proofs = "full"
 	}
@@ -147,6 +152,10 @@ func summarise(c *config.Cluster, responses map[string]response) *Cluster {
 			out.Nodes = append(out.Nodes, seen.gatewayStatus(g, suspended[g.ID]))
 		}
 	}
+	if out.Proofs != "none" { // the coordinator may be behind the other verifiers
+		out.Ceremony = nil
+	}
+	out.SharedComputer = now.SharedComputerWarning()
 	out.findOutdated(seen.details)
 	out.markWrongClocks(responses)
 	return out
@@ -162,6 +171,7 @@ func (c *Cluster) addNode(m config.Member, a response) {
 		c.Nodes = append(c.Nodes, Node{Path: m.Path(), Role: m.Role, Health: unreachable})
 		return
 	}
+	c.extractCeremony(m, a.Detail)
 	if manifest, err := hex.DecodeString(a.Detail[wire.ProofKeys]); err == nil && len(manifest) == len(c.manifest) {
 		c.Proofs, c.manifest = "full", record.Hash(manifest)
 	}

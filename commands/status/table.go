@@ -148,7 +148,7 @@ func (c *Cluster) summaryCells() [][]string {
 	cells := [][]string{
 		{"cluster", fmt.Sprintf("%s (cluster.yaml %s…)", c.Name, c.Digest[:16])},
 		{"fault model", strings.Replace(c.FaultModel, ", not live", "; queries halt if one verifier stops", 1)},
-		{"proofs", c.Proofs},
+		{"proofs", c.describeProofs()},
 	}
 	if version := c.protocolVersion(); version != "" {
 		cells = append(cells, []string{"protocol version", version})
@@ -174,7 +174,7 @@ func (c *Cluster) notes() []string {
 	if c.Healthy() {
 		healthy = fmt.Sprintf("All %d nodes are healthy.", len(c.Nodes))
 	}
-	notes := slices.Concat([]string{healthy, c.protocolNote(), c.outdatedNote()}, c.Lost, c.Waiting)
+	notes := slices.Concat([]string{healthy, c.SharedComputer, c.ceremonyNote(), c.protocolNote(), c.outdatedNote()}, c.Lost, c.Waiting)
 	if c.Keys != "" {
 		notes = append(notes, "PROOFS: "+c.Keys)
 	}
