@@ -35,6 +35,7 @@ func planKeyOf(rec *record.Query) planKey {
 
 // runWindow runs a query about one window, in as many attempts as can help.
 func (q *Querier) runWindow(ctx context.Context, ask Request) (*Result, error) {
+	ask = q.waitForBacklog(ctx, ask)
 	ask.attempts = &attempts{failed: map[planKey]error{}}
 	for round := 0; ; round++ {
 		ask.attempts.suspect = false

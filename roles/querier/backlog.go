@@ -26,6 +26,7 @@ const (
 type backlog struct {
 	through    map[string]uint64 // end of the newest accepted epoch in Unix seconds, by gateway path
 	catchingUp map[string]string // a warning about each of them that is proving its past
+	left       time.Duration     // the longest of the estimates until they have caught up; 0 if there is none
 }
 
 // warnings returns the warnings about the gateways that are catching up.
@@ -136,7 +137,7 @@ func (b *backlog) addCatchingUp(read samples.Reader, batch uint64, asked []strin
 		} else if err == nil {
 			part = "nothing"
 		}
-		b.through[path] = uint64(all[path].Through.Unix())
+		b.through[path], b.left = uint64(all[path].Through.Unix()), max(b.left, time.Duration(all[path].Left)*time.Second)
 		b.catchingUp[path] = fmt.Sprintf("%s has committed %s of the %s asked for, and is catching up: %s", trimRole(path), part, samples.Span(to.Sub(from)), all[path].Rest())
 	}
 	return err

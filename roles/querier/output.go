@@ -2,6 +2,7 @@ package querier
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"statnet/chain/fsm"
@@ -30,7 +31,7 @@ func (q *Querier) output(a *Result) report.Output {
 			Checkpoint: report.OutputCheckpoint{
 				Origin: a.Report.Checkpoint.Origin, Size: a.Report.Checkpoint.Size, Root: fmt.Sprintf("%x", a.Report.Checkpoint.Root),
 			},
-			NotChecked: a.Report.NotChecked, Warnings: a.Report.Warnings,
+			NotChecked: a.Report.NotChecked, Warnings: slices.Concat(a.Report.Warnings, q.clusterWarnings(a)),
 		},
 		LeftOut: a.LeftOut, Partial: a.coverage.shortfall(a.Window, a.LeftOut),
 		Timing: map[string]int64{},
@@ -57,6 +58,17 @@ func (q *Querier) output(a *Result) report.Output {
 		o.Timing[part] = took.Milliseconds()
 	}
 	return o
+}
+
+// clusterWarnings returns what the set-up of the cluster means for a result.
+func (q *Querier) clusterWarnings(a *Result) (warnings []string) {
+	if q.AutomaticProofs && !a.Proven {
+		warnings = append(warnings, "Proofs were not set up yet for this query; statnet status shows the progress.")
+	}
+	if shared := q.Cluster.SharedComputerWarning(); shared != "" {
+		warnings = append(warnings, shared)
+	}
+	return warnings
 }
 
 // ReportInput returns what package report needs to present a result.

@@ -42,6 +42,7 @@ type Request struct {
 	after         record.Hash // the attempt that this one retries; see retryError
 	otherPatients []string    // patients whom only another rule names; see resolvePatients
 	attempts      *attempts   // set by [Querier.runWindow]
+	patience      time.Time   // until then the query may wait for gateways; see [Querier.waitForBacklog]
 }
 
 // Window is a half-open interval in Unix seconds whose ends are multiples of 300.

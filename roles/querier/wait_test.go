@@ -1,10 +1,12 @@
 package querier
 
 import (
+	"context"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"statnet/chain/record"
 	"statnet/internal/cli"
 	"statnet/test/fsmtest"
 	"statnet/test/must"
@@ -38,4 +40,58 @@ func TestTheWaitForTheKeyEndsWithinTheTimeout(t *testing.T) {
 			must.Equal(t, time.Since(began), want)
 		})
 	}
+}
+
+// TestAQueryWaitsForABacklog checks how long a query waits while gw-1 proves its past, and that it keeps
+// the rest of its timeout.
+func TestAQueryWaitsForABacklog(t *testing.T) {
+	for name, tt := range map[string]struct {
+		automatic  bool
+		done, want time.Duration // until gw-1 has caught up, and until the query is sent
+	}{
+		"until it is proven":              {true, 20 * time.Second, 20 * time.Second},
+		"for half the timeout at most":    {true, time.Hour, time.Minute},
+		"only where proofs are automatic": {false, 20 * time.Second, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				l := fsmtest.New(t, fsmtest.Options{Proofs: true, Gateways: 1, Patients: 6})
+				l.Keygen()
+				l.Sample(l.LastEpoch() - 20)
+				l.Cut(20)
+				w, q := wardOf(t, l)
+				w.HoldBatches()
+				q.AutomaticProofs = tt.automatic
+				ctx, cancel := context.WithCancel(t.Context())
+				defer cancel()
+				w.OnQuery = func(record.Hash) { cancel() }
+				defer time.AfterFunc(tt.done, func() {
+					w.Change(func(l *fsmtest.Ledger) {
+						for back := uint64(20); back > 0; back-- {
+							l.Sample(l.LastEpoch() + 1 - back)
+						}
+						l.Cut(20)
+						w.HoldBatches()
+					})
+				}).Stop()
+				ask, began := lastHour(q), time.Now()
+				_, err := q.Run(ctx, ask)
+				must.Equal(t, cli.CodeOf(err), cli.Interrupted)
+				must.Equal(t, time.Since(began).Truncate(time.Second), tt.want)
+				must.Equal(t, time.Duration(w.Taken[0].TimeoutMS)*time.Millisecond, ask.Timeout-tt.want)
+			})
+		})
+	}
+}
+
+func TestAResultSaysWhatTheClusterLacks(t *testing.T) {
+	_, q := newWard(t)
+	must.Equal(t, len(q.clusterWarnings(&Result{})), 0)
+	shared := *q.Cluster
+	shared.SharedComputer = []string{"server/s1", "server/s2", "server/s3"}
+	q.Cluster, q.AutomaticProofs = &shared, true
+	want := []string{"Proofs were not set up yet for this query; statnet status shows the progress.",
+		"All servers run on one computer. Its administrator can decrypt every gateway's sums."}
+	must.Equal(t, q.clusterWarnings(&Result{}), want)
+	must.Equal(t, q.clusterWarnings(&Result{Proven: true}), want[1:])
 }
