@@ -37,7 +37,7 @@ var layers = []struct {
 	{"crypto/zk", []string{"crypto/zk/msm"}},
 	{"crypto/zk/msm", nil},
 	// The ceremony makes keys for the circuits and knows nothing else of ours.
-	{"crypto/zk/ceremony", []string{"crypto/zk", "crypto/zk/msm"}},
+	{"crypto/zk/ceremony", []string{"crypto/zk", "crypto/zk/msm", "internal/disk"}},
 	{"crypto/pki", nil},
 	{"chain/merkle", nil},
 	{"chain/note", nil},

@@ -44,6 +44,7 @@ func measureCeremony(b *testing.B, version, sealers int) {
 			if name == "keys" {
 				times = float64(len(r.ms)) / float64(sealers)
 			}
+			b.Logf("%s: %.1f s, %.1f s of CPU time", name, wall.Seconds(), (after - before).Seconds())
 			metrics["wall-s"] += times * wall.Seconds()
 			metrics["cpu-s"] += times * (after - before).Seconds()
 			metrics[name+"-cpu-s"] += times * (after - before).Seconds()

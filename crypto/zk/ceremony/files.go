@@ -9,6 +9,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"statnet/internal/disk"
 )
 
 // The names of derived files, which one node computes from the contributions.
@@ -132,8 +134,8 @@ func (c *Ceremony) store(name string, b []byte) (File, error) {
 	return File{name, sha256.Sum256(b)}, nil
 }
 
-// write writes a file atomically, so that an interrupted turn leaves no partial
-// file.
+// write writes a file atomically and durably. An interrupted turn leaves no partial file, and a
+// power cut takes back no turn that the next contributor has built on.
 func (c *Ceremony) write(name string, b []byte) error {
 	path := c.path(name)
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
@@ -148,5 +150,8 @@ func (c *Ceremony) write(name string, b []byte) error {
 	if err := errors.Join(err, tmp.Chmod(0o644), tmp.Sync(), tmp.Close()); err != nil {
 		return fmt.Errorf("write %s: %w", name, err)
 	}
-	return os.Rename(tmp.Name(), path)
+	if err := os.Rename(tmp.Name(), path); err != nil {
+		return err
+	}
+	return disk.SyncDir(filepath.Dir(path))
 }

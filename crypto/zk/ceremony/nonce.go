@@ -7,13 +7,38 @@ import (
 	"os"
 )
 
-// recordTurn appends the hash of a turn to the nonce file.
+// recordTurn appends the hash of a turn to the nonce file, and for a reveal also a mark of its round.
+//
+// It refuses to reveal a nonce after other contributions than the first time, because those could have
+// been chosen with knowledge of the beacon. A repeated turn passes, since its signature is deterministic.
 func recordTurn(file string, e Entry) error {
 	h := e.hash()
-	if err := writeSynced(file, os.O_APPEND, h[:]); err != nil {
+	hashes := h[:]
+	if e.Round == RoundReveal || e.Round == RoundFinish {
+		taken, err := readTurns(file)
+		if err != nil {
+			return err
+		}
+		mark := hashFields("statnet/v1/ceremony/revealed", []byte(e.Round))
+		if taken[mark] && !taken[h] {
+			return fmt.Errorf("this node has revealed its nonce after other contributions: %w", ErrTranscript)
+		}
+		hashes = append(hashes, mark[:]...)
+	}
+	if err := writeSynced(file, os.O_APPEND, hashes); err != nil {
 		return fmt.Errorf("remember the turn: %w", err)
 	}
 	return nil
+}
+
+// readTurns returns the hashes in a nonce file.
+func readTurns(file string) (map[Hash]bool, error) {
+	b, err := os.ReadFile(file)
+	taken := map[Hash]bool{}
+	for ; len(b) >= len(Hash{}); b = b[len(Hash{}):] {
+		taken[Hash(b[:len(Hash{})])] = true
+	}
+	return taken, err
 }
 
 // writeSynced returns once b is on disk: a node that loses its nonce file cannot
@@ -31,16 +56,12 @@ func writeSynced(file string, flag int, b []byte) error {
 // returns [ErrTranscript] if there is no such turn, or if one is not recorded,
 // which means that another party holds the node's record key.
 func (t *Transcript) Own(path, nonceFile string) error {
-	b, err := os.ReadFile(nonceFile)
+	taken, err := readTurns(nonceFile)
 	if err != nil {
 		return fmt.Errorf("find own turns: %w", err)
 	}
 	if _, err := readNonce(nonceFile, t.Head.hash()); err != nil {
 		return fmt.Errorf("find own turns: %w", err)
-	}
-	taken := map[Hash]bool{}
-	for ; len(b) >= len(Hash{}); b = b[len(Hash{}):] {
-		taken[Hash(b[:len(Hash{})])] = true
 	}
 	n := 0
 	for i, e := range t.Entries {

@@ -122,7 +122,7 @@ func TestMembersWithTheirOwnFoldersGetTheSameKeys(t *testing.T) {
 					must.OK(t, err)
 				}
 			})
-			want, _, err := r.coordinator.Seal()
+			want, err := r.coordinator.Verify()
 			must.OK(t, err)
 			for _, m := range r.ms {
 				must.Equal(t, r.seal(m), want)
@@ -167,5 +167,23 @@ func TestAMemberSkipsNoCheckForATurnThatItDidNotTake(t *testing.T) {
 	f.advance(t, 2)
 	testkit.Write(t, m.nonce, stolen)
 	_, err = f.open(t).SealAs(m.path, m.nonce)
+	must.Is(t, err, ErrTranscript)
+}
+
+// TestANonceIsRevealedForOneTranscriptOnly plays a coordinator that learns the beacon, and then has the
+// last contribution of the phase made again.
+func TestANonceIsRevealedForOneTranscriptOnly(t *testing.T) {
+	f := begun(t, "server/s1", "server/s2")
+	honest := f.ms[0]
+	f.advance(t, 3)
+	fork := folder{testkit.Copy(t, f.dir), f.set, f.ms}
+	f.advance(t, 1)
+	retry := folder{testkit.Copy(t, f.dir), f.set, f.ms}
+	f.advance(t, 1)
+
+	_, err := retry.turn(t, honest)
+	must.OK(t, err)
+	fork.advance(t, 1)
+	_, err = fork.turn(t, honest)
 	must.Is(t, err, ErrTranscript)
 }

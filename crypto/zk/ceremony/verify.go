@@ -89,10 +89,10 @@ func (c *Ceremony) auditAll() (*audit, error) {
 	return a, a.checkEntries(c.t)
 }
 
-// Verify replays the whole ceremony, compares the resulting keys byte for byte
-// with those in the directory, and returns the SHA-256 of the manifest. It
-// trusts nothing in the directory and needs no secret. The keys must not be
-// used if it returns an error.
+// Verify replays the whole ceremony and returns the SHA-256 of the manifest. If
+// the directory has keys, which a coordinator's has not, it compares them byte
+// for byte with the result. It trusts nothing in the directory and needs no
+// secret. The keys must not be used if it returns an error.
 func (c *Ceremony) Verify() (manifest Hash, err error) {
 	if !c.t.finished() {
 		r, by, _ := c.t.Due()
@@ -110,6 +110,10 @@ func (c *Ceremony) Verify() (manifest Hash, err error) {
 	m, err := c.set.write(tmp, c.t.Digest(), keys)
 	if err != nil {
 		return Hash{}, fmt.Errorf("verify ceremony: %w", err)
+	}
+	if _, err := os.Lstat(c.path(KeysDir)); errors.Is(err, os.ErrNotExist) {
+		c.report("keys: none here to compare; the transcript gives manifest %x", m)
+		return m, nil
 	}
 	if err := c.compareKeys(tmp); err != nil {
 		return Hash{}, fmt.Errorf("verify ceremony: %w", err)
