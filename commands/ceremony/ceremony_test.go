@@ -58,6 +58,7 @@ func TestFirstRound(t *testing.T) {
 		{[]string{"contribute", dir, "--config", at("gw-1")}, cli.Usage, "", "role is gateway"},
 		{[]string{"contribute", dir, "--config", at("s1")}, cli.OK, turn("v1", "verifier/v1"), "server/s1: commitment to a nonce done\n"},
 		{[]string{"seal", dir}, cli.Usage, "", "verifier/v1 has not had its turn (commit)"},
+		{[]string{"finish", dir, "--config", at("s1")}, cli.Usage, "", "verifier/v1 has not had its turn (commit)"},
 		{[]string{"verify", dir, "--cluster", cluster}, cli.Usage, "", "verifier/v1 has not had its turn"},
 		{[]string{"verify", dir, "--cluster", filepath.Join(other.Dir, "cluster.yaml")}, cli.VerificationFailed, "", "contributor 1 is server/s1, cluster.yaml says server/s1 with another key"},
 		{[]string{"verify", dir, "--cluster", filepath.Join(larger.Dir, "cluster.yaml")}, cli.VerificationFailed, "", "it is of 2 contributors of ward.example, cluster.yaml has 3"},

@@ -24,7 +24,7 @@ func (c *Ceremony) Contribute(s Signer, nonceFile string) (Round, error) {
 	if err := c.perform(&e, nonceFile); err != nil {
 		return round, fmt.Errorf("contribute %s: %w", round, err)
 	}
-	sig, err := s.Sign(e.signed())
+	sig, err := s.Sign(e.Signed())
 	if err == nil && len(sig) != len(e.Signature) {
 		err = fmt.Errorf("signature of %d bytes, want %d", len(sig), len(e.Signature))
 	}

@@ -27,7 +27,8 @@ func (c *Ceremony) Needs() ([]File, error) {
 	return nil, nil
 }
 
-// NeedsOf returns the files that [Ceremony.SealAs] reads on the node with this path, once all turns are done.
+// NeedsOf is [Ceremony.Needs] for the node with this path. Once all turns are done, it returns only the files that
+// [Ceremony.SealAs] reads there.
 func (c *Ceremony) NeedsOf(path string) ([]File, error) {
 	if c.t.Head.compressed() || !c.t.finished() {
 		return c.Needs()

@@ -176,9 +176,9 @@ func TestANonceIsRevealedForOneTranscriptOnly(t *testing.T) {
 	f := begun(t, "server/s1", "server/s2")
 	honest := f.ms[0]
 	f.advance(t, 3)
-	fork := folder{testkit.Copy(t, f.dir), f.set, f.ms}
+	fork := f.copy(t)
 	f.advance(t, 1)
-	retry := folder{testkit.Copy(t, f.dir), f.set, f.ms}
+	retry := f.copy(t)
 	f.advance(t, 1)
 
 	_, err := retry.turn(t, honest)

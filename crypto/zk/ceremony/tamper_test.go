@@ -60,7 +60,7 @@ func resignEntry(t *testing.T, dir string, ms []member, e *Entry) {
 	}
 	for _, m := range ms {
 		if m.path == e.By {
-			e.Signature = Signature(ed25519.Sign(m.key, e.signed()))
+			e.Signature = Signature(ed25519.Sign(m.key, e.Signed()))
 		}
 	}
 }

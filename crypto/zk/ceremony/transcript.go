@@ -221,7 +221,7 @@ func (t *Transcript) checkEntry(e Entry, commits map[string]Hash) error {
 	if err := cmp.Or(checkNames(e.Files, fileNames(t.Head, round, by.Path)), checkNames(e.Inputs, inputNames(t.Head, round))); err != nil {
 		return err
 	}
-	if !ed25519.Verify(by.Key[:], e.signed(), e.Signature[:]) {
+	if !ed25519.Verify(by.Key[:], e.Signed(), e.Signature[:]) {
 		return fmt.Errorf("signature: %w", ErrTranscript)
 	}
 	if e.Value == nil {
@@ -298,11 +298,11 @@ func (h Head) hash() Hash {
 }
 
 func (e Entry) hash() Hash {
-	return hashFields("statnet/v1/ceremony/entry", e.signed(), e.Signature[:])
+	return hashFields("statnet/v1/ceremony/entry", e.Signed(), e.Signature[:])
 }
 
-// signed returns the message that the entry's signature covers.
-func (e Entry) signed() []byte {
+// Signed returns the message that the entry's signature covers.
+func (e Entry) Signed() []byte {
 	fields := [][]byte{e.Previous[:], []byte(e.Round), []byte(e.By), nil}
 	if e.Value != nil {
 		fields[3] = e.Value[:]

@@ -62,7 +62,13 @@ func (c *Contributor) Progress() (p Progress, ok bool) {
 	return p, true
 }
 
-func authorOf(err error) string { return "" }
+// authorOf returns the path of the node whose invalid contribution err reports, or "".
+func authorOf(err error) string {
+	if invalid, ok := errors.AsType[*ceremony.ContributionError](err); ok {
+		return invalid.By
+	}
+	return ""
+}
 
 // coordinate runs the automatic ceremony whenever this node is the first verifier of a cluster without
 // proofs. A change of servers or verifiers begins a new ceremony, and nothing else does.
@@ -105,7 +111,7 @@ func (c *Contributor) cluster() (now *config.Cluster) {
 // has failed, or when ctx is done.
 func (c *Contributor) runAutomatic(ctx context.Context) {
 	co := c.Coordinator(filepath.Join(c.Dir, AutomaticDir))
-	co.Prepare = func(ctx context.Context) error { return c.Run(ctx, "seal", co.Dir) }
+	co.Prepare = func(ctx context.Context) error { return c.Run(ctx, "prepare", co.Dir) }
 	dial := co.Dial
 	co.Dial = func(m config.Member) *wire.CeremonyClient { // a node may move while the ceremony waits for it
 		all := members(c.cluster())

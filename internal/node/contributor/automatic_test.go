@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"crypto/sha256"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -159,10 +160,13 @@ func (w *ward) runChild(ctx context.Context, path, what, dir string) error {
 	if err != nil {
 		return err
 	}
-	if what == "contribute" {
-		_, err = cer.Contribute(fsmtest.Signer(path), filepath.Join(filepath.Dir(dir), NonceFile))
-	} else {
-		_, _, err = cer.Seal()
+	switch nonce := filepath.Join(filepath.Dir(dir), NonceFile); what {
+	case "contribute":
+		_, err = cer.Contribute(fsmtest.Signer(path), nonce)
+	case "prepare":
+		err = cer.Prepare()
+	case "finish":
+		_, err = cer.SealAs(path, nonce)
 	}
 	if err == nil && w.afterChild != nil {
 		err = w.afterChild(ctx, path, what, dir)
@@ -228,6 +232,49 @@ func TestTheCeremonyRunsItself(t *testing.T) {
 	w.ledger.View(func(s *fsm.State) { must.Equal(t, s.ProofsFrom(), 0) })
 	must.Equal(t, w.transcript().Continues(begun), true)
 	testkit.Eventually(t, "the end of the progress", func() bool { _, ok := w.nodes[v1].Progress(); return !ok })
+}
+
+// falsifyContribution changes one bit in the newest turn's file, if it has one, and signs the turn again.
+func falsifyContribution(path, dir string) error {
+	t, err := readTranscript(filepath.Join(dir, transcriptFile))
+	if err != nil {
+		return err
+	}
+	e := &t.Entries[len(t.Entries)-1]
+	if len(e.Files) == 0 {
+		return nil
+	}
+	file := filepath.Join(dir, e.Files[0].Name)
+	points, err := os.ReadFile(file)
+	if err != nil {
+		return err
+	}
+	points[len(points)-1] ^= 1
+	e.Files[0].SHA256 = sha256.Sum256(points)
+	signature, signErr := fsmtest.Signer(path).Sign(e.Signed())
+	copy(e.Signature[:], signature)
+	text, err := json.MarshalIndent(t, "", " ")
+	return errors.Join(signErr, err, os.WriteFile(file, points, 0o600), os.WriteFile(filepath.Join(dir, transcriptFile), append(text, '\n'), 0o600))
+}
+
+// TestAnInvalidContributionStopsTheCeremony checks that the coordinator names the author, also after a
+// restart, and does not begin again.
+func TestAnInvalidContributionStopsTheCeremony(t *testing.T) {
+	w := newWard(t)
+	w.afterChild = func(_ context.Context, path, _, dir string) error {
+		if path != v2 {
+			return nil
+		}
+		return falsifyContribution(path, dir)
+	}
+	w.start(s1, v1, v2)
+	const want = "stopped: the contribution of verifier/v2 is invalid"
+	must.Equal(t, w.awaitProgress("stopped").String(), want)
+	stopped := w.transcript()
+	w.restart(v1)
+	must.Equal(t, w.awaitProgress("stopped").String(), want)
+	must.Equal(t, w.transcript().Digest(), stopped.Digest())
+	must.Equal(t, w.hasProofs(), false)
 }
 
 // TestProofsDoNotBeginOverOldHistory checks that each reason is reported, and that no turn is taken.

@@ -4,7 +4,7 @@
 // proofs: {ceremony: auto}, in the first verifier.
 //
 //	Turn    ─▶ statnet ceremony contribute: a process that contributes and then discards its secret
-//	Turn    ─▶ statnet ceremony seal: replays the whole transcript, which gives the keys
+//	Turn    ─▶ statnet ceremony finish: checks the rest of the transcript, and assembles the keys
 //	Approve ─▶ a signature, if the keys match and include this node's own contributions
 //
 // Jobs run one at a time, in the background and at a lower priority. The coordinator polls by
@@ -236,9 +236,6 @@ func (c *Contributor) Turn(ctx context.Context, transcript []byte, files []wire.
 		if _, _, more := t.Due(); more {
 			return c.contribute(ctx)
 		}
-		if err := t.Own(c.Signer.Path(), filepath.Join(c.Dir, NonceFile)); err != nil {
-			return wire.Turn{}, err
-		}
 		return c.replay(ctx, id)
 	})
 }
@@ -300,13 +297,20 @@ func (c *Contributor) contribute(ctx context.Context) (wire.Turn, error) {
 		return wire.Turn{}, err
 	}
 	after, err := os.ReadFile(c.transcript())
-	return wire.Turn{Transcript: after}, err
+	if err != nil {
+		return wire.Turn{}, err
+	}
+	t, err := ceremony.Parse(after)
+	if err != nil {
+		return wire.Turn{}, err
+	}
+	return wire.Turn{Transcript: after}, t.Prune(c.dir, c.Signer.Path())
 }
 
 // replay computes and stores the keys from the transcript, and then deletes the ceremony's
 // files.
 func (c *Contributor) replay(ctx context.Context, transcript [32]byte) (wire.Turn, error) {
-	if err := c.Run(ctx, "seal", c.dir); err != nil {
+	if err := c.Run(ctx, "finish", c.dir); err != nil {
 		return wire.Turn{}, err
 	}
 	keys := filepath.Join(c.dir, ceremony.KeysDir)

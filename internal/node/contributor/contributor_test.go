@@ -46,14 +46,11 @@ func newFixture(t *testing.T, insecure bool) *fixture {
 		Now:  func() time.Time { return time.UnixMilli(int64(f.l.NowMS)) }, Log: slog.New(slog.DiscardHandler),
 		Run: func(_ context.Context, what, dir string) error {
 			f.runs = append(f.runs, what)
-			if what == "seal" {
+			if what == "finish" {
 				return errors.Join(os.MkdirAll(filepath.Join(dir, ceremony.KeysDir), 0o700),
 					os.WriteFile(filepath.Join(dir, ceremony.KeysDir, "manifest.json"), []byte("{}"), 0o600))
 			}
-			if f.fail != nil {
-				return f.fail
-			}
-			return os.WriteFile(filepath.Join(dir, "transcript.json"), []byte("with a turn"), 0o600)
+			return f.fail
 		},
 	})
 	testkit.Run(t, func(ctx context.Context) error { f.runJobs(ctx); return nil })
@@ -96,7 +93,7 @@ func TestTurn(t *testing.T) {
 	}
 	f.fail = nil
 	turn, err := f.until(ask)
-	if err != nil || string(turn.Transcript) != "with a turn" {
+	if err != nil || !bytes.Equal(turn.Transcript, first) {
 		t.Fatalf("a turn: %q, %v", turn.Transcript, err)
 	}
 	again, err := f.until(ask)

@@ -103,6 +103,9 @@ func (c *Coordinator) Run(ctx context.Context, cluster *config.Cluster) (*Keys, 
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrFolder, err)
 	}
+	if err := cer.Rejected(); err != nil {
+		return nil, err
+	}
 	all := members(cluster)
 	for {
 		round, by, more := cer.Due()
@@ -141,8 +144,7 @@ func (c *Coordinator) prepare(ctx context.Context, cer *ceremony.Ceremony) error
 	if c.Prepare != nil {
 		return c.Prepare(ctx)
 	}
-	_, _, err := cer.Seal()
-	return err
+	return cer.Prepare()
 }
 
 // runTurn asks a node for its contribution and fetches the resulting files.
@@ -167,7 +169,7 @@ func (c *Coordinator) requestTurn(ctx context.Context, cer *ceremony.Ceremony, m
 	if err != nil {
 		return t, err
 	}
-	needs, err := cer.Needs()
+	needs, err := cer.NeedsOf(m.Path())
 	if err != nil {
 		return t, err
 	}
@@ -188,6 +190,9 @@ func (c *Coordinator) requestTurn(ctx context.Context, cer *ceremony.Ceremony, m
 // take turns, because each uses all cores and several hundred megabytes.
 func (c *Coordinator) computeKeys(ctx context.Context, cer *ceremony.Ceremony, all []config.Member) (*Keys, error) {
 	c.beginStep(cer, "", fmt.Sprintf("all turns are done: %d nodes compute the keys independently", len(all)))
+	if err := c.prepare(ctx, cer); err != nil {
+		return nil, err
+	}
 	machines := map[string][]int{}
 	for i, m := range all {
 		host, _, _ := net.SplitHostPort(m.Address) // the roster has only valid addresses
