@@ -23,6 +23,7 @@ import (
 	"statnet/commands/roster"
 	"statnet/commands/setup"
 	"statnet/commands/status"
+	"statnet/commands/up"
 	"statnet/internal/cli"
 	"statnet/lab/bench"
 	"statnet/lab/cheat/double"
@@ -70,7 +71,7 @@ statnet is not a medical device.`,
 		SilenceErrors: true, SilenceUsage: true,
 	}
 	f := root.PersistentFlags()
-	f.String(cli.FlagConfig, "", "node.yaml of this process (default: $STATNET_CONFIG, else the first of ./node.yaml, ~/.config/statnet/node.yaml, /etc/statnet/node.yaml)")
+	f.String(cli.FlagConfig, "", "node.yaml of this process (default: $STATNET_CONFIG, else the first of ./node.yaml, ~/.config/statnet/node.yaml, /etc/statnet/node.yaml, the operator of statnet up)")
 	f.String(cli.FlagDataDir, "", "data directory, overriding data_dir in node.yaml")
 	f.String(cli.FlagLogLevel, "", "debug, info, warn or error, overriding log.level in node.yaml")
 	f.Bool(cli.FlagQuiet, false, "do not print progress on standard error")
@@ -85,7 +86,7 @@ statnet is not a medical device.`,
 	root.AddCommand(issuer.Commands()...)
 	root.AddCommand(radio.Commands()...)
 	root.AddCommand(
-		ceremony.Command(), dashboard.Command(), doctor.Command(), ecg.Command(), ledger.Command(), patch.Command(), patients, status.Command(),
+		ceremony.Command(), dashboard.Command(), doctor.Command(), ecg.Command(), ledger.Command(), patch.Command(), patients, status.Command(), up.Command(),
 		gateway.Command(), server.Command(), verifier.Command(), query.Command(), query.ReportCommand(),
 		bluetooth.Command(), demo.Command(), bench.Command(), double.Command(),
 	)
@@ -132,7 +133,7 @@ var groups = []struct {
 }{
 	{"Run queries:", []string{"query", "report", "dashboard"}},
 	{"Manage patients and access:", []string{"patient", "patch", "policy"}},
-	{"Set up and change a cluster:", []string{"init", "install", "config", "ceremony", "token", "enroll", "roster"}},
+	{"Set up and change a cluster:", []string{"up", "init", "install", "config", "ceremony", "token", "enroll", "roster"}},
 	{"Run a node:", []string{"gateway", "verifier", "server", "issuer"}},
 	{"Monitor, audit and back up:", []string{"status", "doctor", "ledger", "backup", "restore"}},
 	{"Try statnet without a cluster:", []string{"demo", "bench", "ecg"}},

@@ -61,7 +61,7 @@ type Keys struct {
 // NodeProofs locates a node's proving and verifying keys. They are public, and authenticated by
 // proofs.manifest in cluster.yaml.
 type NodeProofs struct {
-	Manifest string `yaml:"manifest" example:"keys/manifest.json" doc:"path of manifest.json; the keys NAME.pk and NAME.vk are in its folder. Required if cluster.yaml has proofs; a node fetches later keys automatically"`
+	Manifest string `yaml:"manifest" example:"keys/manifest.json" doc:"path of manifest.json; the key files that it lists are in its folder. Required if cluster.yaml has proofs; a node fetches later keys automatically"`
 	Insecure bool   `yaml:"insecure" example:"false" doc:"whether to accept test keys, whose creator can forge any proof. Default: false"`
 	Ceremony string `yaml:"ceremony" enum:"auto|manual" example:"auto" doc:"auto: the servers and verifiers of a new cluster without proof keys create them in a trusted setup ceremony of their own accord; all of them must have this value. manual: only statnet ceremony run starts one. Default: manual"`
 }

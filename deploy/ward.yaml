@@ -4,6 +4,7 @@
 # certificates and a folder for each machine; "statnet help config" explains every key.
 version: 1
 name: ward.example
+proofs: auto # the servers and verifiers create the keys for the proofs when they first run
 
 verifiers: # one of four may be Byzantine or offline
   - {id: v1, host: v1.home.lan}
@@ -40,7 +41,7 @@ officers: # one of them signs each change of the policy; nothing replaces a lost
 # The access policy. A query that no rule permits is refused. The cohort "all" has every patient.
 policy:
   - querier: dr-a
-    statistics: [mean, variance, summary, arrhythmia, profile, series]
+    statistics: [mean, variance, summary, arrhythmia, profile, series, course] # the dashboard needs course; add ecg for its ECG strips
     signals: [rr, hr]
     cohorts: [all]
     # The patients whom dr-a treats and may query by name. While this list covers the cohort,

@@ -34,6 +34,10 @@ type JoinRequest struct {
 	// its nodes accept them.
 	TestKeys bool `json:"test_keys,omitempty"`
 
+	// AutoCeremony reports that the cluster creates its proof keys without an
+	// operator.
+	AutoCeremony bool `json:"auto_ceremony,omitempty"`
+
 	// Approvals are the signatures collected so far on the resulting roster
 	// change.
 	Approvals []Approval `json:"approvals,omitempty"`

@@ -122,6 +122,9 @@ func (s *State) Memberships(cohort string, w record.Span) (out []Membership) {
 	return out
 }
 
+// HadCohorts reports whether any cohort has ever had a member.
+func (s *State) HadCohorts() bool { return len(s.d.Lists) > 0 }
+
 // Edges returns the times at which a segment of a patient can begin or end although no window does,
 // in Unix seconds and in no order. A gateway that thins out old sums must keep those at these times.
 func (s *State) Edges(p record.Pseudonym) (out []uint64) {

@@ -84,7 +84,8 @@ func enroll(ctx context.Context, r Request, keys *provision.NewKeys) (*Outcome, 
 	if err := provision.WriteJoined(r.Dir, provision.Joined{
 		Identity: id, Certificate: got.Certificate, Root: got.Root, Cluster: got.Cluster, Genesis: got.Genesis,
 		Renew:     config.Renew{Issuer: got.Issuer.ID, Address: got.RenewAddress},
-		ProofKeys: r.Proofs, TestKeys: filed.TestKeys, Patients: filed.Patients, Listen: r.Listen, RaftListen: r.RaftListen,
+		ProofKeys: r.Proofs, TestKeys: filed.TestKeys, AutoCeremony: filed.AutoCeremony,
+		Patients: filed.Patients, Listen: r.Listen, RaftListen: r.RaftListen,
 	}); err != nil {
 		return nil, badResponseError(id, err)
 	}

@@ -164,7 +164,7 @@ const fingerprintHelp = `After a preview, --yes on the same node fails with exit
 from what was shown. --fingerprint gives the same guarantee without a preview.`
 
 func rosterApprove() *cobra.Command {
-	var yes bool
+	var yes, local bool
 	var fingerprint string
 	var officerKeys, doctors []string
 	cmd := &cobra.Command{
@@ -188,16 +188,22 @@ statnet policy approve.
 		Example: "  statnet roster approve change.json --yes\n  sudo statnet roster approve gw-4 --yes --doctor dr-a --officer-key /media/usb/dpo-1.key",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return withNode(cmd, func(n *node.Node) (result, error) {
-				l := ledgerOf(n)
-				by := review{consent{n.Key, yes, cmd.ErrOrStderr()}, l.previews, fingerprint}
-				if isFile(args[0]) {
-					return approveFile(cmd.Context(), l, args[0], by, officerKeys)
+				as := func(signer *node.Node, fingerprint string, officerKeys []string) (*Outcome, error) {
+					by := review{consent{signer.Key, yes, cmd.ErrOrStderr()}, ledgerOf(n).previews, fingerprint}
+					if isFile(args[0]) {
+						return approveFile(cmd.Context(), ledgerOf(signer), args[0], by, officerKeys)
+					}
+					return admit(cmd.Context(), signer, args[0], by, officerKeys, doctors)
 				}
-				return admit(cmd.Context(), n, args[0], by, officerKeys, doctors)
+				if local {
+					return approveLocally(cmd.Context(), n, as, fingerprint, officerKeys)
+				}
+				return as(n, fingerprint, officerKeys)
 			}, config.RoleOperator, config.RoleVerifier, config.RoleServer)
 		},
 	}
 	cmd.Flags().BoolVar(&yes, "yes", false, "sign; without it the change is only shown")
+	cmd.Flags().BoolVar(&local, "local", false, "also sign as each server and verifier that statnet up runs on this computer")
 	cmd.Flags().Var((*repeatedString)(&officerKeys), "officer-key", "key of a data protection officer, to sign the assignment of a new gateway's patients, a server's replacement or a change of officers; repeat it for each officer")
 	cmd.Flags().StringVar(&fingerprint, "fingerprint", "", "refuse unless the request or proposal has this fingerprint, as enroll or propose printed it")
 	cmd.Flags().StringSliceVar(&doctors, "doctor", nil, "querier who treats a new gateway's patients and may query them by name; repeatable")

@@ -3,15 +3,21 @@ package roster
 import (
 	"slices"
 
+	"statnet/chain/fsm"
 	"statnet/config"
 )
 
 // grantDoctors lets the doctors query the patients by name in next, in which the patients have
-// already joined their cohorts. now is the cluster in force.
-func grantDoctors(now, next *config.Cluster, doctors, patients []string) error {
+// already joined their cohorts. The doctors of a ward's first patients may also query the cohort
+// "all" that begins with them, because no rule could name it earlier.
+func grantDoctors(s *fsm.State, next *config.Cluster, doctors, patients []string) error {
+	now := s.Cluster()
 	for _, doctor := range doctors {
 		if err := checkQuerier(next, "--doctor", doctor); err != nil {
 			return err
+		}
+		if awaitsFirstPatient(s) && len(next.Rules(doctor)) == 0 {
+			next.Policy = addRule(next.Policy, grant{Querier: doctor, Cohorts: []string{cohortAll}, Patients: patients}.withDefaults(nil), false)
 		}
 		for _, p := range patients {
 			if !slices.Contains(namedPatients(next, doctor), p) {

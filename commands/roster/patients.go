@@ -39,7 +39,7 @@ func admitPatient(patient, gateway string, cohorts, doctors []string) amendment 
 		if err := joinCohorts(s, c, join, []string{patient}); err != nil {
 			return err
 		}
-		return grantDoctors(s.Cluster(), c, doctors, []string{patient})
+		return grantDoctors(s, c, doctors, []string{patient})
 	}
 	return amendment{name: "admit-" + patient, edit: edit, done: fmt.Sprintf("%s is admitted to %s, with these cohorts and doctors", patient, gateway),
 		repeated: &transfer{patient: patient, to: gateway}}
@@ -143,7 +143,7 @@ func completeCohorts(c *config.Cluster) (out []string) {
 // patient. If the operator has chosen cohorts, only "all" is added to them.
 func defaultCohorts(s *fsm.State, chosen bool) []string {
 	complete := completeCohorts(s.Cluster())
-	if len(patientIDs(s.Cluster())) == 0 && everExisted(s, cohortAll) {
+	if len(patientIDs(s.Cluster())) == 0 && mayCreate(s, cohortAll) {
 		complete = []string{cohortAll}
 	}
 	if chosen {
@@ -152,17 +152,27 @@ func defaultCohorts(s *fsm.State, chosen bool) []string {
 	return complete
 }
 
+// mayCreate reports whether an admission may create a cohort: one that has existed before, or "all"
+// in a cluster that began without patients.
+func mayCreate(s *fsm.State, cohort string) bool {
+	return everExisted(s, cohort) || cohort == cohortAll && awaitsFirstPatient(s)
+}
+
+func awaitsFirstPatient(s *fsm.State) bool {
+	return !s.HadCohorts() && len(patientIDs(s.Cluster())) == 0
+}
+
 func everExisted(s *fsm.State, cohort string) bool {
 	return config.ValidID(cohort) && len(s.Memberships(cohort, record.Span{To: record.Always})) > 0
 }
 
-// joinCohorts adds patients to cohorts. A cohort that was removed with its last patient is
-// recreated; any other unknown id is treated as a typing error.
+// joinCohorts adds patients to cohorts. An unknown id is treated as a typing error, unless
+// mayCreate allows it.
 func joinCohorts(s *fsm.State, c *config.Cluster, cohorts, patients []string) error {
 	for _, id := range cohorts {
 		if h, ok := c.Cohort(id); ok {
 			h.Patients = union(h.Patients, patients)
-		} else if everExisted(s, id) {
+		} else if mayCreate(s, id) {
 			c.Cohorts = append(c.Cohorts, config.Cohort{ID: id, Patients: patients})
 		} else {
 			return unknownCohort(c, id)

@@ -41,7 +41,7 @@ node.yaml
 	writeKeys(&b, config.NodeKeys())
 	b.WriteString("\ncluster.yaml\n")
 	writeKeys(&b, config.ClusterKeys())
-	b.WriteString("\nward.yaml, for statnet init --file\n")
+	b.WriteString("\nward.yaml, for statnet up and statnet init\n")
 	writeKeys(&b, config.WardKeys())
 	return strings.TrimRight(b.String(), "\n")
 }

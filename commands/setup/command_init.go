@@ -73,7 +73,7 @@ Nothing else carries over: all keys are new, and no heartbeats are moved.`,
 					return err
 				}
 				if synthetic {
-					useSyntheticPatches(ward, spec.Sources)
+					provision.UseSources(ward, spec.Sources)
 				}
 				spec.Ward = ward
 			}
@@ -111,24 +111,6 @@ func readWard(cmd *cobra.Command, file string) (*config.Ward, error) {
 		return nil, nodeconfig.Explain("read "+file, file, err)
 	}
 	return ward, nil
-}
-
-// useSyntheticPatches replaces the patches of every patient of a ward with synthetic sources.
-func useSyntheticPatches(w *config.Ward, sources func(gateway int, patient string) []config.Source) {
-	for i, g := range w.Gateways {
-		patients := slices.Clone(g.Patients)
-		for _, p := range g.Patches {
-			patients = append(patients, p.Patient)
-		}
-		slices.Sort(patients)
-		var patches []config.Patch
-		for _, patient := range slices.Compact(patients) {
-			for _, s := range sources(i, patient) {
-				patches = append(patches, config.Patch{ID: fmt.Sprintf("patch-%d", len(patches)+1), Patient: patient, Source: s})
-			}
-		}
-		w.Gateways[i].Patches = patches
-	}
 }
 
 func runInit(cmd *cobra.Command, dir string, spec provision.Spec) error {

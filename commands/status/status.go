@@ -79,6 +79,21 @@ func (c *Cluster) Healthy() bool {
 	return !slices.ContainsFunc(c.Nodes, func(n Node) bool { return n.Health != "ok" })
 }
 
+// HasLeader reports whether most verifiers know a leader, without which the ledger accepts no record.
+func (c *Cluster) HasLeader() bool {
+	lead := 0 // of those that know one over the others
+	for _, n := range c.Nodes {
+		switch {
+		case n.Role != config.RoleVerifier:
+		case n.Detail["leader"] != "":
+			lead++
+		default:
+			lead--
+		}
+	}
+	return lead > 0
+}
+
 // response is the status that a node returned, or the error of the call.
 type response struct {
 	wire.NodeStatus

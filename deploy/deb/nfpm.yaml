@@ -1,5 +1,5 @@
 # The Debian package, for nfpm; deploy/release.mk sets the variables. Nothing is removed with it
-# but what it brought: /etc/statnet and /var/lib/statnet hold keys and heartbeats.
+# but what it brought: /etc/statnet, /var/lib/statnet and /var/lib/statnet-ward hold keys and heartbeats.
 name: statnet
 arch: ${DEB_ARCH}
 version: ${DEB_VERSION}
@@ -26,6 +26,7 @@ contents:
   - {src: "${WORK}/statnet-linux-${DIST_ARCH}", dst: /usr/bin/statnet, expand: true, file_info: {mode: 0755}}
   - {src: "deploy/systemd/*.service", dst: /usr/lib/systemd/system/, file_info: {mode: 0644}}
   - {src: deploy/systemd/statnet-.service.d/common.conf, dst: /usr/lib/systemd/system/statnet-.service.d/common.conf, file_info: {mode: 0644}}
+  - {src: deploy/systemd/statnet-ward-.service.d/ward.conf, dst: /usr/lib/systemd/system/statnet-ward-.service.d/ward.conf, file_info: {mode: 0644}}
   - {src: deploy/systemd/bluetooth.service.d/statnet.conf, dst: /usr/lib/systemd/system/bluetooth.service.d/statnet.conf, file_info: {mode: 0644}}
   - {src: deploy/systemd/statnet.sysusers, dst: /usr/lib/sysusers.d/statnet.conf, file_info: {mode: 0644}}
   - {src: deploy/systemd/journald.conf, dst: /usr/share/statnet/journald.conf, file_info: {mode: 0644}} # for the operator to copy

@@ -4,6 +4,8 @@
 //	Start ─▶ statnet ROLE --config node.yaml ──READY=1, has joined──▶ returns
 //	Stop  ─▶ SIGTERM to all, then SIGKILL to those still running
 //
+// [Fleet.Supervise] also restarts a node that ends.
+//
 // No node outlives the command that started it: see [CatchSignals] and [RunChild].
 package fleet
 
@@ -55,24 +57,29 @@ type Fleet struct {
 // systemd's Type=notify services do (sd_notify(3)), with a READY=1 datagram on
 // $NOTIFY_SOCKET that does not contain [host.Waiting].
 func (f *Fleet) Start(ctx context.Context, name string, args ...string) error {
+	_, err := f.start(ctx, name, args)
+	return err
+}
+
+func (f *Fleet) start(ctx context.Context, name string, args []string) (*process, error) {
 	ready, err := listenNotify(name)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	defer ready.Close()
 	p, err := f.spawn(name, args, "NOTIFY_SOCKET="+ready.path)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	isReady := make(chan error, 1)
 	go func() { isReady <- ready.wait() }()
 	select {
 	case err := <-isReady:
-		return err
+		return p, err
 	case <-p.done:
-		return fmt.Errorf("%s ended before it was ready (%v):\n%s", name, p.err, lastLines(p.log.Name(), 6))
+		return nil, fmt.Errorf("%s ended before it was ready (%v):\n%s", name, p.err, lastLines(p.log.Name(), 6))
 	case <-ctx.Done():
-		return fmt.Errorf("%s was not ready in time: %w; the end of its log:\n%s", name, context.Cause(ctx), lastLines(p.log.Name(), 6))
+		return nil, fmt.Errorf("%s was not ready in time: %w; the end of its log:\n%s", name, context.Cause(ctx), lastLines(p.log.Name(), 6))
 	}
 }
 

@@ -25,6 +25,8 @@ type Joined struct {
 	TestKeys    bool     // the cluster accepts test keys
 	Patients    []string // of a gateway, listed in a comment in its node.yaml
 
+	AutoCeremony bool // the cluster creates its proof keys without an operator
+
 	Listen, RaftListen string // of a verifier: where others reach it
 }
 
@@ -101,6 +103,9 @@ func WriteJoined(dir string, j Joined) error {
 		if cluster.Proofs.On() {
 			n.Proofs.Manifest = ProofsDir + "/" + manifestFile
 		}
+	}
+	if j.AutoCeremony {
+		n.Proofs.Ceremony = config.CeremonyAuto
 	}
 	if n.Role == config.RoleGateway {
 		n.Radio.Stack = config.StackKernel

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"net"
+	"slices"
 	"strconv"
 	"time"
 
@@ -44,6 +45,24 @@ func Synthetic(history config.Duration) func(int, string) []config.Source {
 		}
 		rhythm := [...]string{"sinus", "ectopy"}[seed%2]
 		return []config.Source{{Kind: config.SourceSynth, RateHz: 250, Rhythm: rhythm, Seed: seed % 1_000_000, History: history, Live: true}}
+	}
+}
+
+// UseSources replaces the patches of every patient of a ward with the given sources.
+func UseSources(w *config.Ward, sources func(gateway int, patient string) []config.Source) {
+	for i, g := range w.Gateways {
+		patients := slices.Clone(g.Patients)
+		for _, p := range g.Patches {
+			patients = append(patients, p.Patient)
+		}
+		slices.Sort(patients)
+		var patches []config.Patch
+		for _, patient := range slices.Compact(patients) {
+			for _, s := range sources(i, patient) {
+				patches = append(patches, config.Patch{ID: fmt.Sprintf("patch-%d", len(patches)+1), Patient: patient, Source: s})
+			}
+		}
+		w.Gateways[i].Patches = patches
 	}
 }
 

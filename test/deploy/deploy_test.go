@@ -42,10 +42,20 @@ func units(t *testing.T) map[string]map[string][]string {
 	}
 	out := map[string]map[string][]string{}
 	for _, file := range files {
-		out[file] = options(t, file, common)
+		out[file] = options(t, withDropIns(file)...)
 	}
 	return out
 }
+
+// withDropIns returns a unit's file and its drop-ins, in the order in which systemd reads them.
+func withDropIns(file string) []string {
+	if isWardUnit(file) {
+		return []string{file, common, "deploy/systemd/statnet-ward-.service.d/ward.conf"}
+	}
+	return []string{file, common}
+}
+
+func isWardUnit(file string) bool { return strings.HasSuffix(file, "@.service") }
 
 // options returns the words of each option in the files. An empty option has an entry without words.
 func options(t *testing.T, files ...string) map[string][]string {
@@ -57,6 +67,9 @@ func options(t *testing.T, files ...string) map[string][]string {
 			t.Fatalf("%s: %v", file, err)
 		}
 		for _, o := range all {
+			if o.Name == "User" || o.Name == "Environment" || o.Name == "StateDirectory" && o.Value == "" { // these replace an earlier value
+				out[o.Name] = nil
+			}
 			out[o.Name] = append(out[o.Name], strings.Fields(o.Value)...)
 		}
 	}
@@ -81,7 +94,12 @@ func TestUnitsRunACommand(t *testing.T) {
 		if err := cmd.ParseFlags(args); err != nil {
 			t.Errorf("%s: %v: %v", file, start, err)
 		}
-		for name, want := range map[string]string{"Type": "notify", "NoNewPrivileges": "yes", "ProtectSystem": "strict", "User": "statnet", "Restart": "always"} {
+		user := "statnet"
+		if isWardUnit(file) {
+			user = "statnet-%i"
+			must.Equal(t, args, []string{"--config", nodeconfig.SystemWard + "/cluster/%i/node.yaml"})
+		}
+		for name, want := range map[string]string{"Type": "notify", "NoNewPrivileges": "yes", "ProtectSystem": "strict", "User": user, "Restart": "always"} {
 			if got := o[name]; !slices.Equal(got, []string{want}) {
 				t.Errorf("%s: %s=%v, want %s", file, name, got, want)
 			}
@@ -92,7 +110,7 @@ func TestUnitsRunACommand(t *testing.T) {
 		}
 	}
 	slices.Sort(roles)
-	if want := []string{"gateway", "issuer", "server", "verifier"}; !slices.Equal(roles, want) {
+	if want := []string{"gateway", "issuer", "issuer", "server", "server", "verifier", "verifier"}; !slices.Equal(roles, want) {
 		t.Errorf("services for %v, want %v", roles, want)
 	}
 }
@@ -164,11 +182,13 @@ func TestSystemdTakesTheUnits(t *testing.T) {
 	}
 	self, err := os.Executable()
 	must.OK(t, err)
-	dropIn := testkit.Read(t, common)
 	for file := range units(t) {
-		text := testkit.Read(t, file)
+		var text []byte
+		for _, part := range withDropIns(file) {
+			text = append(text, testkit.Read(t, part)...)
+		}
 		copied := filepath.Join(t.TempDir(), filepath.Base(file))
-		whole := strings.NewReplacer("=statnet ", "="+self+" ", "=+-statnet ", "=+-"+self+" ").Replace(string(text)) + "\n" + string(dropIn)
+		whole := strings.NewReplacer("=statnet ", "="+self+" ", "=+-statnet ", "=+-"+self+" ").Replace(string(text))
 		if file == gatewayUnit {
 			whole += string(testkit.Read(t, rawHCI))
 		}

@@ -112,6 +112,7 @@ var layers = []struct {
 	{"commands/issuer", append([]string{"commands/setup", "roles/..."}, below...)},
 	// Assigning a first Bluetooth patch unblocks the adapter, as the service does at its start.
 	{"commands/patch", append([]string{"commands/setup", "roles/..."}, below...)},
+	{"commands/up", append([]string{"commands/status"}, below...)},
 	{"commands/...", append([]string{"roles/..."}, below...)},
 	{".", []string{"commands", "internal/cli"}},
 	{"deploy/notices", nil},

@@ -98,7 +98,8 @@ func UserDir() (string, error) {
 }
 
 // FindFile returns the node.yaml to use: flag if it is set, then $STATNET_CONFIG, and then the
-// first node.yaml in the working directory, [UserDir] or [SystemDir].
+// first node.yaml in the working directory, [UserDir] or [SystemDir], and last that of the
+// operator of a ward that statnet up has created here.
 func FindFile(flag string) (string, error) {
 	if named := cmp.Or(flag, os.Getenv("STATNET_CONFIG")); named != "" {
 		return named, nil
@@ -108,12 +109,12 @@ func FindFile(flag string) (string, error) {
 		places = append(places, filepath.Join(dir, "node.yaml"))
 	}
 	next := "statnet install FOLDER puts one where it is always found; statnet init DIR makes a cluster, with one for each node"
-	for _, file := range append(places, filepath.Join(SystemDir, "node.yaml")) {
+	for _, file := range slices.Concat(places, []string{filepath.Join(SystemDir, "node.yaml")}, wardOperators()) {
 		f, err := os.Open(file)
 		if err == nil {
 			return file, f.Close()
 		}
-		if errors.Is(err, fs.ErrPermission) && filepath.Dir(file) == SystemDir {
+		if errors.Is(err, fs.ErrPermission) && (filepath.Dir(file) == SystemDir || strings.HasPrefix(file, SystemWard)) {
 			next = "the same command with sudo, if this machine's node is meant; statnet install FOLDER puts your own where it is always found"
 		}
 	}

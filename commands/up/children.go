@@ -1,0 +1,58 @@
+package up
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"sync"
+	"time"
+
+	"statnet/internal/fleet"
+)
+
+// runChildren runs the ward's nodes as child processes until ctx is done. A node that fails does
+// not stop the others, which tolerate its absence.
+func runChildren(ctx context.Context, o options, w *ward, r *roster, c *console) error {
+	f := &fleet.Fleet{Binary: o.binary, LogDir: filepath.Join(w.dir, logDir), Abort: o.abort}
+	if err := os.MkdirAll(f.LogDir, 0o700); err != nil {
+		return err
+	}
+	var running, starting sync.WaitGroup
+	nodes, _ := r.split(w.localNodes())
+	c.progress("starting %d nodes, with their logs in %s; Ctrl-C stops them", len(nodes), f.LogDir)
+	if w.isTrial() {
+		c.progress("the gateways first record their synthetic history and, once there are proof keys, prove it")
+	}
+	for _, n := range nodes {
+		starting.Add(1)
+		started := sync.OnceFunc(starting.Done)
+		listed, stop := context.WithCancel(ctx)
+		running.Go(func() {
+			if r.awaitRemoval(ctx, n) {
+				c.print("%s has left the roster, and is stopped for good.", n.path)
+				stop()
+			}
+		})
+		running.Go(func() {
+			defer stop()
+			defer started()
+			f.Supervise(listed, fleet.Service{
+				Name: n.id, Args: []string{n.command, "--config", w.file(n.id)}, Ready: started,
+				Ended: func(err error, pause time.Duration) {
+					c.warn("%v\n  it starts again in %v", err, pause)
+					started()
+				},
+			})
+		})
+	}
+	running.Go(func() {
+		if err := r.follow(ctx); err != nil {
+			c.warn("the nodes keep running, but up no longer follows the roster: %v", err)
+		}
+	})
+	if starting.Wait(); r.awaitReady(ctx) == nil && ctx.Err() == nil {
+		c.print("%s", readyText(w, r, ""))
+	}
+	running.Wait()
+	return nil
+}

@@ -1,0 +1,83 @@
+// Package up implements `statnet up`, which runs a ward's verifiers, servers and issuer on one
+// computer. It creates the cluster once, and starts it every time.
+//
+//	ward.yaml ──once──▶ DIR/cluster ──▶ systemd units, or child processes ──▶ "ready"
+//	                                          ▲ only the nodes that the ledger's roster lists
+//
+// DIR holds the cluster as `statnet init` writes it, a copy of the file that described it, a link
+// to the operator's folder, and the logs of child processes.
+package up
+
+import (
+	"os"
+
+	"github.com/spf13/cobra"
+
+	"statnet/config"
+	"statnet/internal/cli"
+	"statnet/internal/fleet"
+	"statnet/internal/node/nodeconfig"
+)
+
+const help = "statnet up --help"
+
+// Command returns `statnet up`.
+func Command() *cobra.Command {
+	var o options
+	var proofs bool
+	cmd := &cobra.Command{
+		Use: "up", Short: "Run a ward's cluster on this computer, creating it the first time", Args: cobra.NoArgs,
+		Long: `Runs four verifiers, three servers and an issuer on this computer. The first run
+creates them from ward.yaml, which needs only a name and this computer's address:
+
+  version: 1
+  name: home.example
+  host: 192.168.1.10
+  queriers: [{id: dr-a}]
+
+Later runs need no file and never change a key. They start the nodes that the roster
+still lists. Gateways and doctors join by token (statnet token create). The nodes
+create the keys for the proofs themselves, and statnet status shows their progress.
+
+As root and without --dir, up keeps the ward in ` + nodeconfig.SystemWard + `, enables a
+systemd service for each node, and returns when the cluster is ready. Otherwise it
+stays in the foreground, restarts nodes that crash, and stops them on Ctrl-C or SIGTERM.
+
+The computer's administrator has the keys of all these nodes, and so can decrypt every
+gateway's sums and falsify results. To prevent that, replace servers and verifiers by
+other machines (statnet token create --replaces).`,
+		Example: "  statnet up --synthetic --dir ward\n  sudo statnet up -f ward.yaml --keys-to /media/usb",
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			globals, err := cli.GlobalsFrom(cmd.Flags())
+			if err != nil {
+				return err
+			}
+			if cmd.Flags().Changed("proofs") {
+				o.proofs = map[bool]string{true: config.CeremonyAuto, false: config.CeremonyManual}[proofs]
+			}
+			if !cmd.Flags().Changed("base-port") {
+				o.basePort = 0
+			} else if o.basePort < 1 || o.basePort > 65000 {
+				return cli.Usagef(help, "--base-port %d: must be from 1 to 65000, e.g. 7000", o.basePort)
+			}
+			if o.synthetic && o.file != "" {
+				return cli.Usagef(help, "--synthetic and --file %s: a synthetic ward needs no file; omit one of them", o.file)
+			}
+			if o.binary, err = os.Executable(); err != nil {
+				return err
+			}
+			ctx, abort, stop := fleet.CatchSignals(cmd.Context())
+			defer stop()
+			o.abort = abort
+			return run(ctx, o.withPlace(os.Geteuid() == 0), &console{out: cmd.OutOrStdout(), err: cmd.ErrOrStderr(), globals: globals})
+		},
+	}
+	f := cmd.Flags()
+	f.StringVarP(&o.file, "file", "f", "", "ward.yaml that describes the cluster (default: ward.yaml in --dir, if it exists)")
+	f.StringVar(&o.dir, "dir", "", "folder of the ward; up then stays in the foreground (default: "+nodeconfig.SystemWard+" for root, ./"+nodeconfig.LocalWard+" for other users and with --synthetic)")
+	f.BoolVar(&o.synthetic, "synthetic", false, "create a ward for a trial, with two gateways, four synthetic patients, a day of history and the querier dr-a")
+	f.BoolVar(&proofs, "proofs", true, "create proof keys in an automatic ceremony, unless ward.yaml has proofs: manual")
+	f.IntVar(&o.basePort, "base-port", config.BasePort, "base of the port numbers: servers from +1, verifiers from +101, Raft from +201, issuer +301 and +302")
+	f.StringVar(&o.keysTo, "keys-to", "", "move the root key and the officers' keys to this folder, such as a USB stick")
+	return cmd
+}

@@ -1,0 +1,138 @@
+package up
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net"
+	"os"
+	"path/filepath"
+	"time"
+
+	"statnet/config"
+	"statnet/internal/cli"
+	"statnet/internal/disk"
+	"statnet/internal/node/nodeconfig"
+	"statnet/internal/provision"
+)
+
+// trialFile describes the ward of --synthetic, apart from its patches and policy. Every patient
+// costs two minutes of CPU time when the day of history is proven.
+const trialFile = `version: 1
+name: ward.example
+host: 127.0.0.1
+gateways:
+  - {id: gw-1, patients: [p-0001, p-0002]}
+  - {id: gw-2, patients: [p-0003, p-0004]}
+queriers: [{id: dr-a}]
+`
+
+// trialHistory covers --window 24h, which ends some minutes in the past.
+const trialHistory = config.Duration(24*time.Hour + 15*time.Minute)
+
+// certificateLife lets the computer be off for months, as it does for `statnet init`.
+const certificateLife = 365 * 24 * time.Hour
+
+// check refuses options that could create nothing, before a folder is made.
+func (o options) check() error {
+	switch {
+	case exists(filepath.Join(o.dir, provision.ClusterFile)):
+		return cli.Usagef("choose another --dir", "%s: holds a cluster that statnet init wrote for separate machines", o.dir)
+	case o.services && !unitsInstalled():
+		return cli.Usagef("install the package, or run in the foreground with --dir "+o.dir, "up: systemd does not have the unit %s", unitOf(config.RoleVerifier, ""))
+	case o.file == "" && !o.synthetic && !exists(filepath.Join(o.dir, clusterDir)):
+		return cli.Usagef("statnet up -f ward.yaml, or for a trial statnet up --synthetic", "%s: holds no ward yet, and no file describes one", o.dir)
+	}
+	return nil
+}
+
+// describe returns the ward that the options ask for, and the text of its file.
+func (o options) describe() (w *config.Ward, text []byte, err error) {
+	if text = []byte(trialFile); !o.synthetic {
+		if text, err = os.ReadFile(o.file); err != nil {
+			return nil, nil, nodeconfig.Explain("read "+o.file, o.file, err)
+		}
+	}
+	if w, err = config.ParseWard(o.file, text); err != nil {
+		return nil, nil, nodeconfig.Explain("read "+o.file, o.file, err)
+	}
+	if !w.IsOnHost(w.Operators[0].Address) {
+		return nil, nil, cli.Usagef("add this computer's fixed address, e.g. host: 192.168.1.10; for separate machines, statnet init -f "+o.file+" DIR",
+			"%s: host: required, and the first operator must be on it", o.file)
+	}
+	w.Proofs = cmp.Or(o.proofs, w.Proofs, config.CeremonyAuto)
+	w.MovePorts(cmp.Or(o.basePort, config.BasePort))
+	if o.synthetic {
+		provision.UseSources(w, provision.Synthetic(trialHistory))
+		w.Policy = provision.DefaultPolicy(w.Cluster(func(string, string) config.Hex { return nil }))
+	}
+	return w, text, nil
+}
+
+// create writes the cluster under another name and then renames it, so that an interruption leaves
+// either a whole cluster or none.
+func create(o options) error {
+	w, text, err := o.describe()
+	if err != nil {
+		return err
+	}
+	if err := cmp.Or(checkAddresses(w), checkKeyFolder(o.keysTo, w)); err != nil {
+		return err
+	}
+	draft := filepath.Join(o.dir, draftDir)
+	if err := os.RemoveAll(draft); err != nil { // no node has run with its keys
+		return err
+	}
+	if _, err := provision.Write(draft, provision.Spec{Ward: w, RadioStack: config.StackKernel, Validity: certificateLife}); err != nil {
+		return nodeconfig.Explain("create the ward", o.file, err)
+	}
+	if err := cmp.Or(syncTree(draft), disk.WriteFile(filepath.Join(o.dir, originalFile), text)); err != nil {
+		return err
+	}
+	if err := os.Rename(draft, filepath.Join(o.dir, clusterDir)); err != nil {
+		return err
+	}
+	return disk.SyncDir(o.dir)
+}
+
+// checkAddresses listens once on every address of this computer. They become part of the roster,
+// where a mistake could be corrected only by a running cluster.
+func checkAddresses(w *config.Ward) error {
+	addresses := []string{w.Operators[0].Address, w.Operators[0].EnrolAddress}
+	for _, v := range w.Verifiers {
+		addresses = append(addresses, v.Address, v.Raft)
+	}
+	for _, s := range w.Servers {
+		addresses = append(addresses, s.Address)
+	}
+	for _, address := range addresses {
+		if !w.IsOnHost(address) {
+			continue
+		}
+		l, err := net.Listen("tcp", address)
+		if err != nil {
+			return &cli.Error{Code: cli.Usage, Err: err, What: "create the ward: this computer cannot listen on " + address, Cause: err.Error(),
+				Next: "if the port is in use, choose others with --base-port 8000; otherwise correct host in ward.yaml"}
+		}
+		_ = l.Close()
+	}
+	return nil
+}
+
+// syncTree makes every file and folder below dir durable.
+func syncTree(dir string) error {
+	return filepath.WalkDir(dir, func(path string, _ fs.DirEntry, err error) error {
+		if err != nil {
+			return err
+		}
+		f, err := os.Open(path)
+		if err != nil {
+			return err
+		}
+		if err := errors.Join(f.Sync(), f.Close()); err != nil {
+			return fmt.Errorf("sync %s: %w", path, err)
+		}
+		return nil
+	})
+}

@@ -1,0 +1,90 @@
+package up
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"statnet/config"
+	"statnet/internal/cli"
+	"statnet/internal/disk"
+)
+
+// offlineFile is a file that no node needs, and that must not stay on the computer: with the root
+// key and the officers' keys, a thief could admit any querier to any patient.
+type offlineFile struct {
+	from string // relative to the cluster's folder
+	to   string // relative to --keys-to
+}
+
+func offlineFiles(w *config.Ward) []offlineFile {
+	files := []offlineFile{{"ca/root.pem", "ca/root.pem"}, {"ca/root.key", "ca/root.key"}}
+	for _, o := range w.Officers {
+		files = append(files, offlineFile{"officers/" + o.ID + ".key", o.ID + ".key"})
+	}
+	return files
+}
+
+// checkKeyFolder returns an error unless dir is "" or can take the keys of a new ward.
+func checkKeyFolder(dir string, w *config.Ward) error {
+	if dir == "" {
+		return nil
+	}
+	if info, err := os.Stat(dir); err != nil || !info.IsDir() { // creating it would leave the keys on this disk
+		return cli.Usagef("mount the USB stick there", "--keys-to %s: is not a folder", dir)
+	}
+	for _, f := range offlineFiles(w) {
+		if exists(filepath.Join(dir, f.to)) {
+			return cli.Usagef("choose an empty folder", "--keys-to %s: already has %s, which may be another cluster's only copy", dir, f.to)
+		}
+	}
+	return nil
+}
+
+// removeOfflineKeys moves the offline files that are still in the ward to dir. Without dir it warns
+// of them, except in a trial. An interrupted move can be repeated.
+func (w *ward) removeOfflineKeys(dir string, c *console) error {
+	cluster := filepath.Join(w.dir, clusterDir)
+	left := slices.DeleteFunc(offlineFiles(w.Ward), func(f offlineFile) bool { return !exists(filepath.Join(cluster, f.from)) })
+	if len(left) == 0 || dir == "" && w.isTrial() {
+		return nil
+	}
+	if dir == "" {
+		c.warn("the root key and the officers' keys are still on this computer, in %s and %s. Before real patients are admitted, "+
+			"mount a USB stick and run up with --keys-to /media/usb", filepath.Join(cluster, "ca"), filepath.Join(cluster, "officers"))
+		return nil
+	}
+	for _, f := range left {
+		if err := moveFile(filepath.Join(cluster, f.from), dir, f.to); err != nil {
+			return fmt.Errorf("--keys-to %s: keys are still on this computer: move %s: %w", dir, f.from, err)
+		}
+	}
+	c.print("The root key is now in %s, and the officers' keys are in %s. Give each officer their own, and keep a second copy of each elsewhere.",
+		filepath.Join(dir, "ca"), dir)
+	return nil
+}
+
+// moveFile moves a file to name in dir, which may be on another disk. It overwrites nothing, and
+// removes the original only once the copy is durable.
+func moveFile(from, dir, name string) error {
+	to := filepath.Join(dir, name)
+	data, err := os.ReadFile(from)
+	if err != nil {
+		return err
+	}
+	if there, err := os.ReadFile(to); !errors.Is(err, fs.ErrNotExist) && !bytes.Equal(there, data) {
+		return cmp.Or(err, fmt.Errorf("%s exists and differs", to))
+	}
+	if _, err := os.Stat(dir); err != nil {
+		return err
+	}
+	if err := cmp.Or(os.MkdirAll(filepath.Dir(to), 0o700), disk.WriteFile(to, data), disk.SyncDir(dir)); err != nil {
+		return err
+	}
+	return os.Remove(from)
+}

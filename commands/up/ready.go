@@ -1,0 +1,84 @@
+package up
+
+import (
+	"fmt"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+
+	"statnet/chain/fsm"
+	"statnet/config"
+	"statnet/internal/node/nodeconfig"
+)
+
+// readyText says that the cluster runs, what it does not protect, and what to type next. sudo
+// precedes each command.
+func readyText(w *ward, r *roster, sudo string) string {
+	var now *config.Cluster
+	var proven bool
+	r.ledger.View(func(s *fsm.State) { now, proven = s.Cluster(), s.Proofs() })
+	lines := []string{fmt.Sprintf("ready: %s has %d verifiers, %d servers and a collective key.", now.Name, now.N(), len(now.Servers))}
+	if warning := now.SharedComputerWarning(); warning != "" {
+		lines = append(lines, warning)
+	}
+	switch {
+	case proven:
+	case w.Proofs == config.CeremonyAuto:
+		lines = append(lines, "The nodes are creating the proof keys, and status shows their progress. Until then results are checked, not verified.")
+	default:
+		lines = append(lines, "Proofs are off, so results are checked, not verified.")
+	}
+	if unsent := w.foldersToSend(); len(unsent) > 0 {
+		lines = append(lines, fmt.Sprintf("Move these folders from %s to their machines, and run statnet install there: %s.", w.folder(""), strings.Join(unsent, ", ")))
+	}
+	return strings.Join(append(lines, "", "  "+sudo+"statnet "+strings.Join(w.nextCommands(now), "\n  "+sudo+"statnet ")), "\n")
+}
+
+// foldersToSend lists the nodes that ward.yaml put on other machines, and whose folders are still here.
+func (w *ward) foldersToSend() (ids []string) {
+	local := w.localNodes()
+	for _, m := range w.Cluster(func(string, string) config.Hex { return nil }).Members() {
+		isLocal := slices.ContainsFunc(local, func(n localNode) bool { return n.path == m.Path() })
+		if !isLocal && m.Role != config.RoleQuerier && exists(w.folder(m.ID)) {
+			ids = append(ids, m.ID)
+		}
+	}
+	return ids
+}
+
+// nextCommands returns the arguments of commands that work as printed, in this working directory.
+func (w *ward) nextCommands(now *config.Cluster) []string {
+	operator := w.file(w.Operators[0].ID)
+	asOperator := configFlag(operator)
+	if found, err := nodeconfig.FindFile(""); err == nil && sameFile(found, operator) {
+		asOperator = ""
+	}
+	commands := []string{"status" + asOperator}
+	if len(now.Gateways) == 0 {
+		return append(commands, "token create --id gw-1 --patients p-0001,p-0002,p-0003"+asOperator)
+	}
+	for _, q := range w.Cluster(func(string, string) config.Hex { return nil }).Queriers {
+		if len(now.Rules(q.ID)) > 0 && exists(w.file(q.ID)) {
+			asDoctor := configFlag(w.file(q.ID))
+			return append(commands, "query --stat variance --window 24h"+asDoctor, "dashboard"+asDoctor)
+		}
+	}
+	return commands
+}
+
+var plainWord = regexp.MustCompile(`^[\w./-]+$`)
+
+// configFlag returns " --config FILE", quoted for a shell.
+func configFlag(file string) string {
+	if !plainWord.MatchString(file) {
+		file = "'" + strings.ReplaceAll(file, "'", `'\''`) + "'"
+	}
+	return " --config " + file
+}
+
+func sameFile(a, b string) bool {
+	x, errX := os.Stat(a)
+	y, errY := os.Stat(b)
+	return errX == nil && errY == nil && os.SameFile(x, y)
+}

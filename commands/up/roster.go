@@ -1,0 +1,115 @@
+package up
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"statnet/chain"
+	"statnet/chain/fsm"
+	"statnet/commands/status"
+	"statnet/config"
+	"statnet/internal/node"
+	"statnet/internal/node/clock"
+	"statnet/internal/node/nodeconfig"
+)
+
+// ledgerFile is up's own copy of the ledger, in the operator's data directory.
+const ledgerFile = "up.db"
+
+const pollInterval = 250 * time.Millisecond // between requests for the verifiers' status
+
+// roster follows the ledger as the ward's operator. The copy is stored, so up knows which nodes
+// have been replaced before it starts any.
+type roster struct {
+	operator *node.Node
+	ledger   *chain.Follower
+}
+
+func openRoster(w *ward) (*roster, error) {
+	file := w.file(w.Operators[0].ID)
+	operator, err := openNode(file)
+	if err != nil {
+		return nil, nodeconfig.Explain("open the ward's operator", file, err)
+	}
+	ledger, err := operator.FollowerIn(ledgerFile)
+	if err != nil && os.Remove(filepath.Join(operator.Config.DataDir, ledgerFile)) == nil { // the verifiers have all of it
+		ledger, err = operator.FollowerIn(ledgerFile)
+	}
+	if err != nil {
+		return nil, errors.Join(operator.Explain(err), operator.Close())
+	}
+	return &roster{operator, ledger}, nil
+}
+
+func openNode(file string) (*node.Node, error) {
+	cfg, err := config.ReadNode(file)
+	if err != nil {
+		return nil, err
+	}
+	cluster, err := config.ReadCluster(cfg.Cluster)
+	if err != nil {
+		return nil, err
+	}
+	genesis, err := os.ReadFile(cfg.Genesis)
+	if err != nil {
+		return nil, err
+	}
+	return node.Open(cfg, cluster, genesis, slog.New(slog.DiscardHandler))
+}
+
+func (r *roster) close() {
+	_ = r.ledger.Close()
+	_ = r.operator.Close()
+}
+
+// follow keeps the copy current until ctx is done or the ledger cannot be trusted.
+func (r *roster) follow(ctx context.Context) error {
+	if err := r.ledger.Run(ctx); err != nil && ctx.Err() == nil {
+		return r.operator.Explain(err)
+	}
+	return nil
+}
+
+// split returns the nodes that the roster lists, and the others.
+func (r *roster) split(nodes []localNode) (listed, left []localNode) {
+	r.ledger.View(func(s *fsm.State) {
+		for _, n := range nodes {
+			if lists(s, n) {
+				listed = append(listed, n)
+			} else {
+				left = append(left, n)
+			}
+		}
+	})
+	return listed, left
+}
+
+func lists(s *fsm.State, n localNode) bool {
+	return slices.ContainsFunc(s.Cluster().Members(), func(m config.Member) bool { return m.Path() == n.path })
+}
+
+// awaitRemoval reports whether n left the roster before ctx was done.
+func (r *roster) awaitRemoval(ctx context.Context, n localNode) bool {
+	return r.ledger.Until(ctx, func(s *fsm.State) bool { return !lists(s, n) }) == nil
+}
+
+// awaitReady returns once the verifiers have elected a leader and the ledger has a collective key.
+func (r *roster) awaitReady(ctx context.Context) error {
+	for !status.Of(ctx, r.operator).HasLeader() {
+		if !clock.Sleep(ctx, pollInterval) {
+			return ctx.Err()
+		}
+	}
+	if err := r.operator.MustCatchUp(ctx, r.ledger); err != nil {
+		return err
+	}
+	return r.ledger.Until(ctx, func(s *fsm.State) bool {
+		_, ok := s.CurrentKey()
+		return ok
+	})
+}

@@ -1,0 +1,135 @@
+package up
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"os/user"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"statnet/config"
+	"statnet/internal/cli"
+	"statnet/internal/disk"
+)
+
+// readyTimeout limits the wait for services, which go on starting afterwards.
+const readyTimeout = 10 * time.Minute
+
+// userPrefix and a node's id name its system user, as in deploy/systemd/statnet-ward-.service.d.
+const userPrefix = "statnet-"
+
+func unitOf(command, id string) string { return "statnet-ward-" + command + "@" + id + ".service" }
+
+func systemdRuns() bool { return exists("/run/systemd/system") }
+
+func unitsInstalled() bool {
+	return runTool("systemctl", "cat", unitOf(config.RoleVerifier, "v1")) == nil
+}
+
+// runServices enables and starts a service for each node of the roster, and disables the others. It
+// returns when the cluster is ready.
+func runServices(ctx context.Context, w *ward, r *roster, c *console) error {
+	all := slices.DeleteFunc(w.localNodes(), func(n localNode) bool { return n.command == config.RoleGateway })
+	nodes, _ := r.split(all)
+	if err := handToUsers(w, nodes); err != nil {
+		return err
+	}
+	c.progress("starting %d services; journalctl -u 'statnet-ward-*' shows their logs", len(nodes))
+	if err := setServices("enable", nodes); err != nil {
+		c.warn("%v", err) // systemd tries again, and the others may suffice
+	}
+	if err := awaitServices(ctx, r); err != nil {
+		return err
+	}
+	_, left := r.split(all)
+	if err := setServices("disable", left); err != nil {
+		return err
+	}
+	for _, n := range left {
+		c.print("%s has left the roster, and its service is disabled.", n.path)
+	}
+	c.print("%s", readyText(w, r, "sudo "))
+	return nil
+}
+
+func awaitServices(parent context.Context, r *roster) error {
+	limited, cancel := context.WithTimeout(parent, readyTimeout)
+	defer cancel()
+	both, ctx := errgroup.WithContext(limited)
+	both.Go(func() error { return r.follow(ctx) })
+	both.Go(func() error {
+		defer cancel()
+		return r.awaitReady(ctx)
+	})
+	err := both.Wait()
+	if err != nil && errors.Is(limited.Err(), context.DeadlineExceeded) {
+		return &cli.Error{Code: cli.Unavailable, Err: err, What: fmt.Sprintf("start the ward: it is not ready after %v", readyTimeout),
+			Cause: "it needs a quorum of verifiers and, for a new collective key, every server", Next: "sudo statnet status; journalctl -u 'statnet-ward-*'"}
+	}
+	return cmp.Or(parent.Err(), err)
+}
+
+// setServices enables and starts, or disables and stops, the nodes' services.
+func setServices(verb string, nodes []localNode) error {
+	if len(nodes) == 0 {
+		return nil
+	}
+	args := []string{verb, "--now"}
+	for _, n := range nodes {
+		args = append(args, unitOf(n.command, n.id))
+	}
+	return runTool("systemctl", args...)
+}
+
+// handToUsers gives each node's folder to a system user of its own, so that a flaw in one process
+// does not expose the keys of the others.
+func handToUsers(w *ward, nodes []localNode) error {
+	args := []string{"--inline"}
+	for _, n := range nodes {
+		args = append(args, fmt.Sprintf(`u %s%s - "statnet %s"`, userPrefix, n.id, n.command))
+	}
+	if err := runTool("systemd-sysusers", args...); err != nil {
+		return err
+	}
+	if err := errors.Join(os.Chmod(w.dir, 0o755), os.Chmod(w.folder(""), 0o755)); err != nil { // whatever the umask was
+		return err
+	}
+	for _, n := range nodes {
+		if err := handToUser(w.folder(n.id), userPrefix+n.id); err != nil {
+			return fmt.Errorf("hand %s to its user: %w", w.folder(n.id), err)
+		}
+	}
+	return nil
+}
+
+func handToUser(dir, name string) error {
+	u, err := user.Lookup(name)
+	if err != nil {
+		return err
+	}
+	uid, errUID := strconv.Atoi(u.Uid)
+	gid, errGID := strconv.Atoi(u.Gid)
+	if err := errors.Join(errUID, errGID); err != nil {
+		return err
+	}
+	if err := os.Lchown(dir, uid, gid); err != nil {
+		return err
+	}
+	return disk.KeepOwner(dir)
+}
+
+// runTool runs a program of systemd. Its error includes the program's output.
+func runTool(name string, args ...string) error {
+	if out, err := exec.Command(name, args...).CombinedOutput(); err != nil {
+		return fmt.Errorf("%s %s: %w: %s", name, args[0], err, strings.Join(strings.Fields(string(out)), " "))
+	}
+	return nil
+}

@@ -1,0 +1,101 @@
+package up
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"sync"
+
+	"statnet/internal/cli"
+	"statnet/internal/node/nodeconfig"
+)
+
+// options are the flags of `statnet up`, and what it knows about its process.
+type options struct {
+	file, dir, keysTo string
+	synthetic         bool
+	proofs            string // a value of proofs in ward.yaml; "" without the flag
+	basePort          int    // 0 without the flag
+
+	services bool            // systemd runs the nodes
+	binary   string          // this program
+	abort    <-chan struct{} // closing it kills the nodes that are still stopping
+}
+
+// withPlace decides where the ward is kept, and what runs its nodes.
+func (o options) withPlace(root bool) options {
+	switch {
+	case o.dir != "":
+	case root && !o.synthetic:
+		o.dir, o.services = nodeconfig.SystemWard, systemdRuns()
+	default:
+		o.dir = nodeconfig.LocalWard
+	}
+	if inDir := filepath.Join(o.dir, "ward.yaml"); o.file == "" && !o.synthetic && exists(inDir) {
+		o.file = inDir
+	}
+	return o
+}
+
+// run creates the ward if it does not exist, and starts it.
+func run(ctx context.Context, o options, c *console) error {
+	if err := o.check(); err != nil {
+		return err
+	}
+	if err := os.MkdirAll(o.dir, 0o755); err != nil {
+		return cli.Usagef("choose another --dir", "create the ward's folder: %v", err)
+	}
+	unlock, err := lock(o.dir)
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	w, err := openOrCreate(o, c)
+	if err != nil {
+		return err
+	}
+	if err := w.removeOfflineKeys(o.keysTo, c); err != nil {
+		c.warn("%v", err) // the patients' nodes need the cluster all the same
+	}
+	r, err := openRoster(w)
+	if err != nil {
+		return err
+	}
+	defer r.close()
+	if o.services {
+		return runServices(ctx, w, r, c)
+	}
+	return runChildren(ctx, o, w, r, c)
+}
+
+func exists(path string) bool {
+	_, err := os.Lstat(path)
+	return err == nil
+}
+
+// console writes whole lines for several goroutines.
+type console struct {
+	mu       sync.Mutex
+	out, err io.Writer
+	globals  cli.Globals
+}
+
+func (c *console) print(format string, args ...any) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	fmt.Fprintf(c.out, format+"\n", args...)
+}
+
+func (c *console) warn(format string, args ...any) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	fmt.Fprintf(c.err, "warning: "+format+"\n", args...)
+}
+
+func (c *console) progress(format string, args ...any) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.globals.Progress(c.err, format, args...)
+}

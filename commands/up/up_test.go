@@ -1,0 +1,153 @@
+package up
+
+import (
+	"bytes"
+	"net"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"statnet/config"
+	"statnet/internal/cli"
+	"statnet/internal/node/nodeconfig"
+	"statnet/test/must"
+	"statnet/test/testkit"
+)
+
+// homeFile has the issuer on this computer, on ports that the test has reserved and released, and
+// every other node elsewhere, so that creating it needs no fixed port.
+func homeFile(t *testing.T, more string) string {
+	t.Helper()
+	var addresses [2]string
+	for i := range addresses {
+		l, err := net.Listen("tcp", "127.0.0.1:0")
+		must.OK(t, err)
+		defer l.Close()
+		addresses[i] = l.Addr().String()
+	}
+	return testkit.Write(t, filepath.Join(t.TempDir(), "ward.yaml"), `version: 1
+name: home.example
+host: 127.0.0.1
+verifiers: [{id: v1, host: v1.home.lan}]
+servers: [{id: s1, host: s1.home.lan}]
+operators: [{id: op-1, address: "`+addresses[0]+`", enrol_address: "`+addresses[1]+`"}]
+`+more)
+}
+
+func open(t *testing.T, o options) (w *ward, said string, err error) {
+	t.Helper()
+	var out bytes.Buffer
+	c := &console{out: &out, err: &out}
+	if w, err = openOrCreate(o, c); err == nil {
+		err = w.removeOfflineKeys(o.keysTo, c)
+	}
+	return w, out.String(), err
+}
+
+func contains(t *testing.T, text, want string) {
+	t.Helper()
+	if !strings.Contains(text, want) {
+		t.Errorf("got %q, want %q in it", text, want)
+	}
+}
+
+func TestAWardIsCreatedOnce(t *testing.T) {
+	o := options{dir: t.TempDir(), file: homeFile(t, "")}
+	must.OK(t, os.MkdirAll(filepath.Join(o.dir, draftDir, "v1"), 0o700)) // an interrupted run
+	w, _, err := open(t, o)
+	must.OK(t, err)
+	key := filepath.Join(w.folder("v1"), "record.key")
+	want, text := testkit.Read(t, key), string(testkit.Read(t, o.file))
+
+	testkit.Write(t, o.file, text+"# only a comment\n")
+	_, said, err := open(t, o)
+	if err != nil || strings.Contains(said, "differs") {
+		t.Errorf("after a new comment: %v, %s", err, said)
+	}
+	for _, change := range []string{"queriers: [{id: dr-b}]\n", "a mistake\n"} {
+		testkit.Write(t, o.file, text+change)
+		_, said, err = open(t, o)
+		must.OK(t, err)
+		contains(t, said, "differs")
+	}
+	_, said, err = open(t, options{dir: o.dir, proofs: config.CeremonyManual, basePort: 9000})
+	must.OK(t, err)
+	contains(t, said, "--proofs is ignored")
+	contains(t, said, "--base-port is ignored")
+	_, _, err = open(t, options{dir: o.dir, synthetic: true})
+	must.Equal(t, cli.CodeOf(err), cli.Usage)
+	must.Equal(t, testkit.Read(t, key), want)
+
+	t.Chdir(o.dir)
+	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
+	if !exists(filepath.Join(nodeconfig.SystemDir, "node.yaml")) {
+		found, err := nodeconfig.FindFile("")
+		must.OK(t, err)
+		must.Equal(t, found, "cluster/op-1/node.yaml")
+	}
+}
+
+func TestProofsAreOnUnlessDeclined(t *testing.T) {
+	for _, tt := range []struct{ file, flag, want string }{
+		{"", "", "auto"},
+		{"", "manual", "manual"},
+		{"proofs: manual\n", "", "manual"},
+		{"proofs: manual\n", "auto", "auto"},
+	} {
+		w, _, err := options{file: homeFile(t, tt.file), proofs: tt.flag}.describe()
+		must.OK(t, err)
+		must.Equal(t, w.Proofs, tt.want)
+	}
+}
+
+func TestOnlyATrialRunsGatewaysHere(t *testing.T) {
+	trial, _, err := options{synthetic: true}.describe()
+	must.OK(t, err)
+	must.Equal(t, len((&ward{Ward: trial}).localNodes()), 4+3+1+2)
+	must.Equal(t, trial.Policy[0].Querier, "dr-a")
+	home, _, err := options{file: homeFile(t, "gateways: [{id: gw-1, patients: [p-0001]}]\n")}.describe()
+	must.OK(t, err)
+	must.Equal(t, (&ward{Ward: home}).localNodes(), []localNode{{"issuer", "op-1", "operator/op-1"}})
+}
+
+func TestNothingIsCreatedOnAPortInUse(t *testing.T) {
+	o := options{dir: t.TempDir(), file: homeFile(t, "")}
+	w, _, err := o.describe()
+	must.OK(t, err)
+	l, err := net.Listen("tcp", w.Operators[0].EnrolAddress)
+	must.OK(t, err)
+	defer l.Close()
+	_, _, err = open(t, o)
+	must.Equal(t, cli.CodeOf(err), cli.Usage)
+	must.Equal(t, exists(filepath.Join(o.dir, clusterDir)), false)
+}
+
+func TestOfflineKeysLeaveAndOverwriteNothing(t *testing.T) {
+	o, stick := options{dir: t.TempDir(), file: homeFile(t, "")}, t.TempDir()
+	w, said, err := open(t, o)
+	must.OK(t, err)
+	contains(t, said, "still on this computer")
+	second := filepath.Join(w.folder("officers"), "dpo-2.key")
+	want := testkit.Read(t, second)
+
+	o.keysTo = stick
+	other := testkit.Write(t, filepath.Join(stick, "dpo-2.key"), "another cluster's")
+	if _, _, err = open(t, o); err == nil || !exists(second) || string(testkit.Read(t, other)) != "another cluster's" {
+		t.Fatalf("a stick with another key: %v; want an error and both keys", err)
+	}
+	must.OK(t, os.Remove(other))
+	_, _, err = open(t, o)
+	must.OK(t, err)
+	must.Equal(t, testkit.Read(t, other), want)
+	for _, f := range offlineFiles(w.Ward) {
+		must.Equal(t, exists(filepath.Join(stick, f.to)), true)
+		must.Equal(t, exists(w.folder(f.from)), false)
+	}
+	_, said, err = open(t, options{dir: o.dir})
+	must.OK(t, err)
+	must.Equal(t, said, "")
+
+	_, _, err = open(t, options{dir: t.TempDir(), file: o.file, keysTo: stick})
+	must.Equal(t, cli.CodeOf(err), cli.Usage)
+}

@@ -1,0 +1,126 @@
+package up
+
+import (
+	"os"
+	"path/filepath"
+	"reflect"
+	"slices"
+
+	"statnet/config"
+	"statnet/internal/cli"
+	"statnet/internal/node/nodeconfig"
+	"statnet/internal/provision"
+)
+
+// The entries of a ward's folder.
+const (
+	clusterDir   = "cluster"            // as `statnet init` writes it
+	draftDir     = "cluster.new"        // the same, until it is complete
+	originalFile = "ward.original.yaml" // the file from which the cluster was created
+	logDir       = "logs"               // of child processes
+)
+
+// ward is a cluster that `up` has created.
+type ward struct {
+	*config.Ward        // as it was created; the ledger has the changes since
+	dir          string // contains clusterDir
+}
+
+// localNode is a node that this computer runs.
+type localNode struct {
+	command string // "verifier", "server", "issuer" or "gateway"
+	id      string
+	path    string // in the roster
+}
+
+// openOrCreate returns the ward in o.dir. It warns if the options describe another one.
+func openOrCreate(o options, c *console) (*ward, error) {
+	isNew := !exists(filepath.Join(o.dir, clusterDir))
+	if isNew {
+		if err := create(o); err != nil {
+			return nil, err
+		}
+	}
+	file := filepath.Join(o.dir, clusterDir, provision.WardFile)
+	described, err := config.ReadWard(file)
+	if err != nil {
+		return nil, nodeconfig.Explain("open the ward in "+o.dir, file, err)
+	}
+	w := &ward{Ward: described, dir: o.dir}
+	if link := filepath.Join(o.dir, nodeconfig.OperatorLink); !exists(link) {
+		if err := os.Symlink(filepath.Join(clusterDir, w.Operators[0].ID), link); err != nil {
+			return nil, err
+		}
+	}
+	if !isNew {
+		return w, w.compare(o, c)
+	}
+	c.progress("created the cluster %s in %s", w.Name, o.dir)
+	nodeconfig.WarnMDNS(c.err, w.Operators[0].Address)
+	return w, nil
+}
+
+// compare tells the operator which options have no effect on an existing ward. It refuses to start
+// a trial in place of a real ward, or the reverse.
+func (w *ward) compare(o options, c *console) error {
+	changed := o.file != "" && !sameWard(o.file, filepath.Join(w.dir, originalFile))
+	switch {
+	case o.synthetic && !w.isTrial():
+		return cli.Usagef("choose another --dir", "--synthetic: %s holds the ward %s, which is not synthetic", w.dir, w.Name)
+	case changed && w.isTrial():
+		return cli.Usagef("choose another --dir", "--file %s: %s holds a synthetic ward", o.file, w.dir)
+	case changed:
+		c.warn("%s differs from %s, from which the ward was created, and is ignored. Add a gateway or doctor with statnet token create, "+
+			"a patient with statnet patient admit, and a right with statnet policy grant", o.file, filepath.Join(w.dir, originalFile))
+	}
+	if o.proofs != "" && o.proofs != w.Proofs {
+		c.warn("--proofs is ignored: the ward was created with proofs: %s. statnet ceremony run creates proof keys for a ward that has none", w.Proofs)
+	}
+	if original, err := config.ReadWard(filepath.Join(w.dir, originalFile)); err == nil && o.basePort != 0 {
+		if original.MovePorts(o.basePort); original.Operators[0].Address != w.Operators[0].Address {
+			c.warn("--base-port is ignored: the ward keeps its ports. statnet roster propose --move gives a node another address")
+		}
+	}
+	return nil
+}
+
+// sameWard reports whether two files are valid and differ at most in layout and comments.
+func sameWard(a, b string) bool {
+	x, errX := config.ReadWard(a)
+	y, errY := config.ReadWard(b)
+	return errX == nil && errY == nil && reflect.DeepEqual(x, y)
+}
+
+// isTrial reports whether the ward was created with gateways that have only synthetic patches.
+func (w *ward) isTrial() bool {
+	isReal := func(p config.Patch) bool { return p.Source.Kind != config.SourceSynth }
+	return len(w.Gateways) > 0 && !slices.ContainsFunc(w.Gateways, func(g config.WardGateway) bool {
+		return len(g.Patches) == 0 || slices.ContainsFunc(g.Patches, isReal)
+	})
+}
+
+// localNodes lists the nodes that were created for this computer. Real gateways run near their
+// patients, so only a trial has any here.
+func (w *ward) localNodes() (nodes []localNode) {
+	add := func(command, role, id string) { nodes = append(nodes, localNode{command, id, role + "/" + id}) }
+	for _, v := range w.Verifiers {
+		if w.IsOnHost(v.Address) {
+			add("verifier", config.RoleVerifier, v.ID)
+		}
+	}
+	for _, s := range w.Servers {
+		if w.IsOnHost(s.Address) {
+			add("server", config.RoleServer, s.ID)
+		}
+	}
+	add("issuer", config.RoleOperator, w.Operators[0].ID)
+	if w.isTrial() {
+		for _, g := range w.Gateways {
+			add("gateway", config.RoleGateway, g.ID)
+		}
+	}
+	return nodes
+}
+
+func (w *ward) folder(id string) string { return filepath.Join(w.dir, clusterDir, id) }
+func (w *ward) file(id string) string   { return filepath.Join(w.folder(id), provision.NodeFile) }

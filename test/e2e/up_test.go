@@ -1,0 +1,173 @@
+//go:build e2e && linux
+
+package e2e
+
+import (
+	"fmt"
+	"net"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"statnet/commands/status"
+	"statnet/test/must"
+	"statnet/test/testkit"
+)
+
+// homeWard is a ward that `statnet up` runs, and the nodes that have joined it by token.
+type homeWard struct {
+	*cluster // its dir is the ward's folder "cluster"
+	home     string
+	base     int
+	runs     int
+}
+
+func newHomeWard(t *testing.T) *homeWard {
+	home := t.TempDir()
+	w := &homeWard{cluster: newCluster(t, filepath.Join(home, "cluster"), binary), home: home, base: 8000}
+	w.fleet.LogDir = home
+	for ; slices.ContainsFunc([]int{1, 2, 3, 4, 101, 102, 103, 104, 105, 201, 202, 203, 204, 205, 301, 302}, w.isTaken); w.base += 10 {
+		if w.base > 9600 { // package fleet uses the ports from 10000
+			t.Fatal("no free ports")
+		}
+	}
+	return w
+}
+
+func (w *homeWard) address(offset int) string { return fmt.Sprintf("127.0.0.1:%d", w.base+offset) }
+
+func (w *homeWard) isTaken(offset int) bool {
+	l, err := net.Listen("tcp", w.address(offset))
+	if err == nil {
+		l.Close()
+	}
+	return err != nil
+}
+
+// process names the newest `up`, and its log.
+func (w *homeWard) process() string { return fmt.Sprint("up-", w.runs) }
+
+// up starts `statnet up` and returns its output once it is ready.
+func (w *homeWard) up(args ...string) string {
+	w.t.Helper()
+	w.runs++
+	must.OK(w.t, w.fleet.Spawn(w.process(), append([]string{"up", "--dir", w.home}, args...)...))
+	return w.says("\nready: ")
+}
+
+func (w *homeWard) says(text string) (output string) {
+	w.t.Helper()
+	w.waitFor(func() error {
+		if output = string(testkit.Read(w.t, filepath.Join(w.home, w.process()+".log"))); !strings.Contains(output, text) {
+			return fmt.Errorf("up does not say %q:\n%s", text, output)
+		}
+		return nil
+	})
+	return output
+}
+
+// operate runs a command as the operator.
+func (w *homeWard) operate(args ...string) string {
+	w.t.Helper()
+	out, _ := succeeds(w.t, append(args, "--config", w.file("op-1"))...)
+	return strings.TrimSpace(out)
+}
+
+// enrol creates a token with the flags, and redeems it with the further ones.
+func (w *homeWard) enrol(id string, flags []string, further ...string) {
+	w.t.Helper()
+	token := w.operate(append([]string{"token", "create", "--role", role(id), "--id", id}, flags...)...)
+	succeeds(w.t, append([]string{"enroll", token, "--dir", filepath.Join(w.dir, id)}, further...)...)
+}
+
+// sums returns the result about a window, once it is complete.
+func (w *homeWard) sums(t *testing.T, window []string) (a answer) {
+	t.Helper()
+	w.waitFor(func() error {
+		out, errs, code := run(t, append([]string{"query", "--config", w.file("dr-a"), "--output", "json", "--stat", "variance"}, window...)...)
+		if code != 0 {
+			return fmt.Errorf("query = %d\n%s%s", code, out, errs)
+		}
+		a = parse(t, out)
+		return nil
+	})
+	a.of(t, 1, 3)
+	return a
+}
+
+// startTrial creates a synthetic ward, and returns the arguments of the query that `up` prints.
+func (w *homeWard) startTrial(flags ...string) []string {
+	w.t.Helper()
+	out := w.up(append([]string{"--synthetic", "--base-port", fmt.Sprint(w.base)}, flags...)...)
+	printed := regexp.MustCompile(`statnet (query --stat variance --window 24h.*)`).FindStringSubmatch(out)
+	if printed == nil {
+		w.t.Fatalf("up prints no query:\n%s", out)
+	}
+	return strings.Fields(printed[1])
+}
+
+// TestATrialAnswersThePrintedQuery runs that query at once, and expects a whole day.
+func TestATrialAnswersThePrintedQuery(t *testing.T) {
+	out, _ := succeeds(t, newHomeWard(t).startTrial("--proofs=false")...)
+	for _, want := range []string{`recorded +100 % of the window`, `patients +4\n`, `gateways +2 of 2`, `warning +All servers run on one computer`} {
+		if !regexp.MustCompile(want).MatchString(out) {
+			t.Errorf("the result lacks %q:\n%s", want, out)
+		}
+	}
+}
+
+// TestAWardOnOneComputerSurvivesAndGrows starts without gateways or rules. The same window must give
+// the same numbers after everything was killed, and after nodes were replaced.
+func TestAWardOnOneComputerSurvivesAndGrows(t *testing.T) {
+	w, stick := newHomeWard(t), t.TempDir()
+	must.OK(t, os.Chmod(stick, 0o700))
+	testkit.Write(t, filepath.Join(w.home, "ward.yaml"), "version: 1\nname: home.example\nhost: 127.0.0.1\nqueriers: [{id: dr-a}]\n")
+	officer := []string{"--yes", "--officer-key", filepath.Join(stick, "dpo-1.key")}
+	if out := w.up("--proofs=false", "--base-port", fmt.Sprint(w.base), "--keys-to", stick); !strings.Contains(out, "All servers run on one computer.") {
+		t.Errorf("up does not say what is unprotected:\n%s", out)
+	}
+	ends(t, 2, "another statnet up is running", "up", "--dir", w.home)
+
+	window, _ := latest(30 * time.Minute)
+	w.enrol("gw-1", []string{"--patients", "p-0001,p-0002,p-0003"})
+	w.operate(append([]string{"roster", "approve", "gw-1", "--doctor", "dr-a"}, officer...)...)
+	patches := "patches:\n"
+	for i := 1; i <= 3; i++ {
+		patches += fmt.Sprintf("  - {id: patch-%d, patient: p-000%[1]d, source: {kind: synth, seed: %[1]d, history: 1h, live: true}}\n", i)
+	}
+	settings, _, _ := strings.Cut(string(testkit.Read(t, w.file("gw-1"))), "patches: []")
+	testkit.Write(t, w.file("gw-1"), settings+patches)
+	w.start("gw-1")
+	want := w.sums(t, window)
+
+	w.kill(w.process(), "gw-1") // the kernel kills the children of up
+	testkit.Write(t, filepath.Join(w.home, "ward.yaml"), "version: 1\nname: other.example\nhost: 127.0.0.1\n")
+	if out := w.up(); !strings.Contains(out, "ward.yaml differs") || !strings.Contains(out, "ready: home.example") {
+		t.Errorf("up with a changed file:\n%s", out)
+	}
+	if out, _, _ := run(t, "status", "--config", w.file("op-1"), "--output", "json"); !decode[*status.Cluster](t, out).HasLeader() {
+		t.Errorf("up is ready before the verifiers have a leader:\n%s", out)
+	}
+	w.start("gw-1")
+	must.Equal(t, w.sums(t, window).Sums, want.Sums)
+
+	w.enrol("v5", []string{"--replaces", "v4"}, "--listen", w.address(105), "--raft-listen", w.address(205))
+	must.OK(t, w.fleet.Spawn("v5", "verifier", "--config", w.file("v5")))
+	ends(t, 2, "add --yes", "roster", "approve", "v5", "--local", "--config", w.file("op-1"))
+	w.operate("roster", "approve", "v5", "--local", "--yes")
+	w.says("verifier/v4 has left the roster")
+	w.enrol("s4", []string{"--replaces", "s3"}, "--listen", w.address(4))
+	w.operate(append([]string{"roster", "approve", "s4", "--local"}, officer...)...)
+	w.says("server/s3 has left the roster")
+	w.start("s4")
+
+	w.fleet.Stop(w.process())
+	if out := w.up(); !strings.Contains(out, "starting 6 nodes") || !strings.Contains(out, "2 of 3 servers run on one computer.") {
+		t.Errorf("up after two replacements:\n%s", out)
+	}
+	must.Equal(t, w.sums(t, window).Sums, want.Sums)
+}
