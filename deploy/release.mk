@@ -1,4 +1,4 @@
-# Archives, Debian packages, releases and installation. The Makefile includes this file, and defines GO, VERSION, LDFLAGS and need.
+# Archives, Debian packages, container images, releases and installation. The Makefile includes this file, and defines GO, VERSION, LDFLAGS and need.
 # The rules need the GNU forms of tar, install and touch.
 
 PLATFORMS = linux-armv6 linux-armv7 linux-arm64 linux-amd64 windows-amd64 darwin-arm64 darwin-amd64
@@ -24,9 +24,10 @@ SBOMS    = $(PLATFORMS:%=sbom-%)
 TARBALLS = $(addprefix archive-,$(filter-out windows-%,$(PLATFORMS)))
 ZIPS     = $(addprefix archive-,$(filter windows-%,$(PLATFORMS)))
 DEBS     = $(patsubst linux-%,deb-%,$(filter linux-armv6 linux-arm64 linux-amd64,$(PLATFORMS)))
+IMAGES   = $(addprefix image-,$(filter linux-arm64 linux-amd64,$(PLATFORMS)))
 
-.PHONY: release release-check lintian vulncheck dist deb sbom pages install
-.PHONY: $(BINARIES) $(NOTICES) $(FOLDERS) $(SBOMS) $(TARBALLS) $(ZIPS) $(DEBS)
+.PHONY: release release-check lintian vulncheck dist deb image sbom pages install
+.PHONY: $(BINARIES) $(NOTICES) $(FOLDERS) $(SBOMS) $(TARBALLS) $(ZIPS) $(DEBS) $(IMAGES)
 
 # Every file in an archive or a package has the time of the commit.
 commit_time = $(shell git show -s --format=%ct 2>/dev/null || echo 0)
@@ -40,10 +41,10 @@ binary      = $(WORK)/statnet-$*$(exe)
 name        = statnet-$(VERSION)-$*
 members     = $(addprefix $(name)/,LICENSE THIRD-PARTY-NOTICES.txt statnet$(exe))
 
-release: ## build the archives, Debian packages, SBOMs and SHA256SUMS of this commit in dist/release
+release: ## build the archives, Debian packages, container images, SBOMs and SHA256SUMS of this commit in dist/release
 	rm -rf dist/release dist/release-work
 	mkdir -p dist/release
-	$(MAKE) dist deb sbom OUT=dist/release WORK=dist/release-work VERSION='$(VERSION)'
+	$(MAKE) dist deb image sbom OUT=dist/release WORK=dist/release-work VERSION='$(VERSION)'
 	rm -r dist/release-work
 	cd dist/release && LC_ALL=C sh -c 'sha256sum statnet*' > SHA256SUMS
 
@@ -68,6 +69,7 @@ vulncheck:
 
 dist: $(TARBALLS) $(ZIPS)
 deb: $(DEBS)
+image: $(IMAGES)
 sbom: $(SBOMS)
 
 # VERSION names the commit. The go command's own stamp would differ between checkouts of it.
@@ -100,6 +102,9 @@ $(ZIPS): archive-%: folder-%
 	mv $(WORK)/archive-$*.zip $(OUT)/$(name).zip
 	rm -r $(WORK)/$(name)
 
+$(IMAGES): image-%: binary-% notices-%
+	$(GO) run ./deploy/image -arch $(arch) -version '$(VERSION)' -time $(commit_time) $(binary) LICENSE $(WORK)/notices-$*.txt $(OUT)/$(name).oci.tar
+
 # The SBOM lists the modules that the binary's build information names. The tool detects licences in downloaded modules,
 # and warns that it cannot download statnet itself.
 $(SBOMS): sbom-%: binary-%
@@ -125,6 +130,7 @@ install: build pages ## install the program, services and manual pages below PRE
 	install -D -m 0644 $(WORK)/completion/statnet.bash $(DESTDIR)$(PREFIX)/share/bash-completion/completions/statnet
 	install -m 0644 deploy/systemd/*.service $(DESTDIR)/etc/systemd/system
 	install -m 0644 deploy/systemd/statnet-.service.d/common.conf $(DESTDIR)/etc/systemd/system/statnet-.service.d
+	install -D -m 0644 deploy/systemd/statnet-ward-.service.d/ward.conf $(DESTDIR)/etc/systemd/system/statnet-ward-.service.d/ward.conf
 	install -m 0644 deploy/systemd/bluetooth.service.d/statnet.conf $(DESTDIR)/etc/systemd/system/bluetooth.service.d
 	install -m 0644 deploy/systemd/statnet.sysusers $(DESTDIR)/etc/sysusers.d/statnet.conf
 	test -n "$(DESTDIR)" || sh deploy/deb/postinst configure "" $(PREFIX)/bin/statnet

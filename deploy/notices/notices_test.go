@@ -27,6 +27,7 @@ func TestEveryLinkedWorkHasItsNotice(t *testing.T) {
 		"statnet: ecg/rhythm/NOTICE\n":                 true,
 		"statnet: LICENSE\n":                           false,
 		"chromedp":                                     false, // only tests use it
+		"go-containerregistry":                         false, // only the release uses it
 		"third_party/svgpan":                           false, // in a linked module, but not linked
 	} {
 		if got := strings.Contains(text, part); got != want {

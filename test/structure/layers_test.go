@@ -116,6 +116,7 @@ var layers = []struct {
 	{"commands/...", append([]string{"roles/..."}, below...)},
 	{".", []string{"commands", "internal/cli"}},
 	{"deploy/notices", nil},
+	{"deploy/image", nil},
 	{"deploy/man", []string{"commands"}},    // writes the commands' manual pages
 	{"test/testkit", []string{"test/must"}}, // so that tests of every package may import it
 	{"test/must", nil},
@@ -144,6 +145,7 @@ var keepers = []struct {
 	{"github.com/godbus/dbus/...", []string{"ecg/ble/bluez/*.go", "test/bluez/*.go", "test/bluez/*/*.go"}, "one package talks to bluetoothd; the tests' strap is a client of its own"},
 	{"github.com/ldsec/lattigo/...", []string{"crypto/he/ring.go"}, "of a library that trusts its input only the ring is used, on polynomials that were checked"},
 	{"github.com/ldsec/lattigo/v2/bfv/...", nil, "it decrypts wrongly on 32-bit machines; tests compare with it on others"},
+	{"github.com/google/go-containerregistry/...", []string{"deploy/image/*.go"}, "it builds the release, and is no part of the program"},
 	{"math/rand", nil, "randomness is crypto/rand or an argument"},
 	{"math/rand/v2", []string{"wire/link.go", "ecg/synth/*.go", "ecg/rhythm/refit/*.go", "crypto/zk/sample.go"}, "randomness is crypto/rand or an argument; weak is enough for the jitter of a reconnection, for made-up hearts and training runs that must be repeatable, and for the made-up statements of a self-test"},
 }
