@@ -11,59 +11,16 @@ export long=${long:-}
 if [ "$1" = --long ]; then long=yes && shift; fi
 package=$(realpath "$1") next=$(realpath "$2") manual=$(realpath "$3")
 
-if [ $$ != 1 ]; then # all that follows ends with process 1 of its namespace
-	if ! groups=$(findmnt --noheadings --first-only --types cgroup2 --output TARGET) || ! unshare --cgroup --mount --net --pid --fork true; then
-		echo "skipped: root, namespaces and control groups v2 are needed"
-		[ "${CI:-}" != true ] || [ "$UID" != 0 ]
-		exit
-	fi
-	hash systemctl sudo ip pgrep jq 2> /dev/null || { apt-get update -qq && apt-get -o DPkg::Lock::Timeout=600 install -y -qq systemd sudo iproute2 procps jq > /dev/null; }
-	base=$(mktemp -d) cgroup=$(mktemp -d "$groups$(sed -n 's/^0:://p' /proc/self/cgroup)/statnet-XXXXXX")
-	trap 'rmdir "$base"; find "$cgroup" -depth -type d -delete' EXIT
-	base=$base cgroup=$cgroup unshare --mount --net --pid --fork --kill-child --mount-proc "$0" "$@"
-	exit
-fi
-[ -n "${cgroup:-}" ]
+# shellcheck source=test/quickstart/common.sh
+. "$(dirname "$0")/common.sh"
 
 nodes=(v1 v2 v3 v4 s1 s2 s3 gw-1 gw-2 gw-3)
 role() { case $1 in v*) echo verifier ;; s*) echo server ;; gw*) echo gateway ;; admin) echo issuer ;; esac }
-step() { echo "== $SECONDS s: $*"; }
 fail() {
 	echo "FAILED: $*"
 	for name in admin "${nodes[@]}"; do echo "-- $name" && inside "$name" journalctl --lines 8 --output cat --unit 'statnet-*'; done
 	exit 1
 } >&2
-
-# await COMMAND… repeats the command until it succeeds. Its output is in $base/said.
-await() {
-	local end=$((SECONDS + ${patience:-300}))
-	until "$@" > "$base/said" 2>&1; do
-		[ $SECONDS -lt $end ] || fail "waited in vain for: $*"$'\n'"$(cat "$base/said")"
-		sleep "${pause:-0.5}"
-	done
-}
-
-# refused CODE COMMAND… expects that exit code. The command's output is in $base/said.
-refused() {
-	local code=0
-	"${@:2}" > "$base/said" 2>&1 || code=$?
-	[ "$code" = "$1" ] || fail "exit code $code, want $1: ${*:2}"$'\n'"$(cat "$base/said")"
-}
-
-# block SECTION N prints the Nth block of commands under a heading of the manual, without comments.
-block() {
-	awk -v section="$1" -v want="$2" '
-		sub(/^#+ /, "") { wanted = $0 == section }
-		wanted && /^    / { n += !inside; inside = 1; if (n == want) { found = 1; sub(/ +#.*/, ""); print substr($0, 5) } next }
-		{ inside = 0 }
-		END { exit !found }' "$manual"
-}
-
-# install_on NAME PACKAGE SECTION installs it as that section says.
-install_on() {
-	cp "$2" "$base/homes/$1/statnet_any.deb"
-	on "$1" "$(block "$3" 1)" > "$base/$1/apt" 2>&1 || fail "$(cat "$base/$1/apt")"
-}
 
 # all_ok: the doctor sees every node ok, and none catching up.
 all_ok() { on dr-a "$(block 'Set up' 4 | grep status)" > "$base/status" && ! grep 'catching up' "$base/status"; }

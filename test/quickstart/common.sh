@@ -1,0 +1,50 @@
+# What run.sh and up.sh share. It runs the calling script again as process 1 of new namespaces, with the
+# same arguments. The script sets $manual before, and defines the function fail.
+# shellcheck shell=bash disable=SC2154
+
+if [ $$ != 1 ]; then # all that follows ends with process 1 of its namespace
+	if ! groups=$(findmnt --noheadings --first-only --types cgroup2 --output TARGET) || ! unshare --cgroup --mount --net --pid --fork true; then
+		echo "skipped: root, namespaces and control groups v2 are needed"
+		[ "${CI:-}" != true ] || [ "$UID" != 0 ]
+		exit
+	fi
+	hash systemctl sudo ip pgrep jq 2> /dev/null || { apt-get update -qq && apt-get -o DPkg::Lock::Timeout=600 install -y -qq systemd sudo iproute2 procps jq > /dev/null; }
+	base=$(mktemp -d) cgroup=$(mktemp -d "$groups$(sed -n 's/^0:://p' /proc/self/cgroup)/statnet-XXXXXX")
+	trap 'rmdir "$base"; find "$cgroup" -depth -type d -delete' EXIT
+	base=$base cgroup=$cgroup unshare --mount --net --pid --fork --kill-child --mount-proc "$0" "$@"
+	exit
+fi
+[ -n "${cgroup:-}" ]
+
+step() { echo "== $SECONDS s: $*"; }
+
+# await COMMAND… repeats the command until it succeeds. Its output is in $base/said.
+await() {
+	local end=$((SECONDS + ${patience:-300}))
+	until "$@" > "$base/said" 2>&1; do
+		[ $SECONDS -lt $end ] || fail "waited in vain for: $*"$'\n'"$(cat "$base/said")"
+		sleep "${pause:-0.5}"
+	done
+}
+
+# refused CODE COMMAND… expects that exit code. The command's output is in $base/said.
+refused() {
+	local code=0
+	"${@:2}" > "$base/said" 2>&1 || code=$?
+	[ "$code" = "$1" ] || fail "exit code $code, want $1: ${*:2}"$'\n'"$(cat "$base/said")"
+}
+
+# block SECTION N prints the Nth block of commands under a heading of the manual, without comments.
+block() {
+	awk -v section="$1" -v want="$2" '
+		sub(/^#+ /, "") { wanted = $0 == section }
+		wanted && /^    / { n += !inside; inside = 1; if (n == want) { found = 1; sub(/ +#.*/, ""); print substr($0, 5) } next }
+		{ inside = 0 }
+		END { exit !found }' "$manual"
+}
+
+# install_on NAME PACKAGE SECTION installs it as that section says.
+install_on() {
+	cp "$2" "$base/homes/$1/statnet_any.deb"
+	on "$1" "$(block "$3" 1)" > "$base/$1/apt" 2>&1 || fail "$(cat "$base/$1/apt")"
+}

@@ -1,0 +1,147 @@
+#!/usr/bin/env bash
+# Runs the manual's "Start a ward" on machines with a real systemd (machines.sh): from the package to a
+# result from two enrolled gateways, and the same numbers after every process was killed.
+#   up.sh [--long] PACKAGE.deb MANUAL.md
+# The patients are synthetic. Needs root.
+# The short form has no proofs. --long waits for the automatic ceremony, kills everything in its middle,
+# and then replaces two servers and three verifiers by other machines.
+set -euo pipefail
+trap "exit 130" INT TERM # which process 1 would ignore
+export long=${long:-}
+if [ "$1" = --long ]; then long=yes && shift; fi
+package=$(realpath "$1") manual=$(realpath "$2")
+
+# shellcheck source=test/quickstart/common.sh
+. "$(dirname "$0")/common.sh"
+
+names=(home gw-1 gw-2 dr-a ${long:+s4 s5 v5 v6 v7})
+fail() {
+	echo "FAILED: $*"
+	for name in "${names[@]}"; do echo "-- $name" && inside "$name" journalctl --lines 20 --output with-unit --unit 'statnet-*'; done
+	exit 1
+} >&2
+
+# shellcheck source=test/quickstart/machines.sh
+. "$(dirname "$0")/machines.sh"
+machines "${names[@]}"
+
+# line SECTION N TEXT prints the line with that text in a block of the manual.
+line() { block "$1" "$2" | grep -- "$3"; }
+says() { grep -- "$1" "$base/said" || fail "want \"$1\" in:"$'\n'"$(cat "$base/said")"; }
+running() { inside home systemctl list-units --state running --no-legend 'statnet-ward-*' | wc -l; }
+
+# join_gateway NAME PATIENT… follows the manual. The patches get half an hour of history, which no command gives them.
+join_gateway() {
+	local token patient patients="${*:2}"
+	token=$(on home "$(line 'Add a gateway' 1 token | sed "s/gw-1/$1/; s/p-0001.*/${patients// /,}/")")
+	on "$1" "$(line 'Add a gateway' 1 enroll | sed "s/TOKEN/$token/")" > /dev/null
+	on home "$(line 'Add a gateway' 1 approve | sed "s/gw-1/$1/")" > /dev/null
+	inside "$1" systemctl stop statnet-gateway
+	for patient in "${@:2}"; do on "$1" "$(line 'Add a gateway' 1 assign | sed "s/p-0001 ADDRESS/$patient --synthetic/")" > /dev/null; done
+	inside "$1" sed -i 's/live: true/history: 30m, &/' /etc/statnet/node.yaml
+	inside "$1" systemctl start statnet-gateway
+}
+
+# The second gateway's patients joined the cohort after their history, so the fixed window names its patients.
+end=$((($(date +%s) - 200) / 300 * 300))
+window="--from $(date -u -d "@$((end - 600))" +%FT%TZ) --to $(date -u -d "@$end" +%FT%TZ) $(echo --patient=p-000{1..4})"
+asker=home query=$(block 'Run a query' 1)
+
+# sums STATUS prints the sums of the fixed window, if both gateways answer and the result has that status.
+sums() {
+	on "$asker" "${query/--window 24h/$window} --timeout 5m --output json --quiet" > "$base/result" &&
+		jq --exit-status --compact-output --arg status "$1" 'select(.providers.included == 2 and .verification.status == $status) | .sums' "$base/result"
+}
+same_numbers() {
+	pause=20 await sums "$1" # the policy limits repeats
+	[ "$(tail -n 1 "$base/said")" = "$first" ] || fail "the sums were $first, and are now $(cat "$base/said")"
+}
+
+kill_everything() {
+	local name
+	for name in home gw-1 gw-2; do inside "$name" systemctl kill --signal KILL 'statnet-*'; done
+	on home "$(line 'Stop and start' 1 stop)"
+	[ "$(running)" = 0 ] || fail "services still run"
+	on home "$(line 'Stop and start' 1 'statnet up')" > "$base/said"
+	says '^ready'
+}
+
+# replace N OLD NEW HELPER… runs the manual's Nth replacement. The helpers are machines that must approve, too.
+replace() {
+	local steps token name
+	step "$3 replaces $2"
+	steps=$(block 'Grow to separate machines' "$1" | sed -E "s/replaces \w+/replaces OLD/; s/\b(s4|v5)\b/$3/g; s/OLD/$2/")
+	token=$(on home "$(grep token <<< "$steps")")
+	on "$3" "$(grep enroll <<< "$steps" | sed "s/TOKEN/$token/")" > /dev/null
+	on home "$(grep approve <<< "$steps")" | tail -n 2
+	for name in "${@:4}"; do on "$name" "sudo statnet roster approve $3 --yes" | tail -n 1; done
+	on home "$(grep 'statnet up' <<< "$steps")" > "$base/up"
+	grep "/$2 has left the roster" "$base/up" || fail "$(cat "$base/up")"
+	patience=900 await on home "sudo statnet status"
+}
+
+step "the package"
+installing=()
+for name in "${names[@]}"; do
+	install_on "$name" "$package" 'Start a ward' &
+	installing+=($!)
+done
+for pid in "${installing[@]}"; do wait "$pid"; done
+
+step "up"
+sed -n '/^```yaml/,/^```$/{/^```$/q; /^```/!p}' "$manual" | sed 's/192.168.1.10/10.78.0.1/' > "$base/homes/home/ward.yaml"
+on home "sudo install -d -m 0755 /media/usb"
+on home "$(block 'Start a ward' 2) $([ -n "$long" ] || echo --proofs=false)" | tee "$base/said"
+says 'All servers run on one computer' > /dev/null
+[ -z "$(inside home find /var/lib/statnet-ward -name root.key -o -name 'dpo-*')" ] || fail "the root key or an officer's key is still on the computer"
+[ "$(inside home ps -C statnet -o uid= | sort -u | grep -cvw 0)" = 8 ] || fail "the nodes do not have a user each"
+refused 2 on home "statnet status"
+says 'with sudo' > /dev/null
+
+step "two gateways"
+join_gateway gw-1 p-0001 p-0002 p-0003
+join_gateway gw-2 p-0004
+await on home "sudo statnet status"
+pause=20 await sums checked
+first=$(tail -n 1 "$base/said")
+on home "$query"
+
+step "everything is killed"
+if [ -n "$long" ]; then patience=1800 pause=5 await on home "(sudo statnet status || true) | grep -E 'setting up, step [1-9][0-9]'" && cat "$base/said"; fi
+kill_everything
+same_numbers checked
+
+step "the doctor's own computer"
+token=$(on home "$(line 'Run a query' 2 token)")
+on dr-a "$(line 'Run a query' 2 enroll | sed "s/TOKEN/$token/")" > /dev/null
+on home "$(line 'Run a query' 2 approve)" > /dev/null
+asker=dr-a query=$(line 'Run a query' 2 'statnet query')
+
+step "an update restarts the nodes"
+pid() { inside home systemctl show --value --property MainPID statnet-ward-server@s1; }
+was=$(pid)
+on home "sudo dpkg --install statnet_any.deb" > /dev/null
+restarted() { [[ $(pid) != @("$was"|0) ]]; }
+await restarted
+if [ -z "$long" ]; then
+	same_numbers checked
+	step "all as the manual says"
+	exit
+fi
+
+step "the ceremony ends"
+patience=3600 pause=10 await on home "sudo statnet status --output json | jq --exit-status '.proofs != \"none\"'"
+patience=900 same_numbers verified
+both_verified() { on dr-a "$query" > "$base/answer" && grep '^gateways *2 of 2' "$base/answer" && grep '^verified' "$base/answer"; }
+patience=900 pause=30 await both_verified
+cat "$base/answer"
+
+replace 1 s3 s4
+replace 1 s2 s5 s4
+replace 2 v4 v5
+replace 2 v3 v6
+replace 2 v2 v7 v5
+[ "$(running)" = 3 ] || fail "the computer runs $(running) services, want v1, s1 and the issuer"
+if grep 'one computer' "$base/up"; then fail "up still warns of the shared computer"; fi
+same_numbers verified
+step "all as the manual says"
