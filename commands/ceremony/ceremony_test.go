@@ -85,6 +85,16 @@ func TestFirstRound(t *testing.T) {
 	}
 }
 
+func TestHelpOmitsTheSingleSteps(t *testing.T) {
+	var listed []string
+	for _, c := range Command().Commands() {
+		if c.IsAvailableCommand() {
+			listed = append(listed, c.Name())
+		}
+	}
+	must.Equal(t, listed, []string{"insecure", "install", "run", "verify"})
+}
+
 // TestInstallTestKeys checks that test keys are marked as such, and can be installed only before
 // the first start.
 func TestInstallTestKeys(t *testing.T) {

@@ -9,9 +9,6 @@ import (
 	"time"
 
 	"statnet/commands/status"
-	"statnet/internal/node/contributor"
-	"statnet/test/level"
-	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -66,49 +63,4 @@ func (c *cluster) proven(t *testing.T, length time.Duration) []string {
 		return fmt.Errorf("no second key, or no heartbeats accepted through %v\n%s%s", to, out, errs)
 	})
 	return window
-}
-
-// TestCeremony follows the automatic ceremony of a new cluster at full size, with a power cut in its
-// middle. The hour before the keys existed gives the same value with proofs as without.
-func TestCeremony(t *testing.T) {
-	level.SkipUnlessLong(t, "a trusted setup of full size")
-	c := deploy(t, "--gateways", "1", "--servers", "3", "--verifiers", "4", "--patients", "3")
-	nodes := []string{"v1", "v2", "v3", "v4", "s1", "s2", "s3", "gw-1"}
-	for _, n := range append(nodes, "dr-a") {
-		testkit.Edit(t, c.file(n), func(was []byte) []byte { return append(was, "proofs: {ceremony: auto}\n"...) })
-	}
-	began := time.Now()
-	c.start(nodes...)
-	window, _ := latest(30 * time.Minute)
-	mean := append([]string{"--stat", "mean", "--timeout", "10m"}, window...)
-	before := c.query(t, 0, "", mean...)
-	must.Equal(t, before.Verification.Status, "checked")
-
-	const phase2 = 3*7 + 2 // the second turn of the fourth round
-	c.awaitCeremony(t, func(s status.Cluster) bool { return s.Ceremony != nil && s.Ceremony.Step >= phase2 })
-	c.kill(nodes...)
-	c.start(nodes...)
-	c.awaitCeremony(t, func(s status.Cluster) bool { return s.Proofs == "full" && s.Ceremony == nil && s.Keys == "" })
-	t.Logf("the ceremony took %s", time.Since(began).Round(time.Second))
-
-	c.proven(t, 30*time.Minute)
-	after := c.query(t, 0, "", append(mean, "--reverify")...)
-	must.Equal(t, after.Verification.Status, "verified")
-	must.Equal(t, after.Value, before.Value)
-}
-
-// awaitCeremony waits until the status satisfies done. It fails as soon as the ceremony needs an operator.
-func (c *cluster) awaitCeremony(t *testing.T, done func(status.Cluster) bool) {
-	t.Helper()
-	ctx := testkit.Within(t, 2*time.Hour)
-	for tick := time.Tick(5 * time.Second); ; <-tick {
-		out, _, _ := run(t, "status", "--config", c.file("dr-a"), "--output", "json")
-		s := decode[status.Cluster](t, out)
-		if done(s) {
-			return
-		}
-		if ctx.Err() != nil || s.Ceremony != nil && s.Ceremony.State != contributor.Running {
-			t.Fatalf("the ceremony does not finish\n%s", out)
-		}
-	}
 }

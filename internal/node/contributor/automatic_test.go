@@ -95,7 +95,7 @@ type wardNode struct {
 	stop         func()
 }
 
-const s1, v1, v2 = "server/s1", "verifier/v1", "verifier/v2"
+const s1, v1, v2, op1 = "server/s1", "verifier/v1", "verifier/v2", "operator/op-1"
 
 func newWard(t *testing.T) *ward {
 	t.Helper()
@@ -106,7 +106,7 @@ func newWard(t *testing.T) *ward {
 	w := &ward{t: t, ledger: l.Live(), origin: l.State.Origin(), created: time.UnixMilli(int64(l.NowMS)), set: toySetting(t), nodes: map[string]*wardNode{}}
 	w.history.Store(uint32(wire.HistoryProvable))
 	written := wardtest.Write(t, provision.Spec{Servers: 1, Verifiers: 2, Gateways: 1, Patients: 1}) // for its certificates
-	for _, path := range []string{s1, v1, v2} {
+	for _, path := range []string{s1, v1, v2, op1} {
 		w.nodes[path] = &wardNode{opened: wardtest.Open(t, written, filepath.Base(path)), address: testkit.Address(t)}
 	}
 	return w
@@ -119,6 +119,11 @@ func (w *ward) client(from, to string) *wire.CeremonyClient {
 	d := w.nodes[from].opened.Dialer
 	d.SetAddress(to, w.nodes[to].address)
 	return d.Ceremony(to)
+}
+
+func (w *ward) coordinator(path, dir string) *Coordinator {
+	return &Coordinator{Dir: dir, Origin: w.origin, Signer: fsmtest.Signer(path), Setting: w.setting, Submit: w.ledger.Serve().Submit, Print: func(string) {},
+		Dial: func(m config.Member) *wire.CeremonyClient { return w.client(path, m.Path()) }}
 }
 
 // start runs nodes with nothing but the files of their earlier runs.
@@ -134,10 +139,7 @@ func (w *ward) start(paths ...string) {
 			Gateway: func(string) (wire.AttachedGateway, bool) {
 				return wire.AttachedGateway{History: wire.History(w.history.Load())}, true
 			},
-			Coordinator: func(dir string) *Coordinator {
-				return &Coordinator{Dir: dir, Origin: w.origin, Signer: signer, Setting: w.setting, Submit: w.ledger.Serve().Submit, Print: func(string) {},
-					Dial: func(m config.Member) *wire.CeremonyClient { return w.client(path, m.Path()) }}
-			},
+			Coordinator: func(dir string) *Coordinator { return w.coordinator(path, dir) },
 		})
 		lis, err := net.Listen("tcp", n.address)
 		must.OK(w.t, err)
@@ -292,6 +294,24 @@ func TestProofsDoNotBeginOverOldHistory(t *testing.T) {
 			must.Equal(t, len(w.transcript().Entries), 0)
 		})
 	}
+}
+
+// TestAnOperatorTurnsProofsOnWhereTheyAreBlocked does what status advises for a cluster with old history.
+func TestAnOperatorTurnsProofsOnWhereTheyAreBlocked(t *testing.T) {
+	w := newWard(t)
+	w.history.Store(uint32(wire.HistoryTooOld))
+	w.start(s1, v2, v1)
+	w.awaitProgress("blocked")
+	co, cluster := w.coordinator(op1, t.TempDir()), w.nodes[v1].cluster()
+	keys, err := co.Run(t.Context(), cluster)
+	must.OK(t, err)
+	from := uint64(w.created.Unix()) / record.WindowGrain * record.WindowGrain
+	var body *record.RosterBody
+	w.ledger.View(func(s *fsm.State) { body, err = keys.Activation(s, from) })
+	must.OK(t, err)
+	_, err = co.Activate(t.Context(), cluster, keys, body)
+	must.OK(t, err)
+	w.ledger.View(func(s *fsm.State) { must.Equal(t, s.ProofsFrom(), from) })
 }
 
 // TestWhatAVerifierMayNotAsk covers the requests that a node grants an operator, but not a verifier.

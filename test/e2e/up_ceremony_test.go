@@ -1,0 +1,88 @@
+//go:build e2e && linux
+
+package e2e
+
+import (
+	"encoding/hex"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"testing"
+	"time"
+
+	"statnet/commands/status"
+	"statnet/config"
+	"statnet/internal/node/contributor"
+	"statnet/test/level"
+	"statnet/test/must"
+	"statnet/test/program"
+	"statnet/test/testkit"
+)
+
+// TestCeremony follows the automatic ceremony of a trial at full size, with a power cut in its middle.
+// The day before the keys existed gives the same sums with proofs as without.
+func TestCeremony(t *testing.T) {
+	level.SkipUnlessLong(t, "a trusted setup of full size")
+	w, began := newHomeWard(t), time.Now()
+	w.startTrial()
+	window, to := latest(24 * time.Hour)
+	variance := append([]string{"query", "--config", w.file("dr-a"), "--output", "json", "--stat", "variance", "--timeout", "3m"}, window...)
+	out, _ := succeeds(t, variance...)
+	before := parse(t, out)
+	must.Equal(t, before.Verification.Status, "checked")
+	before.of(t, 2, 4)
+
+	const phase2 = 3*7 + 2 // the second turn of the fourth round
+	w.awaitStatus(func(s status.Cluster) bool { return s.Ceremony != nil && s.Ceremony.Step >= phase2 })
+	w.kill(w.process())
+	w.up()
+	w.awaitStatus(func(s status.Cluster) bool { return s.Proofs == "full" && s.Ceremony == nil && s.Keys == "" })
+	t.Logf("the ceremony has ended after %s", time.Since(began).Round(time.Second))
+
+	w.awaitStatus(func(s status.Cluster) bool { return !hasGatewayBehind(s, to.Add(-23*time.Hour)) })
+	if out, errs, code := run(t, variance...); code == 3 { // a result during the backlog is whole, or says that it is not
+		t.Logf("during the backlog: %s", errs)
+		must.Equal(t, parse(t, out).Partial != nil, true)
+	} else {
+		must.Equal(t, parse(t, out).Sums, before.Sums)
+	}
+
+	w.awaitStatus(func(s status.Cluster) bool { return !hasGatewayBehind(s, to) })
+	t.Logf("the day is proven after %s", time.Since(began).Round(time.Second))
+	out, _ = succeeds(t, append(variance, "--reverify")...)
+	after := parse(t, out)
+	must.Equal(t, after.Verification.Status, "verified")
+	must.Equal(t, after.Sums, before.Sums)
+
+	data := filepath.Join(w.dir, "v1", "data")
+	out, errs, code := program.Run(time.Hour, binary, "ceremony", "verify", filepath.Join(data, contributor.AutomaticDir), "--cluster", filepath.Join(w.dir, "cluster.yaml"))
+	var manifest []byte
+	if _, err := fmt.Sscanf(out, "manifest %x", &manifest); code != 0 || err != nil {
+		t.Fatalf("ceremony verify = %d\n%s%s", code, out, errs)
+	}
+	testkit.Read(t, data, "proofs", hex.EncodeToString(manifest), "manifest.json")
+}
+
+// hasGatewayBehind reports whether a gateway's accepted commitments end before a time.
+func hasGatewayBehind(s status.Cluster, to time.Time) bool {
+	return slices.ContainsFunc(s.Nodes, func(n status.Node) bool {
+		through, _ := time.Parse(time.RFC3339, n.Committed)
+		return n.Role == config.RoleGateway && through.Before(to)
+	})
+}
+
+// awaitStatus waits until the status satisfies done. It fails as soon as the ceremony needs an operator.
+func (w *homeWard) awaitStatus(done func(status.Cluster) bool) {
+	w.t.Helper()
+	ctx := testkit.Within(w.t, 2*time.Hour)
+	for tick := time.Tick(5 * time.Second); ; <-tick {
+		out, _, _ := run(w.t, "status", "--config", w.file("dr-a"), "--output", "json")
+		s := decode[status.Cluster](w.t, out)
+		if done(s) {
+			return
+		}
+		if ctx.Err() != nil || s.Ceremony != nil && s.Ceremony.State != contributor.Running {
+			w.t.Fatalf("the ward does not get there\n%s", out)
+		}
+	}
+}
