@@ -83,7 +83,7 @@ func (f *Follower) watchRosterVerifiers(ctx context.Context, eg *errgroup.Group)
 				continue // one source per verifier: diagnoseMismatch would count it twice
 			}
 			number++
-			f.log.Info("following a verifier added by a ROSTER", "verifier", v.ID, "address", v.Address, "source", src.number)
+			f.log.Log(ctx, f.rosterLogLevel(), "following a verifier added by a ROSTER", "verifier", v.ID, "address", v.Address, "source", src.number)
 			eg.Go(func() error { return f.watchSource(ctx, src) })
 		}
 		if err := f.replica.Await(ctx, func() bool { return f.replica.Tree.Size() > size }); err != nil {

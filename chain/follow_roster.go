@@ -3,6 +3,7 @@ package chain
 import (
 	"context"
 	"fmt"
+	"log/slog"
 
 	"statnet/chain/fsm"
 	"statnet/chain/internal/ledger"
@@ -46,7 +47,16 @@ func (f *Follower) verifyAcrossRosters(ctx context.Context, src ledger.Source, d
 		return s, fmt.Errorf("root of %d leaves: %w", cp.Size, merkle.ErrProof)
 	}
 	if s, err = fsm.PolicyAt(f.replica.Origin, lists, cp.Size).Verify(data); err == nil {
-		f.log.Info("verifiers changed", "size", s.Size, "signers", s.Signers)
+		f.log.Log(ctx, f.rosterLogLevel(), "verifiers changed", "size", s.Size, "signers", s.Signers)
 	}
 	return s, err
+}
+
+// rosterLogLevel returns the level at which a change of verifiers is logged. A copy without a file
+// belongs to a command, and would report every past change each time it reads the ledger.
+func (f *Follower) rosterLogLevel() slog.Level {
+	if f.cfg.File == "" {
+		return slog.LevelDebug
+	}
+	return slog.LevelInfo
 }
