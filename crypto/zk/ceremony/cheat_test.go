@@ -128,7 +128,7 @@ func TestACheatInPhase1NamesItsAuthor(t *testing.T) {
 		n, challenge := int(f.set.domain()), challengeOf(c.t.last(), name)
 		fresh := func() *powers { return newPowers(n) }
 		cheats := pointCheats(name, fresh)
-		cheats["begun anew: update of τ"] = rewrite(name, fresh, func(p *powers) { *p = *firstPowers(n, randomUpdate(phase1Factors, challenge)) })
+		cheats["restarted: update of τ"] = rewrite(name, fresh, func(p *powers) { *p = *firstPowers(n, randomUpdate(phase1Factors, challenge)) })
 		cheats["all at infinity: update of τ"] = rewrite(name, fresh, func(p *powers) { p.apply(update{factors: make(fr.Vector, phase1Factors), proofs: p.proofs}) })
 		cheats["one exponent doubled everywhere: successive powers"] = rewrite(name, fresh, func(p *powers) {
 			for _, point := range []*g1{&p.tau[2], &p.tau[n+1], &p.alpha[2], &p.beta[2]} {

@@ -137,10 +137,10 @@ func tamperings(set *Setting, ms []member, version int) map[string]tampering {
 	}
 	if version == 2 {
 		own = map[string]tampering{
-			"phase 1 begun anew": signed(restart("phase1/02-server-s2.bin", func(string) ([]byte, error) {
+			"phase 1 restarted": signed(restart("phase1/02-server-s2.bin", func(string) ([]byte, error) {
 				return contributePhase1(nil, set.domain())
 			})),
-			"phase 2 begun anew": signed(restart("phase2/large/02-server-s2.bin", func(dir string) ([]byte, error) {
+			"phase 2 restarted": signed(restart("phase2/large/02-server-s2.bin", func(dir string) ([]byte, error) {
 				start, err := os.ReadFile(filepath.Join(dir, "phase2/large/00-start.bin"))
 				if err != nil {
 					return nil, err
