@@ -57,8 +57,8 @@ func (e Event) Priority() event.Priority {
 	return e.timed().Priority()
 }
 
-// Urgent reports whether the event ranks above a long tachycardia.
-func (e Event) Urgent() bool { return e.Priority() < event.PriorityTachycardia }
+// Urgent reports whether the event ranks above AF and a long tachycardia.
+func (e Event) Urgent() bool { return e.Priority() < event.PriorityAF }
 
 // ByUrgency orders events by priority, then the longer one first, then the earlier one.
 func ByUrgency(a, b Event) int {

@@ -25,12 +25,14 @@ const (
 	Irregular
 	SignalLost
 	Artefact
+	AtrialFibrillation
+	SupraventricularTachycardia
 
 	Kinds = iota // how many there are
 )
 
 var names = [Kinds]string{"ventricular_fibrillation", "asystole", "ventricular_tachycardia", "pause", "bradycardia", "tachycardia",
-	"irregular", "signal_lost", "artefact"}
+	"irregular", "signal_lost", "artefact", "atrial_fibrillation", "supraventricular_tachycardia"}
 
 // String returns the name that JSON uses.
 func (k Kind) String() string {
@@ -59,7 +61,7 @@ func (k *Kind) UnmarshalText(text []byte) error {
 // Thresholds of rate, 1/min.
 const (
 	BradycardiaBelow = 40
-	VentricularFrom  = 100 // a ventricular rhythm is a tachycardia
+	VentricularFrom  = 100 // a ventricular or supraventricular run is a tachycardia
 	TachycardiaFrom  = 120 // for LongTachycardia
 	UrgentFrom       = 150 // a tachycardia counts after Sustained
 )
@@ -69,7 +71,7 @@ const (
 	PauseOver       = 3 * time.Second // of lost signal and artefact, too
 	MinFibrillation = 6 * time.Second
 	MinAsystole     = 10 * time.Second
-	Sustained       = 30 * time.Second // ventricular tachycardia; the least of bradycardia and urgent tachycardia
+	Sustained       = 30 * time.Second // ventricular tachycardia; the least of bradycardia, urgent tachycardia and AF
 	LongTachycardia = 5 * time.Minute
 )
 
@@ -98,15 +100,17 @@ const (
 	PriorityBradycardia
 	PriorityUrgentTachycardia
 	PriorityNonSustainedVT
+	PriorityAF
 	PriorityTachycardia
 	PriorityIrregular
+	PrioritySVT            // a fast, sustained one is an urgent tachycardia, too
 	PriorityDisturbedPause // the signal moved so much in it that the heart may have beaten
 	PrioritySignalLost
 	PriorityArtefact
 )
 
 var priorities = [Kinds]Priority{PriorityFibrillation, PriorityAsystole, PrioritySustainedVT, PriorityPause, PriorityBradycardia,
-	PriorityTachycardia, PriorityIrregular, PrioritySignalLost, PriorityArtefact}
+	PriorityTachycardia, PriorityIrregular, PrioritySignalLost, PriorityArtefact, PriorityAF, PrioritySVT}
 
 // Priority returns the rank of the event. A ventricular tachycardia that was not seen to end ranks as sustained.
 func (e Event) Priority() Priority {
@@ -124,11 +128,24 @@ func ByUrgency(a, b Event) int {
 	return cmp.Or(cmp.Compare(a.Priority(), b.Priority()), cmp.Compare(b.Duration(), a.Duration()), cmp.Compare(a.From, b.From))
 }
 
-// Epoch is what the analysis of the ECG found in five minutes.
+// Scope says which events an analysis looked for.
+type Scope uint8
+
+// The scopes.
+const (
+	ECGWithoutAtrial Scope = iota // all but AF and supraventricular ectopy, as in notes of version 2
+	WholeECG                      // all
+	IntervalsOnly                 // only AF, because the source has no ECG
+)
+
+// Epoch is what the analysis of the rhythm found in five minutes.
 type Epoch struct {
 	Number           int64   // Unix seconds / 300
 	Events           []Event // cut at the epoch's bounds, by From; a piece at a bound may be too short to count alone
 	VentricularBeats []int64 // ascending
+
+	Scope                 Scope
+	SupraventricularBeats []int64 // ascending
 }
 
 // Summary is what the notes of an epoch keep of it.
@@ -136,6 +153,9 @@ type Summary struct {
 	Events           []Event      // the most urgent ones, by From
 	Totals           [Kinds]Total // of all events, listed or not
 	VentricularBeats int
+
+	Scope                 Scope
+	SupraventricularBeats int
 }
 
 // Total adds up the events of one kind.

@@ -8,8 +8,9 @@ import (
 
 // The longest interruptions that do not end an event, µs.
 const (
-	rateBridge  = int64(10 * time.Second / time.Microsecond) // bradycardia and tachycardia
-	shortBridge = int64(time.Second / time.Microsecond)      // ventricular rhythms; an event and the unread time after it
+	rateBridge   = int64(10 * time.Second / time.Microsecond) // bradycardia, tachycardia and AF
+	unreadBridge = int64(4 * time.Minute / time.Microsecond)  // AF, if the time was not read; less than an epoch
+	shortBridge  = int64(time.Second / time.Microsecond)      // ventricular rhythms; an event and the unread time after it
 )
 
 // Join makes whole events of the pieces that epochs reported, and only then applies the thresholds
@@ -32,6 +33,8 @@ func Join(pieces []Event) []Event {
 		lasting(Sustained, merge(of[Bradycardia], within(rateBridge))),
 		joinTachycardia(of[Tachycardia]),
 		merge(of[Irregular], within(0)),
+		joinAtrialFibrillation(of[AtrialFibrillation], slices.Concat(of[SignalLost], of[Artefact])),
+		merge(of[SupraventricularTachycardia], within(0)),
 		lasting(PauseOver, merge(of[SignalLost], within(0))),
 		lasting(PauseOver, merge(of[Artefact], within(0))))
 	slices.SortStableFunc(out, func(a, b Event) int { return cmp.Compare(a.From, b.From) })
@@ -93,6 +96,26 @@ func joinTachycardia(pieces []Event) []Event {
 		}
 	}
 	return out
+}
+
+// joinAtrialFibrillation joins pieces between which no other rhythm was seen, so that neither artefact nor
+// the restart of a gateway divides an episode. The time between the pieces does not count towards its minimum.
+func joinAtrialFibrillation(pieces, unread []Event) []Event {
+	pieces, unread = merge(pieces, within(0)), merge(unread, within(0))
+	joins := func(e, next Event) bool {
+		gap := next.From - e.To
+		return gap <= unreadBridge && gap-covered(unread, e.To, next.From) <= rateBridge
+	}
+	return slices.DeleteFunc(merge(pieces, joins), func(e Event) bool { return covered(pieces, e.From, e.To) < Sustained.Microseconds() })
+}
+
+// covered returns how many µs of [from, to) lie in events, which ascend and do not overlap.
+func covered(events []Event, from, to int64) (us int64) {
+	i, _ := slices.BinarySearchFunc(events, from, func(e Event, at int64) int { return cmp.Compare(e.To, at) })
+	for ; i < len(events) && events[i].From < to; i++ {
+		us += min(events[i].To, to) - max(events[i].From, from)
+	}
+	return us
 }
 
 // within returns the rule that joins pieces at most so many µs apart.

@@ -6,7 +6,7 @@ import (
 )
 
 var titles = [Kinds]string{"Suspected ventricular fibrillation or flutter", "Asystole", "Suspected VT", "Pause", "Bradycardia", "Tachycardia",
-	"Possible AF", "No signal", "Artefact"}
+	"Possible AF", "No signal", "Artefact", "Suspected AF", "Supraventricular tachycardia"}
 
 // Title returns the clinical name of all events of the kind.
 func (k Kind) Title() string {

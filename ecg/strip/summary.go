@@ -22,7 +22,9 @@ const (
 	Slots = 16
 
 	// SummarySize is the length of an encoded summary.
-	SummarySize = 1 + Slots*slotSize + event.Kinds*3 + 2
+	SummarySize = 1 + Slots*slotSize + version2Kinds*3 + 2
+
+	version2Kinds = 9 // notes of version 2 know the kinds up to event.Artefact
 
 	slotSize = 6
 	tick     = 10_000 // µs: the resolution of a slot's times
@@ -57,7 +59,7 @@ func roundToSlot(e event.Event, begin int64) (_ event.Event, ok bool) {
 	e.From, e.To = begin+from/tick*tick, begin+(to+tick-1)/tick*tick
 	e.Rate = min(max(e.Rate, 0), maxBPM)
 	e.Continued, e.Continues = e.Continued && e.From == begin, e.Continues && e.To == begin+epochUs
-	return e, from < to && e.Kind < event.Kinds
+	return e, from < to && e.Kind < version2Kinds
 }
 
 // fillSlots returns the events that get a slot.
@@ -121,7 +123,7 @@ func EncodeSummary(s *event.Summary) []byte {
 		b = binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint16(b, uint16(v>>32)), uint32(v))
 	}
 	b = append(b, make([]byte, (Slots-len(s.Events))*slotSize)...)
-	for _, t := range s.Totals {
+	for _, t := range s.Totals[:version2Kinds] {
 		b = binary.BigEndian.AppendUint16(append(b, byte(t.Count)), uint16(t.Seconds))
 	}
 	return binary.BigEndian.AppendUint16(b, uint16(s.VentricularBeats))
@@ -133,7 +135,7 @@ func DecodeSummary(b []byte, epoch int64) (*event.Summary, error) {
 		return nil, fmt.Errorf("read events of %d bytes: %w", len(b), ErrFormat)
 	}
 	s, begin := &event.Summary{VentricularBeats: int(binary.BigEndian.Uint16(b[SummarySize-2:]))}, epoch*epochUs
-	for kind := range s.Totals {
+	for kind := range version2Kinds {
 		t := b[1+Slots*slotSize+3*kind:]
 		s.Totals[kind] = event.Total{Count: int(t[0]), Seconds: int(binary.BigEndian.Uint16(t[1:]))}
 	}
