@@ -29,6 +29,9 @@ type PatientCourse struct {
 	VentricularBeats uint64       `json:"ventricular_beats"` // in those epochs
 	UnreadSeconds    uint64       `json:"unread_seconds"`    // of the window: no signal, artefact, Absences and Elsewhere
 
+	AF                    *AFSummary `json:"atrial_fibrillation"`    // null if no epoch was searched for AF
+	SupraventricularBeats uint64     `json:"supraventricular_beats"` // see [FiveMinutes.AtrialAnalysed]
+
 	Absences  []Absence   `json:"absences,omitempty"`  // oldest first
 	Elsewhere []Elsewhere `json:"elsewhere,omitempty"` // likewise
 }
@@ -75,14 +78,26 @@ type FiveMinutes struct {
 	ECGAnalysed      bool   `json:"ecg_analysed"`
 	VentricularBeats uint64 `json:"ventricular_beats"`
 	RateUnreliable   bool   `json:"rate_unreliable,omitempty"` // ventricular rhythm, asystole, artefact or a flat signal falsify HeartRate
+
+	AFAnalysed            bool   `json:"af_analysed"` // it was searched for AF, in the ECG or in the RR intervals
+	AFSeconds             uint64 `json:"af_seconds"`
+	AFReadableSeconds     uint64 `json:"af_readable_seconds"`
+	SupraventricularBeats uint64 `json:"supraventricular_beats"`
 }
+
+// AtrialAnalysed reports whether the epoch was searched for supraventricular beats and tachycardia.
+func (f FiveMinutes) AtrialAnalysed() bool { return f.ECGAnalysed && f.AFAnalysed }
 
 // Epoch is one epoch's contribution to a patient's totals.
 type Epoch struct {
 	Number int64 // Unix seconds / EpochSeconds
 	Totals
-	ECG *event.Summary // nil if its ECG was not searched for events
+	ECG *event.Summary // nil if it was not searched for events
 }
+
+func (e Epoch) ecgAnalysed() bool { return e.ECG != nil && e.ECG.Scope != event.IntervalsOnly }
+
+func (e Epoch) afAnalysed() bool { return e.ECG != nil && e.ECG.Scope != event.ECGWithoutAtrial }
 
 func epochStart(number int64) time.Time { return time.Unix(number*EpochSeconds, 0).UTC() }
 
@@ -95,9 +110,10 @@ func CourseOf(patient, gateway string, epochs []Epoch) PatientCourse {
 	regular := int64(0) // first epoch after the last irregular one
 	for _, e := range epochs {
 		five := FiveMinutes{From: epochStart(e.Number), HeartRate: rateOf(e.Totals), Beats: e.N + e.REJ, ObservedSeconds: e.OBS,
-			Analysable: e.Analysable > 0, Irregular: e.Irregular > 0, Pauses: e.Pauses, RateUnreliable: e.rateUnreliable()}
-		if e.ECG != nil {
-			five.ECGAnalysed, five.VentricularBeats = true, uint64(e.ECG.VentricularBeats)
+			Analysable: e.Analysable > 0, Irregular: e.Irregular > 0, Pauses: e.Pauses, RateUnreliable: e.rateUnreliable(), AFAnalysed: e.afAnalysed()}
+		if e.ecgAnalysed() {
+			five.ECGAnalysed, five.VentricularBeats, five.SupraventricularBeats = true, uint64(e.ECG.VentricularBeats), uint64(e.ECG.SupraventricularBeats)
+			c.SupraventricularBeats += five.SupraventricularBeats
 			c.AnalysedSeconds, c.VentricularBeats = c.AnalysedSeconds+EpochSeconds, c.VentricularBeats+five.VentricularBeats
 		}
 		c.FiveMinutes = append(c.FiveMinutes, five)

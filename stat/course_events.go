@@ -10,28 +10,30 @@ import (
 
 const epochMicros = EpochSeconds * 1_000_000
 
-// FindEvents sets the events of a course over the window [from, to), with their totals and the time
+// FindEvents sets the events of a course over the window [from, to), with their totals, its AF and the time
 // that was not read. epochs are those given to [CourseOf]; without them, as for a result that an
 // older build stored, all events come from FiveMinutes and Pauses.
 func (c *PatientCourse) FindEvents(epochs []Epoch, from, to time.Time) {
-	c.Events, c.EventTotals, c.UnreadSeconds = []Event{}, []EventTotal{}, 0
+	c.Events, c.EventTotals, c.UnreadSeconds, c.AF = []Event{}, []EventTotal{}, 0, nil
 	if c.Missing != "" {
 		return
 	}
-	s := eventSearch{course: c, from: from.UnixMicro(), to: to.UnixMicro(), summaries: map[int64]*event.Summary{}}
+	s := eventSearch{course: c, from: from.UnixMicro(), to: to.UnixMicro(), summaries: map[int64]*event.Summary{}, searched: map[int64]*event.Summary{}}
 	for _, e := range epochs {
-		if e.ECG != nil {
+		if e.ecgAnalysed() {
 			s.summaries[e.Number] = e.ECG
+		}
+		if e.afAnalysed() {
+			s.searched[e.Number] = e.ECG
 		}
 	}
 	s.collectEpochs()
 	s.collectPauses()
-	s.collectIrregular()
+	s.pieces = append(s.pieces, findIrregular(c.FiveMinutes)...)
 	joined := event.Join(s.pieces)
 	event.MarkOpenEnds(joined, s.from, s.to)
-	for _, e := range joined {
-		c.Events = append(c.Events, Event{Kind: e.Kind, From: time.UnixMicro(e.From).UTC(), To: time.UnixMicro(e.To).UTC(),
-			HeartRate: e.Rate, BeganEarlier: e.Continued, Ongoing: e.Continues, Source: s.sourceOf(e)})
+	for _, e := range append(joined, s.findAF()...) {
+		c.Events = append(c.Events, newEvent(e, s.sourceOf(e)))
 	}
 	c.EventTotals = s.totals()
 	slices.SortStableFunc(c.Events, ByUrgency)
@@ -41,7 +43,8 @@ func (c *PatientCourse) FindEvents(epochs []Epoch, from, to time.Time) {
 type eventSearch struct {
 	course    *PatientCourse
 	from, to  int64
-	summaries map[int64]*event.Summary // by epoch
+	summaries map[int64]*event.Summary // of the epochs whose ECG was analysed
+	searched  map[int64]*event.Summary // of those that were searched for AF
 	pieces    []event.Event
 }
 
@@ -65,7 +68,7 @@ func (s *eventSearch) collectEpochs() {
 		}
 		read += int64(max(EpochSeconds-summary.Totals[event.SignalLost].Seconds-summary.Totals[event.Artefact].Seconds, 0))
 		for _, p := range summary.Events {
-			if p.Kind != event.Irregular {
+			if p.Kind != event.Irregular && p.Kind != event.AtrialFibrillation {
 				s.pieces = append(s.pieces, p)
 			}
 		}
@@ -132,31 +135,6 @@ func isEndOfPause(p event.Event) bool {
 	return (p.Kind == event.Pause || p.Kind == event.Asystole) && p.Continued && p.Duration() <= event.PauseOver
 }
 
-// collectIrregular adds the episodes of irregular rhythm. Epochs with an unreliable rate neither
-// begin nor end one: ventricular fibrillation and artefact look irregular in the sums, too.
-func (s *eventSearch) collectIrregular() {
-	five := s.course.FiveMinutes
-	first, last := -1, -1
-	closeEpisode := func() {
-		if first >= 0 {
-			rate, _ := meanRate(five[first : last+1]).Float()
-			s.pieces = append(s.pieces, event.Event{Kind: event.Irregular, From: five[first].From.UnixMicro(),
-				To: five[last].From.UnixMicro() + epochMicros, Rate: int(math.Round(rate)), Continued: true})
-		}
-	}
-	for i, f := range five {
-		if !f.Irregular || f.RateUnreliable {
-			continue
-		}
-		if first < 0 || epochOf(f.From)-epochOf(five[last].From) > episodeEnd {
-			closeEpisode()
-			first = i
-		}
-		last = i
-	}
-	closeEpisode()
-}
-
 // sourceOf returns FromECG if the gateway analysed the ECG of all epochs that an event touches.
 func (s *eventSearch) sourceOf(e event.Event) string {
 	noted := func(p Pause) bool { return p.NoECG && p.From.UnixMicro() == e.From }
@@ -164,7 +142,11 @@ func (s *eventSearch) sourceOf(e event.Event) string {
 		return FromSums
 	}
 	for k := e.From / epochMicros; k*epochMicros < e.To; k++ {
-		if s.summaries[k] == nil {
+		switch {
+		case s.summaries[k] != nil:
+		case e.Kind == event.AtrialFibrillation:
+			return FromIntervals
+		default:
 			return FromSums
 		}
 	}
@@ -188,9 +170,12 @@ func (s *eventSearch) totals() []EventTotal {
 			lasted[kind] += time.Duration(t.Seconds) * time.Second
 		}
 	}
+	if af := s.course.AF; af != nil { // a piece without a slot is not an episode, and unread time is not AF
+		all[event.AtrialFibrillation].Unlisted, lasted[event.AtrialFibrillation] = 0, time.Duration(af.Seconds)*time.Second
+	}
 	out := []EventTotal{}
 	for kind, t := range all {
-		t.Kind, t.Count, t.Seconds = event.Kind(kind), t.Count+t.Unlisted, uint64(lasted[kind].Round(time.Second)/time.Second)
+		t.Kind, t.Count, t.Seconds = event.Kind(kind), t.Count+t.Unlisted, roundSeconds(lasted[kind])
 		if t.Count > 0 {
 			out = append(out, t)
 		}

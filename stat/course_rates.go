@@ -14,13 +14,23 @@ const (
 
 // rateUnreliable reports whether the analysis of the ECG shows that the epoch's beats were not counted right.
 func (e Epoch) rateUnreliable() bool {
-	if e.ECG == nil {
+	if !e.ecgAnalysed() {
 		return false
 	}
 	t := e.ECG.Totals
 	unobserved := EpochSeconds - int(min(e.OBS, EpochSeconds))
 	return t[event.VentricularFibrillation].Count > 0 || t[event.Asystole].Count > 0 || t[event.VentricularTachycardia].Seconds >= unreliableVT ||
-		2*t[event.Artefact].Seconds > EpochSeconds-t[event.SignalLost].Seconds || t[event.SignalLost].Seconds-unobserved >= unreliableFlat
+		2*t[event.Artefact].Seconds > EpochSeconds-t[event.SignalLost].Seconds || t[event.SignalLost].Seconds-unobserved >= unreliableFlat ||
+		e.rejectionsUnexplained()
+}
+
+// rejectionsUnexplained reports whether most intervals were rejected and too few remain to judge the rhythm,
+// while a tenth of the signal looks like artefact. The detector then counts other waves as beats, such as tall
+// T waves. AF and ectopic beats, which cost up to three intervals each, explain rejections and keep their rate.
+func (e Epoch) rejectionsUnexplained() bool {
+	t, ectopic := e.ECG.Totals, uint64(e.ECG.VentricularBeats+e.ECG.SupraventricularBeats)
+	return e.REJ > e.N+3*ectopic && e.M < MinRhythmPairs &&
+		10*uint64(t[event.Artefact].Seconds) >= e.OBS && 2*uint64(t[event.AtrialFibrillation].Seconds) < e.OBS
 }
 
 // MeanRate returns the heart rate to report, 1/min: that of all beats, without the epochs
@@ -58,4 +68,15 @@ func (c PatientCourse) VentricularShare() (share float64, ok bool) {
 		}
 	}
 	return float64(c.VentricularBeats) / float64(max(beats, 1)), beats > 0
+}
+
+// SupraventricularShare is like [PatientCourse.VentricularShare] for supraventricular beats.
+func (c PatientCourse) SupraventricularShare() (share float64, ok bool) {
+	var beats uint64
+	for _, f := range c.FiveMinutes {
+		if f.AtrialAnalysed() {
+			beats += max(f.Beats, f.SupraventricularBeats)
+		}
+	}
+	return float64(c.SupraventricularBeats) / float64(max(beats, 1)), beats > 0
 }

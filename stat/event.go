@@ -10,8 +10,9 @@ import (
 
 // Sources of an event.
 const (
-	FromECG  = "ecg"              // the gateway's analysis of the signal
-	FromSums = "five_minute_sums" // wholly or partly from means of five minutes, noted pauses and missing epochs
+	FromECG       = "ecg"              // the gateway's analysis of the signal
+	FromSums      = "five_minute_sums" // wholly or partly from means of five minutes, noted pauses and missing epochs
+	FromIntervals = "intervals"        // AF, wholly or partly from the RR intervals of a source without ECG
 )
 
 // Event is a timed finding in a patient's course.
@@ -33,6 +34,11 @@ type EventTotal struct {
 	Count    uint64     `json:"count"`
 	Seconds  uint64     `json:"seconds"`
 	Unlisted uint64     `json:"unlisted,omitempty"` // the part of Count that had no slot
+}
+
+func newEvent(e event.Event, source string) Event {
+	return Event{Kind: e.Kind, From: time.UnixMicro(e.From).UTC(), To: time.UnixMicro(e.To).UTC(),
+		HeartRate: e.Rate, BeganEarlier: e.Continued, Ongoing: e.Continues, Source: source}
 }
 
 // timed returns the event as a value of package event.
@@ -103,7 +109,7 @@ func (c PatientCourse) StripOf(e Event) (best *ECG) {
 	if e.Untimed > 0 {
 		return nil
 	}
-	exact := e.Source == FromECG || e.Kind == event.Pause || e.Kind == event.Asystole
+	exact := e.Source != FromSums || e.Kind == event.Pause || e.Kind == event.Asystole
 	var most int64
 	for i, s := range c.ECG {
 		shown := overlap(s.From.UnixMicro(), s.End().UnixMicro(), e.timed())

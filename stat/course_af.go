@@ -1,0 +1,151 @@
+package stat
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"statnet/ecg/event"
+)
+
+// AFSummary describes a patient's atrial fibrillation (AF) in the epochs that were searched for it beat by
+// beat. Unread time within an episode is a part of its duration, but neither of Seconds nor of ReadableSeconds.
+type AFSummary struct {
+	Burden          Decimal `json:"burden"` // AF time over readable time, 0 to 1; null if no time was readable
+	Seconds         uint64  `json:"seconds"`
+	ReadableSeconds uint64  `json:"readable_seconds"`
+	Episodes        uint64  `json:"episodes"`
+	LongestSeconds  uint64  `json:"longest_seconds"`
+	HeartRate       int     `json:"heart_rate,omitempty"` // mean in AF, 1/min
+
+	UntimedSeconds    uint64 `json:"untimed_seconds,omitempty"` // the part of Seconds that had no slot and may belong to further episodes
+	UnsearchedSeconds uint64 `json:"unsearched_seconds"`        // recorded in other epochs, where only irregular rhythm is known
+}
+
+// LongestAF returns the longest episode of AF; nil if there is none.
+func (c PatientCourse) LongestAF() *Event {
+	if i := slices.IndexFunc(c.Events, func(e Event) bool { return e.Kind == event.AtrialFibrillation }); i >= 0 {
+		return &c.Events[i]
+	}
+	return nil
+}
+
+// UnsearchedSeconds returns the recorded time that was not searched for AF.
+func (c PatientCourse) UnsearchedSeconds() (n uint64) {
+	for _, f := range c.FiveMinutes {
+		if !f.AFAnalysed && !f.HeartRate.Absent() {
+			n += f.ObservedSeconds
+		}
+	}
+	return n
+}
+
+// afSlack is how much readable time an epoch may have beside AF and still be in AF throughout.
+const afSlack = 10 * time.Second
+
+// afEpoch is the part within the window of an epoch that was searched for AF.
+type afEpoch struct {
+	five     *FiveMinutes
+	pieces   []event.Event // of AF
+	unread   []event.Event
+	readable time.Duration
+	unlisted time.Duration // AF that had no slot
+	solid    bool          // pieces of AF or of unread time had no slot, but the totals leave no room for another rhythm
+}
+
+func (s *eventSearch) newAFEpoch(f *FiveMinutes, summary *event.Summary) afEpoch {
+	from, to := max(f.From.UnixMicro(), s.from), min(f.From.UnixMicro()+epochMicros, s.to)
+	rest := unlisted(summary)
+	a := afEpoch{five: f, unlisted: time.Duration(rest[event.AtrialFibrillation].Seconds) * time.Second}
+	for _, p := range summary.Events {
+		switch p.From, p.To = max(p.From, from), min(p.To, to); {
+		case p.From >= p.To:
+		case p.Kind == event.AtrialFibrillation:
+			a.pieces = append(a.pieces, p)
+		case p.Kind.Unread():
+			a.unread = append(a.unread, p)
+		}
+	}
+	unlistedUnread := time.Duration(rest[event.SignalLost].Seconds+rest[event.Artefact].Seconds) * time.Second
+	a.readable = max(a.timeRead(event.Event{From: from, To: to})-unlistedUnread, 0)
+	inAF := a.unlisted
+	for _, p := range a.pieces {
+		inAF += a.timeRead(p)
+	}
+	a.solid = a.unlisted+unlistedUnread > 0 && inAF+afSlack >= a.readable
+	return a
+}
+
+// timeRead returns the duration of a piece without the listed unread time in it.
+func (a afEpoch) timeRead(p event.Event) time.Duration {
+	d := p.Duration()
+	for _, u := range a.unread {
+		d -= time.Duration(overlap(p.From, p.To, u)) * time.Microsecond
+	}
+	return max(d, 0)
+}
+
+// findAF returns the episodes of AF, by time, and sets the course's figures of AF. It joins them apart from the
+// other events, because the gaps of a source without ECG count for AF alone.
+func (s *eventSearch) findAF() []event.Event {
+	var epochs []afEpoch
+	pieces := slices.DeleteFunc(slices.Clone(s.pieces), func(p event.Event) bool { return !p.Kind.Unread() })
+	for i, f := range s.course.FiveMinutes {
+		if summary := s.searched[epochOf(f.From)]; summary != nil {
+			a := s.newAFEpoch(&s.course.FiveMinutes[i], summary)
+			epochs, pieces = append(epochs, a), append(append(pieces, a.pieces...), a.unread...)
+			if a.solid { // the time without a slot must not divide the episode
+				pieces = append(pieces, event.Event{Kind: event.Artefact, From: f.From.UnixMicro(), To: f.From.UnixMicro() + epochMicros})
+			}
+		}
+	}
+	if epochs == nil {
+		return nil
+	}
+	joined := event.Join(pieces)
+	event.MarkOpenEnds(joined, s.from, s.to)
+	episodes := slices.DeleteFunc(joined, func(e event.Event) bool { return e.Kind != event.AtrialFibrillation })
+	s.course.AF = summariseAF(epochs, episodes)
+	s.course.AF.UnsearchedSeconds = s.course.UnsearchedSeconds()
+	return episodes
+}
+
+// summariseAF adds up the pieces that belong to episodes, and notes each epoch's share in its FiveMinutes.
+// Pieces without a slot count where their epoch has an episode.
+func summariseAF(epochs []afEpoch, episodes []event.Event) *AFSummary {
+	var total, readable, untimed, longest time.Duration
+	var beats, rated int64 // rate times ms, and the ms that have a rate
+	for _, a := range epochs {
+		var inAF time.Duration
+		for _, p := range a.pieces {
+			if !isPartOf(episodes, p) {
+				continue
+			}
+			d := a.timeRead(p)
+			if inAF += d; p.Rate > 0 {
+				beats, rated = beats+int64(p.Rate)*d.Milliseconds(), rated+d.Milliseconds()
+			}
+		}
+		if inAF > 0 {
+			if inAF = min(inAF+a.unlisted, a.readable); !a.solid {
+				untimed += min(a.unlisted, inAF)
+			}
+		}
+		a.five.AFSeconds, a.five.AFReadableSeconds = roundSeconds(inAF), roundSeconds(a.readable)
+		total, readable = total+inAF, readable+a.readable
+	}
+	for _, e := range episodes {
+		longest = max(longest, e.Duration())
+	}
+	return &AFSummary{Burden: decimal(fraction(roundSeconds(total), roundSeconds(readable))), Seconds: roundSeconds(total),
+		ReadableSeconds: roundSeconds(readable), Episodes: uint64(len(episodes)), LongestSeconds: roundSeconds(longest),
+		HeartRate: int((beats + rated/2) / max(rated, 1)), UntimedSeconds: roundSeconds(untimed)}
+}
+
+// isPartOf reports whether a piece lies within one of the episodes, which ascend.
+func isPartOf(episodes []event.Event, p event.Event) bool {
+	i, _ := slices.BinarySearchFunc(episodes, p.To, func(e event.Event, to int64) int { return cmp.Compare(e.To, to) })
+	return i < len(episodes) && episodes[i].From <= p.From
+}
+
+func roundSeconds(d time.Duration) uint64 { return uint64(d.Round(time.Second) / time.Second) }
