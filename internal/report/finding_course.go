@@ -58,6 +58,7 @@ func FindingOf(c stat.PatientCourse, window time.Duration) CourseFinding {
 	if IsMissing(c) {
 		return findingOfMissing(c, window)
 	}
+	c = c.ForDisplay()
 	f := CourseFinding{Doubt: limitationOf(c, window), NotRead: describeUnread(c, window), Absences: describeAbsences(c, window), Elsewhere: describeElsewhere(c, window),
 		NotSought: describeNotAssessed(c), Pauses: c.Total(event.Pause).Count + c.Total(event.Asystole).Count}
 	f.selectEvents(c)

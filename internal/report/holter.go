@@ -20,12 +20,15 @@ type Holter struct {
 
 	// Settled reports whether the reader already knows an event, which is then drawn in grey. It may be nil.
 	Settled func(stat.Event) bool
+	// Verdict returns the reader's verdict on an event, for the list of events; "" if there is none. It may be nil.
+	Verdict func(stat.Event) string
 
 	needsLook map[stat.Event]bool
 }
 
 // HolterOf returns the report of a course over the window [from, to).
 func HolterOf(c stat.PatientCourse, from, to time.Time) Holter {
+	c = c.ForDisplay()
 	h := Holter{PatientCourse: c, Finding: FindingOf(c, to.Sub(from)), From: from.Local(), To: to.Local(), needsLook: map[stat.Event]bool{}}
 	for _, e := range h.Finding.Events {
 		h.needsLook[e] = true

@@ -73,6 +73,9 @@ func (h Holter) eventLine(e stat.Event, panes []pane) EventLine {
 	if e.Untimed > 0 || e.Duration() >= stat.EpochSeconds*time.Second {
 		line.When = h.clock(e.From) + "–" + h.clock(e.To)
 	}
+	if h.Verdict != nil && h.Verdict(e) != "" {
+		line.Text += " (" + h.Verdict(e) + ")"
+	}
 	if strip := h.StripOf(e); strip != nil {
 		p := panes[slices.IndexFunc(panes, func(p pane) bool { return p.strip == strip })] // every strip has a pane
 		line.Number, line.Target = p.Number, p.id

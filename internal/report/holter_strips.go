@@ -110,6 +110,11 @@ func (h Holter) drawPane(p pane) Pane {
 	for _, e := range p.leads {
 		out.Kinds = append(out.Kinds, e.Kind.String())
 	}
+	for _, e := range h.Finding.Events {
+		if p.strip == nil && e == *p.event || p.strip != nil && h.StripOf(e) == p.strip {
+			out.Events = append(out.Events, e)
+		}
+	}
 	if p.strip != nil && drawable(*p.strip) {
 		s := h.chartStrip(*p.strip, p.id+"-trace", p.title)
 		s = p.printedPart(s)

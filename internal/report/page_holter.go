@@ -4,6 +4,7 @@ import (
 	"html/template"
 
 	"statnet/internal/report/chart"
+	"statnet/stat"
 )
 
 // HolterSection is one patient's part of a Holter report. The dashboard and the saved report show
@@ -45,7 +46,8 @@ type Pane struct {
 	Number int
 	Name   string // short, for the list of panes
 	Title  string
-	Kinds  []string // of the findings that this pane shows first
+	Kinds  []string     // of the findings that this pane shows first
+	Events []stat.Event // that need a look and whose strip this is; without a strip, the one that it shows
 	Look   bool
 	ECG    template.HTML // at every gain; empty if there is no strip
 	Gain   int           // shown first, mm/mV
