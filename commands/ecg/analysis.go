@@ -27,19 +27,22 @@ const (
 //	samples, beats ─▶ rhythm.Analyzer ─┬─▶ epochs ─▶ stat.PatientCourse
 //	beats, seconds ─▶ sums ────────────┘
 type analysis struct {
-	analyzer  *rhythm.Analyzer // nil for a list of intervals
+	analyzer  *rhythm.Analyzer         // nil for a list of intervals
+	intervals *rhythm.IntervalAnalyzer // takes its place then
 	length    int64
-	keepBeats bool // fill ventricular
+	keepBeats bool // fill ventricular and supraventricular
 
-	epochs      map[int64]*stat.Epoch
-	pauses      []stat.Pause // between beats; a course uses them where it has no analysis of the ECG
-	ventricular []int64
-	beats       uint64
-	before      ecg.Beat
-	taken       int64 // the analyzer's epochs have been taken until then
+	epochs                        map[int64]*stat.Epoch
+	pauses                        []stat.Pause // between beats; a course uses them where it has no analysis of the ECG
+	ventricular, supraventricular []int64
+	beats                         uint64
+	before                        ecg.Beat
+	taken                         int64 // the analyzer's epochs have been taken until then
 }
 
-func newAnalysis() *analysis { return &analysis{epochs: map[int64]*stat.Epoch{}} }
+func newAnalysis() *analysis {
+	return &analysis{intervals: rhythm.NewIntervalAnalyzer(), epochs: map[int64]*stat.Epoch{}}
+}
 
 func (a *analysis) epochAt(at int64) *stat.Epoch {
 	k := max(at, 0) / epochUs
@@ -100,13 +103,18 @@ func (a *analysis) addListed(b ecg.Beat) {
 		}
 	}
 	a.addBeat(b)
+	a.intervals.Beat(b)
 	a.length = b.At
 }
 
 func (a *analysis) takeEpochs(until int64) {
 	a.taken = until
-	for _, found := range a.analyzer.Take(until) {
-		s := &event.Summary{VentricularBeats: len(found.VentricularBeats)}
+	a.addEpochs(a.analyzer.Take(until))
+}
+
+func (a *analysis) addEpochs(epochs []event.Epoch) {
+	for _, found := range epochs {
+		s := &event.Summary{Scope: found.Scope, VentricularBeats: len(found.VentricularBeats), SupraventricularBeats: len(found.SupraventricularBeats)}
 		var lasted [event.Kinds]time.Duration
 		for _, e := range found.Events {
 			if e.To >= a.length { // the analyzer reports the rest of the last epoch as lost signal
@@ -120,6 +128,7 @@ func (a *analysis) takeEpochs(until int64) {
 		a.epochAt(found.Number * epochUs).ECG = s
 		if a.keepBeats {
 			a.ventricular = append(a.ventricular, found.VentricularBeats...)
+			a.supraventricular = append(a.supraventricular, found.SupraventricularBeats...)
 		}
 	}
 }
@@ -137,6 +146,7 @@ func (a *analysis) endSamples() (ventricular int) {
 
 // finish returns the events and totals of the whole recording; for an ECG, after endSamples.
 func (a *analysis) finish() stat.PatientCourse {
+	a.addEpochs(a.intervals.Take(math.MaxInt64))
 	var epochs []stat.Epoch
 	for _, k := range slices.Sorted(maps.Keys(a.epochs)) {
 		a.epochs[k].CountRhythm()

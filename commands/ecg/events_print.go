@@ -19,12 +19,13 @@ const maxEventsPerKind = 10
 // eventsReport is the result of `ecg events`. The times of its course count from Unix time 0.
 type eventsReport struct {
 	stat.PatientCourse
-	record      string
-	start       time.Time // zero if unknown; in year 0 if only the time of day is known
-	length      time.Duration
-	hasECG      bool
-	ventricular []int64
-	finding     report.CourseFinding
+	record  string
+	start   time.Time // zero if unknown; in year 0 if only the time of day is known
+	length  time.Duration
+	hasECG  bool
+	finding report.CourseFinding
+
+	ventricular, supraventricular []int64
 }
 
 func newEventsReport(record string, start time.Time, a *analysis) eventsReport {
@@ -34,7 +35,7 @@ func newEventsReport(record string, start time.Time, a *analysis) eventsReport {
 	}
 	unclocked := r.PatientCourse // the finding would write the onset of the signal in the reader's time zone
 	unclocked.Events = slices.DeleteFunc(slices.Clone(r.Events), func(e stat.Event) bool { return e.Kind == event.SignalLost })
-	r.ventricular, r.finding = a.ventricular, report.FindingOf(unclocked, r.length)
+	r.ventricular, r.supraventricular, r.finding = a.ventricular, a.supraventricular, report.FindingOf(unclocked, r.length)
 	return r
 }
 
@@ -72,24 +73,34 @@ type totalValue struct {
 }
 
 type eventsValue struct {
-	Schema       string       `json:"schema"`
-	Record       string       `json:"record"`
-	From         string       `json:"from"` // ecg or list
-	Start        string       `json:"start,omitempty"`
-	DurationS    float64      `json:"duration_s"`
-	UnreadS      uint64       `json:"unread_s"`
-	Beats        uint64       `json:"beats"`
-	MeanRate     stat.Decimal `json:"mean_hr_bpm"`
-	Events       []eventValue `json:"events"`
-	Totals       []totalValue `json:"totals"`
-	Ventricular  []float64    `json:"ventricular_beats_s"` // null if they were not looked for
-	NotLookedFor string       `json:"not_looked_for"`
-	Warnings     []string     `json:"warnings,omitempty"`
-	Note         string       `json:"note"`
+	Schema           string          `json:"schema"`
+	Record           string          `json:"record"`
+	From             string          `json:"from"` // ecg or list
+	Start            string          `json:"start,omitempty"`
+	DurationS        float64         `json:"duration_s"`
+	UnreadS          uint64          `json:"unread_s"`
+	Beats            uint64          `json:"beats"`
+	MeanRate         stat.Decimal    `json:"mean_hr_bpm"`
+	Events           []eventValue    `json:"events"`
+	Totals           []totalValue    `json:"totals"`
+	Ventricular      []float64       `json:"ventricular_beats_s"`      // null if they were not looked for
+	Supraventricular []float64       `json:"supraventricular_beats_s"` // likewise
+	AF               *stat.AFSummary `json:"atrial_fibrillation"`
+	NotLookedFor     string          `json:"not_looked_for"`
+	Warnings         []string        `json:"warnings,omitempty"`
+	Note             string          `json:"note"`
 }
 
 // secondsOf rounds microseconds to whole milliseconds, in seconds.
 func secondsOf(us int64) float64 { return float64((us+500)/1000) / 1000 }
+
+func beatSeconds(times []int64) []float64 {
+	out := make([]float64, len(times))
+	for i, at := range times {
+		out[i] = secondsOf(at)
+	}
+	return out
+}
 
 func (r eventsReport) eventValue(e stat.Event) eventValue {
 	v := eventValue{Kind: e.Kind, StartS: secondsOf(e.From.UnixMicro()), EndS: secondsOf(e.To.UnixMicro()),
@@ -105,7 +116,7 @@ func (r eventsReport) eventValue(e stat.Event) eventValue {
 
 func (r eventsReport) value() eventsValue {
 	v := eventsValue{Schema: "statnet.events.v1", Record: r.record, From: "list", DurationS: secondsOf(r.length.Microseconds()), UnreadS: r.UnreadSeconds,
-		Beats: r.Beats, MeanRate: r.MeanRate(), Events: []eventValue{}, Totals: []totalValue{}, NotLookedFor: r.finding.NotSought, Note: disclaimer}
+		Beats: r.Beats, MeanRate: r.MeanRate(), AF: r.AF, Events: []eventValue{}, Totals: []totalValue{}, NotLookedFor: r.finding.NotSought, Note: disclaimer}
 	if !r.start.IsZero() {
 		v.Start = r.formatTime(time.UnixMicro(0))
 	}
@@ -116,10 +127,7 @@ func (r eventsReport) value() eventsValue {
 		v.Totals = append(v.Totals, totalValue{t.Kind, t.Count, t.Seconds})
 	}
 	if r.hasECG {
-		v.From, v.Ventricular = "ecg", make([]float64, len(r.ventricular))
-		for i, at := range r.ventricular {
-			v.Ventricular[i] = secondsOf(at)
-		}
+		v.From, v.Ventricular, v.Supraventricular = "ecg", beatSeconds(r.ventricular), beatSeconds(r.supraventricular)
 	}
 	return v
 }
@@ -138,6 +146,7 @@ func (r eventsReport) csv() cli.Rows {
 
 // table lists the most urgent events of each kind and totals the rest.
 func (r eventsReport) table() cli.Rows {
+	r.PatientCourse = r.ForDisplay()
 	rows := cli.Rows{Lead: []string{r.overview(), ""}, Head: []string{"events, most urgent first"}}
 	var listed [event.Kinds]int
 	for _, e := range r.Events {

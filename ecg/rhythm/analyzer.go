@@ -18,7 +18,7 @@ import (
 type Analyzer struct {
 	stream     *measure.Stream
 	classifier Classifier
-	done       []event.Epoch
+	done       finished
 }
 
 // NewAnalyzer returns an analyser for samples of about the given rate. state is what State returned
@@ -45,16 +45,22 @@ func (a *Analyzer) Beat(b ecg.Beat) { a.stream.Beat(b) }
 // that no earlier beat follows. Time of such an epoch without samples is signal_lost.
 func (a *Analyzer) Take(until int64) []event.Epoch {
 	a.stream.Flush(until)
-	n := 0
-	for n < len(a.done) && (a.done[n].Number+1)*measure.Epoch*1_000_000 <= until {
+	return a.done.take(until)
+}
+
+// finished holds the analysed epochs that have not been taken yet.
+type finished []event.Epoch
+
+func (f *finished) take(until int64) []event.Epoch {
+	all, n := *f, 0
+	for n < len(all) && (all[n].Number+1)*epochUs <= until {
 		n++
 	}
 	if n == 0 {
 		return nil
 	}
-	out := a.done[:n:n]
-	a.done = append([]event.Epoch(nil), a.done[n:]...)
-	return out
+	*f = append(finished(nil), all[n:]...)
+	return all[:n:n]
 }
 
 // State returns the patient's dominant beat, about 180 bytes to keep across restarts; nil if none is

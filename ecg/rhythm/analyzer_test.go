@@ -63,7 +63,7 @@ func onTime(ms int) int64 { return t0 + int64(ms)*1000 }
 // The digests pin the arithmetic: they are the same on every platform. The first changes with the
 // features, the second also with the rules and with every refit.
 func TestKnownAnswer(t *testing.T) {
-	const wantFeatures, wantEvents = "9e6cab6b77781850", "fa9d4763330a6a89"
+	const wantFeatures, wantEvents = "9e6cab6b77781850", "4b2ba3edf9dff8f6"
 	features, events := sha256.New(), sha256.New()
 	var c rhythm.Classifier
 	s := measure.NewStream(250_000, func(w *measure.Window) {
@@ -137,7 +137,7 @@ func TestTinyInput(t *testing.T) {
 	if got := a.Take(t0 + epochUs - 1); got != nil {
 		t.Errorf("before the epoch's end: got %v", got)
 	}
-	want := []event.Epoch{{Number: t0 / epochUs, Events: []event.Event{{Kind: event.SignalLost, From: t0, To: t0 + epochUs, Continued: true, Continues: true}}}}
+	want := []event.Epoch{{Number: t0 / epochUs, Scope: event.WholeECG, Events: []event.Event{{Kind: event.SignalLost, From: t0, To: t0 + epochUs, Continued: true, Continues: true}}}}
 	must.Equal(t, a.Take(t0+epochUs), want)
 	if got := a.Take(math.MaxInt64); got != nil {
 		t.Errorf("the second time: got %v", got)

@@ -31,6 +31,7 @@ type carried struct {
 	next        int64       // the epoch that may continue it
 	ventricular bool        // a ventricular rhythm
 	still       *standstill // nil for none
+	afLead      int32       // the evidence for AF where the next window begins
 }
 
 // analysis is the work on one window.
@@ -40,6 +41,7 @@ type analysis struct {
 	model         *Model
 	before, after carried
 	rhythms       []span // ventricular ones
+	atrial        []span // atrial fibrillation
 	lastAsystole  *standstill
 	shocks        []span // while the baseline recovers from one
 	events        []event.Event
@@ -58,17 +60,32 @@ func (c *Classifier) Score(w *measure.Window) (s Scores) {
 
 // Classify returns the events of a window's epoch.
 func (c *Classifier) Classify(w *measure.Window) event.Epoch {
-	a := &analysis{Window: w, Scores: c.Score(w), model: cmp.Or(c.Model, &fitted), after: carried{next: w.Epoch + 1}}
-	if c.last.next == w.Epoch {
-		a.before = c.last
-	}
+	a := c.begin(w)
+	a.Scores = c.Score(w)
 	a.findVentricular()
 	a.findGaps()
 	a.findArtefact()
 	a.findRates()
+	a.findAtrialFibrillation()
+	epoch := c.finish(a, event.WholeECG)
+	epoch.VentricularBeats = a.ventricularBeats()
+	return epoch
+}
+
+// begin starts the analysis of a window with what the epoch before it left.
+func (c *Classifier) begin(w *measure.Window) *analysis {
+	a := &analysis{Window: w, model: cmp.Or(c.Model, &fitted), after: carried{next: w.Epoch + 1}}
+	if c.last.next == w.Epoch {
+		a.before = c.last
+	}
+	return a
+}
+
+// finish keeps what the next epoch continues, and returns the events.
+func (c *Classifier) finish(a *analysis, scope event.Scope) event.Epoch {
 	c.last = a.after
 	slices.SortStableFunc(a.events, func(x, y event.Event) int { return cmp.Compare(x.From, y.From) })
-	return event.Epoch{Number: w.Epoch, Events: a.events, VentricularBeats: a.ventricularBeats()}
+	return event.Epoch{Number: a.Epoch, Events: a.events, Scope: scope}
 }
 
 // report adds the part of an event that lies in the epoch.

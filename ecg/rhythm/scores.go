@@ -10,6 +10,7 @@ type Model struct {
 	Beat         Network // is this beat ventricular?
 	Rhythm       Network // is this second in a ventricular tachycardia or fibrillation?
 	Fibrillation Network // if so, is it fibrillation or flutter?
+	Atrial       Network // is this interval in atrial fibrillation?
 }
 
 // Scores are the outputs of a Model for one window: logarithms of odds, in 1/measure.One. The

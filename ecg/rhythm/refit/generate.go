@@ -17,6 +17,7 @@ func generate(m *rhythm.Model) ([]byte, error) {
 	writeNetwork(&b, "Beat", m.Beat)
 	writeNetwork(&b, "Rhythm", m.Rhythm)
 	writeNetwork(&b, "Fibrillation", m.Fibrillation)
+	writeNetwork(&b, "Atrial", m.Atrial)
 	b.WriteString("}\n")
 	return format.Source(b.Bytes())
 }

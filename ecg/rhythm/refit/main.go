@@ -28,7 +28,7 @@ func main() {
 
 func run(dataDir, output string, folds int, report io.Writer) error {
 	if dataDir == "" {
-		return errors.New("set STATNET_DATA to the directory that holds events/ and ecg/")
+		return errors.New("set STATNET_DATA to the directory that holds events/, ecg/, af/ and atrial/")
 	}
 	if folds == 1 || folds < 0 {
 		return fmt.Errorf("-folds %d: must be 0 or at least 2, e.g. 5", folds)
@@ -37,10 +37,15 @@ func run(dataDir, output string, folds int, report io.Writer) error {
 	if err != nil {
 		return err
 	}
+	atrial, err := loadAtrialRecords(dataDir)
+	if err != nil {
+		return err
+	}
 	models := fitFolds(all, folds)
+	models.all.Atrial = fitAtrial(atrial, folds)
 	printFigures(report, all, models)
-	if output == "" {
-		return nil
+	if err := printAtrialFigures(report, atrial, models); err != nil || output == "" {
+		return err
 	}
 	source, err := generate(models.all)
 	if err != nil {

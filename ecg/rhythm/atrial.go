@@ -1,0 +1,109 @@
+package rhythm
+
+import (
+	"statnet/ecg"
+	"statnet/ecg/event"
+	"statnet/ecg/rhythm/measure"
+)
+
+// The evidence for atrial fibrillation (AF) is a logarithm of odds, in 1/measure.One.
+const (
+	maxEvidence = 4 * one  // of one interval
+	afBias      = one / 4  // taken from every interval
+	changeCost  = 10 * one // of an onset or an end
+
+	pWaveFrom, pWaveWeight = one / 5, 10 // P waves that correlate better count against AF
+
+	afBridge = 30 * hz // the longest time without usable intervals within a piece
+)
+
+// interval is an RR interval that can show whether the atria fibrillate.
+type interval struct {
+	span
+	ms    int32
+	pWave int32 // how well the P wave before its last beat repeats, 1/one; 0 without an ECG
+}
+
+// findAtrialFibrillation reports AF in an ECG.
+func (a *analysis) findAtrialFibrillation() {
+	t := a.tallyIntervals()
+	a.reportAtrialFibrillation(a.conductedIntervals(), func(s span) int { return t.rate(s, 0) })
+}
+
+// unreadable reports whether the intervals of a second say nothing about the underlying rhythm.
+func (a *analysis) unreadable(second int) bool {
+	return a.noisy[second] || a.lost[second] || a.ventricular[second]
+}
+
+// conductedIntervals returns the intervals in readable time of which neither beat is ventricular.
+func (a *analysis) conductedIntervals() (out []interval) {
+	var last *measure.Beat
+	for i := range a.Beats {
+		b := &a.Beats[i]
+		if !a.isQRS(b) {
+			continue
+		}
+		if a.Beat[i] > beatFrom {
+			last = nil
+			continue
+		}
+		if last != nil && !b.First {
+			v := interval{span{From: last.Position, To: b.Position}, int32((b.At - last.At) / 1000), b.PWave()}
+			if v.ms >= ecg.MinRR && v.ms <= ecg.MaxRR && count(v.span, a.unreadable) == 0 {
+				out = append(out, v)
+			}
+		}
+		last = b
+	}
+	return out
+}
+
+// reportAtrialFibrillation reports the stretches of intervals that are AF.
+func (a *analysis) reportAtrialFibrillation(intervals []interval, rate func(span) int) {
+	af := a.segment(intervals, a.weighIntervals(intervals))
+	for i, v := range intervals {
+		switch {
+		case af[i] && i > 0 && af[i-1]:
+			a.atrial = appendJoined(a.atrial, v.span, afBridge)
+		case af[i]:
+			a.atrial = append(a.atrial, v.span)
+		}
+	}
+	for _, s := range a.atrial {
+		a.report(event.AtrialFibrillation, s, rate(inEpoch(s)))
+	}
+}
+
+// weighIntervals returns each interval's evidence for AF.
+func (a *analysis) weighIntervals(intervals []interval) []int32 {
+	rr, pWaves, evidence := make([]int32, len(intervals)), make([]int32, len(intervals)), make([]int32, len(intervals))
+	for i, v := range intervals {
+		rr[i], pWaves[i] = v.ms, v.pWave
+	}
+	for i, features := range measure.Irregularity(rr) {
+		irregular := min(a.model.Atrial.Score(features[:]), maxEvidence)
+		sinus := pWaveWeight * max(mean(pWaves[max(i-4, 0):min(i+5, len(rr))])-pWaveFrom, 0)
+		evidence[i] = max(irregular-sinus, -maxEvidence) - afBias
+	}
+	return evidence
+}
+
+// segment reports for each interval whether it is AF. It chooses the sequence with the most evidence, less
+// changeCost for each change. This is Viterbi's algorithm, which for two states needs only the lead of one over the other.
+func (a *analysis) segment(intervals []interval, evidence []int32) []bool {
+	leads, lead := make([]int32, len(evidence)), a.before.afLead
+	for i, e := range evidence {
+		lead = min(max(lead+e, -changeCost), changeCost)
+		if leads[i] = lead; intervals[i].From < measure.Epoch*hz { // the next window begins there
+			a.after.afLead = lead
+		}
+	}
+	af := make([]bool, len(evidence))
+	for i := len(af) - 1; i >= 0; i-- {
+		if leads[i] == changeCost || leads[i] == -changeCost {
+			lead = leads[i]
+		}
+		af[i] = lead > 0
+	}
+	return af
+}
