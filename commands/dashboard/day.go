@@ -20,7 +20,9 @@ type day struct {
 	Patients []patient // by urgency
 	Trouble  []string  // errors in reading names.csv and read.json
 	Of       string    // query string of its pages' addresses; empty for the page Today
-	known    names
+
+	known       names
+	readingsErr error
 }
 
 // From returns the start of the window in the local time zone.
@@ -125,7 +127,8 @@ func (d *desk) loadDay(e entry) (day, error) {
 	out.known = known
 	read, err := d.readings.all()
 	if err != nil {
-		out.Trouble = append(out.Trouble, "Your earlier readings could not be loaded: "+err.Error()+".")
+		out.readingsErr = err
+		out.Trouble = append(out.Trouble, "Your earlier readings could not be loaded: "+err.Error()+". Every event counts as new until you restore or remove that file.")
 	}
 	for _, c := range whole.Courses {
 		out.Patients = append(out.Patients, patientOf(c, known.of(c.Patient), read, out.From(), out.To()))

@@ -2,18 +2,16 @@ package dashboard
 
 import (
 	"cmp"
-	"fmt"
 	"html/template"
 	"net/http"
 	"net/url"
 	"slices"
-	"strconv"
 	"strings"
-	"time"
 
 	"statnet/chain/record"
 	"statnet/internal/report"
 	"statnet/internal/report/chart"
+	"statnet/stat"
 )
 
 // holterID begins the element ids of the report on a patient's page.
@@ -26,6 +24,9 @@ type patientPage struct {
 	Next    *patient // by urgency
 	Moves   string   // see describeMoves
 	Holter  template.HTML
+	Lists   []formList // of the events without a strip
+	Recent  []*reading // of events in the window, newest first
+	Earlier []*reading // all others
 	Hatch   template.HTML
 }
 
@@ -65,67 +66,64 @@ func (s *server) servePatient(w http.ResponseWriter, r *http.Request) {
 	p.Title = who.Patient // browsers keep titles, and some send them elsewhere
 	stays := d.Record.StaysOf(record.PseudonymOf(s.desk.node.Cluster.Name, who.Patient))
 	p.Moves = describeMoves(stays, report.Clock(d.To().Sub(d.From())))
+	for _, read := range who.History {
+		if read.touches(who.From, who.To) {
+			p.Recent = append(p.Recent, read)
+		} else {
+			p.Earlier = append(p.Earlier, read)
+		}
+	}
 	if i+1 < len(d.Patients) {
 		p.Next = &d.Patients[i+1]
 	}
-	var err error
-	if p.Holter, err = s.drawHolter(&d, who); err != nil {
+	if err := s.drawHolter(&p, r.FormValue("open")); err != nil {
 		s.renderError(w, http.StatusInternalServerError, "The patient cannot be shown", err.Error())
 		return
 	}
 	s.render(w, "patient", p)
 }
 
-// drawHolter draws a patient's report, with a form under the first strip of each finding.
-func (s *server) drawHolter(d *day, who patient) (template.HTML, error) {
+// drawHolter draws a patient's report and the forms for readings, each under its event's strip if there is
+// one. The report lists dismissed events last, and opens on the strip of another event.
+func (s *server) drawHolter(p *patientPage, openFinding string) (err error) {
+	who := p.Patient
+	who.Events = slices.SortedStableFunc(slices.Values(who.Events), func(a, b stat.Event) int { return trueFirst(who.stands(a), who.stands(b)) })
 	h := who.Page(holterID)
 	h.Title = who.Title()
 	if len(who.ECG) == 0 {
-		h.NoECG = s.noECG(*d, who)
+		h.NoECG = s.noECG(p.Day, who)
 	}
+	var shown []stat.Event
 	for i, pane := range h.Panes {
 		var forms strings.Builder
-		for _, f := range who.Found {
-			if !slices.Contains(pane.Kinds, f.Kind.String()) {
-				continue
-			}
-			if err := pages.ExecuteTemplate(&forms, "reading", f.form(d, who.Patient, pane.Number)); err != nil {
-				return "", err
-			}
+		if err := pages.ExecuteTemplate(&forms, "forms", who.formsUnder(&p.Day, pane)); err != nil {
+			return err
 		}
 		h.Panes[i].Forms = template.HTML(forms.String()) //nolint:gosec // html/template has escaped it
+		shown = append(shown, pane.Events...)
 	}
-	return h.HTML()
+	who.moveDismissedDown(&h)
+	p.Lists = who.formsBeside(&p.Day, shown, openFinding)
+	p.Holter, err = h.HTML()
+	return err
 }
 
-// storeReading stores a doctor's reading of a finding. A form without a note leaves the earlier note
-// unchanged.
-func (s *server) storeReading(w http.ResponseWriter, r *http.Request) {
-	d, i, ok := s.findPatient(w, r)
-	if !ok {
-		return
+// moveDismissedDown moves the panes that show only dismissed events to the end. They keep their numbers,
+// which the saved report has too.
+func (p patient) moveDismissedDown(h *report.HolterSection) {
+	var standing, dismissed []report.Pane
+	for _, pane := range h.Panes {
+		if len(pane.Events) == 0 || slices.ContainsFunc(pane.Events, p.stands) {
+			standing = append(standing, pane)
+			continue
+		}
+		pane.Name, pane.Title = pane.Name+" (artefact)", "Marked as artefact: "+pane.Title
+		dismissed = append(dismissed, pane)
 	}
-	who, verdict := d.Patients[i], r.PostFormValue("verdict")
-	j := slices.IndexFunc(who.Found, func(f found) bool { return findingKey(f.Kind) == r.PostFormValue("finding") })
-	if j < 0 || verdict != "" && !slices.Contains(verdicts, verdict) {
-		s.renderError(w, http.StatusUnprocessableEntity, "There is no such finding", "Go back and reload the page.")
-		return
-	}
-	f := who.Found[j]
-	note, ok := cleanNote(r.PostFormValue("note"))
-	if !ok {
-		s.renderError(w, http.StatusUnprocessableEntity, "The note is too long", fmt.Sprintf("Your reading was not stored. Go back, and shorten the note to %d characters.", maxNote))
-		return
-	}
-	if !r.PostForm.Has("note") && f.Reading != nil {
-		note = f.Reading.Note
-	}
-	err := s.desk.readings.put(reading{Patient: who.Patient, Finding: findingKey(f.Kind), Verdict: verdict, Note: note,
-		Read: time.Now().UTC().Truncate(time.Second), Times: epochsOf(f.Events...)})
-	if err != nil {
-		s.renderError(w, http.StatusInternalServerError, "Your reading was not stored", err.Error())
-		return
-	}
-	pane, _ := strconv.Atoi(r.PostFormValue("pane"))
-	http.Redirect(w, r, "/patients/"+url.PathEscape(who.Patient)+d.Of+"#"+report.PaneID(holterID, max(pane, 1)), http.StatusSeeOther)
+	h.Panes = slices.Concat(standing, dismissed)
+}
+
+// stands reports whether an event is not dismissed.
+func (p patient) stands(e stat.Event) bool {
+	return !slices.ContainsFunc(p.Dismissed, func(v review) bool { return v.Event == e })
 }

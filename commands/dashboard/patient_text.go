@@ -15,9 +15,21 @@ import (
 // Head returns the patient's headline: the most urgent new event, or why there is none.
 func (p patient) Head() string {
 	if p.group() == nothingNew {
-		return p.Finding.Headline
+		return p.Standing.Headline
 	}
 	return p.Open.Headline
+}
+
+// leadsWith reports whether [patient.Head] is about an event.
+func (p patient) leadsWith(e stat.Event) bool {
+	f := p.Open
+	if p.group() == nothingNew {
+		f = p.Standing
+	}
+	if len(f.Events) > 0 {
+		return f.Events[0] == e
+	}
+	return f.Mean != nil && *f.Mean == e
 }
 
 // Advice returns what to do about a heartbeat or a signal that has ended, or about missing data,
@@ -59,16 +71,20 @@ func (p patient) Text() string {
 		return joinSentences(p.explainMissing().Title, p.explainMissing().Text, p.Finding.Absences, p.Finding.Elsewhere)
 	}
 	out := slices.DeleteFunc(slices.Clone(p.Open.Also), func(s string) bool { return s == p.ending() })
-	for i, f := range p.Found {
-		switch status := f.status(); {
+	for _, f := range p.Found {
+		worst, ok := f.worst()
+		if !ok {
+			continue
+		}
+		switch status, leads := f.status(), p.leadsWith(worst); {
 		case status == "":
-			if f.Known && !strings.HasPrefix(p.Head(), p.describe(f.Events[0])) {
-				out = append(out, p.describe(f.Events[0]))
+			if f.Known && !leads {
+				out = append(out, p.describe(worst))
 			}
-		case i == 0 && p.Head() == p.Finding.Headline:
+		case leads:
 			out = slices.Insert(out, 0, status)
 		case f.isSettled():
-			out = append(out, p.describe(f.Events[0])+": "+status)
+			out = append(out, p.describe(worst)+": "+status)
 		default:
 			out = append(out, f.Kind.Title()+": "+status)
 		}
@@ -76,7 +92,7 @@ func (p patient) Text() string {
 	if p.group() == lookFirst {
 		return joinSentences(append(out, p.Background(), p.Open.Doubt, p.Finding.Absences, p.Finding.Elsewhere)...)
 	}
-	return joinSentences(append(out, p.Background(), p.Finding.Absences, p.Finding.Elsewhere, p.Finding.NotRead)...)
+	return joinSentences(append(out, p.Background(), p.Finding.Absences, p.Finding.Elsewhere, p.Standing.NotRead)...)
 }
 
 // describeMoves says where a trend passes from one gateway to the next, or returns "". The former gateway
@@ -92,68 +108,6 @@ func describeMoves(stays []record.Stay, clock func(time.Time) string) string {
 		return ""
 	}
 	return "Moved " + strings.Join(moves, ", and ") + ". A move leaves a few minutes without signal."
-}
-
-// status describes the doctor's reading of a finding with its note, or returns "" if there is none.
-func (f found) status() string {
-	if f.Reading != nil && f.Reading.Note != "" {
-		return f.readingStatus() + " (“" + f.Reading.Note + "”)"
-	}
-	return f.readingStatus()
-}
-
-// readingStatus says when a finding was read, and whether events have followed; empty without a reading.
-func (f found) readingStatus() string {
-	switch {
-	case f.Reading == nil:
-		return ""
-	case f.Reading.Verdict != "" && !f.isRead():
-		return "new since your reading (" + f.Reading.String() + ")"
-	}
-	return f.Reading.String()
-}
-
-// String says what was read, and when.
-func (r *reading) String() string {
-	return cmp.Or(r.Verdict, "note") + ", " + formatDayTime(r.Read, time.Now())
-}
-
-// button is one verdict that a doctor can give. Pressing it again withdraws the verdict.
-type button struct {
-	Title, Value string
-	Pressed      bool
-}
-
-// readingForm is the form in which a doctor reads one finding.
-type readingForm struct {
-	Day                *day
-	Patient, Key, Name string
-	Verdict            string // empty if events have followed the reading
-	Status, Note       string
-	Pane, MaxNote      int
-}
-
-func (f found) form(d *day, patient string, pane int) readingForm {
-	out := readingForm{Day: d, Patient: patient, Key: findingKey(f.Kind), Name: f.Kind.Title(), Status: f.readingStatus(), Pane: pane, MaxNote: maxNote}
-	if f.Reading != nil {
-		out.Note = f.Reading.Note
-	}
-	if f.isRead() {
-		out.Verdict = f.Reading.Verdict
-	}
-	return out
-}
-
-// Buttons returns the verdicts to choose from.
-func (f readingForm) Buttons() (out []button) {
-	for _, v := range verdicts {
-		b := button{v, v, f.Verdict == v}
-		if b.Pressed {
-			b.Value = ""
-		}
-		out = append(out, b)
-	}
-	return out
 }
 
 // missingReasons words why a patient has no data, by [stat.PatientCourse.Missing].

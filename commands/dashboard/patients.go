@@ -15,57 +15,66 @@ import (
 type patient struct {
 	person
 	report.Holter
-	Open  report.CourseFinding // the finding of the course without the events that are known or read
-	Found []found              // most urgent first
+	Standing  report.CourseFinding // the finding of the course if the dismissed events are artefact
+	Open      report.CourseFinding // the same without the events that are known or read
+	Found     []found              // most urgent first
+	Dismissed []review             // the events that were marked as artefact, most urgent first
+	History   []*reading           // of any time, newest first
 }
 
 // found groups a patient's events of one kind that need a look.
 type found struct {
-	Kind    event.Kind
-	Events  []stat.Event // most urgent first
-	Reading *reading     // the last one; may be nil
-	Known   bool         // names.csv declares it
-	Pinned  bool         // neither names.csv nor a reading moves it down
+	Kind   event.Kind
+	Events []review // most urgent first
+	Last   *reading // of any event of this kind; may be nil
+	Known  bool     // names.csv declares it
+	Pinned bool     // only a mark as artefact moves one of its events down
 }
 
 // settles reports whether one of the finding's events is already known or read.
-func (f found) settles(e stat.Event) bool { return !f.Pinned && (f.Known || f.Reading.covers(e)) }
-
-// isRead reports whether the reading covers all of the finding's events.
-func (f found) isRead() bool {
-	return !slices.ContainsFunc(f.Events, func(e stat.Event) bool { return !f.Reading.covers(e) })
+func (f found) settles(v review) bool {
+	return v.isDismissed() || !f.Pinned && (f.Known || v.verdict() != "")
 }
 
 // isSettled reports whether none of the finding's events is new.
-func (f found) isSettled() bool { return !f.Pinned && (f.Known || f.isRead()) }
+func (f found) isSettled() bool {
+	return !slices.ContainsFunc(f.Events, func(v review) bool { return !f.settles(v) })
+}
 
-// pinned reports whether findings of a kind always stay among those to look at. Unread time is a
-// finding only when the signal has ended.
+// worst returns the most urgent event that is not dismissed; ok is false if all are.
+func (f found) worst() (e stat.Event, ok bool) {
+	for _, v := range f.Events {
+		if !v.isDismissed() {
+			return v.Event, true
+		}
+	}
+	return e, false
+}
+
+// pinned reports whether events of a kind stay among those to look at after they were read. Unread time
+// is a finding only when the signal has ended.
 func pinned(k event.Kind) bool {
 	return k == event.VentricularFibrillation || k == event.Asystole || k == event.VentricularTachycardia || k.Unread()
 }
 
 func patientOf(c stat.PatientCourse, who person, read []reading, from, to time.Time) patient {
-	p := patient{person: who, Holter: report.HolterOf(c, from, to)}
-	events := slices.Clone(p.Finding.Events)
-	if p.Finding.Mean != nil {
-		events = append(events, *p.Finding.Mean)
-	}
-	for _, e := range events {
-		if p.found(e.Kind) == nil {
-			p.Found = append(p.Found, found{Kind: e.Kind, Reading: findReading(read, c.Patient, findingKey(e.Kind)),
-				Known: e.Kind == event.Irregular && who.hasKnownAF(), Pinned: pinned(e.Kind)})
-		}
-		f := p.found(e.Kind)
-		f.Events = append(f.Events, e)
-	}
-	settled := map[stat.Event]bool{}
+	p := patient{person: who, Holter: report.HolterOf(c, from, to), History: readingsOf(read, c.Patient)}
+	p.reviewEvents()
+	settled, verdicts := map[stat.Event]bool{}, map[stat.Event]string{}
 	for _, f := range p.Found {
-		for _, e := range f.Events {
-			settled[e] = f.settles(e)
+		for _, v := range f.Events {
+			settled[v.Event], verdicts[v.Event] = f.settles(v), v.verdict()
+			if v.isDismissed() {
+				p.Dismissed = append(p.Dismissed, v)
+			}
 		}
 	}
+	slices.SortStableFunc(p.Dismissed, func(a, b review) int { return stat.ByUrgency(a.Event, b.Event) })
 	p.Settled = func(e stat.Event) bool { return settled[e] }
+	p.Verdict = func(e stat.Event) string { return verdicts[e] }
+
+	c = withArtefacts(p.PatientCourse, p.Dismissed)
+	p.Standing = report.FindingOf(c, to.Sub(from))
 	c.Events = slices.DeleteFunc(slices.Clone(c.Events), p.Settled)
 	c.EventTotals = slices.DeleteFunc(slices.Clone(c.EventTotals), func(t stat.EventTotal) bool {
 		f := p.found(t.Kind)
@@ -73,6 +82,56 @@ func patientOf(c stat.PatientCourse, who person, read []reading, from, to time.T
 	})
 	p.Open = report.FindingOf(c, to.Sub(from))
 	return p
+}
+
+// reviewEvents sets Found.
+func (p *patient) reviewEvents() {
+	events := slices.Clone(p.Finding.Events)
+	if p.Finding.Mean != nil {
+		events = append(events, *p.Finding.Mean)
+	}
+	near := slices.DeleteFunc(slices.Clone(p.History), func(r *reading) bool { return !r.touches(p.From, p.To) })
+	for _, e := range events {
+		if p.found(e.Kind) == nil {
+			p.Found = append(p.Found, found{Kind: e.Kind, Last: p.lastReading(e.Kind), Pinned: pinned(e.Kind),
+				Known: (e.Kind == event.Irregular || e.Kind == event.AtrialFibrillation) && p.hasKnownAF()})
+		}
+		f := p.found(e.Kind)
+		f.Events = append(f.Events, reviewOf(e, near))
+	}
+	for _, f := range p.Found {
+		if f.Pinned && f.isSettled() && p.Total(f.Kind).Unlisted > 0 { // the doctor cannot have seen those
+			f.Events[len(f.Events)-1].Held = true
+		}
+	}
+}
+
+// lastReading returns the newest reading of any event of a kind, or nil.
+func (p patient) lastReading(k event.Kind) *reading {
+	if i := slices.IndexFunc(p.History, func(r *reading) bool { return r.Finding == findingKey(k) }); i >= 0 {
+		return p.History[i]
+	}
+	return nil
+}
+
+// withArtefacts returns a copy of a course in which the dismissed events are artefact. Their time then
+// counts as not read, so a patient whose "asystole" is a detached electrode does not appear to be well.
+func withArtefacts(c stat.PatientCourse, dismissed []review) stat.PatientCourse {
+	if len(dismissed) == 0 {
+		return c
+	}
+	total := c.Total(event.Artefact)
+	c.Events = slices.Clone(c.Events)
+	for _, v := range dismissed {
+		if i := slices.Index(c.Events, v.Event); i >= 0 {
+			c.Events[i] = stat.Event{Kind: event.Artefact, From: v.From, To: v.To, BeganEarlier: v.BeganEarlier, Ongoing: v.Ongoing, Source: v.Source}
+			seconds := uint64(v.Duration() / time.Second)
+			total.Count, total.Seconds, c.UnreadSeconds = total.Count+1, total.Seconds+seconds, c.UnreadSeconds+seconds
+		}
+	}
+	slices.SortStableFunc(c.Events, stat.ByUrgency)
+	c.EventTotals = append(slices.DeleteFunc(slices.Clone(c.EventTotals), func(t stat.EventTotal) bool { return t.Kind == event.Artefact }), total)
+	return c
 }
 
 // found returns the patient's finding of a kind; nil if there is none.
@@ -123,7 +182,8 @@ func (p patient) group() int {
 	return nothingNew
 }
 
-// byUrgency orders patients by what is new, then by what is known or read, then by name.
+// byUrgency orders patients by what is new, then by what is known or read, then by what was dismissed, then by name.
 func byUrgency(a, b patient) int {
-	return cmp.Or(a.Open.Compare(b.Open), a.Finding.Compare(b.Finding), strings.Compare(strings.ToLower(a.Name), strings.ToLower(b.Name)), compareNatural(a.Patient, b.Patient))
+	return cmp.Or(a.Open.Compare(b.Open), a.Standing.Compare(b.Standing), a.Finding.Compare(b.Finding),
+		strings.Compare(strings.ToLower(a.Name), strings.ToLower(b.Name)), compareNatural(a.Patient, b.Patient))
 }

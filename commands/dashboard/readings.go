@@ -30,37 +30,43 @@ func findingKey(k event.Kind) string { return cmp.Or(storedKinds[k], k.String())
 // maxNote bounds the note of a reading, in characters.
 const maxNote = 500
 
-// confirmed is the verdict of a reading that agrees with the finding.
-const confirmed = "confirmed"
+// The verdicts of a reading.
+const (
+	confirmed  = "confirmed"
+	notSo      = "not so" // it may be another arrhythmia, such as VT that was reported as VF
+	cannotTell = "cannot tell"
+	artefact   = "artefact" // the trace does not come from the heart
+)
 
-var verdicts = []string{confirmed, "not so", "cannot tell"}
-
-// reading is a doctor's verdict and note on a finding, with the epochs that the finding covered at
-// that time.
+// reading is a doctor's verdict and note on events of one kind. It is never changed: a later reading
+// of an event supersedes it.
 type reading struct {
 	Patient string      `json:"patient"`
 	Finding string      `json:"finding"`
 	Verdict string      `json:"verdict"`
 	Read    time.Time   `json:"read"`
-	Times   []time.Time `json:"five_minutes"`
+	Times   []time.Time `json:"five_minutes"` // the epochs of its events
 	Note    string      `json:"note,omitempty"`
+
+	// Older builds did not store these.
+	Reader string       `json:"reader,omitempty"` // the querier's id
+	Events []stat.Event `json:"events,omitempty"` // as the reader saw them
+	Single bool         `json:"single,omitempty"` // it was given for one event, not for those of a kind together
 }
 
-// covers reports whether the reading has a verdict and was made with all of an event in view.
-func (r *reading) covers(e stat.Event) bool {
-	if r == nil || r.Verdict == "" {
-		return false
-	}
-	return !slices.ContainsFunc(epochsOf(e), func(t time.Time) bool {
-		_, found := slices.BinarySearchFunc(r.Times, t, time.Time.Compare)
-		return !found
-	})
+// isWithdrawal reports whether the reading only takes back an earlier one.
+func (r *reading) isWithdrawal() bool { return r.Verdict == "" && r.Note == "" }
+
+// touches reports whether the reading may concern an event between two times.
+func (r *reading) touches(from, to time.Time) bool {
+	return len(r.Times) > 0 && !r.Times[0].After(to) && !r.Times[len(r.Times)-1].Before(from.Add(-epoch))
 }
+
+const epoch = stat.EpochSeconds * time.Second
 
 // epochsOf returns the starts of the five minutes that events touch, ascending. A pause belongs to
 // those in which it ends, as in the readings of released builds.
 func epochsOf(events ...stat.Event) (out []time.Time) {
-	const epoch = stat.EpochSeconds * time.Second
 	for _, e := range events {
 		if e.Kind == event.Pause && e.Untimed == 0 {
 			e.From = e.To
@@ -82,10 +88,11 @@ func cleanNote(typed string) (note string, ok bool) {
 	return note, utf8.RuneCountInString(note) <= maxNote
 }
 
-// readings is the file that stores all readings on this computer.
+// readings is the file that stores all readings on this computer, newest first. Only one process
+// writes it, because a dashboard locks its data directory's dashboard.db.
 type readings struct {
 	path string
-	mu   sync.Mutex
+	mu   sync.Mutex // held from checking a form against the stored readings until its own is stored
 }
 
 // all returns the stored readings. A missing file is not an error.
@@ -103,20 +110,13 @@ func (r *readings) all() (out []reading, err error) {
 	return out, nil
 }
 
-// put replaces the reading of the same patient and finding. A reading without verdict and note only
-// removes the earlier one.
-func (r *readings) put(this reading) error {
-	r.mu.Lock()
-	defer r.mu.Unlock()
+// add stores a reading before all others, where older builds look for the last one. The caller holds mu.
+func (r *readings) add(this reading) error {
 	all, err := r.all()
 	if err != nil {
 		return err // a file that cannot be read is not written over
 	}
-	all = slices.DeleteFunc(all, func(old reading) bool { return old.Patient == this.Patient && old.Finding == this.Finding })
-	if this.Verdict != "" || this.Note != "" {
-		all = append(all, this)
-	}
-	data, err := json.Marshal(all)
+	data, err := json.Marshal(slices.Insert(all, 0, this))
 	if err == nil {
 		err = os.MkdirAll(filepath.Dir(r.path), 0o700)
 	}
@@ -129,11 +129,19 @@ func (r *readings) put(this reading) error {
 	return nil
 }
 
-// findReading returns the reading of a patient's finding, or nil if there is none.
-func findReading(all []reading, patient, finding string) *reading {
-	i := slices.IndexFunc(all, func(r reading) bool { return r.Patient == patient && r.Finding == finding })
-	if i < 0 {
-		return nil
+// readingsOf returns a patient's readings, newest first. Those of older builds end the file, oldest first.
+// The others keep its order, which holds even if the clock was set back.
+func readingsOf(all []reading, patient string) []*reading {
+	var out, older []*reading
+	for i, r := range all {
+		switch {
+		case r.Patient != patient:
+		case len(r.Events) == 0:
+			older = append(older, &all[i])
+		default:
+			out = append(out, &all[i])
+		}
 	}
-	return &all[i]
+	slices.SortStableFunc(older, func(a, b *reading) int { return b.Read.Compare(a.Read) })
+	return append(out, older...)
 }

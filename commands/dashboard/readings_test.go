@@ -12,11 +12,12 @@ import (
 	"statnet/stat"
 	"statnet/test/courses"
 	"statnet/test/days"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
-// TestDangerousFindingsNeverMoveDown checks that names.csv and readings demote only the other findings.
-func TestDangerousFindingsNeverMoveDown(t *testing.T) {
+// TestDangerousFindingsStayUp checks that names.csv and "not so" demote only the other findings.
+func TestDangerousFindingsStayUp(t *testing.T) {
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := entered(t, "dr-a")
 		keepDay(t, s, time.Now(), courses.Holter)
@@ -81,9 +82,9 @@ func TestANewEventShowsAgain(t *testing.T) {
 		if !strings.Contains(text, "1 of 1 patient to review") || !strings.Contains(text, "new since your reading") {
 			t.Errorf("with a new pause:\n%s", text)
 		}
-		if text := b.page("/patients/p-0001"); strings.Contains(text, `aria-pressed="true"`) {
-			t.Error("the old verdict is shown as that of the new pause")
-		}
+		must.Equal(t, b.form("Pause, 6 s").Get("verdict"), confirmed)
+		must.Equal(t, b.form("Pause, 4 s").Get("verdict"), "")
+		must.Equal(t, b.form("Pause, all 2").Get("verdict"), "")
 	})
 }
 
@@ -97,7 +98,7 @@ func TestNotes(t *testing.T) {
 			form.Set("finding", "irregular")
 			code, _ := b.post("/patients/p-0001/read", form)
 			all, err := s.desk.readings.all()
-			if code != wantCode || err != nil || len(all) != min(len(wantNote), 1) || len(all) == 1 && all[0].Note != wantNote {
+			if code != wantCode || err != nil || len(all) == 0 || all[0].Note != wantNote {
 				t.Fatalf("got status %d and %+v, %v; want %d and the note %q", code, all, err, wantCode, wantNote)
 			}
 			if text := b.page("/"); !strings.Contains(text, "<h1>"+wantHeading) {

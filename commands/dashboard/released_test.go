@@ -23,7 +23,8 @@ func TestReleasedFilesOpen(t *testing.T) {
 		t.Fatalf("readings %+v, %v; want one", all, err)
 	}
 	first := time.Date(2026, 12, 26, 12, 25, 0, 0, time.UTC)
-	if r := all[0]; r.Patient != "p-0002" || r.Finding != findingKey(event.Pause) || r.Note != "" || r.Verdict != confirmed || !r.covers(stat.Event{From: first, To: first.Add(10 * time.Minute)}) {
+	_, covers := all[0].match(stat.Event{Kind: event.Pause, Untimed: 1, From: first, To: first.Add(10 * time.Minute)})
+	if r := all[0]; r.Patient != "p-0002" || r.Finding != findingKey(event.Pause) || r.Note != "" || r.Verdict != confirmed || !covers {
 		t.Errorf("reading %+v, want the confirmed pauses of p-0002 in two epochs from %v", r, first)
 	}
 }

@@ -1,0 +1,153 @@
+package dashboard
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"statnet/ecg/event"
+	"statnet/internal/cli"
+	"statnet/internal/report"
+)
+
+// Outcome returns the verdict, or what the reading did instead of giving one.
+func (r *reading) Outcome() string {
+	if r.isWithdrawal() {
+		return "withdrawn"
+	}
+	return cmp.Or(r.Verdict, "note")
+}
+
+// String returns the outcome, the time and the reader.
+func (r *reading) String() string {
+	text := r.Outcome() + ", " + formatDayTime(r.Read, time.Now())
+	if r.Reader != "" {
+		text += " by " + r.Reader
+	}
+	return text
+}
+
+// When returns the time of the reading with its date, which a printout needs.
+func (r *reading) When() string { return r.Read.Local().Format("2 Jan 2006, 15:04") }
+
+// Subject describes the events as the reader saw them.
+func (r *reading) Subject() string {
+	if len(r.Events) == 1 && r.Single {
+		return r.Events[0].Describe(func(t time.Time) string { return t.Local().Format("2 Jan 15:04:05") })
+	}
+	text := r.Finding
+	for k := range event.Kind(event.Kinds) {
+		if findingKey(k) == r.Finding {
+			text = k.Title()
+		}
+	}
+	if len(r.Events) > 0 {
+		text += ", " + cli.Count(len(r.Events), "event")
+	}
+	if n := len(r.Times); n > 0 {
+		const layout = "2 Jan 15:04"
+		text += " between " + r.Times[0].Local().Format(layout) + " and " + r.Times[n-1].Add(epoch).Local().Format(layout)
+	}
+	return text
+}
+
+func withNote(text, note string) string {
+	if note == "" {
+		return text
+	}
+	return text + " (“" + note + "”)"
+}
+
+// status describes the readings of a finding with a note, or returns "" if none is in force.
+func (f found) status() string {
+	standing := subject{found: f, Targets: slices.DeleteFunc(slices.Clone(f.Events), review.isDismissed)}
+	text, note := standing.Status(), standing.Note()
+	if r := f.Last; text == "" && r != nil && !r.isWithdrawal() && standing.Revision() == 0 { // its events are outside the window
+		text, note = "last reading of other events: "+r.String(), r.Note
+	}
+	return withNote(text, note)
+}
+
+// Status says how the targets were read, or returns "" if no reading is in force.
+func (s subject) Status() string {
+	var inForce []*reading // nil stands for the events without one
+	for _, v := range s.Targets {
+		var r *reading
+		switch {
+		case v.hasChanged():
+			return "continued or changed since your reading (" + v.History[0].String() + ")"
+		case v.Held:
+			return v.Current.String() + ", but it stays up because further events were counted and not listed"
+		case len(v.History) > 0 && !v.History[0].isWithdrawal():
+			r = v.History[0]
+		}
+		if !slices.Contains(inForce, r) {
+			inForce = append(inForce, r)
+		}
+	}
+	isNew := func(v review) bool { return len(v.History) == 0 }
+	switch {
+	case len(inForce) == 1 && inForce[0] == nil:
+		return ""
+	case len(inForce) == 1:
+		return inForce[0].String()
+	case s.Last != nil && s.Last.Verdict != "" && !s.Last.Single && slices.ContainsFunc(s.Targets, isNew):
+		return "new since your reading (" + s.Last.String() + ")"
+	}
+	return countVerdicts(s.Targets)
+}
+
+// countVerdicts returns a text such as "2 confirmed, 5 not reviewed".
+func countVerdicts(events []review) string {
+	count := map[string]int{}
+	for _, v := range events {
+		count[v.verdict()]++
+	}
+	var parts []string
+	for _, verdict := range []string{confirmed, notSo, cannotTell, artefact, ""} {
+		if n := count[verdict]; n > 0 {
+			parts = append(parts, fmt.Sprintf("%d %s", n, cmp.Or(verdict, "not reviewed")))
+		}
+	}
+	return strings.Join(parts, ", ")
+}
+
+// Hint says how to undo a mark as artefact, or why "not so" has not moved an event down.
+func (s subject) Hint() string {
+	switch {
+	case s.Verdict() == artefact:
+		return "Press “artefact” again to undo."
+	case s.Verdict() == notSo && s.Pinned && slices.Contains(s.verdicts(), artefact):
+		return "Only “artefact” moves this event down."
+	}
+	return ""
+}
+
+// nameSubject returns the label of a form.
+func (p patient) nameSubject(s subject) string {
+	switch first := s.Targets[0].Event; {
+	case s.Key == "" && len(s.Targets) == len(s.Events):
+		return fmt.Sprintf("%s, all %d events", s.Kind.Title(), len(s.Targets))
+	case s.Key == "":
+		return s.Kind.Title() + ", the remaining " + cli.Count(len(s.Targets), "event")
+	case p.Finding.Mean != nil && first == *p.Finding.Mean:
+		return fmt.Sprintf("Mean rate, %d/min", first.HeartRate)
+	default:
+		return first.Describe(func(t time.Time) string { return report.Clock(p.To.Sub(p.From))(t) + t.Format(":05") })
+	}
+}
+
+// Artefacts names the most urgent event that was marked as artefact and counts the others, or returns "".
+func (p patient) Artefacts() string {
+	if len(p.Dismissed) == 0 {
+		return ""
+	}
+	first := p.Dismissed[0]
+	text := "Marked as " + first.Current.String() + ": " + withNote(p.describe(first.Event), first.Current.Note)
+	if more := len(p.Dismissed) - 1; more > 0 {
+		text += fmt.Sprintf(", and %d more", more)
+	}
+	return text + "."
+}

@@ -1,0 +1,115 @@
+package dashboard
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"statnet/ecg/event"
+	"statnet/stat"
+)
+
+// Events have no identifier: every query joins them anew from the epochs of its window. This file
+// recognises the events of a stored reading in another result.
+
+// review is an event with the doctor's readings of it.
+type review struct {
+	stat.Event
+	History []*reading // newest first
+	Current *reading   // the newest one, if it was made with all of the event in view; else nil
+	Held    bool       // it stands for unlisted events of its kind, so no verdict moves it down
+}
+
+// reviewOf finds the readings of an event among those of its patient, which come newest first.
+func reviewOf(e stat.Event, read []*reading) review {
+	v := review{Event: e}
+	for _, r := range read {
+		concerns, covers := r.match(e)
+		if covers && len(v.History) == 0 {
+			v.Current = r
+		}
+		if concerns {
+			v.History = append(v.History, r)
+		}
+	}
+	return v
+}
+
+// verdict returns the verdict in force, or "" if there is none.
+func (v review) verdict() string {
+	if v.Current == nil {
+		return ""
+	}
+	return v.Current.Verdict
+}
+
+// isDismissed reports whether the event counts as artefact rather than as a finding.
+func (v review) isDismissed() bool { return v.verdict() == artefact && !v.Held }
+
+// hasChanged reports whether the event has grown or become more urgent since its last verdict.
+func (v review) hasChanged() bool {
+	return v.Current == nil && len(v.History) > 0 && v.History[0].Verdict != ""
+}
+
+// hasOwnReading reports whether a verdict or note is in force that was given for this event alone.
+func (v review) hasOwnReading() bool {
+	return v.Current != nil && v.Current.Single && !v.Current.isWithdrawal()
+}
+
+// key identifies the event among those of its kind in one result.
+func (v review) key() string { return fmt.Sprintf("%d-%d", v.From.UnixMicro(), v.To.UnixMicro()) }
+
+// match reports whether the reading concerns an event, and whether it was made with all of it in view.
+func (r *reading) match(e stat.Event) (concerns, covers bool) {
+	if len(r.Events) == 0 {
+		return r.matchEpochs(e)
+	}
+	for _, seen := range r.Events {
+		if isSameEvent(seen, e) {
+			concerns, covers = true, covers || isPartOf(e, seen)
+		}
+	}
+	return concerns, covers
+}
+
+// matchEpochs is match for a reading that an older build wrote. Epochs are too coarse to dismiss an
+// event, because a true one may share them with an artefact.
+func (r *reading) matchEpochs(e stat.Event) (concerns, covers bool) {
+	if r.Finding != findingKey(e.Kind) {
+		return false, false
+	}
+	covers = r.Verdict != artefact
+	for _, t := range epochsOf(e) {
+		_, found := slices.BinarySearchFunc(r.Times, t, time.Time.Compare)
+		concerns, covers = concerns || found, covers && found
+	}
+	return concerns, covers
+}
+
+// isSameEvent reports whether two events, possibly of different results, are views of one episode.
+func isSameEvent(a, b stat.Event) bool {
+	switch {
+	case !a.From.Before(b.To) || !b.From.Before(a.To) || a.Untimed != b.Untimed:
+		return false
+	case a.Kind != b.Kind:
+		return shortKind(a.Kind) == shortKind(b.Kind) && (a.BeganEarlier || a.Ongoing || b.BeganEarlier || b.Ongoing)
+	}
+	return a.Kind != event.Tachycardia || a.Priority() == b.Priority() // a fast burst within a tachycardia is an event of its own
+}
+
+// shortKind returns the kind that [event.Join] gives to an event of which a window holds only a few seconds.
+func shortKind(k event.Kind) event.Kind {
+	switch k {
+	case event.VentricularFibrillation:
+		return event.VentricularTachycardia
+	case event.Asystole:
+		return event.Pause
+	}
+	return k
+}
+
+// isPartOf reports whether e is all of an event that was seen, or what a window leaves of it, and no more urgent.
+func isPartOf(e, seen stat.Event) bool {
+	within := !e.From.Before(seen.From) && !e.To.After(seen.To)
+	return within && (e.From.Equal(seen.From) || e.To.Equal(seen.To) || e.BeganEarlier) && e.Priority() >= seen.Priority()
+}
