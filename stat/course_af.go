@@ -18,13 +18,15 @@ type AFSummary struct {
 	LongestSeconds  uint64  `json:"longest_seconds"`
 	HeartRate       int     `json:"heart_rate,omitempty"` // mean in AF, 1/min
 
-	UntimedSeconds    uint64 `json:"untimed_seconds,omitempty"` // the part of Seconds that had no slot and may belong to further episodes
-	UnsearchedSeconds uint64 `json:"unsearched_seconds"`        // recorded in other epochs, where only irregular rhythm is known
+	UnsearchedSeconds uint64 `json:"unsearched_seconds"` // recorded in other epochs, where only irregular rhythm is known
 }
 
-// LongestAF returns the longest episode of AF; nil if there is none.
+// LongestAF returns the longest episode of AF; nil if Events does not have it.
 func (c PatientCourse) LongestAF() *Event {
-	if i := slices.IndexFunc(c.Events, func(e Event) bool { return e.Kind == event.AtrialFibrillation }); i >= 0 {
+	isLongest := func(e Event) bool {
+		return c.AF != nil && e.Kind == event.AtrialFibrillation && roundSeconds(e.Duration()) == c.AF.LongestSeconds
+	}
+	if i := slices.IndexFunc(c.Events, isLongest); i >= 0 {
 		return &c.Events[i]
 	}
 	return nil
@@ -49,14 +51,14 @@ type afEpoch struct {
 	pieces   []event.Event // of AF
 	unread   []event.Event
 	readable time.Duration
-	unlisted time.Duration // AF that had no slot
-	solid    bool          // pieces of AF or of unread time had no slot, but the totals leave no room for another rhythm
+	inAF     time.Duration // by the totals: in a crowded epoch, one piece spans the gaps of its episode
+	solid    bool          // unread time had no slot, and the totals leave no room for another rhythm than AF
 }
 
 func (s *eventSearch) newAFEpoch(f *FiveMinutes, summary *event.Summary) afEpoch {
 	from, to := max(f.From.UnixMicro(), s.from), min(f.From.UnixMicro()+epochMicros, s.to)
 	rest := unlisted(summary)
-	a := afEpoch{five: f, unlisted: time.Duration(rest[event.AtrialFibrillation].Seconds) * time.Second}
+	a := afEpoch{five: f, inAF: time.Duration(summary.Totals[event.AtrialFibrillation].Seconds) * time.Second}
 	for _, p := range summary.Events {
 		switch p.From, p.To = max(p.From, from), min(p.To, to); {
 		case p.From >= p.To:
@@ -68,11 +70,7 @@ func (s *eventSearch) newAFEpoch(f *FiveMinutes, summary *event.Summary) afEpoch
 	}
 	unlistedUnread := time.Duration(rest[event.SignalLost].Seconds+rest[event.Artefact].Seconds) * time.Second
 	a.readable = max(a.timeRead(event.Event{From: from, To: to})-unlistedUnread, 0)
-	inAF := a.unlisted
-	for _, p := range a.pieces {
-		inAF += a.timeRead(p)
-	}
-	a.solid = a.unlisted+unlistedUnread > 0 && inAF+afSlack >= a.readable
+	a.solid = unlistedUnread > 0 && a.inAF+afSlack >= a.readable
 	return a
 }
 
@@ -111,14 +109,14 @@ func (s *eventSearch) findAF() []event.Event {
 }
 
 // summariseAF adds up the pieces that belong to episodes, and notes each epoch's share in its FiveMinutes.
-// Pieces without a slot count where their epoch has an episode.
 func summariseAF(epochs []afEpoch, episodes []event.Event) *AFSummary {
-	var total, readable, untimed, longest time.Duration
+	var total, readable, longest time.Duration
 	var beats, rated int64 // rate times ms, and the ms that have a rate
 	for _, a := range epochs {
-		var inAF time.Duration
+		var inAF, tooShort time.Duration
 		for _, p := range a.pieces {
 			if !isPartOf(episodes, p) {
+				tooShort += a.timeRead(p)
 				continue
 			}
 			d := a.timeRead(p)
@@ -126,11 +124,10 @@ func summariseAF(epochs []afEpoch, episodes []event.Event) *AFSummary {
 				beats, rated = beats+int64(p.Rate)*d.Milliseconds(), rated+d.Milliseconds()
 			}
 		}
-		if inAF > 0 {
-			if inAF = min(inAF+a.unlisted, a.readable); !a.solid {
-				untimed += min(a.unlisted, inAF)
-			}
+		if inAF+tooShort > a.inAF+time.Second { // totals are rounded
+			inAF = max(a.inAF-tooShort, 0)
 		}
+		inAF = min(inAF, a.readable)
 		a.five.AFSeconds, a.five.AFReadableSeconds = roundSeconds(inAF), roundSeconds(a.readable)
 		total, readable = total+inAF, readable+a.readable
 	}
@@ -139,7 +136,7 @@ func summariseAF(epochs []afEpoch, episodes []event.Event) *AFSummary {
 	}
 	return &AFSummary{Burden: decimal(fraction(roundSeconds(total), roundSeconds(readable))), Seconds: roundSeconds(total),
 		ReadableSeconds: roundSeconds(readable), Episodes: uint64(len(episodes)), LongestSeconds: roundSeconds(longest),
-		HeartRate: int((beats + rated/2) / max(rated, 1)), UntimedSeconds: roundSeconds(untimed)}
+		HeartRate: int((beats + rated/2) / max(rated, 1))}
 }
 
 // isPartOf reports whether a piece lies within one of the episodes, which ascend.

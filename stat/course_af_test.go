@@ -41,15 +41,15 @@ func TestAFSummary(t *testing.T) {
 			d.AddEvent(af, h+3*m, 23*h-3*m, 90)
 			d.AddEvent(event.Artefact, 5*h, 20*s, 0)
 		}, stat.AFSummary{Burden: "1", Seconds: 86200, ReadableSeconds: 86200, Episodes: 1, LongestSeconds: 86400, HeartRate: 90}},
-		{"pieces without a slot do not divide an episode", func(d *days.Day) {
-			d.AddEvent(af, 0, h+m, 90)
+		{"artefact without a slot does not divide an episode", func(d *days.Day) {
+			d.AddEvent(af, 0, h+3*m, 90)
 			d.AddEvent(af, h+4*m, 23*h-4*m, 90)
-			d.Epoch[12].ECG.Totals[af], d.Epoch[12].ECG.Totals[event.Artefact] = event.Total{Count: 12, Seconds: 240}, event.Total{Count: 11, Seconds: 60}
+			d.Epoch[12].ECG.Totals[af], d.Epoch[12].ECG.Totals[event.Artefact] = event.Total{Count: 2, Seconds: 240}, event.Total{Count: 11, Seconds: 60}
 		}, stat.AFSummary{Burden: "1", Seconds: 86340, ReadableSeconds: 86340, Episodes: 1, LongestSeconds: 86400, HeartRate: 90}},
-		{"AF without a slot beside another rhythm has no time", func(d *days.Day) {
-			d.AddEvent(af, h+m, 68*s, 90)
+		{"a piece that spans gaps counts by the totals", func(d *days.Day) {
+			d.AddEvent(af, h+m, 128*s, 90)
 			d.Epoch[12].ECG.Totals[af] = event.Total{Count: 2, Seconds: 108}
-		}, stat.AFSummary{Burden: "0.00125", Seconds: 108, ReadableSeconds: 86400, Episodes: 1, LongestSeconds: 68, HeartRate: 90, UntimedSeconds: 40}},
+		}, stat.AFSummary{Burden: "0.00125", Seconds: 108, ReadableSeconds: 86400, Episodes: 1, LongestSeconds: 128, HeartRate: 90}},
 		{"epochs that are missing or were not searched are not readable", func(d *days.Day) {
 			clear(d.Epoch[:46])
 			d.Epoch[46].ECG, d.Epoch[47].ECG.Scope = nil, event.ECGWithoutAtrial

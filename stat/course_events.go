@@ -170,7 +170,7 @@ func (s *eventSearch) totals() []EventTotal {
 			lasted[kind] += time.Duration(t.Seconds) * time.Second
 		}
 	}
-	if af := s.course.AF; af != nil { // a piece without a slot is not an episode, and unread time is not AF
+	if af := s.course.AF; af != nil { // the notes count pieces, not episodes, and unread time is not AF
 		all[event.AtrialFibrillation].Unlisted, lasted[event.AtrialFibrillation] = 0, time.Duration(af.Seconds)*time.Second
 	}
 	out := []EventTotal{}
