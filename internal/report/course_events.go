@@ -47,7 +47,7 @@ func byPriority(events []stat.Event) (groups [][]stat.Event) {
 	return groups
 }
 
-// eventRows lists rates, ventricular beats and events of each patient of a course for a terminal.
+// eventRows lists rates, ectopic beats, AF and events of each patient of a course for a terminal.
 func eventRows(o Output) (rows [][]string) {
 	window := o.Window.Length()
 	clock := Clock(window)
@@ -56,13 +56,17 @@ func eventRows(o Output) (rows [][]string) {
 			continue
 		}
 		rows = append(rows, []string{p.Patient, describeRates(p.PatientCourse)}, []string{"  ventricular", describeVentricular(p.PatientCourse)})
-		for _, group := range byPriority(reportedEvents(p)) {
+		rows = append(rows, []string{"  supraventr.", describeSupraventricular(p.PatientCourse)}, []string{"  AF", describeBurden(p.PatientCourse)})
+		for _, group := range byPriority(slices.DeleteFunc(reportedEvents(p), isShortSVT)) {
 			for _, e := range group[:min(len(group), eventsPerPriority)] {
 				rows = append(rows, []string{"  event", describeWithLoss(p.PatientCourse, e, clock)})
 			}
 			if more := len(group) - eventsPerPriority; more > 0 {
 				rows = append(rows, []string{"", fmt.Sprintf("and %d more, which --output json lists", more)})
 			}
+		}
+		if p.finding.ShortSVT != "" {
+			rows = append(rows, []string{"  event", p.finding.ShortSVT})
 		}
 		if text := unlistedText(p.PatientCourse); text != "" {
 			rows = append(rows, []string{"  event", text})
@@ -101,17 +105,22 @@ func describeRates(c stat.PatientCourse) string {
 	return text
 }
 
-// describeVentricular words the count and the share of ventricular ectopic beats.
 func describeVentricular(c stat.PatientCourse) string {
-	if c.AnalysedSeconds == 0 {
-		return "not looked for"
+	share, _ := c.VentricularShare()
+	return describeEctopy(c.VentricularBeats, share, c.AnalysedSeconds)
+}
+
+// describeEctopy words the count and the share of ectopic beats.
+func describeEctopy(beats uint64, share float64, analysedSeconds uint64) string {
+	if analysedSeconds == 0 {
+		return notLookedFor
 	}
-	text := cli.Count(int(c.VentricularBeats), "beat")
-	switch share, _ := c.VentricularShare(); {
+	text := cli.Count(int(beats), "beat")
+	switch {
 	case share >= 0.001:
 		text += ", " + chart.Grouped(100*share, 1) + " % of all beats"
 	case share > 0:
 		text += ", under 0.1 % of all beats"
 	}
-	return text + " in " + FormatSeconds(c.AnalysedSeconds) + " of analysed ECG"
+	return text + " in " + FormatSeconds(analysedSeconds) + " of analysed ECG"
 }

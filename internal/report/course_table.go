@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"statnet/ecg/event"
 	"statnet/internal/report/chart"
 	"statnet/stat"
 )
@@ -56,9 +57,17 @@ func patientTable(o Output) [][]string {
 			continue
 		}
 		out = append(out, []string{c.Patient, f.verdict(), rateText(c.MeanRate()), extremeText(c.Slowest, clock), extremeText(c.Fastest, clock),
-			strconv.Itoa(len(c.Episodes)), strconv.FormatUint(f.Pauses, 10), recordedText(c)})
+			strconv.Itoa(countEpisodes(c)), strconv.FormatUint(f.Pauses, 10), recordedText(c)})
 	}
 	return out
+}
+
+// countEpisodes counts a displayed course's episodes of AF and, where AF was not searched for, of irregular rhythm.
+func countEpisodes(c stat.PatientCourse) int {
+	if c.AF == nil {
+		return len(c.Episodes)
+	}
+	return int(c.AF.Episodes + c.Total(event.Irregular).Count)
 }
 
 // whyMissing says why a patient has no data.
@@ -87,8 +96,15 @@ func hoursOfCourse(c stat.PatientCourse, from, to time.Time) (out []hour) {
 			if rate, ok := five[0].HeartRate.Float(); ok && rate > 0 && !five[0].RateUnreliable {
 				beats, minutes = beats+float64(five[0].Beats), minutes+float64(five[0].Beats)/rate
 			}
+			if five[0].AFAnalysed {
+				h.inAF, h.readable = h.inAF+five[0].AFSeconds, h.readable+five[0].AFReadableSeconds
+				continue
+			}
 			h.Analysable += boolToInt(five[0].Analysable)
 			h.Irregular += boolToInt(five[0].Irregular)
+		}
+		if c.AF != nil && h.Analysable == 0 {
+			h.Epochs = 0 // there is no irregular rhythm to show
 		}
 		if minutes > 0 {
 			h.Known, h.noBeats, h.Mean = true, false, beats/minutes

@@ -71,37 +71,47 @@ func encodeCSV(rows [][]string) ([]byte, error) {
 }
 
 // courseLines returns a course as a table with a row for each five minutes, and one for each
-// patient without data. A patient's first row has the finding.
+// patient without data. A patient's first row has the finding and the summary of AF.
 func courseLines(all []stat.PatientCourse, window time.Duration) cli.Rows {
 	r := cli.Rows{Head: []string{"patient", "gateway", "from", "heart_rate", "beats", "observed_seconds", "analysable", "irregular", "pauses", "missing",
-		"ventricular_beats", "rate_unreliable", "events", "finding", "handling"}}
+		"ventricular_beats", "rate_unreliable", "events", "finding", "handling",
+		"supraventricular_beats", "af_seconds", "af_readable_seconds", "af_burden", "af_episodes", "af_longest_seconds"}}
 	for _, c := range all {
 		f := FindingOf(c, window)
 		finding := f.Title + " " + f.Text
 		if len(c.FiveMinutes) == 0 {
-			r.Add(c.Patient, c.Gateway, "", "", "", "", "", "", "", cmp.Or(c.Missing, receipt.MissingData), "", "", "", finding, cli.IndividualLevel)
+			r.Add(c.Patient, c.Gateway, "", "", "", "", "", "", "", cmp.Or(c.Missing, receipt.MissingData), "", "", "", finding, cli.IndividualLevel, "", "", "", "", "", "")
 			continue
 		}
-		events := eventCells(c)
+		events, af := eventCells(c), cmp.Or(c.AF, &stat.AFSummary{})
 		for i, five := range c.FiveMinutes {
-			ventricular := ""
-			if five.ECGAnalysed {
-				ventricular = fmt.Sprint(five.VentricularBeats)
-			}
+			first := i == 0 && !af.Burden.Absent()
 			r.Add(c.Patient, c.Gateway, five.From.Format(time.RFC3339), five.HeartRate, five.Beats, five.ObservedSeconds, five.Analysable, five.Irregular,
-				five.Pauses, "", ventricular, five.RateUnreliable, strings.Join(events[i], "; "), finding, cli.IndividualLevel)
+				five.Pauses, "", cellIf(five.ECGAnalysed, five.VentricularBeats), five.RateUnreliable, strings.Join(events[i], "; "), finding, cli.IndividualLevel,
+				cellIf(five.AtrialAnalysed(), five.SupraventricularBeats), cellIf(five.AFAnalysed, five.AFSeconds), cellIf(five.AFAnalysed, five.AFReadableSeconds),
+				cellIf(first, af.Burden), cellIf(first, af.Episodes), cellIf(first, af.LongestSeconds))
 			finding = ""
 		}
 	}
 	return r
 }
 
+// cellIf returns an empty cell for a value that is not known.
+func cellIf(known bool, value any) any {
+	if !known {
+		return ""
+	}
+	return value
+}
+
+func compareStart(f stat.FiveMinutes, t time.Time) int { return f.From.Compare(t) }
+
 // eventCells returns the events for each line of a course's spreadsheet. An event stands in the last
 // line that begins at or before its onset, or else in the first.
 func eventCells(c stat.PatientCourse) [][]string {
 	cells := make([][]string, len(c.FiveMinutes))
 	for _, e := range c.Events {
-		i, exact := slices.BinarySearchFunc(c.FiveMinutes, e.From, func(f stat.FiveMinutes, t time.Time) int { return f.From.Compare(t) })
+		i, exact := slices.BinarySearchFunc(c.FiveMinutes, e.From, compareStart)
 		if !exact {
 			i = max(i-1, 0)
 		}

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"strconv"
 	"strings"
 	"time"
@@ -24,12 +25,10 @@ func (b *bundler) addCourse(c stat.PatientCourse, patient, like resource) {
 	report.Subject = reference{Reference: b.add(patient)}
 	report.Identifier = []identifier{{"urn:statnet:query", like.Identifier[0].Value + "/" + c.Patient}}
 	rate := resource{Code: concept{Coding: []coding{meanHeartRate}, Text: "Mean heart rate of each five minutes"}}
-	from, to := like.Effective.Start, like.Effective.End
 	if IsMissing(c) {
-		rate.Absent = &concept{Coding: []coding{{"http://terminology.hl7.org/CodeSystem/data-absent-reason", "unknown", "Unknown"}}, Text: strings.ReplaceAll(c.Missing, "_", " ")}
+		rate.Absent = unknownBecause(strings.ReplaceAll(c.Missing, "_", " "))
 	} else {
-		zero := fhirQuantity{"0", "", ucum["1/min"], "http://unitsofmeasure.org", ucum["1/min"]}
-		rate.Sampled = &sampledData{Origin: zero, Period: 1000 * stat.EpochSeconds, Dimensions: 1, Data: formatSamples(c, from, to)}
+		rate.Sampled = sampleEpochs(c, like.Effective, ucum["1/min"], reliableRate)
 	}
 	b.completeObservation(&rate, report)
 	report.Result = []reference{{Reference: b.add(rate), Display: rate.Code.Text}}
@@ -53,22 +52,26 @@ func ecgOf(s stat.ECG) resource {
 		Sampled: &sampledData{Origin: fhirQuantity{"0", "", "mV", "http://unitsofmeasure.org", "mV"}, Period: 1000 / s.RateHz, Factor: 0.001, Dimensions: 1, Data: strings.Join(data, " ")}}
 }
 
-// formatSamples returns a patient's heart rate in each epoch of [from, to), with "E" for a missing
-// or unreliable one.
-func formatSamples(c stat.PatientCourse, from, to time.Time) string {
-	rates := map[int64]stat.Decimal{}
+func unknownBecause(reason string) *concept {
+	return &concept{Coding: []coding{{"http://terminology.hl7.org/CodeSystem/data-absent-reason", "unknown", "Unknown"}}, Text: reason}
+}
+
+func reliableRate(f stat.FiveMinutes) string {
+	if f.RateUnreliable {
+		return ""
+	}
+	return string(f.HeartRate)
+}
+
+// sampleEpochs returns a value for each epoch of a window, with "E" for a missing epoch or an empty value.
+func sampleEpochs(c stat.PatientCourse, window period, unit string, value func(stat.FiveMinutes) string) *sampledData {
+	values := map[int64]string{}
 	for _, f := range c.FiveMinutes {
-		if !f.RateUnreliable {
-			rates[f.From.Unix()] = f.HeartRate
-		}
+		values[f.From.Unix()] = value(f)
 	}
-	var out []string
-	for at := from.Unix(); at < to.Unix(); at += stat.EpochSeconds {
-		if rate := rates[at]; !rate.Absent() {
-			out = append(out, string(rate))
-		} else {
-			out = append(out, "E")
-		}
+	var data []string
+	for at := window.Start.Unix(); at < window.End.Unix(); at += stat.EpochSeconds {
+		data = append(data, cmp.Or(values[at], "E"))
 	}
-	return strings.Join(out, " ")
+	return &sampledData{Origin: *ucumQuantity("0", unit), Period: 1000 * stat.EpochSeconds, Dimensions: 1, Data: strings.Join(data, " ")}
 }

@@ -12,7 +12,7 @@ import (
 const eventSystem = "urn:statnet:event"
 
 // addFinding puts a patient's finding into the conclusion of a report, and adds an Observation for
-// each reported event and one for the ventricular beats.
+// each reported event and those for ectopic beats and AF.
 func (b *bundler) addFinding(c stat.PatientCourse, report *resource) {
 	window := report.Effective.End.Sub(report.Effective.Start)
 	f := FindingOf(c, window)
@@ -22,10 +22,16 @@ func (b *bundler) addFinding(c stat.PatientCourse, report *resource) {
 	}
 	var all []resource
 	if c.AnalysedSeconds > 0 {
-		all = append(all, ventricularObservation(c))
+		all = append(all, ectopyObservation("Ventricular beats", c.VentricularBeats, c.VentricularShare, describeVentricular(c)))
 	}
 	for _, e := range reportedEvents(patientFinding{c, f}) {
 		all = append(all, eventObservation(e, describeWithLoss(c, e, Clock(window))))
+	}
+	if atrialSeconds(c) > 0 {
+		all = append(all, ectopyObservation("Supraventricular beats", c.SupraventricularBeats, c.SupraventricularShare, describeSupraventricular(c)))
+	}
+	if c.AF != nil {
+		all = append(all, afObservations(c, report.Effective)...)
 	}
 	for _, made := range all {
 		b.completeObservation(&made, *report)
@@ -40,15 +46,14 @@ func ucumQuantity(value, unit string) *fhirQuantity {
 func eventObservation(e stat.Event, words string) resource {
 	made := resource{Code: concept{Coding: []coding{{System: eventSystem, Code: e.Kind.String()}}, Text: e.Name()},
 		Effective: period{e.From, e.To}, Text: words}
-	if e.Source == stat.FromSums {
+	switch e.Source {
+	case stat.FromIntervals:
+		made.Note = []annotation{{"From RR intervals, without ECG."}}
+	case stat.FromSums:
 		made.Note = []annotation{{"From five-minute sums."}}
 	}
 	if e.Untimed == 0 {
-		length := ucumQuantity(strconv.FormatFloat(e.Duration().Round(time.Millisecond).Seconds(), 'f', -1, 64), ucum["s"])
-		if e.Ongoing || e.BeganEarlier {
-			length.Comparator = comparators["at least"]
-		}
-		made.Component = append(made.Component, component{concept{Text: "Duration"}, length})
+		made.Component = append(made.Component, component{concept{Text: "Duration"}, durationOf(e)})
 	}
 	if e.HeartRate > 0 {
 		made.Component = append(made.Component, component{concept{Coding: []coding{meanHeartRate}, Text: "Mean heart rate"},
@@ -57,10 +62,17 @@ func eventObservation(e stat.Event, words string) resource {
 	return made
 }
 
-func ventricularObservation(c stat.PatientCourse) resource {
-	made := resource{Code: concept{Text: "Ventricular beats"}, Value: ucumQuantity(strconv.FormatUint(c.VentricularBeats, 10), ucum["beats"]),
-		Note: []annotation{{describeVentricular(c)}}}
-	if share, ok := c.VentricularShare(); ok {
+func durationOf(e stat.Event) *fhirQuantity {
+	length := ucumQuantity(strconv.FormatFloat(e.Duration().Round(time.Millisecond).Seconds(), 'f', -1, 64), ucum["s"])
+	if e.Ongoing || e.BeganEarlier {
+		length.Comparator = comparators["at least"]
+	}
+	return length
+}
+
+func ectopyObservation(name string, beats uint64, shareOfAll func() (float64, bool), note string) resource {
+	made := resource{Code: concept{Text: name}, Value: ucumQuantity(strconv.FormatUint(beats, 10), ucum["beats"]), Note: []annotation{{note}}}
+	if share, ok := shareOfAll(); ok {
 		made.Component = []component{{concept{Text: "Share of all beats"}, ucumQuantity(strconv.FormatFloat(100*share, 'f', 3, 64), "%")}}
 	}
 	return made

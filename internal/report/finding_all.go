@@ -18,11 +18,11 @@ type patientFinding struct {
 	finding CourseFinding
 }
 
-// findingsOf returns the findings of patients, the most urgent first and missing patients last.
+// findingsOf returns the displayed courses of patients with their findings, the most urgent first and missing patients last.
 func findingsOf(all []stat.PatientCourse, window time.Duration) []patientFinding {
 	var known, absent []patientFinding
 	for _, c := range all {
-		if p := (patientFinding{c, FindingOf(c, window)}); IsMissing(c) {
+		if p := (patientFinding{c.ForDisplay(), FindingOf(c, window)}); IsMissing(c) {
 			absent = append(absent, p)
 		} else {
 			known = append(known, p)
@@ -65,6 +65,9 @@ func FindingOfAll(all []stat.PatientCourse, window time.Duration) *Finding {
 		found = append(found[:maxNamed], "findings in "+cli.Count(more, "more patient"))
 	}
 	parts := slices.Clone(found)
+	if text := afInAll(all); text != "" {
+		parts = append(parts, text)
+	}
 	if unclear.patients > 0 {
 		parts = append(parts, "nothing can be said of "+unclear.String())
 	}
@@ -90,6 +93,9 @@ func nothingFoundIn(quiet []stat.PatientCourse, window time.Duration) []string {
 		return nil
 	}
 	found := fmt.Sprintf("nothing found in %s in %s", cli.Count(len(quiet), "patient"), ShortLength(window))
+	if slices.ContainsFunc(quiet, func(c stat.PatientCourse) bool { return describeShortSVT(c) != "" }) {
+		found += " except short SVT"
+	}
 	worst := slices.MaxFunc(quiet, func(a, b stat.PatientCourse) int { return cmp.Compare(a.UnreadSeconds, b.UnreadSeconds) })
 	if worst.UnreadSeconds == 0 {
 		return []string{found, "all of that time was read"}
@@ -97,18 +103,21 @@ func nothingFoundIn(quiet []stat.PatientCourse, window time.Duration) []string {
 	return []string{found, fmt.Sprintf("not read of that time: at most %s (%s)", event.FormatDuration(seconds(worst.UnreadSeconds)), worst.Patient)}
 }
 
-// describeNotAssessedInAll says what was not looked for, and in which patients five-minute means were all that was known.
+// describeNotAssessedInAll says what was not looked for, and in which patients that was more.
 func describeNotAssessedInAll(all []stat.PatientCourse) string {
-	var bySums []string
-	for _, c := range all {
-		if slices.ContainsFunc(c.FiveMinutes, func(f stat.FiveMinutes) bool { return !f.ECGAnalysed && !f.HeartRate.Absent() }) {
-			bySums = append(bySums, c.Patient)
+	text := "not looked for: " + neverAssessed
+	for _, o := range omissions {
+		var patients []string
+		for _, c := range all {
+			if d, _ := o.extent(c); d > 0 {
+				patients = append(patients, c.Patient)
+			}
+		}
+		if patients != nil {
+			text += fmt.Sprintf("; in time known from %s (%s), %s", o.source, ListNames(patients), o.what)
 		}
 	}
-	if bySums == nil {
-		return "not looked for: " + neverAssessed
-	}
-	return fmt.Sprintf("not looked for: %s; where only five-minute means are known (%s), %s", neverAssessed, ListNames(bySums), needsECG)
+	return text
 }
 
 // patientsByReason groups patients by the reason why nothing can be said about them.

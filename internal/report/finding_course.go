@@ -18,6 +18,9 @@ const (
 	// newest epoch alone may be on its way to the ledger.
 	signalEndsAfter = stat.EpochSeconds * time.Second
 
+	// longestDay is the longest window that is shown as one day: the day on which summer time ends.
+	longestDay = 25 * time.Hour
+
 	checkPatient = "Check the patient first, then the patch"
 	lookAtECG    = "Look at the ECG"
 )
@@ -32,6 +35,8 @@ type CourseFinding struct {
 
 	Headline  string   // the first of Events in words, or why there is none
 	Also      []string // the worst event of each other priority in words, and how many more there are
+	AF        string   // see [DescribeAF]
+	ShortSVT  string   // the runs of SVT under 30 s, which are not in Events
 	Advice    string   // empty if there is nothing to do
 	Doubt     string   // why a negative finding would be unreliable; empty if it is reliable
 	NotRead   string   // the time without signal or with artefact
@@ -47,7 +52,7 @@ type CourseFinding struct {
 // Clock returns the function that writes the times of a window in the reader's time zone.
 func Clock(window time.Duration) func(time.Time) string {
 	layout := "15:04"
-	if window > 25*time.Hour {
+	if window > longestDay {
 		layout = "Mon 15:04"
 	}
 	return func(t time.Time) string { return t.Local().Format(layout) }
@@ -60,7 +65,7 @@ func FindingOf(c stat.PatientCourse, window time.Duration) CourseFinding {
 	}
 	c = c.ForDisplay()
 	f := CourseFinding{Doubt: limitationOf(c, window), NotRead: describeUnread(c, window), Absences: describeAbsences(c, window), Elsewhere: describeElsewhere(c, window),
-		NotSought: describeNotAssessed(c), Pauses: c.Total(event.Pause).Count + c.Total(event.Asystole).Count}
+		AF: DescribeAF(c), ShortSVT: describeShortSVT(c), NotSought: describeNotAssessed(c), Pauses: c.Total(event.Pause).Count + c.Total(event.Asystole).Count}
 	f.selectEvents(c)
 	f.Mean = unusualMean(c)
 	manyMisfits := float64(c.RejectedBeats) > manyRejected*float64(c.Beats)
@@ -81,13 +86,16 @@ func FindingOf(c stat.PatientCourse, window time.Duration) CourseFinding {
 		}
 	default:
 		f.Headline = "Nothing found in " + event.FormatDuration(timeRead(c, window))
+		if f.ShortSVT != "" {
+			f.Headline += " except short SVT"
+		}
 		if _, missing := absentTime(c); missing > 0 {
 			f.Headline += ", but the result lacks " + event.FormatDuration(missing)
 		}
 	}
 	f.Title = joinSentences(f.Headline, ending, f.Advice)
 	also := slices.DeleteFunc(slices.Clone(f.Also), func(s string) bool { return s == ending })
-	f.Text = joinSentences(append(also, doubt, f.Absences, f.Elsewhere, f.NotRead, f.NotSought, notADiagnosis)...)
+	f.Text = joinSentences(append(also, f.AF, f.ShortSVT, doubt, f.Absences, f.Elsewhere, f.NotRead, f.NotSought, notADiagnosis)...)
 	return f
 }
 
@@ -134,11 +142,11 @@ func findingOfMissing(c stat.PatientCourse, window time.Duration) CourseFinding 
 	return f
 }
 
-// selectEvents takes the events that need a look. Gaps and artefact do not, unless the signal ends with them.
+// selectEvents takes the events that need a look. Short SVT does not, nor do gaps and artefact, unless the signal ends with them.
 func (f *CourseFinding) selectEvents(c stat.PatientCourse) {
 	ended := endOf(c)
 	for i, e := range c.Events {
-		if e.Kind.Unread() && &c.Events[i] != ended {
+		if isShortSVT(e) || e.Kind.Unread() && &c.Events[i] != ended {
 			continue
 		}
 		f.Events = append(f.Events, e)
@@ -186,7 +194,7 @@ func (f *CourseFinding) describeEvents(c stat.PatientCourse, window time.Duratio
 	for i, group := range groups {
 		kind := group[0].Kind
 		unlisted := c.Total(kind).Unlisted // the least urgent events of a kind get no slot
-		if slices.ContainsFunc(groups[i+1:], func(later []stat.Event) bool { return later[0].Kind == kind }) {
+		if kind == event.SupraventricularTachycardia || slices.ContainsFunc(groups[i+1:], func(later []stat.Event) bool { return later[0].Kind == kind }) {
 			unlisted = 0
 		}
 		said = append(said, describeGroup(c, group, unlisted, clock))
@@ -235,7 +243,7 @@ func describeGroup(c stat.PatientCourse, group []stat.Event, unlisted uint64, cl
 func unlistedText(c stat.PatientCourse) string {
 	var kinds []string
 	for _, t := range c.EventTotals {
-		if t.Unlisted > 0 && !t.Kind.Unread() {
+		if t.Unlisted > 0 && !t.Kind.Unread() && t.Kind != event.SupraventricularTachycardia { // see describeShortSVT
 			kinds = append(kinds, fmt.Sprintf("%s × %d", t.Kind.Title(), t.Unlisted))
 		}
 	}

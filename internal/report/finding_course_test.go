@@ -35,7 +35,7 @@ func TestFindingOfACourse(t *testing.T) {
 		verdict     string
 		title, text string
 	}{
-		{"healthy", byECG, func(*days.Day) {}, quiet, "Nothing found in 24 h.", "All of the time was read. Not looked for: supraventricular beats"},
+		{"healthy", byECG, func(*days.Day) {}, quiet, "Nothing found in 24 h.", "All of the time was read. From an older analysis. Not looked for: short AF episodes"},
 		{"healthy, old data", bySums, func(*days.Day) {}, quiet, "Nothing found in 24 h.", "From five-minute means. Not looked for: ventricular rhythms and beats, long pauses"},
 		{"healthy, analysed from noon", byECG, func(d *days.Day) {
 			for _, e := range d.Epoch[:144] {
@@ -143,7 +143,7 @@ func TestTheMostUrgentPatientComesFirst(t *testing.T) {
 	title := localised("Suspected ventricular fibrillation or flutter for 60 s from {06:00} (p-4). Check p-2, p-0 first, then the patch. Look at the ECG of p-4, p-3.")
 	text := localised("Bradycardia, 36/min for 2 h from {06:00} (p-3). No signal since {18:00} (p-2). Nothing can be said of p-0 (gw-2: no data). " +
 		"Nothing found in 1 patient in 24 h. Not read of that time: at most 9 s (p-1). Not looked for: ")
-	if got.Title != title || !strings.HasPrefix(got.Text, text) || !strings.Contains(got.Text, "five-minute means are known (p-3)") || !got.Look {
+	if got.Title != title || !strings.HasPrefix(got.Text, text) || !strings.Contains(got.Text, "five-minute means only (p-3)") || !got.Look {
 		t.Errorf("got %+v\nwant %s | %s", got, title, text)
 	}
 	got = FindingOfAll([]stat.PatientCourse{all[1], days.New(midnight, true).Course("p-5")}, 24*time.Hour)

@@ -13,8 +13,7 @@ import (
 
 const (
 	notReadLabel  = "Not read: "
-	neverAssessed = "supraventricular beats, type of block or flutter, pacing, ST and QT"
-	needsECG      = "ventricular rhythms and beats, long pauses and short episodes"
+	neverAssessed = "atrial flutter, type of block, pacing, ST and QT"
 )
 
 func seconds(n uint64) time.Duration { return time.Duration(n) * time.Second }
@@ -75,19 +74,43 @@ func describeUnread(c stat.PatientCourse, window time.Duration) string {
 	return notReadLabel + strings.Join(parts, ", ")
 }
 
-// describeNotAssessed says what was not looked for, which is more where the gateway did not analyse the ECG.
-func describeNotAssessed(c stat.PatientCourse) string {
-	var bySums uint64
+// omissions lists what was not looked for in an epoch beyond neverAssessed, for each analysis but the full one.
+var omissions = []omission{
+	{false, false, "five-minute means only", "ventricular rhythms and beats, long pauses and short episodes (including AF), supraventricular beats and SVT"},
+	{false, true, "RR intervals only", "ventricular rhythms and beats, long pauses and short episodes (except AF), supraventricular beats and SVT"},
+	{true, false, "an older analysis", "short AF episodes, supraventricular beats and SVT"},
+}
+
+type omission struct {
+	ecgAnalysed, afAnalysed bool
+	source, what            string
+}
+
+// extent returns the recorded time of a course to which the omission applies, and whether that is all of it.
+func (o omission) extent(c stat.PatientCourse) (d time.Duration, all bool) {
+	all = true
 	for _, f := range c.FiveMinutes {
-		if !f.ECGAnalysed && !f.HeartRate.Absent() {
-			bySums += f.ObservedSeconds
+		switch {
+		case f.HeartRate.Absent() && !f.ECGAnalysed:
+		case f.ECGAnalysed == o.ecgAnalysed && f.AFAnalysed == o.afAnalysed:
+			d += seconds(f.ObservedSeconds)
+		default:
+			all = false
 		}
 	}
-	switch {
-	case c.AnalysedSeconds == 0:
-		return "From five-minute means. Not looked for: " + needsECG + "; " + neverAssessed
-	case bySums > 0:
-		return "Not looked for: " + neverAssessed + "; in " + event.FormatDuration(seconds(bySums)) + " known from five-minute means only, " + needsECG
+	return d, all
+}
+
+// describeNotAssessed says what was not looked for, which depends on how each epoch was analysed.
+func describeNotAssessed(c stat.PatientCourse) string {
+	text := "Not looked for: " + neverAssessed
+	for _, o := range omissions {
+		switch d, all := o.extent(c); {
+		case all && (d > 0 || c.AnalysedSeconds == 0):
+			return "From " + strings.TrimSuffix(o.source, " only") + ". Not looked for: " + o.what + "; " + neverAssessed
+		case d > 0:
+			text += "; in " + event.FormatDuration(d) + " known from " + o.source + ", " + o.what
+		}
 	}
-	return "Not looked for: " + neverAssessed
+	return text
 }

@@ -66,7 +66,7 @@ func (h Holter) Page(id string) HolterSection {
 	for _, p := range panes {
 		out.Panes, marks = append(out.Panes, h.drawPane(p)), append(marks, p.Mark)
 	}
-	out.Figures, out.Trend, out.Groups = h.figures(), h.Trend().Day(marks), h.groupEvents(panes)
+	out.Figures, out.Trend, out.AF, out.Groups = h.figures(), h.Trend().Day(marks), h.afSection(), h.groupEvents(panes)
 	return out
 }
 
@@ -98,9 +98,12 @@ func (h Holter) Trend() chart.Course {
 
 func (h Holter) chartEvent(e stat.Event) chart.Event {
 	out := chart.Event{Span: chart.Span{From: e.From.Local(), To: e.To.Local()}, Lane: shortTitle(e.Kind), Label: shortTitle(e.Kind) + ", " + describeExtent(e),
-		Quiet: !h.isOpen(e), Technical: e.Kind.Unread()}
+		Quiet: !h.isOpen(e), Technical: e.Kind.Unread(), Minor: isShortSVT(e)}
 	if e.Disturbed || e.Kind == event.Asystole { // their names say if an electrode may be the cause
 		out.Label = e.Name() + ", " + describeExtent(e)
+	}
+	if out.Minor {
+		out.Lane = "Short SVT"
 	}
 	if hasOwnRate(e) {
 		out.Rate = float64(e.HeartRate)
@@ -110,13 +113,16 @@ func (h Holter) chartEvent(e stat.Event) chart.Event {
 
 // hasOwnRate reports whether an event has a rate that the five-minute means may not show.
 func hasOwnRate(e stat.Event) bool {
-	return e.HeartRate > 0 && e.Kind != event.Irregular && !e.Kind.Unread()
+	return e.HeartRate > 0 && e.Kind != event.Irregular && !e.Kind.Unread() && !isShortSVT(e)
 }
 
 // shortTitle names a kind where there is little room.
 func shortTitle(k event.Kind) string {
-	if k == event.VentricularFibrillation {
+	switch k {
+	case event.VentricularFibrillation:
 		return "Suspected VF"
+	case event.SupraventricularTachycardia:
+		return "SVT"
 	}
 	return k.Title()
 }
@@ -126,10 +132,7 @@ func describeExtent(e stat.Event) string {
 	if e.Untimed > 0 {
 		return e.Name()
 	}
-	text := event.FormatDuration(e.Duration())
-	if e.Ongoing || e.BeganEarlier {
-		text = "at least " + text
-	}
+	text := atLeast(e.Ongoing || e.BeganEarlier) + event.FormatDuration(e.Duration())
 	if e.HeartRate > 0 {
 		text += fmt.Sprintf(" at %d/min", e.HeartRate)
 	}
@@ -172,13 +175,17 @@ func (h Holter) figures() []Figure {
 	}
 	window := h.To.Sub(h.From)
 	read := Figure{Name: "Time read", Value: event.FormatDuration(timeRead(h.PatientCourse, window)), Note: "of " + event.FormatDuration(window)}
-	return append(out, h.ventricularFigure(), h.pauseFigure(), h.burdenFigure(), read)
+	out = append(out, ectopyFigure("Ventricular beats", h.VentricularBeats, h.VentricularShare))
+	if atrialSeconds(h.PatientCourse) > 0 {
+		out = append(out, ectopyFigure("Supraventricular beats", h.SupraventricularBeats, h.SupraventricularShare))
+	}
+	return append(out, h.pauseFigure(), h.burdenFigure(), read)
 }
 
-func (h Holter) ventricularFigure() Figure {
-	f := Figure{Name: "Ventricular beats", Value: absent, Note: "not looked for"}
-	if share, ok := h.VentricularShare(); ok {
-		f.Value, f.Note = chart.Grouped(float64(h.VentricularBeats), 0), percent(share)+" % of beats"
+func ectopyFigure(name string, beats uint64, shareOfAll func() (float64, bool)) Figure {
+	f := Figure{Name: name, Value: absent, Note: notLookedFor}
+	if share, ok := shareOfAll(); ok {
+		f.Value, f.Note = chart.Grouped(float64(beats), 0), percent(share)+" % of beats"
 	}
 	return f
 }
@@ -194,28 +201,15 @@ func (h Holter) pauseFigure() Figure {
 	return f
 }
 
-// burdenFigure returns the share of the analysable five minutes that were irregular.
-func (h Holter) burdenFigure() Figure {
-	analysable, irregular := 0, 0
-	for _, f := range h.FiveMinutes {
-		if f.Analysable && !f.RateUnreliable {
-			analysable, irregular = analysable+1, irregular+boolToInt(f.Irregular)
-		}
-	}
-	f := Figure{Name: "Possible AF burden", Value: absent, Note: "not analysable", Look: h.Finding.Irregular}
-	if analysable > 0 {
-		f.Value, f.Unit, f.Note = percent(float64(irregular)/float64(analysable)), "%", "of analysable time"
-	}
-	return f
-}
-
-// percent writes a share so that a small one does not read as none.
+// percent writes a share so that a small one does not read as none, nor a large one as all.
 func percent(share float64) string {
 	switch {
 	case share == 0 || share == 1:
 		return chart.Grouped(100*share, 0)
 	case share < 0.001:
 		return "<0.1"
+	case share > 0.999:
+		return ">99.9"
 	}
 	return chart.Grouped(100*share, 1)
 }

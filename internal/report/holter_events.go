@@ -26,6 +26,9 @@ func (h Holter) groupEvents(panes []pane) (out []EventGroup) {
 		if e.Untimed > 0 {
 			name = e.Kind.Title()
 		}
+		if isShortSVT(e) {
+			name = "Short SVT runs"
+		}
 		if byName[name] == nil {
 			order = append(order, name)
 		}
@@ -97,6 +100,8 @@ func summarise(events []stat.Event) string {
 	switch {
 	case n == 1:
 		return ""
+	case events[0].Kind == event.AtrialFibrillation: // their durations include unread time, unlike the time in AF
+		return cli.Count(int(n), "episode")
 	case events[0].Kind == event.Pause:
 		return cli.Count(int(n), "pause")
 	}

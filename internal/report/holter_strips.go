@@ -33,7 +33,7 @@ type pane struct {
 func PaneID(id string, number int) string { return fmt.Sprintf("%s-ecg-%d", id, number) }
 
 // choosePanes returns a pane for every strip, and for every kind of finding that has none. The worst
-// event of each kind comes first, then the other events that need a look, then the remaining strips.
+// event of each kind comes first, then the other events that need a look, the longest short SVT, and the remaining strips.
 func (h Holter) choosePanes(id string) (panes []pane) {
 	add := func(p pane) *pane {
 		i := slices.IndexFunc(panes, func(q pane) bool { return q.strip == p.strip })
@@ -56,6 +56,11 @@ func (h Holter) choosePanes(id string) (panes []pane) {
 		if h.StripOf(e) != nil {
 			add(h.paneOfEvent(e))
 		}
+	}
+	if i := slices.IndexFunc(h.Events, func(e stat.Event) bool { return isShortSVT(e) && h.StripOf(e) != nil }); i >= 0 {
+		p := h.paneOfEvent(h.Events[i])
+		p.Quiet = true
+		add(p)
 	}
 	for i := range h.ECG {
 		add(h.paneOfStrip(&h.ECG[i]))

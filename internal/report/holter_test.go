@@ -26,7 +26,7 @@ func holterOf(name string) report.Holter {
 
 // TestEveryStripIsShown checks that strips are ordered by urgency and that each event links to its own.
 func TestEveryStripIsShown(t *testing.T) {
-	for _, name := range courses.Cases {
+	for _, name := range slices.Concat(courses.Cases, courses.AtrialCases) {
 		h := holterOf(name)
 		p := h.Page("p")
 		drawn := slices.DeleteFunc(slices.Clone(p.Panes), func(p report.Pane) bool { return p.ECG == "" })

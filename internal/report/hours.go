@@ -19,6 +19,8 @@ type hour struct {
 	burden   stat.Decimal // share of its epochs that are irregular; of one patient only
 	patients *stat.Cell
 	noBeats  bool // no patient has a heartbeat in it
+
+	inAF, readable uint64 // seconds, in the epochs of a course that were searched for AF
 }
 
 // hoursOf returns the hours of a series, a profile or one patient's course, and nil for other
@@ -73,6 +75,8 @@ func (h *hour) fields() (out []field) {
 	return out
 }
 
+func (h *hour) afPercent() string { return percent(float64(h.inAF) / float64(max(h.readable, 1))) }
+
 // gapReason says why an hour has no rate.
 func (h *hour) gapReason() string {
 	if h.noBeats {
@@ -96,6 +100,7 @@ var hourColumns = []struct {
 		}
 		return h.patients.String()
 	}},
+	{"AF burden, %", func(h hour) string { return orAbsent(h.readable > 0, h.afPercent()) }},
 	{"Irregular epochs", func(h hour) string { return orAbsent(h.Epochs > 0, fmt.Sprintf("%d of %d", h.Irregular, h.Analysable)) }},
 }
 

@@ -15,9 +15,18 @@ type HolterSection struct {
 	Finding Finding
 	Figures []Figure
 	Trend   template.HTML // empty if nothing was recorded
+	AF      *AFSection    // nil if no episode was found
 	Groups  []EventGroup  // most urgent first
 	Panes   []Pane        // most urgent first
 	NoECG   string        // why a pane has no strip
+}
+
+// AFSection is the part of a Holter report about atrial fibrillation.
+type AFSection struct {
+	Summary    string // see [DescribeAF]
+	Figures    []Figure
+	Timeline   template.HTML
+	Unsearched bool // the timeline has time that was not searched for AF
 }
 
 // EventGroup lists the events of one kind.

@@ -139,6 +139,9 @@ func hourRows(o Output) (out [][]string) {
 		}
 		at := min(max(int((h.Mean-40)/2.5), 0), barWidth)
 		line := fmt.Sprintf("%3.0f/min %s●", h.Mean, strings.Repeat("·", at))
+		if h.inAF > 0 {
+			line += " AF " + h.afPercent() + " %"
+		}
 		if h.Irregular > 0 {
 			line += fmt.Sprintf(" irregular %d/%d", h.Irregular, h.Analysable)
 		}

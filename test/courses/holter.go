@@ -23,7 +23,7 @@ func Holter(to time.Time) (out []stat.PatientCourse) {
 	return out
 }
 
-// Case returns the analysed 24 hours before a time of one of [Cases], with strips of the worst events.
+// Case returns the analysed 24 hours before a time of one of [Cases] or [AtrialCases], with strips of the worst events.
 func Case(name, patient string, to time.Time) stat.PatientCourse {
 	const h, m, s = time.Hour, time.Minute, time.Second
 	d := days.New(to.Add(-24*h), true)
@@ -68,7 +68,10 @@ func Case(name, patient string, to time.Time) stat.PatientCourse {
 	case "late":
 		clear(d.Epoch[:240])
 	default:
-		panic("courses: unknown case " + name)
+		if !slices.Contains(AtrialCases, name) {
+			panic("courses: unknown case " + name)
+		}
+		addAtrial(d, name)
 	}
 	c := d.Course(patient)
 	addStrips(&c)
@@ -77,8 +80,9 @@ func Case(name, patient string, to time.Time) stat.PatientCourse {
 
 // addStrips adds a strip of the onset of each priority's worst event, and one of the slowest five minutes.
 func addStrips(c *stat.PatientCourse) {
-	for i, e := range c.Events {
-		if !e.Kind.Unread() && (i == 0 || e.Priority() != c.Events[i-1].Priority()) {
+	events := c.ForDisplay().Events
+	for i, e := range events {
+		if !e.Kind.Unread() && (i == 0 || e.Priority() != events[i-1].Priority()) {
 			c.ECG = append(c.ECG, onset(e))
 		}
 	}
@@ -94,9 +98,9 @@ func onset(e stat.Event) stat.ECG {
 	during := s.Microvolts[before*rateHz:]
 	during = during[:int(min(float64(len(during)), e.Duration().Seconds()*rateHz))]
 	switch e.Kind {
-	case event.Irregular:
+	case event.Irregular, event.AtrialFibrillation:
 		copy(during, ECG(e.From, synth.AF, float64(e.HeartRate), 0).Microvolts)
-	case event.Bradycardia, event.Tachycardia:
+	case event.Bradycardia, event.Tachycardia, event.SupraventricularTachycardia:
 		copy(during, ECG(e.From, synth.Sinus, float64(e.HeartRate), 0).Microvolts)
 	default:
 		for i := range during {

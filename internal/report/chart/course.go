@@ -27,6 +27,7 @@ type Event struct {
 	Rate      float64 // 1/min; 0 if it has none
 	Quiet     bool    // drawn in grey: it is known, was read, or needs no look
 	Technical bool    // it describes the signal, not the heart
+	Minor     bool    // a trend draws it only as a hairline in its lane
 }
 
 // Span is an interval of time.
@@ -41,8 +42,9 @@ type Mark struct {
 
 const five = 5 * time.Minute
 
-// Hatch defines the SVG patterns for unrecorded time and for ECG paper. A page includes it once.
+// Hatch defines the SVG patterns for unrecorded time, for time that was not searched for AF, and for ECG paper. A page includes it once.
 const Hatch template.HTML = `<svg class="defs" width="0" height="0" aria-hidden="true"><defs><pattern id="void" width="6" height="6" patternUnits="userSpaceOnUse" patternTransform="rotate(45)"><rect width="1.2" height="6" class="cell"/></pattern>` +
+	`<pattern id="dots" width="4" height="4" patternUnits="userSpaceOnUse"><circle cx="2" cy="2" r=".7" class="unclear"/></pattern>` +
 	`<pattern id="paper" width="5" height="5" patternUnits="userSpaceOnUse"><path d="M0 1H5M0 2H5M0 3H5M0 4H5M1 0V5M2 0V5M3 0V5M4 0V5" class="mm"/><path d="M0 0H5M0 0V5" class="cm"/></pattern></defs></svg>`
 
 // Sizes of the drawings of a row in a list, and of a whole day.
@@ -51,6 +53,9 @@ const (
 	partWidth  = 996
 	dayWidth   = 1160
 	paperWidth = 700
+
+	axisWidth      = 30 // left of a trend
+	laneNamesWidth = 88 // likewise, if it has lanes
 )
 
 // newArea returns an area whose axis reaches the lowest and the highest rate within the course's window.
@@ -98,7 +103,12 @@ func (c Course) Day(marks []Mark) template.HTML {
 		}
 		return c.drawTrend(v, 100, steps, marks)
 	}
-	return sized(c.Label, draw, &canvas{w: dayWidth, class: "wide screen"}, &canvas{w: Narrow, class: "narrow screen", narrow: true}, &canvas{w: paperWidth, class: "onpaper"})
+	return thrice(c.Label, draw)
+}
+
+// thrice draws a chart for a wide screen, a narrow one, and paper. draw returns the height.
+func thrice(label string, draw func(*canvas) float64) template.HTML {
+	return sized(label, draw, &canvas{w: dayWidth, class: "wide screen"}, &canvas{w: Narrow, class: "narrow screen", narrow: true}, &canvas{w: paperWidth, class: "onpaper"})
 }
 
 // Part draws a short window around a mark, with each five minutes as a step.
@@ -109,9 +119,9 @@ func (c Course) Part(m Mark) template.HTML {
 // drawTrend draws the rate at the given height, with marks above and lanes and clock below. It returns the height of all.
 func (c Course) drawTrend(v *canvas, height float64, steps bool, marks []Mark) float64 {
 	a := c.newArea(v)
-	a.left, a.right, a.top, a.bottom, a.steps = 30, 4, 26, 26+height, steps
+	a.left, a.right, a.top, a.bottom, a.steps = axisWidth, 4, 26, 26+height, steps
 	if !v.narrow && len(a.visibleEvents()) > 0 {
-		a.left = 88 // for the names of the lanes
+		a.left = laneNamesWidth
 	}
 	a.ground()
 	a.rates()

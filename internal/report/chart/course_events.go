@@ -22,17 +22,20 @@ func (a area) visibleEvents() []Event {
 // drawEvents fills the time of each event with one of two classes: for new findings, and for the rest.
 func (a area) drawEvents(events []Event, y, height float64, urgent, quiet string) {
 	for _, e := range events {
-		if e.Quiet {
+		switch {
+		case e.Minor: // hundreds of bars would look like one long event
+			a.rect(max(a.x(e.From), a.left), y, 0.7, height, quiet)
+		case e.Quiet:
 			a.span(e.Span, y, height, quiet)
-		} else {
+		default:
 			a.span(e.Span, y, height, urgent)
 		}
 	}
 }
 
-// findings returns the visible events that describe the heart and not the signal.
+// findings returns the visible events that describe the heart and not the signal, without the minor ones.
 func (a area) findings() []Event {
-	return slices.DeleteFunc(a.visibleEvents(), func(e Event) bool { return e.Technical })
+	return slices.DeleteFunc(a.visibleEvents(), func(e Event) bool { return e.Technical || e.Minor })
 }
 
 // drawEventRates draws the rate of each event that has one. Means of five minutes hide short events.
