@@ -1,6 +1,10 @@
 package store
 
 import (
+	"cmp"
+	"errors"
+	"slices"
+
 	"github.com/fxamacker/cbor/v2"
 
 	"statnet/ecg/event"
@@ -13,6 +17,10 @@ type found struct {
 	Since            int64        `cbor:"Since"`
 	Events           []foundEvent `cbor:"Events"`
 	VentricularBeats []int64      `cbor:"VentricularBeats"`
+
+	Scope                 event.Scope  `cbor:"Scope"`
+	Atrial                []foundEvent `cbor:"Atrial"` // apart from Events, where an earlier build expects only the kinds it knows
+	SupraventricularBeats []int64      `cbor:"SupraventricularBeats"`
 }
 
 type foundEvent struct {
@@ -25,44 +33,65 @@ type foundEvent struct {
 }
 
 // putFound stores the findings of a trace until its epoch is closed.
-func (p patient) putFound(t strip.Trace) error {
+func (p patient) putFound(in kind, t strip.Trace) error {
 	if t.Found == nil {
 		return nil
 	}
-	row := found{Since: t.Since, VentricularBeats: t.Found.VentricularBeats}
+	row := found{Since: t.Since, Scope: t.Found.Scope, VentricularBeats: t.Found.VentricularBeats, SupraventricularBeats: t.Found.SupraventricularBeats}
 	for _, e := range t.Found.Events {
-		row.Events = append(row.Events, foundEvent(e))
+		if strip.IsAtrial(e) {
+			row.Atrial = append(row.Atrial, foundEvent(e))
+		} else {
+			row.Events = append(row.Events, foundEvent(e))
+		}
 	}
-	return p.table(kindFound).putCBOR(t.Epoch, row)
+	return p.table(in).putCBOR(t.Epoch, row)
 }
 
 // readFound returns a trace with the stored findings of open epoch k. A damaged row counts as none:
 // the epoch is then not analysed, and recording goes on.
-func (p patient) readFound(k int64) strip.Trace {
+func (p patient) readFound(in kind, k int64) strip.Trace {
 	var row found
-	if body, _ := p.table(kindFound).get(timeKey(k)); body == nil || cbor.Unmarshal(body, &row) != nil {
+	if body, _ := p.table(in).get(timeKey(k)); body == nil || cbor.Unmarshal(body, &row) != nil {
 		return strip.Trace{Epoch: k}
 	}
-	t := strip.Trace{Epoch: k, Since: row.Since, Found: &event.Epoch{Number: k, VentricularBeats: row.VentricularBeats}}
-	for _, e := range row.Events {
-		t.Found.Events = append(t.Found.Events, event.Event(e))
+	all := &event.Epoch{Number: k, Scope: row.Scope, VentricularBeats: row.VentricularBeats, SupraventricularBeats: row.SupraventricularBeats}
+	for _, e := range slices.Concat(row.Events, row.Atrial) {
+		all.Events = append(all.Events, event.Event(e))
 	}
-	return t
+	slices.SortStableFunc(all.Events, func(a, b event.Event) int { return cmp.Compare(a.From, b.From) })
+	return strip.Trace{Epoch: k, Since: row.Since, Found: all}
 }
 
-// closeEvents replaces the findings of epoch k with their summary, which is final.
+// closeEvents replaces the findings of epoch k with their summary, which is final. If a patch sent
+// ECG for a part of the epoch and only intervals for another, the findings in the ECG count.
 func (p patient) closeEvents(k int64) error {
-	if t := p.readFound(k); t.Found != nil {
-		if err := p.table(kindEvents).put(timeKey(k), strip.EncodeSummary(strip.Summarise(*t.Found))); err != nil {
+	if all := cmp.Or(p.readFound(kindFound, k).Found, p.readFound(kindFoundRR, k).Found); all != nil {
+		if err := p.putEvents(k, strip.Summarise(*all)); err != nil {
 			return err
 		}
 	}
-	return p.table(kindFound).delete(timeKey(k), timeKey(k+1))
+	return errors.Join(p.table(kindFound).delete(timeKey(k), timeKey(k+1)), p.table(kindFoundRR).delete(timeKey(k), timeKey(k+1)))
 }
 
-// readEvents returns the event summary of closed epoch k, or nil if its ECG was not analysed.
+// putEvents stores a summary in each version of the notes that it has, so that an earlier build can
+// open what this one has committed under ledger protocol version 6.
+func (p patient) putEvents(k int64, s *event.Summary) (err error) {
+	if s.Scope != event.ECGWithoutAtrial {
+		err = p.table(kindEvents3).put(timeKey(k), strip.EncodeSummary(s))
+	}
+	if older := strip.WithoutAtrial(s); older != nil {
+		err = errors.Join(err, p.table(kindEvents).put(timeKey(k), strip.EncodeSummary(older)))
+	}
+	return err
+}
+
+// readEvents returns the event summary of closed epoch k, or nil if its rhythm was not analysed.
 func (p patient) readEvents(k int64) (*event.Summary, error) {
-	rows := p.table(kindEvents)
+	rows := p.table(kindEvents3)
+	if !rows.has(timeKey(k)) {
+		rows = p.table(kindEvents)
+	}
 	row, err := rows.get(timeKey(k))
 	if row == nil {
 		return nil, err

@@ -25,7 +25,7 @@ func (p patient) discardFrom(from int64) error {
 	for _, k := range []kind{kindBeats, kindSegments, kindGaps} {
 		err = errors.Join(err, p.table(k).delete(timeKey(from), timeKey(maxAt)))
 	}
-	for _, k := range []kind{kindNotes, kindFound, kindStrips} {
+	for _, k := range []kind{kindNotes, kindFound, kindFoundRR, kindStrips} {
 		err = errors.Join(err, p.table(k).delete(timeKey(from/epochUs), timeKey(maxEpoch)))
 	}
 	return err

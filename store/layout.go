@@ -22,7 +22,9 @@ import (
 //	                commits   epoch (8)             → CBOR: state, commitment, proof
 //	                notes     epoch (8)             → secret (16), zero while it is open; pauses, digest of the strip
 //	                found     epoch (8)             → CBOR: all events of an epoch that is still open
-//	                events    epoch (8)             → their summary; with it the notes are of version 2
+//	                foundrr   epoch (8)             → likewise, of a source without ECG
+//	                events    epoch (8)             → their summary for notes of version 2
+//	                events3   epoch (8)             → their summary for notes of version 3
 //	                strips    epoch (8)             → 30 s of ECG, packed
 //	                runs      epoch (8)             → end (8) of the run of recorded epochs that starts there
 //	                accepted  epoch (8)             → end (8) of the run of accepted commitments that starts there
@@ -46,7 +48,9 @@ var (
 	kindCommits  = kind{name: []byte("commits"), locate: ofEpoch}
 	kindNotes    = kind{name: []byte("notes"), optional: true, locate: ofEpoch}
 	kindFound    = kind{name: []byte("found"), optional: true, locate: ofEpoch}
+	kindFoundRR  = kind{name: []byte("foundrr"), optional: true, locate: ofEpoch}
 	kindEvents   = kind{name: []byte("events"), optional: true, locate: ofEpoch}
+	kindEvents3  = kind{name: []byte("events3"), optional: true, locate: ofEpoch}
 	kindStrips   = kind{name: []byte("strips"), optional: true, locate: ofEpoch}
 	kindRuns     = kind{name: []byte("runs"), size: 8, optional: true, locate: ofEpoch}
 	kindAccepted = kind{name: []byte("accepted"), size: 8, optional: true, locate: ofEpoch}

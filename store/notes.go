@@ -6,13 +6,14 @@ import (
 	"errors"
 	"slices"
 
+	"statnet/ecg/event"
 	"statnet/ecg/strip"
 )
 
 // Notes returns the notes of epoch k with their secret, from which the commitment's blinding
 // value is derived. ok is false if the epoch is open, was closed by an earlier build, or is past
-// retention. The notes have version 2 if the ECG was analysed; [strip.Opening.Version1] converts
-// them.
+// retention. The notes have the newest version that their analysis allows;
+// [strip.Opening.Version1] and [strip.Opening.Version2] convert them.
 func (s *Store) Notes(id string, k int64) (o strip.Opening, ok bool, err error) {
 	err = s.viewPatient(id, func(p patient) error {
 		o, err = p.notes(k)
@@ -54,7 +55,7 @@ func (p patient) notesRow(k int64) (strip.Opening, error) {
 	return o, nil
 }
 
-// appendTraces stores the results of ECG analysis. The notes get their secret only when the
+// appendTraces stores the results of rhythm analysis. The notes get their secret only when the
 // epoch closes.
 func (p patient) appendTraces(traces []strip.Trace, closed int64) error {
 	for _, t := range traces {
@@ -71,13 +72,16 @@ func (p patient) appendTraces(traces []strip.Trace, closed int64) error {
 // appendTrace merges a trace with any that an earlier run of the source stored for the same
 // epoch.
 func (p patient) appendTrace(t strip.Trace) error {
-	earlier := p.readFound(t.Epoch)
+	if t.Found != nil && t.Found.Scope == event.IntervalsOnly {
+		return p.putFound(kindFoundRR, strip.Resume(p.readFound(kindFoundRR, t.Epoch), t))
+	}
+	earlier := p.readFound(kindFound, t.Epoch)
 	if o, err := p.notesRow(t.Epoch); err == nil { // a damaged row is replaced
 		earlier.Notes = o.Notes
 	}
 	t = strip.Resume(earlier, t)
 	key := timeKey(t.Epoch)
-	err := errors.Join(p.table(kindNotes).put(key, strip.Opening{Notes: t.Notes}.Version1().Encode()), p.putFound(t))
+	err := errors.Join(p.table(kindNotes).put(key, strip.Opening{Notes: t.Notes}.Version1().Encode()), p.putFound(kindFound, t))
 	if err != nil || t.Strip == nil {
 		return err
 	}

@@ -81,7 +81,9 @@ func (p patient) tidy(now time.Time, keep Keep) (more bool, err error) {
 		{kindGaps, drop, func(key []byte) (int64, error) { return keyTime(key[8:]), nil }},
 		{kindNotes, now.Add(-fineFor), epochEnd},
 		{kindFound, now.Add(-fineFor), epochEnd},
+		{kindFoundRR, now.Add(-fineFor), epochEnd},
 		{kindEvents, now.Add(-fineFor), epochEnd},
+		{kindEvents3, now.Add(-fineFor), epochEnd},
 		{kindStrips, strips, epochEnd},
 	} {
 		if err := p.table(old.kind).deleteWhile(nil, func(key []byte) (bool, error) {

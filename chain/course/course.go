@@ -33,10 +33,13 @@ const (
 	firstSize = 1024 // bytes for the first state, in full
 	stateSize = 140  // maximum bytes for the difference to the next state
 
-	// nextSize has room for any state with any notes of version 2, and for three more pauses.
+	// nextSize has room for any state with any summary of events, and for three more pauses.
 	// Epochs share that room and the bytes that their states do not use.
-	nextSize  = stateSize + 2 + strip.NotesSize + 3*7
+	nextSize  = stateSize + 2 + strip.MaxNotesSize + 3*7
 	stripSize = 2 + strip.MaxKept
+
+	// Under ledger protocol version 6 no notes had version 3.
+	nextSizeV2 = 358
 
 	// Before ledger protocol version 6 all notes had version 1, and strips shared their room.
 	nextSizeV1, stripSizeV1 = 216, 4096

@@ -13,6 +13,9 @@ import (
 const (
 	mostUrgent   = 8 // further urgent events take precedence until this many strips are selected
 	mostEpisodes = 4
+
+	epochUs   = stat.EpochSeconds * 1_000_000
+	sameOnset = 10_000_000 // µs: the strip of an onset also shows one that follows this soon
 )
 
 // Epochs returns the sums of each epoch, as the differences between consecutive states.
@@ -50,8 +53,8 @@ func Describe(patient, gateway string, from, to time.Time, stays ...Course) stat
 }
 
 // RankStrips returns the epochs of the window [from, to) that have an ECG strip, in order of clinical
-// relevance: the worst event of each priority, further urgent events, the longest irregular
-// episodes, the fastest and the slowest epoch, then the rest spread evenly over the window.
+// relevance: the worst event of each priority, further urgent events, the longest episodes of AF and
+// of irregular rhythm, the fastest and the slowest epoch, then the rest spread evenly over the window.
 func (c Course) RankStrips(from, to time.Time) []int64 {
 	s := selection{withStrip: map[int64]*event.Summary{}}
 	var all []int64
@@ -97,8 +100,8 @@ func (s *selection) addEpoch(k int64) bool {
 	return ok
 }
 
-// addEvents adds the worst event of each priority that a strip shows, then further urgent ones.
-// There are no more priorities than a course has strips. events are ordered by urgency.
+// addEvents adds the worst event of each priority that a strip shows, then further urgent ones, then
+// the longest episodes of AF. events are ordered by urgency.
 func (s *selection) addEvents(events []stat.Event) {
 	ended := slices.IndexFunc(events, func(e stat.Event) bool { return e.Kind == event.SignalLost && e.Ongoing })
 	shown := map[event.Priority]bool{}
@@ -115,6 +118,12 @@ func (s *selection) addEvents(events []stat.Event) {
 			s.addEvent(e)
 		}
 	}
+	episodes := 0
+	for _, e := range events {
+		if e.Kind == event.AtrialFibrillation && episodes < mostEpisodes && s.addEvent(e) {
+			episodes++
+		}
+	}
 }
 
 // addEvent adds the first epoch whose strip shows an event, and reports whether there is one.
@@ -129,23 +138,30 @@ func (s *selection) addEvent(e stat.Event) bool {
 		first = last // version 1 notes a pause in the epoch in which it ends
 	}
 	for k := first; k <= last; k++ {
-		if stripShows(s.withStrip[k], e) && s.addEpoch(k) {
+		if stripShows(k, s.withStrip[k], e) && s.addEpoch(k) {
 			return true
 		}
 	}
 	return false
 }
 
-// stripShows reports whether the strip of an epoch that an event touches shows it, and not another one.
-func stripShows(summary *event.Summary, e stat.Event) bool {
+// stripShows reports whether the strip of epoch k, which an event touches, shows it, and not another one.
+func stripShows(k int64, summary *event.Summary, e stat.Event) bool {
 	if summary == nil {
 		return true
 	}
 	focus, ok := strip.Focus(summary.Events)
-	if e.Kind == event.Irregular {
-		return !ok || focus.Kind == event.Tachycardia || focus.Kind == event.Bradycardia
+	showsRate := ok && (focus.Kind == event.Tachycardia || focus.Kind == event.Bradycardia)
+	from, to := e.From.UnixMicro(), e.To.UnixMicro()
+	switch {
+	case e.Kind == event.Irregular: // AF takes its place where the gateway looked for that
+		return summary.Scope == event.ECGWithoutAtrial && (!ok || showsRate)
+	case e.Kind == event.AtrialFibrillation && !ok:
+		return from <= k*epochUs && (k+1)*epochUs <= to
+	case showsRate && (e.Kind == event.AtrialFibrillation || e.Kind == event.SupraventricularTachycardia):
+		return from-sameOnset <= focus.From && focus.From < to
 	}
-	return ok && focus.From < e.To.UnixMicro() && e.From.UnixMicro() < focus.To && family(focus.Kind) == family(e.Kind)
+	return ok && focus.From < to && from < focus.To && family(focus.Kind) == family(e.Kind)
 }
 
 // family maps to one kind the kinds between which an event can change when its pieces from several

@@ -62,6 +62,8 @@ const (
 	BatchRefusals Feature = 7
 	// FormerPatients means that a rule of the policy may keep the right to a discharged patient's admission.
 	FormerPatients Feature = 7
+	// NotesV3 means that gateways commit to epoch notes of version 3, and seal trends with room for them.
+	NotesV3 Feature = 7
 	// OfficerChanges means that a ROSTER may revoke and replace the key of a data protection officer.
 	OfficerChanges Feature = 7
 	// Stays means that each gateway commits and answers for the time in which it held a patient, and

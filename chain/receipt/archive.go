@@ -34,7 +34,7 @@ var memberOrder = []string{memberVersion, memberCluster, memberPolicy, memberNot
 const (
 	version    = "1\n"
 	maxMember  = 128 << 20 // bytes
-	maxArchive = 256 << 20 // bytes
+	maxArchive = 320 << 20 // bytes
 	maxRecords = 100_000
 	maxProof   = 128 // hashes
 	maxBlobs   = 10_000

@@ -142,6 +142,8 @@ func (v *Validator) checkSealed(a *Answer, perPart int) *Fault {
 	size := course.SealedSize(v.Query.Record)
 	if !v.Query.Has(fsm.NotesV2) {
 		size = course.SealedSizeV1(v.Query.Record)
+	} else if !v.Query.Has(fsm.NotesV3) {
+		size = course.SealedSizeV2(v.Query.Record)
 	}
 	for i, part := range a.Record.Parts {
 		if data := a.Blobs[perPart*i]; len(data) != size || sha256.Sum256(data) != part.Ciphertext {

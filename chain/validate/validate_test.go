@@ -153,17 +153,17 @@ func TestCourses(t *testing.T) {
 	}
 }
 
-// TestTheSizeOfACourseFollowsTheProtocol checks that queries of protocol version 5 keep that version's
-// sizes.
+// TestTheSizeOfACourseFollowsTheProtocol checks that queries of older protocol versions keep their sizes.
 func TestTheSizeOfACourseFollowsTheProtocol(t *testing.T) {
 	for protocol, size := range map[int]func(epochs int) int{
 		fsm.TallyVersion: func(epochs int) int { return 1024 + 216*epochs + 1136 },
 		int(fsm.NotesV2): func(epochs int) int { return 1024 + 358*epochs + 1136 },
+		int(fsm.NotesV3): func(epochs int) int { return 1024 + 427*epochs + 1136 },
 	} {
 		l := fsmtest.Keyed(t, fsmtest.Options{Protocol: protocol})
 		j := &validate.Validator{Origin: l.State.Origin(), Query: l.Query(l.Ask(l.QueryRecord()))}
 		q := fsmtest.Asking(j.Query.Record, stat.Course, 0)
-		for _, n := range []int{course.SealedSizeV1(q), course.SealedSize(q)} {
+		for _, n := range []int{course.SealedSizeV1(q), course.SealedSizeV2(q), course.SealedSize(q)} {
 			faults, err := j.Check(t.Context(), []*validate.Answer{answered(l, j.Query, "gateway/gw-1", make([]byte, n))})
 			if want := size(int((q.To - q.From) / record.WindowGrain)); err != nil || (faults[0] == nil) != (n == want) {
 				t.Errorf("rules %d, %d bytes: %v, %v; want only %d accepted", protocol, n, faults, err, want)

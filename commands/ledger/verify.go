@@ -15,7 +15,7 @@ import (
 )
 
 // maxReceipt is the largest receipt that is read, in bytes.
-const maxReceipt = 256 << 20
+const maxReceipt = 320 << 20
 
 // Checked is the report of a successful verification. A failed one yields only an error.
 type Checked struct {

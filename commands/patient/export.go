@@ -180,7 +180,12 @@ func writeEvents(st records, id string, t *tables) error {
 				add(epochMicros(k), epochMicros(k+1), "total of "+event.Kind(kind).String(), "", total.Count, total.Seconds)
 			}
 		}
-		add(epochMicros(k), epochMicros(k+1), "total of ventricular beats", "", n.Events.VentricularBeats, "")
+		if n.Events.Scope != event.IntervalsOnly {
+			add(epochMicros(k), epochMicros(k+1), "total of ventricular beats", "", n.Events.VentricularBeats, "")
+		}
+		if n.Events.Scope == event.WholeECG {
+			add(epochMicros(k), epochMicros(k+1), "total of supraventricular beats", "", n.Events.SupraventricularBeats, "")
+		}
 		return err
 	})
 }

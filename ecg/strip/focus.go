@@ -12,7 +12,9 @@ const leadIn = 10 * second
 // Focus returns the event that the strip of an epoch shows: its most urgent one. ok is false if
 // the strip is better spent on the rhythm: a short artefact or dropout shows nothing about the heart.
 func Focus(events []event.Event) (focus event.Event, ok bool) {
-	for _, e := range events {
+	episodes, _ := afEpisodes(events) // a piece that follows an artefact is no onset
+	_, others := partition(events, isAF)
+	for _, e := range append(others, episodes...) {
 		if worthAStrip(e) && (!ok || outranks(e, focus)) {
 			focus, ok = e, true
 		}
@@ -35,25 +37,34 @@ func worthAStrip(e event.Event) bool {
 		return !e.Continued && (e.Continues || e.Duration() >= time.Minute)
 	case event.Artefact:
 		return e.To-e.From >= epochUs/2
+	case event.AtrialFibrillation: // without onset or end, the clearest stretch shows it best
+		return !e.Continued || !e.Continues
 	}
 	return true
 }
 
-// outranks reports whether a strip shows a rather than b. A piece of a rate event that is too short
-// to count alone comes last: if it counts, a neighbouring epoch has more of it.
+// outranks reports whether a strip shows a rather than b.
 func outranks(a, b event.Event) bool {
-	short := func(e event.Event) bool { return isRate(e) && e.Duration() < event.Sustained }
-	if short(a) != short(b) {
-		return short(b)
+	if shownElsewhere(a) != shownElsewhere(b) {
+		return shownElsewhere(b)
 	}
 	return event.ByUrgency(a, b) < 0
 }
 
+// shownElsewhere reports whether a neighbouring epoch has the better strip of an event, if the event
+// counts at all: more of a rate event, or the onset of AF.
+func shownElsewhere(e event.Event) bool {
+	short := e.Duration() < event.Sustained
+	return isRate(e) && short || isAF(e) && (e.Continued || short && !e.Continues)
+}
+
 // eventWindow returns the window for an event: its onset with leadIn before it,
-// or the middle of a piece that continues an earlier one. It returns false if
-// the tape does not hold that time.
+// or the middle of a piece that continues an earlier one, but the end of such AF.
+// It returns false if the tape does not hold that time.
 func (t *Tape) eventWindow(e event.Event) (w window, ok bool) {
 	switch {
+	case e.Continued && isAF(e):
+		return t.windowAround(e.To-second/10, length-leadIn)
 	case e.Continued:
 		return t.windowAround(e.From+(e.To-e.From)/2, length/2)
 	case e.Kind == event.SignalLost: // there may be no sample at its onset

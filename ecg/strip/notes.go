@@ -23,9 +23,10 @@ const (
 
 	notesVersion1 = 1 // pauses and the digest of the strip
 	notesVersion2 = 2 // a summary of events, and the digests of the pauses and of the strip
+	notesVersion3 = 3 // likewise, and the summary has AF and supraventricular ectopy
 
-	// NotesSize is the length of the committed part of notes of version 2.
-	NotesSize = 16 + 1 + SummarySize + 20 + 32
+	// MaxNotesSize bounds the committed part of notes that have a summary.
+	MaxNotesSize = 16 + 1 + version3MinSize + version3Slots*slotSize + 20 + 32
 )
 
 // Pause is an interval of more than 3 s between two heartbeats.
@@ -43,7 +44,7 @@ func (p Pause) Disturbed() bool { return p.Moves >= disturbedAmplitude && p.Move
 type Notes struct {
 	Pauses []Pause        // those that the sums count, in order, at most 127
 	Strip  [32]byte       // SHA-256 of the encoded strip; zero: none was kept
-	Events *event.Summary // nil if the ECG was not analysed: the notes are of version 1
+	Events *event.Summary // nil in version 1; its scope tells version 2 from 3
 }
 
 // Opening is the preimage of Rho, the randomness in an epoch's commitment. The
@@ -52,7 +53,7 @@ type Opening struct {
 	R     [16]byte // secret: it prevents guessing the notes from Rho
 	Notes Notes
 
-	omitted [20]byte // version 2: the digest of pauses that are not listed
+	omitted [20]byte // since version 2: the digest of pauses that are not listed
 }
 
 // Version1 returns the notes without their events, which is the form that
@@ -62,7 +63,14 @@ func (o Opening) Version1() Opening {
 	return o
 }
 
-// WithoutPauses returns notes of version 2 without their list of pauses. Rho stays the same.
+// Version2 returns the notes in the form that ledger protocol version 6 commits to: without AF and
+// supraventricular ectopy, and in version 1 if the source has no ECG.
+func (o Opening) Version2() Opening {
+	o.Notes.Events = WithoutAtrial(o.Notes.Events)
+	return o
+}
+
+// WithoutPauses returns notes of version 2 or 3 without their list of pauses. Rho stays the same.
 func (o Opening) WithoutPauses() Opening {
 	o.omitted, o.Notes.Pauses = o.pausesDigest(), nil
 	return o
@@ -89,23 +97,27 @@ func digest(label string, b []byte) [20]byte {
 func (o Opening) Rho() [20]byte {
 	b := o.Encode()
 	if o.Notes.Events != nil {
-		b = b[:NotesSize]
+		b = b[:len(b)-pauseSize*len(o.Notes.Pauses)]
 	}
 	return digest("statnet/v1/notes\x00", b)
 }
 
-// Encode writes R and the notes. Version 2 commits to a part of fixed size, which fixes the pauses
+// Encode writes R and the notes. Versions 2 and 3 commit to a part of bounded size, which fixes the pauses
 // by their digest; their list follows it and may be omitted.
 //
 //	version 1   R (16)  1  number of pauses (1)  pauses (7 each)  digest of the strip (32)
 //	version 2   R (16)  2  summary (126)  digest of the pauses (20)  digest of the strip (32) │ pauses (7 each)
+//	version 3   R (16)  3  summary (39 to 195), and the rest as in version 2
 func (o Opening) Encode() []byte {
 	n := o.Notes
 	if n.Events == nil {
 		return slices.Concat(o.R[:], appendPauses([]byte{notesVersion1, byte(len(n.Pauses))}, n.Pauses), n.Strip[:])
 	}
-	pauses := o.pausesDigest()
-	return appendPauses(slices.Concat(o.R[:], []byte{notesVersion2}, EncodeSummary(n.Events), pauses[:], n.Strip[:]), n.Pauses)
+	version, pauses := byte(notesVersion3), o.pausesDigest()
+	if n.Events.Scope == event.ECGWithoutAtrial {
+		version = notesVersion2
+	}
+	return appendPauses(slices.Concat(o.R[:], []byte{version}, EncodeSummary(n.Events), pauses[:], n.Strip[:]), n.Pauses)
 }
 
 func appendPauses(b []byte, pauses []Pause) []byte {
@@ -123,8 +135,10 @@ func DecodeOpening(b []byte, epoch int64) (o Opening, err error) {
 	case len(b) >= 18 && b[16] == notesVersion1 && len(b) == 18+pauseSize*int(b[17])+32:
 		o.Notes.Strip = [32]byte(b[len(b)-32:])
 		o.Notes.Pauses, err = decodePauses(b[18 : len(b)-32])
-	case len(b) >= NotesSize && b[16] == notesVersion2:
-		o, err = decodeVersion2(b[17:], epoch)
+	case len(b) >= 18 && b[16] == notesVersion2:
+		o, err = decodeWithSummary(b[17:], version2Size, epoch)
+	case len(b) >= 18 && b[16] == notesVersion3:
+		o, err = decodeWithSummary(b[17:], version3Size(b[17]), epoch)
 	default:
 		err = fmt.Errorf("read notes of %d bytes: %w", len(b), ErrFormat)
 	}
@@ -135,12 +149,15 @@ func DecodeOpening(b []byte, epoch int64) (o Opening, err error) {
 	return o, nil
 }
 
-// decodeVersion2 reads what follows R and the version.
-func decodeVersion2(b []byte, epoch int64) (o Opening, err error) {
-	if o.Notes.Events, err = DecodeSummary(b[:SummarySize], epoch); err != nil {
+// decodeWithSummary reads what follows R and the version in notes whose summary has the given size.
+func decodeWithSummary(b []byte, size int, epoch int64) (o Opening, err error) {
+	if len(b) < size+20+32 {
+		return o, fmt.Errorf("read notes: %d bytes follow the version, want at least %d: %w", len(b), size+20+32, ErrFormat)
+	}
+	if o.Notes.Events, err = DecodeSummary(b[:size], epoch); err != nil {
 		return o, err
 	}
-	b = b[SummarySize:]
+	b = b[size:]
 	committed := [20]byte(b)
 	o.Notes.Strip = [32]byte(b[20:])
 	if o.Notes.Pauses, err = decodePauses(b[20+32:]); err != nil {

@@ -10,6 +10,7 @@ import (
 // Resume returns the trace of an epoch in which the source was restarted: earlier up to the first
 // sample of later, and later from there on. The time between the two stays lost signal. A trace that
 // covers the whole epoch replaces earlier, and resuming with the same trace again changes nothing.
+// Either both runs have an ECG, or neither has.
 //
 // If the strip of earlier is the one to keep, the result has its digest and no Strip.
 func Resume(earlier, later Trace) Trace {
@@ -54,7 +55,16 @@ func spliceEpochs(earlier, later event.Epoch, at int64) *event.Epoch {
 		}
 	}
 	slices.SortStableFunc(out.Events, func(a, b event.Event) int { return cmp.Compare(a.From, b.From) })
-	n, _ := slices.BinarySearch(earlier.VentricularBeats, at)
-	out.VentricularBeats = slices.Concat(earlier.VentricularBeats[:n], later.VentricularBeats)
+	out.VentricularBeats = spliceBeats(earlier.VentricularBeats, later.VentricularBeats, at)
+	if earlier.Scope == later.Scope {
+		out.Scope, out.SupraventricularBeats = later.Scope, spliceBeats(earlier.SupraventricularBeats, later.SupraventricularBeats, at)
+	} else { // the gateway was updated: the time before must not count as free of AF
+		out.Scope, out.Events = event.ECGWithoutAtrial, slices.DeleteFunc(out.Events, IsAtrial)
+	}
 	return out
+}
+
+func spliceBeats(earlier, later []int64, at int64) []int64 {
+	n, _ := slices.BinarySearch(earlier, at)
+	return slices.Concat(earlier[:n], later)
 }

@@ -75,7 +75,7 @@ func TestVersion2ThatIsRefused(t *testing.T) {
 		"another pause than the digest's":    func(b []byte) []byte { b[len(b)-1]--; return b },
 		"a pause less":                       func(b []byte) []byte { return b[:len(b)-7] },
 		"a part of a pause":                  func(b []byte) []byte { return b[:len(b)-1] },
-		"cut short":                          func(b []byte) []byte { return b[:strip.NotesSize-1] },
+		"cut short":                          func(b []byte) []byte { return b[:194] },
 	} {
 		if _, err := strip.DecodeOpening(change(openingWithEvents().Encode()), firstEpoch); !errors.Is(err, strip.ErrFormat) {
 			t.Errorf("%s: %v, want %v", name, err, strip.ErrFormat)
@@ -106,19 +106,24 @@ func TestSlotsOfACrowdedEpoch(t *testing.T) {
 	}
 }
 
-// TestEverySummaryHasOneSize checks that the summary of any events encodes to the same size and
-// decodes unchanged.
-func TestEverySummaryHasOneSize(t *testing.T) {
+// TestEverySummaryFits checks that the summary of any events fits its room and decodes unchanged,
+// and that AF and SVT change nothing in notes of version 2.
+func TestEverySummaryFits(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		at := rapid.Int64Range(start-1e6, start+epochUs+1e6)
 		e := event.Epoch{Number: firstEpoch, Events: rapid.SliceOfN(rapid.Custom(func(t *rapid.T) event.Event {
 			return event.Event{Kind: event.Kind(rapid.IntRange(0, event.Kinds).Draw(t, "kind")), From: at.Draw(t, "from"), To: at.Draw(t, "to"),
 				Rate: rapid.IntRange(-1, 5000).Draw(t, "rate"), Continued: rapid.Bool().Draw(t, "continued"), Continues: rapid.Bool().Draw(t, "continues")}
 		}), 0, 60).Draw(t, "events")}
+		older := strip.Summarise(event.Epoch{Number: firstEpoch, Events: slices.DeleteFunc(slices.Clone(e.Events), strip.IsAtrial)})
+		e.Scope = rapid.SampledFrom([]event.Scope{event.ECGWithoutAtrial, event.WholeECG}).Draw(t, "scope")
 		want := strip.Opening{R: [16]byte{1}, Notes: strip.Notes{Events: strip.Summarise(e)}}
+		if diff := cmp.Diff(older, want.Version2().Notes.Events); diff != "" {
+			t.Fatalf("as version 2 (-want +got):\n%s", diff)
+		}
 		b := want.Encode()
-		if len(b) != strip.NotesSize {
-			t.Fatalf("got %d bytes, want %d", len(b), strip.NotesSize)
+		if len(b) > strip.MaxNotesSize {
+			t.Fatalf("got %d bytes, want at most %d", len(b), strip.MaxNotesSize)
 		}
 		got, err := strip.DecodeOpening(b, firstEpoch)
 		if err != nil {

@@ -29,8 +29,8 @@ type Trace struct {
 	Notes Notes  // without Events: the store summarises Found when it closes the epoch
 	Strip []byte // encoded; nil if none is kept
 
-	Found *event.Epoch // nil if the ECG was not analysed
-	Since int64        // when the tape got its very first sample; see [Resume]
+	Found *event.Epoch // nil if the rhythm was not analysed
+	Since int64        // when this run of the source got its first sample, or beat if it has no ECG; see [Resume]
 }
 
 // Tape buffers the last minutes of a patient's ECG and beats, and produces a

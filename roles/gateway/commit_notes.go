@@ -13,13 +13,15 @@ import (
 // closed the epoch, rho is random.
 //
 // The version of the notes is chosen here rather than when the epoch closes, because only the
-// committer is sure to have read the ledger. Before protocol version 6 the gateway may still be
-// rolled back to a build that can open only version 1.
+// committer is sure to have read the ledger. Under an older protocol version the gateway may still
+// be rolled back to a build that cannot open newer notes.
 func (c *committer) rho(m member, k int64) (rho [20]byte, err error) {
 	notes, ok, err := c.store.Notes(m.id, k)
 	if ok {
 		if !c.g.ledgerSatisfies(func(s *fsm.State) bool { return s.Has(fsm.NotesV2) }) {
 			notes = notes.Version1()
+		} else if !c.g.ledgerSatisfies(func(s *fsm.State) bool { return s.Has(fsm.NotesV3) }) {
+			notes = notes.Version2()
 		}
 		return notes.Rho(), nil
 	}

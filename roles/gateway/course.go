@@ -72,10 +72,10 @@ func (g *Gateway) committedPoints(q *fsm.Query, x contribution) (points []course
 	return points, nil
 }
 
-// committedNotes returns the version of the notes that rho commits to: version 1 for an epoch
-// committed before protocol version 6, and none if a build without notes committed it.
+// committedNotes returns the version of the notes that rho commits to, which depends on the protocol
+// version of that time. It returns none if a build without notes committed the epoch.
 func committedNotes(o strip.Opening, rho [20]byte) strip.Opening {
-	for _, version := range []strip.Opening{o, o.Version1()} {
+	for _, version := range []strip.Opening{o, o.Version2(), o.Version1()} {
 		if version.Rho() == rho {
 			return version
 		}
