@@ -122,7 +122,7 @@ type Column string
 type Source struct {
 	Kind    string    `yaml:"kind" required:"true" enum:"synth|wfdb|rr" example:"synth" doc:"synth: synthetic ECG; wfdb, rr: a file, replayed at once"`
 	RateHz  int       `yaml:"rate_hz" example:"250" doc:"synth: samples per second, 100 to 1000, by default 250; wfdb, rr: the sampling rate, 100 to 2048, by default from the file's header or times"`
-	Rhythm  string    `yaml:"rhythm" example:"sinus" doc:"synth: sinus; ectopy, with up to 1 % of premature beats; vt, with a run of ventricular tachycardia after 7 min as well; af, pvc, brady, tachy, pause, sss; or a faulty lead: flat, rail, drop, off. Default: sinus"`
+	Rhythm  string    `yaml:"rhythm" example:"sinus" doc:"synth: sinus; ectopy, with up to 1 % of premature beats; vt, with a run of ventricular tachycardia after 7 min as well; paf, with three episodes of AF a day; af, pvc, brady, tachy, pause, sss; or a faulty lead: flat, rail, drop, off. Default: sinus"`
 	Seed    uint64    `yaml:"seed" example:"1" doc:"synth: selects the patient's resting rate, variability, waveforms and hours of sleep, in the gateway's time zone; equal seeds give equal patients. Default: 0"`
 	History Duration  `yaml:"history" example:"1h" doc:"synth: how much signal before the start of the process is generated, at once. Default: none"`
 	Live    bool      `yaml:"live" example:"true" doc:"synth: whether the patch goes on sending, in real time. Default: false"`

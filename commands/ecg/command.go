@@ -194,7 +194,7 @@ func synthCommand() *cobra.Command {
 	f.StringVar(&o.out, "out", "", "record to write: PATH.hea, .dat, .atr and .csv (true beat times in nanoseconds)")
 	f.IntVar(&o.seconds, "seconds", 60, "duration, s")
 	f.Float64Var(&o.rateHz, "rate", 250, "sampling rate, 100 to 1000 Hz")
-	f.StringVar(&o.rhythm, "rhythm", "sinus", "sinus, af, pvc, brady, tachy, pause, flat, rail, drop, off, sss, ectopy or vt")
+	f.StringVar(&o.rhythm, "rhythm", "sinus", "sinus, af, pvc, brady, tachy, pause, flat, rail, drop, off, sss, ectopy, vt or paf")
 	f.StringVar(&o.start, "start", "", "generate the synthetic patient of --seed, as a gateway does, starting at this time, e.g. 2026-11-20T08:00:00+01:00")
 	f.Uint64Var(&o.seed, "seed", 1, "random seed; the same seed gives the same record")
 	f.StringVar(&o.record, "record", "", "add --noise to this record instead of generating one")

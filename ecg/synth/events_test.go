@@ -99,13 +99,31 @@ func TestAnalysisFindsTheVTRunOfTheDemoAtAnyHour(t *testing.T) {
 func TestAnalysisOfTheOtherIllPatients(t *testing.T) {
 	for _, hour := range []int{3, 15} {
 		af, sss := analyse(t, synth.AF, 5, hour, 10*time.Minute), analyse(t, synth.SSS, 2, hour, 15*time.Minute)
-		if len(af.events) > 0 { // irregular rhythm is found in the sums, not here
-			t.Errorf("%d:00: events %+v in atrial fibrillation, want none", hour, af.events)
+		if len(af.events) != 1 || !isAF(af.events[0], 10*time.Minute) {
+			t.Errorf("%d:00: events %+v in atrial fibrillation, want one episode", hour, af.events)
 		}
-		if len(sss.events) < 10 || slices.ContainsFunc(sss.events, func(e event.Event) bool { return e.Kind != event.Pause }) {
-			t.Errorf("%d:00: events %+v in sick sinus syndrome, want pauses only", hour, sss.events)
+		if len(sss.events) < 10 || !isAF(sss.events[0], 10*time.Minute) ||
+			slices.ContainsFunc(sss.events[1:], func(e event.Event) bool { return e.Kind != event.Pause }) {
+			t.Errorf("%d:00: events %+v in sick sinus syndrome, want AF and then pauses", hour, sss.events)
 		}
 		af.checkBeats(t, 5)
 		sss.checkBeats(t, 2)
+	}
+}
+
+func isAF(e event.Event, length time.Duration) bool {
+	return e.Kind == event.AtrialFibrillation && (e.Duration()-length).Abs() < 15*time.Second
+}
+
+func TestAnalysisFindsTheParoxysmsOfTheDemoAtAnyHour(t *testing.T) {
+	step := 12
+	if level.Long {
+		step = 1
+	}
+	for hour := 0; hour < 24; hour += step {
+		a := analyse(t, synth.PAF, 5, hour, 20*time.Minute)
+		if len(a.events) != 2 || !isAF(a.events[0], 40*time.Second) || !isAF(a.events[1], 10*time.Minute) {
+			t.Errorf("%d:00: events %+v, want AF of 40 s and of 10 min", hour, a.events)
+		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strings"
+	"time"
 )
 
 // Rhythm names a cardiac rhythm or a lead fault that a [Generator] simulates.
@@ -29,21 +30,30 @@ const (
 
 	Ectopy Rhythm = "ectopy" // sinus rhythm with up to 1 % of isolated ventricular and supraventricular beats
 	VT     Rhythm = "vt"     // Ectopy, with one run of ventricular tachycardia after seven minutes: 32 beats at 167/min
+	PAF    Rhythm = "paf"    // paroxysmal AF: sinus rhythm with episodes of 40 s, 10 minutes and 3 hours in every 24 hours
 )
+
+// paroxysms are the episodes of PAF in each day of a recording. Two lie within the demo's history.
+var paroxysms = [...]struct{ onset, length time.Duration }{
+	{4*time.Minute + 40*time.Second, 40 * time.Second},
+	{8 * time.Minute, 10 * time.Minute},
+	{13*time.Hour + 42*time.Minute, 3 * time.Hour},
+}
 
 // Rhythms returns all rhythms.
 func Rhythms() []Rhythm {
-	return []Rhythm{Sinus, AF, PVC, Brady, Tachy, Pause, Flat, Rail, Drop, Off, SSS, Ectopy, VT}
+	return []Rhythm{Sinus, AF, PVC, Brady, Tachy, Pause, Flat, Rail, Drop, Off, SSS, Ectopy, VT, PAF}
 }
 
 // rhythm draws R times one after the other.
 type rhythm struct {
-	kind   Rhythm
-	mean   float64 // ms; 0 follows the person's day
-	person *person // nil for the test signal
-	shape  *morphology
-	ectopy ectopy
-	rand   *rand.Rand
+	kind    Rhythm
+	mean    float64 // ms; 0 follows the person's day
+	person  *person // nil for the test signal
+	shape   *morphology
+	ectopy  ectopy
+	rand    *rand.Rand
+	elapsed time.Duration // see Config
 
 	n           int64   // beats so far
 	at          int64   // of the last beat, ns
@@ -79,7 +89,7 @@ const (
 
 func newRhythm(cfg Config) (rhythm, error) {
 	r := rhythm{kind: cmp.Or(cfg.Rhythm, Sinus), shape: &testMorphology, ectopy: ectopy{0.006, 0.002, 0.65},
-		rand: rand.New(rand.NewPCG(cfg.Seed, 1))}
+		rand: rand.New(rand.NewPCG(cfg.Seed, 1)), elapsed: cfg.Elapsed}
 	if !slices.Contains(Rhythms(), r.kind) {
 		return r, fmt.Errorf("synth: rhythm %q: want one of %s", cfg.Rhythm, strings.Trim(fmt.Sprint(Rhythms()), "[]"))
 	}
@@ -97,14 +107,28 @@ func newRhythm(cfg Config) (rhythm, error) {
 }
 
 // fibrillates reports whether the atria fibrillate at time ns.
-func fibrillates(kind Rhythm, ns int64) bool { return kind == AF || kind == SSS && ns < sssPauses }
+func (r *rhythm) fibrillates(ns int64) bool {
+	if r.kind != PAF {
+		return r.kind == AF || r.kind == SSS && ns < sssPauses
+	}
+	at := (r.elapsed + time.Duration(ns)) % (24 * time.Hour)
+	for _, p := range paroxysms {
+		if p.onset <= at && at < p.onset+p.length {
+			return true
+		}
+	}
+	return false
+}
 
 // next draws the next beat.
 func (r *rhythm) next() wave {
 	r.n++
-	fibrillation, cycle := fibrillates(r.kind, r.at), r.mean
+	fibrillation, cycle := r.fibrillates(r.at), r.mean
 	if cycle == 0 {
 		cycle = 60_000 / r.person.meanRate(r.person.timeAt(r.at))
+	}
+	if fibrillation && r.kind == PAF {
+		cycle = 340 + 0.3*cycle // untreated, the ventricles respond at about 100/min
 	}
 	rr, beat := r.placeBeat(r.interval(cycle))
 	r.at += int64(math.Round(rr * 1e6))
@@ -170,7 +194,7 @@ func (r *rhythm) placeVTBeat(rr float64) float64 {
 
 // interval draws an RR interval in ms around mean.
 func (r *rhythm) interval(mean float64) float64 {
-	if fibrillates(r.kind, r.at) {
+	if r.fibrillates(r.at) {
 		return max(300, mean*(1+0.22*r.rand.NormFloat64()))
 	}
 	if r.person != nil {

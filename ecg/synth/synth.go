@@ -18,6 +18,7 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"time"
 
 	"statnet/ecg"
 )
@@ -44,6 +45,8 @@ type Config struct {
 	MeanMS      float64 // mean RR; 0 is the rhythm's own, or else the patient's
 	NoiseUV     float64 // white noise, rms; 0 means 10 or the patient's, negative none
 	WanderUV    float64 // amplitude of baseline wander; 0 means 200 or the patient's, negative none
+
+	Elapsed time.Duration // of the recording before sample 0; the episodes of PAF count from its start
 
 	Patient *Patient // nil for the test signal
 }
@@ -100,7 +103,7 @@ func (g *Generator) Next() int32 {
 		g.beats = append(g.beats[:0], g.beats[1:]...)
 	}
 	uv := 1000 * g.sumWaves(now)
-	if g.cfg.Patient != nil && fibrillates(g.cfg.Rhythm, now) {
+	if g.cfg.Patient != nil && g.rhythm.fibrillates(now) {
 		uv += fibrillatoryWaves(now)
 	}
 	if g.cfg.WanderUV > 0 {

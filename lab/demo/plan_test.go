@@ -164,7 +164,7 @@ func TestPatientsToLookAt(t *testing.T) {
 		}
 		want := strings.Repeat("ectopy sinus ", 4) + "ectopy "
 		if dashboard {
-			want = "ectopy sss vt sinus af sinus off sinus ectopy "
+			want = "ectopy sss vt sinus paf sinus off sinus ectopy "
 		}
 		if got := strings.Join(rhythms, " ") + " "; got != want {
 			t.Errorf("dashboard %t: %s", dashboard, got)

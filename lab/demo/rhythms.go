@@ -7,7 +7,7 @@ import (
 
 // abnormalRhythms holds the rhythms of the patients with findings. The
 // dashboard lists them first.
-var abnormalRhythms = map[string]synth.Rhythm{"p-0002": synth.SSS, "p-0003": synth.VT, "p-0005": synth.AF, "p-0007": synth.Off}
+var abnormalRhythms = map[string]synth.Rhythm{"p-0002": synth.SSS, "p-0003": synth.VT, "p-0005": synth.PAF, "p-0007": synth.Off}
 
 // withFindings gives four synthetic patients an arrhythmia or a detached patch.
 func (p Plan) withFindings() Plan {
