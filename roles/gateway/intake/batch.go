@@ -20,7 +20,9 @@ type batcher struct {
 	beats    []ecg.Beat
 	segments []store.Segment
 	gaps     []store.Gap
-	ecg      *analysis // nil for a source without ECG
+
+	ecg       *analysis         // nil for a source without ECG
+	intervals *intervalAnalysis // nil for a source with ECG
 }
 
 // sink returns a detector sink that feeds b and its analysis. Gaps are labelled with cause.
@@ -37,6 +39,8 @@ func (b *batcher) addBeat(beat ecg.Beat) {
 	b.beats = append(b.beats, beat)
 	if b.ecg != nil {
 		b.ecg.putBeat(beat)
+	} else {
+		b.intervals.putBeat(beat)
 	}
 }
 
@@ -92,6 +96,8 @@ func (b *batcher) addGap(from, to int64, cause string) {
 func (b *batcher) finishAnalysis() {
 	if b.ecg != nil {
 		b.ecg.finish()
+	} else {
+		b.intervals.finish()
 	}
 }
 
@@ -102,9 +108,11 @@ func (b *batcher) takeBatch(until int64, state sourceState, growing bool) store.
 	if b.ecg != nil {
 		out.Traces = b.ecg.takeTraces(until)
 		state.Resume = b.ecg.saved
+	} else {
+		out.Traces = b.intervals.takeTraces(until)
 	}
 	out.State = state.bytes()
-	*b = batcher{ecg: b.ecg}
+	*b = batcher{ecg: b.ecg, intervals: b.intervals}
 	if n := len(out.Segments); growing && n > 0 {
 		b.segments = []store.Segment{out.Segments[n-1]}
 	}

@@ -8,6 +8,7 @@ import (
 
 	"statnet/config"
 	"statnet/ecg/ble"
+	"statnet/ecg/event"
 	"statnet/ecg/strip"
 	"statnet/stat"
 	"statnet/store"
@@ -99,8 +100,8 @@ func TestListHasNoECG(t *testing.T) {
 	collect(t, st, rrSourceOf(rrFile(t, 1000)), everybody)
 	n := 0
 	epochs(t, st, func(k int64, notes strip.Notes, packed []byte, _ stat.Totals) {
-		if n++; packed != nil || notes.Strip != [32]byte{} || notes.Events != nil {
-			t.Errorf("epoch %d of a list has ECG", k)
+		if n++; packed != nil || notes.Strip != [32]byte{} || notes.Events == nil || notes.Events.Scope != event.IntervalsOnly {
+			t.Errorf("epoch %d of a list has ECG, or was not searched for AF", k)
 		}
 	})
 	if n < 2 {

@@ -86,7 +86,7 @@ func (s *radioSource) newReceptionAs(profile ble.Profile, st sourceState) (*rece
 	r.lastBeat = from.End
 	if profile.Kind == ble.HeartRate {
 		r.pulse = ble.NewPulse(&r.profile, from, ble.PulseOut{Beat: r.onPulseBeat, End: r.onPulseEnd, Gap: r.pending.addGap})
-		r.line = r.pulse
+		r.line, r.pending.intervals = r.pulse, newIntervalAnalysis()
 		return r, nil
 	}
 	var err error

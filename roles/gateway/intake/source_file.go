@@ -119,6 +119,7 @@ func (s *fileSource) importRR(im *importer, r *file.Recording) (err error) {
 	} else if !r.Dated {
 		return errNoStart
 	}
+	im.pending.intervals = newIntervalAnalysis()
 	var stopped error // by put or ctx, as opposed to a fault of the list
 	err = r.Beats(startUs, func(b ecg.Beat) error {
 		if last == 0 {
