@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/fxamacker/cbor/v2"
 	bolt "go.etcd.io/bbolt"
 
 	"statnet/ecg/event"
@@ -82,4 +83,36 @@ func TestEventsLeaveTheNotesRowAsItWas(t *testing.T) {
 	if n := len(bucketRows(t, s, "found")) + len(bucketRows(t, s, "events")); n != 0 {
 		t.Errorf("%d rows of events after 92 days, want none", n)
 	}
+}
+
+// TestAFStaysOutOfTheRowsOfEarlierBuilds checks what a gateway finds after a rollback. It would crash on an
+// unknown kind, and take the findings in intervals for an analysed ECG.
+func TestAFStaysOutOfTheRowsOfEarlierBuilds(t *testing.T) {
+	s, events := open(t), []event.Event{between(event.Pause, 10, 14), between(event.AtrialFibrillation, 100, 200)}
+	b := analysed(-600, events...)
+	b.Traces[0].Found.Scope, b.Traces[0].Found.SupraventricularBeats = event.WholeECG, []int64{start + second}
+	add(t, s, b)
+	for k := int64(epoch0); k < epoch0+3; k++ { // a strap replaces the patch
+		strap := paused(k)
+		strap.Traces[0] = strip.Trace{Epoch: k, Since: start + 290*second, Found: &event.Epoch{Number: k, Scope: event.IntervalsOnly}}
+		add(t, s, strap)
+	}
+	var earlier struct{ Events []event.Event }
+	found := bucketRows(t, s, "found")
+	must.Equal(t, len(found), 1)
+	must.OK(t, cbor.Unmarshal(found[0], &earlier))
+	must.Equal(t, earlier.Events, events[:1])
+
+	closeTo(t, s, epoch0+2)
+	o, _ := notes(t, s, epoch0)
+	must.Equal(t, o.Notes.Events.Events, events)
+	must.Equal(t, o.Notes.Events.SupraventricularBeats, 1)
+	must.Equal(t, bucketRows(t, s, "events"), [][]byte{strip.EncodeSummary(o.Version2().Notes.Events)})
+	o, _ = notes(t, s, epoch0+1)
+	must.Equal(t, o.Notes.Events, &event.Summary{Scope: event.IntervalsOnly})
+
+	must.Equal(t, len(bucketRows(t, s, "foundrr")), 1)
+	_, err := s.Tidy(time.UnixMicro(start).Add(92*oneDay), store.Keep{})
+	must.OK(t, err)
+	must.Equal(t, len(bucketRows(t, s, "foundrr"))+len(bucketRows(t, s, "events3")), 0)
 }

@@ -19,10 +19,10 @@ func piece(kind event.Kind, i int, from, to int64) event.Event {
 	return event.Event{Kind: kind, From: (begin + from) * 1e6, To: (begin + to) * 1e6, Continued: from == 0, Continues: to == 300}
 }
 
-// note gives the i-th epoch of a course notes of version 2.
+// note gives the i-th epoch of a course notes of version 3.
 func note(c course.Course, i int, events ...event.Event) {
 	p := &c.Points[i+1]
-	p.Notes.Notes.Events = strip.Summarise(event.Epoch{Number: int64(p.Epoch), Events: events})
+	p.Notes.Notes.Events = strip.Summarise(event.Epoch{Number: int64(p.Epoch), Scope: event.WholeECG, Events: events})
 	p.Rho = p.Notes.Rho()
 }
 
@@ -48,7 +48,7 @@ func TestAnIllDayFitsWhole(t *testing.T) {
 		}
 		var events []event.Event
 		for n := range int64(30) {
-			events = append(events, piece(event.Kind(n%event.Kinds), i, 10*n, 10*n+10))
+			events = append(events, piece(event.Kind(n%event.Kinds), i, 10*n, 10*n+10), piece(event.SupraventricularTachycardia, i, 10*n, 10*n+2))
 		}
 		note(ill, i, events...)
 	}
@@ -59,14 +59,14 @@ func TestAnIllDayFitsWhole(t *testing.T) {
 	got, err := course.Decode(plain)
 	must.OK(t, err)
 	must.Equal(t, got, ill)
-	if s := got.Epochs()[287].ECG; s == nil || len(s.Events) != strip.Slots {
-		t.Errorf("summary of the last epoch: %+v", s)
+	if n := len(got.Points[288].Notes.WithoutPauses().Encode()); n != strip.MaxNotesSize {
+		t.Errorf("the last notes have %d bytes, want %d", n, strip.MaxNotesSize)
 	}
 }
 
 // TestPausesWithoutRoomAreMarked in both versions. Events stay, and so does the list of the longest pause.
 func TestPausesWithoutRoomAreMarked(t *testing.T) {
-	for _, version := range []int{1, 2} {
+	for _, version := range []int{1, 3} {
 		c := day(t, 288, true, 5)
 		c.Strips = [][]byte{{1, 2, 3}}
 		c.Points[280].Notes.Notes.Strip = sha256.Sum256(c.Strips[0])
@@ -76,7 +76,7 @@ func TestPausesWithoutRoomAreMarked(t *testing.T) {
 			if i == 287 {
 				p.Notes.Notes.Pauses[0].Ms = 9000
 			}
-			if p.Rho = p.Notes.Rho(); version == 2 {
+			if p.Rho = p.Notes.Rho(); version == 3 {
 				note(c, i, piece(event.Pause, i, 10, 14))
 			}
 		}
@@ -86,7 +86,7 @@ func TestPausesWithoutRoomAreMarked(t *testing.T) {
 		}
 		omitted := 0
 		for i, p := range got.Points[1:] {
-			if listed := len(p.Notes.Notes.Pauses) == 90; listed == p.PausesOmitted() || (p.Notes.Notes.Events != nil) != (version == 2) {
+			if listed := len(p.Notes.Notes.Pauses) == 90; listed == p.PausesOmitted() || (p.Notes.Notes.Events != nil) != (version == 3) {
 				t.Fatalf("version %d, epoch %d: %d pauses, marked %t, events %v", version, i, len(p.Notes.Notes.Pauses), p.PausesOmitted(), p.Notes.Notes.Events)
 			}
 			if p.PausesOmitted() {

@@ -54,7 +54,7 @@ func Describe(patient, gateway string, from, to time.Time, stays ...Course) stat
 
 // RankStrips returns the epochs of the window [from, to) that have an ECG strip, in order of clinical
 // relevance: the worst event of each priority, further urgent events, the longest episodes of AF and
-// of irregular rhythm, the fastest and the slowest epoch, then the rest spread evenly over the window.
+// of other irregular rhythm, the fastest and the slowest epoch, then the rest spread evenly over the window.
 func (c Course) RankStrips(from, to time.Time) []int64 {
 	s := selection{withStrip: map[int64]*event.Summary{}}
 	var all []int64
@@ -63,8 +63,13 @@ func (c Course) RankStrips(from, to time.Time) []int64 {
 			s.withStrip[int64(p.Epoch)], all = p.Notes.Notes.Events, append(all, int64(p.Epoch))
 		}
 	}
-	seen := Describe("", "", from, to, c)
+	seen := Describe("", "", from, to, c).ForDisplay()
 	s.addEvents(seen.Events)
+	seen.Episodes = slices.DeleteFunc(seen.Episodes, func(e stat.Episode) bool {
+		return slices.ContainsFunc(seen.Events, func(af stat.Event) bool {
+			return af.Kind == event.AtrialFibrillation && af.From.Before(e.To) && e.From.Before(af.To)
+		})
+	})
 	slices.SortStableFunc(seen.Episodes, func(a, b stat.Episode) int { return cmp.Compare(b.To.Sub(b.From), a.To.Sub(a.From)) })
 	for _, e := range seen.Episodes[:min(mostEpisodes, len(seen.Episodes))] {
 		s.addEpoch((epochOf(e.From) + epochOf(e.To)) / 2)
@@ -154,8 +159,8 @@ func stripShows(k int64, summary *event.Summary, e stat.Event) bool {
 	showsRate := ok && (focus.Kind == event.Tachycardia || focus.Kind == event.Bradycardia)
 	from, to := e.From.UnixMicro(), e.To.UnixMicro()
 	switch {
-	case e.Kind == event.Irregular: // AF takes its place where the gateway looked for that
-		return summary.Scope == event.ECGWithoutAtrial && (!ok || showsRate)
+	case e.Kind == event.Irregular:
+		return !ok || showsRate
 	case e.Kind == event.AtrialFibrillation && !ok:
 		return from <= k*epochUs && (k+1)*epochUs <= to
 	case showsRate && (e.Kind == event.AtrialFibrillation || e.Kind == event.SupraventricularTachycardia):

@@ -77,3 +77,26 @@ func TestStripsOfVersion1(t *testing.T) {
 		t.Errorf("first %v, want %v", got[:4], want)
 	}
 }
+
+func TestStripsShowTheOnsetsOfAF(t *testing.T) {
+	const af = event.AtrialFibrillation
+	fast := piece(event.Tachycardia, 60, 98, 160)
+	fast.Rate = 160
+	c, events := steady(100, nil), map[int][]event.Event{
+		10: {piece(af, 10, 280, 300)},
+		11: {piece(af, 11, 0, 20)},
+		20: {piece(af, 20, 290, 300)},                                 // too short to count
+		30: {piece(event.Pause, 30, 20, 24), piece(af, 30, 200, 300)}, // its strip shows the pause
+		31: {piece(af, 31, 0, 300)},
+		32: {piece(af, 32, 0, 100)},
+		40: {piece(event.SupraventricularTachycardia, 40, 20, 24)},
+		60: {fast, piece(af, 60, 100, 300)}, // one strip shows both
+		61: {piece(af, 61, 0, 50)},
+	}
+	for i := range 100 {
+		note(c, i, events[i]...)
+	}
+	if got, want := telling(c, 100)[:5], []int64{30, 60, 31, 40, 10}; !slices.Equal(got, want) {
+		t.Errorf("first %v, want %v", got, want)
+	}
+}

@@ -68,8 +68,8 @@ func TestSizesOfTheArchive(t *testing.T) {
 	}{
 		{"a member of 128 MiB that is cut short", member(128 << 20), "unexpected EOF"},
 		{"a member of one byte more", member(128<<20 + 1), "over 134217728 bytes"},
-		{"256 MiB of nothing", make([]byte, 256<<20), "missing"},
-		{"one byte more", make([]byte, 256<<20+1), "limit 268435456"},
+		{"320 MiB of nothing", make([]byte, 320<<20), "missing"},
+		{"one byte more", make([]byte, 320<<20+1), "limit 335544320"},
 	} {
 		if _, err := receipt.Read(tt.data); !errors.Is(err, receipt.ErrArchive) || !strings.Contains(err.Error(), tt.want) {
 			t.Errorf("%s: %v, want ErrArchive that says %q", tt.name, err, tt.want)

@@ -15,7 +15,7 @@ import (
 // it, and returns the trace of that epoch if the analysis finds the given events.
 func traceOf(t *testing.T, hz, seconds int64, signal func() int32, events ...event.Event) strip.Trace {
 	t.Helper()
-	tape, found := strip.NewTape(hz*1000), []event.Epoch{{Number: firstEpoch, Events: events}}
+	tape, found := strip.NewTape(hz*1000), []event.Epoch{{Number: firstEpoch, Scope: event.WholeECG, Events: events}}
 	tape.Findings = func(until int64) (out []event.Epoch) {
 		if until >= start+epochUs {
 			out, found = found, nil
@@ -50,6 +50,13 @@ func TestTheStripShowsTheMostUrgentEvent(t *testing.T) {
 		"a run, not a short piece of a rate": {400, []event.Event{piece(event.VentricularTachycardia, 50, 53), piece(event.Bradycardia, 290, 300)}, 40},
 		"not a short artefact or dropout":    {400, []event.Event{piece(event.Artefact, 100, 110), piece(lost, 200, 210)}, 0},
 		"an epoch that is mostly artefact":   {400, []event.Event{piece(event.Artefact, 100, 280)}, 90},
+		"the onset of SVT":                   {400, []event.Event{piece(svt, 50, 53), piece(svt, 100, 110)}, 90},
+		"AF, not its longer second piece":    {400, []event.Event{piece(af, 50, 60), piece(event.Artefact, 60, 100), piece(af, 100, 300)}, 40},
+		"AF that the next epoch continues":   {400, []event.Event{piece(svt, 50, 53), piece(af, 280, 300)}, 270},
+		"not AF that is too short":           {400, []event.Event{piece(svt, 50, 53), piece(af, 100, 129)}, 40},
+		"an onset of AF, not an end":         {400, []event.Event{piece(af, 0, 200), piece(af, 230, 270)}, 220},
+		"the end of AF":                      {400, []event.Event{piece(af, 0, 200)}, 180},
+		"permanent AF where it is clearest":  {400, []event.Event{piece(af, 0, 140), piece(event.Artefact, 140, 160), piece(af, 160, 300)}, 0},
 	} {
 		_, from, to := shown(t, traceOf(t, 125, tt.seconds, func() int32 { return 0 }, tt.events...))
 		if math.Abs(from-tt.from) > 0.2 || math.Abs(to-from-30) > 0.1 {

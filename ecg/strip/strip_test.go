@@ -63,6 +63,7 @@ func TestLargestStrip(t *testing.T) {
 func FuzzDecode(f *testing.F) {
 	f.Add(strip.Strip{From: start, RateMilliHz: 130_000, Microvolts: []int32{0, 10, -500, 90_000, 80}}.Encode())
 	f.Add(opening().Encode())
+	f.Add(openingWithAF().Encode())
 	f.Add(openingWithEvents().Encode())
 	f.Add(openingWithEvents().WithoutPauses().Encode())
 	f.Fuzz(func(t *testing.T, b []byte) {
