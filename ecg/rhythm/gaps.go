@@ -14,6 +14,9 @@ const (
 
 	// A gap is judged without the T wave of the beat before it and the P wave of the one after it.
 	afterBeat, beforeBeat = hz * 6 / 10, hz * 3 / 10
+
+	// No pause is reported after beats under minBeat. Those under smallBeat are not loud, so a gap is compared with them. Both are in µV.
+	minBeat, smallBeat = 100, 250
 )
 
 // findGaps divides the time without beats into that in which the heart stood still and lost signal.
@@ -156,22 +159,59 @@ func (a *analysis) jolts(gap span) bool {
 	return measure.PeakToPeak(first) >= jolt || max(shift, -shift) >= step || measure.PeakToPeak(before) >= 3*a.Dominant.Size()+jolt
 }
 
-// beginsCalmly reports whether a gap begins quietly, and most of the three beats before it are clean.
+// beginsCalmly reports whether a gap begins quietly and after clean beats. Ectopic beats often precede a
+// standstill, so the majority of the last eight will do if there is no artefact.
 func (a *analysis) beginsCalmly(gap span) bool {
-	const minSize = 250 // µV; smaller beats can hide in a quiet signal
-	if !a.Dominant.Known() || a.Dominant.Size() < minSize || a.loudShare(gap, 6) > 0 || a.jolts(gap) {
+	beats := a.beatsBefore(gap.From+1, 8)
+	size, steep := a.ownAmplitude(beats)
+	if size < minBeat || a.loudShare(gap, 6) > 0 || a.jolts(gap) {
 		return false
 	}
-	seen, clean := 0, 0
-	_, last := a.BeatsIn(span{To: gap.From + 1})
-	for i := last - 1; i >= 0 && seen < 3; i-- {
-		b := &a.Beats[i]
-		if !a.isQRS(b) {
-			continue
+	if (size < smallBeat || !a.Dominant.Known()) && a.mayHideBeats(gap, size, steep) {
+		return false
+	}
+	noisy := func(b *measure.Beat) bool { return a.Artefact[b.Position/hz] >= artefactFrom }
+	mostlyClean := func(beats []*measure.Beat) bool {
+		clean := 0
+		for _, b := range beats {
+			if b.Size >= min(smallBeat, size*2/3) && (b.Like > measure.Unit*85/100 || b.Twin > measure.Unit*95/100) && !noisy(b) {
+				clean++
+			}
 		}
-		if seen++; b.Size >= minSize && (b.Like > measure.Unit*85/100 || b.Twin > measure.Unit*95/100) && a.Artefact[b.Position/hz] < artefactFrom {
-			clean++
+		return 2*clean > len(beats)
+	}
+	return mostlyClean(beats[:min(3, len(beats))]) || mostlyClean(beats) && !slices.ContainsFunc(beats, noisy)
+}
+
+// beatsBefore returns up to n QRS complexes before a position, the latest first.
+func (a *analysis) beatsBefore(position, n int) (beats []*measure.Beat) {
+	_, end := a.BeatsIn(span{To: position})
+	for i := end - 1; i >= 0 && len(beats) < n; i-- {
+		if b := &a.Beats[i]; a.isQRS(b) {
+			beats = append(beats, b)
 		}
 	}
-	return 2*clean > seen
+	return beats
+}
+
+// ownAmplitude returns the size and slope of the dominant beat. A wide tachycardia never yields one, and
+// then they are the medians of the given beats, or 0 for fewer than three.
+func (a *analysis) ownAmplitude(beats []*measure.Beat) (size, steep int32) {
+	if a.Dominant.Known() {
+		return a.Dominant.Size(), a.Dominant.Steep()
+	}
+	if len(beats) < 3 {
+		return 0, 0
+	}
+	var sizes, slopes []int32
+	for _, b := range beats {
+		sizes, slopes = append(sizes, b.Size), append(slopes, b.Steep)
+	}
+	return measure.Median(sizes), measure.Median(slopes)
+}
+
+// mayHideBeats reports whether the first three seconds of a gap move enough for beats of a size and slope.
+func (a *analysis) mayHideBeats(gap span, size, steep int32) bool {
+	v := a.Signal[gap.From+afterBeat : min(gap.From+afterBeat+3*hz, gap.To-beforeBeat)]
+	return 3*measure.PeakToPeak(v) > 2*size || 5*steepest(v) > 2*steep
 }

@@ -39,3 +39,9 @@ func asystole607(t testing.TB) string {
 	testkit.Write(t, record+".hea", fmt.Sprintf("asystole607 1 %d %d\nasystole607.dat 16 200/mV 16 0 -38 -28673 0 ECG\n", hz, len(samples)/2))
 	return record
 }
+
+// RhythmCase returns the path, without extension, of an excerpt with a rhythm that is easily misread.
+func RhythmCase(t testing.TB, name string) string {
+	t.Helper()
+	return strings.TrimSuffix(File(t, "..", "cases", "rhythm", name+".hea"), ".hea")
+}

@@ -77,5 +77,6 @@ func (r *resampler) filter(mean int32, out *buffer) {
 	low := lowPass(cells)
 	change := clamp(low-r.output, -maxChange, maxChange)
 	r.output += change
-	out.set(middle>>1, int16(change), abs(cells[taps/2]-low), r.flat == flatCells)
+	removed := abs(cells[taps/2] - low)
+	out.set(middle>>1, int16(change), removed, max(removed, abs(cells[taps/2-1]-low)), r.flat == flatCells)
 }

@@ -32,7 +32,7 @@ type shape struct {
 }
 
 // cutBeats places the detected beats in the window and returns their shapes.
-func (w *Window) cutBeats(detected []ecg.Beat, dominant *Template) []*shape {
+func (w *Window) cutBeats(detected []ecg.Beat, sharp *sharpness, dominant *Template) []*shape {
 	found := make([]detection, 0, len(detected))
 	for _, b := range detected {
 		if b.At >= w.Time(0) && b.At < w.Time(samples) {
@@ -41,7 +41,7 @@ func (w *Window) cutBeats(detected []ecg.Beat, dominant *Template) []*shape {
 			found = append(found, d)
 		}
 	}
-	found = w.addMissed(found, dominant)
+	found = w.addMissed(w.dropUncaptured(found, sharp, dominant), dominant)
 	shapes := make([]*shape, len(found))
 	w.Beats = make([]Beat, len(found))
 	for i, d := range found {

@@ -37,9 +37,10 @@ type buffer struct {
 	changes [samples]int16
 	hum     [Seconds]int32 // sum of the magnitudes of what the low-pass removed, µV
 	flat    [Seconds]bool
+	sharp   sharpness
 }
 
-func (b *buffer) set(sample int64, change int16, removed int32, flat bool) {
+func (b *buffer) set(sample int64, change int16, removed, sharp int32, flat bool) {
 	if sample < b.first || sample >= b.first+samples {
 		return
 	}
@@ -47,6 +48,7 @@ func (b *buffer) set(sample int64, change int16, removed int32, flat bool) {
 	b.changes[i] = change
 	b.hum[i/Hz] += min(removed, 1<<20)
 	b.flat[i/Hz] = b.flat[i/Hz] || flat
+	b.sharp[i/sharpSamples] = max(b.sharp[i/sharpSamples], int16(min(sharp, math.MaxInt16)))
 }
 
 // moveTo makes the buffer that of another epoch, and keeps what both have in common.
@@ -55,11 +57,13 @@ func (b *buffer) moveTo(epoch int64) {
 	if first == b.first+Epoch*Hz {
 		kept = copy(b.hum[:], b.hum[Epoch:])
 		copy(b.flat[:], b.flat[Epoch:])
+		copy(b.sharp[:], b.sharp[Epoch*Hz/sharpSamples:])
 		copy(b.changes[:], b.changes[Epoch*Hz:])
 	}
 	b.first = first
 	clear(b.hum[kept:])
 	clear(b.flat[kept:])
+	clear(b.sharp[kept*Hz/sharpSamples:])
 	for i := kept * Hz; i < samples; i++ {
 		b.changes[i] = missing
 	}

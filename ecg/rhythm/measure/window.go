@@ -37,7 +37,7 @@ func newWindow(epoch int64, b *buffer, beats []ecg.Beat, dominant *Template) *Wi
 	w.restore(b)
 	w.Signal = removeBaseline(w.Raw)
 	w.markDead(b)
-	shapes := w.cutBeats(beats, dominant)
+	shapes := w.cutBeats(beats, &b.sharp, dominant)
 	clusters := w.clusterBeats(shapes)
 	w.updateDominant(dominant, shapes, clusters)
 	w.Dominant = *dominant
