@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"statnet/chain/record"
+	"statnet/crypto/zk"
 	"statnet/ecg/event"
 	"statnet/ecg/strip"
 	"statnet/store"
@@ -89,7 +90,8 @@ func TestNotesHoldThePrintedEvents(t *testing.T) {
 }
 
 // storedEvents returns the events and the number of ventricular beats in the notes of a printed
-// course's epochs. It compares their pauses and strips with the course.
+// course's epochs. It compares their pauses and strips with the course, and checks that they open
+// their commitments.
 func storedEvents(t *testing.T, s *store.Store, want course) (events []event.Event, ventricular int) {
 	t.Helper()
 	for i, epoch := range want.Epochs {
@@ -99,6 +101,11 @@ func storedEvents(t *testing.T, s *store.Store, want course) (events []event.Eve
 		if !ok || opening.Notes.Events == nil {
 			t.Fatalf("%s has no notes of version 2 in epoch %d", want.Patient, k)
 		}
+		commitment, _, err := s.Commitment(want.Patient, k)
+		must.OK(t, err)
+		state, err := zk.ParseState(commitment.State)
+		must.OK(t, err)
+		must.Equal(t, opening.Rho(), state.Rho)
 		notes := opening.Notes
 		events, ventricular = append(events, notes.Events.Events...), ventricular+notes.Events.VentricularBeats
 		must.Equal(t, len(notes.Pauses), epoch.Pauses)
@@ -113,4 +120,30 @@ func storedEvents(t *testing.T, s *store.Store, want course) (events []event.Eve
 		must.Equal(t, got.Microvolts, want.ECG[i].Microvolts)
 	}
 	return events, ventricular
+}
+
+// TestAnOpenEpochIsResumed continues the epoch in which the release was stopped. Its findings stay, and
+// the epoch has notes of version 2, because the release did not look for AF.
+func TestAnOpenEpochIsResumed(t *testing.T) {
+	const patient = "p-0001"
+	closeAfter := func(traces func(k int64) []strip.Trace) *event.Summary {
+		s := openStore(t, Unpack(t, "../../testdata/released-c37d8ccb-no-proofs.tar.gz"))
+		k, err := s.ClosedThrough(patient)
+		must.OK(t, err)
+		_, err = s.Append(store.Batch{patient: {Traces: traces(k)}})
+		must.OK(t, err)
+		must.OK(t, s.CloseEpochs(patient, k+1))
+		o, _, err := s.Notes(patient, k)
+		if err != nil || o.Notes.Events == nil || len(o.Notes.Events.Events) == 0 {
+			t.Fatalf("the open epoch has no events: %v", err)
+		}
+		return o.Notes.Events
+	}
+	want := closeAfter(func(int64) []strip.Trace { return nil })
+	got := closeAfter(func(k int64) []strip.Trace {
+		lost := event.Event{Kind: event.SignalLost, From: k * 300e6, To: (k + 1) * 300e6, Continued: true, Continues: true}
+		return []strip.Trace{{Epoch: k, Since: lost.To - 1, Found: &event.Epoch{Number: k, Scope: event.WholeECG, Events: []event.Event{lost}}}}
+	})
+	must.Equal(t, got, want)
+	must.Equal(t, got.Scope, event.ECGWithoutAtrial)
 }
