@@ -24,7 +24,8 @@ type entry struct {
 	Length               time.Duration
 	Shown                *querier.StoredOutcome // nil if the result has not been fetched
 	Change               string                 // compared with the same query's previous window
-	moved                bool                   // the first figure has changed since then
+	moved                bool                   // the first figure has changed since then, or a patient has new AF
+	af                   afByPatient            // empty unless it is a course
 	key                  string                 // equal for repetitions of one query
 }
 
@@ -105,7 +106,7 @@ func (d *desk) listEntries() ([]entry, error) {
 	for _, k := range slices.DeleteFunc(kept, querier.StoredQuery.Repeated) {
 		e := entry{StoredQuery: k, ID: fmt.Sprintf("%x", k.ID), What: report.NameOf(k.Spec().Statistic, k.Spec().Signal), Whom: describeSubject(k.Record.Cohort, k.Patients), When: formatDayTime(k.Asked(), time.Now()), Length: k.To.Sub(k.From)}
 		if s := d.cachedSummary(k); s != nil {
-			e.Shown, e.Length = s, s.To.Sub(s.From)
+			e.Shown, e.af, e.Length = &s.StoredOutcome, s.af, s.To.Sub(s.From)
 		} else if k.Record.Statistic == string(stat.Series) || slices.ContainsFunc(tasks, func(t task) bool { return t.ID == e.ID && t.State == running }) {
 			continue // an hour of a series, or a running query, which has its own card
 		}

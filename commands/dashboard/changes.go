@@ -52,7 +52,7 @@ func (e entry) firstFigure() (f report.Figure, x float64, ok bool) {
 
 // describeChange says how the first figure has moved from before to after, and how much their windows
 // overlap. Results from different numbers of patients are not compared. moved is false if the
-// figure is unchanged or cannot be compared.
+// figure cannot be compared, or is unchanged and no patient has new AF.
 func describeChange(before, after entry) (text string, moved bool) {
 	is, y, ok := after.firstFigure()
 	was, x, both := before.firstFigure()
@@ -68,13 +68,15 @@ func describeChange(before, after entry) (text string, moved bool) {
 	default:
 		text = "down from " + strings.TrimSpace(was.Value+" "+was.Unit)
 	}
+	aboutAF, newAF := describeNewAF(before.af, after.af)
+	text += aboutAF
 	switch shared := before.Shown.To.Sub(after.Shown.From); {
 	case shared >= after.Length:
 		text += "; the same hours"
 	case shared >= record.WindowGrain*time.Second:
 		text += "; " + report.ShortLength(shared) + " in common"
 	}
-	return text, x != y
+	return text, x != y || newAF
 }
 
 // news is a query whose result for the latest window differs from the one before.

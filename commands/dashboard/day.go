@@ -112,8 +112,8 @@ func newestDay(entries []entry, patients []string) (out entry, ok bool) {
 
 func (e entry) isCourse() bool { return e.Record.Statistic == string(stat.Course) }
 
-// loadDay loads a course with all its patients, ordered by urgency.
-func (d *desk) loadDay(e entry) (day, error) {
+// loadDay loads a course with all its patients, ordered by urgency, and compares their AF with that of other entries.
+func (d *desk) loadDay(e entry, others []entry) (day, error) {
 	whole, err := d.querier.LoadOutcome(e.StoredQuery)
 	if err != nil {
 		return day{}, err
@@ -131,7 +131,9 @@ func (d *desk) loadDay(e entry) (day, error) {
 		out.Trouble = append(out.Trouble, "Your earlier readings could not be loaded: "+err.Error()+". Every event counts as new until you restore or remove that file.")
 	}
 	for _, c := range whole.Courses {
-		out.Patients = append(out.Patients, patientOf(c, known.of(c.Patient), read, out.From(), out.To()))
+		p := patientOf(c, known.of(c.Patient), read, out.From(), out.To())
+		p.EarlierAF = p.describeEarlierAF(others)
+		out.Patients = append(out.Patients, p)
 	}
 	slices.SortStableFunc(out.Patients, byUrgency)
 	return out, nil

@@ -62,10 +62,10 @@ type desk struct {
 	readings readings
 
 	mu      sync.Mutex
-	tasks   []*task                                // newest first; guarded by mu
-	number  int                                    // of the last task; guarded by mu
-	courses bool                                   // a course is stored; guarded by mu
-	seen    map[record.Hash]*querier.StoredOutcome // summaries of results for the list; guarded by mu
+	tasks   []*task                  // newest first; guarded by mu
+	number  int                      // of the last task; guarded by mu
+	courses bool                     // a course is stored; guarded by mu
+	seen    map[record.Hash]*summary // guarded by mu
 }
 
 // openDesk opens a copy of the ledger of its own, so that other commands can run beside it.
@@ -74,7 +74,7 @@ func openDesk(n *node.Node) (*desk, error) {
 	if err != nil {
 		return nil, err
 	}
-	d := &desk{node: n, ledger: ledger, queue: make(chan *task, 32), seen: map[record.Hash]*querier.StoredOutcome{}}
+	d := &desk{node: n, ledger: ledger, queue: make(chan *task, 32), seen: map[record.Hash]*summary{}}
 	d.readings.path = filepath.Join(n.Config.DataDir, "queries", "read.json")
 	if n.Config.Role == config.RoleQuerier {
 		d.querier = querier.New(n, ledger)
@@ -218,9 +218,15 @@ func (d *desk) currentTasks() (out []task) {
 	return out
 }
 
+// summary is what the list of results needs of an outcome.
+type summary struct {
+	querier.StoredOutcome
+	af afByPatient
+}
+
 // cachedSummary returns the summary of a query's outcome for the list, or nil if none is stored. It caches
 // results, so that a list of hundreds reads only the new ones.
-func (d *desk) cachedSummary(k querier.StoredQuery) *querier.StoredOutcome {
+func (d *desk) cachedSummary(k querier.StoredQuery) *summary {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if s := d.seen[k.ID]; s != nil {
@@ -230,12 +236,13 @@ func (d *desk) cachedSummary(k querier.StoredQuery) *querier.StoredOutcome {
 	if err != nil {
 		return nil
 	}
+	af := afOf(s.Courses)
 	if len(s.Courses) > 0 {
 		d.courses = true
 		s.Page, s.Courses = summaryOf(s), nil
 	}
 	if p := s.Page; p != nil && !p.Stopped() { // a failed query may still be fetched again
-		d.seen[k.ID] = &querier.StoredOutcome{From: s.From, To: s.To, Page: &report.Page{Whom: p.Whom, Partial: p.Partial, Handling: p.Handling, Badge: p.Badge, Finding: p.Finding, Figures: p.Figures}}
+		d.seen[k.ID] = &summary{querier.StoredOutcome{From: s.From, To: s.To, Page: &report.Page{Whom: p.Whom, Partial: p.Partial, Handling: p.Handling, Badge: p.Badge, Finding: p.Finding, Figures: p.Figures}}, af}
 	}
-	return &s
+	return &summary{s, af}
 }

@@ -44,7 +44,7 @@ func (s *server) findPatient(w http.ResponseWriter, r *http.Request) (d day, i i
 		}
 	}
 	if err == nil && found {
-		d, err = s.desk.loadDay(e)
+		d, err = s.desk.loadDay(e, entries)
 	}
 	if i = slices.IndexFunc(d.Patients, func(p patient) bool { return p.Patient == r.PathValue("patient") }); err != nil || i < 0 {
 		s.renderError(w, http.StatusNotFound, "No data for this patient", "No result on this computer includes this patient. Repeat the query on the Today page.")

@@ -89,6 +89,7 @@ func (p patient) Text() string {
 			out = append(out, f.Kind.Title()+": "+status)
 		}
 	}
+	out = append(out, p.Finding.ShortSVT)
 	if p.group() == lookFirst {
 		return joinSentences(append(out, p.Background(), p.Open.Doubt, p.Finding.Absences, p.Finding.Elsewhere)...)
 	}

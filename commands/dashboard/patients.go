@@ -20,6 +20,7 @@ type patient struct {
 	Found     []found              // most urgent first
 	Dismissed []review             // the events that were marked as artefact, most urgent first
 	History   []*reading           // of any time, newest first
+	EarlierAF string               // see describeEarlierAF
 }
 
 // found groups a patient's events of one kind that need a look.

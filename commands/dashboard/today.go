@@ -70,7 +70,7 @@ func (s *server) todayPage() (p todayPage, ok bool) {
 		return p, false
 	}
 	if asked {
-		d, err := s.desk.loadDay(newest)
+		d, err := s.desk.loadDay(newest, entries)
 		if err == nil {
 			p = todayOf(&d)
 		} else {
@@ -102,7 +102,11 @@ func (s *server) todayPage() (p todayPage, ok bool) {
 
 // renderDay serves an earlier course.
 func (s *server) renderDay(w http.ResponseWriter, e entry) {
-	d, err := s.desk.loadDay(e)
+	var d day
+	entries, err := s.desk.listEntries()
+	if err == nil {
+		d, err = s.desk.loadDay(e, entries)
+	}
 	if err != nil {
 		s.renderError(w, http.StatusInternalServerError, "The result cannot be shown", err.Error())
 		return

@@ -131,7 +131,7 @@ func TestToday(t *testing.T) {
 	b.changeGain()
 	b.toScale(20, 10, 10, 10)
 	const note = `<b>Holter</b> & "ECG" on Monday`
-	const pauses, irregular = `[data-finding=pauses] `, `[data-finding=irregular] `
+	const pauses, irregular = `.together[data-finding=pauses] `, `[data-finding=irregular] `
 	b.do("read the findings", chromedp.SendKeys(pauses+`textarea`, note), chromedp.Click(pauses+`button[value=confirmed]`), chromedp.WaitVisible(pauses+`button[aria-pressed=true]`),
 		chromedp.Click(`.kind:nth-of-type(2) li a`), chromedp.WaitVisible(irregular), chromedp.WaitNotVisible(pauses),
 		chromedp.Click(irregular+`button[value="not so"]`), chromedp.WaitVisible(irregular+`button[aria-pressed=true]`))

@@ -1,0 +1,85 @@
+package dashboard
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"statnet/ecg/event"
+	"statnet/internal/report"
+	"statnet/stat"
+)
+
+// afByPatient holds the AF of those patients of a course who have a recording. A value is nil if the
+// recording was not searched for AF, as before a cluster's update.
+type afByPatient map[string]*stat.AFSummary
+
+func afOf(courses []stat.PatientCourse) afByPatient {
+	out := afByPatient{}
+	for _, c := range courses {
+		if !report.IsMissing(c) && (c.AF == nil || c.AF.ReadableSeconds > 0) {
+			out[c.Patient] = c.AF
+		}
+	}
+	return out
+}
+
+func hasAF(af *stat.AFSummary) bool { return af != nil && af.Episodes > 0 }
+
+// isSearched reports whether all of a recording was searched for AF, so that later AF may be called new.
+func isSearched(af *stat.AFSummary) bool { return af != nil && af.UnsearchedSeconds == 0 }
+
+// describeNewAF returns what the change of a course adds to its count of findings: who has new AF, and
+// that the earlier count rests on another analysis.
+func describeNewAF(before, after afByPatient) (text string, isNew bool) {
+	var patients []string
+	for _, id := range slices.SortedFunc(maps.Keys(after), compareNatural) {
+		switch was, recorded := before[id]; {
+		case !recorded || after[id] == nil:
+		case !isSearched(was):
+			text = "; the earlier result was not fully searched for AF"
+		case !hasAF(was) && hasAF(after[id]):
+			patients = append(patients, id)
+		}
+	}
+	if patients == nil {
+		return text, false
+	}
+	return "; new suspected AF in " + describeSubject("", patients) + text, true
+}
+
+// previousDayAfter is how much earlier a result must end to count as the previous day's. A query that
+// is repeated in the same shift then still shows AF as new.
+const previousDayAfter = 12 * time.Hour
+
+// findPreviousDay returns the latest result of an earlier day that has a recording of the patient, or nil.
+func findPreviousDay(entries []entry, patient string, to time.Time) (latest *entry) {
+	for i, e := range entries {
+		if _, recorded := e.af[patient]; recorded && to.Sub(e.Shown.To) >= previousDayAfter && (latest == nil || e.Shown.To.After(latest.Shown.To)) {
+			latest = &entries[i]
+		}
+	}
+	return latest
+}
+
+// describeEarlierAF returns a sentence about the patient's AF on the previous day, or "" if neither day has any.
+func (p patient) describeEarlierAF(entries []entry) string {
+	e := findPreviousDay(entries, p.Patient, p.To)
+	if e == nil {
+		return ""
+	}
+	was, label := e.af[p.Patient], "Before ("+e.Window()+"): "
+	switch {
+	case hasAF(was):
+		return label + report.DescribeAF(stat.PatientCourse{AF: was}) + "."
+	case !hasAF(p.AF):
+		return ""
+	case was == nil:
+		return label + "not searched for AF."
+	}
+	text := label + "no AF in the " + event.FormatDuration(time.Duration(was.ReadableSeconds)*time.Second) + " searched."
+	if isSearched(was) && !p.hasKnownAF() {
+		return "The AF is new. " + text
+	}
+	return text
+}

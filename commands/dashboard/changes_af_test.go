@@ -1,0 +1,79 @@
+package dashboard
+
+import (
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"statnet/ecg/event"
+	"statnet/stat"
+	"statnet/test/courses"
+	"statnet/test/days"
+	"statnet/test/must"
+	"statnet/test/testkit"
+)
+
+func TestPagesShowAFAndSVT(t *testing.T) {
+	testkit.At(t, eightOClock, func(t *testing.T) {
+		s, b := entered(t, "dr-a")
+		keepDay(t, s, time.Now(), func(to time.Time) []stat.PatientCourse {
+			return []stat.PatientCourse{courses.Case("paroxysmal", "p-0001", to), courses.Case("svt", "p-0002", to)}
+		})
+		const burden = `AF burden 13\.\d % of .*: 3 episodes, longest 3 h`
+		for _, path := range []string{"/", first} {
+			b.shows(path, "Suspected AF, .* for 3 h.*"+burden)
+			must.Equal(t, strings.Contains(b.page(path), "AF timeline. "), true)
+			must.Equal(t, strings.Contains(b.page(path), "Irregular rhythm"), false)
+		}
+		b.shows("/", `p-0002 .*\d+ short SVT runs`)
+		b.read("Suspected AF, all 3", confirmed)
+		b.shows("/", "Nothing new .*p-0001 .*"+burden)
+		b.read("Suspected AF, all 3", "")
+		compare(t, listed(b.page("/")), "p-0001: Suspected AF.*", "p-0002: .*")
+		testkit.Write(t, filepath.Join(s.desk.querier.Dir, namesFile), "patient,known\np-0001,AF\n")
+		b.shows("/", "Nothing new .*p-0001 .*"+burden)
+	})
+}
+
+// TestAFSinceYesterday: the patient has a pause on both days, so the number of findings does not change.
+func TestAFSinceYesterday(t *testing.T) {
+	const h = time.Hour
+	yesterday, today := episode{event.AtrialFibrillation, -8 * h, 6 * h, 100}, episode{event.AtrialFibrillation, 10 * h, 3 * h, 100}
+	for _, tt := range []struct {
+		name           string
+		af             []episode
+		unsearched     int // yesterday's first epochs
+		today, results string
+	}{
+		{"new", []episode{today}, 0, `The AF is new. Before \(24 h up to Tue 22 Dec 08:00\): no AF in the 24 h searched`, "What changed.*as before; new suspected AF in p-0001"},
+		{"again", []episode{yesterday, today}, 0, "AF burden 12.5 %.*/min. Before .*: AF burden 25.0 %", "as before Checked"},
+		{"ended", []episode{yesterday}, 0, "Before .*: AF burden 25.0 %", "as before Checked"},
+		{"updated today", []episode{today}, days.Epochs, "/min. Before .*: not searched for AF", "as before; the earlier result was not fully searched"},
+		{"updated yesterday", []episode{today}, days.Epochs - 12, "/min. Before .*: no AF in the 1 h searched", "as before; the earlier result was not fully searched"},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			testkit.At(t, eightOClock, func(t *testing.T) {
+				s, b := entered(t, "dr-a")
+				query := func(unsearched int) {
+					keepDay(t, s, time.Now(), func(to time.Time) []stat.PatientCourse {
+						d := dayWith(to, tt.af...)
+						d.AddEvent(event.Pause, h, 4*time.Second, 0)
+						for _, e := range d.Epoch[unsearched:] {
+							e.ECG.Scope = event.WholeECG
+						}
+						return []stat.PatientCourse{d.Course("p-0001")}
+					})
+				}
+				query(tt.unsearched)
+				time.Sleep(24 * h)
+				query(0)
+				b.shows("/answers", tt.results)
+				time.Sleep(h)
+				query(0) // a repetition does not become the previous day
+				b.shows("/", tt.today)
+				b.shows(first, tt.today[strings.Index(tt.today, "Before"):])
+			})
+		})
+	}
+}
