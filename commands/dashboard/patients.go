@@ -143,6 +143,12 @@ func (p patient) found(k event.Kind) *found {
 	return nil
 }
 
+// IsAFSettled reports whether the patient has AF, all of which is known or read.
+func (p patient) IsAFSettled() bool {
+	f := p.found(event.AtrialFibrillation)
+	return f != nil && f.isSettled()
+}
+
 // Title returns the patient's name, or the pseudonym if the name is unknown.
 func (p patient) Title() string { return cmp.Or(p.Name, p.Patient) }
 

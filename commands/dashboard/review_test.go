@@ -109,6 +109,7 @@ func TestAnArtefactMovesDownAlone(t *testing.T) {
 		const long, short = vfName + " or flutter for 20 s", vfName + " or flutter for 8 s"
 		b.read(long, artefact)
 		compare(t, listed(b.page("/")), "p-0003: "+long+".*", "p-0001: "+short+" from 07:02", "p-0002: .*")
+		must.Equal(t, strings.Contains(b.page(first), " open><summary>"+vfName), true)
 		b.read(short, artefact)
 		compare(t, listed(b.page("/")), "p-0003: .*", "p-0002: .*", "p-0001: Non-sustained VT.*")
 		for _, path := range []string{"/", first} {
@@ -151,6 +152,29 @@ func TestAMarkInALaterResult(t *testing.T) {
 				b.shows("/", tt.want)
 			})
 		})
+	}
+}
+
+// TestAReadingCoversNothingUnseen has results that differ in the same hours, as when a gateway answers late.
+func TestAReadingCoversNothingUnseen(t *testing.T) {
+	span := func(kind event.Kind, from, to time.Duration) stat.Event {
+		return stat.Event{Kind: kind, From: eightOClock.Add(from * time.Second), To: eightOClock.Add(to * time.Second)}
+	}
+	untimed, unfinished := span(event.Pause, 0, 300), span(vt, 0, 10)
+	untimed.Untimed, unfinished.Ongoing = 2, true
+	for name, tt := range map[string]struct{ seen, now stat.Event }{
+		"it began earlier":                    {span(vf, 0, 60), span(vf, -1, 60)},
+		"it follows at once":                  {span(vf, 0, 60), span(vf, 60, 70)},
+		"it is of another kind":               {span(vf, 0, 60), span(vt, 0, 40)},
+		"it was not seen to end":              {span(vt, 0, 10), unfinished},
+		"it lies within a slow day":           {span(event.Bradycardia, 0, 86400), span(event.Bradycardia, 600, 700)},
+		"it lies among untimed pauses":        {untimed, span(event.Pause, 0, 8)},
+		"it is AF where rhythm was irregular": {span(event.Irregular, 0, 300), span(event.AtrialFibrillation, 0, 300)},
+	} {
+		read := []*reading{{Verdict: notSo, Events: []stat.Event{tt.seen}}}
+		if seen, now := reviewOf(tt.seen, read).verdict(), reviewOf(tt.now, read).verdict(); seen != notSo || now != "" {
+			t.Errorf("%s: got verdicts %q and %q, want %q and none", name, seen, now, notSo)
+		}
 	}
 }
 

@@ -53,5 +53,5 @@ func TestArtefactAndAF(t *testing.T) {
 	b.open("/patients/p-0001")
 	b.do("mark an event without a strip", chromedp.Click(".readings summary"), chromedp.Click(".readings .read:nth-of-type(2) button[value=artefact]"),
 		chromedp.WaitVisible(".read:target"+pressed))
-	b.look("artefact-list")
+	b.shows(".history", "artefact.*Non-sustained VT")
 }

@@ -1,0 +1,101 @@
+package dashboard
+
+import (
+	"slices"
+	"time"
+
+	"statnet/ecg/event"
+)
+
+// subject is what one form reads: a single event, or the events of a kind together.
+type subject struct {
+	found
+	Key     string   // of the single event; else ""
+	Targets []review // not empty
+}
+
+// alone returns the subject that is one of the finding's events.
+func (f found) alone(v review) subject { return subject{f, v.key(), []review{v}} }
+
+// together returns the subject that is all events without a reading of their own, or all events if each has one.
+func (f found) together() subject {
+	if rest := slices.DeleteFunc(slices.Clone(f.Events), review.hasOwnReading); len(rest) > 0 {
+		return subject{found: f, Targets: rest}
+	}
+	return subject{found: f, Targets: f.Events}
+}
+
+// findSubject returns the subject that the fields finding and event of a form name.
+func (p patient) findSubject(finding, key string) (s subject, ok bool) {
+	for _, f := range p.Found {
+		if findingKey(f.Kind) != finding {
+			continue
+		}
+		if key == "" {
+			return f.together(), true
+		}
+		if i := slices.IndexFunc(f.Events, func(v review) bool { return v.key() == key }); i >= 0 {
+			return f.alone(f.Events[i]), true
+		}
+	}
+	return s, false
+}
+
+// verdicts returns the verdicts that the subject can get. Artefacts are marked one at a time, so that
+// no true event moves down unseen among them.
+func (s subject) verdicts() []string {
+	if k := shortKind(s.Kind); s.Key != "" && s.Targets[0].Untimed == 0 && (k == event.VentricularTachycardia || k == event.Pause) {
+		return []string{confirmed, notSo, cannotTell, artefact}
+	}
+	return []string{confirmed, notSo, cannotTell}
+}
+
+// Revision returns a number that rises with every reading that changes the subject's form.
+func (s subject) Revision() (n int) {
+	if s.Key != "" {
+		return len(s.Targets[0].History)
+	}
+	for _, v := range s.Events {
+		n += len(v.History)
+	}
+	return n
+}
+
+// Verdict returns the verdict that all targets have, or "".
+func (s subject) Verdict() string {
+	first := s.Targets[0].verdict()
+	if slices.ContainsFunc(s.Targets, func(v review) bool { return v.verdict() != first }) {
+		return ""
+	}
+	return first
+}
+
+// Note returns the note that a new reading starts from: the last one of the most urgent target that has one.
+func (s subject) Note() string {
+	for _, v := range s.Targets {
+		if len(v.History) > 0 && v.History[0].Note != "" {
+			return v.History[0].Note
+		}
+	}
+	return ""
+}
+
+// has reports whether a verdict and a note are already in force for all targets.
+func (s subject) has(verdict, note string) bool {
+	return !slices.ContainsFunc(s.Targets, func(v review) bool {
+		if v.Current == nil {
+			return verdict != "" || note != "" || len(v.History) > 0
+		}
+		return v.Current.Verdict != verdict || v.Current.Note != note
+	})
+}
+
+// newReading returns a reading of the subject, made now.
+func (s subject) newReading(patient, reader, verdict, note string) reading {
+	r := reading{Patient: patient, Finding: findingKey(s.Kind), Verdict: verdict, Note: note, Reader: reader, Single: s.Key != "", Read: time.Now().UTC().Truncate(time.Second)}
+	for _, v := range s.Targets {
+		r.Events = append(r.Events, v.Event)
+	}
+	r.Times = epochsOf(r.Events...)
+	return r
+}
