@@ -47,7 +47,7 @@ func (s *server) storeReading(w http.ResponseWriter, r *http.Request) {
 		s.renderError(w, http.StatusInternalServerError, "Your reading was not stored", err.Error())
 		return
 	}
-	http.Redirect(w, r, addressOfForm(r, who.Patient), http.StatusSeeOther)
+	http.Redirect(w, r, addressOfForm(r, who.Patient), http.StatusSeeOther) //nolint:gosec // the path begins with /patients/, and the rest is escaped
 }
 
 // addressOfForm returns the address of the part of a patient's page from which a reading was sent.
