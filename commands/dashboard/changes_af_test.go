@@ -78,3 +78,20 @@ func TestAFSinceYesterday(t *testing.T) {
 		})
 	}
 }
+
+// TestConfirmedAFExplainsRejectedBeats: AF holds about 18 % of this day's beats.
+func TestConfirmedAFExplainsRejectedBeats(t *testing.T) {
+	for _, tt := range []struct {
+		known, verdict  string
+		rejectedPercent uint64
+		want            int
+	}{{"AF", "", 13, nothingNew}, {"", confirmed, 13, nothingNew}, {"", notSo, 13, unjudged}, {"", confirmed, 40, unjudged}} {
+		c := courses.Case("paroxysmal", "p-1", eightOClock)
+		c.RejectedBeats = c.Beats * tt.rejectedPercent / 100
+		read := []reading{{Patient: "p-1", Verdict: tt.verdict, Events: c.Events, Times: epochsOf(c.Events...)}}
+		p := patientOf(c, person{Known: tt.known}, read, eightOClock.Add(-24*time.Hour), eightOClock)
+		if text := p.Head() + ". " + p.Text(); p.group() != tt.want || strings.Count(text, "do not fit") != 1 {
+			t.Errorf("%+v: got group %d and %q", tt, p.group(), text)
+		}
+	}
+}

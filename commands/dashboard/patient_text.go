@@ -90,6 +90,9 @@ func (p patient) Text() string {
 		}
 	}
 	out = append(out, p.Finding.ShortSVT)
+	if p.group() == nothingNew {
+		out = append(out, p.Standing.Doubt)
+	}
 	if p.group() == lookFirst {
 		return joinSentences(append(out, p.Background(), p.Open.Doubt, p.Finding.Absences, p.Finding.Elsewhere)...)
 	}

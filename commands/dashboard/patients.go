@@ -34,7 +34,7 @@ type found struct {
 
 // settles reports whether one of the finding's events is already known or read.
 func (f found) settles(v review) bool {
-	return v.isDismissed() || !f.Pinned && (f.Known || v.verdict() != "")
+	return v.isDismissed() || !f.Pinned && !v.Held && (f.Known || v.verdict() != "")
 }
 
 // isSettled reports whether none of the finding's events is new.
@@ -81,6 +81,7 @@ func patientOf(c stat.PatientCourse, who person, read []reading, from, to time.T
 		f := p.found(t.Kind)
 		return f != nil && f.isSettled()
 	})
+	c.RejectedBeats -= min(p.beatsInAcceptedAF(), c.RejectedBeats)
 	p.Open = report.FindingOf(c, to.Sub(from))
 	return p
 }
@@ -95,16 +96,31 @@ func (p *patient) reviewEvents() {
 	for _, e := range events {
 		if p.found(e.Kind) == nil {
 			p.Found = append(p.Found, found{Kind: e.Kind, Last: p.lastReading(e.Kind), Pinned: pinned(e.Kind),
-				Known: (e.Kind == event.Irregular || e.Kind == event.AtrialFibrillation) && p.hasKnownAF()})
+				Known: suggestsAF(e.Kind) && p.hasKnownAF()})
 		}
 		f := p.found(e.Kind)
 		f.Events = append(f.Events, reviewOf(e, near))
 	}
 	for _, f := range p.Found {
-		if f.Pinned && f.isSettled() && p.Total(f.Kind).Unlisted > 0 { // the doctor cannot have seen those
+		if _, stands := f.worst(); !stands && p.Total(f.Kind).Unlisted > 0 { // the doctor cannot have seen those
 			f.Events[len(f.Events)-1].Held = true
 		}
 	}
+}
+
+func suggestsAF(k event.Kind) bool { return k == event.Irregular || k == event.AtrialFibrillation }
+
+// beatsInAcceptedAF returns the number of beats in known or confirmed AF. A gateway rejects many of them as
+// irregular, which is no reason to call the rest of the recording not assessable.
+func (p patient) beatsInAcceptedAF() (n uint64) {
+	for _, f := range p.Found {
+		for _, v := range f.Events {
+			if suggestsAF(f.Kind) && (f.Known || v.verdict() == confirmed) {
+				n += uint64(v.Duration().Minutes() * float64(v.HeartRate))
+			}
+		}
+	}
+	return n
 }
 
 // lastReading returns the newest reading of any event of a kind, or nil.

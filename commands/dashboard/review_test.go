@@ -189,16 +189,18 @@ func TestADetachedElectrodeStaysUp(t *testing.T) {
 }
 
 func TestUnlistedEventsAreNotDismissed(t *testing.T) {
-	testkit.At(t, eightOClock, func(t *testing.T) {
-		s, b := entered(t, "dr-a")
-		keepDay(t, s, time.Now(), func(to time.Time) []stat.PatientCourse {
-			d := dayWith(to, episode{vt, -time.Hour, 4 * time.Second, 160})
-			d.Epoch[23*12].ECG.Totals[vt].Count = 3
-			return []stat.PatientCourse{d.Course("p-0001")}
+	for _, kind := range []event.Kind{vt, event.Pause} {
+		testkit.At(t, eightOClock, func(t *testing.T) {
+			s, b := entered(t, "dr-a")
+			keepDay(t, s, time.Now(), func(to time.Time) []stat.PatientCourse {
+				d := dayWith(to, episode{kind, -time.Hour, 4 * time.Second, 0})
+				d.Epoch[23*12].ECG.Totals[kind].Count = 3
+				return []stat.PatientCourse{d.Course("p-0001")}
+			})
+			b.read("", artefact)
+			b.shows("/", "1 of 1 patient to review.*it stays up because further events were counted")
 		})
-		b.read("Non-sustained VT", artefact)
-		b.shows("/", "1 of 1 patient to review.*it stays up because further events were counted")
-	})
+	}
 }
 
 func TestAReadingOfATachycardiaLeavesItsBurst(t *testing.T) {
