@@ -53,7 +53,7 @@ func export(ctx context.Context, st records, w whereabouts, dir string) (files [
 		{"heartbeats/DAY.csv", "each heartbeat that is still kept", writeBeats},
 		{"sums.csv", "the sums from which cohort statistics are computed", writeSums},
 		{"pauses.csv", "more than 3 s between two heartbeats", writePauses},
-		{"events.csv", "what the analysis of the ECG found; no diagnosis", writeEvents},
+		{"events.csv", "what the analysis of the rhythm found; no diagnosis", writeEvents},
 		{"interruptions.csv", "when no signal came", writeGaps},
 		{"ecg/DAY/TIME.csv", "ECG, 30 s a file", writeStrips},
 	} {

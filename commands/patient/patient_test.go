@@ -69,7 +69,8 @@ func recordedIn(t *testing.T, w *provision.Written, epoch0 int64, patients ...st
 		Gaps:     []store.Gap{{From: start + 10*second, To: start + 300*second, Cause: "radio"}},
 		Traces: []strip.Trace{{Epoch: epoch0, Strip: packed, Notes: strip.Notes{Strip: sha256.Sum256(packed),
 			Pauses: []strip.Pause{{End: 6000, Ms: 4000, Moves: 2}}},
-			Found: &event.Epoch{Number: epoch0, Events: []event.Event{{Kind: event.Pause, From: start + 2*second, To: start + 6*second}}}}},
+			Found: &event.Epoch{Number: epoch0, Scope: event.WholeECG, SupraventricularBeats: []int64{start + 2*second},
+				Events: []event.Event{{Kind: event.Pause, From: start + 2*second, To: start + 6*second}}}}},
 		Until: start + 301*second,
 	}
 	for _, id := range patients {
@@ -100,7 +101,8 @@ func TestExport(t *testing.T) {
 			"2026-11-23 00:00:06.000|4000|not between 200 ms and 3000 ms; more than 20 % off the one before\n",
 		"events.csv": "from (UTC)|to (UTC)|what|heart rate (per minute)|count|duration (s)\n" +
 			"2026-11-23 00:00:02.000|2026-11-23 00:00:06.000|pause||1|4.00\n2026-11-23 00:00:00.000|2026-11-23 00:05:00.000|total of pause||1|4\n" +
-			"2026-11-23 00:00:00.000|2026-11-23 00:05:00.000|total of ventricular beats||0|\n",
+			"2026-11-23 00:00:00.000|2026-11-23 00:05:00.000|total of ventricular beats||0|\n" +
+			"2026-11-23 00:00:00.000|2026-11-23 00:05:00.000|total of supraventricular beats||1|\n",
 		"pauses.csv":                  "end (UTC)|length (ms)|ECG in it\n2026-11-23 00:00:06.000|4000|quiet\n",
 		"interruptions.csv":           "from (UTC)|to (UTC)|cause\n2026-11-23 00:00:10.000|2026-11-23 00:05:00.000|radio\n",
 		"ecg/2026-11-23/00-00-01.csv": "time (UTC)|ECG (µV)\n2026-11-23 00:00:01.000|-120\n2026-11-23 00:00:01.004|30\n2026-11-23 00:00:01.008|1000\n",
