@@ -61,7 +61,7 @@ var days = []day{
 	{name: "flutter", hz: 360, gain: 200, clips: []clip{part("202-base", 20), part("202-flutter", 170), part("202-base", 56)},
 		kind: event.Tachycardia, length: 118 * time.Minute, slack: time.Minute, rate: 132, also: []event.Kind{event.Irregular}},
 	{name: "af", hz: 360, gain: 200, clips: []clip{part("202-base", 20), part("202-af", 1), part("202-base", 62)},
-		kind: event.Irregular, length: 10 * time.Minute, slack: 5 * time.Minute},
+		kind: event.AtrialFibrillation, length: 6 * time.Minute, slack: 30 * time.Second}, // until it turns into flutter
 	paused("pause7", event.Pause, 7*time.Second),
 	paused("pause8", event.Pause, 8*time.Second),
 	paused("pause15", event.Asystole, 15*time.Second),
@@ -87,11 +87,16 @@ func (d day) write(t *testing.T) (record string, second time.Duration) {
 		}
 		samples = append(samples, bytes.Repeat(data, c.times)...)
 	}
-	n := d.hz * (24*3600 - 1)
-	record = filepath.Join(t.TempDir(), d.name)
-	testkit.Write(t, record+".dat", samples[:2*n])
-	testkit.Write(t, record+".hea", fmt.Appendf(nil, "%s 1 %d %d\n%s.dat 16 %d/mV\n", d.name, d.hz, n, d.name, d.gain))
-	return record, second
+	return writeRecord(t, d.name, d.hz, d.gain, samples[:2*d.hz*(24*3600-1)]), second
+}
+
+// writeRecord writes 16-bit samples as a WFDB record, and returns its path.
+func writeRecord(t *testing.T, name string, hz, gain int, samples []byte) string {
+	t.Helper()
+	record := filepath.Join(t.TempDir(), name)
+	testkit.Write(t, record+".dat", samples)
+	testkit.Write(t, record+".hea", fmt.Appendf(nil, "%s 1 %d %d\n%s.dat 16 %d/mV\n", name, hz, len(samples)/2, name, gain))
+	return record
 }
 
 // TestWholeDays replays a day through gateway, ledger and querier: the right event comes first, with its
@@ -109,7 +114,7 @@ func TestWholeDays(t *testing.T) {
 				Window struct{ From, To time.Time }
 				Value  []stat.PatientCourse
 			}](t, out)
-			c := result.Value[0]
+			c := result.Value[0].ForDisplay()
 			if window := result.Window.To.Sub(result.Window.From); window != 24*time.Hour {
 				t.Fatalf("the window lasts %v, want 24h", window)
 			}

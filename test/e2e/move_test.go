@@ -88,17 +88,25 @@ func startProvenWard(t *testing.T) *cluster {
 			}
 			return sources
 		},
-		Policy: func(c *config.Cluster) []config.Rule {
-			rules := provision.DefaultPolicy(c)
-			rules[0].Statistics = append(rules[0].Statistics, config.ECG)
-			return rules
-		},
+		Policy: policyWithECG,
 	})
+	c.installTestKeys(t)
+	c.start("v1", "s1", "gw-1", "gw-2")
+	return c
+}
+
+func policyWithECG(c *config.Cluster) []config.Rule {
+	rules := provision.DefaultPolicy(c)
+	rules[0].Statistics = append(rules[0].Statistics, config.ECG)
+	return rules
+}
+
+// installTestKeys turns on proofs in a cluster that has not started.
+func (c *cluster) installTestKeys(t *testing.T) {
+	t.Helper()
 	keys := testkit.KeyCache(t)
 	succeeds(t, "ceremony", "insecure", keys)
 	succeeds(t, "ceremony", "install", keys, c.dir)
-	c.start("v1", "s1", "gw-1", "gw-2")
-	return c
 }
 
 // wardRecord is what dr-a learns about one window.
@@ -181,14 +189,7 @@ func (c *cluster) checkAgainstStores(t *testing.T, r wardRecord, start, end time
 func (c *cluster) checkToday(t *testing.T, vt stat.Event) {
 	t.Helper()
 	open := c.dashboard(t)
-	open(http.MethodPost, "/today")
-	var today string
-	c.waitFor(func() error {
-		if today = open(http.MethodGet, "/"); strings.Contains(today, "data-renew") {
-			return fmt.Errorf("the query of Today has not ended:\n%s", today)
-		}
-		return nil
-	})
+	today := c.today(open)
 	first := regexp.MustCompile(`(?s)<article class="who">.*?</article>`).FindString(today)
 	for _, want := range []string{`href="/patients/` + mover, "Non-sustained VT", vt.From.Local().Format("15:04"), `id="trace-0"`} {
 		if !strings.Contains(first, want) {
@@ -207,6 +208,20 @@ func (c *cluster) checkToday(t *testing.T, vt stat.Event) {
 			t.Errorf("Today or her page says %q", wrong)
 		}
 	}
+}
+
+// today has a dashboard query the last day, and returns the finished page.
+func (c *cluster) today(open func(method, path string) string) string {
+	c.t.Helper()
+	open(http.MethodPost, "/today")
+	var today string
+	c.waitFor(func() error {
+		if today = open(http.MethodGet, "/"); strings.Contains(today, "data-renew") {
+			return fmt.Errorf("the query of Today has not ended:\n%s", today)
+		}
+		return nil
+	})
+	return today
 }
 
 // dashboard starts the dashboard of dr-a, and returns a function that fetches a page in its session.

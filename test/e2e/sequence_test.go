@@ -21,7 +21,6 @@ import (
 	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/program"
-	"statnet/test/testkit"
 )
 
 // These tests run a treating doctor's usual queries, move the window and run them again. Every result
@@ -106,9 +105,7 @@ func startWard(t *testing.T, in *input, spec provision.Spec, proofs bool) *ward 
 	}
 	w := &ward{cluster: provisioned(t, spec), t: t, in: in, proofs: proofs}
 	if proofs {
-		keys := testkit.KeyCache(t)
-		succeeds(t, "ceremony", "insecure", keys)
-		succeeds(t, "ceremony", "install", keys, w.dir)
+		w.installTestKeys(t)
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), timeLeft(t))
 	defer cancel()

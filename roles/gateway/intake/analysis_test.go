@@ -18,13 +18,13 @@ import (
 	"statnet/test/testkit"
 )
 
-// eventsOfEpoch plays a live synthetic patch with pauses into a store, in runs of the given
-// lengths, and returns the summary of the first epoch. After a crash the store has only the data
+// eventsOfEpoch plays a live synthetic patch into a store, in runs of the given
+// lengths, and returns the summary of the present epoch. After a crash the store has only the data
 // written while the source ran.
-func eventsOfEpoch(t *testing.T, crash bool, runs ...time.Duration) *event.Summary {
+func eventsOfEpoch(t *testing.T, cfg config.Source, crash bool, runs ...time.Duration) *event.Summary {
 	t.Helper()
 	st, k := openStore(t), time.Now().Unix()/300
-	src := synthOf(config.Source{RateHz: 130, Rhythm: "pause", Live: true})
+	src := synthOf(cfg)
 	for _, d := range runs {
 		state, _ := st.State(patient) // none at first
 		ctx := testkit.Within(t, d+time.Millisecond)
@@ -51,7 +51,7 @@ func TestRestartWithinAnEpoch(t *testing.T) {
 	for _, crash := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
 			restart := time.Now().Add(150 * time.Second).UnixMicro()
-			s := eventsOfEpoch(t, crash, 150*time.Second, 170*time.Second)
+			s := eventsOfEpoch(t, config.Source{RateHz: 130, Rhythm: "pause", Live: true}, crash, 150*time.Second, 170*time.Second)
 			var before, after int
 			for _, e := range s.Events {
 				switch {
@@ -68,6 +68,16 @@ func TestRestartWithinAnEpoch(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestRestartWithinAnEpisodeOfAF(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		cfg := config.Source{RateHz: 130, Rhythm: "paf", Live: true, Start: time.Now().Add(-10 * time.Minute)}
+		got := event.Join(eventsOfEpoch(t, cfg, false, 150*time.Second, 170*time.Second).Events)
+		if len(got) != 1 || got[0].Kind != event.AtrialFibrillation || got[0].Duration() != 5*time.Minute {
+			t.Errorf("events %+v, want AF throughout", got)
+		}
+	})
 }
 
 // TestTheDominantBeatSurvivesARestart checks that the dominant beat is kept across a restart,
