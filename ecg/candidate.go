@@ -16,6 +16,8 @@ type candidate struct {
 	amp   int32 // raw uV
 	raw   span  // of the raw signal within stepHoldMS of the R peak
 
+	contour contour
+
 	faint    bool // too small for a QRS complex, given the reference beat
 	overload bool // shaped like an overload of the amplifier
 }
@@ -104,6 +106,6 @@ func (f *filter) candidateAt(p int64) (c candidate, ok bool) {
 	if f.isStep(q) {
 		return c, false
 	}
-	c.overload = f.isOverload(q)
+	c.overload, c.contour = f.isOverload(q), f.contourAt(c.index)
 	return c, true
 }

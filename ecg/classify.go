@@ -30,10 +30,10 @@ func (d *Detector) isRefractory(c candidate) bool {
 // isTWave reports whether c closely follows a beat and is much less steep (Pan
 // and Tompkins, "T-wave identification"). The closer a candidate is, the
 // steeper it must be to count as a QRS complex. MIT-BIH record 108 depends on
-// this rule.
+// this rule. Later and steeper T waves are known by [tallTWaves].
 func (d *Detector) isTWave(c candidate) bool {
 	after, within := 1000*(c.index-d.last.index), int64(d.t.TWaveMS)*d.f.second
-	return d.recent && after < within && 256*c.slope*after < int64(d.t.TWaveSlope)*d.last.slope*within
+	return d.recent && (after < within && 256*c.slope*after < int64(d.t.TWaveSlope)*d.last.slope*within || d.tall.excludes(&c, &d.last, d.f.second))
 }
 
 func (d *Detector) updateNoiseLevels(c candidate) {

@@ -27,6 +27,7 @@ type Detector struct {
 	v, b        level // of the integrated and of the filtered signal
 	topV        maxima
 	topB        maxima
+	tall        tallTWaves
 	rate        rrAverages
 	noise       candidates // rejected candidates, for search-back
 	recent      bool       // last is a beat of this stretch
@@ -67,7 +68,7 @@ func (d *Detector) beginStretch(n int64) {
 	d.pending.n, d.noise.n = 0, 0
 	d.v, d.b = level{}, level{}
 	d.topV, d.topB = maxima{}, maxima{}
-	d.rate = rrAverages{}
+	d.rate, d.tall = rrAverages{}, tallTWaves{}
 	if d.recent {
 		d.earliest = d.last.index + (int64(d.t.RefractoryMS)*d.f.second+999)/1000
 	}
@@ -256,6 +257,7 @@ func (d *Detector) handleMaximum(p int64, out []Peak) []Peak {
 	if !ok {
 		return out
 	}
+	d.tall.observe(&c, d.f.second)
 	if d.learning {
 		d.pending.push(c)
 		return out

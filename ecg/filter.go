@@ -33,7 +33,7 @@ func (c Config) lengths() lengths {
 	n.delay = n.low - 1 + (n.high-1)/2
 	n.fid, n.fit = ms(t.FiducialMS), ms(t.FitMS)
 	n.rise, n.seek, n.hold = ms(stepRiseMS), ms(stepSeekMS), ms(stepHoldMS)
-	need := n.confirm + n.window + 4*n.k + n.delay + max(n.fid+n.fit, max(n.fid, n.seek)+n.hold) + 2
+	need := n.confirm + n.window + 4*n.k + n.delay + max(n.fid+ms(contourMS), max(n.fid, n.seek)+n.hold) + 2
 	for n.ring = 1; n.ring < max(need, n.high+1, n.second/4); n.ring *= 2 {
 	}
 	return n

@@ -23,12 +23,12 @@ func (w *Window) addMissed(found []detection, dominant *Template) []detection {
 			continue
 		}
 		// The interval before it may already have copies of the beat before it.
-		previous := found[i-1].centre
+		previous := found[i-1]
 		if len(found) > n {
-			previous = max(previous, slices.MaxFunc(found[max(n, len(found)-maxCopies):], byCentre).centre)
+			previous = slices.MaxFunc(append([]detection{previous}, found[max(n, len(found)-maxCopies):]...), byCentre)
 		}
 		found = w.appendCopies(found, d, previous, -1)
-		found = w.appendCopies(found, d, found[i+1].centre, 1)
+		found = w.appendCopies(found, d, found[i+1], 1)
 	}
 	slices.SortStableFunc(found, func(a, b detection) int { return cmp.Compare(a.beat.At, b.beat.At) })
 	return found
@@ -43,10 +43,10 @@ const (
 )
 
 // appendCopies follows copies of d in a direction, at the intervals of a tachycardia, as far as the next beat.
-func (w *Window) appendCopies(found []detection, d detection, next, direction int) []detection {
+func (w *Window) appendCopies(found []detection, d, next detection, direction int) []detection {
 	at := d.centre
 	for range maxCopies {
-		reach := min(fastRR, (next-at)*direction-copyDistance)
+		reach := min(fastRR, (next.centre-at)*direction-copyDistance)
 		if reach < copyDistance {
 			break
 		}
@@ -56,9 +56,36 @@ func (w *Window) appendCopies(found []detection, d detection, next, direction in
 			break
 		}
 		at = position
-		found = append(found, w.detect(d.beat.At+int64(at-d.centre)*Step))
+		c := w.detect(d.beat.At + int64(at-d.centre)*Step)
+		if w.isTWave(c, d, next) {
+			break
+		}
+		found = append(found, c)
 	}
 	return found
+}
+
+// isTWave reports whether a copy is broader than the two like beats around it, and divides their interval into
+// a systole and a longer, quiet diastole. A tall, late T wave can correlate well with its own QRS complex.
+func (w *Window) isTWave(c, a, b detection) bool {
+	systole, diastole := c.centre-min(a.centre, b.centre), max(a.centre, b.centre)-c.centre
+	if systole <= Hz*36/100 || systole > fastRR || diastole < Hz/2 || 4*diastole <= 5*systole {
+		return false
+	}
+	rest := w.Signal[c.centre+copyDistance : c.centre+diastole+2*qrsFrom]
+	r, _ := a.shape.match(&b.shape.qrs, maxShift)
+	return r > Unit*85/100 && 3*c.shape.breadth() > 4*a.shape.breadth() && 2*PeakToPeak(rest) < c.shape.size
+}
+
+// breadth returns the number of samples in which the main wave has more than a third of its height.
+func (s *shape) breadth() (n int) {
+	peak := slices.MaxFunc(s.wave.part(qrsFrom, qrsTo), func(a, b int32) int { return cmp.Compare(abs(a), abs(b)) })
+	for _, x := range s.wave.part(2*qrsFrom, 2*qrsTo) {
+		if 3*x*peak > peak*peak {
+			n++
+		}
+	}
+	return n
 }
 
 // bestCopy returns the position in [from, to] where the signal has the QRS complex and ST segment of s, in about its size.
