@@ -148,6 +148,9 @@ func (r eventsReport) csv() cli.Rows {
 func (r eventsReport) table() cli.Rows {
 	r.PatientCourse = r.ForDisplay()
 	rows := cli.Rows{Lead: []string{r.overview(), ""}, Head: []string{"events, most urgent first"}}
+	if af := report.DescribeAF(r.PatientCourse); af != "" {
+		rows.Lead = slices.Insert(rows.Lead, 1, af)
+	}
 	var listed [event.Kinds]int
 	for _, e := range r.Events {
 		if listed[e.Kind]++; listed[e.Kind] <= maxEventsPerKind {
@@ -168,7 +171,7 @@ func (r eventsReport) table() cli.Rows {
 }
 
 // overview returns the heading: duration, mean heart rate and the number of
-// ventricular ectopic beats.
+// ectopic beats.
 func (r eventsReport) overview() string {
 	parts := []string{event.FormatDuration(r.length) + ", times from its start"}
 	if !r.start.IsZero() {
@@ -179,7 +182,7 @@ func (r eventsReport) overview() string {
 	}
 	if r.hasECG {
 		all := max(r.Beats, r.VentricularBeats) // the analysis finds wide beats that the detector loses
-		parts = append(parts, fmt.Sprintf("%d of %d beats ventricular", r.VentricularBeats, all))
+		parts = append(parts, fmt.Sprintf("%d of %d beats ventricular, %d supraventricular", r.VentricularBeats, all, r.SupraventricularBeats))
 	}
 	return r.record + ": " + strings.Join(parts, "; ")
 }

@@ -164,9 +164,14 @@ func byOnset(a, b Event) int {
 
 // MarkOpenEnds sets the flags of joined events, ordered by From, for a recording that covers
 // [from, to). An event is Continued if it was under way at from. It Continues if it was not seen to
-// end: it lasts until to, or only lost signal and artefact follow it.
+// end: it lasts until to, or only lost signal and artefact follow it. AF is also Continued if only they precede it.
 func MarkOpenEnds(events []Event, from, to int64) {
-	readUntil := to
+	readFrom, readUntil := from, to
+	for _, e := range events {
+		if e.Kind.Unread() && e.From <= readFrom+rateBridge {
+			readFrom = max(readFrom, e.To)
+		}
+	}
 	for _, e := range slices.Backward(events) {
 		if e.Kind.Unread() && e.To+rateBridge >= readUntil {
 			readUntil = min(readUntil, e.From)
@@ -178,6 +183,8 @@ func MarkOpenEnds(events []Event, from, to int64) {
 		switch {
 		case e.Kind.Unread():
 			e.Continues = e.From >= readUntil
+		case e.Kind == AtrialFibrillation: // it reaches from beat to beat
+			e.Continued, e.Continues = e.From <= readFrom+PauseOver.Microseconds(), e.To+PauseOver.Microseconds() >= readUntil
 		case readUntil < to:
 			e.Continues = e.To+shortBridge >= readUntil
 		default:

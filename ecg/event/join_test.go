@@ -133,3 +133,36 @@ func TestJoin(t *testing.T) {
 		}
 	}
 }
+
+func TestJoinAtrialFibrillation(t *testing.T) {
+	af := func(from, to int64) Event { return span(AtrialFibrillation, from, to, 100) }
+	for name, tt := range map[string]struct{ pieces, want []Event }{
+		"29 s":                            {[]Event{af(0, 29)}, nil},
+		"30 s in two epochs":              {[]Event{af(290, 300), af(300, 320)}, []Event{af(290, 320)}},
+		"10 s of another rhythm":          {[]Event{af(0, 30), af(40, 70)}, []Event{af(0, 70)}},
+		"11 s of another rhythm":          {[]Event{af(0, 30), af(41, 71)}, []Event{af(0, 30), af(41, 71)}},
+		"four minutes unread":             {[]Event{af(0, 15), span(Artefact, 17, 40, 0), span(SignalLost, 40, 250, 0), af(255, 270)}, []Event{af(0, 270)}},
+		"longer unread":                   {[]Event{af(0, 30), span(SignalLost, 30, 271, 0), af(271, 301)}, []Event{af(0, 30), af(271, 301)}},
+		"unread time makes up no episode": {[]Event{af(0, 15), span(SignalLost, 15, 60, 0), af(60, 74)}, nil},
+	} {
+		if got := slices.DeleteFunc(Join(tt.pieces), func(e Event) bool { return e.Kind.Unread() }); !slices.Equal(got, tt.want) {
+			t.Errorf("%s: got %v, want %v", name, got, tt.want)
+		}
+	}
+}
+
+func TestAFAtTheEndsOfARecordingIsOpen(t *testing.T) {
+	for name, tt := range map[string]struct {
+		events []Event
+		open   bool
+	}{
+		"within a beat of the window's ends": {[]Event{span(AtrialFibrillation, 2, 598, 0)}, true},
+		"between other rhythms":              {[]Event{span(AtrialFibrillation, 4, 596, 0)}, false},
+		"as long as the signal lasts":        {[]Event{span(SignalLost, 0, 100, 0), span(AtrialFibrillation, 102, 398, 0), span(SignalLost, 400, 600, 0)}, true},
+	} {
+		MarkOpenEnds(tt.events, 0, 2*epoch)
+		if e := tt.events[len(tt.events)/2]; e.Continued != tt.open || e.Continues != tt.open {
+			t.Errorf("%s: got %+v, want open ends: %t", name, e, tt.open)
+		}
+	}
+}

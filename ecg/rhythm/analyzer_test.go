@@ -18,10 +18,10 @@ import (
 	"statnet/test/must"
 )
 
-// eventful returns seven minutes with every kind of beat, and a pause across the first epoch's end.
+// eventful returns eight minutes with every kind of beat, and a pause across the first epoch's end.
 func eventful() *heart {
 	h := resting().rhythm(ventricular, 180, 40).fibrillate(20).rest().drop(5000).rhythm(normal, 35, 60).rhythm(elsewhere, 155, 50)
-	return h.rhythm(normal, 60, 20).beat(normal, 7000, 1).rest().beat(ventricular, 500, 2).rest().rest()
+	return h.rhythm(normal, 60, 20).beat(normal, 7000, 1).rest().beat(ventricular, 500, 2).rest().beat(ectopicP, 400, 6).rest().irregular(withoutP, 100, 40)
 }
 
 func TestResultsDoNotDependOnWhenTakeIsCalled(t *testing.T) {
@@ -63,7 +63,7 @@ func onTime(ms int) int64 { return t0 + int64(ms)*1000 }
 // The digests pin the arithmetic: they are the same on every platform. The first changes with the
 // features, the second also with the rules and with every refit.
 func TestKnownAnswer(t *testing.T) {
-	const wantFeatures, wantEvents = "9e6cab6b77781850", "4b2ba3edf9dff8f6"
+	const wantFeatures, wantEvents = "dfda3328c530e6f2", "dab5b94b8e594ac3"
 	features, events := sha256.New(), sha256.New()
 	var c rhythm.Classifier
 	s := measure.NewStream(250_000, func(w *measure.Window) {

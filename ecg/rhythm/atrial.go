@@ -1,6 +1,8 @@
 package rhythm
 
 import (
+	"slices"
+
 	"statnet/ecg"
 	"statnet/ecg/event"
 	"statnet/ecg/rhythm/measure"
@@ -9,19 +11,21 @@ import (
 // The evidence for atrial fibrillation (AF) is a logarithm of odds, in 1/measure.One.
 const (
 	maxEvidence = 4 * one  // of one interval
-	afBias      = one / 4  // taken from every interval
+	afBias      = one / 4  // added to that, because a missed episode weighs more than a false one
 	changeCost  = 10 * one // of an onset or an end
 
-	pWaveFrom, pWaveWeight = one / 5, 10 // P waves that correlate better count against AF
-
-	afBridge = 30 * hz // the longest time without usable intervals within a piece
+	pWaveFrom, pWaveWeight    = one / 8, 14      // P waves that correlate better count against AF
+	steadyBelow, steadyWeight = one * 4 / 10, 16 // so do intervals that change by less than 2.4 %, however fast they are
 )
+
+// afBridge is the longest time without usable intervals within a piece of AF.
+const afBridge = 30 * hz
 
 // interval is an RR interval that can show whether the atria fibrillate.
 type interval struct {
 	span
 	ms    int32
-	pWave int32 // how well the P wave before its last beat repeats, 1/one; 0 without an ECG
+	pWave int32 // by how much the correlation of its last beat's P wave exceeds pWaveFrom; 0 if none can be seen
 }
 
 // findAtrialFibrillation reports AF in an ECG.
@@ -35,7 +39,8 @@ func (a *analysis) unreadable(second int) bool {
 	return a.noisy[second] || a.lost[second] || a.ventricular[second]
 }
 
-// conductedIntervals returns the intervals in readable time of which neither beat is ventricular.
+// conductedIntervals returns the intervals in readable time between two beats that are not ventricular and resemble
+// each other. Noise or a T wave that was taken for a beat does not.
 func (a *analysis) conductedIntervals() (out []interval) {
 	var last *measure.Beat
 	for i := range a.Beats {
@@ -47,8 +52,11 @@ func (a *analysis) conductedIntervals() (out []interval) {
 			last = nil
 			continue
 		}
-		if last != nil && !b.First {
-			v := interval{span{From: last.Position, To: b.Position}, int32((b.At - last.At) / 1000), b.PWave()}
+		if last != nil && !b.First && max(b.Repeats, min(b.Like, last.Like)) > measure.Unit*7/10 {
+			v := interval{span: span{From: last.Position, To: b.Position}, ms: int32((b.At - last.At) / 1000)}
+			if like, visible := a.PLike(b); visible {
+				v.pWave = like - pWaveFrom
+			}
 			if v.ms >= ecg.MinRR && v.ms <= ecg.MaxRR && count(v.span, a.unreadable) == 0 {
 				out = append(out, v)
 			}
@@ -69,9 +77,18 @@ func (a *analysis) reportAtrialFibrillation(intervals []interval, rate func(span
 			a.atrial = append(a.atrial, v.span)
 		}
 	}
+	episodes := slices.DeleteFunc(joinSpans(a.atrial, rateBridge*hz), a.isBurst)
+	a.atrial = slices.DeleteFunc(a.atrial, func(s span) bool { return len(without(s, episodes)) > 0 })
 	for _, s := range a.atrial {
 		a.report(event.AtrialFibrillation, s, rate(inEpoch(s)))
 	}
+}
+
+// isBurst reports whether AF is too short for an episode, and can join none in another epoch or beyond unread time.
+// Its beats then count as supraventricular.
+func (a *analysis) isBurst(s span) bool {
+	around := span{From: s.From - rateBridge*hz, To: s.To + rateBridge*hz}
+	return s.Len() < samplesIn(event.Sustained) && around.From > 0 && around.To < seconds*hz && count(around, a.unreadable) == 0
 }
 
 // weighIntervals returns each interval's evidence for AF.
@@ -81,9 +98,9 @@ func (a *analysis) weighIntervals(intervals []interval) []int32 {
 		rr[i], pWaves[i] = v.ms, v.pWave
 	}
 	for i, features := range measure.Irregularity(rr) {
-		irregular := min(a.model.Atrial.Score(features[:]), maxEvidence)
-		sinus := pWaveWeight * max(mean(pWaves[max(i-4, 0):min(i+5, len(rr))])-pWaveFrom, 0)
-		evidence[i] = max(irregular-sinus, -maxEvidence) - afBias
+		irregular := min(a.model.Atrial.Score(features[:]), steadyWeight*(int32(features[measure.Unsteadiness])-steadyBelow), maxEvidence)
+		sinus := pWaveWeight * max(mean(pWaves[max(i-4, 0):min(i+5, len(rr))]), 0)
+		evidence[i] = max(irregular-sinus, -maxEvidence) + afBias
 	}
 	return evidence
 }
@@ -94,7 +111,7 @@ func (a *analysis) segment(intervals []interval, evidence []int32) []bool {
 	leads, lead := make([]int32, len(evidence)), a.before.afLead
 	for i, e := range evidence {
 		lead = min(max(lead+e, -changeCost), changeCost)
-		if leads[i] = lead; intervals[i].From < measure.Epoch*hz { // the next window begins there
+		if leads[i] = lead; intervals[i].From < nextWindow {
 			a.after.afLead = lead
 		}
 	}

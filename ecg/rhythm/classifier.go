@@ -16,6 +16,8 @@ const (
 	// The epoch's bounds within its window, in samples.
 	epochFrom = measure.Before * hz
 	epochTo   = epochFrom + measure.Epoch*hz
+
+	nextWindow = measure.Epoch * hz // where that of the next epoch begins
 )
 
 type span = measure.Span
@@ -28,10 +30,11 @@ type Classifier struct {
 
 // carried is what was under way when an epoch ended.
 type carried struct {
-	next        int64       // the epoch that may continue it
-	ventricular bool        // a ventricular rhythm
-	still       *standstill // nil for none
-	afLead      int32       // the evidence for AF where the next window begins
+	next        int64        // the epoch that may continue it
+	ventricular bool         // a ventricular rhythm
+	still       *standstill  // nil for none
+	afLead      int32        // the evidence for AF where the next window begins
+	sinus       sinusTracker // likewise
 }
 
 // analysis is the work on one window.
@@ -67,8 +70,9 @@ func (c *Classifier) Classify(w *measure.Window) event.Epoch {
 	a.findArtefact()
 	a.findRates()
 	a.findAtrialFibrillation()
+	supraventricular := a.findSupraventricular()
 	epoch := c.finish(a, event.WholeECG)
-	epoch.VentricularBeats = a.ventricularBeats()
+	epoch.VentricularBeats, epoch.SupraventricularBeats = a.ventricularBeats(), supraventricular
 	return epoch
 }
 
@@ -86,6 +90,11 @@ func (c *Classifier) finish(a *analysis, scope event.Scope) event.Epoch {
 	c.last = a.after
 	slices.SortStableFunc(a.events, func(x, y event.Event) int { return cmp.Compare(x.From, y.From) })
 	return event.Epoch{Number: a.Epoch, Events: a.events, Scope: scope}
+}
+
+// position returns the position of a time, or the nearer end of the window.
+func (a *analysis) position(at int64) int {
+	return int(min(max(at-a.Time(0), 0)/measure.Step, seconds*hz))
 }
 
 // report adds the part of an event that lies in the epoch.

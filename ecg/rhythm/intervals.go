@@ -58,7 +58,7 @@ func (l *IntervalAnalyzer) flush(until int64) {
 			return
 		}
 		l.done, l.next = append(l.done, l.Classifier.classifyIntervals(w, l.beats)), w.Epoch+1
-		l.beats = slices.DeleteFunc(l.beats, func(b ecg.Beat) bool { return b.At < w.Time(measure.Epoch*hz) })
+		l.beats = slices.DeleteFunc(l.beats, func(b ecg.Beat) bool { return b.At < w.Time(nextWindow) })
 	}
 }
 
@@ -67,14 +67,14 @@ func (c *Classifier) classifyIntervals(w *measure.Window, beats []ecg.Beat) even
 	a := c.begin(w)
 	var intervals []interval
 	var read []span
-	position := func(at int64) int { return int(min(max(at-w.Time(0), 0)/measure.Step, seconds*hz)) }
 	for _, b := range beats {
 		if b.Flags&(ecg.First|ecg.Quality) == 0 && b.RR >= ecg.MinRR && b.RR <= ecg.MaxRR {
-			s := span{From: position(b.At - int64(b.RR)*1000), To: position(b.At)}
+			s := span{From: a.position(b.At - int64(b.RR)*1000), To: a.position(b.At)}
 			intervals, read = append(intervals, interval{span: s, ms: b.RR}), appendJoined(read, s, samplesIn(event.PauseOver))
 		}
 	}
 	for _, s := range without(span{To: seconds * hz}, read) {
+		mark(&a.lost, s)
 		a.report(event.SignalLost, s, 0)
 	}
 	a.reportAtrialFibrillation(intervals, func(s span) int { return rateOf(intervals, s) })

@@ -24,14 +24,13 @@ func (t *tally) rate(s span, percent int) int {
 // tallyIntervals adds up the intervals that lie in readable time outside ventricular rhythms.
 func (a *analysis) tallyIntervals() *tally {
 	t, last := new(tally), -1
-	unreadable := func(i int) bool { return a.noisy[i] || a.lost[i] || a.ventricular[i] }
 	for i := range a.Beats {
 		if !a.isQRS(&a.Beats[i]) {
 			continue
 		}
 		interval := span{From: last, To: a.Beats[i].Position}
 		last = interval.To
-		if interval.From < 0 || a.Beats[i].First || interval.Len() == 0 || interval.Len() >= samplesIn(event.MinAsystole) || count(interval, unreadable) > 0 {
+		if interval.From < 0 || a.Beats[i].First || interval.Len() == 0 || interval.Len() >= samplesIn(event.MinAsystole) || count(interval, a.unreadable) > 0 {
 			continue
 		}
 		for k, to := secondsOf(interval); k < to; k++ {

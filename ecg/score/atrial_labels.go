@@ -120,6 +120,14 @@ func forRows(path string, visit func(seconds float64, last string)) error {
 	return err
 }
 
+// Patient names the person behind the record within its set. CPSC 2021 names a record data_PATIENT_NUMBER.
+func (l *AtrialLabels) Patient() string {
+	if i := strings.LastIndexByte(l.Name, '_'); i >= 0 {
+		return l.Name[:i]
+	}
+	return l.Labels.Patient()
+}
+
 // Listed returns labelled beat i as a list of intervals gives it.
 func (l *AtrialLabels) Listed(i int) ecg.Beat {
 	ms := func(i int) int64 { return int64(math.Round(1000 * l.Beats[i].At)) }

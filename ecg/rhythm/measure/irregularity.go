@@ -3,17 +3,18 @@ package measure
 // IntervalFeatures is the number of features of an RR interval: its measures, averaged over each reach.
 const IntervalFeatures = intervalMeasures * len(intervalReaches)
 
-const intervalMeasures = 11
+const intervalMeasures = 18
+
+// Unsteadiness is the index of the feature that averages the change from one interval to the next over 13
+// intervals. It is One if all changes reach 6 %.
+const Unsteadiness = intervalMeasures
 
 // intervalReaches are the numbers of intervals on each side over which the measures are averaged.
-var intervalReaches = [...]int{4, 12}
+var intervalReaches = [...]int{2, 6, 14}
 
 // Irregularity returns the features of each of a sequence of RR intervals, given in milliseconds.
 func Irregularity(rr []int32) [][IntervalFeatures]int16 {
-	x, smooth := make(series, len(rr)), make(series, len(rr))
-	for i, ms := range rr {
-		x[i] = ln(ms) - ln(1000)
-	}
+	x, smooth := newSeries(rr), make(series, len(rr))
 	for i := range x { // the median of three hides single ectopic beats
 		a, b, c := x.at(i-1), x[i], x.at(i+1)
 		smooth[i] = max(min(a, b), min(max(a, b), c))
@@ -39,14 +40,29 @@ func Irregularity(rr []int32) [][IntervalFeatures]int16 {
 // series holds the logarithms of successive intervals, so that a difference is a relative change.
 type series []int32
 
+// newSeries undoes false detections: two intervals that add up to their neighbours both count as their sum.
+func newSeries(rr []int32) series {
+	x := make(series, len(rr))
+	for i, ms := range rr {
+		x[i] = ln(ms) - ln(1000)
+	}
+	for i := 1; i < len(rr)-2; i++ {
+		if sum := ln(rr[i]+rr[i+1]) - ln(1000); max(abs(sum-x[i-1]), abs(sum-x[i+2])) <= One*12/100 {
+			x[i], x[i+1] = sum, sum
+			i++
+		}
+	}
+	return x
+}
+
 // at returns a value. Beyond an end it repeats the values from eight places further in, which keeps a
 // pattern as regular or irregular as it is.
 func (s series) at(i int) int32 {
 	switch {
 	case i < 0:
-		i = min(i+8, len(s)-1)
+		i = min(i&7, len(s)-1)
 	case i >= len(s):
-		i = max(i-8, 0)
+		i = max(len(s)-8+(i-len(s))&7, 0)
 	}
 	return s[i]
 }
@@ -62,6 +78,16 @@ func measureInterval(x, smooth series, i int) [intervalMeasures]int32 {
 	for k := 2; k <= 6; k++ {
 		pair = min(pair, abs(x[i]-x.at(i-k))+abs(x.at(i-1)-x.at(i-k-1)))
 	}
+	triple, similar := int32(One), int32(0)
+	for k := 2; k <= 8; k++ {
+		for _, j := range [...]int{i - k, i + k} {
+			own := abs(x[i] - x.at(j))
+			triple = min(triple, own+abs(x.at(i-1)-x.at(j-1))+abs(x.at(i+1)-x.at(j+1)))
+			similar += (One - capped(own, 5)) / 8
+		}
+	}
+	// A premature beat and its pause leave the rhythm around them as it was.
+	ectopic := min(clamp(-5*change, 0, One), clamp(8*(x.at(i+1)-x.at(i-1)), 0, One))
 	var unlike, turns int32
 	for _, k := range [...]int{-3, -2, 2, 3} {
 		if abs(smooth[i]-smooth.at(i+k)) > One*4/100 {
@@ -73,7 +99,10 @@ func measureInterval(x, smooth series, i int) [intervalMeasures]int32 {
 	}
 	return [...]int32{
 		capped(change, 6), capped(change, 30), capped(change+earlier, 10), capped(change-earlier, 15), capped(smooth[i]-smooth.at(i-1), 6),
-		capped(twin, 4), capped(pair, 15), unlike, turns, clamp(3*(x[i]-smooth[i]), -One, One), x[i],
+		capped(twin, 4), capped(pair, 15), unlike, turns, clamp(3*(x[i]-smooth[i]), -One, One),
+		clamp(x[i], -One*6/10, -One/5), // beyond 73 to 110/min the rate is no further evidence
+		capped(triple, 30), similar, ectopic, ectopic * (One - capped(x.at(i+2)-x.at(i-1), 10)) / One,
+		capped(change+earlier, 30), capped(x.at(i+1)-x.at(i-2), 30), clamp(10*change, -One, One),
 	}
 }
 

@@ -14,12 +14,11 @@ import (
 	"statnet/ecg/wfdb"
 )
 
-// atrialRecord is a record on which AF is scored. The network is fitted only to those without ECG, of
-// which each comes from another patient.
+// atrialRecord is a record on which AF is scored. The network is fitted to the times of its labelled beats.
 type atrialRecord struct {
 	*score.AtrialLabels
 	set    score.AtrialSet
-	atrial rhythm.Network // fitted without this record
+	atrial rhythm.Network // fitted without its patient
 }
 
 func loadAtrialRecords(dataDir string) (all []*atrialRecord, _ error) {
@@ -72,23 +71,27 @@ func (r *atrialRecord) examples() (out []intervalExample) {
 func fitAtrial(all []*atrialRecord, folds int) rhythm.Network {
 	known := make([][]intervalExample, len(all))
 	inParallel(len(all), func(i int) {
-		if !all[i].set.ECG {
-			known[i] = all[i].examples()
-		}
+		known[i] = all[i].examples()
 	})
+	patients := make([]int, len(all)) // numbered; the records of one follow each other
+	for i := 1; i < len(all); i++ {
+		if patients[i] = patients[i-1]; all[i].Patient() != all[i-1].Patient() {
+			patients[i]++
+		}
+	}
 	fitted := make([]rhythm.Network, folds+1)
 	inParallel(folds+1, func(fold int) {
 		var e examples
 		for i := range all {
-			for k := 0; k < len(known[i]) && (fold == folds || i%folds != fold); k++ {
+			for k := 0; k < len(known[i]) && (fold == folds || patients[i]%folds != fold); k++ {
 				e.add(known[i][k].features[:], known[i][k].target)
 			}
 		}
 		fitted[fold] = e.train()
 	})
 	for i, r := range all {
-		if r.atrial = fitted[folds]; folds > 0 && !r.set.ECG {
-			r.atrial = fitted[i%folds]
+		if r.atrial = fitted[folds]; folds > 0 {
+			r.atrial = fitted[patients[i]%folds]
 		}
 	}
 	return fitted[folds]

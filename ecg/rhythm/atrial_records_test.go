@@ -1,0 +1,98 @@
+package rhythm_test
+
+import (
+	"fmt"
+	"math"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"statnet/ecg"
+	"statnet/ecg/event"
+	"statnet/ecg/rhythm"
+	"statnet/ecg/score"
+	"statnet/ecg/wfdb"
+	"statnet/test/ecgtest"
+	"statnet/test/must"
+)
+
+// openResampled opens a record at a sampling rate; 0 is its own.
+func openResampled(t *testing.T, path string, hz int) *wfdb.Record {
+	t.Helper()
+	record, err := wfdb.Open(path)
+	if err == nil && hz != 0 {
+		record, err = score.Resample(record, 0, hz)
+	}
+	must.OK(t, err)
+	return record
+}
+
+func TestRecordedAtrialRhythms(t *testing.T) {
+	for _, hz := range []int{0, 130} {
+		for _, phase := range []time.Duration{0, 270 * time.Second} {
+			t.Run(fmt.Sprint(hz, " Hz from ", phase), func(t *testing.T) {
+				of := func(name string) result { return analyse(t, openResampled(t, ecgtest.RhythmCase(t, name), hz), phase) }
+				of("data_101_8").near(af, 140).expect(t, found{af, 18, 71, 2, 140})
+				of("sinus_arrhythmia").expect(t)
+				of("ventricular_ectopy").near(af, 0).expect(t)
+				r := of("svt")
+				r.near(svt, 158).expect(t, found{svt, 16, 44, 1.5, 158}, found{svt, 59, 82, 1.5, 158}, found{svt, 194, 209, 1.5, 158}, found{svt, 253, 262, 1.5, 158})
+				if n := r.supraventricular(); n < 203 || n > 223 {
+					t.Errorf("got %d supraventricular beats, want about 213", n)
+				}
+			})
+		}
+	}
+}
+
+// The least figures of the development sets, in per cent, at their own rate and at 130 Hz.
+var atrialFloors = map[string]map[string]float64{
+	"afdb":     {"af_time_se": 99, "af_time_ppv": 98, "af_episodes_se": 90, "af_episodes_ppv": 65},
+	"ltafdb":   {"af_time_se": 97.5, "af_time_ppv": 98, "af_episodes_se": 94, "af_episodes_ppv": 80, "af_onsets": 80},
+	"mitdb":    {"af_time_se": 97, "af_time_ppv": 85, "af_episodes_se": 100, "sv_beats_se": 27, "sv_beats_ppv": 90, "svt_se": 64, "svt_ppv": 90},
+	"cpsc2021": {"af_time_se": 83, "af_time_ppv": 99, "af_episodes_se": 100, "af_episodes_ppv": 100},
+	"qtdb":     {"sv_beats_se": 90, "sv_beats_ppv": 90},
+}
+
+func TestAtrialGates(t *testing.T) {
+	if testing.Short() {
+		t.Skip("analyses 40 days of intervals and 16 hours of ECG")
+	}
+	for _, set := range score.AtrialSets {
+		labels, err := set.Read(filepath.Dir(ecgtest.File(t, "atrial")))
+		must.OK(t, err)
+		rates := []int{0}
+		if set.ECG {
+			rates = append(rates, 130)
+		}
+		for _, hz := range rates {
+			var c score.AtrialCounts
+			for _, l := range labels {
+				c.Add(l, epochsOf(t, l, set.ECG, hz))
+			}
+			for name, least := range atrialFloors[set.Name] {
+				if f := c.Figures().Get(name); f.Of == 0 || f.Value() < least {
+					t.Errorf("%s, %d Hz: got %v, want at least %g", set.Name, hz, f, least)
+				}
+			}
+			if f := c.Figures().Get("false_af_records"); f.Value() > 5 {
+				t.Errorf("%s, %d Hz: got %v, want at most 5 %%", set.Name, hz, f)
+			}
+		}
+	}
+}
+
+func epochsOf(t *testing.T, l *score.AtrialLabels, hasECG bool, hz int) []event.Epoch {
+	t.Helper()
+	if hasECG {
+		record := openResampled(t, l.Path, hz)
+		a := rhythm.NewAnalyzer(record.Rate(0), nil)
+		must.OK(t, record.Beats(0, 0, ecg.DefaultTuning(), sinkOf(a)))
+		return a.Take(math.MaxInt64)
+	}
+	a := rhythm.NewIntervalAnalyzer()
+	for i := range l.Beats {
+		a.Beat(l.Listed(i))
+	}
+	return a.Take(math.MaxInt64)
+}
