@@ -14,8 +14,7 @@ const (
 	afBias      = one / 4  // added to that, because a missed episode weighs more than a false one
 	changeCost  = 10 * one // of an onset or an end
 
-	pWaveFrom, pWaveWeight    = one / 8, 14      // P waves that correlate better count against AF
-	steadyBelow, steadyWeight = one * 4 / 10, 16 // so do intervals that change by less than 2.4 %, however fast they are
+	pWaveFrom, pWaveWeight = one / 8, 14 // P waves that correlate better count against AF
 )
 
 // afBridge is the longest time without usable intervals within a piece of AF.
@@ -98,7 +97,7 @@ func (a *analysis) weighIntervals(intervals []interval) []int32 {
 		rr[i], pWaves[i] = v.ms, v.pWave
 	}
 	for i, features := range measure.Irregularity(rr) {
-		irregular := min(a.model.Atrial.Score(features[:]), steadyWeight*(int32(features[measure.Unsteadiness])-steadyBelow), maxEvidence)
+		irregular := min(a.model.Atrial.Score(features[:]), maxEvidence)
 		sinus := pWaveWeight * max(mean(pWaves[max(i-4, 0):min(i+5, len(rr))]), 0)
 		evidence[i] = max(irregular-sinus, -maxEvidence) + afBias
 	}

@@ -5,10 +5,6 @@ const IntervalFeatures = intervalMeasures * len(intervalReaches)
 
 const intervalMeasures = 18
 
-// Unsteadiness is the index of the feature that averages the change from one interval to the next over 13
-// intervals. It is One if all changes reach 6 %.
-const Unsteadiness = intervalMeasures
-
 // intervalReaches are the numbers of intervals on each side over which the measures are averaged.
 var intervalReaches = [...]int{2, 6, 14}
 
@@ -71,23 +67,10 @@ func (s series) at(i int) int32 {
 // arrhythmia changes them gradually, and atrial fibrillation does neither.
 func measureInterval(x, smooth series, i int) [intervalMeasures]int32 {
 	change, earlier := x[i]-x.at(i-1), x.at(i-1)-x.at(i-2)
-	twin, pair := int32(One), int32(One) // the distance to the most similar interval, and pair of intervals
-	for k := 1; k <= 4; k++ {
-		twin = min(twin, abs(x[i]-x.at(i-k)), abs(x[i]-x.at(i+k)))
-	}
-	for k := 2; k <= 6; k++ {
-		pair = min(pair, abs(x[i]-x.at(i-k))+abs(x.at(i-1)-x.at(i-k-1)))
-	}
-	triple, similar := int32(One), int32(0)
-	for k := 2; k <= 8; k++ {
-		for _, j := range [...]int{i - k, i + k} {
-			own := abs(x[i] - x.at(j))
-			triple = min(triple, own+abs(x.at(i-1)-x.at(j-1))+abs(x.at(i+1)-x.at(j+1)))
-			similar += (One - capped(own, 5)) / 8
-		}
-	}
-	// A premature beat and its pause leave the rhythm around them as it was.
-	ectopic := min(clamp(-5*change, 0, One), clamp(8*(x.at(i+1)-x.at(i-1)), 0, One))
+	twin, pair, triple, similar := x.repeats(i)
+	ectopic := min(clamp(-5*change, 0, One), clamp(8*(x.at(i+1)-x.at(i-1)), 0, One)) // a short interval, then a pause
+	isolated := ectopic * (One - capped(x.at(i+2)-x.at(i-1), 10)) / One              // after which the rhythm is as before
+	rate := clamp(x[i], -One*6/10, -One/5)                                           // 73 to 110/min, or any fast rhythm would score as AF
 	var unlike, turns int32
 	for _, k := range [...]int{-3, -2, 2, 3} {
 		if abs(smooth[i]-smooth.at(i+k)) > One*4/100 {
@@ -99,11 +82,29 @@ func measureInterval(x, smooth series, i int) [intervalMeasures]int32 {
 	}
 	return [...]int32{
 		capped(change, 6), capped(change, 30), capped(change+earlier, 10), capped(change-earlier, 15), capped(smooth[i]-smooth.at(i-1), 6),
-		capped(twin, 4), capped(pair, 15), unlike, turns, clamp(3*(x[i]-smooth[i]), -One, One),
-		clamp(x[i], -One*6/10, -One/5), // beyond 73 to 110/min the rate is no further evidence
-		capped(triple, 30), similar, ectopic, ectopic * (One - capped(x.at(i+2)-x.at(i-1), 10)) / One,
+		capped(twin, 4), capped(pair, 15), unlike, turns, clamp(3*(x[i]-smooth[i]), -One, One), rate, capped(triple, 30), similar, ectopic, isolated,
 		capped(change+earlier, 30), capped(x.at(i+1)-x.at(i-2), 30), clamp(10*change, -One, One),
 	}
+}
+
+// repeats returns the distances from one, two and three intervals at i to their best matches nearby, and a
+// measure of how many neighbours are within 5 % of interval i.
+func (s series) repeats(i int) (twin, pair, triple, similar int32) {
+	twin, pair, triple = One, One, One
+	for k := 1; k <= 4; k++ {
+		twin = min(twin, abs(s[i]-s.at(i-k)), abs(s[i]-s.at(i+k)))
+	}
+	for k := 2; k <= 6; k++ {
+		pair = min(pair, abs(s[i]-s.at(i-k))+abs(s.at(i-1)-s.at(i-k-1)))
+	}
+	for k := 2; k <= 8; k++ {
+		for _, j := range [...]int{i - k, i + k} {
+			own := abs(s[i] - s.at(j))
+			triple = min(triple, own+abs(s.at(i-1)-s.at(j-1))+abs(s.at(i+1)-s.at(j+1)))
+			similar += (One - capped(own, 5)) / 8
+		}
+	}
+	return twin, pair, triple, similar
 }
 
 // capped returns the magnitude of a relative change as a share of a limit in per cent, at most One.
