@@ -136,10 +136,10 @@ func eventsCommand() *cobra.Command {
 	var o eventsOptions
 	c := &cobra.Command{
 		Use:   "events RECORD",
-		Short: "List the pauses, ventricular rhythms and rate episodes of an ECG, most urgent first",
+		Short: "List the pauses, ventricular rhythms, AF and rate episodes of an ECG, most urgent first",
 		Long: "Lists the timed events of a Holter report, by the analysis that gateways run: asystole and pauses, suspected\n" +
-			"ventricular fibrillation and tachycardia, bradycardia, tachycardia, irregular rhythm, lost signal and artefact.\n" +
-			"A list of RR intervals shows only pauses, five-minute rates and irregular rhythm.\n" +
+			"ventricular fibrillation and tachycardia, bradycardia, tachycardia, atrial fibrillation (AF), supraventricular\n" +
+			"tachycardia, lost signal and artefact. A list of RR intervals shows only pauses, five-minute rates and AF.\n" +
 			"This is a screening aid: it is no alarm system and makes no diagnosis. The exit code does not depend on the events.",
 		Example: "  statnet ecg events holter.edf\n" +
 			"  statnet ecg events mitdb/207 --signal 1 --output json",
