@@ -59,7 +59,7 @@ var days = []day{
 	{name: "block", hz: 360, gain: 200, clips: []clip{part("231-base", 56), part("231-block", 30), part("231-base", 156)},
 		kind: event.Bradycardia, length: 117 * time.Minute, slack: time.Minute, rate: 36},
 	{name: "flutter", hz: 360, gain: 200, clips: []clip{part("202-base", 20), part("202-flutter", 170), part("202-base", 56)},
-		kind: event.Tachycardia, length: 118 * time.Minute, slack: time.Minute, rate: 132, also: []event.Kind{event.Irregular}},
+		kind: event.Tachycardia, length: 118 * time.Minute, slack: time.Minute, rate: 132, also: []event.Kind{event.SupraventricularTachycardia}},
 	{name: "af", hz: 360, gain: 200, clips: []clip{part("202-base", 20), part("202-af", 1), part("202-base", 62)},
 		kind: event.AtrialFibrillation, length: 6 * time.Minute, slack: 30 * time.Second}, // until it turns into flutter
 	paused("pause7", event.Pause, 7*time.Second),
@@ -68,7 +68,7 @@ var days = []day{
 	paused("pause40", event.Asystole, 40*time.Second),
 	paused("standstill25", event.Asystole, 25*time.Second),
 	{name: "asystole607", hz: 250, gain: 200, clips: []clip{{"asystole607.dat", 40, 80, 700}, {file: "asystole607.dat", times: 1}, {"asystole607.dat", 40, 80, 1500}},
-		kind: event.Asystole, lead: 214 * time.Second, length: 83 * time.Second, slack: 10 * time.Second, also: append(ventricular, event.Pause, event.Irregular)},
+		kind: event.Asystole, lead: 214 * time.Second, length: 83 * time.Second, slack: 10 * time.Second, also: append(ventricular, event.Pause)},
 	{name: "q1804", hz: 360, gain: 1000, clips: []clip{{file: "q1804.dat", times: 144}}, rate: 52},
 	{name: "healthy", hz: 360, gain: 200, clips: []clip{{"pause7.dat", 200, 599, 217}}},
 }
