@@ -31,6 +31,8 @@ func TestRecordedAlarms(t *testing.T) {
 		"a142s": {event.Pause, 65.1, 70, .1, 0},
 		"a604s": {event.Pause, 63.3, 70, .1, 0},
 		"a670s": {event.Pause, 65.5, 69.8, .1, 0},
+		"v131l": {event.VentricularTachycardia, 66.6, 68.8, .1, 168},
+		"v701l": {event.VentricularTachycardia, 65.1, 67.1, .1, 122},
 	} {
 		for _, hz := range []int{250, 130} {
 			for _, phase := range []time.Duration{0, 233 * time.Second} {
@@ -54,7 +56,7 @@ func TestAlarmGates(t *testing.T) {
 	gates := map[string][2]float64{
 		"asystole_se":                    {10, 10},
 		"asystole_false":                 {1, 1},
-		"ventricular_tachycardia_se":     {29, 31},
+		"ventricular_tachycardia_se":     {39, 38},
 		"ventricular_tachycardia_false":  {5, 6},
 		"ventricular_fibrillation_se":    {3, 3},
 		"ventricular_fibrillation_false": {4, 5},

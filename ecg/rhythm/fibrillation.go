@@ -10,7 +10,7 @@ const flutterFrom = 270
 
 // reportVentricular divides a ventricular rhythm into fibrillation and tachycardia. Tachycardia that
 // borders on fibrillation stands by itself only if it is sustained.
-func (a *analysis) reportVentricular(whole span) {
+func (a *analysis) reportVentricular(whole span, runs []salvo) {
 	sustained := samplesIn(event.Sustained)
 	// The smoothing of the scores adds a second at each end. In a long rhythm, a brief disorder does not count.
 	least := min(12*hz, max(samplesIn(event.MinFibrillation)+2*hz, whole.Len()/2))
@@ -32,7 +32,7 @@ func (a *analysis) reportVentricular(whole span) {
 		a.report(event.VentricularFibrillation, s, 0)
 	}
 	for _, s := range without(whole, fibrillation) {
-		a.report(event.VentricularTachycardia, s, a.ventricularRate(s))
+		a.report(event.VentricularTachycardia, s, a.ventricularRate(s, runs))
 	}
 }
 
@@ -60,8 +60,13 @@ func periodRate(period int32) int { return int((60*hz*one + period/2) / max(peri
 
 // ventricularRate returns the rate of a ventricular tachycardia, or 0 if it cannot be measured. The
 // detector loses beats in fast, wide rhythms, so the period of the signal comes first; the beats count
-// only if no interval suggests a lost or an extra one.
-func (a *analysis) ventricularRate(s span) int {
+// only if no interval suggests a lost or an extra one, or if one of the runs has restored them.
+func (a *analysis) ventricularRate(s span, runs []salvo) int {
+	for _, r := range runs {
+		if from, to := a.detectedIn(r); to-from < len(r) && 4*intersect(r.span(), s).Len() > 3*s.Len() {
+			return periodRate(int32(r.span().Len() * one / (len(r) - 1)))
+		}
+	}
 	if in := inEpoch(s); in.Len() >= 10*hz {
 		s = in
 	}

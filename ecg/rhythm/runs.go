@@ -1,6 +1,9 @@
 package rhythm
 
-import "statnet/ecg/event"
+import (
+	"statnet/ecg/event"
+	"statnet/ecg/rhythm/measure"
+)
 
 const minRunBeats = 4
 
@@ -13,14 +16,23 @@ func (a *analysis) ventricularRuns() (out []span) {
 		if !a.isQRS(b) {
 			continue
 		}
-		if n := len(row); n > 0 && (a.Beat[i] <= runBeat || b.Position-a.Beats[row[n-1]].Position > maxInterval) {
+		normal := a.Beat[i] <= runBeat || a.resumesDominant(i)
+		if n := len(row); n > 0 && (normal || b.Position-a.Beats[row[n-1]].Position > maxInterval) {
 			out, row = a.appendRun(out, row), row[:0]
 		}
-		if a.Beat[i] > runBeat {
+		if !normal {
 			row = append(row, i)
 		}
 	}
 	return a.appendRun(out, row)
+}
+
+// resumesDominant reports whether a beat has the dominant shape and comes late. Such a beat scores high between
+// ectopic ones, and would join two couplets into a run. A capture or fusion beat within a run is never late.
+func (a *analysis) resumesDominant(i int) bool {
+	interval := func(i int) int { return a.Beats[i].Position - a.Beats[i-1].Position }
+	return i >= 3 && a.Beat[i] <= runEnd && a.Beats[i].Like > measure.Unit*95/100 &&
+		3*interval(i) > 4*max(interval(i-1), interval(i-2)) // intervals may alternate in VT
 }
 
 // appendRun appends the longest part of a row of beats that is a run.
@@ -31,6 +43,19 @@ func (a *analysis) appendRun(runs []span, row []int) []span {
 			if part := row[first : first+len(row)-trimmed]; a.isRun(part) {
 				return append(runs, span{From: a.Beats[part[0]].Position, To: a.Beats[part[len(part)-1]].Position})
 			}
+		}
+	}
+	return a.appendSlowRun(runs, row)
+}
+
+// appendSlowRun appends the parts in which a steady, clearly ventricular rhythm under 100/min reaches that rate.
+func (a *analysis) appendSlowRun(runs []span, row []int) []span {
+	if len(row) <= minRunBeats || a.positions(row).interval() < slowestRun || a.typicalOf(row).score < rhythmOn {
+		return runs
+	}
+	for ; len(row) >= minRunBeats; row = row[1:] {
+		if r := a.positions(row[:minRunBeats]); a.isRun(row[:minRunBeats]) && r.isSteadyTachycardia() && r.interval() > slowestRun*8/10 {
+			runs = append(runs, r.span())
 		}
 	}
 	return runs

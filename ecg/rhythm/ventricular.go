@@ -27,11 +27,19 @@ func (a *analysis) findVentricular() {
 			}
 		}
 	}
-	a.rhythms = joinSpans(append(rhythms, a.ventricularRuns()...), hz)
+	rhythms = append(rhythms, a.ventricularRuns()...)
+	whole := slices.DeleteFunc(a.wholeRuns(), func(r salvo) bool { // most of it is known already
+		return slices.ContainsFunc(rhythms, func(s span) bool { return 4*intersect(s, r.span()).Len() > 3*r.span().Len() })
+	})
+	for _, r := range whole {
+		rhythms = append(rhythms, r.span())
+		a.countAsVentricular(r)
+	}
+	a.rhythms = joinSpans(rhythms, hz)
 	for _, s := range a.rhythms {
 		mark(&a.ventricular, s)
 		a.after.ventricular = a.after.ventricular || crosses(s, epochTo)
-		a.reportVentricular(s)
+		a.reportVentricular(s, whole)
 	}
 }
 

@@ -11,6 +11,7 @@ type Beat struct {
 	At          int64 // as the detector gave it
 	Position    int
 	Size, Steep int32 // as of a Template
+	Width       int32 // ln of amplitude over slope, 1/One; ventricular complexes mostly exceed 1
 	Cluster     int   // beats of one shape have the same, which is below the number of beats
 	Like        int32 // correlation with the dominant beat, 1/Unit
 	Repeats     int32 // correlation with the beat before it

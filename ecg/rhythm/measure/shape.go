@@ -55,7 +55,7 @@ func (w *Window) detect(at int64) detection {
 	position := int((at - w.Time(0)) / Step)
 	centre := w.centre(position)
 	s := newShape(w.cut(centre))
-	return detection{Beat{At: at, Position: position, Size: s.size, Steep: s.steep}, (centre + One/2) >> 8, &s}
+	return detection{Beat{At: at, Position: position, Size: s.size, Steep: s.steep, Width: s.width}, (centre + One/2) >> 8, &s}
 }
 
 func (w *Window) sample(i int) int32 { return w.Signal[clamp(i, 0, samples-1)] }
