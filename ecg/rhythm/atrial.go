@@ -98,10 +98,16 @@ func (a *analysis) weighIntervals(intervals []interval) []int32 {
 	}
 	for i, features := range measure.Irregularity(rr) {
 		irregular := min(a.model.Atrial.Score(features[:]), maxEvidence)
-		sinus := pWaveWeight * max(mean(pWaves[max(i-4, 0):min(i+5, len(rr))]), 0)
-		evidence[i] = max(irregular-sinus, -maxEvidence) + afBias
+		evidence[i] = max(irregular-pWaveEvidence(pWaves, i), -maxEvidence) + afBias
 	}
 	return evidence
+}
+
+// pWaveEvidence returns the evidence against AF in the P waves around interval i. They must repeat on both sides
+// of it, or the sinus beats beside an episode would shorten it.
+func pWaveEvidence(pWaves []int32, i int) int32 {
+	around := func(before, after int) int32 { return mean(pWaves[max(i-before, 0):min(i+after+1, len(pWaves))]) }
+	return pWaveWeight * max(min(around(4, 4), around(8, 0)+pWaveFrom, around(0, 8)+pWaveFrom), 0)
 }
 
 // segment reports for each interval whether it is AF. It chooses the sequence with the most evidence, less

@@ -67,7 +67,7 @@ func list(t testing.TB, h *heart, phase time.Duration) (r result) {
 func TestAFIsFoundWhereverTheEpochEnds(t *testing.T) {
 	for _, seconds := range []int{40, 400} {
 		h := resting().irregular(withoutP, 110, seconds).rest()
-		want := found{af, 60, float64(60 + seconds), 4, 110}
+		want := found{af, 60, float64(60 + seconds), 2.5, 110}
 		for _, phase := range []time.Duration{0, 198, 203, 220, 237, 243} {
 			t.Run(fmt.Sprintf("%d s from %d", seconds, phase), func(t *testing.T) {
 				patch{phase: phase * time.Second}.record(t, h).near(af, 110).expect(t, want)
@@ -169,6 +169,7 @@ func TestSupraventricularEctopy(t *testing.T) {
 		"four under 100/min":           {resting().beat(ectopicP, 620, 4).rest(), 4, 0},
 		"twelve minutes":               {resting().beat(withoutP, 375, 1920).rest(), 1920, 160},
 		"SVT, then sinus tachycardia":  {resting().beat(withoutP, 375, 40).rhythm(normal, 105, 60), 40, 160},
+		"SVT that slows for a beat":    {resting().beat(ectopicP, 400, 9).beat(ectopicP, 640, 1).beat(ectopicP, 380, 12).rest(), 22, 150},
 		"a ventricular beat":           {resting().beat(ventricular, 600, 1).rest(), 0, 0},
 		"the end of a 2:1 block":       {new(heart).rhythm(normal, 42, 60).rhythm(normal, 84, 60), 0, 0},
 		"sinus tachycardia, gradually": {gradual.beat(normal, 420, 60), 0, 0},

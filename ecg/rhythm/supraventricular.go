@@ -173,7 +173,8 @@ func (r run) continuesWith(c *conducted, normal, change int32) bool {
 	case 10*c.rr >= 8*normal:
 		return false
 	case r.isTachycardia():
-		return c.rr < fastBelow && 4*min(c.rr, c.next) < 5*r.rr || c.rr < measure.PVisibleFrom && change > pChanged
+		falters := 3*c.rr < 2*normal && c.next < min(fastBelow, c.rr*9/10)
+		return c.rr < fastBelow && 4*min(c.rr, c.next) < 5*r.rr || change > pChanged && (c.rr < measure.PVisibleFrom || falters)
 	case r.beats >= maxSlowBeats || 4*c.rr >= 5*r.rr && 10*c.rr >= 7*normal:
 		return false
 	}
