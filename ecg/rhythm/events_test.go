@@ -58,7 +58,7 @@ func TestEventsDoNotDependOnWhereEpochsEnd(t *testing.T) {
 		"fibrillation":          {resting().fibrillate(40).rest(), []found{{vf, 61, 100, 2.5, 0}}},
 		"VT, then fibrillation": {resting().rhythm(ventricular, 180, 50).fibrillate(40).rest(), []found{{vt, 60, 110, 3, 180}, {vf, 110, 150, 3, 0}}},
 		"a burst in a long tachycardia": {resting().rhythm(normal, 125, 60).rhythm(normal, 160, 45).rhythm(normal, 125, 240).rest(),
-			[]found{{event.Tachycardia, 60, 405, 9, 130}, {event.Tachycardia, 120, 165, 5, 160}}},
+			[]found{{event.SupraventricularTachycardia, 60, 405, 1, 130}, {event.Tachycardia, 60, 405, 9, 130}, {event.Tachycardia, 120, 165, 5, 160}}},
 	} {
 		for _, bound := range []float64{58, 60.9, 66, 97, 140} {
 			t.Run(fmt.Sprintf("%s, bound at %g s", name, bound), func(t *testing.T) {
