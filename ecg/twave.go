@@ -44,14 +44,14 @@ func (f *filter) contourAt(index int64) contour {
 	return contour{at(0) / gain, at(-reach) / gain, wave.high - wave.low, behind, slope}
 }
 
-// isTallTWaveOf reports whether w has the shape of a T wave, and about half or more of the height and slope of the beat before it.
+// isTallTWaveOf reports whether w has the shape of a T wave, and rivals the beat before it without being as steep.
 func (w *contour) isTallTWaveOf(qrs *contour) bool {
 	height, remainder, overshoot := w.peak-qrs.before, w.behind.high-qrs.before, qrs.before-w.behind.low
 	if height < 0 {
 		height, remainder, overshoot = -height, overshoot, remainder
 	}
-	return 20*w.slope > 9*qrs.slope && w.height > max(tallUV, qrs.height/2) && 1000*height > tRiseMS*w.slope &&
-		3*remainder < height && 6*overshoot < height
+	return w.slope < qrs.slope && 20*w.slope > 9*qrs.slope && w.height > max(tallUV, qrs.height/2) &&
+		1000*height > tRiseMS*w.slope && 3*remainder < height && 6*overshoot < height
 }
 
 // isSteeper reports whether c is steeper than o both with and without the slow waves.
@@ -73,7 +73,7 @@ type tallTWaves struct {
 type tWave struct {
 	beat, cycle   int64 // its R peak, and the time since that of the T wave before it
 	delay         int64 // from the R peak
-	height, slope int64 // of its contour, or of the beat's if that is lower
+	height, slope int64 // of its contour; the height is the beat's if that is lower
 }
 
 // observe takes the next candidate. A T wave is known once it has repeated.
