@@ -14,12 +14,12 @@ import (
 	"statnet/test/must"
 )
 
-// openAt opens a record, and resamples it unless it has the rate already.
+// openAt opens a record, and resamples it unless hz is 0 or its own rate.
 func openAt(t *testing.T, path string, hz int) *wfdb.Record {
 	t.Helper()
 	record, err := wfdb.Open(path)
 	must.OK(t, err)
-	if record.Rate(0) != int64(hz)*1000 {
+	if hz != 0 && record.Rate(0) != int64(hz)*1000 {
 		record, err = score.Resample(record, 0, hz)
 		must.OK(t, err)
 	}

@@ -11,27 +11,15 @@ import (
 	"statnet/ecg/event"
 	"statnet/ecg/rhythm"
 	"statnet/ecg/score"
-	"statnet/ecg/wfdb"
 	"statnet/test/ecgtest"
 	"statnet/test/must"
 )
-
-// openResampled opens a record at a sampling rate; 0 is its own.
-func openResampled(t *testing.T, path string, hz int) *wfdb.Record {
-	t.Helper()
-	record, err := wfdb.Open(path)
-	if err == nil && hz != 0 {
-		record, err = score.Resample(record, 0, hz)
-	}
-	must.OK(t, err)
-	return record
-}
 
 func TestRecordedAtrialRhythms(t *testing.T) {
 	for _, hz := range []int{0, 130} {
 		for _, phase := range []time.Duration{0, 270 * time.Second} {
 			t.Run(fmt.Sprint(hz, " Hz from ", phase), func(t *testing.T) {
-				of := func(name string) result { return analyse(t, openResampled(t, ecgtest.RhythmCase(t, name), hz), phase) }
+				of := func(name string) result { return analyse(t, openAt(t, ecgtest.RhythmCase(t, name), hz), phase) }
 				of("data_101_8").near(af, 140).expect(t, found{af, 18, 71, 2, 140})
 				of("sinus_arrhythmia").expect(t)
 				of("ventricular_ectopy").near(af, 0).expect(t)
@@ -85,7 +73,7 @@ func TestAtrialGates(t *testing.T) {
 func epochsOf(t *testing.T, l *score.AtrialLabels, hasECG bool, hz int) []event.Epoch {
 	t.Helper()
 	if hasECG {
-		record := openResampled(t, l.Path, hz)
+		record := openAt(t, l.Path, hz)
 		a := rhythm.NewAnalyzer(record.Rate(0), nil)
 		must.OK(t, record.Beats(0, 0, ecg.DefaultTuning(), sinkOf(a)))
 		return a.Take(math.MaxInt64)
