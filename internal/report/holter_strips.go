@@ -143,6 +143,9 @@ func (p pane) printedPart(s chart.Strip) chart.Strip {
 		return s.Excerpt(s.Seconds()/2, s.Seconds()/2)
 	}
 	onset := max(p.event.From.Sub(s.From).Seconds(), 0)
+	if p.event.Kind == event.AtrialFibrillation { // its first beats can look regular, so it may have begun earlier
+		return s.Excerpt(onset-7, onset+7)
+	}
 	return s.Excerpt(onset-1, onset+min(p.event.Duration().Seconds()+1, 13))
 }
 
