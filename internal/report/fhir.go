@@ -171,7 +171,7 @@ func (in Input) FHIR(subject string) ([]byte, error) {
 	}
 	b := bundler{id: id, fhirBundle: fhirBundle{Type: "Bundle", Kind: "collection", Timestamp: time.Now().UTC().Truncate(time.Second)}}
 	report := resource{
-		Type: "DiagnosticReport", Identifier: []identifier{{"urn:statnet:query", o.QueryID}}, Status: "final",
+		Type: "DiagnosticReport", Identifier: []identifier{{"urn:statnet:query", o.QueryID}}, Status: reportStatus(o.Partial != nil || o.LeftOut != nil),
 		Code: concept{Text: in.title()}, Effective: period{o.Window.From, o.Window.To},
 		Issued: b.Timestamp, Conclusion: notADiagnosis,
 	}
@@ -197,6 +197,7 @@ func (in Input) FHIR(subject string) ([]byte, error) {
 	}
 	if all := CoursesOf(o.Result); all != nil {
 		for _, c := range all {
+			report.Status = reportStatus(o.Partial.concerns(c.Patient))
 			b.addCourse(c, in.patientResource(c.Patient, subject), report)
 		}
 	} else {
@@ -207,6 +208,14 @@ func (in Input) FHIR(subject string) ([]byte, error) {
 		b.add(report)
 	}
 	return b.encode()
+}
+
+// reportStatus returns the status of a DiagnosticReport.
+func reportStatus(lacksData bool) string {
+	if lacksData {
+		return "partial"
+	}
+	return "final"
 }
 
 // encode gives the bundle its id and returns its JSON.
@@ -261,6 +270,10 @@ func (b *bundler) completeObservation(made *resource, of resource) {
 	if b.isVitalSign(made) {
 		category = "vital-signs"
 		made.Code.Coding, made.Meta.Profile = []coding{loincHeartRate}, []string{heartRateProfile}
+	}
+	made.Code.addMeanRateCode()
+	for i := range made.Component {
+		made.Component[i].Code.addMeanRateCode()
 	}
 	made.Category = []concept{{Coding: []coding{{System: "http://terminology.hl7.org/CodeSystem/observation-category", Code: category}}}}
 }

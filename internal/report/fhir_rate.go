@@ -7,10 +7,18 @@ import "slices"
 // code of our own.
 var (
 	loincHeartRate = coding{"http://loinc.org", "8867-4", "Heart rate"}
+	loincMeanRate  = coding{"http://loinc.org", "103205-1", "Mean heart rate"}
 	meanHeartRate  = coding{"urn:statnet:measure", "mean_heart_rate", "Mean heart rate"}
 )
 
 const heartRateProfile = "http://hl7.org/fhir/StructureDefinition/heartrate"
+
+// addMeanRateCode gives a heart rate LOINC's code for a mean as its second coding. Every exported rate is a mean.
+func (c *concept) addMeanRateCode() {
+	if len(c.Coding) == 1 && (c.Coding[0] == meanHeartRate || c.Coding[0] == loincHeartRate) {
+		c.Coding = append(c.Coding, loincMeanRate)
+	}
+}
 
 // isVitalSign reports whether an observation is the heart rate of one patient as a Quantity.
 func (b *bundler) isVitalSign(made *resource) bool {

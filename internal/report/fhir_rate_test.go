@@ -39,6 +39,9 @@ func checkHeartRates(t *testing.T, text string) (vitalSigns int) {
 	if all := strings.Count(text, `"8867-4"`); all != vitalSigns {
 		t.Errorf("LOINC 8867-4 appears %d times, but is the code of %d Observations", all, vitalSigns)
 	}
+	if got, want := strings.Count(text, `"103205-1"`), vitalSigns+strings.Count(text, `"mean_heart_rate"`); got != want {
+		t.Errorf("LOINC 103205-1 appears %d times, want it for each of %d rates", got, want)
+	}
 	return vitalSigns
 }
 
@@ -51,7 +54,9 @@ func TestOnePatientHasAVitalSign(t *testing.T) {
 	patient := bundleOf(t, in, "")
 	keep(t, "patient", patient)
 	course := fourPatients(t)
-	event, err := json.MarshalIndent(fhirBundle{Entries: []entry{{Resource: eventObservation(stat.Event{HeartRate: 36}, "")}}}, "", "  ")
+	slow := eventObservation(stat.Event{HeartRate: 36}, "")
+	new(bundler).completeObservation(&slow, resource{})
+	event, err := json.MarshalIndent(fhirBundle{Entries: []entry{{Resource: slow}}}, "", "  ")
 	must.OK(t, err)
 	asOlderBuild := strings.NewReplacer(`"urn:statnet:measure"`, `"http://loinc.org"`, `"mean_heart_rate"`, `"8867-4"`)
 	for name, tt := range map[string]struct {

@@ -2,6 +2,7 @@ package report
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -23,6 +24,11 @@ func (s *Shortfall) String() string {
 		return ""
 	}
 	return strings.TrimSpace(s.Title + " " + s.Text)
+}
+
+// concerns reports whether the result may lack data of a patient. It does for all if the missing parts are not all listed.
+func (s *Shortfall) concerns(patient string) bool {
+	return s != nil && (s.Unlisted > 0 || len(s.Missing) == 0 || slices.ContainsFunc(s.Missing, func(p MissingPart) bool { return p.Patient == patient }))
 }
 
 // LeftOut describes the data that disclosure control suppressed in a result.
