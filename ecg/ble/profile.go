@@ -158,13 +158,14 @@ func (p Profile) framesPerMin() int {
 
 // Order returns the child's configuration for a patch with this profile.
 func (p Profile) Order(index uint16, a Address, random bool) OrderPatch {
-	o := OrderPatch{Index: index, Address: a, Random: random, MTU: p.MTU, StallMS: 2000, SleepMS: int(p.Sleep / 1e6), FramesPerMin: p.framesPerMin()}
+	o := OrderPatch{Index: index, Address: a, Random: random, MTU: p.MTU, StallMS: int(MaxSilence.Milliseconds()),
+		SleepMS: int(p.Sleep / 1e6), FramesPerMin: p.framesPerMin()}
 	if other, ok := p.ForFrame(nil); ok {
 		o.FramesPerMin = max(o.FramesPerMin, other.framesPerMin())
 	}
 	o.Subscriptions = []Subscription{{Char: p.Data.Char, Stream: StreamECG}}
 	if p.Kind == HeartRate {
-		o.Subscriptions[0].Stream, o.StallMS = StreamHeartRate, 5000
+		o.Subscriptions[0].Stream = StreamHeartRate
 	}
 	if p.Kind == Samples && p.Data.Char != HeartRateMeasurement {
 		o.Subscriptions = append(o.Subscriptions, Subscription{Char: HeartRateMeasurement, Stream: StreamHeartRate, Optional: true})

@@ -1,7 +1,10 @@
 package ble
 
+import "slices"
+
 const (
 	maxPulseSkew = 3 * nsPerS / 2 // a notification so far from its beat: a gap
+	pulseSettle  = 3 * nsPerS     // a backlog that has not shrunk for so long is incomplete
 	pulseWindow  = 8              // intervals whose mean is compared with the reported rate
 	pulseTimes   = 3              // notifications in a row that disagree
 	pulseShare   = 4              // by more than a quarter
@@ -44,6 +47,9 @@ type Pulse struct {
 	rrs    int // intervals in the segment
 	differ int // notifications in a row whose rate contradicts the intervals
 	wall   wall
+
+	backlog backlog[Measurement]
+	pending int64 // sum of the intervals in backlog, in the device's units
 }
 
 // NewPulse returns a Pulse for a patch with a heart-rate profile.
@@ -78,7 +84,7 @@ func (u *Pulse) Now() int64 {
 // Break ends the segment. Call it when the link goes down or up, the child
 // exits or frames are dropped.
 func (u *Pulse) Break(cause string) {
-	if !u.open {
+	if u.releaseBacklog(); !u.open {
 		return
 	}
 	u.end, u.cause, u.open = max(u.Now(), u.end), cause, false
@@ -88,6 +94,53 @@ func (u *Pulse) Break(cause string) {
 
 // Measure takes the next measurement, with the time of its arrival.
 func (u *Pulse) Measure(m *Measurement, at Stamp) {
+	if !u.holdIfLate(m, at) {
+		u.takeMeasurement(m, at, false)
+	}
+	if u.backlog.isDecided(at, pulseSettle) {
+		u.releaseBacklog()
+	}
+}
+
+// holdIfLate adds a measurement to the backlog if it is late or follows a late one, and reports
+// whether it did.
+func (u *Pulse) holdIfLate(m *Measurement, at Stamp) bool {
+	if !u.open || m.NotWorn {
+		return false
+	}
+	sum, shortest := int64(0), int64(maxPulseSkew)
+	for _, rr := range m.RR {
+		if rr != 0 {
+			sum, shortest = sum+int64(rr), min(shortest, int64(rr)*nsPerS/u.perS)
+		}
+	}
+	lateness, _ := u.wall.lateness(at, u.dev(u.ticks+u.pending+sum))
+	if sum == 0 || u.pending == 0 && lateness <= maxPulseSkew {
+		return false
+	}
+	u.pending += sum
+	u.backlog.add(Measurement{Rate: m.Rate, RR: slices.Clone(m.RR)}, at, lateness, shortest)
+	return true
+}
+
+// releaseBacklog delivers the measurements of the backlog that can be dated.
+func (u *Pulse) releaseBacklog() {
+	if u.pending == 0 {
+		return
+	}
+	held, continues := u.backlog.take()
+	if u.pending = 0; !continues {
+		u.Break(GapLost)
+	}
+	for _, m := range held {
+		if u.takeMeasurement(&m.value, m.at, continues); continues && !u.open {
+			return // a delayed measurement cannot date a new segment
+		}
+	}
+}
+
+// takeMeasurement reports the beats of m. delayed means that it is known to follow the previous one.
+func (u *Pulse) takeMeasurement(m *Measurement, at Stamp, delayed bool) {
 	if by := u.wall.observeSystemClock(at); by != 0 && u.open {
 		u.handleClockStep(by)
 	}
@@ -107,7 +160,7 @@ func (u *Pulse) Measure(m *Measurement, at Stamp) {
 	for _, rr := range m.RR {
 		ticks += int64(rr)
 	}
-	if r, ok := u.wall.lateness(at, u.dev(ticks)); ok && (r > maxPulseSkew || r < -maxPulseSkew) {
+	if r, ok := u.wall.lateness(at, u.dev(ticks)); ok && (r > maxPulseSkew && !delayed || r < -maxPulseSkew) {
 		u.Break(GapLost)
 		u.beginSegment(at)
 		return

@@ -61,7 +61,7 @@ func TestPulse(t *testing.T) {
 			[]measurement{{at: 1000, rr: second}, {at: 2000, rr: second}, {at: 4500, rr: second}},
 			[]string{"first 1000", "beat 2000", "beat 3000"}},
 		{"later than that, an interval is missing", Resume{},
-			[]measurement{{at: 1000, rr: second}, {at: 2000, rr: second}, {at: 4501, rr: second}},
+			[]measurement{{at: 1000, rr: second}, {at: 2000, rr: second}, {at: 4501, rr: second}, {at: 7501}},
 			[]string{"first 1000", "beat 2000", "end", "gap 2000-4501 lost frames", "first 4501"}},
 		{"three rates in a row that contradict eight intervals", Resume{},
 			[]measurement{{at: 500, rate: 60, rr: half}, {at: 4500, rate: 60, rr: slices.Repeat(half, 8)}, {at: 5000, rate: 60, rr: half},

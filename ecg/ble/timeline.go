@@ -102,6 +102,9 @@ type Timeline struct {
 	held      []int32 // first frame of a segment that waits for the second
 	heldHoles []bool
 	heldTS    int64
+
+	backlog backlog[heldFrame] // of a device without counter or clock
+	pending int64              // samples in backlog
 }
 
 // NewTimeline returns the timeline of a patch with a samples profile, which
@@ -157,6 +160,7 @@ func (t *Timeline) endNow() int64 {
 // Break ends the segment, and the next frame begins a new one. Call it when the
 // link goes down or up, the child exits or frames are dropped.
 func (t *Timeline) Break(cause string) {
+	t.releaseBacklog()
 	t.flushHeld()
 	t.endSegment(cause)
 	t.broken = true

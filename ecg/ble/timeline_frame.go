@@ -3,6 +3,7 @@ package ble
 import (
 	"cmp"
 	"math"
+	"slices"
 )
 
 // verdict is the classification of a frame.
@@ -21,7 +22,53 @@ func (t *Timeline) Frame(d *Decoded, at Stamp) {
 	if n == 0 {
 		return
 	}
-	v, cause, dev, lost := t.classifyFrame(d, at, n)
+	if t.pending == 0 && !t.followsSilence(at, n) {
+		t.takeFrame(d, at, false)
+		return
+	}
+	t.pending += n
+	lateness, _ := t.wall.lateness(at, t.devLast+int64(float64(t.pending)*t.period))
+	t.backlog.add(heldFrame{slices.Clone(d.Counts), slices.Clone(d.hole[:n])}, at, lateness, int64(float64(n)*t.period))
+	if t.backlog.isDecided(at, nsPerS) {
+		t.releaseBacklog()
+	}
+}
+
+// heldFrame is a frame in the backlog.
+type heldFrame struct {
+	counts []int32
+	holes  []bool
+}
+
+// followsSilence reports whether a frame of n samples ends a silence of a device that has neither
+// counter nor clock.
+func (t *Timeline) followsSilence(at Stamp, n int64) bool {
+	span := 3 * float64(n) * nsPerS / float64(t.p.RateHz)
+	return !t.hasSeq() && !t.hasTime() && !t.broken && float64(int64(at.Boot)-t.arrival) > max(float64(t.p.Gap), span)
+}
+
+// releaseBacklog delivers the frames of the backlog that can be dated.
+func (t *Timeline) releaseBacklog() {
+	if t.pending == 0 {
+		return
+	}
+	frames, continues := t.backlog.take()
+	if t.pending = 0; !continues {
+		t.endSegment(GapSilence)
+		t.broken = true
+	}
+	var d Decoded
+	for _, f := range frames {
+		d.Counts = f.value.counts
+		copy(d.hole[:], f.value.holes)
+		t.takeFrame(&d, f.at, continues)
+	}
+}
+
+// takeFrame places a frame. delayed means that it is known to follow the previous one.
+func (t *Timeline) takeFrame(d *Decoded, at Stamp, delayed bool) {
+	n := int64(len(d.Counts))
+	v, cause, dev, lost := t.classifyFrame(d, at, n, delayed)
 	if v == frameDuplicate {
 		t.count.Duplicates++
 		return
@@ -75,11 +122,11 @@ func (t *Timeline) hasFineClock() bool {
 	return t.p.Frame.Time.Of == "last" && t.p.Frame.Time.UnitNS <= 10_000
 }
 
-// classifyFrame tests for a gap by sequence number, device time and arrival
-// time, in that order, and then checks that the arrival time is plausible. dev
+// classifyFrame tests for a gap by sequence number and by device time,
+// in that order, and then checks that the arrival time is plausible. dev
 // is the device time of the stamped sample, or of the last sample if the device
 // has no clock. lost is the number of frames known to be missing.
-func (t *Timeline) classifyFrame(d *Decoded, at Stamp, n int64) (v verdict, cause string, dev, lost int64) {
+func (t *Timeline) classifyFrame(d *Decoded, at Stamp, n int64, delayed bool) (v verdict, cause string, dev, lost int64) {
 	if !t.started {
 		return frameAfterReset, t.cause, 0, 0
 	}
@@ -94,8 +141,8 @@ func (t *Timeline) classifyFrame(d *Decoded, at Stamp, n int64) (v verdict, caus
 	if t.hasTime() && v != frameDuplicate {
 		v, cause = t.classifyByTime(v, cause, step, n)
 	}
-	if !t.hasSeq() && !t.hasTime() {
-		v, cause = t.classifyByArrival(at, n)
+	if !t.hasSeq() && !t.hasTime() && t.broken {
+		v, cause = frameAfterReset, t.cause
 	}
 	if v == frameDuplicate {
 		// A device that restarted its counter would be dropped for ever.
@@ -111,7 +158,7 @@ func (t *Timeline) classifyFrame(d *Decoded, at Stamp, n int64) (v verdict, caus
 	if dev = t.dev + step; !t.hasTime() {
 		dev = t.devLast + int64(math.Round(float64(n*(lost+1))*t.period))
 	}
-	v, cause = t.checkLateness(v, cause, at, dev, n)
+	v, cause = t.checkLateness(v, cause, at, dev, n, delayed)
 	if v == frameAfterReset {
 		lost = 0
 	}
@@ -185,31 +232,34 @@ func (t *Timeline) classifyByTime(v verdict, cause string, step, n int64) (verdi
 	return frameContinues, ""
 }
 
-func (t *Timeline) classifyByArrival(at Stamp, n int64) (verdict, string) {
-	span := 3 * float64(n) * nsPerS / float64(t.p.RateHz)
-	if t.broken {
-		return frameAfterReset, t.cause
-	}
-	if float64(int64(at.Boot)-t.arrival) > max(float64(t.p.Gap), span) {
-		return frameAfterReset, GapSilence
-	}
-	return frameContinues, ""
-}
-
 // checkLateness checks a frame's arrival time against its device time. A frame
 // that continues the previous one may be arbitrarily late.
-func (t *Timeline) checkLateness(v verdict, cause string, at Stamp, dev, n int64) (verdict, string) {
+func (t *Timeline) checkLateness(v verdict, cause string, at Stamp, dev, n int64, delayed bool) (verdict, string) {
 	r, ok := t.wall.lateness(at, t.lastSampleTime(dev, n))
-	continues := v == frameContinues && !t.broken && (t.hasSeq() || t.hasTime())
+	continues := v == frameContinues && !t.broken && (t.hasSeq() || t.hasTime() || delayed)
 	switch {
 	case !ok:
 		return v, cause
-	case r < minLateness, r > maxLateness && !continues:
+	case r < minLateness, !continues && r > t.latenessLimit(cause, n):
 		return frameAfterReset, cmp.Or(cause, GapDevice)
 	case r > maxLateness:
 		t.count.Late++
 	}
 	return v, cause
+}
+
+// latenessLimit returns how late a frame of n samples may be if it begins a segment. After a loss
+// on an unbroken link it may have waited in the device throughout a silence, unless a counter that
+// has wrapped would explain its lateness too.
+func (t *Timeline) latenessLimit(cause string, n int64) int64 {
+	if t.broken || cause != GapLost {
+		return maxLateness
+	}
+	limit := float64(MaxSilence + maxLateness)
+	if !t.hasTime() {
+		limit = min(limit, float64(t.p.Frame.Seq.Type.mask()/2)*float64(n)*t.period)
+	}
+	return max(int64(limit), maxLateness)
 }
 
 // handleClockStep handles a step of the system clock. After a forward step the
