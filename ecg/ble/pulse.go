@@ -1,6 +1,9 @@
 package ble
 
-import "slices"
+import (
+	"math"
+	"slices"
+)
 
 const (
 	maxPulseSkew = 3 * nsPerS / 2 // a notification so far from its beat: a gap
@@ -149,6 +152,9 @@ func (u *Pulse) takeMeasurement(m *Measurement, at Stamp, delayed bool) {
 		return
 	}
 	if len(m.RR) == 0 {
+		if r, _ := u.wall.lateness(at, u.dev(u.ticks+math.MaxUint16)); r > maxPulseSkew {
+			u.Break(GapLost) // not even the longest interval could continue the segment
+		}
 		return
 	}
 	u.count.Frames++

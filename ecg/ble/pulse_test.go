@@ -110,3 +110,12 @@ func TestStateOfAPulse(t *testing.T) {
 		u.Break("link down")
 	}
 }
+
+// An open segment holds back the patient's epochs, so it must end although the link stays up.
+func TestSegmentEndsWhenIntervalsStop(t *testing.T) {
+	for at, want := range map[int64][]string{66_000: {"first 1000"}, 67_000: {"first 1000", "end"}} {
+		if got := pulseEvents(t, Resume{}, []measurement{{at: 1000, rr: []uint16{1024}}, {at: at}}); !slices.Equal(got, want) {
+			t.Errorf("no interval until %d ms: got %q, want %q", at, got, want)
+		}
+	}
+}
