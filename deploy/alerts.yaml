@@ -145,6 +145,43 @@ groups:
           summary: "{{ $labels.node }} has no share of the collective key in force and cannot take part in decryption"
           action: "Start all servers, so that they generate a new key. Replace a server that is lost for good with statnet token create --role server --id NEW --replaces ID."
 
+  # Set `for` to the time that your ward tolerates. The rules judge the last 10 minutes as a whole, so
+  # that neither a flapping link nor a restart of the gateway starts that time again. An average
+  # delays its alert, and the end of it, by 5 minutes.
+  - name: statnet-patches
+    rules:
+      # The patches that a gateway serves, or served before it went down.
+      - record: statnet:patch:assigned
+        expr: statnet_patch_up or (last_over_time(statnet_patch_up[10m]) unless on (node) statnet_build_info)
+      # Gateways of older builds report only whether the link is up.
+      - alert: StatnetPatchDisconnected
+        expr: >-
+          (avg_over_time(statnet_patch_receiving[10m]) or avg_over_time(statnet_patch_up[10m])) < 0.5
+          and statnet:patch:assigned
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.node }} receives little or no data from patch {{ $labels.patch }}"
+          action: "Run statnet status --patches, which names the patient and the cause. Check that the patch is worn, charged and in range."
+      # Time without data counts too, because a patch that is off the skin may keep falling asleep.
+      - alert: StatnetPatchOffSkin
+        expr: >-
+          avg_over_time(statnet_patch_receiving[10m]) - avg_over_time(statnet_patch_off_skin[10m]) < 0.5
+          and avg_over_time(statnet_patch_off_skin[10m]) > 0.1
+          and statnet:patch:assigned
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.node }}: patch {{ $labels.patch }} is off the skin"
+          action: "Run statnet status --patches, which names the patient. Check the patient, and then attach the patch again."
+      - alert: StatnetPatchBatteryLow
+        expr: min_over_time(statnet_patch_battery_percent[10m]) < 15 and statnet:patch:assigned
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.node }}: patch {{ $labels.patch }} has {{ $value }} % of its battery left"
+          action: "Run statnet status --patches, which names the patient. Charge the patch or change its battery today."
+
   - name: statnet-identity
     rules:
       - alert: StatnetCertificateNotRenewed

@@ -65,6 +65,8 @@ func linkMetrics(patch string, l intake.LinkStatus) (out []metrics.Sample) {
 		out = append(out, metrics.Sample{Name: name, Help: help, Counter: counter, Value: value, Label: "patch", Of: patch})
 	}
 	add("patch_up", "1 if the patch is connected", false, metrics.Bool(l.Up))
+	add("patch_receiving", "1 if the patch is connected and not idle, and has sent data in the last 10 s", false, metrics.Bool(l.Receiving))
+	add("patch_off_skin", "1 if the patch reports no skin contact, or its signal is constant or saturated", false, metrics.Bool(l.OffSkin))
 	add("patch_left_out", "1 if the patch is quarantined because it preceded every crash of the radio", false, metrics.Bool(l.Excluded))
 	add("patch_links_total", "connections of the patch", true, float64(l.Links))
 	add("patch_frames_total", "frames of the patch that were used", true, float64(l.Counts.Frames))

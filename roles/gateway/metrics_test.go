@@ -59,7 +59,7 @@ func TestPatchMetrics(t *testing.T) {
 	w.collector = fakeCollector{collector: w.collector, status: intake.Status{
 		Radio: &intake.RadioStatus{Up: true, Starts: 3},
 		Patches: []intake.PatchStatus{
-			{ID: "a", State: intake.Running, Link: &intake.LinkStatus{Up: true, Battery: 80, Links: 2, Unreadable: 1, Gaps: 4, Counts: ble.Counts{Frames: 604, Lost: 21}}},
+			{ID: "a", State: intake.Running, Link: &intake.LinkStatus{Up: true, Receiving: true, Battery: 80, Links: 2, Unreadable: 1, Gaps: 4, Counts: ble.Counts{Frames: 604, Lost: 21}}},
 			{ID: "b", State: intake.Failed, Link: &intake.LinkStatus{Battery: -1, Excluded: true}},
 			{ID: "c", State: intake.Ended},
 		},
@@ -70,6 +70,7 @@ func TestPatchMetrics(t *testing.T) {
 		"patch_frames_lost_total a": 21, "patch_frames_unreadable_total a": 1, "patch_gaps_total a": 4, "patch_battery_percent a": 80,
 		"patch_failed b": 1, "patch_up b": 0, "patch_left_out b": 1, "patch_links_total b": 0, "patch_frames_total b": 0,
 		"patch_frames_lost_total b": 0, "patch_frames_unreadable_total b": 0, "patch_gaps_total b": 0,
+		"patch_receiving a": 1, "patch_off_skin a": 0, "patch_receiving b": 0, "patch_off_skin b": 0,
 		"patch_failed c": 0,
 	}
 	got := map[string]float64{}

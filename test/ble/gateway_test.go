@@ -36,6 +36,7 @@ type gateway struct {
 	radio    *radio.Radio
 	fleet    *fleet.Fleet
 	node     provision.Node
+	metrics  string // the address that serves them
 	cmd      *exec.Cmd
 	ended    <-chan struct{} // all its processes are gone
 	patients []collected     // after stop
@@ -48,7 +49,8 @@ type gateway struct {
 func startGateway(t *testing.T, radio *radio.Radio) *gateway {
 	t.Helper()
 	w := provisioned(t, radio)
-	g := &gateway{radio: radio, node: w.Of("gateway")[0]}
+	g := &gateway{radio: radio, node: w.Of("gateway")[0], metrics: testkit.Address(t)}
+	testkit.Edit(t, g.node.File, func(b []byte) []byte { return fmt.Appendf(b, "metrics: %s\n", g.metrics) })
 	g.fleet = &fleet.Fleet{Binary: binary, LogDir: w.Dir, Launch: func(node string, cmd *exec.Cmd) (err error) {
 		if node != g.node.ID {
 			return cmd.Start()

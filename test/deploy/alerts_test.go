@@ -88,7 +88,7 @@ func figures(t *testing.T) map[string]bool {
 		if strings.HasSuffix(file, "_test.go") {
 			continue
 		}
-		for _, m := range regexp.MustCompile(`\{Name: "([a-z_]+)", Help: "`).FindAllStringSubmatch(string(text), -1) {
+		for _, m := range regexp.MustCompile(`(?:\{Name: |\badd\()"([a-z_]+)", (?:Help: )?"`).FindAllStringSubmatch(string(text), -1) {
 			shown[m[1]] = true
 		}
 	}

@@ -29,10 +29,11 @@ type Mode int32
 
 // The modes.
 const (
-	Normal  Mode = iota
-	Silent       // connected, sends nothing
-	Flood        // every frame eight times
-	Rubbish      // values of random length and content
+	Normal   Mode = iota
+	Silent        // connected, sends nothing
+	Flood         // every frame eight times
+	Rubbish       // values of random length and content
+	Detached      // its electrodes are off the skin: the ECG is constant
 )
 
 // floodFactor is how often Flood sends a frame.

@@ -209,8 +209,12 @@ func (p *Patch) maxBacklog() int64 {
 func (p *Patch) frame(k int64) []byte {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	signal := p.signal
+	if Mode(p.mode.Load()) == Detached {
+		signal = detached{signal}
+	}
 	for p.frames <= k {
-		p.ring[p.frames%maxRepeat] = p.kind.frame(p.frames, p.kind.rateMilliHz, p.signal)
+		p.ring[p.frames%maxRepeat] = p.kind.frame(p.frames, p.kind.rateMilliHz, signal)
 		if p.frames++; p.memory != nil {
 			p.memory.Intervals()
 		}

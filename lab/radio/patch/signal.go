@@ -47,6 +47,14 @@ func (s *synthetic) Intervals() (rr []Interval) {
 	return rr
 }
 
+// detached hides the ECG of a heart that keeps beating.
+type detached struct{ Signal }
+
+func (d detached) Next() int32 {
+	d.Signal.Next()
+	return 0
+}
+
 type recorded struct {
 	uv []int32
 	at int

@@ -2,6 +2,7 @@ package intake
 
 import (
 	"errors"
+	"time"
 
 	"statnet/ecg/ble"
 )
@@ -13,10 +14,10 @@ func (r *reception) handleFrame(f ble.Frame) error {
 		r.handleData(f)
 	case ble.KindUp:
 		r.line.Break("reconnected")
-		r.unreadable, r.dropped = 0, false
+		r.unreadable, r.dropped, r.contact = 0, false, contactCheck{}
 		r.noteLink(true)
 		r.source.updateStatus(func(st *LinkStatus) {
-			st.Up = true
+			st.Up, r.source.lastData = true, time.Time{}
 			if !st.Unusable { // an unusable patch keeps its cause until it delivers a usable frame
 				st.Cause = ""
 			}
@@ -65,14 +66,19 @@ func (r *reception) handleData(f ble.Frame) {
 		}
 		return
 	case f.Stream == ble.StreamHeartRate && r.pulse == nil:
-		return // alongside an ECG it only shows that the patch is present
+		if ble.DecodeHeartRate(f.Value, &r.measured) == nil { // alongside an ECG only its contact sensor is used
+			r.contact.reportedOff = r.measured.NotWorn
+		}
+		return
 	case !r.source.clock.Trusted():
 		// Timestamps from an unset clock would stay wrong in the store.
 		r.line.Break("system clock not set")
+		r.noteData()
 		return
 	}
 	if err := r.decode(f); err == nil {
 		r.unreadable = 0
+		r.noteData()
 	} else if !errors.Is(err, ble.ErrSkip) { // ErrSkip is a valid frame of another kind
 		r.countUnreadable()
 	}
@@ -83,12 +89,14 @@ func (r *reception) decode(f ble.Frame) error {
 		if err := ble.DecodeHeartRate(f.Value, &r.measured); err != nil {
 			return err
 		}
+		r.contact.reportedOff = r.measured.NotWorn
 		r.pulse.Measure(&r.measured, f.At)
 		return nil
 	}
 	if err := r.profile.Decode(f.Value, &r.decoded); err != nil {
 		return err
 	}
+	r.contact.addSamples(r.decoded.Counts, &r.profile)
 	r.timeline.Frame(&r.decoded, f.At)
 	return nil
 }

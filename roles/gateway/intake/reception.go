@@ -2,6 +2,7 @@ package intake
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"statnet/ecg"
@@ -16,6 +17,10 @@ const (
 	// maxUnreadable is how many frames in a row may be malformed before the link
 	// is dropped.
 	maxUnreadable = 20
+
+	// A peak this close to the start or the end of a segment is discarded. The detector has seen
+	// only part of its complex, and misplaces it by up to 40 ms.
+	startMarginMS, endMarginMS = 60, 120
 
 	// causeNoSignal labels the gap of a patch that sends frames without ECG, as with a lead off.
 	causeNoSignal = "no signal"
@@ -41,6 +46,7 @@ type reception struct {
 	source  *radioSource
 	profile ble.Profile // the source's, or its fallback
 	sleep   sleepTimer
+	contact contactCheck
 	pending batcher
 	clean   ecg.Cleaner
 	line    line // timeline or pulse, by the profile's kind
@@ -177,10 +183,15 @@ func (r *reception) onSamples(counts []int32) {
 
 func (r *reception) deliverPeaks() {
 	for _, p := range r.peaks {
+		if p.Index < r.samplesIn(startMarginMS) {
+			continue
+		}
 		dev := ecg.PeakTime(p, r.timeline.TimeOf)
 		r.addBeat(p, dev, r.timeline.Label(dev))
 	}
 }
+
+func (r *reception) samplesIn(ms int64) int64 { return ms * int64(r.profile.RateHz) / 1000 }
 
 // closeSecond records whether the second that has just been completed had a signal.
 func (r *reception) closeSecond() {
@@ -210,7 +221,7 @@ func (r *reception) onSamplesEnd() {
 	from := r.timeOf(r.seconds * int64(r.profile.RateHz))
 	signal := r.detector.HasSignal() || r.seconds == 0
 	to := r.timeline.Now()
-	r.peaks = r.detector.End(r.peaks[:0])
+	r.peaks = slices.DeleteFunc(r.detector.End(r.peaks[:0]), func(p ecg.Peak) bool { return r.taken-p.Index < r.samplesIn(endMarginMS) })
 	r.deliverPeaks()
 	r.addSpan(from, to, signal)
 	r.clean.Reset()

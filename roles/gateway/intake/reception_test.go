@@ -414,3 +414,19 @@ func TestWatermark(t *testing.T) {
 		}
 	}
 }
+
+// TestGapThroughAComplexGivesNoFalseInterval uses segments that begin (53, 107) or end (65, 197) at a beat.
+func TestGapThroughAComplexGivesNoFalseInterval(t *testing.T) {
+	h := newHeart(t)
+	frames, truth := h.until(400), h.gen.Truth(nil)
+	for _, first := range []int{53, 107, 65, 197} {
+		got, _ := listen(t, radioOf(t, "statnet-patch"), sourceState{}, frames[first:first+150])
+		must.Equal(t, len(got.Beats) >= 10, true)
+		for _, b := range got.Beats {
+			at := time.UnixMicro(b.At).Sub(radioStart)
+			if !slices.ContainsFunc(truth, func(r synth.Beat) bool { return (at - time.Duration(r.AtNs)).Abs() < 10*time.Millisecond }) {
+				t.Errorf("from frame %d: the heart has no beat at %v", first, at)
+			}
+		}
+	}
+}

@@ -38,9 +38,10 @@ type radioSource struct {
 	log     *slog.Logger
 	inbox   chan ble.Frame
 
-	mu      sync.Mutex
-	status  LinkStatus    // guarded by mu
-	stopped chan struct{} // closed while the inbox has no reader; guarded by mu
+	mu       sync.Mutex
+	status   LinkStatus    // guarded by mu
+	lastData time.Time     // when the current link last delivered data; guarded by mu
+	stopped  chan struct{} // closed while the inbox has no reader; guarded by mu
 }
 
 // newSource builds the source of a Bluetooth patch. The hub serves it after [hub.add].
@@ -117,6 +118,8 @@ func (s *radioSource) linkStatus() LinkStatus {
 	defer s.mu.Unlock()
 	st := s.status
 	st.Encrypted = st.Up && s.paired // the child reports a paired patch as up only after encryption
+	st.Receiving = st.Up && !st.Idle && time.Since(s.lastData) <= ble.MaxSilence
+	st.OffSkin = st.OffSkin && st.Receiving
 	return st
 }
 

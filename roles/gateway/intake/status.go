@@ -57,6 +57,8 @@ type RadioStatus struct {
 // LinkStatus is the status of a Bluetooth patch.
 type LinkStatus struct {
 	Up         bool
+	Receiving  bool   // it is up and not idle, and has sent data within [ble.MaxSilence]
+	OffSkin    bool   // it is receiving, but has no skin contact; independent of the heart
 	Encrypted  bool   // it is up, and encrypted with the key of its bond
 	Cause      string // why it is down
 	Battery    int    // percent; -1 unknown

@@ -100,3 +100,97 @@ tests:
       - {series: 'up{job="node",instance="gone"}', values: '1 1'}
     promql_expr_test:
       - {expr: 'count_over_time(ALERTS[1h])', eval_time: 1h, exp_samples: []}
+
+  - name: a patch is disconnected twice
+    interval: 1m
+    input_series:
+      - {series: 'statnet_patch_up{node="gateway/gw-1",patch="a"}', values: '1x29 0x39 1x29 0x39 1x30'}
+      - {series: 'statnet_patch_receiving{node="gateway/gw-1",patch="a"}', values: '1x29 0x39 1x29 0x39 1x30'}
+      - {series: 'statnet_patch_off_skin{node="gateway/gw-1",patch="a"}', values: '0x170'}
+    promql_expr_test:
+      - {expr: &patches 'count by (alertname, patch) (ALERTS{alertstate="firing"})', eval_time: 45m, exp_samples: []}
+      - {expr: *patches, eval_time: 50m, exp_samples: [{labels: '{alertname="StatnetPatchDisconnected",patch="a"}', value: 1}]}
+      - {expr: *patches, eval_time: 80m, exp_samples: []}
+      - {expr: *patches, eval_time: 125m, exp_samples: [{labels: '{alertname="StatnetPatchDisconnected",patch="a"}', value: 1}]}
+      - {expr: *patches, eval_time: 155m, exp_samples: []}
+
+  - name: a patch is off the skin twice
+    interval: 1m
+    input_series:
+      - {series: 'statnet_patch_up{node="gateway/gw-1",patch="a"}', values: '1x170'}
+      - {series: 'statnet_patch_receiving{node="gateway/gw-1",patch="a"}', values: '1x170'}
+      - {series: 'statnet_patch_off_skin{node="gateway/gw-1",patch="a"}', values: '0x29 1x39 0x29 1x39 0x30'}
+    promql_expr_test:
+      - {expr: *patches, eval_time: 45m, exp_samples: []}
+      - {expr: *patches, eval_time: 50m, exp_samples: [{labels: '{alertname="StatnetPatchOffSkin",patch="a"}', value: 1}]}
+      - {expr: *patches, eval_time: 80m, exp_samples: []}
+      - {expr: *patches, eval_time: 125m, exp_samples: [{labels: '{alertname="StatnetPatchOffSkin",patch="a"}', value: 1}]}
+      - {expr: *patches, eval_time: 155m, exp_samples: []}
+
+  - name: a battery wavers about the limit and is changed; others are at the limit, misread once or unknown
+    interval: 1m
+    input_series:
+      - {series: 'statnet_patch_up{node="gateway/gw-1",patch="a"}', values: '1x90'}
+      - {series: 'statnet_patch_up{node="gateway/gw-1",patch="b"}', values: '1x90'}
+      - {series: 'statnet_patch_up{node="gateway/gw-1",patch="c"}', values: '1x90'}
+      - {series: 'statnet_patch_up{node="gateway/gw-1",patch="d"}', values: '1x90'}
+      - {series: 'statnet_patch_battery_percent{node="gateway/gw-1",patch="a"}', values: '16x29 14x5 15x4 14x5 15x4 14x7 100x30'}
+      - {series: 'statnet_patch_battery_percent{node="gateway/gw-1",patch="b"}', values: '15x90'}
+      - {series: 'statnet_patch_battery_percent{node="gateway/gw-1",patch="c"}', values: '80x29 0 80x60'}
+    promql_expr_test:
+      - {expr: *patches, eval_time: 40m, exp_samples: []}
+      - {expr: *patches, eval_time: 45m, exp_samples: [{labels: '{alertname="StatnetPatchBatteryLow",patch="a"}', value: 1}]}
+      - {expr: *patches, eval_time: 60m, exp_samples: [{labels: '{alertname="StatnetPatchBatteryLow",patch="a"}', value: 1}]}
+      - {expr: *patches, eval_time: 75m, exp_samples: []}
+
+  - name: a link that is up and rarely delivers, and one that rarely fails
+    interval: 1m
+    input_series:
+      - {series: 'statnet_patch_up{node="gateway/gw-1",patch="a"}', values: '1x40'}
+      - {series: 'statnet_patch_receiving{node="gateway/gw-1",patch="a"}', values: '1 0x3 1 0x3 1 0x3 1 0x3 1 0x3 1 0x3 1 0x3 1 0x3'}
+      - {series: 'statnet_patch_up{node="gateway/gw-1",patch="b"}', values: '1x40'}
+      - {series: 'statnet_patch_receiving{node="gateway/gw-1",patch="b"}', values: '0 1x3 0 1x3 0 1x3 0 1x3 0 1x3 0 1x3 0 1x3 0 1x3'}
+    promql_expr_test:
+      - {expr: *patches, eval_time: 35m, exp_samples: [{labels: '{alertname="StatnetPatchDisconnected",patch="a"}', value: 1}]}
+
+  - name: a patch off the skin keeps falling asleep
+    interval: 1m
+    input_series:
+      - {series: 'statnet_patch_up{node="gateway/gw-1",patch="a"}', values: '1x40'}
+      - {series: 'statnet_patch_receiving{node="gateway/gw-1",patch="a"}', values: '1x2 0x1 1x2 0x1 1x2 0x1 1x2 0x1 1x2 0x1 1x2 0x1 1x2 0x1 1x2 0x1'}
+      - {series: 'statnet_patch_off_skin{node="gateway/gw-1",patch="a"}', values: '1x2 0x1 1x2 0x1 1x2 0x1 1x2 0x1 1x2 0x1 1x2 0x1 1x2 0x1 1x2 0x1'}
+    promql_expr_test:
+      - {expr: *patches, eval_time: 35m, exp_samples: [{labels: '{alertname="StatnetPatchOffSkin",patch="a"}', value: 1}]}
+
+  - name: a patch never connects to a gateway of an older build
+    interval: 1m
+    input_series:
+      - {series: 'statnet_patch_up{node="gateway/gw-1",patch="a"}', values: '0x30'}
+    promql_expr_test:
+      - {expr: *patches, eval_time: 10m, exp_samples: []}
+      - {expr: *patches, eval_time: 15m, exp_samples: [{labels: '{alertname="StatnetPatchDisconnected",patch="a"}', value: 1}]}
+
+  - name: alerts outlast two restarts, and end when the patients are discharged or moved
+    interval: 1m
+    input_series:
+      - {series: 'statnet_build_info{node="gateway/gw-1"}', values: '1x8 stale _x2 1x16 stale _x2 1x40'}
+      - {series: 'statnet_patch_up{node="gateway/gw-1",patch="a"}', values: '0x8 stale _x2 0x16 stale _x2 0x10 stale'}
+      - {series: 'statnet_patch_receiving{node="gateway/gw-1",patch="a"}', values: '0x8 stale _x2 0x16 stale _x2 0x10 stale'}
+      - {series: 'statnet_patch_up{node="gateway/gw-1",patch="b"}', values: '1x8 stale _x2 1x16 stale _x2 1x10 stale'}
+      - {series: 'statnet_patch_receiving{node="gateway/gw-1",patch="b"}', values: '1x8 stale _x2 1x16 stale _x2 1x10 stale'}
+      - {series: 'statnet_patch_off_skin{node="gateway/gw-1",patch="b"}', values: '1x8 stale _x2 1x16 stale _x2 1x10 stale'}
+      - {series: 'statnet_patch_battery_percent{node="gateway/gw-1",patch="b"}', values: '5x8 stale _x2 5x16 stale _x2 5x10 stale'}
+    promql_expr_test:
+      - expr: *patches
+        eval_time: 15m
+        exp_samples:
+          - {labels: '{alertname="StatnetPatchDisconnected",patch="a"}', value: 1}
+          - {labels: '{alertname="StatnetPatchOffSkin",patch="b"}', value: 1}
+          - {labels: '{alertname="StatnetPatchBatteryLow",patch="b"}', value: 1}
+      - expr: *patches
+        eval_time: 30m
+        exp_samples:
+          - {labels: '{alertname="StatnetPatchDisconnected",patch="a"}', value: 1}
+          - {labels: '{alertname="StatnetPatchOffSkin",patch="b"}', value: 1}
+          - {labels: '{alertname="StatnetPatchBatteryLow",patch="b"}', value: 1}
+      - {expr: *patches, eval_time: 45m, exp_samples: []}
