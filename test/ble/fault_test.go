@@ -57,7 +57,7 @@ func TestAllStreamAfterAFault(t *testing.T) {
 			if c.restarts == 0 {
 				d.undisturbed(t, 1, 2)
 			}
-			if c.fault == radio.None {
+			if c.fault == radio.None || c.fault == radio.Unsolicited {
 				d.undisturbed(t, 0)
 			}
 			if lost := d.lossOf(0).lost; c.fault == radio.Drop && lost != 1 {
@@ -92,7 +92,7 @@ func (d *driver) recovered() bool {
 		}
 	}
 	fault := d.radio.Config.Fault
-	return fault == radio.None || fault == radio.Drop || d.ups(0) > 1
+	return fault == radio.None || fault == radio.Drop || fault == radio.Unsolicited || d.ups(0) > 1
 }
 
 // ups is how often a patch was connected.

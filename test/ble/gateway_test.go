@@ -175,7 +175,7 @@ func TestGatewayFaults(t *testing.T) {
 				t.Errorf("restarts = %d, want %d", got, restarts)
 			}
 			for i, p := range r.patients {
-				hit := fault != radio.None && (i == 0 || restarts > 0)
+				hit := fault != radio.None && fault != radio.Unsolicited && (i == 0 || restarts > 0)
 				if n := len(p.gaps); n > 1 || hit != (n == 1) && (!backInTime(fault, r.log()) || i > 0) {
 					t.Errorf("patient %d: gaps %v, want one: %t", i, p.gaps, hit)
 				}

@@ -181,10 +181,10 @@ func (d *rawDialer[C]) scan() (t target, ok bool, err error) {
 
 var errAdapterGone = errors.New("the adapter is gone")
 
-// connect makes a connection with 30 to 50 ms interval and 4 s supervision.
+// connect makes a connection with 30 to 50 ms interval and a supervision timeout of [ble.MaxSilence].
 func (d *rawDialer[C]) connect(t target) (goble.Client, error) {
 	create := &cmd.LECreateConnection{LEScanInterval: scanInterval, LEScanWindow: scanWindow, PeerAddress: t.address,
-		ConnIntervalMin: 0x18, ConnIntervalMax: 0x28, SupervisionTimeout: 0x190}
+		ConnIntervalMin: 0x18, ConnIntervalMax: 0x28, SupervisionTimeout: uint16(ble.MaxSilence / (10 * time.Millisecond))}
 	slices.Reverse(create.PeerAddress[:])
 	if t.random {
 		create.PeerAddressType = 1
@@ -212,7 +212,7 @@ func (d *rawDialer[C]) connect(t target) (goble.Client, error) {
 func (d *rawDialer[C]) awaitConnection(limit time.Duration) (goble.Client, error) {
 	select {
 	case conn := <-d.conns:
-		client, err := gatt.NewClient(conn)
+		client, err := gatt.NewClient(&rawConn{Conn: conn})
 		return &rawClient{client, d.tap.newest()}, err
 	case status := <-d.tap.failed:
 		return nil, hci.ErrCommand(status)

@@ -125,7 +125,7 @@ func TestPresentPatchIsConnectedAtOnce(t *testing.T) {
 		}
 		// 30 to 50 ms between two events, and 4 s without one end a link.
 		want := cmd.LECreateConnection{LEScanInterval: 0x60, LEScanWindow: 0x30, PeerAddressType: 1, PeerAddress: [6]byte{3, 4, 3, 2, 1, 0xc0},
-			ConnIntervalMin: 30 * 4 / 5, ConnIntervalMax: 50 * 4 / 5, SupervisionTimeout: 400}
+			ConnIntervalMin: 30 * 4 / 5, ConnIntervalMax: 50 * 4 / 5, SupervisionTimeout: 1000}
 		if got := c.created[2]; got != want {
 			t.Errorf("got parameters %+v, want %+v", got, want)
 		}
