@@ -111,6 +111,9 @@ func commaIntervals(rows [][][]byte, place int) bool {
 // parseNumber parses a number with a decimal point or comma and optional
 // thousands separators. It returns NaN and true for a marker such as n/a.
 func (c *column) parseNumber(cell []byte) (float64, bool) {
+	if v, ok := parsePlain(cell); ok && !c.grouped {
+		return v, true
+	}
 	var buffer [40]byte
 	if len(cell) == 0 || len(cell) > len(buffer) {
 		return 0, false
@@ -138,6 +141,32 @@ func (c *column) parseNumber(cell []byte) (float64, bool) {
 		return math.NaN(), true
 	}
 	return v, err == nil && !math.IsInf(v, 0)
+}
+
+// parsePlain is the fast path for numbers such as -12 and 0.812. Up to 15 digits and their power of ten
+// are exact in a float64, so the quotient is rounded as [strconv.ParseFloat] rounds it.
+func parsePlain(cell []byte) (v float64, ok bool) {
+	sign, digits, decimals := 1.0, int64(0), 0
+	if len(cell) > 0 && cell[0] == '-' {
+		sign, cell = -1, cell[1:]
+	}
+	if len(cell) == 0 || len(cell) > 15 {
+		return 0, false
+	}
+	for i, c := range cell {
+		switch {
+		case isDigit(c):
+			digits = 10*digits + int64(c-'0')
+		case c == '.' && decimals == 0 && i+1 < len(cell):
+			decimals = len(cell) - 1 - i
+		default:
+			return 0, false
+		}
+	}
+	if v = sign * float64(digits); decimals > 0 {
+		v /= math.Pow10(decimals)
+	}
+	return v, true
 }
 
 func isAbsent(cell []byte) bool {

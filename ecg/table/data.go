@@ -168,6 +168,11 @@ func (t *Table) rowValues(cells [][]byte, c *column) []float64 {
 
 // value returns a row's number or time in a column, or NaN if it has none.
 func (t *Table) value(cells [][]byte, c *column) float64 {
+	if p := c.places[0]; p < len(cells) && len(c.places) == 1 && c.layout == "" && !c.grouped {
+		if v, ok := parsePlain(cells[p]); ok {
+			return v
+		}
+	}
 	all := t.rowValues(cells, c)
 	if len(all) > 1 {
 		t.refuse("column %d holds several numbers in a cell; save one in each row", c.places[0]+1)

@@ -108,11 +108,27 @@ func (l *lines) all(yield func([]byte) bool) {
 			l.refuse("longer than %d bytes", maxLine)
 		case err != nil && !errors.Is(err, io.EOF):
 			l.refuse("%w", err)
-		case !yield(bytes.Trim(bytes.TrimSuffix(line, []byte{l.lineEnd}), " \r\n")):
+		case !yield(trimLine(line)):
 			return
 		}
 	}
 }
+
+// trimLine removes blanks and line ends around a line. [bytes.Trim] takes longer than parsing the line.
+func trimLine(line []byte) []byte {
+	isPadding := func(c byte) bool { return c == '\n' || c == '\r' || c == ' ' }
+	for len(line) > 0 && isPadding(line[len(line)-1]) {
+		line = line[:len(line)-1]
+	}
+	for len(line) > 0 && isPadding(line[0]) {
+		line = line[1:]
+	}
+	return line
+}
+
+// beginsBare reports whether text begins with a digit or a minus sign, as nearly all rows and cells do.
+// Such text needs no trimming, and is neither a title nor a comment.
+func beginsBare(text []byte) bool { return len(text) > 0 && (isDigit(text[0]) || text[0] == '-') }
 
 // refuse records an error in the current line, unless one is already recorded.
 func (l *lines) refuse(format string, args ...any) {
@@ -157,7 +173,11 @@ func split(cells [][]byte, line []byte, separator byte) [][]byte {
 				break
 			}
 		}
-		cells = append(cells, bytes.TrimSpace(bytes.Trim(bytes.TrimSpace(line[:end]), `"'`)))
+		cell := line[:end]
+		if !beginsBare(cell) || !isDigit(cell[end-1]) {
+			cell = bytes.TrimSpace(bytes.Trim(bytes.TrimSpace(cell), `"'`))
+		}
+		cells = append(cells, cell)
 		if end == len(line) {
 			return cells
 		}

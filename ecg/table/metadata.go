@@ -98,6 +98,9 @@ func parseDecimal(text string) float64 {
 type border struct{ blank bool }
 
 func (b *border) startsSection(line []byte) bool {
+	if !b.blank && beginsBare(line) {
+		return false
+	}
 	line = bytes.Trim(line, " ,;|\t")
 	after := b.blank
 	if b.blank = len(line) == 0; b.blank || isNote(line) || !after && line[0] != '[' || numeric(line) {

@@ -52,6 +52,10 @@ func withoutRepeats(lines iter.Seq[[]byte]) iter.Seq[[]byte] {
 
 // masks reports whether the next line repeats one above the data; it then counts as blank.
 func (r *repeats) masks(line []byte) bool {
+	if n := len(line); beginsBare(line) && (isDigit(line[0]) || n > 1 && isDigit(line[1])) {
+		r.blank, r.inData = false, true
+		return false
+	}
 	text, after := bytes.TrimLeft(line, " \t,;|\""), r.blank
 	switch r.blank = len(text) == 0; {
 	case r.blank || isNote(line):

@@ -19,6 +19,9 @@ var summaryWords = strings.Fields(`total totals sum mean average avg median min 
 // summaryLabel returns the word, such as "mean", that begins a summary row, or
 // "" for another line.
 func summaryLabel(line []byte) string {
+	if beginsBare(line) {
+		return ""
+	}
 	line = bytes.TrimLeft(line, " \t,;|\"'")
 	if len(line) > 0 && line[0] >= utf8.RuneSelf {
 		if sign, _ := utf8.DecodeRune(line); strings.ContainsRune("Øø⌀∅Σ∑", sign) && len(bytes.FieldsFunc(line, isSeparator)[0]) == utf8.RuneLen(sign) {
