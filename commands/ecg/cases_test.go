@@ -12,6 +12,7 @@ import (
 	_ "time/tzdata"
 
 	"statnet/internal/cli"
+	"statnet/test/ecgtest"
 	"statnet/test/must"
 )
 
@@ -71,21 +72,24 @@ func TestAwkwardFiles(t *testing.T) {
 	defer func(local *time.Location) { time.Local = local }(time.Local)
 	time.Local = berlin // one file spans the end of its summer time
 	for _, want := range fileCases {
-		t.Run(want.args, func(t *testing.T) {
-			args := strings.Fields(want.args)
-			out, notes, err := execute(append([]string{"hrv", filepath.Join(dir, args[0]), "--output", "json"}, args[1:]...)...)
-			if (err != nil) != want.refused {
-				t.Fatalf("error = %v, want a refusal: %t; standard error: %s", err, want.refused, notes)
-			}
-			if refusal, ok := errors.AsType[*cli.Error](err); ok {
-				notes += refusal.What + "\n" + strings.Join(refusal.After, "\n")
-			} else {
-				want.checkFigures(t, out)
-			}
-			if notes = strings.ReplaceAll(notes, filepath.Join(dir, args[0]), ""); !regexp.MustCompile(want.says).MatchString(notes) {
-				t.Errorf("it says %q, want %q", notes, want.says)
-			}
-		})
+		t.Run(want.args, func(t *testing.T) { want.check(t, "hrv", dir) })
+	}
+}
+
+func (want fileCase) check(t *testing.T, command, dir string) {
+	t.Helper()
+	args := strings.Fields(want.args)
+	out, notes, err := execute(append([]string{command, filepath.Join(dir, args[0]), "--output", "json"}, args[1:]...)...)
+	if (err != nil) != want.refused {
+		t.Fatalf("error = %v, want a refusal: %t; standard error: %s", err, want.refused, notes)
+	}
+	if refusal, ok := errors.AsType[*cli.Error](err); ok {
+		notes += refusal.What + "\n" + strings.Join(refusal.After, "\n")
+	} else if command == "hrv" {
+		want.checkFigures(t, out)
+	}
+	if notes = strings.ReplaceAll(notes, filepath.Join(dir, args[0]), ""); !regexp.MustCompile(want.says).MatchString(notes) {
+		t.Errorf("it says %q, want %q", notes, want.says)
 	}
 }
 
@@ -100,5 +104,29 @@ func (want fileCase) checkFigures(t *testing.T, out string) {
 	}
 	if mean := float64(got.Raw.S1) / float64(n); !counted || !(math.Abs(mean-want.meanMS) <= tolerance) || got.Screening.Pauses != 0 {
 		t.Errorf("from %s: %d beats, %d intervals of %.1f ms, %d pauses; want %+v and no pause", got.From, got.Counts.Detected, n, mean, got.Screening.Pauses, want)
+	}
+}
+
+// These files are generated, too. `ecg events` must accept or refuse them as `ecg hrv` does.
+func TestMisleadingFiles(t *testing.T) {
+	for _, want := range []fileCase{
+		{args: "rr_held.csv", refused: true, says: "rows repeat intervals"},
+		{args: "ecg_zero_tail.csv", beats: 17, meanMS: 777, says: "amplitude.*--unit"},
+		{args: "ecg_comma_value.csv", refused: true, says: "decimal comma"},
+		{args: "ecg_blank_cells.csv", beats: 25, meanMS: 780.5, says: "gaps: 119 samples"},
+		{args: "rr_256ths.csv", intervals: 120, meanMS: 780},
+		{args: "fhir.json", beats: 25, meanMS: 780.5, says: "250 Hz"},
+		{args: "ecg_45hz.txt", refused: true, says: "look like an ECG"},
+		{args: "drift.txt", intervals: 260, meanMS: 2495.4, says: "warning.*nothing declares"},
+		{args: "hrv_summary.csv", refused: true, says: "holds statistics"},
+		{args: "rr_pairs.csv", intervals: 120, meanMS: 780.4},
+		{args: "ecg_wide.csv", beats: 40, meanMS: 500},
+		{args: "ecg_nan_time.csv", beats: 13, meanMS: 780.8},
+	} {
+		for _, command := range []string{"hrv", "events"} {
+			t.Run(command+" "+want.args, func(t *testing.T) {
+				want.check(t, command, filepath.Dir(ecgtest.File(t, "..", "cases", "import", want.args)))
+			})
+		}
 	}
 }

@@ -18,8 +18,12 @@ type verdict struct {
 	facts       table.Facts
 	samples     int64 // of an ECG in a table, with the missing ones
 	rateMilliHz int64
+	heightUV    float64 // of the QRS complexes; without any, the range of a table's samples if it is too small for them
+	unusual     string  // see [plausible.Intervals.Unusual]
+	tail        string  // how much of the end of the series is constant; "" if little is
 
 	short      bool // an ECG is too short to be judged
+	broad      bool // see [plausible.QRS.Possible]
 	flat       bool // all samples of an ECG are equal
 	refuted    bool // the problem outweighs a heading: the numbers are something else, or a quarter of them is unusable
 	outOfRange bool // most intervals are impossible in the chosen unit
@@ -53,7 +57,9 @@ func checkTable(t *table.Table, d depth) (v verdict, err error) {
 	if errors.Is(err, errSettled) {
 		err = nil
 	}
-	v.facts = t.Facts()
+	if v.facts = t.Facts(); v.facts.Contradiction != "" && !v.refuted {
+		v.problem, v.refuted = v.facts.Contradiction, true
+	}
 	if used, passed := v.facts.Used, v.facts.Passed; !v.refuted && passed > maxPassed && 10*passed > used+passed {
 		v.refuted, v.short = 4*passed > used+passed, false
 		v.problem = fmt.Sprintf("only %d of its %d values can be used", used, used+passed)
@@ -73,7 +79,12 @@ func checkIntervals(t *table.Table, d depth) (v verdict, err error) {
 		}
 		return nil
 	})
-	if finding := check.Finding(); finding != plausible.None {
+	if v.unusual = check.Unusual(); check.ConstantTail() > 0 {
+		v.tail = fmt.Sprint(check.ConstantTail(), " intervals")
+	}
+	finding := check.Finding()
+	// The times of the beats outweigh any resemblance to a sampled signal.
+	if finding == plausible.OutOfRange || finding == plausible.Rates || finding != plausible.None && !t.Facts().Timed {
 		v.problem, v.outOfRange = "the intervals "+string(finding), finding == plausible.OutOfRange
 		v.refuted = v.outOfRange || finding == plausible.Complexes
 	}
@@ -83,7 +94,11 @@ func checkIntervals(t *table.Table, d depth) (v verdict, err error) {
 func checkSamples(t *table.Table, d depth) (verdict, error) {
 	qrs, present, missing := plausible.NewQRS(float64(t.RateMilliHz())/1000), int64(0), int64(0)
 	least, most := int32(math.MaxInt32), int32(math.MinInt32)
+	last, changed := int32(0), int64(0)
 	err := t.Runs(func(uv int32) error {
+		if uv != last {
+			last, changed = uv, present
+		}
 		qrs.Add(float64(uv))
 		least, most = min(least, uv), max(most, uv)
 		if present++; d == settled && (qrs.Established() || present > rivalSamples) {
@@ -93,6 +108,14 @@ func checkSamples(t *table.Table, d depth) (verdict, error) {
 	}, func(n int64) error { missing += n; return nil })
 	v := judgeQRS(qrs)
 	v.samples, v.rateMilliHz, v.flat = present+missing, t.RateMilliHz(), least == most
+	if reach := float64(most) - float64(least); v.fits() {
+		v.heightUV = qrs.Height()
+	} else if reach < minHeightUV && !v.short {
+		v.heightUV = reach
+	}
+	if seconds := (present - changed) * 1000 / v.rateMilliHz; seconds >= 2 && !v.flat {
+		v.tail = fmt.Sprint(seconds, " s")
+	}
 	return v, err
 }
 
@@ -108,7 +131,11 @@ func (r *Recording) findQRS(signal int) (verdict, error) {
 	if errors.Is(err, errSettled) {
 		err = nil
 	}
-	return judgeQRS(qrs), err
+	v, s := judgeQRS(qrs), r.ECG.Signals[signal]
+	if v.fits() {
+		v.heightUV = qrs.Height() * 1000 * math.Abs(s.Millivolts(1)-s.Millivolts(0))
+	}
+	return v, err
 }
 
 func judgeQRS(qrs *plausible.QRS) verdict {
@@ -117,6 +144,8 @@ func judgeQRS(qrs *plausible.QRS) verdict {
 		return verdict{}
 	case qrs.TooShort():
 		return verdict{problem: "it is too short to show QRS complexes", short: true}
+	case qrs.Possible():
+		return verdict{problem: noQRS, broad: true}
 	}
 	return verdict{problem: noQRS}
 }
@@ -134,4 +163,20 @@ func (v verdict) warning(reading string) string {
 		text += noQRSCauses
 	}
 	return text
+}
+
+// The heights of QRS complexes beyond which the unit is taken to be wrong, in microvolts.
+const minHeightUV, maxHeightUV = 50, 50_000
+
+// checkAmplitude warns of an amplitude that no ECG has. It scales one that is too large to a millivolt,
+// because the detector would clip it. The samples stay as they are, and so does the digest of an import.
+func (r *Recording) checkAmplitude(heightUV float64) {
+	const text = "an amplitude of %.4g mV is too %s for an ECG, so %s; if the unit is wrong, declare it with --unit"
+	switch mv := heightUV / 1000; {
+	case heightUV > maxHeightUV:
+		r.ECG.Signals[r.Signal].Excess = mv
+		r.Warnings = append(r.Warnings, fmt.Sprintf(text, mv, "large", "it is analysed as 1 mV"))
+	case heightUV > 0 && heightUV < minHeightUV:
+		r.Warnings = append(r.Warnings, fmt.Sprintf(text, mv, "small", "heartbeats may be missed"))
+	}
 }

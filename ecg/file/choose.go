@@ -2,6 +2,7 @@ package file
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -102,8 +103,12 @@ func acceptConfirmed(s *table.Survey, best checked, rivals []table.Candidate) (c
 
 // acceptUnconfirmed handles a reading that fails the check. The user's declaration stands. So does
 // the file's, unless the numbers refute it. A lone flat line needs only a sampling rate, because it
-// cannot be another signal that is mistaken for an ECG.
+// cannot be another signal that is mistaken for an ECG. A lone signal that may have wide complexes is read with a warning.
 func acceptUnconfirmed(s *table.Survey, o table.Options, c checked, rivals []table.Candidate) (checked, error) {
+	if c.broad && c.problem == noQRS && len(rivals) == 0 && (len(s.Columns) == 1 || len(s.Columns) == 2 && c.Confirmed) && c.Basis == table.Guessed {
+		c.warn("nothing declares these numbers as an ECG, and their peaks are wide; they may be a pulse wave or movement")
+		return c, c.question(s)
+	}
 	declared := c.Basis == table.ByUser || c.Basis == table.ByFile && !c.refuted || c.flat && o.RateHz > 0 && len(s.Columns) == 1
 	if !declared || c.outOfRange && (o.Content == "" || o.Unit == "") {
 		reason := fmt.Sprintf("it could be read as %s, but %s", c.Meaning, c.problem)
@@ -136,6 +141,27 @@ func (c *checked) question(s *table.Survey) error {
 		return nil
 	}
 	return s.Doubt(c.facts.Question, c.Candidate)
+}
+
+var errDecimalComma = errors.New("its numbers seem to have a decimal comma, and commas separate its cells too; save it with semicolons or with decimal points")
+
+// splitsNumbers reports whether the reading has only a part of each number. Surplus cells alone prove
+// that only if the check fails and the user has declared nothing.
+func (c *checked) splitsNumbers() bool {
+	return c.facts.Commas == table.SplitNumbers || c.facts.Commas == table.SurplusCells && !c.fits() && !c.short && c.Basis != table.ByUser
+}
+
+// addCautions warns of what is suspect about an accepted reading, but also occurs in true recordings.
+func (c *checked) addCautions() {
+	if c.facts.Commas == table.SurplusCells {
+		c.warn("rows have cells without a heading; if the numbers have a decimal comma, only a part of each is read")
+	}
+	if c.tail != "" {
+		c.warn("the last %s are constant, as if the recorder had lost the signal or padded the file", c.tail)
+	}
+	if c.unusual != "" && c.Basis == table.Guessed && !c.facts.Timed && c.Options.Content == table.RR {
+		c.warn("nothing declares these numbers as RR intervals, and %s; they may be those of another sensor", c.unusual)
+	}
 }
 
 func (c *checked) warn(format string, args ...any) {

@@ -14,6 +14,7 @@ import (
 func (r *Recording) confirmSignal(declared bool) error {
 	v, err := r.findQRS(r.Signal)
 	if err != nil || v.fits() || v.short {
+		r.checkAmplitude(v.heightUV)
 		return err
 	}
 	o, chosen := r.o, r.describeSignal(r.Signal)
@@ -25,6 +26,10 @@ func (r *Recording) confirmSignal(declared bool) error {
 		r.Warnings = append(r.Warnings, fmt.Sprintf("%s is read, and not %s: %s", r.describeSignal(rival), chosen, v.problem))
 		r.Signal = rival
 		r.overruleHeader()
+		if v, err = r.findQRS(rival); err != nil {
+			return err
+		}
+		r.checkAmplitude(v.heightUV)
 		return r.checkSignal()
 	case !declared && !labelled && !named && o.Unit == "":
 		return r.signalDoubt(fmt.Sprintf("record %s: %s is not labelled as an ECG, and %s", r.Name, chosen, v.problem))

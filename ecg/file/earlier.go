@@ -28,19 +28,28 @@ func EarlierECGs(path string, o Options, fits func(samples int64) bool) iter.Seq
 			}
 			return
 		}
-		whole := textPart{path: path, size: math.MaxInt64, fits: fits}
+		info, err := os.Stat(path)
+		if err != nil {
+			return
+		}
+		u := newUnpacker(path, info.Size())
+		onDisk := u.member
+		if !info.Mode().IsRegular() || u.unpack() != nil {
+			u.member = onDisk
+		}
+		whole := textPart{file: u.member, size: math.MaxInt64, fits: fits}
 		if !whole.yieldECGs(o.Options, yield) {
 			return
 		}
 		if size := firstSectionSize(path); size > 0 {
-			textPart{path: path, size: size, fits: fits}.yieldECGs(o.Options, yield)
+			textPart{file: onDisk, size: size, fits: fits}.yieldECGs(o.Options, yield)
 		}
 	}
 }
 
 // textPart is the first size bytes of a text file.
 type textPart struct {
-	path string
+	file *member
 	size int64
 	fits func(samples int64) bool
 }
@@ -53,7 +62,7 @@ const anyRateHz = 250
 func (p textPart) yieldECGs(given table.Options, yield func(*Recording) bool) bool {
 	columns, likely := p.explore(table.Options{Content: table.ECG, Column: given.Column, Unit: given.Unit, RateHz: given.RateHz})
 	for _, c := range likely {
-		if n, ok := p.count(c); ok && !yield(p.recording(c, n)) {
+		if n, ok := p.count(c); ok && !p.yieldReading(c, n, yield) {
 			return false
 		}
 	}
@@ -71,7 +80,7 @@ func (p textPart) yieldECGs(given table.Options, yield func(*Recording) bool) bo
 			if !ok {
 				break // a larger unit has no other number of samples
 			}
-			if !yield(p.recording(all[0], n)) {
+			if !p.yieldReading(all[0], n, yield) {
 				return false
 			}
 		}
@@ -79,13 +88,14 @@ func (p textPart) yieldECGs(given table.Options, yield func(*Recording) bool) bo
 	return true
 }
 
+// yieldReading yields a reading as it is decoded today, and as it was before.
+func (p textPart) yieldReading(c table.Candidate, samples int64, yield func(*Recording) bool) bool {
+	before, differs := c.WithoutThousands()
+	return yield(p.recording(c, samples)) && (!differs || yield(p.recording(before, samples)))
+}
+
 func (p textPart) read(use func(io.Reader) error) error {
-	f, err := os.Open(p.path)
-	if err != nil {
-		return err
-	}
-	defer f.Close()
-	return use(bufio.NewReader(io.LimitReader(f, p.size)))
+	return p.file.use(func(in io.Reader) error { return use(bufio.NewReader(io.LimitReader(in, p.size))) })
 }
 
 // explore returns the columns and the readings for o, if need be at any rate.

@@ -156,7 +156,10 @@ func TestOptionsOverruleEveryHeader(t *testing.T) {
 			r, err := openContent(t, content, tt.o)
 			if err != nil {
 				t.Errorf("%s, %s: %v", format, name, err)
-			} else if c, err := r.ECG.Config(r.Signal, ecg.DefaultTuning()); err != nil || r.Signal != tt.signal || c.RateMilliHz != tt.hz*1000 || c.NanovoltPerCount != tt.nanovolts {
+				continue
+			}
+			r.ECG.Signals[r.Signal].Excess = 0 // the wrong unit makes the amplitude implausible
+			if c, err := r.ECG.Config(r.Signal, ecg.DefaultTuning()); err != nil || r.Signal != tt.signal || c.RateMilliHz != tt.hz*1000 || c.NanovoltPerCount != tt.nanovolts {
 				t.Errorf("%s, %s: signal %d, %d mHz, %d nV, %v; want %+v", format, name, r.Signal, c.RateMilliHz, c.NanovoltPerCount, err, tt)
 			}
 		}

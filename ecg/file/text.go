@@ -29,18 +29,24 @@ func openText(path string, o Options) (*Recording, error) {
 		})
 		return v, err
 	})
-	if _, doubt := err.(*table.Doubt); doubt { // the errors of readTable already name the file
+	_, doubt := err.(*table.Doubt)
+	if (err == nil || doubt) && best.splitsNumbers() {
+		return nil, fmt.Errorf("read %s: %w", path, errDecimalComma)
+	}
+	if doubt { // the errors of readTable already name the file
 		err = fmt.Errorf("read %s: %w", path, err)
 	}
 	if err != nil {
 		return nil, err
 	}
+	best.addCautions()
 	r.reading, r.Facts = best.Candidate, best.facts
 	r.Says = kind + r.Says
 	if best.Options.Content == table.ECG {
 		r.ECG = wfdb.MicrovoltsWithGaps(r.Name, best.rateMilliHz, best.samples, func(sample func(int32) error, gap func(int64) error) error {
 			return r.readTable(r.reading, func(t *table.Table) error { return t.Runs(sample, gap) })
 		})
+		r.checkAmplitude(best.heightUV)
 	}
 	return r, nil
 }

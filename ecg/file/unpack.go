@@ -37,10 +37,7 @@ func Open(path string, o Options) (*Recording, error) {
 	if err != nil || !info.Mode().IsRegular() || info.Size() > maxText || headerOf(o.files, path) != "" {
 		return openPlain(path, o)
 	}
-	u := unpacker{
-		member: &member{path, info.Size(), func() (io.ReadCloser, error) { return os.Open(path) }},
-		limit:  min(anyRatio+maxRatio*info.Size(), maxText),
-	}
+	u := newUnpacker(path, info.Size())
 	if err := u.unpack(); err != nil {
 		return nil, fmt.Errorf("read %s: %w", u.path, err)
 	}
@@ -66,6 +63,13 @@ type unpacker struct {
 	warnings  []string     // for Facts.Warnings
 	otherwise *Unsupported // the explanation if the file turns out to be unreadable
 	askable   bool         // otherwise adds to a doubt with readings, and does not replace it
+}
+
+func newUnpacker(path string, size int64) *unpacker {
+	return &unpacker{
+		member: &member{path, size, func() (io.ReadCloser, error) { return os.Open(path) }},
+		limit:  min(anyRatio+maxRatio*size, maxText),
+	}
 }
 
 // explain returns the most helpful error for a file that was unpacked, but not read.

@@ -15,6 +15,8 @@ const (
 	None       Finding = ""
 	OutOfRange Finding = "lie mostly outside 0.2 to 3 s"
 	Complexes  Finding = "contain QRS complexes, as the samples of an ECG do"
+	SlowECG    Finding = "look like an ECG that is sampled too slowly to be read: a spike recurs every few dozen values"
+	Repeats    Finding = "repeat, as they do if a logger writes the current interval at a fixed rate"
 	Wave       Finding = "rise and fall as smoothly and regularly as the samples of a pulse wave or of respiration"
 	Drift      Finding = "keep their direction for dozens of values, as a counter or a sampled waveform does"
 	Rates      Finding = "are all 60 s divided by a whole number, as values computed from an averaged heart rate are"
@@ -27,6 +29,8 @@ type Intervals struct {
 	count, outside int
 	scales         []scale
 	drift          drift
+	slow           slowECG
+	steps          steps
 	seen           [ecg.MaxRR + 1]bool // by milliseconds
 }
 
@@ -54,8 +58,10 @@ func (c *Intervals) Add(ms int32) {
 		c.outside++
 	} else {
 		c.seen[ms] = true
+		c.steps.add(ms)
 	}
 	c.drift.add(float64(ms))
+	c.slow.add(float64(ms))
 	for i := range c.scales {
 		if s := &c.scales[i]; s.add(float64(ms)) {
 			s.complexes.add(s.hasSampledComplexes())
@@ -69,15 +75,19 @@ func (c *Intervals) Add(ms int32) {
 // cannot make it pass.
 func (c *Intervals) Refuted() bool {
 	for i := range c.scales {
-		if s := &c.scales[i]; max(s.complexes.longest, s.waves.longest) >= refuting {
+		if s := &c.scales[i]; max(s.complexes.longest, s.waves.longest) >= maxRefuting {
 			return true
 		}
 	}
 	return c.drift.furthest > maxAhead
 }
 
-// refuting is the number of consecutive windows of a waveform that refutes a list of any length.
-const refuting = 2
+// maxRefuting is the number of consecutive windows of a waveform that refutes a list of any length.
+const maxRefuting = 6
+
+// refuting returns that number for the list so far. It grows with the list, because the heart rate of
+// a whole day may resemble a waveform for an hour.
+func (s *scale) refuting() int { return min(2+s.complexes.windows*s.perBin/20, maxRefuting) }
 
 // Finding judges the intervals so far.
 func (c *Intervals) Finding() Finding {
@@ -89,9 +99,9 @@ func (c *Intervals) Finding() Finding {
 		if s.oscillates() {
 			s.waves.add(true)
 		}
-		complexes, waves = complexes || s.complexes.holds(refuting), waves || s.waves.holds(refuting)
+		complexes, waves = complexes || s.complexes.holds(s.refuting()), waves || s.waves.holds(s.refuting())
 	}
-	switch {
+	switch _, slow := c.slow.judge(); {
 	case 2*c.outside > c.count:
 		return OutOfRange
 	case complexes:
@@ -102,6 +112,10 @@ func (c *Intervals) Finding() Finding {
 		return Drift
 	case c.fromRates():
 		return Rates
+	case slow:
+		return SlowECG
+	case c.steps.repeat():
+		return Repeats
 	}
 	return None
 }
@@ -119,7 +133,7 @@ const (
 func (w *window) hasSampledComplexes() bool {
 	var jumps []float64
 	k := w.span(halfWidth)
-	for _, d := range w.complexes() {
+	for _, d := range w.complexes(w.deflections) {
 		all := w.bins[d.at]
 		for _, b := range w.bins[d.at-k : d.at+2*k] {
 			all.low, all.high, all.jump = min(all.low, b.low), max(all.high, b.high), max(all.jump, b.jump)

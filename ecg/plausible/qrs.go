@@ -1,6 +1,7 @@
 package plausible
 
 import (
+	"cmp"
 	"math"
 	"slices"
 )
@@ -23,6 +24,10 @@ const (
 type QRS struct {
 	window window
 	tally  tally
+	broad  tally // see [QRS.Possible]
+
+	height float64 // of the complexes in the last window that had some
+	equal  int     // samples that have repeated the last one
 }
 
 // NewQRS returns a check for samples taken at a positive rate.
@@ -30,10 +35,36 @@ func NewQRS(rateHz float64) *QRS { return &QRS{window: newWindow(rateHz)} }
 
 // Add takes the next sample, in any unit. The caller leaves out missing samples.
 func (q *QRS) Add(sample float64) {
-	if !q.Established() && q.window.add(sample) {
-		q.tally.add(len(q.window.complexes()) > 0)
-		q.window.empty()
+	if q.Established() {
+		return
 	}
+	if q.equal++; sample != q.window.last {
+		q.equal = 0
+	}
+	// A constant stretch is padding or a lead that is off, and says nothing about the rest.
+	if w := &q.window; q.equal <= w.perBin*(w.span(minSeconds)+1) && w.add(sample) {
+		height := w.heightOfComplexes()
+		q.tally.add(height > 0)
+		q.broad.add(height > 0 || w.complexes(w.broadDeflections) != nil)
+		q.height = cmp.Or(height, q.height)
+		w.empty()
+	}
+}
+
+// Height returns the typical height of the QRS complexes in the unit of the samples, or 0 without any.
+func (q *QRS) Height() float64 { return cmp.Or(q.height, q.window.heightOfComplexes()) }
+
+// heightOfComplexes returns the median height of narrow or else of wide complexes, or 0 without any.
+func (w *window) heightOfComplexes() float64 {
+	group := w.complexes(w.deflections)
+	if group == nil {
+		group = w.complexes(w.wideDeflections)
+	}
+	var heights []float64
+	for _, d := range group { // the most similar deflections may be the T waves, so the range covers the whole beat
+		heights = append(heights, extent(w.smoothed[max(d.at-w.span(0.5), 0):d.at+w.span(surround)]))
+	}
+	return median(heights)
 }
 
 // establishing is the number of consecutive windows with complexes that settles the check.
@@ -48,10 +79,19 @@ func (q *QRS) TooShort() bool { return q.tally.windows == 0 && q.window.seconds(
 // Found reports whether the samples so far contain QRS complexes.
 func (q *QRS) Found() bool {
 	t := q.tally
-	if len(q.window.complexes()) > 0 {
+	if q.window.heightOfComplexes() > 0 {
 		t.add(true)
 	}
 	return t.holds(establishing)
+}
+
+// Possible reports whether the samples so far contain what may be wide complexes, or another signal.
+func (q *QRS) Possible() bool {
+	t := q.broad
+	if q.window.complexes(q.window.broadDeflections) != nil {
+		t.add(true)
+	}
+	return t.holds(math.MaxInt)
 }
 
 // deflection is a peak of either sign.
@@ -61,12 +101,12 @@ type deflection struct {
 }
 
 // complexes returns the largest group of similar deflections, or nil if they do not recur.
-func (w *window) complexes() (group []deflection) {
+func (w *window) complexes(find func(x []float64) []deflection) (group []deflection) {
 	if w.seconds() < minSeconds {
 		return nil
 	}
 	x, reach := w.smooth(), w.span(surround)
-	all := w.deflections(x)
+	all := find(x)
 	for _, a := range all {
 		similar := slices.DeleteFunc(slices.Clone(all), func(b deflection) bool {
 			return a.height > 2*b.height || b.height > 2*a.height ||

@@ -60,19 +60,25 @@ func sharedFiles(t *testing.T, patterns ...string) (paths []string) {
 	return paths
 }
 
+// intervalsOf returns the intervals between the beats of an annotation file.
+func intervalsOf(t *testing.T, path string) (list []float64) {
+	header, err := wfdb.ReadHeader(strings.TrimSuffix(path, "atr") + "hea")
+	labels, err2 := wfdb.ReadAnnotations(path)
+	if err != nil || err2 != nil {
+		t.Fatal(err, err2)
+	}
+	beats := slices.DeleteFunc(labels, func(a wfdb.Annotation) bool { return !a.IsBeat() })
+	for i := 1; i < len(beats); i++ {
+		list = append(list, float64(beats[i].Sample-beats[i-1].Sample)*1e6/float64(header.RateMilliHz))
+	}
+	return list
+}
+
 // labelledIntervals returns the intervals of the annotated records by the files' names.
 func labelledIntervals(t *testing.T) map[string][]float64 {
 	lists := map[string][]float64{}
 	for _, path := range sharedFiles(t, "ecg/mitdb/*.atr", "ecg/cinc2014/*.atr", "events/mitdb/*.atr", "events/cudb/*.atr") {
-		header, err := wfdb.ReadHeader(strings.TrimSuffix(path, "atr") + "hea")
-		labels, err2 := wfdb.ReadAnnotations(path)
-		if err != nil || err2 != nil {
-			t.Fatal(err, err2)
-		}
-		beats := slices.DeleteFunc(labels, func(a wfdb.Annotation) bool { return !a.IsBeat() })
-		for i := 1; i < len(beats); i++ {
-			lists[path] = append(lists[path], float64(beats[i].Sample-beats[i-1].Sample)*1e6/float64(header.RateMilliHz))
-		}
+		lists[path] = intervalsOf(t, path)
 	}
 	for _, path := range sharedFiles(t, "af/?????.csv") {
 		text, err := os.ReadFile(path)
@@ -126,8 +132,8 @@ func TestSyntheticIntervalsPass(t *testing.T) {
 
 var samplingRates = []float64{100, 130, 250, 500, 1000, 2000}
 
-// excerpts yields parts of the first signal of records, resampled to each of samplingRates in turn.
-func excerpts(t *testing.T, seconds int, patterns []string, yield func(x []float64, rateHz float64)) {
+// excerpts yields parts of the first signal of records, resampled to each of ratesHz in turn.
+func excerpts(t *testing.T, seconds int, ratesHz []float64, patterns []string, yield func(x []float64, rateHz float64)) {
 	turn := 0
 	for _, path := range sharedFiles(t, patterns...) {
 		record, err := wfdb.Open(path)
@@ -137,7 +143,7 @@ func excerpts(t *testing.T, seconds int, patterns []string, yield func(x []float
 		must.OK(t, err)
 		counts = slices.DeleteFunc(counts, func(c int32) bool { return c == wfdb.Missing })
 		for n := seconds * int(from); len(counts) > n+1; counts = counts[max(n, 15*int(from)):] {
-			to := samplingRates[turn%len(samplingRates)]
+			to := ratesHz[turn%len(ratesHz)]
 			turn++
 			yield(series(seconds*int(to), func(i float64) float64 {
 				at := i * from / to
@@ -162,7 +168,7 @@ func TestRecordedECGsAreRecognised(t *testing.T) {
 	} {
 		rates, r := errorRates{}, seeded(1)
 		for _, seconds := range []int{5, 10, 60} {
-			excerpts(t, seconds, set.patterns, func(x []float64, rateHz float64) {
+			excerpts(t, seconds, samplingRates, set.patterns, func(x []float64, rateHz float64) {
 				rates.add(fmt.Sprintf("%s, %2d s: no QRS complexes", set.name, seconds), !hasQRS(x, rateHz))
 				passes := findingOf(asIntervals(r, x)) == plausible.None
 				rates.add(fmt.Sprintf("%s, %2d s: pass as intervals", set.name, seconds), passes)
@@ -179,7 +185,7 @@ func TestRecordedECGsAreRecognised(t *testing.T) {
 func TestRecordedNoiseHasNoQRS(t *testing.T) {
 	rates := errorRates{}
 	for _, seconds := range []int{10, 60} {
-		excerpts(t, seconds, []string{"events/nstdb/ma.hea"}, func(x []float64, rateHz float64) {
+		excerpts(t, seconds, samplingRates, []string{"events/nstdb/ma.hea"}, func(x []float64, rateHz float64) {
 			rates.add(fmt.Sprintf("%d s", seconds), hasQRS(x, rateHz))
 		})
 	}
@@ -205,4 +211,33 @@ func TestSyntheticWaveformsAreRecognised(t *testing.T) {
 		}
 	}
 	rates.check(t, 0.1)
+}
+
+func TestSlowECGsAreNoIntervals(t *testing.T) {
+	rates, r := errorRates{}, seeded(1)
+	excerpts(t, 60, []float64{25, 33, 45, 50, 64, 80}, []string{"ecg/mitdb/*.hea", "events/mitdb/*.hea", "events/polar/*.hea"}, func(x []float64, rateHz float64) {
+		c := checkOf(asIntervals(r, x))
+		rates.add("pass as intervals", c.Finding() == plausible.None)
+		rates.add("pass, and are not unusual", c.Finding() == plausible.None && c.Unusual() == "")
+	})
+	rates.check(t, 0.3)
+}
+
+func TestDaysOfIntervalsPass(t *testing.T) {
+	rates, unusual := errorRates{}, errorRates{}
+	for _, path := range sharedFiles(t, "atrial/ltafdb/24.atr", "atrial/ltafdb/*.atr")[choose(0, 1):] {
+		list := intervalsOf(t, path)
+		if got := findingOf(list); got != plausible.None {
+			t.Errorf("%s: the intervals %s", path, got)
+		}
+		for _, n := range []int{100, 1000} {
+			for part := range slices.Chunk(list[:choose(10_000, len(list))], n) {
+				c, class := checkOf(part), fmt.Sprintf("%4d intervals", n)
+				rates.add(class, c.Finding() != plausible.None)
+				unusual.add(class+" are unusual", c.Unusual() != "")
+			}
+		}
+	}
+	rates.check(t, 0.005)
+	unusual.check(t, 0.1)
 }

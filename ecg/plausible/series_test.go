@@ -161,12 +161,14 @@ func asIntervals(r *rand.Rand, x []float64) []float64 {
 	return series(len(x), func(i float64) float64 { return offset + gain*(x[int(i)]-centre) })
 }
 
-func findingOf(x []float64) plausible.Finding {
+func findingOf(x []float64) plausible.Finding { return checkOf(x).Finding() }
+
+func checkOf(x []float64) *plausible.Intervals {
 	c := plausible.NewIntervals()
 	for _, v := range x {
 		c.Add(int32(math.Round(v)))
 	}
-	return c.Finding()
+	return c
 }
 
 func hasQRS(x []float64, rateHz float64) bool {

@@ -65,6 +65,7 @@ func (t *Table) intervals(p *placer, yield func(interval) bool) {
 		times = &t.values
 	}
 	var held interval // one that the next row may flag
+	var at int64
 	for cells := range t.data {
 		if cells == nil {
 			p.cut = true
@@ -74,8 +75,8 @@ func (t *Table) intervals(p *placer, yield func(interval) bool) {
 			t.refuseHeading(cells)
 			t.refuse("more cells than in the lines before; perhaps a decimal comma between commas")
 		}
-		var at int64
-		if times != nil {
+		untimed := t.times != nil && p.rows > 0 && hasCell(cells, t.times.places[0]) && !t.hasTime(cells)
+		if times != nil && !untimed {
 			at = int64(t.time(cells, times))
 		}
 		p.cut, p.flag = p.cut || t.cut || t.timeline.jumped, t.flagged
@@ -90,7 +91,14 @@ func (t *Table) intervals(p *placer, yield func(interval) bool) {
 			if t.err != nil {
 				return
 			}
-			x := p.place(interval{at: at, rr: int64(math.Round(ns))})
+			x := interval{at: at, rr: int64(math.Round(ns))}
+			if untimed { // it follows the interval before
+				if x.at = t.balance.last.at + max(x.rr/1000, 1); t.clock == timesBegin {
+					x.at = t.balance.last.at + max(t.balance.last.rr/1000, 1)
+				}
+			}
+			t.balance.add(x)
+			x = p.place(x)
 			if t.clock == timesBegin && len(t.gapFlags) > 0 {
 				if x, held = held.before(x, t.flagged), x; p.rows == 1 {
 					continue

@@ -27,7 +27,8 @@ func (s *section) findReadings(o Options) {
 		s.applySignal(o)
 	}
 	for i := range s.candidates {
-		if r := &s.candidates[i]; o.RateHz > 0 && r.rateHz == 0 {
+		r := &s.candidates[i]
+		if r.commas = s.findCommas(&r.values); o.RateHz > 0 && r.rateHz == 0 {
 			r.remark("the sampling rate of %.6g Hz is not used, because the numbers are read as %s", o.RateHz, r.values.unit.spelt())
 		}
 	}
@@ -78,8 +79,9 @@ func (s *section) readings(picked []*column, joined bool, o Options) (all []read
 		all = readColumns(columns, h, true)
 	}
 	sampled := sync.OnceValue(func() bool { return holdSamples(h.measured) })
+	summarised := sync.OnceValue(func() bool { return holdStatistics(h.measured) })
 	for i := range all {
-		all[i].questionIntervals(h, sampled)
+		all[i].questionIntervals(h, sampled, summarised)
 	}
 	slices.SortStableFunc(all, func(a, b reading) int { return slices.Compare(b.sortKey(h), a.sortKey(h)) })
 	return all

@@ -39,7 +39,7 @@ func (c *column) isDate(u unit) bool {
 // the steps are more even than a heart's, one in which they are dates.
 func (c *column) inferTimeUnit(rr *column) {
 	if c.unit == "" {
-		typical, best := c.step()/(quantile(sorted(rr.sample), 0.5)*rr.scale), math.Inf(1)
+		typical, best := c.meanStep()/(quantile(sorted(rr.sample), 0.5)*rr.scale), math.Inf(1)
 		for _, u := range []unit{"s", "ms", "us", "ns", "d"} {
 			off := math.Abs(math.Log(typical * unitSize[u]))
 			if c.isDate(u) && c.hasEvenSteps() {
@@ -50,19 +50,38 @@ func (c *column) inferTimeUnit(rr *column) {
 			}
 		}
 	}
-	c.scale = unitSize[c.unit]
+	c.scale = c.unit.size()
 }
+
+// meanStep returns the median of the positive steps after averaging a few of them, so that neither
+// gaps nor bursts of messages distort it.
+func (c *column) meanStep() float64 {
+	steps := slices.DeleteFunc(c.steps(), func(d float64) bool { return d <= 0 })
+	var means []float64
+	for some := range slices.Chunk(steps, min(len(steps)/5+1, 16)) {
+		sum := 0.0
+		for _, d := range some {
+			sum += d
+		}
+		means = append(means, sum/float64(len(some)))
+	}
+	return quantile(sorted(means), 0.49)
+}
+
+// burst is the time within which messages count as having arrived together, in nanoseconds. It is
+// shorter than any interval.
+const burst = 190e6
 
 // filledBy returns the share of time steps that match, within a factor of two,
 // the sum of the intervals since the previous timestamp, and the number of
-// steps.
-func (c *column) filledBy(rr *column) (share float64, steps int) {
+// steps. Timestamps at most together nanoseconds apart count as one.
+func (c *column) filledBy(rr *column, together float64) (share float64, steps int) {
 	last, sum, filled := math.NaN(), 0.0, 0
 	for i, at := range c.sample {
 		if v := rr.sample[i] * rr.scale; v == v {
 			sum += v
 		}
-		if at != at || i+1 < len(c.sample) && c.sample[i+1] == at {
+		if at != at || i+1 < len(c.sample) && math.Abs(c.sample[i+1]-at)*c.scale <= together {
 			continue // more came with it
 		}
 		if d := (at - last) * c.scale; d == d && sum > 0 {
@@ -207,6 +226,15 @@ func (t *Table) dated() bool { return t.times != nil && t.times.isDate(t.times.u
 // of day without a date, or dates in a list that is to begin at startUs.
 func (t *Table) rebased(startUs int64) bool {
 	return t.times != nil && (t.dated() && startUs != 0 || !t.dated() && (t.times.layout != "" || t.times.unit == "d"))
+}
+
+// hasTime reports whether a row's cell in the column of times is neither empty nor a marker such as NaN.
+func (t *Table) hasTime(cells [][]byte) bool {
+	if t.times == nil || !hasCell(cells, t.times.places[0]) {
+		return false
+	}
+	cell := cells[t.times.places[0]]
+	return isDigit(cell[len(cell)-1]) || !isAbsent(cell)
 }
 
 // time reads a row's time in whole microseconds from a column of times.

@@ -20,6 +20,7 @@ type column struct {
 	scale    float64 // nanoseconds or microvolts of 1
 	perCount float64 // microvolts, if the numbers are those of a converter
 	grouped  bool    // 1,012 is a thousand and twelve
+	signed   bool    // as grouped, for samples of either sign; see [Candidate.WithoutThousands]
 	commas   bool    // commas stand between the numbers of a cell
 	setBack  bool    // its clock goes back by an hour in the first rows
 	layout   string  // times as text, in microseconds; "" for numbers
@@ -170,7 +171,7 @@ func parsePlain(cell []byte) (v float64, ok bool) {
 }
 
 func isAbsent(cell []byte) bool {
-	return slices.Contains([]string{"nan", "n/a", "na", "null", "none", "-", "--", "?"}, strings.ToLower(string(cell)))
+	return slices.Contains([]string{"nan", "nat", "n/a", "na", "null", "none", "-", "--", "?"}, strings.ToLower(string(cell)))
 }
 
 // Layouts of textual timestamps. Those in which day and month are ambiguous do
@@ -238,7 +239,8 @@ func numeric(cell []byte) bool {
 // parseColumn returns the column formed by the cells of rows at the given
 // places.
 func parseColumn(rows [][][]byte, places ...int) *column {
-	c := &column{places: places, grouped: hasThousandsSeparators(rows, places[0]), commas: commaLists(rows, places[0])}
+	c := &column{places: places, grouped: hasThousandsSeparators(rows, places[0], ""), commas: commaLists(rows, places[0])}
+	c.signed = !c.grouped && hasThousandsSeparators(rows, places[0], "-−+")
 	var clock timeline
 	for i, row := range rows {
 		if p := places[0]; c.layout == "" && p < len(row) {
@@ -267,17 +269,19 @@ func parseColumn(rows [][][]byte, places ...int) *column {
 
 var group, small = regexp.MustCompile(`^[1-9][0-9]{0,2}([.,][0-9]{3})+$`), regexp.MustCompile(`^[0-9]{1,3}$`)
 
-// hasThousandsSeparators distinguishes 1,012 after 998 from 1.012 after 0.998.
-func hasThousandsSeparators(rows [][][]byte, place int) bool {
+// hasThousandsSeparators distinguishes 1,012 after 998 from 1.012 after 0.998. A number may begin with
+// one of signs.
+func hasThousandsSeparators(rows [][][]byte, place int, signs string) bool {
 	hundreds := false
 	for _, row := range rows {
-		if !hasCell(row, place) || group.Match(row[place]) {
+		if !hasCell(row, place) {
 			continue
 		}
-		if !small.Match(row[place]) {
+		cell := bytes.TrimLeft(row[place], signs)
+		if !small.Match(cell) && !group.Match(cell) {
 			return false
 		}
-		hundreds = hundreds || len(row[place]) == 3
+		hundreds = hundreds || len(cell) == 3
 	}
 	return hundreds
 }

@@ -17,6 +17,7 @@ type cursor struct {
 	used   int // numbers delivered
 	unused int // numbers passed over
 	absent int // those of them that are zero or empty, which marks a missing interval
+	empty  int // samples whose cell is empty or a marker such as NaN
 	gaps   int // places where beats are missing
 	end    int // line where another section begins, 0 without
 
@@ -24,6 +25,7 @@ type cursor struct {
 	flagged   bool      // a column says so
 	lastFlags []float64 // of the row before, for each of gapFlags
 	timeline  timeline
+	balance   balance
 
 	start time.Time // see Facts
 
@@ -36,6 +38,7 @@ type row struct {
 	text    []byte // valid until the next row
 	cells   [][]byte
 	line    int
+	blanks  int  // empty lines above it that were skipped
 	restart bool // it is a repeated heading
 }
 
@@ -58,6 +61,9 @@ func (t *Table) data(yield func([][]byte) bool) {
 			if !t.admits(r.cells) {
 				continue
 			}
+			if t.rows > 0 && !restart {
+				t.reportBlanks(r)
+			}
 			before, after := t.readGapFlags(r.cells)
 			t.rows, t.flagged, t.cut = t.rows+1, flagged || before, flagged || before || restart
 			restart, flagged = false, after
@@ -71,11 +77,20 @@ func (t *Table) data(yield func([][]byte) bool) {
 	}
 }
 
+// reportBlanks warns of empty lines above a row that may stand for missing values, unless times show
+// whether they do. A single one is layout in a list of intervals, and in a file with one after each row.
+func (t *Table) reportBlanks(r row) {
+	if t.times == nil && t.kind != asTimes && (r.blanks > 1 || r.blanks == 1 && !t.spaced && !t.Intervals()) {
+		t.warn("empty lines were skipped, first %d above %s; if values are missing there, write NaN in their place, or all later heartbeats are too early", r.blanks, t.where(r.line))
+	}
+}
+
 // inSection yields the rows of the chosen section in the order of the file.
 func (t *Table) inSection(yield func(row) bool) {
 	var cells [][]byte
 	var b border
 	var above preamble
+	blanks := 0
 	for line := range t.all {
 		r := row{line: t.line}
 		if t.line < t.first {
@@ -90,8 +105,11 @@ func (t *Table) inSection(yield func(row) bool) {
 			t.end = t.line
 			return
 		case !isNote(line) && !blank(cells):
-			r.text, r.cells = line, cells
+			r.text, r.cells, r.blanks, blanks = line, cells, blanks, 0
 		case !r.restart && !isGap(line) && (isNote(line) || t.Intervals() || t.separator != 0 || t.spaced):
+			if !isNote(line) {
+				blanks++
+			}
 			continue
 		}
 		if !yield(r) {

@@ -27,8 +27,11 @@ func meaningOf(cell []byte) (role, unit) {
 	case (r == unknown || r == isECG) && !u.seconds() && namesOtherSignal(parts):
 		r = isOther
 	}
-	switch {
-	case r == isOther || r == isECG || r == isTime:
+	switch part := fractionIn(string(cell)); {
+	case r == isOther || r == isECG:
+	case part != "":
+		u = part
+	case r == isTime:
 	case slices.ContainsFunc(parts, func(w string) bool { return w == "1024" || w == "1024s" || strings.HasPrefix(w, "1024th") }):
 		u = ticks
 	case r == isInterval && u == "" && hasWord(parts, "samples smp"):

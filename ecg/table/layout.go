@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"errors"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -18,6 +19,7 @@ type layout struct {
 	reversed  bool   // the newest row is the first
 	place     int    // of a report with several sections: a line of this one
 	title     int    // a line between heading and data that may be a row with a fault
+	dropped   bool   // that line resembles a value
 	chosen    bool   // the user has named the column or the section
 	elsewhere int    // rows of other sections that could be read as well
 	question  string // why the choice of this section needs the user
@@ -33,6 +35,9 @@ var (
 	errEmpty     = errors.New("the file is empty")
 	errNoNumbers = errors.New("no column of numbers in it")
 )
+
+// mayBeValue matches a line with a digit of any script, a spreadsheet's error or an infinity.
+var mayBeValue = regexp.MustCompile(`(?i)\p{Nd}|^#|^\W*inf(inity)?\b`)
 
 // section is one table of a file, and the ways to read it.
 type section struct {
@@ -80,7 +85,7 @@ func readSection(x *excerpt, before metadata, o Options) (*section, error) {
 		s.width = len(rows[first-1])
 	}
 	if headed && !slices.ContainsFunc(rows[first-1], func(c []byte) bool { r, u := meaningOf(c); return r != unknown || u != "" }) {
-		s.title = numbers[first-1]
+		s.title, s.dropped = numbers[first-1], mayBeValue.Match(texts[first-1])
 	}
 	if texts[0][0] == '[' {
 		s.caption = strings.Trim(string(texts[0]), "[]: ,;|\t")

@@ -50,13 +50,17 @@ func parseMetadata(a metadata, lines [][]byte) metadata {
 			continue
 		}
 		value, key := words([]byte(cells[len(cells)-1])), strings.ToLower(cells[0])
+		namesUnit := strings.Contains(key, "unit") || strings.Contains(key, "einheit")
+		if namesUnit && !a.unit.volts() {
+			a.unit = cmp.Or(fractionIn(line), a.unit)
+		}
 		if len(value) != 1 || len(value[0]) < 2 && len(cells) == 1 {
 			continue
 		}
 		if len(cells) > 1 && hasWord(words([]byte(key)), "label labels signal channel sensor") {
 			a.ecg = hasWord(value, "ecg ekg")
 		}
-		if u := spellings[value[0]]; u.volts() || u != "" && (strings.Contains(key, "unit") || strings.Contains(key, "einheit")) {
+		if u := spellings[value[0]]; u.volts() || u != "" && namesUnit {
 			a.unit = u
 		}
 	}

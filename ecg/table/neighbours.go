@@ -10,18 +10,22 @@ import (
 // questionIntervals requires the user's confirmation for intervals that their
 // heading or neighbouring columns contradict. The check of the whole file
 // cannot detect this, because it sees only one series.
-func (r *reading) questionIntervals(h hints, sampled func() bool) {
+func (r *reading) questionIntervals(h hints, sampled, summarised func() bool) {
 	c := &r.values
 	switch guessed := !r.labelled && !r.confirmed; {
 	case r.kind != asIntervals || h.chosen || !r.fits:
 	case !h.declares() && namesStatistic(c.stem):
-		r.requireConfirmation("column %d: its heading names a statistic of intervals, and not single intervals", r.column())
+		r.requireConfirmation("column %d: its heading says that the table holds statistics of intervals, and not single intervals", r.column())
+	case guessed && !h.declares() && summarised():
+		r.requireConfirmation("column %d: the table holds statistics of intervals, and not single intervals", r.column())
 	case !r.labelled && len(h.measured) > 0 && len(c.steps()) >= 4 && c.rises():
 		r.requireConfirmation("column %d: its numbers never fall, unlike those of another column", r.column())
 	case guessed && c.stepsEvenly() && !h.declares():
 		r.requireConfirmation("column %d: its numbers change by equal steps, as a counter does", r.column())
 	case guessed && !h.declares() && len(h.measured) > 1 && sampled():
 		r.requireConfirmation("column %d: its numbers lie in the range of intervals, but the table holds sampled signals", r.column())
+	case !r.confirmed && !h.declares() && summarised():
+		r.remark("the table holds statistics of intervals; if each row describes a whole recording, column %d holds no single intervals", r.column())
 	}
 }
 
@@ -29,7 +33,18 @@ func (r *reading) questionIntervals(h hints, sampled func() bool) {
 // "rr_avg" do.
 func namesStatistic(heading string) bool {
 	parts := words(camelCase.ReplaceAll([]byte(heading), []byte("$1 $2")))
-	return hasWord(parts, "mean avg average median std sd rms") || len(parts) > 1 && hasWord(parts[:1], "min max")
+	return hasWord(parts, statistics) || hasWord(words([]byte(heading)), statistics) || len(parts) > 1 && hasWord(parts[:1], "min")
+}
+
+// statistics are words that name a statistic in a heading.
+const statistics = `mean avg average median std stdev sd rms range iqr mad variance percentile max maximum minimum mittelwert moyenne
+	meanrr meannn avnn sdnn sdrr sdann sdsd rmssd pnn pnni tinn vlf lf`
+
+// holdStatistics reports whether several columns are headed as statistics, as in a table of HRV results.
+func holdStatistics(columns []*column) bool {
+	names := func(c *column) bool { return namesStatistic(c.stem) }
+	first := slices.IndexFunc(columns, names)
+	return first >= 0 && slices.ContainsFunc(columns[first+1:], names)
 }
 
 // stepsEvenly reports whether five or more numbers rise or fall by a constant

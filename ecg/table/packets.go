@@ -25,7 +25,7 @@ func (t *Table) readPackets(out *signal) {
 			continue
 		}
 		values, at := t.packet(cells), math.NaN()
-		if t.times != nil && hasCell(cells, t.times.places[0]) {
+		if t.hasTime(cells) {
 			at = t.sampleTime(cells)
 		}
 		if at < last {

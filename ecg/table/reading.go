@@ -29,7 +29,7 @@ const (
 // ErrRate reports numbers that need a sampling rate which the file does not have.
 var ErrRate = errors.New("the samples of an ECG need their sampling rate")
 
-const heartRates = "column %d: its numbers look like heart rates; the intervals between the beats are needed"
+const heartRates = "column %d: its numbers look like heart rates; the intervals between the beats are needed (if they count fractions of a second, declare the unit samples and their rate)"
 
 // reading is one way to read a table.
 type reading struct {
@@ -42,6 +42,7 @@ type reading struct {
 	labelled  bool // the file says that the numbers are of this kind
 	fits      bool // the numbers lie in the range of this kind
 	confirmed bool // the times beside them agree
+	commas    Commas
 	why       []string
 	remarks   []string // warnings for the user
 
@@ -267,7 +268,10 @@ func (r *reading) compareWithTimes(h hints) {
 	c, t := &r.values, r.times
 	t.inferTimeUnit(c)
 	r.clock = t.clockOf(c)
-	filled, steps := t.filledBy(c)
+	filled, steps := t.filledBy(c, 0)
+	if share, bursts := t.filledBy(c, burst); bursts >= 3 {
+		filled = max(filled, share)
+	}
 	apart := time.Duration(t.step() * t.scale)
 	switch r.confirmed = r.observe(filled >= 0.5, "they fill the times beside them"); {
 	case r.confirmed:
@@ -277,6 +281,8 @@ func (r *reading) compareWithTimes(h hints) {
 		r.doubt = fmt.Errorf("column %d: its numbers neither vary nor fill the times beside them, as intervals between heartbeats do", r.column())
 	case steps >= 5 && apart >= time.Minute:
 		r.refuse("column %d: one number every %s is an average, not a single heartbeat", r.column(), apart.Round(time.Second/10))
+	case steps >= 5 && float64(apart) < quantile(sorted(c.sample), 0.5)*c.scale/2:
+		r.requireConfirmation("column %d: one number in %s is more than one for each heartbeat, so the rows repeat intervals or hold a sampled signal", r.column(), apart.Round(time.Millisecond))
 	case steps >= 5:
 		r.requireConfirmation("column %d: one number in %s is perhaps an average, and no heartbeat", r.column(), apart.Round(time.Second/10))
 	}
@@ -316,7 +322,7 @@ func (r *reading) findRate(h hints) {
 	timed, other := 0.0, 0.0
 	if t := r.times; t != nil {
 		if timed = t.rate(); timed == 0 && r.labelled && t.unit.seconds() && t.hasEvenSteps() && quantile(sorted(t.steps()), 0) > 0 {
-			other = 1e9 / (t.step() * unitSize[t.unit]) // outside the rates that are read
+			other = 1e9 / (t.step() * t.unit.size()) // outside the rates that are read
 		}
 	}
 	r.rateHz = cmp.Or(h.RateHz, timed, h.above.rateHz, other)

@@ -45,8 +45,8 @@ func (t *Table) readSamples(out *signal) {
 	}
 	defer out.endFlags()
 	for cells := range t.data {
-		v, n := t.value(cells, &t.values), 0.0
-		if t.times != nil && hasCell(cells, t.times.places[0]) { // else its time is that of the row above
+		v, n := t.sampleValue(cells), 0.0
+		if t.hasTime(cells) { // else its time is that of the row above
 			at := t.sampleTime(cells)
 			if at < p.last-1e6 {
 				t.warn("the time goes backwards at %s; the samples were joined without a gap", t.where(t.line))
@@ -69,6 +69,17 @@ func (t *Table) readSamples(out *signal) {
 	}
 }
 
+// sampleValue reads a row's sample. Among whole numbers, -1,012 is a whole number too.
+func (t *Table) sampleValue(cells [][]byte) float64 {
+	v, p := t.value(cells, &t.values), t.values.places[0]
+	if size := math.Abs(v); t.values.signed && size >= 1 && size < 1000 {
+		if i := len(cells[p]) - 4; i > 0 && (cells[p][i] == ',' || cells[p][i] == '.') {
+			return math.Round(1000 * v)
+		}
+	}
+	return v
+}
+
 // sampleTime reads a row's time. The first one is the start of the ECG.
 func (t *Table) sampleTime(cells [][]byte) float64 {
 	first := !t.timeline.started
@@ -85,6 +96,7 @@ type signal struct {
 	sample func(int32) error
 	gap    func(int64) error
 	absent int64   // samples since the last one; at the end of a file they are none
+	empty  int     // those of them that have a row
 	lost   float64 // samples without rows, in all
 
 	flagged int     // rows in a row that are flagged, although no time is missing
@@ -115,11 +127,12 @@ func (s *signal) put(v float64) {
 	t := s.t
 	switch uv := v * t.values.scale; {
 	case math.Abs(uv) > 1e9:
-		t.refuse("column %d holds no ECG: more than 1000 V", t.values.places[0]+1)
+		t.refuse("column %d holds no ECG: an amplitude of more than 1000 V; if the unit is wrong, declare it with --unit", t.values.places[0]+1)
 	case math.IsNaN(uv):
-		s.absent++
+		s.absent, s.empty = s.absent+1, s.empty+1
 	case t.err == nil:
 		if s.absent > 0 {
+			t.empty, s.empty = t.empty+s.empty, 0
 			t.err, s.absent = s.gap(s.absent), 0
 		}
 		if t.used++; t.err == nil {

@@ -126,10 +126,17 @@ func (s *series) inCell(line, heading []byte, cut bool) (name []byte, ok bool) {
 		return nil, s.separator != 0
 	}
 	names, cells, place := split(nil, heading, outer), split(nil, line, outer), len(split(nil, line[:from], outer))-1
+	beside := map[string]string{}
 	for i := range min(len(names), len(cells)) {
+		if i != place {
+			beside[string(names[i])] = string(cells[i])
+		}
 		if fact := fmt.Appendf(nil, "%s: %s\n", names[i], cells[i]); i != place && len(fact) < 200 && parseMetadata(metadata{}, [][]byte{fact}) != (metadata{}) {
 			name = append(name, fact...)
 		}
+	}
+	if beside["period"] != "" && beside["dimensions"] == "1" { // FHIR's SampledData with one lead
+		name = fmt.Appendf(name, "# %s ms/sample\n", beside["period"])
 	}
 	// Any other is an ordinary row, whose time counts.
 	ok = s.separator != 0 && (cut || len(name) > 0 || s.separator == ',')

@@ -62,6 +62,10 @@ type Facts struct {
 	Used, Passed int    // numbers of the chosen series that were used, and that were passed over
 	Question     string // why the file, read to its end, needs the user's decision; "" if it does not
 
+	Timed         bool   // the intervals equal the steps of the times beside them, so they are not samples
+	Contradiction string // what the rest of the table says against the reading, as a clause; "" if nothing
+	Commas        Commas // whether decimal commas were taken for separators
+
 	Warnings []string // to be shown to the user
 }
 
@@ -74,7 +78,14 @@ func (t *Table) Facts() Facts {
 	if f.Question = t.question; !t.chosen && t.elsewhere > 0 {
 		f.warn("only the section with line %d is read; other sections with %s could be read as well", t.first, plural(t.elsewhere, "row"))
 	}
+	if f.Commas = t.commas; t.empty > 0 {
+		f.warn("empty cells are read as gaps: %s, or %.3g s", plural(t.empty, "sample"), float64(t.empty)/t.rateHz)
+	}
+	if t.dropped {
+		f.warn("%s was skipped as a title, but may be the first row", t.where(t.title))
+	}
 	t.reportLabels(&f)
+	t.reportBalance(&f)
 	return f
 }
 

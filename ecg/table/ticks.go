@@ -2,7 +2,9 @@ package table
 
 import (
 	"math"
+	"regexp"
 	"slices"
+	"strings"
 )
 
 // Units of intervals that count the ticks of a device's clock.
@@ -11,20 +13,32 @@ const (
 	counts unit = "samples" // at the sampling rate
 )
 
+// fraction matches "s/256", "1/256 s", "[1/256]" and "256ths".
+var fraction = regexp.MustCompile(`(?i)(?:^|[^a-z0-9])(?:s(?:e[ck][a-z]*)? ?/ ?([1-9]\d{1,5})\b|1 ?[/_] ?([1-9]\d{1,5})[ _]?(?:s\b|se[ck]|th)|[\[(]1/([1-9]\d{1,5})[\])]|([1-9]\d{1,5})ths)`)
+
+// fractionIn returns the fraction of a second that text names as a unit, or "".
+func fractionIn(text string) unit {
+	m := fraction.FindStringSubmatch(text)
+	if m == nil {
+		return ""
+	}
+	return unit("1/" + strings.Join(m[1:], "") + "s")
+}
+
 // size returns the nanoseconds or microvolts of a unit, and 0 if a rate decides them.
 func (u unit) size() float64 {
-	if u == ticks {
-		return 1e9 / 1024
+	if n, ok := strings.CutPrefix(string(u), "1/"); ok {
+		return 1e9 / parseDecimal(strings.TrimSuffix(n, "s"))
 	}
 	return unitSize[u]
 }
 
 // spelt returns the name of a unit in a sentence.
 func (u unit) spelt() string {
-	switch u {
-	case ticks:
-		return "1/1024 s"
-	case counts:
+	switch {
+	case strings.HasPrefix(string(u), "1/"):
+		return strings.TrimSuffix(string(u), "s") + " s"
+	case u == counts:
 		return "samples"
 	}
 	return u.name()

@@ -21,6 +21,7 @@ type Signal struct {
 	RateMilliHz int64   // 0: that of the record's frames, times PerFrame
 	Gain        float64 // counts per unit; negative for an inverted lead
 	Inverted    bool    // inverted despite a positive gain, which stored digests of EDF files require
+	Excess      float64 // the factor by which Gain and Units overstate the voltage; 0 if they are plausible
 	Units       string  // "mV", "uV", or what is no voltage
 	Baseline    int32   // count at 0 V
 	ADCRes      int     // bits; 0 unknown

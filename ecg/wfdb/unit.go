@@ -47,7 +47,10 @@ func (s Signal) resolution() (nv int64, shift int, ok bool) {
 	if bits == 0 && (s.Format == 24 || s.Format == 32) {
 		bits = s.Format
 	}
-	if step < 0.5 && math.Ldexp(step, bits) >= 1e6 {
+	if s.Excess > 0 {
+		step /= s.Excess
+	}
+	if step > 0 && step < 0.5 && (s.Excess > 0 || math.Ldexp(step, bits) >= 1e6) {
 		for ; step < 250; step *= 2 {
 			shift++
 		}
