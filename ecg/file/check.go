@@ -18,9 +18,10 @@ type verdict struct {
 	facts       table.Facts
 	samples     int64 // of an ECG in a table, with the missing ones
 	rateMilliHz int64
-	heightUV    float64 // of the QRS complexes; without any, the range of a table's samples if it is too small for them
-	unusual     string  // see [plausible.Intervals.Unusual]
-	tail        string  // how much of the end of the series is constant; "" if little is
+	cache       *sampleCache // nil if the table is streamed
+	heightUV    float64      // of the QRS complexes; without any, the range of a table's samples if it is too small for them
+	unusual     string       // see [plausible.Intervals.Unusual]
+	tail        string       // how much of the end of the series is constant; "" if little is
 
 	short      bool // an ECG is too short to be judged
 	broad      bool // see [plausible.QRS.Possible]
@@ -47,12 +48,13 @@ const (
 // which costs a pass over the text: several minutes at the usual rates.
 const rivalSamples = 1 << 17
 
-// checkTable reads a table and judges it.
-func checkTable(t *table.Table, d depth) (v verdict, err error) {
+// checkTable reads a table and judges it. It adds the samples of an ECG to cache.
+func checkTable(t *table.Table, d depth, cache *sampleCache) (v verdict, err error) {
 	if t.Intervals() {
 		v, err = checkIntervals(t, d)
 	} else {
-		v, err = checkSamples(t, d)
+		v, err = checkSamples(t, d, cache)
+		v.cache = cache
 	}
 	if errors.Is(err, errSettled) {
 		err = nil
@@ -91,12 +93,12 @@ func checkIntervals(t *table.Table, d depth) (v verdict, err error) {
 	return v, err
 }
 
-func checkSamples(t *table.Table, d depth) (verdict, error) {
+func checkSamples(t *table.Table, d depth, cache *sampleCache) (verdict, error) {
 	qrs, present, missing := plausible.NewQRS(float64(t.RateMilliHz())/1000), int64(0), int64(0)
 	least, most := int32(math.MaxInt32), int32(math.MinInt32)
 	last, changed := int32(0), int64(0)
 	err := t.Runs(func(uv int32) error {
-		if uv != last {
+		if cache.addSample(uv); uv != last {
 			last, changed = uv, present
 		}
 		qrs.Add(float64(uv))
@@ -105,7 +107,7 @@ func checkSamples(t *table.Table, d depth) (verdict, error) {
 			return errSettled
 		}
 		return nil
-	}, func(n int64) error { missing += n; return nil })
+	}, func(n int64) error { cache.addGap(n); missing += n; return nil })
 	v := judgeQRS(qrs)
 	v.samples, v.rateMilliHz, v.flat = present+missing, t.RateMilliHz(), least == most
 	if reach := float64(most) - float64(least); v.fits() {

@@ -38,7 +38,8 @@ type Options struct {
 	Signal int  // to find heartbeats in; 0 is the first that is an ECG
 	Forced bool // 0 is signal 0, if it is a voltage at all
 
-	files fs.FS // the disk or an archive; Open sets it
+	files     fs.FS // the disk or an archive; Open sets it
+	converted bool  // the file was converted to text in memory
 }
 
 // Recording is what a file holds.

@@ -263,3 +263,13 @@ func TestAFaultyFirstRowIsReported(t *testing.T) {
 		wantOutcome(t, "RR\n"+cell+"\n"+formatRR("%d\n"), "warning: line 2 was skipped")
 	}
 }
+
+func TestCachedSamplesKeepTheirGaps(t *testing.T) {
+	r, err := openContent(t, `{"fs": 250, "ecg": [-1, 0, 7, 3, null, null, -900000000, 900000000, 5, 2]}`, Options{})
+	must.OK(t, err)
+	for range 2 {
+		got, err := r.ECG.First(0, 10)
+		must.OK(t, err)
+		must.Equal(t, got, []int32{-1, 0, 7, 3, table.Missing, table.Missing, -900000000, 900000000, 5, 2})
+	}
+}

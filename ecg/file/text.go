@@ -10,7 +10,7 @@ import (
 )
 
 // openText checks the candidate readings of a table and accepts one. The rows are read again
-// whenever they are needed.
+// whenever they are needed, except those of an ECG that is in memory anyway.
 func openText(path string, o Options) (*Recording, error) {
 	r := &Recording{Name: wfdb.RecordName(path), path: path, o: o}
 	var survey *table.Survey
@@ -24,7 +24,11 @@ func openText(path string, o Options) (*Recording, error) {
 	}
 	best, err := chooseReading(survey, o.Options, func(c table.Candidate, d depth) (v verdict, err error) {
 		err = r.readTable(c, func(t *table.Table) (err error) {
-			v, err = checkTable(t, d)
+			var cache *sampleCache
+			if o.converted && d == whole {
+				cache = new(sampleCache)
+			}
+			v, err = checkTable(t, d, cache)
 			return err
 		})
 		return v, err
@@ -44,6 +48,9 @@ func openText(path string, o Options) (*Recording, error) {
 	r.Says = kind + r.Says
 	if best.Options.Content == table.ECG {
 		r.ECG = wfdb.MicrovoltsWithGaps(r.Name, best.rateMilliHz, best.samples, func(sample func(int32) error, gap func(int64) error) error {
+			if best.cache != nil {
+				return best.cache.runs(sample, gap)
+			}
 			return r.readTable(r.reading, func(t *table.Table) error { return t.Runs(sample, gap) })
 		})
 		r.checkAmplitude(best.heightUV)

@@ -42,7 +42,7 @@ func Open(path string, o Options) (*Recording, error) {
 		return nil, fmt.Errorf("read %s: %w", u.path, err)
 	}
 	if u.files != nil {
-		o.files = u.files
+		o.files, o.converted = u.files, u.converted
 	}
 	r, err := openPlain(u.path, o)
 	if err != nil {
@@ -59,6 +59,7 @@ type unpacker struct {
 	depth   int    // archives so far
 	limit   int64  // unpacked bytes of each archive
 
+	converted bool         // see Options
 	says      string       // the containers, for Facts.Says
 	warnings  []string     // for Facts.Warnings
 	otherwise *Unsupported // the explanation if the file turns out to be unreadable
@@ -125,7 +126,7 @@ func (u *unpacker) unpack() error {
 
 // replace substitutes text for the content of the file.
 func (u *unpacker) replace(text []byte) {
-	u.member = inMemory(u.path, text)
+	u.member, u.converted = inMemory(u.path, text), true
 	u.files = folder{folderKey(u.path): u.member}
 }
 

@@ -67,7 +67,7 @@ func judgeSpikes(x []float64) (spiky, regular bool) {
 
 // spikesOf returns the highest peaks of x, of the sign that prevails, if they stand out.
 func spikesOf(x []float64) (spikes []deflection) {
-	const k = 3 // values within which a spike has returned
+	const k = 3                                                                                       // values within which a spike has returned
 	heights, steps, skew := make([]float64, slowWindow)[:len(x)], make([]float64, 0, slowWindow), 0.0 // constant sizes stay on the stack
 	for i := k; i < len(x)-k; i++ {
 		before, after := x[i]-x[i-k], x[i]-x[i+k]
