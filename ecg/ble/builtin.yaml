@@ -8,7 +8,8 @@
 - {id: heartypatch, kind: heart-rate, match: {name_prefix: "HeartyPatch"}, data: {char: "2a37"}, rr_per_s: 1000}
 # Checked against bytes of a real Polar H10.
 - id: polar-pmd
-  match: {name_prefix: "Polar H10"}
+  # Polar's optical sensors have the PMD service too, but no ECG.
+  match: {name_prefix: "Polar H10", or_service: "fb005c80-02e7-f387-1cad-8acd2d8df0c8", other_models: "Polar"}
   mtu: 232
   rate_hz: 130
   sleep_s: 120 # it streams off the body, too, until it is disconnected

@@ -44,6 +44,10 @@ type Fallback struct {
 type Match struct {
 	NamePrefix string `yaml:"name_prefix" example:"Polar H10" doc:"how the advertised name begins"`
 	Services   []UUID `yaml:"services" quoted:"true" example:"[\"180d\"]" doc:"services that must all be advertised"`
+
+	// bluetoothd replaces the advertised name of a device that it has connected to by its GAP name, which may differ.
+	OrService   UUID   `yaml:"or_service" quoted:"true" example:"\"fb005c80-02e7-f387-1cad-8acd2d8df0c8\"" doc:"a service, found after connecting, that identifies the device under another name"`
+	OtherModels string `yaml:"other_models" example:"Polar" doc:"how the names of other devices with or_service begin"`
 }
 
 // Control is the characteristic that takes the start and stop writes.
@@ -133,8 +137,12 @@ func (p Profile) hasFallback() bool {
 }
 
 // Recognises reports whether a scanned device is of this profile: the name
-// begins as it must and every service is advertised.
+// begins as it must and every service is advertised, or it has Match.OrService.
 func (p Profile) Recognises(name string, services []UUID) bool {
+	otherModel := p.Match.OtherModels != "" && strings.HasPrefix(name, p.Match.OtherModels)
+	if p.Match.OrService != (UUID{}) && slices.Contains(services, p.Match.OrService) && !otherModel {
+		return true
+	}
 	if p.Match.NamePrefix == "" && len(p.Match.Services) == 0 {
 		return false
 	}

@@ -181,6 +181,7 @@ func clockOf(bytes int, unit int64) func(*Profile) {
 
 func TestRecognises(t *testing.T) {
 	h10 := builtin(t, "polar-pmd")
+	pmd := []UUID{Short(0x180d), h10.Match.OrService}
 	for _, tt := range []struct {
 		p        Profile
 		name     string
@@ -189,6 +190,11 @@ func TestRecognises(t *testing.T) {
 	}{
 		{h10, "Polar H10 1234", nil, true},
 		{h10, "Polar H9", nil, false},
+		{h10, "", []UUID{Short(0x180d)}, false},
+		{h10, "", pmd, true},
+		{h10, "BlueZ 5.82", pmd, true},
+		{h10, "Polar H10 1234", pmd, true},
+		{h10, "Polar Sense 1234", pmd, false},
 		{builtin(t, "heart-rate-service"), "", []UUID{Short(0x180a), Short(0x180d)}, true},
 		{builtin(t, "heart-rate-service"), "", []UUID{Short(0x180a)}, false},
 		{Profile{}, "anything", nil, false},
