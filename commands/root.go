@@ -88,7 +88,7 @@ statnet is not a medical device.`,
 	root.AddCommand(
 		ceremony.Command(), dashboard.Command(), doctor.Command(), ecg.Command(), ledger.Command(), patch.Command(), patients, status.Command(), up.Command(),
 		gateway.Command(), server.Command(), verifier.Command(), query.Command(), query.ReportCommand(),
-		bluetooth.Command(), demo.Command(), bench.Command(), double.Command(),
+		bluetooth.Command(), setup.WatchdogCommand(), demo.Command(), bench.Command(), double.Command(),
 	)
 	assignGroups(root)
 	root.InitDefaultHelpCmd()

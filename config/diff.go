@@ -20,6 +20,7 @@ func Diff(was, is *Node) []Change {
 	for _, k := range NodeKeys() {
 		live[k.Path] = k.Reload
 	}
+	live["radio.adapter"] = !slices.ContainsFunc(was.Patches, Patch.Radio) // no patch uses the old adapter
 	before := map[string]string{}
 	for _, v := range was.Values() {
 		before[v.Key] = v.Text

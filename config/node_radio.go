@@ -15,8 +15,11 @@ var (
 // maxRadioPatches is the number of patches that one radio process can serve.
 const maxRadioPatches = 64
 
-// replacedRadio matches the line that init writes, if a second radio key follows it.
-var replacedRadio = regexp.MustCompile(`(?ms)^radio: \{stack: kernel\}(\r?\n(?:.*?\n)?radio:)`)
+// initialRadio matches the line that init writes.
+var initialRadio = regexp.MustCompile(`(?m)^radio: \{stack: kernel\}(\r?)$`)
+
+// replacedRadio matches that line, also after [WithAdapter], if a second radio key follows it.
+var replacedRadio = regexp.MustCompile(`(?ms)^radio: \{stack: kernel(?:, adapter: "[0-9a-f:]{17}")?\}(\r?\n(?:.*?\n)?radio:)`)
 
 // nodeText is [Text] for node.yaml. Released builds wrote no radio key, so scripts append their own.
 // Such a key replaces init's line, which YAML would refuse as a duplicate. Line numbers stay.
@@ -26,8 +29,8 @@ func (n *Node) checkRadio(ps *Problems) {
 	if n.Role != RoleGateway && (n.Radio.Adapter != "" || n.Radio.Stack != "" || len(n.Radio.Profiles) > 0) {
 		ps.addCross("radio", "", "only a gateway uses Bluetooth; role is %s", n.Role)
 	}
-	if n.Radio.Adapter != "" && n.Radio.AdapterNumber() < 0 {
-		ps.add("radio.adapter", "adapter: hci0", "%q is not hci0 to hci255", n.Radio.Adapter)
+	if n.Radio.Adapter != "" && !IsAdapter(n.Radio.Adapter) {
+		ps.add("radio.adapter", "adapter: hci0", "%q is not hci0 to hci255 or an address", n.Radio.Adapter)
 	}
 	if len(n.Radio.Profiles) > 16 {
 		ps.add("radio.profiles", "", "%d files, at most 16", len(n.Radio.Profiles))
@@ -44,16 +47,19 @@ func (n *Node) checkRadio(ps *Problems) {
 	}
 }
 
-// AdapterNumber returns N of hciN, or -1 for the first adapter that can be opened.
-func (r Radio) AdapterNumber() int {
-	if !adapterForm.MatchString(r.Adapter) {
-		return -1
+// IsAdapter reports whether text is an address, or hci0 to hci255.
+func IsAdapter(text string) bool {
+	_, err := strconv.ParseUint(strings.TrimPrefix(text, "hci"), 10, 8)
+	return deviceForm.MatchString(text) || adapterForm.MatchString(text) && err == nil
+}
+
+// WithAdapter returns the text of a node.yaml with an adapter's address in the radio line that init
+// wrote. It leaves the text alone if the operator has changed or replaced that line.
+func WithAdapter(data []byte, address string) []byte {
+	if replacedRadio.Match(data) || !deviceForm.MatchString(address) {
+		return data
 	}
-	n, err := strconv.Atoi(strings.TrimPrefix(r.Adapter, "hci"))
-	if err != nil || n > 255 {
-		return -1
-	}
-	return n
+	return initialRadio.ReplaceAll(data, fmt.Appendf(nil, "radio: {stack: kernel, adapter: %q}$1", address))
 }
 
 // checkPairing refuses keys that would promise an encrypted link where there is none.

@@ -16,6 +16,9 @@ func TestAnAppendedRadioKeyReplacesThatOfInit(t *testing.T) {
 		{text: "radio: {stack: kernel}\n# radio: {adapter: hci2}\n", stack: "kernel"},
 		{text: "radio: {stack: kernel}\nradio: {adapter: hci2}\n", adapter: "hci2"},
 		{text: "radio: {stack: kernel}\r\npatches: []\r\nradio:\r\n  adapter: hci2\r\n  stack: kernel\r\n", stack: "kernel", adapter: "hci2"},
+		{text: "radio: {stack: kernel, adapter: \"00:00:5e:00:53:10\"}\nradio: {adapter: hci2}\n", adapter: "hci2"},
+		{text: "radio:\n  adapter: 00:00:5E:00:53:10\n", adapter: "00:00:5E:00:53:10"},
+		{text: "radio: {adapter: hci256}\n", refused: true},
 		{text: "radio: {adapter: hci1}\nradio: {adapter: hci2}\n", refused: true},
 		{text: "radio: {stack: kernel}\nradio: {adapter: hci2}\npatches:\n" +
 			"  - {id: a, patient: p-1, address: \"c0:11:22:33:44:55\", address_type: random, profile: polar-pmd, paired: true}\n", refused: true},

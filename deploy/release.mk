@@ -131,6 +131,7 @@ install: build pages ## install the program, services and manual pages below PRE
 	install -m 0644 deploy/systemd/*.service $(DESTDIR)/etc/systemd/system
 	install -m 0644 deploy/systemd/statnet-.service.d/common.conf $(DESTDIR)/etc/systemd/system/statnet-.service.d
 	install -D -m 0644 deploy/systemd/statnet-ward-.service.d/ward.conf $(DESTDIR)/etc/systemd/system/statnet-ward-.service.d/ward.conf
+	install -D -m 0644 deploy/systemd/statnet-watchdog.service.d/watchdog.conf $(DESTDIR)/etc/systemd/system/statnet-watchdog.service.d/watchdog.conf
 	install -m 0644 deploy/systemd/bluetooth.service.d/statnet.conf $(DESTDIR)/etc/systemd/system/bluetooth.service.d
 	install -m 0644 deploy/systemd/statnet.sysusers $(DESTDIR)/etc/sysusers.d/statnet.conf
 	test -n "$(DESTDIR)" || sh deploy/deb/postinst configure "" $(PREFIX)/bin/statnet

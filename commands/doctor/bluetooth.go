@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"statnet/ecg/ble"
+	"statnet/ecg/ble/hcidev"
 	"statnet/internal/node/nodeconfig"
 	"statnet/roles/gateway/intake/bluetooth"
 )
@@ -118,7 +119,7 @@ func (d *Doctor) checkAdapter() Line {
 	if _, err := os.Stat(d.root + "/sys/class/bluetooth"); err != nil {
 		return Line{Fail, "adapter", "no Bluetooth in this kernel", "modprobe bluetooth; without hardware try statnet demo --radio"}
 	}
-	all, want := d.listAdapters(), d.Node.Radio.Adapter
+	all, want := d.listAdapters(), hcidev.Resolve(d.Node.Radio.Adapter)
 	switch {
 	case len(all) == 0:
 		return Line{Fail, "adapter", "none", "plug one in; on a Raspberry Pi check that dtoverlay=disable-bt is not set"}
@@ -133,7 +134,7 @@ func (d *Doctor) checkAdapter() Line {
 // checkRfkill checks that no adapter is blocked. The kernel's state files contain "1" if one is.
 func (d *Doctor) checkRfkill() Line {
 	for _, name := range d.listAdapters() {
-		if want := d.Node.Radio.Adapter; want != "" && name != want {
+		if want := hcidev.Resolve(d.Node.Radio.Adapter); want != "" && name != want {
 			continue
 		}
 		base := d.root + "/sys/class/bluetooth/" + name + "/rfkill*/"

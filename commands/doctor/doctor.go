@@ -51,7 +51,7 @@ type Doctor struct {
 	dial   func(ctx context.Context, address string) error
 	synced func() (bool, error)                                     // whether a time server sets the clock
 	free   func(path string) (bytes uint64, percent int, err error) // free space on the disk of path
-	bluez  func(ctx context.Context, number int) (adapter, error)   // as bluetoothd manages it
+	bluez  func(ctx context.Context, name string) (adapter, error)  // as bluetoothd manages it
 }
 
 // New returns a Doctor that examines this machine.

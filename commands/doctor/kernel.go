@@ -23,13 +23,13 @@ type adapter interface {
 	Close() error
 }
 
-func openAdapter(ctx context.Context, number int) (adapter, error) {
-	return bluez.Open(ctx, number)
+func openAdapter(ctx context.Context, name string) (adapter, error) {
+	return bluez.Open(ctx, name)
 }
 
 // checkKernelStack checks what a gateway with radio.stack: kernel needs from bluetoothd.
 func (d *Doctor) checkKernelStack(ctx context.Context) []Line {
-	a, err := d.bluez(ctx, d.Node.Radio.AdapterNumber())
+	a, err := d.bluez(ctx, d.Node.Radio.Adapter)
 	if err != nil {
 		return []Line{explainDaemon(err)}
 	}

@@ -59,7 +59,7 @@ func TestKernelStack(t *testing.T) {
 		p := config.Patch{ID: "a", Address: address, Profile: "polar-pmd", Paired: true}
 		tt.change(a, &p)
 		d := &Doctor{Node: &config.Node{DataDir: root, Radio: config.Radio{Stack: config.StackKernel}, Patches: []config.Patch{p, {ID: "file"}}},
-			root: root, system: true, bluez: func(context.Context, int) (adapter, error) { return a, a.openErr }}
+			root: root, system: true, bluez: func(context.Context, string) (adapter, error) { return a, a.openErr }}
 		lines := d.checkBluetooth(t.Context())
 		if !slices.ContainsFunc(lines, func(l Line) bool {
 			return l.Check == tt.check && l.Level == tt.level && strings.Contains(l.Found+l.Next, tt.want)

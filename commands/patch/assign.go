@@ -50,7 +50,7 @@ func (a *assignment) run(ctx context.Context) (out Assigned, err error) {
 		}
 	}
 	out = Assigned{Schema: "statnet.patch-assign.v1", Patient: a.patient, Gateway: a.node.ID, DeletesSynthetic: !a.synthetic && stored == gateway.SyntheticRecordings}
-	out.Changed, err = nodeconfig.EditPatches(a.node.File, func(patches []config.Patch) ([]config.Patch, error) {
+	out.Changed, err = nodeconfig.EditPatches(a.node.File, a.adapterToPin(ctx), func(patches []config.Patch) ([]config.Patch, error) {
 		return a.insertEntry(patches, entry, &out)
 	})
 	if err != nil {

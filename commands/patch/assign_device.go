@@ -43,6 +43,20 @@ func (a *assignment) findDevice(ctx context.Context) (entry config.Patch, err er
 	return entry, err
 }
 
+// adapterToPin returns the address of the adapter in use if this is the gateway's first Bluetooth
+// patch and no adapter is configured. Bonds belong to that adapter, which may not stay the first.
+func (a *assignment) adapterToPin(ctx context.Context) string {
+	if a.synthetic || a.adapter != ble.FirstAdapter || slices.ContainsFunc(a.node.Patches, config.Patch.Radio) {
+		return ""
+	}
+	stack := a.radio.selectStack(ctx, a.settings)
+	defer stack.close()
+	if stack.daemon == nil {
+		return ""
+	}
+	return stack.address.String()
+}
+
 // unblock lifts the adapter's rfkill block, as the service does when it starts with a Bluetooth patch.
 func (a *assignment) unblock(entry config.Patch) error {
 	n := *a.node

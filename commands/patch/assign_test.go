@@ -54,6 +54,8 @@ func TestAssign(t *testing.T) {
 	const (
 		one, two = " c0:00:00:00:00:01", " c0:00:00:00:00:02"
 		kernel   = "radio: {stack: kernel}\npatches:"
+		pinned   = "radio: {stack: kernel, adapter: \"00:00:5e:00:53:03\"}\npatches:"
+		named    = "radio: {stack: kernel, adapter: hci3}\npatches:"
 		strap    = `address: "c0:00:00:00:00:01", address_type: random, profile: polar-pmd`
 		hers     = "\n  - {id: patch-1, patient: p-0001, " + strap + ", paired: true}"
 		herOld   = "\n  - {id: patch-1, patient: p-0001, address: \"c0:00:00:00:00:07\", address_type: random, profile: movesense, paired: true}"
@@ -62,11 +64,12 @@ func TestAssign(t *testing.T) {
 	file := gatewayFile(t, "patches: []")
 	for _, tt := range []struct {
 		name, before, args string
-		open               func(context.Context, int) (adapter, error)
+		open               func(context.Context, string) (adapter, error)
 		code               cli.Code
 		says, after        string // after is the end of node.yaml; "" if it must not change
 	}{
-		{"a first patch, by its private address", kernel + " []", "p-0001 4a:00:00:00:00:09", secure, cli.OK, "stopped: ", kernel + hers},
+		{"a first patch, by its private address", kernel + " []", "p-0001 4a:00:00:00:00:09", secure, cli.OK, "stopped: ", pinned + hers},
+		{"a first patch on a named adapter", named + " []", "p-0001" + one, secure, cli.OK, "stopped: ", named + hers},
 		{"again", kernel + hers, "p-0001" + strings.ToUpper(one), nil, cli.OK, "nothing to do", ""},
 		{"a swap", kernel + herOld, "p-0001" + one, secure, cli.OK, "c0:00:00:00:00:07 is no longer used", kernel + hers},
 		{"a swap that cannot pair", kernel + herOld, "p-0001" + one, playedDaemon{err: fs.ErrPermission}.open, cli.Unavailable, "sudo statnet patch assign p-0001 c0", ""},

@@ -20,8 +20,8 @@ import (
 
 // radio is the Bluetooth side of this machine.
 type radio struct {
-	run  func(ble.Order) Runner                            // carries out an order
-	open func(ctx context.Context, n int) (adapter, error) // opens hciN through bluetoothd
+	run  func(ble.Order) Runner                                  // carries out an order
+	open func(ctx context.Context, name string) (adapter, error) // opens an adapter through bluetoothd
 
 	unblock func(*config.Node) error // lifts the rfkill soft block of the adapter that a gateway needs
 }
@@ -46,7 +46,7 @@ use the adapter, so stop the gateway before scan and test.`,
 type settings struct {
 	node     *config.Node // nil without node.yaml
 	profiles []ble.Profile
-	adapter  int
+	adapter  string
 	stack    string // of --stack or node.yaml; empty if neither names one
 	output   cli.Format
 }
@@ -69,8 +69,8 @@ func loadSettings(f *pflag.FlagSet) (s settings, err error) {
 	}
 	if given := f.Lookup("adapter"); given != nil && given.Changed {
 		radio.Adapter = given.Value.String()
-		if radio.AdapterNumber() < 0 {
-			return s, cli.Usagef("statnet patch scan --help", "--adapter %s: must be hci0 to hci255, e.g. hci0", radio.Adapter)
+		if !config.IsAdapter(radio.Adapter) {
+			return s, cli.Usagef("statnet patch scan --help", "--adapter %s: must be hci0 to hci255 or an address, e.g. hci0", radio.Adapter)
 		}
 	}
 	if given := f.Lookup("stack"); given != nil && given.Changed {
@@ -79,7 +79,7 @@ func loadSettings(f *pflag.FlagSet) (s settings, err error) {
 			return s, cli.Usagef("statnet patch scan --help", "--stack %s: must be kernel or hci, e.g. kernel", radio.Stack)
 		}
 	}
-	s.adapter, s.stack = radio.AdapterNumber(), radio.Stack
+	s.adapter, s.stack = radio.Adapter, radio.Stack
 	if s.profiles, err = bluetooth.Profiles(files); err != nil {
 		return s, nodeconfig.Explain("read profiles", "profiles", err)
 	}
@@ -92,7 +92,7 @@ func profileFlag(f *pflag.FlagSet) {
 
 func adapterFlags(f *pflag.FlagSet, length time.Duration) {
 	profileFlag(f)
-	f.String("adapter", "", "Bluetooth adapter (default: node.yaml's, else the first)")
+	f.String("adapter", "", "Bluetooth adapter, hciN or its address (default: node.yaml's, else the first)")
 	f.Duration("time", length, "duration, 1s to 10m")
 }
 

@@ -82,7 +82,7 @@ func loadGateway(f *pflag.FlagSet) (settings, error) {
 		return settings{}, err
 	}
 	n := loaded.Node
-	s := settings{node: n, output: loaded.Globals.Output, adapter: n.Radio.AdapterNumber(), stack: config.StackHCI}
+	s := settings{node: n, output: loaded.Globals.Output, adapter: n.Radio.Adapter, stack: config.StackHCI}
 	if n.Radio.Kernel() {
 		s.stack = config.StackKernel
 	}

@@ -39,7 +39,7 @@ func (r radio) pairPatch(ctx context.Context, s settings, address ble.Address, l
 	case err != nil:
 		return Paired{}, explainPairing(address, b, err)
 	}
-	p := Paired{Address: b.Address.String(), Type: addressType(b.Random), Adapter: a.name(), Pairing: b.Method, Existing: b.Existing}
+	p := Paired{Address: b.Address.String(), Type: addressType(b.Random), Adapter: a.name, Pairing: b.Method, Existing: b.Existing}
 	if ids := matchingProfiles(s.profiles, b.Name, b.Services); len(ids) > 0 {
 		p.Profile = ids[0]
 	}
@@ -53,7 +53,7 @@ func explainPairing(address ble.Address, b bluez.Bond, err error) error {
 	case errors.Is(err, bluez.ErrNoDaemon):
 		e.Next = "sudo apt install bluez && sudo systemctl enable --now bluetooth"
 	case errors.Is(err, bluez.ErrNoAdapter):
-		e.Next = "bluetoothctl list names the adapters; a gateway without radio.stack: kernel hides its adapter until it is stopped"
+		e.Next = "bluetoothctl list names the adapters for radio.adapter in node.yaml; a gateway without radio.stack: kernel hides its adapter until it is stopped"
 	case errors.Is(err, bluez.ErrPoweredOff):
 		e.Next = "sudo rfkill unblock bluetooth"
 	case errors.Is(err, fs.ErrPermission):

@@ -19,7 +19,7 @@ import (
 	"statnet/test/wardtest"
 )
 
-func noDaemon(context.Context, int) (adapter, error) { return adapter{}, bluez.ErrNoDaemon }
+func noDaemon(context.Context, string) (adapter, error) { return adapter{}, bluez.ErrNoDaemon }
 
 var h10 = bluez.Device{Address: ble.Address{0xc0, 0, 0, 0, 0, 1}, Random: true, Name: "Polar H10 12", Bonded: true}
 
@@ -30,8 +30,10 @@ type playedDaemon struct {
 	err     error // of Pair
 }
 
-func (d playedDaemon) open(context.Context, int) (adapter, error) { return adapter{d, 3}, nil }
-func (playedDaemon) Close() error                                 { return nil }
+func (d playedDaemon) open(context.Context, string) (adapter, error) {
+	return adapter{d, "hci3", ble.Address{0, 0, 0x5e, 0, 0x53, 3}}, nil
+}
+func (playedDaemon) Close() error { return nil }
 func (playedDaemon) State(context.Context) (bluez.State, error) {
 	return bluez.State{BlueZ: "5.66"}, nil
 }
@@ -50,7 +52,7 @@ func TestPairCommand(t *testing.T) {
 	secure, legacy := playedDaemon{method: bluez.SecureConnections}.open, playedDaemon{method: bluez.Legacy}.open
 	for _, tt := range []struct {
 		args string
-		open func(context.Context, int) (adapter, error)
+		open func(context.Context, string) (adapter, error)
 		code cli.Code
 		want string // in the output or the error
 	}{
@@ -95,7 +97,7 @@ func TestStackAndBondOfATrial(t *testing.T) {
 	bonded, unbonded := playedDaemon{devices: []bluez.Device{h10}, method: bluez.Legacy}.open, playedDaemon{}.open
 	for _, tt := range []struct {
 		name, args     string
-		open           func(context.Context, int) (adapter, error)
+		open           func(context.Context, string) (adapter, error)
 		kernel, paired bool
 	}{
 		{"without bluetoothd", byAddress, noDaemon, false, false},
@@ -119,8 +121,8 @@ func TestStackAndBondOfATrial(t *testing.T) {
 			if got.SetUp != 2 || got.FirstData != 3 || got.System.Statnet == "" {
 				t.Errorf("%s: report %+v, want 2 s of set-up, 3 s to the first data and a version", tt.name, got)
 			}
-			if tt.name == "with a bond" && (got.Pairing != bluez.Legacy || got.System.BlueZ != "5.66" || order.Adapter != 3) {
-				t.Errorf("report %+v on hci%d, want a legacy bond and BlueZ 5.66 on hci3", got, order.Adapter)
+			if tt.name == "with a bond" && (got.Pairing != bluez.Legacy || got.System.BlueZ != "5.66" || order.Adapter != "hci3") {
+				t.Errorf("report %+v on %s, want a legacy bond and BlueZ 5.66 on hci3", got, order.Adapter)
 			}
 		})
 	}

@@ -269,18 +269,19 @@ func TestSettings(t *testing.T) {
 	file := nodeYAML(t)
 	for _, tt := range []struct {
 		args    []string
-		adapter int
+		adapter string
 		output  cli.Format
 		refused string
 	}{
-		{nil, -1, cli.Table, ""}, // the first
-		{[]string{"--config", file, "--output", "json"}, 2, cli.JSON, ""},
-		{[]string{"--config", file, "--adapter", "hci1"}, 1, cli.Table, ""},
-		{[]string{"--adapter", "hci256"}, 0, "", "--adapter hci256: must be hci0 to hci255"},
-		{[]string{"--adapter", "usb"}, 0, "", "--adapter usb"},
-		{[]string{"--output", "xml"}, 0, "", "--output xml"},
-		{[]string{"--config", "absent.yaml"}, 0, "", "absent.yaml"},
-		{[]string{"--profiles", "absent.yaml"}, 0, "", "absent.yaml"},
+		{nil, "", cli.Table, ""}, // the first
+		{[]string{"--config", file, "--output", "json"}, "hci2", cli.JSON, ""},
+		{[]string{"--config", file, "--adapter", "hci1"}, "hci1", cli.Table, ""},
+		{[]string{"--adapter", "00:00:5e:00:53:10"}, "00:00:5e:00:53:10", cli.Table, ""},
+		{[]string{"--adapter", "hci256"}, "", "", "--adapter hci256: must be hci0 to hci255"},
+		{[]string{"--adapter", "usb"}, "", "", "--adapter usb"},
+		{[]string{"--output", "xml"}, "", "", "--output xml"},
+		{[]string{"--config", "absent.yaml"}, "", "", "absent.yaml"},
+		{[]string{"--profiles", "absent.yaml"}, "", "", "absent.yaml"},
 	} {
 		s, err := loadSettings(flags(t, tt.args...))
 		if tt.refused != "" {
@@ -290,7 +291,7 @@ func TestSettings(t *testing.T) {
 			continue
 		}
 		if err != nil || s.adapter != tt.adapter || s.output != tt.output || len(s.profiles) == 0 {
-			t.Errorf("%v: %+v, %v, want hci%d and %s", tt.args, s, err, tt.adapter, tt.output)
+			t.Errorf("%v: %+v, %v, want %q and %s", tt.args, s, err, tt.adapter, tt.output)
 		}
 	}
 	for text, want := range map[string]time.Duration{"": 10 * time.Second, "--time=1s": time.Second, "--time=10m": 10 * time.Minute, "--time=999ms": 0, "--time=10m1ms": 0} {
@@ -385,13 +386,13 @@ func TestCommands(t *testing.T) {
 		code  cli.Code
 		out   string
 	}{
-		{"scan", []string{"scan", "--adapter", "hci1"}, played{frames: []ble.Frame{seen(1, true, -60, "Polar H10 12")}}, &ble.Order{Mode: ble.ModeScan, Adapter: 1}, cli.OK, "\nc0:00:00:00:00:01,random,-60,Polar H10 12,polar-pmd\n"},
-		{"scan without a radio", []string{"scan"}, played{err: &bluetooth.EndError{Cause: ble.CauseNotOpenable}}, &ble.Order{Mode: ble.ModeScan, Adapter: -1}, cli.Unavailable, ""},
+		{"scan", []string{"scan", "--adapter", "hci1"}, played{frames: []ble.Frame{seen(1, true, -60, "Polar H10 12")}}, &ble.Order{Mode: ble.ModeScan, Adapter: "hci1"}, cli.OK, "\nc0:00:00:00:00:01,random,-60,Polar H10 12,polar-pmd\n"},
+		{"scan without a radio", []string{"scan"}, played{err: &bluetooth.EndError{Cause: ble.CauseNotOpenable}}, &ble.Order{Mode: ble.ModeScan}, cli.Unavailable, ""},
 		{"scan for too long", []string{"scan", "--time", "11m"}, played{}, nil, cli.Usage, ""},
 		{"scan in a wrong format", []string{"scan", "--output", "xml"}, played{}, nil, cli.Usage, ""},
-		{"test", device, played{frames: []ble.Frame{up, beat}}, &ble.Order{Mode: ble.ModeStream, Adapter: -1}, cli.OK, "\nheart,\"1 beat, 60 /min\"\n"},
-		{"test a silent one", device, played{}, &ble.Order{Mode: ble.ModeStream, Adapter: -1}, cli.Unavailable, "\nconnection,none in 10s\n"},
-		{"test without a radio", device, played{err: &bluetooth.EndError{Cause: ble.CauseNotOpenable}}, &ble.Order{Mode: ble.ModeStream, Adapter: -1}, cli.Unavailable, ""},
+		{"test", device, played{frames: []ble.Frame{up, beat}}, &ble.Order{Mode: ble.ModeStream}, cli.OK, "\nheart,\"1 beat, 60 /min\"\n"},
+		{"test a silent one", device, played{}, &ble.Order{Mode: ble.ModeStream}, cli.Unavailable, "\nconnection,none in 10s\n"},
+		{"test without a radio", device, played{err: &bluetooth.EndError{Cause: ble.CauseNotOpenable}}, &ble.Order{Mode: ble.ModeStream}, cli.Unavailable, ""},
 		{"test nothing", []string{"test"}, played{}, nil, cli.Usage, ""},
 		{"test for too short", append(device, "--time", "1ms"), played{}, nil, cli.Usage, ""},
 		{"test in a wrong format", append(device, "--output", "xml"), played{}, nil, cli.Usage, ""},

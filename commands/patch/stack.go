@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"slices"
 	"time"
@@ -12,13 +11,15 @@ import (
 	"statnet/config"
 	"statnet/ecg/ble"
 	"statnet/ecg/ble/bluez"
+	"statnet/ecg/ble/hcidev"
 	"statnet/roles/gateway/intake/bluetooth"
 )
 
 // adapter is an adapter that bluetoothd manages.
 type adapter struct {
 	daemon
-	number int // N of hciN
+	name    string // hciN; empty if raw HCI takes the first adapter that it can open
+	address ble.Address
 }
 
 // daemon is what the commands use of *bluez.Adapter.
@@ -30,12 +31,12 @@ type daemon interface {
 	Pair(ctx context.Context, address ble.Address, allowLegacy bool) (bluez.Bond, error)
 }
 
-func openAdapter(ctx context.Context, n int) (adapter, error) {
-	a, err := bluez.Open(ctx, n)
+func openAdapter(ctx context.Context, name string) (adapter, error) {
+	a, err := bluez.Open(ctx, name)
 	if err != nil {
 		return adapter{}, err
 	}
-	return adapter{a, a.Number}, nil
+	return adapter{a, a.Name(), a.Address}, nil
 }
 
 // stack is how one command reaches the adapter. Its daemon is nil with raw HCI, and also if the
@@ -53,7 +54,7 @@ func (r radio) selectStack(ctx context.Context, s settings) stack {
 			return stack{a, true}
 		}
 	}
-	return stack{adapter{number: s.adapter}, s.stack == config.StackKernel}
+	return stack{adapter{name: hcidev.Resolve(s.adapter)}, s.stack == config.StackKernel}
 }
 
 func (s stack) close() {
@@ -63,7 +64,7 @@ func (s stack) close() {
 }
 
 func (s stack) order(mode string, patches ...ble.OrderPatch) ble.Order {
-	return ble.Order{Version: ble.Version, Mode: mode, Adapter: s.number, Kernel: s.kernel, Patches: patches}
+	return ble.Order{Version: ble.Version, Mode: mode, Adapter: s.name, Kernel: s.kernel, Patches: patches}
 }
 
 // listBonds returns the bonded devices.
@@ -114,16 +115,8 @@ func (r radio) testPatch(ctx context.Context, s stack, patch ble.OrderPatch, typ
 	return t, err
 }
 
-// name is hciN. Raw HCI takes the first adapter that it can open, without saying which.
-func (a adapter) name() string {
-	if a.number == ble.FirstAdapter {
-		return ""
-	}
-	return fmt.Sprintf("hci%d", a.number)
-}
-
 func (s stack) describeSystem(ctx context.Context) System {
-	system := readSystem("/", cmp.Or(s.name(), "hci0"))
+	system := readSystem("/", cmp.Or(s.name, "hci0"))
 	if s.daemon != nil {
 		state, _ := s.State(ctx) // the report is useful without the version
 		system.BlueZ = state.BlueZ

@@ -3,7 +3,6 @@ package patient
 import (
 	"context"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -21,11 +20,7 @@ type bondRemover func(ctx context.Context, radio config.Radio, address ble.Addre
 func removeBlueZBond(ctx context.Context, radio config.Radio, address ble.Address) (bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, bondTimeout)
 	defer cancel()
-	number, err := strconv.Atoi(strings.TrimPrefix(radio.Adapter, "hci"))
-	if err != nil {
-		number = ble.FirstAdapter
-	}
-	a, err := bluez.Open(ctx, number)
+	a, err := bluez.Open(ctx, radio.Adapter)
 	if err != nil {
 		return false, err
 	}

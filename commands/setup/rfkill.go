@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"statnet/config"
+	"statnet/ecg/ble/hcidev"
 )
 
 // UnblockAdapter lifts the rfkill soft block, as the gateway's service does before it starts. It is
@@ -30,10 +31,11 @@ func unblockAdapter(class string, n *config.Node) (adapter string, err error) {
 		return "", nil
 	}
 	entries, _ := os.ReadDir(class) // a kernel without Bluetooth has nothing to unblock
+	want := hcidev.Resolve(n.Radio.Adapter)
 	var file string
 	for _, e := range entries {
 		name := e.Name()
-		if strings.Contains(name, ":") || n.Radio.Adapter != "" && name != n.Radio.Adapter { // hci0:64 is a connection
+		if strings.Contains(name, ":") || want != "" && name != want { // hci0:64 is a connection
 			continue
 		}
 		soft := softBlock(filepath.Join(class, name))

@@ -27,6 +27,7 @@ contents:
   - {src: "deploy/systemd/*.service", dst: /usr/lib/systemd/system/, file_info: {mode: 0644}}
   - {src: deploy/systemd/statnet-.service.d/common.conf, dst: /usr/lib/systemd/system/statnet-.service.d/common.conf, file_info: {mode: 0644}}
   - {src: deploy/systemd/statnet-ward-.service.d/ward.conf, dst: /usr/lib/systemd/system/statnet-ward-.service.d/ward.conf, file_info: {mode: 0644}}
+  - {src: deploy/systemd/statnet-watchdog.service.d/watchdog.conf, dst: /usr/lib/systemd/system/statnet-watchdog.service.d/watchdog.conf, file_info: {mode: 0644}}
   - {src: deploy/systemd/bluetooth.service.d/statnet.conf, dst: /usr/lib/systemd/system/bluetooth.service.d/statnet.conf, file_info: {mode: 0644}}
   - {src: deploy/systemd/statnet.sysusers, dst: /usr/lib/sysusers.d/statnet.conf, file_info: {mode: 0644}}
   - {src: deploy/systemd/journald.conf, dst: /usr/share/statnet/journald.conf, file_info: {mode: 0644}} # for the operator to copy

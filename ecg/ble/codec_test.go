@@ -144,8 +144,8 @@ func TestOrdersSurviveARoundTrip(t *testing.T) {
 }
 
 func FuzzOrder(f *testing.F) {
-	f.Add([]byte(`{"version":1,"mode":"scan","adapter":-1}`))
-	f.Add([]byte(`{"version":1,"mode":"stream","adapter":0,"patches":[{"index":0,"address":"c0:01:02:03:04:05","random":true,"mtu":23,
+	f.Add([]byte(`{"version":1,"mode":"scan","adapter":""}`))
+	f.Add([]byte(`{"version":1,"mode":"stream","adapter":"hci0","patches":[{"index":0,"address":"c0:01:02:03:04:05","random":true,"mtu":23,
 		"subscriptions":[{"char":"2a37","stream":1}],"stall_ms":5000,"frames_per_min":120}]}`))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		o, err := parseOrder(b)
@@ -192,8 +192,9 @@ func TestOrdersAreRefused(t *testing.T) {
 		"nobody":           {func(*Order) {}, func(o *Order) { o.Patches = nil }},
 		"somebody to scan": {func(*Order) {}, func(o *Order) { o.Mode = ModeScan }},
 		"patches":          {many(MaxPatches), many(MaxPatches + 1)},
-		"adapter":          {func(o *Order) { o.Adapter = 255 }, func(o *Order) { o.Adapter = 256 }},
-		"first adapter":    {func(o *Order) { o.Adapter = FirstAdapter }, func(o *Order) { o.Adapter = -2 }},
+		"adapter":          {func(o *Order) { o.Adapter = "hci255" }, func(o *Order) { o.Adapter = "hci256" }},
+		"first adapter":    {func(o *Order) { o.Adapter = FirstAdapter }, func(o *Order) { o.Adapter = "0" }},
+		"adapter address":  {func(o *Order) { o.Adapter = "00:00:5E:00:53:10" }, func(o *Order) { o.Adapter = "00:00:5E:00:53" }},
 		"an index twice":   {other(1, 1), other(0, 1)},
 		"an address twice": {other(1, 1), other(1, 0)},
 		"random address":   {patch(func(p *OrderPatch) { p.Random, p.Address[0] = false, 0x40 }), patch(func(p *OrderPatch) { p.Address[0] = 0x40 })},
@@ -233,7 +234,7 @@ func TestOrdersAreRefused(t *testing.T) {
 
 // TestWhatIsNoOrder: bytes on a child's standard input.
 func TestWhatIsNoOrder(t *testing.T) {
-	const scan = `{"version":1,"mode":"scan","adapter":0}`
+	const scan = `{"version":1,"mode":"scan","adapter":"hci0"}`
 	framed := func(text string) string { return string(le.AppendUint32(nil, uint32(len(text)))) + text }
 	for name, tt := range map[string]struct {
 		in   string
@@ -246,9 +247,9 @@ func TestWhatIsNoOrder(t *testing.T) {
 		"half a length":   {"\x05\x00", io.ErrUnexpectedEOF},
 		"half an order":   {framed(scan)[:20], io.ErrUnexpectedEOF},
 		"no JSON":         {framed("scan"), ErrOrder},
-		"an unknown key":  {framed(`{"version":1,"mode":"scan","adapter":0,"speed":1}`), ErrOrder},
+		"an unknown key":  {framed(`{"version":1,"mode":"scan","adapter":"hci0","speed":1}`), ErrOrder},
 		"two orders":      {framed(scan + scan), ErrOrder},
-		"a wrong one":     {framed(`{"version":1,"mode":"stream","adapter":0}`), ErrOrder},
+		"a wrong one":     {framed(`{"version":1,"mode":"stream","adapter":"hci0"}`), ErrOrder},
 	} {
 		if _, err := ReadOrder(strings.NewReader(tt.in)); !errors.Is(err, tt.want) || tt.want == nil && err != nil {
 			t.Errorf("%s: ReadOrder = %v, want %v", name, err, tt.want)

@@ -28,16 +28,13 @@ const (
 	ModeScan   = "scan"
 )
 
-// FirstAdapter as an adapter means the first that can be opened.
-const FirstAdapter = -1
-
 // Order is the radio child's configuration. The parent writes it first to the
 // child's standard input, as a u32 length followed by JSON. The input stays
 // open; EOF means that the parent has exited.
 type Order struct {
 	Version int          `json:"version"`
 	Mode    string       `json:"mode"`              // ModeStream or ModeScan
-	Adapter int          `json:"adapter"`           // N of hciN, 0 to 255, or FirstAdapter
+	Adapter string       `json:"adapter"`           // hciN, an address, or FirstAdapter
 	Kernel  bool         `json:"kernel,omitempty"`  // use the kernel's stack beside bluetoothd, not raw HCI
 	Patches []OrderPatch `json:"patches,omitempty"` // ModeStream: at least one
 }
@@ -146,8 +143,8 @@ func (o Order) Validate() error {
 		return fmt.Errorf("%w: version %d, want %d", ErrOrder, o.Version, Version)
 	case o.Mode != ModeStream && o.Mode != ModeScan:
 		return fmt.Errorf("%w: mode %.20q, want %s or %s", ErrOrder, o.Mode, ModeStream, ModeScan)
-	case o.Adapter < FirstAdapter || o.Adapter > 255:
-		return fmt.Errorf("%w: adapter %d, want -1 to 255", ErrOrder, o.Adapter)
+	case !isAdapter(o.Adapter):
+		return fmt.Errorf("%w: adapter %.20q, want hci0 to hci255 or an address", ErrOrder, o.Adapter)
 	case o.Mode == ModeStream && len(o.Patches) == 0, o.Mode == ModeScan && len(o.Patches) > 0, len(o.Patches) > MaxPatches:
 		return fmt.Errorf("%w: %d patches in mode %s", ErrOrder, len(o.Patches), o.Mode)
 	}

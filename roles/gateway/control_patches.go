@@ -49,7 +49,10 @@ func (g *Gateway) handlePatches(s *control.Server) {
 // preparePatches validates the patches of a reloaded node.yaml and returns a function that
 // applies them.
 func (g *Gateway) preparePatches(next *config.Node) (apply func(context.Context) error, err error) {
-	apply = func(ctx context.Context) error { return g.collector.SetPatches(ctx, next.Patches) }
+	apply = func(ctx context.Context) error {
+		g.collector.SetAdapter(next.Radio.Adapter)
+		return g.collector.SetPatches(ctx, next.Patches)
+	}
 	return apply, g.collector.Check(next.Patches)
 }
 

@@ -32,6 +32,8 @@ const rawHCI = "commands/setup/raw-hci.conf"
 
 const gatewayUnit = "deploy/systemd/statnet-gateway.service"
 
+const watchdogUnit = "deploy/systemd/statnet-watchdog.service"
+
 // units are the services in deploy, by file name, with the options of the file and of
 // the drop-in.
 func units(t *testing.T) map[string]map[string][]string {
@@ -52,6 +54,9 @@ func withDropIns(file string) []string {
 	if isWardUnit(file) {
 		return []string{file, common, "deploy/systemd/statnet-ward-.service.d/ward.conf"}
 	}
+	if file == watchdogUnit {
+		return []string{file, common, file + ".d/watchdog.conf"}
+	}
 	return []string{file, common}
 }
 
@@ -67,7 +72,7 @@ func options(t *testing.T, files ...string) map[string][]string {
 			t.Fatalf("%s: %v", file, err)
 		}
 		for _, o := range all {
-			if o.Name == "User" || o.Name == "Environment" || o.Name == "StateDirectory" && o.Value == "" { // these replace an earlier value
+			if o.Name == "User" || o.Name == "Group" || o.Name == "Environment" || o.Value == "" { // these replace an earlier value
 				out[o.Name] = nil
 			}
 			out[o.Name] = append(out[o.Name], strings.Fields(o.Value)...)
@@ -94,6 +99,9 @@ func TestUnitsRunACommand(t *testing.T) {
 		if err := cmd.ParseFlags(args); err != nil {
 			t.Errorf("%s: %v: %v", file, start, err)
 		}
+		if file == watchdogUnit {
+			continue // it is not a node
+		}
 		user := "statnet"
 		if isWardUnit(file) {
 			user = "statnet-%i"
@@ -110,7 +118,7 @@ func TestUnitsRunACommand(t *testing.T) {
 		}
 	}
 	slices.Sort(roles)
-	if want := []string{"gateway", "issuer", "issuer", "server", "server", "verifier", "verifier"}; !slices.Equal(roles, want) {
+	if want := []string{"gateway", "issuer", "issuer", "server", "server", "verifier", "verifier", "watchdog"}; !slices.Equal(roles, want) {
 		t.Errorf("services for %v, want %v", roles, want)
 	}
 }
@@ -145,6 +153,17 @@ func TestGatewayUnitAllowsTheRadio(t *testing.T) {
 	must.OK(t, err)
 	if want := "/var/lib/" + strings.Join(o["StateDirectory"], ""); n.DataDir != want {
 		t.Errorf("data_dir of deploy/gateway.yaml is %s, the unit's StateDirectory %s", n.DataDir, want)
+	}
+}
+
+func TestWatchdogSharesNothingWithTheGateway(t *testing.T) {
+	t.Chdir(root)
+	o := units(t)[watchdogUnit]
+	for name, want := range map[string]string{"User": "statnet-watchdog", "Group": "statnet-watchdog", "StateDirectory": "",
+		"CapabilityBoundingSet": "CAP_NET_ADMIN", "RestrictAddressFamilies": "AF_BLUETOOTH", "Restart": "always"} {
+		if got := strings.Join(o[name], " "); got != want {
+			t.Errorf("%s=%s, want %s", name, got, want)
+		}
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -55,35 +56,48 @@ type State struct {
 	BlueZ    string // version, such as "5.66"; empty if main.conf overrides the device ID
 }
 
-// Open returns hciN, or the adapter with the lowest number for ble.FirstAdapter. It changes nothing
-// and never starts bluetoothd. The caller closes the adapter.
-func Open(ctx context.Context, n int) (*Adapter, error) {
+// Open returns the adapter with a name or an address, or the lowest number for ble.FirstAdapter. It
+// changes nothing and never starts bluetoothd. The caller closes the adapter.
+func Open(ctx context.Context, adapter string) (*Adapter, error) {
 	b, err := connectBus(ctx)
 	if err != nil {
 		return nil, err
 	}
-	a, err := findAdapter(ctx, b, n)
+	a, err := findAdapter(ctx, b, adapter)
 	if err != nil {
 		_ = b.Close()
 	}
 	return a, err
 }
 
-func findAdapter(ctx context.Context, b bus, n int) (*Adapter, error) {
+func findAdapter(ctx context.Context, b bus, adapter string) (*Adapter, error) {
 	a := &Adapter{Number: -1, bus: b, store: "/var/lib/bluetooth", dial: dialChannel}
 	all, err := a.listObjects(ctx)
 	if err != nil {
 		return nil, err
 	}
+	if address, err := ble.ParseAddress(adapter); err == nil {
+		adapter = address.String()
+	}
+	var present []string
 	for path, o := range all {
-		number, err := strconv.Atoi(strings.TrimPrefix(string(path), "/org/bluez/hci"))
+		name := strings.TrimPrefix(string(path), "/org/bluez/")
+		number, named := ble.AdapterNumber(name)
 		address, ok := addressOf(o[adapterInterface])
-		if err == nil && ok && (number == n || n == ble.FirstAdapter && (a.Number < 0 || number < a.Number)) {
+		if !named || !ok {
+			continue
+		}
+		present = append(present, fmt.Sprintf("%s (%s)", address, name))
+		if (adapter == ble.FirstAdapter || adapter == name || adapter == address.String()) && (a.Number < 0 || number < a.Number) {
 			a.Number, a.Address, a.path = number, address, path
 		}
 	}
-	if a.Number < 0 {
+	switch {
+	case len(present) == 0:
 		return nil, ErrNoAdapter
+	case a.Number < 0:
+		slices.Sort(present)
+		return nil, fmt.Errorf("%w: %s; it has %s", ErrNoAdapter, adapter, strings.Join(present, ", "))
 	}
 	return a, nil
 }

@@ -14,7 +14,7 @@ import (
 
 func TestOpenWithoutDBus(t *testing.T) {
 	t.Setenv("DBUS_SYSTEM_BUS_ADDRESS", "unix:path="+filepath.Join(t.TempDir(), "none"))
-	if _, err := Open(t.Context(), 0); !errors.Is(err, ErrNoDaemon) {
+	if _, err := Open(t.Context(), "hci0"); !errors.Is(err, ErrNoDaemon) {
 		t.Errorf("Open = %v, want %v", err, ErrNoDaemon)
 	}
 }
@@ -22,13 +22,15 @@ func TestOpenWithoutDBus(t *testing.T) {
 func TestFindAdapter(t *testing.T) {
 	d, a := newDaemon(t)
 	d.more = objects{"/org/bluez/hci12": {adapterInterface: variants(map[string]any{"Address": "00:AA:01:00:00:12"})}}
-	for n, want := range map[int]int{ble.FirstAdapter: 0, 0: 0, 12: 12} {
+	for n, want := range map[string]int{ble.FirstAdapter: 0, "hci0": 0, "hci12": 12, "00-AA-01-00-00-12": 12} {
 		if got, err := findAdapter(t.Context(), d, n); err != nil || got.Number != want {
-			t.Errorf("adapter %d = %+v, %v, want hci%d", n, got, err, want)
+			t.Errorf("adapter %q = %+v, %v, want hci%d", n, got, err, want)
 		}
 	}
-	if _, err := findAdapter(t.Context(), d, 1); !errors.Is(err, ErrNoAdapter) {
-		t.Errorf("adapter 1: %v, want %v", err, ErrNoAdapter)
+	for _, absent := range []string{"hci1", "00:aa:01:00:00:13"} {
+		if _, err := findAdapter(t.Context(), d, absent); !errors.Is(err, ErrNoAdapter) {
+			t.Errorf("adapter %s: %v, want %v", absent, err, ErrNoAdapter)
+		}
 	}
 	if got, err := a.State(t.Context()); err != nil || got != (State{Powered: true, Pairable: true, BlueZ: "5.66"}) {
 		t.Errorf("State = %+v, %v", got, err)

@@ -48,7 +48,7 @@ func newDaemon(t *testing.T) (*daemon, *Adapter) {
 	t.Helper()
 	d := &daemon{t: t, store: t.TempDir(), inRange: true, info: keyFile(2, 16), before: map[string]func(context.Context) error{},
 		adapter: map[string]any{"Address": "00:AA:01:00:00:00", "Powered": true, "Pairable": true, "Modalias": "usb:v1D6Bp0246d0542"}}
-	a, err := findAdapter(t.Context(), d, 0)
+	a, err := findAdapter(t.Context(), d, "hci0")
 	must.OK(t, err)
 	a.store, a.dial = d.store, d.dial
 	return d, a

@@ -17,6 +17,7 @@ import (
 	"github.com/go-ble/ble/linux/hci/evt"
 
 	"statnet/ecg/ble"
+	"statnet/ecg/ble/hcidev"
 )
 
 // adapter wraps the library's device. Every call into it runs under guard,
@@ -24,6 +25,7 @@ import (
 type adapter struct {
 	dev     device
 	hci     controller // beneath dev
+	number  int        // N of hciN; 0 if the library has chosen the adapter
 	address ble.Address
 
 	mu    sync.Mutex
@@ -79,9 +81,16 @@ func within(d time.Duration, done <-chan error) error {
 	}
 }
 
-// open opens hciN, or the first adapter for ble.FirstAdapter.
-func open(n int, timeout time.Duration) (*adapter, error) {
-	a := &adapter{links: map[*link]bool{}}
+// open takes an adapter by raw HCI.
+func open(name string, timeout time.Duration) (*adapter, error) {
+	n, found := ble.AdapterNumber(hcidev.Resolve(name))
+	switch {
+	case name == ble.FirstAdapter:
+		n, name = -1, "the first adapter"
+	case !found:
+		return nil, fmt.Errorf("open %s: no such adapter", name)
+	}
+	a := &adapter{number: max(n, 0), links: map[*link]bool{}}
 	var dev *linux.Device
 	dialer := newRawDialer[*hci.Conn]()
 	opened := guard(func() (err error) {
@@ -92,10 +101,6 @@ func open(n int, timeout time.Duration) (*adapter, error) {
 		}
 		return dialer.tap.insert(dev.HCI)
 	})
-	name := fmt.Sprintf("hci%d", n)
-	if n == ble.FirstAdapter {
-		name = "the first adapter"
-	}
 	if err := within(timeout, opened); err != nil {
 		return nil, fmt.Errorf("open %s: %w", name, err)
 	}
@@ -119,8 +124,11 @@ func peerAddress(a ble.Address, random bool) goble.Addr {
 	return mac
 }
 
-// probe asks the adapter for its address, to see whether it still answers.
+// probe sends the controller a command, to see whether it still answers.
 func (a *adapter) probe() error {
+	if k, ok := a.hci.(kernelController); ok {
+		return k.Probe(context.Background())
+	}
 	return within(probeTimeout, guard(func() error { return a.hci.Send(&cmd.ReadBDADDR{}, nil) }))
 }
 

@@ -192,7 +192,7 @@ func TestWhatAScanReports(t *testing.T) {
 
 // TestHowAScanEnds: with the order's pipe, or because the adapter says no.
 func TestHowAScanEnds(t *testing.T) {
-	order := ble.Order{Version: ble.Version, Mode: ble.ModeScan, Adapter: 2}
+	order := ble.Order{Version: ble.Version, Mode: ble.ModeScan, Adapter: "hci2"}
 	until := func(ctx context.Context, h goble.AdvHandler) error {
 		h(advert{name: "Strap", addr: net.HardwareAddr{0xc0, 1, 2, 3, 4, 5}})
 		<-ctx.Done()
@@ -214,6 +214,7 @@ func TestHowAScanEnds(t *testing.T) {
 		bubble(t, tt.name, func(t *testing.T) {
 			lib := &library{scan: tt.scan}
 			c := childOf(lib)
+			c.adapter.number = 2
 			parent, done := c.serving(t, order)
 			start := time.Now()
 			tt.end(lib, parent)

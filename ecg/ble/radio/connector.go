@@ -26,6 +26,8 @@ type connector struct {
 	child *child
 	patch ble.OrderPatch
 	drop  <-chan ble.Drop // the parent wants the link ended
+
+	absentSince time.Time // zero unless the last search ended without a sign of the patch
 }
 
 // run keeps the patch connected until ctx is cancelled.

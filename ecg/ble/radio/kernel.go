@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	goble "github.com/go-ble/ble"
@@ -13,6 +14,7 @@ import (
 
 	"statnet/ecg/ble"
 	"statnet/ecg/ble/bluez"
+	"statnet/ecg/ble/hcidev"
 )
 
 // keyPause is the wait after a failed encryption. The connector keeps trying,
@@ -27,8 +29,8 @@ type kernelStack interface {
 	Connect(ctx context.Context, address ble.Address, random, paired bool) (*bluez.Channel, error)
 }
 
-// kernelController stands for a controller that the kernel configures and supervises.
-type kernelController struct{}
+// kernelController stands for a controller that the kernel configures.
+type kernelController struct{ hcidev.Device }
 
 func (kernelController) Send(hci.Command, hci.CommandRP) error { return nil }
 func (kernelController) Done() <-chan bool                     { return nil }
@@ -45,14 +47,37 @@ func (c *child) openAdapter(ctx context.Context, order ble.Order) (err error) {
 	if err != nil {
 		return err
 	}
-	if err = a.PowerOn(ctx); err == nil && order.Mode == ble.ModeStream {
+	if err = powerOn(ctx, a); err == nil && order.Mode == ble.ModeStream {
 		err = a.SetPairable(ctx, false) // or a patch that asks for security could bond by itself
 	}
 	if err != nil {
 		return errors.Join(err, a.Close())
 	}
-	c.kernel, c.adapter = a, &adapter{hci: kernelController{}, address: a.Address, links: map[*link]bool{}}
+	c.kernel, c.adapter = a, &adapter{hci: kernelController{hcidev.Device(a.Number)}, number: a.Number, address: a.Address, links: map[*link]bool{}}
 	return nil
+}
+
+// powerOn returns nil if the adapter is on and its controller responds. bluetoothd reports a hung
+// controller as powered, and once that is down, it fails to start it as if rfkill blocked it.
+func powerOn(ctx context.Context, a *bluez.Adapter) error {
+	device := hcidev.Device(a.Number)
+	switch err := a.PowerOn(ctx); {
+	case errors.Is(err, bluez.ErrPoweredOff) && !device.Blocked():
+		return fmt.Errorf("%s: the Bluetooth controller does not start: %s", device, strings.TrimPrefix(err.Error(), bluez.ErrPoweredOff.Error()+": "))
+	case err != nil:
+		return err
+	}
+	return device.Probe(ctx)
+}
+
+// awaitHang ends the child when the kernel's controller hangs, because every patch would seem to be
+// silent or absent. The child has no right to reset it; statnet-watchdog.service does that.
+func (c *child) awaitHang(ctx context.Context) {
+	if k, ok := c.adapter.hci.(kernelController); ok {
+		if err := k.AwaitHang(ctx); err != nil {
+			c.fail(ble.CauseWedged, "%v", err)
+		}
+	}
 }
 
 // dialKernel waits for the patch, independently of all others. It returns nil after a failure, which
@@ -60,7 +85,7 @@ func (c *child) openAdapter(ctx context.Context, order ble.Order) (err error) {
 func (k *connector) dialKernel(ctx context.Context) goble.Client {
 	for {
 		began := time.Now()
-		client, err := k.connectKernel(ctx)
+		client, err := k.search(ctx)
 		switch {
 		case err == nil:
 			return client
@@ -71,7 +96,7 @@ func (k *connector) dialKernel(ctx context.Context) goble.Client {
 		if !errors.Is(err, bluez.ErrNotReached) || time.Since(began) < maxBackoff {
 			return nil
 		}
-		// The kernel has only stopped waiting. A backoff would delay a patch that returns.
+		// The kernel has only stopped waiting. search decides when to go on.
 	}
 }
 

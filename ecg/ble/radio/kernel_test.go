@@ -3,6 +3,7 @@
 package radio
 
 import (
+	"cmp"
 	"context"
 	"strings"
 	"sync/atomic"
@@ -15,23 +16,17 @@ import (
 	"statnet/test/must"
 )
 
-// failingStack is a kernel whose every connection fails after a wait.
+// failingStack is a kernel whose every connection fails.
 type failingStack struct {
 	kernelStack // nil: it does not scan
-	wait        time.Duration
 	err, lost   error
-	paired      atomic.Int32 // connections that demanded encryption
 }
 
 func (s *failingStack) State(context.Context) (bluez.State, error) {
 	return bluez.State{Powered: true}, s.lost
 }
 
-func (s *failingStack) Connect(ctx context.Context, _ ble.Address, _, paired bool) (*bluez.Channel, error) {
-	if paired {
-		s.paired.Add(1)
-	}
-	pause(ctx, s.wait)
+func (s *failingStack) Connect(context.Context, ble.Address, bool, bool) (*bluez.Channel, error) {
 	return nil, s.err
 }
 
@@ -74,20 +69,50 @@ func TestFailedKernelConnections(t *testing.T) {
 	}
 }
 
-// TestKernelWaitsForAllPatchesAllDay checks that absent patches neither take turns nor back off.
-func TestKernelWaitsForAllPatchesAllDay(t *testing.T) {
+// scanningStack is a kernel that scans while any connection is pending. No patch is in its range,
+// except that one refuses its key when heard is set.
+type scanningStack struct {
+	failingStack
+	pending atomic.Int32
+	heard   atomic.Bool
+}
+
+func (s *scanningStack) Connect(ctx context.Context, _ ble.Address, _, paired bool) (*bluez.Channel, error) {
+	if !paired || s.heard.Swap(false) {
+		return nil, bluez.ErrKeyRefused
+	}
+	s.pending.Add(1)
+	defer s.pending.Add(-1)
+	pause(ctx, 40*time.Second)
+	return nil, cmp.Or(ctx.Err(), bluez.ErrNotReached)
+}
+
+// seconds counts the seconds of the next d by their number of pending connections.
+func (s *scanningStack) seconds(d time.Duration) map[int32]int {
+	counts := map[int32]int{}
+	for range d / time.Second {
+		synctest.Wait()
+		counts[s.pending.Load()]++
+		time.Sleep(time.Second)
+	}
+	return counts
+}
+
+func TestAbsentPatchesShareAQuarterOfTheDay(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := &failingStack{wait: 40 * time.Second, err: bluez.ErrNotReached}
+		s := &scanningStack{}
 		k := kernelConnector(s)
-		ctx, cancel := context.WithTimeout(t.Context(), 24*time.Hour-time.Second)
-		defer cancel()
 		patches := []ble.OrderPatch{k.patch, k.patch, k.patch}
 		for i := range patches {
-			patches[i].Index, patches[i].Address[5] = uint16(i), byte(i)
+			patches[i].Index, patches[i].Address[5], patches[i].DelayMS = uint16(i), byte(i), 13_000*i
 		}
-		must.OK(t, k.child.stream(ctx, ble.Order{Patches: patches}, nil))
-		if got, want := s.paired.Load(), int32(3*24*90); got != want {
-			t.Errorf("%d encrypted connections were attempted, want %d", got, want)
-		}
+		go k.child.stream(t.Context(), ble.Order{Patches: patches}, nil)
+		must.Equal(t, s.seconds(2*time.Minute), map[int32]int{1: 13, 2: 13, 3: 94})
+		time.Sleep(time.Minute)
+		must.Equal(t, s.seconds(24*time.Hour), map[int32]int{0: 18 * 3600, 3: 6 * 3600})
+
+		s.heard.Store(true) // a sign of life ends that patch's backoff
+		time.Sleep(time.Minute)
+		must.Equal(t, s.seconds(80*time.Second), map[int32]int{1: 60, 3: 20})
 	})
 }

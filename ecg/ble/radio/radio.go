@@ -100,13 +100,14 @@ func (c *child) run(ctx context.Context, in io.Reader) error {
 
 // serve carries out the order on an open adapter.
 func (c *child) serve(ctx context.Context, in io.Reader, order ble.Order) error {
-	c.out.pushEvent(ble.Frame{Kind: ble.KindHello, Version: ble.Version, Adapter: uint8(max(order.Adapter, 0)),
+	c.out.pushEvent(ble.Frame{Kind: ble.KindHello, Version: ble.Version, Adapter: uint8(c.adapter.number),
 		Address: c.adapter.address, Patches: uint16(len(order.Patches))})
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	messages := make(chan ble.Message)
 	go c.readParent(ctx, in, messages, cancel)
 	go c.awaitAdapter()
+	go c.awaitHang(ctx)
 	if order.Mode == ble.ModeScan {
 		return c.scan(ctx)
 	}

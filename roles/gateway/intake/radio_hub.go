@@ -40,7 +40,6 @@ type radio interface {
 //	  ▲               │
 //	  └── restarted after 0.2 s, 0.4 s ... 10 s; a patch that crashes it is quarantined
 type hub struct {
-	adapter  int
 	kernel   bool // radio.stack is kernel
 	start    func(ble.Order) radio
 	log      *slog.Logger
@@ -50,6 +49,7 @@ type hub struct {
 	running atomic.Pointer[radio]
 
 	mu      sync.Mutex
+	adapter string         // as in radio.adapter; guarded by mu
 	patches []*radioSource // replaced, never changed in place; guarded by mu
 	next    uint16         // index of the next patch; guarded by mu
 	lastEnd string         // how the last child ended; guarded by mu
@@ -57,7 +57,7 @@ type hub struct {
 	up      bool           // a child is running and has sent its hello; guarded by mu
 }
 
-func newHub(adapter int, dir string, log *slog.Logger) *hub {
+func newHub(adapter, dir string, log *slog.Logger) *hub {
 	return &hub{adapter: adapter, log: log, reporter: reporter{dir: dir}, changed: make(chan struct{}, 1),
 		start: func(o ble.Order) radio { return &bluetooth.Child{Order: o} }}
 }
@@ -116,6 +116,8 @@ func (h *hub) nextOrder(q *quarantine, now time.Time) (o ble.Order, patches []in
 }
 
 func (h *hub) emptyOrder() ble.Order {
+	h.mu.Lock()
+	defer h.mu.Unlock()
 	return ble.Order{Version: ble.Version, Mode: ble.ModeStream, Adapter: h.adapter, Kernel: h.kernel}
 }
 

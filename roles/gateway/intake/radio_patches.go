@@ -5,6 +5,15 @@ import (
 	"slices"
 )
 
+// SetAdapter selects another adapter, unless a Bluetooth patch is using the present one.
+func (c *Collector) SetAdapter(adapter string) {
+	c.hub.mu.Lock()
+	defer c.hub.mu.Unlock()
+	if len(c.hub.patches) == 0 {
+		c.hub.adapter = adapter
+	}
+}
+
 // add registers src with the hub if it is a Bluetooth source.
 func (h *hub) add(src source) {
 	if s, ok := src.(*radioSource); ok {

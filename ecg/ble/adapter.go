@@ -1,0 +1,23 @@
+package ble
+
+import (
+	"strconv"
+	"strings"
+)
+
+// FirstAdapter selects the first adapter that can be opened. Any other adapter is selected by its
+// address, or by its name hciN, which can change whenever the kernel registers the adapter.
+const FirstAdapter = ""
+
+// AdapterNumber returns N of hci0 to hci255.
+func AdapterNumber(adapter string) (n int, ok bool) {
+	digits, ok := strings.CutPrefix(adapter, "hci")
+	number, err := strconv.ParseUint(digits, 10, 8)
+	return int(number), ok && err == nil
+}
+
+func isAdapter(adapter string) bool {
+	_, named := AdapterNumber(adapter)
+	_, err := ParseAddress(adapter)
+	return adapter == FirstAdapter || named || err == nil
+}

@@ -1,0 +1,9 @@
+//go:build !linux
+
+package hcidev
+
+import "errors"
+
+func (Device) info() (info, error) { return info{}, errors.ErrUnsupported }
+func (Device) ping() error         { return errors.ErrUnsupported }
+func (Device) reset() error        { return errors.ErrUnsupported }
