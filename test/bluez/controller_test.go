@@ -47,6 +47,9 @@ type controller struct {
 	connections       int // made so far
 	outOfRange        bool
 	ignoresEncryption bool // it never answers a request to encrypt, and continues to send
+	hung              bool // it ignores its host until HCI Reset
+	dead              bool // it ignores HCI Reset too
+	resets            int  // carried out so far
 }
 
 // settings is the state that HCI Reset clears.
@@ -100,6 +103,14 @@ func (c *controller) unplug() {
 	c.host.Close()
 }
 
+// hang stops the controller's firmware. Its peers run into their timeout, and its host is told nothing.
+func (c *controller) hang() {
+	c.air.locked(func() {
+		c.reset()
+		c.hung = true
+	})
+}
+
 func (c *controller) name() string { return fmt.Sprintf("hci%d", c.index) }
 
 func (c *controller) serve(created chan<- struct{}) {
@@ -122,6 +133,9 @@ func (c *controller) serve(created chan<- struct{}) {
 
 // execute answers one command of the host.
 func (c *controller) execute(opcode uint16, p []byte) {
+	if c.hung && (opcode != 0x0c03 || c.dead) {
+		return
+	}
 	switch opcode {
 	case 0x0406, 0x2013, 0x2016, 0x2019, 0x201a, 0x201b:
 		c.executeOnLink(opcode, c.links[u16(p)], p)
@@ -155,6 +169,8 @@ func (c *controller) execute(opcode uint16, p []byte) {
 func (c *controller) configure(opcode uint16, p []byte) (status byte) {
 	switch opcode {
 	case 0x0c03:
+		c.hung = false
+		c.resets++
 		c.reset()
 	case 0x2005:
 		c.random = address(slices.Concat([]byte{1}, p))

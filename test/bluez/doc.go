@@ -15,13 +15,14 @@
 //
 // The first checks in a packet capture that Secure Connections pairing and encryption precede any
 // notification. It also covers impostors, lost keys, changing private addresses, restarts, pairing
-// beside a streaming strap, and legacy pairing. The second adds unpaired straps, an unplugged or
-// blocked adapter, and the upgrade of a gateway that used raw HCI.
+// beside a streaming strap, legacy pairing, and the recovery from a hung controller, a killed
+// bluetoothd and a renumbered adapter. The second adds unpaired straps, an unplugged or blocked
+// adapter, failing resets, the upgrade of a gateway that used raw HCI, and a run on Debian 13.
 //
 // The host must run Debian, and needs neither KVM nor Bluetooth. run.sh installs QEMU if it is
 // missing, which needs root, and builds the guest from the host's Debian mirror in .cache/bluez. The
 // guest's clock counts instructions and skips idle time, so the host's load changes no timeout. The
-// journal and a btmon capture of each test remain in dist/bluez, where pairing.txt is the decoded
+// journal and a btmon capture of each test remain in dist/bluez/SUITE, where pairing.txt is the decoded
 // capture of one pairing.
 //
 // These tests do not replace a trial with hardware:
@@ -31,7 +32,7 @@
 //     own because BlueZ's btvirt 5.66 confuses the handles of a controller with two links.
 //   - The straps run BlueZ, not a manufacturer's firmware. They share the gateway's kernel and, except
 //     in the upgrade tests, its bluetoothd.
-//   - The guest is amd64 with Debian 12, not a Raspberry Pi, and its packages are unpacked without their
+//   - The guest is amd64 with Debian, not a Raspberry Pi, and its packages are unpacked without their
 //     installation scripts. In the upgrade test without BlueZ, dpkg, systemd and the system bus know no
 //     BlueZ, and the strap's bluetoothd runs on a private bus.
 //   - The query runs on one server and one verifier, without proofs.

@@ -113,7 +113,7 @@ func (w *ward) stream(t *testing.T) {
 		`LE Connection Complete`, `HCI Event: Encryption Change`, `Encryption: Enabled with AES-CCM`, // patch test uses the bond
 	} {
 		at := regexp.MustCompile(pattern).FindStringIndex(rest)
-		check(t, unless(at != nil, "dist/bluez/pairing.txt lacks %q at its place", pattern))
+		check(t, unless(at != nil, "pairing.txt lacks %q at its place", pattern))
 		check(t, unless(!notification.MatchString(rest[:at[0]]), "the capture has a notification before %q", pattern))
 		t.Log("btmon:", rest[at[0]:at[1]])
 		rest = rest[at[1]:]
@@ -225,12 +225,17 @@ func (w *ward) restart(t *testing.T) {
 
 func (m *machine) replugAdapter(t *testing.T) {
 	t.Helper()
+	m.unplugAdapter(t)
+	m.adapter = m.air.plug(t, m.adapter.public[1])
+}
+
+func (m *machine) unplugAdapter(t *testing.T) {
+	t.Helper()
 	m.adapter.unplug()
 	await(t, "the kernel has removed the adapter", func() error {
 		_, err := os.Stat("/sys/class/bluetooth/" + m.adapter.name())
 		return unless(os.IsNotExist(err), "it still lists %s", m.adapter.name())
 	})
-	m.adapter = m.air.plug(t, m.adapter.public[1])
 }
 
 // loseStrapKey resets the second strap to its factory settings. The gateway keeps a stale bond.

@@ -81,7 +81,7 @@ func (m *machine) background(t *testing.T, command ...string) (stop func()) {
 func (m *machine) installBuild(t *testing.T) {
 	t.Helper()
 	shell(t, `ln -f /rig/statnet /usr/bin; cp -r /rig/systemd/*.service* /usr/lib/systemd/system; systemd-sysusers /rig/systemd/statnet.sysusers
-		install -d -m 0750 -g statnet /etc/statnet`)
+		install -d -m 0750 -g statnet /etc/statnet; systemctl daemon-reload`)
 }
 
 // startBluetooth starts Debian's bluetooth.service and waits until it has powered the gateway's adapter.

@@ -2,15 +2,15 @@
 # Runs the tests of this directory in a QEMU guest with Debian's kernel, systemd and BlueZ.
 #   run.sh [TEST FLAG...]
 # TAGS=e2e,long adds the long tests. OLD_DEB and NEW_DEB name the packages for the update tests.
-# The guest has no network, needs no KVM, and leaves its
-# journal and its btmon captures in dist/bluez. Its clock counts instructions, skips idle time and always starts at
+# SUITE=trixie boots Debian 13 in place of Debian 12. The guest has no network, needs no KVM, and leaves its
+# journal and its btmon captures in dist/bluez/SUITE. Its clock counts instructions, skips idle time and always starts at
 # the same date, so neither the load of the host nor the time of day affects a test.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 PATH=$PATH:/usr/sbin:/sbin
-suite=bookworm
+suite=${SUITE:-bookworm}
 image=$PWD/.cache/bluez/$suite # delete it to get newer packages
-out=$PWD/dist/bluez
+out=$PWD/dist/bluez/$suite
 packages=(systemd dbus bluez kmod mount dpkg dash coreutils diffutils findutils grep sed libc-bin)
 modules=(crypto lib net/{bluetooth,rfkill,9p} fs/{9p,netfs,fscache} drivers/{virtio,bluetooth/hci_vhci,char/hw_random/virtio})
 tmp=$(mktemp -d)
@@ -38,9 +38,11 @@ archive() { (cd "$1" && find . | cpio --create --format newc --owner 0:0 --quiet
 
 # unpack_kernel FILE prints the ELF file inside a compressed kernel. The guest would need seconds to unpack it.
 unpack_kernel() {
-	local setup_sectors offset
+	local setup_sectors offset length
 	setup_sectors=$(od -An -tu1 -j 497 -N 1 "$1") offset=$(od -An -tu4 -j 584 -N 4 "$1") # Linux/x86 boot protocol 2.08
-	xz --decompress --single-stream < <(tail -c +$(((setup_sectors + 1) * 512 + offset + 1)) "$1")
+	length=$(od -An -tu4 -j 588 -N 4 "$1")
+	dd if="$1" of="$tmp/payload" iflag=skip_bytes,count_bytes skip=$(((setup_sectors + 1) * 512 + offset)) count=$((length - 4)) status=none # the last 4 are its size
+	xz --decompress <"$tmp/payload" 2>/dev/null || zstd --decompress <"$tmp/payload"
 }
 
 # build_image unpacks the packages. It leaves out Perl, udev and most kernel modules, which would only slow the boot.
@@ -81,8 +83,8 @@ add_tests() {
 	archive "$root"
 }
 
-hash qemu-system-x86_64 cpio depmod xz 2>/dev/null ||
-	{ apt-get update -qq && apt-get -o DPkg::Lock::Timeout=600 install -y -qq --no-install-recommends qemu-system-x86 cpio kmod xz-utils >/dev/null; }
+hash qemu-system-x86_64 cpio depmod xz zstd 2>/dev/null ||
+	{ apt-get update -qq && apt-get -o DPkg::Lock::Timeout=600 install -y -qq --no-install-recommends qemu-system-x86 cpio kmod xz-utils zstd >/dev/null; }
 [ "$image/root.cpio" -nt test/bluez/run.sh ] || build_image
 cp "$image/root.cpio" "$tmp/initramfs"
 CGO_ENABLED=0 GOOS=linux GOARCH=amd64 add_tests "$@" >>"$tmp/initramfs"

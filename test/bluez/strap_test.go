@@ -47,6 +47,7 @@ type strap struct {
 
 	startedOn atomic.Int64 // the number of the connection that has started the ECG; 0 for none
 	frames    atomic.Int64 // sent so far
+	muted     atomic.Bool  // it drops its frames and keeps its link
 }
 
 // newStrap plugs in an adapter whose address ends in the given byte, and starts a strap on it.
@@ -140,7 +141,7 @@ func (s *strap) addServices(t *testing.T) (stop func()) {
 	began, next := time.Now(), int64(0)
 	stopHeart := repeat(frameTime, func() {
 		for ; next < int64((time.Since(began)+frameTime/2)/frameTime); next++ {
-			if n := s.startedOn.Load(); n != 0 && n == s.currentConnection() {
+			if n := s.startedOn.Load(); n != 0 && n == s.currentConnection() && !s.muted.Load() {
 				notify(bus, data, ecgFrame(next*samplesPerFrame))
 				s.frames.Add(1)
 			}

@@ -65,7 +65,9 @@ func newMachineForUpdate(t *testing.T, installed ...string) *machine {
 	}
 	shell(t, "mkdir -p /var/lib/dpkg/info /var/lib/dpkg/updates /var/log")
 	check(t, os.WriteFile("/var/lib/dpkg/status", status, 0o644))
-	t.Cleanup(func() { shell(t, "dpkg --purge statnet; test ! -e /etc/systemd/system/statnet-gateway.service.d") })
+	t.Cleanup(func() {
+		shell(t, "dpkg --purge statnet; test ! -e /etc/systemd/system/statnet-gateway.service.d; ! systemctl is-active statnet-watchdog")
+	})
 	return m
 }
 
@@ -111,6 +113,7 @@ func (m *machine) update(t *testing.T) {
 		running := shell(t, fmt.Sprintf("/proc/%d/exe version", gatewayProcesses()[0]))
 		check(t, unless(running != old && running == shell(t, "statnet version"), "the gateway still runs %s", running))
 		wantCapabilities(t, rawHCICapabilities, "CapBnd")
+		shell(t, "systemctl is-active statnet-watchdog; ! journalctl --quiet --grep reset _PID=$(systemctl show --value --property MainPID statnet-watchdog)")
 		t.Logf("the store had %d beats before the update and has %d", len(stored), len(beats))
 	}
 }
