@@ -103,8 +103,8 @@ const (
 	bluezConfig = "/etc/bluetooth/main.conf"
 
 	// wantedTimeout is in the specification's unit of 10 ms. The kernel's default of 42 is short for a
-	// body between patch and adapter.
-	wantedTimeout = 400
+	// body between patch and adapter. The gateway itself tolerates 10 s without data.
+	wantedTimeout = 1000
 	maxTimeout    = 3200 // bluetoothd ignores more
 )
 

@@ -35,7 +35,7 @@ func (a *fakeAdapter) Bonded(_ context.Context, address ble.Address) (bool, erro
 // TestKernelStack changes one thing of a healthy gateway at a time. Every other line must stay OK.
 func TestKernelStack(t *testing.T) {
 	const address = "c0:00:00:00:00:01"
-	root := machine(t, "sys/class/bluetooth/hci0/", "proc/12/comm=bluetoothd\n", "etc/bluetooth/main.conf=[LE]\nConnectionSupervisionTimeout=400\n")
+	root := machine(t, "sys/class/bluetooth/hci0/", "proc/12/comm=bluetoothd\n", "etc/bluetooth/main.conf=[LE]\nConnectionSupervisionTimeout=1000\n")
 	for _, tt := range []struct {
 		name   string
 		change func(*fakeAdapter, *config.Patch)
@@ -78,13 +78,13 @@ func TestSupervisionTimeout(t *testing.T) {
 	const key = "ConnectionSupervisionTimeout"
 	for text, want := range map[string]Level{
 		"":                                       Warn,
-		"[LE]\n#" + key + "=400":                 Warn,
-		"[LE]\n[GATT]\n" + key + "=400":          Warn,
-		"[LE]\n" + key + "=399":                  Warn,
+		"[LE]\n#" + key + "=1000":                Warn,
+		"[LE]\n[GATT]\n" + key + "=1000":         Warn,
+		"[LE]\n" + key + "=999":                  Warn,
 		"[LE]\n" + key + "=3201":                 Warn,
 		"[LE]\n" + key + "=4s":                   Warn,
-		"[LE]\n" + key + "=400\n" + key + "=42":  Warn,
-		"[LE]\n" + key + "=400":                  OK,
+		"[LE]\n" + key + "=1000\n" + key + "=42": Warn,
+		"[LE]\n" + key + "=1000":                 OK,
 		"[BR]\n[LE]\r\n " + key + " = 0xc80\r\n": OK,
 	} {
 		d := &Doctor{root: machine(t, "etc/bluetooth/main.conf="+text)}
@@ -95,7 +95,7 @@ func TestSupervisionTimeout(t *testing.T) {
 }
 
 func FuzzParseSupervisionTimeout(f *testing.F) {
-	f.Add("[LE]\nConnectionSupervisionTimeout=400\n")
+	f.Add("[LE]\nConnectionSupervisionTimeout=1000\n")
 	f.Fuzz(func(t *testing.T, text string) {
 		if got := parseSupervisionTimeout(text); got < 0 || got > maxTimeout {
 			t.Errorf("got %d, want 0 to %d", got, maxTimeout)
