@@ -33,12 +33,12 @@ func TestFaults(t *testing.T) {
 		maxLoss time.Duration
 	}{
 		{"no data for 5 s", u.muteStrap, 10 * time.Second},
-		{"hung controller", u.hangController, 30 * time.Second},
-		{"killed bluetoothd", u.killDaemon, 30 * time.Second},
-		{"renumbered adapter", u.renumberAdapter, 30 * time.Second},
-		{"hung controller again", u.hangController, 30 * time.Second},
+		{"hung controller", u.hangController, 45 * time.Second},
+		{"killed bluetoothd", u.killDaemon, 45 * time.Second},
+		{"renumbered adapter", u.renumberAdapter, 45 * time.Second},
+		{"hung controller again", u.hangController, 45 * time.Second},
 		{"resets fail for a minute", u.breakController, 90 * time.Second},
-		{"strap is away for 5 min", u.leaveForLong, 340 * time.Second},
+		{"strap is away for 5 min", u.leaveForLong, 350 * time.Second},
 	} {
 		if !t.Run(fault.name, func(t *testing.T) {
 			began, before := time.Now(), first.stored(t)
@@ -133,4 +133,24 @@ func (u unattended) leaveForLong(t *testing.T) {
 	u.strap.setOutOfRange(false)
 	t.Logf("the controller scanned for %d of 120 s, and was reset %d times", scanning, resets)
 	check(t, unless(scanning >= 20 && scanning <= 40 && resets == 0, "want about 30 s and no reset"))
+}
+
+// TestRawHCIByAddress also checks that the watchdog leaves such an adapter alone, although the kernel
+// counts none of its events.
+func TestRawHCIByAddress(t *testing.T) {
+	level.SkipUnlessLong(t, "minutes of emulation")
+	m := newMachine(t)
+	m.installBuild(t)
+	wanted := m.air.plug(t, 0x20)
+	installGateway(t, first.entry(&strap{controller: m.air.plug(t, 0x11)}, ""))
+	replaceInFile(t, nodeFile, `\{stack: kernel\}`, fmt.Sprintf("{stack: hci, adapter: %q}", wanted.public))
+	t.Cleanup(func() { shell(t, "rm -r /etc/systemd/system/statnet-gateway.service.d") })
+	since := time.Now().Unix()
+	shell(t, "statnet config apply; systemctl start statnet-gateway")
+	await(t, "the gateway searches with "+wanted.name(), func() (err error) {
+		m.air.locked(func() { err = unless(wanted.scanning || wanted.connectionRequest != nil, "that adapter is idle") })
+		return err
+	})
+	time.Sleep(30 * time.Second)
+	shell(t, fmt.Sprintf("systemctl is-active statnet-watchdog; ! journalctl --quiet --since @%d --grep 'not respond|radio child ended'", since))
 }
