@@ -9,7 +9,7 @@ import (
 	"statnet/stat"
 )
 
-// Events have no identifier: every query joins them anew from the epochs of its window. This file
+// Events have no identifier: every query joins them again from the epochs of its window. This file
 // recognises the events of a stored reading in another result.
 
 // review is an event with the doctor's readings of it.
