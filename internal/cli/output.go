@@ -8,8 +8,6 @@ import (
 	"strings"
 	"text/tabwriter"
 	"unicode/utf8"
-
-	"github.com/goccy/go-yaml"
 )
 
 // Rows is a result in tabular form, for the formats [Table] and [CSV].
@@ -70,25 +68,6 @@ func encodeJSON(w io.Writer, value any) error {
 		return err
 	}
 	_, err := w.Write(escapeJSON(buf.Bytes()))
-	return err
-}
-
-// encodeYAML goes through JSON, so that both formats have the same names, the
-// same order and the same exact integers.
-func encodeYAML(w io.Writer, value any) error {
-	var buf bytes.Buffer
-	if err := encodeJSON(&buf, value); err != nil {
-		return err
-	}
-	var tree any
-	if err := yaml.UnmarshalWithOptions(buf.Bytes(), &tree, yaml.UseOrderedMap()); err != nil {
-		return err
-	}
-	text, err := yaml.Marshal(quoteControls(tree))
-	if err != nil {
-		return err
-	}
-	_, err = w.Write(text)
 	return err
 }
 

@@ -8,8 +8,6 @@ import (
 	"strconv"
 	"strings"
 	"unicode"
-
-	"github.com/goccy/go-yaml"
 )
 
 var (
@@ -20,6 +18,16 @@ var (
 	// innerFormula matches where a spreadsheet that splits at semicolons would find a formula.
 	innerFormula = regexp.MustCompile(`;([=+@-])`)
 )
+
+// isPlainASCII reports whether a text has only printable ASCII and line feeds. It spares large outputs the slow patterns above.
+func isPlainASCII[T string | []byte](text T) bool {
+	for i := range len(text) {
+		if c := text[i]; c > '~' || c < ' ' && c != '\n' {
+			return false
+		}
+	}
+	return true
+}
 
 // WriteCSV writes rows with every cell passed through [CSVCell].
 func WriteCSV(w io.Writer, rows [][]string) error {
@@ -36,6 +44,9 @@ func WriteCSV(w io.Writer, rows [][]string) error {
 // CSVCell guards a cell against formula injection. It puts an apostrophe before anything that a
 // spreadsheet would evaluate, and escapes control characters. Numbers are unchanged.
 func CSVCell(cell string) string {
+	if isPlainASCII(cell) && !strings.Contains(cell, ";") && strings.TrimLeft(cell, "=+-@ \n") == cell {
+		return cell
+	}
 	if _, err := strconv.ParseFloat(cell, 64); err == nil {
 		return cell
 	}
@@ -61,29 +72,8 @@ func printableLines(text string) string {
 
 // escapeJSON escapes the control characters that encoding/json leaves in strings. The value stays the same.
 func escapeJSON(text []byte) []byte {
-	return controls.ReplaceAllFunc(text, func(c []byte) []byte { return fmt.Appendf(nil, `\u%04x`, []rune(string(c))[0]) })
-}
-
-// quotedYAML is a string that is written in double quotes, where YAML has escape sequences.
-type quotedYAML string
-
-func (q quotedYAML) MarshalYAML() ([]byte, error) { return []byte(strconv.Quote(string(q))), nil }
-
-// quoteControls marks the strings of a decoded document that contain control characters.
-func quoteControls(value any) any {
-	switch v := value.(type) {
-	case string:
-		if controls.MatchString(v) {
-			return quotedYAML(v)
-		}
-	case []any:
-		for i := range v {
-			v[i] = quoteControls(v[i])
-		}
-	case yaml.MapSlice:
-		for i := range v {
-			v[i].Value = quoteControls(v[i].Value)
-		}
+	if isPlainASCII(text) {
+		return text
 	}
-	return value
+	return controls.ReplaceAllFunc(text, func(c []byte) []byte { return fmt.Appendf(nil, `\u%04x`, []rune(string(c))[0]) })
 }
