@@ -29,7 +29,11 @@ func (c *checker) applyReplies() error {
 		return fail("list of answers", item, "blob %x is not in the receipt", digest[:8])
 	}
 	list := c.receipt.Blobs[i]
-	if err := q.LoadAnswers(list.Data); err != nil {
+	data, err := list.load()
+	if err != nil {
+		return err
+	}
+	if err := q.LoadAnswers(data); err != nil {
 		return &Failure{Check: "list of answers", Item: item, Err: err}
 	}
 	c.report.baseBlobs = []Blob{list}

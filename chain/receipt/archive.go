@@ -31,14 +31,17 @@ const (
 var memberOrder = []string{memberVersion, memberCluster, memberPolicy, memberNote,
 	memberRecords, memberResult, memberBlobs, memberSignature}
 
+// MaxSize is the size of the largest archive that [Verify] accepts, in bytes: a week's trends of 2,000 patients.
+const MaxSize int64 = 4 << 30
+
 const (
-	version    = "1\n"
-	maxMember  = 128 << 20 // bytes
-	maxArchive = 320 << 20 // bytes
-	maxRecords = 100_000
-	maxProof   = 128 // hashes
-	maxBlobs   = 10_000
-	tarBlock   = 512 // bytes; a header takes one block, and data is padded to whole blocks
+	version     = "1\n"
+	maxMember   = 128 << 20 // bytes
+	maxInMemory = 320 << 20 // bytes of an archive that Read accepts
+	maxRecords  = 100_000
+	maxProof    = 128 // hashes
+	maxBlobs    = 10_000
+	tarBlock    = 512 // bytes; a header takes one block, and data is padded to whole blocks
 )
 
 // ErrArchive reports bytes that are not the canonical archive of a receipt.
@@ -46,24 +49,57 @@ var ErrArchive = errors.New("not a receipt archive")
 
 type member struct {
 	name string
-	data []byte
+	Content
 }
 
-// Read parses an archive in memory. It refuses anything that [Receipt.Write] would not write, such
+func memberOf(name string, data []byte) member { return member{name, bytes.NewReader(data)} }
+
+// sizeLimit returns the largest size of a member. [Verify] never holds result.json in memory.
+func sizeLimit(name string) int64 {
+	if name == memberResult {
+		return MaxSize
+	}
+	return maxMember
+}
+
+// Read loads an archive into memory. It refuses anything that [Receipt.Write] would not write, such
 // as unknown names, links, duplicates, another order or timestamps. It checks no signature; see
 // [Verify].
-func Read(data []byte) (*Receipt, error) {
-	if len(data) > maxArchive {
-		return nil, archiveErr("%d bytes, limit %d", len(data), maxArchive)
+func Read(archive Content) (*Receipt, error) {
+	r, err := open(archive, maxInMemory)
+	if err != nil {
+		return nil, err
 	}
-	r := &Receipt{}
-	tr := tar.NewReader(bytes.NewReader(data))
+	for i, b := range r.Blobs {
+		data, err := b.load()
+		if err != nil {
+			return nil, err
+		}
+		r.Blobs[i] = Blob{Digest: b.Digest, Data: data}
+	}
+	if r.Result, err = readContent(r.ResultFile); err != nil {
+		return nil, err
+	}
+	r.ResultFile = nil
+	return r, nil
+}
+
+// open is like Read, but leaves result.json and the blobs in the archive.
+func open(archive Content, limit int64) (*Receipt, error) {
+	if archive.Size() > limit {
+		return nil, archiveErr("%d bytes, limit %d", archive.Size(), limit)
+	}
+	r, file := &Receipt{}, io.NewSectionReader(archiveFile{archive}, 0, archive.Size())
+	tr := tar.NewReader(file)
 	next, last := 0, "the beginning" // next is the first place in memberOrder that may follow
 	seen := map[string]bool{}
 	for {
 		h, err := tr.Next()
 		if errors.Is(err, io.EOF) {
 			break
+		}
+		if isReadError(err) {
+			return nil, err
 		}
 		if err != nil {
 			return nil, archiveErr("after %s: %v", last, err)
@@ -73,17 +109,17 @@ func Read(data []byte) (*Receipt, error) {
 			name = memberBlobs
 		}
 		at := slices.Index(memberOrder, name)
-		if at < next || h.Typeflag != tar.TypeReg || h.Size < 0 || h.Size > maxMember {
-			return nil, archiveErr("member %.80q: unknown, duplicated, out of order, not a file or over %d bytes", h.Name, maxMember)
+		if at < next || h.Typeflag != tar.TypeReg || h.Size < 0 || h.Size > sizeLimit(name) {
+			return nil, archiveErr("member %.80q: unknown, duplicated, out of order, not a file or over %d bytes", h.Name, sizeLimit(name))
 		}
 		if next = at + 1; name == memberBlobs {
 			next = at // there may be more of them
 		}
-		b, err := io.ReadAll(io.LimitReader(tr, h.Size))
-		if err != nil {
-			return nil, archiveErr("member %s: %v", h.Name, err)
+		start, _ := file.Seek(0, io.SeekCurrent) // it fails only for invalid arguments
+		if h.Size > file.Size()-start {
+			return nil, archiveErr("member %s: %v", h.Name, io.ErrUnexpectedEOF)
 		}
-		if err := r.setMember(h.Name, b); err != nil {
+		if err := r.setMember(h.Name, io.NewSectionReader(file, start, h.Size)); err != nil {
 			return nil, err
 		}
 		seen[name], last = true, "member "+h.Name
@@ -93,30 +129,27 @@ func Read(data []byte) (*Receipt, error) {
 			return nil, archiveErr("member %s: missing", name)
 		}
 	}
-	if err := r.checkCanonical(data); err != nil {
+	if err := r.checkCanonical(file); err != nil {
 		return nil, err
 	}
 	return r, nil
 }
 
-// checkCanonical returns an error that names the first member in which data differs from what Write
+// checkCanonical returns an error that names the first member in which archive differs from what Write
 // produces.
-func (r *Receipt) checkCanonical(data []byte) error {
-	var again bytes.Buffer
-	if err := r.Write(&again); err != nil {
+func (r *Receipt) checkCanonical(archive Content) error {
+	same := &comparer{with: io.NewSectionReader(archive, 0, archive.Size())}
+	switch err := r.Write(same); {
+	case err == nil && same.equal == archive.Size():
+		return nil
+	case isReadError(err):
+		return err
+	case err != nil && !errors.Is(err, errDiffers):
 		return archiveErr("%v", err)
 	}
-	if bytes.Equal(again.Bytes(), data) {
-		return nil
-	}
-	want := again.Bytes()
-	at := 0
-	for at < min(len(want), len(data)) && want[at] == data[at] {
-		at++
-	}
-	where, end := "the end", 0
-	for _, m := range append(r.members(), member{memberSignature, r.Signature[:]}) {
-		if end += tarBlock * (1 + (len(m.data)+tarBlock-1)/tarBlock); at < end {
+	where, end := "the end", int64(0)
+	for _, m := range append(r.members(), memberOf(memberSignature, r.Signature[:])) {
+		if end += tarBlock * (1 + (m.Size()+tarBlock-1)/tarBlock); same.equal < end {
 			where = "member " + m.name
 			break
 		}
@@ -128,9 +161,17 @@ func archiveErr(format string, args ...any) error {
 	return &Failure{Check: "archive", Item: fmt.Sprintf(format, args...), Err: ErrArchive}
 }
 
-func (r *Receipt) setMember(name string, b []byte) error {
+func (r *Receipt) setMember(name string, c Content) error {
 	if digits, ok := strings.CutPrefix(name, memberBlobs); ok {
-		return r.setBlob(digits, b)
+		return r.setBlob(digits, c)
+	}
+	if name == memberResult {
+		r.ResultFile = c
+		return nil
+	}
+	b, err := readContent(c)
+	if err != nil {
+		return err
 	}
 	switch name {
 	case memberVersion:
@@ -145,8 +186,6 @@ func (r *Receipt) setMember(name string, b []byte) error {
 		r.Note = b
 	case memberRecords:
 		return r.setRecords(b)
-	case memberResult:
-		r.Result = b
 	case memberSignature:
 		if len(b) != len(r.Signature) {
 			return archiveErr("%s: %d bytes, want %d", name, len(b), len(r.Signature))
@@ -157,15 +196,19 @@ func (r *Receipt) setMember(name string, b []byte) error {
 }
 
 // setBlob adds a blob, which must be named by its digest and follow those with smaller digests.
-func (r *Receipt) setBlob(digits string, b []byte) error {
-	d := record.Hash(sha256.Sum256(b))
+func (r *Receipt) setBlob(digits string, c Content) error {
+	h := sha256.New()
+	if err := copyContent(h, c); err != nil {
+		return err
+	}
+	d := record.Hash(h.Sum(nil))
 	if digits != hex.EncodeToString(d[:]) {
 		return archiveErr("%s%.64s: holds the blob %x", memberBlobs, digits, d[:8])
 	}
 	if n := len(r.Blobs); n == maxBlobs || n > 0 && bytes.Compare(r.Blobs[n-1].Digest[:], d[:]) >= 0 {
 		return archiveErr("%s%s: out of order, duplicated, or more than %d", memberBlobs, digits, maxBlobs)
 	}
-	r.Blobs = append(r.Blobs, Blob{Digest: d, Data: b})
+	r.Blobs = append(r.Blobs, Blob{Digest: d, file: c})
 	return nil
 }
 
@@ -186,12 +229,9 @@ func (r *Receipt) setRecords(b []byte) error {
 
 // Verify checks an archive and the querier's signature. The policy must come from another source,
 // such as a file that the user supplies or the genesis pinned in a state directory.
-func Verify(rd io.Reader, policy note.Policy) (*Report, error) {
-	data, err := io.ReadAll(io.LimitReader(rd, maxArchive+1))
-	if err != nil {
-		return nil, fmt.Errorf("read receipt: %w", err)
-	}
-	r, err := Read(data)
+// It holds one blob in memory at a time.
+func Verify(archive Content, policy note.Policy) (*Report, error) {
+	r, err := open(archive, MaxSize)
 	if err != nil {
 		return nil, err
 	}
@@ -214,7 +254,11 @@ func Verify(rd io.Reader, policy note.Policy) (*Report, error) {
 // checkSignature verifies the receipt's signature under the key with which the querier signed the
 // query.
 func (r *Receipt) checkSignature(report *Report, origin string) error {
-	if ed25519.Verify(report.querierKey[:], r.signedBytes(origin), r.Signature[:]) {
+	message, err := r.signedBytes(origin)
+	if err != nil {
+		return err
+	}
+	if ed25519.Verify(report.querierKey[:], message, r.Signature[:]) {
 		return nil
 	}
 	return fail("signature", memberSignature, "not %s's over this receipt: a member was changed after it was written", report.Query.Querier)

@@ -1,7 +1,6 @@
 package receipt
 
 import (
-	"cmp"
 	"crypto/sha256"
 	"fmt"
 	"slices"
@@ -27,69 +26,93 @@ const (
 	keyMissing = "the states of each patient: the receipt does not have the key that opens them"
 )
 
-// AddCourse adds the sealed states of a patient trend and their key to the receipt, and decrypts
-// them into report.Courses.
-func (r *Receipt) AddCourse(report *Report, key *course.Key, sealed map[record.Hash][]byte) error {
+// AddCourse adds the sealed states of a patient trend, by digest, and their key to the receipt.
+func (r *Receipt) AddCourse(report *Report, key *course.Key, sealed map[record.Hash]Content) error {
 	secret, err := key.Bytes()
 	if err != nil {
 		return err
 	}
-	report.baseBlobs = append(report.baseBlobs, Blob{sha256.Sum256(secret), secret})
+	report.baseBlobs = append(report.baseBlobs, Blob{Digest: sha256.Sum256(secret), Data: secret})
 	for _, gateway := range report.Query.AcceptedGateways() {
 		for _, part := range report.Query.Answers[gateway].Record.Parts {
-			if data, ok := sealed[part.Ciphertext]; ok {
-				report.baseBlobs = append(report.baseBlobs, Blob{part.Ciphertext, data})
+			if file, ok := sealed[part.Ciphertext]; ok {
+				report.baseBlobs = append(report.baseBlobs, Blob{Digest: part.Ciphertext, file: file})
 			}
 		}
 	}
 	slices.SortFunc(report.baseBlobs, byDigest)
 	r.Trim(report)
+	return nil
+}
+
+// OpenCourses decrypts and verifies the trends one patient at a time, calls each with every patient's
+// course, and adds what it finds to report. A course that fails verification has no values; see [MissingCheck].
+func (r *Receipt) OpenCourses(report *Report, each func(stat.PatientCourse) error) error {
 	report.NotChecked = slices.DeleteFunc(report.NotChecked, func(s string) bool { return s == keyMissing })
 	c := &checker{receipt: r, cluster: report.cluster, state: report.state, report: *report}
-	err = c.decryptCourses()
+	err := c.decryptCourses(each)
 	*report = c.report
 	return err
 }
 
 // decryptCourses decrypts every patient's states, if the receipt has the key, and compares them
-// with the commitments that the verifiers had accepted.
-func (c *checker) decryptCourses() error {
-	q, blobs := c.report.Query, c.receipt.blobsByDigest()
-	var key *course.Key
-	for _, b := range c.receipt.Blobs {
-		if k, err := course.ParseKey(b.Data); err == nil && sha256.Sum256(k.Public()) == q.Record.QuerierKey {
-			key = k
-		}
-	}
+// with the commitments that the verifiers had accepted. each may be nil.
+func (c *checker) decryptCourses(each func(stat.PatientCourse) error) error {
+	q := c.report.Query
+	key, err := c.receipt.courseKey(q)
 	if key == nil {
 		c.report.NotChecked = append(c.report.NotChecked, keyMissing)
-		return nil
+		return err
 	}
-	c.report.Courses = nil
 	states, records, exclusions := 0, recordsOf(q), exclusionsOf(q)
 	for _, p := range q.Patients {
 		of := c.emptyCourse(p, records[p], exclusions)
-		switch stays, gateway, err := decryptStays(q, key, blobs, records[p]); {
-		case err != nil:
+		stays, gateway, err := decryptStays(q, key, c.receipt.Blobs, records[p])
+		if isReadError(err) {
+			return err
+		}
+		if err != nil {
 			c.warn("%s: %v", of.Patient, err)
 			of.Gateway, of.Missing = gateway, MissingCheck
-		case len(stays) > 0:
+		}
+		for _, opened := range stays {
+			states += len(opened.Points) - 1
+		}
+		c.warnOfOmittedPauses(of.Patient, stays)
+		if each == nil {
+			continue
+		}
+		if len(stays) > 0 {
 			of = describeCourse(of, stays, q.Record)
-			for _, opened := range stays {
-				states += len(opened.Points) - 1
-			}
-			c.warnOfOmittedPauses(of.Patient, stays)
 		}
 		if q.Has(fsm.Stays) {
 			markAbsences(&of, q.Record, records[p])
 		}
-		c.report.Courses = append(c.report.Courses, of)
+		if err := each(of); err != nil {
+			return err
+		}
 	}
-	slices.SortFunc(c.report.Courses, func(a, b stat.PatientCourse) int { return cmp.Compare(a.Patient, b.Patient) })
 	if q.Proven() {
 		c.addLine("states: %d, as committed to before the question", states)
 	}
 	return nil
+}
+
+// courseKey returns the one-time key of a query if it is among the blobs, and otherwise nil.
+func (r *Receipt) courseKey(q *fsm.Query) (*course.Key, error) {
+	for _, b := range r.Blobs {
+		if b.content().Size() >= int64(course.Size(0, false)) { // a key is shorter than any sealed course
+			continue
+		}
+		data, err := b.load()
+		if err != nil {
+			return nil, err
+		}
+		if k, err := course.ParseKey(data); err == nil && sha256.Sum256(k.Public()) == q.Record.QuerierKey {
+			return k, nil
+		}
+	}
+	return nil, nil
 }
 
 // warnOfOmittedPauses reports the epochs whose pauses are counted, but missing from the list.
@@ -109,7 +132,7 @@ func (c *checker) warnOfOmittedPauses(patient string, stays []course.Course) {
 
 // decryptStays decrypts and verifies the parts of one patient, of which no two may have an epoch in
 // common. With an error it returns the id of the gateway at fault.
-func decryptStays(q *fsm.Query, key *course.Key, blobs map[record.Hash][]byte, r *patientRecord) (stays []course.Course, gateway string, err error) {
+func decryptStays(q *fsm.Query, key *course.Key, blobs []Blob, r *patientRecord) (stays []course.Course, gateway string, err error) {
 	seen := map[uint32]bool{}
 	for _, part := range r.parts {
 		gateway = gatewayID(part.gateway)
@@ -129,11 +152,15 @@ func decryptStays(q *fsm.Query, key *course.Key, blobs map[record.Hash][]byte, r
 }
 
 // decryptCourse decrypts and verifies one part, whose states must lie in the patient's segments at its gateway.
-func decryptCourse(q *fsm.Query, key *course.Key, blobs map[record.Hash][]byte, part sealedPart, r *patientRecord) (c course.Course, err error) {
+func decryptCourse(q *fsm.Query, key *course.Key, blobs []Blob, part sealedPart, r *patientRecord) (c course.Course, err error) {
 	gateway := gatewayID(part.gateway)
-	sealed, ok := blobs[part.Ciphertext]
+	i, ok := slices.BinarySearchFunc(blobs, Blob{Digest: part.Ciphertext}, byDigest)
 	if !ok {
 		return c, fmt.Errorf("what %s has sealed is not here", gateway)
+	}
+	sealed, err := blobs[i].load()
+	if err != nil {
+		return c, err
 	}
 	plain, err := key.Open(sealed, course.Context{Query: q.ID, Gateway: part.gateway, Patient: part.Patients[0]})
 	if err == nil {

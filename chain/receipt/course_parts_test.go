@@ -3,6 +3,7 @@ package receipt
 import (
 	"crypto/sha256"
 	"fmt"
+	"slices"
 	"testing"
 
 	"statnet/chain/course"
@@ -18,15 +19,16 @@ func TestNoEpochIsOpenedTwice(t *testing.T) {
 	key, err := course.NewKey()
 	must.OK(t, err)
 	for second, want := range map[uint32]string{2: "<nil>", 1: "gw-1 has opened the same five minutes twice"} {
-		r, blobs := &patientRecord{segments: []fsm.Segment{{Gateway: gateway, Span: record.Span{From: 300, To: 900}}}}, map[record.Hash][]byte{}
+		r, blobs := &patientRecord{segments: []fsm.Segment{{Gateway: gateway, Span: record.Span{From: 300, To: 900}}}}, []Blob{}
 		for _, epoch := range []uint32{1, second} {
 			plain, err := course.Course{Points: []course.Point{{}, {State: course.StateOf(epoch, stat.Totals{N: 1})}}}.Encode(2, false)
 			must.OK(t, err)
 			sealed, err := course.Seal(key.Public(), plain, course.Context{Gateway: gateway})
 			must.OK(t, err)
-			blobs[sha256.Sum256(sealed)] = sealed
+			blobs = append(blobs, Blob{Digest: sha256.Sum256(sealed), Data: sealed})
 			r.parts = append(r.parts, sealedPart{record.Part{Ciphertext: sha256.Sum256(sealed), Patients: make([]record.Pseudonym, 1)}, gateway})
 		}
+		slices.SortFunc(blobs, byDigest)
 		_, _, err := decryptStays(&fsm.Query{}, key, blobs, r)
 		must.Equal(t, fmt.Sprint(err), want)
 	}

@@ -76,10 +76,7 @@ func (m *movedCourse) open(t *testing.T) (stat.PatientCourse, string) {
 	f := ended(m.Ledger, m.id, list, m.Cut(20)+1)
 	report, err := receipt.Check(f.receipt, f.policy)
 	must.OK(t, err)
-	must.OK(t, f.receipt.AddCourse(report, m.key, m.sealed))
-	sign(t, f.receipt, f.policy)
-	must.Equal(t, f.report().Courses, report.Courses)
-	return report.Courses[0], strings.Join(report.Warnings, "; ")
+	return f.openCourses(report, m.key, m.sealed)[0], strings.Join(report.Warnings, "; ")
 }
 
 func absencesOf(c stat.PatientCourse) (out []string) {

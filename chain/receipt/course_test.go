@@ -1,7 +1,10 @@
 package receipt_test
 
 import (
+	"bytes"
 	"crypto/sha256"
+	"errors"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -50,21 +53,18 @@ func TestAReceiptOpensACourse(t *testing.T) {
 	f, key, sealed := courseOf(t, stat.Totals{N: 400, S1: 300_000, OBS: 300, M: 390, Analysable: 1, Irregular: 1, Pauses: 2})
 	report, err := receipt.Check(f.receipt, f.policy)
 	must.OK(t, err)
-	if report.Courses != nil || !slices.ContainsFunc(report.NotChecked, func(s string) bool { return strings.Contains(s, "the key that opens them") }) {
-		t.Errorf("without its key: %v, not checked %q", report.Courses, report.NotChecked)
+	if coursesIn(t, f.receipt, report) != nil || !slices.ContainsFunc(report.NotChecked, func(s string) bool { return strings.Contains(s, "the key that opens them") }) {
+		t.Errorf("without its key, not checked: %q", report.NotChecked)
 	}
-	must.OK(t, f.receipt.AddCourse(report, key, sealed))
-	sign(t, f.receipt, f.policy)
+	all := f.openCourses(report, key, sealed)
 	again := f.report()
 	must.OK(t, f.receipt.Reverify(again, nil, nil)) // it needs no blob of the collective key
 	if said := again.NotChecked[len(again.NotChecked)-1]; said != "result.json: its numbers are the word of querier/dr-a" {
 		t.Errorf("of a course, which has no sum, it says: %s", said)
 	}
-	for _, r := range []*receipt.Report{report, again} {
-		if len(r.Courses) != 1 || r.Courses[0].Patient != "p-0001" || r.Courses[0].Gateway != "gw-1" || r.Courses[0].HeartRate != "80" || len(r.Courses[0].Episodes) != 1 ||
-			len(r.Courses[0].Pauses) != 1 || r.Courses[0].Pauses[0].From != r.Courses[0].FiveMinutes[0].From.Add(56*time.Second) {
-			t.Errorf("read %+v", r.Courses)
-		}
+	if len(all) != 1 || all[0].Patient != "p-0001" || all[0].Gateway != "gw-1" || all[0].HeartRate != "80" || len(all[0].Episodes) != 1 ||
+		len(all[0].Pauses) != 1 || all[0].Pauses[0].From != all[0].FiveMinutes[0].From.Add(56*time.Second) {
+		t.Errorf("read %+v", all)
 	}
 }
 
@@ -78,12 +78,10 @@ func TestPausesOfVersion2(t *testing.T) {
 			}
 		})
 		report, err := receipt.Check(f.receipt, f.policy)
-		if err == nil {
-			err = f.receipt.AddCourse(report, key, sealed)
-		}
 		must.OK(t, err)
+		all := f.openCourses(report, key, sealed)
 		warned := slices.ContainsFunc(report.Warnings, func(s string) bool { return strings.Contains(s, "no room to list the pauses of 1 ") })
-		if c := report.Courses[0]; warned != omitted || (len(c.Pauses) == 0) != omitted || c.VentricularBeats != 7 {
+		if c := all[0]; warned != omitted || (len(c.Pauses) == 0) != omitted || c.VentricularBeats != 7 {
 			t.Errorf("omitted %t: pauses %+v, %d ventricular beats, warnings %q", omitted, c.Pauses, c.VentricularBeats, report.Warnings)
 		}
 	}
@@ -93,11 +91,79 @@ func TestPausesOfVersion2(t *testing.T) {
 func TestACourseThatIsNotHere(t *testing.T) {
 	f, key, _ := courseOf(t, stat.Totals{N: 1})
 	report, err := receipt.Check(f.receipt, f.policy)
-	if err == nil {
-		err = f.receipt.AddCourse(report, key, nil)
-	}
 	must.OK(t, err)
-	if len(report.Courses) != 1 || report.Courses[0].Missing != receipt.MissingCheck || len(report.Warnings) == 0 {
-		t.Errorf("read %+v, warnings %q", report.Courses, report.Warnings)
+	all := f.openCourses(report, key, nil)
+	if len(all) != 1 || all[0].Missing != receipt.MissingCheck || len(report.Warnings) == 0 {
+		t.Errorf("read %+v, warnings %q", all, report.Warnings)
+	}
+}
+
+// openCourses completes and signs the receipt, and returns its courses. A reader of the archive must get the same courses and warnings.
+func (f *fixture) openCourses(report *receipt.Report, key *course.Key, sealed map[record.Hash][]byte) []stat.PatientCourse {
+	must.OK(f.T, f.receipt.AddCourse(report, key, asFiles(sealed)))
+	all := coursesIn(f.T, f.receipt, report)
+	sign(f.T, f.receipt, f.policy)
+	read, err := receipt.Read(bytes.NewReader(archive(f.T, f.receipt)))
+	must.OK(f.T, err)
+	must.Equal(f.T, f.report().Warnings, report.Warnings)
+	must.Equal(f.T, coursesIn(f.T, read, f.report()), all)
+	return all
+}
+
+func asFiles(sealed map[record.Hash][]byte) map[record.Hash]receipt.Content {
+	files := map[record.Hash]receipt.Content{}
+	for digest, data := range sealed {
+		files[digest] = bytes.NewReader(data)
+	}
+	return files
+}
+
+func coursesIn(t testing.TB, r *receipt.Receipt, report *receipt.Report) (all []stat.PatientCourse) {
+	must.OK(t, r.OpenCourses(report, func(c stat.PatientCourse) error { all = append(all, c); return nil }))
+	return all
+}
+
+// TestADiskFaultBlamesNoGateway fails each read of an archive in turn, and then changes a sealed course on disk.
+func TestADiskFaultBlamesNoGateway(t *testing.T) {
+	f, key, sealed := courseOf(t, stat.Totals{N: 400, S1: 300_000, OBS: 300})
+	report := orFatal(receipt.Check(f.receipt, f.policy))(t)
+	f.openCourses(report, key, sealed)
+	data := bytes.NewReader(archive(t, f.receipt))
+	for reads := 0; ; reads++ {
+		file := &failingFile{data, reads}
+		_, err := receipt.Verify(file, f.policy)
+		if file.reads >= 0 {
+			must.OK(t, err)
+			break
+		}
+		if _, failure := receipt.AsFailure(err); failure || !errors.Is(err, errFull) {
+			t.Fatalf("read %d fails: %v, want the disk's error", reads, err)
+		}
+	}
+	for _, data := range sealed {
+		data[len(data)/2]++
+	}
+	err := f.receipt.OpenCourses(report, func(stat.PatientCourse) error { return errors.New("a course was shown") })
+	if err == nil || !strings.Contains(err.Error(), "has changed on disk") {
+		t.Errorf("got %v, want that the blob has changed", err)
+	}
+}
+
+// TestVerifyLeavesTheResultInItsFile uses a result.json that is larger than any other member may be.
+func TestVerifyLeavesTheResultInItsFile(t *testing.T) {
+	if testing.Short() {
+		t.Skip("writes 128 MiB")
+	}
+	f, _, _ := courseOf(t, stat.Totals{N: 1})
+	f.receipt.ResultFile = bytes.NewReader(make([]byte, 128<<20+1))
+	sign(t, f.receipt, f.policy)
+	data := archive(t, f.receipt)
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	_, err := receipt.Verify(bytes.NewReader(data), f.policy)
+	runtime.ReadMemStats(&after)
+	must.OK(t, err)
+	if got := after.TotalAlloc - before.TotalAlloc; got > 16<<20 {
+		t.Errorf("Verify allocated %d bytes for an archive of %d", got, len(data))
 	}
 }

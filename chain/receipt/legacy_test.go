@@ -22,7 +22,7 @@ import (
 func older(t testing.TB, name string) (data []byte, policy note.Policy) {
 	t.Helper()
 	data = orFatal(os.ReadFile(filepath.Join("testdata/older", name+".tar")))(t)
-	return data, orFatal(note.ParsePolicy(orFatal(receipt.Read(data))(t).Policy))(t)
+	return data, orFatal(note.ParsePolicy(orFatal(receipt.Read(bytes.NewReader(data)))(t).Policy))(t)
 }
 
 // TestOlderReceipts checks that the reports match those of the build that wrote the receipts,
@@ -37,7 +37,7 @@ func TestOlderReceipts(t *testing.T) {
 			continue
 		}
 		keys := &checkerDouble{manifest: rep.Query.Proofs}
-		r := orFatal(receipt.Read(data))(t)
+		r := orFatal(receipt.Read(bytes.NewReader(data)))(t)
 		for i := range r.Blobs {
 			less := *r
 			less.Blobs = slices.Delete(slices.Clone(r.Blobs), i, i+1)
@@ -84,7 +84,7 @@ func TestOlderReceiptsAreWhole(t *testing.T) {
 	}
 	for _, name := range []string{"rules-1", "rules-3", "rules-4"} {
 		data, policy := older(t, name)
-		r := orFatal(receipt.Read(data))(t)
+		r := orFatal(receipt.Read(bytes.NewReader(data)))(t)
 		r.Blobs = nil // a receipt may be without
 		sign(t, r, policy)
 		everyRecordCounts(t, r, policy, spare)

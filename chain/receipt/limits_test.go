@@ -12,7 +12,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"testing/iotest"
 
 	"statnet/chain/note"
 	"statnet/chain/receipt"
@@ -45,10 +44,10 @@ func TestLimitsOfTheArchive(t *testing.T) {
 		{"hashes of a proof", records(1, receipt.Record{Proof: make([]record.Hash, 128)}), records(1, receipt.Record{Proof: make([]record.Hash, 129)})},
 		{"bytes of a record", records(1, receipt.Record{Leaf: make([]byte, record.MaxLeaf)}), records(1, receipt.Record{Leaf: make([]byte, record.MaxLeaf+1)})},
 	} {
-		if _, err := receipt.Read(archive(t, tt.at)); err != nil {
+		if _, err := receipt.Read(bytes.NewReader(archive(t, tt.at))); err != nil {
 			t.Errorf("%s, at the limit: %v", tt.name, err)
 		}
-		if _, err := receipt.Read(archive(t, tt.over)); !errors.Is(err, receipt.ErrArchive) {
+		if _, err := receipt.Read(bytes.NewReader(archive(t, tt.over))); !errors.Is(err, receipt.ErrArchive) {
 			t.Errorf("%s, one more: %v, want ErrArchive", tt.name, err)
 		}
 	}
@@ -71,14 +70,14 @@ func TestSizesOfTheArchive(t *testing.T) {
 		{"320 MiB of nothing", make([]byte, 320<<20), "missing"},
 		{"one byte more", make([]byte, 320<<20+1), "limit 335544320"},
 	} {
-		if _, err := receipt.Read(tt.data); !errors.Is(err, receipt.ErrArchive) || !strings.Contains(err.Error(), tt.want) {
+		if _, err := receipt.Read(bytes.NewReader(tt.data)); !errors.Is(err, receipt.ErrArchive) || !strings.Contains(err.Error(), tt.want) {
 			t.Errorf("%s: %v, want ErrArchive that says %q", tt.name, err, tt.want)
 		}
 	}
-	if err := (&receipt.Receipt{Result: make([]byte, 128<<20+1)}).Write(io.Discard); err == nil || !strings.Contains(err.Error(), "result.json has 134217729 bytes") {
+	if err := (&receipt.Receipt{Cluster: make([]byte, 128<<20+1)}).Write(io.Discard); err == nil || !strings.Contains(err.Error(), "cluster.yaml has 134217729 bytes") {
 		t.Errorf("a member that nobody could read was written: %v", err)
 	}
-	if err := (&receipt.Receipt{Result: make([]byte, 128<<20)}).Write(io.Discard); err != nil {
+	if err := (&receipt.Receipt{Cluster: make([]byte, 128<<20)}).Write(io.Discard); err != nil {
 		t.Errorf("a member of 128 MiB: %v", err)
 	}
 }
@@ -93,7 +92,7 @@ func TestFilesThatFail(t *testing.T) {
 			t.Errorf("room for %d of %d bytes: %v, want the disk's error", room, size, err)
 		}
 	}
-	_, err := receipt.Verify(iotest.ErrReader(errFull), note.Policy{})
+	_, err := receipt.Verify(&failingFile{Content: bytes.NewReader(archive(t, r))}, note.Policy{})
 	if _, failure := receipt.AsFailure(err); failure || !errors.Is(err, errFull) {
 		t.Errorf("a file that cannot be read: %v, want the disk's error", err)
 	}
@@ -168,4 +167,17 @@ func TestNoNetwork(t *testing.T) {
 			}
 		}
 	}
+}
+
+// failingFile fails after a number of reads.
+type failingFile struct {
+	receipt.Content
+	reads int
+}
+
+func (f *failingFile) ReadAt(p []byte, at int64) (int, error) {
+	if f.reads--; f.reads == -1 {
+		return 0, errFull
+	}
+	return f.Content.ReadAt(p, at)
 }

@@ -104,7 +104,7 @@ func TestReverify(t *testing.T) {
 	good := archive(t, f.receipt)
 	keys := &checkerDouble{manifest: [32]byte(f.Cluster.Proofs.Manifest)}
 
-	again := orFatal(receipt.Read(good))(t)
+	again := orFatal(receipt.Read(bytes.NewReader(good)))(t)
 	rep = orFatal(receipt.Verify(bytes.NewReader(good), f.policy))(t)
 	must.OK(t, again.Reverify(rep, f.he, receipt.OnlyKeys(keys)))
 	if got, want := len(keys.items), 3+3+2; got != want {

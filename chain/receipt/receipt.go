@@ -24,7 +24,6 @@ import (
 	"statnet/chain/note"
 	"statnet/chain/record"
 	"statnet/config"
-	"statnet/stat"
 )
 
 // Receipt is the content of a receipt archive.
@@ -36,6 +35,8 @@ type Receipt struct {
 	Blobs     []Blob   // ascending by digest: the list of answers, and optionally what Reverify needs
 	Result    []byte   // result.json; empty until the querier has decrypted it
 	Signature [64]byte // of the querier over all the above; see Sign
+
+	ResultFile Content // takes the place of Result, if it is not nil
 }
 
 // Record is a leaf with its inclusion proof for the receipt's checkpoint.
@@ -51,11 +52,13 @@ type Record struct {
 type Blob struct {
 	Digest record.Hash // SHA-256 of Data
 	Data   []byte
+
+	file Content // takes the place of Data in [Verify], and for the sealed states of a trend
 }
 
 func byDigest(a, b Blob) int { return bytes.Compare(a.Digest[:], b.Digest[:]) }
 
-// blobsByDigest returns the receipt's blobs as a map.
+// blobsByDigest returns the blobs of a receipt that is in memory, as a map.
 func (r *Receipt) blobsByDigest() map[record.Hash][]byte {
 	all := map[record.Hash][]byte{}
 	for _, b := range r.Blobs {
@@ -101,8 +104,6 @@ type Report struct {
 	Lines      []string // one per check, in order
 	Warnings   []string // not failures: clock skew, gateways that were not queried
 	NotChecked []string // what this receipt cannot show
-
-	Courses []stat.PatientCourse // patient trends, by patient, if the receipt has their key
 
 	AnswerIDs [][]byte // ids (SHA-256) of the accepted ANSWERs, by which verifiers serve them
 

@@ -312,7 +312,7 @@ func FuzzRead(f *testing.F) {
 	f.Add(archive(f, fx.receipt))
 	f.Add([]byte{})
 	f.Fuzz(func(t *testing.T, data []byte) {
-		r, err := receipt.Read(data)
+		r, err := receipt.Read(bytes.NewReader(data))
 		if err != nil {
 			return
 		}

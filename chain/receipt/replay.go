@@ -118,7 +118,7 @@ func (c *checker) checkReleased() error {
 	if q.Course() {
 		c.addLine("accepted list: %d of %d answers", len(q.AcceptedGateways()), len(q.Asked))
 		c.addLine("END: outcome %s (leaf %d)", q.Outcome, q.CloseLeaf)
-		return c.decryptCourses()
+		return c.decryptCourses(nil)
 	}
 	c.addLine("accepted list: %d of %d answers, sum and %d shares", len(q.AcceptedGateways()), len(q.Asked), len(t.Shares))
 	if c.report.legacy {

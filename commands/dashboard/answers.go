@@ -3,8 +3,11 @@ package dashboard
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"html/template"
+	"io"
+	"io/fs"
 	"net/http"
 	"slices"
 	"strconv"
@@ -22,7 +25,8 @@ type entry struct {
 	querier.StoredQuery
 	ID, What, Whom, When string
 	Length               time.Duration
-	Shown                *querier.StoredOutcome // nil if the result has not been fetched
+	Shown                *querier.StoredOutcome // nil if the result has not been fetched, or is unreadable
+	Unreadable           error                  // why the stored outcome cannot be read
 	Change               string                 // compared with the same query's previous window
 	moved                bool                   // the first figure has changed since then, or a patient has new AF
 	af                   afByPatient            // empty unless it is a course
@@ -32,6 +36,8 @@ type entry struct {
 // Answer returns the headline of the entry: its finding or first figure, or why there is no result.
 func (e entry) Answer() string {
 	switch {
+	case e.Unreadable != nil:
+		return "The stored result cannot be read"
 	case e.Shown == nil:
 		return "Not fetched yet"
 	case e.Shown.Why != nil:
@@ -47,6 +53,8 @@ func (e entry) Answer() string {
 // Detail returns the text below [entry.Answer].
 func (e entry) Detail() string {
 	switch {
+	case e.Unreadable != nil:
+		return e.Unreadable.Error() + ". Fetch the result again on the Results page."
 	case e.Shown == nil:
 		return "The query continues in the cluster. You can fetch its result when it is complete."
 	case e.Shown.Why != nil:
@@ -101,13 +109,17 @@ func (d *desk) listEntries() ([]entry, error) {
 	if err != nil {
 		return nil, err
 	}
+	d.results.retain(kept)
 	tasks := d.currentTasks()
 	var out []entry
 	for _, k := range slices.DeleteFunc(kept, querier.StoredQuery.Repeated) {
 		e := entry{StoredQuery: k, ID: fmt.Sprintf("%x", k.ID), What: report.NameOf(k.Spec().Statistic, k.Spec().Signal), Whom: describeSubject(k.Record.Cohort, k.Patients), When: formatDayTime(k.Asked(), time.Now()), Length: k.To.Sub(k.From)}
-		if s := d.cachedSummary(k); s != nil {
+		switch s, err := d.results.summary(d.querier, k); {
+		case err == nil:
 			e.Shown, e.af, e.Length = &s.StoredOutcome, s.af, s.To.Sub(s.From)
-		} else if k.Record.Statistic == string(stat.Series) || slices.ContainsFunc(tasks, func(t task) bool { return t.ID == e.ID && t.State == running }) {
+		case !errors.Is(err, fs.ErrNotExist):
+			e.Unreadable = err
+		case k.Record.Statistic == string(stat.Series), slices.ContainsFunc(tasks, func(t task) bool { return t.ID == e.ID && t.State == running }):
 			continue // an hour of a series, or a running query, which has its own card
 		}
 		params := k.Record.Params
@@ -117,6 +129,9 @@ func (d *desk) listEntries() ([]entry, error) {
 		e.key = fmt.Sprint(k.Record.Statistic, params, k.Record.Cohort, k.Record.Pseudonyms, e.Length)
 		out = append(out, e)
 	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.courses = slices.ContainsFunc(out, entry.hasCourses)
 	return addChanges(out), nil
 }
 
@@ -205,8 +220,13 @@ func (s *server) findEntry(w http.ResponseWriter, r *http.Request) (entry, bool)
 	all, err := s.desk.listEntries()
 	if i := slices.IndexFunc(all, func(e entry) bool { return e.ID == r.PathValue("id") }); err == nil && i >= 0 {
 		e := all[i]
-		if whole, err := s.desk.querier.LoadOutcome(e.StoredQuery); err == nil {
-			e.Shown = &whole
+		if e.Shown == nil {
+			return e, true
+		}
+		if whole, err := s.desk.results.whole(s.desk.querier, e.StoredQuery); err == nil {
+			e.Shown = &whole.StoredOutcome
+		} else {
+			e.Shown, e.Unreadable = nil, err
 		}
 		return e, true
 	}
@@ -255,20 +275,28 @@ func (s *server) serveFile(w http.ResponseWriter, r *http.Request) {
 	case name == "receipt.tar" && e.Read:
 		http.ServeFile(w, r, s.desk.querier.ReceiptOf(e.StoredQuery.ID))
 	case name == "report.html" && e.Readable():
-		w.Header().Set("Content-Type", "text/html; charset=utf-8")
 		d := day{entry: e}
-		if err := report.WithPatients(d.Page(), d.Shown.Courses, d.From(), d.To()).Write(w); err != nil {
-			s.log.Warn("cannot send a page", "err", err)
-		}
-	case name == "report.csv" && e.Shown != nil && e.Shown.Sheet != nil:
-		w.Header().Set("Content-Type", "text/csv; charset=utf-8")
-		_, _ = w.Write(e.Shown.Sheet)
-	case name == "fhir.json" && e.Shown != nil && e.Shown.FHIR != nil:
-		w.Header().Set("Content-Type", "application/fhir+json")
-		_, _ = w.Write(e.Shown.FHIR)
+		s.sendFile(w, "text/html; charset=utf-8", report.WithPatients(d.Page(), d.Shown.Courses, d.From(), d.To()).Write)
+	case name == "report.csv" && e.Readable() && e.Shown.HasExports():
+		s.sendFile(w, "text/csv; charset=utf-8", e.Shown.WriteCSV)
+	case name == "fhir.json" && e.Readable() && e.Shown.HasExports():
+		s.sendFile(w, "application/fhir+json", e.Shown.WriteFHIR)
+	case e.Unreadable != nil:
+		w.Header().Del("Content-Disposition")
+		s.renderError(w, http.StatusNotFound, e.Answer(), e.Detail())
 	default:
 		w.Header().Del("Content-Disposition")
 		s.renderError(w, http.StatusNotFound, "There is no such file", "This query has no file of that name.")
+	}
+}
+
+// sendFile streams a download. After an error it breaks the connection, so that the browser does not
+// save a part of the ward as if it were all.
+func (s *server) sendFile(w http.ResponseWriter, contentType string, write func(io.Writer) error) {
+	w.Header().Set("Content-Type", contentType)
+	if err := write(w); err != nil {
+		s.log.Warn("cannot send a file", "err", err)
+		panic(http.ErrAbortHandler)
 	}
 }
 

@@ -63,22 +63,22 @@ func findPreviousDay(entries []entry, patient string, to time.Time) (latest *ent
 }
 
 // describeEarlierAF returns a sentence about the patient's AF on the previous day, or "" if neither day has any.
-func (p patient) describeEarlierAF(entries []entry) string {
-	e := findPreviousDay(entries, p.Patient, p.To)
+func (r row) describeEarlierAF(entries []entry, to time.Time) string {
+	e := findPreviousDay(entries, r.Patient, to)
 	if e == nil {
 		return ""
 	}
-	was, label := e.af[p.Patient], "Before ("+e.Window()+"): "
+	was, label := e.af[r.Patient], "Before ("+e.Window()+"): "
 	switch {
 	case hasAF(was):
 		return label + report.DescribeAF(stat.PatientCourse{AF: was}) + "."
-	case !hasAF(p.AF):
+	case !hasAF(r.Summary.AF):
 		return ""
 	case was == nil:
 		return label + "not searched for AF."
 	}
 	text := label + "no AF in the " + event.FormatDuration(time.Duration(was.ReadableSeconds)*time.Second) + " searched."
-	if isSearched(was) && !p.hasKnownAF() {
+	if isSearched(was) && !r.hasKnownAF() {
 		return "The AF is new. " + text
 	}
 	return text

@@ -10,18 +10,18 @@ import (
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/internal/report"
-	"statnet/roles/querier"
 	"statnet/stat"
 )
 
 // day is the result of a course, joined with the doctor's own names and readings.
 type day struct {
 	entry
-	Patients []patient // by urgency
-	Trouble  []string  // errors in reading names.csv and read.json
-	Of       string    // query string of its pages' addresses; empty for the page Today
+	Patients []row    // by urgency
+	Trouble  []string // errors in reading names.csv and read.json
+	Of       string   // query string of its pages' addresses; empty for the page Today
 
 	known       names
+	read        map[string][]reading // by patient
 	readingsErr error
 }
 
@@ -63,7 +63,7 @@ func (d day) Page() report.Page {
 // countIn counts the patients of a group.
 func (d day) countIn(group int) (n int) {
 	for _, p := range d.Patients {
-		if p.group() == group {
+		if p.group == group {
 			n++
 		}
 	}
@@ -103,7 +103,7 @@ func newestDay(entries []entry, patients []string) (out entry, ok bool) {
 				n++
 			}
 		}
-		if e.isCourse() && e.Readable() && !e.Shown.Page.Stopped() && n > most {
+		if e.hasCourses() && n > most {
 			out, most = e, n
 		}
 	}
@@ -112,14 +112,17 @@ func newestDay(entries []entry, patients []string) (out entry, ok bool) {
 
 func (e entry) isCourse() bool { return e.Record.Statistic == string(stat.Course) }
 
+// hasCourses reports whether the entry is a course with a verified result.
+func (e entry) hasCourses() bool { return e.isCourse() && e.Readable() && !e.Shown.Page.Stopped() }
+
 // loadDay loads a course with all its patients, ordered by urgency, and compares their AF with that of other entries.
 func (d *desk) loadDay(e entry, others []entry) (day, error) {
-	whole, err := d.querier.LoadOutcome(e.StoredQuery)
+	whole, err := d.results.whole(d.querier, e.StoredQuery)
 	if err != nil {
 		return day{}, err
 	}
-	e.Shown = &whole
-	out := day{entry: e}
+	e.Shown = new(whole.StoredOutcome) // a copy, whose page the caller may replace
+	out := day{entry: e, read: map[string][]reading{}}
 	known, err := readNames(filepath.Join(d.querier.Dir, namesFile))
 	if err != nil {
 		out.Trouble = append(out.Trouble, namesFile+": "+err.Error()+".")
@@ -130,26 +133,19 @@ func (d *desk) loadDay(e entry, others []entry) (day, error) {
 		out.readingsErr = err
 		out.Trouble = append(out.Trouble, "Your earlier readings could not be loaded: "+err.Error()+". Every event counts as new until you restore or remove that file.")
 	}
-	for _, c := range whole.Courses {
-		p := patientOf(c, known.of(c.Patient), read, out.From(), out.To())
-		p.EarlierAF = p.describeEarlierAF(others)
-		out.Patients = append(out.Patients, p)
+	for _, r := range read {
+		out.read[r.Patient] = append(out.read[r.Patient], r)
+	}
+	out.Patients = whole.rows.current(out)
+	for i, p := range out.Patients {
+		out.Patients[i].EarlierAF = p.describeEarlierAF(others, out.To())
 	}
 	slices.SortStableFunc(out.Patients, byUrgency)
 	return out, nil
 }
 
-// summaryOf returns the page that stands for a course in the list of results.
-func summaryOf(s querier.StoredOutcome) *report.Page {
-	look := 0
-	for _, c := range s.Courses {
-		if c.Missing == "" && report.FindingOf(c, s.To.Sub(s.From)).Look {
-			look++
-		}
-	}
-	r := report.Page{Whom: cli.Count(len(s.Courses), "patient"), Figures: []report.Figure{{Name: "Patients with a finding", Value: fmt.Sprint(look), Unit: fmt.Sprintf("of %d", len(s.Courses))}}}
-	if s.Page != nil {
-		r.Badge, r.Partial, r.Handling = s.Page.Badge, s.Page.Partial, s.Page.Handling
-	}
-	return &r
+// unpack returns the patient of one of the day's courses.
+func (d day) unpack(c report.Course) patient {
+	id := c.Summary.Patient
+	return patientOf(c.Unpack(), d.known.of(id), d.read[id], d.From(), d.To())
 }

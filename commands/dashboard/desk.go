@@ -12,12 +12,10 @@ import (
 
 	"statnet/chain"
 	"statnet/chain/fsm"
-	"statnet/chain/record"
 	"statnet/commands/status"
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/internal/node"
-	"statnet/internal/report"
 	"statnet/roles/querier"
 	"statnet/stat"
 )
@@ -60,12 +58,12 @@ type desk struct {
 	querier  *querier.Querier // nil for an operator
 	queue    chan *task
 	readings readings
+	results  results
 
 	mu      sync.Mutex
-	tasks   []*task                  // newest first; guarded by mu
-	number  int                      // of the last task; guarded by mu
-	courses bool                     // a course is stored; guarded by mu
-	seen    map[record.Hash]*summary // guarded by mu
+	tasks   []*task // newest first; guarded by mu
+	number  int     // of the last task; guarded by mu
+	courses bool    // a course is stored; guarded by mu
 }
 
 // openDesk opens a copy of the ledger of its own, so that other commands can run beside it.
@@ -74,7 +72,7 @@ func openDesk(n *node.Node) (*desk, error) {
 	if err != nil {
 		return nil, err
 	}
-	d := &desk{node: n, ledger: ledger, queue: make(chan *task, 32), seen: map[record.Hash]*summary{}}
+	d := &desk{node: n, ledger: ledger, queue: make(chan *task, 32)}
 	d.readings.path = filepath.Join(n.Config.DataDir, "queries", "read.json")
 	if n.Config.Role == config.RoleQuerier {
 		d.querier = querier.New(n, ledger)
@@ -158,7 +156,11 @@ func (d *desk) preview(ctx context.Context, ask querier.Request) (*querier.Forec
 
 // readable returns id if that query's outcome is stored here, and otherwise "".
 func (d *desk) readable(id string) string {
-	if k, err := d.querier.Find(id); err != nil || d.cachedSummary(k) == nil {
+	k, err := d.querier.Find(id)
+	if err == nil {
+		_, err = d.results.summary(d.querier, k)
+	}
+	if err != nil {
 		return ""
 	}
 	return id
@@ -216,33 +218,4 @@ func (d *desk) currentTasks() (out []task) {
 		out = append(out, *t)
 	}
 	return out
-}
-
-// summary is what the list of results needs of an outcome.
-type summary struct {
-	querier.StoredOutcome
-	af afByPatient
-}
-
-// cachedSummary returns the summary of a query's outcome for the list, or nil if none is stored. It caches
-// results, so that a list of hundreds reads only the new ones.
-func (d *desk) cachedSummary(k querier.StoredQuery) *summary {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	if s := d.seen[k.ID]; s != nil {
-		return s
-	}
-	s, err := d.querier.LoadOutcome(k)
-	if err != nil {
-		return nil
-	}
-	af := afOf(s.Courses)
-	if len(s.Courses) > 0 {
-		d.courses = true
-		s.Page, s.Courses = summaryOf(s), nil
-	}
-	if p := s.Page; p != nil && !p.Stopped() { // a failed query may still be fetched again
-		d.seen[k.ID] = &summary{querier.StoredOutcome{From: s.From, To: s.To, Page: &report.Page{Whom: p.Whom, Partial: p.Partial, Handling: p.Handling, Badge: p.Badge, Finding: p.Finding, Figures: p.Figures}}, af}
-	}
-	return &summary{s, af}
 }

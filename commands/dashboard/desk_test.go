@@ -2,18 +2,15 @@ package dashboard
 
 import (
 	"errors"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
-	"statnet/chain/record"
 	"statnet/commands/query"
 	"statnet/internal/cli"
 	"statnet/roles/querier"
 	"statnet/test/courses"
-	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -67,27 +64,6 @@ func TestTasks(t *testing.T) {
 	}
 	if got := strings.Join(titles, ", "); got != "fourth, second" {
 		t.Errorf("the page has %s", got)
-	}
-}
-
-// TestListedAnswers checks that a stored result is cached unless its verification failed.
-func TestListedAnswers(t *testing.T) {
-	s, _ := pagesOf(t, "dr-a")
-	k := querier.StoredQuery{ID: record.Hash{1}, Record: &record.Query{Cohort: "all"}}
-	file := filepath.Join(filepath.Dir(s.desk.querier.ReceiptOf(k.ID)), "answer.json")
-	must.OK(t, os.MkdirAll(filepath.Dir(file), 0o700))
-	if s.desk.cachedSummary(k) != nil {
-		t.Error("an answer that nobody has read")
-	}
-	for _, tt := range []struct{ text, want string }{
-		{`{"page":{"Badge":{"Icon":"stop"},"Whom":"nobody"}}`, "nobody"},
-		{`{"page":{"Badge":{"Icon":"ok"},"Whom":"9 patients"}}`, "9 patients"},
-		{`{"page":{"Badge":{"Icon":"ok"},"Whom":"read again"}}`, "9 patients"},
-	} {
-		testkit.Write(t, file, tt.text)
-		if got := s.desk.cachedSummary(k); got == nil || got.Page.Whom != tt.want {
-			t.Errorf("after %s: %+v", tt.text, got)
-		}
 	}
 }
 

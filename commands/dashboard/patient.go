@@ -19,15 +19,16 @@ const holterID = "patient"
 
 type patientPage struct {
 	frame
-	Day     day
-	Patient patient
-	Next    *patient // by urgency
-	Moves   string   // see describeMoves
-	Holter  template.HTML
-	Lists   []formList // of the events without a strip
-	Recent  []*reading // of events in the window, newest first
-	Earlier []*reading // all others
-	Hatch   template.HTML
+	Day       day
+	Patient   patient
+	Next      *row   // by urgency
+	EarlierAF string // see describeEarlierAF
+	Moves     string // see describeMoves
+	Holter    template.HTML
+	Lists     []formList // of the events without a strip
+	Recent    []*reading // of events in the window, newest first
+	Earlier   []*reading // all others
+	Hatch     template.HTML
 }
 
 // findPatient returns the patient that a request names, in the result that its form or address
@@ -38,7 +39,7 @@ func (s *server) findPatient(w http.ResponseWriter, r *http.Request) (d day, i i
 	e, found := newestDay(entries, s.desk.nameablePatients())
 	of := r.FormValue("of")
 	id := cmp.Or(r.PostFormValue("seen"), of)
-	if j := slices.IndexFunc(entries, func(e entry) bool { return e.ID == id && e.isCourse() && e.Readable() }); id != "" {
+	if j := slices.IndexFunc(entries, func(e entry) bool { return e.ID == id && e.isCourse() && (e.Readable() || e.Unreadable != nil) }); id != "" {
 		if found = j >= 0; found {
 			e = entries[j]
 		}
@@ -46,7 +47,11 @@ func (s *server) findPatient(w http.ResponseWriter, r *http.Request) (d day, i i
 	if err == nil && found {
 		d, err = s.desk.loadDay(e, entries)
 	}
-	if i = slices.IndexFunc(d.Patients, func(p patient) bool { return p.Patient == r.PathValue("patient") }); err != nil || i < 0 {
+	if err != nil {
+		s.renderError(w, http.StatusInternalServerError, "The result cannot be shown", err.Error())
+		return d, 0, false
+	}
+	if i = slices.IndexFunc(d.Patients, func(p row) bool { return p.Patient == r.PathValue("patient") }); i < 0 {
 		s.renderError(w, http.StatusNotFound, "No data for this patient", "No result on this computer includes this patient. Repeat the query on the Today page.")
 		return d, i, false
 	}
@@ -61,8 +66,8 @@ func (s *server) servePatient(w http.ResponseWriter, r *http.Request) {
 	if !ok {
 		return
 	}
-	who := d.Patients[i]
-	p := patientPage{frame: s.frame("Today"), Day: d, Patient: who, Hatch: chart.Hatch}
+	who := d.unpack(d.Patients[i].Course)
+	p := patientPage{frame: s.frame("Today"), Day: d, Patient: who, EarlierAF: d.Patients[i].EarlierAF, Hatch: chart.Hatch}
 	p.Title = who.Patient // browsers keep titles, and some send them elsewhere
 	stays := d.Record.StaysOf(record.PseudonymOf(s.desk.node.Cluster.Name, who.Patient))
 	p.Moves = describeMoves(stays, report.Clock(d.To().Sub(d.From())))

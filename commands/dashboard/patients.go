@@ -20,7 +20,6 @@ type patient struct {
 	Found     []found              // most urgent first
 	Dismissed []review             // the events that were marked as artefact, most urgent first
 	History   []*reading           // of any time, newest first
-	EarlierAF string               // see describeEarlierAF
 }
 
 // found groups a patient's events of one kind that need a look.
@@ -203,10 +202,4 @@ func (p patient) group() int {
 		return unjudged
 	}
 	return nothingNew
-}
-
-// byUrgency orders patients by what is new, then by what is known or read, then by what was dismissed, then by name.
-func byUrgency(a, b patient) int {
-	return cmp.Or(a.Open.Compare(b.Open), a.Standing.Compare(b.Standing), a.Finding.Compare(b.Finding),
-		strings.Compare(strings.ToLower(a.Name), strings.ToLower(b.Name)), compareNatural(a.Patient, b.Patient))
 }

@@ -19,7 +19,7 @@ func (s *server) storeReading(w http.ResponseWriter, r *http.Request) {
 	if !ok {
 		return
 	}
-	who, verdict := d.Patients[i], r.PostFormValue("verdict")
+	who, verdict := d.unpack(d.Patients[i].Course), r.PostFormValue("verdict")
 	what, ok := who.findSubject(r.PostFormValue("finding"), r.PostFormValue("event"))
 	if !ok || verdict != "" && !slices.Contains(what.verdicts(), verdict) {
 		s.renderError(w, http.StatusUnprocessableEntity, "There is no such finding", "Go back and reload the page.")

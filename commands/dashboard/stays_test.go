@@ -1,8 +1,7 @@
 package dashboard
 
 import (
-	"encoding/json"
-	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -11,8 +10,8 @@ import (
 
 	"statnet/chain/record"
 	"statnet/config"
+	"statnet/internal/disk"
 	"statnet/internal/report"
-	"statnet/roles/querier"
 	"statnet/stat"
 	"statnet/test/days"
 	"statnet/test/must"
@@ -76,17 +75,15 @@ func TestOnlyTheListNamesThePatientsOfAWarning(t *testing.T) {
 		s, b := morning(t)
 		dir := s.desk.querier.Dir
 		must.OK(t, os.WriteFile(filepath.Join(dir, namesFile), []byte("patient,name\np-0777,Test Name\n"), 0o600))
-		stored, err := filepath.Glob(filepath.Join(dir, "queries", "*", "answer.json"))
+		stored, err := s.desk.querier.History()
 		must.OK(t, err)
-		var shown querier.StoredOutcome
-		data, err := os.ReadFile(stored[0])
-		must.OK(t, errors.Join(err, json.Unmarshal(data, &shown)))
+		shown, err := s.desk.querier.LoadOutcome(stored[0])
+		must.OK(t, err)
 		shown.Page.Partial = &report.Message{Title: "Partial result.", Text: "Missing: 1 h of p-0777."}
 		shown.Page.Warnings = []report.Message{{Text: "p-0777 has no heartbeats"}}
-		data, err = json.Marshal(shown)
-		must.OK(t, errors.Join(err, os.WriteFile(stored[0], data, 0o600)))
-		export := "/answers/" + filepath.Base(filepath.Dir(stored[0])) + "/report.html"
-		for path, want := range map[string]int{"/": 2, "/patients/" + shown.Courses[0].Patient: 0, export: 0} {
+		must.OK(t, disk.WriteStream(s.desk.querier.OutcomeOf(stored[0].ID), shown.Encode))
+		export := fmt.Sprintf("/answers/%x/report.html", stored[0].ID)
+		for path, want := range map[string]int{"/": 2, "/patients/" + shown.Courses[0].Summary.Patient: 0, export: 0} {
 			must.Equal(t, strings.Count(b.page(path), "Test Name (p-0777)"), want)
 		}
 	})

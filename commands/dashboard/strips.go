@@ -13,7 +13,7 @@ import (
 func (s *server) noECG(d day, who patient) string {
 	cluster, _ := s.desk.roster()
 	switch {
-	case slices.ContainsFunc(d.Patients, func(p patient) bool { return len(p.ECG) > 0 }) || mayECG(cluster, s.desk.querier.ID, []string{who.Patient}):
+	case slices.ContainsFunc(d.Patients, func(r row) bool { return r.HasECG }) || mayECG(cluster, s.desk.querier.ID, []string{who.Patient}):
 		return "This patch sends no ECG."
 	case len(cluster.OfficersInForce()) == 0:
 		return "The access policy does not allow you to see the ECG."

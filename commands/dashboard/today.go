@@ -2,7 +2,6 @@ package dashboard
 
 import (
 	"context"
-	"fmt"
 	"html/template"
 	"net/http"
 	"path/filepath"
@@ -24,8 +23,8 @@ type todayPage struct {
 	Day    *day   // nil before the first course
 	Last   *entry // a later course that has no result
 	Axis   template.HTML
-	Groups []group // only those with patients
-	Named  []row   // the patients that may be queried, while Day is nil
+	Groups []group   // only those with patients
+	Named  []patient // the patients that may be queried, while Day is nil
 	Hatch  template.HTML
 	ECG    bool   // some row has a thumbnail
 	Names  string // what is wrong with names.csv, unless Day says it
@@ -37,15 +36,6 @@ type group struct {
 	Title, Class string
 	NotSought    string // what was not looked for in its patients; a row says where that differs
 	Rows         []row
-}
-
-// row is a patient in the list.
-type row struct {
-	patient
-	Chart     template.HTML
-	ECG       template.HTML // thumbnail of the most urgent new event; may be empty
-	Of        string        // query string of the patient's address
-	NotSought string        // empty if the group says it
 }
 
 // serveStart serves the start page: Today if it exists, and otherwise the query form.
@@ -79,7 +69,7 @@ func (s *server) todayPage() (p todayPage, ok bool) {
 	}
 	p.frame = s.frame("Today")
 	p.addTasks(s.desk.knownNames().inTasks(s.desk.currentTasks()))
-	if i := slices.IndexFunc(entries, entry.isCourse); i >= 0 && (p.Day == nil || entries[i].ID != newest.ID) && (!entries[i].Readable() || entries[i].Shown.Page.Stopped()) && len(p.Tasks) == 0 {
+	if i := slices.IndexFunc(entries, entry.isCourse); i >= 0 && (p.Day == nil || entries[i].ID != newest.ID) && !entries[i].hasCourses() && len(p.Tasks) == 0 {
 		p.Last = &entries[i]
 	}
 	known, err := readNames(filepath.Join(s.desk.querier.Dir, namesFile))
@@ -94,7 +84,7 @@ func (s *server) todayPage() (p todayPage, ok bool) {
 	}
 	if p.Day == nil {
 		for _, id := range patients {
-			p.Named = append(p.Named, row{patient: patient{person: known.of(id), Holter: report.Holter{PatientCourse: stat.PatientCourse{Patient: id}, To: time.Now()}}})
+			p.Named = append(p.Named, patient{person: known.of(id), Holter: report.Holter{PatientCourse: stat.PatientCourse{Patient: id}, To: time.Now()}})
 		}
 	}
 	return p, true
@@ -133,16 +123,13 @@ func todayOf(d *day) todayPage {
 	page := d.known.inPage(d.Page()) // a patient's own page may be printed, so only the list names others
 	d.Shown.Page = &page
 	p := todayPage{Day: d, Hatch: chart.Hatch, Axis: chart.Course{From: d.From(), To: d.To()}.RowAxis()}
-	for g, height := range []float64{lookFirst: 62, unjudged: 40, nothingNew: 34} {
-		this := group{Title: []string{"Review first", "Not assessable", "Nothing new"}[g], Class: []string{"look", "none", "calm"}[g]}
-		for i, who := range d.Patients {
-			if who.group() != g {
+	for g, title := range []string{lookFirst: "Review first", unjudged: "Not assessable", nothingNew: "Nothing new"} {
+		this := group{Title: title, Class: []string{"look", "none", "calm"}[g]}
+		for _, r := range d.Patients {
+			if r.group != g {
 				continue
 			}
-			r := row{patient: who, Chart: who.Trend().Row(height, g == lookFirst), Of: d.Of}
-			if len(who.Open.Events) > 0 {
-				r.ECG = who.Thumbnail(who.Open.Events[0], fmt.Sprintf("trace-%d", i))
-			}
+			r.Of = d.Of
 			this.Rows, p.ECG = append(this.Rows, r), p.ECG || r.ECG != ""
 		}
 		if g == nothingNew {

@@ -59,11 +59,13 @@ func checkFile(cmd *cobra.Command, file, policyFile string, again bool, keysDir 
 	if isExport(file) {
 		return checkExport(file, policy)
 	}
-	data, err := readReceipt(file)
+	f, size, err := openReceipt(file)
 	if err != nil {
 		return c, err
 	}
-	report, err := verifyFile(data, policy)
+	defer f.Close()
+	archive := io.NewSectionReader(f, 0, size)
+	report, err := verifyFile(archive, policy)
 	if err != nil {
 		return c, err
 	}
@@ -72,7 +74,7 @@ func checkFile(cmd *cobra.Command, file, policyFile string, again bool, keysDir 
 		if err != nil {
 			return c, err
 		}
-		if err := reverify(data, report, keys); err != nil {
+		if err := reverify(archive, report, keys); err != nil {
 			return c, err
 		}
 	}

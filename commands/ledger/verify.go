@@ -1,8 +1,9 @@
 package ledger
 
 import (
-	"bytes"
 	"crypto/sha256"
+	"errors"
+	"io/fs"
 	"os"
 	"path/filepath"
 
@@ -14,9 +15,6 @@ import (
 	"statnet/internal/cli"
 )
 
-// maxReceipt is the largest receipt that is read, in bytes.
-const maxReceipt = 320 << 20
-
 // Checked is the report of a successful verification. A failed one yields only an error.
 type Checked struct {
 	Schema     string   `json:"schema"` // "statnet.verify.v1"
@@ -26,23 +24,27 @@ type Checked struct {
 	NotChecked []string `json:"not_checked"`
 }
 
-// readReceipt reads a receipt file, without verifying it.
-func readReceipt(path string) ([]byte, error) {
+// openReceipt opens a receipt file, without verifying it.
+func openReceipt(path string) (f *os.File, size int64, err error) {
 	info, err := os.Stat(path)
 	switch {
 	case err != nil:
-		return nil, cli.Usagef("statnet ledger verify --help", "FILE %s: no such file, or it is unreadable; want a file from statnet query --receipt: %v", path, err)
+		return nil, 0, cli.Usagef("statnet ledger verify --help", "FILE %s: no such file, or it is unreadable; want a file from statnet query --receipt: %v", path, err)
 	case !info.Mode().IsRegular():
-		return nil, cli.Usagef("statnet ledger verify --help", "FILE %s: must be a file, e.g. the one that statnet query --receipt wrote", path)
-	case info.Size() > maxReceipt:
-		return nil, cli.Usagef("statnet ledger verify --help", "FILE %s: %d bytes, a receipt has at most %d", path, info.Size(), maxReceipt)
+		return nil, 0, cli.Usagef("statnet ledger verify --help", "FILE %s: must be a file, e.g. the one that statnet query --receipt wrote", path)
+	case info.Size() > receipt.MaxSize:
+		return nil, 0, cli.Usagef("statnet ledger verify --help", "FILE %s: %d bytes, a receipt has at most %d", path, info.Size(), receipt.MaxSize)
 	}
-	return os.ReadFile(path)
+	f, err = os.Open(path)
+	return f, info.Size(), err
 }
 
 // verifyFile verifies a receipt offline.
-func verifyFile(data []byte, policy note.Policy) (*receipt.Report, error) {
-	report, err := receipt.Verify(bytes.NewReader(data), policy)
+func verifyFile(archive receipt.Content, policy note.Policy) (*receipt.Report, error) {
+	report, err := receipt.Verify(archive, policy)
+	if errors.As(err, new(*fs.PathError)) { // the disk has failed, not the receipt
+		return nil, err
+	}
 	if err != nil {
 		return nil, receiptError(err)
 	}
@@ -64,10 +66,13 @@ func receiptError(err error) error {
 // reverify repeats the verifiers' checks on the ciphertexts and proofs that `statnet query
 // --receipt FILE --with-blobs` put into a receipt. The receipt's records determine which verifying
 // keys it needs.
-func reverify(data []byte, report *receipt.Report, keys func(record.Hash) (*zk.Keys, error)) error {
-	rcpt, err := receipt.Read(data)
+func reverify(archive receipt.Content, report *receipt.Report, keys func(record.Hash) (*zk.Keys, error)) error {
+	if report.Query.Course() {
+		return nil // it has nothing more to verify, and may not fit in memory
+	}
+	rcpt, err := receipt.Read(archive)
 	if err != nil {
-		return err // unreachable: report was made from the same bytes
+		return err
 	}
 	hctx, err := he.New(he.Std4096())
 	if err != nil {

@@ -3,6 +3,7 @@ package ledger
 import (
 	"bytes"
 	"encoding/hex"
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -23,20 +24,20 @@ func TestWhatIsNotAReceiptIsRefused(t *testing.T) {
 	dir := t.TempDir()
 	big := filepath.Join(dir, "big.tar")
 	testkit.Write(t, big, "")
-	must.OK(t, os.Truncate(big, maxReceipt+1))
+	must.OK(t, os.Truncate(big, receipt.MaxSize+1))
 	for _, tt := range []struct{ name, path, want string }{
 		{"absent", filepath.Join(dir, "absent.tar"), "no such file"},
 		{"a directory", dir, "must be a file"},
 		{"one byte too long", big, "at most"},
 	} {
-		_, err := readReceipt(tt.path)
+		_, _, err := openReceipt(tt.path)
 		if cli.CodeOf(err) != cli.Usage || !strings.Contains(err.Error(), tt.want) {
-			t.Errorf("%s: readReceipt = %v (exit %d), want %q and exit 2", tt.name, err, cli.CodeOf(err), tt.want)
+			t.Errorf("%s: openReceipt = %v (exit %d), want %q and exit 2", tt.name, err, cli.CodeOf(err), tt.want)
 		}
 	}
-	must.OK(t, os.Truncate(big, maxReceipt))
-	if data, err := readReceipt(big); err != nil || len(data) != maxReceipt {
-		t.Errorf("exactly the limit: readReceipt = %d bytes, %v", len(data), err)
+	must.OK(t, os.Truncate(big, receipt.MaxSize))
+	if f, size, err := openReceipt(big); err != nil || size != receipt.MaxSize || f.Close() != nil {
+		t.Errorf("exactly the limit: openReceipt = %d bytes, %v", size, err)
 	}
 }
 
@@ -46,7 +47,7 @@ func TestReceiptOfTheFirstRelease(t *testing.T) {
 	dir := released.Unpack(t, "../../testdata/released-cluster.tar.gz")
 	policy, err := note.ParsePolicy(testkit.Read(t, dir, "record-3.proof.policy"))
 	must.OK(t, err)
-	data := testkit.Read(t, dir, "receipt.tar")
+	data := bytes.NewReader(testkit.Read(t, dir, "receipt.tar"))
 	report, err := verifyFile(data, policy)
 	must.OK(t, err)
 	if err := reverify(data, report, nil); cli.CodeOf(err) != cli.VerificationFailed {
@@ -57,11 +58,11 @@ func TestReceiptOfTheFirstRelease(t *testing.T) {
 	if _, err := verifyFile(data, other); cli.CodeOf(err) != cli.VerificationFailed || !strings.HasPrefix(err.Error(), "VERIFICATION FAILED: policy") || !strings.Contains(err.Error(), "does not belong to the cluster") {
 		t.Errorf("under another policy: %v", err)
 	}
-	if _, err := verifyFile(data[:len(data)/2], policy); cli.CodeOf(err) != cli.VerificationFailed {
+	if _, err := verifyFile(io.NewSectionReader(data, 0, data.Size()/2), policy); cli.CodeOf(err) != cli.VerificationFailed {
 		t.Errorf("half a receipt: %v", err)
 	}
 
-	whole := func(change func(blob []byte)) []byte {
+	whole := func(change func(blob []byte)) receipt.Content {
 		receipt, err := receipt.Read(data)
 		must.OK(t, err)
 		must.OK(t, receipt.AddBlobs(report, func(d record.Hash) ([]byte, error) {
@@ -73,7 +74,7 @@ func TestReceiptOfTheFirstRelease(t *testing.T) {
 		}
 		var out bytes.Buffer
 		must.OK(t, receipt.Write(&out))
-		return out.Bytes()
+		return bytes.NewReader(out.Bytes())
 	}
 	if err := reverify(whole(func([]byte) {}), report, nil); err != nil {
 		t.Errorf("checked again with its ciphertexts: %v", err)

@@ -2,7 +2,6 @@ package query
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -91,7 +90,7 @@ func (d *delivery) deliver(cmd *cobra.Command, q *querier.Querier, setup *nodeco
 	a, err := get(cmd.Context())
 	endLine()
 	if err != nil {
-		writeReport(d.report, renderFailure(d.report, q.ID, d.ask, err), nil, cmd.ErrOrStderr())
+		writeReport(d.report, renderFailure(d.report, q.ID, d.ask, err), cmd.ErrOrStderr())
 	}
 	if err != nil || a == nil {
 		return err
@@ -102,23 +101,21 @@ func (d *delivery) deliver(cmd *cobra.Command, q *querier.Querier, setup *nodeco
 	if d.receipt != "" {
 		// The result has spent some of the patients' budget, so a full disk must not lose it.
 		// Another copy of the receipt is stored with the query.
-		if err := writeFile(d.receipt, a.Receipt); err != nil {
+		if err := writeFile(d.receipt, copying(a.Receipt)); err != nil {
 			out.Verification.Receipt = q.ReceiptOf(a.Query.ID)
 			fmt.Fprintf(cmd.ErrOrStderr(), "warning: --receipt %s: %v; it is in %s\n", d.receipt, err, out.Verification.Receipt)
 		}
 	}
-	if err := cli.Print(cmd.OutOrStdout(), setup.Globals.Output, *out, report.Rows(*out, setup.Globals.Output)); err != nil {
+	if err := report.Print(cmd.OutOrStdout(), setup.Globals.Output, *out); err != nil {
 		return err
 	}
 	if d.copy != "" {
-		data, err := report.EncodeJSON(*out)
-		if err := errors.Join(err, disk.WriteFile(d.copy, data)); err != nil {
+		if err := disk.WriteStream(d.copy, func(w io.Writer) error { return report.Print(w, cli.JSON, *out) }); err != nil {
 			return fmt.Errorf("write a copy of the result: %w", err)
 		}
 	}
 	if d.report != "" {
-		data, err := renderReport(d.report, d.subject, in)
-		writeReport(d.report, data, err, cmd.ErrOrStderr())
+		writeReport(d.report, renderReport(d.report, d.subject, in), cmd.ErrOrStderr())
 	}
 	if a.Partial() {
 		return &cli.Error{Code: cli.Partial, What: "the result is " + out.Verification.Status + ", but partial",

@@ -122,7 +122,7 @@ func TestAnswerIsDelivered(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			q, a := partialResult(t)
 			q.Dir = "data"
-			a.Receipt = []byte("archive")
+			a.Receipt = testkit.Write(t, filepath.Join(t.TempDir(), "stored.tar"), "archive")
 			dir := t.TempDir()
 			for _, path := range []*string{&tt.d.receipt, &tt.d.copy} {
 				if *path != "" {
@@ -233,8 +233,7 @@ func TestSubjectNeedsAValue(t *testing.T) {
 func TestReportFormatFollowsTheExtension(t *testing.T) {
 	q, a := partialResult(t)
 	for path, want := range map[string]string{"x.html": "<!doctype html>", "x.CSV": "name,value,unit,remark", "x.json": "{\n  \"resourcetype\": \"bundle\""} {
-		data, err := renderReport(path, "", q.ReportInput(a))
-		must.OK(t, err)
+		data := testkit.Written(t, renderReport(path, "", q.ReportInput(a)))
 		if !strings.HasPrefix(strings.ToLower(string(data)), want) {
 			t.Errorf("%s begins with %.40q, want %q", path, data, want)
 		}
@@ -246,7 +245,7 @@ func TestReportFormatFollowsTheExtension(t *testing.T) {
 func TestRefusedPage(t *testing.T) {
 	q, a := partialResult(t)
 	cause := &cli.Error{Code: cli.VerificationFailed, What: "VERIFICATION FAILED: share of server/s2 rejected (leaf 41236)", Cause: "proof does not verify", Next: "statnet status"}
-	data := string(renderFailure("x.html", q.ID, a.Ask, cause))
+	data := string(testkit.Written(t, renderFailure("x.html", q.ID, a.Ask, cause)))
 	if !strings.Contains(data, "No result: a check failed") || !strings.Contains(data, "leaf 41236") {
 		t.Fatalf("the page is %.200s", data)
 	}
@@ -258,7 +257,7 @@ func TestRefusedPage(t *testing.T) {
 	}
 	for _, file := range []string{"x.csv", "x.json"} {
 		if got := renderFailure(file, q.ID, a.Ask, cause); got != nil {
-			t.Errorf("%s about a failed check: %q", file, got)
+			t.Errorf("%s about a failed check", file)
 		}
 	}
 	if got := renderFailure("x.html", q.ID, a.Ask, errors.New("no network")); got != nil {

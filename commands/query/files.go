@@ -1,7 +1,6 @@
 package query
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -39,12 +38,32 @@ func checkWritable(flag, path, example string) error {
 // isDevice reports whether a file must be written in place, as /dev/stderr must.
 func isDevice(info os.FileInfo) bool { return !info.Mode().IsRegular() && !info.IsDir() }
 
-// writeFile replaces a file atomically and makes it readable by other users.
-func writeFile(path string, data []byte) error {
-	if info, err := os.Stat(path); err == nil && isDevice(info) {
-		return os.WriteFile(path, data, 0o644)
+// content writes the content of a file.
+type content func(io.Writer) error
+
+// copying returns the content of the file at path.
+func copying(path string) content {
+	return func(w io.Writer) error {
+		f, err := os.Open(path)
+		if err != nil {
+			return err
+		}
+		defer f.Close()
+		_, err = io.Copy(w, f)
+		return err
 	}
-	if err := disk.WriteFile(path, data); err != nil {
+}
+
+// writeFile replaces a file atomically and makes it readable by other users.
+func writeFile(path string, write content) error {
+	if info, err := os.Stat(path); err == nil && isDevice(info) {
+		f, err := os.OpenFile(path, os.O_WRONLY, 0)
+		if err != nil {
+			return err
+		}
+		return errors.Join(write(f), f.Close())
+	}
+	if err := disk.WriteStream(path, write); err != nil {
 		return err
 	}
 	if err := os.Chmod(path, 0o644); err != nil {
@@ -58,42 +77,35 @@ var reportExtensions = []string{".html", ".csv", ".json"}
 
 func extensionOf(path string) string { return strings.ToLower(filepath.Ext(path)) }
 
-// writeReport writes the document that rendering returned as data and err, if there is one. The
-// result has been printed already, so a failure is only a warning.
-func writeReport(path string, data []byte, err error, warn io.Writer) {
-	if data == nil && err == nil {
+// writeReport writes a document, if there is one. The result has been printed already, so a failure
+// is only a warning.
+func writeReport(path string, document content, warn io.Writer) {
+	if document == nil {
 		return
 	}
-	if err == nil {
-		err = writeFile(path, data)
-	}
-	if err != nil {
+	if err := writeFile(path, document); err != nil {
 		fmt.Fprintln(warn, cli.Printable(fmt.Sprintf("warning: --report %s: %v", path, err)))
 	}
 }
 
 // renderReport returns the document that the extension of path selects. subject is the value of
 // --subject.
-func renderReport(path, subject string, in report.Input) ([]byte, error) {
+func renderReport(path, subject string, in report.Input) content {
 	switch extensionOf(path) {
 	case ".csv":
-		return in.CSV()
+		return in.WriteCSV
 	case ".json":
-		return in.FHIR(subject)
+		return func(w io.Writer) error { return in.WriteFHIR(w, subject) }
 	}
-	return in.HTML()
+	return in.WriteHTML
 }
 
 // renderFailure returns the HTML page about a failed verification. It returns nil for any other
 // error, and for CSV and FHIR, which hold only numbers.
-func renderFailure(path, querierID string, ask querier.Request, cause error) []byte {
+func renderFailure(path, querierID string, ask querier.Request, cause error) content {
 	var e *cli.Error
 	if extensionOf(path) != ".html" || !errors.As(cause, &e) || e.Code != cli.VerificationFailed {
 		return nil
 	}
-	var b bytes.Buffer
-	if err := report.FailurePage(querierID, ask.Cohort, ask.From, ask.To, e).Write(&b); err != nil {
-		return nil
-	}
-	return b.Bytes()
+	return report.FailurePage(querierID, ask.Cohort, ask.From, ask.To, e).Write
 }

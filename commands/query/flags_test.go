@@ -156,7 +156,7 @@ func TestPathsAreCheckedBeforeTheQuery(t *testing.T) {
 	if got, _ := os.ReadFile(path); string(got) != "old" {
 		t.Errorf("after the check: %q, want old", got)
 	}
-	must.OK(t, writeFile(path, []byte("new")))
+	must.OK(t, writeFile(path, copying(testkit.Write(t, filepath.Join(t.TempDir(), "source"), "new"))))
 	info, err := os.Stat(path)
 	if got, _ := os.ReadFile(path); err != nil || string(got) != "new" || info.Mode().Perm() != 0o644 {
 		t.Errorf("after write: %q, mode %v, want new for everybody", got, info.Mode())
@@ -164,7 +164,7 @@ func TestPathsAreCheckedBeforeTheQuery(t *testing.T) {
 	if left, _ := os.ReadDir(dir); len(left) != 1 {
 		t.Errorf("%d files left, want r.tar alone", len(left))
 	}
-	if err := writeFile(os.DevNull, []byte("archive")); err != nil { // directly, without a file beside it
+	if err := writeFile(os.DevNull, copying(path)); err != nil { // directly, without a file beside it
 		t.Error(err)
 	}
 }

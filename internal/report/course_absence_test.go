@@ -56,7 +56,7 @@ func TestAnAbsenceIsNoLostSignalAndDoesNotReassure(t *testing.T) {
 				t.Errorf("got %q and %q, want %q and %q", f.Title, f.Text, tt.title, tt.text)
 			}
 			must.Equal(t, c.Total(event.SignalLost).Seconds, tt.lost)
-			all := FindingOfAll([]stat.PatientCourse{c, days.New(from, true).Course("p-0002")}, 24*time.Hour)
+			all := FindingOfAll(pack(t, []stat.PatientCourse{c, days.New(from, true).Course("p-0002")}, 24*time.Hour), 24*time.Hour)
 			must.Equal(t, strings.Contains(all.Text, "Missing from this result: "), tt.reason != stat.NotAdmitted)
 		})
 	}

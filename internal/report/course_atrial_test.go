@@ -65,10 +65,10 @@ func shortRuns() *days.Day {
 	return d
 }
 
-func dayResult(all ...stat.PatientCourse) Input {
+func dayResult(t *testing.T, all ...stat.PatientCourse) Input {
 	in := emptyInput()
 	in.Output.Window = OutputWindow{From: midnight, To: midnight.Add(wholeDay)}
-	in.setResult(CourseResult(all))
+	in.setCourses(t, all)
 	return in
 }
 
@@ -84,22 +84,22 @@ func mustHave(t *testing.T, text string, wants ...string) {
 func TestAFInTheTerminal(t *testing.T) {
 	urgent := paroxysmalDay()
 	urgent.AddEvent(event.Asystole, time.Hour, 15*time.Second, 0)
-	text := printedAs(t, cli.Table, dayResult(shortRuns().Course("p-1"), mixedScopes().Course("p-2"), urgent.Course("p-3")).Output)
+	text := printedAs(t, cli.Table, dayResult(t, shortRuns().Course("p-1"), mixedScopes().Course("p-2"), urgent.Course("p-3")).Output)
 	golden(t, "atrial.txt", text)
 	must.Equal(t, brokenText.FindString(text), "")
 }
 
 func TestPagesReplaceIrregularRhythmWithAF(t *testing.T) {
-	in := dayResult(paroxysmalDay().Course("p-1"))
-	for _, text := range []string{printedAs(t, cli.Table, in.Output), document(t, in.HTML)} {
+	in := dayResult(t, paroxysmalDay().Course("p-1"))
+	for _, text := range []string{printedAs(t, cli.Table, in.Output), document(t, in.WriteHTML)} {
 		mustHave(t, text, "Suspected AF, 100/min for 3 h from 12:00", "burden 13.2 % of 24 h: 3 episodes, longest 3 h, mean 102/min")
 		must.Equal(t, regexp.MustCompile(`[iI]rregular|ossible AF`).FindString(text), "")
 	}
 }
 
 func TestCSVHasAFAndKeepsIrregularRhythm(t *testing.T) {
-	in := dayResult(paroxysmalDay().Course("p-1"), days.New(midnight, true).Course("p-2"))
-	lines, err := csv.NewReader(strings.NewReader(document(t, in.CSV))).ReadAll()
+	in := dayResult(t, paroxysmalDay().Course("p-1"), days.New(midnight, true).Course("p-2"))
+	lines, err := csv.NewReader(strings.NewReader(document(t, in.WriteCSV))).ReadAll()
 	must.OK(t, err)
 	const irregular, events, added = 7, 12, 15
 	for epoch, want := range map[int]string{0: "200,0,300,0.132407,3,10800", 83: "0,10,300,,,", 84: "0,30,300,,,", 288: ",,,,,"} {
@@ -113,7 +113,7 @@ func TestCSVHasAFAndKeepsIrregularRhythm(t *testing.T) {
 func TestFHIRHasAFAndKeepsIrregularRhythm(t *testing.T) {
 	unread := searchedDay(midnight)
 	unread.AddEvent(event.Artefact, 0, wholeDay, 0)
-	text := bundleOf(t, dayResult(mixedScopes().Course("p-1"), unread.Course("p-2"), days.New(midnight, true).Course("p-3")), "")
+	text := bundleOf(t, dayResult(t, mixedScopes().Course("p-1"), unread.Course("p-2"), days.New(midnight, true).Course("p-3")), "")
 	keep(t, "atrial", text)
 	var bundle fhirBundle
 	must.OK(t, json.Unmarshal([]byte(text), &bundle))
@@ -201,7 +201,7 @@ func TestHundredsOfAFEpisodesFillOnlyTheirShare(t *testing.T) {
 		d.AddEvent(event.AtrialFibrillation, i*5*time.Minute+time.Minute, 75*time.Second, 120)
 	}
 	p := HolterOf(d.Course("p-1"), midnight, midnight.Add(wholeDay)).Page("p")
-	must.Equal(t, p.AF.Summary, "AF burden 25.0 % of 24 h: 288 episodes, longest 75 s, mean 120/min")
+	mustHave(t, p.Finding.Text, "AF burden 25.0 % of 24 h: 288 episodes, longest 75 s, mean 120/min")
 	must.Equal(t, len(p.Groups[0].Listed)+len(p.Groups[0].Printed), maxPrinted)
 	mustHave(t, string(p.AF.Timeline), `width="608" height="8" class="af"`)
 }

@@ -19,6 +19,12 @@ const (
 	eventsPerPriority = 5
 )
 
+// patientFinding is the course of a patient with its finding.
+type patientFinding struct {
+	stat.PatientCourse
+	finding CourseFinding
+}
+
 // reportedEvents returns a patient's events, most urgent first, without the short gaps and artefact
 // that only count as time not read.
 func reportedEvents(p patientFinding) []stat.Event {
@@ -47,39 +53,33 @@ func byPriority(events []stat.Event) (groups [][]stat.Event) {
 	return groups
 }
 
-// eventRows lists rates, ectopic beats, AF and events of each patient of a course for a terminal.
-func eventRows(o Output) (rows [][]string) {
-	window := o.Window.Length()
+// eventRows lists a patient's rates, ectopic beats, AF and events for a terminal.
+func eventRows(p patientFinding, window time.Duration) (rows [][]string) {
 	clock := Clock(window)
-	for _, p := range findingsOf(CoursesOf(o.Result), window) {
-		if IsMissing(p.PatientCourse) {
-			continue
+	rows = append(rows, []string{p.Patient, describeRates(p.PatientCourse)}, []string{"  ventricular", describeVentricular(p.PatientCourse)})
+	rows = append(rows, []string{"  supraventr.", describeSupraventricular(p.PatientCourse)}, []string{"  AF", describeBurden(p.PatientCourse)})
+	for _, group := range byPriority(slices.DeleteFunc(reportedEvents(p), isShortSVT)) {
+		for _, e := range group[:min(len(group), eventsPerPriority)] {
+			rows = append(rows, []string{"  event", describeWithLoss(p.PatientCourse, e, clock)})
 		}
-		rows = append(rows, []string{p.Patient, describeRates(p.PatientCourse)}, []string{"  ventricular", describeVentricular(p.PatientCourse)})
-		rows = append(rows, []string{"  supraventr.", describeSupraventricular(p.PatientCourse)}, []string{"  AF", describeBurden(p.PatientCourse)})
-		for _, group := range byPriority(slices.DeleteFunc(reportedEvents(p), isShortSVT)) {
-			for _, e := range group[:min(len(group), eventsPerPriority)] {
-				rows = append(rows, []string{"  event", describeWithLoss(p.PatientCourse, e, clock)})
-			}
-			if more := len(group) - eventsPerPriority; more > 0 {
-				rows = append(rows, []string{"", fmt.Sprintf("and %d more, which --output json lists", more)})
-			}
+		if more := len(group) - eventsPerPriority; more > 0 {
+			rows = append(rows, []string{"", fmt.Sprintf("and %d more, which --output json lists", more)})
 		}
-		if p.finding.ShortSVT != "" {
-			rows = append(rows, []string{"  event", p.finding.ShortSVT})
-		}
-		if text := unlistedText(p.PatientCourse); text != "" {
-			rows = append(rows, []string{"  event", text})
-		}
-		if p.finding.Absences != "" {
-			rows = append(rows, []string{"  absent", p.finding.Absences})
-		}
-		if p.finding.Elsewhere != "" {
-			rows = append(rows, []string{"  earlier data", listElsewhere(p.PatientCourse, window)})
-		}
-		if p.UnreadSeconds > 0 {
-			rows = append(rows, []string{"  not read", strings.TrimPrefix(p.finding.NotRead, notReadLabel)})
-		}
+	}
+	if p.finding.ShortSVT != "" {
+		rows = append(rows, []string{"  event", p.finding.ShortSVT})
+	}
+	if text := unlistedText(p.PatientCourse); text != "" {
+		rows = append(rows, []string{"  event", text})
+	}
+	if p.finding.Absences != "" {
+		rows = append(rows, []string{"  absent", p.finding.Absences})
+	}
+	if p.finding.Elsewhere != "" {
+		rows = append(rows, []string{"  earlier data", listElsewhere(p.PatientCourse, window)})
+	}
+	if p.UnreadSeconds > 0 {
+		rows = append(rows, []string{"  not read", strings.TrimPrefix(p.finding.NotRead, notReadLabel)})
 	}
 	return rows
 }

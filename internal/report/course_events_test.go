@@ -38,7 +38,7 @@ func holterWard(t *testing.T) Input {
 	in := emptyInput()
 	in.Output.Window = OutputWindow{From: midnight, To: midnight.Add(24 * h)}
 	in.setPatients("p-0001", "p-0002", "p-0003")
-	in.setResult(CourseResult([]stat.PatientCourse{healthy.Course("p-0001"), runs.Course("p-0002"), arrest.Course("p-0003")}))
+	in.setCourses(t, []stat.PatientCourse{healthy.Course("p-0001"), runs.Course("p-0002"), arrest.Course("p-0003")})
 	return in
 }
 
@@ -49,7 +49,7 @@ func TestACourseHasItsEvents(t *testing.T) {
 	o := in.Output
 	golden(t, "holter.txt", printedAs(t, cli.Table, o))
 
-	lines, err := csv.NewReader(strings.NewReader(document(t, in.CSV))).ReadAll()
+	lines, err := csv.NewReader(strings.NewReader(document(t, in.WriteCSV))).ReadAll()
 	if err != nil || len(lines) != 1+2*288+229 {
 		t.Fatalf("%d lines, %v; want the head and one for each five minutes", len(lines), err)
 	}
@@ -77,7 +77,7 @@ func TestACourseHasItsEvents(t *testing.T) {
 	if got, want := strings.Join(kinds, " "), strings.Repeat("ventricular_tachycardia ", 7)+"signal_lost ventricular_fibrillation asystole signal_lost"; got != want {
 		t.Errorf("events in FHIR: %s, want %s", got, want)
 	}
-	for i, c := range CoursesOf(o.Result) {
+	for i, c := range unpacked(o.Result) {
 		f := FindingOf(c, 24*time.Hour)
 		if want := f.Title + " " + f.Text; lines[1+288*i][finding] != want || !strings.HasPrefix(conclusions[i], want) {
 			t.Errorf("%s:\n CSV %s\nFHIR %s\nwant %s", c.Patient, lines[1+288*i][finding], conclusions[i], want)
@@ -99,9 +99,9 @@ func TestNoTextIsBroken(t *testing.T) {
 	empty.SetRate(0, days.Epochs, 0)
 	empty.AddEvent(event.SignalLost, 0, 24*time.Hour, 0)
 	in.MinCohort = 1
-	for _, c := range slices.Concat(CoursesOf(in.Output.Result), CoursesOf(older.Output.Result), []stat.PatientCourse{misfits.Course("p-6"), empty.Course("p-7")}) {
+	for _, c := range slices.Concat(unpacked(in.Output.Result), unpacked(older.Output.Result), []stat.PatientCourse{misfits.Course("p-6"), empty.Course("p-7")}) {
 		for _, all := range [][]stat.PatientCourse{{c}, {c, c}} {
-			in.setResult(CourseResult(all))
+			in.setCourses(t, all)
 			o := in.Output
 			o.Gateways.Synthetic = 1
 			text := printedAs(t, cli.Table, o)

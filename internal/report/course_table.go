@@ -38,9 +38,9 @@ func extremeText(x *stat.Extreme, clock string) string {
 	return rateText(x.HeartRate) + " " + x.From.Local().Format(clock)
 }
 
-// patientTable returns a row for each patient of a course, the most urgent first, or nil for other
-// results.
-func patientTable(o Output) [][]string {
+// courseRows returns a table with a row for each patient of a course, the most urgent first, and then
+// each patient's events. It returns nil for other results.
+func courseRows(o Output) [][]string {
 	all, window := CoursesOf(o.Result), o.Window.Length()
 	if all == nil {
 		return nil
@@ -50,16 +50,18 @@ func patientTable(o Output) [][]string {
 		clock = "Mon"
 	}
 	out := [][]string{{"patient", "finding", "/min", "slowest", "fastest", "episodes", "pauses", "recorded"}}
-	for _, p := range findingsOf(all, window) {
-		c, f := p.PatientCourse, p.finding
+	var events [][]string
+	for whole := range all.byUrgency().Unpacked() {
+		c, f := whole.ForDisplay(), FindingOf(whole, window)
 		if IsMissing(c) {
 			out = append(out, []string{c.Patient, "nothing known, " + whyMissing(c)})
 			continue
 		}
 		out = append(out, []string{c.Patient, f.verdict(), rateText(c.MeanRate()), extremeText(c.Slowest, clock), extremeText(c.Fastest, clock),
 			strconv.Itoa(countEpisodes(c)), strconv.FormatUint(f.Pauses, 10), recordedText(c)})
+		events = append(events, eventRows(patientFinding{c, f}, window)...)
 	}
-	return out
+	return append(out, events...)
 }
 
 // countEpisodes counts a displayed course's episodes of AF and, where AF was not searched for, of irregular rhythm.

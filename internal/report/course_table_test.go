@@ -37,7 +37,7 @@ func fourPatients(t *testing.T) Input {
 	for i := range all {
 		all[i].FindEvents(nil, from, to)
 	}
-	in.setResult(CourseResult(all))
+	in.setCourses(t, all)
 	return in
 }
 
@@ -58,7 +58,7 @@ func TestACourseHasItsNumbers(t *testing.T) {
 	if n := strings.Count(text, `"text": "Mean heart rate of each five minutes"`); n != 4 {
 		t.Errorf("%d observations of the heart rate, want one a patient", n)
 	}
-	page := document(t, in.HTML)
+	page := document(t, in.WriteHTML)
 	for _, want := range []string{"Look at the ECG of p-0002.", "2 pauses over 3 s between ", "Nothing is known of this time (gw-3: no answer)"} {
 		if !strings.Contains(page, want) {
 			t.Errorf("no %q in the page", want)
@@ -69,9 +69,9 @@ func TestACourseHasItsNumbers(t *testing.T) {
 // TestOnePatientHasHerHours checks that the hourly values of one patient stay within the window.
 func TestOnePatientHasHerHours(t *testing.T) {
 	in := fourPatients(t)
-	all := CoursesOf(in.Output.Result)
+	all := unpacked(in.Output.Result)
 	in.setPatients("p-0001")
-	in.setResult(CourseResult(all[1:2]))
+	in.setCourses(t, all[1:2])
 	o := in.Output
 	if want := FindingOf(all[1], time.Hour).Title; o.Finding.Title != want {
 		t.Errorf("finding %q, want %q", o.Finding.Title, want)
@@ -85,7 +85,7 @@ func TestOnePatientHasHerHours(t *testing.T) {
 	if !strings.Contains(text, "12345") {
 		t.Errorf("no subject in %s", text)
 	}
-	if p := WithPatients(in.Page(), all[1:2], o.Window.From, o.Window.To); len(p.Patients) != 1 || len(p.Patients[0].Figures) == 0 || p.Profile == nil || len(p.Table.Rows) != 0 {
+	if p := WithPatients(in.Page(), CoursesOf(in.Output.Result), o.Window.From, o.Window.To); len(p.Patients) != 1 || len(p.Patients[0].Section().Figures) == 0 || p.Profile == nil || len(p.Table.Rows) != 0 {
 		t.Errorf("page of one patient: %+v", p)
 	}
 }

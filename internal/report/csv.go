@@ -1,9 +1,9 @@
 package report
 
 import (
-	"bytes"
 	"cmp"
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 	"time"
@@ -24,11 +24,11 @@ var csvNames = strings.NewReplacer(
 	"SD of instantaneous rates", "Deviation of single rates",
 )
 
-// CSV returns the numbers of the page as a spreadsheet.
-func (in Input) CSV() ([]byte, error) {
+// WriteCSV writes the numbers of the page as a spreadsheet.
+func (in Input) WriteCSV(w io.Writer) error {
 	o := in.Output
 	if all := CoursesOf(o.Result); all != nil {
-		return CourseCSV(all, o.Window.Length())
+		return all.WriteCSV(w)
 	}
 	rows := [][]string{{"name", "value", "unit", "remark"},
 		{"question", in.title()},
@@ -54,44 +54,39 @@ func (in Input) CSV() ([]byte, error) {
 	if o.IndividualLevel {
 		rows = append(rows, []string{"handling", o.Handling})
 	}
-	return encodeCSV(rows)
-}
-
-// encodeCSV returns rows as CSV. It pads every row to the length of the first, in place.
-func encodeCSV(rows [][]string) ([]byte, error) {
 	for i, row := range rows {
-		rows[i] = make([]string, len(rows[0]))
-		copy(rows[i], row)
+		rows[i] = append(row, make([]string, len(rows[0])-len(row))...)
 	}
-	var b bytes.Buffer
-	if err := cli.WriteCSV(&b, rows); err != nil {
-		return nil, fmt.Errorf("write sheet: %w", err)
-	}
-	return b.Bytes(), nil
+	return cli.WriteCSV(w, rows)
 }
 
-// courseLines returns a course as a table with a row for each five minutes, and one for each
-// patient without data. A patient's first row has the finding and the summary of AF.
-func courseLines(all []stat.PatientCourse, window time.Duration) cli.Rows {
-	r := cli.Rows{Head: []string{"patient", "gateway", "from", "heart_rate", "beats", "observed_seconds", "analysable", "irregular", "pauses", "missing",
+// WriteCSV writes the courses as a spreadsheet.
+func (all Courses) WriteCSV(w io.Writer) error {
+	err := cli.WriteCSV(w, [][]string{{"patient", "gateway", "from", "heart_rate", "beats", "observed_seconds", "analysable", "irregular", "pauses", "missing",
 		"ventricular_beats", "rate_unreliable", "events", "finding", "handling",
-		"supraventricular_beats", "af_seconds", "af_readable_seconds", "af_burden", "af_episodes", "af_longest_seconds"}}
-	for _, c := range all {
-		f := FindingOf(c, window)
-		finding := f.Title + " " + f.Text
-		if len(c.FiveMinutes) == 0 {
-			r.Add(c.Patient, c.Gateway, "", "", "", "", "", "", "", cmp.Or(c.Missing, receipt.MissingData), "", "", "", finding, cli.IndividualLevel, "", "", "", "", "", "")
-			continue
-		}
-		events, af := eventCells(c), cmp.Or(c.AF, &stat.AFSummary{})
-		for i, five := range c.FiveMinutes {
-			first := i == 0 && !af.Burden.Absent()
-			r.Add(c.Patient, c.Gateway, five.From.Format(time.RFC3339), five.HeartRate, five.Beats, five.ObservedSeconds, five.Analysable, five.Irregular,
-				five.Pauses, "", cellIf(five.ECGAnalysed, five.VentricularBeats), five.RateUnreliable, strings.Join(events[i], "; "), finding, cli.IndividualLevel,
-				cellIf(five.AtrialAnalysed(), five.SupraventricularBeats), cellIf(five.AFAnalysed, five.AFSeconds), cellIf(five.AFAnalysed, five.AFReadableSeconds),
-				cellIf(first, af.Burden), cellIf(first, af.Episodes), cellIf(first, af.LongestSeconds))
-			finding = ""
-		}
+		"supraventricular_beats", "af_seconds", "af_readable_seconds", "af_burden", "af_episodes", "af_longest_seconds"}})
+	for i := 0; err == nil && i < len(all); i++ {
+		err = cli.WriteCSV(w, courseLines(all[i].Unpack(), all[i].Finding.Finding).Cells)
+	}
+	return err
+}
+
+// courseLines returns a row for each five minutes of a course, or one row if it has no data. The first
+// row has the finding and the summary of AF.
+func courseLines(c stat.PatientCourse, f Finding) (r cli.Rows) {
+	finding := f.Title + " " + f.Text
+	if len(c.FiveMinutes) == 0 {
+		r.Add(c.Patient, c.Gateway, "", "", "", "", "", "", "", cmp.Or(c.Missing, receipt.MissingData), "", "", "", finding, cli.IndividualLevel, "", "", "", "", "", "")
+		return r
+	}
+	events, af := eventCells(c), cmp.Or(c.AF, &stat.AFSummary{})
+	for i, five := range c.FiveMinutes {
+		first := i == 0 && !af.Burden.Absent()
+		r.Add(c.Patient, c.Gateway, five.From.Format(time.RFC3339), five.HeartRate, five.Beats, five.ObservedSeconds, five.Analysable, five.Irregular,
+			five.Pauses, "", cellIf(five.ECGAnalysed, five.VentricularBeats), five.RateUnreliable, strings.Join(events[i], "; "), finding, cli.IndividualLevel,
+			cellIf(five.AtrialAnalysed(), five.SupraventricularBeats), cellIf(five.AFAnalysed, five.AFSeconds), cellIf(five.AFAnalysed, five.AFReadableSeconds),
+			cellIf(first, af.Burden), cellIf(first, af.Episodes), cellIf(first, af.LongestSeconds))
+		finding = ""
 	}
 	return r
 }
@@ -131,10 +126,4 @@ func eventCells(c stat.PatientCourse) [][]string {
 		cells[i] = append(cells[i], text)
 	}
 	return cells
-}
-
-// CourseCSV returns the spreadsheet of a course.
-func CourseCSV(all []stat.PatientCourse, window time.Duration) ([]byte, error) {
-	lines := courseLines(all, window)
-	return encodeCSV(append([][]string{lines.Head}, lines.Cells...))
 }

@@ -3,9 +3,9 @@ package report
 import (
 	"bytes"
 	"cmp"
-	"encoding/hex"
 	"encoding/json"
 	"fmt"
+	"io"
 	"slices"
 	"strconv"
 	"strings"
@@ -131,13 +131,14 @@ type bundler struct {
 	fhirBundle
 	id   []byte
 	meta meta // security labels and tags of every resource
+	sent int  // entries that were written already, and are no longer in Entries
 }
 
 func (b *bundler) nextURL() string {
-	u := bytes.Clone(b.id[:16])
-	u[15] += byte(len(b.Entries))
-	u[14] += byte(len(b.Entries) >> 8)
-	u[13] += byte(len(b.Entries) >> 16)
+	u, n := bytes.Clone(b.id[:16]), b.sent+len(b.Entries)
+	u[15] += byte(n)
+	u[14] += byte(n >> 8)
+	u[13] += byte(n >> 16)
 	u[6], u[8] = u[6]&0x0f|0x80, u[8]&0x3f|0x80
 	return fmt.Sprintf("urn:uuid:%x-%x-%x-%x-%x", u[:4], u[4:6], u[6:8], u[8:10], u[10:])
 }
@@ -157,24 +158,22 @@ func (b *bundler) mark(r resource) resource {
 	return r
 }
 
-// FHIR returns the result as a FHIR R4 bundle. subject is the patient's identifier in the health
+// WriteFHIR writes the result as a FHIR R4 bundle. subject is the patient's identifier in the health
 // record, as "system|value" or "value". It must be empty unless the query names exactly one
 // patient.
-func (in Input) FHIR(subject string) ([]byte, error) {
-	o := in.Output
-	id, err := hex.DecodeString(o.QueryID)
-	if err != nil || len(id) < 16 {
-		return nil, fmt.Errorf("query id %.70s: no SHA-256", o.QueryID)
-	}
+func (in Input) WriteFHIR(w io.Writer, subject string) error {
 	if subject != "" && len(in.Patients) != 1 {
-		return nil, fmt.Errorf("--subject %s: the result is not about one patient", subject)
+		return fmt.Errorf("--subject %s: the result is not about one patient", subject)
 	}
-	b := bundler{id: id, fhirBundle: fhirBundle{Type: "Bundle", Kind: "collection", Timestamp: time.Now().UTC().Truncate(time.Second)}}
-	report := resource{
-		Type: "DiagnosticReport", Identifier: []identifier{{"urn:statnet:query", o.QueryID}}, Status: reportStatus(o.Partial != nil || o.LeftOut != nil),
-		Code: concept{Text: in.title()}, Effective: period{o.Window.From, o.Window.To},
-		Issued: b.Timestamp, Conclusion: notADiagnosis,
+	o, header := in.Output, in.BundleHeader()
+	if all := CoursesOf(o.Result); all != nil {
+		return all.WriteFHIR(w, header, subject)
 	}
+	b, report, err := header.begin()
+	if err != nil {
+		return err
+	}
+	report.Status = reportStatus(o.Partial != nil || o.LeftOut != nil)
 	if f := o.Finding; f != nil {
 		report.Conclusion = f.Title + " " + f.Text
 	}
@@ -187,27 +186,19 @@ func (in Input) FHIR(subject string) ([]byte, error) {
 	if o.Withheld != "" {
 		report.Conclusion += " " + joinSentences(o.Withheld)
 	}
-	if n := o.Gateways.Synthetic; n > 0 {
-		b.meta.Security = []coding{{"http://terminology.hl7.org/CodeSystem/v3-ActReason", "HTEST", "test health data"}}
+	if header.Synthetic {
 		report.Conclusion = describeSynthetic(o) + " " + report.Conclusion
 	}
-	if o.IndividualLevel {
-		b.meta.Tag = []coding{{"urn:statnet:handling", "individual-level", o.Handling}}
-		b.Meta.Tag = b.meta.Tag
+	report.Subject = reference{Reference: b.add(in.subjectResource(subject))}
+	for _, made := range b.observations(fieldsOf(o), report) {
+		report.Result = append(report.Result, reference{Reference: b.add(made), Display: made.Code.Text})
 	}
-	if all := CoursesOf(o.Result); all != nil {
-		for _, c := range all {
-			report.Status = reportStatus(o.Partial.concerns(c.Patient))
-			b.addCourse(c, in.patientResource(c.Patient, subject), report)
-		}
-	} else {
-		report.Subject = reference{Reference: b.add(in.subjectResource(subject))}
-		for _, made := range b.observations(fieldsOf(o), report) {
-			report.Result = append(report.Result, reference{Reference: b.add(made), Display: made.Code.Text})
-		}
-		b.add(report)
+	b.add(report)
+	text, err := b.encode()
+	if err == nil {
+		_, err = w.Write(text)
 	}
-	return b.encode()
+	return err
 }
 
 // reportStatus returns the status of a DiagnosticReport.
@@ -218,9 +209,11 @@ func reportStatus(lacksData bool) string {
 	return "final"
 }
 
+func (b *bundler) setID() { b.ID = strings.TrimPrefix(b.nextURL(), "urn:uuid:") }
+
 // encode gives the bundle its id and returns its JSON.
 func (b *bundler) encode() ([]byte, error) {
-	b.ID = strings.TrimPrefix(b.nextURL(), "urn:uuid:")
+	b.setID()
 	text, err := json.MarshalIndent(b.fhirBundle, "", "  ")
 	return append(text, '\n'), err
 }
@@ -292,14 +285,14 @@ func quantityOf(f field) *fhirQuantity {
 
 func (in Input) subjectResource(subject string) resource {
 	if len(in.Patients) == 1 {
-		return in.patientResource(in.Patients[0], subject)
+		return patientResource(in.Cluster, in.Patients[0], subject)
 	}
 	name := cmp.Or(in.Cohort, strings.Join(in.Patients, " "))
 	return resource{Type: "Group", Identifier: []identifier{{"urn:statnet:" + in.Cluster + ":cohort", name}}, Kind: "person", Actual: true, Name: name, Quantity: in.Output.Patients.Count}
 }
 
-func (in Input) patientResource(id, subject string) resource {
-	out := resource{Type: "Patient", Identifier: []identifier{{"urn:statnet:" + in.Cluster + ":patient", id}}}
+func patientResource(cluster, id, subject string) resource {
+	out := resource{Type: "Patient", Identifier: []identifier{{"urn:statnet:" + cluster + ":patient", id}}}
 	if subject != "" {
 		system, value, ok := strings.Cut(subject, "|")
 		if !ok {

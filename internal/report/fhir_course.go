@@ -2,10 +2,13 @@ package report
 
 import (
 	"cmp"
+	"io"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"statnet/internal/cli"
 	"statnet/stat"
 )
 
@@ -16,6 +19,33 @@ type sampledData struct {
 	Factor     float64      `json:"factor,omitempty"`
 	Dimensions int          `json:"dimensions"`
 	Data       string       `json:"data"`
+}
+
+// WriteFHIR writes the courses as a FHIR R4 bundle. For subject, see [Input.WriteFHIR].
+func (all Courses) WriteFHIR(w io.Writer, h BundleHeader, subject string) error {
+	empty, report, err := h.begin()
+	if err != nil {
+		return err
+	}
+	entries := func(yield func(entry) bool) {
+		b := empty
+		for c := range all.Unpacked() {
+			report.Status = reportStatus(slices.Contains(h.Partial, c.Patient))
+			b.addCourse(c, patientResource(h.Cluster, c.Patient, subject), report)
+			for _, e := range b.Entries {
+				if !yield(e) {
+					return
+				}
+			}
+			b.sent, b.Entries = b.sent+len(b.Entries), nil
+		}
+	}
+	frame := empty
+	for range entries { // the bundle's id precedes the entries, but depends on their number
+		frame.sent++
+	}
+	frame.setID()
+	return cli.PrintList(w, cli.JSON, frame.fhirBundle, "entry", entries)
 }
 
 // addCourse adds a patient with the five-minute heart rates, ECG strips and events, and a

@@ -11,7 +11,7 @@ import (
 
 func TestAReportThatLacksDataIsPartial(t *testing.T) {
 	cohort, trends := inputOf(t, stat.Spec{Statistic: stat.Mean, Signal: stat.RR}), fourPatients(t)
-	second := []MissingPart{{Patient: CoursesOf(trends.Output.Result)[1].Patient}}
+	second := []MissingPart{{Patient: unpacked(trends.Output.Result)[1].Patient}}
 	for name, tt := range map[string]struct {
 		in      Input
 		partial *Shortfall

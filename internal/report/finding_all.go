@@ -12,38 +12,19 @@ import (
 	"statnet/stat"
 )
 
-// patientFinding is the course of a patient with its finding.
-type patientFinding struct {
-	stat.PatientCourse
-	finding CourseFinding
-}
-
-// findingsOf returns the displayed courses of patients with their findings, the most urgent first and missing patients last.
-func findingsOf(all []stat.PatientCourse, window time.Duration) []patientFinding {
-	var known, absent []patientFinding
-	for _, c := range all {
-		if p := (patientFinding{c.ForDisplay(), FindingOf(c, window)}); IsMissing(c) {
-			absent = append(absent, p)
-		} else {
-			known = append(known, p)
-		}
-	}
-	slices.SortStableFunc(known, func(a, b patientFinding) int { return a.finding.Compare(b.finding) })
-	return append(known, absent...)
-}
-
 // FindingOfAll summarises the findings of a course's patients, the most urgent first. For one
 // patient it returns that patient's finding.
-func FindingOfAll(all []stat.PatientCourse, window time.Duration) *Finding {
+func FindingOfAll(all Courses, window time.Duration) *Finding {
 	if len(all) == 1 {
-		f := FindingOf(all[0], window).Finding
+		f := all[0].Finding.Finding
 		return &f
 	}
 	var found, check, look []string
 	var unclear patientsByReason
-	var quiet []stat.PatientCourse
-	for _, p := range findingsOf(all, window) {
-		switch f := p.finding; {
+	var quiet Courses
+	for _, c := range all.byUrgency() {
+		p, f := c.Summary, c.Finding
+		switch {
 		case f.Look:
 			found = append(found, f.Headline+" ("+p.Patient+")")
 			if f.Ended != nil && *f.Ended != f.Events[0] {
@@ -52,9 +33,9 @@ func FindingOfAll(all []stat.PatientCourse, window time.Duration) *Finding {
 		case f.Unjudged:
 			unclear.add(p.Patient, f.Doubt)
 		default:
-			quiet = append(quiet, p.PatientCourse)
+			quiet = append(quiet, c)
 		}
-		switch p.finding.Advice {
+		switch f.Advice {
 		case checkPatient:
 			check = append(check, p.Patient)
 		case lookAtECG:
@@ -64,8 +45,8 @@ func FindingOfAll(all []stat.PatientCourse, window time.Duration) *Finding {
 	if more := len(found) - maxNamed; more > 0 {
 		found = append(found[:maxNamed], "findings in "+cli.Count(more, "more patient"))
 	}
-	parts := slices.Clone(found)
-	if text := afInAll(all); text != "" {
+	parts, summaries := slices.Clone(found), all.Summaries()
+	if text := afInAll(summaries); text != "" {
 		parts = append(parts, text)
 	}
 	if unclear.patients > 0 {
@@ -77,7 +58,7 @@ func FindingOfAll(all []stat.PatientCourse, window time.Duration) *Finding {
 	}
 	return &Finding{Look: len(found) > 0, Unjudged: len(found) == 0 && unclear.patients > 0,
 		Title: joinSentences(parts[0], advise("check %s first, then the patch", check), advise("look at the ECG of %s", look)),
-		Text:  joinSentences(append(parts[1:], missingInAll(all), elsewhereInAll(all, window), describeNotAssessedInAll(all), notADiagnosis)...)}
+		Text:  joinSentences(append(parts[1:], missingInAll(summaries), elsewhereInAll(summaries, window), describeNotAssessedInAll(all), notADiagnosis)...)}
 }
 
 func advise(format string, patients []string) string {
@@ -88,15 +69,15 @@ func advise(format string, patients []string) string {
 }
 
 // nothingFoundIn says in how many patients nothing was found, and how much of their time was not read.
-func nothingFoundIn(quiet []stat.PatientCourse, window time.Duration) []string {
+func nothingFoundIn(quiet Courses, window time.Duration) []string {
 	if len(quiet) == 0 {
 		return nil
 	}
 	found := fmt.Sprintf("nothing found in %s in %s", cli.Count(len(quiet), "patient"), ShortLength(window))
-	if slices.ContainsFunc(quiet, func(c stat.PatientCourse) bool { return describeShortSVT(c) != "" }) {
+	if slices.ContainsFunc(quiet, func(c Course) bool { return c.Finding.ShortSVT != "" }) {
 		found += " except short SVT"
 	}
-	worst := slices.MaxFunc(quiet, func(a, b stat.PatientCourse) int { return cmp.Compare(a.UnreadSeconds, b.UnreadSeconds) })
+	worst := slices.MaxFunc(quiet.Summaries(), func(a, b stat.PatientCourse) int { return cmp.Compare(a.UnreadSeconds, b.UnreadSeconds) })
 	if worst.UnreadSeconds == 0 {
 		return []string{found, "all of that time was read"}
 	}
@@ -104,13 +85,13 @@ func nothingFoundIn(quiet []stat.PatientCourse, window time.Duration) []string {
 }
 
 // describeNotAssessedInAll says what was not looked for, and in which patients that was more.
-func describeNotAssessedInAll(all []stat.PatientCourse) string {
+func describeNotAssessedInAll(all Courses) string {
 	text := "not looked for: " + neverAssessed
 	for _, o := range omissions {
 		var patients []string
 		for _, c := range all {
-			if d, _ := o.extent(c); d > 0 {
-				patients = append(patients, c.Patient)
+			if slices.Contains(c.omitted, o) {
+				patients = append(patients, c.Summary.Patient)
 			}
 		}
 		if patients != nil {

@@ -49,6 +49,16 @@ type CourseFinding struct {
 	Moved     bool   // the course is empty because the patient was on other gateways; Headline says so
 }
 
+// Brief returns the finding with only its most urgent event, which is all that [CourseFinding.Compare]
+// needs. It keeps none of the course's lists in memory.
+func (f CourseFinding) Brief() CourseFinding {
+	f.Events = slices.Clone(f.Events[:min(len(f.Events), 1)])
+	if f.Ended != nil {
+		f.Ended = new(*f.Ended)
+	}
+	return f
+}
+
 // Clock returns the function that writes the times of a window in the reader's time zone.
 func Clock(window time.Duration) func(time.Time) string {
 	layout := "15:04"

@@ -126,7 +126,7 @@ func TestAnArrestComesBeforeALongerFibrillationThatEnded(t *testing.T) {
 	arrest.AddEvent(event.VentricularFibrillation, 18*time.Hour-8*time.Minute, 8*time.Minute, 0)
 	clear(arrest.Epoch[216:])
 	for _, all := range [][]stat.PatientCourse{{survived.Course("p-1"), arrest.Course("p-2")}, {arrest.Course("p-2"), survived.Course("p-1")}} {
-		if first := findingsOf(all, 24*time.Hour)[0].Patient; first != "p-2" {
+		if first := pack(t, all, 24*time.Hour).byUrgency()[0].Summary.Patient; first != "p-2" {
 			t.Errorf("%s comes first, want p-2", first)
 		}
 	}
@@ -139,14 +139,14 @@ func TestTheMostUrgentPatientComesFirst(t *testing.T) {
 	block.SetRate(72, 96, 36)
 	vf.AddEvent(event.VentricularFibrillation, 6*time.Hour, time.Minute, 0)
 	all := []stat.PatientCourse{{Patient: "p-0", Gateway: "gw-2", Missing: "no_data"}, healthy.Course("p-1"), ended.Course("p-2"), block.Course("p-3"), vf.Course("p-4")}
-	got := FindingOfAll(all, 24*time.Hour)
+	got := FindingOfAll(pack(t, all, 24*time.Hour), 24*time.Hour)
 	title := localised("Suspected ventricular fibrillation or flutter for 60 s from {06:00} (p-4). Check p-2, p-0 first, then the patch. Look at the ECG of p-4, p-3.")
 	text := localised("Bradycardia, 36/min for 2 h from {06:00} (p-3). No signal since {18:00} (p-2). Nothing can be said of p-0 (gw-2: no data). " +
 		"Nothing found in 1 patient in 24 h. Not read of that time: at most 9 s (p-1). Not looked for: ")
 	if got.Title != title || !strings.HasPrefix(got.Text, text) || !strings.Contains(got.Text, "five-minute means only (p-3)") || !got.Look {
 		t.Errorf("got %+v\nwant %s | %s", got, title, text)
 	}
-	got = FindingOfAll([]stat.PatientCourse{all[1], days.New(midnight, true).Course("p-5")}, 24*time.Hour)
+	got = FindingOfAll(pack(t, []stat.PatientCourse{all[1], days.New(midnight, true).Course("p-5")}, 24*time.Hour), 24*time.Hour)
 	if got.Title != "Nothing found in 2 patients in 24 h." || got.Look || got.Unjudged || !strings.HasPrefix(got.Text, "Not read of that time: at most 9 s") {
 		t.Errorf("two healthy patients: %+v", got)
 	}

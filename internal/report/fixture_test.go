@@ -1,7 +1,9 @@
 package report
 
 import (
+	"io"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -59,20 +61,35 @@ func (in *Input) setPatients(patients ...string) {
 func printedAs(t *testing.T, format cli.Format, o Output) string {
 	t.Helper()
 	var out strings.Builder
-	must.OK(t, cli.Print(&out, format, o, Rows(o, format)))
+	must.OK(t, Print(&out, format, o))
 	return out.String()
 }
 
-func document(t *testing.T, render func() ([]byte, error)) string {
+func document(t *testing.T, render func(io.Writer) error) string {
 	t.Helper()
-	data, err := render()
-	must.OK(t, err)
-	return string(data)
+	return string(testkit.Written(t, render))
 }
 
 func bundleOf(t *testing.T, in Input, subject string) string {
 	t.Helper()
-	data, err := in.FHIR(subject)
-	must.OK(t, err)
-	return string(data)
+	return document(t, func(w io.Writer) error { return in.WriteFHIR(w, subject) })
 }
+
+func (in *Input) setCourses(t *testing.T, all []stat.PatientCourse) {
+	t.Helper()
+	in.setResult(CourseResult(pack(t, all, in.Output.Window.Length())))
+}
+
+// pack packs courses, and checks that each unpacks to what it was.
+func pack(t *testing.T, all []stat.PatientCourse, window time.Duration) (out Courses) {
+	t.Helper()
+	for _, c := range all {
+		packed, err := PackCourse(c, window)
+		must.OK(t, err)
+		must.Equal(t, packed.Unpack(), c)
+		out = append(out, packed)
+	}
+	return out
+}
+
+func unpacked(r stat.Result) []stat.PatientCourse { return slices.Collect(CoursesOf(r).Unpacked()) }

@@ -38,7 +38,7 @@ func HolterOf(c stat.PatientCourse, from, to time.Time) Holter {
 
 // WithPatients returns the page of a course with a Holter report of each patient, the most urgent
 // first, in place of the numbers of all patients together. It returns other pages unchanged.
-func WithPatients(r Page, all []stat.PatientCourse, from, to time.Time) Page {
+func WithPatients(r Page, all Courses, from, to time.Time) Page {
 	if len(all) == 0 {
 		return r
 	}
@@ -46,8 +46,8 @@ func WithPatients(r Page, all []stat.PatientCourse, from, to time.Time) Page {
 	if r.Profile != nil {
 		r.Profile = &Profile{Table: r.Profile.Table} // the trend replaces the chart
 	}
-	for i, p := range findingsOf(all, to.Sub(from)) {
-		r.Patients = append(r.Patients, HolterOf(p.PatientCourse, from, to).Page(fmt.Sprintf("patient-%d", i+1)))
+	for i, c := range all.byUrgency() {
+		r.Patients = append(r.Patients, PagePatient{c, fmt.Sprintf("patient-%d", i+1), from, to})
 	}
 	return r
 }

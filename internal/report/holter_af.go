@@ -48,7 +48,7 @@ func (h Holter) afSection() *AFSection {
 	if e := h.LongestAF(); e != nil {
 		longest.Unit = "from " + h.clock(e.From)
 	}
-	return &AFSection{Summary: DescribeAF(h.PatientCourse), Timeline: h.afTimeline().Whole(), Unsearched: h.AF.UnsearchedSeconds > 0, Figures: []Figure{
+	return &AFSection{Timeline: h.afTimeline().Whole(), Unsearched: h.AF.UnsearchedSeconds > 0, Figures: []Figure{
 		{Name: "Time in AF", Value: event.FormatDuration(seconds(h.AF.Seconds))},
 		{Name: "Episodes", Value: chart.Grouped(float64(h.AF.Episodes), 0)},
 		longest,

@@ -105,11 +105,11 @@ func TestHundredsOfEvents(t *testing.T) {
 func TestReportOfACourse(t *testing.T) {
 	all := []stat.PatientCourse{courses.Case("healthy", `"><script>`, dayEnd), {Patient: "p-0002", Gateway: "gw-1", Missing: "no_answer"}, courses.Case("arrest", "p-0003", dayEnd)}
 	var b strings.Builder
-	r := report.WithPatients(report.Page{Origin: []report.Line{{Name: "To verify", Text: "statnet ledger verify", Code: true}}}, all, dayStart, dayEnd)
+	r := report.WithPatients(report.Page{Origin: []report.Line{{Name: "To verify", Text: "statnet ledger verify", Code: true}}}, courses.Pack(dayEnd.Sub(dayStart), all...), dayStart, dayEnd)
 	must.OK(t, r.Write(&b))
 	text := b.String()
-	if r.Patients[0].Title != "p-0003" || strings.Count(text, `class="trace"`) != len(all[0].ECG)+len(all[2].ECG) {
-		t.Errorf("the report begins with %s and has %d strips", r.Patients[0].Title, strings.Count(text, `class="trace"`))
+	if r.Patients[0].Summary.Patient != "p-0003" || strings.Count(text, `class="trace"`) != len(all[0].ECG)+len(all[2].ECG) {
+		t.Errorf("the report begins with %s and has %d strips", r.Patients[0].Summary.Patient, strings.Count(text, `class="trace"`))
 	}
 	if bad := regexp.MustCompile(`<script|https?://|@import|url\([^d#]|ZgotmplZ`).FindString(text); bad != "" {
 		t.Errorf("the report has %q", bad)

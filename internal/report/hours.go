@@ -27,9 +27,9 @@ type hour struct {
 // results.
 func hoursOf(o Output) (out []hour) {
 	switch v := o.Value.Object.(type) {
-	case []stat.PatientCourse:
+	case Courses:
 		if len(v) == 1 {
-			out = hoursOfCourse(v[0], o.Window.From, o.Window.To)
+			out = hoursOfCourse(v[0].Unpack(), o.Window.From, o.Window.To)
 		}
 	case []stat.SeriesPoint:
 		for _, p := range v {

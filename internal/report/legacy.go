@@ -5,8 +5,6 @@ import (
 	"encoding/json"
 	"slices"
 	"strings"
-
-	"statnet/stat"
 )
 
 // RepairText corrects the broken text of pages that older builds stored: "22 , 161 min" and "fewer than 1 patients".
@@ -50,7 +48,7 @@ func RecodeHeartRates(stored []byte) ([]byte, error) {
 
 // AddEventsToBundle returns the bundle that an older build stored for a course, with each patient's
 // events and the finding that follows from them.
-func AddEventsToBundle(stored []byte, id []byte, all []stat.PatientCourse) ([]byte, error) {
+func AddEventsToBundle(stored []byte, id []byte, all Courses) ([]byte, error) {
 	b := bundler{id: id}
 	if err := json.Unmarshal(stored, &b.fhirBundle); err != nil {
 		return nil, err
@@ -58,11 +56,11 @@ func AddEventsToBundle(stored []byte, id []byte, all []stat.PatientCourse) ([]by
 	for i := range len(b.Entries) {
 		report := b.Entries[i].Resource
 		for _, c := range all {
-			if report.Type != "DiagnosticReport" || len(report.Identifier) == 0 || !strings.HasSuffix(report.Identifier[0].Value, "/"+c.Patient) {
+			if report.Type != "DiagnosticReport" || len(report.Identifier) == 0 || !strings.HasSuffix(report.Identifier[0].Value, "/"+c.Summary.Patient) {
 				continue
 			}
 			b.meta = report.Meta
-			b.addFinding(c, &report)
+			b.addFinding(c.Unpack(), &report)
 			b.Entries[i].Resource = b.mark(report)
 		}
 	}

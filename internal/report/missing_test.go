@@ -2,6 +2,7 @@ package report
 
 import (
 	"fmt"
+	"io"
 	"strings"
 	"testing"
 	"time"
@@ -51,10 +52,8 @@ func TestEveryDocumentSaysWhatIsMissingOrWithheld(t *testing.T) {
 	in.Output.Partial.SetMissing([]MissingPart{missingPart("p-1", "gw-1", "data_lost", 0, time.Hour)})
 	in.Output.ExplainUndivided("a patient moved")
 	all := map[string]string{"table": strings.Join(strings.Fields(printedAs(t, cli.Table, in.Output)), " "), "csv": printedAs(t, cli.CSV, in.Output)}
-	for name, render := range map[string]func() ([]byte, error){"page": in.HTML, "sheet": in.CSV, "bundle": func() ([]byte, error) { return in.FHIR("") }} {
-		data, err := render()
-		must.OK(t, err)
-		all[name] = string(data)
+	for name, render := range map[string]func(io.Writer) error{"page": in.WriteHTML, "sheet": in.WriteCSV, "bundle": func(w io.Writer) error { return in.WriteFHIR(w, "") }} {
+		all[name] = document(t, render)
 	}
 	for name, got := range all {
 		for _, want := range []string{"because the recording on gw-1 was lost", "are withheld, because a patient moved"} {

@@ -1,7 +1,6 @@
 package report
 
 import (
-	"bytes"
 	"time"
 
 	"statnet/internal/cli"
@@ -96,13 +95,6 @@ type OutputCheckpoint struct {
 	Origin string `json:"origin"`
 	Size   uint64 `json:"size"`
 	Root   string `json:"root"`
-}
-
-// EncodeJSON returns o exactly as --output json prints it.
-func EncodeJSON(o Output) ([]byte, error) {
-	var buf bytes.Buffer
-	err := cli.Print(&buf, cli.JSON, o, cli.Rows{})
-	return buf.Bytes(), err
 }
 
 // AddFinding derives o.Finding from the result, the window and the coverage, which must be set.

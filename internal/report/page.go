@@ -34,7 +34,7 @@ type Page struct {
 	Exact    []Line          `json:"Exact"`  // the decrypted sums, folded away
 	Foot     string          `json:"Foot"`
 
-	Patients []HolterSection `json:"-"` // of a course, most urgent first
+	Patients []PagePatient `json:"-"` // of a course, most urgent first
 }
 
 // Stopped reports whether the page is about a failed verification. Such a page has digits only in
@@ -174,10 +174,8 @@ func render(name string, data any) (template.HTML, error) {
 
 // Write writes the page as one self-contained HTML file, which has no script and prints on A4.
 func (r Page) Write(w io.Writer) error {
-	var b bytes.Buffer
-	if err := templates.Execute(&b, r); err != nil {
+	if err := templates.Execute(w, r); err != nil {
 		return fmt.Errorf("write page: %w", err)
 	}
-	_, err := w.Write(b.Bytes())
-	return err
+	return nil
 }

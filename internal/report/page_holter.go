@@ -2,10 +2,21 @@ package report
 
 import (
 	"html/template"
+	"time"
 
 	"statnet/internal/report/chart"
 	"statnet/stat"
 )
+
+// PagePatient is a patient on the page of a course. Her section is drawn only while the page is written.
+type PagePatient struct {
+	Course
+	ID       string // of her section
+	from, to time.Time
+}
+
+// Section draws the patient's part of the report.
+func (p PagePatient) Section() HolterSection { return HolterOf(p.Unpack(), p.from, p.to).Page(p.ID) }
 
 // HolterSection is one patient's part of a Holter report. The dashboard and the saved report show
 // the same one. It is never stored, but drawn again from the stored course.
@@ -23,7 +34,6 @@ type HolterSection struct {
 
 // AFSection is the part of a Holter report about atrial fibrillation.
 type AFSection struct {
-	Summary    string // see [DescribeAF]
 	Figures    []Figure
 	Timeline   template.HTML
 	Unsearched bool // the timeline has time that was not searched for AF

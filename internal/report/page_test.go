@@ -3,9 +3,9 @@ package report
 import (
 	"bytes"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"html"
+	"io"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -26,9 +26,9 @@ func TestPage(t *testing.T) {
 		stat.Arrhythmia: {"The sums of 1 h show no slow, fast or irregular rhythm.", "not a medical device"},
 	} {
 		in := inputOf(t, stat.Spec{Statistic: statistic, Signal: stat.RR})
-		data, err := in.HTML()
-		if err != nil || len(data) > 300_000 {
-			t.Fatalf("%s: %d bytes, %v", statistic, len(data), err)
+		data := testkit.Written(t, in.WriteHTML)
+		if len(data) > 300_000 {
+			t.Fatalf("%s: %d bytes", statistic, len(data))
 		}
 		for _, text := range want {
 			if !bytes.Contains(data, []byte(text)) {
@@ -63,10 +63,10 @@ func TestNamesStayText(t *testing.T) {
 	for _, name := range []string{`<script>alert(1)</script>`, `"><img src=x onerror=y>`, `=1+1`, "@SUM(1)", "Müller & Söhne"} {
 		in := inputOf(t, stat.Spec{Statistic: stat.Summary, Signal: stat.RR})
 		in.Cohort = name
-		if page := document(t, in.HTML); strings.Contains(page, "<script") || strings.Contains(page, "<img") {
+		if page := document(t, in.WriteHTML); strings.Contains(page, "<script") || strings.Contains(page, "<img") {
 			t.Errorf("%s is markup in the page", name)
 		}
-		document(t, in.CSV)
+		document(t, in.WriteCSV)
 		var b struct {
 			Entry []struct{ Resource struct{ Name string } }
 		}
@@ -74,9 +74,9 @@ func TestNamesStayText(t *testing.T) {
 			t.Errorf("%s is %q in the bundle, %v", name, b.Entry[0].Resource.Name, err)
 		}
 	}
-	if got, err := encodeCSV([][]string{{"=1+1", "-0.5"}, {"@SUM(1)"}}); err != nil || string(got) != "'=1+1,-0.5\n'@SUM(1),\n" {
-		t.Errorf("the sheet is %q, %v; want formulas as text", got, err)
-	}
+	in := inputOf(t, stat.Spec{Statistic: stat.Mean, Signal: stat.RR})
+	in.Output.Verification.Warnings = []string{"=1+1", "-0.5"}
+	mustHave(t, document(t, in.WriteCSV), "Note:,'=1+1,,\nNote:,-0.5,,\n")
 }
 
 // TestBundle checks that the FHIR bundle has the exact values, all under one subject.
@@ -153,7 +153,7 @@ func TestEveryStatisticHasItsNumbers(t *testing.T) {
 			must.OK(t, in.Output.Result.Date(at, at+3600, []uint64{4}, 3))
 			in.Output.AddFinding()
 			o := in.Output
-			lines, sheet, bundle := printedAs(t, cli.CSV, o), document(t, in.CSV), bundleOf(t, in, "")
+			lines, sheet, bundle := printedAs(t, cli.CSV, o), document(t, in.WriteCSV), bundleOf(t, in, "")
 			keep(t, "ward", bundle)
 			in.Patients, in.Output.Gateways.Synthetic = []string{"p-0001"}, 1
 			keep(t, "patient", bundleOf(t, in, "12345"))
@@ -193,14 +193,14 @@ func TestHoursSayWhatTheyLeaveOut(t *testing.T) {
 // TestSubject checks the identifier under which a FHIR bundle files the patient.
 func TestSubject(t *testing.T) {
 	in := inputOf(t, stat.Spec{Statistic: stat.Mean, Signal: stat.RR})
-	if _, err := in.FHIR("12345"); err == nil {
+	if err := in.WriteFHIR(io.Discard, "12345"); err == nil {
 		t.Error("a cohort is somebody's patient")
 	}
 	in.Patients = []string{"p-0001"}
 	for called, want := range map[string]string{"": `"identifier":[{"system":"urn:statnet:`, "12345": `"identifier":[{"value":"12345"},{"system"`, "urn:oid:1.2.3|12 345": `"identifier":[{"system":"urn:oid:1.2.3","value":"12 345"},{`} {
-		data, err := in.FHIR(called)
+		data := []byte(bundleOf(t, in, called))
 		var text bytes.Buffer
-		if err := errors.Join(err, json.Compact(&text, data)); err != nil || !strings.Contains(text.String(), want) {
+		if err := json.Compact(&text, data); err != nil || !strings.Contains(text.String(), want) {
 			t.Errorf("--subject %q: %v, no %s in %.600s", called, err, want, &text)
 		}
 	}
@@ -225,7 +225,7 @@ func TestEveryOutputMarksIndividualLevelData(t *testing.T) {
 			keep(t, "marked", fhir)
 			for name, got := range map[string]string{
 				"table": printedAs(t, cli.Table, o), "csv": printedAs(t, cli.CSV, o), "json": printedAs(t, cli.JSON, o), "yaml": printedAs(t, cli.YAML, o),
-				"page": html.UnescapeString(document(t, in.HTML)), "sheet": document(t, in.CSV), "fhir": fhir,
+				"page": html.UnescapeString(document(t, in.WriteHTML)), "sheet": document(t, in.WriteCSV), "fhir": fhir,
 			} {
 				if strings.Contains(got, cli.IndividualLevel) != tt.marked {
 					t.Errorf("%s: want it marked: %t, got %.2000s", name, tt.marked, got)

@@ -1,16 +1,17 @@
 // Package report presents the result of a query: it derives the clinical finding, and renders the
 // result for a terminal and as HTML, CSV and FHIR.
 //
-//	         ┌─▶ Rows         terminal, --output csv
+//	         ┌─▶ Print        table, JSON, YAML or CSV
 //	Input ───┼─▶ Page ─▶ HTML with a Holter report of each named patient
 //	(Output) ├─▶ CSV
 //	         └─▶ FHIR
 //
 // The package works on plain data that the querier has already verified. It contacts no node and
-// writes no file. Times are shown in the local time zone.
+// writes no file. Times are shown in the local time zone. Trends stay compressed, and every format
+// writes them patient by patient; see [Course].
 package report
 
-import "bytes"
+import "io"
 
 // Input is a result together with the facts about its query that documents state.
 type Input struct {
@@ -37,10 +38,8 @@ func (in Input) title() string {
 	return title + ", " + formatLength(in.Output.Window.Length())
 }
 
-// HTML returns the result as a self-contained HTML file.
-func (in Input) HTML() ([]byte, error) {
-	var b bytes.Buffer
+// WriteHTML writes the result as a self-contained HTML file.
+func (in Input) WriteHTML(w io.Writer) error {
 	o := in.Output
-	err := WithPatients(in.Page(), CoursesOf(o.Result), o.Window.From, o.Window.To).Write(&b)
-	return b.Bytes(), err
+	return WithPatients(in.Page(), CoursesOf(o.Result), o.Window.From, o.Window.To).Write(w)
 }

@@ -10,18 +10,6 @@ import (
 	"statnet/stat"
 )
 
-// Rows returns a result as the table that the query command prints. Format [cli.Table] is for
-// people; the others get unrounded values under stable names.
-func Rows(o Output, format cli.Format) cli.Rows {
-	if format == cli.Table {
-		return terminalRows(o)
-	}
-	if all := CoursesOf(o.Result); all != nil {
-		return courseLines(all, o.Window.Length())
-	}
-	return exactRows(o)
-}
-
 // exactRows returns the rows of --output csv. Scripts rely on their names and order.
 func exactRows(o Output) cli.Rows {
 	r := cli.Rows{Head: []string{"what", "value"}}

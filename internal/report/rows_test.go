@@ -58,7 +58,7 @@ func TestAFindingThatNeedsALookComesFirst(t *testing.T) {
 	o := inputOf(t, stat.Spec{Statistic: stat.Mean, Signal: stat.RR}).Output
 	for look, want := range map[bool]string{false: "Mean RR interval", true: "finding"} {
 		o.Finding = &OutputFinding{Title: "A finding.", Look: look}
-		must.Equal(t, Rows(o, cli.Table).Cells[0][0], want)
+		must.Equal(t, terminalRows(o).Cells[0][0], want)
 	}
 }
 

@@ -13,7 +13,7 @@ import (
 // terminalRows returns a result for a terminal of 80 columns: the values, the finding, the data
 // behind them, and the verification. The finding comes first if it needs a look.
 func terminalRows(o Output) cli.Rows {
-	values := slices.Concat(patientTable(o), eventRows(o), valueRows(o))
+	values := slices.Concat(courseRows(o), valueRows(o))
 	r := cli.Rows{Cells: values}
 	if f := o.Finding; f != nil {
 		finding := [][]string{{"finding", f.Title + " " + f.Text}}

@@ -97,7 +97,11 @@ func (d *client) measureQuery(ctx context.Context) (r measurement, err error) {
 	if r.bytes.Ciphertext, err = d.HE.Size(he.KindCiphertext, fsm.K); err != nil {
 		return r, err
 	}
-	r.bytes.Receipt = len(a.Receipt)
+	stored, err := os.Stat(a.Receipt)
+	if err != nil {
+		return r, err
+	}
+	r.bytes.Receipt = int(stored.Size())
 	for _, leaf := range a.Query.Leaves {
 		data, err := d.Ledger.Leaf(leaf)
 		if err != nil {

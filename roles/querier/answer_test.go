@@ -16,6 +16,7 @@ import (
 	"statnet/test/fsmtest"
 	"statnet/test/must"
 	"statnet/test/queriertest"
+	"statnet/test/testkit"
 )
 
 // testKeys accept every proof.
@@ -70,10 +71,10 @@ func TestAnswer(t *testing.T) {
 			if keys.checked != tt.checked || strings.Contains(string(said), tt.notSaid) {
 				t.Errorf("%d proofs checked, want %d; said %s", keys.checked, tt.checked, said)
 			}
-			if _, err := receipt.Verify(bytes.NewReader(a.Receipt), q.Policy); err != nil {
+			if _, err := receipt.Verify(bytes.NewReader(testkit.Read(t, a.Receipt)), q.Policy); err != nil {
 				t.Error(err)
 			}
-			receipt, err := receipt.Read(a.Receipt)
+			receipt, err := receipt.Read(bytes.NewReader(testkit.Read(t, a.Receipt)))
 			if err != nil || len(receipt.Blobs) != tt.blobs {
 				t.Errorf("%d blobs in the receipt, want %d (%v)", len(receipt.Blobs), tt.blobs, err)
 			}

@@ -8,17 +8,15 @@ import (
 	"statnet/stat"
 )
 
-// addElsewhere marks the earlier stays in the courses of a query from before [fsm.Stays], which only a
+// addElsewhere marks the earlier stays in a course of a query from before [fsm.Stays], which only a
 // patient's gateway at that time answered. A later query states such stays, and its receipt marks them.
-func (q *Querier) addElsewhere(query *fsm.Query, courses []stat.PatientCourse) {
+func (q *Querier) addElsewhere(query *fsm.Query, c *stat.PatientCourse) {
 	if query.Has(fsm.Stays) {
 		return
 	}
 	q.Ledger.View(func(s *fsm.State) {
-		for i, c := range courses {
-			for _, p := range periodsElsewhere(s.StaysOf(record.PseudonymOf(q.Cluster.Name, c.Patient)), c.Gateway, query) {
-				courses[i].AddElsewhere(p)
-			}
+		for _, p := range periodsElsewhere(s.StaysOf(record.PseudonymOf(q.Cluster.Name, c.Patient)), c.Gateway, query) {
+			c.AddElsewhere(p)
 		}
 	})
 }

@@ -3,6 +3,7 @@ package querier
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -52,7 +53,7 @@ func TestACourseSaysWhereEarlierDataIs(t *testing.T) {
 	_, q := movedBeforeTheUpgrade(t)
 	a, err := q.Run(t.Context(), courseAsk(q, "p-0001", "p-0004"))
 	must.OK(t, err)
-	o, all := q.output(a), report.CoursesOf(a.Result)
+	o, all := q.output(a), slices.Collect(report.CoursesOf(a.Result).Unpacked())
 	want := []stat.Elsewhere{{Gateway: "gw-2", From: o.Window.From, To: o.Window.To, BeganEarlier: true}}
 	must.Equal(t, all[0].Elsewhere, nil)
 	must.Equal(t, all[1].Elsewhere, want)

@@ -1,13 +1,17 @@
 package querier
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"statnet/chain/receipt"
+	"statnet/chain/record"
+	"statnet/internal/disk"
 	"statnet/internal/report"
 	"statnet/stat"
 )
@@ -15,18 +19,28 @@ import (
 // openCourses fetches and decrypts the states that gateways have sealed to the querier, and
 // compares each with the commitment that the verifiers accepted before the query. A patient whose
 // states do not match is reported as missing. If that leaves no patient, verification fails.
-func (q *Querier) openCourses(ctx context.Context, r *registeredQuery, rcpt *receipt.Receipt, checked *receipt.Report) (result stat.Result, err error) {
-	sealed, err := q.fetchAnswerBlobs(ctx, checked)
+func (q *Querier) openCourses(ctx context.Context, r *registeredQuery, rcpt *receipt.Receipt, checked *receipt.Report, spool *disk.Spool) (result stat.Result, err error) {
+	sealed, err := q.spoolSealed(ctx, checked, spool)
 	if err != nil {
-		return result, q.explainFetchError("fetch the sealed answers", checked.Query, err)
+		return result, err
 	}
 	if err := rcpt.AddCourse(checked, r.key.course, sealed); err != nil {
 		return result, verificationError("courses", "query "+shortID(r.id), err)
 	}
-	q.addElsewhere(checked.Query, checked.Courses)
-	result = report.CourseResult(checked.Courses)
+	var all report.Courses
+	err = rcpt.OpenCourses(checked, func(c stat.PatientCourse) error {
+		q.addElsewhere(checked.Query, &c)
+		packed, err := report.PackCourse(c, windowLength(checked.Query.Record))
+		all = append(all, packed)
+		return cmp.Or(err, ctx.Err())
+	})
+	if err != nil {
+		return result, fmt.Errorf("open the trends of query %s: %w", shortID(r.id), err)
+	}
+	slices.SortFunc(all, func(a, b report.Course) int { return cmp.Compare(a.Summary.Patient, b.Summary.Patient) })
+	result = report.CourseResult(all)
 	var wrong []string
-	for _, c := range checked.Courses {
+	for _, c := range all.Summaries() {
 		if c.Missing == receipt.MissingCheck {
 			wrong = append(wrong, c.Patient+" by "+c.Gateway)
 		}
@@ -40,14 +54,22 @@ func (q *Querier) openCourses(ctx context.Context, r *registeredQuery, rcpt *rec
 	return result, nil
 }
 
-// withoutECG returns a copy of r whose courses have no ECG strips.
-func withoutECG(r stat.Result) stat.Result {
-	all := slices.Clone(report.CoursesOf(r))
-	for i := range all {
-		all[i].ECG = nil
+// spoolSealed fetches the sealed states into spool, and returns them by digest.
+func (q *Querier) spoolSealed(ctx context.Context, checked *receipt.Report, spool *disk.Spool) (map[record.Hash]receipt.Content, error) {
+	sealed := map[record.Hash]receipt.Content{}
+	var diskErr error
+	err := q.fetchEachBlob(ctx, checked, func(digest record.Hash, data []byte) {
+		if diskErr == nil && sealed[digest] == nil {
+			sealed[digest], diskErr = spool.Append(writing(data))
+		}
+	})
+	if diskErr != nil {
+		return nil, q.storageError(checked.Query.ID, diskErr)
 	}
-	if all != nil {
-		r.Value.Object = all
+	if err != nil {
+		return nil, q.explainFetchError("fetch the sealed answers", checked.Query, err)
 	}
-	return r
+	return sealed, nil
 }
+
+func windowLength(r *record.Query) time.Duration { return unixTime(r.To).Sub(unixTime(r.From)) }

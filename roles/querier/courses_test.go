@@ -22,6 +22,7 @@ import (
 	"statnet/test/fsmtest"
 	"statnet/test/must"
 	"statnet/test/queriertest"
+	"statnet/test/testkit"
 )
 
 // morning is a ward whose gateways commit to their patients' states and seal them to the querier.
@@ -141,7 +142,7 @@ func TestACourseIsOpenedAndKept(t *testing.T) {
 		m.silent = "gateway/gw-3"
 		a, err := q.Run(t.Context(), courseAsk(q))
 		must.OK(t, err)
-		all := report.CoursesOf(a.Result)
+		all := slices.Collect(report.CoursesOf(a.Result).Unpacked())
 		var said []string
 		for _, c := range all {
 			said = append(said, fmt.Sprintf("%s %s %q %d", c.Patient, c.Gateway, c.Missing, len(c.FiveMinutes)))
@@ -156,12 +157,12 @@ func TestACourseIsOpenedAndKept(t *testing.T) {
 		if notes := strings.Join(a.Result.Notes, " "); !strings.Contains(notes, "--patient p-0006") {
 			t.Errorf("notes %q do not say who was left out", notes)
 		}
-		checked, err := receipt.Verify(bytes.NewReader(a.Receipt), q.Policy)
-		if err != nil || !reflect.DeepEqual(checked.Courses, all) {
+		checked, err := receipt.Verify(bytes.NewReader(testkit.Read(t, a.Receipt)), q.Policy)
+		if err != nil || len(checked.Warnings) > 0 || strings.Contains(fmt.Sprint(checked.NotChecked), "the key that opens") {
 			t.Errorf("the receipt shows %+v, %v", checked, err)
 		}
 		kept := theQuery(t, q)
-		if shown, err := q.LoadOutcome(kept); err != nil || !reflect.DeepEqual(shown.Courses, all) {
+		if shown, err := q.LoadOutcome(kept); err != nil || !reflect.DeepEqual(shown.Courses, report.CoursesOf(a.Result)) {
 			t.Errorf("kept for later: %+v, %v", shown.Courses, err)
 		}
 		q.Ledger = m.Follower(t)
@@ -178,7 +179,7 @@ func TestAChangedStateIsSeen(t *testing.T) {
 	m.lies = []record.Pseudonym{record.PseudonymOf(m.L.Cluster.Name, "p-0003")}
 	a, err := q.Run(t.Context(), courseAsk(q, "p-0003", "p-0001"))
 	must.OK(t, err)
-	all := report.CoursesOf(a.Result)
+	all := slices.Collect(report.CoursesOf(a.Result).Unpacked())
 	if all[0].Missing != "" || all[1].Missing != receipt.MissingCheck || len(all[1].FiveMinutes) != 0 || !a.Partial() {
 		t.Errorf("shown: %+v", all)
 	}

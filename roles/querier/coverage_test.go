@@ -2,6 +2,7 @@ package querier
 
 import (
 	"context"
+	"io"
 	"strings"
 	"testing"
 	"time"
@@ -12,6 +13,7 @@ import (
 	"statnet/test/fsmtest"
 	"statnet/test/must"
 	"statnet/test/queriertest"
+	"statnet/test/testkit"
 )
 
 // TestTimeCovered by a query about three hours of six patients on three gateways.
@@ -94,12 +96,9 @@ func TestPartialResultSaysSoFirst(t *testing.T) {
 	if table := printedAs(t, cli.Table, o); !strings.HasPrefix(table, title) {
 		t.Errorf("got\n%s\nwant it to begin with %q", table, title)
 	}
-	page, err := in.HTML()
-	must.OK(t, err)
-	sheet, err := in.CSV()
-	must.OK(t, err)
-	bundle, err := in.FHIR("")
-	must.OK(t, err)
+	page := testkit.Written(t, in.WriteHTML)
+	sheet := testkit.Written(t, in.WriteCSV)
+	bundle := testkit.Written(t, func(w io.Writer) error { return in.WriteFHIR(w, "") })
 	head, _, _ := strings.Cut(string(page), "</header>")
 	for name, got := range map[string]string{"json": printedAs(t, cli.JSON, o), "csv": printedAs(t, cli.CSV, o), "head of the page": head, "sheet": string(sheet), "fhir": string(bundle)} {
 		if !strings.Contains(got, title) || !strings.Contains(got, text) {

@@ -1,10 +1,10 @@
 package querier
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"strings"
 	"time"
 
@@ -13,6 +13,8 @@ import (
 	"statnet/chain/receipt"
 	"statnet/chain/record"
 	"statnet/crypto/he"
+	"statnet/internal/cli"
+	"statnet/internal/disk"
 	"statnet/internal/node/proofkeys"
 	"statnet/internal/report"
 	"statnet/stat"
@@ -25,7 +27,7 @@ type Result struct {
 	Ask        Request
 	Result     stat.Result
 	Report     *receipt.Report
-	Receipt    []byte                   // the archive that `statnet ledger verify` checks
+	Receipt    string                   // path of the stored archive that `statnet ledger verify` checks
 	Timing     map[string]time.Duration // by part: register, answer, open, total
 	Proven     bool                     // zero-knowledge proofs cover every number
 	Insecure   bool                     // the proofs rest on test keys
@@ -68,7 +70,12 @@ func (q *Querier) verifyAndDecrypt(ctx context.Context, r *registeredQuery, cloc
 	if err := q.reverify(ctx, r.ask, rcpt, checked); err != nil {
 		return nil, err
 	}
-	result, err := q.computeResult(ctx, r, rcpt, checked)
+	spool, err := disk.NewSpool(q.queryDir(r.id)) // for the large members of the receipt
+	if err != nil {
+		return nil, q.storageError(r.id, err)
+	}
+	defer spool.Close()
+	result, err := q.computeResult(ctx, r, rcpt, checked, spool)
 	if err != nil {
 		return nil, err
 	}
@@ -91,13 +98,13 @@ func (q *Querier) verifyAndDecrypt(ctx context.Context, r *registeredQuery, cloc
 			checked.Warnings = append(checked.Warnings, fmt.Sprintf("cannot read the verifying keys, so they may be test keys: %v", err))
 		}
 	}
-	return a, q.signAndStoreReceipt(rcpt, a)
+	return a, q.signAndStoreReceipt(rcpt, a, spool)
 }
 
 // computeResult decrypts the sums or courses, and computes the requested statistic.
-func (q *Querier) computeResult(ctx context.Context, r *registeredQuery, rcpt *receipt.Receipt, checked *receipt.Report) (result stat.Result, err error) {
+func (q *Querier) computeResult(ctx context.Context, r *registeredQuery, rcpt *receipt.Receipt, checked *receipt.Report, spool *disk.Spool) (result stat.Result, err error) {
 	if r.ask.Spec.Statistic == stat.Course {
-		return q.openCourses(ctx, r, rcpt, checked)
+		return q.openCourses(ctx, r, rcpt, checked, spool)
 	}
 	sums, err := q.decrypt(ctx, r, checked)
 	if err != nil {
@@ -222,25 +229,27 @@ func (q *Querier) fetchHEBlob(ctx context.Context, query *fsm.Query, digest reco
 	return data, nil
 }
 
-// signAndStoreReceipt adds the result to the receipt, signs it, sets a.Receipt to the archive and
-// stores it.
-func (q *Querier) signAndStoreReceipt(rcpt *receipt.Receipt, a *Result) error {
-	o := q.output(a)
-	o.Result = withoutECG(o.Result) // the receipt already holds the strips in the sealed answers
-	result, err := report.EncodeJSON(o)
-	if err != nil {
-		return err
+// signAndStoreReceipt adds the result to the receipt, signs and stores it, and sets a.Receipt.
+func (q *Querier) signAndStoreReceipt(rcpt *receipt.Receipt, a *Result, spool *disk.Spool) (err error) {
+	id := a.Query.ID
+	// The receipt already holds the strips in the sealed answers.
+	if rcpt.ResultFile, err = spool.Append(func(w io.Writer) error { return report.PrintWithoutECG(w, q.output(a)) }); err != nil {
+		return q.storageError(id, err)
 	}
-	rcpt.Result = result
 	if err := rcpt.Sign(q.Origin, q.Signer); err != nil {
 		return fmt.Errorf("sign the receipt: %w", err)
 	}
-	var archive bytes.Buffer
-	if err := rcpt.Write(&archive); err != nil {
-		return fmt.Errorf("write the receipt: %w", err)
+	if err := q.storeStream(id, receiptName, rcpt.Write); err != nil {
+		return q.storageError(id, err)
 	}
-	a.Receipt = archive.Bytes()
-	return q.storeFile(a.Query.ID, receiptName, a.Receipt)
+	a.Receipt = q.ReceiptOf(id)
+	return nil
+}
+
+// storageError explains that a receipt cannot be written. The verifiers still have the answers.
+func (q *Querier) storageError(id record.Hash, err error) error {
+	return &cli.Error{Code: cli.CodeOf(err), What: "store the receipt of query " + shortID(id), Cause: err.Error(),
+		Next: "check the free space and the permissions of " + q.Dir + ", then: " + reportCommand(id), Err: err}
 }
 
 // trimRole returns the id in a node's path: "gw-1" for "gateway/gw-1".

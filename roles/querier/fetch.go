@@ -74,15 +74,23 @@ func (q *Querier) fetchReplies(ctx context.Context, query *fsm.Query) ([]byte, e
 // is empty for a query from before protocol version 5, whose blobs are stored one by one.
 func (q *Querier) fetchAnswerBlobs(ctx context.Context, checked *receipt.Report) (map[record.Hash][]byte, error) {
 	blobs := map[record.Hash][]byte{}
+	err := q.fetchEachBlob(ctx, checked, func(digest record.Hash, data []byte) { blobs[digest] = data })
+	return blobs, err
+}
+
+// fetchEachBlob calls got with every blob of the accepted answers, one call at a time. After a failed
+// attempt it may repeat a blob.
+func (q *Querier) fetchEachBlob(ctx context.Context, checked *receipt.Report, got func(digest record.Hash, data []byte)) error {
 	if len(checked.AnswerIDs) == 0 {
-		return blobs, nil
+		return nil
 	}
-	return retry(ctx, q.retryLimit(checked.Query), func() (map[record.Hash][]byte, error) {
-		return blobs, q.Verifiers.Answers(ctx, checked.Query.ID[:], checked.AnswerIDs, func(item wire.Item) error {
+	_, err := retry(ctx, q.retryLimit(checked.Query), func() (struct{}, error) {
+		return struct{}{}, q.Verifiers.Answers(ctx, checked.Query.ID[:], checked.AnswerIDs, func(item wire.Item) error {
 			for _, data := range item.Blobs {
-				blobs[sha256.Sum256(data)] = data
+				got(sha256.Sum256(data), data)
 			}
 			return nil
 		})
 	})
+	return err
 }

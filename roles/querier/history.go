@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -184,10 +185,23 @@ func (q *Querier) queryDir(id record.Hash) string {
 // storeFile durably writes one file of a query, with mode 0600. A one-time key that a power cut
 // destroyed would lose the result, although the patients' budget had been spent on it.
 func (q *Querier) storeFile(id record.Hash, name string, data []byte) error {
+	return q.storeStream(id, name, writing(data))
+}
+
+// writing returns a function that writes data.
+func writing(data []byte) func(io.Writer) error {
+	return func(w io.Writer) error {
+		_, err := w.Write(data)
+		return err
+	}
+}
+
+// storeStream is like storeFile for content that write produces in pieces.
+func (q *Querier) storeStream(id record.Hash, name string, write func(io.Writer) error) error {
 	dir := q.queryDir(id)
 	err := os.MkdirAll(dir, 0o700)
 	if err == nil {
-		err = disk.WriteFile(filepath.Join(dir, name), data)
+		err = disk.WriteStream(filepath.Join(dir, name), write)
 	}
 	if err == nil { // the directories may be new, so their entries need a sync too
 		err = errors.Join(disk.SyncDir(filepath.Dir(dir)), disk.SyncDir(q.Dir))

@@ -1,17 +1,19 @@
 package querier
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
 	"time"
 
 	"statnet/chain/record"
 	"statnet/internal/cli"
+	"statnet/internal/disk"
 	"statnet/internal/report"
 	"statnet/stat"
 )
@@ -26,7 +28,28 @@ type StoredOutcome struct {
 	FHIR  json.RawMessage `json:"fhir,omitempty"`
 	Why   *Explanation    `json:"why,omitempty"` // set if there will never be a result
 
-	Courses []stat.PatientCourse `json:"courses,omitempty"` // of a course, sorted by patient
+	// The CSV and FHIR of a trend are written from these on demand. Older builds also stored them.
+	Bundle  *report.BundleHeader `json:"fhir_header,omitempty"`
+	Courses report.Courses       `json:"courses,omitzero"` // see [StoredOutcome.Encode]
+}
+
+// HasExports reports whether the outcome is a result that can be written as CSV and FHIR.
+func (s StoredOutcome) HasExports() bool { return s.FHIR != nil || s.Bundle != nil }
+
+// WriteCSV writes the result as a spreadsheet.
+func (s StoredOutcome) WriteCSV(w io.Writer) error {
+	if s.Sheet == nil {
+		return s.Courses.WriteCSV(w)
+	}
+	return writing(s.Sheet)(w)
+}
+
+// WriteFHIR writes the result as a FHIR bundle.
+func (s StoredOutcome) WriteFHIR(w io.Writer) error {
+	if s.Bundle != nil {
+		return s.Courses.WriteFHIR(w, *s.Bundle, "")
+	}
+	return writing(s.FHIR)(w)
 }
 
 // Explanation is the three lines of an error, worded for the dashboard.
@@ -57,11 +80,8 @@ func (q *Querier) storeOutcome(ask Request, a *Result, cause error) {
 		return
 	}
 	if err == nil {
-		var data []byte
 		shown.From, shown.To = ask.From.UTC(), ask.To.UTC()
-		if data, err = json.Marshal(shown); err == nil {
-			err = q.storeFile(id, resultName, data)
-		}
+		err = q.storeStream(id, resultName, shown.Encode)
 	}
 	if err != nil {
 		q.Log.Warn("cannot store the result", "query", shortID(id), "err", err)
@@ -75,59 +95,41 @@ func (q *Querier) renderResult(a *Result) (s StoredOutcome, err error) {
 	}
 	p := in.Page()
 	s.Page, s.Courses = &p, report.CoursesOf(a.Result)
-	if s.Sheet, err = in.CSV(); err != nil {
-		return s, err
+	if s.Courses != nil {
+		s.Bundle = new(in.BundleHeader())
+		return s, nil
 	}
-	s.FHIR, err = in.FHIR("")
+	var sheet, bundle bytes.Buffer
+	err = errors.Join(in.WriteCSV(&sheet), in.WriteFHIR(&bundle, ""))
+	s.Sheet, s.FHIR = sheet.Bytes(), bundle.Bytes()
 	return s, err
 }
 
 // ReceiptOf returns the path of a query's stored receipt.
 func (q *Querier) ReceiptOf(id record.Hash) string { return filepath.Join(q.queryDir(id), receiptName) }
 
-// LoadOutcome returns the stored outcome of a query, with the corrections that files of older builds
-// need. It fails if the result has not been fetched yet.
-func (q *Querier) LoadOutcome(k StoredQuery) (s StoredOutcome, err error) {
-	path := filepath.Join(q.queryDir(k.ID), resultName)
-	data, err := os.ReadFile(path)
-	if err != nil {
-		return s, fmt.Errorf("read the stored result: %w", err)
-	}
-	if err := json.Unmarshal(data, &s); err != nil {
-		return s, fmt.Errorf("read %s: %w", path, err)
-	}
-	if s.Page != nil && !s.Page.Stopped() && k.Record.Cohort == "" { // older builds stored no marking
-		s.Page.Handling = cli.IndividualLevel
-	}
-	if s.Page != nil {
-		report.RepairText(s.Page)
-	}
-	if s.FHIR, err = report.RecodeHeartRates(s.FHIR); err != nil {
-		return s, fmt.Errorf("read %s: %w", path, err)
-	}
-	if slices.ContainsFunc(s.Courses, func(c stat.PatientCourse) bool { return c.Events == nil && !report.IsMissing(c) }) {
-		if err := s.addEvents(k); err != nil {
-			return s, fmt.Errorf("read %s: %w", path, err)
-		}
-	}
-	return s, nil
-}
+// OutcomeOf returns the path of a query's stored outcome.
+func (q *Querier) OutcomeOf(id record.Hash) string { return filepath.Join(q.queryDir(id), resultName) }
 
-// addEvents gives the courses that an older build stored their events, and corrects the finding in
-// page, spreadsheet and FHIR bundle: that build's finding missed dangerous rhythms. The file stays as it is.
-func (s *StoredOutcome) addEvents(k StoredQuery) (err error) {
-	from, to := unixTime(k.Record.From), unixTime(k.Record.To)
-	for i := range s.Courses {
-		s.Courses[i].FindEvents(nil, from, to)
+// LoadOutcome returns the stored outcome of a query, with the corrections that files of older builds
+// need. The error is [fs.ErrNotExist] if the result has not been fetched yet, and a [disk.DamageError]
+// if the file does not hold a whole outcome.
+func (q *Querier) LoadOutcome(k StoredQuery) (StoredOutcome, error) {
+	f, err := os.Open(q.OutcomeOf(k.ID))
+	if err != nil {
+		return StoredOutcome{}, fmt.Errorf("read the stored result: %w", err)
 	}
-	if s.Page != nil {
-		s.Page.Finding = report.FindingOfAll(s.Courses, to.Sub(from))
+	defer f.Close()
+	s, err := decodeOutcome(f, k)
+	switch {
+	case err == nil:
+		return s, nil
+	case errors.As(err, new(*fs.PathError)):
+		return StoredOutcome{}, fmt.Errorf("read the stored result: %w", err)
+	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
+		return StoredOutcome{}, disk.Damaged(f.Name(), "it is truncated")
 	}
-	if s.Sheet, err = report.CourseCSV(s.Courses, to.Sub(from)); err != nil || s.FHIR == nil {
-		return err
-	}
-	s.FHIR, err = report.AddEventsToBundle(s.FHIR, k.ID[:], s.Courses)
-	return err
+	return StoredOutcome{}, disk.Damaged(f.Name(), "%v", err)
 }
 
 // Asked returns when the query was planned, by the querier's clock.

@@ -35,7 +35,7 @@ func (q *Querier) assessResult(ctx context.Context, a *Result) {
 	if !query.Has(fsm.Stays) { // its answers state no omissions, and its gaps also stand for time outside the cohort
 		missing = slices.DeleteFunc(late.applyTo(query).Missing(first), func(m fsm.Missing) bool { return m.Reason == fsm.Suppressed && a.LeftOut == nil })
 	}
-	missing = q.addFailedChecks(query, missing, report.CoursesOf(a.Result))
+	missing = q.addFailedChecks(query, missing, report.CoursesOf(a.Result).Summaries())
 	a.completeness = q.assess(query, missing, late, time.UnixMilli(int64(query.T0)))
 	a.notAsked = suppressedGateways(query, first)
 	q.Ledger.View(func(s *fsm.State) {

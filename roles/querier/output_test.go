@@ -3,6 +3,7 @@ package querier
 import (
 	"bytes"
 	"encoding/json"
+	"io"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -57,7 +58,7 @@ func answeredTo(t *testing.T, spec stat.Spec) (*Querier, *Result) {
 func printedAs(t *testing.T, format cli.Format, o report.Output) string {
 	t.Helper()
 	var out strings.Builder
-	must.OK(t, cli.Print(&out, format, o, report.Rows(o, format)))
+	must.OK(t, report.Print(&out, format, o))
 	return out.String()
 }
 
@@ -79,8 +80,7 @@ func TestOutput(t *testing.T) {
 				must.OK(t, err)
 			}
 			o := q.output(a)
-			data, err := report.EncodeJSON(o)
-			must.OK(t, err)
+			data := testkit.Written(t, func(w io.Writer) error { return report.Print(w, cli.JSON, o) })
 			golden(t, string(spec.Statistic)+".json", data)
 			claims(t, data)
 		})

@@ -4,12 +4,14 @@ import (
 	"reflect"
 	"testing"
 
+	"statnet/stat"
 	"statnet/test/testkit"
 )
 
 func TestStoredKeysStay(t *testing.T) {
 	testkit.StoredKeys(t, "testdata/stored-keys.txt", "json", map[string]reflect.Type{
-		"answer.json": reflect.TypeFor[StoredOutcome](),
-		"asked.json":  reflect.TypeFor[storedRequest](),
+		"answer.json":           reflect.TypeFor[StoredOutcome](),
+		"answer.json.courses[]": reflect.TypeFor[stat.PatientCourse](), // also the keys of a packed course
+		"asked.json":            reflect.TypeFor[storedRequest](),
 	})
 }

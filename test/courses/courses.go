@@ -4,6 +4,7 @@ package courses
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"math"
 	"os"
@@ -11,6 +12,7 @@ import (
 	"time"
 
 	"statnet/chain/record"
+	"statnet/internal/disk"
 	"statnet/internal/report"
 	"statnet/roles/querier"
 	"statnet/stat"
@@ -88,6 +90,18 @@ func (h heart) epoch(number int64, i, n int) stat.Epoch {
 	return e
 }
 
+// Pack returns courses over a window of the given length as a result holds them.
+func Pack(window time.Duration, patients ...stat.PatientCourse) (all report.Courses) {
+	for _, c := range patients {
+		packed, err := report.PackCourse(c, window)
+		if err != nil {
+			panic(err) // the test has made an invalid course
+		}
+		all = append(all, packed)
+	}
+	return all
+}
+
 // Keep stores a query of dr-a and its result in the data_dir dir, and returns
 // the query's ID.
 func Keep(dir string, asked, to time.Time, patients []stat.PatientCourse) (string, error) {
@@ -108,7 +122,7 @@ func Keep(dir string, asked, to time.Time, patients []stat.PatientCourse) (strin
 		return "", err
 	}
 	id := fmt.Sprintf("%x", e.QueryID())
-	answer := querier.StoredOutcome{From: from, To: to, Courses: patients, Page: &report.Page{Title: "Heart rhythm, 24 hours",
+	answer := querier.StoredOutcome{From: from, To: to, Courses: Pack(to.Sub(from), patients...), Page: &report.Page{Title: "Heart rhythm, 24 hours",
 		Badge:    report.Badge{Icon: report.IconOK, Title: "Checked by 3 of 4 verifiers", Text: "Fixed before you asked."},
 		Warnings: []report.Message{{Title: "Synthetic patients: 10 of 10.", Text: "Their heartbeats are simulated."}},
 		Origin: []report.Line{{Name: "Queried", Text: "by dr-a, for treatment"},
@@ -121,14 +135,13 @@ func Keep(dir string, asked, to time.Time, patients []stat.PatientCourse) (strin
 	if err := os.MkdirAll(folder, 0o700); err != nil {
 		return "", err
 	}
-	for name, content := range map[string]any{"asked.json": map[string]any{"from": from, "to": to, "patients": names}, "answer.json": answer} {
-		data, err := json.Marshal(content)
-		if err == nil {
-			err = os.WriteFile(filepath.Join(folder, name), data, 0o600)
-		}
-		if err != nil {
-			return "", err
-		}
+	request, err := json.Marshal(map[string]any{"from": from, "to": to, "patients": names})
+	if err != nil {
+		return "", err
+	}
+	answer.Bundle = &report.BundleHeader{QueryID: id, Cluster: "ward", Title: answer.Page.Title, From: from, To: to, Issued: asked}
+	if err := errors.Join(os.WriteFile(filepath.Join(folder, "asked.json"), request, 0o600), disk.WriteStream(filepath.Join(folder, "answer.json"), answer.Encode)); err != nil {
+		return "", err
 	}
 	return id, os.WriteFile(filepath.Join(folder, "query.cbor"), leaf, 0o600)
 }

@@ -11,6 +11,7 @@ import (
 	"statnet/chain/record"
 	"statnet/config"
 	"statnet/ecg/event"
+	"statnet/internal/report"
 	"statnet/stat"
 	"statnet/test/must"
 )
@@ -54,7 +55,7 @@ func TestBeatlessEpochsWithProofs(t *testing.T) {
 
 	still.Spec, still.Patients = stat.Spec{Statistic: stat.Course, Signal: stat.RR}, []string{"p-0001"}
 	a := ask(t, n, still)
-	courses, _ := a.Result.Value.Object.([]stat.PatientCourse)
+	courses := slices.Collect(report.CoursesOf(a.Result).Unpacked())
 	if len(courses) != 1 || a.Partial() {
 		t.Fatalf("course: partial %t, %s", a.Partial(), marshal(t, a.Result))
 	}

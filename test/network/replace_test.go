@@ -79,8 +79,8 @@ func TestAServerIsReplaced(t *testing.T) {
 	export := n.File("ledger.tar")
 	mustRun(t, n.On("op-1", "ledger", "export", export)...)
 	verify := [][]string{{reported}, {export}}
-	for i, a := range []*querier.Result{before, after} {
-		args := []string{testkit.Write(t, n.File(fmt.Sprint(i, ".tar")), a.Receipt), "--reverify"}
+	for _, a := range []*querier.Result{before, after} {
+		args := []string{a.Receipt, "--reverify"}
 		if a.Proven {
 			args = append(args, "--keys", filepath.Dir(opt.Proofs.File))
 		}

@@ -15,6 +15,7 @@ import (
 	"statnet/roles/querier"
 	"statnet/stat"
 	"statnet/test/must"
+	"statnet/test/testkit"
 )
 
 // check compares an answer with plain arithmetic over the beats of exactly the
@@ -153,7 +154,7 @@ func onePatient(t *testing.T, n *Net) {
 	if got := a.Query.Asked; !slices.Equal(got, []string{"gateway/gw-1"}) {
 		t.Errorf("asked %v, want gw-1 alone", got)
 	}
-	if _, err := receipt.Verify(bytes.NewReader(a.Receipt), n.Opened("dr-a").Policy); err != nil {
+	if _, err := receipt.Verify(bytes.NewReader(testkit.Read(t, a.Receipt)), n.Opened("dr-a").Policy); err != nil {
 		t.Errorf("receipt: %v", err)
 	}
 }

@@ -9,28 +9,34 @@ import (
 	"testing"
 
 	"statnet/roles/querier"
+	"statnet/stat"
 	"statnet/test/must"
+	"statnet/test/testkit"
 )
 
 // checkCorrectedCourse checks a course that a release stored with pauses and without events: page,
 // spreadsheet and FHIR bundle gain the events and one finding, and lose nothing else.
 func checkCorrectedCourse(t *testing.T, got querier.StoredOutcome, file []byte) {
 	t.Helper()
-	var stored querier.StoredOutcome
+	var stored struct {
+		Courses []stat.PatientCourse
+		Sheet   []byte `json:"csv"`
+		FHIR    json.RawMessage
+	}
 	must.OK(t, json.Unmarshal(file, &stored))
-	title := got.Page.Finding.Title
-	if !strings.HasPrefix(title, "Pause, ") || len(got.Courses[0].Events) < len(stored.Courses[0].Pauses) {
-		t.Errorf("finding %q with %d events, want the %d stored pauses", title, len(got.Courses[0].Events), len(stored.Courses[0].Pauses))
+	title, sheet := got.Page.Finding.Title, testkit.Written(t, got.WriteCSV)
+	if !strings.HasPrefix(title, "Pause, ") || len(got.Courses[0].Unpack().Events) < len(stored.Courses[0].Pauses) {
+		t.Errorf("finding %q with %d events, want the %d stored pauses", title, len(got.Courses[0].Unpack().Events), len(stored.Courses[0].Pauses))
 	}
 	before, err := csv.NewReader(bytes.NewReader(stored.Sheet)).ReadAll()
 	must.OK(t, err)
-	after, err := csv.NewReader(bytes.NewReader(got.Sheet)).ReadAll()
+	after, err := csv.NewReader(bytes.NewReader(sheet)).ReadAll()
 	must.OK(t, err)
-	if !slices.EqualFunc(before, after, func(old, now []string) bool { return slices.Equal(old, now[:len(old)]) }) || !bytes.Contains(got.Sheet, []byte(title)) {
-		t.Errorf("spreadsheet\n%s\nwant the finding behind the columns of\n%s", got.Sheet, stored.Sheet)
+	if !slices.EqualFunc(before, after, func(old, now []string) bool { return slices.Equal(old, now[:len(old)]) }) || !bytes.Contains(sheet, []byte(title)) {
+		t.Errorf("spreadsheet\n%s\nwant the finding behind the columns of\n%s", sheet, stored.Sheet)
 	}
 	entries := func(bundle []byte) []any { return decoded(t, bundle).(map[string]any)["entry"].([]any) }
-	old, now := entries(stored.FHIR), entries(got.FHIR)
+	old, now := entries(stored.FHIR), entries(testkit.Written(t, got.WriteFHIR))
 	if len(now) <= len(old) {
 		t.Fatalf("the bundle has %d entries, want events beside the stored %d", len(now), len(old))
 	}

@@ -332,13 +332,13 @@ var Faults = []Fault{
 	{"a receipt's records may be of any ledger", "chain/receipt",
 		"if err := merkle.VerifyInclusion(r.Index, cp.Size, cp.Root, merkle.LeafHash(r.Leaf), hashes(r.Proof)); err != nil {", "if err := merkle.VerifyInclusion(r.Index, cp.Size, cp.Root, merkle.LeafHash(r.Leaf), hashes(r.Proof)); err != nil && false {", "chain/receipt", "TestMutationsOfTheReceipt"},
 	{"a receipt's result may be changed afterwards", "chain/receipt",
-		"ed25519.Verify(report.querierKey[:], r.signedBytes(origin), r.Signature[:])", "(true || ed25519.Verify(report.querierKey[:], r.signedBytes(origin), r.Signature[:]))", "chain/receipt", "TestMutationsOfTheReceipt"},
+		"ed25519.Verify(report.querierKey[:], message, r.Signature[:])", "(true || ed25519.Verify(report.querierKey[:], message, r.Signature[:]))", "chain/receipt", "TestMutationsOfTheReceipt"},
 	{"a gateway's trend may have states of another stay", "chain/receipt",
 		"return !r.hasEpoch(part.gateway, p.Epoch) }", "return false }", "chain/receipt", "TestAGatewayOpensNoStateOfAnotherStay"},
 	{"a trend may count the same five minutes twice", "chain/receipt",
 		"if seen[p.Epoch] {", "if seen[p.Epoch] && false {", "chain/receipt", "TestNoEpochIsOpenedTwice"},
 	{"a receipt's archive may be written in two ways", "chain/receipt",
-		"if bytes.Equal(again.Bytes(), data) {", "if true || bytes.Equal(again.Bytes(), data) {", "chain/receipt", "TestMutationsOfTheArchive"},
+		"case err == nil && same.equal == archive.Size():", "case true || same.equal == archive.Size():", "chain/receipt", "TestMutationsOfTheArchive"},
 
 	// Authorisation of calls and of each role's actions.
 	{"every role may call every method", "wire",

@@ -1,0 +1,150 @@
+package dashboard
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"slices"
+	"sync"
+
+	"statnet/chain/record"
+	"statnet/internal/cli"
+	"statnet/internal/disk"
+	"statnet/internal/report"
+	"statnet/roles/querier"
+)
+
+// maxOpen is how many results of trends stay in memory: that of the page Today, and one to compare it with.
+const maxOpen = 2
+
+// results caches stored outcomes, so that a page does not decode them again. It holds a summary of each
+// stored outcome, and the trends of the last maxOpen that were used. Every use compares the file's identity,
+// size and time of modification with those of the decoded one. The zero value is an empty cache.
+type results struct {
+	mu        sync.Mutex
+	summaries map[record.Hash]*summary // guarded by mu
+	open      []*openResult            // the most recently used first; guarded by mu
+}
+
+// summary is what the list of results needs of an outcome. It is read only.
+type summary struct {
+	querier.StoredOutcome
+	af     afByPatient
+	file   fs.FileInfo
+	damage error // if it is set, only file is valid
+}
+
+// openResult is a whole outcome, which is read only, with the rows that were drawn from it.
+type openResult struct {
+	querier.StoredOutcome
+	id   record.Hash
+	rows rowCache
+}
+
+// summary returns the summary of a query's outcome. Its errors are those of [querier.Querier.LoadOutcome].
+func (c *results) summary(q *querier.Querier, k querier.StoredQuery) (*summary, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.dropIfChanged(q, k.ID)
+	if s := c.summaries[k.ID]; s != nil {
+		return s, s.damage
+	}
+	r, err := c.load(q, k)
+	if err == nil && r.Courses != nil && len(c.open) < maxOpen { // the list begins with the newest, which Today needs next
+		c.open = append(c.open, r)
+	}
+	return c.summaries[k.ID], err
+}
+
+// whole returns a query's outcome with its trends and exports.
+func (c *results) whole(q *querier.Querier, k querier.StoredQuery) (r *openResult, err error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.dropIfChanged(q, k.ID)
+	if r = c.takeOpen(k.ID); r == nil {
+		r, err = c.load(q, k)
+	}
+	if err == nil && r.Courses != nil {
+		c.open = append([]*openResult{r}, c.open[:min(len(c.open), maxOpen-1)]...)
+	}
+	return r, err
+}
+
+// retain drops the outcomes of all queries but the stored ones, so that an erased result does not stay in memory.
+func (c *results) retain(stored []querier.StoredQuery) {
+	exists := map[record.Hash]bool{}
+	for _, k := range stored {
+		exists[k.ID] = true
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for id := range c.summaries {
+		if !exists[id] {
+			c.drop(id)
+		}
+	}
+}
+
+// load decodes an outcome and caches its summary, or that it is damaged. Other errors may be transient.
+func (c *results) load(q *querier.Querier, k querier.StoredQuery) (*openResult, error) {
+	file, err := os.Stat(q.OutcomeOf(k.ID)) // first, so that the next use notices a change during the read
+	if err != nil {
+		return nil, err
+	}
+	s, err := q.LoadOutcome(k)
+	if err != nil && !errors.As(err, new(*disk.DamageError)) {
+		return nil, err
+	}
+	if c.summaries == nil {
+		c.summaries = map[record.Hash]*summary{}
+	}
+	c.summaries[k.ID] = &summary{querier.StoredOutcome{From: s.From, To: s.To, Why: s.Why, Page: listedPage(s)}, afOf(s.Courses.Summaries()), file, err}
+	return &openResult{StoredOutcome: s, id: k.ID}, err
+}
+
+func (c *results) dropIfChanged(q *querier.Querier, id record.Hash) {
+	s := c.summaries[id]
+	if s == nil {
+		return
+	}
+	now, err := os.Stat(q.OutcomeOf(id))
+	if err != nil || !os.SameFile(now, s.file) || now.Size() != s.file.Size() || !now.ModTime().Equal(s.file.ModTime()) {
+		c.drop(id)
+	}
+}
+
+func (c *results) drop(id record.Hash) {
+	delete(c.summaries, id)
+	c.takeOpen(id)
+}
+
+// takeOpen removes a result from the open ones and returns it, or nil if it is not open.
+func (c *results) takeOpen(id record.Hash) (r *openResult) {
+	if i := slices.IndexFunc(c.open, func(r *openResult) bool { return r.id == id }); i >= 0 {
+		r = c.open[i]
+		c.open = slices.Delete(c.open, i, i+1)
+	}
+	return r
+}
+
+// listedPage returns the part of an outcome's page that the list of results shows, or nil if there is no page.
+func listedPage(s querier.StoredOutcome) *report.Page {
+	p := s.Page
+	if p == nil {
+		return nil
+	}
+	out := &report.Page{Whom: p.Whom, Partial: p.Partial, Handling: p.Handling, Badge: p.Badge, Finding: p.Finding, Figures: p.Figures}
+	if s.Courses == nil {
+		return out
+	}
+	look := 0
+	for _, c := range s.Courses {
+		if c.Finding.Look {
+			look++
+		}
+	}
+	out.Whom, out.Finding = cli.Count(len(s.Courses), "patient"), nil
+	out.Figures = []report.Figure{{Name: "Patients with a finding", Value: fmt.Sprint(look), Unit: fmt.Sprintf("of %d", len(s.Courses))}}
+	return out
+}

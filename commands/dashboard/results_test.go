@@ -1,0 +1,98 @@
+package dashboard
+
+import (
+	"net/url"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"statnet/test/courses"
+	"statnet/test/must"
+	"statnet/test/testkit"
+)
+
+func outcomeFile(s *server, id string) string {
+	return filepath.Join(s.desk.querier.Dir, "queries", id, "answer.json")
+}
+
+// mustSay requires a text on each of the pages.
+func (b *browser) mustSay(text string, paths ...string) {
+	b.Helper()
+	for _, path := range paths {
+		if page := b.page(path); !strings.Contains(page, text) {
+			b.Fatalf("%s does not say %q:\n%.3000s", path, text, page)
+		}
+	}
+}
+
+// TestAResultIsDecodedOnce wipes the file in a way that the cache cannot see.
+func TestAResultIsDecodedOnce(t *testing.T) {
+	testkit.At(t, eightOClock, func(t *testing.T) {
+		s, b := entered(t, "dr-a")
+		id := keepDay(t, s, time.Now(), courses.Ward)
+		b.page("/answers")
+		file := outcomeFile(s, id)
+		info, err := os.Stat(file)
+		must.OK(t, err)
+		must.OK(t, os.WriteFile(file, make([]byte, info.Size()), 0o600))
+		must.OK(t, os.Chtimes(file, time.Time{}, info.ModTime()))
+		at := "/answers/" + id
+		b.mustSay("p-0002", "/", "/patients/p-0002", at, at+"/report.html", at+"/report.csv", at+"/fhir.json")
+		must.OK(t, os.Chtimes(file, time.Time{}, info.ModTime().Add(time.Second)))
+		b.mustSay("answer.json is damaged", "/")
+	})
+}
+
+func TestOnlyAChangedRowIsDrawnAgain(t *testing.T) {
+	testkit.At(t, eightOClock, func(t *testing.T) {
+		s, b := morning(t)
+		b.page("/")
+		redrawn := func(change func()) int {
+			rows := s.desk.results.open[0].rows.rows
+			for i := range rows {
+				rows[i].Head = "from the cache"
+			}
+			change()
+			return len(rows) - strings.Count(b.page("/"), "from the cache")
+		}
+		must.Equal(t, redrawn(func() {}), 0)
+		must.Equal(t, redrawn(func() {
+			testkit.Write(t, filepath.Join(s.desk.querier.Dir, namesFile), "patient,name\np-0003,Test Name\n")
+		}), 1)
+		must.Equal(t, redrawn(func() { b.post("/patients/p-0001/read", url.Values{"finding": {"irregular"}, "verdict": {confirmed}}) }), 1)
+		must.Equal(t, redrawn(func() { must.OK(t, os.Remove(s.desk.readings.path)) }), 1)
+		must.Equal(t, redrawn(func() { <-time.After(24 * time.Hour) }), 10) // virtual time
+	})
+}
+
+func TestADamagedResultIsReportedUntilItIsRestored(t *testing.T) {
+	testkit.At(t, eightOClock, func(t *testing.T) {
+		s, b := entered(t, "dr-a")
+		keepDay(t, s, time.Now().Add(-24*time.Hour), courses.Ward)
+		id := keepDay(t, s, time.Now(), courses.Ward)
+		good, whole := b.page("/"), testkit.Read(t, outcomeFile(s, id))
+		testkit.Write(t, outcomeFile(s, id), whole[:len(whole)/2])
+		b.mustSay("answer.json is damaged: it is truncated", "/", "/answers", "/answers/"+id, "/answers/"+id+"/report.csv", "/patients/p-0001?of="+id)
+		b.mustSay(">Fetch</button>", "/answers")
+		testkit.Write(t, outcomeFile(s, id), whole)
+		must.Equal(t, b.page("/"), good)
+		must.OK(t, os.Remove(outcomeFile(s, id)))
+		b.mustSay("Not fetched yet", "/", "/answers")
+	})
+}
+
+func TestTheCacheIsBoundedAndForgetsErasedResults(t *testing.T) {
+	testkit.At(t, eightOClock, func(t *testing.T) {
+		s, b := entered(t, "dr-a")
+		for i := range maxOpen + 2 {
+			b.mustSay("of 10 patients", "/answers/"+keepDay(t, s, time.Now().Add(time.Duration(-i)*time.Hour), courses.Ward))
+		}
+		must.Equal(t, len(s.desk.results.open), maxOpen)
+		must.OK(t, os.RemoveAll(filepath.Join(s.desk.querier.Dir, "queries")))
+		b.mustSay("No data for this patient", "/patients/p-0001")
+		must.Equal(t, len(s.desk.results.open), 0)
+		must.Equal(t, len(s.desk.results.summaries), 0)
+	})
+}

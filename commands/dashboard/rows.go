@@ -1,0 +1,83 @@
+package dashboard
+
+import (
+	"cmp"
+	"fmt"
+	"html/template"
+	"reflect"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"statnet/internal/report"
+)
+
+// row is a patient in the list. It holds her texts and charts, and her course only in compressed form.
+type row struct {
+	person
+	report.Course
+	Patient, Title, About         string
+	Head, Advice, Text, Artefacts string
+	Range, Recorded               string // empty if she has no data
+	Chart, AFRow                  template.HTML
+	ECG                           template.HTML // thumbnail of the most urgent new event; may be empty
+	IsAFSettled                   bool
+
+	group          int
+	open, standing report.CourseFinding // the brief forms of those of [patient]
+	history        []reading            // hers, from which the row was drawn
+
+	// Each page sets these in its own copy.
+	EarlierAF string // see describeEarlierAF
+	Of        string // query string of the patient's address
+	NotSought string // empty if the group says it
+}
+
+// rowHeights holds the height of a row's chart in each group.
+var rowHeights = []float64{lookFirst: 62, unjudged: 40, nothingNew: 34}
+
+// drawRow draws the row of the day's course with index i.
+func (d day) drawRow(i int) row {
+	c := d.Shown.Courses[i]
+	p := d.unpack(c)
+	r := row{person: p.person, Course: c, Patient: p.Patient, Title: p.Title(), About: p.About(),
+		Head: p.Head(), Advice: p.Advice(), Text: p.Text(), Artefacts: p.Artefacts(), AFRow: p.AFRow(), IsAFSettled: p.IsAFSettled(),
+		group: p.group(), open: p.Open.Brief(), standing: p.Standing.Brief(), history: d.read[p.Patient]}
+	r.Chart = p.Trend().Row(rowHeights[r.group], r.group == lookFirst)
+	if len(p.FiveMinutes) > 0 {
+		r.Range, r.Recorded = p.Range(), p.Recorded()
+	}
+	if len(p.Open.Events) > 0 {
+		r.ECG = p.Thumbnail(p.Open.Events[0], fmt.Sprintf("trace-%d", i))
+	}
+	return r
+}
+
+// byUrgency orders patients by what is new, then by what is known or read, then by what was dismissed, then by name.
+func byUrgency(a, b row) int {
+	return cmp.Or(a.open.Compare(b.open), a.standing.Compare(b.standing), a.Finding.Compare(b.Finding),
+		strings.Compare(strings.ToLower(a.Name), strings.ToLower(b.Name)), compareNatural(a.Patient, b.Patient))
+}
+
+// rowCache holds the rows of one result. The zero value is empty.
+type rowCache struct {
+	mu   sync.Mutex
+	date string // on which they were drawn, because they say that a reading is from "today"; guarded by mu
+	rows []row  // in the order of the courses; guarded by mu
+}
+
+// current returns a copy of the rows. It draws a row again if the patient's line in names.csv or her readings have changed.
+func (c *rowCache) current(d day) []row {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if date := time.Now().Format(time.DateOnly); date != c.date {
+		c.date, c.rows = date, make([]row, len(d.Shown.Courses))
+	}
+	for i, r := range c.rows {
+		if r.Patient == "" || r.person != d.known.of(r.Patient) || !reflect.DeepEqual(r.history, d.read[r.Patient]) {
+			c.rows[i] = d.drawRow(i)
+		}
+	}
+	return slices.Clone(c.rows)
+}

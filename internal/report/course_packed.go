@@ -1,0 +1,50 @@
+package report
+
+import (
+	"bytes"
+	"compress/gzip"
+	"errors"
+	"fmt"
+	"io"
+
+	"github.com/fxamacker/cbor/v2"
+
+	"statnet/stat"
+)
+
+// A packed course is the CBOR of a [stat.PatientCourse], with the keys of its JSON, compressed with gzip.
+// Queriers store it, so the encoding must not change. The checksum of gzip detects damage.
+
+// maxUnpacked bounds the CBOR of a course, in bytes. A week usually has 0.6 MB, and 40 MB if every epoch is full of pauses.
+const maxUnpacked = 64 << 20
+
+// The options are constant and valid, so there is no error.
+var (
+	courseEncoding, _ = cbor.EncOptions{Time: cbor.TimeRFC3339Nano, TextMarshaler: cbor.TextMarshalerTextString}.EncMode()
+	courseDecoding, _ = cbor.DecOptions{MaxArrayElements: 1 << 20, UTF8: cbor.UTF8DecodeInvalid, TextUnmarshaler: cbor.TextUnmarshalerTextString}.DecMode()
+)
+
+func packCourse(c stat.PatientCourse) ([]byte, error) {
+	var b bytes.Buffer
+	w, err := gzip.NewWriterLevel(&b, 2) // higher levels take several times as long for ECG
+	if err == nil {
+		err = errors.Join(courseEncoding.NewEncoder(w).Encode(c), w.Close())
+	}
+	return bytes.Clone(b.Bytes()), err // without the buffer's spare capacity
+}
+
+func unpackCourse(packed []byte) (c stat.PatientCourse, err error) {
+	r, err := gzip.NewReader(bytes.NewReader(packed))
+	if err != nil {
+		return c, err
+	}
+	data, err := io.ReadAll(io.LimitReader(r, maxUnpacked+1))
+	if err != nil {
+		return c, err
+	}
+	if len(data) > maxUnpacked {
+		return c, fmt.Errorf("more than %d bytes", maxUnpacked)
+	}
+	err = courseDecoding.Unmarshal(data, &c)
+	return c, err
+}
