@@ -159,7 +159,7 @@ var clusters atomic.Int64
 // freeBase finds a base port for init whose range is unused: servers, verifiers and raft listen from
 // base+1, base+101 and base+201. The range lies between the ports that package fleet gives to demos
 // and the ephemeral ports.
-func freeBase(t *testing.T) int {
+func freeBase(t testing.TB) int {
 	t.Helper()
 	for {
 		n := int(clusters.Add(1))
