@@ -3,13 +3,13 @@
 package e2e
 
 import (
-	"bytes"
 	"crypto/sha256"
 	"fmt"
 	"math"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -41,7 +41,8 @@ func writeHome(b *testing.B, build, dir string, to time.Time) {
 	}
 	draft := filepath.Join(b.TempDir(), "draft")
 	initialise(draft, "--gateways", fmt.Sprint(homeGateways), "--patients", fmt.Sprint(homePatients), "--issuer=false", "--base-port", fmt.Sprint(freeBase(b)))
-	ward := bytes.Replace(testkit.Read(b, draft, "ward.yaml"), []byte("course]"), []byte("course, ecg]"), 1)
+	// The default budget allows five queries about a week in a day.
+	ward := strings.NewReplacer("course]", "course, ecg]", "budget: 1000", "budget: 100000").Replace(string(testkit.Read(b, draft, "ward.yaml")))
 	initialise(dir, "--file", testkit.Write(b, filepath.Join(draft, "ward.yaml"), ward))
 
 	origin := record.Origin("ward.example", testkit.Read(b, dir, "genesis.cbor"))
