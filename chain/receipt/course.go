@@ -191,7 +191,8 @@ func describeCourse(of stat.PatientCourse, stays []course.Course, q *record.Quer
 	of = course.Describe(of.Patient, of.Gateway, unixTime(q.From), unixTime(q.To), stays...)
 	for _, c := range stays {
 		for _, packed := range c.Strips {
-			if s, err := strip.Decode(packed); err == nil { // a strip in a later build's format is skipped
+			// A strip in a later build's format is skipped, and so is one whose time no output could write.
+			if s, err := strip.Decode(packed); err == nil && time.UnixMicro(s.From).UTC().Year() < 9999 {
 				of.ECG = append(of.ECG, stat.ECG{From: time.UnixMicro(s.From).UTC(), RateHz: float64(s.RateMilliHz) / 1000, Microvolts: s.Microvolts})
 			}
 		}

@@ -9,6 +9,7 @@ import (
 	"statnet/chain/course"
 	"statnet/chain/fsm"
 	"statnet/chain/record"
+	"statnet/ecg/strip"
 	"statnet/stat"
 	"statnet/test/must"
 )
@@ -32,4 +33,14 @@ func TestNoEpochIsOpenedTwice(t *testing.T) {
 		_, _, err := decryptStays(&fsm.Query{}, key, blobs, r)
 		must.Equal(t, fmt.Sprint(err), want)
 	}
+}
+
+// TestAStripOfAnImpossibleYearIsSkipped keeps one gateway from making the whole result unprintable.
+func TestAStripOfAnImpossibleYearIsSkipped(t *testing.T) {
+	c := course.Course{Points: []course.Point{{}}}
+	for _, from := range []int64{1 << 62, 400e6} {
+		c.Strips = append(c.Strips, strip.Strip{From: from, RateMilliHz: 130_000, Microvolts: []int32{0}}.Encode())
+	}
+	got := describeCourse(stat.PatientCourse{}, []course.Course{c}, &record.Query{From: 300, To: 600})
+	must.Equal(t, got.ECG, []stat.ECG{{From: unixTime(400), RateHz: 130, Microvolts: []int32{0}}})
 }

@@ -50,8 +50,12 @@ func (c *results) summary(q *querier.Querier, k querier.StoredQuery) (*summary, 
 	if s := c.summaries[k.ID]; s != nil {
 		return s, s.damage
 	}
-	r, err := c.load(q, k)
-	if err == nil && r.Courses != nil && len(c.open) < maxOpen { // the list begins with the newest, which Today needs next
+	if len(c.open) > 0 {
+		_, err := c.load(q, k, q.LoadBrief)
+		return c.summaries[k.ID], err
+	}
+	r, err := c.load(q, k, q.LoadOutcome)
+	if err == nil && r.Courses != nil { // the list begins with the newest, which Today needs next
 		c.open = append(c.open, r)
 	}
 	return c.summaries[k.ID], err
@@ -63,7 +67,7 @@ func (c *results) whole(q *querier.Querier, k querier.StoredQuery) (r *openResul
 	defer c.mu.Unlock()
 	c.dropIfChanged(q, k.ID)
 	if r = c.takeOpen(k.ID); r == nil {
-		r, err = c.load(q, k)
+		r, err = c.load(q, k, q.LoadOutcome)
 	}
 	if err == nil && r.Courses != nil {
 		c.open = append([]*openResult{r}, c.open[:min(len(c.open), maxOpen-1)]...)
@@ -87,12 +91,12 @@ func (c *results) retain(stored []querier.StoredQuery) {
 }
 
 // load decodes an outcome and caches its summary, or that it is damaged. Other errors may be transient.
-func (c *results) load(q *querier.Querier, k querier.StoredQuery) (*openResult, error) {
+func (c *results) load(q *querier.Querier, k querier.StoredQuery, decode func(querier.StoredQuery) (querier.StoredOutcome, error)) (*openResult, error) {
 	file, err := os.Stat(q.OutcomeOf(k.ID)) // first, so that the next use notices a change during the read
 	if err != nil {
 		return nil, err
 	}
-	s, err := q.LoadOutcome(k)
+	s, err := decode(k)
 	if err != nil && !errors.As(err, new(*disk.DamageError)) {
 		return nil, err
 	}

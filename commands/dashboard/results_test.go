@@ -1,6 +1,7 @@
 package dashboard
 
 import (
+	"encoding/json"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -94,5 +95,19 @@ func TestTheCacheIsBoundedAndForgetsErasedResults(t *testing.T) {
 		b.mustSay("No data for this patient", "/patients/p-0001")
 		must.Equal(t, len(s.desk.results.open), 0)
 		must.Equal(t, len(s.desk.results.summaries), 0)
+	})
+}
+
+// TestAnOlderResultOpensAfterItWasOnlyListed stores its courses as objects, as released builds did.
+func TestAnOlderResultOpensAfterItWasOnlyListed(t *testing.T) {
+	testkit.At(t, eightOClock, func(t *testing.T) {
+		s, b := morning(t)
+		id := keepDay(t, s, time.Now().Add(-24*time.Hour), courses.Ward)
+		list, page := b.page("/answers"), b.page("/answers/"+id)
+		older, err := json.Marshal(s.desk.results.open[0].StoredOutcome)
+		must.OK(t, err)
+		testkit.Write(t, outcomeFile(s, id), older)
+		must.Equal(t, b.page("/answers"), list)
+		must.Equal(t, b.page("/answers/"+id), page)
 	})
 }

@@ -28,7 +28,7 @@ func PackCourse(c stat.PatientCourse, window time.Duration) (Course, error) {
 	if err != nil {
 		return Course{}, fmt.Errorf("compress the trend of %s: %w", c.Patient, err)
 	}
-	return newCourse(c, window, packed), nil
+	return ParseCourse(packed, window) // a gateway's values may encode and yet not decode
 }
 
 // ParseCourse checks and summarises what [Course.Bytes] has returned, and keeps packed.
@@ -37,11 +37,14 @@ func ParseCourse(packed []byte, window time.Duration) (Course, error) {
 	if err != nil {
 		return Course{}, err
 	}
-	return newCourse(c, window, packed), nil
+	out := SummariseCourse(c, window)
+	out.packed = packed
+	return out, nil
 }
 
-func newCourse(c stat.PatientCourse, window time.Duration, packed []byte) Course {
-	out := Course{Finding: FindingOf(c, window).Brief(), HasECG: len(c.ECG) > 0, packed: packed}
+// SummariseCourse returns a Course that has only its exported fields, and must not be unpacked or stored.
+func SummariseCourse(c stat.PatientCourse, window time.Duration) Course {
+	out := Course{Finding: FindingOf(c, window).Brief(), HasECG: len(c.ECG) > 0}
 	for _, o := range omissions {
 		if d, _ := o.extent(c); d > 0 {
 			out.omitted = append(out.omitted, o)
@@ -59,7 +62,7 @@ func (c Course) Bytes() []byte { return c.packed }
 func (c Course) Unpack() stat.PatientCourse {
 	whole, err := unpackCourse(c.packed)
 	if err != nil {
-		panic("report: unpack a course: " + err.Error()) // this process has encoded these bytes, or decoded them before
+		panic("report: unpack a course: " + err.Error()) // ParseCourse has decoded these bytes
 	}
 	return whole
 }

@@ -15,8 +15,8 @@ import (
 // A packed course is the CBOR of a [stat.PatientCourse], with the keys of its JSON, compressed with gzip.
 // Queriers store it, so the encoding must not change. The checksum of gzip detects damage.
 
-// maxUnpacked bounds the CBOR of a course, in bytes. A week usually has 0.6 MB, and 40 MB if every epoch is full of pauses.
-const maxUnpacked = 64 << 20
+// maxUnpacked bounds the CBOR of a course, in bytes. A week usually has under 1 MB, but each epoch may list 127 pauses.
+const maxUnpacked = 128 << 20
 
 // The options are constant and valid, so there is no error.
 var (
@@ -26,7 +26,7 @@ var (
 
 func packCourse(c stat.PatientCourse) ([]byte, error) {
 	var b bytes.Buffer
-	w, err := gzip.NewWriterLevel(&b, 2) // higher levels take several times as long for ECG
+	w, err := gzip.NewWriterLevel(&b, 2) // fast, and the receipt is far larger anyway
 	if err == nil {
 		err = errors.Join(courseEncoding.NewEncoder(w).Encode(c), w.Close())
 	}

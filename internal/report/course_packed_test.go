@@ -65,3 +65,10 @@ func TestAStoredCourseStaysReadable(t *testing.T) {
 		ECG:         []stat.ECG{{From: at, RateHz: 130.5, Microvolts: []int32{-300, 0, 1200}}}}
 	must.Equal(t, c.Unpack(), want)
 }
+
+func TestWhatCannotBeUnpackedIsNotPacked(t *testing.T) {
+	for year, ok := range map[int]bool{9999: true, 10_000: false} {
+		_, err := PackCourse(stat.PatientCourse{ECG: []stat.ECG{{From: time.Date(year, 1, 1, 0, 0, 0, 0, time.UTC)}}}, wholeDay)
+		must.Equal(t, err == nil, ok)
+	}
+}

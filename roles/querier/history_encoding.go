@@ -32,11 +32,12 @@ type outcomeDecoder struct {
 	StoredOutcome
 	in          *json.Decoder
 	query       StoredQuery
+	brief       bool // see [Querier.LoadBrief]
 	addedEvents bool // an older build has stored a course without events
 }
 
-func decodeOutcome(r io.Reader, k StoredQuery) (StoredOutcome, error) {
-	d := &outcomeDecoder{in: json.NewDecoder(r), query: k}
+func decodeOutcome(r io.Reader, k StoredQuery, brief bool) (StoredOutcome, error) {
+	d := &outcomeDecoder{in: json.NewDecoder(r), query: k, brief: brief}
 	err := d.decodeEach('{', d.decodeMember)
 	if err == nil {
 		err = d.checkComplete()
@@ -71,7 +72,7 @@ func (d *outcomeDecoder) decodeMember() error {
 		return d.decodeEach('[', d.decodeCourse)
 	}
 	field, known := map[json.Token]any{"from": &d.From, "to": &d.To, "page": &d.Page, "csv": &d.Sheet, "fhir": &d.FHIR, "why": &d.Why, "fhir_header": &d.Bundle}[key]
-	if !known {
+	if !known || d.brief && (key == "csv" || key == "fhir") {
 		field = new(json.RawMessage)
 	}
 	return d.in.Decode(field)
@@ -107,11 +108,10 @@ func (d *outcomeDecoder) parseCourse(text json.RawMessage) (report.Course, error
 		c.FindEvents(nil, unixTime(asked.From), unixTime(asked.To))
 		d.addedEvents = true
 	}
-	packed, err := report.PackCourse(c, windowLength(asked))
-	if err != nil {
-		return packed, err
+	if d.brief {
+		return report.SummariseCourse(c, windowLength(asked)), nil
 	}
-	return report.ParseCourse(packed.Bytes(), windowLength(asked)) // a file may hold more than can be unpacked
+	return report.PackCourse(c, windowLength(asked))
 }
 
 func (d *outcomeDecoder) checkComplete() error {

@@ -81,11 +81,14 @@ func FuzzDecodeOutcome(f *testing.F) {
 	f.Add(older)
 	f.Add(testkit.Written(f, s.Encode))
 	f.Fuzz(func(t *testing.T, data []byte) {
-		s, err := decodeOutcome(bytes.NewReader(data), k)
+		s, err := decodeOutcome(bytes.NewReader(data), k, false)
 		if err != nil {
 			return
 		}
-		again, err := decodeOutcome(bytes.NewReader(testkit.Written(t, s.Encode)), k)
+		brief, err := decodeOutcome(bytes.NewReader(data), k, true)
+		must.OK(t, err)
+		must.Equal(t, report.FindingOfAll(brief.Courses, time.Hour), report.FindingOfAll(s.Courses, time.Hour))
+		again, err := decodeOutcome(bytes.NewReader(testkit.Written(t, s.Encode)), k, false)
 		must.OK(t, err)
 		must.Equal(t, testkit.Written(t, again.Courses.WriteCSV), testkit.Written(t, s.Courses.WriteCSV))
 	})

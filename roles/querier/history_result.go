@@ -114,13 +114,19 @@ func (q *Querier) OutcomeOf(id record.Hash) string { return filepath.Join(q.quer
 // LoadOutcome returns the stored outcome of a query, with the corrections that files of older builds
 // need. The error is [fs.ErrNotExist] if the result has not been fetched yet, and a [disk.DamageError]
 // if the file does not hold a whole outcome.
-func (q *Querier) LoadOutcome(k StoredQuery) (StoredOutcome, error) {
+func (q *Querier) LoadOutcome(k StoredQuery) (StoredOutcome, error) { return q.loadOutcome(k, false) }
+
+// LoadBrief is like LoadOutcome, for a list of results: the outcome must not be exported, nor its courses
+// unpacked. That spares the compression of the trends that older builds have stored.
+func (q *Querier) LoadBrief(k StoredQuery) (StoredOutcome, error) { return q.loadOutcome(k, true) }
+
+func (q *Querier) loadOutcome(k StoredQuery, brief bool) (StoredOutcome, error) {
 	f, err := os.Open(q.OutcomeOf(k.ID))
 	if err != nil {
 		return StoredOutcome{}, fmt.Errorf("read the stored result: %w", err)
 	}
 	defer f.Close()
-	s, err := decodeOutcome(f, k)
+	s, err := decodeOutcome(f, k, brief)
 	switch {
 	case err == nil:
 		return s, nil
