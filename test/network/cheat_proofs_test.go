@@ -133,7 +133,7 @@ func TestAProvenAnswerWithAGap(t *testing.T) {
 	must.Equal(t, a.Result.Patients.Count, 6)
 	must.Equal(t, a.Proven, true)
 
-	whole, bare := a.Receipt, n.File("bare.tar")
+	whole, bare := testkit.Write(t, n.File("whole.tar"), testkit.Read(t, a.Receipt)), n.File("bare.tar")
 	mustRun(t, n.On("dr-a", "report", fmt.Sprintf("%x", a.Query.ID), "--receipt", bare)...)
 	for _, args := range [][]string{{whole, "--reverify", "--keys", testkit.KeyCache(t)}, {whole}, {bare}} {
 		if out := mustRun(t, append(n.On("dr-a", "ledger", "verify"), args...)...); !strings.HasSuffix(out, "OK\n") {

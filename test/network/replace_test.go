@@ -38,6 +38,7 @@ func TestAServerIsReplaced(t *testing.T) {
 		return a
 	}
 	before := query(stat.Mean)
+	before.Receipt = testkit.Write(t, n.File("before.tar"), testkit.Read(t, before.Receipt)) // statnet report replaces the stored one
 	n.Kill("s1")
 	must.OK(t, os.RemoveAll(n.Dir("s1")))
 
