@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
 
 	"golang.org/x/sync/errgroup"
 
@@ -20,6 +21,10 @@ import (
 // gatewaysPerProcess limits the gateways in a shared process, since each has
 // about ten open files.
 const gatewaysPerProcess = 250
+
+// startsAtOnce limits the gateways that connect at the same time. The TLS
+// handshakes of all would time out on shared cores, and then be repeated.
+const startsAtOnce = 25
 
 // Host runs the gateways [first, last) of the cluster in dir in this process
 // until ctx ends. They share only memory: each has its own identity, keys,
@@ -55,20 +60,19 @@ func Host(ctx context.Context, dir string, first, last int, log *slog.Logger, re
 		return err
 	}
 	running, ctx := errgroup.WithContext(ctx)
-	for _, g := range gateways {
-		running.Go(func() error { return g.Run(ctx) })
-	}
-	running.Go(func() error {
-		for _, g := range gateways {
+	for some := range slices.Chunk(gateways, startsAtOnce) {
+		for _, g := range some {
+			running.Go(func() error { return g.Run(ctx) })
+		}
+		for _, g := range some {
 			select {
 			case <-g.ready:
 			case <-ctx.Done():
-				return nil
+				return running.Wait()
 			}
 		}
-		ready()
-		return nil
-	})
+	}
+	ready()
 	return running.Wait()
 }
 
