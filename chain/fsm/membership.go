@@ -18,6 +18,12 @@ type Membership struct {
 
 func (m Membership) lasts() bool { return m.To == record.Always }
 
+// within returns the part of the membership that lies in a window, if there is one.
+func (m Membership) within(w record.Span) (Membership, bool) {
+	in := w.Intersect(record.Span{From: m.From, To: m.To})
+	return Membership{Patient: m.Patient, From: in.From, To: in.To}, !in.Empty()
+}
+
 // A cohort consists of the patients that belonged to it at the time, so the state keeps the lists
 // of all policies:
 //
@@ -115,8 +121,8 @@ func withMembers(list []Membership, patients []record.Pseudonym, from uint64, be
 // and time.
 func (s *State) Memberships(cohort string, w record.Span) (out []Membership) {
 	for _, x := range s.d.Lists[cohort] {
-		if in := w.Intersect(record.Span{From: x.From, To: x.To}); !in.Empty() {
-			out = append(out, Membership{Patient: x.Patient, From: in.From, To: in.To})
+		if in, ok := x.within(w); ok {
+			out = append(out, in)
 		}
 	}
 	return out
@@ -151,8 +157,11 @@ func (s *State) PatientsOf(q *record.Query) (out []record.Pseudonym) {
 	if q.Cohort == "" {
 		return q.Pseudonyms
 	}
-	for _, x := range s.Memberships(q.Cohort, q.Window()) {
-		out = append(out, x.Patient)
+	list := s.d.Lists[q.Cohort]
+	for i, x := range list {
+		if _, ok := x.within(q.Window()); ok {
+			out = append(slices.Grow(out, len(list)-i), x.Patient)
+		}
 	}
 	return slices.Compact(out)
 }

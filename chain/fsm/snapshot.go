@@ -60,6 +60,7 @@ func Restore(cluster *config.Cluster, snap []byte, leaf func(index uint64) ([]by
 	}
 	s = &State{d: in.Data, settings: s.settings, base: s.base, doc: s.doc, pendingBase: s.pendingBase, pending: s.pending,
 		open: map[record.Hash]*Query{}}
+	s.indexStays()
 	for _, q := range s.d.Queries {
 		if len(q.Tallies) > 0 {
 			q.included, _ = record.PatientsInBitmap(q.Patients, q.Tallies[0].Patients)

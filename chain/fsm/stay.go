@@ -1,7 +1,6 @@
 package fsm
 
 import (
-	"maps"
 	"slices"
 
 	"statnet/chain/record"
@@ -125,18 +124,31 @@ func (d *data) dateDepartures(previousCut uint64) {
 // StaysOf returns a patient's stays, oldest first.
 func (s *State) StaysOf(p record.Pseudonym) []Stay { return slices.Clone(s.d.Stays[p]) }
 
-// StaysAt returns the stays at a gateway, sorted by pseudonym and time.
-func (s *State) StaysAt(gateway string) (out []Stay) {
-	own := map[record.Pseudonym][]Stay{}
+// indexStays must follow every beginning and end of a stay.
+func (s *State) indexStays() {
+	s.held, s.moved = map[string][]record.Pseudonym{}, map[record.Pseudonym]bool{}
 	for p, stays := range s.d.Stays {
+		if !stays[0].Lasts() {
+			s.moved[p] = true
+		}
 		for _, x := range stays {
-			if x.Gateway == gateway {
-				own[p] = append(own[p], x)
-			}
+			s.held[x.Gateway] = append(s.held[x.Gateway], p)
 		}
 	}
-	for _, p := range record.SortPseudonyms(slices.Collect(maps.Keys(own))) {
-		out = append(out, own[p]...)
+	for gateway, patients := range s.held {
+		s.held[gateway] = record.SortPseudonyms(patients)
+	}
+}
+
+// StaysAt returns the stays at a gateway, sorted by pseudonym and time. Its cost does not grow with the
+// cluster.
+func (s *State) StaysAt(gateway string) (out []Stay) {
+	for _, p := range s.held[gateway] {
+		for _, x := range s.d.Stays[p] {
+			if x.Gateway == gateway {
+				out = append(out, x)
+			}
+		}
 	}
 	return out
 }

@@ -193,6 +193,7 @@ func TestTheStateRemembersFormerPatients(t *testing.T) {
 		atFirst = append(atFirst, x.Patient)
 	}
 	must.Equal(t, slices.Sorted(slices.Values(atFirst)), []string{"p-0001", "p-0002"})
+	must.Equal(t, w.Restored().StaysAt(gw1), w.State.StaysAt(gw1))
 	edges := slices.DeleteFunc(w.State.Edges(her), func(at uint64) bool { return at < w.zero })
 	edges = slices.Compact(slices.Sorted(slices.Values(edges)))
 	must.Equal(t, edges, []uint64{w.unix(65), w.unix(120), w.unix(125)}) // her membership ends an epoch before her stay

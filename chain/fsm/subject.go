@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"bytes"
 	"cmp"
 	"slices"
 
@@ -37,9 +38,15 @@ func (s *State) staysToState(querier string, q *record.Query, patients []record.
 		return nil
 	}
 	rights := s.rightsOf(querier, q)
-	periods := s.periodsOf(q)
+	periods, list := []record.Span{q.Window()}, s.d.Lists[q.Cohort]
 	for _, p := range patients {
-		out = s.appendStays(out, p, periods[p], q.Window(), rights)
+		if q.Cohort != "" {
+			periods, list = s.appendPeriods(periods[:0], list, p, q.Window())
+			if len(rights.grants) == 0 && !s.moved[p] && len(periods) == 1 && periods[0] == q.Window() {
+				continue // withoutDefaults would remove her stay, and it affects no other
+			}
+		}
+		out = s.appendStays(out, p, periods, q.Window(), rights)
 	}
 	if q.Cohort != "" && !rights.coverAll(out) && !rights.namePresent(q.Cohort) {
 		for i, x := range out {
@@ -51,33 +58,34 @@ func (s *State) staysToState(querier string, q *record.Query, patients []record.
 	return s.settings.withoutDefaults(out, q.Window())
 }
 
-// periodsOf returns the parts of the window that a query is about, in whole epochs: all of it for a
-// named patient, and otherwise the periods of membership in the cohort.
-func (s *State) periodsOf(q *record.Query) map[record.Pseudonym][]record.Span {
-	out := map[record.Pseudonym][]record.Span{}
-	for _, p := range q.Pseudonyms {
-		out[p] = []record.Span{q.Window()}
-	}
-	for _, m := range s.Memberships(q.Cohort, q.Window()) {
-		own, next := out[m.Patient], s.spanOfMembership(m)
-		if n := len(own); n > 0 && own[n-1].To >= next.From {
-			own[n-1].To = max(own[n-1].To, next.To)
+// appendPeriods appends the parts of a window in which a cohort's list has a patient, in whole epochs. It
+// also returns the part of the list that has the later patients.
+func (s *State) appendPeriods(out []record.Span, list []Membership, p record.Pseudonym, window record.Span) ([]record.Span, []Membership) {
+	for ; len(list) > 0 && bytes.Compare(list[0].Patient[:], p[:]) <= 0; list = list[1:] {
+		m, ok := list[0].within(window)
+		if !ok || m.Patient != p {
+			continue
+		}
+		if next, n := s.spanOfMembership(m), len(out); n > 0 && out[n-1].To >= next.From {
+			out[n-1].To = max(out[n-1].To, next.To)
 		} else {
-			out[m.Patient] = append(own, next)
+			out = append(out, next)
 		}
 	}
-	return out
+	return out, list
 }
 
 // appendStays appends the parts of a patient's stays that lie in the periods, or one entry that says
 // that there are none.
 func (s *State) appendStays(out []record.Stay, p record.Pseudonym, periods []record.Span, window record.Span, r rights) []record.Stay {
 	first := len(out)
-	heir, _ := s.stayAt(p, 0) // its gateway answers for all that it recorded before the upgrade
 	for _, stay := range s.d.Stays[p] {
 		span, access := stay.Span(), r.access(p, stay)
-		if stay.endedBeforeUpgrade() && stay.Gateway != heir.Gateway {
-			span, access = record.Span{From: epochStart(stay.Began), To: epochEnd(stay.Ended)}, record.BeforeUpgrade
+		if stay.endedBeforeUpgrade() {
+			// The heir's gateway answers for all that it recorded before the upgrade.
+			if heir, _ := s.stayAt(p, 0); stay.Gateway != heir.Gateway {
+				span, access = record.Span{From: epochStart(stay.Began), To: epochEnd(stay.Ended)}, record.BeforeUpgrade
+			}
 		}
 		for _, period := range periods {
 			if in := span.Intersect(period); !in.Empty() {
@@ -97,7 +105,7 @@ func (s *State) appendStays(out []record.Stay, p record.Pseudonym, periods []rec
 func (cfg *settings) withoutDefaults(stays []record.Stay, window record.Span) (out []record.Stay) {
 	for i, x := range stays {
 		alone := (i == 0 || stays[i-1].Patient != x.Patient) && (i+1 == len(stays) || stays[i+1].Patient != x.Patient)
-		if !alone || x.Access != record.Granted || x.Span() != window || gatewayPath(x.Gateway) != cfg.placements[x.Patient].gateway {
+		if !alone || x.Access != record.Granted || x.Span() != window || x.Gateway != gatewayID(cfg.placements[x.Patient].gateway) {
 			out = append(out, x)
 		}
 	}
