@@ -14,11 +14,11 @@ import (
 
 // Delays after which the leader posts a CUT, in milliseconds.
 const (
-	cutAfterEvent = 20      // after QUERY, TALLY, END or KEYGEN
-	cutWhileBusy  = 1_000   // while some leaves are not under a checkpoint
-	cutIdle       = 300_000 // otherwise, to keep ledger time and cosignatures fresh
-	cutRetry      = 200     // after an attempt that failed
-	staleTime     = 10_000  // ledger time older than this is renewed before a QUERY
+	cutSpacing   = 20      // after the previous CUT, if a QUERY, TALLY, END or KEYGEN waits
+	cutWhileBusy = 1_000   // while some leaves are not under a checkpoint
+	cutIdle      = 300_000 // otherwise, to keep ledger time and cosignatures fresh
+	cutRetry     = 200     // after an attempt that failed
+	staleTime    = 10_000  // ledger time older than this is renewed before a QUERY
 )
 
 // How long the leader waits for the other verifiers' clock readings.
@@ -37,9 +37,9 @@ type cutView struct {
 // cutClock schedules the next CUT by this node's clock. Every node runs one, so
 // that a new leader continues the old leader's schedule.
 type cutClock struct {
-	last                    uint64
-	cutAt, wantedAt, busyAt int64 // when first seen here, Unix ms; 0 if not
-	triedAt                 int64
+	last          uint64
+	cutAt, busyAt int64 // when first seen here, Unix ms; 0 if not
+	triedAt       int64
 }
 
 // nextDue returns the time at which the next CUT should be posted, in Unix
@@ -49,11 +49,7 @@ func (c *cutClock) nextDue(v cutView, now int64) int64 {
 		*c = cutClock{last: v.last, cutAt: now}
 	}
 	// A clock that was set back must not put the next CUT into the future.
-	c.cutAt, c.wantedAt = min(c.cutAt, now), min(c.wantedAt, now)
-	c.busyAt, c.triedAt = min(c.busyAt, now), min(c.triedAt, now)
-	if v.wants && c.wantedAt == 0 {
-		c.wantedAt = now
-	}
+	c.cutAt, c.busyAt, c.triedAt = min(c.cutAt, now), min(c.busyAt, now), min(c.triedAt, now)
 	if v.busy && c.busyAt == 0 {
 		c.busyAt = now
 	}
@@ -62,7 +58,7 @@ func (c *cutClock) nextDue(v cutView, now int64) int64 {
 		at = now // no reader can use a ledger without a checkpoint
 	}
 	if v.wants {
-		at = min(at, c.wantedAt+cutAfterEvent)
+		at = min(at, c.cutAt+cutSpacing)
 	}
 	if v.busy {
 		at = min(at, c.busyAt+cutWhileBusy)

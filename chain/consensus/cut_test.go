@@ -27,13 +27,14 @@ func TestCutClock(t *testing.T) {
 	}{
 		{"no CUT yet", cutClock{}, cutView{}, now},
 		{"nothing to do", cutClock{}, cutView{last: 5}, now + 300_000},
-		{"an event now", cutClock{}, cutView{last: 5, wants: true, busy: true}, now + 20},
-		{"an event seen 15 ms ago", cutClock{last: 5, cutAt: now - 500, wantedAt: now - 15}, cutView{last: 5, wants: true, busy: true}, now + 5},
+		{"an event with the CUT", cutClock{}, cutView{last: 5, wants: true, busy: true}, now + 20},
+		{"an event 20 ms after the CUT", cutClock{last: 5, cutAt: now - 20}, cutView{last: 5, wants: true, busy: true}, now},
+		{"an event 15 ms after the CUT", cutClock{last: 5, cutAt: now - 15}, cutView{last: 5, wants: true, busy: true}, now + 5},
 		{"leaves", cutClock{}, cutView{last: 5, busy: true}, now + 1000},
 		{"leaves for 900 ms", cutClock{last: 5, cutAt: now - 2000, busyAt: now - 900}, cutView{last: 5, busy: true}, now + 100},
-		{"an attempt failed just now", cutClock{last: 5, cutAt: now - 500, wantedAt: now - 100, triedAt: now}, cutView{last: 5, wants: true}, now + 200},
-		{"the clock was set back an hour", cutClock{last: 5, cutAt: now + 3_600_000, wantedAt: now + 3_600_000, triedAt: now + 3_600_000}, cutView{last: 5, wants: true}, now + 200},
-		{"another node's CUT resets all", cutClock{last: 4, cutAt: now - 500, wantedAt: now - 100, triedAt: now}, cutView{last: 5}, now + 300_000},
+		{"an attempt failed just now", cutClock{last: 5, cutAt: now - 500, triedAt: now}, cutView{last: 5, wants: true}, now + 200},
+		{"the clock was set back an hour", cutClock{last: 5, cutAt: now + 3_600_000, triedAt: now + 3_600_000}, cutView{last: 5, wants: true}, now + 200},
+		{"another node's CUT resets all", cutClock{last: 4, cutAt: now - 500, triedAt: now}, cutView{last: 5}, now + 300_000},
 	}
 	for _, tt := range tests {
 		if got := tt.clock.nextDue(tt.view, now); got != tt.want {
