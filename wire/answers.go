@@ -1,6 +1,7 @@
 package wire
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"crypto/sha256"
@@ -137,7 +138,7 @@ func readItemBlob(next func() (*pb.ItemPart, error)) ([]byte, error) {
 			return nil, checkNonEmpty("blob", slices.Concat(parts...), MaxItemBlob)
 		}
 	}
-	return slices.Concat(parts...), nil
+	return bytes.Join(parts, nil), nil
 }
 
 // HandIn submits an item and returns once the verifier has it on disk. It is

@@ -26,7 +26,27 @@ func (c loggedCredentials) ServerHandshake(conn net.Conn) (net.Conn, credentials
 	if err != nil && !errors.Is(err, io.EOF) {
 		c.log.Warn("refuse connection", "remote", conn.RemoteAddr().String(), "err", cleanText(err.Error()))
 	}
-	return out, info, err
+	if err != nil {
+		return nil, nil, err
+	}
+	return out, newPeerInfo(info), nil
+}
+
+// peerInfo is the result of a server's handshake, with the peer's identity, which every call needs.
+type peerInfo struct {
+	credentials.TLSInfo
+	id  pki.Identity
+	err error // why there is no identity
+}
+
+var errNoCertificate = errors.New("call without a certificate")
+
+func newPeerInfo(info credentials.AuthInfo) peerInfo {
+	p := peerInfo{err: errNoCertificate}
+	if p.TLSInfo, _ = info.(credentials.TLSInfo); len(p.State.PeerCertificates) > 0 {
+		p.id, p.err = pki.IdentityOf(p.State.PeerCertificates[0])
+	}
+	return p
 }
 
 func (c loggedCredentials) ClientHandshake(ctx context.Context, authority string, conn net.Conn) (net.Conn, credentials.AuthInfo, error) {

@@ -134,7 +134,9 @@ func newClientConn(cfg DialerConfig, path, address string, dial func(context.Con
 	if err != nil {
 		return nil, NewError(CodeNotFound, "%v", err)
 	}
-	creds := credentials.NewTLS(pki.ClientConfig(cfg.Credentials, pki.ProtocolGRPC, want))
+	config := pki.ClientConfig(cfg.Credentials, pki.ProtocolGRPC, want)
+	config.DynamicRecordSizingDisabled = true // small first records cost system calls, and nobody uses half an answer
+	creds := credentials.NewTLS(config)
 	ping := cfg.ping.withDefaults()
 	// With the passthrough scheme the dialler resolves names, so no DNS record
 	// can supply a service configuration.

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/keepalive"
 	"google.golang.org/grpc/peer"
 
@@ -153,9 +152,9 @@ func enrolMethod(h EnrolHandler) func(context.Context, *pb.EnrolRequest) (*pb.En
 		ctx, cancel := context.WithTimeout(ctx, enrolTimeout)
 		defer cancel()
 		p, _ := peer.FromContext(ctx)
-		var info credentials.TLSInfo
+		var info peerInfo
 		if p != nil {
-			info, _ = p.AuthInfo.(credentials.TLSInfo)
+			info, _ = p.AuthInfo.(peerInfo)
 		}
 		exporter, err := pki.Exporter(info.State)
 		if err != nil {

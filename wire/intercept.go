@@ -10,7 +10,6 @@ import (
 	"runtime/debug"
 
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/peer"
 	"google.golang.org/grpc/status"
 
@@ -96,22 +95,22 @@ func peerIdentity(ctx context.Context) (pki.Identity, error) {
 	if !ok {
 		return pki.Identity{}, errors.New("call without a peer")
 	}
-	info, ok := p.AuthInfo.(credentials.TLSInfo)
-	if !ok || len(info.State.PeerCertificates) == 0 {
-		return pki.Identity{}, errors.New("call without a certificate")
+	info, ok := p.AuthInfo.(peerInfo)
+	if !ok {
+		return pki.Identity{}, errNoCertificate
 	}
-	return pki.IdentityOf(info.State.PeerCertificates[0])
+	return info.id, info.err
 }
 
 // translateError converts a handler's error or panic into the error that the
 // caller may see.
 func (s *Server) translateError(ctx context.Context, method string, panicked any, err error) error {
+	if panicked == nil && err == nil {
+		return nil
+	}
 	log := s.log.With("peer", PeerFrom(ctx).Path(), "method", method)
 	if panicked != nil {
 		return logPanic(log, panicked)
-	}
-	if err == nil {
-		return nil
 	}
 	if s.base.Err() != nil && errors.Is(err, context.Canceled) {
 		return NewError(CodeUnavailable, "node is stopping")
