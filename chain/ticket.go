@@ -91,15 +91,16 @@ func (f *Follower) CheckTicket(ctx context.Context, ticket []byte, now time.Time
 	if q, err := f.queryInCopy(t, now); err == nil {
 		return q, t.Index, nil
 	}
-	f.replica.RLock()
-	s, err := ledger.AnyKeyPolicy(ledger.NoteOrigin(t.Note, f.replica.Origin), f.replica.Rosters()).Open(t.Note)
-	f.replica.RUnlock()
+	// The rosters up to the note's size determine its quorum, so its signatures are verified after the wait.
+	cp, err := note.ParseUnverified(t.Note)
+	if err == nil && cp.Origin != ledger.NoteOrigin(t.Note, f.replica.Origin) {
+		err = fmt.Errorf("note of %q: %w", cp.Origin, note.ErrOrigin)
+	}
 	if err != nil {
 		return nil, 0, fmt.Errorf("%w: %w", ErrTicket, err)
 	}
-	// The rosters up to the note's size determine its quorum.
-	if err := f.replica.Await(ctx, func() bool { return f.replica.Tree.Size() >= s.Size }); err != nil {
-		return nil, 0, fmt.Errorf("check ticket: follow the ledger to %d leaves: %w", s.Size, err)
+	if err := f.replica.Await(ctx, func() bool { return f.replica.Tree.Size() >= cp.Size }); err != nil {
+		return nil, 0, fmt.Errorf("check ticket: follow the ledger to %d leaves: %w", cp.Size, err)
 	}
 	if q, err := f.queryInCopy(t, now); err == nil {
 		return q, t.Index, nil
