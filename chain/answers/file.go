@@ -91,9 +91,14 @@ func (f *file) add(item Item, room func(int64) error) (grown int64, err error) {
 	return grown, f.sync(p.to)
 }
 
+var writeBuffers = sync.Pool{New: func() any { return new([]byte) }}
+
 // write appends an item without syncing it. The caller holds mu.
 func (f *file) write(item Item, room func(int64) error) (p extent, grown int64, err error) {
-	data := item.marshal()
+	buf := writeBuffers.Get().(*[]byte)
+	defer writeBuffers.Put(buf)
+	*buf = item.marshal(*buf)
+	data := *buf
 	if err := room(int64(len(data))); err != nil {
 		return p, 0, err
 	}

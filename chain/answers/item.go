@@ -46,13 +46,13 @@ func (i Item) Check() error {
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 // marshal encodes an item as its length (be32), a CRC-32C (be32) of what follows, and then the leaf
-// and each blob, each after its own length (be32).
-func (i Item) marshal() []byte {
+// and each blob, each after its own length (be32). It overwrites buf if that is large enough.
+func (i Item) marshal(buf []byte) []byte {
 	parts, size := append([][]byte{i.Leaf}, i.Blobs...), 8
 	for _, part := range parts {
 		size += 4 + len(part)
 	}
-	data := binary.BigEndian.AppendUint32(make([]byte, 0, size), uint32(size-4))
+	data := binary.BigEndian.AppendUint32(slices.Grow(buf[:0], size), uint32(size-4))
 	data = data[:8]
 	for _, part := range parts {
 		data = append(binary.BigEndian.AppendUint32(data, uint32(len(part))), part...)

@@ -18,10 +18,24 @@ func (q *Query) ListDigest() (digest record.Hash) {
 	return digest
 }
 
+// Truncated reports whether the ciphertexts of the query's answers are truncated. A proof needs all of
+// its ciphertext.
+func (q *Query) Truncated() bool { return q.Has(TruncatedAnswers) && !q.Proven() }
+
 // LoadAnswers validates a list of answers and loads it into this copy of the query. If the query has a
 // TALLY or END, the list must be the one that it names, and must agree with the TALLY. It does
 // not check ciphertexts or proofs, or whether the opened commitments were accepted.
-func (q *Query) LoadAnswers(list []byte) error {
+func (q *Query) LoadAnswers(list []byte) error { return q.LoadKnownAnswers(list, nil) }
+
+// KnownAnswer is a result of [Query.ReadAnswer] without an error.
+type KnownAnswer struct {
+	Gateway string
+	Record  *record.Answer
+}
+
+// LoadKnownAnswers is [Query.LoadAnswers] for a caller that has read some ANSWERs to this query already.
+// known holds them by the SHA-256 of the signed record, and their signatures are not verified again.
+func (q *Query) LoadKnownAnswers(list []byte, known map[record.Hash]KnownAnswer) error {
 	if _, err := q.loadSettings(); err != nil {
 		return err
 	}
@@ -39,7 +53,7 @@ func (q *Query) LoadAnswers(list []byte) error {
 	next, summed := *q, map[record.Hash]bool{}
 	next.Answers = map[string]*Answer{}
 	for _, r := range all {
-		a, err := q.readReply(r)
+		a, err := q.readReply(r, known)
 		if err != nil {
 			return err
 		}
@@ -66,9 +80,17 @@ func (q *Query) LoadAnswers(list []byte) error {
 
 // readReply validates one entry of the list. It returns nil for a gateway that did not answer, and
 // the last ANSWER of one that equivocated.
-func (q *Query) readReply(r record.Reply) (last *Answer, err error) {
+func (q *Query) readReply(r record.Reply, known map[record.Hash]KnownAnswer) (last *Answer, err error) {
 	for _, leaf := range r.Answers {
-		gateway, a, err := q.authenticateAnswer(leaf)
+		id := sha256.Sum256(leaf)
+		gateway, a := known[id].Gateway, known[id].Record
+		if a == nil {
+			var e record.Envelope
+			if e, err = record.Decode(leaf); err != nil {
+				return nil, decodeRefusal(err)
+			}
+			gateway, a, err = q.authenticateAnswer(e)
+		}
 		switch {
 		case err != nil:
 			return nil, err
@@ -77,7 +99,7 @@ func (q *Query) readReply(r record.Reply) (last *Answer, err error) {
 		case r.Code == record.CodeValid && a.Declined(), r.Code > record.ExcludedDeclined && r.Code != record.ExcludedDeclined+record.Code(a.Outcome):
 			return nil, refuse(Malformed, "list: %s is %s, its ANSWER says otherwise", gateway, r.Code)
 		}
-		last = &Answer{Decision: Rejected, Reason: r.Code, Record: a, ID: sha256.Sum256(leaf)}
+		last = &Answer{Decision: Rejected, Reason: r.Code, Record: a, ID: id}
 		if r.Code == record.CodeValid {
 			last.Decision, last.Reason = Accepted, 0
 		}
@@ -109,23 +131,29 @@ func (t *Tally) matches(b record.TallyBody) bool {
 // ReadAnswer decodes a signed ANSWER and validates it against the query, as far as the record and
 // the ledger up to the QUERY allow.
 func (q *Query) ReadAnswer(leaf []byte) (gateway string, a *record.Answer, err error) {
-	if gateway, a, err = q.authenticateAnswer(leaf); err == nil {
+	e, err := record.Decode(leaf)
+	if err != nil {
+		return "", nil, decodeRefusal(err)
+	}
+	return q.ReadDecodedAnswer(e)
+}
+
+// ReadDecodedAnswer is [Query.ReadAnswer] for a record that the caller has decoded.
+func (q *Query) ReadDecodedAnswer(e record.Envelope) (gateway string, a *record.Answer, err error) {
+	if gateway, a, err = q.authenticateAnswer(e); err == nil {
 		err = q.checkForm(gateway, a)
 	}
 	return gateway, a, err
 }
 
-// authenticateAnswer decodes an ANSWER to q and verifies that an asked gateway signed it.
-func (q *Query) authenticateAnswer(leaf []byte) (gateway string, a *record.Answer, err error) {
-	e, err := record.Decode(leaf)
-	if err != nil {
-		return "", nil, decodeRefusal(err)
-	}
+// authenticateAnswer verifies that a record is an ANSWER to q, and that an asked gateway signed it.
+func (q *Query) authenticateAnswer(e record.Envelope) (gateway string, a *record.Answer, err error) {
 	a, ok := e.Payload.(*record.Answer)
+	_, asked := slices.BinarySearch(q.Asked, e.Signer)
 	switch {
 	case !ok || a.QueryID != q.ID:
 		return "", nil, refuse(Malformed, "%s by %s is not an ANSWER to this query", e.Type, e.Signer)
-	case !slices.Contains(q.Asked, e.Signer):
+	case !asked:
 		return "", nil, refuse(WrongRole, "ANSWER by %s, which was not asked", e.Signer)
 	case a.Outcome == record.DeclinedImporting && !q.Has(ImportingOutcome):
 		return "", nil, refuse(Unsupported, "ANSWER by %s: outcome %d needs protocol version %d", e.Signer, a.Outcome, ImportingOutcome.Since())

@@ -69,6 +69,8 @@ const (
 	// Stays means that each gateway commits and answers for the time in which it held a patient, and
 	// that its answer lists what it omits.
 	Stays Feature = 7
+	// TruncatedAnswers means that a ciphertext without a proof has only the first [K] coefficients of c0.
+	TruncatedAnswers Feature = 7
 )
 
 // Since returns the first protocol version that has f, for use in messages.

@@ -102,8 +102,8 @@ func (v *reverifier) addAnswer(sum *he.Sum, gateway string) error {
 	if err == nil && faults[0] != nil {
 		err = faults[0]
 	}
-	for i := 0; err == nil && i < len(a.Ciphertexts); i++ {
-		err = sum.Add(a.Ciphertexts[i])
+	if err == nil {
+		err = validate.AddTo(sum, v.Query, a.Blobs)
 	}
 	if err != nil {
 		return &Failure{Check: "sum", Item: name, Err: err}

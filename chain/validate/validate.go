@@ -25,8 +25,6 @@ type Answer struct {
 	Gateway string // "gateway/gw-1"
 	Record  *record.Answer
 	Blobs   [][]byte // for each part its ciphertext and, if the query uses proofs, its proof
-
-	Ciphertexts []*he.Ciphertext // one per part; set by Check if the answer is valid
 }
 
 // Encoded returns the encoded ciphertexts among the blobs of an answer to q. If q uses proofs, the
@@ -38,6 +36,17 @@ func Encoded(q *fsm.Query, blobs [][]byte) (ciphertexts [][]byte) {
 		}
 	}
 	return ciphertexts
+}
+
+// AddTo adds the ciphertexts among the blobs of a valid answer to q to sum. After an error the sum may
+// have some of them.
+func AddTo(sum *he.Sum, q *fsm.Query, blobs [][]byte) error {
+	for _, data := range Encoded(q, blobs) {
+		if err := sum.AddEncoded(data); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // Fault is a defect for which the signer of an answer, share or SAMPLE is responsible.
@@ -88,14 +97,13 @@ func (v *Validator) Check(ctx context.Context, all []*Answer) ([]*Fault, error) 
 		return nil, fmt.Errorf("check %d proofs: %w", len(items), err)
 	}
 	for _, n := range bad {
-		faults[answerOf[n]], all[answerOf[n]].Ciphertexts = fault(record.CodeInvalid, "proof of the answer does not verify"), nil
+		faults[answerOf[n]] = fault(record.CodeInvalid, "proof of the answer does not verify")
 	}
 	return faults, nil
 }
 
 // parseAnswer parses the ciphertexts of an answer and pairs each proof with its statement.
 func (v *Validator) parseAnswer(a *Answer) (items []zk.Item, f *Fault) {
-	a.Ciphertexts = nil
 	perPart := 1
 	if v.Query.Proven() {
 		perPart = 2
@@ -106,18 +114,16 @@ func (v *Validator) parseAnswer(a *Answer) (items []zk.Item, f *Fault) {
 	if v.Query.Course() {
 		return nil, v.checkSealed(a, perPart)
 	}
-	var cts []*he.Ciphertext
 	opened := a.Record.Opened
 	for i, part := range a.Record.Parts {
 		data := a.Blobs[perPart*i]
 		if sha256.Sum256(data) != part.Ciphertext {
 			return nil, fault(record.CodeMalformed, "part %d: ciphertext has another digest", i)
 		}
-		ct, err := v.HE.ParseCiphertext(v.Query.KeyGeneration, data)
+		ct, err := v.parseCiphertext(data)
 		if err != nil {
 			return nil, fault(record.CodeMalformed, "part %d: %v", i, err)
 		}
-		cts = append(cts, ct)
 		if perPart == 1 {
 			continue
 		}
@@ -132,8 +138,16 @@ func (v *Validator) parseAnswer(a *Answer) (items []zk.Item, f *Fault) {
 		}
 		items, opened = append(items, zk.Item{Statement: st, Proof: proof}), opened[n:]
 	}
-	a.Ciphertexts = cts
 	return items, nil
+}
+
+// parseCiphertext accepts only the encoding that the query prescribes. It returns nil for a truncated
+// ciphertext, which has no proof to be paired with.
+func (v *Validator) parseCiphertext(data []byte) (*he.Ciphertext, error) {
+	if v.Query.Truncated() {
+		return nil, v.HE.CheckTruncated(v.Query.KeyGeneration, fsm.K, data)
+	}
+	return v.HE.ParseCiphertext(v.Query.KeyGeneration, data)
 }
 
 // checkSealed validates an answer for a patient trend, whose content only the querier can decrypt.

@@ -12,7 +12,6 @@ import (
 	"statnet/chain/keys"
 	"statnet/chain/record"
 	"statnet/chain/validate"
-	"statnet/crypto/he"
 	"statnet/crypto/zk"
 	"statnet/stat"
 	"statnet/test/fsmtest"
@@ -20,10 +19,10 @@ import (
 )
 
 // asking returns a ledger with an open query, and a validator for its answers.
-func asking(t *testing.T, proofs bool) (*fsmtest.Ledger, *validate.Validator) {
+func asking(t *testing.T, o fsmtest.Options) (*fsmtest.Ledger, *validate.Validator) {
 	t.Helper()
-	l := fsmtest.Keyed(t, fsmtest.Options{Proofs: proofs})
-	if proofs {
+	l := fsmtest.Keyed(t, o)
+	if o.Proofs {
 		l.Sample(l.LastEpoch()-1, l.LastEpoch())
 		l.Cut(1000)
 	}
@@ -32,11 +31,11 @@ func asking(t *testing.T, proofs bool) (*fsmtest.Ledger, *validate.Validator) {
 }
 
 // ciphertexts returns n ciphertexts of a key generation, under a throwaway key.
-func ciphertexts(t *testing.T, c *he.Context, generation uint64, n int) (all [][]byte) {
+func ciphertexts(t *testing.T, j *validate.Validator, generation uint64, n int) (all [][]byte) {
 	t.Helper()
-	key := fsmtest.NewKey(t, c, fsmtest.ClusterOf(t, fsmtest.Options{}), generation).Public
+	key := fsmtest.NewKey(t, j.HE, fsmtest.ClusterOf(t, fsmtest.Options{}), generation).Public
 	for range n {
-		all = append(all, fsmtest.Encrypted(t, c, key, 1).Bytes())
+		all = append(all, fsmtest.Encode(j.Query, fsmtest.Encrypted(t, j.HE, key, 1)))
 	}
 	return all
 }
@@ -63,31 +62,49 @@ func answered(l *fsmtest.Ledger, q *fsm.Query, gateway string, blobs ...[]byte) 
 	return a
 }
 
-// expect checks one answer's fault code, 0 for none, and that only a valid answer gets its
-// ciphertexts.
+// expect checks one answer's fault code, 0 for none, and that a valid answer yields its ciphertexts.
 func expect(t *testing.T, q *fsm.Query, name string, a *validate.Answer, got *validate.Fault, want record.Code) {
 	t.Helper()
 	if (got == nil) != (want == 0) || got != nil && (got.Code != want || got.Error() == "") {
 		t.Errorf("%s: %v, want code %d", name, got, want)
 	}
-	parts := len(a.Record.Parts)
 	if want != 0 {
-		parts = 0
+		return
 	}
-	if len(a.Ciphertexts) != parts {
-		t.Errorf("%s: %d ciphertexts, want %d", name, len(a.Ciphertexts), parts)
+	all := validate.Encoded(q, a.Blobs)
+	must.Equal(t, len(all), len(a.Record.Parts))
+	for i, data := range all {
+		must.Equal(t, sha256.Sum256(data), a.Record.Parts[i].Ciphertext)
 	}
-	for i, ct := range a.Ciphertexts {
-		if all := validate.Encoded(q, a.Blobs); ct.Digest() != a.Record.Parts[i].Ciphertext || len(all) != parts || !bytes.Equal(all[i], ct.Bytes()) {
-			t.Errorf("%s: ciphertext %d is another part's", name, i)
+}
+
+// With two encodings, a gateway could submit another's ciphertext under a new digest.
+func TestAQueryAcceptsOneEncoding(t *testing.T) {
+	for _, tt := range []struct {
+		options fsmtest.Options
+		size    int
+	}{{fsmtest.Options{}, 57_712}, {fsmtest.Options{Proofs: true}, 108_592}, {fsmtest.Options{Protocol: 6}, 108_592}} {
+		l, j := asking(t, tt.options)
+		j.Verify = func(context.Context, record.Hash, []zk.Item) ([]int, error) { return nil, nil }
+		ct := fsmtest.Encrypted(t, j.HE, fsmtest.NewKey(t, j.HE, l.Cluster, j.Query.KeyGeneration).Public, 1)
+		for _, data := range [][]byte{ct.Bytes(), ct.Truncated(fsm.K - 8), ct.Truncated(fsm.K), ct.Truncated(fsm.K + 8)} {
+			blobs := [][]byte{data}
+			if tt.options.Proofs {
+				blobs = append(blobs, []byte("proof"))
+			}
+			faults, err := j.Check(t.Context(), []*validate.Answer{answered(l, j.Query, "gateway/gw-1", blobs...)})
+			must.OK(t, err)
+			if (faults[0] == nil) != (len(data) == tt.size) {
+				t.Errorf("%+v, %d bytes: %v; want only %d accepted", tt.options, len(data), faults[0], tt.size)
+			}
 		}
 	}
 }
 
 func TestCiphertexts(t *testing.T) {
-	l, j := asking(t, false)
-	cts := ciphertexts(t, j.HE, j.Query.KeyGeneration, 2)
-	other := ciphertexts(t, j.HE, j.Query.KeyGeneration+1, 1)[0]
+	l, j := asking(t, fsmtest.Options{})
+	cts := ciphertexts(t, j, j.Query.KeyGeneration, 2)
+	other := ciphertexts(t, j, j.Query.KeyGeneration+1, 1)[0]
 	flipped := bytes.Clone(cts[0])
 	flipped[len(flipped)/2] ^= 1
 	large := bytes.Clone(cts[0])
@@ -133,7 +150,7 @@ func TestCiphertexts(t *testing.T) {
 // TestCourses checks that the sealed data and its commitments must be those that the gateway
 // signed.
 func TestCourses(t *testing.T) {
-	l, j := asking(t, true)
+	l, j := asking(t, fsmtest.Options{Proofs: true})
 	fsmtest.Asking(j.Query.Record, stat.Course, 0)
 	sealed, commitments := make([]byte, course.SealedSize(j.Query.Record)), []byte("commitments")
 	for name, tt := range map[string]struct {
@@ -175,8 +192,8 @@ func TestTheSizeOfACourseFollowsTheProtocol(t *testing.T) {
 // TestProofs checks that each part's proof is verified against the commitments of that part's own
 // patients, and that an invalid proof is blamed on the answer that contains it.
 func TestProofs(t *testing.T) {
-	l, j := asking(t, true)
-	cts := ciphertexts(t, j.HE, j.Query.KeyGeneration, 5)
+	l, j := asking(t, fsmtest.Options{Proofs: true})
+	cts := ciphertexts(t, j, j.Query.KeyGeneration, 5)
 	proof := func(s string) []byte { return []byte("proof " + s) }
 	two := answered(l, j.Query, "gateway/gw-1", cts[0], proof("1.0"), cts[1], proof("1.1"))
 	swapped := answered(l, j.Query, "gateway/gw-2", cts[2], proof("2.0"))

@@ -49,7 +49,7 @@ func TestCommandsWithoutANetwork(t *testing.T) {
 		}
 		p := plan("--stat", "variance")
 		if p.Queries != 1 || p.Patients != 5 || p.MinCohort != 3 || p.Cohort != provision.CohortAll || p.Purpose != "clinical" || p.Policy != "allowed" ||
-			!slices.Equal(p.Gateways, []string{"gw-1", "gw-2"}) || p.Ciphertext != 108_592 || p.Proof != 0 || p.To.Sub(p.From) != 150*time.Minute {
+			!slices.Equal(p.Gateways, []string{"gw-1", "gw-2"}) || p.Ciphertext != 57_712 || p.Proof != 0 || p.To.Sub(p.From) != 150*time.Minute {
 			t.Errorf("plan = %+v", p)
 		}
 		if p := plan("--stat", "series"); p.Queries != 3 { // 0:30 to 1:00, 1:00 to 2:00, 2:00 to 3:00

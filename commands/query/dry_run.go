@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"statnet/chain/course"
+	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/crypto/he"
 	"statnet/internal/cli"
@@ -72,7 +73,11 @@ func dryRun(ctx context.Context, w io.Writer, q *querier.Querier, ask querier.Re
 
 // describePlan returns the JSON form of a forecast.
 func describePlan(q *querier.Querier, f *querier.Forecast) (Plan, error) {
-	size, err := q.HE.Size(he.KindCiphertext, 0)
+	kind := he.KindTruncated
+	if q.Cluster.Proofs.On() {
+		kind = he.KindCiphertext
+	}
+	size, err := q.HE.Size(kind, fsm.K)
 	if err != nil {
 		return Plan{}, err
 	}

@@ -2,7 +2,7 @@ package he
 
 import "fmt"
 
-// Ciphertext is an encrypted vector of K values, 108,592 bytes on the wire
+// Ciphertext is an encrypted vector of K values, 108,592 bytes when it is whole,
 // whatever K is. It is immutable until Destroy.
 type Ciphertext struct {
 	ctx        *Context
@@ -16,6 +16,15 @@ func (t *Ciphertext) Bytes() []byte {
 	n := t.ctx.params.N
 	b := t.ctx.newMessage(KindCiphertext, t.generation, 2*polySize(n))
 	return appendPoly(appendPoly(b, t.c0, n), t.c1, n)
+}
+
+// Truncated encodes the ciphertext with only the first k coefficients of c0,
+// which takes 57,712 bytes at k = 256. That suffices to add it and to decrypt k
+// values, but not to verify a proof about it. k must be in [1, N].
+func (t *Ciphertext) Truncated(k int) []byte {
+	n := t.ctx.params.N
+	b := t.ctx.newMessage(KindTruncated, t.generation, polySize(k)+polySize(n))
+	return appendPoly(appendPoly(b, t.c0, k), t.c1, n)
 }
 
 // Digest returns the SHA-256 of Bytes. A caller that has the bytes should use
@@ -36,28 +45,41 @@ func (t *Ciphertext) Destroy() {
 // that anything sensible is encrypted: only a proof can.
 func (c *Context) ParseCiphertext(generation uint64, b []byte) (*Ciphertext, error) {
 	t := c.newCiphertext(generation)
-	if err := t.parse(b); err != nil {
+	if err := t.parse(KindCiphertext, noK, b); err != nil {
 		return nil, err
 	}
 	return t, nil
+}
+
+// CheckTruncated returns an error unless b is a ciphertext of the given
+// generation as [Ciphertext.Truncated] encodes it.
+func (c *Context) CheckTruncated(generation uint64, k int, b []byte) error {
+	discarded := c.temp()
+	defer c.scratch.Put(discarded) // a ciphertext is no secret
+	t := Ciphertext{ctx: c, generation: generation, c0: discarded, c1: discarded}
+	return t.parse(KindTruncated, k, b)
 }
 
 func (c *Context) newCiphertext(generation uint64) *Ciphertext {
 	return &Ciphertext{ctx: c, generation: generation, c0: c.newPoly(), c1: c.newPoly()}
 }
 
-// parse overwrites every coefficient of t, after an error some.
-func (t *Ciphertext) parse(b []byte) error {
+// parse overwrites the coefficients of t that an encoding of the kind has, or
+// some of them after an error.
+func (t *Ciphertext) parse(kind Kind, k int, b []byte) error {
 	c := t.ctx
-	body, err := c.body(KindCiphertext, t.generation, noK, b)
+	body, err := c.body(kind, t.generation, k, b)
 	if err != nil {
 		return fmt.Errorf("parse ciphertext: %w", err)
 	}
-	half := polySize(c.params.N)
-	for i, p := range []*poly{t.c0, t.c1} {
-		if err := c.parsePoly(body[i*half:(i+1)*half], p, c.params.N); err != nil {
-			return fmt.Errorf("parse ciphertext, c%d: %w", i, err)
-		}
+	if kind == KindCiphertext {
+		k = c.params.N
+	}
+	if err := c.parsePoly(body[:polySize(k)], t.c0, k); err != nil {
+		return fmt.Errorf("parse ciphertext, c0: %w", err)
+	}
+	if err := c.parsePoly(body[polySize(k):], t.c1, c.params.N); err != nil {
+		return fmt.Errorf("parse ciphertext, c1: %w", err)
 	}
 	return nil
 }

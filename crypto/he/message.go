@@ -17,6 +17,7 @@ const (
 	KindPrefix       Kind = 5 // Poly(K) c0 of a sum; bare, without header: see Sum.C0
 	KindShare        Kind = 6 // key-switch share: Poly(K) h0, Poly(N) h1
 	KindQuerierKey   Kind = 7 // querier's public key: seed, Poly(N) b
+	KindTruncated    Kind = 8 // a ciphertext without the part of c0 that is never decrypted: Poly(K) c0, Poly(N) c1
 
 	kindDealer        Kind = 129 // file 0600: a dealer's state between commit and reveal
 	kindQuerierSecret Kind = 130 // file 0600: a querier's one-time secret
@@ -39,7 +40,7 @@ func (c *Context) bodySize(kind Kind, k int) (int, error) {
 		return setFieldSize + 32, nil
 	case KindCiphertext:
 		return 2 * full, nil
-	case KindShare:
+	case KindShare, KindTruncated:
 		return polySize(k) + full, nil
 	case kindDealer:
 		return setFieldSize + 64, nil
@@ -50,10 +51,10 @@ func (c *Context) bodySize(kind Kind, k int) (int, error) {
 }
 
 // Size returns the exact length of an encoded object. K counts only for
-// KindPrefix and KindShare; readers limit what they accept to this length
-// before they allocate anything.
+// KindPrefix, KindShare and KindTruncated; readers limit what they accept to
+// this length before they allocate anything.
 func (c *Context) Size(kind Kind, k int) (int, error) {
-	if kind == KindPrefix || kind == KindShare {
+	if kind == KindPrefix || kind == KindShare || kind == KindTruncated {
 		if err := c.checkK(k); err != nil {
 			return 0, err
 		}
@@ -89,7 +90,7 @@ func (c *Context) body(kind Kind, generation uint64, k int, b []byte) ([]byte, e
 	if string(b[:4]) != "SNHE" || b[4] != 1 || b[6] != 0 || b[7] != 0 {
 		return nil, fmt.Errorf("header % x: %w", b[:8], ErrEncoding)
 	}
-	if Kind(b[5]) != kind {
+	if !hasKind(b, kind) {
 		return nil, fmt.Errorf("object of kind %d, want %d: %w", b[5], kind, ErrEncoding)
 	}
 	if Digest(b[16:48]) != c.params.ID {
@@ -100,6 +101,9 @@ func (c *Context) body(kind Kind, generation uint64, k int, b []byte) ([]byte, e
 	}
 	return b[headerSize:], nil
 }
+
+// hasKind reports whether the header of a message names the kind.
+func hasKind(b []byte, kind Kind) bool { return len(b) >= headerSize && Kind(b[5]) == kind }
 
 // noK is the k of kinds that do not depend on it.
 const noK = math.MinInt

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"math/bits"
+	"slices"
 )
 
 // ternaryChunk is the number of bytes ternary reads at a time. It is part of
@@ -35,15 +36,18 @@ func ternary(r io.Reader, out []int8) error {
 // each, popcount of bits 0..20 minus popcount of bits 21..41.
 func centred(r io.Reader, out []int8) error {
 	const mask = 1<<cbdBits - 1
-	buf := make([]byte, 6*len(out))
-	defer clear(buf)
-	if _, err := io.ReadFull(r, buf); err != nil {
-		return fmt.Errorf("read randomness: %w", err)
-	}
-	for i := range out {
-		b := buf[6*i : 6*i+6]
-		x := uint64(binary.LittleEndian.Uint32(b)) | uint64(binary.LittleEndian.Uint16(b[4:]))<<32
-		out[i] = int8(bits.OnesCount32(uint32(x&mask)) - bits.OnesCount32(uint32(x>>cbdBits&mask)))
+	const chunk = 512
+	var buf [6 * chunk]byte
+	defer clear(buf[:])
+	for some := range slices.Chunk(out, chunk) {
+		if _, err := io.ReadFull(r, buf[:6*len(some)]); err != nil {
+			return fmt.Errorf("read randomness: %w", err)
+		}
+		for i := range some {
+			b := buf[6*i : 6*i+6]
+			x := uint64(binary.LittleEndian.Uint32(b)) | uint64(binary.LittleEndian.Uint16(b[4:]))<<32
+			some[i] = int8(bits.OnesCount32(uint32(x&mask)) - bits.OnesCount32(uint32(x>>cbdBits&mask)))
+		}
 	}
 	return nil
 }

@@ -49,16 +49,25 @@ func (s *Sum) Add(t *Ciphertext) error {
 	return nil
 }
 
-// AddEncoded is ParseCiphertext and Add without 128 KiB of garbage for each ciphertext. After
-// an error the sum is as before.
+// AddEncoded parses and adds a ciphertext that is whole, or truncated to the
+// sum's k. After an error the sum is as before.
 func (s *Sum) AddEncoded(b []byte) error {
 	if s.parsed == nil {
 		s.parsed = s.ctx.newCiphertext(s.generation)
 	}
-	if err := s.parsed.parse(b); err != nil {
+	kind := KindCiphertext
+	if hasKind(b, KindTruncated) {
+		kind = KindTruncated
+	}
+	if err := s.parsed.parse(kind, s.k, b); err != nil {
 		return fmt.Errorf("add ciphertext %d: %w", s.n+1, err)
 	}
 	return s.Add(s.parsed)
+}
+
+// Clone returns an independent copy of the sum.
+func (s *Sum) Clone() *Sum {
+	return &Sum{ctx: s.ctx, generation: s.generation, k: s.k, n: s.n, c0: s.c0.clone(), c1: s.c1.clone()}
 }
 
 // Count returns the number of ciphertexts added.

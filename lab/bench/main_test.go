@@ -90,7 +90,7 @@ func TestBench(t *testing.T) {
 	if sum < total-1 || sum > total+1 {
 		t.Errorf("phases add up to %v ms, want %v", sum, total)
 	}
-	if s.Bytes.Ciphertext != 108_592 || s.Bytes.Records <= 0 || s.Bytes.Receipt <= s.Bytes.Records {
+	if s.Bytes.Ciphertext != 57_712 || s.Bytes.Records <= 0 || s.Bytes.Receipt <= s.Bytes.Records {
 		t.Errorf("bytes = %+v", s.Bytes)
 	}
 	if r.Single.Encrypt <= 0 || r.Single.Decrypt <= 0 {

@@ -94,7 +94,7 @@ func (d *client) measureQuery(ctx context.Context) (r measurement, err error) {
 		return r, fmt.Errorf("the result is %s/min over %d heartbeats, want %f over %d", a.Result.Value.Number, a.Result.Beats.Count, d.want.rate(), d.want.beats)
 	}
 	r.took = phases(begin, a.Timing, seen)
-	if r.bytes.Ciphertext, err = d.HE.Size(he.KindCiphertext, fsm.K); err != nil {
+	if r.bytes.Ciphertext, err = d.HE.Size(he.KindTruncated, fsm.K); err != nil {
 		return r, err
 	}
 	stored, err := os.Stat(a.Receipt)

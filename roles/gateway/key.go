@@ -13,9 +13,12 @@ import (
 )
 
 // Cipher encrypts vectors of small integers under one collective key. Every call returns a fresh
-// ciphertext with the witness for its proof. The caller must destroy the witness.
+// ciphertext.
 type Cipher interface {
+	// EncryptProvable also returns the witness for a proof, which the caller must destroy.
 	EncryptProvable(values []uint16) (*Provable, error)
+	// EncryptTruncated returns the encoding for an answer without a proof.
+	EncryptTruncated(values []uint16) ([]byte, error)
 }
 
 // Provable is an unpublished ciphertext together with its encryption randomness.
@@ -123,6 +126,16 @@ func (c cipher) EncryptProvable(values []uint16) (*Provable, error) {
 		return nil, err
 	}
 	return &Provable{Bytes: ct.Bytes(), Ciphertext: ct, Key: key, Witness: w}, nil
+}
+
+// EncryptTruncated implements Cipher.
+func (c cipher) EncryptTruncated(values []uint16) ([]byte, error) {
+	ct, w, err := c.e.Encrypt(values)
+	if err != nil {
+		return nil, err
+	}
+	w.Destroy()
+	return ct.Truncated(fsm.K), nil
 }
 
 // prepareKeys builds each new key as soon as the ledger has it, so that queries find precomputed

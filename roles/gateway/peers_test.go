@@ -191,6 +191,12 @@ func (k *testKeys) EncryptProvable(m []uint16) (*Provable, error) {
 	return &Provable{Bytes: b, Witness: &he.Witness{}}, err
 }
 
+// EncryptTruncated implements Cipher.
+func (k *testKeys) EncryptTruncated(m []uint16) ([]byte, error) {
+	e, err := k.EncryptProvable(m)
+	return e.Bytes, err
+}
+
 func (k *testKeys) count() int {
 	k.mu.Lock()
 	defer k.mu.Unlock()

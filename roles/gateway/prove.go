@@ -33,15 +33,16 @@ func (g *Gateway) makePart(ctx context.Context, p *plan, c Cipher, i int, part [
 		return store.Part{}, err
 	}
 	defer clear(m[:])
+	if !p.query.Proven() {
+		data, err := c.EncryptTruncated(m[:])
+		return store.Part{Ciphertext: data, Digest: blobDigest(data)}, err
+	}
 	for n := 1; ; n++ {
 		e, err := c.EncryptProvable(m[:])
 		if err != nil {
 			return store.Part{}, err
 		}
-		var proof zk.Proof
-		if p.query.Proven() {
-			proof, err = g.proveAnswer(ctx, p.query, i, part, cells, e)
-		}
+		proof, err := g.proveAnswer(ctx, p.query, i, part, cells, e)
 		if err == nil {
 			e.Witness.Destroy()
 			// e.Bytes is read only after proving, because the provers of lab/cheat substitute a

@@ -162,6 +162,11 @@ func (c *clearCipher) EncryptProvable(m []uint16) (*Provable, error) {
 	return &Provable{Bytes: binary.BigEndian.AppendUint64(b, c.serial), Ciphertext: c.decoded, Witness: &he.Witness{M: slices.Clone(m)}}, err
 }
 
+func (c *clearCipher) EncryptTruncated(m []uint16) ([]byte, error) {
+	e, err := c.EncryptProvable(m)
+	return e.Bytes, err
+}
+
 // addClear returns the coefficients of the sum of some ciphertexts of a [clearCipher].
 func addClear(ciphertexts [][]byte) []uint32 {
 	sum := make([]uint32, stat.K)

@@ -164,7 +164,7 @@ func (q *Querier) collectReceipt(ctx context.Context, id record.Hash) (*receipt.
 	if query == nil || key == nil {
 		return nil, verificationError("receipt", "query "+shortID(id), errors.New("it is not on the co-signed ledger"))
 	}
-	replies, err := q.fetchReplies(ctx, query)
+	replies, err := q.fetchList(ctx, query) // receipt.Check validates it
 	if err != nil {
 		return nil, err
 	}

@@ -53,9 +53,8 @@ func (q *Querier) explainFetchError(what string, query *fsm.Query, err error) er
 //
 //	QUERY ─▶ TALLY or END ─▶ list ─▶ signed ANSWERs ─▶ ciphertexts and proofs
 
-// fetchReplies fetches the list of a query's answers, loads it into query and returns it. It
-// returns nil if the ledger names no list.
-func (q *Querier) fetchReplies(ctx context.Context, query *fsm.Query) ([]byte, error) {
+// fetchList returns the list of a query's answers, unvalidated, or nil if the ledger names none.
+func (q *Querier) fetchList(ctx context.Context, query *fsm.Query) ([]byte, error) {
 	digest := query.ListDigest()
 	if digest == (record.Hash{}) {
 		return nil, nil
@@ -63,6 +62,15 @@ func (q *Querier) fetchReplies(ctx context.Context, query *fsm.Query) ([]byte, e
 	list, err := q.fetchBlob(ctx, query, digest, record.MaxReplies)
 	if err != nil {
 		return nil, q.explainFetchError("fetch the list of answers", query, err)
+	}
+	return list, nil
+}
+
+// fetchReplies is [Querier.fetchList], and also validates the list and loads it into query.
+func (q *Querier) fetchReplies(ctx context.Context, query *fsm.Query) ([]byte, error) {
+	list, err := q.fetchList(ctx, query)
+	if err != nil || query.ListDigest() == (record.Hash{}) {
+		return nil, err
 	}
 	if err := query.LoadAnswers(list); err != nil {
 		return nil, verificationError("list of answers", "query "+shortID(query.ID), err)

@@ -103,7 +103,7 @@ func (r *room) ask(t testing.TB) *query {
 	for i, gateway := range r.ledger.Query(q.id).Asked {
 		a := &answer{gateway: gateway, record: r.ledger.AnswerRecord(q.id, gateway)}
 		ct := fsmtest.Encrypted(t, r.servers[0].HE, r.key, 1, uint16(i))
-		if a.blobs = [][]byte{ct.Bytes()}; r.ledger.State.Proofs() {
+		if a.blobs = [][]byte{fsmtest.Encode(r.ledger.Query(q.id), ct)}; r.ledger.State.Proofs() {
 			a.blobs = append(a.blobs, answerProof(q.id, gateway, r.key.ID(), ct.Digest()))
 		}
 		a.name()
@@ -127,9 +127,7 @@ func (q *query) tally(t *testing.T, change func(*query, *record.TallyBody), serv
 		given[a.gateway] = a.record
 		leaf := q.ledger.Seal(a.gateway, a.record)
 		q.Items[sha256.Sum256(leaf)] = wire.Item{Leaf: leaf, Blobs: a.blobs}
-		if ct, err := hctx.ParseCiphertext(q.key.Generation(), a.blobs[0]); err == nil {
-			must.OK(t, sum.Add(ct))
-		}
+		_ = sum.AddEncoded(a.blobs[0]) // a lying quorum accepts a malformed one too
 	}
 	list := q.ledger.RepliesOf(q.id, given)
 	b := q.ledger.Taken(q.id, list).TallyBody(sha256.Sum256(list))

@@ -7,7 +7,6 @@ import (
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
-	"statnet/chain/validate"
 	"statnet/crypto/he"
 )
 
@@ -94,29 +93,37 @@ func (b *inbox) evaluateList(ctx context.Context, list []byte, lines []record.Re
 }
 
 // sumAnswers returns the homomorphic sum of the answers that a list includes, all of which must be
-// stored here and valid. It takes about 60 ms for 300 answers.
+// stored here and valid.
 func (b *inbox) sumAnswers(list []byte, lines []record.Reply) (*aggregate, error) {
 	ids, err := b.includedIDs(lines)
 	if err != nil {
 		return nil, err
 	}
 	q := *b.q
-	if err := q.LoadAnswers(list); err != nil {
+	if err := q.LoadKnownAnswers(list, b.knownAnswers()); err != nil {
 		return nil, err
 	}
 	c := &aggregate{list: list, q: &q, body: q.TallyBody(sha256.Sum256(list))}
 	if q.Course() {
 		return c, nil
 	}
-	if c.sum, err = b.v.HE.NewSum(q.KeyGeneration, fsm.K); err != nil {
+	if c.sum, err = b.sumOf(ids); err != nil {
 		return nil, err
 	}
-	for _, id := range ids {
-		if err := b.addAnswer(c.sum, id); err != nil {
-			return nil, fmt.Errorf("add answer %x: %w", id[:8], err)
+	return c, nil
+}
+
+// knownAnswers returns the ANSWERs whose signatures this verifier checked when they arrived.
+func (b *inbox) knownAnswers() map[record.Hash]fsm.KnownAnswer {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	known := make(map[record.Hash]fsm.KnownAnswer, len(b.replies))
+	for gateway, own := range b.replies {
+		for _, r := range own {
+			known[r.id] = fsm.KnownAnswer{Gateway: gateway, Record: r.record}
 		}
 	}
-	return c, nil
+	return known
 }
 
 // includedIDs returns the ids of the answers that a list includes. It fails unless each is valid
@@ -147,20 +154,6 @@ func noteCiphertexts(a *record.Answer, seen map[record.Hash]bool) (duplicate boo
 		seen[d] = true
 	}
 	return duplicate
-}
-
-// addAnswer adds the ciphertexts of a stored, valid answer to sum.
-func (b *inbox) addAnswer(sum *he.Sum, id record.Hash) error {
-	item, err := b.v.Answers.Get(b.q.ID, id)
-	if err != nil {
-		return err
-	}
-	for _, data := range validate.Encoded(b.q, item.Blobs) {
-		if err := sum.AddEncoded(data); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // storeAggregate stores the blobs that other nodes fetch by digest: the list and, if the sum may be

@@ -155,14 +155,18 @@ func (b *bench) put(t testing.TB, data []byte) record.Hash {
 
 // ciphertext encrypts one coefficient.
 func (b *bench) ciphertext(t testing.TB, m uint16) []byte {
-	return fsmtest.Encrypted(t, b.HE, b.key.Public, m).Bytes()
+	ct := fsmtest.Encrypted(t, b.HE, b.key.Public, m)
+	if b.Cluster.Proofs.On() {
+		return ct.Bytes()
+	}
+	return ct.Truncated(fsm.K)
 }
 
 func (b *bench) add(t testing.TB, items ...answers.Item) (c0, c1 record.Hash) {
 	t.Helper()
 	sum := orFatal(b.HE.NewSum(1, fsm.K))(t)
 	for _, item := range items {
-		must.OK(t, sum.Add(orFatal(b.HE.ParseCiphertext(1, item.Blobs[0]))(t)))
+		must.OK(t, sum.AddEncoded(item.Blobs[0]))
 	}
 	return sum.Hashes()
 }

@@ -108,9 +108,14 @@ func (b *inbox) receiveItem(ctx context.Context, item answers.Item) error {
 	if err != nil {
 		return refusal(fsm.Malformed, err.Error())
 	}
+	return b.receiveDecoded(ctx, e, item)
+}
+
+// receiveDecoded is [inbox.receiveItem] for an item whose leaf is e.
+func (b *inbox) receiveDecoded(ctx context.Context, e record.Envelope, item answers.Item) error {
 	switch p := e.Payload.(type) {
 	case *record.Answer:
-		return b.receiveAnswer(ctx, item)
+		return b.receiveAnswer(ctx, e, item)
 	case *record.KeySwitch:
 		return b.receiveShare(ctx, e, p, item)
 	case *record.Verdict:

@@ -13,7 +13,7 @@ import (
 // inbox holds the items submitted for one query: ANSWERs with their ciphertexts, KEYSWITCHes with
 // their shares, and the VERDICTs of verifiers that object to an answer.
 //
-//	submit ─▶ validate ─▶ store on disk ─▶ record in memory ─▶ acknowledge
+//	submit ─▶ validate ─▶ store on disk ─▶ add ─▶ record in memory ─▶ acknowledge
 type inbox struct {
 	v     *Verifier
 	q     *fsm.Query // the query as it was when it started; read only
@@ -21,6 +21,8 @@ type inbox struct {
 
 	signing         sync.Mutex    // held while this verifier objects to an answer; taken before mu
 	uncheckedShares []record.Hash // shares stored before a restart, to be validated again; owned by the tallier
+
+	running runningSum
 
 	planning sync.Mutex
 	planned  *planCheck // see checkPlan; guarded by planning
@@ -66,8 +68,8 @@ const maxPerSigner = 2
 // receiveAnswer validates and stores a gateway's ANSWER. The error is an [fsm.Refusal] if the
 // sender is at fault; after any other error it may try again. An invalid answer is stored too, so
 // that other verifiers can confirm its exclusion.
-func (b *inbox) receiveAnswer(ctx context.Context, item answers.Item) error {
-	gateway, rec, err := b.q.ReadAnswer(item.Leaf)
+func (b *inbox) receiveAnswer(ctx context.Context, e record.Envelope, item answers.Item) error {
+	gateway, rec, err := b.q.ReadDecodedAnswer(e)
 	if err != nil {
 		return err
 	}
@@ -96,6 +98,11 @@ func (b *inbox) receiveAnswer(ctx context.Context, item answers.Item) error {
 	}
 	if unchecked == nil {
 		if err := b.v.Answers.Add(b.q.ID, item); err != nil {
+			return err
+		}
+	}
+	if r.code == record.CodeValid {
+		if err := b.addToRunningSum(r.id, item.Blobs); err != nil {
 			return err
 		}
 	}

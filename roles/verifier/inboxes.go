@@ -137,7 +137,7 @@ func (v *Verifier) submitItem(ctx context.Context, peer string, item answers.Ite
 	if e.Type == record.TypeAnswer && q.LatestTally() != nil && !stored {
 		return refusal(fsm.Late, "the answers have already been aggregated")
 	}
-	return box.receiveItem(ctx, item)
+	return box.receiveDecoded(ctx, e, item)
 }
 
 // markReady records that peer has requested the items of a query. A server that does so is ready to

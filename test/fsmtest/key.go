@@ -85,6 +85,14 @@ func Encrypted(t testing.TB, hctx *he.Context, key *he.PublicKey, row ...uint16)
 	return ct
 }
 
+// Encode returns a ciphertext in the form that an answer to q must have.
+func Encode(q *fsm.Query, ct *he.Ciphertext) []byte {
+	if q.Truncated() {
+		return ct.Truncated(fsm.K)
+	}
+	return ct.Bytes()
+}
+
 // Share returns a server's key-switch share for the latest TALLY of q, whose answers are loaded and
 // have the ciphertexts cts. Servers count from 1. prover is nil for a share without proof.
 func (k *Key) Share(t testing.TB, server int, q *fsm.Query, to *he.QuerierPublicKey, prover he.ShareProver, cts ...[]byte) *he.Share {

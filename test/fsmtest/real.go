@@ -64,9 +64,10 @@ func (r *Real) Play(id record.Hash, to *he.QuerierPublicKey, values func(gateway
 		}
 		ct := Encrypted(r.T, r.HE, r.Key.Public, v...)
 		must.OK(r.T, sum.Add(ct))
-		cts = append(cts, ct.Bytes())
+		data := Encode(r.Query(id), ct)
+		cts = append(cts, data)
 		a := r.AnswerRecord(id, g)
-		a.Parts[0].Ciphertext = r.Put(ct.Bytes())
+		a.Parts[0].Ciphertext = r.Put(data)
 		a.Parts[0].Proof, a.Parts[0].ProofSize = r.proof("answer", g)
 		answers[g] = a
 	}

@@ -17,13 +17,13 @@ import (
 
 // encrypts lets a gateway encrypt in another way; everything else it does right, down to the
 // signature over the ciphertext's digest.
-func encrypts(how func(honest gateway.Cipher, values []uint16) (*gateway.Provable, error)) func(*gateway.Gateway) {
+func encrypts(how func(honest gateway.Cipher, values []uint16) ([]byte, error)) func(*gateway.Gateway) {
 	return func(g *gateway.Gateway) { g.Keys = falseKeys{g.Keys, how} }
 }
 
 type falseKeys struct {
 	gateway.Keys
-	how func(gateway.Cipher, []uint16) (*gateway.Provable, error)
+	how func(gateway.Cipher, []uint16) ([]byte, error)
 }
 
 // Cipher implements gateway.Keys.
@@ -34,21 +34,21 @@ func (k falseKeys) Cipher(ctx context.Context, e *fsm.Key) (gateway.Cipher, erro
 
 type falseCipher struct {
 	gateway.Cipher
-	how func(gateway.Cipher, []uint16) (*gateway.Provable, error)
+	how func(gateway.Cipher, []uint16) ([]byte, error)
 }
 
-// EncryptProvable implements gateway.Cipher.
-func (c falseCipher) EncryptProvable(values []uint16) (*gateway.Provable, error) {
+// EncryptTruncated implements gateway.Cipher.
+func (c falseCipher) EncryptTruncated(values []uint16) ([]byte, error) {
 	return c.how(c.Cipher, values)
 }
 
 // malformed gives a ciphertext without its last byte.
-var malformed = encrypts(func(honest gateway.Cipher, values []uint16) (*gateway.Provable, error) {
-	e, err := honest.EncryptProvable(values)
+var malformed = encrypts(func(honest gateway.Cipher, values []uint16) ([]byte, error) {
+	data, err := honest.EncryptTruncated(values)
 	if err == nil {
-		e.Bytes = e.Bytes[:len(e.Bytes)-1]
+		data = data[:len(data)-1]
 	}
-	return e, err
+	return data, err
 })
 
 // TestCheatingGatewaysAreNamedAndExcluded also checks that answering for other gateways' patients, or
@@ -87,9 +87,9 @@ func TestImpossibleCountsAreNotShown(t *testing.T) {
 		"more patients than it named": {1, "patients"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			n.Restart(encrypts(func(honest gateway.Cipher, values []uint16) (*gateway.Provable, error) {
+			n.Restart(encrypts(func(honest gateway.Cipher, values []uint16) ([]byte, error) {
 				values[tt.coefficient] += 9
-				return honest.EncryptProvable(values)
+				return honest.EncryptTruncated(values)
 			}), "gw-2")
 			a, err := n.Ask(t.Context(), n.Request(stat.Mean, stat.RR))
 			code(t, a, err, cli.VerificationFailed, "VERIFICATION FAILED", tt.word)

@@ -26,6 +26,14 @@ var Faults = []Fault{
 	{"a source records an erased stay again", "store",
 		"closed = max(closed, p.endOfRows(kindCommits, 1))", "closed = p.endOfRows(kindCommits, 1)", "store", "TestAnErasedStayTakesNoDataAgain"},
 
+	// Work that is done once for an answer.
+	{"a sum has an answer that its list excludes", "roles/verifier",
+		"r.sum == nil || len(ids)-len(rest) != len(r.ids)", "r.sum == nil", "roles/verifier", "TestASumHasExactlyTheListedAnswers"},
+	{"an answer that arrives twice is added twice", "roles/verifier",
+		"if r.ids[id] {", "if false {", "roles/verifier", "TestASumHasExactlyTheListedAnswers"},
+	{"the encoding of a truncated answer is not checked", "chain/validate",
+		"return nil, v.HE.CheckTruncated(v.Query.KeyGeneration, fsm.K, data)", "return nil, nil", "chain/validate", "TestAQueryAcceptsOneEncoding"},
+
 	// File import.
 	{"a reading of a file is accepted without the check on the whole file", "ecg/file",
 		"func (v verdict) fits() bool { return v.problem == \"\" }", "func (v verdict) fits() bool { return true }", "ecg/file", "TestReadingIsRightOrRefused"},

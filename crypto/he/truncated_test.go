@@ -1,0 +1,61 @@
+package he
+
+import (
+	"bytes"
+	"testing"
+
+	"statnet/test/must"
+)
+
+func TestTruncatedCiphertextsHaveTheSameSum(t *testing.T) {
+	n := newNetwork(t, tiny(t, 16), 1, 1, 1)
+	a, b := n.ciphertext(t, 1), n.ciphertext(t, 2)
+	for k := 1; k <= 16; k++ {
+		got0, got1 := n.sum(t, k, a.Truncated(k), b.Truncated(k)).Hashes()
+		want0, want1 := n.sum(t, k, a.Bytes(), b.Bytes()).Hashes()
+		must.Equal(t, [2]Digest{got0, got1}, [2]Digest{want0, want1})
+	}
+}
+
+func TestMalformedTruncatedCiphertextsAreRefused(t *testing.T) {
+	const k = 3
+	c := tiny(t, 16)
+	n := newNetwork(t, c, 1, 1, 1)
+	ct := n.ciphertext(t, 1)
+	good := ct.Truncated(k)
+	with := func(at int, put ...byte) []byte {
+		b := bytes.Clone(good)
+		copy(b[at:], put)
+		return b
+	}
+	ones := bytes.Repeat([]byte{0xff}, 7)
+	must.OK(t, c.CheckTruncated(1, k, good))
+	must.Is(t, c.CheckTruncated(2, k, good), ErrGeneration)
+	for name, b := range map[string][]byte{
+		"empty":                 nil,
+		"a coefficient less":    ct.Truncated(k - 1),
+		"a coefficient more":    ct.Truncated(k + 1),
+		"a share":               with(5, byte(KindShare)),
+		"a large residue in c0": with(headerSize, ones...),
+		"a large residue in c1": with(len(good)-len(ones), ones...),
+		"padding":               with(headerSize+limbSize(k)-1, 0x80),
+	} {
+		t.Run(name, func(t *testing.T) {
+			must.Is(t, c.CheckTruncated(1, k, b), ErrEncoding)
+			must.Is(t, n.sum(t, k).AddEncoded(b), ErrEncoding)
+		})
+	}
+}
+
+// FuzzParseTruncated checks that an accepted input can be added, and is the only encoding of its value.
+func FuzzParseTruncated(f *testing.F) {
+	const k = 3
+	c := tiny(f, 16)
+	n := newNetwork(f, c, 1, 1, 1)
+	f.Add(n.ciphertext(f, 1).Truncated(k))
+	f.Fuzz(func(t *testing.T, b []byte) {
+		if c.CheckTruncated(1, k, b) == nil {
+			must.Equal(t, n.sum(t, k, b).parsed.Truncated(k), b)
+		}
+	})
+}
