@@ -128,18 +128,21 @@ type entryID struct{ index, term uint64 }
 // snapshot's last entry. Raft looks for the predecessor of incoming entries
 // only in the log. Without the placeholder, a follower with a snapshot and one
 // later entry would refuse that entry if it were sent again, and its leader
-// would back up for ever. A leader never sends the placeholder, because it
-// first looks up the preceding entry, which is missing.
+// would back up for ever.
 type logStore struct {
 	*raftstore.Store
 	newest *atomic.Pointer[entryID]
 }
 
+// logPlaceholder is the placeholder's type. No real entry has it, because
+// [checkEntries] refuses it.
+const logPlaceholder raft.LogType = 255
+
 // GetLog implements raft.LogStore.
 func (s logStore) GetLog(index uint64, l *raft.Log) error {
 	err := s.Store.GetLog(index, l)
 	if e := s.newest.Load(); errors.Is(err, raft.ErrLogNotFound) && e != nil && e.index == index && index > 1 {
-		*l = raft.Log{Index: e.index, Term: e.term, Type: raft.LogNoop}
+		*l = raft.Log{Index: e.index, Term: e.term, Type: logPlaceholder}
 		return nil
 	}
 	return err
@@ -158,6 +161,19 @@ var errOlder = errors.New("older than what this node has applied")
 type snapshotSender struct {
 	*checkedTransport
 	node *Node
+}
+
+// AppendEntries implements raft.Transport. It refuses to send the placeholder of
+// [logStore], which Raft reads if the log is compacted while it assembles a
+// request. The follower would store it in place of a record, and diverge. Raft's
+// next attempt finds the earlier entries missing, and sends the snapshot.
+func (s snapshotSender) AppendEntries(id raft.ServerID, target raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
+	for _, e := range args.Entries {
+		if e.Type == logPlaceholder {
+			return fmt.Errorf("entry %d has just been compacted: %w", e.Index, raft.ErrLogNotFound)
+		}
+	}
+	return s.checkedTransport.AppendEntries(id, target, args, resp)
 }
 
 // InstallSnapshot implements raft.Transport.

@@ -41,6 +41,8 @@ var Faults = []Fault{
 	// Durability and integrity of stored data.
 	{"signer.journal is not synced before a signature leaves", "chain/signer",
 		"\tif err == nil {\n\t\terr = s.file.Sync()\n\t}", "", "test/chaos", "TestNothingLeavesBeforeItIsOnDisk"},
+	{"a compacted Raft entry is replicated as an empty one", "chain/consensus",
+		"Type: logPlaceholder}", "Type: raft.LogNoop}", "chain/consensus", "TestACompactedEntryIsNotReplicatedAsAnEmptyOne"},
 	{"raft.db and ledger.db are not synced", "internal/disk",
 		"Timeout: lockWait, NoFreelistSync: true,", "Timeout: lockWait, NoSync: true, NoFreelistSync: true,", "test/chaos", "TestNothingLeavesBeforeItIsOnDisk"},
 	{"a file's new name is not synced", "internal/disk",
