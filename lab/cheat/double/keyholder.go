@@ -64,11 +64,7 @@ func sumOf(h *he.Context, generation uint64, all ...[]byte) (*he.Sum, error) {
 		return nil, err
 	}
 	for _, data := range all {
-		ct, err := h.ParseCiphertext(generation, data)
-		if err == nil {
-			err = sum.Add(ct)
-		}
-		if err != nil {
+		if err := sum.AddEncoded(data); err != nil {
 			return nil, err
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"math/bits"
 	"slices"
 
+	"statnet/chain/fsm"
 	"statnet/crypto/he"
 	"statnet/crypto/zk"
 )
@@ -47,13 +48,26 @@ func encodeSum(head []byte, all []pair) []byte {
 	for _, p := range all[1:] {
 		sum = pair{plus(sum.c0, p.c0), plus(sum.c1, p.c1)}
 	}
-	return encode(head[:headerSize], sum.c0, sum.c1)
+	return encode(untruncated(head)[:headerSize], sum.c0, sum.c1)
+}
+
+// untruncated returns an accepted ciphertext in the whole encoding, with zeros for the coefficients
+// that a truncated one lacks.
+func untruncated(data []byte) []byte {
+	const kindAt, limb = 5, wordBits * fsm.K / 8
+	if he.Kind(data[kindAt]) != he.KindTruncated {
+		return data
+	}
+	body, zeros := data[headerSize:], make([]byte, wordBits*params.N/8-limb)
+	out := slices.Concat(data[:headerSize], body[:limb], zeros, body[limb:2*limb], zeros, body[2*limb:])
+	out[kindAt] = byte(he.KindCiphertext)
+	return out
 }
 
 // parsePairs parses encoded ciphertexts.
 func parsePairs(h *he.Context, generation uint64, all [][]byte) (out []pair, err error) {
 	for _, data := range all {
-		ct, err := h.ParseCiphertext(generation, data)
+		ct, err := h.ParseCiphertext(generation, untruncated(data))
 		if err != nil {
 			return nil, err
 		}
