@@ -3,6 +3,7 @@ package network
 import (
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -18,10 +19,10 @@ func TestRenewalDropsNoQuery(t *testing.T) {
 	n := long(t, Options{Gateways: 1, Patients: 3})
 	ids := []string{"v1", "v2", "v3", "v4", "s1", "s2", "s3", "gw-1"}
 	dir := filepath.Join(filepath.Dir(n.Dir("gw-1")), "ca")
-	rounds := 0
+	var rounds atomic.Int64
 	renew := func() {
-		rounds++
-		ca, err := pki.LoadCA(n.Cluster.Name, filepath.Join(dir, "root.pem"), filepath.Join(dir, "root.key"), time.Now().Add(time.Duration(rounds)*time.Second))
+		defer rounds.Add(1)
+		ca, err := pki.LoadCA(n.Cluster.Name, filepath.Join(dir, "root.pem"), filepath.Join(dir, "root.key"), time.Now().Add(time.Duration(rounds.Load()+1)*time.Second))
 		if err != nil {
 			t.Error(err)
 			return
@@ -52,14 +53,11 @@ func TestRenewalDropsNoQuery(t *testing.T) {
 			}
 		}
 	})
-	for range 2 {
+	for asked := 0; asked < 2 || rounds.Load() < 3; asked++ {
 		answered(t, n, 1)
 	}
 	close(stop)
 	work.Wait()
-	if rounds < 3 {
-		t.Errorf("%d rounds of renewal during 2 questions, want more", rounds)
-	}
 	// All connections of a server are new ones now.
 	n.Restart(nil, "s2")
 	if a, err := n.Ask(t.Context(), n.Request(stat.Mean, stat.RR)); err != nil || len(a.Query.AcceptedGateways()) == 0 {
