@@ -93,9 +93,9 @@ func sendItem(send func(*pb.ItemPart) error, item Item) error {
 	err := send(&pb.ItemPart{Leaf: item.Leaf, Blobs: uint32(len(item.Blobs))})
 	for _, blob := range item.Blobs {
 		for more := true; more && err == nil; {
-			n := min(len(blob), partSize)
+			n := min(len(blob), ChunkSize)
 			err = send(&pb.ItemPart{Blob: blob[:n]})
-			blob, more = blob[n:], n == partSize
+			blob, more = blob[n:], n >= partSize
 		}
 	}
 	return err
@@ -125,7 +125,8 @@ func readItem(first *pb.ItemPart, next func() (*pb.ItemPart, error)) (item Item,
 // last.
 func readItemBlob(next func() (*pb.ItemPart, error)) ([]byte, error) {
 	var parts [][]byte
-	for size, more := 0, true; more; {
+	size := 0
+	for more := true; more; {
 		part, err := next()
 		if err != nil {
 			return nil, err
@@ -137,6 +138,9 @@ func readItemBlob(next func() (*pb.ItemPart, error)) ([]byte, error) {
 		if size += len(part.GetBlob()); size == 0 || size > MaxItemBlob {
 			return nil, checkNonEmpty("blob", slices.Concat(parts...), MaxItemBlob)
 		}
+	}
+	if len(parts[0]) == size {
+		return parts[0], nil
 	}
 	return bytes.Join(parts, nil), nil
 }

@@ -74,7 +74,7 @@ func TestItems(t *testing.T) {
 	}
 	most := slices.Repeat([]int{1}, maxItemBlobs)
 	most[7] = MaxItemBlob
-	all := []Item{itemOf("answer", 108_592, 228), itemOf("verdict"), itemOf("most", most...), itemOf("share", 57_712, partSize, partSize+1, 2*partSize, 228)}
+	all := []Item{itemOf("answer", 108_592, 228), itemOf("verdict"), itemOf("most", most...), itemOf("share", 57_712, partSize, partSize+1, 2*partSize, ChunkSize+1, 228)}
 	for _, item := range all {
 		if err := gateway.HandIn(ctx, item); err != nil {
 			t.Errorf("HandIn of %s: %v", item.Leaf, err)

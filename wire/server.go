@@ -67,6 +67,7 @@ func NewServer(creds pki.Credentials, log *slog.Logger, known func(path string) 
 	s.initGRPC(log, s.conns.trackingTLSConfig(pki.ServerConfig(creds, pki.ProtocolGRPC, pki.Roles, known)),
 		grpc.MaxRecvMsgSize(MaxMessage),
 		grpc.MaxSendMsgSize(MaxMessage),
+		grpc.ForceServerCodecV2(newCodec()),
 		grpc.MaxConcurrentStreams(maxStreams),
 		// No MaxConnectionAge: it would cut the streams of gateways.
 		grpc.KeepaliveParams(keepalive.ServerParameters{Time: k.Time, Timeout: k.Timeout}),

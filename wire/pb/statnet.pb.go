@@ -537,7 +537,7 @@ func (x *GetResponse) GetData() []byte {
 }
 
 // ItemPart: an item is one message with its leaf and how many blobs follow, then each blob in
-// parts of 32,640 bytes and a shorter one, which may be empty, at its end.
+// parts of at least 32,640 bytes and a shorter one, which may be empty, at its end.
 type ItemPart struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Leaf          []byte                 `protobuf:"bytes,1,opt,name=leaf,proto3" json:"leaf,omitempty"`
