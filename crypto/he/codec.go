@@ -3,6 +3,7 @@ package he
 import (
 	"encoding/binary"
 	"fmt"
+	"slices"
 )
 
 const wordMask = 1<<wordBits - 1
@@ -78,10 +79,8 @@ func unpackLimb(b []byte, dst []uint64, q uint64) int {
 		d[5] = binary.LittleEndian.Uint64(s[33:41]) >> 1 & wordMask
 		d[6] = binary.LittleEndian.Uint64(s[39:47]) >> 6 & wordMask
 		d[7] = binary.LittleEndian.Uint64(s[45:53]) >> 11 & wordMask
-		for j, x := range d {
-			if x >= q {
-				bad = i + j
-			}
+		if m := max(d[0], d[1], d[2], d[3], d[4], d[5], d[6], d[7]); m >= q {
+			bad = i + slices.Index(d, m)
 		}
 		b = b[53:]
 	}

@@ -125,6 +125,18 @@ func (e *Encryptor) Encrypt(m []uint16) (*Ciphertext, *Witness, error) {
 	return z.t, z.w, nil
 }
 
+// EncryptTruncated encrypts like [Encryptor.Encrypt] for a caller that proves nothing, and returns
+// [Ciphertext.Truncated] for k. The next encryption reuses its memory.
+func (e *Encryptor) EncryptTruncated(m []uint16, k int) ([]byte, error) {
+	t, w, err := e.Encrypt(m)
+	if err != nil {
+		return nil, err
+	}
+	w.Destroy()
+	defer e.ctx.release(t.c0, t.c1)
+	return t.Truncated(k), nil
+}
+
 // takeZero removes an encryption of zero from the pool, or makes one.
 func (e *Encryptor) takeZero() (*zero, error) {
 	e.mu.RLock()
@@ -167,7 +179,7 @@ func (e *Encryptor) encryptZero() (*zero, error) {
 
 // encryptWith computes (b·u + e0, a·u + e1).
 func (c *Context) encryptWith(pk *PublicKey, w *Witness) *Ciphertext {
-	t := &Ciphertext{ctx: c, generation: pk.generation, c0: c.newPoly(), c1: c.newPoly()}
+	t := &Ciphertext{ctx: c, generation: pk.generation, c0: c.temp(), c1: c.temp()}
 	u := c.temp()
 	defer c.release(u)
 	u.setSmall(w.U, c.params.Q)

@@ -17,6 +17,23 @@ func TestTruncatedCiphertextsHaveTheSameSum(t *testing.T) {
 	}
 }
 
+// TestEncryptTruncatedRepeatedly checks that encryptions in reused memory are fresh, and leave earlier ones intact.
+func TestEncryptTruncatedRepeatedly(t *testing.T) {
+	const k, count = 3, 3 * DefaultPool
+	n := newNetwork(t, tiny(t, 16), 1, 1, 1)
+	e := encryptor(t, n.pk, DefaultPool)
+	var all [][]byte
+	distinct := map[string]bool{}
+	for range count {
+		b, err := e.EncryptTruncated([]uint16{1, 0, 2}, k)
+		must.OK(t, err)
+		all, distinct[string(b)] = append(all, b), true
+	}
+	must.Equal(t, len(distinct), count)
+	q := n.ask(t, "truncated", k, []int{1}, all...)
+	q.wantOpen(t, q.shares(t), count, 0, 2*count)
+}
+
 func TestMalformedTruncatedCiphertextsAreRefused(t *testing.T) {
 	const k = 3
 	c := tiny(t, 16)

@@ -130,12 +130,7 @@ func (c cipher) EncryptProvable(values []uint16) (*Provable, error) {
 
 // EncryptTruncated implements Cipher.
 func (c cipher) EncryptTruncated(values []uint16) ([]byte, error) {
-	ct, w, err := c.e.Encrypt(values)
-	if err != nil {
-		return nil, err
-	}
-	w.Destroy()
-	return ct.Truncated(fsm.K), nil
+	return c.e.EncryptTruncated(values, fsm.K)
 }
 
 // prepareKeys builds each new key as soon as the ledger has it, so that queries find precomputed
