@@ -120,14 +120,22 @@ func (s *Store) Answer(id [32]byte) (a Answer, ok bool, err error) {
 
 // readAnswer returns a stored answer and the status of its query.
 func (s *Store) readAnswer(tx *bolt.Tx, id []byte) (a Answer, status byte, ok bool, err error) {
+	if status, ok, err = s.decodeAnswer(tx, id, &a); !ok {
+		a = Answer{}
+	}
+	return a, status, ok, err
+}
+
+// decodeAnswer decodes those fields of a stored answer that v has.
+func (s *Store) decodeAnswer(tx *bolt.Tx, id []byte, v any) (status byte, ok bool, err error) {
 	body, err := s.table(tx, kindAnswers).get(id)
 	if body == nil {
-		return a, 0, false, err
+		return 0, false, err
 	}
-	if err := cbor.Unmarshal(body[1:], &a); err != nil {
-		return Answer{}, 0, false, fmt.Errorf("decode: %w: %w", ErrDamaged, err)
+	if err := cbor.Unmarshal(body[1:], v); err != nil {
+		return 0, false, fmt.Errorf("decode: %w: %w", ErrDamaged, err)
 	}
-	return a, body[0], true, nil
+	return body[0], true, nil
 }
 
 func (s *Store) putAnswer(tx *bolt.Tx, id []byte, a Answer, status byte) error {
@@ -164,8 +172,12 @@ func (s *Store) OpenQueries() (ids [][32]byte, err error) {
 // query is never answered twice. Only the first call for a query has an effect.
 func (s *Store) CloseQuery(id [32]byte, opened bool) error {
 	err := s.update(func(tx *bolt.Tx) error {
-		a, status, ok, err := s.readAnswer(tx, id[:])
-		a.Parts = nil
+		var kept struct { // an Answer whose parts are skipped, not copied
+			Leaf  []byte     `cbor:"Leaf"`
+			Spent []Spending `cbor:"Spent"`
+		}
+		status, ok, err := s.decodeAnswer(tx, id[:], &kept)
+		a := Answer{Leaf: kept.Leaf, Spent: kept.Spent}
 		switch {
 		case err != nil || status != queryOpen:
 			return err

@@ -41,6 +41,7 @@ func (s *Store) Size() (used, limit int64) {
 // write runs f in a write transaction if the headroom n is available. It retries once after
 // [ErrFull], because bbolt counts freed pages only after the next transaction.
 func (s *Store) write(n headroom, f func(*bolt.Tx) error) (err error) {
+	defer s.writes.Add(1)
 	for range 2 {
 		err = markDamage(disk.Guard(s.path, func() error {
 			return s.db.Update(func(tx *bolt.Tx) error {

@@ -24,8 +24,9 @@ type Store struct {
 	path string
 	max  int64 // bytes, 0 for no limit
 
-	readers atomic.Int64 // read transactions that are open or about to begin
-	erasing sync.Mutex   // one erasure at a time
+	writes  atomic.Uint64 // write transactions that have ended
+	readers atomic.Int64  // read transactions that are open or about to begin
+	erasing sync.Mutex    // one erasure at a time
 }
 
 // Open opens or creates the store at path, with mode 0600. It returns [disk.ErrLocked] if
@@ -117,6 +118,10 @@ func (s *Store) writeSkippingDamaged(n headroom, f func(tx *bolt.Tx, bad []strin
 // view runs f in a read transaction. bbolt trusts its pages: overwritten ones fail its
 // assertions, and a truncated file faults in the memory map. [disk.Guard] turns both into
 // errors, after bbolt has rolled the transaction back.
+
+// Generation returns a number that grows before each write returns. A caller that takes it before
+// reading may reuse what it read for as long as the number stays the same.
+func (s *Store) Generation() uint64 { return s.writes.Load() }
 
 func (s *Store) view(f func(*bolt.Tx) error) error {
 	s.readers.Add(1)

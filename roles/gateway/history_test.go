@@ -26,3 +26,24 @@ func TestHistory(t *testing.T) {
 	w.collector = fakeCollector{collector: w.collector, states: map[string]intake.State{"p-0001": intake.Waiting}}
 	must.Equal(t, w.history(), wire.HistoryUnknown) // its source has yet to start
 }
+
+// TestHistoryFollowsTheStore checks that an erasure and an import show at once, while the clock and the ledger stand still.
+func TestHistoryFollowsTheStore(t *testing.T) {
+	w := newWorld(t)
+	w.Config.Clock = clockOf(func() time.Time { return endOf(firstEpoch).Add(contributor.MaxAge) })
+	must.Equal(t, w.history(), wire.HistoryTooOld)
+	for _, id := range w.assignedIDs() {
+		must.OK(t, w.Store.Forget(id))
+	}
+	must.Equal(t, w.history(), wire.HistoryProvable)
+	w.record(t, firstEpoch, 3, "p-0001")
+	must.Equal(t, w.history(), wire.HistoryTooOld)
+}
+
+func TestHistoryFollowsTheStays(t *testing.T) {
+	w := newWorld(t)
+	w.collector = fakeCollector{collector: w.collector, states: map[string]intake.State{"p-0002": intake.Waiting}}
+	must.Equal(t, w.history(), wire.HistoryUnknown)
+	w.place("gw-2")
+	must.Equal(t, w.history(), wire.HistoryProvable)
+}
