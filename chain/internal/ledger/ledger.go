@@ -138,6 +138,7 @@ func OpenFile(path string, open openBolt) (*bolt.DB, error) {
 func (l *Ledger) replayStored(cluster *config.Cluster) error {
 	return l.DB.View(func(tx *bolt.Tx) error {
 		l.LoadState(cluster)
+		saved := l.Tree.Size()
 		l.Time.Store(l.State.LedgerTime())
 		hashes, keys := tx.Bucket([]byte(BucketHash)), tx.Bucket([]byte(BucketKey))
 		c := tx.Bucket([]byte(BucketLeaf)).Cursor()
@@ -161,6 +162,7 @@ func (l *Ledger) replayStored(cluster *config.Cluster) error {
 				return disk.Damaged(l.Path, "leaf %d: idempotency key mismatch", index)
 			}
 		}
+		l.saveAfterLongReplay(saved)
 		return l.checkHead(tx)
 	})
 }

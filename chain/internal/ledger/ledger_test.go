@@ -137,6 +137,27 @@ func TestPrivateLedgerOnWindows(t *testing.T) {
 	}
 }
 
+// TestLongReplayIsNotRepeated opens a ledger for each new leaf, as a querier does for each query.
+func TestLongReplayIsNotRepeated(t *testing.T) {
+	t.Parallel()
+	src, _ := ledgertest.Asking(t, 3)
+	for len(src.Leaves) < 110 {
+		src.Cut(20)
+	}
+	path := filepath.Join(t.TempDir(), "ledger.db")
+	var savedAt []uint64
+	for _, leaf := range src.Leaves[1:] {
+		l := ledgertest.Open(t, path, src)
+		due := l.SaveStateAt
+		if ledgertest.Extend(t, l, leaf); l.SaveStateAt != due {
+			savedAt = append(savedAt, l.Tree.Size())
+		}
+		must.OK(t, l.Close())
+	}
+	must.Equal(t, savedAt, []uint64{51, 102})
+	must.Equal(t, ledgertest.Open(t, path, src).State.Digest(), src.State.Digest())
+}
+
 // TestStateSnapshot checks that a start replays the leaves after the state
 // snapshot, or all leaves if the snapshot is unusable.
 func TestStateSnapshot(t *testing.T) {

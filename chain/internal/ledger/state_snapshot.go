@@ -48,6 +48,15 @@ func (l *Ledger) saveState(tx *bolt.Tx) error {
 	return nil
 }
 
+// saveAfterLongReplay lets the next write save the state if the start has replayed a hundredth of
+// the usual distance from the snapshot of size saved. A querier starts for every query, and would
+// otherwise replay the same leaves each time.
+func (l *Ledger) saveAfterLongReplay(saved uint64) {
+	if 100*(l.Tree.Size()-saved) >= l.SaveStateAt-saved {
+		l.SaveStateAt = l.Tree.Size()
+	}
+}
+
 // LoadState loads the snapshot if it exists, this build can read it, and its
 // root matches the stored leaves. Otherwise it leaves l unchanged, to be
 // replayed from leaf 0.
