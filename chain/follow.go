@@ -1,6 +1,7 @@
 package chain
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -164,10 +165,8 @@ func (f *Follower) fetchChunk(ctx context.Context, src numberedSource, data []by
 	case <-ctx.Done():
 		return false, ctx.Err()
 	}
-	if cp, err := note.ParseUnverified(data); err == nil && cp.Size <= f.replica.NewestNote().Size {
-		if root, err := f.replica.Root(cp.Size); err == nil && root == cp.Root {
-			return false, nil // already known from another source
-		}
+	if f.hasCheckpoint(data) { // from another source
+		return false, nil
 	}
 	f.replica.RLock()
 	s, err := f.replica.VerifyNote(data)
@@ -190,6 +189,21 @@ func (f *Follower) fetchChunk(ctx context.Context, src numberedSource, data []by
 		return false, fatalError{err}
 	}
 	return f.replica.NewestNote().Size < s.Size, nil
+}
+
+// hasCheckpoint reports whether this copy's note covers the checkpoint of the
+// note in data.
+func (f *Follower) hasCheckpoint(data []byte) bool {
+	newest := f.replica.NewestNote()
+	if end := bytes.Index(newest.Note, []byte("\n\n")); end > 0 && bytes.HasPrefix(data, newest.Note[:end+2]) {
+		return true // the same text, perhaps with other cosigners
+	}
+	cp, err := note.ParseUnverified(data)
+	if err != nil || cp.Size > newest.Size {
+		return false
+	}
+	root, err := f.replica.Root(cp.Size)
+	return err == nil && root == cp.Root
 }
 
 // checkCoveredNote compares this copy with a note that is no larger than it. It

@@ -127,11 +127,16 @@ func (f *Follower) queryInCopy(t Ticket, now time.Time) (*record.Query, error) {
 	if f.replica.Newest.Size <= t.Index || !bytes.Equal(leaf, t.Leaf) {
 		return nil, ErrTicket
 	}
-	q, err := queryOf(f.replica.Origin, f.replica.State.RecordKey, leaf)
-	if err == nil {
-		err = checkTimes(q, f.replica.Newest, now)
+	e, err := record.Decode(leaf)
+	if err != nil {
+		return nil, err
 	}
-	return q, err
+	// This copy's state machine has verified the signature and the role, but the key may have left the roster since.
+	q, isQuery := e.Payload.(*record.Query)
+	if key, enrolled := f.replica.State.RecordKey(e.Signer); !isQuery || !enrolled || record.KeyID(key[:]) != e.Kid {
+		return nil, ErrTicket
+	}
+	return q, checkTimes(q, f.replica.Newest, now)
 }
 
 // openTicket verifies a ticket against the rosters of this copy, which must

@@ -96,6 +96,21 @@ func TestCheckTicket(t *testing.T) {
 	}
 }
 
+// TestTicketOfARetiredKey checks that a QUERY in the copy stops counting when its key leaves the roster.
+func TestTicketOfARetiredKey(t *testing.T) {
+	const querier = "querier/dr-a"
+	for name, added := range map[string][]record.Member{"removed": nil, "replaced": {{Path: querier, Key: fsmtest.Member("querier/spare").Key}}} {
+		t.Run(name, func(t *testing.T) {
+			l, id := ledgertest.Asking(t, 1)
+			ticket := marshalled(t, ticketOf(t, l, l.Query(id).Leaf, l.State.Size()))
+			l.Must("operator/op-1", l.Roster(record.RosterBody{Kind: record.RosterMembers, Removed: []string{querier}, Added: added}))
+			l.Cut(20)
+			_, _, err := copied(t, l).CheckTicket(t.Context(), ticket, time.UnixMilli(int64(l.NowMS)))
+			must.Is(t, err, ErrTicket)
+		})
+	}
+}
+
 // TestTicketForm checks that a ticket's size limits and canonical encoding are
 // checked first.
 func TestTicketForm(t *testing.T) {

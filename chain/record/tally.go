@@ -105,14 +105,19 @@ func PatientBitmap(all, some []Pseudonym) []byte {
 }
 
 // PatientsInBitmap is the inverse of [PatientBitmap]. ok is false if the bitmap has the wrong
-// length or a bit beyond the last patient.
+// length or a bit beyond the last patient. The result may share the memory of all.
 func PatientsInBitmap(all []Pseudonym, bits []byte) (some []Pseudonym, ok bool) {
 	if len(bits) != (len(all)+7)/8 || len(all)%8 != 0 && bits[len(bits)-1]>>(len(all)%8) != 0 {
 		return nil, false
 	}
-	for i, p := range all {
-		if bits[i/8]>>(i%8)&1 != 0 {
-			some = append(some, p)
+	has := func(i int) bool { return bits[i/8]>>(i%8)&1 != 0 }
+	n := 0
+	for ; n < len(all) && has(n); n++ {
+		some = all[: n+1 : n+1] // usually the bitmap has all patients, and nothing is copied
+	}
+	for i := n; i < len(all); i++ {
+		if has(i) {
+			some = append(some, all[i])
 		}
 	}
 	return some, true
