@@ -25,7 +25,7 @@ const (
 	rowsPerGateway  = 302_400
 	rowsPerPatient  = rowsPerGateway * gateways / patients
 	meanRR          = 1000 // ms, so the rows of a patient span 28 hours
-	queries         = 7    // to each network
+	queries         = 11   // to each network
 	preparationTime = 90 * time.Minute
 )
 
@@ -41,6 +41,7 @@ type timed struct {
 // that its demo asked about.
 type prepared struct {
 	dir   string
+	build string
 	First timed         // the demo's own query
 	Took  time.Duration // of the whole demo: start, key generation, proofs, query
 }
@@ -53,58 +54,67 @@ type prepared struct {
 // Committing the large past takes 1,008 epoch proofs per gateway, a quarter of an
 // hour of CPU in all. It is kept in $STATNET_BENCH_DIR, if that is set, so that a second
 // run only queries; stored networks are good for a week, after which a ledger takes no
-// more heartbeats of that age.
+// more heartbeats of that age. If $STATNET_BENCH_BASELINE names another binary, that one gets two
+// networks with the same data.
 func BenchmarkRows(b *testing.B) {
 	level.SkipUnlessLong(b, "ten minutes of proofs")
 	dir := os.Getenv("STATNET_BENCH_DIR")
 	if dir == "" {
 		dir = b.TempDir()
 	}
-	small := prepare(b, filepath.Join(dir, "half-hour"))
-	large := prepare(b, filepath.Join(dir, "302400-rows"), lists(b, dir)...)
-	if want := int64(gateways * rowsPerGateway); large.First.Beats < want-2*patients || large.First.Beats > want {
-		b.Errorf("the large network answered about %d rows, want %d but for the first of each patient", large.First.Beats, want)
+	pair := func(build, prefix string) []prepared {
+		small := prepare(b, build, filepath.Join(dir, prefix+"half-hour"))
+		large := prepare(b, build, filepath.Join(dir, prefix+"302400-rows"), lists(b, dir)...)
+		if want := int64(gateways * rowsPerGateway); large.First.Beats < want-2*patients || large.First.Beats > want {
+			b.Errorf("the large network answered about %d rows, want %d but for the first of each patient", large.First.Beats, want)
+		}
+		return []prepared{small, large}
 	}
-	for _, p := range []prepared{small, large} {
-		newCluster(b, p.dir, binary).start("v1", "v2", "v3", "s1", "s2", "s3", "gw-1", "gw-2", "gw-3")
+	all := pair(binary, "")
+	if baseline := os.Getenv("STATNET_BENCH_BASELINE"); baseline != "" {
+		all = append(all, pair(baseline, "baseline-")...)
+	}
+	for _, p := range all {
+		newCluster(b, p.dir, p.build).start("v1", "v2", "v3", "s1", "s2", "s3", "gw-1", "gw-2", "gw-3")
+		p.ask(b) // the first proof loads the test keys
 	}
 	for b.Loop() {
-		compare(b, small, large)
+		compare(b, all)
 	}
 }
 
-// compare asks both networks in turn, so that other work on the machine hits
-// both alike.
-func compare(b *testing.B, small, large prepared) {
-	var fast, slow []timed
+// compare queries the networks in turn, so that other work on the machine hits all alike. The first
+// two are this build's small and large network.
+func compare(b *testing.B, all []prepared) {
+	results := make([][]timed, len(all))
 	for range queries {
-		fast, slow = append(fast, small.ask(b)), append(slow, large.ask(b))
+		for i, p := range all {
+			results[i] = append(results[i], p.ask(b))
+		}
 	}
-	fmt.Printf("\n%-34s %14s %14s\n", "median of "+fmt.Sprint(queries)+" questions", "half an hour", "302,400 rows")
-	fmt.Printf("%-34s %14d %14d\n", "rows behind the three gateways", small.First.Beats, large.First.Beats)
-	fmt.Printf("%-34s %14s %14s\n", "start, keys, past proven, question", small.Took.Round(time.Second), large.Took.Round(time.Second))
-	for _, phase := range []string{"register", "answer", "open", "total"} {
-		fmt.Printf("%-34s %11d ms %11d ms   (%d to %d, %d to %d)\n", phase, median(fast, phase), median(slow, phase),
-			least(fast, phase), most(fast, phase), least(slow, phase), most(slow, phase))
-		b.ReportMetric(float64(median(slow, phase))/float64(max(1, median(fast, phase))), phase+"-ratio")
+	for i, p := range all {
+		fmt.Printf("\n%s: %d rows, first result after %s, medians of %d\n", filepath.Base(filepath.Dir(p.dir)), p.First.Beats, p.Took.Round(time.Second), queries)
+		for _, phase := range []string{"register", "answer", "open", "total", "command"} {
+			fmt.Printf("%-10s %6d ms (%d to %d)\n", phase, median(results[i], phase), least(results[i], phase), most(results[i], phase))
+		}
 	}
-	if a, c := median(fast, "total"), median(slow, "total"); 2*c > 3*a {
-		b.Errorf("a question takes %d ms with 302,400 rows behind each gateway and %d ms with half an hour: not flat", c, a)
+	if a, c := median(results[0], "total"), median(results[1], "total"); 2*c > 3*a {
+		b.Errorf("a query takes %d ms with 302,400 rows behind each gateway and %d ms with half an hour: not flat", c, a)
 	}
 }
 
 // prepare runs a demo that keeps its cluster, unless an earlier run did.
-func prepare(b *testing.B, dir string, more ...string) prepared {
+func prepare(b *testing.B, build, dir string, more ...string) prepared {
 	b.Helper()
-	p := prepared{dir: filepath.Join(dir, "cluster")}
+	p := prepared{dir: filepath.Join(dir, "cluster"), build: build}
 	record := filepath.Join(dir, "prepared.json")
 	if text, err := os.ReadFile(record); err == nil {
 		kept := decode[prepared](b, string(text))
-		return prepared{p.dir, kept.First, kept.Took}
+		return prepared{p.dir, build, kept.First, kept.Took}
 	}
 	must.OK(b, errors.Join(os.RemoveAll(dir), os.MkdirAll(dir, 0o700)))
 	begun := time.Now()
-	out, errs, code := program.Run(preparationTime, binary, append([]string{"demo", "--keep", p.dir, "--stat", "variance", "--output", "json"}, more...)...)
+	out, errs, code := program.Run(preparationTime, build, append([]string{"demo", "--keep", p.dir, "--stat", "variance", "--output", "json"}, more...)...)
 	if code != 0 {
 		b.Fatalf("demo = %d\n%s", code, errs)
 	}
@@ -136,12 +146,17 @@ func listOf(patient int) []byte {
 	return list
 }
 
-// ask queries the same window as the demo's own query.
+// ask queries the same window as the demo's own query. It adds the phase "command", which is the life of the process.
 func (p prepared) ask(b *testing.B) timed {
 	b.Helper()
-	out, _ := succeeds(b, "query", "--config", filepath.Join(p.dir, "dr-a", "node.yaml"), "--stat", "variance", "--output", "json",
+	begun := time.Now()
+	out, errs, code := program.Run(preparationTime, p.build, "query", "--config", filepath.Join(p.dir, "dr-a", "node.yaml"), "--stat", "variance", "--output", "json",
 		"--from", p.First.Window.From.Format(time.RFC3339), "--to", p.First.Window.To.Format(time.RFC3339))
+	if code != 0 {
+		b.Fatalf("query = %d\n%s", code, errs)
+	}
 	a := decode[timed](b, out)
+	a.Timing["command"] = time.Since(begun).Milliseconds()
 	if a.Verification.Status != "verified" || a.Verification.Proofs != "full" || a.Beats != p.First.Beats {
 		b.Fatalf("answer = %+v, want %d beats, verified", a, p.First.Beats)
 	}
