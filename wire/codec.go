@@ -42,7 +42,7 @@ func (c codec) Unmarshal(data mem.BufferSlice, v any) error {
 	for i, frame := range data {
 		frames[i] = frame.ReadOnlyData()
 	}
-	message := bytes.Join(frames, nil) // unlike Materialize, it does not clear the memory first
+	message := bytes.Join(frames, nil) // gRPC's own method would clear the memory first
 	if field, kind, n := protowire.ConsumeTag(message); field == blobField && kind == protowire.BytesType {
 		if blob, size := protowire.ConsumeBytes(message[n:]); n+size == len(message) {
 			*part = pb.ItemPart{Blob: blob}
