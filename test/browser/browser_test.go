@@ -133,6 +133,15 @@ func (b *tab) do(what string, steps ...chromedp.Action[chromedp.Void]) {
 	}
 }
 
+// clickAndLoad clicks a link or a submit button and waits for the next page. Chromium renumbers the nodes of a page that is
+// still loading, so an earlier step could lose its element.
+func clickAndLoad(selector string) chromedp.Action[chromedp.Void] {
+	return chromedp.Func(func(ctx context.Context, t *chromedp.Target) error {
+		_, err := chromedp.WaitEvent(page.LoadEventFired, nil, chromedp.Click(selector))(ctx, t)
+		return err
+	})
+}
+
 // get runs an action that has a result.
 func get[T any](b *tab, what string, action chromedp.Action[T]) T {
 	b.Helper()
@@ -232,13 +241,13 @@ func TestDashboard(t *testing.T) {
 	if got, want := b.text(".say"), "Rhythm and variability of patient p-0002, over the period that you enter."; got != want {
 		t.Errorf("the question is spelled out as %q, want %q", got, want)
 	}
-	b.do("ask", chromedp.Click("form.two .btn"), chromedp.WaitVisible(".steps"))
+	b.do("ask", clickAndLoad("form.two .btn"), chromedp.WaitVisible(".steps"))
 	second := b.another()
 	second.open("/ask")
 	b.answered()
 	second.answered() // the other tab has followed, too
 	b.look("answered")
-	b.do("read", chromedp.Click(`.task a[href*="/answers/"]`), chromedp.WaitVisible(".figures"))
+	b.do("read", clickAndLoad(`.task a[href*="/answers/"]`), chromedp.WaitVisible(".figures"))
 	if got := b.text("main"); !strings.Contains(got, "Patient p-0002") || !strings.Contains(got, "/min") {
 		t.Errorf("the answer says:\n%s", got)
 	}
@@ -249,19 +258,19 @@ func TestDashboard(t *testing.T) {
 	b.printed("answer", 1)
 
 	// Repeat, and be reminded.
-	b.do("ask again", chromedp.Click(`.tools form .btn`), chromedp.WaitVisible(".steps"))
+	b.do("ask again", clickAndLoad(`.tools form .btn`), chromedp.WaitVisible(".steps"))
 	b.answered()
 	b.open("/answers")
 	if got := b.text("tbody tr:first-child"); !strings.Contains(got, "p-0002, 2 h") || !regexp.MustCompile("as before|up from|down from").MatchString(got) {
 		t.Errorf("the repeated question is listed as:\n%s", got)
 	}
-	b.do("remind", chromedp.Click(`tbody tr:first-child button[aria-pressed=false]`), chromedp.WaitVisible(`tbody tr:first-child button[aria-pressed=true]`))
+	b.do("remind", clickAndLoad(`tbody tr:first-child button[aria-pressed=false]`), chromedp.WaitVisible(`tbody tr:first-child button[aria-pressed=true]`))
 	b.look("answers")
 	// The earlier hour is queried second, and the later hour must still be compared with it.
 	for _, hour := range [][2]string{{"an hour ago", "now"}, {"2 hours ago", "an hour ago"}} {
 		b.open("/ask?whom=patient+p-0002")
 		b.do("ask about an hour", chromedp.Click(`#other`), chromedp.SendKeys(`input[name=from]`, hour[0]),
-			chromedp.SendKeys(`input[name=to]`, hour[1]), chromedp.Click("form.two .btn"), chromedp.WaitVisible(".steps"))
+			chromedp.SendKeys(`input[name=to]`, hour[1]), clickAndLoad("form.two .btn"), chromedp.WaitVisible(".steps"))
 		b.answered()
 	}
 	b.open("/answers")
@@ -280,9 +289,9 @@ func TestDashboard(t *testing.T) {
 
 	// The hourly profile is one query, and its result is stored like any other.
 	b.open("/ask?whom=patient+p-0002")
-	b.do("choose the day", chromedp.Click(`input[value="profile"]`), chromedp.Click("form.two .btn"), chromedp.WaitVisible(".steps"))
+	b.do("choose the day", chromedp.Click(`input[value="profile"]`), clickAndLoad("form.two .btn"), chromedp.WaitVisible(".steps"))
 	b.answered()
-	b.do("read", chromedp.Click(`.task a[href*="/answers/"]`), chromedp.WaitVisible(".hours"))
+	b.do("read", clickAndLoad(`.task a[href*="/answers/"]`), chromedp.WaitVisible(".hours"))
 	if got := b.text(".figures"); !strings.Contains(got, "Irregular rhythm") || !strings.Contains(got, "Slowest hour") {
 		t.Errorf("the day by the hour:\n%s", got)
 	}
@@ -301,7 +310,7 @@ func TestDashboard(t *testing.T) {
 	// The page explains an invalid query and keeps the input.
 	b.open("/ask")
 	b.do("mistype", chromedp.Click(`#other`), chromedp.SendKeys(`input[name=from]`, `<script>alert(1)</script>`),
-		chromedp.Click("form.two .btn"), chromedp.WaitVisible("[role=alert]"))
+		clickAndLoad("form.two .btn"), chromedp.WaitVisible("[role=alert]"))
 	if got := b.text("[role=alert]"); !strings.Contains(got, "<script>alert(1)</script>: must be a time or how long ago") {
 		t.Errorf("a wrong time is refused with %q", got)
 	}
@@ -324,7 +333,7 @@ func TestLostConnection(t *testing.T) {
 	b := launch(t, strings.Split(entrance, "/")[2])
 	b.do("enter", chromedp.Navigate(entrance), chromedp.WaitVisible("h1"))
 	b.open("/ask?whom=patient+p-0002")
-	b.do("ask about one patient", chromedp.Click("form.two .btn"), chromedp.WaitVisible(".steps"))
+	b.do("ask about one patient", clickAndLoad("form.two .btn"), chromedp.WaitVisible(".steps"))
 	offline := func(is bool) {
 		// Chromium 148 requires "offline" beside the rules; later versions read it in each rule.
 		emulate := cdp.Command[map[string]any, network.EmulateNetworkConditionsByRuleResult]{Method: network.CommandEmulateNetworkConditionsByRule}

@@ -34,8 +34,8 @@ func TestArtefactAndAF(t *testing.T) {
 	b.shows(".calm", "Steiner.*AF burden .* 3 episodes, longest 3 h")
 
 	const pressed = ` button[aria-pressed=true]`
-	b.do("mark the VT", chromedp.Click(".who a"), chromedp.SendKeys(".pane.open textarea", "brushing her teeth"),
-		chromedp.Click(".pane.open button[value=artefact]"), chromedp.WaitVisible(".pane:target"+pressed))
+	b.do("mark the VT", clickAndLoad(".who a"), chromedp.SendKeys(".pane.open textarea", "brushing her teeth"),
+		clickAndLoad(".pane.open button[value=artefact]"), chromedp.WaitVisible(".pane:target"+pressed))
 	b.shows("section.finding", "^Suspected AF.*Marked as artefact.*by dr-a.*VT.*brushing her teeth")
 	b.look("artefact")
 	b.printed("artefact", 4)
@@ -46,12 +46,12 @@ func TestArtefactAndAF(t *testing.T) {
 
 	b.open("/patients/p-0002")
 	b.shows(".pane.open h3", "Suspected AF")
-	b.do("undo", chromedp.Click(".tabs li:last-child a"), chromedp.Click(".pane:target"+pressed), chromedp.WaitVisible(".history li:nth-child(2)"))
+	b.do("undo", chromedp.Click(".tabs li:last-child a"), clickAndLoad(".pane:target"+pressed), chromedp.WaitVisible(".history li:nth-child(2)"))
 	b.open("/")
 	b.shows(".who", "Huber.*VT")
 
 	b.open("/patients/p-0001")
-	b.do("mark an event without a strip", chromedp.Click(".readings summary"), chromedp.Click(".readings .read:nth-of-type(2) button[value=artefact]"),
+	b.do("mark an event without a strip", chromedp.Click(".readings summary"), clickAndLoad(".readings .read:nth-of-type(2) button[value=artefact]"),
 		chromedp.WaitVisible(".read:target"+pressed))
 	b.shows(".history", "artefact.*Non-sustained VT")
 }

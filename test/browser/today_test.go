@@ -100,7 +100,7 @@ func TestDemo(t *testing.T) {
 		t.Errorf("the demonstration opens on\n%s", got)
 	}
 	b.look("demo")
-	b.do("open the first patient", chromedp.Click(".who a"), chromedp.WaitVisible(".events"))
+	b.do("open the first patient", clickAndLoad(".who a"), chromedp.WaitVisible(".events"))
 	b.look("demo-patient")
 	b.printed("demo-patient", 4)
 }
@@ -121,7 +121,7 @@ func TestToday(t *testing.T) {
 	}
 	b.look("today")
 	b.printed("today", 1)
-	b.do("open the first patient", chromedp.Click(".who a"), chromedp.WaitVisible(".events"))
+	b.do("open the first patient", clickAndLoad(".who a"), chromedp.WaitVisible(".events"))
 	if got := get(b, "title", chromedp.Title()); strings.Contains(got, "Huber") {
 		t.Errorf("the browser keeps the name of a patient: %q", got)
 	}
@@ -132,9 +132,9 @@ func TestToday(t *testing.T) {
 	b.toScale(20, 10, 10, 10)
 	const note = `<b>Holter</b> & "ECG" on Monday`
 	const pauses, irregular = `.together[data-finding=pauses] `, `[data-finding=irregular] `
-	b.do("read the findings", chromedp.SendKeys(pauses+`textarea`, note), chromedp.Click(pauses+`button[value=confirmed]`), chromedp.WaitVisible(pauses+`button[aria-pressed=true]`),
+	b.do("read the findings", chromedp.SendKeys(pauses+`textarea`, note), clickAndLoad(pauses+`button[value=confirmed]`), chromedp.WaitVisible(pauses+`button[aria-pressed=true]`),
 		chromedp.Click(`.kind:nth-of-type(2) li a`), chromedp.WaitVisible(irregular), chromedp.WaitNotVisible(pauses),
-		chromedp.Click(irregular+`button[value="not so"]`), chromedp.WaitVisible(irregular+`button[aria-pressed=true]`))
+		clickAndLoad(irregular+`button[value="not so"]`), chromedp.WaitVisible(irregular+`button[aria-pressed=true]`))
 	if got := get(b, "read the note", chromedp.Evaluate[string](`document.querySelector("`+pauses+`textarea").value`)); got != note {
 		t.Errorf("the note is %q, want %q", got, note)
 	}
@@ -167,7 +167,7 @@ func TestHolterReport(t *testing.T) {
 		t.Errorf("the first patient:\n%s", got)
 	}
 	report := get(b, "save the report", chromedp.Evaluate[string](`fetch(document.querySelector('a[href$="report.html"]').href).then(r => r.text())`, chromedp.EvalAwaitPromise))
-	b.do("open the first patient", chromedp.Click(".who a"), chromedp.WaitVisible(".pane.open .gain"))
+	b.do("open the first patient", clickAndLoad(".who a"), chromedp.WaitVisible(".pane.open .gain"))
 	if got := b.text(".pane.open h3"); !strings.Contains(got, "ventricular fibrillation") {
 		t.Errorf("the first strip is %q", got)
 	}
