@@ -10,6 +10,7 @@ import (
 	"sync"
 	"testing"
 
+	"statnet/chain/internal/ledgertest"
 	"statnet/test/fsmtest"
 	"statnet/test/must"
 	"statnet/test/testkit"
@@ -31,6 +32,22 @@ func TestStorm(t *testing.T) {
 	h.checkAcked()
 	if len(h.acked) <= 30*rounds {
 		t.Errorf("only %d acknowledgements in %d rounds", len(h.acked)-1, rounds)
+	}
+}
+
+// TestRestartsAfterACut takes a path that TestStorm takes only by chance: a state snapshot is due,
+// and the newest leaf is one that [looseState] passes on to the real state machine.
+func TestRestartsAfterACut(t *testing.T) {
+	t.Parallel()
+	h := newHarness(t, stormCluster, looseState)
+	for day := range uint64(2) {
+		h.start()
+		h.cosigned(h.write("v1", day) + 1)
+		h.stopAll()
+		h.with("v1", func(n *Node) {
+			n.replica.SaveStateAt = 0
+			ledgertest.Extend(t, n.replica.Ledger)
+		})
 	}
 }
 

@@ -32,7 +32,7 @@ func (l *Ledger) stateFile() string { return strings.TrimSuffix(l.Path, ".db") +
 // the next start.
 func (l *Ledger) saveState(tx *bolt.Tx) error {
 	size := l.Tree.Size()
-	if size < l.SaveStateAt || l.State.Size() != size {
+	if size < l.SaveStateAt || l.State.Size() != size || l.State.IsReplay() {
 		return nil
 	}
 	state, err := l.State.Snapshot()
