@@ -16,6 +16,7 @@ import (
 type proving struct {
 	compiled *compiled
 	domain   fft.Domain
+	divider  divider
 
 	alpha       bn254.G1Affine
 	beta, delta bn254.G2Affine
@@ -50,6 +51,7 @@ func newProving(c *compiled, pk *groth16.ProvingKey) (*proving, error) {
 	if size := ecc.NextPowerOfTwo(uint64(c.r1cs.GetNbConstraints())); pk.Domain.Cardinality != size || uint64(len(pk.G1.Z)) != size-1 {
 		return nil, fmt.Errorf("the key does not have the points of %d constraints: %w", c.r1cs.GetNbConstraints(), ErrKeys)
 	}
+	p.divider = newDivider(&p.domain)
 	p.a, p.b, p.c = msm.NewBasis(pk.G1.A), msm.NewBasis(pk.G2.B), msm.NewBasis(slices.Concat(pk.G1.K, pk.G1.Z))
 	for _, key := range pk.CommitmentKeys {
 		p.commitments = append(p.commitments, commitmentKey{msm.NewBasis(key.Basis), msm.NewBasis(key.BasisExpSigma)})
