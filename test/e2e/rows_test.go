@@ -53,9 +53,9 @@ type prepared struct {
 //
 // Committing the large past takes 1,008 epoch proofs per gateway, a quarter of an
 // hour of CPU in all. It is kept in $STATNET_BENCH_DIR, if that is set, so that a second
-// run only queries; stored networks are good for a week, after which a ledger takes no
-// more heartbeats of that age. If $STATNET_BENCH_BASELINE names another binary, that one gets two
-// networks with the same data.
+// run only queries; the policy's limit on repeated queries refuses a third. Stored networks are good
+// for a week, after which a ledger takes no more heartbeats of that age. If $STATNET_BENCH_BASELINE
+// names another binary, that one gets two networks with the same data.
 func BenchmarkRows(b *testing.B) {
 	level.SkipUnlessLong(b, "ten minutes of proofs")
 	dir := os.Getenv("STATNET_BENCH_DIR")
