@@ -46,6 +46,11 @@ type pendingDivision struct {
 func (c *compiled) solve(inputs fr.Vector, size int, hints map[solver.HintID]nativeHint) (*solution, error) {
 	s := &wireSolver{circuit: c, hints: hints, solved: make([]bool, c.wires())}
 	s.solution = solution{make(fr.Vector, c.wires()), make(fr.Vector, size), make(fr.Vector, size), make(fr.Vector, size)}
+	widest := 0
+	for _, level := range c.r1cs.Levels {
+		widest = max(widest, len(level))
+	}
+	s.divisions, s.divisors = make([]pendingDivision, 0, widest), make(fr.Vector, 0, widest)
 	s.wires[0].SetOne()
 	for i := range 1 + copy(s.wires[1:], inputs) {
 		s.solved[i] = true

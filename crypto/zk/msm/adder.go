@@ -5,14 +5,18 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+
+	"github.com/consensys/gnark-crypto/ecc/bn254/fp"
 )
 
 // adder computes many sums of points. Each sum occupies a lane of a batch, and each step adds one more term to every lane.
 // An adder belongs to one goroutine.
 type adder struct {
 	batchAdder
-	sorted  []term // buffers that are kept from call to call
-	addends []addend
+	sorted        []term // buffers that are kept from call to call
+	addends       []addend
+	runs, ordered []run
+	buckets       []fp.Element
 }
 
 // addend assigns a term to a sum.
@@ -31,7 +35,13 @@ func (a *adder) collect(sum int, t term) { a.addends = append(a.addends, addend{
 
 // sumCollected returns n sums of points of src, with the terms that were collected since its last call.
 func (a *adder) sumCollected(src list, n int) list {
-	runs := make([]run, n)
+	return a.sumCollectedInto(newList(src.degree, n), src)
+}
+
+// sumCollectedInto is like sumCollected, but overwrites and returns out.
+func (a *adder) sumCollectedInto(out, src list) list {
+	runs := resize(&a.runs, out.len())
+	clear(runs)
 	for _, t := range a.addends {
 		runs[t.sum].size++
 	}
@@ -40,40 +50,57 @@ func (a *adder) sumCollected(src list, n int) list {
 		end += runs[i].size
 		runs[i].sum, runs[i].start = int32(i), end
 	}
-	a.sorted = slices.Grow(a.sorted[:0], len(a.addends))[:len(a.addends)]
+	sorted := resize(&a.sorted, len(a.addends))
 	for _, t := range a.addends {
 		runs[t.sum].start--
-		a.sorted[runs[t.sum].start] = t.term
+		sorted[runs[t.sum].start] = t.term
 	}
 	a.addends = a.addends[:0]
-	return a.sumRuns(src, a.sorted, runs)
+	a.sumRuns(out, src, sorted, runs)
+	return out
 }
 
-// sumRuns returns the sum of each run of terms. It overwrites runs.
-func (a *adder) sumRuns(src list, terms []term, runs []run) list {
-	// A run that outlasts the others would pay an inversion for each addition, so it is summed in pieces.
+// resize gives a buffer n elements of any value, and returns it.
+func resize[E any](buffer *[]E, n int) []E {
+	*buffer = slices.Grow((*buffer)[:0], n)[:n]
+	return *buffer
+}
+
+// sumRuns stores the sum of each run of terms in out. It overwrites runs.
+func (a *adder) sumRuns(out, src list, terms []term, runs []run) {
 	longest := int32(max(4, len(terms)/maxLanes))
-	if !slices.ContainsFunc(runs, func(r run) bool { return r.size > longest }) {
-		return a.sumShortRuns(src, terms, runs, longest)
-	}
-	var pieces []run
+	short := runs[:0]
+	var long, pieces []run
 	var partials []term
-	for i, r := range runs {
-		first := int32(len(pieces))
-		for ; r.size > 0; r.start, r.size = r.start+longest, r.size-longest {
-			partials = append(partials, newTerm(len(pieces), 0))
-			pieces = append(pieces, run{int32(len(pieces)), r.start, min(r.size, longest)})
+	for _, r := range runs {
+		switch {
+		case r.size == 0:
+			clear(out.at(int(r.sum)))
+		case r.size == 1 && terms[r.start]&1 == 0:
+			copy(out.at(int(r.sum)), src.at(int(terms[r.start]/2)))
+		case r.size <= longest:
+			short = append(short, r)
+		default: // a run that outlasts the others would pay an inversion for each addition, so it is summed in pieces
+			first := int32(len(pieces))
+			for ; r.size > 0; r.start, r.size = r.start+longest, r.size-longest {
+				partials = append(partials, newTerm(len(pieces), 0))
+				pieces = append(pieces, run{int32(len(pieces)), r.start, min(r.size, longest)})
+			}
+			long = append(long, run{r.sum, first, int32(len(pieces)) - first})
 		}
-		runs[i].start, runs[i].size = first, int32(len(pieces))-first
 	}
-	return a.sumRuns(a.sumShortRuns(src, terms, pieces, longest), partials, runs)
+	a.sumShortRuns(out, src, terms, short, longest)
+	if len(long) > 0 {
+		sums := newList(src.degree, len(pieces))
+		a.sumShortRuns(sums, src, terms, pieces, longest)
+		a.sumRuns(out, sums, partials, long)
+	}
 }
 
 // sumShortRuns fills each batch with runs of nearly equal size, the longest first, so that the busy lanes are always the first ones.
-func (a *adder) sumShortRuns(src list, terms []term, runs []run, longest int32) list {
-	out := newList(src.degree, len(runs))
+func (a *adder) sumShortRuns(out, src list, terms []term, runs []run, longest int32) {
 	var step [maxLanes]term
-	for lanes := range slices.Chunk(longestFirst(runs, longest), maxLanes) {
+	for lanes := range slices.Chunk(a.longestFirst(runs, longest), maxLanes) {
 		for k := int32(0); len(lanes) > 0; k++ {
 			for j, r := range lanes {
 				step[j] = terms[r.start+k]
@@ -90,11 +117,10 @@ func (a *adder) sumShortRuns(src list, terms []term, runs []run, longest int32) 
 			}
 		}
 	}
-	return out
 }
 
-// longestFirst returns the runs that are not empty, by a counting sort.
-func longestFirst(runs []run, longest int32) []run {
+// longestFirst orders runs by a counting sort.
+func (a *adder) longestFirst(runs []run, longest int32) []run {
 	next := make([]int32, longest+2) // becomes the position of the next run of size longest-i
 	for _, r := range runs {
 		next[longest-r.size+1]++
@@ -102,12 +128,10 @@ func longestFirst(runs []run, longest int32) []run {
 	for i := range longest {
 		next[i+1] += next[i]
 	}
-	sorted := make([]run, next[longest])
+	sorted := resize(&a.ordered, len(runs))
 	for _, r := range runs {
-		if r.size > 0 {
-			sorted[next[longest-r.size]] = r
-			next[longest-r.size]++
-		}
+		sorted[next[longest-r.size]] = r
+		next[longest-r.size]++
 	}
 	return sorted
 }

@@ -83,7 +83,7 @@ func (b *Basis[P]) mergeEqualScalars(scalars []fr.Element) (list, []scalar) {
 }
 
 // fillBuckets returns 2^(c-1) buckets for each window in [from, to). Bucket k is the sum of the points whose digit is k+1,
-// and of the negatives of those whose digit is -(k+1).
+// and of the negatives of those whose digit is -(k+1). The next call overwrites them.
 func (a *adder) fillBuckets(points list, scalars []scalar, c, from, to int) list {
 	a.addends = slices.Grow(a.addends, (to-from)*len(scalars))
 	for w := from; w < to; w++ {
@@ -93,7 +93,7 @@ func (a *adder) fillBuckets(points list, scalars []scalar, c, from, to int) list
 			}
 		}
 	}
-	return a.sumCollected(points, (to-from)<<(c-1))
+	return a.sumCollectedInto(list{points.degree, resize(&a.buckets, 2*points.degree*(to-from)<<(c-1))}, points)
 }
 
 // sumByBit returns c sums for each window, of which sum b has the buckets whose digit has bit b. It takes two additions per
