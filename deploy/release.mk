@@ -1,4 +1,4 @@
-# Archives, Debian packages, container images, releases and installation. The Makefile includes this file, and defines GO, VERSION, LDFLAGS and need.
+# Archives, Debian packages, container images, releases and installation. The Makefile includes this file, and defines GO, VERSION, LDFLAGS and NEED.
 # The rules need the GNU forms of tar, install and touch.
 
 PLATFORMS = linux-armv6 linux-armv7 linux-arm64 linux-amd64 windows-amd64 darwin-arm64 darwin-amd64
@@ -60,7 +60,7 @@ release-check:
 # lintian checks the last release that was built, and builds one if there is none.
 lintian:
 	test -f dist/release/SHA256SUMS || $(MAKE) release
-	@$(call need,lintian,lintian)
+	@$(NEED) lintian
 	lintian --allow-root --fail-on error,warning dist/release/*.deb
 
 # govulncheck fetches the Go vulnerability database.
@@ -97,7 +97,7 @@ $(TARBALLS): archive-%: folder-%
 
 # A zip file stores local times. -X omits owners and access times.
 $(ZIPS): archive-%: folder-%
-	@$(call need,zip,zip)
+	@$(NEED) zip
 	cd $(WORK) && TZ=UTC zip -q -X archive-$*.zip $(members)
 	mv $(WORK)/archive-$*.zip $(OUT)/$(name).zip
 	rm -r $(WORK)/$(name)

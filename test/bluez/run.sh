@@ -83,8 +83,7 @@ add_tests() {
 	archive "$root"
 }
 
-hash qemu-system-x86_64 cpio depmod xz zstd 2>/dev/null ||
-	{ apt-get update -qq && apt-get -o DPkg::Lock::Timeout=600 install -y -qq --no-install-recommends qemu-system-x86 cpio kmod xz-utils zstd >/dev/null; }
+test/need.sh qemu-system-x86_64=qemu-system-x86 cpio depmod=kmod xz=xz-utils zstd
 [ "$image/root.cpio" -nt test/bluez/run.sh ] || build_image
 cp "$image/root.cpio" "$tmp/initramfs"
 CGO_ENABLED=0 GOOS=linux GOARCH=amd64 add_tests "$@" >>"$tmp/initramfs"

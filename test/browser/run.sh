@@ -4,8 +4,9 @@ set -euo pipefail
 cd "$(dirname "$0")/../.."
 axe=4.10.3 # rules of accessibility, https://github.com/dequelabs/axe-core, MPL 2.0
 cache="${XDG_CACHE_HOME:-$HOME/.cache}/statnet/axe-$axe"
-command -v chromium >/dev/null || { apt-get update -qq && apt-get -o DPkg::Lock::Timeout=600 install -y -qq --no-install-recommends chromium fonts-liberation >/dev/null; }
+test/need.sh chromium=chromium,fonts-liberation
 if [ -z "${SCREENSHOT:-}" ] && [ ! -s "$cache/axe.min.js" ]; then
+	test/need.sh npm
 	mkdir -p "$cache"
 	npm pack --silent --pack-destination "$cache" "axe-core@$axe" >/dev/null
 	tar -xzf "$cache/axe-core-$axe.tgz" -C "$cache" --strip-components=1 package/axe.min.js

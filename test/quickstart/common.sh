@@ -8,7 +8,7 @@ if [ $$ != 1 ]; then # all that follows ends with process 1 of its namespace
 		[ "${CI:-}" != true ] || [ "$UID" != 0 ]
 		exit
 	fi
-	hash systemctl sudo ip pgrep jq 2> /dev/null || { apt-get update -qq && apt-get -o DPkg::Lock::Timeout=600 install -y -qq systemd sudo iproute2 procps jq > /dev/null; }
+	"$(dirname "${BASH_SOURCE[0]}")/../need.sh" systemctl=systemd dbus-daemon=dbus sudo ip=iproute2 pgrep=procps jq
 	base=$(mktemp -d) cgroup=$(mktemp -d "$groups$(sed -n 's/^0:://p' /proc/self/cgroup)/statnet-XXXXXX")
 	trap 'rmdir "$base"; find "$cgroup" -depth -type d -delete' EXIT
 	base=$base cgroup=$cgroup unshare --mount --net --pid --fork --kill-child --mount-proc "$0" "$@"

@@ -37,6 +37,8 @@ func TestDependenciesAreCompiledOnce(t *testing.T) {
 			testkit.Write(t, "Makefile", makefile)
 			must.OK(t, os.Mkdir("deploy", 0o700))
 			testkit.Write(t, "deploy/release.mk", packaging)
+			must.OK(t, os.Mkdir("test", 0o700))
+			must.OK(t, os.WriteFile("test/need.sh", []byte("#!/bin/sh\n"), 0o700))
 			must.OK(t, os.WriteFile("go", []byte(recordingGo), 0o700))
 			t.Setenv("PATH", dir+string(os.PathListSeparator)+os.Getenv("PATH"))
 			t.Setenv("GO", "go")

@@ -7,8 +7,7 @@ trap "exit 130" INT TERM # which process 1 would ignore
 cd "$(dirname "$0")/../.."
 
 if [ $$ != 1 ]; then # all that follows ends with process 1 of its namespace
-	hash wine x86_64-w64-mingw32-gcc ip curl 2> /dev/null ||
-		{ apt-get update -qq && apt-get -o DPkg::Lock::Timeout=600 install -y -qq --no-install-recommends wine wine64 gcc-mingw-w64-x86-64-win32 iproute2 curl > /dev/null; }
+	test/need.sh wine=wine,wine64 x86_64-w64-mingw32-gcc=gcc-mingw-w64-x86-64-win32 ip=iproute2 curl
 	base=$(mktemp -d)
 	trap 'rm -rf "$base"' EXIT
 	export CGO_ENABLED=0
