@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"statnet/internal/cli"
+	"statnet/test/testkit"
 )
 
 // spikes returns 20 s of a crude ECG at 250 Hz as positive counts, one row for each sample.
@@ -23,9 +24,7 @@ func spikes(row func(count int) string) string {
 // splitByShell returns the words that a POSIX shell makes of a command line.
 func splitByShell(t *testing.T, line string) []string {
 	t.Helper()
-	if _, err := exec.LookPath("sh"); err != nil {
-		t.Skip("no POSIX shell")
-	}
+	testkit.NeedProgram(t, "sh")
 	out, err := exec.CommandContext(t.Context(), "sh", "-c", `printf '%s\0' `+line).Output()
 	if err != nil {
 		t.Fatalf("%s: %v", line, err)

@@ -31,9 +31,6 @@ func TestATokenReachesTheIssuer(t *testing.T) {
 	o := startOffice(t)
 	elsewhere := testkit.Copy(t, filepath.Join(o.Dir, "op-1"))
 	must.OK(t, os.RemoveAll(filepath.Join(elsewhere, "data")))
-	for _, name := range []string{"node.key", "record.key"} {
-		must.OK(t, os.Chmod(filepath.Join(elsewhere, name), 0o600))
-	}
 	token, said, err := statnet(t, "", "token", "create", "--id", "gw-9", "--patients", "p-0012,p-0011", "--config", filepath.Join(elsewhere, "node.yaml"))
 	if err != nil || strings.Contains(said, "no issuer answers") {
 		t.Fatalf("token create: %v, said %q", err, said)

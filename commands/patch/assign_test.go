@@ -7,7 +7,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -118,9 +117,7 @@ func TestSyntheticNeverReplacesRealRecordings(t *testing.T) {
 // TestAssignReachesTheRunningGateway runs a gateway that reaches no verifier, so cluster.yaml is its
 // last known policy. The waiting patch never starts a radio.
 func TestAssignReachesTheRunningGateway(t *testing.T) {
-	if runtime.GOOS != "linux" {
-		t.Skip("the control socket needs Linux")
-	}
+	testkit.NeedLinux(t, "the control socket")
 	const strap = " c0:00:00:00:00:01 --unencrypted --profile polar-pmd"
 	t.Setenv("STATNET_LOG_LEVEL", "error")
 	file := gatewayFile(t, "patches: []")

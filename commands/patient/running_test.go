@@ -42,6 +42,7 @@ func readFolder(t *testing.T, dir string) map[string]string {
 // serve runs gw-1 until the test ends, and returns when its control socket answers.
 func serve(t *testing.T, w *provision.Written) {
 	t.Helper()
+	testkit.NeedLinux(t, "the control socket")
 	cmd := &cobra.Command{Use: "gateway", RunE: func(cmd *cobra.Command, _ []string) error { // without the limits that the real one puts on its process
 		n, _, err := node.Start(cmd.Context(), cmd.Flags(), config.RoleGateway)
 		if err != nil {

@@ -48,7 +48,7 @@ func letIn(t *testing.T, l *fsmtest.Ledger, signer string, j *wire.JoinRequest, 
 
 func officerKey(t *testing.T, path string) string {
 	t.Helper()
-	file := filepath.Join(t.TempDir(), "dpo.key")
+	file := filepath.Join(testkit.PrivateDir(t), "dpo.key")
 	seed := sha256.Sum256([]byte("statnet test key " + path)) // as fsmtest.Signer derives it
 	must.OK(t, pki.WriteKey(file, ed25519.NewKeyFromSeed(seed[:])))
 	return file

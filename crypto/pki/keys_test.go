@@ -133,7 +133,7 @@ func TestKeyFilesThatAreRefused(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			file := testkit.Write(t, filepath.Join(t.TempDir(), "k"), tt.data)
+			file := testkit.Write(t, filepath.Join(testkit.PrivateDir(t), "k"), tt.data)
 			if _, err := LoadKey(file); err == nil {
 				t.Error("LoadKey accepts it")
 			}
@@ -181,7 +181,7 @@ func TestSecretsDoNotPrint(t *testing.T) {
 // provision writes a node's three files as `init` does.
 func provision(t *testing.T, ca *CA, id Identity, at time.Time) (cert, key, root string) {
 	t.Helper()
-	dir := t.TempDir()
+	dir := testkit.PrivateDir(t)
 	cert, key, root = filepath.Join(dir, "node.pem"), filepath.Join(dir, "node.key"), filepath.Join(dir, "root.pem")
 	k := tlsKey(t)
 	chain := mint{ca: ca, at: at, key: k}.chain(t, id)
@@ -222,7 +222,7 @@ func TestLoadCredentials(t *testing.T) {
 }
 
 func TestAuthorityComesBackFromItsFiles(t *testing.T) {
-	dir := t.TempDir()
+	dir := testkit.PrivateDir(t)
 	certFile, keyFile := filepath.Join(dir, "root.pem"), filepath.Join(dir, "root.key")
 	first := newTestCA(t, cluster)
 	must.OK(t, first.WriteRoot(certFile, keyFile))
@@ -273,7 +273,7 @@ func TestNoKeyWhereOthersWrite(t *testing.T) {
 	if runtime.GOOS == "windows" {
 		t.Skip("no permission bits on Windows")
 	}
-	dir := t.TempDir()
+	dir := testkit.PrivateDir(t)
 	must.OK(t, os.Chmod(dir, 0o777))
 	var mode *ModeError
 	if err := recordKey(t).WriteFile(filepath.Join(dir, "k.key")); !errors.As(err, &mode) {

@@ -69,7 +69,7 @@ func TestReplacedCertificateIsUsedByTheNextConnection(t *testing.T) {
 
 func TestNewestCertificate(t *testing.T) {
 	ca := newTestCA(t, cluster)
-	dir, key := t.TempDir(), tlsKey(t)
+	dir, key := testkit.PrivateDir(t), tlsKey(t)
 	write := func(name string, from time.Time, k crypto.Signer) string {
 		return testkit.Write(t, filepath.Join(dir, name), mint{ca: ca, at: from, key: k}.chain(t, gw1))
 	}

@@ -38,9 +38,7 @@ func TestKeysCrossMachines(t *testing.T) {
 	}
 	for arch, emulator := range emulators {
 		t.Run(arch, func(t *testing.T) {
-			if _, err := exec.LookPath(emulator); err != nil {
-				t.Skip(err)
-			}
+			testkit.NeedProgram(t, emulator)
 			binary := filepath.Join(t.TempDir(), "zk.test")
 			build := exec.CommandContext(t.Context(), "go", "test", "-c", "-o", binary)
 			build.Env = append(os.Environ(), "CGO_ENABLED=0", "GOARCH="+arch, "GOARM=6")

@@ -41,11 +41,11 @@ func needNamespaces(t *testing.T) {
 	if _, ok := machines[runtime.GOARCH]; !ok || os.Getuid() != 0 {
 		t.Skip("needs root on amd64 or arm64")
 	}
+	testkit.NeedProgram(t, "unshare")
+	testkit.NeedProgram(t, "ip")
 	out, err := exec.Command("unshare", "--net", "--pid", "--fork", "--mount-proc", "ip", "link", "set", "lo", "up").CombinedOutput()
-	if err != nil && os.Getenv("CI") == "true" {
-		t.Fatalf("namespaces: %v: %s", err, out)
-	} else if err != nil {
-		t.Skipf("namespaces cannot be used here: %v: %s", err, out)
+	if err != nil {
+		testkit.Unavailable(t, "namespaces cannot be used here: %v: %s", err, out)
 	}
 }
 

@@ -162,7 +162,7 @@ func TestEveryRunKeepsItsLaws(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			seeds := uint64(10)
 			if testing.Short() {
-				seeds = 3 // make test32 runs all
+				seeds = 3
 			}
 			for seed := range seeds {
 				runLaws(t, &p, seed)

@@ -73,7 +73,7 @@ func TestWorkbooksAreRead(t *testing.T) {
 }
 
 func TestWorkbookDates(t *testing.T) {
-	want := time.Date(2026, 3, 12, 23, 59, 30, 0, time.UTC)
+	want := time.Date(2026, 3, 12, 23, 59, 30, 0, time.Local) // the dates of a workbook have no zone
 	for properties, day := range map[string]float64{"": 46093, `<workbookPr date1904="true"/>`: 44631} {
 		rows, ms := `<row><c t="s"><v>0</v></c><c t="s"><v>1</v></c></row>`, 86_370_000-restingRR[0]
 		for _, rr := range restingRR {

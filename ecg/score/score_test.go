@@ -114,17 +114,14 @@ func detect(t *testing.T, record string) []byte {
 }
 
 // The reference script and this package print the same bytes. The script comes
-// with the shared data, beside them; without it or python3 the test is skipped.
+// with the full collection of ECG records.
 func TestEqualsReferenceScript(t *testing.T) {
 	if testing.Short() {
 		t.Skip("scores every record with two programs")
 	}
 	data := ecgtest.Dir(t)
-	script := filepath.Join(data, "..", "..", "tools", "score.py")
-	python, err := exec.LookPath("python3")
-	if _, e := os.Stat(script); err != nil || e != nil {
-		t.Skip("needs python3 and the reference script")
-	}
+	script := ecgtest.File(t, "..", "tools", "score.py")
+	python := testkit.NeedProgram(t, "python3")
 	refDir := filepath.Join(data, "mitdb")
 	detDir := writeDetections(t, refDir, "232")
 	recs, missing, err := Dir(refDir, detDir, nil, Default())

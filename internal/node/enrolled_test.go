@@ -42,7 +42,7 @@ func TestAnUnlistedNode(t *testing.T) {
 			f := read(t, w, tt.id)
 			other, err := pki.GenerateKey(f.Node.Path())
 			must.OK(t, err)
-			f.Node.Keys.RecordKeyFile = filepath.Join(t.TempDir(), "record.key")
+			f.Node.Keys.RecordKeyFile = filepath.Join(testkit.PrivateDir(t), "record.key")
 			must.OK(t, other.WriteFile(f.Node.Keys.RecordKeyFile))
 			var missing *node.NotListedError
 			if _, err := f.Open(t, nil); !errors.As(err, &missing) || !bytes.Equal(missing.Key, other.Public()) {

@@ -12,7 +12,7 @@ import (
 	"statnet/test/must"
 )
 
-var tenOClock = time.Date(2026, 11, 23, 10, 0, 0, 0, time.Local)
+var tenOClock = time.Date(2026, 11, 23, 10, 0, 0, 0, time.UTC)
 
 func missingPart(patient, gateway, reason string, from, to time.Duration) MissingPart {
 	return MissingPart{Patient: patient, Gateway: gateway, Reason: reason, From: tenOClock.Add(from), To: tenOClock.Add(to)}

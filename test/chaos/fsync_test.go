@@ -18,17 +18,14 @@ import (
 	"statnet/test/testkit"
 )
 
-// needStrace skips where system calls cannot be watched.
+// needStrace ends the test where system calls cannot be watched.
 func needStrace(t *testing.T) {
 	t.Helper()
+	testkit.NeedProgram(t, "strace")
 	out, err := exec.Command("strace", "-f", "-o", filepath.Join(t.TempDir(), "trace"), "-e", "trace=fsync", "true").CombinedOutput()
-	if err == nil {
-		return
+	if err != nil {
+		testkit.Unavailable(t, "strace cannot be used here: %v: %s", err, out)
 	}
-	if os.Getenv("CI") == "true" && !errors.Is(err, exec.ErrNotFound) && os.Getuid() == 0 {
-		t.Fatalf("strace is here and does not work: %v: %s", err, out)
-	}
-	t.Skipf("strace cannot be used here: %v", err)
 }
 
 // TestNothingLeavesBeforeItIsOnDisk watches a verifier's system calls. A record

@@ -12,6 +12,7 @@ import (
 
 	"statnet/test/level"
 	"statnet/test/must"
+	"statnet/test/testkit"
 )
 
 // wired is a cluster whose nodes have a network namespace each, joined by a
@@ -31,7 +32,7 @@ func (w wired) ip(args ...string) {
 func newWired(t *testing.T) wired {
 	t.Helper()
 	if out, err := exec.Command("ip", "link", "add", "br0", "type", "bridge").CombinedOutput(); err != nil {
-		t.Skipf("this kernel makes no bridge: %v: %s", err, out)
+		testkit.Unavailable(t, "this kernel makes no bridge: %v: %s", err, out)
 	}
 	w := wired{&cluster{t: t}}
 	w.ip("link", "set", "lo", "up") // a new cluster takes ports there
@@ -96,11 +97,8 @@ func (w wired) inside(id string, args ...string) {
 // it returns.
 func TestPartition(t *testing.T) {
 	parallel(t)
-	for _, tool := range []string{"ip", "nsenter"} {
-		if _, err := exec.LookPath(tool); err != nil {
-			t.Skipf("%s is not installed: %v", tool, err)
-		}
-	}
+	testkit.NeedProgram(t, "ip")
+	testkit.NeedProgram(t, "nsenter")
 	if !inside(t, syscall.CLONE_NEWNET) {
 		return
 	}

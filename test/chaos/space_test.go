@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"statnet/test/must"
+	"statnet/test/testkit"
 )
 
 const envInside = "STATNET_CHAOS_INSIDE"
@@ -45,10 +46,8 @@ func inside(t *testing.T, flags uintptr) bool {
 	switch {
 	case errors.As(err, &exit):
 		t.Fatalf("inside: %v", err)
-	case err != nil && os.Getenv("CI") == "true" && os.Getuid() == 0:
-		t.Fatalf("namespaces: %v", err)
 	case err != nil:
-		t.Skipf("namespaces are not allowed here: %v", err)
+		testkit.Unavailable(t, "namespaces are not allowed here: %v", err)
 	case strings.Contains(string(out), "--- SKIP"):
 		t.Skip("see above")
 	}

@@ -1,7 +1,6 @@
 package deploy
 
 import (
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -57,17 +56,6 @@ func TestAlertsWatchFiguresThatExist(t *testing.T) {
 	}
 	if len(alerts) < 10 {
 		t.Errorf("%d alerts, want at least 10", len(alerts))
-	}
-}
-
-// TestAlertsFire runs the cases of testdata/alerts_test.yaml with Prometheus's own tool.
-func TestAlertsFire(t *testing.T) {
-	promtool, err := exec.LookPath("promtool")
-	if err != nil {
-		t.Skip("promtool is not installed: make alerts fetches it and runs these cases")
-	}
-	if out, err := exec.CommandContext(t.Context(), promtool, "test", "rules", "testdata/alerts_test.yaml").CombinedOutput(); err != nil {
-		t.Errorf("promtool: %v\n%s", err, out)
 	}
 }
 

@@ -195,10 +195,8 @@ func TestDropInAllowsRawHCI(t *testing.T) {
 // TestSystemdTakesTheUnits asks systemd itself, where there is one.
 func TestSystemdTakesTheUnits(t *testing.T) {
 	t.Chdir(root)
-	analyze, err := exec.LookPath("systemd-analyze")
-	if err != nil {
-		t.Skip("no systemd-analyze here")
-	}
+	testkit.NeedLinux(t, "systemd")
+	analyze := testkit.NeedProgram(t, "systemd-analyze")
 	self, err := os.Executable()
 	must.OK(t, err)
 	for file := range units(t) {

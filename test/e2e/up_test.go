@@ -5,7 +5,6 @@ package e2e
 import (
 	"fmt"
 	"net"
-	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -123,8 +122,7 @@ func TestATrialAnswersThePrintedQuery(t *testing.T) {
 // TestAWardOnOneComputerSurvivesAndGrows starts without gateways or rules. The same window must give
 // the same numbers after everything was killed, and after nodes were replaced.
 func TestAWardOnOneComputerSurvivesAndGrows(t *testing.T) {
-	w, stick := newHomeWard(t), t.TempDir()
-	must.OK(t, os.Chmod(stick, 0o700))
+	w, stick := newHomeWard(t), testkit.PrivateDir(t)
 	testkit.Write(t, filepath.Join(w.home, "ward.yaml"), "version: 1\nname: home.example\nhost: 127.0.0.1\nqueriers: [{id: dr-a}]\n")
 	officer := []string{"--yes", "--officer-key", filepath.Join(stick, "dpo-1.key")}
 	if out := w.up("--proofs=false", "--base-port", fmt.Sprint(w.base), "--keys-to", stick); !strings.Contains(out, "All servers run on one computer.") {

@@ -39,11 +39,8 @@ type mirror struct {
 
 func newMirror(t *testing.T, fault http.HandlerFunc) *mirror {
 	t.Helper()
-	for _, program := range []string{"bash", "curl"} {
-		if _, err := exec.LookPath(program); err != nil && os.Getenv("CI") != "true" {
-			t.Skip(err)
-		}
-	}
+	testkit.NeedProgram(t, "bash")
+	testkit.NeedProgram(t, "curl")
 	root := filepath.Join(t.TempDir(), "a checkout")
 	m := &mirror{script: filepath.Join(root, "test/ecgtest/download.sh"), data: filepath.Join(t.TempDir(), "the data"), fault: fault}
 	write(t, m.script, string(testkit.Read(t, "download.sh")))

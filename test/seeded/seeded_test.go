@@ -79,7 +79,7 @@ func caught(t *testing.T, module string, f Fault) {
 	text := string(out)
 	switch {
 	case err == nil && (strings.Contains(text, "no tests to run") || strings.Contains(text, "SKIP")):
-		t.Skipf("%s did not run:\n%s", f.Test, text)
+		testkit.Unavailable(t, "%s did not run:\n%s", f.Test, text)
 	case err == nil:
 		t.Errorf("%s.%s passes with this fault:\n%s", f.Pkg, f.Test, text)
 	case strings.Contains(text, "[build failed]") || strings.Contains(text, "[setup failed]"):

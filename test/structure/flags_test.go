@@ -22,9 +22,7 @@ if [ "$1" = env ]; then echo "$GOFLAGS"; elif [ "$1" != list ]; then echo "CGO_E
 // TestDependenciesAreCompiledOnce checks that the targets for this machine, and the builds that
 // tests start, agree on every setting that is part of a key in Go's build cache.
 func TestDependenciesAreCompiledOnce(t *testing.T) {
-	if _, err := exec.LookPath("make"); err != nil {
-		t.Skip("make is not installed")
-	}
+	testkit.NeedProgram(t, "make")
 	makefile := testkit.Read(t, filepath.Join(root, "Makefile"))
 	packaging := testkit.Read(t, filepath.Join(root, "deploy/release.mk"))
 	for _, tt := range []struct{ name, goflags, cgo, want string }{

@@ -9,6 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"statnet/test/testkit"
+
 	"pgregory.net/rapid"
 )
 
@@ -114,7 +116,7 @@ func TestTheAxisReachesEveryRate(t *testing.T) {
 func TestClockOfALongNight(t *testing.T) {
 	zone, err := time.LoadLocation("Europe/Berlin")
 	if err != nil {
-		t.Skip(err)
+		testkit.Unavailable(t, "the time zones are not installed: %v", err)
 	}
 	from := time.Date(2026, 10, 24, 8, 0, 0, 0, zone)
 	got := strings.Join(shapes(t, string(Course{From: from, To: from.Add(24 * time.Hour)}.RowAxis())), " ")
