@@ -9,10 +9,10 @@
 // patient also slides a 24-hour window, and gets the last result through a retry that suppresses one
 // epoch.
 //
-// The update tests build released commits from the repository's history, and take their clusters to this
+// An update test builds the newest release from the repository's history, and takes its cluster to this
 // build one machine at a time. Another test moves and discharges a patient in a cluster with proofs.
 //
 // A long run adds 25 hours of three patients with 898 epoch proofs, every cheat, the updates from
-// released builds with proofs, a window with a move in its middle, and a trusted setup among running
-// nodes.
+// every release with and without proofs, a window with a move in its middle, and a trusted setup among
+// running nodes.
 package e2e

@@ -30,13 +30,21 @@ func TestRollingUpdateFromProtocol6(t *testing.T) {
 	rollingUpdate(t, protocol6Release, updateWithEndedStays, verifiersFirst...)
 }
 
+// The patients whose stays [rolling.moveAndDischarge] ends.
+const movedPatient, dischargedPatient = "p-0003", "p-0005"
+
+// moveAndDischarge has the older build move one patient to gw-2, and discharge another one from there.
+func (u *rolling) moveAndDischarge() {
+	u.t.Helper()
+	u.older("op-1", u.signed("patient", "move", movedPatient, "--gateway", "gw-2")...)
+	u.older("gw-2", "patch", "assign", movedPatient, "--synthetic")
+	u.older("op-1", u.signed("patient", "discharge", dischargedPatient)...)
+}
+
 // updateWithEndedStays ends two stays before the update. The older build then leaves them out of its
 // results without a mark. This build must give the same sums, and say what they lack.
 func updateWithEndedStays(t *testing.T, u *rolling) {
-	const moved, discharged = "p-0003", "p-0005"
-	u.older("op-1", u.signed("patient", "move", moved, "--gateway", "gw-2")...)
-	u.older("gw-2", "patch", "assign", moved, "--synthetic")
-	u.older("op-1", u.signed("patient", "discharge", discharged)...)
+	u.moveAndDischarge()
 	whole, rest := u.results[0], u.keepResult(u.yesterday...)
 	rest.of(t, len(u.gateways), whole.sum(t, "patients")-2)
 
@@ -45,7 +53,7 @@ func updateWithEndedStays(t *testing.T, u *rolling) {
 
 	a := u.query(t, 3, "ended before the cluster was updated", u.yesterday...)
 	must.Equal(t, a.Sums, rest.Sums)
-	must.Equal(t, a.lacks(), []string{moved + " gw-1 before_upgrade", discharged + " gw-2 before_upgrade"})
+	must.Equal(t, a.lacks(), []string{movedPatient + " gw-1 before_upgrade", dischargedPatient + " gw-2 before_upgrade"})
 	for _, m := range a.Partial.Missing {
 		must.Equal(t, [2]time.Time{m.From, m.To}, [2]time.Time{rest.Window.From, rest.Window.To})
 	}
@@ -57,7 +65,7 @@ func updateWithEndedStays(t *testing.T, u *rolling) {
 	u.awaitQueryable(end, u.gateways...)
 	a = u.query(t, 3, "", append(between(end.Add(-time.Hour), end), "--stat", "mean", "--timeout", "90s", "--reverify")...)
 	a.of(t, len(u.gateways), whole.sum(t, "patients")-1)
-	must.Equal(t, a.lacks(), []string{moved + " gw-1 before_upgrade", discharged + " gw-2 before_upgrade"})
+	must.Equal(t, a.lacks(), []string{movedPatient + " gw-1 before_upgrade", dischargedPatient + " gw-2 before_upgrade"})
 }
 
 // lacks returns the patient, gateway and reason of each missing part.

@@ -16,6 +16,7 @@ import (
 	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/program"
+	"statnet/test/testkit"
 )
 
 // Builds whose clusters every later one takes over.
@@ -24,15 +25,23 @@ const (
 	lastOfBefore     = "c94b860"  // protocol version 4: the last build before protocol version 5
 	protocol5Release = "fa279e18" // protocol version 5
 	protocol6Release = "c37d8ccb" // protocol version 6
+	protocol7Release = "d0e2723e" // protocol version 7
+
+	// Only a long run updates from the other releases, so a new release does not make CI longer.
+	newestRelease = protocol7Release
 )
 
 // released builds a commit out of the repository's history.
 func released(t *testing.T, commit string) string {
 	t.Helper()
 	dir := t.TempDir()
-	source := exec.Command("sh", "-c", "git -C ../.. archive "+commit+" | tar -x -C "+dir)
-	if out, err := source.CombinedOutput(); err != nil {
-		t.Skipf("the history has no commit %s: %v\n%s", commit, err, out)
+	archive := filepath.Join(dir, "source.tar")
+	git := exec.CommandContext(t.Context(), testkit.NeedProgram(t, "git"), "-C", "../..", "archive", "--output", archive, commit)
+	if out, err := git.CombinedOutput(); err != nil {
+		testkit.Unavailable(t, "the history has no commit %s: %v\n%s", commit, err, out)
+	}
+	if out, err := exec.CommandContext(t.Context(), "tar", "-x", "-f", archive, "-C", dir).CombinedOutput(); err != nil {
+		t.Fatalf("unpack %s: %v\n%s", commit, err, out)
 	}
 	old := filepath.Join(dir, "statnet-"+commit)
 	if err := program.Build(".", dir, old); err != nil {
@@ -60,13 +69,15 @@ func TestRollingUpdate(t *testing.T) {
 
 // TestRollingUpdateOfTheFirst is the same of the first release, in the other order.
 func TestRollingUpdateOfTheFirst(t *testing.T) {
-	level.SkipUnlessLong(t, "four minutes; test/released updates the files of that build")
 	rollingUpdate(t, firstRelease, updateFromProtocol4, "v1", "v2", "v3", "v4", "s1", "s2", "s3", "gw-1", "gw-2")
 }
 
 // rollingUpdate starts clusters of a released build, without and with proofs, and has update take each
 // to this build.
 func rollingUpdate(t *testing.T, commit string, update func(*testing.T, *rolling), nodes ...string) {
+	if commit != newestRelease {
+		level.SkipUnlessLong(t, "builds an older release, whose files test/released opens")
+	}
 	if !level.Long {
 		t.Parallel()
 	}
@@ -131,7 +142,8 @@ type rolling struct {
 	old                 string   // build
 	nodes               []string // in the order of the update
 	verifiers, gateways []string // likewise
-	yesterday           []string // arguments of a query
+	variance            []string // arguments of a query, without its window
+	yesterday           []string // the same, with the window of the first result
 	asked               *asking
 	results             []olderResult
 	before              [][]byte // the leaves after the last of them
@@ -161,9 +173,9 @@ func beginUpdate(old string, c *cluster, timeout string, nodes ...string) *rolli
 	}
 	c.watchGateways(u.gateways)
 	c.start(nodes...)
-	query := []string{"--output", "json", "--timeout", timeout, "--stat", "variance"}
-	day := u.keepResult(append(query, "--window", "24h")...).Window
-	u.yesterday = slices.Concat(query, between(day.From, day.To))
+	u.variance = []string{"--output", "json", "--timeout", timeout, "--stat", "variance"}
+	day := u.keepResult(append(u.variance, "--window", "24h")...).Window
+	u.yesterday = slices.Concat(u.variance, between(day.From, day.To))
 	return u
 }
 
@@ -214,11 +226,10 @@ func updateFromProtocol4(t *testing.T, u *rolling) {
 	u.finish(t, "install the newer statnet again")
 }
 
-// finish checks a cluster in which every node has this build. A verifier that is put back to the
-// older build must say the given text.
-func (u *rolling) finish(t *testing.T, putBack string) {
+// checkUpdated checks that a cluster in which every node has this build has kept the older build's
+// ledger, receipts and results.
+func (u *rolling) checkUpdated(t *testing.T) {
 	u.says(fmt.Sprintf(" %d, up to date", fsm.Version), "status")
-	u.asked.again(t)
 	u.sameLedger(u.before, u.verifiers)
 	for _, r := range u.results {
 		if out, errs, code := run(t, "ledger", "verify", r.receipt, "--config", u.file("op-1")); code != 0 || !strings.HasSuffix(out, "OK\n") {
@@ -227,6 +238,13 @@ func (u *rolling) finish(t *testing.T, putBack string) {
 		out, _ := succeeds(t, "report", r.QueryID, "--config", u.file("dr-a"), "--output", "json")
 		must.Equal(t, decode[answer](t, out).Sums, r.Sums)
 	}
+}
+
+// finish checks a cluster whose update has started a newer protocol version. A verifier that is put back
+// to the older build must say the given text.
+func (u *rolling) finish(t *testing.T, putBack string) {
+	u.asked.again(t)
+	u.checkUpdated(t)
 	u.olderBuilds(putBack)
 	u.replace(binary, u.nodes...)
 	u.record(u.gateways...)

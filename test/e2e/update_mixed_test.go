@@ -1,0 +1,60 @@
+//go:build e2e
+
+package e2e
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"statnet/test/must"
+)
+
+// TestRollingUpdateFromProtocol7 updates a cluster that already has this build's protocol version, and
+// in which one patient was moved and one was discharged. Queries never pause, so after each machine the
+// queriers of both builds must get the earlier sums. At the end, every node returns to the release.
+func TestRollingUpdateFromProtocol7(t *testing.T) {
+	rollingUpdate(t, protocol7Release, updateWithoutPause, "v1", "s1", "gw-1", "v2", "s2", "v3", "gw-2", "s3", "v4")
+}
+
+func updateWithoutPause(t *testing.T, u *rolling) {
+	u.moveAndDischarge()
+	// The policy limits the repeats of a query, so each window begins one epoch later. All of them
+	// begin before the recordings.
+	from := u.results[0].Window.From
+	for i, n := range u.nodes {
+		u.replace(binary, n)
+		u.record(u.gateways...)
+		from = from.Add(epoch)
+		u.bothBuildsAnswer(t, from)
+		if u.proven() && i == len(u.nodes)/2 {
+			u.awaitNextCommitments()
+		}
+	}
+	u.checkUpdated(t)
+
+	u.replace(u.old, u.nodes...)
+	u.record(u.gateways...)
+	u.bothBuildsAnswer(t, from.Add(epoch))
+}
+
+// bothBuildsAnswer repeats the first query with another start of its window, once with each build. It
+// waits for a complete result, which must have the sums of the first.
+func (u *rolling) bothBuildsAnswer(t *testing.T, from time.Time) {
+	t.Helper()
+	first := u.results[0]
+	args := slices.Concat([]string{"query", "--config", u.file("dr-a")}, u.variance, between(from, first.Window.To))
+	for _, build := range []string{u.old, binary} {
+		u.waitFor(func() error {
+			out, errs, code := runAs(t, build, args...)
+			if code != 0 {
+				return fmt.Errorf("query of %s = %d\n%s%s", build, code, out, errs)
+			}
+			got := parse(t, out)
+			must.Equal(t, got.Sums, first.Sums)
+			must.Equal(t, got.Verification.Status, first.Verification.Status)
+			return nil
+		})
+	}
+}
