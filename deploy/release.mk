@@ -106,9 +106,12 @@ $(IMAGES): image-%: binary-% notices-%
 	$(GO) run ./deploy/image -arch $(arch) -version '$(VERSION)' -time $(commit_time) $(binary) LICENSE $(WORK)/notices-$*.txt $(OUT)/$(name).oci.tar
 
 # The SBOM lists the modules that the binary's build information names. The tool detects licences in downloaded modules,
-# and warns that it cannot download statnet itself.
+# and warns that it cannot download statnet itself. It would state the present time, and hashes of its own executable,
+# which differ between build machines.
 $(SBOMS): sbom-%: binary-%
-	$(GO) run $(CYCLONEDX) bin -json -std -licenses -short-purls -noserial -notimestamp -version '$(VERSION)' -output $(OUT)/$(name).cdx.json $(binary)
+	@$(NEED) jq
+	$(GO) run $(CYCLONEDX) bin -json -std -licenses -short-purls -noserial -version '$(VERSION)' -output $(WORK)/sbom-$*.json $(binary)
+	jq '.metadata.timestamp = ($(commit_time) | todate) | del(.metadata.tools[].hashes)' $(WORK)/sbom-$*.json > $(OUT)/$(name).cdx.json
 
 # A package's version has no hyphen, which Debian reads as a revision. The tag v1.2.0-rc1 becomes 1.2.0~rc1, and a commit
 # without an earlier tag 0.0.0~DATE.VERSION.
