@@ -52,3 +52,16 @@ func TestReleasedCourseOpens(t *testing.T) {
 		}
 	}
 }
+
+// TestReleasedReadingOfOneEvent shows a packed trend of d0e2723e, in which the doctor marked one event as artefact.
+func TestReleasedReadingOfOneEvent(t *testing.T) {
+	s, b := entered(t, "dr-a")
+	s.desk.querier.Dir = filepath.Join(released.Unpack(t, "../../testdata/released-d0e2723e.tar.gz"), "dr-a/data")
+	s.desk.readings.path = filepath.Join(s.desk.querier.Dir, "queries/read.json")
+	text := b.page("/patients/p-0001")
+	for _, want := range []string{"Non-sustained VT", `value="" aria-pressed="true">artefact`, "dr-a", "synthetic"} {
+		if !strings.Contains(text, want) {
+			t.Errorf("the patient's page lacks %q", want)
+		}
+	}
+}

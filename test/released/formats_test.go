@@ -56,7 +56,7 @@ func sameCourses(t *testing.T, got, want []byte) {
 
 // TestNotesAndStrips: the gateway's store holds the pauses and the ECG that the release printed.
 func TestNotesAndStrips(t *testing.T) {
-	dir := Unpack(t, "../../testdata/released-fa279e18.tar.gz")
+	dir := unpack(t, "released-fa279e18")
 	want, s := decodeCourses(t, readAnswer(t, filepath.Join(dir, "answer-course.json")).Value)[0], openStore(t, dir)
 	for i, epoch := range want.Epochs {
 		k := epoch.From.Unix() / record.WindowGrain
@@ -81,8 +81,7 @@ func TestSnapshotEqualsReplay(t *testing.T) {
 		t.Skip("it opens five verifiers twice")
 	}
 	for _, release := range slices.Concat(withProtocol5, withProtocol6, []string{"released-c37d8ccb/replaced"}) {
-		archive, folder, _ := strings.Cut(release, "/")
-		dir := filepath.Join(Unpack(t, "../../testdata/"+archive+".tar.gz"), folder)
+		dir := unpack(t, release)
 		snapshot := testkit.Read(t, dir, "v1/data/ledger.state")
 		digest := func() (d record.Hash) {
 			cfg := verifierConfig(t, dir)
@@ -106,7 +105,7 @@ func TestSnapshotEqualsReplay(t *testing.T) {
 // TestProfileAnswerKeepsItsCells: without proofs, an ANSWER under protocol version 5 counts the
 // patients of each cell in key 8.
 func TestProfileAnswerKeepsItsCells(t *testing.T) {
-	dir := Unpack(t, "../../testdata/released-fa279e18-no-proofs.tar.gz")
+	dir := unpack(t, "released-fa279e18-no-proofs")
 	var got []uint64
 	for _, a := range storedAnswers(t, dir, readAnswer(t, filepath.Join(dir, "answer-profile.json"))) {
 		got = append(got, a.Cells...)
@@ -117,7 +116,7 @@ func TestProfileAnswerKeepsItsCells(t *testing.T) {
 }
 
 func TestJoinRequestOpens(t *testing.T) {
-	dir := Unpack(t, "../../testdata/released-fa279e18-no-proofs.tar.gz")
+	dir := unpack(t, "released-fa279e18-no-proofs")
 	j, err := wire.ParseJoin(testkit.Read(t, dir, "op-1/data/requests/gateway-gw-2.json"))
 	must.OK(t, err)
 	got := fmt.Sprintf("%s %v %x", j.Node, j.Patients, []byte(j.RecordKey))

@@ -9,8 +9,8 @@ import (
 
 // TestHoldingsOfReleasedLedgers: the holdings of each patient end at the gateway in force.
 func TestHoldingsOfReleasedLedgers(t *testing.T) {
-	root := Unpack(t, "../../testdata/released-c94b860.tar.gz")
-	for _, dir := range []string{root, filepath.Join(root, "updated"), Unpack(t, "../../testdata/released-fa279e18.tar.gz")} {
+	root := unpack(t, "released-c94b860")
+	for _, dir := range []string{root, filepath.Join(root, "updated"), unpack(t, "released-fa279e18")} {
 		v := openVerifier(t, dir)
 		v.View(func(s *fsm.State) {
 			for _, g := range s.Cluster().Gateways {

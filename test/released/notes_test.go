@@ -68,7 +68,7 @@ func sameCoursesWithEvents(t *testing.T, got, want []byte) {
 // TestNotesHoldThePrintedEvents checks a gateway's notes of version 2 against the courses that the
 // release printed: a ventricular tachycardia, pauses with their strips, and a lost signal.
 func TestNotesHoldThePrintedEvents(t *testing.T) {
-	dir := Unpack(t, "../../testdata/released-c37d8ccb.tar.gz")
+	dir := unpack(t, "released-c37d8ccb")
 	s := openStore(t, dir)
 	var kinds []event.Kind
 	for _, file := range []string{"answer-events.json", "answer-course.json"} {
@@ -127,7 +127,7 @@ func storedEvents(t *testing.T, s *store.Store, want course) (events []event.Eve
 func TestAnOpenEpochIsResumed(t *testing.T) {
 	const patient = "p-0001"
 	closeAfter := func(traces func(k int64) []strip.Trace) *event.Summary {
-		s := openStore(t, Unpack(t, "../../testdata/released-c37d8ccb-no-proofs.tar.gz"))
+		s := openStore(t, unpack(t, "released-c37d8ccb-no-proofs"))
 		k, err := s.ClosedThrough(patient)
 		must.OK(t, err)
 		_, err = s.Append(store.Batch{patient: {Traces: traces(k)}})

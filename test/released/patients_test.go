@@ -19,16 +19,31 @@ import (
 	"statnet/test/testkit"
 )
 
-// discharged is the patient who left the cluster of [twoGateways].
+// discharged is the patient who left [twoGateways] and [homeWard].
 const discharged = "p-0005"
 
-// placements says whose heartbeats each result of [twoGateways] holds. Between "before" and the
-// others, p-0003 moved from gw-1 to gw-2, and p-0005 was discharged from gw-2.
-var placements = map[string]placement{
-	"answer-before.json":        {"gw-1": {"p-0001", "p-0002", "p-0003"}, "gw-2": {"p-0004", "p-0005"}},
-	"answer-course-before.json": {"gw-1": {"p-0002", "p-0003"}, "gw-2": {"p-0005"}},
-	"answer.json":               {"gw-1": {"p-0001", "p-0002"}, "gw-2": {"p-0003", "p-0004"}},
-	"answer-course.json":        {"gw-2": {"p-0003"}},
+// placements says whose heartbeats each result holds, for the clusters with two gateways.
+var placements = map[string]map[string]placement{
+	// Between "before" and the others, p-0003 moved from gw-1 to gw-2, and p-0005 was discharged from gw-2.
+	twoGateways: {
+		"answer-before.json":        {"gw-1": {"p-0001", "p-0002", "p-0003"}, "gw-2": {"p-0004", "p-0005"}},
+		"answer-course-before.json": {"gw-1": {"p-0002", "p-0003"}, "gw-2": {"p-0005"}},
+		"answer.json":               {"gw-1": {"p-0001", "p-0002"}, "gw-2": {"p-0003", "p-0004"}},
+		"answer-course.json":        {"gw-2": {"p-0003"}},
+	},
+	// The same happened here, but within the later windows.
+	homeWard: {
+		"answer-before.json": {"gw-1": {"p-0001", "p-0002", "p-0003"}, "gw-2": {"p-0004", "p-0005"}},
+		"answer.json":        {"gw-1": {"p-0001", "p-0002", "p-0003"}, "gw-2": {"p-0003", "p-0004", "p-0005"}},
+		"answer-course.json": {"gw-1": {"p-0002", "p-0003"}, "gw-2": {"p-0003", "p-0005"}},
+	},
+	// p-0001 moved from gw-1 to gw-2 within the windows of answer.json and answer-events.json.
+	provenWard: {
+		"answer-before.json": {"gw-1": {"p-0001", "p-0002", "p-0003"}, "gw-2": {"p-0004", "p-0005"}},
+		"answer.json":        {"gw-1": {"p-0001", "p-0002", "p-0003"}, "gw-2": {"p-0001", "p-0004", "p-0005"}},
+		"answer-events.json": {"gw-1": {"p-0001", "p-0002", "p-0003"}, "gw-2": {"p-0001"}},
+		"answer-course.json": {"gw-1": {"p-0001"}},
+	},
 }
 
 // exports lists the folders that the released `statnet patient export` wrote in [twoGateways].
@@ -36,7 +51,7 @@ var exports = []struct{ gateway, patient string }{{"gw-1", "p-0003"}, {"gw-2", "
 
 // TestHoldingsEqualTheExportedOnes compares the periods in the ledger with each gateways.csv.
 func TestHoldingsEqualTheExportedOnes(t *testing.T) {
-	dir := Unpack(t, "../../testdata/"+twoGateways+".tar.gz")
+	dir := unpack(t, twoGateways)
 	v := openVerifier(t, dir)
 	cell := func(at time.Time) string {
 		if at.IsZero() {
@@ -63,7 +78,7 @@ func TestHoldingsEqualTheExportedOnes(t *testing.T) {
 // TestExportsStayTheSame exports the moved and the discharged patient again. The TLS files are
 // empty, so the command calls no verifier, reads no ledger and writes no gateways.csv.
 func TestExportsStayTheSame(t *testing.T) {
-	dir := Unpack(t, "../../testdata/"+twoGateways+".tar.gz")
+	dir := unpack(t, twoGateways)
 	for _, e := range exports {
 		for _, file := range []string{"node.key", "node.pem", "root.pem"} {
 			must.OK(t, os.WriteFile(filepath.Join(dir, e.gateway, file), nil, 0o600))
@@ -96,7 +111,7 @@ func readTree(t *testing.T, dir string) map[string]string {
 // TestInterruptedErasureIsFinished opens a copy of gw-2's store in which the release was killed while
 // it erased the discharged patient. The secrets of the notes are still in the file, in the bucket "erasing".
 func TestInterruptedErasureIsFinished(t *testing.T) {
-	dir := Unpack(t, "../../testdata/"+twoGateways+".tar.gz")
+	dir := unpack(t, twoGateways)
 	k := readAnswer(t, filepath.Join(dir, "answer-before.json")).Window.From.Unix() / record.WindowGrain
 	whole, s := openStoreOf(t, dir, "gw-2"), openStoreOf(t, dir, "gw-2-erasing")
 	opening, ok, err := whole.Notes(discharged, k)

@@ -15,7 +15,7 @@ import (
 // TestBeatlessEpochs follows p-0003, whose patch fell off before the epochs that the release printed
 // without beats. The gateway's runs and the verifier's end there, and the SAMPLEs count the epochs since.
 func TestBeatlessEpochs(t *testing.T) {
-	dir := Unpack(t, "../../testdata/released-c37d8ccb.tar.gz")
+	dir := unpack(t, "released-c37d8ccb")
 	printed := decodeCoursesWithEvents(t, readAnswer(t, filepath.Join(dir, "answer-events.json")).Value)[1]
 	must.Equal(t, printed.Patient, "p-0003")
 	must.Equal(t, printed.Beats, 0)
@@ -60,7 +60,7 @@ func acceptedSample(t *testing.T, index *samples.Index, epoch uint64) *record.Sa
 // TestAnswerDeclaresItsEpochs checks key 12 of an ANSWER without proofs, for a querier who may name no
 // patient. The release printed that all three patients were observed throughout the window.
 func TestAnswerDeclaresItsEpochs(t *testing.T) {
-	dir := filepath.Join(Unpack(t, "../../testdata/released-c37d8ccb.tar.gz"), "replaced")
+	dir := unpack(t, "released-c37d8ccb/replaced")
 	printed := readAnswer(t, filepath.Join(dir, "answer.json"))
 	var got [][]record.Span
 	for _, a := range storedAnswers(t, dir, printed) {

@@ -24,16 +24,29 @@ import (
 	"statnet/test/testkit"
 )
 
-// twoGateways is the archive in which one patient was moved and another discharged.
-const twoGateways = "released-c37d8ccb-no-proofs"
+// Clusters with two gateways, in which patients were moved or discharged.
+const (
+	twoGateways = "released-c37d8ccb-no-proofs"
+	provenWard  = "released-d0e2723e"
+	homeWard    = "released-d0e2723e-no-proofs/cluster" // created by `statnet up`
+)
 
-// Archives in testdata, without ".tar.gz".
+// The clusters of the releases, as [unpack] names them.
 var (
 	beforeProtocol5 = []string{"released-cluster", "released-c94b860"}
 	withProtocol5   = []string{"released-fa279e18", "released-fa279e18-no-proofs"}
 	withProtocol6   = []string{"released-c37d8ccb", twoGateways}
-	releases        = slices.Concat(beforeProtocol5, withProtocol5, withProtocol6)
+	withProtocol7   = []string{provenWard, homeWard}
+	releases        = slices.Concat(beforeProtocol5, withProtocol5, withProtocol6, withProtocol7)
 )
+
+// unpack returns the directory of a cluster. Its name is that of an archive in testdata without
+// ".tar.gz", followed by the cluster's folder if it has one.
+func unpack(t *testing.T, release string) string {
+	t.Helper()
+	archive, folder, _ := strings.Cut(release, "/")
+	return filepath.Join(Unpack(t, "../../testdata/"+archive+".tar.gz"), folder)
+}
 
 // answer is the output of the released `statnet query --output json`. Figures derived from the sums
 // are not compared, because later builds may compute them better.
@@ -56,7 +69,7 @@ type answer struct {
 func TestReleasedFilesOpen(t *testing.T) {
 	for _, release := range releases {
 		t.Run(release, func(t *testing.T) {
-			dir := Unpack(t, "../../testdata/"+release+".tar.gz")
+			dir := unpack(t, release)
 			t.Run("commands", func(t *testing.T) { readFiles(t, dir) })
 			v := openVerifier(t, dir)
 			for _, file := range match(t, dir, "answer*.json") {
@@ -67,10 +80,10 @@ func TestReleasedFilesOpen(t *testing.T) {
 					want := readAnswer(t, file)
 					sameRoot(t, v, want)
 					held := placement{"gw-1": readAgain(t, dir, v, want)}
-					if release == twoGateways {
-						held = placements[filepath.Base(file)]
+					if spread, ok := placements[release]; ok {
+						held = spread[filepath.Base(file)]
 					}
-					heartbeats(t, dir, want, held)
+					heartbeats(t, dir, v, want, held)
 				})
 			}
 		})
@@ -100,7 +113,7 @@ func readFiles(t *testing.T, dir string) {
 type placement map[string][]string
 
 // heartbeats adds up the patients' stored heartbeats, and compares the sums with the printed ones.
-func heartbeats(t *testing.T, dir string, want answer, held placement) {
+func heartbeats(t *testing.T, dir string, v *consensus.Node, want answer, held placement) {
 	var sum stat.Totals
 	var patients uint64
 	for gateway, named := range held {
@@ -113,7 +126,8 @@ func heartbeats(t *testing.T, dir string, want answer, held placement) {
 		}
 		for _, id := range ids {
 			must.OK(t, s.Beats(id, 0, 1<<62, func(ecg.Beat) error { return nil }))
-			w, err := s.Window(id, want.Window.From.Unix()/record.WindowGrain, want.Window.To.Unix()/record.WindowGrain)
+			from, to := answeredEpochs(v, gateway, id, want)
+			w, err := s.Window(id, from, to)
 			must.OK(t, err)
 			sum.Add(w)
 			patients++
@@ -127,10 +141,28 @@ func heartbeats(t *testing.T, dir string, want answer, held placement) {
 	}
 }
 
+// answeredEpochs returns the epochs of a result's window for which a gateway answered about a patient.
+// Since protocol version 7, these are the epochs of the patient's stay there.
+func answeredEpochs(v *consensus.Node, gateway, patient string, a answer) (from, to int64) {
+	window := record.Span{From: uint64(a.Window.From.Unix()), To: uint64(a.Window.To.Unix())}
+	v.View(func(s *fsm.State) {
+		if !s.Has(fsm.Stays) {
+			return
+		}
+		for _, stay := range s.StaysOf(record.PseudonymOf(s.Cluster().Name, patient)) {
+			if stay.Gateway == "gateway/"+gateway {
+				window.From = max(window.From, stay.Span().From)
+				window.To = min(window.To, stay.Span().To)
+			}
+		}
+	})
+	return int64(window.From / record.WindowGrain), int64(window.To / record.WindowGrain)
+}
+
 // TestPackedHeartbeats checks that the gateway's store, which has packed its oldest hour, holds the
 // intervals that the released `statnet ecg hrv` counted in the source list.
 func TestPackedHeartbeats(t *testing.T) {
-	dir := Unpack(t, "../../testdata/released-c94b860.tar.gz")
+	dir := unpack(t, "released-c94b860")
 	type sums struct{ N, Sum, SumSq uint64 }
 	var want struct{ Sums sums }
 	must.OK(t, json.Unmarshal(testkit.Read(t, dir, "gw-1/p-0001.json"), &want))
@@ -158,7 +190,7 @@ func TestCeremoniesGoOn(t *testing.T) {
 	if testing.Short() {
 		t.Skip("opening a ceremony compiles the circuits")
 	}
-	dir := Unpack(t, "../../testdata/released-c94b860.tar.gz")
+	dir := unpack(t, "released-c94b860")
 	c, err := ceremony.Open(filepath.Join(dir, "ceremony"), ceremony.Full, nil)
 	must.OK(t, err)
 	if round, by, ok := c.Due(); !ok || round != ceremony.RoundPhase2 || by.Path != "server/s1" || !c.NeedsSeal() {
@@ -197,7 +229,7 @@ func holds(got, want any) bool {
 // closes from then on have notes.
 func TestNotesBegin(t *testing.T) {
 	for _, release := range beforeProtocol5 {
-		s := openStore(t, Unpack(t, "../../testdata/"+release+".tar.gz"))
+		s := openStore(t, unpack(t, release))
 		ids, err := s.Patients()
 		must.OK(t, err)
 		for _, id := range ids {
@@ -223,7 +255,7 @@ func TestProtocolBegins(t *testing.T) {
 		t.Skip("each verifier waits for its election")
 	}
 	for _, release := range beforeProtocol5 {
-		dir := Unpack(t, "../../testdata/"+release+".tar.gz")
+		dir := unpack(t, release)
 		cfg := verifierConfig(t, dir)
 		cfg.Heartbeat = 100 * time.Millisecond
 		old, err := consensus.Open(cfg)
@@ -249,7 +281,10 @@ func TestRepair(t *testing.T) {
 		t.Skip("it repairs the verifier of every archive")
 	}
 	for _, release := range releases {
-		dir := Unpack(t, "../../testdata/"+release+".tar.gz")
+		if release == homeWard { // it has four verifiers
+			continue
+		}
+		dir := unpack(t, release)
 		blobs := match(t, dir, "v1/data/blobs/*/*")
 		must.OK(t, os.WriteFile(blobs[0], []byte("other"), 0o600))
 		lost := filepath.Base(filepath.Dir(blobs[0])) + filepath.Base(blobs[0])

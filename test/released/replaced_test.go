@@ -11,7 +11,7 @@ import (
 // TestReplacedServer opens a cluster in which s4 took the place of s3. The results under the retired
 // key and under the new one are read again.
 func TestReplacedServer(t *testing.T) {
-	dir := filepath.Join(Unpack(t, "../../testdata/released-c37d8ccb.tar.gz"), "replaced")
+	dir := unpack(t, "released-c37d8ccb/replaced")
 	readFiles(t, dir)
 	v := openVerifier(t, dir)
 	var servers []string

@@ -2,10 +2,8 @@ package released
 
 import (
 	"maps"
-	"path/filepath"
 	"reflect"
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/fxamacker/cbor/v2"
@@ -40,8 +38,7 @@ func (s storedState) dropFormat4() {
 // applies the leaves too. A restored state goes on behind the ROSTER of the newest protocol like a replayed one.
 func TestSnapshotsAcrossTheUpgrade(t *testing.T) {
 	for _, release := range slices.Concat(withProtocol5, withProtocol6, []string{"released-c37d8ccb/replaced"}) {
-		archive, folder, _ := strings.Cut(release, "/")
-		dir := filepath.Join(Unpack(t, "../../testdata/"+archive+".tar.gz"), folder)
+		dir := unpack(t, release)
 		file := testkit.Read(t, dir, "v1/data/ledger.state")
 		var got, want storedState
 		must.OK(t, cbor.Unmarshal(file[merkle.HashSize:len(file)-4], &want)) // between root and checksum

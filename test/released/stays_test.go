@@ -13,7 +13,7 @@ import (
 // TestStaysAfterTheUpgrade upgrades the ledger of [twoGateways]. The gateways that hold the patients then
 // answer for all earlier time, and a query about that time names the stays that it cannot read.
 func TestStaysAfterTheUpgrade(t *testing.T) {
-	dir := Unpack(t, "../../testdata/"+twoGateways+".tar.gz")
+	dir := unpack(t, twoGateways)
 	cfg, v := verifierConfig(t, dir), openVerifier(t, dir)
 	var size uint64
 	v.View(func(s *fsm.State) { size = s.Size() })

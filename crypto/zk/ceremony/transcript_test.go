@@ -3,9 +3,11 @@ package ceremony
 import (
 	"bytes"
 	"encoding/hex"
+	"path/filepath"
 	"testing"
 
 	"statnet/test/must"
+	"statnet/test/testkit"
 )
 
 // TestKnownHashes compares every hash of a transcript with the result of an
@@ -80,11 +82,41 @@ func TestFirstVersion(t *testing.T) {
 	}
 }
 
-// TestReleasedCeremonyVerifies replays a toy ceremony that the code of c37d8ccb wrote.
+// TestReleasedCeremonyVerifies replays toy ceremonies that the code of c37d8ccb and of d0e2723e wrote.
 func TestReleasedCeremonyVerifies(t *testing.T) {
-	c, err := Open("testdata/version2", given(toy(t)), nil)
+	for dir, want := range map[string]string{
+		"testdata/version2": "5707050897c712337382d7cb8a2f5834b139c17f549473126485d04b1c9fbe58",
+		"testdata/version3": "9ac2993a20ae379c49d7ea8a179ac6291c06b0bfcb189bae1c9acfb33aadd726",
+	} {
+		c, err := Open(dir, given(toy(t)), nil)
+		must.OK(t, err)
+		manifest, err := c.Verify()
+		must.OK(t, err)
+		must.Equal(t, hex.EncodeToString(manifest[:]), want)
+	}
+}
+
+// TestReleasedCeremonyIsFinished continues a toy ceremony that the code of d0e2723e left in the middle
+// of phase 2, with the contributors' nonce files of that time.
+func TestReleasedCeremonyIsFinished(t *testing.T) {
+	dir := testkit.Copy(t, "testdata/version3-phase2")
+	ms, _ := members(t, "server/s1", "verifier/v1")
+	for i, m := range ms {
+		ms[i].nonce = filepath.Join(dir, "nonces", filepath.Base(m.nonce))
+	}
+	f := folder{filepath.Join(dir, "ceremony"), toy(t), ms}
+	for _, due := range []struct {
+		round Round
+		by    member
+	}{{RoundPhase2, ms[1]}, {RoundFinish, ms[0]}, {RoundFinish, ms[1]}} {
+		round, err := f.turn(t, due.by)
+		must.OK(t, err)
+		must.Equal(t, round, due.round)
+	}
+	sealed, done, err := f.open(t).Seal()
 	must.OK(t, err)
-	manifest, err := c.Verify()
+	must.Equal(t, done, true)
+	verified, err := f.open(t).Verify()
 	must.OK(t, err)
-	must.Equal(t, hex.EncodeToString(manifest[:]), "5707050897c712337382d7cb8a2f5834b139c17f549473126485d04b1c9fbe58")
+	must.Equal(t, verified, sealed)
 }
