@@ -2,6 +2,7 @@ package deploy
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -11,30 +12,69 @@ import (
 	"statnet/test/testkit"
 )
 
+// workflow is a file in .github/workflows.
+type workflow struct {
+	Jobs map[string]struct {
+		Steps    []struct{ Run string }
+		With     struct{ Target string }
+		Strategy struct{ Matrix struct{ Target []string } }
+	}
+}
+
+func readWorkflow(t *testing.T, name string) (w workflow) {
+	t.Helper()
+	must.OK(t, yaml.Unmarshal(testkit.Read(t, root, ".github/workflows", name), &w))
+	return w
+}
+
 // TestWorkflowOnlyCallsMakeTargets checks that each command of the GitHub workflow is make with one
 // target, and that the target exists.
 func TestWorkflowOnlyCallsMakeTargets(t *testing.T) {
-	t.Chdir(root)
-	rules := append(testkit.Read(t, "Makefile"), testkit.Read(t, "deploy/release.mk")...)
-	var workflow struct {
-		Jobs map[string]struct{ Steps []struct{ Run string } }
+	rules := append(testkit.Read(t, root, "Makefile"), testkit.Read(t, root, "deploy/release.mk")...)
+	commands := workflowCommands(t)
+	if len(commands) == 0 {
+		t.Error("the workflow runs no command")
 	}
-	must.OK(t, yaml.Unmarshal(testkit.Read(t, ".github/workflows/ci.yml"), &workflow))
+	for _, command := range commands {
+		target, ok := strings.CutPrefix(command, "make ")
+		if !ok || !regexp.MustCompile(`(?m)^`+regexp.QuoteMeta(target)+`:`).Match(rules) {
+			t.Errorf("the workflow runs %q, want make and one of its targets", command)
+		}
+	}
+}
 
-	calls := 0
-	for name, job := range workflow.Jobs {
-		for _, step := range job.Steps {
-			if step.Run == "" {
-				continue // the step uses an action
+// workflowCommands returns the commands of both files, with the targets that ci.yml passes to make.yml.
+func workflowCommands(t *testing.T) (commands []string) {
+	for _, file := range []string{"ci.yml", "make.yml"} {
+		for _, job := range readWorkflow(t, file).Jobs {
+			for _, step := range job.Steps {
+				commands = append(commands, step.Run)
 			}
-			calls++
-			target, ok := strings.CutPrefix(step.Run, "make ")
-			if !ok || !regexp.MustCompile(`(?m)^`+regexp.QuoteMeta(target)+`:`).Match(rules) {
-				t.Errorf("job %s runs %q, want make and one of its targets", name, step.Run)
+			for _, target := range append(job.Strategy.Matrix.Target, job.With.Target) {
+				commands = append(commands, "make "+target)
 			}
 		}
 	}
-	if calls == 0 {
-		t.Error("the workflow runs no command")
+	placeholders := []string{"", "make ", "make ${{ inputs.target }}", "make ${{ matrix.target }}"}
+	return slices.DeleteFunc(commands, func(c string) bool { return slices.Contains(placeholders, c) })
+}
+
+// TestEveryNightlyPartRuns compares the parts that the Makefile defines, those of `make nightly`, and
+// the workflow's matrix.
+func TestEveryNightlyPartRuns(t *testing.T) {
+	makefile := string(testkit.Read(t, root, "Makefile"))
+	var defined []string
+	for _, rule := range regexp.MustCompile(`(?m)^(nightly-[a-z0-9]+):[^=\n]*$`).FindAllStringSubmatch(makefile, -1) {
+		defined = append(defined, rule[1])
 	}
+	listed := regexp.MustCompile(`(?m)^NIGHTLY = \$\(addprefix nightly-,(.+)\)$`).FindStringSubmatch(makefile)
+	if listed == nil {
+		t.Fatal("the Makefile does not list the nightly parts")
+	}
+	var run []string
+	for part := range strings.FieldsSeq(listed[1]) {
+		run = append(run, "nightly-"+part)
+	}
+	must.Equal(t, run, defined)
+	must.Equal(t, readWorkflow(t, "ci.yml").Jobs["nightly"].Strategy.Matrix.Target, defined)
 }
