@@ -228,8 +228,11 @@ func (s *strap) register(t *testing.T) {
 		s.bus.ExportMethodTable(map[string]any{"RequestAuthorization": func(dbus.ObjectPath) *dbus.Error { return nil }}, "/agent", "org.bluez.Agent1"),
 		agents.Call("org.bluez.AgentManager1.RegisterAgent", 0, dbus.ObjectPath("/agent"), "NoInputNoOutput").Err,
 		s.adapter().SetProperty("org.bluez.Adapter1.Pairable", dbus.MakeVariant(true)),
-		s.adapter().Call("org.bluez.GattManager1.RegisterApplication", 0, dbus.ObjectPath("/strap"), noOptions).Err,
-		s.adapter().Call("org.bluez.LEAdvertisingManager1.RegisterAdvertisement", 0, dbus.ObjectPath("/advertisement"), noOptions).Err))
+		s.adapter().Call("org.bluez.GattManager1.RegisterApplication", 0, dbus.ObjectPath("/strap"), noOptions).Err))
+	// The kernel may reject an advertisement just after a restart of the strap, which has power-cycled the adapter.
+	await(t, s.name()+" accepts the advertisement", func() error {
+		return s.adapter().Call("org.bluez.LEAdvertisingManager1.RegisterAdvertisement", 0, dbus.ObjectPath("/advertisement"), noOptions).Err
+	})
 }
 
 // advertisedAddress returns the address under which a scan shows the strap.
