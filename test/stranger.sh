@@ -16,7 +16,8 @@ base=$(mktemp -d)
 trap 'chown -R root: "$build_cache"; rm -rf "$base"' EXIT
 
 home="$base/Dr Müller"
-mkdir -p "$home/statnet" "$base"/{tmp,locales,goroot,modules,build}
+mkdir -p "$home/statnet" "$base"/{private,locales,goroot,modules,build}
+ln -s private "$base/tmp" # as on macOS
 git ls-files -z --cached --others --exclude-standard | tar -c --null --files-from - --ignore-failed-read --mode a+rwX |
 	(umask "$mask" && tar -x --no-same-permissions -C "$home/statnet")
 localedef --inputfile de_DE --charmap UTF-8 "$base/locales/de_DE.UTF-8"

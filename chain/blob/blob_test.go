@@ -166,7 +166,8 @@ func TestDamage(t *testing.T) {
 		"extend":   func(b []byte) []byte { return append(b, 0) },
 		"empty":    func([]byte) []byte { return nil },
 	} {
-		dir := t.TempDir()
+		dir, err := filepath.EvalSymlinks(t.TempDir()) // the store names real paths, and on macOS /var is a link
+		must.OK(t, err)
 		s := open(t, dir, 10000)
 		put(t, s, string(data))
 		path := file(dir, d)

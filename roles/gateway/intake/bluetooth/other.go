@@ -19,16 +19,6 @@ type Child struct {
 	Args  []string
 }
 
-// EndError says how a child ended.
-type EndError struct {
-	Cause             ble.Cause
-	Text, State, Tail string
-	Err               error
-}
-
-// Error implements error.
-func (e *EndError) Error() string { return e.Text }
-
 // Run always fails.
 func (c *Child) Run(context.Context, chan<- ble.Frame) error {
 	return &EndError{Cause: ble.CauseNotOpenable, Text: "Bluetooth needs Linux"}
