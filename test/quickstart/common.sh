@@ -4,9 +4,8 @@
 
 if [ $$ != 1 ]; then # all that follows ends with process 1 of its namespace
 	if ! groups=$(findmnt --noheadings --first-only --types cgroup2 --output TARGET) || ! unshare --cgroup --mount --net --pid --fork true; then
-		echo "skipped: root, namespaces and control groups v2 are needed"
-		[ "${CI:-}" != true ] || [ "$UID" != 0 ]
-		exit
+		echo "The quickstart needs root, namespaces and control groups v2." >&2
+		exit 1
 	fi
 	"$(dirname "${BASH_SOURCE[0]}")/../need.sh" systemctl=systemd dbus-daemon=dbus sudo ip=iproute2 pgrep=procps jq
 	base=$(mktemp -d) cgroup=$(mktemp -d "$groups$(sed -n 's/^0:://p' /proc/self/cgroup)/statnet-XXXXXX")
