@@ -33,9 +33,6 @@ jobs:
           path: statnet
           fetch-depth: 0 # the upgrade tests build released commits
           persist-credentials: false
-      - uses: actions/setup-node@6044e13b5dc448c55e2357c09f80417699197238 # v6.2.0
-        with:
-          node-version: 22 # for the FHIR validator
       - uses: actions/cache@9255dc7a253b0ccc959486e2bca901246202afeb # v5.0.1
         with:
           path: shared/data
