@@ -197,7 +197,7 @@ func TestSystemdTakesTheUnits(t *testing.T) {
 	t.Chdir(root)
 	testkit.NeedLinux(t, "systemd")
 	analyze := testkit.NeedProgram(t, "systemd-analyze")
-	testkit.NeedProgram(t, "/bin/kill") // systemd-analyze looks for the units' ExecReload
+	testkit.NeedProgram(t, "/bin/kill") // the units' ExecReload must exist
 	self, err := os.Executable()
 	must.OK(t, err)
 	for file := range units(t) {
