@@ -150,7 +150,7 @@ var Faults = []Fault{
 	{"no applied check: entries that were applied can be deleted", "chain/raftstore",
 		"suffix && min <= applied && applied > s.reset.Load() {", "suffix && applied > 1<<62 {", "chain/consensus", "TestIntruder"},
 	{"a raft log that lost applied entries is used", "chain/consensus",
-		"case bytes.Equal(restored, restoredTo(applied)):", "case len(restored) >= 0:", "chain/consensus", "TestShortRaftLog"},
+		"case bytes.Equal(restored, restoredTo(applied)):", "case bytes.Equal(restored, restored):", "chain/consensus", "TestShortRaftLog"},
 	{"an entry that raft redelivers is applied twice", "chain/consensus",
 		"if l.Index <= n.replica.Applied { // Raft", "if false { // Raft", "chain/consensus", "TestAppliedOnce"},
 	{"a leader may change the voters", "chain/consensus",

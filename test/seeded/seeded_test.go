@@ -73,12 +73,12 @@ func caught(t *testing.T, module string, f Fault) {
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
 	defer cancel()
 	start := time.Now()
-	cmd := exec.CommandContext(ctx, "go", "test", "-overlay="+overlay, "-count=1", "-vet=off", "-failfast", "-timeout=4m", "-run=^"+f.Test+"$", "./"+f.Pkg)
+	cmd := exec.CommandContext(ctx, "go", "test", "-tags=e2e", "-overlay="+overlay, "-count=1", "-vet=off", "-failfast", "-timeout=4m", "-run=^"+f.Test+"$", "./"+f.Pkg)
 	cmd.Dir = module
 	out, err := cmd.CombinedOutput()
 	text := string(out)
 	switch {
-	case err == nil && (strings.Contains(text, "no tests to run") || strings.Contains(text, "SKIP")):
+	case err == nil && (strings.Contains(text, "[no test") || strings.Contains(text, "SKIP")):
 		testkit.Unavailable(t, "%s did not run:\n%s", f.Test, text)
 	case err == nil:
 		t.Errorf("%s.%s passes with this fault:\n%s", f.Pkg, f.Test, text)
