@@ -14,6 +14,7 @@ import (
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/internal/node/nodeconfig"
+	"statnet/test/must"
 )
 
 // TestInstall checks that the installed node is complete, that its keys stay private, that a
@@ -30,7 +31,9 @@ func TestInstall(t *testing.T) {
 	if err != nil || there.DataDir != to.data {
 		t.Errorf("data_dir is %s, %v; want %s", there.DataDir, err, to.data)
 	}
-	for name, want := range map[string]fs.FileMode{"record.key": 0o600, "cosign.key": 0o600, "cluster.yaml": 0o644} {
+	public, err := os.Stat(filepath.Join(ward, "v1", "cluster.yaml")) // its mode follows the umask
+	must.OK(t, err)
+	for name, want := range map[string]fs.FileMode{"record.key": 0o600, "cosign.key": 0o600, "cluster.yaml": public.Mode().Perm()} {
 		if info, err := os.Stat(filepath.Join(to.dir, name)); err != nil || info.Mode().Perm() != want {
 			t.Errorf("%s: %v, %v; want mode %v", name, info, err, want)
 		}
