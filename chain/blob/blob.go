@@ -15,6 +15,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"math"
 	"os"
 	"path/filepath"
 	"strings"
@@ -95,7 +96,14 @@ func Open(dir string, quota int64) (*Store, error) {
 
 // Put stores data, whose SHA-256 must be want. The blob is durable when Put
 // returns. Storing it again has no effect.
-func (s *Store) Put(want Digest, data []byte) error {
+func (s *Store) Put(want Digest, data []byte) error { return s.put(want, data, s.quota) }
+
+// PutBeyondQuota is like [Store.Put], but never returns [ErrFull].
+func (s *Store) PutBeyondQuota(want Digest, data []byte) error {
+	return s.put(want, data, math.MaxInt64)
+}
+
+func (s *Store) put(want Digest, data []byte, quota int64) error {
 	if len(data) > MaxBlob {
 		return fmt.Errorf("put blob of %d bytes, at most %d: %w", len(data), MaxBlob, ErrTooLarge)
 	}
@@ -106,7 +114,7 @@ func (s *Store) Put(want Digest, data []byte) error {
 	if _, ok := s.Has(want); ok {
 		return nil
 	}
-	if err := s.reserve(int64(len(data))); err != nil {
+	if err := s.reserve(int64(len(data)), quota); err != nil {
 		return err
 	}
 	if err := s.write(want, data); err != nil {
@@ -237,10 +245,10 @@ func (s *Store) lock(d Digest) (unlock func()) {
 	return name.Unlock
 }
 
-func (s *Store) reserve(n int64) error {
+func (s *Store) reserve(n, quota int64) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if err := s.checkQuotaLocked(n); err != nil {
+	if err := s.checkQuotaLocked(n, quota); err != nil {
 		return err
 	}
 	s.used += n
@@ -252,16 +260,16 @@ func (s *Store) reserve(n int64) error {
 func (s *Store) CheckQuota(n int64) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.checkQuotaLocked(n)
+	return s.checkQuotaLocked(n, s.quota)
 }
 
-func (s *Store) checkQuotaLocked(n int64) error {
+func (s *Store) checkQuotaLocked(n, quota int64) error {
 	used := s.used
 	if s.externalBytes != nil {
 		used += s.externalBytes()
 	}
-	if used+n > s.quota {
-		return fmt.Errorf("put %d bytes, %d of %d used: %w", n, used, s.quota, ErrFull)
+	if used+n > quota {
+		return fmt.Errorf("put %d bytes, %d of %d used: %w", n, used, quota, ErrFull)
 	}
 	return nil
 }

@@ -111,10 +111,20 @@ func (n *Node) checkRoomForRecord() error {
 // PutBlob stores a blob that a record will refer to. digest must be its
 // SHA-256. A blob that no record refers to is deleted after eight days.
 func (n *Node) PutBlob(digest blob.Digest, data []byte) error {
+	return n.putBlob(n.blobs.Put, digest, data)
+}
+
+// PutList is like [Node.PutBlob] for a list of answers, but ignores the quota. Queriers can use that
+// up, and disclosure control needs the list for as long as the ledger exists.
+func (n *Node) PutList(digest blob.Digest, list []byte) error {
+	return n.putBlob(n.blobs.PutBeyondQuota, digest, list)
+}
+
+func (n *Node) putBlob(put func(blob.Digest, []byte) error, digest blob.Digest, data []byte) error {
 	if err := n.checkFreeSpace("blob", n.cfg.Limits.BlobFree); err != nil {
 		return err
 	}
-	if err := n.blobs.Put(digest, data); err != nil {
+	if err := put(digest, data); err != nil {
 		return err
 	}
 	return n.blobs.Touch(digest, time.UnixMilli(n.LedgerTime()))

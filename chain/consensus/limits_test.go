@@ -12,7 +12,10 @@ import (
 	"time"
 
 	"statnet/chain"
+	"statnet/chain/blob"
+	"statnet/chain/internal/ledger"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -203,4 +206,19 @@ func TestRateOfASigner(t *testing.T) {
 	}
 	h.submit(other, h.audit("gateway/gw-2", 1))
 	h.cosigned(h.node(leader).Status().Size)
+}
+
+// TestAListOfAnswersIgnoresTheQuota checks that queriers who use up the quota cannot keep the release
+// history from a verifier.
+func TestAListOfAnswersIgnoresTheQuota(t *testing.T) {
+	n := newHarness(t, fsmtest.Options{}, ledger.RealState).open("v1")
+	defer n.Close()
+	n.Blobs().CountExternal(func() int64 { return 1 << 40 })
+	list := []byte("answers")
+	digest := sha256.Sum256(list)
+	must.Is(t, n.PutBlob(digest, list), blob.ErrFull)
+	must.OK(t, n.PutList(digest, list))
+	got, err := n.Blobs().Get(digest, blob.MaxBlob)
+	must.OK(t, err)
+	must.Equal(t, got, list)
 }

@@ -4,6 +4,7 @@
 //	Logged ─▶ Begin:               the commitments of protocol versions 1 to 3
 //	BATCH + list ─▶ Add ─▶ Newest: the commitments that an answer must open
 //	                 └───▶ List:   the list that a BATCH names, for other nodes
+//	approval ─▶ KeepList ─▶ List:  the list of a BATCH that may yet be accepted
 //
 // The index grows by 0.6 kB per gateway and epoch. It holds no secret, and can be rebuilt from the
 // ledger and the lists of other verifiers.
@@ -30,6 +31,7 @@ const (
 	bucketRun     = "run"     // patient (16) epoch (4) → the epochs from there on, see runs.go
 	bucketBatch   = "batch"   // leaf (8)               → its list: gateway (2) epoch (4), repeated
 	bucketList    = "list"    // SHA-256 of a list      → leaf (8) of its BATCH
+	bucketKept    = "kept"    // SHA-256 of a list      → leaf (8) of the BATCH that it would follow, the list; see lists.go
 	bucketState   = "state"   // "at"                   → leaf (8) of the newest indexed BATCH
 )
 
@@ -50,7 +52,7 @@ type Index struct {
 
 // Open opens or creates the file.
 func Open(path string) (*Index, error) {
-	db, err := disk.OpenAfterCut(path, bucketGateway, bucketSample, bucketLink, bucketRun, bucketBatch, bucketList, bucketState)
+	db, err := disk.OpenAfterCut(path, bucketGateway, bucketSample, bucketLink, bucketRun, bucketBatch, bucketList, bucketKept, bucketState)
 	if err != nil {
 		return nil, fmt.Errorf("open commitments: %w", err)
 	}
@@ -116,7 +118,8 @@ func (x *Index) Add(leaf, previous uint64, list []byte) error {
 			items = append(items, item...)
 		}
 		d := sha256.Sum256(list)
-		return errors.Join(put(tx, bucketBatch, be64(leaf), items), put(tx, bucketList, d[:], be64(leaf)), put(tx, bucketState, []byte("at"), be64(leaf)))
+		return errors.Join(put(tx, bucketBatch, be64(leaf), items), put(tx, bucketList, d[:], be64(leaf)), dropKeptLists(tx, leaf),
+			put(tx, bucketState, []byte("at"), be64(leaf)))
 	})
 }
 
@@ -308,23 +311,4 @@ func (x *Index) Accepted(gateway string, epoch uint64) (leaf uint64, signed []by
 		return nil
 	})
 	return leaf, signed, ok
-}
-
-// List returns the list that an indexed BATCH names by the given digest, or nil.
-func (x *Index) List(digest record.Hash) (list []byte) {
-	_ = x.db.View(func(tx *bolt.Tx) (err error) {
-		leaf := tx.Bucket([]byte(bucketList)).Get(digest[:])
-		if leaf == nil {
-			return nil
-		}
-		var leaves [][]byte
-		for items := tx.Bucket([]byte(bucketBatch)).Get(leaf); len(items) >= itemSize; items = items[itemSize:] {
-			if v := tx.Bucket([]byte(bucketSample)).Get(items[:itemSize]); len(v) > 8 {
-				leaves = append(leaves, v[8:])
-			}
-		}
-		list, err = record.EncodeList(leaves)
-		return err
-	})
-	return list
 }

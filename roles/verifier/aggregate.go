@@ -159,7 +159,7 @@ func noteCiphertexts(a *record.Answer, seen map[record.Hash]bool) (duplicate boo
 // storeAggregate stores the blobs that other nodes fetch by digest: the list and, if the sum may be
 // decrypted, its component c0, which the querier needs.
 func (v *Verifier) storeAggregate(c *aggregate) error {
-	if err := v.Ledger.PutBlob(c.body.List, c.list); err != nil || !c.outcome.Opened() || c.sum == nil {
+	if err := v.Ledger.PutList(c.body.List, c.list); err != nil || !c.outcome.Opened() || c.sum == nil {
 		return err
 	}
 	c0 := c.sum.C0()

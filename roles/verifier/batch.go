@@ -18,6 +18,7 @@ const (
 	batchRetry     = 50 * time.Millisecond // after a proposal that failed; doubles up to batchPace
 	batchWait      = 90 * time.Second      // after an epoch's end, for late gateways
 	batchMinDelay  = 10 * time.Second      // from the first validated SAMPLE to a BATCH that lacks a gateway
+	refusalDelay   = 20 * time.Second      // of a BATCH that only refuses SAMPLEs, so that no gateway can flood the ledger
 	batchTurn      = 20 * time.Second      // between the verifiers' turns; the next steps in if one omits a gateway
 	keysTurn       = approveTimeout        // the same for key shares, which a key generation waits for
 	approveTimeout = 5 * time.Second       // to collect all approvals
@@ -119,7 +120,8 @@ func allCommitting(s *fsm.State, cond func(path string) bool) bool {
 
 // batchDue reports whether a BATCH for l is due and it is this verifier's turn to propose it. A
 // BATCH is due once every gateway but the suspects has reached the newest epoch in l, or batchWait
-// after that epoch's end. The order of turns rotates with the leaf index of the last BATCH.
+// after that epoch's end. One that accepts nothing is due refusalDelay later. The order of turns
+// rotates with the leaf index of the last BATCH.
 func (v *Verifier) batchDue(l batchList) bool {
 	now, newest := v.Now(), uint64(0)
 	for _, epoch := range l.newest {
@@ -144,6 +146,9 @@ func (v *Verifier) batchDue(l batchList) bool {
 		}
 		waited -= batchMinDelay
 	}
+	if len(l.leaves) == 0 {
+		waited -= refusalDelay
+	}
 	return waited >= time.Duration(turn)*batchTurn
 }
 
@@ -163,7 +168,10 @@ func (v *Verifier) proposeBatch(ctx context.Context, l batchList, previous uint6
 		return err
 	}
 	body := record.BatchBody{List: sha256.Sum256(data), Count: uint64(len(l.leaves)), Refused: l.refused, Keys: l.keys, Previous: previous}
-	v.proposed.Store(&proposal{digest: body.List, data: data})
+	if err := v.Index.KeepList(previous, data); err != nil { // the approvers fetch it from here
+		v.Log.Warn("cannot propose a BATCH", "err", err)
+		return err
+	}
 	err = v.approveAndSubmit(ctx, approveTimeout, body, func(a []record.Approval) record.Payload { return &record.Batch{Body: body, Approvals: a} })
 	log := v.Log.With("samples", len(l.leaves), "refused", len(l.refused), "keys", len(l.keys))
 	if err == nil {
@@ -174,21 +182,8 @@ func (v *Verifier) proposeBatch(ctx context.Context, l batchList, previous uint6
 	return err
 }
 
-// proposal is the encoded list of a proposed BATCH, which approvers fetch from this verifier.
-type proposal struct {
-	digest record.Hash
-	data   []byte
-}
-
-// findBatchList returns the proposed or accepted list with the given digest, or nil.
-func (v *Verifier) findBatchList(digest record.Hash) []byte {
-	if p := v.proposed.Load(); p != nil && p.digest == digest {
-		return p.data
-	}
-	return v.Index.List(digest)
-}
-
 // approveBatch returns nil if the BATCH that verifier by proposes matches this verifier's verdicts.
+// Its list is then on this verifier's disk.
 func (v *Verifier) approveBatch(ctx context.Context, by string, body *record.BatchBody) error {
 	list, err := v.findBlob(ctx, body.List, record.MaxList, by)
 	if err != nil {
@@ -209,5 +204,5 @@ func (v *Verifier) approveBatch(ctx context.Context, by string, body *record.Bat
 		}
 		return wire.NewError(wire.CodePhase, "this verifier has not validated every entry of the BATCH, or has a different verdict")
 	}
-	return nil
+	return v.Index.KeepList(body.Previous, list)
 }

@@ -51,7 +51,7 @@ func (p *poolPeers) find(id string) *bench {
 // Blob implements Peers.
 func (p *poolPeers) Blob(_ context.Context, _ string, digest []byte, _ int64) ([]byte, error) {
 	for _, b := range p.all {
-		if list := b.findBatchList(record.Hash(digest)); list != nil {
+		if list := b.Index.List(record.Hash(digest)); list != nil {
 			return list, nil
 		}
 	}

@@ -27,7 +27,7 @@ func (v *Verifier) localBlob(digest record.Hash) ([]byte, error) {
 	if data := v.pool.proofs.get(digest); data != nil {
 		return data, nil
 	}
-	if list := v.findBatchList(digest); list != nil {
+	if list := v.Index.List(digest); list != nil {
 		return list, nil
 	}
 	return v.Ledger.Blobs().Get(digest, blob.MaxBlob)

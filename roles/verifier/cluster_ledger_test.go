@@ -79,6 +79,9 @@ func (s *memory) PutBlob(d [32]byte, b []byte) error {
 	return errors.Join(s.blobs.Put(d, b), s.write())
 }
 
+// PutList implements Ledger.
+func (s *memory) PutList(d [32]byte, b []byte) error { return s.PutBlob(d, b) }
+
 // Submit implements Ledger. As in a real one a CUT follows.
 func (s *memory) Submit(_ context.Context, leaf []byte) (index uint64, err error) {
 	if err := s.write(); err != nil {

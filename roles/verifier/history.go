@@ -37,7 +37,7 @@ func (v *Verifier) loadList(ctx context.Context, digest record.Hash) error {
 		return err
 	}
 	if _, stored := v.Ledger.Blobs().Has(digest); !stored {
-		if err := v.Ledger.PutBlob(digest, list); err != nil {
+		if err := v.Ledger.PutList(digest, list); err != nil {
 			return err
 		}
 	}

@@ -196,9 +196,6 @@ func TestApproval(t *testing.T) {
 		t.Error("a SAMPLE that it has not seen is approved, or not taken up from the list")
 	}
 	b.round(t)
-	if err := approve(body, list); err != nil {
-		t.Errorf("what it has judged valid: %v", err)
-	}
 	later, more := body, body
 	later.Previous, more.Count = 5, 2
 	for name, err := range map[string]error{"behind another BATCH": approve(later, list), "another number": approve(more, list),
@@ -206,6 +203,9 @@ func TestApproval(t *testing.T) {
 		if err == nil {
 			t.Errorf("%s: approved", name)
 		}
+	}
+	if err := approve(body, list); err != nil {
+		t.Errorf("what it has judged valid: %v", err)
 	}
 }
 

@@ -1,0 +1,80 @@
+package samples
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"encoding/binary"
+	"fmt"
+
+	bolt "go.etcd.io/bbolt"
+
+	"statnet/chain/record"
+)
+
+// KeepList durably stores the list of a proposed BATCH that would follow the one at leaf previous. A
+// verifier must call it before it approves that BATCH: the ledger has only the list's digest, and no
+// later BATCH can be indexed without it. The list is deleted when the next BATCH is indexed.
+func (x *Index) KeepList(previous uint64, list []byte) error {
+	if len(list) == 0 {
+		return nil
+	}
+	digest, row := sha256.Sum256(list), append(be64(previous), list...)
+	kept := false
+	err := x.db.View(func(tx *bolt.Tx) error {
+		kept = bytes.Equal(tx.Bucket([]byte(bucketKept)).Get(digest[:]), row)
+		return nil
+	})
+	if err == nil && !kept { // a proposal that lacks a quorum is repeated every second
+		err = x.db.Update(func(tx *bolt.Tx) error { return put(tx, bucketKept, digest[:], row) })
+	}
+	if err != nil {
+		return fmt.Errorf("store the list of a BATCH: %w", err)
+	}
+	return nil
+}
+
+// dropKeptLists deletes the lists that no BATCH can accept any more, now that there is one at leaf.
+func dropKeptLists(tx *bolt.Tx, leaf uint64) error {
+	kept := tx.Bucket([]byte(bucketKept))
+	var outdated [][]byte
+	c := kept.Cursor()
+	for k, row := c.First(); k != nil; k, row = c.Next() {
+		if len(row) < 8 || binary.BigEndian.Uint64(row) < leaf {
+			outdated = append(outdated, bytes.Clone(k))
+		}
+	}
+	for _, k := range outdated {
+		if err := kept.Delete(k); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// List returns the list with the given digest if an indexed BATCH names it or [Index.KeepList] has
+// stored it, and otherwise nil.
+func (x *Index) List(digest record.Hash) (list []byte) {
+	_ = x.db.View(func(tx *bolt.Tx) (err error) {
+		if leaf := tx.Bucket([]byte(bucketList)).Get(digest[:]); leaf != nil {
+			list, err = indexedList(tx, leaf)
+			return err
+		}
+		row := tx.Bucket([]byte(bucketKept)).Get(digest[:])
+		if len(row) > 8 && sha256.Sum256(row[8:]) == digest { // another verifier has a good copy of a damaged list
+			list = bytes.Clone(row[8:])
+		}
+		return nil
+	})
+	return list
+}
+
+// indexedList assembles the list of a BATCH from its SAMPLEs.
+func indexedList(tx *bolt.Tx, leaf []byte) ([]byte, error) {
+	var leaves [][]byte
+	for items := tx.Bucket([]byte(bucketBatch)).Get(leaf); len(items) >= itemSize; items = items[itemSize:] {
+		if v := tx.Bucket([]byte(bucketSample)).Get(items[:itemSize]); len(v) > 8 {
+			leaves = append(leaves, v[8:])
+		}
+	}
+	return record.EncodeList(leaves)
+}
