@@ -185,6 +185,7 @@ func (f *Follower) fetchChunk(ctx context.Context, src numberedSource, data []by
 	if err != nil {
 		return false, f.diagnoseMismatch(ctx, src, s, err)
 	}
+	f.fetched.Add(uint64(len(leaves)))
 	if err := f.appendLeaves(leaves, s); err != nil {
 		return false, fatalError{err}
 	}

@@ -11,8 +11,9 @@ import (
 	"statnet/chain/note"
 )
 
-// maxLookahead bounds how many leaves are read ahead from one source.
-const maxLookahead = 1 << 20
+// maxLookahead bounds how many leaves are read ahead from one source. A new node reads the whole
+// ledger in this way once the verifiers have changed, and a busy ward logs half a million leaves a year.
+const maxLookahead = 1 << 26
 
 // verifyAcrossRosters verifies a note that was signed by a roster this copy
 // does not know yet. It reads the leaves up to the note, follows every roster
@@ -38,6 +39,7 @@ func (f *Follower) verifyAcrossRosters(ctx context.Context, src ledger.Source, d
 		if err != nil {
 			return s, err
 		}
+		f.fetched.Add(uint64(len(leaves)))
 		for _, leaf := range leaves {
 			lists = fsm.NextRosters(f.replica.Origin, lists, tree.Size(), leaf)
 			tree.Append(merkle.LeafHash(leaf))
@@ -52,10 +54,9 @@ func (f *Follower) verifyAcrossRosters(ctx context.Context, src ledger.Source, d
 	return s, err
 }
 
-// rosterLogLevel returns the level at which a change of verifiers is logged. A copy without a file
-// belongs to a command, and would report every past change each time it reads the ledger.
+// rosterLogLevel returns the level at which a change of verifiers is logged.
 func (f *Follower) rosterLogLevel() slog.Level {
-	if f.cfg.File == "" {
+	if f.cfg.Brief {
 		return slog.LevelDebug
 	}
 	return slog.LevelInfo

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"sync/atomic"
 
 	bolt "go.etcd.io/bbolt"
 
@@ -37,6 +38,9 @@ type FollowerConfig struct {
 	Evidence []*record.Evidence
 	File     string       // bbolt file for the leaves and the newest note; "" for a temporary one
 	Log      *slog.Logger // default slog.Default
+	// Brief is set for a command, which would otherwise log every past change of
+	// verifiers each time it runs.
+	Brief bool
 
 	// NewState is nil except in the tests of chain/consensus, which substitute a
 	// simpler state machine.
@@ -50,6 +54,8 @@ type Follower struct {
 	replica ledger.Replica
 	cfg     FollowerConfig
 	log     *slog.Logger
+
+	fetched atomic.Uint64 // see [Follower.Fetched]
 
 	slot     chan struct{}  // held by the source that is extending the copy
 	unproven map[int][]byte // by source: a cosigned note not shown to extend this copy; guarded by the replica's lock
@@ -106,9 +112,14 @@ func (f *Follower) reportFork(err error) error {
 	return err
 }
 
+// Fetched returns the number of leaves that the Follower has received from verifiers, including
+// those that it has only read ahead.
+func (f *Follower) Fetched() uint64 { return f.fetched.Load() }
+
 // Close releases the file. It must not be called while Run is running.
 func (f *Follower) Close() error {
 	f.replica.Stop(ErrStopped)
+	f.replica.SaveStateForNextStart()
 	return f.replica.Close()
 }
 

@@ -213,7 +213,8 @@ func (n *Node) installLeaves(db *bolt.DB, replayed *ledger.Ledger, own uint64, m
 		n.haltLocked(fmt.Errorf("restore %s: %w", l.Path, err))
 		return n.replica.Halted
 	}
-	l.State, l.StepState, l.SaveStateAt, l.Tree, l.Applied = replayed.State, replayed.StepState, replayed.SaveStateAt, tree, m.Applied
+	l.State.Adopt(replayed.State)
+	l.StepState, l.SaveStateAt, l.Tree, l.Applied = replayed.StepState, replayed.SaveStateAt, tree, m.Applied
 	l.Time.Store(l.State.LedgerTime())
 	n.queueLastCut()
 	n.replica.Changed.Broadcast()

@@ -1,6 +1,8 @@
 package fsm
 
 import (
+	"cmp"
+	"maps"
 	"slices"
 
 	"statnet/chain/record"
@@ -10,7 +12,8 @@ import (
 // has no answers, so it infers them from complete results and from the patients in a sum. A patient who
 // was at several gateways within a window without proofs counts for each of them.
 func (s *State) HasAnswered(gateway string) bool {
-	for _, q := range s.d.Queries {
+	byLeaf := func(a, b *Query) int { return cmp.Compare(a.Leaf, b.Leaf) }
+	for _, q := range slices.SortedFunc(maps.Values(s.d.Queries), byLeaf) { // in this order each policy is read only once
 		if !q.Released() || !slices.Contains(q.Asked, gateway) {
 			continue
 		}

@@ -27,7 +27,7 @@ type refusedSample struct {
 }
 
 // SetCommitments sets the index from which the state reads commitments. [State.Step] never uses it, so the
-// state still depends on the leaves alone.
+// state still depends on the leaves alone. With proofs, a method that reads commitments panics without an index.
 func (s *State) SetCommitments(c Commitments) { s.commitments = c }
 
 // LastBatch returns the leaf index of the newest BATCH, or 0 if there is none.

@@ -52,6 +52,9 @@ func (s *State) HeadAt(gateway string, p record.Pseudonym) Link {
 // below leaf, even if the chain was reset afterwards.
 func (s *State) linkBefore(c ChainID, at, leaf uint64) Link {
 	if s.commitments == nil {
+		if s.Proofs() { // an empty chain would make every honest proof invalid
+			panic("fsm: a state without an index was asked for a commitment")
+		}
 		return Link{}
 	}
 	l := s.commitments.Newest(c.Patient, min(min(at, c.Span.To)/record.WindowGrain, maxEpochNumber), leaf)

@@ -9,7 +9,7 @@ import (
 // Blind reports whether the recorded epochs in the query's sum are unknown: it has no proofs and
 // predates [DeclaredEpochs]. Disclosure control allows no later sum to split a blind result.
 func (q *Query) Blind() bool {
-	return !q.Proven() && q.logged != nil && !q.Has(DeclaredEpochs)
+	return !q.Proven() && q.registered() && !q.Has(DeclaredEpochs)
 }
 
 // BlindWindow reports whether a blind result restricts q, and returns the window of one query that

@@ -157,11 +157,15 @@ func (s *State) PatientsOf(q *record.Query) (out []record.Pseudonym) {
 	if q.Cohort == "" {
 		return q.Pseudonyms
 	}
-	list := s.d.Lists[q.Cohort]
-	for i, x := range list {
-		if _, ok := x.within(q.Window()); ok {
-			out = append(slices.Grow(out, len(list)-i), x.Patient)
+	window := q.Window()
+	out = slices.Grow(out, len(s.settings.cohorts[q.Cohort].patients)) // not for all former members: a query keeps the array
+	for _, x := range s.d.Lists[q.Cohort] {
+		if _, ok := x.within(window); ok {
+			out = append(out, x.Patient)
 		}
+	}
+	if len(out) == 0 {
+		return nil
 	}
 	return slices.Compact(out)
 }

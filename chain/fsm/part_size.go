@@ -42,3 +42,24 @@ func checkOnePartEach(c cohort) error {
 	}
 	return nil
 }
+
+// MaxOpened is the number of segments whose commitments fit into one ANSWER beside its omissions.
+const MaxOpened = 600
+
+// CheckAnswersFit refuses a proven query for which a gateway would have to open more commitments than
+// its ANSWER can hold. Only verifiers know the commitments, so they check this when they plan a query.
+func (s *State) CheckAnswersFit(q *Query) error {
+	if !q.Proven() {
+		return nil
+	}
+	for _, gateway := range q.Asked {
+		segments := q.SegmentsAt(gateway)
+		if len(segments) <= MaxOpened {
+			continue
+		}
+		if n := len(s.Bounds(q, segments)); n > MaxOpened {
+			return refuseByPolicy("P0", "%s has %d stays in this window, at most %d fit an answer: ask about a shorter window", gateway, n, MaxOpened)
+		}
+	}
+	return nil
+}

@@ -144,24 +144,3 @@ func (q *Query) PlanFor(own *config.Cluster) (Plan, error) {
 	plan.Budget = min(plan.Budget, mine.Budget)
 	return plan, nil
 }
-
-// checkRepeats enforces policy rule P6, which limits repetitions of the same query. A query that
-// ended without a TALLY revealed nothing and does not count.
-func (s *State) checkRepeats(querier string, q *record.Query, plan Plan) error {
-	repeats := 0
-	for _, old := range s.d.Queries {
-		r := old.Record
-		same := old.Querier == querier && r.CohortHash == q.CohortHash && r.Window() == q.Window() && r.Statistic == q.Statistic
-		if same && (old.Phase != Closed || old.Released()) {
-			repeats++
-		}
-	}
-	if repeats >= plan.MaxRepeats {
-		return refuseByPolicy("P6", "%s of these patients over this window was asked %d times, at most %d", q.Statistic, repeats, plan.MaxRepeats)
-	}
-	return nil
-}
-
-// Released reports whether the result may have reached the querier. The query then counts against
-// every budget.
-func (q *Query) Released() bool { return len(q.Tallies) > 0 || q.Course() }

@@ -88,6 +88,7 @@ func TestAnyHistory(t *testing.T) {
 	rapid.Check(t, func(r *rapid.T) {
 		l := *begin
 		l.Leaves, l.State = slices.Clone(begin.Leaves), begin.Restored()
+		l.State.SetCommitments(l.Index)
 		if rapid.Bool().Draw(r, "summed") {
 			l.Must("verifier/v1", l.TallyRecord(id))
 		}

@@ -30,6 +30,7 @@ func (s *State) prune(cut uint64) {
 	for id, q := range s.d.Queries {
 		if q.Phase == Closed && len(q.Tallies) == 0 && s.d.LedgerMS >= q.T0+q.Record.TimeoutMS+queryRetentionMS {
 			delete(s.d.Queries, id)
+			s.unindexRepeat(q)
 		}
 	}
 	if s.Has(KeygenPruning) { // one server can make any number of key generations fail

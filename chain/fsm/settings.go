@@ -207,8 +207,13 @@ func intersect(a, b []record.Pseudonym) []record.Pseudonym {
 }
 
 func contains(sorted []record.Pseudonym, p record.Pseudonym) bool {
-	_, ok := slices.BinarySearchFunc(sorted, p, func(a, b record.Pseudonym) int { return bytes.Compare(a[:], b[:]) })
+	_, ok := searchPatients(sorted, p)
 	return ok
+}
+
+// searchPatients returns the position that a patient has or would have in a sorted list.
+func searchPatients(sorted []record.Pseudonym, p record.Pseudonym) (i int, found bool) {
+	return slices.BinarySearchFunc(sorted, p, func(a, b record.Pseudonym) int { return bytes.Compare(a[:], b[:]) })
 }
 
 // Covers reports whether a policy rule allows a statistic. The right to a statistic includes the

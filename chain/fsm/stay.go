@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"maps"
 	"slices"
 
 	"statnet/chain/record"
@@ -66,8 +67,8 @@ func (d *data) newPeriod() Period {
 	return p
 }
 
-// updateStays ends the stays that cfg no longer has, and begins its new ones.
-func (d *data) updateStays(cfg *settings) {
+// updateStays ends the stays that cfg no longer has, and begins its new ones. It returns their patients.
+func (d *data) updateStays(cfg *settings) (changed []record.Pseudonym) {
 	now := d.newPeriod()
 	if cfg.has(Stays) && d.StaysFromMS == 0 {
 		d.StaysFromMS = d.LedgerMS
@@ -78,6 +79,7 @@ func (d *data) updateStays(cfg *settings) {
 			continue
 		}
 		last.Ended, last.EndLeaf, last.To = now.Began, now.Leaf, 0
+		changed = append(changed, p)
 		if cfg.has(Stays) {
 			last.To = max(last.From, epochEnd(now.Began))
 			d.Departed = append(d.Departed, p)
@@ -98,8 +100,9 @@ func (d *data) updateStays(cfg *settings) {
 				next.From = max(epochStart(now.Began), last.To)
 			}
 		}
-		d.Stays[p] = append(d.Stays[p], next)
+		d.Stays[p], changed = append(d.Stays[p], next), append(changed, p)
 	}
+	return changed
 }
 
 // dateDepartures corrects the end of the stays that ended since the previous CUT. Ledger time stands
@@ -124,19 +127,24 @@ func (d *data) dateDepartures(previousCut uint64) {
 // StaysOf returns a patient's stays, oldest first.
 func (s *State) StaysOf(p record.Pseudonym) []Stay { return slices.Clone(s.d.Stays[p]) }
 
-// indexStays must follow every beginning and end of a stay.
+// indexStays builds the indexes of all stays.
 func (s *State) indexStays() {
 	s.held, s.moved = map[string][]record.Pseudonym{}, map[record.Pseudonym]bool{}
-	for p, stays := range s.d.Stays {
-		if !stays[0].Lasts() {
-			s.moved[p] = true
-		}
-		for _, x := range stays {
-			s.held[x.Gateway] = append(s.held[x.Gateway], p)
-		}
+	for _, p := range record.SortPseudonyms(slices.Collect(maps.Keys(s.d.Stays))) { // in this order each is appended
+		s.indexStaysOf(p)
 	}
-	for gateway, patients := range s.held {
-		s.held[gateway] = record.SortPseudonyms(patients)
+}
+
+// indexStaysOf must follow every beginning and end of a patient's stay.
+func (s *State) indexStaysOf(p record.Pseudonym) {
+	stays := s.d.Stays[p]
+	if !stays[0].Lasts() {
+		s.moved[p] = true
+	}
+	for _, x := range stays {
+		if i, found := searchPatients(s.held[x.Gateway], p); !found {
+			s.held[x.Gateway] = slices.Insert(s.held[x.Gateway], i, p)
+		}
 	}
 }
 

@@ -180,6 +180,7 @@ func (s *State) closeQuery(q *Query, leaf uint64, o record.Outcome) {
 	}
 	q.Phase, q.Outcome, q.CloseLeaf = Closed, o, leaf
 	delete(s.open, q.ID)
+	s.archiveSettings(q)
 }
 
 // ExpectedOutcome returns the outcome that follows from the loaded answers: a decryption, or the reason

@@ -60,6 +60,7 @@ type Ledger struct {
 	Tree        merkle.Frontier
 	Applied     uint64 // Raft index; always 0 in a follower
 	SaveStateAt uint64 // tree size at which the next state snapshot is due
+	savedAt     uint64 // tree size of the newest state snapshot
 }
 
 // Open opens or creates the file at path and replays the leaves after the
@@ -115,6 +116,7 @@ func (l *Ledger) Close() error { return errors.Join(l.DB.Close(), removeTemp(l.t
 func New(db *bolt.DB, path string, cluster *config.Cluster, fresh StateFactory) *Ledger {
 	l := &Ledger{Path: path, DB: db, SaveStateAt: SaveStateEvery}
 	l.State, l.StepState = fresh(cluster)
+	l.State.SetLeaves(l.Leaf)
 	return l
 }
 
@@ -138,7 +140,6 @@ func OpenFile(path string, open openBolt) (*bolt.DB, error) {
 func (l *Ledger) replayStored(cluster *config.Cluster) error {
 	return l.DB.View(func(tx *bolt.Tx) error {
 		l.LoadState(cluster)
-		saved := l.Tree.Size()
 		l.Time.Store(l.State.LedgerTime())
 		hashes, keys := tx.Bucket([]byte(BucketHash)), tx.Bucket([]byte(BucketKey))
 		c := tx.Bucket([]byte(BucketLeaf)).Cursor()
@@ -162,7 +163,6 @@ func (l *Ledger) replayStored(cluster *config.Cluster) error {
 				return disk.Damaged(l.Path, "leaf %d: idempotency key mismatch", index)
 			}
 		}
-		l.saveAfterLongReplay(saved)
 		return l.checkHead(tx)
 	})
 }

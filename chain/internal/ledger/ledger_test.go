@@ -147,14 +147,16 @@ func TestLongReplayIsNotRepeated(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "ledger.db")
 	var savedAt []uint64
 	for _, leaf := range src.Leaves[1:] {
-		l := ledgertest.Open(t, path, src)
+		l := &ledger.Replica{Ledger: ledgertest.Open(t, path, src)}
 		due := l.SaveStateAt
-		if ledgertest.Extend(t, l, leaf); l.SaveStateAt != due {
+		ledgertest.Extend(t, l.Ledger, leaf)
+		l.Stop(ledger.ErrStopped)
+		if l.SaveStateForNextStart(); l.SaveStateAt != due {
 			savedAt = append(savedAt, l.Tree.Size())
 		}
 		must.OK(t, l.Close())
 	}
-	must.Equal(t, savedAt, []uint64{51, 102})
+	must.Equal(t, savedAt, []uint64{50, 100})
 	must.Equal(t, ledgertest.Open(t, path, src).State.Digest(), src.State.Digest())
 }
 

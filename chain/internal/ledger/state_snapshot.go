@@ -2,6 +2,7 @@ package ledger
 
 import (
 	"encoding/binary"
+	"errors"
 	"hash/crc32"
 	"os"
 	"strings"
@@ -28,33 +29,58 @@ const (
 func (l *Ledger) stateFile() string { return strings.TrimSuffix(l.Path, ".db") + ".state" }
 
 // saveState writes a snapshot after tx commits, if enough leaves have been
-// added since the last one. A failed write is ignored, because it only slows
-// the next start.
+// added since the last one.
 func (l *Ledger) saveState(tx *bolt.Tx) error {
-	size := l.Tree.Size()
-	if size < l.SaveStateAt || l.State.Size() != size || l.State.IsReplay() {
+	if l.Tree.Size() < l.SaveStateAt {
 		return nil
+	}
+	write, err := l.prepareSnapshot()
+	if write != nil {
+		tx.OnCommit(write)
+	}
+	return err
+}
+
+// SaveStateForNextStart writes a snapshot if a start would replay more than a
+// hundredth of the usual distance between two. A command starts far more often
+// than a node, and would otherwise replay the same leaves each time.
+func (r *Replica) SaveStateForNextStart() {
+	r.Lock()
+	defer r.Unlock()
+	if !errors.Is(r.Halted, ErrStopped) { // the state may be ahead of the file
+		return
+	}
+	if r.temp != "" || 100*(r.Tree.Size()-r.savedAt) < r.SaveStateAt-r.savedAt {
+		return
+	}
+	if write, _ := r.prepareSnapshot(); write != nil {
+		write()
+	}
+}
+
+// prepareSnapshot encodes the state and returns the function that writes it, or
+// nil for a state that cannot be restored. A failed write is ignored, because it
+// only slows the next start.
+func (l *Ledger) prepareSnapshot() (write func(), err error) {
+	if l.State.Size() != l.Tree.Size() || l.State.IsReplay() {
+		return nil, nil
 	}
 	state, err := l.State.Snapshot()
 	if err != nil {
-		return err
+		return nil, err
 	}
 	root := l.Tree.Root()
 	b := append(root[:], state...)
-	l.SaveStateAt = size + max(SaveStateEvery, uint64(len(b)/stateBytesPerLeaf))
-	tx.OnCommit(func() {
+	l.noteSnapshot(len(b))
+	return func() {
 		_ = disk.WriteFile(l.stateFile(), binary.BigEndian.AppendUint32(b, crc32.Checksum(b, castagnoli)))
-	})
-	return nil
+	}, nil
 }
 
-// saveAfterLongReplay lets the next write save the state if the start has replayed a hundredth of
-// the usual distance from the snapshot of size saved. A querier starts for every query, and would
-// otherwise replay the same leaves each time.
-func (l *Ledger) saveAfterLongReplay(saved uint64) {
-	if 100*(l.Tree.Size()-saved) >= l.SaveStateAt-saved {
-		l.SaveStateAt = l.Tree.Size()
-	}
+// noteSnapshot records that the present state has a snapshot of so many bytes.
+func (l *Ledger) noteSnapshot(bytes int) {
+	l.savedAt = l.Tree.Size()
+	l.SaveStateAt = l.savedAt + max(SaveStateEvery, uint64(bytes/stateBytesPerLeaf))
 }
 
 // LoadState loads the snapshot if it exists, this build can read it, and its
@@ -74,6 +100,7 @@ func (l *Ledger) LoadState(cluster *config.Cluster) {
 	if err != nil || tree.Root() != merkle.Hash(b[:merkle.HashSize]) {
 		return
 	}
-	l.State, l.Tree = s, tree
-	l.SaveStateAt = s.Size() + max(SaveStateEvery, uint64(len(b)/stateBytesPerLeaf))
+	l.State.Adopt(s)
+	l.Tree = tree
+	l.noteSnapshot(len(b))
 }
