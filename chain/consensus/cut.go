@@ -18,20 +18,18 @@ const (
 	cutWhileBusy = 1_000   // while some leaves are not under a checkpoint
 	cutIdle      = 300_000 // otherwise, to keep ledger time and cosignatures fresh
 	cutRetry     = 200     // after an attempt that failed
-	staleTime    = 10_000  // ledger time older than this is renewed before a QUERY
 )
 
-// How long the leader waits for the other verifiers' clock readings.
-const (
-	clocksWait  = 1500 * time.Millisecond // long enough that ledger time advances even on slow machines
-	refreshWait = 500 * time.Millisecond  // while a record waits for the CUT
-)
+// clocksWait is how long the leader waits for the other verifiers' clock readings. It is long
+// enough that ledger time advances even on slow machines.
+const clocksWait = 1500 * time.Millisecond
 
 // cutView is the part of the state that determines when a CUT is due.
 type cutView struct {
 	last  uint64 // leaf index of the newest CUT, or 0
 	wants bool   // a later leaf needs a CUT soon
 	busy  bool   // there are later leaves
+	late  bool   // ledger time is older than any pause between CUTs, as after an outage
 }
 
 // cutClock schedules the next CUT by this node's clock. Every node runs one, so
@@ -57,7 +55,7 @@ func (c *cutClock) nextDue(v cutView, now int64) int64 {
 	if v.last == 0 {
 		at = now // no reader can use a ledger without a checkpoint
 	}
-	if v.wants {
+	if v.wants || v.late {
 		at = min(at, c.cutAt+cutSpacing)
 	}
 	if v.busy {
@@ -82,6 +80,7 @@ func (n *Node) cutLoop(ctx context.Context) error {
 	for {
 		next := n.replica.Changed.Next()
 		now, view := n.cfg.Now().UnixMilli(), n.cutView()
+		view.late = !n.timeIsWithin(cutIdle*time.Millisecond + staleTime)
 		pause := time.Duration(clock.nextDue(view, now)-now) * time.Millisecond
 		if pause <= 0 {
 			clock.triedAt, pause = now, cutRetry*time.Millisecond
@@ -152,6 +151,7 @@ func (n *Node) loadOrSealCut(ctx context.Context, previous uint64, limit time.Du
 	if err != nil {
 		return nil, err
 	}
+	n.claimed.Store(&claimed{previous: previous, at: n.cfg.Now()})
 	leaf, err := record.Seal(n.replica.Origin, n.cfg.RecordKey, &record.Cut{Previous: previous, Claims: claims})
 	if err != nil {
 		return nil, fmt.Errorf("seal CUT: %w", err)

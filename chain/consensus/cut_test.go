@@ -30,6 +30,7 @@ func TestCutClock(t *testing.T) {
 		{"an event with the CUT", cutClock{}, cutView{last: 5, wants: true, busy: true}, now + 20},
 		{"an event 20 ms after the CUT", cutClock{last: 5, cutAt: now - 20}, cutView{last: 5, wants: true, busy: true}, now},
 		{"an event 15 ms after the CUT", cutClock{last: 5, cutAt: now - 15}, cutView{last: 5, wants: true, busy: true}, now + 5},
+		{"a start after an outage", cutClock{}, cutView{last: 5, late: true}, now + 20},
 		{"leaves", cutClock{}, cutView{last: 5, busy: true}, now + 1000},
 		{"leaves for 900 ms", cutClock{last: 5, cutAt: now - 2000, busyAt: now - 900}, cutView{last: 5, busy: true}, now + 100},
 		{"an attempt failed just now", cutClock{last: 5, cutAt: now - 500, triedAt: now}, cutView{last: 5, wants: true}, now + 200},

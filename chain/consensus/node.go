@@ -40,7 +40,8 @@ type Node struct {
 
 	closed sync.Once
 
-	cutMu sync.Mutex // held while a CUT is being posted
+	cutMu   sync.Mutex              // held while a CUT is being posted
+	claimed atomic.Pointer[claimed] // of the newest CUT that this node has sealed; may be nil
 
 	raft          atomic.Pointer[raft.Raft] // nil unless running
 	stopTransport func()                    // set before the raft field

@@ -131,7 +131,9 @@ func (n *Node) applyAsLeader(ctx context.Context, r *raft.Raft, cmd, leaf []byte
 	if err := n.checkPending(r); err != nil {
 		return 0, err
 	}
-	n.refreshTime(ctx, leaf)
+	if err := n.refreshTimeFor(ctx, leaf); err != nil {
+		return 0, err
+	}
 	future := r.Apply(cmd, enqueueTimeout)
 	done := make(chan error, 1)
 	go func() { done <- future.Error() }() // returns when the entry is applied, leadership is lost, or Raft stops
@@ -159,26 +161,6 @@ func (n *Node) checkPending(r *raft.Raft) error {
 		return nil
 	}
 	return fmt.Errorf("%w: %d entries wait for a quorum of verifiers", chain.ErrUnavailable, last-committed)
-}
-
-// refreshTime posts a CUT before a QUERY if ledger time is stale. The state
-// machine compares a query's window and deadline with ledger time, which on an
-// idle ledger is up to 300 s old. Without a quorum of clock readings, the old
-// time applies.
-func (n *Node) refreshTime(ctx context.Context, leaf []byte) {
-	e, err := record.Decode(leaf)
-	if err != nil || e.Type != record.TypeQuery {
-		return
-	}
-	var ledger int64
-	var last uint64
-	n.View(func(s *fsm.State) { ledger, last = s.LedgerTime(), s.LastCut() })
-	if n.cfg.Now().UnixMilli()-ledger <= staleTime {
-		return
-	}
-	if err := n.postCut(ctx, last, refreshWait); err != nil {
-		n.log.Debug("post CUT for fresh time", "err", err)
-	}
 }
 
 // admitRecord checks a record's signer, signature and rate limit before the
