@@ -33,17 +33,17 @@ func TestAudiencesOfAResult(t *testing.T) {
 	reader := func(name string, k, named int) Reader {
 		return Reader{Name: name, K: k, Cohorts: [][]record.Pseudonym{ward}, KnownBefore: knowsFirst(named)}
 	}
-	outsider := audience{true, 3, 0}
+	outsider, querier := audience{true, 3, 0}, audience{false, 3, 0}
 	for _, tt := range []struct {
 		name             string
 		colleague, asker Reader
 		want             []audience
 	}{
-		{"nobody knows a patient", reader("dr-b", 3, 0), reader("dr-a", 3, 0), []audience{outsider}},
-		{"the querier has the smaller k", reader("dr-b", 5, 0), reader("dr-a", 3, 0), []audience{outsider}},
+		{"nobody knows a patient", reader("dr-b", 3, 0), reader("dr-a", 3, 0), []audience{outsider, querier}},
+		{"the querier has the smaller k", reader("dr-b", 5, 0), reader("dr-a", 3, 0), []audience{outsider, querier}},
 		{"the querier has the larger k", reader("dr-b", 3, 0), reader("dr-a", 5, 0), []audience{outsider, {false, 5, 0}}},
-		{"2k patients are unknown to a colleague", reader("dr-b", 3, 2), reader("dr-a", 3, 0), []audience{outsider, {true, 3, 2}}},
-		{"fewer are unknown to a colleague", reader("dr-b", 3, 3), reader("dr-a", 3, 0), []audience{outsider}},
+		{"2k patients are unknown to a colleague", reader("dr-b", 3, 2), reader("dr-a", 3, 0), []audience{outsider, {true, 3, 2}, querier}},
+		{"fewer are unknown to a colleague", reader("dr-b", 3, 3), reader("dr-a", 3, 0), []audience{outsider, querier}},
 		{"fewer are unknown to the querier", reader("dr-b", 3, 0), reader("dr-a", 3, 3), []audience{outsider, {false, 3, 3}}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

@@ -175,7 +175,7 @@ func releasesSquares(q *record.Query) bool {
 // readersOf returns the queriers that may learn a result about some patients. The last one is the
 // querier by, whose policy rule requires a cohort of minCohort patients.
 func readersOf(s *fsm.State, by string, minCohort uint64, patients []record.Pseudonym) []Reader {
-	querier := Reader{Name: by, KnownBefore: func(record.Pseudonym) uint64 { return 0 }}
+	querier := Reader{Name: by, KnownBefore: KnownBefore(s.NamedUntil(by))} // she may have lost her cohorts
 	var out []Reader
 	for _, r := range s.Readers(patients) {
 		x := Reader{Name: r.Path, K: int(r.Least), Cohorts: r.Cohorts, KnownBefore: KnownBefore(r.Named)}

@@ -78,11 +78,15 @@ func (x *Planner) Plan(s *fsm.State, by string, want *record.Query, first *fsm.Q
 	if err != nil {
 		return nil, err
 	}
-	if err := p.checkRemainingData(int(allowed.Minimum)); err != nil || len(p.Query.Without) == 0 && string(p.Query.Params) == string(q.Params) {
+	if err := p.checkRemainingData(int(allowed.Minimum)); err != nil {
 		return p, err
 	}
-	_, err = s.Authorise(by, p.Query) // gaps leave fewer patients and more spans, so check the limits again
-	return p, err
+	if len(p.Query.Without) > 0 || string(p.Query.Params) != string(q.Params) {
+		if allowed, err = s.Authorise(by, p.Query); err != nil { // gaps leave fewer patients and more spans
+			return p, err
+		}
+	}
+	return p, s.CheckAnswersFit(s.Draft(by, p.Query, allowed, key))
 }
 
 // plan plans q on the ledger as it stood at q's leaf.

@@ -23,6 +23,7 @@ type Squares struct {
 type selection struct {
 	patient record.Pseudonym
 	epochs  string
+	end     uint64 // of the last span
 }
 
 // NewSquares returns an empty record.
@@ -42,7 +43,7 @@ func selectionsOf(s Sum) (out []selection) {
 			name = binary.AppendUvarint(binary.AppendUvarint(name, x.From-at), x.To-x.From)
 			at = x.To
 		}
-		out = append(out, selection{p, string(name)})
+		out = append(out, selection{p, string(name), at})
 	}
 	return out
 }
@@ -82,7 +83,7 @@ func (a Audience) maySeeSquares(next []selection) bool {
 	}
 	lost := map[int]int{} // by earlier result: its unique selections that the new one repeats
 	for _, one := range next {
-		if holders := x.holders[one]; len(holders) == 1 && a.KnownBefore(one.patient) == 0 {
+		if holders := x.holders[one]; len(holders) == 1 && !a.knows(one) {
 			lost[holders[0]]++
 		}
 	}
@@ -95,11 +96,14 @@ func (a Audience) maySeeSquares(next []selection) bool {
 	return true
 }
 
-// countHeldBy considers the selections of patients that the audience does not know by name. It
+// knows reports whether the audience could query all epochs of a selection by name.
+func (a Audience) knows(one selection) bool { return one.end <= a.KnownBefore(one.patient) }
+
+// countHeldBy considers the selections that the audience does not know by name. It
 // returns how many of them occur in exactly the given number of released results, and their total.
 func (a Audience) countHeldBy(selections []selection, results int) (held, unknown int) {
 	for _, one := range selections {
-		if a.KnownBefore(one.patient) > 0 {
+		if a.knows(one) {
 			continue
 		}
 		if unknown++; len(a.Squares.holders[one]) == results {

@@ -20,19 +20,20 @@ import (
 // disclosureWarnings returns a warning for each querier to whom the policy of next would disclose a
 // present or former patient.
 func disclosureWarnings(s *fsm.State, next *config.Cluster) (out []string) {
-	history := sync.OnceValue(func() *disclosure.History { return releaseHistory(s) })
+	released := sync.OnceValue(func() []*fsm.Query { return s.ReleasedQueries(0) })
 	for _, person := range next.Queriers {
 		known := s.NamedUntil(config.RoleQuerier + "/" + person.ID)
 		more := slices.DeleteFunc(namedPatients(next, person.ID), func(id string) bool { return known[record.PseudonymOf(next.Name, id)] == record.Always })
 		if len(more) == 0 {
 			continue
 		}
-		readers := []disclosure.Reader{readerOf(s, person.ID, next), pastReaderOf(s, person.ID)}
-		before := idsOf(s, exposedPatients(history(), readers, known))
+		history := releaseHistory(released(), timeOfResults(released(), next.Name, more))
+		readers := []disclosure.Reader{readerOf(s, person.ID, next), pastReaderOf(s, person.ID, released())}
+		before := idsOf(s, exposedPatients(history, readers, known))
 		for _, id := range more {
 			known[record.PseudonymOf(next.Name, id)] = record.Always
 		}
-		if alone := without(idsOf(s, exposedPatients(history(), readers, known)), before); len(alone) > 0 {
+		if alone := without(idsOf(s, exposedPatients(history, readers, known)), before); len(alone) > 0 {
 			out = append(out, fmt.Sprintf("! DISCLOSES %s: %s may name %s from now on, and can subtract them from earlier cohort results",
 				joinNames(alone), person.ID, joinNames(more)))
 		}
@@ -69,11 +70,30 @@ func patientIDs(c *config.Cluster) (out []string) {
 	return slices.Compact(out)
 }
 
-// releaseHistory returns the release history, assuming that every patient recorded throughout the
-// time that a result covers. The ledger state does not hold the actual recording times.
-func releaseHistory(s *fsm.State) *disclosure.History {
+// timeOfResults returns the time from the first to the last released window about any of some patients.
+// A right to name them reveals nothing about other times.
+func timeOfResults(released []*fsm.Query, cluster string, ids []string) record.Span {
+	named := map[record.Pseudonym]bool{}
+	for _, id := range ids {
+		named[record.PseudonymOf(cluster, id)] = true
+	}
+	all := record.Span{From: record.Always}
+	for _, q := range released {
+		if slices.ContainsFunc(q.Patients, func(p record.Pseudonym) bool { return named[p] }) {
+			all = record.Span{From: min(all.From, q.Record.From), To: max(all.To, q.Record.To)}
+		}
+	}
+	return all
+}
+
+// releaseHistory returns the history of the released results that overlap a span of time. It assumes that
+// every patient recorded throughout a result's window, because the ledger state does not hold the actual times.
+func releaseHistory(released []*fsm.Query, during record.Span) *disclosure.History {
 	h := disclosure.NewHistory()
-	for _, q := range s.ReleasedQueries(0) {
+	for _, q := range released {
+		if q.Record.Window().Intersect(during).Empty() {
+			continue
+		}
 		summed := q.SummedSpans()
 		for _, w := range fsm.Windows(q.Record) {
 			sum := disclosure.Sum{}
@@ -111,9 +131,9 @@ func readerOf(s *fsm.State, id string, next *config.Cluster) disclosure.Reader {
 
 // pastReaderOf describes a querier by the cohorts about which it has received results. It keeps those
 // results when it loses the right to a cohort, or when the cohort is removed with its last patient.
-func pastReaderOf(s *fsm.State, id string) disclosure.Reader {
+func pastReaderOf(s *fsm.State, id string, released []*fsm.Query) disclosure.Reader {
 	r, seen := disclosure.Reader{Name: config.RoleQuerier + "/" + id}, map[string]bool{}
-	for _, q := range s.ReleasedQueries(0) {
+	for _, q := range released {
 		if q.Querier != r.Name {
 			continue
 		}
@@ -128,6 +148,9 @@ func pastReaderOf(s *fsm.State, id string) disclosure.Reader {
 // knows by name. known is as [fsm.State.NamedUntil] returns it.
 func exposedPatients(h *disclosure.History, readers []disclosure.Reader, known map[record.Pseudonym]uint64) (out []record.Pseudonym) {
 	for _, r := range readers {
+		if len(r.Cohorts) == 0 { // no minimum cohort size applies to it
+			continue
+		}
 		r.KnownBefore = disclosure.KnownBefore(known)
 		for _, a := range h.Audiences(r.Name, []disclosure.Reader{r})[1:] { // the first audience knows no patient by name
 			out = append(out, a.Exposed()...)
