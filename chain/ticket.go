@@ -26,16 +26,20 @@ const (
 // Ticket proves that a query is registered. It holds the QUERY leaf, an
 // inclusion proof and a quorum-cosigned checkpoint. Gateways and servers act on
 // a query only with a valid ticket.
+//
+// A QUERY may be larger than a ticket. The ticket then omits it, and its reader
+// takes the leaf from its own copy of the ledger. A larger ticket would make a
+// gateway of an older build drop its link to the server.
 type Ticket struct {
 	_       struct{} `cbor:",toarray"`
 	Version uint64   // Marshal sets it
-	Leaf    []byte   // QUERY
+	Leaf    []byte   // QUERY; may be empty
 	Index   uint64   // of the leaf
 	Proof   []merkle.Hash
 	Note    []byte // cosigned by a quorum; covers more than Index leaves
 }
 
-// Marshal encodes the ticket.
+// Marshal encodes the ticket, without its leaf if that does not fit.
 func (t Ticket) Marshal() ([]byte, error) {
 	t.Version = ticketVersion
 	if t.Proof == nil {
@@ -45,10 +49,43 @@ func (t Ticket) Marshal() ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("encode ticket: %w", err)
 	}
+	if len(data) > MaxTicket && len(t.Leaf) > 0 {
+		t.Leaf = nil
+		return t.Marshal()
+	}
 	if len(data) > MaxTicket {
 		return nil, fmt.Errorf("encode ticket: %d bytes, at most %d", len(data), MaxTicket)
 	}
 	return data, nil
+}
+
+// Ticket returns the encoded [Ticket] of a query in this copy of the ledger:
+// query step Q3. It returns [ErrNotCosigned] until a checkpoint covers the QUERY.
+func (f *Follower) Ticket(queryID record.Hash) ([]byte, error) {
+	return TicketOf(&f.replica, queryID)
+}
+
+// TicketOf implements [Follower.Ticket] for any replica of the ledger.
+func TicketOf(r *ledger.Replica, queryID record.Hash) ([]byte, error) {
+	r.RLock()
+	q, ok := r.State.Query(queryID)
+	newest := r.Newest
+	r.RUnlock()
+	if !ok {
+		return nil, fmt.Errorf("ticket of query %x: %w", queryID[:8], ErrNotFound)
+	}
+	if q.Leaf >= newest.Size {
+		return nil, fmt.Errorf("ticket of query %x at leaf %d, checkpoint %d: %w", queryID[:8], q.Leaf, newest.Size, ErrNotCosigned)
+	}
+	leaf, err := r.Leaf(q.Leaf)
+	if err != nil {
+		return nil, fmt.Errorf("ticket of query %x: %w", queryID[:8], err)
+	}
+	proof, err := merkle.ProveInclusion(q.Leaf, newest.Size, r.Ledger)
+	if err != nil {
+		return nil, fmt.Errorf("ticket of query %x: %w", queryID[:8], err)
+	}
+	return Ticket{Leaf: leaf, Index: q.Leaf, Proof: proof, Note: newest.Note}.Marshal()
 }
 
 // ParseTicket decodes what [Ticket.Marshal] writes. It checks the encoding
@@ -105,6 +142,11 @@ func (f *Follower) CheckTicket(ctx context.Context, ticket []byte, now time.Time
 	if q, err := f.queryInCopy(t, now); err == nil {
 		return q, t.Index, nil
 	}
+	if len(t.Leaf) == 0 {
+		if t.Leaf, err = f.Leaf(t.Index); err != nil {
+			return nil, 0, fmt.Errorf("%w: %w", ErrTicket, err)
+		}
+	}
 	q, s, err := f.openTicket(t, now)
 	if err != nil {
 		return nil, 0, fmt.Errorf("%w: %w", ErrTicket, err)
@@ -124,7 +166,10 @@ func (f *Follower) queryInCopy(t Ticket, now time.Time) (*record.Query, error) {
 	}
 	f.replica.RLock()
 	defer f.replica.RUnlock()
-	if f.replica.Newest.Size <= t.Index || !bytes.Equal(leaf, t.Leaf) {
+	if f.replica.Newest.Size <= t.Index {
+		return nil, ErrTicket
+	}
+	if len(t.Leaf) > 0 && !bytes.Equal(leaf, t.Leaf) {
 		return nil, ErrTicket
 	}
 	e, err := record.Decode(leaf)

@@ -65,6 +65,8 @@ func TestCheckTicket(t *testing.T) {
 		{"short proof", with(func(t *Ticket) { t.Proof = t.Proof[1:] }), now, false},
 		{"altered proof", with(func(t *Ticket) { t.Proof = append([]merkle.Hash{{1}}, t.Proof[1:]...) }), now, false},
 		{"query of a fork under this note", with(func(t *Ticket) { t.Leaf = other.Leaves[other.Query(otherID).Leaf] }), now, false},
+		{"no leaf, and the index of a CUT", with(func(t *Ticket) { t.Leaf, t.Index = nil, leaf-1 }), now, false},
+		{"no leaf, and an index beyond the ledger", with(func(t *Ticket) { t.Leaf, t.Index = nil, size }), now, false},
 		{"a leaf that is no QUERY", ticketOf(t, l, leaf-1, size), now, false},
 		{"another cluster", ticketOf(t, elsewhere, 0, 2), now, false},
 		{"last moment", good, late.Add(-time.Millisecond), true},
@@ -90,7 +92,7 @@ func TestCheckTicket(t *testing.T) {
 	if _, _, err := f.CheckTicket(t.Context(), nil, now); !errors.Is(err, ErrTicket) {
 		t.Errorf("no ticket: %v, want ErrTicket", err)
 	}
-	big := with(func(t *Ticket) { t.Leaf = make([]byte, MaxTicket) })
+	big := with(func(t *Ticket) { t.Note = make([]byte, MaxTicket) })
 	if _, err := big.Marshal(); err == nil {
 		t.Error("a ticket over the limit was made")
 	}

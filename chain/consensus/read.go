@@ -71,27 +71,8 @@ func (n *Node) checkSize(size uint64) error {
 	return nil
 }
 
-// Ticket returns the encoded [chain.Ticket] that proves to gateways and servers that
-// a query is registered (query step Q2). It returns [chain.ErrNotCosigned] until a
-// checkpoint covers the QUERY.
+// Ticket is like [chain.Follower.Ticket]. Only servers of older builds fetch their
+// tickets from a verifier.
 func (n *Node) Ticket(queryID record.Hash) ([]byte, error) {
-	n.replica.RLock()
-	q, ok := n.replica.State.Query(queryID)
-	newest := n.replica.Newest
-	n.replica.RUnlock()
-	if !ok {
-		return nil, fmt.Errorf("ticket of query %x: %w", queryID[:8], chain.ErrNotFound)
-	}
-	if q.Leaf >= newest.Size {
-		return nil, fmt.Errorf("ticket of query %x at leaf %d, checkpoint %d: %w", queryID[:8], q.Leaf, newest.Size, chain.ErrNotCosigned)
-	}
-	leaf, err := n.replica.Leaf(q.Leaf)
-	if err != nil {
-		return nil, fmt.Errorf("ticket of query %x: %w", queryID[:8], err)
-	}
-	proof, err := merkle.ProveInclusion(q.Leaf, newest.Size, n.replica.Ledger)
-	if err != nil {
-		return nil, fmt.Errorf("ticket of query %x: %w", queryID[:8], err)
-	}
-	return chain.Ticket{Leaf: leaf, Index: q.Leaf, Proof: proof, Note: newest.Note}.Marshal()
+	return chain.TicketOf(&n.replica, queryID)
 }

@@ -60,9 +60,6 @@ func TestReadARunningLedger(t *testing.T) {
 	if _, err := n.Policy.Verify(notes[0]); err != nil {
 		t.Error(err)
 	}
-	if _, err := n.Verifiers.Ticket(t.Context(), make([]byte, 32)); err == nil || !strings.Contains(err.Error(), "no verifier gives a ticket: ") {
-		t.Errorf("ticket of no question = %v", err)
-	}
 	interrupted, cancel := context.WithCancel(t.Context())
 	cancel()
 	if err := n.Read(interrupted, func(*chain.Follower) error { return nil }); cli.CodeOf(err) != cli.Interrupted {

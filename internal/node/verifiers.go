@@ -65,15 +65,6 @@ func (v *Verifiers) PutBlob(ctx context.Context, digest, data []byte) error {
 	return v.Client.PutBlob(ctx, digest, data)
 }
 
-// Ticket fetches a query's proof of registration from any verifier. The caller must verify it.
-func (v *Verifiers) Ticket(ctx context.Context, queryID []byte) ([]byte, error) {
-	ticket, err := v.askAny(ctx, func(ctx context.Context, c *wire.VerifierClient) ([]byte, error) { return c.Ticket(ctx, queryID) })
-	if err != nil {
-		return nil, fmt.Errorf("no verifier gives a ticket: %w", err)
-	}
-	return ticket, nil
-}
-
 // Reachable counts the verifiers that reply, and describes each unhealthy one, as in "v3: disk
 // nearly full".
 func (v *Verifiers) Reachable(ctx context.Context) (up int, unhealthy []string) {

@@ -25,7 +25,6 @@ type says struct {
 	wire.LedgerHandler
 	submit, put error
 	blob        []byte
-	ticket      string // "": it has none
 
 	mu     sync.Mutex
 	asked  int         // puts and gets of blobs
@@ -34,12 +33,6 @@ type says struct {
 }
 
 func (s *says) Submit(context.Context, []byte) (uint64, error) { return 7, s.submit }
-func (s *says) Ticket(context.Context, []byte) ([]byte, error) {
-	if s.ticket == "" {
-		return nil, wire.NewError(wire.CodeNotFound, "no such question")
-	}
-	return []byte(s.ticket), nil
-}
 func (s *says) PutBlob(context.Context, []byte, []byte) error {
 	s.count()
 	return s.put
@@ -142,15 +135,6 @@ func TestGetBlobGoesOnToTheNext(t *testing.T) {
 	}
 	if _, err := four(t, "gw-1", &says{blob: lie}, &says{}, &says{blob: lie}, &says{}).GetBlob(t.Context(), digest[:], 100); !errors.Is(err, node.ErrNoBlob) {
 		t.Errorf("GetBlob with other bytes only = %v, want %v", err, node.ErrNoBlob)
-	}
-}
-
-// TestATicketOfAnyVerifier is enough: its receiver checks it.
-func TestATicketOfAnyVerifier(t *testing.T) {
-	t.Parallel()
-	v := four(t, "gw-1", &says{}, nil, &says{ticket: "of v3"}, &says{})
-	if got, err := v.Ticket(t.Context(), make([]byte, 32)); err != nil || string(got) != "of v3" {
-		t.Errorf("ticket = %q, %v, want that of v3", got, err)
 	}
 }
 

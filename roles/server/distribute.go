@@ -33,8 +33,8 @@ func (s *Server) prepareQuery(ctx context.Context, q *fsm.Query, log *slog.Logge
 	return s.fetchQuerierKey(ctx, q, log)
 }
 
-// distributeQuery fetches and verifies the query's ticket and sends it, once, to the attached
-// gateways that the query addresses. A gateway that attaches later gets it from [Server.tasksFor].
+// distributeQuery builds the query's ticket and sends it, once, to the attached gateways
+// that the query addresses. A gateway that attaches later gets it from [Server.tasksFor].
 func (s *Server) distributeQuery(ctx context.Context, q *fsm.Query, log *slog.Logger) error {
 	s.mu.Lock()
 	done := s.tickets[q.ID] != nil
@@ -42,11 +42,11 @@ func (s *Server) distributeQuery(ctx context.Context, q *fsm.Query, log *slog.Lo
 	if done {
 		return nil
 	}
-	ticket, err := s.Verifiers.Ticket(ctx, q.ID[:])
+	ticket, err := s.Ledger.Ticket(q.ID)
 	if err != nil {
-		return fmt.Errorf("fetch ticket: %w", err)
+		return err
 	}
-	if _, _, err := s.Ledger.CheckTicket(ctx, ticket, s.Now()); err != nil {
+	if _, _, err := s.Ledger.CheckTicket(ctx, ticket, s.Now()); err != nil { // it may have expired
 		return fmt.Errorf("check ticket: %w", err)
 	}
 	s.mu.Lock()

@@ -25,7 +25,7 @@ func asked(t testing.TB, w *world) (id record.Hash, asker *he.QuerierKey) {
 }
 
 // TestAServerFindsQueries checks that a server that starts in any phase of a query finds it in
-// the ledger, and fetches its ticket and key from the verifiers.
+// the ledger, and fetches its key from the verifiers.
 func TestAServerFindsQueries(t *testing.T) {
 	for _, tt := range []struct {
 		name    string
@@ -82,7 +82,7 @@ func TestABrokenStreamKeepsNoOtherGatewayWaiting(t *testing.T) {
 func TestATicketIsChecked(t *testing.T) {
 	w := newWorld(t, fsmtest.Options{})
 	id, _ := asked(t, w)
-	w.ticket = errors.New("two signatures")
+	w.ticket = errors.New("expired")
 	if err := w.prepareQuery(t.Context(), w.ledger.Query(id), w.Log); !errors.Is(err, w.ticket) || len(w.sent) > 0 {
 		t.Errorf("learn = %v, gateways told: %v", err, w.sent)
 	}

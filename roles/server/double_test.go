@@ -71,6 +71,9 @@ func (w *world) Until(_ context.Context, cond func(*fsm.State) bool) error {
 	return errors.New("never")
 }
 
+// Ticket implements Ledger.
+func (w *world) Ticket(id record.Hash) ([]byte, error) { return id[:], nil }
+
 // CheckTicket implements Ledger.
 func (w *world) CheckTicket(context.Context, []byte, time.Time) (*record.Query, uint64, error) {
 	return nil, 0, w.ticket

@@ -60,9 +60,8 @@ func TestAGatewayThatAttachesGetsItsTasks(t *testing.T) {
 	}
 	must.OK(t, w.prepareQuery(t.Context(), w.ledger.Query(id), w.Log))
 	tasks := w.tasksFor("gw-2", nil)
-	ticket, err := w.shelf.Ticket(t.Context(), id[:])
 	end := w.Now().Add(2 * time.Minute)
-	if len(tasks) != 1 || record.Hash(tasks[0].QueryID) != id || !bytes.Equal(tasks[0].Ticket, ticket) || err != nil || !tasks[0].Deadline.Equal(end) {
+	if len(tasks) != 1 || record.Hash(tasks[0].QueryID) != id || !bytes.Equal(tasks[0].Ticket, id[:]) || !tasks[0].Deadline.Equal(end) {
 		t.Errorf("tasks = %+v, want the question until %v", tasks, end)
 	}
 	if n := len(w.tasksFor("gw-9", nil)); n != 0 {

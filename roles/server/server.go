@@ -38,6 +38,7 @@ type Ledger interface {
 	Run(ctx context.Context) error
 	View(func(*fsm.State))
 	Until(ctx context.Context, cond func(*fsm.State) bool) error
+	Ticket(queryID record.Hash) ([]byte, error)
 	CheckTicket(ctx context.Context, ticket []byte, now time.Time) (*record.Query, uint64, error)
 	CheckNote(note []byte) error
 	Policy(size uint64) note.Policy
@@ -51,7 +52,6 @@ type Verifiers interface {
 	Submit(ctx context.Context, leaf []byte) (uint64, error)
 	PutBlob(ctx context.Context, digest, data []byte) error
 	GetBlob(ctx context.Context, digest []byte, limit int64) ([]byte, error)
-	Ticket(ctx context.Context, queryID []byte) ([]byte, error)
 
 	// HandIn submits an item, which stays off the ledger, to a quorum. It begins with the verifier
 	// whose path is first.
