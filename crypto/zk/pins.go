@@ -19,3 +19,9 @@ var pinned = map[string]map[Circuit]string{
 		KeySwitch: "ed27d54f0cc489c5193b22b367fda88d47c555def1932d198ff8cbfb14c657a5",
 	},
 }
+
+// Pin returns the SHA-256 of the constraints of a circuit of [System], without compiling it.
+func Pin(c Circuit) [32]byte {
+	h, _ := parseHash(pinned[System][c]) // TestCircuitsArePinned checks the constants
+	return h
+}

@@ -32,7 +32,7 @@ func Begin(dir string, set *Setting, network string, contributors []Contributor,
 	} else if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return nil, fmt.Errorf("begin ceremony: %w", err)
 	}
-	circuits, err := set.describe()
+	circuits, err := set.Describe()
 	if err != nil {
 		return nil, fmt.Errorf("begin ceremony: %w", err)
 	}
@@ -65,7 +65,7 @@ func Open(dir string, setting func() (*Setting, error), progress func(string)) (
 		if err != nil {
 			return nil, fmt.Errorf("open ceremony: %w", err)
 		}
-		circuits, err := set.describe()
+		circuits, err := set.Describe()
 		if err != nil {
 			return nil, fmt.Errorf("open ceremony: %w", err)
 		}

@@ -29,7 +29,7 @@ func (c *Ceremony) startNames() (names []string) {
 		return append(inputNames(c.t.Head, RoundPhase2), phase1Beacon)
 	}
 	for _, x := range c.set.circuits {
-		names = append(names, startName(x))
+		names = append(names, startName(string(x.name)))
 	}
 	return names
 }

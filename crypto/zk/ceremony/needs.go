@@ -71,6 +71,22 @@ func (c *Ceremony) digests(derived []string) (files []File, err error) {
 	return files, nil
 }
 
+// Admits reports whether a turn in this ceremony may need a file: an entry names it with this digest,
+// or it is derived from the contributions for one of the given circuits.
+func (t *Transcript) Admits(f File, circuits []Circuit) bool {
+	if !IsFile(f.Name) {
+		return false
+	}
+	if slices.ContainsFunc(t.Entries, func(e Entry) bool { return slices.Contains(e.Files, f) }) {
+		return true
+	}
+	derived := []string{phase1Beacon}
+	for _, c := range circuits {
+		derived = append(derived, wiresName(c.Name), startName(c.Name), phase2Beacon(c.Name))
+	}
+	return t.complete(RoundReveal) && slices.Contains(derived, f.Name)
+}
+
 // Prune deletes from a contributor's own directory the files that it has checked and will not read again. The directory can
 // then serve only this contributor's turns and its [Ceremony.SealAs].
 func (t *Transcript) Prune(dir, path string) error {

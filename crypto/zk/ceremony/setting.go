@@ -67,8 +67,8 @@ func (s *Setting) domain() uint64 {
 	return n
 }
 
-// describe returns the circuits as the transcript's head lists them.
-func (s *Setting) describe() ([]Circuit, error) {
+// Describe returns the circuits as the transcript's head lists them.
+func (s *Setting) Describe() ([]Circuit, error) {
 	var out []Circuit
 	for _, c := range s.circuits {
 		h := sha256.New()
@@ -78,4 +78,12 @@ func (s *Setting) describe() ([]Circuit, error) {
 		out = append(out, Circuit{Name: string(c.name), Constraints: c.ccs.GetNbConstraints(), CCS: Hash(h.Sum(nil))})
 	}
 	return out, nil
+}
+
+// Pinned returns the names and digests that [Full] would describe, without compiling the circuits.
+func Pinned() (out []Circuit) {
+	for _, name := range zk.Circuits() {
+		out = append(out, Circuit{Name: string(name), CCS: zk.Pin(name)})
+	}
+	return out
 }

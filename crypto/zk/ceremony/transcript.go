@@ -28,6 +28,12 @@ type Head struct {
 // compressed reports whether the ceremony uses gnark's files and arithmetic.
 func (h Head) compressed() bool { return h.Version < 3 }
 
+// IsCurrent reports whether the ceremony has the newest format and exactly the given circuits.
+func (h Head) IsCurrent(circuits []Circuit) bool {
+	same := func(a, b Circuit) bool { return a.Name == b.Name && a.CCS == b.CCS }
+	return h.Version == Version && slices.EqualFunc(h.Circuits, circuits, same)
+}
+
 // Contributor is a node whose turn comes once in every round.
 type Contributor struct {
 	Path string `json:"path"` // "server/s1"

@@ -10,7 +10,7 @@ import (
 	"statnet/crypto/zk"
 )
 
-func startName(c circuit) string { return "phase2/" + string(c.name) + "/00-start.bin" }
+func startName(circuit string) string { return "phase2/" + circuit + "/00-start.bin" }
 
 // contributeCompressed writes the files of e.
 func (c *Ceremony) contributeCompressed(e *Entry) error {
@@ -43,7 +43,7 @@ func (c *Ceremony) compressedFile(r Round, i int) ([]byte, error) {
 	}
 	circuit := c.set.circuits[i]
 	if len(done) == 0 {
-		start, err := c.readDerived(startName(circuit))
+		start, err := c.readDerived(startName(string(circuit.name)))
 		if err != nil {
 			return nil, err
 		}
@@ -66,10 +66,10 @@ func (c *Ceremony) startCompressed() error {
 		if err != nil {
 			return fmt.Errorf("start phase 2 of circuit %s: %w", x.name, err)
 		}
-		if err := c.write(startName(x), b); err != nil {
+		if err := c.write(startName(string(x.name)), b); err != nil {
 			return fmt.Errorf("start phase 2 of circuit %s: %w", x.name, err)
 		}
-		c.report("%s: %d bytes", startName(x), len(b))
+		c.report("%s: %d bytes", startName(string(x.name)), len(b))
 	}
 	return nil
 }
@@ -100,7 +100,7 @@ func (c *Ceremony) replayCompressed() (map[zk.Circuit]zk.KeyPair, error) {
 	for j, x := range c.set.circuits {
 		pair, err := x.replayPhase2(commons, c.t.beacon(RoundPhase2), paths(entries), func(i int) ([]byte, error) {
 			if i < 0 {
-				return c.readDerived(startName(x))
+				return c.readDerived(startName(string(x.name)))
 			}
 			return c.read(entries[i].Files[j])
 		})

@@ -131,8 +131,10 @@ func (w *ward) start(paths ...string) {
 	for _, path := range paths {
 		n, signer, log := w.nodes[path], fsmtest.Signer(path), slog.New(slog.DiscardHandler)
 		dir := n.opened.Config.DataDir
+		circuits, err := w.set.Describe()
+		must.OK(w.t, err)
 		c := New(Config{
-			Dir: dir, Origin: w.origin, Signer: signer, View: w.ledger.View, Log: log, Automatic: !n.manual, Created: w.created,
+			Circuits: circuits, Dir: dir, Origin: w.origin, Signer: signer, View: w.ledger.View, Log: log, Automatic: !n.manual, Created: w.created,
 			Keys: proofkeys.New(proofkeys.Config{Dir: filepath.Join(dir, "proofs"), Insecure: true}), Insecure: true,
 			Now: func() time.Time { return w.created.Add(time.Duration(w.age.Load())) },
 			Run: func(ctx context.Context, what, in string) error { return w.runChild(ctx, path, what, in) },

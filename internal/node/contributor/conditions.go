@@ -11,6 +11,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/config"
+	"statnet/crypto/zk"
 	"statnet/crypto/zk/ceremony"
 	"statnet/internal/disk"
 	"statnet/wire"
@@ -100,10 +101,22 @@ func (c *Contributor) checkAutomaticActivation(b record.RosterBody) error {
 	if b.From != 0 {
 		return wire.NewError(wire.CodeNotAllowed, "a verifier must activate proofs for all heartbeats")
 	}
+	if b.System != zk.System {
+		return wire.NewError(wire.CodeNotAllowed, "a verifier must activate the proof system %s", zk.System)
+	}
 	if !c.hasComputed(b) {
 		return wire.NewError(wire.CodeNotAllowed, "this node has not computed keys %x itself, and accepts no test keys from a verifier", b.Manifest[:8])
 	}
 	return c.checkHistories(true)
+}
+
+// checkCurrentCeremony returns an error for an earlier format or other circuits. Only an operator may
+// continue such a ceremony, because its keys prove less or cannot be checked by a gateway.
+func (c *Contributor) checkCurrentCeremony(h ceremony.Head) error {
+	if !h.IsCurrent(c.Circuits) {
+		return wire.NewError(codeBlocked, "the ceremony does not have the format and circuits of the build on %s", c.Signer.Path())
+	}
+	return nil
 }
 
 // checkSameCeremony returns an error if this node has acted on another ceremony of the same contributors,

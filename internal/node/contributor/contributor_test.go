@@ -112,27 +112,27 @@ func TestTurn(t *testing.T) {
 	}
 }
 
-// TestFilesComeByDigest checks that files are fetched by digest, and stored only under a ceremony's
-// file names.
+// TestFilesComeByDigest checks that files are fetched by digest, and that a turn accepts only names
+// that its transcript has reached.
 func TestFilesComeByDigest(t *testing.T) {
 	f := newFixture(t, false)
 	first := f.begin(t, Contributors(f.l.Cluster)...)
 	data := []byte("points")
 	digest := sha256.Sum256(data)
-	for _, name := range []string{"../x", "phase1/../../x.bin", "/etc/x", "transcript.json", "phase1/01-..-x.bin"} {
+	for _, name := range []string{"../x", "phase1/../../x.bin", "/etc/x", "transcript.json", "phase1/01-..-x.bin", "phase1/01-server-s1.bin", "phase1/00-beacon.bin"} {
 		if _, err := f.Turn(t.Context(), first, []wire.CeremonyFile{{Name: name, Digest: digest}}); wire.Code(err) != wire.CodeMalformed {
 			t.Errorf("%s: %v, want it refused", name, err)
 		}
 	}
 	files := []wire.CeremonyFile{{Name: "phase1/01-server-s1.bin", Digest: digest}}
-	turn, err := f.Turn(t.Context(), first, files)
-	if err != nil || len(turn.Missing) != 1 || string(turn.Missing[0]) != string(digest[:]) {
-		t.Fatalf("a file that has not come: %+v, %v", turn, err)
-	}
+	anyName := func(wire.CeremonyFile) bool { return true }
+	missing, err := f.placeFiles(f.dir, files, anyName)
+	must.OK(t, err)
+	must.Equal(t, missing, [][]byte{digest[:]})
 	must.OK(t, f.PutBlob(t.Context(), digest[:], data))
-	if turn, err := f.until(func() (wire.Turn, error) { return f.Turn(t.Context(), first, files) }); err != nil || turn.Transcript == nil {
-		t.Errorf("with its file: %+v, %v", turn, err)
-	}
+	missing, err = f.placeFiles(f.dir, files, anyName)
+	must.OK(t, err)
+	must.Equal(t, len(missing), 0)
 	if got, err := f.GetBlob(t.Context(), digest[:]); err != nil || string(got) != string(data) {
 		t.Errorf("given back: %q, %v", got, err)
 	}

@@ -29,7 +29,7 @@ func (c *Contributor) placeFiles(dir string, files []wire.CeremonyFile, mayBe fu
 	placed := map[[32]byte]string{}
 	for _, f := range files {
 		if !mayBe(f) {
-			return nil, wire.NewError(wire.CodeMalformed, "%.100q is not a ceremony file", f.Name)
+			return nil, wire.NewError(wire.CodeMalformed, "%.100q is not a file of this ceremony", f.Name)
 		}
 		path := filepath.Join(dir, filepath.FromSlash(f.Name))
 		if b, err := os.ReadFile(path); err == nil && sha256.Sum256(b) == f.Digest {
@@ -61,7 +61,7 @@ func copyFile(from, to string) error {
 	if err != nil {
 		return err
 	}
-	return disk.WriteFile(to, data)
+	return writeIfRoom(to, data)
 }
 
 // placeTestKeys moves uploaded keys to the folder of their manifest, and returns the digests of those
@@ -107,6 +107,11 @@ func (c *Contributor) PutBlob(ctx context.Context, digest, data []byte) error {
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return err
 	}
+	return writeIfRoom(path, data)
+}
+
+// writeIfRoom writes a file unless that would leave less than the spare disk space.
+func writeIfRoom(path string, data []byte) error {
 	if free, err := disk.Free(filepath.Dir(path)); err == nil && free < spare+int64(len(data)) {
 		return wire.NewError(wire.CodeDiskLow, "%d MB are free, and %d must stay so", free>>20, spare>>20)
 	}

@@ -58,7 +58,8 @@ type Store struct {
 
 	files atomic.Pointer[map[record.Hash]string] // for other nodes, by SHA-256
 
-	loading sync.Mutex // held during fetching and loading; callers whose keys are loaded do not wait
+	loading  sync.Mutex            // held during fetching and loading; callers whose keys are loaded do not wait
+	rejected map[record.Hash]error // why intact keys must not be used; guarded by loading
 
 	mu     sync.Mutex
 	loaded map[record.Hash]*zk.Keys // guarded by mu
@@ -66,7 +67,7 @@ type Store struct {
 
 // New returns a store that starts with the given loaded keys.
 func New(cfg Config, keys ...*zk.Keys) *Store {
-	s := &Store{cfg: cfg, loaded: map[record.Hash]*zk.Keys{}}
+	s := &Store{cfg: cfg, loaded: map[record.Hash]*zk.Keys{}, rejected: map[record.Hash]error{}}
 	for _, k := range keys {
 		s.loaded[k.Manifest()] = k
 	}
@@ -91,15 +92,7 @@ func (s *Store) Get(ctx context.Context, manifest record.Hash) (*zk.Keys, error)
 	if k := s.cached(manifest); k != nil {
 		return k, nil
 	}
-	k, err := s.load(ctx, manifest)
-	if errors.Is(err, zk.ErrKeys) && s.cfg.Fetch != nil { // a file is damaged, so fetch them again
-		if err = os.RemoveAll(s.Folder(manifest)); err == nil {
-			k, err = s.load(ctx, manifest)
-		}
-	}
-	if err == nil && k.Insecure() && !s.cfg.Insecure {
-		err = ErrTestKeys
-	}
+	k, err := s.loadAndRepair(ctx, manifest)
 	if err != nil {
 		return nil, fmt.Errorf("load proof keys %x: %w", manifest[:8], err)
 	}
@@ -111,6 +104,56 @@ func (s *Store) Get(ctx context.Context, manifest record.Hash) (*zk.Keys, error)
 		s.cfg.Loaded(k)
 	}
 	return k, nil
+}
+
+// loadAndRepair loads keys, and fetches damaged files again. Intact keys that it has rejected stay
+// rejected until the process ends. The caller holds s.loading.
+func (s *Store) loadAndRepair(ctx context.Context, manifest record.Hash) (*zk.Keys, error) {
+	if err := s.rejected[manifest]; err != nil {
+		return nil, err
+	}
+	k, err := s.load(ctx, manifest)
+	if isRejection(err) && s.cfg.Fetch != nil && s.removeDamaged(manifest) {
+		k, err = s.load(ctx, manifest)
+	}
+	if err == nil && k.Insecure() && !s.cfg.Insecure {
+		err = ErrTestKeys
+	}
+	if isRejection(err) && len(s.damagedFiles(manifest)) == 0 {
+		s.rejected[manifest] = err
+	}
+	return k, err
+}
+
+// isRejection reports whether err is about the content of key files, and not about getting them.
+func isRejection(err error) bool {
+	return errors.Is(err, zk.ErrKeys) || errors.Is(err, zk.ErrEncoding) || errors.Is(err, ErrTestKeys)
+}
+
+// removeDamaged removes the files that do not have their digests, and reports whether there was one.
+func (s *Store) removeDamaged(manifest record.Hash) (removed bool) {
+	for _, path := range s.damagedFiles(manifest) {
+		removed = os.RemoveAll(path) == nil || removed
+	}
+	return removed
+}
+
+// damagedFiles returns the paths of the key files that do not have their digests. If the manifest is
+// damaged, no other file can be checked, and it returns the whole folder.
+func (s *Store) damagedFiles(manifest record.Hash) (paths []string) {
+	dir := s.Folder(manifest)
+	text, err := os.ReadFile(filepath.Join(dir, zk.ManifestFile(manifest).Name))
+	if err != nil || sha256.Sum256(text) != manifest {
+		return []string{dir}
+	}
+	files, _ := zk.Files(text, s.cfg.Prove) // a malformed manifest names none
+	for _, f := range files {
+		path := filepath.Join(dir, f.Name)
+		if data, err := os.ReadFile(path); err != nil || sha256.Sum256(data) != f.SHA256 {
+			paths = append(paths, path)
+		}
+	}
+	return paths
 }
 
 func (s *Store) load(ctx context.Context, manifest record.Hash) (*zk.Keys, error) {

@@ -45,8 +45,12 @@ func TestKeysAreFetched(t *testing.T) {
 		t.Errorf("test keys on a node that does not accept them: %v", err)
 	}
 	testkit.Write(t, filepath.Join(s.Folder(manifest), "epoch.vk"), "damaged")
-	if _, err := New(cfg).Get(t.Context(), manifest); err != nil || fetched != 2*files {
+	if _, err := New(cfg).Get(t.Context(), manifest); err != nil || fetched != files+1 {
 		t.Errorf("with a damaged file: %v, %d files fetched", err, fetched)
+	}
+	testkit.Write(t, filepath.Join(s.Folder(manifest), "manifest.json"), "damaged")
+	if _, err := New(cfg).Get(t.Context(), manifest); err != nil || fetched != 2*files+1 {
+		t.Errorf("with a damaged manifest: %v, %d files fetched", err, fetched)
 	}
 	if _, err := s.Get(t.Context(), record.Hash{1}); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("keys that nobody has: %v", err)
