@@ -86,7 +86,7 @@ func (n *Node) join(ctx context.Context, limit time.Duration) error {
 	if n.joinFromDisk() {
 		return nil
 	}
-	f, err := n.follower("")
+	f, err := n.follower("", true)
 	if err != nil {
 		return err
 	}
@@ -162,7 +162,7 @@ func (n *Node) joinFromDisk() bool {
 	if _, err := os.Stat(file); err != nil {
 		return false
 	}
-	f, err := n.follower(file)
+	f, err := n.follower(file, true)
 	if err != nil {
 		return false
 	}

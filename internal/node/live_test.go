@@ -137,7 +137,7 @@ func TestAForkIsKept(t *testing.T) {
 	fork := &chain.ForkError{First: one.Note(size, "verifier/v1", "verifier/v2", "verifier/v3"), Second: other.Note(size, "verifier/v2", "verifier/v3", "verifier/v4")}
 	var log bytes.Buffer
 	n.Log = slog.New(slog.NewTextHandler(&log, nil))
-	ledger, err := n.follower("")
+	ledger, err := n.follower("", true)
 	must.OK(t, err)
 	defer ledger.Close()
 	err = n.ForkError(ledger, fmt.Errorf("follow ledger: %w", fork))

@@ -237,13 +237,14 @@ func addresses(cluster *config.Cluster) map[string]string {
 // Follower returns this node's verified copy of the ledger, which is stored in its data
 // directory. Each node starts with a different verifier, to spread the load.
 func (n *Node) Follower() (*chain.Follower, error) {
-	return n.follower(n.ledgerFile())
+	return n.follower(n.ledgerFile(), false)
 }
 
 func (n *Node) ledgerFile() string { return filepath.Join(n.Config.DataDir, "ledger.db") }
 
-// follower is Follower with another file, or with none if file is "".
-func (n *Node) follower(file string) (*chain.Follower, error) {
+// follower is Follower with another file, or with none if file is "". For brief see
+// [chain.FollowerConfig].
+func (n *Node) follower(file string, brief bool) (*chain.Follower, error) {
 	var sources []chain.Source
 	for _, v := range quorum.RotateFor(n.Config.Path(), n.Cluster.Verifiers) {
 		sources = append(sources, n.source(v.ID))
@@ -257,7 +258,7 @@ func (n *Node) follower(file string) (*chain.Follower, error) {
 	f, err := chain.NewFollower(chain.FollowerConfig{
 		Genesis: n.Genesis, Cluster: n.Cluster, Sources: sources, Later: later,
 		Forked: forked, Evidence: n.readEvidence(),
-		File: file, Log: n.Log,
+		File: file, Brief: brief, Log: n.Log,
 	})
 	if err != nil {
 		return nil, err

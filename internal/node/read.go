@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
+	"sync"
+	"syscall"
 	"time"
 
 	"statnet/chain"
@@ -17,20 +19,23 @@ import (
 // Limits of reading a ledger for a command.
 const (
 	contactTimeout = 3 * time.Second // for a verifier to return its checkpoint
-	readTimeout    = 5 * time.Minute // for reading the ledger up to it
 	retryPause     = time.Second     // between attempts of a node that needs the verifiers
 )
 
-// Read follows the ledger from the start until it has every leaf that an honest verifier has
-// now, and then calls use. It writes nothing to disk, so it works beside a running process with
-// the same data directory.
+// Read follows the ledger until it has every leaf that an honest verifier has now, and then calls
+// use, which must not call Read. It works beside a running process with the same data directory;
+// see [Node.openCopyForCommand].
 func (n *Node) Read(ctx context.Context, use func(*chain.Follower) error) error {
-	return n.read(ctx, "", func(reading context.Context, f *chain.Follower) error {
+	f, err := n.openCopyForCommand(ctx)
+	if err != nil {
+		return n.Explain(err)
+	}
+	return n.read(ctx, f, func(reading context.Context) error {
 		err := n.CatchUp(reading, f)
 		switch {
 		case err == nil:
 			return use(f)
-		case errors.Is(err, fsm.ErrNewer):
+		case errors.Is(err, fsm.ErrNewer), errors.Is(err, syscall.ENOSPC):
 			return n.Explain(err)
 		case !errors.Is(err, chain.ErrFork):
 			return n.ExplainReadError(ctx, err)
@@ -42,18 +47,22 @@ func (n *Node) Read(ctx context.Context, use func(*chain.Follower) error) error 
 // ReadStored calls use with this node's stored copy of the ledger, which keeps following during
 // the call.
 func (n *Node) ReadStored(ctx context.Context, use func(context.Context, *chain.Follower) error) error {
-	return n.read(ctx, n.ledgerFile(), use)
-}
-
-func (n *Node) read(ctx context.Context, file string, use func(context.Context, *chain.Follower) error) error {
-	f, err := n.follower(file)
+	f, err := n.openStoredCopy(ctx)
 	if err != nil {
 		return n.Explain(err)
 	}
+	return n.read(ctx, f, func(reading context.Context) error { return use(reading, f) })
+}
+
+// read runs f for the duration of use, and then closes it.
+func (n *Node) read(ctx context.Context, f *chain.Follower, use func(context.Context) error) error {
 	defer f.Close()
-	ctx, cancel := context.WithTimeout(ctx, readTimeout)
-	defer cancel()
-	ran, err := whileFollowing(ctx, f, func(ctx context.Context) error { return use(ctx, f) })
+	ctx, cancel := context.WithCancelCause(ctx)
+	var watch sync.WaitGroup
+	defer watch.Wait()
+	defer cancel(nil)
+	watch.Go(func() { cancel(n.awaitStall(ctx, f.Fetched)) })
+	ran, err := whileFollowing(ctx, f, use)
 	for _, fork := range []error{ran, err} {
 		if errors.Is(fork, chain.ErrFork) {
 			return n.ForkError(f, fork)
@@ -77,6 +86,9 @@ func whileFollowing(ctx context.Context, f *chain.Follower, use func(context.Con
 func (n *Node) ExplainReadError(ctx context.Context, err error) error {
 	if ctx.Err() != nil { // err may be only a consequence
 		return fmt.Errorf("read the ledger: %w: %w", ctx.Err(), err)
+	}
+	if errors.Is(err, context.Canceled) { // by [Node.read], not by the user
+		err = errStalled
 	}
 	up, unhealthy := n.Verifiers.Reachable(ctx)
 	if removed := RemovedError(n.Config.Path(), CountRefusals(unhealthy), n.Live().F()); removed != nil {
@@ -147,5 +159,5 @@ func HonestSize(sizes []uint64, faulty int) uint64 {
 // FollowerIn is [Node.Follower] with another file name, for a process that shares its data
 // directory with commands.
 func (n *Node) FollowerIn(name string) (*chain.Follower, error) {
-	return n.follower(filepath.Join(n.Config.DataDir, name))
+	return n.follower(filepath.Join(n.Config.DataDir, name), false)
 }

@@ -1,0 +1,98 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"time"
+
+	"statnet/chain"
+	"statnet/config"
+	"statnet/internal/disk"
+	"statnet/internal/node/clock"
+)
+
+// Operators and queriers keep the copy of the ledger that their commands read, so a command fetches
+// only what is new. One command at a time has the file open, and the others wait for it.
+
+// commandsFile is a querier's copy for commands other than query, which may hold ledger.db for minutes.
+const commandsFile = "commands.db"
+
+const (
+	progressEvery = 10 * time.Second // between log lines while a command waits or reads
+	stallTimeout  = 5 * time.Minute  // without a new leaf, after which a command gives up
+)
+
+var errStalled = fmt.Errorf("no record has arrived for %s", stallTimeout)
+
+// openCopyForCommand opens the copy that [Node.Read] uses. It is a temporary one for the other
+// roles, whose running process holds the stored copy, and if the stored one cannot be used.
+func (n *Node) openCopyForCommand(ctx context.Context) (*chain.Follower, error) {
+	var file string
+	switch n.Config.Role {
+	case config.RoleOperator:
+		file = n.ledgerFile()
+	case config.RoleQuerier:
+		file = filepath.Join(n.Config.DataDir, commandsFile)
+	default:
+		return n.follower("", true)
+	}
+	f, err := n.openWhenFree(ctx, file)
+	if _, damaged := errors.AsType[*disk.DamageError](err); damaged && os.Remove(file) == nil {
+		n.Log.Warn("the stored copy of the ledger is damaged; fetching it again", "err", err)
+		f, err = n.openWhenFree(ctx, file)
+	}
+	if err == nil || ctx.Err() != nil {
+		return f, err
+	}
+	n.Log.Warn("cannot use the stored copy of the ledger; reading all records again", "err", err)
+	return n.follower("", true)
+}
+
+// openStoredCopy opens the copy that [Node.ReadStored] uses. Only an operator waits for it, because
+// on other nodes a running process may never release it.
+func (n *Node) openStoredCopy(ctx context.Context) (*chain.Follower, error) {
+	if n.Config.Role == config.RoleOperator {
+		return n.openWhenFree(ctx, n.ledgerFile())
+	}
+	return n.follower(n.ledgerFile(), true)
+}
+
+// openWhenFree opens a copy of the ledger as soon as no other command has it open.
+func (n *Node) openWhenFree(ctx context.Context, file string) (*chain.Follower, error) {
+	for reported := time.Now(); ; {
+		f, err := n.follower(file, true) // it waits a moment for the lock
+		if !errors.Is(err, disk.ErrLocked) {
+			return f, err
+		}
+		if ctx.Err() != nil {
+			return nil, ctx.Err()
+		}
+		if time.Since(reported) >= progressEvery {
+			n.Log.Info("waiting for another statnet command that is reading the ledger", "file", file)
+			reported = time.Now()
+		}
+	}
+}
+
+// awaitStall logs the progress of a long read. It returns errStalled once fetched has not grown for
+// stallTimeout, and nil if ctx ends first.
+func (n *Node) awaitStall(ctx context.Context, fetched func() uint64) error {
+	const longRead = 1000 // leaves; a command that merely follows the ledger gets fewer
+	last, idle := fetched(), time.Duration(0)
+	for idle < stallTimeout {
+		if !clock.Sleep(ctx, progressEvery) {
+			return nil
+		}
+		now := fetched()
+		if now-last >= longRead {
+			n.Log.Info("reading the ledger", "records", now)
+		}
+		if idle += progressEvery; now > last {
+			last, idle = now, 0
+		}
+	}
+	return errStalled
+}
