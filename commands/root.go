@@ -91,6 +91,7 @@ statnet is not a medical device.`,
 		bluetooth.Command(), setup.WatchdogCommand(), demo.Command(), bench.Command(), double.Command(),
 	)
 	assignGroups(root)
+	readWholeLists(root)
 	root.InitDefaultHelpCmd()
 	if c, _, err := root.Find([]string{"help"}); err == nil {
 		c.Run, c.RunE = nil, runHelp

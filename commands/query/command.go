@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"statnet/config"
+	"statnet/internal/cli"
 	"statnet/internal/node/nodeconfig"
 	"statnet/roles/querier"
 	"statnet/stat"
@@ -59,7 +60,7 @@ Exit code 0 means a result, and 3 a result that lacks some gateways or time. Wit
 	fs.StringVar(&f.from, "from", "", "start of the window: a date or time (local unless it names a zone), or how long ago, e.g. \"yesterday 8:00\"")
 	fs.StringVar(&f.to, "to", "", "end of the window, exclusive, in the same forms as --from; default: now")
 	fs.StringVar(&f.cohort, "cohort", "", "cohort to query; default: the first one that the policy grants you")
-	fs.StringArrayVar(&f.patients, "patient", nil, "query a named patient instead of a cohort; may be repeated; default for --stat course: all patients you may name")
+	fs.StringArrayVar(&f.patients, "patient", nil, "query named patients instead of a cohort, separated by commas or lines; may be repeated; default for --stat course: all patients you may name")
 	fs.StringVar(&f.purpose, "purpose", "", "clinical or research; default: that of the policy")
 	fs.Float64Var(&f.quantile, "quantile", 0, "for --stat quantile: between 0 and 1, e.g. 0.9")
 	fs.BoolVar(&f.ecg, "ecg", false, "for --stat course: include 30-second ECG strips of each patient")
@@ -96,6 +97,7 @@ func run(cmd *cobra.Command, f *flags) error {
 func (f *flags) parse(now time.Time) (querier.Request, error) {
 	var ask querier.Request
 	f.stat, f.signal = parseStatistic(f.stat), strings.ToLower(f.signal)
+	f.patients = splitPatients(f.patients)
 	if f.stat == "" {
 		return ask, querier.UsageErrorf("%s: required, e.g. %s", querier.Arg{Name: "stat"}, querier.Arg{Name: "stat", Value: "variance"})
 	}
@@ -243,3 +245,11 @@ func formatTime(t, now time.Time) string {
 }
 
 const notReverified = "--reverify: not with --stat course, whose commitments are always opened and compared here, and whose proofs the verifiers check"
+
+// splitPatients returns the patients in the values of --patient, which commas or lines separate.
+func splitPatients(values []string) (patients []string) {
+	for _, value := range values {
+		patients = append(patients, cli.SplitLines(strings.ReplaceAll(value, ",", "\n"))...)
+	}
+	return patients
+}

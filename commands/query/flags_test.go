@@ -179,3 +179,10 @@ func TestAdvisedCommandParses(t *testing.T) {
 	must.OK(t, err)
 	must.Equal(t, ask, querier.Request{Spec: stat.Spec{Statistic: stat.Mean, Signal: stat.RR}, Cohort: "ward-a", From: at(2), To: at(9), Timeout: defaultTimeout})
 }
+
+// TestPatientsComeAsLists also checks that an empty value does not turn into a query about everybody.
+func TestPatientsComeAsLists(t *testing.T) {
+	must.Equal(t, splitPatients([]string{"p-1,p-2", "p-3\r\np-4\r\n", "p-5"}), []string{"p-1", "p-2", "p-3", "p-4", "p-5"})
+	must.Equal(t, splitPatients([]string{"\n"}), []string{""})
+	must.Equal(t, splitPatients(nil), nil)
+}

@@ -1,5 +1,7 @@
 package cli
 
+import "strings"
+
 // Exactly returns a check that a command received n arguments. Its error shows good as an example
 // of a valid command line. Command is *cobra.Command.
 func Exactly[Command interface{ CommandPath() string }](n int, name, good string) func(Command, []string) error {
@@ -9,4 +11,20 @@ func Exactly[Command interface{ CommandPath() string }](n int, name, good string
 		}
 		return Usagef(cmd.CommandPath()+" --help", "%s: %d given, %d expected, e.g. %s", name, len(args), n, good)
 	}
+}
+
+// SplitLines returns the lines of a flag's value that came from a file, without blank lines, a byte
+// order mark or surrounding spaces. A value without any text yields one empty line, so that a caller
+// can tell it from an absent flag.
+func SplitLines(text string) (lines []string) {
+	isBreak := func(r rune) bool { return r == '\n' || r == '\r' }
+	for line := range strings.FieldsFuncSeq(strings.TrimPrefix(text, "\ufeff"), isBreak) {
+		if line = strings.TrimSpace(line); line != "" {
+			lines = append(lines, line)
+		}
+	}
+	if lines == nil {
+		return []string{""}
+	}
+	return lines
 }
