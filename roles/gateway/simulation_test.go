@@ -22,7 +22,8 @@ import (
 )
 
 // TestNinetyDaysOnAWard simulates a ward of three gateways and 8 to 12 patients in virtual time, with
-// admissions, moves, readmissions, discharges, erasures, outages, failed patches and one lost disk. Package
+// admissions, moves, readmissions, discharges, erasures, outages, failed patches and one lost disk. The verifiers
+// are sometimes off for hours, all nodes restart from snapshots, the cohort is split and rights are revoked. Package
 // oracle keeps its own history of the ward, and the test requires that:
 //
 //   - every result equals the sums in the clear over its window, less the parts that it names as missing;
@@ -130,6 +131,7 @@ func newSimulation(t *testing.T, c scenario) *simulation {
 	s := &simulation{Ward: fsmtest.NewWard(l), t: t, r: rand.New(rand.NewPCG(c.seed, simulatedDays)), cipher: &clearCipher{decoded: zero.Ciphertext},
 		planner: disclosure.NewPlanner(l.Index), lists: map[record.Hash][]byte{}, latest: map[oracle.Question]oracle.Result{}, counts: map[string]int{}}
 	s.daysPerErasure = c.daysPerErasure
+	s.State.SetLeaves(s.LeafAt)
 	s.begin = (s.epoch()/epochsPerDay + 1) * epochsPerDay
 	for patient, gateway := range s.At {
 		s.truth.Admit(patient, gateway, 0)
@@ -148,10 +150,17 @@ func newSimulation(t *testing.T, c scenario) *simulation {
 func (s *simulation) runDay(day int64) {
 	midnight := s.begin + day*epochsPerDay
 	s.advance(midnight+7*epochsPerHour, time.Minute)
+	if isDue(day, daysPerRestore) {
+		s.restoreAll()
+	}
 	s.startDay()
 	s.maybeChange()
 	round := midnight + 9*epochsPerHour + s.r.Int64N(9*epochsPerHour)
-	s.runRound(round, day == lostDiskDay)
+	if isDue(day, daysPerBlackout) {
+		s.runRoundInBlackout(round)
+	} else {
+		s.runRound(round, day == lostDiskDay)
+	}
 	s.advance(round+roundEpochs+epochsPerHour, 90*time.Second)
 	s.record(s.epoch()-1, nil)
 	s.settle()
@@ -159,8 +168,14 @@ func (s *simulation) runDay(day int64) {
 	if s.maybeChange(); int64(s.counts["erasures"]) < (day+1)/s.daysPerErasure {
 		s.erase()
 	}
+	if isDue(day, daysPerRevocation) {
+		s.revokeRight()
+	}
 	s.advance(midnight+21*epochsPerHour, time.Minute)
 	s.report(day, round)
+	if isDue(day, daysPerSplit) {
+		s.splitWard(day)
+	}
 }
 
 // startDay ends the outages of the day before and begins new ones. The gateways apply their retention.
@@ -245,7 +260,7 @@ func (s *simulation) ask(question oracle.Question) {
 	if q.Patient != "" && !s.truth.MayName(q.Patient, q.Now) {
 		return
 	}
-	if !slices.Contains(s.asked, question) {
+	if question.Cohort == "" && !slices.Contains(s.asked, question) { // a part of the ward exists for one evening
 		s.asked = append(s.asked, question)
 	}
 	querier, minimum := fsmtest.Colleague, minCohort
@@ -282,6 +297,9 @@ func (s *simulation) run(querier string, q oracle.Query) (oracle.Result, error) 
 	for {
 		window := record.Span{From: uint64(q.From) * record.WindowGrain, To: uint64(q.To) * record.WindowGrain}
 		want := fsmtest.Asking(s.Want(querier, window, patients...), stat.Variance, 0)
+		if q.Cohort != "" {
+			want.Cohort = q.Cohort
+		}
 		if first != nil {
 			want.After = first.ID
 			s.counts["second attempts"]++
@@ -358,6 +376,7 @@ func (s *simulation) judge() {
 	}
 	t.Logf("counts:\n%s", strings.Join(lines, "\n"))
 	for _, name := range []string{"admissions", "moves", "readmissions", "discharges", "discharges signed late", "erasures", "lost disks",
+		"blackouts", "restarts from a snapshot", "splits", "revoked rights",
 		"second attempts", "repeats with the same sums", "repeats that name a change", "results with " + oracle.Silent, "results with " + oracle.Lost,
 		"results with " + oracle.NotCommitted, "results with " + oracle.Erased, "results with " + oracle.Suppressed, "results with " + oracle.NoRight} {
 		if s.counts[name] == 0 {

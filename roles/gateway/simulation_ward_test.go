@@ -26,12 +26,18 @@ func (s *simulation) now() time.Time { return time.UnixMilli(int64(s.NowMS)) }
 
 func (s *simulation) epoch() int64 { return s.now().Unix() / record.WindowGrain }
 
-// advance sets all clocks to some time after the start of an epoch.
+// advance sets all clocks and ledger time to some time after the start of an epoch.
 func (s *simulation) advance(epoch int64, after time.Duration) {
+	s.passUntil(epoch, after)
+	s.Cut(0)
+}
+
+// passUntil is advance without a CUT.
+func (s *simulation) passUntil(epoch int64, after time.Duration) {
 	d := endOf(epoch - 1).Add(after).Sub(s.now())
 	must.Equal(s.t, d >= 0, true)
 	pass(d)
-	s.Cut(uint64(d.Milliseconds()))
+	s.NowMS += uint64(d.Milliseconds())
 }
 
 // oneIn returns true with probability 1/n.

@@ -1,6 +1,7 @@
 package fsmtest
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -23,6 +24,7 @@ type Ward struct {
 	At     map[string]string // gateway id, by the id of each admitted patient
 	Named  []string
 	Former []config.FormerPatient
+	Split  map[string][]string // further cohorts by id; the colleague may query these instead of ward-a
 }
 
 // NewWard returns the ward of a [Keyed] ledger, whose doctor may name the given patients.
@@ -47,9 +49,14 @@ func (w *Ward) Document() string {
 		own := slices.DeleteFunc(slices.Clone(patients), func(p string) bool { return w.At[p] != g.ID })
 		fmt.Fprintf(&b, "  - {id: %s, server: %s, patients: [%s]}\n", g.ID, g.Server, strings.Join(own, ", "))
 	}
-	const rule = "statistics: [mean, variance, series, course], signals: [rr], cohorts: [ward-a], min_cohort: 3, purpose: clinical, max_repeats: 300"
-	fmt.Fprintf(&b, "cohorts: [{id: ward-a, patients: [%s]}]\npolicy:\n  - {querier: dr-b, %s}\n", strings.Join(patients, ", "), rule)
-	fmt.Fprintf(&b, "  - {querier: dr-a, %s, patients: [%s]", rule, strings.Join(w.Named, ", "))
+	const rule = "statistics: [mean, variance, series, course], signals: [rr], min_cohort: 3, purpose: clinical, max_repeats: 300"
+	fmt.Fprintf(&b, "cohorts: [{id: ward-a, patients: [%s]}", strings.Join(patients, ", "))
+	parts := slices.Sorted(maps.Keys(w.Split))
+	for _, id := range parts {
+		fmt.Fprintf(&b, ", {id: %s, patients: [%s]}", id, strings.Join(w.Split[id], ", "))
+	}
+	fmt.Fprintf(&b, "]\npolicy:\n  - {querier: dr-b, %s, cohorts: [%s]}\n", rule, cmp.Or(strings.Join(parts, ", "), "ward-a"))
+	fmt.Fprintf(&b, "  - {querier: dr-a, %s, cohorts: [ward-a], patients: [%s]", rule, strings.Join(w.Named, ", "))
 	var former []string
 	for _, f := range w.Former {
 		former = append(former, fmt.Sprintf("{patient: %s, admission: %d, until: %s}", f.Patient, f.Admission, f.Until.UTC().Format(time.RFC3339)))

@@ -18,7 +18,8 @@ const (
 // Question is the subject of a query. It is comparable.
 type Question struct {
 	Doctor   bool   // the treating doctor asks; otherwise a querier who may query only the cohort
-	Patient  string // empty for the cohort
+	Patient  string // empty for a cohort
+	Cohort   string // one that [Ward.Split] has made; empty for the whole ward
 	From, To int64
 }
 
@@ -110,11 +111,22 @@ func (w *Ward) hasPending(patient string) bool {
 
 func (w *Ward) recordingsOf(q Question) (out []*Recording) {
 	for _, r := range w.recordings {
-		if q.From <= r.Epoch && r.Epoch < q.To && (q.Patient == r.Patient || q.Patient == "" && w.isMember(r.Patient, r.Epoch)) {
+		if q.From <= r.Epoch && r.Epoch < q.To && w.isAbout(q, r) {
 			out = append(out, r)
 		}
 	}
 	return out
+}
+
+// isAbout reports whether a question is about the patient of a recording at its time.
+func (w *Ward) isAbout(q Question, r *Recording) bool {
+	switch {
+	case q.Patient != "":
+		return q.Patient == r.Patient
+	case q.Cohort != "":
+		return slices.Contains(w.cohorts[q.Cohort], r.Patient)
+	}
+	return w.isMember(r.Patient, r.Epoch)
 }
 
 // Available returns the number of patients of whom a result would have heartbeats without disclosure control.

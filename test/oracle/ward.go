@@ -1,7 +1,7 @@
 // Package oracle computes in the clear what the results of a simulated ward must be. It imports no other
 // package of statnet, so that it shares no mistake with the code that it judges.
 //
-//	Admit, Move, Discharge, Record, Erase, LoseDisk ─▶ Ward ─▶ Check, for each result ─▶ Differencing, for all
+//	Admit, Move, Discharge, Split, Revoke, Record, Erase, LoseDisk ─▶ Ward ─▶ Check, for each result ─▶ Differencing, for all
 //
 // All times are epochs, and ranges are half open.
 package oracle
@@ -47,7 +47,8 @@ type stay struct {
 
 // Ward is the history of a ward. The zero value is an empty ward.
 type Ward struct {
-	stays      map[string][]*stay // by patient, oldest first
+	stays      map[string][]*stay  // by patient, oldest first
+	cohorts    map[string][]string // see [Ward.Split]
 	recordings []*Recording
 }
 
@@ -75,6 +76,21 @@ func (w *Ward) Move(patient, gateway string, epoch int64) {
 func (w *Ward) Discharge(patient string, epoch, rightUntil int64) {
 	last := w.latest(patient)
 	last.to, last.admission.to, last.admission.rightUntil = epoch+1, epoch, rightUntil
+}
+
+// Split makes a new cohort of some patients, who count as its members for all earlier time.
+func (w *Ward) Split(cohort string, patients []string) {
+	if w.cohorts == nil {
+		w.cohorts = map[string][]string{}
+	}
+	w.cohorts[cohort] = patients
+}
+
+// Revoke ends the treating doctor's right to the past admissions of a patient.
+func (w *Ward) Revoke(patient string) {
+	for _, s := range w.stays[patient] {
+		s.admission.rightUntil = 0
+	}
 }
 
 func (w *Ward) latest(patient string) *stay { return w.stays[patient][len(w.stays[patient])-1] }
