@@ -72,6 +72,9 @@ func (k KeySigner) Decrypt(sealed []byte) ([]byte, error) {
 	return pki.NewRecordKey(k.path, key(k.path)).Open(sealed)
 }
 
+// RecordKey returns the key behind [Signer], for a process that reads it from a file.
+func RecordKey(path string) ed25519.PrivateKey { return key(path) }
+
 // CosignKey returns the checkpoint key of a verifier, derived from its path.
 func CosignKey(path string) ed25519.PrivateKey { return key(path + " cosign") }
 

@@ -29,9 +29,10 @@ func Main(m *testing.M, binary *string) (code int) {
 	return m.Run()
 }
 
-// Build builds the main package pkg of the module in dir.
-func Build(pkg, dir, binary string) error {
-	build := exec.Command("go", "build", "-trimpath", "-ldflags=-s -w", "-o", binary, pkg) // as make build does
+// Build builds the main package pkg of the module in dir, with further flags of go build.
+func Build(pkg, dir, binary string, flags ...string) error {
+	args := append([]string{"build", "-trimpath", "-ldflags=-s -w", "-o", binary}, flags...) // as make build does
+	build := exec.Command("go", append(args, pkg)...)
 	build.Dir, build.Env = dir, append(os.Environ(), "CGO_ENABLED=0")
 	if out, err := build.CombinedOutput(); err != nil {
 		return fmt.Errorf("build %s: %w\n%s", pkg, err, out)

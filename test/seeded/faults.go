@@ -26,6 +26,28 @@ var Faults = []Fault{
 	{"a source records an erased stay again", "store",
 		"closed = max(closed, p.endOfRows(kindCommits, 1))", "closed = p.endOfRows(kindCommits, 1)", "store", "TestAnErasedStayTakesNoDataAgain"},
 
+	// Ordinary operations.
+	{"an approver does not store the list of a BATCH", "roles/verifier",
+		"return v.Index.KeepList(body.Previous, list)", "return nil", "roles/verifier", "TestAnApproverKeepsTheList"},
+	{"a restored state loses its index of commitments", "chain/fsm",
+		"s.owner = kept", "_ = kept", "chain/consensus", "TestARestoredStateKeepsItsCommitments"},
+	{"a POLICY is dated to the start of an outage", "chain/consensus",
+		"case record.TypePolicy, record.TypeRoster:", "case record.TypeRoster:", "chain/consensus", "TestAMoveAfterAnOutageKeepsTheNight"},
+	{"a gateway gets a BATCH for every refused SAMPLE", "roles/verifier",
+		"waited -= refusalDelay", "_ = refusalDelay", "roles/verifier", "TestOneGatewayCannotFloodTheLedger"},
+	{"a querier is audited only if her present cohorts have a patient whom she knows", "chain/disclosure",
+		"if r.Name == to {", "if r.Name == to && r.knowsAnyPatient() {", "chain/disclosure", "TestADoctorRemembersARemovedCohort"},
+	{"a querier who has lost her cohort knows no patient", "chain/disclosure",
+		"KnownBefore(s.NamedUntil(by))", "KnownBefore(nil)", "chain/disclosure", "TestARevocationReleasesNothingMore"},
+	{"the squares of a former patient are never protected", "chain/disclosure",
+		"return one.end <= a.KnownBefore(one.patient)", "return 0 < a.KnownBefore(one.patient)", "chain/disclosure", "TestSquaresProtectAFormerPatient"},
+	{"a verifier may begin a ceremony of older circuits", "internal/node/contributor",
+		"if !h.IsCurrent(c.Circuits) {", "if false {", "internal/node/contributor", "TestAVerifierCannotBeginAnOlderCeremony"},
+	{"a verifier may activate an older proof system", "internal/node/contributor",
+		"if b.System != zk.System {", "if b.System != zk.System && false {", "internal/node/contributor", "TestAVerifierCannotActivateOlderCircuits"},
+	{"a turn stores files that no transcript has", "crypto/zk/ceremony",
+		"return t.complete(RoundReveal) && slices.Contains(derived, f.Name)", "return len(derived) > 0", "internal/node/contributor", "TestATurnCannotFillTheDisk"},
+
 	// Work that is done once for an answer.
 	{"a sum has an answer that its list excludes", "roles/verifier",
 		"r.sum == nil || len(ids)-len(rest) != len(r.ids)", "r.sum == nil", "roles/verifier", "TestASumHasExactlyTheListedAnswers"},
@@ -92,7 +114,7 @@ var Faults = []Fault{
 	{"the DISCLOSES warning forgets a cohort's former members", "commands/roster",
 		"members := s.Members(name)", "members := s.Members(name)[:0]", "commands/roster", "TestAGrantWarnsOfReadersOfFormerMembers"},
 	{"the DISCLOSES warning forgets a cohort that the querier has lost", "commands/roster",
-		", pastReaderOf(s, person.ID)}", "}", "commands/roster", "TestAGrantWarnsOfResultsAboutALostCohort"},
+		", pastReaderOf(s, person.ID, released())}", "}", "commands/roster", "TestAGrantWarnsOfResultsAboutALostCohort"},
 
 	// Upgrades of the ledger protocol.
 	{"protocol version 5 accepts the outcome declined_importing", "chain/fsm",
