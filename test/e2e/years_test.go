@@ -52,13 +52,13 @@ func BenchmarkAdmitAfterYears(b *testing.B) {
 	must.OK(b, err)
 	w := newOldWard(b)
 	w.simulate(int(years * 365))
-	b.ReportMetric(float64(w.State.Size()), "records")
 	w.serve()
 	for b.Loop() {
 		w.interruptFirstRead()
 		must.OK(b, w.measure("resumed", binary, w.newPatient()))
 		must.OK(b, w.measure("second", binary, w.newPatient()))
 		must.OK(b, w.measure("readmission", binary, w.lastDischarged))
+		w.reportFiles()
 		var all errgroup.Group
 		all.Go(w.admit(binary, w.newPatient()).Run)
 		all.Go(w.admit(binary, w.newPatient()).Run)
@@ -70,6 +70,7 @@ func BenchmarkAdmitAfterYears(b *testing.B) {
 		}
 	}
 	b.ReportMetric(0, "ns/op")
+	b.ReportMetric(float64(w.State.Size()), "records")
 	w.Leaves = nil // so that fsmtest does not replay them
 }
 
@@ -246,4 +247,13 @@ func (w *oldWard) interruptFirstRead() {
 	must.OK(w.b, cmd.Process.Kill())
 	must.Equal(w.b, cmd.Wait() != nil, true)
 	w.b.ReportMetric((cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()).Seconds(), "CPU-s/interrupted")
+}
+
+// reportFiles reports the size of the operator's copy.
+func (w *oldWard) reportFiles() {
+	for _, name := range []string{"ledger.db", "ledger.state"} {
+		if info, err := os.Stat(filepath.Join(w.files.Dir, "op-1", "data", name)); err == nil {
+			w.b.ReportMetric(float64(info.Size())/1e6, "MB/"+name)
+		}
+	}
 }
