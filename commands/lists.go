@@ -1,7 +1,6 @@
 package commands
 
 import (
-	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"statnet/internal/cli"
@@ -27,14 +26,9 @@ func (l wholeList) Set(text string) error {
 	return nil
 }
 
-// readWholeLists applies [wholeList] to the comma-separated flags of a command and its subcommands.
-func readWholeLists(c *cobra.Command) {
-	c.Flags().VisitAll(func(f *pflag.Flag) {
-		if list, ok := f.Value.(listValue); ok && list.Type() != "stringArray" { // an array takes each value as it is
-			f.Value = wholeList{list}
-		}
-	})
-	for _, sub := range c.Commands() {
-		readWholeLists(sub)
+// readWholeList applies [wholeList] to a flag if it is comma-separated.
+func readWholeList(f *pflag.Flag) {
+	if list, ok := f.Value.(listValue); ok && list.Type() != "stringArray" { // an array takes each value as it is
+		f.Value = wholeList{list}
 	}
 }

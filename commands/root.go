@@ -99,6 +99,14 @@ statnet is not a medical device.`,
 	return root
 }
 
+// readWholeLists makes every list flag of a command and its subcommands read all lines of its value.
+func readWholeLists(c *cobra.Command) {
+	c.Flags().VisitAll(readWholeList)
+	for _, sub := range c.Commands() {
+		readWholeLists(sub)
+	}
+}
+
 // prepare adjusts the error handling of every command below root. It returns a flag that is set
 // once a command starts to run. It also makes parent commands reject an unknown subcommand, for
 // which cobra would print help and exit with 0.

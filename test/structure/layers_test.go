@@ -139,7 +139,7 @@ var keepers = []struct {
 	files      []string // path.Match patterns
 	why        string
 }{
-	{"github.com/spf13/cobra", []string{"commands/root.go", "commands/usage.go", "commands/lists.go", "deploy/man/*.go", "test/wardtest/command.go", "commands/*/command*.go", "lab/*/command*.go", "lab/*/*/command*.go", "roles/*/command*.go", "roles/*/*/*/command*.go"}, "commands are thin"},
+	{"github.com/spf13/cobra", []string{"commands/root.go", "commands/usage.go", "deploy/man/*.go", "test/wardtest/command.go", "commands/*/command*.go", "lab/*/command*.go", "lab/*/*/command*.go", "roles/*/command*.go", "roles/*/*/*/command*.go"}, "commands are thin"},
 	{"github.com/spf13/viper", []string{"internal/node/nodeconfig/*.go"}, "its traps are handled in one place"},
 	{"github.com/goccy/go-yaml", []string{"config/*.go", "internal/cli/*.go", "internal/provision/*.go", "commands/ecg/*.go"}, "configuration is read in one place; `statnet ecg` reads a developer's tuning file, which is none"},
 	{"github.com/go-ble/ble/...", []string{"ecg/ble/radio/*.go", "lab/radio/patch/*.go"}, "any device in range can crash it: it runs in the radio child, and in simulated patches"},
