@@ -76,10 +76,14 @@ func NewFollower(cfg FollowerConfig) (*Follower, error) {
 		return nil, errors.New("open ledger copy: GENESIS names another cluster.yaml")
 	}
 	f.replica.Origin, f.replica.Genesis = origin, fsm.FirstRoster(g)
-	if f.replica.Ledger, err = ledger.Open(cfg.File, disk.OpenAfterCut, cfg.Genesis, cfg.Cluster, cfg.NewState); err != nil {
+	fresh := func(c *config.Cluster) (*fsm.State, ledger.StepFunc) {
+		s, step := cfg.NewState(c)
+		s.AssumeCheckpointed("") // also for the stored leaves; see appendLeaves
+		return s, step
+	}
+	if f.replica.Ledger, err = ledger.Open(cfg.File, disk.OpenAfterCut, cfg.Genesis, cfg.Cluster, fresh); err != nil {
 		return nil, fmt.Errorf("open ledger copy: %w", err)
 	}
-	f.replica.State.AssumeCheckpointed("") // see appendLeaves
 	if err := f.replica.LoadNote(); err != nil {
 		if errors.Is(err, ErrDiverged) {
 			err = disk.Damaged(f.replica.Path, "%v", err) // a damaged copy can be fetched again

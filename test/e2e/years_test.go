@@ -50,8 +50,9 @@ func BenchmarkAdmitAfterYears(b *testing.B) {
 	level.SkipUnlessLong(b, "millions of records")
 	years, err := strconv.ParseFloat(cmp.Or(os.Getenv("STATNET_YEARS"), "5"), 64)
 	must.OK(b, err)
-	w := newOldWard(b)
-	w.simulate(int(years * 365))
+	days := int(years * 365)
+	w := newOldWard(b, time.Now().AddDate(0, 0, -days-1)) // certificates would expire in a later ledger time
+	w.simulate(days)
 	w.serve()
 	for b.Loop() {
 		w.interruptFirstRead()
@@ -84,7 +85,7 @@ type oldWard struct {
 	lastDischarged string
 }
 
-func newOldWard(b *testing.B) *oldWard {
+func newOldWard(b *testing.B, began time.Time) *oldWard {
 	w := &oldWard{b: b, patients: beds}
 	addresses := wardtest.Addresses(b, 3, 4)
 	for i := range addresses.Verifiers {
@@ -98,13 +99,16 @@ func newOldWard(b *testing.B) *oldWard {
 		must.OK(b, os.Remove(file))
 		must.OK(b, pki.WriteKey(file, fsmtest.RecordKey(path)))
 	}
-	l := fsmtest.NewCluster(b, w.files.Cluster)
+	genesis, err := record.Seal("", fsmtest.Signer("operator/op-1"), fsm.Genesis(w.files.Cluster, uint64(began.UnixMilli())))
+	must.OK(b, err)
+	l := fsmtest.Continue(b, w.files.Cluster, [][]byte{genesis})
+	l.Cut(0)
 	l.State.AssumeCheckpointed("")
 	l.State.SetLeaves(l.LeafAt)
 	l.State.SetCommitments(everyEpoch{})
 	l.Keygen()
 	w.Ward = fsmtest.NewWard(l)
-	testkit.Write(b, filepath.Join(w.files.Dir, "op-1", provision.GenesisFile), l.Leaves[0])
+	testkit.Write(b, filepath.Join(w.files.Dir, "op-1", provision.GenesisFile), genesis)
 	return w
 }
 
