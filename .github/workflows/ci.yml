@@ -26,6 +26,7 @@ jobs:
         target:
           - nightly-packages
           - nightly-proofs
+          - nightly-chaos
           - nightly-faults
           - nightly-e2e
           - nightly-seeded
