@@ -18,10 +18,14 @@ func Free(dir string) (int64, error) {
 	return int64(s.Bavail) * int64(s.Bsize), nil // Bsize has another type on 32-bit machines
 }
 
-// tryShared tries to take bbolt's lock in shared mode. busy is true if another process has the
-// database open for writing.
-func tryShared(f *os.File) (busy bool, err error) {
-	err = syscall.Flock(int(f.Fd()), syscall.LOCK_SH|syscall.LOCK_NB)
+// tryLock tries to take the lock that bbolt uses. busy is true if another process holds it in a
+// conflicting mode.
+func tryLock(f *os.File, exclusive bool) (busy bool, err error) {
+	mode := syscall.LOCK_SH
+	if exclusive {
+		mode = syscall.LOCK_EX
+	}
+	err = syscall.Flock(int(f.Fd()), mode|syscall.LOCK_NB)
 	return errors.Is(err, syscall.EWOULDBLOCK), err
 }
 

@@ -21,11 +21,14 @@ func Free(dir string) (int64, error) {
 	return int64(min(free, 1<<62)), nil
 }
 
-// tryShared tries to take bbolt's lock, which covers the file's last possible byte, in shared
-// mode. busy is true if another process has the database open for writing.
-func tryShared(f *os.File) (busy bool, err error) {
-	last := ^uint32(0)
-	err = windows.LockFileEx(windows.Handle(f.Fd()), windows.LOCKFILE_FAIL_IMMEDIATELY, 0, 1, 0, &windows.Overlapped{Offset: last, OffsetHigh: last})
+// tryLock tries to take the lock that bbolt uses, which covers the file's last possible byte. busy
+// is true if another process holds it in a conflicting mode.
+func tryLock(f *os.File, exclusive bool) (busy bool, err error) {
+	flags, last := uint32(windows.LOCKFILE_FAIL_IMMEDIATELY), ^uint32(0)
+	if exclusive {
+		flags |= windows.LOCKFILE_EXCLUSIVE_LOCK
+	}
+	err = windows.LockFileEx(windows.Handle(f.Fd()), flags, 0, 1, 0, &windows.Overlapped{Offset: last, OffsetHigh: last})
 	return errors.Is(err, windows.ERROR_LOCK_VIOLATION) || errors.Is(err, windows.ERROR_IO_PENDING), err
 }
 

@@ -93,22 +93,6 @@ func CheckAfterCut(path string, wait time.Duration) error {
 	return err
 }
 
-// lockPoll is the pause between two tries for a lock; flock(2) has no timeout.
-const lockPoll = 20 * time.Millisecond
-
-// lockShared waits for the lock.
-func lockShared(f *os.File, wait time.Duration) error {
-	for deadline := time.Now().Add(wait); ; time.Sleep(lockPoll) {
-		busy, err := tryShared(f)
-		if !busy {
-			return err
-		}
-		if time.Now().After(deadline) {
-			return ErrLocked
-		}
-	}
-}
-
 // meta is a meta page, which holds the root of one transaction. bbolt alternates between two.
 type meta struct {
 	root, pages, tx, size uint64

@@ -63,7 +63,7 @@ func (n *Node) openStoredCopy(ctx context.Context) (*chain.Follower, error) {
 // openWhenFree opens a copy of the ledger as soon as no other command has it open.
 func (n *Node) openWhenFree(ctx context.Context, file string) (*chain.Follower, error) {
 	for reported := time.Now(); ; {
-		f, err := n.follower(file, true) // it waits a moment for the lock
+		f, err := n.openAlone(file)
 		if !errors.Is(err, disk.ErrLocked) {
 			return f, err
 		}
@@ -75,6 +75,18 @@ func (n *Node) openWhenFree(ctx context.Context, file string) (*chain.Follower, 
 			reported = time.Now()
 		}
 	}
+}
+
+// openAlone opens a copy of the ledger unless another command has it open or is opening it. Opening begins
+// with a check of the file under a shared lock, which takes seconds after some years. Without a lock of their
+// own, several commands would check it in turn for ever, and none would get the exclusive lock that follows.
+func (n *Node) openAlone(file string) (*chain.Follower, error) {
+	unlock, err := disk.Lock(file + ".lock")
+	if err != nil {
+		return nil, err
+	}
+	defer unlock()
+	return n.follower(file, true)
 }
 
 // awaitStall logs the progress of a long read. It returns errStalled once fetched has not grown for

@@ -1,6 +1,7 @@
 package node_test
 
 import (
+	"context"
 	"os"
 	"path/filepath"
 	"testing"
@@ -8,7 +9,9 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"statnet/chain"
+	"statnet/internal/disk"
 	"statnet/internal/node"
+	"statnet/internal/provision"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -72,4 +75,19 @@ func TestACommandWorksBesideAQuery(t *testing.T) {
 	defer query.Close()
 	size, _ := readAll(t, open(t, w, "dr-a"))
 	must.Equal(t, size > 1, true)
+}
+
+// TestOneCommandAtATimeOpensTheCopy holds the lock of a command that is still checking the file.
+func TestOneCommandAtATimeOpensTheCopy(t *testing.T) {
+	t.Parallel()
+	n := open(t, write(t, provision.Spec{}), "op-1")
+	file := filepath.Join(n.Config.DataDir, "ledger.db")
+	unlock, err := disk.Lock(file + ".lock")
+	must.OK(t, err)
+	defer unlock()
+	impatient, cancel := context.WithCancel(t.Context())
+	cancel()
+	must.Is(t, n.Read(impatient, func(*chain.Follower) error { return nil }), context.Canceled)
+	_, err = os.Stat(file)
+	must.Is(t, err, os.ErrNotExist)
 }
