@@ -25,6 +25,7 @@ jobs:
       matrix:
         target:
           - nightly-packages
+          - nightly-gateway
           - nightly-proofs
           - nightly-chaos
           - nightly-faults
