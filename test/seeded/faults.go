@@ -260,7 +260,7 @@ var Faults = []Fault{
 	{"protocol version 6 accepts an empty list of former patients", "chain/fsm",
 		"if g.Former != nil && ", "if len(g.Former) > 0 && ", "chain/fsm", "TestProtocol6KnowsNoStays"},
 	{"disclosure control forgets a cohort's former members", "chain/fsm",
-		"all := s.Members(id);", "all := s.settings.cohorts[id].patients;", "chain/disclosure", "TestADoctorRemembersTransferredPatients"},
+		"all := s.Members(id);", "all := s.settings.cohorts[id].patients;", "chain/fsm", "TestReadersRememberFormerMembers"},
 	{"a right ends when its end is proposed", "chain/fsm",
 		"from = max(from, d.LedgerMS/1000)", "from = min(from, d.LedgerMS/1000)", "chain/disclosure", "TestARightLastsUntilItsEndIsLogged"},
 	{"gaps cut a query by name finer than its grain", "chain/fsm",
