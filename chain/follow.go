@@ -56,7 +56,8 @@ func (f *Follower) Run(ctx context.Context) error {
 	}
 	err := eg.Wait()
 	if err == nil || ctx.Err() != nil && errors.Is(err, ctx.Err()) {
-		f.replica.Stop(ErrStopped)
+		// A cancellation reaches contexts one after another, so a waiter may learn of it from here first.
+		f.replica.Stop(fmt.Errorf("%w: %w", ErrStopped, context.Canceled))
 		return nil
 	}
 	err = f.reportFork(fmt.Errorf("follow ledger: %w", err))

@@ -400,3 +400,18 @@ func TestCopyFileGone(t *testing.T) {
 		}
 	}
 }
+
+// TestAStopIsACancellation waits with a context that the cancellation of Run has not reached. A role must
+// not report that as a failure.
+func TestAStopIsACancellation(t *testing.T) {
+	l := fsmtest.New(t, fsmtest.Options{})
+	f, err := NewFollower(FollowerConfig{Genesis: l.Leaves[0], Cluster: l.Cluster, Sources: []Source{l.Serve()}})
+	must.OK(t, err)
+	defer f.Close()
+	stopped, cancel := context.WithCancel(t.Context())
+	cancel()
+	must.OK(t, f.Run(stopped))
+	err = f.Until(t.Context(), func(*fsm.State) bool { return false })
+	must.Is(t, err, ErrStopped)
+	must.Is(t, err, context.Canceled)
+}
