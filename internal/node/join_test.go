@@ -34,7 +34,7 @@ func running(t *testing.T) (w *provision.Written, stop func()) {
 	return s.Written, wardtest.Start(t, v.Run, &v.Ready)
 }
 
-// TestReadARunningLedger as a command does, which keeps nothing on disk.
+// TestReadARunningLedger as a gateway's command does, which keeps nothing on disk.
 func TestReadARunningLedger(t *testing.T) {
 	if testing.Short() {
 		t.Skip("waits for real connections")
