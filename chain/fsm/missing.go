@@ -84,7 +84,7 @@ func (q *Query) addUnanswered(to *missingParts, stay Segment, span record.Span) 
 	switch a := q.Answers[stay.Gateway]; {
 	case a == nil:
 		to.add(stay, span, GatewaySilent)
-	case a.Reason == record.ExcludedDeclined+record.Code(record.DeclinedImporting):
+	case a.Reason == record.DeclinedImporting.Exclusion():
 		to.add(stay, span, NotCommitted)
 	case !a.Stands():
 		to.add(stay, span, GatewayExcluded)

@@ -1,5 +1,7 @@
 package record
 
+import "slices"
+
 // Outcome is how a query ended.
 type Outcome uint8
 
@@ -40,4 +42,17 @@ type Excluded struct {
 	_    struct{} `cbor:",toarray"`
 	Path string
 	Code Code
+}
+
+// Exclusion returns the code that excludes a gateway which has declined with this outcome.
+func (o AnswerOutcome) Exclusion() Code { return ExcludedDeclined + Code(o) }
+
+// AnyDeclined reports whether one of the gateways has declined with an outcome.
+func AnyDeclined(all []Excluded, o AnswerOutcome) bool {
+	return slices.ContainsFunc(all, func(e Excluded) bool { return e.Code == o.Exclusion() })
+}
+
+// AllDeclined reports whether every one of the gateways has declined with an outcome.
+func AllDeclined(all []Excluded, o AnswerOutcome) bool {
+	return !slices.ContainsFunc(all, func(e Excluded) bool { return e.Code != o.Exclusion() })
 }

@@ -92,12 +92,12 @@ var codeNames = map[Code]string{
 	CodeValid: "valid", CodeInvalid: "proof_invalid", CodeMalformed: "malformed", CodeSignature: "bad_signature",
 	CodeUnavailable: "blob_unavailable", CodeTimeout: "verdict_timeout", CodePolicy: "policy",
 	ExcludedMissing: "no_answer", ExcludedUndecided: "undecided",
-	ExcludedDeclined + Code(DeclinedPolicy):    "declined_policy",
-	ExcludedDeclined + Code(DeclinedBudget):    "declined_budget",
-	ExcludedDeclined + Code(DeclinedNoData):    "declined_no_data",
-	ExcludedDeclined + Code(DeclinedClock):     "declined_clock",
-	ExcludedDeclined + Code(DeclinedInternal):  "declined_internal",
-	ExcludedDeclined + Code(DeclinedImporting): "declined_importing",
+	DeclinedPolicy.Exclusion():    "declined_policy",
+	DeclinedBudget.Exclusion():    "declined_budget",
+	DeclinedNoData.Exclusion():    "declined_no_data",
+	DeclinedClock.Exclusion():     "declined_clock",
+	DeclinedInternal.Exclusion():  "declined_internal",
+	DeclinedImporting.Exclusion(): "declined_importing",
 }
 
 // String returns the reason that a querier's output shows, for example "no_answer".

@@ -14,6 +14,8 @@ import (
 	"strings"
 	"time"
 
+	"statnet/commands/query/explain"
+	"statnet/commands/query/outcome"
 	"statnet/internal/cli"
 	"statnet/internal/report"
 	"statnet/roles/querier"
@@ -25,12 +27,12 @@ type entry struct {
 	querier.StoredQuery
 	ID, What, Whom, When string
 	Length               time.Duration
-	Shown                *querier.StoredOutcome // nil if the result has not been fetched, or is unreadable
-	Unreadable           error                  // why the stored outcome cannot be read
-	Change               string                 // compared with the same query's previous window
-	moved                bool                   // the first figure has changed since then, or a patient has new AF
-	af                   afByPatient            // empty unless it is a course
-	key                  string                 // equal for repetitions of one query
+	Shown                *outcome.Stored // nil if the result has not been fetched, or is unreadable
+	Unreadable           error           // why the stored outcome cannot be read
+	Change               string          // compared with the same query's previous window
+	moved                bool            // the first figure has changed since then, or a patient has new AF
+	af                   afByPatient     // empty unless it is a course
+	key                  string          // equal for repetitions of one query
 }
 
 // Answer returns the headline of the entry: its finding or first figure, or why there is no result.
@@ -116,7 +118,7 @@ func (d *desk) listEntries() ([]entry, error) {
 		e := entry{StoredQuery: k, ID: fmt.Sprintf("%x", k.ID), What: report.NameOf(k.Spec().Statistic, k.Spec().Signal), Whom: describeSubject(k.Record.Cohort, k.Patients), When: formatDayTime(k.Asked(), time.Now()), Length: k.To.Sub(k.From)}
 		switch s, err := d.results.summary(d.querier, k); {
 		case err == nil:
-			e.Shown, e.af, e.Length = &s.StoredOutcome, s.af, s.To.Sub(s.From)
+			e.Shown, e.af, e.Length = &s.Stored, s.af, s.To.Sub(s.From)
 		case !errors.Is(err, fs.ErrNotExist):
 			e.Unreadable = err
 		case k.Record.Statistic == string(stat.Series), slices.ContainsFunc(tasks, func(t task) bool { return t.ID == e.ID && t.State == running }):
@@ -224,7 +226,7 @@ func (s *server) findEntry(w http.ResponseWriter, r *http.Request) (entry, bool)
 			return e, true
 		}
 		if whole, err := s.desk.results.whole(s.desk.querier, e.StoredQuery); err == nil {
-			e.Shown = &whole.StoredOutcome
+			e.Shown = &whole.Stored
 		} else {
 			e.Shown, e.Unreadable = nil, err
 		}
@@ -310,13 +312,13 @@ func (s *server) repeatQuery(w http.ResponseWriter, r *http.Request) {
 	title := e.What + " of " + e.Whom
 	if e.Shown == nil {
 		s.queueTask(w, r, &task{Title: title, Statistic: stat.Statistic(e.Record.Statistic), get: func(ctx context.Context) (*querier.Result, error) {
-			return s.desk.querier.Fetch(ctx, e.StoredQuery, querier.Request{})
+			return outcome.Fetch(ctx, s.desk.querier, e.StoredQuery, querier.Request{})
 		}})
 		return
 	}
 	request, err := e.Repeat(e.Length, time.Now().Truncate(time.Second))
 	if err != nil {
-		s.renderAskPage(w, nil, whyOf(err), nil)
+		s.renderAskPage(w, nil, explain.Page(err), nil)
 		return
 	}
 	s.previewAndQueue(w, r, title, request)

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"statnet/chain/record"
+	"statnet/commands/query/outcome"
 	"statnet/internal/report"
 	"statnet/roles/querier"
 	"statnet/stat"
@@ -38,7 +39,7 @@ func TestListNamesQueries(t *testing.T) {
 			}
 		}
 	}
-	e := entry{Shown: &querier.StoredOutcome{Page: &report.Page{Figures: []report.Figure{{Name: "SDNN", Value: "16", Unit: "ms", Note: "without 26 % of the beats"}}}}}
+	e := entry{Shown: &outcome.Stored{Page: &report.Page{Figures: []report.Figure{{Name: "SDNN", Value: "16", Unit: "ms", Note: "without 26 % of the beats"}}}}}
 	if got, want := e.Answer(), "SDNN 16 ms (without 26 % of the beats)"; got != want {
 		t.Errorf("the list says %q, want %q", got, want)
 	}
@@ -52,7 +53,7 @@ func TestListSaysTheFinding(t *testing.T) {
 		{Title: "A pause.", Look: true}:  "A pause.",
 		{Title: "Half.", Unjudged: true}: "Half.",
 	} {
-		e := entry{Shown: &querier.StoredOutcome{Page: &report.Page{Badge: report.Badge{Icon: report.IconOK}, Finding: finding, Figures: []report.Figure{{Name: "SDNN", Value: "16", Unit: "ms"}}}}}
+		e := entry{Shown: &outcome.Stored{Page: &report.Page{Badge: report.Badge{Icon: report.IconOK}, Finding: finding, Figures: []report.Figure{{Name: "SDNN", Value: "16", Unit: "ms"}}}}}
 		if got := e.Answer(); got != want || e.Look() != (want == "A pause.") {
 			t.Errorf("%+v: the list says %q, look %t, want %q", finding, got, e.Look(), want)
 		}

@@ -15,6 +15,8 @@ import (
 
 	"statnet/chain/fsm"
 	"statnet/commands/query"
+	"statnet/commands/query/explain"
+	"statnet/commands/query/outcome"
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/internal/report"
@@ -191,8 +193,8 @@ type askPage struct {
 	frame
 	Form  form
 	Typed url.Values
-	Wrong *querier.Explanation // what is wrong with Typed
-	Left  *proposal            // set if the result would be partial
+	Wrong *explain.Text // what is wrong with Typed
+	Left  *proposal     // set if the result would be partial
 	Tasks []task
 	Due   []entry
 }
@@ -205,7 +207,10 @@ type proposal struct {
 	Earlier string     // id of the querier's own overlapping result; "" if little is suppressed
 }
 
-func (s *server) renderAskPage(w http.ResponseWriter, typed url.Values, wrong *querier.Explanation, left *proposal) {
+// Handling returns the instruction for individual-level data, or "".
+func (p proposal) Handling() string { return cli.Mark(p.Individual).Handling }
+
+func (s *server) renderAskPage(w http.ResponseWriter, typed url.Values, wrong *explain.Text, left *proposal) {
 	cluster, _ := s.desk.roster()
 	p := s.tasksPage()
 	p.Form, p.Typed, p.Wrong, p.Left = formOf(cluster, s.desk.querier.ID), typed, wrong, left
@@ -247,7 +252,7 @@ func (s *server) submitForm(w http.ResponseWriter, r *http.Request) {
 	f := typedForm(r.PostForm)
 	request, err := f.Ask(now)
 	if err != nil {
-		s.renderAskPage(w, r.PostForm, whyOf(err), nil)
+		s.renderAskPage(w, r.PostForm, explain.Page(err), nil)
 		return
 	}
 	s.previewAndQueue(w, r, report.NameOf(request.Spec.Statistic, stat.RR)+" of "+describeSubject(f.Cohort, request.Patients), s.desk.querier.ChooseHourlyStatistic(request))
@@ -259,7 +264,7 @@ const previewTimeout = 3 * time.Second
 // previewAndQueue queues a query. If the result would be partial or refused, it shows that instead and lets
 // the querier decide. If that cannot be predicted, the page says so while the query runs.
 func (s *server) previewAndQueue(w http.ResponseWriter, r *http.Request, title string, request querier.Request) {
-	t := &task{Title: title, Statistic: request.Spec.Statistic, get: func(ctx context.Context) (*querier.Result, error) { return s.desk.querier.Run(ctx, request) }}
+	t := &task{Title: title, Statistic: request.Spec.Statistic, get: func(ctx context.Context) (*querier.Result, error) { return outcome.Run(ctx, s.desk.querier, request) }}
 	if r.PostForm.Get("sure") != "" {
 		s.queueTask(w, r, t)
 		return
@@ -268,7 +273,7 @@ func (s *server) previewAndQueue(w http.ResponseWriter, r *http.Request, title s
 	defer cancel()
 	switch forecast, err := s.desk.preview(ctx, request); {
 	case err != nil && forecast.Unknown == "":
-		s.renderAskPage(w, r.PostForm, whyOf(err), nil)
+		s.renderAskPage(w, r.PostForm, explain.Page(err), nil)
 	case forecast.Partial != nil:
 		p := &proposal{Forecast: forecast, Action: r.URL.Path, Typed: maps.Clone(r.PostForm)}
 		p.Typed.Set("sure", "yes")
@@ -285,7 +290,7 @@ func (s *server) previewAndQueue(w http.ResponseWriter, r *http.Request, title s
 // queueTask queues a task and redirects to the page that shows its progress.
 func (s *server) queueTask(w http.ResponseWriter, r *http.Request, t *task) {
 	if !s.desk.enqueue(t) {
-		s.renderAskPage(w, r.PostForm, &querier.Explanation{What: "Too many queries are waiting", Next: "try again when some have finished"}, nil)
+		s.renderAskPage(w, r.PostForm, &explain.Text{What: "Too many queries are waiting", Next: "try again when some have finished"}, nil)
 		return
 	}
 	page := "/ask"

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"statnet/commands/query/explain"
 	"statnet/config"
 )
 
@@ -42,14 +43,14 @@ func TestForm(t *testing.T) {
 		{"2026-12-22T06:00:00Z", "now", 6 * time.Hour, ""},
 		{"3 days", "1 day", 48 * time.Hour, ""},
 		{"yesterday 8:00", "yesterday 20:00", 12 * time.Hour, ""},
-		{"", "", 0, "another time: required, or from and to, e.g. 24h"},
+		{"", "", 0, "Period: required, or from and to, e.g. 24h"},
 		{"soon", "", 0, "from soon: must be a time or how long ago, e.g. yesterday 8:00"},
 		{"2 h", "then", 0, "to then: must be a time or how long ago, e.g. yesterday 8:00"},
 		{"1 h", "2 h", 0, "from 1 h: must be before to 2 h, e.g. from 2h to 1h"},
 	} {
 		ask, err := typedForm(typed(tt.from, tt.to)).Ask(now)
 		if tt.wrong != "" {
-			if err == nil || !strings.HasPrefix(whyOf(err).What, tt.wrong) {
+			if err == nil || !strings.HasPrefix(explain.Page(err).What, tt.wrong) {
 				t.Errorf("from %q to %q: %v, want %q", tt.from, tt.to, err, tt.wrong)
 			}
 			continue

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"statnet/chain/record"
+	"statnet/commands/query/outcome"
 	"statnet/internal/report"
 	"statnet/roles/querier"
 )
@@ -13,7 +14,7 @@ import (
 // at returns the entry of a query, run at day, for the two hours before it.
 func at(day time.Time, key, whom, rate string, weekly bool) entry {
 	return entry{key: key, Length: 2 * time.Hour, StoredQuery: querier.StoredQuery{Weekly: weekly, Record: &record.Query{NotAfter: uint64(day.Add(5 * time.Minute).UnixMilli())}},
-		Shown: &querier.StoredOutcome{From: day.Add(-2 * time.Hour), To: day, Page: &report.Page{Whom: whom, Badge: report.Badge{Icon: report.IconOK}, Figures: []report.Figure{{Name: "Mean heart rate", Value: rate, Unit: "/min"}}}}}
+		Shown: &outcome.Stored{From: day.Add(-2 * time.Hour), To: day, Page: &report.Page{Whom: whom, Badge: report.Badge{Icon: report.IconOK}, Figures: []report.Figure{{Name: "Mean heart rate", Value: rate, Unit: "/min"}}}}}
 }
 
 // TestChange checks that only results with the same patients and first figure are compared.

@@ -121,7 +121,7 @@ func (d *desk) loadDay(e entry, others []entry) (day, error) {
 	if err != nil {
 		return day{}, err
 	}
-	e.Shown = new(whole.StoredOutcome) // a copy, whose page the caller may replace
+	e.Shown = new(whole.Stored) // a copy, whose page the caller may replace
 	out := day{entry: e, read: map[string][]reading{}}
 	known, err := readNames(filepath.Join(d.querier.Dir, namesFile))
 	if err != nil {

@@ -6,15 +6,14 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
 	"statnet/chain"
 	"statnet/chain/fsm"
+	"statnet/commands/query/explain"
 	"statnet/commands/status"
 	"statnet/config"
-	"statnet/internal/cli"
 	"statnet/internal/node"
 	"statnet/roles/querier"
 	"statnet/stat"
@@ -39,9 +38,9 @@ type task struct {
 	Asked     time.Time
 	State     string
 	Progress  querier.Progress
-	ID        string               // of the query, once it is known
-	Unknown   string               // why the preview could not predict the verdict
-	Why       *querier.Explanation // if it failed
+	ID        string        // of the query, once it is known
+	Unknown   string        // why the preview could not predict the verdict
+	Why       *explain.Text // if it failed
 	get       func(context.Context) (*querier.Result, error)
 }
 
@@ -182,32 +181,8 @@ func (d *desk) runTask(ctx context.Context, t *task) {
 			t.State, t.ID = answered, fmt.Sprintf("%x", a.Query.ID)
 			return
 		}
-		t.State, t.Why = failed, whyOf(err)
+		t.State, t.Why = failed, explain.Page(err)
 	})
-}
-
-// plainAdvice holds, by exit code, the advice that replaces a command, which the dashboard's user
-// cannot run.
-var plainAdvice = map[cli.Code]string{
-	cli.NotAuthorised: "ask an operator for permission",
-	cli.Refused:       "choose another of the queries offered here",
-	cli.Unavailable:   "check on the Ward page which nodes are offline, then repeat the query",
-	cli.Interrupted:   "fetch the result on the Results page",
-}
-
-// whyOf words an error for a user who does not know the command line.
-func whyOf(err error) *querier.Explanation {
-	var known *cli.Error
-	if !errors.As(err, &known) {
-		return &querier.Explanation{What: "The query could not be run", Cause: err.Error()}
-	}
-	why := querier.Explain(known)
-	if known.Code == cli.Usage {
-		why.Cause, why.Next = "", ""
-	} else if strings.Contains(why.Next, "statnet ") {
-		why.Next = plainAdvice[known.Code]
-	}
-	return why
 }
 
 // currentTasks returns a copy of the tasks, newest first.

@@ -8,8 +8,9 @@ import (
 	"time"
 
 	"statnet/commands/query"
-	"statnet/internal/cli"
+	"statnet/commands/query/explain"
 	"statnet/roles/querier"
+	"statnet/roles/querier/failure"
 	"statnet/test/courses"
 	"statnet/test/testkit"
 )
@@ -26,24 +27,31 @@ func TestNoCommandLine(t *testing.T) {
 		err               error
 		what, cause, next string
 	}{
-		{ask(query.Form{}), "what: required, e.g. RR variance", "", ""},
+		{ask(query.Form{}), "Statistic: required, e.g. RR variance", "", ""},
 		{ask(query.Form{Statistic: "mean", Signal: "rr", Window: "24h", From: "1h"}), "24h and from, to: give the one or the others", "", ""},
 		{snap(time.Hour, 2*time.Hour), "lies in the future; try 24h", "", ""},
 		{snap(-5*time.Minute, 0), "ended at least 3m ago; try 1h", "", ""},
-		{snap(-500*24*time.Hour, 0), "499 days are too long, at most 455, e.g. 24h", "", plainAdvice[cli.Refused]},
-		{&cli.Error{Code: cli.Unavailable, What: "the ledger is not available", Cause: "1 of 3 verifiers reachable", Next: "statnet status shows which nodes to start"},
-			"the ledger is not available", "1 of 3 verifiers reachable", "check on the Ward page which nodes are offline, then repeat the query"},
-		{&cli.Error{Code: cli.Refused, What: "cohort too small", Cause: "only 2 patients", Next: "ask about a larger cohort"}, "cohort too small", "only 2 patients", "ask about a larger cohort"},
-		{&cli.Error{Code: cli.Unavailable, What: "query 0eabf8ec: no_answers", Cause: "gw-1: declined_no_data", Next: "ask about another time", Err: &querier.PlainError{Text: "Nothing was recorded at that time"}},
-			"Nothing was recorded at that time", "", "ask about another time"},
+		{snap(-500*24*time.Hour, 0), "499 days are too long, at most 455, e.g. 24h", "", ""},
+		{failure.New(failure.LedgerUnavailable{Reachable: 1, Verifiers: 3, Quorum: 2}),
+			"The ledger is not available", "1 of 3 verifiers reachable, 2 must sign", "check on the Ward page which nodes are offline, then repeat the query"},
 		{errors.New("disk full"), "The query could not be run", "disk full", ""},
 	} {
-		why := whyOf(tt.err)
+		why := explain.Page(tt.err)
 		if !strings.HasSuffix(why.What, tt.what) || why.Cause != tt.cause || why.Next != tt.next {
 			t.Errorf("%v is said as %+v, want %q, %q, %q", tt.err, why, tt.what, tt.cause, tt.next)
 		}
 		if all := why.What + why.Cause + why.Next; strings.Contains(all, "--") || strings.Contains(all, "statnet ") {
 			t.Errorf("a page says %s", all)
+		}
+	}
+}
+
+// TestErrorsNameTheFormsFields checks the labels by which an error names a field of the form.
+func TestErrorsNameTheFormsFields(t *testing.T) {
+	form := string(testkit.Read(t, "ask.html"))
+	for flag, label := range explain.FormLabels {
+		if !strings.Contains(form, "<legend>"+label+"</legend>") {
+			t.Errorf("--%s is called %q, and the form has no such field", flag, label)
 		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	"statnet/chain/record"
+	"statnet/commands/query/outcome"
 	"statnet/internal/cli"
 	"statnet/internal/disk"
 	"statnet/internal/report"
@@ -29,7 +30,7 @@ type results struct {
 
 // summary is what the list of results needs of an outcome. It is read only.
 type summary struct {
-	querier.StoredOutcome
+	outcome.Stored
 	af     afByPatient
 	file   fs.FileInfo
 	damage error // if it is set, only file is valid
@@ -37,12 +38,12 @@ type summary struct {
 
 // openResult is a whole outcome, which is read only, with the rows that were drawn from it.
 type openResult struct {
-	querier.StoredOutcome
+	outcome.Stored
 	id   record.Hash
 	rows rowCache
 }
 
-// summary returns the summary of a query's outcome. Its errors are those of [querier.Querier.LoadOutcome].
+// summary returns the summary of a query's outcome. Its errors are those of [outcome.Load].
 func (c *results) summary(q *querier.Querier, k querier.StoredQuery) (*summary, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -51,10 +52,10 @@ func (c *results) summary(q *querier.Querier, k querier.StoredQuery) (*summary, 
 		return s, s.damage
 	}
 	if len(c.open) > 0 {
-		_, err := c.load(q, k, q.LoadBrief)
+		_, err := c.load(q, k, outcome.LoadBrief)
 		return c.summaries[k.ID], err
 	}
-	r, err := c.load(q, k, q.LoadOutcome)
+	r, err := c.load(q, k, outcome.Load)
 	if err == nil && r.Courses != nil { // the list begins with the newest, which Today needs next
 		c.open = append(c.open, r)
 	}
@@ -67,7 +68,7 @@ func (c *results) whole(q *querier.Querier, k querier.StoredQuery) (r *openResul
 	defer c.mu.Unlock()
 	c.dropIfChanged(q, k.ID)
 	if r = c.takeOpen(k.ID); r == nil {
-		r, err = c.load(q, k, q.LoadOutcome)
+		r, err = c.load(q, k, outcome.Load)
 	}
 	if err == nil && r.Courses != nil {
 		c.open = append([]*openResult{r}, c.open[:min(len(c.open), maxOpen-1)]...)
@@ -91,20 +92,20 @@ func (c *results) retain(stored []querier.StoredQuery) {
 }
 
 // load decodes an outcome and caches its summary, or that it is damaged. Other errors may be transient.
-func (c *results) load(q *querier.Querier, k querier.StoredQuery, decode func(querier.StoredQuery) (querier.StoredOutcome, error)) (*openResult, error) {
+func (c *results) load(q *querier.Querier, k querier.StoredQuery, decode func(*querier.Querier, querier.StoredQuery) (outcome.Stored, error)) (*openResult, error) {
 	file, err := os.Stat(q.OutcomeOf(k.ID)) // first, so that the next use notices a change during the read
 	if err != nil {
 		return nil, err
 	}
-	s, err := decode(k)
+	s, err := decode(q, k)
 	if err != nil && !errors.As(err, new(*disk.DamageError)) {
 		return nil, err
 	}
 	if c.summaries == nil {
 		c.summaries = map[record.Hash]*summary{}
 	}
-	c.summaries[k.ID] = &summary{querier.StoredOutcome{From: s.From, To: s.To, Why: s.Why, Page: listedPage(s)}, afOf(s.Courses.Summaries()), file, err}
-	return &openResult{StoredOutcome: s, id: k.ID}, err
+	c.summaries[k.ID] = &summary{outcome.Stored{From: s.From, To: s.To, Why: s.Why, Page: listedPage(s)}, afOf(s.Courses.Summaries()), file, err}
+	return &openResult{Stored: s, id: k.ID}, err
 }
 
 func (c *results) dropIfChanged(q *querier.Querier, id record.Hash) {
@@ -133,7 +134,7 @@ func (c *results) takeOpen(id record.Hash) (r *openResult) {
 }
 
 // listedPage returns the part of an outcome's page that the list of results shows, or nil if there is no page.
-func listedPage(s querier.StoredOutcome) *report.Page {
+func listedPage(s outcome.Stored) *report.Page {
 	p := s.Page
 	if p == nil {
 		return nil

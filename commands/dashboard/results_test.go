@@ -104,7 +104,7 @@ func TestAnOlderResultOpensAfterItWasOnlyListed(t *testing.T) {
 		s, b := morning(t)
 		id := keepDay(t, s, time.Now().Add(-24*time.Hour), courses.Ward)
 		list, page := b.page("/answers"), b.page("/answers/"+id)
-		older, err := json.Marshal(s.desk.results.open[0].StoredOutcome)
+		older, err := json.Marshal(s.desk.results.open[0].Stored)
 		must.OK(t, err)
 		testkit.Write(t, outcomeFile(s, id), older)
 		must.Equal(t, b.page("/answers"), list)

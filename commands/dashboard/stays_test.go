@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"statnet/chain/record"
+	"statnet/commands/query/outcome"
 	"statnet/config"
 	"statnet/internal/disk"
 	"statnet/internal/report"
@@ -77,7 +78,7 @@ func TestOnlyTheListNamesThePatientsOfAWarning(t *testing.T) {
 		must.OK(t, os.WriteFile(filepath.Join(dir, namesFile), []byte("patient,name\np-0777,Test Name\n"), 0o600))
 		stored, err := s.desk.querier.History()
 		must.OK(t, err)
-		shown, err := s.desk.querier.LoadOutcome(stored[0])
+		shown, err := outcome.Load(s.desk.querier, stored[0])
 		must.OK(t, err)
 		shown.Page.Partial = &report.Message{Title: "Partial result.", Text: "Missing: 1 h of p-0777."}
 		shown.Page.Warnings = []report.Message{{Text: "p-0777 has no heartbeats"}}

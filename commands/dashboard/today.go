@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"statnet/commands/query"
+	"statnet/commands/query/explain"
+	"statnet/commands/query/outcome"
 	"statnet/internal/cli"
 	"statnet/internal/report"
 	"statnet/internal/report/chart"
@@ -168,10 +170,10 @@ func (s *server) queryLastDay(w http.ResponseWriter, r *http.Request) {
 	patients := nameablePatients(cluster, s.desk.querier.ID)
 	request, err := query.Form{Statistic: string(stat.Mean), Signal: string(stat.RR), Window: "24h"}.Ask(time.Now().Truncate(time.Second))
 	if err != nil {
-		s.renderAskPage(w, nil, whyOf(err), nil)
+		s.renderAskPage(w, nil, explain.Page(err), nil)
 		return
 	}
 	request.Spec, request.Patients, request.Timeout = stat.Spec{Statistic: stat.Course, Signal: stat.RR, ECG: mayECG(cluster, s.desk.querier.ID, patients)}, patients, dayTimeout
 	s.queueTask(w, r, &task{Title: "the last 24 hours of " + cli.Count(len(patients), "patient"), Statistic: stat.Course,
-		get: func(ctx context.Context) (*querier.Result, error) { return s.desk.querier.Run(ctx, request) }})
+		get: func(ctx context.Context) (*querier.Result, error) { return outcome.Run(ctx, s.desk.querier, request) }})
 }

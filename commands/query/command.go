@@ -11,6 +11,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"statnet/commands/query/explain"
+	"statnet/commands/query/outcome"
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/internal/node/nodeconfig"
@@ -87,7 +89,7 @@ func run(cmd *cobra.Command, f *flags) error {
 			if f.dryRun {
 				return nil, dryRun(ctx, cmd.OutOrStdout(), q, ask, f.offline, setup.Globals.Output)
 			}
-			return q.Run(ctx, ask)
+			return outcome.Run(ctx, q, ask)
 		})
 	})
 }
@@ -99,25 +101,25 @@ func (f *flags) parse(now time.Time) (querier.Request, error) {
 	f.stat, f.signal = parseStatistic(f.stat), strings.ToLower(f.signal)
 	f.patients = splitPatients(f.patients)
 	if f.stat == "" {
-		return ask, querier.UsageErrorf("%s: required, e.g. %s", querier.Arg{Name: "stat"}, querier.Arg{Name: "stat", Value: "variance"})
+		return ask, explain.Usagef("%s: required, e.g. %s", explain.Arg{Name: "stat"}, explain.Arg{Name: "stat", Value: "variance"})
 	}
 	if !slices.Contains(config.Statistics(), f.stat) {
-		return ask, querier.UsageErrorf("%s: unknown, must be one of %s", querier.Arg{Name: "stat", Value: f.stat}, strings.Join(config.Statistics(), " "))
+		return ask, explain.Usagef("%s: unknown, must be one of %s", explain.Arg{Name: "stat", Value: f.stat}, strings.Join(config.Statistics(), " "))
 	}
 	if what := f.checkParameters(); what != "" {
-		return ask, querier.UsageErrorf("%s", what)
+		return ask, explain.Usagef("%s", what)
 	}
 	if f.timeout < 10*time.Second || f.timeout > 24*time.Hour {
-		return ask, querier.UsageErrorf("%s: must lie between 10s and 24h, e.g. 2m", querier.Arg{Name: "timeout", Value: config.Duration(f.timeout).String()})
+		return ask, explain.Usagef("%s: must lie between 10s and 24h, e.g. 2m", explain.Arg{Name: "timeout", Value: config.Duration(f.timeout).String()})
 	}
 	if f.stat == string(stat.Course) && f.cohort != "" {
-		return ask, querier.UsageErrorf("%s: --stat course takes named patients, e.g. %s; the default is all patients you may name", querier.Arg{Name: "cohort", Value: f.cohort}, querier.Arg{Name: "patient", Value: "p-0001"})
+		return ask, explain.Usagef("%s: --stat course takes named patients, e.g. %s; the default is all patients you may name", explain.Arg{Name: "cohort", Value: f.cohort}, explain.Arg{Name: "patient", Value: "p-0001"})
 	}
 	if f.stat == string(stat.Course) && !f.timeoutSet {
 		f.timeout = courseTimeout
 	}
 	if len(f.patients) > 0 && f.cohort != "" {
-		return ask, querier.UsageErrorf("%s and %s: give one of them", querier.Arg{Name: "patient", Value: strings.Join(f.patients, " ")}, querier.Arg{Name: "cohort", Value: f.cohort})
+		return ask, explain.Usagef("%s and %s: give one of them", explain.Arg{Name: "patient", Value: strings.Join(f.patients, " ")}, explain.Arg{Name: "cohort", Value: f.cohort})
 	}
 	ask = querier.Request{
 		Spec: stat.Spec{Statistic: stat.Statistic(f.stat), Signal: stat.Signal(f.signal),
@@ -130,7 +132,7 @@ func (f *flags) parse(now time.Time) (querier.Request, error) {
 		typed.Cells = 1 // a placeholder: the cells depend on the snapped window
 	}
 	if err := typed.Validate(); err != nil {
-		return ask, querier.UsageErrorf("%s %s: %v, e.g. %s", querier.Arg{Name: "stat", Value: f.stat}, querier.Arg{Name: "signal", Value: f.signal}, err, querier.Arg{Name: "signal", Value: "rr"})
+		return ask, explain.Usagef("%s %s: %v, e.g. %s", explain.Arg{Name: "stat", Value: f.stat}, explain.Arg{Name: "signal", Value: f.signal}, err, explain.Arg{Name: "signal", Value: "rr"})
 	}
 	var err error
 	ask.From, ask.To, err = f.parseWindow(now)
@@ -173,14 +175,14 @@ func (f *flags) checkParameters() string {
 // parseWindow returns the window that --window, or --from and --to, describe. Without an error,
 // from is before to.
 func (f *flags) parseWindow(now time.Time) (from, to time.Time, err error) {
-	window, start, end := querier.Arg{Name: "window", Value: f.window}, querier.Arg{Name: "from", Value: f.from}, querier.Arg{Name: "to", Value: f.to}
+	window, start, end := explain.Arg{Name: "window", Value: f.window}, explain.Arg{Name: "from", Value: f.from}, explain.Arg{Name: "to", Value: f.to}
 	switch {
 	case f.window != "" && (f.from != "" || f.to != ""):
-		return from, to, querier.UsageErrorf("%s and %s, %s: give the one or the others", window, querier.Arg{Name: "from"}, querier.Arg{Name: "to"})
+		return from, to, explain.Usagef("%s and %s, %s: give the one or the others", window, explain.Arg{Name: "from"}, explain.Arg{Name: "to"})
 	case f.window != "":
 		return parseSpan(window, now)
 	case f.from == "":
-		return from, to, querier.UsageErrorf("%s: required, or %s and %s, e.g. %s", window, start, querier.Arg{Name: "to"}, querier.Arg{Name: "window", Value: "24h"})
+		return from, to, explain.Usagef("%s: required, or %s and %s, e.g. %s", window, start, explain.Arg{Name: "to"}, explain.Arg{Name: "window", Value: "24h"})
 	case f.to == "", strings.EqualFold(strings.TrimSpace(f.to), "now"):
 		return parseSpan(start, now)
 	}
@@ -188,33 +190,33 @@ func (f *flags) parseWindow(now time.Time) (from, to time.Time, err error) {
 }
 
 // parseSpan parses --window, or a --from whose window ends now.
-func parseSpan(p querier.Arg, now time.Time) (from, to time.Time, err error) {
+func parseSpan(p explain.Arg, now time.Time) (from, to time.Time, err error) {
 	w, err := parseTime(p.Value, now)
 	if from, to = w.from, now; p.Name == "window" && w.to.Before(now) {
 		to = w.to
 	}
 	switch {
 	case err != nil:
-		err = querier.UsageErrorf("%s: %v", p, err)
+		err = explain.Usagef("%s: %v", p, err)
 	case w.length:
 		from, to = querier.WindowEndingNow(now.Sub(from), now)
 	case p.Name == "window" && w.from.Equal(w.to):
-		err = querier.UsageErrorf("%s: is a time, not how long; try %s", p, querier.Arg{Name: "window", Value: "yesterday"})
+		err = explain.Usagef("%s: is a time, not how long; try %s", p, explain.Arg{Name: "window", Value: "yesterday"})
 	case !from.Before(to):
-		err = querier.UsageErrorf("%s: must be before now, e.g. %s", p, querier.Arg{Name: p.Name, Value: "yesterday"})
+		err = explain.Usagef("%s: must be before now, e.g. %s", p, explain.Arg{Name: p.Name, Value: "yesterday"})
 	}
 	return from, to, err
 }
 
 // parseRange parses --from together with --to.
-func parseRange(start, end querier.Arg, now time.Time) (from, to time.Time, err error) {
+func parseRange(start, end explain.Arg, now time.Time) (from, to time.Time, err error) {
 	first, err := parseTime(start.Value, now)
 	if err != nil {
-		return from, to, querier.UsageErrorf("%s: %v", start, err)
+		return from, to, explain.Usagef("%s: %v", start, err)
 	}
 	last, err := parseTime(end.Value, now)
 	if err != nil {
-		return from, to, querier.UsageErrorf("%s: %v", end, err)
+		return from, to, explain.Usagef("%s: %v", end, err)
 	}
 	from, to = first.from, last.from
 	if first == last && !first.length { // from Monday to Monday is all of it
@@ -223,13 +225,13 @@ func parseRange(start, end querier.Arg, now time.Time) (from, to time.Time, err 
 	dayBefore := to.AddDate(0, 0, -1)
 	switch {
 	case !from.Before(to) && last.clock && !from.After(now): // --to means the next day, so suggest both a day earlier
-		err = querier.UsageErrorf("%s: %s is still to come; try %s %s", end, formatTime(to.AddDate(0, 0, 1), now),
-			querier.Arg{Name: "from", Value: formatTime(from.AddDate(0, 0, -1), now)}, querier.Arg{Name: "to", Value: formatTime(to, now)})
+		err = explain.Usagef("%s: %s is still to come; try %s %s", end, formatTime(to.AddDate(0, 0, 1), now),
+			explain.Arg{Name: "from", Value: formatTime(from.AddDate(0, 0, -1), now)}, explain.Arg{Name: "to", Value: formatTime(to, now)})
 	case !from.Before(to):
-		err = querier.UsageErrorf("%s: must be before %s, e.g. %s %s", start, end, querier.Arg{Name: "from", Value: "2h"}, querier.Arg{Name: "to", Value: "1h"})
+		err = explain.Usagef("%s: must be before %s, e.g. %s %s", start, end, explain.Arg{Name: "from", Value: "2h"}, explain.Arg{Name: "to", Value: "1h"})
 	case last.clock && first.from.Equal(first.to) && dayBefore.After(from): // Monday 8:00 to 12:00
 		const day = "Mon 2 Jan 15:04"
-		err = querier.UsageErrorf("%s: is %s or %s; try %s", end, dayBefore.Format(day), to.Format(day), querier.Arg{Name: "to", Value: dayBefore.Format(day)})
+		err = explain.Usagef("%s: is %s or %s; try %s", end, dayBefore.Format(day), to.Format(day), explain.Arg{Name: "to", Value: dayBefore.Format(day)})
 	}
 	return from, to, err
 }

@@ -7,6 +7,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"statnet/commands/query/explain"
+	"statnet/commands/query/outcome"
 	"statnet/internal/cli"
 	"statnet/internal/node/nodeconfig"
 	"statnet/roles/querier"
@@ -36,13 +38,13 @@ Without ID, it lists the queries stored in the data directory, and needs no netw
 				}
 				kept, err := q.Find(args[0])
 				if err != nil {
-					return err
+					return explain.Error(err)
 				}
 				if d.reverify && kept.Spec().Statistic == stat.Course {
 					return cli.Usagef("statnet report --help", "%s", notReverified)
 				}
 				return d.deliver(cmd, q, setup, func(ctx context.Context) (*querier.Result, error) {
-					return q.Fetch(ctx, kept, querier.Request{Reverify: d.reverify, WithBlobs: d.withBlobs})
+					return outcome.Fetch(ctx, q, kept, querier.Request{Reverify: d.reverify, WithBlobs: d.withBlobs})
 				})
 			})
 		},

@@ -11,6 +11,7 @@ import (
 	"statnet/chain/course"
 	"statnet/chain/fsm"
 	"statnet/chain/record"
+	"statnet/commands/query/explain"
 	"statnet/crypto/he"
 	"statnet/internal/cli"
 	"statnet/internal/report"
@@ -58,7 +59,7 @@ type PartyLearns struct {
 func dryRun(ctx context.Context, w io.Writer, q *querier.Querier, ask querier.Request, offline bool, format cli.Format) error {
 	f, err := q.DryRun(ctx, ask, offline)
 	if err != nil {
-		return err
+		return explain.Error(err)
 	}
 	out, err := describePlan(q, f)
 	if err != nil {
@@ -88,7 +89,7 @@ func describePlan(q *querier.Querier, f *querier.Forecast) (Plan, error) {
 		From: time.Unix(from, 0).UTC(), To: time.Unix(to, 0).UTC(), Queries: 1,
 		Policy: "allowed", Purpose: d.Record.Purpose, Cohort: d.Record.Cohort,
 		Patients: d.Patients, MinCohort: d.MinCohort, Gateways: d.Gateways, Ciphertext: size,
-		Verdict: verdictOf(f), Unknown: f.Unknown, Partial: f.Partial, LeftOut: f.LeftOut, Warnings: f.Warnings, Marking: f.Marking,
+		Verdict: verdictOf(f), Unknown: f.Unknown, Partial: f.Partial, LeftOut: f.LeftOut, Warnings: f.Warnings, Marking: cli.Mark(f.Individual),
 		Learns: []PartyLearns{
 			{"gateways", "the query; nothing about other gateways' patients"},
 			{"servers", "who asks what, which gateways answer, and whose patch recorded when; no single server can decrypt a value"},

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"statnet/chain/record"
+	"statnet/commands/query/outcome"
 	"statnet/internal/cli"
 	"statnet/roles/querier"
 	"statnet/stat"
@@ -74,7 +75,7 @@ func TestDryRunGivesTheVerdict(t *testing.T) {
 			q.Ledger = w.Follower(t)
 			if tt.code == cli.Refused {
 				queriertest.CheckError(t, err, tt.code, tt.first)
-				if _, asked := q.Run(t.Context(), ask); cli.CodeOf(asked) != tt.code || fmt.Sprint(asked) != fmt.Sprint(err) || table.Len() > 0 {
+				if _, asked := outcome.Run(t.Context(), q, ask); cli.CodeOf(asked) != tt.code || fmt.Sprint(asked) != fmt.Sprint(err) || table.Len() > 0 {
 					t.Errorf("the query ends with %v, the dry run with %v and output %q", asked, err, &table)
 				}
 				return

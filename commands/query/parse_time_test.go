@@ -1,12 +1,12 @@
 package query
 
 import (
-	"errors"
 	"strings"
 	"testing"
 	"time"
 
-	"statnet/roles/querier"
+	"statnet/commands/query/explain"
+	"statnet/internal/cli"
 	"statnet/test/must"
 )
 
@@ -174,8 +174,11 @@ func FuzzTimes(f *testing.F) {
 		if err == nil && !from.Before(to) {
 			t.Errorf("--window %q --from %q --to %q at %v: %v to %v", window, start, end, now, from, to)
 		}
-		var page *querier.PlainError
-		if err != nil && (!errors.As(err, &page) || strings.Contains(page.Text, "%!") && !strings.Contains(window+start+end, "%!")) {
+		if err == nil {
+			return
+		}
+		badFormat := strings.Contains(explain.Page(err).What, "%!") && !strings.Contains(window+start+end, "%!")
+		if cli.CodeOf(err) != cli.Usage || badFormat {
 			t.Errorf("--window %q --from %q --to %q: %v", window, start, end, err)
 		}
 	})

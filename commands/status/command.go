@@ -64,8 +64,8 @@ patches; a querier sees those of the patients that the policy names to it.`,
 				return errors.Join(cli.Print(cmd.OutOrStdout(), setup.Globals.Output, p, p.rows(setup.Globals.Output, n.Clock.Now())), err)
 			}
 			c := Of(cmd.Context(), n)
-			if removed := node.RemovedError(n.Config.Path(), c.refused, n.Cluster.F()); removed != nil {
-				return removed
+			if c.refused > n.Cluster.F() {
+				return node.RemovedError(n.Config.Path())
 			}
 			c.addPatchWarnings(cmd.Context(), n)
 			if err := c.print(cmd.OutOrStdout(), setup.Globals.Output); err != nil {

@@ -64,3 +64,8 @@ func ListIDs(ids []string) string {
 	}
 	return strings.Join(ids, ", ")
 }
+
+// DescribeTooOld returns a text that names the nodes that need an update.
+func DescribeTooOld(ids []string) string {
+	return fmt.Sprintf("too old for protocol version %d: %s", fsm.Version, ListIDs(ids))
+}

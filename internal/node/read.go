@@ -91,8 +91,8 @@ func (n *Node) ExplainReadError(ctx context.Context, err error) error {
 		err = errStalled
 	}
 	up, unhealthy := n.Verifiers.Reachable(ctx)
-	if removed := RemovedError(n.Config.Path(), CountRefusals(unhealthy), n.Live().F()); removed != nil {
-		return removed
+	if CountRefusals(unhealthy) > n.Live().F() {
+		return RemovedError(n.Config.Path())
 	}
 	return &cli.Error{Code: cli.Unavailable, What: "read the ledger", Next: "statnet status", Err: err,
 		Cause: fmt.Sprintf("%d of %d verifiers reachable, %d must sign", up, n.Live().N(), n.Live().Q())}

@@ -102,12 +102,9 @@ func CountRefusals(unhealthy []string) (n int) {
 	return n
 }
 
-// RemovedError returns an error with exit code 4 if more than faulty verifiers refuse the node, so
-// that at least one of them is honest, and otherwise nil.
-func RemovedError(path string, refuse, faulty int) error {
-	if refuse <= faulty {
-		return nil
-	}
+// RemovedError returns the error of a node that the roster no longer lists. A node may conclude that once
+// more than f verifiers refuse it, because one of them is honest.
+func RemovedError(path string) *cli.Error {
 	return &cli.Error{Code: cli.NotAuthorised, What: "your access was removed", Cause: "the roster of the cluster does not list " + path + " any more",
 		Next: "ask an operator of the cluster; with a token from there: statnet enroll TOKEN"}
 }

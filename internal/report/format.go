@@ -72,6 +72,14 @@ func ListNames(names []string) string {
 	return strings.Join(names, ", ")
 }
 
+// PatientFlags returns the flags with which a query names the patients.
+func PatientFlags(patients []string) string {
+	return "--patient " + strings.Join(patients, " --patient ")
+}
+
+// CountPatients returns "1 patient" or "2 patients".
+func CountPatients(n int) string { return cli.Count(n, "patient") }
+
 // maxNamed is the number of patients that a sentence names before it counts the rest.
 const maxNamed = 6
 

@@ -105,3 +105,6 @@ func (o *Output) AddFinding() {
 		o.Finding = (*OutputFinding)(rhythmOf(*o).finding())
 	}
 }
+
+// Mark states whether the result is individual-level data.
+func (o *Output) Mark(individual bool) { o.Marking = cli.Mark(individual) }

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"statnet/chain/fsm"
+	"statnet/commands/query/outcome"
 	"statnet/config"
 	"statnet/crypto/he"
 	"statnet/internal/fleet"
@@ -83,7 +84,7 @@ func (d *client) measureQuery(ctx context.Context) (r measurement, err error) {
 	seen := map[querier.Stage]time.Time{}
 	d.Progress = func(p querier.Progress) { seen[p.Stage] = time.Now() }
 	begin := time.Now()
-	a, err := d.Run(ctx, d.ask)
+	a, err := outcome.Run(ctx, d.Querier, d.ask)
 	if err != nil {
 		return r, err
 	}

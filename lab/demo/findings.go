@@ -86,7 +86,7 @@ func (l *findings) caught(c cheat.Cheat) bool {
 // without data in a short window, and no other gateway was excluded.
 func (l *findings) lostWholeWindow(c cheat.Cheat) bool {
 	path := c.Kind.Role + "/" + c.Node
-	alone := []record.Excluded{{Path: path, Code: record.ExcludedDeclined + record.Code(record.DeclinedNoData)}}
+	alone := []record.Excluded{{Path: path, Code: record.DeclinedNoData.Exclusion()}}
 	return l.rejected[path] && l.query != nil && slices.Equal(l.query.Excluded(), alone)
 }
 

@@ -1,78 +1,69 @@
 package querier
 
 import (
-	"errors"
-	"fmt"
 	"slices"
-	"strings"
 
 	"statnet/chain/record"
-	"statnet/config"
-	"statnet/internal/cli"
+	"statnet/roles/querier/failure"
 	"statnet/stat"
 )
 
-// adviseGrant returns the command with which an operator can have the policy allow a query. A
-// placeholder stands for a name that the querier did not give or that the policy does not know.
-func (q *Querier) adviseGrant(ask Request) string {
-	if slices.ContainsFunc(ask.Patients, q.isFormerPatient) {
-		return askOfficer
+// allowedQuery returns an example from the first rule that names a cohort or a patient.
+func (q *Querier) allowedQuery() failure.Allowed {
+	for _, r := range q.rules() {
+		if len(r.Statistics) == 0 || len(r.Signals) == 0 {
+			continue
+		}
+		example := failure.Allowed{Querier: q.ID, Statistic: r.Statistics[0], Signal: r.Signals[0], Purpose: r.Purpose}
+		if len(r.Cohorts) > 0 {
+			example.Cohort = r.Cohorts[0]
+			return example
+		}
+		if named := patientsOf(r); len(named) > 0 {
+			example.Patient = named[0]
+			return example
+		}
 	}
-	statistics := string(ask.Spec.Statistic)
-	if ask.Spec.ECG {
-		statistics += "," + config.ECG
-	}
-	command := fmt.Sprintf("statnet policy grant %s %s --stat %s --signal %s", q.ID, q.subjectFlag(ask), statistics, ask.Spec.Signal)
-	if ask.Purpose == "research" && len(ask.Patients) == 0 && ask.Spec.Statistic != stat.Course {
-		command += " --purpose research"
-	}
-	return "ask an operator to run: " + command
+	return failure.Allowed{Querier: q.ID}
 }
 
-// subjectFlag returns the flag of `policy grant` that names the cohort or the patients of a query.
-func (q *Querier) subjectFlag(ask Request) string {
-	if len(ask.Patients) > 0 || ask.Spec.Statistic == stat.Course {
+// neededGrant returns the right that would allow a query.
+func (q *Querier) neededGrant(ask Request) failure.Grant {
+	g := failure.Grant{Querier: q.ID, Spec: ask.Spec, ByName: len(ask.Patients) > 0 || ask.Spec.Statistic == stat.Course}
+	if g.ByName {
+		g.Former = slices.ContainsFunc(ask.Patients, q.isFormerPatient)
 		unknown := func(p string) bool { _, ok := q.Cluster.GatewayOf(p); return !ok }
-		if len(ask.Patients) == 0 || slices.ContainsFunc(ask.Patients, unknown) {
-			return "--patient PATIENT"
+		if !slices.ContainsFunc(ask.Patients, unknown) {
+			g.Patients = ask.Patients
 		}
-		return "--patient " + strings.Join(ask.Patients, ",")
+		return g
 	}
+	g.Research = ask.Purpose == "research"
 	if ask.Cohort == "" && len(q.Cluster.Cohorts) > 0 {
 		ask.Cohort = q.Cluster.Cohorts[0].ID
 	}
-	if _, ok := q.Cluster.Cohort(ask.Cohort); !ok {
-		return "--cohort COHORT"
+	if _, known := q.Cluster.Cohort(ask.Cohort); known {
+		g.Cohort = ask.Cohort
 	}
-	return "--cohort " + ask.Cohort
+	return g
 }
 
-// explainRefusedDraft explains the policy's refusal of a drafted query. If no rule of the querier allows
-// the query, the advice also says how to get one.
-func (q *Querier) explainRefusedDraft(ask Request, rec *record.Query, refusal error) error {
+// refusedDraftError returns the error of a drafted query that the policy refuses. If no rule of the querier
+// allows the query for any purpose, the error also states the right that would.
+func (q *Querier) refusedDraftError(ask Request, rec *record.Query, refusal error) error {
+	r, ok := refusalOf(refusal)
+	if !ok {
+		return q.refusalError(planning, refusal)
+	}
 	ask.Cohort, ask.Purpose = rec.Cohort, rec.Purpose
-	if err := q.explainStays(ask, rec, refusal); err != nil {
+	if err := q.staysError(ask, rec, r); err != nil {
 		return err
 	}
-	err := q.explainRefusal("plan the query", refusal)
-	ask.Purpose = ""
-	granted := slices.ContainsFunc(q.rules(), ask.allowedBy) // for some purpose
-	if r, ok := refusalOf(refusal); ok && (r.Rule == "P1" || r.Rule == "P2") && !granted {
-		if e, ok := errors.AsType[*cli.Error](err); ok {
-			ask.Purpose = rec.Purpose
-			e.Next += "; or " + q.adviseGrant(ask)
-		}
+	anyPurpose := ask
+	anyPurpose.Purpose = ""
+	lacksRule := r.Rule == "P1" || r.Rule == "P2"
+	if !lacksRule || slices.ContainsFunc(q.rules(), anyPurpose.allowedBy) {
+		return q.refusalError(planning, refusal)
 	}
-	return err
-}
-
-// notAdmittedError returns the usage error for a patient who was never admitted.
-func (q *Querier) notAdmittedError(patient string) error {
-	e := UsageErrorf("%s: is not admitted", Arg{"patient", patient})
-	e.Cause = "the policy in force has no such patient"
-	if !config.ValidID(patient) {
-		patient = "PATIENT"
-	}
-	e.Next = fmt.Sprintf("statnet patient list shows who is admitted; for a new patient, ask an operator to run: statnet patient admit %s --gateway GATEWAY --doctor %s", patient, q.ID)
-	return e
+	return failure.Wrap(failure.PolicyRefusal{Refusal: factsOf(planning, r), Allowed: q.allowedQuery(), Grant: new(q.neededGrant(ask))}, refusal)
 }

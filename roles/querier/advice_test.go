@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"statnet/commands/query/explain"
 	"statnet/internal/cli"
 	"statnet/stat"
 )
@@ -36,7 +37,7 @@ func TestADoctorWithoutRightsIsSentToThePolicy(t *testing.T) {
 		ask.Spec = stat.Spec{Statistic: tt.statistic, Signal: stat.RR}
 		ask.From, ask.To, ask.Timeout = q.Now().Add(-2*time.Hour), q.Now().Add(-time.Hour), time.Minute
 		_, err := q.newDraft(ask, "server/s1")
-		e, ok := errors.AsType[*cli.Error](err)
+		e, ok := errors.AsType[*cli.Error](explain.Error(err))
 		if !ok || e.Code != tt.code || !strings.HasSuffix(e.Next, tt.want) || strings.Contains(e.Error()+e.Next, "cluster.yaml") {
 			t.Errorf("%s: %#v, want exit code %d and advice that ends with %q", tt.name, err, tt.code, tt.want)
 		}

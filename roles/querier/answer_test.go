@@ -10,7 +10,6 @@ import (
 
 	"statnet/chain/receipt"
 	"statnet/chain/record"
-	"statnet/crypto/zk"
 	"statnet/internal/report"
 	"statnet/stat"
 	"statnet/test/fsmtest"
@@ -18,19 +17,6 @@ import (
 	"statnet/test/queriertest"
 	"statnet/test/testkit"
 )
-
-// testKeys accept every proof.
-type testKeys struct {
-	manifest [32]byte
-	checked  int
-}
-
-func (k *testKeys) Manifest() [32]byte { return k.manifest }
-func (k *testKeys) Insecure() bool     { return true }
-func (k *testKeys) VerifyBatch(items []zk.Item) ([]int, error) {
-	k.checked += len(items)
-	return nil, nil
-}
 
 // TestAnswer checks that the querier and an auditor derive the same result from a query's records.
 func TestAnswer(t *testing.T) {
@@ -55,7 +41,7 @@ func TestAnswer(t *testing.T) {
 			}
 			w, q := wardOf(t, l)
 			w.Blobs = world.Blobs
-			keys := &testKeys{manifest: l.State.Manifest()}
+			keys := &queriertest.Keys{Digest: l.State.Manifest()}
 			q.Proofs = func(context.Context, record.Hash) (ProofKeys, error) { return keys, nil }
 			w.OnQuery = func(id record.Hash) { w.Change(func(l *fsmtest.Ledger) { w.play(world, id) }) }
 			ask := lastHour(q)
@@ -68,8 +54,8 @@ func TestAnswer(t *testing.T) {
 				t.Errorf("%d patients, providers %+v, verification %+v", o.Patients.Count, p, v)
 			}
 			said, _ := json.Marshal(o.Verification)
-			if keys.checked != tt.checked || strings.Contains(string(said), tt.notSaid) {
-				t.Errorf("%d proofs checked, want %d; said %s", keys.checked, tt.checked, said)
+			if keys.Checked != tt.checked || strings.Contains(string(said), tt.notSaid) {
+				t.Errorf("%d proofs checked, want %d; said %s", keys.Checked, tt.checked, said)
 			}
 			if _, err := receipt.Verify(bytes.NewReader(testkit.Read(t, a.Receipt)), q.Policy); err != nil {
 				t.Error(err)

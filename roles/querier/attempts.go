@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"statnet/chain/record"
-	"statnet/internal/cli"
+	"statnet/roles/querier/failure"
 )
 
 // A query can take several attempts. An attempt that is not decrypted costs no budget.
@@ -40,8 +40,8 @@ func (q *Querier) runWindow(ctx context.Context, ask Request) (*Result, error) {
 	for round := 0; ; round++ {
 		ask.attempts.suspect = false
 		a, err := q.attemptAndRetry(ctx, ask)
-		code := cli.CodeOf(err)
-		if !ask.attempts.suspect || code != cli.Refused && !errors.Is(err, errNoResult) || round >= q.Cluster.F() {
+		refused := failure.ClassOf(err) == failure.Refused || errors.Is(err, failure.ErrNoResult)
+		if !ask.attempts.suspect || !refused || round >= q.Cluster.F() {
 			return a, err
 		}
 		q.Log.Debug("planning again with another verifier", "step", "Q1", "reason", err)
@@ -73,7 +73,7 @@ func (q *Querier) runAttempt(ctx context.Context, ask Request) (*Result, error) 
 	}
 	clock.lap("answer")
 	a, err := q.verifyAndDecrypt(ctx, asked, clock)
-	if errors.Is(err, errNoResult) {
+	if errors.Is(err, failure.ErrNoResult) {
 		ask.attempts.noteFailure(asked.draftQuery, q.lookUp(asked.id).Outcome, err)
 	}
 	return a, err

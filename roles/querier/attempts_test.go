@@ -94,7 +94,7 @@ func TestWhatAPlanMayChange(t *testing.T) {
 			}
 			if v.all = true; !tt.valid {
 				_, err := q.planQuery(t.Context(), ask, q.anyServer())
-				queriertest.CheckError(t, err, cli.Unavailable, "no verifier returned a valid plan")
+				checkError(t, err, cli.Unavailable, "no verifier returned a valid plan")
 			}
 		})
 	}
@@ -161,7 +161,7 @@ func TestConfirmedPlanIsNotSentAgain(t *testing.T) {
 		})
 	}
 	_, err := q.Run(t.Context(), lastHour(q))
-	queriertest.CheckError(t, err, cli.Refused, "too_close_to_earlier")
+	checkError(t, err, cli.Refused, "too_close_to_earlier")
 	if got, want := []int{len(w.Taken), v.calls, w.Rotations}, []int{2, 4, 1}; !slices.Equal(got, want) {
 		t.Errorf("attempts, plans and rotations = %v, want %v", got, want)
 	}
@@ -200,5 +200,5 @@ func TestFirstAttemptLeadsToItsRetry(t *testing.T) {
 	first.repeatedAs = record.Hash{} // as if the querier had been interrupted
 	q.Ledger = w.Follower(t)
 	_, err = q.Fetch(t.Context(), first, Request{})
-	queriertest.CheckError(t, err, cli.Refused, "next:  ask again: ")
+	checkError(t, err, cli.Refused, "next:  ask again: ")
 }

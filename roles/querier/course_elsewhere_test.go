@@ -20,7 +20,7 @@ import (
 
 // movedBeforeTheUpgrade moves p-0004 from gw-2 to gw-1, which has no data of her, and then upgrades the
 // ledger. The last hour lies before the move.
-func movedBeforeTheUpgrade(t *testing.T) (*morning, *Querier) {
+func movedBeforeTheUpgrade(t *testing.T) (*queriertest.Trends, *Querier) {
 	t.Helper()
 	l := fsmtest.Keyed(t, fsmtest.Options{Protocol: int(fsm.Stays.Since()) - 1})
 	w := queriertest.TreatAll(l)
@@ -28,11 +28,8 @@ func movedBeforeTheUpgrade(t *testing.T) (*morning, *Querier) {
 	w.Place("p-0004", "gw-1")
 	l.Must("verifier/v1", l.Roster(record.RosterBody{Kind: record.RosterProtocol, Rules: fsm.Version}))
 	w.Cut(1000)
-	m := &morning{states: map[record.Pseudonym][]zk.State{record.PseudonymOf(l.Cluster.Name, "p-0001"): beating(l.LastEpoch()-14, 15, false)}}
-	var q *Querier
-	m.ward, q = wardOf(t, l)
-	m.OnQuery = func(id record.Hash) { m.Change(func(*fsmtest.Ledger) { m.answer(t, id) }) }
-	return m, q
+	m := queriertest.ServeTrends(t, l, map[record.Pseudonym][]zk.State{record.PseudonymOf(l.Cluster.Name, "p-0001"): queriertest.Beating(l.LastEpoch()-14, 15, false)})
+	return m, querierOf(t, m.Cluster)
 }
 
 func TestAQueryWithoutAnswersNamesAStayBeforeTheUpgrade(t *testing.T) {
@@ -42,7 +39,7 @@ func TestAQueryWithoutAnswersNamesAStayBeforeTheUpgrade(t *testing.T) {
 	}
 	const why = "issing: 50 min of p-0004 (18 Nov 10:15 to 11:05), because that stay on gw-2 ended before the cluster was updated, and no query reads it"
 	_, err := q.Run(t.Context(), courseAsk(q, "p-0004"))
-	queriertest.CheckError(t, err, cli.Unavailable, "; m"+why+"\n")
+	checkError(t, err, cli.Unavailable, "; m"+why+"\n")
 	onPage(t, err, "No recording of that time can be read. M"+why)
 	q.Ledger = m.Follower(t)
 	_, err = q.Run(t.Context(), courseAsk(q, "p-0001"))

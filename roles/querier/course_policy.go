@@ -2,15 +2,12 @@ package querier
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
-	"strings"
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/config"
-	"statnet/internal/cli"
-	"statnet/internal/report"
+	"statnet/roles/querier/failure"
 	"statnet/stat"
 )
 
@@ -64,28 +61,22 @@ func unique(names []string) []string { return slices.Compact(slices.Sorted(slice
 
 // noCourseRuleError refuses a course that no rule with named patients covers, and says what the policy lacks.
 func (q *Querier) noCourseRuleError(ask Request, all []config.Rule) error {
-	next := q.adviseGrant(ask)
 	if i := slices.IndexFunc(all, func(r config.Rule) bool { return len(r.Former) > 0 && ask.coveredBy(r) }); i >= 0 {
-		next = "name a discharged patient: " + patientFlags([]string{all[i].Former[0].Patient})
-		return &cli.Error{Code: cli.Refused, What: "plan the query: refused by policy", Cause: "no rule lets " + q.ID + " see the course of a present patient", Next: next,
-			Err: &PlainError{Text: "The policy names no present patient for you", error: errNoResult}}
+		return failure.Wrap(failure.OnlyFormerPatients{Querier: q.ID, Example: all[i].Former[0].Patient}, failure.ErrNoResult)
 	}
-	if rule, found := closestRule(ask, all); found {
-		if ask.withoutECG().coveredBy(rule) {
-			return q.noECGRuleError(ask, rule)
-		}
-		next = q.adviseOnRule(ask, rule)
+	rule, found := closestRule(ask, all)
+	switch {
+	case !found:
+		return failure.Wrap(failure.NoTrendRule{Change: failure.RuleChange{Grant: q.neededGrant(ask)}}, failure.ErrNoResult)
+	case ask.withoutECG().coveredBy(rule):
+		return q.noECGRuleError(ask, rule)
 	}
-	return &cli.Error{Code: cli.Refused, What: "plan the query: refused by policy", Next: next,
-		Cause: "no rule lets " + q.ID + " see the course of named patients",
-		Err:   &PlainError{Text: "The policy does not let you see the day of any patient", Next: "Whoever runs the network can have that changed", error: errNoResult}}
+	return failure.Wrap(failure.NoTrendRule{Change: q.neededChange(ask, rule)}, failure.ErrNoResult)
 }
 
 // noECGRuleError refuses a course with ECG that a rule would allow without it.
 func (q *Querier) noECGRuleError(ask Request, r config.Rule) error {
-	return &cli.Error{Code: cli.Refused, What: "plan the query: refused by policy", Next: "ask without --ecg, or " + q.adviseOnRule(ask, r),
-		Cause: fmt.Sprintf("the rule that lets %s see the course of %s does not include their ECG", q.ID, report.ListNames(ask.nameable(r))),
-		Err:   &PlainError{Text: "The policy does not let you see the ECG of these patients", Next: "An operator can propose a change of the policy", error: errNoResult}}
+	return failure.Wrap(failure.NoECGRule{Change: q.neededChange(ask, r)}, failure.ErrNoResult)
 }
 
 // withoutECG returns the same query without ECG strips.
@@ -116,15 +107,18 @@ func closestRule(ask Request, all []config.Rule) (rule config.Rule, found bool) 
 	return rule, best >= 0
 }
 
-// adviseOnRule says how a rule that does not cover a course would have to change.
-func (q *Querier) adviseOnRule(ask Request, r config.Rule) string {
-	if ask.Purpose = ""; ask.coveredBy(r) {
-		return fmt.Sprintf("ask with --purpose %s, as the rule that names %s for %s requires", r.Purpose, report.ListNames(ask.nameable(r)), q.ID)
+// neededChange says how a rule that does not cover a course could be made to.
+func (q *Querier) neededChange(ask Request, r config.Rule) failure.RuleChange {
+	change := failure.RuleChange{Patients: ask.nameable(r)}
+	ask.Purpose = ""
+	if ask.coveredBy(r) {
+		change.Purpose = r.Purpose
 	}
 	if len(ask.Patients) == 0 {
 		ask.Patients = r.Patients
 	}
-	return q.adviseGrant(ask)
+	change.Grant = q.neededGrant(ask)
+	return change
 }
 
 // noCommonRuleError refuses a course whose patients no single rule names together.
@@ -135,42 +129,22 @@ func (q *Querier) noCommonRuleError(ask Request, rules []config.Rule, known []st
 			return err
 		}
 	}
-	e := &cli.Error{Code: cli.Refused, What: "plan the query: refused by policy"}
-	if len(strangers) > 0 {
-		what := "course"
-		if ask.Spec.ECG {
-			what = "course with ECG"
-		}
-		e.Cause = fmt.Sprintf("no rule lets %s see the %s of %s", q.ID, what, report.ListNames(strangers))
-		e.Next = fmt.Sprintf("ask about %s, or %s", report.ListNames(known), q.adviseGrant(ask))
-	} else {
-		e.Cause = "no single rule names all of these patients, and a query must fit one rule"
-		e.Next = "ask about those of one rule: " + patientFlags(patientsOf(rules[0]))
+	if len(strangers) == 0 {
+		return failure.Wrap(failure.SeveralRules{Example: patientsOf(rules[0])}, failure.ErrNoResult)
 	}
-	e.Err = &PlainError{Text: plainRules["P2"], error: errNoResult}
-	return e
-}
-
-func patientFlags(patients []string) string {
-	return "--patient " + strings.Join(patients, " --patient ")
+	return failure.Wrap(failure.PatientsNotGranted{Patients: strangers, Granted: known, Grant: q.neededGrant(ask)}, failure.ErrNoResult)
 }
 
 // checkCourseWindow refuses a course that is longer than a week, or so old that gateways store only
 // hourly sums.
 func (q *Querier) checkCourseWindow(w Window) error {
-	const day = 86400
 	var grain uint64
 	q.Ledger.View(func(s *fsm.State) { grain = s.Grain(uint64(w.From)) })
-	epochs, cause := (w.To-w.From)/record.WindowGrain, ""
-	switch {
-	case epochs > stat.MaxCourse:
-		cause = fmt.Sprintf("a trend covers at most %d days, got %d", stat.MaxCourse/288, (w.To-w.From+day-1)/day)
+	switch length := w.To - w.From; {
+	case length/record.WindowGrain > stat.MaxCourse:
+		return failure.New(failure.TrendTooLong{Days: (length + day - 1) / day, MaxDays: stat.MaxCourse * record.WindowGrain / day})
 	case grain > record.WindowGrain:
-		cause = "a trend needs five-minute data, and data older than 90 days is stored by the hour"
-	default:
-		return nil
+		return failure.New(failure.TrendTooOld{})
 	}
-	e := UsageErrorf("%s: %s, e.g. %s", Arg{"stat", string(stat.Course)}, cause, Arg{"window", "24h"})
-	e.Code, e.Cause = cli.Refused, "the query was not sent"
-	return e
+	return nil
 }

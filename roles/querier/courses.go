@@ -49,7 +49,7 @@ func (q *Querier) openCourses(ctx context.Context, r *registeredQuery, rcpt *rec
 		return result, verificationError("course of "+strings.Join(wrong, ", "), "query "+shortID(r.id), errors.New(strings.Join(checked.Warnings, "; ")))
 	}
 	if len(r.ask.otherPatients) > 0 {
-		result.Notes = append(result.Notes, fmt.Sprintf("not included: %s, whom another rule of the policy names; query them with %s", report.ListNames(r.ask.otherPatients), patientFlags(r.ask.otherPatients)))
+		result.Notes = append(result.Notes, fmt.Sprintf("not included: %s, whom another rule of the policy names; query them with %s", report.ListNames(r.ask.otherPatients), report.PatientFlags(r.ask.otherPatients)))
 	}
 	return result, nil
 }
@@ -67,7 +67,7 @@ func (q *Querier) spoolSealed(ctx context.Context, checked *receipt.Report, spoo
 		return nil, q.storageError(checked.Query.ID, diskErr)
 	}
 	if err != nil {
-		return nil, q.explainFetchError("fetch the sealed answers", checked.Query, err)
+		return nil, q.fetchError("the sealed answers", checked.Query, err)
 	}
 	return sealed, nil
 }

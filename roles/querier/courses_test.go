@@ -3,7 +3,6 @@ package querier
 import (
 	"bytes"
 	"context"
-	"crypto/sha256"
 	"fmt"
 	"reflect"
 	"slices"
@@ -11,121 +10,26 @@ import (
 	"testing"
 	"time"
 
-	"statnet/chain/course"
 	"statnet/chain/receipt"
 	"statnet/chain/record"
 	"statnet/config"
-	"statnet/crypto/zk"
 	"statnet/internal/cli"
 	"statnet/internal/report"
 	"statnet/stat"
-	"statnet/test/fsmtest"
 	"statnet/test/must"
 	"statnet/test/queriertest"
 	"statnet/test/testkit"
 )
 
-// morning is a ward whose gateways commit to their patients' states and seal them to the querier.
-// p-0004 has no recording.
-type morning struct {
-	*ward
-	states map[record.Pseudonym][]zk.State
-	silent string             // a gateway
-	lies   []record.Pseudonym // whose states are changed after they were committed to
-}
-
-func newMorning(t *testing.T, proofs bool) (*morning, *Querier) {
+// newTrends returns a cluster that answers trends, and its querier.
+func newTrends(t *testing.T, proofs bool) (*queriertest.Trends, *Querier) {
 	t.Helper()
-	l := fsmtest.New(t, fsmtest.Options{Proofs: proofs})
-	l.Keygen()
-	l.Must("operator/op-1", l.Policy(queriertest.CoursePolicy))
-	m := &morning{states: map[record.Pseudonym][]zk.State{}}
-	last := l.LastEpoch()
-	for i := 1; i <= 6; i++ {
-		if id := fmt.Sprintf("p-%04d", i); i != 4 {
-			m.states[record.PseudonymOf(l.Cluster.Name, id)] = beating(last-14, 15, i == 3)
-		}
-	}
-	for k := last - 14; k <= last && proofs; k++ {
-		var all []*record.Sample
-		for _, g := range l.Gateways {
-			s := l.SampleOf(g, k, slices.DeleteFunc(l.Own(g), func(p record.Pseudonym) bool { return m.states[p] == nil })...)
-			for i, c := range s.Patients {
-				com := m.states[c.Patient][k-last+15].Commit()
-				s.Patients[i].Commitment = com[:]
-			}
-			all = append(all, s)
-		}
-		l.Batch(l.Gateways, all...)
-	}
-	l.Cut(1000)
-	w, q := wardOf(t, l)
-	m.ward = w
-	w.OnQuery = func(id record.Hash) { w.Change(func(*fsmtest.Ledger) { m.answer(t, id) }) }
+	m := queriertest.NewTrends(t, proofs)
+	q := querierOf(t, m.Cluster)
 	q.Proofs = func(context.Context, record.Hash) (ProofKeys, error) {
-		return &testKeys{manifest: l.State.Manifest()}, nil
+		return &queriertest.Keys{Digest: m.L.State.Manifest()}, nil
 	}
 	return m, q
-}
-
-// beating are the states of a heart from an epoch on, the one at enrolment before them.
-func beating(first uint64, epochs int, ill bool) []zk.State {
-	states, sum := []zk.State{{}}, stat.Totals{}
-	for i := range epochs {
-		one := stat.Totals{OBS: 300, Analysable: 1}
-		for range 350 + i {
-			one.Accept(800, 800)
-		}
-		if ill && i > 9 {
-			one.Irregular, one.Pauses = 1, 2
-		}
-		sum.Add(one)
-		states = append(states, course.StateOf(uint32(first)+uint32(i), sum))
-	}
-	return states
-}
-
-// answer has every gateway but the unresponsive one seal the requested states.
-func (m *morning) answer(t *testing.T, id record.Hash) {
-	t.Helper()
-	query, answers := m.L.Query(id), map[string]*record.Answer{}
-	rec := query.Record
-	for _, g := range query.Asked {
-		if g == m.silent {
-			continue
-		}
-		a := m.L.AnswerRecord(id, g)
-		a.Parts = slices.DeleteFunc(a.Parts, func(p record.Part) bool { return m.states[p.Patients[0]] == nil })
-		for i, p := range a.Parts {
-			who := p.Patients[0]
-			var in []zk.State
-			for j, s := range m.states[who] {
-				if before := uint64(s.Epoch) < rec.From/record.WindowGrain; !before && uint64(s.Epoch) < rec.To/record.WindowGrain {
-					in = append(in, s)
-				} else if before {
-					in = m.states[who][j : j+1 : j+1]
-				}
-			}
-			if slices.Contains(m.lies, who) {
-				in[2].Pauses = in[1].Pauses
-				in[2].Rho[0]++
-			}
-			var c course.Course
-			for _, s := range in {
-				c.Points = append(c.Points, course.Point{State: s})
-			}
-			plain, err := c.Encode(int((rec.To-rec.From)/record.WindowGrain), false)
-			must.OK(t, err)
-			sealed, err := course.Seal(m.Blobs[rec.QuerierKey], plain, course.Context{Query: id, Gateway: g, Patient: who})
-			must.OK(t, err)
-			a.Parts[i].Ciphertext = sha256.Sum256(sealed)
-			m.Blobs[a.Parts[i].Ciphertext] = sealed
-		}
-		answers[g] = a
-	}
-	list := m.L.RepliesOf(id, answers)
-	m.Hold(list)
-	m.Settle(id, list)
 }
 
 func courseAsk(q *Querier, patients ...string) Request {
@@ -134,12 +38,12 @@ func courseAsk(q *Querier, patients ...string) Request {
 	return ask
 }
 
-// TestACourseIsOpenedAndKept queries all patients of one rule, and checks that the stored result, a
-// later fetch and the receipt agree.
+// TestACourseIsOpenedAndKept queries all patients of one rule, and checks that the result, a later fetch
+// and the receipt agree.
 func TestACourseIsOpenedAndKept(t *testing.T) {
 	for _, proofs := range []bool{false, true} {
-		m, q := newMorning(t, proofs)
-		m.silent = "gateway/gw-3"
+		m, q := newTrends(t, proofs)
+		m.Unresponsive = "gateway/gw-3"
 		a, err := q.Run(t.Context(), courseAsk(q))
 		must.OK(t, err)
 		all := slices.Collect(report.CoursesOf(a.Result).Unpacked())
@@ -162,9 +66,6 @@ func TestACourseIsOpenedAndKept(t *testing.T) {
 			t.Errorf("the receipt shows %+v, %v", checked, err)
 		}
 		kept := theQuery(t, q)
-		if shown, err := q.LoadOutcome(kept); err != nil || !reflect.DeepEqual(shown.Courses, report.CoursesOf(a.Result)) {
-			t.Errorf("kept for later: %+v, %v", shown.Courses, err)
-		}
 		q.Ledger = m.Follower(t)
 		if later, err := q.Fetch(t.Context(), kept, Request{}); err != nil || !reflect.DeepEqual(later.Result, a.Result) {
 			t.Errorf("read again: %+v, %v", later, err)
@@ -175,8 +76,8 @@ func TestACourseIsOpenedAndKept(t *testing.T) {
 // TestAChangedStateIsSeen checks that a patient whose state differs from its commitment has no
 // values, and that verification fails if no other patient is left.
 func TestAChangedStateIsSeen(t *testing.T) {
-	m, q := newMorning(t, true)
-	m.lies = []record.Pseudonym{record.PseudonymOf(m.L.Cluster.Name, "p-0003")}
+	m, q := newTrends(t, true)
+	m.Falsified = []record.Pseudonym{record.PseudonymOf(m.L.Cluster.Name, "p-0003")}
 	a, err := q.Run(t.Context(), courseAsk(q, "p-0003", "p-0001"))
 	must.OK(t, err)
 	all := slices.Collect(report.CoursesOf(a.Result).Unpacked())
@@ -188,13 +89,13 @@ func TestAChangedStateIsSeen(t *testing.T) {
 	}
 	q.Ledger = m.Follower(t)
 	_, err = q.Run(t.Context(), courseAsk(q, "p-0003"))
-	queriertest.CheckError(t, err, cli.VerificationFailed, "VERIFICATION FAILED: course of p-0003 by gw-2", "other states than it had committed to")
+	checkError(t, err, cli.VerificationFailed, "VERIFICATION FAILED: course of p-0003 by gw-2", "other states than it had committed to")
 }
 
 // TestWhoseCourse checks that a course must fit one rule, and that each refusal names the requests
 // that would be allowed.
 func TestWhoseCourse(t *testing.T) {
-	m, q := newMorning(t, false)
+	m, q := newTrends(t, false)
 	m.CatchUp(t, q.Ledger)
 	for _, tt := range []struct {
 		name   string
@@ -210,7 +111,7 @@ func TestWhoseCourse(t *testing.T) {
 			ask := courseAsk(q)
 			tt.change(&ask)
 			_, err := q.newDraft(ask, "server/s1")
-			queriertest.CheckError(t, err, cli.Refused, tt.words...)
+			checkError(t, err, cli.Refused, tt.words...)
 		})
 	}
 }
@@ -219,10 +120,10 @@ func TestWhoseCourse(t *testing.T) {
 func TestNobodyIsNamed(t *testing.T) {
 	_, q := newWard(t)
 	_, err := q.resolvePatients(courseAsk(q))
-	queriertest.CheckError(t, err, cli.Refused, "no rule lets dr-a see the course of named patients", "policy grant dr-a --patient p-0001 --stat course --signal rr")
+	checkError(t, err, cli.Refused, "no rule lets dr-a see the course of named patients", "policy grant dr-a --patient p-0001 --stat course --signal rr")
 	q.Cluster.Policy = []config.Rule{{Querier: "dr-a", Statistics: []string{"mean"}, Signals: []string{"rr"}, Cohorts: []string{"ward-a"}}}
 	_, err = q.resolvePatients(courseAsk(q))
-	queriertest.CheckError(t, err, cli.Refused, "policy grant dr-a --patient PATIENT --stat course --signal rr")
+	checkError(t, err, cli.Refused, "policy grant dr-a --patient PATIENT --stat course --signal rr")
 }
 
 // TestCourseRefusalNamesTheMissingRight checks that the advised grant covers the course, for the
@@ -255,7 +156,7 @@ func TestCourseRefusalNamesTheMissingRight(t *testing.T) {
 			ask := courseAsk(q, tt.patients...)
 			ask.Spec.ECG = true
 			_, err := q.resolvePatients(ask)
-			queriertest.CheckError(t, err, cli.Refused, "plan the query: refused by policy", tt.want)
+			checkError(t, err, cli.Refused, "plan the query: refused by policy", tt.want)
 		})
 	}
 	_, q := newWard(t)
@@ -263,5 +164,5 @@ func TestCourseRefusalNamesTheMissingRight(t *testing.T) {
 	ask := courseAsk(q)
 	ask.Purpose = "research"
 	_, err := q.resolvePatients(ask)
-	queriertest.CheckError(t, err, cli.Refused, "ask with --purpose clinical")
+	checkError(t, err, cli.Refused, "ask with --purpose clinical")
 }

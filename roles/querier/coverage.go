@@ -8,7 +8,6 @@ import (
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
-	"statnet/internal/cli"
 	"statnet/internal/report"
 )
 
@@ -144,7 +143,7 @@ func describeGroups(all []patientTime, window uint64) string {
 		}
 	}
 	var parts []string
-	of := " of " + cli.Count(len(all), "patient")
+	of := " of " + report.CountPatients(len(all))
 	add := func(n int, time string) { parts, of = append(parts, fmt.Sprintf("%s for %d%s", time, n, of)), "" }
 	switch {
 	case len(whole) == 0:

@@ -85,7 +85,7 @@ func TestPartialResultSaysSoFirst(t *testing.T) {
 	w, q := wardOf(t, l)
 	w.Blobs = world.Blobs
 	w.HoldBatches()
-	q.Proofs = func(context.Context, record.Hash) (ProofKeys, error) { return &testKeys{}, nil }
+	q.Proofs = func(context.Context, record.Hash) (ProofKeys, error) { return &queriertest.Keys{}, nil }
 	w.OnQuery = func(id record.Hash) { w.Change(func(*fsmtest.Ledger) { w.play(world, id) }) }
 	ask := lastHour(q)
 	ask.From, ask.To = WindowEndingNow(time.Hour, q.Now())

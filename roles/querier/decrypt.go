@@ -13,10 +13,10 @@ import (
 	"statnet/chain/receipt"
 	"statnet/chain/record"
 	"statnet/crypto/he"
-	"statnet/internal/cli"
 	"statnet/internal/disk"
 	"statnet/internal/node/proofkeys"
 	"statnet/internal/report"
+	"statnet/roles/querier/failure"
 	"statnet/stat"
 )
 
@@ -40,8 +40,8 @@ type Result struct {
 	completeness
 }
 
-// Partial reports whether the result lacks some of its patients' time, which means exit code 3.
-// Suppression of some of a gateway's data does not count, nor does a short delay of its commitments.
+// Partial reports whether the result lacks some of its patients' time, which commands report with exit
+// code 3. Suppression of some of a gateway's data does not count, nor does a short delay of its commitments.
 func (a *Result) Partial() bool { return a.Incomplete }
 
 // verifyAndDecrypt builds the receipt of a closed query, verifies it as an auditor would, and
@@ -49,7 +49,7 @@ func (a *Result) Partial() bool { return a.Incomplete }
 // stores the signed receipt.
 func (q *Querier) verifyAndDecrypt(ctx context.Context, r *registeredQuery, clock *stopwatch) (*Result, error) {
 	if closed := q.lookUp(r.id); closed != nil && !closed.Outcome.Opened() {
-		return nil, q.explainNoResult(ctx, closed)
+		return nil, q.noResultError(ctx, closed)
 	}
 	rcpt, err := q.collectReceipt(ctx, r.id)
 	if err != nil {
@@ -137,7 +137,7 @@ func (q *Querier) reverify(ctx context.Context, ask Request, rcpt *receipt.Recei
 		})
 	}
 	if err != nil {
-		return q.explainFetchError("fetch the ciphertexts and proofs", checked.Query, err)
+		return q.fetchError("the ciphertexts and proofs", checked.Query, err)
 	}
 	if !ask.Reverify {
 		return nil
@@ -224,7 +224,7 @@ func (q *Querier) fetchHEBlob(ctx context.Context, query *fsm.Query, digest reco
 	}
 	data, err := q.fetchBlob(ctx, query, digest, int64(size))
 	if err != nil {
-		return nil, q.explainFetchError("fetch the aggregate and its key-switch shares", query, err)
+		return nil, q.fetchError("the aggregate and its key-switch shares", query, err)
 	}
 	return data, nil
 }
@@ -246,10 +246,9 @@ func (q *Querier) signAndStoreReceipt(rcpt *receipt.Receipt, a *Result, spool *d
 	return nil
 }
 
-// storageError explains that a receipt cannot be written. The verifiers still have the answers.
+// storageError returns the error for a receipt that cannot be written.
 func (q *Querier) storageError(id record.Hash, err error) error {
-	return &cli.Error{Code: cli.CodeOf(err), What: "store the receipt of query " + shortID(id), Cause: err.Error(),
-		Next: "check the free space and the permissions of " + q.Dir + ", then: " + reportCommand(id), Err: err}
+	return failure.Wrap(failure.NotStored{Query: id, Dir: q.Dir}, err)
 }
 
 // trimRole returns the id in a node's path: "gw-1" for "gateway/gw-1".

@@ -6,11 +6,11 @@ import (
 	"testing"
 
 	"statnet/chain/fsm"
+	"statnet/commands/query/explain"
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/internal/provision"
 	"statnet/test/must"
-	"statnet/test/queriertest"
 	"statnet/test/wardtest"
 	"statnet/wire"
 )
@@ -32,7 +32,7 @@ func TestRefusalsHaveAnExitCode(t *testing.T) {
 		{&fsm.Refusal{Code: fsm.Late, Text: string(fsm.Late) + ": too late"}, cli.Unavailable, "cause: too late\nnext:  statnet status"},
 		{errors.New("disk full"), cli.Unexpected, "ask: disk full"},
 	} {
-		queriertest.CheckError(t, q.explainRefusal("ask", tt.err), tt.code, tt.says)
+		checkError(t, q.refusalError("ask", tt.err), tt.code, tt.says)
 	}
 }
 
@@ -41,16 +41,14 @@ func TestRefusalsHaveAnExitCode(t *testing.T) {
 func TestRulesInPlainWords(t *testing.T) {
 	_, q := newWard(t)
 	q.Cluster = &config.Cluster{}
-	for rule, want := range map[string]Explanation{
-		"P0":  {What: "This is more than one query can cover"},
-		"P6":  {What: "You have asked the same too often"},
-		"P99": {What: "ask: refused by policy", Cause: "P99: the sums could overflow"},
+	const next = "choose another of the queries offered here"
+	for rule, want := range map[string]explain.Text{
+		"P0":  {What: "This is more than one query can cover", Next: next},
+		"P6":  {What: "You have asked the same too often", Next: next},
+		"P99": {What: "The policy refuses this query", Cause: "P99: the sums could overflow", Next: next},
 	} {
-		var known *cli.Error
-		err := q.explainRefusal("ask", &fsm.Refusal{Code: fsm.PolicyRule, Rule: rule, Text: "the sums could overflow"})
-		if want.Next = q.suggestAllowedQuery(); !errors.As(err, &known) || *Explain(known) != want {
-			t.Errorf("%s: %+v, want %+v", rule, Explain(known), want)
-		}
+		err := q.refusalError("ask", &fsm.Refusal{Code: fsm.PolicyRule, Rule: rule, Text: "the sums could overflow"})
+		must.Equal(t, *explain.Page(err), want)
 	}
 }
 
@@ -73,9 +71,7 @@ func TestAllowedQuery(t *testing.T) {
 	} {
 		_, q := newWard(t)
 		q.Cluster = &config.Cluster{Policy: tt.rules}
-		if got := q.suggestAllowedQuery(); got != tt.want {
-			t.Errorf("allowed by %+v = %q, want %q", tt.rules, got, tt.want)
-		}
+		checkError(t, q.refusalError("ask", &fsm.Refusal{Code: fsm.PolicyRule, Rule: "P1"}), cli.Refused, "next:  "+tt.want+"\n")
 	}
 }
 
@@ -88,7 +84,7 @@ func TestRemovedQuerier(t *testing.T) {
 	wardtest.Serve(t, server, w.API)
 	q, err := Open(wardtest.Open(t, w.Written, "dr-a"))
 	must.OK(t, err)
-	queriertest.CheckError(t, q.explainUnreachable(t.Context(), "register", errors.New("deadline")), cli.NotAuthorised, "your access was removed")
+	checkError(t, q.unreachableError(t.Context(), "register", errors.New("deadline")), cli.NotAuthorised, "your access was removed")
 	if err := q.Ledger.Close(); err != nil {
 		t.Error(err)
 	}

@@ -3,13 +3,13 @@ package querier
 import (
 	"context"
 	"crypto/sha256"
-	"fmt"
 	"os"
 	"time"
 
 	"statnet/chain/fsm"
 	"statnet/chain/receipt"
 	"statnet/chain/record"
+	"statnet/roles/querier/failure"
 	"statnet/wire"
 )
 
@@ -35,18 +35,13 @@ func (q *Querier) blobsMayBeGone(rec *record.Query) bool {
 	return q.Now().Sub(askedAt(rec)) > blobRetention
 }
 
-// explainFetchError returns the error for blobs that could not be fetched. It advises another try,
-// or points to the stored receipt if the verifiers may have deleted them.
-func (q *Querier) explainFetchError(what string, query *fsm.Query, err error) error {
-	next := reportCommand(query.ID)
-	if q.blobsMayBeGone(query.Record) {
-		err = fmt.Errorf("%w; verifiers delete this after 90 days, or as their keep_blobs says, and the query dates from %s",
-			err, askedAt(query.Record).Format(time.DateOnly))
-		if _, missing := os.Stat(q.ReceiptOf(query.ID)); missing == nil {
-			next = "the stored result: tar -xOf " + q.ReceiptOf(query.ID) + " result.json"
-		}
+// fetchError returns the error for data of a query that could not be fetched.
+func (q *Querier) fetchError(data string, query *fsm.Query, err error) error {
+	k := failure.NotFetched{Data: data, Query: query.ID, Asked: askedAt(query.Record), Expired: q.blobsMayBeGone(query.Record)}
+	if _, missing := os.Stat(q.ReceiptOf(query.ID)); k.Expired && missing == nil {
+		k.Receipt = q.ReceiptOf(query.ID)
 	}
-	return unavailableError(what, err, next)
+	return failure.Wrap(k, err)
 }
 
 // The ledger holds only the digest of the list of a query's answers. Verifiers store the list:
@@ -61,7 +56,7 @@ func (q *Querier) fetchList(ctx context.Context, query *fsm.Query) ([]byte, erro
 	}
 	list, err := q.fetchBlob(ctx, query, digest, record.MaxReplies)
 	if err != nil {
-		return nil, q.explainFetchError("fetch the list of answers", query, err)
+		return nil, q.fetchError("the list of answers", query, err)
 	}
 	return list, nil
 }

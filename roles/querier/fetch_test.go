@@ -10,7 +10,6 @@ import (
 	"statnet/chain/record"
 	"statnet/internal/cli"
 	"statnet/test/must"
-	"statnet/test/queriertest"
 	"statnet/test/testkit"
 )
 
@@ -54,7 +53,7 @@ func TestPaidAnswerIsFetchedAgain(t *testing.T) {
 					t.Errorf("took %v, want %v", took, tt.took)
 				}
 				if tt.want != "" && err != nil {
-					queriertest.CheckError(t, q.explainFetchError("fetch", query, err), cli.Unavailable, tt.want)
+					checkError(t, q.fetchError("the share", query, err), cli.Unavailable, tt.want)
 				} else if tt.want != "" || err != nil || string(data) != "share" {
 					t.Errorf("fetched %q, %v, want the share", data, err)
 				}

@@ -1,16 +1,13 @@
 package querier
 
 import (
-	"errors"
-	"fmt"
 	"slices"
 	"time"
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/config"
-	"statnet/internal/cli"
-	"statnet/internal/report"
+	"statnet/roles/querier/failure"
 )
 
 // rules returns the querier's rules without the rights to former patients that have expired by ledger time.
@@ -43,7 +40,7 @@ func patientsOf(r config.Rule) []string {
 // checkPatient refuses to name a patient who was never admitted, or as [Querier.checkFormerPatient] does.
 func (q *Querier) checkPatient(patient string) error {
 	if _, admitted := q.Cluster.GatewayOf(patient); !admitted && !q.isFormerPatient(patient) {
-		return q.notAdmittedError(patient)
+		return failure.New(failure.UnknownPatient{Querier: q.ID, Patient: patient})
 	}
 	return q.checkFormerPatient(patient)
 }
@@ -70,15 +67,8 @@ func (q *Querier) checkFormerPatient(patient string) error {
 			}
 		}
 	}
-	why := "the policy keeps no right for " + q.ID + " to the discharged patient " + patient
-	if !expired.IsZero() {
-		why = fmt.Sprintf("the right of %s to the past admission of %s expired on %s", q.ID, patient, expired.Local().Format("2 Jan 2006, 15:04 MST"))
-	} else if !q.isFormerPatient(patient) {
+	if expired.IsZero() && !q.isFormerPatient(patient) {
 		return nil
 	}
-	return &cli.Error{Code: cli.Refused, What: "plan the query: refused by policy", Cause: why, Next: askOfficer,
-		Err: &PlainError{Text: report.Capitalise(why), error: errors.New(why)}}
+	return failure.New(failure.FormerPatient{Querier: q.ID, Patient: patient, Expired: expired})
 }
-
-// askOfficer is the advice about a former patient, to whom `policy grant` gives no right.
-const askOfficer = "ask a data protection officer: only a signed policy document can change the right to a discharged patient"

@@ -14,8 +14,9 @@ import (
 	"time"
 
 	"statnet/chain/record"
-	"statnet/internal/cli"
 	"statnet/internal/disk"
+	"statnet/roles/querier/failure"
+	"statnet/stat"
 )
 
 // These are the files in a query's directory, which exists before the query is sent.
@@ -24,7 +25,7 @@ const (
 	requestName  = "asked.json"  // the window and the patients as requested
 	queryName    = "query.cbor"  // the signed QUERY; written last of these three
 	receiptName  = "receipt.tar" // exists once the result has been decrypted
-	resultName   = "answer.json" // the result or the error as it was shown
+	resultName   = "answer.json" // the result or the error as it was shown; the commands write it
 	repeatedName = "repeated-as" // id of the next attempt of the same query, hexadecimal
 	weeklyName   = "weekly"      // an empty file that sets a reminder for each Monday
 )
@@ -35,7 +36,7 @@ type StoredQuery struct {
 	Record        *record.Query
 	From, To      time.Time // as requested
 	Patients      []string  // the named patients; older builds did not store them
-	otherPatients []string  // see Ask
+	otherPatients []string  // see Request
 	covered       plannedEpochs
 	repeatedAs    record.Hash
 	Individual    bool // a cohort query whose result is individual-level data
@@ -46,6 +47,19 @@ type StoredQuery struct {
 // askedAt returns when a query was planned, by the querier's clock.
 func askedAt(r *record.Query) time.Time {
 	return time.UnixMilli(int64(min(r.NotAfter, 1<<53))).Add(-maxAhead).UTC()
+}
+
+// Asked returns when the query was planned, by the querier's clock.
+func (k StoredQuery) Asked() time.Time { return askedAt(k.Record) }
+
+// Spec returns the statistic and its parameters. If a newer build wrote parameters that this
+// one cannot parse, only Statistic is reliable.
+func (k StoredQuery) Spec() stat.Spec {
+	spec, err := stat.ParseSpec(k.Record.Statistic, k.Record.Params)
+	if err != nil {
+		spec.Statistic = stat.Statistic(k.Record.Statistic)
+	}
+	return spec
 }
 
 // storedRequest is the content of the file requestName. Its JSON keys must not change.
@@ -156,22 +170,21 @@ func (q *Querier) History() ([]StoredQuery, error) {
 
 // Find returns the one stored query whose hexadecimal id begins with prefix.
 func (q *Querier) Find(prefix string) (StoredQuery, error) {
-	const next = "statnet report"
 	ids, err := q.storedIDs()
 	if err != nil {
 		return StoredQuery{}, err
 	}
 	if len(ids) == 0 {
-		return StoredQuery{}, cli.Usagef("statnet query --help", "ID %s: no query is stored in %s; try statnet query --stat mean --window 24h", prefix, q.Dir)
+		return StoredQuery{}, failure.New(failure.NoStoredQuery{Prefix: prefix, Dir: q.Dir})
 	}
 	found := slices.DeleteFunc(slices.Clone(ids), func(id record.Hash) bool {
 		return !strings.HasPrefix(hex.EncodeToString(id[:]), strings.ToLower(prefix))
 	})
 	switch {
 	case prefix == "" || len(found) == 0:
-		return StoredQuery{}, cli.Usagef(next, "ID %s: no stored query has this prefix; try %s", prefix, shortID(ids[0]))
+		return StoredQuery{}, failure.New(failure.UnknownPrefix{Prefix: prefix, Example: shortID(ids[0])})
 	case len(found) > 1:
-		return StoredQuery{}, cli.Usagef(next, "ID %s: %d queries have this prefix, give more digits, e.g. %s", prefix, len(found), shortID(found[0]))
+		return StoredQuery{}, failure.New(failure.AmbiguousPrefix{Prefix: prefix, Matches: len(found), Example: shortID(found[0])})
 	}
 	return q.loadQuery(found[0])
 }
@@ -180,6 +193,24 @@ func (q *Querier) Find(prefix string) (StoredQuery, error) {
 // the result.
 func (q *Querier) queryDir(id record.Hash) string {
 	return filepath.Join(q.Dir, "queries", fmt.Sprintf("%x", id))
+}
+
+// ReceiptOf returns the path of a query's stored receipt.
+func (q *Querier) ReceiptOf(id record.Hash) string { return filepath.Join(q.queryDir(id), receiptName) }
+
+// OutcomeOf returns the path of a query's stored outcome.
+func (q *Querier) OutcomeOf(id record.Hash) string { return filepath.Join(q.queryDir(id), resultName) }
+
+// Remind sets or clears the reminder to repeat a query each Monday.
+func (q *Querier) Remind(k StoredQuery, weekly bool) error {
+	if weekly {
+		return q.storeFile(k.ID, weeklyName, nil)
+	}
+	err := os.Remove(filepath.Join(q.queryDir(k.ID), weeklyName))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	return err
 }
 
 // storeFile durably writes one file of a query, with mode 0600. A one-time key that a power cut

@@ -57,7 +57,7 @@ func keepOne(t *testing.T, q *Querier, asked time.Time) record.Hash {
 // would.
 func TestFind(t *testing.T) {
 	q := &Querier{Dir: t.TempDir(), Log: slog.New(slog.DiscardHandler)}
-	if _, err := q.Find("12"); cli.CodeOf(err) != cli.Usage || !strings.Contains(err.Error(), "no query is stored in") {
+	if _, err := q.Find("12"); codeOf(err) != cli.Usage || !strings.Contains(textOf(err), "no query is stored in") {
 		t.Errorf("Find in an empty directory = %v", err)
 	}
 	now := time.Date(2026, 11, 20, 12, 0, 0, 0, time.UTC)
@@ -72,7 +72,7 @@ func TestFind(t *testing.T) {
 		switch {
 		case len(ids) == 1 && (err != nil || hexOf(k.ID) != ids[0]):
 			t.Errorf("Find(%c) = %x, %v, want %s", digit, k.ID, err, ids[0])
-		case len(ids) > 1 && (cli.CodeOf(err) != cli.Usage || !strings.Contains(err.Error(), "queries have this prefix, give more digits, e.g. "+string(digit))):
+		case len(ids) > 1 && (codeOf(err) != cli.Usage || !strings.Contains(textOf(err), "queries have this prefix, give more digits, e.g. "+string(digit))):
 			t.Errorf("Find(%c) = %v, want an error that names %d", digit, err, len(ids))
 		}
 	}
@@ -80,12 +80,12 @@ func TestFind(t *testing.T) {
 	if err != nil || !k.From.Equal(time.Unix(299, 0)) || !k.To.Equal(time.Unix(901, 0)) || k.Read || !askedAt(k.Record).Equal(now.Add(16*time.Minute)) {
 		t.Errorf("Find(all digits) = %+v, %v", k, err)
 	}
-	if _, err := q.Find("xyz"); cli.CodeOf(err) != cli.Usage || !strings.Contains(err.Error(), "ID xyz: no stored query has this prefix; try ") {
+	if _, err := q.Find("xyz"); codeOf(err) != cli.Usage || !strings.Contains(textOf(err), "ID xyz: no stored query has this prefix; try ") {
 		t.Errorf("Find(xyz) = %v", err)
 	}
 	// A damaged query is an error for Find, but hides no other query from the list.
 	testkit.Write(t, filepath.Join(q.queryDir(k.ID), queryName), "?")
-	if _, err := q.Find(newest); err == nil || !strings.Contains(err.Error(), queryName) {
+	if _, err := q.Find(newest); err == nil || !strings.Contains(textOf(err), queryName) {
 		t.Errorf("Find of a damaged question = %v", err)
 	}
 	kept, err := q.History()
@@ -123,7 +123,7 @@ func TestKeptFilesAreChecked(t *testing.T) {
 		os.Mkdir(filepath.Join(q.Dir, "queries", "0123"), 0o700), // no id
 	))
 	testkit.Write(t, filepath.Join(q.Dir, "queries", "notes"), "")
-	if _, err := q.loadQuery(record.Hash{2}); err == nil || !strings.Contains(err.Error(), "holds another record") {
+	if _, err := q.loadQuery(record.Hash{2}); err == nil || !strings.Contains(textOf(err), "holds another record") {
 		t.Errorf("another question's record = %v", err)
 	}
 	kept, err := q.History()
@@ -140,54 +140,11 @@ func TestNothingIsAskedThatCannotBeKept(t *testing.T) {
 		q.Dir = filepath.Join(q.Dir, "file")
 		testkit.Write(t, q.Dir, "")
 		_, err := q.Run(t.Context(), lastHour(q))
-		if err == nil || !strings.Contains(err.Error(), "store querier.key of the query") || len(w.Taken) != 0 || len(w.Blobs) != 0 {
+		if err == nil || !strings.Contains(textOf(err), "store querier.key of the query") || len(w.Taken) != 0 || len(w.Blobs) != 0 {
 			t.Errorf("Answer = %v; %d questions on the ledger", err, len(w.Taken))
 		}
 		if _, err := q.History(); err == nil {
 			t.Error("a directory that cannot be read is listed")
 		}
 	})
-}
-
-// TestShown checks that a query's stored outcome survives a later query that is refused before it
-// has an id.
-func TestShown(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		w, q := newWard(t)
-		w.OnQuery = tooFew(w)
-		if _, err := q.Run(t.Context(), lastHour(q)); cli.CodeOf(err) != cli.Refused {
-			t.Fatal(err)
-		}
-		q.Ledger = w.Follower(t)
-		crowd := lastHour(q)
-		crowd.MinCohort = 1000
-		if _, err := q.Run(t.Context(), crowd); cli.CodeOf(err) != cli.Refused {
-			t.Fatal(err)
-		}
-		kept := theQuery(t, q)
-		s, err := q.LoadOutcome(kept)
-		if err != nil || s.Page != nil || s.Why == nil || s.Why.What != "Too few patients are in the answer: 2, and it needs 3" {
-			t.Errorf("shown %+v, %v", s, err)
-		}
-		if got, want := s.To.Sub(s.From), crowd.To.Sub(crowd.From); got != want {
-			t.Errorf("about %v, want %v", got, want)
-		}
-		again, err := kept.Repeat(s.To.Sub(s.From), q.Now())
-		if err != nil || again.To.Sub(again.From) != crowd.To.Sub(crowd.From) || again.Spec != crowd.Spec {
-			t.Errorf("asked again as %+v, %v", again, err)
-		}
-	})
-}
-
-// TestOlderStoredResultIsRepaired checks that reading applies the corrections of package report.
-func TestOlderStoredResultIsRepaired(t *testing.T) {
-	q, k := &Querier{Dir: t.TempDir()}, StoredQuery{Record: &record.Query{Cohort: "ward-a"}}
-	must.OK(t, q.storeFile(k.ID, resultName, []byte(`{"page":{"Note":"What describes fewer than 1 patients is hidden."},
-		"fhir":{"entry":[{"resource":{"code":{"coding":[{"system":"http://loinc.org","code":"8867-4"}]}}}]}}`)))
-	s, err := q.LoadOutcome(k)
-	must.OK(t, err)
-	must.Equal(t, s.Page.Note, "")
-	if !strings.Contains(string(s.FHIR), "mean_heart_rate") {
-		t.Errorf("the bundle keeps LOINC 8867-4 for a cohort: %s", s.FHIR)
-	}
 }

@@ -1,10 +1,8 @@
 package querier
 
 import (
-	"strings"
 	"testing"
 
-	"statnet/chain/record"
 	"statnet/internal/cli"
 	"statnet/stat"
 	"statnet/test/must"
@@ -21,18 +19,8 @@ func TestHistoryMarksIndividualLevelQueries(t *testing.T) {
 		}
 		w.OnQuery = tooFew(w)
 		_, err := q.Run(t.Context(), lastHour(q))
-		queriertest.CheckError(t, err, cli.Refused, "only 2 patients")
+		checkError(t, err, cli.Refused, "only 2 patients")
 		must.Equal(t, theQuery(t, q).Individual, individual)
-	}
-}
-
-// TestStoredPageOfANamedPatientIsMarked although an older build stored it without the mark.
-func TestStoredPageOfANamedPatientIsMarked(t *testing.T) {
-	q := &Querier{Dir: t.TempDir()}
-	k := StoredQuery{Record: &record.Query{Pseudonyms: make([]record.Pseudonym, 1)}}
-	must.OK(t, q.storeFile(k.ID, resultName, []byte(`{"page":{"Title":"Heart rhythm"}}`)))
-	if s, err := q.LoadOutcome(k); err != nil || !strings.EqualFold(s.Page.Handling, cli.IndividualLevel) {
-		t.Errorf("page = %+v, %v; want it marked", s.Page, err)
 	}
 }
 

@@ -12,10 +12,10 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/internal/cli"
+	"statnet/roles/querier/failure"
 	"statnet/stat"
 	"statnet/test/fsmtest"
 	"statnet/test/must"
-	"statnet/test/queriertest"
 )
 
 // TestWhatStopsAQuery checks the errors of a query that stalls, and the advice on fetching its
@@ -39,7 +39,7 @@ func TestWhatStopsAQuery(t *testing.T) {
 				w, q := newWard(t)
 				tt.change(w, q)
 				a, err := q.Run(t.Context(), lastHour(q))
-				queriertest.CheckError(t, err, tt.code, tt.words...)
+				checkError(t, err, tt.code, tt.words...)
 				if a != nil {
 					t.Errorf("answer %v, want none", a)
 				}
@@ -58,14 +58,14 @@ func TestLeftQueryIsFetched(t *testing.T) {
 		_, err := q.Run(ctx, lastHour(q))
 		kept := theQuery(t, q)
 		id := hexOf(kept.ID)[:16]
-		queriertest.CheckError(t, err, cli.Interrupted, "query "+id+" continues", "next:  statnet report "+id+"\n")
+		checkError(t, err, cli.Interrupted, "query "+id+" continues", "next:  statnet report "+id+"\n")
 		if state := q.State(kept); state != "not read" {
 			t.Errorf("state = %q, want not read", state)
 		}
 		tooFew(w)(kept.ID)
 		q.Ledger = w.Follower(t)
 		a, err := q.Fetch(t.Context(), kept, Request{})
-		queriertest.CheckError(t, err, cli.Refused, "only 2 patients accepted, policy requires 3")
+		checkError(t, err, cli.Refused, "only 2 patients accepted, policy requires 3")
 		if a != nil || len(w.Taken) != 1 {
 			t.Errorf("answer %v, %d questions, want one question", a, len(w.Taken))
 		}
@@ -83,15 +83,11 @@ func TestInterrupted(t *testing.T) {
 		ctx, leave := context.WithCancel(t.Context())
 		leave()
 		_, err := q.Run(ctx, lastHour(q))
-		queriertest.CheckError(t, err, cli.Interrupted, "interrupted before the query was sent", "next:  run the command again")
-		for _, code := range []cli.Code{cli.VerificationFailed, cli.Refused, cli.NotAuthorised, cli.Usage} {
-			if got := cli.CodeOf(q.explainInterrupt(&cli.Error{Code: code})); got != code {
-				t.Errorf("exit code %d became %d", code, got)
-			}
+		checkError(t, err, cli.Interrupted, "interrupted before the query was sent", "next:  run the command again")
+		for _, kind := range []failure.Kind{failure.CheckFailed{}, failure.TrendTooOld{}, failure.NoRule{}, failure.WindowWithoutHour{}} {
+			must.Equal(t, failure.ClassOf(q.interruptError(failure.New(kind))), kind.Class())
 		}
-		if got := cli.CodeOf(q.explainInterrupt(&cli.Error{Code: cli.Unavailable})); got != cli.Interrupted {
-			t.Errorf("exit code 7 became %d, want %d", got, cli.Interrupted)
-		}
+		must.Equal(t, codeOf(q.interruptError(failure.New(failure.NoKey{}))), cli.Interrupted)
 	})
 }
 
@@ -111,7 +107,7 @@ func TestQueryThatMayStillCome(t *testing.T) {
 			k, err := q.loadQuery(keepOne(t, q, w.Now()))
 			must.OK(t, err)
 			_, err = q.Fetch(t.Context(), k, Request{})
-			queriertest.CheckError(t, err, cli.Unavailable, tt.want)
+			checkError(t, err, cli.Unavailable, tt.want)
 		})
 	}
 }
@@ -126,7 +122,7 @@ func TestAnotherLedgerIsReported(t *testing.T) {
 		other.Keygen()
 		w.ShownNote, w.Refuse = other.Note(w.LedgerSize()), []error{errors.New("deadline")}
 		_, err := q.Run(t.Context(), lastHour(q))
-		queriertest.CheckError(t, err, cli.VerificationFailed, "VERIFICATION FAILED: two ledgers")
+		checkError(t, err, cli.VerificationFailed, "VERIFICATION FAILED: two ledgers")
 		for _, name := range []string{"fork-1.note", "fork-2.note"} {
 			if _, err := os.Stat(filepath.Join(q.Dir, "evidence", name)); err != nil {
 				t.Error(err)
@@ -152,13 +148,13 @@ policy:
 		const nine = (fsmtest.StartMS/1000/3600 - 2) * 3600
 		ask := Request{Spec: stat.Spec{Statistic: stat.Series, Signal: stat.RR}, From: time.Unix(nine, 0), To: time.Unix(nine+5400, 0), Timeout: time.Minute}
 		_, err := q.Run(t.Context(), ask)
-		queriertest.CheckError(t, err, cli.Refused, "only 2 patients accepted, policy requires 3") // of the six patients on the ward at the time
+		checkError(t, err, cli.Refused, "only 2 patients accepted, policy requires 3") // of the six patients on the ward at the time
 		if len(w.Taken) != 2 || w.Taken[0].From != nine || w.Taken[0].To != nine+3600 || w.Taken[1].From != nine+3600 || w.Taken[1].To != nine+5400 {
 			t.Errorf("questions = %+v, want one for the hour and one for the half", w.Taken)
 		}
 		ask.From, ask.To = time.Unix(nine-32*24*3600, 0), time.Unix(nine, 0)
 		_, err = q.Run(t.Context(), ask)
-		queriertest.CheckError(t, err, cli.Usage, "--stat series: ")
+		checkError(t, err, cli.Usage, "--stat series: ")
 	})
 }
 
@@ -185,7 +181,7 @@ func TestAQueryBeforeTheFirstKey(t *testing.T) {
 			w, q := wardOf(t, fsmtest.New(t, fsmtest.Options{}))
 			w.Offline = away
 			_, err := q.Run(t.Context(), lastHour(q))
-			queriertest.CheckError(t, err, cli.Unavailable, want)
+			checkError(t, err, cli.Unavailable, want)
 		})
 	}
 }

@@ -123,7 +123,7 @@ func sortedValues(m map[string]string) (values []string) {
 func describeIdleGateways(a *Result) string {
 	var idle []string
 	for _, e := range a.Query.Excluded() {
-		if hadNoData(e) && len(a.Query.Answers[e.Path].Record.Omissions) == 0 {
+		if e.Code == record.DeclinedNoData.Exclusion() && len(a.Query.Answers[e.Path].Record.Omissions) == 0 {
 			idle = append(idle, trimRole(e.Path))
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"statnet/chain/record"
 	"statnet/internal/cli"
 	"statnet/internal/report"
+	"statnet/roles/querier/failure"
 	"statnet/stat"
 	"statnet/test/fsmtest"
 	"statnet/test/must"
@@ -223,11 +224,11 @@ func TestAQueryWithoutAResultSaysWhy(t *testing.T) {
 		})
 		w.Settle(query.ID, list)
 		w.CatchUp(t, q.Ledger)
-		err := q.explainNoResult(t.Context(), w.L.Query(query.ID))
+		err := q.noResultError(t.Context(), w.L.Query(query.ID))
 		why := "issing: 1 h of p-0001 (18 Nov 10:10 to 11:10), because the recording on gw-1 " + want
-		queriertest.CheckError(t, err, cli.Unavailable, "; m"+why+"\n")
+		checkError(t, err, cli.Unavailable, "; m"+why+"\n")
 		onPage(t, err, "No recording of that time can be read. M"+why)
-		must.Equal(t, errors.Is(err, errNoData), false) // a series would take the hour for empty
+		must.Equal(t, errors.Is(err, failure.ErrNoData), false) // a series would take the hour for empty
 	}
 }
 
@@ -242,7 +243,7 @@ func TestASeriesJoinsWhatItsHoursLack(t *testing.T) {
 	spec := stat.Spec{Statistic: stat.Series, Signal: stat.RR}
 	var q *Querier
 	a, err := runHours(Request{Spec: spec}, Window{from, from + 4*3600}, hours, func(hour Request) (a *Result, _ error) {
-		if err := map[int]error{9: errNoResult, 10: errNoData}[hour.From.Hour()]; err != nil {
+		if err := map[int]error{9: failure.ErrNoResult, 10: failure.ErrNoData}[hour.From.Hour()]; err != nil {
 			return nil, err
 		}
 		rec := l.ByName(fsmtest.Asking(l.QueryRecord(), stat.Series, 0), "p-0001", "p-0003")

@@ -1,80 +1,118 @@
 package querier
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strings"
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
-	"statnet/internal/cli"
 	"statnet/internal/report"
+	"statnet/roles/querier/failure"
 )
 
-const anotherTime = "ask about another time"
-
-// lackingError is an [errNoResult] that knows why some of the window is missing.
+// lackingError is a [failure.ErrNoResult] that knows why some of the window is missing.
 type lackingError struct{ missing []fsm.Missing }
 
-func (*lackingError) Error() string { return errNoResult.Error() }
-func (*lackingError) Unwrap() error { return errNoResult }
+func (*lackingError) Error() string { return failure.ErrNoResult.Error() }
+func (*lackingError) Unwrap() error { return failure.ErrNoResult }
+
+// retryError is the error of an attempt that ended as too_close. A retry that names the attempt is
+// planned from its answers.
+type retryError struct {
+	after record.Hash // the attempt
+	error
+}
+
+func (e *retryError) Unwrap() error { return e.error }
+
+// noResultError returns the error of a query that was closed without a result. It is a [*retryError] if a
+// retry can help.
+func (q *Querier) noResultError(ctx context.Context, query *fsm.Query) error {
+	var beforeUpgrade bool
+	q.Ledger.View(func(s *fsm.State) { beforeUpgrade = s.PredatesTallies(query.Leaf) })
+	if beforeUpgrade {
+		return failure.Wrap(failure.BeforeUpgrade{Query: query}, failure.ErrNoResult)
+	}
+	if query.Outcome == record.OutcomeShareInvalid {
+		return q.invalidShareError(query)
+	}
+	replies, err := q.fetchReplies(ctx, query)
+	if err != nil {
+		return err
+	}
+	if query.Outcome == record.OutcomeTooClose {
+		if earlier := q.lookUp(query.Near); earlier != nil {
+			return &retryError{query.ID, q.tooCloseError(ctx, query, earlier)}
+		}
+	}
+	lacks := &lackingError{statedReasons(query)}
+	k := failure.NoResult{Query: query, Missing: q.missingParts(lacks.missing), Verifiers: q.Cluster.N(), Quorum: q.Cluster.Q()}
+	if replies != nil || query.Outcome == record.OutcomeNoAnswers {
+		k.Excluded = query.Excluded()
+	}
+	switch query.Outcome {
+	case record.OutcomeTooClose:
+		return &retryError{query.ID, failure.Wrap(k, lacks)}
+	case record.OutcomeNoAnswers:
+		k.CatchingUp = q.backlogAt(ctx, query).warnings()
+		nothingLacks := len(k.CatchingUp) == 0 && len(k.Missing) == 0
+		if nothingLacks && record.AllDeclined(k.Excluded, record.DeclinedNoData) {
+			return failure.Wrap(k, failure.ErrNoData)
+		}
+	}
+	return failure.Wrap(k, lacks)
+}
+
+// invalidShareError names the servers whose key-switch shares the verifiers have rejected.
+func (q *Querier) invalidShareError(query *fsm.Query) error {
+	var servers []string
+	for _, s := range query.Ending.Shares {
+		servers = append(servers, query.Servers[s.Server-1])
+	}
+	verdict := fmt.Sprintf("rejected by %d of %d verifiers (leaf %d)", q.Cluster.Q(), q.Cluster.N(), query.CloseLeaf)
+	return verificationError("share of "+strings.Join(servers, " and "), verdict, fmt.Errorf("query %s: %s; nothing was decrypted", shortID(query.ID), query.Outcome))
+}
 
 // statedReasons returns the missing parts of a query that its outcome and its excluded gateways do not
 // explain: those for which the ledger or a gateway's omission gives the reason.
 func statedReasons(query *fsm.Query) []fsm.Missing {
 	return slices.DeleteFunc(query.Missing(nil), func(m fsm.Missing) bool {
+		switch m.Reason {
+		case fsm.NoRight, fsm.BeforeUpgrade:
+			return false
+		case fsm.Suppressed:
+			return true
+		}
 		a := query.Answers[m.Gateway]
-		return m.Reason != fsm.NoRight && m.Reason != fsm.BeforeUpgrade && (m.Reason == fsm.Suppressed || a == nil || !a.Stands())
+		return a == nil || !a.Stands()
 	})
 }
 
-// addReasons adds the missing parts to the cause and to the plain text of a query without a result, and
-// returns the cause with the advice.
-func (q *Querier) addReasons(missing []fsm.Missing, plain *PlainError, cause, next string) (string, string) {
-	if len(missing) == 0 {
-		return cause, next
-	}
-	reasons := strings.Join(report.DescribeParts(q.newCoverage(nil, missing).parts()), "; ")
-	if plain.Text == nothingRecorded {
-		plain.Text = nothingReadable
-	}
-	plain.Text += ". " + report.Capitalise(reasons)
-	if slices.ContainsFunc(missing, func(m fsm.Missing) bool { return m.Reason == fsm.NotCommitted }) {
-		next = "ask again in some minutes; statnet status shows how far the gateways have committed"
-	}
-	return cause + "; " + reasons, next
+// missingParts returns the missing parts with the ids of their patients.
+func (q *Querier) missingParts(missing []fsm.Missing) []report.MissingPart {
+	return q.newCoverage(nil, missing).parts()
 }
 
-// explainStays explains the refusal of a draft whose patients' stays leave too little to ask about. It
+// staysError returns the error of a refused draft whose patients' stays leave too little to query. It
 // returns nil for any other refusal. A window without a stay ends like one without heartbeats.
-func (q *Querier) explainStays(ask Request, rec *record.Query, refusal error) error {
-	r, ok := refusalOf(refusal)
-	if !ok || len(rec.Stays) == 0 || r.Rule != "P3" && r.Rule != "P2" || !slices.ContainsFunc(q.rules(), ask.allowedBy) {
+func (q *Querier) staysError(ask Request, rec *record.Query, r *fsm.Refusal) error {
+	aboutPatients := r.Rule == "P2" || r.Rule == "P3"
+	if !aboutPatients || len(rec.Stays) == 0 || !slices.ContainsFunc(q.rules(), ask.allowedBy) {
 		return nil
 	}
 	draft := q.draftOf(rec)
-	lacks := &lackingError{missing: statedReasons(draft)}
-	plain := &PlainError{Text: nothingReadable, error: lacks}
-	e := &cli.Error{Code: cli.Refused, What: "plan the query: refused by policy", Cause: refusalReason(r), Next: anotherTime, Err: plain}
-	switch forbidden := slices.ContainsFunc(lacks.missing, func(m fsm.Missing) bool { return m.Reason == fsm.NoRight }); {
+	lacks := &lackingError{statedReasons(draft)}
+	missing := q.missingParts(lacks.missing)
+	forbidden := slices.ContainsFunc(lacks.missing, func(m fsm.Missing) bool { return m.Reason == fsm.NoRight })
+	switch {
 	case len(draft.Segments()) > 0 || forbidden:
-		plain.Text = plainRules[r.Rule]
-	case len(lacks.missing) > 0:
-		e.Code, e.What, e.Cause = cli.Unavailable, "plan the query: no heartbeats in this window", "the query was not sent"
-	default:
-		plain.Text, plain.error = report.Capitalise(describeNotAdmitted(ask.Patients)), errNoData
-		e.Code, e.What, e.Cause = cli.Unavailable, "plan the query: no heartbeats in this window", describeNotAdmitted(ask.Patients)+"; the query was not sent"
+		return failure.Wrap(failure.StaysRefused{Refusal: factsOf(planning, r), Missing: missing}, lacks)
+	case len(missing) > 0:
+		return failure.Wrap(failure.NothingReadable{Missing: missing}, lacks)
 	}
-	e.Cause, e.Next = q.addReasons(lacks.missing, plain, e.Cause, e.Next)
-	return e
-}
-
-// describeNotAdmitted says that the named patients, or else those of the cohort, had no stay.
-func describeNotAdmitted(named []string) string {
-	if len(named) == 0 {
-		return "no patient of the cohort was admitted at that time"
-	}
-	return "there was no stay of " + report.ListNames(unique(named)) + " at that time"
+	return failure.Wrap(failure.NoStays{Patients: unique(ask.Patients)}, failure.ErrNoData)
 }
 
 // envelopeRoom is the part of a leaf that a draft must leave for its envelope and its leaf indexes, in bytes.
@@ -92,8 +130,5 @@ func checkSize(rec *record.Query) error {
 }
 
 func tooManyStaysError(rec *record.Query) error {
-	const next = "ask about a shorter window, or about fewer patients"
-	return &cli.Error{Code: cli.Refused, What: "plan the query: it is too large for the ledger", Next: next,
-		Cause: fmt.Sprintf("admissions, moves and discharges give it %d stays to list, and a record has at most %d KiB; the query was not sent", len(rec.Stays), record.MaxLeaf>>10),
-		Err:   &PlainError{Text: "Too many patients were admitted, moved or discharged in that time for one query", error: record.ErrTooLarge}}
+	return failure.Wrap(failure.TooManyStays{Stays: len(rec.Stays)}, record.ErrTooLarge)
 }

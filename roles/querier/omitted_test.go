@@ -2,7 +2,6 @@ package querier
 
 import (
 	"errors"
-	"fmt"
 	"math"
 	"slices"
 	"strings"
@@ -11,6 +10,7 @@ import (
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
+	"statnet/roles/querier/failure"
 	"statnet/test/fsmtest"
 )
 
@@ -69,8 +69,8 @@ func TestAnHourYetToCome(t *testing.T) {
 		w.Settle(id, declined(record.DeclinedNoData, l.Gateways...)(l, id))
 		w.HoldBatches()
 		w.CatchUp(t, q.Ledger)
-		err := q.explainNoResult(t.Context(), l.Query(id))
-		if errors.Is(err, errNoData) != empty || !errors.Is(err, errNoResult) || strings.Contains(fmt.Sprint(err), "catching up") == empty {
+		err := q.noResultError(t.Context(), l.Query(id))
+		if errors.Is(err, failure.ErrNoData) != empty || !errors.Is(err, failure.ErrNoResult) || strings.Contains(textOf(err), "catching up") == empty {
 			t.Errorf("gw-1 is %d epochs behind: %v; want it taken for empty: %t", back, err, empty)
 		}
 	}

@@ -2,13 +2,13 @@ package querier
 
 import (
 	"crypto/sha256"
-	"errors"
 	"slices"
 	"testing"
 	"time"
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
+	"statnet/commands/query/explain"
 	"statnet/internal/cli"
 	"statnet/stat"
 	"statnet/test/fsmtest"
@@ -59,8 +59,8 @@ func TestEveryEndIsExplained(t *testing.T) {
 			w, q := newWard(t)
 			id := w.L.Ask(w.L.QueryRecord())
 			w.ends(id, tt.outcome, record.Hash{}, tt.list(w.L, id))
-			err := q.explainNoResult(t.Context(), w.L.Query(id))
-			queriertest.CheckError(t, err, tt.code, tt.words...)
+			err := q.noResultError(t.Context(), w.L.Query(id))
+			checkError(t, err, tt.code, tt.words...)
 			onPage(t, err, tt.page)
 		})
 	}
@@ -81,9 +81,8 @@ func declined(why record.AnswerOutcome, gateways ...string) func(l *fsmtest.Ledg
 // onPage checks the text that a page shows for an error.
 func onPage(t *testing.T, err error, want string) {
 	t.Helper()
-	var known *cli.Error
-	if !errors.As(err, &known) || Explain(known).What != want || Explain(known).Cause != "" {
-		t.Errorf("a page says %+v, want %q", Explain(known), want)
+	if got := explain.Page(err); got.What != want || got.Cause != "" {
+		t.Errorf("a page says %+v, want %q", got, want)
 	}
 }
 
@@ -123,10 +122,10 @@ func TestAskedBeforeTheUpdate(t *testing.T) {
 		record.OutcomeShareMissing: cli.Unavailable, record.OutcomeResultMissing: cli.Unavailable, record.OutcomeRosterChanged: cli.Unavailable,
 	} {
 		query.Outcome = outcome
-		err := q.explainNoResult(t.Context(), &query)
-		queriertest.CheckError(t, err, code, " was asked before the network was updated", outcome.String(), "nothing was decrypted\n")
+		err := q.noResultError(t.Context(), &query)
+		checkError(t, err, code, " was asked before the network was updated", outcome.String(), "nothing was decrypted\n")
 		if code == cli.VerificationFailed {
-			onPage(t, err, checkFailed)
+			onPage(t, err, "A check failed, so there is no number")
 		} else {
 			onPage(t, err, "This was asked before the network was updated")
 		}
@@ -140,7 +139,7 @@ func TestListThatIsGone(t *testing.T) {
 	w.ends(id, record.OutcomeCohortTooSmall, record.Hash{}, w.L.RepliesOf(id, nil))
 	clear(w.Blobs)
 	w.L.Cut(10 * 24 * 3600_000)
-	queriertest.CheckError(t, q.explainNoResult(t.Context(), w.L.Query(id)), cli.Unavailable, "fetch the list of answers", "verifiers delete this after 90 days")
+	checkError(t, q.noResultError(t.Context(), w.L.Query(id)), cli.Unavailable, "fetch the list of answers", "verifiers delete this after 90 days")
 }
 
 // TestTooCloseToAnEarlierQuery checks that the retry is planned without the unresponsive
@@ -160,9 +159,9 @@ func TestTooCloseToAnEarlierQuery(t *testing.T) {
 	if len(w.Taken) != 1 {
 		t.Errorf("%d queries, want the plan of the retry to be refused", len(w.Taken))
 	}
-	queriertest.CheckError(t, err, cli.Refused, "refused by disclosure control: overlaps query "+shortID(first), "gateway gw-2 is offline now, and most of the data would have to be suppressed", "or again when gw-2 can answer")
-	err = q.explainNoResult(t.Context(), w.L.Query(theQuery(t, q).ID))
-	queriertest.CheckError(t, err, cli.Refused, "too_close_to_earlier: refused by disclosure control: overlaps query "+shortID(first),
+	checkError(t, err, cli.Refused, "refused by disclosure control: overlaps query "+shortID(first), "gateway gw-2 is offline now, and most of the data would have to be suppressed", "or again when gw-2 can answer")
+	err = q.noResultError(t.Context(), w.L.Query(theQuery(t, q).ID))
+	checkError(t, err, cli.Refused, "too_close_to_earlier: refused by disclosure control: overlaps query "+shortID(first),
 		"gateway gw-2 is offline now, and the difference from your result of Wed 18 Nov, 11:10 could identify a few patients; nothing was decrypted",
 		"next:  open that one: statnet report "+shortID(first)+", ask from Wed 18 Nov, 11:10 on, or again when gw-2 can answer")
 	onPage(t, err, "Gateway gw-2 is offline now, and the difference from your result of Wed 18 Nov, 11:10 could identify a few patients")
@@ -189,7 +188,7 @@ func TestProfileComesAgainWithoutSmallCells(t *testing.T) {
 	ask := lastHour(q)
 	ask.Spec.Statistic, ask.From = stat.Profile, ask.To.Add(-3*time.Hour)
 	_, err := q.Run(t.Context(), ask)
-	queriertest.CheckError(t, err, cli.Unavailable, "no gateway answered within 66 s")
+	checkError(t, err, cli.Unavailable, "no gateway answered within 66 s")
 	var cells []uint32
 	for _, rec := range w.Taken {
 		spec, _ := stat.ParseSpec(rec.Statistic, rec.Params)

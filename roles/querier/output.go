@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"statnet/chain/fsm"
-	"statnet/internal/cli"
 	"statnet/internal/report"
 )
 
@@ -14,12 +13,12 @@ import (
 // named its patients, or could have.
 func individualLevel(query *fsm.Query) bool { return query.Individual || query.Record.Cohort == "" }
 
-// output returns the JSON form of a result.
+// output returns the JSON form of a result, which the querier signs as part of the receipt.
 func (q *Querier) output(a *Result) report.Output {
 	from, to := time.Unix(a.Window.From, 0).UTC(), time.Unix(a.Window.To, 0).UTC()
 	o := report.Output{
 		Schema: report.Schema, QueryID: fmt.Sprintf("%x", a.Query.ID), Result: a.Result,
-		Window: report.OutputWindow{From: from, To: to}, Marking: cli.Mark(a.individual || individualLevel(a.Query)),
+		Window:   report.OutputWindow{From: from, To: to},
 		Gateways: report.Gateways{Asked: len(a.Query.Asked), Included: len(a.Query.AcceptedGateways()), Excluded: []report.Excluded{}},
 		Coverage: report.Coverage{
 			ExpectedSeconds: uint64(a.Window.To-a.Window.From) * a.Result.Patients.Count,
@@ -36,6 +35,7 @@ func (q *Querier) output(a *Result) report.Output {
 		LeftOut: a.LeftOut, Partial: a.coverage.shortfall(a.Window, a.LeftOut),
 		Timing: map[string]int64{},
 	}
+	o.Mark(a.individual || individualLevel(a.Query))
 	if a.Proven {
 		o.Verification.Status, o.Verification.Proofs = "verified", "full"
 	}

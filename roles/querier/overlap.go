@@ -2,95 +2,78 @@ package querier
 
 import (
 	"context"
-	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
-	"statnet/internal/cli"
 	"statnet/internal/report"
+	"statnet/roles/querier/failure"
 	"statnet/stat"
 )
 
 func unixTime(s uint64) time.Time { return time.Unix(int64(s), 0).UTC() } // package record bounds the value
 
-// refusedOverlap is how an error names a refusal by disclosure control.
-const refusedOverlap = "refused by disclosure control"
-
-// overlapError explains a refusal by disclosure control: rec overlaps earlier so much that
+// overlapError returns the refusal of a plan by disclosure control: rec overlaps earlier so much that
 // suppression would remove most of its data. first is the attempt that rec repeats, or nil.
-func (q *Querier) overlapError(ctx context.Context, op string, rec *record.Query, earlier, first *fsm.Query) error {
-	away := q.gatewaysLostSince(ctx, earlier, first)
-	reason := describeOffline(away) + "most of the data would have to be suppressed, because the difference from " + q.describeResultOf(earlier) + " could identify a few patients"
-	return q.explainOverlap(op, reason, rec, earlier, away)
+func (q *Querier) overlapError(ctx context.Context, rec *record.Query, earlier, first *fsm.Query) error {
+	return failure.Wrap(q.overlapOf(ctx, rec, earlier, first), failure.ErrNoResult)
 }
 
-// tooCloseError explains a query whose sum the verifiers would not have decrypted beside an earlier
+// tooCloseError returns the error of a query whose sum the verifiers would not decrypt beside an earlier
 // result.
 func (q *Querier) tooCloseError(ctx context.Context, query, earlier *fsm.Query) error {
-	away := q.gatewaysLostSince(ctx, earlier, query)
-	reason := describeOffline(away) + "the difference from " + q.describeResultOf(earlier) + " could identify a few patients"
-	return q.explainOverlap(fmt.Sprintf("query %s: %s", shortID(query.ID), query.Outcome), reason, query.Record, earlier, away)
+	k := q.overlapOf(ctx, query.Record, earlier, query)
+	k.Ended = query
+	return failure.Wrap(k, failure.ErrNoResult)
 }
 
-// explainOverlap builds the refusal, with what the querier can do instead: lift the restriction of
-// older results, open the earlier result, ask about later data, or wait for absent gateways.
-func (q *Querier) explainOverlap(op, reason string, rec *record.Query, earlier *fsm.Query, away []string) error {
-	typed := "repeat exactly the query of " + trimRole(earlier.Querier)
-	clicked := typed
-	if earlier.Querier == q.Signer.Path() {
-		typed, clicked = "open that one: "+reportCommand(earlier.ID), "open that one under Answers"
+// overlapOf returns the facts about an overlap. answered is an attempt whose answers are known, or nil.
+func (q *Querier) overlapOf(ctx context.Context, rec *record.Query, earlier, answered *fsm.Query) failure.Overlap {
+	return failure.Overlap{
+		EarlierID: earlier.ID, Earlier: q.earlierResult(earlier), Until: unixTime(earlier.Record.To),
+		Offline: q.gatewaysLostSince(ctx, earlier, answered), Lift: q.liftOf(rec),
 	}
-	ways := ", or ask from " + formatDayTime(unixTime(earlier.Record.To)) + " on"
-	if len(away) > 0 {
-		ways = ", ask from " + formatDayTime(unixTime(earlier.Record.To)) + " on, or again when " + strings.Join(away, " and ") + " can answer"
-	}
-	typed, clicked = typed+ways, clicked+ways
-	if advice, command := q.liftAdvice(rec); advice != "" {
-		typed, clicked = advice+": "+command, advice
-	}
-	return &cli.Error{Code: cli.Refused, What: op + ": " + refusedOverlap + ": overlaps query " + shortID(earlier.ID),
-		Cause: reason + "; nothing was decrypted, and no budget was spent", Next: typed,
-		Err: &PlainError{Text: report.Capitalise(reason), Next: clicked, error: errNoResult}}
 }
 
-// liftAdvice says how to lift the restriction that unproven results from before ledger protocol
-// version 6 put on a query, and returns the command that does it. Both are empty if no such result
-// restricts it.
-func (q *Querier) liftAdvice(rec *record.Query) (advice, command string) {
+func (q *Querier) earlierResult(earlier *fsm.Query) report.EarlierResult {
+	return report.EarlierResult{Querier: trimRole(earlier.Querier), Own: earlier.Querier == q.Signer.Path(), At: time.UnixMilli(int64(earlier.T0))}
+}
+
+// liftOf returns the query that lifts the restriction which unproven results from before ledger protocol
+// version 6 put on rec, or nil if no such result restricts it.
+func (q *Querier) liftOf(rec *record.Query) *report.Lift {
 	var window record.Span
 	restricted := false
 	q.Ledger.View(func(s *fsm.State) { window, restricted = s.BlindWindow(rec) })
 	if !restricted {
-		return "", ""
+		return nil
 	}
-	ask, grain := q.liftingQuery(rec)
-	from, to := unixTime(window.From/grain*grain), unixTime((window.To+grain-1)/grain*grain)
-	advice = "results from before the update restrict this window; to lift that, ask once about " + report.FormatWindow(from, to) + ", with all gateways up"
-	return advice, fmt.Sprintf("statnet query --stat %s --signal %s --cohort %s --purpose %s --from %s --to %s",
-		ask.Spec.Statistic, ask.Spec.Signal, ask.Cohort, ask.Purpose, from.Format(time.RFC3339), to.Format(time.RFC3339))
+	spec, grain := q.liftingSpec(rec)
+	from, to := window.From/grain*grain, (window.To+grain-1)/grain*grain
+	return &report.Lift{Spec: spec, Cohort: rec.Cohort, Purpose: rec.Purpose, From: unixTime(from), To: unixTime(to)}
 }
 
-// liftingQuery returns a query about rec's cohort that the policy allows and that is one sum over
-// its window, and the grain of that window in seconds.
-func (q *Querier) liftingQuery(rec *record.Query) (ask Request, grain uint64) {
-	ask = Request{Spec: StoredQuery{Record: rec}.Spec(), Cohort: rec.Cohort, Purpose: rec.Purpose}
+// liftingSpec returns a statistic that the policy allows about rec's cohort and that is one sum over its
+// window, and the grain of that window in seconds.
+func (q *Querier) liftingSpec(rec *record.Query) (spec stat.Spec, grain uint64) {
+	spec = StoredQuery{Record: rec}.Spec()
 	rules := q.Cluster.Rules(q.ID)
 	for _, statistic := range slices.Concat([]stat.Statistic{stat.Mean}, stat.Statistics()) {
-		other := ask
-		other.Spec = stat.Spec{Statistic: statistic, Signal: ask.Spec.Signal}
-		if i := slices.IndexFunc(rules, other.allowedBy); i >= 0 && other.Spec.Validate() == nil && statistic != series && statistic != stat.Course {
-			return other, max(uint64(rules[i].Grain.Std()/time.Second), record.WindowGrain)
+		other := Request{Spec: stat.Spec{Statistic: statistic, Signal: spec.Signal}, Cohort: rec.Cohort, Purpose: rec.Purpose}
+		if statistic == series || statistic == stat.Course || other.Spec.Validate() != nil {
+			continue
+		}
+		if i := slices.IndexFunc(rules, other.allowedBy); i >= 0 {
+			return other.Spec, max(uint64(rules[i].Grain.Std()/time.Second), record.WindowGrain)
 		}
 	}
-	return ask, record.WindowGrain
+	return spec, record.WindowGrain
 }
 
 // gatewaysLostSince returns the gateways that contributed to an earlier result and not to a later
 // query. It returns nil if later is nil or a list of answers cannot be fetched.
-func (q *Querier) gatewaysLostSince(ctx context.Context, earlier, later *fsm.Query) (away []string) {
+func (q *Querier) gatewaysLostSince(ctx context.Context, earlier, later *fsm.Query) (offline []string) {
 	if later == nil {
 		return nil
 	}
@@ -102,19 +85,9 @@ func (q *Querier) gatewaysLostSince(ctx context.Context, earlier, later *fsm.Que
 	}
 	for _, path := range earlier.AcceptedGateways() {
 		if !slices.Contains(later.AcceptedGateways(), path) {
-			away = append(away, trimRole(path))
+			offline = append(offline, trimRole(path))
 		}
 	}
-	slices.Sort(away)
-	return away
-}
-
-func describeOffline(away []string) string {
-	switch len(away) {
-	case 0:
-		return ""
-	case 1:
-		return "gateway " + away[0] + " is offline now, and "
-	}
-	return "gateways " + strings.Join(away, " and ") + " are offline now, and "
+	slices.Sort(offline)
+	return offline
 }

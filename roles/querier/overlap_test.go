@@ -7,11 +7,12 @@ import (
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
+	"statnet/commands/query/explain"
 	"statnet/internal/cli"
 	"statnet/internal/report"
 	"statnet/stat"
 	"statnet/test/fsmtest"
-	"statnet/test/queriertest"
+	"statnet/test/must"
 )
 
 // refusalBeside is a verifier's refusal of a query that overlaps an earlier one.
@@ -23,11 +24,12 @@ func refusalBeside(earlier record.Hash) error {
 // alternative.
 func TestOverlapIsExplained(t *testing.T) {
 	w, q, first := answeredBefore(t)
-	err := q.explainPlanError(t.Context(), w.L.Query(first).Record, refusalBeside(first))
+	err := q.planError(t.Context(), w.L.Query(first).Record, refusalBeside(first))
 	const reason = "ost of the data would have to be suppressed, because the difference from your result of Wed 18 Nov, 11:10 could identify a few patients"
-	queriertest.CheckError(t, err, cli.Refused, "error: plan the query: refused by disclosure control: overlaps query "+shortID(first)+"\n",
-		"cause: m"+reason+"; nothing was decrypted", "next:  open that one: "+reportCommand(first)+", or ask from Wed 18 Nov, 11:10 on\n")
+	checkError(t, err, cli.Refused, "error: plan the query: refused by disclosure control: overlaps query "+shortID(first)+"\n",
+		"cause: m"+reason+"; nothing was decrypted", "next:  open that one: statnet report "+shortID(first)+", or ask from Wed 18 Nov, 11:10 on\n")
 	onPage(t, err, "M"+reason)
+	must.Equal(t, explain.Page(err).Next, "open that one on the Results page, or ask from Wed 18 Nov, 11:10 on")
 }
 
 // TestHowToLiftTheRestriction covers two unproven results from before protocol version 6. The
@@ -50,9 +52,9 @@ func TestHowToLiftTheRestriction(t *testing.T) {
 	const command = "statnet query --stat mean --signal rr --cohort ward-a --purpose clinical --from 2026-11-18T02:10:00Z --to 2026-11-18T09:10:00Z"
 	const advice = "ask once about Wed 18 Nov 2026, 02:10 to 09:10 UTC, with all gateways up"
 	rec := hoursAgo(3, 0)
-	err := q.explainPlanError(t.Context(), rec, refusalBeside(earlier))
-	queriertest.CheckError(t, err, cli.Refused, advice+": "+command+"\n")
-	if next := Explain(err.(*cli.Error)).Next; !strings.HasSuffix(next, advice) {
+	err := q.planError(t.Context(), rec, refusalBeside(earlier))
+	checkError(t, err, cli.Refused, advice+": "+command+"\n")
+	if next := explain.Page(err).Next; !strings.HasSuffix(next, advice) {
 		t.Errorf("a page says %q, want the advice without a command", next)
 	}
 
@@ -64,8 +66,8 @@ func TestHowToLiftTheRestriction(t *testing.T) {
 	if note := q.describeSuppression(rec, plannedEpochs{100, 70, ""}, true); note.Lift != "" {
 		t.Errorf("an individual-level result advises %q, although nothing restricts it", note.Lift)
 	}
-	if advice, _ := q.liftAdvice(hoursAgo(7, 4)); advice != "" {
-		t.Errorf("a window between the two results gets the advice %q", advice)
+	if lift := q.liftOf(hoursAgo(7, 4)); lift != nil {
+		t.Errorf("a window between the two results gets the advice %q", lift.Advice())
 	}
 
 	ask := Request{Spec: stat.Spec{Statistic: stat.Mean, Signal: stat.RR}, Cohort: "ward-a", Purpose: "clinical", Timeout: 2 * time.Minute, // the command's flags

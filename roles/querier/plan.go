@@ -5,19 +5,19 @@ import (
 	"context"
 	"crypto/rand"
 	"crypto/sha256"
-	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/config"
-	"statnet/internal/cli"
+	"statnet/roles/querier/failure"
 	"statnet/stat"
 )
 
 const series = stat.Series
+
+const day = 24 * 60 * 60 // seconds
 
 // EpochDelay is the time after its end from which an epoch can be queried. Detectors need it to
 // catch up, and gateways to close the epoch.
@@ -58,19 +58,15 @@ func Snap(from, to, now time.Time) (Window, error) {
 	}
 	last := min(to.Unix(), now.Add(-EpochDelay).Unix())
 	t := last / grain * grain
-	const day = "2 Jan 2006 15:04 MST"
-	span := from.Local().Format(day) + " to " + to.Local().Format(day)
 	switch {
 	case from.Unix() < 0:
-		return Window{}, UsageErrorf("window %s: starts before 1970; try %s", span, Arg{"window", "24h"})
+		return Window{}, failure.New(failure.WindowBefore1970{From: from, To: to})
 	case from.After(now):
-		return Window{}, UsageErrorf("window %s: lies in the future; try %s", span, Arg{"window", "24h"})
+		return Window{}, failure.New(failure.WindowInFuture{From: from, To: to})
 	case f >= t:
-		return Window{}, UsageErrorf("window %s: holds no whole 5-minute epoch that ended at least %v ago; try %s", span, config.Duration(EpochDelay), Arg{"window", "1h"})
+		return Window{}, failure.New(failure.WindowWithoutEpoch{From: from, To: to, Delay: EpochDelay})
 	case (t-f)/grain > stat.MaxEpochs:
-		long := UsageErrorf("window %s: %d days are too long, at most %d, e.g. %s", span, (t-f)/86400, stat.MaxEpochs/288, Arg{"window", "24h"})
-		long.Code, long.Cause = cli.Refused, "the sums could overflow; the query was not sent"
-		return Window{}, long
+		return Window{}, failure.New(failure.WindowTooLong{From: from, To: to, Days: (t - f) / day, MaxDays: stat.MaxEpochs * grain / day})
 	}
 	return Window{f, t}, nil
 }
@@ -139,7 +135,7 @@ func (q *Querier) newDraft(ask Request, coordinator string) (*draftQuery, error)
 	if _, err := rand.Read(rec.Nonce[:]); err != nil {
 		return nil, err
 	}
-	rule, err := q.setWhom(rec, ask)
+	rule, err := q.setSubject(rec, ask)
 	if err != nil {
 		return nil, err
 	}
@@ -158,7 +154,7 @@ func (q *Querier) newDraft(ask Request, coordinator string) (*draftQuery, error)
 	}
 	allowed, err := q.authorise(rec)
 	if err != nil {
-		return nil, q.explainRefusedDraft(ask, rec, err)
+		return nil, q.refusedDraftError(ask, rec, err)
 	}
 	if err := checkSize(rec); err != nil {
 		return nil, err
@@ -185,13 +181,12 @@ func (q *Querier) checkPolicy(rec *record.Query) (plan fsm.Plan, err error) {
 // anyServer stands for the coordinator in a draft that is not sent.
 func (q *Querier) anyServer() string { return record.RoleServer + "/" + q.Cluster.Servers[0].ID }
 
-// setWhom fills in the cohort or the patients and the purpose, and returns the rule that
+// setSubject fills in the cohort or the patients and the purpose, and returns the rule that
 // supplied the defaults: the first that allows the query, or else the querier's first.
-func (q *Querier) setWhom(rec *record.Query, ask Request) (config.Rule, error) {
+func (q *Querier) setSubject(rec *record.Query, ask Request) (config.Rule, error) {
 	rules := q.rules()
 	if len(rules) == 0 {
-		return config.Rule{}, &cli.Error{Code: cli.NotAuthorised, What: "plan the query: " + q.ID + " may run no query",
-			Cause: "the policy in force has no rule for this querier", Next: q.adviseGrant(ask)}
+		return config.Rule{}, failure.New(failure.NoRule{Grant: q.neededGrant(ask)})
 	}
 	rule := rules[max(slices.IndexFunc(rules, ask.allowedBy), 0)] // if none allows it, authorise gives the reason later
 	rec.Purpose = cmp.Or(ask.Purpose, rule.Purpose)
@@ -236,14 +231,14 @@ func (q *Querier) setPatients(rec *record.Query, patients []string) error {
 
 func (q *Querier) checkCohort(rec *record.Query) error {
 	if rec.Cohort == "" {
-		return cli.Usagef(q.suggestAllowedQuery(), "--cohort: required, as the policy gives %s none for this query", q.ID)
+		return failure.New(failure.CohortRequired{Allowed: q.allowedQuery()})
 	}
 	if _, ok := q.Cluster.Cohort(rec.Cohort); !ok {
 		var all []string
 		for _, c := range q.Cluster.Cohorts {
 			all = append(all, c.ID)
 		}
-		return UsageErrorf("%s: not in the policy, which has: %s", Arg{"cohort", rec.Cohort}, strings.Join(all, " "))
+		return failure.New(failure.UnknownCohort{Cohort: rec.Cohort, Known: all})
 	}
 	return nil
 }
@@ -265,7 +260,7 @@ func (q *Querier) snapToStoredGrain(w Window) (Window, error) {
 	q.Ledger.View(func(s *fsm.State) { from, to = int64(s.Grain(uint64(w.From))), int64(s.Grain(uint64(w.To))) })
 	w.From, w.To = (w.From+from-1)/from*from, w.To/to*to
 	if w.From >= w.To {
-		return w, UsageErrorf("window: holds no whole hour, and data older than 90 days is stored by the hour")
+		return w, failure.New(failure.WindowWithoutHour{})
 	}
 	return w, nil
 }
@@ -275,7 +270,7 @@ func snapToPolicyGrain(w Window, grain config.Duration) (Window, error) {
 	g := max(int64(grain.Std()/time.Second), 1)
 	from, to := (w.From+g-1)/g*g, w.To/g*g
 	if from >= to {
-		return Window{}, UsageErrorf("window: holds no whole %s, and the policy lets you ask for multiples of that only, e.g. %s", grain, Arg{"window", (2 * grain).String()})
+		return Window{}, failure.New(failure.WindowWithoutGrain{Grain: grain})
 	}
 	return Window{from, to}, nil
 }
@@ -283,16 +278,15 @@ func snapToPolicyGrain(w Window, grain config.Duration) (Window, error) {
 // checkMinCohort refuses a --min-cohort that exceeds the number of patients, before the query is
 // sent.
 func (q *Querier) checkMinCohort(rec *record.Query, ask Request) error {
-	n, whom := uint64(len(rec.Pseudonyms)), "the patients named are"
+	n := uint64(len(rec.Pseudonyms))
 	if c, ok := q.Cluster.Cohort(rec.Cohort); ok {
-		n, whom = uint64(len(c.Patients)), "cohort "+rec.Cohort+" has"
+		n = uint64(len(c.Patients))
 		q.Ledger.View(func(s *fsm.State) { n = max(n, uint64(len(s.PatientsOf(rec)))) }) // with its former members
 	}
 	if ask.MinCohort <= n {
 		return nil
 	}
-	return &cli.Error{Code: cli.Refused, What: fmt.Sprintf("--min-cohort %d: %s %d; try --min-cohort %d", ask.MinCohort, whom, n, n),
-		Cause: "no result could meet --min-cohort; the query was not sent", Next: "ask about a larger cohort, or a smaller --min-cohort"}
+	return failure.New(failure.MinCohortTooLarge{Cohort: rec.Cohort, Minimum: ask.MinCohort, Patients: n})
 }
 
 // WindowEndingNow returns the newest window of the given length that can be queried. Both ends are

@@ -10,8 +10,7 @@ import (
 	"statnet/chain/disclosure"
 	"statnet/chain/fsm"
 	"statnet/chain/record"
-	"statnet/internal/cli"
-	"statnet/internal/report"
+	"statnet/roles/querier/failure"
 	"statnet/stat"
 )
 
@@ -30,7 +29,7 @@ func (q *Querier) fetchPlan(ctx context.Context, p *draftQuery) error {
 	for range q.Cluster.N() {
 		data, err := q.Verifiers.Plan(ctx, payload)
 		if err != nil {
-			return q.explainPlanError(ctx, p.record, err)
+			return q.planError(ctx, p.record, err)
 		}
 		if invalid = q.applyPlan(p, data); invalid == nil {
 			return nil
@@ -44,7 +43,7 @@ func (q *Querier) fetchPlan(ctx context.Context, p *draftQuery) error {
 	if errors.Is(invalid, record.ErrTooLarge) && len(p.record.Stays) > 0 { // with the gaps
 		return tooManyStaysError(p.record)
 	}
-	return unavailableError("plan the query: no verifier returned a valid plan", invalid, "statnet status")
+	return failure.Wrap(failure.NoValidPlan{}, invalid)
 }
 
 // errOtherSubject reports a plan about other patients or stays. Either side's ledger may be behind.
@@ -105,20 +104,18 @@ func sameQuery(a, b *record.Query) bool {
 	return errA == nil && errB == nil && bytes.Equal(x, y)
 }
 
-// explainPlanError returns the error for a query that no verifier has planned, because they refused
+// planError returns the error for a query that no verifier has planned, because they refused
 // it or are unreachable.
-func (q *Querier) explainPlanError(ctx context.Context, rec *record.Query, err error) error {
-	const what = "plan the query"
+func (q *Querier) planError(ctx context.Context, rec *record.Query, err error) error {
 	r, ok := refusalOf(err)
 	if !ok {
-		return q.explainUnreachable(ctx, what, err)
+		return q.unreachableError(ctx, planning, err)
 	}
 	if earlier := q.findOverlapped(ctx, r.Text); earlier != nil {
-		return q.overlapError(ctx, what, rec, earlier, q.lookUp(rec.After))
+		return q.overlapError(ctx, rec, earlier, q.lookUp(rec.After))
 	}
-	if r.Rule == "P3" { // its text already suits the dashboard
-		return &cli.Error{Code: cli.Refused, What: what + ": refused by policy", Cause: refusalReason(r), Next: q.suggestAllowedQuery(),
-			Err: &PlainError{Text: report.Capitalise(r.Text), error: err}}
+	if r.Rule == "P3" {
+		return failure.Wrap(failure.TooFewOthers{Refusal: factsOf(planning, r), Allowed: q.allowedQuery()}, err)
 	}
-	return q.explainRefusal(what, err)
+	return q.refusalError(planning, err)
 }

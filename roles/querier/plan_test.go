@@ -50,8 +50,8 @@ func TestSnap(t *testing.T) {
 			if got != want || (err == nil) != (want != Window{}) {
 				t.Errorf("Snap = %v, %v, want %v", got, err, want)
 			}
-			if err != nil && cli.CodeOf(err) != cli.Usage {
-				t.Errorf("exit code = %d, want %d", cli.CodeOf(err), cli.Usage)
+			if err != nil && codeOf(err) != cli.Usage {
+				t.Errorf("exit code = %d, want %d", codeOf(err), cli.Usage)
 			}
 		})
 	}
@@ -78,8 +78,8 @@ func TestSnapSaysWhatIsWrong(t *testing.T) {
 		{"future", now.Add(time.Hour), now.Add(2 * time.Hour), cli.Usage, "lies in the future"},
 		{"from now on", now, now.Add(time.Hour), cli.Usage, "ended at least 3m ago"},
 	} {
-		if _, err := Snap(tt.from, tt.to, now); cli.CodeOf(err) != tt.code || !strings.Contains(err.Error(), tt.want) {
-			t.Errorf("%s: %v (exit code %d), want %d and %q", tt.name, err, cli.CodeOf(err), tt.code, tt.want)
+		if _, err := Snap(tt.from, tt.to, now); codeOf(err) != tt.code || !strings.Contains(textOf(err), tt.want) {
+			t.Errorf("%s: %v (exit code %d), want %d and %q", tt.name, err, codeOf(err), tt.code, tt.want)
 		}
 	}
 }
@@ -139,7 +139,7 @@ func TestPlanFollowsTheRuleThatAllows(t *testing.T) {
 			}
 			ask.To, ask.Timeout = time.Unix(at(0), 0), time.Minute
 			p, err := q.newDraft(ask, "server/s2")
-			if code := cli.CodeOf(err); code != tt.code || err != nil && !strings.Contains(err.Error(), tt.refusal) {
+			if code := codeOf(err); code != tt.code || err != nil && !strings.Contains(textOf(err), tt.refusal) {
 				t.Fatalf("draft = %v (exit code %d), want %d and %q", err, code, tt.code, tt.refusal)
 			}
 			if err != nil {
@@ -178,11 +178,11 @@ func TestPlanFollowsTheRuleThatAllows(t *testing.T) {
 		t.Errorf("the same nonce twice (%v, %v)", err1, err2)
 	}
 	q.ID = "dr-b"
-	if _, err := q.newDraft(ask, "server/s1"); cli.CodeOf(err) != cli.Usage || !strings.Contains(err.Error(), "--cohort: required, as the policy gives dr-b none") {
+	if _, err := q.newDraft(ask, "server/s1"); codeOf(err) != cli.Usage || !strings.Contains(textOf(err), "--cohort: required, as the policy gives dr-b none") {
 		t.Errorf("a querier with a single patient asks about none: %v", err)
 	}
 	q.ID = "dr-c"
-	if _, err := q.newDraft(ask, "server/s1"); cli.CodeOf(err) != cli.NotAuthorised || !strings.Contains(err.Error(), "dr-c may run no query") {
+	if _, err := q.newDraft(ask, "server/s1"); codeOf(err) != cli.NotAuthorised || !strings.Contains(textOf(err), "dr-c may run no query") {
 		t.Errorf("a querier without a rule: %v", err)
 	}
 }
@@ -192,7 +192,7 @@ func TestPlanFollowsTheLedger(t *testing.T) {
 	w, q := newWard(t)
 	ask := lastHour(q)
 	ask.Spec.Statistic = stat.RMSSD
-	if _, err := q.newDraft(ask, "server/s1"); cli.CodeOf(err) != cli.Refused {
+	if _, err := q.newDraft(ask, "server/s1"); codeOf(err) != cli.Refused {
 		t.Errorf("before the POLICY: %v, want exit code 6", err)
 	}
 	var leaf uint64
@@ -211,7 +211,7 @@ policy:
 		t.Errorf("after the POLICY of leaf %d: %+v, %v", leaf, p, err)
 	}
 	if ask.Spec.Statistic = stat.Mean; err == nil {
-		if _, err := q.newDraft(ask, "server/s1"); cli.CodeOf(err) != cli.Refused {
+		if _, err := q.newDraft(ask, "server/s1"); codeOf(err) != cli.Refused {
 			t.Errorf("what only cluster.yaml allowed: %v, want exit code 6", err)
 		}
 	}

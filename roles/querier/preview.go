@@ -10,20 +10,20 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/note"
 	"statnet/chain/record"
-	"statnet/internal/cli"
 	"statnet/internal/node"
 	"statnet/internal/report"
+	"statnet/roles/querier/failure"
 	"statnet/stat"
 )
 
 // Forecast is the verdict that a query would get now, provided that its gateways and the servers
 // answer.
 type Forecast struct {
-	Unknown  string            // why the verdict cannot be known in advance; empty if it is known
-	Partial  *report.Shortfall // nil if the result would cover all requested time
-	LeftOut  *report.LeftOut   // nil if disclosure control would suppress nothing
-	Warnings []string
-	cli.Marking
+	Unknown    string            // why the verdict cannot be known in advance; empty if it is known
+	Partial    *report.Shortfall // nil if the result would cover all requested time
+	LeftOut    *report.LeftOut   // nil if disclosure control would suppress nothing
+	Warnings   []string
+	Individual bool // the result would be individual-level data
 
 	planned    *draftQuery
 	Incomplete bool // the query would exit with code 3
@@ -61,7 +61,7 @@ func (q *Querier) Preview(ctx context.Context, ask Request) (*Forecast, error) {
 	}
 	p := f.planned
 	if err := q.fetchPlan(ctx, p); err != nil {
-		if code := cli.CodeOf(err); code == cli.Refused || code == cli.NotAuthorised {
+		if class := failure.ClassOf(err); class == failure.Refused || class == failure.NotAuthorised {
 			return f, err
 		}
 		q.Log.Debug("no plan for the preview", "err", err)
@@ -85,7 +85,7 @@ func (q *Querier) previewByPolicy(ask Request, unknown string) (*Forecast, error
 	if err != nil {
 		return &Forecast{Unknown: unknown}, err
 	}
-	return &Forecast{Unknown: unknown, Marking: cli.Mark(p.individualLevel()), planned: p}, nil
+	return &Forecast{Unknown: unknown, Individual: p.individualLevel(), planned: p}, nil
 }
 
 // predictCoverage adds to a forecast what the result would lack.
@@ -122,7 +122,7 @@ func (q *Querier) DryRun(ctx context.Context, ask Request, offline bool) (*Forec
 func (q *Querier) syncAndPreview(ctx context.Context, ask Request) (f *Forecast, err error) {
 	size, online := q.probeLedger(ctx)
 	if ctx.Err() != nil {
-		return nil, q.explainInterrupt(ctx.Err())
+		return nil, q.interruptError(ctx.Err())
 	}
 	if !online {
 		return q.previewByPolicy(ask, unknownOffline)

@@ -7,6 +7,7 @@ import (
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
+	"statnet/roles/querier/failure"
 	"statnet/stat"
 )
 
@@ -16,7 +17,7 @@ func snapToHours(w Window) (Window, error) {
 	const hour = 3600
 	hours := max((w.To-w.From+hour/2)/hour, 1)
 	if hours > 3*stat.NumCells {
-		return w, UsageErrorf("%s: a window of %d hours, at most %d, e.g. %s", Arg{"stat", "profile"}, hours, 3*stat.NumCells, Arg{"window", "24h"})
+		return w, failure.New(failure.ProfileTooLong{Hours: hours, MaxHours: 3 * stat.NumCells})
 	}
 	step := (hours + stat.NumCells - 1) / stat.NumCells
 	to := w.To / hour * hour

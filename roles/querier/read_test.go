@@ -110,7 +110,7 @@ func TestNoNumberWithoutEveryCheck(t *testing.T) {
 				tt.change(w, q, &kept)
 			}
 			a, err := q.Fetch(t.Context(), kept, tt.again)
-			if code := cli.CodeOf(err); code != tt.code || (a == nil) != (err != nil) || err != nil && !strings.Contains(err.Error(), tt.words) {
+			if code := codeOf(err); code != tt.code || (a == nil) != (err != nil) || err != nil && !strings.Contains(textOf(err), tt.words) {
 				t.Fatalf("answer %v, error %v (exit code %d), want %d with %q", a != nil, err, code, tt.code, tt.words)
 			}
 			if err != nil {

@@ -12,10 +12,10 @@ import (
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
+	"statnet/commands/query/explain"
 	"statnet/internal/cli"
 	"statnet/stat"
 	"statnet/test/fsmtest"
-	"statnet/test/queriertest"
 )
 
 // lastHour returns a query that the policy of fsmtest allows.
@@ -59,7 +59,7 @@ func TestQueryIsAskedOnce(t *testing.T) {
 				tt.change(w, &ask)
 				a, err := q.Run(t.Context(), ask)
 				var said strings.Builder
-				if code := cli.Report(&said, err); a != nil || code != tt.code || !strings.Contains(said.String(), tt.words) {
+				if code := cli.Report(&said, explain.Error(err)); a != nil || code != tt.code || !strings.Contains(said.String(), tt.words) {
 					t.Errorf("exit code %d, want %d; said %q, want %q in it", code, tt.code, said.String(), tt.words)
 				}
 				if tt.first == "" {
@@ -121,7 +121,7 @@ func TestNobodyCanAnswerYet(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			w, q := wardOf(t, l)
 			a, err := q.Run(t.Context(), lastHour(q))
-			queriertest.CheckError(t, err, cli.Unavailable, why, "statnet status")
+			checkError(t, err, cli.Unavailable, why, "statnet status")
 			if a != nil || len(w.Taken) != 0 {
 				t.Errorf("answer %v, %d questions on the ledger, want none", a, len(w.Taken))
 			}

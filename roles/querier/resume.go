@@ -11,7 +11,7 @@ import (
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
-	"statnet/internal/cli"
+	"statnet/roles/querier/failure"
 	"statnet/stat"
 )
 
@@ -24,9 +24,7 @@ const catchUpTimeout = 30 * time.Second
 func (q *Querier) Fetch(ctx context.Context, k StoredQuery, again Request) (*Result, error) {
 	k = q.lastAttempt(k)
 	q.sent = k.ID
-	a, err := q.withFollower(ctx, func(ctx context.Context) (*Result, error) { return q.resume(ctx, k, again) })
-	q.storeOutcome(Request{Cohort: k.Record.Cohort, Patients: k.Patients, From: k.From, To: k.To}, a, err)
-	return a, err
+	return q.withFollower(ctx, func(ctx context.Context) (*Result, error) { return q.resume(ctx, k, again) })
 }
 
 // request reconstructs the request from what was stored.
@@ -81,11 +79,10 @@ func (q *Querier) resume(ctx context.Context, k StoredQuery, again Request) (*Re
 	return a, err
 }
 
-// notRetriedError explains a first attempt that needs a retry, which [Querier.Fetch] does not send.
+// notRetriedError returns the error of a first attempt that needs a retry, which [Querier.Fetch] does not send.
 func notRetriedError(first *retryError) error {
-	const next = "ask again: disclosure control then suppresses what it must, or says what to ask instead"
-	e, _ := errors.AsType[*cli.Error](first)
-	return &cli.Error{Code: e.Code, What: e.What, Cause: e.Cause, Next: next, Err: &PlainError{Text: Explain(e).What, error: errNoResult}}
+	attempt, _ := errors.AsType[*failure.Error](first)
+	return failure.Wrap(failure.NotRetried{Attempt: attempt.Kind}, failure.ErrNoResult)
 }
 
 // State returns the state of a stored query, such as "read" or "not read", according to the local
@@ -121,20 +118,18 @@ func (q *Querier) waitForQuery(ctx context.Context, k StoredQuery) (*fsm.Query, 
 		query, _ = s.Query(k.ID)
 		return query != nil || expired(s, k)
 	})
-	what := "query " + shortID(k.ID)
 	switch {
 	case query != nil:
 		return query, nil
 	case err == nil:
-		return nil, unavailableError(what+" never reached the ledger", errors.New("no gateway was asked, and no patient's budget was spent"), "ask again: statnet query --help")
+		return nil, failure.New(failure.NeverRegistered{Query: k.ID})
 	case ctx.Err() != nil:
 		return nil, err
 	}
 	if up, _ := q.Verifiers.Reachable(ctx); up < q.Cluster.Q() {
-		return nil, q.explainUnreachable(ctx, what, err)
+		return nil, q.unreachableError(ctx, "query "+shortID(k.ID), err)
 	}
-	return nil, unavailableError(what+" is not on the ledger", fmt.Errorf("verifiers may still accept it until %s",
-		time.UnixMilli(int64(k.Record.NotAfter)).UTC().Format(time.RFC3339)), reportCommand(k.ID))
+	return nil, failure.New(failure.NotYetRegistered{Query: k.ID, Deadline: time.UnixMilli(int64(k.Record.NotAfter))})
 }
 
 // restoreQuery rebuilds from the stored files what [Querier.submit] had returned. It verifies that

@@ -9,8 +9,8 @@ import (
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
-	"statnet/internal/cli"
 	"statnet/internal/report"
+	"statnet/roles/querier/failure"
 	"statnet/stat"
 )
 
@@ -25,7 +25,7 @@ func (q *Querier) runSeries(ctx context.Context, ask Request) (*Result, error) {
 	}
 	hours, err := stat.Hours(window.From, window.To)
 	if err != nil {
-		return nil, UsageErrorf("%s: %v", Arg{"stat", "series"}, err)
+		return nil, failure.Wrap(failure.InvalidSeries{}, err)
 	}
 	return runHours(ask, window, hours, func(hour Request) (*Result, error) { return q.runWindow(ctx, hour) }, q.coverageOfHour)
 }
@@ -37,7 +37,7 @@ func (q *Querier) coverageOfHour(answered *record.Query, hour stat.Window, cause
 	rec.From, rec.To, rec.Without = uint64(hour.From), uint64(hour.To), nil
 	q.Ledger.View(func(s *fsm.State) { s.SetSubject(q.Signer.Path(), &rec) })
 	draft := q.draftOf(&rec)
-	if errors.Is(cause, errNoData) {
+	if errors.Is(cause, failure.ErrNoData) {
 		return q.newCoverage(draft.Segments(), nil)
 	}
 	missing := draft.Missing(nil)
@@ -57,7 +57,7 @@ func runHours(ask Request, window Window, hours []stat.Window, one func(Request)
 		switch a, err := one(hour); {
 		case err == nil:
 			results[i] = a
-		case errors.Is(err, errNoResult), cli.CodeOf(err) == cli.Unavailable:
+		case errors.Is(err, failure.ErrNoResult), failure.ClassOf(err) == failure.Unavailable:
 			errs[i] = err
 		default:
 			return nil, err
@@ -111,7 +111,7 @@ func joinValues(spec stat.Spec, hours []stat.Window, results []*Result, errs []e
 	for i, a := range results {
 		if a != nil {
 			values[i] = &a.Result
-		} else if errors.Is(errs[i], errNoData) {
+		} else if errors.Is(errs[i], failure.ErrNoData) {
 			values[i] = &nothing
 		}
 	}

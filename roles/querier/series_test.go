@@ -8,6 +8,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/internal/cli"
+	"statnet/roles/querier/failure"
 	"statnet/stat"
 	"statnet/test/queriertest"
 )
@@ -15,11 +16,12 @@ import (
 // TestSeriesSaysWhatIsMissing checks that an hour without a result, or with a result that lacks a
 // gateway, makes the series partial (exit code 3).
 func TestSeriesSaysWhatIsMissing(t *testing.T) {
-	notOpened := &cli.Error{Code: cli.Refused, What: "too few patients", Err: errNoResult}
-	silent := &cli.Error{Code: cli.Unavailable, What: "no quorum"}
-	forged := &cli.Error{Code: cli.VerificationFailed, What: "VERIFICATION FAILED"}
-	notAllowed := &cli.Error{Code: cli.Refused, What: "refused by policy"}
-	nobody := &cli.Error{Code: cli.Unavailable, What: "no answers", Err: errNoData}
+	ended := func(o record.Outcome) failure.Kind { return failure.NoResult{Query: &fsm.Query{Outcome: o}} }
+	notOpened := failure.Wrap(ended(record.OutcomeCohortTooSmall), failure.ErrNoResult)
+	silent := failure.New(failure.LedgerUnavailable{})
+	forged := failure.New(failure.CheckFailed{})
+	notAllowed := failure.New(failure.PolicyRefusal{})
+	nobody := failure.Wrap(ended(record.OutcomeNoAnswers), failure.ErrNoData)
 	w, q := newWard(t)
 	w.CatchUp(t, q.Ledger)
 	rec := w.L.QueryRecord()
@@ -77,7 +79,7 @@ func TestSeriesSaysWhatIsMissing(t *testing.T) {
 func TestSeriesOfNoWindow(t *testing.T) {
 	now := time.Unix(1_795_000_200, 0)
 	q := &Querier{Now: func() time.Time { return now }}
-	if a, err := q.runSeries(t.Context(), Request{From: now.Add(-time.Hour), To: now.Add(-2 * time.Hour)}); cli.CodeOf(err) != cli.Usage {
+	if a, err := q.runSeries(t.Context(), Request{From: now.Add(-time.Hour), To: now.Add(-2 * time.Hour)}); codeOf(err) != cli.Usage {
 		t.Errorf("series = %v, %v; want exit code 2", a, err)
 	}
 }

@@ -3,11 +3,10 @@ package querier
 import (
 	"context"
 	"slices"
-	"strings"
 
 	"statnet/chain/fsm"
 	"statnet/config"
-	"statnet/internal/cli"
+	"statnet/roles/querier/failure"
 )
 
 // serversChanged brings the ledger copy up to date and reports whether it names other servers, or
@@ -21,7 +20,7 @@ func (q *Querier) serversChanged(ctx context.Context) bool {
 	return !slices.EqualFunc(tried, q.Cluster.Servers, func(a, b config.Server) bool { return a.ID == b.ID && a.Address == b.Address })
 }
 
-// keyRetiredError returns exit code 7 if a server's replacement has retired the collective key and
+// keyRetiredError returns an error if a server's replacement has retired the collective key and
 // the next one is not active yet, and otherwise nil.
 func (q *Querier) keyRetiredError() error {
 	var retired bool
@@ -33,24 +32,16 @@ func (q *Querier) keyRetiredError() error {
 	if !retired {
 		return nil
 	}
-	return noKeyError("a server was replaced, which retired the key; the servers are generating the next one", awaited)
+	return failure.New(failure.NoKey{Retired: true, Awaited: awaited})
 }
 
-// firstKeyError returns exit code 7 if the ledger has begun and has no collective key yet, and
+// firstKeyError returns an error if the ledger has begun and has no collective key yet, and
 // otherwise nil.
 func (q *Querier) firstKeyError() (err error) {
 	q.Ledger.View(func(s *fsm.State) {
 		if _, active := s.CurrentKey(); !active && s.Size() > 0 && s.RetiredThrough() == 0 {
-			err = noKeyError("the servers are still generating the collective key", s.AwaitedServers())
+			err = failure.New(failure.NoKey{Awaited: s.AwaitedServers()})
 		}
 	})
 	return err
-}
-
-func noKeyError(cause string, awaited []string) error {
-	if len(awaited) > 0 {
-		cause += " and wait for " + strings.Join(awaited, ", ")
-	}
-	return &cli.Error{Code: cli.Unavailable, What: "register the query: no collective key is active", Cause: cause,
-		Next: "run the query again in a minute; statnet status shows which servers to start"}
 }

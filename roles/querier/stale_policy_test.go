@@ -32,7 +32,7 @@ func TestAStalePolicyRefusesNoQuery(t *testing.T) {
 		q.Verifiers = lateFollower{w, func() { w.CatchUp(t, q.Ledger) }}
 		ask := lastHour(q)
 		ask.Cohort, ask.Patients = "", []string{"p-0002"}
-		if _, err := q.planQuery(t.Context(), ask, q.anyServer()); cli.CodeOf(err) != want {
+		if _, err := q.planQuery(t.Context(), ask, q.anyServer()); codeOf(err) != want {
 			t.Errorf("granted %t: got error %v, want exit code %d", granted, err, want)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 
 	"statnet/chain/record"
 	"statnet/internal/cli"
+	"statnet/roles/querier/failure"
 	"statnet/stat"
 	"statnet/test/fsmtest"
 	"statnet/test/must"
@@ -122,8 +123,8 @@ func TestNamingAFormerPatient(t *testing.T) {
 		for _, statistic := range []stat.Statistic{stat.Mean, stat.Course} {
 			t.Run(tt.name+"/"+string(statistic), func(t *testing.T) {
 				_, err := q.newDraft(about(statistic, tt.hour, tt.patient), q.anyServer())
-				queriertest.CheckError(t, err, tt.code, tt.words)
-				must.Equal(t, errors.Is(err, errNoData), tt.empty)
+				checkError(t, err, tt.code, tt.words)
+				must.Equal(t, errors.Is(err, failure.ErrNoData), tt.empty)
 			})
 		}
 	}
@@ -148,7 +149,7 @@ func TestAQueryWithTooManyStaysIsRefused(t *testing.T) {
 	for add(1000); checkSize(rec) == nil; {
 		add(1)
 	}
-	queriertest.CheckError(t, checkSize(rec), cli.Refused, fmt.Sprintf("give it %d stays to list", len(rec.Stays)), "next:  ask about a shorter window")
+	checkError(t, checkSize(rec), cli.Refused, fmt.Sprintf("give it %d stays to list", len(rec.Stays)), "next:  ask about a shorter window")
 	rec.Stays = rec.Stays[1:]
 	_, err := record.Seal("origin", fsmtest.Signer("querier/dr-a"), rec)
 	must.OK(t, err)
@@ -175,6 +176,6 @@ func TestARightThatExpiresDuringThePlan(t *testing.T) {
 	w, q := wardOf(t, stays.Ledger)
 	q.Verifiers, w.OnQuery = &latePlanner{w, func() { stays.Cut(60_000) }}, tooFew(w)
 	_, err := q.Run(t.Context(), lastHour(q))
-	queriertest.CheckError(t, err, cli.Refused, "cohort_too_small", "the policy gives no right to that stay on gw-1")
+	checkError(t, err, cli.Refused, "cohort_too_small", "the policy gives no right to that stay on gw-1")
 	must.Equal(t, len(w.Taken), 1)
 }

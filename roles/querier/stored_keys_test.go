@@ -4,14 +4,11 @@ import (
 	"reflect"
 	"testing"
 
-	"statnet/stat"
 	"statnet/test/testkit"
 )
 
 func TestStoredKeysStay(t *testing.T) {
 	testkit.StoredKeys(t, "testdata/stored-keys.txt", "json", map[string]reflect.Type{
-		"answer.json":           reflect.TypeFor[StoredOutcome](),
-		"answer.json.courses[]": reflect.TypeFor[stat.PatientCourse](), // also the keys of a packed course
-		"asked.json":            reflect.TypeFor[storedRequest](),
+		"asked.json": reflect.TypeFor[storedRequest](),
 	})
 }

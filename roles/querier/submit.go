@@ -5,15 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"strings"
 	"time"
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
-	"statnet/internal/cli"
 	"statnet/internal/node"
 	"statnet/internal/node/clock"
 	"statnet/internal/node/quorum"
+	"statnet/roles/querier/failure"
 	"statnet/stat"
 )
 
@@ -49,11 +48,11 @@ func (q *Querier) register(ctx context.Context, ask Request) (*registeredQuery, 
 		q.Verifiers.RotatePlanner() // the planning verifier may be behind, or may have named false leaves
 		r, err = q.submit(ctx, ask)
 	}
-	if _, explained := errors.AsType[*cli.Error](err); explained {
+	if _, classified := errors.AsType[*failure.Error](err); classified {
 		return nil, err
 	}
 	if refusal, ok := quorum.Refusal(err); ok {
-		return nil, q.explainRefusal("register the query", refusal)
+		return nil, q.refusalError(registering, refusal)
 	}
 	if err != nil {
 		return nil, err
@@ -115,11 +114,11 @@ func (q *Querier) submit(ctx context.Context, ask Request) (*registeredQuery, er
 	defer cancel()
 	// Servers fetch the public key from the verifiers, and their key-switch proofs refer to it.
 	if err := q.Verifiers.PutBlob(ctx, p.record.QuerierKey[:], p.key.public()); err != nil {
-		return nil, q.explainUnreachable(context.WithoutCancel(ctx), "register the query", err)
+		return nil, q.unreachableError(context.WithoutCancel(ctx), registering, err)
 	}
 	_, err = q.Verifiers.Submit(ctx, leaf)
 	if _, refusal := quorum.Refusal(err); err != nil && !refusal {
-		return nil, q.explainUnreachable(context.WithoutCancel(ctx), "register the query", err)
+		return nil, q.unreachableError(context.WithoutCancel(ctx), registering, err)
 	}
 	return r, err
 }
@@ -128,9 +127,9 @@ func (q *Querier) submit(ctx context.Context, ask Request) (*registeredQuery, er
 // reachable than threshold decryption needs, because the query would spend the patients' budget
 // without a result. A course is not decrypted by servers, so one is enough for it.
 func (q *Querier) chooseCoordinator(ctx context.Context, s stat.Statistic) (string, error) {
-	need, task := q.Cluster.Decryption.Threshold, "for threshold decryption"
+	need := q.Cluster.Decryption.Threshold
 	if s == stat.Course {
-		need, task = 1, "to relay the query"
+		need = 1
 	}
 	errs := node.Probe(ctx, len(q.Cluster.Servers), need, func(ctx context.Context, i int) error {
 		return q.ServerUp(ctx, q.Cluster.Servers[i].ID)
@@ -145,8 +144,7 @@ func (q *Querier) chooseCoordinator(ctx context.Context, s stat.Statistic) (stri
 		up = append(up, s.ID)
 	}
 	if len(up) < need {
-		return "", unavailableError("choose a coordinator: too few servers", fmt.Errorf("%d of %d servers reachable, want %d %s; unreachable: %s; the query was not sent",
-			len(up), len(errs), need, task, strings.Join(down, ", ")), "statnet status")
+		return "", failure.New(failure.TooFewServers{Trend: s == stat.Course, Servers: len(errs), Needed: need, Offline: down})
 	}
 	return record.RoleServer + "/" + up[0], nil
 }
@@ -157,8 +155,7 @@ func (q *Querier) waitForCosignatures(ctx context.Context, r *registeredQuery) e
 	if err == nil || ctx.Err() != nil {
 		return err
 	}
-	return unavailableError("register the query", fmt.Errorf(
-		"the query is in the ledger, but fewer than %d of %d verifiers co-signed it: %w", q.Cluster.Q(), q.Cluster.N(), err), reportCommand(r.id))
+	return failure.Wrap(failure.NotCosigned{Query: r.id, Verifiers: q.Cluster.N(), Quorum: q.Cluster.Q()}, err)
 }
 
 // waitForEnd blocks until the query is closed, at most for limit, and reports its progress.
@@ -178,6 +175,5 @@ func (q *Querier) waitForEnd(ctx context.Context, r *registeredQuery, limit time
 	if err == nil || ctx.Err() != nil {
 		return err
 	}
-	return unavailableError("wait for the result", fmt.Errorf(
-		"the query was not closed within %v: %w", limit.Round(time.Second), err), reportCommand(r.id))
+	return failure.Wrap(failure.NotClosed{Query: r.id, Waited: limit}, err)
 }

@@ -56,9 +56,9 @@ func TestCoordinatorHasTimeToAnswer(t *testing.T) {
 				q := &Querier{Cluster: cluster, ServerUp: tt.servers.Up, Log: slog.New(slog.DiscardHandler)}
 				got, err := q.chooseCoordinator(t.Context(), stat.Mean)
 				if err != nil {
-					got = err.Error()
+					got = textOf(err)
 				}
-				if !strings.Contains(got, tt.want) || err != nil && cli.CodeOf(err) != cli.Unavailable {
+				if !strings.Contains(got, tt.want) || err != nil && codeOf(err) != cli.Unavailable {
 					t.Errorf("coordinator = %q, want %q", got, tt.want)
 				}
 			})

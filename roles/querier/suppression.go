@@ -9,7 +9,6 @@ import (
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
-	"statnet/internal/cli"
 	"statnet/internal/report"
 )
 
@@ -39,7 +38,7 @@ func (q *Querier) describeSuppression(rec *record.Query, a plannedEpochs, indivi
 	l := &report.LeftOut{Percent: 100 * a.Left / a.Recorded, Patients: len(who)}
 	what := "hours with too few patients" // of a profile
 	if len(who) > 0 {
-		what = "data of " + cli.Count(len(who), "patient")
+		what = "data of " + report.CountPatients(len(who))
 	}
 	if !hull.Empty() && hull != rec.Window() {
 		what += ", " + report.FormatWindow(unixTime(hull.From), unixTime(hull.To))
@@ -47,11 +46,11 @@ func (q *Querier) describeSuppression(rec *record.Query, a plannedEpochs, indivi
 	why := "Too few other patients were recorded at that time to protect them."
 	if earlier != nil && !individual {
 		l.Nearest, l.Own = fmt.Sprintf("%x", earlier.ID), earlier.Querier == q.Signer.Path()
-		why = fmt.Sprintf("Compared with %s, this result could otherwise identify a few patients.", q.describeResultOf(earlier))
+		why = fmt.Sprintf("Compared with %s, this result could otherwise identify a few patients.", q.earlierResult(earlier))
 	}
 	l.Text = "Suppressed: " + what + ". " + why
-	if advice, command := q.liftAdvice(rec); advice != "" && !individual {
-		l.Text, l.Lift = l.Text+" "+report.Capitalise(advice)+".", command
+	if lift := q.liftOf(rec); lift != nil && !individual {
+		l.Text, l.Lift = l.Text+" "+report.Capitalise(lift.Advice())+".", lift.Command()
 	}
 	return l
 }
@@ -74,17 +73,6 @@ func joinSuppression(hours []*Result) *report.LeftOut {
 	out.Percent = 100 * all.Left / all.Recorded
 	return &out
 }
-
-// describeResultOf names the result of an earlier query by its querier and time.
-func (q *Querier) describeResultOf(earlier *fsm.Query) string {
-	whose := "your result"
-	if earlier.Querier != q.Signer.Path() {
-		whose = trimRole(earlier.Querier) + "'s result"
-	}
-	return whose + " of " + formatDayTime(time.UnixMilli(int64(earlier.T0)))
-}
-
-func formatDayTime(t time.Time) string { return t.Local().Format("Mon 2 Jan, 15:04") }
 
 // suppressedGateways returns the gateways that were not asked because all their patients are
 // suppressed: they were excluded from the first attempt, which may be nil, or an earlier result

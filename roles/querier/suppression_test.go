@@ -10,7 +10,6 @@ import (
 	"statnet/internal/cli"
 	"statnet/stat"
 	"statnet/test/fsmtest"
-	"statnet/test/queriertest"
 )
 
 // answeredBefore returns a ward with an earlier result of dr-a about the hour up to 11:10.
@@ -77,10 +76,10 @@ func TestWhatIsLeftOut(t *testing.T) {
 // arrives as part of the text.
 func TestTooFewOthers(t *testing.T) {
 	w, q := newWard(t)
-	err := q.explainPlanError(t.Context(), w.L.QueryRecord(), &fsm.Refusal{Code: fsm.PolicyRule, Text: "refused by policy P3: all but 2 of these patients may be asked about by name: ask about those"})
-	queriertest.CheckError(t, err, cli.Refused, "cause: P3: all but 2 of these")
+	err := q.planError(t.Context(), w.L.QueryRecord(), &fsm.Refusal{Code: fsm.PolicyRule, Text: "refused by policy P3: all but 2 of these patients may be asked about by name: ask about those"})
+	checkError(t, err, cli.Refused, "cause: P3: all but 2 of these")
 	onPage(t, err, "All but 2 of these patients may be asked about by name: ask about those")
-	err = q.explainPlanError(t.Context(), w.L.QueryRecord(), &fsm.Refusal{Code: fsm.PolicyRule, Text: "refused by policy P3: "})
-	queriertest.CheckError(t, err, cli.Refused, "cause: P3") // by a verifier that gives no reason
-	onPage(t, q.explainPlanError(t.Context(), w.L.QueryRecord(), &fsm.Refusal{Code: fsm.PolicyRule, Rule: "P3", Text: "über"}), "Über")
+	err = q.planError(t.Context(), w.L.QueryRecord(), &fsm.Refusal{Code: fsm.PolicyRule, Text: "refused by policy P3: "})
+	checkError(t, err, cli.Refused, "cause: P3") // by a verifier that gives no reason
+	onPage(t, q.planError(t.Context(), w.L.QueryRecord(), &fsm.Refusal{Code: fsm.PolicyRule, Rule: "P3", Text: "über"}), "Über")
 }

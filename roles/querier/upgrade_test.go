@@ -2,7 +2,6 @@ package querier
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -12,10 +11,12 @@ import (
 	"statnet/chain"
 	"statnet/chain/fsm"
 	"statnet/chain/receipt"
+	"statnet/commands/query/explain"
 	"statnet/internal/cli"
+	"statnet/internal/node"
+	"statnet/roles/querier/failure"
 	"statnet/test/fsmtest"
 	"statnet/test/must"
-	"statnet/test/queriertest"
 )
 
 func olderAre(ids ...string) func(context.Context) []string {
@@ -29,11 +30,11 @@ func TestNoQueryUnderOlderProtocol(t *testing.T) {
 		w, q := wardOf(t, fsmtest.Keyed(t, fsmtest.Options{Protocol: fsm.Version - 1}))
 		q.OlderBuilds = olderAre("v4", "gw-2")
 		_, err := q.Run(t.Context(), lastHour(q))
-		queriertest.CheckError(t, err, cli.Unavailable, chain.Updating, describeTooOld([]string{"v4", "gw-2"}), "names the machines to update")
+		checkError(t, err, cli.Unavailable, chain.Updating, node.DescribeTooOld([]string{"v4", "gw-2"}), "names the machines to update")
 		q.Ledger = w.Follower(t) // of another process
 		f, err := q.DryRun(t.Context(), lastHour(q), false)
 		must.OK(t, err)
-		if !strings.Contains(strings.Join(f.Warnings, "\n"), describeTooOld([]string{"v4", "gw-2"})) {
+		if !strings.Contains(strings.Join(f.Warnings, "\n"), node.DescribeTooOld([]string{"v4", "gw-2"})) {
 			t.Errorf("the dry run warns %q, want v4 and gw-2 named", f.Warnings)
 		}
 		if len(w.Taken) != 0 {
@@ -47,19 +48,21 @@ func TestNoQueryUnderOlderProtocol(t *testing.T) {
 func TestOlderBuildsExplainWhatIsMissing(t *testing.T) {
 	_, q := wardOf(t, fsmtest.Keyed(t, fsmtest.Options{}))
 	q.OlderBuilds = olderAre("v1", "gw-1")
-	both, gateway := describeTooOld([]string{"v1", "gw-1"}), describeTooOld([]string{"gw-1"})
+	both, gateway := node.DescribeTooOld([]string{"v1", "gw-1"}), node.DescribeTooOld([]string{"gw-1"})
 	for _, tt := range []struct {
-		err         *cli.Error
-		cause, page string
+		err         error
+		cause, page string // their ends
 	}{
-		{&cli.Error{Code: cli.Unavailable, Cause: "too few servers"}, "too few servers; " + both, ""},
-		{&cli.Error{Code: cli.Unavailable, Cause: chain.Updating + ": v1 runs an older build"}, chain.Updating + ": v1 runs an older build; " + gateway, ""},
-		{&cli.Error{Code: cli.Refused, Cause: "2 patients", Err: &PlainError{Text: "Too few", error: errNoResult}}, "2 patients; " + both, "Too few. Not updated yet: v1, gw-1"},
-		{&cli.Error{Code: cli.Refused, Cause: "P1", Err: &PlainError{Text: "Not allowed", error: errors.New("P1")}}, "P1", "Not allowed"},
+		{failure.New(failure.TooFewServers{}), "the query was not sent; " + both, "Too few servers are online. Not updated yet: v1, gw-1"},
+		{failure.New(failure.Updating{Notice: chain.Updating + ": v1 runs an older build"}), "v1 runs an older build; " + gateway, "Not updated yet: gw-1"},
+		{failure.Wrap(failure.Overlap{}, failure.ErrNoResult), "no budget was spent; " + both, "a few patients. Not updated yet: v1, gw-1"},
+		{failure.New(failure.PolicyRefusal{Refusal: failure.Refusal{Rule: "P1", Reason: "no rule"}}), "P1: no rule", "does not let you ask this"},
 	} {
-		q.nameOlderBuilds(t.Context(), nil, fmt.Errorf("wrapped: %w", tt.err))
-		if page := Explain(tt.err).What; tt.err.Cause != tt.cause || page != tt.page {
-			t.Errorf("cause %q, page %q; want %q and %q", tt.err.Cause, page, tt.cause, tt.page)
+		err := fmt.Errorf("wrapped: %w", tt.err)
+		q.nameOlderBuilds(t.Context(), nil, err)
+		checkError(t, err, codeOf(tt.err), tt.cause+"\n")
+		if page := explain.Page(err).What; !strings.HasSuffix(page, tt.page) {
+			t.Errorf("a page says %q, want it to end with %q", page, tt.page)
 		}
 	}
 	for _, want := range []bool{true, false} {

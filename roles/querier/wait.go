@@ -25,12 +25,23 @@ func (r Request) afterWaiting(waited time.Duration) Request {
 func (q *Querier) waitForFirstKey(ctx context.Context, ask Request) (Request, error) {
 	began := time.Now()
 	err := q.waitUntil(ctx, contactTimeout, acceptsQueries)
-	if rest := ask.Timeout*3/4 - time.Since(began); err != nil && ctx.Err() == nil && rest > 0 && q.firstKeyError() != nil {
+	rest := ask.Timeout*3/4 - time.Since(began)
+	if err != nil && rest > 0 && q.isGeneratingFirstKey(ctx) {
 		q.Log.Info("waiting for the servers to generate the collective key", "at_most", rest.Round(time.Second))
 		err = q.waitUntil(ctx, rest, acceptsQueries)
 		ask = ask.afterWaiting(time.Since(began))
 	}
-	return ask, q.explainLedgerWait(ctx, err)
+	return ask, q.ledgerWaitError(ctx, err)
+}
+
+// isGeneratingFirstKey reports whether the cluster runs and has no collective key yet. A querier that has
+// never reached a verifier has no key in its ledger copy either, however old the cluster is.
+func (q *Querier) isGeneratingFirstKey(ctx context.Context) bool {
+	if ctx.Err() != nil || q.firstKeyError() == nil {
+		return false
+	}
+	up, _ := q.Verifiers.Reachable(ctx)
+	return up > 0
 }
 
 // waitForBacklog blocks while gateways prove heartbeats that a query needs, and returns the request with

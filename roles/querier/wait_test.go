@@ -10,7 +10,6 @@ import (
 	"statnet/internal/cli"
 	"statnet/test/fsmtest"
 	"statnet/test/must"
-	"statnet/test/queriertest"
 )
 
 // TestAFirstQueryWaitsForTheKey checks that a query is sent as soon as the first key exists, with what
@@ -23,7 +22,7 @@ func TestAFirstQueryWaitsForTheKey(t *testing.T) {
 		ask.Timeout = 100 * time.Second
 		time.AfterFunc(55*time.Second, func() { w.Change(func(l *fsmtest.Ledger) { l.Keygen() }) })
 		_, err := q.Run(t.Context(), ask)
-		queriertest.CheckError(t, err, cli.Refused, "only 2 patients accepted")
+		checkError(t, err, cli.Refused, "only 2 patients accepted")
 		must.Equal(t, len(w.Taken), 1)
 		must.Equal(t, w.Taken[0].TimeoutMS, 45_000)
 	})
@@ -36,10 +35,22 @@ func TestTheWaitForTheKeyEndsWithinTheTimeout(t *testing.T) {
 			ask, began := lastHour(q), time.Now()
 			ask.Timeout = timeout
 			_, err := q.Run(t.Context(), ask)
-			queriertest.CheckError(t, err, cli.Unavailable, "still generating the collective key")
+			checkError(t, err, cli.Unavailable, "still generating the collective key")
 			must.Equal(t, time.Since(began), want)
 		})
 	}
+}
+
+// TestAFirstQueryToAClusterThatIsDown checks that an empty ledger copy is not taken for a cluster without a key.
+func TestAFirstQueryToAClusterThatIsDown(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, q := wardOf(t, fsmtest.New(t, fsmtest.Options{}))
+		w.Offline = 4
+		began := time.Now()
+		_, err := q.Run(t.Context(), lastHour(q))
+		checkError(t, err, cli.Unavailable, "0 of 4 verifiers reachable")
+		must.Equal(t, time.Since(began), contactTimeout)
+	})
 }
 
 // TestAQueryWaitsForABacklog checks how long a query waits while gw-1 proves its past, and that it keeps
@@ -76,7 +87,7 @@ func TestAQueryWaitsForABacklog(t *testing.T) {
 				}).Stop()
 				ask, began := lastHour(q), time.Now()
 				_, err := q.Run(ctx, ask)
-				must.Equal(t, cli.CodeOf(err), cli.Interrupted)
+				must.Equal(t, codeOf(err), cli.Interrupted)
 				must.Equal(t, time.Since(began).Truncate(time.Second), tt.want)
 				must.Equal(t, time.Duration(w.Taken[0].TimeoutMS)*time.Millisecond, ask.Timeout-tt.want)
 			})

@@ -1,11 +1,14 @@
 package querier
 
 import (
+	"fmt"
 	"log/slog"
 	"testing"
 	"time"
 
+	"statnet/commands/query/explain"
 	"statnet/crypto/he"
+	"statnet/internal/cli"
 	"statnet/test/fsmtest"
 	"statnet/test/must"
 	"statnet/test/queriertest"
@@ -26,10 +29,28 @@ func newWard(t *testing.T) (*ward, *Querier) {
 
 func wardOf(t *testing.T, l *fsmtest.Ledger) (*ward, *Querier) {
 	t.Helper()
+	w := &ward{queriertest.New(l)}
+	return w, querierOf(t, w.Cluster)
+}
+
+// querierOf returns the querier dr-a of a cluster.
+func querierOf(t *testing.T, w *queriertest.Cluster) *Querier {
+	t.Helper()
 	hctx, err := he.New(he.Std4096())
 	must.OK(t, err)
-	w := &ward{queriertest.New(l)}
 	f := w.Follower(t)
-	return w, &Querier{ID: "dr-a", Dir: t.TempDir(), Cluster: l.Cluster, Origin: l.State.Origin(), Policy: f.Policy(1),
+	return &Querier{ID: "dr-a", Dir: t.TempDir(), Cluster: w.L.Cluster, Origin: w.L.State.Origin(), Policy: f.Policy(1),
 		Signer: fsmtest.Signer("querier/dr-a"), Ledger: f, Verifiers: w, ServerUp: w.ServerUp, HE: hctx, Now: w.Now, Log: slog.New(slog.DiscardHandler)}
 }
+
+// checkError checks the exit code of an error, and the three lines that a command prints for it.
+func checkError(t *testing.T, err error, code cli.Code, words ...string) {
+	t.Helper()
+	queriertest.CheckError(t, explain.Error(err), code, words...)
+}
+
+// codeOf returns the exit code of a command that ends with err.
+func codeOf(err error) cli.Code { return cli.CodeOf(explain.Error(err)) }
+
+// textOf returns the terminal's text of an error on one line.
+func textOf(err error) string { return fmt.Sprint(explain.Error(err)) }

@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"statnet/chain/record"
+	"statnet/commands/query/outcome"
 	"statnet/internal/disk"
 	"statnet/internal/report"
-	"statnet/roles/querier"
 	"statnet/stat"
 	"statnet/test/fsmtest"
 )
@@ -122,7 +122,7 @@ func Keep(dir string, asked, to time.Time, patients []stat.PatientCourse) (strin
 		return "", err
 	}
 	id := fmt.Sprintf("%x", e.QueryID())
-	answer := querier.StoredOutcome{From: from, To: to, Courses: Pack(to.Sub(from), patients...), Page: &report.Page{Title: "Heart rhythm, 24 hours",
+	answer := outcome.Stored{From: from, To: to, Courses: Pack(to.Sub(from), patients...), Page: &report.Page{Title: "Heart rhythm, 24 hours",
 		Badge:    report.Badge{Icon: report.IconOK, Title: "Checked by 3 of 4 verifiers", Text: "Fixed before you asked."},
 		Warnings: []report.Message{{Title: "Synthetic patients: 10 of 10.", Text: "Their heartbeats are simulated."}},
 		Origin: []report.Line{{Name: "Queried", Text: "by dr-a, for treatment"},

@@ -15,6 +15,7 @@ import (
 	"go.uber.org/goleak"
 	"golang.org/x/sync/errgroup"
 
+	"statnet/commands/query/explain"
 	"statnet/config"
 	"statnet/internal/node"
 	"statnet/internal/provision"
@@ -196,7 +197,8 @@ func (n *Net) As(ctx context.Context, id string, do func(*querier.Querier) (*que
 		return nil, err
 	}
 	defer q.Ledger.Close()
-	return do(q)
+	result, err := do(q)
+	return result, explain.Error(err)
 }
 
 // Kill stops nodes and waits until they have gone. Their addresses refuse connections until Run.

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"statnet/roles/querier"
+	"statnet/commands/query/outcome"
 	"statnet/stat"
 	"statnet/test/must"
 	"statnet/test/testkit"
@@ -16,7 +16,7 @@ import (
 
 // checkCorrectedCourse checks a course that a release stored with pauses and without events: page,
 // spreadsheet and FHIR bundle gain the events and one finding, and lose nothing else.
-func checkCorrectedCourse(t *testing.T, got querier.StoredOutcome, file []byte) {
+func checkCorrectedCourse(t *testing.T, got outcome.Stored, file []byte) {
 	t.Helper()
 	var stored struct {
 		Courses []stat.PatientCourse

@@ -22,6 +22,7 @@ import (
 	"statnet/chain/note"
 	"statnet/chain/record"
 	"statnet/chain/samples"
+	"statnet/commands/query/outcome"
 	"statnet/config"
 	"statnet/crypto/he"
 	"statnet/crypto/pki"
@@ -100,7 +101,7 @@ func readAgain(t *testing.T, dir string, v *consensus.Node, want answer) (patien
 	kept, err := q.Find(want.ID)
 	must.OK(t, err)
 	if shown, err := os.ReadFile(filepath.Join(q.Dir, "queries", want.ID, "answer.json")); err == nil {
-		got, err := q.LoadOutcome(kept)
+		got, err := outcome.Load(q, kept)
 		must.OK(t, err)
 		shown = withCorrectedCodes(t, shown)
 		stored := decoded(t, shown)

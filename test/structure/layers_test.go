@@ -95,19 +95,24 @@ var layers = []struct {
 	{"roles/gateway/intake", []string{"config", "ecg/...", "store", "roles/gateway/intake/bluetooth"}},
 	{"roles/gateway/control", nil},
 	{"roles/gateway", append([]string{"roles/gateway/control", "roles/gateway/intake/..."}, below...)},
+	// The querier returns facts. Its commands choose the words and the exit code, so it has no internal/cli.
+	{"roles/querier/failure", []string{"stat", "config", "chain/fsm", "chain/record", "internal/report"}},
+	{"roles/querier", []string{"roles/querier/failure", "stat", "crypto/...", "chain/...", "wire", "config", "internal/disk", "internal/node/...", "internal/report"}},
 	{"roles/...", below}, // a role never imports another role
 
 	// In the laboratory, the virtual radio plays heart signals without knowing the receiver, and the
 	// list of attacks does not import the doubles that perform them.
 	{"lab/radio/...", []string{"lab/radio/...", "ecg/...", "internal/cli"}},
 	{"lab/cheat", []string{"internal/cli"}},
+	{"lab/bench", append([]string{"commands/query/outcome", "lab/...", "roles/..."}, below...)}, // it times a query as the command runs it
 	{"lab/...", append([]string{"lab/...", "roles/..."}, below...)},
 
 	// commands/root.go lists them all, the laboratory's too.
 	{"commands", []string{"commands/...", "lab/...", "roles/...", "internal/cli"}},
 	// A cluster's members are recorded in its ledger, which `status` reads. The dashboard's ward pages
 	// show the output of `status`.
-	{"commands/dashboard", append([]string{"commands/status", "commands/query", "roles/..."}, below...)},
+	{"commands/dashboard", append([]string{"commands/status", "commands/query/...", "roles/..."}, below...)},
+	{"commands/query/...", append([]string{"commands/query/...", "roles/..."}, below...)},
 	{"commands/doctor", append([]string{"commands/status", "roles/..."}, below...)},
 	// An enrolled node's files are installed by the same code as in install.
 	{"commands/issuer", append([]string{"commands/setup", "roles/..."}, below...)},

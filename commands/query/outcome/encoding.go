@@ -1,4 +1,4 @@
-package querier
+package outcome
 
 import (
 	"encoding/json"
@@ -6,15 +6,17 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"time"
 
 	"statnet/internal/cli"
 	"statnet/internal/report"
+	"statnet/roles/querier"
 	"statnet/stat"
 )
 
 // Encode writes the outcome as answer.json. Each course is a string, the base64 of [report.Course.Bytes].
 // Older builds stored an object in its place, so they refuse this file rather than show a ward without findings.
-func (s StoredOutcome) Encode(w io.Writer) error {
+func (s Stored) Encode(w io.Writer) error {
 	if s.Courses == nil {
 		return json.NewEncoder(w).Encode(s)
 	}
@@ -29,14 +31,14 @@ func (s StoredOutcome) Encode(w io.Writer) error {
 // outcomeDecoder reads answer.json one member and one course at a time, because older builds
 // stored hundreds of megabytes in it.
 type outcomeDecoder struct {
-	StoredOutcome
+	Stored
 	in          *json.Decoder
-	query       StoredQuery
-	brief       bool // see [Querier.LoadBrief]
+	query       querier.StoredQuery
+	brief       bool // see [LoadBrief]
 	addedEvents bool // an older build has stored a course without events
 }
 
-func decodeOutcome(r io.Reader, k StoredQuery, brief bool) (StoredOutcome, error) {
+func decodeOutcome(r io.Reader, k querier.StoredQuery, brief bool) (Stored, error) {
 	d := &outcomeDecoder{in: json.NewDecoder(r), query: k, brief: brief}
 	err := d.decodeEach('{', d.decodeMember)
 	if err == nil {
@@ -45,7 +47,7 @@ func decodeOutcome(r io.Reader, k StoredQuery, brief bool) (StoredOutcome, error
 	if err == nil {
 		err = d.correctOlder()
 	}
-	return d.StoredOutcome, err
+	return d.Stored, err
 }
 
 // decodeEach reads the brackets of an object or a list, and calls element until it has read what is between them.
@@ -91,27 +93,32 @@ func (d *outcomeDecoder) decodeCourse() error {
 	return nil
 }
 
+// window returns the window of the query's record, to which the requested one was shrunk.
+func (d *outcomeDecoder) window() (from, to time.Time) {
+	return time.Unix(int64(d.query.Record.From), 0).UTC(), time.Unix(int64(d.query.Record.To), 0).UTC()
+}
+
 func (d *outcomeDecoder) parseCourse(text json.RawMessage) (report.Course, error) {
-	asked := d.query.Record
+	from, to := d.window()
 	if text[0] != '{' {
 		var packed []byte
 		if err := json.Unmarshal(text, &packed); err != nil {
 			return report.Course{}, err
 		}
-		return report.ParseCourse(packed, windowLength(asked))
+		return report.ParseCourse(packed, to.Sub(from))
 	}
 	var c stat.PatientCourse
 	if err := json.Unmarshal(text, &c); err != nil {
 		return report.Course{}, err
 	}
 	if c.Events == nil && !report.IsMissing(c) {
-		c.FindEvents(nil, unixTime(asked.From), unixTime(asked.To))
+		c.FindEvents(nil, from, to)
 		d.addedEvents = true
 	}
 	if d.brief {
-		return report.SummariseCourse(c, windowLength(asked)), nil
+		return report.SummariseCourse(c, to.Sub(from)), nil
 	}
-	return report.PackCourse(c, windowLength(asked))
+	return report.PackCourse(c, to.Sub(from))
 }
 
 func (d *outcomeDecoder) checkComplete() error {
@@ -139,7 +146,8 @@ func (d *outcomeDecoder) correctOlder() (err error) {
 		return err
 	}
 	// Without events, the finding in page, spreadsheet and bundle missed dangerous rhythms.
-	d.Page.Finding, d.Sheet = report.FindingOfAll(d.Courses, windowLength(d.query.Record)), nil
+	from, to := d.window()
+	d.Page.Finding, d.Sheet = report.FindingOfAll(d.Courses, to.Sub(from)), nil
 	if d.FHIR != nil {
 		d.FHIR, err = report.AddEventsToBundle(d.FHIR, d.query.ID[:], d.Courses)
 	}

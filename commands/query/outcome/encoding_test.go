@@ -1,10 +1,11 @@
-package querier
+package outcome
 
 import (
 	"bytes"
 	"encoding/json"
 	"fmt"
 	"io"
+	"reflect"
 	"regexp"
 	"strings"
 	"testing"
@@ -12,6 +13,7 @@ import (
 
 	"statnet/chain/record"
 	"statnet/internal/report"
+	"statnet/roles/querier"
 	"statnet/stat"
 	"statnet/test/must"
 	"statnet/test/testkit"
@@ -19,16 +21,17 @@ import (
 
 // TestAStoredTrendExportsWhatTheQueryDid uses a partial result, whose bundle has both statuses.
 func TestAStoredTrendExportsWhatTheQueryDid(t *testing.T) {
-	m, q := newMorning(t, false)
-	m.silent = "gateway/gw-3"
-	a, err := q.Run(t.Context(), courseAsk(q))
+	m, q := newTrends(t)
+	m.Unresponsive = "gateway/gw-3"
+	a, err := Run(t.Context(), q, trendOf(q, time.Hour))
 	must.OK(t, err)
-	s, err := q.LoadOutcome(theQuery(t, q))
+	s, err := Load(q, theQuery(t, q))
 	must.OK(t, err)
 	undated := func(write func(io.Writer) error) string {
 		return regexp.MustCompile(`"(issued|timestamp)": .*`).ReplaceAllString(string(testkit.Written(t, write)), "")
 	}
 	in := q.ReportInput(a)
+	must.Equal(t, reflect.DeepEqual(s.Courses, report.CoursesOf(a.Result)), true)
 	must.Equal(t, undated(s.WriteCSV), undated(in.WriteCSV))
 	must.Equal(t, undated(s.WriteFHIR), undated(func(w io.Writer) error { return in.WriteFHIR(w, "") }))
 
@@ -39,12 +42,12 @@ func TestAStoredTrendExportsWhatTheQueryDid(t *testing.T) {
 }
 
 func TestADamagedOutcomeNamesItsCauseAndIsFetchedAgain(t *testing.T) {
-	m, q := newMorning(t, false)
-	a, err := q.Run(t.Context(), courseAsk(q))
+	m, q := newTrends(t)
+	a, err := Run(t.Context(), q, trendOf(q, time.Hour))
 	must.OK(t, err)
 	k, path := theQuery(t, q), q.OutcomeOf(a.Query.ID)
 	whole := string(testkit.Read(t, path))
-	s, err := q.LoadOutcome(k)
+	s, err := Load(q, k)
 	must.OK(t, err)
 	packed := s.Courses[1].Bytes()
 	packed[len(packed)-5]++
@@ -59,23 +62,23 @@ func TestADamagedOutcomeNamesItsCauseAndIsFetchedAgain(t *testing.T) {
 		string(testkit.Written(t, s.Encode)):                "trend 2: gzip: invalid checksum",
 	} {
 		testkit.Write(t, path, text)
-		_, err := q.LoadOutcome(k)
+		_, err := Load(q, k)
 		must.Equal(t, fmt.Sprint(err), path+" is damaged: "+want)
 	}
 	q.Ledger = m.Follower(t)
-	_, err = q.Fetch(t.Context(), k, Request{})
+	_, err = Fetch(t.Context(), q, k, querier.Request{})
 	must.OK(t, err)
-	_, err = q.LoadOutcome(k)
+	_, err = Load(q, k)
 	must.OK(t, err)
 }
 
 // FuzzDecodeOutcome requires that whatever loads can be stored and loaded again, and exported.
 func FuzzDecodeOutcome(f *testing.F) {
-	k := StoredQuery{Record: &record.Query{Statistic: string(stat.Course), From: 300, To: 3900}}
+	k := querier.StoredQuery{Record: &record.Query{Statistic: string(stat.Course), From: 300, To: 3900}}
 	c := stat.CourseOf("p-1", "gw-1", []stat.Epoch{{Number: 2, Totals: stat.Totals{N: 300, S1: 300_000, OBS: 300, Pauses: 1}}})
 	packed, err := report.PackCourse(c, time.Hour)
 	must.OK(f, err)
-	s := StoredOutcome{Page: &report.Page{}, Courses: report.Courses{packed}}
+	s := Stored{Page: &report.Page{}, Courses: report.Courses{packed}}
 	older, err := json.Marshal(s)
 	must.OK(f, err)
 	f.Add(older)

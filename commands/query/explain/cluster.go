@@ -1,0 +1,145 @@
+package explain
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"time"
+
+	"statnet/chain"
+	"statnet/chain/record"
+	"statnet/internal/cli"
+	"statnet/roles/querier/failure"
+)
+
+// aboutCluster words the failures of other nodes and of this computer. It returns the zero value for other kinds.
+func aboutCluster(kind failure.Kind, cause error) wording {
+	switch k := kind.(type) {
+	case failure.LedgerUnavailable:
+		return ledgerUnavailable(k)
+	case failure.Updating:
+		notice := cmp.Or(k.Notice, chain.Updating+": the verifiers run an older build")
+		return wording{
+			terminal: Text{k.Operation + ": the ledger is not available", notice, "statnet status names the machines to update; queries resume once every verifier is updated"},
+			page:     Text{"The cluster is being updated", notice, "repeat the query when the Ward page shows every verifier as updated"},
+		}
+	case failure.LedgerRefusal:
+		return wording{
+			terminal: Text{k.Operation + ": refused by the ledger", reasonOf(k.Refusal), "statnet status"},
+			page:     Text{"The verifiers did not accept the query", reasonOf(k.Refusal), checkWardPage},
+		}
+	case failure.NoKey:
+		return noKey(k)
+	case failure.TooFewServers:
+		return tooFewServers(k)
+	case failure.NoValidPlan:
+		return wording{
+			terminal: Text{"plan the query: no verifier returned a valid plan", fmt.Sprint(cause), "statnet status"},
+			page:     Text{What: "No verifier could plan the query", Next: checkWardPage},
+		}
+	case failure.NotCosigned:
+		why := fmt.Sprintf("the query is in the ledger, but fewer than %d of %d verifiers co-signed it: %v", k.Quorum, k.Verifiers, cause)
+		return wording{
+			terminal: Text{"register the query", why, reportCommand(k.Query)},
+			page:     Text{What: "Too few verifiers have confirmed the query so far", Next: fetchOnResults + " later"},
+		}
+	case failure.NotClosed:
+		return wording{
+			terminal: Text{"wait for the result", fmt.Sprintf("the query was not closed within %v: %v", k.Waited.Round(time.Second), cause), reportCommand(k.Query)},
+			page:     Text{What: "The query has not ended in time", Next: fetchOnResults + " later"},
+		}
+	case failure.NeverRegistered:
+		const effect = "no gateway was asked, and no patient's budget was spent"
+		return wording{
+			terminal: Text{"query " + shortID(k.Query) + " never reached the ledger", effect, "ask again: statnet query --help"},
+			page:     Text{"The query never reached the verifiers", effect, "repeat the query"},
+		}
+	case failure.NotYetRegistered:
+		return wording{
+			terminal: Text{"query " + shortID(k.Query) + " is not on the ledger", "verifiers may still accept it until " + k.Deadline.UTC().Format(time.RFC3339), reportCommand(k.Query)},
+			page:     Text{What: "The query has not reached the verifiers yet", Next: fetchOnResults + " in five minutes"},
+		}
+	case failure.NotFetched:
+		return notFetched(k, cause)
+	case failure.NotStored:
+		check := "check the free space and the permissions of " + k.Dir
+		return wording{
+			terminal: Text{"store the receipt of query " + shortID(k.Query), fmt.Sprint(cause), check + ", then: " + reportCommand(k.Query)},
+			page:     Text{"The result cannot be stored on this computer", fmt.Sprint(cause), check + ", then " + fetchOnResults},
+		}
+	case failure.Interrupted:
+		return interrupted(k)
+	}
+	return wording{}
+}
+
+func ledgerUnavailable(k failure.LedgerUnavailable) wording {
+	cause := fmt.Sprintf("%d of %d verifiers reachable, %d must sign", k.Reachable, k.Verifiers, k.Quorum)
+	switch {
+	case len(k.Unhealthy) > 0:
+		cause += "; " + strings.Join(k.Unhealthy, "; ")
+	case k.Reachable >= k.Quorum:
+		cause += "; wait a moment: the verifiers may be electing a leader"
+	}
+	return wording{
+		terminal: Text{k.Operation + ": the ledger is not available", cause, "statnet status shows which nodes to start"},
+		page:     Text{"The ledger is not available", cause, checkWardPage},
+	}
+}
+
+func noKey(k failure.NoKey) wording {
+	cause := "the servers are still generating the collective key"
+	if k.Retired {
+		cause = "a server was replaced, which retired the key; the servers are generating the next one"
+	}
+	if len(k.Awaited) > 0 {
+		cause += " and wait for " + strings.Join(k.Awaited, ", ")
+	}
+	return wording{
+		terminal: Text{"register the query: no collective key is active", cause, "run the query again in a minute; statnet status shows which servers to start"},
+		page:     Text{"The servers have no key yet", cause, checkWardPage},
+	}
+}
+
+func tooFewServers(k failure.TooFewServers) wording {
+	task := "for threshold decryption"
+	if k.Trend {
+		task = "to relay the query"
+	}
+	cause := fmt.Sprintf("%d of %d servers reachable, want %d %s; unreachable: %s; %s", k.Servers-len(k.Offline), k.Servers, k.Needed, task, strings.Join(k.Offline, ", "), notSent)
+	return wording{
+		terminal: Text{"choose a coordinator: too few servers", cause, "statnet status"},
+		page:     Text{"Too few servers are online", cause, checkWardPage},
+	}
+}
+
+func notFetched(k failure.NotFetched, cause error) wording {
+	w := wording{
+		terminal: Text{"fetch " + k.Data, fmt.Sprint(cause), reportCommand(k.Query)},
+		page:     Text{What: "The verifiers did not deliver the result", Next: fetchOnResults + " later"},
+	}
+	if k.Expired {
+		w.terminal.Cause += "; verifiers delete this after 90 days, or as their keep_blobs says, and the query dates from " + k.Asked.Format(time.DateOnly)
+		w.page = Text{What: "The verifiers no longer keep this result", Next: "repeat the query"}
+	}
+	if k.Receipt != "" {
+		w.terminal.Next = "the stored result: tar -xOf " + cli.QuotePath(k.Receipt) + " result.json"
+	}
+	return w
+}
+
+// interrupted says how to fetch the result of a query that was sent, because it continues without the
+// querier and spends the same budget.
+func interrupted(k failure.Interrupted) wording {
+	const signal = "a signal asked the program to stop"
+	if k.Query == (record.Hash{}) {
+		return wording{
+			terminal: Text{"interrupted before the query was sent", signal, "run the command again"},
+			page:     Text{What: "The dashboard stopped before the query was sent", Next: "repeat the query"},
+		}
+	}
+	return wording{
+		terminal: Text{"interrupted; query " + shortID(k.Query) + " continues", signal + "; the result can be fetched once the query has ended", reportCommand(k.Query)},
+		page:     Text{What: "The dashboard stopped, and the query continues", Next: fetchOnResults},
+	}
+}

@@ -1,0 +1,64 @@
+package failure
+
+import (
+	"statnet/chain/fsm"
+	"statnet/chain/record"
+	"statnet/internal/report"
+)
+
+// These kinds say that a query has, or would have, no result.
+
+// CheckFailed is a failed verification of an item. Neither field nor the underlying error may hold
+// any part of a result.
+type CheckFailed struct {
+	unverified
+	Check, Item string
+}
+
+// NoStays is a window in which none of the patients had a stay. Patients is empty for a cohort.
+type NoStays struct {
+	unavailable
+	Patients []string
+}
+
+// NothingReadable is a window of whose stays no gateway can give any part.
+type NothingReadable struct {
+	unavailable
+	Missing []report.MissingPart
+}
+
+// NoResult is a query that the verifiers have closed without a result.
+type NoResult struct {
+	Query             *fsm.Query           // with its answers loaded
+	Excluded          []record.Excluded    // nil if the ledger names no list of answers
+	Missing           []report.MissingPart // the parts for which the ledger or a gateway gives a reason
+	CatchingUp        []string             // warnings about the gateways that are proving their past
+	Verifiers, Quorum int
+}
+
+// Class depends on the query's outcome.
+func (k NoResult) Class() Class { return ClassOfOutcome(k.Query.Outcome) }
+
+// BeforeUpgrade is a query that ended without a result before ledger protocol version 5, so that no list
+// of its answers exists.
+type BeforeUpgrade struct{ Query *fsm.Query }
+
+// Class depends on the query's outcome.
+func (k BeforeUpgrade) Class() Class { return ClassOfOutcome(k.Query.Outcome) }
+
+// NotRetried is a stored first attempt that needs a retry, which fetching its result does not send.
+type NotRetried struct {
+	refused
+	Attempt Kind
+}
+
+// ClassOfOutcome returns the class of a query that ended without a result.
+func ClassOfOutcome(o record.Outcome) Class {
+	switch o {
+	case record.OutcomeCohortTooSmall, record.OutcomeTooClose, record.OutcomeCellTooSmall:
+		return Refused
+	case record.OutcomeSumInvalid, record.OutcomeShareInvalid:
+		return Unverified
+	}
+	return Unavailable
+}
