@@ -48,19 +48,31 @@ func (*Batch) seq(payload []byte) uint64 { return digestPrefix(payload) }
 func (*Batch) query([]byte) Hash         { return Hash{} }
 
 func (b *Batch) check() error {
-	if b.Body.Count > MaxBatch || len(b.Body.Refused) > MaxBatch || b.Body.Count == 0 && len(b.Body.Refused) == 0 && len(b.Body.Keys) == 0 {
-		return malformed("BATCH: %d SAMPLEs and %d refused, want 1 to %d", b.Body.Count, len(b.Body.Refused), MaxBatch)
+	body := &b.Body
+	switch {
+	case body.Count > MaxBatch:
+		return malformed("BATCH: %d SAMPLEs, limit %d", body.Count, MaxBatch)
+	case len(body.Refused) > MaxBatch:
+		return malformed("BATCH: %d refusals, limit %d", len(body.Refused), MaxBatch)
+	case body.Count == 0 && len(body.Refused) == 0 && len(body.Keys) == 0:
+		return malformed("BATCH: no SAMPLE, refusal or key share")
 	}
-	for i, k := range b.Body.Keys {
-		if i > 0 && k.Leaf <= b.Body.Keys[i-1].Leaf || k.Code != CodeValid && !k.Code.Rejects() {
-			return malformed("BATCH: key shares are not ascending, or have no valid code")
+	for i, k := range body.Keys {
+		switch {
+		case i > 0 && k.Leaf <= body.Keys[i-1].Leaf:
+			return malformed("BATCH: key shares are not ascending")
+		case k.Code != CodeValid && !k.Code.Rejects():
+			return malformed("BATCH: key share %d is neither valid nor rejected", i)
 		}
 	}
-	for i, r := range b.Body.Refused {
-		if role, _, err := SplitPath(r.Gateway); err != nil || role != RoleGateway || !r.Code.Rejects() {
-			return malformed("BATCH: refusal %d names no gateway, or has no rejecting code", i)
-		}
-		if i > 0 && !b.Body.Refused[i-1].before(r) {
+	for i, r := range body.Refused {
+		role, _, err := SplitPath(r.Gateway)
+		switch {
+		case err != nil || role != RoleGateway:
+			return malformed("BATCH: refusal %d names no gateway", i)
+		case !r.Code.Rejects():
+			return malformed("BATCH: refusal %d has no rejecting code", i)
+		case i > 0 && !body.Refused[i-1].before(r):
 			return malformed("BATCH: refusals are not ascending")
 		}
 	}
@@ -68,7 +80,10 @@ func (b *Batch) check() error {
 }
 
 func (r Refused) before(o Refused) bool {
-	return r.Gateway < o.Gateway || r.Gateway == o.Gateway && r.Epoch < o.Epoch
+	if r.Gateway != o.Gateway {
+		return r.Gateway < o.Gateway
+	}
+	return r.Epoch < o.Epoch
 }
 
 // EncodeList encodes signed SAMPLEs in the order in which they were accepted. [BatchBody.List] is

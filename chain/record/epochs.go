@@ -35,7 +35,11 @@ func (e Epochs) Spans() (out []Span) {
 		var edges [2]uint64
 		for i := range edges {
 			length, n := binary.Uvarint(rest)
-			if n <= 0 || length > maxEpoch-at || length == 0 && (i == 1 || out != nil) {
+			if n <= 0 || length > maxEpoch-at {
+				return nil
+			}
+			leadingGap := i == 0 && out == nil // only it may be empty
+			if length == 0 && !leadingGap {
 				return nil
 			}
 			at, rest = at+length, rest[n:]

@@ -183,34 +183,38 @@ type Moved struct {
 }
 
 func (r *Roster) check() error {
+	b := &r.Body
 	switch {
-	case r.Body.Kind > RosterServer:
-		return malformed("ROSTER: unknown kind %d", r.Body.Kind)
-	case (r.Body.Kind == RosterServer) != (r.Body.Replace != nil):
-		return malformed("ROSTER: kind %d, but kind %d and no other names a server's replacement", r.Body.Kind, RosterServer)
-	case (r.Body.Kind == RosterProtocol) != (r.Body.Rules != 0):
-		return malformed("ROSTER: kind %d with protocol version %d", r.Body.Kind, r.Body.Rules)
-	case r.Body.Kind != RosterProofs && (r.Body.Manifest != nil || r.Body.From != 0 || r.Body.System != ""):
-		return malformed("ROSTER: kind %d with proving keys", r.Body.Kind)
-	case r.Body.Kind == RosterProofs && (len(r.Body.Manifest) != len(Hash{}) || Hash(r.Body.Manifest) == Hash{} || r.Body.From%WindowGrain != 0 || r.Body.From > maxSeconds):
-		return malformed("ROSTER: manifest of %d bytes, from %d s", len(r.Body.Manifest), r.Body.From)
-	case r.Body.System != "" && r.Body.System != ProofRhythm:
-		return malformed("ROSTER: proof system %.32q", r.Body.System)
-	case (r.Body.Size != 0) != (len(r.Body.Root) == len(Hash{})) || r.Body.Size == 0 && r.Body.Root != nil || r.Body.Size != 0 && r.Body.Kind != RosterProtocol:
-		return malformed("ROSTER: kind %d with size %d, root of %d bytes", r.Body.Kind, r.Body.Size, len(r.Body.Root))
-	case r.Body.Seq == 0:
-		return malformed("ROSTER: seq 0")
-	case len(r.Body.Reason) > MaxReason:
-		return malformed("ROSTER: reason of %d bytes, limit %d", len(r.Body.Reason), MaxReason)
-	case r.Body.Effective != nil && *r.Body.Effective > 1<<62:
-		return malformed("ROSTER: effective size %d", *r.Body.Effective)
+	case b.Kind > RosterServer:
+		return malformed("ROSTER: unknown kind %d", b.Kind)
+	case (b.Kind == RosterServer) != (b.Replace != nil):
+		return malformed("ROSTER: kind %d, but kind %d and no other names a server's replacement", b.Kind, RosterServer)
+	case (b.Kind == RosterProtocol) != (b.Rules != 0):
+		return malformed("ROSTER: kind %d with protocol version %d", b.Kind, b.Rules)
 	}
-	if r.Body.Replace != nil {
-		if err := r.Body.Replace.check(); err != nil {
+	if err := b.checkProofKeys(); err != nil {
+		return err
+	}
+	switch {
+	case b.Size == 0 && b.Root != nil:
+		return malformed("ROSTER: a root without a size")
+	case b.Size != 0 && len(b.Root) != len(Hash{}):
+		return malformed("ROSTER: root of %d bytes, want 32", len(b.Root))
+	case b.Size != 0 && b.Kind != RosterProtocol:
+		return malformed("ROSTER: kind %d with a size, which only an upgrade has", b.Kind)
+	case b.Seq == 0:
+		return malformed("ROSTER: seq 0")
+	case len(b.Reason) > MaxReason:
+		return malformed("ROSTER: reason of %d bytes, limit %d", len(b.Reason), MaxReason)
+	case b.Effective != nil && *b.Effective > 1<<62:
+		return malformed("ROSTER: effective size %d", *b.Effective)
+	}
+	if b.Replace != nil {
+		if err := b.Replace.check(); err != nil {
 			return err
 		}
 	}
-	for _, m := range r.Body.Moved {
+	for _, m := range b.Moved {
 		if _, _, err := SplitPath(m.Path); err != nil {
 			return err
 		}
@@ -218,12 +222,35 @@ func (r *Roster) check() error {
 			return malformed("ROSTER: address of %d bytes, limit %d", len(m.Address), maxAddress)
 		}
 	}
-	for _, m := range r.Body.Added {
+	for _, m := range b.Added {
 		if _, _, err := SplitMemberPath(m.Path); err != nil {
 			return err
 		}
 	}
-	return checkPaths(nil, r.Body.Verifiers)
+	return checkPaths(nil, b.Verifiers)
+}
+
+// checkProofKeys checks the fields that only a ROSTER of kind 3 has.
+func (b *RosterBody) checkProofKeys() error {
+	if b.Kind != RosterProofs {
+		if b.Manifest != nil || b.From != 0 || b.System != "" {
+			return malformed("ROSTER: kind %d with proving keys", b.Kind)
+		}
+		return nil
+	}
+	switch {
+	case len(b.Manifest) != len(Hash{}):
+		return malformed("ROSTER: manifest of %d bytes, want 32", len(b.Manifest))
+	case Hash(b.Manifest) == Hash{}:
+		return malformed("ROSTER: manifest of zeros")
+	case b.From%WindowGrain != 0:
+		return malformed("ROSTER: proofs from %d s, which is no multiple of %d s", b.From, WindowGrain)
+	case b.From > maxSeconds:
+		return malformed("ROSTER: proofs from %d s, limit %d", b.From, uint64(maxSeconds))
+	case b.System != "" && b.System != ProofRhythm:
+		return malformed("ROSTER: proof system %.32q", b.System)
+	}
+	return nil
 }
 
 // RoleOfficer is the role in the path of a data protection officer, who approves records but is no node.

@@ -28,6 +28,7 @@ func (k *KeyGen) seq([]byte) uint64 {
 func (*KeyGen) query([]byte) Hash { return Hash{} }
 
 func (k *KeyGen) check() error {
+	hasProof := k.Proof != Hash{} || k.ProofSize != 0
 	switch {
 	case k.Epoch == 0 || k.Epoch >= 1<<32:
 		return malformed("KEYGEN: key generation %d", k.Epoch)
@@ -35,7 +36,7 @@ func (k *KeyGen) check() error {
 		return malformed("KEYGEN: unknown round %d", k.Round)
 	case (k.Round <= RoundNonce) != (k.Set == 0):
 		return malformed("KEYGEN: round %d with set %#x", k.Round, k.Set)
-	case k.Round != RoundKey && (k.Proof != Hash{} || k.ProofSize != 0):
+	case k.Round != RoundKey && hasProof:
 		return malformed("KEYGEN: proof in round %d", k.Round)
 	}
 	return nil

@@ -32,10 +32,8 @@ func (a *Aggregate) check() error {
 	case a.QueryID == Hash{}:
 		return malformed("AGGREGATE: no query id")
 	}
-	for i, s := range a.Active {
-		if s == 0 || i > 0 && s <= a.Active[i-1] {
-			return malformed("AGGREGATE: active servers not ascending from 1")
-		}
+	if !ascendFromOne(a.Active) {
+		return malformed("AGGREGATE: active servers not ascending from 1")
 	}
 	return checkRuns("AGGREGATE: answers", a.Answers)
 }
@@ -57,10 +55,14 @@ func (k *KeySwitch) seq([]byte) uint64 { return uint64(k.Attempt) }
 func (k *KeySwitch) query([]byte) Hash { return k.QueryID }
 
 func (k *KeySwitch) check() error {
-	if k.QueryID == (Hash{}) || k.ShareSize == 0 || k.ShareSize > 64<<20 || k.ProofSize > 64<<20 {
-		return malformed("KEYSWITCH: no query id, or share or proof size out of range")
-	}
-	if k.Attempt != AttemptTotal && k.Attempt != AttemptReissue {
+	switch {
+	case k.QueryID == Hash{}:
+		return malformed("KEYSWITCH: no query id")
+	case k.ShareSize == 0 || k.ShareSize > 64<<20:
+		return malformed("KEYSWITCH: share of %d bytes", k.ShareSize)
+	case k.ProofSize > 64<<20:
+		return malformed("KEYSWITCH: proof of %d bytes", k.ProofSize)
+	case k.Attempt != AttemptTotal && k.Attempt != AttemptReissue:
 		return malformed("KEYSWITCH: attempt %d is not a decryption", k.Attempt)
 	}
 	return nil

@@ -236,10 +236,12 @@ func (a *Answer) check() error {
 	switch {
 	case a.Outcome > DeclinedImporting:
 		return malformed("ANSWER: unknown outcome %d", a.Outcome)
-	case a.Declined() && (len(a.Parts) > 0 || a.ProofSystem != "" || len(a.Samples) > 0 || len(a.Cells) > 0 || a.Omitted > 0 || len(a.Anew) > 0 || len(a.Opened) > 0):
+	case a.Declined() && a.hasData():
 		return malformed("ANSWER: declined with data")
-	case !a.Declined() && (len(a.Parts) == 0 || len(a.Parts) > MaxParts):
-		return malformed("ANSWER: %d parts, want 1 to %d", len(a.Parts), MaxParts)
+	case !a.Declined() && len(a.Parts) == 0:
+		return malformed("ANSWER: no parts")
+	case len(a.Parts) > MaxParts:
+		return malformed("ANSWER: %d parts, limit %d", len(a.Parts), MaxParts)
 	case !a.Declined() && a.ProofSystem == "":
 		return malformed("ANSWER: no proof system named")
 	case a.Synthetic > uint64(a.Patients()):
@@ -252,6 +254,12 @@ func (a *Answer) check() error {
 		return malformed("ANSWER: row bucket %d", a.LogRows)
 	}
 	return cmp.Or(a.checkParts(), a.checkRecorded(), a.checkOmissions(), checkRuns("ANSWER: samples", a.Samples), checkServer("ANSWER: home server", a.HomeServer))
+}
+
+// hasData reports whether the answer sets a field that one which declines must leave empty.
+func (a *Answer) hasData() bool {
+	entries := len(a.Parts) + len(a.Samples) + len(a.Cells) + len(a.Anew) + len(a.Opened)
+	return entries > 0 || a.Omitted > 0 || a.ProofSystem != ""
 }
 
 // checkParts checks that no ciphertext and no patient is counted twice.
@@ -267,7 +275,8 @@ func (a *Answer) checkParts() error {
 		}
 		digests[p.Ciphertext] = true
 		for _, ps := range p.Patients {
-			if seen[ps] && (ps != last || len(a.Opened) == 0) { // only a proven answer may have several spans of a patient
+			nextSpan := ps == last && len(a.Opened) > 0 // only a proven answer may have several spans of a patient
+			if seen[ps] && !nextSpan {
 				return malformed("ANSWER: part %d repeats a patient", i)
 			}
 			seen[ps], last = true, ps

@@ -28,7 +28,11 @@ func (r *Reply) check(before []Reply) error {
 		return err
 	case role != RoleGateway || codeNames[r.Code] == "":
 		return malformed("list: %s with code %d", r.Gateway, r.Code)
-	case len(r.Answers) > maxAnswers || r.Code == CodeValid && (len(r.Answers) != 1 || len(r.Objections) > 0):
+	case len(r.Answers) > maxAnswers:
+		return malformed("list: %d answers of %s, limit %d", len(r.Answers), r.Gateway, maxAnswers)
+	case r.Code == CodeValid && len(r.Objections) > 0:
+		return malformed("list: objections to %s, which is valid", r.Gateway)
+	case r.Code == CodeValid && len(r.Answers) != 1:
 		return malformed("list: %d answers of %s, which is %s", len(r.Answers), r.Gateway, r.Code)
 	case len(r.Answers) == 2 && bytes.Equal(r.Answers[0], r.Answers[1]):
 		return malformed("list: the same answer of %s twice", r.Gateway)

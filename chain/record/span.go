@@ -27,8 +27,10 @@ func (s Span) onGrain() bool { return !s.Empty() && s.From%WindowGrain == 0 && s
 // precedes reports whether an interval of patient a that ends at end may come before one of patient b
 // that begins at begin, in a list that is sorted by patient and time.
 func precedes(a Pseudonym, end uint64, b Pseudonym, begin uint64) bool {
-	order := comparePseudonyms(a, b)
-	return order < 0 || order == 0 && end <= begin
+	if a != b {
+		return comparePseudonyms(a, b) < 0
+	}
+	return end <= begin
 }
 
 // Join returns the union of the spans as spans that ascend and do not touch.
@@ -110,8 +112,11 @@ func (q *Query) checkGaps() error {
 			continue
 		}
 		last := q.Without[i-1]
-		if c := comparePseudonyms(last.Patient, g.Patient); c > 0 || c == 0 && last.To >= g.From {
+		if !precedes(last.Patient, last.To, g.Patient, g.From) {
 			return malformed("QUERY: gaps are not ascending and disjoint")
+		}
+		if last.Patient == g.Patient && last.To == g.From {
+			return malformed("QUERY: adjacent gaps are not merged")
 		}
 	}
 	return nil

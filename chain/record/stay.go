@@ -57,19 +57,36 @@ func (q *Query) checkStays() error {
 		if !s.Span().onGrain() || s.From < q.From || s.To > q.To {
 			return malformed("QUERY: stay [%d, %d) is empty, outside the window or not on multiples of %d s", s.From, s.To, WindowGrain)
 		}
-		if _, _, err := SplitPath(RoleGateway + "/" + s.Gateway); s.Access > NotAdmitted || (err != nil) != (s.Access == NotAdmitted) || err != nil && s.Gateway != "" {
-			return malformed("QUERY: stay %d has access %d and gateway %.64q", i, s.Access, s.Gateway)
+		if err := s.checkAccess(i); err != nil {
+			return err
 		}
-		order := comparePseudonyms(last.Patient, s.Patient)
-		if order < 0 {
+		if last.Patient != s.Patient {
 			covered = 0
 		}
-		if order > 0 || order == 0 && s.From < last.From || s.Covered() && s.From < covered {
-			return malformed("QUERY: stays are not ascending and disjoint")
+		switch {
+		case !precedes(last.Patient, last.From, s.Patient, s.From):
+			return malformed("QUERY: stays are not ascending")
+		case s.Covered() && s.From < covered:
+			return malformed("QUERY: covered stays overlap")
 		}
-		if last = s; s.Covered() {
+		last = s
+		if s.Covered() {
 			covered = s.To
 		}
+	}
+	return nil
+}
+
+// checkAccess checks that the i-th stay of a query names a gateway unless its patient was not admitted.
+func (s Stay) checkAccess(i int) error {
+	_, _, err := SplitPath(RoleGateway + "/" + s.Gateway)
+	switch {
+	case s.Access > NotAdmitted:
+		return malformed("QUERY: stay %d has unknown access %d", i, s.Access)
+	case s.Access == NotAdmitted && s.Gateway != "":
+		return malformed("QUERY: stay %d names gateway %.64q for a patient who was not admitted", i, s.Gateway)
+	case s.Access != NotAdmitted && err != nil:
+		return malformed("QUERY: stay %d has the invalid gateway %.64q", i, s.Gateway)
 	}
 	return nil
 }

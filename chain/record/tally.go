@@ -66,7 +66,10 @@ func (t *Tally) check() error {
 // not overlap. Unlike the gaps of a query they may touch, because one stay may begin where another ends.
 func segmentsAscend(segments []Gap) bool {
 	for i, g := range segments {
-		if !g.Span().onGrain() || i > 0 && !precedes(segments[i-1].Patient, segments[i-1].To, g.Patient, g.From) {
+		if !g.Span().onGrain() {
+			return false
+		}
+		if i > 0 && !precedes(segments[i-1].Patient, segments[i-1].To, g.Patient, g.From) {
 			return false
 		}
 	}
@@ -80,15 +83,25 @@ func (b TallyBody) Same(o TallyBody) bool {
 	return errX == nil && errY == nil && bytes.Equal(x, y)
 }
 
+// ascendFromOne reports whether server indexes are positive and strictly ascending.
+func ascendFromOne(servers []byte) bool {
+	var last byte
+	for _, s := range servers {
+		if s <= last {
+			return false
+		}
+		last = s
+	}
+	return true
+}
+
 // checkServers checks that the indexes are strictly ascending from 1, and that there is at least one.
 func checkServers(what string, servers []byte) error {
 	if len(servers) == 0 {
 		return malformed("%s: no servers", what)
 	}
-	for i, s := range servers {
-		if s == 0 || i > 0 && s <= servers[i-1] {
-			return malformed("%s: servers not ascending from 1", what)
-		}
+	if !ascendFromOne(servers) {
+		return malformed("%s: servers not ascending from 1", what)
 	}
 	return nil
 }
@@ -107,7 +120,10 @@ func PatientBitmap(all, some []Pseudonym) []byte {
 // PatientsInBitmap is the inverse of [PatientBitmap]. ok is false if the bitmap has the wrong
 // length or a bit beyond the last patient. The result may share the memory of all.
 func PatientsInBitmap(all []Pseudonym, bits []byte) (some []Pseudonym, ok bool) {
-	if len(bits) != (len(all)+7)/8 || len(all)%8 != 0 && bits[len(bits)-1]>>(len(all)%8) != 0 {
+	if len(bits) != (len(all)+7)/8 {
+		return nil, false
+	}
+	if used := len(all) % 8; used != 0 && bits[len(bits)-1]>>used != 0 {
 		return nil, false
 	}
 	has := func(i int) bool { return bits[i/8]>>(i%8)&1 != 0 }
@@ -157,13 +173,16 @@ func (e *End) query([]byte) Hash       { return e.Body.QueryID }
 func (e *End) check() error {
 	b := &e.Body
 	sealed := b.Outcome.Opened() && b.Tally == 0 && b.List != Hash{} // a course: the answers go to the querier without a sum
-	named := b.Outcome.Opened() && !sealed || b.Outcome == OutcomeShareInvalid
+	decrypted := b.Outcome.Opened() && !sealed
+	needsShares := decrypted || b.Outcome == OutcomeShareInvalid
 	switch {
 	case b.QueryID == Hash{} || b.Outcome > OutcomeCellTooSmall:
 		return malformed("END: no query id, or unknown outcome %d", b.Outcome)
 	case b.Near != Hash{} && b.Outcome != OutcomeTooClose:
 		return malformed("END: outcome %s must not name an earlier query", b.Outcome)
-	case named != (len(b.Shares) > 0) || named && b.Tally == 0:
+	case needsShares && b.Tally == 0:
+		return malformed("END: outcome %s without a TALLY", b.Outcome)
+	case needsShares != (len(b.Shares) > 0):
 		return malformed("END: outcome %s with %d shares of the TALLY of leaf %d", b.Outcome, len(b.Shares), b.Tally)
 	case b.Tally != 0 && b.List != Hash{}:
 		return malformed("END: names both a list and a TALLY")

@@ -51,7 +51,8 @@ func checkRuns(what string, runs []Run) error {
 			return malformed("%s: run %d is out of order", what, i)
 		}
 		end = r.First + r.Count
-		if total += r.Count; total > maxElements {
+		total += r.Count
+		if total > maxElements {
 			return malformed("%s: more than %d leaves", what, maxElements)
 		}
 	}
@@ -110,7 +111,11 @@ func (c Code) String() string {
 
 // Rejects reports whether the code blames the item's sender.
 func (c Code) Rejects() bool {
-	return c == CodeInvalid || c == CodeMalformed || c == CodeSignature || c == CodePolicy
+	switch c {
+	case CodeInvalid, CodeMalformed, CodeSignature, CodePolicy:
+		return true
+	}
+	return false
 }
 
 // Verdict holds one verifier's codes for the items of one phase. Since protocol version 5 it is not
@@ -167,30 +172,39 @@ func (v *Verdict) check() error {
 		return malformed("VERDICT: unknown phase %d", v.Phase)
 	case (v.Phase == PhaseSetup) != (v.QueryID == Hash{}):
 		return malformed("VERDICT: phase %d and query id do not fit", v.Phase)
-	case v.Phase > PhaseAnswers && v.Batch != 0 || v.Batch > 1<<62:
+	case v.Batch > 1<<62:
+		return malformed("VERDICT: batch %d", v.Batch)
+	case v.Phase > PhaseAnswers && v.Batch != 0:
 		return malformed("VERDICT: batch in phase %d", v.Phase)
 	case len(v.Items) == 0 || len(v.Version) > 32:
 		return malformed("VERDICT: no items, or version over 32 bytes")
 	}
 	var total, end uint64
 	for i, r := range v.Items {
-		if r.Count == 0 || r.Count > maxElements || r.First > 1<<62 || i > 0 && r.First < end {
-			return malformed("VERDICT: run %d is out of order or range", i)
-		}
-		if i > 0 && r.First == end && r.Code == v.Items[i-1].Code {
+		switch {
+		case r.Count == 0 || r.Count > maxElements || r.First > 1<<62:
+			return malformed("VERDICT: run %d is out of range", i)
+		case r.First < end:
+			return malformed("VERDICT: run %d is out of order", i)
+		case i > 0 && r.First == end && r.Code == v.Items[i-1].Code:
 			return malformed("VERDICT: run %d continues the one before", i)
-		}
-		if r.Code < CodeValid || r.Code > CodePolicy {
+		case r.Code < CodeValid || r.Code > CodePolicy:
 			return malformed("VERDICT: unknown code %d", r.Code)
 		}
 		end = r.First + r.Count
-		if total += r.Count; total > maxElements {
+		total += r.Count
+		if total > maxElements {
 			return malformed("VERDICT: more than %d items", maxElements)
 		}
 	}
 	for i, n := range v.Notes {
-		if len(n.Text) > MaxText || n.Code < CodeValid || n.Code > CodePolicy || i > 0 && n.Leaf <= v.Notes[i-1].Leaf {
-			return malformed("VERDICT: note %d", i)
+		switch {
+		case len(n.Text) > MaxText:
+			return malformed("VERDICT: note %d has %d bytes, limit %d", i, len(n.Text), MaxText)
+		case n.Code < CodeValid || n.Code > CodePolicy:
+			return malformed("VERDICT: note %d has unknown code %d", i, n.Code)
+		case i > 0 && n.Leaf <= v.Notes[i-1].Leaf:
+			return malformed("VERDICT: notes are not ascending")
 		}
 	}
 	return nil
