@@ -19,11 +19,15 @@ func (s *State) AnswerLists(generation, leaf, after uint64) (lists []record.Hash
 	}
 	slices.SortFunc(all, func(a, b *Query) int { return cmp.Compare(a.Leaf, b.Leaf) })
 	for _, q := range all {
+		var list record.Hash
 		switch {
-		case len(q.Tallies) > 0 && q.Tallies[0].Leaf < leaf && q.Tallies[0].List != record.Hash{}:
-			lists = append(lists, q.Tallies[0].List)
-		case len(q.Tallies) == 0 && q.Ending != nil && q.CloseLeaf < leaf && q.Ending.List != record.Hash{}:
-			lists = append(lists, q.Ending.List)
+		case len(q.Tallies) > 0 && q.Tallies[0].Leaf < leaf:
+			list = q.Tallies[0].List
+		case len(q.Tallies) == 0 && q.Ending != nil && q.CloseLeaf < leaf:
+			list = q.Ending.List
+		}
+		if list != (record.Hash{}) {
+			lists = append(lists, list)
 		}
 	}
 	return lists

@@ -40,7 +40,8 @@ func (q *Query) LoadKnownAnswers(list []byte, known map[record.Hash]KnownAnswer)
 		return err
 	}
 	digest := record.Hash(sha256.Sum256(list))
-	if named := q.ListDigest(); (q.LatestTally() != nil || q.Ending != nil) && named != digest {
+	decided := q.LatestTally() != nil || q.Ending != nil
+	if decided && q.ListDigest() != digest {
 		return refuse(Malformed, "list %x is not the one that the ledger names", digest[:8])
 	}
 	all, err := record.DecodeReplies(list)
@@ -103,7 +104,8 @@ func (q *Query) readReply(r record.Reply, known map[record.Hash]KnownAnswer) (la
 		if r.Code == record.CodeValid {
 			last.Decision, last.Reason = Accepted, 0
 		}
-		if last.Decision == Accepted || last.Stands() && q.Has(Stays) {
+		statesOmissions := last.Stands() && q.Has(Stays)
+		if last.Decision == Accepted || statesOmissions {
 			if err := q.checkForm(gateway, a); err != nil {
 				return nil, err
 			}
@@ -125,7 +127,9 @@ func (q *Query) TallyBody(list record.Hash) record.TallyBody {
 
 // matches reports whether a TALLY agrees with the body derived from the answers.
 func (t *Tally) matches(b record.TallyBody) bool {
-	return slices.Equal(t.Patients, b.Patients) && slices.Equal(t.Cells, b.Cells) && t.Gateways == b.Gateways && slices.Equal(t.Without, b.Without)
+	samePatients := slices.Equal(t.Patients, b.Patients) && slices.Equal(t.Without, b.Without)
+	sameCounts := slices.Equal(t.Cells, b.Cells) && t.Gateways == b.Gateways
+	return samePatients && sameCounts
 }
 
 // ReadAnswer decodes a signed ANSWER and validates it against the query, as far as the record and

@@ -88,7 +88,9 @@ func (b Bound) recorded() bool {
 // patient to the minimum cohort.
 func (s *State) Bounds(q *Query, segments []Segment) (out []Bound) {
 	for _, x := range segments {
-		if b := s.boundOf(s.ChainOfSpan(q, x.Patient, x.Span), x.Span, q.Leaf); b.recorded() || q.Course() && b.Start.Epoch != b.End.Epoch {
+		b := s.boundOf(s.ChainOfSpan(q, x.Patient, x.Span), x.Span, q.Leaf)
+		countsInCourse := q.Course() && b.Start.Epoch != b.End.Epoch
+		if b.recorded() || countsInCourse {
 			out = append(out, b)
 		}
 	}

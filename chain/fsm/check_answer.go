@@ -9,7 +9,8 @@ import (
 // CheckAnswer checks that an ANSWER opens the right commitments, and states an omission wherever it
 // leaves committed time out. Verifiers call it, because [State.Step] has no access to commitments.
 func (s *State) CheckAnswer(q *Query, gateway string, a *record.Answer) error {
-	if !q.Proven() || a.Declined() && a.Outcome != record.DeclinedNoData {
+	claimsNothing := a.Declined() && a.Outcome != record.DeclinedNoData
+	if !q.Proven() || claimsNothing {
 		return nil
 	}
 	bounds := s.Bounds(q, q.AnsweredSegments(gateway, a))
@@ -35,13 +36,18 @@ func (s *State) UnstatedOmissions(q *Query, gateway string, a *record.Answer) []
 	return slices.DeleteFunc(q.SegmentsAt(gateway), func(x Segment) bool {
 		stated := slices.ContainsFunc(a.OmissionsOf(x.Patient), func(o record.Omission) bool { return !o.Span().Intersect(x.Span).Empty() })
 		unopened := !slices.Contains(answered, x) && len(s.Bounds(q, []Segment{x})) > 0
-		return stated || !unopened && !s.resetIn(q, x)
+		lacksTime := unopened || s.resetIn(q, x)
+		return stated || !lacksTime
 	})
 }
 
 // checkOmissions checks that each omission of an answer lies in a segment of its gateway.
 func (q *Query) checkOmissions(signer string, a *record.Answer, own []Segment) error {
-	if q.Has(Stays) && (a.Omitted > 0 || len(a.Anew) > 0) || !q.Has(Stays) && len(a.Omissions) > 0 {
+	otherFormat := len(a.Omissions) > 0
+	if q.Has(Stays) {
+		otherFormat = a.Omitted > 0 || len(a.Anew) > 0
+	}
+	if otherFormat {
 		return refuse(Unsupported, "ANSWER by %s: lists its omissions since protocol version %d, and counts them before", signer, Stays.Since())
 	}
 	for i, o := range a.Omissions {

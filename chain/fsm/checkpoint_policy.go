@@ -114,7 +114,8 @@ func NextRosters(origin string, lists []Roster, index uint64, leaf []byte) []Ros
 		if b.Size != 0 {
 			return nextRostersAtVersion5(origin, lists, index, p)
 		}
-		if b.Kind != record.RosterVerifiers || last.From == Pending || b.F == nil || b.Q == nil {
+		replacesVerifiers := b.Kind == record.RosterVerifiers && b.F != nil && b.Q != nil
+		if !replacesVerifiers || last.From == Pending {
 			return lists
 		}
 		if !last.Approved(origin, p) {

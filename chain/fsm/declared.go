@@ -18,7 +18,12 @@ const (
 
 // Declares reports whether the answers to q declare their recorded epochs. They do so only where a
 // verifier needs them: for disclosure control, and to count the patients in a profile's cells.
-func (q *Query) Declares() bool { return !q.Proven() && !q.Blind() && (q.Audited() || q.Profile()) }
+func (q *Query) Declares() bool {
+	if q.Proven() || q.Blind() {
+		return false
+	}
+	return q.Audited() || q.Profile()
+}
 
 // MaxDeclared returns the number of bytes that the declarations of one answer to q may have.
 func (q *Query) MaxDeclared() int {

@@ -149,10 +149,11 @@ func (s *State) validateKeygen(index uint64, signer string, p *record.KeyGen) (e
 
 func (s *State) validateKeygenStart(index uint64, signer string, p *record.KeyGen) (effect, error) {
 	next, ok := s.NextKeyGeneration()
+	skipsGeneration := p.Epoch > next && !s.replay
 	switch {
 	case !ok && !s.replay:
 		return nil, refuse(WrongPhase, "KEYGEN by %s: key generation %d is still running", signer, s.d.Latest)
-	case p.Epoch < next || p.Epoch > next && !s.replay:
+	case p.Epoch < next || skipsGeneration:
 		return nil, refuse(Stale, "KEYGEN by %s: key generation %d, the next one is %d", signer, p.Epoch, next)
 	case p.Round != record.RoundCommit:
 		return nil, refuse(WrongPhase, "KEYGEN by %s: round %d of key generation %d, which has not begun", signer, p.Round, p.Epoch)

@@ -21,7 +21,11 @@ func (s *State) BlindWindow(q *record.Query) (window record.Span, restricts bool
 	window = record.Span{From: record.Always}
 	for i, old := range released {
 		w := old.Record.Window()
-		if !old.Blind() || w.From < s.d.ProofsFrom || len(intersect(old.included, patients)) == 0 || slices.ContainsFunc(old.included, s.leftBeforeUpgrade) {
+		if !old.Blind() || len(intersect(old.included, patients)) == 0 {
+			continue
+		}
+		coverable := w.From >= s.d.ProofsFrom && !slices.ContainsFunc(old.included, s.leftBeforeUpgrade)
+		if !coverable {
 			continue
 		}
 		if !slices.ContainsFunc(released[i+1:], old.coveredBy) {

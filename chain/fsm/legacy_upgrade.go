@@ -38,7 +38,8 @@ func (r Roster) SharesOrigin(other Roster) bool { return r.Protocol == other.Pro
 // have no list of answers.
 func (s *State) PredatesTallies(leaf uint64) bool {
 	i := slices.IndexFunc(s.d.Rosters, func(r Roster) bool { return r.Protocol != 0 })
-	return s.isLegacy() || i >= 0 && leaf < s.d.Rosters[i].Leaf
+	beforeUpgrade := i >= 0 && leaf < s.d.Rosters[i].Leaf
+	return s.isLegacy() || beforeUpgrade
 }
 
 // IsCheckpointOrigin reports whether checkpoint is a valid origin line for the ledger with the given origin.
@@ -85,7 +86,10 @@ func (r Roster) Approved(origin string, p *record.Roster) bool {
 // nextRostersAtVersion5 is [NextRosters] for the ROSTER that upgrades to version 5.
 func nextRostersAtVersion5(origin string, lists []Roster, index uint64, p *record.Roster) []Roster {
 	last := lists[len(lists)-1]
-	if p.Body.Size != index || last.From == Pending || p.Body.Rules <= last.Protocol || !last.Approved(origin, p) {
+	if p.Body.Size != index || last.From == Pending {
+		return lists
+	}
+	if p.Body.Rules <= last.Protocol || !last.Approved(origin, p) {
 		return lists
 	}
 	return append(lists[:len(lists):len(lists)], version5Roster(last, index, &p.Body))

@@ -14,8 +14,11 @@ import (
 
 // ChangesOfficers reports whether a ROSTER adds or removes an officer.
 func ChangesOfficers(b *record.RosterBody) bool {
-	return b.Kind == record.RosterMembers && (slices.ContainsFunc(b.Removed, IsOfficer) ||
-		slices.ContainsFunc(b.Added, func(m record.Member) bool { return IsOfficer(m.Path) }))
+	if b.Kind != record.RosterMembers {
+		return false
+	}
+	return slices.ContainsFunc(b.Removed, IsOfficer) ||
+		slices.ContainsFunc(b.Added, func(m record.Member) bool { return IsOfficer(m.Path) })
 }
 
 // IsOfficer reports whether a path, such as "officer/dpo-1", is that of a data protection officer.
@@ -57,7 +60,9 @@ func (s *State) officerChangeQuorums(b *record.RosterBody) ([]Quorum, error) {
 // member a key that an officer has had. A revoked key therefore never returns.
 func (s *State) checkOfficerKeys(b *record.RosterBody) error {
 	for _, m := range b.Added {
-		if s.officerWith(record.KeyID(m.Key[:])) != "" || IsOfficer(m.Path) && s.keyWasUsed(m.Key) {
+		wasOfficersKey := s.officerWith(record.KeyID(m.Key[:])) != ""
+		reusedByOfficer := IsOfficer(m.Path) && s.keyWasUsed(m.Key)
+		if wasOfficersKey || reusedByOfficer {
 			return refuse(Malformed, "ROSTER: %s has a record key that was in use before", m.Path)
 		}
 	}
@@ -79,7 +84,8 @@ func (s *State) officerWith(keyID [8]byte) string {
 func (s *State) RevokedOfficerKey(keyID [8]byte) (path string, revoked bool) {
 	path = s.officerWith(keyID)
 	key, inForce := s.officerQuorum().Keys[path]
-	return path, path != "" && (!inForce || record.KeyID(key[:]) != keyID)
+	current := inForce && record.KeyID(key[:]) == keyID
+	return path, path != "" && !current
 }
 
 // CheckOfficerQuorum returns a [Refusal] if revocations have left fewer officers than must sign a

@@ -29,8 +29,9 @@ func (s *State) Policy() PolicyEntry { return s.d.Policy }
 func (s *State) validatePolicy(index uint64, p *record.Policy) (effect, error) {
 	b := &p.Body
 	last := s.d.Policy.Seq
+	skipsSeq := b.Seq != last+1 && !s.replay
 	switch {
-	case b.Seq <= last || b.Seq != last+1 && !s.replay:
+	case b.Seq <= last || skipsSeq:
 		return nil, refuse(Stale, "POLICY: seq %d, the next one is %d", b.Seq, last+1)
 	case s.pending != nil:
 		return nil, refuse(WrongPhase, "POLICY: the ROSTER of leaf %d is not in force yet", s.newestRoster().Leaf)

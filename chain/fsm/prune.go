@@ -68,7 +68,8 @@ func (s *State) checkHourlyEdges(q *record.Query) error {
 		return refuseByPolicy("P4", "window of %s to %s: sums older than 90 days are kept by the hour", formatUnix(q.From), formatUnix(q.To))
 	}
 	for _, g := range q.Without {
-		if s.Has(HourlyGaps) && (g.From%s.Grain(g.From) != 0 || g.To%s.Grain(g.To) != 0) {
+		onGrain := g.From%s.Grain(g.From) == 0 && g.To%s.Grain(g.To) == 0
+		if s.Has(HourlyGaps) && !onGrain {
 			return refuseByPolicy("P4", "gap from %s to %s: sums older than 90 days are kept by the hour", formatUnix(g.From), formatUnix(g.To))
 		}
 	}

@@ -48,8 +48,10 @@ func (s *State) Cluster() *config.Cluster { return s.settings.cluster }
 // IsMember reports whether a node is in the roster, or in a pending list of verifiers. TLS listeners
 // check it at every handshake and call.
 func (s *State) IsMember(path string) bool {
-	_, ok := s.settings.keys[path]
-	return ok || s.pending != nil && s.pending.isVerifier(path)
+	if _, ok := s.settings.keys[path]; ok {
+		return true
+	}
+	return s.pending != nil && s.pending.isVerifier(path)
 }
 
 // RecordKey returns the public key with which a node currently signs records.

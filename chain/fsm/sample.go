@@ -124,10 +124,11 @@ func (s *State) checkEpoch(signer string, p *record.Sample, now uint64) error {
 // time.
 func (s *State) checkCommitments(signer string, p *record.Sample, now uint64) error {
 	end := (p.Epoch + 1) * epochMS
+	hasFlags := len(p.Beatless) > 0 || p.Idle
 	switch {
 	case p.ProofSystem != s.ProofSystem():
 		return refuse(Unsupported, "SAMPLE by %s: proof system %.32q, this cluster has %q", signer, p.ProofSystem, s.ProofSystem())
-	case (len(p.Beatless) > 0 || p.Idle) && !s.Has(BeatlessEpochs):
+	case hasFlags && !s.Has(BeatlessEpochs):
 		return refuse(Unsupported, "SAMPLE by %s: the flags beatless and idle need protocol version %d", signer, BeatlessEpochs.Since())
 	case now > end+maxSampleAgeMS:
 		return refuse(Late, "SAMPLE by %s: epoch %d ended %d s ago, more than 7 days", signer, p.Epoch, (now-end)/1000)

@@ -64,7 +64,15 @@ func (g grant) names(q *record.Query, p record.Pseudonym) bool {
 	has := func(a record.Access) bool {
 		return slices.ContainsFunc(q.StaysOf(p), func(x record.Stay) bool { return x.Access == a })
 	}
-	return contains(g.named, p) || g.former[p] != nil && !has(record.Granted) && (has(record.GrantedFormer) || !has(record.NoRight))
+	switch {
+	case contains(g.named, p):
+		return true
+	case g.former[p] == nil:
+		return false
+	case has(record.Granted): // a stay that only the right to a present patient covers
+		return false
+	}
+	return has(record.GrantedFormer) || !has(record.NoRight)
 }
 
 // Purposes of a query.
@@ -171,7 +179,12 @@ func pseudonyms(cluster string, ids []string) []record.Pseudonym {
 // subKeySets returns the sets of n-t+1 of n servers in lexicographic order, as
 // masks. It returns nil if the threshold or the number of sets is out of bounds.
 func subKeySets(n, t int) []uint16 {
-	if n < 1 || n > config.MaxServers || t < 1 || t > n || config.SubKeys(n, t) > config.MaxSubKeys {
+	switch {
+	case n < 1 || n > config.MaxServers:
+		return nil
+	case t < 1 || t > n:
+		return nil
+	case config.SubKeys(n, t) > config.MaxSubKeys:
 		return nil
 	}
 	var sets []uint16
@@ -221,15 +234,18 @@ func searchPatients(sorted []record.Pseudonym, p record.Pseudonym) (i int, found
 func Covers(r config.Rule, spec stat.Spec) bool {
 	has := func(s stat.Statistic) bool { return slices.Contains(r.Statistics, string(s)) }
 	rhythm := has(stat.Burden) || has(stat.Arrhythmia)
+	rhythmAllowed := rhythm || !spec.Rhythm
 	switch spec.Statistic {
 	case stat.Burden:
 		return rhythm
 	case stat.Course:
-		return has(stat.Course) && (!spec.ECG || has(config.ECG))
+		ecgAllowed := !spec.ECG || has(config.ECG)
+		return has(stat.Course) && ecgAllowed
 	case stat.Profile:
-		return (has(stat.Profile) || has(stat.Series)) && (rhythm || !spec.Rhythm)
+		hourly := has(stat.Profile) || has(stat.Series)
+		return hourly && rhythmAllowed
 	case stat.Summary:
-		return has(stat.Summary) && (rhythm || !spec.Rhythm)
+		return has(stat.Summary) && rhythmAllowed
 	}
 	return has(spec.Statistic)
 }

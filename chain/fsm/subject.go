@@ -42,7 +42,8 @@ func (s *State) staysToState(querier string, q *record.Query, patients []record.
 	for _, p := range patients {
 		if q.Cohort != "" {
 			periods, list = s.appendPeriods(periods[:0], list, p, q.Window())
-			if len(rights.grants) == 0 && !s.moved[p] && len(periods) == 1 && periods[0] == q.Window() {
+			wholeWindow := len(periods) == 1 && periods[0] == q.Window()
+			if len(rights.grants) == 0 && !s.moved[p] && wholeWindow {
 				continue // withoutDefaults would remove her stay, and it affects no other
 			}
 		}
@@ -104,8 +105,11 @@ func (s *State) appendStays(out []record.Stay, p record.Pseudonym, periods []rec
 // QUERY need not state.
 func (cfg *settings) withoutDefaults(stays []record.Stay, window record.Span) (out []record.Stay) {
 	for i, x := range stays {
-		alone := (i == 0 || stays[i-1].Patient != x.Patient) && (i+1 == len(stays) || stays[i+1].Patient != x.Patient)
-		if !alone || x.Access != record.Granted || x.Span() != window || x.Gateway != gatewayID(cfg.placements[x.Patient].gateway) {
+		first := i == 0 || stays[i-1].Patient != x.Patient
+		last := i+1 == len(stays) || stays[i+1].Patient != x.Patient
+		wholeWindow := x.Access == record.Granted && x.Span() == window
+		onlyStay := first && last && wholeWindow
+		if !onlyStay || x.Gateway != gatewayID(cfg.placements[x.Patient].gateway) {
 			out = append(out, x)
 		}
 	}

@@ -145,10 +145,16 @@ func (q *Query) setShares(shares []record.EndShare) {
 
 func (s *State) checkEnd(q *Query, b *record.EndBody) error {
 	last := q.LatestTally()
-	if last == nil && b.Tally != 0 || last != nil && b.Tally != last.Leaf {
+	var newest uint64
+	if last != nil {
+		newest = last.Leaf
+	}
+	if b.Tally != newest {
 		return refuse(Stale, "END names the TALLY of leaf %d, which is not the query's newest", b.Tally)
 	}
-	if old := s.d.Queries[b.Near]; b.Near != (record.Hash{}) && !s.replay && (old == nil || !old.Released()) {
+	near := s.d.Queries[b.Near]
+	nearReleased := near != nil && near.Released()
+	if b.Near != (record.Hash{}) && !s.replay && !nearReleased {
 		return refuse(Malformed, "END: too close to a query that released no result")
 	}
 	if len(b.Shares) == 0 {
@@ -161,8 +167,9 @@ func (s *State) checkEnd(q *Query, b *record.EndBody) error {
 		return refuse(Malformed, "END: outcome %s, %d of %d gateways are in the sum", b.Outcome, last.Gateways, len(q.Asked))
 	}
 	proven := s.d.Keygens[q.KeyGeneration].Proven()
+	incomplete := b.Outcome.Opened() && len(b.Shares) != len(last.Servers)
 	for _, share := range b.Shares { // ascending, as are the TALLY's servers
-		if !slices.Contains(last.Servers, share.Server) || b.Outcome.Opened() && len(b.Shares) != len(last.Servers) {
+		if !slices.Contains(last.Servers, share.Server) || incomplete {
 			return refuse(Malformed, "END: shares are not those of servers %v", last.Servers)
 		}
 		if (share.Proof != record.Hash{}) != proven {
