@@ -109,10 +109,16 @@ func open(archive Content, limit int64) (*Receipt, error) {
 			name = memberBlobs
 		}
 		at := slices.Index(memberOrder, name)
-		if at < next || h.Typeflag != tar.TypeReg || h.Size < 0 || h.Size > sizeLimit(name) {
-			return nil, archiveErr("member %.80q: unknown, duplicated, out of order, not a file or over %d bytes", h.Name, sizeLimit(name))
+		switch {
+		case at < next:
+			return nil, archiveErr("member %.80q: unknown, duplicated or out of order", h.Name)
+		case h.Typeflag != tar.TypeReg:
+			return nil, archiveErr("member %.80q: not a file", h.Name)
+		case h.Size < 0 || h.Size > sizeLimit(name):
+			return nil, archiveErr("member %.80q: over %d bytes", h.Name, sizeLimit(name))
 		}
-		if next = at + 1; name == memberBlobs {
+		next = at + 1
+		if name == memberBlobs {
 			next = at // there may be more of them
 		}
 		start, _ := file.Seek(0, io.SeekCurrent) // it fails only for invalid arguments
@@ -205,8 +211,11 @@ func (r *Receipt) setBlob(digits string, c Content) error {
 	if digits != hex.EncodeToString(d[:]) {
 		return archiveErr("%s%.64s: holds the blob %x", memberBlobs, digits, d[:8])
 	}
-	if n := len(r.Blobs); n == maxBlobs || n > 0 && bytes.Compare(r.Blobs[n-1].Digest[:], d[:]) >= 0 {
-		return archiveErr("%s%s: out of order, duplicated, or more than %d", memberBlobs, digits, maxBlobs)
+	switch n := len(r.Blobs); {
+	case n == maxBlobs:
+		return archiveErr("%s%s: more than %d blobs", memberBlobs, digits, maxBlobs)
+	case n > 0 && bytes.Compare(r.Blobs[n-1].Digest[:], d[:]) >= 0:
+		return archiveErr("%s%s: out of order or duplicated", memberBlobs, digits)
 	}
 	r.Blobs = append(r.Blobs, Blob{Digest: d, file: c})
 	return nil

@@ -39,7 +39,8 @@ func (c *checker) replayRecords() error {
 	key, _ := c.state.Key(q.KeyGeneration) // a QUERY without its key was refused above
 	c.report.Query, c.report.Key = q, key
 	for _, e := range c.records {
-		if c.report.legacy && (e.Type == record.TypeSample || e.Type == record.TypeBatch) {
+		commits := e.Type == record.TypeSample || e.Type == record.TypeBatch
+		if c.report.legacy && commits {
 			c.report.logged = append(c.report.logged, e.Payload)
 		}
 	}
@@ -108,7 +109,8 @@ func (c *checker) checkComplete() error {
 func (c *checker) checkReleased() error {
 	q := c.report.Query
 	t := q.LatestTally()
-	if !q.Outcome.Opened() || t == nil && !q.Course() {
+	lacksSum := t == nil && !q.Course()
+	if !q.Outcome.Opened() || lacksSum {
 		return fail("END", fmt.Sprintf("outcome %s (leaf %d)", q.Outcome, q.CloseLeaf), "nothing was opened")
 	}
 	for _, g := range q.NotAsked() {
