@@ -138,7 +138,9 @@ func (b *inbox) includedIDs(lines []record.Reply) (ids []record.Hash, err error)
 		}
 		id := record.Hash(sha256.Sum256(line.Answers[0]))
 		r := b.findReply(line.Gateway, id)
-		if r == nil || r.code != record.CodeValid || len(b.replies[line.Gateway]) != 1 || noteCiphertexts(r.record, seen) {
+		valid := r != nil && r.code == record.CodeValid
+		only := len(b.replies[line.Gateway]) == 1
+		if !valid || !only || noteCiphertexts(r.record, seen) {
 			return nil, fmt.Errorf("the list includes an answer of %s that is missing, invalid or not unique on this verifier", line.Gateway)
 		}
 		ids = append(ids, id)

@@ -111,7 +111,9 @@ func (v *Verifier) proposeSuspects(ctx context.Context) error {
 func allCommitting(s *fsm.State, cond func(path string) bool) bool {
 	for _, g := range s.Cluster().Gateways {
 		path := record.RoleGateway + "/" + g.ID
-		if _, suspended := s.Suspended(path); !g.Removed && !suspended && len(g.Patients) > 0 && !cond(path) {
+		_, suspended := s.Suspended(path)
+		committing := !g.Removed && !suspended && len(g.Patients) > 0
+		if committing && !cond(path) {
 			return false
 		}
 	}

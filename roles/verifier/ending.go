@@ -86,7 +86,10 @@ func (b *inbox) approveReissue(ctx context.Context, by string, q *fsm.Query, t *
 // END names none, from its own clock.
 func (v *Verifier) approveEnd(ctx context.Context, by string, b *record.EndBody) error {
 	q, box, err := v.awaitQuery(ctx, b.QueryID, func(_ *fsm.State, q *fsm.Query) bool {
-		return b.Tally == 0 || q.LatestTally() != nil && q.LatestTally().Leaf >= b.Tally
+		if b.Tally == 0 {
+			return true
+		}
+		return q.LatestTally() != nil && q.LatestTally().Leaf >= b.Tally
 	})
 	if err != nil {
 		return err
@@ -116,7 +119,8 @@ func (v *Verifier) approveEnd(ctx context.Context, by string, b *record.EndBody)
 	if err != nil {
 		return err
 	}
-	if c.outcome.Opened() && !q.Course() || c.outcome != b.Outcome || c.near != b.Near {
+	needsTally := c.outcome.Opened() && !q.Course()
+	if needsTally || c.outcome != b.Outcome || c.near != b.Near {
 		return wire.NewError(wire.CodePhase, "the END does not match the locally computed outcome: %s", c.outcome)
 	}
 	return v.storeAggregate(c)

@@ -35,7 +35,9 @@ func (b *inbox) checkExclusions(ctx context.Context, proposer string, lines []re
 
 // needsDeadline reports whether a line says that no answer could be checked in time.
 func needsDeadline(line record.Reply) bool {
-	return line.Code == record.ExcludedMissing && len(line.Answers) == 0 || line.Code == record.CodeUnavailable && len(line.Answers) == 1
+	unanswered := line.Code == record.ExcludedMissing && len(line.Answers) == 0
+	unchecked := line.Code == record.CodeUnavailable && len(line.Answers) == 1
+	return unanswered || unchecked
 }
 
 // fetchExcluded fetches and validates the excluded answers that have not arrived here, and records
@@ -61,7 +63,8 @@ func (b *inbox) fetchExcluded(ctx context.Context, proposer string, lines []reco
 // here. It adds the ciphertexts of a valid answer to seen. b.mu is held.
 func (b *inbox) confirmsLine(line record.Reply, seen map[record.Hash]bool) bool {
 	own := b.replies[line.Gateway]
-	timedOut := needsDeadline(line) && b.passed(answersEnd) && (len(own) != 1 || !own[0].onTime)
+	answeredOnTime := len(own) == 1 && own[0].onTime
+	timedOut := needsDeadline(line) && b.passed(answersEnd) && !answeredOnTime
 	switch len(line.Answers) {
 	case 0:
 		return timedOut
@@ -85,7 +88,9 @@ func (b *inbox) confirmsLine(line record.Reply, seen map[record.Hash]bool) bool 
 		return true
 	case valid:
 		return line.Code == record.CodeMalformed && noteCiphertexts(r.record, seen)
+	case r == nil:
+		return false
 	}
 	// A verifier records CodeUnavailable only after the deadline, and has then objected itself.
-	return r != nil && (r.code == line.Code || r.code == record.CodeUnavailable)
+	return r.code == line.Code || r.code == record.CodeUnavailable
 }

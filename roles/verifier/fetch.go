@@ -81,7 +81,14 @@ func (b *inbox) missingIDs(ids []record.Hash) []record.Hash {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return slices.DeleteFunc(ids, func(id record.Hash) bool {
-		return b.v.Answers.Has(b.q.ID, id) || behind && (early || b.against[id][b.v.Signer.Path()] != nil)
+		switch {
+		case b.v.Answers.Has(b.q.ID, id):
+			return true
+		case !behind:
+			return false
+		}
+		objected := b.against[id][b.v.Signer.Path()] != nil
+		return early || objected
 	})
 }
 

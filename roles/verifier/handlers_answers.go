@@ -37,7 +37,10 @@ func (s service) GetHanded(ctx context.Context, queryID []byte, ids [][]byte, se
 	s.v.markReady(record.Hash(queryID), peer.Path())
 	for _, id := range ids {
 		item, err := s.v.Answers.Get(record.Hash(queryID), record.Hash(id))
-		if errors.Is(err, answers.ErrNotFound) || peer.Role == record.RoleGateway && signerOf(item.Leaf) != peer.Path() {
+		if errors.Is(err, answers.ErrNotFound) {
+			continue
+		}
+		if peer.Role == record.RoleGateway && signerOf(item.Leaf) != peer.Path() {
 			continue
 		}
 		if err == nil {

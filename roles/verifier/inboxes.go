@@ -89,7 +89,15 @@ func (v *Verifier) awaitQuery(ctx context.Context, id record.Hash, cond func(*fs
 	defer cancel()
 	_ = v.Ledger.Until(ctx, func(s *fsm.State) bool {
 		q := s.PeekQuery(id)
-		return q != nil && (q.Phase == fsm.Closed || q.Started && (cond == nil || cond(s, q)))
+		switch {
+		case q == nil:
+			return false
+		case q.Phase == fsm.Closed:
+			return true
+		case !q.Started:
+			return false
+		}
+		return cond == nil || cond(s, q)
 	})
 	return v.findOpenQuery(id)
 }
@@ -172,7 +180,8 @@ func (v *Verifier) deleteExpiredAnswers() error {
 		v.Ledger.View(func(s *fsm.State) {
 			q := s.PeekQuery(id)
 			closed = q == nil || q.Phase == fsm.Closed
-			old = q == nil || closed && s.LedgerTime() > int64(q.Record.NotAfter+q.Record.TimeoutMS)+v.KeepAnswers.Milliseconds()
+			expired := q == nil || s.LedgerTime() > int64(q.Record.NotAfter+q.Record.TimeoutMS)+v.KeepAnswers.Milliseconds()
+			old = closed && expired
 		})
 		if closed {
 			v.dropInbox(id) // a submission may have recreated the inbox as the query closed

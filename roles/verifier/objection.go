@@ -62,7 +62,8 @@ func (b *inbox) readObjection(leaf []byte) (o objection, err error) {
 			known = slices.Contains(s.Verifiers(), e.Signer)
 		}
 	})
-	if !ok || rec.QueryID != b.q.ID || !known || rec.Items[0].First >= uint64(len(b.q.Asked)) {
+	aboutAnswer := ok && rec.QueryID == b.q.ID && rec.Items[0].First < uint64(len(b.q.Asked))
+	if !aboutAnswer || !known {
 		return o, refusal(fsm.Malformed, "the record is not a verifier's objection to an answer to this query")
 	}
 	o.by, o.gateway = e.Signer, b.q.Asked[rec.Items[0].First]

@@ -99,7 +99,9 @@ func (p *pool) noteCheck(c *candidate, x *fsm.Sample, err error, now time.Time) 
 // it does not and its gateway submits it again, it is treated as new. p.mu is held.
 func (p *pool) recheckCandidate(s *fsm.State, c *candidate, now time.Time) bool {
 	key, _ := s.RecordKey(c.gateway)
-	if _, suspended := s.Suspended(c.gateway); s.Has(fsm.BatchRefusals) && (suspended || key != c.key) {
+	_, suspended := s.Suspended(c.gateway)
+	barred := suspended || key != c.key
+	if s.Has(fsm.BatchRefusals) && barred {
 		return false // no other verifier would admit it now
 	}
 	x, err := s.RecheckSample(c.gateway, c.record, uint64(now.UnixMilli()), c.tips(s))

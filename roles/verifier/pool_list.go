@@ -114,10 +114,12 @@ func fitting(judged []*candidate) (out []*candidate) {
 	})
 	draft, accepted, size := newBatchDraft(), 0, 0
 	for _, c := range judged {
-		switch grown := size + len(c.leaf) + leafOverhead; {
+		grown := size + len(c.leaf) + leafOverhead
+		hasRoom := accepted < record.MaxBatch && grown <= record.MaxList
+		switch {
 		case c.code.Rejects() && len(out)-accepted < maxRefusals && draft.extend(c):
 			out = append(out, c)
-		case c.code == record.CodeValid && accepted < record.MaxBatch && grown <= record.MaxList && draft.accept(c):
+		case c.code == record.CodeValid && hasRoom && draft.accept(c):
 			out, accepted, size = append(out, c), accepted+1, grown
 		}
 	}
@@ -151,7 +153,11 @@ func newBatchDraft() batchDraft {
 func (d batchDraft) accept(c *candidate) bool {
 	conflicts := func(x record.Commitment) bool {
 		old, ok := d.patients[x.Patient]
-		return ok && (old.gateway != c.gateway || old.reset && c.record.ResetsChain(x.Patient))
+		if !ok {
+			return false
+		}
+		secondReset := old.reset && c.record.ResetsChain(x.Patient)
+		return old.gateway != c.gateway || secondReset
 	}
 	if slices.ContainsFunc(c.record.Patients, conflicts) || !d.extend(c) {
 		return false
