@@ -86,7 +86,10 @@ func (g *generator) advance(ctx context.Context, latest *fsm.Key, next uint64, f
 	case latest.Status == fsm.KeyRunning:
 		return g.continueGeneration(ctx, latest)
 	}
-	if latest.Reserved+spareDecryptions >= he.MaxDecryptions || latest.Generation == g.lost || proofs && !latest.Proven() {
+	nearlyUsedUp := latest.Reserved+spareDecryptions >= he.MaxDecryptions
+	shareLost := latest.Generation == g.lost
+	lacksProofs := proofs && !latest.Proven()
+	if nearlyUsedUp || shareLost || lacksProofs {
 		return g.commitNonce(ctx, next)
 	}
 	return nil
@@ -236,7 +239,9 @@ func (g *generator) submitRound(ctx context.Context, p *record.KeyGen) error {
 	ctx, cancel := context.WithTimeout(ctx, submitTimeout)
 	defer cancel()
 	_, err = g.s.Verifiers.Submit(ctx, leaf)
-	if r, ok := quorum.Refusal(err); err == nil || ok && slices.Contains([]fsm.Code{fsm.Late, fsm.WrongPhase, fsm.Stale}, r.Code) {
+	r, ok := quorum.Refusal(err)
+	overtaken := ok && slices.Contains([]fsm.Code{fsm.Late, fsm.WrongPhase, fsm.Stale}, r.Code)
+	if err == nil || overtaken {
 		return nil
 	}
 	return fmt.Errorf("submit %s: %w", p.Type(), err)

@@ -74,7 +74,8 @@ func (s *Server) ReceiveSeed(from string, generation uint64, set uint16, seed []
 	})
 	a := he.Set(set)
 	dealer := a.Dealer()
-	if dealer < 1 || dealer > len(servers) || servers[dealer-1].ID != from || !a.Has(s.index) {
+	fromDealer := dealer >= 1 && dealer <= len(servers) && servers[dealer-1].ID == from
+	if !fromDealer || !a.Has(s.index) {
 		return fmt.Errorf("seed of set %v from server %q: not its dealer, or this server is not a member", a, from)
 	}
 	// This server may see the generation begin a moment after its dealer does.

@@ -42,8 +42,10 @@ func (s *Server) metrics() []metrics.Sample {
 	}
 	for _, id := range attached {
 		g, ok := s.Links.Gateway(id)
+		recording := ok && g.Fault == "" && !g.Import.Running
+		healthy := recording && !fsm.IsOlder(uint64(g.LedgerProtocol), protocol)
 		out = append(out, metrics.Sample{Name: "gateway_healthy", Help: "1 if the attached gateway can record and answer; otherwise statnet status shows the reason", Label: "gateway", Of: id,
-			Value: metrics.Bool(ok && g.Fault == "" && !g.Import.Running && !fsm.IsOlder(uint64(g.LedgerProtocol), protocol))})
+			Value: metrics.Bool(healthy)})
 	}
 	return out
 }
