@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"statnet/ecg/event"
-	"statnet/ecg/score"
+	"statnet/ecg/rhythm/evaluate"
 	"statnet/ecg/wfdb"
 	"statnet/test/ecgtest"
 	"statnet/test/must"
@@ -35,10 +35,10 @@ func eventsOf(t *testing.T, args ...string) (p printedEvents) {
 	return p
 }
 
-func (p printedEvents) spans(kinds ...event.Kind) (spans score.Spans) {
+func (p printedEvents) spans(kinds ...event.Kind) (spans evaluate.Spans) {
 	for _, e := range p.Events {
 		if slices.Contains(kinds, e.Kind) {
-			spans = append(spans, score.Span{From: e.StartS, To: e.EndS})
+			spans = append(spans, evaluate.Span{From: e.StartS, To: e.EndS})
 		}
 	}
 	return spans
@@ -61,8 +61,8 @@ func TestEventsOfKnownCases(t *testing.T) {
 
 func TestEventsOfTachycardiaThatEndsInAsystole(t *testing.T) {
 	p := eventsOf(t, ecgtest.Case(t, "asystole607"))
-	ventricular := p.spans(event.VentricularFibrillation, event.VentricularTachycardia).Cover(score.Span{From: 82, To: 214})
-	still := p.spans(event.Asystole, event.Pause).Cover(score.Span{From: 214, To: 301})
+	ventricular := p.spans(event.VentricularFibrillation, event.VentricularTachycardia).Cover(evaluate.Span{From: 82, To: 214})
+	still := p.spans(event.Asystole, event.Pause).Cover(evaluate.Span{From: 214, To: 301})
 	if ventricular < 125 || still < 84 || len(p.spans(event.Asystole)) != 1 {
 		t.Errorf("asystole607: %.0f of 132 s ventricular, then %.0f of 87 s without a beat: %+v", ventricular, still, p.Events)
 	}

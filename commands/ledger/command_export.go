@@ -2,12 +2,12 @@ package ledger
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"os"
-	"path/filepath"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -64,30 +64,22 @@ func (e Exported) rows(withBlobs bool) cli.Rows {
 	return rows
 }
 
-// exportFile writes the export to a temporary file and renames it, so that path is either complete
-// or absent.
+// exportFile writes the export so that path is either complete or unchanged.
 func exportFile(ctx context.Context, path string, s exportSource) (out Exported, err error) {
-	f, err := os.CreateTemp(filepath.Dir(path), ".export-*")
-	if err != nil {
-		return out, cli.Usagef("statnet ledger export --help", "FILE %s: cannot be written: %v", path, err)
-	}
-	defer func() {
-		if err != nil {
-			err = errors.Join(err, f.Close(), os.Remove(f.Name()))
-		}
-	}()
-	w := bufio.NewWriterSize(f, 1<<20)
-	if out, err = writeExport(w, s); err != nil {
-		return out, fmt.Errorf("export ledger: %w", err)
-	}
-	if err = errors.Join(ctx.Err(), w.Flush(), f.Sync(), f.Close()); err != nil { // Windows cannot rename an open file
-		return out, fmt.Errorf("export ledger: %w", err)
-	}
-	if err = os.Rename(f.Name(), path); err != nil {
+	created := false
+	err = disk.WriteStream(path, func(w io.Writer) (err error) {
+		created = true
+		out, err = writeExport(w, s)
+		return cmp.Or(err, ctx.Err())
+	})
+	switch {
+	case !created:
+		return out, cli.Usagef("statnet ledger export --help", "FILE %s: cannot be written: %v", path, errors.Unwrap(err))
+	case err != nil:
 		return out, fmt.Errorf("export ledger: %w", err)
 	}
 	out.File = path
-	return out, disk.SyncDir(filepath.Dir(path))
+	return out, nil
 }
 
 // exportProof writes the inclusion proof of a record, and the policy and record needed to check it.

@@ -63,13 +63,7 @@ func writeFile(path string, write content) error {
 		}
 		return errors.Join(write(f), f.Close())
 	}
-	if err := disk.WriteStream(path, write); err != nil {
-		return err
-	}
-	if err := os.Chmod(path, 0o644); err != nil {
-		return fmt.Errorf("make the file readable by others: %w", err)
-	}
-	return nil
+	return disk.WritePublic(path, write)
 }
 
 // reportExtensions lists the file extensions that --report accepts.

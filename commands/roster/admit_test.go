@@ -97,7 +97,7 @@ func TestPatientsWaitForTheirOfficer(t *testing.T) {
 	if err != nil || !l.State.IsMember("gateway/gw-9") || out.PolicyLeaf != nil || out.PolicyFile != "gw-9-patients.json" {
 		t.Fatalf("%+v, %v", out, err)
 	}
-	_, err = approve(t.Context(), ledgerIn(l, "operator/op-1"), "gw-9-patients.json", consent{fsmtest.Signer("officer/dpo-1"), true, io.Discard})
+	_, err = approveFile(t.Context(), ledgerIn(l, "operator/op-1"), "gw-9-patients.json", review{consent: consent{fsmtest.Signer("officer/dpo-1"), true, io.Discard}}, nil)
 	must.OK(t, err)
 	if g, _ := l.State.Cluster().Gateway("gw-9"); !slices.Equal(g.Patients, j.Patients) {
 		t.Errorf("gw-9 has %v", g.Patients)

@@ -349,11 +349,11 @@ func TestTwoOfficersSignAnAmendment(t *testing.T) {
 		t.Errorf("the submitted proposal: %v, want it removed", err)
 	}
 	second := consent{fsmtest.Signer("officer/dpo-2"), true, io.Discard}
-	if _, err := approve(t.Context(), op, "move-p-0001.json", second); cli.CodeOf(err) != cli.Refused {
+	if _, err := approveFile(t.Context(), op, "move-p-0001.json", review{consent: second}, nil); cli.CodeOf(err) != cli.Refused {
 		t.Errorf("a stale proposal: %v, want it refused", err)
 	}
 	run(move, "move-p-0001.json", one)
-	if out, err := approve(t.Context(), op, "move-p-0001.json", second); err != nil || out.Leaf == nil || len(out.Next) == 0 {
+	if out, err := approveFile(t.Context(), op, "move-p-0001.json", review{consent: second}, nil); err != nil || out.Leaf == nil || len(out.Next) == 0 {
 		t.Errorf("policy approve: %+v, %v; want a leaf and next steps", out, err)
 	}
 	testkit.Write(t, "discharge-p-0010.json", "my notes")

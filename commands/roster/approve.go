@@ -111,13 +111,8 @@ func refusedBy(err error) error {
 		Next: "statnet roster show"}
 }
 
-// approve signs the proposal in file, and stores the signature there.
-func approve(ctx context.Context, l *ledger, file string, by consent) (*Outcome, error) {
-	return approveFile(ctx, l, file, review{consent: by}, nil)
-}
-
-// approveFile is like approve, but is bound to the proposal that the signer has reviewed. The file
-// is read once, so the preview, the fingerprint and the signature cover the same bytes.
+// approveFile signs the proposal in file, which the signer has reviewed, and stores the signature there.
+// The file is read once, so the preview, the fingerprint and the signature cover the same bytes.
 func approveFile(ctx context.Context, l *ledger, file string, by review, officerKeys []string) (*Outcome, error) {
 	p, err := readProposal(file)
 	if err != nil {

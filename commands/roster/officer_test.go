@@ -24,7 +24,7 @@ func signedBy(t *testing.T, l *fsmtest.Ledger, change func(*fsm.State) (body, er
 	out, err := propose(t.Context(), op, file, change)
 	must.OK(t, err)
 	for _, signer := range signers {
-		out, err = approve(t.Context(), op, file, consent{fsmtest.Signer(signer), true, io.Discard})
+		out, err = approveFile(t.Context(), op, file, review{consent: consent{fsmtest.Signer(signer), true, io.Discard}}, nil)
 		must.OK(t, err)
 	}
 	return file, out
@@ -62,11 +62,11 @@ func TestARevocationSaysWhoMustSign(t *testing.T) {
 	wantPhrases(t, strings.Join(out.rows().Notes, "\n"), signers...)
 
 	var shown strings.Builder
-	_, err := approve(t.Context(), op, file, consent{op.key, false, &shown})
+	_, err := approveFile(t.Context(), op, file, review{consent: consent{op.key, false, &shown}}, nil)
 	must.Is(t, err, errNotSigned)
 	wantPhrases(t, shown.String(), append(signers, "- officer/dpo-1: the present key is REVOKED", "afterwards a policy needs 2 of officer/dpo-2, officer/dpo-3")...)
 
-	_, err = approve(t.Context(), op, file, consent{fsmtest.Signer("officer/dpo-1"), true, io.Discard})
+	_, err = approveFile(t.Context(), op, file, review{consent: consent{fsmtest.Signer("officer/dpo-1"), true, io.Discard}}, nil)
 	wantReport(t, err, cli.NotAuthorised, "officer/dpo-1 may not sign this change")
 }
 
@@ -82,11 +82,11 @@ func TestAnOfficersKeyIsReplaced(t *testing.T) {
 	must.Equal(t, rosterOf(l.State).Officers[0], Member{Path: "officer/dpo-1", Key: key.Key})
 
 	file, _ = signedBy(t, l, PolicyChange{Document: []byte(newPolicy)}.body)
-	_, err = approve(t.Context(), op, file, consent{fsmtest.Signer("officer/dpo-1"), true, io.Discard})
+	_, err = approveFile(t.Context(), op, file, review{consent: consent{fsmtest.Signer("officer/dpo-1"), true, io.Discard}}, nil)
 	wantReport(t, err, cli.NotAuthorised, "this key of officer/dpo-1 is revoked")
 	signer, err := pki.LoadRecordKey(keyFile, "officer/dpo-1")
 	must.OK(t, err)
-	_, err = approve(t.Context(), op, file, consent{signer, true, io.Discard})
+	_, err = approveFile(t.Context(), op, file, review{consent: consent{signer, true, io.Discard}}, nil)
 	must.OK(t, err)
 	must.Equal(t, l.State.Policy().Seq, 1)
 }
@@ -97,12 +97,12 @@ func TestAProposalLosesTheSignatureOfARevokedKey(t *testing.T) {
 	file, _ := signedBy(t, l, PolicyChange{Document: []byte(newPolicy)}.body, "officer/dpo-1")
 	revokeOfficer(t, l, "officer/dpo-1", "officer/dpo-2", "officer/dpo-3")
 
-	out, err := approve(t.Context(), op, file, consent{fsmtest.Signer("officer/dpo-2"), true, io.Discard})
+	out, err := approveFile(t.Context(), op, file, review{consent: consent{fsmtest.Signer("officer/dpo-2"), true, io.Discard}}, nil)
 	must.OK(t, err)
 	must.Equal(t, out.Approvals, []string{"officer/dpo-2"})
 	must.Equal(t, l.State.Policy().Seq, 0)
 	wantPhrases(t, strings.Join(out.Changes, "\n"), "that signature no longer counts")
-	_, err = approve(t.Context(), op, file, consent{fsmtest.Signer("officer/dpo-3"), true, io.Discard})
+	_, err = approveFile(t.Context(), op, file, review{consent: consent{fsmtest.Signer("officer/dpo-3"), true, io.Discard}}, nil)
 	must.OK(t, err)
 	must.Equal(t, l.State.Policy().Seq, 1)
 }

@@ -84,7 +84,7 @@ func TestAServerIsReplacedByFile(t *testing.T) {
 		if strings.HasPrefix(signer, serverPrefix) {
 			on = ledgerIn(l, signer)
 		}
-		if out, err := approve(t.Context(), on, "s4.json", consent{fsmtest.Signer(signer), true, io.Discard}); err != nil || (out.Leaf != nil) != (i == 3) {
+		if out, err := approveFile(t.Context(), on, "s4.json", review{consent: consent{fsmtest.Signer(signer), true, io.Discard}}, nil); err != nil || (out.Leaf != nil) != (i == 3) {
 			t.Fatalf("%s signs: %+v, %v", signer, out, err)
 		}
 	}

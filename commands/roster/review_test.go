@@ -117,7 +117,7 @@ func TestAFileIsSignedAsItWasShown(t *testing.T) {
 	must.OK(t, err)
 	p.Document = strings.Replace(p.Document, "dr-b", "dr-a", 1)
 	must.OK(t, p.write("policy.json"))
-	if _, err := approve(t.Context(), op.ledger, "policy.json", consent{fsmtest.Signer("officer/dpo-1"), true, io.Discard}); cli.CodeOf(err) != cli.Usage {
+	if _, err := approveFile(t.Context(), op.ledger, "policy.json", review{consent: consent{fsmtest.Signer("officer/dpo-1"), true, io.Discard}}, nil); cli.CodeOf(err) != cli.Usage {
 		t.Errorf("a document that is not the body's: %v, want exit code 2", err)
 	}
 }

@@ -60,7 +60,7 @@ func leaves(path string) func(*fsm.State) (body, error) {
 
 // agrees is `roster approve FILE --yes` on a node.
 func agrees(t *testing.T, l *ledger, file string) (*Outcome, error) {
-	return approve(t.Context(), l, file, consent{l.key, true, io.Discard})
+	return approveFile(t.Context(), l, file, review{consent: consent{l.key, true, io.Discard}}, nil)
 }
 
 // TestChangesAreDescribed checks the preview of each change, and that the ledger accepts it with
@@ -153,7 +153,7 @@ func handAround(t *testing.T, l *fsmtest.Ledger, b body) {
 	keys, need := b.approvers(l.State)
 	signers := sortedPaths(keys)[:need]
 	for i, path := range slices.Insert(signers, 0, signers[0]) { // a repeated signer counts once
-		out, err := approve(t.Context(), op, file, consent{fsmtest.Signer(path), true, io.Discard})
+		out, err := approveFile(t.Context(), op, file, review{consent: consent{fsmtest.Signer(path), true, io.Discard}}, nil)
 		if err != nil || len(out.Approvals) != max(i, 1) || out.Needed != need || (out.Leaf != nil) != (i == need) {
 			t.Fatalf("%s signs: %+v, %v; want %d of %d signatures", path, out, err, max(i, 1), need)
 		}
@@ -355,7 +355,7 @@ func TestProposeAndApprove(t *testing.T) {
 
 	var shown bytes.Buffer
 	before, _ := os.ReadFile(file)
-	_, err = approve(t.Context(), one, file, consent{one.key, false, &shown})
+	_, err = approveFile(t.Context(), one, file, review{consent: consent{one.key, false, &shown}}, nil)
 	if after, _ := os.ReadFile(file); cli.CodeOf(err) != cli.Usage || !strings.HasPrefix(shown.String(), "- gateway/gw-1 leaves") || !bytes.Equal(before, after) {
 		t.Errorf("approve without --yes: %v, shows %q", err, &shown)
 	}

@@ -3,12 +3,12 @@ package up
 import (
 	"fmt"
 	"os"
-	"regexp"
 	"slices"
 	"strings"
 
 	"statnet/chain/fsm"
 	"statnet/config"
+	"statnet/internal/cli"
 	"statnet/internal/node/nodeconfig"
 )
 
@@ -67,15 +67,7 @@ func (w *ward) nextCommands(now *config.Cluster) []string {
 	return commands
 }
 
-var plainWord = regexp.MustCompile(`^[\w./-]+$`)
-
-// configFlag returns " --config FILE", quoted for a shell.
-func configFlag(file string) string {
-	if !plainWord.MatchString(file) {
-		file = "'" + strings.ReplaceAll(file, "'", `'\''`) + "'"
-	}
-	return " --config " + file
-}
+func configFlag(file string) string { return " --config " + cli.QuotePath(file) }
 
 func sameFile(a, b string) bool {
 	x, errX := os.Stat(a)

@@ -2,13 +2,16 @@ package up
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"os"
 	"path/filepath"
+	"runtime"
 	"sync"
 
 	"statnet/internal/cli"
+	"statnet/internal/disk"
 	"statnet/internal/node/nodeconfig"
 )
 
@@ -68,6 +71,19 @@ func run(ctx context.Context, o options, c *console) error {
 		return runServices(ctx, w, r, c)
 	}
 	return runChildren(ctx, o, w, r, c)
+}
+
+// lock refuses a second `up` in dir.
+func lock(dir string) (unlock func(), err error) {
+	if runtime.GOOS == "windows" { // nodes report their readiness on a kind of socket that only Unix has
+		return nil, cli.Usagef("run it on a Linux computer", "up: this system cannot run a ward")
+	}
+	unlock, err = disk.TryLockDir(dir)
+	if errors.Is(err, disk.ErrLocked) {
+		return nil, &cli.Error{Code: cli.Usage, Err: err, What: "start the ward in " + dir, Cause: "another statnet up is running it",
+			Next: "statnet status, or stop the other one first"}
+	}
+	return unlock, err
 }
 
 func exists(path string) bool {

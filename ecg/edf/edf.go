@@ -36,10 +36,7 @@ func Is(head []byte) bool { return bytes.HasPrefix(head, []byte("0       ")) || 
 
 func isBDF(head []byte) bool { return bytes.HasPrefix(head, []byte("\xffBIOSEMI")) }
 
-// Open reads a file's header and checks its length.
-func Open(path string) (*wfdb.Record, error) { return OpenIn(wfdb.Disk, path) }
-
-// OpenIn is like [Open] but reads from files.
+// OpenIn reads the header of a file in files, and checks the file's length.
 func OpenIn(files fs.FS, path string) (*wfdb.Record, error) {
 	return wfdb.InFile(files, path, readHeader)
 }

@@ -89,7 +89,7 @@ func TestFiles(t *testing.T) {
 		"EDF+C":                  {edf, "EDF+C", "0.01", 3, []channel{day, ecg}, []int32{1, -2, 3, -4, 5, -6}},
 		"EDF+D":                  {edf, "EDF+D", "0.01", 3, []channel{resp, day, ecg}, []int32{1, -2, 3, -4, wfdb.Missing, wfdb.Missing, 5, -6}},
 	} {
-		r, err := Open(write(t, tt.version, tt.reserved, tt.seconds, tt.records, tt.channels))
+		r, err := OpenIn(wfdb.Disk, write(t, tt.version, tt.reserved, tt.seconds, tt.records, tt.channels))
 		if err != nil {
 			t.Errorf("%s: %v", name, err)
 			continue
@@ -126,7 +126,7 @@ func TestSignalsAsRecordersLeaveThem(t *testing.T) {
 		"no unit, millivolts":     {[]channel{with(func(c *channel) { c.unit, c.physical, c.digital = "", [2]float64{-5, 5}, [2]int{-32768, 32767} })}, 0, 6553.5},
 		"no unit beside one":      {[]channel{with(func(c *channel) { c.label, c.unit = "Status", "" }), good}, 1, 1000},
 	} {
-		r, err := Open(write(t, edf, "", "0.01", 2, tt.channels))
+		r, err := OpenIn(wfdb.Disk, write(t, edf, "", "0.01", 2, tt.channels))
 		if err != nil {
 			t.Errorf("%s: %v", name, err)
 			continue
@@ -163,7 +163,7 @@ func TestRefusedFiles(t *testing.T) {
 		"not there":      {filepath.Join(t.TempDir(), "x.edf"), "no such file"},
 		"without a unit": {write(t, edf, "", "1", 2, []channel{still}), "none of its signals"},
 	} {
-		r, err := Open(tt.path)
+		r, err := OpenIn(wfdb.Disk, tt.path)
 		if err == nil {
 			_, err = r.Lead(0, false)
 		}
@@ -175,7 +175,7 @@ func TestRefusedFiles(t *testing.T) {
 	b := testkit.Read(t, whole)
 	for _, n := range []int{100, 300, len(b) - 1} {
 		testkit.Write(t, whole, b[:n])
-		if r, err := Open(whole); err == nil && len(r.Doubts()) == 0 {
+		if r, err := OpenIn(wfdb.Disk, whole); err == nil && len(r.Doubts()) == 0 {
 			t.Errorf("the first %d of %d bytes are accepted without a word", n, len(b))
 		}
 	}

@@ -38,10 +38,7 @@ var leads = strings.Fields("? ECG X Y Z I II III aVR aVL aVF V1 V2 V3 V4 V5 V6 E
 // Is reports whether a file begins as ISHNE does.
 func Is(head []byte) bool { return bytes.HasPrefix(head, []byte("ISHNE1.0")) }
 
-// Open reads a file's header and checks its length.
-func Open(path string) (*wfdb.Record, error) { return OpenIn(wfdb.Disk, path) }
-
-// OpenIn is like [Open] but reads from files.
+// OpenIn reads the header of a file in files, and checks the file's length.
 func OpenIn(files fs.FS, path string) (*wfdb.Record, error) {
 	return wfdb.InFile(files, path, readHeader)
 }

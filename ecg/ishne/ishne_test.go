@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"statnet/ecg/wfdb"
 	"statnet/test/testkit"
 )
 
@@ -51,7 +52,7 @@ func TestFiles(t *testing.T) {
 		"all leads are counted": {file(250, 4, 0, []lead{{11, 1000}, {12, 1000}}, []int16{1, 2, 3, 4}), 1, []int32{2, 4}, "V2", 1000, 0},
 	} {
 		testkit.Write(t, path, tt.bytes)
-		r, err := Open(path)
+		r, err := OpenIn(wfdb.Disk, path)
 		if err != nil {
 			t.Errorf("%s: %v", name, err)
 			continue
@@ -63,7 +64,7 @@ func TestFiles(t *testing.T) {
 	}
 	for name, b := range map[string][]byte{"no leads": file(250, 4, 0, nil, nil), "no rate": file(0, 4, 0, []lead{{5, 1000}}, nil), "half a header": file(250, 4, 0, nil, nil)[:300]} {
 		testkit.Write(t, path, b)
-		if _, err := Open(path); err == nil || !strings.Contains(err.Error(), "header") || strings.Contains(err.Error(), "secret") {
+		if _, err := OpenIn(wfdb.Disk, path); err == nil || !strings.Contains(err.Error(), "header") || strings.Contains(err.Error(), "secret") {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -75,7 +76,7 @@ func FuzzOpen(f *testing.F) {
 	path := filepath.Join(f.TempDir(), "x.ecg")
 	f.Fuzz(func(t *testing.T, b []byte) {
 		testkit.Write(t, path, b)
-		r, err := Open(path)
+		r, err := OpenIn(wfdb.Disk, path)
 		if err != nil {
 			return
 		}

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"statnet/ecg/event"
-	"statnet/ecg/score"
+	"statnet/ecg/rhythm/evaluate"
 	"statnet/ecg/wfdb"
 	"statnet/test/ecgtest"
 	"statnet/test/must"
@@ -20,7 +20,7 @@ func openAt(t *testing.T, path string, hz int) *wfdb.Record {
 	record, err := wfdb.Open(path)
 	must.OK(t, err)
 	if hz != 0 && record.Rate(0) != int64(hz)*1000 {
-		record, err = score.Resample(record, 0, hz)
+		record, err = evaluate.Resample(record, 0, hz)
 		must.OK(t, err)
 	}
 	return record
@@ -51,7 +51,7 @@ func TestAlarmGates(t *testing.T) {
 	if testing.Short() {
 		t.Skip("analyses hours of ECG")
 	}
-	alarms, err := score.ReadAlarms(ecgtest.File(t, "alarms", "labels.csv"))
+	alarms, err := evaluate.ReadAlarms(ecgtest.File(t, "alarms", "labels.csv"))
 	must.OK(t, err)
 	gates := map[string][2]float64{
 		"asystole_se":                    {10, 10},
@@ -62,8 +62,8 @@ func TestAlarmGates(t *testing.T) {
 		"ventricular_fibrillation_false": {4, 5},
 	}
 	for i, hz := range []int{250, 130} {
-		figures := score.AlarmFigures(alarms, func(a score.Alarm) score.Findings {
-			return score.Findings{Events: analyse(t, openAt(t, a.Path, hz), 0).events}
+		figures := evaluate.AlarmFigures(alarms, func(a evaluate.Alarm) evaluate.Findings {
+			return evaluate.Findings{Events: analyse(t, openAt(t, a.Path, hz), 0).events}
 		})
 		t.Logf("%d Hz\n%v", hz, figures)
 		for name, gate := range gates {

@@ -10,7 +10,7 @@ import (
 	"statnet/ecg"
 	"statnet/ecg/event"
 	"statnet/ecg/rhythm"
-	"statnet/ecg/score"
+	"statnet/ecg/rhythm/evaluate"
 	"statnet/test/ecgtest"
 	"statnet/test/must"
 )
@@ -46,7 +46,7 @@ func TestAtrialGates(t *testing.T) {
 	if testing.Short() {
 		t.Skip("analyses 40 days of intervals and 16 hours of ECG")
 	}
-	for _, set := range score.AtrialSets {
+	for _, set := range evaluate.AtrialSets {
 		labels, err := set.Read(filepath.Dir(ecgtest.File(t, "atrial")))
 		must.OK(t, err)
 		rates := []int{0}
@@ -54,7 +54,7 @@ func TestAtrialGates(t *testing.T) {
 			rates = append(rates, 130)
 		}
 		for _, hz := range rates {
-			var c score.AtrialCounts
+			var c evaluate.AtrialCounts
 			for _, l := range labels {
 				c.Add(l, epochsOf(t, l, set.ECG, hz))
 			}
@@ -70,7 +70,7 @@ func TestAtrialGates(t *testing.T) {
 	}
 }
 
-func epochsOf(t *testing.T, l *score.AtrialLabels, hasECG bool, hz int) []event.Epoch {
+func epochsOf(t *testing.T, l *evaluate.AtrialLabels, hasECG bool, hz int) []event.Epoch {
 	t.Helper()
 	if hasECG {
 		record := openAt(t, l.Path, hz)

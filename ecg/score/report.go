@@ -28,8 +28,8 @@ type Record struct {
 	Want, Got  Rhythm // annotated, detected
 }
 
-// paced are the records that EC57 leaves out of its summary.
-var paced = []string{"102", "104", "107", "217"}
+// IsPaced reports whether a record of the MIT-BIH Arrhythmia Database is one that EC57 leaves out of its summary.
+func IsPaced(name string) bool { return slices.Contains([]string{"102", "104", "107", "217"}, name) }
 
 // Score scores detections against a record's annotations. samples 0 means
 // unknown.
@@ -74,7 +74,7 @@ func Dir(refDir, detDir string, names []string, o Options) (recs []Record, missi
 		if err != nil {
 			return nil, nil, err
 		}
-		rate, samples, err := readRateAndLength(filepath.Join(refDir, name+".hea"))
+		rate, samples, err := ReadRateAndLength(filepath.Join(refDir, name+".hea"))
 		if err != nil {
 			return nil, nil, err
 		}
@@ -83,9 +83,9 @@ func Dir(refDir, detDir string, names []string, o Options) (recs []Record, missi
 	return recs, missing, nil
 }
 
-// readRateAndLength returns a record's sampling rate and length. Without a
+// ReadRateAndLength returns a record's sampling rate and length. Without a
 // header it returns 360 Hz and 0 for an unknown length.
-func readRateAndLength(path string) (rateHz float64, samples int64, err error) {
+func ReadRateAndLength(path string) (rateHz float64, samples int64, err error) {
 	h, err := wfdb.ReadHeader(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return 360, 0, nil
@@ -205,7 +205,7 @@ func grossLines(recs []Record) []namedGross {
 	var ec57, nop, full []View
 	for _, r := range recs {
 		ec57, full = append(ec57, r.EC57), append(full, r.Full)
-		if !slices.Contains(paced, r.Name) {
+		if !IsPaced(r.Name) {
 			nop = append(nop, r.EC57)
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"statnet/ecg"
-	"statnet/ecg/score"
+	"statnet/ecg/rhythm/evaluate"
 	"statnet/ecg/strip"
 	"statnet/ecg/wfdb"
 	"statnet/test/ecgtest"
@@ -78,7 +78,7 @@ func TestSizeOfStrips(t *testing.T) {
 	}
 	total, most, n := 0, 0, 0
 	for _, name := range ecgtest.Names {
-		rec, err := score.Resample(shared(t, name), 0, 130)
+		rec, err := evaluate.Resample(shared(t, name), 0, 130)
 		must.OK(t, err)
 		for _, trace := range play(t, rec) {
 			s, err := strip.Decode(trace.Strip)

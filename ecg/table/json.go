@@ -25,7 +25,7 @@ var beginsJSON = regexp.MustCompile(`^\s*(\{\s*\S|\[\s*[-0-9{[]|\[\s*(null|"[^"]
 // IsJSON reports whether text that begins with head is JSON or JSON Lines.
 func IsJSON(head []byte) bool { return beginsJSON.Match(head) }
 
-// ConvertJSON rewrites JSON or JSON Lines as a report that [Read] understands: each array is a
+// ConvertJSON rewrites JSON or JSON Lines as a report that [Explore] understands: each array is a
 // section, and the plain values around it are comments below the title. Numbers stay as they
 // are written. Time and memory are proportional to the length of the input.
 func ConvertJSON(r io.Reader) ([]byte, error) {

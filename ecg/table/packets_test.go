@@ -96,7 +96,7 @@ func TestSamplesInRows(t *testing.T) {
 			continue
 		}
 		var got []int32
-		err = table.Samples(func(uv int32) error { got = append(got, uv); return nil })
+		err = eachSample(table, func(uv int32) error { got = append(got, uv); return nil })
 		if tt.want == nil {
 			tt.want = wave()
 		}
@@ -125,13 +125,15 @@ func TestLeadsAreNoPackets(t *testing.T) {
 func TestLongSeriesInFlatMemory(t *testing.T) {
 	const samples = 600_000
 	for _, around := range [][2]string{{"", "\n"}, {"id,ecg\n7,\"[", "]\"\n"}} {
-		numbers := io.LimitReader(&endless{lines: strings.Repeat("10,-10,21,", 400)}, samples/3*10-1)
-		table, err := Read(io.MultiReader(strings.NewReader(around[0]), numbers, strings.NewReader(around[1])), Options{RateHz: 250})
+		table, err := openFile(func() io.Reader {
+			numbers := io.LimitReader(&endless{lines: strings.Repeat("10,-10,21,", 400)}, samples/3*10-1)
+			return io.MultiReader(strings.NewReader(around[0]), numbers, strings.NewReader(around[1]))
+		}, Options{RateHz: 250})
 		must.OK(t, err)
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)
 		n := 0
-		err = table.Samples(func(int32) error { n++; return nil })
+		err = eachSample(table, func(int32) error { n++; return nil })
 		runtime.ReadMemStats(&after)
 		if kb := (after.TotalAlloc - before.TotalAlloc) >> 10; err != nil || n != samples || kb > 1024 {
 			t.Errorf("%q: %d of %d samples, %v, %d KB allocated", around[0], n, samples, err, kb)

@@ -12,15 +12,6 @@ import (
 	"statnet/test/must"
 )
 
-// openFirst opens text with its first candidate.
-func openFirst(text string, o Options) (*Table, error) {
-	s, err := Explore(strings.NewReader(text), o)
-	if err != nil {
-		return nil, err
-	}
-	return s.Candidates[0].Open(strings.NewReader(text))
-}
-
 // intervalCase is a file with the intervals of heart.
 type intervalCase struct {
 	text  string

@@ -11,19 +11,8 @@ const Missing int32 = -1 << 31
 // maxLost bounds the time without samples in a file, in microseconds.
 const maxLost = 30 * microsPerDay
 
-// Samples delivers the samples of an ECG in microvolts; an error of sink ends it and
-// is returned.
-func (t *Table) Samples(sink func(int32) error) error {
-	return t.Runs(sink, func(n int64) (err error) {
-		for ; n > 0 && err == nil; n-- {
-			err = sink(Missing)
-		}
-		return err
-	})
-}
-
-// Runs is like [Table.Samples] but reports n missing samples by one call of
-// gap.
+// Runs delivers the samples of an ECG in microvolts, and reports n missing samples by one call of gap.
+// An error of either function ends it and is returned.
 func (t *Table) Runs(sample func(int32) error, gap func(n int64) error) error {
 	out := &signal{t: t, sample: sample, gap: gap}
 	if t.values.inPackets() {

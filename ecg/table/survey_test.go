@@ -22,7 +22,7 @@ func readCandidate(text string, c Candidate) (rr []int, f Facts, err error) {
 	if t.Intervals() {
 		err = t.Beats(1_000_000, func(b ecg.Beat) error { beats = append(beats, b); return nil })
 	} else {
-		err = t.Samples(func(int32) error { return nil })
+		err = eachSample(t, func(int32) error { return nil })
 	}
 	return intervalsOf(beats), t.Facts(), err
 }

@@ -13,7 +13,6 @@ package table
 
 import (
 	"fmt"
-	"io"
 	"math"
 	"slices"
 	"strings"
@@ -21,28 +20,12 @@ import (
 )
 
 // Table is a file with a chosen reading. It can be read once, by [Table.Beats]
-// or [Table.Samples].
+// or [Table.Runs].
 type Table struct {
 	lines
 	layout
 	cursor
 	tally tally
-}
-
-// Read opens r with the first candidate that its first 64 KiB allow, unchecked. It is for text
-// whose layout is known; files from users go through [Explore].
-func Read(r io.Reader, o Options) (*Table, error) {
-	t := &Table{}
-	head, err := t.open(r)
-	if err != nil {
-		return nil, err
-	}
-	s, err := survey(slices.Values(head), o)
-	if err != nil {
-		return nil, err
-	}
-	t.layout = s.Candidates[0].layout
-	return t, nil
 }
 
 // Intervals reports whether the table holds heartbeats; else it holds an ECG.

@@ -15,8 +15,32 @@ import (
 	"statnet/test/must"
 )
 
+// openFile explores a file and opens it with the first candidate. file returns it from its start.
+func openFile(file func() io.Reader, o Options) (*Table, error) {
+	s, err := Explore(file(), o)
+	if err != nil {
+		return nil, err
+	}
+	return s.Candidates[0].Open(file())
+}
+
+// openFirst opens text with its first candidate.
+func openFirst(text string, o Options) (*Table, error) {
+	return openFile(func() io.Reader { return strings.NewReader(text) }, o)
+}
+
+// eachSample calls sink with every sample of an ECG, and with [Missing] for each one in a gap.
+func eachSample(t *Table, sink func(int32) error) error {
+	return t.Runs(sink, func(n int64) (err error) {
+		for ; n > 0 && err == nil; n-- {
+			err = sink(Missing)
+		}
+		return err
+	})
+}
+
 func beatsOf(text string, startUs int64, o Options) (out []ecg.Beat, says string, err error) {
-	t, err := Read(strings.NewReader(text), o)
+	t, err := openFirst(text, o)
 	if err != nil {
 		return nil, "", err
 	}
@@ -278,26 +302,26 @@ func TestOptionsOverruleTheGuess(t *testing.T) {
 		{Options{RateHz: 1000, Unit: "uV"}, "ECG in microvolts, 1000 Hz"},
 		{Options{Unit: "s"}, "RR intervals in seconds, no times"},
 	} {
-		table, err := Read(strings.NewReader(counts), tt.o)
+		table, err := openFirst(counts, tt.o)
 		if err != nil || table.describeReading() != tt.says {
 			t.Errorf("%+v: %v, %v, want %q", tt.o, table, err, tt.says)
 		}
 	}
 	long := strings.Repeat(counts, 400)
-	if table, err := Read(strings.NewReader(long), Options{RateHz: 250}); err != nil || table.Intervals() {
+	if table, err := openFirst(long, Options{RateHz: 250}); err != nil || table.Intervals() {
 		t.Errorf("13 s of samples at 250 Hz are taken for intervals: %v", err)
 	}
 }
 
 func samplesOf(text string, o Options) (out []int32, says string, err error) {
-	t, err := Read(strings.NewReader(text), o)
+	t, err := openFirst(text, o)
 	if err != nil {
 		return nil, "", err
 	}
 	if t.Intervals() {
 		return nil, t.describeReading(), errors.New("no samples")
 	}
-	err = t.Samples(func(uv int32) error { out = append(out, uv); return nil })
+	err = eachSample(t, func(uv int32) error { out = append(out, uv); return nil })
 	return out, t.describeReading(), err
 }
 
@@ -333,7 +357,7 @@ func TestSamplesAsPeopleHaveThem(t *testing.T) {
 }
 
 func TestDiskThatFails(t *testing.T) {
-	if _, err := Read(iotest.TimeoutReader(iotest.OneByteReader(strings.NewReader("1\n2\n"))), Options{}); !errors.Is(err, iotest.ErrTimeout) {
+	if _, err := Explore(iotest.TimeoutReader(iotest.OneByteReader(strings.NewReader("1\n2\n"))), Options{}); !errors.Is(err, iotest.ErrTimeout) {
 		t.Errorf("a disk that fails is read as the end of the file: %v", err)
 	}
 }
@@ -363,15 +387,15 @@ func TestTenDaysInFlatMemory(t *testing.T) {
 		{"780\n820\n800\n", 240 * 3600 * 10 / 8, Options{}},
 		{"0.10\n-0.1\n0.21\n", 3_000_000, Options{RateHz: 250}},
 	} {
+		table, err := openFile(func() io.Reader { return io.LimitReader(&endless{lines: tt.lines}, int64(len(tt.lines)*tt.rows/3)) }, tt.o)
+		must.OK(t, err)
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)
-		table, err := Read(io.LimitReader(&endless{lines: tt.lines}, int64(len(tt.lines)*tt.rows/3)), tt.o)
-		must.OK(t, err)
 		n := 0
 		if table.Intervals() {
 			err = table.Beats(0, func(ecg.Beat) error { n++; return nil })
 		} else {
-			err = table.Samples(func(int32) error { n++; return nil })
+			err = eachSample(table, func(int32) error { n++; return nil })
 		}
 		runtime.ReadMemStats(&after)
 		if mb := (after.TotalAlloc - before.TotalAlloc) >> 20; err != nil || n < tt.rows || mb > 8 {
@@ -393,7 +417,7 @@ func BenchmarkBeats(b *testing.B) {
 	b.SetBytes(int64(list.Len()))
 	for b.Loop() {
 		n := 0
-		t, err := Read(bytes.NewReader(list.Bytes()), Options{})
+		t, err := openFirst(list.String(), Options{})
 		must.OK(b, err)
 		err = t.Beats(0, func(b ecg.Beat) error {
 			if b.Flags&ecg.First == 0 {
@@ -425,7 +449,7 @@ func FuzzRead(f *testing.F) {
 // readAll checks the invariants of any accepted text: heartbeats are in order, and samples have a rate
 // and a size that the detector accepts. It returns nil if the text is refused.
 func readAll(t *testing.T, text string, o Options) *Table {
-	table, err := Read(strings.NewReader(text), o)
+	table, err := openFirst(text, o)
 	if err != nil {
 		return nil
 	}
@@ -441,7 +465,7 @@ func readAll(t *testing.T, text string, o Options) *Table {
 		return table
 	}
 	n, rate := 0, table.RateMilliHz()
-	_ = table.Samples(func(uv int32) error {
+	_ = eachSample(table, func(uv int32) error {
 		if uv != Missing && (uv < -1e9 || uv > 1e9) || rate < 1000*minRate || rate > 1000*maxRate {
 			t.Errorf("%d microvolts at %d mHz", uv, rate)
 		}

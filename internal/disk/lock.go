@@ -17,8 +17,22 @@ func Lock(path string) (unlock func(), err error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := awaitLock(f, true, lockWait); err != nil {
-		return nil, errors.Join(fmt.Errorf("lock %s: %w", path, err), f.Close())
+	return hold(f, lockWait)
+}
+
+// TryLockDir is like [Lock] for a directory that exists, and does not wait. It fails on Windows.
+func TryLockDir(dir string) (unlock func(), err error) {
+	d, err := os.Open(dir)
+	if err != nil {
+		return nil, err
+	}
+	return hold(d, 0)
+}
+
+// hold locks f exclusively, and closes it when the lock ends.
+func hold(f *os.File, wait time.Duration) (unlock func(), err error) {
+	if err := awaitLock(f, true, wait); err != nil {
+		return nil, errors.Join(fmt.Errorf("lock %s: %w", f.Name(), err), f.Close())
 	}
 	return func() { _ = f.Close() }, nil
 }
@@ -32,7 +46,7 @@ func awaitLock(f *os.File, exclusive bool, wait time.Duration) error {
 		if !busy {
 			return err
 		}
-		if time.Now().After(deadline) {
+		if !time.Now().Before(deadline) {
 			return ErrLocked
 		}
 	}

@@ -13,6 +13,11 @@ func WriteStream(path string, write func(io.Writer) error) error {
 	return replaceFile(path, nil, func(f *os.File) error { return writeBuffered(f, write) })
 }
 
+// WritePublic is like [WriteStream], but makes the file readable by all users.
+func WritePublic(path string, write func(io.Writer) error) error {
+	return replaceFile(path, nil, func(f *os.File) error { return errors.Join(writeBuffered(f, write), f.Chmod(0o644)) })
+}
+
 func writeBuffered(w io.Writer, write func(io.Writer) error) error {
 	buffered := bufio.NewWriterSize(w, 64<<10)
 	if err := write(buffered); err != nil {

@@ -50,7 +50,9 @@ func newHeart(t testing.TB, patient int, from time.Time, length time.Duration) (
 		fmt.Fprintf(&b, "%d,%d\n", at, rr)
 	}
 	h.list = []byte(b.String())
-	list, err := table.Read(bytes.NewReader(h.list), table.Options{})
+	survey, err := table.Explore(bytes.NewReader(h.list), table.Options{})
+	must.OK(t, err)
+	list, err := survey.Candidates[0].Open(bytes.NewReader(h.list))
 	if err == nil {
 		err = list.Beats(0, func(beat ecg.Beat) error { h.beats = append(h.beats, beat); return nil })
 	}

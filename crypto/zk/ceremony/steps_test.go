@@ -54,7 +54,7 @@ func TestNeedsSeal(t *testing.T) {
 	if said := strings.Join(told, "\n"); !strings.Contains(said, "phase1/01-server-s1.bin: ") || !strings.Contains(said, "phase 2, circuit large: 1 contributions, sealed") {
 		t.Errorf("told:\n%s", said)
 	}
-	parts, err := filepath.Glob(filepath.Join(dir, "*", ".part-*"))
+	parts, err := filepath.Glob(filepath.Join(dir, "*", ".tmp-*"))
 	if err != nil || len(parts) > 0 {
 		t.Errorf("left behind: %v, %v", parts, err)
 	}

@@ -9,20 +9,20 @@ import (
 	"statnet/ecg"
 	"statnet/ecg/event"
 	"statnet/ecg/rhythm"
+	"statnet/ecg/rhythm/evaluate"
 	"statnet/ecg/rhythm/measure"
-	"statnet/ecg/score"
 	"statnet/ecg/wfdb"
 )
 
 // atrialRecord is a record on which AF is scored. The network is fitted to the times of its labelled beats.
 type atrialRecord struct {
-	*score.AtrialLabels
-	set    score.AtrialSet
+	*evaluate.AtrialLabels
+	set    evaluate.AtrialSet
 	atrial rhythm.Network // fitted without its patient
 }
 
 func loadAtrialRecords(dataDir string) (all []*atrialRecord, _ error) {
-	for _, set := range score.AtrialSets {
+	for _, set := range evaluate.AtrialSets {
 		labels, err := set.Read(dataDir)
 		if err != nil {
 			return nil, err
@@ -114,7 +114,7 @@ func (r *atrialRecord) analyse(m models, hz int) (epochs []event.Epoch, err erro
 	}
 	record, err := wfdb.Open(r.Path)
 	if err == nil && hz != 0 {
-		record, err = score.Resample(record, 0, hz)
+		record, err = evaluate.Resample(record, 0, hz)
 	}
 	var measured recording
 	if err == nil {
@@ -138,8 +138,8 @@ func printAtrialFigures(out io.Writer, all []*atrialRecord, m models) error {
 		if err := errors.Join(errs...); err != nil {
 			return err
 		}
-		for _, set := range score.AtrialSets {
-			var c score.AtrialCounts
+		for _, set := range evaluate.AtrialSets {
+			var c evaluate.AtrialCounts
 			for i, r := range all {
 				if r.set.Name == set.Name && epochs[i] != nil {
 					c.Add(r.AtrialLabels, epochs[i])

@@ -6,8 +6,8 @@ import (
 	"path/filepath"
 	"slices"
 
+	"statnet/ecg/rhythm/evaluate"
 	"statnet/ecg/rhythm/measure"
-	"statnet/ecg/score"
 	"statnet/ecg/synth"
 	"statnet/ecg/wfdb"
 )
@@ -15,21 +15,21 @@ import (
 // augmentation makes a copy of a record that could come from another patient or patch. Every copy is
 // at about 130 Hz and has a random polarity, gain, speed and position of the epochs' bounds.
 type augmentation struct {
-	databases []score.Database
+	databases []evaluate.Database
 	turn      float64 // the lead is a mix of the record's two, turned from the first by up to this angle
 	late      bool    // it begins with the first sustained ventricular rhythm, so no dominant beat is known
 	noisy     bool    // stretches of recorded noise are added
 }
 
 var (
-	hearts = []score.Database{score.Arrhythmia, score.Malignant, score.Creighton}
-	beats  = []score.Database{score.Arrhythmia}
+	hearts = []evaluate.Database{evaluate.Arrhythmia, evaluate.Malignant, evaluate.Creighton}
+	beats  = []evaluate.Database{evaluate.Arrhythmia}
 
 	augmentations = []augmentation{
-		{databases: append([]score.Database{score.NoiseOnly}, hearts...), turn: math.Pi / 2},
-		{databases: append([]score.Database{score.NoiseOnly}, hearts...), turn: math.Pi / 2},
+		{databases: append([]evaluate.Database{evaluate.NoiseOnly}, hearts...), turn: math.Pi / 2},
+		{databases: append([]evaluate.Database{evaluate.NoiseOnly}, hearts...), turn: math.Pi / 2},
 		{databases: beats, turn: math.Pi / 4},
-		{databases: []score.Database{score.Malignant, score.Creighton}, late: true},
+		{databases: []evaluate.Database{evaluate.Malignant, evaluate.Creighton}, late: true},
 		{databases: beats, noisy: true},
 		{databases: beats, turn: math.Pi / 4, noisy: true},
 	}
@@ -42,7 +42,7 @@ func loadLeads(path string) (leads [][]float64, _ error) {
 		return nil, err
 	}
 	for signal := range min(2, len(record.Signals)) {
-		r, err := score.Resample(record, signal, strapHz)
+		r, err := evaluate.Resample(record, signal, strapHz)
 		if err != nil {
 			return nil, err
 		}
@@ -89,7 +89,7 @@ func noiseOnly(noises [][]float64) (out []*recording, _ error) {
 				x = append(x, v*level)
 			}
 		}
-		r, err := augmentation{}.apply(&score.Labels{Database: score.NoiseOnly}, [][]float64{x}, nil, uint64(i))
+		r, err := augmentation{}.apply(&evaluate.Labels{Database: evaluate.NoiseOnly}, [][]float64{x}, nil, uint64(i))
 		if err != nil {
 			return nil, err
 		}
@@ -98,7 +98,7 @@ func noiseOnly(noises [][]float64) (out []*recording, _ error) {
 	return out, nil
 }
 
-func (a augmentation) apply(labels *score.Labels, leads, noises [][]float64, seed uint64) (*recording, error) {
+func (a augmentation) apply(labels *evaluate.Labels, leads, noises [][]float64, seed uint64) (*recording, error) {
 	random := rand.New(rand.NewPCG(seed, 1))
 	rate := int64(strapHz * 1000 * logUniform(random, 0.85, 1.2))
 	r := &recording{labels: labels, hz: strapHz, augmented: true, otherLead: a.turn > 0 && len(leads) > 1,

@@ -7,7 +7,7 @@ import (
 
 	"statnet/ecg/event"
 	"statnet/ecg/rhythm"
-	"statnet/ecg/score"
+	"statnet/ecg/rhythm/evaluate"
 )
 
 // models are the one fitted to all patients, and for each patient one that has not seen that patient.
@@ -90,7 +90,7 @@ func fit(all []*recording, known []targets) *rhythm.Model {
 }
 
 // findings returns what a model finds in a recording that is not augmented.
-func (r *recording) findings(m *rhythm.Model) (f score.Findings) {
+func (r *recording) findings(m *rhythm.Model) (f evaluate.Findings) {
 	c := rhythm.Classifier{Model: m}
 	for _, w := range r.windows {
 		epoch := c.Classify(w)
@@ -106,30 +106,30 @@ func (r *recording) findings(m *rhythm.Model) (f score.Findings) {
 	return f
 }
 
-func figures(all []*recording, hz int, model func(patient string) *rhythm.Model) score.Figures {
-	var counts []score.Counts
-	tachycardia, fibrillation := score.Figure{Name: "vt_time_named_vt"}, score.Figure{Name: "vf_time_named_vf"}
+func figures(all []*recording, hz int, model func(patient string) *rhythm.Model) evaluate.Figures {
+	var counts []evaluate.Counts
+	tachycardia, fibrillation := evaluate.Figure{Name: "vt_time_named_vt"}, evaluate.Figure{Name: "vf_time_named_vf"}
 	for _, r := range all {
 		if r.augmented || r.hz != hz {
 			continue
 		}
 		f := r.findings(model(r.labels.Patient()))
 		counts = append(counts, r.labels.Count(f))
-		if r.labels.Database == score.Malignant { // the only one that tells them apart throughout
+		if r.labels.Database == evaluate.Malignant { // the only one that tells them apart throughout
 			addAgreement(&tachycardia, f, event.VentricularTachycardia, r.labels.RhythmSpans("VT"))
 			addAgreement(&fibrillation, f, event.VentricularFibrillation, fibrillationSpans(r.labels))
 		}
 	}
-	return append(score.EventFigures(counts), tachycardia, fibrillation)
+	return append(evaluate.EventFigures(counts), tachycardia, fibrillation)
 }
 
 // addAgreement adds the labelled seconds that lie in any ventricular event, and those in one of the right kind.
-func addAgreement(to *score.Figure, f score.Findings, kind event.Kind, labelled score.Spans) {
+func addAgreement(to *evaluate.Figure, f evaluate.Findings, kind event.Kind, labelled evaluate.Spans) {
 	for _, e := range f.Events {
 		if e.Kind != event.VentricularTachycardia && e.Kind != event.VentricularFibrillation {
 			continue
 		}
-		seconds := labelled.Cover(score.Span{From: float64(e.From) / 1e6, To: float64(e.To) / 1e6})
+		seconds := labelled.Cover(evaluate.Span{From: float64(e.From) / 1e6, To: float64(e.To) / 1e6})
 		if to.Of += seconds; e.Kind == kind {
 			to.Count += seconds
 		}
@@ -143,7 +143,7 @@ func printFigures(out io.Writer, all []*recording, m models) {
 	if len(m.without) == 0 {
 		titles = titles[:2]
 	}
-	columns := make([]score.Figures, len(titles))
+	columns := make([]evaluate.Figures, len(titles))
 	inParallel(len(columns), func(i int) { columns[i] = figures(all, i%2*strapHz, choices[i/2]) })
 	fmt.Fprintf(out, "%-31s", "% or per hour (count/of)")
 	for _, title := range titles {

@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"statnet/ecg"
+	"statnet/ecg/rhythm/evaluate"
 	"statnet/ecg/rhythm/measure"
-	"statnet/ecg/score"
 	"statnet/ecg/wfdb"
 )
 
@@ -16,7 +16,7 @@ const strapHz = 130
 
 // recording is a labelled record, or an augmented copy of it, measured window by window.
 type recording struct {
-	labels  *score.Labels
+	labels  *evaluate.Labels
 	windows []*measure.Window
 
 	hz        int  // 0 for the record's own rate
@@ -51,7 +51,7 @@ func (r *recording) measure(record *wfdb.Record) error {
 
 // loadRecordings measures every record at its own rate, at strapHz, and with each augmentation.
 func loadRecordings(dataDir string, with []augmentation) ([]*recording, error) {
-	paths, err := score.DevelopmentSet(dataDir)
+	paths, err := evaluate.DevelopmentSet(dataDir)
 	if err != nil {
 		return nil, err
 	}
@@ -67,7 +67,7 @@ func loadRecordings(dataDir string, with []augmentation) ([]*recording, error) {
 
 func loadRecord(path string, with []augmentation, noises [][]float64, seed uint64) (out []*recording, _ error) {
 	for _, hz := range []int{0, strapHz} {
-		record, labels, err := score.OpenLabelled(path, hz)
+		record, labels, err := evaluate.OpenLabelled(path, hz)
 		if err != nil {
 			return nil, err
 		}

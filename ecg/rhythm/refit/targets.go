@@ -4,8 +4,8 @@ import (
 	"math"
 	"slices"
 
+	"statnet/ecg/rhythm/evaluate"
 	"statnet/ecg/rhythm/measure"
-	"statnet/ecg/score"
 )
 
 // class is what a classifier should answer.
@@ -30,8 +30,8 @@ type targets struct{ artefact, beat, rhythm, fibrillation []target }
 // wideRuns are monitor records with runs of wide beats that have no label.
 var wideRuns = []string{"1485", "2247", "2885"}
 
-func within(spans score.Spans, at, margin float64) bool {
-	return slices.ContainsFunc(spans, func(s score.Span) bool { return s.From-margin <= at && at <= s.To+margin })
+func within(spans evaluate.Spans, at, margin float64) bool {
+	return slices.ContainsFunc(spans, func(s evaluate.Span) bool { return s.From-margin <= at && at <= s.To+margin })
 }
 
 // targets derives the classes from the labels.
@@ -105,11 +105,11 @@ func equalise(targets []target) {
 	}
 }
 
-func fibrillationSpans(l *score.Labels) score.Spans {
+func fibrillationSpans(l *evaluate.Labels) evaluate.Spans {
 	return append(l.RhythmSpans("VF", "VFIB", "VFL"), l.Flutter...)
 }
 
-func (r *recording) fibrillationClass(at float64, tachycardia, fibrillation score.Spans) class {
+func (r *recording) fibrillationClass(at float64, tachycardia, fibrillation evaluate.Spans) class {
 	switch {
 	case within(r.labels.Noise, at, 0) || r.noise != nil:
 		return unknown
@@ -121,20 +121,20 @@ func (r *recording) fibrillationClass(at float64, tachycardia, fibrillation scor
 	return unknown
 }
 
-func (r *recording) beatClass(at float64, tachycardia score.Spans) class {
+func (r *recording) beatClass(at float64, tachycardia evaluate.Spans) class {
 	l := r.labels
 	switch {
-	case l.Database == score.NoiseOnly:
+	case l.Database == evaluate.NoiseOnly:
 		return no
-	case l.Database == score.Malignant && within(tachycardia, at, -0.5) && !within(l.Noise, at, 0) && int(at)%4 == 0:
+	case l.Database == evaluate.Malignant && within(tachycardia, at, -0.5) && !within(l.Noise, at, 0) && int(at)%4 == 0:
 		return yes
 	case !l.HasBeatClasses() || within(l.Flutter, at, 0):
 		return unknown
 	}
 	switch b, ok := l.BeatAt(at); {
-	case !ok || b.Class == score.Other:
+	case !ok || b.Class == evaluate.Other:
 		return no
-	case b.Class == score.Ventricular:
+	case b.Class == evaluate.Ventricular:
 		return yes
 	}
 	return unknown
@@ -144,11 +144,11 @@ func (r *recording) beatClass(at float64, tachycardia score.Spans) class {
 func (r *recording) artefactClass(at float64, near []measure.Beat) class {
 	l := r.labels
 	switch {
-	case l.Database == score.NoiseOnly:
+	case l.Database == evaluate.NoiseOnly:
 		return yes
 	case within(l.Ventricular, at, -1.5) && !within(l.Noise, at, 0) && r.noise == nil:
 		return no
-	case l.Database == score.Malignant || l.Database == score.Creighton || within(l.Ventricular, at, 2) || slices.Contains(wideRuns, l.Name):
+	case l.Database == evaluate.Malignant || l.Database == evaluate.Creighton || within(l.Ventricular, at, 2) || slices.Contains(wideRuns, l.Name):
 		return unknown
 	}
 	invented, repeating := 0, 0
@@ -163,7 +163,7 @@ func (r *recording) artefactClass(at float64, near []measure.Beat) class {
 	switch added := r.addedNoise(at); {
 	case invented == 0 && added < 0.2:
 		return no
-	case l.Database == score.Monitors && (invented < 3 || 2*repeating > len(near)): // some have their labels on T waves
+	case l.Database == evaluate.Monitors && (invented < 3 || 2*repeating > len(near)): // some have their labels on T waves
 		return unknown
 	case invented >= 2 && (added > 0 || !r.otherLead) || invented == 1 && added > 0.3:
 		return yes
@@ -178,7 +178,7 @@ func (r *recording) addedNoise(at float64) float64 {
 	return r.noise[min(max(int(at), 0), len(r.noise)-1)]
 }
 
-func (r *recording) rhythmClass(at float64, unclear score.Spans) class {
+func (r *recording) rhythmClass(at float64, unclear evaluate.Spans) class {
 	l := r.labels
 	switch {
 	case within(l.Noise, at, 0) || within(unclear, at, 0) || slices.Contains(wideRuns, l.Name):
@@ -187,7 +187,7 @@ func (r *recording) rhythmClass(at float64, unclear score.Spans) class {
 		return yes
 	case within(l.Ventricular, at, 2) || within(l.Runs, at, 2):
 		return unknown
-	case l.Database == score.Creighton && len(l.Ventricular) > 0 && at > l.Ventricular[0].From-20:
+	case l.Database == evaluate.Creighton && len(l.Ventricular) > 0 && at > l.Ventricular[0].From-20:
 		return unknown // there, tachycardia around fibrillation mostly has no label
 	}
 	return no

@@ -1,4 +1,4 @@
-package score
+package evaluate
 
 import (
 	"encoding/csv"
@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"statnet/ecg"
+	"statnet/ecg/score"
 	"statnet/ecg/wfdb"
 )
 
@@ -69,7 +70,7 @@ func (s AtrialSet) Read(dataDir string) (all []*AtrialLabels, _ error) {
 var supraventricularCodes = []uint8{4, 7, 8, 9}
 
 func (l *AtrialLabels) readAnnotations(hasECG bool) error {
-	rate, samples, err := readRateAndLength(l.Path + ".hea")
+	rate, samples, err := score.ReadRateAndLength(l.Path + ".hea")
 	if err != nil {
 		return err
 	}

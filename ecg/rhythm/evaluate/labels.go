@@ -1,4 +1,4 @@
-package score
+package evaluate
 
 import (
 	"fmt"
@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"statnet/ecg/score"
 	"statnet/ecg/wfdb"
 )
 
@@ -104,7 +105,7 @@ func ReadLabels(path string, hz int) (*Labels, error) {
 	if l.Name, l.Database = identify(path); l.Database == "" {
 		return nil, fmt.Errorf("read labels of %s: the name belongs to no known database", path)
 	}
-	own, samples, err := readRateAndLength(path + ".hea")
+	own, samples, err := score.ReadRateAndLength(path + ".hea")
 	if err != nil {
 		return nil, err
 	}
@@ -224,7 +225,7 @@ func (l *Labels) forStreaks(visit func(s Span, beats int), of ...Class) {
 
 // HasBeatClasses reports whether ventricular beats and runs are scored on the record. As in EC57, paced records are left out.
 func (l *Labels) HasBeatClasses() bool {
-	return (l.Database == Arrhythmia || l.Database == NoiseStress) && !slices.Contains(paced, l.Name)
+	return (l.Database == Arrhythmia || l.Database == NoiseStress) && !score.IsPaced(l.Name)
 }
 
 // Patient names the person or noise source behind the record, for cross-validation.
