@@ -7,7 +7,7 @@ import (
 )
 
 // ErrNotOpened reports that the decrypted sums lack a component that the statistic needs.
-var ErrNotOpened = errors.New("sums do not hold the components of this question")
+var ErrNotOpened = errors.New("sums do not hold the components of this query")
 
 // Units of results.
 const (

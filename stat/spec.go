@@ -79,7 +79,7 @@ type Spec struct {
 }
 
 // ErrSpec reports an invalid [Spec].
-var ErrSpec = errors.New("not a question that statnet answers")
+var ErrSpec = errors.New("not a query that statnet answers")
 
 // rrOnly are defined on intervals: TF has no successive differences of rates.
 var rrOnly = []Statistic{RMSSD, PNN50, CV, Arrhythmia, Burden, Profile, Course}
@@ -157,18 +157,18 @@ func (spec Spec) Params() []byte {
 // bytes that [Spec.Params] writes for a valid [Spec].
 func ParseSpec(statistic string, params []byte) (Spec, error) {
 	if len(params) > maxParams {
-		return Spec{}, fmt.Errorf("parse question: %d bytes of parameters, at most %d: %w", len(params), maxParams, ErrSpec)
+		return Spec{}, fmt.Errorf("parse query: %d bytes of parameters, at most %d: %w", len(params), maxParams, ErrSpec)
 	}
 	fields := strings.Split(string(params), " ")
 	if len(fields) < 2 || fields[0] != "v1" {
-		return Spec{}, fmt.Errorf("parse question: parameters %q do not start with a known version: %w", params, ErrSpec)
+		return Spec{}, fmt.Errorf("parse query: parameters %q do not start with a known version: %w", params, ErrSpec)
 	}
 	spec := Spec{Statistic: Statistic(statistic), Signal: Signal(fields[1])}
 	for _, f := range fields[2:] {
 		name, text, _ := strings.Cut(f, "=")
 		n, err := strconv.ParseUint(text, 10, 31) // 31 bits: Bins is an int, also on 32-bit machines
 		if err != nil {
-			return Spec{}, fmt.Errorf("parse question: parameter %q: %w", f, ErrSpec)
+			return Spec{}, fmt.Errorf("parse query: parameter %q: %w", f, ErrSpec)
 		}
 		switch name {
 		case "quantile":
@@ -186,16 +186,16 @@ func ParseSpec(statistic string, params []byte) (Spec, error) {
 		case "cells":
 			spec.Cells = uint32(n)
 		default:
-			return Spec{}, fmt.Errorf("parse question: parameter %q is unknown: %w", name, ErrSpec)
+			return Spec{}, fmt.Errorf("parse query: parameter %q is unknown: %w", name, ErrSpec)
 		}
 	}
 	if err := spec.Validate(); err != nil {
-		return Spec{}, fmt.Errorf("parse question: %w", err)
+		return Spec{}, fmt.Errorf("parse query: %w", err)
 	}
 	// Comparing with the one canonical encoding refuses leading zeros, repeated
 	// or reordered fields and written-out defaults in a single place.
 	if string(spec.Params()) != string(params) {
-		return Spec{}, fmt.Errorf("parse question: parameters %q, canonical is %q: %w", params, spec.Params(), ErrSpec)
+		return Spec{}, fmt.Errorf("parse query: parameters %q, canonical is %q: %w", params, spec.Params(), ErrSpec)
 	}
 	return spec, nil
 }

@@ -37,7 +37,7 @@ func TestSpecsSurviveTheWire(t *testing.T) {
 		stat.Spec{Statistic: stat.Profile, Signal: stat.RR, Cells: 0b1011, Closed: true}, stat.Spec{Statistic: stat.StdDev, Signal: stat.HR, Undivided: true},
 		stat.Spec{Statistic: stat.Course, Signal: stat.RR}, stat.Spec{Statistic: stat.Course, Signal: stat.RR, ECG: true})
 	if len(all) != 18+12+10 {
-		t.Errorf("%d questions, want 18 of rr, 12 of hr and 10", len(all))
+		t.Errorf("%d queries, want 18 of rr, 12 of hr and 10", len(all))
 	}
 	for _, spec := range all {
 		got, err := stat.ParseSpec(string(spec.Statistic), spec.Params())
@@ -107,7 +107,7 @@ func FuzzParseSpec(f *testing.F) {
 			t.Errorf("accepted %q %q, canonical is %q %q", statistic, params, spec.Statistic, spec.Params())
 		}
 		if (spec.Selection().Validate() != nil) != (spec.Statistic == stat.Course) {
-			t.Errorf("accepted question %+v has no selection", spec)
+			t.Errorf("accepted query %+v has no selection", spec)
 		}
 	})
 }

@@ -38,7 +38,7 @@ func TestAnswersAreStoredOnce(t *testing.T) {
 	other := sampleAnswer()
 	other.Parts[1].Ciphertext = []byte{10}
 	if err := s.SaveAnswer(id, other); !errors.Is(err, store.ErrConflict) {
-		t.Errorf("another answer to the same question: %v, want ErrConflict", err)
+		t.Errorf("another answer to the same query: %v, want ErrConflict", err)
 	}
 	s.restart(t)
 	got, ok, err := s.Answer(id)
@@ -82,13 +82,13 @@ func TestClosingAQuery(t *testing.T) {
 			s := open(t)
 			id, other := [32]byte{1}, [32]byte{2}
 			if err := s.CloseQuery(id, tt.opened); !errors.Is(err, store.ErrNoAnswer) {
-				t.Errorf("close a question without an answer: %v, want ErrNoAnswer", err)
+				t.Errorf("close a query without an answer: %v, want ErrNoAnswer", err)
 			}
 			for _, id := range [][32]byte{id, other} {
 				must.OK(t, s.SaveAnswer(id, sampleAnswer()))
 			}
 			if ids, err := s.OpenQueries(); err != nil || len(ids) != 2 {
-				t.Fatalf("open questions: %d, %v, want both", len(ids), err)
+				t.Fatalf("open queries: %d, %v, want both", len(ids), err)
 			}
 			for _, opened := range []bool{tt.opened, false, true} { // the first counts
 				must.OK(t, s.CloseQuery(id, opened))
@@ -97,7 +97,7 @@ func TestClosingAQuery(t *testing.T) {
 				}
 			}
 			if ids, err := s.OpenQueries(); err != nil || len(ids) != 1 || ids[0] != other {
-				t.Errorf("open questions: %x, %v, want the other one", ids, err)
+				t.Errorf("open queries: %x, %v, want the other one", ids, err)
 			}
 			a, ok, err := s.Answer(id)
 			must.OK(t, err)
@@ -105,7 +105,7 @@ func TestClosingAQuery(t *testing.T) {
 			must.Equal(t, a.Parts, nil) // only the record remains once the query is closed
 			must.Equal(t, a.Leaf, sampleAnswer().Leaf)
 			if err := s.SaveAnswer(id, sampleAnswer()); !errors.Is(err, store.ErrConflict) {
-				t.Errorf("answer a closed question: %v, want ErrConflict", err)
+				t.Errorf("answer a closed query: %v, want ErrConflict", err)
 			}
 		})
 	}

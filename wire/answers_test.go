@@ -27,7 +27,7 @@ func (n *fakeNode) HandIn(ctx context.Context, item Item) error {
 
 func (n *fakeNode) Handed(_ context.Context, queryID []byte) (ids [][]byte, err error) {
 	if queryID[0] != 0 {
-		return nil, NewError(CodeNotFound, "no such question")
+		return nil, NewError(CodeNotFound, "no such query")
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -93,7 +93,7 @@ func TestItems(t *testing.T) {
 	if err := server.GetHanded(ctx, query, ids, func(Item) error { return enough }); err != enough {
 		t.Errorf("GetHanded = %v, want the receiver's %v", err, enough)
 	}
-	wantCode(t, "Handed of an unknown question", errorOf(server.Handed(ctx, unknown)), CodeNotFound)
+	wantCode(t, "Handed of an unknown query", errorOf(server.Handed(ctx, unknown)), CodeNotFound)
 	wantCode(t, "Handed of a short id", errorOf(server.Handed(ctx, query[1:])), CodeMalformed)
 	wantCode(t, "GetHanded of a short id", server.GetHanded(ctx, query, [][]byte{query[1:]}, take), CodeMalformed)
 	wantCode(t, "GetHanded of too many", server.GetHanded(ctx, query, make([][]byte, MaxFetch+1), take), CodeTooLarge)

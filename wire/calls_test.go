@@ -146,7 +146,7 @@ func TestOlderBuildsHearWhatIsGone(t *testing.T) {
 	conn = connTo(t, dialAs(t, "querier/dr-a", s), s.path)
 	err = conn.Invoke(t.Context(), queryRun.name, &pb.List{Items: [][]byte{[]byte("ticket")}}, &pb.Empty{})
 	if err == nil || !strings.Contains(err.Error(), "the network is being updated") {
-		t.Errorf("Run = %v, want why a question waits", err)
+		t.Errorf("Run = %v, want why a query waits", err)
 	}
 }
 

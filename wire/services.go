@@ -97,7 +97,7 @@ func serverService(h ServerHandler) *grpc.ServiceDesc {
 func queryService() *grpc.ServiceDesc {
 	return service("QueryService", []grpc.MethodDesc{
 		queryRun.serve(func(context.Context, none) (none, error) {
-			return none{}, NewError(CodeStale, "the network is being updated: questions wait until the ledger has rules 5")
+			return none{}, NewError(CodeStale, "the network is being updated: queries wait until the ledger has protocol version 5")
 		}),
 	})
 }

@@ -92,13 +92,13 @@ func TestQueriesAndDelete(t *testing.T) {
 	testkit.Write(t, filepath.Join(dir, "notes.txt"), "")
 	s = open(t, dir, nil)
 	if got, err := s.Queries(); err != nil || !slices.Equal(got, []record.Hash{a, b}) {
-		t.Errorf("questions %x, %v; want both", got, err)
+		t.Errorf("queries %x, %v; want both", got, err)
 	}
 	if err := errors.Join(s.Delete(a), s.Delete(a)); err != nil {
 		t.Error(err)
 	}
 	if got, err := s.Queries(); err != nil || !slices.Equal(got, []record.Hash{b}) || s.Used() != open(t, dir, nil).Used() {
-		t.Errorf("questions %x, %v, %d bytes used; want the one that is left", got, err, s.Used())
+		t.Errorf("queries %x, %v, %d bytes used; want the one that is left", got, err, s.Used())
 	}
 	holds(t, s, a)
 }

@@ -21,7 +21,7 @@ type peers struct {
 
 // liar defines the false responses of a Byzantine verifier.
 type liar struct {
-	hides   func(asker string) bool // it shows no leaves to these
+	hides   func(peer string) bool // it shows no leaves to these
 	approve func(body []byte, honest func() ([]byte, error)) ([]byte, error)
 	leaves  func(good [][]byte) [][]byte
 	root    func(good []byte) []byte

@@ -84,7 +84,7 @@ func TestLeaderWithoutLeaves(t *testing.T) {
 		}
 	}
 	for _, id := range u.ids {
-		u.lies[id] = liar{hides: func(asker string) bool { return asker == "v1" }}
+		u.lies[id] = liar{hides: func(peer string) bool { return peer == "v1" }}
 	}
 	u.install(u.ids...)
 	u.begun("v2", "v3", "v4")

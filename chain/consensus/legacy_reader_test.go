@@ -74,7 +74,7 @@ func TestQueryDuringUpdate(t *testing.T) {
 	h.start()
 	h.waitNoMore(h.ids...)
 	if index := h.submit("v2", q.leaf); index != q.index {
-		t.Errorf("the question of before is leaf %d, want %d", index, q.index)
+		t.Errorf("the query of before is leaf %d, want %d", index, q.index)
 	}
 	again := h.ask("v3", q.record)
 	index := again.index
@@ -83,7 +83,7 @@ func TestQueryDuringUpdate(t *testing.T) {
 		old, _ := s.Query(q.id)
 		new, _ := s.Query(again.id)
 		if old.Phase != fsm.Closed || old.Outcome != record.OutcomeRosterChanged || new.Phase != fsm.Open {
-			t.Errorf("the question of before is %s, %s; the next is %s", old.Phase, old.Outcome, new.Phase)
+			t.Errorf("the query of before is %s, %s; the next is %s", old.Phase, old.Outcome, new.Phase)
 		}
 	})
 	ticket, err := h.node("v1").Ticket(again.id)

@@ -26,7 +26,7 @@ func TestStoppedBetweenWrites(t *testing.T) {
 	u.leaveBehind()
 	var shown atomic.Bool
 	for _, id := range u.ids {
-		u.lies[id] = liar{hides: func(asker string) bool { return asker == "v1" && !shown.Load() }}
+		u.lies[id] = liar{hides: func(peer string) bool { return peer == "v1" && !shown.Load() }}
 	}
 	u.install(u.ids...)
 	u.eventually("an offer at v1", func() bool {

@@ -95,7 +95,7 @@ func TestCluster(t *testing.T) {
 	})
 	t.Run("proofs verify under the checkpoint", func(t *testing.T) { h.checkProofs(t, follower) })
 	t.Run("one idem key is one record", h.oneIdemKey)
-	t.Run("a question after idleness is judged by the time of day", func(t *testing.T) { h.askAfterIdleness(t, q) })
+	t.Run("a query after idleness is judged by the time of day", func(t *testing.T) { h.askAfterIdleness(t, q) })
 	h.sameFold()
 }
 

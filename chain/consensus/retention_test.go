@@ -49,7 +49,7 @@ func TestOldBlobsGo(t *testing.T) {
 		{"after eight days", 8 * day, of("sum", "share", "querier's key")},
 		{"before 90 days", 90*day - 1000, of("sum", "share", "querier's key")},
 		{"after 90 days", 90 * day, of("querier's key")},
-		{"90 days behind the second question", 172 * day, of()},
+		{"90 days behind the second query", 172 * day, of()},
 	} {
 		if tt.at > 80*day && second != nil {
 			l.Cut(begin + 80*day - l.NowMS)

@@ -86,9 +86,9 @@ func TestACourseOpensToOneKey(t *testing.T) {
 		must.OK(t, err)
 		must.Equal(t, got, want)
 		for name, wrong := range map[string]course.Context{
-			"question": {record.Hash{9}, of.Gateway, of.Patient},
-			"gateway":  {of.Query, "gateway/gw-2", of.Patient},
-			"patient":  {of.Query, of.Gateway, record.Pseudonym{9}},
+			"query":   {record.Hash{9}, of.Gateway, of.Patient},
+			"gateway": {of.Query, "gateway/gw-2", of.Patient},
+			"patient": {of.Query, of.Gateway, record.Pseudonym{9}},
 		} {
 			if _, err := key.Open(sealed, wrong); err == nil {
 				t.Errorf("opens as that of another %s", name)

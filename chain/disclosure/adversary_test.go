@@ -26,7 +26,7 @@ func (c *column) key() string {
 	return string(b)
 }
 
-func columns(w *world, sums []Sum, knows func(record.Pseudonym) uint64) []*column {
+func columns(w *wearTimes, sums []Sum, knows func(record.Pseudonym) uint64) []*column {
 	all := map[string]*column{}
 	for i, p := range w.all() {
 		for e := range w.worn[i] {
@@ -53,7 +53,7 @@ func columns(w *world, sums []Sum, knows func(record.Pseudonym) uint64) []*colum
 
 // columnsOfSquares returns the unknowns for within-patient sums of squares. Each distinct selection
 // of a patient's epochs is an unknown of its own.
-func columnsOfSquares(w *world, sums []Sum, knows func(record.Pseudonym) uint64) []*column {
+func columnsOfSquares(w *wearTimes, sums []Sum, knows func(record.Pseudonym) uint64) []*column {
 	all := map[string]*column{}
 	for _, p := range w.all() {
 		if knows(p) > 0 {

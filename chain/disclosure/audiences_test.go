@@ -35,9 +35,9 @@ func TestAudiencesOfAResult(t *testing.T) {
 	}
 	outsider, querier := audience{true, 3, 0}, audience{false, 3, 0}
 	for _, tt := range []struct {
-		name             string
-		colleague, asker Reader
-		want             []audience
+		name               string
+		colleague, querier Reader
+		want               []audience
 	}{
 		{"nobody knows a patient", reader("dr-b", 3, 0), reader("dr-a", 3, 0), []audience{outsider, querier}},
 		{"the querier has the smaller k", reader("dr-b", 5, 0), reader("dr-a", 3, 0), []audience{outsider, querier}},
@@ -49,7 +49,7 @@ func TestAudiencesOfAResult(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			h := NewHistory()
 			var got []audience
-			for _, a := range h.Audiences("dr-a", []Reader{tt.colleague, tt.asker}) {
+			for _, a := range h.Audiences("dr-a", []Reader{tt.colleague, tt.querier}) {
 				unknown := Reader{KnownBefore: a.KnownBefore}.countUnknown(ward)
 				got = append(got, audience{a.Groups == h.all.Groups, a.K, len(ward) - unknown})
 			}

@@ -13,7 +13,7 @@ import (
 // that was released without proofs cannot be divided until a new result has contained all of it.
 func TestOneQueryLiftsTheRestriction(t *testing.T) {
 	for _, lift := range []bool{false, true} {
-		w := newWard(t, fsmtest.Options{Gateways: 3, Patients: 3, Protocol: 5}, "", 1)
+		w := newSlidingCluster(t, fsmtest.Options{Gateways: 3, Patients: 3, Protocol: 5}, "", 1)
 		w.record(24)
 		old := w.releaseBlind(w.want(24, 0, variance()))
 		x := outcomes{released: sumsOf(old.Record, old.IncludedPatients())}

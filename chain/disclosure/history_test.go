@@ -11,7 +11,7 @@ import (
 
 // reader returns a reader that may query some beds by name, and the ward of 5 and the home of 8 as
 // cohorts.
-func (w *world) reader(name string, from, to int) Reader {
+func (w *wearTimes) reader(name string, from, to int) Reader {
 	all := w.all()
 	return Reader{Name: name, K: k, Cohorts: [][]record.Pseudonym{all[:5], all[:min(8, len(all))]}, KnownBefore: func(p record.Pseudonym) uint64 {
 		if i := slices.Index(all, p); i >= from && i < to {

@@ -35,5 +35,5 @@ func TestAPlanFitsItsAnswers(t *testing.T) {
 	must.OK(t, plan(hours-1))
 	refusal, refused := fsm.AsRefusal(plan(hours))
 	must.Equal(t, refused, true)
-	must.Equal(t, refusal.Text, "gateway/gw-1 has 700 stays in this window, at most 600 fit an answer: ask about a shorter window")
+	must.Equal(t, refusal.Text, "gateway/gw-1 has 700 stays in this window, at most 600 fit an answer: query a shorter window")
 }

@@ -87,7 +87,7 @@ func TestKnownCases(t *testing.T) {
 				worn[i] = append(worn[i], slices.ContainsFunc(spans, func(x Span) bool { return x.From <= e && e < x.To }))
 			}
 		}
-		w := newWorld(worn)
+		w := newWearTimes(worn)
 		full := newAudience(k, knowsNoPatient)
 		var got []Sum
 		for _, x := range append(slices.Clone(tt.first), tt.then) {

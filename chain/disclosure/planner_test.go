@@ -52,9 +52,9 @@ func TestTwoAnswersGiveNobodyAway(t *testing.T) {
 				switch {
 				case x.rule == "P3" && !proofs && err == nil && q.Outcome == record.OutcomeCohortTooSmall: // only the answers show it
 				case refused != (x.rule != "") || refused && r.Rule != x.rule:
-					t.Errorf("question %d: %v, want refused by %q", i, err, x.rule)
+					t.Errorf("query %d: %v, want refused by %q", i, err, x.rule)
 				case !refused && (!q.Outcome.Opened() || c.suppressedEpochs(q) != x.lacks):
-					t.Errorf("question %d: %s, lacks %d epochs, want %d", i, q.Outcome, c.suppressedEpochs(q), x.lacks)
+					t.Errorf("query %d: %s, lacks %d epochs, want %d", i, q.Outcome, c.suppressedEpochs(q), x.lacks)
 				}
 			}
 		})
@@ -192,7 +192,7 @@ policy: [{querier: dr-a, statistics: [mean], signals: [rr], cohorts: [ward-a], p
 // isolates no patient either. One patient alone has recorded behind the end of the first window.
 func TestOldSuppressionIsByTheHour(t *testing.T) {
 	inBothModes(t, "", func(t *testing.T, proofs bool) {
-		w := newWard(t, fsmtest.Options{Proofs: proofs, Gateways: 3, Patients: 3}, "", 1)
+		w := newSlidingCluster(t, fsmtest.Options{Proofs: proofs, Gateways: 3, Patients: 3}, "", 1)
 		for i := range w.worn {
 			for e := range 4 * hour {
 				w.worn[i] = append(w.worn[i], e < 42 || i == 0)

@@ -13,7 +13,7 @@ import (
 // hospital simulates a ward of six beds, in which patients record one epoch an hour.
 type hospital struct {
 	*cluster
-	*world
+	*wearTimes
 	r       *rand.Rand
 	begin   uint64 // epoch
 	beds    []int  // patients by number
@@ -85,7 +85,7 @@ func quarter(t *testing.T, proofs bool) {
 	if testing.Short() {
 		days = 42
 	}
-	h := &hospital{cluster: newCluster(t, fsmtest.Options{Proofs: proofs, Gateways: 4, Patients: 3}), world: &world{worn: make([][]bool, 12)},
+	h := &hospital{cluster: newCluster(t, fsmtest.Options{Proofs: proofs, Gateways: 4, Patients: 3}), wearTimes: &wearTimes{worn: make([][]bool, 12)},
 		r: rand.New(rand.NewPCG(90, 0)), beds: []int{0, 1, 2, 3, 4, 6}, waiting: []int{5, 7, 8, 9, 10, 11}, on: map[int]bool{}}
 	h.Cut(oneDay - h.NowMS%oneDay)
 	h.begin = h.NowMS / 300_000
@@ -143,5 +143,5 @@ func (h *hospital) isolatedPatients(sums []Sum) []record.Pseudonym {
 		}
 		hourly = append(hourly, out)
 	}
-	return isolatedSets(columns(newWorld(h.worn), hourly, knowsNoPatient), len(hourly), k)
+	return isolatedSets(columns(newWearTimes(h.worn), hourly, knowsNoPatient), len(hourly), k)
 }

@@ -13,8 +13,8 @@ import (
 	"statnet/test/must"
 )
 
-// ward is a cluster whose patches come and go in any epoch.
-type ward struct {
+// slidingCluster is a cluster whose patches come and go in any epoch.
+type slidingCluster struct {
 	*cluster
 	r      *rand.Rand
 	begin  uint64 // epoch
@@ -24,9 +24,9 @@ type ward struct {
 	worn   [][]bool // by number, and epoch since begin
 }
 
-func newWard(t *testing.T, o fsmtest.Options, named string, seed uint64) *ward {
+func newSlidingCluster(t *testing.T, o fsmtest.Options, named string, seed uint64) *slidingCluster {
 	t.Helper()
-	w := &ward{cluster: newCluster(t, o), off: 120, r: rand.New(rand.NewPCG(seed, 1)),
+	w := &slidingCluster{cluster: newCluster(t, o), off: 120, r: rand.New(rand.NewPCG(seed, 1)),
 		number: map[record.Pseudonym]int{}, worn: make([][]bool, o.Gateways*o.Patients)}
 	w.policy(len(w.worn), named)
 	w.Cut(oneDay - w.NowMS%oneDay)
@@ -39,7 +39,7 @@ func newWard(t *testing.T, o fsmtest.Options, named string, seed uint64) *ward {
 }
 
 // record lets some hours pass. A patch comes off about twice a day, for two hours on average.
-func (w *ward) record(hours int) {
+func (w *slidingCluster) record(hours int) {
 	var all []*record.Sample
 	var by []string
 	for range hours * hour {
@@ -64,14 +64,14 @@ func (w *ward) record(hours int) {
 }
 
 // put runs a query about some hours before now, which all gateways answer.
-func (w *ward) put(x *outcomes, by string, from, to int, spec stat.Spec) *fsm.Query {
+func (w *slidingCluster) put(x *outcomes, by string, from, to int, spec stat.Spec) *fsm.Query {
 	w.T.Helper()
 	return w.count(x, by, w.want(from, to, spec), w.Gateways...)
 }
 
 // isolated counts the patients whom the differencing adversary finds in some sums, if it knows the
 // first patients by name.
-func (w *ward) isolated(sums []Sum, named int) int {
+func (w *slidingCluster) isolated(sums []Sum, named int) int {
 	var shifted []Sum
 	for _, s := range sums {
 		out := Sum{}
@@ -88,7 +88,7 @@ func (w *ward) isolated(sums []Sum, named int) int {
 		}
 		return 0
 	}
-	return len(isolatedSets(columns(newWorld(w.worn), shifted, knows), len(shifted), k))
+	return len(isolatedSets(columns(newWearTimes(w.worn), shifted, knows), len(shifted), k))
 }
 
 // TestEveryHourForThreeDays has a treating doctor and a cohort-only querier send what a newcomer tries
@@ -102,7 +102,7 @@ func TestEveryHourForThreeDays(t *testing.T) {
 		size := o.Gateways * o.Patients
 		inBothModes(t, fmt.Sprint(size, " patients"), func(t *testing.T, proofs bool) {
 			o.Proofs = proofs
-			w := newWard(t, o, patientList(size), 1)
+			w := newSlidingCluster(t, o, patientList(size), 1)
 			var cohortOnly, treating outcomes
 			both := func(from, to int, spec stat.Spec) {
 				w.put(&treating, doctor, from, to, spec)
@@ -143,7 +143,7 @@ func TestDifferencingWithoutProofs(t *testing.T) {
 	for _, protocol := range []int{5, fsm.Version} {
 		isolated, unguarded, released := 0, 0, 0
 		for seed := range uint64(8) {
-			w := newWard(t, fsmtest.Options{Gateways: 5, Patients: 1, Protocol: protocol}, "", seed)
+			w := newSlidingCluster(t, fsmtest.Options{Gateways: 5, Patients: 1, Protocol: protocol}, "", seed)
 			w.off = 24
 			w.record(12)
 			var x outcomes
@@ -184,7 +184,7 @@ func TestDifferencingWithoutProofs(t *testing.T) {
 // other patients' data.
 func TestNewcomersAreHidden(t *testing.T) {
 	inBothModes(t, "", func(t *testing.T, proofs bool) {
-		w := newWard(t, fsmtest.Options{Proofs: proofs, Gateways: 3, Patients: 3}, "", 2)
+		w := newSlidingCluster(t, fsmtest.Options{Proofs: proofs, Gateways: 3, Patients: 3}, "", 2)
 		w.policy(6, patientList(6))
 		w.record(26)
 		var x outcomes

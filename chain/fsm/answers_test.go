@@ -29,7 +29,7 @@ func TestReadAnswer(t *testing.T) {
 			{"declined, from elsewhere", fsm.Malformed, func(a *record.Answer) {
 				*a = record.Answer{QueryID: id, Outcome: record.DeclinedClock, HomeServer: "server/s2"}
 			}},
-			{"to another question", fsm.Malformed, func(a *record.Answer) { a.QueryID = earlier }},
+			{"to another query", fsm.Malformed, func(a *record.Answer) { a.QueryID = earlier }},
 			{"another home server", fsm.Malformed, func(a *record.Answer) { a.HomeServer = "server/s2" }},
 			{"cells of a mean", fsm.Malformed, func(a *record.Answer) { a.Cells = []uint64{1} }},
 			{"a row bucket", fsm.Unsupported, func(a *record.Answer) { a.LogRows = 1 }},

@@ -50,7 +50,7 @@ func BenchmarkPlanFor(b *testing.B) {
 func BenchmarkRestore(b *testing.B) {
 	for _, admissions := range []int{1, 10, 100} {
 		b.Run(fmt.Sprint(admissions), func(b *testing.B) {
-			w := newWard(b, fsmtest.Options{})
+			w := newTimedWard(b, fsmtest.Options{})
 			for i := range admissions {
 				delete(w.At, fmt.Sprintf("p-%04d", 99+i))
 				w.Place(fmt.Sprintf("p-%04d", 100+i), "gw-1")

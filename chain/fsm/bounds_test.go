@@ -12,7 +12,7 @@ import (
 )
 
 // openedOf returns the epochs of Start and End of each of a patient's bounds.
-func (w ward) openedOf(q *fsm.Query, patient string) (out [][2]uint64) {
+func (w timedWard) openedOf(q *fsm.Query, patient string) (out [][2]uint64) {
 	for _, b := range w.State.Bounds(q, q.Segments()) {
 		if b.Patient == w.Pseudonym(patient) {
 			out = append(out, [2]uint64{b.Start.Epoch, b.End.Epoch})
@@ -24,7 +24,7 @@ func (w ward) openedOf(q *fsm.Query, patient string) (out [][2]uint64) {
 // TestEachStayHasItsChain lets the old gateway finish its backlog after the new one has begun.
 func TestEachStayHasItsChain(t *testing.T) {
 	const p = "p-0001"
-	w := newWard(t, fsmtest.Options{Proofs: true}, p)
+	w := newTimedWard(t, fsmtest.Options{Proofs: true}, p)
 	w.cutAt(62)
 	w.commit(gw1, p, 5, 20)
 	w.Place(p, "gw-2")
@@ -56,7 +56,7 @@ func TestEachStayHasItsChain(t *testing.T) {
 // TestAResetLosesOneStayOnly readmits a patient to her gateway, which then resets her chain.
 func TestAResetLosesOneStayOnly(t *testing.T) {
 	const p = "p-0001"
-	w := newWard(t, fsmtest.Options{Proofs: true}, p)
+	w := newTimedWard(t, fsmtest.Options{Proofs: true}, p)
 	w.cutAt(32)
 	w.commit(gw1, p, 10)
 	w.Discharge(p)
@@ -83,7 +83,7 @@ func TestAResetLosesOneStayOnly(t *testing.T) {
 
 // TestNoCommitmentIsAheadOfLedgerTime checks that a stay cannot end before an accepted commitment.
 func TestNoCommitmentIsAheadOfLedgerTime(t *testing.T) {
-	w := newWard(t, fsmtest.Options{Proofs: true})
+	w := newTimedWard(t, fsmtest.Options{Proofs: true})
 	w.cutAt(64)
 	w.NowMS = w.unix(71) * 1000
 	for minute, want := range map[int]fsm.Code{60: "", 65: fsm.WrongPhase} {
@@ -162,7 +162,7 @@ func TestATallyListsUnsummedSegments(t *testing.T) {
 // TestACellCountsAMovedPatientOnce checks a cell in which she has heartbeats at two gateways.
 func TestACellCountsAMovedPatientOnce(t *testing.T) {
 	for _, proofs := range []bool{false, true} {
-		w := newWard(t, fsmtest.Options{Proofs: proofs})
+		w := newTimedWard(t, fsmtest.Options{Proofs: proofs})
 		if w.cutAt(92); proofs {
 			w.Sample(w.epoch(10), w.epoch(70))
 		}

@@ -16,15 +16,15 @@ import (
 var everyPatient = strings.Split(allSix, ", ")
 
 // right returns the right to an admission until a minute.
-func (w ward) right(patient string, admission, until int) []config.FormerPatient {
+func (w timedWard) right(patient string, admission, until int) []config.FormerPatient {
 	return []config.FormerPatient{{Patient: patient, Admission: admission, Until: time.Unix(int64(w.unix(until)), 0)}}
 }
 
 // dischargedWard returns a ward at minute 120 whose doctor treats every patient. p-0001 was discharged at
 // minute 62, and the doctor has kept the right to that admission until a minute, unless it is 0.
-func dischargedWard(t testing.TB, o fsmtest.Options, until int) ward {
+func dischargedWard(t testing.TB, o fsmtest.Options, until int) timedWard {
 	t.Helper()
-	w := newWard(t, o, everyPatient...)
+	w := newTimedWard(t, o, everyPatient...)
 	if w.cutAt(62); o.Proofs {
 		w.Sample(w.epoch(10))
 	}
@@ -36,7 +36,7 @@ func dischargedWard(t testing.TB, o fsmtest.Options, until int) ward {
 	return w
 }
 
-func (w ward) refusedByName(t *testing.T, from, to int, patient string) {
+func (w timedWard) refusedByName(t *testing.T, from, to int, patient string) {
 	t.Helper()
 	refused(t, w.Ledger, fsmtest.Doctor, w.Want(fsmtest.Doctor, w.span(from, to), patient), fsm.PolicyRule, "P2")
 }
@@ -101,7 +101,7 @@ func TestAFormerPatientOnlyKeepsARight(t *testing.T) {
 		"a later admission":             {"p-0001", 2},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newWard(t, fsmtest.Options{}, "p-0001", "p-0003", "p-0004")
+			w := newTimedWard(t, fsmtest.Options{}, "p-0001", "p-0003", "p-0004")
 			w.Named = []string{"p-0001", "p-0004"}
 			w.Amend()
 			w.cutAt(62)

@@ -30,7 +30,7 @@ func heapOf(build func() *fsm.State) int64 {
 // about one patient. A node that has applied these leaves should need about as much memory as one that was restarted.
 func TestAClosedQueryReleasesItsPolicy(t *testing.T) {
 	const admissions = 30
-	w := newWard(t, fsmtest.Options{Gateways: 100, Patients: 3}, "p-0001")
+	w := newTimedWard(t, fsmtest.Options{Gateways: 100, Patients: 3}, "p-0001")
 	for i := range admissions {
 		delete(w.At, fmt.Sprintf("p-%04d", 999+i))
 		w.Place(fmt.Sprintf("p-%04d", 1000+i), "gw-1")
@@ -57,7 +57,7 @@ func TestAClosedQueryReleasesItsPolicy(t *testing.T) {
 // TestAClosedQueryReadsItsPolicyAgain moves a patient more often than the state keeps policies in memory. Each
 // earlier query must still name the gateway of its own time.
 func TestAClosedQueryReadsItsPolicyAgain(t *testing.T) {
-	w := newWard(t, fsmtest.Options{Gateways: 9, Patients: 1}, "p-0001")
+	w := newTimedWard(t, fsmtest.Options{Gateways: 9, Patients: 1}, "p-0001")
 	w.State.SetLeaves(w.LeafAt)
 	want := map[record.Hash]string{}
 	for i, g := range w.Cluster.Gateways {

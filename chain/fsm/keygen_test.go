@@ -119,7 +119,7 @@ func TestNewKeyGeneration(t *testing.T) {
 	refused(t, l, "querier/dr-a", old, fsm.Stale, "")
 	l.Must("verifier/v1", l.TallyRecord(id))
 	if q, next := l.Query(id), l.Query(l.Ask(l.QueryRecord())); q.KeyGeneration != 1 || next.KeyGeneration != 2 {
-		t.Errorf("key generation %d of the open question, %d of the next; want 1 and 2", q.KeyGeneration, next.KeyGeneration)
+		t.Errorf("key generation %d of the open query, %d of the next; want 1 and 2", q.KeyGeneration, next.KeyGeneration)
 	}
 }
 

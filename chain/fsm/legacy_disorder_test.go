@@ -76,7 +76,7 @@ func TestOlderLeavesInDisorder(t *testing.T) {
 	all := []older{readOlder(t, "rules-1-proofs"), readOlder(t, "rules-4")}
 	rapid.Check(t, func(r *rapid.T) {
 		o := rapid.SampledFrom(all).Draw(r, "ledger")
-		at := rapid.IntRange(0, len(o.queries)-1).Draw(r, "question")
+		at := rapid.IntRange(0, len(o.queries)-1).Draw(r, "query")
 		q := o.queries[at]
 		history := slices.Clone(o.leaves[:q.Leaf])
 		restore := func(snap []byte, err error) *fsm.State {
@@ -103,7 +103,7 @@ func TestOlderLeavesInDisorder(t *testing.T) {
 		}
 		for _, q := range o.queries {
 			if q, ok := live.Query(q.ID); ok && (q.CloseLeaf != 0) != (q.Phase == fsm.Closed) {
-				r.Fatalf("a question that ended at leaf %d is in %s", q.CloseLeaf, q.Phase)
+				r.Fatalf("a query that ended at leaf %d is in %s", q.CloseLeaf, q.Phase)
 			}
 		}
 		key, _ := o.state.Key(q.KeyGeneration)

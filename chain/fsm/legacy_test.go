@@ -101,7 +101,7 @@ func effects(s *fsm.State) string {
 		if q == nil {
 			continue
 		}
-		fmt.Fprintf(&b, "question of leaf %d: %s, ends at leaf %d\n", leaf, q.Outcome, q.CloseLeaf)
+		fmt.Fprintf(&b, "query of leaf %d: %s, ends at leaf %d\n", leaf, q.Outcome, q.CloseLeaf)
 		if !q.Released() {
 			fmt.Fprintln(&b, "\tits answer counts as unknown")
 			continue
@@ -135,7 +135,7 @@ func checkReceipts(t *testing.T, l *fsmtest.Ledger, missing bool) {
 		}
 		s, err := receipt(l.Cluster, l.Leaves, q, key)
 		if err != nil {
-			t.Fatalf("question of leaf %d: %v", leaf, err)
+			t.Fatalf("query of leaf %d: %v", leaf, err)
 		}
 		if !q.Outcome.Opened() {
 			continue
@@ -144,7 +144,7 @@ func checkReceipts(t *testing.T, l *fsmtest.Ledger, missing bool) {
 		r, count := checkSum(t, l, got)
 		if got.Outcome != q.Outcome || got.CloseLeaf != q.CloseLeaf || got.Participants() != r.Participants || !slices.Equal(got.Excluded(), r.Excluded) ||
 			got.LatestTally().Leaf != r.Aggregate || len(got.Ending.Shares) != len(r.KeySwitches) || len(q.Answers) != 0 {
-			t.Errorf("question of leaf %d: %s, %d patients without %v; want %s, %d without %v", leaf, got.Outcome, got.Participants(), got.Excluded(), q.Outcome, r.Participants, r.Excluded)
+			t.Errorf("query of leaf %d: %s, %d patients without %v; want %s, %d without %v", leaf, got.Outcome, got.Participants(), got.Excluded(), q.Outcome, r.Participants, r.Excluded)
 		}
 		if !missing {
 			continue
@@ -152,7 +152,7 @@ func checkReceipts(t *testing.T, l *fsmtest.Ledger, missing bool) {
 		for _, i := range append(slices.Clone(key.Leaves), q.Leaves[1:]...) {
 			if _, err := receipt(l.Cluster, l.Leaves, q, key, i); (err != nil) != (i < q.Leaf || slices.Contains(count, i)) {
 				e, _ := record.Decode(l.Leaves[i])
-				t.Errorf("question of leaf %d without leaf %d, %s by %s: %v", leaf, i, e.Type, e.Signer, err)
+				t.Errorf("query of leaf %d without leaf %d, %s by %s: %v", leaf, i, e.Type, e.Signer, err)
 			}
 		}
 	}
@@ -173,7 +173,7 @@ func checkSum(t *testing.T, l *fsmtest.Ledger, q *fsm.Query) (r *record.Result, 
 		}
 	}
 	if got := q.AcceptedCiphertexts(); !slices.Equal(got, want) {
-		t.Errorf("question of leaf %d: the sum adds %x, want %x", q.Leaf, got, want)
+		t.Errorf("query of leaf %d: the sum adds %x, want %x", q.Leaf, got, want)
 	}
 	return r, count
 }

@@ -14,7 +14,7 @@ import (
 
 // answered returns a query with the given answers loaded, and the honest ones of the other gateways. A
 // nil answer stands for a silent gateway.
-func (w ward) answered(q *fsm.Query, answers map[string]*record.Answer) *fsm.Query {
+func (w timedWard) answered(q *fsm.Query, answers map[string]*record.Answer) *fsm.Query {
 	w.T.Helper()
 	all := map[string]*record.Answer{}
 	for _, gateway := range q.Asked {
@@ -28,7 +28,7 @@ func (w ward) answered(q *fsm.Query, answers map[string]*record.Answer) *fsm.Que
 }
 
 // missing returns the parts that a result lacks, sorted.
-func (w ward) missing(q, first *fsm.Query) (out []string) {
+func (w timedWard) missing(q, first *fsm.Query) (out []string) {
 	for _, m := range q.Missing(first) {
 		id, _ := w.State.PatientID(m.Patient)
 		out = append(out, fmt.Sprint(id, " ", w.formatSegment(m.Segment), " ", m.Reason))
@@ -80,7 +80,9 @@ func TestAGapHasTheReasonOfTheFirstAttempt(t *testing.T) {
 }
 
 func TestWhatTheLedgerSaysAResultLacks(t *testing.T) {
-	lacks := func(w ward, querier string) []string { return w.missing(w.answered(w.ask(querier, 0, 120), nil), nil) }
+	lacks := func(w timedWard, querier string) []string {
+		return w.missing(w.answered(w.ask(querier, 0, 120), nil), nil)
+	}
 	t.Run("no right", func(t *testing.T) {
 		w := dischargedWard(t, fsmtest.Options{}, 0)
 		must.Equal(t, lacks(w, fsmtest.Doctor), []string{"p-0001 gw-1 0..60 no_right"})

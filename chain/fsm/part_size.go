@@ -37,7 +37,7 @@ func (cfg *settings) partSize(spec stat.Spec, q *record.Query, c cohort) (partSi
 func checkOnePartEach(c cohort) error {
 	for i, path := range c.asked {
 		if c.spans[i] > record.MaxParts {
-			return refuseByPolicy("P0", "%s has %d of these patients, at most %d fit an answer: ask about fewer", path, c.spans[i], record.MaxParts)
+			return refuseByPolicy("P0", "%s has %d of these patients, at most %d fit an answer: query fewer", path, c.spans[i], record.MaxParts)
 		}
 	}
 	return nil
@@ -58,7 +58,7 @@ func (s *State) CheckAnswersFit(q *Query) error {
 			continue
 		}
 		if n := len(s.Bounds(q, segments)); n > MaxOpened {
-			return refuseByPolicy("P0", "%s has %d stays in this window, at most %d fit an answer: ask about a shorter window", gateway, n, MaxOpened)
+			return refuseByPolicy("P0", "%s has %d stays in this window, at most %d fit an answer: query a shorter window", gateway, n, MaxOpened)
 		}
 	}
 	return nil

@@ -144,7 +144,7 @@ func TestWardAsItWas(t *testing.T) {
 		id, _ := l.Run(q)
 		key, _ := l.State.Key(1)
 		if got := l.Query(id); len(got.Patients) != len(want) || len(got.Policies) != tt.policies {
-			t.Errorf("a question is about %d patients by %d earlier policies, want %d by %d", len(got.Patients), len(got.Policies), len(want), tt.policies)
+			t.Errorf("a query is about %d patients by %d earlier policies, want %d by %d", len(got.Patients), len(got.Policies), len(want), tt.policies)
 		}
 		again, err := receipt(l.Cluster, l.Leaves, l.Query(id), key)
 		must.OK(t, err)

@@ -64,7 +64,7 @@ func (s *State) checkWindowProvable(q *record.Query) error {
 	if k := s.currentKey(); k == nil || !k.Proven() || q.From >= s.d.ProofsFrom {
 		return nil
 	}
-	return refuseByPolicy("P9", "window begins at %s, and heartbeats are proven from %s on: ask from then on (statnet ceremony run --since says how far back that is)", formatUnix(q.From), formatUnix(s.d.ProofsFrom))
+	return refuseByPolicy("P9", "window begins at %s, and heartbeats are proven from %s on: query from then on (statnet ceremony run --since says how far back that is)", formatUnix(q.From), formatUnix(s.d.ProofsFrom))
 }
 
 // manifestFor returns the manifest of the proving keys for a query. It returns zero unless the

@@ -88,11 +88,11 @@ func TestProtocol5Begins(t *testing.T) {
 	}
 	leaf := l.Must("verifier/v1", l.Roster(fifth(size), now[1:]...))
 	if l.State.ProtocolVersion() != 5 || len(l.State.OpenQueries()) != 0 || reserved(l) != before-2 {
-		t.Errorf("rules %d, %d open questions, %d openings; want 5, none, %d", l.State.ProtocolVersion(), len(l.State.OpenQueries()), reserved(l), before-2)
+		t.Errorf("rules %d, %d open queries, %d openings; want 5, none, %d", l.State.ProtocolVersion(), len(l.State.OpenQueries()), reserved(l), before-2)
 	}
 	for _, was := range queries {
 		if q := l.Query(was.ID); q.Released() != (was.Phase == fsm.Switch) || q.Outcome != record.OutcomeRosterChanged {
-			t.Errorf("a question in %s: it counts: %t, outcome %s; want that of one with a sum only, roster changed", was.Phase, q.Released(), q.Outcome)
+			t.Errorf("a query in %s: it counts: %t, outcome %s; want that of one with a sum only, roster changed", was.Phase, q.Released(), q.Outcome)
 		}
 	}
 	read := fsm.NextRosters(l.State.Origin(), lists, leaf, l.Leaves[leaf])

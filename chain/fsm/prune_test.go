@@ -72,10 +72,10 @@ policy:
 			l.Cut(oneDay)
 		}
 		if _, ok := l.State.Query(unopened); ok {
-			t.Errorf("proofs %t: a question that opened nothing is kept", proofs)
+			t.Errorf("proofs %t: a query that opened nothing is kept", proofs)
 		}
 		if err := l.Query(first).LoadAnswers(list); err != nil {
-			t.Errorf("proofs %t: the answers to an old question: %v", proofs, err)
+			t.Errorf("proofs %t: the answers to an old query: %v", proofs, err)
 		}
 		odd := again()
 		odd.To -= 300

@@ -94,7 +94,7 @@ func TestStolenGateway(t *testing.T) {
 	}
 	refused(t, l, "gateway/gw-1", &record.Audit{Day: l.NowMS / oneDay}, fsm.UnknownSigner, "")
 	if _, _, err := l.Query(before).ReadAnswer(l.Seal(gw1, l.AnswerRecord(before, gw1))); err != nil {
-		t.Errorf("a question of before, which goes on: %v", err)
+		t.Errorf("a query of before, which goes on: %v", err)
 	}
 
 	q := l.QueryRecord()
@@ -211,7 +211,7 @@ func TestNotAsked(t *testing.T) {
 	check("gw-1 is suspended", l.Ask(l.QueryRecord()), l.Gateways[1:], suspended)
 	l.Must("operator/op-1", l.Roster(record.RosterBody{Kind: record.RosterMembers, Removed: []string{"gateway/gw-3"}}))
 	check("gw-3 is removed", l.Ask(l.QueryRecord()), l.Gateways[1:2], suspended, removed)
-	check("a question from before", first, l.Gateways)
+	check("a query from before", first, l.Gateways)
 
 	_, err := l.Post("querier/dr-a", l.ByName(l.QueryRecord(), "p-0001"))
 	if err == nil || !strings.Contains(err.Error(), "gateway/gw-1 is suspended") {

@@ -184,7 +184,7 @@ func TestChainBeginsAnew(t *testing.T) {
 	}
 	now := l.State.Bounds(before, before.SegmentsAt(gw1))
 	if !slices.Equal(now, old) || len(l.State.UnstatedOmissions(before, gw1, both)) != 0 {
-		t.Errorf("a question from before: %v, was %v", now, old)
+		t.Errorf("a query from before: %v, was %v", now, old)
 	}
 }
 

@@ -12,37 +12,39 @@ import (
 	"statnet/test/must"
 )
 
-// ward is a [fsmtest.Ward] whose tests give times in minutes after a full hour.
-type ward struct {
+// timedWard is a [fsmtest.Ward] whose tests give times in minutes after a full hour.
+type timedWard struct {
 	*fsmtest.Ward
 	zero uint64 // Unix seconds
 }
 
-// newWard returns a ward at minute 0. p-0001 and p-0002 are at gw-1, the next two at gw-2 and the last two at gw-3.
-func newWard(t testing.TB, o fsmtest.Options, named ...string) ward {
+// newTimedWard returns a ward at minute 0. p-0001 and p-0002 are at gw-1, the next two at gw-2 and the last two at gw-3.
+func newTimedWard(t testing.TB, o fsmtest.Options, named ...string) timedWard {
 	t.Helper()
-	w := ward{Ward: fsmtest.NewWard(fsmtest.Keyed(t, o), named...)}
+	w := timedWard{Ward: fsmtest.NewWard(fsmtest.Keyed(t, o), named...)}
 	w.zero = (w.NowMS/3600_000 + 1) * 3600
 	w.cutAt(0)
 	return w
 }
 
-func (w ward) unix(minute int) uint64 { return uint64(int64(w.zero) + int64(minute)*60) }
+func (w timedWard) unix(minute int) uint64 { return uint64(int64(w.zero) + int64(minute)*60) }
 
-func (w ward) epoch(minute int) uint64 { return w.unix(minute) / record.WindowGrain }
+func (w timedWard) epoch(minute int) uint64 { return w.unix(minute) / record.WindowGrain }
 
-func (w ward) span(from, to int) record.Span { return record.Span{From: w.unix(from), To: w.unix(to)} }
+func (w timedWard) span(from, to int) record.Span {
+	return record.Span{From: w.unix(from), To: w.unix(to)}
+}
 
-func (w ward) cutAt(minute int) { w.Cut(w.unix(minute)*1000 - w.NowMS) }
+func (w timedWard) cutAt(minute int) { w.Cut(w.unix(minute)*1000 - w.NowMS) }
 
 // placeUncut logs a move that no CUT follows yet.
-func (w ward) placeUncut(patient, gateway string) {
+func (w timedWard) placeUncut(patient, gateway string) {
 	w.At[patient] = gateway
 	w.Must("operator/op-1", w.Policy(w.Document()))
 }
 
 // format returns a span in minutes, such as "0..65". It omits an open end.
-func (w ward) format(s record.Span) string {
+func (w timedWard) format(s record.Span) string {
 	minute := func(at uint64) string {
 		if at == 0 || at == record.Always {
 			return ""
@@ -52,12 +54,12 @@ func (w ward) format(s record.Span) string {
 	return minute(s.From) + ".." + minute(s.To)
 }
 
-func (w ward) formatSegment(x fsm.Segment) string {
+func (w timedWard) formatSegment(x fsm.Segment) string {
 	return strings.TrimPrefix(x.Gateway, "gateway/") + " " + w.format(x.Span)
 }
 
 // segmentsOf returns a patient's segments in a query.
-func (w ward) segmentsOf(q *fsm.Query, patient string) (out []string) {
+func (w timedWard) segmentsOf(q *fsm.Query, patient string) (out []string) {
 	for _, x := range q.Segments() {
 		if x.Patient == w.Pseudonym(patient) {
 			out = append(out, w.formatSegment(x))
@@ -67,7 +69,7 @@ func (w ward) segmentsOf(q *fsm.Query, patient string) (out []string) {
 }
 
 // register logs a query and returns it.
-func (w ward) register(querier string, q *record.Query) *fsm.Query {
+func (w timedWard) register(querier string, q *record.Query) *fsm.Query {
 	w.T.Helper()
 	res, err := w.Post(querier, q)
 	must.OK(w.T, err)
@@ -76,13 +78,13 @@ func (w ward) register(querier string, q *record.Query) *fsm.Query {
 }
 
 // ask registers a query about the minutes from and to.
-func (w ward) ask(querier string, from, to int, patients ...string) *fsm.Query {
+func (w timedWard) ask(querier string, from, to int, patients ...string) *fsm.Query {
 	w.T.Helper()
 	return w.register(querier, w.Want(querier, w.span(from, to), patients...))
 }
 
 // commit has a gateway commit to one patient's epochs, which are given by their first minute.
-func (w ward) commit(gateway, patient string, minutes ...int) {
+func (w timedWard) commit(gateway, patient string, minutes ...int) {
 	w.T.Helper()
 	for _, m := range minutes {
 		s := w.SampleOf(gateway, w.epoch(m), w.Pseudonym(patient))
@@ -94,9 +96,9 @@ func (w ward) commit(gateway, patient string, minutes ...int) {
 
 // movedWard returns a ward at minute 120, in which p-0001 has moved from gw-1 to gw-2 at minute 62. With proofs,
 // every patient has committed to the epochs of the minutes 10 and 100.
-func movedWard(t testing.TB, o fsmtest.Options, named ...string) ward {
+func movedWard(t testing.TB, o fsmtest.Options, named ...string) timedWard {
 	t.Helper()
-	w := newWard(t, o, named...)
+	w := newTimedWard(t, o, named...)
 	if w.cutAt(62); o.Proofs {
 		w.Sample(w.epoch(10))
 	}
@@ -108,7 +110,7 @@ func movedWard(t testing.TB, o fsmtest.Options, named ...string) ward {
 }
 
 // replayed returns the query as its receipt's leaves reproduce it.
-func (w ward) replayed(id record.Hash) *fsm.Query {
+func (w timedWard) replayed(id record.Hash) *fsm.Query {
 	w.T.Helper()
 	q := w.Query(id)
 	key, _ := w.State.Key(q.KeyGeneration)
@@ -155,7 +157,7 @@ func TestStays(t *testing.T) {
 			[]string{"1 gw-1 never", "2 gw-1 120.."}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newWard(t, fsmtest.Options{Protocol: tt.protocol})
+			w := newTimedWard(t, fsmtest.Options{Protocol: tt.protocol})
 			w.cutAt(62)
 			tt.change(w)
 			w.cutAt(300)
@@ -174,7 +176,7 @@ func TestStays(t *testing.T) {
 	}
 }
 
-func (w ward) upgrade() {
+func (w timedWard) upgrade() {
 	w.Must(w.Verifiers[0], w.Roster(record.RosterBody{Kind: record.RosterProtocol, Rules: fsm.Version}))
 }
 
@@ -226,7 +228,7 @@ func TestAPastWindowKeepsItsSegments(t *testing.T) {
 
 // TestAnEmptyCohortKeepsItsPast closes a room, and reopens it with other patients.
 func TestAnEmptyCohortKeepsItsPast(t *testing.T) {
-	w := newWard(t, fsmtest.Options{})
+	w := newTimedWard(t, fsmtest.Options{})
 	room := func(minute int, cohort string) {
 		w.cutAt(minute)
 		w.Must("operator/op-1", w.Policy(strings.Replace(w.Document(), "cohorts: [{", "cohorts: ["+cohort+"{", 1)))
@@ -252,7 +254,7 @@ func TestAnOldMembershipEndsOnTheHour(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			const day = 24 * 60
-			w := newWard(t, fsmtest.Options{Protocol: 6})
+			w := newTimedWard(t, fsmtest.Options{Protocol: 6})
 			if tt.upgradedOn == 0 {
 				w.upgrade()
 			}
@@ -275,7 +277,7 @@ func TestAnOldMembershipEndsOnTheHour(t *testing.T) {
 // TestALateSignatureChangesNoPastWindow proposes a discharge and an admission at minute 62, and logs them at
 // minute 182. A receipt must derive the same members as the ledger, although it lacks most CUTs.
 func TestALateSignatureChangesNoPastWindow(t *testing.T) {
-	w := newWard(t, fsmtest.Options{})
+	w := newTimedWard(t, fsmtest.Options{})
 	w.cutAt(62)
 	delete(w.At, "p-0001")
 	w.At["p-0007"] = "gw-1"

@@ -23,11 +23,11 @@ func TestSpentFromTallyOn(t *testing.T) {
 			b.Outcome = record.OutcomeShareMissing
 		}
 		if got := reserved(l); got != 1 {
-			t.Errorf("%d openings are promised to an open question, want 1", got)
+			t.Errorf("%d decryptions are reserved for an open query, want 1", got)
 		}
 		l.Cut(3 * l.Query(id).Record.TimeoutMS)
 		if q := l.Query(id); q.Phase == fsm.Closed {
-			t.Error("a question ended by itself")
+			t.Error("a query ended by itself")
 		}
 		l.Must("verifier/v1", l.EndOf(b))
 		q := l.Query(id)
@@ -73,7 +73,7 @@ func TestVerifiersChangeMeanwhile(t *testing.T) {
 		}
 	}
 	if got := reserved(l); got != 2 || len(l.State.OpenQueries()) != 0 {
-		t.Errorf("%d openings, %d open questions; want 2 openings of what was tallied", got, len(l.State.OpenQueries()))
+		t.Errorf("%d openings, %d open queries; want 2 openings of what was tallied", got, len(l.State.OpenQueries()))
 	}
 	refused(t, l, "verifier/v1", end, fsm.Late, "")
 	id := l.Ask(l.QueryRecord())

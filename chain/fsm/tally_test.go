@@ -35,7 +35,7 @@ func TestTallyRefusals(t *testing.T) {
 		rule string
 		edit func(*record.TallyBody)
 	}{
-		{"a patient more than the question has", fsm.Malformed, "", func(b *record.TallyBody) { b.Patients = []byte{0x7f} }},
+		{"a patient more than the query has", fsm.Malformed, "", func(b *record.TallyBody) { b.Patients = []byte{0x7f} }},
 		{"patients of a longer cohort", fsm.Malformed, "", func(b *record.TallyBody) { b.Patients = []byte{0x3f, 0} }},
 		{"a gateway more than were asked", fsm.Malformed, "", func(b *record.TallyBody) { b.Gateways = 4 }},
 		{"cells of a mean", fsm.Malformed, "", func(b *record.TallyBody) { b.Cells = []uint64{6} }},
@@ -46,8 +46,8 @@ func TestTallyRefusals(t *testing.T) {
 		{"not compared with the newest one", fsm.Stale, "", func(b *record.TallyBody) { b.Newest = 0 }},
 		{"compared with one to come", fsm.Stale, "", func(b *record.TallyBody) { b.Newest = last + 1 }},
 		{"a second attempt first", fsm.WrongPhase, "", func(b *record.TallyBody) { b.Attempt = record.AttemptReissue }},
-		{"of a question that nobody asked", fsm.WrongPhase, "", func(b *record.TallyBody) { b.QueryID[0] ^= 1 }},
-		{"of a question that has ended", fsm.Late, "", func(b *record.TallyBody) { b.QueryID = ended }},
+		{"of a query that nobody asked", fsm.WrongPhase, "", func(b *record.TallyBody) { b.QueryID[0] ^= 1 }},
+		{"of a query that has ended", fsm.Late, "", func(b *record.TallyBody) { b.QueryID = ended }},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			b := l.TallyBody(id)
@@ -180,8 +180,8 @@ func TestEndRefusals(t *testing.T) {
 					b.Shares[1].Proof[0] = 1
 				}
 			}},
-			{"of a question that nobody asked", fsm.WrongPhase, func(b *record.EndBody) { b.QueryID[0] ^= 1 }},
-			{"of a question that has ended", fsm.Late, func(b *record.EndBody) { b.QueryID = earlier }},
+			{"of a query that nobody asked", fsm.WrongPhase, func(b *record.EndBody) { b.QueryID[0] ^= 1 }},
+			{"of a query that has ended", fsm.Late, func(b *record.EndBody) { b.QueryID = earlier }},
 		} {
 			t.Run(tt.name, func(t *testing.T) {
 				b := l.EndRecord(id).Body
@@ -276,6 +276,6 @@ func TestNothingElseIsLogged(t *testing.T) {
 		old.Must(v, &record.Close{QueryID: id, Outcome: record.OutcomeNoAnswers})
 	}
 	if got := reserved(old); got != 0 {
-		t.Errorf("%d openings after a question that opened nothing", got)
+		t.Errorf("%d openings after a query that opened nothing", got)
 	}
 }

@@ -17,11 +17,11 @@ import (
 	"statnet/test/must"
 )
 
-// world is a ledger with proofs whose collective key is real.
-type world struct{ *fsmtest.Real }
+// provenLedger is a ledger with proofs whose collective key is real.
+type provenLedger struct{ *fsmtest.Real }
 
-func newWorld(t *testing.T) *world {
-	return &world{fsmtest.NewReal(fsmtest.New(t, fsmtest.Options{Proofs: true}))}
+func newProvenLedger(t *testing.T) *provenLedger {
+	return &provenLedger{fsmtest.NewReal(fsmtest.New(t, fsmtest.Options{Proofs: true}))}
 }
 
 func orFatal[T any](v T, err error) func(t *testing.T) T {
@@ -34,7 +34,7 @@ func orFatal[T any](v T, err error) func(t *testing.T) T {
 
 var errGone = errors.New("no such blob")
 
-func (w *world) fetch(_ context.Context, d record.Hash, limit int64) ([]byte, error) {
+func (w *provenLedger) fetch(_ context.Context, d record.Hash, limit int64) ([]byte, error) {
 	b, ok := w.Blobs[d]
 	if !ok || int64(len(b)) > limit {
 		return nil, errGone
@@ -42,7 +42,7 @@ func (w *world) fetch(_ context.Context, d record.Hash, limit int64) ([]byte, er
 	return b, nil
 }
 
-func (w *world) generation(t *testing.T) *fsm.Key {
+func (w *provenLedger) generation(t *testing.T) *fsm.Key {
 	t.Helper()
 	k, ok := w.State.CurrentKey()
 	if !ok {
@@ -54,7 +54,7 @@ func (w *world) generation(t *testing.T) *fsm.Key {
 // TestKeyOfTheLedger checks that records and blobs yield the same key as the servers'
 // contributions, and that nothing else is accepted.
 func TestKeyOfTheLedger(t *testing.T) {
-	w := newWorld(t)
+	w := newProvenLedger(t)
 	pk := orFatal(keys.Public(t.Context(), w.HE, w.Cluster, w.generation(t), w.fetch))(t)
 	if pk.ID() != w.Key.Public.ID() {
 		t.Errorf("key %x, want %x", pk.ID(), w.Key.Public.ID())
@@ -106,7 +106,7 @@ func TestDecryptionOf(t *testing.T) {
 
 // TestStatements checks that the statements of proofs follow from the ledger alone.
 func TestStatements(t *testing.T) {
-	w := newWorld(t)
+	w := newProvenLedger(t)
 	const gw = "gateway/gw-1"
 	own, last := w.Own(gw), w.LastEpoch()
 	w.Accept(gw, w.SampleOf(gw, last-20, own[1]))

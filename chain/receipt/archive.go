@@ -254,7 +254,7 @@ func Verify(archive Content, policy note.Policy) (*Report, error) {
 	report.Lines = append(report.Lines, "ok  receipt: signed by "+report.Query.Querier)
 	word := "result.json: its numbers are the word of " + report.Query.Querier
 	if !report.Query.Course() {
-		word += "; only the querier's key opens the sum"
+		word += "; only the querier's key decrypts the sum"
 	}
 	report.NotChecked = append(report.NotChecked, word)
 	return report, nil

@@ -93,7 +93,7 @@ func (c *checker) decryptCourses(each func(stat.PatientCourse) error) error {
 		}
 	}
 	if q.Proven() {
-		c.addLine("states: %d, as committed to before the question", states)
+		c.addLine("states: %d, as committed to before the query", states)
 	}
 	return nil
 }
@@ -174,7 +174,7 @@ func decryptCourse(q *fsm.Query, key *course.Key, blobs []Blob, part sealedPart,
 	case q.Proven() && c.Chain().Digest() != part.Proof:
 		return c, fmt.Errorf("%s has opened other states than it had committed to", gateway)
 	case len(c.Points) == 0 || slices.ContainsFunc(c.Points[1:], outside):
-		return c, fmt.Errorf("%s has opened states of another time than the question's", gateway)
+		return c, fmt.Errorf("%s has opened states of another time than the query's", gateway)
 	}
 	for _, s := range c.Strips {
 		digest := sha256.Sum256(s)

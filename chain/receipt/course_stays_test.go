@@ -123,5 +123,5 @@ func TestAGatewayOpensNoStateOfAnotherStay(t *testing.T) {
 	m.seal(gateway2, 7, 12)
 	c, warnings := m.open(t)
 	must.Equal(t, []string{c.Gateway, c.Missing}, []string{"gw-1", receipt.MissingCheck})
-	must.Equal(t, warnings, "p-0001: gw-1 has opened states of another time than the question's")
+	must.Equal(t, warnings, "p-0001: gw-1 has opened states of another time than the query's")
 }

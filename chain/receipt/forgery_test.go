@@ -70,7 +70,7 @@ func TestMutationsThatAQuorumSigned(t *testing.T) {
 			all[0].Answers = all[1].Answers
 			return all
 		}), list},
-		{"list: an answer to another question", at, replies(func(f *fixture, all []record.Reply) []record.Reply {
+		{"list: an answer to another query", at, replies(func(f *fixture, all []record.Reply) []record.Reply {
 			a := f.AnswerRecord(f.id, "gateway/gw-1")
 			a.QueryID[0] ^= 1
 			all[0].Answers[0] = f.Seal("gateway/gw-1", a)

@@ -111,7 +111,7 @@ func (c *checker) checkReleased() error {
 	t := q.LatestTally()
 	lacksSum := t == nil && !q.Course()
 	if !q.Outcome.Opened() || lacksSum {
-		return fail("END", fmt.Sprintf("outcome %s (leaf %d)", q.Outcome, q.CloseLeaf), "nothing was opened")
+		return fail("END", fmt.Sprintf("outcome %s (leaf %d)", q.Outcome, q.CloseLeaf), "nothing was decrypted")
 	}
 	for _, g := range q.NotAsked() {
 		c.warn("%s was %s: its patients are missing from the answer", g.Path, g.Reason)

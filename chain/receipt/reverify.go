@@ -252,7 +252,7 @@ func (v *reverifier) verifyProofs() error {
 	v.Lines = append(v.Lines, fmt.Sprintf("ok  proofs: %d of key, answers and shares verified again", proofs))
 	for i, s := range v.NotChecked {
 		if by, ok := strings.CutPrefix(s, proofsNotChecked); ok {
-			v.NotChecked[i] = "commitments: that those which the answers open follow from beats inside physiological bounds, and were accepted before the question; " + by
+			v.NotChecked[i] = "commitments: that those which the answers open follow from beats inside physiological bounds, and were accepted before the query; " + by
 		}
 	}
 	return nil

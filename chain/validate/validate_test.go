@@ -221,7 +221,7 @@ func TestProofs(t *testing.T) {
 	var broken error
 	j.Verify = func(_ context.Context, manifest record.Hash, items []zk.Item) ([]int, error) {
 		if manifest != j.Query.Proofs || len(items) != len(want) {
-			t.Fatalf("%d proofs under the keys of %x, want %d under those of the question", len(items), manifest[:4], len(want))
+			t.Fatalf("%d proofs under the keys of %x, want %d under those of the query", len(items), manifest[:4], len(want))
 		}
 		for i, w := range want {
 			st := items[i].Statement.(zk.AnswerStatement)

@@ -96,7 +96,7 @@ func TestDue(t *testing.T) {
 		{"on Monday", []entry{asked}, monday, 1},
 		{"still on Thursday", []entry{asked}, monday.AddDate(0, 0, 3), 1},
 		{"asked again on Monday", []entry{at(monday, "k", "p", "74", false), asked}, monday.AddDate(0, 0, 3), 0},
-		{"another question on Monday", []entry{at(monday, "other", "p", "74", false), asked}, monday.AddDate(0, 0, 3), 1},
+		{"another query on Monday", []entry{at(monday, "other", "p", "74", false), asked}, monday.AddDate(0, 0, 3), 1},
 		{"a week later", []entry{at(monday, "k", "p", "74", false), asked}, monday.AddDate(0, 0, 7), 1},
 	} {
 		if got := dueReminders(tt.entries, tt.now); len(got) != tt.want {

@@ -60,7 +60,7 @@ func TestErrorsNameTheFormsFields(t *testing.T) {
 func TestTasks(t *testing.T) {
 	d := &desk{queue: make(chan *task, 2)}
 	if !d.enqueue(&task{Title: "first"}) || !d.enqueue(&task{Title: "second"}) || d.enqueue(&task{Title: "third"}) {
-		t.Error("want room for two questions")
+		t.Error("want room for two queries")
 	}
 	(<-d.queue).State = answered
 	if !d.enqueue(&task{Title: "fourth"}) {

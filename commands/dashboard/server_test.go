@@ -80,7 +80,7 @@ func TestOtherPages(t *testing.T) {
 		}
 	}
 	if n := len(s.desk.currentTasks()); n != 1 {
-		t.Errorf("%d questions, want that of the own page", n)
+		t.Errorf("%d queries, want that of the own page", n)
 	}
 }
 
@@ -113,7 +113,7 @@ func TestTitles(t *testing.T) {
 	}
 	s.desk.enqueue(&task{Title: "Rhythm of p-1"})
 	if text := b.page("/progress"); !strings.Contains(text, "<title>Queued: Rhythm of p-1 · statnet</title>") || !strings.Contains(text, `data-every="1"`) {
-		t.Errorf("while a question waits:\n%s", text)
+		t.Errorf("while a query waits:\n%s", text)
 	}
 }
 

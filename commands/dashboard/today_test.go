@@ -200,7 +200,7 @@ func TestAskDay(t *testing.T) {
 		}
 		policy[0].Statistics = append(policy[0].Statistics, string(stat.Course))
 		if text := b.page("/"); !strings.Contains(text, "<h1>Your 3 patients</h1>") || !strings.Contains(text, `>Today</a>`) {
-			t.Errorf("before the first question:\n%s", text)
+			t.Errorf("before the first query:\n%s", text)
 		}
 		if text := b.page("/ask"); strings.Contains(text, `value="patient p-`) || !strings.Contains(text, `value="cohort all"`) {
 			t.Errorf("the form still offers single patients:\n%s", text)

@@ -53,7 +53,7 @@ func TestCommandsWithoutANetwork(t *testing.T) {
 			t.Errorf("plan = %+v", p)
 		}
 		if p := plan("--stat", "series"); p.Queries != 3 { // 0:30 to 1:00, 1:00 to 2:00, 2:00 to 3:00
-			t.Errorf("a series of %d questions, want 3", p.Queries)
+			t.Errorf("a series of %d queries, want 3", p.Queries)
 		}
 		if p := plan("--stat", "mean", "--patient", "p-0004"); p.Patients != 1 || p.Cohort != "" || !slices.Equal(p.Gateways, []string{"gw-2"}) {
 			t.Errorf("plan of one patient = %+v", p)
@@ -64,20 +64,20 @@ func TestCommandsWithoutANetwork(t *testing.T) {
 
 		list := func() []HistoryEntry { return asJSON[[]HistoryEntry](t, ReportCommand(), "--config", file) }
 		if asked := list(); asked == nil || len(asked) != 0 { // [], not null
-			t.Errorf("questions before the first one: %v", asked)
+			t.Errorf("queries before the first one: %v", asked)
 		}
 		dir := filepath.Join(w.Dir, "dr-a", "data")
 		now := time.Now().Truncate(time.Second)
 		old, fresh := storeQuery(t, dir, now.Add(-time.Hour)), storeQuery(t, dir, now)
 		asked := list()
 		if len(asked) != 2 || asked[0].QueryID != hexOf(fresh) || asked[1].QueryID != hexOf(old) {
-			t.Fatalf("list = %+v, want the newer question first", asked)
+			t.Fatalf("list = %+v, want the newer query first", asked)
 		}
 		if a := asked[1]; !a.Asked.Equal(now.Add(-time.Hour)) || a.Statistic != "mean" || a.Signal != "rr" || a.Whom != "all" || a.State != "no answer: not_registered" || a.To.Sub(a.From) != 10*time.Minute {
-			t.Errorf("old question = %+v", a)
+			t.Errorf("old query = %+v", a)
 		}
 		if asked[0].State != "not read" { // the ledger may still get it
-			t.Errorf("state of a question that was asked now = %q", asked[0].State)
+			t.Errorf("state of a query that was asked now = %q", asked[0].State)
 		}
 		if table, _, err := wardtest.Type(t.Context(), ReportCommand(), "--config", file); err != nil || !strings.Contains(table, hexOf(fresh)[:16]) || strings.Contains(table, hexOf(fresh)[:17]) {
 			t.Errorf("table = %s, %v", table, err)
@@ -261,7 +261,7 @@ func TestRefusedPage(t *testing.T) {
 		}
 	}
 	if got := renderFailure("x.html", q.ID, a.Ask, errors.New("no network")); got != nil {
-		t.Error("a page about a question that nobody answered")
+		t.Error("a page about a query that nobody answered")
 	}
 }
 

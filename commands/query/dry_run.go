@@ -92,8 +92,8 @@ func describePlan(q *querier.Querier, f *querier.Forecast) (Plan, error) {
 		Verdict: verdictOf(f), Unknown: f.Unknown, Partial: f.Partial, LeftOut: f.LeftOut, Warnings: f.Warnings, Marking: cli.Mark(f.Individual),
 		Learns: []PartyLearns{
 			{"gateways", "the query; nothing about other gateways' patients"},
-			{"servers", "who asks what, which gateways answer, and whose patch recorded when; no single server can decrypt a value"},
-			{"verifiers", "who asks what, which gateways answer, and whose patch recorded when; no value"},
+			{"servers", "who queries what, which gateways answer, and whose patch recorded when; no single server can decrypt a value"},
+			{"verifiers", "who queries what, which gateways answer, and whose patch recorded when; no value"},
 			{"you", "the result and the decrypted sums listed in it"},
 		},
 	}
@@ -144,7 +144,7 @@ func (out *Plan) describeCourse(d querier.Draft) {
 	}
 	out.Learns = []PartyLearns{
 		{"gateways", "the query; nothing about other gateways' patients"},
-		{"servers", "who asks about whom and when, and whose patch recorded when; nothing that they could decrypt, even together"},
+		{"servers", "who queries which patients and when, and whose patch recorded when; nothing that they could decrypt, even together"},
 		{"verifiers", "the same"},
 		{"you", released},
 	}

@@ -26,23 +26,23 @@ const (
 	treating    = "querier: dr-a, statistics: [mean], cohorts: [ward-a], patients: [" + sixPatients + "]"
 )
 
-// ward is a ledger on which one officer's key changes the policy.
-type ward struct {
+// policyLedger is a ledger on which one officer's key changes the policy.
+type policyLedger struct {
 	*fsmtest.Ledger
 	t   *testing.T
 	key string
 }
 
-// newWard has the cohorts ward-a, of all six patients, and room-1, and the given rules.
-func newWard(t *testing.T, rules ...string) ward {
+// newPolicyLedger has the cohorts ward-a, of all six patients, and room-1, and the given rules.
+func newPolicyLedger(t *testing.T, rules ...string) policyLedger {
 	t.Helper()
 	return newWardOf(t, fsmtest.Options{Approvals: 1}, rules...)
 }
 
-func newWardOf(t *testing.T, o fsmtest.Options, rules ...string) ward {
+func newWardOf(t *testing.T, o fsmtest.Options, rules ...string) policyLedger {
 	t.Helper()
 	t.Chdir(t.TempDir())
-	w := ward{fsmtest.Keyed(t, o), t, officerKey(t, "officer/dpo-1")}
+	w := policyLedger{fsmtest.Keyed(t, o), t, officerKey(t, "officer/dpo-1")}
 	rules = slices.Clone(rules)
 	for i, r := range rules {
 		for _, field := range []string{"signals: [rr]", "min_cohort: 3", "purpose: clinical"} {
@@ -56,12 +56,12 @@ func newWardOf(t *testing.T, o fsmtest.Options, rules ...string) ward {
 	return w
 }
 
-func (w ward) try(a amendment, yes bool) (*Outcome, error) {
+func (w policyLedger) try(a amendment, yes bool) (*Outcome, error) {
 	return amend(w.t.Context(), ledgerIn(w.Ledger, "operator/op-1"), a, signing{keys: []string{w.key}, yes: yes})
 }
 
 // do makes a change, and checks that the preview showed it and that repeating it changes nothing.
-func (w ward) do(a amendment) *Outcome {
+func (w policyLedger) do(a amendment) *Outcome {
 	w.t.Helper()
 	size := w.State.Size()
 	preview, err := w.try(a, false)
@@ -96,13 +96,13 @@ func ids(text string) []string { return strings.Fields(text) }
 
 // individual registers dr-a's query about ward-a over the last hours, and reports whether the ledger
 // marks it as individual-level.
-func (w ward) individual(hours uint64) bool {
+func (w policyLedger) individual(hours uint64) bool {
 	w.t.Helper()
 	return w.Query(w.Ask(w.queryOver(hours))).Individual
 }
 
 // queryOver returns a query about ward-a over the last hours.
-func (w ward) queryOver(hours uint64) *record.Query {
+func (w policyLedger) queryOver(hours uint64) *record.Query {
 	q := w.QueryRecord()
 	q.From, q.PolicyLeaf = q.To-hours*3600, w.State.Policy().Leaf
 	return q
@@ -110,7 +110,7 @@ func (w ward) queryOver(hours uint64) *record.Query {
 
 // TestTheTreatingDoctorIsNeverTrimmed follows a patient through two stays.
 func TestTheTreatingDoctorIsNeverTrimmed(t *testing.T) {
-	w := newWard(t, treating)
+	w := newPolicyLedger(t, treating)
 	for _, step := range []struct {
 		amendment
 		gateway string
@@ -136,7 +136,7 @@ func TestTheTreatingDoctorIsNeverTrimmed(t *testing.T) {
 }
 
 func TestEachCommandNamesTheNextStep(t *testing.T) {
-	w := newWard(t, treating)
+	w := newPolicyLedger(t, treating)
 	out := w.do(admitPatient("p-0010", "gw-1", nil, ids("dr-a")))
 	wantLines(t, out.Changes[:3], "+ patient p-0010 is admitted to gateway/gw-1", "~ cohort ward-a gains p-0010, and then has 7 patients", "~ dr-a, rule 1: patients gains p-0010")
 	wantLines(t, out.rows().Notes[2:], "next: on gw-1, unless the patient's patch is assigned there: sudo statnet patch assign p-0010 ADDRESS")
@@ -183,7 +183,7 @@ func TestThePreviewWarns(t *testing.T) {
 			"! after the move, assign each patch on gw-1"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newWard(t, slices.DeleteFunc([]string{treating, tt.other}, func(r string) bool { return r == "" })...)
+			w := newPolicyLedger(t, slices.DeleteFunc([]string{treating, tt.other}, func(r string) bool { return r == "" })...)
 			got := linesWith("!", w.do(tt.change).Changes)
 			wantLines(t, got, tt.want...)
 			w.Cut(600_000)
@@ -196,7 +196,7 @@ func TestThePreviewWarns(t *testing.T) {
 
 // TestASuspendedGatewaysPatientsDoNotCount revokes the right to a patient for whom no gateway is asked.
 func TestASuspendedGatewaysPatientsDoNotCount(t *testing.T) {
-	w := newWard(t, treating)
+	w := newPolicyLedger(t, treating)
 	a := w.AnswerRecord(w.Ask(w.queryOver(1)), "gateway/gw-3")
 	b := *a
 	b.LogRows++
@@ -211,7 +211,7 @@ func TestASuspendedGatewaysPatientsDoNotCount(t *testing.T) {
 // in past windows of the former one.
 func TestReadmissionElsewhereCostsTheDoctorNothing(t *testing.T) {
 	for _, access := range []time.Duration{0, defaultAccess} {
-		w := newWard(t, treating)
+		w := newPolicyLedger(t, treating)
 		w.do(dischargePatient("p-0006", access))
 		w.Cut(2 * 3600_000)
 		wantLines(t, linesWith("! dr-a", w.do(admitPatient("p-0006", "gw-1", ids("room-1"), nil)).Changes))
@@ -237,7 +237,7 @@ func TestWhichRulesNameANewPatient(t *testing.T) {
 			a + "cohorts: [ward-a], patients: [p-0001, p-0002, p-0003]", a + "patients: [p-0004, p-0005, p-0006]"}, []int{0, 1}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newWard(t, tt.rules...)
+			w := newPolicyLedger(t, tt.rules...)
 			wantLines(t, linesWith("! dr-a loses", w.do(admitPatient("p-0010", "gw-1", nil, ids("dr-a"))).Changes))
 			var got []int
 			for i, r := range w.State.Cluster().Rules("dr-a") {
@@ -256,7 +256,7 @@ func TestWhichRulesNameANewPatient(t *testing.T) {
 }
 
 func TestTheLastPatientLeaves(t *testing.T) {
-	w := newWard(t, treating, "querier: dr-b, statistics: [mean], cohorts: [room-1], min_cohort: 1")
+	w := newPolicyLedger(t, treating, "querier: dr-b, statistics: [mean], cohorts: [room-1], min_cohort: 1")
 	w.do(dischargePatient("p-0001", defaultAccess))
 	changes := w.do(dischargePatient("p-0002", defaultAccess)).Changes
 	wantLines(t, linesWith("! cohort", changes), "! cohort room-1 is removed with its last patient, so queries about it are refused, also about earlier times, until "+
@@ -276,7 +276,7 @@ func TestTheLastPatientLeaves(t *testing.T) {
 }
 
 func TestWrongAmendmentsAreNamed(t *testing.T) {
-	w := newWard(t, treating, "querier: dr-b, statistics: [burden, arrhythmia], cohorts: [ward-a]")
+	w := newPolicyLedger(t, treating, "querier: dr-b, statistics: [burden, arrhythmia], cohorts: [ward-a]")
 	w.Must("operator/op-1", w.Roster(*made(t, w.Ledger, leaves("gateway/gw-3")).roster))
 	size, cohort := w.State.Size(), ids("ward-a")
 	for want, a := range map[string]amendment{
@@ -313,7 +313,7 @@ func TestAnotherOperatorComesFirst(t *testing.T) {
 }
 
 func admitSecond(t *testing.T, operator string) {
-	w := newWard(t, treating)
+	w := newPolicyLedger(t, treating)
 	l := ledgerIn(w.Ledger, operator)
 	submit := l.submit
 	l.submit = func(ctx context.Context, leaf []byte) (uint64, error) {
@@ -399,7 +399,7 @@ func TestAGatewayLeavesThePolicyItsEnd(t *testing.T) {
 }
 
 func TestAmendmentsKeepThePolicysEnd(t *testing.T) {
-	w := newWard(t, treating)
+	w := newPolicyLedger(t, treating)
 	from := uint64(w.State.LedgerTime() / 1000)
 	w.Must("operator/op-1", w.PolicyOf(record.PolicyBody{Seq: 2, Document: documentText(w.State.Cluster()), From: from, To: from + 3600}))
 	all := []amendment{admitPatient("p-0010", "gw-1", nil, nil), movePatient("p-0001", "gw-2"), dischargePatient("p-0002", defaultAccess),
@@ -416,7 +416,7 @@ func TestAmendmentsKeepThePolicysEnd(t *testing.T) {
 }
 
 func TestANewGatewaysDoctor(t *testing.T) {
-	w := newWard(t, treating)
+	w := newPolicyLedger(t, treating)
 	var shown strings.Builder
 	j := asks("gateway/gw-9", func(j *wire.JoinRequest) { j.Patients = ids("p-0010 p-0011") })
 	a := &admission{ledger: ledgerIn(w.Ledger, "operator/op-1"), JoinRequest: *j, consent: consent{fsmtest.Signer("operator/op-1"), false, &shown}, officerKeys: []string{w.key}}

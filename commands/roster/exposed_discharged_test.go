@@ -37,7 +37,7 @@ policy: [{querier: dr-a, statistics: [mean], signals: [rr], cohorts: [ward-a], p
 // TestAGrantWarnsOfResultsAboutALostCohort checks a querier who has results about a cohort that she may
 // no longer query.
 func TestAGrantWarnsOfResultsAboutALostCohort(t *testing.T) {
-	w := newWard(t, "querier: dr-a, statistics: [mean], cohorts: [ward-a]")
+	w := newPolicyLedger(t, "querier: dr-a, statistics: [mean], cohorts: [ward-a]")
 	w.Run(w.queryOver(1))
 	w.do(revokeRights(grant{Querier: "dr-a"}))
 	w.do(dischargePatient("p-0006", defaultAccess))
@@ -49,7 +49,7 @@ func TestAGrantWarnsOfResultsAboutALostCohort(t *testing.T) {
 // TestAGrantWarnsOfReadersOfFormerMembers checks a querier who has no result of her own, and may query a
 // cohort about whose former members another querier has one.
 func TestAGrantWarnsOfReadersOfFormerMembers(t *testing.T) {
-	w := newWard(t, "querier: dr-a, statistics: [mean], cohorts: [ward-a], min_cohort: 2", "querier: dr-b, statistics: [mean], cohorts: [ward-a], min_cohort: 2")
+	w := newPolicyLedger(t, "querier: dr-a, statistics: [mean], cohorts: [ward-a], min_cohort: 2", "querier: dr-b, statistics: [mean], cohorts: [ward-a], min_cohort: 2")
 	id := w.Ask(w.queryOver(1))
 	w.Must("verifier/v1", w.TallyRecord(id, "gateway/gw-3")) // of p-0005 and p-0006
 	w.Cut(20)

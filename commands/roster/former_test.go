@@ -23,7 +23,7 @@ const (
 )
 
 // readable returns the gateways of the stays that the ledger lets dr-a query by name, over the first day.
-func (w ward) readable(patient string, statistic stat.Statistic) (gateways []string) {
+func (w policyLedger) readable(patient string, statistic stat.Statistic) (gateways []string) {
 	w.t.Helper()
 	q := w.ByName(fsmtest.Asking(w.queryOver(1), statistic, 0), patient)
 	q.From = uint64(time.Date(2026, 11, 18, 0, 0, 0, 0, time.UTC).Unix())
@@ -39,11 +39,11 @@ func (w ward) readable(patient string, statistic stat.Statistic) (gateways []str
 	return gateways
 }
 
-func (w ward) former(querier string) []string {
+func (w policyLedger) former(querier string) []string {
 	return describeFormer(formerOf(w.State.Cluster().Rules(querier)))
 }
 
-func (w ward) cutTo(at string) {
+func (w policyLedger) cutTo(at string) {
 	w.t.Helper()
 	then, err := time.Parse(time.RFC3339, at)
 	must.OK(w.t, err)
@@ -51,7 +51,7 @@ func (w ward) cutTo(at string) {
 }
 
 func TestADischargeKeepsTheRightUntilItExpires(t *testing.T) {
-	w := newWard(t, treating, "querier: dr-b, statistics: [mean], cohorts: [ward-a]")
+	w := newPolicyLedger(t, treating, "querier: dr-b, statistics: [mean], cohorts: [ward-a]")
 	w.Cut(3600_000)
 	w.do(movePatient("p-0006", "gw-1"))
 	w.Cut(2 * 3600_000)
@@ -86,7 +86,7 @@ func TestKeepAccessSetsTheExpiry(t *testing.T) {
 	} {
 		var access accessPeriod
 		must.OK(t, access.Set(value))
-		w := newWard(t, treating)
+		w := newPolicyLedger(t, treating)
 		w.do(dischargePatient("p-0006", time.Duration(access)))
 		wantLines(t, w.former("dr-a"), want...)
 		must.Equal(t, strings.Contains(string(documentText(w.State.Cluster())), "former"), want != nil)
@@ -101,7 +101,7 @@ func TestKeepAccessSetsTheExpiry(t *testing.T) {
 func TestARightGrantsNothingAboutAReadmission(t *testing.T) {
 	for doctor, during := range map[string][]string{"dr-a": ids("gw-1 gw-3"), "dr-b": ids("gw-3")} {
 		t.Run(doctor, func(t *testing.T) {
-			w := newWard(t, treating)
+			w := newPolicyLedger(t, treating)
 			w.do(dischargePatient("p-0006", defaultAccess))
 			w.cutTo("2026-11-18T13:00:00Z")
 			w.do(admitPatient("p-0006", "gw-1", nil, ids(doctor)))
@@ -130,7 +130,7 @@ func TestRevokeEndsTheRightToAFormerPatient(t *testing.T) {
 		"a present patient":   {grant{Patients: ids("p-0001")}, true, true, true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newWard(t, both)
+			w := newPolicyLedger(t, both)
 			w.do(dischargePatient("p-0005", defaultAccess))
 			w.do(dischargePatient("p-0006", defaultAccess))
 			tt.revoked.Querier = "dr-a"
@@ -144,7 +144,7 @@ func TestRevokeEndsTheRightToAFormerPatient(t *testing.T) {
 }
 
 func TestAGrantDoesNotWidenTheRightToAFormerPatient(t *testing.T) {
-	w := newWard(t, treating)
+	w := newPolicyLedger(t, treating)
 	w.do(dischargePatient("p-0006", defaultAccess))
 	changes := w.do(grantRights(grant{Querier: "dr-a", Cohorts: ids("ward-a"), Statistics: ids("variance"), Signals: ids("rr")}, true)).Changes
 	must.Equal(t, w.readable("p-0005", stat.Variance), ids("gw-3"))
@@ -159,7 +159,7 @@ func TestAGrantDoesNotWidenTheRightToAFormerPatient(t *testing.T) {
 }
 
 func TestANewPatientDoesNotInheritTheRuleOfAFormerOne(t *testing.T) {
-	w := newWard(t, "querier: dr-a, statistics: [course, ecg], patients: [p-0001]")
+	w := newPolicyLedger(t, "querier: dr-a, statistics: [course, ecg], patients: [p-0001]")
 	w.do(dischargePatient("p-0001", defaultAccess))
 	for _, p := range ids("p-0010 p-0011") { // each is the doctor's only patient
 		w.do(admitPatient(p, "gw-1", nil, ids("dr-a")))
@@ -225,7 +225,7 @@ func TestAFullDocumentPreventsNoAmendment(t *testing.T) {
 	for budget := range 105 {
 		rules = append(rules, fmt.Sprintf("querier: dr-a, statistics: [mean], patients: [%s], budget: %d", sixPatients, budget+1))
 	}
-	w := newWard(t, rules...)
+	w := newPolicyLedger(t, rules...)
 	var changes []string
 	for _, p := range ids("p-0001 p-0002 p-0003 p-0004") {
 		wantLines(t, linesWith("! dr-a can no longer", changes))
@@ -245,7 +245,7 @@ func TestAFullDocumentPreventsNoAmendment(t *testing.T) {
 }
 
 func TestPatientListShowsFormerPatients(t *testing.T) {
-	w := newWard(t, treating, "querier: dr-a, statistics: [count], patients: [p-0006]", "querier: dr-b, statistics: [mean], patients: [p-0006]")
+	w := newPolicyLedger(t, treating, "querier: dr-a, statistics: [count], patients: [p-0006]", "querier: dr-b, statistics: [mean], patients: [p-0006]")
 	w.do(dischargePatient("p-0005", day))
 	w.do(dischargePatient("p-0006", defaultAccess))
 	list := patientsOf(w.State.Cluster(), ledgerTime(w.State))
@@ -262,7 +262,7 @@ func TestPatientListShowsFormerPatients(t *testing.T) {
 
 // TestAnEditedRightIsShown extends a right in the document that `policy show` prints.
 func TestAnEditedRightIsShown(t *testing.T) {
-	w := newWard(t, treating)
+	w := newPolicyLedger(t, treating)
 	w.do(dischargePatient("p-0006", defaultAccess))
 	w.Cut(dayMS)
 	document := strings.Replace(string(policyText(w.State)), defaultExpiry, "2028-01-01T01:00:00+01:00", 1)

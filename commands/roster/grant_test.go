@@ -14,7 +14,7 @@ import (
 
 func TestGrantAndRevoke(t *testing.T) {
 	const limits = "grain 5m, max_repeats 32, budget 1000"
-	w := newWard(t, treating)
+	w := newPolicyLedger(t, treating)
 	ward := ids("ward-a")
 	for _, step := range []struct {
 		amendment

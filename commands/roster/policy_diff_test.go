@@ -20,7 +20,7 @@ import (
 
 // TestAnOmittedGatewayIsShownToRevert checks a document without gateways, which undoes a move.
 func TestAnOmittedGatewayIsShownToRevert(t *testing.T) {
-	w := newWard(t, treating)
+	w := newPolicyLedger(t, treating)
 	w.do(movePatient("p-0001", "gw-2"))
 	_, rest, _ := strings.Cut(string(policyText(w.State)), "cohorts:\n")
 	b := made(t, w.Ledger, PolicyChange{Document: []byte("version: 1\ncohorts:\n" + rest)}.body)

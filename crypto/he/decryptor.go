@@ -46,10 +46,10 @@ type Decryptor struct {
 // without one (nil), none has.
 func (c *Context) NewDecryptor(key *ServerKey, gate Gate, log ShareLog, prover ShareProver) (*Decryptor, error) {
 	if key == nil || gate == nil || log == nil {
-		return nil, errors.New("new opener: key, gate and share log are required")
+		return nil, errors.New("new decryptor: key, gate and share log are required")
 	}
 	if key.ctx.params.ID != c.params.ID {
-		return nil, fmt.Errorf("new opener: %w", ErrParams)
+		return nil, fmt.Errorf("new decryptor: %w", ErrParams)
 	}
 	return &Decryptor{ctx: c, key: key, gate: gate, log: log, prover: prover}, nil
 }

@@ -68,7 +68,7 @@ func TestLargestSum(t *testing.T) {
 	}
 }
 
-// TestWorstNoiseStillDecodes opens a sum whose every summand has the largest
+// TestWorstNoiseStillDecodes decrypts a sum whose every summand has the largest
 // noise that a proof allows, by scaling one: D·(2·N·n·21+21) of section 9.
 func TestWorstNoiseStillDecodes(t *testing.T) {
 	c := std(t)

@@ -222,13 +222,13 @@ func newDecryptor(t testing.TB, key *ServerKey, gate Gate, log ShareLog) *Decryp
 	return p
 }
 
-// share asks an opener whose server has fetched every ciphertext.
+// share asks a decryptor whose server has fetched every ciphertext.
 func (q *query) share(t testing.TB, p *Decryptor) (*Share, error) {
 	t.Helper()
 	return p.Share(t.Context(), q.dec, q.public(t), fetch(q.cts))
 }
 
-// opened returns the share of an opener that must give one.
+// opened returns the share of a decryptor that must give one.
 func (q *query) opened(t testing.TB, p *Decryptor) *Share {
 	t.Helper()
 	s, err := q.share(t, p)

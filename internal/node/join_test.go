@@ -65,9 +65,7 @@ func TestReadARunningLedger(t *testing.T) {
 	if err := n.Read(interrupted, func(*chain.Follower) error { return nil }); cli.CodeOf(err) != cli.Interrupted {
 		t.Errorf("an interrupted Read = %v, want exit code 130", err)
 	}
-	if err := node.RemovedError("querier/dr-a", node.CountRefusals([]string{"v1: disk nearly full"}), 0); err != nil {
-		t.Errorf("nobody refuses, and still: %v", err)
-	}
+	must.Equal(t, node.CountRefusals([]string{"v1: disk nearly full"}), 0)
 	stop()
 	n = open(t, w, "dr-a") // without a connection that was there before
 	if up, _ := n.Verifiers.Reachable(t.Context()); up != 0 {

@@ -36,7 +36,7 @@ type Lift struct {
 
 // Advice says what to query.
 func (l Lift) Advice() string {
-	return "results from before the update restrict this window; to lift that, ask once about " + FormatWindow(l.From, l.To) + ", with all gateways up"
+	return "results from before the update restrict this window; to lift that, run one query about " + FormatWindow(l.From, l.To) + ", with all gateways up"
 }
 
 // Command returns the command that runs the query.

@@ -63,7 +63,7 @@ func TestFinding(t *testing.T) {
 		}
 	}
 	if f := (rhythmSummary{patients: 1, rate: 70, recorded: day, window: day}).finding(); f != nil {
-		t.Errorf("a question that looked for nothing finds %+v", f)
+		t.Errorf("a query that looked for nothing finds %+v", f)
 	}
 }
 

@@ -87,7 +87,7 @@ func TestCheatMustEndAsDocumented(t *testing.T) {
 		{"left out and nobody sees it", kind("gw-1=omit"), findings{blamed: map[string]bool{"gateway/gw-1": true}}, cli.OK, false, "was not caught"},
 		{"a key was given up", kind("s2=rogue"), findings{keygenAborted: true}, kind("s2=rogue").Kind.Code, false, ""},
 		{"for another cheat that says nothing", kind("s1=drop"), findings{keygenAborted: true}, cli.VerificationFailed, false, "was not caught"},
-		{"the question never reached the ledger", kind("s1=early"), findings{}, kind("s1=early").Kind.Code, false, "was not caught"},
+		{"the query never reached the ledger", kind("s1=early"), findings{}, kind("s1=early").Kind.Code, false, "was not caught"},
 		{"refused early, but nothing was summed", kind("s1=early"), findings{query: closed}, kind("s1=early").Kind.Code, false, "was not caught"},
 	} {
 		err := tt.trial.checkOutcome(&tt.found, tt.code, comparison{wrong: tt.wrong})

@@ -92,7 +92,7 @@ func TestDemoFails(t *testing.T) {
 		told     bool
 		says     string
 	}{
-		{"a question that finds nobody", "refused 7", t.Context(), cli.Unavailable, true, ""},
+		{"a query that finds nobody", "refused 7", t.Context(), cli.Unavailable, true, ""},
 		{"a node that ends", "fails", t.Context(), cli.Unavailable, false, "the network did not start"},
 		{"interrupted", "0", over, cli.Interrupted, false, "context canceled"},
 	} {
@@ -165,7 +165,7 @@ func TestCheatNeedsItsLedger(t *testing.T) {
 		}
 		out, errs := d.Out.(*bytes.Buffer).String(), d.Err.(*bytes.Buffer).String()
 		if len(says) != tt.asked || strings.Count(out, "query") != 1 || strings.Count(errs, "asked\n") != 1 {
-			t.Errorf("%s: %q, the doctor sees %q and %q; want one question of %d", tt.cheat, says, out, errs, tt.asked)
+			t.Errorf("%s: %q, the doctor sees %q and %q; want one query of %d", tt.cheat, says, out, errs, tt.asked)
 		}
 		d.Binary = "absent"
 		if code, err := d.runTrial(t.Context(), &fleet.Fleet{}, w); code != cli.Unexpected || err == nil || !strings.Contains(err.Error(), "run the query") {

@@ -39,7 +39,7 @@ func cheatOf(t *testing.T, text string) cheat.Cheat {
 
 // TestFind: in one ledger a server spoils the first key generation, gw-1 commits
 // to a false epoch, gw-2 leaves a patient out, gw-3 answers falsely and v4 calls
-// a valid answer invalid. The sum is opened, or a share of s2 is wrong.
+// a valid answer invalid. The sum is decrypted, or a share of s2 is wrong.
 func TestFind(t *testing.T) {
 	for _, wrong := range []bool{false, true} {
 		t.Run(fmt.Sprint("wrong share ", wrong), func(t *testing.T) { findIn(t, wrong) })
@@ -108,7 +108,7 @@ func findIn(t *testing.T, wrong bool) {
 		t.Errorf("a SAMPLE was rejected of %v, want gw-1 alone", got.rejected)
 	}
 	if got.query == nil || got.query.ID != id || len(got.query.AcceptedGateways()) != 2 {
-		t.Errorf("question %v, want %x with two answers", got.query, id)
+		t.Errorf("query %v, want %x with two answers", got.query, id)
 	}
 	for text, caught := range map[string]bool{"gw-1=range": true, "gw-2=omit": true, "gw-2=value": false, "gw-3=value": true, "gw-3=omit": false,
 		"v4=reject-all": true, "v1=reject-all": false, "v1=approve-all": !wrong, "s1=early": !wrong, "s1=absent": false, "s3=absent": true, "s2=rogue": true,

@@ -32,7 +32,7 @@ func TestRefusalComputesNothing(t *testing.T) {
 		"parameter set":        withCluster(func(c *config.Cluster) { c.Params = make([]byte, 32) }),
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t, opt)
+			w := newGatewayUnderTest(t, opt)
 			if a := w.answered(t); a.Outcome != record.DeclinedPolicy || len(a.Parts) != 0 || a.HomeServer != "server/s1" {
 				t.Errorf("answer = %+v, want declined for policy", a)
 			}
@@ -51,12 +51,12 @@ func TestDeclines(t *testing.T) {
 		opt  option
 		want record.AnswerOutcome
 	}{
-		"no data of any patient": {func(w *world, _ *Config, _ *record.Query) { w.path += ".new" }, record.DeclinedNoData},
-		"encryption fails": {func(w *world, _ *Config, _ *record.Query) {
+		"no data of any patient": {func(w *gatewayUnderTest, _ *Config, _ *record.Query) { w.path += ".new" }, record.DeclinedNoData},
+		"encryption fails": {func(w *gatewayUnderTest, _ *Config, _ *record.Query) {
 			w.keys.encrypt = func([]uint16) ([]byte, error) { return nil, errBroken }
 		}, record.DeclinedInternal},
 	} {
-		w := newWorld(t, tt.opt)
+		w := newGatewayUnderTest(t, tt.opt)
 		if a := w.answered(t); a.Outcome != tt.want {
 			t.Errorf("%s: answer = %+v, want outcome %d", name, a, tt.want)
 		}
@@ -66,15 +66,15 @@ func TestDeclines(t *testing.T) {
 // TestAnAnswerThatCannotBeKept checks that an answer which cannot be stored is neither sent nor
 // replaced by a refusal.
 func TestAnAnswerThatCannotBeKept(t *testing.T) {
-	for name, spoil := range map[string]func(*world){
-		"earlier answers cannot be read": func(w *world) { w.Store.Close() },
-		"it cannot be stored": func(w *world) {
+	for name, spoil := range map[string]func(*gatewayUnderTest){
+		"earlier answers cannot be read": func(w *gatewayUnderTest) { w.Store.Close() },
+		"it cannot be stored": func(w *gatewayUnderTest) {
 			w.keys.encrypt = func([]uint16) ([]byte, error) { return []byte("ciphertext"), w.Store.Close() }
 		},
-		"nothing can be signed":              func(w *world) { w.Signer = brokenSigner{w.Signer} },
-		"another machine may have its place": func(w *world) { w.link.lost = errBroken },
+		"nothing can be signed":              func(w *gatewayUnderTest) { w.Signer = brokenSigner{w.Signer} },
+		"another machine may have its place": func(w *gatewayUnderTest) { w.link.lost = errBroken },
 	} {
-		w := newWorld(t)
+		w := newGatewayUnderTest(t)
 		spoil(w)
 		if err := w.answer(t.Context(), w.task()); err == nil || len(w.sent()) != 0 || w.given() != nil {
 			t.Errorf("%s: answer = %v, %d blobs sent, answered %+v; want an error and nothing sent", name, err, len(w.sent()), w.given())
@@ -88,7 +88,7 @@ type brokenSigner struct{ record.Signer }
 func (brokenSigner) Sign([]byte) ([]byte, error) { return nil, errBroken }
 
 func TestNotAskedSaysNothing(t *testing.T) {
-	w := newWorld(t, func(_ *world, cfg *Config, q *record.Query) { // about another gateway's patient
+	w := newGatewayUnderTest(t, func(_ *gatewayUnderTest, cfg *Config, q *record.Query) { // about another gateway's patient
 		cfg.ID = "gw-2"
 		q.Cohort, q.MinCohort = "", 1
 		q.Pseudonyms = []record.Pseudonym{record.PseudonymOf(cfg.Cluster.Name, "p-0001")}
@@ -100,13 +100,13 @@ func TestNotAskedSaysNothing(t *testing.T) {
 }
 
 func TestTicketDecides(t *testing.T) {
-	w := newWorld(t)
+	w := newGatewayUnderTest(t)
 	other := w.ledger.l.Ask(w.ledger.l.QueryRecord())
 	for name, task := range map[string]Task{
-		"none":                 {QueryID: w.id},
-		"forged":               {QueryID: w.id, Ticket: make([]byte, 32)},
-		"of another question":  {QueryID: w.id, Ticket: other[:]},
-		"of no question there": {QueryID: [32]byte{1}, Ticket: w.id[:]},
+		"none":              {QueryID: w.id},
+		"forged":            {QueryID: w.id, Ticket: make([]byte, 32)},
+		"of another query":  {QueryID: w.id, Ticket: other[:]},
+		"of no query there": {QueryID: [32]byte{1}, Ticket: w.id[:]},
 	} {
 		if err := w.answer(t.Context(), task); err == nil || w.keys.count() != 0 {
 			t.Errorf("%s: answer = %v after %d encryptions, want a refusal", name, err, w.keys.count())
@@ -140,7 +140,7 @@ func TestATicketAheadOfTheLedger(t *testing.T) {
 		{"belongs to another query", record.Hash{}, time.Hour, "not for query", 0},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			w, start := newWorld(t), time.Now()
+			w, start := newGatewayUnderTest(t), time.Now()
 			w.Ledger = behind{w.ledger, w.ledger.l.State.Size(), w.ledger.l.QueryRecord()}
 			task := w.task()
 			if tt.id != (record.Hash{}) {
@@ -156,7 +156,7 @@ func TestATicketAheadOfTheLedger(t *testing.T) {
 }
 
 func TestKeyMustBeTheLedgers(t *testing.T) {
-	w := newWorld(t)
+	w := newGatewayUnderTest(t)
 	q := w.ledger.l.Query(w.id)
 	rec := *q.Record
 	q.Record = &rec
@@ -176,7 +176,7 @@ func TestKeyMustBeTheLedgers(t *testing.T) {
 }
 
 func TestTooLateAnswersNothing(t *testing.T) {
-	w := newWorld(t)
+	w := newGatewayUnderTest(t)
 	w.ledger.l.Must("verifier/v1", w.ledger.l.TallyRecord(w.id, "gateway/gw-2", "gateway/gw-3"))
 	if err := w.answer(t.Context(), w.task()); err == nil || !strings.Contains(err.Error(), "too late") || w.keys.count() != 0 {
 		t.Errorf("answer after the TALLY = %v after %d encryptions, want an error", err, w.keys.count())
@@ -190,7 +190,7 @@ func TestTheStricterLimitCounts(t *testing.T) {
 		own  int
 		want uint64
 	}{{7, 7}, {5000, config.DefaultBudget}, {0, 1}} { // 0 would be no limit
-		w := newWorld(t, withCluster(func(c *config.Cluster) { c.Policy[0].Budget = tt.own }))
+		w := newGatewayUnderTest(t, withCluster(func(c *config.Cluster) { c.Policy[0].Budget = tt.own }))
 		if p, err := w.planAnswer(w.ledger.l.Query(w.id)); err != nil || p.budget != tt.want {
 			t.Errorf("own budget %d: plan %+v, %v, want a budget of %d", tt.own, p, err, tt.want)
 		}
@@ -205,7 +205,7 @@ func TestWindowOfALivePatchIsAwaited(t *testing.T) {
 		want  record.AnswerOutcome
 	}{"in the buffer": {0, record.Answered}, "in 5 s": {5 * time.Second, record.Answered}, "not in time": {time.Hour, record.DeclinedNoData}} {
 		synctest.Test(t, func(t *testing.T) {
-			w := newWorld(t, func(w *world, cfg *Config, _ *record.Query) {
+			w := newGatewayUnderTest(t, func(w *gatewayUnderTest, cfg *Config, _ *record.Query) {
 				w.path += ".new"
 				w.fill(t, firstEpoch, 2, cfg.Cluster.Gateways[0].Patients...) // of the window's three
 			})
@@ -238,7 +238,7 @@ func TestOnlyHeartbeatsMakeAParticipant(t *testing.T) {
 			t.Errorf("%s: takes part is %t", name, !tt.want)
 		}
 	}
-	w := newWorldOf(t, fsmtest.Options{Patients: stat.MaxPatients + 1}, func(w *world, cfg *Config, _ *record.Query) {
+	w := newWorldOf(t, fsmtest.Options{Patients: stat.MaxPatients + 1}, func(w *gatewayUnderTest, cfg *Config, _ *record.Query) {
 		w.path += ".new" // the gateway is counted in the first part that is left
 		w.fill(t, firstEpoch, 1, patient)
 	})
@@ -263,7 +263,7 @@ func TestPatchesTrustTheLedger(t *testing.T) {
 		{"right, but the ledger may be old", 0, true, false},
 		{"behind the ledger", time.Hour, false, false},
 	} {
-		w := newWorld(t)
+		w := newGatewayUnderTest(t)
 		machine := time.UnixMilli(w.ledger.LedgerTime()).Add(-tt.behind)
 		w.Config.Clock.Machine = func() time.Time { return machine }
 		w.link.down.Store(tt.down)

@@ -23,18 +23,18 @@ var (
 	newcomerElsewhere = policyOf("p-0001, p-0002", "p-0003, p-0004, p-0009", "p-0001, p-0002, p-0003, p-0004, p-0009")
 )
 
-func (w *world) enact(policy string) {
+func (w *gatewayUnderTest) enact(policy string) {
 	w.ledger.change(func() { w.ledger.l.Must("operator/op-1", w.ledger.l.Policy(policy)) })
 }
 
 // chainChecker adds a check that the test ledger omits: it verifies each proof against the
 // commitment that verifiers would use.
 type chainChecker struct {
-	*world
+	*gatewayUnderTest
 	from map[[32]byte][32]byte // by commitment: the one that its proof starts from
 }
 
-func checkChains(w *world) chainChecker {
+func checkChains(w *gatewayUnderTest) chainChecker {
 	c := chainChecker{w, map[[32]byte][32]byte{}}
 	w.rec.onEpoch = func(st zk.EpochStatement) error { c.from[st.ComNew] = st.ComOld; return nil }
 	return c
@@ -68,7 +68,7 @@ func (c chainChecker) commitValid(t *testing.T, k int64, patients ...string) {
 }
 
 // expectValidAnswer requires an answer that verifiers accept, with the given number of patients.
-func (w *world) expectValidAnswer(t *testing.T, when string, patients int) {
+func (w *gatewayUnderTest) expectValidAnswer(t *testing.T, when string, patients int) {
 	t.Helper()
 	w.ask(firstEpoch)
 	if a, wrong := w.judged(t); wrong != nil || a.Patients() != patients {
@@ -80,7 +80,7 @@ func (w *world) expectValidAnswer(t *testing.T, when string, patients int) {
 // away and back. The other gateway's last SAMPLE is accepted only after the return. After the upgrade,
 // the answer states the time before the reset as lost.
 func TestAMoveUnderVersion6ResetsTheChain(t *testing.T) {
-	restingUnder(t, 6, func(t *testing.T, w *world) {
+	restingUnder(t, 6, func(t *testing.T, w *gatewayUnderTest) {
 		c, k, l := checkChains(w), int64(firstEpoch+3), w.ledger.l
 		w.accept(t, 3)
 		w.enact(newcomerHere)
@@ -109,7 +109,7 @@ func TestAMoveUnderVersion6ResetsTheChain(t *testing.T) {
 // once after the patient's last SAMPLE is accepted and once while the only one is still pending.
 func TestDeletedSyntheticDataCostsTheOthersNothing(t *testing.T) {
 	for _, waits := range []bool{false, true} {
-		resting(t, func(t *testing.T, w *world) {
+		resting(t, func(t *testing.T, w *gatewayUnderTest) {
 			c, k := checkChains(w), int64(firstEpoch+3)
 			w.accept(t, 3)
 			w.enact(newcomerHere)
@@ -131,7 +131,7 @@ func TestDeletedSyntheticDataCostsTheOthersNothing(t *testing.T) {
 // the proof continues the wrong chain.
 func TestNothingIsSignedUnderAnOutdatedPolicy(t *testing.T) {
 	for _, returns := range []bool{false, true} {
-		resting(t, func(t *testing.T, w *world) {
+		resting(t, func(t *testing.T, w *gatewayUnderTest) {
 			w.accept(t, 3)
 			const k = firstEpoch + 6
 			w.record(t, k, 1, "p-0002")
@@ -155,7 +155,7 @@ func TestNothingIsSignedUnderAnOutdatedPolicy(t *testing.T) {
 // its patient, and starts the gateway again. The other patient is recorded throughout.
 func TestAPatchOfAnotherGatewaysPatientWaits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newGatewayUnderTest(t)
 		w.roster = w.inForce
 		cfg := w.config()
 		for _, id := range []string{"p-0001", "p-0009"} {
@@ -194,8 +194,8 @@ func TestAPatchOfAnotherGatewaysPatientWaits(t *testing.T) {
 
 // TestAnEnrolledGatewayStarts covers a gateway that is in the ledger but not in cluster.yaml.
 func TestAnEnrolledGatewayStarts(t *testing.T) {
-	w := newWorld(t, withCluster(func(c *config.Cluster) { c.Gateways = c.Gateways[1:] }),
-		func(w *world, cfg *Config, _ *record.Query) { cfg.Live = w.inForce })
+	w := newGatewayUnderTest(t, withCluster(func(c *config.Cluster) { c.Gateways = c.Gateways[1:] }),
+		func(w *gatewayUnderTest, cfg *Config, _ *record.Query) { cfg.Live = w.inForce })
 	if got, want := w.assignedIDs(), []string{"p-0001", "p-0002"}; !slices.Equal(got, want) {
 		t.Errorf("the gateway has the patients %v, want %v", got, want)
 	}

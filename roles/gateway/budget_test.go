@@ -23,7 +23,7 @@ policy:
 `
 
 // spent returns the budget that the patients have used on the ledger's current day.
-func (w *world) spent(t *testing.T) (units []uint64) {
+func (w *gatewayUnderTest) spent(t *testing.T) (units []uint64) {
 	t.Helper()
 	for _, p := range []string{"p-0001", "p-0002"} {
 		n, err := w.Store.Spent(p, w.ledger.LedgerTime()/msPerDay)
@@ -36,7 +36,7 @@ func (w *world) spent(t *testing.T) (units []uint64) {
 // TestBudgetOfADay checks that a patient's answers per UTC day are counted on disk, once per
 // query, regardless of the querier and of resends (policy rule P7).
 func TestBudgetOfADay(t *testing.T) {
-	w := newWorld(t, func(w *world, cfg *Config, q *record.Query) {
+	w := newGatewayUnderTest(t, func(w *gatewayUnderTest, cfg *Config, q *record.Query) {
 		ward, _ := cfg.Cluster.Cohort("ward-a")
 		q.PolicyLeaf = w.ledger.l.Must("operator/op-1", w.ledger.l.Policy(fmt.Sprintf(twoADay, strings.Join(ward.Patients, ", "))))
 	})
@@ -50,7 +50,7 @@ func TestBudgetOfADay(t *testing.T) {
 		sent := len(w.sent())
 		for range 2 {
 			if a := w.answered(t); a.Outcome != want.outcome || !slices.Equal(w.spent(t), []uint64{want.spent, want.spent}) {
-				t.Errorf("question %d: answer = %+v, %v spent, want outcome %d and %d", i, a, w.spent(t), want.outcome, want.spent)
+				t.Errorf("query %d: answer = %+v, %v spent, want outcome %d and %d", i, a, w.spent(t), want.outcome, want.spent)
 			}
 		}
 		if want.outcome == record.DeclinedBudget && len(w.sent()) != sent {
@@ -79,7 +79,7 @@ func TestBudgetComesBack(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				w := newWorld(t)
+				w := newGatewayUnderTest(t)
 				l := w.ledger.l
 				if w.answered(t); w.spent(t)[0] != 1 {
 					t.Fatalf("spent %v, want 1", w.spent(t))
@@ -111,7 +111,7 @@ func TestBudgetComesBack(t *testing.T) {
 				}
 				sent := len(w.sent())
 				if err := w.answer(t.Context(), w.task()); err == nil || len(w.sent()) != sent {
-					t.Errorf("answer to a closed question = %v, %d blobs sent, want a refusal", err, len(w.sent())-sent)
+					t.Errorf("answer to a closed query = %v, %d blobs sent, want a refusal", err, len(w.sent())-sent)
 				}
 			})
 		})
@@ -120,7 +120,7 @@ func TestBudgetComesBack(t *testing.T) {
 
 // TestTheLedgersDayIsCharged checks that the machine's clock does not choose the budget day.
 func TestTheLedgersDayIsCharged(t *testing.T) {
-	w := newWorld(t)
+	w := newGatewayUnderTest(t)
 	for _, day := range []int64{20775, 20776} { // of StartMS, and the next one
 		want := []store.Spending{{Patient: "p-0001", Day: day, Units: 1, Limit: 3}, {Patient: "p-0002", Day: day, Units: 1, Limit: 3}}
 		if got := w.budgetCharges(&plan{budget: 3, cost: 1}, []member{{id: "p-0001"}, {id: "p-0002"}}); !slices.Equal(got, want) {

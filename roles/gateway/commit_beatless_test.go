@@ -43,7 +43,7 @@ func withoutBeats(cause string, from, to int64) store.PatientBatch {
 
 // arrested returns a world whose first patient has beats in one epoch, followed by closed epochs
 // without beats. Its gateway is not open yet.
-func arrested(t *testing.T, o fsmtest.Options, cause string, recorded, beatless int64) *world {
+func arrested(t *testing.T, o fsmtest.Options, cause string, recorded, beatless int64) *gatewayUnderTest {
 	t.Helper()
 	o.Statistics = "mean, course"
 	w := worldOf(t, fsmtest.Keyed(t, o))
@@ -56,7 +56,7 @@ func arrested(t *testing.T, o fsmtest.Options, cause string, recorded, beatless 
 }
 
 // commitAll commits to every epoch that is due.
-func (w *world) commitAll(t *testing.T) {
+func (w *gatewayUnderTest) commitAll(t *testing.T) {
 	t.Helper()
 	for {
 		_, due, err := w.committer.nextEpoch()
@@ -69,7 +69,7 @@ func (w *world) commitAll(t *testing.T) {
 }
 
 // expectFlags compares the SAMPLEs of one patient, each written as epoch:beatless, with epochs counted from base.
-func (w *world) expectFlags(t *testing.T, base int64, want string) {
+func (w *gatewayUnderTest) expectFlags(t *testing.T, base int64, want string) {
 	t.Helper()
 	var got []string
 	for _, s := range w.samples() {
@@ -141,31 +141,31 @@ func TestWhereTheHourEnds(t *testing.T) {
 	for name, tt := range map[string]struct {
 		protocol int
 		beatless int64
-		before   func(*testing.T, *world)
+		before   func(*testing.T, *gatewayUnderTest)
 		want     string
 	}{
 		"rules 5":                  {fsm.TallyVersion, 12, nil, "0:0"},
 		"a recording that ends":    {0, 0, nil, "0:0 idle"},
 		"one that ends soon after": {0, 2, nil, "0:0 1:1 2:2 idle"},
-		"a discharged patient under version 6": {6, 12, func(t *testing.T, w *world) {
+		"a discharged patient under version 6": {6, 12, func(t *testing.T, w *gatewayUnderTest) {
 			w.accept(t, 2)
 			l := w.ledger.l
 			w.ledger.change(func() {
 				l.Must("operator/op-1", l.Policy(policyOf("p-0002", "p-0003, p-0004", "p-0002, p-0003, p-0004")))
 			})
 		}, "0:0 1:1"},
-		"a refused beatless SAMPLE": {0, 3, func(t *testing.T, w *world) {
+		"a refused beatless SAMPLE": {0, 3, func(t *testing.T, w *gatewayUnderTest) {
 			w.accept(t, 1)
 			w.commit(t)
 			w.prove(t)
 			w.vote(t, record.CodeInvalid)
 		}, "0:0 1:1 2:2 3:3 idle"},
-		"a refused SAMPLE of the only beats": {0, 3, func(t *testing.T, w *world) {
+		"a refused SAMPLE of the only beats": {0, 3, func(t *testing.T, w *gatewayUnderTest) {
 			w.commit(t)
 			w.prove(t)
 			w.vote(t, record.CodeInvalid)
 		}, "0:0"},
-		"a SAMPLE that is posted again after a restart": {0, 2, func(t *testing.T, w *world) {
+		"a SAMPLE that is posted again after a restart": {0, 2, func(t *testing.T, w *gatewayUnderTest) {
 			w.accept(t, 1)
 			k := w.commit(t)
 			w.atRest(t)

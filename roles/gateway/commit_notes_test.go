@@ -19,7 +19,7 @@ import (
 )
 
 // rhoOf returns the blinding value of the patient's committed state for an epoch.
-func (w *world) rhoOf(t *testing.T, k int64) [20]byte {
+func (w *gatewayUnderTest) rhoOf(t *testing.T, k int64) [20]byte {
 	t.Helper()
 	c, ok, err := w.Store.Commitment("p-0001", k)
 	if err != nil || !ok {
@@ -67,7 +67,7 @@ func TestNotesFollowTheProtocol(t *testing.T) {
 	for scope, underVersion6 := range map[event.Scope]*event.Summary{event.WholeECG: {VentricularBeats: 2}, event.IntervalsOnly: nil} {
 		l := fsmtest.New(t, fsmtest.Options{Proofs: true, Patients: 1, Statistics: "course", Protocol: fsm.TallyVersion})
 		l.Keygen()
-		w := newCommitWorldOf(t, l, []string{patient}, func(w *world) {
+		w := newCommitWorldOf(t, l, []string{patient}, func(w *gatewayUnderTest) {
 			st, b := w.openStore(t), store.PatientBatch{}
 			for k := int64(firstEpoch); k < firstEpoch+3; k++ {
 				b.Traces = append(b.Traces, strip.Trace{Epoch: k, Found: &event.Epoch{Number: k, Scope: scope, Events: af(k), VentricularBeats: []int64{1, 2}}})
@@ -106,11 +106,11 @@ func TestNotesFollowTheProtocol(t *testing.T) {
 // TestEpochsWithoutNotes checks that epochs whose notes are missing or damaged are committed
 // with a random blinding value.
 func TestEpochsWithoutNotes(t *testing.T) {
-	for name, change := range map[string]func(*world){
-		"of an earlier build": func(w *world) {
+	for name, change := range map[string]func(*gatewayUnderTest){
+		"of an earlier build": func(w *gatewayUnderTest) {
 			w.edit(t, patient, func(p *bolt.Bucket) error { return p.DeleteBucket([]byte("notes")) })
 		},
-		"damaged": func(w *world) { w.damage(t, patient, "notes") },
+		"damaged": func(w *gatewayUnderTest) { w.damage(t, patient, "notes") },
 	} {
 		w := newCommitWorld(t)
 		change(w)

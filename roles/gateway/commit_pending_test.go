@@ -26,7 +26,7 @@ func TestQueriesWhileCatchingUp(t *testing.T) {
 			w.ask(firstEpoch - queries)
 			a, wrong := w.judged(t)
 			if wrong != nil || a.Outcome != record.Answered || a.Patients() != 2 {
-				t.Errorf("question %d, behind epoch %d: outcome %d of %d patients, judged %v", i, k-firstEpoch, a.Outcome, a.Patients(), wrong)
+				t.Errorf("query %d, behind epoch %d: outcome %d of %d patients, judged %v", i, k-firstEpoch, a.Outcome, a.Patients(), wrong)
 			}
 			must.OK(t, w.committer.syncDecisions(t.Context())) // as it would have later
 		}
@@ -36,7 +36,7 @@ func TestQueriesWhileCatchingUp(t *testing.T) {
 // TestVerifiersThatAreBehind covers a BATCH that a quorum has signed, while two of the signers
 // still fetch its list and another verifier has not seen it.
 func TestVerifiersThatAreBehind(t *testing.T) {
-	resting(t, func(t *testing.T, w *world) {
+	resting(t, func(t *testing.T, w *gatewayUnderTest) {
 		w.accept(t, 1)
 		behind := &fsm.Refusal{Code: fsm.WrongPhase, Text: "this verifier is behind"}
 		for i, err := range []error{behind, behind, nil} {
@@ -55,7 +55,7 @@ func TestVerifiersThatAreBehind(t *testing.T) {
 // TestASampleAcceptedUnheard covers a SAMPLE that verifiers forwarded to each other and
 // accepted, although its restarted gateway never received an acknowledgement.
 func TestASampleAcceptedUnheard(t *testing.T) {
-	resting(t, func(t *testing.T, w *world) {
+	resting(t, func(t *testing.T, w *gatewayUnderTest) {
 		w.accept(t, 1)
 		k := w.prove(t)
 		leaf, err := w.committer.seal(t.Context(), w.row(t, k))
@@ -72,7 +72,7 @@ func TestASampleAcceptedUnheard(t *testing.T) {
 // TestALostDiskAndASilentPatch covers a patient whose commitments cannot be opened and who has
 // no new data. The answer about the other patient declares the omission.
 func TestALostDiskAndASilentPatch(t *testing.T) {
-	resting(t, func(t *testing.T, w *world) {
+	resting(t, func(t *testing.T, w *gatewayUnderTest) {
 		w.accept(t, 1)
 		w.path = filepath.Join(t.TempDir(), "new.db")
 		w.atRest(t)
@@ -86,7 +86,7 @@ func TestALostDiskAndASilentPatch(t *testing.T) {
 // TestAPatientWhoWasElsewhere moves a patient to another gateway and back under protocol version 6. This
 // gateway's earlier commitments are no longer the current chain, and are lost after the upgrade.
 func TestAPatientWhoWasElsewhere(t *testing.T) {
-	restingUnder(t, 6, func(t *testing.T, w *world) {
+	restingUnder(t, 6, func(t *testing.T, w *gatewayUnderTest) {
 		w.accept(t, 3)
 		her := w.memberOf("p-0002").pseudonym
 		w.cutAt(endOf(firstEpoch + 3))
@@ -103,7 +103,7 @@ func TestAPatientWhoWasElsewhere(t *testing.T) {
 // TestOthersGoOnWhenAPatientIsErased checks that the other patient's chain continues, and that
 // answers still cover the time before the erasure.
 func TestOthersGoOnWhenAPatientIsErased(t *testing.T) {
-	resting(t, func(t *testing.T, w *world) {
+	resting(t, func(t *testing.T, w *gatewayUnderTest) {
 		w.accept(t, 2)
 		w.takeBatch(t)
 		w.place("")

@@ -20,7 +20,7 @@ import (
 )
 
 // at sets the gateway's clock to some time after the end of an epoch.
-func (w *world) at(k int64, after time.Duration) {
+func (w *gatewayUnderTest) at(k int64, after time.Duration) {
 	w.Config.Clock = clockOf(func() time.Time { return endOf(k).Add(after) })
 }
 
@@ -128,11 +128,11 @@ func TestAPatientWhoseProofFails(t *testing.T) {
 // TestNoProofLeavesForASampleThatIsTakenBack checks that a withdrawn SAMPLE uploads no proof,
 // even for patients whose chains are unchanged. Both causes exist only under protocol version 6.
 func TestNoProofLeavesForASampleThatIsTakenBack(t *testing.T) {
-	for name, change := range map[string]func(*world){
-		"another gateway has committed to her": func(w *world) {
+	for name, change := range map[string]func(*gatewayUnderTest){
+		"another gateway has committed to her": func(w *gatewayUnderTest) {
 			w.ledger.l.Accept("gateway/gw-2", w.ledger.l.SampleOf("gateway/gw-2", firstEpoch, w.stays()[1].pseudonym))
 		},
-		"a POLICY has taken her away": func(w *world) {
+		"a POLICY has taken her away": func(w *gatewayUnderTest) {
 			w.Config.Live = w.inForce
 			w.ledger.l.Must("operator/op-1", w.ledger.l.Policy(policyOf("p-0001", "p-0002, p-0003, p-0004", "p-0001")))
 		},

@@ -18,26 +18,26 @@ var errRefused = &fsm.Refusal{Code: fsm.Stale, Text: "refused by the test"}
 // that of epoch 0.
 func TestOnlyTheLedgerWithdrawsASample(t *testing.T) {
 	const k = firstEpoch + 2
-	refuse := func(epoch uint64) func(*testing.T, *world) {
-		return func(_ *testing.T, w *world) {
+	refuse := func(epoch uint64) func(*testing.T, *gatewayUnderTest) {
+		return func(_ *testing.T, w *gatewayUnderTest) {
 			w.ledger.l.Refuse(record.Refused{Gateway: "gateway/gw-1", Epoch: epoch, Code: record.CodeInvalid})
 		}
 	}
 	for name, tt := range map[string]struct {
-		ledger func(*testing.T, *world)
+		ledger func(*testing.T, *gatewayUnderTest)
 		want   string
 	}{
-		"nothing":                         {func(*testing.T, *world) {}, "sealed"},
+		"nothing":                         {func(*testing.T, *gatewayUnderTest) {}, "sealed"},
 		"the refusal of an earlier epoch": {refuse(k - 1), "sealed"},
 		"its refusal":                     {refuse(k), "rejected"},
-		"another successor of epoch 0":    {func(_ *testing.T, w *world) { w.foreign(w.stays()[0], k-1) }, "rejected"},
-		"its acceptance and a later refusal": {func(t *testing.T, w *world) {
+		"another successor of epoch 0":    {func(_ *testing.T, w *gatewayUnderTest) { w.foreign(w.stays()[0], k-1) }, "rejected"},
+		"its acceptance and a later refusal": {func(t *testing.T, w *gatewayUnderTest) {
 			w.ledger.l.Accept("gateway/gw-1", recordOf(w.row(t, k).Sample))
 			refuse(k+1)(t, w)
 		}, "sealed"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			resting(t, func(t *testing.T, w *world) {
+			resting(t, func(t *testing.T, w *gatewayUnderTest) {
 				w.accept(t, 1)
 				must.OK(t, w.committer.proveEpoch(t.Context(), k, w.stays()))
 				_, err := w.committer.seal(t.Context(), w.row(t, k))
@@ -55,7 +55,7 @@ func TestOnlyTheLedgerWithdrawsASample(t *testing.T) {
 
 // TestASampleOfAFormerKeyIsWithdrawn covers a signature that the gateway's key on the ledger does not verify.
 func TestASampleOfAFormerKeyIsWithdrawn(t *testing.T) {
-	resting(t, func(t *testing.T, w *world) {
+	resting(t, func(t *testing.T, w *gatewayUnderTest) {
 		w.Signer = formerKey{fsmtest.Signer("gateway/gw-1")}
 		k := w.commit(t)
 		w.expectStatus(t, k, "rejected")

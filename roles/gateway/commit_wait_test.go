@@ -19,7 +19,7 @@ func TestCatchingUpWaitsForVerdicts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := provenLedger(t, 1)
 		const more = 5
-		w := newCommitWorldOf(t, l, nil, func(w *world) {
+		w := newCommitWorldOf(t, l, nil, func(w *gatewayUnderTest) {
 			w.fill(t, firstEpoch+3-mostWaiting-more, mostWaiting+more, l.Cluster.Gateways[0].Patients...)
 		})
 		defer w.live(t)()

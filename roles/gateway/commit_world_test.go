@@ -101,7 +101,7 @@ policy:
 }
 
 // inForce returns the ledger's current roster and policy.
-func (w *world) inForce() (c *config.Cluster) {
+func (w *gatewayUnderTest) inForce() (c *config.Cluster) {
 	w.ledger.View(func(s *fsm.State) { c = s.Cluster() })
 	return c
 }
@@ -114,7 +114,7 @@ func pass(d time.Duration) {
 
 // vote has a quorum of verifiers decide the pending SAMPLEs, and lets the gateway learn the
 // result.
-func (w *world) vote(t *testing.T, code record.Code) {
+func (w *gatewayUnderTest) vote(t *testing.T, code record.Code) {
 	t.Helper()
 	w.ledger.change(func() {
 		l, waiting := w.ledger.l, w.ledger.shown[len(w.ledger.shown)-len(w.ledger.waiting):]
@@ -132,7 +132,7 @@ func (w *world) vote(t *testing.T, code record.Code) {
 }
 
 // asVerifier calls f with the state as verifiers have it: with the commitments of all gateways.
-func (w *world) asVerifier(f func(*fsm.State)) {
+func (w *gatewayUnderTest) asVerifier(f func(*fsm.State)) {
 	w.ledger.View(func(s *fsm.State) {
 		s.SetCommitments(w.ledger.l.Index)
 		defer s.SetCommitments(ownCommitments{w.Gateway, s})
@@ -141,7 +141,7 @@ func (w *world) asVerifier(f func(*fsm.State)) {
 }
 
 // committed returns the verifiers' report of the patients' newest commitments.
-func (w *world) committed(_ context.Context, patients [][]byte) (last uint64, newest []Committed, err error) {
+func (w *gatewayUnderTest) committed(_ context.Context, patients [][]byte) (last uint64, newest []Committed, err error) {
 	w.asVerifier(func(s *fsm.State) {
 		for _, p := range patients {
 			h := s.HeadAt(w.Gateway.path, record.Pseudonym(p))
@@ -153,14 +153,14 @@ func (w *world) committed(_ context.Context, patients [][]byte) (last uint64, ne
 }
 
 // samples returns this gateway's SAMPLEs that the verifiers have received.
-func (w *world) samples() (shown []*record.Sample) {
+func (w *gatewayUnderTest) samples() (shown []*record.Sample) {
 	w.ledger.View(func(*fsm.State) { shown = slices.Clone(w.ledger.shown) })
 	return shown
 }
 
 // beatIn stores a heartbeat of an epoch for each patient and closes it. The ledger's time is that
 // of the epoch's end.
-func (w *world) beatIn(t *testing.T, k int64, patients ...string) {
+func (w *gatewayUnderTest) beatIn(t *testing.T, k int64, patients ...string) {
 	t.Helper()
 	batch := store.Batch{} // one transaction: the gateway runs, and commits to an epoch once
 	for _, p := range patients {
@@ -172,7 +172,7 @@ func (w *world) beatIn(t *testing.T, k int64, patients ...string) {
 }
 
 // cutAt sets the ledger time.
-func (w *world) cutAt(now time.Time) {
+func (w *gatewayUnderTest) cutAt(now time.Time) {
 	w.ledger.change(func() {
 		w.ledger.l.NowMS = uint64(now.UnixMilli())
 		w.ledger.l.Cut(0)
@@ -181,7 +181,7 @@ func (w *world) cutAt(now time.Time) {
 
 // atRest starts or restarts the gateway without its goroutines, so that only the parts that a
 // test calls run and no BATCH is noticed in the background. Encryption is real.
-func (w *world) atRest(t *testing.T) {
+func (w *gatewayUnderTest) atRest(t *testing.T) {
 	t.Helper()
 	w.open(t)
 	w.Keys = realKey{t}
@@ -189,10 +189,12 @@ func (w *world) atRest(t *testing.T) {
 }
 
 // resting runs a test of a gateway at rest, by the bubble's clock.
-func resting(t *testing.T, test func(t *testing.T, w *world)) { restingUnder(t, fsm.Version, test) }
+func resting(t *testing.T, test func(t *testing.T, w *gatewayUnderTest)) {
+	restingUnder(t, fsm.Version, test)
+}
 
 // restingUnder is resting for a ledger that begins with a protocol version.
-func restingUnder(t *testing.T, protocol int, test func(t *testing.T, w *world)) {
+func restingUnder(t *testing.T, protocol int, test func(t *testing.T, w *gatewayUnderTest)) {
 	synctest.Test(t, func(t *testing.T) {
 		l := fsmtest.Keyed(t, fsmtest.Options{Proofs: true, Patients: 2, Statistics: "mean, series, course", Protocol: protocol})
 		w := newCommitWorldOf(t, l, []string{"p-0001", "p-0002"})
@@ -225,7 +227,7 @@ func (r realKey) Cipher(context.Context, *fsm.Key) (Cipher, error) {
 func (realKey) Close() {}
 
 // row is the SAMPLE of an epoch.
-func (w *world) row(t *testing.T, k int64) row {
+func (w *gatewayUnderTest) row(t *testing.T, k int64) row {
 	t.Helper()
 	sm, ok, err := w.Store.Sample(k)
 	if err != nil || !ok {
@@ -235,7 +237,7 @@ func (w *world) row(t *testing.T, k int64) row {
 }
 
 // prove commits to the next epoch without publishing it.
-func (w *world) prove(t *testing.T) (k int64) {
+func (w *gatewayUnderTest) prove(t *testing.T) (k int64) {
 	t.Helper()
 	_, err := w.committer.loadProvingKeys(t.Context())
 	must.OK(t, err)
@@ -250,7 +252,7 @@ func (w *world) prove(t *testing.T) (k int64) {
 }
 
 // commit has verifiers take the SAMPLE of the next epoch.
-func (w *world) commit(t *testing.T) (k int64) {
+func (w *gatewayUnderTest) commit(t *testing.T) (k int64) {
 	t.Helper()
 	k = w.prove(t)
 	if done, err := w.committer.post(t.Context(), w.row(t, k)); err != nil || !done {
@@ -260,7 +262,7 @@ func (w *world) commit(t *testing.T) (k int64) {
 }
 
 // accept commits to some epochs, and has them accepted.
-func (w *world) accept(t *testing.T, epochs int) {
+func (w *gatewayUnderTest) accept(t *testing.T, epochs int) {
 	t.Helper()
 	for range epochs {
 		w.commit(t)
@@ -269,7 +271,7 @@ func (w *world) accept(t *testing.T, epochs int) {
 }
 
 // ask registers a query about all data from an epoch on.
-func (w *world) ask(from int64, change ...func(*record.Query)) {
+func (w *gatewayUnderTest) ask(from int64, change ...func(*record.Query)) {
 	w.ledger.change(func() {
 		q := w.ledger.l.QueryRecord()
 		q.From, q.PolicyLeaf = uint64(from)*record.WindowGrain, w.ledger.l.State.Policy().Leaf
@@ -282,7 +284,7 @@ func (w *world) ask(from int64, change ...func(*record.Query)) {
 
 // judged answers the query and returns the verifiers' verdict, given the commitments that they
 // have accepted.
-func (w *world) judged(t *testing.T) (a *record.Answer, wrong error) {
+func (w *gatewayUnderTest) judged(t *testing.T) (a *record.Answer, wrong error) {
 	t.Helper()
 	a = w.answered(t)
 	w.asVerifier(func(s *fsm.State) { wrong = s.CheckAnswer(s.PeekQuery(w.id), w.Gateway.path, a) })
@@ -291,7 +293,7 @@ func (w *world) judged(t *testing.T) (a *record.Answer, wrong error) {
 
 // expectAnswer queries all data and requires an answer that verifiers accept, with the given
 // numbers of included patients, of omitted ones, and of included ones who lack a part of their time.
-func (w *world) expectAnswer(t *testing.T, patients, omitted, partial int) {
+func (w *gatewayUnderTest) expectAnswer(t *testing.T, patients, omitted, partial int) {
 	t.Helper()
 	w.ask(firstEpoch)
 	a, wrong := w.judged(t)
@@ -320,7 +322,7 @@ func countLacking(a *record.Answer) (omitted, partial int) {
 
 // expectStatus requires the given statuses of consecutive SAMPLEs. "none" means that there is
 // none.
-func (w *world) expectStatus(t *testing.T, from int64, want ...string) {
+func (w *gatewayUnderTest) expectStatus(t *testing.T, from int64, want ...string) {
 	t.Helper()
 	for i, want := range want {
 		sm, ok, err := w.Store.Sample(from + int64(i))
@@ -331,7 +333,7 @@ func (w *world) expectStatus(t *testing.T, from int64, want ...string) {
 }
 
 // expectSamples returns the SAMPLEs that the verifiers have received, and requires n of them.
-func (w *world) expectSamples(t *testing.T, n int, when string) (shown []*record.Sample) {
+func (w *gatewayUnderTest) expectSamples(t *testing.T, n int, when string) (shown []*record.Sample) {
 	t.Helper()
 	if shown = w.samples(); len(shown) != n {
 		t.Fatalf("%d SAMPLEs %s, want %d\n%s", len(shown), when, n, w.logs)
@@ -340,7 +342,7 @@ func (w *world) expectSamples(t *testing.T, n int, when string) (shown []*record
 }
 
 // foreign has a SAMPLE of this gateway accepted that its store does not know.
-func (w *world) foreign(m stay, epoch uint64) {
+func (w *gatewayUnderTest) foreign(m stay, epoch uint64) {
 	w.ledger.l.Accept("gateway/gw-1", w.ledger.l.SampleOf("gateway/gw-1", epoch, m.pseudonym))
 }
 

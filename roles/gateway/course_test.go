@@ -13,7 +13,7 @@ import (
 )
 
 // askCourse makes the world's query a patient trend of its first patient.
-func askCourse(w *world, q *record.Query) *course.Key {
+func askCourse(w *gatewayUnderTest, q *record.Query) *course.Key {
 	key, err := course.NewKey()
 	if err != nil {
 		panic(err)
@@ -26,7 +26,7 @@ func askCourse(w *world, q *record.Query) *course.Key {
 }
 
 // opened returns the states that an answer seals for the querier.
-func (w *world) opened(t *testing.T, key *course.Key, a *record.Answer) course.Course {
+func (w *gatewayUnderTest) opened(t *testing.T, key *course.Key, a *record.Answer) course.Course {
 	t.Helper()
 	for _, h := range w.ledger.Handed {
 		for _, b := range h.Blobs {
@@ -82,7 +82,7 @@ func TestTheLongestCourseCanBeStored(t *testing.T) {
 
 func TestACourseWithoutProofs(t *testing.T) {
 	var key *course.Key
-	w := newWorldOf(t, fsmtest.Options{Statistics: "course"}, func(w *world, _ *Config, q *record.Query) { key = askCourse(w, q) })
+	w := newWorldOf(t, fsmtest.Options{Statistics: "course"}, func(w *gatewayUnderTest, _ *Config, q *record.Query) { key = askCourse(w, q) })
 	a := w.answered(t)
 	if a.Declined() || (a.Parts[0].Proof != record.Hash{}) {
 		t.Fatalf("answer %+v", a)
@@ -94,7 +94,7 @@ func TestACourseWithoutProofs(t *testing.T) {
 // with the recorded part.
 func TestACourseBehindTheEndOfAPatch(t *testing.T) {
 	var key *course.Key
-	w := newWorldOf(t, fsmtest.Options{Statistics: "course"}, func(w *world, cfg *Config, q *record.Query) {
+	w := newWorldOf(t, fsmtest.Options{Statistics: "course"}, func(w *gatewayUnderTest, cfg *Config, q *record.Query) {
 		key = askCourse(w, q)
 		w.path += ".ended"
 		w.fill(t, firstEpoch, 2, cfg.Cluster.Gateways[0].Patients...)
@@ -105,7 +105,7 @@ func TestACourseBehindTheEndOfAPatch(t *testing.T) {
 }
 
 // compare checks the differences between states against the store.
-func (w *world) compare(t *testing.T, c course.Course, from int64) {
+func (w *gatewayUnderTest) compare(t *testing.T, c course.Course, from int64) {
 	t.Helper()
 	epochs := c.Epochs()
 	if len(epochs) < 2 {
@@ -122,7 +122,7 @@ func (w *world) compare(t *testing.T, c course.Course, from int64) {
 
 // TestACourseNeedsItsKey checks that nothing is sealed without the querier's key.
 func TestACourseNeedsItsKey(t *testing.T) {
-	w := newWorldOf(t, fsmtest.Options{Statistics: "course"}, func(w *world, _ *Config, q *record.Query) { askCourse(w, q) })
+	w := newWorldOf(t, fsmtest.Options{Statistics: "course"}, func(w *gatewayUnderTest, _ *Config, q *record.Query) { askCourse(w, q) })
 	w.blobs = nil
 	if a := w.answered(t); !a.Declined() || len(w.sent()) != 0 {
 		t.Errorf("answer %+v", a)

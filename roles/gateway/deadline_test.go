@@ -15,7 +15,7 @@ func TestAWrongClockStillAnswers(t *testing.T) {
 	for _, off := range []time.Duration{-24 * time.Hour, -2 * time.Minute, 0, 30 * time.Second, 70 * time.Second, 5 * time.Minute} {
 		t.Run(off.String(), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				w := newWorld(t, func(_ *world, cfg *Config, q *record.Query) {
+				w := newGatewayUnderTest(t, func(_ *gatewayUnderTest, cfg *Config, q *record.Query) {
 					base, right := time.Now(), time.Unix(int64(q.To), 0).Add(time.Minute) // the window is over for all
 					cfg.Clock = clockOf(func() time.Time { return right.Add(off + time.Since(base)) })
 				})
@@ -48,7 +48,7 @@ func TestWhatIsLeftOfAPhase(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				w := newWorld(t)
+				w := newGatewayUnderTest(t)
 				if tt.follow {
 					w.Config.Clock.Ledger()
 				}
@@ -64,7 +64,7 @@ func TestWhatIsLeftOfAPhase(t *testing.T) {
 // TestTimeBesidesThePhase checks that the gateway has 55% of the timeout before a CUT starts the
 // phase, and resendTime after it.
 func TestTimeBesidesThePhase(t *testing.T) {
-	w := newWorld(t)
+	w := newGatewayUnderTest(t)
 	hour := uint64(time.Hour / time.Millisecond)
 	for _, tt := range []struct {
 		name    string
@@ -83,7 +83,7 @@ func TestTimeBesidesThePhase(t *testing.T) {
 }
 
 func TestTicketTimeoutIsBounded(t *testing.T) {
-	w := newWorld(t)
+	w := newGatewayUnderTest(t)
 	now := time.UnixMilli(w.ledger.LedgerTime())
 	w.Config.Clock = clockOf(func() time.Time { return now })
 	tests := []struct {

@@ -9,7 +9,7 @@ import (
 )
 
 // expectErasure tries to erase p-0002, and wants it to be done or to wait for pending.
-func (w *world) expectErasure(t *testing.T, pending string) {
+func (w *gatewayUnderTest) expectErasure(t *testing.T, pending string) {
 	t.Helper()
 	got, err := w.erasePatient(t.Context(), "p-0002")
 	_, left, _ := w.Store.LastBeat("p-0002")
@@ -18,7 +18,7 @@ func (w *world) expectErasure(t *testing.T, pending string) {
 	}
 }
 
-func (w *world) takeBatch(t *testing.T) {
+func (w *gatewayUnderTest) takeBatch(t *testing.T) {
 	t.Helper()
 	must.OK(t, w.committer.syncDecisions(t.Context()))
 }
@@ -26,7 +26,7 @@ func (w *world) takeBatch(t *testing.T) {
 // TestAnErasureWaitsForWhatNeedsHerRecords covers the policy, an undecided SAMPLE and a query
 // that was registered before the discharge.
 func TestAnErasureWaitsForWhatNeedsHerRecords(t *testing.T) {
-	resting(t, func(t *testing.T, w *world) {
+	resting(t, func(t *testing.T, w *gatewayUnderTest) {
 		w.accept(t, 2)
 		if _, err := w.erasePatient(t.Context(), "p-0002"); !errors.Is(err, errStillHeld) {
 			t.Fatalf("while the policy has her: %v, want %v", err, errStillHeld)
@@ -48,7 +48,7 @@ func TestAnErasureWaitsForWhatNeedsHerRecords(t *testing.T) {
 // TestAProofUnderWayIsNotStoredAfterAnErasure covers an epoch whose patients were chosen before
 // the erasure. The other patient's commitment is made again.
 func TestAProofUnderWayIsNotStoredAfterAnErasure(t *testing.T) {
-	resting(t, func(t *testing.T, w *world) {
+	resting(t, func(t *testing.T, w *gatewayUnderTest) {
 		w.accept(t, 1)
 		w.takeBatch(t)
 		k, stays, err := w.committer.nextEpoch()
@@ -77,7 +77,7 @@ func TestAProofUnderWayIsNotStoredAfterAnErasure(t *testing.T) {
 // TestAnErasedPatientIsReadmitted erases a patient at her former gateway while another one holds her, and
 // brings her back. Her source delivers the erased time again, which must stay erased.
 func TestAnErasedPatientIsReadmitted(t *testing.T) {
-	onAWard(t, func(t *testing.T, w *world) {
+	onAWard(t, func(t *testing.T, w *gatewayUnderTest) {
 		w.place("gw-2")
 		w.expectErasure(t, "")
 		w.expectOmissions(t, firstEpoch, "p-0002 erased 0-3")
@@ -96,7 +96,7 @@ func TestAnErasedPatientIsReadmitted(t *testing.T) {
 // TestAnErasureDoesNotWaitForOtherSegments covers an open query about the patient's time at another
 // gateway.
 func TestAnErasureDoesNotWaitForOtherSegments(t *testing.T) {
-	onAWard(t, func(t *testing.T, w *world) {
+	onAWard(t, func(t *testing.T, w *gatewayUnderTest) {
 		w.place("gw-2")
 		w.passTo(t, 6)
 		w.ask(firstEpoch + 4)

@@ -28,14 +28,14 @@ import (
 )
 
 // lastBeat waits in the buffer when a gateway is stopped.
-func lastBeat(t *testing.T, w *world) {
+func lastBeat(t *testing.T, w *gatewayUnderTest) {
 	t.Helper()
 	at := int64(firstEpoch+5) * microsPerEpoch
 	must.OK(t, w.Buffer.Add(store.Batch{patient: {Beats: []ecg.Beat{{At: at, RR: 800}}}}))
 }
 
 // stopsCleanly requires that a running gateway stores its last heartbeat when it stops.
-func stopsCleanly(t *testing.T, w *world, stop func() error) {
+func stopsCleanly(t *testing.T, w *gatewayUnderTest, stop func() error) {
 	t.Helper()
 	synctest.Wait()
 	lastBeat(t, w)
@@ -51,7 +51,7 @@ func stopsCleanly(t *testing.T, w *world, stop func() error) {
 // causes no second encryption.
 func TestRunAnswersAndStopsCleanly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newGatewayUnderTest(t)
 		release := make(chan struct{})
 		w.keys.encrypt = func([]uint16) ([]byte, error) { <-release; return []byte("ciphertext"), nil }
 		stop := w.run(t)
@@ -77,7 +77,7 @@ func TestRunAnswersAndStopsCleanly(t *testing.T) {
 // does not hide a failed last flush.
 func TestShutdownSaysThatHeartbeatsWereLost(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newGatewayUnderTest(t)
 		stop := w.run(t)
 		synctest.Wait()
 		lastBeat(t, w)
@@ -100,14 +100,14 @@ func (tooOld) Until(context.Context, func(*fsm.State) bool) error { return fsm.E
 // TestTooOldForTheLedger checks that an outdated gateway loses no heartbeat.
 func TestTooOldForTheLedger(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newGatewayUnderTest(t)
 		w.Ledger = tooOld{w.Ledger}
 		stopsCleanly(t, w, w.run(t))
 	})
 }
 
 func TestNewRefuses(t *testing.T) {
-	w := newWorld(t)
+	w := newGatewayUnderTest(t)
 	synth := config.Source{Kind: config.SourceSynth, RateHz: 250, Live: true}
 	patches := func(patients ...string) func(*Config) {
 		return func(c *Config) {
@@ -155,7 +155,7 @@ func withPatients(c *config.Cluster, n int) *config.Cluster {
 // every five minutes.
 func TestReadyWhenTheLinkIsUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newGatewayUnderTest(t)
 		w.collector = fakeCollector{collector: w.collector, status: intake.Status{Patches: []intake.PatchStatus{{State: intake.Ended}, {State: intake.Failed}, {State: intake.Waiting}}}}
 		w.link.down.Store(true)
 		ready := 0

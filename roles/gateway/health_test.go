@@ -10,19 +10,21 @@ import (
 
 // TestFault checks the health that a gateway reports, and its metric.
 func TestFault(t *testing.T) {
-	shift := func(d time.Duration) func(*world) {
-		return func(w *world) {
+	shift := func(d time.Duration) func(*gatewayUnderTest) {
+		return func(w *gatewayUnderTest) {
 			c := w.Config.Clock
 			now := c.Ledger()
 			c.Observe(now)
 			c.Machine = func() time.Time { return now.Add(d) }
 		}
 	}
-	radio := func(s intake.RadioStatus) func(*world) {
-		return func(w *world) { w.collector = fakeCollector{collector: w.collector, status: intake.Status{Radio: &s}} }
+	radio := func(s intake.RadioStatus) func(*gatewayUnderTest) {
+		return func(w *gatewayUnderTest) {
+			w.collector = fakeCollector{collector: w.collector, status: intake.Status{Radio: &s}}
+		}
 	}
 	for name, tt := range map[string]struct {
-		change func(*world)
+		change func(*gatewayUnderTest)
 		want   string
 	}{
 		"nothing wrong":     {shift(0), ""},
@@ -30,11 +32,11 @@ func TestFault(t *testing.T) {
 		"a fast clock":      {shift(5 * time.Hour), "wrong clock: 5 h ahead of the cluster"},
 		"an adapter":        {radio(intake.RadioStatus{Up: true, State: "up"}), ""},
 		"no adapter":        {radio(intake.RadioStatus{State: "down: no such device"}), "no Bluetooth adapter: its patches record nothing; the radio is down: no such device"},
-		"too old":           {func(w *world) { w.failures.tooOld.Store(true) }, "too old for the ledger"},
-		"no collective key": {func(w *world) { w.failures.noCollectiveKey.Store(true) }, "cannot load the collective key"},
-		"no proving keys":   {func(w *world) { w.failures.noProvingKeys.Store(true) }, "cannot load the proving keys"},
+		"too old":           {func(w *gatewayUnderTest) { w.failures.tooOld.Store(true) }, "too old for the ledger"},
+		"no collective key": {func(w *gatewayUnderTest) { w.failures.noCollectiveKey.Store(true) }, "cannot load the collective key"},
+		"no proving keys":   {func(w *gatewayUnderTest) { w.failures.noProvingKeys.Store(true) }, "cannot load the proving keys"},
 	} {
-		w := newWorld(t)
+		w := newGatewayUnderTest(t)
 		shift(0)(w)
 		tt.change(w)
 		if got := w.fault(); !strings.HasPrefix(got, tt.want) || (got == "") != (tt.want == "") || w.healthy() != (tt.want == "") {

@@ -12,7 +12,7 @@ import (
 
 // TestHistory checks both sides of the age up to which proofs may begin by themselves.
 func TestHistory(t *testing.T) {
-	w := newWorld(t)
+	w := newGatewayUnderTest(t)
 	limit := endOf(firstEpoch).Add(contributor.MaxAge)
 	for now, want := range map[time.Time]wire.History{
 		endOf(firstEpoch + 3):   wire.HistoryProvable,
@@ -29,7 +29,7 @@ func TestHistory(t *testing.T) {
 
 // TestHistoryFollowsTheStore checks that an erasure and an import show at once, while the clock and the ledger stand still.
 func TestHistoryFollowsTheStore(t *testing.T) {
-	w := newWorld(t)
+	w := newGatewayUnderTest(t)
 	w.Config.Clock = clockOf(func() time.Time { return endOf(firstEpoch).Add(contributor.MaxAge) })
 	must.Equal(t, w.history(), wire.HistoryTooOld)
 	for _, id := range w.assignedIDs() {
@@ -41,7 +41,7 @@ func TestHistoryFollowsTheStore(t *testing.T) {
 }
 
 func TestHistoryFollowsTheStays(t *testing.T) {
-	w := newWorld(t)
+	w := newGatewayUnderTest(t)
 	w.collector = fakeCollector{collector: w.collector, states: map[string]intake.State{"p-0002": intake.Waiting}}
 	must.Equal(t, w.history(), wire.HistoryUnknown)
 	w.place("gw-2")

@@ -27,7 +27,7 @@ func TestDeclineWhileImporting(t *testing.T) {
 		"the live patch is silent":         {"", record.DeclinedNoData},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			w := newWorld(t, func(w *world, _ *Config, _ *record.Query) { w.path += ".new" })
+			w := newGatewayUnderTest(t, func(w *gatewayUnderTest, _ *Config, _ *record.Query) { w.path += ".new" })
 			w.withRunning(patient)
 			w.collector = importingCollector{w.collector, tt.importing}
 			if a := w.answered(t); a.Outcome != tt.want {

@@ -120,7 +120,7 @@ func TestAKeyIsBuiltOnce(t *testing.T) {
 // failure.
 func TestKeysArePreparedAhead(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w, began := newWorld(t), time.Now()
+		w, began := newGatewayUnderTest(t), time.Now()
 		var tries []time.Duration
 		w.keys.cipher = func(context.Context) error {
 			tries = append(tries, time.Since(began))

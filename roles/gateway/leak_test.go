@@ -32,7 +32,7 @@ func TestLogsAndErrorsLeakNothing(t *testing.T) {
 	}
 	testkit.Write(t, file, list)
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, func(_ *world, cfg *Config, _ *record.Query) {
+		w := newGatewayUnderTest(t, func(_ *gatewayUnderTest, cfg *Config, _ *record.Query) {
 			cfg.Patches = []config.Patch{
 				{ID: "patch-1", Patient: "p-0001", Source: config.Source{Kind: config.SourceRR, File: file, Start: listStart}},
 				{ID: "patch-2", Patient: "p-0002", Source: config.Source{Kind: config.SourceSynth, RateHz: 250, Live: true, History: config.Duration(10 * time.Minute)}},
@@ -101,7 +101,7 @@ func TestADamagedHeartbeatIsNotLogged(t *testing.T) {
 }
 
 // secrets returns the values that must not be logged: beats, sums, keys and ciphertexts.
-func secrets(t *testing.T, w *world) map[string]string {
+func secrets(t *testing.T, w *gatewayUnderTest) map[string]string {
 	t.Helper()
 	out := map[string]string{"a ciphertext": string(w.ledger.Handed[0].Blobs[0])}
 	for _, p := range []string{"p-0001", "p-0002"} {

@@ -47,7 +47,7 @@ func TestMetrics(t *testing.T) {
 			t.Errorf("figures after the BATCH = %v, want %v", got, want)
 		}
 	})
-	if got := figures(newWorld(t).Gateway); len(got) != 5 {
+	if got := figures(newGatewayUnderTest(t).Gateway); len(got) != 5 {
 		t.Errorf("figures of a cluster without proofs = %v, want the first five", got)
 	}
 }
@@ -55,7 +55,7 @@ func TestMetrics(t *testing.T) {
 // TestPatchMetrics checks that each patch has metrics under its id, and that radio and link
 // metrics exist only with Bluetooth.
 func TestPatchMetrics(t *testing.T) {
-	w := newWorld(t)
+	w := newGatewayUnderTest(t)
 	w.collector = fakeCollector{collector: w.collector, status: intake.Status{
 		Radio: &intake.RadioStatus{Up: true, Starts: 3},
 		Patches: []intake.PatchStatus{

@@ -46,7 +46,7 @@ func TestUncommittedEpochsAreStated(t *testing.T) {
 }
 
 func TestAnUnwornPatchIsNoOmission(t *testing.T) {
-	onAWard(t, func(t *testing.T, w *world) {
+	onAWard(t, func(t *testing.T, w *gatewayUnderTest) {
 		w.passTo(t, 6)
 		must.Equal(t, w.expectOmissions(t, firstEpoch+3).Outcome, record.DeclinedNoData)
 	})
@@ -54,7 +54,7 @@ func TestAnUnwornPatchIsNoOmission(t *testing.T) {
 
 // TestCommittedTimeWithoutBeatsIsStated covers a recorded epoch whose only beat is rejected.
 func TestCommittedTimeWithoutBeatsIsStated(t *testing.T) {
-	resting(t, func(t *testing.T, w *world) {
+	resting(t, func(t *testing.T, w *gatewayUnderTest) {
 		beat := ecg.Beat{At: (firstEpoch + 3) * microsPerEpoch, RR: 100, Flags: ecg.Range}
 		_, err := w.Store.Append(store.Batch{"p-0002": {Beats: []ecg.Beat{beat}, Until: (firstEpoch+4)*microsPerEpoch + microsPerSecond}})
 		must.OK(t, err)
@@ -70,7 +70,7 @@ func TestManyOmissionsAreMerged(t *testing.T) {
 }
 
 // loseDisk restarts the gateway with an empty store.
-func (w *world) loseDisk(t *testing.T) {
+func (w *gatewayUnderTest) loseDisk(t *testing.T) {
 	t.Helper()
 	w.path = filepath.Join(t.TempDir(), "new.db")
 	w.atRest(t)
@@ -79,7 +79,7 @@ func (w *world) loseDisk(t *testing.T) {
 // TestALostDiskIsStated covers a former patient, a present one who is recorded again, and one who is
 // admitted afterwards. The decision holds after a restart.
 func TestALostDiskIsStated(t *testing.T) {
-	onAWard(t, func(t *testing.T, w *world) {
+	onAWard(t, func(t *testing.T, w *gatewayUnderTest) {
 		w.ledger.change(func() {
 			if l := w.ledger.l; !l.State.Proofs() { // with proofs the SAMPLEs show the earlier store
 				q := l.QueryRecord()
@@ -104,7 +104,7 @@ func TestALostDiskIsStated(t *testing.T) {
 
 // TestABacklogHidesNoLostDisk asks before the new store's first commitment.
 func TestABacklogHidesNoLostDisk(t *testing.T) {
-	resting(t, func(t *testing.T, w *world) {
+	resting(t, func(t *testing.T, w *gatewayUnderTest) {
 		w.passTo(t, 3)
 		w.loseDisk(t)
 		w.record(t, firstEpoch+3, 1, "p-0001")
@@ -153,7 +153,7 @@ func TestWhatShowsALostDiskWithoutProofs(t *testing.T) {
 
 // TestAResetByAnEarlierBuildIsStated removes the marks that only this build writes.
 func TestAResetByAnEarlierBuildIsStated(t *testing.T) {
-	resting(t, func(t *testing.T, w *world) {
+	resting(t, func(t *testing.T, w *gatewayUnderTest) {
 		w.passTo(t, 3)
 		w.deleteCommitment(t, "p-0002", firstEpoch+2)
 		w.atRest(t)

@@ -18,7 +18,7 @@ import (
 // a rule names. No reader accepts a report sealed for another reader or by another gateway.
 func TestPatchesForTheirReaders(t *testing.T) {
 	operator, doctor := keyOf(t, "operator/op-1"), keyOf(t, "querier/dr-a")
-	w := newWorld(t, func(_ *world, cfg *Config, _ *record.Query) {
+	w := newGatewayUnderTest(t, func(_ *gatewayUnderTest, cfg *Config, _ *record.Query) {
 		live := *cfg.Cluster
 		live.Operators, live.Queriers = slices.Clone(live.Operators), slices.Clone(live.Queriers)
 		live.Operators[0].RecordKey, live.Queriers[0].RecordKey = config.Hex(operator.Public()), config.Hex(doctor.Public())
@@ -100,7 +100,7 @@ func TestGist(t *testing.T) {
 // TestIdlePatchHidesItsLink checks that an idle patch's state does not reveal its link. An event
 // keeps the link up, and servers see the size of a report.
 func TestIdlePatchHidesItsLink(t *testing.T) {
-	w := newWorld(t)
+	w := newGatewayUnderTest(t)
 	var states [][]PatchState
 	for _, up := range []bool{true, false} {
 		link := &intake.LinkStatus{Idle: true, Up: up, Encrypted: up, Battery: 80}

@@ -121,7 +121,7 @@ func (l *ledger) change(f func()) { l.Change(func(*fsmtest.Ledger) { f() }) }
 
 // submitted returns the records that any verifier has received so far. More may arrive, because
 // a gateway continues once enough verifiers have replied.
-func (w *world) submitted() (leaves [][]byte) {
+func (w *gatewayUnderTest) submitted() (leaves [][]byte) {
 	for _, v := range w.verifiers {
 		v.View(func(*fsm.State) { leaves = append(leaves, v.Submitted...) })
 	}
@@ -129,7 +129,7 @@ func (w *world) submitted() (leaves [][]byte) {
 }
 
 // take sets how every verifier handles records from now on.
-func (w *world) take(f func(leaf []byte) (uint64, error)) {
+func (w *gatewayUnderTest) take(f func(leaf []byte) (uint64, error)) {
 	for _, v := range w.verifiers {
 		v.Take = f
 	}

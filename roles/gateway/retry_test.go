@@ -34,7 +34,7 @@ func TestAShortFaultIsNoRefusal(t *testing.T) {
 		{"a key that cannot be", errBroken, time.Hour, record.DeclinedInternal, time.Second},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			w, start := newWorld(t), time.Now()
+			w, start := newGatewayUnderTest(t), time.Now()
 			w.keys.cipher = func(context.Context) error {
 				if time.Since(start) < tt.last {
 					return tt.err
@@ -51,7 +51,7 @@ func TestAShortFaultIsNoRefusal(t *testing.T) {
 // TestAStopIsNoRefusal checks that a process stopped while building an answer stores nothing, so
 // that it answers after a restart.
 func TestAStopIsNoRefusal(t *testing.T) {
-	w := newWorld(t)
+	w := newGatewayUnderTest(t)
 	ctx, stop := context.WithCancel(t.Context())
 	w.keys.cipher = func(ctx context.Context) error { stop(); <-ctx.Done(); return ctx.Err() }
 	if err := w.answer(ctx, w.task()); !errors.Is(err, context.Canceled) {
@@ -71,10 +71,10 @@ func TestTheSameBytesAreHandedInAgain(t *testing.T) {
 		opt         option
 		encryptions int
 	}{
-		"answered": {func(*world, *Config, *record.Query) {}, 1},
+		"answered": {func(*gatewayUnderTest, *Config, *record.Query) {}, 1},
 		"declined": {withCluster(func(c *config.Cluster) { c.Policy = nil }), 0},
 	} {
-		w := newWorld(t, tt.opt)
+		w := newGatewayUnderTest(t, tt.opt)
 		w.HandIn = func(ctx context.Context, first string, leaf []byte, blobs [][]byte) error {
 			return errors.Join(w.ledger.handIn(ctx, first, leaf, blobs), errDown)
 		}
@@ -97,7 +97,7 @@ func TestTheSameBytesAreHandedInAgain(t *testing.T) {
 // conflict is attributed to another machine.
 func TestARefusedAnswerIsReported(t *testing.T) {
 	for code, other := range map[fsm.Code]bool{fsm.Malformed: false, fsm.Conflict: true} {
-		w := newWorld(t)
+		w := newGatewayUnderTest(t)
 		w.ledger.Fail(&fsm.Refusal{Code: code, Text: "no"}, "HandIn")
 		err := w.answer(t.Context(), w.task())
 		if r, ok := fsm.AsRefusal(err); !ok || r.Code != code || errors.Is(err, errOtherMachine) != other {
@@ -108,7 +108,7 @@ func TestARefusedAnswerIsReported(t *testing.T) {
 
 // TestAStoreThatLostItsAnswer checks that a store restored from backup signs no second answer.
 func TestAStoreThatLostItsAnswer(t *testing.T) {
-	w := newWorld(t)
+	w := newGatewayUnderTest(t)
 	w.answered(t)
 	own, l := w.ledger.Handed[0].Leaf, w.ledger.l
 	forged := bytes.Clone(own)
@@ -129,7 +129,7 @@ func TestAStoreThatLostItsAnswer(t *testing.T) {
 		before, made := len(w.ledger.Handed), w.keys.count()
 		w.Handed = func(_ context.Context, id [32]byte) ([][]byte, error) {
 			if id != w.id {
-				t.Errorf("asked for question %x", id[:4])
+				t.Errorf("asked for query %x", id[:4])
 			}
 			return tt.has, tt.err
 		}

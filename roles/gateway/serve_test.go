@@ -34,7 +34,7 @@ func (s slowTickets) CheckTicket(ctx context.Context, _ []byte, _ time.Time) (*r
 func TestABusyGateway(t *testing.T) {
 	for _, stopped := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
-			w := newWorld(t)
+			w := newGatewayUnderTest(t)
 			tickets := slowTickets{w.ledger, &atomic.Int32{}, make(chan struct{})}
 			w.Ledger = tickets
 			stop := testkit.Go(t, w.serve)
@@ -43,10 +43,10 @@ func TestABusyGateway(t *testing.T) {
 				synctest.Wait()
 			}
 			if n := tickets.asked.Load(); n != 8 {
-				t.Errorf("%d questions at once, want 8", n)
+				t.Errorf("%d queries at once, want 8", n)
 			}
 			if n := w.logs.Count("query dropped"); n != 3 {
-				t.Errorf("%d questions dropped, want 3", n)
+				t.Errorf("%d queries dropped, want 3", n)
 			}
 			failed := 0
 			if !stopped {
@@ -58,10 +58,10 @@ func TestABusyGateway(t *testing.T) {
 				t.Errorf("serve = %v, want %v", err, context.Canceled)
 			}
 			if n := w.logs.Count("not answered"); n != failed {
-				t.Errorf("stopped %t: %d questions not answered, want %d", stopped, n, failed)
+				t.Errorf("stopped %t: %d queries not answered, want %d", stopped, n, failed)
 			}
 			for id := range w.busy.Range {
-				t.Errorf("question %x is still being answered", id)
+				t.Errorf("query %x is still being answered", id)
 			}
 		})
 	}

@@ -18,7 +18,7 @@ import (
 )
 
 // recordOpen stores the beats of an epoch without closing it, as a gateway does that then crashes.
-func (w *world) recordOpen(t *testing.T, epoch int64, id string) {
+func (w *gatewayUnderTest) recordOpen(t *testing.T, epoch int64, id string) {
 	t.Helper()
 	b := beatsOf(firstEpoch+epoch, 1, id)[id]
 	b.Until = 0
@@ -28,7 +28,7 @@ func (w *world) recordOpen(t *testing.T, epoch int64, id string) {
 
 // TestTheFormerGatewayFinishesAStay moves a patient while the gateway is off, with her last epoch open.
 func TestTheFormerGatewayFinishesAStay(t *testing.T) {
-	onAWard(t, func(t *testing.T, w *world) {
+	onAWard(t, func(t *testing.T, w *gatewayUnderTest) {
 		w.record(t, firstEpoch+3, 1, "p-0002")
 		w.skipTo(4)
 		w.recordOpen(t, 4, "p-0002")
@@ -45,7 +45,7 @@ func TestTheFormerGatewayFinishesAStay(t *testing.T) {
 
 // twoStays lets p-0002 leave in epoch 3 and return in epoch 6. The gateway records her throughout, as one
 // does whose copy of the ledger is behind, except in the epochs 3 and 6.
-func (w *world) twoStays(t *testing.T) {
+func (w *gatewayUnderTest) twoStays(t *testing.T) {
 	t.Helper()
 	w.place("gw-2")
 	w.record(t, firstEpoch+4, 2, "p-0002")
@@ -58,7 +58,7 @@ func (w *world) twoStays(t *testing.T) {
 // TestEachStayHasItsOwnChain checks that nothing is committed or summed between two stays, that the second
 // starts from the zero state with a recorded epoch, and that the patient is charged once.
 func TestEachStayHasItsOwnChain(t *testing.T) {
-	onAWard(t, func(t *testing.T, w *world) {
+	onAWard(t, func(t *testing.T, w *gatewayUnderTest) {
 		w.twoStays(t)
 		w.expectBeats(t, firstEpoch, w.beats(t, "p-0001", 0, 3)+w.beats(t, "p-0002", 0, 4)+w.beats(t, "p-0002", 7, 10))
 		a, _, err := w.Store.Answer(w.id)
@@ -78,7 +78,7 @@ func TestEachStayHasItsOwnChain(t *testing.T) {
 // TestTheBeatlessHourEndsWithTheStay restarts the gateway after a stay's last commitment, so that it
 // searches for epochs afresh. Later epochs are closed and within the hour.
 func TestTheBeatlessHourEndsWithTheStay(t *testing.T) {
-	resting(t, func(t *testing.T, w *world) {
+	resting(t, func(t *testing.T, w *gatewayUnderTest) {
 		w.place("gw-2")
 		must.OK(t, w.Store.CloseEpochs("p-0002", firstEpoch+6))
 		w.passTo(t, 6)
@@ -91,7 +91,7 @@ func TestTheBeatlessHourEndsWithTheStay(t *testing.T) {
 }
 
 func TestACourseCoversOnlyTheSegments(t *testing.T) {
-	onAWard(t, func(t *testing.T, w *world) {
+	onAWard(t, func(t *testing.T, w *gatewayUnderTest) {
 		w.twoStays(t)
 		var key *course.Key
 		w.ask(firstEpoch+2, func(q *record.Query) {
@@ -119,7 +119,7 @@ func TestACourseCoversOnlyTheSegments(t *testing.T) {
 
 // TestAResetLeavesEarlierStaysAlone removes the head of the second stay from the store.
 func TestAResetLeavesEarlierStaysAlone(t *testing.T) {
-	resting(t, func(t *testing.T, w *world) {
+	resting(t, func(t *testing.T, w *gatewayUnderTest) {
 		w.passTo(t, 3)
 		w.twoStays(t)
 		w.deleteCommitment(t, "p-0002", firstEpoch+9)
@@ -139,7 +139,7 @@ func TestASampleHasNoMorePatientsThanFit(t *testing.T) {
 	if testing.Short() {
 		t.Skip("commits to 200 patients")
 	}
-	resting(t, func(t *testing.T, w *world) {
+	resting(t, func(t *testing.T, w *gatewayUnderTest) {
 		var stays []stay
 		for i := range record.MaxSamples + 1 {
 			s := stay{member: w.memberOf(fmt.Sprint("p-1", i)), Run: store.Run{To: endless}}
@@ -156,7 +156,7 @@ func TestASampleHasNoMorePatientsThanFit(t *testing.T) {
 // query 100 days later.
 func TestThinningKeepsTheSumsAtAMove(t *testing.T) {
 	const hour = (firstEpoch+3)/12*12 + 12 - firstEpoch
-	onAWard(t, func(t *testing.T, w *world) {
+	onAWard(t, func(t *testing.T, w *gatewayUnderTest) {
 		w.record(t, firstEpoch+hour, 12, "p-0002")
 		w.skipTo(hour + 3)
 		w.place("gw-2")

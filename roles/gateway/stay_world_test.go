@@ -20,7 +20,7 @@ import (
 
 // onAWard runs a test with and without proofs, on a gateway at rest. The epochs 0 to 2 of both patients
 // are closed and committed, and epoch 3 has begun.
-func onAWard(t *testing.T, test func(t *testing.T, w *world)) {
+func onAWard(t *testing.T, test func(t *testing.T, w *gatewayUnderTest)) {
 	for name, proofs := range map[string]bool{"with proofs": true, "without proofs": false} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -37,7 +37,7 @@ func onAWard(t *testing.T, test func(t *testing.T, w *world)) {
 }
 
 // place logs a POLICY that gives p-0002 to a gateway, or discharges her if gateway is empty.
-func (w *world) place(gateway string) {
+func (w *gatewayUnderTest) place(gateway string) {
 	first, second, all := "p-0001", "p-0003, p-0004", "p-0001, p-0002, p-0003, p-0004"
 	switch gateway {
 	case "gw-1":
@@ -56,7 +56,7 @@ func (w *world) place(gateway string) {
 }
 
 // upgrade starts this build's protocol version.
-func (w *world) upgrade() {
+func (w *gatewayUnderTest) upgrade() {
 	w.ledger.change(func() {
 		l := w.ledger.l
 		l.Must(l.Verifiers[0], l.Roster(record.RosterBody{Kind: record.RosterProtocol, Rules: fsm.Version}))
@@ -64,14 +64,14 @@ func (w *world) upgrade() {
 }
 
 // skipTo advances the ledger and the clock to the first minute of an epoch.
-func (w *world) skipTo(epoch int64) {
+func (w *gatewayUnderTest) skipTo(epoch int64) {
 	at := endOf(firstEpoch + epoch - 1).Add(time.Minute)
 	pass(at.Sub(w.Config.Clock.Machine()))
 	w.cutAt(at)
 }
 
 // passTo is skipTo, after which the gateway commits all that it can.
-func (w *world) passTo(t *testing.T, epoch int64) {
+func (w *gatewayUnderTest) passTo(t *testing.T, epoch int64) {
 	t.Helper()
 	if w.skipTo(epoch); w.ledgerSatisfies(commitsEnabled) {
 		must.OK(t, w.committer.refresh(t.Context(), anyAge))
@@ -80,18 +80,18 @@ func (w *world) passTo(t *testing.T, epoch int64) {
 	}
 }
 
-func (w *world) idOf(p record.Pseudonym) (id string) {
+func (w *gatewayUnderTest) idOf(p record.Pseudonym) (id string) {
 	w.ledger.View(func(s *fsm.State) { id, _ = s.PatientID(p) })
 	return id
 }
 
-func (w *world) staysOfSecond() []stay {
+func (w *gatewayUnderTest) staysOfSecond() []stay {
 	return slices.DeleteFunc(w.stays(), func(s stay) bool { return s.id != "p-0002" })
 }
 
 // epochsOf lists the epochs of the SAMPLEs that name a patient, with "b" after a beatless one and "r"
 // after a reset.
-func (w *world) epochsOf(id string) string {
+func (w *gatewayUnderTest) epochsOf(id string) string {
 	var epochs []string
 	p := w.memberOf(id).pseudonym
 	for _, s := range w.samples() {
@@ -115,7 +115,7 @@ var causeNames = map[record.Cause]string{record.CauseLost: "lost", record.CauseE
 
 // expectOmissions queries the cohort from an epoch on, and requires an answer that verifiers accept, with
 // exactly the given omissions, such as "p-0002 lost 0-3".
-func (w *world) expectOmissions(t *testing.T, from int64, want ...string) *record.Answer {
+func (w *gatewayUnderTest) expectOmissions(t *testing.T, from int64, want ...string) *record.Answer {
 	t.Helper()
 	w.ask(from)
 	a, wrong := w.judged(t)
@@ -130,7 +130,7 @@ func (w *world) expectOmissions(t *testing.T, from int64, want ...string) *recor
 }
 
 // beats returns the number of a patient's stored beats in some closed epochs.
-func (w *world) beats(t *testing.T, id string, from, to int64) uint64 {
+func (w *gatewayUnderTest) beats(t *testing.T, id string, from, to int64) uint64 {
 	t.Helper()
 	sums, err := w.Store.Window(id, firstEpoch+from, firstEpoch+to)
 	must.OK(t, err)
@@ -139,7 +139,7 @@ func (w *world) beats(t *testing.T, id string, from, to int64) uint64 {
 
 // expectBeats queries the cohort from an epoch on, and requires an answer that verifiers accept, with the
 // given number of beats.
-func (w *world) expectBeats(t *testing.T, from int64, want uint64, change ...func(*record.Query)) {
+func (w *gatewayUnderTest) expectBeats(t *testing.T, from int64, want uint64, change ...func(*record.Query)) {
 	t.Helper()
 	w.ask(from, change...)
 	_, wrong := w.judged(t)

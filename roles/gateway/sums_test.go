@@ -18,7 +18,7 @@ import (
 
 // eachWay runs a test with and without proofs, on a gateway whose three epochs are closed and,
 // with proofs, committed.
-func eachWay(t *testing.T, patients int, test func(t *testing.T, w *world)) {
+func eachWay(t *testing.T, patients int, test func(t *testing.T, w *gatewayUnderTest)) {
 	t.Helper()
 	t.Run("without proofs", func(t *testing.T) {
 		test(t, newWorldOf(t, fsmtest.Options{Patients: patients, Statistics: "mean, series"}))
@@ -36,7 +36,7 @@ func eachWay(t *testing.T, patients int, test func(t *testing.T, w *world)) {
 
 // taken returns the one submitted answer as verifiers read it, and requires that it left in no
 // other way.
-func (w *world) taken(t *testing.T) *record.Answer {
+func (w *gatewayUnderTest) taken(t *testing.T) *record.Answer {
 	t.Helper()
 	item := w.ledger.Handed[len(w.ledger.Handed)-1]
 	q := w.ledger.l.Query(w.id)
@@ -68,7 +68,7 @@ func (w *world) taken(t *testing.T) *record.Answer {
 // the second's and none of the third's. The answer is stored and submitted once with all its
 // parts.
 func TestAnAnswerHoldsWhatTheSpecTakes(t *testing.T) {
-	eachWay(t, 3, func(t *testing.T, w *world) {
+	eachWay(t, 3, func(t *testing.T, w *gatewayUnderTest) {
 		patients := record.SortPseudonyms(w.ledger.l.Own("gateway/gw-1"))
 		gap := func(p record.Pseudonym, from, to uint64) record.Gap {
 			return record.Gap{Patient: p, From: (firstEpoch + from) * record.WindowGrain, To: (firstEpoch + to) * record.WindowGrain}
@@ -142,7 +142,7 @@ func TestAnAnswerHoldsWhatTheSpecTakes(t *testing.T) {
 }
 
 // encrypted is the newest plaintext.
-func (w *world) encrypted() []uint16 {
+func (w *gatewayUnderTest) encrypted() []uint16 {
 	if n := len(w.rec.sums); n > 0 {
 		return w.rec.sums[n-1][:]
 	}
@@ -158,7 +158,7 @@ func profileOf(q *record.Query) {
 // TestManyPatientsTakeSeveralParts checks that each patient is in one part, and that only the first
 // part counts the gateway.
 func TestManyPatientsTakeSeveralParts(t *testing.T) {
-	eachWay(t, 18, func(t *testing.T, w *world) {
+	eachWay(t, 18, func(t *testing.T, w *gatewayUnderTest) {
 		w.ask(firstEpoch)
 		a := w.answered(t)
 		if len(a.Parts) != 2 || len(a.Parts[0].Patients) != 16 || len(a.Parts[1].Patients) != 2 {
@@ -173,7 +173,7 @@ func TestManyPatientsTakeSeveralParts(t *testing.T) {
 // TestOnlyAcceptedSamplesCount checks that an answer uses only SAMPLEs accepted before the
 // query.
 func TestOnlyAcceptedSamplesCount(t *testing.T) {
-	resting(t, func(t *testing.T, w *world) {
+	resting(t, func(t *testing.T, w *gatewayUnderTest) {
 		w.commit(t)
 		w.ask(firstEpoch)
 		w.vote(t, record.CodeValid) // accepted after the query
@@ -187,7 +187,7 @@ func TestOnlyAcceptedSamplesCount(t *testing.T) {
 // TestWhatCannotBeProvenIsNotSeen checks that an unprovable ciphertext is zeroed and replaced, a
 // bounded number of times.
 func TestWhatCannotBeProvenIsNotSeen(t *testing.T) {
-	resting(t, func(t *testing.T, w *world) {
+	resting(t, func(t *testing.T, w *gatewayUnderTest) {
 		w.accept(t, 1)
 		for _, tt := range []struct {
 			name    string
@@ -224,7 +224,7 @@ func TestWhatCannotBeProvenIsNotSeen(t *testing.T) {
 
 // TestWindow checks that a patient's sums end with the patient's closed epochs.
 func TestWindow(t *testing.T) {
-	w := newWorld(t)
+	w := newGatewayUnderTest(t)
 	all, err := w.Store.Window(patient, firstEpoch, firstEpoch+3)
 	if err != nil || all.N == 0 {
 		t.Fatalf("the store has %d beats, %v", all.N, err)

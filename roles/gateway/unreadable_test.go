@@ -15,7 +15,7 @@ import (
 )
 
 // edit changes a patient's rows while the gateway is off.
-func (w *world) edit(t *testing.T, patient string, f func(*bolt.Bucket) error) {
+func (w *gatewayUnderTest) edit(t *testing.T, patient string, f func(*bolt.Bucket) error) {
 	t.Helper()
 	w.shut(t)
 	db, err := bolt.Open(w.path, 0o600, nil)
@@ -25,7 +25,7 @@ func (w *world) edit(t *testing.T, patient string, f func(*bolt.Bucket) error) {
 }
 
 // damage overwrites rows of one patient.
-func (w *world) damage(t *testing.T, patient string, kinds ...string) {
+func (w *gatewayUnderTest) damage(t *testing.T, patient string, kinds ...string) {
 	t.Helper()
 	w.edit(t, patient, func(p *bolt.Bucket) (err error) {
 		for _, kind := range kinds {
@@ -50,7 +50,7 @@ func (w *world) damage(t *testing.T, patient string, kinds ...string) {
 func TestAPatientWhoCannotBeRead(t *testing.T) {
 	for _, kinds := range []string{"commits", "sums closed", "state closed segments sums commits beats"} {
 		t.Run(kinds, func(t *testing.T) {
-			resting(t, func(t *testing.T, w *world) {
+			resting(t, func(t *testing.T, w *gatewayUnderTest) {
 				w.accept(t, 1)
 				must.OK(t, w.committer.syncDecisions(t.Context()))
 				w.commit(t)
@@ -82,7 +82,7 @@ func TestAPatientWhoCannotBeRead(t *testing.T) {
 // declined with the omissions.
 func TestSumsThatCannotBeRead(t *testing.T) {
 	for _, damaged := range [][]string{{"p-0002"}, {"p-0001", "p-0002"}} {
-		w := newWorld(t, func(w *world, _ *Config, _ *record.Query) {
+		w := newGatewayUnderTest(t, func(w *gatewayUnderTest, _ *Config, _ *record.Query) {
 			for _, p := range damaged {
 				w.damage(t, p, "sums")
 			}
@@ -97,7 +97,7 @@ func TestSumsThatCannotBeRead(t *testing.T) {
 // TestADamagedStartIsNotTakenForTheStartOfTheChain damages only the commitment before the window. Opening
 // the zero state instead would add that epoch to the sum. Later windows do not need the row.
 func TestADamagedStartIsNotTakenForTheStartOfTheChain(t *testing.T) {
-	resting(t, func(t *testing.T, w *world) {
+	resting(t, func(t *testing.T, w *gatewayUnderTest) {
 		w.accept(t, 3)
 		w.edit(t, "p-0002", func(p *bolt.Bucket) error {
 			return p.Bucket([]byte("commits")).Put(binary.BigEndian.AppendUint64(nil, firstEpoch), []byte("none"))
@@ -109,7 +109,7 @@ func TestADamagedStartIsNotTakenForTheStartOfTheChain(t *testing.T) {
 }
 
 // deleteCommitment removes one commitment of a patient while the gateway is off.
-func (w *world) deleteCommitment(t *testing.T, patient string, epoch uint64) {
+func (w *gatewayUnderTest) deleteCommitment(t *testing.T, patient string, epoch uint64) {
 	t.Helper()
 	w.edit(t, patient, func(p *bolt.Bucket) error {
 		return p.Bucket([]byte("commits")).Delete(binary.BigEndian.AppendUint64(nil, epoch))

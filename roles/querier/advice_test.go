@@ -14,7 +14,7 @@ import (
 // TestADoctorWithoutRightsIsSentToThePolicy checks that the advised command has the query's own
 // values.
 func TestADoctorWithoutRightsIsSentToThePolicy(t *testing.T) {
-	_, q := newWard(t)
+	_, q := newFakeCluster(t)
 	const grant = "ask an operator to run: statnet policy grant "
 	for _, tt := range []struct {
 		name, querier string

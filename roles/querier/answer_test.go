@@ -39,7 +39,7 @@ func TestAnswer(t *testing.T) {
 				l.Sample(l.LastEpoch()-20, l.LastEpoch())
 				l.Cut(1000)
 			}
-			w, q := wardOf(t, l)
+			w, q := fakeClusterOf(t, l)
 			w.Blobs = world.Blobs
 			keys := &queriertest.Keys{Digest: l.State.Manifest()}
 			q.Proofs = func(context.Context, record.Hash) (ProofKeys, error) { return keys, nil }
@@ -74,7 +74,7 @@ func TestAnswer(t *testing.T) {
 }
 
 // play lets two of three gateways answer. Their ciphertexts are not stored as separate blobs.
-func (w *ward) play(world *fsmtest.Real, id record.Hash) {
+func (w *fakeCluster) play(world *fsmtest.Real, id record.Hash) {
 	query := world.Query(id)
 	spec, err := stat.ParseSpec(query.Record.Statistic, query.Record.Params)
 	must.OK(w.L.T, err)

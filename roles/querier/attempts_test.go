@@ -18,7 +18,7 @@ import (
 
 // byzantinePlanner is a set of verifiers in which the first, or every one, falsifies its plans.
 type byzantinePlanner struct {
-	*ward
+	*fakeCluster
 	falsify func(*disclosure.Planned)
 	all     bool
 	calls   int
@@ -26,7 +26,7 @@ type byzantinePlanner struct {
 
 func (v *byzantinePlanner) Plan(ctx context.Context, query []byte) ([]byte, error) {
 	v.calls++
-	data, err := v.ward.Plan(ctx, query)
+	data, err := v.fakeCluster.Plan(ctx, query)
 	if err != nil || v.Rotations%len(v.L.Verifiers) != 0 && !v.all {
 		return data, err
 	}
@@ -58,7 +58,7 @@ func gapsOf(rec *record.Query, patients ...record.Pseudonym) (out []record.Gap) 
 // TestWhatAPlanMayChange checks that a valid plan takes one call, and that the next verifier plans
 // after an invalid one.
 func TestWhatAPlanMayChange(t *testing.T) {
-	w, q := wardOf(t, fsmtest.Keyed(t, fsmtest.Options{Statistics: "mean, variance, series"}))
+	w, q := fakeClusterOf(t, fsmtest.Keyed(t, fsmtest.Options{Statistics: "mean, variance, series"}))
 	w.CatchUp(t, q.Ledger)
 	patients := w.L.State.PatientsOf(w.L.QueryRecord())
 	for _, tt := range []struct {
@@ -87,7 +87,7 @@ func TestWhatAPlanMayChange(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			end := q.Now().Truncate(time.Hour)
 			ask := Request{Spec: stat.Spec{Statistic: tt.statistic, Signal: stat.RR}, From: end.Add(-3 * time.Hour), To: end, Timeout: time.Minute}
-			v := &byzantinePlanner{ward: w, falsify: tt.falsify}
+			v := &byzantinePlanner{fakeCluster: w, falsify: tt.falsify}
 			q.Verifiers, w.Rotations = v, 0
 			if _, err := q.planQuery(t.Context(), ask, q.anyServer()); err != nil || (v.calls == 1) != tt.valid || v.calls > 2 {
 				t.Errorf("got %d calls, error %v; want the first plan accepted: %t", v.calls, err, tt.valid)
@@ -118,10 +118,10 @@ func TestFalsePlansBlockNoQuery(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				l := fsmtest.New(t, fsmtest.Options{})
 				world := fsmtest.NewReal(l)
-				w, q := wardOf(t, l)
+				w, q := fakeClusterOf(t, l)
 				w.Blobs = world.Blobs
 				patient := l.State.PatientsOf(l.QueryRecord())[0]
-				q.Verifiers = &byzantinePlanner{ward: w, falsify: func(p *disclosure.Planned) {
+				q.Verifiers = &byzantinePlanner{fakeCluster: w, falsify: func(p *disclosure.Planned) {
 					if p.Query.Without = gapsOf(p.Query, patient); tt.stale {
 						p.Query.Tally++
 					}
@@ -152,8 +152,8 @@ func TestFalsePlansBlockNoQuery(t *testing.T) {
 // TestConfirmedPlanIsNotSentAgain covers a second verifier that returns the plans that failed. The
 // failure is then final, and no gateway is asked a third time.
 func TestConfirmedPlanIsNotSentAgain(t *testing.T) {
-	w, q := newWard(t)
-	v := &byzantinePlanner{ward: w, falsify: func(*disclosure.Planned) {}}
+	w, q := newFakeCluster(t)
+	v := &byzantinePlanner{fakeCluster: w, falsify: func(*disclosure.Planned) {}}
 	q.Verifiers = v
 	w.OnQuery = func(id record.Hash) {
 		w.Change(func(l *fsmtest.Ledger) {
@@ -171,7 +171,7 @@ func TestConfirmedPlanIsNotSentAgain(t *testing.T) {
 func TestFirstAttemptLeadsToItsRetry(t *testing.T) {
 	l := fsmtest.New(t, fsmtest.Options{})
 	world := fsmtest.NewReal(l)
-	w, q := wardOf(t, l)
+	w, q := fakeClusterOf(t, l)
 	w.Blobs = world.Blobs
 	w.OnQuery = func(id record.Hash) {
 		w.Change(func(l *fsmtest.Ledger) {
@@ -200,5 +200,5 @@ func TestFirstAttemptLeadsToItsRetry(t *testing.T) {
 	first.repeatedAs = record.Hash{} // as if the querier had been interrupted
 	q.Ledger = w.Follower(t)
 	_, err = q.Fetch(t.Context(), first, Request{})
-	checkError(t, err, cli.Refused, "next:  ask again: ")
+	checkError(t, err, cli.Refused, "next:  repeat the query: ")
 }

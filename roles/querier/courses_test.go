@@ -118,7 +118,7 @@ func TestWhoseCourse(t *testing.T) {
 
 // TestNobodyIsNamed checks that the refusal names the rule to add to the policy.
 func TestNobodyIsNamed(t *testing.T) {
-	_, q := newWard(t)
+	_, q := newFakeCluster(t)
 	_, err := q.resolvePatients(courseAsk(q))
 	checkError(t, err, cli.Refused, "no rule lets dr-a see the course of named patients", "policy grant dr-a --patient p-0001 --stat course --signal rr")
 	q.Cluster.Policy = []config.Rule{{Querier: "dr-a", Statistics: []string{"mean"}, Signals: []string{"rr"}, Cohorts: []string{"ward-a"}}}
@@ -133,7 +133,7 @@ func TestCourseRefusalNamesTheMissingRight(t *testing.T) {
 		return config.Rule{Querier: "dr-a", Statistics: statistics, Signals: []string{signal}, Patients: []string{patient}, Purpose: "clinical"}
 	}
 	mean, course, ecg := rule("p-0001", "rr", "mean"), rule("p-0002", "rr", "course"), rule("p-0003", "rr", "course", "ecg")
-	const addECG = "ask without --ecg, or ask an operator to run: statnet policy grant dr-a --patient p-0002 --stat course,ecg --signal rr"
+	const addECG = "query without --ecg, or ask an operator to run: statnet policy grant dr-a --patient p-0002 --stat course,ecg --signal rr"
 	for _, tt := range []struct {
 		name     string
 		policy   []config.Rule
@@ -150,7 +150,7 @@ func TestCourseRefusalNamesTheMissingRight(t *testing.T) {
 		{"no rule names any patient", []config.Rule{{Querier: "dr-a", Cohorts: []string{"ward-a"}}}, nil, "policy grant dr-a --patient PATIENT --stat course,ecg --signal rr"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			_, q := newWard(t)
+			_, q := newFakeCluster(t)
 			cluster := *q.Cluster
 			cluster.Policy, q.Cluster = tt.policy, &cluster
 			ask := courseAsk(q, tt.patients...)
@@ -159,10 +159,10 @@ func TestCourseRefusalNamesTheMissingRight(t *testing.T) {
 			checkError(t, err, cli.Refused, "plan the query: refused by policy", tt.want)
 		})
 	}
-	_, q := newWard(t)
+	_, q := newFakeCluster(t)
 	q.Cluster.Policy = []config.Rule{course}
 	ask := courseAsk(q)
 	ask.Purpose = "research"
 	_, err := q.resolvePatients(ask)
-	checkError(t, err, cli.Refused, "ask with --purpose clinical")
+	checkError(t, err, cli.Refused, "query with --purpose clinical")
 }

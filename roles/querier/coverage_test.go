@@ -18,7 +18,7 @@ import (
 
 // TestTimeCovered by a query about three hours of six patients on three gateways.
 func TestTimeCovered(t *testing.T) {
-	w, q := newWard(t)
+	w, q := newFakeCluster(t)
 	w.CatchUp(t, q.Ledger)
 	const from, hour = (fsmtest.StartMS/1000/3600 - 3) * 3600, 3600 // 08:00
 	patients := w.L.State.PatientsOf(w.L.QueryRecord())
@@ -82,7 +82,7 @@ func TestPartialResultSaysSoFirst(t *testing.T) {
 	queriertest.AllowNaming(l)
 	l.Sample(l.LastEpoch()-20, l.LastEpoch())
 	l.Cut(200_000)
-	w, q := wardOf(t, l)
+	w, q := fakeClusterOf(t, l)
 	w.Blobs = world.Blobs
 	w.HoldBatches()
 	q.Proofs = func(context.Context, record.Hash) (ProofKeys, error) { return &queriertest.Keys{}, nil }
@@ -117,7 +117,7 @@ func TestWhenALagIsReported(t *testing.T) {
 		l.Cut(minutes * 60_000)
 		l.SampleBy(l.Gateways[:1], l.LastEpoch())
 		l.Cut(20)
-		w, q := wardOf(t, l)
+		w, q := fakeClusterOf(t, l)
 		w.HoldBatches()
 		w.CatchUp(t, q.Ledger)
 		to := int64(l.LastEpoch()+1) * record.WindowGrain

@@ -18,7 +18,7 @@ import (
 // TestRefusalsHaveAnExitCode covers an unauthorised querier, a refusal by the policy and a
 // transient refusal.
 func TestRefusalsHaveAnExitCode(t *testing.T) {
-	_, q := newWard(t)
+	_, q := newFakeCluster(t)
 	q.Cluster = &config.Cluster{}
 	for _, tt := range []struct {
 		err  error
@@ -39,12 +39,12 @@ func TestRefusalsHaveAnExitCode(t *testing.T) {
 // TestRulesInPlainWords checks that a page shows a policy code only if it has no explanation for
 // it.
 func TestRulesInPlainWords(t *testing.T) {
-	_, q := newWard(t)
+	_, q := newFakeCluster(t)
 	q.Cluster = &config.Cluster{}
 	const next = "choose another of the queries offered here"
 	for rule, want := range map[string]explain.Text{
 		"P0":  {What: "This is more than one query can cover", Next: next},
-		"P6":  {What: "You have asked the same too often", Next: next},
+		"P6":  {What: "You have run the same query too often", Next: next},
 		"P99": {What: "The policy refuses this query", Cause: "P99: the sums could overflow", Next: next},
 	} {
 		err := q.refusalError("ask", &fsm.Refusal{Code: fsm.PolicyRule, Rule: rule, Text: "the sums could overflow"})
@@ -69,7 +69,7 @@ func TestAllowedQuery(t *testing.T) {
 		{[]config.Rule{{Querier: "dr-a", Signals: []string{"rr"}}, {Querier: "dr-a", Statistics: []string{"mean"}}}, "ask an operator to run: statnet policy grant dr-a --cohort COHORT"},
 		{[]config.Rule{{Querier: "dr-b"}}, "ask an operator to run: statnet policy grant dr-a --cohort COHORT"},
 	} {
-		_, q := newWard(t)
+		_, q := newFakeCluster(t)
 		q.Cluster = &config.Cluster{Policy: tt.rules}
 		checkError(t, q.refusalError("ask", &fsm.Refusal{Code: fsm.PolicyRule, Rule: "P1"}), cli.Refused, "next:  "+tt.want+"\n")
 	}

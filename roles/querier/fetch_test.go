@@ -34,7 +34,7 @@ func TestPaidAnswerIsFetchedAgain(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				w, q := newWard(t)
+				w, q := newFakeCluster(t)
 				calls := 0
 				q.Now, w.Blobs[record.Hash{}] = time.Now, []byte("share")
 				w.Say = func(string) error {

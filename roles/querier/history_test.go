@@ -86,11 +86,11 @@ func TestFind(t *testing.T) {
 	// A damaged query is an error for Find, but hides no other query from the list.
 	testkit.Write(t, filepath.Join(q.queryDir(k.ID), queryName), "?")
 	if _, err := q.Find(newest); err == nil || !strings.Contains(textOf(err), queryName) {
-		t.Errorf("Find of a damaged question = %v", err)
+		t.Errorf("Find of a damaged query = %v", err)
 	}
 	kept, err := q.History()
 	if err != nil || len(kept) != 16 || !askedAt(kept[0].Record).Equal(now.Add(15*time.Minute)) || !askedAt(kept[15].Record).Equal(now) {
-		t.Errorf("Kept = %d questions, %v; want 16, newest first", len(kept), err)
+		t.Errorf("Kept = %d queries, %v; want 16, newest first", len(kept), err)
 	}
 }
 
@@ -99,7 +99,7 @@ func theQuery(t *testing.T, q *Querier) StoredQuery {
 	t.Helper()
 	kept, err := q.History()
 	if err != nil || len(kept) != 1 {
-		t.Fatalf("%d questions kept, %v; want one", len(kept), err)
+		t.Fatalf("%d queries kept, %v; want one", len(kept), err)
 	}
 	return kept[0]
 }
@@ -111,7 +111,7 @@ func hexOf(id record.Hash) string { return fmt.Sprintf("%x", id) }
 func TestKeptFilesAreChecked(t *testing.T) {
 	q := &Querier{Dir: t.TempDir(), Log: slog.New(slog.DiscardHandler)}
 	if kept, err := q.History(); err != nil || len(kept) != 0 {
-		t.Errorf("before the first question: %v, %v", kept, err)
+		t.Errorf("before the first query: %v, %v", kept, err)
 	}
 	now := time.Date(2026, 11, 20, 12, 0, 0, 0, time.UTC)
 	id := keepOne(t, q, now)
@@ -124,11 +124,11 @@ func TestKeptFilesAreChecked(t *testing.T) {
 	))
 	testkit.Write(t, filepath.Join(q.Dir, "queries", "notes"), "")
 	if _, err := q.loadQuery(record.Hash{2}); err == nil || !strings.Contains(textOf(err), "holds another record") {
-		t.Errorf("another question's record = %v", err)
+		t.Errorf("another query's record = %v", err)
 	}
 	kept, err := q.History()
 	if err != nil || len(kept) != 1 || kept[0].ID != id || !kept[0].Read || kept[0].From.Unix() != 300 || kept[0].To.Unix() != 900 {
-		t.Errorf("kept = %+v, %v; want one question that was read, of 300 s to 900 s", kept, err)
+		t.Errorf("kept = %+v, %v; want one query that was read, of 300 s to 900 s", kept, err)
 	}
 }
 
@@ -136,12 +136,12 @@ func TestKeptFilesAreChecked(t *testing.T) {
 // stored.
 func TestNothingIsAskedThatCannotBeKept(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w, q := newWard(t)
+		w, q := newFakeCluster(t)
 		q.Dir = filepath.Join(q.Dir, "file")
 		testkit.Write(t, q.Dir, "")
 		_, err := q.Run(t.Context(), lastHour(q))
 		if err == nil || !strings.Contains(textOf(err), "store querier.key of the query") || len(w.Taken) != 0 || len(w.Blobs) != 0 {
-			t.Errorf("Answer = %v; %d questions on the ledger", err, len(w.Taken))
+			t.Errorf("Answer = %v; %d queries on the ledger", err, len(w.Taken))
 		}
 		if _, err := q.History(); err == nil {
 			t.Error("a directory that cannot be read is listed")

@@ -12,7 +12,7 @@ import (
 // TestImportingGatewaysAreNamed checks the warning in the query that a gateway declined, and in a
 // retry that no longer asks that gateway.
 func TestImportingGatewaysAreNamed(t *testing.T) {
-	w, q := newWard(t)
+	w, q := newFakeCluster(t)
 	earlier := w.Complete()
 	id := w.L.Ask(w.L.QueryRecord())
 	answers := queriertest.HonestAnswers(w.L, id, "gateway/gw-1", "gateway/gw-3")

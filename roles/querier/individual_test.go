@@ -13,7 +13,7 @@ import (
 // list is shown without the network.
 func TestHistoryMarksIndividualLevelQueries(t *testing.T) {
 	for _, individual := range []bool{false, true} {
-		w, q := newWard(t)
+		w, q := newFakeCluster(t)
 		if individual {
 			w.Change(queriertest.AllowNaming)
 		}

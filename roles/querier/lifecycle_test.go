@@ -23,20 +23,20 @@ import (
 func TestWhatStopsAQuery(t *testing.T) {
 	for _, tt := range []struct {
 		name   string
-		change func(w *ward, q *Querier)
+		change func(w *fakeCluster, q *Querier)
 		code   cli.Code
 		words  []string
 	}{
-		{"nobody co-signs", func(w *ward, _ *Querier) { w.Size = w.LedgerSize() }, cli.Unavailable, []string{"fewer than 3 of 4 verifiers co-signed it", "next:  statnet report "}},
-		{"no end", func(*ward, *Querier) {}, cli.Unavailable, []string{"not closed within 2m15s", "next:  statnet report "}},
-		{"full disks", func(w *ward, _ *Querier) {
+		{"nobody co-signs", func(w *fakeCluster, _ *Querier) { w.Size = w.LedgerSize() }, cli.Unavailable, []string{"fewer than 3 of 4 verifiers co-signed it", "next:  statnet report "}},
+		{"no end", func(*fakeCluster, *Querier) {}, cli.Unavailable, []string{"not closed within 2m15s", "next:  statnet report "}},
+		{"full disks", func(w *fakeCluster, _ *Querier) {
 			w.Refuse, w.Unhealthy = []error{errors.New("deadline")}, []string{"v3: disk nearly full", "v4: disk nearly full"}
 		}, cli.Unavailable, []string{"cause: 4 of 4 verifiers reachable, 3 must sign; v3: disk nearly full; v4: disk nearly full\n"}},
-		{"too few verifiers", func(w *ward, _ *Querier) { w.Refuse, w.Offline = []error{errors.New("deadline")}, 2 }, cli.Unavailable, []string{"cause: 2 of 4 verifiers reachable, 3 must sign\n"}},
+		{"too few verifiers", func(w *fakeCluster, _ *Querier) { w.Refuse, w.Offline = []error{errors.New("deadline")}, 2 }, cli.Unavailable, []string{"cause: 2 of 4 verifiers reachable, 3 must sign\n"}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				w, q := newWard(t)
+				w, q := newFakeCluster(t)
 				tt.change(w, q)
 				a, err := q.Run(t.Context(), lastHour(q))
 				checkError(t, err, tt.code, tt.words...)
@@ -52,7 +52,7 @@ func TestWhatStopsAQuery(t *testing.T) {
 // fetches the outcome later.
 func TestLeftQueryIsFetched(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w, q := newWard(t)
+		w, q := newFakeCluster(t)
 		ctx, leave := context.WithCancel(t.Context())
 		w.OnQuery = func(record.Hash) { leave() }
 		_, err := q.Run(ctx, lastHour(q))
@@ -67,7 +67,7 @@ func TestLeftQueryIsFetched(t *testing.T) {
 		a, err := q.Fetch(t.Context(), kept, Request{})
 		checkError(t, err, cli.Refused, "only 2 patients accepted, policy requires 3")
 		if a != nil || len(w.Taken) != 1 {
-			t.Errorf("answer %v, %d questions, want one question", a, len(w.Taken))
+			t.Errorf("answer %v, %d queries, want one query", a, len(w.Taken))
 		}
 		if state, want := q.State(kept), "no answer: "+record.OutcomeCohortTooSmall.String(); state != want {
 			t.Errorf("state = %q, want %q", state, want)
@@ -79,7 +79,7 @@ func TestLeftQueryIsFetched(t *testing.T) {
 // interruption.
 func TestInterrupted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		_, q := newWard(t)
+		_, q := newFakeCluster(t)
 		ctx, leave := context.WithCancel(t.Context())
 		leave()
 		_, err := q.Run(ctx, lastHour(q))
@@ -102,7 +102,7 @@ func TestQueryThatMayStillCome(t *testing.T) {
 		{2, "2 of 4 verifiers reachable, 3 must sign"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			w, q := newWard(t)
+			w, q := newFakeCluster(t)
 			w.Offline = tt.away
 			k, err := q.loadQuery(keepOne(t, q, w.Now()))
 			must.OK(t, err)
@@ -116,7 +116,7 @@ func TestQueryThatMayStillCome(t *testing.T) {
 // show another ledger, since they could give any reason. The evidence is stored.
 func TestAnotherLedgerIsReported(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w, q := newWard(t)
+		w, q := newFakeCluster(t)
 		other := fsmtest.New(t, fsmtest.Options{})
 		other.Cut(1)
 		other.Keygen()
@@ -134,7 +134,7 @@ func TestAnotherLedgerIsReported(t *testing.T) {
 // TestSeriesAsksEachHour checks that a series runs one query for each hour, in order.
 func TestSeriesAsksEachHour(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w, q := newWard(t)
+		w, q := newFakeCluster(t)
 		w.Change(func(l *fsmtest.Ledger) {
 			l.Must("operator/op-1", l.Policy(`version: 1
 cohorts:
@@ -150,7 +150,7 @@ policy:
 		_, err := q.Run(t.Context(), ask)
 		checkError(t, err, cli.Refused, "only 2 patients accepted, policy requires 3") // of the six patients on the ward at the time
 		if len(w.Taken) != 2 || w.Taken[0].From != nine || w.Taken[0].To != nine+3600 || w.Taken[1].From != nine+3600 || w.Taken[1].To != nine+5400 {
-			t.Errorf("questions = %+v, want one for the hour and one for the half", w.Taken)
+			t.Errorf("queries = %+v, want one for the hour and one for the half", w.Taken)
 		}
 		ask.From, ask.To = time.Unix(nine-32*24*3600, 0), time.Unix(nine, 0)
 		_, err = q.Run(t.Context(), ask)
@@ -161,7 +161,7 @@ policy:
 // TestWhenAQueryCannotComeAnyMore checks that the ledger accepts a query until the time that the
 // query names.
 func TestWhenAQueryCannotComeAnyMore(t *testing.T) {
-	_, q := newWard(t)
+	_, q := newFakeCluster(t)
 	var now int64
 	q.Ledger.View(func(s *fsm.State) { now = s.LedgerTime() })
 	for after, want := range map[int64]string{0: "no answer: not_registered", 1: "not read"} {
@@ -178,7 +178,7 @@ func TestAQueryBeforeTheFirstKey(t *testing.T) {
 		2: "the ledger is not available\ncause: 2 of 4 verifiers reachable",
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			w, q := wardOf(t, fsmtest.New(t, fsmtest.Options{}))
+			w, q := fakeClusterOf(t, fsmtest.New(t, fsmtest.Options{}))
 			w.Offline = away
 			_, err := q.Run(t.Context(), lastHour(q))
 			checkError(t, err, cli.Unavailable, want)

@@ -28,7 +28,7 @@ const gw1, gw2, gw3 = "gateway/gw-1", "gateway/gw-2", "gateway/gw-3"
 // earlier attempts.
 func assessed(t *testing.T, l *fsmtest.Ledger, query *fsm.Query, lists ...[]byte) (*Querier, *Result) {
 	t.Helper()
-	w, q := wardOf(t, l)
+	w, q := fakeClusterOf(t, l)
 	for _, list := range lists {
 		w.Blobs[sha256.Sum256(list)] = list
 	}
@@ -218,7 +218,7 @@ func TestAnOlderResultIsStillDescribed(t *testing.T) {
 
 func TestAQueryWithoutAResultSaysWhy(t *testing.T) {
 	for cause, want := range map[record.Cause]string{record.CauseErased: "was erased", record.CauseLost: "was lost"} {
-		w, q := newWard(t)
+		w, q := newFakeCluster(t)
 		query, list := askAndLoad(w.L, w.L.ByName(w.L.QueryRecord(), "p-0001"), func(id record.Hash, answers map[string]*record.Answer) {
 			answers[gw1] = w.L.AnswerWithout(id, gw1, cause, pseudonymOf("p-0001"))
 		})

@@ -18,12 +18,12 @@ import (
 // epochs get a warning.
 func TestUnfinishedGateways(t *testing.T) {
 	l := fsmtest.New(t, fsmtest.Options{Proofs: true, Gateways: 2})
-	w, early := wardOf(t, l)
+	w, early := fakeClusterOf(t, l)
 	w.CatchUp(t, early.Ledger)
 	if got := early.catchUpWarnings(t.Context(), l.Gateways, Window{}, math.MaxUint64, w.Now()); len(got) != 1 || !strings.HasPrefix(got[0], "no gateway has committed") {
 		t.Errorf("before the first BATCH: %q", got)
 	}
-	w, q := wardOf(t, l)
+	w, q := fakeClusterOf(t, l)
 	first := l.LastEpoch() - 96
 	l.SampleBy([]string{"gateway/gw-2"}, l.LastEpoch())
 	for k := range uint64(4) {
@@ -59,7 +59,7 @@ func TestUnfinishedGateways(t *testing.T) {
 func TestAnHourYetToCome(t *testing.T) {
 	for back, empty := range map[uint64]bool{96: false, 2: true} {
 		l := fsmtest.New(t, fsmtest.Options{Proofs: true, Gateways: 2})
-		w, q := wardOf(t, l)
+		w, q := fakeClusterOf(t, l)
 		l.Keygen()
 		l.SampleBy([]string{"gateway/gw-1"}, l.LastEpoch()-back)
 		l.Cut(1000)
@@ -102,7 +102,7 @@ func TestWhoIsLeftOut(t *testing.T) {
 func TestCommittedBeforeTheUpdate(t *testing.T) {
 	l := fsmtest.New(t, fsmtest.Options{Proofs: true, Protocol: fsm.TallyVersion - 1})
 	l.Must("verifier/v1", l.Roster(record.RosterBody{Kind: record.RosterProtocol, Rules: fsm.TallyVersion, Size: l.State.Size(), Root: make([]byte, 32)}))
-	w, q := wardOf(t, l)
+	w, q := fakeClusterOf(t, l)
 	w.CatchUp(t, q.Ledger)
 	if got := q.catchUpWarnings(t.Context(), l.Gateways, Window{}, math.MaxUint64, w.Now()); len(got) != 0 || q.Ledger.Size() != l.State.Size() {
 		t.Errorf("with %d of %d leaves: %q, want no warning", q.Ledger.Size(), l.State.Size(), got)

@@ -33,30 +33,30 @@ func TestEveryEndIsExplained(t *testing.T) {
 	}{
 		{"gateways are silent", nothing, record.OutcomeNoAnswers, cli.Unavailable, "No gateway answered in time", []string{"no gateway answered within 66 s", "gw-1: no_answer", "next:  statnet status"}},
 		{"no heartbeats", declined(record.DeclinedNoData, all...), record.OutcomeNoAnswers, cli.Unavailable, "Nothing was recorded at that time",
-			[]string{"cause: the gateways that were asked have no heartbeats in this window\n", "next:  ask about another time"}},
+			[]string{"cause: the gateways that were asked have no heartbeats in this window\n", "next:  query another time"}},
 		{"gateways are importing", declined(record.DeclinedImporting, all...), record.OutcomeNoAnswers, cli.Unavailable, "The gateways are still importing their recordings",
 			[]string{"cause: gateways are still importing their history; gw-1: declined_importing", "next:  statnet status shows how far"}},
 		{"too few patients without those being imported", func(l *fsmtest.Ledger, id record.Hash) []byte {
 			answers := queriertest.HonestAnswers(l, id, all[0])
 			answers[all[1]] = &record.Answer{QueryID: id, HomeServer: "server/s2", Outcome: record.DeclinedImporting}
 			return l.RepliesOf(id, answers)
-		}, record.OutcomeCohortTooSmall, cli.Refused, "Too few patients are in the answer: 2, and it needs 3",
+		}, record.OutcomeCohortTooSmall, cli.Refused, "Too few patients are in the result: 2, and it needs 3",
 			[]string{"gateways are still importing their history; gw-2: declined_importing", "next:  statnet status shows how far"}},
-		{"budgets are spent", declined(record.DeclinedBudget, all...), record.OutcomeNoAnswers, cli.Unavailable, "These patients were asked about too often today",
+		{"budgets are spent", declined(record.DeclinedBudget, all...), record.OutcomeNoAnswers, cli.Unavailable, "These patients were queried too often today",
 			[]string{"every gateway declined", "gw-3: declined_budget", "next:  statnet ledger log"}},
 		{"one is silent, two have no heartbeats", declined(record.DeclinedNoData, all[:2]...), record.OutcomeNoAnswers, cli.Unavailable, "No gateway could answer",
 			[]string{"no gateway answered within", "gw-3: no_answer"}},
 		{"too few patients", func(l *fsmtest.Ledger, id record.Hash) []byte { return l.Replies(id, all[0]) }, record.OutcomeCohortTooSmall, cli.Refused,
-			"Too few patients are in the answer: 2, and it needs 3", []string{"only 2 patients accepted, policy requires 3; nothing was decrypted; gw-2: no_answer; gw-3: no_answer", "next:  ask about more patients"}},
+			"Too few patients are in the result: 2, and it needs 3", []string{"only 2 patients accepted, policy requires 3; nothing was decrypted; gw-2: no_answer; gw-3: no_answer", "next:  query more patients"}},
 		{"verifiers differ", nothing, record.OutcomeNoVerdicts, cli.Unavailable, "Too few verifiers checked the answers in time", []string{"fewer than 3 of 4 verifiers gave a verdict\n"}},
-		{"a server opens nothing", summed, record.OutcomeShareMissing, cli.Unavailable, "A server stopped before the answer was complete",
+		{"a server decrypts nothing", summed, record.OutcomeShareMissing, cli.Unavailable, "A server stopped before the result was complete",
 			[]string{"one of [server/s1 server/s2] stopped during threshold decryption; nothing was decrypted; gw-3: no_answer", "next:  repeat the query: the other servers will decrypt"}},
 		{"a wrong share", summed, record.OutcomeShareInvalid, cli.VerificationFailed, "A check failed, so there is no number",
 			[]string{"VERIFICATION FAILED: share of server/s2: rejected by 3 of 4 verifiers (leaf "}},
 		{"the verifiers change", nothing, record.OutcomeRosterChanged, cli.Unavailable, "The cluster changed while the query ran", []string{"the verifiers, a server or the ledger protocol version changed during the query; nothing was decrypted\n"}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			w, q := newWard(t)
+			w, q := newFakeCluster(t)
 			id := w.L.Ask(w.L.QueryRecord())
 			w.ends(id, tt.outcome, record.Hash{}, tt.list(w.L, id))
 			err := q.noResultError(t.Context(), w.L.Query(id))
@@ -87,7 +87,7 @@ func onPage(t *testing.T, err error, want string) {
 }
 
 // ends closes a query without a result, and stores its list if there is one.
-func (w *ward) ends(id record.Hash, why record.Outcome, near record.Hash, list []byte) {
+func (w *fakeCluster) ends(id record.Hash, why record.Outcome, near record.Hash, list []byte) {
 	b := record.EndBody{QueryID: id, Outcome: why, Near: near}
 	if list != nil {
 		b.List = sha256.Sum256(list)
@@ -109,11 +109,11 @@ func TestAskedBeforeTheUpdate(t *testing.T) {
 	l.Keygen()
 	id := l.Ask(l.QueryRecord())
 	l.Must("verifier/v1", l.Roster(record.RosterBody{Kind: record.RosterProtocol, Rules: fsm.TallyVersion, Size: l.State.Size(), Root: make([]byte, 32)}))
-	w, q := wardOf(t, l)
+	w, q := fakeClusterOf(t, l)
 	w.CatchUp(t, q.Ledger)
 	query := *l.Query(id)
 	if query.Outcome != record.OutcomeRosterChanged {
-		t.Errorf("an open question ended as %s", query.Outcome)
+		t.Errorf("an open query ended as %s", query.Outcome)
 	}
 	for outcome, code := range map[record.Outcome]cli.Code{
 		record.OutcomeCohortTooSmall: cli.Refused, record.OutcomeTooClose: cli.Refused, record.OutcomeCellTooSmall: cli.Refused,
@@ -134,7 +134,7 @@ func TestAskedBeforeTheUpdate(t *testing.T) {
 
 // TestListThatIsGone checks that nothing is claimed about any patient once the list is gone.
 func TestListThatIsGone(t *testing.T) {
-	w, q := newWard(t)
+	w, q := newFakeCluster(t)
 	id := w.L.Ask(w.L.QueryRecord())
 	w.ends(id, record.OutcomeCohortTooSmall, record.Hash{}, w.L.RepliesOf(id, nil))
 	clear(w.Blobs)
@@ -145,7 +145,7 @@ func TestListThatIsGone(t *testing.T) {
 // TestTooCloseToAnEarlierQuery checks that the retry is planned without the unresponsive
 // gateways, and that the refusal names them.
 func TestTooCloseToAnEarlierQuery(t *testing.T) {
-	w, q := newWard(t)
+	w, q := newFakeCluster(t)
 	first := w.Complete()
 	w.OnQuery = func(id record.Hash) {
 		w.Change(func(l *fsmtest.Ledger) {
@@ -163,14 +163,14 @@ func TestTooCloseToAnEarlierQuery(t *testing.T) {
 	err = q.noResultError(t.Context(), w.L.Query(theQuery(t, q).ID))
 	checkError(t, err, cli.Refused, "too_close_to_earlier: refused by disclosure control: overlaps query "+shortID(first),
 		"gateway gw-2 is offline now, and the difference from your result of Wed 18 Nov, 11:10 could identify a few patients; nothing was decrypted",
-		"next:  open that one: statnet report "+shortID(first)+", ask from Wed 18 Nov, 11:10 on, or again when gw-2 can answer")
+		"next:  open that one: statnet report "+shortID(first)+", query from Wed 18 Nov, 11:10 on, or again when gw-2 can answer")
 	onPage(t, err, "Gateway gw-2 is offline now, and the difference from your result of Wed 18 Nov, 11:10 could identify a few patients")
 }
 
 // TestProfileComesAgainWithoutSmallCells covers a cluster without proofs, where only the answers to
 // the first attempt show which hours have too few patients.
 func TestProfileComesAgainWithoutSmallCells(t *testing.T) {
-	w, q := wardOf(t, fsmtest.New(t, fsmtest.Options{Statistics: "mean, series"}))
+	w, q := fakeClusterOf(t, fsmtest.New(t, fsmtest.Options{Statistics: "mean, series"}))
 	w.L.Keygen()
 	w.OnQuery = func(id record.Hash) {
 		w.Change(func(l *fsmtest.Ledger) {

@@ -160,6 +160,6 @@ func TestSuspendedIsExcluded(t *testing.T) {
 	want := report.Gateways{Asked: 3, Included: 2, Excluded: []report.Excluded{{ID: "gw-3", Reason: "suspended"}}, Synthetic: 2}
 	must.Equal(t, q.output(a).Gateways, want)
 	if a.Query.Outcome != record.OutcomeComplete || !a.Partial() {
-		t.Errorf("outcome %s, partial %v; want complete by the ledger, and partial for the asker", a.Query.Outcome, a.Partial())
+		t.Errorf("outcome %s, partial %v; want complete by the ledger, and partial for the querier", a.Query.Outcome, a.Partial())
 	}
 }

@@ -27,9 +27,9 @@ func TestOverlapIsExplained(t *testing.T) {
 	err := q.planError(t.Context(), w.L.Query(first).Record, refusalBeside(first))
 	const reason = "ost of the data would have to be suppressed, because the difference from your result of Wed 18 Nov, 11:10 could identify a few patients"
 	checkError(t, err, cli.Refused, "error: plan the query: refused by disclosure control: overlaps query "+shortID(first)+"\n",
-		"cause: m"+reason+"; nothing was decrypted", "next:  open that one: statnet report "+shortID(first)+", or ask from Wed 18 Nov, 11:10 on\n")
+		"cause: m"+reason+"; nothing was decrypted", "next:  open that one: statnet report "+shortID(first)+", or query from Wed 18 Nov, 11:10 on\n")
 	onPage(t, err, "M"+reason)
-	must.Equal(t, explain.Page(err).Next, "open that one on the Results page, or ask from Wed 18 Nov, 11:10 on")
+	must.Equal(t, explain.Page(err).Next, "open that one on the Results page, or query from Wed 18 Nov, 11:10 on")
 }
 
 // TestHowToLiftTheRestriction covers two unproven results from before protocol version 6. The
@@ -46,11 +46,11 @@ func TestHowToLiftTheRestriction(t *testing.T) {
 	l.Run(hoursAgo(9, 7))
 	earlier, _ := l.Run(hoursAgo(4, 2))
 	l.Must(l.Verifiers[0], l.Roster(record.RosterBody{Kind: record.RosterProtocol, Rules: fsm.Version}))
-	w, q := wardOf(t, l)
+	w, q := fakeClusterOf(t, l)
 	w.CatchUp(t, q.Ledger)
 
 	const command = "statnet query --stat mean --signal rr --cohort ward-a --purpose clinical --from 2026-11-18T02:10:00Z --to 2026-11-18T09:10:00Z"
-	const advice = "ask once about Wed 18 Nov 2026, 02:10 to 09:10 UTC, with all gateways up"
+	const advice = "run one query about Wed 18 Nov 2026, 02:10 to 09:10 UTC, with all gateways up"
 	rec := hoursAgo(3, 0)
 	err := q.planError(t.Context(), rec, refusalBeside(earlier))
 	checkError(t, err, cli.Refused, advice+": "+command+"\n")

@@ -14,7 +14,7 @@ import (
 
 // replanning is a verifier that plans a different query from the one it was given.
 type replanning struct {
-	*ward
+	*fakeCluster
 	as stat.Spec
 }
 
@@ -27,7 +27,7 @@ func (v replanning) Plan(ctx context.Context, query []byte) ([]byte, error) {
 	if query, err = record.Encode(p); err != nil {
 		return nil, err
 	}
-	return v.ward.Plan(ctx, query)
+	return v.fakeCluster.Plan(ctx, query)
 }
 
 // TestAPlanChangesNoSpec checks that the planning verifier cannot choose what the querier
@@ -43,7 +43,7 @@ func TestAPlanChangesNoSpec(t *testing.T) {
 			stat.Spec{Statistic: stat.Histogram, Signal: stat.RR, Bins: 2}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w, q := wardOf(t, fsmtest.Keyed(t, fsmtest.Options{Statistics: "quantile, histogram"}))
+			w, q := fakeClusterOf(t, fsmtest.Keyed(t, fsmtest.Options{Statistics: "quantile, histogram"}))
 			w.CatchUp(t, q.Ledger)
 			end := q.Now().Truncate(time.Hour)
 			ask := Request{Spec: tt.asked, From: end.Add(-3 * time.Hour), To: end, Timeout: time.Minute}

@@ -98,7 +98,7 @@ const moreRules = `  - {querier: dr-a, statistics: [rmssd], signals: [rr], patie
 func TestPlanFollowsTheRuleThatAllows(t *testing.T) {
 	cluster, err := config.ParseCluster("cluster.yaml", append(fsmtest.ClusterYAML(fsmtest.Options{Gateways: 5}), moreRules...))
 	must.OK(t, err)
-	w, q := wardOf(t, fsmtest.NewCluster(t, cluster))
+	w, q := fakeClusterOf(t, fsmtest.NewCluster(t, cluster))
 	// The ledger begins at ten past the hour.
 	const start = fsmtest.StartMS / 1000
 	at := func(minute int64) int64 { return start + minute*60 }
@@ -121,7 +121,7 @@ func TestPlanFollowsTheRuleThatAllows(t *testing.T) {
 		{"a patient", Request{Patients: []string{"p-0001"}}, "clinical", "", []string{"p-0001"}, Window{at(-120), at(0)}, "", cli.OK},
 		{"patients of a later rule, one of them twice", Request{Spec: stat.Spec{Statistic: stat.RMSSD}, Patients: []string{"p-0004", "p-0003", "p-0004"}},
 			"clinical", "", []string{"p-0003", "p-0004"}, Window{at(-120), at(0)}, "", cli.OK},
-		{"patients of two rules", Request{Patients: []string{"p-0001", "p-0003"}}, "", "", nil, Window{}, "P2: querier/dr-a may not ask mean of rr about these patients", cli.Refused},
+		{"patients of two rules", Request{Patients: []string{"p-0001", "p-0003"}}, "", "", nil, Window{}, "P2: querier/dr-a may not query mean of rr for these patients", cli.Refused},
 		{"a patient for research", Request{Patients: []string{"p-0001"}, Purpose: "research"}, "", "", nil, Window{}, "P2: ", cli.Refused},
 		{"another signal", Request{Spec: stat.Spec{Statistic: stat.Mean, Signal: stat.HR}}, "", "", nil, Window{}, "P1: ", cli.Refused},
 		{"a cohort that is not there", Request{Cohort: "icu"}, "", "", nil, Window{}, "--cohort icu: not in the policy, which has: ward-a room-1", cli.Usage},
@@ -189,7 +189,7 @@ func TestPlanFollowsTheRuleThatAllows(t *testing.T) {
 
 // TestPlanFollowsTheLedger checks that a POLICY record replaces the policy in cluster.yaml.
 func TestPlanFollowsTheLedger(t *testing.T) {
-	w, q := newWard(t)
+	w, q := newFakeCluster(t)
 	ask := lastHour(q)
 	ask.Spec.Statistic = stat.RMSSD
 	if _, err := q.newDraft(ask, "server/s1"); codeOf(err) != cli.Refused {

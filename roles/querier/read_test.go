@@ -31,7 +31,7 @@ type printed struct {
 }
 
 // asked returns a querier of the first release with its one stored query.
-func asked(t *testing.T) (*ward, *Querier, StoredQuery, printed) {
+func asked(t *testing.T) (*fakeCluster, *Querier, StoredQuery, printed) {
 	t.Helper()
 	dir := released.Unpack(t, "../../testdata/released-cluster.tar.gz")
 	check := func(err error) {
@@ -51,7 +51,7 @@ func asked(t *testing.T) (*ward, *Querier, StoredQuery, printed) {
 	t.Cleanup(func() { check(ledger.Close()) })
 	key, err := pki.LoadRecordKey(filepath.Join(dir, "dr-a/record.key"), "querier/dr-a")
 	check(err)
-	w, q := newWard(t)
+	w, q := newFakeCluster(t)
 	w.Fail(errBusy, "Checkpoint") // their ledger is another one
 	files, err := filepath.Glob(filepath.Join(dir, "v1/data/blobs/??/*"))
 	check(err)
@@ -70,7 +70,7 @@ func asked(t *testing.T) (*ward, *Querier, StoredQuery, printed) {
 // either the same result or an error.
 func TestNoNumberWithoutEveryCheck(t *testing.T) {
 	// blob names one of the verifier's that has this size in bytes.
-	blob := func(w *ward, size int) (found record.Hash) {
+	blob := func(w *fakeCluster, size int) (found record.Hash) {
 		for digest, data := range w.Blobs {
 			if len(data) == size {
 				found = digest
@@ -78,14 +78,14 @@ func TestNoNumberWithoutEveryCheck(t *testing.T) {
 		}
 		return found
 	}
-	gone := func(size int) func(*ward, *Querier, *StoredQuery) {
-		return func(w *ward, _ *Querier, _ *StoredQuery) { delete(w.Blobs, blob(w, size)) }
+	gone := func(size int) func(*fakeCluster, *Querier, *StoredQuery) {
+		return func(w *fakeCluster, _ *Querier, _ *StoredQuery) { delete(w.Blobs, blob(w, size)) }
 	}
 	const share, ciphertext = 57_712, 108_592
 	for _, tt := range []struct {
 		name   string
 		again  Request
-		change func(*ward, *Querier, *StoredQuery)
+		change func(*fakeCluster, *Querier, *StoredQuery)
 		code   cli.Code
 		words  string
 	}{
@@ -95,11 +95,13 @@ func TestNoNumberWithoutEveryCheck(t *testing.T) {
 		{"ciphertexts are gone", Request{Reverify: true}, gone(ciphertext), cli.Unavailable, "fetch the ciphertexts and proofs"},
 		{"ciphertexts for the receipt are gone", Request{WithBlobs: true}, gone(ciphertext), cli.Unavailable, "fetch the ciphertexts and proofs"},
 		{"the share is gone", Request{}, gone(share), cli.Unavailable, "fetch the aggregate and its key-switch shares"},
-		{"the share is another one", Request{}, func(w *ward, _ *Querier, _ *StoredQuery) { w.Blobs[blob(w, share)][1000] ^= 1 }, cli.VerificationFailed, "VERIFICATION FAILED: shares"},
-		{"the key is gone", Request{}, func(_ *ward, q *Querier, k *StoredQuery) { _ = os.Remove(filepath.Join(q.queryDir(k.ID), keyName)) }, cli.Unexpected, "of which there is no other copy"},
-		{"the key is of another question", Request{}, func(_ *ward, _ *Querier, k *StoredQuery) { k.Record.QuerierKey[0] ^= 1 }, cli.Unexpected, "is not the key that the query names"},
-		{"another cluster's verifiers", Request{}, func(_ *ward, q *Querier, _ *StoredQuery) { q.Policy.Quorum = 2 }, cli.VerificationFailed, "VERIFICATION FAILED: "},
-		{"never registered", Request{}, func(_ *ward, _ *Querier, k *StoredQuery) {
+		{"the share is another one", Request{}, func(w *fakeCluster, _ *Querier, _ *StoredQuery) { w.Blobs[blob(w, share)][1000] ^= 1 }, cli.VerificationFailed, "VERIFICATION FAILED: shares"},
+		{"the key is gone", Request{}, func(_ *fakeCluster, q *Querier, k *StoredQuery) {
+			_ = os.Remove(filepath.Join(q.queryDir(k.ID), keyName))
+		}, cli.Unexpected, "of which there is no other copy"},
+		{"the key is of another query", Request{}, func(_ *fakeCluster, _ *Querier, k *StoredQuery) { k.Record.QuerierKey[0] ^= 1 }, cli.Unexpected, "is not the key that the query names"},
+		{"another cluster's verifiers", Request{}, func(_ *fakeCluster, q *Querier, _ *StoredQuery) { q.Policy.Quorum = 2 }, cli.VerificationFailed, "VERIFICATION FAILED: "},
+		{"never registered", Request{}, func(_ *fakeCluster, _ *Querier, k *StoredQuery) {
 			k.Record.NotAfter = 1
 			k.ID = record.Hash{1}
 		}, cli.Unavailable, "never reached the ledger"},

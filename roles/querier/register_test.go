@@ -25,7 +25,7 @@ func lastHour(q *Querier) Request {
 }
 
 // tooFew lets one gateway of three answer and the others miss the deadline.
-func tooFew(w *ward) func(record.Hash) {
+func tooFew(w *fakeCluster) func(record.Hash) {
 	return func(id record.Hash) {
 		w.Change(func(l *fsmtest.Ledger) { w.Settle(id, l.Replies(id, "gateway/gw-1")) })
 	}
@@ -36,24 +36,24 @@ func TestQueryIsAskedOnce(t *testing.T) {
 	stale := &fsm.Refusal{Code: fsm.Stale, Text: "a new key"}
 	for _, tt := range []struct {
 		name   string
-		change func(*ward, *Request)
+		change func(*fakeCluster, *Request)
 		first  string // server that answers; none: nothing is asked
 		code   cli.Code
 		words  string // of the error
 	}{
-		{"the first server coordinates", func(*ward, *Request) {}, "s1", cli.Refused, "only 2 patients accepted, policy requires 3"},
-		{"the next one, if it is down", func(w *ward, _ *Request) { w.Down = []string{"s1"} }, "s2", cli.Refused, "only 2 patients accepted"},
-		{"a stale plan is made once more", func(w *ward, _ *Request) { w.Refuse = []error{stale} }, "s1", cli.Refused, "only 2 patients accepted"},
-		{"but not for ever", func(w *ward, _ *Request) { w.Refuse = slices.Repeat([]error{stale}, 1+maxReplans) }, "", cli.Unavailable, "refused by the ledger"},
-		{"unknown to the ledger", func(w *ward, _ *Request) { w.Refuse = []error{&fsm.Refusal{Code: fsm.UnknownSigner}} }, "", cli.NotAuthorised, "not authorised"},
-		{"verifiers are silent", func(w *ward, _ *Request) { w.Refuse = []error{errors.New("deadline")} }, "", cli.Unavailable, "4 of 4 verifiers reachable"},
-		{"too few servers", func(w *ward, _ *Request) { w.Down = []string{"s1", "s3"} }, "", cli.Unavailable, "1 of 3 servers reachable, want 2 for threshold decryption"},
-		{"not allowed", func(_ *ward, a *Request) { a.Spec.Statistic = stat.RMSSD }, "", cli.Refused, "statnet query --stat mean --signal rr --window 24h --purpose clinical --cohort ward-a"},
-		{"more patients than there are", func(_ *ward, a *Request) { a.MinCohort = 7 }, "", cli.Refused, "--min-cohort 7: cohort ward-a has 6"},
+		{"the first server coordinates", func(*fakeCluster, *Request) {}, "s1", cli.Refused, "only 2 patients accepted, policy requires 3"},
+		{"the next one, if it is down", func(w *fakeCluster, _ *Request) { w.Down = []string{"s1"} }, "s2", cli.Refused, "only 2 patients accepted"},
+		{"a stale plan is made once more", func(w *fakeCluster, _ *Request) { w.Refuse = []error{stale} }, "s1", cli.Refused, "only 2 patients accepted"},
+		{"but not for ever", func(w *fakeCluster, _ *Request) { w.Refuse = slices.Repeat([]error{stale}, 1+maxReplans) }, "", cli.Unavailable, "refused by the ledger"},
+		{"unknown to the ledger", func(w *fakeCluster, _ *Request) { w.Refuse = []error{&fsm.Refusal{Code: fsm.UnknownSigner}} }, "", cli.NotAuthorised, "not authorised"},
+		{"verifiers are silent", func(w *fakeCluster, _ *Request) { w.Refuse = []error{errors.New("deadline")} }, "", cli.Unavailable, "4 of 4 verifiers reachable"},
+		{"too few servers", func(w *fakeCluster, _ *Request) { w.Down = []string{"s1", "s3"} }, "", cli.Unavailable, "1 of 3 servers reachable, want 2 for threshold decryption"},
+		{"not allowed", func(_ *fakeCluster, a *Request) { a.Spec.Statistic = stat.RMSSD }, "", cli.Refused, "statnet query --stat mean --signal rr --window 24h --purpose clinical --cohort ward-a"},
+		{"more patients than there are", func(_ *fakeCluster, a *Request) { a.MinCohort = 7 }, "", cli.Refused, "--min-cohort 7: cohort ward-a has 6"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				w, q := newWard(t)
+				w, q := newFakeCluster(t)
 				w.OnQuery = tooFew(w)
 				ask := lastHour(q)
 				tt.change(w, &ask)
@@ -64,16 +64,16 @@ func TestQueryIsAskedOnce(t *testing.T) {
 				}
 				if tt.first == "" {
 					if len(w.Taken) != 0 {
-						t.Errorf("%d questions on the ledger, want none", len(w.Taken))
+						t.Errorf("%d queries on the ledger, want none", len(w.Taken))
 					}
 					return
 				}
 				if len(w.Taken) != 1 {
-					t.Fatalf("%d questions on the ledger, want 1", len(w.Taken))
+					t.Fatalf("%d queries on the ledger, want 1", len(w.Taken))
 				}
 				rec := w.Taken[0]
 				if rec.Coordinator != "server/"+tt.first || rec.Cohort != "ward-a" || rec.Purpose != "clinical" || rec.To-rec.From > 3600 || rec.TimeoutMS != 120_000 {
-					t.Errorf("question = %+v", rec)
+					t.Errorf("query = %+v", rec)
 				}
 				if w.Blobs[rec.QuerierKey] == nil {
 					t.Error("the verifiers do not have the key that servers encrypt for")
@@ -86,7 +86,7 @@ func TestQueryIsAskedOnce(t *testing.T) {
 // TestQueryIsKeptBeforeItIsSent checks that a query's files exist even if submitting it fails.
 func TestQueryIsKeptBeforeItIsSent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w, q := newWard(t)
+		w, q := newFakeCluster(t)
 		w.Refuse = []error{errors.New("deadline")}
 		if _, err := q.Run(t.Context(), lastHour(q)); err == nil {
 			t.Fatal("no error of a verifier that is silent")
@@ -119,11 +119,11 @@ func TestNobodyCanAnswerYet(t *testing.T) {
 		"cause: the network is being updated: the verifiers run an older build": older,
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			w, q := wardOf(t, l)
+			w, q := fakeClusterOf(t, l)
 			a, err := q.Run(t.Context(), lastHour(q))
 			checkError(t, err, cli.Unavailable, why, "statnet status")
 			if a != nil || len(w.Taken) != 0 {
-				t.Errorf("answer %v, %d questions on the ledger, want none", a, len(w.Taken))
+				t.Errorf("answer %v, %d queries on the ledger, want none", a, len(w.Taken))
 			}
 		})
 	}

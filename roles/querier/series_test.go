@@ -22,7 +22,7 @@ func TestSeriesSaysWhatIsMissing(t *testing.T) {
 	forged := failure.New(failure.CheckFailed{})
 	notAllowed := failure.New(failure.PolicyRefusal{})
 	nobody := failure.Wrap(ended(record.OutcomeNoAnswers), failure.ErrNoData)
-	w, q := newWard(t)
+	w, q := newFakeCluster(t)
 	w.CatchUp(t, q.Ledger)
 	rec := w.L.QueryRecord()
 	full, lacks := record.OutcomeComplete, record.OutcomePartial
@@ -41,7 +41,7 @@ func TestSeriesSaysWhatIsMissing(t *testing.T) {
 		{"one hour finds no quorum", []any{silent, full}, true, nil},
 		{"no hour is answered", []any{silent, notOpened}, false, notOpened},
 		{"a failed check ends it", []any{full, forged}, false, forged},
-		{"and so does a question that is not allowed", []any{notAllowed, full}, false, notAllowed},
+		{"and so does a query that is not allowed", []any{notAllowed, full}, false, notAllowed},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			const from = 1_795_000_200 / 3600 * 3600
@@ -49,7 +49,7 @@ func TestSeriesSaysWhatIsMissing(t *testing.T) {
 			asked := 0
 			a, err := runHours(Request{Spec: stat.Spec{Statistic: stat.Series, Signal: stat.RR}, Purpose: "clinical"}, Window{from, from + 7200}, hours, func(hour Request) (*Result, error) {
 				if h := hours[asked]; !hour.From.Equal(time.Unix(h.From, 0)) || !hour.To.Equal(time.Unix(h.To, 0)) || hour.Purpose != "clinical" {
-					t.Errorf("question %d = %+v, want that of %v", asked, hour, h)
+					t.Errorf("query %d = %+v, want that of %v", asked, hour, h)
 				}
 				given := tt.hours[asked]
 				asked++

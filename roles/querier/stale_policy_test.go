@@ -11,19 +11,19 @@ import (
 // lateFollower stands for verifiers whose leaves reach the querier only after it has asked for
 // their checkpoints, as when a command plans its query before its follower has connected.
 type lateFollower struct {
-	*ward
+	*fakeCluster
 	follow func()
 }
 
 func (v lateFollower) Checkpoints(ctx context.Context) [][]byte {
 	v.follow()
-	return v.ward.Checkpoints(ctx)
+	return v.fakeCluster.Checkpoints(ctx)
 }
 
 // TestAStalePolicyRefusesNoQuery plans a query with a ledger copy that lacks the newest policy.
 func TestAStalePolicyRefusesNoQuery(t *testing.T) {
 	for _, granted := range []bool{true, false} {
-		w, q := newWard(t)
+		w, q := newFakeCluster(t)
 		want := cli.Refused
 		if granted {
 			w.Change(queriertest.AllowNaming)

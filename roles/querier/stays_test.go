@@ -37,7 +37,7 @@ func TestAPatientWhoMovedCountsOnce(t *testing.T) {
 			stays.Place("p-0001", "gw-2")
 			l.Must("operator/op-1", l.Policy(strings.ReplaceAll(stays.Document(), "variance", "summary")))
 			stays.Cut(39 * 60_000)
-			w, q := wardOf(t, l)
+			w, q := fakeClusterOf(t, l)
 			w.Blobs = world.Blobs
 			w.OnQuery = func(id record.Hash) { w.Change(func(*fsmtest.Ledger) { w.playSegments(world, id) }) }
 			ask := lastHour(q)
@@ -59,7 +59,7 @@ func TestAPatientWhoMovedCountsOnce(t *testing.T) {
 }
 
 // playSegments lets every gateway answer with one slot for each of its segments.
-func (w *ward) playSegments(world *fsmtest.Real, id record.Hash) {
+func (w *fakeCluster) playSegments(world *fsmtest.Real, id record.Hash) {
 	query := world.Query(id)
 	to, err := world.HE.ParseQuerierBlob(1, w.Blobs[query.Record.QuerierKey])
 	must.OK(w.L.T, err)
@@ -99,7 +99,7 @@ func TestNamingAFormerPatient(t *testing.T) {
 	stays.Discharge("p-0004")
 	stays.Place("p-0002", "gw-2")
 	stays.Cut(3 * 3600_000)
-	w, q := wardOf(t, stays.Ledger)
+	w, q := fakeClusterOf(t, stays.Ledger)
 	w.CatchUp(t, q.Ledger)
 	about := func(statistic stat.Statistic, hour int, patients ...string) Request {
 		from := time.Date(2026, 11, 18, hour, 0, 0, 0, time.UTC)
@@ -149,7 +149,7 @@ func TestAQueryWithTooManyStaysIsRefused(t *testing.T) {
 	for add(1000); checkSize(rec) == nil; {
 		add(1)
 	}
-	checkError(t, checkSize(rec), cli.Refused, fmt.Sprintf("give it %d stays to list", len(rec.Stays)), "next:  ask about a shorter window")
+	checkError(t, checkSize(rec), cli.Refused, fmt.Sprintf("give it %d stays to list", len(rec.Stays)), "next:  query a shorter window")
 	rec.Stays = rec.Stays[1:]
 	_, err := record.Seal("origin", fsmtest.Signer("querier/dr-a"), rec)
 	must.OK(t, err)
@@ -157,7 +157,7 @@ func TestAQueryWithTooManyStaysIsRefused(t *testing.T) {
 
 // latePlanner changes the ledger once, between the querier's draft and its plan.
 type latePlanner struct {
-	*ward
+	*fakeCluster
 	change func()
 }
 
@@ -166,14 +166,14 @@ func (v *latePlanner) Plan(ctx context.Context, query []byte) ([]byte, error) {
 		v.change = nil
 		v.Change(func(*fsmtest.Ledger) { change() })
 	}
-	return v.ward.Plan(ctx, query)
+	return v.fakeCluster.Plan(ctx, query)
 }
 
 // TestARightThatExpiresDuringThePlan changes the stays that the query must state, although the policy is the same.
 func TestARightThatExpiresDuringThePlan(t *testing.T) {
 	stays := queriertest.TreatAll(fsmtest.Keyed(t, fsmtest.Options{}))
 	queriertest.DischargeAndKeep(stays, "p-0001", time.Minute)
-	w, q := wardOf(t, stays.Ledger)
+	w, q := fakeClusterOf(t, stays.Ledger)
 	q.Verifiers, w.OnQuery = &latePlanner{w, func() { stays.Cut(60_000) }}, tooFew(w)
 	_, err := q.Run(t.Context(), lastHour(q))
 	checkError(t, err, cli.Refused, "cohort_too_small", "the policy gives no right to that stay on gw-1")

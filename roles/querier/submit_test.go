@@ -70,15 +70,15 @@ func TestCoordinatorHasTimeToAnswer(t *testing.T) {
 // gives an error.
 func TestServersAreReached(t *testing.T) {
 	w := wardtest.Small(t, provision.Spec{})
-	s1, asker := wardtest.Open(t, w.Written, "s1"), New(wardtest.Open(t, w.Written, "dr-a"), nil)
+	s1, q := wardtest.Open(t, w.Written, "s1"), New(wardtest.Open(t, w.Written, "dr-a"), nil)
 	api := wire.NewServer(s1.Credentials, s1.Log, s1.Known)
 	api.RegisterStatus(func(context.Context) (wire.NodeStatus, error) { return wire.NodeStatus{Path: "server/s1"}, nil })
 	stop := wardtest.Serve(t, api, w.Server)
-	if err := asker.ServerUp(t.Context(), "s1"); err != nil {
+	if err := q.ServerUp(t.Context(), "s1"); err != nil {
 		t.Error(err)
 	}
 	stop()
-	if asker.ServerUp(t.Context(), "s1") == nil {
+	if q.ServerUp(t.Context(), "s1") == nil {
 		t.Error("a server that has stopped is up")
 	}
 }

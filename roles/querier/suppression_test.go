@@ -13,9 +13,9 @@ import (
 )
 
 // answeredBefore returns a ward with an earlier result of dr-a about the hour up to 11:10.
-func answeredBefore(t *testing.T) (*ward, *Querier, record.Hash) {
+func answeredBefore(t *testing.T) (*fakeCluster, *Querier, record.Hash) {
 	t.Helper()
-	w, q := newWard(t)
+	w, q := newFakeCluster(t)
 	first := w.Complete()
 	w.L.Cut(2 * 3600_000)
 	w.CatchUp(t, q.Ledger)
@@ -75,7 +75,7 @@ func TestWhatIsLeftOut(t *testing.T) {
 // TestTooFewOthers checks that the dashboard shows the text of a P3 refusal, also when the rule
 // arrives as part of the text.
 func TestTooFewOthers(t *testing.T) {
-	w, q := newWard(t)
+	w, q := newFakeCluster(t)
 	err := q.planError(t.Context(), w.L.QueryRecord(), &fsm.Refusal{Code: fsm.PolicyRule, Text: "refused by policy P3: all but 2 of these patients may be asked about by name: ask about those"})
 	checkError(t, err, cli.Refused, "cause: P3: all but 2 of these")
 	onPage(t, err, "All but 2 of these patients may be asked about by name: ask about those")

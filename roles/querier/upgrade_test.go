@@ -27,7 +27,7 @@ func olderAre(ids ...string) func(context.Context) []string {
 // name the nodes to update.
 func TestNoQueryUnderOlderProtocol(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w, q := wardOf(t, fsmtest.Keyed(t, fsmtest.Options{Protocol: fsm.Version - 1}))
+		w, q := fakeClusterOf(t, fsmtest.Keyed(t, fsmtest.Options{Protocol: fsm.Version - 1}))
 		q.OlderBuilds = olderAre("v4", "gw-2")
 		_, err := q.Run(t.Context(), lastHour(q))
 		checkError(t, err, cli.Unavailable, chain.Updating, node.DescribeTooOld([]string{"v4", "gw-2"}), "names the machines to update")
@@ -46,7 +46,7 @@ func TestNoQueryUnderOlderProtocol(t *testing.T) {
 // TestOlderBuildsExplainWhatIsMissing checks that older builds are given as the cause of missing
 // responses and of no other error, on the command line and on a page.
 func TestOlderBuildsExplainWhatIsMissing(t *testing.T) {
-	_, q := wardOf(t, fsmtest.Keyed(t, fsmtest.Options{}))
+	_, q := fakeClusterOf(t, fsmtest.Keyed(t, fsmtest.Options{}))
 	q.OlderBuilds = olderAre("v1", "gw-1")
 	both, gateway := node.DescribeTooOld([]string{"v1", "gw-1"}), node.DescribeTooOld([]string{"gw-1"})
 	for _, tt := range []struct {
@@ -56,7 +56,7 @@ func TestOlderBuildsExplainWhatIsMissing(t *testing.T) {
 		{failure.New(failure.TooFewServers{}), "the query was not sent; " + both, "Too few servers are online. Not updated yet: v1, gw-1"},
 		{failure.New(failure.Updating{Notice: chain.Updating + ": v1 runs an older build"}), "v1 runs an older build; " + gateway, "Not updated yet: gw-1"},
 		{failure.Wrap(failure.Overlap{}, failure.ErrNoResult), "no budget was spent; " + both, "a few patients. Not updated yet: v1, gw-1"},
-		{failure.New(failure.PolicyRefusal{Refusal: failure.Refusal{Rule: "P1", Reason: "no rule"}}), "P1: no rule", "does not let you ask this"},
+		{failure.New(failure.PolicyRefusal{Refusal: failure.Refusal{Rule: "P1", Reason: "no rule"}}), "P1: no rule", "does not allow you this query"},
 	} {
 		err := fmt.Errorf("wrapped: %w", tt.err)
 		q.nameOlderBuilds(t.Context(), nil, err)

@@ -16,7 +16,7 @@ import (
 // is left of its timeout.
 func TestAFirstQueryWaitsForTheKey(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w, q := wardOf(t, fsmtest.New(t, fsmtest.Options{}))
+		w, q := fakeClusterOf(t, fsmtest.New(t, fsmtest.Options{}))
 		w.OnQuery = tooFew(w)
 		ask := lastHour(q)
 		ask.Timeout = 100 * time.Second
@@ -31,7 +31,7 @@ func TestAFirstQueryWaitsForTheKey(t *testing.T) {
 func TestTheWaitForTheKeyEndsWithinTheTimeout(t *testing.T) {
 	for timeout, want := range map[time.Duration]time.Duration{10 * time.Second: 10 * time.Second, 100 * time.Second: 75 * time.Second} {
 		synctest.Test(t, func(t *testing.T) {
-			_, q := wardOf(t, fsmtest.New(t, fsmtest.Options{}))
+			_, q := fakeClusterOf(t, fsmtest.New(t, fsmtest.Options{}))
 			ask, began := lastHour(q), time.Now()
 			ask.Timeout = timeout
 			_, err := q.Run(t.Context(), ask)
@@ -44,7 +44,7 @@ func TestTheWaitForTheKeyEndsWithinTheTimeout(t *testing.T) {
 // TestAFirstQueryToAClusterThatIsDown checks that an empty ledger copy is not taken for a cluster without a key.
 func TestAFirstQueryToAClusterThatIsDown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w, q := wardOf(t, fsmtest.New(t, fsmtest.Options{}))
+		w, q := fakeClusterOf(t, fsmtest.New(t, fsmtest.Options{}))
 		w.Offline = 4
 		began := time.Now()
 		_, err := q.Run(t.Context(), lastHour(q))
@@ -70,7 +70,7 @@ func TestAQueryWaitsForABacklog(t *testing.T) {
 				l.Keygen()
 				l.Sample(l.LastEpoch() - 20)
 				l.Cut(20)
-				w, q := wardOf(t, l)
+				w, q := fakeClusterOf(t, l)
 				w.HoldBatches()
 				q.AutomaticProofs = tt.automatic
 				ctx, cancel := context.WithCancel(t.Context())
@@ -96,7 +96,7 @@ func TestAQueryWaitsForABacklog(t *testing.T) {
 }
 
 func TestAResultSaysWhatTheClusterLacks(t *testing.T) {
-	_, q := newWard(t)
+	_, q := newFakeCluster(t)
 	must.Equal(t, len(q.clusterWarnings(&Result{})), 0)
 	shared := *q.Cluster
 	shared.SharedComputer = []string{"server/s1", "server/s2", "server/s3"}

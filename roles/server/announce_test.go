@@ -35,11 +35,11 @@ func TestVerifiersHearWhatAServerCanOpen(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				w := newWorld(t, fsmtest.Options{})
+				w := newServerUnderTest(t, fsmtest.Options{})
 				v := w.shelf
 				w.Verifiers = hangs{v}
 				w.realKey(t)
-				_ = w.runKeygen(t.Context()) // one turn, in which it finds its part of the key
+				_ = w.runKeygen(t.Context()) // one turn, in which it finds its key share
 				w.Cluster = stricter(w.Cluster, tt.least)
 				id, _ := asked(t, w)
 				stop := testkit.Go(t, w.announceReadiness)

@@ -47,11 +47,11 @@ func TestAQuorumOfLiarsGetsNoShare(t *testing.T) {
 			a.blobs[1] = bytes.Repeat([]byte{1}, record.ProofSize)
 			a.name()
 		}},
-		{name: "a ciphertext and proof of another question", proofs: true, want: "which the verifiers accepted: proof", answer: func(q *query, a, _ *answer) {
+		{name: "a ciphertext and proof of another query", proofs: true, want: "which the verifiers accepted: proof", answer: func(q *query, a, _ *answer) {
 			a.blobs = q.ask(q.ledger.T).answers[1].blobs
 			a.name()
 		}},
-		{name: "a ciphertext that was opened before", want: "ciphertext 1 ", answer: func(q *query, a, old *answer) {
+		{name: "a ciphertext that was decrypted before", want: "ciphertext 1 ", answer: func(q *query, a, old *answer) {
 			a.blobs[0] = old.blobs[0]
 			a.name()
 			if len(a.blobs) > 1 { // a gateway that knows the plaintext can make a new proof for it
@@ -83,7 +83,7 @@ func TestAQuorumOfLiarsGetsNoShare(t *testing.T) {
 		r := newRoom(t, fsmtest.Options{Proofs: proofs})
 		old := r.ask(t)
 		old.tally(t, nil, 1, 2)
-		old.steps(t, old.parts()...)
+		old.steps(t, old.workers()...)
 		for _, tt := range lies {
 			if tt.proofs && !proofs {
 				continue
@@ -117,7 +117,7 @@ func leaveOut(all []record.Reply) {
 func (q *query) refused(t *testing.T, want string) {
 	t.Helper()
 	q.Handed = nil
-	for i, o := range q.parts()[:2] {
+	for i, o := range q.workers()[:2] {
 		before, err := o.s.Vault.Decryptions(1)
 		must.OK(t, err)
 		if err := q.step(t, o); err == nil || !strings.Contains(err.Error(), want) {

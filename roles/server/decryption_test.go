@@ -21,14 +21,14 @@ func TestServersOpenWhatATallyAccepts(t *testing.T) {
 		t.Run(fmt.Sprintf("proofs: %t", proofs), func(t *testing.T) {
 			n := batchCiphertexts + 3 // gateways, more than are checked together
 			q := newRoom(t, fsmtest.Options{Proofs: proofs, Gateways: n, Patients: 1}).ask(t)
-			all := q.parts()
+			all := q.workers()
 			if q.steps(t, all...); len(q.Handed) > 0 {
 				t.Fatalf("%d shares before the TALLY", len(q.Handed))
 			}
 			q.tally(t, nil, 2, 3)
 			q.steps(t, all...)
-			if got := q.open(t); !slices.Equal(got[:3], []uint32{uint32(n), uint32(n * (n - 1) / 2), 0}) {
-				t.Errorf("opened %v, want %d answers", got[:3], n)
+			if got := q.decrypt(t); !slices.Equal(got[:3], []uint32{uint32(n), uint32(n * (n - 1) / 2), 0}) {
+				t.Errorf("decrypted %v, want %d answers", got[:3], n)
 			}
 			made := [2]int{}
 			for _, s := range q.servers {
@@ -56,14 +56,14 @@ func TestAShareIsMadeOnce(t *testing.T) {
 		old := q.servers[0]
 		full := errors.New("no quorum reached")
 		q.Fail(full, "HandIn")
-		if err := q.step(t, q.parts()[0]); !errors.Is(err, full) {
+		if err := q.step(t, q.workers()[0]); !errors.Is(err, full) {
 			t.Fatalf("share that no verifier has: %v", err)
 		}
 		q.Fail(nil)
 		clear(q.Items) // without the answers the share cannot be recomputed
 		s := worldOf(t, q.ledger, "s1")
 		s.Vault, s.Verifiers, s.Servers = old.Vault, q.Verifiers, old.Servers
-		_ = s.runKeygen(t.Context()) // one turn, in which it finds its part of the key
+		_ = s.runKeygen(t.Context()) // one turn, in which it finds its key share
 		o := &shareWorker{s: s.Server, id: q.id}
 		for _, at := range []struct {
 			after time.Duration // the last look
@@ -84,7 +84,7 @@ func TestAShareIsMadeOnce(t *testing.T) {
 		}
 		s.Server.tickets[q.id] = []byte("ticket")
 		if o.End(nil); len(s.answers)+len(s.Server.tickets) != 0 {
-			t.Error("ticket or answers of a closed question are kept")
+			t.Error("ticket or answers of a closed query are kept")
 		}
 	})
 }
@@ -94,14 +94,14 @@ func TestAShareIsMadeOnce(t *testing.T) {
 func TestAnotherTallyHasOthersOpen(t *testing.T) {
 	q := newRoom(t, fsmtest.Options{}).ask(t)
 	q.tally(t, nil, 1, 2)
-	all := q.parts()
+	all := q.workers()
 	q.steps(t, all[0])
 	b := *q.ledger.Query(q.id).LatestTally().TallyBody
 	b.Attempt, b.Servers = record.AttemptReissue, []byte{1, 3}
 	q.accept(t, b)
 	q.steps(t, all...)
-	if got := q.open(t); len(q.Handed) != 3 || got[0] != 3 {
-		t.Errorf("opened %d of %d shares, want 3 of 3", got[0], len(q.Handed))
+	if got := q.decrypt(t); len(q.Handed) != 3 || got[0] != 3 {
+		t.Errorf("decrypted %d of %d shares, want 3 of 3", got[0], len(q.Handed))
 	}
 }
 

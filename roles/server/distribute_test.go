@@ -13,15 +13,15 @@ import (
 )
 
 // asked registers a query and stores the querier's key on the verifiers.
-func asked(t testing.TB, w *world) (id record.Hash, asker *he.QuerierKey) {
+func asked(t testing.TB, w *serverUnderTest) (id record.Hash, querierKey *he.QuerierKey) {
 	t.Helper()
 	current, _ := w.ledger.State.CurrentKey()
-	asker, err := w.HE.NewQuerierKey(current.Generation)
+	querierKey, err := w.HE.NewQuerierKey(current.Generation)
 	must.OK(t, err)
 	rec := w.ledger.QueryRecord()
-	rec.QuerierKey = asker.Public().Digest()
-	w.shelf.Blobs[rec.QuerierKey] = asker.Public().Blob()
-	return w.ledger.Ask(rec), asker
+	rec.QuerierKey = querierKey.Public().Digest()
+	w.shelf.Blobs[rec.QuerierKey] = querierKey.Public().Blob()
+	return w.ledger.Ask(rec), querierKey
 }
 
 // TestAServerFindsQueries checks that a server that starts in any phase of a query finds it in
@@ -32,12 +32,12 @@ func TestAServerFindsQueries(t *testing.T) {
 		tallied bool // before it is started
 		other   bool // the verifiers give another key
 	}{
-		{"the question is new", false, false},
+		{"the query is new", false, false},
 		{"it is started when the sum is accepted", true, false},
 		{"the key is another one", false, true},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			w := newWorld(t, fsmtest.Options{})
+			w := newServerUnderTest(t, fsmtest.Options{})
 			id, key := asked(t, w)
 			if tt.tallied {
 				w.ledger.Must("verifier/v1", w.ledger.TallyRecord(id))
@@ -55,7 +55,7 @@ func TestAServerFindsQueries(t *testing.T) {
 				t.Errorf("has the querier's key: %v, %v; want %v", got != nil, err, !tt.other)
 			}
 			if tt.other == (len(w.announceNow) == 1) {
-				t.Error("verifiers hear at once that this server can open the question, and only then")
+				t.Error("verifiers hear at once that this server can decrypt for the query, and only then")
 			}
 			want := []string{"gw-2"} // the others are at home elsewhere
 			if tt.tallied {
@@ -80,7 +80,7 @@ func TestABrokenStreamKeepsNoOtherGatewayWaiting(t *testing.T) {
 
 // TestATicketIsChecked checks that a server verifies a ticket before it sends it to gateways.
 func TestATicketIsChecked(t *testing.T) {
-	w := newWorld(t, fsmtest.Options{})
+	w := newServerUnderTest(t, fsmtest.Options{})
 	id, _ := asked(t, w)
 	w.ticket = errors.New("expired")
 	if err := w.prepareQuery(t.Context(), w.ledger.Query(id), w.Log); !errors.Is(err, w.ticket) || len(w.sent) > 0 {

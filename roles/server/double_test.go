@@ -16,8 +16,8 @@ import (
 	"statnet/wire"
 )
 
-// world is server s2 on a ledger in memory.
-type world struct {
+// serverUnderTest is server s2 on a ledger in memory.
+type serverUnderTest struct {
 	*Server
 	ledger *fsmtest.Ledger
 	shelf  *fsmtest.Verifiers
@@ -29,15 +29,15 @@ type world struct {
 	sent []string // gateways that got a task; guarded by told while Run runs
 }
 
-// newWorld returns s2 with a collective key of which no server holds a share.
-func newWorld(t *testing.T, o fsmtest.Options) *world {
+// newServerUnderTest returns s2 with a collective key of which no server holds a share.
+func newServerUnderTest(t *testing.T, o fsmtest.Options) *serverUnderTest {
 	t.Helper()
 	return worldOf(t, fsmtest.Keyed(t, o), "s2")
 }
 
-func worldOf(t *testing.T, l *fsmtest.Ledger, id string) *world {
+func worldOf(t *testing.T, l *fsmtest.Ledger, id string) *serverUnderTest {
 	t.Helper()
-	w := &world{ledger: l, shelf: idle(l)}
+	w := &serverUnderTest{ledger: l, shelf: idle(l)}
 	w.Server = &Server{
 		ID: id, Dir: t.TempDir(), Cluster: l.Cluster, Origin: l.State.Origin(), Signer: fsmtest.Signer("server/" + id),
 		Ledger: w, Links: w, Verifiers: w.shelf, Vault: newVault(t, t.TempDir()+"/data"), HE: fsmtest.NewHE(t), Checker: binds{}, Log: slog.New(slog.DiscardHandler),
@@ -58,13 +58,13 @@ func newVault(t *testing.T, dir string) *Vault {
 }
 
 // Run implements Ledger. It hides Server.Run, which these tests do not call.
-func (w *world) Run(ctx context.Context) error { <-ctx.Done(); return nil }
+func (w *serverUnderTest) Run(ctx context.Context) error { <-ctx.Done(); return nil }
 
 // View implements Ledger.
-func (w *world) View(f func(*fsm.State)) { f(w.ledger.State) }
+func (w *serverUnderTest) View(f func(*fsm.State)) { f(w.ledger.State) }
 
 // Until implements Ledger. A condition that does not hold now never will.
-func (w *world) Until(_ context.Context, cond func(*fsm.State) bool) error {
+func (w *serverUnderTest) Until(_ context.Context, cond func(*fsm.State) bool) error {
 	if cond(w.ledger.State) {
 		return nil
 	}
@@ -72,30 +72,30 @@ func (w *world) Until(_ context.Context, cond func(*fsm.State) bool) error {
 }
 
 // Ticket implements Ledger.
-func (w *world) Ticket(id record.Hash) ([]byte, error) { return id[:], nil }
+func (w *serverUnderTest) Ticket(id record.Hash) ([]byte, error) { return id[:], nil }
 
 // CheckTicket implements Ledger.
-func (w *world) CheckTicket(context.Context, []byte, time.Time) (*record.Query, uint64, error) {
+func (w *serverUnderTest) CheckTicket(context.Context, []byte, time.Time) (*record.Query, uint64, error) {
 	return nil, 0, w.ticket
 }
 
 // CheckNote implements Ledger: the gateways of a test have seen nothing else,
 // unless fork says so.
-func (w *world) CheckNote([]byte) error { return w.fork }
+func (w *serverUnderTest) CheckNote([]byte) error { return w.fork }
 
 // Policy implements Ledger.
-func (w *world) Policy(uint64) note.Policy { return note.Policy{} }
+func (w *serverUnderTest) Policy(uint64) note.Policy { return note.Policy{} }
 
 // Attached implements Links.
-func (w *world) Attached() []string { return []string{"gw-1", "gw-2", "gw-3"} }
+func (w *serverUnderTest) Attached() []string { return []string{"gw-1", "gw-2", "gw-3"} }
 
 // Gateway implements Links.
-func (w *world) Gateway(string) (wire.AttachedGateway, bool) {
+func (w *serverUnderTest) Gateway(string) (wire.AttachedGateway, bool) {
 	return wire.AttachedGateway{LedgerProtocol: 1}, true
 }
 
 // Rival implements Links.
-func (w *world) Rival(gateway string) string {
+func (w *serverUnderTest) Rival(gateway string) string {
 	if gateway == "gw-4" {
 		return "127.0.0.1:9"
 	}
@@ -103,7 +103,7 @@ func (w *world) Rival(gateway string) string {
 }
 
 // Send implements Links.
-func (w *world) Send(gateway string, _ wire.Task) error {
+func (w *serverUnderTest) Send(gateway string, _ wire.Task) error {
 	if gateway == w.broken {
 		return errors.New("stream is closed")
 	}

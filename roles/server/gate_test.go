@@ -25,7 +25,7 @@ func stricter(c *config.Cluster, least int) *config.Cluster {
 
 // tallied returns a query whose TALLY accepts the answers of the given gateways, or of all, and its
 // decryption. The server has read the list of answers.
-func (w *world) tallied(gateways ...string) (record.Hash, he.Decryption) {
+func (w *serverUnderTest) tallied(gateways ...string) (record.Hash, he.Decryption) {
 	id := w.ledger.Ask(w.ledger.QueryRecord())
 	w.ledger.Must("verifier/v1", w.ledger.TallyRecord(id, gateways...))
 	q := w.ledger.Taken(id, w.ledger.Replies(id, gateways...))
@@ -55,7 +55,7 @@ func TestGateRefuses(t *testing.T) {
 		{"a patient too few", 7, nil, "policy requires 7"},
 		{"who asks may ask nothing", 3, func(q *fsm.Query) { q.Querier = "querier/dr-b" }, "may ask nothing"},
 		{"before the TALLY", 3, func(q *fsm.Query) { q.Phase, q.Tallies = fsm.Open, nil }, "in phase OPEN"},
-		{"after the question", 3, func(q *fsm.Query) { q.Phase = fsm.Closed }, "in phase CLOSED"},
+		{"after the query", 3, func(q *fsm.Query) { q.Phase = fsm.Closed }, "in phase CLOSED"},
 		{"another TALLY has others open", 3, func(q *fsm.Query) {
 			again := *q.LatestTally().TallyBody
 			again.Attempt, again.Servers = record.AttemptReissue, []byte{1, 3}
@@ -65,7 +65,7 @@ func TestGateRefuses(t *testing.T) {
 		{"a cell with too few", 5, cells(0b110, 5, 4, 5), "4 patients in cell 1 of the profile, own policy requires 5"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			w := newWorld(t, fsmtest.Options{Statistics: "mean, series"})
+			w := newServerUnderTest(t, fsmtest.Options{Statistics: "mean, series"})
 			id, decryption := w.tallied()
 			w.Cluster = stricter(w.Cluster, tt.least)
 			q := w.ledger.Query(id)
@@ -84,7 +84,7 @@ func TestGateRefuses(t *testing.T) {
 // answer.
 func TestGateCountsWhoAnswered(t *testing.T) {
 	for least, want := range map[int]string{4: "<nil>", 5: "4 patients accepted, own policy requires 5"} {
-		w := newWorld(t, fsmtest.Options{})
+		w := newServerUnderTest(t, fsmtest.Options{})
 		_, decryption := w.tallied("gateway/gw-1", "gateway/gw-2")
 		w.Cluster = stricter(w.Cluster, least)
 		if got := fmt.Sprint(gate{w.Server}.Admit(t.Context(), decryption, w.HE.DecryptionContext(decryption))); got != want {
@@ -96,7 +96,7 @@ func TestGateCountsWhoAnswered(t *testing.T) {
 // TestGateAdmitsTheDecryptionOfTheLedger checks that the gate admits only the decryption that the
 // ledger specifies, including its set of servers.
 func TestGateAdmitsTheDecryptionOfTheLedger(t *testing.T) {
-	w := newWorld(t, fsmtest.Options{})
+	w := newServerUnderTest(t, fsmtest.Options{})
 	_, right := w.tallied()
 	others, otherQuery := right, right
 	others.Active, otherQuery.Query = []int{1, 3}, record.Hash{1}
@@ -104,7 +104,7 @@ func TestGateAdmitsTheDecryptionOfTheLedger(t *testing.T) {
 		name string
 		dec  he.Decryption
 		want bool
-	}{{"the ledger's", right, true}, {"by others", others, false}, {"of a question that is not there", otherQuery, false}} {
+	}{{"the ledger's", right, true}, {"by others", others, false}, {"of a query that is not there", otherQuery, false}} {
 		if err := (gate{w.Server}).Admit(t.Context(), tt.dec, w.HE.DecryptionContext(tt.dec)); (err == nil) != tt.want {
 			t.Errorf("opening %s: %v", tt.name, err)
 		}

@@ -27,7 +27,7 @@ func keysInUse(st *fsm.State) (used []*fsm.Key) {
 	return used
 }
 
-// activateKeys builds the missing openers, for a key that has just become active or, after a
+// activateKeys builds the missing decryptors, for a key that has just become active or, after a
 // restart, for every key in use. A failure blocks neither the other keys nor the generation of the
 // next one. A share that was lost with the disk cannot be recovered, so the server then starts a
 // new key generation.
@@ -84,7 +84,7 @@ func (s *Server) checkNoRollback(generation uint64) error {
 	return err
 }
 
-// activateKey builds this server's opener for an active key generation.
+// activateKey builds this server's decryptor for an active key generation.
 func (g *generator) activateKey(ctx context.Context, k *fsm.Key) error {
 	s := g.s
 	if s.decryptor(k.Generation) != nil {

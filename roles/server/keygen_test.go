@@ -21,7 +21,7 @@ import (
 
 // realKey runs a key generation with real sub-keys and leaves this server its
 // seeds, and the verifiers the public parts.
-func (w *world) realKey(t *testing.T) uint64 {
+func (w *serverUnderTest) realKey(t *testing.T) uint64 {
 	t.Helper()
 	r := fsmtest.NewReal(w.ledger)
 	maps.Copy(w.shelf.Blobs, r.Blobs)
@@ -39,39 +39,39 @@ func (w *world) realKey(t *testing.T) uint64 {
 // TestRestartDuringAKeyRotation checks that a restarted server can decrypt under every key in use,
 // whatever the state of the newest generation, and continues that generation.
 func TestRestartDuringAKeyRotation(t *testing.T) {
-	begin := func(w *world) { w.ledger.MustAll(w.ledger.KeygenRound(3, record.RoundCommit)[:1]) }
-	empty := func(w *world) { w.Vault = newVault(t, t.TempDir()+"/new") }
+	begin := func(w *serverUnderTest) { w.ledger.MustAll(w.ledger.KeygenRound(3, record.RoundCommit)[:1]) }
+	empty := func(w *serverUnderTest) { w.Vault = newVault(t, t.TempDir()+"/new") }
 	for _, tt := range []struct {
 		name   string
-		rotate func(w *world)
-		lost   bool // this server has no part of the key in use
+		rotate func(w *serverUnderTest)
+		lost   bool // this server has no share of the key in use
 		steps  bool // it has one to take towards the next
 	}{
 		{"the next key has just begun", begin, false, true},
-		{"the next key has just begun, the vault is new", func(w *world) {
+		{"the next key has just begun, the vault is new", func(w *serverUnderTest) {
 			begin(w)
 			empty(w)
 		}, true, true},
 		{"the vault is new", empty, true, true},
-		{"the vault is an old copy", func(w *world) { w.ledger.Run(w.ledger.QueryRecord()) }, true, true},
-		{"the vault and the copy of the ledger are old", func(w *world) {
+		{"the vault is an old copy", func(w *serverUnderTest) { w.ledger.Run(w.ledger.QueryRecord()) }, true, true},
+		{"the vault and the copy of the ledger are old", func(w *serverUnderTest) {
 			w.CatchUp = func(context.Context) error { w.ledger.Run(w.ledger.QueryRecord()); return nil }
 		}, true, true},
-		{"the key has no proofs, the cluster has some now", func(w *world) {
+		{"the key has no proofs, the cluster has some now", func(w *serverUnderTest) {
 			w.ledger.Must("operator/op-1", w.ledger.Roster(record.RosterBody{Kind: record.RosterProofs, Manifest: bytes.Repeat([]byte{1}, 32)}))
 		}, false, true},
-		{"the key is in use", func(w *world) {}, false, false},
-		{"the next key was given up", func(w *world) {
+		{"the key is in use", func(w *serverUnderTest) {}, false, false},
+		{"the next key was given up", func(w *serverUnderTest) {
 			w.ledger.KeygenUntil(3, record.RoundKey)
 			w.ledger.Must("server/s3", &record.KeyGen{Epoch: 3, Round: record.RoundComplaint, Set: 0b110, Digest: record.Hash{1}})
 		}, false, true},
-		{"the next key is active, a question has the old one", func(w *world) {
+		{"the next key is active, a query has the old one", func(w *serverUnderTest) {
 			w.ledger.Ask(w.ledger.QueryRecord())
 			w.realKey(t)
 		}, false, false},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			w := newWorld(t, fsmtest.Options{})
+			w := newServerUnderTest(t, fsmtest.Options{})
 			old := w.realKey(t)
 			tt.rotate(w)
 			current, _ := w.ledger.State.CurrentKey()
@@ -80,11 +80,11 @@ func TestRestartDuringAKeyRotation(t *testing.T) {
 
 			_ = w.runKeygen(t.Context()) // one turn: this ledger does not grow
 			if said := strings.Contains(log.String(), "key share is lost"); said != tt.lost || !tt.lost && log.Len() > 0 {
-				t.Errorf("the part is lost: %t, the log says %q", tt.lost, &log)
+				t.Errorf("the key share is lost: %t, the log says %q", tt.lost, &log)
 			}
 			for _, generation := range []uint64{old, current.Generation} {
 				if has := w.decryptor(generation) != nil; has == tt.lost {
-					t.Errorf("can open under key generation %d: %v", generation, has)
+					t.Errorf("has a key share of generation %d = %t, want %t", generation, has, !tt.lost)
 				}
 			}
 			if took := len(w.shelf.Submitted) > 0; took != tt.steps {
@@ -97,7 +97,7 @@ func TestRestartDuringAKeyRotation(t *testing.T) {
 // TestNothingIsPostedWithoutTheVault checks that a secret is on disk before the record that commits
 // to it is submitted.
 func TestNothingIsPostedWithoutTheVault(t *testing.T) {
-	w := newWorld(t, fsmtest.Options{})
+	w := newServerUnderTest(t, fsmtest.Options{})
 	v, prover := w.shelf, &proves{}
 	w.Prover = prover
 	k, _ := w.ledger.State.Key(w.realKey(t))
@@ -137,6 +137,6 @@ func TestNothingIsPostedWithoutTheVault(t *testing.T) {
 		}
 	}
 	if w.decryptor(k.Generation) != nil {
-		t.Error("the server says that it can open")
+		t.Error("the server says that it can decrypt")
 	}
 }

@@ -17,7 +17,7 @@ import (
 // TestAGatewayFromAnotherLedgerStopsTheServer attaches a gateway with a conflicting checkpoint. The
 // gateway gets no task, and the server saves the evidence and stops.
 func TestAGatewayFromAnotherLedgerStopsTheServer(t *testing.T) {
-	w := newWorld(t, fsmtest.Options{})
+	w := newServerUnderTest(t, fsmtest.Options{})
 	w.fork = &chain.ForkError{First: []byte("one"), Second: []byte("other")}
 	for range 2 { // the second must not block
 		if tasks := w.tasksFor("gw-1", []byte("note")); len(tasks) > 0 {
@@ -42,7 +42,7 @@ func TestAGatewayFromAnotherLedgerStopsTheServer(t *testing.T) {
 // TestABadCheckpointOfAGatewayChangesNothing covers an invalid checkpoint, which a Byzantine
 // verifier may have given to the gateway. The gateway's own checks report it.
 func TestABadCheckpointOfAGatewayChangesNothing(t *testing.T) {
-	w := newWorld(t, fsmtest.Options{})
+	w := newServerUnderTest(t, fsmtest.Options{})
 	w.fork = errors.New("no such signature")
 	w.tasksFor("gw-1", []byte("note"))
 	if len(w.forked) > 0 {
@@ -53,7 +53,7 @@ func TestABadCheckpointOfAGatewayChangesNothing(t *testing.T) {
 // TestAGatewayThatAttachesGetsItsTasks checks that a gateway gets the queries that address it,
 // until their TALLY.
 func TestAGatewayThatAttachesGetsItsTasks(t *testing.T) {
-	w := newWorld(t, fsmtest.Options{})
+	w := newServerUnderTest(t, fsmtest.Options{})
 	id, _ := asked(t, w)
 	if n := len(w.tasksFor("gw-2", nil)); n != 0 {
 		t.Errorf("%d tasks before the server has a ticket", n)
@@ -62,7 +62,7 @@ func TestAGatewayThatAttachesGetsItsTasks(t *testing.T) {
 	tasks := w.tasksFor("gw-2", nil)
 	end := w.Now().Add(2 * time.Minute)
 	if len(tasks) != 1 || record.Hash(tasks[0].QueryID) != id || !bytes.Equal(tasks[0].Ticket, id[:]) || !tasks[0].Deadline.Equal(end) {
-		t.Errorf("tasks = %+v, want the question until %v", tasks, end)
+		t.Errorf("tasks = %+v, want the query until %v", tasks, end)
 	}
 	if n := len(w.tasksFor("gw-9", nil)); n != 0 {
 		t.Errorf("%d tasks for a gateway that is not asked", n)

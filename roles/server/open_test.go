@@ -34,14 +34,14 @@ func (reporting) Gateway(id string) (wire.AttachedGateway, bool) {
 func TestStatus(t *testing.T) {
 	for _, tt := range []struct {
 		name   string
-		made   int // keys: the first has no part here, the second has
+		made   int // keys: the first has no share here, the second has
 		health string
 		key    float64
 		held   float64
 	}{
 		{"no key", 0, "the collective key is not generated yet", 0, 0},
-		{"no part of it", 1, "has no part of key generation 1", 1, 0},
-		{"a part", 2, "ok", 2, 1},
+		{"no key share", 1, "has no key share of generation 1", 1, 0},
+		{"a key share", 2, "ok", 2, 1},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			w := worldOf(t, fsmtest.New(t, fsmtest.Options{}), "s2")
@@ -93,7 +93,7 @@ func TestStatus(t *testing.T) {
 // TestMetricsOfAQuietGateway covers a gateway whose stream is down because a second machine claims
 // its id, while a query is open.
 func TestMetricsOfAQuietGateway(t *testing.T) {
-	w := newWorld(t, fsmtest.Options{Gateways: 4, Servers: 2}) // has gw-2 and gw-4, of which gw-4 is not attached
+	w := newServerUnderTest(t, fsmtest.Options{Gateways: 4, Servers: 2}) // has gw-2 and gw-4, of which gw-4 is not attached
 	asked(t, w)
 	for _, s := range w.metrics() {
 		up := s.Name == "link_up"
@@ -124,8 +124,8 @@ func TestOpenedServerAnswers(t *testing.T) {
 	if err := s.Links.Send("gw-1", wire.Task{QueryID: make([]byte, 32), Ticket: []byte("ticket")}); err == nil || len(s.Links.Attached()) != 0 {
 		t.Errorf("a gateway that is not attached gets a task: %v", err)
 	}
-	asker := wardtest.Open(t, w, "dr-a").Dialer.Server("s1")
-	st, err := asker.Status(t.Context())
+	client := wardtest.Open(t, w, "dr-a").Dialer.Server("s1")
+	st, err := client.Status(t.Context())
 	if err != nil || st.Path != "server/s1" || st.Health == "ok" {
 		t.Errorf("status = %+v, %v", st, err)
 	}

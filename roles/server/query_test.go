@@ -40,18 +40,18 @@ func answerProof(id record.Hash, gateway string, key, ciphertext [32]byte) zk.Pr
 
 // room is a ward with its collective key.
 type room struct {
-	*ward
+	*serverGroup
 	key *he.PublicKey
 }
 
 func newRoom(t *testing.T, o fsmtest.Options) *room {
 	t.Helper()
-	w := newWard(t, o)
+	w := newServerGroup(t, o)
 	for _, s := range w.servers {
 		s.Prover = &proves{}
 	}
 	w.makeKey(t, 12)
-	w.makeKey(t, 1) // each builds its part
+	w.makeKey(t, 1) // each builds its key share
 	if o.Proofs {
 		w.ledger.Sample(w.ledger.LastEpoch())
 		w.ledger.Cut(20)
@@ -60,7 +60,7 @@ func newRoom(t *testing.T, o fsmtest.Options) *room {
 	if !ok {
 		t.Fatal("no key")
 	}
-	s, r := w.servers[0], &room{ward: w}
+	s, r := w.servers[0], &room{serverGroup: w}
 	var err error
 	r.key, err = keys.Public(t.Context(), s.HE, s.Cluster, k, s.fetchBlob)
 	must.OK(t, err)
@@ -71,9 +71,9 @@ func newRoom(t *testing.T, o fsmtest.Options) *room {
 // quorum of verifiers will accept.
 type query struct {
 	*room
-	id      record.Hash
-	asker   *he.QuerierKey
-	answers []*answer // of the gateways that were asked
+	id         record.Hash
+	querierKey *he.QuerierKey
+	answers    []*answer // of the gateways that were asked
 }
 
 // answer is a gateway's answer before it is signed.
@@ -96,7 +96,7 @@ func (a *answer) name() {
 func (r *room) ask(t testing.TB) *query {
 	t.Helper()
 	q := &query{room: r}
-	q.id, q.asker = asked(t, r.servers[0])
+	q.id, q.querierKey = asked(t, r.servers[0])
 	for _, s := range r.servers {
 		must.OK(t, s.prepareQuery(t.Context(), r.ledger.Query(q.id), s.Log))
 	}
@@ -147,8 +147,8 @@ func (q *query) accept(t *testing.T, b record.TallyBody) {
 	q.ledger.Cut(20)
 }
 
-// open decrypts the submitted shares for the newest TALLY, as the querier does.
-func (q *query) open(t *testing.T) []uint32 {
+// decrypt decrypts the submitted shares for the newest TALLY, as the querier does.
+func (q *query) decrypt(t *testing.T) []uint32 {
 	t.Helper()
 	state := q.ledger.Taken(q.id, q.Blobs[q.ledger.Query(q.id).ListDigest()])
 	decryption, shares := keys.DecryptionOf(state), []he.Share(nil)
@@ -165,13 +165,13 @@ func (q *query) open(t *testing.T) []uint32 {
 		server := 1 + slices.Index(state.Servers, e.Signer)
 		shares = append(shares, he.Share{Server: server, Context: q.servers[0].HE.DecryptionContext(decryption), Digest: rec.Share, Data: item.Blobs[0]})
 	}
-	got, err := q.asker.Decrypt(he.Committee{N: 3, T: 2}, decryption, q.Blobs[decryption.C0], shares)
+	got, err := q.querierKey.Decrypt(he.Committee{N: 3, T: 2}, decryption, q.Blobs[decryption.C0], shares)
 	must.OK(t, err)
 	return got
 }
 
-// parts returns fresh workers for the query, one per server.
-func (q *query) parts() (all []*shareWorker) {
+// workers returns fresh workers for the query, one per server.
+func (q *query) workers() (all []*shareWorker) {
 	for _, s := range q.servers {
 		all = append(all, &shareWorker{s: s.Server, id: q.id})
 	}

@@ -20,7 +20,7 @@ import (
 // Under protocol version 5 seeds are unsealed, as released builds expect.
 func TestSeedsAreSealedSinceProtocol6(t *testing.T) {
 	for protocol, wantBare := range map[int]bool{5: true, 6: false} {
-		w := newWard(t, fsmtest.Options{Protocol: protocol})
+		w := newServerGroup(t, fsmtest.Options{Protocol: protocol})
 		w.makeKey(t, 12)
 		if _, ok := w.ledger.State.CurrentKey(); !ok {
 			t.Fatalf("rules %d: no key", protocol)
@@ -35,7 +35,7 @@ func TestSeedsAreSealedSinceProtocol6(t *testing.T) {
 
 // TestASeedNeedsItsDealersRecordKey checks that a certificate in the dealer's name is not enough.
 func TestASeedNeedsItsDealersRecordKey(t *testing.T) {
-	w := newWorld(t, fsmtest.Options{}) // server s2, key generation 1
+	w := newServerUnderTest(t, fsmtest.Options{}) // server s2, key generation 1
 	size, err := w.HE.Size(he.KindSeed, 0)
 	must.OK(t, err)
 	seed, servers := bytes.Repeat([]byte{7}, size), w.Cluster.Servers
@@ -81,7 +81,7 @@ func FuzzUnseal(f *testing.F) {
 
 // TestSurvivorsEraseARetiredKey and generate the next one with the replacement, here of a dealer.
 func TestSurvivorsEraseARetiredKey(t *testing.T) {
-	w := newWard(t, fsmtest.Options{})
+	w := newServerGroup(t, fsmtest.Options{})
 	w.makeKey(t, 12)
 	survivor := w.servers[1]
 	seed, err := survivor.Vault.Seed(1, 0b110)

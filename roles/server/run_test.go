@@ -16,7 +16,7 @@ import (
 
 // living is a world whose ledger others wait for.
 type living struct {
-	*world
+	*serverUnderTest
 	live *fsmtest.Live
 }
 
@@ -29,7 +29,7 @@ func (l living) Until(ctx context.Context, cond func(*fsm.State) bool) error {
 }
 
 // gateways lists those that got a task so far.
-func (w *world) gateways() []string {
+func (w *serverUnderTest) gateways() []string {
 	w.told.Lock()
 	defer w.told.Unlock()
 	return slices.Clone(w.sent)
@@ -41,15 +41,15 @@ func TestRun(t *testing.T) {
 	forked := errors.New("two ledgers")
 	for _, tt := range []struct {
 		name string
-		end  func(w *world, stop func())
+		end  func(w *serverUnderTest, stop func())
 		want error
 	}{
-		{"stopped", func(_ *world, stop func()) { stop() }, nil},
-		{"another ledger", func(w *world, _ func()) { w.forked <- forked }, forked},
+		{"stopped", func(_ *serverUnderTest, stop func()) { stop() }, nil},
+		{"another ledger", func(w *serverUnderTest, _ func()) { w.forked <- forked }, forked},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				w := newWorld(t, fsmtest.Options{})
+				w := newServerUnderTest(t, fsmtest.Options{})
 				w.Serve = func(ctx context.Context) error { <-ctx.Done(); return nil }
 				w.Ledger = living{w, w.shelf.Live}
 				start, began := time.Now(), w.ledger.NowMS
@@ -64,7 +64,7 @@ func TestRun(t *testing.T) {
 					t.Errorf("gateways told %v at once, want gw-2", told)
 				}
 				if tasks := w.tasksFor("gw-2", nil); len(tasks) != 1 || record.Hash(tasks[0].QueryID) != id {
-					t.Errorf("a gateway that attaches later gets %d tasks, want the question", len(tasks))
+					t.Errorf("a gateway that attaches later gets %d tasks, want the query", len(tasks))
 				}
 				select {
 				case err := <-done:
@@ -84,7 +84,7 @@ func TestRun(t *testing.T) {
 func TestCloseReleasesEverything(t *testing.T) {
 	q := newRoom(t, fsmtest.Options{}).ask(t)
 	q.tally(t, nil, 1, 2)
-	s, o := q.servers[0], q.parts()[0]
+	s, o := q.servers[0], q.workers()[0]
 	failed := errors.New("ledger")
 	s.release = func() error { return failed }
 	if err := s.Close(); !errors.Is(err, failed) {
@@ -96,7 +96,7 @@ func TestCloseReleasesEverything(t *testing.T) {
 }
 
 func TestServerMustBeInTheCluster(t *testing.T) {
-	w := newWorld(t, fsmtest.Options{})
+	w := newServerUnderTest(t, fsmtest.Options{})
 	w.ID = "s9"
 	if err := w.init(w.Cluster); err == nil || !strings.Contains(err.Error(), `no server "s9"`) {
 		t.Errorf("init = %v", err)

@@ -81,7 +81,7 @@ func (s *Server) health() (health string, serving bool) {
 	case generation == 0:
 		return "the collective key is not generated yet", false
 	case s.decryptor(generation) == nil:
-		return fmt.Sprintf("has no part of key generation %d", generation), false
+		return fmt.Sprintf("has no key share of generation %d", generation), false
 	case err != nil:
 		return "cannot read its key share: " + err.Error(), false
 	case used >= he.MaxDecryptions:

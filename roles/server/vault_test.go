@@ -85,12 +85,12 @@ func TestADamagedVaultIsSaid(t *testing.T) {
 	dir := t.TempDir()
 	v := newVault(t, filepath.Join(dir, "data"))
 	if _, found, err := v.Last(he.Digest{1}); found || err != nil {
-		t.Errorf("a ciphertext that was never opened: %t, %v", found, err)
+		t.Errorf("a ciphertext that was never decrypted: %t, %v", found, err)
 	}
 	_, err := v.putIfAbsent(bucketOpened, make([]byte, 32), []byte{0xff})
 	must.OK(t, err)
 	if _, found, err := v.Last(he.Digest{}); found || err == nil {
-		t.Errorf("a damaged opening: %t, %v", found, err)
+		t.Errorf("a damaged record of a decryption: %t, %v", found, err)
 	}
 	if _, err := OpenVault(filepath.Join(dir, "data", "server.db")); err == nil {
 		t.Error("a file is taken for the directory")

@@ -32,12 +32,12 @@ func withSoleApprover(t *testing.T, test func(*testing.T, *soleApprover)) {
 
 func newSoleApprover(t *testing.T) *soleApprover {
 	t.Helper()
-	b := newBenchOf(t, fsmtest.Options{})
+	b := newVerifierOf(t, fsmtest.Options{})
 	b.Peers, b.KeepAnswers = emptyPeers{b.Peers}, consensus.DefaultRetention
 	b.key = fsmtest.NewKey(t, b.HE, b.Cluster, 1)
 	b.l.Keygen()
-	b.asker = orFatal(b.HE.NewQuerierKey(1))(t)
-	a := &soleApprover{cluster: &cluster{t: t, bench: b, live: b.ledger.Live, now: b.ledger.now}}
+	b.querierKey = orFatal(b.HE.NewQuerierKey(1))(t)
+	a := &soleApprover{cluster: &cluster{t: t, verifierUnderTest: b, live: b.ledger.Live, now: b.ledger.now}}
 	a.register()
 	return a
 }
@@ -126,7 +126,7 @@ func (a *soleApprover) validShares() []record.EndShare {
 	}
 	var shares []record.EndShare
 	for _, server := range q.LatestTally().Servers {
-		data := a.key.Share(a.t, int(server), q, a.asker.Public(), nil, ciphertexts...).Data
+		data := a.key.Share(a.t, int(server), q, a.querierKey.Public(), nil, ciphertexts...).Data
 		a.receive(a.shareOf(q, int(server), data, nil))
 		shares = append(shares, record.EndShare{Server: server, Share: sha256.Sum256(data)})
 	}
@@ -338,7 +338,7 @@ func TestQuorumCountsOnlyValidApprovals(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				b := newBenchOf(t, fsmtest.Options{})
+				b := newVerifierOf(t, fsmtest.Options{})
 				b.Peers = signingPeers{approvals: map[string]record.Approval{
 					"v2": b.l.Approve(record.TypeEnd, body, "verifier/v2")[0],
 					"v3": b.l.Approve(record.TypeEnd, tt.body, tt.signer)[0],
@@ -352,7 +352,7 @@ func TestQuorumCountsOnlyValidApprovals(t *testing.T) {
 
 // TestShareWithoutItsProof checks that a share under a proven key is refused if it names no proof.
 func TestShareWithoutItsProof(t *testing.T) {
-	b := newBench(t)
+	b := newVerifierUnderTest(t)
 	b.l.Keygen()
 	q := b.l.Query(b.l.Ask(b.l.QueryRecord()))
 	_, err := newInbox(b.Verifier, q).validateShare(t.Context(), q, share{}, [][]byte{[]byte("share")})

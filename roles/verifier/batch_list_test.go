@@ -12,7 +12,7 @@ import (
 )
 
 // fillQuota makes a verifier refuse every further blob, as after many queries.
-func (b *bench) fillQuota(t *testing.T) {
+func (b *verifierUnderTest) fillQuota(t *testing.T) {
 	t.Helper()
 	b.blobs.CountExternal(func() int64 { return 1 << 40 })
 	must.Is(t, b.Ledger.PutBlob(sha256.Sum256([]byte("x")), []byte("x")), blob.ErrFull)

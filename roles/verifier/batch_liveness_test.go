@@ -17,7 +17,7 @@ import (
 
 // fourPools stands for four verifiers with one ledger and separate pools. Three are a quorum. Like
 // those of older builds, they do not say which entry of a list they dispute.
-type fourPools [4]*bench
+type fourPools [4]*verifierUnderTest
 
 // withFourPools runs a test in a synctest bubble, where no proposal times out.
 func withFourPools(t *testing.T, name string, o fsmtest.Options, test func(*testing.T, fourPools)) {
@@ -44,8 +44,8 @@ type poolPeers struct {
 	all fourPools
 }
 
-func (p *poolPeers) find(id string) *bench {
-	return p.all[slices.IndexFunc(p.all[:], func(b *bench) bool { return b.ID == id })]
+func (p *poolPeers) find(id string) *verifierUnderTest {
+	return p.all[slices.IndexFunc(p.all[:], func(b *verifierUnderTest) bool { return b.ID == id })]
 }
 
 // Blob implements Peers.
@@ -78,7 +78,7 @@ func (all fourPools) sign(t *testing.T, gateway string, epoch, previous uint64, 
 }
 
 // offerTo submits a SAMPLE to some verifiers and returns how many refuse it.
-func offerTo(leaf []byte, to ...*bench) (refusals int) {
+func offerTo(leaf []byte, to ...*verifierUnderTest) (refusals int) {
 	for _, b := range to {
 		if _, err := b.submitSample(leaf); err != nil {
 			refusals++
@@ -88,7 +88,7 @@ func offerTo(leaf []byte, to ...*bench) (refusals int) {
 }
 
 // run lets some verifiers do one round a second for a while, and returns the number of BATCHes logged.
-func (all fourPools) run(t *testing.T, d time.Duration, proposers ...*bench) (batches int) {
+func (all fourPools) run(t *testing.T, d time.Duration, proposers ...*verifierUnderTest) (batches int) {
 	t.Helper()
 	for range d / batchPace {
 		for _, b := range all {

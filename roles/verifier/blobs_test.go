@@ -77,7 +77,7 @@ func TestEpochProofsRefuse(t *testing.T) {
 
 // TestBlobsOfOthers checks that blobs from peers are verified and stored.
 func TestBlobsOfOthers(t *testing.T) {
-	b := newBench(t)
+	b := newVerifierUnderTest(t)
 	data := []byte("a blob")
 	digest := record.Hash(sha256.Sum256(data))
 	for _, tt := range []struct {

@@ -17,7 +17,7 @@ func TestClusterIgnoresABackdatedStart(t *testing.T) {
 		var id record.Hash
 		c.live.Change(func(l *fsmtest.Ledger) { // its clock has stood still
 			q := l.QueryRecord()
-			q.QuerierKey = c.asker.Public().Digest()
+			q.QuerierKey = c.querierKey.Public().Digest()
 			id = l.Ask(q)
 		})
 		c.give(c.answer(id, "gateway/gw-1", 1), c.answer(id, "gateway/gw-2", 1))

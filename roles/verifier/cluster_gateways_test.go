@@ -84,7 +84,7 @@ func TestClusterWithABadAnswer(t *testing.T) {
 		{"a copied ciphertext", false, func(c *cluster, id record.Hash, honest, _ items) answers.Item {
 			return c.answerWith(id, gw3, honest[0].Blobs[0], nil)
 		}, false, record.CodeMalformed},
-		{"a ciphertext of an earlier question", false, func(c *cluster, id record.Hash, _, earlier items) answers.Item {
+		{"a ciphertext of an earlier query", false, func(c *cluster, id record.Hash, _, earlier items) answers.Item {
 			return c.answerWith(id, gw3, earlier[2].Blobs[0], nil)
 		}, true, record.CodeMalformed},
 		{"declined", false, func(c *cluster, id record.Hash, _, _ items) answers.Item {

@@ -68,7 +68,7 @@ func TestClusterWithTwoDoctorsAtOnce(t *testing.T) {
 		c.until(first, anyTime, fsm.Switch)
 		c.refuse(early, record.TypeTally, old)
 		if q := c.ends(second, anyTime, record.OutcomeTooClose); q.Near != first {
-			t.Errorf("near %x, want the first question", q.Near[:4])
+			t.Errorf("near %x, want the first query", q.Near[:4])
 		}
 	})
 }
@@ -89,7 +89,7 @@ func TestClusterPlansWithoutSilentGateways(t *testing.T) {
 			return c.plan(c.members[0], &q)
 		}
 		if _, err := again(record.Hash{1}); err == nil {
-			t.Error("a question that repeats none is planned")
+			t.Error("a query that repeats none is planned")
 		}
 		planned, err := again(first)
 		must.OK(t, err)

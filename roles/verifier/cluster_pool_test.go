@@ -12,7 +12,7 @@ import (
 	"statnet/test/testkit"
 )
 
-// upload gives all blobs of the bench to a quorum.
+// upload gives all blobs of the verifier to a quorum.
 func (c *cluster) upload() {
 	for _, m := range c.members[:c.Cluster.Q()] {
 		orFatal(0, c.blobs.Each(func(d blob.Digest) error { return m.on.Load().storeBlob(d, orFatal(c.blobs.Get(d, blob.MaxBlob))(c.t)) }))(c.t)

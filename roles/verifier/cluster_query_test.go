@@ -23,7 +23,7 @@ func (c *cluster) ask(edit func(*record.Query)) (id record.Hash) {
 	c.live.Change(func(l *fsmtest.Ledger) {
 		l.NowMS = uint64(c.now().UnixMilli())
 		q := l.QueryRecord()
-		q.QuerierKey = c.asker.Public().Digest()
+		q.QuerierKey = c.querierKey.Public().Digest()
 		if edit != nil {
 			edit(q)
 		}
@@ -160,7 +160,7 @@ func (c *cluster) share(id record.Hash, server int) answers.Item {
 	if q.Proven() {
 		prover = c
 	}
-	s := c.key.Share(c.t, server, q, c.asker.Public(), prover, cts...)
+	s := c.key.Share(c.t, server, q, c.querierKey.Public(), prover, cts...)
 	return c.shareOf(q, server, s.Data, s.Proof)
 }
 
@@ -231,7 +231,7 @@ func (c *cluster) until(id record.Hash, d delay, phase fsm.Phase) *fsm.Query {
 	began := time.Now()
 	err := c.live.Until(ctx, func(s *fsm.State) bool { return s.PeekQuery(id).Phase >= phase })
 	if took := time.Since(began).Truncate(time.Millisecond); err != nil || took < d.least || took > d.most {
-		c.t.Fatalf("question is in %s after %v, want %s after %v to %v", c.query(id).Phase, took, phase, d.least, d.most)
+		c.t.Fatalf("query is in %s after %v, want %s after %v to %v", c.query(id).Phase, took, phase, d.least, d.most)
 	}
 	return c.query(id)
 }

@@ -55,7 +55,7 @@ func TestClusterIsolatesNobody(t *testing.T) {
 		id, sent := c.answered(nil)
 		c.give(sent[0], sent[1], c.declined(id, gw3, record.DeclinedNoData))
 		if q := c.ends(id, atOnce, record.OutcomeTooClose); q.Near == (record.Hash{}) || q.Near == id || len(first) != 0 {
-			t.Errorf("near %x, want the first question", q.Near[:4])
+			t.Errorf("near %x, want the first query", q.Near[:4])
 		}
 	})
 }

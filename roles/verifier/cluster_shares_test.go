@@ -55,7 +55,7 @@ func TestClusterReplacesASilentServer(t *testing.T) {
 func TestClusterWaitsForASlowServer(t *testing.T) {
 	inCluster(t, fsmtest.Options{}, func(t *testing.T, c *cluster) {
 		c.deliver = func(server int, share answers.Item) {
-			c.open.Go(func() { // meanwhile it says that it can open
+			c.open.Go(func() { // meanwhile it says that it can decrypt
 				if server == 3 {
 					time.Sleep(30 * time.Second)
 				}
@@ -115,7 +115,7 @@ func TestClusterWithoutShares(t *testing.T) {
 		second, sent := c.answered(nil)
 		c.give(sent[0], sent[1], c.declined(second, gw3, record.DeclinedNoData))
 		if q := c.ends(second, anyTime, record.OutcomeTooClose); q.Near != id {
-			t.Errorf("the same question without two patients is near %x, want the first", q.Near[:4])
+			t.Errorf("the same query without two patients is near %x, want the first", q.Near[:4])
 		}
 	})
 }

@@ -24,7 +24,7 @@ import (
 // cluster runs all verifiers in one testing/synctest bubble. They share one ledger
 // and have their own files. Ciphertexts and shares are real.
 type cluster struct {
-	*bench // its keys, also without proofs
+	*verifierUnderTest // its keys, also without proofs
 
 	t       *testing.T
 	live    *fsmtest.Live
@@ -79,7 +79,7 @@ func runCluster(t *testing.T, name string, o fsmtest.Options, test func(*testing
 // before they start.
 func newCluster(t *testing.T, o fsmtest.Options, prepare ...func(*cluster)) *cluster {
 	t.Helper()
-	c := &cluster{t: t, bench: newBenchOf(t, o)}
+	c := &cluster{t: t, verifierUnderTest: newVerifierOf(t, o)}
 	l := c.l
 	if o.Proofs {
 		c.keygen(t, nil)
@@ -90,8 +90,8 @@ func newCluster(t *testing.T, o fsmtest.Options, prepare ...func(*cluster)) *clu
 		c.key = fsmtest.NewKey(t, c.HE, c.Cluster, 1)
 		l.Keygen()
 	}
-	c.asker = orFatal(c.HE.NewQuerierKey(1))(t)
-	c.put(t, c.asker.Public().Blob())
+	c.querierKey = orFatal(c.HE.NewQuerierKey(1))(t)
+	c.put(t, c.querierKey.Public().Blob())
 	c.live = c.ledger.Live
 	base, began := l.NowMS, time.Now()
 	c.now = func() time.Time { return time.UnixMilli(int64(base)).Add(time.Since(began)) }

@@ -23,7 +23,7 @@ func (c stuckChecker) VerifyBatch(context.Context, record.Hash, []zk.Item) ([]in
 
 // The verifiers of one process share its cores: a demonstration has three.
 func TestVerifiersShareTheCores(t *testing.T) {
-	first, second := newBench(t), newBench(t)
+	first, second := newVerifierUnderTest(t), newVerifierUnderTest(t)
 	stuck := stuckChecker{make(chan struct{}), make(chan struct{})}
 	first.proofQueue.checker = stuck
 	items := []zk.Item{{Proof: zk.Proof{1}}}
@@ -50,7 +50,7 @@ func TestVerifiersShareTheCores(t *testing.T) {
 
 // TestManyProofs checks that invalid proofs are identified correctly across batches.
 func TestManyProofs(t *testing.T) {
-	b := newBench(t)
+	b := newVerifierUnderTest(t)
 	items := make([]zk.Item, 2*batchSize+3)
 	want := []int{0, batchSize - 1, batchSize, 2 * batchSize, 2*batchSize + 2}
 	for i := range items {

@@ -26,7 +26,7 @@ func TestEvidenceIsFiledInTurn(t *testing.T) {
 		took time.Duration
 	}{{"v1", 0}, {"v3", 2 * evidenceStagger}} {
 		synctest.Test(t, func(t *testing.T) {
-			b := newBench(t)
+			b := newVerifierUnderTest(t)
 			b.Verifier.ID = tt.id
 			last := b.l.LastEpoch()
 			one, two := b.l.SampleRecord(gw1, last), b.l.SampleRecord(gw1, last)
@@ -69,7 +69,7 @@ func (l reportingLedger) NextEvidence(context.Context) ([]*record.Evidence, erro
 
 // TestAForkIsFiledWhileTheQueueIsFull covers a verifier that fills the queue to hide its own fork.
 func TestAForkIsFiledWhileTheQueueIsFull(t *testing.T) {
-	b := newBench(t)
+	b := newVerifierUnderTest(t)
 	for range maxQueuedEvidence {
 		b.queueEvidence(&record.Evidence{Kind: record.EvidenceVerdict, Accused: "verifier/v2"})
 	}
@@ -92,7 +92,7 @@ func TestAForkIsFiledWhileTheQueueIsFull(t *testing.T) {
 // TestARecordThatCameTooLateIsNoFailure covers a record that is refused because another verifier
 // was faster or the phase has ended.
 func TestARecordThatCameTooLateIsNoFailure(t *testing.T) {
-	b := newBench(t)
+	b := newVerifierUnderTest(t)
 	rec := &record.End{Body: record.EndBody{QueryID: record.Hash{1}, Outcome: record.OutcomeNoVerdicts}}
 	for _, tt := range []struct {
 		said  error

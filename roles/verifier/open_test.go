@@ -81,7 +81,7 @@ func (s served) reads(t *testing.T, genesis []byte) {
 		}
 	}
 	if _, err := s.c.Ticket(ctx, make([]byte, 32)); wire.Code(err) != wire.CodeNotFound {
-		t.Errorf("ticket of no question: %v", err)
+		t.Errorf("ticket of no query: %v", err)
 	}
 	var cut uint64
 	s.Ledger.View(func(st *fsm.State) { cut = st.LastCut() })

@@ -18,7 +18,7 @@ import (
 var beforeStays = fsmtest.Options{Protocol: 6}
 
 // offerOf submits and validates a SAMPLE about one patient.
-func (b *bench) offerOf(t *testing.T, gateway string, patient record.Pseudonym, epoch, previous uint64, reset bool) []byte {
+func (b *verifierUnderTest) offerOf(t *testing.T, gateway string, patient record.Pseudonym, epoch, previous uint64, reset bool) []byte {
 	t.Helper()
 	s := b.l.SampleOf(gateway, epoch, patient)
 	if s.Previous = previous; reset {
@@ -32,14 +32,14 @@ func (b *bench) offerOf(t *testing.T, gateway string, patient record.Pseudonym, 
 }
 
 // batchOf returns the next BATCH of these SAMPLEs, and its list.
-func (b *bench) batchOf(t *testing.T, leaves [][]byte) (record.BatchBody, []byte) {
+func (b *verifierUnderTest) batchOf(t *testing.T, leaves [][]byte) (record.BatchBody, []byte) {
 	t.Helper()
 	data := encodeSamples(t, leaves...)
 	return record.BatchBody{Previous: b.l.State.LastBatch(), List: sha256.Sum256(data), Count: uint64(len(leaves))}, data
 }
 
 // approvesList reports whether the verifier approves another verifier's BATCH of these SAMPLEs.
-func (b *bench) approvesList(t *testing.T, leaves ...[]byte) bool {
+func (b *verifierUnderTest) approvesList(t *testing.T, leaves ...[]byte) bool {
 	t.Helper()
 	body, data := b.batchOf(t, leaves)
 	b.peer.has[body.List] = data
@@ -47,14 +47,14 @@ func (b *bench) approvesList(t *testing.T, leaves ...[]byte) bool {
 }
 
 // logBatch logs and indexes a BATCH of these SAMPLEs, without notifying the pool.
-func (b *bench) logBatch(t *testing.T, leaves ...[]byte) {
+func (b *verifierUnderTest) logBatch(t *testing.T, leaves ...[]byte) {
 	t.Helper()
 	body, data := b.batchOf(t, leaves)
 	orFatal(0, b.Index.Add(b.l.Must("verifier/v2", b.l.BatchRecord(body)), body.Previous, data))(t)
 }
 
 // nextBatch checks that the verifier proposes and approves exactly these SAMPLEs, and logs them.
-func (b *bench) nextBatch(t *testing.T, want ...[]byte) {
+func (b *verifierUnderTest) nextBatch(t *testing.T, want ...[]byte) {
 	t.Helper()
 	b.updatePool()
 	if got := b.wholeList().leaves; !slices.EqualFunc(got, want, slices.Equal) {
@@ -67,7 +67,7 @@ func (b *bench) nextBatch(t *testing.T, want ...[]byte) {
 }
 
 // moveToGateway1 logs a POLICY that gives the first patient of gw-2 to gw-1.
-func (b *bench) moveToGateway1() {
+func (b *verifierUnderTest) moveToGateway1() {
 	b.l.Must("operator/op-1", b.l.Policy(`version: 1
 gateways:
   - {id: gw-1, server: s1, patients: [p-0001, p-0002, p-0003, p-0004]}
@@ -145,14 +145,14 @@ func TestAnOvertakenSampleIsNotApproved(t *testing.T) {
 }
 
 // pass logs a CUT some epochs later.
-func (b *bench) pass(epochs uint64) {
+func (b *verifierUnderTest) pass(epochs uint64) {
 	b.l.Cut(epochs * record.WindowGrain * 1000)
 	b.clock = time.UnixMilli(int64(b.l.NowMS))
 }
 
 // moveAndWait moves p-0004 from gw-2 to gw-1 and lets five epochs pass. It returns her pseudonym and the
 // first epoch of her new stay.
-func (b *bench) moveAndWait() (her record.Pseudonym, first uint64) {
+func (b *verifierUnderTest) moveAndWait() (her record.Pseudonym, first uint64) {
 	her = record.PseudonymOf(b.l.Cluster.Name, "p-0004")
 	b.moveToGateway1()
 	b.pass(5)

@@ -12,7 +12,7 @@ import (
 )
 
 // discharge logs a POLICY that leaves gw-1 only p-0001.
-func (b *bench) discharge() {
+func (b *verifierUnderTest) discharge() {
 	b.l.Must("operator/op-1", b.l.Policy(`version: 1
 gateways: [{id: gw-1, server: s1, patients: [p-0001]}]
 cohorts: [{id: ward-a, patients: [p-0001, p-0003, p-0004]}]
@@ -21,18 +21,18 @@ policy: [{querier: dr-a, statistics: [mean], signals: [rr], cohorts: [ward-a], m
 }
 
 // changeProvingKeys logs a ROSTER with another manifest.
-func (b *bench) changeProvingKeys() {
+func (b *verifierUnderTest) changeProvingKeys() {
 	b.l.Must("operator/op-1", b.l.Roster(record.RosterBody{Kind: record.RosterProofs, Manifest: bytes.Repeat([]byte{9}, 32), System: b.l.State.ProofSystem()}))
 }
 
 // approvesRefusals reports whether the verifier approves another verifier's BATCH that only refuses.
-func (b *bench) approvesRefusals(t *testing.T, refused ...record.Refused) bool {
+func (b *verifierUnderTest) approvesRefusals(t *testing.T, refused ...record.Refused) bool {
 	t.Helper()
 	return b.approveBatch(t.Context(), "v2", &record.BatchBody{Previous: b.l.State.LastBatch(), List: sha256.Sum256(nil), Refused: refused}) == nil
 }
 
 // offer submits SAMPLEs that the verifier must admit, and validates them.
-func (b *bench) offer(t *testing.T, leaves ...[]byte) {
+func (b *verifierUnderTest) offer(t *testing.T, leaves ...[]byte) {
 	t.Helper()
 	for _, leaf := range leaves {
 		orFatal(b.submitSample(leaf))(t)
@@ -59,14 +59,14 @@ func TestPendingSamplesAreCheckedAgain(t *testing.T) {
 	for _, tt := range []struct {
 		name    string
 		o       fsmtest.Options
-		change  func(*bench)
+		change  func(*verifierUnderTest)
 		refused bool
 	}{
-		{"a discharge", fsmtest.Options{}, (*bench).discharge, false},
-		{"six days", fsmtest.Options{}, func(b *bench) { b.pass(6 * 288) }, false},
-		{"eight days", fsmtest.Options{}, func(b *bench) { b.pass(8 * 288) }, true},
-		{"the upgrade", beforeStays, (*bench).upgrade, false},
-		{"a discharge and the upgrade", beforeStays, func(b *bench) { b.discharge(); b.upgrade() }, true},
+		{"a discharge", fsmtest.Options{}, (*verifierUnderTest).discharge, false},
+		{"six days", fsmtest.Options{}, func(b *verifierUnderTest) { b.pass(6 * 288) }, false},
+		{"eight days", fsmtest.Options{}, func(b *verifierUnderTest) { b.pass(8 * 288) }, true},
+		{"the upgrade", beforeStays, (*verifierUnderTest).upgrade, false},
+		{"a discharge and the upgrade", beforeStays, func(b *verifierUnderTest) { b.discharge(); b.upgrade() }, true},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			b := batchBenchOf(t, tt.o)
@@ -85,7 +85,7 @@ func TestPendingSamplesAreCheckedAgain(t *testing.T) {
 }
 
 // upgrade starts this build's protocol version.
-func (b *bench) upgrade() {
+func (b *verifierUnderTest) upgrade() {
 	b.l.Must("verifier/v1", b.l.Roster(record.RosterBody{Kind: record.RosterProtocol, Rules: fsm.Version}))
 }
 

@@ -14,29 +14,29 @@ import (
 )
 
 // batchBench is verifier v1 of a cluster whose SAMPLEs are accepted by BATCHes.
-func batchBench(t *testing.T) *bench {
+func batchBench(t *testing.T) *verifierUnderTest {
 	t.Helper()
 	return batchBenchOf(t, fsmtest.Options{})
 }
 
 // batchBenchOf is batchBench with further options. It has two gateways by default.
-func batchBenchOf(t *testing.T, o fsmtest.Options) *bench {
+func batchBenchOf(t *testing.T, o fsmtest.Options) *verifierUnderTest {
 	t.Helper()
 	o.Proofs, o.Gateways = true, cmp.Or(o.Gateways, 2)
-	b := newBenchOf(t, o)
+	b := newVerifierOf(t, o)
 	b.l.Cut(900_000)
 	b.clock = time.UnixMilli(int64(b.l.NowMS))
 	return b
 }
 
 // wholeList returns the list of all gateways' validated SAMPLEs.
-func (b *bench) wholeList() batchList {
+func (b *verifierUnderTest) wholeList() batchList {
 	return b.pool.sampleList(func(string) bool { return true })
 }
 
 // signed returns a SAMPLE that follows another epoch and whose proofs v1 has. Invalid proofs begin
 // with x.
-func (b *bench) signed(t *testing.T, gateway string, epoch, previous uint64, bad bool) []byte {
+func (b *verifierUnderTest) signed(t *testing.T, gateway string, epoch, previous uint64, bad bool) []byte {
 	t.Helper()
 	s := b.l.SampleRecord(gateway, epoch)
 	s.Previous = previous
@@ -60,7 +60,7 @@ func encodeSamples(t *testing.T, leaves ...[]byte) []byte {
 
 // accept logs a BATCH of the records that v1 has validated. It returns the leaf and the list, which
 // v1 has not indexed yet.
-func (b *bench) accept(t *testing.T, l batchList) (leaf uint64, data []byte) {
+func (b *verifierUnderTest) accept(t *testing.T, l batchList) (leaf uint64, data []byte) {
 	data = encodeSamples(t, l.leaves...)
 	return b.l.Must("verifier/v2", b.l.BatchRecord(record.BatchBody{List: sha256.Sum256(data), Count: uint64(len(l.leaves)), Refused: l.refused})), data
 }
@@ -212,7 +212,7 @@ func TestApproval(t *testing.T) {
 // TestApprovalOfKeyShares checks that a verifier approves only verdicts on key shares that match
 // its own.
 func TestApprovalOfKeyShares(t *testing.T) {
-	b := newBench(t)
+	b := newVerifierUnderTest(t)
 	b.keygen(t, nil)
 	first, last := b.l.State.Size()-uint64(len(b.key.Subs)), b.l.State.Size()-1
 	approve := func(keys ...record.KeyDecision) error {

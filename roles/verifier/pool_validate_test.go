@@ -14,7 +14,7 @@ import (
 )
 
 // show submits a SAMPLE to v1, after those that are pending.
-func (b *bench) show(t testing.TB, gateway string, s *record.Sample) *candidate {
+func (b *verifierUnderTest) show(t testing.TB, gateway string, s *record.Sample) *candidate {
 	t.Helper()
 	if own := b.pool.candidates[gateway]; len(own) > 0 {
 		s.Previous = own[len(own)-1].record.Epoch
@@ -27,7 +27,7 @@ func (b *bench) show(t testing.TB, gateway string, s *record.Sample) *candidate 
 }
 
 // sample shows a SAMPLE of gw-1 whose proofs are stored, the last one as made by edit.
-func (b *bench) sample(t testing.TB, epoch uint64, edit func(proof []byte) []byte) *candidate {
+func (b *verifierUnderTest) sample(t testing.TB, epoch uint64, edit func(proof []byte) []byte) *candidate {
 	t.Helper()
 	s := b.l.SampleRecord(gw1, epoch)
 	for i := range s.Patients {
@@ -43,7 +43,7 @@ func (b *bench) sample(t testing.TB, epoch uint64, edit func(proof []byte) []byt
 }
 
 // round validates the due entries, a second after the previous round.
-func (b *bench) round(t testing.TB) {
+func (b *verifierUnderTest) round(t testing.TB) {
 	t.Helper()
 	b.clock = b.clock.Add(time.Second)
 	must.OK(t, b.validatePending(t.Context()))
@@ -61,7 +61,7 @@ func TestSamplesAreJudged(t *testing.T) {
 		{"a proof that nobody has", func([]byte) []byte { return nil }, 0},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			b := newBench(t)
+			b := newVerifierUnderTest(t)
 			before, x := b.sample(t, b.l.LastEpoch()-1, nil), b.sample(t, b.l.LastEpoch(), tt.edit)
 			b.round(t)
 			if x.code != tt.want {
@@ -77,7 +77,7 @@ func TestSamplesAreJudged(t *testing.T) {
 // A proof must start from the patient's newest commitment that v1 knows, even if no BATCH has
 // accepted it yet.
 func TestEpochStatements(t *testing.T) {
-	b := newBench(t)
+	b := newVerifierUnderTest(t)
 	epoch := b.l.LastEpoch()
 	b.sample(t, epoch-3, nil)
 	b.round(t)
@@ -118,7 +118,7 @@ func TestKeySharesAreJudged(t *testing.T) {
 		}, record.CodeInvalid},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			b := newBench(t)
+			b := newVerifierUnderTest(t)
 			first := he.Set(b.l.State.SubKeySets()[0])
 			b.keygen(t, func(set he.Set, key, proof []byte) ([]byte, []byte) {
 				if set == first {
@@ -143,7 +143,7 @@ func TestKeySharesAreJudged(t *testing.T) {
 
 // A missing proof is searched for until a verifier has it.
 func TestLateProof(t *testing.T) {
-	b := newBench(t)
+	b := newVerifierUnderTest(t)
 	var late []byte
 	b.keygen(t, func(_ he.Set, key, proof []byte) ([]byte, []byte) { late = proof; return key, proof })
 	leaf := b.l.State.Size() - 1
@@ -169,7 +169,7 @@ func TestLateProof(t *testing.T) {
 
 // If proofs cannot be verified, the verifier reaches no verdict.
 func TestNothingIsSaidWithoutChecking(t *testing.T) {
-	b := newBench(t)
+	b := newVerifierUnderTest(t)
 	b.keygen(t, nil)
 	b.sample(t, b.l.LastEpoch(), nil)
 	b.down = true
@@ -184,7 +184,7 @@ func TestNothingIsSaidWithoutChecking(t *testing.T) {
 // A gateway that never uploads its proofs has at most a day's SAMPLEs pending, and delays no other
 // gateway.
 func TestWithheldProofsHoldUpNobody(t *testing.T) {
-	b := newBenchOf(t, fsmtest.Options{Proofs: true, MinCohort: 1, Patients: 1})
+	b := newVerifierOf(t, fsmtest.Options{Proofs: true, MinCohort: 1, Patients: 1})
 	last := b.l.LastEpoch()
 	for e := last - maxPending; e < last; e++ {
 		b.show(t, gw2, b.l.SampleRecord(gw2, e))
@@ -207,7 +207,7 @@ func TestWithheldProofsHoldUpNobody(t *testing.T) {
 
 // A late proof is found however many others are missing, because the searches take turns.
 func TestMissingProofsTakeTurns(t *testing.T) {
-	b := newBenchOf(t, fsmtest.Options{Proofs: true, MinCohort: 1, Patients: 1})
+	b := newVerifierOf(t, fsmtest.Options{Proofs: true, MinCohort: 1, Patients: 1})
 	last := b.l.LastEpoch()
 	for e := last - poolRound; e < last; e++ {
 		b.show(t, gw2, b.l.SampleRecord(gw2, e))

@@ -32,15 +32,15 @@ func realKeys(t testing.TB, prove ...zk.Circuit) *zk.Keys {
 	return k
 }
 
-// realBench makes real proofs for a bench, the way each role does.
-type realBench struct {
-	*bench
+// realProver makes real proofs for a verifier under test, the way each role does.
+type realProver struct {
+	*verifierUnderTest
 	t      testing.TB
 	zk     *zk.Keys
 	states map[record.Pseudonym][]zk.State // by epoch, ascending
 }
 
-func (b *realBench) proveKeys() {
+func (b *realProver) proveKeys() {
 	b.keygen(b.t, func(set he.Set, key, _ []byte) ([]byte, []byte) {
 		for i, sub := range b.key.Subs {
 			if sub.Set() == set {
@@ -56,7 +56,7 @@ func (b *realBench) proveKeys() {
 
 // commit has v1 validate a SAMPLE of gw-1 with one beat of 800 ms + 10·i for patient i, and accepts
 // it.
-func (b *realBench) commit(epoch uint64) {
+func (b *realProver) commit(epoch uint64) {
 	s := b.l.SampleRecord(gw1, epoch)
 	for i := range s.Patients {
 		c := &s.Patients[i]
@@ -85,7 +85,7 @@ func (b *realBench) commit(epoch uint64) {
 }
 
 // stateAt is a patient's state under a link.
-func (b *realBench) stateAt(p record.Pseudonym, l fsm.Link) zk.State {
+func (b *realProver) stateAt(p record.Pseudonym, l fsm.Link) zk.State {
 	for _, s := range b.states[p] {
 		if l.Leaf != 0 && uint64(s.Epoch) == l.Epoch {
 			return s
@@ -95,7 +95,7 @@ func (b *realBench) stateAt(p record.Pseudonym, l fsm.Link) zk.State {
 }
 
 // answerOf is a gateway's proven answer.
-func (b *realBench) answerOf(id record.Hash, gateway string) answers.Item {
+func (b *realProver) answerOf(id record.Hash, gateway string) answers.Item {
 	q, own := b.l.Query(id), b.l.Own(gateway)
 	bounds := b.l.State.Bounds(q, q.SegmentsAt(gateway))
 	spec := orFatal(stat.ParseSpec(q.Record.Statistic, q.Record.Params))(b.t)
@@ -117,7 +117,7 @@ func (b *realBench) answerOf(id record.Hash, gateway string) answers.Item {
 }
 
 // ProveShare implements he.ShareProver.
-func (b *realBench) ProveShare(ctx context.Context, st he.ShareStatement, w *he.ShareWitness) ([]byte, error) {
+func (b *realProver) ProveShare(ctx context.Context, st he.ShareStatement, w *he.ShareWitness) ([]byte, error) {
 	return b.zk.ProveKeySwitch(ctx, keys.ShareStatement(b.Origin, st), zk.KeySwitchWitness{Sigma: w.Sigma, V: w.V})
 }
 
@@ -131,9 +131,9 @@ func (r real) VerifyBatch(_ context.Context, _ record.Hash, items []zk.Item) ([]
 
 // newRealBench has a collective key whose parts are made with real proofs, if there are
 // proving keys for them.
-func newRealBench(t testing.TB, o fsmtest.Options, prove ...zk.Circuit) *realBench {
+func newRealBench(t testing.TB, o fsmtest.Options, prove ...zk.Circuit) *realProver {
 	k := realKeys(t, prove...)
-	b := &realBench{bench: newBenchOf(t, o), t: t, zk: k, states: map[record.Pseudonym][]zk.State{}}
+	b := &realProver{verifierUnderTest: newVerifierOf(t, o), t: t, zk: k, states: map[record.Pseudonym][]zk.State{}}
 	b.proofQueue.checker = real{k}
 	return b
 }
@@ -156,10 +156,10 @@ func TestRealProofs(t *testing.T) {
 	b.commit(last)
 	b.l.Cut(1000)
 
-	b.asker = orFatal(b.HE.NewQuerierKey(1))(t)
+	b.querierKey = orFatal(b.HE.NewQuerierKey(1))(t)
 	ask := b.l.QueryRecord()
 	ask.Cohort, ask.Pseudonyms, ask.MinCohort = "room-1", nil, 1
-	ask.CohortHash, ask.QuerierKey = record.CohortDigest(b.l.Cohort("room-1")), b.put(t, b.asker.Public().Blob())
+	ask.CohortHash, ask.QuerierKey = record.CohortDigest(b.l.Cohort("room-1")), b.put(t, b.querierKey.Public().Blob())
 	id := b.l.Ask(ask)
 	_, box, err := b.findOpenQuery(id)
 	must.OK(t, err)
@@ -172,7 +172,7 @@ func TestRealProofs(t *testing.T) {
 }
 
 // answersJudged validates the answer again with one defect at a time.
-func (b *realBench) answersJudged(q *fsm.Query, item answers.Item) {
+func (b *realProver) answersJudged(q *fsm.Query, item answers.Item) {
 	a := orFatal(record.Decode(item.Leaf))(b.t).Payload.(*record.Answer)
 	other, earlier, variance := *q, *q, *q
 	other.ID[0] ^= 1
@@ -208,7 +208,7 @@ func (b *realBench) answersJudged(q *fsm.Query, item answers.Item) {
 }
 
 // sharesJudged makes both key-switch shares for the sum and validates them.
-func (b *realBench) sharesJudged(box *inbox, answer answers.Item) {
+func (b *realProver) sharesJudged(box *inbox, answer answers.Item) {
 	t := b.t
 	list, lines, err := box.buildList()
 	must.OK(t, err)
@@ -219,7 +219,7 @@ func (b *realBench) sharesJudged(box *inbox, answer answers.Item) {
 	q := b.l.Taken(box.q.ID, list)
 	var shares []*he.Share
 	for server := 1; server <= 2; server++ {
-		shares = append(shares, b.key.Share(t, server, q, b.asker.Public(), b, answer.Blobs[0]))
+		shares = append(shares, b.key.Share(t, server, q, b.querierKey.Public(), b, answer.Blobs[0]))
 	}
 	for _, tt := range []struct {
 		name        string

@@ -15,7 +15,7 @@ import (
 
 // TestStatus checks a verifier's status, including the progress of each gateway.
 func TestStatus(t *testing.T) {
-	b := newBench(t)
+	b := newVerifierUnderTest(t)
 	b.keygen(t, nil)
 	b.l.Confirm()
 	epoch := b.l.LastEpoch()

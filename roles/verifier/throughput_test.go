@@ -75,7 +75,7 @@ func BenchmarkAnswers(b *testing.B) {
 }
 
 // claim logs a SAMPLE with fake proofs, because only its commitments matter here.
-func (b *realBench) claim(gateway string, epoch uint64) {
+func (b *realProver) claim(gateway string, epoch uint64) {
 	s := b.l.SampleRecord(gateway, epoch)
 	for i := range s.Patients {
 		c := &s.Patients[i]

@@ -192,7 +192,7 @@ func TestProtocolWaitsForAVerifierThatJoins(t *testing.T) {
 // TestVerifiersApproveOnlyANewerProtocol checks that one verifier cannot obtain a roster change this
 // way. An approval counts for any kind of ROSTER that verifiers sign.
 func TestVerifiersApproveOnlyANewerProtocol(t *testing.T) {
-	b := newBenchOf(t, fsmtest.Options{Protocol: fsm.TallyVersion})
+	b := newVerifierOf(t, fsmtest.Options{Protocol: fsm.TallyVersion})
 	upgrade := func(seq, protocol uint64) record.RosterBody {
 		return record.RosterBody{Seq: seq, Kind: record.RosterProtocol, Rules: protocol}
 	}

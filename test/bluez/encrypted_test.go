@@ -14,8 +14,8 @@ import (
 
 const first, second patch = 1, 2
 
-// ward is a gateway with two straps. The first has a private address, the second a public one.
-type ward struct {
+// strapGateway is a gateway with two straps. The first has a private address, the second a public one.
+type strapGateway struct {
 	*machine
 	private, public *strap
 	epochEnd        time.Time // the first strap is left alone until then, and the query ends there
@@ -24,7 +24,7 @@ type ward struct {
 // TestEncryptedLink follows two straps from their pairing to a query result. Each step builds on
 // the previous one.
 func TestEncryptedLink(t *testing.T) {
-	w := &ward{machine: newMachine(t)}
+	w := &strapGateway{machine: newMachine(t)}
 	w.installBuild(t)
 	w.startBluetooth(t)
 	w.private, w.public = w.newStrap(t, 0x11, model{private: true}), w.newStrap(t, 0x12, model{})
@@ -100,7 +100,7 @@ func testPatch(t *testing.T, s *strap, encrypted bool, flags ...string) (frames 
 }
 
 // stream checks the ECG and, in btmon's capture, the packets that preceded it.
-func (w *ward) stream(t *testing.T) {
+func (w *strapGateway) stream(t *testing.T) {
 	frames := testPatch(t, w.private, true)
 	rest := shell(t, "btmon --no-pager --color never --read "+w.captureFile())
 	check(t, os.WriteFile("/out/pairing.txt", []byte(rest), 0o644))
@@ -123,7 +123,7 @@ func (w *ward) stream(t *testing.T) {
 	t.Logf("btmon: %d times %s", n, notification.FindString(rest))
 }
 
-func (w *ward) startGateway(t *testing.T) {
+func (w *strapGateway) startGateway(t *testing.T) {
 	installGateway(t, first.entry(w.private, ", paired: true"), second.entry(w.public, ", paired: true"))
 	shell(t, "systemctl start statnet-gateway")
 	first.awaitEncryptedBeats(t)
@@ -136,7 +136,7 @@ func needsPairing(s linkStatus) bool { return !s.Up && strings.Contains(s.State,
 
 // pairBesideGateway pairs the second strap, which node.yaml already lists, while the first records.
 // Then it removes that strap and assigns it again.
-func (w *ward) pairBesideGateway(t *testing.T) {
+func (w *strapGateway) pairBesideGateway(t *testing.T) {
 	second.awaitStatus(t, "needs pairing", needsPairing)
 	processes := gatewayProcesses()
 	w.scanAndPair(t, w.public)
@@ -151,7 +151,7 @@ func (w *ward) pairBesideGateway(t *testing.T) {
 
 // impersonate replaces the second strap with one that has its address but not its key, and that
 // sends ECG to anybody. Then the real strap returns.
-func (w *ward) impersonate(t *testing.T, ignoresEncryption bool) {
+func (w *strapGateway) impersonate(t *testing.T, ignoresEncryption bool) {
 	w.public.remove(t)
 	keys := w.public.keyDirectory()
 	check(t, os.Rename(keys, keys+".real"))
@@ -188,12 +188,12 @@ func wantRefused(t *testing.T, p patch, s *strap, from time.Time) {
 	t.Logf("the gateway connected, stored no sample, and reports %q", status.State)
 }
 
-func (w *ward) finishEpoch(t *testing.T) {
+func (w *strapGateway) finishEpoch(t *testing.T) {
 	time.Sleep(time.Until(w.epochEnd)) // the guest's clock skips idle time
 	first.awaitBeats(t).wantNoLoss(t)
 }
 
-func (w *ward) leaveAndReturn(t *testing.T) {
+func (w *strapGateway) leaveAndReturn(t *testing.T) {
 	before := w.private.advertisedAddress()
 	w.private.setOutOfRange(true)
 	first.awaitStatus(t, "is disconnected", func(s linkStatus) bool { return !s.Up })
@@ -210,7 +210,7 @@ func (w *ward) leaveAndReturn(t *testing.T) {
 
 // restart removes the adapter, so that the kernel forgets all keys, and starts everything in the
 // order of a boot.
-func (w *ward) restart(t *testing.T) {
+func (w *strapGateway) restart(t *testing.T) {
 	w.private.stop()
 	w.public.stop()
 	shell(t, "systemctl stop bluetooth statnet-gateway")
@@ -239,7 +239,7 @@ func (m *machine) unplugAdapter(t *testing.T) {
 }
 
 // loseStrapKey resets the second strap to its factory settings. The gateway keeps a stale bond.
-func (w *ward) loseStrapKey(t *testing.T) {
+func (w *strapGateway) loseStrapKey(t *testing.T) {
 	w.public.remove(t)
 	check(t, os.RemoveAll(w.public.keyDirectory()))
 	second.awaitStatus(t, "is disconnected", func(s linkStatus) bool { return !s.Up })
@@ -252,7 +252,7 @@ func (w *ward) loseStrapKey(t *testing.T) {
 
 // loseGatewayKey deletes the gateway's bond. The gateway must not pair again by itself, although
 // the strap is willing and an agent would agree.
-func (w *ward) loseGatewayKey(t *testing.T) {
+func (w *strapGateway) loseGatewayKey(t *testing.T) {
 	w.adapter.removeBond(t, w.public.controller)
 	w.public.removeBond(t, w.adapter) // BlueZ refuses a second pairing while it has a key
 	status := second.awaitStatus(t, "needs pairing", needsPairing)

@@ -17,7 +17,7 @@ const (
 
 // query starts a server and a verifier, without proofs, and asks for the mean RR interval of the
 // first patient. The result must account for every beat that finishEpoch has checked in that epoch.
-func (w *ward) query(t *testing.T) {
+func (w *strapGateway) query(t *testing.T) {
 	time.Sleep(time.Until(w.epochEnd.Add(epochDelay)))
 	w.background(t, "systemd-cat", "statnet", "verifier", "--config", "/tmp/ward/v1/node.yaml")
 	w.background(t, "systemd-cat", "statnet", "server", "--config", "/tmp/ward/s1/node.yaml")

@@ -232,14 +232,14 @@ func TestDashboard(t *testing.T) {
 	b.open("/ask?whom=patient+p-0002")
 	b.do("choose all", chromedp.Click(`#whom0`))
 	if got, want := b.text(".say"), "Rhythm and variability of all patients, over the last 24 hours."; got != want {
-		t.Errorf("the question is spelled out as %q, want %q", got, want)
+		t.Errorf("the query is spelled out as %q, want %q", got, want)
 	}
 	b.look("ask")
 
 	// Run a query, follow its progress and read the result.
 	b.do("choose", chromedp.Click(`input[value="patient p-0002"]`), chromedp.Click(`#other`), chromedp.SendKeys(`input[name=from]`, "2 Hours"))
 	if got, want := b.text(".say"), "Rhythm and variability of patient p-0002, over the period that you enter."; got != want {
-		t.Errorf("the question is spelled out as %q, want %q", got, want)
+		t.Errorf("the query is spelled out as %q, want %q", got, want)
 	}
 	b.do("ask", clickAndLoad("form.two .btn"), chromedp.WaitVisible(".steps"))
 	second := b.another()
@@ -258,11 +258,11 @@ func TestDashboard(t *testing.T) {
 	b.printed("answer", 1)
 
 	// Repeat, and be reminded.
-	b.do("ask again", clickAndLoad(`.tools form .btn`), chromedp.WaitVisible(".steps"))
+	b.do("repeat the query", clickAndLoad(`.tools form .btn`), chromedp.WaitVisible(".steps"))
 	b.answered()
 	b.open("/answers")
 	if got := b.text("tbody tr:first-child"); !strings.Contains(got, "p-0002, 2 h") || !regexp.MustCompile("as before|up from|down from").MatchString(got) {
-		t.Errorf("the repeated question is listed as:\n%s", got)
+		t.Errorf("the repeated query is listed as:\n%s", got)
 	}
 	b.do("remind", clickAndLoad(`tbody tr:first-child button[aria-pressed=false]`), chromedp.WaitVisible(`tbody tr:first-child button[aria-pressed=true]`))
 	b.look("answers")
@@ -276,7 +276,7 @@ func TestDashboard(t *testing.T) {
 	b.open("/answers")
 	changes := get(b, "changes", chromedp.Evaluate[[]string](`[...document.querySelectorAll("td[data-l=Change]")].map(c => c.textContent)`))
 	if changes[0] != "" || !regexp.MustCompile("^(as before|up from|down from)").MatchString(changes[1]) {
-		t.Errorf("changes, newest question first: %q", changes)
+		t.Errorf("changes, newest query first: %q", changes)
 	}
 	b.look("hours")
 	b.open("/ward")

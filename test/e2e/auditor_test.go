@@ -76,12 +76,12 @@ func doctorLeaves(t *testing.T, c *cluster) {
 		return out
 	}
 	if got := list(); strings.Count(got, "not read") != 1 {
-		t.Errorf("list of questions after Ctrl-C:\n%s", got)
+		t.Errorf("list of queries after Ctrl-C:\n%s", got)
 	}
 	out, _ := ends(t, 3, "gw-2: no_answer", append(strings.Fields(next), "--config", c.file("dr-a"), "--output", "json")...)
 	parse(t, out).of(t, 1, 4)
 	if got := list(); strings.Contains(got, "not read") {
-		t.Errorf("list of questions when all are read:\n%s", got)
+		t.Errorf("list of queries when all are read:\n%s", got)
 	}
 }
 

@@ -26,7 +26,7 @@ func TestCheats(t *testing.T) {
 		{"gw-1=range", 0, false, []string{"verifiers refuse the SAMPLE of gateway/gw-1 for epoch", "result    correct"}, ""},
 		{"gw-1=rhythm", 0, false, []string{"verifiers refuse the SAMPLE of gateway/gw-1 for epoch", "result    correct"}, ""},
 		{"gw-2=malformed", 3, false, []string{"answer of gateway/gw-2" + invalid, "result    correct"}, ""},
-		{"gw-3=replay", 3, false, []string{"answer of gateway/gw-3" + invalid, "which counts for the earlier question", "result    correct"}, ""},
+		{"gw-3=replay", 3, false, []string{"answer of gateway/gw-3" + invalid, "which counts for the earlier query", "result    correct"}, ""},
 		{"gw-1=patient", 3, false, []string{"answer of gateway/gw-1" + invalid, "not its own", "result    correct"}, ""},
 		{"gw-1=omit", 0, true, []string{"answer of gateway/gw-1 omits 1 of the patients", "result    correct"}, "gw-1 omitted 1 of its patients"},
 		{"s1=drop", 5, false, []string{"VERIFICATION FAILED: share of server/s1", "the verifiers reject the key-switch share of server/s1"}, ""},
@@ -36,7 +36,7 @@ func TestCheats(t *testing.T) {
 		{"s1=rogue", 0, false, []string{"a sub-key that cancels all others", "key generation 1 was aborted", "result    correct"}, ""},
 		{"s1=early", 0, false, []string{"a share of the answer of gateway/", "to hand that share in: ", "result    correct"}, ""},
 		{"s3=absent", 0, false, []string{"result    correct"}, ""},
-		{"v1=approve-all", 3, false, []string{"answer of gateway/gw-1" + invalid, "to end a question with a sum of all answers, whatever is wrong with them: ", "result    correct"}, ""},
+		{"v1=approve-all", 3, false, []string{"answer of gateway/gw-1" + invalid, "to end a query with a sum of all answers, whatever is wrong with them: ", "result    correct"}, ""},
 		{"v2=reject-all", 0, false, []string{"verifier/v2 gave a verdict that a check contradicts", "result    correct"}, ""},
 		{"v1=fork", 0, false, []string{"verifier/v1 equivocated by signing two ledgers", "result    correct"}, ""},
 	} {

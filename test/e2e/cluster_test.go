@@ -33,7 +33,7 @@ func TestClusterOutlivesItsNodes(t *testing.T) {
 		before := logged(t, c, "step=Q4", "gw-1", "gw-2", "gw-3")
 		c.query(t, 6, "refused by policy", "--stat", "mean", "--window", "1h", "--purpose", "research")
 		if after := logged(t, c, "step=Q4", "gw-1", "gw-2", "gw-3"); after != before {
-			t.Errorf("gateways logged %d lines of Q4 for a refused question", after-before)
+			t.Errorf("gateways logged %d lines of Q4 for a refused query", after-before)
 		}
 	})
 	t.Run("a gateway is killed", func(t *testing.T) {
@@ -78,7 +78,7 @@ func TestClusterOutlivesItsNodes(t *testing.T) {
 			t.Errorf("ledger verify printed\n%s", out)
 		}
 		if out, _ := succeeds(t, "ledger", "log", "--config", c.file("op-1"), "--output", "csv"); strings.Count(out, ",END,") < 5 {
-			t.Errorf("ledger log, want 5 questions that ended\n%s", out)
+			t.Errorf("ledger log, want 5 queries that ended\n%s", out)
 		}
 	})
 }

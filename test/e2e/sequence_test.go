@@ -82,9 +82,9 @@ func provisioned(t *testing.T, spec provision.Spec) *cluster {
 	return c
 }
 
-// ward is a running cluster that has imported an input. The policy names every patient to dr-a, as
+// importedCluster is a running cluster that has imported an input. The policy names every patient to dr-a, as
 // that of init does, and none to dr-b.
-type ward struct {
+type importedCluster struct {
 	*cluster
 	t      *testing.T
 	in     *input
@@ -93,7 +93,7 @@ type ward struct {
 
 // startWard returns when the gateways have stored the input and, with proofs, when all of it is
 // accepted. Only the timeout of go test limits that.
-func startWard(t *testing.T, in *input, spec provision.Spec, proofs bool) *ward {
+func startWard(t *testing.T, in *input, spec provision.Spec, proofs bool) *importedCluster {
 	t.Helper()
 	spec.Patients, spec.Queriers = len(in.sources), []string{"dr-a", "dr-b"}
 	spec.Sources = func(_ int, patient string) []config.Source { return []config.Source{in.sources[patient]} }
@@ -103,7 +103,7 @@ func startWard(t *testing.T, in *input, spec provision.Spec, proofs bool) *ward 
 		cohortOnly.Querier, cohortOnly.Patients = "dr-b", nil
 		return append(rules, cohortOnly)
 	}
-	w := &ward{cluster: provisioned(t, spec), t: t, in: in, proofs: proofs}
+	w := &importedCluster{cluster: provisioned(t, spec), t: t, in: in, proofs: proofs}
 	if proofs {
 		w.installTestKeys(t)
 	}
@@ -138,7 +138,7 @@ type result struct {
 }
 
 // ask runs a query that must exit with code 0 and include every gateway.
-func (w *ward) ask(querier string, statistic stat.Statistic, window ...string) result {
+func (w *importedCluster) ask(querier string, statistic stat.Statistic, window ...string) result {
 	w.t.Helper()
 	args := append([]string{"query", "--config", w.file(querier), "--output", "json", "--timeout", "30m", "--stat", string(statistic)}, window...)
 	out, errs, code := program.Run(timeLeft(w.t), binary, args...)
@@ -158,7 +158,7 @@ func between(from, to time.Time) []string {
 }
 
 // runSequence runs dr-a's queries over windows that end at end.
-func (w *ward) runSequence(end time.Time) {
+func (w *importedCluster) runSequence(end time.Time) {
 	w.t.Helper()
 	for _, q := range []struct {
 		statistic stat.Statistic
@@ -174,7 +174,7 @@ func (w *ward) runSequence(end time.Time) {
 }
 
 // runLatestDay runs `statnet query --stat variance --window 24h`, whose window depends on the clock.
-func (w *ward) runLatestDay() {
+func (w *importedCluster) runLatestDay() {
 	w.t.Helper()
 	_, earliest := latest(0)
 	r := w.ask("dr-a", stat.Variance, "--window", "24h")
@@ -187,7 +187,7 @@ func (w *ward) runLatestDay() {
 // slideCohortWindow runs dr-b's `variance` over three overlapping days of [dayOfIntervals]. The last
 // one adds an epoch in which one patient alone was recorded: verifiers must reject the first attempt,
 // and the retry must suppress that epoch and nothing else.
-func (w *ward) slideCohortWindow(end time.Time) {
+func (w *importedCluster) slideCohortWindow(end time.Time) {
 	w.t.Helper()
 	const day = 24 * time.Hour
 	for _, to := range []time.Time{end.Add(-2 * epoch), end.Add(-epoch)} {
@@ -205,7 +205,7 @@ func (w *ward) slideCohortWindow(end time.Time) {
 }
 
 // checkComplete checks that a result covers [from, to) with nothing suppressed.
-func (w *ward) checkComplete(statistic stat.Statistic, r result, from, to time.Time) {
+func (w *importedCluster) checkComplete(statistic stat.Statistic, r result, from, to time.Time) {
 	w.t.Helper()
 	name := fmt.Sprintf("%s over %.0fh to %s", statistic, to.Sub(from).Hours(), to.Format("15:04"))
 	if !r.Window.From.Equal(from) || !r.Window.To.Equal(to) || r.LeftOut != nil {
@@ -219,7 +219,7 @@ func (w *ward) checkComplete(statistic stat.Statistic, r result, from, to time.T
 }
 
 // checkSums compares the decrypted integers and the value of a mean or variance with want.
-func (w *ward) checkSums(name string, statistic stat.Statistic, r result, want totals) {
+func (w *importedCluster) checkSums(name string, statistic stat.Statistic, r result, want totals) {
 	w.t.Helper()
 	sums, value := map[string]int64{"count": want.n, "sum": want.s1}, want.mean()
 	if statistic == stat.Variance {
@@ -237,7 +237,7 @@ func (w *ward) checkSums(name string, statistic stat.Statistic, r result, want t
 }
 
 // checkCells checks that the hours of a profile or series tile [from, to), each with its own sums.
-func (w *ward) checkCells(name string, r result, from, to time.Time) {
+func (w *importedCluster) checkCells(name string, r result, from, to time.Time) {
 	w.t.Helper()
 	type cell struct {
 		From, To, Beats int64

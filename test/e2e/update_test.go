@@ -250,7 +250,7 @@ func (u *rolling) finish(t *testing.T, putBack string) {
 	u.record(u.gateways...)
 	u.asked.again(t)
 	u.asked.stop()
-	t.Logf("no question was answered for %v at most", u.asked.pause.Round(time.Second))
+	t.Logf("no query was answered for %v at most", u.asked.pause.Round(time.Second))
 }
 
 // verifier upgrades one verifier. Until three run this build, the pending upgrade is reported,

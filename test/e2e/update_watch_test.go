@@ -152,7 +152,7 @@ func (a *asking) again(t testing.TB) {
 	was := a.answers.Load()
 	for deadline := time.Now().Add(patient); a.answers.Load() < was+2; time.Sleep(200 * time.Millisecond) {
 		if time.Now().After(deadline) {
-			t.Fatalf("no question is answered; %d were", was)
+			t.Fatalf("no query is answered; %d were", was)
 		}
 	}
 }

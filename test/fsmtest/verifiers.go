@@ -162,7 +162,7 @@ func (v *Verifiers) Ticket(_ context.Context, queryID []byte) (ticket []byte, er
 	err = v.call("Ticket", func(l *Ledger) error {
 		q, ok := l.State.Query(record.Hash(queryID))
 		if !ok {
-			return fmt.Errorf("no question %x", queryID[:8])
+			return fmt.Errorf("no query %x", queryID[:8])
 		}
 		size := l.State.Size()
 		proof, err := merkle.ProveInclusion(q.Leaf, size, &l.Tree)

@@ -35,7 +35,7 @@ func TestARealReaderFollows(t *testing.T) {
 	at, err := v.Submit(ctx, query)
 	must.OK(t, err)
 	if err := f.Until(ctx, func(s *fsm.State) bool { return s.Size() == at+2 }); err != nil {
-		t.Fatal("the question and its CUT are not read: ", err)
+		t.Fatal("the query and its CUT are not read: ", err)
 	}
 	ticket, err := v.Ticket(ctx, id[:])
 	must.OK(t, err)

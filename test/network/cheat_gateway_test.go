@@ -70,7 +70,7 @@ func TestCheatingGatewaysAreNamedAndExcluded(t *testing.T) {
 			t.Errorf("%s: partial = %v, excluded %v, want it partial, without %v", statistic, a.Partial(), out, excluded)
 		}
 	}
-	heard(t, n, "gw-4", "which counts for the earlier question")
+	heard(t, n, "gw-4", "which counts for the earlier query")
 	heard(t, n, "gw-5", "not asked for or is not its own")
 }
 

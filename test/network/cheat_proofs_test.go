@@ -71,7 +71,7 @@ func TestLiesWithValidProofsAreCaught(t *testing.T) {
 		"gw-4": {"second SAMPLE", "rewritten past against its own commitments, which the answer names\" hears=done", "opens other commitments"},
 		"gw-5": {"noise of 2^75", "digest of the false one\" hears=done"},
 		"gw-6": {"not asked for or is not its own", "for the first against its own commitments, which the answer names\" hears=done", "opens other commitments"},
-		"gw-7": {"which counts for the earlier question\" hears=done", "plus an encryption of zero"},
+		"gw-7": {"which counts for the earlier query\" hears=done", "plus an encryption of zero"},
 	} {
 		heard(t, n, gw, words...)
 	}
@@ -99,7 +99,7 @@ func TestAQuorumOfLiarsGetsNoShare(t *testing.T) {
 		}
 	}
 	if refused < 2 {
-		t.Errorf("%d servers were to open the sum and refused, want 2 or more", refused)
+		t.Errorf("%d servers were to decrypt the sum and refused, want 2 or more", refused)
 	}
 }
 

@@ -27,7 +27,7 @@ func TestNodesLostOnTheWay(t *testing.T) {
 	}{
 		{"Q5 a verifier that judges", nil, querier.Answering, []string{"v2"}},
 		{"Q6 the coordinator once its gateway has answered", nil, querier.Answering, []string{"s1"}},
-		{"Q7 an opener before its share", keepsShares, querier.Decrypting, []string{"s2"}},
+		{"Q7 a decrypting server before its share", keepsShares, querier.Decrypting, []string{"s2"}},
 		{"Q8 a verifier before the end", nil, querier.Decrypting, []string{"v2"}},
 		{"Q9 all servers once it is closed", nil, querier.Closed, []string{"s1", "s2", "s3"}},
 		{"Q9 all gateways once it is closed", nil, querier.Closed, everybody},
@@ -61,7 +61,7 @@ func TestNodesLostOnTheWay(t *testing.T) {
 				}
 			})
 			if !seen {
-				t.Fatalf("the question did not come to stage %d: %v", tt.at, err)
+				t.Fatalf("the query did not come to stage %d: %v", tt.at, err)
 			}
 			<-killed
 			if err != nil {

@@ -88,7 +88,7 @@ func withoutSomebody(t *testing.T, first, end int) {
 		{"Q4 all gateways killed", everybody, nil, cli.Unavailable, []string{"no gateway answered", "gw-1"}},
 		{"Q6 two verifiers approve no sum", []string{"v2", "v3"}, saysNothing(), cli.Unavailable, []string{"the query was not closed within"}},
 		{"Q7 two servers send no share", []string{"s2", "s3"}, keepsShares, cli.Unavailable, []string{"stopped during threshold decryption"}},
-		{"Q8 no verifier ends the question", verifiers, keepsEnd, cli.Unavailable, []string{"the query was not closed within"}},
+		{"Q8 no verifier ends the query", verifiers, keepsEnd, cli.Unavailable, []string{"the query was not closed within"}},
 	}[first:end] {
 		t.Run(tt.name, func(t *testing.T) {
 			if tt.double == nil {

@@ -89,11 +89,11 @@ func TestInterruptedQueryWithoutAnAnswer(t *testing.T) {
 	a, err = n.As(t.Context(), "dr-a", func(q *querier.Querier) (*querier.Result, error) {
 		kept, err := q.History()
 		if err != nil || len(kept) != 2 {
-			t.Fatalf("%d questions kept, %v; want 2", len(kept), err)
+			t.Fatalf("%d queries kept, %v; want 2", len(kept), err)
 		}
 		for i, want := range []string{"no answer: no_answers", "no answer: not_registered"} { // newest first, by that clock
 			if got := q.State(kept[i]); got != want {
-				t.Errorf("state of question %d = %q, want %q", i, got, want)
+				t.Errorf("state of query %d = %q, want %q", i, got, want)
 			}
 		}
 		return q.Fetch(t.Context(), kept[1], querier.Request{})

@@ -181,7 +181,7 @@ func TestQueriesBeyondThePolicyComputeNothing(t *testing.T) {
 	}
 	for _, gw := range everybody {
 		if log := n.Logs(gw); strings.Contains(log, "step=Q4") {
-			t.Errorf("%s worked on a refused question:\n%s", gw, log)
+			t.Errorf("%s worked on a refused query:\n%s", gw, log)
 		}
 	}
 }

@@ -115,14 +115,14 @@ on dr-a "$(block 'Set up' 4 | grep install)"
 for name in "${nodes[@]}"; do await takes_part "$name"; done
 await all_ok
 
-step "the first question"
+step "the first query"
 answer_is_complete --receipt receipt.tar --with-blobs
 cat "$base/answer"
 
 follow_patient
 grant_and_revoke
 
-step "the next package, machine by machine, while questions are asked"
+step "the next package, machine by machine, while queries run"
 version=$(dpkg-deb --field "$next" Version) update_began=$(utc)
 inside gw-2 sed -i /^radio:/d /etc/statnet/node.yaml # as released builds wrote it: raw HCI
 # updated NAME: its service runs the new program, and takes part.

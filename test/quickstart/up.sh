@@ -45,11 +45,11 @@ join_gateway() {
 # The second gateway's patients joined the cohort after their history, so the fixed window names its patients.
 end=$((($(date +%s) - 200) / 300 * 300))
 window="--from $(date -u -d "@$((end - 600))" +%FT%TZ) --to $(date -u -d "@$end" +%FT%TZ) $(echo --patient=p-000{1..4})"
-asker=home query=$(block 'Run a query' 1)
+querier=home query=$(block 'Run a query' 1)
 
 # sums STATUS prints the sums of the fixed window, if both gateways answer and the result has that status.
 sums() {
-	on "$asker" "${query/--window 24h/$window} --timeout 5m --output json --quiet" > "$base/result" &&
+	on "$querier" "${query/--window 24h/$window} --timeout 5m --output json --quiet" > "$base/result" &&
 		jq --exit-status --compact-output --arg status "$1" 'select(.providers.included == 2 and .verification.status == $status) | .sums' "$base/result"
 }
 same_numbers() {
@@ -115,7 +115,7 @@ step "the doctor's own computer"
 token=$(on home "$(line 'Run a query' 2 token)")
 on dr-a "$(line 'Run a query' 2 enroll | sed "s/TOKEN/$token/")" > /dev/null
 on home "$(line 'Run a query' 2 approve)" > /dev/null
-asker=dr-a query=$(line 'Run a query' 2 'statnet query')
+querier=dr-a query=$(line 'Run a query' 2 'statnet query')
 
 step "an update restarts the nodes"
 pid() { inside home systemctl show --value --property MainPID statnet-ward-server@s1; }

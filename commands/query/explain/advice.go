@@ -51,7 +51,7 @@ func adviseChange(c failure.RuleChange) string {
 	if c.Purpose == "" {
 		return adviseGrant(c.Grant)
 	}
-	return fmt.Sprintf("ask with --purpose %s, as the rule that names %s for %s requires", c.Purpose, report.ListNames(c.Patients), c.Grant.Querier)
+	return fmt.Sprintf("query with --purpose %s, as the rule that names %s for %s requires", c.Purpose, report.ListNames(c.Patients), c.Grant.Querier)
 }
 
 // advising gives the terminal and the dashboard the same advice, which must not be a command.

@@ -51,7 +51,7 @@ func aboutCluster(kind failure.Kind, cause error) wording {
 	case failure.NeverRegistered:
 		const effect = "no gateway was asked, and no patient's budget was spent"
 		return wording{
-			terminal: Text{"query " + shortID(k.Query) + " never reached the ledger", effect, "ask again: statnet query --help"},
+			terminal: Text{"query " + shortID(k.Query) + " never reached the ledger", effect, "repeat the query: statnet query --help"},
 			page:     Text{"The query never reached the verifiers", effect, "repeat the query"},
 		}
 	case failure.NotYetRegistered:

@@ -56,12 +56,12 @@ func aboutTrendRules(kind failure.Kind) wording {
 	case failure.NoTrendRule:
 		return wording{
 			terminal: Text{what, "no rule lets " + k.Change.Grant.Querier + " see the course of named patients", adviseChange(k.Change)},
-			page:     Text{What: "The policy does not let you see the day of any patient", Next: "Whoever runs the network can have that changed"},
+			page:     Text{What: "The policy does not let you see the trend of any patient", Next: "An operator can propose a change of the policy"},
 		}
 	case failure.NoECGRule:
 		cause := fmt.Sprintf("the rule that lets %s see the course of %s does not include their ECG", k.Change.Grant.Querier, report.ListNames(k.Change.Patients))
 		return wording{
-			terminal: Text{what, cause, "ask without --ecg, or " + adviseChange(k.Change)},
+			terminal: Text{what, cause, "query without --ecg, or " + adviseChange(k.Change)},
 			page:     Text{What: "The policy does not let you see the ECG of these patients", Next: "An operator can propose a change of the policy"},
 		}
 	case failure.PatientsNotGranted:
@@ -71,12 +71,12 @@ func aboutTrendRules(kind failure.Kind) wording {
 		}
 		cause := fmt.Sprintf("no rule lets %s see the %s of %s", k.Grant.Querier, statistic, report.ListNames(k.Patients))
 		return wording{
-			terminal: Text{what, cause, fmt.Sprintf("ask about %s, or %s", report.ListNames(k.Granted), adviseGrant(k.Grant))},
+			terminal: Text{what, cause, fmt.Sprintf("query %s, or %s", report.ListNames(k.Granted), adviseGrant(k.Grant))},
 			page:     Text{What: pageRules["P2"], Next: chooseAnother},
 		}
 	case failure.SeveralRules:
 		return wording{
-			terminal: Text{what, "no single rule names all of these patients, and a query must fit one rule", "ask about those of one rule: " + report.PatientFlags(k.Example)},
+			terminal: Text{what, "no single rule names all of these patients, and a query must fit one rule", "query those of one rule: " + report.PatientFlags(k.Example)},
 			page:     Text{What: pageRules["P2"], Next: chooseAnother},
 		}
 	}
@@ -88,13 +88,13 @@ const couldIdentify = "Together with earlier results, this one could identify a 
 // pageRules words the refusal by each policy rule for the dashboard.
 var pageRules = map[string]string{
 	"P0": "This is more than one query can cover",
-	"P1": "The policy does not let you ask this",
-	"P2": "The policy does not let you ask this about these patients",
-	"P3": "Too few patients would be in the answer",
-	"P4": "The policy gives answers about whole hours or days only, and this time begins or ends between them",
+	"P1": "The policy does not allow you this query",
+	"P2": "The policy does not allow you this query about these patients",
+	"P3": "Too few patients would be in the result",
+	"P4": "The policy allows results about whole hours or days only, and this time begins or ends between them",
 	"P5": couldIdentify,
-	"P6": "You have asked the same too often",
-	"P8": "No more can be asked until the operators have made a new key",
+	"P6": "You have run the same query too often",
+	"P8": "No query can run until the operators have made a new key",
 	"P9": "This is about a time of which nothing is proven",
 }
 
@@ -157,7 +157,7 @@ func adviseOnOverlap(k failure.Overlap) (typed, clicked string) {
 	if k.Lift != nil {
 		return k.Lift.Advice() + ": " + k.Lift.Command(), k.Lift.Advice()
 	}
-	later := "ask from " + report.FormatDayTime(k.Until) + " on"
+	later := "query from " + report.FormatDayTime(k.Until) + " on"
 	others := ", or " + later
 	if len(k.Offline) > 0 {
 		others = ", " + later + ", or again when " + strings.Join(k.Offline, " and ") + " can answer"

@@ -25,7 +25,7 @@ func aboutRequest(kind failure.Kind, cause error) wording {
 	case failure.WindowWithoutHour:
 		return usage("window: holds no whole hour, and data older than 90 days is stored by the hour")
 	case failure.WindowWithoutGrain:
-		return usage("window: holds no whole %s, and the policy lets you ask for multiples of that only, e.g. %s", k.Grain, Arg{"window", (2 * k.Grain).String()})
+		return usage("window: holds no whole %s, and the policy lets you query multiples of that only, e.g. %s", k.Grain, Arg{"window", (2 * k.Grain).String()})
 	case failure.ProfileTooLong:
 		return usage("%s: a window of %d hours, at most %d, e.g. %s", Arg{"stat", "profile"}, k.Hours, k.MaxHours, aDay)
 	case failure.InvalidSeries:
@@ -80,14 +80,14 @@ func minCohortTooLarge(k failure.MinCohortTooLarge) wording {
 		terminal: Text{
 			What:  fmt.Sprintf("--min-cohort %d: %s %d; try --min-cohort %d", k.Minimum, subject, k.Patients, k.Patients),
 			Cause: "no result could meet --min-cohort; " + notSent,
-			Next:  "ask about a larger cohort, or a smaller --min-cohort",
+			Next:  "query a larger cohort, or give a smaller --min-cohort",
 		},
 		page: Text{What: fmt.Sprintf("The query requires %d patients, and only %d could be in its result", k.Minimum, k.Patients), Next: chooseAnother},
 	}
 }
 
 func tooManyStays(k failure.TooManyStays) wording {
-	const next = "ask about a shorter window, or about fewer patients"
+	const next = "query a shorter window, or fewer patients"
 	return wording{
 		terminal: Text{
 			What:  "plan the query: it is too large for the ledger",

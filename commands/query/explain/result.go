@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	anotherTime     = "ask about another time"
+	anotherTime     = "query another time"
 	nothingRecorded = "Nothing was recorded at that time"
 	nothingReadable = "No recording of that time can be read"
 	noHeartbeats    = "plan the query: no heartbeats in this window"
@@ -40,7 +40,7 @@ func aboutResult(kind failure.Kind, cause error) wording {
 	case failure.BeforeUpgrade:
 		return beforeUpgrade(k)
 	case failure.NotRetried:
-		return wordingOf(k.Attempt, cause).advising("ask again: disclosure control then suppresses what it must, or says what to ask instead")
+		return wordingOf(k.Attempt, cause).advising("repeat the query: disclosure control then suppresses what it must, or says what to query instead")
 	}
 	return wording{}
 }
@@ -60,8 +60,8 @@ func beforeUpgrade(k failure.BeforeUpgrade) wording {
 		return checkFailed(failure.CheckFailed{Check: outcome.String(), Item: "query " + id}, errors.New("it was "+before+notDecrypted))
 	}
 	return wording{
-		terminal: Text{"query " + id + " was " + before, "it ended as " + outcome.String() + notDecrypted, "ask again"},
-		page:     Text{What: "This was " + before, Next: "ask again"},
+		terminal: Text{"query " + id + " was " + before, "it ended as " + outcome.String() + notDecrypted, "repeat the query"},
+		page:     Text{What: "This was " + before, Next: "repeat the query"},
 	}
 }
 
@@ -108,11 +108,11 @@ func describeOutcome(k failure.NoResult) wording {
 	case record.OutcomeNoVerdicts:
 		return say(fmt.Sprintf("fewer than %d of %d verifiers gave a verdict", k.Quorum, k.Verifiers), "Too few verifiers checked the answers in time")
 	case record.OutcomeShareMissing:
-		w := say(fmt.Sprintf("one of %v stopped during threshold decryption%s", decryptionSet(k.Query), notDecrypted), "A server stopped before the answer was complete")
+		w := say(fmt.Sprintf("one of %v stopped during threshold decryption%s", decryptionSet(k.Query), notDecrypted), "A server stopped before the result was complete")
 		return w.advising("repeat the query: the other servers will decrypt")
 	case record.OutcomeRosterChanged:
 		w := say("the verifiers, a server or the ledger protocol version changed during the query"+notDecrypted, "The cluster changed while the query ran")
-		return w.advising("ask again")
+		return w.advising("repeat the query")
 	}
 	return say(k.Query.Outcome.String(), "The query ended without a result")
 }
@@ -139,16 +139,16 @@ func cohortTooSmall(k failure.NoResult) wording {
 	patients, minimum := k.Query.Participants(), k.Query.Minimum
 	w := wording{
 		terminal: Text{Cause: fmt.Sprintf("only %s accepted, policy requires %d%s", cli.Count(patients, "patient"), minimum, notDecrypted)},
-		page:     Text{What: fmt.Sprintf("Too few patients are in the answer: %d, and it needs %d", patients, minimum)},
+		page:     Text{What: fmt.Sprintf("Too few patients are in the result: %d, and it needs %d", patients, minimum)},
 	}
 	switch {
 	case record.AnyDeclined(k.Excluded, record.DeclinedImporting):
 		w.terminal.Cause += "; " + stillImporting
 		return w.awaitingImport()
 	case record.AnyDeclined(k.Excluded, record.DeclinedNoData):
-		return w.advising("ask again in some minutes, if gateways have only started; or ask about more patients")
+		return w.advising("repeat the query in some minutes, if gateways have only started; or query more patients")
 	}
-	return w.advising("ask about more patients")
+	return w.advising("query more patients")
 }
 
 // noAnswers words a query without an accepted answer. It tells unresponsive gateways from those that declined.
@@ -166,7 +166,7 @@ func noAnswers(k failure.NoResult) wording {
 		w = w.advising(anotherTime)
 	case noData:
 		w.terminal.Cause = "the gateways that were asked have no heartbeats in this window"
-		w = w.advising("ask about another time, or again in some minutes if gateways have only started")
+		w = w.advising("query another time, or again in some minutes if gateways have only started")
 	case unresponsive:
 		w.terminal.Cause = fmt.Sprintf("no gateway answered within %d s", k.Query.Record.TimeoutMS*55/100/1000)
 		w.terminal.Next = "statnet status"
@@ -183,7 +183,7 @@ var pageExclusions = map[record.Code]string{
 	record.ExcludedMissing:               "No gateway answered in time",
 	record.DeclinedNoData.Exclusion():    nothingRecorded,
 	record.DeclinedImporting.Exclusion(): "The gateways are still importing their recordings",
-	record.DeclinedBudget.Exclusion():    "These patients were asked about too often today",
+	record.DeclinedBudget.Exclusion():    "These patients were queried too often today",
 	record.DeclinedPolicy.Exclusion():    "The gateways do not allow this query",
 }
 
@@ -208,8 +208,8 @@ func (w wording) withMissing(missing []report.MissingPart) wording {
 	w.terminal.Cause += "; " + reasons
 	w.page.What += ". " + report.Capitalise(reasons)
 	if slices.ContainsFunc(missing, func(m report.MissingPart) bool { return m.Reason == string(fsm.NotCommitted) }) {
-		w.terminal.Next = "ask again in some minutes; statnet status shows how far the gateways have committed"
-		w.page.Next = "ask again in some minutes"
+		w.terminal.Next = "repeat the query in some minutes; statnet status shows how far the gateways have committed"
+		w.page.Next = "repeat the query in some minutes"
 	}
 	return w
 }

@@ -81,9 +81,9 @@ func (c *memConn) SetTxMTU(n int)                { c.tx.Store(int64(n)) }
 func (c *memConn) ReadRSSI() int                 { return 0 }
 func (c *memConn) Disconnected() <-chan struct{} { return c.done }
 
-// bench is a client connected to a server with one characteristic that
+// connectedClient is a client connected to a server with one characteristic that
 // notifies, one that indicates and one whose value is read slowly.
-type bench struct {
+type connectedClient struct {
 	client  *gatt.Client
 	notify  *goble.Characteristic
 	slow    *goble.Characteristic
@@ -92,9 +92,9 @@ type bench struct {
 	release chan struct{} // lets a read end
 }
 
-func newBench(t *testing.T, indicate bool, handler func([]byte)) *bench {
+func newConnectedClient(t *testing.T, indicate bool, handler func([]byte)) *connectedClient {
 	t.Helper()
-	b := &bench{send: make(chan []byte), sent: make(chan int), release: make(chan struct{})}
+	b := &connectedClient{send: make(chan []byte), sent: make(chan int), release: make(chan struct{})}
 	clientConn, serverConn := memPair()
 	t.Cleanup(func() { _ = clientConn.Close() })
 	b.serve(t, serverConn, indicate)
@@ -111,7 +111,7 @@ func newBench(t *testing.T, indicate bool, handler func([]byte)) *bench {
 	return b
 }
 
-func (b *bench) serve(t *testing.T, conn *memConn, indicate bool) {
+func (b *connectedClient) serve(t *testing.T, conn *memConn, indicate bool) {
 	t.Helper()
 	srv, err := gatt.NewServerWithName("bench")
 	must.OK(t, err)
@@ -139,7 +139,7 @@ func (b *bench) serve(t *testing.T, conn *memConn, indicate bool) {
 }
 
 // put sends one value and waits until the library has taken it.
-func (b *bench) put(v []byte) int {
+func (b *connectedClient) put(v []byte) int {
 	b.send <- v
 	return <-b.sent
 }
@@ -148,7 +148,7 @@ func (b *bench) put(v []byte) int {
 func TestNotificationsAreDelivered(t *testing.T) {
 	for indicate, n := range map[bool]int{false: 2000, true: 100} {
 		got := make(chan []byte, 1)
-		b := newBench(t, indicate, func(v []byte) { got <- append([]byte(nil), v...) })
+		b := newConnectedClient(t, indicate, func(v []byte) { got <- append([]byte(nil), v...) })
 		for i := range n {
 			v := make([]byte, 200)
 			v[0], v[199] = byte(i), byte(i>>8)
@@ -164,7 +164,7 @@ func TestNotificationsAreDelivered(t *testing.T) {
 // one is handled, 16 wait, and the others are gone without an error.
 func TestSlowHandlerLosesNotifications(t *testing.T) {
 	hold, handled := make(chan struct{}), make(chan struct{}, 100)
-	b := newBench(t, false, func([]byte) { <-hold; handled <- struct{}{} })
+	b := newConnectedClient(t, false, func([]byte) { <-hold; handled <- struct{}{} })
 	for range 60 {
 		if n := b.put(make([]byte, 20)); n != 23 {
 			t.Fatalf("notification of %d bytes sent", n)
@@ -180,7 +180,7 @@ func TestSlowHandlerLosesNotifications(t *testing.T) {
 // notification is delivered until the response arrives, and then only the 16 that the queue holds.
 func TestRequestHoldsUpNotifications(t *testing.T) {
 	handled := make(chan struct{}, 100)
-	b := newBench(t, false, func([]byte) { handled <- struct{}{} })
+	b := newConnectedClient(t, false, func([]byte) { handled <- struct{}{} })
 	read := make(chan error, 1)
 	go func() { _, err := b.client.ReadCharacteristic(b.slow); read <- err }()
 	b.release <- struct{}{} // the server is in the first read: the request is pending
@@ -201,7 +201,7 @@ func TestRequestHoldsUpNotifications(t *testing.T) {
 }
 
 // waitLocked waits until the pending request holds the client's lock.
-func (b *bench) waitLocked() {
+func (b *connectedClient) waitLocked() {
 	for b.client.TryLock() {
 		b.client.Unlock()
 		runtime.Gosched()

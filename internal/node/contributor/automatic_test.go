@@ -72,8 +72,8 @@ func toySetting(t *testing.T) *ceremony.Setting {
 		})
 }
 
-// ward is a new cluster whose contributors talk over real connections, and share one ledger.
-type ward struct {
+// contributorGroup is a new cluster whose contributors talk over real connections, and share one ledger.
+type contributorGroup struct {
 	t       *testing.T
 	ledger  *fsmtest.Live
 	origin  string
@@ -97,13 +97,13 @@ type wardNode struct {
 
 const s1, v1, v2, op1 = "server/s1", "verifier/v1", "verifier/v2", "operator/op-1"
 
-func newWard(t *testing.T) *ward {
+func newContributorGroup(t *testing.T) *contributorGroup {
 	t.Helper()
 	if testing.Short() {
 		t.Skip("holds a small ceremony")
 	}
 	l := fsmtest.New(t, fsmtest.Options{Servers: 1, Threshold: 1, Verifiers: 2, Quorum: 2, CrashOnly: true, Gateways: 1})
-	w := &ward{t: t, ledger: l.Live(), origin: l.State.Origin(), created: time.UnixMilli(int64(l.NowMS)), set: toySetting(t), nodes: map[string]*wardNode{}}
+	w := &contributorGroup{t: t, ledger: l.Live(), origin: l.State.Origin(), created: time.UnixMilli(int64(l.NowMS)), set: toySetting(t), nodes: map[string]*wardNode{}}
 	w.history.Store(uint32(wire.HistoryProvable))
 	written := wardtest.Write(t, provision.Spec{Servers: 1, Verifiers: 2, Gateways: 1, Patients: 1}) // for its certificates
 	for _, path := range []string{s1, v1, v2, op1} {
@@ -112,22 +112,22 @@ func newWard(t *testing.T) *ward {
 	return w
 }
 
-func (w *ward) setting() (*ceremony.Setting, error) { return w.set, nil }
+func (w *contributorGroup) setting() (*ceremony.Setting, error) { return w.set, nil }
 
 // client returns the client with which one node calls another.
-func (w *ward) client(from, to string) *wire.CeremonyClient {
+func (w *contributorGroup) client(from, to string) *wire.CeremonyClient {
 	d := w.nodes[from].opened.Dialer
 	d.SetAddress(to, w.nodes[to].address)
 	return d.Ceremony(to)
 }
 
-func (w *ward) coordinator(path, dir string) *Coordinator {
+func (w *contributorGroup) coordinator(path, dir string) *Coordinator {
 	return &Coordinator{Dir: dir, Origin: w.origin, Signer: fsmtest.Signer(path), Setting: w.setting, Submit: w.ledger.Serve().Submit, Print: func(string) {},
 		Dial: func(m config.Member) *wire.CeremonyClient { return w.client(path, m.Path()) }}
 }
 
 // start runs nodes with nothing but the files of their earlier runs.
-func (w *ward) start(paths ...string) {
+func (w *contributorGroup) start(paths ...string) {
 	for _, path := range paths {
 		n, signer, log := w.nodes[path], fsmtest.Signer(path), slog.New(slog.DiscardHandler)
 		dir := n.opened.Config.DataDir
@@ -151,7 +151,7 @@ func (w *ward) start(paths ...string) {
 	}
 }
 
-func (w *ward) restart(paths ...string) {
+func (w *contributorGroup) restart(paths ...string) {
 	for _, path := range paths {
 		w.nodes[path].stop()
 	}
@@ -159,7 +159,7 @@ func (w *ward) restart(paths ...string) {
 }
 
 // runChild does what `statnet ceremony WHAT DIR` does.
-func (w *ward) runChild(ctx context.Context, path, what, dir string) error {
+func (w *contributorGroup) runChild(ctx context.Context, path, what, dir string) error {
 	cer, err := ceremony.Open(dir, w.setting, nil)
 	if err != nil {
 		return err
@@ -179,7 +179,7 @@ func (w *ward) runChild(ctx context.Context, path, what, dir string) error {
 }
 
 // awaitProgress waits until the coordinator's progress contains a text.
-func (w *ward) awaitProgress(text string) (p Progress) {
+func (w *contributorGroup) awaitProgress(text string) (p Progress) {
 	w.t.Helper()
 	testkit.Eventually(w.t, "the progress "+text, func() (ok bool) {
 		p, ok = w.nodes[v1].Progress()
@@ -188,13 +188,13 @@ func (w *ward) awaitProgress(text string) (p Progress) {
 	return p
 }
 
-func (w *ward) hasProofs() (on bool) {
+func (w *contributorGroup) hasProofs() (on bool) {
 	w.ledger.View(func(s *fsm.State) { on = s.Proofs() })
 	return on
 }
 
 // transcript returns the coordinator's transcript.
-func (w *ward) transcript() *ceremony.Transcript {
+func (w *contributorGroup) transcript() *ceremony.Transcript {
 	w.t.Helper()
 	t, err := readTranscript(filepath.Join(w.nodes[v1].Dir, AutomaticDir, transcriptFile))
 	must.OK(w.t, err)
@@ -204,7 +204,7 @@ func (w *ward) transcript() *ceremony.Transcript {
 // TestTheCeremonyRunsItself follows a ceremony that waits for a node, is killed in phase 2, and waits for
 // a gateway before it turns proofs on.
 func TestTheCeremonyRunsItself(t *testing.T) {
-	w := newWard(t)
+	w := newContributorGroup(t)
 	w.history.Store(uint32(wire.HistoryUnknown))
 	var once sync.Once
 	contributed := make(chan struct{})
@@ -264,7 +264,7 @@ func falsifyContribution(path, dir string) error {
 // TestAnInvalidContributionStopsTheCeremony checks that the coordinator names the author, also after a
 // restart, and does not begin again.
 func TestAnInvalidContributionStopsTheCeremony(t *testing.T) {
-	w := newWard(t)
+	w := newContributorGroup(t)
 	w.afterChild = func(_ context.Context, path, _, dir string) error {
 		if path != v2 {
 			return nil
@@ -283,13 +283,13 @@ func TestAnInvalidContributionStopsTheCeremony(t *testing.T) {
 
 // TestProofsDoNotBeginOverOldHistory checks that each reason is reported, and that no turn is taken.
 func TestProofsDoNotBeginOverOldHistory(t *testing.T) {
-	for want, change := range map[string]func(*ward){
-		"blocked: the cluster is older than six days":           func(w *ward) { w.age.Store(int64(MaxAge + time.Second)) },
-		"blocked: gw-1 holds heartbeats older than six days":    func(w *ward) { w.history.Store(uint32(wire.HistoryTooOld)) },
-		"blocked: node.yaml of server/s1 lacks proofs: {ceremo": func(w *ward) { w.nodes[s1].manual = true },
+	for want, change := range map[string]func(*contributorGroup){
+		"blocked: the cluster is older than six days":           func(w *contributorGroup) { w.age.Store(int64(MaxAge + time.Second)) },
+		"blocked: gw-1 holds heartbeats older than six days":    func(w *contributorGroup) { w.history.Store(uint32(wire.HistoryTooOld)) },
+		"blocked: node.yaml of server/s1 lacks proofs: {ceremo": func(w *contributorGroup) { w.nodes[s1].manual = true },
 	} {
 		t.Run(want, func(t *testing.T) {
-			w := newWard(t)
+			w := newContributorGroup(t)
 			change(w)
 			w.start(s1, v2, v1)
 			w.awaitProgress(want)
@@ -300,7 +300,7 @@ func TestProofsDoNotBeginOverOldHistory(t *testing.T) {
 
 // TestAnOperatorTurnsProofsOnWhereTheyAreBlocked does what status advises for a cluster with old history.
 func TestAnOperatorTurnsProofsOnWhereTheyAreBlocked(t *testing.T) {
-	w := newWard(t)
+	w := newContributorGroup(t)
 	w.history.Store(uint32(wire.HistoryTooOld))
 	w.start(s1, v2, v1)
 	w.awaitProgress("blocked")
@@ -318,7 +318,7 @@ func TestAnOperatorTurnsProofsOnWhereTheyAreBlocked(t *testing.T) {
 
 // TestWhatAVerifierMayNotAsk covers the requests that a node grants an operator, but not a verifier.
 func TestWhatAVerifierMayNotAsk(t *testing.T) {
-	w := newWard(t)
+	w := newContributorGroup(t)
 	w.start(s1)
 	var all []ceremony.Contributor
 	var name string

@@ -31,7 +31,7 @@ import (
 
 // startUncoordinated starts all nodes with proofs: {ceremony: auto}. An unreadable transcript stops the first
 // verifier's own coordinator, so that the test can take its place.
-func startUncoordinated(w *ward) {
+func startUncoordinated(w *contributorGroup) {
 	dir := filepath.Join(w.nodes[v1].opened.Config.DataDir, AutomaticDir)
 	must.OK(w.t, os.MkdirAll(dir, 0o700))
 	testkit.Write(w.t, filepath.Join(dir, transcriptFile), "unreadable")
@@ -70,7 +70,7 @@ func TestAVerifierCannotBeginAnOlderCeremony(t *testing.T) {
 		{"transcript version 1", zk.System, 1, false},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			w := newWard(t)
+			w := newContributorGroup(t)
 			w.set = full
 			w.start(s1)
 			cluster := w.nodes[s1].cluster()
@@ -114,7 +114,7 @@ func firstReleaseSetting(t *testing.T) *ceremony.Setting {
 }
 
 // hold runs a whole ceremony as the first verifier, and asks all nodes to approve its keys.
-func hold(w *ward, co *Coordinator) error {
+func hold(w *contributorGroup, co *Coordinator) error {
 	ctx, cluster := w.t.Context(), w.nodes[s1].cluster()
 	keys, err := co.Run(ctx, cluster)
 	if err != nil {
@@ -129,7 +129,7 @@ func hold(w *ward, co *Coordinator) error {
 
 // TestAVerifierCannotActivateOlderCircuits follows such a ceremony to its end.
 func TestAVerifierCannotActivateOlderCircuits(t *testing.T) {
-	w := newWard(t)
+	w := newContributorGroup(t)
 	w.set = firstReleaseSetting(t)
 	startUncoordinated(w)
 	err := hold(w, w.coordinator(v1, t.TempDir()))
@@ -141,7 +141,7 @@ func TestAVerifierCannotActivateOlderCircuits(t *testing.T) {
 
 // TestATurnCannotFillTheDisk uploads one file, and gives it many names that no transcript has.
 func TestATurnCannotFillTheDisk(t *testing.T) {
-	w := newWard(t)
+	w := newContributorGroup(t)
 	w.start(s1)
 	cluster := w.nodes[s1].cluster()
 	cer, err := ceremony.Begin(t.TempDir(), w.set, cluster.Name, Contributors(cluster), nil)

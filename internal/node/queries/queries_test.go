@@ -146,7 +146,7 @@ func TestOpenQueriesAreBounded(t *testing.T) {
 		})
 		synctest.Wait()
 		if _, n := all.of(ids[0]); n != MaxOpen {
-			t.Errorf("%d questions begun, want %d", n, MaxOpen)
+			t.Errorf("%d queries begun, want %d", n, MaxOpen)
 		}
 		live.Change(func(l *fsmtest.Ledger) {
 			for _, id := range ids[:10] {
@@ -156,7 +156,7 @@ func TestOpenQueriesAreBounded(t *testing.T) {
 		time.Sleep(2 * time.Second)
 		synctest.Wait()
 		if _, n := all.of(ids[0]); n != MaxOpen+2 {
-			t.Errorf("%d questions begun once others are closed, want %d", n, MaxOpen+2)
+			t.Errorf("%d queries begun once others are closed, want %d", n, MaxOpen+2)
 		}
 	})
 }
@@ -178,7 +178,7 @@ func TestTheLedgersEndIsTheEnd(t *testing.T) {
 		t.Errorf("Follow = %v, want %v", err, errEnded)
 	}
 	if w, _ := all.of(id); len(w) != 1 || w[0].ended != 0 {
-		t.Errorf("%d workers, want one whose question has not ended", len(w))
+		t.Errorf("%d workers, want one whose query has not ended", len(w))
 	}
 }
 

@@ -28,8 +28,8 @@ func TestHandIn(t *testing.T) {
 		{"one refuses", []error{invalid, nil, nil, nil}, true, "", 0},
 		{"two refuse", []error{invalid, nil, nil, invalid}, false, fsm.Malformed, 0},
 		{"two refuse, one hangs", []error{errHangs, invalid, invalid, nil}, false, fsm.Malformed, 0},
-		{"two refuse, one does not know the question", []error{invalid, invalid, notYet, nil}, false, fsm.Malformed, 0},
-		{"two do not know the question", []error{notYet, notYet, nil, nil}, false, "", time.Minute},
+		{"two refuse, one does not know the query", []error{invalid, invalid, notYet, nil}, false, fsm.Malformed, 0},
+		{"two do not know the query", []error{notYet, notYet, nil, nil}, false, "", time.Minute},
 		{"one refuses and one is down", []error{invalid, errDown, nil, nil}, false, "", time.Minute},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

@@ -29,7 +29,7 @@ var (
 
 // double is one of four verifiers (f = 1, q = 3) with one ledger.
 type double struct {
-	w    *world
+	w    *verifierGroup
 	path string
 	err  error // returned until `until`; nil for an honest verifier
 
@@ -38,7 +38,7 @@ type double struct {
 	asked int // guarded by w.mu
 }
 
-type world struct {
+type verifierGroup struct {
 	start time.Time
 
 	mu     sync.Mutex
@@ -95,8 +95,8 @@ func (d *double) HandIn(ctx context.Context, item wire.Item) error {
 func (d *double) Path() string { return d.path }
 
 // four returns a client and its verifiers in the order in which it asks them.
-func four(do ...error) (*Client, *world, []*double) {
-	w := &world{start: time.Now()}
+func four(do ...error) (*Client, *verifierGroup, []*double) {
+	w := &verifierGroup{start: time.Now()}
 	r := Roster{Faulty: 1, Quorum: 3}
 	for i := range do {
 		d := &double{w: w, path: fmt.Sprintf("verifier/v%d", i+1)}

@@ -253,7 +253,7 @@ func ReplaysAnswer(g *gateway.Gateway) {
 		item := old
 		mu.Unlock()
 		if item.Leaf != nil && !bytes.Equal(item.Leaf, leaf) {
-			logAttempt(g.Config.Log, "the earlier answer as it was, which counts for the earlier question", honest(ctx, first, item.Leaf, item.Blobs))
+			logAttempt(g.Config.Log, "the earlier answer as it was, which counts for the earlier query", honest(ctx, first, item.Leaf, item.Blobs))
 		}
 		return honest(ctx, first, leaf, blobs)
 	})

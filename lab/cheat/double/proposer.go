@@ -76,7 +76,7 @@ func (p *proposer) proposeOnce(ctx context.Context, q *fsm.Query, lines []record
 	if err == nil {
 		err = p.approveAndSubmit(ctx, kind, body)
 	}
-	logAttempt(p.v.Log, "to end a question with "+p.what, err)
+	logAttempt(p.v.Log, "to end a query with "+p.what, err)
 }
 
 // falseBody returns a TALLY for the falsified list, or an END if that list includes no answer.

@@ -18,9 +18,9 @@ import (
 	"statnet/test/testkit"
 )
 
-// ward is a radio whose devices each send one beat a second by the Heart Rate Service. The last
+// pulseRadio is a radio whose devices each send one beat a second by the Heart Rate Service. The last
 // byte of a device's address sets its interval, so a stored beat shows which device sent it.
-type ward struct {
+type pulseRadio struct {
 	mu     sync.Mutex
 	order  ble.Order // guarded by mu
 	starts atomic.Int32
@@ -28,16 +28,16 @@ type ward struct {
 
 func intervalOf(device byte) int32 { return 1000 + 125*int32(device-1)/16 }
 
-func (w *ward) Drop(uint16)  {}
-func (w *ward) Sleep(uint16) {}
+func (w *pulseRadio) Drop(uint16)  {}
+func (w *pulseRadio) Sleep(uint16) {}
 
-func (w *ward) Update(o ble.Order) {
+func (w *pulseRadio) Update(o ble.Order) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.order = o
 }
 
-func (w *ward) Run(ctx context.Context, out chan<- ble.Frame) error {
+func (w *pulseRadio) Run(ctx context.Context, out chan<- ble.Frame) error {
 	w.starts.Add(1)
 	out <- ble.Frame{Kind: ble.KindHello}
 	for up := map[uint16]bool{}; ; {
@@ -63,7 +63,7 @@ func (w *ward) Run(ctx context.Context, out chan<- ble.Frame) error {
 // liveWard is a running collector whose policy and patches a test changes.
 type liveWard struct {
 	*Collector
-	radio ward
+	radio pulseRadio
 	mem   *memory
 	away  sync.Map // of the patients whom the policy gives to another gateway
 }

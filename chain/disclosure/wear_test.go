@@ -8,17 +8,17 @@ import (
 	"statnet/chain/record"
 )
 
-// world records in which epochs each patient wears a patch.
-type world struct {
+// wearTimes records in which epochs each patient wears a patch.
+type wearTimes struct {
 	worn [][]bool // by patient and epoch
 }
 
 func patient(i int) record.Pseudonym { return record.Pseudonym{byte(i >> 8), byte(i)} }
 
-func newWorld(worn [][]bool) *world { return &world{worn: worn} }
+func newWearTimes(worn [][]bool) *wearTimes { return &wearTimes{worn: worn} }
 
 // always returns a world whose patients wear their patches all the time.
-func always(patients, epochs int) *world {
+func always(patients, epochs int) *wearTimes {
 	worn := make([][]bool, patients)
 	for i := range worn {
 		worn[i] = make([]bool, epochs)
@@ -26,11 +26,11 @@ func always(patients, epochs int) *world {
 			worn[i][e] = true
 		}
 	}
-	return newWorld(worn)
+	return newWearTimes(worn)
 }
 
 // random returns a world in which patches go on and off at random.
-func random(r *rand.Rand, patients, epochs int) *world {
+func random(r *rand.Rand, patients, epochs int) *wearTimes {
 	worn := make([][]bool, patients)
 	for i := range worn {
 		on := r.IntN(2) == 0
@@ -41,10 +41,10 @@ func random(r *rand.Rand, patients, epochs int) *world {
 			worn[i] = append(worn[i], on)
 		}
 	}
-	return newWorld(worn)
+	return newWearTimes(worn)
 }
 
-func (w *world) all() (out []record.Pseudonym) {
+func (w *wearTimes) all() (out []record.Pseudonym) {
 	for i := range w.worn {
 		out = append(out, patient(i))
 	}
@@ -52,7 +52,7 @@ func (w *world) all() (out []record.Pseudonym) {
 }
 
 // sum returns the recorded epochs of some patients in a window.
-func (w *world) sum(x Span, of ...record.Pseudonym) Sum {
+func (w *wearTimes) sum(x Span, of ...record.Pseudonym) Sum {
 	out := Sum{}
 	for _, p := range of {
 		for e, on := range w.worn[int(p[0])<<8|int(p[1])] {
@@ -66,7 +66,7 @@ func (w *world) sum(x Span, of ...record.Pseudonym) Sum {
 
 // randomQueries returns the sums of random queries about a ward of 5 or a home of 8. Some are hour
 // by hour, and patients drop out at random as if their gateways were offline.
-func randomQueries(r *rand.Rand, w *world, epochs, queries, k int) (out []Sum) {
+func randomQueries(r *rand.Rand, w *wearTimes, epochs, queries, k int) (out []Sum) {
 	for range queries {
 		from := r.IntN(epochs)
 		x := Span{uint64(from), uint64(from + 1 + r.IntN(epochs-from))}

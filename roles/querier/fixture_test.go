@@ -16,20 +16,20 @@ import (
 
 func init() { time.Local = time.UTC } // messages show local times
 
-// ward adds to the shared fixture the helpers that only this package's tests need.
-type ward struct{ *queriertest.Cluster }
+// fakeCluster adds to the shared fixture the helpers that only this package's tests need.
+type fakeCluster struct{ *queriertest.Cluster }
 
-// newWard returns a cluster that has a collective key, and its querier dr-a.
-func newWard(t *testing.T) (*ward, *Querier) {
+// newFakeCluster returns a cluster that has a collective key, and its querier dr-a.
+func newFakeCluster(t *testing.T) (*fakeCluster, *Querier) {
 	t.Helper()
 	l := fsmtest.New(t, fsmtest.Options{})
 	l.Keygen()
-	return wardOf(t, l)
+	return fakeClusterOf(t, l)
 }
 
-func wardOf(t *testing.T, l *fsmtest.Ledger) (*ward, *Querier) {
+func fakeClusterOf(t *testing.T, l *fsmtest.Ledger) (*fakeCluster, *Querier) {
 	t.Helper()
-	w := &ward{queriertest.New(l)}
+	w := &fakeCluster{queriertest.New(l)}
 	return w, querierOf(t, w.Cluster)
 }
 

@@ -31,8 +31,8 @@ const (
 	firstEpoch = fsmtest.StartMS/300_000 - 3
 )
 
-// world is gateway gw-1 over its store, with doubles all around it.
-type world struct {
+// gatewayUnderTest is gateway gw-1 over its store, with doubles all around it.
+type gatewayUnderTest struct {
 	*Gateway
 	path      string // of the store
 	ledger    *ledger
@@ -50,15 +50,15 @@ type world struct {
 }
 
 // option changes a world before its gateway is made.
-type option func(w *world, cfg *Config, q *record.Query)
+type option func(w *gatewayUnderTest, cfg *Config, q *record.Query)
 
-// newWorld returns a world without proofs and with one query about the last hour.
-func newWorld(t testing.TB, opts ...option) *world {
+// newGatewayUnderTest returns a world without proofs and with one query about the last hour.
+func newGatewayUnderTest(t testing.TB, opts ...option) *gatewayUnderTest {
 	t.Helper()
 	return newWorldOf(t, fsmtest.Options{}, opts...)
 }
 
-func newWorldOf(t testing.TB, size fsmtest.Options, opts ...option) *world {
+func newWorldOf(t testing.TB, size fsmtest.Options, opts ...option) *gatewayUnderTest {
 	t.Helper()
 	l := fsmtest.New(t, size)
 	l.Keygen()
@@ -74,12 +74,12 @@ func newWorldOf(t testing.TB, size fsmtest.Options, opts ...option) *world {
 }
 
 // newCommitWorld has proofs, and no gateway before open or live.
-func newCommitWorld(t *testing.T, before ...func(*world)) *world {
+func newCommitWorld(t *testing.T, before ...func(*gatewayUnderTest)) *gatewayUnderTest {
 	t.Helper()
 	return newCommitWorldOf(t, provenLedger(t, 2), []string{"p-0001", "p-0002"}, before...)
 }
 
-func newCommitWorldOf(t *testing.T, l *fsmtest.Ledger, patients []string, before ...func(*world)) *world {
+func newCommitWorldOf(t *testing.T, l *fsmtest.Ledger, patients []string, before ...func(*gatewayUnderTest)) *gatewayUnderTest {
 	t.Helper()
 	w := worldOf(t, l)
 	for _, b := range before {
@@ -96,8 +96,8 @@ func provenLedger(t *testing.T, patients int) *fsmtest.Ledger {
 	return l
 }
 
-func worldOf(t testing.TB, l *fsmtest.Ledger) *world {
-	w := &world{path: filepath.Join(t.TempDir(), "gateway.db"), ledger: &ledger{Verifiers: l.Serve(), l: l},
+func worldOf(t testing.TB, l *fsmtest.Ledger) *gatewayUnderTest {
+	w := &gatewayUnderTest{path: filepath.Join(t.TempDir(), "gateway.db"), ledger: &ledger{Verifiers: l.Serve(), l: l},
 		link: &link{tasks: make(chan Task)}, keys: &testKeys{}, rec: &recorder{}, logs: &testkit.Log{}}
 	for range l.Verifiers {
 		w.verifiers = append(w.verifiers, w.ledger.Serve())
@@ -107,7 +107,7 @@ func worldOf(t testing.TB, l *fsmtest.Ledger) *world {
 }
 
 // fill stores beats of some epochs and closes them, while the gateway is off.
-func (w *world) fill(t testing.TB, from, count int64, patients ...string) {
+func (w *gatewayUnderTest) fill(t testing.TB, from, count int64, patients ...string) {
 	t.Helper()
 	st := w.openStore(t)
 	_, err := st.Append(beatsOf(from, count, patients...))
@@ -115,7 +115,7 @@ func (w *world) fill(t testing.TB, from, count int64, patients ...string) {
 }
 
 // record is fill for a gateway that is open.
-func (w *world) record(t testing.TB, from, count int64, patients ...string) {
+func (w *gatewayUnderTest) record(t testing.TB, from, count int64, patients ...string) {
 	t.Helper()
 	_, err := w.Store.Append(beatsOf(from, count, patients...))
 	must.OK(t, err)
@@ -137,14 +137,14 @@ func beatsOf(from, count int64, patients ...string) store.Batch {
 }
 
 // shut closes the gateway's store, if it has one.
-func (w *world) shut(t testing.TB) {
+func (w *gatewayUnderTest) shut(t testing.TB) {
 	t.Helper()
 	if w.Gateway != nil {
 		must.OK(t, w.Store.Close())
 	}
 }
 
-func (w *world) openStore(t testing.TB) *store.Store {
+func (w *gatewayUnderTest) openStore(t testing.TB) *store.Store {
 	t.Helper()
 	w.shut(t)
 	st, err := store.Open(w.path, store.Options{})
@@ -160,7 +160,7 @@ func clockOf(machine func() time.Time) *clock.Clock {
 	return c
 }
 
-func (w *world) config() Config {
+func (w *gatewayUnderTest) config() Config {
 	base := time.Now()
 	return Config{ID: "gw-1", Cluster: w.ledger.l.Cluster, Genesis: w.ledger.l.Leaves[0], Live: w.roster,
 		Clock: clockOf(func() time.Time { return time.UnixMilli(fsmtest.StartMS).Add(time.Minute + time.Since(base)) }),
@@ -168,7 +168,7 @@ func (w *world) config() Config {
 }
 
 // build creates the gateway, or recreates it as after a restart.
-func (w *world) build(t testing.TB, cfg Config, st *store.Store) {
+func (w *gatewayUnderTest) build(t testing.TB, cfg Config, st *store.Store) {
 	t.Helper()
 	verifiers := func() (out []Verifier) {
 		for _, v := range w.verifiers {
@@ -192,13 +192,13 @@ func (w *world) build(t testing.TB, cfg Config, st *store.Store) {
 }
 
 // open makes the gateway over its store, in place of the one before. It does not run.
-func (w *world) open(t *testing.T) {
+func (w *gatewayUnderTest) open(t *testing.T) {
 	t.Helper()
 	w.build(t, w.config(), w.openStore(t))
 }
 
 // live opens the gateway and runs it until the returned function is called.
-func (w *world) live(t *testing.T) (stop func()) {
+func (w *gatewayUnderTest) live(t *testing.T) (stop func()) {
 	t.Helper()
 	if w.open(t); w.tweak != nil {
 		w.tweak(w.Gateway)
@@ -213,13 +213,13 @@ func (w *world) live(t *testing.T) (stop func()) {
 }
 
 // run has the gateway run until the returned function is called, which says how it ended.
-func (w *world) run(t *testing.T) (stop func() error) {
+func (w *gatewayUnderTest) run(t *testing.T) (stop func() error) {
 	w.ready = make(chan struct{})
 	w.Ready = func() { close(w.ready) }
 	return testkit.Go(t, w.Run)
 }
 
-func (w *world) isReady() bool {
+func (w *gatewayUnderTest) isReady() bool {
 	select {
 	case <-w.ready:
 		return true
@@ -228,11 +228,11 @@ func (w *world) isReady() bool {
 	}
 }
 
-func (w *world) task() Task { return Task{QueryID: w.id, Ticket: w.id[:]} }
+func (w *gatewayUnderTest) task() Task { return Task{QueryID: w.id, Ticket: w.id[:]} }
 
 // answered asks the gateway to answer the query, and returns the answer that the verifiers
 // received.
-func (w *world) answered(t testing.TB) *record.Answer {
+func (w *gatewayUnderTest) answered(t testing.TB) *record.Answer {
 	t.Helper()
 	must.OK(t, w.answer(t.Context(), w.task()))
 	a := w.given()
@@ -243,7 +243,7 @@ func (w *world) answered(t testing.TB) *record.Answer {
 }
 
 // given returns the verifiers' answer to the query, or nil.
-func (w *world) given() (a *record.Answer) {
+func (w *gatewayUnderTest) given() (a *record.Answer) {
 	w.ledger.View(func(*fsm.State) {
 		for _, h := range w.ledger.Handed {
 			if _, found, err := w.ledger.l.Query(w.id).ReadAnswer(h.Leaf); err == nil && a == nil {
@@ -255,7 +255,7 @@ func (w *world) given() (a *record.Answer) {
 }
 
 // holders counts the verifiers that have a blob.
-func (w *world) holders(digest [32]byte) (n int) {
+func (w *gatewayUnderTest) holders(digest [32]byte) (n int) {
 	for _, v := range w.verifiers {
 		if b, err := v.Fetch(context.Background(), digest, 1<<30); err == nil && sha256.Sum256(b) == digest {
 			n++
@@ -265,7 +265,7 @@ func (w *world) holders(digest [32]byte) (n int) {
 }
 
 // sent lists the blobs that have left for a verifier.
-func (w *world) sent() map[[32]byte]bool {
+func (w *gatewayUnderTest) sent() map[[32]byte]bool {
 	blobs := map[[32]byte]bool{}
 	w.ledger.View(func(*fsm.State) {
 		for _, h := range w.ledger.Handed {
@@ -285,7 +285,7 @@ func (w *world) sent() map[[32]byte]bool {
 // withCluster gives the gateway a cluster.yaml of its own that differs from the
 // ledger's.
 func withCluster(change func(*config.Cluster)) option {
-	return func(_ *world, cfg *Config, _ *record.Query) {
+	return func(_ *gatewayUnderTest, cfg *Config, _ *record.Query) {
 		c := *cfg.Cluster
 		c.Policy, c.Cohorts = slices.Clone(c.Policy), slices.Clone(c.Cohorts)
 		change(&c)

@@ -17,23 +17,23 @@ import (
 	"statnet/test/must"
 )
 
-// ward is all servers of a cluster around one ledger, without a network.
-type ward struct {
+// serverGroup is all servers of a cluster around one ledger, without a network.
+type serverGroup struct {
 	*fsmtest.Verifiers
 	ledger  *fsmtest.Ledger
-	servers []*world
+	servers []*serverUnderTest
 	mute    string   // this server's seeds are never delivered
 	dealt   [][]byte // every seed as it was sent
 }
 
 // neighbour is how one server of a ward reaches the others.
 type neighbour struct {
-	w    *ward
+	w    *serverGroup
 	self string
 }
 
-func (n neighbour) find(id string) *world {
-	return n.w.servers[slices.IndexFunc(n.w.servers, func(s *world) bool { return s.ID == id })]
+func (n neighbour) find(id string) *serverUnderTest {
+	return n.w.servers[slices.IndexFunc(n.w.servers, func(s *serverUnderTest) bool { return s.ID == id })]
 }
 
 // Deal implements Servers.
@@ -45,10 +45,10 @@ func (n neighbour) Deal(_ context.Context, id string, generation uint64, set uin
 	return n.find(id).ReceiveSeed(n.self, generation, set, seed)
 }
 
-func newWard(t *testing.T, o fsmtest.Options) *ward {
+func newServerGroup(t *testing.T, o fsmtest.Options) *serverGroup {
 	t.Helper()
 	l := fsmtest.New(t, o)
-	w := &ward{Verifiers: l.Serve(), ledger: l}
+	w := &serverGroup{Verifiers: l.Serve(), ledger: l}
 	for _, s := range l.Cluster.Servers {
 		one := worldOf(t, l, s.ID)
 		one.Verifiers, one.shelf, one.Servers = w.Verifiers, w.Verifiers, neighbour{w, s.ID}
@@ -59,7 +59,7 @@ func newWard(t *testing.T, o fsmtest.Options) *ward {
 
 // makeKey lets the servers take their steps of a key generation, as many as each
 // has when the ledger changes n times.
-func (w *ward) makeKey(t *testing.T, n int) {
+func (w *serverGroup) makeKey(t *testing.T, n int) {
 	t.Helper()
 	for range n {
 		for _, s := range w.servers {
@@ -90,7 +90,7 @@ func (p *proves) ProveKeySwitch(_ context.Context, _ record.Hash, st zk.KeySwitc
 // TestNoSubKeyThatNoVerifierHas checks that a sub-key is not logged unless the verifiers have
 // stored it.
 func TestNoSubKeyThatNoVerifierHas(t *testing.T) {
-	w := newWard(t, fsmtest.Options{})
+	w := newServerGroup(t, fsmtest.Options{})
 	w.Fail(errors.New("disk full"), "PutBlob")
 	w.makeKey(t, 12)
 	if k, _ := w.ledger.State.LatestKey(); len(k.KeyCommits) != 3 || len(k.Keys) != 0 {
@@ -106,7 +106,7 @@ func TestNoSubKeyThatNoVerifierHas(t *testing.T) {
 // TestAMissingSeedIsComplainedAbout checks that a member complains, but only after half a minute,
 // because the seed may still be on its way.
 func TestAMissingSeedIsComplainedAbout(t *testing.T) {
-	w := newWard(t, fsmtest.Options{})
+	w := newServerGroup(t, fsmtest.Options{})
 	w.mute = "s1" // dealer of the sets {1,2} and {1,3}
 	w.makeKey(t, 12)
 	if k, _ := w.ledger.State.LatestKey(); k.Status != fsm.KeyRunning || len(k.Keys) != 3 {
@@ -133,7 +133,7 @@ func TestAMissingSeedIsComplainedAbout(t *testing.T) {
 
 // TestAStepThatCameTooLateIsNoFailure covers a step that the ledger already has, or has moved past.
 func TestAStepThatCameTooLateIsNoFailure(t *testing.T) {
-	w := newWorld(t, fsmtest.Options{})
+	w := newServerUnderTest(t, fsmtest.Options{})
 	g := &generator{s: w.Server}
 	for _, tt := range []struct {
 		said  error
@@ -156,7 +156,7 @@ func TestAStepThatCameTooLateIsNoFailure(t *testing.T) {
 // TestTheNextKeyIsMadeInTime checks that key generation starts when 32 decryptions are left, and
 // after a failed one.
 func TestTheNextKeyIsMadeInTime(t *testing.T) {
-	w := newWorld(t, fsmtest.Options{})
+	w := newServerUnderTest(t, fsmtest.Options{})
 	for _, tt := range []struct {
 		name   string
 		latest *fsm.Key
@@ -180,7 +180,7 @@ func TestTheNextKeyIsMadeInTime(t *testing.T) {
 
 // TestDealt checks that a seed is accepted only from the dealer of a set, by its members, and once.
 func TestDealt(t *testing.T) {
-	w := newWorld(t, fsmtest.Options{Protocol: 5}) // server s2, key generation 1; seeds are not sealed
+	w := newServerUnderTest(t, fsmtest.Options{Protocol: 5}) // server s2, key generation 1; seeds are not sealed
 	size, err := w.HE.Size(he.KindSeed, 0)
 	must.OK(t, err)
 	set12, set13, set23 := uint16(0b011), uint16(0b101), uint16(0b110)

@@ -61,9 +61,9 @@ func (c *checkerDouble) VerifyBatch(_ context.Context, _ record.Hash, items []zk
 	return bad, nil
 }
 
-// bench is verifier v1 on an in-memory ledger, with a real collective key. Proofs are fake unless a
+// verifierUnderTest is verifier v1 on an in-memory ledger, with a real collective key. Proofs are fake unless a
 // test supplies real ones.
-type bench struct {
+type verifierUnderTest struct {
 	*Verifier
 	*checkerDouble
 
@@ -73,25 +73,25 @@ type bench struct {
 	clock  time.Time
 	peer   colleague
 
-	key   *fsmtest.Key
-	asker *he.QuerierKey
+	key        *fsmtest.Key
+	querierKey *he.QuerierKey
 }
 
-// newBench has three gateways and proofs.
-func newBench(t testing.TB) *bench {
+// newVerifierUnderTest has three gateways and proofs.
+func newVerifierUnderTest(t testing.TB) *verifierUnderTest {
 	t.Helper()
-	return newBenchOf(t, fsmtest.Options{Proofs: true, MinCohort: 1})
+	return newVerifierOf(t, fsmtest.Options{Proofs: true, MinCohort: 1})
 }
 
-func newBenchOf(t testing.TB, o fsmtest.Options) *bench {
+func newVerifierOf(t testing.TB, o fsmtest.Options) *verifierUnderTest {
 	t.Helper()
 	return newBenchOn(t, fsmtest.New(t, o))
 }
 
-func newBenchOn(t testing.TB, l *fsmtest.Ledger) *bench {
+func newBenchOn(t testing.TB, l *fsmtest.Ledger) *verifierUnderTest {
 	t.Helper()
 	dir := t.TempDir()
-	b := &bench{l: l, checkerDouble: &checkerDouble{}, clock: time.UnixMilli(int64(l.NowMS)),
+	b := &verifierUnderTest{l: l, checkerDouble: &checkerDouble{}, clock: time.UnixMilli(int64(l.NowMS)),
 		blobs: orFatal(blob.Open(filepath.Join(dir, "blobs"), 1<<30))(t), peer: colleague{has: map[record.Hash][]byte{}}}
 	index, handed := l.Index, orFatal(answers.Open(filepath.Join(dir, "answers"), func(int64) error { return nil }))(t)
 	if index == nil {
@@ -127,8 +127,8 @@ func (c colleague) Blob(_ context.Context, _ string, digest []byte, _ int64) ([]
 	return nil, errors.New("not here")
 }
 
-// keygen logs rounds 1 to 4 for the bench's servers. change may alter a set's key bytes and proof.
-func (b *bench) keygen(t testing.TB, change func(set he.Set, key, proof []byte) (k, p []byte)) {
+// keygen logs rounds 1 to 4 for the ledger's servers. change may alter a set's key bytes and proof.
+func (b *verifierUnderTest) keygen(t testing.TB, change func(set he.Set, key, proof []byte) (k, p []byte)) {
 	t.Helper()
 	generation, _ := b.l.State.NextKeyGeneration()
 	b.key = fsmtest.NewKey(t, b.HE, b.Cluster, generation)
@@ -142,11 +142,11 @@ func (b *bench) keygen(t testing.TB, change func(set he.Set, key, proof []byte) 
 }
 
 // proof returns a fake proof that mark distinguishes from others. The mark 'x' makes it invalid.
-func (b *bench) proof(size int, mark ...byte) []byte {
+func (b *verifierUnderTest) proof(size int, mark ...byte) []byte {
 	return append(bytes.Clone(mark), make([]byte, size-len(mark))...)
 }
 
-func (b *bench) put(t testing.TB, data []byte) record.Hash {
+func (b *verifierUnderTest) put(t testing.TB, data []byte) record.Hash {
 	t.Helper()
 	d := he.DigestOf(data)
 	must.OK(t, b.blobs.Put(d, data))
@@ -154,7 +154,7 @@ func (b *bench) put(t testing.TB, data []byte) record.Hash {
 }
 
 // ciphertext encrypts one coefficient.
-func (b *bench) ciphertext(t testing.TB, m uint16) []byte {
+func (b *verifierUnderTest) ciphertext(t testing.TB, m uint16) []byte {
 	ct := fsmtest.Encrypted(t, b.HE, b.key.Public, m)
 	if b.Cluster.Proofs.On() {
 		return ct.Bytes()
@@ -162,7 +162,7 @@ func (b *bench) ciphertext(t testing.TB, m uint16) []byte {
 	return ct.Truncated(fsm.K)
 }
 
-func (b *bench) add(t testing.TB, items ...answers.Item) (c0, c1 record.Hash) {
+func (b *verifierUnderTest) add(t testing.TB, items ...answers.Item) (c0, c1 record.Hash) {
 	t.Helper()
 	sum := orFatal(b.HE.NewSum(1, fsm.K))(t)
 	for _, item := range items {
