@@ -125,35 +125,35 @@ func TestStays(t *testing.T) {
 	const p = "p-0001"
 	for name, tt := range map[string]struct {
 		protocol int
-		change   func(w ward)
+		change   func(w timedWard)
 		want     []string // admission, gateway, minutes
 	}{
-		"another patient moves": {0, func(w ward) { w.Place("p-0002", "gw-2") }, []string{"1 gw-1 .."}},
-		"a move":                {0, func(w ward) { w.Place(p, "gw-2") }, []string{"1 gw-1 ..65", "1 gw-2 65.."}},
-		"a move at the start of an epoch": {0, func(w ward) { w.cutAt(65); w.Place(p, "gw-2") },
+		"another patient moves": {0, func(w timedWard) { w.Place("p-0002", "gw-2") }, []string{"1 gw-1 .."}},
+		"a move":                {0, func(w timedWard) { w.Place(p, "gw-2") }, []string{"1 gw-1 ..65", "1 gw-2 65.."}},
+		"a move at the start of an epoch": {0, func(w timedWard) { w.cutAt(65); w.Place(p, "gw-2") },
 			[]string{"1 gw-1 ..70", "1 gw-2 70.."}},
-		"a move back within an epoch": {0, func(w ward) { w.Place(p, "gw-2"); w.cutAt(64); w.Place(p, "gw-1") },
+		"a move back within an epoch": {0, func(w timedWard) { w.Place(p, "gw-2"); w.cutAt(64); w.Place(p, "gw-1") },
 			[]string{"1 gw-1 ..65", "1 gw-2 65..65", "1 gw-1 65.."}},
-		"a discharge": {0, func(w ward) { w.Discharge(p) }, []string{"1 gw-1 ..65"}},
-		"a readmission": {0, func(w ward) { w.Discharge(p); w.cutAt(122); w.Place(p, "gw-1") },
+		"a discharge": {0, func(w timedWard) { w.Discharge(p) }, []string{"1 gw-1 ..65"}},
+		"a readmission": {0, func(w timedWard) { w.Discharge(p); w.cutAt(122); w.Place(p, "gw-1") },
 			[]string{"1 gw-1 ..65", "2 gw-1 120.."}},
-		"a readmission within an epoch": {0, func(w ward) { w.Discharge(p); w.Place(p, "gw-3") },
+		"a readmission within an epoch": {0, func(w timedWard) { w.Discharge(p); w.Place(p, "gw-3") },
 			[]string{"1 gw-1 ..65", "2 gw-3 65.."}},
-		"the next CUT is in the next epoch": {0, func(w ward) { w.placeUncut(p, "gw-2"); w.cutAt(66) },
+		"the next CUT is in the next epoch": {0, func(w timedWard) { w.placeUncut(p, "gw-2"); w.cutAt(66) },
 			[]string{"1 gw-1 ..70", "1 gw-2 70.."}},
-		"the next CUT follows an outage": {0, func(w ward) { w.placeUncut(p, "gw-2"); w.cutAt(200) },
+		"the next CUT follows an outage": {0, func(w timedWard) { w.placeUncut(p, "gw-2"); w.cutAt(200) },
 			[]string{"1 gw-1 ..70", "1 gw-2 70.."}},
-		"two moves between two CUTs": {0, func(w ward) { w.placeUncut(p, "gw-2"); w.placeUncut(p, "gw-3"); w.cutAt(66) },
+		"two moves between two CUTs": {0, func(w timedWard) { w.placeUncut(p, "gw-2"); w.placeUncut(p, "gw-3"); w.cutAt(66) },
 			[]string{"1 gw-1 ..70", "1 gw-2 70..70", "1 gw-3 70.."}},
-		"a CUT dates only the latest move": {0, func(w ward) { w.Place(p, "gw-2"); w.placeUncut(p, "gw-3"); w.cutAt(66) },
+		"a CUT dates only the latest move": {0, func(w timedWard) { w.Place(p, "gw-2"); w.placeUncut(p, "gw-3"); w.cutAt(66) },
 			[]string{"1 gw-1 ..65", "1 gw-2 65..70", "1 gw-3 70.."}},
-		"a backdated POLICY": {0, func(w ward) {
+		"a backdated POLICY": {0, func(w timedWard) {
 			w.At[p] = "gw-2"
 			w.Must("operator/op-1", w.PolicyOf(record.PolicyBody{Seq: w.State.Policy().Seq + 1, From: w.unix(7), Document: []byte(w.Document())}))
 			w.Cut(0)
 		}, []string{"1 gw-1 ..65", "1 gw-2 65.."}},
-		"a move before protocol version 7": {6, func(w ward) { w.Place(p, "gw-2") }, []string{"1 gw-1 never", "1 gw-2 .."}},
-		"a readmission after the upgrade": {6, func(w ward) { w.Discharge(p); w.upgrade(); w.cutAt(122); w.Place(p, "gw-1") },
+		"a move before protocol version 7": {6, func(w timedWard) { w.Place(p, "gw-2") }, []string{"1 gw-1 never", "1 gw-2 .."}},
+		"a readmission after the upgrade": {6, func(w timedWard) { w.Discharge(p); w.upgrade(); w.cutAt(122); w.Place(p, "gw-1") },
 			[]string{"1 gw-1 never", "2 gw-1 120.."}},
 	} {
 		t.Run(name, func(t *testing.T) {
