@@ -5,8 +5,11 @@ import (
 	"errors"
 	"io"
 	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
+	"unicode/utf8"
 
 	"github.com/spf13/cobra"
 
@@ -131,4 +134,27 @@ func TestObsoleteItemsAreHiddenAndStillWork(t *testing.T) {
 			t.Errorf("statnet %s %s: %v, want the command's own check %q", tt.parent, tt.use, err, tt.says)
 		}
 	}
+}
+
+// TestHelpFitsATerminal reads the help of every command that is not hidden.
+func TestHelpFitsATerminal(t *testing.T) {
+	var visit func(path []string, c *cobra.Command)
+	visit = func(path []string, c *cobra.Command) {
+		var out strings.Builder
+		must.OK(t, Run(t.Context(), append([]string{"help"}, path...), &out, &out))
+		for line := range strings.SplitSeq(out.String(), "\n") {
+			if utf8.RuneCountInString(line) > maxHelpWidth {
+				t.Errorf("%s: a line is wider than %d columns: %s", c.CommandPath(), maxHelpWidth, line)
+			}
+		}
+		if twice := regexp.MustCompile(`\(default: [^)]*\)\s+\(default`).FindString(out.String()); twice != "" {
+			t.Errorf("%s: a flag has two defaults: %s", c.CommandPath(), twice)
+		}
+		for _, sub := range c.Commands() {
+			if !sub.Hidden {
+				visit(append(slices.Clone(path), sub.Name()), sub)
+			}
+		}
+	}
+	visit(nil, Root())
 }

@@ -56,7 +56,10 @@ func Root() *cobra.Command {
 	root := &cobra.Command{
 		Use:   "statnet",
 		Short: "Verifiable, encrypted heart rate and rhythm statistics over many patients",
-		Long: `statnet computes heart rate variability and rhythm statistics over many patients
+		Long: `To try statnet, run "statnet demo", or "statnet up --synthetic" for a ward that stays.
+To set up a real ward, begin with "statnet up --help".
+
+statnet computes heart rate variability and rhythm statistics over many patients
 without collecting their ECGs in one place. Gateways encrypt their sums with
 threshold homomorphic encryption and can prove them correct in zero knowledge.
 Verifiers check them and keep a ledger. A threshold of servers re-encrypts the
@@ -91,6 +94,7 @@ statnet is not a medical device.`,
 		bluetooth.Command(), setup.WatchdogCommand(), demo.Command(), bench.Command(), double.Command(),
 	)
 	assignGroups(root)
+	wrapFlags(root)
 	readWholeLists(root)
 	root.InitDefaultHelpCmd()
 	if c, _, err := root.Find([]string{"help"}); err == nil {

@@ -1,6 +1,7 @@
 package commands
 
 import (
+	"cmp"
 	"errors"
 	"strings"
 
@@ -18,6 +19,34 @@ func runHelp(cmd *cobra.Command, args []string) error {
 	}
 	topic.InitDefaultHelpFlag()
 	return topic.Help()
+}
+
+// maxHelpWidth is the widest line of help, in columns. It also applies if the output is no terminal.
+const maxHelpWidth = 120
+
+// wrapFlags makes the help of every command wrap its flags to the terminal's width.
+func wrapFlags(root *cobra.Command) {
+	template := root.UsageTemplate()
+	for _, set := range []string{".LocalFlags", ".InheritedFlags"} {
+		template = strings.ReplaceAll(template, set+".FlagUsages", "describeFlags . "+set)
+	}
+	root.SetUsageTemplate(template)
+}
+
+func init() { cobra.AddTemplateFunc("describeFlags", describeFlags) }
+
+// describeFlags returns the help of a command's flags. A flag whose text states its default does not also
+// show the value that stands for it, such as -1.
+func describeFlags(cmd *cobra.Command, flags *pflag.FlagSet) string {
+	shown := pflag.NewFlagSet("", pflag.ContinueOnError)
+	flags.VisitAll(func(f *pflag.Flag) {
+		clone := *f
+		if strings.Contains(f.Usage, "(default: ") && f.DefValue != "" {
+			clone.DefValue = "0"
+		}
+		shown.AddFlag(&clone)
+	})
+	return shown.FlagUsagesWrapped(min(cmp.Or(cli.Width(cmd.OutOrStdout()), maxHelpWidth), maxHelpWidth))
 }
 
 // argumentError turns cobra's error about wrong arguments into a usage error that shows the usage

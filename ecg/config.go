@@ -43,7 +43,7 @@ var ErrConfig = errors.New("detector configuration")
 
 // DefaultTuning returns the constants that gateways and commands use. They were
 // tuned on twelve MIT-BIH records and meet the accuracy gates there, which the
-// published constants miss. See "QRS detection" in docs/performance.md.
+// published constants miss. See "QRS detection" in docs/accuracy.md.
 func DefaultTuning() Tuning {
 	return Tuning{LowPassMS: 25, HighPassMS: 120, ThresholdV: 48, SearchV: 120, SearchAfter: 461, SearchWeight: 96, TWaveSlope: 112, FloorUV: 12}
 }

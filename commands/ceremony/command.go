@@ -38,8 +38,8 @@ contributes its own secret and then discards it, so a forger would need them all
 A new cluster whose ward.yaml says "proofs: auto" holds its ceremony by itself, and
 statnet status shows the progress. On any other running cluster, an operator starts it:
 
-  statnet ceremony run DIR --config ward/op-1/node.yaml
-  statnet ceremony verify DIR --cluster ward/cluster.yaml       (anyone, at any time)`,
+  sudo statnet ceremony run DIR
+  statnet ceremony verify DIR --cluster cluster.yaml       (anyone, at any time)`,
 		Args: cobra.NoArgs,
 	}
 	cmd.AddCommand(runCommand(), verifyCommand(), installCommand(), insecureCommand())

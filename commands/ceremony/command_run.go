@@ -30,8 +30,8 @@ is run again. It takes minutes on PCs, and much longer on Raspberry Pis. Update 
 node first, because earlier builds reject the new keys. A later version with new circuits
 gets its keys in the same way. If DIR holds test keys (statnet ceremony insecure), they
 are activated at once, provided that the nodes accept them.`,
-		Example: "  statnet ceremony run keys --config ward/op-1/node.yaml",
-		Args:    cli.Exactly[*cobra.Command](1, "DIR", "statnet ceremony run keys --config ward/op-1/node.yaml"),
+		Example: "  sudo statnet ceremony run keys --since 7d",
+		Args:    cli.Exactly[*cobra.Command](1, "DIR", "statnet ceremony run keys"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if since < 0 || since > maxSince {
 				return cli.Usagef(cmd.Example, "--since %s: must be at most %s, e.g. 24h", since, maxSince)

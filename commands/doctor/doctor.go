@@ -13,6 +13,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strconv"
 	"time"
 
 	"statnet/config"
@@ -46,6 +47,7 @@ type Doctor struct {
 	system bool // node.yaml is that of the machine's service
 	joined bool // cluster.yaml does not list the node
 
+	bits   int    // of this program's addresses
 	root   string // where /proc and /sys are; "" outside tests
 	now    func() time.Time
 	dial   func(ctx context.Context, address string) error
@@ -56,14 +58,14 @@ type Doctor struct {
 
 // New returns a Doctor that examines this machine.
 func New(node *config.Node, cluster *config.Cluster) *Doctor {
-	return &Doctor{Node: node, Cluster: cluster, system: isSystemConfig(node.File), now: time.Now, dial: dialTCP, synced: host.ClockSynchronised, free: host.DiskFree,
+	return &Doctor{Node: node, Cluster: cluster, system: isSystemConfig(node.File), bits: strconv.IntSize, now: time.Now, dial: dialTCP, synced: host.ClockSynchronised, free: host.DiskFree,
 		bluez: openAdapter}
 }
 
 // Examine runs every check and returns the lines in a fixed order.
 func (d *Doctor) Examine(ctx context.Context) []Line {
 	lines := []Line{{OK, "configuration", d.Node.File + ", role " + d.Node.Role, ""}, d.checkKeys(), d.checkFiles(), d.checkCertificate(), d.checkClock(), d.checkDisk()}
-	lines = slices.Concat(lines, d.checkJournal(), d.checkHostNames(), d.checkPorts(ctx))
+	lines = slices.Concat(lines, d.checkWordSize(), d.checkJournal(), d.checkHostNames(), d.checkPorts(ctx))
 	lines = append(lines, d.checkConnections(ctx)...)
 	if d.countRadioPatches() > 0 {
 		lines = append(lines, d.checkBluetooth(ctx)...)

@@ -311,7 +311,7 @@ func TestCertificate(t *testing.T) {
 	}
 	// With an issuer, a short lifetime is normal and only a missed renewal is a problem.
 	for after, want := range map[time.Duration]Level{0: OK, end - 5*day: OK, end - 5*day + second: Warn, end: Fail} {
-		d := &Doctor{Node: &config.Node{Keys: config.Keys{Certificate: file}, Renew: config.Renew{Issuer: "op-1", Address: "ca:1"}},
+		d := &Doctor{Node: &config.Node{Keys: config.Keys{Certificate: file}, Renew: config.Renew{Issuer: "op-1", Address: "ca:1"}}, Cluster: &config.Cluster{},
 			now: func() time.Time { return start.Add(after) }}
 		if got := d.checkCertificate(); got.Level != want {
 			t.Errorf("with an issuer, after %v: %+v, want %s", after, got, want)

@@ -18,6 +18,7 @@ import (
 	"statnet/config"
 	"statnet/crypto/pki"
 	"statnet/internal/node"
+	"statnet/internal/node/nodeconfig"
 )
 
 const (
@@ -57,7 +58,7 @@ func (d *Doctor) checkCertificate() Line {
 		// grace.
 		life := end.Sub(cert.NotBefore)
 		if end.Sub(now) < life/6 {
-			return Line{Warn, check, found + ", not renewed in time", "see the node's log; is the issuer at " + d.Node.Renew.Address + " up?"}
+			return Line{Warn, check, found + ", not renewed in time", "if the issuer at " + d.Node.Renew.Address + " is not running, " + nodeconfig.StartIssuer(d.Node, d.Cluster)}
 		}
 	case end.Sub(now) < expiryWarning:
 		return Line{Warn, check, found, "ask the operator for a new one before then"}

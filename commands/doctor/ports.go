@@ -2,11 +2,11 @@ package doctor
 
 import (
 	"context"
-	"fmt"
 	"net"
 
 	"statnet/config"
 	"statnet/crypto/pki"
+	"statnet/internal/node/nodeconfig"
 )
 
 // checkPorts checks that this node, and no other process, listens on its configured ports.
@@ -20,7 +20,7 @@ func (d *Doctor) checkPorts(ctx context.Context) (lines []Line) {
 		_, port, _ := net.SplitHostPort(address)
 		switch who, err := identifyListener(ctx, address); {
 		case err != nil:
-			lines = append(lines, Line{Warn, at.key, "nothing listens at " + address + ": " + dialFailure(err), fmt.Sprintf("start the %s: sudo systemctl start statnet-%s", n.Role, n.Role)})
+			lines = append(lines, Line{Warn, at.key, "nothing listens at " + address + ": " + dialFailure(err), "start the " + n.Role + ": " + nodeconfig.ServiceOf(n).Start()})
 		case who != n.Path():
 			lines = append(lines, Line{Fail, at.key, who + " listens at " + address, "stop it (sudo ss -ltnp 'sport = :" + port + "' shows the process), or change " + at.key + " in " + n.File})
 		default:

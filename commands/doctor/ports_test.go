@@ -31,7 +31,7 @@ func TestPorts(t *testing.T) {
 		{"verifier", "v1", own, OK, "this node listens", ""},
 		{"verifier", "v2", own, Fail, "verifier/v1 listens", "ss -ltnp"},
 		{"server", "s1", w.Server.Addr().String(), Fail, "another program listens", "ss -ltnp"},
-		{"verifier", "v1", w.Raft.Addr().String(), Warn, "nothing listens", "sudo systemctl start statnet-verifier"},
+		{"verifier", "v1", w.Raft.Addr().String(), Warn, "nothing listens", "start the verifier: statnet verifier --config node.yaml"},
 		{"verifier", "v1", strings.Replace(own, "127.0.0.1", "0.0.0.0", 1), OK, "this node listens", ""},
 	} {
 		got := New(&config.Node{Role: tt.role, ID: tt.id, Listen: tt.listen}, w.Cluster).checkPorts(t.Context())

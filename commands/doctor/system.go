@@ -18,6 +18,20 @@ func (d *Doctor) checkHostNames() []Line {
 	return []Line{{Warn, "host names", problem, config.MDNSAdvice}}
 }
 
+// checkWordSize warns if a node must compute proofs with a 32-bit program. It returns no line otherwise.
+func (d *Doctor) checkWordSize() []Line {
+	if d.bits != 32 {
+		return nil
+	}
+	proves := d.Node.Role == config.RoleGateway || d.Node.Role == config.RoleServer
+	hasProofs := d.Cluster.Proofs.On() || d.Node.Proofs.Automatic()
+	if !proves || !hasProofs {
+		return nil
+	}
+	return []Line{{Warn, "32 bits", "proofs take several times as long as on a 64-bit system, so answers may miss a query's deadline",
+		"install a 64-bit system and the arm64 or amd64 package; a Raspberry Pi needs model 3, Zero 2 W or later"}}
+}
+
 // checkJournal warns if the service's log does not survive a reboot, as on Raspberry Pi OS. It returns no
 // line otherwise. journald removes the machine's directory below /run once it writes to the disk, so
 // that directory shows the effect of all its settings.

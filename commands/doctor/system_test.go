@@ -43,3 +43,24 @@ func TestAVolatileJournalIsAWarning(t *testing.T) {
 		}
 	}
 }
+
+func TestProofsOn32BitsAreSlow(t *testing.T) {
+	for _, tt := range []struct {
+		role     string
+		bits     int
+		ceremony string
+		warnings int
+	}{
+		{config.RoleGateway, 32, config.CeremonyAuto, 1},
+		{config.RoleServer, 32, config.CeremonyAuto, 1},
+		{config.RoleGateway, 64, config.CeremonyAuto, 0},
+		{config.RoleGateway, 32, config.CeremonyManual, 0},
+		{config.RoleQuerier, 32, config.CeremonyAuto, 0},
+	} {
+		d := &Doctor{Node: &config.Node{Role: tt.role}, Cluster: &config.Cluster{}, bits: tt.bits}
+		d.Node.Proofs.Ceremony = tt.ceremony
+		if got := d.checkWordSize(); len(got) != tt.warnings {
+			t.Errorf("%+v: got %+v", tt, got)
+		}
+	}
+}

@@ -13,7 +13,7 @@ import (
 )
 
 // eventGates are the least that the analysis must reach on the development set. The tables of
-// ecg/rhythm were fitted on these records; docs/performance.md has the cross-validated figures.
+// ecg/rhythm were fitted on these records; docs/accuracy.md has the cross-validated figures.
 var eventGates = []struct {
 	figure string
 	of     func(evaluate.Figure) float64

@@ -88,7 +88,7 @@ func tokenCreateCommand() *cobra.Command {
 	var j wire.JoinRequest
 	life := config.Duration(pki.TokenValidity)
 	cmd := &cobra.Command{
-		Use: "create --role ROLE --id ID", Short: "Create an enrolment token for one new node", Args: cobra.NoArgs,
+		Use: "create --id ID", Short: "Create an enrolment token for one new node", Args: cobra.NoArgs,
 		Long: `Prints a single-use token with which one machine can enrol under the given role and
 id. Treat it like a password. The running issuer (statnet issuer) creates the token;
 if none is running, the token is stored in data_dir for the issuer's next start.
@@ -157,11 +157,11 @@ func requestToken(cmd *cobra.Command, n *node.Node, j wire.JoinRequest, life tim
 		return nil, cli.Usagef("statnet token create --help", "%s", said.Text)
 	case !n.Config.Issuer.On():
 		return nil, &cli.Error{Code: cli.Unavailable, What: "the issuer of " + to.Issuer + " at " + to.Address + " did not create a token", Cause: err.Error(), Err: err,
-			Next: "on its machine: sudo systemctl start statnet-issuer"}
+			Next: nodeconfig.StartIssuer(n.Config, n.Cluster)}
 	}
 	t, err := newToken(n, j, life)
 	if err == nil {
-		fmt.Fprintf(cmd.ErrOrStderr(), "no issuer answers at %s: start it before the token is used, with this --config\n", to.Address)
+		fmt.Fprintf(cmd.ErrOrStderr(), "no issuer answers at %s: start it before the token is used: %s\n", to.Address, nodeconfig.ServiceOf(n.Config).Start())
 	}
 	return t, err
 }
@@ -301,8 +301,11 @@ func (o *Outcome) rows() cli.Rows {
 	if o.Approve != "" {
 		role, _, _ := strings.Cut(o.Node, "/")
 		r.Notes = append(r.Notes, "", "the node is waiting for approval; "+node.ApprovalHint(role)+":", "  "+o.Approve)
-		if role == pki.RoleServer {
+		switch {
+		case role == pki.RoleServer:
 			r.Notes = append(r.Notes, "on the operator's machine add: "+officerKeyFlag)
+		case o.bringsPatients:
+			r.Notes = append(r.Notes, "add --doctor ID for each doctor who treats its patients; without it, no doctor may query them by name")
 		}
 	} else if o.Propose != "" {
 		r.Notes = append(r.Notes, "", "the node joins once operators have signed this (statnet roster approve):", "  "+o.Propose)

@@ -26,11 +26,11 @@ func createCommand() *cobra.Command {
 	var ca string
 	var roles []string
 	cmd := &cobra.Command{
-		Use: "create --ca DIR --config FILE", Short: "Create new issuing certificates from the root key", Args: cobra.NoArgs,
+		Use: "create --ca DIR", Short: "Create new issuing certificates from the root key", Args: cobra.NoArgs,
 		Long: `Writes ROLE.pem and ROLE.key for each role into issuer.dir of the operator's node,
 signed by the root in --ca. Existing files are kept as ROLE.pem.old and ROLE.key.old.
 Afterwards, restart the issuer and take the root key offline again: no node needs it.`,
-		Example: "  statnet issuer create --ca /media/usb/ca --config op-1/node.yaml",
+		Example: "  sudo statnet issuer create --ca /media/usb/ca",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			setup, err := nodeconfig.Load(cmd.Flags(), pki.RoleOperator) // its certificate may have expired
 			if err != nil {
@@ -53,8 +53,9 @@ Afterwards, restart the issuer and take the root key offline again: no node need
 			if err := errors.Join(writeIssuers(root, c.Issuer.Dir, roles), renewOwnCertificate(root, setup)); err != nil {
 				return err
 			}
-			_, err = fmt.Fprintf(cmd.OutOrStdout(), "new issuers in %s for %s, and a new certificate for %s; restart statnet issuer\n",
-				c.Issuer.Dir, strings.Join(roles, ", "), c.Path())
+			issuer := nodeconfig.ServiceOf(c)
+			_, err = fmt.Fprintf(cmd.OutOrStdout(), "new issuers in %s for %s, and a new certificate for %s; restart statnet issuer\nnext: %s, then %s\n",
+				c.Issuer.Dir, strings.Join(roles, ", "), c.Path(), issuer.Stop(), issuer.Start())
 			return err
 		},
 	}

@@ -44,7 +44,7 @@ func TestTokenToNode(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "gw-9")
 	out, _, err := statnet(t, token, "enroll", "-", "--dir", dir)
 	must.OK(t, err)
-	for _, want := range []string{"gateway/gw-9", "\n  sudo statnet roster approve gw-9 --fingerprint " + o.waits(t)[0].Fingerprint() + " --yes\n", "\nthen list its patients"} {
+	for _, want := range []string{"gateway/gw-9", "\n  sudo statnet roster approve gw-9 --fingerprint " + o.waits(t)[0].Fingerprint() + " --yes\n", "\nthen admit its patients"} {
 		if !strings.Contains(out, want) {
 			t.Errorf("enroll lacks %q:\n%s", want, out)
 		}

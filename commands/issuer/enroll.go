@@ -46,7 +46,8 @@ type Outcome struct {
 	// Fingerprint identifies the request that the issuer has filed: see [wire.JoinRequest.Fingerprint].
 	Fingerprint string `json:"fingerprint,omitempty"`
 
-	note string // where the node was installed
+	note           string // where the node was installed
+	bringsPatients bool
 }
 
 // Enroll generates keys, redeems the token and writes the node's directory. On failure it removes
@@ -99,14 +100,15 @@ func enroll(ctx context.Context, r Request, keys *provision.NewKeys) (*Outcome, 
 		out.Approve = "sudo statnet roster approve " + id.ID + " --fingerprint " + out.Fingerprint + " --yes"
 		if len(filed.Patients) > 0 {
 			out.Approve += " " + officerKeyFlag
+			out.bringsPatients = true
 		}
 	}
 	if id.Role == pki.RoleQuerier {
-		out.Missing = append(out.Missing, "grant it access: statnet policy grant "+id.ID)
+		out.Missing = append(out.Missing, "grant it access, unless it has rights already: sudo statnet policy grant "+id.ID+" --cohort all --yes "+officerKeyFlag)
 	}
 	if id.Role == pki.RoleGateway {
 		if len(filed.Patients) == 0 {
-			out.Missing = append(out.Missing, "list its patients: statnet patient admit PATIENT --gateway "+id.ID)
+			out.Missing = append(out.Missing, "admit its patients: sudo statnet patient admit PATIENT --gateway "+id.ID+" --doctor DOCTOR --yes "+officerKeyFlag)
 		}
 		out.Missing = append(out.Missing, "assign their patches: sudo statnet patch assign PATIENT ADDRESS")
 	}

@@ -23,10 +23,11 @@ func exportCommand() *cobra.Command {
 	var withBlobs bool
 	var proofOf int64
 	cmd := &cobra.Command{
-		Use: "export FILE", Short: "Export the whole ledger to one file, as a backup", Args: cobra.ExactArgs(1),
+		Use: "export FILE", Short: "Export the whole ledger to one file, as an archive for audits", Args: cobra.ExactArgs(1),
 		Long: `Verifies every co-signed record and writes it to FILE. statnet ledger verify FILE
 can check the export at any later time, without a server. --with-blobs adds the
-ciphertexts, shares and proofs that the verifiers still store.
+ciphertexts, shares and proofs that the verifiers still store. No command restores
+a ledger from an export.
 
 With --tlog-proof INDEX, writes an inclusion proof for one record instead (C2SP
 tlog-proof), together with FILE.policy (C2SP tlog-policy) and FILE.record, for

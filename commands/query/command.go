@@ -45,8 +45,15 @@ func Command() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "query --stat STATISTIC",
 		Short: "Run a query and verify its result",
-		Long: `Runs one query about a cohort or about named patients, verifies every step, and only then decrypts and prints the result.
-Exit code 0 means a result, and 3 a result that lacks some gateways or time. With any other code no number is printed.`,
+		Long: `Runs one query about a cohort or about named patients, verifies every step, and only
+then decrypts and prints the result. Exit code 0 means a result, and 3 a result that
+lacks some gateways or time. With any other code no number is printed.
+
+Most statistics are a single figure, such as mean, variance or rmssd. These are more:
+  course    each named patient's trend: events, AF, heart rate and, with --ecg, strips
+  summary   a cohort's heart rate and its variability, in one query
+  burden    the share of a cohort's time in an irregular rhythm
+  profile   a cohort's heart rate and rhythm, hour by hour`,
 		Example: `  statnet query --stat variance --window 24h
   statnet query --stat mean --signal hr --window 72h --cohort ward-a --output json
   statnet query --stat course --window 24h
@@ -102,6 +109,9 @@ func (f *flags) parse(now time.Time) (querier.Request, error) {
 	f.patients = splitPatients(f.patients)
 	if f.stat == "" {
 		return ask, explain.Usagef("%s: required, e.g. %s", explain.Arg{Name: "stat"}, explain.Arg{Name: "stat", Value: "variance"})
+	}
+	if f.stat == "trend" || f.stat == "trends" {
+		return ask, explain.Usagef("%s: unknown; a patient trend is %s", explain.Arg{Name: "stat", Value: f.stat}, explain.Arg{Name: "stat", Value: string(stat.Course)})
 	}
 	if !slices.Contains(config.Statistics(), f.stat) {
 		return ask, explain.Usagef("%s: unknown, must be one of %s", explain.Arg{Name: "stat", Value: f.stat}, strings.Join(config.Statistics(), " "))

@@ -16,6 +16,7 @@ import (
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/internal/node"
+	"statnet/internal/node/nodeconfig"
 	"statnet/wire"
 )
 
@@ -34,7 +35,7 @@ func fetchJoinRequests(ctx context.Context, n *node.Node) ([]wire.JoinRequest, e
 	list, err := n.Dialer.Issuer(to.Issuer).Waiting(ctx)
 	if err != nil {
 		return nil, &cli.Error{Code: cli.Unavailable, What: "fetch the join requests from the issuer of " + to.Issuer, Cause: err.Error(), Err: err,
-			Next: "on its machine: sudo systemctl start statnet-issuer"}
+			Next: nodeconfig.StartIssuer(n.Config, n.Cluster)}
 	}
 	return list, nil
 }
@@ -73,7 +74,11 @@ func (a *admission) choose(ctx context.Context, list []wire.JoinRequest, name st
 	list = slices.DeleteFunc(slices.Clone(list), func(j wire.JoinRequest) bool { return !isNamed(j.Node, name) })
 	switch len(list) {
 	case 0:
-		return a.alreadyAdmitted(ctx, name, by.want)
+		out, err := a.alreadyAdmitted(ctx, name, by.want)
+		if err != nil || len(a.doctors) == 0 {
+			return out, err
+		}
+		return a.addDoctors(ctx, name, out)
 	case 1:
 		a.JoinRequest = list[0]
 		_, id, _ := strings.Cut(a.Node, "/")
@@ -133,6 +138,12 @@ func (a *admission) run(ctx context.Context) (out *Outcome, err error) {
 		return out, nil
 	}
 	then, err := a.assignPatients(ctx)
+	if err == nil && len(a.doctors) == 0 {
+		err = a.view(ctx, func(s *fsm.State) error {
+			then.Next = append(then.Next, adviseOnDoctors(s.Cluster(), a.Node, a.Patients)...)
+			return nil
+		})
+	}
 	if err != nil || out == nil {
 		return then, err
 	}

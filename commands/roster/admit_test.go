@@ -104,6 +104,31 @@ func TestPatientsWaitForTheirOfficer(t *testing.T) {
 	}
 }
 
+// TestADoctorIsNamedAfterTheApproval approves a gateway without --doctor, and repeats the command with it.
+func TestADoctorIsNamedAfterTheApproval(t *testing.T) {
+	l := fsmtest.New(t, fsmtest.Options{Approvals: 1})
+	key := officerKey(t, "officer/dpo-1")
+	out, _, err := letIn(t, l, "operator/op-1", asks("gateway/gw-9", func(j *wire.JoinRequest) { j.Patients = []string{"p-0010", "p-0011"} }), true, key)
+	must.OK(t, err)
+	if next := strings.Join(out.Next, "\n"); !strings.Contains(next, "no doctor may query p-0010") {
+		t.Errorf("next steps %q, want the missing doctor named", next)
+	}
+	again := func(gateway, doctor string) *Outcome {
+		a := &admission{ledger: ledgerIn(l, "operator/op-1"), consent: consent{fsmtest.Signer("operator/op-1"), true, io.Discard}, officerKeys: []string{key}, doctors: []string{doctor}}
+		out, err := a.choose(t.Context(), nil, gateway, review{consent: a.consent})
+		must.OK(t, err)
+		return out
+	}
+	must.Equal(t, again("gw-9", "dr-b").Unchanged, false)
+	must.Equal(t, namedPatients(l.State.Cluster(), "dr-b"), []string{"p-0010", "p-0011"})
+	must.Equal(t, again("gw-9", "dr-b").Unchanged, true)
+
+	out = again("gw-9", "dr-a")
+	if next := strings.Join(out.Next, "\n"); !out.Unchanged || !strings.Contains(next, "patient admit p-0011 --gateway gw-9 --doctor dr-a") {
+		t.Errorf("a second doctor: unchanged %t, next steps %q; want no grant, and the command that makes it", out.Unchanged, next)
+	}
+}
+
 // TestAGatewayTakesAnothersPlace checks that it inherits patients and server, and that the old one
 // is removed.
 func TestAGatewayTakesAnothersPlace(t *testing.T) {

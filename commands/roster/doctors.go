@@ -1,22 +1,27 @@
 package roster
 
 import (
+	"context"
+	"fmt"
 	"slices"
+	"strings"
+	"time"
 
 	"statnet/chain/fsm"
 	"statnet/config"
+	"statnet/internal/cli"
 )
 
 // grantDoctors lets the doctors query the patients by name in next, in which the patients have
 // already joined their cohorts. The doctors of a ward's first patients may also query the cohort
 // "all" that begins with them, because no rule could name it earlier.
-func grantDoctors(s *fsm.State, next *config.Cluster, doctors, patients []string) error {
+func grantDoctors(s *fsm.State, next *config.Cluster, doctors, patients []string, firstPatients bool) error {
 	now := s.Cluster()
 	for _, doctor := range doctors {
 		if err := checkQuerier(next, "--doctor", doctor); err != nil {
 			return err
 		}
-		if awaitsFirstPatient(s) && len(next.Rules(doctor)) == 0 {
+		if firstPatients && len(next.Rules(doctor)) == 0 {
 			next.Policy = addRule(next.Policy, grant{Querier: doctor, Cohorts: []string{cohortAll}, Patients: patients}.withDefaults(nil), false)
 		}
 		for _, p := range patients {
@@ -91,4 +96,61 @@ func clinicalRules(c *config.Cluster, querier string) (out []*config.Rule) {
 		}
 	}
 	return out
+}
+
+// withoutDoctor returns those of the patients whom no querier may query by name.
+func withoutDoctor(c *config.Cluster, patients []string) []string {
+	for _, q := range c.Queriers {
+		patients = without(patients, namedPatients(c, q.ID))
+	}
+	return patients
+}
+
+// adviseOnDoctors returns the step that gives a doctor to a gateway's patients, or none if all have one.
+func adviseOnDoctors(c *config.Cluster, gateway string, patients []string) []string {
+	untreated := withoutDoctor(c, patients)
+	if len(untreated) == 0 {
+		return nil
+	}
+	_, id, _ := strings.Cut(gateway, "/")
+	return []string{"no doctor may query " + joinNames(untreated) + " by name; to name one: sudo statnet roster approve " + id + " --doctor DOCTOR --officer-key KEY --yes"}
+}
+
+// addDoctors gives the doctors of a repeated approval those patients of the gateway who have no doctor. A
+// patient who has one may have been admitted since, so the outcome only says how to add another. unchanged
+// is the outcome of an approval without doctors.
+func (a *admission) addDoctors(ctx context.Context, name string, unchanged *Outcome) (*Outcome, error) {
+	id := strings.TrimPrefix(name, config.RoleGateway+"/")
+	var others []string
+	edit := func(s *fsm.State, c *config.Cluster, _ time.Time) error {
+		g, ok := c.Gateway(id)
+		if !ok {
+			return cli.Usagef("statnet policy grant --help", "--doctor: is for a gateway's patients, and %s is no gateway", name)
+		}
+		untreated := withoutDoctor(c, g.Patients)
+		others = nil
+		for _, doctor := range a.doctors {
+			for _, p := range without(g.Patients, union(untreated, namedPatients(c, doctor))) {
+				others = append(others, fmt.Sprintf("%s has another doctor; to add %s: sudo statnet patient admit %[1]s --gateway %[3]s --doctor %[2]s", p, doctor, id))
+			}
+		}
+		if len(untreated) == 0 {
+			return nil
+		}
+		_, hasAll := c.Cohort(cohortAll)
+		firstPatients := hasAll && len(c.Policy) == 0 && includes(untreated, heldPatients(c))
+		return grantDoctors(s, c, a.doctors, untreated, firstPatients)
+	}
+	out, err := amend(ctx, a.ledger, amendment{name: id + "-doctors", edit: edit}, signing{keys: a.officerKeys, yes: a.yes})
+	if err != nil {
+		return nil, err
+	}
+	if out.Unchanged {
+		out = unchanged
+	}
+	out.Next = append(out.Next, others...)
+	if out.Preview {
+		return out, a.showUnsigned(out)
+	}
+	return out, nil
 }

@@ -30,7 +30,7 @@ func (w policyLedger) readable(patient string, statistic stat.Statistic) (gatewa
 	q.To = min(q.To/3600*3600, q.From+24*3600)
 	w.State.SetSubject("querier/dr-a", q)
 	plan, err := w.State.Authorise("querier/dr-a", q)
-	if err != nil && !strings.Contains(err.Error(), "may not ask") && !strings.Contains(err.Error(), "may ask nothing") {
+	if err != nil && !strings.Contains(err.Error(), "may not query") && !strings.Contains(err.Error(), "may ask nothing") {
 		w.t.Fatalf("query %s of %s: %v, want a plan or a refusal by the policy", statistic, patient, err)
 	}
 	for _, path := range plan.Asked {

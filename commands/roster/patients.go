@@ -39,7 +39,7 @@ func admitPatient(patient, gateway string, cohorts, doctors []string) amendment 
 		if err := joinCohorts(s, c, join, []string{patient}); err != nil {
 			return err
 		}
-		return grantDoctors(s, c, doctors, []string{patient})
+		return grantDoctors(s, c, doctors, []string{patient}, awaitsFirstPatient(s))
 	}
 	return amendment{name: "admit-" + patient, edit: edit, done: fmt.Sprintf("%s is admitted to %s, with these cohorts and doctors", patient, gateway),
 		repeated: &transfer{patient: patient, to: gateway}}

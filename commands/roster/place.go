@@ -76,7 +76,7 @@ func placePatients(j wire.JoinRequest, doctors []string) amendment {
 				return err
 			}
 		}
-		return grantDoctors(s, c, doctors, patients)
+		return grantDoctors(s, c, doctors, patients, awaitsFirstPatient(s))
 	}
 	return amendment{name: id + "-patients", edit: edit, done: id + " has its patients"}
 }

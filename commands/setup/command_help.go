@@ -46,14 +46,23 @@ node.yaml
 	return strings.TrimRight(b.String(), "\n")
 }
 
+// helpWidth is the width of a key's description, in columns.
+const helpWidth = 100
+
 func writeKeys(b *strings.Builder, keys []config.Key) {
 	for _, k := range keys {
 		notes := []string{k.Type}
 		if k.Required {
 			notes = append(notes, "required")
 		}
+		values := ""
 		if len(k.Enum) > 1 {
-			notes = append(notes, strings.Join(k.Enum, "|"))
+			values = strings.Join(k.Enum, "|")
+		}
+		if len(values) > helpWidth/2 {
+			k.Doc += ". Values: " + strings.Join(k.Enum, " ")
+		} else if values != "" {
+			notes = append(notes, values)
 		}
 		if k.Reload {
 			notes = append(notes, "SIGHUP")
@@ -61,6 +70,6 @@ func writeKeys(b *strings.Builder, keys []config.Key) {
 		if k.Default != "" {
 			notes = append(notes, "default "+k.Default)
 		}
-		fmt.Fprintf(b, "  %s  (%s)\n      %s\n", k.Path, strings.Join(notes, ", "), k.Doc)
+		fmt.Fprintf(b, "  %s  (%s)\n      %s\n", k.Path, strings.Join(notes, ", "), strings.Join(cli.WrapWords(k.Doc, helpWidth), "\n      "))
 	}
 }

@@ -93,7 +93,7 @@ Nothing else carries over: all keys are new, and no heartbeats are moved.`,
 	f.BoolVar(&spec.Issuer, "issuer", false, "issue short-lived certificates (7 days, gateways 30); the issuer on the operator's machine (ports +301 and +302) must then always run. By default certificates last a year and are renewed after eight months; --issuer=false disables renewal")
 	f.StringVar(&after, "after", "", "node.yaml of a stopped node whose ledger the new one succeeds")
 	f.BoolVar(&synthetic, "synthetic", false, "give every patient a synthetic ECG, for a trial; with --file, this replaces the file's patches")
-	f.Var(&history, "history", "like --synthetic, with this much history before each gateway's start, e.g. 1h")
+	f.Var(&history, "history", "like --synthetic, with this much history before each gateway's start (default: no history, or 1h with --synthetic)")
 	return cmd
 }
 

@@ -3,12 +3,14 @@ package status
 import (
 	"context"
 	"errors"
+	"path/filepath"
 
 	"github.com/spf13/cobra"
 
 	"statnet/chain/record"
 	"statnet/internal/cli"
 	"statnet/internal/node"
+	"statnet/internal/node/nodeconfig"
 	"statnet/internal/node/proofkeys"
 )
 
@@ -30,6 +32,9 @@ func usesTestKeys(ctx context.Context, n *node.Node, manifest record.Hash) bool 
 func Of(ctx context.Context, n *node.Node) *Cluster {
 	c := pollCluster(ctx, n.Dialer, n.Cluster)
 	c.localDir = localClusterDir(n)
+	if ward := nodeconfig.WardOf(n.Config.Dir); ward != "" {
+		c.wardDir = filepath.Join(ward, nodeconfig.ClusterDir)
+	}
 	c.addRemedies()
 	if n.Config.Proofs.Automatic() {
 		c.expectCeremony()

@@ -1,6 +1,7 @@
 package status
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -56,14 +57,22 @@ func SourcesOf(s *fsm.State) Sources {
 
 func fetchPatches(ctx context.Context, n *node.Node) (*Patches, error) {
 	var src Sources
+	var ownKey [32]byte
 	err := n.Read(ctx, func(f *chain.Follower) error {
-		f.View(func(s *fsm.State) { src = SourcesOf(s) })
+		f.View(func(s *fsm.State) {
+			src = SourcesOf(s)
+			ownKey, _ = s.RecordKey(n.Config.Path())
+		})
 		return nil
 	})
 	if err != nil {
 		return nil, err
 	}
-	return src.Patches(ctx, n)
+	p, err := src.Patches(ctx, n)
+	if err != nil && !bytes.Equal(ownKey[:], n.Key.Public()) { // gateways seal their reports to the roster's key
+		return nil, node.ReplacedKeyError(n.Config.Path())
+	}
+	return p, err
 }
 
 // Patches fetches from every server the reports that gateways have encrypted for this node. The

@@ -9,6 +9,7 @@ import (
 	"statnet/chain"
 	"statnet/config"
 	"statnet/internal/node/clock"
+	"statnet/internal/node/nodeconfig"
 	"statnet/wire"
 )
 
@@ -61,14 +62,17 @@ func (c *Cluster) remedyFor(n Node) string {
 		return "start the verifiers; if they run, on the machine of " + id + ": sudo statnet doctor"
 	case is(unknownHealth):
 		return "start the server of " + id + ", then run statnet status again"
+	case c.wardDir != "" && slices.Contains(c.shared, n.Path):
+		service := nodeconfig.Service{Command: role, ID: id, Dir: filepath.Join(c.wardDir, id)}
+		return service.Start() + "; if it runs: " + service.Log()
 	case slices.Contains(c.shared, n.Path):
 		return fmt.Sprintf("on the shared computer: sudo statnet up; if it runs: journalctl -u statnet-ward-%s@%s, or logs/%[2]s.log in the ward's folder", role, id)
 	case n.Running() && c.localDir != "":
-		return "read the log of " + id
+		return nodeconfig.Service{Command: role, ID: id, Dir: filepath.Join(c.localDir, id)}.Log()
 	case n.Running():
 		return fmt.Sprintf("on the machine of %s: journalctl -u statnet-%s", id, role)
 	case c.localDir != "":
-		return fmt.Sprintf("statnet %s --config %s", role, filepath.Join(c.localDir, id, "node.yaml"))
+		return nodeconfig.Service{Command: role, ID: id, Dir: filepath.Join(c.localDir, id)}.Start()
 	}
 	start := fmt.Sprintf("on the machine of %s: sudo systemctl start statnet-%s; if it runs: journalctl -u statnet-%s", id, role, role)
 	if role == config.RoleServer && is(unreachable) {

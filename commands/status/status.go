@@ -71,6 +71,7 @@ type Cluster struct {
 	servers  []config.Server // with their current addresses
 	shared   []string        // paths of the nodes that statnet up runs
 	refused  int             // number of verifiers that refused this node's certificate
+	wardDir  string          // parent of the nodes' folders, if this node belongs to a ward of statnet up
 	localDir string          // parent of all nodes' folders, if the whole cluster is on this machine
 }
 

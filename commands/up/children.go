@@ -7,13 +7,18 @@ import (
 	"sync"
 	"time"
 
+	"statnet/internal/cli"
 	"statnet/internal/fleet"
+	"statnet/internal/node/nodeconfig"
 )
 
 // runChildren runs the ward's nodes as child processes until ctx is done. A node that fails does
 // not stop the others, which tolerate its absence.
 func runChildren(ctx context.Context, o options, w *ward, r *roster, c *console) error {
-	f := &fleet.Fleet{Binary: o.binary, LogDir: filepath.Join(w.dir, logDir), Abort: o.abort}
+	f := &fleet.Fleet{Binary: o.binary, LogDir: filepath.Join(w.dir, nodeconfig.LogDir), Abort: o.abort}
+	if os.Getenv("container") != "" && !cli.IsTerminal(c.err) { // its engine keeps the output, and it may have no program to read a file
+		f.Echo = c.echo
+	}
 	if err := os.MkdirAll(f.LogDir, 0o700); err != nil {
 		return err
 	}

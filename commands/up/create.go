@@ -41,7 +41,7 @@ func (o options) check() error {
 		return cli.Usagef("choose another --dir", "%s: holds a cluster that statnet init wrote for separate machines", o.dir)
 	case o.services && !unitsInstalled():
 		return cli.Usagef("install the package, or run in the foreground with --dir "+o.dir, "up: systemd does not have the unit %s", unitOf(config.RoleVerifier, ""))
-	case o.file == "" && !o.synthetic && !exists(filepath.Join(o.dir, clusterDir)):
+	case o.file == "" && !o.synthetic && !exists(filepath.Join(o.dir, nodeconfig.ClusterDir)):
 		return cli.Usagef("statnet up -f ward.yaml, or for a trial statnet up --synthetic", "%s: holds no ward yet, and no file describes one", o.dir)
 	}
 	return nil
@@ -90,7 +90,7 @@ func create(o options) error {
 	if err := cmp.Or(syncTree(draft), disk.WriteFile(filepath.Join(o.dir, originalFile), text)); err != nil {
 		return err
 	}
-	if err := os.Rename(draft, filepath.Join(o.dir, clusterDir)); err != nil {
+	if err := os.Rename(draft, filepath.Join(o.dir, nodeconfig.ClusterDir)); err != nil {
 		return err
 	}
 	return disk.SyncDir(o.dir)

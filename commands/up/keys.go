@@ -13,6 +13,7 @@ import (
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/internal/disk"
+	"statnet/internal/node/nodeconfig"
 )
 
 // offlineFile is a file that no node needs, and that must not stay on the computer: with the root
@@ -46,10 +47,24 @@ func checkKeyFolder(dir string, w *config.Ward) error {
 	return nil
 }
 
+// moveKeysOfRunningWard is all that up does with --keys-to while another up runs the ward. A container
+// cannot mount a USB stick later, so a second one moves the keys.
+func moveKeysOfRunningWard(o options, c *console) error {
+	w, err := openOrCreate(o, c)
+	if err != nil {
+		return err
+	}
+	if err := w.removeOfflineKeys(o.keysTo, c); err != nil {
+		return cli.Usagef("mount the USB stick there, writable by this user", "%v", err)
+	}
+	c.print("The root key and the officers' keys are not on this computer. Another statnet up runs the ward.")
+	return nil
+}
+
 // removeOfflineKeys moves the offline files that are still in the ward to dir. Without dir it warns
 // of them, except in a trial. An interrupted move can be repeated.
 func (w *ward) removeOfflineKeys(dir string, c *console) error {
-	cluster := filepath.Join(w.dir, clusterDir)
+	cluster := filepath.Join(w.dir, nodeconfig.ClusterDir)
 	left := slices.DeleteFunc(offlineFiles(w.Ward), func(f offlineFile) bool { return !exists(filepath.Join(cluster, f.from)) })
 	if len(left) == 0 || dir == "" && w.isTrial() {
 		return nil

@@ -1,6 +1,7 @@
 package up
 
 import (
+	"bytes"
 	"fmt"
 	"os"
 	"slices"
@@ -32,7 +33,7 @@ func readyText(w *ward, r *roster, sudo string) string {
 	if unsent := w.foldersToSend(); len(unsent) > 0 {
 		lines = append(lines, fmt.Sprintf("Move these folders from %s to their machines, and run statnet install there: %s.", w.folder(""), strings.Join(unsent, ", ")))
 	}
-	return strings.Join(append(lines, "", "  "+sudo+"statnet "+strings.Join(w.nextCommands(now), "\n  "+sudo+"statnet ")), "\n")
+	return strings.Join(append(lines, "", "  "+sudo+"statnet "+strings.Join(w.nextCommands(r.operator.Cluster, now), "\n  "+sudo+"statnet ")), "\n")
 }
 
 // foldersToSend lists the nodes that ward.yaml put on other machines, and whose folders are still here.
@@ -47,8 +48,9 @@ func (w *ward) foldersToSend() (ids []string) {
 	return ids
 }
 
-// nextCommands returns the arguments of commands that work as printed, in this working directory.
-func (w *ward) nextCommands(now *config.Cluster) []string {
+// nextCommands returns the arguments of commands that work as printed, in this working directory. first is
+// the cluster as it was created.
+func (w *ward) nextCommands(first, now *config.Cluster) []string {
 	operator := w.file(w.Operators[0].ID)
 	asOperator := configFlag(operator)
 	if found, err := nodeconfig.FindFile(""); err == nil && sameFile(found, operator) {
@@ -58,8 +60,10 @@ func (w *ward) nextCommands(now *config.Cluster) []string {
 	if len(now.Gateways) == 0 {
 		return append(commands, "token create --id gw-1 --patients p-0001,p-0002,p-0003"+asOperator)
 	}
-	for _, q := range w.Cluster(func(string, string) config.Hex { return nil }).Queriers {
-		if len(now.Rules(q.ID)) > 0 && exists(w.file(q.ID)) {
+	for _, q := range first.Queriers {
+		key, _ := now.RecordKey(config.RoleQuerier + "/" + q.ID)
+		usesFolder := bytes.Equal(key, q.RecordKey) && exists(w.file(q.ID)) // a doctor's own computer has a new key
+		if usesFolder && len(now.Rules(q.ID)) > 0 {
 			asDoctor := configFlag(w.file(q.ID))
 			return append(commands, "query --stat variance --window 24h"+asDoctor, "dashboard"+asDoctor)
 		}

@@ -18,6 +18,7 @@ import (
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/internal/disk"
+	"statnet/internal/node/nodeconfig"
 )
 
 // readyTimeout limits the wait for services, which go on starting afterwards.
@@ -26,9 +27,9 @@ const readyTimeout = 10 * time.Minute
 // userPrefix and a node's id name its system user, as in deploy/systemd/statnet-ward-.service.d.
 const userPrefix = "statnet-"
 
-func unitOf(command, id string) string { return "statnet-ward-" + command + "@" + id + ".service" }
-
-func systemdRuns() bool { return exists("/run/systemd/system") }
+func unitOf(command, id string) string {
+	return nodeconfig.Service{Command: command, ID: id}.WardUnit() + ".service"
+}
 
 func unitsInstalled() bool {
 	return runTool("systemctl", "cat", unitOf(config.RoleVerifier, "v1")) == nil

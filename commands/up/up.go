@@ -32,7 +32,7 @@ func (o options) withPlace(root bool) options {
 	switch {
 	case o.dir != "":
 	case root && !o.synthetic:
-		o.dir, o.services = nodeconfig.SystemWard, systemdRuns()
+		o.dir, o.services = nodeconfig.SystemWard, nodeconfig.SystemdRuns()
 	default:
 		o.dir = nodeconfig.LocalWard
 	}
@@ -51,6 +51,9 @@ func run(ctx context.Context, o options, c *console) error {
 		return cli.Usagef("choose another --dir", "create the ward's folder: %v", err)
 	}
 	unlock, err := lock(o.dir)
+	if errors.Is(err, disk.ErrLocked) && o.keysTo != "" && exists(filepath.Join(o.dir, nodeconfig.OperatorLink)) {
+		return moveKeysOfRunningWard(o, c)
+	}
 	if err != nil {
 		return err
 	}
@@ -102,6 +105,13 @@ func (c *console) print(format string, args ...any) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	fmt.Fprintf(c.out, format+"\n", args...)
+}
+
+// echo prints a line of a node's log.
+func (c *console) echo(node, line string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	fmt.Fprintf(c.err, "%s: %s\n", node, line)
 }
 
 func (c *console) warn(format string, args ...any) {

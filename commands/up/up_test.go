@@ -120,7 +120,7 @@ func TestNothingIsCreatedOnAPortInUse(t *testing.T) {
 	defer l.Close()
 	_, _, err = open(t, o)
 	must.Equal(t, cli.CodeOf(err), cli.Usage)
-	must.Equal(t, exists(filepath.Join(o.dir, clusterDir)), false)
+	must.Equal(t, exists(filepath.Join(o.dir, nodeconfig.ClusterDir)), false)
 }
 
 func TestOfflineKeysLeaveAndOverwriteNothing(t *testing.T) {

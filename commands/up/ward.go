@@ -14,16 +14,14 @@ import (
 
 // The entries of a ward's folder.
 const (
-	clusterDir   = "cluster"            // as `statnet init` writes it
 	draftDir     = "cluster.new"        // the same, until it is complete
 	originalFile = "ward.original.yaml" // the file from which the cluster was created
-	logDir       = "logs"               // of child processes
 )
 
 // ward is a cluster that `up` has created.
 type ward struct {
 	*config.Ward        // as it was created; the ledger has the changes since
-	dir          string // contains clusterDir
+	dir          string // contains nodeconfig.ClusterDir
 }
 
 // localNode is a node that this computer runs.
@@ -35,20 +33,20 @@ type localNode struct {
 
 // openOrCreate returns the ward in o.dir. It warns if the options describe another one.
 func openOrCreate(o options, c *console) (*ward, error) {
-	isNew := !exists(filepath.Join(o.dir, clusterDir))
+	isNew := !exists(filepath.Join(o.dir, nodeconfig.ClusterDir))
 	if isNew {
 		if err := create(o); err != nil {
 			return nil, err
 		}
 	}
-	file := filepath.Join(o.dir, clusterDir, provision.WardFile)
+	file := filepath.Join(o.dir, nodeconfig.ClusterDir, provision.WardFile)
 	described, err := config.ReadWard(file)
 	if err != nil {
 		return nil, nodeconfig.Explain("open the ward in "+o.dir, file, err)
 	}
 	w := &ward{Ward: described, dir: o.dir}
 	if link := filepath.Join(o.dir, nodeconfig.OperatorLink); !exists(link) {
-		if err := os.Symlink(filepath.Join(clusterDir, w.Operators[0].ID), link); err != nil {
+		if err := os.Symlink(filepath.Join(nodeconfig.ClusterDir, w.Operators[0].ID), link); err != nil {
 			return nil, err
 		}
 	}
@@ -122,5 +120,5 @@ func (w *ward) localNodes() (nodes []localNode) {
 	return nodes
 }
 
-func (w *ward) folder(id string) string { return filepath.Join(w.dir, clusterDir, id) }
+func (w *ward) folder(id string) string { return filepath.Join(w.dir, nodeconfig.ClusterDir, id) }
 func (w *ward) file(id string) string   { return filepath.Join(w.folder(id), provision.NodeFile) }

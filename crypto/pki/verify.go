@@ -230,7 +230,8 @@ func RootOf(cs tls.ConnectionState, root [32]byte) ([]byte, error) {
 // UnverifiedIdentity returns the identity that a listener claims to have. It verifies
 // nothing, so no data may be sent over the connection.
 func UnverifiedIdentity(ctx context.Context, conn net.Conn) (Identity, error) {
-	c := tls.Client(conn, &tls.Config{InsecureSkipVerify: true, MinVersion: tls.VersionTLS13, NextProtos: []string{"h2"}}) //nolint:gosec // see above
+	// A listener aborts the handshake unless it is offered its protocol (RFC 7301, 3.2).
+	c := tls.Client(conn, &tls.Config{InsecureSkipVerify: true, MinVersion: tls.VersionTLS13, NextProtos: []string{ProtocolGRPC, ProtocolRaft}}) //nolint:gosec // see above
 	if err := c.HandshakeContext(ctx); err != nil {
 		return Identity{}, fmt.Errorf("read the listener's identity: %w", err)
 	}

@@ -19,6 +19,7 @@ depends:
   - procps # /bin/kill, for ExecReload
 recommends: [bluez] # only a gateway with radio.stack: kernel needs it
 scripts:
+  preinstall: deploy/deb/preinst
   postinstall: deploy/deb/postinst
   preremove: deploy/deb/prerm
   postremove: deploy/deb/postrm

@@ -52,8 +52,8 @@ func (r release) config() *v1.ConfigFile {
 		OS: "linux", Architecture: r.arch, Created: v1.Time{Time: r.time}, RootFS: v1.RootFS{Type: "layers"},
 		Config: v1.Config{
 			Entrypoint: []string{"statnet", "up", "--dir", "/data"},
-			User:       fmt.Sprintf("%d:%d", user, user),                                     // numeric, so that an orchestrator can tell that it is not root
-			Env:        []string{"PATH=/usr/bin", "STATNET_CONFIG=/data/operator/node.yaml"}, // the operator's commands need no --config
+			User:       fmt.Sprintf("%d:%d", user, user),                                                      // numeric, so that an orchestrator can tell that it is not root
+			Env:        []string{"PATH=/usr/bin", "STATNET_CONFIG=/data/operator/node.yaml", "container=oci"}, // no --config for the operator; up prints the logs
 			WorkingDir: "/data",
 			Volumes:    map[string]struct{}{"/data": {}},
 			Labels: map[string]string{

@@ -143,7 +143,7 @@ func TestImageRunsUpAsAUserWhoOwnsOnlyTheVolume(t *testing.T) {
 		must.Equal(t, u.config.OS+"/"+u.config.Architecture, "linux/"+arch)
 		must.Equal(t, u.config.Created, commitTime)
 		must.Equal(t, u.config.Config, process{
-			Entrypoint: []string{"statnet", "up", "--dir", "/data"}, Env: []string{"PATH=/usr/bin", "STATNET_CONFIG=/data/operator/node.yaml"},
+			Entrypoint: []string{"statnet", "up", "--dir", "/data"}, Env: []string{"PATH=/usr/bin", "STATNET_CONFIG=/data/operator/node.yaml", "container=oci"},
 			User: "65532:65532", WorkingDir: "/data", Volumes: map[string]struct{}{"/data": {}},
 		})
 		var listing []string

@@ -3,11 +3,14 @@
 package main
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"runtime"
 	"slices"
 	"strconv"
@@ -29,11 +32,38 @@ func TestEntryPointRunsAWard(t *testing.T) {
 	binary := filepath.Join(t.TempDir(), "statnet")
 	must.OK(t, program.Build("statnet", "", binary))
 	c := extract(t, unpack(t, archiveOf(t, newRelease(t, runtime.GOARCH, testkit.Read(t, binary)))))
-	ward := testkit.Write(t, filepath.Join(c.root, "ward.yaml"), "version: 1\nname: home.example\nhost: 127.0.0.1\n")
+	ward := testkit.Write(t, filepath.Join(c.root, "ward.yaml"), "version: 1\nname: home.example\nhost: 127.0.0.1\nqueriers: [{id: dr-a}]\n")
 	must.OK(t, os.Chmod(ward, 0o644))
 
-	created := c.runWard(t, "-f", "/ward.yaml", "--proofs=false")
-	must.Equal(t, c.runWard(t), created)
+	created := c.runWard(t, func([]string) {}, "-f", "/ward.yaml", "--proofs=false")
+	must.Equal(t, c.runWard(t, func(network []string) { c.admitPatient(t, network) }), created)
+}
+
+// admitPatient follows the manual. Only containers beside the ward's have the USB stick mounted.
+func (c container) admitPatient(t *testing.T, network []string) {
+	t.Helper()
+	stick, mountPoint := testkit.PrivateDir(t), filepath.Join(c.root, "usb")
+	uid, _, _ := strings.Cut(c.User, ":")
+	owner, err := strconv.Atoi(uid)
+	must.OK(t, errors.Join(err, os.Chown(stick, owner, owner), os.Mkdir(mountPoint, 0o755)))
+	withStick := slices.Concat(network, []string{"unshare", "--mount", "sh", "-c", `mount --bind "$1" "$2" && shift 2 && exec "$@"`, "sh", stick, mountPoint})
+	run := func(args ...string) string {
+		t.Helper()
+		var errs bytes.Buffer
+		cmd := c.command(testkit.Within(t, 2*time.Minute), t, withStick, args)
+		cmd.Stderr = &errs
+		out, err := cmd.Output()
+		if err != nil {
+			t.Fatalf("%v: %v\n%s%s", args, err, out, &errs)
+		}
+		return strings.TrimSpace(string(out))
+	}
+	run(slices.Concat(c.Entrypoint, []string{"--keys-to", "/usb"})...)
+	run("statnet", "enroll", run("statnet", "token", "create", "--id", "gw-1", "--patients", "p-0001"), "--dir", "/tmp/gw-1")
+	run("statnet", "roster", "approve", "gw-1", "--yes", "--doctor", "dr-a", "--officer-key", "/usb/dpo-1.key")
+	if list := run("statnet", "patient", "list"); !regexp.MustCompile(`p-0001 .*dr-a`).MatchString(list) {
+		t.Errorf("p-0001 is not admitted for dr-a:\n%s", list)
+	}
 }
 
 func needNamespaces(t *testing.T) {
@@ -89,9 +119,9 @@ func (c container) command(ctx context.Context, t *testing.T, network, args []st
 		[]string{unshare, "--pid", "--fork", "--kill-child", "--mount-proc", "--root", c.root, "--wd", c.WorkingDir, "--setuid", uid, "--setgid", gid}, args)...)
 }
 
-// runWard runs the entry point until the ward is ready, stops it with SIGTERM, and returns the
-// digest of the cluster that `statnet status` saw in between.
-func (c container) runWard(t *testing.T, args ...string) string {
+// runWard runs the entry point until the ward is ready, calls beside with the command that enters its
+// network, stops it with SIGTERM, and returns the digest of the cluster that `statnet status` saw in between.
+func (c container) runWard(t *testing.T, beside func(network []string), args ...string) string {
 	t.Helper()
 	ctx := testkit.Within(t, 3*time.Minute)
 	up := c.command(ctx, t, []string{"unshare", "--net", "sh", "-c", `ip link set lo up && exec "$@"`, "sh"}, slices.Concat(c.Entrypoint, args))
@@ -107,10 +137,11 @@ func (c container) runWard(t *testing.T, args ...string) string {
 		}
 	}
 
+	network := []string{"nsenter", "--net", "--target", strconv.Itoa(up.Process.Pid)}
 	var out []byte
 	testkit.Eventually(t, "a healthy status", func() bool { // one verifier may be behind the others
 		var err error
-		out, err = c.command(ctx, t, []string{"nsenter", "--net", "--target", strconv.Itoa(up.Process.Pid)}, []string{"statnet", "status", "--output", "json"}).Output()
+		out, err = c.command(ctx, t, network, []string{"statnet", "status", "--output", "json"}).Output()
 		return err == nil
 	})
 	var status struct {
@@ -119,6 +150,10 @@ func (c container) runWard(t *testing.T, args ...string) string {
 	}
 	must.OK(t, json.Unmarshal(out, &status))
 	must.Equal(t, status.Cluster, "home.example")
+	if log.Count("v1: ") == 0 {
+		t.Errorf("the container's output has no log of v1:\n%s", &log)
+	}
+	beside(network)
 
 	must.OK(t, syscall.Kill(-up.Process.Pid, syscall.SIGTERM)) // unshare ignores it, and waits for its child
 	if err := <-ended; err != nil {

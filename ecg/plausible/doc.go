@@ -4,5 +4,5 @@
 //	intervals in ms ────────▶ Intervals ─▶ could a heart have produced the series?
 //
 // Both checks read a series of any length in constant memory. They ignore offset, gain and
-// polarity, and they never change a value. docs/performance.md has the measured error rates.
+// polarity, and they never change a value. docs/accuracy.md has the measured error rates.
 package plausible

@@ -18,7 +18,7 @@ import (
 	"statnet/test/must"
 )
 
-// full selects the long form of the measurements, whose figures are in docs/performance.md.
+// full selects the long form of the measurements, whose figures are in docs/accuracy.md.
 var full = level.Long
 
 func choose(short, long int) int {

@@ -1,6 +1,6 @@
 // Package rhythm finds the events of a Holter report in one ECG lead, epoch by epoch, with bounded
 // memory and in integers, so that every platform finds the same. It is no alarm system and makes no
-// diagnosis. DESIGN.md has the method and its limits, and docs/performance.md its accuracy.
+// diagnosis. DESIGN.md has the method and its limits, and docs/accuracy.md its accuracy.
 //
 //	samples, beats ▸ measure.Stream ▸ measure.Window ▸ Classifier ▸ event.Epoch
 package rhythm

@@ -79,6 +79,16 @@ func IsTerminal(w io.Writer) bool {
 	return ok && term.IsTerminal(int(f.Fd())) // file descriptors fit in an int on every supported system
 }
 
+// Width returns the number of columns of the terminal w, or 0 if w is none.
+func Width(w io.Writer) int {
+	f, ok := w.(*os.File)
+	if !ok {
+		return 0
+	}
+	columns, _, _ := term.GetSize(int(f.Fd())) // 0 after an error
+	return columns
+}
+
 // Colour reports whether w should be coloured: a terminal, and neither NO_COLOR
 // (see no-color.org) nor TERM=dumb.
 func Colour(w io.Writer) bool {

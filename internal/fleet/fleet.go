@@ -10,10 +10,12 @@
 package fleet
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"os"
 	"os/exec"
@@ -44,6 +46,7 @@ type process struct {
 type Fleet struct {
 	Binary string
 	LogDir string
+	Echo   func(name, line string)                // is called with each line of a log, by several goroutines; may be nil
 	Launch func(name string, cmd *exec.Cmd) error // replaces cmd.Start; may be nil
 	Grace  time.Duration                          // time to exit after SIGTERM; 0 means [Grace]
 	Abort  <-chan struct{}                        // closing it ends the grace at once; may be nil
@@ -96,7 +99,11 @@ func (f *Fleet) spawn(name string, args []string, env ...string) (*process, erro
 	}
 	cmd := exec.Command(f.Binary, args...)
 	cmd.Env = append(os.Environ(), env...)
-	cmd.Stdout, cmd.Stderr = log, log
+	cmd.Stdout = log
+	if f.Echo != nil {
+		cmd.Stdout = io.MultiWriter(&lineWriter{emit: func(line string) { f.Echo(name, line) }}, log)
+	}
+	cmd.Stderr = cmd.Stdout
 	// Ctrl-C goes to the whole foreground process group, and the nodes must not
 	// exit before the command that started them has reported why.
 	ownGroup(cmd)
@@ -116,6 +123,24 @@ func (f *Fleet) spawn(name string, args []string, env ...string) (*process, erro
 	f.nodes = append(f.nodes, p)
 	f.mu.Unlock()
 	return p, nil
+}
+
+// lineWriter passes on each line that is written to it.
+type lineWriter struct {
+	emit    func(line string)
+	pending []byte
+}
+
+func (w *lineWriter) Write(p []byte) (int, error) {
+	w.pending = append(w.pending, p...)
+	for {
+		line, rest, whole := bytes.Cut(w.pending, []byte("\n"))
+		if !whole {
+			return len(p), nil
+		}
+		w.emit(string(line))
+		w.pending = rest
+	}
 }
 
 // Stop stops the named nodes, or all if none is named. It sends SIGTERM to all

@@ -192,7 +192,7 @@ func (n *Node) useUntilFollowed(f *chain.Follower) {
 	n.seen.Store(&view{f, size})
 	n.live.Store(nil) // f is about to be closed
 	n.Clock.Follow(nil)
-	n.Log.Info("enrolled by the ledger", "node", n.Config.Path(), "leaves", size)
+	n.Log.Debug("enrolled by the ledger", "node", n.Config.Path(), "leaves", size)
 }
 
 // Entry returns the ROSTER entry that admitted this verifier, or nil if it is in cluster.yaml.

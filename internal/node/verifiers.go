@@ -109,6 +109,13 @@ func RemovedError(path string) *cli.Error {
 		Next: "ask an operator of the cluster; with a token from there: statnet enroll TOKEN"}
 }
 
+// ReplacedKeyError returns the error of a node whose id the roster lists with another key.
+func ReplacedKeyError(path string) *cli.Error {
+	return &cli.Error{Code: cli.NotAuthorised, What: "not authorised: this folder has an earlier key of " + path,
+		Cause: "the roster lists another key, as it does after " + path + " has enrolled on another computer",
+		Next:  "run the command on that computer, or ask an operator for a token, and then: statnet enroll TOKEN"}
+}
+
 // Checkpoints returns the newest checkpoint of each verifier that replies. It does not verify
 // their signatures.
 func (v *Verifiers) Checkpoints(ctx context.Context) [][]byte {

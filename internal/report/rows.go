@@ -86,7 +86,7 @@ func AddNotice(r *cli.Rows, format cli.Format, name, text string) {
 	switch {
 	case text == "":
 	case format == cli.Table:
-		r.Lead = append(r.Lead, wrapWords(text, terminalWidth)...)
+		r.Lead = append(r.Lead, cli.WrapWords(text, terminalWidth)...)
 	default:
 		r.Add(name, text)
 	}

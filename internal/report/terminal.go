@@ -165,24 +165,9 @@ func wrapRows(lines [][]string) (out [][]string) {
 			continue
 		}
 		name := row[0]
-		for _, line := range wrapWords(row[1], terminalWidth-names-2) {
+		for _, line := range cli.WrapWords(row[1], terminalWidth-names-2) {
 			out, name = append(out, []string{name, line}), ""
 		}
 	}
 	return out
-}
-
-// wrapWords breaks a text between words into lines of at most so many columns.
-func wrapWords(text string, columns int) (lines []string) {
-	line := ""
-	for word := range strings.SplitSeq(text, " ") {
-		if line != "" && utf8.RuneCountInString(line)+1+utf8.RuneCountInString(word) > columns {
-			lines, line = append(lines, line), ""
-		}
-		if line != "" {
-			line += " "
-		}
-		line += word
-	}
-	return append(lines, line)
 }

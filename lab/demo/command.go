@@ -26,39 +26,24 @@ func Command() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "demo",
 		Short: "Start a local cluster with synthetic patients and run a query",
-		Long: `Runs the whole system on this machine without any configuration: synthetic ECG patches, 3 gateways, 3 servers,
-3 verifiers and a querier. Each node is a separate process, and TLS (on loopback), the ledger, the encryption and the
-proofs are real. Finally the cluster is stopped and removed.
+		Long: `Runs the whole system on this machine: synthetic patients, 3 gateways, 3 servers,
+3 verifiers and a querier, each in a process of its own. TLS, the ledger, the
+encryption and the proofs are real; the proof keys are insecure test keys.
 
-Without flags, the demo gives a tour on one screen, with 6 patients: a proven query, a patient's arrhythmia, a querier
-who is refused, a gateway that falsifies its sum, and a receipt that is verified offline. It quotes the main lines of
-each command's output.
+Without flags, the demo gives a tour on one screen. With any flag, it runs one query
+about 9 patients and prints the whole result.
 
-With any flag, the demo runs one query about 9 patients and prints its whole result. A second querier, who may query only
-cohorts, then attempts a differencing attack on one patient, which disclosure control prevents.
-
---radio gives each gateway three simulated Bluetooth patches, which its radio process receives through the real Bluetooth
-stack (go-ble). It needs Linux 5.14, but no hardware and no privileges. It runs in real time and takes 4 to 9 minutes,
-because queries cover whole 5-minute epochs and an epoch can be queried three minutes after it ends. The result is then
-compared with the simulated RR intervals.
-
---cheat WHO=HOW makes one node Byzantine: it attacks with its own keys, its role in the protocol and this program's prover.
-The demo shows the attempt, the check and the ledger record that caught it, and whether the result is correct:
+--cheat WHO=HOW makes one node Byzantine. docs/cheats.md describes each attack:
   gw-1, gw-2, gw-3   ` + strings.Join(cheat.Names("gateway"), " ") + `
   s1, s2, s3         ` + strings.Join(cheat.Names("server"), " ") + `
-  v1, v2, v3, v4     ` + strings.Join(cheat.Names("verifier"), " ") + ` (with four verifiers, which tolerate one Byzantine verifier)
-The exit code is that of the query, or 1 if the cheat was not caught as docs/cheats.md says.
-
-The proving and verifying keys come from a single-party trusted setup (PROOFS: INSECURE TEST KEYS). They are generated once,
-in a few seconds, and cached in statnet/proofs under the user's cache folder or in $STATNET_ZK_CACHE. --proofs=false
-runs without proofs.`,
+  v1, v2, v3, v4     ` + strings.Join(cheat.Names("verifier"), " "),
 		Example: `  statnet demo
   statnet demo --stat summary --report day.html
   statnet demo --stat mean --signal hr --output json
   statnet demo --radio --stat mean
   statnet demo --dashboard --proofs=false --history 24h
   statnet demo --cheat gw-1=value
-  statnet demo --record ecg/100 --record ecg/119 --record ecg/208 --stat variance`,
+  statnet demo --record mitdb/100 --record mitdb/119 --record mitdb/208 --stat variance`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			globals, err := cli.GlobalsFrom(cmd.Flags())

@@ -20,7 +20,8 @@ func Command() *cobra.Command {
 	return &cobra.Command{
 		Use:   "gateway --config FILE",
 		Short: "Run a gateway: record ECG, answer queries with encrypted sums",
-		Long: "Runs a gateway until SIGTERM. It detects its patients' heartbeats, stores them on disk and answers the queries that the policy allows.\n" +
+		Long: "Runs a gateway until SIGTERM. It detects its patients' heartbeats, stores them on disk\n" +
+			"and answers the queries that the policy allows.\n" +
 			"Named patients' trends and ECG can be released to their doctor if the policy grants it.",
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {

@@ -13,6 +13,7 @@ import (
 	"statnet/internal/cli"
 	"statnet/internal/disk"
 	"statnet/internal/node"
+	"statnet/internal/node/nodeconfig"
 )
 
 // repairTimeout bounds a repair. A year of one ward's ledger takes a few minutes.
@@ -72,7 +73,7 @@ func explainRepair(n *node.Node, err error) error {
 		return &cli.Error{Code: cli.Usage, What: what + ": no verifier has run there", Cause: err.Error(), Err: err,
 			Next: "check data_dir in " + n.Config.File + "; a verifier that lost its data may only come back under a new id"}
 	case errors.Is(err, disk.ErrLocked):
-		return &cli.Error{Code: cli.Usage, What: what + ": a verifier cannot be repaired while it is running", Cause: err.Error(), Err: err, Next: "stop it first, e.g. systemctl stop statnet-verifier"}
+		return &cli.Error{Code: cli.Usage, What: what + ": a verifier cannot be repaired while it is running", Cause: err.Error(), Err: err, Next: nodeconfig.ServiceOf(n.Config).Stop() + ", then run this command again"}
 	}
 	return n.Explain(err)
 }

@@ -10,8 +10,8 @@
 // node works across network namespaces, so a test can talk to both sides of a
 // partition.
 //
-// The tests have the build tag e2e, and the tag long selects their long forms, whose results are in
-// docs/performance.md. The suite has three gaps: it injects I/O errors but does not drop unsynced pages
+// The tests have the build tag e2e, and the tag long selects their long forms, which log their
+// measurements. The suite has three gaps: it injects I/O errors but does not drop unsynced pages
 // as a power cut would, it does not partition a node while that node is being added, and its soak test
 // has no gateways.
 package chaos

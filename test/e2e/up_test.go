@@ -119,6 +119,27 @@ func TestATrialAnswersThePrintedQuery(t *testing.T) {
 	}
 }
 
+// TestDoctorPassesOnEveryRole examines each kind of node of a healthy ward, and follows the remedy for a
+// node of a stopped one.
+func TestDoctorPassesOnEveryRole(t *testing.T) {
+	w := newHomeWard(t)
+	w.startTrial("--proofs=false")
+	for _, id := range []string{"v1", "s1", "gw-1", "dr-a", "op-1"} {
+		if out, _ := succeeds(t, "doctor", "--config", w.file(id)); id == "v1" && !regexp.MustCompile(`OK +raft_listen`).MatchString(out) {
+			t.Errorf("doctor does not recognise the Raft listener:\n%s", out)
+		}
+	}
+	w.fleet.Stop(w.process())
+	out, _, _ := run(t, "doctor", "--config", w.file("v1"))
+	remedy := regexp.MustCompile(`start the verifier: statnet (.*)`).FindStringSubmatch(out)
+	if remedy == nil {
+		t.Fatalf("doctor does not say how to start the verifier:\n%s", out)
+	}
+	w.runs++
+	must.OK(t, w.fleet.Spawn(w.process(), strings.Fields(remedy[1])...))
+	w.says("\nready: ")
+}
+
 // TestAWardOnOneComputerSurvivesAndGrows starts without gateways or rules. The same window must give
 // the same numbers after everything was killed, and after nodes were replaced.
 func TestAWardOnOneComputerSurvivesAndGrows(t *testing.T) {

@@ -73,7 +73,7 @@ step "the package"
 # Every program that the package's scripts call must come from an essential package or a declared
 # dependency.
 needs=$(dpkg-deb --field "$package" Depends | tr -d ',|')
-scripts=$(dpkg-deb --info "$package" postinst prerm postrm)
+scripts=$(dpkg-deb --info "$package" preinst postinst prerm postrm)
 for program in systemd-sysusers systemctl install; do
 	grep -qw -- "$program" <<< "$scripts" || fail "no script calls $program"
 	for owner in $(dpkg --search "*bin/$program" | cut -d: -f1 | sort -u); do

@@ -115,6 +115,9 @@ step "the doctor's own computer"
 token=$(on home "$(line 'Run a query' 2 token)")
 on dr-a "$(line 'Run a query' 2 enroll | sed "s/TOKEN/$token/")" > /dev/null
 on home "$(line 'Run a query' 2 approve)" > /dev/null
+refused 4 on home "$query"
+says 'this folder has an earlier key' > /dev/null
+if on home "sudo statnet up" | grep 'statnet query'; then fail "up prints a query for the folder that dr-a has left"; fi
 querier=dr-a query=$(line 'Run a query' 2 'statnet query')
 
 step "an update restarts the nodes"
@@ -123,6 +126,20 @@ was=$(pid)
 on home "sudo dpkg --install statnet_any.deb" > /dev/null
 restarted() { [[ $(pid) != @("$was"|0) ]]; }
 await restarted
+
+step "the printed remedy starts the issuer"
+on home "sudo systemctl stop statnet-ward-issuer@op-1"
+refused 7 on home "sudo statnet roster approve gw-9 --yes"
+on home "$(says '^next:' | grep -o 'sudo .*')" > /dev/null
+all_run() { [ "$(running)" = 8 ]; }
+await all_run
+
+step "the services run again after a removal, and a purge leaves no link"
+on home "sudo dpkg --remove statnet && sudo dpkg --install statnet_any.deb" > /dev/null
+await all_run
+on home "sudo dpkg --purge statnet" > /dev/null
+[ -z "$(inside home find /etc/systemd/system -name 'statnet-*')" ] || fail "a purge has left units enabled"
+on home "sudo dpkg --install statnet_any.deb && sudo statnet up" > /dev/null
 if [ -z "$long" ]; then
 	same_numbers checked
 	step "all as the manual says"

@@ -33,7 +33,7 @@ func examples() []failure.Kind {
 		failure.UnknownPatient{}, failure.UnknownCohort{}, failure.CohortRequired{}, failure.MinCohortTooLarge{}, failure.TooManyStays{},
 		failure.NoStoredQuery{}, failure.UnknownPrefix{}, failure.AmbiguousPrefix{},
 
-		failure.NotEnrolled{Refusal: rule("")}, failure.Removed{}, failure.NoRule{}, failure.PolicyRefusal{Refusal: rule("P1"), Grant: &failure.Grant{}},
+		failure.NotEnrolled{Refusal: rule("")}, failure.Removed{}, failure.KeyReplaced{}, failure.NoRule{}, failure.PolicyRefusal{Refusal: rule("P1"), Grant: &failure.Grant{}},
 		failure.PolicyRefusal{Refusal: rule("P99")}, failure.TooFewOthers{Refusal: rule("P3")}, failure.StaysRefused{Refusal: rule("P2"), Missing: late},
 		failure.FormerPatient{}, failure.OnlyFormerPatients{}, failure.NoTrendRule{}, failure.NoECGRule{}, failure.PatientsNotGranted{}, failure.SeveralRules{},
 		failure.Overlap{}, failure.Overlap{Earlier: report.EarlierResult{Own: true}}, failure.Overlap{Lift: &report.Lift{}},

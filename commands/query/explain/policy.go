@@ -19,6 +19,9 @@ func aboutPolicy(kind failure.Kind, _ error) wording {
 			terminal: Text{k.Operation + ": not authorised", reasonOf(k.Refusal), "ask an operator of the cluster to enrol querier " + k.Querier},
 			page:     Text{What: "The cluster does not know this computer as " + k.Querier, Next: "ask an operator to enrol it"},
 		}
+	case failure.KeyReplaced:
+		e := node.ReplacedKeyError(k.Path)
+		return wording{Text{e.What, e.Cause, e.Next}, Text{What: "Your access has moved to another computer", Next: "use that computer, or ask an operator to enrol this one again"}}
 	case failure.Removed:
 		e := node.RemovedError(k.Path)
 		return wording{Text{e.What, e.Cause, e.Next}, Text{What: "Your access was removed", Next: askForPermission}}

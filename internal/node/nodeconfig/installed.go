@@ -32,10 +32,7 @@ func checkInstalled(n *config.Node, roles []string) error {
 	if errors.Is(gone, fs.ErrNotExist) || os.SameFile(here, there) {
 		return nil
 	}
-	next := "sudo systemctl start statnet-" + n.Role
-	if string(place) != SystemDir {
-		next = "statnet " + n.Role + " --config " + file
-	}
+	next := Service{n.Role, n.ID, string(place)}.Start()
 	return &cli.Error{Code: cli.Usage, What: fmt.Sprintf("%s: %s was installed from here, and is in %s", n.File, n.Path(), place),
 		Cause: "with the same keys in two places it would contradict itself", Next: next}
 }

@@ -72,7 +72,7 @@ func LoadFile(path string, flags *pflag.FlagSet, roles ...string) (*Setup, error
 	if err != nil {
 		return nil, Explain("read "+path, path, err)
 	}
-	if err := cmp.Or(checkRole(path, node, roles), checkInstalled(node, roles)); err != nil {
+	if err := cmp.Or(checkRole(path, node, roles, globals.Config != ""), checkInstalled(node, roles)); err != nil {
 		return nil, err
 	}
 	s := &Setup{Node: node, Globals: globals, Origins: origins, Level: new(slog.LevelVar)}
@@ -121,12 +121,23 @@ func FindFile(flag string) (string, error) {
 	return "", cli.Usagef(next, "--config: required, because there is no node.yaml here; e.g. --config ward/dr-a/node.yaml")
 }
 
-func checkRole(path string, node *config.Node, roles []string) error {
+// checkRole refuses a node that cannot run the command. named reports whether the user gave --config.
+func checkRole(path string, node *config.Node, roles []string, named bool) error {
 	if len(roles) == 0 || slices.Contains(roles, node.Role) {
 		return nil
 	}
-	return cli.Usagef("statnet config show "+path+" --origin",
-		"--config %s: role is %s, must be %s", path, node.Role, strings.Join(roles, " or "))
+	wanted := strings.Join(roles, " or ")
+	if named || WardOf(node.Dir) == "" {
+		return cli.Usagef("statnet config show "+path+" --origin", "--config %s: role is %s, must be %s", path, node.Role, wanted)
+	}
+	next := "run it on the machine of a " + wanted
+	if files := filesOfRoles(node.Dir, roles); len(files) > 0 {
+		for i, file := range files {
+			files[i] = "--config " + cli.QuotePath(file)
+		}
+		next = "add " + strings.Join(files, " or ")
+	}
+	return cli.Usagef(next, "--config: required, because this command runs as a %s, and without it statnet runs as the ward's %s", wanted, node.Role)
 }
 
 func (s *Setup) readCluster(path string) error {

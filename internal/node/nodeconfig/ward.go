@@ -1,6 +1,12 @@
 package nodeconfig
 
-import "path/filepath"
+import (
+	"os"
+	"path/filepath"
+	"slices"
+
+	"statnet/config"
+)
 
 // The folders in which statnet up keeps a ward unless --dir names another.
 const (
@@ -10,6 +16,54 @@ const (
 
 // OperatorLink is a symbolic link in a ward's folder to the folder of its first operator.
 const OperatorLink = "operator"
+
+// ClusterDir is the folder in a ward's folder with the folders of its nodes.
+const ClusterDir = "cluster"
+
+// LogDir is the folder in a ward's folder with the logs of the nodes that up runs as its children.
+const LogDir = "logs"
+
+// SystemdRuns reports whether systemd manages this machine's services.
+func SystemdRuns() bool {
+	_, err := os.Lstat("/run/systemd/system")
+	return err == nil
+}
+
+// WardOf returns the folder of the ward of statnet up to which a node's folder belongs, or "".
+func WardOf(nodeDir string) string {
+	nodeDir, err := filepath.Abs(nodeDir)
+	if err == nil {
+		nodeDir, err = filepath.EvalSymlinks(nodeDir) // it may be the operator's link
+	}
+	if err != nil {
+		return ""
+	}
+	cluster := filepath.Dir(nodeDir)
+	ward := filepath.Dir(cluster)
+	if _, err := os.Readlink(filepath.Join(ward, OperatorLink)); err != nil || filepath.Base(cluster) != ClusterDir {
+		return ""
+	}
+	return ward
+}
+
+func isSameDir(a, b string) bool {
+	x, errX := os.Stat(a)
+	y, errY := os.Stat(b)
+	return errX == nil && errY == nil && os.SameFile(x, y)
+}
+
+// filesOfRoles returns the node.yaml of each node with one of the roles whose folder is beside nodeDir.
+func filesOfRoles(nodeDir string, roles []string) (files []string) {
+	nodeDir, _ = filepath.EvalSymlinks(nodeDir)
+	entries, _ := os.ReadDir(filepath.Dir(nodeDir))
+	for _, e := range entries {
+		file := filepath.Join(filepath.Dir(nodeDir), e.Name(), "node.yaml")
+		if n, err := config.ReadNode(file); err == nil && slices.Contains(roles, n.Role) {
+			files = append(files, file)
+		}
+	}
+	return files
+}
 
 // wardOperators returns where the node.yaml of a ward's operator may be. It resolves the links, so
 // that the other nodes' folders are beside the result's.

@@ -45,11 +45,17 @@ type Refusal struct {
 	Reason    string // the verifier's text
 }
 
-// NotEnrolled is a query whose signature the ledger does not accept.
+// NotEnrolled is a query whose signer the ledger does not know as a querier.
 type NotEnrolled struct {
 	notAuthorised
 	Refusal
 	Querier string
+}
+
+// KeyReplaced is a query that is signed with another key than the roster lists for the querier.
+type KeyReplaced struct {
+	notAuthorised
+	Path string
 }
 
 // Removed is a querier whom the roster no longer lists.

@@ -1,0 +1,85 @@
+package nodeconfig
+
+import (
+	"path/filepath"
+
+	"statnet/config"
+	"statnet/internal/cli"
+)
+
+// Service is a process of a node on this machine. The commands that start and stop it depend on the
+// installation, and systemd silently skips a unit of another one. Every remedy takes them from here.
+type Service struct {
+	Command string // "verifier", "server", "gateway" or "issuer"
+	ID      string
+	Dir     string // the node's folder
+}
+
+// ServiceOf returns the process that runs a node: its role, or an operator's issuer.
+func ServiceOf(n *config.Node) Service {
+	if n.Role == config.RoleOperator {
+		return Service{"issuer", n.ID, n.Dir}
+	}
+	return Service{n.Role, n.ID, n.Dir}
+}
+
+// WardUnit returns the systemd unit of the service in the ward of [SystemWard].
+func (s Service) WardUnit() string { return "statnet-ward-" + s.Command + "@" + s.ID }
+
+// unit returns the service's systemd unit, or "" if systemd does not run it.
+func (s Service) unit() string {
+	switch {
+	case isSameDir(s.Dir, SystemDir):
+		return "statnet-" + s.Command
+	case isSameDir(WardOf(s.Dir), SystemWard) && SystemdRuns():
+		return s.WardUnit()
+	}
+	return ""
+}
+
+// Start returns the command that starts the service.
+func (s Service) Start() string {
+	ward := WardOf(s.Dir)
+	switch {
+	case isSameDir(ward, SystemWard):
+		return "sudo statnet up"
+	case ward != "":
+		return "statnet up --dir " + cli.QuotePath(ward)
+	case s.unit() != "":
+		return "sudo systemctl start " + s.unit()
+	}
+	return "statnet " + s.Command + " --config " + cli.QuotePath(filepath.Join(s.Dir, "node.yaml"))
+}
+
+// Stop says how to stop the service.
+func (s Service) Stop() string {
+	switch {
+	case s.unit() != "":
+		return "sudo systemctl stop " + s.unit()
+	case WardOf(s.Dir) != "":
+		return "stop statnet up"
+	}
+	return "stop statnet " + s.Command
+}
+
+// Log says where the service's log is.
+func (s Service) Log() string {
+	switch ward := WardOf(s.Dir); {
+	case s.unit() != "":
+		return "sudo journalctl -u " + s.unit()
+	case ward != "":
+		return "read " + filepath.Join(ward, LogDir, s.ID+".log")
+	}
+	return "read the log of " + s.ID
+}
+
+// StartIssuer says how to start the issuer that a node renews its certificate with.
+func StartIssuer(n *config.Node, c *config.Cluster) string {
+	switch {
+	case n.Issuer.On(), WardOf(n.Dir) != "": // it is on this machine
+		return "start it: " + Service{"issuer", n.Renew.Issuer, n.Dir}.Start()
+	case len(c.SharedComputer) > 0:
+		return "on the ward's computer: sudo statnet up"
+	}
+	return "on its machine: sudo systemctl start statnet-issuer"
+}
