@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net/netip"
@@ -125,8 +126,10 @@ func TestExitCodesAreTheSameEverywhere(t *testing.T) {
 // every statnet command that the README or a page of docs shows is one that exists.
 func TestCommandsOfThePagesExist(t *testing.T) {
 	makefile := append(testkit.Read(t, "Makefile"), testkit.Read(t, "deploy/release.mk")...)
-	pages, err := filepath.Glob("docs/*.md")
-	must.OK(t, err)
+	guides, errGuides := filepath.Glob("docs/*.md")
+	reference, errReference := filepath.Glob("docs/reference/*.md")
+	must.OK(t, errors.Join(errGuides, errReference))
+	pages := slices.Concat(guides, reference)
 	root := commands.Root()
 	for _, page := range append(pages, "README.md", "CONTRIBUTING.md") {
 		text := testkit.Read(t, page)

@@ -26,14 +26,14 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: '{{ or $labels.node "all verifiers" }}: no checkpoint has had a quorum of cosignatures for 15 minutes; queries stop'
-          action: "Run statnet status to find the node. On its machine, run sudo systemctl start statnet-verifier (or statnet-server, statnet-gateway), and then sudo statnet doctor."
+          action: "Run sudo statnet status to find the node. On a ward's computer, run sudo statnet up. On any other machine, run sudo systemctl start statnet-gateway (or statnet-verifier, statnet-server). If the node stops again, read sudo journalctl -u 'statnet-*'."
       - alert: StatnetVerifierMissing
         expr: statnet_quorum_missing == 1
         for: 15m
         labels: {severity: warning}
         annotations:
           summary: "verifier {{ $labels.verifier }} is not cosigning, according to {{ $labels.node }}"
-          action: "Run statnet status to find the node. On its machine, run sudo systemctl start statnet-verifier (or statnet-server, statnet-gateway), and then sudo statnet doctor."
+          action: "Run sudo statnet status to find the node. On a ward's computer, run sudo statnet up. On any other machine, run sudo systemctl start statnet-gateway (or statnet-verifier, statnet-server). If the node stops again, read sudo journalctl -u 'statnet-*'."
       - alert: StatnetNoLeader
         expr: >-
           (sum(statnet_raft_state{state="Leader"}) or vector(0)) < 1
@@ -42,7 +42,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "the verifiers have no Raft leader, so the ledger accepts no records"
-          action: "Run statnet status to find the node. On its machine, run sudo systemctl start statnet-verifier (or statnet-server, statnet-gateway), and then sudo statnet doctor."
+          action: "Run sudo statnet status to find the node. On a ward's computer, run sudo statnet up. On any other machine, run sudo systemctl start statnet-gateway (or statnet-verifier, statnet-server). If the node stops again, read sudo journalctl -u 'statnet-*'."
       - alert: StatnetVerdictsDisagree
         expr: statnet_verdict_conflicts_total > 0 # until the verifier that counted it is restarted
         labels: {severity: critical}
@@ -88,14 +88,14 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} serves no metrics"
-          action: "Run statnet status to find the node. On its machine, run sudo systemctl start statnet-verifier (or statnet-server, statnet-gateway), and then sudo statnet doctor."
+          action: "Run sudo statnet status to find the node. On a ward's computer, run sudo statnet up. On any other machine, run sudo systemctl start statnet-gateway (or statnet-verifier, statnet-server). If the node stops again, read sudo journalctl -u 'statnet-*'."
       - alert: StatnetUnhealthy
         expr: statnet_healthy == 0 or statnet_gateway_healthy == 0 or statnet_radio_up == 0
         for: 15m
         labels: {severity: warning}
         annotations:
           summary: "{{ or $labels.gateway $labels.node }} runs, but cannot record or cannot take part in queries"
-          action: "Run statnet status, which gives the cause and the remedy."
+          action: "Run sudo statnet status, which gives the cause and the remedy."
       - alert: StatnetGatewayDetached
         expr: statnet_link_up == 0
         for: 15m
@@ -121,7 +121,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.node }} records nothing from patch {{ $labels.patch }}: results lack its patient"
-          action: "Run statnet status --patches, which gives the reason. The gateway's other patches keep recording."
+          action: "Run sudo statnet status --patches, which gives the reason. The gateway's other patches keep recording."
       - alert: StatnetGatewayNotCommitted
         expr: >-
           statnet_committed_through_seconds > 0 and time() - statnet_committed_through_seconds > 3600
@@ -162,7 +162,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.node }} receives little or no data from patch {{ $labels.patch }}"
-          action: "Run statnet status --patches, which names the patient and the cause. Check that the patch is worn, charged and in range."
+          action: "Run sudo statnet status --patches, which names the patient and the cause. Check that the patch is worn, charged and in range."
       # Time without data counts too, because a patch that is off the skin may keep falling asleep.
       - alert: StatnetPatchOffSkin
         expr: >-
@@ -173,14 +173,14 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.node }}: patch {{ $labels.patch }} is off the skin"
-          action: "Run statnet status --patches, which names the patient. Check the patient, and then attach the patch again."
+          action: "Run sudo statnet status --patches, which names the patient. Check the patient, and then attach the patch again."
       - alert: StatnetPatchBatteryLow
         expr: min_over_time(statnet_patch_battery_percent[10m]) < 15 and statnet:patch:assigned
         for: 15m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.node }}: patch {{ $labels.patch }} has {{ $value }} % of its battery left"
-          action: "Run statnet status --patches, which names the patient. Charge the patch or change its battery today."
+          action: "Run sudo statnet status --patches, which names the patient. Charge the patch or change its battery today."
 
   - name: statnet-identity
     rules:
@@ -189,22 +189,22 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.node }}: its certificate should have been renewed 6 hours ago"
-          action: "On the operator's machine, run sudo systemctl start statnet-issuer. If the certificate has expired, run statnet token create there, and then statnet enroll TOKEN --again on the node."
+          action: "Start the issuer: run sudo statnet up on a ward's computer, or sudo systemctl start statnet-issuer on a separate operator's machine. If the certificate has expired, run sudo statnet token create --role ROLE --id ID there, and then sudo statnet enroll TOKEN --again --config FILE on the node, with its node.yaml."
       - alert: StatnetCertificateEnds
         expr: statnet_certificate_expires_seconds - time() < 86400
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.node }}: its certificate expires within a day; all nodes will then refuse it"
-          action: "On the operator's machine, run sudo systemctl start statnet-issuer. If the certificate has expired, run statnet token create there, and then statnet enroll TOKEN --again on the node."
+          action: "Start the issuer: run sudo statnet up on a ward's computer, or sudo systemctl start statnet-issuer on a separate operator's machine. If the certificate has expired, run sudo statnet token create --role ROLE --id ID there, and then sudo statnet enroll TOKEN --again --config FILE on the node, with its node.yaml."
       - alert: StatnetIssuerEnds
         expr: statnet_issuer_expires_seconds - time() < 7776000
         labels: {severity: warning}
         annotations:
           summary: "the issuer of {{ $labels.role }} certificates expires within 90 days"
-          action: "Run statnet issuer create --ca ward/ca on the operator's machine."
+          action: "On the operator's machine, mount the stick with the root key and run sudo statnet issuer create --ca /media/usb/ca. Then restart the issuer as that command says."
       - alert: StatnetConfigRefused
         expr: statnet_config_ok == 0
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.node }}: node.yaml was invalid at the last reload; the previous configuration is in force"
-          action: "Run sudo statnet config validate, which names the faulty line."
+          action: "Run sudo statnet config validate /var/lib/statnet-ward/cluster/ID/node.yaml on a ward's computer, or sudo statnet config validate on any other machine. It names the faulty line."

@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"image/png"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -21,11 +22,11 @@ const (
 	maxScreenshotBytes = 250 << 10 // every version stays in git
 )
 
-// TestScreenshot writes the README's picture to $SCREENSHOT: the Today page of the demo, down to
-// the legend of its charts. `make screenshot` runs it.
+// TestScreenshot writes the manual's pictures to the folder $SCREENSHOT: the Today page of the demo,
+// and the report of its first patient. `make screenshot` runs it.
 func TestScreenshot(t *testing.T) {
-	file := os.Getenv("SCREENSHOT")
-	if file == "" {
+	dir := os.Getenv("SCREENSHOT")
+	if dir == "" {
 		t.Skip("run make screenshot")
 	}
 	entrance := demo(t)()
@@ -37,8 +38,16 @@ func TestScreenshot(t *testing.T) {
 	if got := b.text("main"); !strings.Contains(got, "Review first") || !strings.Contains(got, "Synthetic patients: 9 of 9") {
 		t.Fatalf("the page has no finding, or does not mark its patients as synthetic:\n%s", got)
 	}
+	b.photograph(t, filepath.Join(dir, "dashboard.png"), ".key")
+	b.do("open the first patient", chromedp.Click(".who .name a"), chromedp.WaitVisible(".holter"))
+	b.photograph(t, filepath.Join(dir, "patient.png"), ".holter .events")
+}
+
+// photograph writes the page to a file, down to the first element that matches the selector.
+func (b *tab) photograph(t *testing.T, file, selector string) {
+	t.Helper()
 	height := get(b, "measure the page", chromedp.Evaluate[int64](
-		`document.fonts.ready.then(() => Math.ceil(document.querySelector(".key").getBoundingClientRect().bottom) + 12)`, chromedp.EvalAwaitPromise))
+		`document.fonts.ready.then(() => Math.ceil(document.querySelector("`+selector+`").getBoundingClientRect().bottom) + 12)`, chromedp.EvalAwaitPromise))
 	b.do("crop", chromedp.EmulateViewport(screenshotWidth, height))
 
 	shot, err := png.Decode(bytes.NewReader(get(b, "capture", chromedp.CaptureScreenshot())))

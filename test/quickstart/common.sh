@@ -33,13 +33,13 @@ refused() {
 	[ "$code" = "$1" ] || fail "exit code $code, want $1: ${*:2}"$'\n'"$(cat "$base/said")"
 }
 
-# block SECTION N prints the Nth block of commands under a heading of the manual, without comments.
+# block SECTION N prints the Nth block of commands under a heading of the guides, without comments.
 block() {
 	awk -v section="$1" -v want="$2" '
 		sub(/^#+ /, "") { wanted = $0 == section }
 		wanted && /^    / { n += !inside; inside = 1; if (n == want) { found = 1; sub(/ +#.*/, ""); print substr($0, 5) } next }
 		{ inside = 0 }
-		END { exit !found }' "$manual"
+		END { exit !found }' "$manual" "${manual%/*}/cluster.md" "${manual%/*}/upgrading.md"
 }
 
 # install_on NAME PACKAGE SECTION installs it as that section says.

@@ -1,0 +1,149 @@
+//go:build e2e && linux
+
+package e2e
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"statnet/test/must"
+	"statnet/test/testkit"
+)
+
+// lesson is a block of commands of the tutorial, and the output that it shows below them.
+type lesson struct {
+	commands []string
+	output   string
+}
+
+var lessonPattern = regexp.MustCompile("(?ms)^((?:    statnet [^\n]*\n)+)\n```\n(.*?)^```$")
+
+func lessonsOf(t *testing.T, page string) (all []lesson) {
+	count := 0
+	for _, m := range lessonPattern.FindAllStringSubmatch(page, -1) {
+		commands := strings.Split(strings.TrimSpace(m[1]), "\n    ")
+		all, count = append(all, lesson{commands, m[2]}), count+len(commands)
+	}
+	if printed := strings.Count(page, "\n    statnet "); count != printed || count == 0 {
+		t.Fatalf("%d of the tutorial's %d commands are followed by their output", count, printed)
+	}
+	return all
+}
+
+// figure matches the numbers that differ from run to run: those with several digits that are not part of an id.
+var figure = regexp.MustCompile(`(^|[ :])(\d{1,3}( \d{3})+|\d{2,})`)
+
+// shownIn reports whether output has the lesson's lines in their order. "…" stands for any text.
+func (l lesson) shownIn(output string) bool {
+	normal := func(text string) string {
+		return figure.ReplaceAllString(strings.Join(strings.Fields(text), " "), "${1}0")
+	}
+	rest := normal(output)
+	for _, part := range strings.FieldsFunc(l.output, func(r rune) bool { return r == '\n' || r == '…' }) {
+		var found bool
+		if _, rest, found = strings.Cut(rest, normal(part)); !found {
+			return false
+		}
+	}
+	return true
+}
+
+// reader follows the tutorial in an empty folder.
+type reader struct {
+	t   *testing.T
+	dir string
+	// stop presses Ctrl-C in the terminal of a command that stays in the foreground, by the command's name.
+	stop map[string]func()
+}
+
+func (r *reader) command(line string) *exec.Cmd {
+	cmd := exec.CommandContext(testkit.Within(r.t, 10*time.Minute), "sh", "-c", "exec "+line)
+	cmd.Dir, cmd.Env = r.dir, append(os.Environ(), "PATH="+filepath.Dir(binary)+":"+os.Getenv("PATH"))
+	return cmd
+}
+
+// start runs a command that stays, in place of an earlier one of its kind, and waits for its output.
+func (r *reader) start(name string, l lesson) {
+	if stop := r.stop[name]; stop != nil {
+		stop()
+	}
+	var log testkit.Log
+	cmd := r.command(l.commands[0])
+	cmd.Stdout, cmd.Stderr = &log, &log
+	must.OK(r.t, cmd.Start())
+	ended := make(chan error, 1)
+	go func() { ended <- cmd.Wait() }()
+	for poll := time.Tick(100 * time.Millisecond); !l.shownIn(log.String()); <-poll {
+		if len(ended) > 0 {
+			r.t.Fatalf("%s: %v\n%s\nwant\n%s", l.commands[0], <-ended, &log, l.output)
+		}
+	}
+	r.stop[name] = func() {
+		must.OK(r.t, cmd.Process.Signal(syscall.SIGINT))
+		if err := <-ended; err != nil {
+			r.t.Errorf("%s after Ctrl-C: %v\n%s", l.commands[0], err, &log)
+		}
+	}
+}
+
+// run runs a lesson's commands. They must succeed, unless the lesson shows an error.
+func (r *reader) run(l lesson) error {
+	var output strings.Builder
+	for _, line := range l.commands {
+		out, err := r.command(line).CombinedOutput()
+		output.Write(out)
+		if (err != nil) != strings.HasPrefix(l.output, "error:") {
+			return fmt.Errorf("%s: %v\n%s", line, err, out)
+		}
+	}
+	if !l.shownIn(output.String()) {
+		return fmt.Errorf("%q prints\n%s\nwant\n%s", l.commands, &output, l.output)
+	}
+	return nil
+}
+
+// TestTutorial runs the commands of docs/tutorial.md as they are printed, and compares their output with
+// the page. It moves the ward's ports only if another ward has them.
+func TestTutorial(t *testing.T) {
+	lessons, ports := lessonsOf(t, string(testkit.Read(t, "../../docs/tutorial.md"))), newHomeWard(t)
+	free := ports.base
+	ports.base = 7000
+	if slices.ContainsFunc([]int{1, 2, 3, 101, 102, 103, 104, 201, 202, 203, 204, 301, 302}, ports.isTaken) {
+		lessons[0].commands[0] += fmt.Sprint(" --base-port ", free)
+	}
+	r := &reader{t: t, dir: t.TempDir(), stop: map[string]func(){}}
+	defer func() {
+		for _, stop := range r.stop {
+			stop()
+		}
+	}()
+	for _, l := range lessons {
+		switch name := strings.Fields(l.commands[0])[1]; name {
+		case "up", "demo":
+			r.start(name, l)
+		case "status": // the tutorial says to repeat it
+			ports.waitFor(func() error { return r.run(l) })
+		default:
+			must.OK(t, r.run(l))
+		}
+	}
+}
+
+func TestALessonNoticesOtherOutput(t *testing.T) {
+	l := lesson{output: "RR variance  9 543 ms²\n…\ngateways  2 of 2\nfinding  Nothing found…\n"}
+	for output, want := range map[string]bool{
+		"RR variance 812 ms²\npatients 4\ngateways 2 of 2\nfinding Nothing found in 1 h": true,
+		"RR variance 812 ms²\ngateways 1 of 2\nfinding Nothing found in 1 h":             false,
+		"gateways 2 of 2\nRR variance 812 ms²\nfinding Nothing found in 1 h":             false,
+	} {
+		must.Equal(t, l.shownIn(output), want)
+	}
+}
