@@ -238,7 +238,7 @@ func TestRepairIsExplained(t *testing.T) {
 		{chain.ErrDiverged, cli.VerificationFailed, "keep data as evidence"},
 		{consensus.ErrNoPeer, cli.Unavailable, "run it again when they are up"},
 		{consensus.ErrUnused, cli.Usage, "check data_dir in node.yaml"},
-		{disk.ErrLocked, cli.Usage, "stop it first"},
+		{disk.ErrLocked, cli.Usage, "stop statnet verifier, then run this command again"},
 		{os.ErrPermission, cli.Usage, "its data directory cannot be written"},
 	} {
 		var said strings.Builder
