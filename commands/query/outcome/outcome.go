@@ -1,4 +1,4 @@
-// Package outcome runs a querier for the command line and the dashboard, and keeps what came of each query:
+// Package outcome runs a querier for the command line and the dashboard, and stores the outcome of each query:
 // the result as it was presented, or the reason why there is none. That is the file answer.json beside the
 // stored query.
 package outcome
