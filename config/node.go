@@ -63,7 +63,7 @@ type Keys struct {
 type NodeProofs struct {
 	Manifest string `yaml:"manifest" example:"keys/manifest.json" doc:"path of manifest.json; the key files that it lists are in its folder. Required if cluster.yaml has proofs; a node fetches later keys automatically"`
 	Insecure bool   `yaml:"insecure" example:"false" doc:"whether to accept test keys, whose creator can forge any proof. Default: false"`
-	Ceremony string `yaml:"ceremony" enum:"auto|manual" example:"auto" doc:"auto: the servers and verifiers of a new cluster without proof keys create them in a trusted setup ceremony of their own accord; all of them must have this value. manual: only statnet ceremony run starts one. Default: manual"`
+	Ceremony string `yaml:"ceremony" enum:"auto|manual" example:"auto" doc:"auto: the servers and verifiers of a new cluster without proof keys create them in a trusted setup ceremony of their own accord; all of them must have this value. With keys from the start, as up makes them, nodes treat these like the keys of such a ceremony. manual: only statnet ceremony run starts one. Default: manual"`
 }
 
 // Values of proofs.ceremony in node.yaml, and of proofs in ward.yaml.

@@ -5,6 +5,9 @@ import (
 	"slices"
 )
 
+// SharedKeysWarning is the line on what is not protected if the shared computer alone made the proof keys.
+const SharedKeysWarning = "The proof keys were made on one computer, whose administrator could forge proofs."
+
 // SharedComputerWarning returns one line on what is not protected because nodes share a computer.
 // It returns "" if too few of the cluster's current servers and verifiers are listed in
 // shared_computer to break a guarantee. A replacement always has a new id, and so is never listed.

@@ -25,7 +25,7 @@ type Ward struct {
 	Version    int            `yaml:"version" required:"true" enum:"1" example:"1" doc:"version of this file's format"`
 	Name       string         `yaml:"name" required:"true" example:"ward.example" doc:"name of the cluster; lower-case DNS form, at most 100 characters"`
 	Host       string         `yaml:"host" example:"192.168.1.10" doc:"fixed address or name of one computer that runs the issuer and every verifier and server without a host of its own, as statnet up does"`
-	Proofs     string         `yaml:"proofs" enum:"auto|manual" example:"auto" doc:"auto: the servers and verifiers create the proof keys when the cluster first runs. manual: the cluster has no proofs until statnet ceremony run. Default: manual for init, auto for up"`
+	Proofs     string         `yaml:"proofs" enum:"auto|manual" example:"auto" doc:"auto: up creates the proof keys if all servers and verifiers share its computer, and otherwise these nodes do when the cluster first runs. manual: the cluster has no proofs until statnet ceremony run. Default: manual for init, auto for up"`
 	Ledger     Ledger         `yaml:"ledger" example:"{fault_model: byzantine, faulty: 1, quorum: 3}" doc:"fault model and quorum of the verifiers. Default: the strongest that their number allows"`
 	Decryption Decryption     `yaml:"opening" example:"{threshold: 2}" doc:"threshold of the collective key: how many servers decrypt a result together"`
 	Verifiers  []WardVerifier `yaml:"verifiers" example:"[{id: v1, host: v1.home.lan}]" doc:"nodes that verify proofs and replicate the ledger: 4, 7, 10 tolerate 1, 2, 3 faulty ones. Required without host; default with it: v1 to v4"`

@@ -3,6 +3,7 @@ package fsm
 import (
 	"bytes"
 	"cmp"
+	"slices"
 
 	"statnet/chain/record"
 )
@@ -47,6 +48,20 @@ func (q *Query) Proven() bool { return q.Proofs != record.Hash{} }
 
 // Proven reports whether the sub-keys, and the key-switch shares made with them, have proofs.
 func (k *Key) Proven() bool { return k.Proofs != record.Hash{} }
+
+// MadeOnSharedComputer reports whether the proof keys of a manifest come from the cluster's shared computer alone.
+// The ledger does not name their authors, so it concludes that from a key generation that used them while every
+// server ran there. The answer stays the same when servers move afterwards.
+func (s *State) MadeOnSharedComputer(manifest record.Hash) bool {
+	isIndependent := func(m record.Member) bool { return !slices.Contains(s.settings.cluster.SharedComputer, m.Path) }
+	for _, k := range s.d.Keygens {
+		usesThem := k.Proven() && k.Proofs == manifest
+		if usesThem && len(k.Servers) > 0 && !slices.ContainsFunc(k.Servers, isIndependent) {
+			return true
+		}
+	}
+	return false
+}
 
 // ProofSystem returns the name of the current proof system, or [record.ProofNone].
 func (s *State) ProofSystem() string { return s.settings.proofSystem() }

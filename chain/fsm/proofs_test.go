@@ -2,6 +2,7 @@ package fsm_test
 
 import (
 	"bytes"
+	"slices"
 	"testing"
 
 	"statnet/chain/fsm"
@@ -63,6 +64,31 @@ func TestProofWindow(t *testing.T) {
 // keysOf returns a ROSTER body that installs synthetic proving keys.
 func keysOf(b byte, from uint64) record.RosterBody {
 	return record.RosterBody{Kind: record.RosterProofs, Manifest: bytes.Repeat([]byte{b}, 32), From: from}
+}
+
+// TestKeysOfOneComputerStaySoUntilAnotherCeremony moves a server away, which changes nothing about the keys that exist.
+func TestKeysOfOneComputerStaySoUntilAnotherCeremony(t *testing.T) {
+	separate := withProofs(t)
+	must.Equal(t, separate.State.MadeOnSharedComputer(separate.State.Manifest()), false)
+
+	cluster := fsmtest.ClusterOf(t, fsmtest.Options{Proofs: true})
+	cluster.SharedComputer = []string{"server/s1", "server/s2", "server/s3"}
+	l := fsmtest.NewCluster(t, cluster)
+	first := l.State.Manifest()
+	l.Keygen()
+	must.Equal(t, l.State.MadeOnSharedComputer(first), true)
+	must.Equal(t, l.State.MadeOnSharedComputer(record.Hash{}), false)
+
+	l.ReplaceServer("server/s3", "server/s4")
+	l.Keygen()
+	must.Equal(t, l.State.MadeOnSharedComputer(first), true)
+
+	later := keysOf(1, 0)
+	later.System = l.State.ProofSystem()
+	l.Must("operator/op-1", l.Roster(later, slices.Concat(l.State.Verifiers(), []string{"server/s1", "server/s2", "server/s4"})...))
+	l.Keygen()
+	must.Equal(t, l.State.MadeOnSharedComputer(l.State.Manifest()), false)
+	must.Equal(t, l.State.MadeOnSharedComputer(first), true)
 }
 
 func TestWhoStartsProofs(t *testing.T) {

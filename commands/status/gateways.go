@@ -82,6 +82,17 @@ const (
 // Importing reports whether the node is a gateway that is still importing its history.
 func (n Node) Importing() bool { return strings.HasPrefix(n.Health, importing) }
 
+// Backlog says how far a gateway is with importing or proving heartbeats, or returns "" if it does neither.
+func (n Node) Backlog() string {
+	switch {
+	case n.Importing():
+		return n.Health
+	case n.CatchingUp != nil:
+		return n.CatchingUp.String()
+	}
+	return ""
+}
+
 func (s *gatewayReports) gatewayStatus(g config.Gateway, suspended string) Node {
 	n := Node{Path: config.RoleGateway + "/" + g.ID, Role: config.RoleGateway, Health: "not attached to " + g.Server, Committed: s.details[committed+g.ID]}
 	if server, ok := s.attached[g.ID]; ok {

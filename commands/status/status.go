@@ -57,6 +57,7 @@ type Cluster struct {
 
 	Ceremony       *contributor.Progress `json:"ceremony,omitempty"`        // while proofs are set up automatically
 	SharedComputer string                `json:"shared_computer,omitempty"` // what is not protected while servers share a computer
+	SharedKeys     string                `json:"shared_keys,omitempty"`     // what is not protected because that computer made the proof keys
 
 	Protocol uint64   `json:"rules"`                // active ledger protocol version; 0 if no node reports it
 	Newest   uint64   `json:"rules_newest"`         // newest version that any node or this program supports
@@ -190,6 +191,10 @@ func (c *Cluster) addNode(m config.Member, a response) {
 	c.extractCeremony(m, a.Detail)
 	if manifest, err := hex.DecodeString(a.Detail[wire.ProofKeys]); err == nil && len(manifest) == len(c.manifest) {
 		c.Proofs, c.manifest = "full", record.Hash(manifest)
+	}
+	if a.Detail[wire.SharedProofKeys] != "" {
+		c.SharedKeys = config.SharedKeysWarning
+		delete(a.Detail, wire.SharedProofKeys)
 	}
 	c.Nodes = append(c.Nodes, Node{Path: m.Path(), Role: m.Role, Health: a.Health, Version: a.Version, LedgerSize: a.LedgerSize, Raft: a.RaftState,
 		Protocol: c.extractVersions(a.Detail), Detail: a.Detail})

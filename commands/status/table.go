@@ -174,7 +174,7 @@ func (c *Cluster) notes() []string {
 	if c.Healthy() {
 		healthy = fmt.Sprintf("All %d nodes are healthy.", len(c.Nodes))
 	}
-	notes := slices.Concat([]string{healthy, c.SharedComputer, c.ceremonyNote(), c.protocolNote(), c.outdatedNote()}, c.Lost, c.Waiting)
+	notes := slices.Concat([]string{healthy, c.SharedComputer, c.SharedKeys, c.ceremonyNote(), c.protocolNote(), c.outdatedNote()}, c.Lost, c.Waiting)
 	if c.Keys != "" {
 		notes = append(notes, "PROOFS: "+c.Keys)
 	}

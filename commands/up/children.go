@@ -25,9 +25,6 @@ func runChildren(ctx context.Context, o options, w *ward, r *roster, c *console)
 	var running, starting sync.WaitGroup
 	nodes, _ := r.split(w.localNodes())
 	c.progress("starting %d nodes, with their logs in %s; Ctrl-C stops them", len(nodes), f.LogDir)
-	if w.isTrial() {
-		c.progress("the gateways first record their synthetic history and, once there are proof keys, prove it")
-	}
 	for _, n := range nodes {
 		starting.Add(1)
 		started := sync.OnceFunc(starting.Done)
@@ -55,9 +52,8 @@ func runChildren(ctx context.Context, o options, w *ward, r *roster, c *console)
 			c.warn("the nodes keep running, but up no longer follows the roster: %v", err)
 		}
 	})
-	if starting.Wait(); r.awaitReady(ctx) == nil && ctx.Err() == nil {
-		c.print("%s", readyText(w, r, ""))
-	}
+	starting.Wait()
+	announce(ctx, w, r, c)
 	running.Wait()
 	return nil
 }

@@ -36,16 +36,16 @@ creates them from ward.yaml, which needs only a name and this computer's address
   queriers: [{id: dr-a}]
 
 Later runs need no file and never change a key. They start the nodes that the roster
-still lists. Gateways and doctors join by token (statnet token create). The nodes
-create the keys for the proofs themselves, and statnet status shows their progress.
+still lists. Gateways and doctors join by token (statnet token create).
 
 As root and without --dir, up keeps the ward in ` + nodeconfig.SystemWard + `, enables a
 systemd service for each node, and returns when the cluster is ready. Otherwise it
 stays in the foreground, restarts nodes that crash, and stops them on Ctrl-C or SIGTERM.
 
 The computer's administrator has the keys of all these nodes, and so can decrypt every
-gateway's sums and falsify results. To prevent that, replace servers and verifiers by
-other machines (statnet token create --replaces).`,
+gateway's sums, forge proofs and falsify results. To prevent that, replace servers and
+verifiers by other machines (statnet token create --replaces), and then repeat the
+trusted setup (statnet ceremony run).`,
 		Example: "  statnet up --synthetic --dir ward\n  sudo statnet up -f ward.yaml --keys-to /media/usb",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			globals, err := cli.GlobalsFrom(cmd.Flags())
@@ -75,8 +75,8 @@ other machines (statnet token create --replaces).`,
 	f := cmd.Flags()
 	f.StringVarP(&o.file, "file", "f", "", "ward.yaml that describes the cluster (default: ward.yaml in --dir, if it exists)")
 	f.StringVar(&o.dir, "dir", "", "folder of the ward; up then stays in the foreground (default: "+nodeconfig.SystemWard+" for root, ./"+nodeconfig.LocalWard+" for other users and with --synthetic)")
-	f.BoolVar(&o.synthetic, "synthetic", false, "create a ward for a trial, with two gateways, four synthetic patients, a day of history and the querier dr-a")
-	f.BoolVar(&proofs, "proofs", true, "create proof keys in an automatic ceremony, unless ward.yaml has proofs: manual")
+	f.BoolVar(&o.synthetic, "synthetic", false, "create a ward for a trial, with two gateways, four synthetic patients and the querier dr-a; it has an hour of history, or a day with --proofs=false")
+	f.BoolVar(&proofs, "proofs", true, "create the keys for proofs with the ward, unless ward.yaml has proofs: manual")
 	f.IntVar(&o.basePort, "base-port", config.BasePort, "base of the port numbers: servers from +1, verifiers from +101, Raft from +201, issuer +301 and +302")
 	f.StringVar(&o.keysTo, "keys-to", "", "move the root key and the officers' keys to this folder, such as a USB stick")
 	return cmd

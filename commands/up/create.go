@@ -11,25 +11,12 @@ import (
 	"time"
 
 	"statnet/config"
+	"statnet/crypto/zk"
 	"statnet/internal/cli"
 	"statnet/internal/disk"
 	"statnet/internal/node/nodeconfig"
 	"statnet/internal/provision"
 )
-
-// trialFile describes the ward of --synthetic, apart from its patches and policy. Every patient
-// costs two minutes of CPU time when the day of history is proven.
-const trialFile = `version: 1
-name: ward.example
-host: 127.0.0.1
-gateways:
-  - {id: gw-1, patients: [p-0001, p-0002]}
-  - {id: gw-2, patients: [p-0003, p-0004]}
-queriers: [{id: dr-a}]
-`
-
-// trialHistory covers --window 24h, which ends some minutes in the past.
-const trialHistory = config.Duration(24*time.Hour + 15*time.Minute)
 
 // certificateLife lets the computer be off for months, as it does for `statnet init`.
 const certificateLife = 365 * 24 * time.Hour
@@ -64,15 +51,14 @@ func (o options) describe() (w *config.Ward, text []byte, err error) {
 	w.Proofs = cmp.Or(o.proofs, w.Proofs, config.CeremonyAuto)
 	w.MovePorts(cmp.Or(o.basePort, config.BasePort))
 	if o.synthetic {
-		provision.UseSources(w, provision.Synthetic(trialHistory))
-		w.Policy = provision.DefaultPolicy(w.Cluster(func(string, string) config.Hex { return nil }))
+		addTrialPatients(w)
 	}
 	return w, text, nil
 }
 
 // create writes the cluster under another name and then renames it, so that an interruption leaves
 // either a whole cluster or none.
-func create(o options) error {
+func create(o options, c *console) error {
 	w, text, err := o.describe()
 	if err != nil {
 		return err
@@ -80,11 +66,18 @@ func create(o options) error {
 	if err := cmp.Or(checkAddresses(w), checkKeyFolder(o.keysTo, w)); err != nil {
 		return err
 	}
-	draft := filepath.Join(o.dir, draftDir)
-	if err := os.RemoveAll(draft); err != nil { // no node has run with its keys
+	draft, keys := filepath.Join(o.dir, draftDir), filepath.Join(o.dir, draftKeysDir)
+	if err := errors.Join(os.RemoveAll(draft), os.RemoveAll(keys)); err != nil { // no node has run with their keys
 		return err
 	}
-	if _, err := provision.Write(draft, provision.Spec{Ward: w, RadioStack: config.StackKernel, Validity: certificateLife}); err != nil {
+	defer os.RemoveAll(keys) // every node has its copy by then
+	spec := provision.Spec{Ward: w, RadioStack: config.StackKernel, Validity: certificateLife}
+	if w.Proofs == config.CeremonyAuto && sharesOneComputer(w) {
+		if spec.Proofs, err = makeProofKeys(keys, c); err != nil {
+			return err
+		}
+	}
+	if _, err := provision.Write(draft, spec); err != nil {
 		return nodeconfig.Explain("create the ward", o.file, err)
 	}
 	if err := cmp.Or(syncTree(draft), disk.WriteFile(filepath.Join(o.dir, originalFile), text)); err != nil {
@@ -94,6 +87,21 @@ func create(o options) error {
 		return err
 	}
 	return disk.SyncDir(o.dir)
+}
+
+// sharesOneComputer reports whether all servers and verifiers run here. Otherwise they hold a ceremony once they run.
+func sharesOneComputer(w *config.Ward) bool {
+	shared := w.Cluster(func(string, string) config.Hex { return nil }).SharedComputer
+	return len(shared) == len(w.Servers)+len(w.Verifiers)
+}
+
+func makeProofKeys(dir string, c *console) (provision.Proofs, error) {
+	manifest, err := zk.OneParty(dir, func(circuit zk.Circuit, done, total int) {
+		if done < total {
+			c.progress("making the proof keys: %s (%d of %d)", circuit, done+1, total)
+		}
+	})
+	return provision.CopiedProofs(dir, manifest), err
 }
 
 // checkAddresses listens once on every address of this computer. They become part of the roster,

@@ -17,13 +17,17 @@ import (
 // precedes each command.
 func readyText(w *ward, r *roster, sudo string) string {
 	var now *config.Cluster
-	var proven bool
-	r.ledger.View(func(s *fsm.State) { now, proven = s.Cluster(), s.Proofs() })
+	var proven, sharedKeys bool
+	r.ledger.View(func(s *fsm.State) {
+		now, proven, sharedKeys = s.Cluster(), s.Proofs(), s.MadeOnSharedComputer(s.Manifest())
+	})
 	lines := []string{fmt.Sprintf("ready: %s has %d verifiers, %d servers and a collective key.", now.Name, now.N(), len(now.Servers))}
 	if warning := now.SharedComputerWarning(); warning != "" {
 		lines = append(lines, warning)
 	}
 	switch {
+	case sharedKeys:
+		lines = append(lines, config.SharedKeysWarning)
 	case proven:
 	case w.Proofs == config.CeremonyAuto:
 		lines = append(lines, "The nodes are creating the proof keys, and status shows their progress. Until then results are checked, not verified.")

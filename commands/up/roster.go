@@ -99,7 +99,7 @@ func (r *roster) awaitRemoval(ctx context.Context, n localNode) bool {
 }
 
 // awaitReady returns once the verifiers have elected a leader and the ledger has a collective key.
-func (r *roster) awaitReady(ctx context.Context) error {
+func (r *roster) awaitReady(ctx context.Context, c *console) error {
 	for !status.Of(ctx, r.operator).HasLeader() {
 		if !clock.Sleep(ctx, pollInterval) {
 			return ctx.Err()
@@ -108,8 +108,15 @@ func (r *roster) awaitReady(ctx context.Context) error {
 	if err := r.operator.MustCatchUp(ctx, r.ledger); err != nil {
 		return err
 	}
-	return r.ledger.Until(ctx, func(s *fsm.State) bool {
-		_, ok := s.CurrentKey()
-		return ok
+	r.ledger.View(func(s *fsm.State) {
+		if !hasKey(s) {
+			c.progress("the servers are generating the collective key")
+		}
 	})
+	return r.ledger.Until(ctx, hasKey)
+}
+
+func hasKey(s *fsm.State) bool {
+	_, ok := s.CurrentKey()
+	return ok
 }

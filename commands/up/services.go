@@ -15,6 +15,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"statnet/commands/status"
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/internal/disk"
@@ -47,7 +48,7 @@ func runServices(ctx context.Context, w *ward, r *roster, c *console) error {
 	if err := setServices("enable", nodes); err != nil {
 		c.warn("%v", err) // systemd tries again, and the others may suffice
 	}
-	if err := awaitServices(ctx, r); err != nil {
+	if err := awaitServices(ctx, r, c); err != nil {
 		return err
 	}
 	_, left := r.split(all)
@@ -58,17 +59,20 @@ func runServices(ctx context.Context, w *ward, r *roster, c *console) error {
 		c.print("%s has left the roster, and its service is disabled.", n.path)
 	}
 	c.print("%s", readyText(w, r, "sudo "))
+	for _, line := range backlogOf(status.Of(ctx, r.operator)) {
+		c.progress("%s", line)
+	}
 	return nil
 }
 
-func awaitServices(parent context.Context, r *roster) error {
+func awaitServices(parent context.Context, r *roster, c *console) error {
 	limited, cancel := context.WithTimeout(parent, readyTimeout)
 	defer cancel()
 	both, ctx := errgroup.WithContext(limited)
 	both.Go(func() error { return r.follow(ctx) })
 	both.Go(func() error {
 		defer cancel()
-		return r.awaitReady(ctx)
+		return r.awaitReady(ctx, c)
 	})
 	err := both.Wait()
 	if err != nil && errors.Is(limited.Err(), context.DeadlineExceeded) {

@@ -5,6 +5,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -98,6 +99,32 @@ func TestProofsAreOnUnlessDeclined(t *testing.T) {
 		w, _, err := options{file: homeFile(t, tt.file), proofs: tt.flag}.describe()
 		must.OK(t, err)
 		must.Equal(t, w.Proofs, tt.want)
+	}
+}
+
+func TestOnlyAWardOnOneComputerMakesItsProofKeys(t *testing.T) {
+	trial, _, err := options{synthetic: true}.describe()
+	must.OK(t, err)
+	must.Equal(t, sharesOneComputer(trial), true)
+
+	w, _, err := open(t, options{dir: t.TempDir(), file: homeFile(t, "")})
+	must.OK(t, err)
+	v1, err := config.ReadNode(w.file("v1"))
+	must.OK(t, err)
+	must.Equal(t, v1.Proofs, config.NodeProofs{Ceremony: config.CeremonyAuto})
+}
+
+func TestATrialHasFindingsAndADayOnlyWithoutProofs(t *testing.T) {
+	for proofs, history := range map[string]config.Duration{config.CeremonyAuto: provenHistory, config.CeremonyManual: unprovenHistory} {
+		trial, _, err := options{synthetic: true, proofs: proofs}.describe()
+		must.OK(t, err)
+		var rhythms []string
+		for _, p := range slices.Concat(trial.Gateways[0].Patches, trial.Gateways[1].Patches) {
+			must.Equal(t, p.Source.History, history)
+			must.Equal(t, trial.Cluster(func(string, string) config.Hex { return nil }).ShowsECG(p.Patient), true)
+			rhythms = append(rhythms, p.Source.Rhythm)
+		}
+		must.Equal(t, rhythms, []string{"ectopy", "sss", "paf", "sinus"})
 	}
 }
 

@@ -14,7 +14,8 @@ import (
 
 // The entries of a ward's folder.
 const (
-	draftDir     = "cluster.new"        // the same, until it is complete
+	draftDir     = "cluster.new"        // the cluster, until it is complete
+	draftKeysDir = "proofs.new"         // its proof keys, until every node has a copy
 	originalFile = "ward.original.yaml" // the file from which the cluster was created
 )
 
@@ -35,7 +36,7 @@ type localNode struct {
 func openOrCreate(o options, c *console) (*ward, error) {
 	isNew := !exists(filepath.Join(o.dir, nodeconfig.ClusterDir))
 	if isNew {
-		if err := create(o); err != nil {
+		if err := create(o, c); err != nil {
 			return nil, err
 		}
 	}

@@ -4,9 +4,6 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/consensys/gnark-crypto/ecc/bn254"
-
-	"statnet/crypto/zk/msm"
 	"statnet/test/must"
 )
 
@@ -44,10 +41,8 @@ func toyOf(t testing.TB, c Circuit) *toyCircuit {
 // pairFrom returns keys with Lagrange points, as a ceremony does.
 func pairFrom(t testing.TB, c *compiled, secret *trapdoor) KeyPair {
 	t.Helper()
-	pair, err := keysFrom(c, secret)
+	pair, err := checkableKeysFrom(c, secret)
 	must.OK(t, err)
-	_, _, generator, _ := bn254.Generators()
-	pair.Lagrange = msm.Multiples(generator, lagrangeAt(&pair.Proving.Domain, secret.tau))
 	return pair
 }
 

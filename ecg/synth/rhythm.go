@@ -26,7 +26,7 @@ const (
 	Rail  Rhythm = "rail"  // saturated there
 	Drop  Rhythm = "drop"  // missing there
 	Off   Rhythm = "off"   // sinus rhythm for ten minutes, then the patch has fallen off
-	SSS   Rhythm = "sss"   // sick sinus: AF for ten minutes, pauses of 3 to 6 s for five, then sinus
+	SSS   Rhythm = "sss"   // sick sinus: AF for ten minutes, pauses of 3 to 6 s for five, then sinus, in every 24 hours
 
 	Ectopy Rhythm = "ectopy" // sinus rhythm with up to 1 % of isolated ventricular and supraventricular beats
 	VT     Rhythm = "vt"     // Ectopy, with one run of ventricular tachycardia after seven minutes: 32 beats at 167/min
@@ -73,8 +73,8 @@ const (
 	pauseEvery = 20
 	pauseMS    = 4000
 	sssEvery   = 12
-	sssPauses  = 10 * 60_000_000_000 // when they begin, ns
-	sssSinus   = 15 * 60_000_000_000
+	sssPauses  = 10 * time.Minute // when they begin
+	sssSinus   = 15 * time.Minute
 
 	// ectopySpacing is the least number of beats from one ectopic beat to the next. Each costs three
 	// rejected intervals, and a result calls more than 10 % of those a reason to look at the ECG.
@@ -109,9 +109,9 @@ func newRhythm(cfg Config) (rhythm, error) {
 // fibrillates reports whether the atria fibrillate at time ns.
 func (r *rhythm) fibrillates(ns int64) bool {
 	if r.kind != PAF {
-		return r.kind == AF || r.kind == SSS && ns < sssPauses
+		return r.kind == AF || r.kind == SSS && intoDay(ns) < sssPauses
 	}
-	at := (r.elapsed + time.Duration(ns)) % (24 * time.Hour)
+	at := intoDay(int64(r.elapsed) + ns)
 	for _, p := range paroxysms {
 		if p.onset <= at && at < p.onset+p.length {
 			return true
@@ -119,6 +119,9 @@ func (r *rhythm) fibrillates(ns int64) bool {
 	}
 	return false
 }
+
+// intoDay returns how far a time of the recording lies into its 24 hours.
+func intoDay(ns int64) time.Duration { return time.Duration(ns) % (24 * time.Hour) }
 
 // next draws the next beat.
 func (r *rhythm) next() wave {
@@ -152,7 +155,7 @@ func (r *rhythm) placeBeat(rr float64) (float64, Beat) {
 		return 0.65 * rr, Beat{Wide: true}
 	case r.kind == Pause && r.n%pauseEvery == 0:
 		return pauseMS, Beat{}
-	case r.kind == SSS && r.n%sssEvery == 0 && r.at >= sssPauses && r.at < sssSinus:
+	case r.kind == SSS && r.n%sssEvery == 0 && intoDay(r.at) >= sssPauses && intoDay(r.at) < sssSinus:
 		return 3000 + 3000*r.rand.Float64(), Beat{}
 	case r.kind == VT && r.at >= vtStart && r.vtDone < vtBeats && (r.vtDone > 0 || r.n-r.lastEctopic > vtLeadIn):
 		return r.placeVTBeat(rr), Beat{Wide: true}

@@ -67,6 +67,11 @@ func (w *Written) writeNode(spec Spec, k *keys, m config.Member, n *config.Node,
 	}); err != nil {
 		return err
 	}
+	if spec.Proofs.source != "" && n.Proofs.Manifest != "" {
+		if err := copyProofs(filepath.Join(dir, ProofsDir), m.Role, spec.Proofs.source); err != nil {
+			return fmt.Errorf("copy the proof keys: %w", err)
+		}
+	}
 	if n.Issuer.On() {
 		if err := writeIssuers(k, filepath.Join(dir, n.Issuer.Dir)); err != nil {
 			return err

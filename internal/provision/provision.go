@@ -45,7 +45,7 @@ type Spec struct {
 	Addresses *Addresses // explicit addresses, instead of Host and BasePort
 
 	Proofs       Proofs // zero: a cluster without proof keys
-	AutoCeremony bool   // like "proofs: auto" in ward.yaml; without effect if Proofs names keys
+	AutoCeremony bool   // like "proofs: auto" in ward.yaml
 
 	After *record.Predecessor // the ledger that this one follows, see LastCheckpoint; default none
 
@@ -68,6 +68,13 @@ type Proofs struct {
 	Manifest [32]byte // SHA-256 of manifest.json, for cluster.yaml; zero: no proofs
 	File     string   // manifest.json, for every NODE.yaml but operators'; relative paths are relative to each node's directory
 	Insecure bool     // the keys are test keys: proofs.insecure in NODE.yaml
+
+	source string // see CopiedProofs
+}
+
+// CopiedProofs names the keys in dir, of which every node gets a copy for its role.
+func CopiedProofs(dir string, manifest [32]byte) Proofs {
+	return Proofs{Manifest: manifest, File: ProofsDir + "/" + manifestFile, source: dir}
 }
 
 func (p Proofs) on() bool { return p.Manifest != [32]byte{} }

@@ -71,7 +71,7 @@ func (s Spec) nodes(c *config.Cluster) map[string]*config.Node {
 		if s.Proofs.on() && m.Role != config.RoleOperator {
 			n.Proofs = config.NodeProofs{Manifest: s.Proofs.File, Insecure: s.Proofs.Insecure}
 		}
-		if !s.Proofs.on() && s.Ward.Proofs == config.CeremonyAuto {
+		if s.Ward.Proofs == config.CeremonyAuto {
 			n.Proofs.Ceremony = config.CeremonyAuto
 		}
 		if issuer.Address != "" {

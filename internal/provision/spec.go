@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"statnet/config"
+	"statnet/ecg/synth"
 )
 
 // Defaults of a Spec.
@@ -45,6 +46,17 @@ func Synthetic(history config.Duration) func(int, string) []config.Source {
 		}
 		rhythm := [...]string{"sinus", "ectopy"}[seed%2]
 		return []config.Source{{Kind: config.SourceSynth, RateHz: 250, Rhythm: rhythm, Seed: seed % 1_000_000, History: history, Live: true}}
+	}
+}
+
+// WithRhythms replaces the rhythms of some patients of synthetic sources.
+func WithRhythms(healthy func(int, string) []config.Source, byPatient map[string]synth.Rhythm) func(int, string) []config.Source {
+	return func(gateway int, patient string) []config.Source {
+		sources := healthy(gateway, patient)
+		if rhythm, ill := byPatient[patient]; ill {
+			sources[0].Rhythm = string(rhythm)
+		}
+		return sources
 	}
 }
 

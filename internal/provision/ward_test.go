@@ -80,7 +80,7 @@ func TestEveryValidWardIsWritten(t *testing.T) {
 	})
 }
 
-func TestTheCeremonyIsAutomaticOnlyIfAskedAndWithoutKeys(t *testing.T) {
+func TestProofsAreAutomaticOnlyIfAskedAndNotInstalledByHand(t *testing.T) {
 	auto := small
 	auto.AutoCeremony = true
 	withKeys := auto
@@ -94,7 +94,7 @@ func TestTheCeremonyIsAutomaticOnlyIfAskedAndWithoutKeys(t *testing.T) {
 	}{
 		"not asked":            {mustWrite(t, small), false},
 		"asked":                {mustWrite(t, auto), true},
-		"keys from the start":  {mustWrite(t, withKeys), false},
+		"keys from the start":  {mustWrite(t, withKeys), true},
 		"keys installed later": {installed, false},
 	} {
 		for _, n := range tt.cluster.Nodes {

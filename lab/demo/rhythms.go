@@ -1,8 +1,8 @@
 package demo
 
 import (
-	"statnet/config"
 	"statnet/ecg/synth"
+	"statnet/internal/provision"
 )
 
 // abnormalRhythms holds the rhythms of the patients with findings. The
@@ -17,13 +17,6 @@ func (p Plan) withFindings() Plan {
 
 // withRhythms replaces the rhythms of some synthetic patients.
 func (p Plan) withRhythms(byPatient map[string]synth.Rhythm) Plan {
-	healthy := p.Spec.Sources
-	p.Spec.Sources = func(gateway int, patient string) []config.Source {
-		sources := healthy(gateway, patient)
-		if rhythm, ill := byPatient[patient]; ill {
-			sources[0].Rhythm = string(rhythm)
-		}
-		return sources
-	}
+	p.Spec.Sources = provision.WithRhythms(p.Spec.Sources, byPatient)
 	return p
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"statnet/chain/fsm"
+	"statnet/config"
 	"statnet/internal/report"
 )
 
@@ -68,7 +69,16 @@ func (q *Querier) clusterWarnings(a *Result) (warnings []string) {
 	if shared := q.Cluster.SharedComputerWarning(); shared != "" {
 		warnings = append(warnings, shared)
 	}
+	if a.Proven && q.hasSharedKeys(a.Query) {
+		warnings = append(warnings, config.SharedKeysWarning)
+	}
 	return warnings
+}
+
+// hasSharedKeys reports whether one computer made the keys of a query's proofs.
+func (q *Querier) hasSharedKeys(query *fsm.Query) (shared bool) {
+	q.Ledger.View(func(s *fsm.State) { shared = s.MadeOnSharedComputer(query.Proofs) })
+	return shared
 }
 
 // ReportInput returns what package report needs to present a result.

@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/internal/cli"
 	"statnet/test/fsmtest"
@@ -104,5 +105,5 @@ func TestAResultSaysWhatTheClusterLacks(t *testing.T) {
 	want := []string{"Proofs were not set up yet for this query; statnet status shows the progress.",
 		"All servers run on one computer. Its administrator can decrypt every gateway's sums."}
 	must.Equal(t, q.clusterWarnings(&Result{}), want)
-	must.Equal(t, q.clusterWarnings(&Result{Proven: true}), want[1:])
+	must.Equal(t, q.clusterWarnings(&Result{Proven: true, Query: &fsm.Query{}}), want[1:])
 }

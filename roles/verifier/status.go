@@ -59,6 +59,9 @@ func (v *Verifier) status(ctx context.Context) (wire.NodeStatus, error) {
 		if s.Proofs() {
 			manifest := s.Manifest()
 			detail["proof_system"], detail[wire.ProofKeys] = s.ProofSystem(), hex.EncodeToString(manifest[:])
+			if s.MadeOnSharedComputer(manifest) {
+				detail[wire.SharedProofKeys] = "true"
+			}
 			detail["samples_undecided"] = fmt.Sprint(v.pool.countPending())
 			addCommitted(s, s.Cluster(), detail)
 		}

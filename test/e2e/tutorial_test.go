@@ -127,10 +127,8 @@ func TestTutorial(t *testing.T) {
 	}()
 	for _, l := range lessons {
 		switch name := strings.Fields(l.commands[0])[1]; name {
-		case "up", "demo":
+		case "up", "dashboard":
 			r.start(name, l)
-		case "status": // the tutorial says to repeat it
-			ports.waitFor(func() error { return r.run(l) })
 		default:
 			must.OK(t, r.run(l))
 		}

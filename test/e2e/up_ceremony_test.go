@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -19,12 +20,36 @@ import (
 	"statnet/test/testkit"
 )
 
-// TestCeremony follows the automatic ceremony of a trial at full size, with a power cut in its middle.
-// The day before the keys existed gives the same sums with proofs as without.
+// TestReleasedNodesJoinANewWard enrols a gateway and a doctor's computer that run the newest release.
+func TestReleasedNodesJoinANewWard(t *testing.T) {
+	level.SkipUnlessLong(t, "proof keys of full size, and another build")
+	w, old := newHomeWard(t), released(t, newestRelease)
+	testkit.Write(t, filepath.Join(w.home, "ward.yaml"), "version: 1\nname: home.example\nhost: 127.0.0.1\n")
+	w.up("--base-port", fmt.Sprint(w.base))
+	w.enrolAs(old, "dr-a", w.operate("token", "create", "--role", "querier", "--id", "dr-a"))
+	w.operate("roster", "approve", "dr-a", "--yes")
+	window, to := latest(30 * time.Minute)
+	w.join(old, []string{"--yes", "--officer-key", filepath.Join(w.dir, "officers", "dpo-1.key")})
+	w.awaitStatus(func(s status.Cluster) bool { return s.Healthy() && !hasGatewayBehind(s, to) })
+
+	out, errs, code := runAs(t, old, append([]string{"query", "--config", w.file("dr-a"), "--output", "json", "--stat", "variance", "--reverify"}, window...)...)
+	if code != 0 {
+		t.Fatalf("query = %d\n%s%s", code, out, errs)
+	}
+	result := parse(t, out)
+	result.of(t, 1, 3)
+	must.Equal(t, result.Verification.Status, "verified")
+	must.Equal(t, result.Verification.Keys, "")
+}
+
+// TestCeremony follows an automatic ceremony at full size. A trial of d0e2723e begins it, and this build ends it
+// after a power cut. The day before the keys existed gives the same sums with proofs as without.
 func TestCeremony(t *testing.T) {
 	level.SkipUnlessLong(t, "a trusted setup of full size")
 	w, began := newHomeWard(t), time.Now()
+	w.fleet.Binary = released(t, protocol7Release)
 	w.startTrial()
+	w.fleet.Binary = binary
 	window, to := latest(24 * time.Hour)
 	variance := append([]string{"query", "--config", w.file("dr-a"), "--output", "json", "--stat", "variance", "--timeout", "3m"}, window...)
 	out, _ := succeeds(t, variance...)
@@ -53,6 +78,9 @@ func TestCeremony(t *testing.T) {
 	after := parse(t, out)
 	must.Equal(t, after.Verification.Status, "verified")
 	must.Equal(t, after.Sums, before.Sums)
+	if !strings.Contains(out, config.SharedKeysWarning) {
+		t.Errorf("the result does not say that one computer made the keys:\n%s", out)
+	}
 
 	data := filepath.Join(w.dir, "v1", "data")
 	out, errs, code := program.Run(time.Hour, binary, "ceremony", "verify", filepath.Join(data, contributor.AutomaticDir), "--cluster", filepath.Join(w.dir, "cluster.yaml"))

@@ -25,7 +25,7 @@ type homeWard struct {
 	runs     int
 }
 
-func newHomeWard(t *testing.T) *homeWard {
+func newHomeWard(t testing.TB) *homeWard {
 	home := t.TempDir()
 	w := &homeWard{cluster: newCluster(t, filepath.Join(home, "cluster"), binary), home: home, base: 8000}
 	w.fleet.LogDir = home
@@ -80,7 +80,14 @@ func (w *homeWard) operate(args ...string) string {
 func (w *homeWard) enrol(id string, flags []string, further ...string) {
 	w.t.Helper()
 	token := w.operate(append([]string{"token", "create", "--role", role(id), "--id", id}, flags...)...)
-	succeeds(w.t, append([]string{"enroll", token, "--dir", filepath.Join(w.dir, id)}, further...)...)
+	w.enrolAs(binary, id, token, further...)
+}
+
+func (w *homeWard) enrolAs(build, id, token string, flags ...string) {
+	w.t.Helper()
+	if out, errs, code := runAs(w.t, build, append([]string{"enroll", token, "--dir", filepath.Join(w.dir, id)}, flags...)...); code != 0 {
+		w.t.Fatalf("enroll = %d\n%s%s", code, out, errs)
+	}
 }
 
 // sums returns the result about a window, once it is complete.
@@ -109,14 +116,37 @@ func (w *homeWard) startTrial(flags ...string) []string {
 	return strings.Fields(printed[1])
 }
 
-// TestATrialAnswersThePrintedQuery runs that query at once, and expects a whole day.
+// TestATrialAnswersThePrintedQuery runs that query at once, and expects a whole day, with findings in its last hour.
 func TestATrialAnswersThePrintedQuery(t *testing.T) {
-	out, _ := succeeds(t, newHomeWard(t).startTrial("--proofs=false")...)
+	w := newHomeWard(t)
+	out, _ := succeeds(t, w.startTrial("--proofs=false")...)
 	for _, want := range []string{`recorded +100 % of the window`, `patients +4\n`, `gateways +2 of 2`, `warning +All servers run on one computer`} {
 		if !regexp.MustCompile(want).MatchString(out) {
 			t.Errorf("the result lacks %q:\n%s", want, out)
 		}
 	}
+	out, _ = succeeds(t, "query", "--stat", "course", "--window", "1h", "--ecg", "--config", w.file("dr-a"))
+	for _, want := range []string{`(?m)^p-0002 +look `, `(?m)^p-0003 +look `, `event +Pause`, `event +Suspected AF`} {
+		if !regexp.MustCompile(want).MatchString(out) {
+			t.Errorf("the last hour lacks %q:\n%s", want, out)
+		}
+	}
+}
+
+// join enrols gw-1 with three synthetic patients and an hour of history, and starts it. The gateway runs the given build.
+func (w *homeWard) join(build string, officer []string) {
+	w.t.Helper()
+	token := w.operate("token", "create", "--id", "gw-1", "--patients", "p-0001,p-0002,p-0003")
+	w.enrolAs(build, "gw-1", token)
+	w.operate(append([]string{"roster", "approve", "gw-1", "--doctor", "dr-a"}, officer...)...)
+	patches := "patches:\n"
+	for i := 1; i <= 3; i++ {
+		patches += fmt.Sprintf("  - {id: patch-%d, patient: p-000%[1]d, source: {kind: synth, seed: %[1]d, history: 1h, live: true}}\n", i)
+	}
+	settings, _, _ := strings.Cut(string(testkit.Read(w.t, w.file("gw-1"))), "patches: []")
+	testkit.Write(w.t, w.file("gw-1"), settings+patches)
+	w.replace(build, "gw-1")
+	w.fleet.Binary = binary
 }
 
 // TestDoctorPassesOnEveryRole examines each kind of node of a healthy ward, and follows the remedy for a
@@ -152,15 +182,7 @@ func TestAWardOnOneComputerSurvivesAndGrows(t *testing.T) {
 	ends(t, 2, "another statnet up is running", "up", "--dir", w.home)
 
 	window, _ := latest(30 * time.Minute)
-	w.enrol("gw-1", []string{"--patients", "p-0001,p-0002,p-0003"})
-	w.operate(append([]string{"roster", "approve", "gw-1", "--doctor", "dr-a"}, officer...)...)
-	patches := "patches:\n"
-	for i := 1; i <= 3; i++ {
-		patches += fmt.Sprintf("  - {id: patch-%d, patient: p-000%[1]d, source: {kind: synth, seed: %[1]d, history: 1h, live: true}}\n", i)
-	}
-	settings, _, _ := strings.Cut(string(testkit.Read(t, w.file("gw-1"))), "patches: []")
-	testkit.Write(t, w.file("gw-1"), settings+patches)
-	w.start("gw-1")
+	w.join(binary, officer)
 	want := w.sums(t, window)
 
 	w.kill(w.process(), "gw-1") // the kernel kills the children of up

@@ -102,14 +102,15 @@ step "two gateways"
 join_gateway gw-1 p-0001 p-0002 p-0003
 join_gateway gw-2 p-0004
 await on home "sudo statnet status"
-pause=20 await sums checked
+status=checked
+[ -z "$long" ] || status=verified
+patience=900 pause=20 await sums $status
 first=$(tail -n 1 "$base/said")
 on home "$query"
 
 step "everything is killed"
-if [ -n "$long" ]; then patience=1800 pause=5 await on home "(sudo statnet status || true) | grep -E 'setting up, step [1-9][0-9]'" && cat "$base/said"; fi
 kill_everything
-same_numbers checked
+patience=900 same_numbers $status
 
 step "the doctor's own computer"
 token=$(on home "$(line 'Run a query' 2 token)")
@@ -146,8 +147,7 @@ if [ -z "$long" ]; then
 	exit
 fi
 
-step "the ceremony ends"
-patience=3600 pause=10 await on home "sudo statnet status --output json | jq --exit-status '.proofs != \"none\"'"
+step "the doctor's own computer gets verified results"
 patience=900 same_numbers verified
 both_verified() { on dr-a "$query" > "$base/answer" && grep '^gateways *2 of 2' "$base/answer" && grep '^verified' "$base/answer"; }
 patience=900 pause=30 await both_verified
@@ -159,6 +159,7 @@ replace 2 v4 v5
 replace 2 v3 v6
 replace 2 v2 v7 v5
 [ "$(running)" = 3 ] || fail "the computer runs $(running) services, want v1, s1 and the issuer"
-if grep 'one computer' "$base/up"; then fail "up still warns of the shared computer"; fi
+if grep 'run on one computer' "$base/up"; then fail "up still warns of the shared computer"; fi
+grep 'proof keys were made on one computer' "$base/up" || fail "up no longer warns of the keys"
 same_numbers verified
 step "all as the manual says"

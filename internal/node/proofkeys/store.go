@@ -39,7 +39,7 @@ var Proves = map[string][]zk.Circuit{
 // Config says where a node gets its keys.
 type Config struct {
 	Dir      string       // cache of fetched keys, with one directory per manifest
-	Own      string       // directory of manually installed keys; "" for none
+	Own      string       // directory of the keys that came with the node's folder; "" for none
 	Prove    []zk.Circuit // circuits for which this node makes proofs
 	Insecure bool         // test keys are accepted
 	// RequireLagrange and CheckedDir are those of [zk.Options].
@@ -156,12 +156,19 @@ func (s *Store) damagedFiles(manifest record.Hash) (paths []string) {
 	return paths
 }
 
+// load loads the node's own keys if they are the wanted ones, and otherwise those in the cache.
 func (s *Store) load(ctx context.Context, manifest record.Hash) (*zk.Keys, error) {
+	options := zk.Options{Prove: s.cfg.Prove, DeferTestKeys: true, RequireLagrange: s.cfg.RequireLagrange, CheckedDir: s.cfg.CheckedDir}
+	if s.cfg.Own != "" {
+		if k, err := zk.Load(s.cfg.Own, manifest, options); err == nil { // otherwise they are other keys, or damaged
+			return k, nil
+		}
+	}
 	dir := s.Folder(manifest)
 	if err := s.fetchMissing(ctx, dir, manifest); err != nil {
 		return nil, err
 	}
-	return zk.Load(dir, manifest, zk.Options{Prove: s.cfg.Prove, DeferTestKeys: true, RequireLagrange: s.cfg.RequireLagrange, CheckedDir: s.cfg.CheckedDir})
+	return zk.Load(dir, manifest, options)
 }
 
 // Folder returns the directory for the keys of a manifest.

@@ -15,6 +15,24 @@ import (
 	"statnet/test/testkit"
 )
 
+// TestOwnKeysComeFirst checks that a node fetches keys only if those in its folder are damaged.
+func TestOwnKeysComeFirst(t *testing.T) {
+	cache, manifest := fsmtest.InsecureKeys(t)
+	giver, fetched := New(Config{Dir: t.TempDir(), Own: cache}), 0
+	cfg := Config{Dir: t.TempDir(), Own: cache, Insecure: true, Fetch: func(_ context.Context, digest []byte, _ int64) ([]byte, error) {
+		fetched++
+		return giver.File(record.Hash(digest))
+	}}
+	if _, err := New(cfg).Get(t.Context(), manifest); err != nil || fetched > 0 {
+		t.Errorf("with intact keys: %v, %d files fetched", err, fetched)
+	}
+	cfg.Own = t.TempDir()
+	testkit.Write(t, filepath.Join(cfg.Own, "manifest.json"), string(testkit.Read(t, cache, "manifest.json")))
+	if _, err := New(cfg).Get(t.Context(), manifest); err != nil || fetched == 0 {
+		t.Errorf("with missing keys: %v, %d files fetched", err, fetched)
+	}
+}
+
 // TestKeysAreFetched checks that keys are fetched once, by digest, and again if one was damaged.
 // Test keys are refused unless the node accepts them.
 func TestKeysAreFetched(t *testing.T) {

@@ -23,7 +23,7 @@ type trapdoor struct {
 	sigma                          fr.Vector  // one for each commitment
 }
 
-// setup makes test keys by a single-party trusted setup: ePrint 2016/260, section 3.2, with the commitments of ePrint
+// setup makes keys without Lagrange points by a single-party trusted setup: ePrint 2016/260, section 3.2, with the commitments of ePrint
 // 2022/1072. The keys have the form and the distribution of gnark's, whose setup doubles 254 times for every point.
 func setup(c *compiled) (KeyPair, error) {
 	secret, err := newTrapdoor(c)
@@ -31,6 +31,25 @@ func setup(c *compiled) (KeyPair, error) {
 		return KeyPair{}, err
 	}
 	return keysFrom(c, secret)
+}
+
+// setupWithLagrange is like setup, and adds the points with which a prover checks its key.
+func setupWithLagrange(c *compiled) (KeyPair, error) {
+	secret, err := newTrapdoor(c)
+	if err != nil {
+		return KeyPair{}, err
+	}
+	return checkableKeysFrom(c, secret)
+}
+
+func checkableKeysFrom(c *compiled, secret *trapdoor) (KeyPair, error) {
+	pair, err := keysFrom(c, secret)
+	if err != nil {
+		return KeyPair{}, err
+	}
+	_, _, generator, _ := bn254.Generators()
+	pair.Lagrange = msm.Multiples(generator, lagrangeAt(&pair.Proving.Domain, secret.tau))
+	return pair, nil
 }
 
 func newTrapdoor(c *compiled) (*trapdoor, error) {

@@ -1,0 +1,66 @@
+package up
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"statnet/commands/status"
+	"statnet/config"
+	"statnet/internal/node/clock"
+)
+
+// backlogInterval is the least time between two reports of the gateways' progress.
+const backlogInterval = 5 * time.Second
+
+// backlogOf returns a line for each gateway that is importing or proving heartbeats, which results lack meanwhile.
+func backlogOf(c *status.Cluster) (lines []string) {
+	for _, n := range c.Nodes {
+		if backlog := n.Backlog(); backlog != "" {
+			lines = append(lines, n.Path+" is "+backlog)
+		}
+	}
+	return lines
+}
+
+// isUnhealthyGateway reports whether n is a gateway that is not ok, as while it starts.
+func isUnhealthyGateway(n status.Node) bool { return n.Role == config.RoleGateway && n.Health != "ok" }
+
+// followBacklog prints the gateways' progress whenever it has changed, and returns when none has a backlog or ctx is done.
+// With areStarting it also waits until all are healthy. It reports whether they had anything to catch up with, and did.
+func followBacklog(ctx context.Context, poll func() *status.Cluster, areStarting bool, c *console) (caughtUp bool) {
+	var last []string
+	for ; ctx.Err() == nil; clock.Sleep(ctx, backlogInterval) {
+		now := poll()
+		lines, isAwaited := backlogOf(now), areStarting && slices.ContainsFunc(now.Nodes, isUnhealthyGateway)
+		if len(lines) == 0 && !isAwaited {
+			return ctx.Err() == nil && (areStarting || len(last) > 0)
+		}
+		for _, line := range lines {
+			if !slices.Contains(last, line) {
+				c.progress("%s", line)
+			}
+		}
+		last = lines
+	}
+	return false
+}
+
+// announce says when the ward is ready and, later, when its gateways have caught up. Those of a trial start
+// with the other nodes, so their progress is shown from the beginning.
+func announce(ctx context.Context, w *ward, r *roster, c *console) {
+	caughtUp := sync.OnceValue(func() bool {
+		return followBacklog(ctx, func() *status.Cluster { return status.Of(ctx, r.operator) }, w.isTrial(), c)
+	})
+	if w.isTrial() {
+		go caughtUp()
+	}
+	isReady := r.awaitReady(ctx, c) == nil && ctx.Err() == nil
+	if isReady {
+		c.print("%s", readyText(w, r, ""))
+	}
+	if caughtUp() && isReady {
+		c.print("The gateways have caught up.")
+	}
+}

@@ -1,0 +1,66 @@
+//go:build e2e && linux
+
+package e2e
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"statnet/commands/status"
+	"statnet/test/level"
+	"statnet/test/must"
+	"statnet/test/testkit"
+)
+
+// BenchmarkNewWard reports the CPU time of all processes from `up` until a real ward has proofs in force, and
+// until a trial has given a whole verified result of its printed query. The polls of status are included. If
+// $STATNET_BENCH_BASELINE names another binary, that one runs both wards, too.
+func BenchmarkNewWard(b *testing.B) {
+	level.SkipUnlessLong(b, "proof keys of full size")
+	builds := [][2]string{{"this", binary}}
+	if baseline := os.Getenv("STATNET_BENCH_BASELINE"); baseline != "" {
+		builds = append(builds, [2]string{"baseline", baseline})
+	}
+	for _, build := range builds {
+		b.Run("empty/"+build[0], func(b *testing.B) { measureWard(b, build[1], startEmptyWard) })
+		b.Run("trial/"+build[0], func(b *testing.B) { measureWard(b, build[1], queryTrial) })
+	}
+}
+
+func measureWard(b *testing.B, build string, use func(*homeWard)) {
+	before := childrenCPU(b)
+	for b.Loop() {
+		w := newHomeWard(b)
+		w.fleet.Binary = build
+		use(w)
+		w.fleet.Stop()
+	}
+	b.ReportMetric((childrenCPU(b)-before).Seconds()/float64(b.N), "cpu-s/op")
+}
+
+// childrenCPU returns the CPU time of the descendants that have ended.
+func childrenCPU(b *testing.B) time.Duration {
+	var used syscall.Rusage
+	must.OK(b, syscall.Getrusage(syscall.RUSAGE_CHILDREN, &used))
+	return time.Duration(used.Utime.Nano() + used.Stime.Nano())
+}
+
+func startEmptyWard(w *homeWard) {
+	testkit.Write(w.t, filepath.Join(w.home, "ward.yaml"), "version: 1\nname: home.example\nhost: 127.0.0.1\nqueriers: [{id: dr-a}]\n")
+	w.up("--base-port", fmt.Sprint(w.base))
+	w.awaitStatus(func(s status.Cluster) bool { return s.Proofs == "full" })
+}
+
+func queryTrial(w *homeWard) {
+	_, to := latest(time.Hour)
+	query := w.startTrial()
+	w.awaitStatus(func(s status.Cluster) bool { return s.Proofs == "full" && !hasGatewayBehind(s, to) })
+	if out, errs, code := runAs(w.t, w.fleet.Binary, query...); code != 0 || !strings.Contains(out, "\nverified ") {
+		w.t.Fatalf("query = %d, want a whole verified result\n%s%s", code, out, errs)
+	}
+}
