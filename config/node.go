@@ -20,6 +20,7 @@ type Node struct {
 	DataDir       string     `yaml:"data_dir" default:"data" example:"/var/lib/statnet" doc:"directory that the process owns and writes"`
 	Listen        string     `yaml:"listen" example:"0.0.0.0:7000" doc:"host:port that a server or verifier serves its API on"`
 	RaftListen    string     `yaml:"raft_listen" example:"0.0.0.0:7200" doc:"host:port of a verifier's Raft listener"`
+	WardHost      string     `yaml:"ward_host" example:"192.168.1.57" doc:"present name or address of the ward's computer, if that differs from the one in cluster.yaml; statnet up prints the line"`
 	Metrics       string     `yaml:"metrics" reload:"true" example:"127.0.0.1:7300" doc:"loopback host:port that serves the node's OpenMetrics. Default: disabled"`
 	Log           Log        `yaml:"log" example:"{level: info, format: text}" doc:"logging to standard error"`
 	Keys          Keys       `yaml:"keys" example:"{record_key_file: record.key}" doc:"paths of certificates and secret keys; the keys themselves are never in this file"`

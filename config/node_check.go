@@ -17,6 +17,7 @@ func (n *Node) problems() Problems {
 	checkTags(reflect.ValueOf(*n), "", &ps)
 	checkID(&ps, "id", n.ID, "id: gw-1")
 	n.checkListeners(&ps)
+	n.checkWardHost(&ps)
 	n.checkPatches(&ps)
 	n.checkRadio(&ps)
 	n.checkVerifier(&ps)

@@ -207,7 +207,7 @@ func (w *Ward) problems() (ps Problems) {
 	if w.Proofs != "" && w.Proofs != CeremonyAuto && w.Proofs != CeremonyManual {
 		ps.add("proofs", "proofs: auto", "%q is not one of auto, manual", w.Proofs)
 	}
-	if w.Host != "" && (!isHost(w.Host) || net.ParseIP(w.Host).IsUnspecified()) { // every address would repeat the problem
+	if w.Host != "" && !isReachableHost(w.Host) { // every address would repeat the problem
 		ps.add("host", "host: 192.168.1.10", "%q is not a name or address at which gateways can reach this computer", w.Host)
 		return ps
 	}

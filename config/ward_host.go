@@ -53,22 +53,30 @@ func (w *Ward) IsOnHost(address string) bool {
 
 // MovePorts shifts every port on the shared computer by the distance from [BasePort] to base.
 func (w *Ward) MovePorts(base int) {
-	move := func(addresses ...*string) {
-		for _, address := range addresses {
-			if w.IsOnHost(*address) {
-				_, text, _ := net.SplitHostPort(*address)
-				port, _ := strconv.Atoi(text) // ParseWard has checked it
-				*address = net.JoinHostPort(w.Host, strconv.Itoa(port+base-BasePort))
-			}
-		}
+	for _, address := range w.addressesOnHost() {
+		_, text, _ := net.SplitHostPort(*address)
+		port, _ := strconv.Atoi(text) // ParseWard has checked it
+		*address = net.JoinHostPort(w.Host, strconv.Itoa(port+base-BasePort))
 	}
+}
+
+// MoveHost gives the shared computer another name or address.
+func (w *Ward) MoveHost(host string) {
+	for _, address := range w.addressesOnHost() {
+		*address = WardMove{From: w.Host, To: host}.Dial(*address)
+	}
+	w.Host = host
+}
+
+func (w *Ward) addressesOnHost() (all []*string) {
 	for i := range w.Verifiers {
-		move(&w.Verifiers[i].Address, &w.Verifiers[i].Raft)
+		all = append(all, &w.Verifiers[i].Address, &w.Verifiers[i].Raft)
 	}
 	for i := range w.Servers {
-		move(&w.Servers[i].Address)
+		all = append(all, &w.Servers[i].Address)
 	}
 	for i := range w.Operators {
-		move(&w.Operators[i].Address, &w.Operators[i].EnrolAddress)
+		all = append(all, &w.Operators[i].Address, &w.Operators[i].EnrolAddress)
 	}
+	return slices.DeleteFunc(all, func(address *string) bool { return !w.IsOnHost(*address) })
 }

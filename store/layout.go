@@ -3,6 +3,7 @@ package store
 import (
 	"encoding/binary"
 	"fmt"
+	"strings"
 
 	bolt "go.etcd.io/bbolt"
 
@@ -29,6 +30,7 @@ import (
 //	                runs      epoch (8)             → end (8) of the run of recorded epochs that starts there
 //	                accepted  epoch (8)             → end (8) of the run of accepted commitments that starts there
 //	                lost      epoch (8)             → end (8) of the epochs whose commitments cannot be opened
+//	                misdated  beats to strips, as above → rows that a clock which was ahead has dated; since (8)
 //	                state, closed (8), indexed (8), covered (8), erased (8); of earlier builds also late (8)
 //	samples   epoch (8)     → CBOR: status, patients, leaf, index
 //	answers   query id (32) → open or closed (1) CBOR
@@ -63,12 +65,15 @@ var (
 	kindCovered = kind{name: []byte("covered"), size: 8} // likewise for the runs of accepted commitments
 	kindErased  = kind{name: []byte("erased"), size: 8}  // see [Absent]
 
+	kindSince = kind{name: []byte("since"), size: 8} // of the bucket misdated: the epoch in which it last grew
+
 	kindSamples = kind{name: []byte("samples"), locate: ofEpoch}
 	kindAnswers = kind{name: []byte("answers"), locate: func(id []byte) string { return fmt.Sprintf(" %x", id[:4]) }}
 	kindBudget  = kind{name: []byte("budget"), size: 8}
 
 	bucketMeta     = []byte("meta")
 	bucketPatients = []byte("patients")
+	bucketMisdated = []byte("misdated")
 	bucketErasing  = []byte("erasing")
 	topBuckets     = [][]byte{bucketMeta, bucketPatients, kindAnswers.name, kindBudget.name, kindSamples.name}
 	enrolled       = []kind{kindBeats, kindSegments, kindGaps, kindSums, kindCommits} // every patient has these
@@ -123,9 +128,13 @@ func (p patient) table(k kind) table {
 	return table{kind: k, path: p.s.path, patient: p.id, in: p.b, b: p.b.Bucket(k.name)}
 }
 
-// knownPatient returns the patient's bucket or [ErrPatient].
+// knownPatient returns the patient's bucket, or that of [MisdatedOf], or [ErrPatient].
 func (s *Store) knownPatient(tx *bolt.Tx, id string) (patient, error) {
+	id, isMisdated := strings.CutSuffix(id, misdatedSuffix)
 	p := s.patient(tx, id)
+	if isMisdated && p.b != nil {
+		p = p.misdated()
+	}
 	if p.b == nil {
 		return p, fmt.Errorf("read store %s: %w", s.path, ErrPatient)
 	}

@@ -67,6 +67,9 @@ func (p patient) tidy(now time.Time, keep Keep) (more bool, err error) {
 	if keep.Strips != nil {
 		strips = now.Add(-keep.Strips(p.id))
 	}
+	if more, err = p.tidyMisdated(drop, strips); more || err != nil {
+		return more, err
+	}
 	if more, err = p.packBeats(now.Add(-packAfter).UnixMicro(), drop.UnixMicro()); err != nil {
 		return false, err
 	}

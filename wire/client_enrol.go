@@ -3,7 +3,6 @@ package wire
 import (
 	"cmp"
 	"context"
-	"crypto/tls"
 	"net"
 	"time"
 
@@ -71,13 +70,12 @@ func Enrol(ctx context.Context, t *pki.Token, request, recordKey []byte, join *J
 	op := "enrol " + t.Identity.Path() + " at " + t.Issuer
 	ctx, cancel := context.WithTimeout(ctx, enrolTimeout)
 	defer cancel()
-	d := tls.Dialer{Config: pki.EnrolClientConfig(t, now)}
-	raw, err := d.DialContext(ctx, "tcp", t.Issuer)
+	raw, err := dialTLS(ctx, DialTCP, t.Issuer, pki.EnrolClientConfig(t, now))
 	if err != nil {
-		return Enrolled{}, fromStatus(op, NewError(CodeUnavailable, "%v", explainLookup(err)))
+		return Enrolled{}, fromStatus(op, NewError(CodeUnavailable, "%v", err))
 	}
 	defer raw.Close()
-	state := raw.(*tls.Conn).ConnectionState()
+	state := raw.ConnectionState()
 	exporter, err := pki.Exporter(state)
 	if err != nil {
 		return Enrolled{}, err

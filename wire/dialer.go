@@ -2,12 +2,10 @@ package wire
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"log/slog"
 	"maps"
-	"net"
 	"sync"
 	"time"
 
@@ -36,6 +34,7 @@ type DialerConfig struct {
 	Addresses      map[string]string // path ("verifier/v1") -> host:port
 	Log            *slog.Logger      // nil discards
 	LedgerProtocol uint64            // newest ledger protocol version of this build: see PeerProtocol
+	Dial           DialFunc          // nil means DialTCP
 
 	timeoutScale float64 // multiplies the timeouts of calls, for tests; 0 means 1
 	ping         keepaliveParams
@@ -56,6 +55,9 @@ type Dialer struct {
 func NewDialer(cfg DialerConfig) *Dialer {
 	cfg.timeoutScale = cmp.Or(cfg.timeoutScale, 1)
 	cfg.Log = cmp.Or(cfg.Log, discard)
+	if cfg.Dial == nil {
+		cfg.Dial = DialTCP
+	}
 	addresses := map[string]string{}
 	maps.Copy(addresses, cfg.Addresses)
 	return &Dialer{cfg: cfg, conns: map[string]*grpc.ClientConn{}, addresses: addresses}
@@ -115,7 +117,7 @@ func (d *Dialer) conn(path string) (*grpc.ClientConn, error) {
 	if !ok {
 		return nil, NewError(CodeNotFound, "no address of %s in the roster", path)
 	}
-	conn, err := newClientConn(d.cfg, path, address, dialTCP)
+	conn, err := newClientConn(d.cfg, path, address, d.cfg.Dial)
 	if err != nil {
 		return nil, err
 	}
@@ -123,13 +125,8 @@ func (d *Dialer) conn(path string) (*grpc.ClientConn, error) {
 	return conn, nil
 }
 
-func dialTCP(ctx context.Context, address string) (net.Conn, error) {
-	conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
-	return conn, explainLookup(err)
-}
-
 // newClientConn makes a lazy connection to the node at path.
-func newClientConn(cfg DialerConfig, path, address string, dial func(context.Context, string) (net.Conn, error)) (*grpc.ClientConn, error) {
+func newClientConn(cfg DialerConfig, path, address string, dial DialFunc) (*grpc.ClientConn, error) {
 	want, err := pki.ParsePath(cfg.Credentials.Identity.Cluster, path)
 	if err != nil {
 		return nil, NewError(CodeNotFound, "%v", err)
@@ -143,7 +140,7 @@ func newClientConn(cfg DialerConfig, path, address string, dial func(context.Con
 	conn, err := grpc.NewClient("passthrough:///"+address,
 		grpc.WithTransportCredentials(loggedCredentials{creds, cfg.Log.With("peer", path)}),
 		grpc.WithContextDialer(dial),
-		grpc.WithUserAgent(fmt.Sprint(protocolAgent, cfg.LedgerProtocol)),
+		grpc.WithUserAgent(fmt.Sprintf("%s%d %s", protocolAgent, cfg.LedgerProtocol, witnessAgent)),
 		grpc.WithDefaultServiceConfig(serviceConfig()),
 		grpc.WithConnectParams(grpc.ConnectParams{
 			Backoff:           backoff.Config{BaseDelay: 200 * time.Millisecond, Multiplier: 1.6, Jitter: 0.2, MaxDelay: 5 * time.Second},

@@ -38,6 +38,9 @@ type JoinRequest struct {
 	// operator.
 	AutoCeremony bool `json:"auto_ceremony,omitempty"`
 
+	// WardHost is the issuer's ward_host, which the node needs as well if the ward's computer has moved.
+	WardHost string `json:"ward_host,omitempty"`
+
 	// Approvals are the signatures collected so far on the resulting roster
 	// change.
 	Approvals []Approval `json:"approvals,omitempty"`

@@ -39,17 +39,16 @@ func (l raftListener) Close() error {
 // DialRaft returns the dial function for package consensus. idOf maps a Raft
 // address to its verifier ("127.0.0.1:7201" -> "v1"), and the peer must
 // authenticate as that verifier.
-func DialRaft(creds pki.Credentials, idOf func(address string) (string, bool)) func(ctx context.Context, address string) (net.Conn, error) {
+func DialRaft(creds pki.Credentials, idOf func(address string) (string, bool), dial DialFunc) DialFunc {
 	return func(ctx context.Context, address string) (net.Conn, error) {
 		id, ok := idOf(address)
 		if !ok {
 			return nil, fmt.Errorf("dial raft %s: no verifier of the roster has this address", address)
 		}
 		want := pki.Identity{Cluster: creds.Identity.Cluster, Role: pki.RoleVerifier, ID: id}
-		d := tls.Dialer{Config: pki.ClientConfig(creds, pki.ProtocolRaft, want)}
-		conn, err := d.DialContext(ctx, "tcp", address)
+		conn, err := dialTLS(ctx, dial, address, pki.ClientConfig(creds, pki.ProtocolRaft, want))
 		if err != nil {
-			return nil, fmt.Errorf("dial raft %s (%s): %w", address, want.Path(), explainLookup(err))
+			return nil, fmt.Errorf("dial raft %s (%s): %w", address, want.Path(), err)
 		}
 		return conn, nil
 	}

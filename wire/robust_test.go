@@ -71,7 +71,7 @@ func TestBlackHole(t *testing.T) {
 	g := startLink(t, "gw-1", s.address, staysAway, func(c *LinkConfig) {
 		c.ping = short
 		c.Dial = func(ctx context.Context, address string) (net.Conn, error) {
-			conn, err := dialTCP(ctx, address)
+			conn, err := DialTCP(ctx, address)
 			return &hole{Conn: conn, on: &swallowed, over: make(chan struct{})}, err
 		}
 	})
@@ -157,18 +157,18 @@ func TestRaftPort(t *testing.T) {
 	}
 	ids := map[string]string{address: "v1"}
 	ctx := context.Background()
-	if err := echo(DialRaft(credentialsOf(t, "verifier/v2"), idsOf(ids))(ctx, address)); err != nil {
+	if err := echo(DialRaft(credentialsOf(t, "verifier/v2"), idsOf(ids), DialTCP)(ctx, address)); err != nil {
 		t.Errorf("a verifier: %v, want none", err)
 	}
 	for _, path := range []string{"server/s1", "gateway/gw-1", "querier/dr-a", "operator/op-1", "verifier/v3"} {
-		if err := echo(DialRaft(credentialsOf(t, path), idsOf(ids))(ctx, address)); err == nil {
+		if err := echo(DialRaft(credentialsOf(t, path), idsOf(ids), DialTCP)(ctx, address)); err == nil {
 			t.Errorf("%s may speak raft", path)
 		}
 	}
-	if err := echo(DialRaft(credentialsOf(t, "verifier/v2"), idsOf(map[string]string{address: "v4"}))(ctx, address)); err == nil {
+	if err := echo(DialRaft(credentialsOf(t, "verifier/v2"), idsOf(map[string]string{address: "v4"}), DialTCP)(ctx, address)); err == nil {
 		t.Error("another verifier than the one dialled is taken for it")
 	}
-	if err := echo(DialRaft(credentialsOf(t, "verifier/v2"), idsOf(nil))(ctx, address)); err == nil {
+	if err := echo(DialRaft(credentialsOf(t, "verifier/v2"), idsOf(nil), DialTCP)(ctx, address)); err == nil {
 		t.Error("an address outside the cluster file is dialled")
 	}
 	for _, protocol := range []string{pki.ProtocolGRPC, "statnet-raft/1"} { // the second is that of older builds

@@ -39,6 +39,10 @@ type Config struct {
 	Now   func() time.Time // this machine's clock; the package reads no other
 	Log   *slog.Logger     // default slog.Default
 
+	// MayClaim returns an error while this verifier must not sign a reading of its clock. Without a quorum of
+	// readings there is no CUT, and so no checkpoint either. It may be nil.
+	MayClaim func() error
+
 	// Heartbeat is Raft's heartbeat and election timeout, 1 s by default. Tests
 	// use 500 ms, because shorter timeouts lose leaders under the race
 	// detector.

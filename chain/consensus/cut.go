@@ -223,7 +223,13 @@ func (n *Node) Claim(ctx context.Context, previousCut uint64) ([]byte, error) {
 	if last != previousCut {
 		return nil, fmt.Errorf("claim time after leaf %d: the last CUT is leaf %d", previousCut, last)
 	}
-	c, err := record.SignClaim(n.replica.Origin, n.cfg.RecordKey, previousCut, uint64(n.cfg.Now().UnixMilli()))
+	now := n.cfg.Now() // read first, so that no jump of the clock after the check gets into the reading
+	if n.cfg.MayClaim != nil {
+		if err := n.cfg.MayClaim(); err != nil {
+			return nil, fmt.Errorf("claim time: %w", err)
+		}
+	}
+	c, err := record.SignClaim(n.replica.Origin, n.cfg.RecordKey, previousCut, uint64(now.UnixMilli()))
 	if err != nil {
 		return nil, fmt.Errorf("claim time: %w", err)
 	}

@@ -44,6 +44,7 @@ type Doctor struct {
 	Node    *config.Node
 	Cluster *config.Cluster
 
+	move   config.WardMove
 	system bool // node.yaml is that of the machine's service
 	joined bool // cluster.yaml does not list the node
 
@@ -58,7 +59,7 @@ type Doctor struct {
 
 // New returns a Doctor that examines this machine.
 func New(node *config.Node, cluster *config.Cluster) *Doctor {
-	return &Doctor{Node: node, Cluster: cluster, system: isSystemConfig(node.File), bits: strconv.IntSize, now: time.Now, dial: dialTCP, synced: host.ClockSynchronised, free: host.DiskFree,
+	return &Doctor{Node: node, Cluster: cluster, move: node.WardMove(cluster), system: isSystemConfig(node.File), bits: strconv.IntSize, now: time.Now, dial: dialTCP, synced: host.ClockSynchronised, free: host.DiskFree,
 		bluez: openAdapter}
 }
 

@@ -6,7 +6,6 @@ import (
 	"encoding/pem"
 	"errors"
 	"fmt"
-	"net"
 	"os"
 	"path/filepath"
 	"slices"
@@ -19,6 +18,7 @@ import (
 	"statnet/crypto/pki"
 	"statnet/internal/node"
 	"statnet/internal/node/nodeconfig"
+	"statnet/wire"
 )
 
 const (
@@ -52,8 +52,8 @@ func (d *Doctor) checkCertificate() Line {
 	case now.Before(cert.NotBefore):
 		return Line{Fail, check, "not valid before " + cert.NotBefore.UTC().Format(time.RFC3339), "set this machine's clock: timedatectl"}
 	case !now.Before(end):
-		return Line{Fail, check, "expired at " + end.Format(time.RFC3339), "ask the operator for a token, then statnet enroll TOKEN --again --config " + d.Node.File}
-	case d.Node.Renew.On():
+		return Line{Fail, check, "expired at " + end.Format(time.RFC3339), nodeconfig.RenewExpired(d.Node)}
+	case d.Node.Renew.On() && !d.endsWithRoot(file):
 		// A running node renews after two thirds of the lifetime. Another sixth is allowed as
 		// grace.
 		life := end.Sub(cert.NotBefore)
@@ -64,6 +64,12 @@ func (d *Doctor) checkCertificate() Line {
 		return Line{Warn, check, found, "ask the operator for a new one before then"}
 	}
 	return Line{OK, check, found, ""}
+}
+
+// endsWithRoot reports whether the certificate in file lasts as long as the root, so that no renewal is due.
+func (d *Doctor) endsWithRoot(file string) bool {
+	creds, err := pki.LoadCredentialsAt(file, d.Node.Keys.TLSKeyFile, d.Node.Keys.Root, d.now)
+	return err == nil && creds.RenewAt().Equal(creds.Expires())
 }
 
 func (d *Doctor) checkClock() Line {
@@ -98,7 +104,7 @@ func (d *Doctor) checkDisk() Line {
 func dialTCP(ctx context.Context, address string) error {
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
-	c, err := (&net.Dialer{}).DialContext(ctx, "tcp", address)
+	c, err := wire.DialTCP(ctx, address)
 	if err != nil {
 		return err
 	}
@@ -154,7 +160,8 @@ func (d *Doctor) dialAll(ctx context.Context, what string, addresses map[string]
 	var mu sync.Mutex
 	var wg sync.WaitGroup
 	var silent []string
-	for id, address := range addresses {
+	for id, listed := range addresses {
+		address := d.move.Dial(listed)
 		wg.Go(func() {
 			if err := d.dial(ctx, address); err != nil {
 				mu.Lock()

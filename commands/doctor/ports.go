@@ -16,7 +16,7 @@ func (d *Doctor) checkPorts(ctx context.Context) (lines []Line) {
 		if at.address == "" || n.Role != config.RoleVerifier && n.Role != config.RoleServer {
 			continue
 		}
-		address := dialAddress(at.address)
+		address := dialAddress(d.move.Listen(at.address))
 		_, port, _ := net.SplitHostPort(address)
 		switch who, err := identifyListener(ctx, address); {
 		case err != nil:

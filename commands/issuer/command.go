@@ -52,11 +52,11 @@ not certify.`,
 			if !c.Issuer.On() {
 				return noIssuerError(c)
 			}
-			nodes, err := net.Listen("tcp", c.Issuer.Listen)
+			nodes, err := net.Listen("tcp", n.Move().Listen(c.Issuer.Listen))
 			if err != nil {
 				return n.Explain(fmt.Errorf("issuer.listen: %w", err))
 			}
-			public, err := net.Listen("tcp", c.Issuer.EnrolListen)
+			public, err := net.Listen("tcp", n.Move().Listen(c.Issuer.EnrolListen))
 			if err != nil {
 				_ = nodes.Close()
 				return n.Explain(fmt.Errorf("issuer.enrol_listen: %w", err))

@@ -85,6 +85,7 @@ func enroll(ctx context.Context, r Request, keys *provision.NewKeys) (*Outcome, 
 	if err := provision.WriteJoined(r.Dir, provision.Joined{
 		Identity: id, Certificate: got.Certificate, Root: got.Root, Cluster: got.Cluster, Genesis: got.Genesis,
 		Renew:     config.Renew{Issuer: got.Issuer.ID, Address: got.RenewAddress},
+		WardHost:  filed.WardHost,
 		ProofKeys: r.Proofs, TestKeys: filed.TestKeys, AutoCeremony: filed.AutoCeremony,
 		Patients: filed.Patients, Listen: r.Listen, RaftListen: r.RaftListen,
 	}); err != nil {

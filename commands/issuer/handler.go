@@ -92,7 +92,7 @@ func (i *Issuer) Enrol(_ context.Context, n wire.EnrolRequest) (wire.Enrolled, e
 	if err := tokensOf(i.node).spend(n.Token); err != nil {
 		return refuse(err)
 	}
-	chain, err := iss.Issue(t.Identity, pub, now)
+	chain, err := iss.IssueSince(t.Identity, pub, i.node.Clock.Ledger(), now)
 	if err != nil {
 		return wire.Enrolled{}, err
 	}
@@ -121,7 +121,7 @@ func (i *Issuer) Renew(ctx context.Context, request []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	chain, err := iss.Issue(id, pub, i.now())
+	chain, err := iss.IssueSince(id, pub, i.node.Clock.Ledger(), i.now())
 	if err == nil {
 		i.node.Log.Info("certificate renewed", "node", id.Path())
 	}

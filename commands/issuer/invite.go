@@ -80,7 +80,7 @@ func newToken(n *node.Node, j wire.JoinRequest, life time.Duration) (*pki.Token,
 		return nil, err
 	}
 	_, enrol := n.Config.Issuer.Reachable()
-	t, err := pki.NewToken(who, enrol, root, now.Add(life))
+	t, err := pki.NewToken(who, n.Move().Dial(enrol), root, now.Add(life))
 	if err != nil {
 		return nil, err
 	}

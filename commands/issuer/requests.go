@@ -126,7 +126,7 @@ func (i *Issuer) buildJoinRequest(t *pki.Token, n wire.EnrolRequest) (*wire.Join
 		return nil, wire.NewError(wire.CodeNotAllowed, "%s has already enrolled with another token", j.Node)
 	}
 	j.RecordKey, j.TestKeys, j.Approvals = n.RecordKey, i.node.Config.Proofs.Insecure, nil
-	j.AutoCeremony = i.node.Config.Proofs.Automatic()
+	j.AutoCeremony, j.WardHost = i.node.Config.Proofs.Automatic(), i.node.Config.WardHost
 	if role == pki.RoleServer {
 		j.Address = cmp.Or(sent.Address, j.Address)
 	}

@@ -37,6 +37,11 @@ func openNode(cmd *cobra.Command) (*node.Node, *nodeconfig.Setup, error) {
 	return node.FromFlags(cmd.Context(), cmd.Flags(), "querier", "operator")
 }
 
+// openOffline opens the node of --config for work on a file, which needs neither network nor a valid certificate.
+func openOffline(cmd *cobra.Command) (*node.Node, error) {
+	return node.Offline(cmd.Flags(), "querier", "operator")
+}
+
 // pairRows returns a two-column table of alternating names and values.
 func pairRows(pairs ...any) cli.Rows {
 	rows := cli.Rows{Head: []string{"what", "value"}}

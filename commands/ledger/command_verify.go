@@ -89,6 +89,11 @@ func proofKeyLoader(cmd *cobra.Command, dir string) (func(record.Hash) (*zk.Keys
 		return func(record.Hash) (*zk.Keys, error) { return k, nil }, err
 	}
 	return func(manifest record.Hash) (*zk.Keys, error) {
+		if n, err := openOffline(cmd); err == nil {
+			if k, err := n.Proofs.Get(cmd.Context(), manifest); err == nil {
+				return k, nil
+			}
+		}
 		n, _, err := openNode(cmd)
 		if err == nil {
 			defer n.Close()
@@ -105,11 +110,10 @@ func proofKeyLoader(cmd *cobra.Command, dir string) (func(record.Hash) (*zk.Keys
 // They never come from the receipt.
 func pinnedPolicy(cmd *cobra.Command, file string) (note.Policy, error) {
 	if file == "" {
-		n, _, err := openNode(cmd)
+		n, err := openOffline(cmd)
 		if err != nil {
 			return note.Policy{}, err
 		}
-		defer n.Close()
 		return n.Policy, nil
 	}
 	text, err := os.ReadFile(file)

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -45,7 +46,30 @@ func export(ctx context.Context, st records, w whereabouts, dir string) (files [
 			err = errors.Join(err, os.RemoveAll(dir))
 		}
 	}()
-	rows := 0
+	files, rows, err := writeRecords(ctx, st, id, dir, "")
+	if err == nil && w.hasMisdated {
+		var aside []File
+		var more int
+		aside, more, err = writeRecords(ctx, st, store.MisdatedOf(id), filepath.Join(dir, "misdated"), "dated by a clock that was ahead: ")
+		files, rows = append(files, slices.DeleteFunc(aside, func(f File) bool { return f.Rows == 0 })...), rows+more
+	}
+	if err != nil {
+		return nil, explain(id, err)
+	}
+	if rows == 0 {
+		return nil, cli.Usagef(w.lookElsewhere("statnet ledger log --patient "+id), "PATIENT %s: nothing of this patient is kept here any more", id)
+	}
+	t := &tables{ctx: ctx, dir: dir}
+	if err := errors.Join(w.write(t), t.close()); err != nil {
+		return nil, err
+	}
+	files = append(files, File{Name: filepath.Join(dir, gatewaysFile), Rows: t.rows, What: "every gateway that has held the patient", Gateways: w.holdings})
+	return files, errors.Join(disk.LikeFolder(dir), disk.KeepOwner(dir))
+}
+
+// writeRecords writes the tables of a patient into dir, and returns them with the number of all their rows. caveat precedes
+// each description.
+func writeRecords(ctx context.Context, st records, id, dir, caveat string) (files []File, rows int, err error) {
 	for _, part := range []struct {
 		name, what string
 		write      func(records, string, *tables) error
@@ -59,20 +83,12 @@ func export(ctx context.Context, st records, w whereabouts, dir string) (files [
 	} {
 		t := &tables{ctx: ctx, dir: dir}
 		if err := errors.Join(part.write(st, id, t), t.close()); err != nil {
-			return nil, explain(id, err)
+			return nil, 0, err
 		}
-		files = append(files, File{Name: filepath.Join(dir, filepath.FromSlash(part.name)), Rows: t.rows, What: part.what})
+		files = append(files, File{Name: filepath.Join(dir, filepath.FromSlash(part.name)), Rows: t.rows, What: caveat + part.what})
 		rows += t.rows
 	}
-	if rows == 0 {
-		return nil, cli.Usagef(w.lookElsewhere("statnet ledger log --patient "+id), "PATIENT %s: nothing of this patient is kept here any more", id)
-	}
-	t := &tables{ctx: ctx, dir: dir}
-	if err := errors.Join(w.write(t), t.close()); err != nil {
-		return nil, err
-	}
-	files = append(files, File{Name: filepath.Join(dir, gatewaysFile), Rows: t.rows, What: "every gateway that has held the patient", Gateways: w.holdings})
-	return files, errors.Join(disk.LikeFolder(dir), disk.KeepOwner(dir))
+	return files, rows, nil
 }
 
 func explain(id string, err error) error {

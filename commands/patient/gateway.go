@@ -64,6 +64,9 @@ func connect(ctx context.Context, s *nodeconfig.Setup, command, id string, read 
 	var until int64
 	g := &localGateway{records: st, close: st.Close, erase: func(id string) (gateway.Erasure, error) { return eraseStopped(ctx, st, id, until) }}
 	if g.Stored, err = st.Patients(); err == nil {
+		g.Misdated, err = st.HasMisdated(id)
+	}
+	if err == nil {
 		g.Stale, err = read(func(f *chain.Follower) error {
 			f.View(func(state *fsm.State) {
 				g.Holdings, until = state.Holdings(id), gateway.EndOfStays(state, s.Node.ID, id)

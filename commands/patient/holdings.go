@@ -22,10 +22,12 @@ type whereabouts struct {
 	patient  string
 	holdings []Holding
 	stale    string // see [gateway.PatientInfo]
+
+	hasMisdated bool // likewise
 }
 
 func whereaboutsOf(id, self string, info gateway.PatientInfo) whereabouts {
-	w := whereabouts{patient: id, holdings: []Holding{}, stale: info.Stale}
+	w := whereabouts{patient: id, holdings: []Holding{}, stale: info.Stale, hasMisdated: info.Misdated}
 	for _, h := range info.Holdings {
 		w.holdings = append(w.holdings, Holding{h, h.Gateway == self && h.Retired != fsm.GatewayReplaced})
 	}

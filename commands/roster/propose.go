@@ -150,6 +150,9 @@ func (c VerifierChange) body(s *fsm.State) (body, error) {
 		list = append(list, v)
 	}
 	list = append(list, c.joining...)
+	if err := checkStillFound(s, now.Verifiers, list); err != nil {
+		return body{}, err
+	}
 	f, q := now.F, now.Q
 	if c.F >= 0 {
 		f = uint64(c.F)
@@ -162,6 +165,20 @@ func (c VerifierChange) body(s *fsm.State) (body, error) {
 		b.Effective = &c.Effective
 	}
 	return body{roster: b}, nil
+}
+
+// checkStillFound refuses a change of a ward's verifiers after which none is where cluster.yaml has it. Commands and new
+// nodes learn the roster from such a verifier, so they would be locked out.
+func checkStillFound(s *fsm.State, before, after []record.GenesisVerifier) error {
+	isFound := func(v record.GenesisVerifier) bool {
+		return slices.ContainsFunc(s.Rosters()[0].Verifiers, func(first record.GenesisVerifier) bool { return first.ID == v.ID && first.Address == v.Address })
+	}
+	isWard := len(s.Cluster().SharedComputer) > 0
+	if !isWard || !slices.ContainsFunc(before, isFound) || slices.ContainsFunc(after, isFound) {
+		return nil
+	}
+	return errors.New("no verifier would remain at its address in cluster.yaml, where new nodes look for the ledger; " +
+		"keep one there, or move the whole computer: change host in ward.yaml and run sudo statnet up -f ward.yaml")
 }
 
 func indexOf(list []record.GenesisVerifier, id string) int {

@@ -54,6 +54,10 @@ func (c *Cluster) remedyFor(n Node) string {
 		return "free disk space on the machine of " + id + "; see blob_quota and keep_blobs in its node.yaml"
 	case is(chain.Restoring):
 		return "wait until " + id + " has copied the ledger, then run statnet status again"
+	case is(wire.HealthClockJumped):
+		return "if the date of the ward's computer is wrong, set it (timedatectl); if it is right, start a gateway, or confirm it there: " + c.upCommand() + " --time-is-right"
+	case is(wire.HealthOldCopy):
+		return "stop the ward, and put back the disk with which it last ran; an old copy cannot continue: see docs/troubleshooting.md"
 	case is(clock.HealthWrong):
 		return "on the machine of " + id + ": sudo timedatectl set-ntp true, and check that it reaches a time server"
 	case is(wire.HealthNoAdapter):
@@ -79,6 +83,23 @@ func (c *Cluster) remedyFor(n Node) string {
 		start += "; if it is lost for good, replace it before the key is used up: statnet token create --role server --id NEW --replaces " + id
 	}
 	return start
+}
+
+// upCommand returns the command that runs the ward, as it is typed on the ward's computer.
+func (c *Cluster) upCommand() string {
+	if c.wardDir == "" {
+		return nodeconfig.UpCommand(nodeconfig.SystemWard)
+	}
+	return nodeconfig.UpCommand(filepath.Dir(c.wardDir))
+}
+
+// Holding returns a verifier that holds, and whether there is one.
+func (c *Cluster) Holding() (Node, bool) {
+	i := slices.IndexFunc(c.Nodes, func(n Node) bool { return wire.IsHold(n.Health) })
+	if i < 0 {
+		return Node{}, false
+	}
+	return c.Nodes[i], true
 }
 
 // Running reports whether the node is a gateway that is attached to its server.

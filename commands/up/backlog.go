@@ -59,6 +59,7 @@ func announce(ctx context.Context, w *ward, r *roster, c *console) {
 	isReady := r.awaitReady(ctx, c) == nil && ctx.Err() == nil
 	if isReady {
 		c.print("%s", readyText(w, r, ""))
+		warnOfHold(status.Of(ctx, r.operator), c)
 	}
 	if caughtUp() && isReady {
 		c.print("The gateways have caught up.")

@@ -28,15 +28,17 @@ func Command() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "up", Short: "Run a ward's cluster on this computer, creating it the first time", Args: cobra.NoArgs,
 		Long: `Runs four verifiers, three servers and an issuer on this computer. The first run
-creates them from ward.yaml, which needs only a name and this computer's address:
+creates them from ward.yaml, which needs only a name and this computer's DNS name
+or fixed address:
 
   version: 1
   name: home.example
-  host: 192.168.1.10
+  host: ward.home.lan
   queriers: [{id: dr-a}]
 
 Later runs need no file and never change a key. They start the nodes that the roster
-still lists. Gateways and doctors join by token (statnet token create).
+still lists. They renew this computer's certificates and, with -f, follow a changed
+host. Gateways and doctors join by token (statnet token create).
 
 As root and without --dir, up keeps the ward in ` + nodeconfig.SystemWard + `, enables a
 systemd service for each node, and returns when the cluster is ready. Otherwise it
@@ -68,7 +70,7 @@ trusted setup (statnet ceremony run).`,
 			}
 			ctx, abort, stop := fleet.CatchSignals(cmd.Context())
 			defer stop()
-			o.abort = abort
+			o.abort, o.answers = abort, cmd.InOrStdin()
 			return run(ctx, o.withPlace(os.Geteuid() == 0), &console{out: cmd.OutOrStdout(), err: cmd.ErrOrStderr(), globals: globals})
 		},
 	}
@@ -79,5 +81,6 @@ trusted setup (statnet ceremony run).`,
 	f.BoolVar(&proofs, "proofs", true, "create the keys for proofs with the ward, unless ward.yaml has proofs: manual")
 	f.IntVar(&o.basePort, "base-port", config.BasePort, "base of the port numbers: servers from +1, verifiers from +101, Raft from +201, issuer +301 and +302")
 	f.StringVar(&o.keysTo, "keys-to", "", "move the root key and the officers' keys to this folder, such as a USB stick")
+	f.BoolVar(&o.timeIsRight, "time-is-right", false, "confirm this computer's date after a long time off, when no gateway can; it shows the date and asks")
 	return cmd
 }

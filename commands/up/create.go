@@ -8,7 +8,6 @@ import (
 	"net"
 	"os"
 	"path/filepath"
-	"time"
 
 	"statnet/config"
 	"statnet/crypto/zk"
@@ -17,9 +16,6 @@ import (
 	"statnet/internal/node/nodeconfig"
 	"statnet/internal/provision"
 )
-
-// certificateLife lets the computer be off for months, as it does for `statnet init`.
-const certificateLife = 365 * 24 * time.Hour
 
 // check refuses options that could create nothing, before a folder is made.
 func (o options) check() error {

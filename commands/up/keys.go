@@ -47,20 +47,6 @@ func checkKeyFolder(dir string, w *config.Ward) error {
 	return nil
 }
 
-// moveKeysOfRunningWard is all that up does with --keys-to while another up runs the ward. A container
-// cannot mount a USB stick later, so a second one moves the keys.
-func moveKeysOfRunningWard(o options, c *console) error {
-	w, err := openOrCreate(o, c)
-	if err != nil {
-		return err
-	}
-	if err := w.removeOfflineKeys(o.keysTo, c); err != nil {
-		return cli.Usagef("mount the USB stick there, writable by this user", "%v", err)
-	}
-	c.print("The root key and the officers' keys are not on this computer. Another statnet up runs the ward.")
-	return nil
-}
-
 // removeOfflineKeys moves the offline files that are still in the ward to dir. Without dir it warns
 // of them, except in a trial. An interrupted move can be repeated.
 func (w *ward) removeOfflineKeys(dir string, c *console) error {

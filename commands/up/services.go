@@ -36,15 +36,20 @@ func unitsInstalled() bool {
 	return runTool("systemctl", "cat", unitOf(config.RoleVerifier, "v1")) == nil
 }
 
-// runServices enables and starts a service for each node of the roster, and disables the others. It
-// returns when the cluster is ready.
-func runServices(ctx context.Context, w *ward, r *roster, c *console) error {
+// runServices enables and starts a service for each node of the roster, and disables the others. After a
+// move it restarts them. It returns when the cluster is ready.
+func runServices(ctx context.Context, w *ward, r *roster, moved bool, c *console) error {
 	all := slices.DeleteFunc(w.localNodes(), func(n localNode) bool { return n.command == config.RoleGateway })
 	nodes, _ := r.split(all)
 	if err := handToUsers(w, nodes); err != nil {
 		return err
 	}
 	c.progress("starting %d services; journalctl -u 'statnet-ward-*' shows their logs", len(nodes))
+	if moved {
+		if err := runTool("systemctl", append([]string{"stop"}, unitsOf(nodes)...)...); err != nil {
+			return err
+		}
+	}
 	if err := setServices("enable", nodes); err != nil {
 		c.warn("%v", err) // systemd tries again, and the others may suffice
 	}
@@ -59,7 +64,9 @@ func runServices(ctx context.Context, w *ward, r *roster, c *console) error {
 		c.print("%s has left the roster, and its service is disabled.", n.path)
 	}
 	c.print("%s", readyText(w, r, "sudo "))
-	for _, line := range backlogOf(status.Of(ctx, r.operator)) {
+	now := status.Of(ctx, r.operator)
+	warnOfHold(now, c)
+	for _, line := range backlogOf(now) {
 		c.progress("%s", line)
 	}
 	return nil
@@ -87,11 +94,14 @@ func setServices(verb string, nodes []localNode) error {
 	if len(nodes) == 0 {
 		return nil
 	}
-	args := []string{verb, "--now"}
+	return runTool("systemctl", append([]string{verb, "--now"}, unitsOf(nodes)...)...)
+}
+
+func unitsOf(nodes []localNode) (units []string) {
 	for _, n := range nodes {
-		args = append(args, unitOf(n.command, n.id))
+		units = append(units, unitOf(n.command, n.id))
 	}
-	return runTool("systemctl", args...)
+	return units
 }
 
 // handToUsers gives each node's folder to a system user of its own, so that a flaw in one process

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"sync"
+	"time"
 
 	"statnet/internal/cli"
 	"statnet/internal/disk"
@@ -19,10 +20,12 @@ import (
 type options struct {
 	file, dir, keysTo string
 	synthetic         bool
+	timeIsRight       bool
 	proofs            string // a value of proofs in ward.yaml; "" without the flag
 	basePort          int    // 0 without the flag
 
 	services bool            // systemd runs the nodes
+	answers  io.Reader       // to questions
 	binary   string          // this program
 	abort    <-chan struct{} // closing it kills the nodes that are still stopping
 }
@@ -51,8 +54,9 @@ func run(ctx context.Context, o options, c *console) error {
 		return cli.Usagef("choose another --dir", "create the ward's folder: %v", err)
 	}
 	unlock, err := lock(o.dir)
-	if errors.Is(err, disk.ErrLocked) && o.keysTo != "" && exists(filepath.Join(o.dir, nodeconfig.OperatorLink)) {
-		return moveKeysOfRunningWard(o, c)
+	needsNoStart := o.keysTo != "" || o.timeIsRight
+	if errors.Is(err, disk.ErrLocked) && needsNoStart && exists(filepath.Join(o.dir, nodeconfig.OperatorLink)) {
+		return besideRunningWard(o, c)
 	}
 	if err != nil {
 		return err
@@ -65,15 +69,56 @@ func run(ctx context.Context, o options, c *console) error {
 	if err := w.removeOfflineKeys(o.keysTo, c); err != nil {
 		c.warn("%v", err) // the patients' nodes need the cluster all the same
 	}
+	moved, err := w.repair(o, c)
+	if err != nil {
+		return err
+	}
 	r, err := openRoster(w)
 	if err != nil {
 		return err
 	}
 	defer r.close()
 	if o.services {
-		return runServices(ctx, w, r, c)
+		return runServices(ctx, w, r, moved, c)
 	}
 	return runChildren(ctx, o, w, r, c)
+}
+
+// repair adapts the ward to what has happened to its computer: another date or address, and certificates that have
+// expired. It reports whether the address has changed.
+func (w *ward) repair(o options, c *console) (moved bool, err error) {
+	if o.timeIsRight {
+		if err := w.confirmTime(time.Now, o.answers, c); err != nil {
+			return false, err
+		}
+	}
+	if err := w.renewCertificates(time.Now(), c); err != nil {
+		c.warn("%v", err) // the other nodes may suffice
+	}
+	if moved, err = w.followHost(o.file, c); err != nil {
+		return false, err
+	}
+	if err := checkOwnHost(w.host()); err != nil { // the network may still be starting
+		c.warn("%s is not an address of this computer: %v\n  %s", w.host(), err, nodeconfig.FollowAddress(w.dir))
+	}
+	return moved, nil
+}
+
+// besideRunningWard is all that up does while another up runs the ward: it confirms the time, and moves the keys. A container
+// cannot mount a USB stick later, so a second one must move them.
+func besideRunningWard(o options, c *console) error {
+	w, err := openOrCreate(o, c)
+	if err == nil && o.timeIsRight {
+		err = w.confirmTime(time.Now, o.answers, c)
+	}
+	if err != nil || o.keysTo == "" {
+		return err
+	}
+	if err := w.removeOfflineKeys(o.keysTo, c); err != nil {
+		return cli.Usagef("mount the USB stick there, writable by this user", "%v", err)
+	}
+	c.print("The root key and the officers' keys are not on this computer. Another statnet up runs the ward.")
+	return nil
 }
 
 // lock refuses a second `up` in dir.

@@ -8,10 +8,14 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"statnet/config"
 	"statnet/internal/cli"
+	"statnet/internal/node/clock"
 	"statnet/internal/node/nodeconfig"
+	"statnet/internal/provision"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -87,6 +91,69 @@ func TestAWardIsCreatedOnce(t *testing.T) {
 		must.OK(t, err)
 		must.Equal(t, found, "cluster/op-1/node.yaml")
 	}
+}
+
+func TestAWardMovesAgainAndBack(t *testing.T) {
+	o := options{dir: t.TempDir(), file: homeFile(t, "")}
+	w, _, err := open(t, o)
+	must.OK(t, err)
+	original, described := testkit.Read(t, w.file("op-1")), string(testkit.Read(t, o.file))
+	for _, tt := range []struct {
+		host, now, says string
+		moved           bool
+	}{
+		{"127.0.0.1", "127.0.0.1", "", false},
+		{"localhost", "localhost", `ward_host: "localhost"`, true},
+		{"localhost", "localhost", "", false},
+		{"192.0.2.57", "localhost", "is not this computer", false},
+		{"127.0.0.1", "127.0.0.1", "delete the line ward_host", true},
+	} {
+		testkit.Write(t, o.file, strings.ReplaceAll(described, "127.0.0.1", tt.host))
+		var said strings.Builder
+		moved, err := w.followHost(o.file, &console{out: &said, err: &said})
+		must.OK(t, err)
+		must.Equal(t, moved, tt.moved)
+		must.Equal(t, w.host(), tt.now)
+		contains(t, said.String(), tt.says)
+		must.Equal(t, sameWard(o.file, filepath.Join(o.dir, originalFile)), true)
+	}
+	must.Equal(t, testkit.Read(t, w.file("op-1")), original)
+}
+
+// TestCertificatesOfAWrongClockStayValid renews with a clock that is ahead, and then looks at the true time.
+func TestCertificatesOfAWrongClockStayValid(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const day = 24 * time.Hour
+		described, _, err := options{file: homeFile(t, "")}.describe()
+		must.OK(t, err)
+		w, now := &ward{Ward: described, dir: t.TempDir()}, time.Now()
+		_, err = provision.Write(w.folder(""), provision.Spec{Ward: described, Validity: 365 * day})
+		must.OK(t, err)
+		must.OK(t, clock.Confirm(filepath.Join(w.folder("v1"), "data"), now))
+		for _, tt := range []struct {
+			ahead   time.Duration
+			renewed int
+		}{{200 * day, 0}, {400 * day, 3}, {0, 0}} {
+			var said strings.Builder
+			must.OK(t, w.renewCertificates(now.Add(tt.ahead), &console{out: &said, err: &said}))
+			must.Equal(t, strings.Count(said.String(), "renewed"), tt.renewed)
+		}
+		operator, err := openNode(w.file("op-1"))
+		must.OK(t, err)
+		defer operator.Close()
+		must.Equal(t, operator.Credentials.Expires().After(now.Add(700*day)), true)
+	})
+}
+
+func TestTheCertificatesOfANewWardNeedNoRenewal(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, _, err := open(t, options{dir: t.TempDir(), file: homeFile(t, "")})
+		must.OK(t, err)
+		operator, err := openNode(w.file("op-1"))
+		must.OK(t, err)
+		defer operator.Close()
+		must.Equal(t, operator.Credentials.RenewAt().After(time.Now().AddDate(9, 11, 0)), true)
+	})
 }
 
 func TestProofsAreOnUnlessDeclined(t *testing.T) {

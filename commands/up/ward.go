@@ -83,11 +83,15 @@ func (w *ward) compare(o options, c *console) error {
 	return nil
 }
 
-// sameWard reports whether two files are valid and differ at most in layout and comments.
+// sameWard reports whether two files are valid and differ at most in layout, comments and host.
 func sameWard(a, b string) bool {
 	x, errX := config.ReadWard(a)
 	y, errY := config.ReadWard(b)
-	return errX == nil && errY == nil && reflect.DeepEqual(x, y)
+	if errX != nil || errY != nil {
+		return false
+	}
+	x.MoveHost(y.Host)
+	return reflect.DeepEqual(x, y)
 }
 
 // isTrial reports whether the ward was created with gateways that have only synthetic patches.
@@ -116,6 +120,18 @@ func (w *ward) localNodes() (nodes []localNode) {
 	if w.isTrial() {
 		for _, g := range w.Gateways {
 			add("gateway", config.RoleGateway, g.ID)
+		}
+	}
+	return nodes
+}
+
+// folders returns the configuration of every node whose folder is on this computer. It skips one that cannot be
+// read, whose node reports that itself.
+func (w *ward) folders() (nodes []*config.Node) {
+	entries, _ := os.ReadDir(w.folder(""))
+	for _, e := range entries {
+		if n, err := config.ReadNode(w.file(e.Name())); err == nil {
+			nodes = append(nodes, n)
 		}
 	}
 	return nodes

@@ -27,6 +27,7 @@ type Credentials struct {
 	Now func() time.Time
 
 	rootDigests []string
+	rootExpires time.Time                        // of the first root
 	live        *atomic.Pointer[tls.Certificate] // the current certificate, shared by all copies; nil if it cannot be replaced
 }
 
@@ -43,6 +44,16 @@ func LoadCredentials(certFile, keyFile, rootFile string) (Credentials, error) {
 // LoadCredentialsAt is like [LoadCredentials], but uses now as the clock, also
 // for the returned credentials.
 func LoadCredentialsAt(certFile, keyFile, rootFile string, now func() time.Time) (Credentials, error) {
+	return loadCredentials(certFile, keyFile, rootFile, now, false)
+}
+
+// LoadEvenIfExpired is like [LoadCredentialsAt], but accepts a certificate that was valid until it expired.
+// Peers refuse such credentials until [Credentials.Replace] has renewed them.
+func LoadEvenIfExpired(certFile, keyFile, rootFile string, now func() time.Time) (Credentials, error) {
+	return loadCredentials(certFile, keyFile, rootFile, now, true)
+}
+
+func loadCredentials(certFile, keyFile, rootFile string, now func() time.Time, evenIfExpired bool) (Credentials, error) {
 	key, err := LoadKey(keyFile)
 	if err != nil {
 		return Credentials{}, err
@@ -58,12 +69,16 @@ func LoadCredentialsAt(certFile, keyFile, rootFile string, now func() time.Time)
 	if !sameKey(chain[0].PublicKey, key.Public()) {
 		return Credentials{}, fmt.Errorf("load credentials: key %s does not belong to certificate %s", keyFile, certFile)
 	}
-	c := Credentials{Certificate: certificateOf(chain, key), Roots: x509.NewCertPool(), Now: now}
+	c := Credentials{Certificate: certificateOf(chain, key), Roots: x509.NewCertPool(), Now: now, rootExpires: roots[0].NotAfter}
 	for _, root := range roots {
 		c.Roots.AddCert(root)
 		c.rootDigests = append(c.rootDigests, digest(root))
 	}
-	if c.Identity, err = c.verifyChain(chain, "", x509.ExtKeyUsageAny); err != nil {
+	then := c
+	if end := chain[0].NotAfter; evenIfExpired && c.Clock().After(end) {
+		then.Now = func() time.Time { return end }
+	}
+	if c.Identity, err = then.verifyChain(chain, "", x509.ExtKeyUsageAny); err != nil {
 		return Credentials{}, fmt.Errorf("load credentials: certificate %s: %w", certFile, err)
 	}
 	return c.reloadable(), nil

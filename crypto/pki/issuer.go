@@ -98,6 +98,12 @@ func (i *Issuer) Expires() time.Time { return i.iss.cert.NotAfter }
 // The caller must check that the requester is id and holds the private key: see
 // [CheckRequest].
 func (i *Issuer) Issue(id Identity, pub crypto.PublicKey, now time.Time) ([]byte, error) {
+	return i.IssueSince(id, pub, time.Time{}, now)
+}
+
+// IssueSince is like [Issuer.Issue], but the certificate is valid from known, a time that has certainly come, if that is
+// earlier than now. It thus stays valid when a clock that was ahead is set right. The zero Time means that none is known.
+func (i *Issuer) IssueSince(id Identity, pub crypto.PublicKey, known, now time.Time) ([]byte, error) {
 	switch err := id.Validate(); {
 	case err != nil:
 		return nil, fmt.Errorf("issue certificate: %w", err)
@@ -111,6 +117,9 @@ func (i *Issuer) Issue(id Identity, pub crypto.PublicKey, now time.Time) ([]byte
 		return nil, fmt.Errorf("issue certificate for %s: the issuer expired on %s", id.URI(), i.iss.cert.NotAfter.UTC().Format(time.RFC3339))
 	}
 	t := leafTemplate(id, now, cmp.Or(i.Life, Validity(id.Role)))
+	if !known.IsZero() && known.Before(now) {
+		t.NotBefore = known.Add(-clockSlack)
+	}
 	if t.NotAfter.After(i.iss.cert.NotAfter) {
 		t.NotAfter = i.iss.cert.NotAfter
 	}

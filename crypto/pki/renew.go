@@ -62,9 +62,14 @@ func certificateOf(chain []*x509.Certificate, key crypto.Signer) tls.Certificate
 
 // RenewAt returns the time at which two thirds of the certificate's lifetime
 // have passed. The last third is a reserve in case the issuer is unreachable.
+// A certificate that lasts about as long as its root cannot be extended, and is due when it expires.
 func (c Credentials) RenewAt() time.Time {
 	leaf := c.current().Leaf
-	return leaf.NotBefore.Add(leaf.NotAfter.Sub(leaf.NotBefore) * 2 / 3)
+	life := leaf.NotAfter.Sub(leaf.NotBefore)
+	if c.rootExpires.Sub(leaf.NotAfter).Abs() < life/100 {
+		return leaf.NotAfter
+	}
+	return leaf.NotBefore.Add(life * 2 / 3)
 }
 
 // NewestCertificateFile returns the certificate file to start with. That is renewed if it is

@@ -12,6 +12,7 @@ import (
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/internal/disk"
+	"statnet/internal/node/nodeconfig"
 )
 
 // Explain converts a start-up error into a [cli.Error] if the operator can act on it: an address
@@ -27,6 +28,9 @@ func (n *Node) Explain(err error) error {
 	case errors.Is(err, syscall.EADDRINUSE):
 		return &cli.Error{Code: cli.Usage, What: what + ": its address is in use", Cause: err.Error(), Err: err,
 			Next: "end the process that listens there (ss -ltnp shows it), or change listen in " + n.Config.File + " and cluster.yaml"}
+	case errors.Is(err, syscall.EADDRNOTAVAIL) && nodeconfig.WardOf(n.Config.Dir) != "":
+		return &cli.Error{Code: cli.Usage, What: what + ": its address is not one of this machine", Cause: err.Error(), Err: err,
+			Next: nodeconfig.FollowAddress(nodeconfig.WardOf(n.Config.Dir))}
 	case errors.Is(err, syscall.EADDRNOTAVAIL):
 		return &cli.Error{Code: cli.Usage, What: what + ": its address is not one of this machine", Cause: err.Error(), Err: err,
 			Next: "change listen in " + n.Config.File + ", e.g. listen: 0.0.0.0:7001"}

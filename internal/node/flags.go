@@ -6,15 +6,41 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"statnet/chain/record"
+	"statnet/config"
 	"statnet/internal/node/nodeconfig"
+	"statnet/internal/node/proofkeys"
 )
 
 // FromFlags loads and opens the node that --config names. The node must have one of the given
 // roles, or any role if none is given. FromFlags waits a few seconds for a node that is not
 // enrolled and then fails with exit code 4. Its other errors are also a [cli.Error], with exit
-// code 2.
+// code 2. A node that runs no service renews its certificate until Close, if that is due.
 func FromFlags(ctx context.Context, flags *pflag.FlagSet, roles ...string) (*Node, *nodeconfig.Setup, error) {
-	return fromFlags(ctx, flags, userWait, roles)
+	n, setup, err := fromFlags(ctx, flags, userWait, roles)
+	if err == nil && runsNoService(n.Config) {
+		n.stopRenewal = n.renewBesideCommand()
+	}
+	return n, setup, err
+}
+
+func runsNoService(n *config.Node) bool {
+	return n.Role == config.RoleQuerier || n.Role == config.RoleOperator && !n.Issuer.On()
+}
+
+// Offline returns the node that --config names without its identity, so that it needs no valid certificate. The node has
+// only its Policy and the Proofs on its disk, and needs no Close.
+func Offline(flags *pflag.FlagSet, roles ...string) (*Node, error) {
+	setup, err := nodeconfig.Load(flags, roles...)
+	if err != nil {
+		return nil, err
+	}
+	n := &Node{Config: setup.Node, Cluster: setup.Cluster, Genesis: setup.Genesis, Origin: record.Origin(setup.Cluster.Name, setup.Genesis), Log: setup.Log()}
+	if err := n.openGenesis(); err != nil {
+		return nil, nodeconfig.Explain("start "+setup.Node.Path(), setup.Node.File, err)
+	}
+	n.Proofs = proofkeys.New(n.proofKeysConfig())
+	return n, nil
 }
 
 // Start is [FromFlags] for a long-running process. It waits for enrolment until ctx is done.

@@ -14,6 +14,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"net"
 	"path/filepath"
 	"sync/atomic"
 	"time"
@@ -27,6 +28,7 @@ import (
 	"statnet/crypto/he"
 	"statnet/crypto/pki"
 	"statnet/crypto/zk"
+	"statnet/internal/cli"
 	"statnet/internal/disk"
 	"statnet/internal/host"
 	"statnet/internal/node/clock"
@@ -63,6 +65,7 @@ type Node struct {
 	entry       *record.GenesisVerifier // see Entry
 	setup       *nodeconfig.Setup       // the configuration from the command line; nil without one
 	maintenance *maintenance            // nil until Maintain
+	stopRenewal func()                  // ends the renewal beside a command; nil without one
 	renewedErr  error                   // why the renewed certificate is not used; nil if it is, or there is none
 }
 
@@ -99,7 +102,7 @@ func open(cfg *config.Node, cluster *config.Cluster, genesis []byte, log *slog.L
 	if n.ZK != nil && n.ZK.Insecure() {
 		log.Warn(InsecureProofs, "manifest", cfg.Proofs.Manifest)
 	}
-	n.Dialer = wire.NewDialer(wire.DialerConfig{Credentials: n.Credentials, Addresses: addresses(cluster), Log: log, LedgerProtocol: fsm.Version})
+	n.Dialer = wire.NewDialer(wire.DialerConfig{Credentials: n.Credentials, Addresses: addresses(cluster), Log: log, LedgerProtocol: fsm.Version, Dial: n.Dial})
 	n.Verifiers = newVerifiers(n.Dialer, n.Live, cfg.Path())
 	n.Proofs = n.proofKeys()
 	return n, nil
@@ -152,6 +155,9 @@ func (n *Node) Close() error {
 	if n.maintenance != nil {
 		n.maintenance.close()
 	}
+	if n.stopRenewal != nil {
+		n.stopRenewal()
+	}
 	return errors.Join(n.Dialer.Close(), disk.KeepOwner(n.Config.DataDir))
 }
 
@@ -192,7 +198,15 @@ func (n *Node) openIdentity() error {
 	n.Clock = clock.Open(n.Config.DataDir)
 	renewed := filepath.Join(n.Config.DataDir, RenewedFile)
 	n.renewedErr = pki.CheckRenewedFile(renewed)
-	creds, err := pki.LoadCredentialsAt(pki.NewestCertificateFile(keys.Certificate, renewed), keys.TLSKeyFile, keys.Root, n.Clock.Now)
+	load := pki.LoadCredentialsAt
+	if n.Config.Role == config.RoleGateway { // it must record even while no other node accepts it
+		load = pki.LoadEvenIfExpired
+	}
+	creds, err := load(pki.NewestCertificateFile(keys.Certificate, renewed), keys.TLSKeyFile, keys.Root, n.Clock.Now)
+	if errors.Is(err, pki.ErrExpired) {
+		return &cli.Error{Code: cli.Usage, What: "start " + n.Config.Path() + ": its certificate has expired, unless this machine's date is wrong",
+			Cause: errors.Join(err, n.renewedErr).Error(), Next: nodeconfig.RenewExpired(n.Config), Err: err}
+	}
 	if err != nil {
 		return errors.Join(clockHint(err), n.renewedErr)
 	}
@@ -222,6 +236,14 @@ func clockHint(err error) error {
 		return err
 	}
 	return fmt.Errorf("%w; this machine's clock is behind: wait until it is set from the network (timedatectl), or set it", err)
+}
+
+// Move returns how the addresses of the ward's computer map to its present host.
+func (n *Node) Move() config.WardMove { return n.Config.WardMove(n.Cluster) }
+
+// Dial opens a TCP connection to the node that the roster lists at address.
+func (n *Node) Dial(ctx context.Context, address string) (net.Conn, error) {
+	return wire.DialTCP(ctx, n.Move().Dial(address))
 }
 
 func addresses(cluster *config.Cluster) map[string]string {

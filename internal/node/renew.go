@@ -4,7 +4,9 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"os"
 	"path/filepath"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -12,6 +14,7 @@ import (
 	"statnet/crypto/pki"
 	"statnet/internal/disk"
 	"statnet/internal/node/clock"
+	"statnet/internal/node/nodeconfig"
 )
 
 // RenewedFile is the name of the renewed certificate in data_dir. It is stored there because the
@@ -22,6 +25,9 @@ const (
 	renewPoll  = 10 * time.Minute // longest sleep, since the clock may be set meanwhile
 	renewRetry = time.Minute      // after a failure; doubled up to renewPoll
 	renewCall  = 30 * time.Second
+	renewGrace = 3 * time.Second // for which a command that has ended waits for its renewal
+
+	expiredPoll = 5 * time.Second // between looks for a replacement of an expired certificate
 )
 
 // renewal renews a node's certificate with the issuer at two thirds of its lifetime. The key
@@ -32,13 +38,15 @@ type renewal struct {
 	target atomic.Pointer[config.Renew] // changes on SIGHUP
 	ask    func(ctx context.Context, r config.Renew, request []byte) ([]byte, error)
 	log    *slog.Logger
+	remedy string // once the certificate has expired
 
-	failures int  // consecutive failures; owned by run
-	warned   bool // the lack of an issuer has been logged; owned by run
+	failures int       // consecutive failures; owned by run
+	warned   bool      // the lack of an issuer has been logged; owned by run
+	toldAt   time.Time // when the expiry was last logged; owned by run
 }
 
 func (n *Node) newRenewal() *renewal {
-	r := &renewal{creds: n.Credentials, file: filepath.Join(n.Config.DataDir, RenewedFile), log: n.Log,
+	r := &renewal{creds: n.Credentials, file: filepath.Join(n.Config.DataDir, RenewedFile), log: n.Log, remedy: nodeconfig.RenewExpired(n.Config),
 		ask: func(ctx context.Context, r config.Renew, request []byte) ([]byte, error) {
 			n.Dialer.SetAddress(config.RoleOperator+"/"+r.Issuer, r.Address)
 			return n.Dialer.Issuer(r.Issuer).Renew(ctx, request)
@@ -61,6 +69,9 @@ func (r *renewal) step(ctx context.Context, now time.Time) time.Duration {
 	at, to := r.creds.RenewAt(), *r.target.Load()
 	if left := at.Sub(now); left > 0 {
 		return min(left, renewPoll)
+	}
+	if now.After(r.creds.Expires()) {
+		return r.awaitReplacement()
 	}
 	if !to.On() {
 		if !r.warned {
@@ -85,6 +96,43 @@ func (r *renewal) step(ctx context.Context, now time.Time) time.Duration {
 	r.failures = 0
 	r.log.Info("certificate renewed", "issuer", to.Issuer, "ends", r.creds.Expires().UTC().Format(time.RFC3339))
 	return renewRetry
+}
+
+// awaitReplacement is the step of a node whose certificate has expired, so that the issuer refuses it, too. It takes the
+// certificate that `enroll --again` or `up` has saved, and otherwise logs the remedy once an hour.
+func (r *renewal) awaitReplacement() time.Duration {
+	if chain, err := os.ReadFile(r.file); err == nil && r.creds.Replace(chain) == nil {
+		r.log.Info("certificate replaced", "ends", r.creds.Expires().UTC().Format(time.RFC3339))
+		return 0
+	}
+	if r.toldAt.IsZero() || time.Since(r.toldAt) >= time.Hour {
+		r.toldAt = time.Now()
+		r.log.Error("certificate expired: no other node accepts this one, but a gateway keeps recording",
+			"ended", r.creds.Expires().UTC().Format(time.RFC3339), "next", r.remedy)
+	}
+	return expiredPoll
+}
+
+// renewBesideCommand renews the certificate of a node that runs no service, while one of its commands runs. The returned
+// function ends that, but gives a renewal that is due a moment to finish, because most commands are short.
+func (n *Node) renewBesideCommand() (stop func()) {
+	ctx, cancel := context.WithCancel(context.Background())
+	r, tried := n.newRenewal(), make(chan struct{})
+	var work sync.WaitGroup
+	work.Go(func() {
+		wait := r.step(ctx, r.creds.Clock())
+		if close(tried); clock.Sleep(ctx, wait) {
+			r.run(ctx)
+		}
+	})
+	return func() {
+		select {
+		case <-tried:
+		case <-time.After(renewGrace):
+		}
+		cancel()
+		work.Wait()
+	}
 }
 
 // renew requests, validates and installs a new certificate, and saves it for the next start.

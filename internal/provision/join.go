@@ -25,6 +25,8 @@ type Joined struct {
 	TestKeys    bool     // the cluster accepts test keys
 	Patients    []string // of a gateway, listed in a comment in its node.yaml
 
+	WardHost string // the present host of a ward's computer that has moved
+
 	AutoCeremony bool // the cluster creates its proof keys without an operator
 
 	Listen, RaftListen string // of a verifier: where others reach it
@@ -96,8 +98,8 @@ func WriteJoined(dir string, j Joined) error {
 	if cluster.Name != j.Identity.Cluster {
 		return fmt.Errorf("the issuer's %s is of cluster %s, the token of %s", ClusterFile, cluster.Name, j.Identity.Cluster)
 	}
-	n := config.Node{Version: 1, Role: j.Identity.Role, ID: j.Identity.ID, Renew: j.Renew,
-		Listen: listenAt(j.Listen), RaftListen: listenAt(j.RaftListen)}
+	n := config.Node{Version: 1, Role: j.Identity.Role, ID: j.Identity.ID, Renew: j.Renew, WardHost: j.WardHost,
+		Listen: config.ListenAt(j.Listen), RaftListen: config.ListenAt(j.RaftListen)}
 	if n.Role != config.RoleOperator {
 		n.Proofs.Insecure = j.TestKeys
 		if cluster.Proofs.On() {

@@ -3,7 +3,6 @@ package provision
 import (
 	"encoding/hex"
 	"fmt"
-	"net"
 
 	"statnet/config"
 	"statnet/crypto/zk"
@@ -60,9 +59,9 @@ func (s Spec) nodes(c *config.Cluster) map[string]*config.Node {
 	issuer := s.Ward.Operators[0]
 	out := map[string]*config.Node{}
 	for _, m := range c.Members() {
-		n := config.Node{Version: 1, Role: m.Role, ID: m.ID, Listen: listenAt(m.Address), Log: config.Log{Level: s.LogLevel, Format: "text"}}
+		n := config.Node{Version: 1, Role: m.Role, ID: m.ID, Listen: config.ListenAt(m.Address), Log: config.Log{Level: s.LogLevel, Format: "text"}}
 		if v, ok := c.Verifier(m.ID); ok && m.Role == config.RoleVerifier {
-			n.RaftListen = listenAt(v.Raft)
+			n.RaftListen = config.ListenAt(v.Raft)
 		}
 		if m.Role == config.RoleGateway {
 			n.FlushInterval = s.FlushInterval
@@ -90,19 +89,8 @@ func (s Spec) nodes(c *config.Cluster) map[string]*config.Node {
 	return out
 }
 
-// listenAt returns the listen address of a node that others dial at address. An IP address or
-// localhost is used as it is. For a host name the node listens on all interfaces, because the
-// name may resolve differently on the node itself.
-func listenAt(address string) string {
-	host, port, err := net.SplitHostPort(address)
-	if err != nil || host == "localhost" || net.ParseIP(host) != nil {
-		return address
-	}
-	return net.JoinHostPort("0.0.0.0", port)
-}
-
 func issuerOf(o config.WardOperator) config.Issuer {
-	i := config.Issuer{Listen: listenAt(o.Address), EnrolListen: listenAt(o.EnrolAddress)}
+	i := config.Issuer{Listen: config.ListenAt(o.Address), EnrolListen: config.ListenAt(o.EnrolAddress)}
 	if i.Listen != o.Address {
 		i.Address = o.Address
 	}

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"statnet/config"
-	"statnet/ecg/synth"
 )
 
 // Defaults of a Spec.
@@ -50,7 +49,7 @@ func Synthetic(history config.Duration) func(int, string) []config.Source {
 }
 
 // WithRhythms replaces the rhythms of some patients of synthetic sources.
-func WithRhythms(healthy func(int, string) []config.Source, byPatient map[string]synth.Rhythm) func(int, string) []config.Source {
+func WithRhythms[Rhythm ~string](healthy func(int, string) []config.Source, byPatient map[string]Rhythm) func(int, string) []config.Source {
 	return func(gateway int, patient string) []config.Source {
 		sources := healthy(gateway, patient)
 		if rhythm, ill := byPatient[patient]; ill {

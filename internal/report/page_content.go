@@ -48,7 +48,7 @@ func (in Input) Page() Page {
 
 func badgeOf(o Output) Badge {
 	v := o.Verification
-	b := Badge{Icon: IconOK, Title: fmt.Sprintf("Checked by %d of %d verifiers", v.Quorum, v.Verifiers),
+	b := Badge{Icon: IconOK, Title: fmt.Sprintf("Verified by %d of %d verifiers", v.Quorum, v.Verifiers),
 		Text: fmt.Sprintf("%d of %d %s answered.", o.Gateways.Included, o.Gateways.Asked, plural(o.Gateways.Asked, "gateway"))}
 	switch {
 	case v.Keys != "":

@@ -3,6 +3,7 @@ package gateway
 import (
 	"errors"
 	"path/filepath"
+	"sync"
 
 	"github.com/spf13/cobra"
 
@@ -24,46 +25,58 @@ func Command() *cobra.Command {
 			"and answers the queries that the policy allows.\n" +
 			"Named patients' trends and ECG can be released to their doctor if the policy grants it.",
 		Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) (err error) {
+		RunE: func(cmd *cobra.Command, _ []string) error {
 			limitMemory(host.Memory) // before the proving keys are loaded
-			n, _, err := node.Start(cmd.Context(), cmd.Flags(), config.RoleGateway)
-			if err != nil {
-				return err
-			}
-			defer n.Close()
-			cfg := n.Config
-			if err := dropPrivileges(cfg.Radio); err != nil {
-				n.Log.Warn("capabilities are kept", "err", err)
-			}
-			g, err := Open(n)
-			var source *intake.SourceError
-			if errors.As(err, &source) {
-				return nodeconfig.Explain("start gateway "+cfg.ID, cfg.File, err)
-			}
-			if err != nil {
-				return n.Explain(err)
-			}
-			defer func() { err = errors.Join(err, g.Close()) }()
-			if err := n.Maintain(g.metrics); err != nil {
-				return n.Explain(err)
-			}
-			g.Ready = host.Complete
-			host.Serving()
-			if len(cfg.Patches) == 0 {
-				n.Log.Warn("no heartbeats are collected: patches in node.yaml is empty", "next", "sudo statnet patch assign PATIENT ADDRESS")
-			}
-			if count := countSyntheticPatches(cfg.Patches); count > 0 {
-				n.Log.Warn("synthetic patients: their heartbeats are generated, not recorded", "patches", count)
-			}
-			n.Log.Info("gateway runs", "id", cfg.ID, "patches", len(cfg.Patches), "cluster", n.Cluster.Name)
-			if err = g.Run(cmd.Context()); errors.Is(err, errOldStore) {
-				file := filepath.Join(cfg.DataDir, StoreFile)
-				return &cli.Error{Code: cli.Usage, What: "start gateway " + cfg.ID + ": " + file + " is an old copy", Cause: err.Error(), Err: err,
-					Next: "mv " + file + " " + file + ".old, and start again: the gateway continues from now with an empty store"}
+			var dropOnce sync.Once
+			err := runOnce(cmd, &dropOnce)
+			for errors.Is(err, ErrClockSetBack) {
+				err = runOnce(cmd, &dropOnce)
 			}
 			return err
 		},
 	}
+}
+
+// runOnce opens the gateway's files and runs it until [Gateway.Run] returns.
+func runOnce(cmd *cobra.Command, dropOnce *sync.Once) (err error) {
+	n, _, err := node.Start(cmd.Context(), cmd.Flags(), config.RoleGateway)
+	if err != nil {
+		return err
+	}
+	defer n.Close()
+	cfg := n.Config
+	dropOnce.Do(func() {
+		if err := dropPrivileges(cfg.Radio); err != nil {
+			n.Log.Warn("capabilities are kept", "err", err)
+		}
+	})
+	g, err := Open(n)
+	var source *intake.SourceError
+	if errors.As(err, &source) {
+		return nodeconfig.Explain("start gateway "+cfg.ID, cfg.File, err)
+	}
+	if err != nil {
+		return n.Explain(err)
+	}
+	defer func() { err = errors.Join(err, g.Close()) }()
+	if err := n.Maintain(g.metrics); err != nil {
+		return n.Explain(err)
+	}
+	g.Ready = host.Complete
+	host.Serving()
+	if len(cfg.Patches) == 0 {
+		n.Log.Warn("no heartbeats are collected: patches in node.yaml is empty", "next", "sudo statnet patch assign PATIENT ADDRESS")
+	}
+	if count := countSyntheticPatches(cfg.Patches); count > 0 {
+		n.Log.Warn("synthetic patients: their heartbeats are generated, not recorded", "patches", count)
+	}
+	n.Log.Info("gateway runs", "id", cfg.ID, "patches", len(cfg.Patches), "cluster", n.Cluster.Name)
+	if err = g.Run(cmd.Context()); errors.Is(err, errOldStore) {
+		file := filepath.Join(cfg.DataDir, StoreFile)
+		return &cli.Error{Code: cli.Usage, What: "start gateway " + cfg.ID + ": " + file + " is an old copy", Cause: err.Error(), Err: err,
+			Next: "mv " + file + " " + file + ".old, and start again: the gateway continues from now with an empty store"}
+	}
+	return err
 }
 
 // dropPrivileges drops every capability that the gateway itself could use. With raw HCI it

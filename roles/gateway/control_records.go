@@ -33,6 +33,7 @@ const catchUpTime = 5 * time.Second
 type PatientInfo struct {
 	Stored   []string      // all patients of this gateway's store
 	Holdings []fsm.Holding // every period in which a gateway held the patient
+	Misdated bool          // rows are set aside under [store.MisdatedOf]
 	Stale    string        // why Holdings may lack the newest changes; empty if the ledger was read to its end
 }
 
@@ -58,6 +59,9 @@ func (g *Gateway) describePatient(ctx context.Context, id string) (info PatientI
 		return info, err
 	}
 	if info.Stored, err = g.Store.Patients(); err != nil {
+		return info, err
+	}
+	if info.Misdated, err = g.Store.HasMisdated(id); err != nil {
 		return info, err
 	}
 	if err := g.catchUpBriefly(ctx); err != nil {

@@ -58,6 +58,7 @@ func Open(n *node.Node) (g *Gateway, err error) {
 		CatchUp: func(ctx context.Context) error { return n.MustCatchUp(ctx, follower) },
 	}
 	parts.Leaf = follower.Leaf
+	parts.Witness = func(ctx context.Context) error { return witness(ctx, n, follower.Checkpoint) }
 	parts.Committed = func(ctx context.Context, patients [][]byte) (uint64, []Committed, error) {
 		return fetchCommitted(ctx, n, patients)
 	}
@@ -98,10 +99,10 @@ func dialLink(n *node.Node, ledger *chain.Follower, gateway func() *Gateway) (*w
 	}
 	return wire.DialLink(wire.LinkConfig{
 		Credentials: n.Credentials, Server: home.ID, Address: home.Address, Log: n.Log, Checkpoint: ledger.Checkpoint,
-		LedgerProtocol: fsm.Version,
-		Synthetic:      func() uint32 { return gateway().syntheticPatches() },
-		Import:         func() wire.Import { return gateway().importProgress() },
-		Fault:          func() string { return gateway().fault() },
+		LedgerProtocol: fsm.Version, Dial: n.Dial,
+		Synthetic: func() uint32 { return gateway().syntheticPatches() },
+		Import:    func() wire.Import { return gateway().importProgress() },
+		Fault:     func() string { return gateway().fault() },
 		History: func() wire.History {
 			if n.Clock.Now().Sub(n.Created) > contributor.MaxAge { // no server needs to know any more
 				return wire.HistoryUnknown

@@ -12,7 +12,7 @@ import (
 const tidyEvery = time.Hour
 
 // enforceRetention periodically packs and deletes old data, so that gateway.db stays bounded. It
-// measures age in ledger time, because the machine's clock may be years ahead.
+// measures age by the earlier of ledger time and the machine's clock, because either may be years ahead.
 func (g *Gateway) enforceRetention(ctx context.Context) error {
 	tick := time.NewTicker(tidyEvery)
 	defer tick.Stop()
@@ -49,6 +49,9 @@ func (g *Gateway) tidy(ctx context.Context) (err error) {
 			keep.Edges[x.id] = project(s.Edges(x.pseudonym), epochAt)
 		}
 	})
+	if machine := g.Config.Clock.Machine(); machine.Before(now) {
+		now = machine
+	}
 	for more := true; more && err == nil && ctx.Err() == nil; {
 		more, err = g.Store.Tidy(now, keep)
 	}

@@ -29,7 +29,8 @@ type simGateway struct {
 	replica  *replica
 	pool     *simPool
 	logs     *testkit.Log
-	offline  bool // it records, but neither commits nor answers
+	machine  func() time.Time // its clock; nil for that of the ledger
+	offline  bool             // it records, but neither commits nor answers
 
 	closed  []*oracle.Recording            // those that wait for their commitment
 	open    map[string][]*oracle.Recording // by patient: those whose epoch no watermark has closed
@@ -62,6 +63,10 @@ func (s *simulation) restart(g *simGateway) {
 	must.OK(t, g.replica.catchUp(ctx))
 	cfg := Config{ID: g.id, Cluster: s.Cluster, Genesis: s.Leaves[0], KeepBeats: store.MinKeep, Clock: clockOf(s.now), Log: g.logs.Logger(),
 		Live: func() *config.Cluster { return g.replica.state.Cluster() }}
+	if g.machine != nil {
+		cfg.Clock = clockOf(g.machine)
+		cfg.Clock.Follow(g.replica)
+	}
 	g.Gateway, err = New(cfg, Parts{Store: st, Buffer: store.NewBuffer(st, time.Minute), Ledger: g.replica, CatchUp: g.replica.catchUp,
 		Link: &link{}, Keys: s.cipher, Signer: fsmtest.Signer(g.pool.gateway), Prover: nativeProver{}, Committed: g.pool.committed,
 		Verifiers: func() []Verifier { return slices.Repeat([]Verifier{g.pool}, len(s.Verifiers)) },

@@ -22,6 +22,9 @@ type simPool struct {
 	l       *fsmtest.Ledger
 	gateway string // path
 
+	// early has the SAMPLEs, by epoch, that came before their epoch had ended. It is nil unless the gateway's clock may be ahead.
+	early map[uint64][]byte // guarded by mu
+
 	mu      sync.Mutex
 	waiting []*record.Sample         // guarded by mu
 	tips    map[fsm.ChainID]fsm.Link // of the waiting SAMPLEs; guarded by mu
@@ -43,7 +46,15 @@ func (p *simPool) Submit(_ context.Context, leaf []byte) (batch uint64, err erro
 		batch, _, _ = p.l.Index.Accepted(p.gateway, epoch)
 		return batch, nil
 	}
-	if err = p.add(leaf); err != nil {
+	if first, ok := p.early[epoch]; ok && !bytes.Equal(first, leaf) {
+		p.l.T.Errorf("%s has signed two SAMPLEs for epoch %d", p.gateway, epoch)
+	}
+	err = p.add(leaf)
+	if refusal, ok := fsm.AsRefusal(err); ok && refusal.Code == fsm.WrongPhase && p.early != nil {
+		p.early[epoch] = bytes.Clone(leaf)
+		return 0, err
+	}
+	if err != nil {
 		p.l.T.Errorf("SAMPLE of %s for epoch %d: %v", p.gateway, epoch, err)
 	}
 	p.offered[epoch] = bytes.Clone(leaf)

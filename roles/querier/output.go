@@ -77,6 +77,9 @@ func (q *Querier) clusterWarnings(a *Result) (warnings []string) {
 
 // hasSharedKeys reports whether one computer made the keys of a query's proofs.
 func (q *Querier) hasSharedKeys(query *fsm.Query) (shared bool) {
+	if len(q.Cluster.SharedComputer) == 0 {
+		return false
+	}
 	q.Ledger.View(func(s *fsm.State) { shared = s.MadeOnSharedComputer(query.Proofs) })
 	return shared
 }

@@ -29,7 +29,7 @@ func Command() *cobra.Command {
 				return n.Explain(err)
 			}
 			defer vault.Close()
-			lis, err := net.Listen("tcp", cfg.Listen)
+			lis, err := net.Listen("tcp", n.Move().Listen(cfg.Listen))
 			if err != nil {
 				return n.Explain(fmt.Errorf("listen: %w", err))
 			}

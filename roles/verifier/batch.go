@@ -48,6 +48,9 @@ func (v *Verifier) runBatches(ctx context.Context) error {
 // batchRound validates the pending entries and proposes the BATCHes that are due. It reports
 // whether a proposal failed.
 func (v *Verifier) batchRound(ctx context.Context) (failed bool) {
+	if v.checkNotHolding() != nil {
+		return false
+	}
 	if err := v.validatePending(ctx); err != nil && ctx.Err() == nil {
 		v.Log.Warn("cannot validate SAMPLEs and key shares", "err", err)
 	}
@@ -187,6 +190,9 @@ func (v *Verifier) proposeBatch(ctx context.Context, l batchList, previous uint6
 // approveBatch returns nil if the BATCH that verifier by proposes matches this verifier's verdicts.
 // Its list is then on this verifier's disk.
 func (v *Verifier) approveBatch(ctx context.Context, by string, body *record.BatchBody) error {
+	if err := v.checkNotHolding(); err != nil {
+		return err
+	}
 	list, err := v.findBlob(ctx, body.List, record.MaxList, by)
 	if err != nil {
 		return wire.NewError(wire.CodeNotFound, "%v", err)

@@ -40,11 +40,11 @@ func runOnce(cmd *cobra.Command) error {
 	}
 	defer n.Close()
 	cfg := n.Config
-	api, err := net.Listen("tcp", cfg.Listen)
+	api, err := net.Listen("tcp", n.Move().Listen(cfg.Listen))
 	if err != nil {
 		return n.Explain(fmt.Errorf("listen: %w", err))
 	}
-	raft, err := net.Listen("tcp", cfg.RaftListen)
+	raft, err := net.Listen("tcp", n.Move().Listen(cfg.RaftListen))
 	if err != nil {
 		_ = api.Close()
 		return n.Explain(fmt.Errorf("raft_listen: %w", err))

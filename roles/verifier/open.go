@@ -10,6 +10,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"statnet/chain/answers"
@@ -22,6 +23,7 @@ import (
 	"statnet/internal/disk"
 	"statnet/internal/node"
 	"statnet/internal/node/contributor"
+	"statnet/internal/node/hold"
 	"statnet/wire"
 )
 
@@ -64,18 +66,21 @@ func openVerifier(n *node.Node, api, raft net.Listener, o options) (*Verifier, e
 	if err != nil {
 		return nil, err
 	}
-	p := peers{n}
+	p, held := peers{n}, holdOf(n)
 	ledger, err := consensus.Open(consensus.Config{
 		Dir: n.Config.DataDir, ID: n.Config.ID, Genesis: n.Genesis, Cluster: n.Cluster,
 		RecordKey: n.Key, CosignKey: cosign, MoreCosignKeys: more, Peers: p, Now: time.Now, Log: n.Log, Heartbeat: o.heartbeat,
-		Join:     n.Entry(),
+		Join: n.Entry(), MayClaim: held.MayClaim,
 		MaxBlobs: n.Config.BlobQuota.Bytes(), KeepBlobs: n.Config.KeepBlobs.Std(), Limits: ledgerLimits(n.Config.Limits),
-		Listener: wire.ListenRaft(raft, n.Credentials, n.Known), Dial: wire.DialRaft(n.Credentials, n.RaftID),
+		Listener: wire.ListenRaft(raft, n.Credentials, n.Known), Dial: wire.DialRaft(n.Credentials, n.RaftID, n.Dial),
 	})
 	if err != nil {
 		return nil, err
 	}
 	n.Follow(ledger)
+	if held != nil {
+		held.Ledger = ledger // it is not running yet
+	}
 	index, err := openIndex(filepath.Join(n.Config.DataDir, "commitments.db"), ledger, n.Log)
 	if err != nil {
 		return nil, errors.Join(err, ledger.Close())
@@ -89,9 +94,9 @@ func openVerifier(n *node.Node, api, raft net.Listener, o options) (*Verifier, e
 	v := &Verifier{
 		ID: n.Config.ID, Cluster: n.Cluster, Origin: n.Origin, Signer: n.Key, Ledger: ledger,
 		Waits: ledger.AwaitsUpgrade(), Peers: p, HE: n.HE, Proofs: n.Proofs, Index: index, Answers: items, KeepAnswers: answerRetention(n.Config), Now: n.Clock.Now, Log: n.Log, Dir: n.Config.DataDir,
-		clockFault: n.Clock.Fault,
+		clockFault: n.Clock.Fault, hold: held,
 	}
-	s := wire.NewServer(n.Credentials, n.Log, n.Known, wire.WithErrors(node.WireError), wire.WithCallers(v.noteCaller))
+	s := wire.NewServer(n.Credentials, n.Log, n.Known, wire.WithErrors(node.WireError), wire.WithCallers(func(ctx context.Context) { v.noteCaller(ctx); v.noteWitness(ctx) }))
 	own := service{ledger, n.Proofs, v}
 	s.RegisterLedger(own)
 	s.RegisterPeer(o.peers(own))
@@ -103,6 +108,14 @@ func openVerifier(n *node.Node, api, raft net.Listener, o options) (*Verifier, e
 	v.ceremony = c.Progress
 	v.Serve = func(ctx context.Context) error { return c.Serve(ctx, s, api) }
 	return v, nil
+}
+
+// holdOf returns the hold of a verifier on a shared computer, still without its ledger, and nil for any other.
+func holdOf(n *node.Node) *hold.Hold {
+	if !slices.Contains(n.Cluster.SharedComputer, n.Config.Path()) {
+		return nil
+	}
+	return &hold.Hold{Clock: n.Clock}
 }
 
 // openIndex opens the index of accepted commitments. It recreates a damaged index, and rolls back

@@ -39,6 +39,9 @@ func (v *Verifier) health(st consensus.Status) (health string, serving bool) {
 	case st.Restoring:
 		return chain.Restoring, true
 	}
+	if reason := v.hold.Reason(); reason != "" {
+		return reason, false
+	}
 	if v.clockFault != nil {
 		if fault := v.clockFault(); fault != "" {
 			return fault, true

@@ -56,7 +56,7 @@ func (v *Verifier) pauseReason(ctx context.Context) string {
 	case wire.PeerFrom(ctx).Role == record.RoleQuerier && fsm.IsOutdated(wire.PeerProtocol(ctx)):
 		return updateThisMachine
 	}
-	return ""
+	return v.hold.Reason()
 }
 
 // upgradeNotice names the nodes that an upgrade waits for. Released builds match its beginning.

@@ -123,7 +123,7 @@ func Keep(dir string, asked, to time.Time, patients []stat.PatientCourse) (strin
 	}
 	id := fmt.Sprintf("%x", e.QueryID())
 	answer := outcome.Stored{From: from, To: to, Courses: Pack(to.Sub(from), patients...), Page: &report.Page{Title: "Heart rhythm, 24 hours",
-		Badge:    report.Badge{Icon: report.IconOK, Title: "Checked by 3 of 4 verifiers", Text: "Fixed before you asked."},
+		Badge:    report.Badge{Icon: report.IconOK, Title: "Verified by 3 of 4 verifiers", Text: "Fixed before you asked."},
 		Warnings: []report.Message{{Title: "Synthetic patients: 10 of 10.", Text: "Their heartbeats are simulated."}},
 		Origin: []report.Line{{Name: "Queried", Text: "by dr-a, for treatment"},
 			{Name: "Proofs", Text: "full: every epoch, answer, sub-key and share, checked by the verifiers"},

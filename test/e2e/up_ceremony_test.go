@@ -29,7 +29,7 @@ func TestReleasedNodesJoinANewWard(t *testing.T) {
 	w.enrolAs(old, "dr-a", w.operate("token", "create", "--role", "querier", "--id", "dr-a"))
 	w.operate("roster", "approve", "dr-a", "--yes")
 	window, to := latest(30 * time.Minute)
-	w.join(old, []string{"--yes", "--officer-key", filepath.Join(w.dir, "officers", "dpo-1.key")})
+	w.join(old, w.officer())
 	w.awaitStatus(func(s status.Cluster) bool { return s.Healthy() && !hasGatewayBehind(s, to) })
 
 	out, errs, code := runAs(t, old, append([]string{"query", "--config", w.file("dr-a"), "--output", "json", "--stat", "variance", "--reverify"}, window...)...)

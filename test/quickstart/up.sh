@@ -3,7 +3,7 @@
 # result from two enrolled gateways, and the same numbers after every process was killed.
 #   up.sh [--long] PACKAGE.deb MANUAL.md
 # The patients are synthetic. Needs root.
-# The short form has no proofs. --long waits for the automatic ceremony, kills everything in its middle,
+# The short form has no proofs. --long has them, enrols a third gateway after the computer's address has changed,
 # and then replaces two servers and three verifiers by other machines.
 set -euo pipefail
 trap "exit 130" INT TERM # which process 1 would ignore
@@ -14,7 +14,7 @@ package=$(realpath "$1") manual=$(realpath "$2")
 # shellcheck source=test/quickstart/common.sh
 . "$(dirname "$0")/common.sh"
 
-names=(home gw-1 gw-2 dr-a ${long:+s4 s5 v5 v6 v7})
+names=(home gw-1 gw-2 dr-a ${long:+gw-3 s4 s5 v5 v6 v7})
 fail() {
 	echo "FAILED: $*"
 	for name in "${names[@]}"; do echo "-- $name" && inside "$name" journalctl --lines 20 --output with-unit --unit 'statnet-*'; done
@@ -112,6 +112,15 @@ step "everything is killed"
 kill_everything
 patience=900 same_numbers $status
 
+step "the computer gets another address"
+inside home sh -ec "ip address del 10.78.0.1/24 dev eth0; ip address add 10.78.0.57/24 dev eth0"
+on home "sed -i 's/10.78.0.1/10.78.0.57/' ward.yaml; $(block "Change the computer's address" 1)" > "$base/said"
+says 'ward_host: "10.78.0.57"' > /dev/null
+for name in gw-1 gw-2; do on "$name" "$(block "Change the computer's address" 2 | sed 's/192.168.1.57/10.78.0.57/')" > /dev/null; done
+[ -z "$long" ] || join_gateway gw-3 p-0005
+patience=900 await on home "sudo statnet status"
+patience=900 same_numbers $status
+
 step "the doctor's own computer"
 token=$(on home "$(line 'Run a query' 2 token)")
 on dr-a "$(line 'Run a query' 2 enroll | sed "s/TOKEN/$token/")" > /dev/null
@@ -149,8 +158,8 @@ fi
 
 step "the doctor's own computer gets verified results"
 patience=900 same_numbers verified
-both_verified() { on dr-a "$query" > "$base/answer" && grep '^gateways *2 of 2' "$base/answer" && grep '^verified' "$base/answer"; }
-patience=900 pause=30 await both_verified
+all_verified() { on dr-a "$query" > "$base/answer" && grep '^gateways *3 of 3' "$base/answer" && grep '^verified' "$base/answer"; }
+patience=900 pause=30 await all_verified
 cat "$base/answer"
 
 replace 1 s3 s4

@@ -3,6 +3,7 @@ package explain
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -10,6 +11,7 @@ import (
 	"statnet/chain/record"
 	"statnet/internal/cli"
 	"statnet/roles/querier/failure"
+	"statnet/wire"
 )
 
 // aboutCluster words the failures of other nodes and of this computer. It returns the zero value for other kinds.
@@ -74,6 +76,12 @@ func aboutCluster(kind failure.Kind, cause error) wording {
 }
 
 func ledgerUnavailable(k failure.LedgerUnavailable) wording {
+	if i := slices.IndexFunc(k.Unhealthy, wire.IsHold); i >= 0 { // all verifiers of the computer say the same
+		return wording{
+			terminal: Text{k.Operation + ": the ledger is not available", k.Unhealthy[i], "tell the operator; statnet status has the remedy"},
+			page:     Text{"The ward's computer needs its operator", k.Unhealthy[i], checkWardPage},
+		}
+	}
 	cause := fmt.Sprintf("%d of %d verifiers reachable, %d must sign", k.Reachable, k.Verifiers, k.Quorum)
 	switch {
 	case len(k.Unhealthy) > 0:

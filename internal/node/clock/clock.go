@@ -12,6 +12,7 @@ package clock
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -30,7 +31,8 @@ const (
 	File = "last-time"
 
 	writeEvery = 5 * time.Minute // between two writes of File, to spare an SD card
-	tolerance  = time.Minute     // how far an unsynchronised clock may lag behind the ledger
+	tolerance  = time.Minute     // how far an unsynchronised clock may differ from the cluster's time
+	idleTime   = 5 * time.Minute // after which an idle ledger renews its time
 )
 
 // Ledger is a node's own copy of the ledger. It is implemented by chain.Follower and consensus.Node.
@@ -68,17 +70,35 @@ func Open(dir string) *Clock {
 		return c
 	}
 	c.file = filepath.Join(dir, File)
+	c.Reread()
+	return c
+}
+
+// Reread takes the time in the file as ledger time if it is newer. See [Confirm].
+func (c *Clock) Reread() {
 	data, err := os.ReadFile(c.file)
 	if err != nil || len(data) > 20 {
-		return c
+		return
 	}
 	ms, err := strconv.ParseInt(string(bytes.TrimSpace(data)), 10, 64)
 	if err != nil || ms < 0 {
-		return c
+		return
 	}
-	c.ledger, c.ledgerAt = time.UnixMilli(ms), time.Now()
-	c.written = c.ledger
-	return c
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if saved := time.UnixMilli(ms); saved.After(c.ledger) {
+		c.ledger, c.ledgerAt, c.written = saved, time.Now(), saved
+	}
+}
+
+// Confirm saves a time for which a person vouches as the ledger time of the node in dir.
+func Confirm(dir string, t time.Time) error {
+	file := filepath.Join(dir, File)
+	return errors.Join(writeTime(file, t), disk.LikeFolder(file))
+}
+
+func writeTime(file string, t time.Time) error {
+	return disk.WriteFile(file, fmt.Appendf(nil, "%d\n", t.UnixMilli()))
 }
 
 // Follow makes l the source of ledger time. l may be nil.
@@ -157,7 +177,7 @@ func (c *Clock) saveTime(last bool) error {
 	if c.file == "" || c.ledger.Sub(c.written) < writeEvery && (!last || !c.ledger.After(c.written)) {
 		return nil
 	}
-	if err := disk.WriteFile(c.file, fmt.Appendf(nil, "%d\n", c.ledger.UnixMilli())); err != nil {
+	if err := writeTime(c.file, c.ledger); err != nil {
 		return fmt.Errorf("save ledger time: %w", err)
 	}
 	c.written = c.ledger
@@ -165,9 +185,9 @@ func (c *Clock) saveTime(last bool) error {
 }
 
 // Trusted reports whether this machine's clock is good enough to timestamp heartbeats. Either the
-// kernel must report synchronisation with a time server, or the clock must not be behind the ledger
-// while fresh is set, meaning that the caller's copy of the ledger can be current. The second test
-// misses an error that is smaller than the ledger's idle time.
+// kernel must report synchronisation with a time server, or the cluster must bear the clock out while
+// fresh is set, meaning that the caller's copy of the ledger can be current. The second test misses
+// an error that is smaller than the ledger's idle time.
 //
 // Once true, Trusted stays true. The caller must detect later steps of the clock.
 func (c *Clock) Trusted(fresh bool) bool {
@@ -181,6 +201,17 @@ func (c *Clock) Trusted(fresh bool) bool {
 	synced, machine := c.Synced(), c.Machine()
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.trusted = synced || fresh && c.read && machine.Sub(c.ledger) > -tolerance
+	c.trusted = synced || fresh && c.read && c.isBorneOut(machine)
 	return c.trusted
+}
+
+// isBorneOut reports whether the machine's time is not behind the ledger, and either close to it or confirmed by an
+// observation. Either of the two suffices, because the ledger stands still in an outage, and the observed machine may be
+// the wrong one. Servers of older builds give no observation. The caller holds c.mu.
+func (c *Clock) isBorneOut(machine time.Time) bool {
+	ahead := machine.Sub(c.ledger)
+	if ahead <= -tolerance {
+		return false
+	}
+	return ahead < idleTime+tolerance || c.observed.IsZero() || c.agreesWithObservation(machine)
 }

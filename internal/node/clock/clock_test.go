@@ -230,3 +230,26 @@ func TestSleep(t *testing.T) {
 		}
 	})
 }
+
+// TestAClockFarAheadOfTheLedgerNeedsAnObservation covers an unsynchronised gateway after an outage, and with a wrong clock.
+func TestAClockFarAheadOfTheLedgerNeedsAnObservation(t *testing.T) {
+	ledger := time.UnixMilli(1_795_000_000_000)
+	for name, tt := range map[string]struct {
+		machine, server    time.Duration // past the ledger
+		trusted, confirmed bool
+	}{
+		"all agree":           {time.Minute, time.Minute, true, true},
+		"after an outage":     {24 * time.Hour, 24 * time.Hour, true, false},
+		"this clock is ahead": {24 * time.Hour, time.Minute, false, false},
+		"the server's is":     {time.Minute, 24 * time.Hour, true, false},
+		"both are behind":     {-time.Hour, -time.Hour, false, false},
+	} {
+		c := Open("")
+		c.Machine, c.Synced = func() time.Time { return ledger.Add(tt.machine) }, func() bool { return false }
+		c.advance(ledger)
+		c.Observe(ledger.Add(tt.server))
+		if trusted, confirmed := c.Trusted(true), c.IsConfirmed(); trusted != tt.trusted || confirmed != tt.confirmed {
+			t.Errorf("%s: trusted %t, confirmed %t; want %t and %t", name, trusted, confirmed, tt.trusted, tt.confirmed)
+		}
+	}
+}

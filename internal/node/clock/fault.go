@@ -12,8 +12,8 @@ const (
 	HealthStale = "out of touch with the ledger"
 )
 
-// staleAfter is three times the interval at which an idle ledger renews its time.
-const staleAfter = 15 * time.Minute
+// staleAfter is the age at which a copy of the ledger has certainly stopped advancing.
+const staleAfter = 3 * idleTime
 
 // Observe records a time that another machine has read just now. It serves only to notice that this
 // machine's clock is ahead, and never changes [Clock.Now].
@@ -40,6 +40,22 @@ func (c *Clock) Offset() time.Duration {
 	return max(0, min(machine.Sub(ledger), machine.Sub(c.observed.Add(time.Since(c.observedAt)))))
 }
 
+// IsConfirmed reports whether both a current ledger and a recent observation agree with this machine's clock.
+func (c *Clock) IsConfirmed() bool {
+	c.readLedger()
+	machine := c.Machine()
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	ahead := machine.Sub(c.ledger)
+	isCurrent := c.read && -tolerance < ahead && ahead < idleTime+tolerance
+	return isCurrent && time.Since(c.observedAt) < staleAfter && c.agreesWithObservation(machine)
+}
+
+// agreesWithObservation is false without one. The caller holds c.mu.
+func (c *Clock) agreesWithObservation(machine time.Time) bool {
+	return !c.observed.IsZero() && machine.Sub(c.observed.Add(time.Since(c.observedAt))).Abs() < tolerance
+}
+
 // Fault returns the health of a node whose clock is wrong or whose copy of the ledger has stopped
 // advancing, and "" for any other.
 func (c *Clock) Fault() string {
@@ -63,6 +79,11 @@ func OffsetFault(ahead time.Duration) string {
 		return HealthWrong + ": " + roughly(ahead.Abs()) + " behind the cluster"
 	}
 	return ""
+}
+
+// DescribeJump returns a text such as "2027-04-09 05:20 UTC, 100 days after the ledger's last time".
+func DescribeJump(ledger, machine time.Time) string {
+	return machine.UTC().Format("2006-01-02 15:04 MST") + ", " + roughly(machine.Sub(ledger)) + " after the ledger's last time"
 }
 
 // roughly formats a duration in one unit.

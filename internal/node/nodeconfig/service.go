@@ -41,10 +41,8 @@ func (s Service) unit() string {
 func (s Service) Start() string {
 	ward := WardOf(s.Dir)
 	switch {
-	case isSameDir(ward, SystemWard):
-		return "sudo statnet up"
 	case ward != "":
-		return "statnet up --dir " + cli.QuotePath(ward)
+		return UpCommand(ward)
 	case s.unit() != "":
 		return "sudo systemctl start " + s.unit()
 	}
@@ -71,6 +69,31 @@ func (s Service) Log() string {
 		return "read " + filepath.Join(ward, LogDir, s.ID+".log")
 	}
 	return "read the log of " + s.ID
+}
+
+// UpCommand returns the command that runs the ward in a folder.
+func UpCommand(ward string) string {
+	if ward == SystemWard || isSameDir(ward, SystemWard) {
+		return "sudo statnet up"
+	}
+	return "statnet up --dir " + cli.QuotePath(ward)
+}
+
+// FollowAddress says how the ward in a folder follows its computer to another address.
+func FollowAddress(ward string) string {
+	return "if this computer has a new address, write it as host in ward.yaml, run " + UpCommand(ward) +
+		" -f ward.yaml, and give every gateway the line that it prints; gateways can commit their recordings for seven days"
+}
+
+// RenewExpired says how a node gets a new certificate once its own has expired.
+func RenewExpired(n *config.Node) string {
+	switch {
+	case WardOf(n.Dir) != "":
+		return ServiceOf(n).Start()
+	case n.Issuer.On():
+		return "sudo statnet issuer create --ca /media/usb/ca, with the stick of the root key"
+	}
+	return "sudo statnet token create --role " + n.Role + " --id " + n.ID + " on the operator's machine, and then here: sudo statnet enroll TOKEN --again --config " + cli.QuotePath(n.File)
 }
 
 // StartIssuer says how to start the issuer that a node renews its certificate with.

@@ -1,0 +1,50 @@
+package up
+
+import (
+	"bufio"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"time"
+
+	"statnet/commands/status"
+	"statnet/config"
+	"statnet/internal/cli"
+	"statnet/internal/node/clock"
+	"statnet/internal/node/hold"
+)
+
+// warnOfHold says why the verifiers hold, if they do.
+func warnOfHold(now *status.Cluster, c *console) {
+	if n, holds := now.Holding(); holds {
+		c.warn("no query is answered yet: %s %s\n  %s", n.Path, n.Health, n.Remedy)
+	}
+}
+
+// confirmTime shows how far this computer's clock is past the ledger, and ends the verifiers' hold if the operator
+// answers that it is right. They read the confirmed time whether they run or not.
+func (w *ward) confirmTime(now func() time.Time, answers io.Reader, c *console) error {
+	ledger := w.ledgerTime()
+	if ledger.IsZero() || now().Sub(ledger) <= hold.MaxJump {
+		c.print("This computer's clock has not jumped, so there is nothing to confirm.")
+		return nil
+	}
+	c.print("This computer's clock reads %s.\nIf that is too late, no query works until that time has really come, and this cannot be undone.\n"+
+		"Is it right? Type yes to confirm it.", clock.DescribeJump(ledger, now()))
+	answer, _ := bufio.NewReader(io.LimitReader(answers, 100)).ReadString('\n')
+	if !strings.EqualFold(strings.TrimSpace(answer), "yes") {
+		return cli.Usagef("set the clock (timedatectl), or run this again and type yes", "--time-is-right: the time was not confirmed")
+	}
+	var errs []error
+	for _, n := range w.folders() {
+		if n.Role == config.RoleVerifier {
+			errs = append(errs, clock.Confirm(n.DataDir, now()))
+		}
+	}
+	if err := errors.Join(errs...); err != nil {
+		return fmt.Errorf("confirm the time: %w", err)
+	}
+	c.print("The time is confirmed.")
+	return nil
+}
