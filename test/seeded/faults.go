@@ -26,6 +26,18 @@ var Faults = []Fault{
 	{"a source records an erased stay again", "store",
 		"closed = max(closed, p.endOfRows(kindCommits, 1))", "closed = p.endOfRows(kindCommits, 1)", "store", "TestAnErasedStayTakesNoDataAgain"},
 
+	// Wrong clocks and old copies.
+	{"a wrong clock of the shared computer advances ledger time", "internal/node/hold",
+		"ledger.IsZero() || jump <= MaxJump", "ledger.IsZero() || true", "roles/gateway", "TestClocksJumpOnAWard"},
+	{"a gateway whose clock was ahead never records again", "roles/gateway",
+		"closed <= k+1 {", "closed <= k+1 || true {", "roles/gateway", "TestClocksJumpOnAWard"},
+	{"a ledger whose clock was ahead deletes recordings", "roles/gateway",
+		"machine.Before(now) {", "machine.Before(now) && false {", "roles/gateway", "TestALedgerThatIsAheadDeletesNothing"},
+	{"a rewind after a wrong clock opens a signed epoch", "store",
+		"return false, errors.New(\"a later SAMPLE is signed\")", "return false, nil", "store", "TestRewindNeverOpensASignedEpoch"},
+	{"a checkpoint without a quorum stops the clock of a verifier", "internal/node/hold",
+		"h.Ledger.Policy(claimed.Size).Verify(data)", "h.Ledger.Policy(claimed.Size).Open(data)", "internal/node/hold", "TestOnlyACosignedCheckpointShowsAnOldCopy"},
+
 	// Ordinary operations.
 	{"an approver does not store the list of a BATCH", "roles/verifier",
 		"return v.Index.KeepList(body.Previous, list)", "return nil", "roles/verifier", "TestAnApproverKeepsTheList"},
