@@ -61,6 +61,8 @@ linters:
           msg: only main exits
         - pattern: ^(print|println|fmt\.Print.*)$
           msg: results go through internal/cli, everything else through slog
+        - pattern: ^rapid\.(Make)?Check$
+          msg: property.Check fixes the seed
     gosec:
       excludes:
         - G104 # errcheck reports it
@@ -84,6 +86,9 @@ linters:
     generated: strict
     presets: [std-error-handling]
     rules:
+      - path: test/property/
+        text: rapid\.Check
+        linters: [forbidigo]
       - path: main\.go
         text: os\.Exit
         linters: [forbidigo]

@@ -17,6 +17,7 @@ import (
 	"statnet/config"
 	"statnet/test/fsmtest"
 	"statnet/test/must"
+	"statnet/test/property"
 )
 
 // orchard is two trees that are equal up to fork and differ from there on.
@@ -209,7 +210,7 @@ func TestNoTwoAcceptedHeads(t *testing.T) {
 	t.Parallel()
 	allowed := quorums(true)
 	base := t.TempDir()
-	rapid.Check(t, func(r *rapid.T) {
+	property.Check(t, func(r *rapid.T) {
 		nfq := rapid.SampledFrom(allowed).Draw(r, "n, f, q")
 		events := schedule(nfq[0], nfq[1]).Draw(r, "events")
 		dir, err := os.MkdirTemp(base, "")

@@ -15,6 +15,7 @@ import (
 	"statnet/ecg/event"
 	"statnet/ecg/strip"
 	"statnet/test/must"
+	"statnet/test/property"
 )
 
 const first = 5_984_352
@@ -146,7 +147,7 @@ func TestEncodeRefusesWhatDoesNotGrow(t *testing.T) {
 // TestDecodeIsTheInverse checks that Decode accepts only the encodings that Encode produces.
 func TestDecodeIsTheInverse(t *testing.T) {
 	whole := encoded(t, day(t, 4, true, 2), 4, false)
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		b := slices.Clone(whole)
 		at := rapid.IntRange(0, len(b)-1).Draw(t, "at")
 		b[at] ^= rapid.Byte().Draw(t, "by")

@@ -9,6 +9,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/config"
 	"statnet/test/must"
+	"statnet/test/property"
 )
 
 // older is an applied ledger from testdata/older, with the state before each query.
@@ -74,7 +75,7 @@ func both(r *rapid.T, s, other *fsm.State, index uint64, leaf []byte) (accepted 
 // that receives only the accepted ones and is restored in between ends up equal.
 func TestOlderLeavesInDisorder(t *testing.T) {
 	all := []older{readOlder(t, "rules-1-proofs"), readOlder(t, "rules-4")}
-	rapid.Check(t, func(r *rapid.T) {
+	property.Check(t, func(r *rapid.T) {
 		o := rapid.SampledFrom(all).Draw(r, "ledger")
 		at := rapid.IntRange(0, len(o.queries)-1).Draw(r, "query")
 		q := o.queries[at]

@@ -10,6 +10,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/property"
 )
 
 // act posts a random record, which may or may not be valid now.
@@ -85,7 +86,7 @@ func TestAnyHistory(t *testing.T) {
 	reached := map[string]int{}
 	begin := withProofs(t)
 	id := begin.Ask(begin.QueryRecord())
-	rapid.Check(t, func(r *rapid.T) {
+	property.Check(t, func(r *rapid.T) {
 		l := *begin
 		l.Leaves, l.State = slices.Clone(begin.Leaves), begin.Restored()
 		l.State.SetCommitments(l.Index)

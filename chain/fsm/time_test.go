@@ -8,6 +8,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/property"
 )
 
 func TestCutRefusals(t *testing.T) {
@@ -60,7 +61,7 @@ func TestLedgerTime(t *testing.T) {
 // it within the range of the honest claims.
 func TestLedgerTimeIsHonest(t *testing.T) {
 	sizes := []fsmtest.Options{{}, {Verifiers: 3, Quorum: 3}, {Verifiers: 7, Faulty: 2, Quorum: 5}}
-	rapid.Check(t, func(r *rapid.T) {
+	property.Check(t, func(r *rapid.T) {
 		l := fsmtest.New(t, rapid.SampledFrom(sizes).Draw(r, "cluster"))
 		n, f, q := len(l.Verifiers), l.Cluster.F(), l.Cluster.Q()
 		base := uint64(fsmtest.StartMS)

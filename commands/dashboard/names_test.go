@@ -14,6 +14,7 @@ import (
 	"pgregory.net/rapid"
 
 	"statnet/test/must"
+	"statnet/test/property"
 )
 
 // inUTF16 is how Excel saves "Unicode text".
@@ -101,7 +102,7 @@ func TestOnlyExactTermsAreKnown(t *testing.T) {
 
 // TestAnyNameIsReadBack checks that names survive a round trip with any separator.
 func TestAnyNameIsReadBack(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		name := strings.Join(strings.Fields(rapid.StringMatching(`[\PC\n]{1,30}`).Draw(t, "name")), " ")
 		separator := rapid.SampledFrom([]string{",", ";", "\t"}).Draw(t, "separator")
 		text := strings.Join([]string{"known", "patient", "name"}, separator) + "\n" + strings.Join([]string{"", "p-1", `"` + strings.ReplaceAll(name, `"`, `""`) + `"`}, separator) + "\n"

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"statnet/test/property"
 )
 
 // TestSplittingChangesNoSum checks the package's central property: the decrypted sums equal the
@@ -16,7 +18,7 @@ func TestSplittingChangesNoSum(t *testing.T) {
 	nets := []*network{
 		newNetwork(t, c, 1, 1, 1), newNetwork(t, c, 1, 3, 2), newNetwork(t, c, 1, 3, 3), newNetwork(t, c, 1, 5, 3),
 	}
-	rapid.Check(t, func(rt *rapid.T) {
+	property.Check(t, func(rt *rapid.T) {
 		net := rapid.SampledFrom(nets).Draw(rt, "network")
 		k := rapid.IntRange(1, 16).Draw(rt, "k")
 		value := rapid.Uint16Range(0, 1<<LimbBits-1)

@@ -11,6 +11,7 @@ import (
 	"statnet/ecg/event"
 	"statnet/ecg/strip"
 	"statnet/test/must"
+	"statnet/test/property"
 )
 
 const af, svt = event.AtrialFibrillation, event.SupraventricularTachycardia
@@ -97,7 +98,7 @@ func TestArtefactWithoutASlotDividesNoEpisode(t *testing.T) {
 
 // TestSlotsKeepEveryEpisode compares the episodes of any epoch with those that its summary gives.
 func TestSlotsKeepEveryEpisode(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		all := []event.Event{piece(af, 0, 1), piece(af, 299, 300)}
 		for at := 1.0; at < 299; {
 			to := min(at+float64(rapid.IntRange(1, 40).Draw(t, "seconds")), 299)

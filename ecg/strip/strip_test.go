@@ -12,6 +12,7 @@ import (
 
 	"statnet/ecg/strip"
 	"statnet/test/must"
+	"statnet/test/property"
 )
 
 func drawStrip(t *rapid.T) strip.Strip {
@@ -26,7 +27,7 @@ func drawStrip(t *rapid.T) strip.Strip {
 // TestStripIsWhatWasPacked checks that any strip survives encoding and decoding, and that altered
 // encodings are rejected.
 func TestStripIsWhatWasPacked(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		s := drawStrip(t)
 		b := s.Encode()
 		got, err := strip.Decode(b)

@@ -12,6 +12,7 @@ import (
 
 	"statnet/ecg/event"
 	"statnet/ecg/strip"
+	"statnet/test/property"
 )
 
 const (
@@ -109,7 +110,7 @@ func TestSlotsOfACrowdedEpoch(t *testing.T) {
 // TestEverySummaryFits checks that the summary of any events fits its room and decodes unchanged,
 // and that AF and SVT change nothing in notes of version 2.
 func TestEverySummaryFits(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		at := rapid.Int64Range(start-1e6, start+epochUs+1e6)
 		e := event.Epoch{Number: firstEpoch, Events: rapid.SliceOfN(rapid.Custom(func(t *rapid.T) event.Event {
 			return event.Event{Kind: event.Kind(rapid.IntRange(0, event.Kinds).Draw(t, "kind")), From: at.Draw(t, "from"), To: at.Draw(t, "to"),

@@ -171,7 +171,7 @@ func (t *Tape) traceBeatless(found []event.Epoch, before int64) []event.Epoch {
 func (t *Tape) traceEpoch(begin int64, beats []ecg.Beat, found *event.Epoch) Trace {
 	out := Trace{Epoch: begin / epochUs, Found: found, Since: t.since}
 	shown := Pause{Moves: NoECG}
-	for i := 1; i < len(beats); i++ {
+	for i := 1; i < len(beats) && len(out.Notes.Pauses) < maxPauses; i++ {
 		if b := beats[i]; b.At >= begin && IsPause(b, beats[i-1]) {
 			p := Pause{uint32((b.At - begin) / 1000), uint16(b.RR), t.amplitudeBetween(b.At-int64(b.RR)*1000, b.At)}
 			out.Notes.Pauses = append(out.Notes.Pauses, p)

@@ -10,7 +10,9 @@ import (
 	"statnet/ecg"
 	"statnet/ecg/strip"
 	"statnet/ecg/synth"
+	"statnet/stat"
 	"statnet/test/must"
+	"statnet/test/property"
 )
 
 // heart plays a synthetic ECG into a tape for the given seconds, passing each sample through change. A
@@ -184,10 +186,22 @@ func TestPauseWithoutECG(t *testing.T) {
 	}
 }
 
+// A source's intervals can add up to more than the time between its beats, as after a step of its clock. The store
+// refuses a trace with more pauses than an epoch counts, and with it the beats of the same flush.
+func TestTapeListsNoMorePausesThanAnEpochCounts(t *testing.T) {
+	tape := strip.NewTape(130_000)
+	for second := range int64(200) {
+		tape.Beat(ecg.Beat{At: start + second*1_000_000, RR: 3001})
+	}
+	traces := tape.Take(start + 300_000_000)
+	must.Equal(t, len(traces), 1)
+	must.Equal(t, len(traces[0].Notes.Pauses), stat.MaxEpochPauses)
+}
+
 // TestAnyTape checks, for any times and samples, that each strip can be decoded and that an epoch
 // leaves at most one trace while time advances.
 func TestAnyTape(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		hz := rapid.SampledFrom([]int64{100, 130, 360}).Draw(t, "rate")
 		tape, at, beat := strip.NewTape(hz*1000), start, start
 		for range rapid.IntRange(1, 12).Draw(t, "pieces") {

@@ -12,6 +12,7 @@ import (
 
 	"statnet/config"
 	"statnet/test/must"
+	"statnet/test/property"
 )
 
 // aPatch is one as people write it: keys that have a default may be absent.
@@ -50,7 +51,7 @@ func aPatch(t *rapid.T, i int) string {
 func TestEveryValidWardIsWritten(t *testing.T) {
 	n := 0
 	dir := t.TempDir()
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		text := "version: 1\nname: x.example\nverifiers: [{id: v1, host: v1.home.lan}]\nservers: [{id: s1, host: s1.home.lan}]\nqueriers: [{id: dr-a}]\ngateways:\n  - id: gw-1\n    patches:\n"
 		for i := range rapid.IntRange(1, 4).Draw(t, "patches") {
 			text += "      - " + aPatch(t, i) + "\n"

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"statnet/test/property"
 	"statnet/test/testkit"
 
 	"pgregory.net/rapid"
@@ -129,7 +130,7 @@ var places = regexp.MustCompile(` (?:x|x1|x2|cx|width)="([^"]*)"`)
 
 // TestNothingLeavesTheChart checks that extreme data is drawn inside the chart.
 func TestNothingLeavesTheChart(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		from := time.Unix(300*rapid.Int64Range(0, 1e7).Draw(t, "from"), 0).UTC()
 		c := Course{From: from, To: from.Add(time.Duration(rapid.IntRange(0, 2100).Draw(t, "length")) * five)}
 		at := from.Add(-time.Hour)

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"pgregory.net/rapid"
+
+	"statnet/test/property"
 )
 
 // quiet is a strip at a rate, without a heartbeat.
@@ -118,7 +120,7 @@ func TestStripSaysWhatIsOnIt(t *testing.T) {
 
 // TestAnyStripIsDrawn checks very short strips and extreme amplitudes.
 func TestAnyStripIsDrawn(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	property.Check(t, func(t *rapid.T) {
 		s := quiet(0, rapid.Float64Range(50, 1000).Draw(t, "rate"))
 		s.Microvolts = rapid.SliceOfN(rapid.Int32(), 1, 5000).Draw(t, "samples")
 		from := rapid.Float64Range(-1, 40).Draw(t, "from")
