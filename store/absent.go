@@ -13,8 +13,9 @@ import (
 
 // Absent describes the data of one patient that was deleted or cannot be opened.
 type Absent struct {
-	Erased int64 // the recordings before this epoch were erased or forgotten; 0 if none were
-	Lost   []Run // the ledger has commitments to these epochs that the store cannot open; ascending
+	Erased  int64 // the recordings before this epoch were erased or forgotten; 0 if none were
+	Lost    []Run // the ledger has commitments to these epochs that the store cannot open; ascending
+	Unsaved []Run // these epochs died with an earlier card, before a deposit had them; ascending
 }
 
 // Absent returns what the store lacks of a patient. It is the zero value for an unknown one.
@@ -27,12 +28,22 @@ func (s *Store) Absent(id string) (a Absent, err error) {
 		if a.Erased, err = p.epochValue(kindErased); err != nil {
 			return err
 		}
-		return p.table(kindLost).each(nil, nil, func(key, body []byte) error {
-			a.Lost = append(a.Lost, Run{keyTime(key), keyTime(body)})
-			return nil
-		})
+		if a.Lost, err = p.allRuns(kindLost); err != nil {
+			return err
+		}
+		a.Unsaved, err = p.allRuns(kindUnsaved)
+		return err
 	})
 	return a, wrap(err, "read what is absent")
+}
+
+// allRuns returns the stored runs of a kind, without merging them.
+func (p patient) allRuns(k kind) (runs []Run, err error) {
+	err = p.table(k).each(nil, nil, func(key, body []byte) error {
+		runs = append(runs, Run{keyTime(key), keyTime(body)})
+		return nil
+	})
+	return runs, err
 }
 
 // DropCommitments deletes the patient's commitments of a run of epochs, and records the run as lost.
@@ -83,7 +94,7 @@ type Loss struct {
 // none. A store that an earlier build created has lost nothing.
 func (s *Store) Loss() (l Loss, decided bool, err error) {
 	err = s.view(func(tx *bolt.Tx) error {
-		l, decided, err = s.loss(tx)
+		l, decided, err = s.loss(tx, keyLoss)
 		return err
 	})
 	return l, decided, err
@@ -92,21 +103,23 @@ func (s *Store) Loss() (l Loss, decided bool, err error) {
 // DecideLoss stores what was lost before this store was created. Only the first call has an effect.
 func (s *Store) DecideLoss(l Loss) error {
 	return wrap(s.update(func(tx *bolt.Tx) error {
-		if _, decided, err := s.loss(tx); err != nil || decided {
+		if _, decided, err := s.loss(tx, keyLoss); err != nil || decided {
 			return err
 		}
-		return tx.Bucket(bucketMeta).Put(keyLoss, binary.BigEndian.AppendUint64(timeKey(l.Until), l.Leaf))
+		return tx.Bucket(bucketMeta).Put(keyLoss, l.encode())
 	}), "store what was lost")
 }
 
-func (s *Store) loss(tx *bolt.Tx) (l Loss, decided bool, err error) {
-	switch v := tx.Bucket(bucketMeta).Get(keyLoss); {
+func (l Loss) encode() []byte { return binary.BigEndian.AppendUint64(timeKey(l.Until), l.Leaf) }
+
+func (s *Store) loss(tx *bolt.Tx, key []byte) (l Loss, decided bool, err error) {
+	switch v := tx.Bucket(bucketMeta).Get(key); {
 	case v == nil:
 		return l, true, nil
 	case string(v) == lossUndecided:
 		return l, false, nil
 	case len(v) != 16:
-		return l, false, fmt.Errorf("read store %s: %s has %d bytes, want 16: %w", s.path, keyLoss, len(v), ErrDamaged)
+		return l, false, fmt.Errorf("read store %s: %s has %d bytes, want 16: %w", s.path, key, len(v), ErrDamaged)
 	default:
 		return Loss{Until: keyTime(v), Leaf: binary.BigEndian.Uint64(v[8:])}, true, nil
 	}

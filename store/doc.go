@@ -11,6 +11,8 @@
 //	query    [a,b) ──▶ Window = S_b−1 − S_a−1 ◀─────────┘ two look-ups, whatever the number of beats
 //	                      └▶ answer: ciphertext and spent budget in one transaction, before it is sent
 //
+// [Store.Dump] writes the final rows that have changed since a [Mark], and a [Loader] makes a store from such dumps.
+//
 // A power cut loses at most the contents of the [Buffer], and never part of a transaction. Every
 // row carries a CRC-32C over its location and its bytes, so a damaged or displaced row yields an
 // [ErrDamaged] that names it, never a wrong number.

@@ -39,9 +39,9 @@ func (s *Store) resetPatient(tx *bolt.Tx, id string, closed int64, remove func()
 	if p.b == nil {
 		return nil
 	}
-	erased := p.dataEnd()
+	erased, resets := p.dataEnd(), p.b.Sequence()
 	if p.hasRecords() {
-		erased = max(erased, closed)
+		erased, resets = max(erased, closed), resets+1
 	}
 	closed = max(closed, p.endOfRows(kindCommits, 1))
 	if err := remove(); err != nil {
@@ -51,5 +51,5 @@ func (s *Store) resetPatient(tx *bolt.Tx, id string, closed int64, remove func()
 	if err != nil {
 		return err
 	}
-	return errors.Join(p.setValue(kindClosed, timeKey(closed)), p.setValue(kindErased, timeKey(erased)))
+	return errors.Join(p.b.SetSequence(resets), p.setValue(kindClosed, timeKey(closed)), p.setValue(kindErased, timeKey(erased)))
 }

@@ -13,7 +13,7 @@ import (
 // Layout of the file, format version 2. Integers are big endian, so that keys sort by time.
 // Every value outside meta ends in a CRC-32C.
 //
-//	meta      format, cluster; loss: "new", or until (8) leaf (8)
+//	meta      format, cluster; loss: "new", or until (8) leaf (8); restored: likewise; deposits: the gateway's own state
 //	patients  <id>  beats     at us (8)             → rr (4) flags (2)
 //	                hours     hour, us (8)          → beats of a past hour, packed
 //	                segments  from us (8)           → to us (8)
@@ -30,6 +30,7 @@ import (
 //	                runs      epoch (8)             → end (8) of the run of recorded epochs that starts there
 //	                accepted  epoch (8)             → end (8) of the run of accepted commitments that starts there
 //	                lost      epoch (8)             → end (8) of the epochs whose commitments cannot be opened
+//	                unsaved   epoch (8)             → end (8) of the epochs that the deposits of a restored store lacked
 //	                misdated  beats to strips, as above → rows that a clock which was ahead has dated; since (8)
 //	                state, closed (8), indexed (8), covered (8), erased (8); of earlier builds also late (8)
 //	samples   epoch (8)     → CBOR: status, patients, leaf, index
@@ -37,7 +38,9 @@ import (
 //	budget    patient 0 day (4) → units (8); without 0 and day: before days were counted
 //	erasing   patient 0 number (8)  <id> → a patient's former bucket, until its erasure is complete
 //
-// Rhythm, notes, events, strips and the three kinds of runs have their own buckets, so that builds
+// The sequence number of a patient's bucket changes whenever the patient's recordings are deleted.
+//
+// Rhythm, notes, events, strips and the four kinds of runs have their own buckets, so that builds
 // which predate them can use the same file. Epochs closed by such a build are not analysable and
 // have no notes. Their runs are added later.
 var (
@@ -57,6 +60,7 @@ var (
 	kindRuns     = kind{name: []byte("runs"), size: 8, optional: true, locate: ofEpoch}
 	kindAccepted = kind{name: []byte("accepted"), size: 8, optional: true, locate: ofEpoch}
 	kindLost     = kind{name: []byte("lost"), size: 8, optional: true, locate: ofEpoch}
+	kindUnsaved  = kind{name: []byte("unsaved"), size: 8, optional: true, locate: ofEpoch}
 
 	kindState   = kind{name: []byte("state")}
 	kindClosed  = kind{name: []byte("closed"), size: 8}
@@ -78,9 +82,11 @@ var (
 	topBuckets     = [][]byte{bucketMeta, bucketPatients, kindAnswers.name, kindBudget.name, kindSamples.name}
 	enrolled       = []kind{kindBeats, kindSegments, kindGaps, kindSums, kindCommits} // every patient has these
 
-	keyFormat  = []byte("format")
-	keyCluster = []byte("cluster")
-	keyLoss    = []byte("loss")
+	keyFormat   = []byte("format")
+	keyCluster  = []byte("cluster")
+	keyLoss     = []byte("loss")
+	keyRestored = []byte("restored")
+	keyDeposits = []byte("deposits")
 )
 
 // lossUndecided is the value of keyLoss in a newly created store; see [Store.Loss].

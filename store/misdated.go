@@ -87,13 +87,19 @@ func (s *Store) withdrawUnsigned(tx *bolt.Tx, k int64) error {
 
 // dropDerived deletes the sums from epoch k on, and what indexes them.
 func (p patient) dropDerived(k int64) (err error) {
-	for _, derived := range []kind{kindSums, kindRhythm, kindRuns} {
+	for _, derived := range []kind{kindSums, kindRhythm} {
 		err = errors.Join(err, p.table(derived).delete(timeKey(k), timeKey(maxEpoch)))
 	}
-	if key, end, _ := p.table(kindRuns).last(k); end != nil && keyTime(end) > k {
-		err = errors.Join(err, p.table(kindRuns).put(slices.Clone(key), timeKey(k)))
+	return errors.Join(err, p.endRunsAt(kindRuns, k), p.lower(kindIndexed, k), p.lower(kindCovered, k))
+}
+
+// endRunsAt deletes the epochs from k on from the runs of a kind.
+func (p patient) endRunsAt(runs kind, k int64) error {
+	err := p.table(runs).delete(timeKey(k), timeKey(maxEpoch))
+	if key, end, _ := p.table(runs).last(k); end != nil && keyTime(end) > k {
+		err = errors.Join(err, p.table(runs).put(slices.Clone(key), timeKey(k)))
 	}
-	return errors.Join(err, p.lower(kindIndexed, k), p.lower(kindCovered, k))
+	return err
 }
 
 // lower sets a value that holds an epoch to k, if it is later.
@@ -148,19 +154,25 @@ func (p patient) moveSome(k kind, from, now int64) (moved bool, err error) {
 
 // misdatedTable returns the bucket for set-aside rows of a kind. Their retention counts from the epoch now.
 func (p patient) misdatedTable(k kind, now int64) (*bolt.Bucket, error) {
-	b, err := p.b.CreateBucketIfNotExists(bucketMisdated)
+	aside, err := p.enrolMisdated()
 	if err != nil {
 		return nil, err
 	}
-	for _, required := range enrolled {
-		if _, err := b.CreateBucketIfNotExists(required.name); err != nil {
-			return nil, err
-		}
-	}
-	if err := p.misdated().setValue(kindSince, timeKey(now)); err != nil {
+	if err := aside.setValue(kindSince, timeKey(now)); err != nil {
 		return nil, err
 	}
-	return b.CreateBucketIfNotExists(k.name)
+	return aside.b.CreateBucketIfNotExists(k.name)
+}
+
+// enrolMisdated returns the patient's bucket misdated, creating it if necessary.
+func (p patient) enrolMisdated() (patient, error) {
+	b, err := p.b.CreateBucketIfNotExists(bucketMisdated)
+	for _, required := range enrolled {
+		if err == nil {
+			_, err = b.CreateBucketIfNotExists(required.name)
+		}
+	}
+	return p.misdated(), err
 }
 
 // reopen ends the last segment and gap at epoch k, and opens that epoch.
