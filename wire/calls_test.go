@@ -39,6 +39,7 @@ var methodTable = map[string]string{
 	"QueryService/Run":          "q",
 	"CeremonyService/Put":       "vo", "CeremonyService/Get": "vo", "CeremonyService/Turn": "vo", "CeremonyService/Approve": "vo",
 	"EnrolService/Renew": "gsvqo", "EnrolService/Enrol": "", "EnrolService/Invite": "o", "EnrolService/Waiting": "svo", "EnrolService/Sign": "svo",
+	"DepositService/Held": "g", "DepositService/Put": "g", "DepositService/Get": "g", "RestoreService/Wanted": "gs", "RestoreService/Put": "gs",
 	"StatusService/Get": "gsvqo", "StatusService/GetPatches": "qo",
 
 	"/grpc.health.v1.Health/Check": "gsvqo", "/grpc.health.v1.Health/Watch": "gsvqo", "/grpc.health.v1.Health/List": "gsvqo",

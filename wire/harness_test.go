@@ -72,6 +72,8 @@ func everyone(string) bool { return true }
 
 // fakeNode is a handler of every service; nil functions answer with zero values.
 type fakeNode struct {
+	folder fakeFolder
+
 	submit  func(ctx context.Context, leaf []byte) (uint64, error)
 	entries [][]byte
 	wait    func(ctx context.Context, size uint64) (uint64, error)
@@ -209,6 +211,8 @@ func newTestServer(t testing.TB, path string, node *fakeNode, opts ...ServerOpti
 	s.RegisterPeer(peerNode{node})
 	s.RegisterServer(node)
 	s.RegisterIssuer(node)
+	s.RegisterDeposits(&node.folder)
+	s.RegisterRestore(&node.folder)
 	s.RegisterStatus(func(context.Context) (NodeStatus, error) {
 		return NodeStatus{Path: path, Health: "ok\x1b[2J", LedgerSize: 7, Attached: []string{"gw-1"}, Detail: map[string]string{"k": "v"}}, nil
 	})

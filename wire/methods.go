@@ -20,7 +20,8 @@ const (
 	peerTimeout   = time.Second     // a verifier responds without waiting for others
 	submitTimeout = 2 * time.Second // the call may be forwarded to another node
 	callTimeout   = 5 * time.Second
-	blobTimeout   = time.Minute // the call transfers blobs, or makes the peer fetch some
+	blobTimeout   = time.Minute   // the call transfers blobs, or makes the peer fetch some
+	bulkTimeout   = 2 * time.Hour // the call transfers a gateway's whole store, 1.7 GB for seven patients
 )
 
 const (
@@ -55,6 +56,7 @@ var (
 	readers   = []string{pki.RoleVerifier, pki.RoleServer, pki.RoleQuerier, pki.RoleGateway} // may read answers
 
 	coordinators = []string{pki.RoleOperator, pki.RoleVerifier} // may run a ceremony
+	followers    = []string{pki.RoleGateway, pki.RoleServer}    // keep their copies of the ledger current
 
 	up   = grpc.StreamDesc{ClientStreams: true}
 	down = grpc.StreamDesc{ServerStreams: true}
@@ -134,6 +136,16 @@ var (
 	enrolInvite  = call[*pb.InviteRequest, []byte]{declare("EnrolService/Invite", operators, "get a token from", callTimeout, noRetry), nil, filled("token", maxEnrolMessage)}
 	enrolWaiting = call[none, [][]byte]{declare("EnrolService/Waiting", signers, "list requests at", callTimeout, retry), nil, listed("request to join", maxWaiting, maxJoin)}
 	enrolSign    = call[[]byte, none]{declare("EnrolService/Sign", signers, "leave a signature at", callTimeout, retry), nil, nil}
+)
+
+// The methods of a ward's backup.
+var (
+	depositHeld = call[none, *pb.HeldResponse]{declare("DepositService/Held", gateways, "list deposits at", callTimeout, noRetry), nil, nil}
+	depositPut  = stream[pb.Chunk, pb.Empty]{declare("DepositService/Put", gateways, "deposit at", bulkTimeout, noRetry), up}
+	depositGet  = stream[pb.Chunk, pb.Chunk]{declare("DepositService/Get", gateways, "get deposit from", bulkTimeout, noRetry), down}
+
+	restoreWanted = call[none, uint64]{declare("RestoreService/Wanted", followers, "offer the ledger to", callTimeout, noRetry), nil, nil}
+	restorePut    = stream[pb.Chunk, pb.Empty]{declare("RestoreService/Put", followers, "send the ledger to", bulkTimeout, noRetry), up}
 )
 
 func checkSizes(r *pb.GetConsistencyRequest) error {

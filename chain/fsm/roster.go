@@ -60,6 +60,9 @@ func (s *State) RecordKey(path string) ([32]byte, bool) {
 	return k, ok
 }
 
+// KeysOf returns every record key that a node has or had.
+func (s *State) KeysOf(path string) [][32]byte { return slices.Clone(s.d.Keys[path]) }
+
 // RosterSeq returns the sequence number of the newest ROSTER. The next one must have the following
 // number.
 func (s *State) RosterSeq() uint64 { return s.d.RosterSeq }

@@ -71,7 +71,7 @@ func (r Reader) CatchingUp(leaf uint64, now time.Time) (map[string]Pace, error) 
 		if err != nil {
 			return nil, err
 		}
-		at := r.timeOf(leaf, now)
+		at := r.TimeOf(leaf, now)
 		if now.Sub(at) > paceWindow {
 			break
 		}
@@ -154,10 +154,10 @@ func (r Reader) Batch(leaf uint64) (body record.BatchBody, err error) {
 	return b.Body, nil
 }
 
-// timeOf returns when a leaf was logged according to the next CUT, which is usually the next leaf,
+// TimeOf returns when a leaf was logged according to the next CUT, which is usually the next leaf,
 // or now if there is none yet. It takes the median clock reading, because most verifiers are
 // honest.
-func (r Reader) timeOf(leaf uint64, now time.Time) time.Time {
+func (r Reader) TimeOf(leaf uint64, now time.Time) time.Time {
 	for i := leaf + 1; i < leaf+maxToCut; i++ {
 		e, err := r.decode(i)
 		if err != nil {

@@ -98,29 +98,49 @@ func (x *Index) Begin(old []Commitment) error {
 	})
 }
 
+// Batch is an accepted BATCH with its list.
+type Batch struct {
+	Leaf, Previous uint64
+	List           []byte
+}
+
 // Add indexes the list of the BATCH at leaf. It returns [ErrOrder] unless previous is the newest
 // indexed BATCH.
 func (x *Index) Add(leaf, previous uint64, list []byte) error {
-	leaves, err := record.DecodeList(list)
+	return x.AddAll(Batch{leaf, previous, list})
+}
+
+// AddAll is [Index.Add] for consecutive BATCHes, in one transaction.
+func (x *Index) AddAll(batches ...Batch) error {
+	return x.db.Update(func(tx *bolt.Tx) error {
+		for _, b := range batches {
+			if err := addBatch(tx, b); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+func addBatch(tx *bolt.Tx, b Batch) error {
+	leaves, err := record.DecodeList(b.List)
 	if err != nil {
 		return err
 	}
-	return x.db.Update(func(tx *bolt.Tx) error {
-		if at := tx.Bucket([]byte(bucketState)).Get([]byte("at")); !bytes.Equal(at, be64(previous)) {
-			return fmt.Errorf("BATCH of leaf %d: %w", leaf, ErrOrder)
+	if at := tx.Bucket([]byte(bucketState)).Get([]byte("at")); !bytes.Equal(at, be64(b.Previous)) {
+		return fmt.Errorf("BATCH of leaf %d: %w", b.Leaf, ErrOrder)
+	}
+	var items []byte
+	for i, signed := range leaves {
+		item, err := addSample(tx, b.Leaf, signed)
+		if err != nil {
+			return fmt.Errorf("BATCH of leaf %d, SAMPLE %d: %w", b.Leaf, i, err)
 		}
-		var items []byte
-		for i, signed := range leaves {
-			item, err := addSample(tx, leaf, signed)
-			if err != nil {
-				return fmt.Errorf("BATCH of leaf %d, SAMPLE %d: %w", leaf, i, err)
-			}
-			items = append(items, item...)
-		}
-		d := sha256.Sum256(list)
-		return errors.Join(put(tx, bucketBatch, be64(leaf), items), put(tx, bucketList, d[:], be64(leaf)), dropKeptLists(tx, leaf),
-			put(tx, bucketState, []byte("at"), be64(leaf)))
-	})
+		items = append(items, item...)
+	}
+	d := sha256.Sum256(b.List)
+	return errors.Join(put(tx, bucketBatch, be64(b.Leaf), items), put(tx, bucketList, d[:], be64(b.Leaf)), dropKeptLists(tx, b.Leaf),
+		put(tx, bucketState, []byte("at"), be64(b.Leaf)))
 }
 
 // deleteSample deletes a SAMPLE and its commitments.

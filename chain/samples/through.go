@@ -7,7 +7,7 @@ import "time"
 // SAMPLE in them or is idle by its newest one.
 func (r Reader) Through(leaf uint64, gateways []string, now time.Time, lookBack time.Duration) (map[string]time.Time, error) {
 	out, seen := map[string]time.Time{}, map[string]bool{}
-	for n := 0; leaf != 0 && len(seen) < len(gateways) && n < maxBack && now.Sub(r.timeOf(leaf, now)) <= lookBack; n++ {
+	for n := 0; leaf != 0 && len(seen) < len(gateways) && n < maxBack && now.Sub(r.TimeOf(leaf, now)) <= lookBack; n++ {
 		body, err := r.Batch(leaf)
 		if err != nil {
 			return nil, err

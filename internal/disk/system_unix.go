@@ -18,6 +18,12 @@ func Free(dir string) (int64, error) {
 	return int64(s.Bavail) * int64(s.Bsize), nil // Bsize has another type on 32-bit machines
 }
 
+// OnOneFileSystem reports whether two paths exist and share a file system, as the mount point of an absent disk does with its parent.
+func OnOneFileSystem(a, b string) bool {
+	var x, y syscall.Stat_t
+	return syscall.Stat(a, &x) == nil && syscall.Stat(b, &y) == nil && x.Dev == y.Dev
+}
+
 // tryLock tries to take the lock that bbolt uses. busy is true if another process holds it in a
 // conflicting mode.
 func tryLock(f *os.File, exclusive bool) (busy bool, err error) {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 
 	"golang.org/x/sys/windows"
 )
@@ -20,6 +21,9 @@ func Free(dir string) (int64, error) {
 	}
 	return int64(min(free, 1<<62)), nil
 }
+
+// OnOneFileSystem reports whether two absolute paths are on one drive.
+func OnOneFileSystem(a, b string) bool { return filepath.VolumeName(a) == filepath.VolumeName(b) }
 
 // tryLock tries to take the lock that bbolt uses, which covers the file's last possible byte. busy
 // is true if another process holds it in a conflicting mode.

@@ -114,6 +114,14 @@ func (n *Node) Server(id string) *wire.ServerClient {
 	return n.Dialer.Server(id)
 }
 
+// Issuer returns the client of the issuer that node.yaml names under renew.
+func (n *Node) Issuer() *wire.IssuerClient { return n.issuerAt(n.Config.Renew) }
+
+func (n *Node) issuerAt(r config.Renew) *wire.IssuerClient {
+	n.Dialer.SetAddress(config.RoleOperator+"/"+r.Issuer, r.Address)
+	return n.Dialer.Issuer(r.Issuer)
+}
+
 // current returns the current verifiers in roster order, with f and q. It also updates their
 // addresses in the dialler.
 func (v *Verifiers) current() (clients []*wire.VerifierClient, faulty, quorum int) {

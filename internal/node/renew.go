@@ -48,8 +48,7 @@ type renewal struct {
 func (n *Node) newRenewal() *renewal {
 	r := &renewal{creds: n.Credentials, file: filepath.Join(n.Config.DataDir, RenewedFile), log: n.Log, remedy: nodeconfig.RenewExpired(n.Config),
 		ask: func(ctx context.Context, r config.Renew, request []byte) ([]byte, error) {
-			n.Dialer.SetAddress(config.RoleOperator+"/"+r.Issuer, r.Address)
-			return n.Dialer.Issuer(r.Issuer).Renew(ctx, request)
+			return n.issuerAt(r).Renew(ctx, request)
 		}}
 	r.target.Store(&n.Config.Renew)
 	return r

@@ -116,7 +116,8 @@ type Server struct {
 	// assumed to be up to date.
 	CatchUp func(ctx context.Context) error
 
-	clockFault func() string // see clock.Clock.Fault; may be nil
+	clockFault func() string               // see clock.Clock.Fault; may be nil
+	offerCopy  func(context.Context) error // see node.Node.OfferCopy; may be nil
 
 	index       int // 1..n in roster order
 	ready       sync.Once
@@ -161,6 +162,9 @@ func (s *Server) Run(ctx context.Context) error {
 	eg.Go(func() error { return s.runKeygen(ctx) })
 	eg.Go(func() error { return s.followQueries(ctx) })
 	eg.Go(func() error { return s.announceReadiness(ctx) })
+	if s.offerCopy != nil {
+		eg.Go(func() error { return s.offerCopy(ctx) })
+	}
 	eg.Go(func() error {
 		select {
 		case err := <-s.forked:

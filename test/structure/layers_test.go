@@ -72,6 +72,8 @@ var layers = []struct {
 	{"wire/pb", nil},
 	{"wire", []string{"wire/pb", "crypto/pki", "config"}},
 
+	// A backup holds the ledger and its lists. The gateways' deposits are opaque to it.
+	{"internal/backup", []string{"config", "crypto/zk", "chain/...", "internal/disk"}},
 	{"internal/recording", []string{"ecg/file", "ecg/table", "internal/cli"}},
 	{"internal/node/metrics", []string{"internal/cli"}}, // the program's version
 	{"internal/node/nodeconfig", []string{"config", "internal/cli", "internal/disk"}},
@@ -119,7 +121,8 @@ var layers = []struct {
 	{"commands/issuer", append([]string{"commands/setup", "roles/..."}, below...)},
 	// Assigning a first Bluetooth patch unblocks the adapter, as the service does at its start.
 	{"commands/patch", append([]string{"commands/setup", "roles/..."}, below...)},
-	{"commands/up", append([]string{"commands/status"}, below...)},
+	// A restore rebuilds the verifiers' files.
+	{"commands/up", append([]string{"commands/status", "roles/verifier"}, below...)},
 	{"commands/...", append([]string{"roles/..."}, below...)},
 	{".", []string{"commands", "internal/cli"}},
 	{"deploy/notices", nil},

@@ -13,11 +13,12 @@
 package pb
 
 import (
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -2374,6 +2375,135 @@ func (x *InviteRequest) GetSeconds() uint64 {
 	return 0
 }
 
+type Chunk struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Series        uint64                 `protobuf:"varint,1,opt,name=series,proto3" json:"series,omitempty"`
+	Number        uint64                 `protobuf:"varint,2,opt,name=number,proto3" json:"number,omitempty"`
+	Data          []byte                 `protobuf:"bytes,3,opt,name=data,proto3" json:"data,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Chunk) Reset() {
+	*x = Chunk{}
+	mi := &file_statnet_proto_msgTypes[38]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Chunk) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Chunk) ProtoMessage() {}
+
+func (x *Chunk) ProtoReflect() protoreflect.Message {
+	mi := &file_statnet_proto_msgTypes[38]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Chunk.ProtoReflect.Descriptor instead.
+func (*Chunk) Descriptor() ([]byte, []int) {
+	return file_statnet_proto_rawDescGZIP(), []int{38}
+}
+
+func (x *Chunk) GetSeries() uint64 {
+	if x != nil {
+		return x.Series
+	}
+	return 0
+}
+
+func (x *Chunk) GetNumber() uint64 {
+	if x != nil {
+		return x.Number
+	}
+	return 0
+}
+
+func (x *Chunk) GetData() []byte {
+	if x != nil {
+		return x.Data
+	}
+	return nil
+}
+
+// HeldResponse is a wire.Deposits.
+type HeldResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Off           bool                   `protobuf:"varint,1,opt,name=off,proto3" json:"off,omitempty"`
+	Series        uint64                 `protobuf:"varint,2,opt,name=series,proto3" json:"series,omitempty"`
+	Count         uint64                 `protobuf:"varint,3,opt,name=count,proto3" json:"count,omitempty"`
+	Gap           bool                   `protobuf:"varint,4,opt,name=gap,proto3" json:"gap,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HeldResponse) Reset() {
+	*x = HeldResponse{}
+	mi := &file_statnet_proto_msgTypes[39]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HeldResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HeldResponse) ProtoMessage() {}
+
+func (x *HeldResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_statnet_proto_msgTypes[39]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HeldResponse.ProtoReflect.Descriptor instead.
+func (*HeldResponse) Descriptor() ([]byte, []int) {
+	return file_statnet_proto_rawDescGZIP(), []int{39}
+}
+
+func (x *HeldResponse) GetOff() bool {
+	if x != nil {
+		return x.Off
+	}
+	return false
+}
+
+func (x *HeldResponse) GetSeries() uint64 {
+	if x != nil {
+		return x.Series
+	}
+	return 0
+}
+
+func (x *HeldResponse) GetCount() uint64 {
+	if x != nil {
+		return x.Count
+	}
+	return 0
+}
+
+func (x *HeldResponse) GetGap() bool {
+	if x != nil {
+		return x.Gap
+	}
+	return false
+}
+
 var File_statnet_proto protoreflect.FileDescriptor
 
 const file_statnet_proto_rawDesc = "" +
@@ -2540,7 +2670,16 @@ const file_statnet_proto_rawDesc = "" +
 	"\tjoin_seal\x18\a \x01(\fR\bjoinSeal\"=\n" +
 	"\rInviteRequest\x12\x12\n" +
 	"\x04join\x18\x01 \x01(\fR\x04join\x12\x18\n" +
-	"\aseconds\x18\x02 \x01(\x04R\aseconds2\xe2\x03\n" +
+	"\aseconds\x18\x02 \x01(\x04R\aseconds\"K\n" +
+	"\x05Chunk\x12\x16\n" +
+	"\x06series\x18\x01 \x01(\x04R\x06series\x12\x16\n" +
+	"\x06number\x18\x02 \x01(\x04R\x06number\x12\x12\n" +
+	"\x04data\x18\x03 \x01(\fR\x04data\"`\n" +
+	"\fHeldResponse\x12\x10\n" +
+	"\x03off\x18\x01 \x01(\bR\x03off\x12\x16\n" +
+	"\x06series\x18\x02 \x01(\x04R\x06series\x12\x14\n" +
+	"\x05count\x18\x03 \x01(\x04R\x05count\x12\x10\n" +
+	"\x03gap\x18\x04 \x01(\bR\x03gap2\xe2\x03\n" +
 	"\rLedgerService\x12/\n" +
 	"\x06Submit\x12\x11.statnet.v1.Bytes\x1a\x12.statnet.v1.Number\x125\n" +
 	"\rGetCheckpoint\x12\x11.statnet.v1.Empty\x1a\x11.statnet.v1.Bytes\x121\n" +
@@ -2584,7 +2723,14 @@ const file_statnet_proto_rawDesc = "" +
 	"\x05Renew\x12\x11.statnet.v1.Bytes\x1a\x11.statnet.v1.Bytes\x126\n" +
 	"\x06Invite\x12\x19.statnet.v1.InviteRequest\x1a\x11.statnet.v1.Bytes\x12.\n" +
 	"\aWaiting\x12\x11.statnet.v1.Empty\x1a\x10.statnet.v1.List\x12,\n" +
-	"\x04Sign\x12\x11.statnet.v1.Bytes\x1a\x11.statnet.v1.EmptyB\x14Z\x12statnet/wire/pb;pbb\x06proto3"
+	"\x04Sign\x12\x11.statnet.v1.Bytes\x1a\x11.statnet.v1.Empty2\xa3\x01\n" +
+	"\x0eDepositService\x123\n" +
+	"\x04Held\x12\x11.statnet.v1.Empty\x1a\x18.statnet.v1.HeldResponse\x12-\n" +
+	"\x03Put\x12\x11.statnet.v1.Chunk\x1a\x11.statnet.v1.Empty(\x01\x12-\n" +
+	"\x03Get\x12\x11.statnet.v1.Chunk\x1a\x11.statnet.v1.Chunk0\x012p\n" +
+	"\x0eRestoreService\x12/\n" +
+	"\x06Wanted\x12\x11.statnet.v1.Empty\x1a\x12.statnet.v1.Number\x12-\n" +
+	"\x03Put\x12\x11.statnet.v1.Chunk\x1a\x11.statnet.v1.Empty(\x01B\x14Z\x12statnet/wire/pb;pbb\x06proto3"
 
 var (
 	file_statnet_proto_rawDescOnce sync.Once
@@ -2598,7 +2744,7 @@ func file_statnet_proto_rawDescGZIP() []byte {
 	return file_statnet_proto_rawDescData
 }
 
-var file_statnet_proto_msgTypes = make([]protoimpl.MessageInfo, 39)
+var file_statnet_proto_msgTypes = make([]protoimpl.MessageInfo, 41)
 var file_statnet_proto_goTypes = []any{
 	(*Empty)(nil),                    // 0: statnet.v1.Empty
 	(*Bytes)(nil),                    // 1: statnet.v1.Bytes
@@ -2638,7 +2784,9 @@ var file_statnet_proto_goTypes = []any{
 	(*EnrolRequest)(nil),             // 35: statnet.v1.EnrolRequest
 	(*EnrolResponse)(nil),            // 36: statnet.v1.EnrolResponse
 	(*InviteRequest)(nil),            // 37: statnet.v1.InviteRequest
-	nil,                              // 38: statnet.v1.StatusServiceGetResponse.DetailEntry
+	(*Chunk)(nil),                    // 38: statnet.v1.Chunk
+	(*HeldResponse)(nil),             // 39: statnet.v1.HeldResponse
+	nil,                              // 40: statnet.v1.StatusServiceGetResponse.DetailEntry
 }
 var file_statnet_proto_depIdxs = []int32{
 	13, // 0: statnet.v1.GetCommittedResponse.heads:type_name -> statnet.v1.Committed
@@ -2659,7 +2807,7 @@ var file_statnet_proto_depIdxs = []int32{
 	27, // 15: statnet.v1.TurnRequest.files:type_name -> statnet.v1.CeremonyFile
 	27, // 16: statnet.v1.ApproveRequest.files:type_name -> statnet.v1.CeremonyFile
 	33, // 17: statnet.v1.GetPatchesResponse.gateways:type_name -> statnet.v1.GatewayPatches
-	38, // 18: statnet.v1.StatusServiceGetResponse.detail:type_name -> statnet.v1.StatusServiceGetResponse.DetailEntry
+	40, // 18: statnet.v1.StatusServiceGetResponse.detail:type_name -> statnet.v1.StatusServiceGetResponse.DetailEntry
 	1,  // 19: statnet.v1.LedgerService.Submit:input_type -> statnet.v1.Bytes
 	0,  // 20: statnet.v1.LedgerService.GetCheckpoint:input_type -> statnet.v1.Empty
 	1,  // 21: statnet.v1.LedgerService.GetTicket:input_type -> statnet.v1.Bytes
@@ -2692,40 +2840,50 @@ var file_statnet_proto_depIdxs = []int32{
 	37, // 48: statnet.v1.EnrolService.Invite:input_type -> statnet.v1.InviteRequest
 	0,  // 49: statnet.v1.EnrolService.Waiting:input_type -> statnet.v1.Empty
 	1,  // 50: statnet.v1.EnrolService.Sign:input_type -> statnet.v1.Bytes
-	2,  // 51: statnet.v1.LedgerService.Submit:output_type -> statnet.v1.Number
-	1,  // 52: statnet.v1.LedgerService.GetCheckpoint:output_type -> statnet.v1.Bytes
-	1,  // 53: statnet.v1.LedgerService.GetTicket:output_type -> statnet.v1.Bytes
-	3,  // 54: statnet.v1.LedgerService.GetEntries:output_type -> statnet.v1.List
-	3,  // 55: statnet.v1.LedgerService.GetConsistency:output_type -> statnet.v1.List
-	7,  // 56: statnet.v1.LedgerService.Watch:output_type -> statnet.v1.WatchResponse
-	12, // 57: statnet.v1.LedgerService.GetCommitted:output_type -> statnet.v1.GetCommittedResponse
-	1,  // 58: statnet.v1.LedgerService.Plan:output_type -> statnet.v1.Bytes
-	0,  // 59: statnet.v1.BlobService.Put:output_type -> statnet.v1.Empty
-	9,  // 60: statnet.v1.BlobService.Get:output_type -> statnet.v1.GetResponse
-	0,  // 61: statnet.v1.AnswerService.HandIn:output_type -> statnet.v1.Empty
-	1,  // 62: statnet.v1.AnswerService.Handed:output_type -> statnet.v1.Bytes
-	10, // 63: statnet.v1.AnswerService.GetHanded:output_type -> statnet.v1.ItemPart
-	2,  // 64: statnet.v1.PeerService.Forward:output_type -> statnet.v1.Number
-	0,  // 65: statnet.v1.PeerService.PushCosignature:output_type -> statnet.v1.Empty
-	1,  // 66: statnet.v1.PeerService.ClaimTime:output_type -> statnet.v1.Bytes
-	1,  // 67: statnet.v1.PeerService.GetRoot:output_type -> statnet.v1.Bytes
-	1,  // 68: statnet.v1.PeerService.ApproveBatch:output_type -> statnet.v1.Bytes
-	16, // 69: statnet.v1.GatewayLinkService.Attach:output_type -> statnet.v1.AttachResponse
-	0,  // 70: statnet.v1.ServerService.Deal:output_type -> statnet.v1.Empty
-	0,  // 71: statnet.v1.QueryService.Run:output_type -> statnet.v1.Empty
-	34, // 72: statnet.v1.StatusService.Get:output_type -> statnet.v1.StatusServiceGetResponse
-	32, // 73: statnet.v1.StatusService.GetPatches:output_type -> statnet.v1.GetPatchesResponse
-	0,  // 74: statnet.v1.CeremonyService.Put:output_type -> statnet.v1.Empty
-	9,  // 75: statnet.v1.CeremonyService.Get:output_type -> statnet.v1.GetResponse
-	29, // 76: statnet.v1.CeremonyService.Turn:output_type -> statnet.v1.TurnResponse
-	31, // 77: statnet.v1.CeremonyService.Approve:output_type -> statnet.v1.ApproveResponse
-	36, // 78: statnet.v1.EnrolService.Enrol:output_type -> statnet.v1.EnrolResponse
-	1,  // 79: statnet.v1.EnrolService.Renew:output_type -> statnet.v1.Bytes
-	1,  // 80: statnet.v1.EnrolService.Invite:output_type -> statnet.v1.Bytes
-	3,  // 81: statnet.v1.EnrolService.Waiting:output_type -> statnet.v1.List
-	0,  // 82: statnet.v1.EnrolService.Sign:output_type -> statnet.v1.Empty
-	51, // [51:83] is the sub-list for method output_type
-	19, // [19:51] is the sub-list for method input_type
+	0,  // 51: statnet.v1.DepositService.Held:input_type -> statnet.v1.Empty
+	38, // 52: statnet.v1.DepositService.Put:input_type -> statnet.v1.Chunk
+	38, // 53: statnet.v1.DepositService.Get:input_type -> statnet.v1.Chunk
+	0,  // 54: statnet.v1.RestoreService.Wanted:input_type -> statnet.v1.Empty
+	38, // 55: statnet.v1.RestoreService.Put:input_type -> statnet.v1.Chunk
+	2,  // 56: statnet.v1.LedgerService.Submit:output_type -> statnet.v1.Number
+	1,  // 57: statnet.v1.LedgerService.GetCheckpoint:output_type -> statnet.v1.Bytes
+	1,  // 58: statnet.v1.LedgerService.GetTicket:output_type -> statnet.v1.Bytes
+	3,  // 59: statnet.v1.LedgerService.GetEntries:output_type -> statnet.v1.List
+	3,  // 60: statnet.v1.LedgerService.GetConsistency:output_type -> statnet.v1.List
+	7,  // 61: statnet.v1.LedgerService.Watch:output_type -> statnet.v1.WatchResponse
+	12, // 62: statnet.v1.LedgerService.GetCommitted:output_type -> statnet.v1.GetCommittedResponse
+	1,  // 63: statnet.v1.LedgerService.Plan:output_type -> statnet.v1.Bytes
+	0,  // 64: statnet.v1.BlobService.Put:output_type -> statnet.v1.Empty
+	9,  // 65: statnet.v1.BlobService.Get:output_type -> statnet.v1.GetResponse
+	0,  // 66: statnet.v1.AnswerService.HandIn:output_type -> statnet.v1.Empty
+	1,  // 67: statnet.v1.AnswerService.Handed:output_type -> statnet.v1.Bytes
+	10, // 68: statnet.v1.AnswerService.GetHanded:output_type -> statnet.v1.ItemPart
+	2,  // 69: statnet.v1.PeerService.Forward:output_type -> statnet.v1.Number
+	0,  // 70: statnet.v1.PeerService.PushCosignature:output_type -> statnet.v1.Empty
+	1,  // 71: statnet.v1.PeerService.ClaimTime:output_type -> statnet.v1.Bytes
+	1,  // 72: statnet.v1.PeerService.GetRoot:output_type -> statnet.v1.Bytes
+	1,  // 73: statnet.v1.PeerService.ApproveBatch:output_type -> statnet.v1.Bytes
+	16, // 74: statnet.v1.GatewayLinkService.Attach:output_type -> statnet.v1.AttachResponse
+	0,  // 75: statnet.v1.ServerService.Deal:output_type -> statnet.v1.Empty
+	0,  // 76: statnet.v1.QueryService.Run:output_type -> statnet.v1.Empty
+	34, // 77: statnet.v1.StatusService.Get:output_type -> statnet.v1.StatusServiceGetResponse
+	32, // 78: statnet.v1.StatusService.GetPatches:output_type -> statnet.v1.GetPatchesResponse
+	0,  // 79: statnet.v1.CeremonyService.Put:output_type -> statnet.v1.Empty
+	9,  // 80: statnet.v1.CeremonyService.Get:output_type -> statnet.v1.GetResponse
+	29, // 81: statnet.v1.CeremonyService.Turn:output_type -> statnet.v1.TurnResponse
+	31, // 82: statnet.v1.CeremonyService.Approve:output_type -> statnet.v1.ApproveResponse
+	36, // 83: statnet.v1.EnrolService.Enrol:output_type -> statnet.v1.EnrolResponse
+	1,  // 84: statnet.v1.EnrolService.Renew:output_type -> statnet.v1.Bytes
+	1,  // 85: statnet.v1.EnrolService.Invite:output_type -> statnet.v1.Bytes
+	3,  // 86: statnet.v1.EnrolService.Waiting:output_type -> statnet.v1.List
+	0,  // 87: statnet.v1.EnrolService.Sign:output_type -> statnet.v1.Empty
+	39, // 88: statnet.v1.DepositService.Held:output_type -> statnet.v1.HeldResponse
+	0,  // 89: statnet.v1.DepositService.Put:output_type -> statnet.v1.Empty
+	38, // 90: statnet.v1.DepositService.Get:output_type -> statnet.v1.Chunk
+	2,  // 91: statnet.v1.RestoreService.Wanted:output_type -> statnet.v1.Number
+	0,  // 92: statnet.v1.RestoreService.Put:output_type -> statnet.v1.Empty
+	56, // [56:93] is the sub-list for method output_type
+	19, // [19:56] is the sub-list for method input_type
 	19, // [19:19] is the sub-list for extension type_name
 	19, // [19:19] is the sub-list for extension extendee
 	0,  // [0:19] is the sub-list for field type_name
@@ -2755,9 +2913,9 @@ func file_statnet_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_statnet_proto_rawDesc), len(file_statnet_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   39,
+			NumMessages:   41,
 			NumExtensions: 0,
-			NumServices:   10,
+			NumServices:   12,
 		},
 		GoTypes:           file_statnet_proto_goTypes,
 		DependencyIndexes: file_statnet_proto_depIdxs,

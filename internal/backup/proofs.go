@@ -1,0 +1,92 @@
+package backup
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"statnet/chain/fsm"
+	"statnet/chain/record"
+	"statnet/config"
+	"statnet/crypto/zk"
+	"statnet/internal/disk"
+)
+
+// Proof keys are public, and the ledger pins their manifest by its digest. They are stored as they are, each under its digest.
+
+// ManifestsOf returns the manifests whose keys a restore needs: that of cluster.yaml first, if it has one, and that in force.
+func ManifestsOf(first *config.Cluster, now *fsm.State) (manifests []record.Hash) {
+	if first.Proofs.On() {
+		manifests = append(manifests, record.Hash(first.Proofs.Manifest))
+	}
+	if now.Proofs() {
+		manifests = append(manifests, now.Manifest())
+	}
+	return slices.Compact(manifests)
+}
+
+func (f Folder) proofFile(digest record.Hash) string {
+	return filepath.Join(f.Dir, proofsDir, hex.EncodeToString(digest[:]))
+}
+
+// readProofFile returns a key file, or [ErrDamaged] if it has another digest.
+func (f Folder) readProofFile(file zk.File) ([]byte, error) {
+	path := f.proofFile(file.SHA256)
+	data, err := os.ReadFile(path)
+	if err == nil && sha256.Sum256(data) != file.SHA256 {
+		err = fmt.Errorf("read %s: %w", path, ErrDamaged)
+	}
+	return data, err
+}
+
+// SaveProofKeys fetches those files of a manifest that the folder lacks or that are damaged.
+func (f Folder) SaveProofKeys(ctx context.Context, manifest record.Hash, fetch Fetch) error {
+	if err := makeDir(filepath.Join(f.Dir, proofsDir)); err != nil {
+		return err
+	}
+	return eachProofFile(manifest, zk.Circuits(), func(file zk.File) ([]byte, error) {
+		data, err := f.readProofFile(file)
+		if !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, ErrDamaged) {
+			return data, err
+		}
+		if data, err = fetch(ctx, file.SHA256, file.Max); err != nil {
+			return nil, fmt.Errorf("fetch the proof key %s: %w", file.Name, err)
+		}
+		return data, disk.WriteFile(f.proofFile(file.SHA256), data)
+	})
+}
+
+// RestoreProofKeys writes a manifest, its verifying keys and the proving keys of some circuits to dir.
+func (f Folder) RestoreProofKeys(dir string, manifest record.Hash, prove []zk.Circuit) error {
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return err
+	}
+	return eachProofFile(manifest, prove, func(file zk.File) ([]byte, error) {
+		data, err := f.readProofFile(file)
+		if err != nil {
+			return nil, fmt.Errorf("restore the proof key %s: %w", file.Name, err)
+		}
+		return data, os.WriteFile(filepath.Join(dir, file.Name), data, 0o644)
+	})
+}
+
+// eachProofFile calls copyFile for a manifest, whose content it must return, and then for the files that this names.
+func eachProofFile(manifest record.Hash, prove []zk.Circuit, copyFile func(zk.File) ([]byte, error)) error {
+	text, err := copyFile(zk.ManifestFile(manifest))
+	if err != nil {
+		return err
+	}
+	files, err := zk.Files(text, prove)
+	for _, file := range files {
+		if _, err := copyFile(file); err != nil {
+			return err
+		}
+	}
+	return err
+}

@@ -1,0 +1,135 @@
+package backup
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+
+	"statnet/chain"
+	"statnet/chain/blob"
+	"statnet/chain/note"
+	"statnet/chain/record"
+	"statnet/chain/samples"
+	"statnet/config"
+)
+
+// The files that a [Rebuild] makes, under the names that they have in a verifier's data directory.
+const (
+	rebuiltLedger = "ledger.db"
+	rebuiltIndex  = "commitments.db"
+	rebuiltBlobs  = "blobs"
+)
+
+// Rebuild makes the ledger, the index of commitments and the lists of answers with which the verifiers of a lost
+// computer start again. It is not safe for concurrent use.
+//
+//	backup folder ─▶ StartRebuild ─▶ AddCopy, for each surviving node ─▶ AddTails ─▶ RebuildLists ─▶ Close
+type Rebuild struct {
+	Ledger *chain.Merger
+	Saved  uint64 // leaves that the folder had
+
+	// Partial has the lists that lack a lost gateway's SAMPLEs, of this restore and of earlier ones.
+	Partial []List
+
+	index  *samples.Index
+	blobs  *blob.Store
+	copies map[string]Records // by path; their leaves are only those that no checkpoint covers
+}
+
+// StartRebuild reads a backup folder into the empty folder dir. See [IsDamage] for its errors.
+func StartRebuild(dir string, from Folder, genesis []byte, cluster *config.Cluster) (_ *Rebuild, err error) {
+	r := &Rebuild{copies: map[string]Records{}}
+	if r.blobs, err = blob.Open(filepath.Join(dir, rebuiltBlobs), 0); err != nil {
+		return nil, err
+	}
+	if r.index, err = samples.Open(filepath.Join(dir, rebuiltIndex)); err != nil {
+		return nil, err
+	}
+	if r.Ledger, err = chain.OpenMerger(filepath.Join(dir, rebuiltLedger), genesis, cluster); err != nil {
+		return nil, errors.Join(err, r.index.Close())
+	}
+	err = errors.Join(from.Check(), r.index.Begin(nil))
+	if err == nil {
+		err = from.ReadLedger(r.addSaved)
+	}
+	if err != nil {
+		return nil, errors.Join(err, r.Close())
+	}
+	r.Saved = r.Ledger.Size()
+	return r, nil
+}
+
+// Close releases the files.
+func (r *Rebuild) Close() error { return errors.Join(r.Ledger.Close(), r.index.Close()) }
+
+// addSaved adds a file of the backup folder.
+func (r *Rebuild) addSaved(file Records) error {
+	if err := r.Ledger.Add(file.From, file.Leaves, file.Note); err != nil {
+		return err
+	}
+	var batches []samples.Batch
+	for i, leaf := range file.Leaves {
+		digest, isBatch := listOf(leaf)
+		list := file.list(digest)
+		if isBatch {
+			batches = append(batches, r.batchOf(file.From+uint64(i), leaf, list))
+		} else if list != nil {
+			if err := r.blobs.PutBeyondQuota(list.Digest, list.Data); err != nil {
+				return err
+			}
+		}
+	}
+	return r.index.AddAll(batches...)
+}
+
+// batchOf returns the BATCH in a leaf with its list, which is nil if it accepted no SAMPLE.
+func (r *Rebuild) batchOf(index uint64, leaf []byte, list *List) samples.Batch {
+	e, _ := record.Decode(leaf) // the ledger has accepted it
+	b := samples.Batch{Leaf: index, Previous: e.Payload.(*record.Batch).Body.Previous}
+	if list == nil {
+		return b
+	}
+	if list.isPartial() {
+		r.Partial = append(r.Partial, *list)
+	}
+	b.List = list.Data
+	return b
+}
+
+// AddCopy adds what a node has sent, as far as its checkpoint covers it. An error leaves the Rebuild as it was.
+func (r *Rebuild) AddCopy(path string, c Records) error {
+	if c.From != r.Saved {
+		return fmt.Errorf("it begins at leaf %d, want %d", c.From, r.Saved)
+	}
+	covered := 0
+	if claimed, err := note.ParseUnverified(c.Note); err == nil && claimed.Size > c.From {
+		covered = int(min(claimed.Size-c.From, uint64(len(c.Leaves))))
+	}
+	if err := r.Ledger.Add(c.From, c.Leaves[:covered], c.Note); err != nil {
+		return err
+	}
+	r.copies[path] = Records{From: c.From + uint64(covered), Leaves: slices.Clone(c.Leaves[covered:]), Signed: c.Signed}
+	return nil
+}
+
+// HasCopy reports whether [Rebuild.AddCopy] has accepted a node's copy.
+func (r *Rebuild) HasCopy(path string) bool {
+	_, has := r.copies[path]
+	return has
+}
+
+// AddTails adds the leaves that a node holds beyond its checkpoint, as it does while it catches up. They are validated like
+// new records. They come last, so that no node can use them to keep out another one's cosigned leaves. AddTails forgets the
+// copy of a node whose leaves are invalid, and returns the causes by path.
+func (r *Rebuild) AddTails() (refused map[string]error) {
+	refused = map[string]error{}
+	for _, path := range slices.Sorted(maps.Keys(r.copies)) {
+		if err := r.Ledger.Add(r.copies[path].From, r.copies[path].Leaves, nil); err != nil {
+			refused[path] = err
+			delete(r.copies, path)
+		}
+	}
+	return refused
+}
