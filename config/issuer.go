@@ -28,12 +28,14 @@ type Renew struct {
 // On reports whether the node renews its certificate.
 func (r Renew) On() bool { return r.Address != "" }
 
-// checkIssuer checks the keys renew, which any role may have, and issuer, which only an operator
-// may.
+// checkIssuer checks the key renew, which any role may have, and issuer and backup_dir, which only an operator may.
 func (n *Node) checkIssuer(ps *Problems) {
 	if n.Renew.On() {
 		checkID(ps, "renew.issuer", n.Renew.Issuer, "issuer: op-1")
 		checkAddress(ps, "renew.address", n.Renew.Address, "address: ca.example.org:7301", false)
+	}
+	if n.BackupDir != "" && !n.Issuer.On() {
+		ps.addCross("backup_dir", "", "only the issuer of a ward keeps a backup folder; for this node see statnet backup")
 	}
 	if !n.Issuer.On() {
 		return

@@ -19,7 +19,7 @@ func (n *Node) Resolve(dir string) {
 		dir = abs
 	}
 	n.Dir = dir
-	for _, p := range []*string{&n.Cluster, &n.Genesis, &n.DataDir, &n.Keys.Root, &n.Keys.Certificate, &n.Proofs.Manifest, &n.Issuer.Dir} {
+	for _, p := range []*string{&n.Cluster, &n.Genesis, &n.DataDir, &n.Keys.Root, &n.Keys.Certificate, &n.Proofs.Manifest, &n.Issuer.Dir, &n.BackupDir} {
 		*p = resolve(dir, *p)
 	}
 	next := append([]string(nil), n.Keys.NextCosignKeyFiles...)

@@ -182,6 +182,23 @@ groups:
           summary: "{{ $labels.node }}: patch {{ $labels.patch }} has {{ $value }} % of its battery left"
           action: "Run sudo statnet status --patches, which names the patient. Charge the patch or change its battery today."
 
+  - name: statnet-backup
+    rules:
+      - alert: StatnetBackupStale
+        expr: time() - statnet_backup_saved_seconds > 900
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.node }}: the ward's backup has not been brought up to date for 15 minutes"
+          action: "Mount the backup's disk or NAS, and check that it has room. Then run sudo statnet up --backup-to DIR with the same folder, which says what is still wrong."
+      - alert: StatnetDepositsStale
+        expr: statnet_deposit_saved_seconds > 0 and time() - statnet_deposit_saved_seconds > 1200
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "gateway {{ $labels.gateway }} has made no deposit for 20 minutes: if its card dies now, results lose its present patients' past"
+          action: "Start the gateway. If it runs, read journalctl -u statnet-gateway there, which gives the cause."
+
   - name: statnet-identity
     rules:
       - alert: StatnetCertificateNotRenewed

@@ -37,7 +37,8 @@ func issuerCommand() *cobra.Command {
 		Use: "issuer --config FILE", Short: "Run an issuer: issue and renew node certificates", Args: cobra.NoArgs,
 		Long: `Runs the online certificate issuer on an operator's node until SIGTERM. It certifies
 new nodes that present a token (statnet token create), and renews the certificates
-of nodes in the roster. The root key is not needed and stays offline.
+of nodes in the roster. The root key is not needed and stays offline. In a ward it
+also keeps the backup of statnet up --backup-to current.
 
 Anyone with the keys in issuer.dir can connect as any node of those roles, but
 cannot sign ledger records. Delete ROLE.key for each role that this issuer should
@@ -145,8 +146,7 @@ func requestToken(cmd *cobra.Command, n *node.Node, j wire.JoinRequest, life tim
 	if to.On() {
 		ctx, cancel := context.WithTimeout(cmd.Context(), issuerWait)
 		defer cancel()
-		n.Dialer.SetAddress(config.RoleOperator+"/"+to.Issuer, to.Address)
-		text, err = n.Dialer.Issuer(to.Issuer).Invite(ctx, j, life)
+		text, err = n.Issuer().Invite(ctx, j, life)
 	}
 	switch {
 	case err == nil:

@@ -1,5 +1,5 @@
 // Package issuer implements the online certificate issuer, its enrolment tokens, and the client
-// side of enrolment.
+// side of enrolment. A ward's issuer also keeps its backup folder.
 //
 //	operator                     issuer (operator's machine)          new node
 //	token create ──▶ Invite ──▶ tokens/ ◀── spends it, once ◀── Enrol ── enroll TOKEN

@@ -35,6 +35,7 @@ type Issuer struct {
 	nodes  *wire.Server // mutual TLS: Renew
 	public *wire.Server // no client certificate: Enrol
 	lis    [2]net.Listener
+	keeper *keeper
 }
 
 // OpenIssuer opens the issuer of an operator's node and takes ownership of both listeners. The
@@ -62,8 +63,12 @@ func (i *Issuer) open() error {
 	if i.public, err = wire.NewEnrolServer(n.Credentials, root, n.Log, i); err != nil {
 		return err
 	}
-	i.ledger, err = n.FollowerIn(ledgerFile)
-	return err
+	if i.ledger, err = n.FollowerIn(ledgerFile); err != nil {
+		return err
+	}
+	i.keeper = newKeeper(n, i.ledger)
+	i.nodes.RegisterDeposits(i.keeper)
+	return nil
 }
 
 // Run serves until ctx is cancelled. It follows the ledger, so that a removed
@@ -71,6 +76,7 @@ func (i *Issuer) open() error {
 func (i *Issuer) Run(ctx context.Context) error {
 	eg, ctx := errgroup.WithContext(ctx)
 	eg.Go(func() error { return i.ledger.Run(ctx) })
+	eg.Go(func() error { return i.keeper.run(ctx) })
 	eg.Go(func() error { return i.nodes.Serve(ctx, i.lis[0]) })
 	eg.Go(func() error { return i.public.Serve(ctx, i.lis[1]) })
 	if err := eg.Wait(); err != nil && !errors.Is(err, context.Canceled) {
@@ -138,12 +144,12 @@ func (i *Issuer) ledgerSize() (size uint64) {
 	return size
 }
 
-func (i *Issuer) status(context.Context) (wire.NodeStatus, error) {
-	c := i.node.Config
-	return wire.NodeStatus{
-		Path: c.Path(), Role: c.Role, Version: cli.Version(), Health: "ok", LedgerSize: i.ledgerSize(),
-		Detail: map[string]string{"issuer": "signs for " + strings.Join(i.roles(), ", ")},
-	}, nil
+func (i *Issuer) status(ctx context.Context) (wire.NodeStatus, error) {
+	c, detail := i.node.Config, map[string]string{"issuer": "signs for " + strings.Join(i.roles(), ", ")}
+	if wire.PeerFrom(ctx).Role == pki.RoleOperator {
+		i.keeper.currentReport().AddTo(detail)
+	}
+	return wire.NodeStatus{Path: c.Path(), Role: c.Role, Version: cli.Version(), Health: "ok", LedgerSize: i.ledgerSize(), Detail: detail}, nil
 }
 
 func (i *Issuer) metrics() []metrics.Sample {
@@ -152,5 +158,5 @@ func (i *Issuer) metrics() []metrics.Sample {
 		out = append(out, metrics.Sample{Name: "issuer_expires_seconds", Help: "expiry of the role's issuing certificate, Unix time", Label: "role", Of: role,
 			Value: float64(i.issuers[role].Expires().Unix())})
 	}
-	return out
+	return append(out, i.keeper.metrics()...)
 }

@@ -29,7 +29,10 @@ The command refuses while the policy assigns the patient to this gateway. The
 gateway may be running or stopped. Right after a discharge or a move, it waits until
 the ledger has decided on the patient's last commitment and open queries about the
 patient are answered. It names every other gateway that has held the patient: run it
-there too.`,
+there too.
+
+If the gateway makes deposits in a ward's backup, the command succeeds only once the
+running gateway has replaced them.`,
 		Example: "  sudo statnet patient erase p-0001 --yes",
 		Args:    cli.Exactly[*cobra.Command](1, "PATIENT", "statnet patient erase p-0001"),
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
@@ -65,6 +68,6 @@ there too.`,
 		},
 	}
 	cmd.Flags().BoolVar(&yes, "yes", false, "confirm the erasure; without it nothing is deleted")
-	cmd.Flags().DurationVar(&wait, "wait", 5*time.Minute, "how long to wait for the patient's last commitment and for open queries")
+	cmd.Flags().DurationVar(&wait, "wait", 5*time.Minute, "how long to wait for the patient's last commitment, for open queries and for a backup that fails")
 	return cmd
 }

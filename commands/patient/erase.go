@@ -23,7 +23,8 @@ const erasePoll = time.Second
 type Erased struct {
 	Patient  string    `json:"patient"`
 	Gateway  string    `json:"gateway"`
-	Deleted  bool      `json:"deleted"` // false: this gateway had no records left
+	Deleted  bool      `json:"deleted"`                     // false: this gateway had no records left
+	Replaced bool      `json:"deposits_replaced,omitempty"` // the ward's backup has nothing of the patient from this gateway
 	Patches  []string  `json:"removed_patches"`
 	Bonds    []string  `json:"removed_bonds"`
 	Gateways []Holding `json:"gateways"`
@@ -64,6 +65,9 @@ func (e eraser) patches() []config.Patch {
 // preview returns an error that describes what --yes would delete.
 func (e eraser) preview(w whereabouts) error {
 	cause := "this gateway's records of " + e.patient + " exist nowhere else and cannot be recovered"
+	if e.gateway.Deposited {
+		cause = "this gateway's records of " + e.patient + " would be deleted here and in the ward's backup, and cannot be recovered"
+	}
 	for _, p := range e.patches() {
 		cause += "; " + p.ID + " would be removed from " + e.node.File
 	}
@@ -89,8 +93,43 @@ func (e eraser) run(ctx context.Context, w whereabouts) (Erased, error) {
 		return out, err
 	}
 	erasure, err := e.eraseRecords(ctx)
-	out.Deleted = erasure.Found
+	if out.Deleted = erasure.Found; err != nil {
+		return out, err
+	}
+	replacement, err := e.replaceDeposits(ctx)
+	if out.Replaced = replacement.IsDone && !replacement.IsNeedless; replacement.IsOff {
+		out.Warnings = append(out.Warnings, "the ward has no backup folder any more: delete its former one, which may still hold the patient")
+		fmt.Fprintln(e.progress, "warning: "+out.Warnings[len(out.Warnings)-1])
+	}
 	return out, err
+}
+
+// replaceDeposits waits until the ward's backup has nothing of the patient either. It waits for as long as the upload lasts,
+// and up to e.wait while that fails.
+func (e eraser) replaceDeposits(ctx context.Context) (gateway.Replacement, error) {
+	for isFirst, failing := true, time.Duration(0); ; isFirst = false {
+		r, err := e.gateway.replace()
+		if err != nil || r.IsDone || r.IsOff {
+			return r, err
+		}
+		unavailable := &cli.Error{Code: cli.Unavailable, What: "erase " + e.patient + ": the records are deleted here, but are still in the ward's backup",
+			Cause: r.Fault, Next: "sudo statnet status on the ward's computer, then the same command again; the gateway keeps trying meanwhile"}
+		if !e.gateway.running {
+			unavailable.Cause, unavailable.Next = "only a running gateway replaces its deposits", nodeconfig.ServiceOf(e.node).Start()+", then the same command again"
+			return r, unavailable
+		}
+		if r.Fault != "" {
+			if failing += erasePoll; failing > e.wait {
+				return r, unavailable
+			}
+		}
+		if isFirst {
+			fmt.Fprintln(e.progress, "the records are deleted here; replacing the deposits in the ward's backup")
+		}
+		if !clock.Sleep(ctx, erasePoll) {
+			return r, errors.Join(ctx.Err(), unavailable)
+		}
+	}
 }
 
 func (e eraser) removePatches(ctx context.Context) error {
@@ -142,6 +181,9 @@ func (r Erased) lines() []string {
 	lines := []string{"deleted: everything that this gateway has recorded of " + r.Patient}
 	if !r.Deleted {
 		lines[0] = "nothing to delete: this gateway has no records of " + r.Patient
+	}
+	if r.Replaced {
+		lines = append(lines, "replaced: this gateway's deposits in the ward's backup; a NAS's own snapshots may keep the former ones")
 	}
 	for _, id := range r.Patches {
 		lines = append(lines, "removed from node.yaml: "+id)

@@ -3,10 +3,12 @@ package patient
 import (
 	"context"
 	"errors"
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"statnet/config"
@@ -14,6 +16,7 @@ import (
 	"statnet/ecg/ble/bluez"
 	"statnet/internal/cli"
 	"statnet/internal/provision"
+	"statnet/roles/gateway"
 	"statnet/roles/verifier"
 	"statnet/store"
 	"statnet/test/must"
@@ -107,4 +110,30 @@ func TestEraseRemovesOnlyHerBonds(t *testing.T) {
 			t.Errorf("%s, %v: removed %q with warnings %q, want %q and %q", tt.patient, tt.err, removed, warnings, tt.removed, tt.warning)
 		}
 	}
+}
+
+func TestEraseSucceedsOnlyWhenTheDepositsAreReplaced(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		for name, c := range map[string]struct {
+			meanwhile gateway.Replacement
+			running   bool
+			want      cli.Code
+		}{
+			"a long upload":     {gateway.Replacement{}, true, cli.OK},
+			"an absent NAS":     {gateway.Replacement{Fault: "not mounted"}, true, cli.Unavailable},
+			"a stopped gateway": {gateway.Replacement{}, false, cli.Unavailable},
+		} {
+			done := time.Now().Add(time.Hour)
+			e := eraser{node: &config.Node{}, patient: "p-0001", wait: time.Minute, progress: io.Discard, gateway: &localGateway{running: c.running,
+				replace: func() (gateway.Replacement, error) {
+					if time.Now().Before(done) {
+						return c.meanwhile, nil
+					}
+					return gateway.Replacement{IsDone: true}, nil
+				}}}
+			if r, err := e.replaceDeposits(t.Context()); cli.CodeOf(err) != c.want || r.IsDone != (err == nil) {
+				t.Errorf("%s: %+v, %v, want exit code %d", name, r, err, c.want)
+			}
+		}
+	})
 }

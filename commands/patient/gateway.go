@@ -38,6 +38,7 @@ type localGateway struct {
 	gateway.PatientInfo
 	running bool
 	erase   func(id string) (gateway.Erasure, error)
+	replace func() (gateway.Replacement, error) // its deposits, after an erasure
 	close   func() error
 }
 
@@ -51,7 +52,7 @@ func connect(ctx context.Context, s *nodeconfig.Setup, command, id string, read 
 	info, err := remote.Describe(id)
 	switch {
 	case err == nil:
-		return &localGateway{records: remote, PatientInfo: info, running: true, erase: remote.Erase, close: func() error { return nil }}, nil
+		return &localGateway{records: remote, PatientInfo: info, running: true, erase: remote.Erase, replace: remote.ReplaceDeposits, close: func() error { return nil }}, nil
 	case errors.Is(err, fs.ErrPermission):
 		return nil, &cli.Error{Code: cli.Usage, What: command + ": the gateway cannot be reached", Cause: err.Error(), Err: err, Next: "the same command with sudo"}
 	case !errors.Is(err, control.ErrNotRunning) && !errors.Is(err, control.ErrUnknown):
@@ -63,8 +64,12 @@ func connect(ctx context.Context, s *nodeconfig.Setup, command, id string, read 
 	}
 	var until int64
 	g := &localGateway{records: st, close: st.Close, erase: func(id string) (gateway.Erasure, error) { return eraseStopped(ctx, st, id, until) }}
+	g.replace = func() (gateway.Replacement, error) { return gateway.ReplacementOf(st) }
 	if g.Stored, err = st.Patients(); err == nil {
 		g.Misdated, err = st.HasMisdated(id)
+	}
+	if err == nil {
+		g.Deposited, err = gateway.HasDeposited(st)
 	}
 	if err == nil {
 		g.Stale, err = read(func(f *chain.Follower) error {

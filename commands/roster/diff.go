@@ -56,6 +56,7 @@ func memberChanges(s *fsm.State, b *record.RosterBody) []string {
 			out = append(out, fmt.Sprintf("~ %s: address %s becomes %s", m.Path(), was.Address, m.Address))
 		}
 	}
+	out = append(out, depositWarnings(now, next)...)
 	for _, m := range b.Added {
 		if leaf, ok := s.Suspended(m.Path); ok {
 			out = append(out, fmt.Sprintf("~ %s: its suspension for the evidence of leaf %d ENDS", m.Path, leaf))
@@ -68,6 +69,17 @@ func memberChanges(s *fsm.State, b *record.RosterBody) []string {
 		out = append(out, "nothing changes")
 	}
 	return withReason(out, b.Reason)
+}
+
+// depositWarnings returns a line for each gateway of a ward that leaves or changes its key, which deletes its deposits.
+func depositWarnings(now, next *config.Cluster) (lines []string) {
+	for _, m := range now.Members() {
+		key, _ := next.RecordKey(m.Path())
+		if len(now.SharedComputer) > 0 && m.Role == config.RoleGateway && !slices.Equal(key, m.RecordKey) {
+			lines = append(lines, "- any deposits of "+m.ID+" are DELETED from the ward's backup. If only its card has died, restore it instead: sudo statnet restore FILE")
+		}
+	}
+	return lines
 }
 
 // withMembers returns the cluster after a ROSTER of kind 1.

@@ -444,3 +444,14 @@ func TestThePolicyInForceCanBeProposed(t *testing.T) {
 		t.Errorf("the policy does not say where it stands:\n%s", text)
 	}
 }
+
+func TestRemovingAWardsGatewayWarnsOfItsDeposits(t *testing.T) {
+	now := fsmtest.ClusterOf(t, fsmtest.Options{})
+	next, err := now.WithMembers(nil, []string{"gateway/gw-1"})
+	must.OK(t, err)
+	must.Equal(t, depositWarnings(now, next), nil)
+	now.SharedComputer = []string{"verifier/v1"}
+	if got := depositWarnings(now, next); len(got) != 1 || !strings.Contains(got[0], "deposits of gw-1 are DELETED") || !strings.Contains(got[0], "statnet restore") {
+		t.Errorf("got %q, want one line about gw-1 that offers restore", got)
+	}
+}

@@ -1,69 +1,22 @@
 package setup
 
 import (
-	"archive/tar"
-	"crypto/rand"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
-	"strings"
-
-	"filippo.io/age"
 
 	"statnet/config"
 	"statnet/crypto/pki"
+	"statnet/internal/backup"
 	"statnet/internal/cli"
+	"statnet/internal/disk"
 	"statnet/internal/node"
 )
 
-// A backup is a tar archive of a node's folder, encrypted in the age format
-// (age-encryption.org/v1), so the age tool can open it too. The passphrase has 130 random bits and
-// needs no key stretching. A higher scrypt work factor would exhaust the memory of a Raspberry Pi
-// Zero.
-const (
-	passphraseWork = 12 // 4 MiB
-	maxBackup      = 1 << 30
-)
-
-// newPassphrase returns a random passphrase. Every backup has its own, so that no passphrase
-// unlocks the backups of two servers.
-func newPassphrase() string {
-	return formatPassphrase(rand.Text()) // 26 characters of base32
-}
-
-// formatPassphrase normalises a passphrase to lower-case groups of five characters.
-func formatPassphrase(text string) string {
-	var b strings.Builder
-	n := 0
-	for _, r := range strings.ToLower(text) {
-		if (r < 'a' || r > 'z') && (r < '0' || r > '9') {
-			continue
-		}
-		if n > 0 && n%5 == 0 {
-			b.WriteByte('-')
-		}
-		b.WriteRune(r)
-		n++
-	}
-	return b.String()
-}
-
-// writeBackup encrypts the folder of n, without the data directory, to w. The folder must contain
-// all files of the node. The certificate is replaced by its newest renewal.
-func writeBackup(w io.Writer, passphrase string, n *config.Node) error {
-	to, err := age.NewScryptRecipient(passphrase)
-	if err != nil {
-		return err
-	}
-	to.SetWorkFactor(passphraseWork)
-	sealed, err := age.Encrypt(w, to)
-	if err != nil {
-		return err
-	}
-	files := tar.NewWriter(sealed)
+// filesOf lists the files in the folder of n, without the data directory. The certificate is replaced by its newest renewal.
+func filesOf(n *config.Node) (files []backup.File, err error) {
 	err = filepath.WalkDir(n.Dir, func(path string, d fs.DirEntry, err error) error {
 		switch {
 		case err != nil:
@@ -77,33 +30,34 @@ func writeBackup(w io.Writer, passphrase string, n *config.Node) error {
 		if err != nil {
 			return err
 		}
-		from := path
 		if sameFile(path, n.Keys.Certificate) {
 			renewed := filepath.Join(n.DataDir, node.RenewedFile)
 			if err := pki.CheckRenewedFile(renewed); err != nil {
 				return err
 			}
-			from = pki.NewestCertificateFile(path, renewed)
+			path = pki.NewestCertificateFile(path, renewed)
 		}
-		return addFile(files, name, from)
+		files = append(files, backup.File{Name: name, Path: path})
+		return nil
 	})
-	return errors.Join(err, files.Close(), sealed.Close())
+	return files, err
 }
 
-func addFile(to *tar.Writer, name, path string) error {
-	data, err := os.ReadFile(path)
+// writeBackup creates a file with the encrypted archive, and leaves none after an error. Every backup has its own
+// passphrase, so that none unlocks the backups of two servers.
+func writeBackup(path string, files []backup.File) (passphrase backup.Secret, err error) {
+	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if errors.Is(err, fs.ErrExist) {
+		return passphrase, cli.Usagef("statnet backup another-name.age", "%s already exists", path)
+	}
 	if err != nil {
-		return err
+		return passphrase, err
 	}
-	info, err := os.Stat(path)
-	if err != nil {
-		return err
+	passphrase = backup.NewPassphrase()
+	if err := errors.Join(backup.WriteArchive(file, passphrase, files), file.Sync(), file.Close(), disk.LikeFolder(path)); err != nil {
+		return passphrase, errors.Join(err, os.Remove(path))
 	}
-	if err := to.WriteHeader(&tar.Header{Name: filepath.ToSlash(name), Mode: int64(info.Mode().Perm()), Size: int64(len(data)), ModTime: info.ModTime()}); err != nil {
-		return err
-	}
-	_, err = to.Write(data)
-	return err
+	return passphrase, nil
 }
 
 // fileOutsideFolder returns a file of the node that is not in the node's folder, or "".
@@ -114,47 +68,6 @@ func fileOutsideFolder(n *config.Node) string {
 		}
 	}
 	return ""
-}
-
-var errPassphrase = errors.New("the passphrase is wrong, or the file is damaged")
-
-// readBackup unpacks a backup into an empty folder.
-func readBackup(r io.Reader, passphrase, dir string) error {
-	with, err := age.NewScryptIdentity(formatPassphrase(passphrase))
-	if err != nil {
-		return errPassphrase
-	}
-	with.SetMaxWorkFactor(passphraseWork)
-	opened, err := age.Decrypt(r, with)
-	if err != nil {
-		return fmt.Errorf("%w: %w", errPassphrase, err)
-	}
-	root, err := os.OpenRoot(dir)
-	if err != nil {
-		return err
-	}
-	defer root.Close()
-	files := tar.NewReader(io.LimitReader(opened, maxBackup))
-	for {
-		h, err := files.Next()
-		if errors.Is(err, io.EOF) {
-			return nil
-		}
-		if err != nil {
-			return fmt.Errorf("%w: %w", errPassphrase, err)
-		}
-		data, err := io.ReadAll(files)
-		if err != nil {
-			return fmt.Errorf("%w: %w", errPassphrase, err)
-		}
-		name := filepath.FromSlash(h.Name)
-		if err := root.MkdirAll(filepath.Dir(name), 0o700); err != nil {
-			return err
-		}
-		if err := root.WriteFile(name, data, fs.FileMode(h.Mode).Perm()); err != nil {
-			return err
-		}
-	}
 }
 
 // describeLoss says what a node of this role loses with its disk.

@@ -3,6 +3,7 @@ package setup
 import (
 	"bytes"
 	"errors"
+	"io"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -12,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"statnet/config"
+	"statnet/internal/backup"
 	"statnet/internal/cli"
 	"statnet/internal/host"
 	"statnet/internal/node"
@@ -153,5 +155,37 @@ func TestBackupNamesThePatchesToPairAgain(t *testing.T) {
 	}})
 	if strings.Count(got, "\n") != 2 || !strings.Contains(got, "patch pair c0:00:00:00:00:02\n") || !strings.Contains(got, "patch pair c0:00:00:00:00:03 --legacy\n") {
 		t.Errorf("got %q, want a note for b and one with --legacy for c", got)
+	}
+}
+
+// TestARestoreIsRepeatedUntilItHasTheRecordings also covers an installation that was cut off before its node.yaml.
+func TestARestoreIsRepeatedUntilItHasTheRecordings(t *testing.T) {
+	folder := filepath.Join(write(t), "gw-1")
+	must.OK(t, backup.NewKey().Save(filepath.Join(folder, backup.DepositKeyFile)))
+	file, passphrase := backedUp(t, folder)
+	_, to, err := restored(t, file, passphrase)
+	must.OK(t, err)
+	again := func() error {
+		cmd := &cobra.Command{}
+		cmd.SetIn(strings.NewReader(passphrase))
+		cmd.SetErr(io.Discard)
+		_, err := restore(cmd, file, to)
+		return err
+	}
+	must.OK(t, again())
+	must.OK(t, errors.Join(os.Remove(filepath.Join(to.dir, "node.yaml")), os.Remove(filepath.Join(to.dir, "record.key"))))
+	must.OK(t, again())
+	must.Equal(t, testkit.Read(t, to.dir, "record.key"), testkit.Read(t, folder, "record.key"))
+	must.OK(t, os.MkdirAll(to.data, 0o700))
+	testkit.Write(t, filepath.Join(to.data, "gateway.db"), "recordings")
+	must.Equal(t, cli.CodeOf(again()), cli.Usage)
+}
+
+func TestOnlyAWardWithAFolderGivesAGatewayADepositKey(t *testing.T) {
+	folder := filepath.Join(write(t), "gw-1")
+	out, _, err := run(t, "backup", filepath.Join(t.TempDir(), "gw-1.age"), "--config", filepath.Join(folder, "node.yaml"))
+	must.OK(t, err)
+	if _, err := os.Stat(filepath.Join(folder, backup.DepositKeyFile)); err == nil || strings.Contains(out, "recordings") {
+		t.Errorf("a gateway of separate machines has a deposit key, or hears of one:\n%s", out)
 	}
 }

@@ -5,14 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"os"
+	"strings"
 
 	"github.com/spf13/cobra"
 
 	"statnet/config"
+	"statnet/internal/backup"
 	"statnet/internal/cli"
-	"statnet/internal/disk"
 	"statnet/internal/node/nodeconfig"
 )
 
@@ -28,6 +28,10 @@ The backup omits the node's data, because an old copy would contradict the ledge
 It also omits the keys of paired patches, which belong to one adapter: a new
 Raspberry Pi pairs each patch again.
 
+In a ward with a backup folder (statnet up --backup-to), a gateway's first backup
+also creates its deposit key. From then on the gateway deposits its recordings in
+that folder, and the file with its passphrase opens them.
+
 Make a backup after setting up a node, and again after changing node.yaml.`,
 		Example: "  sudo statnet backup /media/usb/gw-1.age",
 		Args:    cli.Exactly[*cobra.Command](1, "FILE", "statnet backup gw-1.age"),
@@ -42,19 +46,20 @@ Make a backup after setting up a node, and again after changing node.yaml.`,
 			if file := fileOutsideFolder(s.Node); file != "" {
 				return cli.Usagef("move it into "+s.Node.Dir+" and update its path in node.yaml", "backup %s: %s is not in the node's folder", s.Node.Path(), file)
 			}
-			file, err := os.OpenFile(args[0], os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
-			if errors.Is(err, fs.ErrExist) {
-				return cli.Usagef("statnet backup another-name.age", "%s already exists", args[0])
-			}
+			files, err := filesOf(s.Node)
 			if err != nil {
 				return err
 			}
-			passphrase := newPassphrase()
-			if err := errors.Join(writeBackup(file, passphrase, s.Node), file.Sync(), file.Close(), disk.LikeFolder(args[0])); err != nil {
+			deposits := planDeposits(cmd.Context(), s)
+			passphrase, err := writeBackup(args[0], append(files, deposits.newFiles()...))
+			if err != nil {
+				return err
+			}
+			if err := deposits.begin(); err != nil {
 				return errors.Join(err, os.Remove(args[0]))
 			}
-			_, err = fmt.Fprintf(cmd.OutOrStdout(), "%s holds the identity of %s\npassphrase: %s\nWrite it down, and keep it apart from the file: it is stored nowhere.\n%s",
-				args[0], s.Node.Path(), passphrase, pairingNotes(s.Node))
+			_, err = fmt.Fprintf(cmd.OutOrStdout(), "%s holds the identity of %s\npassphrase: %s\nWrite it down, and keep it apart from the file: it is stored nowhere.\n%s%s",
+				args[0], s.Node.Path(), passphrase.Reveal(), deposits.note, pairingNotes(s.Node))
 			return err
 		},
 	}
@@ -66,7 +71,10 @@ func restoreCommand() *cobra.Command {
 		Use: "restore FILE", Short: "Restore a node from its backup on this machine",
 		Long: `Decrypts a backup and installs the node as statnet install would. The passphrase is
 read from standard input. The old machine must be stopped: the cluster refuses a
-second machine with the same identity.`,
+second machine with the same identity.
+
+A gateway with a deposit key then fetches its recordings from the ward's backup. If
+that is interrupted, repeat the command.`,
 		Example: "  sudo statnet restore /media/usb/gw-1.age && sudo systemctl enable --now statnet-gateway",
 		Args:    cli.Exactly[*cobra.Command](1, "FILE", "statnet restore gw-1.age"),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -78,10 +86,14 @@ second machine with the same identity.`,
 			if err != nil {
 				return err
 			}
+			notes, err := restoreData(cmd.Context(), cmd.Flags(), cmd.ErrOrStderr(), n, to)
+			if err != nil {
+				return err
+			}
 			if err := printInstalled(cmd, n, to); err != nil {
 				return err
 			}
-			_, err = fmt.Fprintf(cmd.OutOrStdout(), "note: %s\n%s", describeLoss(n.Role), pairingNotes(n))
+			_, err = fmt.Fprintf(cmd.OutOrStdout(), "note: %s\n%s", strings.Join(notes, "\nnote: "), pairingNotes(n))
 			return err
 		},
 	}
@@ -103,12 +115,15 @@ func restore(cmd *cobra.Command, file string, to target) (*config.Node, error) {
 		return nil, err
 	}
 	defer os.RemoveAll(dir)
-	if err := readBackup(f, passphrase, dir); err != nil {
-		if errors.Is(err, errPassphrase) {
-			return nil, &cli.Error{Code: cli.Usage, What: "restore " + file + ": cannot be decrypted", Cause: errPassphrase.Error(),
-				Next: "run the command again with the passphrase that backup printed for this file; each backup has its own"}
-		}
+	switch err := backup.ReadArchive(f, backup.ParsePassphrase(passphrase), dir); {
+	case backup.IsDamage(err):
+		return nil, &cli.Error{Code: cli.Usage, What: "restore " + file + ": cannot be decrypted", Cause: "the passphrase is wrong, or the file is damaged",
+			Next: "run the command again with the passphrase that backup printed for this file; each backup has its own"}
+	case err != nil:
 		return nil, err
+	}
+	if n := unfinishedRestore(dir, to); n != nil {
+		return n, nil
 	}
 	return install(cmd.Flags(), dir, to)
 }

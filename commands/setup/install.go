@@ -8,6 +8,7 @@ import (
 	"os/user"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 
 	"github.com/spf13/pflag"
@@ -78,12 +79,12 @@ func install(flags *pflag.FlagSet, folder string, to target) (*config.Node, erro
 	if err := c.copyTree(s.Node.DataDir, to.data); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
-	c.skip = s.Node.DataDir
+	c.skip = []string{s.Node.DataDir, s.Node.File}
 	if err := c.copyTree(folder, to.dir); err != nil {
 		return nil, err
 	}
 	file := filepath.Join(to.dir, "node.yaml")
-	if err := setDataDir(file, to.data); err != nil || to.service == nil {
+	if err := c.copyNodeFile(s.Node.File, file, to.data); err != nil || to.service == nil {
 		return s.Node, err
 	}
 	_, err = to.service.apply(file)
@@ -128,8 +129,8 @@ func lookupUser(name string) (uid, gid int, err error) {
 
 // copier copies directory trees, keeping file modes and setting one owner.
 type copier struct {
-	uid, gid int    // -1 leaves the owner unchanged
-	skip     string // a directory that is not copied
+	uid, gid int      // -1 leaves the owner unchanged
+	skip     []string // directories and files that are not copied
 }
 
 func (c copier) copyTree(from, to string) error {
@@ -147,10 +148,11 @@ func (c copier) copyTree(from, to string) error {
 		if err != nil {
 			return err
 		}
-		if c.skip != "" && sameFile(path, c.skip) {
+		isSkipped := slices.ContainsFunc(c.skip, func(skipped string) bool { return sameFile(path, skipped) })
+		if isSkipped && d.IsDir() {
 			return fs.SkipDir
 		}
-		if d.Type()&fs.ModeSocket != 0 { // a gateway that was killed has left its control socket
+		if isSkipped || d.Type()&fs.ModeSocket != 0 { // a gateway that was killed has left its control socket
 			return nil
 		}
 		at := filepath.Join(to, rel)
@@ -168,11 +170,16 @@ func (c copier) copyTree(from, to string) error {
 		if err != nil {
 			return err
 		}
-		if err := os.WriteFile(at, data, info.Mode().Perm()); err != nil {
-			return err
-		}
-		return c.setOwner(at)
+		return c.writeFile(at, data, info.Mode().Perm())
 	})
+}
+
+// writeFile writes a file durably, so that a power cut cannot leave a node with empty keys.
+func (c copier) writeFile(path string, data []byte, mode fs.FileMode) error {
+	if err := disk.WriteFile(path, data); err != nil {
+		return err
+	}
+	return errors.Join(os.Chmod(path, mode), c.setOwner(path))
 }
 
 func (c copier) setOwner(path string) error {
@@ -190,9 +197,9 @@ func sameFile(a, b string) bool {
 
 var dataDirLine = regexp.MustCompile(`(?m)^data_dir:.*$`)
 
-// setDataDir sets data_dir in a node.yaml without changing the rest of the file.
-func setDataDir(file, dir string) error {
-	text, err := os.ReadFile(file)
+// copyNodeFile copies a node.yaml with another data_dir. It comes last, so that an interrupted installation can be repeated.
+func (c copier) copyNodeFile(from, file, dir string) error {
+	text, err := os.ReadFile(from)
 	if err != nil {
 		return err
 	}
@@ -205,5 +212,5 @@ func setDataDir(file, dir string) error {
 	if n, err := config.ParseNode(file, text); err != nil || n.DataDir != dir {
 		return errors.Join(err, fmt.Errorf("%s: data_dir could not be set to %s", file, dir))
 	}
-	return os.WriteFile(file, text, 0o644)
+	return c.writeFile(file, text, 0o644)
 }

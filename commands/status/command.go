@@ -51,7 +51,8 @@ func Command() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "status", Short: "Show the health of every node, or of the patches", Args: cobra.NoArgs,
 		Long: `Shows the health of every verifier and server, and of the gateways attached to
-the servers. The exit code is 7 if any node is not ok.
+the servers. The exit code is 7 if any node is not ok. On a ward's computer it also
+shows the backup, and the exit code is 7 if there is one and it is not current.
 
 With --patches, shows the state of each patch instead. An operator sees all
 patches; a querier sees those of the patients that the policy names to it.`,
@@ -73,13 +74,14 @@ patches; a querier sees those of the patients that the policy names to it.`,
 				return node.RemovedError(n.Config.Path())
 			}
 			c.addPatchWarnings(cmd.Context(), n)
+			c.Backup = c.BackupOf(cmd.Context(), n)
 			if err := c.print(cmd.OutOrStdout(), setup.Globals.Output); err != nil {
 				return err
 			}
 			if !c.Healthy() {
 				return &cli.Error{Code: cli.Unavailable, What: "some nodes are not ok", Cause: c.listUnhealthy(), Next: c.firstRemedy()}
 			}
-			return nil
+			return c.Backup.Err()
 		},
 	}
 	cmd.Flags().BoolVar(&named, "patches", false, "show each patch: state, battery, last heartbeat, encryption")

@@ -57,7 +57,7 @@ func (c *Cluster) remedyFor(n Node) string {
 	case is(wire.HealthClockJumped):
 		return "if the date of the ward's computer is wrong, set it (timedatectl); if it is right, start a gateway, or confirm it there: " + c.upCommand() + " --time-is-right"
 	case is(wire.HealthOldCopy):
-		return "stop the ward, and put back the disk with which it last ran; an old copy cannot continue: see docs/troubleshooting.md"
+		return "stop the ward, and put back the disk with which it last ran, or restore its backup; an old copy cannot continue: see docs/troubleshooting.md"
 	case is(clock.HealthWrong):
 		return "on the machine of " + id + ": sudo timedatectl set-ntp true, and check that it reaches a time server"
 	case is(wire.HealthNoAdapter):

@@ -68,6 +68,8 @@ type Cluster struct {
 
 	Waiting []string `json:"patches_waiting,omitempty"` // patches whose patients the policy does not assign to their gateways
 
+	Backup *Backup `json:"backup,omitempty"` // only for the operator of a ward
+
 	manifest record.Hash     // identifies the proof keys, as a verifier reports them
 	servers  []config.Server // with their current addresses
 	shared   []string        // paths of the nodes that statnet up runs
@@ -95,6 +97,14 @@ func (c *Cluster) HasLeader() bool {
 	}
 	return lead > 0
 }
+
+// ServersWithoutShare returns the servers that report no share of the current collective key.
+func (c *Cluster) ServersWithoutShare() []Node {
+	return slices.DeleteFunc(slices.Clone(c.Nodes), func(n Node) bool { return n.Role != config.RoleServer || n.Detail["key_epoch"] != "" })
+}
+
+// IsUnreachable reports whether the node did not respond.
+func (n Node) IsUnreachable() bool { return n.Health == unreachable }
 
 // response is the status that a node returned, or the error of the call.
 type response struct {

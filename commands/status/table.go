@@ -153,6 +153,7 @@ func (c *Cluster) summaryCells() [][]string {
 	if version := c.protocolVersion(); version != "" {
 		cells = append(cells, []string{"protocol version", version})
 	}
+	cells = append(cells, c.Backup.cells()...)
 	var newest Node
 	for _, n := range c.Nodes {
 		if n.Role == config.RoleVerifier && n.LedgerSize > newest.LedgerSize {
@@ -174,7 +175,7 @@ func (c *Cluster) notes() []string {
 	if c.Healthy() {
 		healthy = fmt.Sprintf("All %d nodes are healthy.", len(c.Nodes))
 	}
-	notes := slices.Concat([]string{healthy, c.SharedComputer, c.SharedKeys, c.ceremonyNote(), c.protocolNote(), c.outdatedNote()}, c.Lost, c.Waiting)
+	notes := slices.Concat([]string{healthy, c.SharedComputer, c.SharedKeys, c.ceremonyNote(), c.protocolNote(), c.outdatedNote()}, c.Lost, c.Waiting, c.Backup.notes())
 	if c.Keys != "" {
 		notes = append(notes, "PROOFS: "+c.Keys)
 	}

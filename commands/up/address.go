@@ -13,7 +13,7 @@ import (
 
 // host returns the present name or address of this computer.
 func (w *ward) host() string {
-	operator, err := config.ReadNode(w.file(w.Operators[0].ID))
+	operator, err := config.ReadNode(w.operatorFile())
 	if err != nil {
 		return w.Host
 	}
@@ -43,45 +43,44 @@ func (w *ward) followHost(file string, c *console) (moved bool, err error) {
 		c.warn("%s: host: %s is not this computer, and is ignored: %v", file, host, err)
 		return false, nil
 	}
-	line := fmt.Sprintf("ward_host: %q", host)
+	value := host
 	if host == w.Host {
-		line = "" // older builds reject the key
+		value = "" // older builds reject the key
 	}
-	if err := w.setHostLine(line); err != nil {
+	if err := w.setHost(value); err != nil {
 		return false, fmt.Errorf("move the ward to %s: %w", host, err)
 	}
 	const others = "The ward is now at %s. On every other machine of the ward, "
-	if line == "" {
+	if value == "" {
 		c.print(others+"delete the line ward_host from node.yaml, and restart its service.", host)
 		return true, nil
 	}
-	c.print(others+"put this line into node.yaml, and restart its service:\n\n  %s\n\n"+
-		"Gateways keep recording meanwhile, but can commit only the last seven days.", host, line)
+	c.print(others+"put this line into node.yaml, and restart its service:\n\n  ward_host: %q\n\n"+
+		"Gateways keep recording meanwhile, but can commit only the last seven days.", host, host)
 	return true, nil
 }
 
-// setHostLine replaces ward_host in every folder. The operator's comes last, so that an interrupted move is repeated.
-func (w *ward) setHostLine(line string) error {
-	operator := w.Operators[0].ID
+// setHost replaces ward_host in every folder. The operator's comes last, so that an interrupted move is repeated.
+func (w *ward) setHost(host string) error {
 	for _, n := range w.folders() {
-		if n.ID == operator {
+		if n.File == w.operatorFile() {
 			continue
 		}
-		if err := replaceHostLine(n.File, line); err != nil {
+		if err := setKey(n.File, "ward_host", host); err != nil {
 			return err
 		}
 	}
-	return replaceHostLine(w.file(operator), line)
+	return setKey(w.operatorFile(), "ward_host", host)
 }
 
-var hostLine = regexp.MustCompile(`(?m)^ward_host:.*\n?`)
-
-// replaceHostLine keeps the file's other lines, its owner and its mode.
-func replaceHostLine(file, line string) error {
+// setKey replaces the line of a key in a node.yaml, or deletes it if value is "". It keeps the file's other lines, its
+// owner and its mode.
+func setKey(file, key, value string) error {
+	line := regexp.MustCompile(`(?m)^` + key + `:.*\n?`)
 	_, err := disk.EditFile(file, func(text []byte) ([]byte, error) {
-		text = hostLine.ReplaceAll(text, nil)
-		if line != "" {
-			text = fmt.Appendf(nil, "%s\n%s\n", bytes.TrimRight(text, "\n"), line)
+		text = line.ReplaceAll(text, nil)
+		if value != "" {
+			text = fmt.Appendf(nil, "%s\n%s: %q\n", bytes.TrimRight(text, "\n"), key, value)
 		}
 		_, err := config.ParseNode(file, text)
 		return text, err

@@ -56,10 +56,13 @@ func announce(ctx context.Context, w *ward, r *roster, c *console) {
 	if w.isTrial() {
 		go caughtUp()
 	}
-	isReady := r.awaitReady(ctx, c) == nil && ctx.Err() == nil
+	isReady := r.awaitReady(ctx, w, c) == nil && ctx.Err() == nil
 	if isReady {
 		c.print("%s", readyText(w, r, ""))
 		warnOfHold(status.Of(ctx, r.operator), c)
+		if err := w.updateBackup(ctx, r.operator, c); ctx.Err() == nil {
+			warnOfBackup(err, c)
+		}
 	}
 	if caughtUp() && isReady {
 		c.print("The gateways have caught up.")

@@ -20,7 +20,7 @@ const certificateLife = 3650 * 24 * time.Hour
 // renewCertificates renews those of the computer's folders that are due or have expired. An expired node cannot
 // ask the issuer, but the issuer's keys are on this computer.
 func (w *ward) renewCertificates(now time.Time, c *console) error {
-	operator, err := config.ReadNode(w.file(w.Operators[0].ID))
+	operator, err := config.ReadNode(w.operatorFile())
 	if err != nil {
 		return err
 	}

@@ -4,9 +4,11 @@ import (
 	"context"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"time"
 
+	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/internal/fleet"
 	"statnet/internal/node/nodeconfig"
@@ -23,7 +25,8 @@ func runChildren(ctx context.Context, o options, w *ward, r *roster, c *console)
 		return err
 	}
 	var running, starting sync.WaitGroup
-	nodes, _ := r.split(w.localNodes())
+	isLost := func(n localNode) bool { return n.command == config.RoleGateway && !exists(w.folder(n.id)) } // a restore lacks a trial's gateways
+	nodes, _ := r.split(slices.DeleteFunc(w.localNodes(), isLost))
 	c.progress("starting %d nodes, with their logs in %s; Ctrl-C stops them", len(nodes), f.LogDir)
 	for _, n := range nodes {
 		starting.Add(1)

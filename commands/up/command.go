@@ -2,10 +2,10 @@
 // computer. It creates the cluster once, and starts it every time.
 //
 //	ward.yaml ──once──▶ DIR/cluster ──▶ systemd units, or child processes ──▶ "ready"
-//	                                          ▲ only the nodes that the ledger's roster lists
+//	backup ────restore──────▲                 ▲ only the nodes that the ledger's roster lists
 //
 // DIR holds the cluster as `statnet init` writes it, a copy of the file that described it, a link
-// to the operator's folder, and the logs of child processes.
+// to the operator's folder, the passphrase of its backup, and the logs of child processes.
 package up
 
 import (
@@ -44,11 +44,15 @@ As root and without --dir, up keeps the ward in ` + nodeconfig.SystemWard + `, e
 systemd service for each node, and returns when the cluster is ready. Otherwise it
 stays in the foreground, restarts nodes that crash, and stops them on Ctrl-C or SIGTERM.
 
+With --backup-to, given once, the ward keeps an encrypted backup current on another
+disk or a NAS. On a new computer, --restore reads its passphrase from standard input,
+completes the backup from the gateways, and starts the same ward.
+
 The computer's administrator has the keys of all these nodes, and so can decrypt every
 gateway's sums, forge proofs and falsify results. To prevent that, replace servers and
 verifiers by other machines (statnet token create --replaces), and then repeat the
 trusted setup (statnet ceremony run).`,
-		Example: "  statnet up --synthetic --dir ward\n  sudo statnet up -f ward.yaml --keys-to /media/usb",
+		Example: "  statnet up --synthetic --dir ward\n  sudo statnet up -f ward.yaml --keys-to /media/usb\n  sudo statnet up --backup-to /mnt/nas\n  sudo statnet up --restore /mnt/nas",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			globals, err := cli.GlobalsFrom(cmd.Flags())
 			if err != nil {
@@ -64,6 +68,9 @@ trusted setup (statnet ceremony run).`,
 			}
 			if o.synthetic && o.file != "" {
 				return cli.Usagef(help, "--synthetic and --file %s: a synthetic ward needs no file; omit one of them", o.file)
+			}
+			if err := o.checkBackupFlags(); err != nil {
+				return err
 			}
 			if o.binary, err = os.Executable(); err != nil {
 				return err
@@ -82,5 +89,8 @@ trusted setup (statnet ceremony run).`,
 	f.IntVar(&o.basePort, "base-port", config.BasePort, "base of the port numbers: servers from +1, verifiers from +101, Raft from +201, issuer +301 and +302")
 	f.StringVar(&o.keysTo, "keys-to", "", "move the root key and the officers' keys to this folder, such as a USB stick")
 	f.BoolVar(&o.timeIsRight, "time-is-right", false, "confirm this computer's date after a long time off, when no gateway can; it shows the date and asks")
+	f.StringVar(&o.backupTo, "backup-to", "", "from now on, keep an encrypted backup in this folder on another disk or a NAS")
+	f.StringVar(&o.restore, "restore", "", "bring back the ward whose backup is in this folder; with -f, at another address")
+	f.StringSliceVar(&o.without, "without", nil, "with --restore: gateways or servers that are lost too, e.g. gw-2")
 	return cmd
 }

@@ -24,7 +24,7 @@ func (o options) check() error {
 		return cli.Usagef("choose another --dir", "%s: holds a cluster that statnet init wrote for separate machines", o.dir)
 	case o.services && !unitsInstalled():
 		return cli.Usagef("install the package, or run in the foreground with --dir "+o.dir, "up: systemd does not have the unit %s", unitOf(config.RoleVerifier, ""))
-	case o.file == "" && !o.synthetic && !exists(filepath.Join(o.dir, nodeconfig.ClusterDir)):
+	case o.file == "" && !o.synthetic && o.restore == "" && !exists(filepath.Join(o.dir, nodeconfig.ClusterDir)):
 		return cli.Usagef("statnet up -f ward.yaml, or for a trial statnet up --synthetic", "%s: holds no ward yet, and no file describes one", o.dir)
 	}
 	return nil

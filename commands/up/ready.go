@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"statnet/chain/fsm"
+	"statnet/commands/status"
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/internal/node/nodeconfig"
@@ -34,6 +35,9 @@ func readyText(w *ward, r *roster, sudo string) string {
 	default:
 		lines = append(lines, "Proofs are off, so results are checked, not verified.")
 	}
+	if w.backupDir() == "" && !w.isTrial() {
+		lines = append(lines, status.NoBackupNote(w.dir))
+	}
 	if unsent := w.foldersToSend(); len(unsent) > 0 {
 		lines = append(lines, fmt.Sprintf("Move these folders from %s to their machines, and run statnet install there: %s.", w.folder(""), strings.Join(unsent, ", ")))
 	}
@@ -55,7 +59,7 @@ func (w *ward) foldersToSend() (ids []string) {
 // nextCommands returns the arguments of commands that work as printed, in this working directory. first is
 // the cluster as it was created.
 func (w *ward) nextCommands(first, now *config.Cluster) []string {
-	operator := w.file(w.Operators[0].ID)
+	operator := w.operatorFile()
 	asOperator := configFlag(operator)
 	if found, err := nodeconfig.FindFile(""); err == nil && sameFile(found, operator) {
 		asOperator = ""

@@ -31,7 +31,7 @@ type roster struct {
 }
 
 func openRoster(w *ward) (*roster, error) {
-	file := w.file(w.Operators[0].ID)
+	file := w.operatorFile()
 	operator, err := openNode(file)
 	if err != nil {
 		return nil, nodeconfig.Explain("open the ward's operator", file, err)
@@ -99,7 +99,7 @@ func (r *roster) awaitRemoval(ctx context.Context, n localNode) bool {
 }
 
 // awaitReady returns once the verifiers have elected a leader and the ledger has a collective key.
-func (r *roster) awaitReady(ctx context.Context, c *console) error {
+func (r *roster) awaitReady(ctx context.Context, w *ward, c *console) error {
 	for !status.Of(ctx, r.operator).HasLeader() {
 		if !clock.Sleep(ctx, pollInterval) {
 			return ctx.Err()
@@ -113,7 +113,42 @@ func (r *roster) awaitReady(ctx context.Context, c *console) error {
 			c.progress("the servers are generating the collective key")
 		}
 	})
-	return r.ledger.Until(ctx, hasKey)
+	if err := r.ledger.Until(ctx, hasKey); err != nil || !w.awaitsShares {
+		return err
+	}
+	return r.awaitShares(ctx, c)
+}
+
+// holdGrace is the time in which a running gateway ends the hold of verifiers that have just started.
+const holdGrace = 20 * time.Second
+
+// awaitShares returns once every server has a share of the collective key, or when they cannot generate one: the verifiers
+// hold, or a server on another machine does not answer.
+func (r *roster) awaitShares(ctx context.Context, c *console) error {
+	for began, isFirst := time.Now(), true; ; isFirst = false {
+		now := status.Of(ctx, r.operator)
+		if _, holds := now.Holding(); holds && time.Since(began) > holdGrace {
+			return nil
+		}
+		lacking := now.ServersWithoutShare()
+		if len(lacking) == 0 {
+			return nil
+		}
+		if i := slices.IndexFunc(lacking, r.isAbsentElsewhere); i >= 0 {
+			c.warn("no query is answered until %s has taken part in a new collective key\n  %s", lacking[i].Path, lacking[i].Remedy)
+			return nil
+		}
+		if isFirst {
+			c.progress("the servers are generating a new collective key")
+		}
+		if !clock.Sleep(ctx, pollInterval) {
+			return ctx.Err()
+		}
+	}
+}
+
+func (r *roster) isAbsentElsewhere(n status.Node) bool {
+	return n.IsUnreachable() && !slices.Contains(r.operator.Cluster.SharedComputer, n.Path)
 }
 
 func hasKey(s *fsm.State) bool {

@@ -38,11 +38,14 @@ func unitsInstalled() bool {
 
 // runServices enables and starts a service for each node of the roster, and disables the others. After a
 // move it restarts them. It returns when the cluster is ready.
-func runServices(ctx context.Context, w *ward, r *roster, moved bool, c *console) error {
+func runServices(ctx context.Context, o options, w *ward, r *roster, moved bool, c *console) error {
 	all := slices.DeleteFunc(w.localNodes(), func(n localNode) bool { return n.command == config.RoleGateway })
 	nodes, _ := r.split(all)
 	if err := handToUsers(w, nodes); err != nil {
 		return err
+	}
+	if err := w.admitIssuerToBackup(o); err != nil {
+		c.warn("%v", err) // the ward runs without its backup, and status says so
 	}
 	c.progress("starting %d services; journalctl -u 'statnet-ward-*' shows their logs", len(nodes))
 	if moved {
@@ -53,7 +56,7 @@ func runServices(ctx context.Context, w *ward, r *roster, moved bool, c *console
 	if err := setServices("enable", nodes); err != nil {
 		c.warn("%v", err) // systemd tries again, and the others may suffice
 	}
-	if err := awaitServices(ctx, r, c); err != nil {
+	if err := awaitServices(ctx, w, r, c); err != nil {
 		return err
 	}
 	_, left := r.split(all)
@@ -69,17 +72,22 @@ func runServices(ctx context.Context, w *ward, r *roster, moved bool, c *console
 	for _, line := range backlogOf(now) {
 		c.progress("%s", line)
 	}
-	return nil
+	err := w.updateBackup(ctx, r.operator, c)
+	if err != nil && o.backupTo == "" {
+		warnOfBackup(err, c)
+		return nil
+	}
+	return err
 }
 
-func awaitServices(parent context.Context, r *roster, c *console) error {
+func awaitServices(parent context.Context, w *ward, r *roster, c *console) error {
 	limited, cancel := context.WithTimeout(parent, readyTimeout)
 	defer cancel()
 	both, ctx := errgroup.WithContext(limited)
 	both.Go(func() error { return r.follow(ctx) })
 	both.Go(func() error {
 		defer cancel()
-		return r.awaitReady(ctx, c)
+		return r.awaitReady(ctx, w, c)
 	})
 	err := both.Wait()
 	if err != nil && errors.Is(limited.Err(), context.DeadlineExceeded) {
@@ -125,14 +133,20 @@ func handToUsers(w *ward, nodes []localNode) error {
 	return nil
 }
 
-func handToUser(dir, name string) error {
+// lookUpUser returns the ids of a system user.
+func lookUpUser(name string) (uid, gid int, err error) {
 	u, err := user.Lookup(name)
 	if err != nil {
-		return err
+		return 0, 0, err
 	}
 	uid, errUID := strconv.Atoi(u.Uid)
 	gid, errGID := strconv.Atoi(u.Gid)
-	if err := errors.Join(errUID, errGID); err != nil {
+	return uid, gid, errors.Join(errUID, errGID)
+}
+
+func handToUser(dir, name string) error {
+	uid, gid, err := lookUpUser(name)
+	if err != nil {
 		return err
 	}
 	if err := os.Lchown(dir, uid, gid); err != nil {

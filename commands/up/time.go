@@ -1,11 +1,10 @@
 package up
 
 import (
-	"bufio"
+	"context"
 	"errors"
 	"fmt"
 	"io"
-	"strings"
 	"time"
 
 	"statnet/commands/status"
@@ -24,7 +23,7 @@ func warnOfHold(now *status.Cluster, c *console) {
 
 // confirmTime shows how far this computer's clock is past the ledger, and ends the verifiers' hold if the operator
 // answers that it is right. They read the confirmed time whether they run or not.
-func (w *ward) confirmTime(now func() time.Time, answers io.Reader, c *console) error {
+func (w *ward) confirmTime(ctx context.Context, now func() time.Time, answers io.Reader, c *console) error {
 	ledger := w.ledgerTime()
 	if ledger.IsZero() || now().Sub(ledger) <= hold.MaxJump {
 		c.print("This computer's clock has not jumped, so there is nothing to confirm.")
@@ -32,8 +31,7 @@ func (w *ward) confirmTime(now func() time.Time, answers io.Reader, c *console) 
 	}
 	c.print("This computer's clock reads %s.\nIf that is too late, no query works until that time has really come, and this cannot be undone.\n"+
 		"Is it right? Type yes to confirm it.", clock.DescribeJump(ledger, now()))
-	answer, _ := bufio.NewReader(io.LimitReader(answers, 100)).ReadString('\n')
-	if !strings.EqualFold(strings.TrimSpace(answer), "yes") {
+	if !isConfirmed(ctx, answers) {
 		return cli.Usagef("set the clock (timedatectl), or run this again and type yes", "--time-is-right: the time was not confirmed")
 	}
 	var errs []error

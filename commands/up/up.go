@@ -3,12 +3,10 @@ package up
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"os"
 	"path/filepath"
 	"runtime"
-	"sync"
 	"time"
 
 	"statnet/internal/cli"
@@ -21,8 +19,10 @@ type options struct {
 	file, dir, keysTo string
 	synthetic         bool
 	timeIsRight       bool
-	proofs            string // a value of proofs in ward.yaml; "" without the flag
-	basePort          int    // 0 without the flag
+	backupTo, restore string   // absolute
+	without           []string // ids of the nodes for which a restore does not wait
+	proofs            string   // a value of proofs in ward.yaml; "" without the flag
+	basePort          int      // 0 without the flag
 
 	services bool            // systemd runs the nodes
 	answers  io.Reader       // to questions
@@ -54,23 +54,32 @@ func run(ctx context.Context, o options, c *console) error {
 		return cli.Usagef("choose another --dir", "create the ward's folder: %v", err)
 	}
 	unlock, err := lock(o.dir)
-	needsNoStart := o.keysTo != "" || o.timeIsRight
+	needsNoStart := o.keysTo != "" || o.timeIsRight || o.backupTo != ""
 	if errors.Is(err, disk.ErrLocked) && needsNoStart && exists(filepath.Join(o.dir, nodeconfig.OperatorLink)) {
-		return besideRunningWard(o, c)
+		return besideRunningWard(ctx, o, c)
 	}
 	if err != nil {
 		return err
 	}
 	defer unlock()
+	if o.restore != "" {
+		if err := restore(ctx, o, c); err != nil {
+			return err
+		}
+	}
 	w, err := openOrCreate(o, c)
 	if err != nil {
 		return err
 	}
+	w.awaitsShares = o.restore != ""
 	if err := w.removeOfflineKeys(o.keysTo, c); err != nil {
 		c.warn("%v", err) // the patients' nodes need the cluster all the same
 	}
-	moved, err := w.repair(o, c)
+	moved, err := w.repair(ctx, o, c)
 	if err != nil {
+		return err
+	}
+	if err := w.chooseBackup(o, c); err != nil {
 		return err
 	}
 	r, err := openRoster(w)
@@ -79,16 +88,16 @@ func run(ctx context.Context, o options, c *console) error {
 	}
 	defer r.close()
 	if o.services {
-		return runServices(ctx, w, r, moved, c)
+		return runServices(ctx, o, w, r, moved, c)
 	}
 	return runChildren(ctx, o, w, r, c)
 }
 
 // repair adapts the ward to what has happened to its computer: another date or address, and certificates that have
 // expired. It reports whether the address has changed.
-func (w *ward) repair(o options, c *console) (moved bool, err error) {
+func (w *ward) repair(ctx context.Context, o options, c *console) (moved bool, err error) {
 	if o.timeIsRight {
-		if err := w.confirmTime(time.Now, o.answers, c); err != nil {
+		if err := w.confirmTime(ctx, time.Now, o.answers, c); err != nil {
 			return false, err
 		}
 	}
@@ -104,12 +113,15 @@ func (w *ward) repair(o options, c *console) (moved bool, err error) {
 	return moved, nil
 }
 
-// besideRunningWard is all that up does while another up runs the ward: it confirms the time, and moves the keys. A container
-// cannot mount a USB stick later, so a second one must move them.
-func besideRunningWard(o options, c *console) error {
+// besideRunningWard is all that up does while another up runs the ward: it confirms the time, begins the backup, and moves
+// the keys. A container cannot mount a USB stick later, so a second one must move them.
+func besideRunningWard(ctx context.Context, o options, c *console) error {
 	w, err := openOrCreate(o, c)
 	if err == nil && o.timeIsRight {
-		err = w.confirmTime(time.Now, o.answers, c)
+		err = w.confirmTime(ctx, time.Now, o.answers, c)
+	}
+	if err == nil && o.backupTo != "" {
+		err = w.backUpBeside(ctx, o, c)
 	}
 	if err != nil || o.keysTo == "" {
 		return err
@@ -137,36 +149,4 @@ func lock(dir string) (unlock func(), err error) {
 func exists(path string) bool {
 	_, err := os.Lstat(path)
 	return err == nil
-}
-
-// console writes whole lines for several goroutines.
-type console struct {
-	mu       sync.Mutex
-	out, err io.Writer
-	globals  cli.Globals
-}
-
-func (c *console) print(format string, args ...any) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	fmt.Fprintf(c.out, format+"\n", args...)
-}
-
-// echo prints a line of a node's log.
-func (c *console) echo(node, line string) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	fmt.Fprintf(c.err, "%s: %s\n", node, line)
-}
-
-func (c *console) warn(format string, args ...any) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	fmt.Fprintf(c.err, "warning: "+format+"\n", args...)
-}
-
-func (c *console) progress(format string, args ...any) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.globals.Progress(c.err, format, args...)
 }

@@ -14,15 +14,19 @@ import (
 
 // The entries of a ward's folder.
 const (
-	draftDir     = "cluster.new"        // the cluster, until it is complete
-	draftKeysDir = "proofs.new"         // its proof keys, until every node has a copy
-	originalFile = "ward.original.yaml" // the file from which the cluster was created
+	draftDir       = "cluster.new"        // the cluster, until it is complete
+	draftKeysDir   = "proofs.new"         // its proof keys, until every node has a copy
+	restoreDir     = "restore.new"        // a ward's folder, until its restore is complete
+	originalFile   = "ward.original.yaml" // the file from which the cluster was created
+	passphraseFile = "backup.passphrase"  // with which each start updates the keys in the backup
 )
 
 // ward is a cluster that `up` has created.
 type ward struct {
 	*config.Ward        // as it was created; the ledger has the changes since
 	dir          string // contains nodeconfig.ClusterDir
+
+	awaitsShares bool // it is ready only once the servers have replaced the key that a restore lacks
 }
 
 // localNode is a node that this computer runs.
@@ -40,12 +44,10 @@ func openOrCreate(o options, c *console) (*ward, error) {
 			return nil, err
 		}
 	}
-	file := filepath.Join(o.dir, nodeconfig.ClusterDir, provision.WardFile)
-	described, err := config.ReadWard(file)
+	w, err := openWard(o.dir)
 	if err != nil {
-		return nil, nodeconfig.Explain("open the ward in "+o.dir, file, err)
+		return nil, err
 	}
-	w := &ward{Ward: described, dir: o.dir}
 	if link := filepath.Join(o.dir, nodeconfig.OperatorLink); !exists(link) {
 		if err := os.Symlink(filepath.Join(nodeconfig.ClusterDir, w.Operators[0].ID), link); err != nil {
 			return nil, err
@@ -57,6 +59,15 @@ func openOrCreate(o options, c *console) (*ward, error) {
 	c.progress("created the cluster %s in %s", w.Name, o.dir)
 	nodeconfig.WarnMDNS(c.err, w.Operators[0].Address)
 	return w, nil
+}
+
+func openWard(dir string) (*ward, error) {
+	file := filepath.Join(dir, nodeconfig.ClusterDir, provision.WardFile)
+	described, err := config.ReadWard(file)
+	if err != nil {
+		return nil, nodeconfig.Explain("open the ward in "+dir, file, err)
+	}
+	return &ward{Ward: described, dir: dir}, nil
 }
 
 // compare tells the operator which options have no effect on an existing ward. It refuses to start
@@ -139,3 +150,4 @@ func (w *ward) folders() (nodes []*config.Node) {
 
 func (w *ward) folder(id string) string { return filepath.Join(w.dir, nodeconfig.ClusterDir, id) }
 func (w *ward) file(id string) string   { return filepath.Join(w.folder(id), provision.NodeFile) }
+func (w *ward) operatorFile() string    { return w.file(w.Operators[0].ID) }

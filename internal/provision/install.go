@@ -120,8 +120,16 @@ func installNode(dir, role, keysDir string, clusterText, genesis []byte, insecur
 		os.WriteFile(filepath.Join(dir, GenesisFile), genesis, 0o644))
 }
 
-// copyProofs copies the manifest, every verifying key and a role's proving keys. Verifiers get
-// all keys, because nodes that join later fetch theirs from them.
+// ProvingKeysOf returns the circuits whose proving keys a node's folder holds. Verifiers get all, because nodes that join
+// later fetch theirs from them.
+func ProvingKeysOf(role string) []zk.Circuit {
+	if role == config.RoleVerifier {
+		return zk.Circuits()
+	}
+	return proofkeys.Proves[role]
+}
+
+// copyProofs copies the manifest, every verifying key and a role's proving keys.
 func copyProofs(target, role, keysDir string) error {
 	if err := os.MkdirAll(target, 0o755); err != nil {
 		return err
@@ -130,11 +138,7 @@ func copyProofs(target, role, keysDir string) error {
 	if err != nil {
 		return err
 	}
-	circuits := proofkeys.Proves[role]
-	if role == config.RoleVerifier {
-		circuits = zk.Circuits()
-	}
-	files, err := zk.Files(text, circuits)
+	files, err := zk.Files(text, ProvingKeysOf(role))
 	if err != nil {
 		return err
 	}

@@ -50,6 +50,11 @@ func runOnce(cmd *cobra.Command, dropOnce *sync.Once) (err error) {
 			n.Log.Warn("capabilities are kept", "err", err)
 		}
 	})
+	if AwaitsRestore(n.Config) {
+		if err := restoreAtStart(cmd.Context(), n); err != nil {
+			return err
+		}
+	}
 	g, err := Open(n)
 	var source *intake.SourceError
 	if errors.As(err, &source) {
@@ -74,7 +79,7 @@ func runOnce(cmd *cobra.Command, dropOnce *sync.Once) (err error) {
 	if err = g.Run(cmd.Context()); errors.Is(err, errOldStore) {
 		file := filepath.Join(cfg.DataDir, StoreFile)
 		return &cli.Error{Code: cli.Usage, What: "start gateway " + cfg.ID + ": " + file + " is an old copy", Cause: err.Error(), Err: err,
-			Next: "mv " + file + " " + file + ".old, and start again: the gateway continues from now with an empty store"}
+			Next: "mv " + file + " " + file + ".old, and start again: the gateway continues from its deposits or, without any, from now with an empty store"}
 	}
 	return err
 }

@@ -95,11 +95,14 @@ func (c *committer) isIdleAfter(k int64) (bool, error) {
 // commit to: the recorded ones, and those of the hour after each.
 func (g *Gateway) notedEpochs(s stay, from, to int64) (map[int64]bool, error) {
 	runs, err := g.Store.Recorded(s.id, max(from-record.MaxBeatless, s.From), to)
+	absent, absentErr := g.Store.Absent(s.id)
 	noted := map[int64]bool{}
 	for _, r := range runs {
 		for k := max(r.From, from); k < min(r.To+record.MaxBeatless, to); k++ {
-			noted[k] = true
+			if pastRuns(absent.Unsaved, k) == k {
+				noted[k] = true
+			}
 		}
 	}
-	return noted, err
+	return noted, errors.Join(err, absentErr)
 }

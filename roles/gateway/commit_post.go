@@ -71,6 +71,7 @@ func (c *committer) offerSample(ctx context.Context, r row) (batch uint64, err e
 	if err != nil {
 		return 0, err
 	}
+	c.g.depositor.depositSample(ctx, r.epoch)
 	return c.g.writes.OfferUntil(ctx, r.Leaf)
 }
 
@@ -259,6 +260,7 @@ func (c *committer) pollSamples(ctx context.Context) (sure bool, err error) {
 			if err := c.g.Link.Claim(ctx); err != nil {
 				return false, err
 			}
+			c.g.depositor.depositSample(ctx, r.epoch)
 		}
 		batch, sure, refused := c.g.writes.Offer(ctx, r.Leaf)
 		if refused != nil {

@@ -41,6 +41,9 @@ func (c *committer) proveNext(ctx context.Context) (wait time.Duration, err erro
 	if len(stays) == 0 {
 		return c.untilNextEpoch()
 	}
+	if waits, err := c.awaitsFormerCard(k); err != nil || waits {
+		return epochPoll, err
+	}
 	if ok, err := c.tryComplete(k); err != nil || !ok {
 		return epochPoll, err
 	}
@@ -105,7 +108,10 @@ func (c *committer) nextEpochOf(s stay, newest int64) (k int64, ok bool, err err
 	if err != nil {
 		return 0, false, err
 	}
-	first := max(k, newest+1)
+	first, err := c.g.skipUnsaved(s.member, max(k, newest+1))
+	if err != nil {
+		return 0, false, err
+	}
 	if k, ok, err = c.nextRecorded(s, k, newest); err != nil || first > through || ok && k == first {
 		return k, ok, err
 	}

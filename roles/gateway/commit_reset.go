@@ -143,7 +143,7 @@ var errStop = errors.New("stop iteration")
 
 // checkStoreCurrent returns errOldStore if the store lacks the gateway's newest accepted SAMPLE,
 // which is that of epoch. A store without any SAMPLE that old counts as new, and commits only
-// from its first SAMPLE, or from now.
+// from its first SAMPLE, or from now. So does one whose deposits lagged, from its restore on.
 func (c *committer) checkStoreCurrent(epoch int64) error {
 	first := c.g.Config.Clock.Now().Unix() / record.WindowGrain
 	err := c.store.Samples(0, func(k int64, _ store.Sample) error { first = k; return errStop })
@@ -155,8 +155,15 @@ func (c *committer) checkStoreCurrent(epoch int64) error {
 		c.log.Warn("gateway.db is new, and this gateway has committed before: what was recorded before now is in no answer", "last_epoch", epoch)
 		return nil
 	}
-	if sm, ok, err := c.store.Sample(epoch); err != nil || !ok || sm.Status < store.SampleSealed {
+	sm, ok, err := c.store.Sample(epoch)
+	if err != nil || ok && sm.Status >= store.SampleSealed {
+		return err
+	}
+	restored, err := c.store.Restored()
+	if err != nil || epoch >= restored.Until {
 		return errors.Join(err, fmt.Errorf("epoch %d: %w", epoch, errOldStore))
 	}
+	c.since.Store(max(c.since.Load(), restored.Until))
+	c.log.Warn("the deposits ended before this gateway's last commitment: what they hold of its present patients is in no answer", "last_epoch", epoch)
 	return nil
 }

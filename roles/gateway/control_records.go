@@ -17,13 +17,14 @@ import (
 // The operations of the control socket that serve `statnet patient export` and `erase`. The gateway
 // only reads its store and streams the rows; the command writes the files.
 const (
-	opPatient = "patient"
-	opErase   = "patient-erase"
-	opBeats   = "patient-beats"
-	opSums    = "patient-sums"
-	opNotes   = "patient-notes"
-	opGaps    = "patient-gaps"
-	opStrips  = "patient-strips"
+	opPatient  = "patient"
+	opErase    = "patient-erase"
+	opDeposits = "deposits-replace"
+	opBeats    = "patient-beats"
+	opSums     = "patient-sums"
+	opNotes    = "patient-notes"
+	opGaps     = "patient-gaps"
+	opStrips   = "patient-strips"
 )
 
 // catchUpTime bounds how long a local command waits for the newest leaves of the ledger.
@@ -31,10 +32,11 @@ const catchUpTime = 5 * time.Second
 
 // PatientInfo describes a patient's records at a gateway.
 type PatientInfo struct {
-	Stored   []string      // all patients of this gateway's store
-	Holdings []fsm.Holding // every period in which a gateway held the patient
-	Misdated bool          // rows are set aside under [store.MisdatedOf]
-	Stale    string        // why Holdings may lack the newest changes; empty if the ledger was read to its end
+	Stored    []string      // all patients of this gateway's store
+	Holdings  []fsm.Holding // every period in which a gateway held the patient
+	Deposited bool          // the ward's backup folder may have deposits of this store
+	Misdated  bool          // rows are set aside under [store.MisdatedOf]
+	Stale     string        // why Holdings may lack the newest changes; empty if the ledger was read to its end
 }
 
 // HeldBy reports whether the policy in force gives the patient to a gateway.
@@ -45,6 +47,7 @@ func (p PatientInfo) HeldBy(gateway string) bool {
 func (g *Gateway) handleRecords(s *control.Server) {
 	control.Handle(s, opPatient, g.describePatient)
 	control.Handle(s, opErase, g.erasePatient)
+	control.Handle(s, opDeposits, func(context.Context, struct{}) (Replacement, error) { return g.depositor.replacement() })
 	handleRows(s, opBeats, g.Store.EachBeat)
 	handleRows(s, opSums, g.Store.EachSum)
 	handleRows(s, opNotes, g.Store.EachNote)
@@ -62,6 +65,9 @@ func (g *Gateway) describePatient(ctx context.Context, id string) (info PatientI
 		return info, err
 	}
 	if info.Misdated, err = g.Store.HasMisdated(id); err != nil {
+		return info, err
+	}
+	if info.Deposited, err = HasDeposited(g.Store); err != nil {
 		return info, err
 	}
 	if err := g.catchUpBriefly(ctx); err != nil {

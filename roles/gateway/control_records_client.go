@@ -35,6 +35,15 @@ func (r Records) Erase(id string) (Erasure, error) {
 	return control.Call[Erasure](r.ctx, r.dir, opErase, id)
 }
 
+// ReplaceDeposits asks for deposits without the erased patients, and returns at once how far that is.
+func (r Records) ReplaceDeposits() (Replacement, error) {
+	replacement, err := control.Call[Replacement](r.ctx, r.dir, opDeposits, struct{}{})
+	if errors.Is(err, control.ErrUnknown) { // an earlier build still runs
+		return Replacement{IsNeedless: true, IsDone: true}, nil
+	}
+	return replacement, err
+}
+
 // EachBeat is [store.Store.EachBeat].
 func (r Records) EachBeat(id string, f func(ecg.Beat) error) error {
 	return readRows(r, opBeats, id, f)

@@ -88,7 +88,7 @@ func (g *Gateway) addAbsent(o *omitted, proven bool) error {
 	if err != nil {
 		return err
 	}
-	lost := []store.Run{{To: min(loss.Until, first)}}
+	lost := append([]store.Run{{To: min(loss.Until, first)}}, absent.Unsaved...)
 	if proven {
 		lost = append(lost, absent.Lost...)
 	}

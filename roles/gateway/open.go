@@ -12,6 +12,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/config"
+	"statnet/internal/backup"
 	"statnet/internal/host"
 	"statnet/internal/node"
 	"statnet/internal/node/contributor"
@@ -59,6 +60,10 @@ func Open(n *node.Node) (g *Gateway, err error) {
 	}
 	parts.Leaf = follower.Leaf
 	parts.Witness = func(ctx context.Context) error { return witness(ctx, n, follower.Checkpoint) }
+	if n.IsBesideWard() {
+		parts.Depository, parts.DepositKey = n.Issuer(), func() (backup.Secret, error) { return backup.ReadKey(DepositKeyFile(n.Config)) }
+		parts.OfferCopy = func(ctx context.Context, signed backup.EachSigned) error { return n.OfferCopy(ctx, follower, signed) }
+	}
 	parts.Committed = func(ctx context.Context, patients [][]byte) (uint64, []Committed, error) {
 		return fetchCommitted(ctx, n, patients)
 	}

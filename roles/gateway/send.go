@@ -37,6 +37,12 @@ var errOtherMachine = errors.New("another machine runs, or ran, with the same id
 // that its store lacks, as after a restore from backup. A second answer would be evidence of
 // equivocation.
 func (g *Gateway) checkNotAnswered(ctx context.Context, q *fsm.Query) error {
+	switch restored, err := g.Store.Restored(); {
+	case err != nil:
+		return err
+	case q.Leaf < restored.Leaf: // its answer may still be on the way
+		return fmt.Errorf("the query is older than the restore of this store: %w", errOtherMachine)
+	}
 	leaves, err := g.Handed(ctx, q.ID)
 	if err != nil {
 		return fmt.Errorf("ask verifiers for an earlier answer: %w", err)

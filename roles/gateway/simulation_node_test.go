@@ -14,6 +14,7 @@ import (
 	"statnet/config"
 	"statnet/crypto/he"
 	"statnet/crypto/zk"
+	"statnet/internal/backup"
 	"statnet/stat"
 	"statnet/store"
 	"statnet/test/fsmtest"
@@ -30,6 +31,7 @@ type simGateway struct {
 	pool     *simPool
 	logs     *testkit.Log
 	machine  func() time.Time // its clock; nil for that of the ledger
+	folder   *simFolder       // of its deposits; nil for none
 	offline  bool             // it records, but neither commits nor answers
 
 	closed  []*oracle.Recording            // those that wait for their commitment
@@ -80,6 +82,9 @@ func (s *simulation) restart(g *simGateway) {
 			return err
 		}})
 	must.OK(t, err)
+	if g.folder != nil {
+		g.Depository, g.DepositKey = g.folder, func() (backup.Secret, error) { return g.folder.key, nil }
+	}
 	if must.OK(t, g.decideLoss(ctx)); s.State.Proofs() {
 		must.OK(t, g.committer.refresh(ctx, anyAge))
 	}

@@ -71,7 +71,7 @@ func (w *Ward) Check(q Query, got Result) (c Content, err error) {
 	for _, r := range w.recordingsOf(q.Question) {
 		reasons := w.reasons(q, r.Patient, r.stay, r.Epoch, r.Pending)
 		switch i := slices.IndexFunc(got.Missing, func(p Part) bool { return p.has(r) }); {
-		case i < 0 && slices.ContainsFunc(reasons, isBinding):
+		case i < 0 && slices.ContainsFunc(reasons, r.mustLack):
 			return c, fmt.Errorf("epoch %d of %s is not named as missing, want one of %v", r.Epoch, r.Patient, reasons)
 		case i < 0:
 			c.Covered = append(c.Covered, r)
@@ -88,7 +88,7 @@ func (w *Ward) Check(q Query, got Result) (c Content, err error) {
 func (w *Ward) reasons(q Query, patient string, s *stay, epoch int64, pending bool) (out []string) {
 	for reason, holds := range map[string]bool{
 		Silent:       slices.Contains(q.Silent, s.gateway),
-		Lost:         epoch < s.lostBefore,
+		Lost:         epoch < s.lostBefore || w.mayLack(s.gateway, epoch),
 		NotCommitted: pending,
 		Erased:       s.erased,
 		Suppressed:   !q.Doctor,
@@ -102,8 +102,13 @@ func (w *Ward) reasons(q Query, patient string, s *stay, epoch int64, pending bo
 	return out
 }
 
-// isBinding reports whether a result must lack the data to which a reason applies.
-func isBinding(reason string) bool { return reason != Suppressed && reason != NotCommitted }
+// mustLack reports whether a result must lack the recording if a reason applies to it.
+func (r *Recording) mustLack(reason string) bool {
+	if reason == Lost {
+		return r.Epoch < r.stay.lostBefore
+	}
+	return reason != Suppressed && reason != NotCommitted
+}
 
 func (w *Ward) hasPending(patient string) bool {
 	return slices.ContainsFunc(w.recordings, func(r *Recording) bool { return r.Pending && r.Patient == patient })
@@ -132,7 +137,7 @@ func (w *Ward) isAbout(q Question, r *Recording) bool {
 // Available returns the number of patients of whom a result would have heartbeats without disclosure control.
 func (w *Ward) Available(q Query) int {
 	return len(sumByPatient(slices.DeleteFunc(w.recordingsOf(q.Question), func(r *Recording) bool {
-		return r.Pending || slices.ContainsFunc(w.reasons(q, r.Patient, r.stay, r.Epoch, false), isBinding)
+		return r.Pending || slices.ContainsFunc(w.reasons(q, r.Patient, r.stay, r.Epoch, false), r.mustLack)
 	})))
 }
 

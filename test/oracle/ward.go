@@ -50,6 +50,7 @@ type Ward struct {
 	stays      map[string][]*stay  // by patient, oldest first
 	cohorts    map[string][]string // see [Ward.Split]
 	recordings []*Recording
+	unsaved    []Part // the epochs of a gateway that may have died with its card
 }
 
 // Admit admits a patient in an epoch. Her first stay reaches back to the beginning of time.
@@ -150,6 +151,15 @@ func (w *Ward) LoseDisk(gateway string, epoch int64) {
 			}
 		}
 	}
+}
+
+// RestoreCard allows a gateway to have lost some epochs, as long as results say so.
+func (w *Ward) RestoreCard(gateway string, from, to int64) {
+	w.unsaved = append(w.unsaved, Part{Gateway: gateway, From: from, To: to})
+}
+
+func (w *Ward) mayLack(gateway string, epoch int64) bool {
+	return slices.ContainsFunc(w.unsaved, func(p Part) bool { return p.Gateway == gateway && p.From <= epoch && epoch < p.To })
 }
 
 // MayName reports whether the treating doctor may read one of a patient's stays in the epoch now.

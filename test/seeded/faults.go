@@ -26,6 +26,28 @@ var Faults = []Fault{
 	{"a source records an erased stay again", "store",
 		"closed = max(closed, p.endOfRows(kindCommits, 1))", "closed = p.endOfRows(kindCommits, 1)", "store", "TestAnErasedStayTakesNoDataAgain"},
 
+	// Backup and restore.
+	{"a SAMPLE is offered before it is deposited", "roles/gateway",
+		"_ = d.depositChanges(ctx, k)", "_ = ctx", "roles/gateway", "TestCardsDieOnAWard"},
+	{"an erasure counts as done while a deposit holds the patient", "roles/gateway",
+		"!s.HoldsErased && ", "", "roles/gateway", "TestCardsDieOnAWard"},
+	{"a restored gateway answers an earlier query again", "roles/gateway",
+		"case q.Leaf < restored.Leaf:", "case q.Leaf < restored.Leaf && false:", "roles/gateway", "TestARestoredGatewayAnswersNoEarlierQuery"},
+	{"a restored gateway signs an epoch that its former card has offered", "roles/gateway",
+		"return k < restored.Until && ", "return false && k < restored.Until && ", "roles/gateway", "TestARestoredGatewayWaitsForItsFormerSample"},
+	{"the computer can reorder deposits", "roles/gateway",
+		" || string(head[:len(want)]) != string(want)", "", "roles/gateway", "TestBadDepositsAreRefusedWithTheirCause"},
+	{"an old card overwrites newer deposits", "roles/gateway",
+		"case s.isBehind(held):", "case false:", "roles/gateway", "TestNoOtherStoreOverwritesDeposits"},
+	{"the size of a deposit shows the heart rate", "store",
+		"unit := max(p.unit, smallUnit)", "unit := smallUnit", "store", "TestTheSizeOfADumpSaysNothingOfAHeart"},
+	{"a restore takes a gateway's word for another's SAMPLEs", "internal/backup",
+		"if err != nil || !r.isSignedBy(path, e) {", "if err != nil {", "internal/backup", "TestForgedCopiesAreRefused"},
+	{"a restore takes a checkpoint of another ledger", "chain",
+		"if err == nil && root != claimed.Root {", "if err == nil && root != claimed.Root && false {", "internal/backup", "TestForgedCopiesAreRefused"},
+	{"a restore does not wait for a gateway", "commands/up",
+		"case len(missing) > 0:", "case len(missing) > 9:", "commands/up", "TestARestoreWaitsForTheNewestRoster"},
+
 	// Wrong clocks and old copies.
 	{"a wrong clock of the shared computer advances ledger time", "internal/node/hold",
 		"ledger.IsZero() || jump <= MaxJump", "ledger.IsZero() || true", "roles/gateway", "TestClocksJumpOnAWard"},

@@ -194,3 +194,18 @@ tests:
           - {labels: '{alertname="StatnetPatchOffSkin",patch="b"}', value: 1}
           - {labels: '{alertname="StatnetPatchBatteryLow",patch="b"}', value: 1}
       - {expr: *patches, eval_time: 45m, exp_samples: []}
+
+  - name: the backup's disk is unmounted after ten minutes, and a gateway without a deposit key raises no alert
+    interval: 1m
+    input_series:
+      - {series: 'statnet_backup_saved_seconds{node="operator/op-1"}', values: '0 60+60x9 600x40'}
+      - {series: 'statnet_deposit_saved_seconds{node="operator/op-1",gateway="gw-1"}', values: '0 60+60x9 600x40'}
+      - {series: 'statnet_deposit_saved_seconds{node="operator/op-1",gateway="gw-2"}', values: '0x50'}
+    promql_expr_test:
+      - {expr: &backup 'sum by (alertname, gateway) (ALERTS{alertstate="firing",alertname=~"Statnet(Backup|Deposits).*"})', eval_time: 30m, exp_samples: []}
+      - {expr: *backup, eval_time: 35m, exp_samples: [{labels: '{alertname="StatnetBackupStale"}', value: 1}]}
+      - expr: *backup
+        eval_time: 40m
+        exp_samples:
+          - {labels: '{alertname="StatnetBackupStale"}', value: 1}
+          - {labels: '{alertname="StatnetDepositsStale",gateway="gw-1"}', value: 1}

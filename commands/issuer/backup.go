@@ -1,0 +1,260 @@
+package issuer
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync"
+	"time"
+
+	"statnet/chain"
+	"statnet/chain/fsm"
+	"statnet/chain/record"
+	"statnet/config"
+	"statnet/internal/backup"
+	"statnet/internal/node"
+	"statnet/internal/node/clock"
+	"statnet/internal/node/metrics"
+	"statnet/internal/node/nodeconfig"
+	"statnet/wire"
+)
+
+const (
+	backupPoll    = time.Second        // between looks at node.yaml and at the ledger's checkpoint
+	backupEvery   = time.Minute        // between rounds while the ledger rests
+	backupRetry   = 10 * time.Second   // the shortest pause after a round that has failed
+	backupRecheck = 7 * 24 * time.Hour // between readings of the whole folder, which repair damage
+	catchUpTime   = 10 * time.Second
+)
+
+// keeper keeps a ward's backup folder current, and stores the gateways' deposits in it. A second `statnet up` cannot
+// signal the children of the first, so the keeper watches node.yaml, and begins a round whenever that is touched.
+type keeper struct {
+	node   *node.Node
+	ledger *chain.Follower
+
+	// Owned by run.
+	touched   time.Time       // when node.yaml last was
+	writer    *backup.Writer  // nil until the folder has been read, and after an error
+	opened    time.Time       // when that was
+	manifests []record.Hash   // whose proof keys have been saved since
+	roster    *config.Cluster // for which the report's deposits were looked up
+
+	mu      sync.Mutex
+	folder  backup.Folder   // its Dir is "" without a backup; guarded by mu
+	report  backup.Report   // guarded by mu
+	uploads map[upload]bool // those that are running; guarded by mu
+}
+
+func newKeeper(n *node.Node, ledger *chain.Follower) *keeper {
+	k := &keeper{node: n, ledger: ledger, uploads: map[upload]bool{}}
+	if k.isInWard() {
+		k.moveTo(n.Config.BackupDir) // before any gateway can ask
+	}
+	return k
+}
+
+func (k *keeper) isInWard() bool { return nodeconfig.WardOf(k.node.Config.Dir) != "" }
+
+// run keeps the backup current until ctx is done.
+func (k *keeper) run(ctx context.Context) error {
+	if !k.isInWard() {
+		return nil
+	}
+	for due := time.Now(); ; {
+		if k.followConfig() || k.isBehind() || !time.Now().Before(due) {
+			due = time.Now().Add(k.round(ctx))
+		}
+		if !clock.Sleep(ctx, backupPoll) {
+			return ctx.Err()
+		}
+	}
+}
+
+// followConfig reports whether node.yaml was touched, and takes the folder from it. An invalid file changes nothing.
+func (k *keeper) followConfig() (isTouched bool) {
+	info, err := os.Stat(k.node.Config.File)
+	if err != nil || info.ModTime().Equal(k.touched) {
+		return false
+	}
+	k.touched = info.ModTime()
+	if now, err := config.ReadNode(k.node.Config.File); err == nil && now.BackupDir != k.currentReport().Dir {
+		k.moveTo(now.BackupDir)
+	}
+	return true
+}
+
+func (k *keeper) moveTo(chosen string) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	k.writer, k.folder, k.report = nil, backup.Folder{}, backup.Report{Dir: chosen}
+	if chosen != "" {
+		k.folder = backup.Folder{Dir: backup.FolderIn(chosen), Origin: k.node.Origin}
+		k.folder.Key, _ = k.readKey() // each round reads it again, and reports its error
+	}
+}
+
+func (k *keeper) readKey() (backup.Secret, error) {
+	return backup.ReadKey(filepath.Join(k.node.Config.Dir, backup.KeyFile))
+}
+
+func (k *keeper) isBehind() bool { return k.writer != nil && k.writer.IsBehind() }
+
+// round brings the folder up to date, and returns the time until the next round is due.
+func (k *keeper) round(ctx context.Context) time.Duration {
+	if k.currentReport().Dir == "" {
+		return backupEvery
+	}
+	began := time.Now()
+	err := k.save(ctx)
+	if ctx.Err() != nil {
+		return 0
+	}
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if k.report.Tried = began; err == nil {
+		k.report.Saved, k.report.Fault = time.Now(), ""
+		return backupEvery
+	}
+	if err.Error() != k.report.Fault {
+		k.node.Log.Error("the backup is not current", "err", err)
+	}
+	k.report.Fault = err.Error()
+	return max(backupRetry, min(10*time.Since(began), backup.MaxAge/2)) // it may have read a year's files
+}
+
+// save writes what the ledger has, even if the verifiers cannot confirm that this is all.
+func (k *keeper) save(ctx context.Context) error {
+	folder, err := k.openFolder()
+	if err != nil {
+		return err
+	}
+	unconfirmed := k.catchUp(ctx)
+	isOpen := k.writer != nil
+	if !isOpen && unconfirmed != nil { // the folder may rightly be ahead of this copy
+		return unconfirmed
+	}
+	if !isOpen || unconfirmed == nil && time.Since(k.opened) > backupRecheck {
+		err = k.openWriter(folder)
+	}
+	if err == nil {
+		err = k.write(ctx, folder)
+	}
+	if err != nil {
+		k.writer = nil
+	}
+	return cmp.Or(err, unconfirmed)
+}
+
+// openFolder returns the folder, if its disk is there.
+func (k *keeper) openFolder() (backup.Folder, error) {
+	key, err := k.readKey()
+	k.mu.Lock()
+	k.folder.Key = key
+	folder := k.folder
+	k.mu.Unlock()
+	if err == nil {
+		err = folder.Check()
+	}
+	if err != nil {
+		k.writer = nil
+	}
+	return folder, err
+}
+
+func (k *keeper) catchUp(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, catchUpTime)
+	defer cancel()
+	if k.node.CatchUp(ctx, k.ledger) != nil {
+		return backup.ErrUnconfirmed
+	}
+	return nil
+}
+
+func (k *keeper) openWriter(folder backup.Folder) (err error) {
+	if k.writer, err = folder.OpenWriter(k.ledger, k.fetch); err != nil {
+		return err
+	}
+	if k.writer.Repaired != nil {
+		k.node.Log.Warn("the backup is written again from a damaged file on", "err", k.writer.Repaired)
+	}
+	k.opened, k.manifests = time.Now(), nil
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	k.report.Deposits = nil // this may be another disk
+	return nil
+}
+
+// write saves the proof keys before the records that name them, and deletes a gateway's deposits after the record that removes it.
+func (k *keeper) write(ctx context.Context, folder backup.Folder) error {
+	var manifests []record.Hash
+	var roster *config.Cluster
+	k.ledger.View(func(s *fsm.State) { manifests, roster = backup.ManifestsOf(k.node.Cluster, s), s.Cluster() })
+	for _, manifest := range manifests {
+		if slices.Contains(k.manifests, manifest) {
+			continue
+		}
+		if err := folder.SaveProofKeys(ctx, manifest, k.fetchKeyFile); err != nil {
+			return err
+		}
+		k.manifests = append(k.manifests, manifest)
+	}
+	if err := k.writer.Update(ctx); err != nil {
+		return err
+	}
+	return k.keepDeposits(folder, roster)
+}
+
+func (k *keeper) fetchKeyFile(ctx context.Context, digest record.Hash, max int64) ([]byte, error) {
+	return k.node.Verifiers.GetKeyFile(ctx, digest[:], max)
+}
+
+// fetch implements [backup.Fetch] for lists. A quorum once had each, so it has expired if more than the others lack it.
+func (k *keeper) fetch(ctx context.Context, digest record.Hash, max int64) ([]byte, error) {
+	if list, ok, err := backup.ReadPartial(k.node.Config.DataDir, digest); ok || err != nil {
+		return list, err
+	}
+	var failure error
+	lacking, live := 0, k.node.Live()
+	for _, v := range k.node.Verifiers.Clients() {
+		list, err := v.GetBlob(ctx, digest[:], max)
+		switch {
+		case err == nil:
+			return list, nil
+		case wire.Code(err) == wire.CodeNotFound:
+			lacking++
+		default:
+			failure = err
+		}
+	}
+	if lacking > live.N()-live.Q() {
+		return nil, backup.ErrExpired
+	}
+	return nil, failure
+}
+
+func (k *keeper) currentReport() backup.Report {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	r := k.report
+	r.Deposits = maps.Clone(r.Deposits)
+	return r
+}
+
+func (k *keeper) metrics() (out []metrics.Sample) {
+	r := k.currentReport()
+	if r.Dir == "" {
+		return nil
+	}
+	out = append(out, metrics.Sample{Name: "backup_saved_seconds", Help: "when the backup last had the whole ledger, Unix time, 0 for not since the start", Value: unixOrZero(r.Saved)})
+	for _, id := range slices.Sorted(maps.Keys(r.Deposits)) {
+		out = append(out, metrics.Sample{Name: "deposit_saved_seconds", Help: "when the gateway's newest deposit reached the backup, Unix time, 0 for none",
+			Label: "gateway", Of: id, Value: unixOrZero(r.Deposits[id])})
+	}
+	return out
+}
+
+func unixOrZero(t time.Time) float64 { return float64(max(t.Unix(), 0)) }

@@ -1,0 +1,45 @@
+package issuer
+
+import (
+	"io"
+	"path/filepath"
+	"testing"
+
+	"statnet/internal/backup"
+	"statnet/test/must"
+	"statnet/test/wardtest"
+	"statnet/wire"
+)
+
+func TestDepositsNeedAFolderAndEndWithTheirGateway(t *testing.T) {
+	o, ctx := startOffice(t), t.Context()
+	gateway := wardtest.Open(t, o.Written, "gw-1").Issuer()
+	writeRows := func(w io.Writer) error {
+		_, err := io.WriteString(w, "rows")
+		return err
+	}
+	held, err := gateway.Deposits(ctx)
+	must.OK(t, err)
+	must.Equal(t, held, wire.Deposits{AreOff: true})
+	must.Equal(t, wire.Code(gateway.PutDeposit(ctx, 1, 0, writeRows)), wire.CodeNotAllowed)
+
+	nas := t.TempDir()
+	must.OK(t, backup.NewKey().Save(filepath.Join(o.node.Config.Dir, backup.KeyFile)))
+	o.keeper.moveTo(nas)
+	must.Equal(t, wire.Code(gateway.PutDeposit(ctx, 1, 0, writeRows)), wire.CodeUnavailable)
+	must.OK(t, o.keeper.folder.Create())
+	must.OK(t, gateway.PutDeposit(ctx, 1, 0, writeRows))
+	held, err = gateway.Deposits(ctx)
+	must.OK(t, err)
+	must.Equal(t, held, wire.Deposits{Series: 1, Count: 1})
+	status, err := gateway.Status(ctx)
+	must.OK(t, err)
+	must.Equal(t, backup.ReportIn(status.Detail).Dir, "") // only operators learn of the folder
+
+	removed, err := o.node.Cluster.WithMembers(nil, []string{"gateway/gw-1"})
+	must.OK(t, err)
+	must.OK(t, o.keeper.keepDeposits(o.keeper.folder, removed))
+	held, err = gateway.Deposits(ctx)
+	must.OK(t, err)
+	must.Equal(t, held, wire.Deposits{})
+}

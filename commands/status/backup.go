@@ -1,0 +1,147 @@
+package status
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"statnet/config"
+	"statnet/internal/backup"
+	"statnet/internal/cli"
+	"statnet/internal/node"
+	"statnet/internal/node/nodeconfig"
+)
+
+// Backup is the state of a ward's backup. Its methods accept nil, which is that of any other cluster.
+type Backup struct {
+	Dir     string    `json:"dir,omitempty"`
+	Health  string    `json:"health"`           // "ok", "none" or the fault
+	Remedy  string    `json:"remedy,omitempty"` // what to do, unless Health is "ok"
+	Saved   time.Time `json:"saved,omitzero"`   // when the folder last had the whole ledger
+	Without []string  `json:"gateways_without_deposits,omitempty"`
+
+	// Separate lists the verifiers on other machines. While there is one, the ward cannot be restored.
+	Separate []string `json:"separate_verifiers,omitempty"`
+
+	// Tried is when the issuer began its last attempt that the verifiers did not leave in doubt.
+	Tried time.Time `json:"-"`
+	// IsCurrent is set if the folder has the whole ledger, whether or not it has current deposits.
+	IsCurrent bool `json:"-"`
+}
+
+const noBackup = "none"
+
+// NoBackupNote returns the line that says that the ward in a folder has no backup.
+func NoBackupNote(ward string) string {
+	return "The ward has no backup, so its history would be lost with this computer: " + backupCommand(ward)
+}
+
+func backupCommand(ward string) string { return nodeconfig.UpCommand(ward) + " --backup-to /mnt/nas" }
+
+// BackupOf asks a ward's issuer for the state of the backup. It returns nil unless n is that ward's operator.
+func (c *Cluster) BackupOf(ctx context.Context, n *node.Node) *Backup {
+	if c.wardDir == "" || !n.Config.Issuer.On() {
+		return nil
+	}
+	ward := filepath.Dir(c.wardDir)
+	if n.Config.BackupDir == "" {
+		return &Backup{Health: noBackup, Remedy: NoBackupNote(ward)}
+	}
+	b := &Backup{Dir: n.Config.BackupDir}
+	for _, v := range c.Nodes {
+		if v.Role == config.RoleVerifier && !slices.Contains(c.shared, v.Path) {
+			b.Separate = append(b.Separate, v.Path)
+		}
+	}
+	ctx, cancel := context.WithTimeout(ctx, pollTimeout)
+	defer cancel()
+	issuer := nodeconfig.ServiceOf(n.Config)
+	s, err := n.Issuer().Status(ctx)
+	if err != nil {
+		b.Health, b.Remedy = "the issuer, which keeps it, does not answer", issuer.Start()+"; if it runs: "+issuer.Log()
+		return b
+	}
+	b.judge(backup.ReportIn(s.Detail), issuer, time.Now())
+	return b
+}
+
+// judge derives the health from the issuer's report.
+func (b *Backup) judge(r backup.Report, issuer nodeconfig.Service, now time.Time) {
+	var stale []string
+	for _, id := range slices.Sorted(maps.Keys(r.Deposits)) {
+		switch newest := r.Deposits[id]; {
+		case newest.IsZero():
+			b.Without = append(b.Without, id)
+		case now.Sub(newest) > backup.MaxDepositAge:
+			stale = append(stale, id+" since "+formatTime(newest))
+		}
+	}
+	if b.Saved = r.Saved; r.Dir == b.Dir && r.Fault != backup.ErrUnconfirmed.Error() {
+		b.Tried = r.Tried
+	}
+	switch {
+	case r.Dir != b.Dir, r.Fault == "" && r.Saved.IsZero():
+		b.Health, b.Remedy = "the issuer has not brought it up to date yet", "wait a minute; if nothing changes: "+issuer.Log()
+	case r.Fault == backup.ErrUnconfirmed.Error():
+		b.Health, b.Remedy = r.Fault, issuer.Start()
+	case strings.HasSuffix(r.Fault, backup.ErrAhead.Error()):
+		b.Health, b.Remedy = r.Fault, "stop the ward, and restore it from that backup: see docs/troubleshooting.md"
+	case r.Fault != "":
+		b.Health, b.Remedy = cli.Printable(r.Fault), "mount its disk, check that it has room and is writable, then: "+issuer.Start()+" --backup-to "+cli.QuotePath(b.Dir)
+	case now.Sub(r.Saved) > backup.MaxAge:
+		b.Health, b.Remedy = "it is stale since "+formatTime(r.Saved), "check that its disk or NAS answers; "+issuer.Log()
+	case len(stale) > 0:
+		b.IsCurrent = true
+		b.Health, b.Remedy = "no deposit has come from "+strings.Join(stale, ", "), "start the gateway; if it runs, on its machine: journalctl -u statnet-gateway"
+	default:
+		b.Health, b.IsCurrent = "ok", true
+	}
+}
+
+func formatTime(t time.Time) string { return t.UTC().Format(time.RFC3339) }
+
+// Err returns the error of a backup that is not current.
+func (b *Backup) Err() error {
+	if b == nil || b.Health == "ok" || b.Health == noBackup {
+		return nil
+	}
+	return &cli.Error{Code: cli.Unavailable, What: "the backup in " + b.Dir + " is not current", Cause: b.Health, Next: b.Remedy}
+}
+
+// cells returns its row of the summary.
+func (b *Backup) cells() [][]string {
+	switch {
+	case b == nil || b.Health == noBackup:
+		return nil
+	case b.Health == "ok":
+		return [][]string{{"backup", fmt.Sprintf("%s, current at %s", b.Dir, formatTime(b.Saved))}}
+	}
+	return [][]string{{"backup", b.Dir + ", NOT CURRENT: " + b.Health}}
+}
+
+func (b *Backup) notes() []string {
+	switch {
+	case b == nil:
+		return nil
+	case b.Health == noBackup:
+		return []string{b.Remedy}
+	case b.Remedy != "":
+		return append(b.Gaps(), "next for the backup: "+b.Remedy)
+	}
+	return b.Gaps()
+}
+
+// Gaps returns a line for each thing that the backup does not protect.
+func (b *Backup) Gaps() (lines []string) {
+	if len(b.Without) > 0 {
+		lines = append(lines, "The backup lacks the recordings of "+strings.Join(b.Without, ", ")+". Deposits begin after this on a gateway: sudo statnet backup FILE")
+	}
+	if len(b.Separate) > 0 {
+		lines = append(lines, "The backup cannot restore this computer, because other machines run "+strings.Join(b.Separate, ", ")+". Replace lost verifiers instead.")
+	}
+	return lines
+}

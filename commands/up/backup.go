@@ -1,0 +1,259 @@
+package up
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+	"unicode"
+
+	"statnet/chain"
+	"statnet/chain/record"
+	"statnet/commands/status"
+	"statnet/config"
+	"statnet/crypto/pki"
+	"statnet/internal/backup"
+	"statnet/internal/cli"
+	"statnet/internal/disk"
+	"statnet/internal/node"
+	"statnet/internal/node/clock"
+	"statnet/internal/node/nodeconfig"
+	"statnet/internal/provision"
+)
+
+// backupWait bounds the wait for the issuer's first round. It goes on afterwards.
+const backupWait = 5 * time.Minute
+
+// checkBackupFlags checks the flags of backup and restore, and makes their paths absolute.
+func (o *options) checkBackupFlags() (err error) {
+	switch {
+	case len(o.without) > 0 && o.restore == "":
+		return cli.Usagef(help, "--without %s: it needs --restore", strings.Join(o.without, ","))
+	case o.synthetic && o.restore != "":
+		return cli.Usagef(help, "--synthetic and --restore %s: a backup brings its own ward; omit one of them", o.restore)
+	}
+	if o.backupTo, err = chosenFolder("--backup-to", o.backupTo); err != nil {
+		return err
+	}
+	o.restore, err = chosenFolder("--restore", o.restore)
+	return err
+}
+
+// chosenFolder returns the absolute path of the folder in a flag, which may also name the backup inside it.
+func chosenFolder(flag, dir string) (string, error) {
+	if dir == "" {
+		return "", nil
+	}
+	dir, err := filepath.Abs(dir)
+	if err != nil || strings.ContainsFunc(dir, unicode.IsControl) {
+		return "", cli.Usagef(help, "%s %q: must be a path without control characters, e.g. /mnt/nas", flag, dir)
+	}
+	if filepath.Base(dir) == backup.FolderName && backup.HasKeys(dir) {
+		return filepath.Dir(dir), nil
+	}
+	return dir, nil
+}
+
+// backupDir returns the folder that the operator has chosen for the backup, or "".
+func (w *ward) backupDir() string {
+	operator, err := config.ReadNode(w.operatorFile())
+	if err != nil {
+		return ""
+	}
+	return operator.BackupDir
+}
+
+func (w *ward) backupKeyFile() string {
+	return filepath.Join(w.folder(w.Operators[0].ID), backup.KeyFile)
+}
+
+// backupIn returns this ward's backup within a chosen folder, whether that has one or not.
+func (w *ward) backupIn(chosen string) (backup.Folder, error) {
+	genesis, err := os.ReadFile(filepath.Join(w.folder(w.Operators[0].ID), provision.GenesisFile))
+	if err != nil {
+		return backup.Folder{}, err
+	}
+	key, err := backup.ReadKey(w.backupKeyFile())
+	return backup.Folder{Dir: backup.FolderIn(chosen), Origin: record.Origin(w.Name, genesis), Key: key}, err
+}
+
+// chooseBackup follows --backup-to. A ward that already has this folder starts even if it is absent, because a service's
+// command line names it at every boot.
+func (w *ward) chooseBackup(o options, c *console) error {
+	if o.backupTo == "" {
+		return nil
+	}
+	former := w.backupDir()
+	err := w.beginBackup(o, c)
+	switch {
+	case err != nil && former == o.backupTo:
+		warnOfBackup(err, c)
+		return nil
+	case err == nil && former != o.backupTo && former != "":
+		c.warn("%s is no longer kept current, and erased patients stay in it: delete it once status shows the new backup with every gateway", backup.FolderIn(former))
+	}
+	return err
+}
+
+// beginBackup creates the backup, and tells the issuer of it through node.yaml.
+func (w *ward) beginBackup(o options, c *console) error {
+	isChosen := w.backupDir() == o.backupTo
+	if err := w.checkBackupDisk(o, isChosen, c); err != nil {
+		return err
+	}
+	passphrase, err := backup.ReadOrCreate(filepath.Join(w.dir, passphraseFile), backup.ReadPassphrase, backup.NewPassphrase())
+	if err != nil {
+		return err
+	}
+	if _, err := backup.ReadOrCreate(w.backupKeyFile(), backup.ReadKey, backup.NewKey()); err != nil {
+		return err
+	}
+	folder, err := w.backupIn(o.backupTo)
+	if err != nil {
+		return err
+	}
+	switch err := folder.Create(); {
+	case errors.Is(err, backup.ErrForeign):
+		return cli.Usagef("choose another folder; statnet up --restore brings that ward back on an empty computer", "--backup-to %v", err)
+	case err != nil:
+		return cli.Usagef("mount the disk or NAS there, writable", "--backup-to %s: %v", o.backupTo, err)
+	}
+	if err := w.saveKeys(folder, passphrase); err != nil {
+		return err
+	}
+	if isChosen {
+		c.print("The backup's passphrase is in %s.", filepath.Join(w.dir, passphraseFile))
+		return nil
+	}
+	c.print("passphrase: %s\nWrite it down, and keep it apart from this computer and from the backup. A restore needs it.", passphrase.Reveal())
+	return setKey(w.operatorFile(), "backup_dir", o.backupTo)
+}
+
+// checkBackupDisk refuses what looks like the mount point of an absent disk. Only a ward in a folder of the operator's
+// choice may begin a backup on its own disk.
+func (w *ward) checkBackupDisk(o options, isChosen bool, c *console) error {
+	const mount = "mount another disk or a NAS there"
+	if info, err := os.Stat(o.backupTo); err != nil || !info.IsDir() {
+		return cli.Usagef(mount, "--backup-to %s: is not a folder", o.backupTo)
+	}
+	switch isNew := !backup.HasKeys(backup.FolderIn(o.backupTo)); {
+	case !disk.OnOneFileSystem(o.backupTo, w.dir):
+	case isNew && (isChosen || w.dir == nodeconfig.SystemWard):
+		return cli.Usagef(mount, "--backup-to %s: is on the ward's own disk, so nothing is mounted there", o.backupTo)
+	default:
+		c.warn("--backup-to %s is on the ward's own disk, and would be lost with it", o.backupTo)
+	}
+	return nil
+}
+
+// saveKeys replaces the archive of keys in the backup.
+func (w *ward) saveKeys(folder backup.Folder, passphrase backup.Secret) error {
+	dir, err := filepath.Abs(w.dir)
+	if err != nil {
+		return err
+	}
+	cluster := filepath.Join(dir, nodeconfig.ClusterDir)
+	paths := []string{filepath.Join(dir, originalFile), filepath.Join(cluster, provision.WardFile),
+		filepath.Join(cluster, provision.ClusterFile), filepath.Join(cluster, provision.GenesisFile)}
+	for _, local := range w.localNodes() {
+		if local.command == config.RoleGateway || !exists(w.folder(local.id)) { // the operator may delete a replaced node
+			continue
+		}
+		n, err := config.ReadNode(filepath.Join(cluster, local.id, provision.NodeFile))
+		if err != nil {
+			return fmt.Errorf("back up the keys of %s: %w", local.path, err)
+		}
+		paths = append(paths, keyFilesOf(n)...)
+	}
+	var files []backup.File
+	for _, path := range slices.DeleteFunc(paths, func(path string) bool { return !exists(path) }) {
+		name, err := filepath.Rel(dir, path)
+		if err != nil || !filepath.IsLocal(name) {
+			return fmt.Errorf("back up %s: it is not in the ward's folder", path)
+		}
+		files = append(files, backup.File{Name: name, Path: path})
+	}
+	return folder.WriteKeys(passphrase, files)
+}
+
+// keyFilesOf lists what a node may have of identity and configuration. It names each file, so that no other key that
+// lies in the node's folder reaches the backup.
+func keyFilesOf(n *config.Node) []string {
+	k := n.Keys
+	files := append([]string{n.File, n.Cluster, n.Genesis, k.Root, k.Certificate, k.TLSKeyFile, k.RecordKeyFile, k.CosignKeyFile,
+		filepath.Join(n.DataDir, node.RenewedFile), filepath.Join(n.DataDir, chain.InstanceFile)}, k.NextCosignKeyFiles...)
+	if !n.Issuer.On() {
+		return files
+	}
+	for _, role := range pki.Roles {
+		files = append(files, filepath.Join(n.Issuer.Dir, role+".pem"), filepath.Join(n.Issuer.Dir, role+".key"))
+	}
+	return append(files, filepath.Join(n.Dir, backup.KeyFile))
+}
+
+// updateBackup waits until the issuer has brought the backup up to date, and saves the keys again, which may have changed.
+// It runs after the start, because an absent NAS can block for long.
+func (w *ward) updateBackup(ctx context.Context, operator *node.Node, c *console) error {
+	chosen := w.backupDir()
+	if chosen == "" {
+		return nil
+	}
+	began := time.Now()
+	if err := os.Chtimes(w.operatorFile(), began, began); err != nil { // the issuer then begins a round
+		return err
+	}
+	b := awaitBackup(ctx, operator, began)
+	if !b.IsCurrent {
+		return b.Err()
+	}
+	folder, errFolder := w.backupIn(chosen)
+	passphrase, err := backup.ReadPassphrase(filepath.Join(w.dir, passphraseFile))
+	if err = errors.Join(errFolder, err); err == nil {
+		err = w.saveKeys(folder, passphrase)
+	}
+	if err == nil {
+		err = disk.KeepOwner(folder.Dir)
+	}
+	if err != nil {
+		return &cli.Error{Code: cli.Unavailable, What: "save the keys in " + chosen, Cause: err.Error(), Err: err,
+			Next: nodeconfig.UpCommand(w.dir) + " --backup-to " + cli.QuotePath(chosen)}
+	}
+	c.print("%s", strings.Join(append([]string{"The backup in " + chosen + " has the whole ledger."}, b.Gaps()...), "\n"))
+	return nil
+}
+
+// awaitBackup returns the state of the backup after a round that has begun since a time, or after backupWait.
+func awaitBackup(ctx context.Context, operator *node.Node, since time.Time) *status.Backup {
+	deadline := time.Now().Add(backupWait)
+	for cluster := status.Of(ctx, operator); ; {
+		if b := cluster.BackupOf(ctx, operator); b.Tried.After(since) || time.Now().After(deadline) || !clock.Sleep(ctx, pollInterval) {
+			return b
+		}
+	}
+}
+
+// backUpBeside follows --backup-to while another up runs the ward.
+func (w *ward) backUpBeside(ctx context.Context, o options, c *console) error {
+	if err := w.chooseBackup(o, c); err != nil {
+		return err
+	}
+	operator, err := openNode(w.operatorFile())
+	if err != nil {
+		return err
+	}
+	defer operator.Close()
+	return w.updateBackup(ctx, operator, c)
+}
+
+// warnOfBackup prints an error of the backup, if there is one, with its cause and remedy.
+func warnOfBackup(err error, c *console) {
+	if known, ok := errors.AsType[*cli.Error](err); ok {
+		c.warn("%v\n  %s", known, known.Next)
+	} else if err != nil {
+		c.warn("%v", err)
+	}
+}

@@ -1,0 +1,212 @@
+package up
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"statnet/chain/fsm"
+	"statnet/chain/record"
+	"statnet/config"
+	"statnet/internal/backup"
+	"statnet/internal/cli"
+	"statnet/internal/disk"
+	"statnet/internal/node/nodeconfig"
+	"statnet/internal/provision"
+	"statnet/roles/verifier"
+)
+
+// A restore builds a ward's folder under another name, and signs nothing that leaves it. Only its last step, a rename,
+// lets the verifiers run, so it can be interrupted and repeated.
+//
+//	keys.age ─▶ the nodes' folders ─▶ ledger of the backup ─▶ + copies of gateways and servers ─▶ lists ─▶ verifiers ─▶ rename
+
+// rebuiltDir is the folder of the draft in which the ledger is put together.
+const rebuiltDir = "rebuilt"
+
+// restore brings back the ward whose backup is in o.restore, unless o.dir has it already.
+func restore(ctx context.Context, o options, c *console) error {
+	if exists(filepath.Join(o.dir, nodeconfig.ClusterDir)) {
+		return checkRestored(o, c)
+	}
+	draft := filepath.Join(o.dir, restoreDir)
+	if err := errors.Join(os.RemoveAll(draft), os.Mkdir(draft, 0o700)); err != nil {
+		return err
+	}
+	defer os.RemoveAll(draft)
+	w, err := restoreKeys(ctx, o, draft, c)
+	if err != nil {
+		return err
+	}
+	folder, err := w.backupIn(o.restore)
+	if err != nil {
+		return err
+	}
+	manifests, err := w.rebuildLedger(ctx, o, folder, c)
+	if err != nil {
+		return err
+	}
+	if err := w.restoreNodes(folder, manifests); err != nil {
+		return explainBackup(err)
+	}
+	if err := cmp.Or(setKey(w.operatorFile(), "backup_dir", o.restore), syncTree(draft)); err != nil {
+		return err
+	}
+	for _, name := range []string{originalFile, passphraseFile, nodeconfig.ClusterDir} {
+		if err := cmp.Or(os.Rename(filepath.Join(draft, name), filepath.Join(o.dir, name)), disk.SyncDir(o.dir)); err != nil {
+			return err
+		}
+	}
+	c.print("%s is restored. Its former computer must never run again. Results that no doctor had fetched must be queried again.", w.Name)
+	return nil
+}
+
+// checkRestored lets a repeated restore start the ward, and refuses any other ward.
+func checkRestored(o options, c *console) error {
+	w, err := openWard(o.dir)
+	if err != nil {
+		return err
+	}
+	replace := "stop the ward, and move " + cli.QuotePath(o.dir) + " away first"
+	folder, err := w.backupIn(o.restore)
+	if err != nil || errors.Is(folder.Check(), backup.ErrForeign) {
+		return cli.Usagef(replace, "--restore %s: %s already holds the ward %s, and this is not its backup", o.restore, o.dir, w.Name)
+	}
+	c.print("%s already holds this ward, so nothing is restored. To replace it, %s.", o.dir, replace)
+	return nil
+}
+
+// restoreKeys unpacks the nodes' folders into draft, and adapts them to today's date and to this computer's address.
+func restoreKeys(ctx context.Context, o options, draft string, c *console) (*ward, error) {
+	source := backup.FolderIn(o.restore)
+	if !backup.HasKeys(source) {
+		return nil, cli.Usagef("mount the disk or NAS that statnet up --backup-to has used, and name the same folder", "--restore %s: %v", o.restore, backup.ErrAbsent)
+	}
+	passphrase := backup.ParsePassphrase(c.ask(ctx, "passphrase: ", o.answers))
+	if err := ctx.Err(); err != nil {
+		return nil, err
+	}
+	err := backup.ReadKeys(source, passphrase, draft)
+	if errors.Is(err, backup.ErrSecret) {
+		return nil, &cli.Error{Code: cli.Usage, What: "--restore " + o.restore + ": the passphrase is wrong", Cause: err.Error(), Err: err,
+			Next: "run the command again with the passphrase that statnet up --backup-to has printed"}
+	}
+	if err != nil {
+		return nil, explainBackup(err)
+	}
+	w, err := openWard(draft)
+	if err != nil {
+		return nil, err
+	}
+	if err := cmp.Or(passphrase.Save(filepath.Join(draft, passphraseFile)), w.renewCertificates(time.Now(), c)); err != nil {
+		return nil, err
+	}
+	if _, err := w.followHost(o.file, c); err != nil {
+		return nil, err
+	}
+	if err := checkOwnHost(w.host()); err != nil {
+		return nil, &cli.Error{Code: cli.Usage, What: "restore " + w.Name + ": " + w.host() + " is not this computer", Cause: err.Error(), Err: err,
+			Next: "give this computer that name or address; or write version: 1, name: " + w.Name + " and this computer's host into ward.yaml, and add -f ward.yaml"}
+	}
+	return w, nil
+}
+
+// explainBackup adds the remedy to an error about the content of a backup.
+func explainBackup(err error) error {
+	if !backup.IsDamage(err) && !errors.Is(err, backup.ErrForeign) && !errors.Is(err, backup.ErrAbsent) {
+		return err
+	}
+	return &cli.Error{Code: cli.VerificationFailed, What: "VERIFICATION FAILED: backup: it cannot be restored as it is", Cause: err.Error(), Err: err,
+		Next: "put that file back from a snapshot of the NAS. If it is in the folder ledger, you can instead move it and all later ones away: the gateways supply their records"}
+}
+
+// rebuildLedger joins the backup and the surviving nodes' copies, and says what is lost. It returns the manifests of the proof keys.
+func (w *ward) rebuildLedger(ctx context.Context, o options, folder backup.Folder, c *console) (manifests []record.Hash, err error) {
+	operator, err := openNode(w.operatorFile())
+	if err != nil {
+		return nil, nodeconfig.Explain("open the ward's operator", w.operatorFile(), err)
+	}
+	defer operator.Close()
+	c.progress("reading the backup of %s", w.Name)
+	r, err := backup.StartRebuild(filepath.Join(w.dir, rebuiltDir), folder, operator.Genesis, operator.Cluster)
+	if err != nil {
+		return nil, explainBackup(err)
+	}
+	defer func() { err = errors.Join(err, r.Close()) }()
+	c.print("The backup has %d records, until %s.", r.Saved, formatTime(r.Ledger.Time()))
+	if err := collectCopies(ctx, o, operator, r, c); err != nil {
+		return nil, err
+	}
+	lost, err := r.RebuildLists()
+	if err != nil {
+		return nil, err
+	}
+	if err := reportLosses(o, r, lost, c); err != nil {
+		return nil, err
+	}
+	r.Ledger.View(func(s *fsm.State) { manifests = backup.ManifestsOf(operator.Cluster, s) })
+	return manifests, r.SavePartial(operator.Config.DataDir)
+}
+
+func formatTime(t time.Time) string { return t.UTC().Format(time.RFC3339) }
+
+// reportLosses says what the restored ward lacks. Only --without accepts lists that their digests do not confirm.
+func reportLosses(o options, r *backup.Rebuild, lost backup.Losses, c *console) error {
+	span := fmt.Sprintf("from %s to %s", formatTime(lost.From), formatTime(lost.To))
+	if !lost.From.IsZero() && len(o.without) == 0 {
+		return &cli.Error{Code: cli.Unavailable, What: "restore the commitments " + span + ": those of a gateway are missing",
+			Cause: "the backup ends earlier, and a gateway has since been removed or has lost its card", Next: "to go on without them, add --without and that gateway's id"}
+	}
+	c.print("The ledger has %d records, until %s.", r.Ledger.Size(), formatTime(r.Ledger.Time()))
+	if len(o.without) > 0 {
+		c.warn("a record that only %s had is lost, and a node that returns with one stops with \"two ledgers\"", strings.Join(o.without, ", "))
+	}
+	if !lost.From.IsZero() {
+		c.warn("the commitments %s rest on the word of the other gateways, and no new verifier can check them", span)
+	}
+	if lost.Audited > 0 {
+		c.warn("%s lack their lists of answers. Disclosure control needs them, and from now on refuses the queries that it audits", cli.Count(lost.Audited, "result"))
+	}
+	if len(o.without) == 0 && lost.Audited == 0 {
+		c.print("No record is lost.")
+	}
+	return nil
+}
+
+// restoreNodes gives the nodes their proof keys, and the verifiers the rebuilt ledger.
+func (w *ward) restoreNodes(folder backup.Folder, manifests []record.Hash) error {
+	for _, n := range w.folders() {
+		if err := restoreNode(n, folder, manifests, filepath.Join(w.dir, rebuiltDir)); err != nil {
+			return fmt.Errorf("restore %s: %w", n.Path(), err)
+		}
+	}
+	return os.RemoveAll(filepath.Join(w.dir, rebuiltDir))
+}
+
+func restoreNode(cfg *config.Node, folder backup.Folder, manifests []record.Hash, rebuilt string) error {
+	if cfg.Proofs.Manifest != "" { // those of cluster.yaml
+		if err := folder.RestoreProofKeys(filepath.Dir(cfg.Proofs.Manifest), manifests[0], provision.ProvingKeysOf(cfg.Role)); err != nil {
+			return err
+		}
+		manifests = manifests[1:]
+	}
+	if cfg.Role != config.RoleVerifier { // it fetches the rest from them
+		return nil
+	}
+	n, err := openNode(cfg.File)
+	if err != nil {
+		return err
+	}
+	defer n.Close()
+	for _, manifest := range manifests {
+		if err := folder.RestoreProofKeys(n.Proofs.Folder(manifest), manifest, provision.ProvingKeysOf(cfg.Role)); err != nil {
+			return err
+		}
+	}
+	return verifier.Rebuild(n, rebuilt)
+}

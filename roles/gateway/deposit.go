@@ -1,0 +1,307 @@
+package gateway
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"sync"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"statnet/chain/record"
+	"statnet/internal/backup"
+	"statnet/store"
+)
+
+// A store that lacks one accepted SAMPLE cannot continue its chains, and then none of its past is in any result. So a
+// gateway deposits each SAMPLE before it offers it, with all that it has recorded since the last deposit:
+//
+//	whole dump ─▶ changes ─▶ changes ─▶ …          after a week, an erasure or damage, the next series replaces this one
+//	                    whole dump ─▶ changes ─▶ …
+
+const (
+	depositWait  = 20 * time.Second  // for which a SAMPLE waits for its deposit
+	depositAfter = 150 * time.Second // after the end of an epoch, changes are deposited even without a SAMPLE
+	depositPoll  = 5 * time.Second
+	depositRetry = 15 * time.Second // after a failure; a whole dump doubles it up to wholeRetry
+	wholeRetry   = time.Hour
+	heldEvery    = 5 * time.Minute // between two checks of what the folder holds
+
+	seriesEpochs = 7 * 24 * 12
+)
+
+// Reasons for which a gateway makes no deposits.
+var (
+	errNoDepositKey = errors.New("this gateway has no deposit key: sudo statnet backup FILE")
+	errDepositsOff  = errors.New("the ward has no backup folder")
+	errNewerHeld    = errors.New("the ward's backup has deposits of this gateway that gateway.db lacks, and they are not overwritten: see docs/troubleshooting.md")
+)
+
+// depositor keeps the gateway's deposits current. Its failures stop neither recording nor commitments.
+type depositor struct {
+	g    *Gateway
+	turn chan struct{} // capacity 1; its holder may change the depositState and make a deposit of changes
+	wake chan struct{} // capacity 1; asks for a check of the series
+
+	mu           sync.Mutex
+	changesFault error     // of the last deposit of changes; guarded by mu
+	seriesFault  error     // of the last check or replacement of the series; guarded by mu
+	changesDue   time.Time // guarded by mu
+}
+
+func newDepositor(g *Gateway) *depositor {
+	return &depositor{g: g, turn: make(chan struct{}, 1), wake: make(chan struct{}, 1)}
+}
+
+func (d *depositor) epoch() int64 { return d.g.Config.Clock.Now().Unix() / record.WindowGrain }
+
+// run makes deposits until ctx is done. A whole dump can take minutes, in which the changes still go to the former series.
+func (d *depositor) run(ctx context.Context) error {
+	if err := errors.Join(d.g.decideLoss(ctx), d.g.Link.Claim(ctx)); err != nil { // no second machine may write
+		return err
+	}
+	eg, ctx := errgroup.WithContext(ctx)
+	eg.Go(func() error { return d.followChanges(ctx) })
+	eg.Go(func() error { return d.followSeries(ctx) })
+	return eg.Wait()
+}
+
+func (d *depositor) followChanges(ctx context.Context) error {
+	tick := time.NewTicker(depositPoll)
+	defer tick.Stop()
+	for {
+		d.mu.Lock()
+		isDue := !time.Now().Before(d.changesDue)
+		d.mu.Unlock()
+		if isDue {
+			_ = d.depositChanges(ctx, noSample)
+		}
+		select {
+		case <-tick.C:
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+}
+
+// depositSample deposits the signed SAMPLE of epoch k, unless that is done or the last deposit has failed.
+func (d *depositor) depositSample(ctx context.Context, k int64) {
+	d.mu.Lock()
+	isFailing := d.changesFault != nil
+	d.mu.Unlock()
+	if d.g.Depository == nil || isFailing {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, depositWait)
+	defer cancel()
+	_ = d.depositChanges(ctx, k)
+}
+
+// noSample is the epoch of a SAMPLE that no series has.
+const noSample = endless
+
+// depositChanges adds a deposit to the series, unless that has the SAMPLE of an epoch already. It logs its error.
+func (d *depositor) depositChanges(ctx context.Context, sample int64) error {
+	isMade := false
+	err := d.inTurn(ctx, func(s *depositState) (err error) {
+		if s.Series == 0 || s.Mark.Signed > sample {
+			return nil
+		}
+		if isMade = true; sample == noSample {
+			if err := errors.Join(d.g.collector.Flush(), d.g.closeEndedStays(d.g.recentStays())); err != nil { // as the committer does before a SAMPLE
+				return err
+			}
+		}
+		return d.putChanges(ctx, s)
+	})
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	switch {
+	case err != nil:
+		d.logFault(ctx, d.changesFault, err)
+		d.changesFault, d.changesDue = err, time.Now().Add(depositRetry)
+		d.askForCheck()
+	case isMade:
+		d.changesFault, d.changesDue = nil, time.Now().Add(untilNextDeposit(d.g.Config.Clock.Now(), sample))
+	}
+	return err
+}
+
+// untilNextDeposit returns the time from a deposit until one is due without a SAMPLE. An early deposit may lack the epoch that
+// has just ended, unless it has that epoch's SAMPLE.
+func untilNextDeposit(now time.Time, sample int64) time.Duration {
+	ended := now.Unix()/record.WindowGrain - 1
+	if due := endOf(ended).Add(depositAfter); sample != ended && now.Before(due) {
+		return due.Sub(now)
+	}
+	return endOf(ended + 1).Add(depositAfter).Sub(now)
+}
+
+// inTurn calls change with the stored state, and stores what that makes of it.
+func (d *depositor) inTurn(ctx context.Context, change func(*depositState) error) error {
+	select {
+	case d.turn <- struct{}{}:
+	case <-ctx.Done():
+		return fmt.Errorf("wait for the previous deposit: %w", ctx.Err())
+	}
+	defer func() { <-d.turn }()
+	s, err := readDepositState(d.g.Store)
+	if err != nil {
+		return err
+	}
+	before := s.position()
+	if err := change(&s); err != nil || s.position() == before {
+		return err
+	}
+	return s.save(d.g.Store)
+}
+
+func (d *depositor) putChanges(ctx context.Context, s *depositState) error {
+	key, err := d.key()
+	if err != nil {
+		return err
+	}
+	if key.ID() != s.Key {
+		return errors.New("the deposit key has changed")
+	}
+	next, err := d.put(ctx, key, s.Series, s.Count, s.Mark)
+	if err != nil {
+		return err
+	}
+	if s.HoldsErased = s.HoldsErased || next.HasErasureSince(s.Mark); s.HoldsErased {
+		d.askForCheck()
+	}
+	s.Count, s.Mark = s.Count+1, next
+	return nil
+}
+
+func (d *depositor) key() (backup.Secret, error) {
+	key, err := d.g.DepositKey()
+	if errors.Is(err, fs.ErrNotExist) {
+		err = errNoDepositKey
+	}
+	return key, err
+}
+
+func (d *depositor) put(ctx context.Context, key backup.Secret, series, number uint64, since store.Mark) (next store.Mark, err error) {
+	err = d.g.Depository.PutDeposit(ctx, series, number, func(w io.Writer) (err error) {
+		next, err = writeDeposit(w, key, depositID{d.g.origin, d.g.path, series, number}, d.epoch(), d.g.Store, since)
+		return err
+	})
+	return next, err
+}
+
+func (d *depositor) askForCheck() {
+	select {
+	case d.wake <- struct{}{}:
+	default:
+	}
+}
+
+// logFault logs a fault that differs from the one before.
+func (d *depositor) logFault(ctx context.Context, before, now error) {
+	isExpected := errors.Is(now, errNoDepositKey) || errors.Is(now, errDepositsOff) || errors.Is(ctx.Err(), context.Canceled)
+	if now != nil && !isExpected && (before == nil || before.Error() != now.Error()) {
+		d.g.Config.Log.Error("no deposit is made: if this card dies, the recordings of its present patients may be lost to all results", "err", now)
+	}
+}
+
+// followSeries replaces the series whenever that is due.
+func (d *depositor) followSeries(ctx context.Context) error {
+	for failures := 0; ; {
+		hasUploaded, err := d.replaceIfDue(ctx)
+		d.mu.Lock()
+		d.logFault(ctx, d.seriesFault, err)
+		d.seriesFault = err
+		d.mu.Unlock()
+		pause, wake := heldEvery, d.wake
+		switch {
+		case err == nil:
+			failures = 0
+		case hasUploaded: // it may fail each time after a gigabyte, as on a full disk
+			pause, wake = min(depositRetry<<min(failures, 10), wholeRetry), nil
+			failures++
+		case errors.Is(err, errNoDepositKey):
+			pause = depositPoll
+		default:
+			pause, wake = depositRetry, nil
+		}
+		select {
+		case <-time.After(pause):
+		case <-wake:
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+}
+
+// replaceIfDue begins a new series if the folder lacks part of the present one, or if that is a week old or holds erased recordings.
+func (d *depositor) replaceIfDue(ctx context.Context) (hasUploaded bool, err error) {
+	key, err := d.key()
+	if err != nil {
+		return false, err
+	}
+	var series uint64
+	err = d.inTurn(ctx, func(s *depositState) error {
+		isDue, err := d.isReplacementDue(ctx, *s, key)
+		if isDue {
+			series = max(s.Claimed+1, uint64(d.epoch())) // later than that of any former card or disk
+			s.Claimed = series
+		}
+		return err
+	})
+	if err != nil || series == 0 {
+		return false, err
+	}
+	began := d.epoch()
+	mark, err := d.put(ctx, key, series, 0, store.Mark{})
+	if err != nil {
+		return true, err
+	}
+	err = d.inTurn(ctx, func(s *depositState) error {
+		*s = depositState{Claimed: series, Series: series, Key: key.ID(), Began: began, Count: 1, Mark: mark}
+		return nil
+	})
+	if err != nil {
+		return true, err
+	}
+	d.g.Config.Log.Info("the store is deposited in the ward's backup", "series", series)
+	return true, d.depositChanges(ctx, noSample) // only this removes the former series
+}
+
+func (d *depositor) isReplacementDue(ctx context.Context, s depositState, key backup.Secret) (bool, error) {
+	held, err := d.g.Depository.Deposits(ctx)
+	switch {
+	case err != nil:
+		return false, err
+	case held.AreOff:
+		return false, errDepositsOff
+	case s.isBehind(held):
+		return false, errNewerHeld
+	}
+	isClean, err := s.isFreeOfErased(d.g.Store)
+	age := d.epoch() - s.Began
+	return err == nil && (!isClean || !s.isHeld(held) || s.Key != key.ID() || max(age, -age) >= seriesEpochs), err
+}
+
+// replacement returns how far the deposits are free of erased recordings, and has them replaced unless they are.
+func (d *depositor) replacement() (Replacement, error) {
+	r, err := ReplacementOf(d.g.Store)
+	if err != nil || r.IsDone {
+		return r, err
+	}
+	d.askForCheck()
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	r.IsOff = d.g.Depository == nil || errors.Is(d.seriesFault, errDepositsOff)
+	switch {
+	case d.seriesFault != nil:
+		r.Fault = d.seriesFault.Error()
+	case !d.g.Link.Attached():
+		r.Fault = "the gateway is not attached to its server"
+	}
+	return r, nil
+}

@@ -1,0 +1,172 @@
+//go:build e2e && linux
+
+package e2e
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"statnet/commands/status"
+	"statnet/test/level"
+	"statnet/test/must"
+)
+
+var shownPassphrase = regexp.MustCompile(`passphrase: ([a-z2-7-]{31})\n`)
+
+// backUpTo begins the backup beside the running up, and returns its passphrase.
+func (w *homeWard) backUpTo(nas string) string {
+	w.t.Helper()
+	out, _ := ends(w.t, 0, "is on the ward's own disk", "up", "--dir", w.home, "--backup-to", nas)
+	shown := shownPassphrase.FindStringSubmatch(out)
+	if shown == nil || !strings.Contains(out, "has the whole ledger") {
+		w.t.Fatalf("up --backup-to:\n%s", out)
+	}
+	return shown[1]
+}
+
+// awaitBackup waits until status shows a current backup with the deposits of every gateway.
+func (w *homeWard) awaitBackup() {
+	w.t.Helper()
+	w.waitFor(func() error {
+		out, errs, _ := run(w.t, "status", "--config", w.file("op-1"), "--output", "json")
+		if b := decode[status.Cluster](w.t, out).Backup; b.Health != "ok" || len(b.Without) > 0 {
+			return fmt.Errorf("the backup is %+v\n%s", b, errs)
+		}
+		return nil
+	})
+}
+
+// loseComputer cuts the power, and destroys the folders of the computer's nodes. It returns an empty computer at the same
+// address. The folders of gateways and doctors stay with w.
+func (w *homeWard) loseComputer(t *testing.T) *homeWard {
+	w.kill(w.process())
+	for _, id := range []string{"v1", "v2", "v3", "v4", "s1", "s2", "s3", "op-1"} {
+		w.waitFor(func() error { return os.RemoveAll(filepath.Join(w.dir, id)) })
+	}
+	next := newHomeWard(t)
+	next.base = w.base
+	return next
+}
+
+// startRestore starts `up --restore` with its answers on standard input, and returns a function that ends it with a signal.
+func (w *homeWard) startRestore(nas, answers string, flags ...string) (stop func(os.Signal)) {
+	w.t.Helper()
+	w.runs++
+	log, err := os.Create(filepath.Join(w.home, w.process()+".log"))
+	must.OK(w.t, err)
+	defer log.Close()
+	cmd := exec.Command(binary, append([]string{"up", "--dir", w.home, "--restore", nas}, flags...)...)
+	cmd.Stdin, cmd.Stdout, cmd.Stderr = strings.NewReader(answers), log, log
+	must.OK(w.t, cmd.Start())
+	stop = func(s os.Signal) {
+		_ = cmd.Process.Signal(s) // it may have ended
+		_ = cmd.Wait()
+	}
+	w.t.Cleanup(func() { stop(syscall.SIGTERM) })
+	return stop
+}
+
+// loseCard cuts a gateway's power, and starts it with its keys and no data, as `statnet restore` leaves it.
+func (w *homeWard) loseCard(id string) {
+	w.t.Helper()
+	w.kill(id)
+	must.OK(w.t, os.RemoveAll(filepath.Join(w.dir, id, "data")))
+	w.start(id)
+}
+
+func copyTree(t *testing.T, from, to string) {
+	t.Helper()
+	must.OK(t, exec.CommandContext(t.Context(), "cp", "-a", from, to).Run())
+}
+
+// TestAWardSurvivesItsComputerAndACard restores the computer from a backup that lacks the newest records, and then the
+// gateway. The nightly level does so with proofs.
+func TestAWardSurvivesItsComputerAndACard(t *testing.T) {
+	w, nas := newHomeWard(t), t.TempDir()
+	w.describe("127.0.0.1")
+	if out := w.up("--base-port", fmt.Sprint(w.base), fmt.Sprint("--proofs=", level.Long)); !strings.Contains(out, "The ward has no backup") {
+		t.Errorf("up does not say that there is no backup:\n%s", out)
+	}
+	passphrase := w.backUpTo(nas)
+	ledger, old := filepath.Join(nas, "statnet-backup", "ledger"), filepath.Join(t.TempDir(), "ledger")
+	copyTree(t, ledger, old) // it does not know the gateway
+	window, end := latest(30 * time.Minute)
+	w.join(binary, w.officer())
+	if level.Long {
+		w.awaitCommitments(end, "gw-1")
+	}
+	want := w.sums(t, window).Sums
+	w.awaitStatusText(binary, 0, "The backup lacks the recordings of gw-1")
+	if out, _ := succeeds(t, "backup", filepath.Join(t.TempDir(), "gw-1.age"), "--config", w.file("gw-1")); !strings.Contains(out, "now opens the gateway's recordings") {
+		t.Errorf("backup does not say what the file opens:\n%s", out)
+	}
+	w.awaitBackup()
+	receipt := filepath.Join(t.TempDir(), "receipt.tar")
+	succeeds(t, append([]string{"query", "--stat", "mean", "--receipt", receipt, "--config", w.file("dr-a")}, window...)...)
+	officer := w.officer()
+	named := append([]string{"query", "--stat", "mean", "--patient", "p-0003", "--config", w.file("dr-a")}, window...)
+	succeeds(t, named...)
+	w.operate(append([]string{"policy", "revoke", "dr-a", "--patient", "p-0003"}, officer...)...)
+	ends(t, 6, "refused by policy", named...)
+	w.sums(t, window) // the gateway has followed the ledger this far
+
+	next := w.loseComputer(t)
+	must.OK(t, os.RemoveAll(ledger))
+	must.OK(t, os.Rename(old, ledger))
+	next.startRestore(nas, "wrong\n")
+	next.says("the passphrase is wrong")
+	stop := next.startRestore(nas, passphrase+"\n")
+	next.says("gateway/gw-1 has sent its copy")
+	stop(os.Kill)
+	next.startRestore(nas, passphrase+"\n")
+	if out := next.says("\nready: "); !strings.Contains(out, "No record is lost.") {
+		t.Errorf("the restore has lost something:\n%s", out)
+	}
+	must.Equal(t, w.sums(t, window).Sums, want)
+	succeeds(t, "ledger", "verify", receipt, "--config", w.file("dr-a"))
+	ends(t, 6, "refused by policy", named...)
+	next.awaitBackup()
+
+	w.loseCard("gw-1")
+	must.Equal(t, w.sums(t, window).Sums, want)
+
+	next.operate(append([]string{"patient", "discharge", "p-0001"}, officer...)...)
+	if out, _ := succeeds(t, "patient", "erase", "p-0001", "--yes", "--config", w.file("gw-1")); !strings.Contains(out, "replaced: this gateway's deposits") {
+		t.Errorf("erase does not mention the deposits:\n%s", out)
+	}
+	w.loseCard("gw-1")
+	ends(t, 2, "nothing of this patient is kept here any more", "patient", "export", "p-0001", "--dir", filepath.Join(t.TempDir(), "export"), "--config", w.file("gw-1"))
+
+	must.OK(t, os.Rename(filepath.Join(nas, "statnet-backup"), filepath.Join(t.TempDir(), "unmounted")))
+	next.operate(append([]string{"patient", "discharge", "p-0002"}, officer...)...)
+	next.awaitStatusText(binary, 7, "its disk is not mounted")
+	if entries, _ := os.ReadDir(nas); len(entries) > 0 {
+		t.Errorf("the mount point has got %s", entries[0].Name())
+	}
+}
+
+// TestAWardGoesOnWithoutALostGateway loses the only gateway together with the computer, and restores both.
+func TestAWardGoesOnWithoutALostGateway(t *testing.T) {
+	w, window, want := startWardWithGateway(t)
+	nas := t.TempDir()
+	passphrase := w.backUpTo(nas)
+	succeeds(t, "backup", filepath.Join(t.TempDir(), "gw-1.age"), "--config", w.file("gw-1"))
+	w.awaitBackup()
+	w.kill("gw-1")
+	must.OK(t, os.RemoveAll(filepath.Join(w.dir, "gw-1", "data")))
+	next := w.loseComputer(t)
+	stop := next.startRestore(nas, passphrase+"\n")
+	next.says("Waiting for gw-1.")
+	stop(os.Interrupt)
+	next.startRestore(nas, passphrase+"\n", "--without", "gw-1")
+	next.says("\nready: ")
+	w.start("gw-1")
+	must.Equal(t, w.sums(t, window).Sums, want)
+}
