@@ -36,6 +36,7 @@ jobs:
           - nightly-bluez
           - nightly-release
           - nightly-ward
+          - nightly-restore
           - nightly-cluster
     uses: ./.github/workflows/make.yml
     with:

@@ -1,4 +1,4 @@
-# What run.sh and up.sh share. It runs the calling script again as process 1 of new namespaces, with the
+# What run.sh, up.sh and restore.sh share. It runs the calling script again as process 1 of new namespaces, with the
 # same arguments. The script sets $manual before, and defines the function fail.
 # shellcheck shell=bash disable=SC2154
 

@@ -1,4 +1,4 @@
-# Machines for run.sh and up.sh. Each has a systemd as its process 1, a network namespace, and a root
+# Machines for run.sh and ward.sh. Each has a systemd as its process 1, a network namespace, and a root
 # directory of its own above this machine's, in which nothing changes. Its user "ada" may use
 # sudo. Only scp is replaced. $base is an empty folder, $cgroup an empty control group.
 # shellcheck shell=bash disable=SC2154

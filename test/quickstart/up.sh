@@ -15,32 +15,10 @@ package=$(realpath "$1") manual=$(realpath "$2")
 . "$(dirname "$0")/common.sh"
 
 names=(home gw-1 gw-2 dr-a ${long:+gw-3 s4 s5 v5 v6 v7})
-fail() {
-	echo "FAILED: $*"
-	for name in "${names[@]}"; do echo "-- $name" && inside "$name" journalctl --lines 20 --output with-unit --unit 'statnet-*'; done
-	exit 1
-} >&2
+# shellcheck source=test/quickstart/ward.sh
+. "$(dirname "$0")/ward.sh"
 
-# shellcheck source=test/quickstart/machines.sh
-. "$(dirname "$0")/machines.sh"
-machines "${names[@]}"
-
-# line SECTION N TEXT prints the line with that text in a block of the manual.
-line() { block "$1" "$2" | grep -- "$3"; }
-says() { grep -- "$1" "$base/said" || fail "want \"$1\" in:"$'\n'"$(cat "$base/said")"; }
 running() { inside home systemctl list-units --state running --no-legend 'statnet-ward-*' | wc -l; }
-
-# join_gateway NAME PATIENT… follows the manual. The patches get half an hour of history, which no command gives them.
-join_gateway() {
-	local token patient patients="${*:2}"
-	token=$(on home "$(line 'Add a gateway' 1 token | sed "s/gw-1/$1/; s/p-0001.*/${patients// /,}/")")
-	on "$1" "$(line 'Add a gateway' 1 enroll | sed "s/TOKEN/$token/")" > /dev/null
-	on home "$(line 'Add a gateway' 1 approve | sed "s/gw-1/$1/")" > /dev/null
-	inside "$1" systemctl stop statnet-gateway
-	for patient in "${@:2}"; do on "$1" "$(line 'Add a gateway' 1 assign | sed "s/p-0001 ADDRESS/$patient --synthetic/")" > /dev/null; done
-	inside "$1" sed -i 's/live: true/history: 30m, &/' /etc/statnet/node.yaml
-	inside "$1" systemctl start statnet-gateway
-}
 
 # The second gateway's patients joined the cohort after their history, so the fixed window names its patients.
 end=$((($(date +%s) - 200) / 300 * 300))
@@ -80,14 +58,6 @@ replace() {
 	patience=900 await on home "sudo statnet status"
 }
 
-step "the package"
-installing=()
-for name in "${names[@]}"; do
-	install_on "$name" "$package" 'Start a ward' &
-	installing+=($!)
-done
-for pid in "${installing[@]}"; do wait "$pid"; done
-
 step "up"
 sed -n '/^```yaml/,/^```$/{/^```$/q; /^```/!p}' "$manual" | sed 's/192.168.1.10/10.78.0.1/' > "$base/homes/home/ward.yaml"
 on home "sudo install -d -m 0755 /media/usb"
@@ -107,6 +77,16 @@ status=checked
 patience=900 pause=20 await sums $status
 first=$(tail -n 1 "$base/said")
 on home "$query"
+
+step "the backup"
+backup=$(line 'When a machine dies' 1 backup-to)
+inside home mkdir /mnt/nas
+refused 2 on home "$backup"
+says 'nothing is mounted there' > /dev/null
+inside home mount -t tmpfs -o mode=755 nas /mnt/nas
+on home "$backup" > "$base/said"
+says 'has the whole ledger'
+[ "$(inside home systemctl show --value --property ReadWritePaths statnet-ward-issuer@op-1)" = -/mnt/nas/statnet-backup ] || fail "the issuer may write more than the backup"
 
 step "everything is killed"
 kill_everything
