@@ -84,16 +84,6 @@ func (s *Server) checkNoRollback(generation uint64) error {
 	return err
 }
 
-// checkTookPart returns an error that wraps [ErrNoKey] if server.db has no trace of a key generation. It needs no
-// public sub-key, because the verifiers may have lost those together with this server's disk.
-func (s *Server) checkTookPart(generation uint64) error {
-	nonce, err := s.Vault.get(bucketNonce, generationKey(generation))
-	if err == nil && nonce == nil {
-		err = fmt.Errorf("nonce of key generation %d: %w", generation, ErrNoKey)
-	}
-	return err
-}
-
 // activateKey builds this server's decryptor for an active key generation.
 func (g *generator) activateKey(ctx context.Context, k *fsm.Key) error {
 	s := g.s
@@ -103,7 +93,7 @@ func (g *generator) activateKey(ctx context.Context, k *fsm.Key) error {
 	if err := s.checkNoRollback(k.Generation); err != nil {
 		return err
 	}
-	if err := s.checkTookPart(k.Generation); err != nil {
+	if err := s.Vault.checkHasSeeds(k.Generation); err != nil { // first, because the verifiers may have lost the public sub-keys, too
 		return err
 	}
 	m, err := keys.Read(ctx, s.HE, s.Cluster, k, s.fetchBlob)

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"bytes"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -131,6 +132,19 @@ func (v *Vault) getOrCreate(bucket string, key []byte, fresh func() ([]byte, err
 		return nil, err
 	}
 	return v.putIfAbsent(bucket, key, value)
+}
+
+// checkHasSeeds returns [ErrNoKey] if the vault has no seed of a key generation.
+func (v *Vault) checkHasSeeds(generation uint64) error {
+	v.mu.RLock()
+	defer v.mu.RUnlock()
+	return v.db.View(func(tx *bolt.Tx) error {
+		prefix := generationKey(generation)
+		if key, _ := tx.Bucket([]byte(bucketSeed)).Cursor().Seek(prefix); !bytes.HasPrefix(key, prefix) {
+			return fmt.Errorf("seeds of key generation %d: %w", generation, ErrNoKey)
+		}
+		return nil
+	})
 }
 
 // Seed returns the exported seed of a sub-key set, or [ErrNoKey].
