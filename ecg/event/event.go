@@ -91,7 +91,7 @@ func (e Event) Duration() time.Duration { return time.Duration(e.To-e.From) * ti
 // Priority ranks events; the lowest value is the most urgent.
 type Priority uint8
 
-// The priorities. Two kinds have two each, by duration or rate.
+// The priorities. Two kinds have two each, by duration or rate. Three belong to the patterns of package stat.
 const (
 	PriorityFibrillation Priority = iota
 	PriorityAsystole
@@ -100,9 +100,12 @@ const (
 	PriorityBradycardia
 	PriorityUrgentTachycardia
 	PriorityNonSustainedVT
+	PriorityVentricularRhythm
+	PrioritySlowRate
 	PriorityAF
 	PriorityTachycardia
 	PriorityIrregular
+	PriorityVentricularBurden
 	PrioritySVT            // a fast, sustained one is an urgent tachycardia, too
 	PriorityDisturbedPause // the signal moved so much in it that the heart may have beaten
 	PrioritySignalLost
@@ -146,6 +149,9 @@ type Epoch struct {
 
 	Scope                 Scope
 	SupraventricularBeats []int64 // ascending
+
+	// Dismissed is the artefact that looked like a ventricular rhythm. It only guides the choice of the strip, and is not stored.
+	Dismissed []Event
 }
 
 // Summary is what the notes of an epoch keep of it.

@@ -59,7 +59,7 @@ func TestAlarmGates(t *testing.T) {
 		"ventricular_tachycardia_se":     {39, 38},
 		"ventricular_tachycardia_false":  {5, 6},
 		"ventricular_fibrillation_se":    {3, 3},
-		"ventricular_fibrillation_false": {4, 5},
+		"ventricular_fibrillation_false": {4, 4},
 	}
 	for i, hz := range []int{250, 130} {
 		figures := evaluate.AlarmFigures(alarms, func(a evaluate.Alarm) evaluate.Findings {

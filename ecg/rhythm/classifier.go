@@ -32,6 +32,7 @@ type Classifier struct {
 type carried struct {
 	next        int64        // the epoch that may continue it
 	ventricular bool         // a ventricular rhythm
+	sustained   bool         // the epoch had a sustained one
 	still       *standstill  // nil for none
 	afLead      int32        // the evidence for AF where the next window begins
 	sinus       sinusTracker // likewise
@@ -48,8 +49,9 @@ type analysis struct {
 	lastAsystole  *standstill
 	shocks        []span // while the baseline recovers from one
 	events        []event.Event
+	dismissed     []event.Event // see [event.Epoch]
 
-	ventricular, fibrillation, still, lost, noisy [seconds]bool
+	ventricular, fibrillation, tremor, still, lost, noisy [seconds]bool
 }
 
 // Score applies the model to a window.
@@ -89,7 +91,7 @@ func (c *Classifier) begin(w *measure.Window) *analysis {
 func (c *Classifier) finish(a *analysis, scope event.Scope) event.Epoch {
 	c.last = a.after
 	slices.SortStableFunc(a.events, func(x, y event.Event) int { return cmp.Compare(x.From, y.From) })
-	return event.Epoch{Number: a.Epoch, Events: a.events, Scope: scope}
+	return event.Epoch{Number: a.Epoch, Events: a.events, Dismissed: a.dismissed, Scope: scope}
 }
 
 // position returns the position of a time, or the nearer end of the window.

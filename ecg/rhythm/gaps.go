@@ -73,17 +73,22 @@ type standstill struct {
 func (a *analysis) reportStill(gap span) (end int) {
 	s := standstill{since: a.Time(gap.From), arrest: a.followsVentricular(gap)}
 	continued := a.before.still != nil && crosses(gap, epochFrom)
+	beatless := a.holdsNoBeat(gap)
 	switch last := a.lastAsystole; {
 	case continued:
 		s = *a.before.still
 	case last != nil && s.since-last.until < time.Second.Microseconds() && !a.jolts(gap): // an escape beat
 		s = *last
+	case beatless:
 	case gap.From == 0 || !s.arrest && !a.beginsCalmly(gap):
 		return gap.From
 	}
 	still := span{From: gap.From, To: a.liveUntil(gap, s.arrest)}
 	still.To = int(min(int64(still.To), (s.since+maxAsystole.Microseconds()-a.Time(0))/measure.Step))
-	if still.Len() <= samplesIn(event.PauseOver) || !continued && !a.quiet(still) {
+	if still.Len() <= samplesIn(event.PauseOver) {
+		return gap.From
+	}
+	if certain := continued || beatless; !certain && !a.quiet(still) {
 		return gap.From
 	}
 	kind := event.Pause

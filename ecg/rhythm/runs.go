@@ -79,7 +79,10 @@ func (a *analysis) ventricularBeats() (out []int64) {
 	for i := range a.Beats {
 		b := &a.Beats[i]
 		doubt := min(max(a.Artefact[b.Position/hz]+2*one, 0), 2*one)
-		if b.Position >= epochFrom && b.Position < epochTo && a.isQRS(b) && a.Beat[i] > beatFrom+doubt && !a.fibrillation[b.Position/hz] {
+		switch {
+		case b.Position < epochFrom || b.Position >= epochTo:
+		case a.fibrillation[b.Position/hz], a.tremor[b.Position/hz]: // their waves are no beats
+		case a.isQRS(b) && a.Beat[i] > beatFrom+doubt:
 			out = append(out, b.At)
 		}
 	}

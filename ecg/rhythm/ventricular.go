@@ -18,7 +18,7 @@ const (
 
 // findVentricular reports ventricular tachycardia and fibrillation.
 func (a *analysis) findVentricular() {
-	rhythms := a.ventricularRhythms()
+	rhythms := a.withoutTremor(a.ventricularRhythms())
 	a.shocks = a.recoveries(rhythms)
 	for i, s := range rhythms { // one that goes on after a shock remains one episode
 		for _, shock := range a.shocks {

@@ -80,13 +80,11 @@ func (t *Tape) windowAround(at, lead int64) (w window, ok bool) {
 }
 
 // chooseWindow selects the strip of an epoch: its most urgent event, else the
-// given pause, else its clearest window.
+// given pause, else its clearest window. A dismissed episode comes before unread time.
 func (t *Tape) chooseWindow(begin int64, found *event.Epoch, pause Pause, beats []ecg.Beat) window {
 	if found != nil {
-		if e, ok := Focus(Summarise(*found).Events); ok {
-			if w, ok := t.eventWindow(e); ok {
-				return w
-			}
+		if w, ok := t.foundWindow(*found); ok {
+			return w
 		}
 	}
 	if pause.Moves != NoECG {

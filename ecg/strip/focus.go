@@ -1,13 +1,14 @@
 package strip
 
 import (
+	"slices"
 	"time"
 
 	"statnet/ecg/event"
 )
 
-// leadIn is how much ECG a strip shows before the onset of an event.
-const leadIn = 10 * second
+// A strip shows so much ECG before the onset of an event, and of a dismissed episode.
+const leadIn, dismissedLeadIn = 10 * second, 5 * second
 
 // Focus returns the event that the strip of an epoch shows: its most urgent one. ok is false if
 // the strip is better spent on the rhythm: a short artefact or dropout shows nothing about the heart.
@@ -58,17 +59,61 @@ func shownElsewhere(e event.Event) bool {
 	return isRate(e) && short || isAF(e) && (e.Continued || short && !e.Continues)
 }
 
-// eventWindow returns the window for an event: its onset with leadIn before it,
+// foundWindow returns the window for an epoch's focus or its longest dismissed episode. It returns false if there is
+// neither, or if the tape does not hold that time.
+func (t *Tape) foundWindow(found event.Epoch) (w window, ok bool) {
+	focus, hasFocus := Focus(Summarise(found).Events)
+	needsStrip := hasFocus && !focus.Kind.Unread()
+	if len(found.Dismissed) > 0 && !needsStrip {
+		longest := slices.MinFunc(found.Dismissed, event.ByUrgency)
+		if w, ok = t.windowAround(longest.From, dismissedLeadIn); ok {
+			return w, true
+		}
+	}
+	if !hasFocus {
+		return w, false
+	}
+	return t.windowAround(aimOf(focus))
+}
+
+// aimOf returns the time that the strip of an event is about, and how much precedes it: its onset with leadIn before it,
 // or the middle of a piece that continues an earlier one, but the end of such AF.
-// It returns false if the tape does not hold that time.
-func (t *Tape) eventWindow(e event.Event) (w window, ok bool) {
+func aimOf(e event.Event) (at, lead int64) {
 	switch {
 	case e.Continued && isAF(e):
-		return t.windowAround(e.To-second/10, length-leadIn)
+		return e.To - second/10, length - leadIn
 	case e.Continued:
-		return t.windowAround(e.From+(e.To-e.From)/2, length/2)
+		return e.From + (e.To-e.From)/2, length / 2
 	case e.Kind == event.SignalLost: // there may be no sample at its onset
-		return t.windowAround(e.From-second/10, length-leadIn)
+		return e.From - second/10, length - leadIn
 	}
-	return t.windowAround(e.From, leadIn)
+	return e.From, leadIn
+}
+
+// MayShowDismissed reports whether an epoch's events leave its strip to a dismissed episode, if it had one.
+func MayShowDismissed(events []event.Event) bool {
+	if !slices.ContainsFunc(events, func(e event.Event) bool { return e.Kind == event.Artefact }) {
+		return false
+	}
+	focus, ok := Focus(events)
+	return !ok || focus.Kind.Unread()
+}
+
+// DismissedIn returns the artefact around the dismissed episode that an epoch's strip shows. The notes do not tell such
+// an episode from other artefact, but the start of the strip does: no other rule aims it there.
+func DismissedIn(events []event.Event, stripFrom int64) (artefact event.Event, ok bool) {
+	if focus, ok := Focus(events); ok {
+		at, lead := aimOf(focus)
+		if off := stripFrom - (at - lead); max(off, -off) < second {
+			return artefact, false
+		}
+	}
+	for _, e := range events {
+		shown := min(e.To, stripFrom+length) - max(e.From, stripFrom)
+		beginsEarly := e.From <= stripFrom+dismissedLeadIn+second
+		if e.Kind == event.Artefact && beginsEarly && shown > second {
+			return e, true
+		}
+	}
+	return artefact, false
 }

@@ -15,7 +15,12 @@ import (
 // it, and returns the trace of that epoch if the analysis finds the given events.
 func traceOf(t *testing.T, hz, seconds int64, signal func() int32, events ...event.Event) strip.Trace {
 	t.Helper()
-	tape, found := strip.NewTape(hz*1000), []event.Epoch{{Number: firstEpoch, Scope: event.WholeECG, Events: events}}
+	return traceOfEpoch(t, hz, seconds, signal, event.Epoch{Number: firstEpoch, Scope: event.WholeECG, Events: events})
+}
+
+func traceOfEpoch(t *testing.T, hz, seconds int64, signal func() int32, epoch event.Epoch) strip.Trace {
+	t.Helper()
+	tape, found := strip.NewTape(hz*1000), []event.Epoch{epoch}
 	tape.Findings = func(until int64) (out []event.Epoch) {
 		if until >= start+epochUs {
 			out, found = found, nil
@@ -61,6 +66,39 @@ func TestTheStripShowsTheMostUrgentEvent(t *testing.T) {
 		_, from, to := shown(t, traceOf(t, 125, tt.seconds, func() int32 { return 0 }, tt.events...))
 		if math.Abs(from-tt.from) > 0.2 || math.Abs(to-from-30) > 0.1 {
 			t.Errorf("%s: strip from %.1f to %.1f s, want 30 s from %.0f", name, from, to, tt.from)
+		}
+	}
+}
+
+// TestADismissedEpisodeGetsTheStrip also checks that the notes and the strip's start tell when it has.
+func TestADismissedEpisodeGetsTheStrip(t *testing.T) {
+	artefact := func(from, to float64) []event.Event { return []event.Event{piece(event.Artefact, from, to)} }
+	for name, tt := range map[string]struct {
+		events, dismissed []event.Event
+		from              float64
+		shown             bool
+	}{
+		"alone":                      {artefact(99, 126), artefact(100, 125), 95, true},
+		"the longer of two":          {append(artefact(19, 31), artefact(99, 126)...), append(artefact(20, 30), artefact(100, 125)...), 95, true},
+		"most of the epoch":          {artefact(99, 281), artefact(100, 280), 95, true},
+		"the rest of an earlier one": {artefact(0, 300), artefact(0, 300), -5, true},
+		"before the signal ends":     {append(artefact(99, 126), piece(event.SignalLost, 200, 300)), artefact(100, 125), 95, true},
+		"beside a pause":             {append(artefact(99, 126), piece(event.Pause, 200, 204)), artefact(100, 125), 190, false},
+		"other short artefact":       {artefact(99, 126), nil, 0, false},
+		"other long artefact":        {artefact(100, 280), nil, 90, false},
+	} {
+		found := event.Epoch{Number: firstEpoch, Scope: event.WholeECG, Events: tt.events}
+		notes := strip.Summarise(found)
+		found.Dismissed = tt.dismissed
+		trace := traceOfEpoch(t, 125, 400, func() int32 { return 0 }, found)
+		if _, from, _ := shown(t, trace); math.Abs(from-tt.from) > 0.2 {
+			t.Errorf("%s: strip from %.1f s, want %.0f", name, from, tt.from)
+		}
+		if diff := cmp.Diff(notes, strip.Summarise(*trace.Found)); diff != "" {
+			t.Errorf("%s: the notes have changed:\n%s", name, diff)
+		}
+		if _, got := strip.DismissedIn(notes.Events, strip.Start(trace.Strip)); got != tt.shown {
+			t.Errorf("%s: the strip counts as that of a dismissed episode: %t", name, got)
 		}
 	}
 }

@@ -65,6 +65,14 @@ func (s Strip) Encode() []byte {
 	return w.close()
 }
 
+// Start returns the time of an encoded strip's first sample without decoding the samples, or 0 if b is no strip.
+func Start(b []byte) int64 {
+	if len(b) < headSize || b[0] != stripVersion {
+		return 0
+	}
+	return int64(binary.BigEndian.Uint64(b[1:]))
+}
+
 // Decode is the inverse of Encode. It accepts nothing that Encode does not write.
 func Decode(b []byte) (Strip, error) {
 	if len(b) < headSize || len(b) > MaxSize || b[0] != stripVersion {

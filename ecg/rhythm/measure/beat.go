@@ -120,6 +120,7 @@ func (w *Window) describeBeats(shapes []*shape, clusters []cluster) {
 			b.Twin, w.Beats[k].Twin = max(b.Twin, b.Repeats), max(w.Beats[k].Twin, b.Repeats)
 		}
 	}
+	w.markPWaves(shapes, ref)
 	dominantP := w.dominantP()
 	for i := range clusters {
 		c := &clusters[i]

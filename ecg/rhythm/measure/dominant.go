@@ -38,6 +38,9 @@ func (t *Template) Size() int32 { return t.orTypical().size }
 // Steep returns the steepest slope, in µV per two samples.
 func (t *Template) Steep() int32 { return t.orTypical().steep }
 
+// RR returns the usual interval, in samples.
+func (t *Template) RR() int { return int(t.orTypical().rr) }
+
 func (t *Template) orTypical() *Template {
 	if t.Known() {
 		return t

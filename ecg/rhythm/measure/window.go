@@ -25,6 +25,8 @@ type Window struct {
 	Beats    []Beat
 	Seconds  []Second
 	Dominant Template
+
+	sharp sharpness
 }
 
 // Time returns the time of a position, in Unix microseconds.
@@ -33,7 +35,7 @@ func (w *Window) Time(position int) int64 {
 }
 
 func newWindow(epoch int64, b *buffer, beats []ecg.Beat, dominant *Template) *Window {
-	w := &Window{Epoch: epoch, Raw: make([]int32, samples), Seconds: make([]Second, Seconds)}
+	w := &Window{Epoch: epoch, Raw: make([]int32, samples), Seconds: make([]Second, Seconds), sharp: b.sharp}
 	w.restore(b)
 	w.Signal = removeBaseline(w.Raw)
 	w.markDead(b)
