@@ -34,6 +34,8 @@ type PatientCourse struct {
 
 	Absences  []Absence   `json:"absences,omitempty"`  // oldest first
 	Elsewhere []Elsewhere `json:"elsewhere,omitempty"` // likewise
+
+	displayed bool // see ForDisplay
 }
 
 // Pause is an interval of more than 3 s between two heartbeats.

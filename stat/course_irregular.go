@@ -33,9 +33,22 @@ func findIrregular(five []FiveMinutes) (out []event.Event) {
 	return out
 }
 
-// ForDisplay returns the course with the Events and EventTotals that pages and findings show: irregular
-// rhythm remains only where AF was not searched for. It does not modify c, and a second call changes nothing.
+// ForDisplay returns the course with the Events and EventTotals that pages and findings show: irregular rhythm remains
+// only where AF was not searched for, and Events has the patterns. It does not modify c. A second call changes nothing,
+// also if the caller has removed events since the first.
 func (c PatientCourse) ForDisplay() PatientCourse {
+	if c.displayed {
+		return c
+	}
+	c = c.withoutSearchedIrregular()
+	if patterns := c.findPatterns(); patterns != nil {
+		c.Events = slices.SortedStableFunc(slices.Values(slices.Concat(c.Events, patterns)), ByUrgency)
+	}
+	c.displayed = true
+	return c
+}
+
+func (c PatientCourse) withoutSearchedIrregular() PatientCourse {
 	if c.AF == nil {
 		return c
 	}

@@ -26,6 +26,9 @@ type Event struct {
 	Disturbed    bool       `json:"disturbed,omitempty"`     // see [Pause]
 	Untimed      uint64     `json:"untimed,omitempty"`       // it stands for this many pauses whose time was not noted; From and To are their epoch's
 	Source       string     `json:"source"`
+
+	Pattern Pattern `json:"pattern,omitempty"` // if it is set, Kind is only the nearest one that older builds know
+	Percent int     `json:"percent,omitempty"` // of the beats of a pattern that are ventricular
 }
 
 // EventTotal adds up the events of one kind, also those for which an epoch's notes had no slot.
@@ -57,7 +60,10 @@ func (e Event) Duration() time.Duration {
 
 // Priority returns the rank of the event; the lowest value is the most urgent.
 func (e Event) Priority() event.Priority {
-	if e.Disturbed {
+	switch {
+	case e.Pattern != "":
+		return e.Pattern.priority()
+	case e.Disturbed:
 		return event.PriorityDisturbedPause
 	}
 	return e.timed().Priority()
@@ -65,6 +71,9 @@ func (e Event) Priority() event.Priority {
 
 // Urgent reports whether the event ranks above AF and a long tachycardia.
 func (e Event) Urgent() bool { return e.Priority() < event.PriorityAF }
+
+// IsEpisode reports whether the event has a time of its own, unlike the burden of a whole window.
+func (e Event) IsEpisode() bool { return e.Pattern != VentricularBurden }
 
 // ByUrgency orders events by priority, then the longer one first, then the earlier one.
 func ByUrgency(a, b Event) int {
@@ -74,6 +83,8 @@ func ByUrgency(a, b Event) int {
 // Name returns the clinical name of the event, without figures.
 func (e Event) Name() string {
 	switch {
+	case e.Pattern != "":
+		return e.Pattern.Title()
 	case e.Disturbed:
 		return "Pause or moved electrode"
 	case e.Untimed == 1:
@@ -88,6 +99,8 @@ func (e Event) Name() string {
 // clock writes a time.
 func (e Event) Describe(clock func(time.Time) string) string {
 	switch {
+	case e.Pattern != "":
+		return e.describePattern(clock)
 	case e.Disturbed:
 		return fmt.Sprintf("%s, %s at %s", e.Name(), event.FormatDuration(e.Duration()), clock(e.From))
 	case e.Untimed > 0:
@@ -106,7 +119,10 @@ func (s ECG) End() time.Time {
 
 // StripOf returns the strip that shows the onset of an event, or else the most of it; nil if no strip does.
 func (c PatientCourse) StripOf(e Event) (best *ECG) {
-	if e.Untimed > 0 {
+	switch {
+	case e.Pattern != "":
+		return c.stripOfPattern(e)
+	case e.Untimed > 0:
 		return nil
 	}
 	exact := e.Source != FromSums || e.Kind == event.Pause || e.Kind == event.Asystole
@@ -142,7 +158,10 @@ func (c PatientCourse) SignalLostBefore(e Event) *Event {
 }
 
 func (c PatientCourse) findLoss(e Event, beside func(Event) bool) *Event {
-	for i := 0; e.Urgent() && i < len(c.Events); i++ {
+	if !e.Urgent() || e.Pattern != "" { // the bounds of a pattern are known only to five minutes
+		return nil
+	}
+	for i := range c.Events {
 		if c.Events[i].Kind == event.SignalLost && beside(c.Events[i]) {
 			return &c.Events[i]
 		}

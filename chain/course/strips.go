@@ -54,8 +54,9 @@ func Describe(patient, gateway string, from, to time.Time, stays ...Course) stat
 
 // RankStrips returns the epochs of the window [from, to) that have an ECG strip, in order of clinical
 // relevance: the worst event of each priority, further urgent events, the longest episodes of AF and
-// of other irregular rhythm, the fastest and the slowest epoch, then the rest spread evenly over the window.
-func (c Course) RankStrips(from, to time.Time) []int64 {
+// of other irregular rhythm, the dismissed episodes, the fastest and the slowest epoch, then the rest spread evenly over
+// the window. stripFrom returns the time at which an epoch's strip begins, or 0 if that is gone.
+func (c Course) RankStrips(from, to time.Time, stripFrom func(epoch int64) int64) []int64 {
 	s := selection{withStrip: map[int64]*event.Summary{}}
 	var all []int64
 	for _, p := range c.Points[min(1, len(c.Points)):] {
@@ -64,6 +65,7 @@ func (c Course) RankStrips(from, to time.Time) []int64 {
 		}
 	}
 	seen := Describe("", "", from, to, c).ForDisplay()
+	s.course = seen
 	s.addEvents(seen.Events)
 	seen.Episodes = slices.DeleteFunc(seen.Episodes, func(e stat.Episode) bool {
 		return slices.ContainsFunc(seen.Events, func(af stat.Event) bool {
@@ -75,6 +77,7 @@ func (c Course) RankStrips(from, to time.Time) []int64 {
 		s.addEpoch((epochOf(e.From) + epochOf(e.To)) / 2)
 		s.addEpoch(epochOf(e.From))
 	}
+	s.addDismissed(all, stripFrom)
 	for _, x := range []*stat.Extreme{seen.Fastest, seen.Slowest} {
 		if x != nil {
 			s.addEpoch(epochOf(x.From))
@@ -93,6 +96,7 @@ func epochOf(t time.Time) int64 { return t.Unix() / stat.EpochSeconds }
 // selection holds the state of [Course.RankStrips].
 type selection struct {
 	withStrip map[int64]*event.Summary // the epochs with a strip; nil for notes of version 1
+	course    stat.PatientCourse
 	selected  []int64
 }
 
@@ -131,10 +135,31 @@ func (s *selection) addEvents(events []stat.Event) {
 	}
 }
 
+// addDismissed adds the epochs whose strips show what the gateway has dismissed as tremor, the longest first. Only a
+// doctor who sees them can tell whether it was right.
+func (s *selection) addDismissed(epochs []int64, stripFrom func(epoch int64) int64) {
+	var dismissed []event.Event
+	for _, k := range epochs {
+		summary := s.withStrip[k]
+		if summary == nil || !strip.MayShowDismissed(summary.Events) {
+			continue
+		}
+		if e, ok := strip.DismissedIn(summary.Events, stripFrom(k)); ok {
+			dismissed = append(dismissed, e)
+		}
+	}
+	slices.SortFunc(dismissed, event.ByUrgency)
+	for _, e := range dismissed {
+		s.addEpoch(e.From / epochUs)
+	}
+}
+
 // addEvent adds the first epoch whose strip shows an event, and reports whether there is one.
 func (s *selection) addEvent(e stat.Event) bool {
 	first, last := epochOf(e.From), epochOf(e.To.Add(-time.Microsecond))
 	switch {
+	case e.Pattern != "":
+		return slices.ContainsFunc(s.course.EpochsOf(e), func(start time.Time) bool { return s.addEpoch(epochOf(start)) })
 	case e.Kind == event.SignalLost: // the last ECG before the loss, even if it shows something more urgent
 		return s.addEpoch(epochOf(e.From.Add(-time.Microsecond)))
 	case e.Kind == event.Irregular: // its bounds are only known to five minutes

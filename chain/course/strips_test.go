@@ -13,7 +13,7 @@ import (
 
 // telling returns the epochs that Telling chooses in a window of so many, counted from the first.
 func telling(c course.Course, epochs int64) []int64 {
-	out := c.RankStrips(time.Unix(first*300, 0), time.Unix((first+epochs)*300, 0))
+	out := c.RankStrips(time.Unix(first*300, 0), time.Unix((first+epochs)*300, 0), func(int64) int64 { return 0 })
 	for i := range out {
 		out[i] -= first
 	}
@@ -98,5 +98,32 @@ func TestStripsShowTheOnsetsOfAF(t *testing.T) {
 	}
 	if got, want := telling(c, 100)[:5], []int64{30, 60, 31, 40, 10}; !slices.Equal(got, want) {
 		t.Errorf("first %v, want %v", got, want)
+	}
+}
+
+func TestPatternsAndDismissedEpisodesHaveTheirStrips(t *testing.T) {
+	c := steady(100, map[int]int{20: 44, 21: 42, 22: 44, 90: 30, 91: 130})
+	events := map[int][]event.Event{
+		30: {piece(event.Artefact, 30, 100, 110)}, // dismissed
+		40: {piece(event.Artefact, 40, 100, 140)}, // dismissed
+		45: {piece(event.Artefact, 45, 100, 200)},
+		90: {piece(event.Bradycardia, 90, 1, 299)},
+	}
+	for i := range 100 {
+		note(c, i, events[i]...)
+	}
+	c.Points[1+60].Notes.Notes.Events.VentricularBeats = 200
+	stripFrom := func(epoch int64) int64 {
+		if i := epoch - first; i == 30 || i == 40 {
+			return (epoch*300 + 96) * 1e6
+		}
+		return epoch * 300 * 1e6
+	}
+	var got []int64
+	for _, epoch := range c.RankStrips(time.Unix(first*300, 0), time.Unix((first+100)*300, 0), stripFrom)[:6] {
+		got = append(got, epoch-first)
+	}
+	if want := []int64{90, 60, 21, 40, 30, 91}; !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
 	}
 }

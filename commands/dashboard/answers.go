@@ -32,6 +32,7 @@ type entry struct {
 	Change               string          // compared with the same query's previous window
 	moved                bool            // the first figure has changed since then, or a patient has new AF
 	af                   afByPatient     // empty unless it is a course
+	urgent               bool            // see hasUrgent
 	key                  string          // equal for repetitions of one query
 }
 
@@ -118,7 +119,7 @@ func (d *desk) listEntries() ([]entry, error) {
 		e := entry{StoredQuery: k, ID: fmt.Sprintf("%x", k.ID), What: report.NameOf(k.Spec().Statistic, k.Spec().Signal), Whom: describeSubject(k.Record.Cohort, k.Patients), When: formatDayTime(k.Asked(), time.Now()), Length: k.To.Sub(k.From)}
 		switch s, err := d.results.summary(d.querier, k); {
 		case err == nil:
-			e.Shown, e.af, e.Length = &s.Stored, s.af, s.To.Sub(s.From)
+			e.Shown, e.af, e.urgent, e.Length = &s.Stored, s.af, s.urgent, s.To.Sub(s.From)
 		case !errors.Is(err, fs.ErrNotExist):
 			e.Unreadable = err
 		case k.Record.Statistic == string(stat.Series), slices.ContainsFunc(tasks, func(t task) bool { return t.ID == e.ID && t.State == running }):

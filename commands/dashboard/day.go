@@ -6,10 +6,11 @@ import (
 	"slices"
 	"time"
 
-	"statnet/chain/fsm"
 	"statnet/config"
+	"statnet/ecg/event"
 	"statnet/internal/cli"
 	"statnet/internal/report"
+	"statnet/roles/querier"
 	"statnet/stat"
 )
 
@@ -19,6 +20,7 @@ type day struct {
 	Patients []row    // by urgency
 	Trouble  []string // errors in reading names.csv and read.json
 	Of       string   // query string of its pages' addresses; empty for the page Today
+	Later    []row    // for the page Today; see [desk.laterFindings]
 
 	known       names
 	read        map[string][]reading // by patient
@@ -26,10 +28,10 @@ type day struct {
 }
 
 // From returns the start of the window in the local time zone.
-func (d day) From() time.Time { return time.Unix(int64(d.Record.From), 0) }
+func (d day) From() time.Time { return d.begin() }
 
 // To returns the end of the window in the local time zone.
-func (d day) To() time.Time { return time.Unix(int64(d.Record.To), 0) }
+func (d day) To() time.Time { return d.end() }
 
 // Window describes the window.
 func (d day) Window() string {
@@ -42,6 +44,13 @@ func (d day) Old() string {
 		return fmt.Sprintf("%d hours old: repeat the query", hours)
 	}
 	return ""
+}
+
+// Age says how old the newest data is.
+func (d day) Age() string {
+	now := time.Now()
+	age := max(now.Sub(d.To()).Truncate(time.Minute), querier.EpochDelay) // no epoch can be queried sooner
+	return "data until " + formatDayTime(d.To(), now) + ", " + event.FormatDuration(age) + " ago"
 }
 
 // Home returns the address of the list of its patients.
@@ -73,6 +82,11 @@ func (d day) countIn(group int) (n int) {
 // Heading returns the heading, which counts the patients who need attention.
 func (d day) Heading() string {
 	look, dark, all := d.countIn(lookFirst), d.countIn(unjudged), cli.Count(len(d.Patients), "patient")
+	for _, later := range d.Later {
+		if !slices.ContainsFunc(d.Patients, func(r row) bool { return r.Patient == later.Patient && r.group == lookFirst }) {
+			look++
+		}
+	}
 	switch {
 	case look > 0:
 		return fmt.Sprintf("%d of %s to review", look, all)
@@ -82,33 +96,35 @@ func (d day) Heading() string {
 	return "Nothing new in " + all
 }
 
-// nameablePatients returns the patients whose courses a querier may request in one query. A query must fit one
-// rule of the policy, so it takes the rule that names the most.
-func nameablePatients(c *config.Cluster, id string) (patients []string) {
-	for _, r := range c.Rules(id) {
-		if len(r.Patients) > len(patients) && slices.Contains(r.Signals, string(stat.RR)) && fsm.Covers(r, stat.Spec{Statistic: stat.Course, Signal: stat.RR}) {
-			patients = r.Patients
-		}
-	}
-	return slices.Compact(slices.SortedFunc(slices.Values(patients), compareNatural))
+// nameablePatients returns the patients whose courses a querier may request in one query.
+func nameablePatients(c *config.Cluster, id string) []string {
+	rule, _ := querier.TrendRule(c, id)
+	return slices.Compact(slices.SortedFunc(slices.Values(rule.Patients), compareNatural))
 }
 
-// newestDay returns the newest of the courses that include the most of the given patients.
+// wholeDay is the length from which a course counts as a day. Windows shrink to whole epochs, and one day a year has 23 hours.
+const wholeDay = 22 * time.Hour
+
+// newestDay returns the newest of the courses that show the most of a day of the given patients.
 func newestDay(entries []entry, patients []string) (out entry, ok bool) {
-	most := 0
+	var most time.Duration
 	for _, e := range entries {
-		n := 1 // so that a course counts even if none of its patients may be named now
+		var shown time.Duration
 		for _, p := range e.Patients {
 			if slices.Contains(patients, p) {
-				n++
+				shown += min(e.end().Sub(e.begin()), wholeDay)
 			}
 		}
-		if e.hasCourses() && n > most {
-			out, most = e, n
+		if e.hasCourses() && (!ok || shown > most) { // a course counts even if none of its patients may be named now
+			out, most, ok = e, shown, true
 		}
 	}
-	return out, most > 0
+	return out, ok
 }
+
+// begin and end return the bounds of the window in the local time zone.
+func (e entry) begin() time.Time { return time.Unix(int64(e.Record.From), 0) }
+func (e entry) end() time.Time   { return time.Unix(int64(e.Record.To), 0) }
 
 func (e entry) isCourse() bool { return e.Record.Statistic == string(stat.Course) }
 

@@ -6,6 +6,7 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -181,6 +182,16 @@ var knownAF = []string{"af", "afib", "atrial fibrillation", "paroxysmal af", "pe
 
 // hasKnownAF reports whether the whole cell "known" is one of [knownAF].
 func (p person) hasKnownAF() bool { return slices.Contains(knownAF, strings.ToLower(p.Known)) }
+
+// KnownAF returns the pseudonyms, in lower case, of the patients whom the namesFile in a data directory declares to have AF.
+func KnownAF(dir string) map[string]bool {
+	known, _ := readNames(filepath.Join(dir, namesFile)) // the dashboard reports its faults
+	out := map[string]bool{}
+	for id, p := range known {
+		out[id] = p.hasKnownAF()
+	}
+	return out
+}
 
 // Background returns the cell "known" with a label that says whether it affects the order of patients.
 func (p person) Background() string {

@@ -7,6 +7,7 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"time"
 
 	"statnet/chain/record"
 	"statnet/internal/report"
@@ -68,7 +69,8 @@ func (s *server) servePatient(w http.ResponseWriter, r *http.Request) {
 	}
 	who := d.unpack(d.Patients[i].Course)
 	p := patientPage{frame: s.frame("Today"), Day: d, Patient: who, EarlierAF: d.Patients[i].EarlierAF, Hatch: chart.Hatch}
-	p.Title = who.Patient // browsers keep titles, and some send them elsewhere
+	p.Age = "data until " + formatDayTime(d.To(), time.Now()) // this page is not refreshed
+	p.Title = who.Patient                                     // browsers keep titles, and some send them elsewhere
 	stays := d.Record.StaysOf(record.PseudonymOf(s.desk.node.Cluster.Name, who.Patient))
 	p.Moves = describeMoves(stays, report.Clock(d.To().Sub(d.From())))
 	for _, read := range who.History {

@@ -86,7 +86,7 @@ func (p patient) Text() string {
 		case f.isSettled():
 			out = append(out, p.describe(worst)+": "+status)
 		default:
-			out = append(out, f.Kind.Title()+": "+status)
+			out = append(out, f.Topic.Title()+": "+status)
 		}
 	}
 	out = append(out, p.Finding.ShortSVT)
@@ -121,7 +121,7 @@ var missingReasons = map[string]need{
 	"declined_no_data":   {"Nothing was recorded", "Check on the Ward page that the patch is worn and connected."},
 	"declined_importing": {"Gateway %s is still importing its recordings", "Check its progress on the Ward page, then repeat the query."},
 	"check_failed":       {"A check failed", "No values are shown. Tell an operator that the answer of gateway %s failed verification."},
-	"declined_budget":    {"The daily query limit is reached", "Gateway %s will answer again after midnight UTC."},
+	"declined_budget":    {"The daily query limit is reached", "One such patient makes gateway %s decline for all. It will answer again after midnight UTC."},
 	"suspended":          {"Gateway %s is suspended", "It signed conflicting records. Contact an operator."},
 	"data_lost":          {"The recording on gateway %s was lost", "Contact an operator."},
 	"erased":             {"The recording on gateway %s was erased", ""},

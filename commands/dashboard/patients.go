@@ -22,9 +22,9 @@ type patient struct {
 	History   []*reading           // of any time, newest first
 }
 
-// found groups a patient's events of one kind that need a look.
+// found groups a patient's events of one topic that need a look.
 type found struct {
-	Kind   event.Kind
+	Topic  stat.Topic
 	Events []review // most urgent first
 	Last   *reading // of any event of this kind; may be nil
 	Known  bool     // names.csv declares it
@@ -77,10 +77,10 @@ func patientOf(c stat.PatientCourse, who person, read []reading, from, to time.T
 	p.Standing = report.FindingOf(c, to.Sub(from))
 	c.Events = slices.DeleteFunc(slices.Clone(c.Events), p.Settled)
 	c.EventTotals = slices.DeleteFunc(slices.Clone(c.EventTotals), func(t stat.EventTotal) bool {
-		f := p.found(t.Kind)
+		f := p.found(stat.Topic{Kind: t.Kind})
 		return f != nil && f.isSettled()
 	})
-	c.RejectedBeats -= min(p.beatsInAcceptedAF(), c.RejectedBeats)
+	c.RejectedBeats -= min(p.explainedBeats(), c.RejectedBeats)
 	p.Open = report.FindingOf(c, to.Sub(from))
 	return p
 }
@@ -93,38 +93,42 @@ func (p *patient) reviewEvents() {
 	}
 	near := slices.DeleteFunc(slices.Clone(p.History), func(r *reading) bool { return !r.touches(p.From, p.To) })
 	for _, e := range events {
-		if p.found(e.Kind) == nil {
-			p.Found = append(p.Found, found{Kind: e.Kind, Last: p.lastReading(e.Kind), Pinned: pinned(e.Kind),
-				Known: suggestsAF(e.Kind) && p.hasKnownAF()})
+		if p.found(e.Topic()) == nil {
+			p.Found = append(p.Found, found{Topic: e.Topic(), Last: p.lastReading(e.Topic()), Pinned: pinned(e.Kind),
+				Known: suggestsAF(e.Topic()) && p.hasKnownAF()})
 		}
-		f := p.found(e.Kind)
+		f := p.found(e.Topic())
 		f.Events = append(f.Events, reviewOf(e, near))
 	}
 	for _, f := range p.Found {
-		if _, stands := f.worst(); !stands && p.Total(f.Kind).Unlisted > 0 { // the doctor cannot have seen those
+		if _, stands := f.worst(); !stands && p.Unlisted(f.Topic) > 0 { // the doctor cannot have seen those
 			f.Events[len(f.Events)-1].Held = true
 		}
 	}
 }
 
-func suggestsAF(k event.Kind) bool { return k == event.Irregular || k == event.AtrialFibrillation }
+func suggestsAF(t stat.Topic) bool { return t.Is(event.Irregular) || t.Is(event.AtrialFibrillation) }
 
-// beatsInAcceptedAF returns the number of beats in known or confirmed AF. A gateway rejects many of them as
-// irregular, which is no reason to call the rest of the recording not assessable.
-func (p patient) beatsInAcceptedAF() (n uint64) {
+// explainedBeats returns the number of beats in known or confirmed AF, and those around confirmed ventricular beats. A gateway
+// rejects many of them as irregular, which is no reason to call the rest of the recording not assessable.
+func (p patient) explainedBeats() (n uint64) {
+	const perEctopicBeat = 3 // its own interval, the pause after it, and the next
 	for _, f := range p.Found {
 		for _, v := range f.Events {
-			if suggestsAF(f.Kind) && (f.Known || v.verdict() == confirmed) {
+			switch accepted := f.Known || v.verdict() == confirmed; {
+			case accepted && suggestsAF(f.Topic):
 				n += uint64(v.Duration().Minutes() * float64(v.HeartRate))
+			case accepted && v.Pattern == stat.VentricularBurden:
+				n += perEctopicBeat * p.VentricularBeats
 			}
 		}
 	}
 	return n
 }
 
-// lastReading returns the newest reading of any event of a kind, or nil.
-func (p patient) lastReading(k event.Kind) *reading {
-	if i := slices.IndexFunc(p.History, func(r *reading) bool { return r.Finding == findingKey(k) }); i >= 0 {
+// lastReading returns the newest reading of any event of a topic, or nil.
+func (p patient) lastReading(t stat.Topic) *reading {
+	if i := slices.IndexFunc(p.History, func(r *reading) bool { return r.Finding == findingKey(t) }); i >= 0 {
 		return p.History[i]
 	}
 	return nil
@@ -150,9 +154,9 @@ func withArtefacts(c stat.PatientCourse, dismissed []review) stat.PatientCourse 
 	return c
 }
 
-// found returns the patient's finding of a kind; nil if there is none.
-func (p patient) found(k event.Kind) *found {
-	if i := slices.IndexFunc(p.Found, func(f found) bool { return f.Kind == k }); i >= 0 {
+// found returns the patient's finding of a topic; nil if there is none.
+func (p patient) found(t stat.Topic) *found {
+	if i := slices.IndexFunc(p.Found, func(f found) bool { return f.Topic == t }); i >= 0 {
 		return &p.Found[i]
 	}
 	return nil
@@ -160,7 +164,7 @@ func (p patient) found(k event.Kind) *found {
 
 // IsAFSettled reports whether the patient has AF, all of which is known or read.
 func (p patient) IsAFSettled() bool {
-	f := p.found(event.AtrialFibrillation)
+	f := p.found(stat.Topic{Kind: event.AtrialFibrillation})
 	return f != nil && f.isSettled()
 }
 

@@ -3,7 +3,6 @@ package dashboard
 import (
 	"slices"
 
-	"statnet/ecg/event"
 	"statnet/internal/report"
 	"statnet/stat"
 )
@@ -17,7 +16,7 @@ type readingForm struct {
 }
 
 func (p patient) form(d *day, s subject, pane int) readingForm {
-	return readingForm{subject: s, Day: d, Patient: p.Patient, Finding: findingKey(s.Kind), Name: p.nameSubject(s), Pane: pane, MaxNote: maxNote}
+	return readingForm{subject: s, Day: d, Patient: p.Patient, Finding: findingKey(s.Topic), Name: p.nameSubject(s), Pane: pane, MaxNote: maxNote}
 }
 
 // button is one verdict that a doctor can give. Pressing it again withdraws the verdict.
@@ -47,7 +46,7 @@ func (p patient) formsUnder(d *day, pane report.Pane) (out []readingForm) {
 				out = append(out, p.form(d, f.alone(v), pane.Number))
 			}
 		}
-		if len(f.Events) > 1 && slices.Contains(pane.Kinds, f.Kind.String()) {
+		if len(f.Events) > 1 && slices.Contains(pane.Kinds, f.Topic.String()) {
 			if s := f.together(); !s.Targets[0].hasOwnReading() {
 				out = append(out, p.form(d, s, pane.Number))
 			}
@@ -62,29 +61,30 @@ const maxForms = 30
 
 // formList holds the forms of a kind's events that no pane shows.
 type formList struct {
-	Kind    event.Kind
+	Topic   stat.Topic
 	Forms   []readingForm
-	Omitted int
+	Count   int  // of its events
+	Omitted int  // those of them without a form
 	Open    bool // the doctor has just read one of them, or has dismissed an event and one of them is next
 }
-
-// Count returns the number of the list's events.
-func (l formList) Count() int { return len(l.Forms) + l.Omitted }
 
 // formsBeside returns the forms of all events but those that panes show.
 func (p patient) formsBeside(d *day, shown []stat.Event, openFinding string) (out []formList) {
 	for _, f := range p.Found {
-		list, count := formList{Kind: f.Kind, Open: findingKey(f.Kind) == openFinding}, map[string]int{}
+		list, count := formList{Topic: f.Topic, Open: findingKey(f.Topic) == openFinding}, map[string]int{}
 		for _, v := range f.Events {
-			switch {
-			case slices.Contains(shown, v.Event):
+			if slices.Contains(shown, v.Event) {
+				continue
+			}
+			n := countEvents([]review{v})
+			switch list.Count += n; {
 			case v.hasOwnReading():
 				list.Forms = append(list.Forms, p.form(d, f.alone(v), 0))
 			case count[v.verdict()] < maxForms:
 				count[v.verdict()]++
 				list.Forms = append(list.Forms, p.form(d, f.alone(v), 0))
 			default:
-				list.Omitted++
+				list.Omitted += n
 			}
 		}
 		isNext := func(form readingForm) bool { return p.leadsWith(form.Targets[0].Event) }

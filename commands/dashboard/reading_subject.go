@@ -28,7 +28,7 @@ func (f found) together() subject {
 // findSubject returns the subject that the fields finding and event of a form name.
 func (p patient) findSubject(finding, key string) (s subject, ok bool) {
 	for _, f := range p.Found {
-		if findingKey(f.Kind) != finding {
+		if findingKey(f.Topic) != finding {
 			continue
 		}
 		if key == "" {
@@ -44,7 +44,7 @@ func (p patient) findSubject(finding, key string) (s subject, ok bool) {
 // verdicts returns the verdicts that the subject can get. Artefacts are marked one at a time, so that
 // no true event moves down unseen among them.
 func (s subject) verdicts() []string {
-	if k := shortKind(s.Kind); s.Key != "" && s.Targets[0].Untimed == 0 && (k == event.VentricularTachycardia || k == event.Pause) {
+	if k := shortKind(s.Topic.Kind); s.Key != "" && s.Targets[0].Untimed == 0 && (k == event.VentricularTachycardia || k == event.Pause) {
 		return []string{confirmed, notSo, cannotTell, artefact}
 	}
 	return []string{confirmed, notSo, cannotTell}
@@ -92,7 +92,7 @@ func (s subject) has(verdict, note string) bool {
 
 // newReading returns a reading of the subject, made now.
 func (s subject) newReading(patient, reader, verdict, note string) reading {
-	r := reading{Patient: patient, Finding: findingKey(s.Kind), Verdict: verdict, Note: note, Reader: reader, Single: s.Key != "", Read: time.Now().UTC().Truncate(time.Second)}
+	r := reading{Patient: patient, Finding: findingKey(s.Topic), Verdict: verdict, Note: note, Reader: reader, Single: s.Key != "", Read: time.Now().UTC().Truncate(time.Second)}
 	for _, v := range s.Targets {
 		r.Events = append(r.Events, v.Event)
 	}

@@ -10,6 +10,7 @@ import (
 	"statnet/ecg/event"
 	"statnet/internal/cli"
 	"statnet/internal/report"
+	"statnet/stat"
 )
 
 // Outcome returns the verdict, or what the reading did instead of giving one.
@@ -39,9 +40,12 @@ func (r *reading) Subject() string {
 	}
 	text := r.Finding
 	for k := range event.Kind(event.Kinds) {
-		if findingKey(k) == r.Finding {
+		if findingKey(stat.Topic{Kind: k}) == r.Finding {
 			text = k.Title()
 		}
+	}
+	if pattern := stat.Pattern(r.Finding); slices.Contains(stat.Patterns, pattern) {
+		text = pattern.Title()
 	}
 	if len(r.Events) > 0 {
 		text += ", " + cli.Count(len(r.Events), "event")
@@ -125,13 +129,21 @@ func (s subject) Hint() string {
 	return ""
 }
 
+// countEvents counts events as the report does: an untimed one stands for all pauses of its five minutes.
+func countEvents(events []review) (n int) {
+	for _, v := range events {
+		n += int(max(v.Untimed, 1))
+	}
+	return n
+}
+
 // nameSubject returns the label of a form.
 func (p patient) nameSubject(s subject) string {
 	switch first := s.Targets[0].Event; {
 	case s.Key == "" && len(s.Targets) == len(s.Events):
-		return fmt.Sprintf("%s, all %d events", s.Kind.Title(), len(s.Targets))
+		return fmt.Sprintf("%s, all %d events", s.Topic.Title(), countEvents(s.Targets))
 	case s.Key == "":
-		return s.Kind.Title() + ", the remaining " + cli.Count(len(s.Targets), "event")
+		return s.Topic.Title() + ", the remaining " + cli.Count(countEvents(s.Targets), "event")
 	case p.Finding.Mean != nil && first == *p.Finding.Mean:
 		return fmt.Sprintf("Mean rate, %d/min", first.HeartRate)
 	default:

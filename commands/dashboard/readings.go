@@ -24,8 +24,10 @@ import (
 // These names and the verdicts are stored, so they must not change.
 var storedKinds = map[event.Kind]string{event.Pause: "pauses", event.Irregular: "irregular", event.Bradycardia: "slow", event.Tachycardia: "fast"}
 
-// findingKey returns the name of a kind of finding in read.json and in forms.
-func findingKey(k event.Kind) string { return cmp.Or(storedKinds[k], k.String()) }
+// findingKey returns the name of a topic in read.json and in forms.
+func findingKey(t stat.Topic) string {
+	return cmp.Or(string(t.Pattern), storedKinds[t.Kind], t.String())
+}
 
 // maxNote bounds the note of a reading, in characters.
 const maxNote = 500

@@ -23,13 +23,13 @@ func TestDangerousFindingsStayUp(t *testing.T) {
 		keepDay(t, s, time.Now(), courses.Holter)
 		dangerous := []string{"p-0006: Suspected ventricular fibrillation or flutter for 8 min from 02:01", "p-0007: Asystole, 15 s at 21:59", "p-0005: Sustained .*"}
 		compare(t, listed(b.page("/"))[:8], append(dangerous, "p-0004: Pause, 4.2 s .*", "p-0003: Tachycardia, 165/min .*", "p-0008: Non-sustained VT.*",
-			"p-0002: Irregular .*", "p-0009: No signal since 02:00")...)
+			"p-0009: No signal since 02:00", "p-0002: Irregular .*")...)
 		table := "patient,known\n"
 		for _, c := range courses.Holter(time.Now()) {
 			table += c.Patient + ",AF\n"
 			for _, f := range patientOf(c, person{}, nil, time.Now().Add(-24*time.Hour), time.Now()).Found {
-				if code, text := b.post("/patients/"+c.Patient+"/read", url.Values{"finding": {findingKey(f.Kind)}, "verdict": {"not so"}}); code != http.StatusSeeOther {
-					t.Fatalf("read %s of %s: %d %s", f.Kind, c.Patient, code, text)
+				if code, text := b.post("/patients/"+c.Patient+"/read", url.Values{"finding": {findingKey(f.Topic)}, "verdict": {"not so"}}); code != http.StatusSeeOther {
+					t.Fatalf("read %s of %s: %d %s", f.Topic, c.Patient, code, text)
 				}
 			}
 		}

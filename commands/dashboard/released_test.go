@@ -24,7 +24,7 @@ func TestReleasedFilesOpen(t *testing.T) {
 	}
 	first := time.Date(2026, 12, 26, 12, 25, 0, 0, time.UTC)
 	_, covers := all[0].match(stat.Event{Kind: event.Pause, Untimed: 1, From: first, To: first.Add(10 * time.Minute)})
-	if r := all[0]; r.Patient != "p-0002" || r.Finding != findingKey(event.Pause) || r.Note != "" || r.Verdict != confirmed || !covers {
+	if r := all[0]; r.Patient != "p-0002" || r.Finding != findingKey(stat.Topic{Kind: event.Pause}) || r.Note != "" || r.Verdict != confirmed || !covers {
 		t.Errorf("reading %+v, want the confirmed pauses of p-0002 in two epochs from %v", r, first)
 	}
 }

@@ -32,6 +32,7 @@ type results struct {
 type summary struct {
 	outcome.Stored
 	af     afByPatient
+	urgent bool // see hasUrgent
 	file   fs.FileInfo
 	damage error // if it is set, only file is valid
 }
@@ -104,7 +105,7 @@ func (c *results) load(q *querier.Querier, k querier.StoredQuery, decode func(*q
 	if c.summaries == nil {
 		c.summaries = map[record.Hash]*summary{}
 	}
-	c.summaries[k.ID] = &summary{outcome.Stored{From: s.From, To: s.To, Why: s.Why, Page: listedPage(s)}, afOf(s.Courses.Summaries()), file, err}
+	c.summaries[k.ID] = &summary{outcome.Stored{From: s.From, To: s.To, Why: s.Why, Page: listedPage(s)}, afOf(s.Courses.Summaries()), hasUrgent(s.Courses), file, err}
 	return &openResult{Stored: s, id: k.ID}, err
 }
 

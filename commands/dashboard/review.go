@@ -75,7 +75,7 @@ func (r *reading) match(e stat.Event) (concerns, covers bool) {
 // matchEpochs is match for a reading that an older build wrote. Epochs are too coarse to dismiss an
 // event, because a true one may share them with an artefact.
 func (r *reading) matchEpochs(e stat.Event) (concerns, covers bool) {
-	if r.Finding != findingKey(e.Kind) {
+	if r.Finding != findingKey(e.Topic()) {
 		return false, false
 	}
 	covers = r.Verdict != artefact
@@ -90,6 +90,8 @@ func (r *reading) matchEpochs(e stat.Event) (concerns, covers bool) {
 func isSameEvent(a, b stat.Event) bool {
 	switch {
 	case !a.From.Before(b.To) || !b.From.Before(a.To) || a.Untimed != b.Untimed:
+		return false
+	case a.Pattern != b.Pattern:
 		return false
 	case a.Kind != b.Kind:
 		return shortKind(a.Kind) == shortKind(b.Kind) && (a.BeganEarlier || a.Ongoing || b.BeganEarlier || b.Ongoing)

@@ -26,6 +26,7 @@ type row struct {
 
 	group          int
 	open, standing report.CourseFinding // the brief forms of those of [patient]
+	urgentUntil    time.Time            // when the last urgent event of open ends; zero if it has none
 	history        []reading            // hers, from which the row was drawn
 
 	// Each page sets these in its own copy.
@@ -47,6 +48,12 @@ func (d day) drawRow(i int) row {
 	r.Chart = p.Trend().Row(rowHeights[r.group], r.group == lookFirst)
 	if len(p.FiveMinutes) > 0 {
 		r.Range, r.Recorded = p.Range(), p.Recorded()
+	}
+	for _, e := range p.Open.Events {
+		urgent := e.Urgent() || p.Open.Ended != nil && e == *p.Open.Ended
+		if urgent && e.To.After(r.urgentUntil) {
+			r.urgentUntil = e.To
+		}
 	}
 	if len(p.Open.Events) > 0 {
 		r.ECG = p.Thumbnail(p.Open.Events[0], fmt.Sprintf("trace-%d", i))

@@ -172,6 +172,7 @@ type frame struct {
 	Title string // of the browser's tab
 	Who   string
 	Time  string // when the page was rendered
+	Age   string // of the data, if the page shows a stored trend
 	Asks  bool   // false for an operator
 	Today bool   // the page Today exists
 	Every int    // refresh interval in seconds; 0 for none

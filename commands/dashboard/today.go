@@ -64,12 +64,19 @@ func (s *server) todayPage() (p todayPage, ok bool) {
 	if asked {
 		d, err := s.desk.loadDay(newest, entries)
 		if err == nil {
+			if d.Later, err = s.desk.laterFindings(d, entries); err != nil {
+				d.Trouble = append(d.Trouble, "A later trend with an urgent finding cannot be read. Repeat the query.")
+			}
 			p = todayOf(&d)
-		} else {
+		}
+		if err != nil {
 			s.log.Warn("cannot read a stored result", "err", err)
 		}
 	}
 	p.frame = s.frame("Today")
+	if p.Day != nil {
+		p.Age, p.Every, p.Renew = p.Day.Age(), 60, "/" // so that the age stays true
+	}
 	p.addTasks(s.desk.knownNames().inTasks(s.desk.currentTasks()))
 	if i := slices.IndexFunc(entries, entry.isCourse); i >= 0 && (p.Day == nil || entries[i].ID != newest.ID) && !entries[i].hasCourses() && len(p.Tasks) == 0 {
 		p.Last = &entries[i]
@@ -106,6 +113,7 @@ func (s *server) renderDay(w http.ResponseWriter, e entry) {
 	d.Of = "?of=" + e.ID
 	p := todayOf(&d)
 	p.frame = s.frame("Results")
+	p.Age = d.Age()
 	s.render(w, "today", p)
 }
 

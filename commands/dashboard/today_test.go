@@ -73,8 +73,8 @@ func readToday(t *testing.T) {
 	s, b := morning(t)
 	time.Sleep(2 * time.Second)
 	text := b.page("/")
-	compare(t, listed(text), "p-0002: Pause, 5.8 s at .*", "p-0001: Tachycardia, .*", "p-0004: Irregular rhythm.*", "p-0003: Irregular rhythm.* 30 min from .*",
-		"p-0006: No signal since .*", "p-0010: Nothing is known .*",
+	compare(t, listed(text), "p-0002: Pause, 5.8 s at .*", "p-0006: No signal since .*", "p-0001: Tachycardia, .*", "p-0004: Irregular rhythm.*",
+		"p-0003: Irregular rhythm.* 30 min from .*", "p-0010: Nothing is known .*",
 		"p-0005: Nothing found in 24 h", "p-0007: Nothing found in 23 h 30 min", "p-0008: Nothing found in 24 h", "p-0009: Nothing found in 24 h")
 	for _, want := range []string{"<h1>5 of 10 patients to review</h1>", "Synthetic patients: 10 of 10.", "Gateway gw-3 did not answer", "<strong>Check the patient first",
 		"Not read: 30 min without signal", "All of the time was read", "From five-minute means. Not looked for: ventricular rhythms", "no alarm system"} {
@@ -93,18 +93,18 @@ func readToday(t *testing.T) {
 	read("p-0001", "irregular", "confirmed")
 	read("p-0001", "fast", "not so")
 	read("p-0003", "irregular", "not so")
-	compare(t, listed(b.page("/"))[:4], "p-0004: .*", "p-0006: .*", "p-0010: .*", "p-000[12]: .*")
+	compare(t, listed(b.page("/"))[:4], "p-0006: .*", "p-0004: .*", "p-0010: .*", "p-000[12]: .*")
 	read("p-0003", "irregular", "") // taken back
-	compare(t, listed(b.page("/"))[:3], "p-0004: .*", "p-0003: Irregular .*", "p-0006: .*")
+	compare(t, listed(b.page("/"))[:3], "p-0006: .*", "p-0004: .*", "p-0003: Irregular .*")
 
 	// An hour later nothing is new; a day later every event is.
 	read("p-0003", "irregular", "not so")
 	time.Sleep(time.Hour)
 	keepDay(t, s, time.Now(), func(time.Time) []stat.PatientCourse { return courses.Ward(start.Truncate(5 * time.Minute)) })
-	compare(t, listed(b.page("/"))[:2], "p-0004: .*", "p-0006: .*")
+	compare(t, listed(b.page("/"))[:2], "p-0006: .*", "p-0004: .*")
 	time.Sleep(23 * time.Hour)
 	keepDay(t, s, time.Now(), courses.Ward)
-	compare(t, listed(b.page("/"))[:5], "p-0002: Pause, .*", "p-0001: Tachycardia, .*", "p-0004: .*", "p-0003: Irregular .*", "p-0006: .*")
+	compare(t, listed(b.page("/"))[:5], "p-0002: Pause, .*", "p-0006: .*", "p-0001: Tachycardia, .*", "p-0004: .*", "p-0003: Irregular .*")
 }
 
 // TestAFastDayWithoutEvents checks that a tachycardic mean rate is listed first until it is reviewed.
@@ -163,7 +163,7 @@ func TestNamesStay(t *testing.T) {
 		table := "patient;name;place;known\np-0002;\"" + strings.ReplaceAll(name, `"`, `""`) + "\";bed 12;\np-0004;Steiner;;AF\n"
 		testkit.Write(t, filepath.Join(s.desk.querier.Dir, namesFile), table)
 		text := b.page("/")
-		compare(t, listed(text)[:3], "p-0002: .*", "p-0001: .*", "p-0003: .*") // p-0004 is known
+		compare(t, listed(text)[:4], "p-0002: .*", "p-0006: .*", "p-0001: .*", "p-0003: .*") // p-0004 is known
 		if !strings.Contains(text, "Hübner &lt;script&gt;") || !strings.Contains(text, "bed 12") || strings.Contains(text, "<script>alert") {
 			t.Errorf("today:\n%s", text)
 		}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"net/http"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -13,6 +14,7 @@ import (
 	"statnet/internal/cli"
 	"statnet/internal/report"
 	"statnet/roles/gateway"
+	"statnet/roles/gateway/intake"
 )
 
 // need is a problem that requires action, with advice.
@@ -34,6 +36,7 @@ type gatewayView struct {
 
 type patchView struct {
 	Patient, Patch, Worn, Battery, Last string
+	Place                               string
 	Icon                                string // of Worn
 	Low, Silent                         bool
 	Charge                              float64 // width of the bar
@@ -43,7 +46,7 @@ func (s *server) serveWard(w http.ResponseWriter, r *http.Request) {
 	_, sources := s.desk.roster()
 	cluster := status.Of(r.Context(), s.desk.node)
 	patches, err := sources.Patches(r.Context(), s.desk.node)
-	p := wardOf(cluster, patches, time.Now())
+	p := wardOf(cluster, patches, s.desk.namesForWard(), time.Now())
 	p.frame = s.frame("Ward")
 	p.Every, p.Renew = 30, "/ward"
 	if len(p.Needs) > 0 {
@@ -55,8 +58,14 @@ func (s *server) serveWard(w http.ResponseWriter, r *http.Request) {
 	s.render(w, "ward", p)
 }
 
+// namesForWard returns the names that this user has saved. An operator may save them, too.
+func (d *desk) namesForWard() names {
+	known, _ := readNames(filepath.Join(d.node.Config.DataDir, namesFile)) // a row that cannot be read keeps its pseudonym
+	return known
+}
+
 // wardOf builds the page Ward from the nodes' status and the gateways' reports on their patches.
-func wardOf(c *status.Cluster, patches *status.Patches, now time.Time) wardPage {
+func wardOf(c *status.Cluster, patches *status.Patches, known names, now time.Time) wardPage {
 	var p wardPage
 	well := map[string]int{}
 	for _, n := range c.Nodes {
@@ -90,7 +99,7 @@ func wardOf(c *status.Cluster, patches *status.Patches, now time.Time) wardPage 
 		if i < 0 {
 			continue
 		}
-		v, needs := patchOf(x, now)
+		v, needs := patchOf(x, known.of(x.Patient), now)
 		p.Gateways[i].Patches = append(p.Gateways[i].Patches, v)
 		if p.Gateways[i].OK { // otherwise the gateway itself is the problem
 			p.Needs = append(p.Needs, needs...)
@@ -102,12 +111,20 @@ func wardOf(c *status.Cluster, patches *status.Patches, now time.Time) wardPage 
 	return p
 }
 
-func patchOf(x status.Patch, now time.Time) (v patchView, needs []need) {
-	v = patchView{Patient: x.Patient, Patch: x.Patch, Worn: x.State, Icon: "ok", Battery: "not reported", Last: "never"}
+func patchOf(x status.Patch, who person, now time.Time) (v patchView, needs []need) {
+	whom := cmp.Or(who.Name, x.Patient)
+	v = patchView{Patient: whom, Place: who.Place, Patch: x.Patch, Worn: x.State, Icon: "ok", Battery: "not reported", Last: "never"}
+	if who.Place != "" {
+		whom += " (" + who.Place + ")"
+	}
+	quiet := now.Sub(x.LastBeat)
+	if quiet > status.Silence && strings.HasPrefix(x.State, string(intake.Running)) { // only its source runs
+		v.Worn = "no heartbeat"
+	}
+	state := v.Worn
 	if x.MadeUp {
 		v.Worn += ", synthetic"
 	}
-	quiet := now.Sub(x.LastBeat)
 	if !x.LastBeat.IsZero() {
 		v.Last = formatDayTime(x.LastBeat, now)
 	}
@@ -118,16 +135,16 @@ func patchOf(x status.Patch, now time.Time) (v patchView, needs []need) {
 		v.Icon = "none"
 	case quiet > status.Silence:
 		v.Icon, v.Silent = "look", true
-		title := "No heartbeat from " + x.Patient + " yet."
+		title := "No heartbeat from " + whom + " yet."
 		if !x.LastBeat.IsZero() {
-			title = "No heartbeat from " + x.Patient + " since " + v.Last + "."
+			title = "No heartbeat from " + whom + " since " + v.Last + "."
 		}
-		needs = append(needs, need{title, "Patch status: " + cmp.Or(x.State, "unknown") + ". Check the patient first, then that the patch is worn and near its gateway."})
+		needs = append(needs, need{title, "Patch status: " + cmp.Or(state, "unknown") + ". Check the patient first, then that the patch is worn and near its gateway."})
 	}
 	if x.Battery != nil {
 		v.Battery, v.Charge, v.Low = fmt.Sprintf("%d %%", *x.Battery), 0.25*float64(*x.Battery), *x.Battery < gateway.LowBattery
 		if v.Low && v.Icon != "none" {
-			needs = append(needs, need{fmt.Sprintf("The patch of %s has %d %% of its battery left.", x.Patient, *x.Battery), "Charge or change it today."})
+			needs = append(needs, need{fmt.Sprintf("The patch of %s has %d %% of its battery left.", whom, *x.Battery), "Charge or change it today."})
 		}
 	}
 	return v, needs

@@ -12,7 +12,7 @@ import (
 // power or network.
 func TestWardShowsAGatewaysFault(t *testing.T) {
 	p := wardOf(&status.Cluster{Nodes: []status.Node{{Path: "gateway/gw-2", Role: "gateway", Health: "wrong clock: 5 h behind the cluster",
-		Remedy: "set the clock", Detail: map[string]string{"attached_to": "s2"}}}}, &status.Patches{}, time.Time{})
+		Remedy: "set the clock", Detail: map[string]string{"attached_to": "s2"}}}}, &status.Patches{}, nil, time.Time{})
 	if len(p.Needs) != 1 || p.Gateways[0].OK || !strings.Contains(p.Needs[0].Title, "wrong clock") || !strings.Contains(p.Needs[0].Text, "set the clock") {
 		t.Errorf("needs = %+v, gateways = %+v; want the fault and its remedy", p.Needs, p.Gateways)
 	}

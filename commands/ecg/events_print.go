@@ -72,6 +72,15 @@ type totalValue struct {
 	Seconds uint64     `json:"seconds"`
 }
 
+type patternValue struct {
+	Pattern  stat.Pattern `json:"pattern"`
+	StartS   float64      `json:"start_s"`
+	EndS     float64      `json:"end_s"`
+	Rate     int          `json:"rate_bpm,omitempty"`
+	Percent  int          `json:"ventricular_percent,omitempty"`
+	Describe string       `json:"text"`
+}
+
 type eventsValue struct {
 	Schema           string          `json:"schema"`
 	Record           string          `json:"record"`
@@ -83,6 +92,7 @@ type eventsValue struct {
 	MeanRate         stat.Decimal    `json:"mean_hr_bpm"`
 	Events           []eventValue    `json:"events"`
 	Totals           []totalValue    `json:"totals"`
+	Patterns         []patternValue  `json:"patterns,omitempty"`
 	Ventricular      []float64       `json:"ventricular_beats_s"`      // null if they were not looked for
 	Supraventricular []float64       `json:"supraventricular_beats_s"` // likewise
 	AF               *stat.AFSummary `json:"atrial_fibrillation"`
@@ -123,6 +133,11 @@ func (r eventsReport) value() eventsValue {
 	for _, e := range r.Events {
 		v.Events = append(v.Events, r.eventValue(e))
 	}
+	for _, e := range r.displayed().Events {
+		if e.Pattern != "" {
+			v.Patterns = append(v.Patterns, patternValue{e.Pattern, secondsOf(e.From.UnixMicro()), secondsOf(e.To.UnixMicro()), e.HeartRate, e.Percent, e.Describe(r.formatTime)})
+		}
+	}
 	for _, t := range r.EventTotals {
 		v.Totals = append(v.Totals, totalValue{t.Kind, t.Count, t.Seconds})
 	}
@@ -144,17 +159,31 @@ func (r eventsReport) csv() cli.Rows {
 	return rows
 }
 
+// displayed returns the course with its patterns, which end with the recording and not with its last five minutes.
+func (r eventsReport) displayed() stat.PatientCourse {
+	c, end := r.ForDisplay(), time.UnixMicro(0).Add(r.length).UTC()
+	for i, e := range c.Events {
+		if e.Pattern != "" && e.To.After(end) {
+			c.Events[i].To = end
+		}
+	}
+	return c
+}
+
 // table lists the most urgent events of each kind and totals the rest.
 func (r eventsReport) table() cli.Rows {
-	r.PatientCourse = r.ForDisplay()
+	r.PatientCourse = r.displayed()
 	rows := cli.Rows{Lead: []string{r.overview(), ""}, Head: []string{"events, most urgent first"}}
 	if af := report.DescribeAF(r.PatientCourse); af != "" {
 		rows.Lead = slices.Insert(rows.Lead, 1, af)
 	}
-	var listed [event.Kinds]int
+	listed := map[stat.Topic]int{}
 	for _, e := range r.Events {
-		if listed[e.Kind]++; listed[e.Kind] <= maxEventsPerKind {
+		if listed[e.Topic()]++; listed[e.Topic()] <= maxEventsPerKind {
 			rows.Add(e.Describe(r.formatTime))
+		}
+		if e.Pattern != "" && listed[e.Topic()] == maxEventsPerKind+1 {
+			rows.Notes = append(rows.Notes, e.Name()+": --output json lists the other episodes.")
 		}
 	}
 	for _, t := range r.EventTotals {

@@ -256,6 +256,9 @@ func (b *bundler) observations(fields []field, of resource) (out []resource) {
 // becomes a vital sign.
 func (b *bundler) completeObservation(made *resource, of resource) {
 	made.Type, made.Status, made.Subject = "Observation", "final", of.Subject
+	if of.Status == reportStatus(true) { // a record system may file the value without its report
+		made.Status = "preliminary"
+	}
 	if made.Effective.Start.IsZero() {
 		made.Effective = of.Effective
 	}

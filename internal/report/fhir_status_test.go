@@ -32,9 +32,17 @@ func TestAReportThatLacksDataIsPartial(t *testing.T) {
 			var bundle fhirBundle
 			must.OK(t, json.Unmarshal([]byte(text), &bundle))
 			var got []string
+			status := map[string]string{}
 			for _, e := range bundle.Entries {
-				if e.Resource.Type == "DiagnosticReport" {
-					got = append(got, e.Resource.Status)
+				status[e.URL] = e.Resource.Status
+			}
+			for _, e := range bundle.Entries {
+				if e.Resource.Type != "DiagnosticReport" {
+					continue
+				}
+				got = append(got, e.Resource.Status)
+				for _, observation := range e.Resource.Result {
+					must.Equal(t, status[observation.Reference], map[string]string{"final": "final", "partial": "preliminary"}[e.Resource.Status])
 				}
 			}
 			must.Equal(t, strings.Join(got, " "), tt.want)

@@ -47,6 +47,8 @@ type CourseFinding struct {
 	Pauses    uint64 // over 3 s, with the asystoles
 	Irregular bool   // Events has irregular rhythm
 	Moved     bool   // the course is empty because the patient was on other gateways; Headline says so
+
+	stillFast bool // a tachycardia of Events had not ended with the window
 }
 
 // Brief returns the finding with only its most urgent event, which is all that [CourseFinding.Compare]
@@ -152,17 +154,25 @@ func findingOfMissing(c stat.PatientCourse, window time.Duration) CourseFinding 
 	return f
 }
 
-// selectEvents takes the events that need a look. Short SVT does not, nor do gaps and artefact, unless the signal ends with them.
+// NeedsLook reports whether an event is a finding by itself. Short SVT is not, nor are gaps and artefact.
+func NeedsLook(e stat.Event) bool { return !isShortSVT(e) && !e.Kind.Unread() }
+
+// selectEvents takes the events that need a look, and the one with which the signal ends.
 func (f *CourseFinding) selectEvents(c stat.PatientCourse) {
 	ended := endOf(c)
 	for i, e := range c.Events {
-		if isShortSVT(e) || e.Kind.Unread() && &c.Events[i] != ended {
+		if !NeedsLook(e) && &c.Events[i] != ended {
 			continue
 		}
 		f.Events = append(f.Events, e)
-		f.Irregular = f.Irregular || e.Kind == event.Irregular
+		f.Irregular = f.Irregular || e.Topic().Is(event.Irregular)
+		f.stillFast = f.stillFast || e.Ongoing && isFast(e)
 	}
 	f.Ended = ended
+}
+
+func isFast(e stat.Event) bool {
+	return e.Kind == event.Tachycardia || e.Kind == event.SupraventricularTachycardia
 }
 
 // endOf returns the asystole that no beat follows, or else the event with which the unread end of
@@ -200,11 +210,12 @@ func (f *CourseFinding) describeEvents(c stat.PatientCourse, window time.Duratio
 		ending = f.Ended.Describe(clock)
 		rest = slices.DeleteFunc(slices.Clone(rest), func(e stat.Event) bool { return e == *f.Ended })
 	}
-	groups := byPriority(rest)
+	groups := withOneGroupOfPauses(byPriority(rest))
 	for i, group := range groups {
-		kind := group[0].Kind
-		unlisted := c.Total(kind).Unlisted // the least urgent events of a kind get no slot
-		if kind == event.SupraventricularTachycardia || slices.ContainsFunc(groups[i+1:], func(later []stat.Event) bool { return later[0].Kind == kind }) {
+		topic := group[0].Topic()
+		unlisted := c.Unlisted(topic) // the least urgent events of a kind get no slot
+		hasLater := slices.ContainsFunc(groups[i+1:], func(later []stat.Event) bool { return later[0].Topic() == topic })
+		if hasLater || topic.Is(event.SupraventricularTachycardia) {
 			unlisted = 0
 		}
 		said = append(said, describeGroup(c, group, unlisted, clock))
@@ -221,6 +232,19 @@ func (f *CourseFinding) describeEvents(c stat.PatientCourse, window time.Duratio
 		f.Also = append(f.Also, text)
 	}
 	return ending
+}
+
+// withOneGroupOfPauses adds the disturbed pauses to the others, if there are any, so that all pauses have one count.
+func withOneGroupOfPauses(groups [][]stat.Event) [][]stat.Event {
+	of := func(p event.Priority) int {
+		return slices.IndexFunc(groups, func(g []stat.Event) bool { return g[0].Priority() == p })
+	}
+	certain, disturbed := of(event.PriorityPause), of(event.PriorityDisturbedPause)
+	if certain < 0 || disturbed < 0 {
+		return groups
+	}
+	groups[certain] = append(groups[certain], groups[disturbed]...)
+	return slices.Delete(groups, disturbed, disturbed+1)
 }
 
 // describeWithLoss words an event and the gaps in the signal beside it. A signal that begins or ends
@@ -263,20 +287,25 @@ func unlistedText(c stat.PatientCourse) string {
 	return "Counted but not listed: " + strings.Join(kinds, ", ")
 }
 
-// Compare orders the findings of patients: by their most urgent event, then those that cannot be
-// judged, then the rest. Of two with equally urgent events, one whose heartbeat or signal ended comes first.
+// Compare orders the findings of patients by their tier, and within one by their most urgent event. Of two with
+// equally urgent events, one whose heartbeat or signal ended comes first.
 func (f CourseFinding) Compare(g CourseFinding) int {
-	if len(f.Events) > 0 && len(g.Events) > 0 {
-		if f.Events[0].Priority() == g.Events[0].Priority() && (f.Ended == nil) != (g.Ended == nil) {
-			if f.Ended != nil {
-				return -1
-			}
-			return 1
-		}
-		return stat.ByUrgency(f.Events[0], g.Events[0])
+	if order := cmp.Compare(f.tier(), g.tier()); order != 0 || len(f.Events) == 0 {
+		return order
 	}
-	rank := func(x CourseFinding) int {
-		return slices.Index([]bool{len(x.Events) > 0, x.Look, x.Unjudged, true}, true)
-	}
-	return cmp.Compare(rank(f), rank(g))
+	a, b := f.Events[0], g.Events[0]
+	return cmp.Or(cmp.Compare(a.Priority(), b.Priority()), cmp.Compare(boolToInt(f.Ended == nil), boolToInt(g.Ended == nil)), stat.ByUrgency(a, b))
+}
+
+// tier returns the position of the first line below that is true of the finding.
+func (f CourseFinding) tier() int {
+	return slices.Index([]bool{
+		len(f.Events) > 0 && f.Events[0].Urgent(),
+		f.stillFast,
+		f.Ended != nil, // somebody must check the patient now, which neither AF nor an episode that is over needs
+		len(f.Events) > 0,
+		f.Look,
+		f.Unjudged,
+		true,
+	}, true)
 }

@@ -30,6 +30,7 @@ type Holter struct {
 func HolterOf(c stat.PatientCourse, from, to time.Time) Holter {
 	c = c.ForDisplay()
 	h := Holter{PatientCourse: c, Finding: FindingOf(c, to.Sub(from)), From: from.Local(), To: to.Local(), needsLook: map[stat.Event]bool{}}
+	h.ECG = withoutRepeatedLoss(c)
 	for _, e := range h.Finding.Events {
 		h.needsLook[e] = true
 	}
@@ -91,13 +92,15 @@ func (h Holter) Trend() chart.Course {
 		c.Five = append(c.Five, drawn)
 	}
 	for _, e := range h.Events {
-		c.Events = append(c.Events, h.chartEvent(e))
+		if e.IsEpisode() {
+			c.Events = append(c.Events, h.chartEvent(e))
+		}
 	}
 	return c
 }
 
 func (h Holter) chartEvent(e stat.Event) chart.Event {
-	out := chart.Event{Span: chart.Span{From: e.From.Local(), To: e.To.Local()}, Lane: shortTitle(e.Kind), Label: shortTitle(e.Kind) + ", " + describeExtent(e),
+	out := chart.Event{Span: chart.Span{From: e.From.Local(), To: e.To.Local()}, Lane: shortTitle(e.Topic()), Label: shortTitle(e.Topic()) + ", " + describeExtent(e),
 		Quiet: !h.isOpen(e), Technical: e.Kind.Unread(), Minor: isShortSVT(e)}
 	if e.Disturbed || e.Kind == event.Asystole { // their names say if an electrode may be the cause
 		out.Label = e.Name() + ", " + describeExtent(e)
@@ -113,28 +116,37 @@ func (h Holter) chartEvent(e stat.Event) chart.Event {
 
 // hasOwnRate reports whether an event has a rate that the five-minute means may not show.
 func hasOwnRate(e stat.Event) bool {
-	return e.HeartRate > 0 && e.Kind != event.Irregular && !e.Kind.Unread() && !isShortSVT(e)
+	fromMeans := e.Kind == event.Irregular || e.Pattern != ""
+	return e.HeartRate > 0 && !fromMeans && !e.Kind.Unread() && !isShortSVT(e)
 }
 
-// shortTitle names a kind where there is little room.
-func shortTitle(k event.Kind) string {
-	switch k {
-	case event.VentricularFibrillation:
+// shortTitle names a topic where there is little room.
+func shortTitle(t stat.Topic) string {
+	switch {
+	case t.Is(event.VentricularFibrillation):
 		return "Suspected VF"
-	case event.SupraventricularTachycardia:
+	case t.Is(event.SupraventricularTachycardia):
 		return "SVT"
+	case t.Pattern == stat.VentricularRhythm:
+		return "Ventricular"
 	}
-	return k.Title()
+	return t.Title()
 }
 
 // describeExtent writes the duration and the rate of an event.
 func describeExtent(e stat.Event) string {
-	if e.Untimed > 0 {
+	switch {
+	case e.Untimed > 0:
 		return e.Name()
+	case !e.IsEpisode():
+		return fmt.Sprintf("%d %% of all beats", e.Percent)
 	}
 	text := atLeast(e.Ongoing || e.BeganEarlier) + event.FormatDuration(e.Duration())
 	if e.HeartRate > 0 {
 		text += fmt.Sprintf(" at %d/min", e.HeartRate)
+	}
+	if e.Percent > 0 {
+		text += fmt.Sprintf(", %d %% of the beats", e.Percent)
 	}
 	return text
 }
@@ -197,6 +209,9 @@ func (h Holter) pauseFigure() Figure {
 	}
 	if i := slices.IndexFunc(h.Events, timed); i >= 0 { // the most urgent one is the longest
 		f.Note = "longest: " + describeExtent(h.Events[i])
+	}
+	if n := h.Total(event.Asystole).Count; n > 0 && n < h.Finding.Pauses { // the list of events has them apart
+		f.Note = fmt.Sprintf("%d of them asystole; %s", n, f.Note)
 	}
 	return f
 }

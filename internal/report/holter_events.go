@@ -23,7 +23,7 @@ func (h Holter) groupEvents(panes []pane) (out []EventGroup) {
 	byName := map[string][]stat.Event{}
 	for _, e := range h.Events {
 		name := e.Name()
-		if e.Untimed > 0 {
+		if e.Untimed > 0 || e.Disturbed && byName[e.Kind.Title()] != nil { // all pauses have one count
 			name = e.Kind.Title()
 		}
 		if isShortSVT(e) {
@@ -38,8 +38,8 @@ func (h Holter) groupEvents(panes []pane) (out []EventGroup) {
 		events := byName[name]
 		g := h.listEvents(events, panes)
 		g.Name, g.Summary = name, summarise(events)
-		lastOfKind := !slices.ContainsFunc(order[i+1:], func(other string) bool { return byName[other][0].Kind == events[0].Kind })
-		if n := h.Total(events[0].Kind).Unlisted; n > 0 && lastOfKind {
+		lastOfKind := !slices.ContainsFunc(order[i+1:], func(other string) bool { return byName[other][0].Topic() == events[0].Topic() })
+		if n := h.Unlisted(events[0].Topic()); n > 0 && lastOfKind {
 			g.Summary = strings.TrimPrefix(fmt.Sprintf("%s; %d more counted but not listed", g.Summary, n), "; ")
 		}
 		out = append(out, g)
@@ -75,6 +75,9 @@ func (h Holter) eventLine(e stat.Event, panes []pane) EventLine {
 	line := EventLine{When: h.exactClock(e.From), Text: describeExtent(e)}
 	if e.Untimed > 0 || e.Duration() >= stat.EpochSeconds*time.Second {
 		line.When = h.clock(e.From) + "–" + h.clock(e.To)
+	}
+	if e.Disturbed {
+		line.Text += ", or moved electrode"
 	}
 	if h.Verdict != nil && h.Verdict(e) != "" {
 		line.Text += " (" + h.Verdict(e) + ")"

@@ -44,10 +44,10 @@ func (h Holter) choosePanes(id string) (panes []pane) {
 		}
 		return &panes[i]
 	}
-	seen := map[event.Kind]bool{}
+	seen := map[stat.Topic]bool{}
 	for _, e := range h.Finding.Events {
-		if !seen[e.Kind] {
-			seen[e.Kind] = true
+		if !seen[e.Topic()] {
+			seen[e.Topic()] = true
 			p := add(h.paneOfEvent(h.firstWithStrip(e)))
 			p.leads = append(p.leads, e)
 		}
@@ -68,6 +68,27 @@ func (h Holter) choosePanes(id string) (panes []pane) {
 	return panes
 }
 
+// touches reports whether a strip shows some of an event whose time is known.
+func touches(e stat.Event, s stat.ECG) bool {
+	return e.Untimed == 0 && e.From.Before(s.End()) && e.To.After(s.From)
+}
+
+// withoutRepeatedLoss returns the strips of a course, without those that only repeat a time without heartbeat or signal
+// which another strip shows.
+func withoutRepeatedLoss(c stat.PatientCourse) (kept []stat.ECG) {
+	for i, s := range c.ECG {
+		repeats := func(e stat.Event) bool {
+			empty := e.Kind == event.SignalLost || e.Kind == event.Asystole
+			within := !s.From.Before(e.From) && !s.End().After(e.To)
+			return empty && within && c.StripOf(e) != &c.ECG[i]
+		}
+		if !slices.ContainsFunc(c.Events, repeats) {
+			kept = append(kept, s)
+		}
+	}
+	return kept
+}
+
 // firstWithStrip returns the most urgent event of e's priority that has a strip, or e if none has one.
 func (h Holter) firstWithStrip(e stat.Event) stat.Event {
 	for _, other := range h.Finding.Events {
@@ -83,17 +104,20 @@ func (h Holter) paneOfEvent(e stat.Event) pane {
 	if p.strip != nil && p.strip.From.After(e.From) {
 		p.At = p.strip.From.Local()
 	}
-	p.name = shortTitle(e.Kind) + " " + h.clock(p.At)
+	p.name = shortTitle(e.Topic()) + " " + h.clock(p.At)
 	return p
 }
 
 // paneOfStrip names a strip that is not the strip of a finding.
 func (h Holter) paneOfStrip(s *stat.ECG) pane {
 	p := pane{Mark: chart.Mark{At: s.From.Local(), Quiet: true}, strip: s, name: "ECG " + h.clock(s.From), title: "ECG at " + h.clock(s.From)}
-	during := func(e stat.Event) bool { return e.Untimed == 0 && e.From.Before(s.End()) && e.To.After(s.From) }
+	during := func(e stat.Event) bool { return e.IsEpisode() && touches(e, *s) }
+	if slices.ContainsFunc(h.Events, func(e stat.Event) bool { return e.Kind == event.Artefact && during(e) }) {
+		p.name, p.title = "Artefact "+h.clock(s.From), p.title+", read as artefact"
+	}
 	if i := slices.IndexFunc(h.Finding.Events, during); i >= 0 {
 		e := h.Finding.Events[i]
-		p.name, p.title = shortTitle(e.Kind)+" "+h.clock(s.From), p.title+", during: "+e.Describe(h.clock)
+		p.name, p.title = shortTitle(e.Topic())+" "+h.clock(s.From), p.title+", during: "+e.Describe(h.clock)
 	}
 	for _, x := range []struct {
 		name string
@@ -113,7 +137,7 @@ func (h Holter) drawPane(p pane) Pane {
 		out.Near = h.trendNear(p.At).Part(p.Mark)
 	}
 	for _, e := range p.leads {
-		out.Kinds = append(out.Kinds, e.Kind.String())
+		out.Kinds = append(out.Kinds, e.Topic().String())
 	}
 	for _, e := range h.Finding.Events {
 		if p.strip == nil && e == *p.event || p.strip != nil && h.StripOf(e) == p.strip {
@@ -157,7 +181,7 @@ func drawable(s stat.ECG) bool {
 func (h Holter) chartStrip(s stat.ECG, id, title string) chart.Strip {
 	out := chart.Strip{ID: id, From: s.From.Local(), RateHz: s.RateHz, Microvolts: s.Microvolts, Label: "ECG from " + h.exactClock(s.From) + ": " + title}
 	for _, e := range h.Events {
-		if e.Untimed == 0 && e.To.After(s.From) && e.From.Before(s.End()) {
+		if e.Pattern == "" && touches(e, s) {
 			out.Events = append(out.Events, h.chartEvent(e))
 		}
 	}
@@ -171,7 +195,10 @@ func (h Holter) Thumbnail(e stat.Event, id string) template.HTML {
 		return ""
 	}
 	s := h.chartStrip(*strip, id, e.Describe(h.clock))
-	s.Events = []chart.Event{h.chartEvent(e)}
+	s.Events = nil
+	if e.Pattern == "" {
+		s.Events = []chart.Event{h.chartEvent(e)}
+	}
 	length := float64(thumbnailSeconds)
 	if e.Kind == event.Pause {
 		length = max(length, e.Duration().Seconds()+3)

@@ -55,6 +55,9 @@ func (l *LeftOut) Open() string {
 	return ""
 }
 
+// BudgetSpent is why a gateway has declined with the reason declined_budget.
+const BudgetSpent = "the daily budget of queries about at least one of its patients is spent. All queriers share it, and it is renewed at midnight UTC"
+
 // hadNoData reports whether the gateway answered that it has no heartbeats in the window.
 func (e Excluded) hadNoData() bool { return e.Reason == "declined_no_data" }
 

@@ -38,7 +38,8 @@ func (g *Gateway) sealCourse(p *plan, x contribution, key []byte) (part store.Pa
 		part.Proof = zk.Proof(c.Chain())
 	}
 	if p.spec.ECG {
-		if c.Strips, err = g.readStrips(x.member, c.RankStrips(endOf(p.from-1), endOf(p.to-1))); err != nil {
+		ranked := c.RankStrips(endOf(p.from-1), endOf(p.to-1), func(epoch int64) int64 { return g.stripFrom(x.member, epoch) })
+		if c.Strips, err = g.readStrips(x.member, ranked); err != nil {
 			return part, err
 		}
 	}
@@ -135,6 +136,12 @@ func (g *Gateway) readNotes(m member, epoch uint32) (strip.Opening, error) {
 		return strip.Opening{}, nil
 	}
 	return o, err
+}
+
+// stripFrom returns the time at which a stored strip begins, or 0 if it cannot be read.
+func (g *Gateway) stripFrom(m member, epoch int64) int64 {
+	packed, _ := g.Store.Strip(m.id, epoch) // readStrips reports an error that matters
+	return strip.Start(packed)
 }
 
 // readStrips returns the stored ECG strips of the given epochs, in order and at most

@@ -41,11 +41,21 @@ func (q *Querier) assessResult(ctx context.Context, a *Result) {
 	q.Ledger.View(func(s *fsm.State) {
 		id := func(p record.Pseudonym) string { return patientID(s, p) }
 		a.omitted = omissionWarnings(query, id)
-		a.Report.Warnings = slices.Concat(a.Report.Warnings, a.omitted, absentPatientWarnings(query, a.coverage, id), importWarnings(query, a.notAsked), a.late)
+		a.Report.Warnings = slices.Concat(a.Report.Warnings, a.omitted, absentPatientWarnings(query, a.coverage, id), importWarnings(query, a.notAsked), budgetWarnings(query), a.late)
 	})
 	if note := describeIdleGateways(a); note != "" {
 		a.Result.Notes = append(a.Result.Notes, note)
 	}
+}
+
+// budgetWarnings names the gateways that have declined for a patient's budget. Their answers do not say whose it is.
+func budgetWarnings(query *fsm.Query) (out []string) {
+	for _, e := range query.Excluded() {
+		if e.Code == record.DeclinedBudget.Exclusion() {
+			out = append(out, trimRole(e.Path)+" declined, because "+report.BudgetSpent)
+		}
+	}
+	return out
 }
 
 // firstAttempt returns the attempt that a query repeats, with its answers loaded. It returns nil if there

@@ -74,6 +74,15 @@ func askAndLoad(l *fsmtest.Ledger, rec *record.Query, edit func(id record.Hash, 
 	return l.Taken(id, list), list
 }
 
+func TestAResultNamesASpentBudget(t *testing.T) {
+	l := fsmtest.Keyed(t, fsmtest.Options{})
+	query, _ := askAndLoad(l, l.QueryRecord(), func(id record.Hash, answers map[string]*record.Answer) {
+		answers[gw1] = &record.Answer{QueryID: id, HomeServer: answers[gw1].HomeServer, Outcome: record.DeclinedBudget}
+	})
+	_, a := assessed(t, l, query)
+	must.Equal(t, a.Report.Warnings, []string{"gw-1 declined, because " + report.BudgetSpent})
+}
+
 // TestAResultSaysWhatItLacks lets gw-1 omit a part of p-0001 from the two hours up to 11:10.
 func TestAResultSaysWhatItLacks(t *testing.T) {
 	for _, tt := range []struct {

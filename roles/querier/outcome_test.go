@@ -42,8 +42,8 @@ func TestEveryEndIsExplained(t *testing.T) {
 			return l.RepliesOf(id, answers)
 		}, record.OutcomeCohortTooSmall, cli.Refused, "Too few patients are in the result: 2, and it needs 3",
 			[]string{"gateways are still importing their history; gw-2: declined_importing", "next:  statnet status shows how far"}},
-		{"budgets are spent", declined(record.DeclinedBudget, all...), record.OutcomeNoAnswers, cli.Unavailable, "These patients were queried too often today",
-			[]string{"every gateway declined", "gw-3: declined_budget", "next:  statnet ledger log"}},
+		{"budgets are spent", declined(record.DeclinedBudget, all...), record.OutcomeNoAnswers, cli.Unavailable, "Some of these patients were queried too often today",
+			[]string{"the daily budget of queries about at least one of its patients is spent", "gw-3: declined_budget", "after midnight UTC"}},
 		{"one is silent, two have no heartbeats", declined(record.DeclinedNoData, all[:2]...), record.OutcomeNoAnswers, cli.Unavailable, "No gateway could answer",
 			[]string{"no gateway answered within", "gw-3: no_answer"}},
 		{"too few patients", func(l *fsmtest.Ledger, id record.Hash) []byte { return l.Replies(id, all[0]) }, record.OutcomeCohortTooSmall, cli.Refused,

@@ -91,12 +91,26 @@ func (b *tab) changeGain() {
 	}
 }
 
+// showsECGWithoutScrolling checks that the first line of the open strip fits on a laptop and on a telephone.
+func (b *tab) showsECGWithoutScrolling() {
+	b.Helper()
+	const lineHeight = 200 // px, at least
+	for _, screen := range [][2]int64{{1280, 720}, {390, 750}} {
+		b.do("resize", chromedp.EmulateViewport(screen[0], screen[1]))
+		top := get(b, "find the ECG", chromedp.Evaluate[float64](`[...document.querySelectorAll(".pane.open .ecg")].find(s => s.checkVisibility()).getBoundingClientRect().top + scrollY`))
+		if top+lineHeight > float64(screen[1]) {
+			b.Errorf("on a screen of %v px, the ECG begins at %.0f px", screen, top)
+		}
+	}
+	b.do("back to the desk", chromedp.ResetViewport())
+}
+
 // TestDemo checks that the demo opens on its synthetic patients, the most urgent first.
 func TestDemo(t *testing.T) {
 	entrance := demo(t)()
 	b := launch(t, strings.Split(entrance, "/")[2])
 	b.do("enter", chromedp.Navigate(entrance), chromedp.WaitVisible(".who"))
-	if got := b.text("main"); !regexp.MustCompile(`(?s)4 of 9 patients to review.*Synthetic patients: 9 of 9.*Review first\s.*p-0002\s+Pause.*p-0003\s+Non-sustained VT.*p-0005\s.*Suspected AF.*AF burden.*p-0007\s+No signal since.*Nothing new\s.*Not looked for`).MatchString(got) {
+	if got := b.text("main"); !regexp.MustCompile(`(?s)4 of 9 patients to review.*Synthetic patients: 9 of 9.*Review first\s.*p-0002\s+Pause.*p-0003\s+Non-sustained VT.*p-0007\s+No signal since.*p-0005\s.*Suspected AF.*AF burden.*Nothing new\s.*Not looked for`).MatchString(got) {
 		t.Errorf("the demonstration opens on\n%s", got)
 	}
 	b.look("demo")
@@ -126,6 +140,7 @@ func TestToday(t *testing.T) {
 		t.Errorf("the browser keeps the name of a patient: %q", got)
 	}
 	b.look("patient")
+	b.showsECGWithoutScrolling()
 	b.printed("patient", 3)
 	b.toScale(10, 10, 10, 10)
 	b.changeGain()
@@ -171,6 +186,7 @@ func TestHolterReport(t *testing.T) {
 	if got := b.text(".pane.open h3"); !strings.Contains(got, "ventricular fibrillation") {
 		t.Errorf("the first strip is %q", got)
 	}
+	b.showsECGWithoutScrolling()
 	b.do("open the last strip", chromedp.Click(".tabs li:last-child a"), chromedp.WaitVisible(".pane:last-child h3"), chromedp.WaitNotVisible(".pane.open"))
 
 	saved := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, report) }))

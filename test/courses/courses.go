@@ -105,7 +105,11 @@ func Pack(window time.Duration, patients ...stat.PatientCourse) (all report.Cour
 // Keep stores a query of dr-a and its result in the data_dir dir, and returns
 // the query's ID.
 func Keep(dir string, asked, to time.Time, patients []stat.PatientCourse) (string, error) {
-	from := to.Add(-24 * time.Hour)
+	return KeepWindow(dir, asked, to.Add(-24*time.Hour), to, patients)
+}
+
+// KeepWindow is [Keep] for another window than a day.
+func KeepWindow(dir string, asked, from, to time.Time, patients []stat.PatientCourse) (string, error) {
 	rec := &record.Query{Statistic: "course", Params: []byte("v1 rr"), From: uint64(from.Unix()), To: uint64(to.Unix()), MinCohort: 1,
 		Purpose: "clinical", NotAfter: uint64(asked.Add(5 * time.Minute).UnixMilli()), TimeoutMS: 60_000, Coordinator: "server/s1"}
 	var names []string

@@ -41,6 +41,13 @@ func (d *Day) SetRate(from, to int, rate uint64) {
 	}
 }
 
+// SetVentricular gives each of the analysed epochs [from, to) so many ventricular beats.
+func (d *Day) SetVentricular(from, to, beats int) {
+	for _, e := range d.Epoch[from:to] {
+		e.ECG.VentricularBeats = beats
+	}
+}
+
 // AddEvent cuts an event that begins so long after d.From into the summaries of the analysed epochs.
 // It leaves their sums as they are.
 func (d *Day) AddEvent(kind event.Kind, at, length time.Duration, rate int) {
@@ -61,14 +68,19 @@ func (d *Day) AddEvent(kind event.Kind, at, length time.Duration, rate int) {
 
 // Course returns the day as the result of a query has it, with the pauses that version 1 of the notes lists.
 func (d *Day) Course(patient string, pauses ...stat.Pause) stat.PatientCourse {
+	return d.Window(patient, d.From, d.From.Add(24*time.Hour), pauses...)
+}
+
+// Window is [Day.Course] for the part [from, to) of the day.
+func (d *Day) Window(patient string, from, to time.Time, pauses ...stat.Pause) stat.PatientCourse {
 	var epochs []stat.Epoch
 	for _, e := range d.Epoch {
-		if e != nil {
+		if e != nil && from.UnixMicro() <= e.Number*epochMicros && e.Number*epochMicros < to.UnixMicro() {
 			epochs = append(epochs, *e)
 		}
 	}
 	c := stat.CourseOf(patient, "gw-1", epochs)
 	c.Pauses = append(c.Pauses, pauses...)
-	c.FindEvents(epochs, d.From, d.From.Add(24*time.Hour))
+	c.FindEvents(epochs, from, to)
 	return c
 }

@@ -167,6 +167,9 @@ func noAnswers(k failure.NoResult) wording {
 	case noData:
 		w.terminal.Cause = "the gateways that were asked have no heartbeats in this window"
 		w = w.advising("query another time, or again in some minutes if gateways have only started")
+	case record.AnyDeclined(k.Excluded, record.DeclinedBudget):
+		w.terminal.Cause = "a gateway declined, because " + report.BudgetSpent
+		w = w.advising("query other patients, or again after midnight UTC, or ask an operator for a higher budget in the policy")
 	case unresponsive:
 		w.terminal.Cause = fmt.Sprintf("no gateway answered within %d s", k.Query.Record.TimeoutMS*55/100/1000)
 		w.terminal.Next = "statnet status"
@@ -183,7 +186,7 @@ var pageExclusions = map[record.Code]string{
 	record.ExcludedMissing:               "No gateway answered in time",
 	record.DeclinedNoData.Exclusion():    nothingRecorded,
 	record.DeclinedImporting.Exclusion(): "The gateways are still importing their recordings",
-	record.DeclinedBudget.Exclusion():    "These patients were queried too often today",
+	record.DeclinedBudget.Exclusion():    "Some of these patients were queried too often today",
 	record.DeclinedPolicy.Exclusion():    "The gateways do not allow this query",
 }
 
