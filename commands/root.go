@@ -17,6 +17,7 @@ import (
 	"statnet/commands/ecg"
 	"statnet/commands/issuer"
 	"statnet/commands/ledger"
+	"statnet/commands/notify"
 	"statnet/commands/patch"
 	"statnet/commands/patient"
 	"statnet/commands/query"
@@ -89,7 +90,7 @@ statnet is not a medical device.`,
 	root.AddCommand(issuer.Commands()...)
 	root.AddCommand(radio.Commands()...)
 	root.AddCommand(
-		ceremony.Command(), dashboard.Command(), doctor.Command(), ecg.Command(), ledger.Command(), patch.Command(), patients, status.Command(), up.Command(),
+		ceremony.Command(), dashboard.Command(), doctor.Command(), ecg.Command(), ledger.Command(), notify.Command(), patch.Command(), patients, status.Command(), up.Command(),
 		gateway.Command(), server.Command(), verifier.Command(), query.Command(), query.ReportCommand(),
 		bluetooth.Command(), setup.WatchdogCommand(), demo.Command(), bench.Command(), double.Command(),
 	)
@@ -148,7 +149,7 @@ var groups = []struct {
 	{"Manage patients and access:", []string{"patient", "patch", "policy"}},
 	{"Set up and change a cluster:", []string{"up", "init", "install", "config", "ceremony", "token", "enroll", "roster"}},
 	{"Run a node:", []string{"gateway", "verifier", "server", "issuer"}},
-	{"Monitor, audit and back up:", []string{"status", "doctor", "ledger", "backup", "restore"}},
+	{"Monitor, audit and back up:", []string{"status", "notify", "doctor", "ledger", "backup", "restore"}},
 	{"Try statnet without a cluster:", []string{"demo", "bench", "ecg"}},
 }
 

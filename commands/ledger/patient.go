@@ -2,6 +2,8 @@ package ledger
 
 import (
 	"context"
+	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -21,6 +23,8 @@ type Query struct {
 
 	// LeftOut says why the query covers none of the patient's stays; see describeAccess. Within is then "no".
 	LeftOut string `json:"left_out,omitempty"`
+
+	plainTrend bool // a trend without ECG, as statnet notify queries it
 }
 
 // queriesAbout returns at most count queries about the patient id, starting at record from.
@@ -41,6 +45,8 @@ func (l *Ledger) queriesAbout(ctx context.Context, id string, from uint64, count
 		if asked.Statistic == string(stat.Course) && q.LeftOut == "" {
 			courses[e.QueryID()] = course{rows, asked}
 		}
+		spec, err := stat.ParseSpec(asked.Statistic, asked.Params)
+		q.plainTrend = err == nil && spec.Statistic == stat.Course && !spec.ECG
 		q.Line, rows = x, rows+1
 		return q, true
 	})
@@ -102,8 +108,56 @@ func describeInclusion(q *fsm.Query, patient record.Pseudonym) string {
 	return "yes"
 }
 
+// frequentTrends is the number of a querier's trends in one day from which a table folds them.
+const frequentTrends = 10
+
+// foldTrends replaces each querier's frequent trends of a day by the first of them, with their number. Trends with
+// ECG keep their own lines.
+func foldTrends(all []Query) (out []Query) {
+	type day struct{ querier, date string }
+	dayOf := func(q Query) day { return day{q.Signer, q.Asked.Format(time.DateOnly)} }
+	trends := map[day][]Query{}
+	for _, q := range all {
+		if q.plainTrend {
+			trends[dayOf(q)] = append(trends[dayOf(q)], q)
+		}
+	}
+	for _, q := range all {
+		switch same := trends[dayOf(q)]; {
+		case !q.plainTrend || len(same) < frequentTrends:
+			out = append(out, q)
+		case q.Index == same[0].Index:
+			q.Summary = fmt.Sprintf("%d trends, the last at %s", len(same), same[len(same)-1].Asked.Format("15:04"))
+			q.Within, q.LeftOut = countInclusions(same), ""
+			out = append(out, q)
+		}
+	}
+	return out
+}
+
+// countInclusions returns a text such as "yes: 94; no: 2".
+func countInclusions(queries []Query) string {
+	count := map[string]int{}
+	for _, q := range queries {
+		verdict, _, _ := strings.Cut(q.Within, ":")
+		count[verdict]++
+	}
+	var parts []string
+	for _, verdict := range slices.Backward(slices.Sorted(maps.Keys(count))) {
+		parts = append(parts, fmt.Sprintf("%s: %d", verdict, count[verdict]))
+	}
+	return strings.Join(parts, "; ")
+}
+
 func queryRows(all []Query, format cli.Format) cli.Rows {
 	rows := cli.Rows{Head: []string{"index", "query", "asked", "by", "for", "about", "in the answer", "handling"}}
+	if format == cli.Table {
+		shown := foldTrends(all)
+		if len(shown) < len(all) {
+			rows.Notes = append(rows.Notes, "a querier's frequent trends have one line a day; --output csv lists each")
+		}
+		all = shown
+	}
 	for _, q := range all {
 		about := "by name"
 		if q.Cohort != "" {

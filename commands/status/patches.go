@@ -32,11 +32,22 @@ type Patches struct {
 	Schema             string   `json:"schema"` // "statnet.patches.v1"
 	Patches            []Patch  `json:"patches"`
 	UnreachableServers []string `json:"servers_away,omitempty"` // unreachable servers, whose gateways' patches are missing
+
+	withoutPatches map[string]time.Time // when the gateways reported that have none
 }
 
 // Silence is how old a patient's last heartbeat or a gateway's last report may be before it is
 // flagged. Gateways store heartbeats once a minute and report once a minute.
 const Silence = 5 * time.Minute
+
+// HasCurrentReport reports whether Patches has a gateway's present patches, if it has any.
+func (p *Patches) HasCurrentReport(gateway string, now time.Time) bool {
+	at := p.withoutPatches[gateway]
+	if i := slices.IndexFunc(p.Patches, func(x Patch) bool { return x.Gateway == gateway }); i >= 0 {
+		at = p.Patches[i].At
+	}
+	return now.Sub(at) <= Silence
+}
 
 // Sources lists the servers that relay patch reports and the keys that authenticate them.
 type Sources struct {
@@ -78,7 +89,7 @@ func fetchPatches(ctx context.Context, n *node.Node) (*Patches, error) {
 // Patches fetches from every server the reports that gateways have encrypted for this node. The
 // result is never nil; the error lists the reports that could not be decrypted or authenticated.
 func (src Sources) Patches(ctx context.Context, n *node.Node) (*Patches, error) {
-	out := &Patches{Schema: "statnet.patches.v1", Patches: []Patch{}}
+	out := &Patches{Schema: "statnet.patches.v1", Patches: []Patch{}, withoutPatches: map[string]time.Time{}}
 	var mu sync.Mutex
 	var wg sync.WaitGroup
 	var wrong error
@@ -101,6 +112,9 @@ func (src Sources) Patches(ctx context.Context, n *node.Node) (*Patches, error) 
 				if err != nil {
 					wrong = errors.Join(wrong, fmt.Errorf("%s by way of %s: %w", id, s.ID, err))
 					continue
+				}
+				if len(r.Patches) == 0 {
+					out.withoutPatches[id] = r.At
 				}
 				if out.add(r) {
 					down[id] = unsure == nil && !slices.Contains(now.Attached, id)

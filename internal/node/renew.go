@@ -112,6 +112,17 @@ func (r *renewal) awaitReplacement() time.Duration {
 	return expiredPoll
 }
 
+// AdoptRenewedCertificate takes the certificate that the node's service has renewed, once the own one is due. A long-running
+// command that shares its identity with a service calls it now and then.
+func (n *Node) AdoptRenewedCertificate() {
+	if n.Credentials.Clock().Before(n.Credentials.RenewAt()) {
+		return
+	}
+	if chain, err := os.ReadFile(filepath.Join(n.Config.DataDir, RenewedFile)); err == nil {
+		_ = n.Credentials.Replace(chain) // an invalid one leaves the own in force
+	}
+}
+
 // renewBesideCommand renews the certificate of a node that runs no service, while one of its commands runs. The returned
 // function ends that, but gives a renewal that is due a moment to finish, because most commands are short.
 func (n *Node) renewBesideCommand() (stop func()) {

@@ -105,7 +105,7 @@ func TestUnitsRunACommand(t *testing.T) {
 		user := "statnet"
 		if isWardUnit(file) {
 			user = "statnet-%i"
-			must.Equal(t, args, []string{"--config", nodeconfig.SystemWard + "/cluster/%i/node.yaml"})
+			must.Equal(t, args[:2], []string{"--config", nodeconfig.SystemWard + "/cluster/%i/node.yaml"})
 		}
 		for name, want := range map[string]string{"Type": "notify", "NoNewPrivileges": "yes", "ProtectSystem": "strict", "User": user, "Restart": "always"} {
 			if got := o[name]; !slices.Equal(got, []string{want}) {

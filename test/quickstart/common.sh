@@ -39,7 +39,7 @@ block() {
 		sub(/^#+ /, "") { wanted = $0 == section }
 		wanted && /^    / { n += !inside; inside = 1; if (n == want) { found = 1; sub(/ +#.*/, ""); print substr($0, 5) } next }
 		{ inside = 0 }
-		END { exit !found }' "$manual" "${manual%/*}/cluster.md" "${manual%/*}/upgrading.md"
+		END { exit !found }' "$manual" "${manual%/*}/cluster.md" "${manual%/*}/upgrading.md" "${manual%/*}/notices.md"
 }
 
 # install_on NAME PACKAGE SECTION installs it as that section says.

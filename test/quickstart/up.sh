@@ -110,6 +110,19 @@ says 'this folder has an earlier key' > /dev/null
 if on home "sudo statnet up" | grep 'statnet query'; then fail "up prints a query for the folder that dr-a has left"; fi
 querier=dr-a query=$(line 'Run a query' 2 'statnet query')
 
+step "both watches run as services"
+on home "$(block 'Silent straps' 1 | head -n 1)" > /dev/null
+on home "echo http://127.0.0.1:9/nurses > nurses.url; echo http://127.0.0.1:9/alive > alive.url; $(block 'Send notices to a telephone' 1)" > /dev/null
+tries_to_deliver() { inside home journalctl --unit statnet-ward-notify@op-1 | grep 'a notice is not delivered.*127.0.0.1:9'; }
+patience=120 await tries_to_deliver
+on home "sudo systemctl disable --now statnet-ward-notify@op-1" > /dev/null
+token=$(on home "$(line 'Dangerous findings' 1 token)")
+on dr-a "$(line 'Dangerous findings' 1 enroll | sed "s/TOKEN/$token/")" > /dev/null
+on home "$(line 'Dangerous findings' 1 'approve\|grant')" > /dev/null
+on dr-a "$(line 'Dangerous findings' 1 systemctl)" > /dev/null
+patience=120 await inside dr-a grep '"worked":true' /var/lib/statnet/notify.json
+on dr-a "sudo systemctl disable --now statnet-notify" > /dev/null
+
 step "an update restarts the nodes"
 pid() { inside home systemctl show --value --property MainPID statnet-ward-server@s1; }
 was=$(pid)

@@ -26,6 +26,20 @@ var Faults = []Fault{
 	{"a source records an erased stay again", "store",
 		"closed = max(closed, p.endOfRows(kindCommits, 1))", "closed = p.endOfRows(kindCommits, 1)", "store", "TestAnErasedStayTakesNoDataAgain"},
 
+	// Notices, and tremor.
+	{"fibrillation under a pacemaker is dismissed as tremor", "ecg/rhythm",
+		" && a.AreWholeBeats(beats)", "", "ecg/rhythm", "TestNoTrueEpisodeIsDismissed"},
+	{"flutter after smooth beats is dismissed as tremor", "ecg/rhythm",
+		"case !a.Smooth(s):", "case false:", "ecg/rhythm", "TestNoTrueEpisodeIsDismissed"},
+	{"a notice about VF defers one about asystole", "commands/notify",
+		"if g.isGrave() {", "if false {", "commands/notify", "TestDeferral"},
+	{"the watch skips time that is missing", "commands/notify",
+		"if a.To.After(from) && ", "if false && a.To.After(from) && ", "commands/notify", "TestAGatewayThatWasAwayIsCaughtUpOnce"},
+	{"the watch reports that it works while a notice waits", "commands/notify",
+		" && len(w.state.Pending) == 0", "", "commands/notify", "TestANoticeStaysPendingUntilItIsAccepted"},
+	{"the log has the secret URL", "commands/notify",
+		"err = withURL.Err", "err = withURL", "commands/notify", "TestANoticeStaysPendingUntilItIsAccepted"},
+
 	// Backup and restore.
 	{"a SAMPLE is offered before it is deposited", "roles/gateway",
 		"_ = d.depositChanges(ctx, k)", "_ = ctx", "roles/gateway", "TestCardsDieOnAWard"},

@@ -115,6 +115,7 @@ var layers = []struct {
 	// A cluster's members are recorded in its ledger, which `status` reads. The dashboard's ward pages
 	// show the output of `status`.
 	{"commands/dashboard", append([]string{"commands/status", "commands/query/...", "roles/..."}, below...)},
+	{"commands/notify", append([]string{"commands/dashboard", "commands/status", "commands/query/...", "roles/..."}, below...)},
 	{"commands/query/...", append([]string{"commands/query/...", "roles/..."}, below...)},
 	{"commands/doctor", append([]string{"commands/status", "roles/..."}, below...)},
 	// An enrolled node's files are installed by the same code as in install.

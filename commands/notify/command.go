@@ -1,0 +1,124 @@
+// Package notify implements `statnet notify`, which tells staff that somebody should look. It is no alarm system.
+//
+//	operator: patch reports, every minute ─▶ devices ─┐
+//	                                                  ├─▶ notify.json ─▶ POST to the first URL
+//	querier: a trend, every 15 minutes ────▶ rhythm ──┘                  POST to the second, while all is well
+//
+// The service behind a URL reads every notice, so a notice names no patient and no rhythm. Every node sees the
+// queries, so none depends on a finding.
+package notify
+
+import (
+	"context"
+	"errors"
+	"path/filepath"
+	"time"
+
+	"github.com/spf13/cobra"
+	"golang.org/x/sync/errgroup"
+
+	"statnet/chain"
+	"statnet/commands/status"
+	"statnet/config"
+	"statnet/internal/cli"
+	"statnet/internal/host"
+	"statnet/internal/node"
+)
+
+const help = "statnet notify --help"
+
+type flags struct {
+	urlFile, aliveFile string
+	silence            time.Duration
+}
+
+// Command returns the command `statnet notify`.
+func Command() *cobra.Command {
+	var f flags
+	cmd := &cobra.Command{
+		Use:   "notify",
+		Short: "Send a notice when a strap is silent or a patient has a dangerous finding",
+		Long: `Runs until it is stopped, and sends notices as plain text to a URL, such as that of an ntfy topic. Without
+--url-file it prints them, which suits a silent trial week. A notice names no patient and no rhythm.
+
+As an operator it reports silent straps and nodes that are down, and reads no heart data. As a querier it queries
+the last hour of all its patients every 15 minutes. It reports VF, asystole, sustained VT, pauses over 5 s, and
+rates under 35 or over 180/min. Both send a summary at 08:00.
+
+statnet is no alarm system: a finding is reported 3 to 18 minutes after the event, and some events are missed.`,
+		Example: `  statnet notify
+  statnet notify --url-file nurses.url --alive-url-file alive.url --silence 1h`,
+		Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error { return f.run(cmd) },
+	}
+	cmd.Flags().StringVar(&f.urlFile, "url-file", "", "file of mode 0600 with the URL that gets the notices (default: standard output)")
+	cmd.Flags().StringVar(&f.aliveFile, "alive-url-file", "", "file of mode 0600 with a URL that is called every 30 minutes while the watch works")
+	cmd.Flags().DurationVar(&f.silence, "silence", outageAfter, "operators: how long a strap may be silent without a notice, at least 5m")
+	return cmd
+}
+
+func (f flags) run(cmd *cobra.Command) error {
+	if f.silence < status.Silence {
+		return cli.Usagef(help, "--silence %s: must be at least 5m, because gateways report only once a minute", f.silence)
+	}
+	w := &watch{channel: printer{cmd.OutOrStdout(), time.Now}, now: time.Now}
+	if err := f.openChannels(w); err != nil {
+		return err
+	}
+	n, _, err := node.FromFlags(cmd.Context(), cmd.Flags(), config.RoleQuerier, config.RoleOperator)
+	if err != nil {
+		return err
+	}
+	defer n.Close()
+	if n.Config.Role == config.RoleQuerier && cmd.Flags().Changed("silence") {
+		return cli.Usagef(help, "--silence: only an operator reports silent straps, and %s is a querier", n.Config.ID)
+	}
+	ledger, err := n.FollowerIn("notify.db") // its lock also guards the state
+	if err != nil {
+		return n.Explain(err)
+	}
+	defer ledger.Close()
+	w.cluster, w.log, w.file = n.Cluster.Name, n.Log, filepath.Join(n.Config.DataDir, stateFile)
+	if err := w.load(); err != nil {
+		return err
+	}
+	return follow(cmd.Context(), n, ledger, func(ctx context.Context) (err error) {
+		if w.observer, err = f.newObserver(ctx, n, ledger); err != nil {
+			return err
+		}
+		host.Complete()
+		return w.run(ctx)
+	})
+}
+
+func (f flags) openChannels(w *watch) (err error) {
+	if f.urlFile != "" {
+		if w.channel, err = readURL("--url-file", f.urlFile); err != nil {
+			return err
+		}
+	}
+	if f.aliveFile != "" {
+		if w.alive, err = readURL("--alive-url-file", f.aliveFile); err != nil {
+			return err
+		}
+		if w.alive.id() == w.channel.id() {
+			return cli.Usagef(help, "--alive-url-file %s: it has the URL of --url-file, which would get an empty notice every 30 minutes", f.aliveFile)
+		}
+	}
+	return nil
+}
+
+// follow calls use while the copy of the ledger follows the verifiers.
+func follow(ctx context.Context, n *node.Node, ledger *chain.Follower, use func(context.Context) error) error {
+	eg, running := errgroup.WithContext(ctx)
+	eg.Go(func() error { return ledger.Run(running) })
+	eg.Go(func() error { return use(running) })
+	switch err := eg.Wait(); {
+	case ctx.Err() != nil:
+		return nil
+	case errors.Is(err, chain.ErrFork):
+		return n.ForkError(ledger, err)
+	default:
+		return n.Explain(err)
+	}
+}

@@ -1,0 +1,116 @@
+package notify
+
+import (
+	"slices"
+	"time"
+
+	"statnet/chain/fsm"
+	"statnet/chain/receipt"
+	"statnet/ecg/event"
+	"statnet/internal/report"
+	"statnet/stat"
+)
+
+// patient is what the watch remembers of one patient.
+type patient struct {
+	Since     time.Time           `json:"since,omitzero"`      // when her watch began; zero if the rule does not name her
+	SeenUntil time.Time           `json:"seen_until,omitzero"` // all earlier time is judged
+	Known     []episode           `json:"known,omitempty"`     // the dangerous events that a later window may show again
+	Waiting   []grade             `json:"waiting,omitempty"`   // of events that no notice has covered yet
+	Told      map[grade]time.Time `json:"told,omitempty"`      // when a notice last covered each grade
+	Unwatched bool                `json:"unwatched,omitempty"` // a notice has said so
+
+	// Since the last daily summary:
+	Recorded    bool `json:"recorded,omitempty"`
+	OtherEvents bool `json:"other_events,omitempty"`
+}
+
+// episode is the part of a dangerous event that has been seen.
+type episode struct {
+	Grade grade     `json:"grade"`
+	From  time.Time `json:"from"`
+	To    time.Time `json:"to"`
+}
+
+// judge notes the new events of a trend that ends at a time.
+func (p *patient) judge(c stat.PatientCourse, windowEnd time.Time, knownAF bool) {
+	p.Recorded = p.Recorded || c.Beats > 0
+	for _, e := range c.ForDisplay().Events {
+		if e.To.Before(p.SeenUntil) {
+			continue
+		}
+		if g, dangerous := gradeOf(e, windowEnd); dangerous {
+			p.note(episode{g, e.From, e.To})
+		} else if e.To.After(p.SeenUntil) && countsForTheDay(e, knownAF) {
+			p.OtherEvents = true
+		}
+	}
+}
+
+// note makes an episode wait for a notice, unless it continues a known one.
+func (p *patient) note(e episode) {
+	for i, known := range p.Known {
+		if known.Grade == e.Grade && known.From.Before(e.To) && e.From.Before(known.To) {
+			p.Known[i].To = latest(known.To, e.To)
+			return
+		}
+	}
+	p.Known = append(p.Known, e)
+	if !slices.Contains(p.Waiting, e.Grade) {
+		p.Waiting = append(p.Waiting, e.Grade)
+	}
+}
+
+// countsForTheDay reports whether Today would put a patient under "Review first" for an event. An hour is too
+// short for a burden.
+func countsForTheDay(e stat.Event, knownAF bool) bool {
+	if e.Topic().Is(event.AtrialFibrillation) || e.Topic().Is(event.Irregular) {
+		return !knownAF
+	}
+	return report.NeedsLook(e) && e.IsEpisode()
+}
+
+// advance moves SeenUntil forward, and forgets the episodes that no later one can continue.
+func (p *patient) advance(to time.Time) {
+	p.SeenUntil = latest(p.SeenUntil, to)
+	p.Known = slices.DeleteFunc(p.Known, func(e episode) bool { return p.SeenUntil.Sub(e.To) > window })
+}
+
+// takeDue reports whether one of the waiting events is due. The notice then covers all of them.
+func (p *patient) takeDue(now time.Time) bool {
+	if !slices.ContainsFunc(p.Waiting, func(g grade) bool { return !g.isDeferred(p.Told, now) }) {
+		return false
+	}
+	if p.Told == nil {
+		p.Told = map[grade]time.Time{}
+	}
+	for _, g := range p.Waiting {
+		p.Told[g] = now
+	}
+	p.Waiting = nil
+	return true
+}
+
+// final lists the reasons for which no later query will have a part of a trend.
+var final = []string{stat.NotAdmitted, string(fsm.DataLost), string(fsm.Erased), string(fsm.NoRight), string(fsm.BeforeUpgrade)}
+
+// completeUntil returns the first time from which a trend lacks data that may still come, or else the window's end.
+// It ignores what is missing before a time.
+func completeUntil(c stat.PatientCourse, from, windowEnd time.Time) time.Time {
+	if c.Missing == receipt.MissingCheck {
+		return from
+	}
+	for _, a := range c.Absences {
+		if a.To.After(from) && !slices.Contains(final, a.Reason) {
+			return latest(a.From, from)
+		}
+	}
+	return windowEnd
+}
+
+func latest(a, b time.Time) time.Time {
+	if a.After(b) {
+		return a
+	}
+	return b
+}

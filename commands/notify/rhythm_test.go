@@ -1,0 +1,266 @@
+package notify
+
+import (
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"statnet/chain/fsm"
+	"statnet/config"
+	"statnet/ecg/event"
+	"statnet/stat"
+	"statnet/test/must"
+)
+
+const (
+	second, minute, hour = time.Second, time.Minute, time.Hour
+	vf, vt               = event.VentricularFibrillation, event.VentricularTachycardia
+
+	finding = " 1 patient has a new finding. Open Today and repeat the query. Notices come late and miss events."
+)
+
+// happens adds an event that begins some time after a clock time.
+func (w *ward) happens(patient string, kind event.Kind, clock string, after, length time.Duration, rate int) {
+	w.days[patient].AddEvent(kind, at(clock).Sub(midnight)+after, length, rate)
+}
+
+func TestWhatNotifies(t *testing.T) {
+	for name, tt := range map[string]struct {
+		kind          event.Kind
+		after, length time.Duration // from 2:00
+		rate          int
+		notice        string // its time
+	}{
+		"VF":                              {vf, minute, 20 * second, 0, "02:18"},
+		"asystole":                        {event.Asystole, 14 * minute, 12 * second, 0, "02:18"},
+		"asystole for an hour":            {event.Asystole, minute, hour, 0, "02:18"},
+		"sustained VT":                    {vt, minute, 30 * second, 150, "02:18"},
+		"non-sustained VT":                {vt, minute, 29 * second, 150, ""},
+		"a run that a window cuts off":    {vt, -3 * second, 6 * second, 150, ""},
+		"sustained VT across its end":     {vt, -20 * second, 40 * second, 150, "02:18"},
+		"a pause of 5.1 s":                {event.Pause, minute, 5100 * time.Millisecond, 0, "02:18"},
+		"a pause of 5 s":                  {event.Pause, minute, 5 * second, 0, ""},
+		"a pause, most before that end":   {event.Pause, -6 * second, 8 * second, 0, "02:03"},
+		"a pause, half before that end":   {event.Pause, -4 * second, 8 * second, 0, "02:18"},
+		"34/min for five hours":           {event.Bradycardia, minute, 5 * hour, 34, "02:18"},
+		"35/min":                          {event.Bradycardia, minute, minute, 35, ""},
+		"181/min":                         {event.Tachycardia, minute, minute, 181, "02:18"},
+		"180/min":                         {event.Tachycardia, minute, minute, 180, ""},
+		"a strap that is off for a while": {event.SignalLost, minute, 3 * hour, 0, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWard(t)
+			w.happens("p-0001", tt.kind, "2:00", tt.after, tt.length, tt.rate)
+			w.runUntil("23:00")
+			w.notices.got = slices.DeleteFunc(w.notices.got, func(s string) bool { return strings.Contains(s, "Daily summary") })
+			if tt.notice == "" {
+				w.expect()
+			} else {
+				w.expect(tt.notice + finding)
+			}
+		})
+	}
+}
+
+func TestAVTThatEndsWithTheSignalNotifies(t *testing.T) {
+	w := newWard(t)
+	w.happens("p-0001", vt, "2:05", 0, 10*second, 200)
+	w.happens("p-0001", event.SignalLost, "2:05", 10*second, 3*hour, 0)
+	w.runUntil("7:00")
+	w.expect("02:18" + finding)
+}
+
+func TestDeferral(t *testing.T) {
+	type happening struct {
+		kind  event.Kind
+		clock string
+	}
+	for name, tt := range map[string]struct {
+		events []happening
+		want   []string
+	}{
+		"a second pause waits six hours":   {[]happening{{event.Pause, "1:20"}, {event.Pause, "2:05"}, {event.Pause, "3:05"}}, []string{"01:33", "07:33"}},
+		"a lower grade waits, too":         {[]happening{{event.Asystole, "1:20"}, {event.Pause, "2:05"}}, []string{"01:33", "07:33"}},
+		"a higher one does not":            {[]happening{{event.Bradycardia, "1:20"}, {event.Pause, "1:35"}}, []string{"01:33", "01:48"}},
+		"no kind defers another grave one": {[]happening{{vf, "1:20"}, {event.Asystole, "1:35"}, {vt, "1:50"}}, []string{"01:33", "01:48", "02:03"}},
+		"a grave one defers its own kind":  {[]happening{{vf, "1:20"}, {vf, "1:35"}, {vf, "2:35"}}, []string{"01:33", "02:03", "02:48"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWard(t)
+			for _, e := range tt.events {
+				length := 40 * second
+				if e.kind == event.Pause {
+					length = 6 * second
+				}
+				w.happens("p-0001", e.kind, e.clock, 0, length, 30)
+			}
+			w.runUntil("8:00")
+			w.expect(tt.want...)
+		})
+	}
+}
+
+func TestOneRoundHasOneNotice(t *testing.T) {
+	w := newWard(t)
+	w.happens("p-0001", vf, "2:01", 0, minute, 0)
+	w.happens("p-0002", event.Asystole, "2:05", 0, minute, 0)
+	w.runUntil("3:00")
+	w.expect("02:18 2 patients have a new finding.")
+}
+
+func TestTheQueriesDoNotDependOnFindings(t *testing.T) {
+	quiet, ill := newWard(t), newWard(t)
+	ill.happens("p-0001", vf, "2:01", 0, minute, 0)
+	ill.happens("p-0002", event.Pause, "3:00", -2*second, 8*second, 0)
+	for _, w := range []*ward{quiet, ill} {
+		w.runUntil("23:03")
+	}
+	must.Equal(t, ill.queries, quiet.queries)
+	must.Equal(t, len(quiet.queries), 22*4)
+	must.Equal(t, quiet.queries[1], "00:15-01:15[p-0001 p-0002 p-0003]")
+}
+
+func TestTheDailySummary(t *testing.T) {
+	w := newWard(t)
+	w.known = map[string]bool{"p-0002": true}
+	w.happens("p-0001", event.Pause, "2:01", 0, 4*second, 0)
+	for _, e := range w.days["p-0002"].Epoch {
+		e.ECG.Scope = event.WholeECG
+	}
+	w.happens("p-0002", event.AtrialFibrillation, "2:01", 0, hour, 110)
+	clear(w.days["p-0003"].Epoch[:])
+	w.runUntil("12:00")
+	w.restart()
+	w.runUntil("23:00")
+	w.expect("08:03 Daily summary. Heartbeats of 2 of 3 patients were watched, and 1 had events that need no notice.")
+}
+
+func TestAGatewayThatWasAwayIsCaughtUpOnce(t *testing.T) {
+	w := newWard(t)
+	w.happens("p-0002", event.Asystole, "2:20", 0, 15*second, 0)
+	w.runUntil("2:05")
+	w.missing["p-0002"] = stat.Absence{Reason: string(fsm.GatewaySilent), From: midnight, To: at("24:00")}
+	w.runUntil("5:05")
+	w.expect("02:48 1 patient has not been watched for 45 min or more")
+	clear(w.missing)
+	w.queries = nil
+	w.runUntil("6:00")
+	w.expect("05:18" + finding)
+	must.Equal(t, w.queries[:3], []string{"04:15-05:15[p-0001 p-0002 p-0003]", "01:45-05:15[p-0002]", "04:30-05:30[p-0001 p-0002 p-0003]"})
+}
+
+func TestMissingTime(t *testing.T) {
+	for reason, want := range map[fsm.Reason][]string{
+		fsm.DataLost:        nil,
+		fsm.Erased:          nil,
+		fsm.GatewayExcluded: {"02:48 1 patient has not been watched", "03:18 1 patient is watched again, but not all of the time in between was seen."},
+	} {
+		w := newWard(t)
+		w.missing["p-0002"] = stat.Absence{Reason: string(reason), From: at("2:00"), To: at("2:10")}
+		w.runUntil("7:00")
+		w.expect(want...)
+	}
+}
+
+func TestALateEpochIsJudgedInTheNextRound(t *testing.T) {
+	w := newWard(t)
+	w.happens("p-0001", event.Asystole, "2:11", 0, 15*second, 0)
+	w.missing["p-0001"] = stat.Absence{Reason: string(fsm.NotCommitted), From: at("2:10"), To: at("2:15")}
+	w.runUntil("2:20")
+	clear(w.missing)
+	w.runUntil("4:00")
+	w.expect("02:33" + finding)
+}
+
+func TestAWatchThatWasOffLooksAtOneDayAndSaysSo(t *testing.T) {
+	w := newWard(t)
+	w.clock = w.clock.Add(-72 * hour)
+	w.step(t.Context())
+	w.happens("p-0001", vf, "0:30", 0, minute, 0)
+	w.clock, w.queries = at("3:04"), nil
+	w.restart()
+	w.runUntil("4:00")
+	w.expect("03:04"+finding+" 3 patients are watched again, but not all", "03:04 Daily summary.")
+	must.Equal(t, w.queries[1], "03:00-03:00[p-0001 p-0002 p-0003]")
+}
+
+func TestAWardThatIsDownFromTheStart(t *testing.T) {
+	w := newWard(t)
+	w.down = true
+	w.runUntil("5:00")
+	w.expect("01:48 3 patients have not been watched")
+	must.Equal(t, w.pings.got, nil)
+}
+
+func TestAnAdmissionWithoutAGrantIsReported(t *testing.T) {
+	w := newWard(t)
+	w.runUntil("2:00")
+	w.config.Gateways[0].Patients = append(w.config.Gateways[0].Patients, "p-0004")
+	w.runUntil("9:00")
+	w.expect("02:03 1 patient is not watched, for lack of a grant to watch.",
+		"08:03 Daily summary. Heartbeats of 3 of 4 patients were watched, and 0 had events that need no notice. 1 patient is not watched")
+	w.config.Policy[0].Patients = append(w.config.Policy[0].Patients, "p-0004")
+	w.happens("p-0004", vf, "9:05", 0, minute, 0)
+	w.runUntil("12:00")
+	w.expect("09:18" + finding)
+}
+
+func TestAClockThatWasAheadHoldsNothingBack(t *testing.T) {
+	w := newWard(t)
+	w.happens("p-0001", event.Pause, "20:05", 0, 6*second, 0)
+	w.happens("p-0001", event.Pause, "2:05", 0, 6*second, 0)
+	w.clock = at("20:19")
+	w.step(t.Context())
+	w.clock, w.notices.got = at("1:50"), nil
+	w.runUntil("3:00")
+	w.expect("01:50 Daily summary.", "02:19"+finding)
+}
+
+func TestTheStateStaysSmallForAYear(t *testing.T) {
+	w := newWard(t)
+	for day := range time.Duration(365) {
+		for i := range time.Duration(20) {
+			begin := midnight.Add(day*24*hour + i*hour)
+			p := enrol(w.state.Patients, nil, []string{"p-0001"}, begin.Add(hour))
+			p["p-0001"].note(episode{longPause, begin, begin.Add(6 * second)})
+			p["p-0001"].advance(begin.Add(hour))
+			w.state.Patients = p
+		}
+	}
+	must.OK(t, w.save())
+	if info, err := os.Stat(w.file); err != nil || info.Size() > 1000 {
+		t.Errorf("the state is %s, %v", w.saved, err)
+	}
+}
+
+func TestThePolicyMustLeaveTheDoctorsTheirBudget(t *testing.T) {
+	doctor := func(r config.Rule) func(*config.Cluster) {
+		r.Querier = "dr-a"
+		return func(c *config.Cluster) { c.Policy = append(c.Policy, r) }
+	}
+	for name, tt := range map[string]struct {
+		change func(*config.Cluster)
+		want   string
+	}{
+		"half is left":             {doctor(config.Rule{Patients: []string{"p-0002"}, Budget: 192}), ""},
+		"less is left":             {doctor(config.Rule{Patients: []string{"p-0002"}, Budget: 191}), "use up the budget of dr-a"},
+		"a rule about a cohort":    {doctor(config.Rule{Cohorts: []string{"all"}, Budget: 50}), "use up the budget of dr-a"},
+		"a rule about others":      {doctor(config.Rule{Patients: []string{"p-0009"}, Budget: 50}), ""},
+		"its own budget":           {func(c *config.Cluster) { c.Policy[0].Budget = 100 }, "use up the budget of watch"},
+		"windows of whole hours":   {func(c *config.Cluster) { c.Policy[0].Grain = config.Duration(hour) }, "cannot query every 15 minutes"},
+		"no right to query trends": {func(c *config.Cluster) { c.Policy[0].Statistics = []string{"mean"} }, "may query no patient's trend"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWard(t)
+			tt.change(w.config)
+			err := checkPolicy(w.config, "watch")
+			if (err == nil) != (tt.want == "") || err != nil && !strings.Contains(err.Error(), tt.want) {
+				t.Errorf("got %v, want %q", err, tt.want)
+			}
+			w.step(t.Context())
+			must.Equal(t, len(w.queries) > 0, err == nil)
+		})
+	}
+}

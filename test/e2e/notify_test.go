@@ -1,0 +1,77 @@
+//go:build e2e && linux
+
+package e2e
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+
+	"statnet/test/must"
+	"statnet/test/testkit"
+)
+
+// pushService keeps the POSTs that it gets, as "path body".
+type pushService struct {
+	*httptest.Server
+	mu    sync.Mutex
+	posts []string
+}
+
+func newPushService(t *testing.T) *pushService {
+	s := &pushService{}
+	s.Server = httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body)
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.posts = append(s.posts, r.URL.Path+" "+string(body))
+	}))
+	t.Cleanup(s.Close)
+	return s
+}
+
+func (s *pushService) urlFile(t *testing.T, path string) string {
+	file := filepath.Join(t.TempDir(), "url")
+	testkit.Write(t, file, s.URL+path)
+	return file
+}
+
+func (s *pushService) has(path, text string) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if !slices.ContainsFunc(s.posts, func(p string) bool { return strings.HasPrefix(p, path+" ") && strings.Contains(p, text) }) {
+		return fmt.Errorf("%s has not got %q, only %q", path, text, s.posts)
+	}
+	return nil
+}
+
+// TestBothWatchesRunOnATrialWard starts them beside the ward's other processes. The second URL shows that a round has worked.
+func TestBothWatchesRunOnATrialWard(t *testing.T) {
+	w, push := newHomeWard(t), newPushService(t)
+	succeeds(t, w.startTrial("--proofs=false")...)
+	for _, id := range []string{"op-1", "dr-a"} {
+		must.OK(t, w.fleet.Spawn("notify-"+id, "notify", "--config", w.file(id), "--url-file", push.urlFile(t, "/"+id), "--alive-url-file", push.urlFile(t, "/"+id+"/alive")))
+		w.waitFor(func() error { return push.has("/"+id, "This is a test.") })
+		w.waitFor(func() error { return push.has("/"+id+"/alive", "") })
+	}
+	data := filepath.Join(w.dir, "dr-a", "data")
+	if state := string(testkit.Read(t, data, "notify.json")); strings.Count(state, `"recorded":true`) != 4 {
+		t.Errorf("the watch has not seen four patients: %s", state)
+	}
+	stored, err := os.ReadDir(filepath.Join(data, "queries"))
+	must.OK(t, err)
+	must.Equal(t, len(stored), 1) // the doctor's own
+	if out := w.operate("ledger", "log", "--patient", "p-0001"); !strings.Contains(out, "course") {
+		t.Errorf("the access log lacks the watch's query:\n%s", out)
+	}
+	if _, errs, code := run(t, "notify", "--config", w.file("dr-a")); code == 0 || !strings.Contains(errs, "notify.db") {
+		t.Errorf("a second watch = %d\n%s", code, errs)
+	}
+}
