@@ -2,6 +2,7 @@ package rhythm
 
 import (
 	"slices"
+	"time"
 
 	"statnet/ecg/event"
 	"statnet/ecg/rhythm/measure"
@@ -18,16 +19,24 @@ var (
 // withoutTremor returns the rhythms that are not tremor, and turns the others into artefact. A mistake here hides
 // fibrillation, so each doubt keeps the rhythm.
 func (a *analysis) withoutTremor(rhythms []span) (kept []span) {
+	a.after.lastRhythm = a.before.lastRhythm
 	for _, s := range rhythms {
-		trusted := !a.before.sustained && !a.after.sustained // during a long rhythm, a pacing spike can become the dominant beat
-		if trusted && a.ownBeatsMarchThrough(s) {
+		if !a.mayResumeRhythm(s) && a.ownBeatsMarchThrough(s) {
 			a.dismiss(s)
 			continue
 		}
 		a.after.sustained = a.after.sustained || s.Len() >= samplesIn(event.Sustained)
+		a.after.lastRhythm = max(a.after.lastRhythm, a.Time(s.To))
 		kept = append(kept, s)
 	}
 	return kept
+}
+
+// mayResumeRhythm reports whether a span follows a ventricular rhythm so soon that this may never have ended. During
+// such a rhythm, a pacing spike can become the dominant beat.
+func (a *analysis) mayResumeRhythm(s span) bool {
+	const soon = 90 * time.Second
+	return a.before.sustained || a.after.sustained || a.Time(s.From)-a.after.lastRhythm < soon.Microseconds()
 }
 
 func (a *analysis) dismiss(s span) {

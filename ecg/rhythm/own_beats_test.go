@@ -47,6 +47,16 @@ func TestTremorIsArtefactWhereverTheEpochEnds(t *testing.T) {
 	}
 }
 
+// The spike is the sharp part of this paced beat, so its copies go on. Their mean lacks the QRS complex and the T wave.
+func TestSpikesThatMarchThroughFibrillationAreNoBeats(t *testing.T) {
+	spike := []wave{{0, 16, 1500}}
+	paced := slices.Concat(spike, []wave{{80, 70, -600}, {270, 120, 450}})
+	h := new(heart).rhythm(paced, 60, 60).rhythm(spike, 60, 25).rhythm(paced, 60, 60).shake(60, 85)
+	if r := (patch{}).record(t, h); !slices.ContainsFunc(r.events, isVentricular) {
+		t.Errorf("got %v, want a ventricular rhythm", r.events)
+	}
+}
+
 func TestRecordedNoiseAndStandstill(t *testing.T) {
 	for name, want := range map[string]found{
 		"tremor":       {event.Artefact, 120, 145, 3, 0},
@@ -69,14 +79,15 @@ func TestRecordedNoiseAndStandstill(t *testing.T) {
 // In both records something marches through a true episode: pacing spikes, and flutter waves that resemble the smooth beats.
 func TestNoTrueEpisodeIsDismissed(t *testing.T) {
 	for _, path := range [][]string{{"..", "cases", "rhythm2", "paced_vf_small"}, {"events", "vfdb", "418"}} {
-		record := recordIn(t, path...)
+		name := recordIn(t, path...)
 		for _, hz := range []int{0, 130} {
-			r := analyse(t, openAt(t, record, hz), 0)
-			if !slices.ContainsFunc(r.events, isVentricular) {
-				t.Errorf("%s at %d Hz has no ventricular rhythm", record, hz)
-			}
-			for _, epoch := range r.epochs {
-				must.Equal(t, epoch.Dismissed, nil)
+			record := openAt(t, name, hz)
+			for _, phase := range []time.Duration{0, 110, 125, 140, 160, 215} {
+				r := analyse(t, record, phase*time.Second)
+				dismissed := slices.ContainsFunc(r.epochs, func(e event.Epoch) bool { return e.Dismissed != nil })
+				if dismissed || !slices.ContainsFunc(r.events, isVentricular) {
+					t.Errorf("%s at %d Hz from %d s: dismissed %t, events %v", name, hz, phase, dismissed, r.events)
+				}
 			}
 		}
 	}

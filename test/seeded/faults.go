@@ -28,7 +28,9 @@ var Faults = []Fault{
 
 	// Notices, and tremor.
 	{"fibrillation under a pacemaker is dismissed as tremor", "ecg/rhythm",
-		" && a.AreWholeBeats(beats)", "", "ecg/rhythm", "TestNoTrueEpisodeIsDismissed"},
+		" && a.AreWholeBeats(beats)", "", "ecg/rhythm", "TestSpikesThatMarchThroughFibrillationAreNoBeats"},
+	{"the rest of an episode is dismissed as tremor", "ecg/rhythm",
+		"const soon = 90 * time.Second", "const soon = 0 * time.Second", "ecg/rhythm", "TestNoTrueEpisodeIsDismissed"},
 	{"flutter after smooth beats is dismissed as tremor", "ecg/rhythm",
 		"case !a.Smooth(s):", "case false:", "ecg/rhythm", "TestNoTrueEpisodeIsDismissed"},
 	{"a notice about VF defers one about asystole", "commands/notify",
