@@ -12,7 +12,7 @@ import (
 	"statnet/test/must"
 )
 
-var patternDay = time.Date(2026, 12, 22, 0, 0, 0, 0, time.Local)
+var patternDay = time.Date(2026, 12, 22, 0, 0, 0, 0, time.UTC)
 
 func findingOfDay(change func(*days.Day)) CourseFinding {
 	d := days.New(patternDay, true)

@@ -118,7 +118,7 @@ func TestUnitsRunACommand(t *testing.T) {
 		}
 	}
 	slices.Sort(roles)
-	if want := []string{"gateway", "issuer", "issuer", "server", "server", "verifier", "verifier", "watchdog"}; !slices.Equal(roles, want) {
+	if want := []string{"gateway", "issuer", "issuer", "notify", "notify", "server", "server", "verifier", "verifier", "watchdog"}; !slices.Equal(roles, want) {
 		t.Errorf("services for %v, want %v", roles, want)
 	}
 }
