@@ -140,6 +140,8 @@ func countEvents(events []review) (n int) {
 // nameSubject returns the label of a form.
 func (p patient) nameSubject(s subject) string {
 	switch first := s.Targets[0].Event; {
+	case s.Key == "" && len(s.Targets) == len(s.Events) && p.Unlisted(s.Topic) > 0:
+		return s.Topic.Title() + ", all listed events"
 	case s.Key == "" && len(s.Targets) == len(s.Events):
 		return fmt.Sprintf("%s, all %d events", s.Topic.Title(), countEvents(s.Targets))
 	case s.Key == "":

@@ -277,7 +277,11 @@ func describeGroup(c stat.PatientCourse, group []stat.Event, unlisted uint64, cl
 func unlistedText(c stat.PatientCourse) string {
 	var kinds []string
 	for _, t := range c.EventTotals {
-		if t.Unlisted > 0 && !t.Kind.Unread() && t.Kind != event.SupraventricularTachycardia { // see describeShortSVT
+		switch {
+		case t.Unlisted == 0, t.Kind.Unread():
+		case t.Kind == event.SupraventricularTachycardia: // see describeShortSVT
+		case t.Kind == event.Pause && t.Count > t.Unlisted: // the listed ones say how many there are in all
+		default:
 			kinds = append(kinds, fmt.Sprintf("%s × %d", t.Kind.Title(), t.Unlisted))
 		}
 	}

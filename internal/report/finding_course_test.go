@@ -99,7 +99,7 @@ func TestFindingOfACourse(t *testing.T) {
 		{"more events than slots", byECG, func(d *days.Day) {
 			d.AddEvent(event.Pause, h, 4*s, 0)
 			d.Epoch[12].ECG.Totals[event.Pause] = event.Total{Count: 20, Seconds: 70}
-		}, look, "Pause, 4 s at {01:00} (and 19 more). Look at the ECG.", "Counted but not listed: Pause × 19."},
+		}, look, "Pause, 4 s at {01:00} (and 19 more). Look at the ECG.", "All of the time was read."},
 		{"the recording begins at 02:00", byECG, func(d *days.Day) { clear(d.Epoch[:24]) }, quiet, "Nothing found in 22 h.", "Not read: 2 h without signal (the recording begins at {02:00})."},
 		{"the recording begins at 14:00", byECG, func(d *days.Day) { clear(d.Epoch[:168]) }, unjudged, "The rhythm cannot be judged: recorded 10 h of 24 h.", "(the recording begins at {14:00})"},
 		{"many beats rejected", bySums, func(d *days.Day) {

@@ -129,3 +129,13 @@ func TestAllPausesHaveOneCount(t *testing.T) {
 	must.Equal(t, []string{figure.Value, page.Groups[0].Summary}, []string{"7", "7 pauses"})
 	must.Equal(t, page.Finding.Title, "Pause, 4 s at 00:51 (and 6 more). Look at the ECG.")
 }
+
+func TestPausesWithoutASlotAreInThatCount(t *testing.T) {
+	d := days.New(patternDay, true)
+	d.AddEvent(event.Pause, time.Hour, 4*time.Second, 0)
+	d.Epoch[12].ECG.Totals[event.Pause] = event.Total{Count: 7, Seconds: 25}
+	page := HolterOf(d.Course("p-0001"), patternDay, patternDay.Add(24*time.Hour)).Page("x")
+	must.Equal(t, page.Groups[0].Summary, "7 pauses, 6 of them counted but not listed")
+	must.Equal(t, page.Finding.Title, "Pause, 4 s at 01:00 (and 6 more). Look at the ECG.")
+	must.Equal(t, strings.Contains(page.Finding.Text, "Pause"), false)
+}

@@ -41,6 +41,9 @@ func (h Holter) groupEvents(panes []pane) (out []EventGroup) {
 		lastOfKind := !slices.ContainsFunc(order[i+1:], func(other string) bool { return byName[other][0].Topic() == events[0].Topic() })
 		if n := h.Unlisted(events[0].Topic()); n > 0 && lastOfKind {
 			g.Summary = strings.TrimPrefix(fmt.Sprintf("%s; %d more counted but not listed", g.Summary, n), "; ")
+			if events[0].Kind == event.Pause {
+				g.Summary = fmt.Sprintf("%d pauses, %d of them counted but not listed", h.Total(event.Pause).Count, n)
+			}
 		}
 		out = append(out, g)
 	}

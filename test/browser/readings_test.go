@@ -36,7 +36,8 @@ func TestArtefactAndAF(t *testing.T) {
 	const pressed = ` button[aria-pressed=true]`
 	b.do("mark the VT", clickAndLoad(".who a"), chromedp.SendKeys(".pane.open textarea", "brushing her teeth"),
 		clickAndLoad(".pane.open button[value=artefact]"), chromedp.WaitVisible(".pane:target"+pressed))
-	b.shows("section.finding", "^Suspected AF.*Marked as artefact.*by dr-a.*VT.*brushing her teeth")
+	b.shows("section.finding p", "^Suspected AF")
+	b.shows("section.finding .dismissed", "^Marked as artefact.*by dr-a.*VT.*brushing her teeth")
 	b.look("artefact")
 	b.printed("artefact", 4)
 	b.open("/")

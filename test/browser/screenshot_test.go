@@ -4,9 +4,15 @@ package browser
 
 import (
 	"bytes"
+	"cmp"
+	"image"
+	"image/color"
+	"image/draw"
 	"image/png"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -39,8 +45,8 @@ func TestScreenshot(t *testing.T) {
 		t.Fatalf("the page has no finding, or does not mark its patients as synthetic:\n%s", got)
 	}
 	b.photograph(t, filepath.Join(dir, "dashboard.png"), ".key")
-	b.do("open the first patient", chromedp.Click(".who .name a"), chromedp.WaitVisible(".holter"))
-	b.photograph(t, filepath.Join(dir, "patient.png"), ".holter .events")
+	b.do("open the first patient", chromedp.Click(".who .name a"), chromedp.WaitVisible(".holter .events"))
+	b.photograph(t, filepath.Join(dir, "patient.png"), ".holter .trend")
 }
 
 // photograph writes the page to a file, down to the first element that matches the selector.
@@ -53,9 +59,23 @@ func (b *tab) photograph(t *testing.T, file, selector string) {
 	shot, err := png.Decode(bytes.NewReader(get(b, "capture", chromedp.CaptureScreenshot())))
 	must.OK(t, err)
 	var small bytes.Buffer
-	must.OK(t, (&png.Encoder{CompressionLevel: png.BestCompression}).Encode(&small, shot))
+	must.OK(t, (&png.Encoder{CompressionLevel: png.BestCompression}).Encode(&small, withPalette(shot)))
 	if width := shot.Bounds().Dx(); width != screenshotWidth || small.Len() > maxScreenshotBytes {
 		t.Fatalf("got %d px and %d bytes, want %d px and at most %d bytes", width, small.Len(), screenshotWidth, maxScreenshotBytes)
 	}
 	testkit.Write(t, file, small.Bytes())
+}
+
+// withPalette reduces a picture to its 256 most frequent colours, which makes ECG paper much smaller.
+func withPalette(shot image.Image) image.Image {
+	bounds, pixels := shot.Bounds(), map[color.Color]int{}
+	for y := range bounds.Dy() {
+		for x := range bounds.Dx() {
+			pixels[shot.At(x, y)]++
+		}
+	}
+	colours := slices.SortedFunc(maps.Keys(pixels), func(a, b color.Color) int { return cmp.Compare(pixels[b], pixels[a]) })
+	out := image.NewPaletted(bounds, colours[:min(len(colours), 256)])
+	draw.Draw(out, bounds, shot, bounds.Min, draw.Src)
+	return out
 }
