@@ -33,7 +33,7 @@ type carried struct {
 	next        int64        // the epoch that may continue it
 	ventricular bool         // a ventricular rhythm
 	sustained   bool         // the epoch had a sustained one
-	lastRhythm  int64        // when the last one that was no tremor ended, Unix µs
+	mayResume   int64        // until when a new one may be the rest of the last, Unix µs
 	still       *standstill  // nil for none
 	afLead      int32        // the evidence for AF where the next window begins
 	sinus       sinusTracker // likewise

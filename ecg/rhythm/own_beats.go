@@ -19,14 +19,15 @@ var (
 // withoutTremor returns the rhythms that are not tremor, and turns the others into artefact. A mistake here hides
 // fibrillation, so each doubt keeps the rhythm.
 func (a *analysis) withoutTremor(rhythms []span) (kept []span) {
-	a.after.lastRhythm = a.before.lastRhythm
+	const soon = 90 * time.Second
+	a.after.mayResume = a.before.mayResume
 	for _, s := range rhythms {
 		if !a.mayResumeRhythm(s) && a.ownBeatsMarchThrough(s) {
 			a.dismiss(s)
 			continue
 		}
 		a.after.sustained = a.after.sustained || s.Len() >= samplesIn(event.Sustained)
-		a.after.lastRhythm = max(a.after.lastRhythm, a.Time(s.To))
+		a.after.mayResume = max(a.after.mayResume, a.Time(s.To)+soon.Microseconds())
 		kept = append(kept, s)
 	}
 	return kept
@@ -35,8 +36,7 @@ func (a *analysis) withoutTremor(rhythms []span) (kept []span) {
 // mayResumeRhythm reports whether a span follows a ventricular rhythm so soon that this may never have ended. During
 // such a rhythm, a pacing spike can become the dominant beat.
 func (a *analysis) mayResumeRhythm(s span) bool {
-	const soon = 90 * time.Second
-	return a.before.sustained || a.after.sustained || a.Time(s.From)-a.after.lastRhythm < soon.Microseconds()
+	return a.before.sustained || a.after.sustained || a.Time(s.From) < a.after.mayResume
 }
 
 func (a *analysis) dismiss(s span) {

@@ -47,6 +47,11 @@ func TestTremorIsArtefactWhereverTheEpochEnds(t *testing.T) {
 	}
 }
 
+// The times of a file count from 0.
+func TestTremorAtTheStartOfAFile(t *testing.T) {
+	patch{phase: -time.Duration(t0) * time.Microsecond}.record(t, resting().rest().rest().shake(60, 85)).expect(t, found{event.Artefact, 60, 85, 3, 0})
+}
+
 // The spike is the sharp part of this paced beat, so its copies go on. Their mean lacks the QRS complex and the T wave.
 func TestSpikesThatMarchThroughFibrillationAreNoBeats(t *testing.T) {
 	spike := []wave{{0, 16, 1500}}
