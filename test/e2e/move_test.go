@@ -216,7 +216,7 @@ func (c *cluster) today(open func(method, path string) string) string {
 	open(http.MethodPost, "/today")
 	var today string
 	c.waitFor(func() error {
-		if today = open(http.MethodGet, "/"); strings.Contains(today, "data-renew") {
+		if today = open(http.MethodGet, "/"); strings.Contains(today, `data-every="1"`) {
 			return fmt.Errorf("the query of Today has not ended:\n%s", today)
 		}
 		return nil
