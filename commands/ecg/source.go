@@ -46,7 +46,7 @@ func (o source) open(path string) (*file.Recording, error) {
 // explainList returns the error for a list of intervals that was opened but
 // could not be read to its end.
 func (o source) explainList(path string, err error) error {
-	if _, doubtful := errors.AsType[*table.Doubt](err); doubtful {
+	if _, ambiguous := errors.AsType[*table.Ambiguity](err); ambiguous {
 		return o.command.Explain(path, o.declared, err)
 	}
 	return badInput(err, "correct or remove the line")
@@ -175,7 +175,7 @@ func (o source) detect(path string, r *file.Recording, t ecg.Tuning, put func(de
 	o.printInterpretation(path, r)
 	d, err := detect(r, t, put, a)
 	if err == nil {
-		o.warn(path, append(d.record.Doubts(), d.plausibilityWarning())...)
+		o.warn(path, append(d.record.Warnings(), d.plausibilityWarning())...)
 	}
 	return d, err
 }

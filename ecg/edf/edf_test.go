@@ -175,7 +175,7 @@ func TestRefusedFiles(t *testing.T) {
 	b := testkit.Read(t, whole)
 	for _, n := range []int{100, 300, len(b) - 1} {
 		testkit.Write(t, whole, b[:n])
-		if r, err := OpenIn(wfdb.Disk, whole); err == nil && len(r.Doubts()) == 0 {
+		if r, err := OpenIn(wfdb.Disk, whole); err == nil && len(r.Warnings()) == 0 {
 			t.Errorf("the first %d of %d bytes are accepted without a word", n, len(b))
 		}
 	}

@@ -19,7 +19,7 @@ type checked struct {
 // checker checks one reading of a table.
 type checker func(table.Candidate, depth) (verdict, error)
 
-// chooseReading accepts one of a table's candidate readings, or returns a *table.Doubt. Only the
+// chooseReading accepts one of a table's candidate readings, or returns an *table.Ambiguity. Only the
 // candidates with the strongest basis can be accepted. The warnings are in the result's facts.
 func chooseReading(s *table.Survey, o table.Options, check checker) (checked, error) {
 	first := checked{Candidate: s.Candidates[0]}
@@ -92,7 +92,7 @@ func acceptConfirmed(s *table.Survey, best checked, rivals []table.Candidate) (c
 	if i := slices.IndexFunc(rivals, func(c table.Candidate) bool { return conflict(best.Candidate, c) }); i >= 0 {
 		reason := fmt.Sprintf("two readings fit: %s, or %s", best.Meaning, rivals[i].Meaning)
 		if best.Basis != table.ByUser {
-			return best, s.Doubt(reason, slices.Insert(rivals, 0, best.Candidate)...)
+			return best, s.Ambiguity(reason, slices.Insert(rivals, 0, best.Candidate)...)
 		}
 		best.warn("%s; the first is read", reason)
 	} else if len(rivals) > 0 && !best.Labelled {
@@ -112,7 +112,7 @@ func acceptUnconfirmed(s *table.Survey, o table.Options, c checked, rivals []tab
 	declared := c.Basis == table.ByUser || c.Basis == table.ByFile && !c.refuted || c.flat && o.RateHz > 0 && len(s.Columns) == 1
 	if !declared || c.outOfRange && (o.Content == "" || o.Unit == "") {
 		reason := fmt.Sprintf("it could be read as %s, but %s", c.Meaning, c.problem)
-		d := s.Doubt(reason, append(rivals, c.Candidate)...)
+		d := s.Ambiguity(reason, append(rivals, c.Candidate)...)
 		if c.Options.Content != table.ECG && !c.outOfRange { // the ECG without a rate is likelier than the reading that failed
 			slices.SortStableFunc(d.Readings, func(a, b table.Reading) int { return cmp.Compare(rank(a, c), rank(b, c)) })
 		}
@@ -135,12 +135,12 @@ func rank(r table.Reading, failed checked) int {
 	return 0
 }
 
-// question returns the doubt that the table itself raised when it was read to its end.
+// question returns the ambiguity that the table itself raised when it was read to its end.
 func (c *checked) question(s *table.Survey) error {
 	if c.facts.Question == "" {
 		return nil
 	}
-	return s.Doubt(c.facts.Question, c.Candidate)
+	return s.Ambiguity(c.facts.Question, c.Candidate)
 }
 
 var errDecimalComma = errors.New("its numbers seem to have a decimal comma, and commas separate its cells too; save it with semicolons or with decimal points")

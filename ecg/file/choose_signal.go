@@ -9,7 +9,7 @@ import (
 
 // confirmSignal checks the chosen signal of a record. Without QRS complexes it gives way to a
 // signal that has some and is declared no less, unless the user named it. Otherwise a declared
-// signal is read with a warning, and a guessed one is a doubt. declared is true if the format or the
+// signal is read with a warning, and a guessed one is an ambiguity. declared is true if the format or the
 // user says that the record holds an ECG.
 func (r *Recording) confirmSignal(declared bool) error {
 	v, err := r.findQRS(r.Signal)
@@ -32,7 +32,7 @@ func (r *Recording) confirmSignal(declared bool) error {
 		r.checkAmplitude(v.heightUV)
 		return r.checkSignal()
 	case !declared && !labelled && !named && o.Unit == "":
-		return r.signalDoubt(fmt.Sprintf("record %s: %s is not labelled as an ECG, and %s", r.Name, chosen, v.problem))
+		return r.signalAmbiguity(fmt.Sprintf("record %s: %s is not labelled as an ECG, and %s", r.Name, chosen, v.problem))
 	}
 	r.Warnings = append(r.Warnings, v.warning("an ECG in "+chosen))
 	if found {

@@ -112,8 +112,8 @@ func (p textPart) explore(o table.Options) (columns []table.Summary, readings []
 		if err == nil {
 			break
 		}
-		if doubt, ok := errors.AsType[*table.Doubt](err); ok {
-			columns = doubt.Columns
+		if ambiguity, ok := errors.AsType[*table.Ambiguity](err); ok {
+			columns = ambiguity.Columns
 		}
 	}
 	return columns, readings

@@ -58,7 +58,7 @@ func wantIntervals(t *testing.T, text string, want []int, tolerance int) {
 
 func TestIntervalsLoggedAtAFixedRate(t *testing.T) {
 	rr, at := sinusRhythm()
-	for every, want := range map[int]string{100: "^doubt.*repeat", 250: "^doubt.*repeat", 500: "^doubt.*repeat", 700: "warning.*repeat", 1000: "warning.*missing"} {
+	for every, want := range map[int]string{100: "^ambiguity.*repeat", 250: "^ambiguity.*repeat", 500: "^ambiguity.*repeat", 700: "warning.*repeat", 1000: "warning.*missing"} {
 		held := func(i int) int { k, _ := slices.BinarySearch(at, i*every); return rr[k] }
 		n := 120_000 / every
 		wantOutcome(t, linesOf("time_ms,rr_ms\n", n, func(i int) string { return fmt.Sprint(i*every, ",", held(i)) }), want)
@@ -126,7 +126,7 @@ func TestEmptyCellsAreReported(t *testing.T) {
 
 func TestDecimalCommasBetweenCommas(t *testing.T) {
 	uv := synthesiseECG(t, 250, 6)
-	const refused = "^(error|doubt).*decimal comma"
+	const refused = "^(error|ambiguity).*decimal comma"
 	for _, c := range []struct {
 		heading, row string
 		step, scale  float64
@@ -184,7 +184,7 @@ func TestUndeclaredNumbersThatAreNoIntervals(t *testing.T) {
 	uv := synthesiseECG(t, 1000, 40)
 	for _, hz := range []int{30, 45, 64, 90} {
 		for _, c := range [][2]int32{{1500, 12}, {512, 4}, {2048, -5}, {1000, -3}} {
-			wantOutcome(t, linesOf("", 40*hz, func(i int) string { return fmt.Sprint(c[0] + uv[i*1000/hz]/c[1]) }), "^doubt.*an ECG")
+			wantOutcome(t, linesOf("", 40*hz, func(i int) string { return fmt.Sprint(c[0] + uv[i*1000/hz]/c[1]) }), "^ambiguity.*an ECG")
 		}
 	}
 	random := rand.New(rand.NewPCG(5, 2))
@@ -198,7 +198,7 @@ func TestUndeclaredNumbersThatAreNoIntervals(t *testing.T) {
 func TestTablesOfStatistics(t *testing.T) {
 	rr, at := sinusRhythm()
 	row := func(i int) string { return fmt.Sprint(rr[i], ",", 40+i%7, ",", 30+i%5) }
-	for heading, want := range map[string]string{"range_nni,a,b": "^doubt", "HRV_MaxNN,a,b": "^doubt", "AVNN,a,b": "^doubt", "power,SDNN,pNN50": "^doubt", "RR,SDNN,RMSSD": "warning"} {
+	for heading, want := range map[string]string{"range_nni,a,b": "^ambiguity", "HRV_MaxNN,a,b": "^ambiguity", "AVNN,a,b": "^ambiguity", "power,SDNN,pNN50": "^ambiguity", "RR,SDNN,RMSSD": "warning"} {
 		wantOutcome(t, linesOf(heading+"\n", 30, row), want+".*holds statistics")
 	}
 	wantIntervals(t, linesOf("time,RR,SDNN,RMSSD\n", 200, func(i int) string { return fmt.Sprint(at[i], ",", row(i)) }), rr, 0)
@@ -226,7 +226,7 @@ func TestPeriodOfSampledData(t *testing.T) {
 	}
 	wantOutcome(t, sampled(1), "^read: ECG.* 400 Hz")
 	wantOutcome(t, `{"component": [`+sampled(1)+"]}", "^read: ECG.* 400 Hz")
-	wantOutcome(t, sampled(2), "^doubt")
+	wantOutcome(t, sampled(2), "^ambiguity")
 }
 
 // A gateway recognises a finished import by these samples, also if the file is now refused.

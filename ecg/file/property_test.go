@@ -80,8 +80,8 @@ func (s *specimen) try(path string) (fault string, refusal error) {
 	if s.undeclarable() {
 		return "", refusal
 	}
-	if doubt := (*table.Doubt)(nil); errors.As(refusal, &doubt) {
-		for _, reading := range doubt.Readings {
+	if ambiguity := (*table.Ambiguity)(nil); errors.As(refusal, &ambiguity) {
+		for _, reading := range ambiguity.Readings {
 			if reading.NeedsRate {
 				reading.Options.RateHz = s.truth.RateHz
 			}

@@ -108,7 +108,7 @@ func (r *Recording) overruleHeader() {
 	}
 }
 
-// checkSignal returns a doubt if the detector cannot take the chosen signal's unit, gain or rate.
+// checkSignal returns an ambiguity if the detector cannot take the chosen signal's unit, gain or rate.
 func (r *Recording) checkSignal() error {
 	_, err := r.ECG.Config(r.Signal, ecg.DefaultTuning())
 	s := r.ECG.Signals[r.Signal]
@@ -116,8 +116,8 @@ func (r *Recording) checkSignal() error {
 	case err == nil || s.Fault != "":
 		return err
 	case s.IsVoltage() && r.ECG.HasECGRate(r.Signal):
-		return r.signalDoubt(fmt.Sprintf("record %s: signal %d has a gain of %g counts per %s, which no ECG has; the unit is probably wrong",
+		return r.signalAmbiguity(fmt.Sprintf("record %s: signal %d has a gain of %g counts per %s, which no ECG has; the unit is probably wrong",
 			r.Name, r.Signal, s.Gain, wfdb.Printable(s.Units)))
 	}
-	return r.signalDoubt(err.Error())
+	return r.signalAmbiguity(err.Error())
 }

@@ -88,7 +88,7 @@ func countBeats(r *Recording) (n int, err error) {
 
 // allNotes joins all messages that a user is shown about a recording.
 func allNotes(r *Recording) string {
-	return strings.Join(slices.Concat([]string{r.Name, r.Says}, r.Warnings, r.ECG.Doubts()), "; ")
+	return strings.Join(slices.Concat([]string{r.Name, r.Says}, r.Warnings, r.ECG.Warnings()), "; ")
 }
 
 func TestRecordsAsRecordersLeaveThem(t *testing.T) {
@@ -177,8 +177,8 @@ func TestOptionsOverruleEveryHeader(t *testing.T) {
 	}
 }
 
-// TestDoubtfulRecordsOfferReadingsThatWork: the first reading of each doubt opens the file.
-func TestDoubtfulRecordsOfferReadingsThatWork(t *testing.T) {
+// TestAmbiguousRecordsOfferReadingsThatWork: the first reading of each ambiguity opens the file.
+func TestAmbiguousRecordsOfferReadingsThatWork(t *testing.T) {
 	counts := synthesiseECG(t, 250, 8)
 	for name, signal := range map[string]edfSignal{
 		"an impossible gain": {"ECG", "V", 250, counts}, "no voltage": {"ECG", "a.u.", 250, counts},
@@ -186,12 +186,12 @@ func TestDoubtfulRecordsOfferReadingsThatWork(t *testing.T) {
 	} {
 		content := encodeEDF("", -1, signal)
 		_, err := openContent(t, content, Options{})
-		doubt, ok := errors.AsType[*table.Doubt](err)
-		if !ok || len(doubt.Readings) == 0 || len(doubt.Columns) != 1 {
-			t.Errorf("%s: %#v, want a doubt with one column and readings", name, err)
+		ambiguity, ok := errors.AsType[*table.Ambiguity](err)
+		if !ok || len(ambiguity.Readings) == 0 || len(ambiguity.Columns) != 1 {
+			t.Errorf("%s: %#v, want an ambiguity with one column and readings", name, err)
 			continue
 		}
-		for _, reading := range doubt.Readings {
+		for _, reading := range ambiguity.Readings {
 			if reading.NeedsRate {
 				reading.Options.RateHz = 250
 			}
@@ -215,8 +215,8 @@ func TestEscapeCodesInHeadersAreShownAsText(t *testing.T) {
 			for _, o := range []table.Options{{}, {Content: table.ECG, Unit: "uV"}} {
 				r, err := openContent(t, content, Options{Options: o})
 				shown := fmt.Sprint(err)
-				if doubt, ok := errors.AsType[*table.Doubt](err); ok {
-					shown += fmt.Sprint(doubt.Columns, doubt.Readings)
+				if ambiguity, ok := errors.AsType[*table.Ambiguity](err); ok {
+					shown += fmt.Sprint(ambiguity.Columns, ambiguity.Readings)
 				} else if err == nil {
 					shown = allNotes(r)
 				}

@@ -46,7 +46,7 @@ func (r *Recording) defaultSignal() (int, error) {
 	case o.Content == table.ECG && len(found) == 1:
 		return found[0], nil
 	case o.Content == table.ECG && len(found) > 1:
-		return 0, r.signalDoubt(fmt.Sprintf("record %s: %d of its signals could be the ECG, and none is labelled as one", r.Name, len(found)))
+		return 0, r.signalAmbiguity(fmt.Sprintf("record %s: %d of its signals could be the ECG, and none is labelled as one", r.Name, len(found)))
 	}
 	// checkSignal names what is wrong with the likeliest signal.
 	if i := slices.IndexFunc(rec.Signals, func(s wfdb.Signal) bool {
@@ -58,7 +58,7 @@ func (r *Recording) defaultSignal() (int, error) {
 	if !slices.ContainsFunc(rec.Signals, func(s wfdb.Signal) bool { return s.Fault == "" }) {
 		return 0, err // no option helps
 	}
-	return 0, r.signalDoubt(err.Error())
+	return 0, r.signalAmbiguity(err.Error())
 }
 
 // usableSignals lists the signals with such a label whose unit and rate, or the options that overrule
@@ -94,18 +94,18 @@ func (r *Recording) findColumn() (int, error) {
 	}
 	switch {
 	case len(found) == 0:
-		return 0, r.signalDoubt(fmt.Sprintf("record %s has no column %q; its signals are columns 1 to %d", r.Name, o.Column, len(r.ECG.Signals)))
+		return 0, r.signalAmbiguity(fmt.Sprintf("record %s has no column %q; its signals are columns 1 to %d", r.Name, o.Column, len(r.ECG.Signals)))
 	case len(found) > 1:
-		return 0, r.signalDoubt(fmt.Sprintf("record %s: %d signals have the label %q", r.Name, len(found), o.Column))
+		return 0, r.signalAmbiguity(fmt.Sprintf("record %s: %d signals have the label %q", r.Name, len(found), o.Column))
 	case (o.Signal != 0 || o.Forced) && o.Signal != found[0]:
 		return 0, fmt.Errorf("record %s: column %q is signal %d, but signal %d was asked for, too; name only one", r.Name, o.Column, found[0], o.Signal)
 	}
 	return found[0], nil
 }
 
-// signalDoubt lists the signals of a record, and the options that read each one that could be an ECG.
-func (r *Recording) signalDoubt(reason string) *table.Doubt {
-	d := &table.Doubt{Reason: reason}
+// signalAmbiguity lists the signals of a record, and the options that read each one that could be an ECG.
+func (r *Recording) signalAmbiguity(reason string) *table.Ambiguity {
+	d := &table.Ambiguity{Reason: reason}
 	var labelled, unlabelled, others []table.Reading
 	for i, s := range r.ECG.Signals {
 		holds := fmt.Sprintf("samples in %q at %g Hz", s.Units, hertz(r.ECG, i))

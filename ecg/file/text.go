@@ -33,11 +33,11 @@ func openText(path string, o Options) (*Recording, error) {
 		})
 		return v, err
 	})
-	_, doubt := err.(*table.Doubt)
-	if (err == nil || doubt) && best.splitsNumbers() {
+	_, ambiguity := err.(*table.Ambiguity)
+	if (err == nil || ambiguity) && best.splitsNumbers() {
 		return nil, fmt.Errorf("read %s: %w", path, errDecimalComma)
 	}
-	if doubt { // the errors of readTable already name the file
+	if ambiguity { // the errors of readTable already name the file
 		err = fmt.Errorf("read %s: %w", path, err)
 	}
 	if err != nil {

@@ -63,7 +63,7 @@ type unpacker struct {
 	says      string       // the containers, for Facts.Says
 	warnings  []string     // for Facts.Warnings
 	otherwise *Unsupported // the explanation if the file turns out to be unreadable
-	askable   bool         // otherwise adds to a doubt with readings, and does not replace it
+	askable   bool         // otherwise adds to an ambiguity with readings, and does not replace it
 }
 
 func newUnpacker(path string, size int64) *unpacker {
@@ -75,11 +75,11 @@ func newUnpacker(path string, size int64) *unpacker {
 
 // explain returns the most helpful error for a file that was unpacked, but not read.
 func (u *unpacker) explain(err error) error {
-	doubt, doubtful := errors.AsType[*table.Doubt](err)
+	ambiguity, ambiguous := errors.AsType[*table.Ambiguity](err)
 	switch {
 	case u.otherwise == nil:
 		return err
-	case u.askable && doubtful && len(doubt.Readings) > 0:
+	case u.askable && ambiguous && len(ambiguity.Readings) > 0:
 		return fmt.Errorf("%w; besides, %v", err, u.otherwise)
 	}
 	return fmt.Errorf("read %s: %w", u.path, u.otherwise)

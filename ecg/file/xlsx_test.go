@@ -144,9 +144,9 @@ func packLargeWorkbook() string {
 	return b.String()
 }
 
-// TestAFormulaDoesNotHideADoubt checks that the error asks for the sampling rate, rather than only
+// TestAFormulaDoesNotHideAnAmbiguity checks that the error asks for the sampling rate, rather than only
 // giving advice on a stray cell.
-func TestAFormulaDoesNotHideADoubt(t *testing.T) {
+func TestAFormulaDoesNotHideAnAmbiguity(t *testing.T) {
 	var rows strings.Builder
 	rows.WriteString(`<row><c t="inlineStr"><is><t>ECG (uV)</t></is></c></row>`)
 	for _, count := range synthesiseECG(t, 125, 8) {

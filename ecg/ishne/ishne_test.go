@@ -44,7 +44,7 @@ func TestFiles(t *testing.T) {
 		want   []int32
 		lead   string
 		gain   float64
-		doubts int
+		warnings int
 	}{
 		"one lead":              {file(200, 4, 0, []lead{{6, 2500}}, []int16{1, -2, 3, -4}), 0, []int32{1, -2, 3, -4}, "II", 400, 0},
 		"three, and a comment":  {file(1000, 2, 33, []lead{{2, 1000}, {3, 1000}, {0, 500}}, []int16{1, 2, 3, 4, 5, 6}), 2, []int32{3, 6}, "?", 2000, 0},
@@ -58,8 +58,8 @@ func TestFiles(t *testing.T) {
 			continue
 		}
 		s := r.Signals[tt.signal]
-		if got, err := r.Counts(tt.signal); err != nil || !slices.Equal(got, tt.want) || s.Name != tt.lead || s.Gain != tt.gain || len(r.Doubts()) != tt.doubts {
-			t.Errorf("%s: %v, %v, %+v, doubts %q", name, got, err, s, r.Doubts())
+		if got, err := r.Counts(tt.signal); err != nil || !slices.Equal(got, tt.want) || s.Name != tt.lead || s.Gain != tt.gain || len(r.Warnings()) != tt.warnings {
+			t.Errorf("%s: %v, %v, %+v, warnings %q", name, got, err, s, r.Warnings())
 		}
 	}
 	for name, b := range map[string][]byte{"no leads": file(250, 4, 0, nil, nil), "no rate": file(0, 4, 0, []lead{{5, 1000}}, nil), "half a header": file(250, 4, 0, nil, nil)[:300]} {

@@ -26,16 +26,16 @@ var Contents = []Content{ECG, RR, Beats}
 // others for intervals and times.
 var Units = []string{"ms", "s", "uV", "mV", "V", "us", string(ticks), string(counts)}
 
-// Doubt is the error for a file that can be read only after the user has declared what it holds.
-type Doubt struct {
+// Ambiguity is the error for a file that can be read only after the user has declared what it holds.
+type Ambiguity struct {
 	Reason   string    // what was found, and why that is not certain
 	Columns  []Summary // the columns or signals of the file
 	Readings []Reading // the plausible readings, the likeliest first; there may be none
 	Err      error     // a sentinel such as ErrRate, or nil
 }
 
-func (d *Doubt) Error() string { return d.Reason }
-func (d *Doubt) Unwrap() error { return d.Err }
+func (d *Ambiguity) Error() string { return d.Reason }
+func (d *Ambiguity) Unwrap() error { return d.Err }
 
 // Summary describes a column or signal without repeating a row.
 type Summary struct {
@@ -45,7 +45,7 @@ type Summary struct {
 	Holds   string // e.g. "3750 rows of whole numbers, mostly from 412 to 1873"
 }
 
-// Reading is one way to read a doubtful file.
+// Reading is one way to read an ambiguous file.
 type Reading struct {
 	Meaning   string  // e.g. "RR intervals in milliseconds"
 	Options   Options // those that select it

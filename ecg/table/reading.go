@@ -48,8 +48,8 @@ type reading struct {
 
 	excluded  bool  // the numbers cannot be of this kind
 	cause     error // why this reading is impossible, whatever the options
-	doubt     error // why this reading needs the user's confirmation
-	needsRate bool  // a sampling rate would resolve the doubt
+	ambiguity error // why this reading needs the user's confirmation
+	needsRate bool  // a sampling rate would resolve the ambiguity
 }
 
 // hints holds what is known about a section apart from the column being read.
@@ -71,7 +71,7 @@ func (h hints) isLong(c *column) bool {
 
 func (r *reading) column() int { return r.values.places[0] + 1 }
 
-func (r *reading) readable() bool { return r.cause == nil && r.doubt == nil }
+func (r *reading) readable() bool { return r.cause == nil && r.ambiguity == nil }
 
 // observe records why as evidence for the reading if there is true, and returns
 // there.
@@ -87,7 +87,7 @@ func (r *reading) refuse(format string, args ...any) {
 }
 
 func (r *reading) requireConfirmation(format string, args ...any) {
-	r.doubt = cmp.Or(r.doubt, fmt.Errorf(format, args...))
+	r.ambiguity = cmp.Or(r.ambiguity, fmt.Errorf(format, args...))
 }
 
 func (r *reading) remark(format string, args ...any) {
@@ -219,11 +219,11 @@ func (r reading) asBeats(h hints) []reading {
 		return []reading{timed}
 	}
 	counted := r.asSampleCounts(steps, h)
-	counted.doubt = fmt.Errorf("column %d: whole numbers that rise may count samples up to each heartbeat: %w", r.column(), ErrRate)
+	counted.ambiguity = fmt.Errorf("column %d: whole numbers that rise may count samples up to each heartbeat: %w", r.column(), ErrRate)
 	if c.role == isPlace || step < 200 {
 		return []reading{counted}
 	}
-	timed.doubt = counted.doubt
+	timed.ambiguity = counted.ambiguity
 	return []reading{counted, timed}
 }
 
@@ -278,7 +278,7 @@ func (r *reading) compareWithTimes(h hints) {
 		r.fits = r.fits || filled == 1
 	case h.declares():
 	case nearlyConstant(sorted(c.sample)):
-		r.doubt = fmt.Errorf("column %d: its numbers neither vary nor fill the times beside them, as intervals between heartbeats do", r.column())
+		r.ambiguity = fmt.Errorf("column %d: its numbers neither vary nor fill the times beside them, as intervals between heartbeats do", r.column())
 	case steps >= 5 && apart >= time.Minute:
 		r.refuse("column %d: one number every %s is an average, not a single heartbeat", r.column(), apart.Round(time.Second/10))
 	case steps >= 5 && float64(apart) < quantile(sorted(c.sample), 0.5)*c.scale/2:

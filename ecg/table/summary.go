@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// maxShown bounds the sections that a Doubt describes.
+// maxShown bounds the sections that an Ambiguity describes.
 const maxShown = 8
 
 // worthShowing returns the best section, followed by the others that have at

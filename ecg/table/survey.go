@@ -56,7 +56,7 @@ type Survey struct {
 }
 
 // Explore reads r to its end and lists the ways to interpret it. It returns a
-// [*Doubt] if all of them need the user's decision.
+// [*Ambiguity] if all of them need the user's decision.
 func Explore(r io.Reader, o Options) (*Survey, error) {
 	t := &Table{}
 	if _, err := t.open(r); err != nil {
@@ -93,7 +93,7 @@ func survey(lines iter.Seq[[]byte], o Options) (*Survey, error) {
 		}
 	}
 	if o.Column != "" && !best.chosen {
-		return nil, s.Doubt(fmt.Sprintf("there is no column %q with numbers", o.Column))
+		return nil, s.Ambiguity(fmt.Sprintf("there is no column %q with numbers", o.Column))
 	}
 	if len(best.candidates) == 0 {
 		return nil, s.refusal(best)
@@ -143,25 +143,25 @@ func (r *report) candidate(s *section, i int, o Options) Candidate {
 }
 
 // refusal explains why a section has no candidate.
-func (s *Survey) refusal(x *section) *Doubt {
+func (s *Survey) refusal(x *section) *Ambiguity {
 	err := errors.New("no column of RR intervals or of an ECG in it")
 	if len(x.offers) > 0 {
-		err = cmp.Or(x.offers[0].cause, x.offers[0].doubt, err)
+		err = cmp.Or(x.offers[0].cause, x.offers[0].ambiguity, err)
 	}
-	d := s.Doubt(err.Error())
+	d := s.Ambiguity(err.Error())
 	if d.Err = nil; errors.Is(err, ErrRate) {
 		d.Err = ErrRate
 	}
 	return d
 }
 
-// maxOffers bounds the readings of a Doubt.
+// maxOffers bounds the readings of an Ambiguity.
 const maxOffers = 8
 
-// Doubt returns the error that asks the user to choose among the given candidates and the
+// Ambiguity returns the error that asks the user to choose among the given candidates and the
 // readings that were no candidates.
-func (s *Survey) Doubt(reason string, fitting ...Candidate) *Doubt {
-	d := &Doubt{Reason: reason, Columns: s.Columns}
+func (s *Survey) Ambiguity(reason string, fitting ...Candidate) *Ambiguity {
+	d := &Ambiguity{Reason: reason, Columns: s.Columns}
 	for _, c := range fitting {
 		d.Readings = append(d.Readings, c.Reading)
 	}

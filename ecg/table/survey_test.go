@@ -140,9 +140,9 @@ func TestEveryOfferedReadingWorks(t *testing.T) {
 		"heart rates":               {rows("", func(b beat) string { return fmt.Sprint(60000 / b.rr) }), Options{}, ""},
 	} {
 		_, err := Explore(strings.NewReader(tt.text), tt.o)
-		var d *Doubt
+		var d *Ambiguity
 		if !errors.As(err, &d) || len(d.Columns) == 0 {
-			t.Errorf("%s: %v, want a doubt with columns", name, err)
+			t.Errorf("%s: %v, want an ambiguity with columns", name, err)
 			continue
 		}
 		var got []string
@@ -221,9 +221,9 @@ func FuzzExplore(f *testing.F) {
 		}
 		readAll(t, text, o)
 		s, err := Explore(strings.NewReader(text), o)
-		var d *Doubt
+		var d *Ambiguity
 		if err == nil {
-			d = s.Doubt("", s.Candidates...)
+			d = s.Ambiguity("", s.Candidates...)
 		} else if !errors.As(err, &d) {
 			return
 		}

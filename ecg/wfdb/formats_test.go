@@ -105,8 +105,8 @@ func TestRules(t *testing.T) {
 	testkit.Edit(t, filepath.Join(dir, "small.dat"), func(b []byte) []byte { b[4] ^= 1; return b })
 	r := record(t, dir, "small")
 	for _, signal := range []int{1, 0, 0} { // the bit is in signal 0
-		if _, err := r.Counts(signal); err != nil || len(r.Doubts()) != 1-signal {
-			t.Errorf("signal %d: %q, %v, want a doubt about signal 0 alone", signal, r.Doubts(), err)
+		if _, err := r.Counts(signal); err != nil || len(r.Warnings()) != 1-signal {
+			t.Errorf("signal %d: %q, %v, want a warning about signal 0 alone", signal, r.Warnings(), err)
 		}
 	}
 }
@@ -167,8 +167,8 @@ func TestABrokenSignalMatters(t *testing.T) {
 		}
 		lead, err := r.Lead(0, false)
 		got, bad := r.Counts(lead)
-		if _, broken := r.Lead(-1, false); err != nil || bad != nil || lead != 1 || !slices.Equal(got, []int32{1, 2, 3}) || len(r.Doubts()) != 1 || broken == nil {
-			t.Errorf("%s: signal %d, %v, %v, %v, doubts %q", name, lead, err, got, bad, r.Doubts())
+		if _, broken := r.Lead(-1, false); err != nil || bad != nil || lead != 1 || !slices.Equal(got, []int32{1, 2, 3}) || len(r.Warnings()) != 1 || broken == nil {
+			t.Errorf("%s: signal %d, %v, %v, %v, warnings %q", name, lead, err, got, bad, r.Warnings())
 		}
 		if _, err := r.Counts(0); err == nil || !strings.Contains(err.Error(), "signal 0 cannot be read") {
 			t.Errorf("%s is read: %v", name, err)

@@ -16,7 +16,7 @@ var errLength = errors.New("do not hold")
 // initial values and checksums; otherwise adoptLength returns refusal.
 func (r *Record) adoptLength(refusal error) error {
 	h, shortest := r.Header, int64(maxSamples)
-	r.Signals, r.doubts = slices.Clone(h.Signals), nil
+	r.Signals, r.warnings = slices.Clone(h.Signals), nil
 	for from, to := 0, 0; to < len(r.Signals); {
 		from, to = r.signalsInFile(to)
 		if r.Samples = 0; r.Signals[from].Format == noFormat || r.checkFileSize(r.Signals[from:to]) != nil || r.Samples == 0 {
@@ -57,7 +57,7 @@ func (r *Record) matchesHeader(signal int, whole bool) bool {
 	if whole && s.Checksum != 0 && r.Samples >= r.announced {
 		err = r.Read(signal, func(int32) error { return nil })
 	}
-	return err == nil && !slices.Contains(r.doubts, checksumWarning(signal))
+	return err == nil && !slices.Contains(r.warnings, checksumWarning(signal))
 }
 
 // noteLength warns of a file that holds more or less than its header announces.

@@ -57,7 +57,7 @@ func (r *Record) readSegment(s Segment, signal int, to receiver) error {
 		return fmt.Errorf("record %s: segment %s is nested, or its length or rate differs from the record's header", r.Name, s.Name)
 	}
 	if part.Samples > s.Samples { // the next segment has its place
-		part.Samples, part.doubts = s.Samples, []string{"its file is longer than announced, and the rest is ignored"}
+		part.Samples, part.warnings = s.Samples, []string{"its file is longer than announced, and the rest is ignored"}
 	}
 	at := signal // of segments that are all alike
 	if at >= len(part.Signals) || part.Signals[at].Name != want.Name {
@@ -71,8 +71,8 @@ func (r *Record) readSegment(s Segment, signal int, to receiver) error {
 	if err == nil {
 		err = to.absent(lacking * int64(want.perFrame()))
 	}
-	for _, doubt := range part.doubts {
-		r.warn("segment " + s.Name + ": " + doubt)
+	for _, warning := range part.warnings {
+		r.warn("segment " + s.Name + ": " + warning)
 	}
 	return err
 }

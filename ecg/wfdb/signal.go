@@ -176,8 +176,8 @@ func (r *Record) withGaps(signal int, to receiver) receiver {
 }
 
 func (r *Record) warn(text string) {
-	if !slices.Contains(r.doubts, text) {
-		r.doubts = append(r.doubts, text)
+	if !slices.Contains(r.warnings, text) {
+		r.warnings = append(r.warnings, text)
 	}
 }
 

@@ -27,11 +27,11 @@ import (
 // Record is a header with its signals, in files or in memory.
 type Record struct {
 	Header
-	files  fs.FS
-	dir    string
-	read   func(signal int, to receiver) error
-	sums   bool // the header's checksums count: it has a length
-	doubts []string
+	files    fs.FS
+	dir      string
+	read     func(signal int, to receiver) error
+	sums     bool // the header's checksums count: it has a length
+	warnings []string
 
 	announced int64 // frames according to the header; 0 if it does not say
 
@@ -62,7 +62,7 @@ func HeaderPath(record string) string {
 }
 
 // Open reads a record's header and checks the sizes of its signal files. path
-// names the header, with or without ".hea". [Record.Doubts] reports a size that
+// names the header, with or without ".hea". [Record.Warnings] reports a size that
 // contradicts the header.
 func Open(path string) (*Record, error) { return OpenIn(Disk, path) }
 
@@ -212,7 +212,7 @@ func (r *Record) checkSignal(signal int) error {
 
 // Read passes a signal's samples to sink in counts, with [Missing] for each
 // absent one. It stops at the first error from sink and returns it. Afterwards
-// [Record.Doubts] reports a checksum mismatch.
+// [Record.Warnings] reports a checksum mismatch.
 func (r *Record) Read(signal int, sink func(int32) error) error {
 	return r.Scan(signal, sink, func(n int64) error {
 		for range n {
@@ -257,8 +257,8 @@ func (r *Record) Scan(signal int, sample func(int32) error, gap func(n int64) er
 	return err
 }
 
-// Doubts returns the warnings about the data read so far.
-func (r *Record) Doubts() []string { return r.doubts }
+// Warnings returns the warnings about the data read so far.
+func (r *Record) Warnings() []string { return r.warnings }
 
 // Length returns the duration of a signal including gaps, capped at about 30
 // years.

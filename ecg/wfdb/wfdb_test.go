@@ -34,8 +34,8 @@ func TestSharedRecordsMatchTheirChecksums(t *testing.T) {
 			}
 			for i, want := range tt.sums {
 				c, err := r.Counts(i)
-				if got := r.Signals[i].Checksum; err != nil || got != want || len(r.Doubts()) > 0 { // the sum was compared
-					t.Errorf("%s: checksum of signal %d = %d, %v, %q, want %d", tt.path, i, got, err, r.Doubts(), want)
+				if got := r.Signals[i].Checksum; err != nil || got != want || len(r.Warnings()) > 0 { // the sum was compared
+					t.Errorf("%s: checksum of signal %d = %d, %v, %q, want %d", tt.path, i, got, err, r.Warnings(), want)
 				}
 				if tt.first != nil && c[0] != tt.first[i] {
 					t.Errorf("%s: first sample of signal %d = %d, want %d", tt.path, i, c[0], tt.first[i])
@@ -207,8 +207,8 @@ func TestWrittenRecordsAreReadBack(t *testing.T) {
 	files := record(t, dir, "small.hea")
 	for _, r := range []*Record{memory, files} {
 		for i, want := range small {
-			if got, err := r.Counts(i); err != nil || !slices.Equal(got, want) || len(r.Doubts()) > 0 {
-				t.Errorf("signal %d = %v, %v, %q, want %v", i, got, err, r.Doubts(), want)
+			if got, err := r.Counts(i); err != nil || !slices.Equal(got, want) || len(r.Warnings()) > 0 {
+				t.Errorf("signal %d = %v, %v, %q, want %v", i, got, err, r.Warnings(), want)
 			}
 		}
 		cfg, err := r.Config(0, ecg.Tuning{})

@@ -3,7 +3,7 @@
 // not be read.
 //
 //	--content --column --unit --rate ──▶ table.Options ──▶ file.Open
-//	table.Doubt ──▶ three lines, the columns, and a command for each reading
+//	table.Ambiguity ──▶ three lines, the columns, and a command for each reading
 package recording
 
 import (

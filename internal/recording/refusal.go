@@ -34,17 +34,17 @@ type Command struct {
 // options, was not read.
 func (c Command) Explain(path string, given table.Options, err error) error {
 	e := &cli.Error{Code: cli.Usage, What: err.Error(), Cause: Cause(err), Next: c.Path + " --help", Err: err}
-	doubt, doubtful := errors.AsType[*table.Doubt](err)
+	ambiguity, ambiguous := errors.AsType[*table.Ambiguity](err)
 	switch {
-	case doubtful:
-		e.After = listColumns(doubt.Columns)
+	case ambiguous:
+		e.After = listColumns(ambiguity.Columns)
 		e.Next = "declare what the file holds with --content, --column, --unit and --rate; see " + e.Next
-		if len(doubt.Readings) > 0 {
+		if len(ambiguity.Readings) > 0 {
 			e.Next = "run the command below that describes the file"
 			if errors.Is(err, table.ErrRate) {
 				e.Next += "; the recorder's manual or program gives the value of --rate"
 			}
-			e.After = append(e.After, c.listReadings(path, given, doubt.Readings)...)
+			e.After = append(e.After, c.listReadings(path, given, ambiguity.Readings)...)
 		}
 	case errors.Is(err, table.ErrRate):
 		e.Next = "look the rate up in the recorder's manual or program, and add it with --rate"
@@ -57,14 +57,14 @@ func (c Command) Explain(path string, given table.Options, err error) error {
 // Cause returns the likely cause of an error in reading a file. It never calls the file damaged:
 // only a reader can know that, and then its error says so.
 func Cause(err error) string {
-	_, doubtful := errors.AsType[*table.Doubt](err)
+	_, ambiguous := errors.AsType[*table.Ambiguity](err)
 	_, unsupported := errors.AsType[*file.Unsupported](err)
 	switch {
 	case unsupported:
 		return "statnet does not read this kind of file"
 	case errors.Is(err, table.ErrRate):
 		return "it has neither times nor a line that gives the sampling rate; if these are RR intervals or times, add --unit ms or --unit s"
-	case doubtful:
+	case ambiguous:
 		return "the file does not declare what it holds, or its numbers do not confirm it"
 	case errors.Is(err, fs.ErrNotExist):
 		return "the name is misspelt, or it lies in another folder"

@@ -17,20 +17,20 @@ import (
 // maxOffered bounds the readings and the columns in a patch's state, which is sent every minute.
 const maxOffered = 4
 
-// withDeclarations extends a [table.Doubt] with the lines for node.yaml that resolve it. It
+// withDeclarations extends an [table.Ambiguity] with the lines for node.yaml that resolve it. It
 // returns any other error unchanged.
 func withDeclarations(err error, s config.Source) error {
-	doubt, ok := errors.AsType[*table.Doubt](err)
+	ambiguity, ok := errors.AsType[*table.Ambiguity](err)
 	if !ok {
 		return err
 	}
 	var offers []string
-	for _, r := range doubt.Readings[:min(len(doubt.Readings), maxOffered)] {
+	for _, r := range ambiguity.Readings[:min(len(ambiguity.Readings), maxOffered)] {
 		offers = append(offers, fmt.Sprintf("if it holds %s, write %s", r.Meaning, sourceLine(s, r)))
 	}
 	if len(offers) == 0 {
 		offers = append(offers, "set content, column, unit and rate_hz in the patch's source")
-		for _, c := range doubt.Columns[:min(len(doubt.Columns), maxOffered)] {
+		for _, c := range ambiguity.Columns[:min(len(ambiguity.Columns), maxOffered)] {
 			offers = append(offers, "column "+c.String())
 		}
 	}

@@ -40,15 +40,15 @@ func offeredSources(t *testing.T, message string) (sources []config.Source) {
 	return sources
 }
 
-// TestADoubtFailsOnePatch checks that the other patch keeps recording, and that the state and the
+// TestAnAmbiguityFailsOnePatch checks that the other patch keeps recording, and that the state and the
 // log suggest valid lines for node.yaml.
-func TestADoubtFailsOnePatch(t *testing.T) {
+func TestAnAmbiguityFailsOnePatch(t *testing.T) {
 	counts := rowsOf(0, 5000, func(i int) string { return fmt.Sprint(spike(i) + 600) })
-	doubtful := rrSourceOf(testkit.Write(t, filepath.Join(t.TempDir(), "it's #1, a: b.txt"), counts))
+	ambiguous := rrSourceOf(testkit.Write(t, filepath.Join(t.TempDir(), "it's #1, a: b.txt"), counts))
 	var log strings.Builder
 	st := openStore(t)
 	c, err := New(Config{Store: st, Buffer: store.NewBuffer(st, time.Minute), Clock: testClock{}, Log: slog.New(slog.NewTextHandler(&log, nil)),
-		Patches: []config.Patch{{ID: "patch-1", Patient: patient, Source: rrSourceOf(rrFile(t, 100))}, {ID: "patch-2", Patient: "p-0002", Source: doubtful}}})
+		Patches: []config.Patch{{ID: "patch-1", Patient: patient, Source: rrSourceOf(rrFile(t, 100))}, {ID: "patch-2", Patient: "p-0002", Source: ambiguous}}})
 	must.OK(t, err)
 	stop := testkit.Go(t, c.Run)
 	<-c.CaughtUp()
@@ -60,14 +60,14 @@ func TestADoubtFailsOnePatch(t *testing.T) {
 		t.Fatalf("patches = %+v with %d intervals of the first; want ended with 100, and failed", states, n)
 	}
 	if _, found, _ := st.LastBeat("p-0002"); found {
-		t.Error("heartbeats of the doubtful file are stored")
+		t.Error("heartbeats of the ambiguous file are stored")
 	}
 	if line := offeredLine.FindString(states[1].Summary()); !strings.Contains(log.String(), line) {
 		t.Errorf("the log lacks %s: %s", line, &log)
 	}
 	var beats []int
 	for _, src := range offeredSources(t, states[1].Summary()) {
-		if src.Kind != doubtful.Kind || src.File != doubtful.File || !src.Start.Equal(doubtful.Start) {
+		if src.Kind != ambiguous.Kind || src.File != ambiguous.File || !src.Start.Equal(ambiguous.Start) {
 			t.Errorf("the line changes kind, file or start: %+v", src)
 		}
 		beats = append(beats, len(batchesOf(t, replay(src), nil)[0].Beats))
@@ -77,8 +77,8 @@ func TestADoubtFailsOnePatch(t *testing.T) {
 	}
 }
 
-// TestDoubtfulListsNeedADeclaration covers ambiguous lists, whose content released builds guessed.
-func TestDoubtfulListsNeedADeclaration(t *testing.T) {
+// TestAmbiguousListsNeedADeclaration covers ambiguous lists, whose content released builds guessed.
+func TestAmbiguousListsNeedADeclaration(t *testing.T) {
 	for name, row := range map[string]func(i int) string{
 		"times in milliseconds": func(i int) string { return fmt.Sprint(800*(i+1) + i*37%60) },
 		"one interval of ten":   func(i int) string { return fmt.Sprintf("%d,%d", 8300*(i+1)+10*(i*37%60), 800+i*37%60) },
@@ -86,8 +86,8 @@ func TestDoubtfulListsNeedADeclaration(t *testing.T) {
 	} {
 		src := rrSourceOf(testkit.Write(t, filepath.Join(t.TempDir(), "beats.csv"), rowsOf(0, 60, row)))
 		err := replay(src).Run(t.Context(), nil, func(store.PatientBatch) error { return errors.New("stored") })
-		if _, ok := errors.AsType[*table.Doubt](err); !ok {
-			t.Errorf("%s: error %v, want a doubt", name, err)
+		if _, ok := errors.AsType[*table.Ambiguity](err); !ok {
+			t.Errorf("%s: error %v, want an ambiguity", name, err)
 			continue
 		}
 		src.Unit = "ms" // the line that released builds offered

@@ -99,8 +99,8 @@ func (s *fileSource) importECG(im *importer, r *file.Recording) error {
 	if err := rec.Beats(r.Signal, startUs, ecg.DefaultTuning(), sink); err != nil {
 		return fmt.Errorf("find beats: %w", err)
 	}
-	for _, doubt := range rec.Doubts() {
-		s.log.Warn("file read with a warning", "file", s.cfg.File, "why", doubt)
+	for _, warning := range rec.Warnings() {
+		s.log.Warn("file read with a warning", "file", s.cfg.File, "why", warning)
 	}
 	return im.finish(endUs)
 }
