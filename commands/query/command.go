@@ -241,7 +241,15 @@ func parseRange(start, end explain.Arg, now time.Time) (from, to time.Time, err 
 		err = explain.Usagef("%s: must be before %s, e.g. %s %s", start, end, explain.Arg{Name: "from", Value: "2h"}, explain.Arg{Name: "to", Value: "1h"})
 	case last.clock && first.from.Equal(first.to) && dayBefore.After(from): // Monday 8:00 to 12:00
 		const day = "Mon 2 Jan 15:04"
-		err = explain.Usagef("%s: is %s or %s; try %s", end, dayBefore.Format(day), to.Format(day), explain.Arg{Name: "to", Value: dayBefore.Format(day)})
+		next := dayBefore // the first such time of day after --from
+		for next.AddDate(0, 0, -1).After(from) {
+			next = next.AddDate(0, 0, -1)
+		}
+		advice := next.Format(day)
+		if !next.AddDate(0, 11, 0).After(now) {
+			advice = next.Format("2 Jan 2006 15:04")
+		}
+		err = explain.Usagef("%s: is %s or %s; try %s", end, next.Format(day), to.Format(day), explain.Arg{Name: "to", Value: advice})
 	}
 	return from, to, err
 }

@@ -94,6 +94,15 @@ func TestTimes(t *testing.T) {
 	}
 }
 
+func TestTimesWithAnOffset(t *testing.T) {
+	want := time.Date(2026, 12, 28, 7, 0, 0, 0, time.UTC)
+	for _, text := range []string{"2026-12-28 08:00:00+01:00", "2026-12-28 08:00:00.000000000+01:00", "2026-12-28 08:00:00 +0100", "2026-12-28 08:00:00+01", "2026-12-28T08:00+01:00", "2026-12-28 07:00:00z"} {
+		if got, err := parseTime(text, want.Add(time.Hour)); err != nil || !got.from.Equal(want) {
+			t.Errorf("%s: %v, %v, want %v", text, got.from, err, want)
+		}
+	}
+}
+
 // TestNothingBetween checks that the error for an empty or reversed window explains how it was read
 // and suggests a valid one.
 func TestNothingBetween(t *testing.T) {
@@ -101,6 +110,9 @@ func TestNothingBetween(t *testing.T) {
 		{"08:22", "8:00", "20:00", `--to 20:00: today 20:00 is still to come; try --from "yesterday 08:00" --to "yesterday 20:00"`},
 		{"08:22", "yesterday 21:00", "20:00", `--to 20:00: today 20:00 is still to come; try --from "Tue 22 Dec 21:00" --to "yesterday 20:00"`},
 		{"08:22", "8:00", "8:00", `--to 8:00: tomorrow 08:00 is still to come; try --from "yesterday 08:00" --to "today 08:00"`},
+		{"13:00", "20 Dec 8:00", "12:00", `--to 12:00: is Sun 20 Dec 12:00 or Thu 24 Dec 12:00; try --to "Sun 20 Dec 12:00"`},
+		{"13:00", "20 Dec 22:00", "6:00", `--to 6:00: is Mon 21 Dec 06:00 or Thu 24 Dec 06:00; try --to "Mon 21 Dec 06:00"`},
+		{"13:00", "20 Dec 2025 8:00", "12:00", `--to 12:00: is Sat 20 Dec 12:00 or Thu 24 Dec 12:00; try --to "20 Dec 2025 12:00"`},
 		{"08:22", "now", "now", `--from now: must be before now, e.g. --from yesterday`},
 		{"08:22", "25 Dec 2026", "8:00", `--from "25 Dec 2026": must be before --to 8:00, e.g. --from 2h --to 1h`},
 		{"07:59", "last night", "", `--from "last night": has no hours of its own; try from yesterday 20:00 to now`},

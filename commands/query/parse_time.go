@@ -40,10 +40,15 @@ const (
 	errNoLength timeError = "must be positive, e.g. 24h"
 )
 
+// withOffset are the layouts of RFC 3339 and ISO 8601, as date, git and databases print them.
+var withOffset = []string{time.RFC3339, "2006-01-02T15:04:05Z0700", "2006-01-02T15:04:05Z07", "2006-01-02T15:04Z07:00"}
+
 func parseTime(text string, now time.Time) (timeSpec, error) {
 	text = strings.Join(strings.Fields(text), " ")
-	if t, err := time.Parse(time.RFC3339, strings.ToUpper(text)); err == nil {
-		return timeSpec{from: t, to: t}, nil
+	for _, layout := range withOffset {
+		if t, err := time.Parse(layout, strings.ReplaceAll(dateEnd.ReplaceAllString(strings.ToUpper(text), "${1}T"), " ", "")); err == nil {
+			return timeSpec{from: t, to: t}, nil
+		}
 	}
 	w, err := parsePhrase(text, now)
 	if errors.Is(err, errNoTime) {
@@ -55,6 +60,7 @@ func parseTime(text string, now time.Time) (timeSpec, error) {
 
 var (
 	commas     = regexp.MustCompile(`(\d)t(\d)|, ?`) // 2026-12-24T08:00
+	dateEnd    = regexp.MustCompile(`^(\d{4}-\d\d-\d\d) `)
 	halfDay    = regexp.MustCompile(`(\d) ?([ap])\.?m\b\.?`)
 	dated      = regexp.MustCompile(`^(\d+)([-./])(\d+)[-./](\d+)$`)
 	numbered   = regexp.MustCompile(`^(\d{1,2})(?:st|nd|rd|th|\.)?$`)
