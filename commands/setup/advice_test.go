@@ -66,6 +66,7 @@ func TestValidateKnowsPolicyDocuments(t *testing.T) {
 		}
 	}
 	refused(t, "is a policy document", "config", "show", file)
+	refused(t, "shows only a node.yaml", "config", "show", filepath.Join("..", "..", "deploy", "ward.yaml"))
 	for _, tt := range []struct{ from, to, want string }{
 		{"[mean]", "[mode]", "policy.yaml:5:"},
 		{"cohorts: [all]", "cohorts: [icu]", `"icu" is not the id of a cohort`},

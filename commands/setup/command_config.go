@@ -231,8 +231,12 @@ func effectiveValues(cmd *cobra.Command, path string) ([]nodeconfig.Origin, erro
 	if err == nil && kindOf(text) == config.ClusterSchema {
 		return clusterValues(path)
 	}
+	const showsOnly = "FILE %s: is %s, and config show shows only a node.yaml or cluster.yaml"
 	if err == nil && kindOf(text) == policyDocument {
-		return nil, cli.Usagef("statnet config validate "+path, "FILE %s: is a policy document, must be a node.yaml or cluster.yaml", path)
+		return nil, cli.Usagef("statnet config validate "+cli.QuotePath(path), showsOnly, path, "a policy document")
+	}
+	if err == nil && kindOf(text) == config.WardSchema {
+		return nil, cli.Usagef("statnet config validate "+cli.QuotePath(path), showsOnly, path, "a ward.yaml")
 	}
 	var out []nodeconfig.Origin
 	if err == nil {
