@@ -50,15 +50,20 @@ func compareTitles(a, b namesRow) int {
 }
 
 // splitRows returns the rows from the first one that has a title for the pseudonym. It passes over
-// a misplaced quotation mark above that row, and stops at one below it.
+// an unclosed quotation mark above that row, and stops at one below it.
 func splitRows(text string, separator rune) (rows []namesRow, unread error) {
 	r := csv.NewReader(strings.NewReader(text))
 	r.Comma, r.FieldsPerRecord = separator, -1
+	lines := strings.Split(text, "\n")
 	var first header
 	settled := false // first holds the titles
 	for {
 		cells, err := r.Read()
 		if wrong, ok := errors.AsType[*csv.ParseError](err); ok {
+			if cells := splitLoosely(lines[wrong.StartLine-1], wrong, separator); cells != nil && len(rows) > 0 {
+				rows, settled = append(rows, newNamesRow(wrong.StartLine, cells)), true
+				continue
+			}
 			if len(rows) > 0 || unread == nil && errors.Is(err, csv.ErrQuote) {
 				unread = fmt.Errorf("line %d has a quotation mark that does not enclose a whole cell; what follows is not read", wrong.StartLine)
 			}
@@ -83,6 +88,22 @@ func splitRows(text string, separator rune) (rows []namesRow, unread error) {
 			rows, unread = append(rows, row), nil
 		}
 	}
+}
+
+// splitLoosely returns the cells of a line whose quotation marks are part of a name, as those of a nickname
+// are. It returns nil if one of them opens a cell that does not end in that line.
+func splitLoosely(line string, wrong *csv.ParseError, separator rune) []string {
+	switch {
+	case wrong.Line != wrong.StartLine:
+	case errors.Is(wrong, csv.ErrBareQuote):
+		r := csv.NewReader(strings.NewReader(line))
+		r.Comma, r.LazyQuotes = separator, true
+		cells, _ := r.Read() // nil after an error
+		return cells
+	case strings.Count(line, `"`)%2 == 0: // the nickname comes first
+		return strings.Split(line, string(separator))
+	}
+	return nil
 }
 
 func newNamesRow(line int, cells []string) namesRow {

@@ -50,6 +50,9 @@ func TestNames(t *testing.T) {
 		"two names":             {"patient,name\np-0002,Zoë\np-0002,Max\n", person{}, "p-0002 stands in two lines"},
 		"twice the same":        {"patient,name\np-0002,Zoë\np-0002,Zoë\n", person{Name: "Zoë"}, ""},
 		"a quotation mark":      {"patient,name\np-0002,Zoë\np-0003,\"Max\np-0004,Eva\n", person{Name: "Zoë"}, "line 3 has a quotation mark"},
+		"a nickname":            {"patient,name,place\np-0002,Zoë \"Zo\" M,\"3, left\"\n", person{Name: `Zoë "Zo" M`, Place: "3, left"}, ""},
+		"a nickname first":      {"patient;name\np-0002;\"Zo\" M\n", person{Name: `"Zo" M`}, ""},
+		"behind a nickname":     {"patient,name\np-0001,Max \"A\" M\np-0003,\"B\" M\np-0002,Zoë\n", person{Name: "Zoë"}, ""},
 		"a table of numbers":    {"PK\x03\x04\x00\x00\x00patient", person{}, "it is no text: save it as CSV"},
 		"a file without an end": {"patient,name\n" + strings.Repeat("x", maxNames), person{}, "longer than 4 MB"},
 	} {
