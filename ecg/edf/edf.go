@@ -188,6 +188,9 @@ func parseNumber(field []byte) float64 {
 	return v
 }
 
+// rounding is the most by which two onsets in whole milliseconds misstate their distance, in seconds.
+const rounding = 0.00101
+
 // findGaps records the gaps between the data records of a discontinuous file,
 // each of which lasts the given seconds. A record's onset is the first
 // annotation of its first annotation signal. After the announced records, the
@@ -205,7 +208,7 @@ func findGaps(f *io.SectionReader, h *wfdb.Header, seconds float64) error {
 			return err
 		}
 		begin, err := onset(b[:n])
-		if err == nil && i > 0 && begin < end-0.0005 {
+		if err == nil && i > 0 && begin < end-rounding {
 			err = errors.New("begins before the previous one ends")
 		}
 		switch {
@@ -214,8 +217,13 @@ func findGaps(f *io.SectionReader, h *wfdb.Header, seconds float64) error {
 			return nil
 		case err != nil:
 			return fmt.Errorf("data record %d %w", i, err)
-		case i > 0 && begin-end > 0.0005:
-			h.Gaps = append(h.Gaps, wfdb.Gap{Frame: i, Seconds: begin - end})
+		}
+		gap := wfdb.Gap{Frame: i, Seconds: begin - end}
+		if i > 0 && gap.Seconds > rounding {
+			h.Gaps = append(h.Gaps, gap)
+		}
+		if i > 0 && gap.Seconds > 0.0005 {
+			h.EarlierGaps = append(h.EarlierGaps, gap)
 		}
 		end = begin + seconds
 	}

@@ -19,10 +19,15 @@ func (s Signal) IsLead() bool { return leads.MatchString(s.Name) && !s.IsOther()
 
 // IsOther reports whether the signal's label declares it to be something other
 // than an ECG.
-func (s Signal) IsOther() bool {
+func (s Signal) IsOther() bool { return s.hasOtherType() && !ofEEGRecorder.MatchString(s.Name) }
+
+func (s Signal) hasOtherType() bool {
 	name := strings.ToLower(s.Name)
 	return slices.ContainsFunc(others, func(word string) bool { return strings.HasPrefix(name, word) })
 }
+
+// ofEEGRecorder matches an ECG of a recorder that gives all inputs one type, as in "EEG EKG1-REF".
+var ofEEGRecorder = regexp.MustCompile(`(?i)^e[emo]g[ _-]*e[ck]g`)
 
 // HasECGRate reports whether heartbeats can be detected at a signal's sampling rate.
 func (r *Record) HasECGRate(signal int) bool {
@@ -56,11 +61,12 @@ func (r *Record) Measured(unit string) {
 }
 
 // Leads lists the signals that can be an ECG by unit, label and rate. Those whose label says so come first.
+// The list must not change, because gateways recognise a finished import by its first signal.
 func (r *Record) Leads() []int {
 	var labelled, unlabelled []int
 	for i, s := range r.Signals {
 		switch {
-		case s.Fault != "" || !s.IsVoltage() || s.IsOther() || !r.HasECGRate(i):
+		case s.Fault != "" || !s.IsVoltage() || s.hasOtherType() || !r.HasECGRate(i):
 		case s.IsLead():
 			labelled = append(labelled, i)
 		default:

@@ -73,9 +73,10 @@ func (r *Record) noteLength() {
 }
 
 // AsReleased restricts the record to the part that released builds read: the
-// announced length, and only voltages in their usual spelling. Gateways have
+// announced length, their gaps, and only voltages in their usual spelling. Gateways have
 // stored digests of that part.
 func (r *Record) AsReleased() {
+	r.Gaps = r.EarlierGaps
 	if r.announced > 0 && len(r.Segments) == 0 {
 		r.Samples = min(r.Samples, r.announced)
 	}
