@@ -130,3 +130,27 @@ func TestMisleadingFiles(t *testing.T) {
 		}
 	}
 }
+
+// A declaration outranks a guess in these files.
+func TestDeclaredFiles(t *testing.T) {
+	for _, want := range []fileCase{
+		{args: "emg.txt", refused: true, says: "another signal .EMG"},
+		{args: "rr_title_max.csv", intervals: 120, meanMS: 801.1},
+		{args: "rr_initials.csv", intervals: 120, meanMS: 801.1},
+		{args: "rr_sighs.txt", intervals: 600, meanMS: 809, says: "warning"},
+		{args: "rr_paced_search.txt", intervals: 900, meanMS: 1003.1, says: "warning"},
+		{args: "rr_child.csv", intervals: 900, meanMS: 524.8, says: "warning"},
+		{args: "ecg_padded.csv", beats: 26, meanMS: 804.5},
+		{args: "pause.fit", intervals: 300, meanMS: 799.7, says: "1 gap"},
+		{args: "sparse_records.fit", intervals: 600, meanMS: 800.2, says: "600 rows\n"},
+		{args: "eeg_ekg_label.edf", beats: 26, meanMS: 804.5},
+		{args: "rounded_onsets.edf", beats: 26, meanMS: 804.5},
+		{args: "rr_two_in_a_row.csv", refused: true, says: "--content rr --column 3-4"},
+		{args: "rr_two_in_a_row.csv --content rr --column 3-4", intervals: 120, meanMS: 798.9},
+		{args: "rr_comma_seconds.csv", refused: true, says: "decimal comma"},
+	} {
+		t.Run(want.args, func(t *testing.T) {
+			want.check(t, "hrv", filepath.Dir(ecgtest.File(t, "..", "cases", "import2", strings.Fields(want.args)[0])))
+		})
+	}
+}

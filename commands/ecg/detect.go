@@ -75,13 +75,13 @@ func (o *detectOptions) detectIn(path string, t ecg.Tuning, put func(detectedBea
 	}
 	if r.ECG == nil {
 		o.printInterpretation(path, r)
-		return nil, &cli.Error{Code: cli.Usage, What: path + " holds a list of heartbeats, not an ECG", Cause: "it was read as " + r.Says, Next: "statnet ecg hrv " + cli.QuotePath(path)}
+		return nil, &cli.Error{Code: cli.Usage, What: path + " holds a list of heartbeats, not an ECG", Cause: "it was read as " + r.Says, Next: o.commandFor("hrv", path)}
 	}
-	o.warned = new([]string)
+	o.caveats = new(caveats)
 	d, err := o.detect(path, r, t, put, nil)
 	if err == nil {
-		o.warn(path, d.longGapWarning(path))
-		d.warnings = *o.warned
+		o.warn(path, d.longGapWarning(o.commandFor("events", path)))
+		d.caveats = *o.caveats
 	}
 	return d, err
 }
@@ -168,6 +168,7 @@ type beatValue struct {
 
 type recordValue struct {
 	Record   string      `json:"record"`
+	Doubt    string      `json:"doubt,omitempty"`
 	RateHz   float64     `json:"rate_hz"`
 	Observed int         `json:"observed_s"`
 	Counts   beatCounts  `json:"counts"`
@@ -178,7 +179,7 @@ type recordValue struct {
 func detectionValue(all []*detection) []recordValue {
 	var out []recordValue
 	for _, d := range all {
-		v := recordValue{Record: d.record.Name, RateHz: float64(d.record.Rate(d.signal)) / 1000, Observed: d.observed, Counts: d.counts, Warnings: d.warnings, Beats: []beatValue{}}
+		v := recordValue{Record: d.record.Name, RateHz: float64(d.record.Rate(d.signal)) / 1000, Observed: d.observed, Counts: d.counts, Doubt: d.caveats.doubt(), Warnings: d.caveats.warnings, Beats: []beatValue{}}
 		for _, f := range d.beats {
 			b := beatValue{Sample: float64(f.position()) / 1024, TimeUs: f.At, Flags: f.Flags.String()}
 			if f.Flags&ecg.First == 0 {
@@ -194,6 +195,9 @@ func detectionValue(all []*detection) []recordValue {
 func detectionTable(all []*detection) cli.Rows {
 	rows := cli.Rows{Head: []string{"record", "rate", "observed", "beats", "accepted", "rejected", "first"}}
 	for _, d := range all {
+		if doubt := d.caveats.doubt(); doubt != "" {
+			rows.Lead = append(rows.Lead, "DOUBTFUL: "+d.record.Name+": "+doubt+".")
+		}
 		c := d.counts
 		rows.Add(d.record.Name, fmt.Sprintf("%g Hz", float64(d.record.Rate(d.signal))/1000), fmt.Sprintf("%d s", d.observed), c.Detected, c.Accepted, c.Rejected, c.First)
 	}

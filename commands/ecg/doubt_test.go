@@ -2,7 +2,9 @@ package ecg
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
+	"math"
 	"os/exec"
 	"slices"
 	"strings"
@@ -75,5 +77,52 @@ func TestWarningsAreInTheResult(t *testing.T) {
 				t.Errorf("%s: standard error lacks %q", command, line)
 			}
 		}
+	}
+}
+
+// TestDoubtPrecedesTheFindings in every format, and a file without one has none.
+func TestDoubtPrecedesTheFindings(t *testing.T) {
+	var walk, irregular strings.Builder
+	for i := range 4000 {
+		step := math.Remainder(float64(i)/100, 0.45) / 0.05
+		fmt.Fprintf(&walk, "%.2f,%.3f\n", float64(i)/100, math.Exp(-step*step/2)-0.3+0.005*math.Sin(float64(i*i)))
+		fmt.Fprintf(&irregular, "%.0f\n", 520+120*math.Sin(float64(i*i)))
+	}
+	for _, c := range []struct{ text, doubt, finding string }{
+		{"time,value\n" + walk.String(), "the signal may be no ECG", "tachycardia"},
+		{"# Sampling rate: 1000 Hz\n" + irregular.String(), "the numbers may be no RR intervals", "AF"},
+	} {
+		path := written(t, "x.csv", c.text)
+		for _, format := range []string{"table", "json", "yaml", "csv"} {
+			for command, finding := range map[string]string{"events": c.finding, "hrv": "beats"} {
+				out, err := run(command, path, "--output", format)
+				if command == "events" && format == "csv" { // its first column is for programs
+					out = out[strings.Index(out, `"`)+1:]
+				}
+				if before, _, found := strings.Cut(out, finding); err != nil || !found || !strings.Contains(before, c.doubt) {
+					t.Errorf("%s as %s: %v, %.600q; want %q before %q", command, format, err, out, c.doubt, finding)
+				}
+			}
+		}
+	}
+	for _, format := range []string{"table", "json"} {
+		if out, err := run("detect", written(t, "x.csv", walk.String()), "--output", format); err != nil || !strings.Contains(out, "may be no ECG") {
+			t.Errorf("detect as %s: %v, %.300q; want a doubt", format, err, out)
+		}
+		if out, err := run("events", written(t, "x.csv", "RR\n"+irregular.String()), "--output", format); err != nil || strings.Contains(strings.ToLower(out), "doubt") {
+			t.Errorf("a declared list as %s: %v, %.300q; want no doubt", format, err, out)
+		}
+	}
+}
+
+// TestAdviceKeepsTheDeclarations without which the advised command would refuse the file.
+func TestAdviceKeepsTheDeclarations(t *testing.T) {
+	_, err := run("detect", written(t, "paced.txt", strings.Repeat("1000\n", 60)), "--content", "rr")
+	refusal, ok := errors.AsType[*cli.Error](err)
+	if !ok {
+		t.Fatalf("detect: %v, want a refusal", err)
+	}
+	if _, err := run(splitByShell(t, refusal.Next)[2:]...); err != nil {
+		t.Errorf("%s: %v", refusal.Next, err)
 	}
 }

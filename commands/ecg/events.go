@@ -26,7 +26,7 @@ func printEvents(w io.Writer, path string, o eventsOptions) error {
 	if err != nil {
 		return err
 	}
-	o.warned = new([]string)
+	o.caveats = new(caveats)
 	a := newAnalysis()
 	a.keepBeats = o.output == cli.JSON || o.output == cli.YAML
 	start := r.Start
@@ -39,12 +39,10 @@ func printEvents(w io.Writer, path string, o eventsOptions) error {
 		return err
 	}
 	report := newEventsReport(r.Name, start, a)
-	if o.output == cli.CSV {
+	if report.caveats = *o.caveats; o.output == cli.CSV {
 		return cli.Print(w, o.output, nil, report.csv())
 	}
-	value := report.value()
-	value.Warnings = *o.warned
-	return cli.Print(w, o.output, value, report.table())
+	return cli.Print(w, o.output, report.value(), report.table())
 }
 
 // analyseList feeds a list of RR intervals to a, with times relative to the

@@ -24,6 +24,7 @@ type eventsReport struct {
 	length  time.Duration
 	hasECG  bool
 	finding report.CourseFinding
+	caveats caveats
 
 	ventricular, supraventricular []int64
 }
@@ -84,6 +85,7 @@ type patternValue struct {
 type eventsValue struct {
 	Schema           string          `json:"schema"`
 	Record           string          `json:"record"`
+	Doubt            string          `json:"doubt,omitempty"`
 	From             string          `json:"from"` // ecg or list
 	Start            string          `json:"start,omitempty"`
 	DurationS        float64         `json:"duration_s"`
@@ -127,6 +129,7 @@ func (r eventsReport) eventValue(e stat.Event) eventValue {
 func (r eventsReport) value() eventsValue {
 	v := eventsValue{Schema: "statnet.events.v1", Record: r.record, From: "list", DurationS: secondsOf(r.length.Microseconds()), UnreadS: r.UnreadSeconds,
 		Beats: r.Beats, MeanRate: r.MeanRate(), AF: r.AF, Events: []eventValue{}, Totals: []totalValue{}, NotLookedFor: r.finding.NotSought, Note: disclaimer}
+	v.Doubt, v.Warnings = r.caveats.doubt(), r.caveats.warnings
 	if !r.start.IsZero() {
 		v.Start = r.formatTime(time.UnixMicro(0))
 	}
@@ -154,6 +157,9 @@ func (r eventsReport) csv() cli.Rows {
 		if v.Rate != nil {
 			rate = strconv.Itoa(*v.Rate)
 		}
+		if r.caveats.doubt() != "" { // CSV has no other place for it
+			v.Describe = "Doubtful, " + r.caveats.suspicion() + ": " + v.Describe
+		}
 		rows.Add(v.Kind, fmt.Sprintf("%.3f", v.StartS), fmt.Sprintf("%.3f", v.EndS), rate, v.Earlier, v.Ongoing, v.Clock, v.Describe)
 	}
 	return rows
@@ -177,6 +183,7 @@ func (r eventsReport) table() cli.Rows {
 	if af := report.DescribeAF(r.PatientCourse); af != "" {
 		rows.Lead = slices.Insert(rows.Lead, 1, af)
 	}
+	rows.Lead = append(r.caveats.lead(), rows.Lead...)
 	listed := map[stat.Topic]int{}
 	for _, e := range r.Events {
 		if listed[e.Topic()]++; listed[e.Topic()] <= maxEventsPerKind {

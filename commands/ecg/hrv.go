@@ -35,6 +35,7 @@ type hrvOptions struct {
 // hrvResult is what `ecg hrv` prints.
 type hrvResult struct {
 	Record     string         `json:"record"`
+	Doubt      string         `json:"doubt,omitempty"`
 	From       string         `json:"from"`
 	Beats      string         `json:"beats"`
 	Limits     string         `json:"limits"`
@@ -58,15 +59,15 @@ func printHRV(w io.Writer, path string, o hrvOptions) error {
 		return err
 	}
 	if o.from == "detect" && o.beats == "nn" {
-		return cli.Usagef("statnet ecg hrv "+cli.QuotePath(path)+" --from detect --beats clean", "--beats nn: needs beat labels, which only --from atr has; e.g. clean")
+		return cli.Usagef(o.commandFor("hrv", path)+" --from detect --beats clean", "--beats nn: needs beat labels, which only --from atr has; e.g. clean")
 	}
-	o.warned = new([]string)
+	o.caveats = new(caveats)
 	name, err := o.readBeats(path, f)
 	if err != nil {
 		return err
 	}
 	res := hrvResult{
-		Record: name, From: o.from, Beats: o.beats, Limits: o.limits, Unreliable: f.unreliable, Warnings: *o.warned, Disclaimer: disclaimer,
+		Record: name, From: o.from, Beats: o.beats, Limits: o.limits, Unreliable: f.unreliable, Doubt: o.caveats.doubt(), Warnings: o.caveats.warnings, Disclaimer: disclaimer,
 		Sums: f.chosen.Sums, Derived: f.chosen.Derive(), Raw: f.raw.Sums, Counts: f.counts, Screening: f.counter.Counts(),
 	}
 	res.Derived.MeanHR = f.observed.Derive().MeanHR // over all beats, as in a query's result
@@ -80,7 +81,11 @@ func printHRV(w io.Writer, path string, o hrvOptions) error {
 			return err
 		}
 	}
-	return cli.Print(w, o.output, res, res.rows())
+	rows := res.rows()
+	if rows.Lead = o.caveats.lead(); o.output == cli.CSV && res.Doubt != "" {
+		rows.Cells = slices.Insert(rows.Cells, 0, []string{"doubt", res.Doubt, ""})
+	}
+	return cli.Print(w, o.output, res, rows)
 }
 
 // newAccumulator validates --limits and --pause-ms and returns an empty
@@ -129,7 +134,7 @@ func (o *hrvOptions) readBeats(path string, f *hrvAccumulator) (name string, err
 			return "", err
 		}
 		if f.addEvents(a.finish().Events); f.unreliable != "" {
-			o.warn(path, fmt.Sprintf("the rate and the variability are unreliable (%s); see `statnet ecg events %s`", f.unreliable, cli.QuotePath(path)))
+			o.warn(path, fmt.Sprintf("the rate and the variability are unreliable (%s); see `%s`", f.unreliable, o.commandFor("events", path)))
 		}
 		return r.Name, nil
 	}
@@ -167,8 +172,7 @@ func (o *hrvOptions) readAnnotatedBeats(path string, put func(detectedBeat) erro
 		}
 	}
 	if !slices.ContainsFunc(ann, wfdb.Annotation.IsBeat) {
-		return "", &cli.Error{Code: cli.Usage, What: labels + " labels no heartbeats", Cause: "it labels rhythms or something else; " + describeOtherAnnotators(path, o.annotator),
-			Next: "statnet ecg hrv " + cli.QuotePath(path) + " --from atr --annotator qrs"}
+		return "", explainNoBeats(path, o.annotator)
 	}
 	ref := score.NewReference(ann)
 	var clean ecg.Cleaner
@@ -193,9 +197,9 @@ func (o *hrvOptions) readAnnotatedBeats(path string, put func(detectedBeat) erro
 	return h.Name, nil
 }
 
-// describeOtherAnnotators returns a hint that names the record's other
-// annotation files that contain beats.
-func describeOtherAnnotators(path, annotator string) string {
+// explainNoBeats returns the error for annotations without beats. It names the record's other
+// annotation files that contain some.
+func explainNoBeats(path, annotator string) error {
 	files, _ := filepath.Glob(path + ".*")
 	var names []string
 	for _, f := range files {
@@ -207,10 +211,13 @@ func describeOtherAnnotators(path, annotator string) string {
 			names = append(names, name)
 		}
 	}
+	e := &cli.Error{Code: cli.Usage, What: path + "." + annotator + " labels no heartbeats", Cause: "it labels rhythms or something else; "}
 	if len(names) == 0 {
-		return "no other file of the record labels heartbeats"
+		e.Cause, e.Next = e.Cause+"no other file of the record labels heartbeats", "leave out --from atr to detect them in the record's ECG"
+		return e
 	}
-	return "heartbeats are in " + strings.Join(names, ", ")
+	e.Cause, e.Next = e.Cause+"heartbeats are in "+strings.Join(names, ", "), "statnet ecg hrv "+cli.QuotePath(path)+" --from atr --annotator "+cli.Quote(names[0])
+	return e
 }
 
 func (r hrvResult) rows() cli.Rows {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"time"
 
 	"statnet/ecg"
@@ -23,7 +24,7 @@ type source struct {
 	forced   bool              // --signal was given, even if as 0
 	notes    io.Writer         // receives interpretations and warnings
 	command  recording.Command // as it was typed
-	warned   *[]string         // collects the warnings about one file for the result; nil if it has no field for them
+	caveats  *caveats          // about one file, for the result; nil if it has no place for them
 }
 
 // badInput returns the usage error for a file that cannot be read.
@@ -41,6 +42,15 @@ func (o source) open(path string) (*file.Recording, error) {
 		return nil, o.command.Explain(path, o.declared, err)
 	}
 	return r, nil
+}
+
+// commandFor returns another command of `ecg` that reads the file as this one does.
+func (o source) commandFor(name, path string) string {
+	line := recording.Command{Path: "statnet ecg " + name}.Format(path, o.declared)
+	if o.forced {
+		line += fmt.Sprint(" --signal ", o.signal)
+	}
+	return line
 }
 
 // explainList returns the error for a list of intervals that was opened but
@@ -64,6 +74,9 @@ func (o source) printInterpretation(path string, r *file.Recording) {
 	}
 	fmt.Fprintln(o.notes, cli.Printable(path+": "+r.Says+hint))
 	o.warn(path, r.Warnings...)
+	if o.caveats != nil {
+		o.caveats.isECG, o.caveats.doubts = r.ECG != nil, slices.Clone(r.Doubts)
+	}
 }
 
 // detectedBeat is a beat with its position in the record.
@@ -81,7 +94,7 @@ type detection struct {
 	beats    []detectedBeat // nil if the beats were streamed
 	counts   beatCounts
 	observed int // seconds with signal
-	warnings []string
+	caveats  caveats
 
 	ventricular int // beats; 0 without an analysis
 
@@ -99,16 +112,16 @@ func (d *detection) noteBeat(at int64) {
 	d.lastBeat = at
 }
 
-// longGapWarning returns a warning that refers to `ecg events` if the record
+// longGapWarning returns a warning that refers to the command events if the record
 // has no beat for longGap or more, and "" otherwise.
-func (d *detection) longGapWarning(path string) string {
+func (d *detection) longGapWarning(events string) string {
 	d.noteBeat(d.record.Length(d.signal).Microseconds())
 	longest := time.Duration(d.longestGap) * time.Microsecond
 	if longest < longGap || d.counts.Detected == 0 {
 		return ""
 	}
-	return fmt.Sprintf("no heartbeat for %s from second %d; `statnet ecg events %s` distinguishes pauses from lost signal",
-		event.FormatDuration(longest.Round(time.Second)), d.longestGapFrom/secondUs, cli.QuotePath(path))
+	return fmt.Sprintf("no heartbeat for %s from second %d; `%s` distinguishes pauses from lost signal",
+		event.FormatDuration(longest.Round(time.Second)), d.longestGapFrom/secondUs, events)
 }
 
 // detect runs the detector over a recording, with times relative to the first
@@ -175,22 +188,10 @@ func (o source) detect(path string, r *file.Recording, t ecg.Tuning, put func(de
 	o.printInterpretation(path, r)
 	d, err := detect(r, t, put, a)
 	if err == nil {
-		o.warn(path, append(d.record.Warnings(), d.plausibilityWarning())...)
+		o.warn(path, d.record.Warnings()...)
+		o.doubt(path, d.plausibilityWarning())
 	}
 	return d, err
-}
-
-// warn prints warnings and collects them. It skips empty ones.
-func (o source) warn(path string, doubts ...string) {
-	for _, doubt := range doubts {
-		if doubt == "" {
-			continue
-		}
-		fmt.Fprintln(o.notes, cli.Printable("warning: "+path+": "+doubt))
-		if o.warned != nil {
-			*o.warned = append(*o.warned, doubt)
-		}
-	}
 }
 
 // beatCounts counts beats by their classification.

@@ -15,6 +15,7 @@ import (
 	"statnet/ecg"
 	"statnet/ecg/event"
 	"statnet/ecg/strip"
+	"statnet/ecg/table"
 	"statnet/internal/cli"
 	"statnet/internal/disk"
 	"statnet/stat"
@@ -105,7 +106,7 @@ func formatMicros(us int64) string { return time.UnixMicro(us).UTC().Format("200
 func epochMicros(k int64) int64 { return k * stat.EpochSeconds * 1e6 }
 
 func writeBeats(st records, id string, t *tables) error {
-	head := []string{"time (UTC)", "since the heartbeat before (ms)", "not in statistics because"}
+	head := []string{"time (UTC)", table.ExportInterval, table.ExportExclusion}
 	return st.EachBeat(id, func(b ecg.Beat) error {
 		at := formatMicros(b.At)
 		name := "heartbeats/" + at[:10] + ".csv"
@@ -125,7 +126,7 @@ func exclusionReasons(f ecg.Flags) string {
 	}{
 		{ecg.Range, fmt.Sprintf("not between %d ms and %d ms", ecg.MinRR, ecg.MaxRR)},
 		{ecg.Jump, "more than 20 % off the one before"},
-		{ecg.Quality, "bad signal"},
+		{ecg.Quality, table.ExportBadSignal},
 	} {
 		if f&r.flag != 0 {
 			out = append(out, r.text)

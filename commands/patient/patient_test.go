@@ -80,7 +80,7 @@ func recordedIn(t *testing.T, w *provision.Written, epoch0 int64, patients ...st
 	must.OK(t, st.Close())
 }
 
-func table(t *testing.T, file string) [][]string {
+func rowsOf(t *testing.T, file string) [][]string {
 	t.Helper()
 	data := testkit.Read(t, file)
 	rows, err := csv.NewReader(strings.NewReader(strings.TrimPrefix(string(data), utf8Mark))).ReadAll()
@@ -108,14 +108,14 @@ func TestExport(t *testing.T) {
 		"ecg/2026-11-23/00-00-01.csv": "time (UTC)|ECG (µV)\n2026-11-23 00:00:01.000|-120\n2026-11-23 00:00:01.004|30\n2026-11-23 00:00:01.008|1000\n",
 	} {
 		got := ""
-		for _, row := range table(t, filepath.Join("p-0001", filepath.FromSlash(file))) {
+		for _, row := range rowsOf(t, filepath.Join("p-0001", filepath.FromSlash(file))) {
 			got += strings.Join(row, "|") + "\n"
 		}
 		if got != want {
 			t.Errorf("%s:\n%s\nwant\n%s", file, got, want)
 		}
 	}
-	sums := table(t, filepath.Join("p-0001", "sums.csv"))
+	sums := rowsOf(t, filepath.Join("p-0001", "sums.csv"))
 	if got := strings.Join(sums[1][:7], "|"); len(sums) != 2 || got != "2026-11-23 00:00:00.000|2026-11-23 00:05:00.000|10|1|60.0|1|1" || len(sums[0]) != len(sums[1]) {
 		t.Errorf("%d sums, %s under %q", len(sums)-1, got, sums[0][:7])
 	}

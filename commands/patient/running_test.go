@@ -89,7 +89,7 @@ func TestAMovedPatientOnARunningGateway(t *testing.T) {
 	got, want := readFolder(t, "running"), readFolder(t, "stopped")
 	must.Equal(t, len(want), 7)
 	must.Equal(t, got, want)
-	if rows := table(t, filepath.Join("running", gatewaysFile)); len(rows) != 3 || rows[1][0] != "gw-1" || rows[1][2] == "" || rows[1][2] != rows[2][1] || rows[2][4] != "no" {
+	if rows := rowsOf(t, filepath.Join("running", gatewaysFile)); len(rows) != 3 || rows[1][0] != "gw-1" || rows[1][2] == "" || rows[1][2] != rows[2][1] || rows[2][4] != "no" {
 		t.Errorf("%s: %q", gatewaysFile, rows)
 	}
 
@@ -112,7 +112,7 @@ func TestAMovedPatientOnARunningGateway(t *testing.T) {
 	if _, err := run(t, w, "export", "p-0002"); cli.CodeOf(err) != cli.Usage {
 		t.Errorf("export after the erasure: %v, want exit code 2", err)
 	}
-	if _, err := run(t, w, "export", "p-0001"); err != nil || len(table(t, filepath.Join("p-0001", "pauses.csv"))) != 2 {
+	if _, err := run(t, w, "export", "p-0001"); err != nil || len(rowsOf(t, filepath.Join("p-0001", "pauses.csv"))) != 2 {
 		t.Errorf("export of the other patient: %v", err)
 	}
 }

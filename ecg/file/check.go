@@ -14,6 +14,7 @@ import (
 // verdict is the result of checking one reading of a file.
 type verdict struct {
 	problem string // what speaks against the reading, as a clause; "" if nothing does
+	weight  weight // of the problem
 
 	facts       table.Facts
 	samples     int64 // of an ECG in a table, with the missing ones
@@ -25,13 +26,20 @@ type verdict struct {
 
 	short      bool // an ECG is too short to be judged
 	broad      bool // see [plausible.QRS.Possible]
+	wide       bool // see [plausible.QRS.OnlyWide]
 	flat       bool // all samples of an ECG are equal
-	refuted    bool // the problem outweighs a heading: the numbers are something else, or a quarter of them is unusable
 	outOfRange bool // most intervals are impossible in the chosen unit
 }
 
 // fits reports whether the check confirms the reading. Every decision goes through it.
 func (v verdict) fits() bool { return v.problem == "" }
+
+// object records a problem, unless a heavier one is known or the reading is already impossible.
+func (v *verdict) object(w weight, problem string) {
+	if w >= v.weight && v.weight < impossible {
+		v.weight, v.problem = w, problem
+	}
+}
 
 // errSettled ends a pass whose verdict is known.
 var errSettled = errors.New("the verdict is known")
@@ -59,12 +67,16 @@ func checkTable(t *table.Table, d depth, cache *sampleCache) (v verdict, err err
 	if errors.Is(err, errSettled) {
 		err = nil
 	}
-	if v.facts = t.Facts(); v.facts.Contradiction != "" && !v.refuted {
-		v.problem, v.refuted = v.facts.Contradiction, true
+	if v.facts = t.Facts(); v.facts.Contradiction != "" {
+		v.object(impossible, v.facts.Contradiction)
 	}
-	if used, passed := v.facts.Used, v.facts.Passed; !v.refuted && passed > maxPassed && 10*passed > used+passed {
-		v.refuted, v.short = 4*passed > used+passed, false
-		v.problem = fmt.Sprintf("only %d of its %d values can be used", used, used+passed)
+	if used, passed := v.facts.Used, v.facts.Passed; passed > maxPassed && 10*passed > used+passed {
+		w := strong
+		if 4*passed > used+passed {
+			w = impossible
+		}
+		v.object(w, fmt.Sprintf("only %d of its %d values can be used", used, used+passed))
+		v.short = false
 	}
 	return v, err
 }
@@ -72,6 +84,13 @@ func checkTable(t *table.Table, d depth, cache *sampleCache) (v verdict, err err
 // maxPassed is the number of unusable values that even the shortest series may have. A longer
 // one may have a tenth.
 const maxPassed = 2
+
+var weights = map[plausible.Finding]weight{
+	plausible.Spikes: weak, plausible.Repeats: weak,
+	plausible.SlowECG: strong, plausible.Wave: strong, plausible.Drift: strong, plausible.Rates: strong,
+	plausible.Complexes:  grave,
+	plausible.OutOfRange: impossible,
+}
 
 func checkIntervals(t *table.Table, d depth) (v verdict, err error) {
 	check := plausible.NewIntervals()
@@ -87,8 +106,8 @@ func checkIntervals(t *table.Table, d depth) (v verdict, err error) {
 	finding := check.Finding()
 	// The times of the beats outweigh any resemblance to a sampled signal.
 	if finding == plausible.OutOfRange || finding == plausible.Rates || finding != plausible.None && !t.Facts().Timed {
-		v.problem, v.outOfRange = "the intervals "+string(finding), finding == plausible.OutOfRange
-		v.refuted = v.outOfRange || finding == plausible.Complexes
+		v.object(weights[finding], "the intervals "+string(finding))
+		v.outOfRange = finding == plausible.OutOfRange
 	}
 	return v, err
 }
@@ -143,23 +162,23 @@ func (r *Recording) findQRS(signal int) (verdict, error) {
 func judgeQRS(qrs *plausible.QRS) verdict {
 	switch {
 	case qrs.Found():
-		return verdict{}
+		return verdict{wide: qrs.OnlyWide()}
 	case qrs.TooShort():
-		return verdict{problem: "it is too short to show QRS complexes", short: true}
-	case qrs.Possible():
-		return verdict{problem: noQRS, broad: true}
+		return verdict{problem: "it is too short to show QRS complexes", weight: strong, short: true}
 	}
-	return verdict{problem: noQRS}
+	return verdict{problem: noQRS, weight: strong, broad: qrs.Possible()}
 }
 
 const (
 	noQRS = "it contains no recognisable QRS complexes"
-	// noQRSCauses follows noQRS in the warning about a declared ECG.
+	// widePeaks is the doubt about a guessed ECG without narrow complexes.
+	widePeaks = "nothing declares these numbers as an ECG, and their peaks are wide; they may be a pulse wave or movement"
+	// noQRSCauses follows noQRS in the doubt about a declared ECG.
 	noQRSCauses = " (ventricular fibrillation, asystole, noise, a wrong sampling rate, or not an ECG), so any heartbeats found in it are unreliable"
 )
 
-// warning is what the user is told about a declared reading that does not fit.
-func (v verdict) warning(reading string) string {
+// doubt is what the user is told about a declared reading that does not fit.
+func (v verdict) doubt(reading string) string {
 	text := fmt.Sprintf("read as declared (%s), but %s", reading, v.problem)
 	if v.problem == noQRS {
 		text += noQRSCauses

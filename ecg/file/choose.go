@@ -1,8 +1,6 @@
 package file
 
 import (
-	"cmp"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -19,40 +17,46 @@ type checked struct {
 // checker checks one reading of a table.
 type checker func(table.Candidate, depth) (verdict, error)
 
-// chooseReading accepts one of a table's candidate readings, or returns an *table.Ambiguity. Only the
+// chooseReading accepts one of a table's candidate readings, or returns a *table.Ambiguity. Only the
 // candidates with the strongest basis can be accepted. The warnings are in the result's facts.
-func chooseReading(s *table.Survey, o table.Options, check checker) (checked, error) {
+func chooseReading(s *table.Survey, o Options, check checker) (checked, error) {
 	first := checked{Candidate: s.Candidates[0]}
 	var err error
 	// A guess may fail on a row that another content explains: a negative sample is no interval.
 	if first.verdict, err = check(first.Candidate, whole); err != nil && first.Basis != table.Guessed {
 		return first, err
 	}
-	rivals := fittingRivals(s.Candidates, first, err != nil, check)
-	best := first
-	if err != nil || !first.fits() {
-		if len(rivals) == 0 || rivals[0].Basis < first.Basis {
-			if err != nil && (first.fits() || first.short || first.Options.Content == table.ECG) {
-				return first, err
-			}
-			return acceptUnconfirmed(s, o, first, rivals)
-		}
-		if best, err = replace(first, rivals[0], check); err != nil {
-			return best, err
-		}
-		if rivals = rivals[1:]; !best.fits() {
-			return acceptUnconfirmed(s, o, best, rivals)
-		}
+	rivals, doubtful := checkRivals(s.Candidates, o, first, err != nil, check)
+	if err == nil && first.fits() {
+		return acceptConfirmed(s, first, rivals, doubtful)
 	}
-	return acceptConfirmed(s, best, rivals)
+	if len(rivals) > 0 && rivals[0].Basis >= first.Basis {
+		return replace(s, o, first, rivals, check)
+	}
+	best, refusal := acceptUnconfirmed(s, o, first, rivals)
+	switch {
+	case err != nil && (refusal == nil || first.fits() || first.short || first.Options.Content == table.ECG):
+		return first, err
+	case first.Basis != table.Guessed || len(doubtful) == 0 || o.Final:
+		return best, refusal
+	case refusal != nil:
+		return replace(s, o, first, doubtful[:1], check)
+	case first.weight == weak: // neither fits better
+		return best, s.Ambiguity(describeTie(first.Candidate, doubtful[0]), slices.Insert(doubtful, 0, first.Candidate)...)
+	}
+	return best, nil
+}
+
+func describeTie(a, b table.Candidate) string {
+	return fmt.Sprintf("two readings fit: %s, or %s", a.Meaning, b.Meaning)
 }
 
 // maxRivals bounds the other readings that are checked once one fits.
 const maxRivals = 16
 
-// fittingRivals returns the other candidates that pass the check. If the first one has an
-// unreadable row, no other column of the same content may hide that error.
-func fittingRivals(all []table.Candidate, first checked, unreadable bool, check checker) (rivals []table.Candidate) {
+// checkRivals returns the other candidates that pass the check, and those with only a weak problem. If the
+// first one has an unreadable row, no other column of the same content may hide that error.
+func checkRivals(all []table.Candidate, o Options, first checked, unreadable bool, check checker) (rivals, doubtful []table.Candidate) {
 	found := !unreadable && first.fits()
 	for i, c := range all[1:] {
 		same := c.Options.Content == first.Options.Content
@@ -60,21 +64,35 @@ func fittingRivals(all []table.Candidate, first checked, unreadable bool, check 
 		if unreadable && same || found && (c.Basis < first.Basis || same && (i >= maxRivals || c.Labelled && !conflict(first.Candidate, c))) {
 			continue
 		}
-		if v, err := check(c, settled); err == nil && v.fits() {
+		besideIntervals := found && !same && c.Options.Column == first.Options.Column
+		switch v, err := check(c, settled); {
+		case err != nil:
+		case v.wide && besideIntervals && !o.Final: // a run of long intervals looks like a wide complex
+		case v.fits():
 			rivals, found = append(rivals, c), true
+		case v.weight == weak:
+			doubtful = append(doubtful, c)
 		}
 	}
-	return rivals
+	return rivals, doubtful
 }
 
-// replace checks a rival on the whole file, to be read in place of the first choice.
-func replace(first checked, rival table.Candidate, check checker) (best checked, err error) {
-	best.Candidate = rival
-	best.verdict, err = check(rival, whole)
-	if first.Options.Column != rival.Options.Column && !first.fits() {
-		best.warn("column %s is read, and not column %s: %s", rival.Options.Column, first.Options.Column, first.problem)
+// replace checks the first rival on the whole file, to be read in place of the first choice.
+func replace(s *table.Survey, o Options, first checked, rivals []table.Candidate, check checker) (best checked, err error) {
+	best.Candidate, rivals = rivals[0], rivals[1:]
+	if best.verdict, err = check(best.Candidate, whole); err != nil {
+		return best, err
 	}
-	return best, err
+	if first.Options.Column != best.Options.Column && !first.fits() {
+		best.warn("column %s is read, and not column %s: %s", best.Options.Column, first.Options.Column, first.problem)
+	}
+	if !best.fits() {
+		return acceptUnconfirmed(s, o, best, rivals)
+	}
+	if first.weight == weak {
+		return acceptConfirmed(s, best, rivals, []table.Candidate{first.Candidate})
+	}
+	return acceptConfirmed(s, best, rivals, nil)
 }
 
 // conflict reports two readings that cannot both describe one heart. Two leads of an ECG can.
@@ -86,11 +104,16 @@ func conflict(a, b table.Candidate) bool {
 	return x != y
 }
 
-// acceptConfirmed accepts a reading that fits, unless a conflicting one fits as well.
-func acceptConfirmed(s *table.Survey, best checked, rivals []table.Candidate) (checked, error) {
+// acceptConfirmed accepts a reading that fits, unless a conflicting one fits as well. A guess is in doubt
+// if another reading of its column nearly fits.
+func acceptConfirmed(s *table.Survey, best checked, rivals, doubtful []table.Candidate) (checked, error) {
+	guessed := best.Basis == table.Guessed && !best.Confirmed
+	if i := slices.IndexFunc(doubtful, func(c table.Candidate) bool { return c.Options.Column == best.Options.Column }); i >= 0 && guessed {
+		best.facts.AddDoubt("nothing declares what these numbers are, and they may as well be " + doubtful[i].Meaning)
+	}
 	rivals = slices.DeleteFunc(rivals, func(c table.Candidate) bool { return c.Basis < best.Basis })
 	if i := slices.IndexFunc(rivals, func(c table.Candidate) bool { return conflict(best.Candidate, c) }); i >= 0 {
-		reason := fmt.Sprintf("two readings fit: %s, or %s", best.Meaning, rivals[i].Meaning)
+		reason := describeTie(best.Candidate, rivals[i])
 		if best.Basis != table.ByUser {
 			return best, s.Ambiguity(reason, slices.Insert(rivals, 0, best.Candidate)...)
 		}
@@ -101,40 +124,6 @@ func acceptConfirmed(s *table.Survey, best checked, rivals []table.Candidate) (c
 	return best, best.question(s)
 }
 
-// acceptUnconfirmed handles a reading that fails the check. The user's declaration stands. So does
-// the file's, unless the numbers refute it. A lone flat line needs only a sampling rate, because it
-// cannot be another signal that is mistaken for an ECG. A lone signal that may have wide complexes is read with a warning.
-func acceptUnconfirmed(s *table.Survey, o table.Options, c checked, rivals []table.Candidate) (checked, error) {
-	if c.broad && c.problem == noQRS && len(rivals) == 0 && (len(s.Columns) == 1 || len(s.Columns) == 2 && c.Confirmed) && c.Basis == table.Guessed {
-		c.warn("nothing declares these numbers as an ECG, and their peaks are wide; they may be a pulse wave or movement")
-		return c, c.question(s)
-	}
-	declared := c.Basis == table.ByUser || c.Basis == table.ByFile && !c.refuted || c.flat && o.RateHz > 0 && len(s.Columns) == 1
-	if !declared || c.outOfRange && (o.Content == "" || o.Unit == "") {
-		reason := fmt.Sprintf("it could be read as %s, but %s", c.Meaning, c.problem)
-		d := s.Ambiguity(reason, append(rivals, c.Candidate)...)
-		if c.Options.Content != table.ECG && !c.outOfRange { // the ECG without a rate is likelier than the reading that failed
-			slices.SortStableFunc(d.Readings, func(a, b table.Reading) int { return cmp.Compare(rank(a, c), rank(b, c)) })
-		}
-		return c, d
-	}
-	if !c.short {
-		c.warn("%s", c.warning(c.Meaning))
-	}
-	if len(rivals) > 0 {
-		c.warn("another reading passes the check: %s", rivals[0].Meaning)
-	}
-	return c, c.question(s)
-}
-
-// rank sorts the reading that failed behind all others.
-func rank(r table.Reading, failed checked) int {
-	if r == failed.Reading {
-		return 1
-	}
-	return 0
-}
-
 // question returns the ambiguity that the table itself raised when it was read to its end.
 func (c *checked) question(s *table.Survey) error {
 	if c.facts.Question == "" {
@@ -142,8 +131,6 @@ func (c *checked) question(s *table.Survey) error {
 	}
 	return s.Ambiguity(c.facts.Question, c.Candidate)
 }
-
-var errDecimalComma = errors.New("its numbers seem to have a decimal comma, and commas separate its cells too; save it with semicolons or with decimal points")
 
 // splitsNumbers reports whether the reading has only a part of each number. Surplus cells alone prove
 // that only if the check fails and the user has declared nothing.
@@ -159,8 +146,11 @@ func (c *checked) addCautions() {
 	if c.tail != "" {
 		c.warn("the last %s are constant, as if the recorder had lost the signal or padded the file", c.tail)
 	}
-	if c.unusual != "" && c.Basis == table.Guessed && !c.facts.Timed && c.Options.Content == table.RR {
-		c.warn("nothing declares these numbers as RR intervals, and %s; they may be those of another sensor", c.unusual)
+	if c.wide && c.Basis == table.Guessed {
+		c.facts.AddDoubt(widePeaks)
+	}
+	if c.unusual != "" && c.fits() && c.Basis == table.Guessed && !c.facts.Timed && c.Options.Content == table.RR {
+		c.facts.AddDoubt("nothing declares these numbers as RR intervals, and " + c.unusual + "; they may be those of another sensor")
 	}
 }
 

@@ -4,22 +4,31 @@ import (
 	"fmt"
 	"slices"
 
+	"statnet/ecg/table"
 	"statnet/ecg/wfdb"
 )
 
 // confirmSignal checks the chosen signal of a record. Without QRS complexes it gives way to a
-// signal that has some and is declared no less, unless the user named it. Otherwise a declared
-// signal is read with a warning, and a guessed one is an ambiguity. declared is true if the format or the
-// user says that the record holds an ECG.
-func (r *Recording) confirmSignal(declared bool) error {
+// signal that has some and is declared no less, unless the user named it. Otherwise it is read with a
+// doubt if it [bears] that. holter is true if the format holds nothing but ECG.
+func (r *Recording) confirmSignal(holter bool) error {
+	o, chosen := r.o, r.describeSignal(r.Signal)
+	named := o.Column != "" || o.Signal != 0 || o.Forced && r.Signal == 0
+	labelled := r.ECG.Signals[r.Signal].IsLead()
+	basis := table.Guessed
+	if named || o.Content != "" || o.Unit != "" {
+		basis = table.ByUser
+	} else if holter || labelled {
+		basis = table.ByFile
+	}
 	v, err := r.findQRS(r.Signal)
+	if v.wide && basis == table.Guessed {
+		r.AddDoubt(widePeaks)
+	}
 	if err != nil || v.fits() || v.short {
 		r.checkAmplitude(v.heightUV)
 		return err
 	}
-	o, chosen := r.o, r.describeSignal(r.Signal)
-	named := o.Column != "" || o.Signal != 0 || o.Forced && r.Signal == 0
-	labelled := r.ECG.Signals[r.Signal].IsLead()
 	rival, found := r.signalWithQRS()
 	switch {
 	case found && !named && (r.ECG.Signals[rival].IsLead() || !labelled):
@@ -29,12 +38,15 @@ func (r *Recording) confirmSignal(declared bool) error {
 		if v, err = r.findQRS(rival); err != nil {
 			return err
 		}
+		if v.wide && basis == table.Guessed {
+			r.AddDoubt(widePeaks)
+		}
 		r.checkAmplitude(v.heightUV)
 		return r.checkSignal()
-	case !declared && !labelled && !named && o.Unit == "":
+	case v.weight > bears(basis, o.Final):
 		return r.signalAmbiguity(fmt.Sprintf("record %s: %s is not labelled as an ECG, and %s", r.Name, chosen, v.problem))
 	}
-	r.Warnings = append(r.Warnings, v.warning("an ECG in "+chosen))
+	r.AddDoubt(v.doubt("an ECG in " + chosen))
 	if found {
 		r.Warnings = append(r.Warnings, r.describeSignal(rival)+" does contain QRS complexes")
 	}

@@ -68,7 +68,7 @@ func TestReadingIsDeclaredOrConfirmed(t *testing.T) {
 	}{
 		"an ECG above zero":            {rowsOf("", 1500, counts(lead)), Options{}, []string{"ambiguity", "contain QRS complexes"}},
 		"the same with its rate":       {rowsOf("", 1500, counts(lead)), declare(table.Options{RateHz: 125}), []string{"read: ECG"}},
-		"the same headed RR":           {rowsOf("RR\n", 1500, counts(lead)), Options{}, []string{"ambiguity", "contain QRS complexes"}},
+		"the same headed RR":           {rowsOf("RR\n", 1500, counts(lead)), Options{}, []string{"read: RR", "warning", "contain QRS complexes"}},
 		"the same declared intervals":  {rowsOf("", 1500, counts(lead)), declare(table.Options{Content: table.RR}), []string{"read: RR", "warning: read as declared"}},
 		"an ECG behind 64 KiB":         {rowsOf("", 17_000, rr) + rowsOf("", 4000, counts(lead)), Options{}, []string{"ambiguity", "contain QRS complexes"}},
 		"a pulse wave above zero":      {rowsOf("", 1500, counts(pulse)), Options{}, []string{"ambiguity", "as the samples of"}},
@@ -78,7 +78,7 @@ func TestReadingIsDeclaredOrConfirmed(t *testing.T) {
 		"noise headed ECG":             {rowsOf("time;ecg\n", 1500, seconds, noise), Options{}, []string{"read: ECG", "warning: read as declared", "asystole"}},
 		"noise beside an ECG":          {rowsOf("a;b\n", 1500, counts(noise), lead), Options{}, []string{"ambiguity"}},
 		"an accelerometer":             {rowsOf("x;y;z\n", 500, noise, noise, func(i float64) float64 { return 1 + noise(i) }), Options{}, []string{"ambiguity"}},
-		"intervals below a rate":       {rowsOf("Sampling rate: 250 Hz\n", 3000, rr), Options{}, []string{"read: RR intervals in milliseconds"}},
+		"intervals below a rate":       {rowsOf("Sampling rate: 250 Hz\n", 3000, rr), Options{}, []string{"read: RR intervals in milliseconds", "warning", "sampling rate of 250 Hz"}},
 		"three intervals":              {rowsOf("", 3, rr), Options{}, []string{"read: RR"}},
 		"bigeminy":                     {rowsOf("", 300, func(i float64) float64 { return rr(i) - 300 + 500*math.Mod(i, 2) }), Options{}, []string{"read: RR"}},
 		"a slow wave headed RR":        {rowsOf("RR\n", 600, slow), Options{}, []string{"read: RR", "warning: read as declared"}},

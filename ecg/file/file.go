@@ -19,6 +19,7 @@ package file
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -37,6 +38,7 @@ type Options struct {
 	table.Options
 	Signal int  // to find heartbeats in; 0 is the first that is an ECG
 	Forced bool // 0 is signal 0, if it is a voltage at all
+	Final  bool // the result cannot carry a doubt, as a gateway's commitments cannot; see [bears]
 
 	files     fs.FS // the disk or an archive; Open sets it
 	converted bool  // the file was converted to text in memory
@@ -52,10 +54,43 @@ type Recording struct {
 	path    string
 	o       Options
 	reading table.Candidate // of a table
+
+	fitWarning string // see [fit.List]
 }
 
-// openPlain opens one of o.files that is in no container.
+// openPlain opens one of o.files that is in no container. An ambiguity offers only readings that work.
 func openPlain(path string, o Options) (*Recording, error) {
+	r, err := openAs(path, o)
+	ambiguity, ambiguous := errors.AsType[*table.Ambiguity](err)
+	if !ambiguous {
+		return r, err
+	}
+	var failed error
+	ambiguity.Readings = slices.DeleteFunc(ambiguity.Readings, func(offer table.Reading) bool {
+		err := try(offer, path, o)
+		failed = cmp.Or(failed, err)
+		return err != nil
+	})
+	if len(ambiguity.Readings) == 0 && failed != nil {
+		ambiguity.Err = nil
+		return nil, fmt.Errorf("%w; no declaration helps: %s", err, strings.TrimPrefix(failed.Error(), "read "+path+": "))
+	}
+	return nil, err
+}
+
+// try opens the file as a user does who accepts an offered reading.
+func try(offer table.Reading, path string, o Options) error {
+	if o.Options = offer.Over(o.Options); o.Column != "" {
+		o.Signal, o.Forced = 0, false
+	}
+	if offer.NeedsRate {
+		o.RateHz = cmp.Or(o.RateHz, anyRateHz)
+	}
+	_, err := openAs(path, o)
+	return err
+}
+
+func openAs(path string, o Options) (*Recording, error) {
 	if r, isRecord, err := openRecord(path, o); isRecord {
 		return r, err
 	}
@@ -118,10 +153,11 @@ func (r *Recording) readText(use func(io.Reader, table.Options) error) (kind str
 		if o, err = fit.CheckOptions(o); err != nil {
 			return "", fmt.Errorf("read %s: %w", r.path, err)
 		}
-		list, err := fit.List(in)
+		list, warning, err := fit.List(in)
 		if err != nil {
 			return "", fmt.Errorf("read %s: %w", r.path, err)
 		}
+		r.fitWarning = warning
 		kind, in = "FIT file: ", bufio.NewReader(bytes.NewReader(list))
 	}
 	if err := use(in, o); err != nil {

@@ -207,7 +207,7 @@ func TestTablesOfStatistics(t *testing.T) {
 func TestWideComplexesAreAnECG(t *testing.T) {
 	for _, c := range []struct{ hz, period, width, sign, tWave float64 }{{125, 0.5, 0.045, 1, 0.3}, {360, 0.4, 0.04, -1, 0.3}, {500, 0.6, 0.05, 1, 0.2}, {250, 0.5, 0.035, 1, -0.4}, {250, 0.4, 0.04, -1, -0.3}} {
 		want := "^read: ECG"
-		if c.tWave < 0 && c.period < 0.5 {
+		if c.width > 0.035 {
 			want += ".*warning.*peaks are wide"
 		}
 		bell := func(i, centre, width float64) float64 {
@@ -235,7 +235,7 @@ func TestEarlierReadingOfARefusedFile(t *testing.T) {
 	for _, content := range []string{text, packGzip(text), packZip("a.csv", text)} {
 		path := testkit.Write(t, filepath.Join(t.TempDir(), "a"), content)
 		_, err := Open(path, Options{Options: table.Options{Content: table.ECG}})
-		must.Is(t, err, errDecimalComma)
+		must.Is(t, err, table.ErrDecimalComma)
 		earlier := slices.Collect(EarlierECGs(path, Options{}, func(n int64) bool { return n == 1000 }))
 		must.Equal(t, len(earlier) > 0, true)
 		got, err := earlier[0].ECG.First(0, 201)

@@ -49,12 +49,11 @@ func openRecord(path string, o Options) (_ *Recording, isRecord bool, err error)
 	if err := r.checkSignal(); err != nil {
 		return nil, true, err
 	}
-	declared := kind == kindISHNE || o.Content == table.ECG
-	if err := r.confirmSignal(declared); err != nil {
+	if err := r.confirmSignal(kind == kindISHNE); err != nil {
 		return nil, true, err
 	}
 	s := rec.Signals[r.Signal]
-	r.Guessed = !declared && !s.IsLead()
+	r.Guessed = kind != kindISHNE && o.Content == "" && !s.IsLead()
 	r.Says = fmt.Sprintf("%s, signal %d (%s) of %d, %g Hz", kind, r.Signal, wfdb.Printable(s.Name), len(rec.Signals), hertz(rec, r.Signal))
 	return r, true, nil
 }

@@ -22,7 +22,7 @@ func openText(path string, o Options) (*Recording, error) {
 	if err != nil {
 		return nil, err
 	}
-	best, err := chooseReading(survey, o.Options, func(c table.Candidate, d depth) (v verdict, err error) {
+	best, err := chooseReading(survey, o, func(c table.Candidate, d depth) (v verdict, err error) {
 		err = r.readTable(c, func(t *table.Table) (err error) {
 			var cache *sampleCache
 			if o.converted && d == whole {
@@ -31,11 +31,14 @@ func openText(path string, o Options) (*Recording, error) {
 			v, err = checkTable(t, d, cache)
 			return err
 		})
+		if objection := v.facts.Objection; objection != "" && v.weight <= bears(c.Basis, false) {
+			v.object(bears(c.Basis, false), objection) // a doubt, which a final result does not bear
+		}
 		return v, err
 	})
 	_, ambiguity := err.(*table.Ambiguity)
 	if (err == nil || ambiguity) && best.splitsNumbers() {
-		return nil, fmt.Errorf("read %s: %w", path, errDecimalComma)
+		return nil, fmt.Errorf("read %s: %w", path, table.ErrDecimalComma)
 	}
 	if ambiguity { // the errors of readTable already name the file
 		err = fmt.Errorf("read %s: %w", path, err)
@@ -43,9 +46,13 @@ func openText(path string, o Options) (*Recording, error) {
 	if err != nil {
 		return nil, err
 	}
-	best.addCautions()
+	if best.addCautions(); r.fitWarning != "" {
+		best.warn("%s", r.fitWarning)
+	}
 	r.reading, r.Facts = best.Candidate, best.facts
-	r.Says = kind + r.Says
+	if kind != "" {
+		r.Says, r.Why = kind+r.Says, "" // the format declares it
+	}
 	if best.Options.Content == table.ECG {
 		r.ECG = wfdb.MicrovoltsWithGaps(r.Name, best.rateMilliHz, best.samples, func(sample func(int32) error, gap func(int64) error) error {
 			if best.cache != nil {

@@ -2,12 +2,11 @@
 // sports watches. A file contains them only if HRV logging was enabled and a
 // chest strap was worn.
 //
-// The package reads only two message types: records, for their timestamps, and
+// The package reads only three message types: records and events, for their timestamps, and
 // HRV. The library that reads all of them does not build on 32-bit platforms.
 package fit
 
 import (
-	"bytes"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -18,12 +17,10 @@ import (
 	"statnet/ecg/table"
 )
 
-// epoch is the start of FIT's clock, 31 December 1989, in Unix seconds.
-const epoch = 631_065_600
-
 // Numbers of messages and of their fields.
 const (
 	messageRecord, fieldTimestamp = 20, 253
+	messageEvent                  = 21 // such as the start and the stop of the timer
 	messageHRV, fieldTime         = 78, 0
 )
 
@@ -54,33 +51,33 @@ func CheckOptions(o table.Options) (table.Options, error) {
 	return o, nil
 }
 
-// List returns a file's RR intervals as CSV for package table. Each interval
-// has the timestamp of the preceding record message.
-func List(r io.Reader) ([]byte, error) {
+// List returns a file's RR intervals as CSV for package table, with the times of their heartbeats if
+// the file has any times. The warning is "" unless the intervals contradict them.
+func List(r io.Reader) (csv []byte, warning string, err error) {
 	b, err := io.ReadAll(io.LimitReader(r, maxFile+1))
 	if err != nil {
-		return nil, err
+		return nil, "", err
 	}
 	if len(b) > maxFile {
-		return nil, fmt.Errorf("larger than %d MB", maxFile>>20)
+		return nil, "", fmt.Errorf("larger than %d MB", maxFile>>20)
 	}
 	var l list
 	for len(b) > 0 { // files may follow each other
 		if b, err = l.parseFile(b); err != nil {
-			return nil, err
+			return nil, "", err
 		}
 	}
-	if l.rows.Len() == 0 {
-		return nil, errors.New("no RR intervals in it: watches store them only if told to, and with a chest strap")
+	if len(l.intervals) == 0 {
+		return nil, "", errors.New("no RR intervals in it: watches store them only if told to, and with a chest strap")
 	}
-	return l.rows.Bytes(), nil
+	csv, warning = l.format()
+	return csv, warning, nil
 }
 
-// list collects intervals in the order of the file.
+// list collects intervals and times in the order of the file.
 type list struct {
-	rows  bytes.Buffer
-	at    uint32 // time of the last record
-	timed bool   // the first interval came behind a record
+	timeline
+	at uint32 // the last timestamp, which a compressed one continues
 
 	data  []byte          // of the messages that follow
 	cut   bool            // they ended within one, or it had no definition
@@ -136,7 +133,9 @@ func (l *list) parseMessage() {
 	switch {
 	case head&0x80 != 0: // data with the last five bits of its time
 		d = l.kinds[head>>5&3]
-		l.at += (uint32(head) - l.at) & 31
+		if l.at += (uint32(head) - l.at) & 31; d != nil && d.isTimed() {
+			l.addTime(l.at)
+		}
 	case head&0x40 != 0:
 		l.kinds[head&15] = l.parseDefinition(head&0x20 != 0)
 		return
@@ -168,9 +167,10 @@ func (l *list) parseDefinition(developers bool) *definition {
 
 func (l *list) parseField(d *definition, number byte, data []byte) {
 	switch {
-	case d.number == messageRecord && number == fieldTimestamp && len(data) == 4:
+	case d.isTimed() && number == fieldTimestamp && len(data) == 4:
 		if at := d.order.Uint32(data); at != noTime {
 			l.at = at
+			l.addTime(at)
 		}
 	case d.number == messageHRV && number == fieldTime:
 		for ; len(data) > 1; data = data[2:] {
@@ -181,18 +181,8 @@ func (l *list) parseField(d *definition, number byte, data []byte) {
 	}
 }
 
-func (l *list) addInterval(ms uint16) {
-	if l.rows.Len() == 0 {
-		if l.timed = l.at != 0; l.timed {
-			l.rows.WriteString("time_s,")
-		}
-		l.rows.WriteString("rr_ms\n")
-	}
-	if l.timed {
-		fmt.Fprintf(&l.rows, "%d,", int64(l.at)+epoch)
-	}
-	fmt.Fprintf(&l.rows, "%d\n", ms)
-}
+// isTimed reports whether a message is written at the time that it states. A summary need not be.
+func (d *definition) isTimed() bool { return d.number == messageRecord || d.number == messageEvent }
 
 // checksum is FIT's CRC-16, with the polynomial 0xa001.
 func checksum(b []byte) (crc uint16) {

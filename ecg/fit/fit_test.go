@@ -7,6 +7,9 @@ import (
 	"testing"
 )
 
+// start is a timestamp in September 2021.
+const start = 1_000_000_000
+
 // message is one of a FIT file: its number, the sizes and types of its fields by
 // number, and its data.
 type message struct {
@@ -50,18 +53,21 @@ func hrv(rr ...uint16) message {
 
 func TestList(t *testing.T) {
 	id := message{fields: [][3]byte{{0, 1, 0}}, data: []byte{4}}
+	const head = "time_ms,rr_ms\n"
 	for name, tt := range map[string]struct {
 		file []byte
 		want string
 	}{
-		"an activity": {file(id, record(1_000_000_000), hrv(812, 830, noInterval), record(1_000_000_002), hrv(841)), "time_s,rr_ms\n1631065600,812\n1631065600,830\n1631065602,841\n"},
-		"another byte order, a developer's field, compressed times": {file(record(1_000_000_030), message{raw: []byte{0x61, 0, 1, 0, 78, 1, 0, 4, 0x84, 1, 0, 1, 0, 0x01, 3, 44, 3, 62, 9}},
-			message{raw: []byte{0x42, 0, 0, 20, 0, 1, 3, 1, 2, 0x80 | 2<<5 | 1, 70}}, hrv(841)), "time_s,rr_ms\n1631065630,812\n1631065630,830\n1631065633,841\n"},
-		"without records": {file(id, hrv(812, 830), record(5)), "rr_ms\n812\n830\n"},
-		"two in one file": {append(file(id, hrv(812)), file(id, hrv(830))...), "rr_ms\n812\n830\n"},
+		"an activity": {file(id, record(start), hrv(812, 830, noInterval), record(start+2), hrv(841)), head + "1631065600812,812\n1631065601642,830\n1631065602483,841\n"},
+		"another byte order, a developer's field, compressed times": {file(record(start+30), message{raw: []byte{0x61, 0, 1, 0, 78, 1, 0, 4, 0x84, 1, 0, 1, 0, 0x01, 3, 44, 3, 62, 9}},
+			message{raw: []byte{0x42, 0, 0, 20, 0, 1, 3, 1, 2, 0x80 | 2<<5 | 7, 70}}, hrv(841)), head + "1631065630812,812\n1631065631642,830\n1631065639841,841\n"},
+		"all behind the records": {file(record(start), record(start+2), hrv(812, 830)), head + "1631065600812,812\n1631065601642,830\n"},
+		"a clock without a date": {file(record(5), hrv(812), record(6), hrv(0, 830)), head + "812,812\n# gap\n1642,830\n"},
+		"without records":        {file(id, hrv(812, 830)), "rr_ms\n812\n830\n"},
+		"two in one file":        {append(file(id, hrv(812)), file(id, hrv(830))...), "rr_ms\n812\n830\n"},
 	} {
-		if got, err := List(bytes.NewReader(tt.file)); err != nil || string(got) != tt.want || !Is(tt.file) {
-			t.Errorf("%s: %q, %v, want %q", name, got, err, tt.want)
+		if got, warning, err := List(bytes.NewReader(tt.file)); err != nil || string(got) != tt.want || warning != "" || !Is(tt.file) {
+			t.Errorf("%s: %q, %q, %v, want %q", name, got, warning, err, tt.want)
 		}
 	}
 	// The example of the protocol's description of its checksum.
@@ -72,13 +78,13 @@ func TestList(t *testing.T) {
 	flipped := bytes.Clone(whole)
 	flipped[len(flipped)-5] ^= 1
 	for name, b := range map[string][]byte{"no RR intervals": file(id, record(5)), "cut off": whole[:len(whole)-4], "checksum": flipped} {
-		if _, err := List(bytes.NewReader(b)); err == nil || !strings.Contains(err.Error(), name) {
+		if _, _, err := List(bytes.NewReader(b)); err == nil || !strings.Contains(err.Error(), name) {
 			t.Errorf("%v, want %q", err, name)
 		}
 	}
 }
 
 func FuzzList(f *testing.F) {
-	f.Add(file(record(1_000_000_000), hrv(812, 830)))
-	f.Fuzz(func(_ *testing.T, b []byte) { _, _ = List(bytes.NewReader(b)) })
+	f.Add(file(record(start), hrv(812, 830)))
+	f.Fuzz(func(_ *testing.T, b []byte) { _, _, _ = List(bytes.NewReader(b)) })
 }

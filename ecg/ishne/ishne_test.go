@@ -39,11 +39,11 @@ func file(rate, samples, variable int, leads []lead, data []int16) []byte {
 func TestFiles(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "x.ecg")
 	for name, tt := range map[string]struct {
-		bytes  []byte
-		signal int
-		want   []int32
-		lead   string
-		gain   float64
+		bytes    []byte
+		signal   int
+		want     []int32
+		lead     string
+		gain     float64
 		warnings int
 	}{
 		"one lead":              {file(200, 4, 0, []lead{{6, 2500}}, []int16{1, -2, 3, -4}), 0, []int32{1, -2, 3, -4}, "II", 400, 0},

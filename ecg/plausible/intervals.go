@@ -16,6 +16,7 @@ const (
 	OutOfRange Finding = "lie mostly outside 0.2 to 3 s"
 	Complexes  Finding = "contain QRS complexes, as the samples of an ECG do"
 	SlowECG    Finding = "look like an ECG that is sampled too slowly to be read: a spike recurs every few dozen values"
+	Spikes     Finding = "have a spike every few dozen values, as an ECG has that is sampled too slowly to be read"
 	Repeats    Finding = "repeat, as they do if a logger writes the current interval at a fixed rate"
 	Wave       Finding = "rise and fall as smoothly and regularly as the samples of a pulse wave or of respiration"
 	Drift      Finding = "keep their direction for dozens of values, as a counter or a sampled waveform does"
@@ -101,7 +102,7 @@ func (c *Intervals) Finding() Finding {
 		}
 		complexes, waves = complexes || s.complexes.holds(s.refuting()), waves || s.waves.holds(s.refuting())
 	}
-	switch _, slow := c.slow.judge(); {
+	switch spikes := c.slow.judge(); {
 	case 2*c.outside > c.count:
 		return OutOfRange
 	case complexes:
@@ -112,8 +113,10 @@ func (c *Intervals) Finding() Finding {
 		return Drift
 	case c.fromRates():
 		return Rates
-	case slow:
+	case spikes == withTWaves:
 		return SlowECG
+	case spikes == regular:
+		return Spikes
 	case c.steps.repeat():
 		return Repeats
 	}

@@ -26,6 +26,7 @@ type QRS struct {
 	tally  tally
 	broad  tally // see [QRS.Possible]
 
+	narrow bool    // a window has had narrow complexes
 	height float64 // of the complexes in the last window that had some
 	equal  int     // samples that have repeated the last one
 }
@@ -45,6 +46,7 @@ func (q *QRS) Add(sample float64) {
 	if w := &q.window; q.equal <= w.perBin*(w.span(minSeconds)+1) && w.add(sample) {
 		height := w.heightOfComplexes()
 		q.tally.add(height > 0)
+		q.narrow = q.narrow || w.complexes(w.deflections) != nil
 		q.broad.add(height > 0 || w.complexes(w.broadDeflections) != nil)
 		q.height = cmp.Or(height, q.height)
 		w.empty()
@@ -84,6 +86,9 @@ func (q *QRS) Found() bool {
 	}
 	return t.holds(establishing)
 }
+
+// OnlyWide reports that none of the complexes so far is narrow.
+func (q *QRS) OnlyWide() bool { return !q.narrow && q.window.complexes(q.window.deflections) == nil }
 
 // Possible reports whether the samples so far contain what may be wide complexes, or another signal.
 func (q *QRS) Possible() bool {

@@ -14,36 +14,53 @@ const (
 	spikeReach  = 6   // values on either side with which a spike is compared
 )
 
+// likeness says how much the spikes of a series resemble QRS complexes. Each grade includes the one before.
+type likeness int
+
+const (
+	noSpikes   likeness = iota
+	recurring           // throughout the series, and no premature or missed beats explain them
+	regular             // as in a sinus rhythm, but also as sighs and a pacemaker's search intervals may be
+	withTWaves          // a lower wave of the same sign follows each
+)
+
 // slowECG looks for an ECG that was sampled at about 20 to 100 Hz.
 type slowECG struct {
-	values         []float64
-	spiky, regular tally
+	values []float64
+	grades [withTWaves + 1]tally // the windows that reach each
 }
 
 func (s *slowECG) add(v float64) {
 	if s.values = append(s.values, v); len(s.values) == slowWindow {
-		spiky, regular := judgeSpikes(s.values)
-		s.spiky.add(spiky)
-		s.regular.add(regular)
+		reached := judgeSpikes(s.values)
+		for grade := range s.grades {
+			s.grades[grade].add(reached >= likeness(grade))
+		}
 		s.values = s.values[:0]
 	}
 }
 
 // judge returns [judgeSpikes] for the whole series. A short one is never regular, because it may be so by chance.
-func (s *slowECG) judge() (spiky, regular bool) {
-	if s.spiky.windows == 0 {
-		spiky, regular = judgeSpikes(s.values)
-		return spiky, regular && len(s.values) >= slowWindow/3
+func (s *slowECG) judge() likeness {
+	switch {
+	case s.grades[noSpikes].windows > 0:
+	case len(s.values) < slowWindow/3:
+		return min(judgeSpikes(s.values), recurring)
+	default:
+		return judgeSpikes(s.values)
 	}
-	return s.spiky.holds(math.MaxInt), s.regular.holds(math.MaxInt)
+	grade := withTWaves
+	for !s.grades[grade].holds(math.MaxInt) {
+		grade--
+	}
+	return grade
 }
 
-// judgeSpikes reports whether spikes that no premature or missed beats explain recur throughout x, and
-// whether they do so as regularly as the complexes of a sinus rhythm.
-func judgeSpikes(x []float64) (spiky, regular bool) {
+// judgeSpikes grades the spikes of one window.
+func judgeSpikes(x []float64) likeness {
 	spikes := spikesOf(x)
 	if len(spikes) < minSpikes {
-		return false, false
+		return noSpikes
 	}
 	var distances []float64
 	for i, d := range spikes[1:] {
@@ -56,13 +73,19 @@ func judgeSpikes(x []float64) (spiky, regular bool) {
 		}
 	}
 	if period < minDistance || float64(longestPause(spikes, len(x))) > 4.3*period {
-		return false, false
+		return noSpikes
 	}
-	if cycle := medianCycle(x, spikes, int(period)); isEctopic(cycle) && !hasTWave(cycle) {
-		return false, false
+	switch cycle := medianCycle(x, spikes, int(period)); {
+	case isEctopic(cycle) && !hasTWave(cycle), 2*even < len(spikes):
+		return noSpikes
+	case 10*(even-minSpikes+1) < 7*(len(spikes)-minSpikes): // few spikes are even by chance, so all of them must be
+		return recurring
+	case cycle[1] > 0 && isEctopic(cycle): // a pause, which heart rate turbulence may follow
+		return regular
+	case !hasTWave(cycle), !risesAgain(cycle):
+		return regular
 	}
-	// Few spikes are even by chance, so all of them must be.
-	return 2*even >= len(spikes), 10*(even-minSpikes+1) >= 7*(len(spikes)-minSpikes)
+	return withTWaves
 }
 
 // spikesOf returns the highest peaks of x, of the sign that prevails, if they stand out.
@@ -117,4 +140,15 @@ func hasTWave(cycle []float64) bool {
 	n := len(cycle)
 	wave := extent(cycle[4 : n*6/10])
 	return wave > 0.12*math.Abs(cycle[1]) && wave < 0.7*math.Abs(cycle[1]) && wave > 4*extent(cycle[n*55/100:n*8/10])
+}
+
+// risesAgain reports whether the wave has the sign of the spike and stands apart from it. A sigh only fades.
+func risesAgain(cycle []float64) bool {
+	n, peak := len(cycle), 3
+	for i := peak; i < n*6/10; i++ {
+		if cycle[i]/cycle[1] > cycle[peak]/cycle[1] {
+			peak = i
+		}
+	}
+	return peak > max(n/6, 3) && cycle[peak]/cycle[1] > 0.12
 }

@@ -52,10 +52,9 @@ func (s *steps) repeat() bool {
 // is no evidence of something else: heart block, a pacemaker and deep breathing are unusual, too.
 func (c *Intervals) Unusual() string {
 	s := &c.steps
-	spiky, _ := c.slow.judge()
 	switch perMinute := 60_000 * float64(s.count) / s.sum; {
 	case s.count < minJudged:
-	case spiky:
+	case c.slow.judge() >= recurring:
 		return "spikes recur in them, as in a slowly sampled ECG"
 	case perMinute < 45 || perMinute > 200:
 		return fmt.Sprintf("they would mean a heart rate of %.0f/min", perMinute)

@@ -3,6 +3,7 @@ package table
 import (
 	"errors"
 	"math"
+	"slices"
 
 	"statnet/ecg"
 )
@@ -72,8 +73,7 @@ func (t *Table) intervals(p *placer, yield func(interval) bool) {
 			continue
 		}
 		if len(cells) > t.width && !blank(cells[t.width:]) {
-			t.refuseHeading(cells)
-			t.refuse("more cells than in the lines before; perhaps a decimal comma between commas")
+			t.takeSurplus(cells)
 		}
 		untimed := t.times != nil && p.rows > 0 && hasCell(cells, t.times.places[0]) && !t.hasTime(cells)
 		if times != nil && !untimed {
@@ -91,7 +91,7 @@ func (t *Table) intervals(p *placer, yield func(interval) bool) {
 			if t.err != nil {
 				return
 			}
-			x := interval{at: at, rr: int64(math.Round(ns))}
+			x := interval{at: at, rr: int64(math.Round(ns)), poor: t.marksBadSignal(cells)}
 			if untimed { // it follows the interval before
 				if x.at = t.balance.last.at + max(x.rr/1000, 1); t.clock == timesBegin {
 					x.at = t.balance.last.at + max(t.balance.last.rr/1000, 1)
@@ -112,6 +112,27 @@ func (t *Table) intervals(p *placer, yield func(interval) bool) {
 	}
 	if held != (interval{}) && t.err == nil {
 		yield(held)
+	}
+}
+
+// takeSurplus handles a row with more cells than headings. They hold further intervals if the user
+// has chosen the first of them. Otherwise they may as well be decimals, and the user must decide.
+func (t *Table) takeSurplus(cells [][]byte) {
+	const surplus = "more cells than in the lines before; perhaps a decimal comma between commas"
+	t.refuseHeading(cells)
+	places := slices.Clip(t.values.places)
+	last := places[len(places)-1]
+	switch {
+	case t.kind != asIntervals || last < t.width-1:
+		t.refuse(surplus)
+	case t.openEnded:
+		for p := last + 1; p < len(cells); p++ {
+			places = append(places, p)
+		}
+		t.values.places = places
+	default:
+		o := Options{Content: RR, Column: spellPick(append(places, last+1), t.section)}
+		t.refuse("%w", &Ambiguity{Reason: surplus, Readings: []Reading{{Meaning: "further RR intervals in those cells", Options: o}}})
 	}
 }
 

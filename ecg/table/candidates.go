@@ -22,9 +22,13 @@ func (s *section) findReadings(o Options) {
 	p := parsePick(o.Column)
 	picked := p.among(s)
 	s.chosen = len(picked) > 0 || p.namesSection(s)
+	s.openEnded = slices.ContainsFunc(p.ranges, func(r [2]int) bool { return r[1] > s.width })
 	s.partition(s.readings(picked, len(p.ranges) > 0, o), o)
 	if o.Signal > 0 {
 		s.applySignal(o)
+	}
+	if len(s.offers) > 0 {
+		s.offers[0].commas = s.findCommas(&s.offers[0].values)
 	}
 	for i := range s.candidates {
 		r := &s.candidates[i]
@@ -81,6 +85,7 @@ func (s *section) readings(picked []*column, joined bool, o Options) (all []read
 	sampled := sync.OnceValue(func() bool { return holdSamples(h.measured) })
 	summarised := sync.OnceValue(func() bool { return holdStatistics(h.measured) })
 	for i := range all {
+		all[i].questionHeader(h)
 		all[i].questionIntervals(h, sampled, summarised)
 	}
 	slices.SortStableFunc(all, func(a, b reading) int { return slices.Compare(b.sortKey(h), a.sortKey(h)) })

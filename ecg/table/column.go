@@ -25,6 +25,7 @@ type column struct {
 	setBack  bool    // its clock goes back by an hour in the first rows
 	layout   string  // times as text, in microseconds; "" for numbers
 	dated    bool    // they name a day
+	utc      bool    // its heading says that they are not local
 
 	sample []float64 // its first values, NaN where a cell is empty
 	rows   []int     // in which they stand
@@ -199,7 +200,11 @@ func layoutOf(cell []byte) string {
 
 // date appends a time in Unix microseconds, or since midnight if it has no date.
 func (c *column) date(out []float64, cell []byte) ([]float64, bool) {
-	t, err := time.ParseInLocation(c.layout, string(cell), time.Local)
+	zone := time.Local
+	if c.utc {
+		zone = time.UTC
+	}
+	t, err := time.ParseInLocation(c.layout, string(cell), zone)
 	if err != nil {
 		return out, false
 	}
@@ -241,9 +246,15 @@ func numeric(cell []byte) bool {
 func parseColumn(rows [][][]byte, places ...int) *column {
 	c := &column{places: places, grouped: hasThousandsSeparators(rows, places[0], ""), commas: commaLists(rows, places[0])}
 	c.signed = !c.grouped && hasThousandsSeparators(rows, places[0], "-−+")
+	c.parse(rows)
+	return c
+}
+
+// parse fills the sample of an empty column.
+func (c *column) parse(rows [][][]byte) {
 	var clock timeline
 	for i, row := range rows {
-		if p := places[0]; c.layout == "" && p < len(row) {
+		if p := c.places[0]; c.layout == "" && p < len(row) {
 			if c.layout = layoutOf(row[p]); c.layout != "" {
 				c.dated, c.role, c.unit = slices.Contains(dates, c.layout), isTime, "us"
 			}
@@ -257,14 +268,13 @@ func parseColumn(rows [][][]byte, places ...int) *column {
 			values[n] = clock.follow(c, values[n])
 			c.setBack = clock.setBack
 		}
-		if c.sample = values; len(values) == n && len(places) == 1 {
+		if c.sample = values; len(values) == n && len(c.places) == 1 {
 			c.sample = append(c.sample, math.NaN())
 		}
 		for len(c.rows) < len(c.sample) {
 			c.rows = append(c.rows, i)
 		}
 	}
-	return c
 }
 
 var group, small = regexp.MustCompile(`^[1-9][0-9]{0,2}([.,][0-9]{3})+$`), regexp.MustCompile(`^[0-9]{1,3}$`)

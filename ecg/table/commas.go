@@ -2,6 +2,7 @@ package table
 
 import (
 	"bytes"
+	"errors"
 	"slices"
 )
 
@@ -15,6 +16,9 @@ const (
 	SurplusCells        // rows have more cells than headings, as with an unnamed column; or the user insists on a column
 	SplitNumbers        // the chosen column has only the digits before or after a comma
 )
+
+// ErrDecimalComma refuses a table with [SplitNumbers].
+var ErrDecimalComma = errors.New("its numbers seem to have a decimal comma, and commas separate its cells too; save it with semicolons or with decimal points")
 
 // maxWholeParts bounds the different whole parts of an ECG in millivolts, or of intervals in seconds.
 const maxWholeParts = 20
@@ -44,10 +48,14 @@ func (s *section) isSplitAt(p int) bool {
 		return false
 	}
 	whole := parseColumn(s.rows, p)
-	return allIntegers(whole.sample) && whole.distinct() > 1 && whole.distinct() <= maxWholeParts && !whole.rises() &&
-		s.inManyRows(func(row [][]byte) bool {
-			return hasCell(row, p+1) && (string(row[p]) == "-0" || len(row[p+1]) > 1 && row[p+1][0] == '0')
-		})
+	if !allIntegers(whole.sample) || whole.distinct() < 2 || whole.distinct() > maxWholeParts || whole.rises() {
+		return false
+	}
+	// Counts may have leading zeros, too. But numbers that cross a whole one have decimals in the upper half.
+	crosses := slices.ContainsFunc(s.rows, func(row [][]byte) bool { return hasCell(row, p+1) && row[p+1][0] >= '5' })
+	return s.inManyRows(func(row [][]byte) bool {
+		return hasCell(row, p+1) && (string(row[p]) == "-0" || crosses && len(row[p+1]) > 1 && row[p+1][0] == '0')
+	})
 }
 
 // inManyRows reports whether more than a twentieth of the first rows have a property.

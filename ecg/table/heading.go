@@ -13,6 +13,10 @@ var (
 	moreIntervals = regexp.MustCompile(`^(rrs|ibis|rris|inter ?beat ?intervals?)\b`)
 	// otherSignals are recorded beside an ECG, often in volts too.
 	otherSignals = regexp.MustCompile(`^(pleth\w*|ppg|bvp|abp|art|bp|cvp|pap|icp|resp|respiration|spo2|sao2|co2|eeg|emg|eog|eda|gsr|acc|accel\w*|gyro\w*|temp|temperature)\d*\b`)
+	// cardiac overrules such a name, as in "EEG EKG1-REF" and "PPG interval".
+	cardiac = regexp.MustCompile(`\b(e[ck]g\d*|intervals?)\b`)
+	// inUTC matches "time (UTC)" and "time_utc", but no zone such as "UTC+1".
+	inUTC = regexp.MustCompile(`(?i)(^|[^a-z])(utc|gmt)\W*$`)
 )
 
 // meaningOf returns what a heading or a label declares about a series.
@@ -21,6 +25,8 @@ func meaningOf(cell []byte) (role, unit) {
 	parts := words(camelCase.ReplaceAll(cell, []byte("$1 $2")))
 	text := strings.Join(parts, " ")
 	switch {
+	case strings.EqualFold(string(cell), ExportInterval):
+		r = isInterval
 	case moreIntervals.MatchString(text):
 		_, spaced := heading([]byte(text))
 		r, u = isInterval, cmp.Or(u, spaced)
@@ -41,7 +47,8 @@ func meaningOf(cell []byte) (role, unit) {
 }
 
 func namesOtherSignal(parts []string) bool {
-	return otherSignals.MatchString(strings.Join(parts, " ")) && !hasWord(parts, "ecg ekg interval intervals")
+	text := strings.Join(parts, " ")
+	return otherSignals.MatchString(text) && !cardiac.MatchString(text)
 }
 
 // hasWord reports whether one of parts occurs in the space-separated list.
@@ -78,5 +85,13 @@ func (c *column) applyHeadings(above [][][]byte) {
 			c.role = isOther
 		}
 		c.role, c.unit, c.stem = cmp.Or(c.role, r), cmp.Or(c.unit, u), strings.TrimRight(string(cell), "0123456789 _-")+c.stem
+	}
+}
+
+// applyZone reads a column's dates again if its heading says that they are in UTC.
+func (c *column) applyZone(above, rows [][][]byte) {
+	if c.dated && slices.ContainsFunc(headingsOf(above, c.places[0]), inUTC.Match) {
+		*c = column{places: c.places, utc: true}
+		c.parse(rows)
 	}
 }

@@ -9,10 +9,11 @@ import (
 // labels describes the columns beside a series that may identify each row's
 // patient or kind of value.
 type labels struct {
-	kindPlace int    // of the column that names the kind of each row
-	kindLabel []byte // marks the rows with intervals; nil if all rows count
-	tags      []tag
-	vacant    []int // columns that are headed like the series, but empty in the first rows
+	kindPlace  int    // of the column that names the kind of each row
+	kindLabel  []byte // marks the rows with intervals; nil if all rows count
+	tags       []tag
+	exclusions []int // columns of an export that say why an interval is in no statistic
+	vacant     []int // columns that are headed like the series, but empty in the first rows
 }
 
 // tag is a column whose cells should be the same in all rows of one series.
@@ -122,7 +123,8 @@ func (t *Table) admits(cells [][]byte) bool {
 		}
 	}
 	for p, cell := range cells {
-		if (p >= t.width || slices.Contains(t.vacant, p)) && len(cell) > 0 && !slices.Contains(t.values.places, p) && !slices.Contains(t.known, p) && numeric(cell) && !isAbsent(cell) {
+		surplus := p >= t.width && !(t.openEnded && t.kind == asIntervals) // else [Table.takeSurplus] reads it
+		if (surplus || slices.Contains(t.vacant, p)) && len(cell) > 0 && !slices.Contains(t.values.places, p) && !slices.Contains(t.known, p) && numeric(cell) && !isAbsent(cell) {
 			t.tally.stray++
 		}
 	}

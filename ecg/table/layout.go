@@ -21,6 +21,8 @@ type layout struct {
 	title     int    // a line between heading and data that may be a row with a fault
 	dropped   bool   // that line resembles a value
 	chosen    bool   // the user has named the column or the section
+	openEnded bool   // the user's columns reach beyond the headings
+	section   int    // its number, if the file has several
 	elsewhere int    // rows of other sections that could be read as well
 	question  string // why the choice of this section needs the user
 	gapFlags  []gapFlag
@@ -116,6 +118,7 @@ func (s *section) findColumns(rows [][][]byte, first int, places []int, sensors 
 	}
 	s.findTags(headings, rows[first], places)
 	s.findGapFlags()
+	s.findExclusions(headings)
 	for _, c := range s.columns {
 		if slices.Contains(s.tags, tag{c.places[0], true}) && len(s.columns) > 1 {
 			c.role = isOther
@@ -136,6 +139,7 @@ func columnsOf(rows [][][]byte, first int, places []int, sensors map[int]float64
 		c := parseColumn(rows[first:], p)
 		if first > 0 && (len(places) == 1 || len(rows[first-1]) > 1) { // else it is a title
 			c.applyHeadings(rows[:first])
+			c.applyZone(rows[:first], rows[first:])
 		}
 		if sensors != nil {
 			c.role, c.perCount = isOther, sensors[p]

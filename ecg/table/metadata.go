@@ -16,8 +16,13 @@ type metadata struct {
 	rateHz   float64
 	unit     unit
 	perCount float64 // microvolts, if the numbers are those of a converter
-	ecg      bool    // a label calls them an ECG
+	signal   string  // what a label calls them, if that is an ECG or another known signal; in small letters
 }
+
+func (a metadata) namesECG() bool { return a.signal == "ecg" || a.signal == "ekg" }
+
+// namesOther reports whether a label declares a signal that is no ECG.
+func (a metadata) namesOther() bool { return a.signal != "" && !a.namesECG() }
 
 // A sampling rate is recognised by its value, in any language ("511,562 Hertz",
 // "4 msec/sample", "Interval= 4 ms", a cell "0.004 sec"), or by its name, which
@@ -58,7 +63,9 @@ func parseMetadata(a metadata, lines [][]byte) metadata {
 			continue
 		}
 		if len(cells) > 1 && hasWord(words([]byte(key)), "label labels signal channel sensor") {
-			a.ecg = hasWord(value, "ecg ekg")
+			if a.signal = value[0]; !a.namesECG() && !namesOtherSignal(value) {
+				a.signal = ""
+			}
 		}
 		if u := spellings[value[0]]; u.volts() || u != "" && namesUnit {
 			a.unit = u

@@ -3,48 +3,50 @@ package table
 import (
 	"math"
 	"slices"
+	"strings"
 
 	check "statnet/ecg/plausible"
 )
 
-// questionIntervals requires the user's confirmation for intervals that their
-// heading or neighbouring columns contradict. The check of the whole file
-// cannot detect this, because it sees only one series.
-func (r *reading) questionIntervals(h hints, sampled, summarised func() bool) {
-	c := &r.values
-	switch guessed := !r.labelled && !r.confirmed; {
-	case r.kind != asIntervals || h.chosen || !r.fits:
-	case !h.declares() && namesStatistic(c.stem):
-		r.requireConfirmation("column %d: its heading says that the table holds statistics of intervals, and not single intervals", r.column())
-	case guessed && !h.declares() && summarised():
-		r.requireConfirmation("column %d: the table holds statistics of intervals, and not single intervals", r.column())
-	case !r.labelled && len(h.measured) > 0 && len(c.steps()) >= 4 && c.rises():
-		r.requireConfirmation("column %d: its numbers never fall, unlike those of another column", r.column())
-	case guessed && c.stepsEvenly() && !h.declares():
-		r.requireConfirmation("column %d: its numbers change by equal steps, as a counter does", r.column())
-	case guessed && !h.declares() && len(h.measured) > 1 && sampled():
-		r.requireConfirmation("column %d: its numbers lie in the range of intervals, but the table holds sampled signals", r.column())
-	case !r.confirmed && !h.declares() && summarised():
-		r.remark("the table holds statistics of intervals; if each row describes a whole recording, column %d holds no single intervals", r.column())
+// questionHeader compares a guess with the lines above the data. A sampling rate declares no content,
+// because lists of intervals often name that of their recorder. It is a reason for doubt.
+func (r *reading) questionHeader(h hints) {
+	if r.labelled || r.hasUnit || r.kind == asTimes || h.declares() {
+		return
+	}
+	other := h.above.namesOther() && len(h.measured) == 1
+	intervals := r.kind == asIntervals && !r.confirmed
+	pulse := hasWord([]string{h.above.signal}, "ppg bvp pleth abp art bp") // whose intervals a list may hold
+	switch {
+	case other && intervals && h.rate() > 0 && !pulse:
+		r.requireConfirmation("column %d: the file says that it holds samples of another signal (%s)", r.column(), strings.ToUpper(h.above.signal))
+	case other && (intervals || r.kind == asVoltages):
+		r.doubt("the file labels its numbers as another signal (%s)", strings.ToUpper(h.above.signal))
+	case intervals && h.rate() > 0:
+		r.doubt("nothing declares these numbers as RR intervals, and they have a sampling rate of %.6g Hz; they may be samples of another signal", h.rate())
+	case intervals && h.above.unit.volts():
+		r.doubt("nothing declares these numbers as RR intervals, and the lines above them name %s; they may be samples", h.above.unit.name())
 	}
 }
 
-// namesStatistic reports whether a heading names a statistic, as "Mean RR" and
-// "rr_avg" do.
-func namesStatistic(heading string) bool {
-	parts := words(camelCase.ReplaceAll([]byte(heading), []byte("$1 $2")))
-	return hasWord(parts, statistics) || hasWord(words([]byte(heading)), statistics) || len(parts) > 1 && hasWord(parts[:1], "min")
-}
-
-// statistics are words that name a statistic in a heading.
-const statistics = `mean avg average median std stdev sd rms range iqr mad variance percentile max maximum minimum mittelwert moyenne
-	meanrr meannn avnn sdnn sdrr sdann sdsd rmssd pnn pnni tinn vlf lf`
-
-// holdStatistics reports whether several columns are headed as statistics, as in a table of HRV results.
-func holdStatistics(columns []*column) bool {
-	names := func(c *column) bool { return namesStatistic(c.stem) }
-	first := slices.IndexFunc(columns, names)
-	return first >= 0 && slices.ContainsFunc(columns[first+1:], names)
+// questionIntervals compares intervals with their heading and the neighbouring columns. The check
+// of the whole file cannot do that, because it sees only one series.
+func (r *reading) questionIntervals(h hints, sampled, summarised func() bool) {
+	c := &r.values
+	if r.kind != asIntervals || h.chosen || !r.fits {
+		return
+	}
+	if !h.declares() {
+		r.questionStatistics(h, summarised)
+	}
+	switch guessed := !r.labelled && !r.confirmed && !h.declares(); {
+	case !r.labelled && len(h.measured) > 0 && len(c.steps()) >= 4 && c.rises():
+		r.requireConfirmation("column %d: its numbers never fall, unlike those of another column", r.column())
+	case guessed && c.stepsEvenly():
+		r.requireConfirmation("column %d: its numbers change by equal steps, as a counter does", r.column())
+	case guessed && len(h.measured) > 1 && sampled():
+		r.requireConfirmation("column %d: its numbers lie in the range of intervals, but the table holds sampled signals", r.column())
+	}
 }
 
 // stepsEvenly reports whether five or more numbers rise or fall by a constant

@@ -40,11 +40,14 @@ type reading struct {
 	rateHz float64 // of an ECG, or of intervals and times that count samples
 
 	labelled  bool // the file says that the numbers are of this kind
+	hasUnit   bool // the file gives intervals the unit of time in which they are read
 	fits      bool // the numbers lie in the range of this kind
 	confirmed bool // the times beside them agree
 	commas    Commas
 	why       []string
 	remarks   []string // warnings for the user
+	doubts    []string // see [Facts.Doubts]
+	objection string   // see [Facts.Objection]
 
 	excluded  bool  // the numbers cannot be of this kind
 	cause     error // why this reading is impossible, whatever the options
@@ -92,6 +95,10 @@ func (r *reading) requireConfirmation(format string, args ...any) {
 
 func (r *reading) remark(format string, args ...any) {
 	r.remarks = append(slices.Clip(r.remarks), fmt.Sprintf(format, args...))
+}
+
+func (r *reading) doubt(format string, args ...any) {
+	r.doubts = append(slices.Clip(r.doubts), fmt.Sprintf(format, args...))
 }
 
 // readAs returns the ways to read a column as one kind of numbers: one, or two that
@@ -237,6 +244,14 @@ func (r *reading) inferUnit(series []float64, wanted, said unit, h hints) {
 		}
 	}
 	c.scale = c.unit.size()
+	r.hasUnit = r.kind == asIntervals && said != "" && said == c.unit
+	if wanted == "" && said.seconds() && c.unit != "" && c.unit != said && c.layout == "" {
+		report := r.doubt
+		if r.labelled {
+			report = r.remark
+		}
+		report("column %d is read in %s, because its intervals are impossible in the %s that the file states", r.column(), c.unit.spelt(), said.spelt())
+	}
 	switch {
 	case c.unit != "":
 		r.fits = r.observe(plausibleShare(series, c.scale) >= 0.9, "their intervals are between 0.2 and 3 s")
@@ -277,12 +292,14 @@ func (r *reading) compareWithTimes(h hints) {
 	case r.confirmed:
 		r.fits = r.fits || filled == 1
 	case h.declares():
-	case nearlyConstant(sorted(c.sample)):
+	case nearlyConstant(sorted(c.sample)) && !r.labelled:
 		r.ambiguity = fmt.Errorf("column %d: its numbers neither vary nor fill the times beside them, as intervals between heartbeats do", r.column())
 	case steps >= 5 && apart >= time.Minute:
 		r.refuse("column %d: one number every %s is an average, not a single heartbeat", r.column(), apart.Round(time.Second/10))
 	case steps >= 5 && float64(apart) < quantile(sorted(c.sample), 0.5)*c.scale/2:
 		r.requireConfirmation("column %d: one number in %s is more than one for each heartbeat, so the rows repeat intervals or hold a sampled signal", r.column(), apart.Round(time.Millisecond))
+	case steps >= 5 && r.labelled:
+		r.objection = fmt.Sprintf("one number in %s is perhaps an average, and no heartbeat", apart.Round(time.Second/10))
 	case steps >= 5:
 		r.requireConfirmation("column %d: one number in %s is perhaps an average, and no heartbeat", r.column(), apart.Round(time.Second/10))
 	}
@@ -300,7 +317,7 @@ func (r *reading) asECG(h hints) {
 	}
 	negative := r.observe(known[0] < 0, "some are negative")
 	// A short list of intervals may stand below the header of the ECG that it was taken from.
-	if !r.labelled && (h.above.ecg || h.above.unit.volts()) && (negative || h.isLong(c)) && !c.rises() && len(h.measured) == 1 {
+	if !r.labelled && (h.above.namesECG() || h.above.unit.volts()) && (negative || h.isLong(c)) && !c.rises() && len(h.measured) == 1 {
 		r.labelled = r.observe(true, "the lines above them say so")
 	}
 	r.findRate(h)

@@ -8,9 +8,10 @@ import (
 
 // interval is an RR interval with the time of the beat that ends it.
 type interval struct {
-	at  int64 // microseconds
-	rr  int64 // nanoseconds; 0 is unknown
-	cut bool  // beats are missing before it
+	at   int64 // microseconds
+	rr   int64 // nanoseconds; 0 is unknown
+	cut  bool  // beats are missing before it
+	poor bool  // the signal was bad
 }
 
 // placer gives every interval the time at which it ended.
@@ -149,6 +150,9 @@ func (s *strap) put(x interval) (used bool, err error) {
 	s.started, s.last = true, x.at
 	if segment {
 		return false, s.beat(ecg.First, 0, x.at)
+	}
+	if x.poor {
+		return true, s.beat(ecg.Quality, x.rr, x.at)
 	}
 	return true, s.beat(0, x.rr, x.at)
 }

@@ -16,7 +16,7 @@ type Basis int
 // The values of [Candidate.Basis], from the weakest.
 const (
 	Guessed Basis = iota // only the numbers suggest it
-	ByFile               // a heading, a label or a unit in the file declares it
+	ByFile               // the format, or a name in a heading or label, declares it
 	ByUser               // Options.Content or Options.Unit declares it
 )
 
@@ -26,6 +26,7 @@ type Candidate struct {
 	Reading
 	Basis     Basis
 	Labelled  bool // the file declares it, whatever the user does
+	HasUnit   bool // the file gives its numbers a unit of time, so they are no samples
 	Confirmed bool // the times beside the numbers agree with it
 	layout    layout
 }
@@ -127,6 +128,7 @@ func (r *report) candidate(s *section, i int, o Options) Candidate {
 	} else if l.labelled {
 		c.Basis = ByFile
 	}
+	c.HasUnit, l.section = l.hasUnit, r.numberOf(s)
 	var others []int
 	for _, other := range slices.Concat(s.candidates, s.offers) {
 		if p := other.values.places[0]; other.labelled && other.fits && other.kind == l.kind && len(other.values.places) == 1 && !slices.Contains(l.values.places, p) && !slices.Contains(others, p) {
@@ -143,7 +145,10 @@ func (r *report) candidate(s *section, i int, o Options) Candidate {
 }
 
 // refusal explains why a section has no candidate.
-func (s *Survey) refusal(x *section) *Ambiguity {
+func (s *Survey) refusal(x *section) error {
+	if len(x.offers) > 0 && x.offers[0].commas == SplitNumbers {
+		return ErrDecimalComma
+	}
 	err := errors.New("no column of RR intervals or of an ECG in it")
 	if len(x.offers) > 0 {
 		err = cmp.Or(x.offers[0].cause, x.offers[0].ambiguity, err)

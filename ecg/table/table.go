@@ -46,17 +46,27 @@ type Facts struct {
 	Question     string // why the file, read to its end, needs the user's decision; "" if it does not
 
 	Timed         bool   // the intervals equal the steps of the times beside them, so they are not samples
-	Contradiction string // what the rest of the table says against the reading, as a clause; "" if nothing
+	Contradiction string // why the rest of the table makes the reading impossible, as a clause; "" if it does not
+	Objection     string // what its heading or its times say against the reading, as a clause; "" if nothing
 	Commas        Commas // whether decimal commas were taken for separators
 
 	Warnings []string // to be shown to the user
+	Doubts   []string // those of them that say why the numbers may be something else; they belong in the result
+}
+
+// AddDoubt records why the numbers may not be what they are read as.
+func (f *Facts) AddDoubt(reason string) {
+	f.Doubts, f.Warnings = append(slices.Clip(f.Doubts), reason), append(slices.Clip(f.Warnings), reason)
 }
 
 // Facts returns the facts about the rows read so far.
 func (t *Table) Facts() Facts {
 	f := Facts{
 		Says: t.describeReading(), Why: strings.Join(t.why, ", "), Guessed: t.values.role == unknown && !t.labelled, Dated: t.dated(), Start: t.start,
-		Used: t.used, Passed: t.unused - t.absent, Warnings: slices.Concat(t.remarks, t.warnings),
+		Used: t.used, Passed: t.unused - t.absent, Warnings: slices.Concat(t.remarks, t.warnings), Objection: t.objection,
+	}
+	for _, reason := range t.doubts {
+		f.AddDoubt(reason)
 	}
 	if f.Question = t.question; !t.chosen && t.elsewhere > 0 {
 		f.warn("only the section with line %d is read; other sections with %s could be read as well", t.first, plural(t.elsewhere, "row"))

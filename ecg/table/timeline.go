@@ -63,7 +63,7 @@ func withinAMinute(us float64) bool { return us > -1000 && us < microsPerMinute 
 
 // isLocal reports whether the column holds dates without a time zone.
 func (c *column) isLocal() bool {
-	return c.dated && !strings.Contains(c.layout, "07") || c.layout == "" && c.unit == "d" && c.isDate("d")
+	return c.dated && !c.utc && !strings.Contains(c.layout, "07") || c.layout == "" && c.unit == "d" && c.isDate("d")
 }
 
 // isTimeOfDay reports whether the column's times restart at midnight.

@@ -63,7 +63,7 @@ func Cause(err error) string {
 	case unsupported:
 		return "statnet does not read this kind of file"
 	case errors.Is(err, table.ErrRate):
-		return "it has neither times nor a line that gives the sampling rate; if these are RR intervals or times, add --unit ms or --unit s"
+		return "it has neither times nor a line that gives the sampling rate"
 	case ambiguous:
 		return "the file does not declare what it holds, or its numbers do not confirm it"
 	case errors.Is(err, fs.ErrNotExist):
@@ -92,7 +92,7 @@ func (c Command) listReadings(path string, given table.Options, readings []table
 	var lines []string
 	for _, r := range readings[:min(len(readings), maxListed)] {
 		o := r.Over(given)
-		command, title := c.format(path, o), "if it holds "+r.Meaning
+		command, title := c.Format(path, o), "if it holds "+r.Meaning
 		if r.NeedsRate && o.RateHz == 0 {
 			command, title = command+" --rate HZ", title+" (replace HZ by the sampling rate)"
 		}
@@ -101,8 +101,8 @@ func (c Command) listReadings(path string, given table.Options, readings []table
 	return lines
 }
 
-// format returns the command line with the declarations o in place of those that were typed.
-func (c Command) format(path string, o table.Options) string {
+// Format returns the command line with the declarations o in place of those that were typed.
+func (c Command) Format(path string, o table.Options) string {
 	if c.ListPath != "" && o.Content != "" && o.Content != table.ECG {
 		c.Path, c.Flags = c.ListPath, nil
 	}

@@ -146,6 +146,7 @@ func floor(t time.Time) time.Time { return t.UTC().Truncate(grain) }
 // examineSource sets s.Kind from the file's content and returns the duration of
 // the recording.
 func (f *flags) examineSource(s *config.Source) (time.Duration, error) {
+	f.read.Final = true // a gateway will read it
 	r, err := file.Open(s.File, f.read)
 	if err != nil {
 		return 0, err

@@ -109,6 +109,12 @@ var Faults = []Fault{
 	// File import.
 	{"a reading of a file is accepted without the check on the whole file", "ecg/file",
 		"func (v verdict) fits() bool { return v.problem == \"\" }", "func (v verdict) fits() bool { return true }", "ecg/file", "TestReadingIsRightOrRefused"},
+	{"a gateway commits to a file that is in doubt", "roles/gateway/intake",
+		"Final: true}", "Final: false}", "roles/gateway/intake", "TestCommitmentsCarryNoDoubt"},
+	{"a guess overrules a file's declaration that is in doubt", "ecg/file",
+		"\t\treturn grave\n", "\t\treturn weak\n", "ecg/file", "TestOrderOfPrecedence"},
+	{"a doubt about a file is left out of the result", "commands/ecg",
+		"slices.Clone(r.Doubts)", "slices.Clone(r.Doubts[:0])", "commands/ecg", "TestDoubtPrecedesTheFindings"},
 
 	// Durability and integrity of stored data.
 	{"signer.journal is not synced before a signature leaves", "chain/signer",

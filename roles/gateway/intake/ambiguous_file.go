@@ -17,7 +17,7 @@ import (
 // maxOffered bounds the readings and the columns in a patch's state, which is sent every minute.
 const maxOffered = 4
 
-// withDeclarations extends an [table.Ambiguity] with the lines for node.yaml that resolve it. It
+// withDeclarations extends a [table.Ambiguity] with the lines for node.yaml that resolve it. It
 // returns any other error unchanged.
 func withDeclarations(err error, s config.Source) error {
 	ambiguity, ok := errors.AsType[*table.Ambiguity](err)

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"statnet/config"
+	"statnet/ecg/file"
 	"statnet/ecg/table"
 	"statnet/store"
 	"statnet/test/must"
@@ -97,6 +98,21 @@ func TestAmbiguousListsNeedADeclaration(t *testing.T) {
 			t.Errorf("%s: no offered line gives the %d heartbeats of the unit alone: %v", name, len(want), err)
 		}
 	}
+}
+
+// TestCommitmentsCarryNoDoubt: a list that the commands read with a doubt needs a content here.
+func TestCommitmentsCarryNoDoubt(t *testing.T) {
+	sighs := rowsOf(0, 600, func(i int) string { return fmt.Sprint(800 + i*i*37%11 + []int{140, 90, 45, 0}[min(i%30, 3)]) })
+	src := rrSourceOf(testkit.Write(t, filepath.Join(t.TempDir(), "rr.txt"), sighs))
+	r, err := file.Open(src.File, file.Options{})
+	must.OK(t, err)
+	must.Equal(t, len(r.Doubts), 1)
+	err = replay(src).Run(t.Context(), nil, func(store.PatientBatch) error { return errors.New("stored") })
+	if _, ok := errors.AsType[*table.Ambiguity](err); !ok {
+		t.Fatalf("error %v, want an ambiguity", err)
+	}
+	src.Content = "rr"
+	must.Equal(t, len(batchesOf(t, replay(src), nil)[0].Beats), 601)
 }
 
 // TestKindDoesNotDeclareTheContent checks that either kind of source reads either kind of content.

@@ -27,9 +27,9 @@ type fileSource struct {
 	progress
 }
 
-// optionsOf returns the file options that node.yaml declares.
+// optionsOf returns the file options that node.yaml declares. Commitments are final, so they bear no doubt.
 func optionsOf(s config.Source) file.Options {
-	return file.Options{Options: table.Options{Content: table.Content(s.Content), Column: string(s.Column), Unit: s.Unit, RateHz: float64(s.RateHz)}, Signal: s.Signal}
+	return file.Options{Options: table.Options{Content: table.Content(s.Content), Column: string(s.Column), Unit: s.Unit, RateHz: float64(s.RateHz)}, Signal: s.Signal, Final: true}
 }
 
 // Run implements source. An ambiguous file fails before its first batch.

@@ -1,0 +1,63 @@
+package ecg
+
+import (
+	"fmt"
+	"strings"
+
+	"statnet/internal/cli"
+)
+
+// caveats are what a result says about the file that it was computed from.
+type caveats struct {
+	warnings []string
+	doubts   []string // the warnings that say why the file may hold something else
+	isECG    bool
+}
+
+// suspicion says what the file may not be.
+func (c caveats) suspicion() string {
+	if c.isECG {
+		return "the signal may be no ECG"
+	}
+	return "the numbers may be no RR intervals"
+}
+
+// doubt returns the suspicion with its reasons, or "" if there are none.
+func (c caveats) doubt() string {
+	if len(c.doubts) == 0 {
+		return ""
+	}
+	return c.suspicion() + ": " + strings.Join(c.doubts, "; ")
+}
+
+// lead returns the lines that stand above all findings.
+func (c caveats) lead() []string {
+	if len(c.doubts) == 0 {
+		return nil
+	}
+	lines := []string{"DOUBTFUL: " + c.suspicion() + ", so everything below may be wrong."}
+	for _, reason := range c.doubts {
+		lines = append(lines, "Reason: "+reason+".")
+	}
+	return append(lines, "")
+}
+
+// warn prints warnings and collects them. It skips empty ones.
+func (o source) warn(path string, warnings ...string) {
+	for _, warning := range warnings {
+		if warning == "" {
+			continue
+		}
+		fmt.Fprintln(o.notes, cli.Printable("warning: "+path+": "+warning))
+		if o.caveats != nil {
+			o.caveats.warnings = append(o.caveats.warnings, warning)
+		}
+	}
+}
+
+// doubt is like warn, for a reason why the file may hold something else.
+func (o source) doubt(path, reason string) {
+	if o.warn(path, reason); reason != "" && o.caveats != nil {
+		o.caveats.doubts = append(o.caveats.doubts, reason)
+	}
+}
