@@ -1,0 +1,81 @@
+//go:build e2e
+
+package e2e
+
+import (
+	"encoding/json"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"statnet/test/level"
+	"statnet/test/must"
+	"statnet/test/program"
+	"statnet/test/rrlists"
+	"statnet/test/testkit"
+)
+
+// outcome is what a build makes of a list.
+type outcome string
+
+const (
+	isRight      outcome = "right"
+	rightInDoubt outcome = "right, with a doubt"
+	isRefused    outcome = "refused"
+	wrongInDoubt outcome = "wrong, with a doubt"
+	isWrong      outcome = "wrong"
+)
+
+func (o outcome) right() bool { return o == isRight || o == rightInDoubt }
+
+// readList runs `ecg hrv` on a list. why is the build's standard error.
+func readList(t *testing.T, build, path string, l rrlists.List) (_ outcome, why string) {
+	out, why, code := program.Run(time.Minute, build, "ecg", "hrv", path, "--beats", "all", "--output", "json")
+	if code != 0 {
+		must.Equal(t, code, 2)
+		return isRefused, why
+	}
+	var got struct {
+		Doubt string
+		Sums  struct{ N, Sum int }
+	}
+	must.OK(t, json.Unmarshal([]byte(out), &got))
+	switch right := got.Sums.N == len(l.Intervals) && got.Sums.Sum == l.Sum(); {
+	case right && got.Doubt == "":
+		return isRight, why
+	case right:
+		return rightInDoubt, why
+	case got.Doubt != "":
+		return wrongInDoubt, why
+	}
+	return isWrong, why
+}
+
+// TestWhatReleasesReadIsStillRead gives ordinary lists to the newest two releases and to this build.
+func TestWhatReleasesReadIsStillRead(t *testing.T) {
+	level.SkipUnlessLong(t, "builds two releases, and runs three builds on 3,000 files")
+	const lists = 3000
+	builds := map[string]string{protocol6Release: released(t, protocol6Release), newestRelease: released(t, newestRelease), "this build": binary}
+	counts := map[string]map[outcome]int{protocol6Release: {}, newestRelease: {}, "this build": {}}
+	path := filepath.Join(t.TempDir(), "list.csv")
+	for seed := range uint64(lists) {
+		l, got, why := rrlists.New(seed), map[string]outcome{}, map[string]string{}
+		testkit.Write(t, path, l.Text)
+		for name, build := range builds {
+			got[name], why[name] = readList(t, build, path, l)
+			counts[name][got[name]]++
+		}
+		older, newer, now := got[protocol6Release], got[newestRelease], got["this build"]
+		lost := (older.right() || newer.right()) && !now.right()
+		newlyWrong := now == isWrong && (older != isWrong || newer != isWrong)
+		if lost || newlyWrong {
+			t.Errorf("seed %d: %v: %v\n%s", seed, l, got, why["this build"])
+		}
+	}
+	for name, c := range counts {
+		t.Logf("%s: %v", name, c)
+		if 2*c[isRight] < lists {
+			t.Errorf("%s read few lists correctly, so the comparison shows nothing", name)
+		}
+	}
+}
