@@ -218,6 +218,7 @@ func TestSlowECGsAreNoIntervals(t *testing.T) {
 	excerpts(t, 60, []float64{25, 33, 45, 50, 64, 80}, []string{"ecg/mitdb/*.hea", "events/mitdb/*.hea", "events/polar/*.hea"}, func(x []float64, rateHz float64) {
 		c := checkOf(asIntervals(r, x))
 		rates.add("pass as intervals", c.Finding() == plausible.None)
+		rates.add("are only doubted", c.Finding() == plausible.Spikes)
 		rates.add("pass, and are not unusual", c.Finding() == plausible.None && c.Unusual() == "")
 	})
 	rates.check(t, 0.3)
