@@ -195,6 +195,18 @@ func (n *Node) useUntilFollowed(f *chain.Follower) {
 	n.Log.Debug("enrolled by the ledger", "node", n.Config.Path(), "leaves", size)
 }
 
+// keepLonger uses the longer of two closed copies until the node's own ledger has caught up with it. A node that
+// has joined needs that after [Node.Read], because its own copy may still lack its ROSTER.
+func (n *Node) keepLonger(kept *view, f *chain.Follower) {
+	var size uint64
+	f.View(func(s *fsm.State) { size = s.Size() })
+	if size > kept.size {
+		kept = &view{f, size}
+	}
+	n.live.Store(nil)
+	n.seen.Store(kept)
+}
+
 // Entry returns the ROSTER entry that admitted this verifier, or nil if it is in cluster.yaml.
 func (n *Node) Entry() *record.GenesisVerifier { return n.entry }
 

@@ -119,8 +119,12 @@ func TestANewcomerJoins(t *testing.T) {
 	if !n.Known("gateway/gw-9") || !n.Known("gateway/gw-1") || n.Known("gateway/gw-8") {
 		t.Error("the roster that let the node in is not the one that counts here")
 	}
+	must.OK(t, n.Read(t.Context(), func(*chain.Follower) error { n.Live(); return nil })) // as a gateway's restore does
 	ledger, err := n.Follower()
 	must.OK(t, err)
+	if !n.Known("gateway/gw-9") {
+		t.Error("after a Read, the node's empty copy of the ledger hides the roster that let it in")
+	}
 	unfollow := testkit.Go(t, ledger.Run)
 	must.OK(t, ledger.Until(t.Context(), func(s *fsm.State) bool { return s.IsMember("gateway/gw-9") }))
 	must.OK(t, errors.Join(unfollow(), ledger.Close(), n.Close()))
