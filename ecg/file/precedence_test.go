@@ -54,6 +54,8 @@ func TestOrderOfPrecedence(t *testing.T) {
 		"sighs of two people":           {linesOf("anna;bert\n", 600, func(i int) string { return fmt.Sprint(sighs(i), ";", 200+sighs(i+9)) }), "refused refused doubt"},
 		"sighs with a name":             {list("RR\n", 600, sighs), "doubt doubt doubt"},
 		"sighs below a rate":            {list("fs=128\n", 2500, sighs), "doubt doubt doubt"},
+		"a constant":                    {list("value\n", 60, func(int) int { return 1000 }), "refused refused read"},
+		"a constant with a unit":        {list("Interval (ms)\n", 60, func(int) int { return 1000 }), "doubt refused read"},
 		"a wave":                        {list("", 600, wave), "refused refused doubt"},
 		"a wave with a unit":            {list("value (ms)\n", 600, wave), "doubt refused doubt"},
 		"a wave with a name":            {list("RR\n", 600, wave), "doubt doubt doubt"},

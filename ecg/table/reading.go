@@ -268,7 +268,11 @@ func (r *reading) inferUnit(series []float64, wanted, said unit, h hints) {
 // requireVariation requires the user's confirmation for constant numbers, which
 // may be a device setting or a paced rhythm.
 func (r *reading) requireVariation(series []float64, h hints) {
-	if r.values.role != isInterval && !h.declares() && nearlyConstant(series) {
+	switch lone := !slices.ContainsFunc(h.measured, func(c *column) bool { return c.places[0] != r.values.places[0] }); {
+	case r.values.role == isInterval || h.declares() || !nearlyConstant(series):
+	case r.hasUnit && lone:
+		r.objection = "its numbers do not vary, so they may be a setting"
+	default:
 		r.requireConfirmation("column %d: its numbers do not vary, as intervals between heartbeats do", r.column())
 	}
 }
