@@ -55,8 +55,8 @@ func readList(t *testing.T, build, path string, l rrlists.List) (_ outcome, why 
 func TestWhatReleasesReadIsStillRead(t *testing.T) {
 	level.SkipUnlessLong(t, "builds two releases, and runs three builds on 3,000 files")
 	const lists = 3000
-	builds := map[string]string{protocol6Release: released(t, protocol6Release), newestRelease: released(t, newestRelease), "this build": binary}
-	counts := map[string]map[outcome]int{protocol6Release: {}, newestRelease: {}, "this build": {}}
+	builds := map[string]string{protocol7Release: released(t, protocol7Release), newestRelease: released(t, newestRelease), "this build": binary}
+	counts := map[string]map[outcome]int{protocol7Release: {}, newestRelease: {}, "this build": {}}
 	path := filepath.Join(t.TempDir(), "list.csv")
 	for seed := range uint64(lists) {
 		l, got, why := rrlists.New(seed), map[string]outcome{}, map[string]string{}
@@ -65,7 +65,7 @@ func TestWhatReleasesReadIsStillRead(t *testing.T) {
 			got[name], why[name] = readList(t, build, path, l)
 			counts[name][got[name]]++
 		}
-		older, newer, now := got[protocol6Release], got[newestRelease], got["this build"]
+		older, newer, now := got[protocol7Release], got[newestRelease], got["this build"]
 		lost := (older.right() || newer.right()) && !now.right()
 		newlyWrong := now == isWrong && (older != isWrong || newer != isWrong)
 		if lost || newlyWrong {

@@ -18,6 +18,11 @@ func TestRollingUpdateFromProtocol7(t *testing.T) {
 	rollingUpdate(t, protocol7Release, updateWithoutPause, "v1", "s1", "gw-1", "v2", "s2", "v3", "gw-2", "s3", "v4")
 }
 
+// TestRollingUpdateFromTheBackupRelease is the same of the first release with a ward's backup, beginning with a gateway.
+func TestRollingUpdateFromTheBackupRelease(t *testing.T) {
+	rollingUpdate(t, backupRelease, updateWithoutPause, "gw-1", "s1", "v1", "v2", "s2", "v3", "gw-2", "s3", "v4")
+}
+
 func updateWithoutPause(t *testing.T, u *rolling) {
 	u.moveAndDischarge()
 	// The policy limits the repeats of a query, so each window begins one epoch later. All of them

@@ -26,9 +26,10 @@ const (
 	protocol5Release = "fa279e18" // protocol version 5
 	protocol6Release = "c37d8ccb" // protocol version 6
 	protocol7Release = "d0e2723e" // protocol version 7
+	backupRelease    = "d9791532" // protocol version 7, with a ward's backup and the watches
 
 	// Only a long run updates from the other releases, so a new release does not make CI longer.
-	newestRelease = protocol7Release
+	newestRelease = backupRelease
 )
 
 // released builds a commit out of the repository's history.
