@@ -1,5 +1,7 @@
-// Package commands assembles the command line of statnet. Each subdirectory implements the command
-// of the same name. The commands that run a node are in roles, and those for demonstrations in lab.
+// Package commands assembles the command line of statnet. Most subdirectories implement the command
+// of the same name. Package roster also has policy and the subcommands of patient that change the
+// policy, and package setup has the commands that prepare a machine, such as init, config and backup.
+// The commands that run a node are in roles, and those for demonstrations in lab.
 package commands
 
 import (
