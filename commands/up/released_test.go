@@ -1,10 +1,19 @@
 package up
 
 import (
+	"encoding/hex"
+	"encoding/json"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
+	"statnet/chain"
+	"statnet/chain/merkle"
+	"statnet/internal/backup"
 	"statnet/test/must"
 	"statnet/test/released"
 	"statnet/test/testkit"
@@ -30,4 +39,65 @@ func TestReleasedWardOpens(t *testing.T) {
 		}
 		must.Equal(t, ids, []string{"v1", "v2", "v3", "v4", "s1", "s2", "s3", "op-1", "gw-2"})
 	})
+}
+
+// TestReleasedBackupRestoresTheComputer takes the steps of [restore] on a backup of d9791532, without waiting for the
+// gateway. The nodes must get their former files, and each verifier the ledger behind the result that the release printed.
+func TestReleasedBackupRestoresTheComputer(t *testing.T) {
+	dir := filepath.Join(released.Unpack(t, "../../testdata/released-d9791532-no-proofs.tar.gz"), "backup")
+	var printed struct {
+		Verification struct {
+			Checkpoint struct {
+				Root string
+				Size uint64
+			}
+		}
+	}
+	must.OK(t, json.Unmarshal(testkit.Read(t, dir, "answer.json"), &printed))
+	want := printed.Verification.Checkpoint
+
+	testkit.At(t, time.Date(2026, 12, 30, 19, 0, 0, 0, time.UTC), func(t *testing.T) {
+		o := options{restore: dir, answers: strings.NewReader(string(testkit.Read(t, dir, "backup.passphrase")))}
+		w, err := restoreKeys(t.Context(), o, testkit.PrivateDir(t), &console{out: io.Discard, err: io.Discard})
+		must.OK(t, err)
+		hasFilesOf(t, w, filepath.Join(dir, "computer"))
+
+		folder, err := w.backupIn(dir)
+		must.OK(t, err)
+		operator, err := openNode(w.operatorFile())
+		must.OK(t, err)
+		defer operator.Close()
+		r, err := backup.StartRebuild(filepath.Join(w.dir, rebuiltDir), folder, operator.Genesis, operator.Cluster)
+		must.OK(t, err)
+		lost, err := r.RebuildLists()
+		must.OK(t, err)
+		must.Equal(t, lost, backup.Losses{})
+		must.OK(t, r.Close())
+		must.OK(t, w.restoreNodes(folder, nil))
+
+		for _, id := range []string{"v1", "v2", "v3", "v4"} {
+			ledger, err := chain.OpenMerger(filepath.Join(w.folder(id), "data", "ledger.db"), operator.Genesis, operator.Cluster)
+			must.OK(t, err)
+			var tree merkle.Frontier
+			for index := range want.Size {
+				leaf, err := ledger.Leaf(index)
+				must.OK(t, err)
+				tree.Append(merkle.LeafHash(leaf))
+			}
+			root := tree.Root()
+			must.Equal(t, hex.EncodeToString(root[:]), want.Root)
+			must.OK(t, ledger.Close())
+		}
+	})
+}
+
+// hasFilesOf requires that a ward has every file of another folder of nodes, with the same content.
+func hasFilesOf(t *testing.T, w *ward, former string) {
+	t.Helper()
+	must.OK(t, fs.WalkDir(os.DirFS(former), ".", func(name string, d fs.DirEntry, err error) error {
+		if err == nil && !d.IsDir() && string(testkit.Read(t, w.folder(name))) != string(testkit.Read(t, former, name)) {
+			t.Errorf("%s differs from that of the former computer", name)
+		}
+		return err
+	}))
 }

@@ -31,13 +31,16 @@ const (
 	homeWard    = "released-d0e2723e-no-proofs/cluster" // created by `statnet up`
 )
 
+// watchedWard is a ward of `statnet up` with two watches. Its gateway was restored, and then had a wrong clock.
+const watchedWard = "released-d9791532-no-proofs/cluster"
+
 // The clusters of the releases, as [unpack] names them.
 var (
 	beforeProtocol5 = []string{"released-cluster", "released-c94b860"}
 	withProtocol5   = []string{"released-fa279e18", "released-fa279e18-no-proofs"}
 	withProtocol6   = []string{"released-c37d8ccb", twoGateways}
 	withProtocol7   = []string{provenWard, homeWard}
-	releases        = slices.Concat(beforeProtocol5, withProtocol5, withProtocol6, withProtocol7)
+	releases        = slices.Concat(beforeProtocol5, withProtocol5, withProtocol6, withProtocol7, []string{watchedWard})
 )
 
 // unpack returns the directory of a cluster. Its name is that of an archive in testdata without
@@ -281,7 +284,7 @@ func TestRepair(t *testing.T) {
 		t.Skip("it repairs the verifier of every archive")
 	}
 	for _, release := range releases {
-		if release == homeWard { // it has four verifiers
+		if release == homeWard || release == watchedWard { // they have four verifiers
 			continue
 		}
 		dir := unpack(t, release)

@@ -1,0 +1,122 @@
+package gateway
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"io"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"statnet/chain/fsm"
+	"statnet/chain/record"
+	"statnet/config"
+	"statnet/ecg"
+	"statnet/internal/backup"
+	"statnet/store"
+	"statnet/test/must"
+	"statnet/test/released"
+	"statnet/test/testkit"
+	"statnet/wire"
+)
+
+// releasedDeposits serves a gateway's part of a backup folder, as the issuer does.
+type releasedDeposits struct {
+	Depository // a restore stores nothing
+	files      backup.Deposits
+}
+
+func (d releasedDeposits) Deposits(context.Context) (wire.Deposits, error) {
+	held, err := d.files.Held()
+	return wire.Deposits{Series: held.Series, Count: held.Count}, err
+}
+
+func (d releasedDeposits) GetDeposit(_ context.Context, series, number uint64, read func(io.Reader) error) error {
+	f, err := d.files.Open(series, number)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	return read(f)
+}
+
+// TestReleasedDepositsRestoreTheGateway restores a gateway of d9791532 from its backup file and its deposits. The new store
+// must have the heartbeats of the former one, and the sums that the release printed.
+func TestReleasedDepositsRestoreTheGateway(t *testing.T) {
+	const patient = "p-0001"
+	dir := filepath.Join(released.Unpack(t, "../../testdata/released-d9791532-no-proofs.tar.gz"), "backup")
+	var printed struct {
+		Window       struct{ From, To time.Time }
+		Sums         struct{ Count, Sum uint64 }
+		Verification struct{ Checkpoint struct{ Origin string } }
+	}
+	must.OK(t, json.Unmarshal(testkit.Read(t, dir, "answer.json"), &printed))
+	from, to := printed.Window.From, printed.Window.To
+
+	r := releasedRestorer(t, dir, printed.Verification.Checkpoint.Origin)
+	r.now = func() time.Time { return to.Add(4 * time.Minute) }
+	out, err := r.run(t.Context())
+	must.OK(t, err)
+	must.Equal(t, out.Patients, 1)
+	must.Equal(t, out.From.UTC(), to)
+
+	restored, former := openReleasedStore(t, r.file), openReleasedStore(t, filepath.Join(dir, "gateway.db"))
+	sums, err := restored.Window(patient, from.Unix()/record.WindowGrain, to.Unix()/record.WindowGrain)
+	must.OK(t, err)
+	must.Equal(t, sums.N, printed.Sums.Count)
+	must.Equal(t, sums.S1, printed.Sums.Sum)
+	beatsOf := func(s *store.Store) (beats []ecg.Beat) {
+		must.OK(t, s.Beats(patient, 0, to.UnixMicro(), func(b ecg.Beat) error {
+			beats = append(beats, b)
+			return nil
+		}))
+		return beats
+	}
+	must.Equal(t, beatsOf(restored), beatsOf(former))
+
+	// The former store would continue the same series.
+	state, err := readDepositState(former)
+	must.OK(t, err)
+	held, err := r.from.Deposits(t.Context())
+	must.OK(t, err)
+	must.Equal(t, state.Key, r.key.ID())
+	must.Equal(t, state.isHeld(held), true)
+	must.Equal(t, state.Count, uint64(out.Deposits))
+}
+
+// releasedRestorer takes the deposit key from the gateway's backup file, and the ledger from the backup folder.
+func releasedRestorer(t *testing.T, dir, origin string) restorer {
+	t.Helper()
+	card := testkit.PrivateDir(t)
+	passphrase := backup.ParsePassphrase(string(testkit.Read(t, dir, "gw-1.passphrase")))
+	must.OK(t, backup.ReadArchive(bytes.NewReader(testkit.Read(t, dir, "gw-1.age")), passphrase, card))
+	depositKey, err := backup.ReadKey(filepath.Join(card, backup.DepositKeyFile))
+	must.OK(t, err)
+	cluster, err := config.ReadCluster(filepath.Join(card, "cluster.yaml"))
+	must.OK(t, err)
+
+	backupKey, err := backup.ReadKey(filepath.Join(dir, "computer", "op-1", backup.KeyFile))
+	must.OK(t, err)
+	folder := backup.Folder{Dir: backup.FolderIn(dir), Origin: origin, Key: backupKey}
+	rebuilt, err := backup.StartRebuild(t.TempDir(), folder, testkit.Read(t, card, "genesis.cbor"), cluster)
+	must.OK(t, err)
+	t.Cleanup(func() { must.OK(t, rebuilt.Close()) })
+
+	return restorer{
+		from: releasedDeposits{files: folder.DepositsOf("gw-1", cluster.Gateways[0].RecordKey)},
+		key:  depositKey, file: filepath.Join(card, StoreFile), origin: origin, path: "gateway/gw-1",
+		readLedger: func(_ context.Context, use func(*fsm.State)) (uint64, error) {
+			rebuilt.Ledger.View(use)
+			return 0, nil
+		},
+	}
+}
+
+func openReleasedStore(t *testing.T, file string) *store.Store {
+	t.Helper()
+	s, err := store.Open(file, store.Options{})
+	must.OK(t, err)
+	t.Cleanup(func() { must.OK(t, s.Close()) })
+	return s
+}
