@@ -1,6 +1,7 @@
 package notify
 
 import (
+	"math"
 	"slices"
 	"time"
 
@@ -15,6 +16,16 @@ const (
 	fastAbove = 180 // 1/min
 )
 
+// These thresholds are our own.
+const (
+	fastVTFrom = 15 * time.Second // VT over fastAbove counts as sustained
+
+	// A loss of signal after an urgent event may be a collapse. Shorter runs of VT are too common, and a
+	// loose electrode imitates them.
+	lossFrom         = 5 * time.Minute
+	vtBeforeLossFrom = 10 * time.Second
+)
+
 // grade is a kind of dangerous event. The state stores these names.
 type grade string
 
@@ -25,21 +36,21 @@ const (
 	longPause    grade = "pause"
 	slowRate     grade = "slow"
 	fastRate     grade = "fast"
+	signalEnds   grade = "signal" // after an urgent event
 )
 
-// grades is in order of urgency.
-var grades = []grade{fibrillation, asystole, sustainedVT, longPause, slowRate, fastRate}
-
-// After a notice, a patient's next events wait for so long, lest one patient wear the staff out.
+// After a notice, a patient's next events of the same grade wait for so long, lest one patient wear the staff out.
 const (
-	graveDeferral = 30 * time.Minute // of the same grade
-	deferral      = 6 * time.Hour    // of the same grade, and of lower ones that are not grave
+	graveDeferral = 30 * time.Minute
+	deferral      = 6 * time.Hour
 )
 
-func (g grade) isGrave() bool { return g == fibrillation || g == asystole || g == sustainedVT }
+func (g grade) isGrave() bool {
+	return g == fibrillation || g == asystole || g == sustainedVT || g == signalEnds
+}
 
-// gradeOf returns the grade of an event in a window that ends at a time; ok is false if it needs no notice.
-func gradeOf(e stat.Event, windowEnd time.Time) (g grade, ok bool) {
+// gradeOf returns the grade of an event of a trend that ends at a time; ok is false if it needs no notice.
+func gradeOf(c stat.PatientCourse, e stat.Event, windowEnd time.Time) (g grade, ok bool) {
 	switch {
 	case e.Pattern != "":
 		return "", false
@@ -48,15 +59,45 @@ func gradeOf(e stat.Event, windowEnd time.Time) (g grade, ok bool) {
 	case e.Kind == event.Asystole:
 		return asystole, !e.Disturbed
 	case e.Kind == event.VentricularTachycardia:
-		return sustainedVT, e.Duration() >= event.Sustained || endsWithSignal(e, windowEnd)
+		fast := e.HeartRate > fastAbove && e.Duration() >= fastVTFrom
+		return sustainedVT, fast || e.Duration() >= event.Sustained || endsWithSignal(e, windowEnd)
 	case e.Kind == event.Pause:
 		return longPause, e.Duration() > pauseOver && !e.Disturbed
 	case e.Kind == event.Bradycardia:
-		return slowRate, e.HeartRate > 0 && e.HeartRate < slowBelow
+		return slowRate, slices.ContainsFunc(ratesOf(c, e), func(rate int) bool { return rate > 0 && rate < slowBelow })
 	case e.Kind == event.Tachycardia:
-		return fastRate, e.HeartRate > fastAbove
+		return fastRate, slices.Max(ratesOf(c, e)) > fastAbove
 	}
 	return "", false
+}
+
+// ratesOf returns the mean rate of an episode and the reliable rates of the epochs within it, 1/min. The mean of
+// hours can hide the worst five minutes.
+func ratesOf(c stat.PatientCourse, e stat.Event) []int {
+	rates := []int{e.HeartRate}
+	for _, f := range c.FiveMinutes {
+		rate, known := f.HeartRate.Float()
+		reliable := known && !f.RateUnreliable && f.ObservedSeconds >= stat.MinRhythmSeconds
+		within := !f.From.Before(e.From) && !f.From.Add(stat.EpochSeconds*time.Second).After(e.To)
+		if reliable && within {
+			rates = append(rates, int(math.Round(rate)))
+		}
+	}
+	return rates
+}
+
+// lossAfter returns the loss of signal that follows an urgent event; ok is false if there is none that needs a notice.
+func lossAfter(c stat.PatientCourse, e stat.Event, windowEnd time.Time) (loss episode, ok bool) {
+	lost := c.SignalLostAfter(e)
+	shortVT := e.Kind == event.VentricularTachycardia && e.Duration() < vtBeforeLossFrom
+	if lost == nil || shortVT {
+		return episode{}, false
+	}
+	loss = episode{signalEnds, lost.From, lost.To}
+	if lost.Ongoing { // only artefact and further losses follow it
+		loss.To = windowEnd
+	}
+	return loss, loss.To.Sub(loss.From) >= lossFrom
 }
 
 // endsWithSignal reports whether an event was not seen to end because the signal did. If only the window has cut it
@@ -70,6 +111,5 @@ func (g grade) isDeferred(told map[grade]time.Time, now time.Time) bool {
 	if g.isGrave() {
 		return !hasPassed(graveDeferral, told[g], now)
 	}
-	sameOrHigher := grades[:slices.Index(grades, g)+1]
-	return slices.ContainsFunc(sameOrHigher, func(h grade) bool { return !hasPassed(deferral, told[h], now) })
+	return !hasPassed(deferral, told[g], now)
 }

@@ -36,14 +36,25 @@ type episode struct {
 func (p *patient) judge(c stat.PatientCourse, windowEnd time.Time, knownAF bool) {
 	p.Recorded = p.Recorded || c.Beats > 0
 	for _, e := range c.ForDisplay().Events {
-		if e.To.Before(p.SeenUntil) {
-			continue
-		}
-		if g, dangerous := gradeOf(e, windowEnd); dangerous {
+		g, dangerous := gradeOf(c, e, windowEnd)
+		switch {
+		case e.To.Before(p.SeenUntil):
+		case dangerous:
 			p.note(episode{g, e.From, e.To})
-		} else if e.To.After(p.SeenUntil) && countsForTheDay(e, knownAF) {
+		case e.To.After(p.SeenUntil) && countsForTheDay(e, knownAF):
 			p.OtherEvents = true
 		}
+		told := dangerous && !slices.Contains(p.Waiting, g)
+		if loss, ok := lossAfter(c, e, windowEnd); ok && !told {
+			p.noteLoss(loss)
+		}
+	}
+}
+
+// noteLoss notes a loss of signal, unless an earlier round has seen enough of it to judge it.
+func (p *patient) noteLoss(loss episode) {
+	if loss.From.Add(lossFrom).After(p.SeenUntil) {
+		p.note(loss)
 	}
 }
 

@@ -38,6 +38,10 @@ func TestWhatNotifies(t *testing.T) {
 		"asystole for an hour":            {event.Asystole, minute, hour, 0, "02:18"},
 		"sustained VT":                    {vt, minute, 30 * second, 150, "02:18"},
 		"non-sustained VT":                {vt, minute, 29 * second, 150, ""},
+		"VT at 181/min for 15 s":          {vt, minute, 15 * second, 181, "02:18"},
+		"VT at 181/min for 14.9 s":        {vt, minute, 14900 * time.Millisecond, 181, ""},
+		"VT at 180/min for 29 s":          {vt, minute, 29 * second, 180, ""},
+		"fast VT across a window's end":   {vt, -10 * second, 20 * second, 220, "02:18"},
 		"a run that a window cuts off":    {vt, -3 * second, 6 * second, 150, ""},
 		"sustained VT across its end":     {vt, -20 * second, 40 * second, 150, "02:18"},
 		"a pause of 5.1 s":                {event.Pause, minute, 5100 * time.Millisecond, 0, "02:18"},
@@ -72,6 +76,100 @@ func TestAVTThatEndsWithTheSignalNotifies(t *testing.T) {
 	w.expect("02:18" + finding)
 }
 
+func TestALossOfSignalAfterAnUrgentEvent(t *testing.T) {
+	const pause, ms = event.Pause, time.Millisecond
+	for name, tt := range map[string]struct {
+		kind              event.Kind
+		clock             string
+		length, gap, loss time.Duration
+		rate              int
+		want              []string
+	}{
+		"of five minutes":                     {pause, "2:01", 4 * second, 2 * second, 5 * minute, 0, []string{"02:18"}},
+		"just shorter":                        {pause, "2:01", 4 * second, 2 * second, 5*minute - second, 0, nil},
+		"of hours notifies once":              {pause, "2:01", 4 * second, 2 * second, 10 * hour, 0, []string{"02:18"}},
+		"of five minutes at a window's end":   {pause, "2:09", 4 * second, 56 * second, hour, 0, []string{"02:18"}},
+		"that a window cuts short":            {pause, "2:09", 4 * second, 57 * second, hour, 0, []string{"02:33"}},
+		"a minute later":                      {pause, "2:01", 4 * second, minute, hour, 0, []string{"02:18"}},
+		"over a minute later":                 {pause, "2:01", 4 * second, minute + second, hour, 0, nil},
+		"after VT for 10 s":                   {vt, "2:01", 10 * second, 2 * second, hour, 150, []string{"02:18"}},
+		"after VT for 9.9 s":                  {vt, "2:01", 9900 * ms, 2 * second, hour, 150, nil},
+		"that cuts off VT of 4 s":             {vt, "2:01", 4 * second, 0, hour, 150, []string{"02:18"}},
+		"after 150/min":                       {event.Tachycardia, "2:01", 5 * minute, 2 * second, hour, 150, []string{"02:18"}},
+		"after 149/min":                       {event.Tachycardia, "2:01", 5 * minute, 2 * second, hour, 149, nil},
+		"after VF adds no second notice":      {vf, "2:13", 20 * second, 2 * second, 10 * hour, 0, []string{"02:18"}},
+		"nor when a later window cuts the VT": {vt, "2:14", 75 * second, 2 * second, 10 * hour, 150, []string{"02:18"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWard(t)
+			w.happens("p-0001", tt.kind, tt.clock, 0, tt.length, tt.rate)
+			w.happens("p-0001", event.SignalLost, tt.clock, tt.length+tt.gap, tt.loss, 0)
+			w.runUntil("2:40")
+			w.restart()
+			w.runUntil("5:00")
+			w.expect(tt.want...)
+		})
+	}
+}
+
+func TestALossOfSignalThatTurnsIntoArtefactNotifies(t *testing.T) {
+	w := newWard(t)
+	w.happens("p-0001", event.Pause, "2:01", 0, 4*second, 0)
+	w.happens("p-0001", event.SignalLost, "2:01", 6*second, 54*second, 0)
+	w.happens("p-0001", event.Artefact, "2:02", 0, 10*hour, 0)
+	w.runUntil("5:00")
+	w.expect("02:18" + finding)
+}
+
+func TestALossOfSignalHasAGradeOfItsOwn(t *testing.T) {
+	w := newWard(t)
+	w.happens("p-0001", event.Pause, "1:20", 0, 6*second, 0)
+	w.happens("p-0001", event.Pause, "2:01", 0, 6*second, 0) // alone, it would wait for six hours
+	w.happens("p-0001", event.SignalLost, "2:01", 8*second, 6*minute, 0)
+	w.happens("p-0001", event.Asystole, "2:20", 0, 15*second, 0)
+	w.happens("p-0002", event.Pause, "3:01", 0, 4*second, 0)
+	w.happens("p-0002", event.SignalLost, "3:01", 6*second, 6*minute, 0)
+	w.happens("p-0002", event.Pause, "3:16", 0, 4*second, 0)
+	w.happens("p-0002", event.SignalLost, "3:16", 6*second, 6*minute, 0)
+	w.runUntil("8:00")
+	w.expect("01:33", "02:18", "02:33", "03:18", "03:48")
+}
+
+func TestAnEpisodeIsGradedByItsWorstFiveMinutes(t *testing.T) {
+	const slow, fast = event.Bradycardia, event.Tachycardia
+	asItIs := func(*stat.Epoch) {}
+	for name, tt := range map[string]struct {
+		kind        event.Kind
+		mean, worst int
+		epoch       int // the episode has 12 to 59
+		change      func(*stat.Epoch)
+		want        []string
+	}{
+		"34/min":               {slow, 38, 34, 36, asItIs, []string{"03:18"}},
+		"35/min":               {slow, 38, 35, 36, asItIs, nil},
+		"181/min":              {fast, 155, 181, 36, asItIs, []string{"03:18"}},
+		"180/min":              {fast, 155, 180, 36, asItIs, nil},
+		"its first epoch":      {slow, 38, 22, 12, asItIs, []string{"01:18"}},
+		"the epoch before it":  {slow, 38, 22, 11, asItIs, nil},
+		"its last epoch":       {slow, 38, 22, 59, asItIs, []string{"05:03"}},
+		"the epoch after it":   {fast, 155, 230, 60, asItIs, nil},
+		"an epoch of artefact": {fast, 155, 230, 36, func(e *stat.Epoch) { e.ECG.Totals[event.Artefact].Seconds = 200 }, nil},
+		"just enough signal":   {slow, 38, 22, 36, func(e *stat.Epoch) { e.OBS = stat.MinRhythmSeconds }, []string{"03:18"}},
+		"too little signal":    {slow, 38, 22, 36, func(e *stat.Epoch) { e.OBS = stat.MinRhythmSeconds - 1 }, nil},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWard(t)
+			w.happens("p-0001", tt.kind, "1:00", 0, 4*hour, tt.mean)
+			day := w.days["p-0001"]
+			day.SetRate(12, 60, uint64(tt.mean))
+			day.SetRate(tt.epoch, tt.epoch+1, uint64(tt.worst))
+			tt.change(day.Epoch[tt.epoch])
+			w.runUntil("6:00")
+			w.expect(tt.want...)
+		})
+	}
+}
+
 func TestDeferral(t *testing.T) {
 	type happening struct {
 		kind  event.Kind
@@ -82,8 +180,8 @@ func TestDeferral(t *testing.T) {
 		want   []string
 	}{
 		"a second pause waits six hours":   {[]happening{{event.Pause, "1:20"}, {event.Pause, "2:05"}, {event.Pause, "3:05"}}, []string{"01:33", "07:33"}},
-		"a lower grade waits, too":         {[]happening{{event.Asystole, "1:20"}, {event.Pause, "2:05"}}, []string{"01:33", "07:33"}},
-		"a higher one does not":            {[]happening{{event.Bradycardia, "1:20"}, {event.Pause, "1:35"}}, []string{"01:33", "01:48"}},
+		"a lower grade does not wait":      {[]happening{{event.Asystole, "1:20"}, {event.Pause, "2:05"}}, []string{"01:33", "02:18"}},
+		"nor does a higher one":            {[]happening{{event.Bradycardia, "1:20"}, {event.Pause, "1:35"}}, []string{"01:33", "01:48"}},
 		"no kind defers another grave one": {[]happening{{vf, "1:20"}, {event.Asystole, "1:35"}, {vt, "1:50"}}, []string{"01:33", "01:48", "02:03"}},
 		"a grave one defers its own kind":  {[]happening{{vf, "1:20"}, {vf, "1:35"}, {vf, "2:35"}}, []string{"01:33", "02:03", "02:48"}},
 	} {

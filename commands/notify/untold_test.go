@@ -1,0 +1,70 @@
+package notify
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"statnet/ecg/event"
+)
+
+// expectNotice runs until the first time, and fails unless a notice with some text comes by the second.
+func (s *simulation) expectNotice(from, until, text string) {
+	s.t.Helper()
+	s.runUntil(from)
+	s.notices.got, s.pings.got = nil, nil
+	s.runUntil(until)
+	if !slices.ContainsFunc(s.notices.got, func(n string) bool { return strings.Contains(n, text) }) {
+		s.t.Errorf("no notice with %q from %s to %s, only %q; the watch said %d times that it works", text, from, until, s.notices.got, len(s.pings.got))
+	}
+}
+
+func TestUntoldSignalEndsAfterAnUrgentEvent(t *testing.T) {
+	for name, tt := range map[string]struct {
+		kind   event.Kind
+		length time.Duration
+		rate   int
+	}{
+		"a pause that a fall cuts short": {event.Pause, 3300 * time.Millisecond, 0},
+		"VT for 25 s":                    {vt, 25 * second, 170},
+		"bradycardia":                    {event.Bradycardia, 2 * minute, 36},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWard(t)
+			w.happens("p-0001", tt.kind, "2:06", 0, tt.length, tt.rate)
+			w.happens("p-0001", event.SignalLost, "2:06", tt.length+2*second, 10*hour, 0)
+			w.expectNotice("2:06", "2:35", "finding")
+		})
+	}
+}
+
+func TestUntoldTheMeanOfAnEpisodeHidesItsWorstPart(t *testing.T) {
+	for kind, rate := range map[event.Kind][2]int{event.Bradycardia: {38, 22}, event.Tachycardia: {155, 230}} {
+		t.Run(kind.String(), func(t *testing.T) {
+			w := newWard(t)
+			w.happens("p-0001", kind, "1:00", 0, 2*hour, rate[0])
+			w.happens("p-0001", kind, "3:00", 0, 10*minute, rate[1])
+			w.happens("p-0001", kind, "3:10", 0, 2*hour, rate[0])
+			w.days["p-0001"].SetRate(12, 62, uint64(rate[0]))
+			w.days["p-0001"].SetRate(36, 38, uint64(rate[1]))
+			w.expectNotice("3:00", "7:00", "finding")
+		})
+	}
+}
+
+func TestUntoldAnotherKindDefersHeartBlock(t *testing.T) {
+	w := newWard(t)
+	w.happens("p-0001", event.Asystole, "1:20", 0, 10*minute, 0) // the strap is taken off for washing
+	w.happens("p-0001", event.Pause, "2:05", 0, 9*second, 0)
+	w.happens("p-0001", event.Bradycardia, "2:06", 0, 8*hour, 22)
+	w.expectNotice("2:05", "7:30", "finding")
+}
+
+func TestUntoldFastVTJustUnder30Seconds(t *testing.T) {
+	w := newWard(t)
+	for i := range time.Duration(20) { // 25 s of every 30, for ten minutes
+		w.happens("p-0001", vt, "2:01", i*30*second, 25*second, 220)
+	}
+	w.expectNotice("2:01", "7:00", "finding")
+}
