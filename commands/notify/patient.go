@@ -2,6 +2,7 @@ package notify
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"statnet/chain/fsm"
@@ -19,6 +20,10 @@ type patient struct {
 	Waiting   []grade             `json:"waiting,omitempty"`   // of events that no notice has covered yet
 	Told      map[grade]time.Time `json:"told,omitempty"`      // when a notice last covered each grade
 	Unwatched bool                `json:"unwatched,omitempty"` // a notice has said so
+	Cause     cause               `json:"cause,omitempty"`     // as of the last round
+
+	SmallBudget bool `json:"small_budget,omitempty"` // a rule about her has too small a budget, so she is not queried
+	BudgetSpent bool `json:"budget_spent,omitempty"` // her gateway has declined a query about her alone for that reason
 
 	// Since the last daily summary:
 	Recorded    bool `json:"recorded,omitempty"`
@@ -108,7 +113,7 @@ var final = []string{stat.NotAdmitted, string(fsm.DataLost), string(fsm.Erased),
 // completeUntil returns the first time from which a trend lacks data that may still come, or else the window's end.
 // It ignores what is missing before a time.
 func completeUntil(c stat.PatientCourse, from, windowEnd time.Time) time.Time {
-	if c.Missing == receipt.MissingCheck {
+	if c.Missing == receipt.MissingCheck || isUnanswered(c) {
 		return from
 	}
 	for _, a := range c.Absences {
@@ -117,6 +122,12 @@ func completeUntil(c stat.PatientCourse, from, windowEnd time.Time) time.Time {
 		}
 	}
 	return windowEnd
+}
+
+// isUnanswered reports whether a trend lacks its whole window and has no absence that says so, as before [fsm.Stays].
+func isUnanswered(c stat.PatientCourse) bool {
+	settled := slices.Contains(final, c.Missing) || strings.HasSuffix(c.Missing, receipt.MissingData)
+	return report.IsMissing(c) && !settled && len(c.Absences) == 0
 }
 
 func latest(a, b time.Time) time.Time {

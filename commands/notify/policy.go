@@ -17,8 +17,7 @@ const (
 	leastBudget = 2 * queriesPerDay
 )
 
-// checkPolicy returns an error if the policy does not let a querier watch, or if the watch would lock others out. Each
-// rule has its own budget, but a gateway compares it with what all queriers have spent.
+// checkPolicy returns an error if a querier's own rule does not let it watch.
 func checkPolicy(c *config.Cluster, id string) error {
 	own, ok := querier.TrendRule(c, id)
 	if !ok {
@@ -29,25 +28,26 @@ func checkPolicy(c *config.Cluster, id string) error {
 		return &cli.Error{Code: cli.Usage, What: fmt.Sprintf("%s cannot query every 15 minutes", id), Cause: fmt.Sprintf("its rule has a grain of %s", grain),
 			Next: "set grain: 5m in that rule of the policy"}
 	}
-	for _, r := range c.Policy {
-		if r.Budget < leastBudget && sharesPatient(c, r, own.Patients) {
-			return &cli.Error{Code: cli.Usage, What: "the watch would use up the budget of " + r.Querier,
-				Cause: fmt.Sprintf("it makes %d queries a day about each patient, they count for all queriers, and a rule of %s allows %d", queriesPerDay, r.Querier, r.Budget),
-				Next:  fmt.Sprintf("set budget: %d or more in that rule of the policy", leastBudget)}
-		}
+	if own.Budget < leastBudget {
+		return &cli.Error{Code: cli.Usage, What: "the watch would use up the budget of " + id,
+			Cause: fmt.Sprintf("it makes %d queries a day about each patient, those of all other queriers count as well, and its rule allows %d", queriesPerDay, own.Budget),
+			Next:  fmt.Sprintf("set budget: %d or more in that rule of the policy", leastBudget)}
 	}
 	return nil
 }
 
-// sharesPatient reports whether a rule covers one of some patients, by name or in a cohort.
-func sharesPatient(c *config.Cluster, r config.Rule, patients []string) bool {
-	covered := slices.Clone(r.Patients)
-	for _, cohort := range c.Cohorts {
-		if slices.Contains(r.Cohorts, cohort.ID) {
-			covered = append(covered, cohort.Patients...)
-		}
+// hasSmallBudget reports whether watching a patient would lock another querier out. Each rule has its own budget, but
+// a gateway compares it with what all queriers have spent.
+func hasSmallBudget(c *config.Cluster, patient string) bool {
+	return slices.ContainsFunc(c.Policy, func(r config.Rule) bool { return r.Budget < leastBudget && coversPatient(c, r, patient) })
+}
+
+// coversPatient reports whether a rule covers a patient, by name or in a cohort.
+func coversPatient(c *config.Cluster, r config.Rule, patient string) bool {
+	inCohort := func(cohort config.Cohort) bool {
+		return slices.Contains(r.Cohorts, cohort.ID) && slices.Contains(cohort.Patients, patient)
 	}
-	return slices.ContainsFunc(covered, func(p string) bool { return slices.Contains(patients, p) })
+	return slices.Contains(r.Patients, patient) || slices.ContainsFunc(c.Cohorts, inCohort)
 }
 
 // admitted returns the patients whom a gateway holds now.

@@ -5,9 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"statnet/config"
@@ -24,6 +22,7 @@ const (
 	// roundDelay is how long after the end of its window a round begins. The margin allows for other clocks.
 	roundDelay = querier.EpochDelay + 5*time.Second
 
+	repeatAfter    = time.Minute // of a round that has failed
 	unwatchedAfter = 45 * time.Minute
 )
 
@@ -33,35 +32,61 @@ type rhythm struct {
 	cluster func() *config.Cluster
 	query   func(ctx context.Context, patients []string, from, to time.Time) (report.Courses, error)
 	knownAF func() map[string]bool
+
+	failedAt time.Time // when the last round began that failed at its first attempt
 }
 
-// round returns the end of the window to query.
-func (*rhythm) round(now time.Time) time.Time { return now.Add(-roundDelay).Truncate(roundEvery) }
+// windowEnd returns the end of the window to query.
+func windowEnd(now time.Time) time.Time { return now.Add(-roundDelay).Truncate(roundEvery) }
 
+// round returns the end of the window to query, and a later time once a failed round is to be repeated.
+func (r *rhythm) round(now time.Time) time.Time {
+	if r.isRepeat(now) {
+		return windowEnd(now).Add(repeatAfter)
+	}
+	return windowEnd(now)
+}
+
+func (r *rhythm) isRepeat(now time.Time) bool {
+	return windowEnd(r.failedAt).Equal(windowEnd(now)) && now.Sub(r.failedAt) >= repeatAfter
+}
+
+// observe returns an error unless every patient whom the watch may query has a current result.
 func (r *rhythm) observe(ctx context.Context, s *state, now time.Time) (sentences []string, err error) {
-	cluster, end := r.cluster(), r.round(now)
+	cluster, end, repeat := r.cluster(), windowEnd(now), r.isRepeat(now)
 	rule, _ := querier.TrendRule(cluster, r.id)
 	s.Patients = enrol(s.Patients, admitted(cluster), rule.Patients, end)
-	skipped := 0
-	if err = checkPolicy(cluster, r.id); err == nil {
-		skipped, err = r.queryAll(ctx, s.Patients, rule.Patients, end)
+	for id, p := range s.Patients {
+		p.SmallBudget = hasSmallBudget(cluster, id)
 	}
-	findings, unseen, unnamed := 0, 0, 0
+	ids := slices.DeleteFunc(slices.Clone(rule.Patients), func(id string) bool { return s.Patients[id].SmallBudget })
+	t := &trends{query: r.query, patients: s.Patients, knownAF: r.knownAF(), end: end, back: map[string]time.Time{}}
+	switch err = checkPolicy(cluster, r.id); {
+	case err != nil:
+	case len(ids) == 0:
+		err = errors.New("the policy leaves no patient to watch")
+	case repeat:
+		t.queryAgain(ctx, ids)
+		err = t.check(ids)
+	default:
+		t.queryAll(ctx, ids)
+		err = t.check(ids)
+	}
+	if err != nil && !repeat {
+		r.failedAt = now
+	}
+	findings, unwatched := 0, map[cause]int{}
 	for _, p := range s.Patients {
 		if p.takeDue(end) { // rounds are exactly 15 minutes apart, unlike the times at which they finish
 			findings++
 		}
-		unwatched := p.isUnwatched(now)
-		switch {
-		case !unwatched || p.Unwatched:
-		case !p.isNamed():
-			unnamed++
-		default:
-			unseen++
+		c := p.causeAt(now)
+		if !p.isTold(c) {
+			unwatched[c]++
 		}
-		p.Unwatched = unwatched
+		p.Unwatched, p.Cause = c != watched, c
 	}
-	return slices.Concat(describeFindings(findings), r.describeUnwatched(unseen, unnamed), describeSkipped(skipped)), err
+	return slices.Concat(describeFindings(findings), r.describeUnwatched(unwatched), describeSkipped(t.skipped)), err
 }
 
 // enrol returns the entries of the patients who are admitted now. named are those whom the querier may watch.
@@ -82,88 +107,54 @@ func enrol(before map[string]*patient, admitted, named []string, end time.Time) 
 
 func (p *patient) isNamed() bool { return !p.Since.IsZero() }
 
-func (p *patient) isUnwatched(now time.Time) bool {
-	return !p.isNamed() || now.Sub(latest(p.Since, p.SeenUntil)) >= unwatchedAfter
+// isCurrent reports whether a patient is judged into the newest 15 minutes of a window. Its last epochs may be late.
+func (p *patient) isCurrent(end time.Time) bool { return p.SeenUntil.After(end.Add(-roundEvery)) }
+
+// cause says why a patient is not watched. The state stores these names.
+type cause string
+
+const (
+	watched     cause = "watched"
+	noGrant     cause = "no_grant"
+	smallBudget cause = "small_budget"
+	budgetSpent cause = "budget_spent"
+	noResult    cause = "no_result"
+)
+
+// causeAt returns why a patient is not watched at a time, or else watched.
+func (p *patient) causeAt(now time.Time) cause {
+	switch {
+	case !p.isNamed():
+		return noGrant
+	case p.SmallBudget:
+		return smallBudget
+	case p.BudgetSpent:
+		return budgetSpent
+	case now.Sub(latest(p.Since, p.SeenUntil)) >= unwatchedAfter:
+		return noResult
+	}
+	return watched
 }
 
-// queryAll queries the last hour of all patients, and then the gap of those whose gateway is back after a longer time.
-// It returns the number of patients with time that stays unseen.
-func (r *rhythm) queryAll(ctx context.Context, patients map[string]*patient, named []string, end time.Time) (skipped int, err error) {
-	from, knownAF := end.Add(-window), r.knownAF()
-	courses, err := r.query(ctx, named, from, end)
-	if err != nil {
-		return 0, fmt.Errorf("query the last hour: %w", err)
-	}
-	back := map[string]time.Time{} // until when their hour is complete
-	for c := range courses.Unpacked() {
-		p := patients[c.Patient]
-		if p == nil {
-			continue
-		}
-		p.judge(c, end, knownAF[strings.ToLower(c.Patient)])
-		switch until := completeUntil(c, latest(p.SeenUntil, from), end); {
-		case !p.SeenUntil.Before(from):
-			p.advance(until)
-		case until.After(from):
-			back[c.Patient] = until
-		}
-	}
-	if len(back) == 0 {
-		return 0, nil
-	}
-	return r.queryGap(ctx, patients, back, end)
-}
-
-// queryGap queries the time that some patients lack, at most a day. What is still missing then is given up.
-func (r *rhythm) queryGap(ctx context.Context, patients map[string]*patient, back map[string]time.Time, end time.Time) (skipped int, err error) {
-	ids, knownAF := slices.Sorted(maps.Keys(back)), r.knownAF()
-	from := end
-	for _, id := range ids {
-		if since := patients[id].SeenUntil.Add(-roundEvery).Truncate(roundEvery); since.Before(from) {
-			from = since
-		}
-	}
-	from = latest(from, end.Add(-maxGap))
-	courses, err := r.query(ctx, ids, from, end)
-	if err != nil {
-		return 0, fmt.Errorf("query the time that was missing: %w", err)
-	}
-	for c := range courses.Unpacked() {
-		until, asked := back[c.Patient]
-		switch p := patients[c.Patient]; {
-		case !asked:
-		case !completeUntil(c, end.Add(-window), end).After(end.Add(-window)): // it lacks even the hour that has just come
-			err = errors.New("query the time that was missing: a gateway is away again")
-		default:
-			p.judge(c, end, knownAF[strings.ToLower(c.Patient)])
-			if p.SeenUntil.Before(from) || completeUntil(c, p.SeenUntil, end).Before(until) {
-				skipped++
-			}
-			p.advance(until)
-		}
-	}
-	return skipped, err
-}
+// isTold reports whether a notice has said that a patient is not watched for a cause. A state without Cause
+// stands for any cause.
+func (p *patient) isTold(c cause) bool { return p.Unwatched && cmp.Or(p.Cause, c) == c }
 
 func (r *rhythm) summarise(s *state, now time.Time) []string {
-	recorded, other, unseen, unnamed := 0, 0, 0, 0
+	recorded, other, causes := 0, 0, map[cause]int{}
 	for _, p := range s.Patients {
-		if p.Recorded {
+		c := p.causeAt(now)
+		causes[c]++
+		if p.Recorded && c == watched {
 			recorded++
 		}
 		if p.OtherEvents {
 			other++
 		}
-		switch {
-		case !p.isNamed():
-			unnamed++
-		case p.isUnwatched(now):
-			unseen++
-		}
 		p.Recorded, p.OtherEvents = false, false
 	}
 	text := fmt.Sprintf("Heartbeats of %d of %s were watched, and %d had events that need no notice.", recorded, cli.Count(len(s.Patients), "patient"), other)
-	return append([]string{text}, r.describeUnwatched(unseen, unnamed)...)
+	return append([]string{text}, r.describeUnwatched(causes)...)
 }
 
 func describeFindings(n int) []string {
@@ -173,12 +164,19 @@ func describeFindings(n int) []string {
 	return []string{subject(n, "has", "have") + " a new finding. Open Today and repeat the query. Notices come late and miss events."}
 }
 
-func (r *rhythm) describeUnwatched(unseen, unnamed int) (out []string) {
-	if unseen > 0 {
-		out = append(out, subject(unseen, "has", "have")+" not been watched for 45 min or more, because no result arrives. Tell the operator.")
+// describeUnwatched returns a sentence for each cause, given its number of patients.
+func (r *rhythm) describeUnwatched(causes map[cause]int) (out []string) {
+	if n := causes[noResult]; n > 0 {
+		out = append(out, subject(n, "has", "have")+" not been watched for 45 min or more, because no result arrives. Tell the operator.")
 	}
-	if unnamed > 0 {
-		out = append(out, fmt.Sprintf("%s not watched, for lack of a grant to %s. Tell the operator.", subject(unnamed, "is", "are"), r.id))
+	if n := causes[noGrant]; n > 0 {
+		out = append(out, fmt.Sprintf("%s not watched, for lack of a grant to %s. Tell the operator.", subject(n, "is", "are"), r.id))
+	}
+	if n := causes[smallBudget]; n > 0 {
+		out = append(out, fmt.Sprintf("%s not watched, because a rule of the policy has a budget under %d. Tell the operator.", subject(n, "is", "are"), leastBudget))
+	}
+	if n := causes[budgetSpent]; n > 0 {
+		out = append(out, subject(n, "is", "are")+" not watched, because today's budget of queries is spent. Tell the operator.")
 	}
 	return out
 }

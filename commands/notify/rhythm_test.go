@@ -12,6 +12,7 @@ import (
 	"statnet/ecg/event"
 	"statnet/stat"
 	"statnet/test/must"
+	"statnet/test/testkit"
 )
 
 const (
@@ -333,26 +334,19 @@ func TestTheStateStaysSmallForAYear(t *testing.T) {
 	}
 }
 
-func TestThePolicyMustLeaveTheDoctorsTheirBudget(t *testing.T) {
-	doctor := func(r config.Rule) func(*config.Cluster) {
-		r.Querier = "dr-a"
-		return func(c *config.Cluster) { c.Policy = append(c.Policy, r) }
-	}
+func TestTheWatchNeedsARuleThatSuitsIt(t *testing.T) {
 	for name, tt := range map[string]struct {
-		change func(*config.Cluster)
+		change func(*config.Rule)
 		want   string
 	}{
-		"half is left":             {doctor(config.Rule{Patients: []string{"p-0002"}, Budget: 192}), ""},
-		"less is left":             {doctor(config.Rule{Patients: []string{"p-0002"}, Budget: 191}), "use up the budget of dr-a"},
-		"a rule about a cohort":    {doctor(config.Rule{Cohorts: []string{"all"}, Budget: 50}), "use up the budget of dr-a"},
-		"a rule about others":      {doctor(config.Rule{Patients: []string{"p-0009"}, Budget: 50}), ""},
-		"its own budget":           {func(c *config.Cluster) { c.Policy[0].Budget = 100 }, "use up the budget of watch"},
-		"windows of whole hours":   {func(c *config.Cluster) { c.Policy[0].Grain = config.Duration(hour) }, "cannot query every 15 minutes"},
-		"no right to query trends": {func(c *config.Cluster) { c.Policy[0].Statistics = []string{"mean"} }, "may query no patient's trend"},
+		"a budget of 192":          {func(r *config.Rule) { r.Budget = 192 }, ""},
+		"a budget of 191":          {func(r *config.Rule) { r.Budget = 191 }, "use up the budget of watch"},
+		"windows of whole hours":   {func(r *config.Rule) { r.Grain = config.Duration(hour) }, "cannot query every 15 minutes"},
+		"no right to query trends": {func(r *config.Rule) { r.Statistics = []string{"mean"} }, "may query no patient's trend"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWard(t)
-			tt.change(w.config)
+			tt.change(&w.config.Policy[0])
 			err := checkPolicy(w.config, "watch")
 			if (err == nil) != (tt.want == "") || err != nil && !strings.Contains(err.Error(), tt.want) {
 				t.Errorf("got %v, want %q", err, tt.want)
@@ -361,4 +355,52 @@ func TestThePolicyMustLeaveTheDoctorsTheirBudget(t *testing.T) {
 			must.Equal(t, len(w.queries) > 0, err == nil)
 		})
 	}
+}
+
+func TestTheWatchLeavesTheDoctorsTheirBudget(t *testing.T) {
+	const all, leftOut = "00:00-01:00[p-0001 p-0002 p-0003]", " not watched, because a rule of the policy has a budget under 192. Tell the operator."
+	for name, tt := range map[string]struct {
+		rule             config.Rule
+		queries, notices []string
+	}{
+		"half is left":          {config.Rule{Patients: []string{"p-0002"}, Budget: 192}, []string{all}, nil},
+		"less is left":          {config.Rule{Patients: []string{"p-0002"}, Budget: 191}, []string{"00:00-01:00[p-0001 p-0003]"}, []string{"01:03 1 patient is" + leftOut}},
+		"a rule about a cohort": {config.Rule{Cohorts: []string{"all"}, Budget: 50}, nil, []string{"01:03 3 patients are" + leftOut}},
+		"a rule about others":   {config.Rule{Patients: []string{"p-0009"}, Budget: 50}, []string{all}, nil},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWard(t)
+			tt.rule.Querier = "dr-a"
+			w.config.Policy = append(w.config.Policy, tt.rule)
+			must.OK(t, checkPolicy(w.config, "watch"))
+			w.runUntil("1:18")
+			must.Equal(t, w.queries, tt.queries)
+			must.Equal(t, len(w.pings.got), len(tt.queries))
+			w.expect(tt.notices...)
+		})
+	}
+}
+
+func TestAPatientIsWatchedAgainOnceHerBudgetIsRaised(t *testing.T) {
+	w := newWard(t)
+	w.happens("p-0003", vf, "5:05", 0, minute, 0)
+	w.runUntil("2:00")
+	w.config.Policy = append(w.config.Policy, config.Rule{Querier: "dr-b", Patients: []string{"p-0003"}, Budget: 100})
+	w.runUntil("4:00")
+	w.restart()
+	w.runUntil("9:00")
+	w.expect("02:03 1 patient is not watched, because a rule",
+		"08:03 Daily summary. Heartbeats of 2 of 3 patients were watched, and 0 had events that need no notice. 1 patient is not watched, because a rule")
+	w.config.Policy[1].Budget = 192
+	w.runUntil("11:00")
+	w.expect("09:03" + finding)
+}
+
+func TestAStateWithoutCausesRepeatsNoNotice(t *testing.T) {
+	w := newWard(t)
+	w.config.Gateways[0].Patients = append(w.config.Gateways[0].Patients, "p-0004")
+	testkit.Write(t, w.file, `{"version":1,"worked":true,"patients":{"p-0004":{"unwatched":true}}}`)
+	w.restart()
+	w.runUntil("2:00")
+	w.expect()
 }

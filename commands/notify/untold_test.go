@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"statnet/config"
 	"statnet/ecg/event"
 )
 
@@ -67,4 +68,22 @@ func TestUntoldFastVTJustUnder30Seconds(t *testing.T) {
 		w.happens("p-0001", vt, "2:01", i*30*second, 25*second, 220)
 	}
 	w.expectNotice("2:01", "7:00", "finding")
+}
+
+func TestUntoldASmallBudgetElsewhereEndsTheWatch(t *testing.T) {
+	w := newWard(t)
+	w.runUntil("2:00")
+	w.config.Policy = append(w.config.Policy, config.Rule{Querier: "dr-b", Patients: []string{"p-0003"}, Budget: 100})
+	w.happens("p-0001", vf, "2:05", 0, minute, 0)
+	w.expectNotice("2:00", "7:00", "finding")
+}
+
+func TestUntoldAFailedRoundIsNotRepeated(t *testing.T) {
+	w := newWard(t)
+	w.happens("p-0001", vf, "2:01", 0, minute, 0)
+	w.runUntil("2:18")
+	w.down = true
+	w.runUntil("2:19")
+	w.down = false
+	w.expectNotice("2:19", "2:25", "finding")
 }

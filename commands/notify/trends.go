@@ -1,0 +1,188 @@
+package notify
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"statnet/chain/record"
+	"statnet/internal/report"
+	"statnet/roles/querier/failure"
+)
+
+// errBudgetSpent is the error of a query that has no result because a gateway has declined for a patient's budget.
+var errBudgetSpent = errors.New("a patient's daily budget is spent")
+
+// isBudgetSpent reports whether a querier's error is of that kind.
+func isBudgetSpent(err error) bool {
+	failed, ok := errors.AsType[*failure.Error](err)
+	if !ok {
+		return false
+	}
+	k, _ := failed.Kind.(failure.NoResult)
+	return slices.ContainsFunc(k.Excluded, func(e record.Excluded) bool { return e.Code == record.DeclinedBudget.Exclusion() })
+}
+
+// trends runs the queries of one round, and judges their results. One patient can make a whole query fail, or her
+// gateway's whole answer, so a repeated round divides the patients. How it does that never depends on a finding.
+type trends struct {
+	query    func(ctx context.Context, patients []string, from, to time.Time) (report.Courses, error)
+	patients map[string]*patient
+	knownAF  map[string]bool
+	end      time.Time
+
+	back     map[string]time.Time // of patients with a gap before the last hour: until when that hour is complete
+	skipped  int                  // patients with time that stays unseen
+	failures []error
+}
+
+// queryAll queries the last hour of some patients, and then the gap of those whose gateway is back after a longer time.
+func (t *trends) queryAll(ctx context.Context, ids []string) {
+	spent, others := t.splitByBudget(ids)
+	t.queryHour(ctx, others)
+	t.queryHour(ctx, spent) // apart, lest their gateways decline for the others
+	t.queryGap(ctx, slices.Sorted(maps.Keys(t.back)))
+}
+
+// queryAgain queries what queryAll has not got. It gives up a gap that fails again.
+func (t *trends) queryAgain(ctx context.Context, ids []string) {
+	_, others := t.splitByBudget(t.unanswered(ids))
+	t.queryHalves(ctx, others)
+	for _, id := range slices.Sorted(maps.Keys(t.back)) {
+		t.queryGap(ctx, []string{id})
+	}
+	for id, until := range t.back {
+		t.skipped++
+		t.patients[id].advance(until)
+	}
+}
+
+// queryHalves queries two halves of some patients, and then divides each half's unanswered patients again. It stops
+// when both halves fail for another reason than a budget, because no single patient is then the cause.
+func (t *trends) queryHalves(ctx context.Context, ids []string) {
+	if len(ids) == 0 {
+		return
+	}
+	halves, declined := slices.Collect(slices.Chunk(ids, (len(ids)+1)/2)), false
+	for _, half := range halves {
+		declined = t.queryHour(ctx, half) || declined
+	}
+	if !declined && len(t.unanswered(ids)) == len(ids) {
+		return
+	}
+	for _, half := range halves {
+		if len(half) > 1 {
+			t.queryHalves(ctx, t.unanswered(half))
+		}
+	}
+}
+
+// queryHour queries and judges the last hour of some patients. It reports whether a gateway has declined for a budget.
+func (t *trends) queryHour(ctx context.Context, ids []string) (anyDeclined bool) {
+	if len(ids) == 0 {
+		return false
+	}
+	from := t.end.Add(-window)
+	courses, err := t.query(ctx, ids, from, t.end)
+	if err != nil {
+		t.failures = append(t.failures, fmt.Errorf("query the last hour: %w", err))
+	}
+	for _, id := range ids {
+		p := t.patients[id]
+		course, found := courseOf(courses, id)
+		declined := errors.Is(err, errBudgetSpent) || course.Summary.Missing == record.DeclinedBudget.Exclusion().String()
+		if len(ids) == 1 || !declined { // a gateway does not say whose budget it is
+			p.BudgetSpent = declined
+		}
+		anyDeclined = anyDeclined || declined
+		if !found {
+			continue
+		}
+		c := course.Unpack()
+		p.judge(c, t.end, t.knownAF[strings.ToLower(id)])
+		switch until := completeUntil(c, latest(p.SeenUntil, from), t.end); {
+		case !p.SeenUntil.Before(from):
+			p.advance(until)
+		case until.After(from):
+			t.back[id] = until
+		}
+	}
+	return anyDeclined
+}
+
+// queryGap queries the time that some patients lack, at most a day, and removes from back those who are answered.
+// What their trends still lack is given up.
+func (t *trends) queryGap(ctx context.Context, ids []string) {
+	if len(ids) == 0 {
+		return
+	}
+	from, lastHour := t.end, t.end.Add(-window)
+	for _, id := range ids {
+		if since := t.patients[id].SeenUntil.Add(-roundEvery).Truncate(roundEvery); since.Before(from) {
+			from = since
+		}
+	}
+	from = latest(from, t.end.Add(-maxGap))
+	courses, err := t.query(ctx, ids, from, t.end)
+	if err != nil {
+		t.failures = append(t.failures, fmt.Errorf("query the time that was missing: %w", err))
+	}
+	for _, id := range ids {
+		course, found := courseOf(courses, id)
+		if !found {
+			continue
+		}
+		p, c := t.patients[id], course.Unpack()
+		if !completeUntil(c, lastHour, t.end).After(lastHour) { // her gateway is away again
+			continue
+		}
+		p.judge(c, t.end, t.knownAF[strings.ToLower(id)])
+		if p.SeenUntil.Before(from) || completeUntil(c, p.SeenUntil, t.end).Before(t.back[id]) {
+			t.skipped++
+		}
+		p.advance(t.back[id])
+		delete(t.back, id)
+	}
+}
+
+func courseOf(all report.Courses, id string) (c report.Course, found bool) {
+	i := slices.IndexFunc(all, func(c report.Course) bool { return c.Summary.Patient == id })
+	if i < 0 {
+		return c, false
+	}
+	return all[i], true
+}
+
+// splitByBudget separates the patients whose budget is known to be spent from the others.
+func (t *trends) splitByBudget(ids []string) (spent, others []string) {
+	for _, id := range ids {
+		if t.patients[id].BudgetSpent {
+			spent = append(spent, id)
+		} else {
+			others = append(others, id)
+		}
+	}
+	return spent, others
+}
+
+// unanswered returns those of some patients whose last hour has not come.
+func (t *trends) unanswered(ids []string) []string {
+	return slices.DeleteFunc(slices.Clone(ids), func(id string) bool {
+		_, isBack := t.back[id]
+		return isBack || t.patients[id].isCurrent(t.end)
+	})
+}
+
+// check returns an error unless each of some patients has a current result.
+func (t *trends) check(ids []string) error {
+	lacking := slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return t.patients[id].isCurrent(t.end) })
+	if len(lacking) == 0 {
+		return nil
+	}
+	err := errors.Join(fmt.Errorf("%s no current result", subject(len(lacking), "has", "have")), errors.Join(t.failures...))
+	return withoutNames(err, slices.Collect(maps.Keys(t.patients))) // a refusal can name patients who were not queried
+}
