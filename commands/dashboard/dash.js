@@ -20,25 +20,51 @@ function markStrip() {
 }
 addEventListener("hashchange", markStrip);
 addEventListener("load", markStrip);
+// The headings of a page whose dashboard has stopped must not go on reassuring. shown has what they said before.
+const shown = new Map();
+function showStopped() {
+  if (shown.size) return;
+  for (const heading of document.querySelectorAll("h1, #need-h")) {
+    shown.set(heading, heading.innerHTML);
+    heading.textContent = heading.id === "need-h" ? "What needs attention now is unknown" : "The dashboard has stopped: this page is out of date";
+  }
+  const title = document.querySelector("title");
+  shown.set(title, title.innerHTML);
+  title.textContent = "Stopped · statnet";
+  document.body.classList.add("stopped");
+  lost.textContent = "The dashboard is not responding. Check that statnet dashboard is still running.";
+}
+function showRunning() {
+  for (const [heading, before] of shown) heading.innerHTML = before;
+  shown.clear();
+  document.body.classList.remove("stopped");
+  lost.textContent = "";
+}
+function update(text) {
+  const now = new DOMParser().parseFromString(text, "text/html");
+  for (const part of now.querySelectorAll(".live")) {
+    const old = document.getElementById(part.id);
+    if (old.innerHTML !== part.innerHTML && !old.contains(document.activeElement)) old.innerHTML = part.innerHTML;
+  }
+  document.title = now.title;
+  page.every = now.body.dataset.every ?? "";
+}
+// A page without live parts only asks whether the dashboard still runs.
+const isLive = () => page.renew && page.every;
 async function renew() {
   try {
-    const answer = await fetch(page.renew);
+    const answer = await fetch(isLive() ? page.renew : "/dash.js", { signal: AbortSignal.timeout(60_000) });
     if (answer.status === 403) return location.replace("/"); // another browser has signed in
     if (!answer.ok) throw new Error(answer.status);
-    const now = new DOMParser().parseFromString(await answer.text(), "text/html");
-    for (const part of now.querySelectorAll(".live")) {
-      const old = document.getElementById(part.id);
-      if (old.innerHTML !== part.innerHTML && !old.contains(document.activeElement)) old.innerHTML = part.innerHTML;
-    }
-    document.title = now.title;
-    page.every = now.body.dataset.every ?? "";
-    lost.textContent = "";
+    const text = await answer.text();
+    showRunning();
+    if (isLive()) update(text);
   } catch {
-    lost.textContent = "The dashboard is not responding. Check that statnet dashboard is still running.";
+    showStopped();
   }
   follow();
 }
 function follow() {
-  if (page.renew && page.every) setTimeout(renew, page.every * 1000);
+  setTimeout(renew, (isLive() ? page.every : 30) * 1000);
 }
 follow();

@@ -343,7 +343,18 @@ func TestLostConnection(t *testing.T) {
 	}
 	offline(true)
 	get(b, "see that it is lost", chromedp.Poll[bool](`document.getElementById("lost").textContent.includes("is not responding")`))
+	must.Equal(t, b.text("h1"), "The dashboard has stopped: this page is out of date")
 	offline(false)
 	get(b, "see that it is back", chromedp.Poll[bool](`document.getElementById("lost").textContent == ""`))
 	b.answered()
+
+	b.open("/ward")
+	offline(true)
+	get(b, "refresh the page Ward at once", chromedp.Evaluate[bool](`renew(), true`))
+	get(b, "see that it has stopped", chromedp.Poll[bool](`document.querySelector("h1").textContent.includes("has stopped")`))
+	must.Equal(t, b.text("#need-h"), "What needs attention now is unknown")
+	b.look("ward-stopped")
+	offline(false)
+	get(b, "refresh it again", chromedp.Evaluate[bool](`renew(), true`))
+	get(b, "see that it runs", chromedp.Poll[bool](`document.querySelector("h1").textContent == "Gateways and patches"`))
 }
