@@ -29,9 +29,9 @@ import (
 	"statnet/commands/patch"
 	"statnet/commands/query"
 	"statnet/commands/roster"
-	"statnet/commands/status"
 	"statnet/config"
 	"statnet/internal/cli"
+	"statnet/internal/node/health"
 	"statnet/internal/report"
 	"statnet/lab/bench"
 	"statnet/roles/verifier"
@@ -215,7 +215,7 @@ func commandLines(root *cobra.Command) (out []string) {
 // typeFields lists the fields of JSON output that has a type.
 func typeFields() (out []string) {
 	for name, v := range map[string]any{
-		"query": report.Output{}, "query --dry-run": query.Plan{}, "report": query.HistoryEntry{}, "status": status.Cluster{}, "status --patches": status.Patches{},
+		"query": report.Output{}, "query --dry-run": query.Plan{}, "report": query.HistoryEntry{}, "status": health.Cluster{}, "status --patches": health.Patches{},
 		"ledger log": ledger.Line{}, "ledger show": ledger.Shown{}, "ledger checkpoint": ledger.Signed{},
 		"ledger verify": ledger.Checked{}, "ledger export": ledger.Exported{}, "ledger evidence": ledger.Proven{},
 		"roster show": roster.Roster{}, "roster approve": roster.Outcome{}, "enroll": issuer.Outcome{}, "verifier repair": verifier.Repairs{},

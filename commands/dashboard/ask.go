@@ -211,7 +211,7 @@ type proposal struct {
 func (p proposal) Handling() string { return cli.Mark(p.Individual).Handling }
 
 func (s *server) renderAskPage(w http.ResponseWriter, typed url.Values, wrong *explain.Text, left *proposal) {
-	cluster, _ := s.desk.roster()
+	cluster := s.desk.roster()
 	p := s.tasksPage()
 	p.Form, p.Typed, p.Wrong, p.Left = formOf(cluster, s.desk.querier.ID), typed, wrong, left
 	if p.Today { // present patients have pages of their own, which lead here
@@ -348,7 +348,7 @@ func (t task) Steps() []step {
 
 // serveSentenceCSS serves the style sheet that spells out the query. It depends on the policy.
 func (s *server) serveSentenceCSS(w http.ResponseWriter, _ *http.Request) {
-	cluster, _ := s.desk.roster()
+	cluster := s.desk.roster()
 	f := formOf(cluster, s.desk.querier.ID)
 	f.selectChoices(nil)
 	w.Header().Set("Content-Type", "text/css; charset=utf-8")

@@ -12,7 +12,6 @@ import (
 	"statnet/chain"
 	"statnet/chain/fsm"
 	"statnet/commands/query/explain"
-	"statnet/commands/status"
 	"statnet/config"
 	"statnet/internal/node"
 	"statnet/roles/querier"
@@ -101,20 +100,19 @@ func (d *desk) explainLedgerError(err error) error {
 }
 
 // roster returns the current roster and policy, from the ledger if it has any records.
-func (d *desk) roster() (cluster *config.Cluster, patches status.Sources) {
-	cluster = d.node.Cluster
+func (d *desk) roster() *config.Cluster {
+	cluster := d.node.Cluster
 	d.ledger.View(func(s *fsm.State) {
 		if s.Size() > 0 {
-			cluster, patches = s.Cluster(), status.SourcesOf(s)
+			cluster = s.Cluster()
 		}
 	})
-	return cluster, patches
+	return cluster
 }
 
 // nameablePatients returns the patients whose courses the querier may request in one query.
 func (d *desk) nameablePatients() []string {
-	cluster, _ := d.roster()
-	return nameablePatients(cluster, d.querier.ID)
+	return nameablePatients(d.roster(), d.querier.ID)
 }
 
 // hasTodayPage reports whether the page Today exists: the querier may request a course, or has one

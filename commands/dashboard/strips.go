@@ -11,7 +11,7 @@ import (
 
 // noECG says why a result has no ECG of a patient, and whom to ask.
 func (s *server) noECG(d day, who patient) string {
-	cluster, _ := s.desk.roster()
+	cluster := s.desk.roster()
 	switch {
 	case slices.ContainsFunc(d.Patients, func(r row) bool { return r.HasECG }) || mayECG(cluster, s.desk.querier.ID, []string{who.Patient}):
 		return "This patch sends no ECG."

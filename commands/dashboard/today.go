@@ -174,7 +174,7 @@ const dayTimeout = 20 * time.Second
 
 // queryLastDay queries the last 24 hours of all patients whom the querier may name in one course.
 func (s *server) queryLastDay(w http.ResponseWriter, r *http.Request) {
-	cluster, _ := s.desk.roster()
+	cluster := s.desk.roster()
 	patients := nameablePatients(cluster, s.desk.querier.ID)
 	request, err := query.Form{Statistic: string(stat.Mean), Signal: string(stat.RR), Window: "24h"}.Ask(time.Now().Truncate(time.Second))
 	if err != nil {

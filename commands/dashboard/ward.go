@@ -1,7 +1,6 @@
 package dashboard
 
 import (
-	"cmp"
 	"fmt"
 	"net/http"
 	"path/filepath"
@@ -9,12 +8,10 @@ import (
 	"strings"
 	"time"
 
-	"statnet/commands/status"
 	"statnet/config"
 	"statnet/internal/cli"
+	"statnet/internal/node/health"
 	"statnet/internal/report"
-	"statnet/roles/gateway"
-	"statnet/roles/gateway/intake"
 )
 
 // need is a problem that requires action, with advice.
@@ -23,9 +20,10 @@ type need struct{ Title, Text string }
 type wardPage struct {
 	frame
 	Needs    []need
+	Census   string // how many patients are recorded
+	Partial  bool   // this user cannot judge all patients
 	Gateways []gatewayView
 	Others   string // servers and verifiers, if all are well
-	Wrong    string // why patches are missing
 }
 
 type gatewayView struct {
@@ -43,17 +41,13 @@ type patchView struct {
 }
 
 func (s *server) serveWard(w http.ResponseWriter, r *http.Request) {
-	_, sources := s.desk.roster()
-	cluster := status.Of(r.Context(), s.desk.node)
-	patches, err := sources.Patches(r.Context(), s.desk.node)
-	p := wardOf(cluster, patches, s.desk.namesForWard(), time.Now())
+	n := s.desk.node
+	verdict := health.Examine(r.Context(), n, health.FollowedRoster(r.Context(), n, s.desk.ledger))
+	p := wardOf(verdict, s.desk.namesForWard(), time.Now())
 	p.frame = s.frame("Ward")
 	p.Every, p.Renew = 30, "/ward"
 	if len(p.Needs) > 0 {
 		p.Title = fmt.Sprintf("(%d) Ward", len(p.Needs))
-	}
-	if err != nil {
-		p.Wrong = err.Error()
 	}
 	s.render(w, "ward", p)
 }
@@ -64,88 +58,88 @@ func (d *desk) namesForWard() names {
 	return known
 }
 
-// wardOf builds the page Ward from the nodes' status and the gateways' reports on their patches.
-func wardOf(c *status.Cluster, patches *status.Patches, known names, now time.Time) wardPage {
-	var p wardPage
-	well := map[string]int{}
-	for _, n := range c.Nodes {
-		_, id, _ := strings.Cut(n.Path, "/")
-		if n.Role != config.RoleGateway {
-			if n.Health == "ok" {
-				well[n.Role]++
-			} else {
-				p.Needs = append(p.Needs, need{report.Capitalise(n.Role) + " " + id + ": " + n.Health + ".", "Queries work as long as enough other nodes are healthy. Tell the administrator of that machine" + strings.TrimSuffix(": "+n.Remedy, ": ") + "."})
-			}
-			continue
-		}
-		g := gatewayView{ID: id, State: n.Health, OK: n.Health == "ok"}
-		if g.OK {
-			g.State = "connected"
-			if t, err := time.Parse(time.RFC3339, n.Committed); err == nil {
-				g.State += "; heartbeats committed up to " + formatDayTime(t, now)
-			}
-		} else if n.Importing() {
-			p.Needs = append(p.Needs, need{"Gateway " + id + ": " + n.Health + ".", "Wait. Its patients may be missing from results until the import is complete."})
-		} else if n.Running() {
-			p.Needs = append(p.Needs, need{"Gateway " + id + ": " + n.Health + ".", "It has power and network. For the operator: " + n.Remedy + "."})
-		} else {
-			p.Needs = append(p.Needs, need{"Gateway " + id + ": " + n.Health + ".", "Check its power, then its network. Its patients are missing from results until it is back."})
-		}
-		p.Gateways = append(p.Gateways, g)
+// wardOf builds the page Ward from the verdict on the ward.
+func wardOf(c *health.Cluster, known names, now time.Time) wardPage {
+	p := wardPage{Census: c.Patients.Summary(), Partial: !c.Patients.IsComplete()}
+	p.addServices(c)
+	patients := slices.SortedFunc(slices.Values(c.Patients.Judged), func(a, b health.Patient) int { return compareNatural(a.ID, b.ID) })
+	for _, id := range c.GatewayIDs() {
+		unreported := slices.DeleteFunc(slices.Clone(patients), func(x health.Patient) bool { return x.Gateway != id || x.Condition != health.Unreported })
+		p.addGateway(c.Gateway(id), unreported, known, now)
 	}
-	slices.SortStableFunc(patches.Patches, func(a, b status.Patch) int { return compareNatural(a.Patient, b.Patient) })
-	for _, x := range patches.Patches {
-		i := slices.IndexFunc(p.Gateways, func(g gatewayView) bool { return g.ID == x.Gateway })
-		if i < 0 {
-			continue
-		}
-		v, needs := patchOf(x, known.of(x.Patient), now)
-		p.Gateways[i].Patches = append(p.Gateways[i].Patches, v)
-		if p.Gateways[i].OK { // otherwise the gateway itself is the problem
-			p.Needs = append(p.Needs, needs...)
-		}
+	for _, x := range patients {
+		p.addPatch(x.Gateway, patchOf(x, known.of(x.ID), now))
+		p.Needs = append(p.Needs, needsOf(x, known.of(x.ID), now)...)
 	}
-	if servers, verifiers := well[config.RoleServer], well[config.RoleVerifier]; servers+verifiers+len(p.Gateways) == len(c.Nodes) {
-		p.Others = fmt.Sprintf("All %s and %s are healthy.", cli.Count(servers, "server"), cli.Count(verifiers, "verifier"))
+	for _, x := range c.Patients.Spare { // the patient's new gateway records now, so silence here is no alarm
+		v := describePatch(x.PatchState, known.of(x.Patient), now)
+		v.Icon = "none"
+		p.addPatch(x.Gateway, v)
 	}
 	return p
 }
 
-func patchOf(x status.Patch, who person, now time.Time) (v patchView, needs []need) {
-	whom := cmp.Or(who.Name, x.Patient)
-	v = patchView{Patient: whom, Place: who.Place, Patch: x.Patch, Worn: x.State, Icon: "ok", Battery: "not reported", Last: "never"}
-	if who.Place != "" {
-		whom += " (" + who.Place + ")"
+// addServices adds the verdict on everything but gateways and patients.
+func (p *wardPage) addServices(c *health.Cluster) {
+	well := map[string]int{}
+	for _, n := range c.Nodes {
+		switch {
+		case n.Role == config.RoleGateway:
+		case n.OK():
+			well[n.Role]++
+		default:
+			p.Needs = append(p.Needs, need{report.Capitalise(n.Role) + " " + n.ID() + ": " + n.Health + ".",
+				"Queries work as long as enough other nodes are healthy. Tell the administrator of that machine" + strings.TrimSuffix(": "+n.Remedy, ": ") + "."})
+		}
 	}
-	quiet := now.Sub(x.LastBeat)
-	if quiet > status.Silence && strings.HasPrefix(x.State, string(intake.Running)) { // only its source runs
-		v.Worn = "no heartbeat"
+	if len(p.Needs) == 0 {
+		p.Others = fmt.Sprintf("All %s and %s are healthy.", cli.Count(well[config.RoleServer], "server"), cli.Count(well[config.RoleVerifier], "verifier"))
 	}
-	state := v.Worn
-	if x.MadeUp {
-		v.Worn += ", synthetic"
+	if !c.Patients.IsCurrent {
+		p.Needs = append(p.Needs, need{"The list of patients cannot be read.", "This page may lack patients who were admitted lately. For the operator: statnet status."})
 	}
-	if !x.LastBeat.IsZero() {
-		v.Last = formatDayTime(x.LastBeat, now)
+	if c.Issuer.IsFaulty() {
+		p.Needs = append(p.Needs, need{"Issuer: " + c.Issuer.Health + ".", "No node can enrol or renew its certificate. For the operator: " + c.Issuer.Remedy + "."})
 	}
+	if c.Backup.IsFaulty() {
+		p.Needs = append(p.Needs, need{"The backup is not current: " + c.Backup.Health + ".", "For the operator: " + c.Backup.Remedy + "."})
+	}
+}
+
+// addGateway adds a gateway's card. The patients of whom it has no current report are named in its own problem.
+func (p *wardPage) addGateway(n health.Node, unreported []health.Patient, known names, now time.Time) {
+	g := gatewayView{ID: n.ID(), State: n.Health}
+	var advice string
 	switch {
-	case now.Sub(x.At) > status.Silence:
-		v.Worn, v.Icon = "unknown since "+formatDayTime(x.At, now), "none"
-	case x.Waits(): // the patient's new gateway records now, so silence here is no alarm
-		v.Icon = "none"
-	case quiet > status.Silence:
-		v.Icon, v.Silent = "look", true
-		title := "No heartbeat from " + whom + " yet."
-		if !x.LastBeat.IsZero() {
-			title = "No heartbeat from " + whom + " since " + v.Last + "."
+	case n.OK() && len(unreported) == 0:
+		g.OK, g.State = true, "connected"
+		if t, err := time.Parse(time.RFC3339, n.Committed); err == nil {
+			g.State += "; heartbeats committed up to " + formatDayTime(t, now)
 		}
-		needs = append(needs, need{title, "Patch status: " + cmp.Or(state, "unknown") + ". Check the patient first, then that the patch is worn and near its gateway."})
+	case n.OK():
+		g.State, advice = unreported[0].Cause, "If this lasts, check the clocks of the gateway and of this computer, and tell the operator."
+	case n.Importing():
+		advice = "Wait. Its patients may be missing from results until the import is complete."
+	case n.Running():
+		advice = "It has power and network. For the operator: " + n.Remedy + "."
+	default:
+		advice = "Check its power, then its network. Its patients are missing from results until it is back."
 	}
-	if x.Battery != nil {
-		v.Battery, v.Charge, v.Low = fmt.Sprintf("%d %%", *x.Battery), 0.25*float64(*x.Battery), *x.Battery < gateway.LowBattery
-		if v.Low && v.Icon != "none" {
-			needs = append(needs, need{fmt.Sprintf("The patch of %s has %d %% of its battery left.", whom, *x.Battery), "Charge or change it today."})
+	if len(unreported) > 0 {
+		var whom []string
+		for _, x := range unreported {
+			whom = append(whom, nameWithPlace(x.ID, known.of(x.ID)))
 		}
+		advice = "It is unknown whether these patients are recorded: " + strings.Join(whom, "; ") + ". " + advice
 	}
-	return v, needs
+	if !g.OK {
+		p.Needs = append(p.Needs, need{"Gateway " + g.ID + ": " + g.State + ".", advice})
+	}
+	p.Gateways = append(p.Gateways, g)
+}
+
+func (p *wardPage) addPatch(gateway string, v patchView) {
+	if i := slices.IndexFunc(p.Gateways, func(g gatewayView) bool { return g.ID == gateway }); i >= 0 {
+		p.Gateways[i].Patches = append(p.Gateways[i].Patches, v)
+	}
 }

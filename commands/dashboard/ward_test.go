@@ -5,24 +5,24 @@ import (
 	"testing"
 	"time"
 
-	"statnet/commands/status"
-	"statnet/roles/gateway"
+	"statnet/internal/node/health"
 	"statnet/test/must"
+	"statnet/test/wardsim"
 )
 
 // TestWard checks that each problem is listed once: an offline gateway's patches are not listed too.
 func TestWard(t *testing.T) {
 	now := time.Date(2026, 12, 22, 12, 0, 0, 0, time.Local)
 	low := 9
-	patch := func(gw, patient string, beat, told time.Duration, battery *int) status.Patch {
-		return status.Patch{Gateway: gw, At: now.Add(-told), PatchState: gateway.PatchState{Patient: patient, Patch: "patch-1", State: "connected", Battery: battery, LastBeat: now.Add(-beat)}}
+	patch := func(gw, patient string, beat, told time.Duration, battery *int) health.Patch {
+		return health.Patch{Gateway: gw, At: now.Add(-told), PatchState: health.PatchState{Patient: patient, Patch: "patch-1", State: "connected", Battery: battery, LastBeat: now.Add(-beat)}}
 	}
-	p := wardOf(&status.Cluster{Nodes: []status.Node{
+	p := wardOf(wardsim.Judge(&health.Cluster{Nodes: []health.Node{
 		{Path: "verifier/v1", Role: "verifier", Health: "ok"}, {Path: "server/s1", Role: "server", Health: "ok"}, {Path: "server/s2", Role: "server", Health: "unreachable"},
 		{Path: "gateway/gw-1", Role: "gateway", Health: "ok", Committed: now.Add(-time.Hour).Format(time.RFC3339)}, {Path: "gateway/gw-2", Role: "gateway", Health: "not attached to s1"},
-	}}, &status.Patches{Patches: []status.Patch{
+	}}, map[string][]string{"gw-1": {"p-1", "p-10", "p-2"}, "gw-2": {"p-4"}}, []health.Patch{
 		patch("gw-1", "p-1", time.Second, 0, nil), patch("gw-1", "p-10", time.Second, 0, &low), patch("gw-1", "p-2", time.Hour, 0, nil), patch("gw-2", "p-4", 10*time.Hour, 10*time.Hour, nil),
-	}}, nil, now)
+	}, now), nil, now)
 	var needs []string
 	for _, n := range p.Needs {
 		needs = append(needs, n.Title)
@@ -41,13 +41,39 @@ func TestWard(t *testing.T) {
 
 func TestWardNamesResidentsAndCallsNoSilentStrapRunning(t *testing.T) {
 	now := time.Date(2026, 12, 22, 12, 0, 0, 0, time.Local)
-	strap := func(patient string, silent time.Duration) status.Patch {
-		return status.Patch{Gateway: "gw-1", At: now, PatchState: gateway.PatchState{Patient: patient, Patch: "patch-1", State: "running", LastBeat: now.Add(-silent)}}
+	strap := func(patient string, silent time.Duration) health.Patch {
+		return health.Patch{Gateway: "gw-1", At: now, PatchState: health.PatchState{Patient: patient, Patch: "patch-1", State: "running", LastBeat: now.Add(-silent)}}
 	}
-	p := wardOf(&status.Cluster{Nodes: []status.Node{{Path: "gateway/gw-1", Role: "gateway", Health: "ok"}}},
-		&status.Patches{Patches: []status.Patch{strap("p-1", time.Hour), strap("p-2", time.Minute)}}, names{"p-1": {Name: "Huber, Maria", Place: "room 12"}}, now)
+	p := wardOf(wardsim.Judge(&health.Cluster{Nodes: []health.Node{{Path: "gateway/gw-1", Role: "gateway", Health: "ok"}}},
+		map[string][]string{"gw-1": {"p-1", "p-2"}}, []health.Patch{strap("p-1", time.Hour), strap("p-2", time.Minute)}, now), names{"p-1": {Name: "Huber, Maria", Place: "room 12"}}, now)
 	must.Equal(t, p.Needs, []need{{"No heartbeat from Huber, Maria (room 12) since today 11:00.",
 		"Patch status: no heartbeat. Check the patient first, then that the patch is worn and near its gateway."}})
 	silent, well := p.Gateways[0].Patches[0], p.Gateways[0].Patches[1]
 	must.Equal(t, []string{silent.Patient, silent.Place, silent.Worn, well.Patient, well.Worn}, []string{"Huber, Maria", "room 12", "no heartbeat", "p-2", "running"})
+}
+
+// A gateway that cannot commit a patient still stores her heartbeats, so her patch is not silent.
+func TestWardFlagsAPatientWhoIsInNoAnswer(t *testing.T) {
+	now := time.Date(2026, 11, 20, 8, 0, 0, 0, time.UTC)
+	cluster := &health.Cluster{Nodes: []health.Node{{Path: "gateway/gw-1", Role: "gateway", Health: "ok"}}}
+	state := health.PatchState{Patient: "p-0001", Patch: "patch-1", State: "in no answer: a row is damaged", LastBeat: now}
+	wardsim.Judge(cluster, map[string][]string{"gw-1": {"p-0001"}}, []health.Patch{{PatchState: state, Gateway: "gw-1", At: now}}, now)
+
+	page := wardOf(cluster, nil, now)
+
+	must.Equal(t, page.Needs, []need{{"The heartbeats of p-0001 are missing from results.", "Patch status: in no answer: a row is damaged. Tell the operator."}})
+	must.Equal(t, page.Gateways[0].Patches[0].Icon, "look")
+}
+
+func TestWardListsWhatIsMissing(t *testing.T) {
+	now := time.Date(2026, 11, 20, 8, 0, 0, 0, time.UTC)
+	cluster := &health.Cluster{Nodes: []health.Node{{Path: "gateway/gw-1", Role: "gateway", Health: "ok"}},
+		Issuer: &health.Issuer{Health: "unreachable"}, Backup: &health.Backup{Health: "the disk is full"}}
+	wardsim.Judge(cluster, map[string][]string{"gw-1": {"p-1"}, "gw-2": {"p-2"}}, nil, now)
+	var titles []string
+	for _, n := range wardOf(cluster, nil, now).Needs {
+		titles = append(titles, n.Title)
+	}
+	must.Equal(t, titles, []string{"Issuer: unreachable.", "The backup is not current: the disk is full.",
+		"Gateway gw-1: no report has come from gw-1.", "Gateway gw-2: not in the roster."})
 }

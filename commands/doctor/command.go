@@ -3,10 +3,10 @@ package doctor
 import (
 	"github.com/spf13/cobra"
 
-	"statnet/commands/status"
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/internal/node"
+	"statnet/internal/node/health"
 	"statnet/internal/node/nodeconfig"
 )
 
@@ -16,7 +16,7 @@ func Command() *cobra.Command {
 		Use: "doctor --config FILE", Short: "Check that this machine meets a node's requirements", Args: cobra.NoArgs,
 		Long: `Checks a node's configuration, files, certificate, clock, disk and ports, its
 connections to other nodes and, for Bluetooth patches, the radio. If the gateway
-is running, it also shows the state of each patch.
+is running, it also says which patients are not recorded.
 
 Each check ends in OK, WARN or FAIL, with advice for the last two. The exit code
 is 7 if a check fails. doctor changes nothing and can run alongside the node.`,
@@ -44,5 +44,5 @@ func currentCluster(cmd *cobra.Command, c *config.Cluster) *config.Cluster {
 		return c
 	}
 	defer n.Close()
-	return status.CurrentMembers(cmd.Context(), n.Dialer, c)
+	return health.CurrentMembers(cmd.Context(), n.Dialer, c)
 }

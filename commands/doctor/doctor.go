@@ -71,7 +71,7 @@ func (d *Doctor) Examine(ctx context.Context) []Line {
 	if d.countRadioPatches() > 0 {
 		lines = append(lines, d.checkBluetooth(ctx)...)
 	}
-	return append(lines, d.checkWaitingPatches(ctx)...)
+	return append(lines, d.checkPatients(ctx)...)
 }
 
 func (d *Doctor) countRadioPatches() (n int) {

@@ -223,7 +223,7 @@ func TestCommand(t *testing.T) {
 			if err := json.Unmarshal([]byte(out), &lines); err != nil {
 				t.Fatalf("%v in %s", err, out)
 			}
-			if got, want := checks(lines), "configuration, key files, files, certificate, clock, disk, home server, verifiers"; got != want {
+			if got, want := checks(lines), "configuration, key files, files, certificate, clock, disk, home server, verifiers, patients"; got != want {
 				t.Errorf("checks = %s, want %s", got, want)
 			}
 			if len(lines) > 7 && (lines[6].Level != OK || lines[7].Level != OK) {

@@ -24,7 +24,7 @@ const (
 
 // channel delivers notices.
 type channel interface {
-	post(ctx context.Context, text string) error
+	post(ctx context.Context, text string, isUrgent bool) error
 	id() string // changes with the recipient, and does not reveal a URL
 }
 
@@ -34,7 +34,7 @@ type printer struct {
 	now func() time.Time
 }
 
-func (p printer) post(_ context.Context, text string) error {
+func (p printer) post(_ context.Context, text string, _ bool) error {
 	_, err := fmt.Fprintln(p.to, p.now().Format(time.DateTime), text)
 	return err
 }
@@ -100,12 +100,15 @@ func (r *refusal) Error() string {
 	return fmt.Sprintf("%s answered %d %s", r.host, r.status, http.StatusText(r.status))
 }
 
-func (h webhook) post(ctx context.Context, text string) error {
+func (h webhook) post(ctx context.Context, text string, isUrgent bool) error {
 	request, err := http.NewRequestWithContext(ctx, http.MethodPost, h.url.String(), strings.NewReader(text))
 	if err != nil {
 		return fmt.Errorf("post to %s: the URL is invalid", h.url.Host)
 	}
 	request.Header.Set("Content-Type", "text/plain; charset=utf-8")
+	if isUrgent {
+		request.Header.Set("Priority", "high") // below this, ntfy lets Android delay a notice
+	}
 	noRedirect := func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse } // it would become a GET, and seem to work
 	response, err := (&http.Client{Timeout: h.timeout, CheckRedirect: noRedirect}).Do(request)
 	if withURL, ok := errors.AsType[*url.Error](err); ok {

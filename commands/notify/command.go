@@ -1,6 +1,6 @@
 // Package notify implements `statnet notify`, which tells staff that somebody should look. It is no alarm system.
 //
-//	operator: patch reports, every minute ─▶ devices ─┐
+//	operator: the verdict, every minute ─ ─▶ devices ─┐
 //	                                                  ├─▶ notify.json ─▶ POST to the first URL
 //	querier: a trend, every 15 minutes ────▶ rhythm ──┘                  POST to the second, while all is well
 //
@@ -18,11 +18,11 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"statnet/chain"
-	"statnet/commands/status"
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/internal/host"
 	"statnet/internal/node"
+	"statnet/internal/node/health"
 )
 
 const help = "statnet notify --help"
@@ -41,9 +41,10 @@ func Command() *cobra.Command {
 		Long: `Runs until it is stopped, and sends notices as plain text to a URL, such as that of an ntfy topic. Without
 --url-file it prints them, which suits a silent trial week. A notice names no patient and no rhythm.
 
-As an operator it reports silent straps and nodes that are down, and reads no heart data. As a querier it queries
-the last hour of all its patients every 15 minutes. It reports VF, asystole, sustained VT, pauses over 5 s, and
-rates under 35 or over 180/min. Both send a summary at 08:00.
+As an operator it reports every patient who is not recorded, nodes that are down and a backup that is not current,
+and reads no heart data. As a querier it queries the last hour of all its patients every 15 minutes. It reports VF,
+asystole, sustained or fast VT, pauses over 5 s, rates under 35 or over 180/min, and a signal that ends after an
+urgent event. Both send a summary at 08:00.
 
 statnet is no alarm system: a finding is reported 3 to 18 minutes after the event, and some events are missed.`,
 		Example: `  statnet notify
@@ -58,7 +59,7 @@ statnet is no alarm system: a finding is reported 3 to 18 minutes after the even
 }
 
 func (f flags) run(cmd *cobra.Command) error {
-	if f.silence < status.Silence {
+	if f.silence < health.Silence {
 		return cli.Usagef(help, "--silence %s: must be at least 5m, because gateways report only once a minute", f.silence)
 	}
 	w := &watch{channel: printer{cmd.OutOrStdout(), time.Now}, now: time.Now}

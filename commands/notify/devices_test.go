@@ -2,48 +2,63 @@ package notify
 
 import (
 	"context"
+	"errors"
+	"net/http"
 	"slices"
 	"testing"
 	"time"
 
-	"statnet/commands/status"
-	"statnet/roles/gateway"
+	"statnet/internal/node/health"
+	"statnet/test/must"
+	"statnet/test/testkit"
+	"statnet/test/wardsim"
 )
 
 // home answers an operator's polls. Its straps send heartbeats unless they are silent.
 type home struct {
 	*simulation
-	straps    []gateway.PatchState
+	straps    []health.PatchState
 	silent    map[string]time.Time // since when, by patch
 	health    map[string]string    // of the nodes that are not ok
+	moved     string               // a patient whom the ledger has elsewhere
 	noReports bool
+	noLedger  bool
+	issuer    *health.Issuer
+	backup    *health.Backup
 }
 
 func newHome(t *testing.T, silence time.Duration) *home {
-	h := &home{silent: map[string]time.Time{}, health: map[string]string{}, straps: []gateway.PatchState{
+	h := &home{silent: map[string]time.Time{}, health: map[string]string{}, straps: []health.PatchState{
 		{Patient: "p-0001", Patch: "patch-1", State: "running"}, {Patient: "p-0007", Patch: "patch-7", State: "running"}}}
-	h.simulation = simulate(t, &devices{silence: silence, poll: h.poll})
+	h.simulation = simulate(t, &devices{silence: silence, examine: h.examine})
 	return h
 }
 
-func (h *home) poll(context.Context) (*status.Cluster, *status.Patches, error) {
-	cluster, patches := &status.Cluster{}, &status.Patches{}
-	for _, n := range []status.Node{{Path: "gateway/gw-1", Role: "gateway"}, {Path: "server/s1", Role: "server"}} {
+func (h *home) examine(context.Context) *health.Cluster {
+	cluster := &health.Cluster{Issuer: h.issuer, Backup: h.backup}
+	for _, n := range []health.Node{{Path: "gateway/gw-1", Role: "gateway"}, {Path: "server/s1", Role: "server"}} {
 		if n.Health = h.health[n.Path]; n.Health == "" {
-			n.Health = "ok"
+			n.Health, n.Detail = "ok", map[string]string{"attached_to": "s1"}
 		}
 		cluster.Nodes = append(cluster.Nodes, n)
 	}
+	var admitted []string
+	var reported []health.Patch
 	for _, s := range h.straps {
 		s.LastBeat = h.clock.Add(-40 * second)
 		if since, is := h.silent[s.Patch]; is && since.Before(s.LastBeat) {
 			s.LastBeat = since
 		}
+		if s.Patient != h.moved {
+			admitted = append(admitted, s.Patient)
+		}
 		if !h.noReports {
-			patches.Patches = append(patches.Patches, status.Patch{PatchState: s, Gateway: "gw-1", At: h.clock})
+			reported = append(reported, health.Patch{PatchState: s, Gateway: "gw-1", At: h.clock})
 		}
 	}
-	return cluster, patches, nil
+	wardsim.Judge(cluster, map[string][]string{"gw-1": admitted}, reported, h.clock)
+	cluster.Patients.IsCurrent = !h.noLedger
+	return cluster
 }
 
 func TestASilentStrapIsReportedOnceUntilItSendsAgain(t *testing.T) {
@@ -84,14 +99,14 @@ func TestAVanishedReportIsNoRecovery(t *testing.T) {
 
 func TestOtherStraps(t *testing.T) {
 	for name, tt := range map[string]struct {
-		strap gateway.PatchState
+		strap health.PatchState
 		want  []string
 	}{
-		"it has never sent":       {gateway.PatchState{Patch: "patch-2", State: "running"}, []string{"01:18 No heartbeat at gw-1 patch-2 for 15 min."}},
-		"none is assigned":        {gateway.PatchState{State: "no patch"}, []string{"01:18 No heartbeat at gw-1 (a resident without a strap)"}},
-		"its id is the pseudonym": {gateway.PatchState{Patch: "strap-P-0002", State: "running"}, []string{"01:18 No heartbeat at gw-1 (see the page Ward)"}},
-		"its patient has moved":   {gateway.PatchState{Patch: "patch-2", State: "waiting"}, nil},
-		"its patient is omitted":  {gateway.PatchState{Patch: "patch-2", State: gateway.OmittedPrefix + "p-0002"}, []string{"01:18 The heartbeats of gw-1 patch-2 are missing"}},
+		"it has never sent":       {health.PatchState{Patch: "patch-2", State: "running"}, []string{"01:18 No heartbeat at gw-1 patch-2 for 15 min."}},
+		"none is assigned":        {health.PatchState{State: "no patch"}, []string{"01:18 No heartbeat at gw-1 (a resident without a strap)"}},
+		"its id is the pseudonym": {health.PatchState{Patch: "strap-P-0002", State: "running"}, []string{"01:18 No heartbeat at gw-1 (see the page Ward)"}},
+		"it still waits":          {health.PatchState{Patch: "patch-2", State: "waiting"}, []string{"01:18 No heartbeat at gw-1 patch-2"}},
+		"its patient is omitted":  {health.PatchState{Patch: "patch-2", State: health.OmittedPrefix + "p-0002"}, []string{"01:18 The heartbeats of gw-1 patch-2 are missing"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			h := newHome(t, outageAfter)
@@ -105,11 +120,127 @@ func TestOtherStraps(t *testing.T) {
 
 func TestALowBatteryWaitsForTheSummary(t *testing.T) {
 	h := newHome(t, outageAfter)
-	h.straps = append(h.straps, gateway.PatchState{Patient: "p-0003", Patch: "patch-3", State: "running"})
+	h.straps = append(h.straps, health.PatchState{Patient: "p-0003", Patch: "patch-3", State: "running"})
 	h.straps[0].Battery, h.silent["patch-7"], h.silent["patch-3"] = new(9), at("6:00"), at("3:00")
 	h.runUntil("4:00")
 	h.straps = slices.Delete(h.straps, 2, 3) // a discharge
 	h.runUntil("9:00")
 	h.expect("03:15 No heartbeat", "06:15 No heartbeat",
-		"08:00 Daily summary. Heartbeats come from 1 strap. Charge or change the battery of gw-1 patch-1 today. No heartbeat at gw-1 patch-7 for 2 h.")
+		"08:00 Daily summary. Heartbeats come from 1 strap. Charge or change the battery of gw-1 patch-1 today. No heartbeat at gw-1 patch-7 for 2 h. Check the resident first, then the strap. The page Ward names 1 resident without a recording.")
+}
+
+func TestTheStrapOfAPatientWhoHasMovedIsNoProblem(t *testing.T) {
+	h := newHome(t, outageAfter)
+	h.straps[1].State, h.silent["patch-7"], h.moved = "waiting", at("1:00"), "p-0007"
+	h.runUntil("3:00")
+	h.expect()
+}
+
+func TestAnUnknownStateIsAProblem(t *testing.T) {
+	h := newHome(t, outageAfter)
+	h.straps[1].State = "paused by a later build"
+	h.runUntil("3:00")
+	h.expect("01:18 It is unknown whether heartbeats come from gw-1 patch-7.")
+}
+
+func TestUntoldTwoStrapsShareOneProblem(t *testing.T) {
+	h := newHome(t, outageAfter)
+	h.straps = []health.PatchState{{Patient: "p-0001", Patch: "strap-p-0001", State: "running"}, {Patient: "p-0007", Patch: "strap-p-0007", State: "running"}}
+	h.silent["strap-p-0007"], h.silent["strap-p-0001"] = at("1:10"), at("3:00")
+	h.runUntil("7:00")
+	h.expect("01:25 No heartbeat at gw-1 (see the page Ward) for 15 min.", "03:15 No heartbeat at gw-1 (see the page Ward) for 15 min.")
+}
+
+func TestUntoldAHealthyGatewayWithoutReports(t *testing.T) {
+	h := newHome(t, outageAfter)
+	h.runUntil("2:00")
+	h.noReports, h.silent["patch-7"] = true, at("2:30")
+	h.runUntil("7:00")
+	h.expect("02:15 No current report from gateway gw-1, so its residents are not watched.")
+	h.noReports = false
+	h.runUntil("7:30")
+	h.expect("07:00 No heartbeat at gw-1 patch-7 for 4 h 30 min.")
+}
+
+func TestAGatewayWithoutPatientsNeedsNoReport(t *testing.T) {
+	h := newHome(t, outageAfter)
+	h.straps = nil
+	h.runUntil("7:00")
+	h.expect()
+}
+
+func TestAShortOutageDoesNotShortenAMeal(t *testing.T) {
+	h := newHome(t, hour)
+	h.silent["patch-7"] = at("2:00")
+	h.runUntil("2:40")
+	h.noReports = true
+	h.runUntil("2:42")
+	h.noReports = false
+	h.runUntil("4:00")
+	h.expect("03:00 No heartbeat at gw-1 patch-7 for 1 h.")
+}
+
+func TestTheStateOfAnEarlierBuildRepeatsNoNotice(t *testing.T) {
+	h := newHome(t, outageAfter)
+	h.silent["patch-7"] = at("0:10")
+	testkit.Write(t, h.file, `{"version":1,"problems":{"silent gw-1 patch-7":`+
+		`{"kind":"silent","device":"gw-1 patch-7","gateway":"gw-1","since":"2026-12-22T00:10:00Z","told":true}}}`)
+	h.restart()
+	h.runUntil("3:00")
+	h.expect()
+}
+
+func TestFaultsOfTheWardAreToldOnceAndInTheSummary(t *testing.T) {
+	for sentence, set := range map[string]func(h *home, fails bool){
+		"The backup is not current. Tell the operator.": func(h *home, fails bool) {
+			h.backup = &health.Backup{Health: map[bool]string{false: "ok", true: "the disk is full"}[fails]}
+		},
+		"The issuer does not work": func(h *home, fails bool) {
+			h.issuer = &health.Issuer{Health: map[bool]string{false: "ok", true: "unreachable"}[fails]}
+		},
+		"The list of residents cannot be read": func(h *home, fails bool) { h.noLedger = fails },
+		"The second URL cannot be reached": func(h *home, fails bool) {
+			h.pings.fault = map[bool]error{true: errors.New("refused")}[fails]
+		},
+	} {
+		t.Run(sentence, func(t *testing.T) {
+			h := newHome(t, outageAfter)
+			fail := func(from, until string) {
+				h.runUntil(from)
+				set(h, true)
+				h.restart() // which also calls the second URL at once
+				h.runUntil(until)
+			}
+			fail("2:00", "2:05")
+			set(h, false)
+			fail("3:00", "3:10")
+			fail("3:10", "9:00")
+			h.expect("03:15 "+sentence, "08:00 Daily summary. Heartbeats come from 2 straps. "+sentence)
+			set(h, false)
+			h.runUntil("33:00")
+			must.Equal(t, h.notices.got, []string{"08:00 Daily summary. Heartbeats come from 2 straps."})
+		})
+	}
+}
+
+func TestOnlyASilentStrapIsUrgentForAnOperator(t *testing.T) {
+	h := newHome(t, outageAfter)
+	h.health["server/s1"], h.silent["patch-7"] = "unreachable", at("2:00")
+	h.runUntil("2:00")
+	h.notices.fault = errors.New("no route")
+	h.runUntil("2:30")
+	h.notices.fault = nil
+	h.restart()
+	h.runUntil("9:00")
+	h.expect("01:18 There is a fault", "02:30 No heartbeat", "08:00 Daily summary")
+	must.Equal(t, h.notices.urgent, []bool{false, true, false})
+}
+
+func TestAnUrgentNoticeHasAHighPriority(t *testing.T) {
+	priorities := make(chan string, 2)
+	note := func(_ http.ResponseWriter, r *http.Request) { priorities <- r.Header.Get("Priority") }
+	e := newEndpoint(t, note, note)
+	must.OK(t, e.post(t.Context(), "text", true))
+	must.OK(t, e.post(t.Context(), "text", false))
+	must.Equal(t, []string{<-priorities, <-priorities}, []string{"high", ""})
 }

@@ -38,12 +38,18 @@ func at(clock string) time.Time {
 
 // recorder is a channel that keeps what it gets, with the simulated time.
 type recorder struct {
-	now   *time.Time
-	got   []string
-	after func() // is called after each post; may be nil
+	now    *time.Time
+	got    []string
+	urgent []bool
+	fault  error  // fails every post
+	after  func() // is called after each post; may be nil
 }
 
-func (r *recorder) post(_ context.Context, text string) error {
+func (r *recorder) post(_ context.Context, text string, isUrgent bool) error {
+	if r.fault != nil {
+		return r.fault
+	}
+	r.urgent = append(r.urgent, isUrgent)
 	r.got = append(r.got, strings.TrimSpace(r.now.Format("15:04 ")+strings.TrimPrefix(text, "home.example: ")))
 	if r.after != nil {
 		r.after()

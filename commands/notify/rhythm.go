@@ -52,7 +52,7 @@ func (r *rhythm) isRepeat(now time.Time) bool {
 }
 
 // observe returns an error unless every patient whom the watch may query has a current result.
-func (r *rhythm) observe(ctx context.Context, s *state, now time.Time) (sentences []string, err error) {
+func (r *rhythm) observe(ctx context.Context, s *state, now time.Time) (_ news, err error) {
 	cluster, end, repeat := r.cluster(), windowEnd(now), r.isRepeat(now)
 	rule, _ := querier.TrendRule(cluster, r.id)
 	s.Patients = enrol(s.Patients, admitted(cluster), rule.Patients, end)
@@ -86,7 +86,7 @@ func (r *rhythm) observe(ctx context.Context, s *state, now time.Time) (sentence
 		}
 		p.Unwatched, p.Cause = c != watched, c
 	}
-	return slices.Concat(describeFindings(findings), r.describeUnwatched(unwatched), describeSkipped(t.skipped)), err
+	return news{slices.Concat(describeFindings(findings), r.describeUnwatched(unwatched), describeSkipped(t.skipped)), findings > 0}, err
 }
 
 // enrol returns the entries of the patients who are admitted now. named are those whom the querier may watch.

@@ -16,9 +16,9 @@ import (
 	"statnet/chain/record"
 	"statnet/commands/dashboard"
 	"statnet/commands/query/explain"
-	"statnet/commands/status"
 	"statnet/config"
 	"statnet/internal/node"
+	"statnet/internal/node/health"
 	"statnet/internal/report"
 	"statnet/roles/querier"
 	"statnet/roles/querier/failure"
@@ -41,7 +41,7 @@ func (f flags) newObserver(ctx context.Context, n *node.Node, ledger *chain.Foll
 	}
 	s := source{n, ledger}
 	if n.Config.Role == config.RoleOperator {
-		return &devices{silence: f.silence, poll: s.poll}, nil
+		return &devices{silence: f.silence, examine: s.examine}, nil
 	}
 	if err := checkPolicy(s.cluster(), n.Config.ID); err != nil {
 		return nil, err
@@ -61,16 +61,10 @@ func (s source) cluster() *config.Cluster {
 	return cluster
 }
 
-func (s source) poll(ctx context.Context) (*status.Cluster, *status.Patches, error) {
+// examine returns the verdict on the ward.
+func (s source) examine(ctx context.Context) *health.Cluster {
 	s.node.AdoptRenewedCertificate()
-	var reports status.Sources
-	s.ledger.View(func(state *fsm.State) {
-		if state.Size() > 0 {
-			reports = status.SourcesOf(state)
-		}
-	})
-	patches, err := reports.Patches(ctx, s.node)
-	return status.Of(ctx, s.node), patches, err
+	return health.Examine(ctx, s.node, health.FollowedRoster(ctx, s.node, s.ledger))
 }
 
 // query returns the verified trends of a window, and leaves no file behind.
@@ -86,6 +80,9 @@ func (s source) query(ctx context.Context, patients []string, from, to time.Time
 	}
 	if missing, ok := isWithoutHeartbeats(err); ok {
 		return emptyTrends(patients, missing, to.Sub(from))
+	}
+	if isBudgetSpent(err) {
+		return nil, errBudgetSpent
 	}
 	return nil, withoutNames(explain.Error(err), patients)
 }

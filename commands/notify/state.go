@@ -28,13 +28,16 @@ type state struct {
 	Worked  bool      `json:"worked"`            // whether that had a result
 	Summary string    `json:"summary,omitempty"` // the day of the last one
 
+	AliveOutage *outage `json:"alive_outage,omitempty"` // while the second URL fails
+
 	Problems map[string]*problem `json:"problems,omitempty"` // of an operator
 	Patients map[string]*patient `json:"patients,omitempty"` // of a querier
 }
 
 type notice struct {
-	At   time.Time `json:"at"`
-	Text string    `json:"text"`
+	At     time.Time `json:"at"`
+	Text   string    `json:"text"`
+	Urgent bool      `json:"urgent,omitempty"`
 }
 
 // load reads the state. A damaged one must not end the watch, so it begins anew and says that in a notice.

@@ -184,5 +184,9 @@ func (t *trends) check(ids []string) error {
 		return nil
 	}
 	err := errors.Join(fmt.Errorf("%s no current result", subject(len(lacking), "has", "have")), errors.Join(t.failures...))
-	return withoutNames(err, slices.Collect(maps.Keys(t.patients))) // a refusal can name patients who were not queried
+	err = withoutNames(err, slices.Collect(maps.Keys(t.patients))) // a refusal can name patients who were not queried
+	if len(lacking) < len(ids) {
+		return fmt.Errorf("%w: %w", errPartial, err)
+	}
+	return err
 }

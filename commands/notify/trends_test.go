@@ -79,12 +79,11 @@ func TestOnePatientsTroubleLeavesTheOthersWatched(t *testing.T) {
 			w.inject(tt.fault)
 			w.runUntil("4:10")
 			w.expect(tt.want...)
-			must.Equal(t, w.pings.got, nil)
+			must.Equal(t, len(w.pings.got), 4) // the watch of the others works
 
 			w.inject(nil)
 			w.runUntil("4:40")
 			w.expect("04:18" + finding)
-			must.Equal(t, w.pings.got, []string{"04:18"})
 		})
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"statnet/config"
 	"statnet/ecg/event"
+	"statnet/test/must"
 )
 
 // expectNotice runs until the first time, and fails unless a notice with some text comes by the second.
@@ -86,4 +87,12 @@ func TestUntoldAFailedRoundIsNotRepeated(t *testing.T) {
 	w.runUntil("2:19")
 	w.down = false
 	w.expectNotice("2:19", "2:25", "finding")
+}
+
+func TestOnlyAFindingIsUrgentForAQuerier(t *testing.T) {
+	w := newWard(t)
+	w.happens("p-0001", vf, "2:05", 0, minute, 0)
+	w.runUntil("9:00")
+	w.expect("02:18 1 patient has a new finding", "08:03 Daily summary")
+	must.Equal(t, w.notices.urgent, []bool{true, false})
 }

@@ -15,7 +15,6 @@ import (
 
 const (
 	tick        = time.Second
-	aliveEvery  = 30 * time.Minute // ntfy.sh allows 250 messages a day
 	summaryHour = 8
 	maxPending  = 20
 
@@ -27,10 +26,20 @@ const (
 type observer interface {
 	// round returns the time of the round that is due. It changes when the next one is.
 	round(now time.Time) time.Time
-	// observe runs a round, and returns the sentences of its notice. It returns them with an error, too.
-	observe(ctx context.Context, s *state, now time.Time) ([]string, error)
+	// observe runs a round, and returns its notice. It returns that with an error, too.
+	observe(ctx context.Context, s *state, now time.Time) (news, error)
 	// summarise returns the sentences of the daily notice.
 	summarise(s *state, now time.Time) []string
+}
+
+// errPartial marks a round that has worked for some patients. A notice tells of the others, and the pings go on, so
+// that the second URL can still show when the whole watch stops.
+var errPartial = errors.New("only some patients are watched")
+
+// news is what a round has to tell.
+type news struct {
+	sentences []string
+	isUrgent  bool // somebody should look at a resident
 }
 
 // watch runs the rounds of an observer, and delivers their notices.
@@ -93,18 +102,19 @@ func (w *watch) step(ctx context.Context) {
 		}
 	}
 	if round := w.observer.round(w.now()); !round.Equal(w.state.Round) {
-		sentences, err := w.observer.observe(ctx, &w.state, w.now())
+		found, err := w.observer.observe(ctx, &w.state, w.now())
 		if ctx.Err() != nil {
 			return // the next start repeats the round
 		}
 		if err != nil {
 			w.log.Error("this round has failed", "err", err)
 		}
-		w.state.Round, w.state.Worked = round, err == nil
-		w.enqueue(sentences...)
+		w.state.Round, w.state.Worked = round, err == nil || errors.Is(err, errPartial)
+		w.enqueueNews(found)
 		w.addSummary()
 		w.store()
 	}
+	w.reportAliveOutage()
 	w.deliver(ctx)
 	w.ping(ctx)
 }
@@ -118,18 +128,21 @@ func (w *watch) addSummary() {
 	}
 	date := day.Format(time.DateOnly)
 	if w.state.Summary != "" && w.state.Summary != date {
-		w.enqueue(append([]string{"Daily summary."}, w.observer.summarise(&w.state, now)...)...)
+		w.enqueue(slices.Concat([]string{"Daily summary."}, w.observer.summarise(&w.state, now), w.summariseAliveOutage())...)
 	}
 	w.state.Summary = date
 }
 
-// enqueue adds one notice of some sentences, if there are any.
-func (w *watch) enqueue(sentences ...string) {
-	if len(sentences) == 0 {
+// enqueue adds one notice of some sentences that are not urgent.
+func (w *watch) enqueue(sentences ...string) { w.enqueueNews(news{sentences: sentences}) }
+
+// enqueueNews adds one notice, unless there is nothing to tell.
+func (w *watch) enqueueNews(n news) {
+	if len(n.sentences) == 0 {
 		return
 	}
 	s := &w.state
-	if s.Pending = append(s.Pending, notice{w.now(), strings.Join(sentences, " ")}); len(s.Pending) > maxPending {
+	if s.Pending = append(s.Pending, notice{w.now(), strings.Join(n.sentences, " "), n.isUrgent}); len(s.Pending) > maxPending {
 		s.Pending, s.Dropped = slices.Delete(s.Pending, 0, 1), s.Dropped+1
 	}
 }
@@ -145,7 +158,8 @@ func (w *watch) store() {
 // deliver posts the pending notices in order, until one fails.
 func (w *watch) deliver(ctx context.Context) {
 	for len(w.state.Pending) > 0 && w.notices.isDue(w.now()) {
-		err := w.channel.post(ctx, w.word(w.state.Pending[0]))
+		next := w.state.Pending[0]
+		err := w.channel.post(ctx, w.word(next), next.Urgent)
 		if w.notices.record(w.now(), 0, err); err != nil {
 			w.log.Error("a notice is not delivered", "pending", len(w.state.Pending), "again_in", w.notices.wait, "err", err)
 			return
@@ -165,16 +179,4 @@ func (w *watch) word(n notice) string {
 		text += fmt.Sprintf(" %s could not be delivered. Open the dashboard.", cli.Count(w.state.Dropped, "earlier notice"))
 	}
 	return text
-}
-
-// ping tells the second URL that the watch works. Its service raises the alarm when the pings end.
-func (w *watch) ping(ctx context.Context) {
-	works := w.state.Worked && !w.unsaved && len(w.state.Pending) == 0
-	if w.alive == nil || !works || !w.pings.isDue(w.now()) {
-		return
-	}
-	err := w.alive.post(ctx, "")
-	if w.pings.record(w.now(), aliveEvery, err); err != nil {
-		w.log.Error("the second URL was not told that the watch works", "again_in", w.pings.wait, "err", err)
-	}
 }

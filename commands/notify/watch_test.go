@@ -102,7 +102,7 @@ func TestAHangIsAFailure(t *testing.T) {
 	e := newEndpoint(t, func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })
 	hook := e.channel.(webhook)
 	hook.timeout = time.Millisecond
-	if err := hook.post(t.Context(), "text"); err == nil || strings.Contains(err.Error(), secret) {
+	if err := hook.post(t.Context(), "text", false); err == nil || strings.Contains(err.Error(), secret) {
 		t.Errorf("got %v, want an error without the path", err)
 	}
 }

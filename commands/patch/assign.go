@@ -13,6 +13,7 @@ import (
 	"statnet/config"
 	"statnet/ecg/ble"
 	"statnet/internal/cli"
+	"statnet/internal/node/health"
 	"statnet/internal/node/nodeconfig"
 	"statnet/roles/gateway"
 	"statnet/roles/gateway/control"
@@ -32,7 +33,7 @@ type assignment struct {
 	profile, addressType                     string // "" means detect
 	unencrypted, legacy, reassign, synthetic bool
 
-	states []gateway.PatchState // before the change; nil if the gateway is stopped
+	states []health.PatchState // before the change; nil if the gateway is stopped
 }
 
 func (a *assignment) run(ctx context.Context) (out Assigned, err error) {
@@ -147,7 +148,7 @@ func (a *assignment) insertEntry(patches []config.Patch, entry config.Patch, out
 // checkRelease refuses to take a device from another patient, unless --reassign is given or the
 // running gateway reports that the policy no longer assigns that patient to it.
 func (a *assignment) checkRelease(other config.Patch) error {
-	if a.reassign || slices.ContainsFunc(a.states, func(s gateway.PatchState) bool { return s.Patient == other.Patient && s.Waits() }) {
+	if a.reassign || slices.ContainsFunc(a.states, func(s health.PatchState) bool { return s.Patient == other.Patient && s.Waits() }) {
 		return nil
 	}
 	return &cli.Error{Code: cli.Refused, What: "assign " + other.Address + " to " + a.patient + ": " + other.Patient + " has this patch",

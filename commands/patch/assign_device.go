@@ -12,7 +12,7 @@ import (
 	"statnet/ecg/ble"
 	"statnet/ecg/ble/bluez"
 	"statnet/internal/cli"
-	"statnet/roles/gateway"
+	"statnet/internal/node/health"
 )
 
 // assignScan is how long `patch assign` listens for a patch that it does not pair.
@@ -113,6 +113,6 @@ func (a *assignment) scanDevice(ctx context.Context, entry config.Patch) (config
 
 func (a *assignment) gatewayUsesRadio() bool {
 	return slices.ContainsFunc(a.node.Patches, func(p config.Patch) bool {
-		return p.Radio() && slices.ContainsFunc(a.states, func(s gateway.PatchState) bool { return s.Patch == p.ID && !s.Waits() })
+		return p.Radio() && slices.ContainsFunc(a.states, func(s health.PatchState) bool { return s.Patch == p.ID && !s.Waits() })
 	})
 }

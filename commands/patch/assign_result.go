@@ -4,12 +4,12 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strings"
 	"time"
 
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/internal/node/clock"
+	"statnet/internal/node/health"
 	"statnet/internal/node/nodeconfig"
 	"statnet/roles/gateway"
 	"statnet/roles/gateway/control"
@@ -55,12 +55,13 @@ func (r *Assigned) awaitState(ctx context.Context, n *config.Node) error {
 	states, running, err := reloadGateway(ctx, n)
 	r.State = stateStopped
 	for waited := time.Duration(0); running && err == nil; waited += linkPoll {
-		i := slices.IndexFunc(states, func(s gateway.PatchState) bool { return s.Patient == r.Patient && s.Patch == r.Patch })
+		i := slices.IndexFunc(states, func(s health.PatchState) bool { return s.Patient == r.Patient && s.Patch == r.Patch })
 		if i < 0 {
 			return &cli.Error{Code: cli.Unavailable, What: "the gateway does not have " + r.Patch + " of " + n.File,
 				Cause: "it runs from another node.yaml, or another command has changed the entry", Next: "systemctl status statnet-gateway"}
 		}
-		if r.State = states[i].State; !strings.HasPrefix(r.State, "down: ") || waited >= linkWait {
+		r.State = states[i].State
+		if states[i].Kind() != health.Down || waited >= linkWait {
 			break
 		}
 		if !clock.Sleep(ctx, linkPoll) {
@@ -71,7 +72,7 @@ func (r *Assigned) awaitState(ctx context.Context, n *config.Node) error {
 	return err
 }
 
-func reloadGateway(ctx context.Context, n *config.Node) (states []gateway.PatchState, running bool, err error) {
+func reloadGateway(ctx context.Context, n *config.Node) (states []health.PatchState, running bool, err error) {
 	states, err = gateway.ReloadPatches(ctx, n.DataDir)
 	if errors.Is(err, control.ErrNotRunning) {
 		return nil, false, nil
@@ -104,8 +105,9 @@ func (r *Assigned) rows() cli.Rows {
 	note(r.Replaced != "", r.Replaced+" is no longer used; the recording of "+r.Patient+" continues with the new patch")
 	note(r.TakenFrom != "", r.TakenFrom+" had this patch and has none now")
 	note(r.DeletesSynthetic, "the synthetic data of "+r.Patient+" is deleted when this patch starts")
-	note(gateway.PatchState{State: r.State}.Waits(), "recording starts automatically after statnet patient admit "+r.Patient+" --gateway "+r.Gateway+" (or patient move) on the operator's machine")
-	note(strings.HasPrefix(r.State, "down: "), "the gateway keeps trying to connect; sudo statnet doctor shows the state")
+	kind := health.PatchState{State: r.State}.Kind()
+	note(kind == health.Waiting, "recording starts automatically after statnet patient admit "+r.Patient+" --gateway "+r.Gateway+" (or patient move) on the operator's machine")
+	note(kind == health.Down, "the gateway keeps trying to connect; sudo statnet doctor shows the state")
 	return rows
 }
 

@@ -8,15 +8,13 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"go.uber.org/goleak"
 
 	"statnet/config"
 	"statnet/internal/cli"
+	"statnet/internal/node/health"
 	"statnet/internal/provision"
-	"statnet/roles/gateway"
-	"statnet/test/must"
 	"statnet/test/wardtest"
 	"statnet/wire"
 )
@@ -44,12 +42,15 @@ func TestCommand(t *testing.T) {
 			if cli.CodeOf(err) != tt.code || errors.As(err, &e) && (e.Cause != tt.cause || !strings.Contains(e.Next, "gw-1/node.yaml")) {
 				t.Errorf("error = %v, want exit code %d with %q", err, tt.code, tt.cause)
 			}
-			var got Cluster
+			var got health.Cluster
 			if err := json.Unmarshal([]byte(out), &got); err != nil {
 				t.Fatalf("%v in %s", err, out)
 			}
 			if len(got.Nodes) != 3 || got.Nodes[0].LedgerSize != 7 || got.Nodes[0].Raft != "leader" || got.Nodes[1].Path != "server/s1" || got.Keys != "" {
 				t.Errorf("got %+v, want v1 leading with 7 leaves, s1 and gw-1", got)
+			}
+			if p := got.Patients; p.IsCurrent || len(p.Judged) == 0 || len(p.NotRecorded()) != len(p.Judged) {
+				t.Errorf("without a ledger and reports, got the patients %+v", p)
 			}
 		})
 	}
@@ -107,12 +108,12 @@ func TestInForce(t *testing.T) {
 	}
 	alone, cancel := context.WithCancel(t.Context())
 	cancel()
-	if c := CurrentMembers(alone, n.Dialer, w.Cluster); !slices.Equal(gateways(c), []string{"gw-1 at s1"}) || len(c.Verifiers) != 1 || c.Q() != w.Cluster.Q() {
+	if c := health.CurrentMembers(alone, n.Dialer, w.Cluster); !slices.Equal(gateways(c), []string{"gw-1 at s1"}) || len(c.Verifiers) != 1 || c.Q() != w.Cluster.Q() {
 		t.Errorf("without an answer: %v, %d verifiers", gateways(c), len(c.Verifiers))
 	}
 	serve(t, w, "v1", w.API, wire.NodeStatus{Health: "ok", LedgerSize: 7, Detail: map[string]string{
 		wire.MemberPrefix + "verifier/v1": w.API.Addr().String(), wire.MemberPrefix + "server/s2": "127.0.0.1:9", wire.MemberPrefix + "gateway/gw-4": "s2"}}, true)
-	c := CurrentMembers(t.Context(), n.Dialer, w.Cluster)
+	c := health.CurrentMembers(t.Context(), n.Dialer, w.Cluster)
 	if !slices.Equal(gateways(c), []string{"gw-4 at s2"}) || len(c.Verifiers) != 1 || len(c.Servers) != 1 || c.Servers[0].Address != "127.0.0.1:9" {
 		t.Errorf("by the ledger: %v, servers %v", gateways(c), c.Servers)
 	}
@@ -126,63 +127,8 @@ func TestAMovedServerIsAskedWhereItIs(t *testing.T) {
 	serve(t, w, "v1", w.API, wire.NodeStatus{Health: "ok", LedgerSize: 7, Detail: map[string]string{
 		wire.MemberPrefix + "verifier/v1": w.API.Addr().String(), wire.MemberPrefix + "server/s1": w.Raft.Addr().String()}}, true)
 	n := wardtest.Open(t, w.Written, "op-1")
-	c := Of(t.Context(), n)
-	c.addPatchWarnings(t.Context(), n)
+	c := health.Examine(t.Context(), n, health.LastKnownRoster(w.Cluster, n.Config.Path()))
 	if _, err := n.Dialer.Server("s1").Status(t.Context()); err != nil || !c.Healthy() {
 		t.Errorf("s1 is dialled where it was: %v; %+v", err, c.Nodes)
-	}
-}
-
-// TestPatchesTable checks that stale heartbeats are flagged, and that the patches of an
-// unresponsive gateway do not appear healthy.
-func TestPatchesTable(t *testing.T) {
-	now := time.Date(2026, 12, 22, 12, 0, 0, 0, time.UTC)
-	battery := 7
-	p := &Patches{UnreachableServers: []string{"s2"}}
-	state := func(patient, state string, last time.Time) gateway.PatchState {
-		return gateway.PatchState{Patient: patient, Patch: "patch-1", State: state, LastBeat: last}
-	}
-	worn := state("p-1", "connected", now.Add(-time.Minute))
-	yes, no := true, false
-	worn.Battery, worn.Encrypted = &battery, &yes
-	link := func(s gateway.PatchState, encrypted *bool) gateway.PatchState {
-		s.Encrypted = encrypted
-		return s
-	}
-	p.add(&gateway.PatchReport{Gateway: "gw-1", At: now.Add(-time.Hour), Patches: []gateway.PatchState{state("p-1", "old", now)}})
-	p.add(&gateway.PatchReport{Gateway: "gw-1", At: now, Patches: []gateway.PatchState{worn, state("p-2", "down: out of range", now.Add(-3*time.Hour)), {Patient: "p-3", State: "no patch"}}})
-	p.add(&gateway.PatchReport{Gateway: "gw-1", At: now.Add(-time.Minute), Patches: []gateway.PatchState{state("p-1", "late", now)}})
-	p.add(&gateway.PatchReport{Gateway: "gw-2", At: now.Add(-72 * time.Hour), Patches: []gateway.PatchState{link(state("p-4", "connected", now.Add(-72*time.Hour)), &yes)}})
-	p.add(&gateway.PatchReport{Gateway: "gw-5", At: now, Patches: []gateway.PatchState{link(state("p-7", "running", now), &yes)}})
-	p.add(&gateway.PatchReport{Gateway: "gw-6", At: now, Patches: []gateway.PatchState{link(state("p-8", "connected", now), &no)}})
-	p.markOffline(map[string]bool{"gw-1": false, "gw-5": true})
-	rows := p.rows(cli.Table, now)
-	var lines []string
-	for _, c := range rows.Cells {
-		lines = append(lines, strings.Join(c, " | "))
-	}
-	want := []string{
-		"p-1 | patch-1 | gw-1 | connected | 7 % | 2026-12-22T11:59:00Z | yes",
-		"p-2 | patch-1 | gw-1 | down: out of range | - | 2026-12-22T09:00:00Z, silent for 3 h | -",
-		"p-3 | - | gw-1 | no patch | - | never | -",
-		"p-4 | patch-1 | gw-2 | unknown: nothing heard of gw-2 for 3 days | - | 2026-12-19T12:00:00Z, silent for 3 days | -",
-		"p-7 | patch-1 | gw-5 | unknown: gw-5 does not run, or does not reach its server | - | 2026-12-22T12:00:00Z | -",
-		"p-8 | patch-1 | gw-6 | connected | - | 2026-12-22T12:00:00Z | no",
-	}
-	if got := strings.Join(lines, "\n"); got != strings.Join(want, "\n") {
-		t.Errorf("table\n%s\nwant\n%s", got, strings.Join(want, "\n"))
-	}
-	if len(rows.Notes) != 1 || !strings.Contains(rows.Notes[0], "s2 does not answer") {
-		t.Errorf("notes %q", rows.Notes)
-	}
-	p.add(&gateway.PatchReport{Gateway: "gw-3", At: now, Patches: []gateway.PatchState{state("p-5", gateway.OmittedPrefix+"store is damaged", now), state("p-6", "failed: no such file", now)}})
-	lost := strings.Join(p.lostPatients(), "\n")
-	must.Equal(t, lost, "gw-3: patient p-5: in no answer: store is damaged\ngw-3: patient p-6: failed: no such file")
-	p.add(&gateway.PatchReport{Gateway: "gw-4", At: now, Patches: []gateway.PatchState{{Patient: "p-7", Patch: "patch-7", State: "waiting: the policy"}}})
-	if got := strings.Join(p.waitingPatches(), "\n"); got != "gw-4: patch-7: waiting: the policy" || !strings.Contains(p.rows(cli.Table, now).Notes[0], "patch remove") {
-		t.Errorf("waiting are %q, with the notes %q", got, p.rows(cli.Table, now).Notes)
-	}
-	if notes := (&Patches{}).rows(cli.Table, now).Notes; len(notes) != 1 || !strings.Contains(notes[0], "a rule of the policy names") {
-		t.Errorf("notes without a patch %q", notes)
 	}
 }

@@ -6,16 +6,16 @@ import (
 	"sync"
 	"time"
 
-	"statnet/commands/status"
 	"statnet/config"
 	"statnet/internal/node/clock"
+	"statnet/internal/node/health"
 )
 
 // backlogInterval is the least time between two reports of the gateways' progress.
 const backlogInterval = 5 * time.Second
 
 // backlogOf returns a line for each gateway that is importing or proving heartbeats, which results lack meanwhile.
-func backlogOf(c *status.Cluster) (lines []string) {
+func backlogOf(c *health.Cluster) (lines []string) {
 	for _, n := range c.Nodes {
 		if backlog := n.Backlog(); backlog != "" {
 			lines = append(lines, n.Path+" is "+backlog)
@@ -25,11 +25,11 @@ func backlogOf(c *status.Cluster) (lines []string) {
 }
 
 // isUnhealthyGateway reports whether n is a gateway that is not ok, as while it starts.
-func isUnhealthyGateway(n status.Node) bool { return n.Role == config.RoleGateway && n.Health != "ok" }
+func isUnhealthyGateway(n health.Node) bool { return n.Role == config.RoleGateway && !n.OK() }
 
 // followBacklog prints the gateways' progress whenever it has changed, and returns when none has a backlog or ctx is done.
 // With areStarting it also waits until all are healthy. It reports whether they had anything to catch up with, and did.
-func followBacklog(ctx context.Context, poll func() *status.Cluster, areStarting bool, c *console) (caughtUp bool) {
+func followBacklog(ctx context.Context, poll func() *health.Cluster, areStarting bool, c *console) (caughtUp bool) {
 	var last []string
 	for ; ctx.Err() == nil; clock.Sleep(ctx, backlogInterval) {
 		now := poll()
@@ -51,7 +51,7 @@ func followBacklog(ctx context.Context, poll func() *status.Cluster, areStarting
 // with the other nodes, so their progress is shown from the beginning.
 func announce(ctx context.Context, w *ward, r *roster, c *console) {
 	caughtUp := sync.OnceValue(func() bool {
-		return followBacklog(ctx, func() *status.Cluster { return status.Of(ctx, r.operator) }, w.isTrial(), c)
+		return followBacklog(ctx, func() *health.Cluster { return health.Of(ctx, r.operator) }, w.isTrial(), c)
 	})
 	if w.isTrial() {
 		go caughtUp()
@@ -59,7 +59,7 @@ func announce(ctx context.Context, w *ward, r *roster, c *console) {
 	isReady := r.awaitReady(ctx, w, c) == nil && ctx.Err() == nil
 	if isReady {
 		c.print("%s", readyText(w, r, ""))
-		warnOfHold(status.Of(ctx, r.operator), c)
+		warnOfHold(health.Of(ctx, r.operator), c)
 		if err := w.updateBackup(ctx, r.operator, c); ctx.Err() == nil {
 			warnOfBackup(err, c)
 		}

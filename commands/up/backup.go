@@ -13,7 +13,6 @@ import (
 
 	"statnet/chain"
 	"statnet/chain/record"
-	"statnet/commands/status"
 	"statnet/config"
 	"statnet/crypto/pki"
 	"statnet/internal/backup"
@@ -21,6 +20,7 @@ import (
 	"statnet/internal/disk"
 	"statnet/internal/node"
 	"statnet/internal/node/clock"
+	"statnet/internal/node/health"
 	"statnet/internal/node/nodeconfig"
 	"statnet/internal/provision"
 )
@@ -227,10 +227,10 @@ func (w *ward) updateBackup(ctx context.Context, operator *node.Node, c *console
 }
 
 // awaitBackup returns the state of the backup after a round that has begun since a time, or after backupWait.
-func awaitBackup(ctx context.Context, operator *node.Node, since time.Time) *status.Backup {
+func awaitBackup(ctx context.Context, operator *node.Node, since time.Time) *health.Backup {
 	deadline := time.Now().Add(backupWait)
-	for cluster := status.Of(ctx, operator); ; {
-		if b := cluster.BackupOf(ctx, operator); b.Tried.After(since) || time.Now().After(deadline) || !clock.Sleep(ctx, pollInterval) {
+	for cluster := health.Of(ctx, operator); ; {
+		if _, b := cluster.AskIssuer(ctx, operator); b.Tried.After(since) || time.Now().After(deadline) || !clock.Sleep(ctx, pollInterval) {
 			return b
 		}
 	}

@@ -8,9 +8,9 @@ import (
 	"strings"
 
 	"statnet/chain/fsm"
-	"statnet/commands/status"
 	"statnet/config"
 	"statnet/internal/cli"
+	"statnet/internal/node/health"
 	"statnet/internal/node/nodeconfig"
 )
 
@@ -36,7 +36,7 @@ func readyText(w *ward, r *roster, sudo string) string {
 		lines = append(lines, "Proofs are off, so results are checked, not verified.")
 	}
 	if w.backupDir() == "" && !w.isTrial() {
-		lines = append(lines, status.NoBackupNote(w.dir))
+		lines = append(lines, health.NoBackupNote(w.dir))
 	}
 	if unsent := w.foldersToSend(); len(unsent) > 0 {
 		lines = append(lines, fmt.Sprintf("Move these folders from %s to their machines, and run statnet install there: %s.", w.folder(""), strings.Join(unsent, ", ")))

@@ -11,10 +11,10 @@ import (
 
 	"statnet/chain"
 	"statnet/chain/fsm"
-	"statnet/commands/status"
 	"statnet/config"
 	"statnet/internal/node"
 	"statnet/internal/node/clock"
+	"statnet/internal/node/health"
 	"statnet/internal/node/nodeconfig"
 )
 
@@ -100,7 +100,7 @@ func (r *roster) awaitRemoval(ctx context.Context, n localNode) bool {
 
 // awaitReady returns once the verifiers have elected a leader and the ledger has a collective key.
 func (r *roster) awaitReady(ctx context.Context, w *ward, c *console) error {
-	for !status.Of(ctx, r.operator).HasLeader() {
+	for !health.Of(ctx, r.operator).HasLeader() {
 		if !clock.Sleep(ctx, pollInterval) {
 			return ctx.Err()
 		}
@@ -126,7 +126,7 @@ const holdGrace = 20 * time.Second
 // hold, or a server on another machine does not answer.
 func (r *roster) awaitShares(ctx context.Context, c *console) error {
 	for began, isFirst := time.Now(), true; ; isFirst = false {
-		now := status.Of(ctx, r.operator)
+		now := health.Of(ctx, r.operator)
 		if _, holds := now.Holding(); holds && time.Since(began) > holdGrace {
 			return nil
 		}
@@ -147,7 +147,7 @@ func (r *roster) awaitShares(ctx context.Context, c *console) error {
 	}
 }
 
-func (r *roster) isAbsentElsewhere(n status.Node) bool {
+func (r *roster) isAbsentElsewhere(n health.Node) bool {
 	return n.IsUnreachable() && !slices.Contains(r.operator.Cluster.SharedComputer, n.Path)
 }
 

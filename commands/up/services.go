@@ -15,10 +15,10 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"statnet/commands/status"
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/internal/disk"
+	"statnet/internal/node/health"
 	"statnet/internal/node/nodeconfig"
 )
 
@@ -67,7 +67,7 @@ func runServices(ctx context.Context, o options, w *ward, r *roster, moved bool,
 		c.print("%s has left the roster, and its service is disabled.", n.path)
 	}
 	c.print("%s", readyText(w, r, "sudo "))
-	now := status.Of(ctx, r.operator)
+	now := health.Of(ctx, r.operator)
 	warnOfHold(now, c)
 	for _, line := range backlogOf(now) {
 		c.progress("%s", line)

@@ -7,15 +7,15 @@ import (
 	"io"
 	"time"
 
-	"statnet/commands/status"
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/internal/node/clock"
+	"statnet/internal/node/health"
 	"statnet/internal/node/hold"
 )
 
 // warnOfHold says why the verifiers hold, if they do.
-func warnOfHold(now *status.Cluster, c *console) {
+func warnOfHold(now *health.Cluster, c *console) {
 	if n, holds := now.Holding(); holds {
 		c.warn("no query is answered yet: %s %s\n  %s", n.Path, n.Health, n.Remedy)
 	}

@@ -12,6 +12,7 @@ import (
 	"statnet/chain/record"
 	"statnet/config"
 	"statnet/crypto/zk"
+	"statnet/internal/node/health"
 	"statnet/roles/gateway/intake"
 	"statnet/test/must"
 )
@@ -172,7 +173,7 @@ func TestAPatchOfAnotherGatewaysPatientWaits(t *testing.T) {
 			pass(20 * time.Second)
 			must.OK(t, w.collector.Flush())
 			states := w.patchStates()
-			hers := states[slices.IndexFunc(states, func(s PatchState) bool { return s.Patient == "p-0009" })]
+			hers := states[slices.IndexFunc(states, func(s health.PatchState) bool { return s.Patient == "p-0009" })]
 			if hers.Waits() == recorded || hers.LastBeat.After(from) != recorded || states[0].State != string(intake.Running) || !states[0].LastBeat.After(from) {
 				t.Errorf("%s: %+v, want p-0001 recorded, and p-0009 %t", when, states, recorded)
 			}

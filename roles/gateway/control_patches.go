@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 
 	"statnet/config"
+	"statnet/internal/node/health"
 	"statnet/roles/gateway/control"
 	"statnet/roles/gateway/intake"
 	"statnet/store"
@@ -31,8 +32,8 @@ const (
 )
 
 func (g *Gateway) handlePatches(s *control.Server) {
-	control.Handle(s, opPatches, func(context.Context, struct{}) ([]PatchState, error) { return g.patchStates(), nil })
-	control.Handle(s, opReload, func(context.Context, struct{}) ([]PatchState, error) {
+	control.Handle(s, opPatches, func(context.Context, struct{}) ([]health.PatchState, error) { return g.patchStates(), nil })
+	control.Handle(s, opReload, func(context.Context, struct{}) ([]health.PatchState, error) {
 		if err := g.node.Reload(); err != nil {
 			return nil, err
 		}
@@ -58,14 +59,14 @@ func (g *Gateway) preparePatches(next *config.Node) (apply func(context.Context)
 
 // ReadPatches returns the state of the patches of the running gateway with this data_dir, or
 // [control.ErrNotRunning].
-func ReadPatches(ctx context.Context, dataDir string) ([]PatchState, error) {
-	return control.Call[[]PatchState](ctx, dataDir, opPatches, struct{}{})
+func ReadPatches(ctx context.Context, dataDir string) ([]health.PatchState, error) {
+	return control.Call[[]health.PatchState](ctx, dataDir, opPatches, struct{}{})
 }
 
 // ReloadPatches is ReadPatches after the gateway has read node.yaml again, as on SIGHUP. The
 // sources that were removed have stopped by then, and their heartbeats are stored.
-func ReloadPatches(ctx context.Context, dataDir string) ([]PatchState, error) {
-	return control.Call[[]PatchState](ctx, dataDir, opReload, struct{}{})
+func ReloadPatches(ctx context.Context, dataDir string) ([]health.PatchState, error) {
+	return control.Call[[]health.PatchState](ctx, dataDir, opReload, struct{}{})
 }
 
 // ReadRecordings returns the kind of data stored for a patient in dataDir, whether or not the

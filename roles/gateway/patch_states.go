@@ -4,11 +4,12 @@ import (
 	"slices"
 	"time"
 
+	"statnet/internal/node/health"
 	"statnet/roles/gateway/intake"
 )
 
 // patchStates returns the state of each patient whom the gateway holds or has a patch for.
-func (g *Gateway) patchStates() (out []PatchState) {
+func (g *Gateway) patchStates() (out []health.PatchState) {
 	ids := slices.Clone(g.assignedIDs())
 	patches := map[string]intake.PatchStatus{}
 	for _, p := range g.collector.Status().Patches {
@@ -21,7 +22,7 @@ func (g *Gateway) patchStates() (out []PatchState) {
 		latest[s.id] = s.key()
 	}
 	for _, id := range ids {
-		s := PatchState{Patient: id, State: "no patch"}
+		s := health.PatchState{Patient: id, State: health.NoPatchState}
 		if p, ok := patches[id]; ok {
 			s.Patch, s.State = p.ID, p.Summary()
 			if p.Link != nil && p.Link.Battery >= 0 {
@@ -33,7 +34,7 @@ func (g *Gateway) patchStates() (out []PatchState) {
 			s.MadeUp = p.Synthetic
 		}
 		if why := g.committer.abandonCause(latest[id]); why != nil && !s.Waits() {
-			s.State = OmittedPrefix + why.Error()
+			s.State = health.OmittedPrefix + why.Error()
 		}
 		if b, ok, err := g.Store.LastBeat(id); err == nil && ok {
 			s.LastBeat = time.UnixMicro(b.At).UTC().Truncate(time.Second)

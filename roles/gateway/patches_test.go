@@ -10,6 +10,7 @@ import (
 	"statnet/chain/record"
 	"statnet/config"
 	"statnet/crypto/pki"
+	"statnet/internal/node/health"
 	"statnet/roles/gateway/intake"
 	"statnet/test/must"
 )
@@ -34,7 +35,7 @@ func TestPatchesForTheirReaders(t *testing.T) {
 		t.Fatalf("%d reports, %v, want one for each operator and one for dr-a", len(sealed), err)
 	}
 	from := [32]byte(w.Config.Cluster.Gateways[0].RecordKey)
-	all, err := OpenPatches(sealed["operator/op-1"], operator, w.origin, "gw-1", from)
+	all, err := health.OpenPatches(sealed["operator/op-1"], operator, w.origin, "gw-1", from)
 	if err != nil || !all.At.Equal(now) || len(all.Patches) != 2 {
 		t.Fatalf("the operator reads %+v, %v", all, err)
 	}
@@ -45,11 +46,11 @@ func TestPatchesForTheirReaders(t *testing.T) {
 	if first.Encrypted == nil || !*first.Encrypted || second.Encrypted != nil {
 		t.Errorf("encrypted: %v and %v, want true for the link and nothing for the file", first.Encrypted, second.Encrypted)
 	}
-	named, err := OpenPatches(sealed["querier/dr-a"], doctor, w.origin, "gw-1", from)
+	named, err := health.OpenPatches(sealed["querier/dr-a"], doctor, w.origin, "gw-1", from)
 	if err != nil || len(named.Patches) != 1 || named.Patches[0].Patient != "p-0001" {
 		t.Errorf("the doctor reads %+v, %v, want p-0001 alone", named, err)
 	}
-	if _, err := OpenPatches(sealed["operator/op-1"], doctor, w.origin, "gw-1", from); err == nil {
+	if _, err := health.OpenPatches(sealed["operator/op-1"], doctor, w.origin, "gw-1", from); err == nil {
 		t.Error("the doctor reads the operator's report")
 	}
 	short, err := pki.Seal(doctor.Public(), []byte("{}"))
@@ -64,8 +65,8 @@ func TestPatchesForTheirReaders(t *testing.T) {
 		"another key":     {sealed["querier/dr-a"], w.origin, "gw-1", [32]byte{1}},
 		"no signature":    {short, w.origin, "gw-1", from},
 	} {
-		if _, err := OpenPatches(tt.sealed, doctor, tt.origin, tt.gateway, tt.from); !errors.Is(err, ErrPatchReport) {
-			t.Errorf("%s: %v, want %v", name, err, ErrPatchReport)
+		if _, err := health.OpenPatches(tt.sealed, doctor, tt.origin, tt.gateway, tt.from); !errors.Is(err, health.ErrPatchReport) {
+			t.Errorf("%s: %v, want %v", name, err, health.ErrPatchReport)
 		}
 	}
 	if bytes.Contains(sealed["operator/op-1"], []byte("p-0001")) {
@@ -84,14 +85,14 @@ func keyOf(t *testing.T, path string) *pki.RecordKey {
 // and a low battery do, and a further heartbeat does not.
 func TestGist(t *testing.T) {
 	high, low := 80, 9
-	state := PatchState{Patient: "p-0001", Patch: "patch-1", State: "connected", Battery: &high, LastBeat: time.Unix(100, 0)}
+	state := health.PatchState{Patient: "p-0001", Patch: "patch-1", State: "connected", Battery: &high, LastBeat: time.Unix(100, 0)}
 	same, first, off, empty := state, state, state, state
 	same.LastBeat, first.LastBeat, off.State, empty.Battery = time.Unix(200, 0), time.Time{}, "down: out of range", &low
-	if changeKey([]PatchState{same}) != changeKey([]PatchState{state}) {
+	if changeKey([]health.PatchState{same}) != changeKey([]health.PatchState{state}) {
 		t.Error("another heartbeat is told at once")
 	}
-	for name, changed := range map[string]PatchState{"a first heartbeat": first, "a patch that is off": off, "a low battery": empty} {
-		if changeKey([]PatchState{changed}) == changeKey([]PatchState{state}) {
+	for name, changed := range map[string]health.PatchState{"a first heartbeat": first, "a patch that is off": off, "a low battery": empty} {
+		if changeKey([]health.PatchState{changed}) == changeKey([]health.PatchState{state}) {
 			t.Errorf("%s is not told at once", name)
 		}
 	}
@@ -101,7 +102,7 @@ func TestGist(t *testing.T) {
 // keeps the link up, and servers see the size of a report.
 func TestIdlePatchHidesItsLink(t *testing.T) {
 	w := newGatewayUnderTest(t)
-	var states [][]PatchState
+	var states [][]health.PatchState
 	for _, up := range []bool{true, false} {
 		link := &intake.LinkStatus{Idle: true, Up: up, Encrypted: up, Battery: 80}
 		w.collector = fakeCollector{collector: w.collector, status: intake.Status{Patches: []intake.PatchStatus{{ID: "patch-1", Patient: "p-0001", Link: link}}}}

@@ -11,6 +11,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 
 	"statnet/chain/record"
+	"statnet/internal/node/health"
 	"statnet/test/must"
 )
 
@@ -70,7 +71,7 @@ func TestAPatientWhoCannotBeRead(t *testing.T) {
 				if log := w.logs.String(); !strings.Contains(log, "patient="+hex.EncodeToString(her[:])) || strings.Contains(log, "p-0002") {
 					t.Errorf("the log does not name her by her pseudonym alone:\n%s", log)
 				}
-				if s := w.patchStates()[1]; strings.HasPrefix(s.State, OmittedPrefix) != broken {
+				if s := w.patchStates()[1]; strings.HasPrefix(s.State, health.OmittedPrefix) != broken {
 					t.Errorf("who may know her hears %+v", s)
 				}
 			})

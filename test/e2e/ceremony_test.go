@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"statnet/commands/status"
+	"statnet/internal/node/health"
 	"statnet/test/testkit"
 )
 
@@ -55,7 +55,7 @@ func (c *cluster) proven(t *testing.T, length time.Duration) []string {
 	window, to := latest(length)
 	c.waitFor(func() error {
 		out, errs, _ := run(t, "status", "--config", c.file("dr-a"), "--output", "json")
-		for _, n := range decode[status.Cluster](t, out).Nodes {
+		for _, n := range decode[health.Cluster](t, out).Nodes {
 			if through, err := time.Parse(time.RFC3339, n.Committed); err == nil && !through.Before(to) && logged(t, c, "collective key active", "s1") > 1 {
 				return nil
 			}

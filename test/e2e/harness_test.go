@@ -17,8 +17,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"statnet/commands/status"
 	"statnet/internal/fleet"
+	"statnet/internal/node/health"
 	"statnet/internal/report"
 	"statnet/roles/querier"
 	"statnet/stat"
@@ -242,7 +242,7 @@ func (c *cluster) committed(gateways ...string) time.Time {
 	c.t.Helper()
 	out, _, _ := run(c.t, "status", "--config", c.file("op-1"), "--output", "json")
 	through := make([]time.Time, len(gateways))
-	for _, n := range decode[status.Cluster](c.t, out).Nodes {
+	for _, n := range decode[health.Cluster](c.t, out).Nodes {
 		if i := slices.Index(gateways, strings.TrimPrefix(n.Path, "gateway/")); i >= 0 {
 			through[i], _ = time.Parse(time.RFC3339, n.Committed) // "never" gives the zero time
 		}

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"statnet/commands/status"
+	"statnet/internal/node/health"
 	"statnet/test/level"
 	"statnet/test/must"
 )
@@ -36,7 +36,7 @@ func (w *homeWard) awaitBackup() {
 	w.t.Helper()
 	w.waitFor(func() error {
 		out, errs, _ := run(w.t, "status", "--config", w.file("op-1"), "--output", "json")
-		if b := decode[status.Cluster](w.t, out).Backup; b.Health != "ok" || len(b.Without) > 0 {
+		if b := decode[health.Cluster](w.t, out).Backup; b.Health != "ok" || len(b.Without) > 0 {
 			return fmt.Errorf("the backup is %+v\n%s", b, errs)
 		}
 		return nil

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"statnet/commands/status"
+	"statnet/internal/node/health"
 	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
@@ -53,13 +53,13 @@ func childrenCPU(b *testing.B) time.Duration {
 func startEmptyWard(w *homeWard) {
 	testkit.Write(w.t, filepath.Join(w.home, "ward.yaml"), "version: 1\nname: home.example\nhost: 127.0.0.1\nqueriers: [{id: dr-a}]\n")
 	w.up("--base-port", fmt.Sprint(w.base))
-	w.awaitStatus(func(s status.Cluster) bool { return s.Proofs == "full" })
+	w.awaitStatus(func(s health.Cluster) bool { return s.Proofs == "full" })
 }
 
 func queryTrial(w *homeWard) {
 	_, to := latest(time.Hour)
 	query := w.startTrial()
-	w.awaitStatus(func(s status.Cluster) bool { return s.Proofs == "full" && !hasGatewayBehind(s, to) })
+	w.awaitStatus(func(s health.Cluster) bool { return s.Proofs == "full" && !hasGatewayBehind(s, to) })
 	if out, errs, code := runAs(w.t, w.fleet.Binary, query...); code != 0 || !strings.Contains(out, "\nverified ") {
 		w.t.Fatalf("query = %d, want a whole verified result\n%s%s", code, out, errs)
 	}

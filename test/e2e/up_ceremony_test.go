@@ -11,9 +11,9 @@ import (
 	"testing"
 	"time"
 
-	"statnet/commands/status"
 	"statnet/config"
 	"statnet/internal/node/contributor"
+	"statnet/internal/node/health"
 	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/program"
@@ -30,7 +30,7 @@ func TestReleasedNodesJoinANewWard(t *testing.T) {
 	w.operate("roster", "approve", "dr-a", "--yes")
 	window, to := latest(30 * time.Minute)
 	w.join(old, w.officer())
-	w.awaitStatus(func(s status.Cluster) bool { return s.Healthy() && !hasGatewayBehind(s, to) })
+	w.awaitStatus(func(s health.Cluster) bool { return s.Healthy() && !hasGatewayBehind(s, to) })
 
 	out, errs, code := runAs(t, old, append([]string{"query", "--config", w.file("dr-a"), "--output", "json", "--stat", "variance", "--reverify"}, window...)...)
 	if code != 0 {
@@ -58,13 +58,13 @@ func TestCeremony(t *testing.T) {
 	before.of(t, 2, 4)
 
 	const phase2 = 3*7 + 2 // the second turn of the fourth round
-	w.awaitStatus(func(s status.Cluster) bool { return s.Ceremony != nil && s.Ceremony.Step >= phase2 })
+	w.awaitStatus(func(s health.Cluster) bool { return s.Ceremony != nil && s.Ceremony.Step >= phase2 })
 	w.kill(w.process())
 	w.up()
-	w.awaitStatus(func(s status.Cluster) bool { return s.Proofs == "full" && s.Ceremony == nil && s.Keys == "" })
+	w.awaitStatus(func(s health.Cluster) bool { return s.Proofs == "full" && s.Ceremony == nil && s.Keys == "" })
 	t.Logf("the ceremony has ended after %s", time.Since(began).Round(time.Second))
 
-	w.awaitStatus(func(s status.Cluster) bool { return !hasGatewayBehind(s, to.Add(-23*time.Hour)) })
+	w.awaitStatus(func(s health.Cluster) bool { return !hasGatewayBehind(s, to.Add(-23*time.Hour)) })
 	if out, errs, code := run(t, variance...); code == 3 { // a result during the backlog is whole, or says that it is not
 		t.Logf("during the backlog: %s", errs)
 		must.Equal(t, parse(t, out).Partial != nil, true)
@@ -72,7 +72,7 @@ func TestCeremony(t *testing.T) {
 		must.Equal(t, parse(t, out).Sums, before.Sums)
 	}
 
-	w.awaitStatus(func(s status.Cluster) bool { return !hasGatewayBehind(s, to) })
+	w.awaitStatus(func(s health.Cluster) bool { return !hasGatewayBehind(s, to) })
 	t.Logf("the day is proven after %s", time.Since(began).Round(time.Second))
 	out, _ = succeeds(t, append(variance, "--reverify")...)
 	after := parse(t, out)
@@ -92,20 +92,20 @@ func TestCeremony(t *testing.T) {
 }
 
 // hasGatewayBehind reports whether a gateway's accepted commitments end before a time.
-func hasGatewayBehind(s status.Cluster, to time.Time) bool {
-	return slices.ContainsFunc(s.Nodes, func(n status.Node) bool {
+func hasGatewayBehind(s health.Cluster, to time.Time) bool {
+	return slices.ContainsFunc(s.Nodes, func(n health.Node) bool {
 		through, _ := time.Parse(time.RFC3339, n.Committed)
 		return n.Role == config.RoleGateway && through.Before(to)
 	})
 }
 
 // awaitStatus waits until the status satisfies done. It fails as soon as the ceremony needs an operator.
-func (w *homeWard) awaitStatus(done func(status.Cluster) bool) {
+func (w *homeWard) awaitStatus(done func(health.Cluster) bool) {
 	w.t.Helper()
 	ctx := testkit.Within(w.t, 2*time.Hour)
 	for tick := time.Tick(5 * time.Second); ; <-tick {
 		out, _, _ := run(w.t, "status", "--config", w.file("dr-a"), "--output", "json")
-		s := decode[status.Cluster](w.t, out)
+		s := decode[health.Cluster](w.t, out)
 		if done(s) {
 			return
 		}

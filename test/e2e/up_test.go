@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"statnet/commands/status"
+	"statnet/internal/node/health"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -190,7 +190,7 @@ func TestAWardOnOneComputerSurvivesAndGrows(t *testing.T) {
 	if out := w.up(); !strings.Contains(out, "ward.yaml differs") || !strings.Contains(out, "ready: home.example") {
 		t.Errorf("up with a changed file:\n%s", out)
 	}
-	if out, _, _ := run(t, "status", "--config", w.file("op-1"), "--output", "json"); !decode[*status.Cluster](t, out).HasLeader() {
+	if out, _, _ := run(t, "status", "--config", w.file("op-1"), "--output", "json"); !decode[*health.Cluster](t, out).HasLeader() {
 		t.Errorf("up is ready before the verifiers have a leader:\n%s", out)
 	}
 	w.start("gw-1")

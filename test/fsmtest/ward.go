@@ -22,6 +22,7 @@ const (
 type Ward struct {
 	*Ledger
 	At     map[string]string // gateway id, by the id of each admitted patient
+	Joined []config.Gateway  // the gateways that a ROSTER has added
 	Named  []string
 	Former []config.FormerPatient
 	Split  map[string][]string // further cohorts by id; the colleague may query these instead of ward-a
@@ -45,7 +46,7 @@ func (w *Ward) Document() string {
 	patients := slices.Sorted(maps.Keys(w.At))
 	var b strings.Builder
 	b.WriteString("version: 1\ngateways:\n")
-	for _, g := range w.Cluster.Gateways {
+	for _, g := range slices.Concat(w.Cluster.Gateways, w.Joined) {
 		own := slices.DeleteFunc(slices.Clone(patients), func(p string) bool { return w.At[p] != g.ID })
 		fmt.Fprintf(&b, "  - {id: %s, server: %s, patients: [%s]}\n", g.ID, g.Server, strings.Join(own, ", "))
 	}

@@ -16,7 +16,7 @@ import (
 	"statnet/commands/roster"
 	"statnet/crypto/he"
 	"statnet/crypto/zk/ceremony"
-	"statnet/roles/gateway"
+	"statnet/internal/node/health"
 	"statnet/roles/gateway/intake/bluetooth"
 	"statnet/test/must"
 	"statnet/test/testkit"
@@ -33,7 +33,7 @@ func TestStoredKeysStay(t *testing.T) {
 		"evidence":   reflect.TypeFor[chain.EvidenceFile](),
 		"join":       reflect.TypeFor[wire.JoinRequest](),
 		"pace":       reflect.TypeFor[samples.Pace](),
-		"patches":    reflect.TypeFor[gateway.PatchReport](),
+		"patches":    reflect.TypeFor[health.PatchReport](),
 		"proposal":   reflect.TypeFor[roster.Proposal](),
 		"radio":      reflect.TypeFor[bluetooth.Report](),
 		"transcript": reflect.TypeFor[ceremony.Transcript](),
@@ -46,6 +46,7 @@ var matchedTexts = map[string][]string{
 	"chain": {
 		"the network is being updated",
 		"disk nearly full",
+		"copying the ledger from the other verifiers",
 	},
 	"chain/consensus": {
 		"this verifier has approved rules 5: install the newer statnet again",
@@ -55,14 +56,16 @@ var matchedTexts = map[string][]string{
 	"chain/fsm":            {"refused by policy ", "(question "},
 	"chain/samples":        {"catching_up "},
 	"commands/dashboard":   {"pauses", "irregular", "slow", "fast", "confirmed", "not so", "cannot tell"},
-	"commands/status":      {"a second machine", "suspended"},
 	"crypto/pki":           {"refuse "},
 	"internal/report":      {"ok", "look", "stop"},
-	"roles/gateway":        {"in no answer: "},
-	"roles/gateway/intake": {"failed"},
+	"internal/node/clock":  {"wrong clock", "out of touch with the ledger"},
+	"internal/node/health": {"a second machine", "suspended", "in no answer: ", "no patch"},
+	"roles/gateway/intake": {"failed", "waiting", "running", "ended"},
 	"wire": {
 		"the node refused this node's certificate", "ok", "never", "rules", "rules_known", "rules_wait", "proof_keys",
-		"committed ", "member ", "suspended ", "rival ", "synthetic ",
+		"committed ", "member ", "suspended ", "rival ", "synthetic ", "unhealthy ",
+		"too old for the ledger", "too new for the ledger", "no verifier reached yet", "no Bluetooth adapter",
+		"holds, because its clock has jumped", "holds, because its ledger is an old copy",
 	},
 }
 

@@ -33,7 +33,7 @@ var Faults = []Fault{
 		"const soon = 90 * time.Second", "const soon = 0 * time.Second", "ecg/rhythm", "TestNoTrueEpisodeIsDismissed"},
 	{"flutter after smooth beats is dismissed as tremor", "ecg/rhythm",
 		"case !a.Smooth(s):", "case false:", "ecg/rhythm", "TestNoTrueEpisodeIsDismissed"},
-	{"a notice about VF defers one about asystole", "commands/notify",
+	{"a second VF waits for six hours", "commands/notify",
 		"if g.isGrave() {", "if false {", "commands/notify", "TestDeferral"},
 	{"the watch skips time that is missing", "commands/notify",
 		"if a.To.After(from) && ", "if false && a.To.After(from) && ", "commands/notify", "TestAGatewayThatWasAwayIsCaughtUpOnce"},

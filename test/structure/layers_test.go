@@ -89,6 +89,8 @@ var layers = []struct {
 	{"internal/node/proofkeys", []string{"chain/record", "crypto/zk", "internal/disk"}},
 	// A node's part in a ceremony rests on an opened node.
 	{"internal/node/contributor", []string{"config", "crypto/zk/...", "chain/...", "wire", "internal/..."}},
+	// The verdict on a ward's health rests on an opened node, and imports no role.
+	{"internal/node/health", []string{"config", "crypto/pki", "chain/...", "wire", "internal/..."}},
 	// Every process loads its identity, roster and connections before it takes a role.
 	{"internal/node", []string{"config", "crypto/...", "chain/...", "wire", "internal/..."}},
 
@@ -112,18 +114,15 @@ var layers = []struct {
 
 	// commands/root.go lists them all, the laboratory's too.
 	{"commands", []string{"commands/...", "lab/...", "roles/...", "internal/cli"}},
-	// A cluster's members are recorded in its ledger, which `status` reads. The dashboard's ward pages
-	// show the output of `status`.
-	{"commands/dashboard", append([]string{"commands/status", "commands/query/...", "roles/..."}, below...)},
-	{"commands/notify", append([]string{"commands/dashboard", "commands/status", "commands/query/...", "roles/..."}, below...)},
+	{"commands/dashboard", append([]string{"commands/query/...", "roles/..."}, below...)},
+	{"commands/notify", append([]string{"commands/dashboard", "commands/query/...", "roles/..."}, below...)},
 	{"commands/query/...", append([]string{"commands/query/...", "roles/..."}, below...)},
-	{"commands/doctor", append([]string{"commands/status", "roles/..."}, below...)},
 	// An enrolled node's files are installed by the same code as in install.
 	{"commands/issuer", append([]string{"commands/setup", "roles/..."}, below...)},
 	// Assigning a first Bluetooth patch unblocks the adapter, as the service does at its start.
 	{"commands/patch", append([]string{"commands/setup", "roles/..."}, below...)},
 	// A restore rebuilds the verifiers' files.
-	{"commands/up", append([]string{"commands/status", "roles/verifier"}, below...)},
+	{"commands/up", append([]string{"roles/verifier"}, below...)},
 	{"commands/...", append([]string{"roles/..."}, below...)},
 	{".", []string{"commands", "internal/cli"}},
 	{"deploy/notices", nil},

@@ -1,4 +1,4 @@
-package status
+package health
 
 import (
 	"strings"
@@ -17,7 +17,11 @@ func sampleCluster() *Cluster {
 			"key_epoch": "1", "openings_left": left, "proof_system": "none",
 		}}
 	}
-	return &Cluster{Name: "ward.example", Digest: strings.Repeat("ab", 32), FaultModel: "byzantine f=1, not live", Protocol: 6, Newest: 6, Proofs: "full", Keys: insecureKeys, Nodes: []Node{
+	patients := Census{IsCurrent: true, isReader: true, Judged: []Patient{
+		{ID: "p-0001", Gateway: "gw-1", Condition: Recorded},
+		{ID: "p-0002", Gateway: "gw-1", Condition: Silent, Cause: "no heartbeat for 38 min (connected)"},
+	}}
+	return &Cluster{Name: "ward.example", Digest: strings.Repeat("ab", 32), FaultModel: "byzantine f=1, not live", Protocol: 6, Newest: 6, Proofs: "full", Keys: insecureKeys, Patients: patients, Nodes: []Node{
 		verifier("v1", "Follower", 40, "254"),
 		verifier("v2", "Leader", 41, "253"),
 		{Path: "server/s1", Role: "server", Health: "ok", LedgerSize: 40, Detail: map[string]string{"key_epoch": "1", "openings_left_here": "253", "new": "2", "empty": ""}},
@@ -30,15 +34,15 @@ func TestPrint(t *testing.T) {
 	for format, file := range map[cli.Format]string{cli.Table: "status.txt", cli.CSV: "status.csv"} {
 		t.Run(string(format), func(t *testing.T) {
 			var out strings.Builder
-			must.OK(t, sampleCluster().print(&out, format))
+			must.OK(t, sampleCluster().Print(&out, format))
 			testkit.Golden(t, "testdata/"+file, out.String())
 		})
 	}
 }
 
-func TestAHealthyClusterSaysOnlyThat(t *testing.T) {
+func TestHealthyNodesSayNothingAboutThePatients(t *testing.T) {
 	c := &Cluster{Protocol: 6, Newest: 6, Nodes: []Node{{Path: "verifier/v1", Health: "ok"}, {Path: "server/s1", Health: "ok"}}}
-	must.Equal(t, c.notes(), []string{"", "All 2 nodes are healthy."})
+	must.Equal(t, c.notes(), []string{"", "All 2 nodes are healthy.", "No patient was judged."})
 }
 
 func TestTheVersionIsUpToDateOnlyIfNothingIsPending(t *testing.T) {

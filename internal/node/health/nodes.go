@@ -1,6 +1,4 @@
-// Package status implements `statnet status`. It polls every verifier and server, and derives the
-// health of the gateways from their reports.
-package status
+package health
 
 import (
 	"cmp"
@@ -9,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"net/netip"
+	"path"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -20,13 +19,17 @@ import (
 	"statnet/chain/record"
 	"statnet/chain/samples"
 	"statnet/config"
+	"statnet/internal/cli"
 	"statnet/internal/node"
 	"statnet/internal/node/contributor"
 	"statnet/wire"
 )
 
-// unreachable is the health of a node that did not respond.
-const unreachable = "unreachable"
+// The health of a node without a fault, and of one that did not respond.
+const (
+	healthy     = "ok"
+	unreachable = "unreachable"
+)
 
 // pollTimeout limits the wait for one node, so that a dead node does not delay the output.
 const pollTimeout = 3 * time.Second
@@ -68,7 +71,12 @@ type Cluster struct {
 
 	Waiting []string `json:"patches_waiting,omitempty"` // patches whose patients the policy does not assign to their gateways
 
-	Backup *Backup `json:"backup,omitempty"` // only for the operator of a ward
+	Patients Census  `json:"patients"`
+	Issuer   *Issuer `json:"issuer,omitempty"` // only for the operator of a ward
+	Backup   *Backup `json:"backup,omitempty"` // likewise
+
+	// ClockLead is how far this machine's clock is ahead of the verifiers' median.
+	ClockLead time.Duration `json:"-"`
 
 	manifest record.Hash     // identifies the proof keys, as a verifier reports them
 	servers  []config.Server // with their current addresses
@@ -78,10 +86,28 @@ type Cluster struct {
 	localDir string          // parent of all nodes' folders, if the whole cluster is on this machine
 }
 
-// Healthy reports whether every node is ok.
+// OK reports whether the node has shown that it is healthy.
+func (n Node) OK() bool { return n.Health == healthy }
+
+// ID returns the node's path without its role.
+func (n Node) ID() string { return path.Base(n.Path) }
+
+// Healthy reports whether there are nodes, and all of them are ok. It says nothing about the patients.
 func (c *Cluster) Healthy() bool {
-	return !slices.ContainsFunc(c.Nodes, func(n Node) bool { return n.Health != "ok" })
+	return len(c.Nodes) > 0 && !slices.ContainsFunc(c.Nodes, func(n Node) bool { return !n.OK() })
 }
+
+// Err returns the error with which `statnet status` ends. Scripts wait for its exit code, so only the nodes and a
+// configured backup decide it.
+func (c *Cluster) Err() error {
+	if !c.Healthy() {
+		return &cli.Error{Code: cli.Unavailable, What: "some nodes are not ok", Cause: c.listUnhealthy(), Next: c.firstRemedy()}
+	}
+	return c.Backup.Err()
+}
+
+// IsRefused reports whether an honest verifier has refused the certificate of n, which has then left the roster.
+func (c *Cluster) IsRefused(n *node.Node) bool { return c.refused > n.Cluster.F() }
 
 // HasLeader reports whether most verifiers know a leader, without which the ledger accepts no record.
 func (c *Cluster) HasLeader() bool {
@@ -263,7 +289,7 @@ func (c *Cluster) protocolNote() string {
 func (c *Cluster) listUnhealthy() string {
 	var list []string
 	for _, n := range c.Nodes {
-		if n.Health != "ok" {
+		if !n.OK() {
 			list = append(list, n.Path+" "+n.Health)
 		}
 	}

@@ -1,7 +1,6 @@
-package status
+package health
 
 import (
-	"context"
 	"fmt"
 	"maps"
 	"path/filepath"
@@ -12,7 +11,6 @@ import (
 	"statnet/config"
 	"statnet/internal/backup"
 	"statnet/internal/cli"
-	"statnet/internal/node"
 	"statnet/internal/node/nodeconfig"
 )
 
@@ -42,30 +40,22 @@ func NoBackupNote(ward string) string {
 
 func backupCommand(ward string) string { return nodeconfig.UpCommand(ward) + " --backup-to /mnt/nas" }
 
-// BackupOf asks a ward's issuer for the state of the backup. It returns nil unless n is that ward's operator.
-func (c *Cluster) BackupOf(ctx context.Context, n *node.Node) *Backup {
-	if c.wardDir == "" || !n.Config.Issuer.On() {
-		return nil
+// backupIn returns the state of the backup in a folder, given the issuer's report. dir is "" if the ward has none.
+func (c *Cluster) backupIn(dir string, issuer *Issuer, service nodeconfig.Service) *Backup {
+	if dir == "" {
+		return &Backup{Health: noBackup, Remedy: NoBackupNote(filepath.Dir(c.wardDir))}
 	}
-	ward := filepath.Dir(c.wardDir)
-	if n.Config.BackupDir == "" {
-		return &Backup{Health: noBackup, Remedy: NoBackupNote(ward)}
-	}
-	b := &Backup{Dir: n.Config.BackupDir}
+	b := &Backup{Dir: dir}
 	for _, v := range c.Nodes {
 		if v.Role == config.RoleVerifier && !slices.Contains(c.shared, v.Path) {
 			b.Separate = append(b.Separate, v.Path)
 		}
 	}
-	ctx, cancel := context.WithTimeout(ctx, pollTimeout)
-	defer cancel()
-	issuer := nodeconfig.ServiceOf(n.Config)
-	s, err := n.Issuer().Status(ctx)
-	if err != nil {
-		b.Health, b.Remedy = "the issuer, which keeps it, does not answer", issuer.Start()+"; if it runs: "+issuer.Log()
+	if issuer.Health == unreachable {
+		b.Health, b.Remedy = "the issuer, which keeps it, does not answer", issuer.Remedy
 		return b
 	}
-	b.judge(backup.ReportIn(s.Detail), issuer, time.Now())
+	b.judge(issuer.backup, service, time.Now())
 	return b
 }
 
@@ -98,15 +88,18 @@ func (b *Backup) judge(r backup.Report, issuer nodeconfig.Service, now time.Time
 		b.IsCurrent = true
 		b.Health, b.Remedy = "no deposit has come from "+strings.Join(stale, ", "), "start the gateway; if it runs, on its machine: journalctl -u statnet-gateway"
 	default:
-		b.Health, b.IsCurrent = "ok", true
+		b.Health, b.IsCurrent = healthy, true
 	}
 }
 
 func formatTime(t time.Time) string { return t.UTC().Format(time.RFC3339) }
 
+// IsFaulty reports whether a backup is configured and has not shown that it is current.
+func (b *Backup) IsFaulty() bool { return b != nil && b.Health != healthy && b.Health != noBackup }
+
 // Err returns the error of a backup that is not current.
 func (b *Backup) Err() error {
-	if b == nil || b.Health == "ok" || b.Health == noBackup {
+	if !b.IsFaulty() {
 		return nil
 	}
 	return &cli.Error{Code: cli.Unavailable, What: "the backup in " + b.Dir + " is not current", Cause: b.Health, Next: b.Remedy}
@@ -117,7 +110,7 @@ func (b *Backup) cells() [][]string {
 	switch {
 	case b == nil || b.Health == noBackup:
 		return nil
-	case b.Health == "ok":
+	case b.Health == healthy:
 		return [][]string{{"backup", fmt.Sprintf("%s, current at %s", b.Dir, formatTime(b.Saved))}}
 	}
 	return [][]string{{"backup", b.Dir + ", NOT CURRENT: " + b.Health}}

@@ -1,4 +1,4 @@
-package status
+package health
 
 import (
 	"cmp"
@@ -47,8 +47,8 @@ var ledgerDetails = []detailLabel{
 	{ledgerDecryptions, "key use"}, {"proof_system", "proof system"}, {wire.ProofKeys, "proof keys"},
 }
 
-// print writes the status in format f. The terminal gets one table per role and a summary.
-func (c *Cluster) print(w io.Writer, f cli.Format) error {
+// Print writes the status in format f. The terminal gets one table per role and a summary.
+func (c *Cluster) Print(w io.Writer, f cli.Format) error {
 	if f != cli.Table {
 		return cli.Print(w, f, c, c.csvRows())
 	}
@@ -137,7 +137,7 @@ func keyValues(detail map[string]string) (pairs []string) {
 
 // displayHealth returns Health, or the progress of a healthy gateway that is proving its backlog.
 func (n Node) displayHealth() string {
-	if n.CatchingUp != nil && n.Health == "ok" {
+	if n.CatchingUp != nil && n.OK() {
 		return n.CatchingUp.String()
 	}
 	return n.Health
@@ -168,14 +168,14 @@ func (c *Cluster) summaryCells() [][]string {
 	return cells
 }
 
-// notes returns the lines below the summary: pending upgrades, warnings, and the remedy of every
-// unhealthy node.
+// notes returns the lines below the summary: pending upgrades, warnings, the remedy of every
+// unhealthy node, and last the patients.
 func (c *Cluster) notes() []string {
-	var healthy string
+	var allHealthy string
 	if c.Healthy() {
-		healthy = fmt.Sprintf("All %d nodes are healthy.", len(c.Nodes))
+		allHealthy = fmt.Sprintf("All %d nodes are healthy.", len(c.Nodes))
 	}
-	notes := slices.Concat([]string{healthy, c.SharedComputer, c.SharedKeys, c.ceremonyNote(), c.protocolNote(), c.outdatedNote()}, c.Lost, c.Waiting, c.Backup.notes())
+	notes := slices.Concat([]string{allHealthy, c.SharedComputer, c.SharedKeys, c.ceremonyNote(), c.protocolNote(), c.outdatedNote()}, c.Waiting, c.Issuer.notes(), c.Backup.notes())
 	if c.Keys != "" {
 		notes = append(notes, "PROOFS: "+c.Keys)
 	}
@@ -185,10 +185,7 @@ func (c *Cluster) notes() []string {
 		}
 	}
 	notes = slices.DeleteFunc(notes, func(note string) bool { return note == "" })
-	if len(notes) == 0 {
-		return nil
-	}
-	return append([]string{""}, notes...)
+	return slices.Concat([]string{""}, notes, c.Patients.notes())
 }
 
 // csvRows returns one row per node. Scripts read these columns, so they must not change.

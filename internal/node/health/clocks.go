@@ -1,7 +1,8 @@
-package status
+package health
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"statnet/config"
@@ -18,17 +19,33 @@ func (c *Cluster) markWrongClocks(responses map[string]response) {
 			offsets = append(offsets, offset)
 		}
 	}
-	if len(offsets) < 3 { // fewer cannot outvote a wrong clock
+	if len(offsets) == 0 {
 		return
 	}
 	slices.Sort(offsets)
 	median := offsets[len(offsets)/2]
+	c.ClockLead = -median
+	if len(offsets) < 3 { // fewer cannot outvote a wrong clock
+		return
+	}
 	for i, n := range c.Nodes {
 		offset, ok := responses[n.Path].clockOffset()
-		if fault := clock.OffsetFault(offset - median); ok && fault != "" && n.Health == "ok" {
+		if fault := clock.OffsetFault(offset - median); ok && fault != "" && n.OK() {
 			c.Nodes[i].Health = fault
 		}
 	}
+}
+
+// clockFault says why the age of a gateway's report cannot be told, or returns "". With a wrong clock on either side,
+// an old report looks current for a while.
+func (c *Cluster) clockFault(gateway string) string {
+	if c.ClockLead.Abs() > Silence {
+		return "this machine's clock differs from the verifiers' by " + formatAge(c.ClockLead.Abs())
+	}
+	if strings.HasPrefix(c.Gateway(gateway).Health, clock.HealthWrong) {
+		return "the clock of " + gateway + " is wrong"
+	}
+	return ""
 }
 
 // clockOffset returns how far the node's clock was ahead of this machine's, and whether the node

@@ -1,4 +1,4 @@
-package status
+package health
 
 import (
 	"fmt"
@@ -25,7 +25,7 @@ func (c *Cluster) findOutdated(reports map[string]string) {
 			c.TooOld = append(c.TooOld, n.Path)
 		}
 		switch {
-		case n.Role != config.RoleGateway || n.Health != "ok" || c.Protocol == 0:
+		case n.Role != config.RoleGateway || !n.OK() || c.Protocol == 0:
 		case fsm.IsOlder(n.Protocol, c.Protocol):
 			c.Nodes[i].Health = wire.GatewayTooOld
 		case fsm.IsOlder(c.Protocol, n.Protocol) && fsm.TallyRecords.In(n.Protocol): // a released server does not pass the gateway's own report on

@@ -1,4 +1,4 @@
-package status
+package health
 
 import (
 	"cmp"
@@ -96,7 +96,7 @@ func (n Node) Backlog() string {
 func (s *gatewayReports) gatewayStatus(g config.Gateway, suspended string) Node {
 	n := Node{Path: config.RoleGateway + "/" + g.ID, Role: config.RoleGateway, Health: "not attached to " + g.Server, Committed: s.details[committed+g.ID]}
 	if server, ok := s.attached[g.ID]; ok {
-		n.Health, n.Detail, n.Protocol = "ok", map[string]string{attachedTo: server}, cmp.Or(parseNumber(s.details[wire.ProtocolKnown+" "+g.ID]), 1)
+		n.Health, n.Detail, n.Protocol = healthy, map[string]string{attachedTo: server}, cmp.Or(parseNumber(s.details[wire.ProtocolKnown+" "+g.ID]), 1)
 		if made := s.details[wire.SyntheticPrefix+g.ID]; made != "" {
 			n.Detail["synthetic_patients"] = made
 		}
@@ -121,4 +121,28 @@ func (s *gatewayReports) gatewayStatus(g config.Gateway, suspended string) Node 
 		n.Health = suspendedHealth + " since " + suspended + ": its patients are in no answer"
 	}
 	return n
+}
+
+// Gateway returns the status of a gateway. One that the ledger has given patients may have left the roster.
+func (c *Cluster) Gateway(id string) Node {
+	path := config.RoleGateway + "/" + id
+	if i := slices.IndexFunc(c.Nodes, func(n Node) bool { return n.Path == path }); i >= 0 {
+		return c.Nodes[i]
+	}
+	return Node{Path: path, Role: config.RoleGateway, Health: "not in the roster"}
+}
+
+// GatewayIDs returns the gateways of the roster, and then all others that have judged patients.
+func (c *Cluster) GatewayIDs() (ids []string) {
+	for _, n := range c.Nodes {
+		if n.Role == config.RoleGateway {
+			ids = append(ids, n.ID())
+		}
+	}
+	for _, p := range c.Patients.Judged {
+		if !slices.Contains(ids, p.Gateway) {
+			ids = append(ids, p.Gateway)
+		}
+	}
+	return ids
 }

@@ -1,4 +1,4 @@
-package status
+package health
 
 import (
 	"errors"
@@ -29,7 +29,7 @@ func reporting(c *config.Cluster, first response) *Cluster {
 func printed(t *testing.T, c *Cluster, f cli.Format) string {
 	t.Helper()
 	var out strings.Builder
-	must.OK(t, c.print(&out, f))
+	must.OK(t, c.Print(&out, f))
 	return strings.Join(strings.Fields(out.String()), " ")
 }
 

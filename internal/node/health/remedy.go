@@ -1,4 +1,4 @@
-package status
+package health
 
 import (
 	"fmt"
@@ -16,7 +16,7 @@ import (
 // addRemedies sets the remedy of every node that is not ok.
 func (c *Cluster) addRemedies() {
 	for i, n := range c.Nodes {
-		if n.Health != "ok" {
+		if !n.OK() {
 			c.Nodes[i].Remedy = c.remedyFor(n)
 		}
 	}
@@ -25,7 +25,7 @@ func (c *Cluster) addRemedies() {
 // firstRemedy returns the remedy of the first unhealthy node. Verifiers and servers come before the
 // gateways that depend on them.
 func (c *Cluster) firstRemedy() string {
-	i := slices.IndexFunc(c.Nodes, func(n Node) bool { return n.Health != "ok" })
+	i := slices.IndexFunc(c.Nodes, func(n Node) bool { return !n.OK() })
 	if i < 0 {
 		return ""
 	}

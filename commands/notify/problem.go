@@ -1,0 +1,166 @@
+package notify
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"statnet/config"
+	"statnet/ecg/event"
+	"statnet/internal/node/health"
+)
+
+// The kinds of problems, which the state stores.
+const (
+	silentStrap  = "silent"
+	omitted      = "omitted" // the gateway records the strap, but does not commit to it
+	unknownStrap = "unknown"
+	gatewayDown  = "gateway"
+	noReport     = "report" // the gateway runs, but has no current report about a patient
+	nodeDown     = "node"
+	noLedger     = "ledger"
+	issuerDown   = "issuer"
+	staleBackup  = "backup"
+)
+
+// wordings has the text of each kind of problem, the most urgent first. The names of the devices replace %s.
+var wordings = []struct{ kind, text string }{
+	{silentStrap, "No heartbeat at %s. Check the resident first, then the strap."},
+	{gatewayDown, "No contact with gateway %s, so its residents are not watched. Check its power, then its network."},
+	{noReport, "No current report from gateway %s, so its residents are not watched. Check the clocks, and tell the operator."},
+	{unknownStrap, "It is unknown whether heartbeats come from %s. Check the resident, and tell the operator."},
+	{omitted, "The heartbeats of %s are missing from results. Tell the operator."},
+	{nodeDown, "There is a fault of %s. Tell the operator."},
+	{noLedger, "The list of residents cannot be read, so new ones are not watched. Tell the operator."},
+	{issuerDown, "The issuer does not work, so no certificate is renewed. Tell the operator."},
+	{staleBackup, "The backup is not current. Tell the operator."},
+}
+
+// problem is something wrong with a device. It is reported once, and is forgotten when it ends.
+type problem struct {
+	Kind    string    `json:"kind"`
+	Device  string    `json:"device"`            // as a notice names it
+	Gateway string    `json:"gateway,omitempty"` // of a strap
+	Since   time.Time `json:"since"`
+	Told    bool      `json:"told,omitempty"`
+
+	// Unrecorded is when a patient's recording stopped. It is before Since if earlier problems of hers ended
+	// without a notice, so that a changing cause delays none.
+	Unrecorded time.Time `json:"unrecorded,omitzero"`
+
+	patient  string    // whom it concerns, in this round
+	lastBeat time.Time // of a silent strap, in this round
+}
+
+// A patient has one key for the problems of her strap, and one for the lack of a report about it.
+func strapKey(patient string) string  { return "strap of " + patient }
+func reportKey(patient string) string { return "report on " + patient }
+
+// deviceKey returns the key of a problem that concerns no single patient. Earlier builds have it for a strap, too.
+func (p *problem) deviceKey() string { return p.Kind + " " + p.Device }
+
+// problemsIn returns the problems of a verdict by key, as if all had begun now or with the last heartbeat.
+func problemsIn(c *health.Cluster, now time.Time) map[string]*problem {
+	all := map[string]*problem{}
+	add := func(kind, device string) {
+		p := &problem{Kind: kind, Device: device, Since: now}
+		all[p.deviceKey()] = p
+	}
+	for _, n := range c.Nodes {
+		switch {
+		case n.OK():
+		case n.Role == config.RoleGateway && !n.Running():
+			add(gatewayDown, n.ID())
+		default:
+			add(nodeDown, n.Role+" "+n.ID())
+		}
+	}
+	if !c.Patients.IsComplete() {
+		add(noLedger, "")
+	}
+	if c.Issuer.IsFaulty() {
+		add(issuerDown, "")
+	}
+	if c.Backup.IsFaulty() {
+		add(staleBackup, "")
+	}
+	for _, x := range c.Patients.NotRecorded() {
+		if x.Condition == health.Unreported {
+			all[reportKey(x.ID)] = reportProblem(x, c.Gateway(x.Gateway), now)
+		} else {
+			all[strapKey(x.ID)] = strapProblem(x, now)
+		}
+	}
+	return all
+}
+
+func reportProblem(x health.Patient, gateway health.Node, now time.Time) *problem {
+	p := &problem{Kind: gatewayDown, Device: x.Gateway, Since: now, Unrecorded: now, patient: x.ID}
+	if gateway.Running() {
+		p.Kind = noReport
+	}
+	return p
+}
+
+func strapProblem(x health.Patient, now time.Time) *problem {
+	p := &problem{Kind: unknownStrap, Device: nameStrap(x), Gateway: x.Gateway, Since: now, patient: x.ID}
+	switch x.Condition {
+	case health.Omitted:
+		p.Kind = omitted
+	case health.Silent:
+		p.Kind = silentStrap
+		// A heartbeat from before her arrival belongs to an earlier stay.
+		if last := x.Patch.LastBeat; last.After(x.Arrived) && last.Before(now) {
+			p.Since, p.lastBeat = last, last
+		}
+	}
+	p.Unrecorded = p.Since
+	return p
+}
+
+// nameStrap names a strap as its label does. An id that contains the pseudonym would name the patient.
+func nameStrap(x health.Patient) string {
+	switch patch := x.Patch.Patch; {
+	case patch == "":
+		return x.Gateway + " (a resident without a strap)"
+	case strings.Contains(strings.ToLower(patch), strings.ToLower(x.ID)):
+		return x.Gateway + " (see the page Ward)"
+	default:
+		return x.Gateway + " " + patch
+	}
+}
+
+// concernsGateway reports whether the problem's sentence is about all residents of a gateway.
+func (p *problem) concernsGateway() bool { return p.Kind == gatewayDown || p.Kind == noReport }
+
+// describeProblems returns a text for each kind of problem.
+func describeProblems(problems []*problem, now time.Time) (out []string) {
+	named := map[string][]string{}
+	for _, p := range problems {
+		text := p.Device
+		if p.Kind == silentStrap {
+			text += " for " + event.FormatDuration(max(now.Sub(p.Since), 0).Truncate(time.Minute))
+		}
+		if !p.concernsGateway() || !slices.Contains(named[p.Kind], text) {
+			named[p.Kind] = append(named[p.Kind], text)
+		}
+	}
+	for _, s := range wordings {
+		if devices := named[s.kind]; devices != nil {
+			slices.Sort(devices)
+			out = append(out, strings.Replace(s.text, "%s", list(devices), 1))
+		}
+	}
+	return out
+}
+
+// maxListed keeps a notice under the 4,096 bytes from which ntfy turns it into an attachment.
+const maxListed = 20
+
+func list(items []string) string {
+	if more := len(items) - maxListed; more > 0 {
+		return fmt.Sprintf("%s and %d more", strings.Join(items[:maxListed], ", "), more)
+	}
+	return strings.Join(items, ", ")
+}

@@ -1,0 +1,101 @@
+package health
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"statnet/internal/cli"
+)
+
+// Census is the verdict on a cluster's present patients. Its zero value claims nothing.
+type Census struct {
+	// IsCurrent is set if the list of patients comes from the newest ledger. Otherwise it may lack admissions.
+	IsCurrent bool      `json:"current"`
+	Judged    []Patient `json:"judged"`     // those whose reports this node may read, by id
+	NotJudged int       `json:"not_judged"` // the number of the others
+
+	// Spare holds the reported patches whose patients the ledger does not assign to their gateways.
+	Spare []Patch `json:"-"`
+
+	isReader bool
+}
+
+// Judge adds the verdict on the patients of a roster.
+func (c *Cluster) Judge(r Roster, p *Patches, now time.Time) {
+	c.Patients, c.Lost, c.Waiting = r.census(p, now), p.lostPatients(), p.waitingPatches()
+	for i, x := range c.Patients.Judged {
+		if fault := c.clockFault(x.Gateway); fault != "" && x.IsRecorded() {
+			c.Patients.Judged[i].Condition, c.Patients.Judged[i].Cause = Unreported, fault
+		}
+	}
+}
+
+func (r Roster) census(p *Patches, now time.Time) Census {
+	own, isReader := readers(r.cluster)[r.reader]
+	c := Census{IsCurrent: r.isCurrent, Judged: []Patient{}, isReader: isReader}
+	for _, g := range r.cluster.Gateways {
+		for _, id := range g.Patients {
+			if !isReader || !own.mayKnow(id) {
+				c.NotJudged++
+				continue
+			}
+			x := p.judge(id, g.ID, now)
+			if g.Removed {
+				x.Cause = g.ID + " has left the roster; enrol it again, or move or discharge this patient"
+			}
+			x.Arrived = r.arrived[id]
+			c.Judged = append(c.Judged, x)
+		}
+	}
+	slices.SortFunc(c.Judged, func(a, b Patient) int { return cmp.Compare(a.ID, b.ID) })
+	c.Spare = slices.DeleteFunc(slices.Clone(p.Patches), func(x Patch) bool {
+		return slices.Contains(r.cluster.PatientsAt(x.Gateway), x.Patient)
+	})
+	return c
+}
+
+// IsComplete reports whether every present patient was judged.
+func (c Census) IsComplete() bool { return c.IsCurrent && c.NotJudged == 0 }
+
+// NotRecorded returns the judged patients who have a problem.
+func (c Census) NotRecorded() []Patient {
+	return slices.DeleteFunc(slices.Clone(c.Judged), Patient.IsRecorded)
+}
+
+// Summary says how many patients are recorded, and how many this node cannot judge.
+func (c Census) Summary() string {
+	const hidden = "Only an operator, and a querier whose rules name a patient, can read the reports about that patient."
+	switch {
+	case c.Judged == nil:
+		return "No patient was judged."
+	case !c.isReader:
+		return "This node cannot judge whether patients are recorded. " + hidden
+	case c.NotJudged > 0:
+		return fmt.Sprintf("%s This node cannot judge %s. %s", c.countRecorded(), cli.Count(c.NotJudged, "other patient"), hidden)
+	case len(c.Judged) == 0 && c.IsCurrent:
+		return "No patient is admitted."
+	}
+	return c.countRecorded()
+}
+
+func (c Census) countRecorded() string {
+	recorded, verb := len(c.Judged)-len(c.NotRecorded()), "are"
+	if recorded == 1 {
+		verb = "is"
+	}
+	return fmt.Sprintf("%d of %s %s recorded.", recorded, cli.Count(len(c.Judged), "patient"), verb)
+}
+
+// notes returns the last lines of `statnet status`.
+func (c Census) notes() []string {
+	lines := []string{c.Summary()}
+	if c.isReader && !c.IsCurrent {
+		lines = append(lines, "That list may lack patients, because the ledger could not be read in time. statnet status --patches waits for it, or says why it cannot.")
+	}
+	for _, p := range c.NotRecorded() {
+		lines = append(lines, "NOT RECORDED at "+p.String())
+	}
+	return lines
+}

@@ -1,0 +1,72 @@
+package wardsim
+
+import (
+	"time"
+
+	"statnet/internal/node/health"
+)
+
+// faults are states in which a gateway may still hear a patient's heart, but does not record her.
+var faults = []string{
+	health.OmittedPrefix + "a row is damaged",
+	"failed, tried again every minute: the store is full",
+	"waiting: the policy does not give its patient to this gateway",
+	"suspended by a later build",
+}
+
+// wrongClocks are the errors of a machine's clock.
+var wrongClocks = []time.Duration{7 * time.Minute, -7 * time.Minute, 25 * time.Minute, -25 * time.Minute, 24 * time.Hour, -24 * time.Hour}
+
+// upset begins and ends faults. They overlap often, and last from a minute to hours.
+func (w *Ward) upset() {
+	for _, p := range w.sorted() {
+		w.upsetPatient(p)
+	}
+	for _, g := range w.gateways {
+		w.upsetGateway(g)
+	}
+	w.lead = w.drift(w.lead)
+	switch {
+	case w.lastKnown == nil && w.Once(300):
+		w.lastKnown = w.ledger.State.Cluster()
+	case w.lastKnown != nil && w.Once(30):
+		w.lastKnown = nil
+		for _, p := range w.Patients {
+			p.IsHidden = false
+		}
+	}
+}
+
+func (w *Ward) upsetPatient(p *Patient) {
+	switch {
+	case p.isOff && w.Once(40):
+		p.isOff = false
+	case p.fault != "" && w.Once(30):
+		p.fault = ""
+	case w.Once(90):
+		p.isOff = true
+	case w.Once(200):
+		p.fault = pick(w, faults)
+	}
+}
+
+func (w *Ward) upsetGateway(g *gateway) {
+	switch {
+	case g.trouble == none && w.Once(60), g.trouble != none && w.Once(40):
+		g.trouble = trouble(w.random.IntN(int(troubles)))
+	case g.trouble != none && w.Once(25):
+		g.trouble = none
+	}
+	g.lead = w.drift(g.lead)
+}
+
+// drift returns the error that a clock has in the next minute.
+func (w *Ward) drift(lead time.Duration) time.Duration {
+	switch {
+	case lead == 0 && w.Once(300):
+		return pick(w, wrongClocks)
+	case lead != 0 && w.Once(30):
+		return 0
+	}
+	return lead
+}
