@@ -114,6 +114,9 @@ func TestEveryPatientWhoIsNotRecordedGivesANotice(t *testing.T) {
 }
 
 func TestAHealthyDaySendsOnlyTheSummary(t *testing.T) {
+	if testing.Short() {
+		t.Skip("seals and opens the reports of a whole day")
+	}
 	w := watchWard(t, wardsim.Calm(t))
 	var notices []string
 	pings := 0
