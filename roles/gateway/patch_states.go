@@ -2,7 +2,6 @@ package gateway
 
 import (
 	"slices"
-	"time"
 
 	"statnet/internal/node/health"
 	"statnet/roles/gateway/intake"
@@ -21,6 +20,7 @@ func (g *Gateway) patchStates() (out []health.PatchState) {
 	for _, s := range g.recentStays() {
 		latest[s.id] = s.key()
 	}
+	heartbeats := g.heartbeats.read(g.Store, ids)
 	for _, id := range ids {
 		s := health.PatchState{Patient: id, State: health.NoPatchState}
 		if p, ok := patches[id]; ok {
@@ -36,9 +36,7 @@ func (g *Gateway) patchStates() (out []health.PatchState) {
 		if why := g.committer.abandonCause(latest[id]); why != nil && !s.Waits() {
 			s.State = health.OmittedPrefix + why.Error()
 		}
-		if b, ok, err := g.Store.LastBeat(id); err == nil && ok {
-			s.LastBeat = time.UnixMicro(b.At).UTC().Truncate(time.Second)
-		}
+		s.LastBeat = heartbeats[id]
 		out = append(out, s)
 	}
 	return out

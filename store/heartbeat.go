@@ -1,0 +1,225 @@
+package store
+
+import (
+	"cmp"
+
+	"statnet/ecg"
+	"statnet/ecg/event"
+)
+
+// The detector adapts to noise, so a stored beat does not prove that the heart has beaten. The rhythm analysis
+// and the flags of a closed epoch tell the two apart. An open epoch has only the flags.
+
+const (
+	// maxUnread is how much of a readable epoch may be lost signal, artefact, asystole or VF.
+	maxUnread = epochUs / 2
+
+	// maxUnreadAlone is the same limit for an epoch whose predecessor is not readable, because noise passes now and then.
+	maxUnreadAlone = epochUs / 5
+
+	// A clean minute has intervals in a good signal for cleanPerMinute.
+	minuteUs, cleanPerMinute = 60 * second, 50 * second
+
+	// searchStep bounds the epochs that one call judges in each direction.
+	searchStep = 144
+)
+
+// HeartbeatCache holds what [Store.LastHeartbeat] has learnt about one patient. The zero value is
+// ready for use. It is not safe for concurrent use.
+type HeartbeatCache struct {
+	mark   PatientMark
+	judged Run
+
+	// Of the judged epochs, in Unix microseconds; 0 for none:
+	first      int64 // the first beat
+	confirmed  int64 // the last beat of an epoch that shows a beating heart
+	misleading int64 // the last beat of an epoch whose flags passed what the analysis rejected
+}
+
+// LastHeartbeat returns the time, in Unix microseconds, of the patient's newest beat that is not taken for
+// noise. During a run of epochs that show no beating heart, that is the last beat before the run, or else
+// the first of the run. docs/reference/patches.md has the rules.
+//
+// ok is false if there is no beat. It is also false while the start of a long run is being searched, which
+// each call with the same cache continues.
+func (s *Store) LastHeartbeat(id string, c *HeartbeatCache) (at int64, ok bool, err error) {
+	err = s.viewPatient(id, func(p patient) error {
+		at, err = p.lastHeartbeat(c)
+		return err
+	})
+	if err != nil {
+		*c = HeartbeatCache{} // the next search begins at the newest epoch, and may end before a damaged one
+		return 0, false, wrap(err, "find last heartbeat")
+	}
+	return at, at != 0, nil
+}
+
+func (p patient) lastHeartbeat(c *HeartbeatCache) (int64, error) {
+	newest, ok, err := p.lastBeat(maxAt)
+	if !ok {
+		return 0, err
+	}
+	if err := p.judgeNewEpochs(c); err != nil {
+		return 0, err
+	}
+	if found, err := p.findStartOfRun(c); !found {
+		return 0, err
+	}
+	switch {
+	case c.first == 0: // no epoch with a beat is closed yet
+		return newest.At, nil
+	case c.confirmed/epochUs == c.judged.To-1: // there is no run
+		return newest.At, nil
+	case c.misleading > c.confirmed:
+		return cmp.Or(c.confirmed, c.first), nil
+	}
+	clean, err := p.endOfCleanMinute(newest.At-epochUs, newest.At+1)
+	return cmp.Or(max(clean, c.confirmed), c.first), err
+}
+
+// judgeNewEpochs extends the judged epochs to the last closed one, or starts afresh from there.
+func (p patient) judgeNewEpochs(c *HeartbeatCache) error {
+	closed, err := p.epochValue(kindClosed)
+	if err != nil {
+		return err
+	}
+	mark := p.mark()
+	if mark.isRewrittenSince(c.mark) || closed-c.judged.To > searchStep {
+		*c = HeartbeatCache{judged: Run{closed, closed}}
+	}
+	for c.mark = mark; c.judged.To < closed; c.judged.To++ {
+		if err := p.judgeEpoch(c, c.judged.To); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// findStartOfRun extends the judged epochs backwards, and reports whether they reach one that shows a beating
+// heart, or the oldest beat.
+func (p patient) findStartOfRun(c *HeartbeatCache) (found bool, err error) {
+	for range searchStep {
+		if c.confirmed != 0 {
+			break
+		}
+		b, ok, err := p.lastBeat(c.judged.From * epochUs)
+		if !ok {
+			return err == nil, err
+		}
+		c.judged.From = b.At / epochUs
+		if err := p.judgeEpoch(c, c.judged.From); err != nil {
+			return false, err
+		}
+	}
+	return c.confirmed != 0, nil
+}
+
+// judgeEpoch adds closed epoch k to the cache. The order of epochs does not matter.
+func (p patient) judgeEpoch(c *HeartbeatCache, k int64) error {
+	e, err := p.readEvidence(k)
+	if err != nil || e.beats == 0 {
+		return err
+	}
+	beating := e.isReadable()
+	if beating && e.unread > maxUnreadAlone {
+		before, err := p.readEvidence(k - 1)
+		if err != nil {
+			return err
+		}
+		beating = before.isReadable()
+	}
+	c.first = min(cmp.Or(c.first, e.first), e.first)
+	switch {
+	case beating:
+		c.confirmed = max(c.confirmed, e.last)
+	case e.isMisleading():
+		c.misleading = max(c.misleading, e.last)
+	}
+	return nil
+}
+
+// evidence is what a closed epoch says about the heart. Times and durations are in microseconds.
+type evidence struct {
+	beats, poor int   // all beats, and those with [ecg.Quality]
+	first, last int64 // times of beats
+	clean       int64 // covered by intervals in a good signal
+	regular     int64 // covered by intervals that resemble their predecessors, in any signal
+
+	hasECG      bool  // the rhythm analysis has seen an ECG
+	unread      int64 // lost signal, artefact, asystole and VF
+	ventricular int64 // VT
+}
+
+func (p patient) readEvidence(k int64) (e evidence, err error) {
+	summary, err := p.readEvents(k)
+	if err != nil {
+		return e, err
+	}
+	if summary != nil {
+		lasted := func(kind event.Kind) int64 { return int64(summary.Totals[kind].Seconds) * second }
+		e.hasECG = summary.Scope != event.IntervalsOnly
+		e.unread = lasted(event.SignalLost) + lasted(event.Artefact) + lasted(event.Asystole) + lasted(event.VentricularFibrillation)
+		e.ventricular = lasted(event.VentricularTachycardia)
+	}
+	err = p.eachBeat(max(k, 0)*epochUs, (k+1)*epochUs, func(b ecg.Beat) error {
+		e.beats++
+		e.first, e.last = cmp.Or(e.first, b.At), b.At
+		e.clean += cleanInterval(b)
+		if b.Flags&ecg.Quality != 0 {
+			e.poor++
+		}
+		if b.Flags&(ecg.Range|ecg.Jump) == 0 {
+			e.regular += int64(b.RR) * 1000
+		}
+		return nil
+	})
+	return e, err
+}
+
+func (e evidence) isReadable() bool {
+	switch {
+	case e.beats == 0, e.unread > maxUnread:
+		return false
+	case 2*e.poor > e.beats:
+		return e.isRegularRhythm()
+	}
+	return true
+}
+
+// isRegularRhythm reports whether the analysis has read a regular rhythm other than VT. Wide or fast complexes
+// get the flag [ecg.Quality] as noise does, but the intervals of noise are random.
+func (e evidence) isRegularRhythm() bool {
+	switch {
+	case !e.hasECG, e.unread > maxUnreadAlone, e.ventricular > epochUs/2:
+		return false
+	}
+	return e.regular > epochUs/2
+}
+
+// isMisleading reports whether the flags passed a minute more than the analysis read, as they do with P waves.
+func (e evidence) isMisleading() bool { return e.clean >= epochUs-e.unread+minuteUs }
+
+// cleanInterval returns the interval of a beat in a good signal, in microseconds, and otherwise 0. Ectopic beats count.
+func cleanInterval(b ecg.Beat) int64 {
+	if b.Flags&(ecg.Range|ecg.Quality) != 0 {
+		return 0
+	}
+	return int64(b.RR) * 1000
+}
+
+// endOfCleanMinute returns the time of the last beat in [from, to) that ends a clean minute, or 0.
+func (p patient) endOfCleanMinute(from, to int64) (end int64, err error) {
+	var minute []ecg.Beat
+	var clean int64
+	err = p.eachBeat(max(from, 0), to, func(b ecg.Beat) error {
+		minute, clean = append(minute, b), clean+cleanInterval(b)
+		for minute[0].At <= b.At-minuteUs {
+			minute, clean = minute[1:], clean-cleanInterval(minute[0])
+		}
+		if clean >= cleanPerMinute {
+			end = b.At
+		}
+		return nil
+	})
+	return end, err
+}
