@@ -79,16 +79,11 @@ func (p *problem) continues(known *problem) bool {
 	return known != nil && known.deviceKey() == p.deviceKey() && !p.lastBeat.After(known.Since)
 }
 
-// inherit takes over the time since which the patient is not recorded from an earlier problem, which may be nil.
+// inherit takes over the time since which the patient is not recorded from an earlier problem, which may be nil. No
+// round has seen her recorded in between.
 func (p *problem) inherit(earlier *problem) {
-	switch {
-	case earlier == nil, earlier.Told, earlier.Unrecorded.IsZero():
-	case p.lastBeat.After(earlier.Unrecorded):
-	default:
+	if earlier != nil && !earlier.Told && !earlier.Unrecorded.IsZero() {
 		p.Unrecorded = earliest(p.Unrecorded, earlier.Unrecorded)
-		if p.Kind == silentStrap {
-			p.Since = earliest(p.Since, p.Unrecorded)
-		}
 	}
 }
 
@@ -115,10 +110,11 @@ func (d *devices) takeDue(problems map[string]*problem, now time.Time) (due []*p
 }
 
 func (d *devices) isDue(p *problem, now time.Time) bool {
-	switch {
-	case p.Kind == silentStrap:
-		return now.Sub(p.Since) >= d.silence
-	case now.Sub(p.Since) >= outageAfter:
+	delay := outageAfter
+	if p.Kind == silentStrap {
+		delay = d.silence
+	}
+	if now.Sub(p.Since) >= delay {
 		return true
 	}
 	return !p.Unrecorded.IsZero() && now.Sub(p.Unrecorded) >= max(d.silence, outageAfter)

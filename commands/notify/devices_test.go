@@ -244,3 +244,10 @@ func TestAnUrgentNoticeHasAHighPriority(t *testing.T) {
 	must.OK(t, e.post(t.Context(), "text", false))
 	must.Equal(t, []string{<-priorities, <-priorities}, []string{"high", ""})
 }
+
+func TestAFailedStrapIsToldOnceAlthoughItsHeartbeatsAdvance(t *testing.T) {
+	h := newHome(t, outageAfter)
+	h.straps[1].State = "failed, tried again every minute: the store is full"
+	h.runUntil("7:00")
+	h.expect("01:18 No heartbeat at gw-1 patch-7 for 15 min.")
+}

@@ -50,7 +50,7 @@ type problem struct {
 	Unrecorded time.Time `json:"unrecorded,omitzero"`
 
 	patient  string    // whom it concerns, in this round
-	lastBeat time.Time // of a silent strap, in this round
+	lastBeat time.Time // of a silent strap that would record, in this round
 }
 
 // A patient has one key for the problems of her strap, and one for the lack of a report about it.
@@ -112,7 +112,10 @@ func strapProblem(x health.Patient, now time.Time) *problem {
 		p.Kind = silentStrap
 		// A heartbeat from before her arrival belongs to an earlier stay.
 		if last := x.Patch.LastBeat; last.After(x.Arrived) && last.Before(now) {
-			p.Since, p.lastBeat = last, last
+			p.Since = last
+			if !x.Patch.Kind().RecordsNothing() {
+				p.lastBeat = last
+			}
 		}
 	}
 	p.Unrecorded = p.Since

@@ -15,7 +15,7 @@ var faults = []string{
 }
 
 // wrongClocks are the errors of a machine's clock.
-var wrongClocks = []time.Duration{7 * time.Minute, -7 * time.Minute, 25 * time.Minute, -25 * time.Minute, 24 * time.Hour, -24 * time.Hour}
+var wrongClocks = []time.Duration{4 * time.Minute, -4 * time.Minute, 7 * time.Minute, -7 * time.Minute, 25 * time.Minute, -25 * time.Minute, 24 * time.Hour, -24 * time.Hour}
 
 // upset begins and ends faults. They overlap often, and last from a minute to hours.
 func (w *Ward) upset() {

@@ -22,8 +22,11 @@ type Census struct {
 	isReader bool
 }
 
-// Judge adds the verdict on the patients of a roster.
+// Judge adds the verdict on the patients of a roster. now is the time on this machine.
 func (c *Cluster) Judge(r Roster, p *Patches, now time.Time) {
+	if c.ClockLead.Abs() <= Silence { // a small error must not make heartbeats look old
+		now = now.Add(-c.ClockLead)
+	}
 	c.Patients, c.Lost, c.Waiting = r.census(p, now), p.lostPatients(), p.waitingPatches()
 	for i, x := range c.Patients.Judged {
 		if fault := c.clockFault(x.Gateway); fault != "" && x.IsRecorded() {

@@ -57,5 +57,8 @@ func (s PatchState) Kind() Kind {
 // LosesData reports whether the patient's heartbeats no longer reach any result, however recent the last one is.
 func (k Kind) LosesData() bool { return k == Uncommitted || k == FileFailed || k == LinkFailed }
 
+// RecordsNothing reports whether the patient is not recorded in this state, even if her heartbeats still arrive.
+func (k Kind) RecordsNothing() bool { return k.LosesData() || k == Waiting || k == NoPatch }
+
 // Waits reports whether the patch records nothing because the policy does not give its patient to the gateway.
 func (s PatchState) Waits() bool { return s.Kind() == Waiting }

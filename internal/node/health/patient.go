@@ -93,7 +93,7 @@ func (x Patch) condition(now time.Time) (c Condition, cause string) {
 		return Unreported, describeAge(x, now)
 	case kind == Uncommitted:
 		return Omitted, x.State
-	case kind.LosesData(), kind == Waiting, kind == NoPatch:
+	case kind.RecordsNothing():
 		return Silent, x.State
 	case x.LastBeat.IsZero():
 		return Silent, "no heartbeat yet (" + x.State + ")"

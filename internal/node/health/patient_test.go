@@ -119,3 +119,25 @@ func TestZeroValuesClaimNothing(t *testing.T) {
 	must.OK(t, json.Unmarshal([]byte(`{"condition": "of a later build"}`), &later))
 	must.Equal(t, later.Condition, Unknown)
 }
+
+func TestAWrongClockGivesNoEvidence(t *testing.T) {
+	cluster := &config.Cluster{Gateways: []config.Gateway{{ID: "gw-1", Patients: []string{"p-1"}}}, Operators: []config.Operator{{ID: "op-1"}}}
+	for name, tt := range map[string]struct {
+		lead    time.Duration // of this machine
+		gateway string        // its health
+		age     time.Duration // of the report by this machine's clock
+		want    Condition
+	}{
+		"a small error is corrected":       {Silence, "ok", Silence + time.Minute, Recorded},
+		"so is a small lag":                {-Silence, "ok", time.Minute, Unreported},
+		"an old report looks current":      {-time.Hour, "ok", 0, Unreported},
+		"the gateway's clock is the fault": {0, "wrong clock: 60 min ahead of the cluster", 0, Unreported},
+	} {
+		c, at := &Cluster{ClockLead: tt.lead, Nodes: []Node{{Path: "gateway/gw-1", Health: tt.gateway}}}, noon.Add(-tt.age)
+		reports := &Patches{Patches: []Patch{{PatchState{Patient: "p-1", State: "connected", LastBeat: at}, "gw-1", at}}}
+		c.Judge(LastKnownRoster(cluster, "operator/op-1"), reports, noon)
+		if got := c.Patients.Judged[0]; got.Condition != tt.want {
+			t.Errorf("%s: %+v, want condition %d", name, got, tt.want)
+		}
+	}
+}
