@@ -11,14 +11,18 @@ import (
 // and the flags of a closed epoch tell the two apart. An open epoch has only the flags.
 
 const (
-	// maxUnread is how much of a readable epoch may be lost signal, artefact, asystole or VF.
-	maxUnread = epochUs / 2
+	// maxUnread is how much of a readable epoch may be lost signal, artefact, asystole or VF. With half, a
+	// heart that is clear for two minutes in every four would count as silent.
+	maxUnread = epochUs * 2 / 3
 
 	// maxUnreadAlone is the same limit for an epoch whose predecessor is not readable, because noise passes now and then.
 	maxUnreadAlone = epochUs / 5
 
 	// A clean minute has intervals in a good signal for cleanPerMinute.
 	minuteUs, cleanPerMinute = 60 * second, 50 * second
+
+	// ratedAfter is how long the detector needs after a gap until it can set [ecg.Quality].
+	ratedAfter = 11 * second
 
 	// searchStep bounds the epochs that one call judges in each direction.
 	searchStep = 144
@@ -32,13 +36,13 @@ type HeartbeatCache struct {
 
 	// Of the judged epochs, in Unix microseconds; 0 for none:
 	first      int64 // the first beat
-	confirmed  int64 // the last beat of an epoch that shows a beating heart
+	confirmed  int64 // the end of the newest epoch that shows a beating heart, less its unread time
 	misleading int64 // the last beat of an epoch whose flags passed what the analysis rejected
 }
 
 // LastHeartbeat returns the time, in Unix microseconds, of the patient's newest beat that is not taken for
-// noise. During a run of epochs that show no beating heart, that is the last beat before the run, or else
-// the first of the run. docs/reference/patches.md has the rules.
+// noise. During a run of epochs that show no beating heart, that is about the start of the run.
+// docs/reference/patches.md has the rules.
 //
 // ok is false if there is no beat. It is also false while the start of a long run is being searched, which
 // each call with the same cache continues.
@@ -117,33 +121,45 @@ func (p patient) findStartOfRun(c *HeartbeatCache) (found bool, err error) {
 // judgeEpoch adds closed epoch k to the cache. The order of epochs does not matter.
 func (p patient) judgeEpoch(c *HeartbeatCache, k int64) error {
 	e, err := p.readEvidence(k)
-	if err != nil || e.beats == 0 {
+	if err != nil || e.last == 0 {
 		return err
 	}
-	beating := e.isReadable()
-	if beating && e.unread > maxUnreadAlone {
-		before, err := p.readEvidence(k - 1)
-		if err != nil {
-			return err
-		}
-		beating = before.isReadable()
+	beating, err := p.showsBeatingHeart(k, e)
+	if err != nil {
+		return err
 	}
 	c.first = min(cmp.Or(c.first, e.first), e.first)
 	switch {
 	case beating:
-		c.confirmed = max(c.confirmed, e.last)
+		// The unread time may be noise at the epoch's end.
+		c.confirmed = max(c.confirmed, min(e.last, (k+1)*epochUs-e.unread))
 	case e.isMisleading():
 		c.misleading = max(c.misleading, e.last)
 	}
 	return nil
 }
 
+// showsBeatingHeart reports whether epoch k is readable, and not just a stray epoch in a run.
+func (p patient) showsBeatingHeart(k int64, e evidence) (bool, error) {
+	switch {
+	case !e.isReadable():
+		return false, nil
+	case e.unread <= maxUnreadAlone:
+		return true, nil
+	}
+	if _, ok, err := p.lastBeat(k * epochUs); !ok { // the recording begins here
+		return err == nil, err
+	}
+	before, err := p.readEvidence(k - 1)
+	return before.isReadable(), err
+}
+
 // evidence is what a closed epoch says about the heart. Times and durations are in microseconds.
 type evidence struct {
-	beats, poor int   // all beats, and those with [ecg.Quality]
-	first, last int64 // times of beats
+	good, poor  int   // beats by the rating of their signal; see [ecg.Quality]
+	first, last int64 // times of beats; 0 for none
 	clean       int64 // covered by intervals in a good signal
-	regular     int64 // covered by intervals that resemble their predecessors, in any signal
+	regular     int64 // covered by regular intervals, in any signal
 
 	hasECG      bool  // the rhythm analysis has seen an ECG
 	unread      int64 // lost signal, artefact, asystole and VF
@@ -161,26 +177,44 @@ func (p patient) readEvidence(k int64) (e evidence, err error) {
 		e.unread = lasted(event.SignalLost) + lasted(event.Artefact) + lasted(event.Asystole) + lasted(event.VentricularFibrillation)
 		e.ventricular = lasted(event.VentricularTachycardia)
 	}
-	err = p.eachBeat(max(k, 0)*epochUs, (k+1)*epochUs, func(b ecg.Beat) error {
-		e.beats++
+	var ratedFrom int64
+	var previous, beforePrevious int32 // intervals
+	err = p.eachBeat(k*epochUs, (k+1)*epochUs, func(b ecg.Beat) error {
 		e.first, e.last = cmp.Or(e.first, b.At), b.At
 		e.clean += cleanInterval(b)
-		if b.Flags&ecg.Quality != 0 {
+		switch {
+		case b.Flags&ecg.Quality != 0:
 			e.poor++
+		case b.Flags&ecg.First != 0:
+			ratedFrom = b.At + ratedAfter
+		case b.At >= ratedFrom:
+			e.good++
 		}
-		if b.Flags&(ecg.Range|ecg.Jump) == 0 {
+		if isRegular(b, beforePrevious) {
 			e.regular += int64(b.RR) * 1000
 		}
+		previous, beforePrevious = b.RR, previous
 		return nil
 	})
 	return e, err
 }
 
+// isRegular reports whether a beat's interval resembles the previous one or, as in bigeminy, the one before that.
+func isRegular(b ecg.Beat, beforePrevious int32) bool {
+	switch {
+	case b.Flags&ecg.Range != 0:
+		return false
+	case b.Flags&ecg.Jump == 0:
+		return true
+	}
+	return within(int64(b.RR-beforePrevious), int64(b.RR)/20)
+}
+
 func (e evidence) isReadable() bool {
 	switch {
-	case e.beats == 0, e.unread > maxUnread:
+	case e.last == 0, e.unread > maxUnread:
 		return false
-	case 2*e.poor > e.beats:
+	case e.poor > e.good:
 		return e.isRegularRhythm()
 	}
 	return true

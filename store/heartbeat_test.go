@@ -18,7 +18,8 @@ import (
 type stretch struct {
 	seconds int64
 	flags   ecg.Flags
-	missing bool // it has no beats
+	cycle   []int32 // of intervals in ms; by default 1000, or irregular with the flags poor
+	missing bool    // it has no beats
 }
 
 // signal is the content of one epoch. The zero value has no data.
@@ -51,8 +52,14 @@ func (g signal) batch(k int64) (b store.PatientBatch) {
 	at := k * epochUs
 	for _, s := range g.beats {
 		for range s.seconds {
+			rr := int32(1000)
+			if s.cycle != nil {
+				rr = s.cycle[len(b.Beats)%len(s.cycle)]
+			} else if s.flags == poor {
+				rr = []int32{600, 1400, 1000}[len(b.Beats)%3]
+			}
 			if !s.missing {
-				b.Beats = append(b.Beats, ecg.Beat{At: at, RR: 1000, Flags: s.flags})
+				b.Beats = append(b.Beats, ecg.Beat{At: at, RR: rr, Flags: s.flags})
 			}
 			at += second
 		}
@@ -98,8 +105,11 @@ func TestLastHeartbeat(t *testing.T) {
 	partly := func(unread int64) signal {
 		return beatsOf(stretch{seconds: 300, flags: ecg.Range}).with(event.Artefact, unread)
 	}
+	afterGap := func(seconds int64) signal {
+		return beatsOf(stretch{seconds: 1, flags: ecg.First}, stretch{seconds: seconds - 1}, stretch{seconds: 1, flags: poor})
+	}
 	regularFor := func(seconds int64) signal {
-		return beatsOf(stretch{seconds: seconds, flags: ecg.Quality}, stretch{seconds: 300 - seconds, flags: poor})
+		return beatsOf(stretch{seconds: 300 - seconds, flags: poor}, stretch{seconds: seconds, flags: ecg.Quality})
 	}
 	for _, tt := range []struct {
 		name   string
@@ -113,17 +123,21 @@ func TestLastHeartbeat(t *testing.T) {
 		{"the open epoch does not count in a run", []signal{heart, noise}, noise, 299},
 		{"noise from the start", []signal{noData, noise, noise}, noise, 300},
 		{"P waves from the start", []signal{pWaves, pWaves}, pWaves, 0},
-		{"asystole", []signal{heart, heart.with(event.Asystole, 151)}, noise, 299},
-		{"VF", []signal{heart, heart.with(event.VentricularFibrillation, 151)}, noise, 299},
-		{"artefact", []signal{heart, heart.with(event.Artefact, 151)}, noise, 299},
-		{"lost signal", []signal{heart, heart.with(event.SignalLost, 151)}, noise, 299},
-		{"half is unread", []signal{heart, heart.with(event.Artefact, 150)}, noise, 899},
+		{"asystole", []signal{heart, heart.with(event.Asystole, 201)}, noise, 299},
+		{"VF", []signal{heart, heart.with(event.VentricularFibrillation, 201)}, noise, 299},
+		{"artefact", []signal{heart, heart.with(event.Artefact, 201)}, noise, 299},
+		{"lost signal", []signal{heart, heart.with(event.SignalLost, 201)}, noise, 299},
+		{"two thirds are unread", []signal{heart, heart.with(event.Artefact, 200)}, noise, 899},
 		{"VT in a good signal", []signal{heart, heart.with(event.VentricularTachycardia, 300)}, noData, 599},
 		{"half of the beats are poor", []signal{heart, beatsOf(stretch{seconds: 150}, stretch{seconds: 150, flags: poor})}, noise, 899},
 		{"most beats are poor", []signal{heart, beatsOf(stretch{seconds: 149}, stretch{seconds: 151, flags: poor})}, noise, 299},
+		{"beats after a gap are not rated", []signal{noise, afterGap(11)}, noData, 0},
+		{"later beats are", []signal{noise, afterGap(12)}, noData, 312},
 		{"every interval is rejected, as in bigeminy", []signal{heart, beatsOf(stretch{seconds: 300, flags: ecg.Jump})}, noData, 599},
 
 		{"poor beats are regular", []signal{heart, regularFor(151)}, noData, 599},
+		{"poor beats alternate", []signal{heart, beatsOf(stretch{seconds: 300, flags: poor, cycle: []int32{600, 1400}})}, noData, 599},
+		{"poor beats are out of range", []signal{heart, beatsOf(stretch{seconds: 300, flags: ecg.Quality | ecg.Range})}, noData, 299},
 		{"poor beats are half regular", []signal{heart, regularFor(150)}, noData, 299},
 		{"poor beats are regular in some artefact", []signal{heart, wide.with(event.Artefact, 60)}, noData, 599},
 		{"poor beats are regular in more artefact", []signal{heart, wide.with(event.Artefact, 61)}, noData, 299},
@@ -134,6 +148,8 @@ func TestLastHeartbeat(t *testing.T) {
 
 		{"a stray epoch passes", []signal{heart, noise, partly(61)}, noise, 299},
 		{"a stray epoch follows no data", []signal{heart, noData, partly(61)}, noise, 299},
+		{"the first epoch passes", []signal{noData, partly(200)}, noise, 899},
+		{"noise began in an epoch that passes", []signal{heart, partly(200), noise}, noise, 400},
 		{"two epochs pass", []signal{heart, noise, partly(150), partly(150)}, noise, 1499},
 		{"one epoch passes clearly", []signal{heart, noise, partly(60)}, noise, 1199},
 		{"a run has epochs without data", []signal{heart, noise, noData, noData, noise, noData}, noise, 299},
