@@ -26,7 +26,8 @@ function showStopped() {
   if (shown.size) return;
   for (const heading of document.querySelectorAll("h1, #need-h")) {
     shown.set(heading, heading.innerHTML);
-    heading.textContent = heading.id === "need-h" ? "What needs attention now is unknown" : "The dashboard has stopped: this page is out of date";
+    if (heading.id === "need-h") heading.textContent = "What needs attention now is unknown";
+    else heading.prepend("The dashboard has stopped. Out of date: ");
   }
   const title = document.querySelector("title");
   shown.set(title, title.innerHTML);

@@ -57,7 +57,11 @@ func needsOf(x health.Patient, who person, now time.Time) (needs []need) {
 		if !x.Patch.LastBeat.IsZero() {
 			title = "No heartbeat from " + whom + " since " + formatDayTime(x.Patch.LastBeat, now) + "."
 		}
-		needs = append(needs, need{title, "Patch status: " + cmp.Or(describeState(x), "unknown") + ". Check the patient first, then that the patch is worn and near its gateway."})
+		advice := "Check the patient first, then that the patch is worn and near its gateway."
+		if x.Patch.Kind() == health.NoPatch {
+			advice = "For the operator, on gateway " + x.Gateway + ": sudo statnet patch assign " + x.ID + "."
+		}
+		needs = append(needs, need{title, "Patch status: " + cmp.Or(describeState(x), "unknown") + ". " + advice})
 	case health.Omitted:
 		needs = append(needs, need{"The heartbeats of " + whom + " are missing from results.", "Patch status: " + x.Cause + ". Tell the operator."})
 	default:

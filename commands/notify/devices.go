@@ -14,6 +14,10 @@ import (
 // outageAfter is how long a fault may last without a notice, as in deploy/alerts.yaml.
 const outageAfter = 15 * time.Minute
 
+// reconnectTime is how long a silent strap is not reported after an outage of its gateway or of the watch. After a
+// power cut, a gateway's first reports precede its first heartbeats.
+const reconnectTime = 3 * time.Minute
+
 // devices is the observer of an operator. It decides when staff learn of a problem in the verdict on the ward.
 type devices struct {
 	silence time.Duration // after which a strap is reported
@@ -29,7 +33,7 @@ func (d *devices) observe(ctx context.Context, s *state, now time.Time) (news, e
 	if back := s.Round.Sub(d.round(now)); back > 0 {
 		followClock(s.Problems, back)
 	}
-	d.patients, s.Problems = verdict.Patients, carryOver(s.Problems, verdict, now)
+	d.patients, s.Problems = verdict.Patients, carryOver(s, verdict, now)
 	due := d.takeDue(s.Problems, now)
 	isSilence := func(p *problem) bool { return p.Kind == silentStrap }
 	return news{describeProblems(due, now), slices.ContainsFunc(due, isSilence)}, nil
@@ -48,30 +52,37 @@ func followClock(problems map[string]*problem, back time.Duration) {
 	}
 }
 
-// carryOver returns the problems of a verdict, with what earlier rounds knew of them.
-func carryOver(before map[string]*problem, verdict *health.Cluster, now time.Time) map[string]*problem {
-	after := problemsIn(verdict, now)
+// carryOver returns the problems of a verdict, with what the earlier rounds of a state knew of them.
+func carryOver(s *state, verdict *health.Cluster, now time.Time) map[string]*problem {
+	before, after := s.Problems, problemsIn(verdict, now)
+	wasOff := !s.Round.IsZero() && now.Sub(s.Round) > health.Silence
 	for key, p := range after {
 		known := before[key]
 		if p.Gateway != "" {
 			known = cmp.Or(known, before[p.deviceKey()])
 		}
-		if p.continues(known) {
-			p.Since, p.Told = earliest(p.Since, known.Since), known.Told
+		unreported := before[reportKey(p.patient)]
+		switch {
+		case p.continues(known):
+			p.Since, p.Told, p.Returned = earliest(p.Since, known.Since), known.Told, known.Returned
+		case p.Kind != silentStrap, known.awaitsNotice(), unreported.awaitsNotice():
+		case wasOff, unreported != nil:
+			p.Returned = now
 		}
-		if p.patient != "" {
-			p.inherit(before[strapKey(p.patient)])
-			p.inherit(before[reportKey(p.patient)])
-		}
+		p.inherit(known)
+		p.inherit(unreported)
 	}
-	// A strap of which no report arrives has not recovered, so its notice is not repeated afterwards.
+	// A strap of which no report arrives has not recovered. Its notice still comes, and is not repeated afterwards.
 	for _, x := range verdict.Patients.Judged {
-		if known := before[strapKey(x.ID)]; x.Condition == health.Unreported && known != nil && known.Told {
+		if known := before[strapKey(x.ID)]; x.Condition == health.Unreported && known != nil {
 			after[strapKey(x.ID)] = known
 		}
 	}
 	return after
 }
+
+// awaitsNotice reports whether there is a problem that has not been told.
+func (p *problem) awaitsNotice() bool { return p != nil && !p.Told }
 
 // continues reports whether p is the same problem as one of the last round, which may be nil. A strap may have had
 // heartbeats in between, while the watch or its gateway was off.
@@ -82,7 +93,7 @@ func (p *problem) continues(known *problem) bool {
 // inherit takes over the time since which the patient is not recorded from an earlier problem, which may be nil. No
 // round has seen her recorded in between.
 func (p *problem) inherit(earlier *problem) {
-	if earlier != nil && !earlier.Told && !earlier.Unrecorded.IsZero() {
+	if earlier.awaitsNotice() && !earlier.Unrecorded.IsZero() {
 		p.Unrecorded = earliest(p.Unrecorded, earlier.Unrecorded)
 	}
 }
@@ -110,6 +121,9 @@ func (d *devices) takeDue(problems map[string]*problem, now time.Time) (due []*p
 }
 
 func (d *devices) isDue(p *problem, now time.Time) bool {
+	if !hasPassed(reconnectTime, p.Returned, now) {
+		return false
+	}
 	delay := outageAfter
 	if p.Kind == silentStrap {
 		delay = d.silence

@@ -159,7 +159,7 @@ func TestUntoldAHealthyGatewayWithoutReports(t *testing.T) {
 	h.expect("02:15 No current report from gateway gw-1, so its residents are not watched.")
 	h.noReports = false
 	h.runUntil("7:30")
-	h.expect("07:00 No heartbeat at gw-1 patch-7 for 4 h 30 min.")
+	h.expect("07:03 No heartbeat at gw-1 patch-7 for 4 h 33 min.")
 }
 
 func TestAGatewayWithoutPatientsNeedsNoReport(t *testing.T) {
@@ -250,4 +250,37 @@ func TestAFailedStrapIsToldOnceAlthoughItsHeartbeatsAdvance(t *testing.T) {
 	h.straps[1].State = "failed, tried again every minute: the store is full"
 	h.runUntil("7:00")
 	h.expect("01:18 No heartbeat at gw-1 patch-7 for 15 min.")
+}
+
+func TestAnOmittedPatientWhoFallsSilentGivesASecondNotice(t *testing.T) {
+	h := newHome(t, outageAfter)
+	h.straps[1].State, h.silent["patch-7"] = health.OmittedPrefix+"a row is damaged", at("2:00")
+	h.runUntil("7:00")
+	h.expect("01:18 The heartbeats of gw-1 patch-7 are missing", "02:15 No heartbeat at gw-1 patch-7 for 15 min.")
+}
+
+func TestASilentResidentIsNamedAlthoughHerGatewayFails(t *testing.T) {
+	for until, later := range map[string][]string{"2:16": nil, "3:00": {"02:29 No contact with gateway gw-1"}} {
+		h := newHome(t, outageAfter)
+		h.silent["patch-7"] = at("2:00")
+		h.runUntil("2:14")
+		h.noReports, h.health["gateway/gw-1"] = true, "not attached to s1"
+		h.runUntil(until)
+		h.noReports = false
+		clear(h.health)
+		h.runUntil("4:00")
+		h.expect(append([]string{"02:15 No heartbeat at gw-1 patch-7 for 15 min."}, later...)...)
+	}
+}
+
+func TestStrapsHaveTimeToReconnectAfterAPowerCut(t *testing.T) {
+	h := newHome(t, outageAfter)
+	h.runUntil("2:00")
+	h.clock = at("3:00")
+	h.restart()
+	h.silent["patch-1"], h.silent["patch-7"] = at("2:00"), at("2:00")
+	h.runUntil("3:02")
+	delete(h.silent, "patch-1")
+	h.runUntil("4:00")
+	h.expect("03:03 No heartbeat at gw-1 patch-7 for 1 h 3 min.")
 }

@@ -23,6 +23,8 @@ const (
 	// A loss of signal after an urgent event may be a collapse. Shorter runs of VT are too common, and a
 	// loose electrode imitates them.
 	lossFrom         = 5 * time.Minute
+	lossWithin       = time.Minute      // of the event's end
+	maxLossGap       = 30 * time.Second // noise passes for beats now and then
 	vtBeforeLossFrom = 10 * time.Second
 )
 
@@ -87,17 +89,35 @@ func ratesOf(c stat.PatientCourse, e stat.Event) []int {
 }
 
 // lossAfter returns the loss of signal that follows an urgent event; ok is false if there is none that needs a notice.
+// Without a heartbeat a strap sends noise, so artefact counts as a loss.
 func lossAfter(c stat.PatientCourse, e stat.Event, windowEnd time.Time) (loss episode, ok bool) {
-	lost := c.SignalLostAfter(e)
 	shortVT := e.Kind == event.VentricularTachycardia && e.Duration() < vtBeforeLossFrom
-	if lost == nil || shortVT {
+	if !e.Urgent() || e.Pattern != "" || shortVT {
 		return episode{}, false
 	}
-	loss = episode{signalEnds, lost.From, lost.To}
-	if lost.Ongoing { // only artefact and further losses follow it
-		loss.To = windowEnd
+	for _, run := range unreadRuns(c, e.From, windowEnd) {
+		if run.From.Sub(e.To) <= lossWithin && run.To.Sub(run.From) >= lossFrom {
+			return run, true
+		}
 	}
-	return loss, loss.To.Sub(loss.From) >= lossFrom
+	return episode{}, false
+}
+
+// unreadRuns joins the losses of signal and the artefact that begin from some time on, across gaps of up to maxLossGap.
+func unreadRuns(c stat.PatientCourse, from, windowEnd time.Time) (runs []episode) {
+	unread := slices.DeleteFunc(slices.Clone(c.Events), func(e stat.Event) bool { return !e.Kind.Unread() || e.From.Before(from) })
+	slices.SortFunc(unread, func(a, b stat.Event) int { return a.From.Compare(b.From) })
+	for _, e := range unread {
+		if e.Kind == event.SignalLost && e.Ongoing { // only artefact and further losses follow it
+			e.To = windowEnd
+		}
+		if last := len(runs) - 1; last >= 0 && e.From.Sub(runs[last].To) <= maxLossGap {
+			runs[last].To = latest(runs[last].To, e.To)
+		} else {
+			runs = append(runs, episode{signalEnds, e.From, e.To})
+		}
+	}
+	return runs
 }
 
 // endsWithSignal reports whether an event was not seen to end because the signal did. If only the window has cut it

@@ -50,7 +50,8 @@ func (p *patient) judge(c stat.PatientCourse, windowEnd time.Time, knownAF bool)
 			p.OtherEvents = true
 		}
 		told := dangerous && !slices.Contains(p.Waiting, g)
-		if loss, ok := lossAfter(c, e, windowEnd); ok && !told {
+		loss, ok := lossAfter(c, e, windowEnd)
+		if toldLately := told && loss.From.Sub(p.Told[g]) < graveDeferral; ok && !toldLately {
 			p.noteLoss(loss)
 		}
 	}
@@ -58,7 +59,7 @@ func (p *patient) judge(c stat.PatientCourse, windowEnd time.Time, knownAF bool)
 
 // noteLoss notes a loss of signal, unless an earlier round has seen enough of it to judge it.
 func (p *patient) noteLoss(loss episode) {
-	if loss.From.Add(lossFrom).After(p.SeenUntil) {
+	if loss.From.Add(lossFrom + maxLossGap).After(p.SeenUntil) {
 		p.note(loss)
 	}
 }

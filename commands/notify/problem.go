@@ -49,6 +49,9 @@ type problem struct {
 	// without a notice, so that a changing cause delays none.
 	Unrecorded time.Time `json:"unrecorded,omitzero"`
 
+	// Returned is when reports about a silent strap resumed after an outage; see [reconnectTime].
+	Returned time.Time `json:"returned,omitzero"`
+
 	patient  string    // whom it concerns, in this round
 	lastBeat time.Time // of a silent strap that would record, in this round
 }

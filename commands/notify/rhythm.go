@@ -34,6 +34,7 @@ type rhythm struct {
 	knownAF func() map[string]bool
 
 	failedAt time.Time // when the last round began that failed at its first attempt
+	lagging  []string  // of that round; a repeat would only spend their budget
 }
 
 // windowEnd returns the end of the window to query.
@@ -66,14 +67,14 @@ func (r *rhythm) observe(ctx context.Context, s *state, now time.Time) (_ news, 
 	case len(ids) == 0:
 		err = errors.New("the policy leaves no patient to watch")
 	case repeat:
-		t.queryAgain(ctx, ids)
+		t.queryAgain(ctx, slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return slices.Contains(r.lagging, id) }))
 		err = t.check(ids)
 	default:
 		t.queryAll(ctx, ids)
 		err = t.check(ids)
 	}
 	if err != nil && !repeat {
-		r.failedAt = now
+		r.failedAt, r.lagging = now, t.lagging
 	}
 	findings, unwatched := 0, map[cause]int{}
 	for _, p := range s.Patients {

@@ -36,6 +36,7 @@ type trends struct {
 	end      time.Time
 
 	back     map[string]time.Time // of patients with a gap before the last hour: until when that hour is complete
+	lagging  []string             // patients whose gateway has lacked their data for more than a round
 	skipped  int                  // patients with time that stays unseen
 	failures []error
 }
@@ -109,6 +110,10 @@ func (t *trends) queryHour(ctx context.Context, ids []string) (anyDeclined bool)
 			p.advance(until)
 		case until.After(from):
 			t.back[id] = until
+			continue
+		}
+		if isAbsent := len(c.Absences) > 0 && !declined; isAbsent && !p.isCurrent(t.end.Add(-roundEvery)) {
+			t.lagging = append(t.lagging, id)
 		}
 	}
 	return anyDeclined

@@ -8,6 +8,7 @@ import (
 
 	"statnet/config"
 	"statnet/ecg/event"
+	"statnet/stat"
 	"statnet/test/must"
 )
 
@@ -95,4 +96,33 @@ func TestOnlyAFindingIsUrgentForAQuerier(t *testing.T) {
 	w.runUntil("9:00")
 	w.expect("02:18 1 patient has a new finding", "08:03 Daily summary")
 	must.Equal(t, w.notices.urgent, []bool{true, false})
+}
+
+func TestANoticeFromHoursAgoDoesNotCoverTheEndOfTheSignal(t *testing.T) {
+	w := newWard(t)
+	w.happens("p-0001", event.Bradycardia, "2:01", 0, 5*hour, 30)
+	w.happens("p-0001", event.SignalLost, "7:01", 2*second, 10*hour, 0)
+	w.runUntil("7:55")
+	w.expect("02:18 1 patient has a new finding", "07:18 1 patient has a new finding")
+}
+
+func TestASignalThatEndsInNoiseIsALoss(t *testing.T) {
+	for gap, want := range map[time.Duration][]string{maxLossGap: {"02:18 1 patient has a new finding"}, maxLossGap + second: nil} {
+		w := newWard(t)
+		w.happens("p-0001", vt, "2:06", 0, 25*second, 170)
+		w.happens("p-0001", event.Artefact, "2:07", 0, 2*minute, 0)
+		w.happens("p-0001", event.SignalLost, "2:09", 0, minute, 0)
+		w.happens("p-0001", event.Artefact, "2:10", gap, 3*minute, 0)
+		w.runUntil("3:30")
+		w.expect(want...)
+	}
+}
+
+func TestAPatientWhoseDataLagsIsQueriedOnceARound(t *testing.T) {
+	w := newWard(t)
+	w.missing["p-0003"] = stat.Absence{Reason: "not yet committed", Gateway: "gw-1", From: at("1:00"), To: at("23:59")}
+	w.runUntil("2:00")
+	w.queries = nil
+	w.runUntil("4:00")
+	must.Equal(t, len(w.queries), 8)
 }

@@ -49,7 +49,7 @@ func TestCommand(t *testing.T) {
 			if len(got.Nodes) != 3 || got.Nodes[0].LedgerSize != 7 || got.Nodes[0].Raft != "leader" || got.Nodes[1].Path != "server/s1" || got.Keys != "" {
 				t.Errorf("got %+v, want v1 leading with 7 leaves, s1 and gw-1", got)
 			}
-			if p := got.Patients; p.IsCurrent || len(p.Judged) == 0 || len(p.NotRecorded()) != len(p.Judged) {
+			if p := got.Patients; p.IsCurrent || len(p.Judged) > 0 { // cluster.yaml may be years old
 				t.Errorf("without a ledger and reports, got the patients %+v", p)
 			}
 		})

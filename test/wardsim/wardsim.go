@@ -104,7 +104,7 @@ func Calm(t testing.TB) *Ward {
 func newWard(t testing.TB, seed uint64) *Ward {
 	l := fsmtest.NewWard(fsmtest.Keyed(t, fsmtest.Options{Gateways: 2, Patients: 3}))
 	w := &Ward{Now: time.UnixMilli(int64(l.NowMS)).UTC().Truncate(time.Minute).Add(time.Minute), Patients: map[string]*Patient{},
-		t: t, random: rand.New(rand.NewPCG(seed, 0)), ledger: l}
+		t: t, random: rand.New(rand.NewPCG(seed, 0)), ledger: l} //nolint:gosec // a seed must repeat its day
 	for _, g := range l.Cluster.Gateways {
 		w.gateways = append(w.gateways, &gateway{id: g.ID, lastBeat: map[string]time.Time{}})
 		for _, id := range g.Patients {

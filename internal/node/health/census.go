@@ -19,7 +19,7 @@ type Census struct {
 	// Spare holds the reported patches whose patients the ledger does not assign to their gateways.
 	Spare []Patch `json:"-"`
 
-	isReader bool
+	isReader, isUnread bool
 }
 
 // Judge adds the verdict on the patients of a roster. now is the time on this machine.
@@ -36,6 +36,9 @@ func (c *Cluster) Judge(r Roster, p *Patches, now time.Time) {
 }
 
 func (r Roster) census(p *Patches, now time.Time) Census {
+	if r.isUnread {
+		return Census{Judged: []Patient{}, isUnread: true}
+	}
 	own, isReader := readers(r.cluster)[r.reader]
 	c := Census{IsCurrent: r.isCurrent, Judged: []Patient{}, isReader: isReader}
 	for _, g := range r.cluster.Gateways {
@@ -73,6 +76,8 @@ func (c Census) Summary() string {
 	switch {
 	case c.Judged == nil:
 		return "No patient was judged."
+	case c.isUnread:
+		return "It is UNKNOWN whether patients are recorded, because the ledger could not be read in time."
 	case !c.isReader:
 		return "This node cannot judge whether patients are recorded. " + hidden
 	case c.NotJudged > 0:
@@ -94,8 +99,12 @@ func (c Census) countRecorded() string {
 // notes returns the last lines of `statnet status`.
 func (c Census) notes() []string {
 	lines := []string{c.Summary()}
-	if c.isReader && !c.IsCurrent {
-		lines = append(lines, "That list may lack patients, because the ledger could not be read in time. statnet status --patches waits for it, or says why it cannot.")
+	const next = "statnet status --patches waits for the ledger, or says why it cannot be read."
+	switch {
+	case c.isUnread:
+		lines = append(lines, next)
+	case c.isReader && !c.IsCurrent:
+		lines = append(lines, "That list may lack patients, or have some who have left, because it is from an older copy of the ledger. "+next)
 	}
 	for _, p := range c.NotRecorded() {
 		lines = append(lines, "NOT RECORDED at "+p.String())

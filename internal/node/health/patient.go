@@ -86,18 +86,19 @@ func (x Patch) Judge(now time.Time) Patient {
 
 func (x Patch) condition(now time.Time) (c Condition, cause string) {
 	quiet := max(now.Sub(x.LastBeat), x.At.Sub(x.LastBeat))
+	hasStopped := !x.LastBeat.IsZero() && quiet > Silence
 	switch kind := x.Kind(); {
 	case kind == Offline:
 		return Unreported, x.State
 	case !isCurrent(x.At, now):
 		return Unreported, describeAge(x, now)
-	case kind == Uncommitted:
+	case kind == Uncommitted && !hasStopped: // her silence is the graver problem
 		return Omitted, x.State
 	case kind.RecordsNothing():
 		return Silent, x.State
 	case x.LastBeat.IsZero():
 		return Silent, "no heartbeat yet (" + x.State + ")"
-	case quiet > Silence:
+	case hasStopped:
 		return Silent, "no heartbeat for " + formatAge(quiet) + " (" + x.State + ")"
 	case x.LastBeat.Sub(x.At) > maxLead:
 		return Unknown, "the last heartbeat is dated in the future"

@@ -20,6 +20,7 @@ type Roster struct {
 	cluster   *config.Cluster
 	reader    string               // path of the node that judges
 	arrived   map[string]time.Time // when each patient came to her gateway, unless cluster.yaml put her there
+	isUnread  bool                 // no ledger was read, so cluster is only the founding one
 	isCurrent bool                 // the verifiers have no newer ledger
 }
 
@@ -51,7 +52,8 @@ func ReadRoster(ctx context.Context, n *node.Node) (r Roster) {
 	r, err := readRoster(ctx, n)
 	if err != nil {
 		n.Log.Debug("cannot read the list of patients", "err", err)
-		return LastKnownRoster(n.Live(), n.Config.Path())
+		r = LastKnownRoster(n.Live(), n.Config.Path())
+		r.isUnread = r.cluster == n.Cluster
 	}
 	return r
 }
@@ -71,7 +73,9 @@ func FollowedRoster(ctx context.Context, n *node.Node, f *chain.Follower) (r Ros
 	defer cancel()
 	if err := n.CatchUp(ctx, f); err != nil {
 		n.Log.Debug("cannot read the list of patients", "err", err)
-		return LastKnownRoster(n.Live(), n.Config.Path())
+		r = LastKnownRoster(n.Live(), n.Config.Path())
+		r.isUnread = f.Size() == 0
+		return r
 	}
 	f.View(func(s *fsm.State) { r = RosterOf(s, n.Config.Path()) })
 	return r
