@@ -284,3 +284,15 @@ func TestStrapsHaveTimeToReconnectAfterAPowerCut(t *testing.T) {
 	h.runUntil("4:00")
 	h.expect("03:03 No heartbeat at gw-1 patch-7 for 1 h 3 min.")
 }
+
+func TestAChangingCauseDelaysNoNotice(t *testing.T) {
+	h := newHome(t, outageAfter)
+	h.runUntil("2:00")
+	h.noReports = true
+	h.runUntil("2:10")
+	h.noReports, h.straps[1].State = false, "paused by a later build"
+	h.runUntil("2:13")
+	h.straps[1].State = health.OmittedPrefix + "a row is damaged"
+	h.runUntil("3:00")
+	h.expect("02:15 The heartbeats of gw-1 patch-7 are missing")
+}

@@ -42,7 +42,7 @@ var Faults = []Fault{
 	{"an unknown state of a patch counts as recorded", "internal/node/health",
 		"return Unknown, fmt.Sprintf(", "return Recorded, fmt.Sprintf(", "internal/node/health", "TestStatusNamesEveryPatientWhoIsNotRecorded"},
 	{"a changing cause delays the notice about a patient", "commands/notify",
-		"p.inherit(unreported)", "", "commands/notify", "TestEveryPatientWhoIsNotRecordedGivesANotice"},
+		"p.inherit(unreported)", "", "commands/notify", "TestAChangingCauseDelaysNoNotice"},
 	{"the watch skips time that is missing", "commands/notify",
 		"if a.To.After(from) && ", "if false && a.To.After(from) && ", "commands/notify", "TestAGatewayThatWasAwayIsCaughtUpOnce"},
 	{"the watch reports that it works while a notice waits", "commands/notify",
