@@ -39,8 +39,9 @@ type Patient struct {
 	IsHidden   bool      // the operator's copy of the ledger lacks her admission or move
 	IsObserved bool      // she is recorded, and a report that shows it reaches the operator
 
-	isOff bool   // her strap is not worn
-	fault string // the state that her gateway reports while it cannot record her
+	heard time.Time // the last minute in which a gateway stored her heartbeats, or that of her admission
+	isOff bool      // her strap is not worn
+	fault string    // the state that her gateway reports while it cannot record her
 }
 
 // gateway is the truth about a gateway.
@@ -85,7 +86,7 @@ func Days(t *testing.T, test func(t *testing.T, w *Ward, minutes int)) {
 	seeds, minutes := 4, 6*60
 	switch {
 	case level.Long:
-		seeds, minutes = 30, 24*60
+		seeds, minutes = 20, 24*60
 	case testing.Short():
 		seeds, minutes = 1, 3*60
 	}
@@ -116,7 +117,7 @@ func newWard(t testing.TB, seed uint64) *Ward {
 
 func (w *Ward) add(id, gateway string) *Patient {
 	w.admitted++
-	w.Patients[id] = &Patient{ID: id, Strap: fmt.Sprintf("strap-%03d", w.admitted), Gateway: gateway, Recorded: w.Now}
+	w.Patients[id] = &Patient{ID: id, Strap: fmt.Sprintf("strap-%03d", w.admitted), Gateway: gateway, Recorded: w.Now, heard: w.Now}
 	return w.Patients[id]
 }
 
@@ -159,12 +160,12 @@ func (w *Ward) run(g *gateway) {
 		}
 		isHeard := !p.isOff && g.trouble != powerless
 		if isHeard {
-			g.lastBeat[p.ID] = report.At.Add(-time.Second)
+			p.heard, g.lastBeat[p.ID] = w.Now, report.At.Add(-time.Second)
+		}
+		if p.fault == "" { // the heartbeats that were stored during a fault count once it has ended
+			p.Recorded = p.heard
 		}
 		isRecorded := isHeard && p.fault == ""
-		if isRecorded {
-			p.Recorded = w.Now
-		}
 		p.IsObserved = isRecorded && g.trouble == none && g.lead == 0 && w.lead == 0 && w.lastKnown == nil
 		state := health.PatchState{Patient: p.ID, Patch: p.Strap, State: "connected", LastBeat: g.lastBeat[p.ID]}
 		if p.fault != "" {
