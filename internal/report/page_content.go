@@ -70,7 +70,7 @@ func warningsOf(o Output) (out []Message) {
 		out = append(out, Message{Title: "Gateway " + e.ID + " is missing", Text: "(" + strings.ReplaceAll(e.Reason, "_", " ") + "). This result includes no recording from it."})
 	}
 	if o.Gateways.Synthetic > 0 {
-		out = append(out, Message{Title: describeSynthetic(o), Text: "Their heartbeats are simulated."})
+		out = append(out, Message{Title: describeSynthetic(o), Text: simulated})
 	}
 	if l := o.LeftOut; l != nil {
 		out = append(out, Message{Title: l.Title(), Text: strings.TrimSpace(l.Text + " " + l.Lift)})
