@@ -32,6 +32,7 @@ type entry struct {
 	Change               string          // compared with the same query's previous window
 	moved                bool            // the first figure has changed since then, or a patient has new AF
 	af                   afByPatient     // empty unless it is a course
+	covered              coverage        // likewise
 	urgent               bool            // see hasUrgent
 	key                  string          // equal for repetitions of one query
 }
@@ -98,6 +99,14 @@ func (e entry) figures(from, to int) string {
 	return strings.Join(out, ", ")
 }
 
+// Handling returns the instruction for individual-level data, or "".
+func (e entry) Handling() string {
+	if !e.Readable() {
+		return ""
+	}
+	return e.Shown.Page.Handling
+}
+
 // Badge returns the result's verification badge, or the zero value if there is no page.
 func (e entry) Badge() report.Badge {
 	if !e.Readable() {
@@ -119,7 +128,7 @@ func (d *desk) listEntries() ([]entry, error) {
 		e := entry{StoredQuery: k, ID: fmt.Sprintf("%x", k.ID), What: report.NameOf(k.Spec().Statistic, k.Spec().Signal), Whom: describeSubject(k.Record.Cohort, k.Patients), When: formatDayTime(k.Asked(), time.Now()), Length: k.To.Sub(k.From)}
 		switch s, err := d.results.summary(d.querier, k); {
 		case err == nil:
-			e.Shown, e.af, e.urgent, e.Length = &s.Stored, s.af, s.urgent, s.To.Sub(s.From)
+			e.Shown, e.af, e.covered, e.urgent, e.Length = &s.Stored, s.af, s.covered, s.urgent, s.To.Sub(s.From)
 		case !errors.Is(err, fs.ErrNotExist):
 			e.Unreadable = err
 		case k.Record.Statistic == string(stat.Series), slices.ContainsFunc(tasks, func(t task) bool { return t.ID == e.ID && t.State == running }):
@@ -195,6 +204,14 @@ type answersPage struct {
 	News    []news
 	Entries []entry
 	Older   int // first of the next page; 0 if there is none
+}
+
+// Handling returns the instruction for individual-level data if one of the listed results has it.
+func (p answersPage) Handling() (text string) {
+	for _, e := range p.Entries {
+		text = cmp.Or(text, e.Handling())
+	}
+	return text
 }
 
 const perPage = 50
@@ -312,7 +329,7 @@ func (s *server) repeatQuery(w http.ResponseWriter, r *http.Request) {
 	}
 	title := e.What + " of " + e.Whom
 	if e.Shown == nil {
-		s.queueTask(w, r, &task{Title: title, Statistic: stat.Statistic(e.Record.Statistic), get: func(ctx context.Context) (*querier.Result, error) {
+		s.queueTask(w, r, "/ask", &task{Title: title, Statistic: stat.Statistic(e.Record.Statistic), get: func(ctx context.Context) (*querier.Result, error) {
 			return outcome.Fetch(ctx, s.desk.querier, e.StoredQuery, querier.Request{})
 		}})
 		return

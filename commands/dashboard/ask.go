@@ -16,7 +16,6 @@ import (
 	"statnet/chain/fsm"
 	"statnet/commands/query"
 	"statnet/commands/query/explain"
-	"statnet/commands/query/outcome"
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/internal/report"
@@ -28,7 +27,6 @@ import (
 type choice struct {
 	ID, Value, Title, Text, Says string
 	Checked                      bool
-	Former                       bool // a discharged patient
 }
 
 // form holds the choices that the policy allows one querier.
@@ -46,6 +44,9 @@ var commonStatistics = []choice{
 	{Value: string(stat.Profile), Text: "hourly heart rate; for one patient also periods of irregular rhythm"},
 	{Value: string(stat.Summary), Text: "range and distribution of the heart rate"},
 }
+
+// eventsAndECG is the form's name for one patient's trend.
+const eventsAndECG = "Events and ECG"
 
 func formOf(c *config.Cluster, id string) form {
 	var f form
@@ -69,9 +70,12 @@ func formOf(c *config.Cluster, id string) form {
 	slices.SortFunc(f.Patients, func(a, b choice) int { return compareNatural(a.Title, b.Title) })
 	f.addFormerPatients(c.Rules(id), time.Now())
 	f.What = statisticChoices(statistics)
+	if len(f.Patients) > 0 && slices.Contains(statistics, string(stat.Course)) {
+		f.What = append(f.What, choice{Value: string(stat.Course), Title: eventsAndECG, Says: eventsAndECG, Text: "for one patient and up to 7 days, as on the page Today"})
+	}
 	f.Purpose = map[string]string{"clinical": "For treatment", "research": "For research"}[cmp.Or(append(purposes, "")...)]
-	for _, t := range [][2]string{{"24h", "24 hours"}, {"72h", "3 days"}, {"168h", "7 days"}} {
-		f.Times = append(f.Times, choice{Value: t[0], Title: "Last " + t[1], Says: "over the last " + t[1]})
+	for _, w := range todayWindows {
+		f.Times = append(f.Times, choice{Value: w.Value, Title: "Last " + w.Title, Says: "over the last " + w.Title})
 	}
 	return f
 }
@@ -85,7 +89,7 @@ func (f *form) addFormerPatients(rules []config.Rule, now time.Time) {
 	slices.SortFunc(all, func(a, b config.FormerPatient) int { return compareNatural(a.Patient, b.Patient) })
 	for _, p := range all {
 		if now.Before(p.Until) && !hasChoice(f.Patients, "patient "+p.Patient) {
-			f.Patients = append(f.Patients, choice{Value: "patient " + p.Patient, Title: p.Patient + " (discharged)", Says: "patient " + p.Patient, Former: true})
+			f.Patients = append(f.Patients, choice{Value: "patient " + p.Patient, Title: p.Patient + " (discharged)", Says: "patient " + p.Patient})
 		}
 	}
 }
@@ -180,6 +184,11 @@ func (f *form) selectChoices(chosen url.Values) {
 	}
 }
 
+// OpensPatients reports whether the list of patients is unfolded, because one of them is selected.
+func (f form) OpensPatients() bool {
+	return slices.ContainsFunc(f.Patients, func(c choice) bool { return c.Checked })
+}
+
 // sentenceCSS returns the CSS that shows the words of the selected choices without a script.
 func (f *form) sentenceCSS() string {
 	var rules []string
@@ -214,12 +223,13 @@ func (s *server) renderAskPage(w http.ResponseWriter, typed url.Values, wrong *e
 	cluster := s.desk.roster()
 	p := s.tasksPage()
 	p.Form, p.Typed, p.Wrong, p.Left = formOf(cluster, s.desk.querier.ID), typed, wrong, left
-	if p.Today { // present patients have pages of their own, which lead here
-		p.Form.Patients = slices.DeleteFunc(p.Form.Patients, func(c choice) bool { return !c.Former && c.Value != typed.Get("whom") })
+	known := s.desk.knownNames()
+	for i, c := range p.Form.Patients {
+		p.Form.Patients[i].Text = known.of(strings.TrimPrefix(c.Value, "patient ")).Name
 	}
 	p.Form.selectChoices(typed)
 	if left != nil {
-		left.Partial.Text = s.desk.knownNames().insert(left.Partial.Text)
+		left.Partial.Text = known.insert(left.Partial.Text)
 	}
 	entries, err := s.desk.listEntries()
 	if err != nil {
@@ -250,12 +260,22 @@ func typedForm(v url.Values) query.Form {
 func (s *server) submitForm(w http.ResponseWriter, r *http.Request) {
 	now := time.Now().Truncate(time.Second)
 	f := typedForm(r.PostForm)
+	isTrend := f.Statistic == string(stat.Course)
+	if isTrend && f.Patient == "" {
+		s.renderAskPage(w, r.PostForm, &explain.Text{What: eventsAndECG + " are shown for one patient", Next: "choose a patient, or open Today for all of them"}, nil)
+		return
+	}
 	request, err := f.Ask(now)
 	if err != nil {
 		s.renderAskPage(w, r.PostForm, explain.Page(err), nil)
 		return
 	}
-	s.previewAndQueue(w, r, report.NameOf(request.Spec.Statistic, stat.RR)+" of "+describeSubject(f.Cohort, request.Patients), s.desk.querier.ChooseHourlyStatistic(request))
+	what := report.NameOf(request.Spec.Statistic, stat.RR)
+	if isTrend {
+		what, request.Timeout = eventsAndECG, trendTimeout(request.To.Sub(request.From))
+		request.Spec.ECG = mayECG(s.desk.roster(), s.desk.querier.ID, f.Patient)
+	}
+	s.previewAndQueue(w, r, what+" of "+describeSubject(f.Cohort, request.Patients), s.desk.querier.ChooseHourlyStatistic(request))
 }
 
 // previewTimeout bounds the wait for the forecast of a query.
@@ -264,9 +284,11 @@ const previewTimeout = 3 * time.Second
 // previewAndQueue queues a query. If the result would be partial or refused, it shows that instead and lets
 // the querier decide. If that cannot be predicted, the page says so while the query runs.
 func (s *server) previewAndQueue(w http.ResponseWriter, r *http.Request, title string, request querier.Request) {
-	t := &task{Title: title, Statistic: request.Spec.Statistic, get: func(ctx context.Context) (*querier.Result, error) { return outcome.Run(ctx, s.desk.querier, request) }}
+	t := &task{Title: title, Statistic: request.Spec.Statistic, get: func(ctx context.Context) (*querier.Result, error) {
+		return s.desk.runQuery(ctx, s.desk.querier, request)
+	}}
 	if r.PostForm.Get("sure") != "" {
-		s.queueTask(w, r, t)
+		s.queueTask(w, r, "/ask", t)
 		return
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), previewTimeout)
@@ -283,19 +305,15 @@ func (s *server) previewAndQueue(w http.ResponseWriter, r *http.Request, title s
 		s.renderAskPage(w, r.PostForm, nil, p)
 	default:
 		t.Unknown = forecast.Unknown
-		s.queueTask(w, r, t)
+		s.queueTask(w, r, "/ask", t)
 	}
 }
 
-// queueTask queues a task and redirects to the page that shows its progress.
-func (s *server) queueTask(w http.ResponseWriter, r *http.Request, t *task) {
+// queueTask queues a task and redirects to a page that shows its progress.
+func (s *server) queueTask(w http.ResponseWriter, r *http.Request, page string, t *task) {
 	if !s.desk.enqueue(t) {
 		s.renderAskPage(w, r.PostForm, &explain.Text{What: "Too many queries are waiting", Next: "try again when some have finished"}, nil)
 		return
-	}
-	page := "/ask"
-	if t.Statistic == stat.Course {
-		page = "/" // the page Today
 	}
 	http.Redirect(w, r, page, http.StatusSeeOther)
 }

@@ -16,7 +16,7 @@ import (
 
 func TestPagesShowAFAndSVT(t *testing.T) {
 	testkit.At(t, eightOClock, func(t *testing.T) {
-		s, b := entered(t, "dr-a")
+		s, b := treating(t, "p-0001", "p-0002")
 		keepDay(t, s, time.Now(), func(to time.Time) []stat.PatientCourse {
 			return []stat.PatientCourse{courses.Case("paroxysmal", "p-0001", to), courses.Case("svt", "p-0002", to)}
 		})

@@ -51,6 +51,14 @@ func entered(t *testing.T, id string) (*server, *browser) {
 	return s, b
 }
 
+// treating is entered for dr-a, who may name only the given patients.
+func treating(t *testing.T, patients ...string) (*server, *browser) {
+	t.Helper()
+	s, b := entered(t, "dr-a")
+	s.desk.node.Cluster.Policy[0].Patients = patients
+	return s, b
+}
+
 // direct passes requests to a handler in the caller's goroutine.
 type direct struct{ http.Handler }
 

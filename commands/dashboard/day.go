@@ -2,13 +2,12 @@ package dashboard
 
 import (
 	"fmt"
+	"maps"
 	"path/filepath"
 	"slices"
 	"time"
 
-	"statnet/config"
 	"statnet/ecg/event"
-	"statnet/internal/cli"
 	"statnet/internal/report"
 	"statnet/roles/querier"
 	"statnet/stat"
@@ -20,7 +19,6 @@ type day struct {
 	Patients []row    // by urgency
 	Trouble  []string // errors in reading names.csv and read.json
 	Of       string   // query string of its pages' addresses; empty for the page Today
-	Later    []row    // for the page Today; see [desk.laterFindings]
 
 	known       names
 	read        map[string][]reading // by patient
@@ -69,62 +67,21 @@ func (d day) Page() report.Page {
 	return *d.Shown.Page
 }
 
-// countIn counts the patients of a group.
-func (d day) countIn(group int) (n int) {
-	for _, p := range d.Patients {
-		if p.group == group {
-			n++
-		}
-	}
-	return n
-}
-
-// Heading returns the heading, which counts the patients who need attention.
-func (d day) Heading() string {
-	look, dark, all := d.countIn(lookFirst), d.countIn(unjudged), cli.Count(len(d.Patients), "patient")
-	for _, later := range d.Later {
-		if !slices.ContainsFunc(d.Patients, func(r row) bool { return r.Patient == later.Patient && r.group == lookFirst }) {
-			look++
-		}
-	}
-	switch {
-	case look > 0:
-		return fmt.Sprintf("%d of %s to review", look, all)
-	case dark > 0:
-		return fmt.Sprintf("Nothing new; %d of %s not assessable", dark, all)
-	}
-	return "Nothing new in " + all
-}
-
-// nameablePatients returns the patients whose courses a querier may request in one query.
-func nameablePatients(c *config.Cluster, id string) []string {
-	rule, _ := querier.TrendRule(c, id)
-	return slices.Compact(slices.SortedFunc(slices.Values(rule.Patients), compareNatural))
-}
-
-// wholeDay is the length from which a course counts as a day. Windows shrink to whole epochs, and one day a year has 23 hours.
-const wholeDay = 22 * time.Hour
-
-// newestDay returns the newest of the courses that show the most of a day of the given patients.
-func newestDay(entries []entry, patients []string) (out entry, ok bool) {
-	var most time.Duration
-	for _, e := range entries {
-		var shown time.Duration
-		for _, p := range e.Patients {
-			if slices.Contains(patients, p) {
-				shown += min(e.end().Sub(e.begin()), wholeDay)
-			}
-		}
-		if e.hasCourses() && (!ok || shown > most) { // a course counts even if none of its patients may be named now
-			out, most, ok = e, shown, true
-		}
-	}
-	return out, ok
-}
-
 // begin and end return the bounds of the window in the local time zone.
 func (e entry) begin() time.Time { return time.Unix(int64(e.Record.From), 0) }
 func (e entry) end() time.Time   { return time.Unix(int64(e.Record.To), 0) }
+
+func (e entry) window() span                { return span{e.begin().Unix(), e.end().Unix()} }
+func (e entry) windowLength() time.Duration { return e.end().Sub(e.begin()) }
+
+// includes reports whether the entry is a result with a course of the patient, even one without data.
+func (e entry) includes(patient string) bool {
+	_, ok := e.covered[patient]
+	return ok
+}
+
+// included returns the patients of whom the entry has a course.
+func (e entry) included() []string { return slices.SortedFunc(maps.Keys(e.covered), compareNatural) }
 
 func (e entry) isCourse() bool { return e.Record.Statistic == string(stat.Course) }
 
@@ -132,13 +89,13 @@ func (e entry) isCourse() bool { return e.Record.Statistic == string(stat.Course
 func (e entry) hasCourses() bool { return e.isCourse() && e.Readable() && !e.Shown.Page.Stopped() }
 
 // loadDay loads a course with all its patients, ordered by urgency, and compares their AF with that of other entries.
-func (d *desk) loadDay(e entry, others []entry) (day, error) {
+func (d *desk) loadDay(e entry, others []entry) (*day, error) {
 	whole, err := d.results.whole(d.querier, e.StoredQuery)
 	if err != nil {
-		return day{}, err
+		return nil, err
 	}
-	e.Shown = new(whole.Stored) // a copy, whose page the caller may replace
-	out := day{entry: e, read: map[string][]reading{}}
+	e.Shown = &whole.Stored
+	out := &day{entry: e, read: map[string][]reading{}}
 	known, err := readNames(filepath.Join(d.querier.Dir, namesFile))
 	if err != nil {
 		out.Trouble = append(out.Trouble, namesFile+": "+err.Error()+".")
@@ -152,9 +109,9 @@ func (d *desk) loadDay(e entry, others []entry) (day, error) {
 	for _, r := range read {
 		out.read[r.Patient] = append(out.read[r.Patient], r)
 	}
-	out.Patients = whole.rows.current(out)
+	out.Patients = whole.rows.current(*out)
 	for i, p := range out.Patients {
-		out.Patients[i].EarlierAF = p.describeEarlierAF(others, out.To())
+		out.Patients[i].day, out.Patients[i].EarlierAF = out, p.describeEarlierAF(others, out.To())
 	}
 	slices.SortStableFunc(out.Patients, byUrgency)
 	return out, nil

@@ -12,6 +12,7 @@ import (
 	"statnet/chain"
 	"statnet/chain/fsm"
 	"statnet/commands/query/explain"
+	"statnet/commands/query/outcome"
 	"statnet/config"
 	"statnet/internal/node"
 	"statnet/roles/querier"
@@ -41,6 +42,10 @@ type task struct {
 	Unknown   string        // why the preview could not predict the verdict
 	Why       *explain.Text // if it failed
 	get       func(context.Context) (*querier.Result, error)
+
+	// The task of the page Today has these, so that the page knows whose query has failed.
+	patients []string
+	until    time.Time
 }
 
 // Heading returns the task's state and title.
@@ -54,6 +59,7 @@ type desk struct {
 	node     *node.Node
 	ledger   *chain.Follower
 	querier  *querier.Querier // nil for an operator
+	runQuery func(context.Context, *querier.Querier, querier.Request) (*querier.Result, error)
 	queue    chan *task
 	readings readings
 	results  results
@@ -70,7 +76,7 @@ func openDesk(n *node.Node) (*desk, error) {
 	if err != nil {
 		return nil, err
 	}
-	d := &desk{node: n, ledger: ledger, queue: make(chan *task, 32)}
+	d := &desk{node: n, ledger: ledger, runQuery: outcome.Run, queue: make(chan *task, 32)}
 	d.readings.path = filepath.Join(n.Config.DataDir, "queries", "read.json")
 	if n.Config.Role == config.RoleQuerier {
 		d.querier = querier.New(n, ledger)
@@ -110,10 +116,8 @@ func (d *desk) roster() *config.Cluster {
 	return cluster
 }
 
-// nameablePatients returns the patients whose courses the querier may request in one query.
-func (d *desk) nameablePatients() []string {
-	return nameablePatients(d.roster(), d.querier.ID)
-}
+// grantedPatients returns the present patients whose trends the querier may see.
+func (d *desk) grantedPatients() []string { return grantedPatients(d.roster(), d.querier.ID) }
 
 // hasTodayPage reports whether the page Today exists: the querier may request a course, or has one
 // stored.
@@ -121,7 +125,7 @@ func (d *desk) hasTodayPage() bool {
 	if d.querier == nil {
 		return false
 	}
-	may := len(d.nameablePatients()) > 0
+	may := len(d.grantedPatients()) > 0
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return may || d.courses

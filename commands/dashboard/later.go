@@ -18,11 +18,12 @@ func hasUrgent(courses report.Courses) bool {
 	return slices.ContainsFunc(courses, func(c report.Course) bool { return isUrgent(c.Finding) })
 }
 
-// laterFindings returns the patients in whom a trend that reaches beyond a day has found something urgent that the day
-// lacks, and that the doctor has not read. Each has the row of her most urgent finding.
-func (d *desk) laterFindings(shown day, entries []entry) (rows []row, err error) {
+// laterFindings returns the listed patients in whom a trend that reaches beyond their rows has found something urgent that
+// the rows lack, and that the doctor has not read. Each has the row of her most urgent finding.
+func (d *desk) laterFindings(listed []row, entries []entry) (rows []row, err error) {
 	for _, e := range entries {
-		if !e.urgent || !e.hasCourses() || !e.end().After(shown.To()) {
+		reachesBeyond := func(r row) bool { return e.includes(r.Patient) && e.end().After(r.until()) }
+		if !e.urgent || !slices.ContainsFunc(listed, reachesBeyond) {
 			continue
 		}
 		later, err := d.loadDay(e, nil)
@@ -30,7 +31,7 @@ func (d *desk) laterFindings(shown day, entries []entry) (rows []row, err error)
 			return rows, err
 		}
 		for _, r := range later.Patients {
-			if r.urgentUntil.After(shown.To()) {
+			if i := indexOfRow(listed, r.Patient); i >= 0 && r.urgentUntil.After(listed[i].until()) {
 				r.Of = "?of=" + url.QueryEscape(e.ID)
 				rows = append(rows, r)
 			}

@@ -26,8 +26,7 @@ func wantAll(t *testing.T, page string, texts ...string) {
 
 func TestAShorterTrendAddsItsUrgentFindingsToTheDay(t *testing.T) {
 	testkit.At(t, eightOClock, func(t *testing.T) {
-		s, b := entered(t, "dr-a")
-		s.desk.node.Cluster.Policy[0].Statistics = append(s.desk.node.Cluster.Policy[0].Statistics, string(stat.Course))
+		s, b := treating(t, "p-0001", "p-0002")
 		keepDay(t, s, time.Now(), func(to time.Time) []stat.PatientCourse {
 			quiet := days.New(to.Add(-24*time.Hour), true)
 			return []stat.PatientCourse{quiet.Course("p-0001"), quiet.Course("p-0002")}
@@ -56,7 +55,7 @@ func TestAShorterTrendAddsItsUrgentFindingsToTheDay(t *testing.T) {
 // TestPatternsAreReviewedLikeEvents uses a patient with known AF, which must not hide her ventricular beats.
 func TestPatternsAreReviewedLikeEvents(t *testing.T) {
 	testkit.At(t, eightOClock, func(t *testing.T) {
-		s, b := entered(t, "dr-a")
+		s, b := treating(t, "p-0001")
 		testkit.Write(t, s.desk.querier.Dir+"/"+namesFile, "patient,known\np-0001,AF\n")
 		d := days.New(time.Now().Truncate(5*time.Minute).Add(-24*time.Hour), true)
 		d.SetRate(72, 96, 31)

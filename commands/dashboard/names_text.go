@@ -18,12 +18,16 @@ func (d *desk) knownNames() names {
 // idLike matches a word that may be a patient's id.
 var idLike = regexp.MustCompile(`\w+(?:[-.]\w+)*`)
 
-// insert puts each patient's name before her id in a sentence. It leaves ids that consist of digits or of
-// letters alone, which may be a number or a word of the sentence.
-func (n names) insert(text string) string {
+// mayBeAWord reports whether an id consists of digits or of letters alone, so that it may be a number or a word of a sentence.
+func mayBeAWord(id string) bool {
 	const digits = "0123456789"
+	return !strings.ContainsAny(id, digits+"-") || strings.Trim(id, digits) == ""
+}
+
+// insert puts each patient's name before her id in a sentence, unless the id may be a word.
+func (n names) insert(text string) string {
 	return idLike.ReplaceAllStringFunc(text, func(id string) string {
-		if name := n.of(id).Name; name != "" && strings.ContainsAny(id, digits+"-") && strings.Trim(id, digits) != "" {
+		if name := n.of(id).Name; name != "" && !mayBeAWord(id) {
 			return name + " (" + id + ")"
 		}
 		return id

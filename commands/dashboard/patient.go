@@ -22,6 +22,8 @@ type patientPage struct {
 	frame
 	Day       day
 	Patient   patient
+	Caveats   caveats
+	Outdated  string // see [row.markOutdated]
 	Next      *row   // by urgency
 	EarlierAF string // see describeEarlierAF
 	Moves     string // see describeMoves
@@ -32,43 +34,56 @@ type patientPage struct {
 	Hatch     template.HTML
 }
 
-// findPatient returns the patient that a request names, in the result that its form or address
-// names, or else in the newest. A reading names the result that the doctor saw, because a newer one
-// may have further events. If there is no such patient, it responds with 404.
-func (s *server) findPatient(w http.ResponseWriter, r *http.Request) (d day, i int, ok bool) {
-	entries, err := s.desk.listEntries()
-	e, found := newestDay(entries, s.desk.nameablePatients())
+// findPatient returns the row of the patient that a request names, and the list that has it: that of the result
+// which its form or address names, or else that of the page Today. A reading names the result that the doctor
+// saw, because a newer one may have further events. If there is no such patient, it responds with 404.
+func (s *server) findPatient(w http.ResponseWriter, r *http.Request) (rows []row, i int, ok bool) {
 	of := r.FormValue("of")
-	id := cmp.Or(r.PostFormValue("seen"), of)
-	if j := slices.IndexFunc(entries, func(e entry) bool { return e.ID == id && e.isCourse() && (e.Readable() || e.Unreadable != nil) }); id != "" {
-		if found = j >= 0; found {
-			e = entries[j]
-		}
-	}
-	if err == nil && found {
-		d, err = s.desk.loadDay(e, entries)
-	}
+	rows, err := s.desk.loadRows(cmp.Or(r.PostFormValue("seen"), of))
 	if err != nil {
 		s.renderError(w, http.StatusInternalServerError, "The result cannot be shown", err.Error())
-		return d, 0, false
+		return nil, 0, false
 	}
-	if i = slices.IndexFunc(d.Patients, func(p row) bool { return p.Patient == r.PathValue("patient") }); i < 0 {
-		s.renderError(w, http.StatusNotFound, "No data for this patient", "No result on this computer includes this patient. Repeat the query on the Today page.")
-		return d, i, false
+	rows = slices.DeleteFunc(rows, func(r row) bool { return r.day == nil })
+	if i = indexOfRow(rows, r.PathValue("patient")); i < 0 {
+		s.renderError(w, http.StatusNotFound, "No data for this patient", "The page Today has no result for this patient. Repeat the query there, or open an earlier one under Results.")
+		return nil, 0, false
 	}
 	if of != "" {
-		d.Of = "?of=" + url.QueryEscape(of)
+		rows[i].day.Of = "?of=" + url.QueryEscape(of)
 	}
-	return d, i, true
+	return rows, i, true
+}
+
+// loadRows returns the rows of the result with an id, or those of the page Today if the id is empty.
+func (d *desk) loadRows(id string) ([]row, error) {
+	entries, err := d.listEntries()
+	if err != nil {
+		return nil, err
+	}
+	if id == "" {
+		list, err := d.loadToday(entries, d.grantedPatients())
+		return list.Rows, err
+	}
+	i := slices.IndexFunc(entries, func(e entry) bool { return e.ID == id && e.isCourse() && (e.Readable() || e.Unreadable != nil) })
+	if i < 0 {
+		return nil, nil
+	}
+	loaded, err := d.loadDay(entries[i], entries)
+	if err != nil {
+		return nil, err
+	}
+	return loaded.Patients, nil
 }
 
 func (s *server) servePatient(w http.ResponseWriter, r *http.Request) {
-	d, i, ok := s.findPatient(w, r)
+	rows, i, ok := s.findPatient(w, r)
 	if !ok {
 		return
 	}
-	who := d.unpack(d.Patients[i].Course)
-	p := patientPage{frame: s.frame("Today"), Day: d, Patient: who, EarlierAF: d.Patients[i].EarlierAF, Hatch: chart.Hatch}
+	d := *rows[i].day
+	who := d.unpack(rows[i].Course)
+	p := patientPage{frame: s.frame("Today"), Day: d, Patient: who, Caveats: d.caveatsOf(who.Patient), Outdated: rows[i].Outdated, EarlierAF: rows[i].EarlierAF, Hatch: chart.Hatch}
 	p.Age = "data until " + formatDayTime(d.To(), time.Now()) // this page is not refreshed
 	p.Title = who.Patient                                     // browsers keep titles, and some send them elsewhere
 	stays := d.Record.StaysOf(record.PseudonymOf(s.desk.node.Cluster.Name, who.Patient))
@@ -80,8 +95,8 @@ func (s *server) servePatient(w http.ResponseWriter, r *http.Request) {
 			p.Earlier = append(p.Earlier, read)
 		}
 	}
-	if i+1 < len(d.Patients) {
-		p.Next = &d.Patients[i+1]
+	if i+1 < len(rows) {
+		p.Next = &rows[i+1]
 	}
 	if err := s.drawHolter(&p, r.FormValue("open")); err != nil {
 		s.renderError(w, http.StatusInternalServerError, "The patient cannot be shown", err.Error())

@@ -15,11 +15,12 @@ import (
 func (s *server) storeReading(w http.ResponseWriter, r *http.Request) {
 	s.desk.readings.mu.Lock()
 	defer s.desk.readings.mu.Unlock()
-	d, i, ok := s.findPatient(w, r)
+	rows, i, ok := s.findPatient(w, r)
 	if !ok {
 		return
 	}
-	who, verdict := d.unpack(d.Patients[i].Course), r.PostFormValue("verdict")
+	d := rows[i].day
+	who, verdict := d.unpack(rows[i].Course), r.PostFormValue("verdict")
 	what, ok := who.findSubject(r.PostFormValue("finding"), r.PostFormValue("event"))
 	if !ok || verdict != "" && !slices.Contains(what.verdicts(), verdict) {
 		s.renderError(w, http.StatusUnprocessableEntity, "There is no such finding", "Go back and reload the page.")

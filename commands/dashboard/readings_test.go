@@ -59,7 +59,7 @@ func TestARemarkHidesNothing(t *testing.T) {
 // too if the newer result arrived while the doctor had the older one open.
 func TestANewEventShowsAgain(t *testing.T) {
 	testkit.At(t, eightOClock, func(t *testing.T) {
-		s, b := entered(t, "dr-a")
+		s, b := treating(t, "p-0001")
 		pauses := func(hoursLater time.Duration) func(time.Time) []stat.PatientCourse {
 			return func(to time.Time) []stat.PatientCourse {
 				d := days.New(to.Add(-24*time.Hour), true)
@@ -91,7 +91,7 @@ func TestANewEventShowsAgain(t *testing.T) {
 // TestNotes checks that notes are bounded and escaped, survive a later verdict, and demote no finding.
 func TestNotes(t *testing.T) {
 	testkit.At(t, eightOClock, func(t *testing.T) {
-		s, b := entered(t, "dr-a")
+		s, b := treating(t, "p-0001")
 		id := keepDay(t, s, time.Now(), func(to time.Time) []stat.PatientCourse { return []stat.PatientCourse{courses.Case("af", "p-0001", to)} })
 		post := func(form url.Values, wantCode int, wantNote, wantHeading string) {
 			t.Helper()

@@ -16,25 +16,27 @@ import (
 	"statnet/roles/querier"
 )
 
-// maxOpen is how many results of trends stay in memory: that of the page Today, and one to compare it with.
-const maxOpen = 2
+// spareResults is how many results of trends stay in memory beside those of the page Today, to compare them with.
+const spareResults = 1
 
 // results caches stored outcomes, so that a page does not decode them again. It holds a summary of each
-// stored outcome, and the trends of the last maxOpen that were used. Every use compares the file's identity,
+// stored outcome, and the trends of those that were used last. Every use compares the file's identity,
 // size and time of modification with those of the decoded one. The zero value is an empty cache.
 type results struct {
 	mu        sync.Mutex
 	summaries map[record.Hash]*summary // guarded by mu
 	open      []*openResult            // the most recently used first; guarded by mu
+	forToday  int                      // how many results the page Today joins; guarded by mu
 }
 
 // summary is what the list of results needs of an outcome. It is read only.
 type summary struct {
 	outcome.Stored
-	af     afByPatient
-	urgent bool // see hasUrgent
-	file   fs.FileInfo
-	damage error // if it is set, only file is valid
+	af      afByPatient
+	covered coverage
+	urgent  bool // see hasUrgent
+	file    fs.FileInfo
+	damage  error // if it is set, only file is valid
 }
 
 // openResult is a whole outcome, which is read only, with the rows that were drawn from it.
@@ -72,10 +74,20 @@ func (c *results) whole(q *querier.Querier, k querier.StoredQuery) (r *openResul
 		r, err = c.load(q, k, outcome.Load)
 	}
 	if err == nil && r.Courses != nil {
-		c.open = append([]*openResult{r}, c.open[:min(len(c.open), maxOpen-1)]...)
+		c.open = append([]*openResult{r}, c.open[:min(len(c.open), c.room()-1)]...)
 	}
 	return r, err
 }
+
+// makeRoom lets the cache hold all the results that the page Today joins.
+func (c *results) makeRoom(forToday int) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.forToday = forToday
+}
+
+// room returns how many results may be open. The caller holds mu.
+func (c *results) room() int { return max(c.forToday, 1) + spareResults }
 
 // retain drops the outcomes of all queries but the stored ones, so that an erased result does not stay in memory.
 func (c *results) retain(stored []querier.StoredQuery) {
@@ -105,7 +117,9 @@ func (c *results) load(q *querier.Querier, k querier.StoredQuery, decode func(*q
 	if c.summaries == nil {
 		c.summaries = map[record.Hash]*summary{}
 	}
-	c.summaries[k.ID] = &summary{outcome.Stored{From: s.From, To: s.To, Why: s.Why, Page: listedPage(s)}, afOf(s.Courses.Summaries()), hasUrgent(s.Courses), file, err}
+	courses := s.Courses.Summaries()
+	c.summaries[k.ID] = &summary{Stored: outcome.Stored{From: s.From, To: s.To, Why: s.Why, Page: listedPage(s)}, af: afOf(courses),
+		covered: coverageOf(courses, entry{StoredQuery: k}.window()), urgent: hasUrgent(s.Courses), file: file, damage: err}
 	return &openResult{Stored: s, id: k.ID}, err
 }
 

@@ -87,10 +87,10 @@ func TestADamagedResultIsReportedUntilItIsRestored(t *testing.T) {
 func TestTheCacheIsBoundedAndForgetsErasedResults(t *testing.T) {
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := entered(t, "dr-a")
-		for i := range maxOpen + 2 {
+		for i := range spareResults + 3 {
 			b.mustSay("of 10 patients", "/answers/"+keepDay(t, s, time.Now().Add(time.Duration(-i)*time.Hour), courses.Ward))
 		}
-		must.Equal(t, len(s.desk.results.open), maxOpen)
+		must.Equal(t, len(s.desk.results.open), spareResults+1)
 		must.OK(t, os.RemoveAll(filepath.Join(s.desk.querier.Dir, "queries")))
 		b.mustSay("No data for this patient", "/patients/p-0001")
 		must.Equal(t, len(s.desk.results.open), 0)

@@ -101,7 +101,7 @@ func (b *browser) shows(path, pattern string) {
 // TestAnArtefactMovesDownAlone: the two episodes of VF share an epoch.
 func TestAnArtefactMovesDownAlone(t *testing.T) {
 	testkit.At(t, eightOClock, func(t *testing.T) {
-		s, b := entered(t, "dr-a")
+		s, b := treating(t, "p-0001")
 		keepDay(t, s, time.Now(), func(to time.Time) []stat.PatientCourse {
 			d := dayWith(to, episode{vf, -time.Hour, 20 * time.Second, 0}, episode{vf, -58 * time.Minute, 8 * time.Second, 0}, episode{vt, -3 * time.Hour, 4 * time.Second, 160})
 			return []stat.PatientCourse{d.Course("p-0001"), courses.Case("block", "p-0002", to), d.Course("p-0003")}
@@ -143,7 +143,7 @@ func TestAMarkInALaterResult(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			testkit.At(t, eightOClock, func(t *testing.T) {
-				srv, b := entered(t, "dr-a")
+				srv, b := treating(t, "p-0001")
 				keepEpisodes(t, srv, tt.episodes...)
 				form := b.form("")
 				time.Sleep(h)
@@ -180,7 +180,7 @@ func TestAReadingCoversNothingUnseen(t *testing.T) {
 
 func TestADetachedElectrodeStaysUp(t *testing.T) {
 	testkit.At(t, eightOClock, func(t *testing.T) {
-		s, b := entered(t, "dr-a")
+		s, b := treating(t, "p-0001")
 		keepEpisodes(t, s, episode{event.Asystole, -2 * time.Hour, 3 * time.Hour, 0})
 		b.read("No heartbeat since", artefact)
 		b.shows("/", "1 of 1 patient to review.*Artefact for at least 2 h from 06:00 Check the patient first")
@@ -191,7 +191,7 @@ func TestADetachedElectrodeStaysUp(t *testing.T) {
 func TestUnlistedEventsAreNotDismissed(t *testing.T) {
 	for _, kind := range []event.Kind{vt, event.Pause} {
 		testkit.At(t, eightOClock, func(t *testing.T) {
-			s, b := entered(t, "dr-a")
+			s, b := treating(t, "p-0001")
 			keepDay(t, s, time.Now(), func(to time.Time) []stat.PatientCourse {
 				d := dayWith(to, episode{kind, -time.Hour, 4 * time.Second, 0})
 				d.Epoch[23*12].ECG.Totals[kind].Count = 3
@@ -205,7 +205,7 @@ func TestUnlistedEventsAreNotDismissed(t *testing.T) {
 
 func TestAReadingOfATachycardiaLeavesItsBurst(t *testing.T) {
 	testkit.At(t, eightOClock, func(t *testing.T) {
-		s, b := entered(t, "dr-a")
+		s, b := treating(t, "p-0001")
 		keepDay(t, s, time.Now(), func(to time.Time) []stat.PatientCourse {
 			return []stat.PatientCourse{courses.Case("flutter", "p-0001", to)}
 		})
@@ -218,7 +218,7 @@ func TestAReadingOfATachycardiaLeavesItsBurst(t *testing.T) {
 
 func TestReadingEventsTogetherKeepsSingleReadings(t *testing.T) {
 	testkit.At(t, eightOClock, func(t *testing.T) {
-		s, b := entered(t, "dr-a")
+		s, b := treating(t, "p-0001")
 		pauses := []episode{{event.Pause, -time.Minute, 6 * time.Second, 0}}
 		for i := range 100 {
 			pauses = append(pauses, episode{event.Pause, -time.Duration(i+1) * 7 * time.Minute, 4 * time.Second, 0})
@@ -239,7 +239,7 @@ func TestReadingEventsTogetherKeepsSingleReadings(t *testing.T) {
 func TestOlderReadingsDismissNothing(t *testing.T) {
 	for _, verdict := range []string{notSo, artefact} {
 		testkit.At(t, eightOClock, func(t *testing.T) {
-			s, b := entered(t, "dr-a")
+			s, b := treating(t, "p-0001")
 			keepEpisodes(t, s, episode{vf, -time.Hour, time.Minute, 0})
 			old := fmt.Sprintf(`{"patient":"p-0001","finding":"ventricular_fibrillation","verdict":%q,"read":%q,"five_minutes":[%q],"note":"shaving"}]`,
 				verdict, eightOClock.UTC().Format(time.RFC3339), eightOClock.Add(-time.Hour).UTC().Format(time.RFC3339))
@@ -255,7 +255,7 @@ func TestOlderReadingsDismissNothing(t *testing.T) {
 
 func TestAStaleFormChangesNothing(t *testing.T) {
 	testkit.At(t, eightOClock, func(t *testing.T) {
-		s, b := entered(t, "dr-a")
+		s, b := treating(t, "p-0001")
 		id := keepEpisodes(t, s, episode{vf, -time.Hour, time.Minute, 0})
 		twice := b.form(vfName)
 		must.Equal(t, b.press(twice, artefact), http.StatusSeeOther)
@@ -276,7 +276,7 @@ func TestAStaleFormChangesNothing(t *testing.T) {
 
 func TestSimultaneousReadingsAreAllKept(t *testing.T) {
 	testkit.At(t, eightOClock, func(t *testing.T) {
-		s, b := entered(t, "dr-a")
+		s, b := treating(t, "p-0001")
 		var runs []episode
 		for i := range 6 {
 			runs = append(runs, episode{vt, -time.Duration(i+1) * time.Hour, 4 * time.Second, 150 + i})
@@ -297,7 +297,7 @@ func TestSimultaneousReadingsAreAllKept(t *testing.T) {
 // TestAMarkOutlastsChanges restarts the dashboard, moves the patient, damages the file and erases the recording.
 func TestAMarkOutlastsChanges(t *testing.T) {
 	testkit.At(t, eightOClock, func(t *testing.T) {
-		s, b := entered(t, "dr-a")
+		s, b := treating(t, "p-0001")
 		e := episode{vf, -time.Hour, time.Minute, 0}
 		keepEpisodes(t, s, e)
 		b.read(vfName, artefact)

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"statnet/internal/report"
+	"statnet/stat"
 )
 
 // row is a patient in the list. It holds her texts and charts, and her course only in compressed form.
@@ -30,9 +31,29 @@ type row struct {
 	history        []reading            // hers, from which the row was drawn
 
 	// Each page sets these in its own copy.
+	day       *day   // from which the row comes; nil if no result has the patient
 	EarlierAF string // see describeEarlierAF
 	Of        string // query string of the patient's address
 	NotSought string // empty if the group says it
+	Outdated  string // see [row.markOutdated]
+
+	// These are set if the row has another window than its page.
+	OwnWindow string
+	OwnAxis   template.HTML
+}
+
+// emptyRow returns the row of a patient whom no result includes.
+func emptyRow(id string, who person) row {
+	p := patient{person: who, Holter: report.Holter{PatientCourse: stat.PatientCourse{Patient: id}, To: time.Now()}}
+	return row{person: who, Patient: id, Title: p.Title(), About: p.About(), Head: "No result", group: unjudged}
+}
+
+// until returns the end of the row's window, or the zero time if it has none.
+func (r row) until() time.Time {
+	if r.day == nil {
+		return time.Time{}
+	}
+	return r.day.To()
 }
 
 // rowHeights holds the height of a row's chart in each group.

@@ -46,6 +46,7 @@ var pages = template.Must(template.New("").Funcs(template.FuncMap{
 	"count":      cli.Count[int],
 	"legend":     report.Legend,
 	"disclaimer": func() string { return report.Disclaimer },
+	"windows":    func() []recentWindow { return todayWindows },
 	"pair":       func(name string, c choice) map[string]any { return map[string]any{"Name": name, "C": c} },
 }).ParseFS(files, "*.html"))
 
@@ -101,7 +102,7 @@ func (s *server) handler() http.Handler {
 	inside := http.NewServeMux()
 	if s.desk.querier != nil {
 		inside.HandleFunc("GET /{$}", s.serveStart)
-		inside.HandleFunc("POST /today", s.queryLastDay)
+		inside.HandleFunc("POST /today", s.queryToday)
 		inside.HandleFunc("GET /patients/{patient}", s.servePatient)
 		inside.HandleFunc("POST /patients/{patient}/read", s.storeReading)
 		inside.HandleFunc("GET /progress", s.serveProgress)

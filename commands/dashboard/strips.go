@@ -13,8 +13,10 @@ import (
 func (s *server) noECG(d day, who patient) string {
 	cluster := s.desk.roster()
 	switch {
-	case slices.ContainsFunc(d.Patients, func(r row) bool { return r.HasECG }) || mayECG(cluster, s.desk.querier.ID, []string{who.Patient}):
-		return "This patch sends no ECG."
+	case d.Spec().ECG:
+		return "The gateway has no strips of this time. Either the patch sends no ECG, or the strips were not kept."
+	case mayECG(cluster, s.desk.querier.ID, who.Patient):
+		return "This query did not ask for the ECG. Query again on the dashboard to see it."
 	case len(cluster.OfficersInForce()) == 0:
 		return "The access policy does not allow you to see the ECG."
 	}
@@ -25,11 +27,10 @@ func (s *server) noECG(d day, who patient) string {
 	return "The access policy does not allow you to see the ECG. Ask " + strings.Join(officers, " or ") + ", who signs the policy."
 }
 
-// mayECG reports whether one rule of the policy lets a querier see the courses of all the patients
-// with their ECG.
-func mayECG(c *config.Cluster, id string, patients []string) bool {
+// mayECG reports whether a rule of the policy lets a querier see the course of a present or former patient with its ECG.
+func mayECG(c *config.Cluster, id, patient string) bool {
 	return slices.ContainsFunc(c.Rules(id), func(r config.Rule) bool {
-		return fsm.Covers(r, stat.Spec{Statistic: stat.Course, Signal: stat.RR, ECG: true}) &&
-			!slices.ContainsFunc(patients, func(p string) bool { return !slices.Contains(r.Patients, p) && !r.HasFormer(p) })
+		named := slices.Contains(r.Patients, patient) || r.HasFormer(patient)
+		return named && fsm.Covers(r, stat.Spec{Statistic: stat.Course, Signal: stat.RR, ECG: true})
 	})
 }

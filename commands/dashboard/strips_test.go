@@ -10,6 +10,7 @@ import (
 	"statnet/config"
 	"statnet/stat"
 	"statnet/test/courses"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -38,23 +39,6 @@ func TestUnclearPauses(t *testing.T) {
 			t.Errorf("her page:\n%s", text)
 		}
 	})
-}
-
-// TestMayECG checks that a single rule must grant both the trend and the ECG of all the patients.
-func TestMayECG(t *testing.T) {
-	c := &config.Cluster{Policy: []config.Rule{
-		{Querier: "dr-a", Statistics: []string{"course", "ecg"}, Signals: []string{"rr"}, Patients: []string{"p-1", "p-2"}},
-		{Querier: "dr-a", Statistics: []string{"course"}, Signals: []string{"rr"}, Patients: []string{"p-3"}},
-		{Querier: "dr-b", Statistics: []string{"course"}, Signals: []string{"rr"}, Patients: []string{"p-1"}},
-	}}
-	for _, tt := range []struct {
-		who, patients string
-		want          bool
-	}{{"dr-a", "p-1", true}, {"dr-a", "p-1 p-2", true}, {"dr-a", "p-1 p-3", false}, {"dr-a", "p-3", false}, {"dr-b", "p-1", false}, {"dr-c", "p-1", false}} {
-		if got := mayECG(c, tt.who, strings.Fields(tt.patients)); got != tt.want {
-			t.Errorf("%s may see the ECG of %s: %t", tt.who, tt.patients, got)
-		}
-	}
 }
 
 // TestWhyNoECG checks the reason for a missing ECG, with and without the right to see it.
@@ -88,8 +72,12 @@ func TestWhyNoECG(t *testing.T) {
 			t.Errorf("after the key of dpo-1 was revoked: %q", got)
 		}
 		policy[0].Statistics = append(policy[0].Statistics, "ecg")
-		if got := why(); got != "This patch sends no ECG." {
-			t.Errorf("with the right: %q", got)
-		}
+		must.Equal(t, why(), "This query did not ask for the ECG. Query again on the dashboard to see it.")
+		keepDay(t, s, time.Now().Add(time.Hour), func(to time.Time) []stat.PatientCourse {
+			all := courses.Ward(to)
+			all[1].ECG = nil
+			return all
+		})
+		must.Equal(t, why(), "The gateway has no strips of this time. Either the patch sends no ECG, or the strips were not kept.")
 	})
 }

@@ -12,7 +12,6 @@ import (
 	"testing"
 	"time"
 
-	"statnet/config"
 	"statnet/stat"
 	"statnet/test/courses"
 	"statnet/test/days"
@@ -110,7 +109,7 @@ func readToday(t *testing.T) {
 // TestAFastDayWithoutEvents checks that a tachycardic mean rate is listed first until it is reviewed.
 func TestAFastDayWithoutEvents(t *testing.T) {
 	testkit.At(t, eightOClock, func(t *testing.T) {
-		s, b := entered(t, "dr-a")
+		s, b := treating(t, "p-0001")
 		keepDay(t, s, time.Now(), func(to time.Time) []stat.PatientCourse {
 			d := days.New(to.Add(-24*time.Hour), true)
 			d.SetRate(0, 288, 115)
@@ -202,12 +201,8 @@ func TestAskDay(t *testing.T) {
 		if text := b.page("/"); !strings.Contains(text, "<h1>Your 3 patients</h1>") || !strings.Contains(text, `>Today</a>`) {
 			t.Errorf("before the first query:\n%s", text)
 		}
-		if text := b.page("/ask"); strings.Contains(text, `value="patient p-`) || !strings.Contains(text, `value="cohort all"`) {
-			t.Errorf("the form still offers single patients:\n%s", text)
-		}
-		if text := b.page("/ask?whom=patient+p-0002"); !strings.Contains(text, `value="patient p-0002" checked`) || strings.Contains(text, `value="patient p-0001"`) {
-			t.Errorf("asked from the page of a patient:\n%s", text)
-		}
+		wantAll(t, b.page("/ask"), `value="cohort all" checked`, `<details class="or"><summary>`, `value="patient p-0001"`)
+		wantAll(t, b.page("/ask?whom=patient+p-0002&what=course"), `<details class="or" open>`, `value="patient p-0002" checked`, `value="course" checked`)
 		if code, _ := b.post("/today", nil); code != http.StatusSeeOther {
 			t.Fatalf("asking: %d", code)
 		}
@@ -259,22 +254,5 @@ func TestMissingPatients(t *testing.T) {
 		if p.group() != unjudged || !strings.HasPrefix(p.Text(), want) || p.Page(holterID).Figures != nil || (p.Advice() != "") != (reason == "no_data") || strings.Contains(p.Text(), "%") {
 			t.Errorf("%s: group %d, %q, %q", reason, p.group(), p.Head(), p.Text())
 		}
-	}
-}
-
-// TestNamed checks that the patients of one query all come from one policy rule.
-func TestNamed(t *testing.T) {
-	rule := func(who, statistic, signal string, patients ...string) config.Rule {
-		return config.Rule{Querier: who, Statistics: []string{statistic}, Signals: []string{signal}, Patients: patients}
-	}
-	c := &config.Cluster{Policy: []config.Rule{rule("dr-a", "mean", "rr", "p-1", "p-2", "p-3", "p-4"), rule("dr-a", "course", "rr", "p-5"),
-		rule("dr-a", "course", "rr", "p-10", "p-9", "p-9"), rule("dr-b", "course", "hr", "p-1"), rule("dr-c", "course", "rr")}}
-	for who, want := range map[string]string{"dr-a": "p-9 p-10", "dr-b": "", "dr-c": "", "dr-d": ""} {
-		if got := nameablePatients(c, who); strings.Join(got, " ") != want {
-			t.Errorf("%s may ask about %q; want %q", who, got, want)
-		}
-	}
-	if got := strings.Join(c.Policy[2].Patients, " "); got != "p-10 p-9 p-9" {
-		t.Errorf("the policy was changed: %s", got)
 	}
 }

@@ -155,7 +155,7 @@ func TestToday(t *testing.T) {
 	}
 	b.look("reading")
 	b.open("/patients/p-0003")
-	if got := b.text(".pane.open .none"); got != "This patch sends no ECG." {
+	if got := b.text(".pane.open .none"); !strings.HasPrefix(got, "The gateway has no strips of this time.") {
 		t.Errorf("without ECG: %q", got)
 	}
 	b.look("list")

@@ -9,6 +9,7 @@ import (
 	"math"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"statnet/chain/record"
@@ -108,9 +109,11 @@ func Keep(dir string, asked, to time.Time, patients []stat.PatientCourse) (strin
 	return KeepWindow(dir, asked, to.Add(-24*time.Hour), to, patients)
 }
 
-// KeepWindow is [Keep] for another window than a day.
+// KeepWindow is [Keep] for another window than a day. The query asks for ECG if a patient has any.
 func KeepWindow(dir string, asked, from, to time.Time, patients []stat.PatientCourse) (string, error) {
-	rec := &record.Query{Statistic: "course", Params: []byte("v1 rr"), From: uint64(from.Unix()), To: uint64(to.Unix()), MinCohort: 1,
+	hasECG := func(c stat.PatientCourse) bool { return len(c.ECG) > 0 }
+	spec := stat.Spec{Statistic: stat.Course, Signal: stat.RR, ECG: slices.ContainsFunc(patients, hasECG)}
+	rec := &record.Query{Statistic: "course", Params: spec.Params(), From: uint64(from.Unix()), To: uint64(to.Unix()), MinCohort: 1,
 		Purpose: "clinical", NotAfter: uint64(asked.Add(5 * time.Minute).UnixMilli()), TimeoutMS: 60_000, Coordinator: "server/s1"}
 	var names []string
 	for _, p := range patients {

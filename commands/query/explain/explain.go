@@ -28,6 +28,7 @@ type wording struct{ terminal, page Text }
 type worded struct {
 	terminal *cli.Error
 	page     Text
+	kind     failure.Kind // nil if the querier did not report it
 }
 
 func (w *worded) Error() string { return w.terminal.Error() }
@@ -55,12 +56,22 @@ func Error(err error) error {
 		w.terminal.Cause += "; " + node.DescribeTooOld(f.TooOld)
 		w.page.What += ". Not updated yet: " + node.ListIDs(f.TooOld)
 	}
-	return w.asError(exitCodes[f.Kind.Class()], f.Err)
+	out := w.asError(exitCodes[f.Kind.Class()], f.Err)
+	out.kind = f.Kind
+	return out
 }
 
-func (w wording) asError(code cli.Code, cause error) error {
+// KindOf returns the kind of failure that [Error] has worded, or nil.
+func KindOf(err error) failure.Kind {
+	if w, ok := errors.AsType[*worded](err); ok {
+		return w.kind
+	}
+	return nil
+}
+
+func (w wording) asError(code cli.Code, cause error) *worded {
 	t := w.terminal
-	return &worded{&cli.Error{Code: code, What: t.What, Cause: t.Cause, Next: t.Next, Err: cause}, w.page}
+	return &worded{terminal: &cli.Error{Code: code, What: t.What, Cause: t.Cause, Next: t.Next, Err: cause}, page: w.page}
 }
 
 // Page returns an error as the dashboard shows it.
