@@ -43,9 +43,9 @@ type task struct {
 	Why       *explain.Text // if it failed
 	get       func(context.Context) (*querier.Result, error)
 
-	// The task of the page Today has these, so that the page knows whose query has failed.
-	patients []string
-	until    time.Time
+	// Only the task of the page Today has these.
+	failed []string  // the patients whose query has brought no result
+	until  time.Time // the end of its window
 }
 
 // Heading returns the task's state and title.
@@ -167,18 +167,20 @@ func (d *desk) readable(id string) string {
 	return id
 }
 
+// update changes a task that pages may be reading.
+func (d *desk) update(change func()) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	change()
+}
+
 func (d *desk) runTask(ctx context.Context, t *task) {
-	set := func(change func()) {
-		d.mu.Lock()
-		defer d.mu.Unlock()
-		change()
-	}
-	set(func() { t.State = running })
+	d.update(func() { t.State = running })
 	d.querier.Progress = func(p querier.Progress) {
-		set(func() { t.Progress, t.ID = p, fmt.Sprintf("%x", p.QueryID) })
+		d.update(func() { t.Progress, t.ID = p, fmt.Sprintf("%x", p.QueryID) })
 	}
 	a, err := t.get(ctx)
-	set(func() {
+	d.update(func() {
 		if err == nil {
 			t.State, t.ID = answered, fmt.Sprintf("%x", a.Query.ID)
 			return

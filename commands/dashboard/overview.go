@@ -99,7 +99,7 @@ func indexOfRow(rows []row, patient string) int {
 func (r *row) markOutdated(failure string, pageEnd time.Time) {
 	switch {
 	case failure != "":
-		r.Outdated = joinSentences("The last query brought no result", failure)
+		r.Outdated = failure
 	case r.day == nil:
 		r.Outdated = "No query has included this patient yet. Repeat the query."
 	case r.until().Before(pageEnd):

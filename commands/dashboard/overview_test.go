@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"statnet/chain/fsm"
+	"statnet/chain/record"
 	"statnet/commands/query/explain"
 	"statnet/config"
 	"statnet/ecg/event"
@@ -122,7 +123,7 @@ func TestAPatientWithoutACurrentResultIsNotAssessable(t *testing.T) {
 		w.fails["p-0002"] = errors.New("disk full")
 		page := w.query("24h")
 		compare(t, listed(page), "p-0002: No result", "p-0001"+calm, "p-0003"+calm)
-		wantAll(t, page, "<h1>1 of 3 patients not assessable</h1>", "The last query brought no result.", "disk full")
+		wantAll(t, page, "<h1>1 of 3 patients not assessable</h1>", "The last query brought no result.", "disk full", "No result: the last 24 hours of p-0002")
 
 		clear(w.fails)
 		wantAll(t, w.query("24h"), "<h1>Nothing new in 3 patients</h1>")
@@ -140,6 +141,15 @@ func TestAPatientWithoutACurrentResultIsNotAssessable(t *testing.T) {
 		time.Sleep(time.Hour)
 		w.fails = map[string]error{"p-0001": errors.New("disk full")}
 		compare(t, listed(w.query("24h")), "p-0001: Nothing is known since today 08:55", "p-0003: Nothing is known .*", "p-0002"+calm)
+	})
+}
+
+func TestAPatientWhoIsQueriedAloneAndHasNoRecordingIsToBeChecked(t *testing.T) {
+	testkit.At(t, eightOClock, func(t *testing.T) {
+		w := newAnsweringWard(t, trendRule("course", "p-0001 p-0002"), trendRule("course", "p-0003"))
+		w.fails["p-0003"] = failure.New(failure.NoResult{Query: &fsm.Query{Record: &record.Query{}, Outcome: record.OutcomeNoAnswers},
+			Excluded: []record.Excluded{{Code: record.DeclinedNoData.Exclusion()}}})
+		wantAll(t, w.query("24h"), "The last query found no recording. Check the patient first")
 	})
 }
 

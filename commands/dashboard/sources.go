@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"statnet/commands/query/explain"
 	"statnet/config"
 	"statnet/roles/querier"
 	"statnet/stat"
@@ -86,22 +87,34 @@ func findFailures(entries []entry, tasks []task) (out []failedQuery) {
 		if !e.isCourse() || e.hasCourses() {
 			continue
 		}
+		why := explain.Text{What: e.Answer() + "; see Results"}
+		if e.Shown != nil && e.Shown.Why != nil {
+			why = *e.Shown.Why
+		}
 		if e.windowLength() >= wholeDay {
-			out = append(out, failedQuery{e.Patients, e.end(), e.Detail()})
+			out = append(out, failedQuery{e.Patients, e.end(), describeFailure(why)})
 		}
 	}
 	for _, t := range tasks {
 		if t.Statistic == stat.Course && t.Why != nil {
-			out = append(out, failedQuery{t.patients, t.until, t.Why.What})
+			out = append(out, failedQuery{t.failed, t.until, describeFailure(*t.Why)})
 		}
 	}
 	return out
 }
 
+// describeFailure returns what a row says about its patient's failed query. A query has no result if none of
+// its patients was recorded, which is how a lost signal shows in a patient who is queried alone.
+func describeFailure(why explain.Text) string {
+	if why.IsNothingRecorded() {
+		return "The last query found no recording. Check the patient first, then the patch."
+	}
+	return joinSentences("The last query brought no result", why.What)
+}
+
 // whyFailed says why a patient has no result after a time, or returns "" if no query for that has failed.
 func whyFailed(failures []failedQuery, patient string, after time.Time) string {
-	var latest failedQuery
-	latest.until = after
+	latest := failedQuery{until: after}
 	for _, f := range failures {
 		if f.until.After(latest.until) && slices.Contains(f.patients, patient) {
 			latest = f

@@ -54,20 +54,31 @@ func (s *server) queryToday(w http.ResponseWriter, r *http.Request) {
 	for _, g := range groups {
 		requests = append(requests, querier.Request{Spec: g.Spec, Patients: g.Patients, From: from, To: to, MinCohort: 1, Timeout: trendTimeout(window.length)})
 	}
-	patients := querier.PatientsOf(groups)
-	s.queueTask(w, r, "/", &task{Title: "the last " + window.Title + " of " + cli.Count(len(patients), "patient"), Statistic: stat.Course, patients: patients, until: to,
-		get: func(ctx context.Context) (*querier.Result, error) { return s.desk.runAll(ctx, requests) }})
+	t := &task{Title: "the last " + window.Title + " of " + cli.Count(len(querier.PatientsOf(groups)), "patient"), Statistic: stat.Course, until: to}
+	t.get = func(ctx context.Context) (*querier.Result, error) {
+		last, failed, err := s.desk.runAll(ctx, requests)
+		s.desk.update(func() {
+			if t.failed = failed; len(failed) > 0 {
+				t.Title = "the last " + window.Title + " of " + describeSubject("", failed)
+			}
+		})
+		return last, err
+	}
+	s.queueTask(w, r, "/", t)
 }
 
-// runAll runs queries in turn, and returns the last result or the first error. One that fails does not
-// stop the others, unless all of them would wait for the ledger in vain.
-func (d *desk) runAll(ctx context.Context, requests []querier.Request) (last *querier.Result, first error) {
+// runAll runs queries in turn. It returns the last result, the patients without a result, and the first error.
+// A query that fails does not stop the others, unless they would wait for the ledger in vain.
+func (d *desk) runAll(ctx context.Context, requests []querier.Request) (last *querier.Result, failed []string, first error) {
+	var err error
 	for _, request := range requests {
-		result, err := d.runQuery(ctx, d.querier, request)
-		last, first = result, cmp.Or(first, err)
-		if _, noLedger := explain.KindOf(err).(failure.LedgerUnavailable); noLedger || ctx.Err() != nil {
-			return nil, cmp.Or(err, ctx.Err())
+		if _, noLedger := explain.KindOf(err).(failure.LedgerUnavailable); !noLedger {
+			last, err = d.runQuery(ctx, d.querier, request)
+		}
+		if err != nil {
+			failed, first = append(failed, request.Patients...), cmp.Or(first, err)
 		}
 	}
-	return last, first
+	slices.SortFunc(failed, compareNatural)
+	return last, failed, first
 }

@@ -10,6 +10,7 @@ import (
 	"net/http/httptest"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -42,12 +43,19 @@ func silent(t *testing.T) string {
 // morning starts the dashboard of a doctor who has a stored result and no network.
 func morning(t *testing.T, ward func(time.Time) []stat.PatientCourse) (entrance string) {
 	t.Helper()
+	return offline(t, func(data string, to time.Time) {
+		_, err := courses.Keep(data, time.Now(), to, ward(to))
+		must.OK(t, err)
+	})
+}
+
+// offline starts the dashboard of a doctor of ten patients who has no network. keep stores her results.
+func offline(t *testing.T, keep func(dataDir string, to time.Time)) (entrance string) {
+	t.Helper()
 	w := wardtest.Write(t, provision.Spec{Gateways: 3, Servers: 1, Verifiers: 1, Patients: 10,
 		Addresses: &provision.Addresses{Verifiers: []string{silent(t)}, Servers: []string{silent(t)}, Raft: []string{silent(t)}}})
 	data := filepath.Join(w.Dir, "dr-a", "data")
-	now := time.Now()
-	_, err := courses.Keep(data, now, now.Truncate(5*time.Minute), ward(now.Truncate(5*time.Minute)))
-	must.OK(t, err)
+	keep(data, time.Now().Truncate(5*time.Minute))
 	testkit.Write(t, filepath.Join(data, "names.csv"), namesCSV)
 	return pages(t, "dashboard", "--config", wardtest.File(w, "dr-a"), "--browser=false")()
 }
@@ -130,8 +138,8 @@ func TestToday(t *testing.T) {
 	if got := b.text(".who"); !strings.Contains(got, "Huber, Maria") || !strings.Contains(got, "Pause, 5.8 s") {
 		t.Errorf("the first patient:\n%s", got)
 	}
-	if got := b.text(".head .handling"); !strings.HasSuffix(got, "pass it on only as you would a patient's record") {
-		t.Errorf("the head of the page is marked %q", got)
+	if got := b.text("#from .handling"); !strings.HasSuffix(got, "pass it on only as you would a patient's record") {
+		t.Errorf("the page is marked %q", got)
 	}
 	b.look("today")
 	b.printed("today", 1)
@@ -168,6 +176,34 @@ func TestToday(t *testing.T) {
 		t.Errorf("what was read is not under what is known:\n%s", got)
 	}
 	b.look("read")
+}
+
+// TestTodayOfSeveralResults has a patient in a result of her own, one whose result is old, and one without any.
+func TestTodayOfSeveralResults(t *testing.T) {
+	entrance := offline(t, func(data string, to time.Time) {
+		earlier := to.Add(-72 * time.Hour)
+		ward := courses.Ward(to)
+		for _, result := range []struct {
+			to       time.Time
+			patients []stat.PatientCourse
+		}{{earlier, courses.Ward(earlier)[:8]}, {to, ward[1:2]}, {to, slices.Concat(ward[:1], ward[2:7], ward[9:])}} {
+			_, err := courses.Keep(data, result.to, result.to, result.patients)
+			must.OK(t, err)
+		}
+	})
+	b := launch(t, strings.Split(entrance, "/")[2])
+	b.do("enter", chromedp.Navigate(entrance), chromedp.WaitVisible(".who"))
+	const want = `(?s)4 of 10 patients to review.*No result covers.*Review first\s+.*Huber, Maria.*Not assessable.*Costa, Rui.*Nothing is known since.*Nothing new.*joins 3 results`
+	if got := b.text("main"); !regexp.MustCompile(want).MatchString(got) || !strings.Contains(got, "No query has included this patient yet") {
+		t.Errorf("the page has\n%s", got)
+	}
+	b.look("joined")
+	b.printed("joined", 2)
+	b.open("/ask?whom=patient+p-0002&what=course")
+	if got, want := b.text(".say"), "Events and ECG of patient p-0002, over the last 24 hours."; got != want {
+		t.Errorf("the query is spelled out as %q, want %q", got, want)
+	}
+	b.look("ask-events")
 }
 
 // TestHolterReport: a cardiac arrest comes first and opens on its ECG. The saved report has the same

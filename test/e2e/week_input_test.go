@@ -26,33 +26,34 @@ import (
 )
 
 const (
-	homeGateways, homePatients = 10, 100
+	homePatients, patientsPerGateway = 100, 10
 
 	secondUs = 1_000_000
 	epochUs  = stat.EpochSeconds * secondUs
 )
 
 // writeHome lets a build write the cluster of a care home, and stores the week before to in its gateways.
-func writeHome(b *testing.B, build, dir string, to time.Time) {
+func writeHome(b *testing.B, build, dir string, patients int, to time.Time) {
+	gateways := patients / patientsPerGateway
 	initialise := func(args ...string) {
 		if _, errs, code := runAs(b, build, append([]string{"init"}, args...)...); code != 0 {
 			b.Fatal(errs)
 		}
 	}
 	draft := filepath.Join(b.TempDir(), "draft")
-	initialise(draft, "--gateways", fmt.Sprint(homeGateways), "--patients", fmt.Sprint(homePatients), "--issuer=false", "--base-port", fmt.Sprint(freeBase(b)))
+	initialise(draft, "--gateways", fmt.Sprint(gateways), "--patients", fmt.Sprint(patients), "--issuer=false", "--base-port", fmt.Sprint(freeBase(b)))
 	// The default budget allows five queries about a week in a day.
 	ward := strings.NewReplacer("course]", "course, ecg]", "budget: 1000", "budget: 100000").Replace(string(testkit.Read(b, draft, "ward.yaml")))
 	initialise(dir, "--file", testkit.Write(b, filepath.Join(draft, "ward.yaml"), ward))
 
 	origin := record.Origin("ward.example", testkit.Read(b, dir, "genesis.cbor"))
-	for g := range homeGateways {
+	for g := range gateways {
 		data := filepath.Join(dir, fmt.Sprint("gw-", g+1), "data")
 		must.OK(b, os.MkdirAll(data, 0o700))
 		s, err := store.Open(filepath.Join(data, "gateway.db"), store.Options{Cluster: origin})
 		must.OK(b, err)
-		for i := range homePatients / homeGateways {
-			storeWeek(b, s, g*homePatients/homeGateways+i+1, to.Unix()/stat.EpochSeconds)
+		for i := range patientsPerGateway {
+			storeWeek(b, s, g*patientsPerGateway+i+1, to.Unix()/stat.EpochSeconds)
 		}
 		must.OK(b, s.Close())
 	}

@@ -9,6 +9,7 @@ import (
 	"maps"
 	"net/http"
 	"net/http/cookiejar"
+	"net/url"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -31,9 +32,9 @@ import (
 func BenchmarkWeek(b *testing.B) {
 	level.SkipUnlessLong(b, "70 million heartbeats")
 	dir := cmp.Or(os.Getenv("STATNET_BENCH_DIR"), b.TempDir())
-	homes := []*home{startHome(b, dir, "this", binary)}
+	homes := []*home{startHome(b, dir, "this", binary, homePatients)}
 	if baseline := os.Getenv("STATNET_BENCH_BASELINE"); baseline != "" {
-		homes = append(homes, startHome(b, dir, "baseline", baseline))
+		homes = append(homes, startHome(b, dir, "baseline", baseline, homePatients))
 	}
 	for _, patients := range []int{25, homePatients} {
 		measure := func(name string, work func(*home, *testing.B)) {
@@ -74,6 +75,35 @@ func BenchmarkWeek(b *testing.B) {
 	}
 }
 
+// BenchmarkToday measures a dashboard on which the doctor of 30 residents presses "7 days" on the page Today. She may
+// not see the ECG of one of them, so that takes two queries.
+func BenchmarkToday(b *testing.B) {
+	level.SkipUnlessLong(b, "20 million heartbeats")
+	const residents = 30
+	h := startHome(b, b.TempDir(), "this", binary, residents)
+	h.patients = residents
+	h.query(b) // waits for the gateways
+	succeeds(b, "policy", "revoke", "dr-a", "--patient", "p-0002", "--stat", "ecg", "--yes",
+		"--officer-key", filepath.Join(h.dir, "officers", "dpo-1.key"), "--config", h.file("op-1"))
+	first := h.openDashboard(b)
+	testkit.Eventually(b, "the dashboard knows the new policy", func() bool { return strings.Contains(first.queryWeek(), "joins 2 results") })
+	first.close()
+	clear(h.samples)
+	for b.Loop() {
+		must.OK(b, os.RemoveAll(h.queries()))
+		d := h.openDashboard(b)
+		began := time.Now()
+		page := d.queryWeek()
+		h.add("press-to-page-s", time.Since(began).Seconds())
+		must.Equal(b, strings.Count(page, `<article class="who">`), residents)
+		must.Equal(b, strings.Contains(page, "joins 2 results"), true)
+		must.Equal(b, strings.Contains(page, "no result"), false)
+		d.timePages("?again", "patients/p-0005")
+		d.close()
+	}
+	h.reportMedians(b)
+}
+
 // home is the running cluster of one build.
 type home struct {
 	*cluster
@@ -85,17 +115,17 @@ type home struct {
 	samples  map[string][]float64
 }
 
-func startHome(b *testing.B, dir, name, build string) *home {
+func startHome(b *testing.B, dir, name, build string, patients int) *home {
 	h := &home{cluster: newCluster(b, filepath.Join(dir, "week-"+name), build), name: name, samples: map[string][]float64{}}
 	file := filepath.Join(h.dir, "window")
 	if _, err := os.Stat(file); err != nil {
 		window, to := latest(7 * 24 * time.Hour)
-		writeHome(b, build, h.dir, to)
+		writeHome(b, build, h.dir, patients, to)
 		testkit.Write(b, file, strings.Join(window, " "))
 	}
 	h.window = strings.Fields(string(testkit.Read(b, file)))
 	h.start("v1", "v2", "v3", "v4", "s1", "s2", "s3")
-	for g := range homeGateways {
+	for g := range patients / patientsPerGateway {
 		h.start(fmt.Sprint("gw-", g+1))
 	}
 	return h
@@ -161,35 +191,73 @@ func (h *home) query(b *testing.B) {
 
 // browse starts a dashboard and times its pages, in order.
 func (h *home) browse(b *testing.B, pages ...string) {
-	cmd := h.command(b, "dashboard", "--browser=false")
-	out, err := cmd.StdoutPipe()
+	d := h.openDashboard(b)
+	d.timePages(pages...)
+	d.close()
+}
+
+// homeDashboard is a running dashboard with a browser that has signed in.
+type homeDashboard struct {
+	*testing.B
+	home   *home
+	cmd    *exec.Cmd
+	client *http.Client
+	base   string // of the pages' addresses
+}
+
+func (h *home) openDashboard(b *testing.B) *homeDashboard {
+	d := &homeDashboard{B: b, home: h, cmd: h.command(b, "dashboard", "--browser=false")}
+	out, err := d.cmd.StdoutPipe()
 	must.OK(b, err)
-	must.OK(b, cmd.Start())
+	must.OK(b, d.cmd.Start())
 	var entrance string
 	_, err = fmt.Fscanf(out, "open %s\n", &entrance)
 	must.OK(b, err)
 	jar, err := cookiejar.New(nil)
 	must.OK(b, err)
-	client := &http.Client{Jar: jar, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
-	get := func(address string, want int) (location string) {
-		r, err := http.NewRequestWithContext(b.Context(), http.MethodGet, address, nil)
-		must.OK(b, err)
-		r.Header.Set("User-Agent", "Mozilla/5.0")
-		response, err := client.Do(r)
-		must.OK(b, err)
-		defer response.Body.Close()
-		must.Equal(b, response.StatusCode, want)
-		_, err = io.Copy(io.Discard, response.Body)
-		must.OK(b, err)
-		return "http://" + r.Host + response.Header.Get("Location")
-	}
-	base := get(entrance, http.StatusSeeOther)
+	d.client = &http.Client{Jar: jar, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
+	d.base = d.send(http.MethodGet, entrance, http.StatusSeeOther, nil, io.Discard)
+	return d
+}
+
+// send requests a page, copies it to body, and returns the address to which it redirects.
+func (d *homeDashboard) send(method, page string, want int, form url.Values, body io.Writer) (location string) {
+	r, err := http.NewRequestWithContext(d.Context(), method, d.base+page, strings.NewReader(form.Encode()))
+	must.OK(d, err)
+	r.Header.Set("User-Agent", "Mozilla/5.0")
+	r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+	response, err := d.client.Do(r)
+	must.OK(d, err)
+	defer response.Body.Close()
+	must.Equal(d, response.StatusCode, want)
+	_, err = io.Copy(body, response.Body)
+	must.OK(d, err)
+	return "http://" + r.Host + response.Header.Get("Location")
+}
+
+func (d *homeDashboard) read(page string) string {
+	var text strings.Builder
+	d.send(http.MethodGet, page, http.StatusOK, nil, &text)
+	return text.String()
+}
+
+// queryWeek presses "7 days" on the page Today, and returns that page once the queries have ended.
+func (d *homeDashboard) queryWeek() string {
+	d.send(http.MethodPost, "today", http.StatusSeeOther, url.Values{"window": {"168h"}}, io.Discard)
+	testkit.Eventually(d, "the queries have ended", func() bool { return !strings.Contains(d.read("progress"), `class="steps"`) })
+	return d.read("")
+}
+
+func (d *homeDashboard) timePages(pages ...string) {
 	for _, page := range pages {
 		began := time.Now()
-		get(base+page, http.StatusOK)
-		h.add(filepath.Base(cmp.Or(strings.TrimPrefix(page, "?"), "today"))+"-ms", time.Since(began).Seconds()*1000)
+		d.send(http.MethodGet, page, http.StatusOK, nil, io.Discard)
+		d.home.add(filepath.Base(cmp.Or(strings.TrimPrefix(page, "?"), "today"))+"-ms", time.Since(began).Seconds()*1000)
 	}
-	must.OK(b, cmd.Process.Signal(syscall.SIGTERM))
-	_ = cmd.Wait() // the exit code only reports the signal
-	h.addUsage(cmd.ProcessState)
+}
+
+func (d *homeDashboard) close() {
+	must.OK(d, d.cmd.Process.Signal(syscall.SIGTERM))
+	_ = d.cmd.Wait() // the exit code only reports the signal
+	d.home.addUsage(d.cmd.ProcessState)
 }

@@ -21,6 +21,9 @@ type Text struct {
 	Next  string `json:"next"`
 }
 
+// IsNothingRecorded reports whether the text says that the gateways had no heartbeats of the patients.
+func (t Text) IsNothingRecorded() bool { return t.What == nothingRecorded }
+
 // wording is a failure in the words of the terminal and of the dashboard.
 type wording struct{ terminal, page Text }
 
