@@ -164,24 +164,6 @@ func (c computation) mean() *big.Rat {
 	return fraction(c.s.S1, c.s.N)
 }
 
-// heartRate returns the mean heart rate in /min. It counts rejected beats too, over the observed
-// time, so that an irregular rhythm does not bias it. Without rejected beats the time is the sum of
-// the intervals, to the millisecond. It returns nil if there is no time, or if the rate is below
-// slowest, which means that beats were missed.
-func (s *Sums) heartRate() *big.Rat {
-	if s.REJ == 0 && s.S1 > 0 {
-		return times(fraction(s.N, s.S1), 60_000, 1)
-	}
-	rate := times(fraction(s.N+s.REJ, s.OBS), 60, 1)
-	if rate != nil && rate.Cmp(big.NewRat(slowest, 1)) < 0 {
-		return nil
-	}
-	return rate
-}
-
-// slowest is one beat in five seconds, 1/min.
-const slowest = 12
-
 func (c computation) instantaneous() Labelled {
 	return Labelled{"mean of instantaneous heart rates", Quantity{decimal(times(fraction(c.s.H1, c.s.N), 1, 10)), "1/min"}}
 }

@@ -144,7 +144,7 @@ func CourseOf(patient, gateway string, epochs []Epoch) PatientCourse {
 		last := &c.Episodes[len(c.Episodes)-1]
 		last.To, last.HeartRate = epochStart(regular), rateOf(episode)
 	}
-	c.HeartRate, c.RecordedSeconds, c.Beats, c.RejectedBeats = rateOf(all), all.OBS, all.N+all.REJ, all.REJ
+	c.HeartRate, c.RecordedSeconds, c.Beats, c.RejectedBeats = rateOfAll(epochs), all.OBS, all.N+all.REJ, all.REJ
 	var from, to time.Time
 	if n := len(epochs); n > 0 {
 		from, to = epochStart(epochs[0].Number), epochStart(epochs[n-1].Number+1)
@@ -158,8 +158,3 @@ const MaxCourse = 7 * 288
 
 // episodeEnd is the number of consecutive regular epochs that end an episode.
 const episodeEnd = 2
-
-func rateOf(t Totals) Decimal {
-	s := Sums{N: t.N, REJ: t.REJ, OBS: t.OBS, S1: t.S1}
-	return decimal(s.heartRate())
-}

@@ -18,10 +18,18 @@ func (e Epoch) rateUnreliable() bool {
 		return false
 	}
 	t := e.ECG.Totals
-	unobserved := EpochSeconds - int(min(e.OBS, EpochSeconds))
 	return t[event.VentricularFibrillation].Count > 0 || t[event.Asystole].Count > 0 || t[event.VentricularTachycardia].Seconds >= unreliableVT ||
-		2*t[event.Artefact].Seconds > EpochSeconds-t[event.SignalLost].Seconds || t[event.SignalLost].Seconds-unobserved >= unreliableFlat ||
+		2*t[event.Artefact].Seconds > EpochSeconds-t[event.SignalLost].Seconds || e.flatSeconds() >= unreliableFlat ||
 		e.rejectionsUnexplained()
+}
+
+// flatSeconds returns the time that was observed but had no signal. A loss of signal is timed from beat to beat,
+// so it includes up to one interval on either side of a gap. That time is left out: lost frames would
+// otherwise make the slowest rates unreliable first, and hide a heart block.
+func (e Epoch) flatSeconds() int {
+	lost, unobserved := e.ECG.Totals[event.SignalLost], EpochSeconds-int(min(e.OBS, EpochSeconds))
+	besideGaps := min(lost.Count*2*MaxRR/1000, unobserved)
+	return lost.Seconds - unobserved - besideGaps
 }
 
 // rejectionsUnexplained reports whether most intervals were rejected and too few remain to judge the rhythm,
@@ -49,7 +57,8 @@ func meanRate(five []FiveMinutes) Decimal {
 	var beats, minutes float64
 	for _, f := range five {
 		if rate, ok := f.HeartRate.Float(); ok && rate > 0 && !f.RateUnreliable {
-			beats, minutes = beats+float64(f.Beats), minutes+float64(f.Beats)/rate
+			observed := float64(f.ObservedSeconds) / 60
+			beats, minutes = beats+rate*observed, minutes+observed
 		}
 	}
 	if minutes == 0 {
