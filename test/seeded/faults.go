@@ -464,7 +464,7 @@ var Faults = []Fault{
 	{"a verifier proposes SAMPLEs that the newest BATCH has accepted", "roles/verifier",
 		"if ok = v.caughtUp(s); ok {", "if ok = true; ok {", "roles/verifier", "TestAcceptedSamplesAreNotProposedAgain"},
 	{"the heart rate omits rejected beats", "stat",
-		"fraction(s.N+s.REJ, s.OBS)", "fraction(s.N, s.OBS)", "stat", "TestResultsFollowTheDefinitions"},
+		"perMinute(s.N+s.REJ, s.OBS)", "perMinute(s.N, s.OBS)", "stat", "TestResultsFollowTheDefinitions"},
 	{"a verifier's plan may change the query", "roles/querier",
 		"if !sameQuery(&rec, plan.Query) {", "if !sameQuery(&rec, plan.Query) && false {", "roles/querier", "TestWhatAPlanMayChange"},
 	{"a verifier whose plan was rejected plans again", "roles/querier",
