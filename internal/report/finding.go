@@ -31,6 +31,9 @@ const (
 	// anything.
 	enoughRecorded = 0.5
 
+	// gapsForDoubt is the share of unobserved time from which lost frames can lower a rate by about 1/min.
+	gapsForDoubt = 0.02
+
 	notADiagnosis = "Screening hint, not a diagnosis; not a medical device."
 )
 
@@ -47,6 +50,8 @@ type rhythmSummary struct {
 	flag             *stat.Flag    // the older screening rule, for results that count no epochs
 	rejected         float64       // share of beats
 	recorded, window time.Duration // per patient
+	acceptedRate     float64       // of the accepted intervals, 1/min; 0: unknown
+	unobserved       float64       // share of the patients' time
 }
 
 func rhythmOf(o Output) rhythmSummary {
@@ -65,6 +70,12 @@ func rhythmOf(o Output) rhythmSummary {
 	}
 	if r.analysable, r.counted = o.Sums.Get("analysable_epochs"); r.counted {
 		r.irregular, _ = o.Sums.Get("irregular_epochs")
+	}
+	if ms, _ := o.Sums.Get("sum"); ms > 0 {
+		r.acceptedRate = math.Round(60_000 * float64(o.Beats.Count) / float64(ms))
+	}
+	if all := float64(r.patients) * r.window.Seconds(); all > 0 {
+		r.unobserved = 1 - float64(o.Coverage.ObservedSeconds.Count)/all
 	}
 	r.pauses, r.pausesCounted = o.Sums.Get("pauses")
 	for _, h := range hoursOf(o) {
@@ -101,7 +112,7 @@ func (r rhythmSummary) finding() *Finding {
 	switch {
 	case len(seen) > 0:
 		return &Finding{Title: joinSentences(strings.Join(seen, "; "), "look at the ECG"), Look: true,
-			Text: joinSentences(doubt, r.describeBurden(), r.describeBlindSpots(), r.describePooling(), notADiagnosis)}
+			Text: joinSentences(doubt, r.describeGaps(), r.describeBurden(), r.describeBlindSpots(), r.describePooling(), notADiagnosis)}
 	case !r.counted && r.flag == nil:
 		return nil
 	case doubt != "":
@@ -137,6 +148,19 @@ func (r rhythmSummary) limitation() string {
 		return "too few beats"
 	case r.rejected > manyRejected:
 		return fmt.Sprintf("%.0f %% of the beats do not fit a regular rhythm", 100*r.rejected)
+	}
+	return ""
+}
+
+// describeGaps warns that a bradycardia may be due to lost frames, unless the sums rule that out.
+func (r rhythmSummary) describeGaps() string {
+	isSlow := func(rate float64) bool { return rate > 0 && rate < slowBelow }
+	switch {
+	case !isSlow(r.rate):
+	case isSlow(r.acceptedRate): // gaps do not lengthen an interval
+	case r.rejected == 0: // the rate is that of the intervals
+	case r.unobserved >= gapsForDoubt:
+		return GapsMayLowerRate
 	}
 	return ""
 }

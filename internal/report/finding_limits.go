@@ -14,6 +14,9 @@ import (
 const (
 	notReadLabel  = "Not read: "
 	neverAssessed = "atrial flutter, type of block, pacing, ST and QT"
+
+	// GapsMayLowerRate accompanies a slow rate that lost frames may have caused.
+	GapsMayLowerRate = "gaps may lower the rate"
 )
 
 func seconds(n uint64) time.Duration { return time.Duration(n) * time.Second }
@@ -40,6 +43,7 @@ func limitationOf(c stat.PatientCourse, window time.Duration) string {
 }
 
 // describeUnread says how much of the window was outside the stays, is missing, was on other gateways, had no signal, or was artefact.
+// It adds whether that may explain a slow rate.
 func describeUnread(c stat.PatientCourse, window time.Duration) string {
 	artefact := min(c.Total(event.Artefact).Seconds, c.UnreadSeconds)
 	var parts []string
@@ -68,10 +72,47 @@ func describeUnread(c stat.PatientCourse, window time.Duration) string {
 	if artefact > 0 {
 		parts = append(parts, event.FormatDuration(seconds(artefact))+" of artefact")
 	}
-	if parts == nil {
+	lowered := GapsMayExplainSlowRate(c, window)
+	switch {
+	case parts == nil && lowered:
+		return notReadLabel + "gaps under 3 s; " + GapsMayLowerRate
+	case parts == nil:
 		return "All of the time was read"
+	case lowered:
+		return notReadLabel + strings.Join(parts, ", ") + "; " + GapsMayLowerRate
 	}
 	return notReadLabel + strings.Join(parts, ", ")
+}
+
+// GapsMayExplainSlowRate reports whether a slow rate that was found in five-minute means, and not timed in the ECG, may be
+// too low. The sums cannot tell a gap from a rejected beat, so the rate is corrected for only some of the gaps.
+func GapsMayExplainSlowRate(c stat.PatientCourse, window time.Duration) bool {
+	if c.RejectedBeats == 0 {
+		return false // the rate is that of the intervals
+	}
+	isAffected := func(e stat.Event) bool {
+		return e.Kind == event.Bradycardia && e.Source == stat.FromSums && shareOfGaps(c, e, window) >= gapsForDoubt
+	}
+	if mean := unusualMean(c); mean != nil && isAffected(*mean) {
+		return true
+	}
+	return slices.ContainsFunc(c.ForDisplay().Events, isAffected)
+}
+
+// shareOfGaps returns the share of time that was not observed in the epochs of an event. It ignores epochs without a
+// rate, and those of RR intervals, whose gaps cost as much time as beats.
+func shareOfGaps(c stat.PatientCourse, e stat.Event, window time.Duration) float64 {
+	var observed, all time.Duration
+	for _, f := range c.FiveMinutes {
+		during := !f.From.Before(e.From) && f.From.Before(e.To)
+		intervalsOnly := f.AFAnalysed && !f.ECGAnalysed
+		if !during || intervalsOnly || f.HeartRate.Absent() {
+			continue
+		}
+		rest := window - f.From.Sub(c.FiveMinutes[0].From) // a file may end within its last epoch
+		observed, all = observed+seconds(f.ObservedSeconds), all+min(seconds(stat.EpochSeconds), rest)
+	}
+	return float64(all-observed) / float64(max(all, 1))
 }
 
 // omissions lists what was not looked for in an epoch beyond neverAssessed, for each analysis but the full one.

@@ -5,7 +5,10 @@ import (
 	"testing"
 	"time"
 
+	"statnet/ecg/event"
 	"statnet/stat"
+	"statnet/test/days"
+	"statnet/test/must"
 )
 
 // TestFinding checks that the most dangerous finding leads, and that a normal one needs enough data.
@@ -76,4 +79,60 @@ func TestRecordedLength(t *testing.T) {
 			t.Errorf("%d s of each patient's day = %v, want %v", seconds, got, want)
 		}
 	}
+}
+
+func TestCohortBradycardiaNamesGapsUnlessTheSumsRuleThemOut(t *testing.T) {
+	for name, tt := range map[string]struct {
+		accepted, ms, rejected, observed uint64
+		want                             bool
+	}{
+		"intervals at 55/min":     {2400, 2_618_000, 30, 3000, true},
+		"intervals at 49/min":     {2400, 2_939_000, 30, 3000, false},
+		"no rejected beat":        {2400, 2_939_000, 0, 3000, false},
+		"blocked beats, no gap":   {2000, 2_182_000, 800, 3529, false},
+		"blocked beats, 2 % gaps": {2000, 2_182_000, 800, 3527, true},
+		"a tachycardia":           {6000, 2_900_000, 30, 3000, false},
+	} {
+		spec := stat.Spec{Statistic: stat.Mean, Signal: stat.RR}
+		r, err := stat.Compute(spec, stat.Sums{Sel: spec.Selection(), Patients: 1, N: tt.accepted, S1: tt.ms, REJ: tt.rejected, OBS: tt.observed})
+		must.OK(t, err)
+		f := rhythmOf(Output{Window: OutputWindow{From: time.Unix(0, 0), To: time.Unix(3600, 0)}, Result: r,
+			Coverage: Coverage{ObservedSeconds: r.ObservedSeconds, RejectedBeats: r.RejectedBeats}}).finding()
+		if f == nil || !f.Look || strings.Contains(f.Text, "Gaps may lower the rate.") != tt.want {
+			t.Errorf("%s: got %+v, want a finding that names gaps: %t", name, f, tt.want)
+		}
+	}
+}
+
+func TestSlowTrendNamesGapsOfItsOwnTime(t *testing.T) {
+	bigeminy := func(d *days.Day, from, to int, rate, observed uint64) {
+		for _, e := range d.Epoch[from:to] {
+			e.Totals = stat.Totals{REJ: rate * observed / 60, OBS: observed}
+		}
+	}
+	for name, tt := range map[string]struct {
+		change func(*days.Day)
+		want   bool
+	}{
+		"a slow hour with gaps": {func(d *days.Day) { bigeminy(d, 12, 24, 42, 294) }, true},
+		"with fewer gaps":       {func(d *days.Day) { bigeminy(d, 12, 24, 42, 295) }, false},
+		"gaps at another time":  {func(d *days.Day) { bigeminy(d, 12, 24, 42, 300); bigeminy(d, 24, 288, 70, 240) }, false},
+		"a slow mean with gaps": {func(d *days.Day) { bigeminy(d, 0, 288, 48, 240) }, true},
+		"a fast mean with gaps": {func(d *days.Day) { bigeminy(d, 0, 288, 110, 240) }, false},
+		"a bradycardia timed in the ECG": {func(d *days.Day) {
+			bigeminy(d, 12, 24, 31, 240)
+			d.AddEvent(event.Bradycardia, time.Hour, time.Hour, 35)
+		}, false},
+		"no rejected beat": {func(d *days.Day) { d.SetRate(12, 13, 42); d.Epoch[12].OBS = 240 }, false},
+	} {
+		if f := findingOfDay(tt.change); !f.Look || strings.Contains(f.Text, "; gaps may lower the rate.") != tt.want {
+			t.Errorf("%s: got %+v, want a finding that names gaps: %t", name, f.Finding, tt.want)
+		}
+	}
+}
+
+func TestTheEndOfAFileIsNoGap(t *testing.T) {
+	c := stat.CourseOf("", "", []stat.Epoch{{Totals: stat.Totals{REJ: 140, OBS: 200}, ECG: &event.Summary{}}})
+	must.Equal(t, GapsMayExplainSlowRate(c, 200*time.Second), false)
+	must.Equal(t, GapsMayExplainSlowRate(c, 250*time.Second), true)
 }
