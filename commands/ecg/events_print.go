@@ -130,6 +130,9 @@ func (r eventsReport) value() eventsValue {
 	v := eventsValue{Schema: "statnet.events.v1", Record: r.record, From: "list", DurationS: secondsOf(r.length.Microseconds()), UnreadS: r.UnreadSeconds,
 		Beats: r.Beats, MeanRate: r.MeanRate(), AF: r.AF, Events: []eventValue{}, Totals: []totalValue{}, NotLookedFor: r.finding.NotSought, Note: disclaimer}
 	v.Doubt, v.Warnings = r.caveats.doubt(), r.caveats.warnings
+	if report.GapsMayExplainSlowRate(r.PatientCourse, r.length) {
+		v.Warnings = append(slices.Clip(v.Warnings), report.GapsMayLowerRate)
+	}
 	if !r.start.IsZero() {
 		v.Start = r.formatTime(time.UnixMicro(0))
 	}
