@@ -74,8 +74,8 @@ func rhythmOf(o Output) rhythmSummary {
 	if ms, _ := o.Sums.Get("sum"); ms > 0 {
 		r.acceptedRate = math.Round(60_000 * float64(o.Beats.Count) / float64(ms))
 	}
-	if all := float64(r.patients) * r.window.Seconds(); all > 0 {
-		r.unobserved = 1 - float64(o.Coverage.ObservedSeconds.Count)/all
+	if observed := o.Coverage.ObservedSeconds.Count; observed > 0 { // a profile without it has the rate of the intervals
+		r.unobserved = 1 - float64(observed)/(float64(max(r.patients, 1))*r.window.Seconds())
 	}
 	r.pauses, r.pausesCounted = o.Sums.Get("pauses")
 	for _, h := range hoursOf(o) {
@@ -158,7 +158,6 @@ func (r rhythmSummary) describeGaps() string {
 	switch {
 	case !isSlow(r.rate):
 	case isSlow(r.acceptedRate): // gaps do not lengthen an interval
-	case r.rejected == 0: // the rate is that of the intervals
 	case r.unobserved >= gapsForDoubt:
 		return GapsMayLowerRate
 	}
