@@ -94,6 +94,9 @@ func (p patient) Text() string {
 		out = append(out, p.Standing.Doubt)
 	}
 	if p.group() == lookFirst {
+		if report.GapsMayExplainSlowRate(p.PatientCourse, p.To.Sub(p.From)) {
+			out = append(out, report.GapsMayLowerRate)
+		}
 		return joinSentences(append(out, p.Background(), p.Open.Doubt, p.Finding.Absences, p.Finding.Elsewhere)...)
 	}
 	return joinSentences(append(out, p.Background(), p.Finding.Absences, p.Finding.Elsewhere, p.Standing.NotRead)...)

@@ -129,6 +129,18 @@ func TestAFastDayWithoutEvents(t *testing.T) {
 	})
 }
 
+func TestASlowRowSaysThatGapsMayLowerTheRate(t *testing.T) {
+	for observed, want := range map[uint64]bool{240: true, 300: false} {
+		d := days.New(eightOClock.Add(-24*time.Hour), true)
+		for _, e := range d.Epoch[12:24] {
+			e.Totals = stat.Totals{REJ: 42 * observed / 60, OBS: observed}
+		}
+		p := patientOf(d.Course("p-0001"), person{}, nil, d.From, eightOClock)
+		must.Equal(t, p.group(), lookFirst)
+		must.Equal(t, strings.Contains(p.Text(), "Gaps may lower the rate."), want)
+	}
+}
+
 // TestWrongReadings checks that invalid readings are not stored and a damaged file is not overwritten.
 func TestWrongReadings(t *testing.T) {
 	testkit.At(t, eightOClock, func(t *testing.T) {
