@@ -91,6 +91,16 @@ func ParseWard(file string, data []byte) (*Ward, error) {
 	return w, err
 }
 
+// IsTrial reports whether the ward is described with gateways that have only synthetic patches.
+func (w *Ward) IsTrial() bool {
+	return len(w.Gateways) > 0 && !slices.ContainsFunc(w.Gateways, func(g WardGateway) bool { return !AreSynthetic(g.Patches) })
+}
+
+// AreSynthetic reports whether there are patches, and all of them are synthetic.
+func AreSynthetic(patches []Patch) bool {
+	return len(patches) > 0 && !slices.ContainsFunc(patches, func(p Patch) bool { return p.Source.Kind != SourceSynth })
+}
+
 // WithDefaults returns a copy in which absent keys have their defaults.
 func (w Ward) WithDefaults() Ward {
 	if w.Host != "" {

@@ -49,6 +49,9 @@ func Command() *cobra.Command {
 then decrypts and prints the result. Exit code 0 means a result, and 3 a result that
 lacks some gateways or time. With any other code no number is printed.
 
+In or beside the folder of a trial (statnet up --synthetic), the query runs as the
+trial's doctor. On the computer of a real ward, --config must name the querier.
+
 Most statistics are a single figure, such as mean, variance or rmssd. These are more:
   course    each named patient's trend: events, AF, heart rate and, with --ecg, strips
   summary   a cohort's heart rate and its variability, in one query

@@ -12,7 +12,6 @@ import (
 
 	"statnet/internal/cli"
 	"statnet/internal/disk"
-	"statnet/internal/node"
 	"statnet/internal/node/nodeconfig"
 	"statnet/internal/report"
 	"statnet/roles/querier"
@@ -55,9 +54,9 @@ func (d *delivery) checkFlags() string {
 	return ""
 }
 
-// withQuerier opens the querier that --config names, calls use, and closes it.
+// withQuerier opens the querier of [openNode], calls use, and closes it.
 func withQuerier(cmd *cobra.Command, use func(*querier.Querier, *nodeconfig.Setup) error) error {
-	n, setup, err := node.FromFlags(cmd.Context(), cmd.Flags(), "querier")
+	n, setup, err := openNode(cmd)
 	if err != nil {
 		return err
 	}

@@ -51,9 +51,9 @@ func followBacklog(ctx context.Context, poll func() *health.Cluster, areStarting
 // with the other nodes, so their progress is shown from the beginning.
 func announce(ctx context.Context, w *ward, r *roster, c *console) {
 	caughtUp := sync.OnceValue(func() bool {
-		return followBacklog(ctx, func() *health.Cluster { return health.Of(ctx, r.operator) }, w.isTrial(), c)
+		return followBacklog(ctx, func() *health.Cluster { return health.Of(ctx, r.operator) }, w.IsTrial(), c)
 	})
-	if w.isTrial() {
+	if w.IsTrial() {
 		go caughtUp()
 	}
 	isReady := r.awaitReady(ctx, w, c) == nil && ctx.Err() == nil

@@ -241,7 +241,7 @@ func (w *ward) backUpBeside(ctx context.Context, o options, c *console) error {
 	if err := w.chooseBackup(o, c); err != nil {
 		return err
 	}
-	operator, err := openNode(w.operatorFile())
+	operator, err := node.OpenFile(w.operatorFile())
 	if err != nil {
 		return err
 	}

@@ -52,7 +52,7 @@ func checkKeyFolder(dir string, w *config.Ward) error {
 func (w *ward) removeOfflineKeys(dir string, c *console) error {
 	cluster := filepath.Join(w.dir, nodeconfig.ClusterDir)
 	left := slices.DeleteFunc(offlineFiles(w.Ward), func(f offlineFile) bool { return !exists(filepath.Join(cluster, f.from)) })
-	if len(left) == 0 || dir == "" && w.isTrial() {
+	if len(left) == 0 || dir == "" && w.IsTrial() {
 		return nil
 	}
 	if dir == "" {

@@ -1,7 +1,6 @@
 package up
 
 import (
-	"bytes"
 	"fmt"
 	"os"
 	"slices"
@@ -10,6 +9,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/config"
 	"statnet/internal/cli"
+	"statnet/internal/node"
 	"statnet/internal/node/health"
 	"statnet/internal/node/nodeconfig"
 )
@@ -35,13 +35,13 @@ func readyText(w *ward, r *roster, sudo string) string {
 	default:
 		lines = append(lines, "Proofs are off, so results are checked, not verified.")
 	}
-	if w.backupDir() == "" && !w.isTrial() {
+	if w.backupDir() == "" && !w.IsTrial() {
 		lines = append(lines, health.NoBackupNote(w.dir))
 	}
 	if unsent := w.foldersToSend(); len(unsent) > 0 {
 		lines = append(lines, fmt.Sprintf("Move these folders from %s to their machines, and run statnet install there: %s.", w.folder(""), strings.Join(unsent, ", ")))
 	}
-	return strings.Join(append(lines, "", "  "+sudo+"statnet "+strings.Join(w.nextCommands(r.operator.Cluster, now), "\n  "+sudo+"statnet ")), "\n")
+	return strings.Join(append(lines, "", "  "+sudo+"statnet "+strings.Join(w.nextCommands(now), "\n  "+sudo+"statnet ")), "\n")
 }
 
 // foldersToSend lists the nodes that ward.yaml put on other machines, and whose folders are still here.
@@ -56,27 +56,31 @@ func (w *ward) foldersToSend() (ids []string) {
 	return ids
 }
 
-// nextCommands returns the arguments of commands that work as printed, in this working directory. first is
-// the cluster as it was created.
-func (w *ward) nextCommands(first, now *config.Cluster) []string {
+// nextCommands returns the arguments of commands that work as printed, in this working directory.
+func (w *ward) nextCommands(now *config.Cluster) []string {
 	operator := w.operatorFile()
+	found, err := nodeconfig.FindFile("")
+	isFound := err == nil && sameFile(found, operator)
 	asOperator := configFlag(operator)
-	if found, err := nodeconfig.FindFile(""); err == nil && sameFile(found, operator) {
+	if isFound {
 		asOperator = ""
 	}
 	commands := []string{"status" + asOperator}
 	if len(now.Gateways) == 0 {
 		return append(commands, "token create --id gw-1 --patients p-0001,p-0002,p-0003"+asOperator)
 	}
-	for _, q := range first.Queriers {
-		key, _ := now.RecordKey(config.RoleQuerier + "/" + q.ID)
-		usesFolder := bytes.Equal(key, q.RecordKey) && exists(w.file(q.ID)) // a doctor's own computer has a new key
-		if usesFolder && len(now.Rules(q.ID)) > 0 {
-			asDoctor := configFlag(w.file(q.ID))
-			return append(commands, "query --stat variance --window 24h"+asDoctor, "dashboard"+asDoctor)
-		}
+	folders := node.Ward{Dir: w.dir, Roster: now}
+	here, _ := folders.Queriers()
+	i := slices.IndexFunc(here, func(q *config.Node) bool { return len(now.Rules(q.ID)) > 0 })
+	if i < 0 {
+		return commands
 	}
-	return commands
+	query, asDoctor := "query --stat variance --window 24h", configFlag(w.file(here[i].ID))
+	_, isTrial := folders.TrialQuerier()
+	if !isTrial || !isFound || nodeconfig.IsNamedByEnvironment() {
+		query += asDoctor
+	}
+	return append(commands, query, "dashboard"+asDoctor)
 }
 
 func configFlag(file string) string { return " --config " + cli.QuotePath(file) }

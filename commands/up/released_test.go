@@ -14,6 +14,7 @@ import (
 	"statnet/chain"
 	"statnet/chain/merkle"
 	"statnet/internal/backup"
+	"statnet/internal/node"
 	"statnet/test/must"
 	"statnet/test/released"
 	"statnet/test/testkit"
@@ -64,7 +65,7 @@ func TestReleasedBackupRestoresTheComputer(t *testing.T) {
 
 		folder, err := w.backupIn(dir)
 		must.OK(t, err)
-		operator, err := openNode(w.operatorFile())
+		operator, err := node.OpenFile(w.operatorFile())
 		must.OK(t, err)
 		defer operator.Close()
 		r, err := backup.StartRebuild(filepath.Join(w.dir, rebuiltDir), folder, operator.Genesis, operator.Cluster)

@@ -16,6 +16,7 @@ import (
 	"statnet/internal/backup"
 	"statnet/internal/cli"
 	"statnet/internal/disk"
+	"statnet/internal/node"
 	"statnet/internal/node/nodeconfig"
 	"statnet/internal/provision"
 	"statnet/roles/verifier"
@@ -127,7 +128,7 @@ func explainBackup(err error) error {
 
 // rebuildLedger joins the backup and the surviving nodes' copies, and says what is lost. It returns the manifests of the proof keys.
 func (w *ward) rebuildLedger(ctx context.Context, o options, folder backup.Folder, c *console) (manifests []record.Hash, err error) {
-	operator, err := openNode(w.operatorFile())
+	operator, err := node.OpenFile(w.operatorFile())
 	if err != nil {
 		return nil, nodeconfig.Explain("open the ward's operator", w.operatorFile(), err)
 	}
@@ -198,7 +199,7 @@ func restoreNode(cfg *config.Node, folder backup.Folder, manifests []record.Hash
 	if cfg.Role != config.RoleVerifier { // it fetches the rest from them
 		return nil
 	}
-	n, err := openNode(cfg.File)
+	n, err := node.OpenFile(cfg.File)
 	if err != nil {
 		return err
 	}

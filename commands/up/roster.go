@@ -3,7 +3,6 @@ package up
 import (
 	"context"
 	"errors"
-	"log/slog"
 	"os"
 	"path/filepath"
 	"slices"
@@ -32,7 +31,7 @@ type roster struct {
 
 func openRoster(w *ward) (*roster, error) {
 	file := w.operatorFile()
-	operator, err := openNode(file)
+	operator, err := node.OpenFile(file)
 	if err != nil {
 		return nil, nodeconfig.Explain("open the ward's operator", file, err)
 	}
@@ -44,22 +43,6 @@ func openRoster(w *ward) (*roster, error) {
 		return nil, errors.Join(operator.Explain(err), operator.Close())
 	}
 	return &roster{operator, ledger}, nil
-}
-
-func openNode(file string) (*node.Node, error) {
-	cfg, err := config.ReadNode(file)
-	if err != nil {
-		return nil, err
-	}
-	cluster, err := config.ReadCluster(cfg.Cluster)
-	if err != nil {
-		return nil, err
-	}
-	genesis, err := os.ReadFile(cfg.Genesis)
-	if err != nil {
-		return nil, err
-	}
-	return node.Open(cfg, cluster, genesis, slog.New(slog.DiscardHandler))
 }
 
 func (r *roster) close() {

@@ -13,6 +13,7 @@ import (
 
 	"statnet/config"
 	"statnet/internal/cli"
+	"statnet/internal/node"
 	"statnet/internal/node/clock"
 	"statnet/internal/node/nodeconfig"
 	"statnet/internal/provision"
@@ -138,7 +139,7 @@ func TestCertificatesOfAWrongClockStayValid(t *testing.T) {
 			must.OK(t, w.renewCertificates(now.Add(tt.ahead), &console{out: &said, err: &said}))
 			must.Equal(t, strings.Count(said.String(), "renewed"), tt.renewed)
 		}
-		operator, err := openNode(w.file("op-1"))
+		operator, err := node.OpenFile(w.file("op-1"))
 		must.OK(t, err)
 		defer operator.Close()
 		must.Equal(t, operator.Credentials.Expires().After(now.Add(700*day)), true)
@@ -149,7 +150,7 @@ func TestTheCertificatesOfANewWardNeedNoRenewal(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, _, err := open(t, options{dir: t.TempDir(), file: homeFile(t, "")})
 		must.OK(t, err)
-		operator, err := openNode(w.file("op-1"))
+		operator, err := node.OpenFile(w.file("op-1"))
 		must.OK(t, err)
 		defer operator.Close()
 		must.Equal(t, operator.Credentials.RenewAt().After(time.Now().AddDate(9, 11, 0)), true)

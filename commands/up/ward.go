@@ -4,7 +4,6 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
-	"slices"
 
 	"statnet/config"
 	"statnet/internal/cli"
@@ -75,9 +74,9 @@ func openWard(dir string) (*ward, error) {
 func (w *ward) compare(o options, c *console) error {
 	changed := o.file != "" && !sameWard(o.file, filepath.Join(w.dir, originalFile))
 	switch {
-	case o.synthetic && !w.isTrial():
+	case o.synthetic && !w.IsTrial():
 		return cli.Usagef("choose another --dir", "--synthetic: %s holds the ward %s, which is not synthetic", w.dir, w.Name)
-	case changed && w.isTrial():
+	case changed && w.IsTrial():
 		return cli.Usagef("choose another --dir", "--file %s: %s holds a synthetic ward", o.file, w.dir)
 	case changed:
 		c.warn("%s differs from %s, from which the ward was created, and is ignored. Add a gateway or doctor with statnet token create, "+
@@ -105,14 +104,6 @@ func sameWard(a, b string) bool {
 	return reflect.DeepEqual(x, y)
 }
 
-// isTrial reports whether the ward was created with gateways that have only synthetic patches.
-func (w *ward) isTrial() bool {
-	isReal := func(p config.Patch) bool { return p.Source.Kind != config.SourceSynth }
-	return len(w.Gateways) > 0 && !slices.ContainsFunc(w.Gateways, func(g config.WardGateway) bool {
-		return len(g.Patches) == 0 || slices.ContainsFunc(g.Patches, isReal)
-	})
-}
-
 // localNodes lists the nodes that were created for this computer. Real gateways run near their
 // patients, so only a trial has any here.
 func (w *ward) localNodes() (nodes []localNode) {
@@ -128,7 +119,7 @@ func (w *ward) localNodes() (nodes []localNode) {
 		}
 	}
 	add("issuer", config.RoleOperator, w.Operators[0].ID)
-	if w.isTrial() {
+	if w.IsTrial() {
 		for _, g := range w.Gateways {
 			add("gateway", config.RoleGateway, g.ID)
 		}

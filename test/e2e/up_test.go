@@ -133,6 +133,52 @@ func TestATrialAnswersThePrintedQuery(t *testing.T) {
 	}
 }
 
+// typeIn runs a command line in a folder, and checks its exit code.
+func typeIn(t *testing.T, dir, line string, code int) (stdout, stderr string) {
+	t.Helper()
+	var out, errs strings.Builder
+	cmd := (&reader{t: t, dir: dir}).command(line)
+	cmd.Stdout, cmd.Stderr = &out, &errs
+	if err := cmd.Run(); cmd.ProcessState.ExitCode() != code {
+		t.Fatalf("%s: %v, want exit code %d\n%s%s", line, err, code, &out, &errs)
+	}
+	return out.String(), errs.String()
+}
+
+// TestOnlyATrialQueriesWithoutConfig types one query in the ward's folder while the trial becomes a real ward, and
+// follows the remedy of each refusal.
+func TestOnlyATrialQueriesWithoutConfig(t *testing.T) {
+	const query = "statnet query --output json --stat variance --window 1h"
+	w := newHomeWard(t)
+	w.startTrial("--proofs=false")
+	remedy := func(line string, code int) string {
+		t.Helper()
+		_, errs := typeIn(t, w.home, line, code)
+		_, next, _ := strings.Cut(errs, "\nnext:  ")
+		return strings.TrimSpace(next)
+	}
+	out, errs := typeIn(t, w.home, query, 0)
+	must.Equal(t, errs, "as dr-a\n")
+	parse(t, out).of(t, 2, 4)
+
+	const asDoctor = query + " --config cluster/dr-a/node.yaml"
+	must.Equal(t, remedy("env STATNET_CONFIG=operator/node.yaml "+query, 2), asDoctor)
+	must.Equal(t, remedy(query+" --config operator/node.yaml", 2), "statnet config show operator/node.yaml --origin")
+
+	w.enrol("gw-3", []string{"--patients", "p-0009"})
+	w.operate("roster", "approve", "gw-3", "--yes", "--officer-key", filepath.Join(w.dir, "officers", "dpo-1.key"))
+	must.Equal(t, remedy(query, 2), asDoctor)
+	typeIn(t, w.home, asDoctor+" --patient p-0001", 0)
+
+	token := w.operate("token", "create", "--role", "querier", "--id", "dr-a")
+	succeeds(t, "enroll", token, "--dir", filepath.Join(t.TempDir(), "dr-a"))
+	w.operate("roster", "approve", "dr-a", "--yes")
+	must.Equal(t, remedy(query, 2), "run it on dr-a's computer")
+
+	w.fleet.Stop(w.process())
+	must.Equal(t, remedy(query, 7), "statnet up --dir .")
+}
+
 // join enrols gw-1 with three synthetic patients and an hour of history, and starts it. The gateway runs the given build.
 func (w *homeWard) join(build string, officer []string) {
 	w.t.Helper()

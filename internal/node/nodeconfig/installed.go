@@ -15,6 +15,12 @@ import (
 // InstalledFile marks a directory that statnet install has copied. It contains the destination.
 const InstalledFile = "installed"
 
+// WasInstalled reports whether statnet install has copied a node's folder, so that the node runs from another one.
+func WasInstalled(n *config.Node) bool {
+	_, err := os.Lstat(filepath.Join(n.Dir, InstalledFile))
+	return err == nil
+}
+
 // checkInstalled refuses to run a node from the directory that it was installed from, because
 // two processes with one identity would equivocate. Queriers and commands that only sign may use
 // either copy.

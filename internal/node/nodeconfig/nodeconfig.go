@@ -108,18 +108,23 @@ func FindFile(flag string) (string, error) {
 	if dir, err := UserDir(); err == nil {
 		places = append(places, filepath.Join(dir, "node.yaml"))
 	}
-	next := "statnet install FOLDER puts one where it is always found; statnet init DIR makes a cluster, with one for each node"
+	next := "change to the folder of the ward, which is --dir of statnet up; without a ward, statnet up --synthetic starts a trial"
 	for _, file := range slices.Concat(places, []string{filepath.Join(SystemDir, "node.yaml")}, wardOperators()) {
 		f, err := os.Open(file)
 		if err == nil {
 			return file, f.Close()
 		}
 		if errors.Is(err, fs.ErrPermission) && (filepath.Dir(file) == SystemDir || strings.HasPrefix(file, SystemWard)) {
-			next = "the same command with sudo, if this machine's node is meant; statnet install FOLDER puts your own where it is always found"
+			next = "the same command with sudo, if this machine's node is meant"
 		}
 	}
-	return "", cli.Usagef(next, "--config: required, because there is no node.yaml here; e.g. --config ward/dr-a/node.yaml")
+	missing := cli.Usagef(next, "--config: required, because there is no node.yaml here and no ward")
+	missing.After = []string{"or:    add --config FOLDER/node.yaml if you have a node's folder; statnet install FOLDER puts it where it is always found"}
+	return "", missing
 }
+
+// IsNamedByEnvironment reports whether $STATNET_CONFIG names the node.yaml, so that [FindFile] searches for none.
+func IsNamedByEnvironment() bool { return os.Getenv("STATNET_CONFIG") != "" }
 
 // checkRole refuses a node that cannot run the command. named reports whether the user gave --config.
 func checkRole(path string, node *config.Node, roles []string, named bool) error {
@@ -137,8 +142,19 @@ func checkRole(path string, node *config.Node, roles []string, named bool) error
 		}
 		next = "add " + strings.Join(files, " or ")
 	}
-	return cli.Usagef(next, "--config: required, because this command runs as a %s, and without it statnet runs as the ward's %s", wanted, node.Role)
+	refusal := cli.Usagef(next, "--config: required, because this command runs as a %s, and without it statnet runs as the ward's %s", wanted, node.Role)
+	refusal.Err = &WardRoleError{Ward: WardOf(node.Dir), ByEnvironment: IsNamedByEnvironment()}
+	return refusal
 }
+
+// WardRoleError is in the error of [Load] if, without --config, it has found a ward's node of the wrong role.
+type WardRoleError struct {
+	Ward          string // the ward's folder
+	ByEnvironment bool   // $STATNET_CONFIG names the node
+}
+
+// Error implements error.
+func (e *WardRoleError) Error() string { return "the ward is in " + e.Ward }
 
 func (s *Setup) readCluster(path string) error {
 	cluster, err := config.ReadCluster(s.Node.Cluster)

@@ -73,11 +73,21 @@ func (s Service) Log() string {
 
 // UpCommand returns the command that runs the ward in a folder.
 func UpCommand(ward string) string {
-	if ward == SystemWard || isSameDir(ward, SystemWard) {
+	if isSystemWard(ward) {
 		return "sudo statnet up"
 	}
 	return "statnet up --dir " + cli.QuotePath(ward)
 }
+
+// Sudo returns what must precede a command that reads the folders of a ward's nodes.
+func Sudo(ward string) string {
+	if isSystemWard(ward) {
+		return "sudo "
+	}
+	return ""
+}
+
+func isSystemWard(ward string) bool { return ward == SystemWard || isSameDir(ward, SystemWard) }
 
 // FollowAddress says how the ward in a folder follows its computer to another address.
 func FollowAddress(ward string) string {

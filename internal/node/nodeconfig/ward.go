@@ -46,6 +46,18 @@ func WardOf(nodeDir string) string {
 	return ward
 }
 
+// ShortPath returns a path relative to the working directory if it lies below that, and otherwise unchanged.
+func ShortPath(path string) string {
+	here, err := os.Getwd()
+	if err != nil {
+		return path
+	}
+	if short, err := filepath.Rel(here, path); err == nil && filepath.IsLocal(short) {
+		return short
+	}
+	return path
+}
+
 func isSameDir(a, b string) bool {
 	x, errX := os.Stat(a)
 	y, errY := os.Stat(b)
