@@ -47,8 +47,8 @@ func followBacklog(ctx context.Context, poll func() *health.Cluster, areStarting
 	return false
 }
 
-// announce says when the ward is ready and, later, when its gateways have caught up. Those of a trial start
-// with the other nodes, so their progress is shown from the beginning.
+// announce says when the ward is ready and, later, when its gateways have caught up. Those of a trial have
+// started with the other nodes, so their progress is shown at once.
 func announce(ctx context.Context, w *ward, r *roster, c *console) {
 	caughtUp := sync.OnceValue(func() bool {
 		return followBacklog(ctx, func() *health.Cluster { return health.Of(ctx, r.operator) }, w.IsTrial(), c)

@@ -11,6 +11,7 @@ import (
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/internal/fleet"
+	"statnet/internal/node/health"
 	"statnet/internal/node/nodeconfig"
 )
 
@@ -24,13 +25,13 @@ func runChildren(ctx context.Context, o options, w *ward, r *roster, c *console)
 	if err := os.MkdirAll(f.LogDir, 0o700); err != nil {
 		return err
 	}
-	var running, starting sync.WaitGroup
+	var running sync.WaitGroup
+	var starting startingNodes
 	isLost := func(n localNode) bool { return n.command == config.RoleGateway && !exists(w.folder(n.id)) } // a restore lacks a trial's gateways
 	nodes, _ := r.split(slices.DeleteFunc(w.localNodes(), isLost))
 	c.progress("starting %d nodes, with their logs in %s; Ctrl-C stops them", len(nodes), f.LogDir)
 	for _, n := range nodes {
-		starting.Add(1)
-		started := sync.OnceFunc(starting.Done)
+		started := starting.add(n)
 		listed, stop := context.WithCancel(ctx)
 		running.Go(func() {
 			if r.awaitRemoval(ctx, n) {
@@ -55,7 +56,9 @@ func runChildren(ctx context.Context, o options, w *ward, r *roster, c *console)
 			c.warn("the nodes keep running, but up no longer follows the roster: %v", err)
 		}
 	})
-	starting.Wait()
+	stopShowing := c.showWait(ctx, func(ctx context.Context) string { return starting.describe(health.Of(ctx, r.operator)) })
+	starting.done.Wait()
+	stopShowing()
 	announce(ctx, w, r, c)
 	running.Wait()
 	return nil

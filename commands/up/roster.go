@@ -83,12 +83,10 @@ func (r *roster) awaitRemoval(ctx context.Context, n localNode) bool {
 
 // awaitReady returns once the verifiers have elected a leader and the ledger has a collective key.
 func (r *roster) awaitReady(ctx context.Context, w *ward, c *console) error {
-	for !health.Of(ctx, r.operator).HasLeader() {
-		if !clock.Sleep(ctx, pollInterval) {
-			return ctx.Err()
-		}
+	if err := c.await(ctx, "the verifiers to elect a leader", func() error { return r.awaitLeader(ctx) }); err != nil {
+		return err
 	}
-	if err := r.operator.MustCatchUp(ctx, r.ledger); err != nil {
+	if err := c.await(ctx, "the newest records of the ledger", func() error { return r.operator.MustCatchUp(ctx, r.ledger) }); err != nil {
 		return err
 	}
 	r.ledger.View(func(s *fsm.State) {
@@ -96,10 +94,21 @@ func (r *roster) awaitReady(ctx context.Context, w *ward, c *console) error {
 			c.progress("the servers are generating the collective key")
 		}
 	})
-	if err := r.ledger.Until(ctx, hasKey); err != nil || !w.awaitsShares {
-		return err
+	return c.await(ctx, "the collective key, which needs every server", func() error {
+		if err := r.ledger.Until(ctx, hasKey); err != nil || !w.awaitsShares {
+			return err
+		}
+		return r.awaitShares(ctx, c)
+	})
+}
+
+func (r *roster) awaitLeader(ctx context.Context) error {
+	for !health.Of(ctx, r.operator).HasLeader() {
+		if !clock.Sleep(ctx, pollInterval) {
+			return ctx.Err()
+		}
 	}
-	return r.awaitShares(ctx, c)
+	return nil
 }
 
 // holdGrace is the time in which a running gateway ends the hold of verifiers that have just started.

@@ -53,7 +53,7 @@ func runServices(ctx context.Context, o options, w *ward, r *roster, moved bool,
 			return err
 		}
 	}
-	if err := setServices("enable", nodes); err != nil {
+	if err := c.await(ctx, "systemd to start the services", func() error { return setServices("enable", nodes) }); err != nil {
 		c.warn("%v", err) // systemd tries again, and the others may suffice
 	}
 	if err := awaitServices(ctx, w, r, c); err != nil {

@@ -1,0 +1,54 @@
+package up
+
+import (
+	"context"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"statnet/config"
+	"statnet/internal/node/health"
+	"statnet/test/must"
+)
+
+func TestALongWaitIsShownLessAndLessOften(t *testing.T) {
+	for wait, want := range map[time.Duration]int{4 * time.Second: 0, 6 * time.Second: 1, time.Minute: 4, 24 * time.Hour: 15} {
+		synctest.Test(t, func(t *testing.T) {
+			var said strings.Builder
+			must.OK(t, (&console{err: &said}).await(t.Context(), "a leader", func() error {
+				time.Sleep(wait)
+				return nil
+			}))
+			must.Equal(t, strings.Count(said.String(), "waiting for a leader ("), want)
+		})
+	}
+}
+
+func TestUpNamesTheNodesThatAreStillStarting(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var starting startingNodes
+		v1, gw1 := starting.add(localNode{id: "v1", path: "verifier/v1"}), starting.add(localNode{id: "gw-1", path: "gateway/gw-1"})
+		var said strings.Builder
+		began := time.Now()
+		stop := (&console{err: &said}).showWait(t.Context(), func(context.Context) string {
+			if time.Since(began) < 15*time.Second {
+				return starting.describe(&health.Cluster{})
+			}
+			return starting.describe(&health.Cluster{Nodes: []health.Node{{Path: "gateway/gw-1", Role: config.RoleGateway, Health: "importing its history, 37 % done"}}})
+		})
+		time.Sleep(17 * time.Second)
+		v1()
+		v1() // it has ended, and started again
+		time.Sleep(10 * time.Second)
+		gw1()
+		starting.done.Wait()
+		time.Sleep(time.Minute)
+		stop()
+		must.Equal(t, said.String(), `waiting for v1, gw-1 to start (5s)
+waiting for v1, gw-1 to start (10s)
+waiting for v1 to start; gw-1, which is importing its history, 37 % done (15s)
+waiting for gw-1, which is importing its history, 37 % done (20s)
+`)
+	})
+}
