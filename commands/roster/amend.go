@@ -27,6 +27,7 @@ type amendment struct {
 	// edit changes a copy of the cluster in force, at a ledger time. It replaces lists and never writes to them.
 	edit     func(s *fsm.State, c *config.Cluster, now time.Time) error
 	done     string    // the state that the edit brings about, for a repeated command
+	querier  string    // whose rights the output summarises; "" for none
 	repeated *transfer // whose next steps a repeated command prints; nil for none
 }
 
@@ -155,6 +156,9 @@ func (d *draft) prepare(s *fsm.State, origin string, a amendment, by signing) er
 	}
 	d.out = d.outcome("")
 	d.out.Changes, d.out.Needed, d.out.Next, d.out.Preview = d.changes(s), need, d.nextSteps(s), !by.yes
+	if a.querier != "" {
+		d.out.summary = summariseRights(a.querier, s.Cluster(), next, ledgerTime(s))
+	}
 	for _, x := range d.approvals {
 		d.out.Approvals = append(d.out.Approvals, x.Path)
 	}

@@ -31,6 +31,7 @@ type Outcome struct {
 	Needed    int      `json:"needed"`
 	Leaf      *uint64  `json:"leaf,omitempty"` // of the record, once submitted
 	waits     bool     // on the ledger, and not in force yet
+	summary   []string // of a grant or revocation, in sentences
 
 	Preview   bool     `json:"preview,omitempty"`   // the change was only shown
 	Unchanged bool     `json:"unchanged,omitempty"` // there was nothing to do
@@ -56,8 +57,14 @@ func (b body) outcome(file string) *Outcome {
 	return out
 }
 
+// changeColumns is the width at which the lines of a grant or revocation are broken.
+const changeColumns = 78
+
 func (o Outcome) rows() cli.Rows {
 	r := cli.Rows{Head: []string{"what", "value"}}
+	if len(o.summary) > 0 {
+		r.Lead, r.Wrap = append(slices.Clone(o.summary), ""), changeColumns
+	}
 	r.Add("change", fmt.Sprintf("%s %d", o.Kind, o.Seq))
 	for _, c := range o.Changes {
 		r.Add("", c)

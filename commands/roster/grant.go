@@ -95,7 +95,7 @@ func grantRights(g grant, byName bool) amendment {
 		c.Policy = addRule(c.Policy, wanted.withDefaults(c.Rules(g.Querier)), g.setsLimits())
 		return nil
 	}
-	return amendment{name: "grant-" + g.Querier, edit: edit, done: g.Querier + " has these rights"}
+	return amendment{name: "grant-" + g.Querier, edit: edit, querier: g.Querier, done: g.Querier + " has these rights"}
 }
 
 func (g grant) setsLimits() bool {
@@ -204,7 +204,7 @@ func revokeRights(g grant) amendment {
 		}
 		return g.checkRevoked(c)
 	}
-	return amendment{name: "revoke-" + g.Querier, edit: edit, done: g.Querier + " has none of these rights"}
+	return amendment{name: "revoke-" + g.Querier, edit: edit, querier: g.Querier, done: g.Querier + " has none of these rights"}
 }
 
 // revoked returns the rule that lists everything of one purpose that a revocation takes.

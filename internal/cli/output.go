@@ -16,6 +16,7 @@ type Rows struct {
 	Head  []string
 	Cells [][]string
 	Notes []string // lines under the table; not part of csv
+	Wrap  int      // if not 0, a table breaks Lead and the cells of its last column after so many characters
 }
 
 // Add appends one row, each cell printed with fmt.Sprint.
@@ -51,6 +52,7 @@ func render(w *bytes.Buffer, f Format, value any, rows Rows, colour bool) error 
 	case CSV:
 		return WriteCSV(w, rows.all())
 	default:
+		rows = rows.wrapped()
 		for _, line := range rows.Lead {
 			w.WriteString(printableLines(line) + "\n")
 		}
@@ -69,6 +71,34 @@ func encodeJSON(w io.Writer, value any) error {
 	}
 	_, err := w.Write(escapeJSON(buf.Bytes()))
 	return err
+}
+
+// wrapped returns the rows with Wrap applied. The rest of a text continues indented.
+func (r *Rows) wrapped() Rows {
+	out := *r
+	if r.Wrap == 0 {
+		return out
+	}
+	wrap := func(text string) []string {
+		lines := WrapWords(text, r.Wrap)
+		for i := 1; i < len(lines); i++ {
+			lines[i] = "  " + lines[i]
+		}
+		return lines
+	}
+	out.Lead, out.Cells = nil, nil
+	for _, line := range r.Lead {
+		out.Lead = append(out.Lead, wrap(line)...)
+	}
+	for _, row := range r.Cells {
+		last := len(row) - 1
+		before := row[:last:last]
+		for _, line := range wrap(row[last]) {
+			out.Cells = append(out.Cells, append(before, line))
+			before = make([]string, last)
+		}
+	}
+	return out
 }
 
 // all returns the header row, if any, followed by the cells.
