@@ -599,6 +599,10 @@ var Faults = []Fault{
 	{"a note has no bound", "commands/dashboard",
 		"utf8.RuneCountInString(note) <= maxNote", "utf8.RuneCountInString(note) >= 0", "commands/dashboard", "TestNotes"},
 
+	// Queries without --config.
+	{"a real ward queries in a doctor's name", "internal/node",
+		"len(here) != 1 || !w.isTrial()", "len(here) != 1", "internal/node", "TestOnlyATrialHasAQuerierOfItsOwn"},
+
 	// The encrypted link to a patch.
 	{"a connected channel counts as encrypted", "ecg/ble/bluez",
 		"case level < securityMedium:", "case level < 0:", "ecg/ble/bluez", "TestAwaitEncryption"},
