@@ -4,6 +4,9 @@ package e2e
 
 import (
 	"fmt"
+	"io"
+	"net/http"
+	"net/http/cookiejar"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -62,6 +65,8 @@ type reader struct {
 	dir string
 	// stop presses Ctrl-C in the terminal of a command that stays in the foreground, by the command's name.
 	stop map[string]func()
+	// said is the output of the last such command, up to its lesson's end.
+	said string
 }
 
 func (r *reader) command(line string) *exec.Cmd {
@@ -86,6 +91,7 @@ func (r *reader) start(name string, l lesson) {
 			r.t.Fatalf("%s: %v\n%s\nwant\n%s", l.commands[0], <-ended, &log, l.output)
 		}
 	}
+	r.said = log.String()
 	r.stop[name] = func() {
 		must.OK(r.t, cmd.Process.Signal(syscall.SIGINT))
 		if err := <-ended; err != nil {
@@ -133,6 +139,49 @@ func TestTutorial(t *testing.T) {
 			must.OK(t, r.run(l))
 		}
 	}
+	must.Equal(t, r.patientsOnToday(), []string{"p-0001", "p-0002", "p-0003", "p-0004", "p-0005"})
+}
+
+var (
+	dashboardAddress = regexp.MustCompile(`open (http://[^/]+)(/\S+)`)
+	patientLink      = regexp.MustCompile(`href="/patients/(p-\d+)`)
+)
+
+// patientsOnToday opens the dashboard that was started last, presses the button of Today, and returns the patients
+// whom the page then links.
+func (r *reader) patientsOnToday() (patients []string) {
+	address := dashboardAddress.FindStringSubmatch(r.said)
+	if address == nil {
+		r.t.Fatalf("the tutorial does not end with a dashboard:\n%s", r.said)
+	}
+	jar, err := cookiejar.New(nil)
+	must.OK(r.t, err)
+	browser, ctx := &http.Client{Jar: jar}, testkit.Within(r.t, 10*time.Minute)
+	defer browser.CloseIdleConnections()
+	load := func(method, path string) string {
+		request, err := http.NewRequestWithContext(ctx, method, address[1]+path, nil)
+		must.OK(r.t, err)
+		response, err := browser.Do(request)
+		must.OK(r.t, err)
+		defer response.Body.Close()
+		page, err := io.ReadAll(response.Body)
+		must.OK(r.t, err)
+		if response.StatusCode != http.StatusOK {
+			r.t.Fatalf("%s %s: %s\n%s", method, path, response.Status, page)
+		}
+		return string(page)
+	}
+	load(http.MethodGet, address[2])
+	load(http.MethodPost, "/today")
+	page := load(http.MethodGet, "/")
+	for poll := time.Tick(100 * time.Millisecond); strings.Contains(page, `class="steps"`); <-poll {
+		page = load(http.MethodGet, "/")
+	}
+	for _, link := range patientLink.FindAllStringSubmatch(page, -1) {
+		patients = append(patients, link[1])
+	}
+	slices.Sort(patients)
+	return slices.Compact(patients)
 }
 
 func TestALessonNoticesOtherOutput(t *testing.T) {
