@@ -110,7 +110,9 @@ type ward struct {
 	missing map[string]stat.Absence
 	down    bool
 	known   map[string]bool
-	queries []string
+
+	mu      sync.Mutex
+	queries []string // guarded by mu during a round
 }
 
 func newWard(t *testing.T) *ward {
@@ -118,8 +120,7 @@ func newWard(t *testing.T) *ward {
 	w := &ward{days: map[string]*days.Day{}, missing: map[string]stat.Absence{}, config: &config.Cluster{
 		Gateways: []config.Gateway{{ID: "gw-1", Patients: slices.Clone(patients)}},
 		Cohorts:  []config.Cohort{{ID: "all", Patients: patients}},
-		Policy: []config.Rule{{Querier: "watch", Statistics: []string{"course"}, Signals: []string{"rr"}, Patients: slices.Clone(patients),
-			Grain: config.DefaultGrain, Budget: config.DefaultBudget}},
+		Policy:   []config.Rule{watchRule(slices.Clone(patients)...)},
 	}}
 	for _, id := range append(patients, "p-0004") {
 		w.days[id] = days.New(midnight, true)
@@ -130,6 +131,8 @@ func newWard(t *testing.T) *ward {
 }
 
 func (w *ward) query(_ context.Context, patients []string, from, to time.Time) (report.Courses, error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
 	w.queries = append(w.queries, fmt.Sprint(from.Format("15:04-"), to.Format("15:04"), patients))
 	if w.down {
 		return nil, withoutNames(errors.New("no answer about p-0001"), patients)

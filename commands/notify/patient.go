@@ -14,7 +14,7 @@ import (
 
 // patient is what the watch remembers of one patient.
 type patient struct {
-	Since     time.Time           `json:"since,omitzero"`      // when her watch began; zero if the rule does not name her
+	Since     time.Time           `json:"since,omitzero"`      // when her watch began; zero if no rule names her
 	SeenUntil time.Time           `json:"seen_until,omitzero"` // all earlier time is judged
 	Known     []episode           `json:"known,omitempty"`     // the dangerous events that a later window may show again
 	Waiting   []grade             `json:"waiting,omitempty"`   // of events that no notice has covered yet
@@ -23,6 +23,7 @@ type patient struct {
 	Cause     cause               `json:"cause,omitempty"`     // as of the last round
 
 	SmallBudget bool `json:"small_budget,omitempty"` // a rule about her has too small a budget, so she is not queried
+	CoarseGrain bool `json:"coarse_grain,omitempty"` // the rule of her group allows no five-minute values, so she is not queried
 	BudgetSpent bool `json:"budget_spent,omitempty"` // her gateway has declined a query about her alone for that reason
 
 	// Since the last daily summary:

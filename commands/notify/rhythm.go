@@ -30,7 +30,7 @@ const (
 type rhythm struct {
 	id      string
 	cluster func() *config.Cluster
-	query   func(ctx context.Context, patients []string, from, to time.Time) (report.Courses, error)
+	query   func(ctx context.Context, patients []string, from, to time.Time) (report.Courses, error) // called concurrently
 	knownAF func() map[string]bool
 
 	failedAt time.Time // when the last round began that failed at its first attempt
@@ -55,23 +55,20 @@ func (r *rhythm) isRepeat(now time.Time) bool {
 // observe returns an error unless every patient whom the watch may query has a current result.
 func (r *rhythm) observe(ctx context.Context, s *state, now time.Time) (_ news, err error) {
 	cluster, end, repeat := r.cluster(), windowEnd(now), r.isRepeat(now)
-	rule, _ := querier.TrendRule(cluster, r.id)
-	s.Patients = enrol(s.Patients, admitted(cluster), rule.Patients, end)
-	for id, p := range s.Patients {
-		p.SmallBudget = hasSmallBudget(cluster, id)
-	}
-	ids := slices.DeleteFunc(slices.Clone(rule.Patients), func(id string) bool { return s.Patients[id].SmallBudget })
-	t := &trends{query: r.query, patients: s.Patients, knownAF: r.knownAF(), end: end, back: map[string]time.Time{}}
-	switch err = checkPolicy(cluster, r.id); {
-	case err != nil:
-	case len(ids) == 0:
-		err = errors.New("the policy leaves no patient to watch")
-	case repeat:
-		t.queryAgain(ctx, slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return slices.Contains(r.lagging, id) }))
-		err = t.check(ids)
-	default:
-		t.queryAll(ctx, ids)
-		err = t.check(ids)
+	groups := querier.DividePatients(cluster, r.id, false)
+	s.Patients = enrol(s.Patients, admitted(cluster), querier.PatientsOf(groups), end)
+	selected := selectPatients(cluster, groups, s.Patients)
+	t := &trends{query: r.query, patients: s.Patients, knownAF: r.knownAF(), end: end}
+	t.queryGroups(selected, func(group *trends, ids []string) {
+		if repeat {
+			group.queryAgain(ctx, slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return slices.Contains(r.lagging, id) }))
+		} else {
+			group.queryAll(ctx, ids)
+		}
+	})
+	err = t.check(slices.Concat(selected...))
+	if len(selected) == 0 {
+		err = cmp.Or(checkPolicy(cluster, r.id), errors.New("the policy leaves no patient to watch"))
 	}
 	if err != nil && !repeat {
 		r.failedAt, r.lagging = now, t.lagging
@@ -118,6 +115,7 @@ const (
 	watched     cause = "watched"
 	noGrant     cause = "no_grant"
 	smallBudget cause = "small_budget"
+	coarseGrain cause = "coarse_grain"
 	budgetSpent cause = "budget_spent"
 	noResult    cause = "no_result"
 )
@@ -129,6 +127,8 @@ func (p *patient) causeAt(now time.Time) cause {
 		return noGrant
 	case p.SmallBudget:
 		return smallBudget
+	case p.CoarseGrain:
+		return coarseGrain
 	case p.BudgetSpent:
 		return budgetSpent
 	case now.Sub(latest(p.Since, p.SeenUntil)) >= unwatchedAfter:
@@ -175,6 +175,9 @@ func (r *rhythm) describeUnwatched(causes map[cause]int) (out []string) {
 	}
 	if n := causes[smallBudget]; n > 0 {
 		out = append(out, fmt.Sprintf("%s not watched, because a rule of the policy has a budget under %d. Tell the operator.", subject(n, "is", "are"), leastBudget))
+	}
+	if n := causes[coarseGrain]; n > 0 {
+		out = append(out, fmt.Sprintf("%s not watched, because a rule for %s has a grain over 5 min. Tell the operator.", subject(n, "is", "are"), r.id))
 	}
 	if n := causes[budgetSpent]; n > 0 {
 		out = append(out, subject(n, "is", "are")+" not watched, because today's budget of queries is spent. Tell the operator.")

@@ -2,6 +2,7 @@ package notify
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"os"
@@ -67,12 +68,12 @@ func (s source) examine(ctx context.Context) *health.Cluster {
 	return health.Examine(ctx, s.node, health.FollowedRoster(ctx, s.node, s.ledger))
 }
 
-// query returns the verified trends of a window, and leaves no file behind.
+// query returns the verified trends of a window, and leaves no file behind. Concurrent calls have a folder each.
 func (s source) query(ctx context.Context, patients []string, from, to time.Time) (report.Courses, error) {
 	q := querier.New(s.node, s.ledger)
-	q.Dir, q.Followed = s.queriesDir(), true
+	q.Dir, q.Followed = filepath.Join(s.queriesDir(), rand.Text()), true
 	result, err := q.Run(ctx, querier.Request{Spec: trend, Patients: patients, From: from, To: to, Timeout: queryTimeout})
-	if err := s.deleteQueries(); err != nil {
+	if err := os.RemoveAll(q.Dir); err != nil {
 		s.node.Log.Error("a result stays on the disk", "err", err)
 	}
 	if err == nil {

@@ -9,10 +9,16 @@ import (
 	"strings"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"statnet/chain/record"
 	"statnet/internal/report"
 	"statnet/roles/querier/failure"
 )
+
+// parallelGroups is how many groups are queried at once. A round's notice waits for all of them, and each group with a
+// patient at an unresponsive gateway takes half of [queryTimeout]. A gateway answers eight queries at once, the doctors' too.
+const parallelGroups = 4
 
 // errBudgetSpent is the error of a query that has no result because a gateway has declined for a patient's budget.
 var errBudgetSpent = errors.New("a patient's daily budget is spent")
@@ -39,6 +45,27 @@ type trends struct {
 	lagging  []string             // patients whose gateway has lacked their data for more than a round
 	skipped  int                  // patients with time that stays unseen
 	failures []error
+}
+
+// queryGroups calls query for each group of patients with trends of its own, and collects their outcomes in t. No
+// patient may be in two groups, because the calls run concurrently.
+func (t *trends) queryGroups(groups [][]string, query func(group *trends, ids []string)) {
+	var eg errgroup.Group
+	eg.SetLimit(parallelGroups)
+	outcomes := make([]*trends, len(groups))
+	for i, ids := range groups {
+		outcomes[i] = &trends{query: t.query, patients: t.patients, knownAF: t.knownAF, end: t.end, back: map[string]time.Time{}}
+		eg.Go(func() error {
+			query(outcomes[i], ids)
+			return nil
+		})
+	}
+	_ = eg.Wait() // the failures are in the outcomes
+	for _, group := range outcomes {
+		t.lagging = append(t.lagging, group.lagging...)
+		t.skipped += group.skipped
+		t.failures = append(t.failures, group.failures...)
+	}
 }
 
 // queryAll queries the last hour of some patients, and then the gap of those whose gateway is back after a longer time.
