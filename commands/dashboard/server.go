@@ -159,8 +159,9 @@ func (s *server) serveStyle(w http.ResponseWriter, _ *http.Request) {
 	own, err := files.ReadFile("dash.css")
 	patients, err2 := files.ReadFile("patients.css")
 	patient, err3 := files.ReadFile("patient.css")
-	if err = errors.Join(err, err2, err3); err == nil {
-		_, err = w.Write(slices.Concat([]byte(report.Page{}.Style()), own, patients, patient))
+	ward, err4 := files.ReadFile("ward.css")
+	if err = errors.Join(err, err2, err3, err4); err == nil {
+		_, err = w.Write(slices.Concat([]byte(report.Page{}.Style()), own, patients, patient, ward))
 	}
 	if err != nil {
 		s.log.Debug("cannot send the style sheet", "err", err)
