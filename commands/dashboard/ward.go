@@ -1,6 +1,7 @@
 package dashboard
 
 import (
+	"cmp"
 	"fmt"
 	"net/http"
 	"path/filepath"
@@ -24,6 +25,8 @@ type wardPage struct {
 	Partial  bool   // this user cannot judge all patients
 	Gateways []gatewayView
 	Others   string // servers and verifiers, if all are well
+	Names    string // what is wrong with names.csv
+	Folder   string // where names.csv is missing; else ""
 }
 
 type gatewayView struct {
@@ -32,18 +35,24 @@ type gatewayView struct {
 	Patches   []patchView
 }
 
-type patchView struct {
-	Patient, Patch, Worn, Battery, Last string
-	Place                               string
-	Icon                                string // of Worn
-	Low, Silent                         bool
-	Charge                              float64 // width of the bar
+// attention returns that of the card's most pressing row. A gateway's own problem counts as much as an unrecorded patient.
+func (g gatewayView) attention() attention {
+	if !g.OK {
+		return notRecorded
+	}
+	most := recorded
+	for _, v := range g.Patches {
+		most = max(most, v.attention)
+	}
+	return most
 }
 
 func (s *server) serveWard(w http.ResponseWriter, r *http.Request) {
 	n := s.desk.node
 	verdict := health.Examine(r.Context(), n, health.FollowedRoster(r.Context(), n, s.desk.ledger))
-	p := wardOf(verdict, s.desk.namesForWard(), time.Now())
+	known, err := readNames(filepath.Join(n.Config.DataDir, namesFile)) // a row that cannot be read keeps its pseudonym
+	p := wardOf(verdict, known, time.Now())
+	p.explainNames(verdict.Patients.Judged, known, err, n.Config.DataDir)
 	p.frame = s.frame("Ward")
 	p.Every, p.Renew = 30, "/ward"
 	if len(p.Needs) > 0 {
@@ -52,10 +61,22 @@ func (s *server) serveWard(w http.ResponseWriter, r *http.Request) {
 	s.render(w, "ward", p)
 }
 
-// namesForWard returns the names that this user has saved. An operator may save them, too.
-func (d *desk) namesForWard() names {
-	known, _ := readNames(filepath.Join(d.node.Config.DataDir, namesFile)) // a row that cannot be read keeps its pseudonym
-	return known
+// explainNames says why the page lacks names, given what [readNames] has returned for the file in dir. An operator
+// has no other page that could.
+func (p *wardPage) explainNames(patients []health.Patient, known names, err error, dir string) {
+	var ids []string
+	for _, x := range patients {
+		ids = append(ids, x.ID)
+	}
+	switch {
+	case err != nil:
+		p.Names = namesFile + ": " + err.Error() + "."
+	case len(ids) == 0:
+	case known == nil:
+		p.Folder = dir
+	case len(known) > 0 && !known.listsAny(ids):
+		p.Names = namesFile + ": the column patient has none of these patients' pseudonyms, such as " + ids[0] + "."
+	}
 }
 
 // wardOf builds the page Ward from the verdict on the ward.
@@ -71,12 +92,24 @@ func wardOf(c *health.Cluster, known names, now time.Time) wardPage {
 		p.addPatch(x.Gateway, patchOf(x, known.of(x.ID), now))
 		p.Needs = append(p.Needs, needsOf(x, known.of(x.ID), now)...)
 	}
-	for _, x := range c.Patients.Spare { // the patient's new gateway records now, so silence here is no alarm
-		v := describePatch(x.PatchState, known.of(x.Patient), now)
-		v.Icon = "none"
-		p.addPatch(x.Gateway, v)
+	for _, x := range patients {
+		if x.HasLowBattery() { // it can wait for longer than any missing heartbeat
+			p.Needs = append(p.Needs, describeLowBattery(x, known.of(x.ID)))
+		}
 	}
+	for _, x := range c.Patients.Spare {
+		p.addPatch(x.Gateway, spareOf(x, c.Patients, known.of(x.Patient), now))
+	}
+	p.putProblemsFirst()
 	return p
+}
+
+// putProblemsFirst sorts the cards, and the rows of each.
+func (p *wardPage) putProblemsFirst() {
+	for _, g := range p.Gateways {
+		slices.SortStableFunc(g.Patches, func(a, b patchView) int { return cmp.Compare(b.attention, a.attention) })
+	}
+	slices.SortStableFunc(p.Gateways, func(a, b gatewayView) int { return cmp.Compare(b.attention(), a.attention()) })
 }
 
 // addServices adds the verdict on everything but gateways and patients.
@@ -128,7 +161,7 @@ func (p *wardPage) addGateway(n health.Node, unreported []health.Patient, known 
 	if len(unreported) > 0 {
 		var whom []string
 		for _, x := range unreported {
-			whom = append(whom, nameWithPlace(x.ID, known.of(x.ID)))
+			whom = append(whom, nameResident(x.ID, known.of(x.ID)))
 		}
 		advice = "It is unknown whether these patients are recorded: " + strings.Join(whom, "; ") + ". " + advice
 	}

@@ -3,14 +3,50 @@ package dashboard
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
 	"statnet/internal/node/health"
 )
 
-// describePatch returns the row of a patch as it was reported, without a verdict.
-func describePatch(s health.PatchState, who person, now time.Time) patchView {
-	v := patchView{Patient: cmp.Or(who.Name, s.Patient), Place: who.Place, Patch: s.Patch, Worn: s.State, Battery: "not reported", Last: "never"}
+// attention is how much a row needs the staff. Rows with more come first.
+type attention int
+
+const (
+	spare attention = iota // the patch has no patient at this gateway
+	recorded
+	lowBattery
+	notRecorded
+)
+
+// patchView is a row of the page Ward.
+type patchView struct {
+	Title                      string // the resident's name, or else her pseudonym
+	Pseudonym                  string // "" unless Title is a name
+	Place                      string
+	Patch, Worn, Battery, Last string
+	Low, Silent, Synthetic     bool
+	Charge                     float64 // width of the bar
+
+	attention attention
+}
+
+// Class returns the class of the row in ward.css.
+func (v patchView) Class() string {
+	return [...]string{spare: "spare", recorded: "well", lowBattery: "problem", notRecorded: "problem"}[v.attention]
+}
+
+// Icon returns the icon of Worn.
+func (v patchView) Icon() string {
+	return [...]string{spare: "none", recorded: "ok", lowBattery: "ok", notRecorded: "look"}[v.attention]
+}
+
+// describePatch returns the row of a patient's patch as it was reported, without a verdict.
+func describePatch(id string, s health.PatchState, who person, now time.Time) patchView {
+	v := patchView{Title: id, Place: who.Place, Patch: s.Patch, Worn: s.State, Synthetic: s.MadeUp, Battery: "not reported", Last: "never"}
+	if who.Name != "" {
+		v.Title, v.Pseudonym = who.Name, id
+	}
 	if !s.LastBeat.IsZero() {
 		v.Last = formatDayTime(s.LastBeat, now)
 	}
@@ -22,15 +58,14 @@ func describePatch(s health.PatchState, who person, now time.Time) patchView {
 
 // patchOf returns the row of a present patient.
 func patchOf(x health.Patient, who person, now time.Time) patchView {
-	v := describePatch(x.Patch, who, now)
-	v.Patient, v.Worn, v.Icon = cmp.Or(who.Name, x.ID), describeState(x), "look"
+	v := describePatch(x.ID, x.Patch, who, now)
+	v.Worn, v.attention = describeState(x), notRecorded
 	v.Low, v.Silent = x.HasLowBattery(), x.Condition == health.Silent
-	if x.Patch.MadeUp {
-		v.Worn += ", synthetic"
-	}
 	switch {
+	case x.IsRecorded() && v.Low:
+		v.attention = lowBattery
 	case x.IsRecorded():
-		v.Icon = "ok"
+		v.attention = recorded
 	case x.At.IsZero():
 		v.Worn, v.Last = "no report", "unknown"
 	case x.Condition == health.Unreported:
@@ -39,43 +74,79 @@ func patchOf(x health.Patient, who person, now time.Time) patchView {
 	return v
 }
 
+// spareOf returns the row of a patch whose patient the ledger does not assign to its gateway. Silence there is no alarm.
+func spareOf(x health.Patch, census health.Census, who person, now time.Time) patchView {
+	v := describePatch(x.Patient, x.PatchState, who, now)
+	moved := slices.IndexFunc(census.Judged, func(p health.Patient) bool { return p.ID == x.Patient })
+	switch {
+	case !census.IsCurrent: // she may have been admitted here since
+	case moved >= 0: // she may still wear this strap
+		v.Worn = "the patient is now at " + census.Judged[moved].Gateway
+	case x.Waits():
+		return patchView{Title: "Free strap", Patch: x.Patch, Worn: x.Patient + " is not admitted"}
+	default: // the gateway is away, or has not read her discharge
+		v.Title, v.Pseudonym, v.Place = x.Patient, "", ""
+	}
+	return v
+}
+
 // describeState returns the state of a patch, but does not call a silent one running, as its source is.
 func describeState(x health.Patient) string {
-	if x.Condition == health.Silent && x.Patch.Kind() == health.Running {
+	switch kind := x.Patch.Kind(); {
+	case kind == health.NoPatch:
+		return "No strap is assigned"
+	case kind == health.Running && x.Condition == health.Silent:
 		return "no heartbeat"
 	}
 	return x.Patch.State
 }
 
-// needsOf returns the problems of a present patient. The lack of a report is a problem of her gateway.
+// needsOf returns the problem of a present patient who is not recorded. The lack of a report is a problem of her gateway.
 func needsOf(x health.Patient, who person, now time.Time) (needs []need) {
-	whom := nameWithPlace(x.ID, who)
+	whom := nameResident(x.ID, who)
 	switch x.Condition {
 	case health.Recorded, health.Unreported:
 	case health.Silent:
-		title := "No heartbeat from " + whom + " yet."
-		if !x.Patch.LastBeat.IsZero() {
-			title = "No heartbeat from " + whom + " since " + formatDayTime(x.Patch.LastBeat, now) + "."
-		}
-		advice := "Check the patient first, then that the patch is worn and near its gateway."
-		if x.Patch.Kind() == health.NoPatch {
-			advice = "For the operator, on gateway " + x.Gateway + ": sudo statnet patch assign " + x.ID + "."
-		}
-		needs = append(needs, need{title, "Patch status: " + cmp.Or(describeState(x), "unknown") + ". " + advice})
+		needs = append(needs, describeSilence(x, whom, now))
 	case health.Omitted:
 		needs = append(needs, need{"The heartbeats of " + whom + " are missing from results.", "Patch status: " + x.Cause + ". Tell the operator."})
 	default:
 		needs = append(needs, need{"It is unknown whether " + whom + " is recorded.", "Check the patient, and tell the operator: " + x.Cause + "."})
 	}
-	if x.HasLowBattery() {
-		needs = append(needs, need{fmt.Sprintf("The patch of %s has %d %% of its battery left.", whom, *x.Patch.Battery), "Charge or change it today."})
-	}
 	return needs
 }
 
-func nameWithPlace(id string, who person) string {
-	if who.Place == "" {
-		return cmp.Or(who.Name, id)
+// describeLowBattery returns the problem of a patient whose patch has a low battery.
+func describeLowBattery(x health.Patient, who person) need {
+	return need{fmt.Sprintf("The patch of %s has %d %% of its battery left.", nameResident(x.ID, who), *x.Patch.Battery), "Charge or change it today."}
+}
+
+// describeSilence returns the problem of a patient whose gateway gets no heartbeat from her.
+func describeSilence(x health.Patient, whom string, now time.Time) need {
+	if x.Patch.Kind() == health.NoPatch {
+		return need{"No strap is assigned to " + whom + ".", "Nothing is recorded until the patient wears one. For the operator, on gateway " + x.Gateway +
+			": sudo statnet patch scan, then sudo statnet patch assign " + x.ID + " ADDRESS."}
 	}
-	return cmp.Or(who.Name, id) + " (" + who.Place + ")"
+	title := "No heartbeat from " + whom + " yet."
+	if !x.Patch.LastBeat.IsZero() {
+		title = "No heartbeat from " + whom + " since " + formatDayTime(x.Patch.LastBeat, now) + "."
+	}
+	advice := "Check the patient first, then that the patch is worn and near its gateway."
+	if x.Patch.Waits() {
+		advice = "The gateway has not read this admission. If this lasts, for the operator, on gateway " + x.Gateway + ": sudo statnet doctor."
+	}
+	return need{title, "Patch status: " + cmp.Or(describeState(x), "unknown") + ". " + advice}
+}
+
+// nameResident names a resident for the staff, and keeps the pseudonym that commands need.
+func nameResident(id string, who person) string {
+	switch {
+	case who.Name != "" && who.Place != "":
+		return who.Name + " (" + id + ", " + who.Place + ")"
+	case who.Name != "":
+		return who.Name + " (" + id + ")"
+	case who.Place != "":
+		return id + " (" + who.Place + ")"
+	}
+	return id
 }

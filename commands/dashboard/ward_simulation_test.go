@@ -42,8 +42,8 @@ func TestNothingNeedsAttentionOnAHealthyWard(t *testing.T) {
 func iconOf(page wardPage, patient, gateway string) string {
 	for _, g := range page.Gateways {
 		for _, row := range g.Patches {
-			if g.ID == gateway && row.Patient == patient {
-				return row.Icon
+			if g.ID == gateway && row.Title == patient {
+				return row.Icon()
 			}
 		}
 	}
