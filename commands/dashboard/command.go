@@ -1,11 +1,14 @@
 package dashboard
 
 import (
+	"context"
 	"fmt"
 	"net"
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -13,6 +16,7 @@ import (
 	"statnet/internal/cli"
 	"statnet/internal/disk"
 	"statnet/internal/node"
+	"statnet/internal/node/nodeconfig"
 )
 
 // Command returns the command `statnet dashboard`.
@@ -46,6 +50,7 @@ later. Operators see only the gateways and patches.`,
 				return n.Explain(err)
 			}
 			defer s.desk.ledger.Close()
+			pointToToday(cmd, n)
 			address := s.entrance()
 			if browser && cli.IsTerminal(cmd.ErrOrStderr()) {
 				openBrowser(filepath.Join(n.Config.DataDir, "dashboard.html"), address)
@@ -56,6 +61,19 @@ later. Operators see only the gateways and patches.`,
 	cmd.Flags().Uint16Var(&port, "port", 0, "port on 127.0.0.1; 0 is any free one")
 	cmd.Flags().BoolVar(&browser, "browser", true, "open the browser, if this is a terminal")
 	return cmd
+}
+
+// pointToToday tells the operator of a ward's computer how to reach a doctor's pages, unless the ledger is slow to say who they are.
+func pointToToday(cmd *cobra.Command, n *node.Node) {
+	dir := nodeconfig.WardOf(n.Config.Dir)
+	if dir == "" || n.Config.Role != config.RoleOperator {
+		return
+	}
+	ctx, cancel := context.WithTimeout(cmd.Context(), 3*time.Second)
+	defer cancel()
+	if w, err := node.FetchWard(ctx, dir); err == nil {
+		fmt.Fprintf(cmd.ErrOrStderr(), "This is the operator's page. For a doctor's page Today: %s\n", strings.Join(w.AsQuerier("statnet dashboard"), ", or "))
+	}
 }
 
 // openBrowser opens the browser at address. The address grants access, and other users of the computer can

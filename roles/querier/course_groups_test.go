@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"statnet/config"
 	"statnet/test/must"
@@ -13,6 +14,8 @@ func TestDividePatients(t *testing.T) {
 	rule := func(statistics, patients string) config.Rule {
 		return config.Rule{Querier: "dr-a", Statistics: strings.Fields(statistics), Signals: []string{"rr"}, Patients: strings.Fields(patients)}
 	}
+	hourly := rule("course ecg", "a b c")
+	hourly.Grain = config.Duration(time.Hour)
 	for name, tt := range map[string]struct {
 		policy           []config.Rule
 		withECG, without string
@@ -24,6 +27,7 @@ func TestDividePatients(t *testing.T) {
 		"overlapping rules":     {[]config.Rule{rule("course", "a b"), rule("course", "b c d"), rule("course", "c")}, "[b c d] [a]", "[b c d] [a]"},
 		"ECG without a trend":   {[]config.Rule{rule("course", "a"), rule("ecg mean", "a b")}, "[a]", "[a]"},
 		"no longer present":     {[]config.Rule{rule("course ecg", "z"), rule("course", "a z")}, "[a]", "[a]"},
+		"a coarse grain":        {[]config.Rule{rule("course", "b"), hourly}, "[b] [a c]", "[b] [a c]"},
 		"another querier":       {[]config.Rule{{Querier: "dr-b", Statistics: []string{"course"}, Signals: []string{"rr"}, Patients: []string{"a"}}}, "", ""},
 		"another signal":        {[]config.Rule{{Querier: "dr-a", Statistics: []string{"course"}, Signals: []string{"hr"}, Patients: []string{"a"}}}, "", ""},
 	} {

@@ -148,14 +148,3 @@ func (q *Querier) checkCourseWindow(w Window) error {
 	}
 	return nil
 }
-
-// TrendRule returns the rule under which a querier may query the trends of the most patients. A query must fit one rule.
-func TrendRule(c *config.Cluster, id string) (most config.Rule, ok bool) {
-	for _, r := range c.Rules(id) {
-		allows := slices.Contains(r.Signals, string(stat.RR)) && fsm.Covers(r, stat.Spec{Statistic: stat.Course, Signal: stat.RR})
-		if allows && (!ok || len(r.Patients) > len(most.Patients)) {
-			most, ok = r, true
-		}
-	}
-	return most, ok
-}

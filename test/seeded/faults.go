@@ -583,7 +583,7 @@ var Faults = []Fault{
 	{"a gateway's silence counts as covered time", "commands/dashboard",
 		`c.Missing != "" && !slices`, "false && !slices", "commands/dashboard", "TestTodayNamesTheTimeThatNoResultCovers"},
 	{"a patient with a granted ECG is queried without it", "roles/querier",
-		"[]bool{withECG, false}", "[]bool{false, withECG}", "commands/roster", "TestTrendGroupsFollowThePolicy"},
+		"{{ecg: withECG}, {},", "{{}, {ecg: withECG},", "commands/roster", "TestTrendGroupsFollowThePolicy"},
 	{"a browser sends its session to every port", "commands/dashboard",
 		`s.setCookie(w, started, started.base+"/")`, `s.setCookie(w, started, "/")`, "commands/dashboard", "TestAnotherPortGetsNoSession"},
 	{"a browser is taken for a script", "commands/dashboard",
