@@ -43,3 +43,12 @@ func (r Page) Caveats() (c Caveats) {
 func isPermanent(warning string) bool {
 	return slices.ContainsFunc(permanentEndings, func(ending string) bool { return strings.HasSuffix(warning, ending) })
 }
+
+// Source returns the lines of "Source and verification": those of Origin, and the permanent caveats.
+func (r Page) Source() []Line {
+	lines := slices.Clone(r.Origin)
+	for _, w := range r.Caveats().Permanent {
+		lines = append(lines, Line{Name: "Installation", Text: w.Text})
+	}
+	return lines
+}

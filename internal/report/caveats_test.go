@@ -1,9 +1,12 @@
 package report
 
 import (
+	"strings"
 	"testing"
 
 	"statnet/config"
+	"statnet/internal/cli"
+	"statnet/stat"
 	"statnet/test/must"
 )
 
@@ -27,4 +30,30 @@ func TestCaveatsAreDividedByTheirStoredTexts(t *testing.T) {
 		page.Warnings = append(page.Warnings, list...)
 	}
 	must.Equal(t, page.Caveats(), Caveats{Faults: faults, Synthetic: synthetic, Permanent: permanent})
+}
+
+// TestFaultsAndPermanentCaveatsStandApart checks that each warning appears once, and in its place.
+func TestFaultsAndPermanentCaveatsStandApart(t *testing.T) {
+	const fault, permanent = "gw-1 omitted 1 of its patients", "The proof keys were made on one computer"
+	in := fourPatients(t)
+	in.Output.Gateways.Synthetic = 1
+	in.Output.Verification.Warnings = []string{config.SharedKeysWarning, fault}
+	inOrder(t, printedAs(t, cli.Table, in.Output), "\nwarning        "+fault, "\npatient ", "Not looked for:", "Screening hint", "\nSYNTHETIC", "\ninstallation   "+permanent)
+	page := document(t, in.WriteHTML)
+	inOrder(t, page, simulated, fault, `class="ward-list"`, "Source and verification", permanent, `class="foot"`)
+	must.Equal(t, strings.Count(page, `class="small fault"`), 2) // with the gateway that did not answer
+	inOrder(t, document(t, inputOf(t, stat.Spec{Statistic: stat.Summary, Signal: stat.RR}).WriteHTML), `class="foot"`, "not a diagnosis")
+}
+
+// inOrder checks that a text has each of the parts once, and in this order.
+func inOrder(t *testing.T, text string, parts ...string) {
+	t.Helper()
+	last := -1
+	for _, part := range parts {
+		at := strings.Index(text, part)
+		if n := strings.Count(text, part); n != 1 || at < last {
+			t.Errorf("%q occurs %d times, first at byte %d; want it once, after byte %d", part, n, at, last)
+		}
+		last = at
+	}
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"statnet/ecg/event"
 	"statnet/internal/cli"
 	"statnet/internal/report/chart"
 	"statnet/stat"
@@ -66,6 +67,9 @@ func eventRows(p patientFinding, window time.Duration) (rows [][]string) {
 			rows = append(rows, []string{"", fmt.Sprintf("and %d more, which --output json lists", more)})
 		}
 	}
+	if pauses := p.Total(event.Pause); pauses.Unlisted > 0 && pauses.Count > pauses.Unlisted { // otherwise see unlistedText
+		rows = append(rows, []string{"  event", countUnlistedPauses(pauses)})
+	}
 	if p.finding.ShortSVT != "" {
 		rows = append(rows, []string{"  event", p.finding.ShortSVT})
 	}
@@ -82,6 +86,10 @@ func eventRows(p patientFinding, window time.Duration) (rows [][]string) {
 		rows = append(rows, []string{"  not read", strings.TrimPrefix(p.finding.NotRead, notReadLabel)})
 	}
 	return rows
+}
+
+func countUnlistedPauses(pauses stat.EventTotal) string {
+	return fmt.Sprintf("%d pauses, %d of them counted but not listed", pauses.Count, pauses.Unlisted)
 }
 
 // describeRates words the minimum, mean and maximum rate of a course.

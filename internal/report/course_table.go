@@ -38,6 +38,27 @@ func extremeText(x *stat.Extreme, clock string) string {
 	return rateText(x.HeartRate) + " " + x.From.Local().Format(clock)
 }
 
+// wardRows returns a row for each patient who needs a look or cannot be judged, the most urgent first, and
+// one for all others.
+func wardRows(all Courses, window time.Duration) (rows [][]string) {
+	var quiet Courses
+	for _, c := range all.byUrgency() {
+		if c.Finding.Look || c.Finding.Unjudged {
+			rows = append(rows, []string{c.Summary.Patient, c.Finding.Title})
+		} else {
+			quiet = append(quiet, c)
+		}
+	}
+	if quiet == nil {
+		return rows
+	}
+	name := "others"
+	if rows == nil {
+		name = "finding"
+	}
+	return append(rows, []string{name, joinSentences(append(nothingFoundIn(quiet, window), missingInAll(quiet.Summaries()))...)})
+}
+
 // courseRows returns a table with a row for each patient of a course, the most urgent first, and then
 // each patient's events. It returns nil for other results.
 func courseRows(o Output) [][]string {

@@ -247,10 +247,21 @@ func withOneGroupOfPauses(groups [][]stat.Event) [][]stat.Event {
 	return slices.Delete(groups, disturbed, disturbed+1)
 }
 
+// AsWorded returns an event of a course as lists word it. A fading ECG ends in a run of losses and artefact
+// that are all ongoing. Only the first loss reads "No signal since", and the later ones have their own lengths.
+func AsWorded(c stat.PatientCourse, e stat.Event) stat.Event {
+	isFinalLoss := func(x stat.Event) bool { return x.Kind == event.SignalLost && x.Ongoing }
+	isEarlier := func(x stat.Event) bool { return isFinalLoss(x) && x.From.Before(e.From) }
+	if isFinalLoss(e) && slices.ContainsFunc(c.Events, isEarlier) {
+		e.Ongoing = false
+	}
+	return e
+}
+
 // describeWithLoss words an event and the gaps in the signal beside it. A signal that begins or ends
 // there has words of its own.
 func describeWithLoss(c stat.PatientCourse, e stat.Event, clock func(time.Time) string) string {
-	text := e.Describe(clock)
+	text := AsWorded(c, e).Describe(clock)
 	if lost := c.SignalLostBefore(e); lost != nil && !lost.BeganEarlier {
 		text += ", after " + event.FormatDuration(lost.Duration()) + " without signal"
 	}

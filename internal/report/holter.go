@@ -44,6 +44,9 @@ func WithPatients(r Page, all Courses, from, to time.Time) Page {
 		return r
 	}
 	r.Finding, r.Figures, r.Table, r.Note = FindingOfAll(all, to.Sub(from)), nil, Table{}, ""
+	if len(all) > 1 { // the list of patients says the rest
+		r.Finding.Text = joinSentences(describeNotAssessedInAll(all), notADiagnosis)
+	}
 	if r.Profile != nil {
 		r.Profile = &Profile{Table: r.Profile.Table} // the trend replaces the chart
 	}

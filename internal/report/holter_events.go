@@ -42,7 +42,7 @@ func (h Holter) groupEvents(panes []pane) (out []EventGroup) {
 		if n := h.Unlisted(events[0].Topic()); n > 0 && lastOfKind {
 			g.Summary = strings.TrimPrefix(fmt.Sprintf("%s; %d more counted but not listed", g.Summary, n), "; ")
 			if events[0].Kind == event.Pause {
-				g.Summary = fmt.Sprintf("%d pauses, %d of them counted but not listed", h.Total(event.Pause).Count, n)
+				g.Summary = countUnlistedPauses(h.Total(event.Pause))
 			}
 		}
 		out = append(out, g)
@@ -75,7 +75,7 @@ func (h Holter) listEvents(events []stat.Event, panes []pane) EventGroup {
 func byTime(a, b stat.Event) int { return a.From.Compare(b.From) }
 
 func (h Holter) eventLine(e stat.Event, panes []pane) EventLine {
-	line := EventLine{When: h.exactClock(e.From), Text: describeExtent(e)}
+	line := EventLine{When: h.exactClock(e.From), Text: describeExtent(AsWorded(h.PatientCourse, e))}
 	if e.Untimed > 0 || e.Duration() >= stat.EpochSeconds*time.Second {
 		line.When = h.clock(e.From) + "–" + h.clock(e.To)
 	}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"html/template"
 	"io"
+	"strings"
 
 	"statnet/internal/report/chart"
 )
@@ -59,6 +60,9 @@ const (
 	IconStop    = "stop"
 )
 
+// IconFault marks what is wrong with one result; see [Caveats].
+const IconFault = "fault"
+
 // Finding is the clinical summary of a result. Look means that a clinician should review it,
 // Unjudged that the data is too poor for a negative finding, and Stop that verification failed.
 type Finding struct {
@@ -67,6 +71,11 @@ type Finding struct {
 	Look     bool   `json:"Look"`
 	Unjudged bool   `json:"Unjudged"`
 	Stop     bool   `json:"Stop"`
+}
+
+// Explanation returns Text without the disclaimer, for a page that has [Disclaimer] at its foot.
+func (f Finding) Explanation() string {
+	return strings.TrimSpace(strings.TrimSuffix(f.Text, notADiagnosis))
 }
 
 // Figure is one of the headline numbers of a page.
@@ -135,6 +144,7 @@ var semibold []byte
 var icons = map[string]template.HTML{
 	IconOK:      `<svg class="icon" viewBox="0 0 18 18" aria-hidden="true"><circle cx="9" cy="9" r="8" fill="var(--heart)"/><path d="M5 9.3l2.7 2.7L13 6.4" fill="none" stroke="var(--paper)" stroke-width="2"/></svg>`,
 	IconWarning: `<svg class="icon" viewBox="0 0 18 18" aria-hidden="true"><circle cx="9" cy="9" r="7.8" fill="var(--paper)" stroke="var(--soft)" stroke-width="1.6"/><path d="M9 5v5.2M9 11.8v1.6" stroke="var(--soft)" stroke-width="1.8"/></svg>`,
+	IconFault:   `<svg class="icon" viewBox="0 0 18 18" aria-hidden="true"><path d="M9 .8l8.6 15.7H.4z" fill="var(--stop)"/><path d="M9 6.2v5.2M9 12.8v1.8" stroke="var(--paper)" stroke-width="1.8"/></svg>`,
 	IconStop:    `<svg class="icon" viewBox="0 0 18 18" aria-hidden="true"><rect x="1" y="1" width="16" height="16" rx="2" fill="var(--stop)"/><path d="M5.4 5.4l7.2 7.2M12.6 5.4l-7.2 7.2" stroke="var(--paper)" stroke-width="2"/></svg>`,
 }
 

@@ -2,7 +2,6 @@ package report
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -27,7 +26,11 @@ func exactRows(o Output) cli.Rows {
 	v := o.Verification
 	r.Add(v.Status, fmt.Sprintf("%s, %d of %d verifiers must agree (%s), ledger of %d records",
 		cli.Count(v.Answers, "answer"), v.Quorum, v.Verifiers, v.FaultModel, v.Checkpoint.Size))
-	r.Cells = slices.Concat(r.Cells, proofLines(o), closingRows(o))
+	r.Cells = append(r.Cells, proofLines(o)...)
+	for _, w := range v.Warnings {
+		r.Add("warning", w)
+	}
+	r.Cells = append(r.Cells, closingRows(o)...)
 	AddNotice(&r, cli.CSV, "partial", o.Partial.String())
 	AddNotice(&r, cli.CSV, "handling", o.Handling)
 	return r
@@ -53,12 +56,9 @@ func addCaveats(o Output, r *cli.Rows, format cli.Format) {
 	}
 }
 
-// closingRows returns the warnings, the query's id and its duration.
-func closingRows(o Output) (rows [][]string) {
-	for _, w := range o.Verification.Warnings {
-		rows = append(rows, []string{"warning", w})
-	}
-	return append(rows, []string{"query", o.QueryID}, []string{"time", fmt.Sprintf("%d ms", o.Timing["total"])})
+// closingRows returns the query's id and its duration.
+func closingRows(o Output) [][]string {
+	return [][]string{{"query", o.QueryID}, {"time", fmt.Sprintf("%d ms", o.Timing["total"])}}
 }
 
 // AddRows adds the rows that say what disclosure control suppressed.

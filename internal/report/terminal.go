@@ -10,19 +10,18 @@ import (
 	"statnet/stat"
 )
 
-// terminalRows returns a result for a terminal of 80 columns: the values, the finding, the data
-// behind them, and the verification. The finding comes first if it needs a look.
+// terminalRows returns a result for a terminal of 80 columns: the result and its faults, the data
+// behind it, and the verification with the permanent caveats.
 func terminalRows(o Output) cli.Rows {
-	values := slices.Concat(courseRows(o), valueRows(o))
-	r := cli.Rows{Cells: values}
-	if f := o.Finding; f != nil {
-		finding := [][]string{{"finding", f.Title + " " + f.Text}}
-		if f.Look || o.Statistic == stat.Course {
-			r.Cells = slices.Concat(finding, values)
+	var faults, permanent [][]string
+	for _, w := range o.Verification.Warnings {
+		if isPermanent(w) {
+			permanent = append(permanent, []string{"installation", w})
 		} else {
-			r.Cells = slices.Concat(values, finding)
+			faults = append(faults, []string{"warning", w})
 		}
 	}
+	r := cli.Rows{Cells: resultRows(o, faults)}
 	r.Add("window", FormatWindow(o.Window.From, o.Window.To))
 	if text := describeRecorded(o); text != "" {
 		r.Add("recorded", text)
@@ -32,10 +31,29 @@ func terminalRows(o Output) cli.Rows {
 	r.Add("gateways", fmt.Sprintf("%d of %d", o.Gateways.Included, o.Gateways.Asked))
 	addCaveats(o, &r, cli.Table)
 	r.Add(o.Verification.Status, describeVerification(o.Verification))
-	r.Cells = wrapRows(slices.Concat(r.Cells, proofLimits(o), closingRows(o)))
+	r.Cells = wrapRows(slices.Concat(r.Cells, proofLimits(o), permanent, closingRows(o)))
 	AddNotice(&r, cli.Table, "partial", o.Partial.String())
 	AddNotice(&r, cli.Table, "handling", o.Handling)
 	return r
+}
+
+// resultRows returns the values, the finding and the faults. The finding comes first if it needs a look, and
+// the faults precede the long lists of a trend.
+func resultRows(o Output, faults [][]string) [][]string {
+	values := slices.Concat(courseRows(o), valueRows(o))
+	if all := CoursesOf(o.Result); len(all) > 1 {
+		gap := [][]string{{"", ""}}
+		limits := [][]string{{"limits", joinSentences(describeNotAssessedInAll(all), notADiagnosis)}}
+		return slices.Concat(wardRows(all, o.Window.Length()), faults, gap, values, gap, limits)
+	}
+	if o.Finding == nil {
+		return slices.Concat(values, faults)
+	}
+	finding := [][]string{{"finding", o.Finding.Title + " " + o.Finding.Text}}
+	if o.Finding.Look || o.Statistic == stat.Course {
+		return slices.Concat(finding, faults, values)
+	}
+	return slices.Concat(values, finding, faults)
 }
 
 // describeRecorded says how much of the window was recorded, or returns "" if that is suppressed.

@@ -1,0 +1,60 @@
+package report
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"statnet/ecg/event"
+	"statnet/internal/cli"
+	"statnet/stat"
+	"statnet/test/days"
+	"statnet/test/must"
+)
+
+// dayInput returns the result that consists of courses over the 24 hours after from.
+func dayInput(t *testing.T, from time.Time, all ...stat.PatientCourse) Input {
+	t.Helper()
+	in := emptyInput()
+	in.Output.Window = OutputWindow{From: from, To: from.Add(24 * time.Hour)}
+	in.setCourses(t, all)
+	return in
+}
+
+func TestAWardOpensWithEveryPatientWhoNeedsALook(t *testing.T) {
+	var all []stat.PatientCourse
+	for _, id := range strings.Fields("a b c d e f g h") { // more than a sentence names
+		d := days.New(midnight, true)
+		d.AddEvent(event.Pause, time.Hour, 4*time.Second, 0)
+		all = append(all, d.Course(id))
+	}
+	healthy := days.New(midnight, true)
+	lines := strings.Split(printedAs(t, cli.Table, dayInput(t, midnight, append(all, healthy.Course("i"))...).Output), "\n")
+	for i, c := range all {
+		must.Equal(t, lines[i], c.Patient+"              Pause, 4 s at 01:00. Look at the ECG.")
+	}
+	must.Equal(t, lines[len(all)], "others         Nothing found in 1 patient in 24 h. All of that time was read.")
+	quiet := printedAs(t, cli.Table, dayInput(t, midnight, healthy.Course("i"), healthy.Course("j")).Output)
+	must.Equal(t, strings.HasPrefix(quiet, "finding        Nothing found in 2 patients in 24 h."), true)
+}
+
+func TestAFadingECGEndsOnce(t *testing.T) {
+	d := days.New(midnight, true)
+	for at := 23 * time.Hour; at < 24*time.Hour; at += 15 * time.Minute {
+		d.AddEvent(event.SignalLost, at, 14*time.Minute, 0)
+		d.AddEvent(event.Artefact, at+14*time.Minute, time.Minute, 0)
+	}
+	in := dayInput(t, midnight, d.Course("p-1"))
+	inOrder(t, printedAs(t, cli.Table, in.Output), "event        No signal since", "event        No signal for 14 min from 23:15", "No signal for 14 min from 23:45")
+	must.Equal(t, strings.Count(printedAs(t, cli.JSON, in.Output), `"ongoing": true`), 8)
+}
+
+func TestTheTerminalCountsUnlistedPauses(t *testing.T) {
+	d := days.New(midnight, true)
+	d.AddEvent(event.Pause, time.Hour, 4*time.Second, 0)
+	c := d.Course("p-1")
+	c.EventTotals = []stat.EventTotal{{Kind: event.Pause, Count: 9, Unlisted: 8}}
+	in := dayInput(t, midnight, c)
+	inOrder(t, printedAs(t, cli.Table, in.Output), "9 pauses, 8 of them counted but not listed")
+	inOrder(t, document(t, in.WriteHTML), "9 pauses, 8 of them counted but not listed")
+}
