@@ -58,3 +58,13 @@ func TestTheTerminalCountsUnlistedPauses(t *testing.T) {
 	inOrder(t, printedAs(t, cli.Table, in.Output), "9 pauses, 8 of them counted but not listed")
 	inOrder(t, document(t, in.WriteHTML), "9 pauses, 8 of them counted but not listed")
 }
+
+func TestOmittedPatientsComeFirst(t *testing.T) {
+	const title, command = "Not in this result: p-0007, p-0008.", "statnet query --stat course --patient p-0008 --config node.yaml"
+	in := fourPatients(t)
+	in.Output.Omit(Omitted{Patients: []string{"p-0007", "p-0008"}, Commands: []string{"statnet query --stat course --patient p-0008"}})
+	in.Output.Omitted.AddFlag("--config node.yaml")
+	inOrder(t, printedAs(t, cli.Table, in.Output), title, "p-0007", "\n  "+command+"\n", "individual-level")
+	inOrder(t, document(t, in.WriteHTML), title, command, "</header>")
+	inOrder(t, printedAs(t, cli.JSON, in.Output), `"notes"`, "not included: p-0007, p-0008")
+}

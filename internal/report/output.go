@@ -19,6 +19,7 @@ type Output struct {
 	QueryID string       `json:"query_id"`
 	Window  OutputWindow `json:"window"`
 	Partial *Shortfall   `json:"partial,omitempty"` // the time covered, if some is missing
+	Omitted *Omitted     `json:"-"`                 // see [Output.Omit]
 	cli.Marking
 	Finding *OutputFinding `json:"finding,omitempty"` // nil if the statistic screens for nothing
 	stat.Result

@@ -26,7 +26,7 @@ func (in Input) Page() Page {
 	o := in.Output
 	fields := fieldsOf(o)
 	r := Page{
-		Title: in.title(), Whom: in.describeSubject(),
+		Title: in.title(), Whom: in.describeSubject(), Omitted: o.Omitted,
 		When: FormatWindow(o.Window.From, o.Window.To), Handling: o.Handling, Badge: badgeOf(o), Finding: (*Finding)(o.Finding), Warnings: warningsOf(o),
 		Profile: profileOf(hoursOf(o)), Table: tableOf(o, fields), Charts: chartsOf(o),
 		Origin: in.provenance(), Foot: "statnet, " + time.Now().Format("2 Jan 2006"),

@@ -52,7 +52,9 @@ func addCaveats(o Output, r *cli.Rows, format cli.Format) {
 		l.AddRows(r, format)
 	}
 	for _, n := range o.Notes {
-		r.Add("note", n)
+		if o.Omitted == nil || !strings.HasPrefix(n, omittedNote) { // that one stands above the table
+			r.Add("note", n)
+		}
 	}
 }
 

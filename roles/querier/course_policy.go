@@ -12,8 +12,8 @@ import (
 )
 
 // resolvePatients checks the patients of a course against the policy. If ask names none, it fills
-// in the present patients of the rule that names the most, and records those of other rules in
-// ask.otherPatients.
+// in the present patients of the rule that names the most, and records in ask.otherPatients all others
+// whose trends are granted, with or without ECG.
 func (q *Querier) resolvePatients(ask Request) (Request, error) {
 	for _, p := range ask.Patients {
 		if err := q.checkFormerPatient(p); err != nil {
@@ -35,7 +35,7 @@ func (q *Querier) resolvePatients(ask Request) (Request, error) {
 	if len(ask.Patients) == 0 && len(rules) > 0 {
 		most := slices.MaxFunc(rules, func(a, b config.Rule) int { return cmp.Compare(len(unique(a.Patients)), len(unique(b.Patients))) })
 		ask.Patients = most.Patients
-		ask.otherPatients = slices.DeleteFunc(known, func(p string) bool { return slices.Contains(most.Patients, p) })
+		ask.otherPatients = slices.DeleteFunc(PatientsOf(DividePatients(q.Cluster, q.ID, false)), func(p string) bool { return slices.Contains(most.Patients, p) })
 	}
 	ask.Patients = unique(ask.Patients)
 	if len(rules) == 0 || slices.ContainsFunc(rules, ask.allowedBy) {

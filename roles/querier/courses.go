@@ -48,10 +48,29 @@ func (q *Querier) openCourses(ctx context.Context, r *registeredQuery, rcpt *rec
 	if len(wrong) > 0 && result.Patients.Count == 0 {
 		return result, verificationError("course of "+strings.Join(wrong, ", "), "query "+shortID(r.id), errors.New(strings.Join(checked.Warnings, "; ")))
 	}
-	if len(r.ask.otherPatients) > 0 {
-		result.Notes = append(result.Notes, fmt.Sprintf("not included: %s, whom another rule of the policy names; query them with %s", report.ListNames(r.ask.otherPatients), report.PatientFlags(r.ask.otherPatients)))
-	}
 	return result, nil
+}
+
+// nameOtherPatients adds to o the patients whom a course has left out, with the queries that the present policy
+// allows for them. Those keep the window, and the ECG where it is granted.
+func (q *Querier) nameOtherPatients(o *report.Output, ask Request) {
+	if len(ask.otherPatients) == 0 {
+		return
+	}
+	omitted := report.Omitted{Patients: ask.otherPatients}
+	window := fmt.Sprintf("--from %s --to %s", o.Window.From.Format(time.RFC3339), o.Window.To.Format(time.RFC3339))
+	for _, g := range DividePatients(q.Cluster, q.ID, ask.Spec.ECG) {
+		patients := slices.DeleteFunc(g.Patients, func(p string) bool { return !slices.Contains(omitted.Patients, p) })
+		if len(patients) == 0 {
+			continue
+		}
+		command := "statnet query --stat course"
+		if g.Spec.ECG {
+			command += " --ecg"
+		}
+		omitted.Commands = append(omitted.Commands, command+" "+report.PatientFlags(patients)+" "+window)
+	}
+	o.Omit(omitted)
 }
 
 // spoolSealed fetches the sealed states into spool, and returns them by digest.

@@ -16,6 +16,7 @@ import (
 	"statnet/internal/cli"
 	"statnet/internal/report"
 	"statnet/stat"
+	"statnet/test/fsmtest"
 	"statnet/test/must"
 	"statnet/test/queriertest"
 	"statnet/test/testkit"
@@ -58,7 +59,7 @@ func TestACourseIsOpenedAndKept(t *testing.T) {
 		if !a.Partial() || o.Patients.Count != 2 || o.Gateways.Included != 2 || o.Finding == nil || !strings.Contains(o.Finding.Title, "(p-0003)") {
 			t.Errorf("%d patients, providers %+v, finding %+v", o.Patients.Count, o.Gateways, o.Finding)
 		}
-		if notes := strings.Join(a.Result.Notes, " "); !strings.Contains(notes, "--patient p-0006") {
+		if notes := strings.Join(o.Notes, " "); !strings.Contains(notes, "--patient p-0006") {
 			t.Errorf("notes %q do not say who was left out", notes)
 		}
 		checked, err := receipt.Verify(bytes.NewReader(testkit.Read(t, a.Receipt)), q.Policy)
@@ -165,4 +166,34 @@ func TestCourseRefusalNamesTheMissingRight(t *testing.T) {
 	ask.Purpose = "research"
 	_, err := q.resolvePatients(ask)
 	checkError(t, err, cli.Refused, "query with --purpose clinical")
+}
+
+// TestACourseNamesThePatientsWhomItLeavesOut also plans each query that the result recommends.
+func TestACourseNamesThePatientsWhomItLeavesOut(t *testing.T) {
+	m, q := newTrends(t, false)
+	policy, _, _ := strings.Cut(queriertest.CoursePolicy, "policy:")
+	policy += "policy:\n"
+	for _, rule := range [][2]string{{"course, ecg", "p-0001, p-0003"}, {"course, ecg", "p-0002"}, {"course", "p-0001, p-0005"}, {"course", "p-0006"}} {
+		policy += fmt.Sprintf("  - {querier: dr-a, statistics: [%s], signals: [rr], patients: [%s], min_cohort: 2, purpose: clinical}\n", rule[0], rule[1])
+	}
+	m.Change(func(l *fsmtest.Ledger) { l.Must("operator/op-1", l.Policy(policy)) })
+	ask := courseAsk(q)
+	ask.Spec.ECG = true
+	a, err := q.Run(t.Context(), ask)
+	must.OK(t, err)
+	o := q.output(a)
+	q.Ledger = m.Follower(t)
+	m.CatchUp(t, q.Ledger)
+	window := " --from " + o.Window.From.Format(time.RFC3339) + " --to " + o.Window.To.Format(time.RFC3339)
+	want := []string{"--ecg --patient p-0002", "--patient p-0005", "--patient p-0006"}
+	for i, flags := range want {
+		want[i] = "statnet query --stat course " + flags + window
+		next := courseAsk(q, flags[len(flags)-len("p-0000"):])
+		next.Spec.ECG, next.From, next.To = strings.Contains(flags, "--ecg"), o.Window.From, o.Window.To
+		p, err := q.newDraft(next, q.anyServer())
+		must.OK(t, err)
+		must.Equal(t, p.window, a.Window)
+		must.Equal(t, p.ask.otherPatients, nil)
+	}
+	must.Equal(t, o.Omitted, &report.Omitted{Patients: []string{"p-0002", "p-0005", "p-0006"}, Commands: want})
 }

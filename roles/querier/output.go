@@ -54,6 +54,7 @@ func (q *Querier) output(a *Result) report.Output {
 		o.Gateways.Asked++
 		o.Gateways.Excluded = append(o.Gateways.Excluded, report.Excluded{ID: trimRole(g.Path), Reason: g.Reason})
 	}
+	q.nameOtherPatients(&o, a.Ask)
 	o.AddFinding()
 	for part, took := range a.Timing {
 		o.Timing[part] = took.Milliseconds()

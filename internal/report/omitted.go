@@ -1,0 +1,62 @@
+package report
+
+import (
+	"slices"
+	"strings"
+
+	"statnet/internal/cli"
+)
+
+// Omitted names the patients whose trends the querier may see, but whom a query about all her patients has left out.
+// It is stored with a [Page].
+type Omitted struct {
+	Patients []string `json:"Patients"`
+	Commands []string `json:"Commands"` // that query them over the same window, one for each rule of the policy
+}
+
+// omittedNote begins the note that names the omitted patients in JSON.
+const omittedNote = "not included: "
+
+// Omit states in a result which patients it leaves out.
+func (o *Output) Omit(m Omitted) {
+	o.Omitted = &m
+	note := omittedNote + strings.Join(m.Patients, ", ") + ", whom another rule of the policy names"
+	if len(m.Commands) > 0 {
+		note += "; query them with " + strings.Join(m.Commands, "; ")
+	}
+	o.Notes = append(slices.Clip(o.Notes), note)
+}
+
+// Title names every omitted patient.
+func (m *Omitted) Title() string {
+	return "Not in this result: " + strings.Join(m.Patients, ", ") + "."
+}
+
+// Text says why they are omitted, and introduces the commands.
+func (m *Omitted) Text() string {
+	if len(m.Commands) == 0 {
+		return "The policy no longer grants their trends."
+	}
+	return "Another rule of the policy names them, and a query must fit one rule. Run:"
+}
+
+// AddFlag appends a flag and its quoted value to each command. m may be nil.
+func (m *Omitted) AddFlag(flag string) {
+	if m == nil {
+		return
+	}
+	for i := range m.Commands {
+		m.Commands[i] += " " + flag
+	}
+}
+
+// addLead adds the lines above a terminal's table. The commands are not wrapped, so that they can be copied.
+func (m *Omitted) addLead(r *cli.Rows) {
+	if m == nil {
+		return
+	}
+	r.Lead = append(r.Lead, cli.WrapWords(m.Title()+" "+m.Text(), terminalWidth)...)
+	for _, command := range m.Commands {
+		r.Lead = append(r.Lead, "  "+command)
+	}
+}
