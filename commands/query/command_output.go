@@ -97,6 +97,9 @@ func (d *delivery) deliver(cmd *cobra.Command, q *querier.Querier, setup *nodeco
 	in := q.ReportInput(a)
 	out := &in.Output
 	out.Verification.Receipt = d.receipt
+	if file := setup.Globals.Config; file != "" {
+		out.Omitted.AddFlag("--config " + cli.QuotePath(file))
+	}
 	if d.receipt != "" {
 		// The result has spent some of the patients' budget, so a full disk must not lose it.
 		// Another copy of the receipt is stored with the query.
