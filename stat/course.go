@@ -34,6 +34,7 @@ type PatientCourse struct {
 
 	Absences  []Absence   `json:"absences,omitempty"`  // oldest first
 	Elsewhere []Elsewhere `json:"elsewhere,omitempty"` // likewise
+	Admitted  *time.Time  `json:"admitted,omitempty"`  // set if the course is empty because she was admitted about when the window ended
 
 	displayed bool // see ForDisplay
 }
