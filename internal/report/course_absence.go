@@ -34,7 +34,7 @@ func endsAbsent(c stat.PatientCourse) bool {
 
 // describeAbsences says which periods a course lacks and why; empty if it has no absence.
 func describeAbsences(c stat.PatientCourse, window time.Duration) string {
-	clock := Clock(window)
+	clock := clockOf(c, window)
 	var parts []string
 	for _, a := range c.Absences[:min(len(c.Absences), maxNamed)] {
 		period := "from " + clock(a.From) + " to " + clock(a.To)
@@ -73,7 +73,7 @@ func describeElsewhere(c stat.PatientCourse, window time.Duration) string {
 }
 
 func listElsewhere(c stat.PatientCourse, window time.Duration) string {
-	clock := Clock(window)
+	clock := clockOf(c, window)
 	var parts []string
 	for _, p := range c.Elsewhere {
 		period := "from " + clock(p.From) + " to " + clock(p.To)

@@ -56,9 +56,10 @@ func byPriority(events []stat.Event) (groups [][]stat.Event) {
 
 // eventRows lists a patient's rates, ectopic beats, AF and events for a terminal.
 func eventRows(p patientFinding, window time.Duration) (rows [][]string) {
-	clock := Clock(window)
-	rows = append(rows, []string{p.Patient, describeRates(p.PatientCourse)}, []string{"  ventricular", describeVentricular(p.PatientCourse)})
+	clock := clockOf(p.PatientCourse, window)
+	rows = append(rows, []string{p.Patient, describeRates(p.PatientCourse, clock)}, []string{"  ventricular", describeVentricular(p.PatientCourse)})
 	rows = append(rows, []string{"  supraventr.", describeSupraventricular(p.PatientCourse)}, []string{"  AF", describeBurden(p.PatientCourse)})
+	pauses := p.Total(event.Pause)
 	for _, group := range byPriority(slices.DeleteFunc(reportedEvents(p), isShortSVT)) {
 		for _, e := range group[:min(len(group), eventsPerPriority)] {
 			rows = append(rows, []string{"  event", describeWithLoss(p.PatientCourse, e, clock)})
@@ -66,9 +67,10 @@ func eventRows(p patientFinding, window time.Duration) (rows [][]string) {
 		if more := len(group) - eventsPerPriority; more > 0 {
 			rows = append(rows, []string{"", fmt.Sprintf("and %d more, which --output json lists", more)})
 		}
-	}
-	if pauses := p.Total(event.Pause); pauses.Unlisted > 0 && pauses.Count > pauses.Unlisted { // otherwise see unlistedText
-		rows = append(rows, []string{"  event", countUnlistedPauses(pauses)})
+		if group[0].Kind == event.Pause && pauses.Unlisted > 0 {
+			rows = append(rows, []string{"", countUnlistedPauses(pauses)})
+			pauses.Unlisted = 0 // the disturbed pauses are a group of their own
+		}
 	}
 	if p.finding.ShortSVT != "" {
 		rows = append(rows, []string{"  event", p.finding.ShortSVT})
@@ -93,11 +95,12 @@ func countUnlistedPauses(pauses stat.EventTotal) string {
 }
 
 // describeRates words the minimum, mean and maximum rate of a course.
-func describeRates(c stat.PatientCourse) string {
+func describeRates(c stat.PatientCourse, clock func(time.Time) string) string {
 	text := "no reliable heart rate"
 	switch mean := c.MeanRate(); {
 	case c.Slowest != nil && c.Fastest != nil:
-		text = fmt.Sprintf("minimum %s, mean %s, maximum %s/min (five-minute means)", rateText(c.Slowest.HeartRate), rateText(mean), rateText(c.Fastest.HeartRate))
+		text = fmt.Sprintf("minimum %s at %s, mean %s, maximum %s/min at %s (five-minute means)",
+			rateText(c.Slowest.HeartRate), clock(c.Slowest.From), rateText(mean), rateText(c.Fastest.HeartRate), clock(c.Fastest.From))
 	case !mean.Absent():
 		text = "mean " + rateText(mean) + "/min"
 	}

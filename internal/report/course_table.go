@@ -30,12 +30,14 @@ func rateText(d stat.Decimal) string {
 	return orAbsent(ok, chart.Grouped(rate, 0))
 }
 
-// extremeText returns an extreme heart rate and the time at which it began.
-func extremeText(x *stat.Extreme, clock string) string {
+// extremeText returns an extreme heart rate and the time at which it began. A time that needs its weekday
+// is reduced to that, because a line has 80 columns.
+func extremeText(x *stat.Extreme, clock func(time.Time) string) string {
 	if x == nil {
 		return absent
 	}
-	return rateText(x.HeartRate) + " " + x.From.Local().Format(clock)
+	when, _, _ := strings.Cut(clock(x.From), " ")
+	return rateText(x.HeartRate) + " " + when
 }
 
 // wardRows returns a row for each patient who needs a look or cannot be judged, the most urgent first, and
@@ -66,10 +68,7 @@ func courseRows(o Output) [][]string {
 	if all == nil {
 		return nil
 	}
-	clock := "15:04"
-	if window > 24*time.Hour { // a line has 80 columns
-		clock = "Mon"
-	}
+	clock := ClockUntil(o.Window.To, window)
 	out := [][]string{{"patient", "finding", "/min", "slowest", "fastest", "episodes", "pauses", "recorded"}}
 	var events [][]string
 	for whole := range all.byUrgency().Unpacked() {
@@ -95,6 +94,9 @@ func countEpisodes(c stat.PatientCourse) int {
 
 // whyMissing says why a patient has no data.
 func whyMissing(c stat.PatientCourse) string {
+	if c.Admitted != nil {
+		return "admitted at " + c.Admitted.Local().Format(timeOfDay) + "; no data yet"
+	}
 	why := strings.ReplaceAll(c.Missing, "_", " ")
 	if c.Gateway != "" {
 		why = c.Gateway + ": " + why

@@ -68,3 +68,15 @@ func TestOmittedPatientsComeFirst(t *testing.T) {
 	inOrder(t, document(t, in.WriteHTML), title, command, "</header>")
 	inOrder(t, printedAs(t, cli.JSON, in.Output), `"notes"`, "not included: p-0007, p-0008")
 }
+
+func TestYesterdaysTimesHaveTheirWeekday(t *testing.T) {
+	from := midnight.Add(14*time.Hour + 15*time.Minute) // of a Wednesday
+	for at, want := range map[time.Duration]string{5 * time.Minute: "Wed 14:20", 584 * time.Minute: "Wed 23:59", 585 * time.Minute: "00:00", 23 * time.Hour: "13:15"} {
+		d := days.New(from, true)
+		d.AddEvent(event.Pause, at, 4*time.Second, 0)
+		must.Equal(t, FindingOf(d.Course("p-1"), 24*time.Hour).Headline, "Pause, 4 s at "+want)
+		clear(d.Epoch[:]) // the lost signal reaches the window's end
+		must.Equal(t, clockOf(d.Course("p-1"), 24*time.Hour)(from.Add(at)), want)
+	}
+	must.Equal(t, ClockUntil(midnight.Add(24*time.Hour), 24*time.Hour)(midnight), "00:00")
+}

@@ -24,8 +24,9 @@ func (b *bundler) addFinding(c stat.PatientCourse, report *resource) {
 	if c.AnalysedSeconds > 0 {
 		all = append(all, ectopyObservation("Ventricular beats", c.VentricularBeats, c.VentricularShare, describeVentricular(c)))
 	}
+	clock := ClockUntil(report.Effective.End, window)
 	for _, e := range reportedEvents(patientFinding{c, f}) {
-		all = append(all, eventObservation(e, describeWithLoss(c, e, Clock(window))))
+		all = append(all, eventObservation(e, describeWithLoss(c, e, clock)))
 	}
 	if atrialSeconds(c) > 0 {
 		all = append(all, ectopyObservation("Supraventricular beats", c.SupraventricularBeats, c.SupraventricularShare, describeSupraventricular(c)))

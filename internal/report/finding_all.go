@@ -27,8 +27,8 @@ func FindingOfAll(all Courses, window time.Duration) *Finding {
 		switch {
 		case f.Look:
 			found = append(found, f.Headline+" ("+p.Patient+")")
-			if f.Ended != nil && *f.Ended != f.Events[0] {
-				found[len(found)-1] += ". " + f.Ended.Describe(Clock(window)) + " (" + p.Patient + ")"
+			if f.ending != "" {
+				found[len(found)-1] += ". " + f.ending + " (" + p.Patient + ")"
 			}
 		case f.Unjudged:
 			unclear.add(p.Patient, f.Doubt)

@@ -18,9 +18,6 @@ const (
 	// newest epoch alone may be on its way to the ledger.
 	signalEndsAfter = stat.EpochSeconds * time.Second
 
-	// longestDay is the longest window that is shown as one day: the day on which summer time ends.
-	longestDay = 25 * time.Hour
-
 	checkPatient = "Check the patient first, then the patch"
 	lookAtECG    = "Look at the ECG"
 )
@@ -48,7 +45,10 @@ type CourseFinding struct {
 	Irregular bool   // Events has irregular rhythm
 	Moved     bool   // the course is empty because the patient was on other gateways; Headline says so
 
-	stillFast bool // a tachycardia of Events had not ended with the window
+	NewlyAdmitted bool // the course is empty because the patient has only just been admitted; Headline says so
+
+	ending    string // Ended in words, unless that is the Headline
+	stillFast bool   // a tachycardia of Events had not ended with the window
 }
 
 // Brief returns the finding with only its most urgent event, which is all that [CourseFinding.Compare]
@@ -59,15 +59,6 @@ func (f CourseFinding) Brief() CourseFinding {
 		f.Ended = new(*f.Ended)
 	}
 	return f
-}
-
-// Clock returns the function that writes the times of a window in the reader's time zone.
-func Clock(window time.Duration) func(time.Time) string {
-	layout := "15:04"
-	if window > longestDay {
-		layout = "Mon 15:04"
-	}
-	return func(t time.Time) string { return t.Local().Format(layout) }
 }
 
 // FindingOf returns the finding of one patient's course over a window of the given length.
@@ -81,11 +72,11 @@ func FindingOf(c stat.PatientCourse, window time.Duration) CourseFinding {
 	f.selectEvents(c)
 	f.Mean = unusualMean(c)
 	manyMisfits := float64(c.RejectedBeats) > manyRejected*float64(c.Beats)
-	doubt, ending := f.Doubt, ""
+	doubt := f.Doubt
 	switch {
 	case len(f.Events) > 0:
 		f.Look = true
-		ending = f.describeEvents(c, window)
+		f.ending = f.describeEvents(c, window)
 		if f.Mean != nil {
 			f.Also = append(f.Also, describeMean(*f.Mean))
 		}
@@ -105,8 +96,8 @@ func FindingOf(c stat.PatientCourse, window time.Duration) CourseFinding {
 			f.Headline += ", but the result lacks " + event.FormatDuration(missing)
 		}
 	}
-	f.Title = joinSentences(f.Headline, ending, f.Advice)
-	also := slices.DeleteFunc(slices.Clone(f.Also), func(s string) bool { return s == ending })
+	f.Title = joinSentences(f.Headline, f.ending, f.Advice)
+	also := slices.DeleteFunc(slices.Clone(f.Also), func(s string) bool { return s == f.ending })
 	f.Text = joinSentences(append(also, f.AF, f.ShortSVT, doubt, f.Absences, f.Elsewhere, f.NotRead, f.NotSought, notADiagnosis)...)
 	return f
 }
@@ -144,6 +135,8 @@ func findingOfMissing(c stat.PatientCourse, window time.Duration) CourseFinding 
 		Absences: describeAbsences(c, window), Elsewhere: describeElsewhere(c, window)}
 	text := joinSentences(f.Absences, f.Elsewhere, notADiagnosis)
 	switch {
+	case c.Admitted != nil:
+		f.Headline, f.NewlyAdmitted, text = Capitalise(f.Doubt), true, notADiagnosis
 	case !strings.HasSuffix(c.Missing, receipt.MissingData), endsAbsent(c):
 	case f.Elsewhere != "" && window-timeElsewhere(c) <= signalEndsAfter: // the new gateway has had no time to record
 		f.Headline, f.Doubt, f.Moved, text = f.Elsewhere, "moved to "+c.Gateway, true, notADiagnosis
@@ -203,7 +196,7 @@ func endOf(c stat.PatientCourse) (first *stat.Event) {
 // describeEvents words the worst event of each priority. It returns the words for the end of the
 // signal if that is not the headline.
 func (f *CourseFinding) describeEvents(c stat.PatientCourse, window time.Duration) (ending string) {
-	clock := Clock(window)
+	clock := clockOf(c, window)
 	var said []string
 	rest := f.Events
 	if f.Ended != nil {

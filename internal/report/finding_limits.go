@@ -65,7 +65,7 @@ func describeUnread(c stat.PatientCourse, window time.Duration) string {
 			return e.Kind == event.SignalLost && e.BeganEarlier && !e.Ongoing && e.Duration() >= time.Minute
 		}
 		if i := slices.IndexFunc(c.Events, beganLate); i >= 0 {
-			text += " (the recording begins at " + Clock(window)(c.Events[i].To) + ")"
+			text += " (the recording begins at " + clockOf(c, window)(c.Events[i].To) + ")"
 		}
 		parts = append(parts, text)
 	}

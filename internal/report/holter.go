@@ -74,7 +74,7 @@ func (h Holter) Page(id string) HolterSection {
 	return out
 }
 
-func (h Holter) clock(t time.Time) string { return Clock(h.To.Sub(h.From))(t) }
+func (h Holter) clock(t time.Time) string { return ClockUntil(h.To, h.To.Sub(h.From))(t) }
 
 // exactClock writes a time to the second.
 func (h Holter) exactClock(t time.Time) string { return h.clock(t) + t.Format(":05") }

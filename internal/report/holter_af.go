@@ -48,12 +48,17 @@ func (h Holter) afSection() *AFSection {
 	if e := h.LongestAF(); e != nil {
 		longest.Unit = "from " + h.clock(e.From)
 	}
-	return &AFSection{Timeline: h.afTimeline().Whole(), Unsearched: h.AF.UnsearchedSeconds > 0, Figures: []Figure{
+	figures := []Figure{
 		{Name: "Time in AF", Value: event.FormatDuration(seconds(h.AF.Seconds))},
 		{Name: "Episodes", Value: chart.Grouped(float64(h.AF.Episodes), 0)},
 		longest,
-		{Name: "Mean rate in AF", Value: orAbsent(h.AF.HeartRate > 0, strconv.Itoa(h.AF.HeartRate)), Unit: "/min"},
-	}}
+	}
+	if h.AF.Episodes == 1 { // the time in AF would repeat its length, but rounded differently
+		longest.Name = "One episode"
+		figures = []Figure{longest}
+	}
+	rate := Figure{Name: "Mean rate in AF", Value: orAbsent(h.AF.HeartRate > 0, strconv.Itoa(h.AF.HeartRate)), Unit: "/min"}
+	return &AFSection{Timeline: h.afTimeline().Whole(), Unsearched: h.AF.UnsearchedSeconds > 0, Figures: append(figures, rate)}
 }
 
 // AFRow draws a slim timeline of AF, to stand under the row of [Holter.Trend]. It is empty if no episode was found.

@@ -16,6 +16,7 @@ import (
 const (
 	nearWindow       = 2 * time.Hour // of the trend beside a strip
 	thumbnailSeconds = 8
+	maxRoutine       = 2 // strips on paper that show neither a finding nor artefact
 )
 
 // pane is a strip, or a finding that no strip shows.
@@ -25,6 +26,9 @@ type pane struct {
 	strip       *stat.ECG // nil if there is none
 	name, title string
 	look        bool
+	artefact    bool // it may be VF that was wrongly dismissed, so it is no routine strip
+	extreme     bool // of the slowest or the fastest five minutes
+	screenOnly  bool
 	event       *stat.Event  // the finding that it is the strip of; may be nil
 	leads       []stat.Event // for each kind of finding that is shown here first, its most urgent event
 }
@@ -65,7 +69,21 @@ func (h Holter) choosePanes(id string) (panes []pane) {
 	for i := range h.ECG {
 		add(h.paneOfStrip(&h.ECG[i]))
 	}
+	limitRoutine(panes)
 	return panes
+}
+
+// limitRoutine keeps all but [maxRoutine] routine strips off paper. It prefers those of the extreme rates.
+func limitRoutine(panes []pane) {
+	printed := 0
+	for _, extreme := range []bool{true, false} {
+		for i, p := range panes {
+			if routine := p.event == nil && !p.artefact; routine && p.extreme == extreme {
+				printed++
+				panes[i].screenOnly = printed > maxRoutine
+			}
+		}
+	}
 }
 
 // touches reports whether a strip shows some of an event whose time is known.
@@ -114,6 +132,7 @@ func (h Holter) paneOfStrip(s *stat.ECG) pane {
 	during := func(e stat.Event) bool { return e.IsEpisode() && touches(e, *s) }
 	if slices.ContainsFunc(h.Events, func(e stat.Event) bool { return e.Kind == event.Artefact && during(e) }) {
 		p.name, p.title = "Artefact "+h.clock(s.From), p.title+", read as artefact"
+		p.artefact = true
 	}
 	if i := slices.IndexFunc(h.Finding.Events, during); i >= 0 {
 		e := h.Finding.Events[i]
@@ -124,7 +143,7 @@ func (h Holter) paneOfStrip(s *stat.ECG) pane {
 		*stat.Extreme
 	}{{"Fastest", h.Fastest}, {"Slowest", h.Slowest}} {
 		if x.Extreme != nil && s.End().After(x.From) && s.From.Before(x.From.Add(stat.EpochSeconds*time.Second)) {
-			p.name = x.name + " " + h.clock(x.From)
+			p.name, p.extreme = x.name+" "+h.clock(x.From), true
 			p.title = fmt.Sprintf("%s five minutes, %s/min from %s", x.name, rateText(x.HeartRate), h.clock(x.From))
 		}
 	}
@@ -132,7 +151,7 @@ func (h Holter) paneOfStrip(s *stat.ECG) pane {
 }
 
 func (h Holter) drawPane(p pane) Pane {
-	out := Pane{ID: p.id, Number: p.Number, Name: p.name, Title: p.title, Look: p.look}
+	out := Pane{ID: p.id, Number: p.Number, Name: p.name, Title: p.title, Look: p.look, ScreenOnly: p.screenOnly}
 	if h.To.Sub(h.From) > nearWindow {
 		out.Near = h.trendNear(p.At).Part(p.Mark)
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"statnet/ecg/event"
+	"statnet/ecg/synth"
 	"statnet/internal/report"
 	"statnet/stat"
 	"statnet/test/courses"
@@ -49,8 +50,8 @@ func TestEveryStripIsShown(t *testing.T) {
 func TestHolterFigures(t *testing.T) {
 	for name, wants := range map[string][]string{
 		"block":   {"Minimum rate 31", "Pauses over 3 s 1 longest: 4.2 s", "Ventricular beats 41 <0.1 % of beats"},
-		"flutter": {"Maximum rate 165 50 s at 15:01"},
-		"vt":      {"Maximum rate 150 15 min at 14:01", "Ventricular beats 791 0.8 % of beats"},
+		"flutter": {"Maximum rate 165 50 s at Tue 15:01"},
+		"vt":      {"Maximum rate 150 15 min at Tue 14:01", "Ventricular beats 791 0.8 % of beats"},
 		"af":      {"Possible AF burden 0.7"},
 	} {
 		var got []string
@@ -126,4 +127,35 @@ func TestReportOfACourse(t *testing.T) {
 			t.Errorf("%d elements have the id %s, want 1", n, id)
 		}
 	}
+}
+
+// TestPaperHasTheFindingAndTwoRoutineStrips adds a strip of artefact and six routine ones to a day with a finding.
+func TestPaperHasTheFindingAndTwoRoutineStrips(t *testing.T) {
+	c := courses.Case("asystole", "p-0001", dayEnd)
+	c.ECG = append(c.ECG, courses.ECG(dayStart.Add(2*time.Hour+7*time.Minute), synth.Sinus, 70, 0))
+	for hour := range 6 {
+		c.ECG = append(c.ECG, courses.ECG(dayStart.Add(time.Duration(hour)*time.Hour+31*time.Minute), synth.Sinus, 70, 0))
+	}
+	slices.SortFunc(c.ECG, func(a, b stat.ECG) int { return a.From.Compare(b.From) })
+	p := report.HolterOf(c, dayStart, dayEnd).Page("p")
+	var printed []string
+	for _, pane := range p.Panes {
+		if !pane.ScreenOnly {
+			printed = append(printed, strings.Fields(pane.Name)[0])
+		}
+	}
+	must.Equal(t, printed, []string{"Asystole", "ECG", "Artefact", "Slowest"})
+	must.Equal(t, p.Foremost(), p.Panes[0].ID)
+	must.Equal(t, p.Unprinted(), "3, 5, 6, 7, 8")
+	must.Equal(t, holterOf("healthy").Page("p").Foremost(), "")
+}
+
+func TestOneEpisodeOfAFHasOneLength(t *testing.T) {
+	d := days.New(dayStart, true)
+	for _, e := range d.Epoch {
+		e.ECG.Scope = event.WholeECG
+	}
+	d.AddEvent(event.AtrialFibrillation, 20*time.Hour, 595700*time.Millisecond, 90)
+	must.Equal(t, report.HolterOf(d.Course("p-0001"), dayStart, dayEnd).Page("p").AF.Figures,
+		[]report.Figure{{Name: "One episode", Value: "9 min 55 s", Unit: "from 04:00"}, {Name: "Mean rate in AF", Value: "90", Unit: "/min"}})
 }

@@ -2,6 +2,9 @@ package report
 
 import (
 	"html/template"
+	"slices"
+	"strconv"
+	"strings"
 	"time"
 
 	"statnet/internal/report/chart"
@@ -61,18 +64,40 @@ type EventLine struct {
 
 // Pane shows one strip, or only the trend around a finding that has no strip.
 type Pane struct {
-	ID     string
-	Number int
-	Name   string // short, for the list of panes
-	Title  string
-	Kinds  []string     // of the findings that this pane shows first
-	Events []stat.Event // that need a look and whose strip this is; without a strip, the one that it shows
-	Look   bool
-	ECG    template.HTML // at every gain; empty if there is no strip
-	Gain   int           // shown first, mm/mV
-	Scale  string        // start, length and paper speed of the strip
-	Near   template.HTML // the trend around it
-	Forms  template.HTML // the dashboard's forms for a reading
+	ID         string
+	Number     int
+	Name       string // short, for the list of panes
+	Title      string
+	Kinds      []string     // of the findings that this pane shows first
+	Events     []stat.Event // that need a look and whose strip this is; without a strip, the one that it shows
+	Look       bool
+	ScreenOnly bool          // a routine strip for which paper has no room
+	ECG        template.HTML // at every gain; empty if there is no strip
+	Gain       int           // shown first, mm/mV
+	Scale      string        // start, length and paper speed of the strip
+	Near       template.HTML // the trend around it
+	Forms      template.HTML // the dashboard's forms for a reading
+}
+
+// Foremost returns the id of the pane that is printed right under a finding that needs a look: the most urgent
+// one with a strip. It returns "" if there is none.
+func (h HolterSection) Foremost() string {
+	i := slices.IndexFunc(h.Panes, func(p Pane) bool { return p.ECG != "" && !p.ScreenOnly })
+	if i < 0 || !h.Finding.Look {
+		return ""
+	}
+	return h.Panes[i].ID
+}
+
+// Unprinted lists the numbers of the strips that are not on paper.
+func (h HolterSection) Unprinted() string {
+	var numbers []string
+	for _, p := range h.Panes {
+		if p.ScreenOnly {
+			numbers = append(numbers, strconv.Itoa(p.Number))
+		}
+	}
+	return strings.Join(numbers, ", ")
 }
 
 // Gains returns the gains that a reader can choose.
@@ -83,3 +108,7 @@ func (h HolterSection) HTML() (template.HTML, error) { return render("holter", h
 
 // Legend returns the legend of trends, with a description of their line.
 func Legend(line string) (template.HTML, error) { return render("legend", line) }
+
+// Signature returns the lines on which the reader dates and signs a patient's report. They appear only in print,
+// and stay on a sheet with the last strip if they stand within the element of class "holter".
+func Signature() (template.HTML, error) { return render("signature", nil) }

@@ -30,6 +30,7 @@ func (q *Querier) openCourses(ctx context.Context, r *registeredQuery, rcpt *rec
 	var all report.Courses
 	err = rcpt.OpenCourses(checked, func(c stat.PatientCourse) error {
 		q.addElsewhere(checked.Query, &c)
+		q.addAdmission(checked.Query, &c)
 		packed, err := report.PackCourse(c, windowLength(checked.Query.Record))
 		all = append(all, packed)
 		return cmp.Or(err, ctx.Err())

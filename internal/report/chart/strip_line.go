@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// pauseMs is the longest interval that is written: longer ones are measured as pauses.
+// pauseMs is the interval above which one is a pause.
 const pauseMs = 3000
 
 // squared is the ECG paper under the lines of a strip.
@@ -78,10 +78,24 @@ func (p *squared) beats(from float64) {
 		if b.At >= from && b.At < from+p.seconds {
 			fmt.Fprintf(&p.b, `<path class="heart" d="M%s %sh%sl%s %sz"/>`, num(p.x(b.At, from)-p.size), num(p.top+.6), num(2*p.size), num(-p.size), num(1.6*p.size))
 		}
-		x := p.x(b.At-float64(b.RR)/2000, from)
-		if b.RR > 0 && b.RR <= pauseMs && x > p.margin+4*p.size && x < p.w-4*p.size {
-			p.text(x, p.top+3.2*p.size, middle, "", fmt.Sprint(b.RR))
-		}
+		p.writeInterval(b, from)
+	}
+}
+
+// writeInterval writes the interval before a beat, if its middle is on the line that begins at from. At the ends
+// of a line it omits an ordinary interval, and moves a pause inwards.
+func (p *squared) writeInterval(b Beat, from float64) {
+	centre := b.At - float64(b.RR)/2000
+	if b.RR == 0 || centre < from || centre >= from+p.seconds {
+		return
+	}
+	x, y := p.x(centre, from), p.top+3.2*p.size
+	left, right := p.margin+4*p.size, p.w-4*p.size
+	switch {
+	case b.RR > pauseMs:
+		p.text(min(max(x, left), right), y, middle, "len", fmt.Sprint(b.RR))
+	case x > left && x < right:
+		p.text(x, y, middle, "", fmt.Sprint(b.RR))
 	}
 }
 

@@ -90,7 +90,7 @@ func TestStripSaysWhatIsOnIt(t *testing.T) {
 	s.Events = []Event{pauseAt(s, 8, 5.87), pauseAt(s, 9, 3)}
 	s.Beats = []Beat{{At: 7.2}, {At: 8, RR: 800}, {At: 13.87, RR: 5870}, {At: 14.6, RR: 730}}
 	drawn := shapes(t, drawingOf(s, "wide screen g10"))
-	for what, want := range map[string]int{"02:37:19": 1, "02:37:29": 1, "02:37:39": 1, "path mark": 3, "path heart": 4, "path span": 2, "5.9 s": 2, "3.0 s": 0, "800": 1, "730": 1, "5870": 0} {
+	for what, want := range map[string]int{"02:37:19": 1, "02:37:29": 1, "02:37:39": 1, "path mark": 3, "path heart": 4, "path span": 2, "5.9 s": 2, "3.0 s": 0, "800": 1, "730": 1, "5870": 1} {
 		if got := count(drawn, what); got != want {
 			t.Errorf("%d times %q, want %d: %q", got, what, want, drawn)
 		}
@@ -133,4 +133,13 @@ func TestAnyStripIsDrawn(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestALongIntervalIsWrittenAtTheEndOfALine(t *testing.T) {
+	s := quiet(30, 130)
+	s.Beats = []Beat{{At: 8}, {At: 12.01, RR: 4010}, {At: 19.6}, {At: 20.4, RR: 800}}
+	drawn := shapes(t, drawingOf(s, "wide screen g10"))
+	if count(drawn, "4010") != 1 || count(drawn, "800") != 0 {
+		t.Errorf("want 4010 once and no 800: %q", drawn)
+	}
 }

@@ -1,0 +1,56 @@
+package report
+
+import (
+	"time"
+
+	"statnet/stat"
+)
+
+// longestDay is the longest window that is shown as one day: the day on which summer time ends.
+const longestDay = 25 * time.Hour
+
+const timeOfDay, weekdayAndTime = "15:04", "Mon 15:04"
+
+// Clock returns the function that writes the times of a window in the reader's time zone. Prefer [ClockUntil]
+// if the window's end is known.
+func Clock(window time.Duration) func(time.Time) string { return ClockUntil(time.Time{}, window) }
+
+// ClockUntil returns the function that writes the times of a window that ends at end. A time has its weekday if
+// it lies before the window's last day, or if the window is longer than a day.
+func ClockUntil(end time.Time, window time.Duration) func(time.Time) string {
+	return func(t time.Time) string {
+		if window > longestDay || isBeforeLastDay(t, end) {
+			return t.Local().Format(weekdayAndTime)
+		}
+		return t.Local().Format(timeOfDay)
+	}
+}
+
+// isBeforeLastDay reports whether t lies before the last local day of a window that ends at end.
+func isBeforeLastDay(t, end time.Time) bool {
+	year, month, day := end.Add(-time.Nanosecond).Local().Date()
+	return t.Before(time.Date(year, month, day, 0, 0, 0, 0, time.Local))
+}
+
+// clockOf is [ClockUntil] for a course, whose epochs, lost signal and absences together reach its window's end.
+func clockOf(c stat.PatientCourse, window time.Duration) func(time.Time) string {
+	var end time.Time
+	reach := func(t time.Time) {
+		if t.After(end) {
+			end = t
+		}
+	}
+	for _, f := range c.FiveMinutes {
+		reach(f.From.Add(seconds(stat.EpochSeconds)))
+	}
+	for _, e := range c.Events {
+		reach(e.To)
+	}
+	for _, a := range c.Absences {
+		reach(a.To)
+	}
+	for _, p := range c.Elsewhere {
+		reach(p.To)
+	}
+	return ClockUntil(end, window)
+}
