@@ -49,7 +49,9 @@ func (p patient) ending() string {
 	return ""
 }
 
-func (p patient) describe(e stat.Event) string { return e.Describe(report.Clock(p.To.Sub(p.From))) }
+func (p patient) describe(e stat.Event) string {
+	return e.Describe(report.ClockUntil(p.To, p.To.Sub(p.From)))
+}
 
 // joinSentences joins the parts that are not empty, each with a full stop.
 func joinSentences(parts ...string) (text string) {
@@ -66,6 +68,9 @@ func joinSentences(parts ...string) (text string) {
 func (p patient) Text() string {
 	if p.Finding.Moved {
 		return joinSentences("The patient is now on gateway " + p.Gateway + ", which has no data for this period")
+	}
+	if p.Finding.NewlyAdmitted {
+		return ""
 	}
 	if p.Missing != "" {
 		return joinSentences(p.explainMissing().Title, p.explainMissing().Text, p.Finding.Absences, p.Finding.Elsewhere)

@@ -149,7 +149,7 @@ func (p patient) nameSubject(s subject) string {
 	case p.Finding.Mean != nil && first == *p.Finding.Mean:
 		return fmt.Sprintf("Mean rate, %d/min", first.HeartRate)
 	default:
-		return first.Describe(func(t time.Time) string { return report.Clock(p.To.Sub(p.From))(t) + t.Format(":05") })
+		return first.Describe(func(t time.Time) string { return report.ClockUntil(p.To, p.To.Sub(p.From))(t) + t.Format(":05") })
 	}
 }
 

@@ -21,7 +21,7 @@ func TestDangerousFindingsStayUp(t *testing.T) {
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := entered(t, "dr-a")
 		keepDay(t, s, time.Now(), courses.Holter)
-		dangerous := []string{"p-0006: Suspected ventricular fibrillation or flutter for 8 min from 02:01", "p-0007: Asystole, 15 s at 21:59", "p-0005: Sustained .*"}
+		dangerous := []string{"p-0006: Suspected ventricular fibrillation or flutter for 8 min from 02:01", "p-0007: Asystole, 15 s at Mon 21:59", "p-0005: Sustained .*"}
 		compare(t, listed(b.page("/"))[:8], append(dangerous, "p-0004: Pause, 4.2 s .*", "p-0003: Tachycardia, 165/min .*", "p-0008: Non-sustained VT.*",
 			"p-0009: No signal since 02:00", "p-0002: Irregular .*")...)
 		table := "patient,known\n"
