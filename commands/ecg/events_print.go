@@ -116,7 +116,7 @@ func beatSeconds(times []int64) []float64 {
 
 func (r eventsReport) eventValue(e stat.Event) eventValue {
 	v := eventValue{Kind: e.Kind, StartS: secondsOf(e.From.UnixMicro()), EndS: secondsOf(e.To.UnixMicro()),
-		Earlier: e.BeganEarlier, Ongoing: e.Ongoing, Describe: e.Describe(r.formatTime)}
+		Earlier: e.BeganEarlier, Ongoing: e.Ongoing, Describe: report.AsWorded(r.PatientCourse, e).Describe(r.formatTime)}
 	if e.HeartRate > 0 {
 		v.Rate = &e.HeartRate
 	}
@@ -190,7 +190,7 @@ func (r eventsReport) table() cli.Rows {
 	listed := map[stat.Topic]int{}
 	for _, e := range r.Events {
 		if listed[e.Topic()]++; listed[e.Topic()] <= maxEventsPerKind {
-			rows.Add(e.Describe(r.formatTime))
+			rows.Add(report.AsWorded(r.PatientCourse, e).Describe(r.formatTime))
 		}
 		if e.Pattern != "" && listed[e.Topic()] == maxEventsPerKind+1 {
 			rows.Notes = append(rows.Notes, e.Name()+": --output json lists the other episodes.")
