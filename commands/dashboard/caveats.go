@@ -3,6 +3,7 @@ package dashboard
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"statnet/internal/report"
 	"statnet/stat"
@@ -36,19 +37,28 @@ func (o overview) Caveats() caveats {
 		}
 		c.Permanent = appendNew(c.Permanent, own.Permanent...)
 	}
+	if omitted := o.Page().Omitted; omitted != nil && o.Of != "" { // the page Today has rows for them
+		c.Faults = append(c.Faults, report.Message{Text: o.known.insert(omitted.Title()) + " The page Today shows all your patients."})
+	}
+	if len(o.Uncovered) > 0 {
+		c.Faults = append(c.Faults, report.Message{Title: o.Uncovered[0], Text: strings.Join(o.Uncovered[1:], " ")})
+	}
 	c.Synthetic = o.syntheticMark()
 	return c
 }
 
 // caveatsOf returns the statements of a result for the page of one patient. That page may be printed for her
 // record, so it has none about other patients. Her finding says what time of her own is missing.
-func (d day) caveatsOf(patient string) caveats {
+func (d day) caveatsOf(r row) caveats {
 	page := d.Page()
 	c := caveats{Caveats: page.Caveats(), Trouble: d.Trouble, Handling: page.Handling, Weakest: page}
 	c.Faults = slices.DeleteFunc(c.Faults, func(m report.Message) bool {
-		_, others := d.namedBy(m, []string{patient})
+		_, others := d.namedBy(m, []string{r.Patient})
 		return others
 	})
+	if r.Outdated != "" {
+		c.Faults = append(c.Faults, report.Message{Text: r.Outdated})
+	}
 	return c
 }
 

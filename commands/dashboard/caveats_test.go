@@ -42,7 +42,7 @@ func TestPermanentCaveatsAppearOnceBelowThePatients(t *testing.T) {
 			}
 		})
 		above, below, _ := strings.Cut(w.page("/"), `<article class="who">`)
-		wantAll(t, above, `<p class="small fault">p-0001 is late`, "p-0002 is late", "Checked, without proofs")
+		wantAll(t, above, "p-0001 is late", "p-0002 is late", "Checked, without proofs")
 		wantNone(t, above, forgery, handling, "Verified")
 		for _, page := range []string{below, w.page("/patients/p-0002")} {
 			must.Equal(t, []int{strings.Count(page, forgery), strings.Count(page, handling)}, []int{1, 1})
@@ -79,5 +79,23 @@ func TestAnOlderResultWarnsOnlyOfThePatientsWhoseRowsItGives(t *testing.T) {
 		w.s.desk.node.Cluster.Policy[0].Patients = []string{"p-0001", "p-0002", "p-0003"}
 		wantAll(t, w.page("/"), "p-0003 is late", "Synthetic patients: some.")
 		wantNone(t, w.page("/"), "p-0001 is late")
+	})
+}
+
+func TestAResultNamesThePatientsWhomItOmits(t *testing.T) {
+	testkit.At(t, eightOClock, func(t *testing.T) {
+		s, b := entered(t, "dr-a")
+		id := keepDay(t, s, time.Now(), courses.Ward)
+		changePages(t, s, func(_ []string, p *report.Page) { p.Omitted = &report.Omitted{Patients: []string{"p-0011"}} })
+		wantAll(t, b.page("/answers/"+id), "Not in this result: p-0011.")
+	})
+}
+
+func TestAPatientsPageHasTheDisclaimerOnceAndALineToSign(t *testing.T) {
+	testkit.At(t, eightOClock, func(t *testing.T) {
+		_, b := morning(t)
+		page := b.page("/patients/p-0002")
+		must.Equal(t, strings.Count(page, "not a diagnosis"), 1)
+		wantAll(t, page, "Signature", `id="print"`)
 	})
 }

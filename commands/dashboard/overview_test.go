@@ -187,7 +187,7 @@ func TestTodayNamesTheTimeThatNoResultCovers(t *testing.T) {
 		wantNone(t, w.query("24h"), "No result covers")
 
 		time.Sleep(72 * time.Hour)
-		wantAll(t, w.query("24h"), "No result covers Fri 18 Dec 08:00 to Sun 20 Dec 08:00 (48 h). Query the last 3 days to see that time.")
+		wantAll(t, w.query("24h"), "No result covers Fri 18 Dec 08:00 to Sun 20 Dec 08:00 (48 h).</b> Query the last 3 days to see that time.")
 		w.silent = []string{"p-0003"}
 		wantNone(t, w.query("72h"), "No result covers")
 		must.Equal(t, w.requests[0].To.Sub(w.requests[0].From), 72*time.Hour)
@@ -195,11 +195,11 @@ func TestTodayNamesTheTimeThatNoResultCovers(t *testing.T) {
 
 		time.Sleep(24 * time.Hour)
 		w.silent = nil
-		wantAll(t, w.query("24h"), "No result covers Fri 18 Dec 08:00 to Sun 20 Dec 08:00 (48 h) for p-0003. Query the last 7 days")
+		wantAll(t, w.query("24h"), "No result covers Fri 18 Dec 08:00 to Sun 20 Dec 08:00 (48 h) for p-0003.</b> Query the last 7 days")
 		wantNone(t, w.query("168h"), "No result covers")
 
 		time.Sleep(10 * 24 * time.Hour)
-		wantAll(t, w.query("168h"), "No result covers 22 Dec 2026 08:00 to 25 Dec 2026 08:00 (72 h). This page reaches back 7 days.")
+		wantAll(t, w.query("168h"), "No result covers 22 Dec 2026 08:00 to 25 Dec 2026 08:00 (72 h).</b> This page reaches back 7 days.")
 		time.Sleep(24 * time.Hour)
 		wantNone(t, w.query("24h"), "No result covers")
 

@@ -23,7 +23,6 @@ type patientPage struct {
 	Day       day
 	Patient   patient
 	Caveats   caveats
-	Outdated  string // see [row.markOutdated]
 	Next      *row   // by urgency
 	EarlierAF string // see describeEarlierAF
 	Moves     string // see describeMoves
@@ -83,11 +82,11 @@ func (s *server) servePatient(w http.ResponseWriter, r *http.Request) {
 	}
 	d := *rows[i].day
 	who := d.unpack(rows[i].Course)
-	p := patientPage{frame: s.frame("Today"), Day: d, Patient: who, Caveats: d.caveatsOf(who.Patient), Outdated: rows[i].Outdated, EarlierAF: rows[i].EarlierAF, Hatch: chart.Hatch}
+	p := patientPage{frame: s.frame("Today"), Day: d, Patient: who, Caveats: d.caveatsOf(rows[i]), EarlierAF: rows[i].EarlierAF, Hatch: chart.Hatch}
 	p.Age = "data until " + formatDayTime(d.To(), time.Now()) // this page is not refreshed
 	p.Title = who.Patient                                     // browsers keep titles, and some send them elsewhere
 	stays := d.Record.StaysOf(record.PseudonymOf(s.desk.node.Cluster.Name, who.Patient))
-	p.Moves = describeMoves(stays, report.Clock(d.To().Sub(d.From())))
+	p.Moves = describeMoves(stays, report.ClockUntil(d.To(), d.windowLength()))
 	for _, read := range who.History {
 		if read.touches(who.From, who.To) {
 			p.Recent = append(p.Recent, read)

@@ -44,6 +44,7 @@ func icon(name string) template.HTML {
 var pages = template.Must(template.New("").Funcs(template.FuncMap{
 	"icon":       icon,
 	"count":      cli.Count[int],
+	"signature":  report.Signature,
 	"legend":     report.Legend,
 	"disclaimer": func() string { return report.Disclaimer },
 	"windows":    func() []recentWindow { return todayWindows },

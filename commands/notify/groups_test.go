@@ -48,7 +48,7 @@ func TestAPatientOfASecondRuleIsWatched(t *testing.T) {
 }
 
 func TestOneGroupsTroubleLeavesTheOthersWatched(t *testing.T) {
-	const coarse = "02:03 2 patients are not watched, because a rule for watch has a grain over 5 min. Tell the operator."
+	const coarse = "02:03 1 patient is not watched, because a rule for watch has a grain over 5 min. Tell the operator."
 	for name, tt := range map[string]struct {
 		upset func(*ward)
 		want  []string

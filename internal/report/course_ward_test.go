@@ -79,4 +79,7 @@ func TestYesterdaysTimesHaveTheirWeekday(t *testing.T) {
 		must.Equal(t, clockOf(d.Course("p-1"), 24*time.Hour)(from.Add(at)), want)
 	}
 	must.Equal(t, ClockUntil(midnight.Add(24*time.Hour), 24*time.Hour)(midnight), "00:00")
+	noon := time.Date(2026, 12, 30, 12, 0, 0, 0, time.Local)
+	week := ClockUntil(noon, 7*24*time.Hour)
+	must.Equal(t, []string{week(noon.Add(-167 * time.Hour)), week(noon.Add(-156 * time.Hour)), week(noon.Add(-time.Hour))}, []string{"Wed 23 Dec 13:00", "Thu 00:00", "Wed 11:00"})
 }
