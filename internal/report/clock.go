@@ -11,13 +11,9 @@ const longestDay = 25 * time.Hour
 
 const timeOfDay, weekdayAndTime = "15:04", "Mon 15:04"
 
-// Clock returns the function that writes the times of a window in the reader's time zone. Prefer [ClockUntil]
-// if the window's end is known.
-func Clock(window time.Duration) func(time.Time) string { return ClockUntil(time.Time{}, window) }
-
-// ClockUntil returns the function that writes the times of a window that ends at end. A time has its weekday if
-// it lies before the window's last day, or if the window is longer than a day. A week has one weekday twice, so
-// the times of its first day have the date too.
+// ClockUntil returns the function that writes the times of a window that ends at end, in the reader's time zone.
+// A time has its weekday if it lies before the window's last day, or if the window is longer than a day. A week
+// has one weekday twice, so the times of its first day have the date too.
 func ClockUntil(end time.Time, window time.Duration) func(time.Time) string {
 	return func(t time.Time) string {
 		if isBeforeLastDay(t, end.AddDate(0, 0, -6)) {

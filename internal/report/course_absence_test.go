@@ -23,7 +23,7 @@ func TestTimeBeforeAMoveIsNoLostSignal(t *testing.T) {
 		t.Errorf("events %+v with the total %+v, want 10 min without signal", c.Events, lost)
 	}
 	f := HolterOf(c, from, from.Add(24*time.Hour)).Page("p").Finding
-	for _, want := range []string{"Earlier data is on gateway gw-2 (until " + Clock(time.Hour)(from.Add(6*time.Hour)), "Not read: 6 h on gateway gw-2, 10 min without signal."} {
+	for _, want := range []string{"Earlier data is on gateway gw-2 (until " + ClockUntil(time.Time{}, time.Hour)(from.Add(6*time.Hour)), "Not read: 6 h on gateway gw-2, 10 min without signal."} {
 		if !strings.Contains(f.Text, want) {
 			t.Errorf("the finding %q lacks %q", f.Text, want)
 		}

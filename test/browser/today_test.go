@@ -43,16 +43,16 @@ func silent(t *testing.T) string {
 // morning starts the dashboard of a doctor who has a stored result and no network.
 func morning(t *testing.T, ward func(time.Time) []stat.PatientCourse) (entrance string) {
 	t.Helper()
-	return offline(t, func(data string, to time.Time) {
+	return offline(t, max(len(ward(time.Now().Truncate(5*time.Minute))), 3), func(data string, to time.Time) {
 		_, err := courses.Keep(data, time.Now(), to, ward(to))
 		must.OK(t, err)
 	})
 }
 
-// offline starts the dashboard of a doctor of ten patients who has no network. keep stores her results.
-func offline(t *testing.T, keep func(dataDir string, to time.Time)) (entrance string) {
+// offline starts the dashboard of a doctor who has no network. keep stores her results.
+func offline(t *testing.T, patients int, keep func(dataDir string, to time.Time)) (entrance string) {
 	t.Helper()
-	w := wardtest.Write(t, provision.Spec{Gateways: 3, Servers: 1, Verifiers: 1, Patients: 10,
+	w := wardtest.Write(t, provision.Spec{Gateways: 3, Servers: 1, Verifiers: 1, Patients: patients,
 		Addresses: &provision.Addresses{Verifiers: []string{silent(t)}, Servers: []string{silent(t)}, Raft: []string{silent(t)}}})
 	data := filepath.Join(w.Dir, "dr-a", "data")
 	keep(data, time.Now().Truncate(5*time.Minute))
@@ -180,7 +180,7 @@ func TestToday(t *testing.T) {
 
 // TestTodayOfSeveralResults has a patient in a result of her own, one whose result is old, and one without any.
 func TestTodayOfSeveralResults(t *testing.T) {
-	entrance := offline(t, func(data string, to time.Time) {
+	entrance := offline(t, 10, func(data string, to time.Time) {
 		earlier := to.Add(-72 * time.Hour)
 		ward := courses.Ward(to)
 		for _, result := range []struct {
