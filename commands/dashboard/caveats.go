@@ -37,6 +37,9 @@ func (o overview) Caveats() caveats {
 		}
 		c.Permanent = appendNew(c.Permanent, own.Permanent...)
 	}
+	if len(o.Results) > 1 || o.hasOutdatedRows() {
+		c.Weakest.Badge.Text = "" // it counts the gateways of one query
+	}
 	if omitted := o.Page().Omitted; omitted != nil && o.Of != "" { // the page Today has rows for them
 		c.Faults = append(c.Faults, report.Message{Text: o.known.insert(omitted.Title()) + " The page Today shows all your patients."})
 	}

@@ -44,8 +44,8 @@ type task struct {
 	get       func(context.Context) (*querier.Result, error)
 
 	// Only the task of the page Today has these.
-	failed []string  // the patients whose query has brought no result
-	until  time.Time // the end of its window
+	failed []string // the patients whose query has brought no result
+	window span
 }
 
 // Heading returns the task's state and title.

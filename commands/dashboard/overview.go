@@ -1,9 +1,9 @@
 package dashboard
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
-	"time"
 
 	"statnet/internal/cli"
 	"statnet/internal/report/chart"
@@ -35,83 +35,106 @@ func overviewOf(d *day) overview {
 // loadToday returns the list of the page Today: every patient whose trend the querier may see, from her
 // newest day. Its day is nil if no result has any of them.
 func (d *desk) loadToday(entries []entry, patients []string) (o overview, err error) {
-	sources := findSources(entries, patients)
-	if len(patients) == 0 { // the last day stays readable without any right
-		if i := newestDay(entries, entry.hasCourses); i >= 0 {
-			sources = []source{{entries[i], entries[i].included()}}
-		}
+	if last := newestDay(entries, entry.hasCourses); len(patients) == 0 && last != nil {
+		patients = last.included() // the last day stays readable without any right
 	}
-	if len(sources) == 0 {
+	from := findSources(entries, patients)
+	if len(from.byPatient) == 0 {
 		return o, nil
 	}
-	d.results.makeRoom(len(sources))
-	for _, s := range sources {
-		loaded, err := d.loadDay(s.entry, entries)
+	d.results.makeRoom(from.count(entries))
+	rows := rowLoader{desk: d, entries: entries, days: map[*entry]*day{}}
+	failures := findFailures(entries, d.currentTasks())
+	for _, id := range patients {
+		r, err := rows.choose(from, id)
 		if err != nil {
 			return overview{}, err
 		}
-		o.Results = append(o.Results, part{loaded, s.patients})
+		if r.Outdated == "" {
+			r.markOutdated(failures, from.window)
+		}
+		o.add(r, from.window)
 	}
-	o.day = o.Results[0].day
-	failures := findFailures(entries, d.currentTasks())
-	o.addRows(patients, failures)
+	if o.day == nil { // every row shows an earlier finding
+		o.day = o.Results[0].day
+	}
+	if len(o.Results) == 1 && !o.hasOutdatedRows() {
+		o = overviewOf(o.day) // its other patients leave the page with the next query, and not before
+	}
 	slices.SortStableFunc(o.Rows, byUrgency)
 	if o.Later, err = d.laterFindings(o.Rows, entries); err != nil {
 		o.Trouble = append(o.Trouble, "A later trend with an urgent finding cannot be read. Repeat the query.")
 	}
-	o.Uncovered = describeUncovered(o, entries)
+	o.Uncovered = describeUncovered(o, entries, d.admittedAt)
 	return o, nil
 }
 
-// addRows adds a row for each of the patients. If one result is current for all of them, it is shown whole,
-// so that a patient whom it includes leaves the page with the next query and not before.
-func (o *overview) addRows(patients []string, failures []failedQuery) {
-	for _, id := range patients {
-		r := o.rowOf(id)
-		if r.day != nil && r.day.window() != o.window() {
-			r.OwnWindow, r.OwnAxis = r.day.Window(), chart.Course{From: r.day.From(), To: r.day.To()}.RowAxis()
-		}
-		r.markOutdated(whyFailed(failures, id, r.until()), o.To())
-		o.Rows = append(o.Rows, r)
-	}
-	isOutdated := func(r row) bool { return r.Outdated != "" }
-	if len(o.Results) == 1 && !slices.ContainsFunc(o.Rows, isOutdated) {
-		*o = overviewOf(o.day)
-	}
+// rowLoader takes rows from stored results, and loads each result once.
+type rowLoader struct {
+	desk    *desk
+	entries []entry
+	days    map[*entry]*day
 }
 
-// rowOf returns a patient's row, which is empty if no result has her.
-func (o overview) rowOf(patient string) row {
-	for _, p := range o.Results {
-		if slices.Contains(p.patients, patient) {
-			return p.day.Patients[indexOfRow(p.day.Patients, patient)]
+// choose returns a patient's row for the page Today. If her gateway gave nothing for her source, an earlier
+// finding that the doctor has not reviewed stays.
+func (l rowLoader) choose(from sources, patient string) (row, error) {
+	if from.byPatient[patient] == nil {
+		return emptyRow(patient, l.desk.knownNames().of(patient)), nil
+	}
+	newest, err := l.load(from.byPatient[patient], patient)
+	answered := from.lastAnswered(l.entries, patient)
+	if err != nil || answered == nil {
+		return newest, err
+	}
+	earlier, err := l.load(answered, patient)
+	if err != nil || earlier.group != lookFirst {
+		return newest, err
+	}
+	earlier.Outdated = joinSentences("The last query brought no result", newest.Text)
+	return earlier, nil
+}
+
+func (l rowLoader) load(e *entry, patient string) (r row, err error) {
+	if l.days[e] == nil {
+		if l.days[e], err = l.desk.loadDay(*e, l.entries); err != nil {
+			return r, err
 		}
 	}
-	return emptyRow(patient, o.known.of(patient))
+	rows := l.days[e].Patients
+	i := indexOfRow(rows, patient)
+	if i < 0 {
+		return r, fmt.Errorf("the stored result %s has changed; reload the page", e.ID[:16])
+	}
+	return rows[i], nil
+}
+
+// add adds a row to a list with the given window.
+func (o *overview) add(r row, window span) {
+	switch {
+	case r.day == nil:
+	case r.day.window() == window:
+		o.day = cmp.Or(o.day, r.day)
+	default:
+		r.OwnWindow, r.OwnAxis = r.day.Window(), chart.Course{From: r.day.From(), To: r.day.To()}.RowAxis()
+	}
+	o.Rows = append(o.Rows, r)
+	if r.day == nil {
+		return
+	}
+	i := slices.IndexFunc(o.Results, func(p part) bool { return p.day == r.day })
+	if i < 0 {
+		i, o.Results = len(o.Results), append(o.Results, part{day: r.day})
+	}
+	o.Results[i].patients = append(o.Results[i].patients, r.Patient)
+}
+
+func (o overview) hasOutdatedRows() bool {
+	return slices.ContainsFunc(o.Rows, func(r row) bool { return r.Outdated != "" })
 }
 
 func indexOfRow(rows []row, patient string) int {
 	return slices.IndexFunc(rows, func(r row) bool { return r.Patient == patient })
-}
-
-// markOutdated says so if the patient's last query has failed, or her result ends before that of the others.
-// An outdated row keeps a finding, but no longer counts as nothing new.
-func (r *row) markOutdated(failure string, pageEnd time.Time) {
-	switch {
-	case failure != "":
-		r.Outdated = failure
-	case r.day == nil:
-		r.Outdated = "No query has included this patient yet. Repeat the query."
-	case r.until().Before(pageEnd):
-		r.Outdated = "The last query did not include this patient. Repeat the query."
-	default:
-		return
-	}
-	if r.day == nil || r.group == lookFirst {
-		return
-	}
-	r.Text = joinSentences("Before that: "+r.Head, r.Text)
-	r.Head, r.group = "Nothing is known since "+formatDayTime(r.until(), time.Now()), unjudged
 }
 
 // Heading returns the heading, which counts the patients who need attention.

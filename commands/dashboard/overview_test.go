@@ -22,6 +22,7 @@ import (
 	"statnet/stat"
 	"statnet/test/courses"
 	"statnet/test/days"
+	"statnet/test/fsmtest"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -31,9 +32,9 @@ type answeringWard struct {
 	*browser
 	s        *server
 	requests []querier.Request
-	fails    map[string]error // of a query that names the patient
-	pauses   []string         // the patients who have one
-	silent   []string         // the patients whose gateway does not answer
+	fails    map[string]error     // of a query that names the patient
+	pauses   map[string]time.Time // when a patient has one
+	silent   []string             // the patients whose gateway does not answer
 }
 
 func trendRule(statistics, patients string) config.Rule {
@@ -43,7 +44,7 @@ func trendRule(statistics, patients string) config.Rule {
 func newAnsweringWard(t *testing.T, policy ...config.Rule) *answeringWard {
 	t.Helper()
 	s, b := entered(t, "dr-a")
-	w := &answeringWard{browser: b, s: s, fails: map[string]error{}}
+	w := &answeringWard{browser: b, s: s, fails: map[string]error{}, pauses: map[string]time.Time{}}
 	s.desk.node.Cluster.Policy, s.desk.runQuery = policy, w.answer
 	return w
 }
@@ -55,11 +56,7 @@ func (w *answeringWard) answer(_ context.Context, q *querier.Querier, ask querie
 		if err := w.fails[p]; err != nil {
 			return nil, explain.Error(err)
 		}
-		d := days.New(ask.To.Add(-24*time.Hour), true)
-		if slices.Contains(w.pauses, p) {
-			d.AddEvent(event.Pause, 23*time.Hour, 5*time.Second, 0)
-		}
-		c := d.Window(p, ask.From, ask.To)
+		c := w.course(p, ask.From, ask.To)
 		if slices.Contains(w.silent, p) {
 			c = stat.PatientCourse{Patient: p, Gateway: "gw-1", Missing: "no_answer"}
 		}
@@ -67,6 +64,33 @@ func (w *answeringWard) answer(_ context.Context, q *querier.Querier, ask querie
 	}
 	_, err := courses.KeepWindow(q.Dir, time.Now(), ask.From, ask.To, all)
 	return &querier.Result{Query: &fsm.Query{}}, err
+}
+
+// course returns a patient's trend over whole days.
+func (w *answeringWard) course(patient string, from, to time.Time) stat.PatientCourse {
+	var epochs []stat.Epoch
+	for begin := from; begin.Before(to); begin = begin.Add(24 * time.Hour) {
+		d := days.New(begin.Truncate(5*time.Minute), true)
+		if at, ok := w.pauses[patient]; ok {
+			d.AddEvent(event.Pause, at.Sub(d.From), 5*time.Second, 0)
+		}
+		for _, e := range d.Epoch {
+			epochs = append(epochs, *e)
+		}
+	}
+	c := stat.CourseOf(patient, "gw-1", epochs)
+	c.FindEvents(epochs, from, to)
+	return c
+}
+
+// queryOne asks on the page Query for a patient's last 24 hours, and returns the page Today.
+func (w *answeringWard) queryOne(patient string) string {
+	w.Helper()
+	time.Sleep(time.Second) // as in query
+	code, _ := w.post("/ask", url.Values{"whom": {"patient " + patient}, "what": {"course"}, "window": {"24h"}, "sure": {"yes"}})
+	must.Equal(w.T, code, http.StatusSeeOther)
+	w.s.desk.runTask(w.Context(), <-w.s.desk.queue)
+	return w.page("/")
 }
 
 // query presses a button of the page Today, and returns the page once the queries have ended.
@@ -92,7 +116,7 @@ func wantNone(t *testing.T, page string, texts ...string) {
 func TestTodayJoinsTheResultsOfAllRules(t *testing.T) {
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		w := newAnsweringWard(t, trendRule("course", "p-0001 p-0003"), trendRule("course ecg", "p-0002"))
-		w.pauses = []string{"p-0002"}
+		w.pauses["p-0002"] = eightOClock.Add(-time.Hour)
 		page := w.query("24h")
 		compare(t, listed(page), "p-0002: Pause, .*", "p-0001: Nothing found in 24 h", "p-0003: Nothing found in 24 h")
 		wantAll(t, page, "<h1>1 of 3 patients to review</h1>", "This page joins 2 results", "Synthetic patients: all.")
@@ -156,7 +180,7 @@ func TestAPatientWhoIsQueriedAloneAndHasNoRecordingIsToBeChecked(t *testing.T) {
 func TestAFailedQueryHidesNoEarlierFinding(t *testing.T) {
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		w := newAnsweringWard(t, trendRule("course", "p-0001 p-0002"), trendRule("course", "p-0003"))
-		w.pauses = []string{"p-0003"}
+		w.pauses["p-0003"] = eightOClock.Add(-time.Hour)
 		w.query("24h")
 		time.Sleep(time.Hour)
 		w.fails["p-0001"] = failure.New(failure.LedgerUnavailable{Verifiers: 3, Quorum: 2})
@@ -167,10 +191,84 @@ func TestAFailedQueryHidesNoEarlierFinding(t *testing.T) {
 	})
 }
 
+func TestASilentGatewayHidesNoEarlierFinding(t *testing.T) {
+	testkit.At(t, eightOClock, func(t *testing.T) {
+		w := newAnsweringWard(t, trendRule("course", "p-0001 p-0002 p-0003"))
+		w.pauses["p-0002"] = eightOClock.Add(-time.Hour)
+		w.query("24h")
+		time.Sleep(time.Hour)
+		w.silent = []string{"p-0002", "p-0003"}
+		page := w.query("24h")
+		compare(t, listed(page), "p-0002: Pause, .*", "p-0003: Nothing is known of this time.*", "p-0001: Nothing found in 24 h")
+		wantAll(t, page, "The last query brought no result. Gateway gw-1 did not answer.", "data until today 08:55")
+		wantNone(t, page, "Fixed before you asked.") // the badge of one result
+
+		code, _ := w.post("/patients/p-0002/read", url.Values{"finding": {"pauses"}, "verdict": {confirmed}})
+		must.Equal(t, code, http.StatusSeeOther)
+		wantAll(t, w.page("/"), "<h1>2 of 3 patients not assessable</h1>")
+	})
+}
+
+func TestOnePatientsDayChangesNothingForTheWard(t *testing.T) {
+	testkit.At(t, eightOClock, func(t *testing.T) {
+		w := newAnsweringWard(t, trendRule("course", "p-0001 p-0002"))
+		w.pauses["p-0002"] = eightOClock.Add(-40 * time.Hour)
+		w.query("72h")
+		time.Sleep(10 * time.Minute)
+		compare(t, listed(w.queryOne("p-0002")), "p-0002: Pause, .*", "p-0001: Nothing found in 72 h")
+
+		w.query("24h")
+		time.Sleep(10 * time.Minute)
+		wantAll(t, w.queryOne("p-0002"), "<h1>Nothing new in 2 patients</h1>")
+	})
+}
+
+func TestADayDoesNotStandInForThreeThatFailed(t *testing.T) {
+	for name, policy := range map[string][]config.Rule{
+		"most succeed": {trendRule("course", "p-0001 p-0003"), trendRule("course", "p-0002")},
+		"all fail":     {trendRule("course", "p-0002")},
+	} {
+		t.Run(name, func(t *testing.T) {
+			testkit.At(t, eightOClock, func(t *testing.T) {
+				w := newAnsweringWard(t, policy...)
+				w.query("24h")
+				w.fails["p-0002"] = errors.New("disk full")
+				compare(t, listed(w.query("72h"))[:1], "p-0002: Nothing is known before Mon 21 Dec 07:55")
+				if len(policy) > 1 {
+					w.s.desk.tasks = nil // as after a restart
+					compare(t, listed(w.page("/"))[:1], "p-0002: Nothing is known before .*")
+				}
+				clear(w.fails)
+				wantAll(t, w.query("24h"), "<h1>Nothing new in")
+			})
+		})
+	}
+}
+
+func TestANewPatientsTimeIsUncoveredFromHerAdmission(t *testing.T) {
+	start := time.UnixMilli(fsmtest.StartMS)
+	testkit.At(t, start.Add(72*time.Hour), func(t *testing.T) {
+		l := fsmtest.Keyed(t, fsmtest.Options{Approvals: 1})
+		l.Cut(24 * 3600_000)
+		l.Must("operator/op-1", l.Policy("version: 1\ngateways: [{id: gw-1, server: s1, patients: [p-0001, p-0002, p-0007]}]\n"+
+			"policy: [{querier: dr-a, statistics: [course], signals: [rr], patients: [p-0001, p-0007], min_cohort: 3, purpose: clinical}]\n"))
+		l.Cut(3600_000)
+		w := newAnsweringWard(t)
+		followLedger(t, w.s, l)
+		admitted := time.Unix(w.s.desk.admittedAt("p-0007"), 0)
+		must.Equal(t, admitted.Sub(start).Round(time.Hour), 24*time.Hour)
+		to := start.Truncate(5 * time.Minute).Add(12 * time.Hour)
+		_, err := courses.Keep(w.s.desk.querier.Dir, to, to, []stat.PatientCourse{w.course("p-0001", to.Add(-24*time.Hour), to)})
+		must.OK(t, err)
+		from, _ := todayWindows[0].endingNow()
+		wantAll(t, w.query("24h"), span{to.Unix(), from.Unix()}.String()+" for p-0001.", span{admitted.Unix(), from.Unix()}.String()+" for p-0007.")
+	})
+}
+
 func TestAQueryOfAnEarlierDayLeavesTodayAlone(t *testing.T) {
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		w := newAnsweringWard(t, trendRule("course", "p-0001"))
-		w.pauses = []string{"p-0001"}
+		w.pauses["p-0001"] = eightOClock.Add(-time.Hour)
 		w.query("24h")
 		time.Sleep(time.Minute)
 		to := eightOClock.Add(-72 * time.Hour)

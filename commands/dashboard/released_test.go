@@ -35,14 +35,14 @@ func TestReleasedCourseOpens(t *testing.T) {
 	s.desk.querier.Dir = filepath.Join(released.Unpack(t, "../../testdata/released-fa279e18.tar.gz"), "dr-a/data")
 	s.desk.readings.path = filepath.Join(s.desk.querier.Dir, "queries/read.json")
 	entries, err := s.desk.listEntries()
-	i := newestDay(entries, entry.hasCourses)
-	if err != nil || i < 0 {
+	course := newestDay(entries, entry.hasCourses)
+	if err != nil || course == nil {
 		t.Fatalf("no course among %d results: %v", len(entries), err)
 	}
 	for path, wants := range map[string][]string{
-		"/":                {"Synthetic Patient Two", "Pause, ", "onfirmed, "},
-		"/patients/p-0002": {`value="" aria-pressed="true">confirmed`, `class="trace"`, "From five-minute means"},
-		"/answers/" + entries[i].ID + "/report.html": {"Pause, ", `class="trace"`, "From five-minute means"},
+		"/":                                      {"Synthetic Patient Two", "Pause, ", "onfirmed, "},
+		"/patients/p-0002":                       {`value="" aria-pressed="true">confirmed`, `class="trace"`, "From five-minute means"},
+		"/answers/" + course.ID + "/report.html": {"Pause, ", `class="trace"`, "From five-minute means"},
 	} {
 		text := b.page(path)
 		for _, want := range wants {

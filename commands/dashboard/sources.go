@@ -2,13 +2,12 @@ package dashboard
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"time"
 
-	"statnet/commands/query/explain"
 	"statnet/config"
 	"statnet/roles/querier"
-	"statnet/stat"
 )
 
 // A query must fit one rule of the policy, so the page Today joins several results. This file decides
@@ -29,96 +28,73 @@ func compareDays(a, b entry) int {
 	return cmp.Or(cmp.Compare(min(a.windowLength(), wholeDay), min(b.windowLength(), wholeDay)), a.end().Compare(b.end()))
 }
 
-// newestDay returns the index of the best result, by [compareDays], among those that match; -1 if none does.
-// Among equals it is the one that was queried last.
-func newestDay(entries []entry, matches func(entry) bool) int {
-	best := -1
+// newestDay returns the best result, by [compareDays], among those that match, or nil. Among equals it is
+// the one that was queried last.
+func newestDay(entries []entry, matches func(entry) bool) (best *entry) {
 	for i, e := range entries {
 		if !e.hasCourses() || !matches(e) {
 			continue
 		}
-		if best < 0 || compareDays(e, entries[best]) > 0 {
-			best = i
+		if best == nil || compareDays(e, *best) > 0 {
+			best = &entries[i]
 		}
 	}
 	return best
 }
 
-// source is a result with the patients whose rows come from it.
-type source struct {
-	entry
-	patients []string
+// sources holds the result from which each patient's row comes.
+type sources struct {
+	window    span // of the page
+	byPatient map[string]*entry
 }
 
-// findSources returns the newest day of each patient. The window that most patients share comes first.
-func findSources(entries []entry, patients []string) (sources []source) {
+// findSources gives each patient her newest day, and the page the window that most of these share. A shorter
+// trend of one patient does not replace her result for that window, because it would hide her earlier events.
+func findSources(entries []entry, patients []string) sources {
+	s := sources{byPatient: map[string]*entry{}}
 	for _, p := range patients {
-		i := newestDay(entries, func(e entry) bool { return e.includes(p) })
-		if i < 0 {
-			continue
+		if e := newestDay(entries, func(e entry) bool { return e.includes(p) }); e != nil {
+			s.byPatient[p] = e
 		}
-		known := slices.IndexFunc(sources, func(s source) bool { return s.ID == entries[i].ID })
-		if known < 0 {
-			known, sources = len(sources), append(sources, source{entry: entries[i]})
-		}
-		sources[known].patients = append(sources[known].patients, p)
 	}
+	if len(s.byPatient) == 0 {
+		return s
+	}
+	s.window = commonWindow(s.byPatient)
+	for p, newest := range s.byPatient {
+		if newest.window().isShorterThan(s.window) {
+			s.byPatient[p] = cmp.Or(newestDay(entries, func(e entry) bool { return e.includes(p) && e.window() == s.window }), newest)
+		}
+	}
+	return s
+}
+
+// commonWindow returns the window that most patients have. Among equals, that of a query about more patients wins.
+func commonWindow(byPatient map[string]*entry) span {
 	sharing := map[span]int{}
-	for _, s := range sources {
-		sharing[s.window()] += len(s.patients)
+	for _, e := range byPatient {
+		sharing[e.window()]++
 	}
-	slices.SortStableFunc(sources, func(a, b source) int {
-		return cmp.Or(cmp.Compare(sharing[b.window()], sharing[a.window()]), compareDays(b.entry, a.entry), cmp.Compare(len(b.patients), len(a.patients)))
-	})
-	return sources
+	return slices.MaxFunc(slices.Collect(maps.Values(byPatient)), func(a, b *entry) int {
+		return cmp.Or(cmp.Compare(sharing[a.window()], sharing[b.window()]), cmp.Compare(len(a.covered), len(b.covered)),
+			compareDays(*a, *b), cmp.Compare(a.windowLength(), b.windowLength()))
+	}).window()
 }
 
-// failedQuery is a query of at least a day's trend that has brought no result.
-type failedQuery struct {
-	patients []string
-	until    time.Time // the end of its window
-	why      string
+// lastAnswered returns the newest day that covers any of a patient's time, if her source does not. Otherwise it returns nil.
+func (s sources) lastAnswered(entries []entry, patient string) *entry {
+	covers := func(e entry) bool { return len(e.covered[patient]) > 0 }
+	if e := s.byPatient[patient]; e == nil || covers(*e) {
+		return nil
+	}
+	return newestDay(entries, covers)
 }
 
-// findFailures returns the failed queries among the stored ones, and then those of the tasks, which
-// include the queries that were never sent.
-func findFailures(entries []entry, tasks []task) (out []failedQuery) {
-	for _, e := range entries {
-		if !e.isCourse() || e.hasCourses() {
-			continue
-		}
-		why := explain.Text{What: e.Answer() + "; see Results"}
-		if e.Shown != nil && e.Shown.Why != nil {
-			why = *e.Shown.Why
-		}
-		if e.windowLength() >= wholeDay {
-			out = append(out, failedQuery{e.Patients, e.end(), describeFailure(why)})
-		}
+// count returns how many results the rows of the patients may need.
+func (s sources) count(entries []entry) int {
+	needed := map[*entry]bool{}
+	for p, e := range s.byPatient {
+		needed[e], needed[cmp.Or(s.lastAnswered(entries, p), e)] = true, true
 	}
-	for _, t := range tasks {
-		if t.Statistic == stat.Course && t.Why != nil {
-			out = append(out, failedQuery{t.failed, t.until, describeFailure(*t.Why)})
-		}
-	}
-	return out
-}
-
-// describeFailure returns what a row says about its patient's failed query. A query has no result if none of
-// its patients was recorded, which is how a lost signal shows in a patient who is queried alone.
-func describeFailure(why explain.Text) string {
-	if why.IsNothingRecorded() {
-		return "The last query found no recording. Check the patient first, then the patch."
-	}
-	return joinSentences("The last query brought no result", why.What)
-}
-
-// whyFailed says why a patient has no result after a time, or returns "" if no query for that has failed.
-func whyFailed(failures []failedQuery, patient string, after time.Time) string {
-	latest := failedQuery{until: after}
-	for _, f := range failures {
-		if f.until.After(latest.until) && slices.Contains(f.patients, patient) {
-			latest = f
-		}
-	}
-	return latest.why
+	return len(needed)
 }

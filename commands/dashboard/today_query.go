@@ -54,7 +54,7 @@ func (s *server) queryToday(w http.ResponseWriter, r *http.Request) {
 	for _, g := range groups {
 		requests = append(requests, querier.Request{Spec: g.Spec, Patients: g.Patients, From: from, To: to, MinCohort: 1, Timeout: trendTimeout(window.length)})
 	}
-	t := &task{Title: "the last " + window.Title + " of " + cli.Count(len(querier.PatientsOf(groups)), "patient"), Statistic: stat.Course, until: to}
+	t := &task{Title: "the last " + window.Title + " of " + cli.Count(len(querier.PatientsOf(groups)), "patient"), Statistic: stat.Course, window: span{from.Unix(), to.Unix()}}
 	t.get = func(ctx context.Context) (*querier.Result, error) {
 		last, failed, err := s.desk.runAll(ctx, requests)
 		s.desk.update(func() {

@@ -6,7 +6,9 @@ import (
 	"slices"
 	"time"
 
+	"statnet/chain/fsm"
 	"statnet/chain/receipt"
+	"statnet/chain/record"
 	"statnet/ecg/event"
 	"statnet/stat"
 )
@@ -19,6 +21,12 @@ type span struct{ from, to int64 }
 func (s span) String() string {
 	from, to, now := time.Unix(s.from, 0), time.Unix(s.to, 0), time.Now()
 	return formatDayTime(from, now) + " to " + formatDayTime(to, now) + " (" + event.FormatDuration(to.Sub(from)) + ")"
+}
+
+// isShorterThan reports whether a window is shorter than another by more than two days can differ.
+func (s span) isShorterThan(other span) bool {
+	const slack = 24*time.Hour - wholeDay
+	return time.Duration((other.to-other.from)-(s.to-s.from))*time.Second > slack
 }
 
 // subtract returns the parts of the spans that lie outside cut.
@@ -57,12 +65,13 @@ func coverageOf(courses []stat.PatientCourse, window span) coverage {
 	return out
 }
 
-// uncoveredBefore returns the time between a patient's first result and until that none of her results covers.
-func uncoveredBefore(entries []entry, patient string, until int64) []span {
-	gaps := []span{{0, until}}
-	first := until
+// uncoveredWithin returns the parts of a period that none of a patient's results covers, and that follow the
+// beginning of the doctor's first trend.
+func uncoveredWithin(entries []entry, patient string, period span) []span {
+	gaps := []span{period}
+	first := period.to
 	for _, e := range entries {
-		if e.includes(patient) {
+		if e.hasCourses() {
 			first = min(first, e.window().from)
 		}
 		for _, covered := range e.covered[patient] {
@@ -72,19 +81,33 @@ func uncoveredBefore(entries []entry, patient string, until int64) []span {
 	return subtract(gaps, span{0, first})
 }
 
+// admittedAt returns when a patient's last admission began, in Unix seconds, or 0 if the ledger does not say.
+func (d *desk) admittedAt(patient string) (began int64) {
+	d.ledger.View(func(s *fsm.State) {
+		if s.Size() == 0 {
+			return
+		}
+		stays := s.StaysOf(record.PseudonymOf(d.node.Cluster.Name, patient))
+		if i := slices.IndexFunc(stays, func(x fsm.Stay) bool { return x.Admission == stays[len(stays)-1].Admission }); i >= 0 {
+			began = int64(stays[i].Began)
+		}
+	})
+	return began
+}
+
 // maxGaps is how many periods the page lists, beginning with the latest.
 const maxGaps = 3
 
 // describeUncovered returns a sentence for each period before a row's window that no result covers, as far back as
 // the page can query, and one about the remedy. The rows themselves say what their windows lack.
-func describeUncovered(o overview, entries []entry) (out []string) {
+func describeUncovered(o overview, entries []entry, admittedAt func(patient string) int64) (out []string) {
 	horizon := o.To().Add(-todayWindows[len(todayWindows)-1].length).Unix()
 	patients := map[span][]string{}
 	for _, r := range o.Rows {
 		if r.day == nil {
 			continue
 		}
-		for _, gap := range uncoveredBefore(entries, r.Patient, r.day.window().from) {
+		for _, gap := range uncoveredWithin(entries, r.Patient, span{admittedAt(r.Patient), r.day.window().from}) {
 			if gap.to >= horizon {
 				patients[gap] = append(patients[gap], r.Patient)
 			}

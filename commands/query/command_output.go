@@ -111,6 +111,9 @@ func (d *delivery) deliver(cmd *cobra.Command, q *querier.Querier, setup *nodeco
 	if err := report.Print(cmd.OutOrStdout(), setup.Globals.Output, *out); err != nil {
 		return err
 	}
+	if setup.Globals.Output == cli.CSV { // its columns have no room for them
+		out.Omitted.Print(cmd.ErrOrStderr())
+	}
 	if d.copy != "" {
 		if err := disk.WriteStream(d.copy, func(w io.Writer) error { return report.Print(w, cli.JSON, *out) }); err != nil {
 			return fmt.Errorf("write a copy of the result: %w", err)

@@ -67,6 +67,9 @@ func TestOmittedPatientsComeFirst(t *testing.T) {
 	inOrder(t, printedAs(t, cli.Table, in.Output), title, "p-0007", "\n  "+command+"\n", "individual-level")
 	inOrder(t, document(t, in.WriteHTML), title, command, "</header>")
 	inOrder(t, printedAs(t, cli.JSON, in.Output), `"notes"`, "not included: p-0007, p-0008")
+	var besideCSV strings.Builder
+	in.Output.Omitted.Print(&besideCSV)
+	inOrder(t, besideCSV.String(), title, command)
 }
 
 func TestYesterdaysTimesHaveTheirWeekday(t *testing.T) {

@@ -1,6 +1,8 @@
 package report
 
 import (
+	"fmt"
+	"io"
 	"slices"
 	"strings"
 
@@ -50,13 +52,21 @@ func (m *Omitted) AddFlag(flag string) {
 	}
 }
 
-// addLead adds the lines above a terminal's table. The commands are not wrapped, so that they can be copied.
-func (m *Omitted) addLead(r *cli.Rows) {
+// lines returns the lines above a terminal's table. The commands are not wrapped, so that they can be copied.
+func (m *Omitted) lines() []string {
 	if m == nil {
-		return
+		return nil
 	}
-	r.Lead = append(r.Lead, cli.WrapWords(m.Title()+" "+m.Text(), terminalWidth)...)
+	lines := cli.WrapWords(m.Title()+" "+m.Text(), terminalWidth)
 	for _, command := range m.Commands {
-		r.Lead = append(r.Lead, "  "+command)
+		lines = append(lines, "  "+command)
+	}
+	return lines
+}
+
+// Print writes those lines beside an output that has no place for them. m may be nil.
+func (m *Omitted) Print(w io.Writer) {
+	for _, line := range m.lines() {
+		fmt.Fprintln(w, line)
 	}
 }

@@ -33,7 +33,7 @@ func terminalRows(o Output) cli.Rows {
 	r.Add(o.Verification.Status, describeVerification(o.Verification))
 	r.Cells = wrapRows(slices.Concat(r.Cells, proofLimits(o), permanent, closingRows(o)))
 	AddNotice(&r, cli.Table, "partial", o.Partial.String())
-	o.Omitted.addLead(&r)
+	r.Lead = append(r.Lead, o.Omitted.lines()...)
 	AddNotice(&r, cli.Table, "handling", o.Handling)
 	return r
 }

@@ -579,7 +579,7 @@ var Faults = []Fault{
 	{"Today queries only the first rule of the policy", "commands/dashboard",
 		"range groups {\n\t\trequests", "range groups[:1] {\n\t\trequests", "commands/dashboard", "TestTodayListsExactlyTheGrantedPatients"},
 	{"a patient whose query failed counts as nothing new", "commands/dashboard",
-		`case failure != "":`, "case false:", "commands/dashboard", "TestAFailedQueryHidesNoEarlierFinding"},
+		"return f.window.to > r.day.window().to", "return false", "commands/dashboard", "TestAFailedQueryHidesNoEarlierFinding"},
 	{"a gateway's silence counts as covered time", "commands/dashboard",
 		`c.Missing != "" && !slices`, "false && !slices", "commands/dashboard", "TestTodayNamesTheTimeThatNoResultCovers"},
 	{"a patient with a granted ECG is queried without it", "roles/querier",
