@@ -120,7 +120,7 @@ func (w *homeWard) startTrial(flags ...string) []string {
 func TestATrialAnswersThePrintedQuery(t *testing.T) {
 	w := newHomeWard(t)
 	out, _ := succeeds(t, w.startTrial("--proofs=false")...)
-	for _, want := range []string{`recorded +100 % of the window`, `patients +4\n`, `gateways +2 of 2`, `warning +All servers run on one computer`} {
+	for _, want := range []string{`recorded +100 % of the window`, `patients +4\n`, `gateways +2 of 2`, `installation +All servers run on one computer`} {
 		if !regexp.MustCompile(want).MatchString(out) {
 			t.Errorf("the result lacks %q:\n%s", want, out)
 		}
