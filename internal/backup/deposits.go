@@ -6,7 +6,6 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"slices"
 	"time"
 
 	"statnet/chain/record"
@@ -41,13 +40,6 @@ type Deposits struct {
 // DepositsOf returns the deposits of the gateway with an id and a record key. One that enrols again under the same id is another gateway.
 func (f Folder) DepositsOf(id string, recordKey []byte) Deposits {
 	return Deposits{f, fmt.Sprintf("%s.%x", id, record.KeyID(recordKey)), DepositQuota}
-}
-
-// KeepDeposits deletes the deposits of all other gateways.
-func (f Folder) KeepDeposits(kept []Deposits) error {
-	return removeEntries(filepath.Join(f.Dir, depositsDir), func(name string) bool {
-		return !slices.ContainsFunc(kept, func(d Deposits) bool { return d.name == name })
-	})
 }
 
 func (d Deposits) dir() string { return filepath.Join(d.folder.Dir, depositsDir, d.name) }
