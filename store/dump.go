@@ -28,7 +28,7 @@ var (
 type ReduceState func(state []byte, closed int64) []byte
 
 // Dump writes the rows that have changed since a mark, and returns the next one. Recording goes on meanwhile. What
-// changes during the call may be in this dump, and is in the next.
+// changes during the call may be in this dump, and is in the next. A damaged row is written as it is; see [Mark.Damage].
 func (s *Store) Dump(w io.Writer, since Mark, reduce ReduceState) (Mark, error) {
 	d := dumper{s: s, w: w, since: since, reduce: reduce}
 	err := d.write(func(tx *bolt.Tx) (_ *part, err error) {
@@ -62,6 +62,9 @@ func (d *dumper) write(read func(*bolt.Tx) (*part, error)) error {
 	})
 	if err != nil || p == nil {
 		return err
+	}
+	for _, r := range p.Rows {
+		d.now.Damage.add(p.Patient, r)
 	}
 	return p.write(d.w)
 }

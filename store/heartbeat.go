@@ -87,7 +87,7 @@ func (p patient) judgeNewEpochs(c *HeartbeatCache) error {
 	if err != nil {
 		return err
 	}
-	mark := p.mark()
+	mark := p.mark(c.mark)
 	if mark.isRewrittenSince(c.mark) || closed-c.judged.To > searchStep {
 		*c = HeartbeatCache{judged: Run{closed, closed}}
 	}

@@ -22,6 +22,7 @@ type Loader struct {
 
 	path       string
 	mark       Mark
+	damage     Damage
 	hasDeleted bool // free pages may hold a patient's former rows
 }
 
@@ -89,32 +90,32 @@ func (l *Loader) loadPart(tx *bolt.Tx, in part) error {
 	if err != nil {
 		return err
 	}
-	return p.load(in)
+	return l.loadRows(p, in)
 }
 
 // putSamples also deletes the commitments of a SAMPLE that has been withdrawn since an earlier dump.
-func (s *Store) putSamples(tx *bolt.Tx, rows []row) error {
+func (l *Loader) putSamples(tx *bolt.Tx, rows []row) error {
 	for _, r := range rows {
 		if r.Kind != string(kindSamples.name) || len(r.Key) != 8 {
 			return fmt.Errorf("row of kind %.20q without a patient: %w", r.Kind, ErrDump)
 		}
-		if err := tx.Bucket(kindSamples.name).Put(r.Key, r.Value); err != nil {
+		if err := l.put(tx.Bucket(kindSamples.name), r.Key, "", r); err != nil {
 			return err
 		}
-		sm, _, err := s.sample(tx, keyTime(r.Key))
-		if err == nil && sm.Status == SampleRejected {
-			err = s.cutSample(tx, keyTime(r.Key), sm)
+		sm, _, _ := l.sample(tx, keyTime(r.Key)) // a damaged one is reported where it is used
+		if sm.Status != SampleRejected {
+			continue
 		}
-		if err != nil {
+		if err := l.cutSample(tx, keyTime(r.Key), sm); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (p patient) load(in part) error {
+func (l *Loader) loadRows(p patient, in part) error {
 	for _, r := range in.Rows {
-		if err := p.putRow(r); err != nil {
+		if err := l.putRow(p, r); err != nil {
 			return err
 		}
 	}
@@ -140,13 +141,13 @@ var (
 	dumpedTables = slices.Concat(dumpedByTime, dumpedByEpoch, []kind{kindBeats, kindCommits, kindRuns, kindAccepted, kindLost, kindUnsaved})
 )
 
-func (p patient) putRow(r row) error {
+func (l *Loader) putRow(p patient, r row) error {
 	isKind := func(k kind) bool { return string(k.name) == r.Kind }
 	switch {
 	case isKind(kindBudget):
-		return p.b.Tx().Bucket(kindBudget.name).Put(r.Key, r.Value)
+		return l.put(p.b.Tx().Bucket(kindBudget.name), r.Key, p.id, r)
 	case slices.ContainsFunc(dumpedValues, isKind):
-		return p.b.Put([]byte(r.Kind), r.Value)
+		return l.put(p.b, []byte(r.Kind), p.id, r)
 	case !slices.ContainsFunc(dumpedTables, isKind) || len(r.Key) < 8:
 		return fmt.Errorf("row of kind %.20q: %w", r.Kind, ErrDump)
 	}
@@ -155,7 +156,16 @@ func (p patient) putRow(r row) error {
 		return err
 	}
 	b.FillPercent = 0.9
-	return b.Put(r.Key, r.Value)
+	return l.put(b, r.Key, p.id, r)
+}
+
+// put stores a row, unless it is damaged and an earlier dump has brought it.
+func (l *Loader) put(b *bolt.Bucket, key []byte, patient string, r row) error {
+	if b.Get(key) != nil && !r.isIntact(patient) {
+		return nil
+	}
+	l.damage.add(patient, r)
+	return b.Put(key, r.Value)
 }
 
 // Resumption says how a loaded store goes on.
@@ -184,7 +194,7 @@ func (l *Loader) Finish(r Resumption) (Mark, error) {
 		}
 		return err
 	})
-	l.mark.Open = min(l.mark.Open, r.Accepted+1)
+	l.mark.Open, l.mark.Damage = min(l.mark.Open, r.Accepted+1), l.damage
 	return l.mark, wrap(err, "finish the loaded store")
 }
 

@@ -1,6 +1,7 @@
 package store
 
 import (
+	"cmp"
 	"hash/crc32"
 	"slices"
 
@@ -12,6 +13,9 @@ type Mark struct {
 	Open     int64                  `cbor:"Open"`   // the SAMPLEs below this epoch were decided
 	Signed   int64                  `cbor:"Signed"` // and those below this one were signed
 	Patients map[string]PatientMark `cbor:"Patients"`
+
+	// Damage has the damaged rows of the dump that has returned the mark, or those that a [Loader] has kept.
+	Damage Damage `cbor:"-"`
 }
 
 // PatientMark is one patient's part of a [Mark].
@@ -55,40 +59,52 @@ func (s *Store) Mark(since Mark) (m Mark, err error) {
 
 func (s *Store) mark(tx *bolt.Tx, since Mark) (Mark, error) {
 	m := Mark{Open: since.Open, Signed: since.Open, Patients: map[string]PatientMark{}}
-	err := s.eachSample(tx, since.Open, func(k int64, sm Sample) (bool, error) {
+	samples := s.table(tx, kindSamples)
+	for k := samples.nextKey(since.Open, maxEpoch); k < maxEpoch; k = samples.nextKey(k+1, maxEpoch) {
+		sm, isRead, _ := s.sample(tx, k)
+		if !isRead { // a dump has a damaged one once a later one is signed
+			continue
+		}
 		if sm.Status == SampleProven { // and so are all later ones
-			return false, nil
+			break
 		}
 		if sm.Status.Final() && m.Open == m.Signed {
 			m.Open = k + 1
 		}
 		m.Signed = k + 1
-		return true, nil
-	})
-	if err != nil {
-		return m, err
 	}
 	return m, tx.Bucket(bucketPatients).ForEachBucket(func(id []byte) error {
-		m.Patients[string(id)] = s.patient(tx, string(id)).mark()
+		m.Patients[string(id)] = s.patient(tx, string(id)).mark(since.Patients[string(id)])
 		return nil
 	})
 }
 
-// mark takes a damaged value for 0. The dump then has that value as it is, and no rows of epochs.
-func (p patient) mark() PatientMark {
-	m := PatientMark{Resets: p.b.Sequence()}
-	m.Closed, _ = p.epochValue(kindClosed)
-	if at := p.table(kindBeats).nextKey(m.Closed*epochUs, maxAt); at < maxAt {
+// mark keeps the earlier position of a damaged value, so that no dump takes the damage for a rewrite of the patient.
+func (p patient) mark(was PatientMark) PatientMark {
+	m := PatientMark{Resets: p.b.Sequence(), Erased: p.epochValueOr(kindErased, was.Erased)}
+	var damaged error
+	if m.Closed, damaged = p.epochValue(kindClosed); damaged != nil {
+		m.Closed = cmp.Or(was.Closed, p.endOfRows(kindSums, 1)) // only a closed epoch has sums
+		m.Pending = m.Closed                                    // nothing has been stored since, so that time is lost
+	} else if at := p.table(kindBeats).nextKey(m.Closed*epochUs, maxAt); at < maxAt {
 		m.Pending = at / epochUs
 	}
-	m.Erased, _ = p.epochValue(kindErased)
 	if aside := p.misdated(); aside.b != nil {
-		m.Misdated, _ = aside.epochValue(kindSince)
+		m.Misdated = aside.epochValueOr(kindSince, was.Misdated)
 	}
 	for _, r := range p.headRows() {
 		m.Head = crc32.Update(m.Head, crc32.IEEETable, slices.Concat(r.Key, r.Value))
 	}
 	return m
+}
+
+// epochValueOr returns a single value that holds an epoch, or a substitute if it is damaged.
+func (p patient) epochValueOr(k kind, substitute int64) int64 {
+	epoch, err := p.epochValue(k)
+	if err != nil {
+		return substitute
+	}
+	return epoch
 }
 
 // DepositState returns what [Store.SetDepositState] has stored, or nil. No dump has it.
