@@ -29,6 +29,8 @@ const (
 	HealthTooNew    = "too new for the ledger"
 	HealthNoLedger  = "no verifier reached yet"
 	HealthNoAdapter = "no Bluetooth adapter"
+
+	HealthDamagedStore = "gateway.db is damaged"
 )
 
 // GatewayTooOld is the health of a gateway whose build does not support the

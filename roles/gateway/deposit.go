@@ -19,7 +19,7 @@ import (
 // A store that lacks one accepted SAMPLE cannot continue its chains, and then none of its past is in any result. So a
 // gateway deposits each SAMPLE before it offers it, with all that it has recorded since the last deposit:
 //
-//	whole dump ─▶ changes ─▶ changes ─▶ …          after a week, an erasure or damage, the next series replaces this one
+//	whole dump ─▶ changes ─▶ changes ─▶ …          after a week, an erasure or a lost file, the next series replaces this one
 //	                    whole dump ─▶ changes ─▶ …
 
 const (
@@ -29,8 +29,6 @@ const (
 	depositRetry = 15 * time.Second // after a failure; a whole dump doubles it up to wholeRetry
 	wholeRetry   = time.Hour
 	heldEvery    = 5 * time.Minute // between two checks of what the folder holds
-
-	seriesEpochs = 7 * 24 * 12
 )
 
 // Reasons for which a gateway makes no deposits.
@@ -167,9 +165,12 @@ func (d *depositor) putChanges(ctx context.Context, s *depositState) error {
 	if key.ID() != s.Key {
 		return errors.New("the deposit key has changed")
 	}
-	next, err := d.put(ctx, key, s.Series, s.Count, s.Mark)
+	next, err := d.put(ctx, key, s.Series, s.Count, s.Mark, func(store.Mark) error { return nil })
 	if err != nil {
 		return err
+	}
+	if next.Damage.Exceeds(s.Damage) {
+		d.noteDamage(s)
 	}
 	if s.HoldsErased = s.HoldsErased || next.HasErasureSince(s.Mark); s.HoldsErased {
 		d.askForCheck()
@@ -186,10 +187,14 @@ func (d *depositor) key() (backup.Secret, error) {
 	return key, err
 }
 
-func (d *depositor) put(ctx context.Context, key backup.Secret, series, number uint64, since store.Mark) (next store.Mark, err error) {
+// put uploads the changes since a mark. The issuer stores nothing if check refuses the mark after them.
+func (d *depositor) put(ctx context.Context, key backup.Secret, series, number uint64, since store.Mark, check func(store.Mark) error) (next store.Mark, err error) {
 	err = d.g.Depository.PutDeposit(ctx, series, number, func(w io.Writer) (err error) {
 		next, err = writeDeposit(w, key, depositID{d.g.origin, d.g.path, series, number}, d.epoch(), d.g.Store, since)
-		return err
+		if err != nil {
+			return err
+		}
+		return check(next)
 	})
 	return next, err
 }
@@ -207,101 +212,4 @@ func (d *depositor) logFault(ctx context.Context, before, now error) {
 	if now != nil && !isExpected && (before == nil || before.Error() != now.Error()) {
 		d.g.Config.Log.Error("no deposit is made: if this card dies, the recordings of its present patients may be lost to all results", "err", now)
 	}
-}
-
-// followSeries replaces the series whenever that is due.
-func (d *depositor) followSeries(ctx context.Context) error {
-	for failures := 0; ; {
-		hasUploaded, err := d.replaceIfDue(ctx)
-		d.mu.Lock()
-		d.logFault(ctx, d.seriesFault, err)
-		d.seriesFault = err
-		d.mu.Unlock()
-		pause, wake := heldEvery, d.wake
-		switch {
-		case err == nil:
-			failures = 0
-		case hasUploaded: // it may fail each time after a gigabyte, as on a full disk
-			pause, wake = min(depositRetry<<min(failures, 10), wholeRetry), nil
-			failures++
-		case errors.Is(err, errNoDepositKey):
-			pause = depositPoll
-		default:
-			pause, wake = depositRetry, nil
-		}
-		select {
-		case <-time.After(pause):
-		case <-wake:
-		case <-ctx.Done():
-			return ctx.Err()
-		}
-	}
-}
-
-// replaceIfDue begins a new series if the folder lacks part of the present one, or if that is a week old or holds erased recordings.
-func (d *depositor) replaceIfDue(ctx context.Context) (hasUploaded bool, err error) {
-	key, err := d.key()
-	if err != nil {
-		return false, err
-	}
-	var series uint64
-	err = d.inTurn(ctx, func(s *depositState) error {
-		isDue, err := d.isReplacementDue(ctx, *s, key)
-		if isDue {
-			series = max(s.Claimed+1, uint64(d.epoch())) // later than that of any former card or disk
-			s.Claimed = series
-		}
-		return err
-	})
-	if err != nil || series == 0 {
-		return false, err
-	}
-	began := d.epoch()
-	mark, err := d.put(ctx, key, series, 0, store.Mark{})
-	if err != nil {
-		return true, err
-	}
-	err = d.inTurn(ctx, func(s *depositState) error {
-		*s = depositState{Claimed: series, Series: series, Key: key.ID(), Began: began, Count: 1, Mark: mark}
-		return nil
-	})
-	if err != nil {
-		return true, err
-	}
-	d.g.Config.Log.Info("the store is deposited in the ward's backup", "series", series)
-	return true, d.depositChanges(ctx, noSample) // only this removes the former series
-}
-
-func (d *depositor) isReplacementDue(ctx context.Context, s depositState, key backup.Secret) (bool, error) {
-	held, err := d.g.Depository.Deposits(ctx)
-	switch {
-	case err != nil:
-		return false, err
-	case held.AreOff:
-		return false, errDepositsOff
-	case s.isBehind(held):
-		return false, errNewerHeld
-	}
-	isClean, err := s.isFreeOfErased(d.g.Store)
-	age := d.epoch() - s.Began
-	return err == nil && (!isClean || !s.isHeld(held) || s.Key != key.ID() || max(age, -age) >= seriesEpochs), err
-}
-
-// replacement returns how far the deposits are free of erased recordings, and has them replaced unless they are.
-func (d *depositor) replacement() (Replacement, error) {
-	r, err := ReplacementOf(d.g.Store)
-	if err != nil || r.IsDone {
-		return r, err
-	}
-	d.askForCheck()
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	r.IsOff = d.g.Depository == nil || errors.Is(d.seriesFault, errDepositsOff)
-	switch {
-	case d.seriesFault != nil:
-		r.Fault = d.seriesFault.Error()
-	case !d.g.Link.Attached():
-		r.Fault = "the gateway is not attached to its server"
-	}
-	return r, nil
 }

@@ -19,6 +19,14 @@ type depositState struct {
 	Count       uint64     `cbor:"Count"`       // its acknowledged deposits
 	Mark        store.Mark `cbor:"Mark"`        // after the last of them
 	HoldsErased bool       `cbor:"HoldsErased"` // one of them has recordings that were deleted since
+
+	// Made has each series that this store has begun, and the deposits that were acknowledged before it went on to the next.
+	Made map[uint64]uint64 `cbor:"Made"`
+	// Inherited is the last series before those, which an earlier build or the card before a restore has begun.
+	Inherited uint64 `cbor:"Inherited"`
+
+	Damage       store.Damage `cbor:"Damage"`       // the rows that are damaged in the series too
+	DamagedSince int64        `cbor:"DamagedSince"` // the ledger's epoch in which another one was found; 0 if none was
 }
 
 func readDepositState(st *store.Store) (s depositState, err error) {
@@ -29,11 +37,16 @@ func readDepositState(st *store.Store) (s depositState, err error) {
 	if err := cbor.Unmarshal(data, &s); err != nil {
 		return depositState{}, fmt.Errorf("read the state of the deposits: %w: %w", store.ErrDamaged, err)
 	}
+	if s.Made == nil {
+		s.Inherited = s.Claimed
+	}
 	return s, nil
 }
 
 // position changes whenever the state does.
-func (s depositState) position() [3]uint64 { return [3]uint64{s.Claimed, s.Series, s.Count} }
+func (s depositState) position() [4]uint64 {
+	return [4]uint64{s.Claimed, s.Series, s.Count, uint64(s.DamagedSince)}
+}
 
 func (s depositState) save(st *store.Store) error {
 	data, err := cbor.Marshal(s)
@@ -43,10 +56,48 @@ func (s depositState) save(st *store.Store) error {
 	return st.SetDepositState(data)
 }
 
-// isBehind reports whether the folder has deposits that this store has not made. One whose acknowledgement was lost does not count.
-func (s depositState) isBehind(held wire.Deposits) bool {
-	return held.Series > s.Claimed || held.Series == s.Series && held.Count > s.Count+1
+// claim notes a series before its upload begins. It forgets those that were never finished, unless the folder holds one.
+func (s *depositState) claim(series uint64, held wire.Deposits) {
+	made := map[uint64]uint64{series: 0}
+	for earlier, count := range s.Made {
+		if count > 0 || earlier == held.Series {
+			made[earlier] = count
+		}
+	}
+	s.Claimed, s.Made = series, made
 }
+
+// begin goes on to the claimed series, whose whole dump is stored.
+func (s *depositState) begin(key [8]byte, epoch int64, mark store.Mark) {
+	if s.Series != 0 {
+		s.Made[s.Series] = s.Count
+	}
+	*s = depositState{Claimed: s.Claimed, Series: s.Claimed, Key: key, Began: epoch, Count: 1, Mark: mark, Made: s.Made, Inherited: s.Inherited, Damage: mark.Damage}
+}
+
+// isBehind reports whether the folder has deposits that this store has not made. One whose acknowledgement was lost does not
+// count. lost is what the store knows of the one that it has replaced.
+func (s depositState) isBehind(held wire.Deposits, lost store.Loss) bool {
+	count, isMade := s.Made[held.Series]
+	switch {
+	case held.Series == 0:
+		return false
+	case held.Series == s.Series:
+		return held.Count > s.Count+1
+	case isMade:
+		return held.Count > count+1
+	}
+	return held.Series > s.Inherited || held.Series < uint64(lost.Until) // a series is numbered by its first epoch
+}
+
+// holdsErased reports whether the series has recordings that the store has deleted.
+func (s depositState) holdsErased(st *store.Store) (bool, error) {
+	now, err := st.Mark(s.Mark)
+	return s.HoldsErased || now.HasErasureSince(s.Mark), err
+}
+
+// isOnlySeries reports whether the folder has no other series, finished or not. A second deposit removes the others.
+func (s depositState) isOnlySeries() bool { return s.Series == s.Claimed && s.Count > 1 }
 
 // isHeld reports whether the folder has all of the series.
 func (s depositState) isHeld(held wire.Deposits) bool {
@@ -58,9 +109,8 @@ func (s depositState) isFreeOfErased(st *store.Store) (bool, error) {
 	if s.Claimed == 0 {
 		return true, nil
 	}
-	now, err := st.Mark(s.Mark)
-	isOnlySeries := s.Series == s.Claimed && s.Count > 1 // its second deposit has removed the others
-	return isOnlySeries && !s.HoldsErased && !now.HasErasureSince(s.Mark), err
+	holdsErased, err := s.holdsErased(st)
+	return s.isOnlySeries() && !holdsErased, err
 }
 
 // HasDeposited reports whether the ward's backup folder may have deposits of a store.

@@ -36,6 +36,8 @@ func (g *Gateway) fault() string {
 		return "cannot load the collective key: it answers no query"
 	case g.failures.noProvingKeys.Load():
 		return "cannot load the proving keys: it records, but neither answers nor commits"
+	case g.depositor.needsRestore():
+		return wire.HealthDamagedStore + ": its deposits are kept for a restore"
 	}
 	return ""
 }

@@ -158,7 +158,7 @@ func (r restorer) run(ctx context.Context) (out Restored, err error) {
 		return out, err
 	}
 	out.Deposits = int(held.Count)
-	state := depositState{Claimed: held.Series, Series: held.Series, Key: r.key.ID(), Count: held.Count, Mark: mark, HoldsErased: loader.HasDeleted()}
+	state := depositState{Claimed: held.Series, Series: held.Series, Key: r.key.ID(), Count: held.Count, Mark: mark, HoldsErased: loader.HasDeleted(), Damage: mark.Damage}
 	if err := state.save(loader.Store); err != nil {
 		return out, err
 	}

@@ -174,8 +174,7 @@ func (w *cardWard) pause(days int64) {
 // deposit takes the steps of the depositor's two loops.
 func (w *cardWard) deposit(g *simGateway) {
 	must.OK(w.t, g.replica.catchUp(w.t.Context()))
-	_ = g.depositor.depositChanges(w.t.Context(), noSample) // a replacement is the cure
-	if _, err := g.depositor.replaceIfDue(w.t.Context()); !g.folder.isAbsent {
+	if err := w.tryDeposit(g); !g.folder.isAbsent {
 		must.OK(w.t, err)
 	}
 }
@@ -220,10 +219,8 @@ func (w *cardWard) survives(g *simGateway, f func()) (ok bool) {
 
 // runUntilKilled kills a gateway within its work on an epoch, or after it while its SAMPLE awaits the BATCH.
 func (w *cardWard) runUntilKilled(g *simGateway) {
-	if w.oneIn(2) { // as after a week
-		s, err := readDepositState(g.Store)
-		s.Began = 0
-		must.OK(w.t, errors.Join(err, s.save(g.Store)))
+	if w.oneIn(2) {
+		w.ageSeries(g)
 	}
 	w.survives(g, func() {
 		if w.oneIn(2) { // as when proving is slow

@@ -41,6 +41,7 @@ func TestANodeThatCannotAnswerIsNotOK(t *testing.T) {
 		"nothing":           {shift("server/s1", 30*time.Second), "", "", ""},
 		"a gateway's clock": {reports("wrong clock: 57 years behind the cluster"), "gateway/gw-1", "wrong clock: 57 years behind", "of gw-1: sudo timedatectl"},
 		"no adapter":        {reports("no Bluetooth adapter: its patches record nothing"), "gateway/gw-1", "no Bluetooth adapter", "sudo statnet doctor"},
+		"a damaged store":   {reports("gateway.db is damaged: its deposits are kept"), "gateway/gw-1", "gateway.db is damaged", "restore gw-1 from its deposits"},
 		"a later fault":     {reports("on fire"), "gateway/gw-1", "on fire", "of gw-1: journalctl -u statnet-gateway"},
 		"a released server": {released, "gateway/gw-1", "too new for the ledger, which has rules 4", "newest statnet on every machine"},
 		"a fast server":     {shift("server/s1", 5*time.Hour), "server/s1", "wrong clock: 5 h ahead", "of s1: sudo timedatectl"},

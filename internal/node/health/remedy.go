@@ -62,6 +62,8 @@ func (c *Cluster) remedyFor(n Node) string {
 		return "on the machine of " + id + ": sudo timedatectl set-ntp true, and check that it reaches a time server"
 	case is(wire.HealthNoAdapter):
 		return "on the machine of " + id + ": plug the adapter in; sudo statnet doctor says what else it lacks"
+	case is(wire.HealthDamagedStore):
+		return "restore " + id + " from its deposits within 30 days, while the backup is current: on its machine, stop it, move gateway.db away and start it; see docs/troubleshooting.md"
 	case is(clock.HealthStale), is(wire.HealthNoLedger):
 		return "start the verifiers; if they run, on the machine of " + id + ": sudo statnet doctor"
 	case is(unknownHealth):
