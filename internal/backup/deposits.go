@@ -1,11 +1,13 @@
 package backup
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
 	"os"
 	"path/filepath"
+	"syscall"
 	"time"
 
 	"statnet/chain/record"
@@ -14,6 +16,7 @@ import (
 
 // A gateway's deposits form a series. Number 0 holds its whole store, and each later one the changes since the one before.
 // A new series replaces the old one only with its number 1: the first deposit takes minutes, in which the old series goes on.
+// Each deposit has a [digest].
 //
 //	deposits/gw-1.KEY/  00000007-000000.age  00000007-000001.age …  00000008-000000.age
 
@@ -44,6 +47,10 @@ func (f Folder) DepositsOf(id string, recordKey []byte) Deposits {
 
 func (d Deposits) dir() string { return filepath.Join(d.folder.Dir, depositsDir, d.name) }
 
+func (d Deposits) file(series, number uint64) string {
+	return filepath.Join(d.dir(), DepositName(series, number))
+}
+
 // DepositName returns the name of a deposit's file.
 func DepositName(series, number uint64) string {
 	return fmt.Sprintf("%08d-%06d%s", series, number, fileSuffix)
@@ -57,80 +64,53 @@ func parseDepositName(name string) (series, number uint64) {
 	return series, number
 }
 
-// Held describes a series of deposits.
-type Held struct {
-	Series uint64    // 0 if there is none
-	Count  uint64    // its highest number, plus one
-	Files  uint64    // less than Count if one is missing
-	Newest time.Time // of its files, by the clock of their disk
-}
-
-// Held returns the series from which a gateway would be restored.
-func (d Deposits) Held() (Held, error) {
-	current, _, err := d.scan()
-	return current, err
-}
-
-// scan returns the current series, and the bytes of all files.
-func (d Deposits) scan() (current Held, used int64, err error) {
-	if err := d.folder.Check(); err != nil {
-		return Held{}, 0, err
-	}
-	entries, err := listDir(d.dir())
-	var h Held
-	for _, e := range entries { // ascending by series and number
-		info, err := e.Info()
-		if err != nil { // it was replaced meanwhile
-			continue
-		}
-		used += info.Size()
-		series, number := parseDepositName(e.Name())
-		if series == 0 {
-			continue
-		}
-		if series != h.Series {
-			h = Held{Series: series}
-		}
-		h.Count, h.Files, h.Newest = number+1, h.Files+1, info.ModTime()
-		if number > 0 || current.Count <= 1 {
-			current = h
-		}
-	}
-	return current, used, err
-}
-
 // Open opens the file of a deposit.
 func (d Deposits) Open(series, number uint64) (*os.File, error) {
 	if err := d.folder.Check(); err != nil {
 		return nil, err
 	}
-	return os.Open(filepath.Join(d.dir(), DepositName(series, number)))
+	return os.Open(d.file(series, number))
 }
 
-// Put stores a deposit durably. The last one may be replaced, because the gateway may have missed its acknowledgement.
+// The files in which deposits arrive. The next upload reuses them after a crash.
+const (
+	incomingWhole   = "incoming-whole"
+	incomingChanges = "incoming-changes"
+)
+
+// Put stores a deposit durably, and reads it back. The last one may be replaced, because the gateway may have missed its
+// acknowledgement. Once number 1 has been stored without an error, the folder has no other series.
 // At most one call with number 0 and one with another number may run at a time.
 func (d Deposits) Put(series, number uint64, r io.Reader) error {
-	held, _, err := d.scan()
+	err := d.put(series, number, r)
+	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) {
+		return fmt.Errorf("%w: %w", err, ErrFull)
+	}
+	return err
+}
+
+func (d Deposits) put(series, number uint64, r io.Reader) error {
+	before, err := d.list()
 	if err != nil {
 		return err
 	}
+	held := before.current().held()
 	if !d.mayFollow(held, series, number) {
 		return fmt.Errorf("deposit %s: %w", DepositName(series, number), ErrOutOfOrder)
 	}
 	if err := errors.Join(makeDir(filepath.Dir(d.dir())), makeDir(d.dir())); err != nil {
 		return err
 	}
-	incoming := "incoming"
-	if number == 0 {
-		incoming = "incoming-whole"
-		if err := d.removeSeries(func(s uint64) bool { return s > held.Series }); err != nil { // an unfinished one
-			return err
-		}
-	}
-	if err := d.receive(incoming, DepositName(series, number), r); err != nil || number != 1 {
+	if err := d.ensureGuard(); err != nil {
 		return err
 	}
-	return d.removeSeries(func(s uint64) bool { return s != series })
+	switch number {
+	case 0:
+		return d.beginSeries(series, held.Series, r)
+	case 1:
+		return d.replaceSeries(before, series, r)
+	}
+	return d.receive(incomingChanges, series, number, r)
 }
 
 // maxSeries keeps the names of deposits in order.
@@ -145,50 +125,120 @@ func (d Deposits) mayFollow(held Held, series, number uint64) bool {
 	case series == held.Series:
 		return number == held.Count || number == held.Count-1
 	}
-	_, err := os.Stat(filepath.Join(d.dir(), DepositName(series, 0)))
+	_, err := os.Stat(d.file(series, 0))
 	return series > held.Series && number == 1 && err == nil
 }
 
-// removeSeries deletes the files of some series. What an interrupted upload has left counts as series 0.
-func (d Deposits) removeSeries(isGone func(series uint64) bool) error {
+// beginSeries stores a whole dump in the place of any unfinished series.
+func (d Deposits) beginSeries(series, current uint64, r io.Reader) error {
+	if err := removeEntries(d.dir(), func(name string) bool { return seriesOf(name) > current }); err != nil {
+		return err
+	}
+	return d.receive(incomingWhole, series, 0, r)
+}
+
+// replaceSeries stores number 1 of a series, and deletes all others. Nothing else deletes a gateway's current series,
+// and this does so only after both deposits of the new one have been read back.
+func (d Deposits) replaceSeries(before listing, series uint64, r io.Reader) error {
+	if len(before.series) > 1 {
+		if err := d.confirmWholeDump(before.series[series]); err != nil {
+			return err
+		}
+	}
+	if err := d.receive(incomingChanges, series, 1, r); err != nil {
+		return err
+	}
 	return removeEntries(d.dir(), func(name string) bool {
-		series, _ := parseDepositName(name)
-		return isGone(series)
+		if other := seriesOf(name); other != 0 {
+			return other != series
+		}
+		return name == incomingWhole // an interrupted upload may hold erased recordings
 	})
 }
 
-// receive writes a file under a fixed name, which the next upload reuses after a crash, and then renames it.
-func (d Deposits) receive(incoming, name string, r io.Reader) (err error) {
+// A whole dump is read back when it arrives, while the former series goes on. Number 1 follows within seconds and a
+// SAMPLE may wait for it, so a large dump is read a second time only if it is no longer fresh.
+const (
+	largeDump = 64 << 20 // bytes
+	freshDump = time.Hour
+)
+
+// confirmWholeDump returns an error unless number 0 of a series is good. It deletes a series whose number 0 is bad,
+// because nothing can be restored from that, and the gateway then begins another.
+func (d Deposits) confirmWholeDump(s series) error {
+	dump := s.files[0]
+	wasReadBack := s.digests[0].isKnown() && time.Since(dump.stored).Abs() < freshDump
+	var err error
+	switch {
+	case !s.hasRightSize(0):
+		err = fmt.Errorf("read back %s: %w", d.file(s.id, 0), ErrDamaged)
+	case dump.size < largeDump || !wasReadBack:
+		err = readBackFile(context.Background(), d.file(s.id, 0), s.digests[0])
+	}
+	if errors.Is(err, ErrDamaged) {
+		return errors.Join(err, removeEntries(d.dir(), func(name string) bool { return seriesOf(name) == s.id }))
+	}
+	return err
+}
+
+// seriesOf returns the series of a deposit or a digest, and 0 for any other file.
+func seriesOf(name string) uint64 {
+	ofDeposit, _ := parseDepositName(name)
+	ofDigest, _, _ := parseDigestName(name)
+	return max(ofDeposit, ofDigest)
+}
+
+// receive writes a deposit under a temporary name, reads it back, and only then gives it its name and its digest.
+func (d Deposits) receive(incoming string, series, number uint64, r io.Reader) error {
 	f, err := os.OpenFile(filepath.Join(d.dir(), incoming), os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(d.fill(f, r), f.Close()); err != nil {
+	sent, err := d.fill(f, r)
+	if err = errors.Join(err, f.Close()); err == nil {
+		err = readBackFile(context.Background(), f.Name(), sent)
+	}
+	if err != nil {
 		return errors.Join(err, os.Remove(f.Name()))
 	}
-	if err := os.Rename(f.Name(), filepath.Join(d.dir(), name)); err != nil {
+	err = removeEntries(d.dir(), func(name string) bool {
+		s, n, _ := parseDigestName(name)
+		return s == series && n == number
+	})
+	if err != nil {
+		return err
+	}
+	if err := os.Rename(f.Name(), d.file(series, number)); err != nil {
+		return err
+	}
+	if err := disk.SyncDir(d.dir()); err != nil {
+		return err
+	}
+	if err := os.WriteFile(filepath.Join(d.dir(), digestName(series, number, sent)), nil, 0o600); err != nil {
 		return err
 	}
 	return disk.SyncDir(d.dir())
 }
 
 // fill copies r to f and syncs it, within the quota and the room on the disk.
-func (d Deposits) fill(f *os.File, r io.Reader) error {
-	_, used, err := d.scan()
+func (d Deposits) fill(f *os.File, r io.Reader) (digest, error) {
+	l, err := d.list()
 	if err != nil {
-		return err
+		return digest{}, err
 	}
 	free, err := disk.Free(d.dir())
 	if err != nil {
-		return err
+		return digest{}, err
 	}
-	room := max(min(d.quota-used, free-ledgerRoom), 0)
-	n, err := io.Copy(f, io.LimitReader(r, room+1))
-	if err != nil {
-		return err
+	room := max(min(d.quota-l.used, free-ledgerRoom), 0)
+	sent, err := copyAndDigest(f, io.LimitReader(r, room+1))
+	switch {
+	case err != nil:
+		return digest{}, err
+	case sent.size > room:
+		return digest{}, ErrFull
+	case sent.size == 0:
+		return digest{}, fmt.Errorf("receive a deposit: %w", io.ErrUnexpectedEOF)
 	}
-	if n > room {
-		return ErrFull
-	}
-	return f.Sync()
+	return sent, f.Sync()
 }

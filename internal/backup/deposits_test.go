@@ -3,6 +3,7 @@ package backup
 import (
 	"io"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"testing/iotest"
@@ -24,9 +25,12 @@ func requireHeld(t *testing.T, d Deposits, series, count uint64, files int) {
 	t.Helper()
 	held, err := d.Held()
 	must.OK(t, err)
-	entries, err := listDir(d.dir())
+	entries, err := filepath.Glob(filepath.Join(d.dir(), "*"+fileSuffix))
 	must.OK(t, err)
 	must.Equal(t, []uint64{held.Series, held.Count, uint64(len(entries))}, []uint64{series, count, uint64(files)})
+	digests, err := filepath.Glob(filepath.Join(d.dir(), "*"+digestSuffix))
+	must.OK(t, err)
+	must.Equal(t, len(digests), files)
 }
 
 func TestASeriesIsReplacedOnlyByAUsableOne(t *testing.T) {
