@@ -93,7 +93,7 @@ func (f *simFolder) Deposits(context.Context) (wire.Deposits, error) {
 		return wire.Deposits{}, errAbsent
 	}
 	h, err := f.own.Held()
-	return wire.Deposits{Series: h.Series, Count: h.Count, HasGap: h.Files < h.Count}, err
+	return wire.Deposits{Series: h.Series, Count: h.Count, HasGap: h.HasGap()}, err
 }
 
 func (f *simFolder) PutDeposit(_ context.Context, series, number uint64, write func(io.Writer) error) error {
@@ -322,8 +322,9 @@ func (w *cardWard) requireNoDepositOf(g *simGateway, patient string) {
 	t := w.t
 	held, err := g.folder.own.Held()
 	must.OK(t, err)
-	files, err := os.ReadDir(filepath.Dir(g.folder.file(t, 0)))
+	files, err := filepath.Glob(filepath.Join(filepath.Dir(g.folder.file(t, 0)), "*"))
 	must.OK(t, err)
+	files = slices.DeleteFunc(files, func(file string) bool { return filepath.Ext(file) == ".digest" || filepath.Base(file) == "incoming" })
 	must.Equal(t, uint64(len(files)), held.Count)
 	loader, err := store.NewLoader(filepath.Join(t.TempDir(), StoreFile), store.Options{})
 	must.OK(t, err)
