@@ -1,13 +1,10 @@
 package config
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"reflect"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 )
 
@@ -15,7 +12,7 @@ import (
 var ErrLayout = errors.New("its patches are written in a way that cannot be edited; write them as a list with one - for each patch")
 
 // WithPatches returns the text of a node.yaml with other patches, which are matched by id. New
-// ones come last, and must be Bluetooth patches or synthetic. Only the entries that differ are
+// ones come last. Only the entries that differ are
 // rewritten, and only the comments inside a removed entry are lost. The result is UTF-8, is
 // valid, and differs from data in nothing but its patches.
 func WithPatches(file string, data []byte, patches []Patch) ([]byte, error) {
@@ -76,30 +73,12 @@ func editPatches(text string, old, patches []Patch) (_ string, result []Patch, e
 	return text, result, err
 }
 
-// plainWord matches what YAML reads as a string without quotes.
-var plainWord = regexp.MustCompile(`^[a-z]+(-[a-z0-9]+)+$|^(public|random|sinus)$`)
-
-func quote(s string) string {
-	if plainWord.MatchString(s) {
-		return s
+// UnusedPatchID returns patch-N. Logs and metrics show the id, so it says nothing about the patient.
+func UnusedPatchID(patches []Patch) string {
+	for n := len(patches) + 1; ; n++ {
+		id := fmt.Sprintf("patch-%d", n)
+		if !slices.ContainsFunc(patches, func(p Patch) bool { return p.ID == id }) {
+			return id
+		}
 	}
-	return strconv.Quote(s)
-}
-
-// entry returns the patch as a YAML flow mapping.
-func (p Patch) entry() string {
-	var b bytes.Buffer
-	fmt.Fprintf(&b, "{id: %s, patient: %s", quote(p.ID), quote(p.Patient))
-	if s := p.Source; p.Radio() {
-		fmt.Fprintf(&b, ", address: %q, address_type: %s, profile: %s", p.Address, quote(p.AddressType), quote(p.Profile))
-	} else {
-		fmt.Fprintf(&b, ", source: {kind: synth, rate_hz: %d, rhythm: %s, seed: %d, live: %t}", s.RateHz, quote(s.Rhythm), s.Seed, s.Live)
-	}
-	if p.Paired {
-		b.WriteString(", paired: true")
-	}
-	if p.LegacyPairing {
-		b.WriteString(", legacy_pairing: true")
-	}
-	return b.String() + "}"
 }

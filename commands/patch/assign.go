@@ -116,7 +116,7 @@ func (a *assignment) refuseSynthetic(cause string) error {
 
 // insertEntry returns patches with entry as the patient's only one, and records the changes in out.
 func (a *assignment) insertEntry(patches []config.Patch, entry config.Patch, out *Assigned) ([]config.Patch, error) {
-	entry.ID = unusedID(patches)
+	entry.ID = config.UnusedPatchID(patches)
 	if i := indexOfAddress(patches, entry.Address); i >= 0 && patches[i].Patient != a.patient {
 		if err := a.checkRelease(patches[i]); err != nil {
 			return nil, err
@@ -164,16 +164,6 @@ func indexOfAddress(patches []config.Patch, address string) int {
 		own, unreadable := ble.ParseAddress(p.Address)
 		return err == nil && unreadable == nil && own == want
 	})
-}
-
-// unusedID returns patch-N. Logs and metrics show the id, so it says nothing about the patient.
-func unusedID(patches []config.Patch) string {
-	for n := len(patches) + 1; ; n++ {
-		id := fmt.Sprintf("patch-%d", n)
-		if !slices.ContainsFunc(patches, func(p config.Patch) bool { return p.ID == id }) {
-			return id
-		}
-	}
 }
 
 func explainEdit(n *config.Node, err error) error {
