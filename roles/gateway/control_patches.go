@@ -52,6 +52,7 @@ func (g *Gateway) handlePatches(s *control.Server) {
 func (g *Gateway) preparePatches(next *config.Node) (apply func(context.Context) error, err error) {
 	apply = func(ctx context.Context) error {
 		g.collector.SetAdapter(next.Radio.Adapter)
+		g.assigned.set(portablePatches(next))
 		return g.collector.SetPatches(ctx, next.Patches)
 	}
 	return apply, g.collector.Check(next.Patches)

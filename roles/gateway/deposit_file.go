@@ -1,10 +1,13 @@
 package gateway
 
 import (
+	"bufio"
 	"context"
 	"encoding/binary"
 	"errors"
+	"fmt"
 	"io"
+	"os"
 	"path/filepath"
 
 	"statnet/config"
@@ -25,9 +28,17 @@ type Depository interface {
 // DepositKeyFile returns the path of a gateway's deposit key, which `statnet backup` creates.
 func DepositKeyFile(n *config.Node) string { return filepath.Join(n.Dir, backup.DepositKeyFile) }
 
+// HasDepositKey reports whether a gateway has that file.
+func HasDepositKey(n *config.Node) bool {
+	_, err := os.Stat(DepositKeyFile(n))
+	return err == nil
+}
+
 // depositID says where a deposit belongs. The deposit begins with it, so the computer cannot move one to another place:
 //
-//	age, with the deposit key: "statnet-deposit 1\n" · origin \n gateway \n · series (8) · number (8) · epoch (8) · dump
+//	age, with the deposit key: "statnet-deposit 1\n" · origin \n gateway \n · series (8) · number (8) · epoch (8) · annex · dump
+//
+// The annex has the [Assignments] as JSON. A deposit of d9791532 has none, and that build skips it.
 type depositID struct {
 	origin, gateway string
 	series, number  uint64
@@ -41,10 +52,44 @@ func (id depositID) encode() []byte {
 // errMisplaced means that a deposit is authentic, but not the one that was asked for.
 var errMisplaced = errors.New("it belongs to another place, or a newer build has written it")
 
-// writeDeposit encrypts the rows that have changed since a mark to w. epoch is the present one.
-func writeDeposit(w io.Writer, key backup.Secret, id depositID, epoch int64, st *store.Store, since store.Mark) (next store.Mark, err error) {
+// depositHead is what a deposit says about the time at which it was made.
+type depositHead struct {
+	epoch       int64
+	assignments *Assignments // nil in a deposit of d9791532
+}
+
+func (h depositHead) write(w io.Writer, id depositID) error {
+	if _, err := w.Write(binary.BigEndian.AppendUint64(id.encode(), uint64(h.epoch))); err != nil || h.assignments == nil {
+		return err
+	}
+	text, err := h.assignments.encode()
+	if err != nil {
+		return err
+	}
+	return store.WriteAnnex(w, text)
+}
+
+func readDepositHead(r *bufio.Reader, id depositID) (h depositHead, err error) {
+	want := id.encode()
+	got := make([]byte, len(want)+8)
+	if _, err := io.ReadFull(r, got); err != nil || string(got[:len(want)]) != string(want) {
+		return h, errMisplaced
+	}
+	h.epoch = int64(binary.BigEndian.Uint64(got[len(want):]))
+	text, err := store.ReadAnnex(r)
+	if text == nil {
+		return h, err
+	}
+	if h.assignments, err = decodeAssignments(text); err != nil {
+		return h, fmt.Errorf("%w: %w", store.ErrDump, err)
+	}
+	return h, nil
+}
+
+// writeDeposit encrypts the rows that have changed since a mark to w.
+func writeDeposit(w io.Writer, key backup.Secret, id depositID, head depositHead, st *store.Store, since store.Mark) (next store.Mark, err error) {
 	err = key.Seal(w, func(plain io.Writer) (err error) {
-		if _, err := plain.Write(binary.BigEndian.AppendUint64(id.encode(), uint64(epoch))); err != nil {
+		if err := head.write(plain, id); err != nil {
 			return err
 		}
 		next, err = st.Dump(plain, since, stateAt)
@@ -61,16 +106,14 @@ func stateAt(state []byte, closed int64) []byte {
 	return state
 }
 
-// readDeposit loads a deposit, and returns the epoch in which it was made.
-func readDeposit(r io.Reader, key backup.Secret, id depositID, into *store.Loader) (epoch int64, err error) {
+// readDeposit loads a deposit, and returns its head. With a nil loader it only authenticates the rows.
+func readDeposit(r io.Reader, key backup.Secret, id depositID, into *store.Loader) (head depositHead, err error) {
 	err = key.Open(r, func(plain io.Reader) error {
-		want := id.encode()
-		head := make([]byte, len(want)+8)
-		if _, err := io.ReadFull(plain, head); err != nil || string(head[:len(want)]) != string(want) {
-			return errMisplaced
+		buffered := bufio.NewReader(plain)
+		if head, err = readDepositHead(buffered, id); err != nil || into == nil {
+			return err
 		}
-		epoch = int64(binary.BigEndian.Uint64(head[len(want):]))
-		return into.Load(plain)
+		return into.Load(buffered)
 	})
-	return epoch, err
+	return head, err
 }

@@ -79,6 +79,7 @@ func Open(n *node.Node) (g *Gateway, err error) {
 	if err != nil {
 		return nil, err
 	}
+	g.assigned = newAssigned(portablePatches(n.Config))
 	g.close, g.node, n.OnReload = release, n, g.preparePatches
 	return g, nil
 }

@@ -37,6 +37,8 @@ type Restored struct {
 	Patients int
 	From, To time.Time // what the present patients have lost
 	Lags     bool      // the ledger has a later commitment, so the past of the present patients can only be exported
+
+	Assignments *Assignments // of the last deposit; nil if d9791532 has made that
 }
 
 // Notes says what was restored and what was lost, in one sentence each.
@@ -136,17 +138,17 @@ func (r restorer) run(ctx context.Context) (out Restored, err error) {
 		return out, err
 	}
 	defer loader.Discard()
-	var deposited int64
+	var last depositHead
 	for number := range held.Count {
 		err := r.from.GetDeposit(ctx, held.Series, number, func(in io.Reader) (err error) {
-			deposited, err = readDeposit(in, r.key, depositID{r.origin, r.path, held.Series, number}, loader)
+			last, err = readDeposit(in, r.key, depositID{r.origin, r.path, held.Series, number}, loader)
 			return err
 		})
 		if err != nil {
 			return out, fmt.Errorf("deposit %s: %w", backup.DepositName(held.Series, number), err)
 		}
 	}
-	resumption, err := r.planResumption(ctx, loader, deposited)
+	resumption, err := r.planResumption(ctx, loader, last.epoch)
 	if err != nil {
 		return out, err
 	}
@@ -157,7 +159,7 @@ func (r restorer) run(ctx context.Context) (out Restored, err error) {
 	if err != nil {
 		return out, err
 	}
-	out.Deposits = int(held.Count)
+	out.Deposits, out.Assignments = int(held.Count), last.assignments
 	state := depositState{Claimed: held.Series, Series: held.Series, Key: r.key.ID(), Count: held.Count, Mark: mark, HoldsErased: loader.HasDeleted(), Damage: mark.Damage}
 	if err := state.save(loader.Store); err != nil {
 		return out, err

@@ -1,0 +1,106 @@
+package gateway
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"statnet/config"
+	"statnet/ecg/ble"
+)
+
+// Assignments is the list patches of a gateway's node.yaml at some time. Every deposit has one, and so has the file of
+// `statnet backup`.
+type Assignments struct {
+	// Patches names a file below the node's folder by a relative path.
+	Patches []config.Patch
+
+	// Revision orders the lists of a gateway, whatever its clock reads. It is a hybrid logical clock (Kulkarni et al., 2014):
+	// a change raises it by at least one, and to the ledger's time in Unix seconds. It is 0 for a list of d9791532.
+	Revision int64
+
+	At time.Time // when the gateway was last known to have this list, by its own clock
+
+	// IsUnconfirmed is set on a card on which a restore has installed the list, and has not compared it with the deposits yet.
+	IsUnconfirmed bool
+}
+
+// storedAssignments is the JSON form of [Assignments].
+type storedAssignments struct {
+	Patches       string    `json:"patches"` // see [config.FormatPatches]
+	Revision      int64     `json:"revision"`
+	At            time.Time `json:"at"`
+	IsUnconfirmed bool      `json:"unconfirmed,omitempty"`
+}
+
+func (a Assignments) encode() ([]byte, error) {
+	return json.Marshal(storedAssignments{config.FormatPatches(a.Patches), a.Revision, a.At.UTC().Truncate(time.Second), a.IsUnconfirmed})
+}
+
+func decodeAssignments(text []byte) (*Assignments, error) {
+	var s storedAssignments
+	if err := json.Unmarshal(text, &s); err != nil {
+		return nil, fmt.Errorf("read the assignments: %w", err)
+	}
+	patches, err := config.ParsePatches(s.Patches)
+	if err != nil {
+		return nil, fmt.Errorf("read the assignments: %w", err)
+	}
+	return &Assignments{patches, s.Revision, s.At, s.IsUnconfirmed}, nil
+}
+
+// isNewerThan reports whether a is the later list. The clock decides only between equal revisions.
+func (a Assignments) isNewerThan(b Assignments) bool {
+	return cmp.Or(cmp.Compare(a.Revision, b.Revision), a.At.Compare(b.At)) > 0
+}
+
+// portablePatches returns the patches of a node in the form of [Assignments.Patches].
+func portablePatches(n *config.Node) []config.Patch {
+	patches := slices.Clone(n.Patches)
+	for i, p := range patches {
+		if rel, err := filepath.Rel(n.Dir, p.Source.File); err == nil && filepath.IsAbs(p.Source.File) && filepath.IsLocal(rel) {
+			patches[i].Source.File = rel
+		}
+	}
+	return patches
+}
+
+func hasPatch(patches []config.Patch, p config.Patch) bool {
+	want := config.FormatPatches([]config.Patch{p})
+	return slices.ContainsFunc(patches, func(q config.Patch) bool {
+		return q.ID == p.ID && config.FormatPatches([]config.Patch{q}) == want
+	})
+}
+
+// areSamePatches reports whether two lists differ at most in their order.
+func areSamePatches(a, b []config.Patch) bool {
+	return len(a) == len(b) && !slices.ContainsFunc(a, func(p config.Patch) bool { return !hasPatch(b, p) })
+}
+
+// rebasePatches applies the changes that have made edited of base to another list. An entry of that list gives way to a
+// change that concerns its patient or its device.
+func rebasePatches(base, edited, onto []config.Patch) []config.Patch {
+	added := slices.DeleteFunc(slices.Clone(edited), func(p config.Patch) bool { return hasPatch(base, p) })
+	removed := slices.DeleteFunc(slices.Clone(base), func(p config.Patch) bool { return hasPatch(edited, p) })
+	out := slices.DeleteFunc(slices.Clone(onto), func(p config.Patch) bool {
+		isSamePatient := func(q config.Patch) bool { return q.Patient == p.Patient }
+		hasDevice := func(q config.Patch) bool { return isSameDevice(p, q) }
+		return slices.ContainsFunc(slices.Concat(added, removed), isSamePatient) || slices.ContainsFunc(added, hasDevice)
+	})
+	for _, p := range added {
+		if slices.ContainsFunc(out, func(q config.Patch) bool { return q.ID == p.ID }) {
+			p.ID = config.UnusedPatchID(out)
+		}
+		out = append(out, p)
+	}
+	return out
+}
+
+func isSameDevice(p, q config.Patch) bool {
+	a, errA := ble.ParseAddress(p.Address)
+	b, errB := ble.ParseAddress(q.Address)
+	return errA == nil && errB == nil && a == b
+}
