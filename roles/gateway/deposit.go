@@ -64,6 +64,7 @@ func (d *depositor) run(ctx context.Context) error {
 	eg, ctx := errgroup.WithContext(ctx)
 	eg.Go(func() error { return d.followChanges(ctx) })
 	eg.Go(func() error { return d.followSeries(ctx) })
+	eg.Go(func() error { return d.followAssignments(ctx) })
 	return eg.Wait()
 }
 
@@ -189,8 +190,9 @@ func (d *depositor) key() (backup.Secret, error) {
 
 // put uploads the changes since a mark. The issuer stores nothing if check refuses the mark after them.
 func (d *depositor) put(ctx context.Context, key backup.Secret, series, number uint64, since store.Mark, check func(store.Mark) error) (next store.Mark, err error) {
+	head := depositHead{d.epoch(), new(d.g.assignmentsForDeposit())}
 	err = d.g.Depository.PutDeposit(ctx, series, number, func(w io.Writer) (err error) {
-		next, err = writeDeposit(w, key, depositID{d.g.origin, d.g.path, series, number}, d.epoch(), d.g.Store, since)
+		next, err = writeDeposit(w, key, depositID{d.g.origin, d.g.path, series, number}, head, d.g.Store, since)
 		if err != nil {
 			return err
 		}
