@@ -35,11 +35,19 @@ import (
 //   - no gateway signs two SAMPLEs for an epoch, or resets a chain (see [simPool.Submit]);
 //   - an erased patient is in no deposit once the erasure counts as done, and returns with no restore.
 //
+// Then the [accidents] happen in pairs. Directly after a deposit and a read-back without a fault, a restore must give that
+// deposit's assignments and the sums of its closed epochs.
+//
 // The gateways, their stores, the encryption and the folder are real, as in [TestNinetyDaysOnAWard].
 func TestCardsDieOnAWard(t *testing.T) {
 	if testing.Short() {
 		t.Skip("simulates dozens of restores")
 	}
+	t.Run("kills", runKills)
+	t.Run("accidents", runAccidentsInPairs)
+}
+
+func runKills(t *testing.T) {
 	seeds := uint64(2)
 	if level.Long {
 		seeds = 20
@@ -78,6 +86,21 @@ type simFolder struct {
 	key      backup.Secret
 	isAbsent bool
 	isKilled func() bool // at the next step
+
+	mayRefuse bool                       // the test expects deposits to fail
+	badSeries map[backup.Deposits]uint64 // in which a read-back has found a gap
+}
+
+// readBack reports whether the folder is absent or has a bad deposit, which later listings then show as a gap.
+func (f *simFolder) readBack(t *testing.T) (isFaulty bool) {
+	if f.isAbsent {
+		return true
+	}
+	h, err := f.own.ReadBack(t.Context())
+	if must.OK(t, err); h.HasGap() {
+		f.badSeries[f.own] = h.Series
+	}
+	return h.HasGap()
 }
 
 func (f *simFolder) step(name string) {
@@ -93,7 +116,7 @@ func (f *simFolder) Deposits(context.Context) (wire.Deposits, error) {
 		return wire.Deposits{}, errAbsent
 	}
 	h, err := f.own.Held()
-	return wire.Deposits{Series: h.Series, Count: h.Count, HasGap: h.HasGap()}, err
+	return wire.Deposits{Series: h.Series, Count: h.Count, HasGap: h.HasGap() || h.Series != 0 && h.Series == f.badSeries[f.own]}, err
 }
 
 func (f *simFolder) PutDeposit(_ context.Context, series, number uint64, write func(io.Writer) error) error {
@@ -153,7 +176,7 @@ func newCardWard(t *testing.T, c scenario, killed map[string]int) *cardWard {
 	folder := backup.Folder{Dir: backup.FolderIn(t.TempDir()), Origin: w.State.Origin(), Key: backup.NewKey()}
 	must.OK(t, folder.Create())
 	for _, g := range w.gateways {
-		g.folder = &simFolder{own: folder.DepositsOf(g.id, fsmtest.Signer(g.path).Public()), key: backup.NewKey()}
+		g.folder = &simFolder{own: folder.DepositsOf(g.id, fsmtest.Signer(g.path).Public()), key: backup.NewKey(), badSeries: map[backup.Deposits]uint64{}}
 		w.restart(g)
 	}
 	return w
@@ -174,7 +197,7 @@ func (w *cardWard) pause(days int64) {
 // deposit takes the steps of the depositor's two loops.
 func (w *cardWard) deposit(g *simGateway) {
 	must.OK(w.t, g.replica.catchUp(w.t.Context()))
-	if err := w.tryDeposit(g); !g.folder.isAbsent {
+	if err := w.tryDeposit(g); !g.folder.isAbsent && !g.folder.mayRefuse {
 		must.OK(w.t, err)
 	}
 }
