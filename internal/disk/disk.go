@@ -18,6 +18,8 @@ import (
 	"os"
 	"path/filepath"
 	"runtime/debug"
+	"strconv"
+	"strings"
 )
 
 // DamageError means that a file's content differs from what was written.
@@ -54,9 +56,27 @@ func WriteFile(path string, data []byte) error {
 	return replaceFile(path, data, func(*os.File) error { return nil })
 }
 
+// WriteLikeFolder is like [WriteFile], but a file that root writes has the owner of its directory from the start.
+func WriteLikeFolder(path string, data []byte) error {
+	return replaceFile(path, data, func(f *os.File) error {
+		_ = LikeFolder(f.Name()) // a share may fix the owner of all its files, and refuse this
+		return nil
+	})
+}
+
+// temporaryPrefix begins the name of a file that is being written. Digits follow.
+const temporaryPrefix = ".tmp-"
+
+// IsTemporary reports whether a name is that of a file which an interrupted write of this package may have left.
+func IsTemporary(name string) bool {
+	digits, ok := strings.CutPrefix(name, temporaryPrefix)
+	_, err := strconv.ParseUint(digits, 10, 64)
+	return ok && err == nil
+}
+
 // replaceFile is WriteFile, but calls prepare on the new file before renaming it.
 func replaceFile(path string, data []byte, prepare func(*os.File) error) error {
-	f, err := os.CreateTemp(filepath.Dir(path), ".tmp-*")
+	f, err := os.CreateTemp(filepath.Dir(path), temporaryPrefix+"*")
 	if err != nil {
 		return fmt.Errorf("write %s: %w", path, err)
 	}

@@ -34,7 +34,7 @@ type Spool struct {
 
 // NewSpool creates a spool in dir, with mode 0600. Except on Windows, not even a crash leaves it behind.
 func NewSpool(dir string) (*Spool, error) {
-	f, err := os.CreateTemp(dir, ".tmp-*")
+	f, err := os.CreateTemp(dir, temporaryPrefix+"*")
 	if err != nil {
 		return nil, fmt.Errorf("create a temporary file: %w", err)
 	}

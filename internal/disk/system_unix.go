@@ -35,5 +35,12 @@ func tryLock(f *os.File, exclusive bool) (busy bool, err error) {
 	return errors.Is(err, syscall.EWOULDBLOCK), err
 }
 
-// syncFolder makes the entries of an open directory durable.
-func syncFolder(d *os.File) error { return d.Sync() }
+// syncFolder makes the entries of an open directory durable. Some file systems, such as SMB and those of FUSE, have no
+// such operation, and their refusal is no error.
+func syncFolder(d interface{ Sync() error }) error {
+	err := d.Sync()
+	if errors.Is(err, syscall.EINVAL) || errors.Is(err, errors.ErrUnsupported) {
+		return nil
+	}
+	return err
+}

@@ -182,11 +182,7 @@ func TestAFailedWriteLeavesNothing(t *testing.T) {
 	if err := CheckBolt(filepath.Join(dir, "absent.db"), 0); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("CheckBolt of an absent file = %v, want %v", err, os.ErrNotExist)
 	}
-	for _, bad := range []string{filepath.Join(dir, "absent"), "/proc/self"} { // /proc is not backed by a disk
-		if err := SyncDir(bad); err == nil {
-			t.Errorf("SyncDir(%s) = nil", bad)
-		}
-	}
+	must.Is(t, SyncDir(filepath.Join(dir, "absent")), os.ErrNotExist)
 }
 
 // TestOpeningWritesNothing checks that opening a file writes no page, which spares SD cards.
