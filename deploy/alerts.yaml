@@ -189,15 +189,15 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.node }}: the ward's backup has not been brought up to date for 15 minutes"
-          action: "Mount the backup's disk or NAS, and check that it has room. Then run sudo statnet up --backup-to DIR with the same folder, which says what is still wrong."
+          summary: "{{ $labels.node }}: the ward's backup has not been current for 15 minutes"
+          action: "Run sudo statnet status, which names the cause and its remedy: a disk or NAS that is not mounted or is full, or a damaged file."
       - alert: StatnetDepositsStale
         expr: statnet_deposit_saved_seconds > 0 and time() - statnet_deposit_saved_seconds > 1200
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "gateway {{ $labels.gateway }} has made no deposit for 20 minutes: if its card dies now, results lose its present patients' past"
-          action: "Start the gateway. If it runs, read journalctl -u statnet-gateway there, which gives the cause."
+          action: "Start the gateway. If it runs, read journalctl -u statnet-gateway there, which gives the cause. If its card has died, run sudo statnet restore FILE on a new one."
 
   - name: statnet-identity
     rules:

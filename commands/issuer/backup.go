@@ -3,11 +3,13 @@ package issuer
 import (
 	"cmp"
 	"context"
+	"errors"
 	"maps"
 	"os"
 	"path/filepath"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"statnet/chain"
@@ -26,31 +28,41 @@ const (
 	backupPoll    = time.Second        // between looks at node.yaml and at the ledger's checkpoint
 	backupEvery   = time.Minute        // between rounds while the ledger rests
 	backupRetry   = 10 * time.Second   // the shortest pause after a round that has failed
-	backupRecheck = 7 * 24 * time.Hour // between readings of the whole folder, which repair damage
+	backupRecheck = 7 * 24 * time.Hour // between readings of the whole folder, which find damage that sizes do not show
 	catchUpTime   = 10 * time.Second
+	stopWait      = 2 * time.Second // for calls to the folder when the issuer stops
 )
 
 // keeper keeps a ward's backup folder current, and stores the gateways' deposits in it. A second `statnet up` cannot
 // signal the children of the first, so the keeper watches node.yaml, and begins a round whenever that is touched.
+//
+// A call to the folder may block for ever, so none is made while the issuer starts or while a mutex is held.
 type keeper struct {
 	node   *node.Node
 	ledger *chain.Follower
 
+	findings   *findings
+	isRoundDue atomic.Bool // a gateway's series has changed
+
 	// Owned by run.
-	touched   time.Time       // when node.yaml last was
-	writer    *backup.Writer  // nil until the folder has been read, and after an error
-	opened    time.Time       // when that was
-	manifests []record.Hash   // whose proof keys have been saved since
-	roster    *config.Cluster // for which the report's deposits were looked up
+	touched time.Time       // when node.yaml last was
+	writer  *backup.Writer  // nil until the folder has been read, and after an error
+	opened  time.Time       // when that was
+	roster  *config.Cluster // for which the report's deposits were looked up
 
 	mu      sync.Mutex
 	folder  backup.Folder   // its Dir is "" without a backup; guarded by mu
 	report  backup.Report   // guarded by mu
 	uploads map[upload]bool // those that are running; guarded by mu
+
+	calls     map[string]int            // how many of each gateway's are running; guarded by mu
+	listed    map[string]listedDeposits // by the id of each gateway of the roster; guarded by mu, and replaced as a whole
+	faultless time.Time                 // the end of the last round that found nothing wrong; guarded by mu
 }
 
 func newKeeper(n *node.Node, ledger *chain.Follower) *keeper {
-	k := &keeper{node: n, ledger: ledger, uploads: map[upload]bool{}}
+	k := &keeper{node: n, ledger: ledger, uploads: map[upload]bool{}, calls: map[string]int{}}
+	k.findings = readFindings(filepath.Join(n.Config.DataDir, findingsFile), n.Log)
 	if k.isInWard() {
 		k.moveTo(n.Config.BackupDir) // before any gateway can ask
 	}
@@ -64,12 +76,38 @@ func (k *keeper) run(ctx context.Context) error {
 	if !k.isInWard() {
 		return nil
 	}
+	return runUntilStopped(ctx, k.runRounds, k.runReadBacks)
+}
+
+// runUntilStopped runs loops until ctx is done. It then leaves behind any that hangs in a call to the folder.
+func runUntilStopped(ctx context.Context, loops ...func(context.Context)) error {
+	ended := make(chan struct{}, len(loops))
+	for _, loop := range loops {
+		go func() {
+			loop(ctx)
+			ended <- struct{}{}
+		}()
+	}
+	<-ctx.Done()
+	deadline := time.After(stopWait)
+	for range loops {
+		select {
+		case <-ended:
+		case <-deadline:
+			return ctx.Err()
+		}
+	}
+	return ctx.Err()
+}
+
+func (k *keeper) runRounds(ctx context.Context) {
 	for due := time.Now(); ; {
-		if k.followConfig() || k.isBehind() || !time.Now().Before(due) {
+		isAsked := k.isRoundDue.Swap(false)
+		if k.followConfig() || isAsked || k.isBehind() || !time.Now().Before(due) {
 			due = time.Now().Add(k.round(ctx))
 		}
 		if !clock.Sleep(ctx, backupPoll) {
-			return ctx.Err()
+			return
 		}
 	}
 }
@@ -79,6 +117,10 @@ func (k *keeper) followConfig() (isTouched bool) {
 	info, err := os.Stat(k.node.Config.File)
 	if err != nil || info.ModTime().Equal(k.touched) {
 		return false
+	}
+	if !k.touched.IsZero() { // by `statnet up`, perhaps after a file was put back, or a rehearsal has found a bad one
+		k.findings.askForReadBack(time.Now())
+		k.opened = time.Time{}
 	}
 	k.touched = info.ModTime()
 	if now, err := config.ReadNode(k.node.Config.File); err == nil && now.BackupDir != k.currentReport().Dir {
@@ -91,6 +133,7 @@ func (k *keeper) moveTo(chosen string) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.writer, k.folder, k.report = nil, backup.Folder{}, backup.Report{Dir: chosen}
+	k.listed, k.faultless = nil, time.Time{}
 	if chosen != "" {
 		k.folder = backup.Folder{Dir: backup.FolderIn(chosen), Origin: k.node.Origin}
 		k.folder.Key, _ = k.readKey() // each round reads it again, and reports its error
@@ -110,6 +153,11 @@ func (k *keeper) round(ctx context.Context) time.Duration {
 	}
 	began := time.Now()
 	err := k.save(ctx)
+	if errors.Is(err, backup.ErrChanged) {
+		k.node.Log.Warn("the backup has a bad file", "err", err)
+		k.setFault(err) // for as long as the repair takes
+		err = k.save(ctx)
+	}
 	if ctx.Err() != nil {
 		return 0
 	}
@@ -117,6 +165,12 @@ func (k *keeper) round(ctx context.Context) time.Duration {
 	defer k.mu.Unlock()
 	if k.report.Tried = began; err == nil {
 		k.report.Saved, k.report.Fault = time.Now(), ""
+		if !k.reportLocked().HasBadFiles() {
+			k.faultless = k.report.Saved
+		}
+		if k.report.KeysFault != "" { // `statnet up` saves them after this round
+			return backupRetry
+		}
 		return backupEvery
 	}
 	if err.Error() != k.report.Fault {
@@ -124,6 +178,12 @@ func (k *keeper) round(ctx context.Context) time.Duration {
 	}
 	k.report.Fault = err.Error()
 	return max(backupRetry, min(10*time.Since(began), backup.MaxAge/2)) // it may have read a year's files
+}
+
+func (k *keeper) setFault(err error) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	k.report.Fault = err.Error()
 }
 
 // save writes what the ledger has, even if the verifiers cannot confirm that this is all.
@@ -156,8 +216,12 @@ func (k *keeper) openFolder() (backup.Folder, error) {
 	k.folder.Key = key
 	folder := k.folder
 	k.mu.Unlock()
+	isRepaired := false
 	if err == nil {
-		err = folder.Check()
+		isRepaired, err = folder.RepairMark()
+	}
+	if isRepaired && err == nil {
+		k.node.Log.Warn("the backup's ward.age was missing or damaged, and is written again")
 	}
 	if err != nil {
 		k.writer = nil
@@ -181,10 +245,7 @@ func (k *keeper) openWriter(folder backup.Folder) (err error) {
 	if k.writer.Repaired != nil {
 		k.node.Log.Warn("the backup is written again from a damaged file on", "err", k.writer.Repaired)
 	}
-	k.opened, k.manifests = time.Now(), nil
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	k.report.Deposits = nil // this may be another disk
+	k.opened, k.roster = time.Now(), nil // this may be another disk, so the deposits are looked up again
 	return nil
 }
 
@@ -194,18 +255,34 @@ func (k *keeper) write(ctx context.Context, folder backup.Folder) error {
 	var roster *config.Cluster
 	k.ledger.View(func(s *fsm.State) { manifests, roster = backup.ManifestsOf(k.node.Cluster, s), s.Cluster() })
 	for _, manifest := range manifests {
-		if slices.Contains(k.manifests, manifest) {
-			continue
-		}
-		if err := folder.SaveProofKeys(ctx, manifest, k.fetchKeyFile); err != nil {
+		if err := k.writer.SaveProofKeys(ctx, manifest, k.fetchKeyFile); err != nil {
 			return err
 		}
-		k.manifests = append(k.manifests, manifest)
 	}
 	if err := k.writer.Update(ctx); err != nil {
 		return err
 	}
+	k.checkKeys(folder)
 	return k.keepDeposits(folder, roster)
+}
+
+// checkKeys repairs the archive of keys, or reports it. That is no fault of the round, because `statnet up` saves the keys
+// only after a round without one.
+func (k *keeper) checkKeys(folder backup.Folder) {
+	isRepaired, err := folder.RepairKeys()
+	fault := ""
+	switch {
+	case err != nil:
+		fault = err.Error()
+	case isRepaired:
+		k.node.Log.Warn("the backup's keys.age is written again from its copy")
+	}
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if fault != "" && fault != k.report.KeysFault {
+		k.node.Log.Error("the backup lacks the computer's keys", "err", err)
+	}
+	k.report.KeysFault = fault
 }
 
 func (k *keeper) fetchKeyFile(ctx context.Context, digest record.Hash, max int64) ([]byte, error) {
@@ -239,17 +316,34 @@ func (k *keeper) fetch(ctx context.Context, digest record.Hash, max int64) ([]by
 func (k *keeper) currentReport() backup.Report {
 	k.mu.Lock()
 	defer k.mu.Unlock()
+	return k.reportLocked()
+}
+
+// reportLocked returns a copy of the report, with what is known of the deposits of every gateway of the roster.
+func (k *keeper) reportLocked() backup.Report {
 	r := k.report
-	r.Deposits = maps.Clone(r.Deposits)
+	r.Deposits, r.Damaged, r.Refused = maps.Clone(r.Deposits), map[string]string{}, map[string]string{}
+	for id, listed := range k.listed {
+		found := k.findings.of(listed.own)
+		if damage := listed.damage(found); damage != "" {
+			r.Damaged[id] = damage
+		}
+		if cause := found.refusal(time.Now()); cause != "" {
+			r.Refused[id] = cause
+		}
+	}
 	return r
 }
 
 func (k *keeper) metrics() (out []metrics.Sample) {
-	r := k.currentReport()
+	k.mu.Lock()
+	r, faultless := k.reportLocked(), k.faultless
+	k.mu.Unlock()
 	if r.Dir == "" {
 		return nil
 	}
-	out = append(out, metrics.Sample{Name: "backup_saved_seconds", Help: "when the backup last had the whole ledger, Unix time, 0 for not since the start", Value: unixOrZero(r.Saved)})
+	out = append(out, metrics.Sample{Name: "backup_saved_seconds", Help: "when the backup last had the whole ledger, and no bad file or refused deposit, Unix time, 0 for not since the start",
+		Value: unixOrZero(faultless)})
 	for _, id := range slices.Sorted(maps.Keys(r.Deposits)) {
 		out = append(out, metrics.Sample{Name: "deposit_saved_seconds", Help: "when the gateway's newest deposit reached the backup, Unix time, 0 for none",
 			Label: "gateway", Of: id, Value: unixOrZero(r.Deposits[id])})

@@ -20,11 +20,40 @@ type upload struct {
 
 var errNoFolder = wire.NewError(wire.CodeNotAllowed, "the ward has no backup folder")
 
+func (k *keeper) currentFolder() backup.Folder {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return k.folder
+}
+
+// maxCalls bounds the running calls of one gateway. While the folder hangs none returns, and they would otherwise take
+// the threads and the streams that certificates need.
+const maxCalls = 8
+
+// withDeposits calls use with the deposits of the gateway that has made a call.
+func (k *keeper) withDeposits(ctx context.Context, use func(backup.Deposits) error) error {
+	own, err := k.depositsOf(ctx)
+	if err != nil {
+		return err
+	}
+	gateway := wire.PeerFrom(ctx).ID
+	defer k.countCall(gateway, -1)
+	if k.countCall(gateway, 1) > maxCalls {
+		return explainToGateway(errors.New("it does not answer"))
+	}
+	return use(own)
+}
+
+func (k *keeper) countCall(gateway string, change int) (running int) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	k.calls[gateway] += change
+	return k.calls[gateway]
+}
+
 // depositsOf returns the deposits of the gateway that has made a call.
 func (k *keeper) depositsOf(ctx context.Context) (backup.Deposits, error) {
-	k.mu.Lock()
-	folder := k.folder
-	k.mu.Unlock()
+	folder := k.currentFolder()
 	if folder.Dir == "" {
 		return backup.Deposits{}, errNoFolder
 	}
@@ -37,31 +66,45 @@ func (k *keeper) depositsOf(ctx context.Context) (backup.Deposits, error) {
 }
 
 // Deposits implements [wire.DepositHandler].
-func (k *keeper) Deposits(ctx context.Context) (wire.Deposits, error) {
-	own, err := k.depositsOf(ctx)
+func (k *keeper) Deposits(ctx context.Context) (out wire.Deposits, err error) {
+	err = k.withDeposits(ctx, func(own backup.Deposits) error {
+		held, err := own.Held()
+		_, isBad := k.findings.of(own).firstBad(held)
+		out = wire.Deposits{Series: held.Series, Count: held.Count, HasGap: isBad}
+		return explainToGateway(err)
+	})
 	if errors.Is(err, errNoFolder) {
 		return wire.Deposits{AreOff: true}, nil
 	}
-	if err != nil {
-		return wire.Deposits{}, err
-	}
-	held, err := own.Held()
-	return wire.Deposits{Series: held.Series, Count: held.Count, HasGap: held.Files < held.Count}, explainToGateway(err)
+	return out, err
 }
 
 // PutDeposit implements [wire.DepositHandler].
 func (k *keeper) PutDeposit(ctx context.Context, series, number uint64, r io.Reader) error {
-	own, err := k.depositsOf(ctx)
-	if err != nil {
-		return err
+	return k.withDeposits(ctx, func(own backup.Deposits) error {
+		u := upload{wire.PeerFrom(ctx).ID, number == 0}
+		if !k.beginUpload(u) {
+			return wire.NewError(wire.CodeRate, "another deposit of this gateway is still arriving")
+		}
+		err := own.Put(series, number, r)
+		if err == nil || k.isRefusal(err) {
+			k.findings.noteUpload(own, u.isWhole, err, time.Now())
+		}
+		k.endUpload(u, err == nil)
+		if err == nil && number <= 1 {
+			k.isRoundDue.Store(true)
+		}
+		return explainToGateway(err)
+	})
+}
+
+// isRefusal reports whether a deposit has failed because of the disk. An absent disk does not count, because the rounds
+// report it, and learn of its return sooner.
+func (k *keeper) isRefusal(err error) bool {
+	if errors.Is(err, backup.ErrOutOfOrder) || errors.Is(err, backup.ErrIncomplete) {
+		return false
 	}
-	u := upload{wire.PeerFrom(ctx).ID, number == 0}
-	if !k.beginUpload(u) {
-		return wire.NewError(wire.CodeRate, "another deposit of this gateway is still arriving")
-	}
-	err = own.Put(series, number, r)
-	k.endUpload(u, err == nil)
-	return explainToGateway(err)
+	return k.currentFolder().Check() == nil
 }
 
 func (k *keeper) beginUpload(u upload) bool {
@@ -83,10 +126,10 @@ func (k *keeper) endUpload(u upload, isStored bool) {
 
 // GetDeposit implements [wire.DepositHandler].
 func (k *keeper) GetDeposit(ctx context.Context, series, number uint64, w io.Writer) error {
-	own, err := k.depositsOf(ctx)
-	if err != nil {
-		return err
-	}
+	return k.withDeposits(ctx, func(own backup.Deposits) error { return sendDeposit(own, series, number, w) })
+}
+
+func sendDeposit(own backup.Deposits, series, number uint64, w io.Writer) error {
 	f, err := own.Open(series, number)
 	if errors.Is(err, fs.ErrNotExist) {
 		return wire.NewError(wire.CodeNotFound, "the backup folder lacks it")
@@ -112,32 +155,34 @@ func explainToGateway(err error) error {
 	return wire.NewError(wire.CodeUnavailable, "the backup folder: %v", err)
 }
 
-// keepDeposits deletes the deposits of the gateways that a roster lacks, and looks up those of the gateways that are new to the report.
+// keepDeposits lists the deposits of every gateway of a roster, and deletes those of the gateways that it lacks.
 func (k *keeper) keepDeposits(folder backup.Folder, roster *config.Cluster) error {
 	var kept []backup.Deposits
-	known, found := k.currentReport().Deposits, map[string]time.Time{}
+	known, found, listed := k.currentReport().Deposits, map[string]time.Time{}, map[string]listedDeposits{}
+	before := k.currentListing()
 	for _, m := range roster.Members() {
 		if m.Role != config.RoleGateway {
 			continue
 		}
 		own := folder.DepositsOf(m.ID, m.RecordKey)
-		kept, found[m.ID] = append(kept, own), known[m.ID]
-		if !known[m.ID].IsZero() && roster == k.roster {
-			continue
-		}
 		held, err := own.Held()
 		if err != nil {
 			return err
 		}
-		found[m.ID] = held.Newest
+		kept, listed[m.ID], found[m.ID] = append(kept, own), before[m.ID].next(own, held), held.Newest
+		isKnown := !known[m.ID].IsZero() && roster == k.roster
+		if isKnown && held.Series != 0 { // the disk's clock may be wrong
+			found[m.ID] = known[m.ID]
+		}
 	}
-	k.setDeposits(found, known)
+	k.setDeposits(listed, found, known)
+	k.findings.keepOnly(kept)
 	k.roster = roster
 	return folder.KeepDeposits(kept)
 }
 
 // setDeposits replaces the report's deposits, except for those that have arrived since it had the ones before.
-func (k *keeper) setDeposits(found, before map[string]time.Time) {
+func (k *keeper) setDeposits(listed map[string]listedDeposits, found, before map[string]time.Time) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	for id := range found {
@@ -145,5 +190,11 @@ func (k *keeper) setDeposits(found, before map[string]time.Time) {
 			found[id] = now
 		}
 	}
-	k.report.Deposits = found
+	k.report.Deposits, k.listed = found, listed
+}
+
+func (k *keeper) currentListing() map[string]listedDeposits {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return k.listed
 }

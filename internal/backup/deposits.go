@@ -30,6 +30,7 @@ const (
 // Errors of a deposit that is not stored.
 var (
 	ErrOutOfOrder = errors.New("it does not continue the deposits that the folder holds")
+	ErrIncomplete = errors.New("it has not arrived whole")
 	ErrFull       = errors.New("the gateway's quota is used up, or the backup's disk is full")
 )
 
@@ -46,6 +47,9 @@ func (f Folder) DepositsOf(id string, recordKey []byte) Deposits {
 }
 
 func (d Deposits) dir() string { return filepath.Join(d.folder.Dir, depositsDir, d.name) }
+
+// Path returns the folder of the deposits, which tells them from those of any other gateway, enrolment or backup.
+func (d Deposits) Path() string { return d.dir() }
 
 func (d Deposits) file(series, number uint64) string {
 	return filepath.Join(d.dir(), DepositName(series, number))
@@ -231,14 +235,17 @@ func (d Deposits) fill(f *os.File, r io.Reader) (digest, error) {
 		return digest{}, err
 	}
 	room := max(min(d.quota-l.used, free-ledgerRoom), 0)
-	sent, err := copyAndDigest(f, io.LimitReader(r, room+1))
+	source := &watched{Reader: r}
+	sent, err := copyAndDigest(f, io.LimitReader(source, room+1))
 	switch {
+	case source.err != nil:
+		return digest{}, fmt.Errorf("%w: %w", ErrIncomplete, source.err)
 	case err != nil:
 		return digest{}, err
 	case sent.size > room:
 		return digest{}, ErrFull
 	case sent.size == 0:
-		return digest{}, fmt.Errorf("receive a deposit: %w", io.ErrUnexpectedEOF)
+		return digest{}, ErrIncomplete
 	}
 	return sent, f.Sync()
 }

@@ -12,7 +12,6 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"syscall"
 
 	"statnet/internal/disk"
 )
@@ -98,8 +97,10 @@ func (d Deposits) ensureGuard() error {
 // What every file that a [Secret] has encrypted has in common (age-encryption.org/v1).
 const (
 	sealedPrefix  = "age-encryption.org/v1\n-> scrypt "
-	tagSize       = 16                 // of the authentication tag that ends the file
-	minSealedSize = 149 + 16 + tagSize // header, nonce and tag
+	headerSize    = 149 // with a work factor of one digit
+	nonceSize     = 16
+	tagSize       = 16 // of the authentication tag that ends the file
+	minSealedSize = headerSize + nonceSize + tagSize
 )
 
 // checkSealed returns [ErrDamaged] if a file cannot be the output of [Secret.Seal]. It needs no secret, and so finds only
@@ -125,7 +126,7 @@ func checkSealed(file io.ReaderAt, size int64) error {
 // differs from its digest.
 func readBackFile(ctx context.Context, path string, want digest) error {
 	err := compareFile(ctx, path, want)
-	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.EIO) {
+	if isLost(err) && !IsDamage(err) {
 		err = fmt.Errorf("%w: %w", err, ErrDamaged)
 	}
 	if err != nil {
@@ -150,6 +151,16 @@ func compareFile(ctx context.Context, path string, want digest) error {
 		return ErrDamaged
 	}
 	return nil
+}
+
+// readUncached returns the content that a file has on its disk.
+func readUncached(path string) ([]byte, error) {
+	f, err := disk.OpenUncached(path)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	return io.ReadAll(f)
 }
 
 // cancellable is a reader that fails once its context is done.

@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -22,11 +23,12 @@ const (
 
 // The entries of a backup folder.
 const (
-	markFile    = "ward.age"
-	keysFile    = "keys.age"
-	ledgerDir   = "ledger"
-	proofsDir   = "proofs"
-	depositsDir = "deposits"
+	markFile     = "ward.age"
+	keysFile     = "keys.age"
+	keysCopyFile = "keys-copy.age"
+	ledgerDir    = "ledger"
+	proofsDir    = "proofs"
+	depositsDir  = "deposits"
 )
 
 // markText begins the mark, and gives the version of the folder's format. The ledger's origin follows.
@@ -50,30 +52,60 @@ func FolderIn(chosen string) string { return filepath.Join(chosen, FolderName) }
 
 // Create marks the folder as this ward's, unless it is marked already. Its parent must exist.
 func (f Folder) Create() error {
-	if err := f.Check(); !errors.Is(err, ErrAbsent) {
+	if _, err := f.RepairMark(); !errors.Is(err, ErrAbsent) {
 		return err
 	}
-	if _, err := os.Stat(filepath.Join(f.Dir, keysFile)); err == nil { // a backup that has lost its mark
+	if HasKeys(f.Dir) { // another ward's backup that has lost its mark
 		return fmt.Errorf("%s: %w", f.Dir, ErrForeign)
 	}
 	if err := os.Mkdir(f.Dir, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
 		return err
 	}
-	err := f.Key.sealFile(filepath.Join(f.Dir, markFile), func(w io.Writer) error {
-		_, err := io.WriteString(w, markText+f.Origin)
+	return errors.Join(f.writeMark(), disk.SyncDir(filepath.Dir(f.Dir)))
+}
+
+func (f Folder) writeMark() error { return f.writeSealed(markFile, []byte(markText+f.Origin)) }
+
+// writeSealed encrypts a small file with the backup key. The issuer can read it even if root has written it.
+func (f Folder) writeSealed(name string, plain []byte) error {
+	var sealed bytes.Buffer
+	err := f.Key.Seal(&sealed, func(w io.Writer) error {
+		_, err := w.Write(plain)
 		return err
 	})
-	return errors.Join(err, disk.SyncDir(filepath.Dir(f.Dir)))
+	if err != nil {
+		return err
+	}
+	return disk.WriteLikeFolder(filepath.Join(f.Dir, name), sealed.Bytes())
+}
+
+func (f Folder) readMark() (mark []byte, err error) {
+	err = f.Key.openFile(filepath.Join(f.Dir, markFile), func(r io.Reader) (err error) {
+		mark, err = io.ReadAll(io.LimitReader(r, 1<<10))
+		return err
+	})
+	return mark, err
+}
+
+// RepairMark is like [Folder.Check], but first writes a missing or damaged mark again, if other files show that the
+// folder is this ward's.
+func (f Folder) RepairMark() (isRepaired bool, err error) {
+	if _, err := f.readMark(); isLost(err) && f.hasOwnFile() {
+		return true, f.writeMark()
+	}
+	return false, f.Check()
+}
+
+// hasOwnFile reports whether the backup key, which no other ward has, opens the copy of the keys or the ledger's first file.
+func (f Folder) hasOwnFile() bool {
+	opens := func(file string) bool { return f.Key.openFile(file, func(io.Reader) error { return nil }) == nil }
+	return opens(filepath.Join(f.Dir, keysCopyFile)) || opens(f.ledgerFile(0))
 }
 
 // Check returns an error unless the folder has this ward's mark. It must precede every write, because the mount point of
 // an absent disk is a folder too.
 func (f Folder) Check() error {
-	var mark []byte
-	err := f.Key.openFile(filepath.Join(f.Dir, markFile), func(r io.Reader) (err error) {
-		mark, err = io.ReadAll(io.LimitReader(r, 1<<10))
-		return err
-	})
+	mark, err := f.readMark()
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return fmt.Errorf("%s: %w", f.Dir, ErrAbsent)
@@ -81,25 +113,6 @@ func (f Folder) Check() error {
 		return fmt.Errorf("%s: %w", f.Dir, ErrForeign)
 	}
 	return err
-}
-
-// WriteKeys replaces the archive of the computer's keys.
-func (f Folder) WriteKeys(passphrase Secret, files []File) error {
-	if err := f.Check(); err != nil {
-		return err
-	}
-	return passphrase.sealFile(filepath.Join(f.Dir, keysFile), func(w io.Writer) error { return writeTar(w, files) })
-}
-
-// HasKeys reports whether the backup in dir has an archive of keys.
-func HasKeys(dir string) bool {
-	_, err := os.Stat(filepath.Join(dir, keysFile))
-	return err == nil
-}
-
-// ReadKeys unpacks the archive of keys of the backup in dir, like [ReadArchive].
-func ReadKeys(dir string, passphrase Secret, into string) error {
-	return passphrase.openFile(filepath.Join(dir, keysFile), func(r io.Reader) error { return readTar(r, into) })
 }
 
 // makeDir creates a folder durably. Its parent must exist, so that no write brings back the folder of an unmounted disk.

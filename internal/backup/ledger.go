@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -16,6 +18,7 @@ import (
 
 	"statnet/chain/note"
 	"statnet/chain/record"
+	"statnet/internal/disk"
 )
 
 // The folder ledger has files of [Records], each named by the index of its first leaf. Only the last one changes: it is
@@ -33,14 +36,15 @@ var (
 )
 
 func (f Folder) ledgerFile(from uint64) string {
-	return filepath.Join(f.Dir, ledgerDir, fmt.Sprintf("%012d%s", from, fileSuffix))
+	return filepath.Join(f.Dir, ledgerDir, ledgerFileName(from))
 }
+
+func ledgerFileName(from uint64) string { return fmt.Sprintf("%012d%s", from, fileSuffix) }
 
 // firstLeafOf returns the index in the name of a file of the ledger.
 func firstLeafOf(name string) (from uint64, ok bool) {
-	digits, ok := strings.CutSuffix(name, fileSuffix)
-	from, err := strconv.ParseUint(digits, 10, 64)
-	return from, ok && err == nil
+	from, err := strconv.ParseUint(strings.TrimSuffix(name, fileSuffix), 10, 64)
+	return from, err == nil && name == ledgerFileName(from)
 }
 
 // ledgerFiles returns the first leaf of each file, ascending.
@@ -104,15 +108,18 @@ type Writer struct {
 	ledger Ledger
 	fetch  Fetch
 
-	last    Records     // the file that grows
-	bytes   int         // of its leaves and lists
-	written os.FileInfo // of the newest file, as this Writer left it; nil before it has written one
+	last       Records // the file that grows
+	bytes      int     // of its leaves and lists
+	hasWritten bool
+
+	sizes     map[string]int64 // of every file of the ledger and of the proof keys, by path
+	manifests []record.Hash    // whose proof keys are saved
 }
 
 // OpenWriter reads every file of the ledger, and deletes those from the first damaged one on, so that they are written
 // again. The ledger must be current. OpenWriter returns [ErrAhead], and deletes nothing, unless it extends the folder's.
 func (f Folder) OpenWriter(l Ledger, fetch Fetch) (*Writer, error) {
-	w := &Writer{folder: f, ledger: l, fetch: fetch}
+	w := &Writer{folder: f, ledger: l, fetch: fetch, sizes: map[string]int64{}}
 	if err := f.Check(); err != nil {
 		return nil, err
 	}
@@ -133,7 +140,7 @@ func (f Folder) OpenWriter(l Ledger, fetch Fetch) (*Writer, error) {
 	dir := filepath.Join(f.Dir, ledgerDir)
 	return w, errors.Join(makeDir(dir), removeEntries(dir, func(name string) bool {
 		from, ok := firstLeafOf(name)
-		return !ok || from >= w.Size()
+		return disk.IsTemporary(name) || ok && from >= w.Size()
 	}))
 }
 
@@ -156,7 +163,17 @@ func (w *Writer) resumeAfter(r Records) error {
 	for _, list := range r.Lists {
 		w.bytes += len(list.Data)
 	}
-	return nil
+	return w.noteSize()
+}
+
+// noteSize remembers the size of the file that grows.
+func (w *Writer) noteSize() error {
+	file := w.folder.ledgerFile(w.last.From)
+	info, err := os.Stat(file)
+	if err == nil {
+		w.sizes[file] = info.Size()
+	}
+	return err
 }
 
 // Size returns the number of leaves in the folder.
@@ -165,12 +182,16 @@ func (w *Writer) Size() uint64 { return w.last.end() }
 // IsBehind reports whether the ledger has a checkpoint that the folder lacks.
 func (w *Writer) IsBehind() bool { return !bytes.Equal(w.last.Note, w.ledger.Checkpoint()) }
 
-// errReplaced means that the folder is no longer as the Writer left it, as when two disks take turns.
-var errReplaced = errors.New("its newest file has changed")
+// ErrChanged means that a file is no longer as the Writer left it, after damage or when two disks take turns. The next
+// Writer repairs it.
+var ErrChanged = errors.New("it is missing or has another size, and is being written again")
 
-// Update adds the leaves under the ledger's newest checkpoint, with their lists.
+// Update checks the size of every file, and adds the leaves under the ledger's newest checkpoint, with their lists.
 func (w *Writer) Update(ctx context.Context) error {
-	if err := errors.Join(w.folder.Check(), w.checkUnchanged()); err != nil {
+	if err := w.folder.Check(); err != nil {
+		return err
+	}
+	if err := w.checkSizes(); err != nil {
 		return err
 	}
 	newest := w.ledger.Checkpoint()
@@ -178,7 +199,7 @@ func (w *Writer) Update(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("read the newest checkpoint: %w", err)
 	}
-	if w.written != nil && !w.IsBehind() {
+	if w.hasWritten && !w.IsBehind() {
 		return nil
 	}
 	for w.Size() < to.Size {
@@ -190,13 +211,15 @@ func (w *Writer) Update(ctx context.Context) error {
 	return w.write()
 }
 
-func (w *Writer) checkUnchanged() error {
-	if w.written == nil {
-		return nil
-	}
-	now, err := os.Stat(w.folder.ledgerFile(w.last.From))
-	if err != nil || now.Size() != w.written.Size() {
-		return fmt.Errorf("%s: %w", w.folder.Dir, errReplaced)
+func (w *Writer) checkSizes() error {
+	for _, file := range slices.Sorted(maps.Keys(w.sizes)) {
+		info, err := os.Stat(file)
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+		if err != nil || info.Size() != w.sizes[file] {
+			return fmt.Errorf("%s: %w", file, ErrChanged)
+		}
 	}
 	return nil
 }
@@ -244,11 +267,15 @@ func (r *Records) list(digest record.Hash) *List {
 	return nil
 }
 
-func (w *Writer) write() (err error) {
+// write replaces the file that grows, and reads it back.
+func (w *Writer) write() error {
 	file := w.folder.ledgerFile(w.last.From)
 	if err := w.folder.Key.sealFile(file, func(plain io.Writer) error { return cbor.NewEncoder(plain).Encode(w.last) }); err != nil {
 		return err
 	}
-	w.written, err = os.Stat(file)
-	return err
+	if err := w.folder.Key.openFile(file, func(io.Reader) error { return nil }); err != nil {
+		return err
+	}
+	w.hasWritten = true
+	return w.noteSize()
 }

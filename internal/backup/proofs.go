@@ -4,9 +4,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
-	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -38,28 +36,46 @@ func (f Folder) proofFile(digest record.Hash) string {
 // readProofFile returns a key file, or [ErrDamaged] if it has another digest.
 func (f Folder) readProofFile(file zk.File) ([]byte, error) {
 	path := f.proofFile(file.SHA256)
-	data, err := os.ReadFile(path)
+	data, err := readUncached(path)
 	if err == nil && sha256.Sum256(data) != file.SHA256 {
 		err = fmt.Errorf("read %s: %w", path, ErrDamaged)
 	}
 	return data, err
 }
 
-// SaveProofKeys fetches those files of a manifest that the folder lacks or that are damaged.
-func (f Folder) SaveProofKeys(ctx context.Context, manifest record.Hash, fetch Fetch) error {
-	if err := makeDir(filepath.Join(f.Dir, proofsDir)); err != nil {
+// SaveProofKeys fetches those files of a manifest that the folder lacks or that are damaged. It reads them only once in
+// the life of a Writer, and [Writer.Update] then watches their sizes.
+func (w *Writer) SaveProofKeys(ctx context.Context, manifest record.Hash, fetch Fetch) error {
+	if slices.Contains(w.manifests, manifest) {
+		return nil
+	}
+	if err := makeDir(filepath.Join(w.folder.Dir, proofsDir)); err != nil {
 		return err
 	}
-	return eachProofFile(manifest, zk.Circuits(), func(file zk.File) ([]byte, error) {
-		data, err := f.readProofFile(file)
-		if !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, ErrDamaged) {
-			return data, err
-		}
-		if data, err = fetch(ctx, file.SHA256, file.Max); err != nil {
-			return nil, fmt.Errorf("fetch the proof key %s: %w", file.Name, err)
-		}
-		return data, disk.WriteFile(f.proofFile(file.SHA256), data)
+	err := eachProofFile(manifest, zk.Circuits(), func(file zk.File) ([]byte, error) {
+		data, err := w.folder.saveProofFile(ctx, file, fetch)
+		w.sizes[w.folder.proofFile(file.SHA256)] = int64(len(data))
+		return data, err
 	})
+	if err == nil {
+		w.manifests = append(w.manifests, manifest)
+	}
+	return err
+}
+
+// saveProofFile returns a key file, which it fetches and stores unless the folder has it whole.
+func (f Folder) saveProofFile(ctx context.Context, file zk.File, fetch Fetch) ([]byte, error) {
+	data, err := f.readProofFile(file)
+	if !isLost(err) {
+		return data, err
+	}
+	if data, err = fetch(ctx, file.SHA256, file.Max); err != nil {
+		return nil, fmt.Errorf("fetch the proof key %s: %w", file.Name, err)
+	}
+	if err := disk.WriteFile(f.proofFile(file.SHA256), data); err != nil {
+		return nil, err
+	}
+	return f.readProofFile(file)
 }
 
 // RestoreProofKeys writes a manifest, its verifying keys and the proving keys of some circuits to dir.

@@ -22,6 +22,15 @@ type Report struct {
 	Tried    time.Time            // when the last finished attempt began
 	Fault    string               // why it has failed
 	Deposits map[string]time.Time // the newest of each gateway of the roster, by id; zero for none
+
+	KeysFault string            // why the archive of keys would not restore
+	Damaged   map[string]string // what is wrong with the deposits that the folder holds, by the gateway's id
+	Refused   map[string]string // why the folder has not taken a gateway's deposit, by its id
+}
+
+// HasBadFiles reports whether the keys or a gateway's deposits are damaged, or a deposit could not be stored.
+func (r Report) HasBadFiles() bool {
+	return r.KeysFault != "" || len(r.Damaged) > 0 || len(r.Refused) > 0
 }
 
 // The keys of a [Report] among the details of the issuer's status.
@@ -30,7 +39,10 @@ const (
 	savedKey      = "backup_saved"
 	triedKey      = "backup_tried"
 	faultKey      = "backup_fault"
+	keysFaultKey  = "backup_keys_fault"
 	depositPrefix = "deposit "
+	damagedPrefix = "deposit_damaged "
+	refusedPrefix = "deposit_refused "
 )
 
 // AddTo adds the report to the details of a status.
@@ -43,6 +55,13 @@ func (r Report) AddTo(detail map[string]string) {
 	for id, newest := range r.Deposits {
 		detail[depositPrefix+id] = newest.UTC().Format(time.RFC3339)
 	}
+	detail[keysFaultKey] = r.KeysFault
+	for id, damage := range r.Damaged {
+		detail[damagedPrefix+id] = damage
+	}
+	for id, cause := range r.Refused {
+		detail[refusedPrefix+id] = cause
+	}
 }
 
 // ReportIn returns the report among the details of a status. A time that cannot be read is zero.
@@ -50,10 +69,20 @@ func ReportIn(detail map[string]string) Report {
 	r := Report{Dir: detail[dirKey], Fault: detail[faultKey], Deposits: map[string]time.Time{}}
 	r.Saved, _ = time.Parse(time.RFC3339, detail[savedKey])
 	r.Tried, _ = time.Parse(time.RFC3339Nano, detail[triedKey])
+	for id, newest := range withPrefix(detail, depositPrefix) {
+		r.Deposits[id], _ = time.Parse(time.RFC3339, newest)
+	}
+	r.KeysFault, r.Damaged, r.Refused = detail[keysFaultKey], withPrefix(detail, damagedPrefix), withPrefix(detail, refusedPrefix)
+	return r
+}
+
+// withPrefix returns the details whose keys have a prefix, by the rest of their keys.
+func withPrefix(detail map[string]string, prefix string) map[string]string {
+	found := map[string]string{}
 	for key, value := range detail {
-		if id, ok := strings.CutPrefix(key, depositPrefix); ok {
-			r.Deposits[id], _ = time.Parse(time.RFC3339, value)
+		if rest, ok := strings.CutPrefix(key, prefix); ok {
+			found[rest] = value
 		}
 	}
-	return r
+	return found
 }

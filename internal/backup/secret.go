@@ -173,7 +173,7 @@ func (s Secret) sealFile(file string, write func(io.Writer) error) error {
 
 // openFile is [Secret.Open] for a file. Its errors name the file.
 func (s Secret) openFile(file string, read func(io.Reader) error) error {
-	f, err := os.Open(file)
+	f, err := disk.OpenUncached(file)
 	if err != nil {
 		return err
 	}

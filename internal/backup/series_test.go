@@ -166,7 +166,7 @@ func TestAWholeSeriesIsNotDeletedForABadOne(t *testing.T) {
 			requireHeld(t, d, 5, 3, 3)
 			requireVerdicts(t, d, verdict{Intact: 3}, verdict{Intact: 3})
 			must.OK(t, put(d, 7, 0))
-			must.Is(t, d.Put(7, 1, strings.NewReader("")), io.ErrUnexpectedEOF)
+			must.Is(t, d.Put(7, 1, strings.NewReader("")), ErrIncomplete)
 			requireHeld(t, d, 5, 3, 4)
 			must.OK(t, put(d, 7, 1))
 			requireHeld(t, d, 7, 2, 2)

@@ -27,8 +27,10 @@ type Backup struct {
 
 	// Tried is when the issuer began its last attempt that the verifiers did not leave in doubt.
 	Tried time.Time `json:"-"`
-	// IsCurrent is set if the folder has the whole ledger, whether or not it has current deposits.
+	// IsCurrent is set if the folder has the whole ledger, whether or not it has the keys and current deposits.
 	IsCurrent bool `json:"-"`
+
+	unstarted []string // those of Without that have never sent a deposit
 }
 
 const noBackup = "none"
@@ -61,13 +63,13 @@ func (c *Cluster) backupIn(dir string, issuer *Issuer, service nodeconfig.Servic
 
 // judge derives the health from the issuer's report.
 func (b *Backup) judge(r backup.Report, issuer nodeconfig.Service, now time.Time) {
-	var stale []string
 	for _, id := range slices.Sorted(maps.Keys(r.Deposits)) {
-		switch newest := r.Deposits[id]; {
-		case newest.IsZero():
-			b.Without = append(b.Without, id)
-		case now.Sub(newest) > backup.MaxDepositAge:
-			stale = append(stale, id+" since "+formatTime(newest))
+		if !r.Deposits[id].IsZero() {
+			continue
+		}
+		b.Without = append(b.Without, id)
+		if r.Refused[id] == "" && r.Damaged[id] == "" {
+			b.unstarted = append(b.unstarted, id)
 		}
 	}
 	if b.Saved = r.Saved; r.Dir == b.Dir && r.Fault != backup.ErrUnconfirmed.Error() {
@@ -80,16 +82,63 @@ func (b *Backup) judge(r backup.Report, issuer nodeconfig.Service, now time.Time
 		b.Health, b.Remedy = r.Fault, issuer.Start()
 	case strings.HasSuffix(r.Fault, backup.ErrAhead.Error()):
 		b.Health, b.Remedy = r.Fault, "stop the ward, and restore it from that backup: see docs/troubleshooting.md"
+	case strings.HasSuffix(r.Fault, backup.ErrChanged.Error()):
+		b.Health, b.Remedy = cli.Printable(r.Fault), "wait a minute; if nothing changes: "+issuer.Log()
+	case isUnmarked(r.Fault):
+		b.Health, b.Remedy = cli.Printable(r.Fault), "mount this ward's disk there, or move "+cli.QuotePath(backup.FolderIn(b.Dir))+" away; then: "+b.renewCommand(issuer)
 	case r.Fault != "":
-		b.Health, b.Remedy = cli.Printable(r.Fault), "mount its disk, check that it has room and is writable, then: "+issuer.Start()+" --backup-to "+cli.QuotePath(b.Dir)
+		b.Health, b.Remedy = cli.Printable(r.Fault), "mount its disk, check that it has room and is writable, then: "+b.renewCommand(issuer)
 	case now.Sub(r.Saved) > backup.MaxAge:
 		b.Health, b.Remedy = "it is stale since "+formatTime(r.Saved), "check that its disk or NAS answers; "+issuer.Log()
-	case len(stale) > 0:
-		b.IsCurrent = true
-		b.Health, b.Remedy = "no deposit has come from "+strings.Join(stale, ", "), "start the gateway; if it runs, on its machine: journalctl -u statnet-gateway"
 	default:
-		b.Health, b.IsCurrent = healthy, true
+		b.IsCurrent = true
+		b.Health, b.Remedy = b.judgeFiles(r, issuer, now)
 	}
+}
+
+// judgeFiles returns the health of a backup that has the whole ledger, by what else a restore needs.
+func (b *Backup) judgeFiles(r backup.Report, issuer nodeconfig.Service, now time.Time) (health, remedy string) {
+	const gatewayLog = "on its machine: journalctl -u statnet-gateway"
+	var stale []string
+	for _, id := range slices.Sorted(maps.Keys(r.Deposits)) {
+		if newest := r.Deposits[id]; !newest.IsZero() && now.Sub(newest) > backup.MaxDepositAge {
+			stale = append(stale, id+" since "+formatTime(newest))
+		}
+	}
+	switch {
+	case r.KeysFault != "":
+		return "the computer's keys would not restore: " + cli.Printable(r.KeysFault), b.renewCommand(issuer)
+	case len(r.Refused) > 0:
+		return "it has refused a deposit of " + listByGateway(r.Refused),
+			"make room on its disk and check that it is writable, or name a larger one: " + issuer.Start() + " --backup-to DIR. The gateway tries again within an hour, and when it is restarted"
+	case len(r.Damaged) > 0:
+		return "it cannot restore " + listByGateway(r.Damaged),
+			"a running gateway begins to replace its deposits within five minutes; if it does not, " + gatewayLog +
+				". If its card has died, put the file back from a snapshot, then: " + b.renewCommand(issuer)
+	case len(stale) > 0:
+		return "no deposit has come from " + strings.Join(stale, ", "),
+			"start the gateway; if it runs, " + gatewayLog + "; if its card has died, on a new one: sudo statnet restore FILE"
+	}
+	return healthy, ""
+}
+
+// listByGateway returns each gateway's id with its fault.
+func listByGateway(faults map[string]string) string {
+	var all []string
+	for _, id := range slices.Sorted(maps.Keys(faults)) {
+		all = append(all, id+": "+faults[id])
+	}
+	return cli.Printable(strings.Join(all, "; and "))
+}
+
+// isUnmarked reports whether a fault is that of a folder which nothing shows to be this ward's.
+func isUnmarked(fault string) bool {
+	return strings.HasSuffix(fault, backup.ErrForeign.Error()) || strings.HasSuffix(fault, "ward.age: "+backup.ErrDamaged.Error())
+}
+
+// renewCommand returns the command that saves the keys again, and has the issuer read the whole folder.
+func (b *Backup) renewCommand(issuer nodeconfig.Service) string {
+	return issuer.Start() + " --backup-to " + cli.QuotePath(b.Dir)
 }
 
 func formatTime(t time.Time) string { return t.UTC().Format(time.RFC3339) }
@@ -130,8 +179,8 @@ func (b *Backup) notes() []string {
 
 // Gaps returns a line for each thing that the backup does not protect.
 func (b *Backup) Gaps() (lines []string) {
-	if len(b.Without) > 0 {
-		lines = append(lines, "The backup lacks the recordings of "+strings.Join(b.Without, ", ")+". Deposits begin after this on a gateway: sudo statnet backup FILE")
+	if len(b.unstarted) > 0 {
+		lines = append(lines, "The backup lacks the recordings of "+strings.Join(b.unstarted, ", ")+". Deposits begin after this on a gateway: sudo statnet backup FILE")
 	}
 	if len(b.Separate) > 0 {
 		lines = append(lines, "The backup cannot restore this computer, because other machines run "+strings.Join(b.Separate, ", ")+". Replace lost verifiers instead.")

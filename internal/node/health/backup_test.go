@@ -8,6 +8,7 @@ import (
 	"statnet/internal/backup"
 	"statnet/internal/cli"
 	"statnet/internal/node/nodeconfig"
+	"statnet/test/must"
 )
 
 func TestOnlyACurrentBackupIsOK(t *testing.T) {
@@ -25,6 +26,11 @@ func TestOnlyACurrentBackupIsOK(t *testing.T) {
 		"stale since 2026-12-01T02:00:00Z":   {backup.Report{Dir: dir, Saved: now.Add(-time.Hour)}, cli.Unavailable},
 		"--backup-to /mnt/nas":               {backup.Report{Dir: dir, Saved: now, Fault: backup.ErrAbsent.Error()}, cli.Unavailable},
 		"restore it from that backup":        {backup.Report{Dir: dir, Fault: dir + ": " + backup.ErrAhead.Error()}, cli.Unavailable},
+		"sudo statnet restore FILE":          {backup.Report{Dir: dir, Saved: now, Deposits: deposits(time.Hour)}, cli.Unavailable},
+		"keys would not restore: empty":      {backup.Report{Dir: dir, Saved: now, KeysFault: "empty"}, cli.Unavailable},
+		"cannot restore gw-1: empty":         {backup.Report{Dir: dir, Saved: now, Damaged: map[string]string{"gw-1": "empty"}}, cli.Unavailable},
+		"refused a deposit of gw-2: full":    {backup.Report{Dir: dir, Saved: now, Refused: map[string]string{"gw-2": "full"}}, cli.Unavailable},
+		"statnet-backup away":                {backup.Report{Dir: dir, Fault: "read ward.age: " + backup.ErrDamaged.Error()}, cli.Unavailable},
 		"has not brought it up to date":      {backup.Report{Dir: dir}, cli.Unavailable},
 		"wait a minute; if nothing changes:": {backup.Report{Dir: "/mnt/former", Saved: now}, cli.Unavailable},
 	} {
@@ -38,4 +44,19 @@ func TestOnlyACurrentBackupIsOK(t *testing.T) {
 			t.Errorf("exit code %d, want %d and %q in: %s", code, c.want, says, out)
 		}
 	}
+}
+
+// TestBadKeysDoNotStopUpFromSavingThem guards the remedy, because up saves the keys only if the backup has the whole ledger.
+func TestBadKeysDoNotStopUpFromSavingThem(t *testing.T) {
+	now, b := time.Date(2026, 12, 1, 3, 0, 0, 0, time.UTC), &Backup{Dir: "/mnt/nas"}
+	b.judge(backup.Report{Dir: b.Dir, Saved: now, KeysFault: "empty"}, nodeconfig.Service{}, now)
+	must.Equal(t, b.IsCurrent, true)
+	must.Equal(t, strings.HasSuffix(b.Remedy, "--backup-to /mnt/nas"), true)
+}
+
+func TestAGatewayWhoseFirstDepositIsRefusedIsNotToldToBegin(t *testing.T) {
+	now, b := time.Date(2026, 12, 1, 3, 0, 0, 0, time.UTC), &Backup{Dir: "/mnt/nas"}
+	b.judge(backup.Report{Dir: b.Dir, Saved: now, Deposits: map[string]time.Time{"gw-1": {}}, Refused: map[string]string{"gw-1": "full"}}, nodeconfig.Service{}, now)
+	must.Equal(t, b.Without, []string{"gw-1"})
+	must.Equal(t, len(b.Gaps()), 0)
 }

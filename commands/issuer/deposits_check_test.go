@@ -1,0 +1,187 @@
+package issuer
+
+import (
+	"io"
+	"os"
+	"path/filepath"
+	"reflect"
+	"strings"
+	"testing"
+	"time"
+
+	"statnet/internal/backup"
+	"statnet/test/must"
+	"statnet/test/testkit"
+	"statnet/test/wardtest"
+	"statnet/wire"
+)
+
+// backupOffice is an office with a backup folder, whose rounds and read-backs the test runs itself.
+type backupOffice struct {
+	*office
+	t      *testing.T
+	client *wire.IssuerClient // of gw-1
+	own    backup.Deposits
+}
+
+func startBackupOffice(t *testing.T) *backupOffice {
+	o := &backupOffice{office: startOffice(t), t: t}
+	must.OK(t, backup.NewKey().Save(filepath.Join(o.node.Config.Dir, backup.KeyFile)))
+	o.keeper.moveTo(t.TempDir())
+	must.OK(t, o.keeper.folder.Create())
+	key, _ := o.node.Cluster.RecordKey("gateway/gw-1")
+	o.client, o.own = wardtest.Open(t, o.Written, "gw-1").Issuer(), o.keeper.folder.DepositsOf("gw-1", key)
+	return o
+}
+
+func (o *backupOffice) put(series, number uint64) error {
+	return o.client.PutDeposit(o.t.Context(), series, number, func(w io.Writer) error {
+		_, err := io.WriteString(w, "rows")
+		return err
+	})
+}
+
+func (o *backupOffice) putSeries(series uint64) {
+	must.OK(o.t, o.put(series, 0))
+	must.OK(o.t, o.put(series, 1))
+}
+
+func (o *backupOffice) file(series, number uint64) string {
+	return filepath.Join(o.own.Path(), backup.DepositName(series, number))
+}
+
+// report lists the deposits, and returns the report as an operator gets it.
+func (o *backupOffice) report() backup.Report {
+	must.OK(o.t, o.keeper.keepDeposits(o.keeper.folder, o.node.Cluster))
+	detail := map[string]string{}
+	o.keeper.currentReport().AddTo(detail)
+	return backup.ReportIn(detail)
+}
+
+// restart makes the keeper forget what it has only in memory.
+func (o *backupOffice) restart() {
+	stored := readFindings(o.keeper.findings.file, o.log.Logger())
+	o.keeper.findings.mu.Lock()
+	o.keeper.findings.byPath = stored.byPath
+	o.keeper.findings.mu.Unlock()
+	o.keeper.moveTo(o.keeper.currentReport().Dir)
+}
+
+func (o *backupOffice) readBackAt(now time.Time) {
+	o.report()
+	o.keeper.readBackIfDue(o.t.Context(), func() time.Time { return now })
+}
+
+// requireDamage checks that the gateway and the operator both learn of a bad file, or of none if file is "".
+func (o *backupOffice) requireDamage(file string) {
+	o.t.Helper()
+	held, err := o.client.Deposits(o.t.Context())
+	must.OK(o.t, err)
+	must.Equal(o.t, held.HasGap, file != "")
+	got, _ := strings.CutSuffix(o.report().Damaged["gw-1"], " is missing or damaged")
+	must.Equal(o.t, filepath.FromSlash(got), file)
+}
+
+var monday = time.Date(2026, 11, 30, 3, 0, 0, 0, time.UTC)
+
+func TestAnEmptyDepositIsReportedUntilANewSeriesHasArrived(t *testing.T) {
+	o := startBackupOffice(t)
+	o.putSeries(5)
+	o.requireDamage("")
+	must.OK(t, os.Truncate(o.file(5, 1), 0))
+	must.OK(t, o.put(5, 2))
+	o.requireDamage(o.file(5, 1))
+	o.putSeries(6)
+	o.requireDamage("")
+}
+
+func TestDepositsAreReadBackWeeklyDespiteRestarts(t *testing.T) {
+	o := startBackupOffice(t)
+	o.putSeries(5)
+	o.readBackAt(monday)
+	testkit.Write(t, o.file(5, 1), "rowz")
+	o.restart()
+	o.readBackAt(monday.Add(backupRecheck - time.Second))
+	o.requireDamage("")
+	o.restart()
+	o.readBackAt(monday.Add(backupRecheck))
+	o.requireDamage(o.file(5, 1))
+	o.restart()
+	must.OK(t, o.put(6, 0))
+	o.requireDamage(o.file(5, 1))
+	must.OK(t, o.put(6, 1))
+	o.requireDamage("")
+}
+
+func TestADepositThatIsPutBackIsGoodAfterUp(t *testing.T) {
+	o := startBackupOffice(t)
+	o.putSeries(5)
+	testkit.Write(t, o.file(5, 0), "rowz")
+	o.readBackAt(monday)
+	o.requireDamage(o.file(5, 0))
+	testkit.Write(t, o.file(5, 0), "rows")
+	o.keeper.findings.askForReadBack(monday.Add(time.Minute))
+	o.readBackAt(monday.Add(time.Minute))
+	o.requireDamage("")
+}
+
+func TestAClockThatWasAheadDoesNotPutOffTheReadBack(t *testing.T) {
+	o := startBackupOffice(t)
+	o.putSeries(5)
+	o.readBackAt(monday.AddDate(1, 0, 0))
+	testkit.Write(t, o.file(5, 1), "rowz")
+	o.readBackAt(monday)
+	o.requireDamage(o.file(5, 1))
+}
+
+func TestDepositsThatVanishAreReported(t *testing.T) {
+	o := startBackupOffice(t)
+	must.Equal(t, o.report().HasBadFiles(), false)
+	o.putSeries(5)
+	must.Equal(t, o.report().HasBadFiles(), false)
+	must.OK(t, os.RemoveAll(o.own.Path()))
+	for range 2 {
+		must.Equal(t, o.report().Damaged["gw-1"], o.own.Path()+" has lost its deposits")
+	}
+	o.putSeries(6)
+	must.Equal(t, o.report().HasBadFiles(), false)
+}
+
+func TestARefusedDepositIsReportedUntilOneLikeItIsStored(t *testing.T) {
+	o := startBackupOffice(t)
+	o.putSeries(5)
+	must.Equal(t, wire.Code(o.put(5, 7)), wire.CodeConflict)
+	must.Equal(t, wire.Code(o.client.PutDeposit(t.Context(), 5, 2, func(io.Writer) error { return nil })), wire.CodeUnavailable)
+	must.Equal(t, o.report().HasBadFiles(), false) // those are not the disk's faults
+
+	obstacle := filepath.Join(o.own.Path(), "incoming-whole")
+	must.OK(t, os.Mkdir(obstacle, 0o700))
+	must.Equal(t, wire.Code(o.put(6, 0)), wire.CodeUnavailable)
+	must.OK(t, o.put(5, 2))
+	o.restart()
+	must.Equal(t, strings.Contains(o.report().Refused["gw-1"], obstacle), true)
+	must.OK(t, os.Remove(obstacle))
+	must.OK(t, o.put(7, 0))
+	must.Equal(t, o.report().HasBadFiles(), false)
+}
+
+func TestARefusalEndsIfTheGatewayDoesNotTryAgain(t *testing.T) {
+	found := finding{Whole: refusal{"full", monday}}
+	must.Equal(t, found.refusal(monday.Add(refusalLife-time.Second)), "full")
+	must.Equal(t, found.refusal(monday.Add(refusalLife)), "")
+}
+
+func TestKeysThatCannotBeRepairedAreReportedUntilTheyAreSaved(t *testing.T) {
+	o := startBackupOffice(t)
+	folder := o.keeper.folder
+	testkit.Write(t, filepath.Join(folder.Dir, "keys.age"), "")
+	o.keeper.checkKeys(folder)
+	must.Equal(t, strings.HasSuffix(o.report().KeysFault, "keys.age: it is truncated or altered"), true)
+	must.OK(t, folder.WriteKeys(backup.NewPassphrase(), nil))
+	o.keeper.checkKeys(folder)
+	must.Equal(t, o.report().HasBadFiles(), false)
+}
+
+func TestStoredKeysStay(t *testing.T) {
+	testkit.StoredKeys(t, "testdata/stored-keys.txt", "json", map[string]reflect.Type{"finding": reflect.TypeFor[finding]()})
+}
