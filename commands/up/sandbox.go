@@ -8,40 +8,84 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"statnet/internal/backup"
 	"statnet/internal/disk"
+	"statnet/internal/node/nodeconfig"
 )
 
-// backupDropIn adds the backup, and nothing else, to what the issuer's service may write. deploy/deb/postrm removes it.
-const backupDropIn = "/etc/systemd/system/statnet-ward-issuer@.service.d/backup.conf"
+// The drop-ins of the ward's issuer. deploy/deb/postinst and deploy/deb/postrm name them too.
+const (
+	issuerDropIns = "/etc/systemd/system/statnet-ward-issuer@.service.d"
 
-// dropInFor returns its text. The minus sign lets the issuer start while the disk is absent.
-func dropInFor(chosen string) string {
-	path := strings.NewReplacer(`\`, `\\`, `"`, `\"`, "%", "%%").Replace(backup.FolderIn(chosen))
-	return fmt.Sprintf("# Written by statnet up.\n[Service]\nReadWritePaths=\"-%s\"\n", path)
+	// sandboxDropIn exists while the ward has a backup. Its name sorts after common.conf, which it overrides.
+	sandboxDropIn = "with-backup.conf"
+
+	// bindMountDropIn is what earlier builds wrote instead. It names the backup, which systemd then mounts into the
+	// sandbox. That mount outlives its disk, and the issuer cannot start while the NAS fails.
+	bindMountDropIn = "backup.conf"
+)
+
+// systemFolders are read-only under ProtectSystem=full.
+var systemFolders = []string{"/usr/", "/boot/", "/efi/", "/etc/"}
+
+// sandboxFor returns the text of sandboxDropIn, or "" if no folder is chosen. It does not name the folder, so the issuer
+// sees whatever is mounted there now. File permissions confine the issuer, and its own keys and node.yaml stay read-only.
+func sandboxFor(chosen string) string {
+	if chosen == "" {
+		return ""
+	}
+	protection := "full"
+	if slices.ContainsFunc(systemFolders, func(dir string) bool { return strings.HasPrefix(chosen+"/", dir) }) {
+		protection = "no"
+	}
+	return fmt.Sprintf("# Written by statnet, because the ward has a backup.\n[Service]\nProtectSystem=%s\nReadOnlyPaths=%s/%s\n",
+		protection, nodeconfig.SystemWard, nodeconfig.ClusterDir)
 }
 
-// admitIssuerToBackup lets the issuer's service write the backup. It stops the service if that needs a new sandbox, as it
-// does when the operator names the folder, which may be on a disk that was mounted since.
-func (w *ward) admitIssuerToBackup(o options) error {
-	chosen, id := w.backupDir(), w.Operators[0].ID
-	if chosen == "" {
-		return nil
+// setDropIn gives a drop-in its text, or removes it for "". It reports whether that was a change.
+func setDropIn(file, text string) (isChanged bool, err error) {
+	if was, _ := os.ReadFile(file); string(was) == text {
+		return false, nil
 	}
-	isNamed := o.backupTo != "" || o.restore != ""
-	if was, _ := os.ReadFile(backupDropIn); string(was) == dropInFor(chosen) && !isNamed {
-		return nil
+	if text == "" {
+		return true, os.Remove(file)
 	}
-	if err := os.MkdirAll(filepath.Dir(backupDropIn), 0o755); err != nil {
-		return err
+	if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
+		return false, err
 	}
-	err := disk.WritePublic(backupDropIn, func(w io.Writer) error {
-		_, err := io.WriteString(w, dropInFor(chosen))
+	return true, disk.WritePublic(file, func(w io.Writer) error {
+		_, err := io.WriteString(w, text)
 		return err
 	})
-	if err := errors.Join(err, runTool("systemctl", "daemon-reload"), runTool("systemctl", "stop", unitOf("issuer", id))); err != nil {
+}
+
+// writeSandbox adapts the drop-ins in dir to the chosen folder, and reports whether they have changed.
+func writeSandbox(dir, chosen string) (isChanged bool, err error) {
+	isWritten, err := setDropIn(filepath.Join(dir, sandboxDropIn), sandboxFor(chosen))
+	if err != nil {
+		return false, err
+	}
+	isRemoved, err := setDropIn(filepath.Join(dir, bindMountDropIn), "")
+	return isWritten || isRemoved, err
+}
+
+// admitIssuerToBackup lets the issuer's service write the backup. It stops the service if that needs a new sandbox, and
+// when the operator names the folder, because the issuer may hang on the former one. Only then does it touch the folder,
+// so that a NAS that hangs delays no other start.
+func (w *ward) admitIssuerToBackup(o options) error {
+	chosen, id := w.backupDir(), w.Operators[0].ID
+	isNamed := chosen != "" && cmp.Or(o.backupTo, o.restore) != ""
+	isChanged, err := writeSandbox(issuerDropIns, chosen)
+	if isChanged || isNamed {
+		err = errors.Join(err, runTool("systemctl", "daemon-reload"), runTool("systemctl", "stop", unitOf("issuer", id)))
+	}
+	if err != nil || !isNamed {
+		return err
+	}
+	if err := checkAnswers(chosen); err != nil {
 		return err
 	}
 	if err := handAllToUser(backup.FolderIn(chosen), userPrefix+id); err != nil {

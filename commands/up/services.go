@@ -45,7 +45,7 @@ func runServices(ctx context.Context, o options, w *ward, r *roster, moved bool,
 		return err
 	}
 	if err := w.admitIssuerToBackup(o); err != nil {
-		c.warn("%v", err) // the ward runs without its backup, and status says so
+		warnOfBackup(err, c) // the ward runs without its backup, and status says so
 	}
 	c.progress("starting %d services; journalctl -u 'statnet-ward-*' shows their logs", len(nodes))
 	if moved {
