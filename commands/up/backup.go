@@ -101,6 +101,9 @@ func (w *ward) chooseBackup(o options, c *console) error {
 
 // beginBackup creates the backup, and tells the issuer of it through node.yaml.
 func (w *ward) beginBackup(o options, c *console) error {
+	if err := checkAnswers(o.backupTo); err != nil {
+		return err
+	}
 	isChosen := w.backupDir() == o.backupTo
 	if err := w.checkBackupDisk(o, isChosen, c); err != nil {
 		return err
@@ -201,6 +204,9 @@ func (w *ward) updateBackup(ctx context.Context, operator *node.Node, c *console
 	chosen := w.backupDir()
 	if chosen == "" {
 		return nil
+	}
+	if err := checkAnswers(chosen); err != nil {
+		return err
 	}
 	began := time.Now()
 	if err := os.Chtimes(w.operatorFile(), began, began); err != nil { // the issuer then begins a round

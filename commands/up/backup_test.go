@@ -108,8 +108,7 @@ func TestADamagedArchiveOfKeysIsRefused(t *testing.T) {
 	contains(t, err.Error(), "keys.age: it is truncated or altered")
 }
 
-func TestAPathStaysTextInTheDropIn(t *testing.T) {
-	contains(t, dropInFor(`/mnt/50% "a\b"`), `ReadWritePaths="-/mnt/50%% \"a\\b\"/statnet-backup"`+"\n")
+func TestAPathWithAControlCharacterIsRefused(t *testing.T) {
 	_, err := chosenFolder("--backup-to", "/mnt/nas\nExecStart=/bin/sh")
 	must.Equal(t, cli.CodeOf(err), cli.Usage)
 }

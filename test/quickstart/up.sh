@@ -86,7 +86,7 @@ says 'nothing is mounted there' > /dev/null
 inside home mount -t tmpfs -o mode=755 nas /mnt/nas
 on home "$backup" > "$base/said"
 says 'has the whole ledger'
-[ "$(inside home systemctl show --value --property ReadWritePaths statnet-ward-issuer@op-1)" = -/mnt/nas/statnet-backup ] || fail "the issuer may write more than the backup"
+[ "$(inside home systemctl show --value --property ProtectSystem statnet-ward-issuer@op-1)" = full ] || fail "the issuer's sandbox does not follow the mount"
 
 step "everything is killed"
 kill_everything

@@ -86,6 +86,8 @@ func (b *Backup) judge(r backup.Report, issuer nodeconfig.Service, now time.Time
 		b.Health, b.Remedy = cli.Printable(r.Fault), "wait a minute; if nothing changes: "+issuer.Log()
 	case isUnmarked(r.Fault):
 		b.Health, b.Remedy = cli.Printable(r.Fault), "mount this ward's disk there, or move "+cli.QuotePath(backup.FolderIn(b.Dir))+" away; then: "+b.renewCommand(issuer)
+	case isDenied(r.Fault, issuer):
+		b.Health, b.Remedy = cli.Printable(r.Fault), accessRemedy(b.Dir, issuer)
 	case r.Fault != "":
 		b.Health, b.Remedy = cli.Printable(r.Fault), "mount its disk, check that it has room and is writable, then: "+b.renewCommand(issuer)
 	case now.Sub(r.Saved) > backup.MaxAge:
