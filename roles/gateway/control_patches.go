@@ -33,6 +33,7 @@ const (
 
 func (g *Gateway) handlePatches(s *control.Server) {
 	control.Handle(s, opPatches, func(context.Context, struct{}) ([]health.PatchState, error) { return g.patchStates(), nil })
+	control.Handle(s, opFault, func(context.Context, struct{}) (string, error) { return g.fault(), nil })
 	control.Handle(s, opReload, func(context.Context, struct{}) ([]health.PatchState, error) {
 		if err := g.node.Reload(); err != nil {
 			return nil, err

@@ -21,7 +21,10 @@ func (g *Gateway) fault() string {
 	var size, protocol uint64
 	g.Ledger.View(func(s *fsm.State) { size, protocol = s.Size(), s.ProtocolVersion() })
 	clockFault, radio := g.Config.Clock.Fault(), g.collector.Status().Radio
+	conflict, isConflict := g.clockConflict()
 	switch {
+	case isConflict: // first, because other faults claim that the gateway records
+		return conflict.Health()
 	case g.failures.tooOld.Load():
 		return wire.GatewayTooOld
 	case size == 0:

@@ -15,6 +15,8 @@ func TestFault(t *testing.T) {
 			c := w.Config.Clock
 			now := c.Ledger()
 			c.Observe(now)
+			c.Machine = func() time.Time { return now }
+			c.Trusted(true) // the clock goes wrong while the gateway runs
 			c.Machine = func() time.Time { return now.Add(d) }
 		}
 	}

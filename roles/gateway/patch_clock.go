@@ -1,10 +1,16 @@
 package gateway
 
-import "time"
+import (
+	"context"
+	"time"
+
+	"statnet/internal/node/clock"
+	"statnet/roles/gateway/control"
+)
 
 // patchClock timestamps heartbeats with the machine's time. It also checks that time against the
-// ledger, but only while the link to the home server is up, because otherwise the copy of the
-// ledger may be stale.
+// ledger and the home server, but only while the link to that server is up. Otherwise the copy of
+// the ledger may be stale, and after a boot the server has not told its time.
 type patchClock struct{ g *Gateway }
 
 // Now implements intake.Clock.
@@ -12,3 +18,18 @@ func (c patchClock) Now() time.Time { return c.g.Config.Clock.Machine() }
 
 // Trusted implements intake.Clock.
 func (c patchClock) Trusted() bool { return c.g.Config.Clock.Trusted(c.g.Link.Attached()) }
+
+// clockConflict reports whether the Bluetooth patches record nothing because the server has another time.
+func (g *Gateway) clockConflict() (clock.Conflict, bool) {
+	return g.Config.Clock.Conflict(g.Link.Attached())
+}
+
+// opFault is the operation of the control socket that serves [ReadClockConflict].
+const opFault = "fault"
+
+// ReadClockConflict reports whether the running gateway with this data_dir records nothing because its server has
+// another time. A gateway that does not answer, such as an older build, has none.
+func ReadClockConflict(ctx context.Context, dataDir string) (clock.Conflict, bool) {
+	fault, _ := control.Call[string](ctx, dataDir, opFault, struct{}{})
+	return clock.ParseConflict(fault)
+}

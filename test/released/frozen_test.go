@@ -58,7 +58,7 @@ var matchedTexts = map[string][]string{
 	"commands/dashboard":   {"pauses", "irregular", "slow", "fast", "confirmed", "not so", "cannot tell"},
 	"crypto/pki":           {"refuse "},
 	"internal/report":      {"ok", "look", "stop"},
-	"internal/node/clock":  {"wrong clock", "out of touch with the ledger"},
+	"internal/node/clock":  {"wrong clock", "out of touch with the ledger", ": it records nothing over Bluetooth, because its clock reads ", " and its server's "},
 	"internal/node/health": {"a second machine", "suspended", "in no answer: ", "no patch"},
 	"roles/gateway/intake": {"failed", "waiting", "running", "ended"},
 	"wire": {

@@ -58,8 +58,8 @@ type Clock struct {
 	written  time.Time // what the file holds; guarded by mu
 	trusted  bool      // see Trusted; guarded by mu
 
-	observed   time.Time // see Observe, zero for none; guarded by mu
-	observedAt time.Time // when it arrived, with a monotonic reading; guarded by mu
+	observed reading // the newest of another machine: the server's, or that of a fresh CUT; guarded by mu
+	server   reading // see Observe; guarded by mu
 }
 
 // Open returns a Clock that starts from the ledger time stored in dir. If dir is "", nothing is
@@ -186,8 +186,9 @@ func (c *Clock) saveTime(last bool) error {
 
 // Trusted reports whether this machine's clock is good enough to timestamp heartbeats. Either the
 // kernel must report synchronisation with a time server, or the cluster must bear the clock out while
-// fresh is set, meaning that the caller's copy of the ledger can be current. The second test misses
-// an error that is smaller than the ledger's idle time.
+// fresh is set, meaning that the caller's copy of the ledger can be current, and that it has passed
+// its server's time to [Clock.Observe]. The second test misses a lead that is smaller than the
+// ledger's idle time.
 //
 // Once true, Trusted stays true. The caller must detect later steps of the clock.
 func (c *Clock) Trusted(fresh bool) bool {
@@ -205,13 +206,16 @@ func (c *Clock) Trusted(fresh bool) bool {
 	return c.trusted
 }
 
-// isBorneOut reports whether the machine's time is not behind the ledger, and either close to it or confirmed by an
-// observation. Either of the two suffices, because the ledger stands still in an outage, and the observed machine may be
-// the wrong one. Servers of older builds give no observation. The caller holds c.mu.
+// isBorneOut reports whether the machine's time is behind neither the ledger nor the server, and is either close to the
+// ledger or confirmed by an observation. The ledger alone cannot show that a clock is right: it stands still in a power
+// cut, as does a clock without a battery. Servers of older builds give no time. The caller holds c.mu.
 func (c *Clock) isBorneOut(machine time.Time) bool {
 	ahead := machine.Sub(c.ledger)
 	if ahead <= -tolerance {
 		return false
 	}
-	return ahead < idleTime+tolerance || c.observed.IsZero() || c.agreesWithObservation(machine)
+	if c.server.isKnown() && c.server.now().Sub(machine) > tolerance {
+		return false
+	}
+	return ahead < idleTime+tolerance || !c.observed.isKnown() || c.observed.agreesWith(machine)
 }

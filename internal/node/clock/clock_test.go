@@ -241,7 +241,7 @@ func TestAClockFarAheadOfTheLedgerNeedsAnObservation(t *testing.T) {
 		"all agree":           {time.Minute, time.Minute, true, true},
 		"after an outage":     {24 * time.Hour, 24 * time.Hour, true, false},
 		"this clock is ahead": {24 * time.Hour, time.Minute, false, false},
-		"the server's is":     {time.Minute, 24 * time.Hour, true, false},
+		"the server's is":     {time.Minute, 24 * time.Hour, false, false},
 		"both are behind":     {-time.Hour, -time.Hour, false, false},
 	} {
 		c := Open("")

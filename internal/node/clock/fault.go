@@ -15,14 +15,6 @@ const (
 // staleAfter is the age at which a copy of the ledger has certainly stopped advancing.
 const staleAfter = 3 * idleTime
 
-// Observe records a time that another machine has read just now. It serves only to notice that this
-// machine's clock is ahead, and never changes [Clock.Now].
-func (c *Clock) Observe(t time.Time) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.observed, c.observedAt = t, time.Now()
-}
-
 // Offset returns how far this machine's clock is known to be ahead of the cluster's time, or behind
 // it if negative. The ledger's time may be minutes old, so it can only show that a clock is behind.
 // That a clock is ahead takes an observation, which in turn is not believed against a slow clock:
@@ -34,10 +26,10 @@ func (c *Clock) Offset() time.Duration {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.observed.IsZero() {
+	if !c.observed.isKnown() {
 		return 0
 	}
-	return max(0, min(machine.Sub(ledger), machine.Sub(c.observed.Add(time.Since(c.observedAt)))))
+	return max(0, min(machine.Sub(ledger), machine.Sub(c.observed.now())))
 }
 
 // IsConfirmed reports whether both a current ledger and a recent observation agree with this machine's clock.
@@ -48,12 +40,7 @@ func (c *Clock) IsConfirmed() bool {
 	defer c.mu.Unlock()
 	ahead := machine.Sub(c.ledger)
 	isCurrent := c.read && -tolerance < ahead && ahead < idleTime+tolerance
-	return isCurrent && time.Since(c.observedAt) < staleAfter && c.agreesWithObservation(machine)
-}
-
-// agreesWithObservation is false without one. The caller holds c.mu.
-func (c *Clock) agreesWithObservation(machine time.Time) bool {
-	return !c.observed.IsZero() && machine.Sub(c.observed.Add(time.Since(c.observedAt))).Abs() < tolerance
+	return isCurrent && time.Since(c.observed.at) < staleAfter && c.observed.agreesWith(machine)
 }
 
 // Fault returns the health of a node whose clock is wrong or whose copy of the ledger has stopped
@@ -83,8 +70,12 @@ func OffsetFault(ahead time.Duration) string {
 
 // DescribeJump returns a text such as "2027-04-09 05:20 UTC, 100 days after the ledger's last time".
 func DescribeJump(ledger, machine time.Time) string {
-	return machine.UTC().Format("2006-01-02 15:04 MST") + ", " + roughly(machine.Sub(ledger)) + " after the ledger's last time"
+	return formatMinute(machine) + ", " + roughly(machine.Sub(ledger)) + " after the ledger's last time"
 }
+
+const minuteLayout = "2006-01-02 15:04 MST"
+
+func formatMinute(t time.Time) string { return t.UTC().Format(minuteLayout) }
 
 // roughly formats a duration in one unit.
 func roughly(d time.Duration) string {

@@ -62,7 +62,7 @@ func (w *watch) compare(ms int64) {
 	fresh := (time.Since(w.at) - passed).Abs() < maxJitter
 	w.compared, w.at = ms, time.Now()
 	if fresh {
-		w.clock.Observe(time.UnixMilli(ms))
+		w.clock.observeCut(time.UnixMilli(ms))
 	}
 	ahead := w.clock.Machine().Sub(time.UnixMilli(ms))
 	if ahead >= -maxOffset && (ahead <= maxOffset || !fresh) {
