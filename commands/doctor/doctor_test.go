@@ -168,8 +168,8 @@ func TestClockAndDisk(t *testing.T) {
 		err    error
 		want   Level
 	}{{true, nil, OK}, {false, nil, Warn}, {false, failed, Warn}} {
-		d := &Doctor{synced: func() (bool, error) { return tt.synced, tt.err }}
-		if got := d.checkClock(); got.Level != tt.want || (got.Next == "") != (tt.want == OK) || tt.err != nil && got.Found != "not known on this system" {
+		d := &Doctor{Node: &config.Node{}, synced: func() (bool, error) { return tt.synced, tt.err }}
+		if got := d.checkClock(t.Context()); got.Level != tt.want || (got.Next == "") != (tt.want == OK) || tt.err != nil && got.Found != "not known on this system" {
 			t.Errorf("clock set %t, %v: %+v, want %s", tt.synced, tt.err, got, tt.want)
 		}
 	}

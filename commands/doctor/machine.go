@@ -17,7 +17,10 @@ import (
 	"statnet/config"
 	"statnet/crypto/pki"
 	"statnet/internal/node"
+	"statnet/internal/node/clock"
+	"statnet/internal/node/health"
 	"statnet/internal/node/nodeconfig"
+	"statnet/roles/gateway"
 	"statnet/wire"
 )
 
@@ -72,15 +75,25 @@ func (d *Doctor) endsWithRoot(file string) bool {
 	return err == nil && creds.RenewAt().Equal(creds.Expires())
 }
 
-func (d *Doctor) checkClock() Line {
+func (d *Doctor) checkClock(ctx context.Context) Line {
 	synced, err := d.synced()
-	switch {
+	switch conflict, isConflict := d.clockConflict(ctx); {
+	case isConflict:
+		return Line{Fail, "clock", "the gateway records nothing over Bluetooth, because " + conflict.String(), health.ConflictRemedy(d.Node.ID)}
 	case err != nil:
 		return Line{Warn, "clock", oneLine(err), "check that a time service is running"}
 	case !synced:
-		return Line{Warn, "clock", "not synchronised with a time server", "timedatectl set-ntp true; beats of Bluetooth patches wait until the clock agrees with the ledger"}
+		return Line{Warn, "clock", "not synchronised with a time server", "timedatectl set-ntp true; beats of Bluetooth patches wait until the clock agrees with the ledger and the server"}
 	}
 	return Line{OK, "clock", "synchronised", ""}
+}
+
+// clockConflict asks the running gateway, if the node is one.
+func (d *Doctor) clockConflict(ctx context.Context) (clock.Conflict, bool) {
+	if d.Node.Role != config.RoleGateway {
+		return clock.Conflict{}, false
+	}
+	return gateway.ReadClockConflict(ctx, d.Node.DataDir)
 }
 
 func (d *Doctor) checkDisk() Line {

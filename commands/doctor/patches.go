@@ -19,6 +19,9 @@ func (d *Doctor) checkPatients(ctx context.Context) []Line {
 	if err != nil {
 		return []Line{{Warn, "patients", "not judged: " + err.Error(), "start the gateway, and run doctor again"}}
 	}
+	if _, isConflict := d.clockConflict(ctx); isConflict { // by a clock that stood still, old heartbeats look recent
+		return []Line{{Warn, "patients", "not recorded while the clocks differ", "see the check of the clock"}}
+	}
 	return d.describePatients(states, d.now())
 }
 

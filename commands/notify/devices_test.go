@@ -40,6 +40,9 @@ func (h *home) examine(context.Context) *health.Cluster {
 		if n.Health = h.health[n.Path]; n.Health == "" {
 			n.Health, n.Detail = "ok", map[string]string{"attached_to": "s1"}
 		}
+		if n.HasClockConflict() {
+			n.Detail = map[string]string{"attached_to": "s1"}
+		}
 		cluster.Nodes = append(cluster.Nodes, n)
 	}
 	var admitted []string

@@ -18,6 +18,7 @@ const (
 	unknownStrap = "unknown"
 	gatewayDown  = "gateway"
 	noReport     = "report" // the gateway runs, but has no current report about a patient
+	wrongClock   = "clock"  // the gateway records nothing, because its server has another time
 	nodeDown     = "node"
 	noLedger     = "ledger"
 	issuerDown   = "issuer"
@@ -28,6 +29,7 @@ const (
 var wordings = []struct{ kind, text string }{
 	{silentStrap, "No heartbeat at %s. Check the resident first, then the strap."},
 	{gatewayDown, "No contact with gateway %s, so its residents are not watched. Check its power, then its network."},
+	{wrongClock, "Gateway %s records nothing, so its residents are not watched. One of the two clocks is wrong. Tell the operator."},
 	{noReport, "No current report from gateway %s, so its residents are not watched. Check the clocks, and tell the operator."},
 	{unknownStrap, "It is unknown whether heartbeats come from %s. Check the resident, and tell the operator."},
 	{omitted, "The heartbeats of %s are missing from results. Tell the operator."},
@@ -54,6 +56,7 @@ type problem struct {
 
 	patient  string    // whom it concerns, in this round
 	lastBeat time.Time // of a silent strap that would record, in this round
+	clocks   string    // both times of a gateway with a wrong clock, in this round
 }
 
 // A patient has one key for the problems of her strap, and one for the lack of a report about it.
@@ -73,8 +76,9 @@ func problemsIn(c *health.Cluster, now time.Time) map[string]*problem {
 	for _, n := range c.Nodes {
 		switch {
 		case n.OK():
-		case n.Role == config.RoleGateway && !n.Running():
-			add(gatewayDown, n.ID())
+		case n.Role == config.RoleGateway && !n.Running(), n.HasClockConflict():
+			p := gatewayProblem(n, now)
+			all[p.deviceKey()] = p
 		default:
 			add(nodeDown, n.Role+" "+n.ID())
 		}
@@ -98,11 +102,21 @@ func problemsIn(c *health.Cluster, now time.Time) map[string]*problem {
 	return all
 }
 
-func reportProblem(x health.Patient, gateway health.Node, now time.Time) *problem {
-	p := &problem{Kind: gatewayDown, Device: x.Gateway, Since: now, Unrecorded: now, patient: x.ID}
-	if gateway.Running() {
+// gatewayProblem returns the reason why the residents of a gateway are not watched.
+func gatewayProblem(gateway health.Node, now time.Time) *problem {
+	p := &problem{Kind: gatewayDown, Device: gateway.ID(), Since: now}
+	switch conflict, isConflict := gateway.ClockConflict(); {
+	case isConflict:
+		p.Kind, p.clocks = wrongClock, conflict.String()
+	case gateway.Running():
 		p.Kind = noReport
 	}
+	return p
+}
+
+func reportProblem(x health.Patient, gateway health.Node, now time.Time) *problem {
+	p := gatewayProblem(gateway, now)
+	p.Unrecorded, p.patient = now, x.ID
 	return p
 }
 
@@ -138,7 +152,9 @@ func nameStrap(x health.Patient) string {
 }
 
 // concernsGateway reports whether the problem's sentence is about all residents of a gateway.
-func (p *problem) concernsGateway() bool { return p.Kind == gatewayDown || p.Kind == noReport }
+func (p *problem) concernsGateway() bool {
+	return p.Kind == gatewayDown || p.Kind == noReport || p.Kind == wrongClock
+}
 
 // describeProblems returns a text for each kind of problem.
 func describeProblems(problems []*problem, now time.Time) (out []string) {
@@ -147,6 +163,9 @@ func describeProblems(problems []*problem, now time.Time) (out []string) {
 		text := p.Device
 		if p.Kind == silentStrap {
 			text += " for " + event.FormatDuration(max(now.Sub(p.Since), 0).Truncate(time.Minute))
+		}
+		if p.clocks != "" {
+			text += " (" + p.clocks + ")"
 		}
 		if !p.concernsGateway() || !slices.Contains(named[p.Kind], text) {
 			named[p.Kind] = append(named[p.Kind], text)

@@ -29,7 +29,10 @@ func (c *Cluster) Judge(r Roster, p *Patches, now time.Time) {
 	}
 	c.Patients, c.Lost, c.Waiting = r.census(p, now), p.lostPatients(), p.waitingPatches()
 	for i, x := range c.Patients.Judged {
-		if fault := c.clockFault(x.Gateway); fault != "" && x.IsRecorded() {
+		switch fault := c.clockFault(x.Gateway); {
+		case c.Gateway(x.Gateway).HasClockConflict(): // an old report or a silent patch is only its consequence
+			c.Patients.Judged[i].Condition, c.Patients.Judged[i].Cause = Unreported, x.Gateway+" records nothing while its clock differs from its server's"
+		case fault != "" && x.IsRecorded():
 			c.Patients.Judged[i].Condition, c.Patients.Judged[i].Cause = Unreported, fault
 		}
 	}

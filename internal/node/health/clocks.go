@@ -53,3 +53,18 @@ func (c *Cluster) clockFault(gateway string) string {
 func (a response) clockOffset() (time.Duration, bool) {
 	return time.UnixMilli(a.ClockMS).Sub(a.received), a.err == nil && a.ClockMS != 0
 }
+
+// ClockConflict reports whether the node is a gateway that records nothing because its server has another time.
+func (n Node) ClockConflict() (clock.Conflict, bool) { return clock.ParseConflict(n.Health) }
+
+// HasClockConflict is [Node.ClockConflict] without the times.
+func (n Node) HasClockConflict() bool {
+	_, has := n.ClockConflict()
+	return has
+}
+
+// ConflictRemedy says how to end the [clock.Conflict] of a gateway.
+func ConflictRemedy(gateway string) string {
+	return "compare both times with a watch; if " + gateway + " is wrong, let it reach a time server, or on its machine: " +
+		"sudo date --utc --set 'YYYY-MM-DD hh:mm:ss'; if its server is wrong, set the clock of that computer"
+}

@@ -58,6 +58,8 @@ func (c *Cluster) remedyFor(n Node) string {
 		return "if the date of the ward's computer is wrong, set it (timedatectl); if it is right, start a gateway, or confirm it there: " + c.upCommand() + " --time-is-right"
 	case is(wire.HealthOldCopy):
 		return "stop the ward, and put back the disk with which it last ran, or restore its backup; an old copy cannot continue: see docs/troubleshooting.md"
+	case n.HasClockConflict():
+		return ConflictRemedy(id)
 	case is(clock.HealthWrong):
 		return "on the machine of " + id + ": sudo timedatectl set-ntp true, and check that it reaches a time server"
 	case is(wire.HealthNoAdapter):
@@ -68,6 +70,16 @@ func (c *Cluster) remedyFor(n Node) string {
 		return "start the verifiers; if they run, on the machine of " + id + ": sudo statnet doctor"
 	case is(unknownHealth):
 		return "start the server of " + id + ", then run statnet status again"
+	case role == config.RoleServer && is(unreachable), role == config.RoleGateway && !n.Running():
+		return c.startRemedy(n) + c.lossRemedy(n)
+	}
+	return c.startRemedy(n)
+}
+
+// startRemedy says how to start a node, or where to read its log.
+func (c *Cluster) startRemedy(n Node) string {
+	role, id, _ := strings.Cut(n.Path, "/")
+	switch {
 	case c.wardDir != "" && slices.Contains(c.shared, n.Path):
 		service := nodeconfig.Service{Command: role, ID: id, Dir: filepath.Join(c.wardDir, id)}
 		return service.Start() + "; if it runs: " + service.Log()
@@ -80,11 +92,20 @@ func (c *Cluster) remedyFor(n Node) string {
 	case c.localDir != "":
 		return nodeconfig.Service{Command: role, ID: id, Dir: filepath.Join(c.localDir, id)}.Start()
 	}
-	start := fmt.Sprintf("on the machine of %s: sudo systemctl start statnet-%s; if it runs: journalctl -u statnet-%s", id, role, role)
-	if role == config.RoleServer && is(unreachable) {
-		start += "; if it is lost for good, replace it before the key is used up: statnet token create --role server --id NEW --replaces " + id
+	return fmt.Sprintf("on the machine of %s: sudo systemctl start statnet-%s; if it runs: journalctl -u statnet-%s", id, role, role)
+}
+
+// lossRemedy continues the remedy of a server or gateway that is gone, in case its own machine is lost.
+func (c *Cluster) lossRemedy(n Node) string {
+	isWard := c.wardDir != "" || len(c.shared) > 0
+	switch {
+	case slices.Contains(c.shared, n.Path):
+	case n.Role == config.RoleGateway && isWard:
+		return "; if its card is dead and you have its backup file, on a new card: sudo statnet restore FILE"
+	case n.Role == config.RoleServer && c.localDir == "":
+		return "; if it is lost for good, replace it before the key is used up: statnet token create --role server --id NEW --replaces " + n.ID()
 	}
-	return start
+	return ""
 }
 
 // upCommand returns the command that runs the ward, as it is typed on the ward's computer.
