@@ -163,7 +163,11 @@ func (p *wardPage) addGateway(n health.Node, unreported []health.Patient, known 
 		for _, x := range unreported {
 			whom = append(whom, nameResident(x.ID, known.of(x.ID)))
 		}
-		advice = "It is unknown whether these patients are recorded: " + strings.Join(whom, "; ") + ". " + advice
+		verdict := "It is unknown whether these patients are recorded: "
+		if n.HasClockConflict() {
+			verdict = "These patients are not recorded: "
+		}
+		advice = verdict + strings.Join(whom, "; ") + ". " + advice
 	}
 	if !g.OK {
 		p.Needs = append(p.Needs, need{"Gateway " + g.ID + ": " + g.State + ".", advice})
