@@ -49,6 +49,7 @@ type keeper struct {
 	writer  *backup.Writer  // nil until the folder has been read, and after an error
 	opened  time.Time       // when that was
 	roster  *config.Cluster // for which the report's deposits were looked up
+	keptAt  time.Time       // when the time of former deposits was last counted
 
 	mu      sync.Mutex
 	folder  backup.Folder   // its Dir is "" without a backup; guarded by mu

@@ -178,7 +178,9 @@ func (k *keeper) keepDeposits(folder backup.Folder, roster *config.Cluster) erro
 	k.setDeposits(listed, found, known)
 	k.findings.keepOnly(kept)
 	k.roster = roster
-	return folder.KeepDeposits(kept)
+	elapsed := time.Since(k.keptAt)
+	k.keptAt = time.Now()
+	return folder.KeepDeposits(kept, elapsed)
 }
 
 // setDeposits replaces the report's deposits, except for those that have arrived since it had the ones before.
