@@ -98,7 +98,10 @@ The flags describe what the operators will be asked to approve once the node has
 enrolled: a gateway's patients, and the node that it replaces, whose patients or
 address it takes over. A server can join only as the replacement of a lost one.
 
-A new token voids the node's earlier tokens and withdraws its pending join request.`,
+A new token voids the node's earlier tokens and withdraws its pending join request.
+
+If a gateway's card has died, use statnet restore instead, which brings back its
+recordings. The command warns of a gateway that has deposits in a ward's backup.`,
 		Example: "  sudo statnet token create --id gw-4 --patients p-0010,p-0011\n  sudo statnet token create --role verifier --id v5 --replaces v2\n" +
 			"  sudo statnet token create --role server --id s4 --replaces s3",
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -122,6 +125,7 @@ A new token voids the node's earlier tokens and withdraws its pending join reque
 				return err
 			}
 			nodeconfig.WarnMDNS(cmd.ErrOrStderr(), j.Address, t.Issuer)
+			warnOfDeposits(cmd.Context(), cmd.ErrOrStderr(), n, j)
 			return printToken(cmd, setup.Globals.Output, t)
 		},
 	}
