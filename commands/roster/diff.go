@@ -8,6 +8,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/config"
+	"statnet/internal/backup"
 	"statnet/internal/cli"
 )
 
@@ -71,12 +72,18 @@ func memberChanges(s *fsm.State, b *record.RosterBody) []string {
 	return withReason(out, b.Reason)
 }
 
-// depositWarnings returns a line for each gateway of a ward that leaves or changes its key, which deletes its deposits.
+// depositWarnings returns what becomes of the deposits of each gateway of a ward that leaves or changes its key.
 func depositWarnings(now, next *config.Cluster) (lines []string) {
 	for _, m := range now.Members() {
-		key, _ := next.RecordKey(m.Path())
-		if len(now.SharedComputer) > 0 && m.Role == config.RoleGateway && !slices.Equal(key, m.RecordKey) {
+		if len(now.SharedComputer) == 0 || m.Role != config.RoleGateway {
+			continue
+		}
+		switch key, stays := next.RecordKey(m.Path()); {
+		case !stays:
 			lines = append(lines, "- any deposits of "+m.ID+" are DELETED from the ward's backup. If only its card has died, restore it instead: sudo statnet restore FILE")
+		case !slices.Equal(key, m.RecordKey):
+			lines = append(lines, fmt.Sprintf("- any deposits of %s's former key stay in the ward's backup for %d days, and are then DELETED. ", m.ID, backup.FormerDays)+
+				"If only its card has died, restore it instead: sudo statnet restore FILE. After this change, see docs/troubleshooting.md")
 		}
 	}
 	return lines

@@ -455,3 +455,15 @@ func TestRemovingAWardsGatewayWarnsOfItsDeposits(t *testing.T) {
 		t.Errorf("got %q, want one line about gw-1 that offers restore", got)
 	}
 }
+
+func TestANewKeyLeavesTheDepositsForThirtyDays(t *testing.T) {
+	now := fsmtest.ClusterOf(t, fsmtest.Options{})
+	now.SharedComputer = []string{"verifier/v1"}
+	for signer, want := range map[string]int{"gateway/spare": 1, "gateway/gw-1": 0} { // the same key ends a suspension
+		next, err := now.WithMembers([]config.Member{{Role: config.RoleGateway, ID: "gw-1", RecordKey: config.Hex(fsmtest.Signer(signer).Public())}}, []string{"gateway/gw-1"})
+		must.OK(t, err)
+		lines := depositWarnings(now, next)
+		must.Equal(t, len(lines), want)
+		must.Equal(t, strings.Count(strings.Join(lines, ""), "for 30 days, and are then DELETED"), want)
+	}
+}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
@@ -32,6 +33,15 @@ type Roster struct {
 	VerifiersFrom uint64 `json:"verifiers_from,omitempty"` // ledger size at which the newest change replaces the verifiers above
 
 	Waiting []Waiting `json:"waiting,omitempty"` // nodes that have enrolled; queriers do not see them
+
+	FormerKeys []FormerKey `json:"former_keys,omitempty"`
+}
+
+// FormerKey is a record key that a gateway had before it was enrolled again. Its former deposits can be restored only under that key.
+type FormerKey struct {
+	Path  string    `json:"path"`
+	Key   string    `json:"record_key"`
+	Until time.Time `json:"until"`
 }
 
 // Waiting is a node whose join request awaits approval.
@@ -70,6 +80,9 @@ func rosterOf(s *fsm.State) Roster {
 			member.Cosign = hex.EncodeToString(v.CosignKey)
 		}
 		out.Members = append(out.Members, member)
+		for _, k := range s.FormerKeysAt(m.Path()) {
+			out.FormerKeys = append(out.FormerKeys, FormerKey{m.Path(), hex.EncodeToString(k.Key[:]), k.Ended})
+		}
 		if leaf, ok := s.Suspended(m.Path()); ok && m.Role == record.RoleGateway {
 			out.Suspended = append(out.Suspended, fmt.Sprintf("%s (leaf %d)", m.Path(), leaf))
 		}
@@ -103,6 +116,9 @@ func (s Roster) rows() cli.Rows {
 	}
 	for _, v := range s.NotCounted {
 		r.Notes = append(r.Notes, "equivocated, so its signature does not count; remove it: "+v)
+	}
+	for _, k := range s.FormerKeys {
+		r.Notes = append(r.Notes, fmt.Sprintf("%s had the record key %s until %s", k.Path, k.Key, k.Until.Format(time.RFC3339)))
 	}
 	for _, w := range s.Waiting {
 		role, _, _ := strings.Cut(w.Path, "/")
