@@ -32,7 +32,8 @@ patient are answered. It names every other gateway that has held the patient: ru
 there too.
 
 If the gateway makes deposits in a ward's backup, the command succeeds only once the
-running gateway has replaced them.`,
+running gateway has replaced them. It cannot replace the deposits that a gateway made
+before it was enrolled again: it names them, and says how to delete them.`,
 		Example: "  sudo statnet patient erase p-0001 --yes",
 		Args:    cli.Exactly[*cobra.Command](1, "PATIENT", "statnet patient erase p-0001"),
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
@@ -49,6 +50,7 @@ running gateway has replaced them.`,
 			}
 			defer func() { err = errors.Join(err, g.close()) }()
 			e := eraser{node: s.Node, gateway: g, patient: args[0], wait: wait, progress: cmd.ErrOrStderr(), removeBond: removeBlueZBond}
+			e.former = formerDepositsOf(s.Cluster, g.FormerKeys)
 			w := whereaboutsOf(args[0], s.Node.ID, g.PatientInfo)
 			if err := e.check(w); err != nil {
 				return err

@@ -21,15 +21,16 @@ const erasePoll = time.Second
 
 // Erased is the result of `patient erase`.
 type Erased struct {
-	Patient  string    `json:"patient"`
-	Gateway  string    `json:"gateway"`
-	Deleted  bool      `json:"deleted"`                     // false: this gateway had no records left
-	Replaced bool      `json:"deposits_replaced,omitempty"` // the ward's backup has nothing of the patient from this gateway
-	Patches  []string  `json:"removed_patches"`
-	Bonds    []string  `json:"removed_bonds"`
-	Gateways []Holding `json:"gateways"`
-	ToDo     []string  `json:"still_to_do"` // the other gateways that have held the patient
-	Warnings []string  `json:"warnings,omitempty"`
+	Patient  string           `json:"patient"`
+	Gateway  string           `json:"gateway"`
+	Deleted  bool             `json:"deleted"`                     // false: this gateway had no records left
+	Replaced bool             `json:"deposits_replaced,omitempty"` // this gateway's present deposits have nothing of the patient
+	Former   []FormerDeposits `json:"former_deposits,omitempty"`   // which are not erased
+	Patches  []string         `json:"removed_patches"`
+	Bonds    []string         `json:"removed_bonds"`
+	Gateways []Holding        `json:"gateways"`
+	ToDo     []string         `json:"still_to_do"` // the other gateways that have held the patient
+	Warnings []string         `json:"warnings,omitempty"`
 
 	steps []string
 }
@@ -42,6 +43,7 @@ type eraser struct {
 	wait       time.Duration
 	progress   io.Writer
 	removeBond bondRemover
+	former     []FormerDeposits
 }
 
 // check refuses an erasure that the policy does not allow, or that has nothing to act on.
@@ -53,9 +55,17 @@ func (e eraser) check(w whereabouts) error {
 		return &cli.Error{Code: cli.Refused, What: "erase " + id + ": the patient is still assigned to this gateway", Cause: "it lists " + id + " among the patients of " + e.node.ID,
 			Next: "on the operator's machine: statnet patient discharge " + id}
 	case !slices.Contains(e.gateway.Stored, id) && !w.heldHere() && len(e.patches()) == 0:
+		e.warnOfFormer() // they may be all that is left of the patient
 		return w.unknownPatientError(e.gateway.Stored)
 	}
 	return nil
+}
+
+// warnOfFormer names the former deposits when the command ends without a result.
+func (e eraser) warnOfFormer() {
+	for _, d := range e.former {
+		fmt.Fprintln(e.progress, "warning: not erased: "+d.describe(e.patient))
+	}
 }
 
 func (e eraser) patches() []config.Patch {
@@ -64,6 +74,7 @@ func (e eraser) patches() []config.Patch {
 
 // preview returns an error that describes what --yes would delete.
 func (e eraser) preview(w whereabouts) error {
+	e.warnOfFormer()
 	cause := "this gateway's records of " + e.patient + " exist nowhere else and cannot be recovered"
 	if e.gateway.Deposited {
 		cause = "this gateway's records of " + e.patient + " would be deleted here and in the ward's backup, and cannot be recovered"
@@ -81,7 +92,7 @@ func (e eraser) preview(w whereabouts) error {
 // run deletes the bond, the entry in node.yaml and the records, in this order: after a crash the
 // entry still names a bond that is left, and no source can write to erased records.
 func (e eraser) run(ctx context.Context, w whereabouts) (Erased, error) {
-	out := Erased{Patient: e.patient, Gateway: e.node.ID, Patches: []string{}, Gateways: w.holdings, ToDo: w.others(), steps: w.eraseSteps()}
+	out := Erased{Patient: e.patient, Gateway: e.node.ID, Former: e.former, Patches: []string{}, Gateways: w.holdings, ToDo: w.others(), steps: w.eraseSteps()}
 	out.Bonds, out.Warnings = removeBonds(ctx, e.node, e.patient, e.removeBond)
 	for _, warning := range out.Warnings { // now, because the next step deletes the address that it names
 		fmt.Fprintln(e.progress, "warning: "+warning)
@@ -183,7 +194,10 @@ func (r Erased) lines() []string {
 		lines[0] = "nothing to delete: this gateway has no records of " + r.Patient
 	}
 	if r.Replaced {
-		lines = append(lines, "replaced: this gateway's deposits in the ward's backup; a NAS's own snapshots may keep the former ones")
+		lines = append(lines, "replaced: this gateway's deposits in the ward's backup; a NAS's own snapshots may keep the replaced ones")
+	}
+	for _, d := range r.Former {
+		lines = append(lines, "not erased: "+d.describe(r.Patient))
 	}
 	for _, id := range r.Patches {
 		lines = append(lines, "removed from node.yaml: "+id)

@@ -75,6 +75,7 @@ func connect(ctx context.Context, s *nodeconfig.Setup, command, id string, read 
 		g.Stale, err = read(func(f *chain.Follower) error {
 			f.View(func(state *fsm.State) {
 				g.Holdings, until = state.Holdings(id), gateway.EndOfStays(state, s.Node.ID, id)
+				g.FormerKeys = state.FormerKeysFor(id)
 			})
 			return nil
 		})

@@ -32,11 +32,12 @@ const catchUpTime = 5 * time.Second
 
 // PatientInfo describes a patient's records at a gateway.
 type PatientInfo struct {
-	Stored    []string      // all patients of this gateway's store
-	Holdings  []fsm.Holding // every period in which a gateway held the patient
-	Deposited bool          // the ward's backup folder may have deposits of this store
-	Misdated  bool          // rows are set aside under [store.MisdatedOf]
-	Stale     string        // why Holdings may lack the newest changes; empty if the ledger was read to its end
+	Stored     []string        // all patients of this gateway's store
+	Holdings   []fsm.Holding   // every period in which a gateway held the patient
+	FormerKeys []fsm.FormerKey // under which gateways may have deposited the patient's recordings
+	Deposited  bool            // the ward's backup folder may have deposits of this store
+	Misdated   bool            // rows are set aside under [store.MisdatedOf]
+	Stale      string          // why Holdings may lack the newest changes; empty if the ledger was read to its end
 }
 
 // HeldBy reports whether the policy in force gives the patient to a gateway.
@@ -73,7 +74,7 @@ func (g *Gateway) describePatient(ctx context.Context, id string) (info PatientI
 	if err := g.catchUpBriefly(ctx); err != nil {
 		info.Stale = err.Error()
 	}
-	g.Ledger.View(func(s *fsm.State) { info.Holdings = s.Holdings(id) })
+	g.Ledger.View(func(s *fsm.State) { info.Holdings, info.FormerKeys = s.Holdings(id), s.FormerKeysFor(id) })
 	return info, nil
 }
 

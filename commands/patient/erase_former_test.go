@@ -1,0 +1,42 @@
+package patient
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"statnet/chain/fsm"
+	"statnet/config"
+	"statnet/internal/backup"
+	"statnet/internal/cli"
+	"statnet/roles/gateway"
+	"statnet/test/must"
+)
+
+func TestEraseNamesTheFormerDeposits(t *testing.T) {
+	keys := []fsm.FormerKey{{Gateway: "gw-2", Key: [32]byte{1}, Ended: time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)}}
+	must.Equal(t, formerDepositsOf(&config.Cluster{}, keys), nil)
+
+	var warned strings.Builder
+	e := eraser{node: &config.Node{ID: "gw-1"}, patient: "p-0001", progress: &warned, former: formerDepositsOf(&config.Cluster{SharedComputer: []string{"verifier/v1"}}, keys),
+		gateway: &localGateway{
+			erase:   func(string) (gateway.Erasure, error) { return gateway.Erasure{Found: true}, nil },
+			replace: func() (gateway.Replacement, error) { return gateway.Replacement{IsDone: true}, nil },
+		}}
+	requireNamed := func(where, text string) {
+		t.Helper()
+		for _, want := range []string{"not erased: any deposits that gw-2 made", "due on 2026-03-31", "sudo rm -rf " + backup.PathOfDeposits("gw-2", keys[0].Key[:])} {
+			if !strings.Contains(text, want) {
+				t.Errorf("%s lacks %q:\n%s", where, want, text)
+			}
+		}
+		warned.Reset()
+	}
+	must.Equal(t, cli.CodeOf(e.check(whereabouts{})), cli.Usage)
+	requireNamed("a gateway without records", warned.String())
+	must.Equal(t, cli.CodeOf(e.preview(whereabouts{})), cli.Usage)
+	requireNamed("the preview", warned.String())
+	erased, err := e.run(t.Context(), whereabouts{})
+	must.OK(t, err)
+	requireNamed("the result", strings.Join(erased.lines(), "\n"))
+}
