@@ -15,8 +15,18 @@ import (
 	"statnet/internal/node"
 )
 
-// filesOf lists the files in the folder of n, without the data directory. The certificate is replaced by its newest renewal.
-func filesOf(n *config.Node) (files []backup.File, err error) {
+// filesOf lists the files of a node's backup.
+func filesOf(n *config.Node) ([]backup.File, error) {
+	identity, err := identityOf(n)
+	if err != nil {
+		return nil, err
+	}
+	records, err := recordsOf(n)
+	return append(identity, records...), err
+}
+
+// identityOf lists the files in the folder of n, without the data directory. The certificate is replaced by its newest renewal.
+func identityOf(n *config.Node) (files []backup.File, err error) {
 	err = filepath.WalkDir(n.Dir, func(path string, d fs.DirEntry, err error) error {
 		switch {
 		case err != nil:
@@ -78,9 +88,9 @@ func describeLoss(role string) string {
 	case config.RoleServer:
 		return "its share of the collective key is lost; the other servers decrypt results until the next key generation"
 	case config.RoleQuerier:
-		return "the results of open queries can no longer be decrypted, and receipts are gone; run the queries again"
+		return "the results of queries that the file lacks can no longer be decrypted; run those queries again"
 	case config.RoleOperator:
-		return "unused enrolment tokens are void"
+		return "unused enrolment tokens are void, and the file has no " + namesFile
 	}
 	return ""
 }
