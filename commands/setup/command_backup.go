@@ -24,9 +24,12 @@ func backupCommand() *cobra.Command {
 file, from which the node can be restored after the loss of its disk. The
 passphrase is generated and shown once.
 
-The backup omits the node's data, because an old copy would contradict the ledger.
-It also omits the keys of paired patches, which belong to one adapter: a new
-Raspberry Pi pairs each patch again.
+A doctor's backup also has her readings, notes, patients' names and stored results
+with their ECG and receipts. Her dashboard may be running.
+
+The backup omits a node's other data, because an old copy would contradict the
+ledger. It also omits the keys of paired patches, which belong to one adapter: a
+new Raspberry Pi pairs each patch again.
 
 In a ward with a backup folder (statnet up --backup-to), a gateway's first backup
 also creates its deposit key. From then on the gateway deposits its recordings in
@@ -59,7 +62,7 @@ Make a backup after setting up a node, and again after changing node.yaml.`,
 				return errors.Join(err, os.Remove(args[0]))
 			}
 			_, err = fmt.Fprintf(cmd.OutOrStdout(), "%s holds the identity of %s\npassphrase: %s\nWrite it down, and keep it apart from the file: it is stored nowhere.\n%s%s",
-				args[0], s.Node.Path(), passphrase.Reveal(), deposits.note, pairingNotes(s.Node))
+				args[0], s.Node.Path(), passphrase.Reveal(), describeRecords(s.Node, files)+deposits.note, pairingNotes(s.Node))
 			return err
 		},
 	}
@@ -74,7 +77,10 @@ read from standard input. The old machine must be stopped: the cluster refuses a
 second machine with the same identity.
 
 A gateway with a deposit key then fetches its recordings from the ward's backup. If
-that is interrupted, repeat the command.`,
+that is interrupted, repeat the command.
+
+A doctor gets back the readings, notes, names and results that her file has. If she
+is installed already, only the missing files are added.`,
 		Example: "  sudo statnet restore /media/usb/gw-1.age && sudo systemctl enable --now statnet-gateway",
 		Args:    cli.Exactly[*cobra.Command](1, "FILE", "statnet restore gw-1.age"),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -125,5 +131,5 @@ func restore(cmd *cobra.Command, file string, to target) (*config.Node, error) {
 	if n := unfinishedRestore(dir, to); n != nil {
 		return n, nil
 	}
-	return install(cmd.Flags(), dir, to)
+	return checkedBackup{f, backup.ParsePassphrase(passphrase), dir}.install(cmd, to)
 }
