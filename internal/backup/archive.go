@@ -106,7 +106,11 @@ func readTar(r io.Reader, dir string) error {
 		if err := root.MkdirAll(filepath.Dir(name), 0o700); err != nil {
 			return err
 		}
-		return root.WriteFile(name, data, fs.FileMode(header.Mode).Perm())
+		if err := root.WriteFile(name, data, fs.FileMode(header.Mode).Perm()); err != nil {
+			return err
+		}
+		_ = root.Chtimes(name, header.ModTime, header.ModTime) // a restore shows the age of an old node.yaml
+		return nil
 	})
 }
 

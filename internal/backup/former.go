@@ -34,7 +34,7 @@ const (
 // The names that statnet gives to a gateway's folder, and to the files in it. A NAS may add its own, such as @eaDir.
 var (
 	gatewayFolderName = regexp.MustCompile(`^[a-z0-9-]+\.[0-9a-f]{16}$`)
-	gatewayFileName   = regexp.MustCompile(`^(\d{8}-\d{6}\..+|incoming(-whole)?|\.tmp-\d+|` + keptForFile + `)$`)
+	gatewayFileName   = regexp.MustCompile(`^(\d{8}-\d{6}\.(age|.+\.digest)|incoming(-whole|-changes)?|\.tmp-\d+|` + keptForFile + `)$`)
 )
 
 // PathOfDeposits returns where the deposits of a gateway with a record key are, within the folder that the operator has chosen.

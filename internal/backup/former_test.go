@@ -94,7 +94,9 @@ func TestRemovingAGatewayDeletesItsFormerDepositsToo(t *testing.T) {
 	f := newFolder(t, "ward")
 	former, present, other := enrolled(t, f, "gw-1", 1), enrolled(t, f, "gw-1", 2), enrolled(t, f, "gw-10", 1)
 	must.OK(t, f.KeepDeposits([]Deposits{present, other}, 0))
-	testkit.Write(t, filepath.Join(present.dir(), "incoming-whole"), "half")
+	for _, name := range []string{"incoming", "incoming-whole", "incoming-changes", ".tmp-1"} {
+		testkit.Write(t, filepath.Join(present.dir(), name), "half")
+	}
 	must.OK(t, f.KeepDeposits([]Deposits{other}, 0))
 	left, err := listDir(filepath.Dir(other.dir()))
 	must.OK(t, err)
