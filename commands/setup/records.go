@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"statnet/config"
 	"statnet/internal/backup"
@@ -116,12 +116,12 @@ type checkedBackup struct {
 
 // install installs the node, and then a doctor's records. If that doctor is installed already, it only adds the records that she
 // lacks, so that an interrupted restore can be repeated.
-func (b checkedBackup) install(cmd *cobra.Command, to target) (*config.Node, error) {
+func (b checkedBackup) install(flags *pflag.FlagSet, out io.Writer, to target) (*config.Node, error) {
 	saved, err := os.ReadFile(filepath.Join(b.folder, savedFile))
 	if errors.Is(err, fs.ErrNotExist) {
-		n, err := install(cmd.Flags(), b.folder, to)
+		n, err := install(flags, b.folder, to)
 		if err == nil && n.Role == config.RoleQuerier {
-			_, err = fmt.Fprintf(cmd.OutOrStdout(), "not restored: your readings, notes, results and the patients' names, because an older build wrote this file without them. "+
+			_, err = fmt.Fprintf(out, "not restored: your readings, notes, results and the patients' names, because an older build wrote this file without them. "+
 				"If you have a copy of %s and %s, put it into %s\n", queriesDir, namesFile, to.data)
 		}
 		return n, err
@@ -132,12 +132,12 @@ func (b checkedBackup) install(cmd *cobra.Command, to target) (*config.Node, err
 	if _, err := b.file.Seek(0, io.SeekStart); err != nil {
 		return nil, cli.Usagef("copy it to a disk, and restore the copy", "restore %s: a doctor's backup is read twice, so it cannot come from a pipe", b.file.Name())
 	}
-	r := recordWriter{dir: to.data, out: cmd.OutOrStdout()}
+	r := recordWriter{dir: to.data, out: out}
 	n := b.installedDoctor(to)
 	if n != nil {
 		r.dir = n.DataDir
 		fmt.Fprintf(r.out, "%s is installed already, so only its missing records are added\n", n.Path())
-	} else if n, err = install(cmd.Flags(), b.folder, to); err != nil {
+	} else if n, err = install(flags, b.folder, to); err != nil {
 		return nil, err
 	}
 	if err := r.restore(b, to.owner); err != nil {
