@@ -131,5 +131,5 @@ func restore(cmd *cobra.Command, file string, to target) (*config.Node, error) {
 	if n := unfinishedRestore(dir, to); n != nil {
 		return n, nil
 	}
-	return checkedBackup{f, backup.ParsePassphrase(passphrase), dir}.install(cmd, to)
+	return checkedBackup{f, backup.ParsePassphrase(passphrase), dir}.install(cmd.Flags(), cmd.OutOrStdout(), to)
 }
