@@ -24,32 +24,43 @@ type Assignments struct {
 
 	At time.Time // when the gateway was last known to have this list, by its own clock
 
-	// IsUnconfirmed is set on a card on which a restore has installed the list, and has not compared it with the deposits yet.
+	// IsUnconfirmed is set on a card on which a restore has not compared the list with the deposits yet. Installed then has
+	// the list in node.yaml, without the changes that have been made there since.
 	IsUnconfirmed bool
+	Installed     []config.Patch
 }
 
 // storedAssignments is the JSON form of [Assignments].
 type storedAssignments struct {
-	Patches       string    `json:"patches"` // see [config.FormatPatches]
-	Revision      int64     `json:"revision"`
-	At            time.Time `json:"at"`
-	IsUnconfirmed bool      `json:"unconfirmed,omitempty"`
+	Patches   string    `json:"patches"` // see [config.FormatPatches]
+	Revision  int64     `json:"revision"`
+	At        time.Time `json:"at"`
+	Installed string    `json:"installed,omitempty"` // likewise; "" once the list is confirmed
 }
 
-func (a Assignments) encode() ([]byte, error) {
-	return json.Marshal(storedAssignments{config.FormatPatches(a.Patches), a.Revision, a.At.UTC().Truncate(time.Second), a.IsUnconfirmed})
+// Encode returns the content of an [AssignmentsFile].
+func (a Assignments) Encode() ([]byte, error) {
+	s := storedAssignments{Patches: config.FormatPatches(a.Patches), Revision: a.Revision, At: a.At.UTC().Truncate(time.Second)}
+	if a.IsUnconfirmed {
+		s.Installed = config.FormatPatches(a.Installed)
+	}
+	return json.Marshal(s)
 }
 
 func decodeAssignments(text []byte) (*Assignments, error) {
 	var s storedAssignments
-	if err := json.Unmarshal(text, &s); err != nil {
-		return nil, fmt.Errorf("read the assignments: %w", err)
+	err := json.Unmarshal(text, &s)
+	a := &Assignments{Revision: s.Revision, At: s.At, IsUnconfirmed: s.Installed != ""}
+	if err == nil {
+		a.Patches, err = config.ParsePatches(s.Patches)
 	}
-	patches, err := config.ParsePatches(s.Patches)
+	if err == nil && a.IsUnconfirmed {
+		a.Installed, err = config.ParsePatches(s.Installed)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("read the assignments: %w", err)
 	}
-	return &Assignments{patches, s.Revision, s.At, s.IsUnconfirmed}, nil
+	return a, nil
 }
 
 // isNewerThan reports whether a is the later list. The clock decides only between equal revisions.

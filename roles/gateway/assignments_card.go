@@ -35,9 +35,9 @@ func readAssignments(dir string) (*Assignments, error) {
 	return a, nil
 }
 
-// Save writes the AssignmentsFile in dir.
-func (a Assignments) Save(dir string) error {
-	text, err := a.encode()
+// save writes the AssignmentsFile in dir.
+func (a Assignments) save(dir string) error {
+	text, err := a.Encode()
 	if err != nil {
 		return err
 	}
@@ -65,11 +65,11 @@ func AssignmentsForBackup(n *config.Node) Assignments {
 		last = *stored
 	}
 	if last.IsUnconfirmed && HasDepositKey(n) { // a new file must not make an old list the newest
-		return Assignments{Patches: portablePatches(n), Revision: last.Revision, At: last.At}
+		return Assignments{Patches: portablePatches(n), At: last.At}
 	}
 	next, isNew := last.revise(portablePatches(n), clock.Open(n.DataDir))
 	if isNew {
-		_ = next.Save(n.DataDir)
+		_ = next.save(n.DataDir)
 	}
 	return next
 }
@@ -116,7 +116,7 @@ func (g *Gateway) assignmentsForDeposit() Assignments {
 	}
 	a.deposited, _ = a.deposited.revise(a.patches, g.Config.Clock)
 	if stored == nil || stored.Revision != a.deposited.Revision {
-		if err := a.deposited.Save(dir); err != nil {
+		if err := a.deposited.save(dir); err != nil {
 			g.Config.Log.Warn("cannot store the revision of the assignments", "err", err)
 		}
 	}

@@ -39,7 +39,7 @@ func Command() *cobra.Command {
 
 // runOnce opens the gateway's files and runs it until [Gateway.Run] returns.
 func runOnce(cmd *cobra.Command, dropOnce *sync.Once) (err error) {
-	n, _, err := node.Start(cmd.Context(), cmd.Flags(), config.RoleGateway)
+	n, setup, err := node.Start(cmd.Context(), cmd.Flags(), config.RoleGateway)
 	if err != nil {
 		return err
 	}
@@ -50,10 +50,8 @@ func runOnce(cmd *cobra.Command, dropOnce *sync.Once) (err error) {
 			n.Log.Warn("capabilities are kept", "err", err)
 		}
 	})
-	if AwaitsRestore(n.Config) {
-		if err := restoreAtStart(cmd.Context(), n); err != nil {
-			return err
-		}
+	if err := restoreAtStart(cmd.Context(), n, setup); err != nil {
+		return err
 	}
 	g, err := Open(n)
 	var source *intake.SourceError

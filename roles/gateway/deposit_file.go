@@ -62,7 +62,7 @@ func (h depositHead) write(w io.Writer, id depositID) error {
 	if _, err := w.Write(binary.BigEndian.AppendUint64(id.encode(), uint64(h.epoch))); err != nil || h.assignments == nil {
 		return err
 	}
-	text, err := h.assignments.encode()
+	text, err := h.assignments.Encode()
 	if err != nil {
 		return err
 	}

@@ -5,9 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
-	"os"
 	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
 	"time"
 
 	"statnet/chain"
@@ -17,19 +18,10 @@ import (
 	"statnet/internal/backup"
 	"statnet/internal/cli"
 	"statnet/internal/node"
-	"statnet/internal/node/clock"
 	"statnet/roles/gateway/intake"
 	"statnet/store"
 	"statnet/wire"
 )
-
-// AwaitsRestore reports whether a gateway has a deposit key and no store. It must then ask for its deposits first, because an
-// empty store would reset its chains.
-func AwaitsRestore(n *config.Node) bool {
-	_, keyErr := os.Stat(DepositKeyFile(n))
-	_, storeErr := os.Stat(filepath.Join(n.DataDir, StoreFile))
-	return n.Role == config.RoleGateway && keyErr == nil && errors.Is(storeErr, fs.ErrNotExist)
-}
 
 // Restored describes a store that was made from deposits.
 type Restored struct {
@@ -37,6 +29,11 @@ type Restored struct {
 	Patients int
 	From, To time.Time // what the present patients have lost
 	Lags     bool      // the ledger has a later commitment, so the past of the present patients can only be exported
+
+	Unconfirmed time.Time // the gateway's clock, if that is far past the ledger's time and so past To
+
+	Departed []string // the patients with recordings who have left the gateway; the deposits may lack their erasure
+	Erased   []string // those who have left, and whose recordings are erased
 
 	Assignments *Assignments // of the last deposit; nil if d9791532 has made that
 }
@@ -47,6 +44,14 @@ func (r Restored) Notes() []string {
 	if r.From.Before(r.To) {
 		notes = append(notes, fmt.Sprintf("the time from %s to %s is lost, and results say so", r.From.UTC().Format(time.RFC3339), r.To.UTC().Format(time.RFC3339)))
 	}
+	if !r.Unconfirmed.IsZero() {
+		notes = append(notes, "this machine's clock reads "+r.Unconfirmed.UTC().Format(time.RFC3339)+", which the ledger does not confirm. "+
+			"If it is right, the time until then is lost too, and results show it as time without heartbeats")
+	}
+	if len(r.Departed) > 0 {
+		notes = append(notes, "these patients have left the gateway, and their recordings are back: "+strings.Join(r.Departed, ", ")+
+			". If the erasure of one was not finished, repeat it: sudo statnet patient erase PATIENT")
+	}
 	if r.Lags {
 		notes = append(notes, "the deposits end before the gateway's last commitment. What they hold of its present patients is therefore in no result, and can only be exported: sudo statnet patient export PATIENT")
 	}
@@ -55,12 +60,13 @@ func (r Restored) Notes() []string {
 
 // Restore makes the store of a gateway from its deposits. It can be interrupted and repeated. Its errors have a remedy.
 func Restore(ctx context.Context, n *node.Node) (out Restored, err error) {
-	r := restorer{from: n.Issuer(), file: filepath.Join(n.Config.DataDir, StoreFile), origin: n.Origin, path: n.Config.Path(), now: n.Clock.Now}
-	if r.key, err = backup.ReadKey(DepositKeyFile(n.Config)); err != nil {
+	r, err := restorerOf(n)
+	if err != nil {
 		return out, err
 	}
 	r.readLedger = func(ctx context.Context, use func(*fsm.State)) (last uint64, err error) {
 		err = n.Read(ctx, func(f *chain.Follower) (err error) {
+			awaitLedgerTime(ctx, f, r.now, func(ctx context.Context) error { return witness(ctx, n, f.Checkpoint) })
 			var hasProofs bool
 			if f.View(func(s *fsm.State) { hasProofs = commitsEnabled(s) }); hasProofs {
 				last, _, err = fetchCommitted(ctx, n, nil)
@@ -71,44 +77,68 @@ func Restore(ctx context.Context, n *node.Node) (out Restored, err error) {
 		return last, err
 	}
 	out, err = r.run(ctx)
-	return out, explainRestore(ctx, n.Config, err)
+	return out, r.explain(ctx, n.Config, err)
 }
 
-// restoreAtStart repeats [Restore] while the ward's computer does not answer.
-func restoreAtStart(ctx context.Context, n *node.Node) error {
-	for said := ""; ; {
-		r, err := Restore(ctx, n)
-		if err == nil && r.Deposits > 0 {
-			n.Log.Warn("gateway.db is restored from the deposits", "notes", r.Notes())
-		}
-		if cli.CodeOf(err) != cli.Unavailable {
-			return err
-		}
-		if said != err.Error() {
-			said = err.Error()
-			n.Log.Error("nothing is recorded until the deposits are fetched", "err", err, "next", giveUpDeposits(n.Config))
-		}
-		if !clock.Sleep(ctx, depositPoll) {
-			return ctx.Err()
-		}
+func restorerOf(n *node.Node) (r restorer, err error) {
+	r = restorer{from: n.Issuer(), file: filepath.Join(n.Config.DataDir, StoreFile), origin: n.Origin, path: n.Config.Path(), now: n.Clock.Now}
+	r.key, err = backup.ReadKey(DepositKeyFile(n.Config))
+	return r, err
+}
+
+// FetchAssignments returns the assignments in a gateway's last deposit, or nil if it has made none with a list. Its errors
+// have a remedy.
+func FetchAssignments(ctx context.Context, n *node.Node) (*Assignments, error) {
+	r, err := restorerOf(n)
+	if err != nil {
+		return nil, err
 	}
+	a, err := r.lastAssignments(ctx)
+	return a, r.explain(ctx, n.Config, err)
+}
+
+// holdWait bounds the wait for a ledger whose time is far behind the gateway's clock.
+const holdWait = 30 * time.Second
+
+// awaitLedgerTime shows the verifiers this machine's clock if that is far past the ledger's time, as a running gateway does.
+// After an outage they hold until a gateway's clock agrees with theirs, so only then does the ledger show how much time is lost.
+func awaitLedgerTime(ctx context.Context, ledger Ledger, now func() time.Time, showClock func(context.Context) error) {
+	ctx, cancel := context.WithTimeout(ctx, holdWait)
+	var calls sync.WaitGroup
+	defer calls.Wait()
+	defer cancel()
+	isCurrent := func(s *fsm.State) bool { return !isFarAhead(now(), s) }
+	var isDone bool
+	if ledger.View(func(s *fsm.State) { isDone = isCurrent(s) }); isDone {
+		return
+	}
+	calls.Go(func() { _ = showClock(ctx) })
+	_ = ledger.Until(ctx, isCurrent) // otherwise the ledger bounds the lost time, and the notes say so
+}
+
+// isFarAhead reports whether a time is later than an idle ledger's can lag.
+func isFarAhead(now time.Time, s *fsm.State) bool {
+	return now.Sub(time.UnixMilli(s.LedgerTime())) > record.WindowGrain*time.Second+time.Minute
 }
 
 func giveUpDeposits(n *config.Node) string {
-	return "to give up the recordings and start empty, move " + cli.QuotePath(DepositKeyFile(n)) + " away"
+	return "to give up the recordings and start empty, move " + cli.QuotePath(DepositKeyFile(n)) + " away, and check the patches in node.yaml"
 }
 
-func explainRestore(ctx context.Context, n *config.Node, err error) error {
+func (r restorer) explain(ctx context.Context, n *config.Node, err error) error {
 	isRefused := backup.IsDamage(err) || errors.Is(err, errMisplaced) || errors.Is(err, store.ErrDump) || wire.Code(err) == wire.CodeNotFound
 	switch {
 	case err == nil || ctx.Err() != nil || errors.As(err, new(*cli.Error)):
 		return err
+	case errors.Is(err, backup.ErrSecret) && errors.Is(CheckDepositKey(ctx, r.from, &r.key), ErrOtherKey):
+		return ExplainOtherKey(n, "fetch the deposits of "+n.Path(), "they are encrypted with another key than "+DepositKeyFile(n))
 	case isRefused:
 		return &cli.Error{Code: cli.VerificationFailed, What: "VERIFICATION FAILED: deposit: " + n.Path() + " is not restored", Cause: err.Error(), Err: err,
 			Next: "on the ward's computer, put that file back into " + backup.FolderName + "/deposits/" + n.ID + ".*/ from a snapshot, or move it and all later ones away; then repeat this"}
 	case wire.Code(err) != "" || errors.Is(err, errDepositsOff):
 		return &cli.Error{Code: cli.Unavailable, What: "fetch the deposits of " + n.Path(), Cause: err.Error(), Err: err,
-			Next: "sudo statnet status on the ward's computer, and sudo statnet doctor here; then repeat this, or " + giveUpDeposits(n)}
+			Next: "sudo statnet status on the ward's computer, and sudo statnet doctor here; if the ward has moved, put its ward_host into " + n.File +
+				"; then repeat this, or " + giveUpDeposits(n)}
 	}
 	return err
 }
@@ -125,11 +155,37 @@ type restorer struct {
 	readLedger func(ctx context.Context, use func(*fsm.State)) (last uint64, err error)
 }
 
-func (r restorer) run(ctx context.Context) (out Restored, err error) {
+func (r restorer) held(ctx context.Context) (wire.Deposits, error) {
 	held, err := r.from.Deposits(ctx)
 	if err == nil && held.AreOff {
 		err = errDepositsOff
 	}
+	return held, err
+}
+
+// fetch reads one deposit; see [readDeposit].
+func (r restorer) fetch(ctx context.Context, series, number uint64, into *store.Loader) (head depositHead, err error) {
+	err = r.from.GetDeposit(ctx, series, number, func(in io.Reader) (err error) {
+		head, err = readDeposit(in, r.key, depositID{r.origin, r.path, series, number}, into)
+		return err
+	})
+	if err != nil {
+		return depositHead{}, fmt.Errorf("deposit %s: %w", backup.DepositName(series, number), err)
+	}
+	return head, nil
+}
+
+func (r restorer) lastAssignments(ctx context.Context) (*Assignments, error) {
+	held, err := r.held(ctx)
+	if err != nil || held.Series == 0 {
+		return nil, err
+	}
+	head, err := r.fetch(ctx, held.Series, held.Count-1, nil)
+	return head.assignments, err
+}
+
+func (r restorer) run(ctx context.Context) (out Restored, err error) {
+	held, err := r.held(ctx)
 	if err != nil || held.Series == 0 {
 		return out, err
 	}
@@ -140,19 +196,16 @@ func (r restorer) run(ctx context.Context) (out Restored, err error) {
 	defer loader.Discard()
 	var last depositHead
 	for number := range held.Count {
-		err := r.from.GetDeposit(ctx, held.Series, number, func(in io.Reader) (err error) {
-			last, err = readDeposit(in, r.key, depositID{r.origin, r.path, held.Series, number}, loader)
-			return err
-		})
-		if err != nil {
-			return out, fmt.Errorf("deposit %s: %w", backup.DepositName(held.Series, number), err)
+		if last, err = r.fetch(ctx, held.Series, number, loader); err != nil {
+			return out, err
 		}
 	}
-	resumption, err := r.planResumption(ctx, loader, last.epoch)
+	ledger, err := r.viewLedger(ctx)
 	if err != nil {
 		return out, err
 	}
-	if out, err = describeRestore(loader.Store, resumption); err != nil {
+	resumption := planResumption(loader, ledger, last.epoch)
+	if out, err = describeRestore(loader.Store, ledger, resumption); err != nil {
 		return out, err
 	}
 	mark, err := loader.Finish(resumption)
@@ -178,23 +231,41 @@ func firstUnsaved(m store.PatientMark, deposited int64) int64 {
 	return deposited
 }
 
-// planResumption closes every epoch that the former card may have had. An import is exempt, because it can be repeated.
-func (r restorer) planResumption(ctx context.Context, st *store.Loader, deposited int64) (plan store.Resumption, err error) {
-	var stays []fsm.Stay
-	var ledgerEpoch int64
+// ledgerView is what a restore takes from the ledger.
+type ledgerView struct {
+	stays       []fsm.Stay // at the gateway
+	size        uint64
+	accepted    int64     // the epoch of the gateway's newest accepted SAMPLE
+	now         int64     // the present epoch, as far as the ledger confirms it
+	unconfirmed time.Time // the gateway's clock, if that is far later
+}
+
+func (r restorer) viewLedger(ctx context.Context) (v ledgerView, err error) {
 	last, err := r.readLedger(ctx, func(s *fsm.State) {
-		stays, ledgerEpoch, plan.Restored.Leaf = s.StaysAt(r.path), epochAt(uint64(s.LedgerTime()/1000)), s.Size()
+		now := r.now()
+		v.stays, v.size = s.StaysAt(r.path), s.Size()
+		v.now = min(now.Unix()/record.WindowGrain, epochAt(uint64(s.LedgerTime()/1000))+1) // ledger time lags by up to an epoch, and bounds a clock that is ahead
+		if isFarAhead(now, s) {
+			v.unconfirmed = now
+		}
 	})
-	if err != nil {
-		return plan, err
-	}
-	now := min(r.now().Unix()/record.WindowGrain, ledgerEpoch+1) // ledger time lags by up to an epoch, and bounds a clock that is ahead
-	plan.Accepted, plan.Restored.Until = int64(last), max(now, int64(last))+1
+	v.accepted = int64(last)
+	return v, err
+}
+
+// hasPatient reports whether the policy assigns a patient to the gateway now.
+func (v ledgerView) hasPatient(id string) bool {
+	return slices.ContainsFunc(v.stays, func(x fsm.Stay) bool { return x.Patient == id && x.Lasts() })
+}
+
+// planResumption closes every epoch that the former card may have had. An import is exempt, because it can be repeated.
+func planResumption(st *store.Loader, ledger ledgerView, deposited int64) (plan store.Resumption) {
+	plan.Accepted, plan.Restored = ledger.accepted, store.Loss{Until: max(ledger.now, ledger.accepted) + 1, Leaf: ledger.size}
 	plan.Unsaved, plan.States = map[string]store.Run{}, map[string][]byte{}
-	for _, x := range stays {
+	for _, x := range ledger.stays {
 		state, _ := st.State(x.Patient) // a damaged one counts as none
 		lost := store.Run{From: firstUnsaved(st.MarkOf(x.Patient), deposited), To: plan.Restored.Until}
-		resumed, isDated := intake.Rewound(state, now)
+		resumed, isDated := intake.Rewound(state, ledger.now)
 		if isDated && lost.From < min(lost.To, epochAt(x.To)) {
 			plan.Unsaved[x.Patient] = lost
 		}
@@ -202,19 +273,29 @@ func (r restorer) planResumption(ctx context.Context, st *store.Loader, deposite
 			plan.States[x.Patient] = resumed
 		}
 	}
-	return plan, nil
+	return plan
 }
 
-func describeRestore(st *store.Store, plan store.Resumption) (out Restored, err error) {
+func describeRestore(st *store.Store, ledger ledgerView, plan store.Resumption) (out Restored, err error) {
 	patients, err := st.Patients()
 	if err != nil {
 		return out, err
 	}
 	for _, id := range patients {
-		if _, isRecorded, _ := st.NextEpoch(id, 0); isRecorded {
+		_, isRecorded, _ := st.NextEpoch(id, 0)
+		if isRecorded {
 			out.Patients++
 		}
+		absent, _ := st.Absent(id) // damage is reported where the rows are used
+		switch {
+		case ledger.hasPatient(id):
+		case isRecorded:
+			out.Departed = append(out.Departed, id)
+		case absent.Erased != 0:
+			out.Erased = append(out.Erased, id)
+		}
 	}
+	out.Unconfirmed = ledger.unconfirmed
 	first := plan.Restored.Until
 	for _, run := range plan.Unsaved {
 		first = min(first, run.From)

@@ -1,0 +1,128 @@
+package gateway
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"statnet/chain/record"
+	"statnet/config"
+	"statnet/internal/cli"
+	"statnet/internal/node"
+	"statnet/internal/node/clock"
+	"statnet/internal/node/nodeconfig"
+	"statnet/store"
+)
+
+// AwaitsRestore reports whether a gateway has a deposit key and no store. It must then ask for its deposits first, because an
+// empty store would reset its chains.
+func AwaitsRestore(n *config.Node) bool {
+	return n.Role == config.RoleGateway && HasDepositKey(n) && LacksStore(n)
+}
+
+// maxBlankStore bounds the size of a store that has never held anything. Opening a larger one could take minutes.
+const maxBlankStore = 1 << 20
+
+// LacksStore reports whether a gateway's store is absent, has no bytes, or has never had a patient or made a deposit. Every
+// command that opens a file without bytes makes such a store of it.
+func LacksStore(n *config.Node) bool {
+	file := filepath.Join(n.DataDir, StoreFile)
+	info, err := os.Stat(file)
+	switch {
+	case err != nil:
+		return errors.Is(err, fs.ErrNotExist)
+	case info.Size() == 0:
+		return true
+	case info.Size() > maxBlankStore:
+		return false
+	}
+	st, err := store.Open(file, store.Options{})
+	if err != nil {
+		return false
+	}
+	defer st.Close()
+	patients, errPatients := st.Patients()
+	hasDeposited, errState := HasDeposited(st)
+	return errors.Join(errPatients, errState) == nil && len(patients) == 0 && !hasDeposited
+}
+
+// restoreAtStart does what a gateway's restore has left undone, or fetches the deposits of a lost store. It never changes the
+// assignments.
+func restoreAtStart(ctx context.Context, n *node.Node, setup *nodeconfig.Setup) error {
+	if !HasDepositKey(n.Config) {
+		return nil
+	}
+	if AwaitsAssignments(n.Config) {
+		var deposited *Assignments
+		err := untilWardAnswers(ctx, n, func() (err error) {
+			deposited, err = FetchAssignments(ctx, n)
+			return err
+		})
+		if err != nil {
+			return err
+		}
+		rereadPatches(n, setup)
+		if err := confirmAssignments(n.Config, deposited); err != nil {
+			return err
+		}
+	}
+	defer rereadPatches(n, setup)
+	if !AwaitsRestore(n.Config) {
+		return nil
+	}
+	return untilWardAnswers(ctx, n, func() error {
+		if !AwaitsRestore(n.Config) { // `statnet restore` has been faster
+			return nil
+		}
+		r, err := Restore(ctx, n)
+		if err == nil && r.Deposits > 0 {
+			logRestored(n, r)
+		}
+		return err
+	})
+}
+
+// rereadPatches takes over what `statnet restore` or `patch assign` has written while the gateway waited for the ward.
+func rereadPatches(n *node.Node, setup *nodeconfig.Setup) {
+	if next, err := setup.Again(); err == nil { // the reload after the start reports a faulty file
+		n.Config.Patches = next.Node.Patches
+	}
+}
+
+// untilWardAnswers repeats fetch while the ward's computer does not answer.
+func untilWardAnswers(ctx context.Context, n *node.Node, fetch func() error) error {
+	for said := ""; ; {
+		err := fetch()
+		if cli.CodeOf(err) != cli.Unavailable {
+			return err
+		}
+		if said != err.Error() {
+			said = err.Error()
+			n.Log.Error("nothing is recorded until the deposits are fetched", "err", err, "next", giveUpDeposits(n.Config))
+		}
+		if !clock.Sleep(ctx, depositPoll) {
+			return ctx.Err()
+		}
+	}
+}
+
+// logRestored names the patients as the log always does.
+func logRestored(n *node.Node, r Restored) {
+	for i, id := range r.Departed {
+		r.Departed[i] = member{id, record.PseudonymOf(n.Cluster.Name, id)}.logName()
+	}
+	n.Log.Warn("gateway.db is restored from the deposits", "notes", r.Notes())
+	if r.Assignments == nil {
+		return
+	}
+	outdated, err := keepAssignments(n.Config, *r.Assignments)
+	if err != nil {
+		n.Log.Warn("cannot store the revision of the assignments", "err", err)
+	}
+	if len(outdated) > 0 {
+		n.Log.Error("node.yaml may be an old copy: the deposits assign these patches differently", "patches", outdated,
+			"next", "check who wears them with sudo statnet doctor, and correct that with sudo statnet patch assign")
+	}
+}

@@ -1,0 +1,207 @@
+package gateway
+
+import (
+	"context"
+	"io"
+	"log/slog"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/spf13/pflag"
+
+	"statnet/chain/fsm"
+	"statnet/config"
+	"statnet/internal/backup"
+	"statnet/internal/cli"
+	"statnet/internal/node/nodeconfig"
+	"statnet/internal/provision"
+	"statnet/store"
+	"statnet/test/must"
+	"statnet/test/testkit"
+	"statnet/test/wardtest"
+	"statnet/wire"
+)
+
+func TestAStoreThatHasNeverHeldAnythingCountsAsAbsent(t *testing.T) {
+	opened := func(use func(*store.Store) error) func(*testing.T, string) {
+		return func(t *testing.T, file string) {
+			st, err := store.Open(file, store.Options{})
+			must.OK(t, err)
+			must.OK(t, use(st))
+			must.OK(t, st.Close())
+		}
+	}
+	for name, c := range map[string]struct {
+		write func(t *testing.T, file string)
+		want  bool
+	}{
+		"absent":         {func(*testing.T, string) {}, true},
+		"without bytes":  {func(t *testing.T, file string) { testkit.Write(t, file, "") }, true},
+		"only opened":    {opened(func(*store.Store) error { return nil }), true},
+		"with a patient": {opened(func(st *store.Store) error { return st.DropCommitments("p-0001", store.Run{From: 1, To: 2}) }), false},
+		"with deposits":  {opened(depositState{Claimed: 1}.save), false},
+		"damaged":        {func(t *testing.T, file string) { testkit.Write(t, file, "recordings") }, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			n := &config.Node{Role: config.RoleGateway, Dir: t.TempDir(), DataDir: t.TempDir()}
+			c.write(t, filepath.Join(n.DataDir, StoreFile))
+			must.Equal(t, AwaitsRestore(n), false)
+			must.OK(t, backup.NewKey().Save(DepositKeyFile(n)))
+			must.Equal(t, AwaitsRestore(n), c.want)
+		})
+	}
+}
+
+func TestOnlyAnotherKeyIsCalledSo(t *testing.T) {
+	onCardWard(t, func(w *cardWard, g *simGateway) {
+		t, ctx, other := w.t, w.t.Context(), w.gateways[1].folder
+		must.OK(t, CheckDepositKey(ctx, g.folder, &g.folder.key))
+		must.Is(t, CheckDepositKey(ctx, g.folder, nil), ErrOtherKey)
+		w.loseCard(g)
+		r := w.restorerOf(g)
+		r.key = other.key
+		_, err := r.run(ctx)
+		must.Is(t, r.explain(ctx, &config.Node{}, err), ErrOtherKey)
+
+		testkit.Write(t, g.folder.file(t, 0), testkit.Read(t, other.file(t, 0)))
+		r = w.restorerOf(g)
+		_, err = r.run(ctx)
+		must.Equal(t, cli.CodeOf(r.explain(ctx, &config.Node{}, err)), cli.VerificationFailed)
+	})
+}
+
+func TestARestoreNamesThePatientsWhoseErasureItMayUndo(t *testing.T) {
+	onCardWard(t, func(w *cardWard, g *simGateway) {
+		patient := g.assignedIDs()[0]
+		w.discharge(patient)
+		for range 3 {
+			w.runEpoch(false)
+		}
+		erase := func() {
+			_, err := g.erasePatient(w.t.Context(), patient)
+			must.OK(w.t, err)
+		}
+		erase() // no deposit follows
+		w.loseCard(g)
+		r := w.restoreCard(g)
+		must.Equal(w.t, r.Departed, []string{patient})
+		must.Equal(w.t, strings.Contains(strings.Join(r.Notes(), "\n"), patient+". If the erasure"), true)
+		erase()
+		w.deposit(g)
+		w.loseCard(g)
+		r = w.restoreCard(g)
+		must.Equal(w.t, len(r.Departed), 0)
+		must.Equal(w.t, r.Erased, []string{patient})
+	})
+}
+
+// heldLedger stands still until it is released.
+type heldLedger struct {
+	Ledger
+	state    *fsm.State
+	released chan struct{}
+}
+
+func (l heldLedger) View(use func(*fsm.State)) { use(l.state) }
+
+func (l heldLedger) Until(ctx context.Context, _ func(*fsm.State) bool) error {
+	select {
+	case <-l.released:
+	case <-ctx.Done():
+	}
+	return ctx.Err()
+}
+
+func TestTheLostTimeEndsWhenTheVerifiersAgreeWithTheClock(t *testing.T) {
+	for name, doAgree := range map[string]bool{"a day has passed": true, "the clock is a day ahead": false} {
+		t.Run(name, func(t *testing.T) {
+			onCardWard(t, func(w *cardWard, g *simGateway) {
+				w.loseCard(g)
+				died, later := w.epoch(), w.now().Add(24*time.Hour)
+				r, ledger := w.restorerOf(g), heldLedger{state: w.State, released: make(chan struct{})}
+				r.now = func() time.Time { return later }
+				awaitLedgerTime(w.t.Context(), ledger, r.now, func(context.Context) error {
+					if doAgree {
+						w.advance(died+epochsPerDay, 80*time.Second)
+						close(ledger.released)
+					}
+					return nil
+				})
+				got, err := r.run(w.t.Context())
+				must.OK(w.t, err)
+				must.Equal(w.t, got.To.After(later), doAgree)
+				must.Equal(w.t, got.To.Before(endOf(died+2)), !doAgree)
+				must.Equal(w.t, strings.Contains(strings.Join(got.Notes(), "\n"), "the time until then is lost too"), !doAgree)
+			})
+		})
+	}
+}
+
+// oneDeposit is an issuer with one deposit.
+type oneDeposit struct {
+	wire.DepositHandler
+	write func(io.Writer) error
+}
+
+func (oneDeposit) Deposits(context.Context) (wire.Deposits, error) {
+	return wire.Deposits{Series: 1, Count: 1}, nil
+}
+
+func (d oneDeposit) GetDeposit(_ context.Context, _, _ uint64, w io.Writer) error { return d.write(w) }
+
+func TestAGatewayDoesNotStartWithTheListOfAnUnfinishedRestore(t *testing.T) {
+	for name, c := range map[string]struct {
+		deposited *Assignments
+		mayStart  bool
+	}{
+		"the deposit's is newer":     {&Assignments{Patches: afterSwap, Revision: 6}, false},
+		"the deposit's is empty":     {&Assignments{Revision: 6}, false},
+		"the deposit's is the same":  {&Assignments{Patches: beforeSwap, Revision: 7}, true},
+		"the deposit's is older":     {&Assignments{Patches: afterSwap, Revision: 4}, true},
+		"the deposit is of d9791532": {nil, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			listener := testkit.Listen(t)
+			w := wardtest.Write(t, provision.Spec{Gateways: 1, Servers: 1, Verifiers: 1, Issuer: true, Adjust: func(_ *config.Cluster, nodes map[string]*config.Node) {
+				nodes["gateway/gw-1"].Renew.Address, nodes["gateway/gw-1"].Patches = listener.Addr().String(), beforeSwap
+			}})
+			n, key := wardtest.Open(t, w, "gw-1"), backup.NewKey()
+			issuer := wire.NewServer(wardtest.Open(t, w, "op-1").Credentials, slog.New(slog.DiscardHandler), func(string) bool { return true })
+			issuer.RegisterDeposits(oneDeposit{write: func(out io.Writer) error {
+				return key.Seal(out, func(plain io.Writer) error {
+					return depositHead{assignments: c.deposited}.write(plain, depositID{n.Origin, n.Config.Path(), 1, 0})
+				})
+			}})
+			wardtest.Serve(t, issuer, listener)
+			must.OK(t, key.Save(DepositKeyFile(n.Config)))
+			must.OK(t, BeginAssignments(n.Config.DataDir, Assignments{Patches: beforeSwap, Revision: 5}))
+			testkit.Write(t, filepath.Join(n.Config.DataDir, StoreFile), "no deposit is loaded")
+			setup, err := nodeconfig.LoadFile(n.Config.File, &pflag.FlagSet{}, config.RoleGateway)
+			must.OK(t, err)
+			before := testkit.Read(t, n.Config.File)
+
+			err = restoreAtStart(t.Context(), n, setup)
+			if c.mayStart {
+				must.OK(t, err)
+			} else {
+				must.Equal(t, cli.CodeOf(err), cli.Usage)
+			}
+			must.Equal(t, AwaitsAssignments(n.Config), !c.mayStart)
+			must.Equal(t, testkit.Read(t, n.Config.File), before)
+		})
+	}
+}
+
+func TestAStartThatFetchesDepositsKeepsItsOwnListAndNamesOutdatedPatches(t *testing.T) {
+	n := &config.Node{Dir: t.TempDir(), DataDir: t.TempDir(), Patches: beforeSwap}
+	deposited := Assignments{Patches: afterSwap, Revision: 9}
+	outdated, err := keepAssignments(n, deposited)
+	must.OK(t, err)
+	must.Equal(t, outdated, []string{"patch-1"})
+	must.Equal(t, AssignmentsForBackup(n).Revision, int64(10))
+	outdated, err = keepAssignments(n, deposited)
+	must.OK(t, err)
+	must.Equal(t, len(outdated), 0)
+}
