@@ -54,7 +54,10 @@ Make a backup after setting up a node, and again after changing node.yaml.`,
 				return err
 			}
 			deposits := planDeposits(cmd.Context(), s)
-			passphrase, err := writeBackup(args[0], append(files, deposits.newFiles()...))
+			if files, err = deposits.addFiles(files, s.Node); err != nil {
+				return err
+			}
+			passphrase, err := writeBackup(args[0], files)
 			if err != nil {
 				return err
 			}
@@ -76,6 +79,8 @@ func restoreCommand() *cobra.Command {
 read from standard input. The old machine must be stopped: the cluster refuses a
 second machine with the same identity.
 
+In a ward, a gateway gets the assignments of the file or of its last deposit,
+whichever are newer. A file that does not open the gateway's deposits is refused.
 A gateway with a deposit key then fetches its recordings from the ward's backup. If
 that is interrupted, repeat the command.
 
@@ -128,8 +133,8 @@ func restore(cmd *cobra.Command, file string, to target) (*config.Node, error) {
 	case err != nil:
 		return nil, err
 	}
-	if n := unfinishedRestore(dir, to); n != nil {
-		return n, nil
+	if isGatewayIn(dir) {
+		return restoreGateway(cmd, file, dir, to)
 	}
 	return checkedBackup{f, backup.ParsePassphrase(passphrase), dir}.install(cmd.Flags(), cmd.OutOrStdout(), to)
 }

@@ -1,13 +1,13 @@
 package setup
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 	"io"
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/spf13/pflag"
@@ -21,7 +21,7 @@ import (
 	"statnet/wire"
 )
 
-// wardWait bounds the wait for the ward's computer before a backup is written without it.
+// wardWait bounds the wait for the ward's computer before a backup is written or installed without it.
 const wardWait = 10 * time.Second
 
 // depositPlan is what a node's backup has to do with deposits.
@@ -33,10 +33,15 @@ type depositPlan struct {
 
 const opensRecordings = "This file now opens the gateway's recordings, which it deposits in the ward's backup. Keep it apart from that backup and from the ward's computer.\n"
 
+// isWardGateway reports whether a node could make deposits.
+func isWardGateway(s *nodeconfig.Setup) bool {
+	return s.Node.Role == config.RoleGateway && len(s.Cluster.SharedComputer) > 0 && s.Node.Renew.On()
+}
+
 // planDeposits gives a gateway a deposit key if its ward has a backup folder. Otherwise the file opens no recordings, and
 // never will.
 func planDeposits(ctx context.Context, s *nodeconfig.Setup) depositPlan {
-	if s.Node.Role != config.RoleGateway || len(s.Cluster.SharedComputer) == 0 || !s.Node.Renew.On() {
+	if !isWardGateway(s) {
 		return depositPlan{}
 	}
 	file := gateway.DepositKeyFile(s.Node)
@@ -55,22 +60,36 @@ func planDeposits(ctx context.Context, s *nodeconfig.Setup) depositPlan {
 	return depositPlan{keyFile: file, key: backup.NewKey(), note: opensRecordings}
 }
 
-func askForDeposits(ctx context.Context, s *nodeconfig.Setup) (wire.Deposits, error) {
-	ctx, cancel := context.WithTimeout(ctx, wardWait)
-	defer cancel()
-	n, err := node.OpenEnrolled(ctx, s.Node, s.Cluster, s.Genesis, slog.New(slog.DiscardHandler), wardWait)
-	if err != nil {
-		return wire.Deposits{}, err
-	}
-	defer n.Close()
-	return n.Issuer().Deposits(ctx)
+func askForDeposits(ctx context.Context, s *nodeconfig.Setup) (held wire.Deposits, err error) {
+	err = askWard(ctx, s, func(ctx context.Context, ward gateway.Depository) (err error) {
+		held, err = ward.Deposits(ctx)
+		return err
+	})
+	return held, err
 }
 
-func (p depositPlan) newFiles() []backup.File {
-	if p.keyFile == "" {
-		return nil
+// askWard calls ask with the issuer of a gateway's ward, for at most wardWait.
+func askWard(ctx context.Context, s *nodeconfig.Setup, ask func(context.Context, gateway.Depository) error) error {
+	n, err := node.OpenForIssuer(s.Node, s.Cluster, s.Genesis, slog.New(slog.DiscardHandler))
+	if err != nil {
+		return err
 	}
-	return []backup.File{{Name: backup.DepositKeyFile, Secret: p.key}}
+	defer n.Close()
+	ctx, cancel := context.WithTimeout(ctx, wardWait)
+	defer cancel()
+	return ask(ctx, n.Issuer())
+}
+
+// addFiles returns the files of a gateway's backup with a new deposit key, and with the revision of its assignments.
+func (p depositPlan) addFiles(files []backup.File, n *config.Node) ([]backup.File, error) {
+	if p.keyFile != "" {
+		files = append(files, backup.File{Name: backup.DepositKeyFile, Secret: p.key})
+	} else if !gateway.HasDepositKey(n) {
+		return files, nil
+	}
+	files = slices.DeleteFunc(files, func(f backup.File) bool { return f.Name == gateway.AssignmentsFile }) // left by a restore of d9791532
+	text, err := gateway.AssignmentsForBackup(n).Encode()
+	return append(files, backup.File{Name: gateway.AssignmentsFile, Text: string(text)}), err
 }
 
 // begin puts a new key on the card, where the running gateway finds it. The backup must be written first, because deposits
@@ -80,19 +99,6 @@ func (p depositPlan) begin() error {
 		return nil
 	}
 	return p.key.Save(p.keyFile)
-}
-
-// unfinishedRestore returns the gateway that is installed at a target, if it is the one in folder and still lacks its recordings.
-func unfinishedRestore(folder string, to target) *config.Node {
-	n, err := config.ReadNode(filepath.Join(to.dir, "node.yaml"))
-	if err != nil || !gateway.AwaitsRestore(n) {
-		return nil
-	}
-	installed, _ := os.ReadFile(gateway.DepositKeyFile(n))
-	if brought, err := os.ReadFile(filepath.Join(folder, backup.DepositKeyFile)); err != nil || !bytes.Equal(installed, brought) {
-		return nil
-	}
-	return n
 }
 
 // restoreData fetches the recordings of a gateway that has just been installed, and returns notes on what the node has lost.
@@ -115,7 +121,27 @@ func restoreData(ctx context.Context, flags *pflag.FlagSet, progress io.Writer, 
 	if err != nil || restored.Deposits == 0 {
 		return notes, err
 	}
-	return restored.Notes(), nil
+	removed, err := removeErased(installed, restored)
+	return append(restored.Notes(), removed...), err
+}
+
+// removeErased removes the patches of erased patients, which an old file brings back unless a deposit has a newer list.
+func removeErased(n *config.Node, restored gateway.Restored) (notes []string, err error) {
+	if restored.Assignments != nil {
+		return nil, nil
+	}
+	for _, patient := range restored.Erased {
+		isListed := func(p config.Patch) bool { return p.Patient == patient }
+		if !slices.ContainsFunc(n.Patches, isListed) {
+			continue
+		}
+		if _, err := nodeconfig.RemovePatches(n.File, patient); err != nil {
+			return nil, err
+		}
+		n.Patches = slices.DeleteFunc(n.Patches, isListed)
+		notes = append(notes, "the patch of "+patient+" is removed again, because that patient is erased")
+	}
+	return notes, nil
 }
 
 // explainUnreachable names the causes that an old backup adds to those of a new gateway.

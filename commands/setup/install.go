@@ -49,26 +49,40 @@ func install(flags *pflag.FlagSet, folder string, to target) (*config.Node, erro
 	if err != nil {
 		return nil, err
 	}
+	if err := checkInstall(s, folder, to); err != nil {
+		return nil, err
+	}
+	return s.Node, copyNode(s.Node, folder, to)
+}
+
+// checkInstall returns why the node in a folder cannot be installed at a target. It writes nothing.
+func checkInstall(s *nodeconfig.Setup, folder string, to target) error {
 	if _, err := node.Check(s.Node, s.Cluster, s.Genesis); err != nil {
-		return nil, nodeconfig.Explain("install "+folder, s.Node.File, err)
+		return nodeconfig.Explain("install "+folder, s.Node.File, err)
 	}
 	if there, err := config.ReadNode(filepath.Join(to.dir, "node.yaml")); !errors.Is(err, fs.ErrNotExist) {
 		who := "a node that cannot be read"
 		if err == nil {
 			who = there.Path()
 		}
-		return nil, cli.Usagef("move "+to.dir+" and "+to.data+" away first", "%s: %s is already installed there", to.dir, who)
+		return cli.Usagef("move "+to.dir+" and "+to.data+" away first", "%s: %s is already installed there", to.dir, who)
 	}
 	if name, err := findStateFile(s.Node.DataDir); err != nil || name != "" {
-		return nil, errors.Join(err, cli.Usagef("move the folder instead, while the node is stopped",
+		return errors.Join(err, cli.Usagef("move the folder instead, while the node is stopped",
 			"%s: the node has already run there (%s), and its state must not be duplicated", folder, name))
 	}
 	if there := readInstanceID(to.data); there != "" && there != readInstanceID(s.Node.DataDir) {
-		return nil, cli.Usagef("move "+to.data+" away, then statnet install "+folder, "%s: holds the data of another verifier", to.data)
+		return cli.Usagef("move "+to.data+" away, then statnet install "+folder, "%s: holds the data of another verifier", to.data)
 	}
+	_, _, err := lookupUser(to.owner)
+	return err
+}
+
+// copyNode installs a node that [checkInstall] has accepted.
+func copyNode(n *config.Node, folder string, to target) error {
 	uid, gid, err := lookupUser(to.owner)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	// The marker is written first, so that the copy contains it too. A failure is harmless: no node
 	// can run in a folder that is not writable.
@@ -76,19 +90,19 @@ func install(flags *pflag.FlagSet, folder string, to target) (*config.Node, erro
 		_ = disk.LikeFolder(mark)
 	}
 	c := copier{uid: uid, gid: gid}
-	if err := c.copyTree(s.Node.DataDir, to.data); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, err
+	if err := c.copyTree(n.DataDir, to.data); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
 	}
-	c.skip = []string{s.Node.DataDir, s.Node.File}
+	c.skip = []string{n.DataDir, n.File}
 	if err := c.copyTree(folder, to.dir); err != nil {
-		return nil, err
+		return err
 	}
 	file := filepath.Join(to.dir, "node.yaml")
-	if err := c.copyNodeFile(s.Node.File, file, to.data); err != nil || to.service == nil {
-		return s.Node, err
+	if err := c.copyNodeFile(n.File, file, to.data); err != nil || to.service == nil {
+		return err
 	}
 	_, err = to.service.apply(file)
-	return s.Node, err
+	return err
 }
 
 // findStateFile returns the name of a file that shows that a node has run in dir, or "". The
@@ -137,9 +151,6 @@ func (c copier) copyTree(from, to string) error {
 	if _, err := os.Stat(from); err != nil {
 		return err
 	}
-	if err := disk.MakeFolder(filepath.Dir(to)); err != nil {
-		return err
-	}
 	return filepath.WalkDir(from, func(path string, d fs.DirEntry, err error) error {
 		if err != nil {
 			return err
@@ -161,10 +172,7 @@ func (c copier) copyTree(from, to string) error {
 			return err
 		}
 		if d.IsDir() {
-			if err := os.MkdirAll(at, 0o700); err != nil {
-				return err
-			}
-			return c.setOwner(at)
+			return c.makeFolder(at)
 		}
 		data, err := os.ReadFile(path)
 		if err != nil {
@@ -172,6 +180,16 @@ func (c copier) copyTree(from, to string) error {
 		}
 		return c.writeFile(at, data, info.Mode().Perm())
 	})
+}
+
+func (c copier) makeFolder(dir string) error {
+	if err := disk.MakeFolder(filepath.Dir(dir)); err != nil {
+		return err
+	}
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return err
+	}
+	return c.setOwner(dir)
 }
 
 // writeFile writes a file durably, so that a power cut cannot leave a node with empty keys.

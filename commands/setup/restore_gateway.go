@@ -1,0 +1,213 @@
+package setup
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"os"
+	"path/filepath"
+
+	"github.com/spf13/cobra"
+
+	"statnet/config"
+	"statnet/internal/backup"
+	"statnet/internal/node"
+	"statnet/internal/node/nodeconfig"
+	"statnet/roles/gateway"
+)
+
+// gatewayRestore installs a gateway from its unpacked backup file, with the newest assignments:
+//
+//	does the file's key open the deposits? ─▶ install, or add the key to this card ─▶ assignments into node.yaml
+type gatewayRestore struct {
+	cmd          *cobra.Command
+	file, folder string // the backup file, and where it is unpacked
+	to           target
+
+	brought     *nodeconfig.Setup // the gateway in folder
+	key         *backup.Secret    // its deposit key; nil if the file has none
+	assignments gateway.Assignments
+	isCardNewer bool  // an installed gateway has newer assignments than the file
+	unanswered  error // why the ward could not be asked for deposits
+}
+
+// isGatewayIn reports whether a folder has the node.yaml of a gateway.
+func isGatewayIn(folder string) bool {
+	file := filepath.Join(folder, "node.yaml")
+	text, _ := os.ReadFile(file) // install reports a faulty one
+	n, err := config.ParseNode(file, text)
+	return err == nil && n.Role == config.RoleGateway
+}
+
+// restoreGateway returns the installed gateway. It completes an installation of the same gateway that lacks its store.
+func restoreGateway(cmd *cobra.Command, file, folder string, to target) (*config.Node, error) {
+	r := &gatewayRestore{cmd: cmd, file: file, folder: folder, to: to}
+	if err := r.readFolder(); err != nil {
+		return nil, err
+	}
+	var err error
+	if card, isUnfinished := r.unfinishedCard(); isUnfinished {
+		err = r.resume(card)
+	} else {
+		err = r.install()
+	}
+	if err != nil {
+		return nil, err
+	}
+	card, err := r.load(to.dir)
+	if err != nil || !isWardGateway(card) {
+		return r.brought.Node, err
+	}
+	if err := r.writeAssignments(card); err != nil {
+		return nil, err
+	}
+	if card, err = card.Again(); err != nil {
+		return nil, err
+	}
+	return card.Node, nil
+}
+
+func (r *gatewayRestore) load(dir string) (*nodeconfig.Setup, error) {
+	return nodeconfig.LoadFile(filepath.Join(dir, "node.yaml"), r.cmd.Flags(), config.RoleGateway)
+}
+
+func (r *gatewayRestore) readFolder() (err error) {
+	// The mark of the former card's installation would make this copy look like a second gateway.
+	if err := os.RemoveAll(filepath.Join(r.folder, nodeconfig.InstalledFile)); err != nil {
+		return err
+	}
+	if r.brought, err = r.load(r.folder); err != nil {
+		return err
+	}
+	key, err := backup.ReadKey(gateway.DepositKeyFile(r.brought.Node))
+	if err == nil {
+		r.key = &key
+	} else if !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	r.assignments, err = gateway.AssignmentsInBackup(r.brought.Node)
+	return err
+}
+
+// unfinishedCard returns the installed gateway, if that is the file's and lacks its recordings or its assignments.
+func (r *gatewayRestore) unfinishedCard() (*nodeconfig.Setup, bool) {
+	card, err := r.load(r.to.dir)
+	if err != nil {
+		return nil, false
+	}
+	installed, _ := os.ReadFile(card.Node.Keys.RecordKeyFile)
+	brought, err := os.ReadFile(r.brought.Node.Keys.RecordKeyFile)
+	if err != nil || !bytes.Equal(installed, brought) {
+		return nil, false
+	}
+	return card, gateway.LacksStore(card.Node) || gateway.AwaitsAssignments(card.Node)
+}
+
+func (r *gatewayRestore) install() error {
+	if err := checkInstall(r.brought, r.folder, r.to); err != nil {
+		return err
+	}
+	if !isWardGateway(r.brought) {
+		return copyNode(r.brought.Node, r.folder, r.to)
+	}
+	scratch, err := os.MkdirTemp("", "statnet-restore-*") // opening a node creates its data directory
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(scratch)
+	asker, n := *r.brought, *r.brought.Node
+	asker.Node, n.DataDir = &n, scratch
+	if err := r.checkKey(&asker, r.key); err != nil {
+		return err
+	}
+	if err := r.makeDataDir(); err != nil {
+		return err
+	}
+	if err := gateway.BeginAssignments(r.to.data, r.assignments); err != nil {
+		return err
+	}
+	return copyNode(r.brought.Node, r.folder, r.to)
+}
+
+func (r *gatewayRestore) makeDataDir() error {
+	uid, gid, err := lookupUser(r.to.owner)
+	if err != nil {
+		return err
+	}
+	return copier{uid: uid, gid: gid}.makeFolder(r.to.data)
+}
+
+// resume gives an installed gateway the file's deposit key, unless its own may be the right one.
+func (r *gatewayRestore) resume(card *nodeconfig.Setup) (err error) {
+	if !isWardGateway(card) {
+		return nil
+	}
+	keyFile := gateway.DepositKeyFile(card.Node)
+	own, unreadable := backup.ReadKey(keyFile)
+	needsKey := unreadable != nil || r.checkKey(card, &own) != nil
+	if needsKey {
+		if err := r.checkKey(card, r.key); err != nil {
+			return err
+		}
+	}
+	if r.isCardNewer, err = gateway.BeginAssignmentsAgain(card.Node, r.assignments); err != nil {
+		return err
+	}
+	if !needsKey || r.key == nil {
+		return nil
+	}
+	return r.key.Save(keyFile)
+}
+
+// checkKey asks the ward once, and refuses the restore if that has deposits which key does not open. key may be nil.
+func (r *gatewayRestore) checkKey(asker *nodeconfig.Setup, key *backup.Secret) error {
+	err := askWard(r.cmd.Context(), asker, func(ctx context.Context, ward gateway.Depository) error {
+		return gateway.CheckDepositKey(ctx, ward, key)
+	})
+	if !errors.Is(err, gateway.ErrOtherKey) {
+		r.unanswered = err
+		return r.cmd.Context().Err()
+	}
+	cause := "the file has no deposit key, because it is older than the deposits. Nothing is changed"
+	if key != nil {
+		cause = "the file has another deposit key than the deposits. Nothing is changed"
+	}
+	return gateway.ExplainOtherKey(asker.Node, "restore "+r.file+": the ward has deposits of "+asker.Node.ID+" that this file does not open", cause)
+}
+
+// writeAssignments puts the newest assignments into the card's node.yaml, and prints them.
+func (r *gatewayRestore) writeAssignments(card *nodeconfig.Setup) error {
+	n, err := node.OpenForIssuer(card.Node, card.Cluster, card.Genesis, slog.New(slog.DiscardHandler))
+	if err != nil {
+		return nodeconfig.Explain("start "+card.Node.Path(), card.Node.File, err)
+	}
+	defer n.Close()
+	var deposited *gateway.Assignments
+	if gateway.HasDepositKey(card.Node) {
+		if deposited, err = gateway.FetchAssignments(r.cmd.Context(), n); err != nil {
+			return err
+		}
+		r.unanswered = nil
+	}
+	choice, err := gateway.FinishAssignments(card.Node, deposited, r.unanswered == nil)
+	if err != nil {
+		return err
+	}
+	source := r.file
+	switch {
+	case choice.IsDeposited:
+		source = "the last deposit"
+	case r.isCardNewer:
+		source = "this card"
+	}
+	text := choice.Describe(source, n.Clock.Now())
+	if r.unanswered != nil {
+		text += fmt.Sprintf("note: the file has no deposit key, and the ward cannot be asked whether it has deposits of %s (%v). "+
+			"If a newer file exists, restore that before the start\n", card.Node.ID, r.unanswered)
+	}
+	_, err = fmt.Fprint(r.cmd.OutOrStdout(), text)
+	return err
+}
