@@ -134,7 +134,8 @@ func restore(cmd *cobra.Command, file string, to target) (*config.Node, error) {
 		return nil, err
 	}
 	if isGatewayIn(dir) {
-		return restoreGateway(cmd, file, dir, to)
+		r := gatewayRestore{flags: cmd.Flags(), out: cmd.OutOrStdout(), file: file, folder: dir, to: to}
+		return r.run(cmd.Context())
 	}
 	return checkedBackup{f, backup.ParsePassphrase(passphrase), dir}.install(cmd.Flags(), cmd.OutOrStdout(), to)
 }

@@ -5,12 +5,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"log/slog"
 	"os"
 	"path/filepath"
 
-	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"statnet/config"
 	"statnet/internal/backup"
@@ -23,7 +24,8 @@ import (
 //
 //	does the file's key open the deposits? ─▶ install, or add the key to this card ─▶ assignments into node.yaml
 type gatewayRestore struct {
-	cmd          *cobra.Command
+	flags        *pflag.FlagSet
+	out          io.Writer
 	file, folder string // the backup file, and where it is unpacked
 	to           target
 
@@ -42,26 +44,25 @@ func isGatewayIn(folder string) bool {
 	return err == nil && n.Role == config.RoleGateway
 }
 
-// restoreGateway returns the installed gateway. It completes an installation of the same gateway that lacks its store.
-func restoreGateway(cmd *cobra.Command, file, folder string, to target) (*config.Node, error) {
-	r := &gatewayRestore{cmd: cmd, file: file, folder: folder, to: to}
+// run returns the installed gateway. It completes an installation of the same gateway that lacks its store.
+func (r *gatewayRestore) run(ctx context.Context) (*config.Node, error) {
 	if err := r.readFolder(); err != nil {
 		return nil, err
 	}
 	var err error
 	if card, isUnfinished := r.unfinishedCard(); isUnfinished {
-		err = r.resume(card)
+		err = r.resume(ctx, card)
 	} else {
-		err = r.install()
+		err = r.install(ctx)
 	}
+	if err != nil || !isWardGateway(r.brought) {
+		return r.brought.Node, err
+	}
+	card, err := r.load(r.to.dir)
 	if err != nil {
 		return nil, err
 	}
-	card, err := r.load(to.dir)
-	if err != nil || !isWardGateway(card) {
-		return r.brought.Node, err
-	}
-	if err := r.writeAssignments(card); err != nil {
+	if err := r.writeAssignments(ctx, card); err != nil {
 		return nil, err
 	}
 	if card, err = card.Again(); err != nil {
@@ -71,7 +72,7 @@ func restoreGateway(cmd *cobra.Command, file, folder string, to target) (*config
 }
 
 func (r *gatewayRestore) load(dir string) (*nodeconfig.Setup, error) {
-	return nodeconfig.LoadFile(filepath.Join(dir, "node.yaml"), r.cmd.Flags(), config.RoleGateway)
+	return nodeconfig.LoadFile(filepath.Join(dir, "node.yaml"), r.flags, config.RoleGateway)
 }
 
 func (r *gatewayRestore) readFolder() (err error) {
@@ -106,21 +107,20 @@ func (r *gatewayRestore) unfinishedCard() (*nodeconfig.Setup, bool) {
 	return card, gateway.LacksStore(card.Node) || gateway.AwaitsAssignments(card.Node)
 }
 
-func (r *gatewayRestore) install() error {
+func (r *gatewayRestore) install(ctx context.Context) error {
 	if err := checkInstall(r.brought, r.folder, r.to); err != nil {
 		return err
 	}
 	if !isWardGateway(r.brought) {
 		return copyNode(r.brought.Node, r.folder, r.to)
 	}
-	scratch, err := os.MkdirTemp("", "statnet-restore-*") // opening a node creates its data directory
+	scratch, err := os.MkdirTemp("", "statnet-restore-*")
 	if err != nil {
 		return err
 	}
 	defer os.RemoveAll(scratch)
-	asker, n := *r.brought, *r.brought.Node
-	asker.Node, n.DataDir = &n, scratch
-	if err := r.checkKey(&asker, r.key); err != nil {
+	r.brought.Node.DataDir = scratch // a backup has no data to install, and a refusal must leave no data directory
+	if err := r.checkKey(ctx, r.brought, r.key); err != nil {
 		return err
 	}
 	if err := r.makeDataDir(); err != nil {
@@ -141,15 +141,15 @@ func (r *gatewayRestore) makeDataDir() error {
 }
 
 // resume gives an installed gateway the file's deposit key, unless its own may be the right one.
-func (r *gatewayRestore) resume(card *nodeconfig.Setup) (err error) {
-	if !isWardGateway(card) {
+func (r *gatewayRestore) resume(ctx context.Context, card *nodeconfig.Setup) (err error) {
+	if !isWardGateway(r.brought) {
 		return nil
 	}
 	keyFile := gateway.DepositKeyFile(card.Node)
 	own, unreadable := backup.ReadKey(keyFile)
-	needsKey := unreadable != nil || r.checkKey(card, &own) != nil
+	needsKey := unreadable != nil || r.checkKey(ctx, card, &own) != nil
 	if needsKey {
-		if err := r.checkKey(card, r.key); err != nil {
+		if err := r.checkKey(ctx, card, r.key); err != nil {
 			return err
 		}
 	}
@@ -163,13 +163,13 @@ func (r *gatewayRestore) resume(card *nodeconfig.Setup) (err error) {
 }
 
 // checkKey asks the ward once, and refuses the restore if that has deposits which key does not open. key may be nil.
-func (r *gatewayRestore) checkKey(asker *nodeconfig.Setup, key *backup.Secret) error {
-	err := askWard(r.cmd.Context(), asker, func(ctx context.Context, ward gateway.Depository) error {
+func (r *gatewayRestore) checkKey(ctx context.Context, asker *nodeconfig.Setup, key *backup.Secret) error {
+	err := askWard(ctx, asker, func(ctx context.Context, ward gateway.Depository) error {
 		return gateway.CheckDepositKey(ctx, ward, key)
 	})
 	if !errors.Is(err, gateway.ErrOtherKey) {
 		r.unanswered = err
-		return r.cmd.Context().Err()
+		return ctx.Err()
 	}
 	cause := "the file has no deposit key, because it is older than the deposits. Nothing is changed"
 	if key != nil {
@@ -179,7 +179,7 @@ func (r *gatewayRestore) checkKey(asker *nodeconfig.Setup, key *backup.Secret) e
 }
 
 // writeAssignments puts the newest assignments into the card's node.yaml, and prints them.
-func (r *gatewayRestore) writeAssignments(card *nodeconfig.Setup) error {
+func (r *gatewayRestore) writeAssignments(ctx context.Context, card *nodeconfig.Setup) error {
 	n, err := node.OpenForIssuer(card.Node, card.Cluster, card.Genesis, slog.New(slog.DiscardHandler))
 	if err != nil {
 		return nodeconfig.Explain("start "+card.Node.Path(), card.Node.File, err)
@@ -187,7 +187,7 @@ func (r *gatewayRestore) writeAssignments(card *nodeconfig.Setup) error {
 	defer n.Close()
 	var deposited *gateway.Assignments
 	if gateway.HasDepositKey(card.Node) {
-		if deposited, err = gateway.FetchAssignments(r.cmd.Context(), n); err != nil {
+		if deposited, err = gateway.FetchAssignments(ctx, n); err != nil {
 			return err
 		}
 		r.unanswered = nil
@@ -208,6 +208,9 @@ func (r *gatewayRestore) writeAssignments(card *nodeconfig.Setup) error {
 		text += fmt.Sprintf("note: the file has no deposit key, and the ward cannot be asked whether it has deposits of %s (%v). "+
 			"If a newer file exists, restore that before the start\n", card.Node.ID, r.unanswered)
 	}
-	_, err = fmt.Fprint(r.cmd.OutOrStdout(), text)
+	if _, err := gateway.ReadPatches(ctx, card.Node.DataDir); err == nil {
+		text += "note: the gateway is running with its former store and assignments. Afterwards: sudo systemctl restart statnet-gateway\n"
+	}
+	_, err = fmt.Fprint(r.out, text)
 	return err
 }

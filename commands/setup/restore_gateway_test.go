@@ -251,6 +251,8 @@ func TestTheNewestFileCompletesACardWhoseStoreIsMovedAway(t *testing.T) {
 	testkit.Write(t, filepath.Join(w.card, nodeconfig.InstalledFile), to.dir)
 	keyless := w.backUpAsReleased("1a")
 	keyless.requireRestores(t, to, "1a", keyless.path)
+	_, err := os.Stat(filepath.Join(to.data, gateway.AssignmentsFile))
+	must.Is(t, err, os.ErrNotExist)
 	path, passphrase := func() (string, string) { // the former card's own mark names its own folder
 		must.OK(t, os.Rename(to.dir, to.dir+".aside"))
 		defer func() { must.OK(t, os.Rename(to.dir+".aside", to.dir)) }()
@@ -259,7 +261,7 @@ func TestTheNewestFileCompletesACardWhoseStoreIsMovedAway(t *testing.T) {
 	}()
 	w.deposit(true)
 	newest, stored := backupFile{path, passphrase}, testkit.Write(t, filepath.Join(to.data, gateway.StoreFile), "recordings")
-	_, err := newest.restore(t, to)
+	_, err = newest.restore(t, to)
 	requireText(t, fmt.Sprint(err), "is already installed there")
 	must.OK(t, os.Remove(stored))
 	newest.requireRestores(t, to, "1b", "the last deposit")

@@ -141,8 +141,11 @@ func FinishAssignments(n *config.Node, deposited *Assignments, hasWardAnswered b
 			Next: "correct that file, and repeat this"}
 	}
 	stored := c.Assignments
-	if !hasWardAnswered {
+	switch {
+	case !hasWardAnswered:
 		stored.IsUnconfirmed, stored.Installed = true, c.Patches
+	case !HasDepositKey(n): // no deposit would renew the file, so it would outlast an erasure
+		return c, os.Remove(filepath.Join(n.DataDir, AssignmentsFile))
 	}
 	return c, stored.save(n.DataDir)
 }
