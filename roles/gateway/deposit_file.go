@@ -71,11 +71,11 @@ func (h depositHead) write(w io.Writer, id depositID) error {
 
 func readDepositHead(r *bufio.Reader, id depositID) (h depositHead, err error) {
 	want := id.encode()
-	head := make([]byte, len(want)+8)
-	if _, err := io.ReadFull(r, head); err != nil || string(head[:len(want)]) != string(want) {
+	got := make([]byte, len(want)+8)
+	if _, err := io.ReadFull(r, got); err != nil || string(got[:len(want)]) != string(want) {
 		return h, errMisplaced
 	}
-	h.epoch = int64(binary.BigEndian.Uint64(head[len(want):]))
+	h.epoch = int64(binary.BigEndian.Uint64(got[len(want):]))
 	text, err := store.ReadAnnex(r)
 	if text == nil {
 		return h, err
