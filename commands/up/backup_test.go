@@ -117,7 +117,7 @@ func TestAPathWithAControlCharacterIsRefused(t *testing.T) {
 func newCollector(t *testing.T, l *fsmtest.Ledger, out io.Writer) *collector {
 	folder := backup.Folder{Dir: backup.FolderIn(t.TempDir()), Origin: l.State.Origin(), Key: backup.NewKey()}
 	must.OK(t, folder.Create())
-	r, err := backup.StartRebuild(t.TempDir(), folder, l.Leaves[0], l.Cluster)
+	r, err := backup.StartRebuild(t.Context(), t.TempDir(), folder, l.Leaves[0], l.Cluster)
 	must.OK(t, err)
 	t.Cleanup(func() { r.Close() })
 	return &collector{shared: append(l.Verifiers[:len(l.Verifiers):len(l.Verifiers)], l.Servers...), console: &console{out: out, err: out}, rebuild: r}

@@ -68,7 +68,7 @@ func TestReleasedBackupRestoresTheComputer(t *testing.T) {
 		operator, err := node.OpenFile(w.operatorFile())
 		must.OK(t, err)
 		defer operator.Close()
-		r, err := backup.StartRebuild(filepath.Join(w.dir, rebuiltDir), folder, operator.Genesis, operator.Cluster)
+		r, err := backup.StartRebuild(t.Context(), filepath.Join(w.dir, rebuiltDir), folder, operator.Genesis, operator.Cluster)
 		must.OK(t, err)
 		lost, err := r.RebuildLists()
 		must.OK(t, err)

@@ -134,7 +134,7 @@ func (w *ward) rebuildLedger(ctx context.Context, o options, folder backup.Folde
 	}
 	defer operator.Close()
 	c.progress("reading the backup of %s", w.Name)
-	r, err := backup.StartRebuild(filepath.Join(w.dir, rebuiltDir), folder, operator.Genesis, operator.Cluster)
+	r, err := backup.StartRebuild(ctx, filepath.Join(w.dir, rebuiltDir), folder, operator.Genesis, operator.Cluster)
 	if err != nil {
 		return nil, explainBackup(err)
 	}

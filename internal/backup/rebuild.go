@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"maps"
@@ -39,7 +40,7 @@ type Rebuild struct {
 }
 
 // StartRebuild reads a backup folder into the empty folder dir. See [IsDamage] for its errors.
-func StartRebuild(dir string, from Folder, genesis []byte, cluster *config.Cluster) (_ *Rebuild, err error) {
+func StartRebuild(ctx context.Context, dir string, from Folder, genesis []byte, cluster *config.Cluster) (_ *Rebuild, err error) {
 	r := &Rebuild{copies: map[string]Records{}}
 	if r.blobs, err = blob.Open(filepath.Join(dir, rebuiltBlobs), 0); err != nil {
 		return nil, err
@@ -52,7 +53,12 @@ func StartRebuild(dir string, from Folder, genesis []byte, cluster *config.Clust
 	}
 	err = errors.Join(from.Check(), r.index.Begin(nil))
 	if err == nil {
-		err = from.ReadLedger(r.addSaved)
+		err = from.ReadLedger(func(file Records) error {
+			if err := ctx.Err(); err != nil { // a year's files take minutes
+				return err
+			}
+			return r.addSaved(file)
+		})
 	}
 	if err != nil {
 		return nil, errors.Join(err, r.Close())

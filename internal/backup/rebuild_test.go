@@ -99,7 +99,7 @@ func (w *ward) save() *Writer {
 }
 
 func (w *ward) startRebuild() (*Rebuild, error) {
-	r, err := StartRebuild(w.t.TempDir(), w.folder, w.Leaves[0], w.Cluster)
+	r, err := StartRebuild(w.t.Context(), w.t.TempDir(), w.folder, w.Leaves[0], w.Cluster)
 	if err == nil {
 		w.t.Cleanup(func() { r.Close() })
 	}
