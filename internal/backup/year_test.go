@@ -28,7 +28,7 @@ func BenchmarkRebuildAYear(b *testing.B) {
 	for b.Loop() {
 		dir = b.TempDir()
 		peak = testkit.PeakMemory(func() {
-			r, err := StartRebuild(dir, folder, genesis, cluster)
+			r, err := StartRebuild(b.Context(), dir, folder, genesis, cluster)
 			must.OK(b, err)
 			_, err = r.RebuildLists()
 			must.OK(b, errors.Join(err, r.Close()))

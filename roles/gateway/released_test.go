@@ -99,7 +99,7 @@ func releasedRestorer(t *testing.T, dir, origin string) restorer {
 	backupKey, err := backup.ReadKey(filepath.Join(dir, "computer", "op-1", backup.KeyFile))
 	must.OK(t, err)
 	folder := backup.Folder{Dir: backup.FolderIn(dir), Origin: origin, Key: backupKey}
-	rebuilt, err := backup.StartRebuild(t.TempDir(), folder, testkit.Read(t, card, "genesis.cbor"), cluster)
+	rebuilt, err := backup.StartRebuild(t.Context(), t.TempDir(), folder, testkit.Read(t, card, "genesis.cbor"), cluster)
 	must.OK(t, err)
 	t.Cleanup(func() { must.OK(t, rebuilt.Close()) })
 
