@@ -7,6 +7,7 @@ import (
 	"maps"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"statnet/chain"
 	"statnet/chain/blob"
@@ -118,6 +119,15 @@ func (r *Rebuild) AddCopy(path string, c Records) error {
 	}
 	r.copies[path] = Records{From: c.From + uint64(covered), Leaves: slices.Clone(c.Leaves[covered:]), Signed: c.Signed}
 	return nil
+}
+
+// Committed returns the end of the newest epoch to which a gateway has committed, or the zero Time.
+func (r *Rebuild) Committed(path string) time.Time {
+	epoch := r.index.Last(path)
+	if epoch == 0 {
+		return time.Time{}
+	}
+	return time.Unix(int64(epoch+1)*record.WindowGrain, 0)
 }
 
 // HasCopy reports whether [Rebuild.AddCopy] has accepted a node's copy.
