@@ -33,6 +33,10 @@ func (o *options) checkBackupFlags() (err error) {
 	switch {
 	case len(o.without) > 0 && o.restore == "":
 		return cli.Usagef(help, "--without %s: it needs --restore", strings.Join(o.without, ","))
+	case o.rehearses && o.restore == "":
+		return cli.Usagef(help, "--check: it needs --restore, e.g. --restore /mnt/nas --check")
+	case o.rehearses && o.actsBesideWard():
+		return cli.Usagef(help, "--check changes nothing: omit --backup-to, --keys-to and --time-is-right")
 	case o.synthetic && o.restore != "":
 		return cli.Usagef(help, "--synthetic and --restore %s: a backup brings its own ward; omit one of them", o.restore)
 	}

@@ -120,7 +120,8 @@ func newCollector(t *testing.T, l *fsmtest.Ledger, out io.Writer) *collector {
 	r, err := backup.StartRebuild(t.Context(), t.TempDir(), folder, l.Leaves[0], l.Cluster)
 	must.OK(t, err)
 	t.Cleanup(func() { r.Close() })
-	return &collector{shared: append(l.Verifiers[:len(l.Verifiers):len(l.Verifiers)], l.Servers...), console: &console{out: out, err: out}, rebuild: r}
+	return &collector{shared: append(l.Verifiers[:len(l.Verifiers):len(l.Verifiers)], l.Servers...), console: &console{out: out, err: out}, rebuild: r,
+		former: formerComputer{folder: folder}}
 }
 
 func awaitFor(t *testing.T, k *collector, answer string) error {

@@ -46,13 +46,15 @@ stays in the foreground, restarts nodes that crash, and stops them on Ctrl-C or 
 
 With --backup-to, given once, the ward keeps an encrypted backup current on another
 disk or a NAS. On a new computer, --restore reads its passphrase from standard input,
-completes the backup from the gateways, and starts the same ward.
+completes the backup from the gateways, and starts the same ward. It is refused while
+that ward still runs. With --check it only rehearses the restore, on any computer and
+while the ward runs, and says up to when each machine would return.
 
 The computer's administrator has the keys of all these nodes, and so can decrypt every
 gateway's sums, forge proofs and falsify results. To prevent that, replace servers and
 verifiers by other machines (statnet token create --replaces), and then repeat the
 trusted setup (statnet ceremony run).`,
-		Example: "  statnet up --synthetic --dir ward\n  sudo statnet up -f ward.yaml --keys-to /media/usb\n  sudo statnet up --backup-to /mnt/nas\n  sudo statnet up --restore /mnt/nas",
+		Example: "  statnet up --synthetic --dir ward\n  sudo statnet up -f ward.yaml --keys-to /media/usb\n  sudo statnet up --backup-to /mnt/nas\n  sudo statnet up --restore /mnt/nas --check\n  sudo statnet up --restore /mnt/nas",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			globals, err := cli.GlobalsFrom(cmd.Flags())
 			if err != nil {
@@ -78,7 +80,11 @@ trusted setup (statnet ceremony run).`,
 			ctx, abort, stop := fleet.CatchSignals(cmd.Context())
 			defer stop()
 			o.abort, o.answers = abort, cmd.InOrStdin()
-			return run(ctx, o.withPlace(os.Geteuid() == 0), &console{out: cmd.OutOrStdout(), err: cmd.ErrOrStderr(), globals: globals})
+			c := &console{out: cmd.OutOrStdout(), err: cmd.ErrOrStderr(), globals: globals}
+			if o.rehearses {
+				return rehearse(ctx, o, c)
+			}
+			return run(ctx, o.withPlace(os.Geteuid() == 0), c)
 		},
 	}
 	f := cmd.Flags()
@@ -91,6 +97,7 @@ trusted setup (statnet ceremony run).`,
 	f.BoolVar(&o.timeIsRight, "time-is-right", false, "confirm this computer's date after a long time off, when no gateway can; it shows the date and asks")
 	f.StringVar(&o.backupTo, "backup-to", "", "from now on, keep an encrypted backup in this folder on another disk or a NAS")
 	f.StringVar(&o.restore, "restore", "", "bring back the ward whose backup is in this folder; with -f, at another address")
+	f.BoolVar(&o.rehearses, "check", false, "with --restore: only rehearse it, in a temporary folder within --dir or "+defaultScratch)
 	f.StringSliceVar(&o.without, "without", nil, "with --restore: gateways or servers that are lost too, e.g. gw-2")
 	return cmd
 }

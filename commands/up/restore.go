@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
@@ -48,12 +49,25 @@ func restore(ctx context.Context, o options, c *console) error {
 	if err != nil {
 		return err
 	}
-	manifests, err := w.rebuildLedger(ctx, o, folder, c)
+	former, err := w.formerComputer(folder)
 	if err != nil {
 		return err
 	}
-	if err := w.restoreNodes(folder, manifests); err != nil {
+	if err := former.checkSilent(ctx); err != nil {
+		return err
+	}
+	if err := w.moveHere(o, c); err != nil {
+		return err
+	}
+	ledger, err := w.rebuildLedger(ctx, o, former, c)
+	if err != nil {
+		return err
+	}
+	if err := w.restoreNodes(folder, ledger.manifests); err != nil {
 		return explainBackup(err)
+	}
+	if err := cmp.Or(former.checkSilent(ctx), former.checkNotWriting(ledger.saved)); err != nil { // it may have started meanwhile
+		return err
 	}
 	if err := cmp.Or(setKey(w.operatorFile(), "backup_dir", o.restore), syncTree(draft)); err != nil {
 		return err
@@ -64,6 +78,7 @@ func restore(ctx context.Context, o options, c *console) error {
 		}
 	}
 	c.print("%s is restored. Its former computer must never run again. Results that no doctor had fetched must be queried again.", w.Name)
+	c.print("%s", w.unrestoredText(o, ledger.created, ledger.roster))
 	return nil
 }
 
@@ -78,43 +93,61 @@ func checkRestored(o options, c *console) error {
 	if err != nil || errors.Is(folder.Check(), backup.ErrForeign) {
 		return cli.Usagef(replace, "--restore %s: %s already holds the ward %s, and this is not its backup", o.restore, o.dir, w.Name)
 	}
-	c.print("%s already holds this ward, so nothing is restored. To replace it, %s.", o.dir, replace)
+	c.print("%s already holds this ward, so nothing is restored. To replace it, %s. To rehearse a restore, add --check.", o.dir, replace)
 	return nil
 }
 
-// restoreKeys unpacks the nodes' folders into draft, and adapts them to today's date and to this computer's address.
+// restoreKeys unpacks the nodes' folders into draft, and adapts them to today's date.
 func restoreKeys(ctx context.Context, o options, draft string, c *console) (*ward, error) {
-	source := backup.FolderIn(o.restore)
-	if !backup.HasKeys(source) {
-		return nil, cli.Usagef("mount the disk or NAS that statnet up --backup-to has used, and name the same folder", "--restore %s: %v", o.restore, backup.ErrAbsent)
-	}
-	passphrase := backup.ParsePassphrase(c.ask(ctx, "passphrase: ", o.answers))
-	if err := ctx.Err(); err != nil {
+	passphrase, err := askPassphrase(ctx, o, c)
+	if err != nil {
 		return nil, err
 	}
-	err := backup.ReadKeys(source, passphrase, draft)
-	if errors.Is(err, backup.ErrSecret) {
-		return nil, &cli.Error{Code: cli.Usage, What: "--restore " + o.restore + ": the passphrase is wrong", Cause: err.Error(), Err: err,
-			Next: "run the command again with the passphrase that statnet up --backup-to has printed"}
-	}
-	if err != nil {
-		return nil, explainBackup(err)
+	if err := backup.ReadKeys(backup.FolderIn(o.restore), passphrase, draft); err != nil {
+		return nil, explainKeys(o, err)
 	}
 	w, err := openWard(draft)
 	if err != nil {
 		return nil, err
 	}
-	if err := cmp.Or(passphrase.Save(filepath.Join(draft, passphraseFile)), w.renewCertificates(time.Now(), c)); err != nil {
-		return nil, err
+	return w, cmp.Or(passphrase.Save(filepath.Join(draft, passphraseFile)), w.renewCertificates(time.Now(), c))
+}
+
+// askPassphrase asks for the passphrase, if o.restore has a backup.
+func askPassphrase(ctx context.Context, o options, c *console) (backup.Secret, error) {
+	source := backup.FolderIn(o.restore)
+	if _, err := os.ReadDir(source); errors.Is(err, fs.ErrPermission) {
+		return backup.Secret{}, explainUnreadable(o, err)
 	}
+	if !backup.HasKeys(source) {
+		return backup.Secret{}, cli.Usagef("mount the disk or NAS that statnet up --backup-to has used, and name the same folder", "--restore %s: %v", o.restore, backup.ErrAbsent)
+	}
+	return backup.ParsePassphrase(c.ask(ctx, "passphrase: ", o.answers)), ctx.Err()
+}
+
+func explainUnreadable(o options, err error) error {
+	return cli.Usagef("run it with sudo, or as a user who may read that folder", "--restore %s: %v", o.restore, err)
+}
+
+// explainKeys adds the remedy to an error of the archive of keys.
+func explainKeys(o options, err error) error {
+	if errors.Is(err, backup.ErrSecret) {
+		return &cli.Error{Code: cli.Usage, What: "--restore " + o.restore + ": the passphrase is wrong", Cause: err.Error(), Err: err,
+			Next: "run the command again with the passphrase that statnet up --backup-to has printed"}
+	}
+	return explainBackup(err)
+}
+
+// moveHere adapts the restored nodes to this computer's address.
+func (w *ward) moveHere(o options, c *console) error {
 	if _, err := w.followHost(o.file, c); err != nil {
-		return nil, err
+		return err
 	}
 	if err := checkOwnHost(w.host()); err != nil {
-		return nil, &cli.Error{Code: cli.Usage, What: "restore " + w.Name + ": " + w.host() + " is not this computer", Cause: err.Error(), Err: err,
+		return &cli.Error{Code: cli.Usage, What: "restore " + w.Name + ": " + w.host() + " is not this computer", Cause: err.Error(), Err: err,
 			Next: "give this computer that name or address; or write version: 1, name: " + w.Name + " and this computer's host into ward.yaml, and add -f ward.yaml"}
 	}
-	return w, nil
+	return nil
 }
 
 // explainBackup adds the remedy to an error about the content of a backup.
@@ -126,32 +159,51 @@ func explainBackup(err error) error {
 		Next: "put that file back from a snapshot of the NAS. If it is in the folder ledger, you can instead move it and all later ones away: the gateways supply their records"}
 }
 
-// rebuildLedger joins the backup and the surviving nodes' copies, and says what is lost. It returns the manifests of the proof keys.
-func (w *ward) rebuildLedger(ctx context.Context, o options, folder backup.Folder, c *console) (manifests []record.Hash, err error) {
-	operator, err := node.OpenFile(w.operatorFile())
-	if err != nil {
-		return nil, nodeconfig.Explain("open the ward's operator", w.operatorFile(), err)
-	}
-	defer operator.Close()
+// rebuiltLedger is what the later steps need to know of the ledger in rebuiltDir.
+type rebuiltLedger struct {
+	saved     uint64          // leaves that came from the backup
+	manifests []record.Hash   // of the proof keys
+	created   *config.Cluster // the roster of cluster.yaml
+	roster    *config.Cluster // the newest one
+}
+
+func describeRebuilt(operator *node.Node, r *backup.Rebuild) rebuiltLedger {
+	l := rebuiltLedger{saved: r.Saved, created: operator.Cluster}
+	r.Ledger.View(func(s *fsm.State) { l.manifests, l.roster = backup.ManifestsOf(operator.Cluster, s), s.Cluster() })
+	return l
+}
+
+// startRebuild reads the backup's ledger into rebuiltDir.
+func (w *ward) startRebuild(ctx context.Context, operator *node.Node, folder backup.Folder, c *console) (*backup.Rebuild, error) {
 	c.progress("reading the backup of %s", w.Name)
 	r, err := backup.StartRebuild(ctx, filepath.Join(w.dir, rebuiltDir), folder, operator.Genesis, operator.Cluster)
+	return r, explainBackup(err)
+}
+
+// rebuildLedger joins the backup and the surviving nodes' copies, and says what is lost.
+func (w *ward) rebuildLedger(ctx context.Context, o options, former formerComputer, c *console) (_ rebuiltLedger, err error) {
+	operator, err := w.openOperator()
 	if err != nil {
-		return nil, explainBackup(err)
+		return rebuiltLedger{}, err
+	}
+	defer operator.Close()
+	r, err := w.startRebuild(ctx, operator, former.folder, c)
+	if err != nil {
+		return rebuiltLedger{}, err
 	}
 	defer func() { err = errors.Join(err, r.Close()) }()
 	c.print("The backup has %d records, until %s.", r.Saved, formatTime(r.Ledger.Time()))
-	if err := collectCopies(ctx, o, operator, r, c); err != nil {
-		return nil, err
+	if err := collectCopies(ctx, o, operator, r, former, c); err != nil {
+		return rebuiltLedger{}, err
 	}
 	lost, err := r.RebuildLists()
 	if err != nil {
-		return nil, err
+		return rebuiltLedger{}, err
 	}
 	if err := reportLosses(o, r, lost, c); err != nil {
-		return nil, err
+		return rebuiltLedger{}, err
 	}
-	r.Ledger.View(func(s *fsm.State) { manifests = backup.ManifestsOf(operator.Cluster, s) })
-	return manifests, r.SavePartial(operator.Config.DataDir)
+	return describeRebuilt(operator, r), r.SavePartial(operator.Config.DataDir)
 }
 
 func formatTime(t time.Time) string { return t.UTC().Format(time.RFC3339) }

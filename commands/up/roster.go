@@ -27,6 +27,8 @@ const pollInterval = 250 * time.Millisecond // between requests for the verifier
 type roster struct {
 	operator *node.Node
 	ledger   *chain.Follower
+
+	stopWatch func() // ends [watchHold]; may be called repeatedly
 }
 
 func openRoster(w *ward) (*roster, error) {
@@ -42,7 +44,7 @@ func openRoster(w *ward) (*roster, error) {
 	if err != nil {
 		return nil, errors.Join(operator.Explain(err), operator.Close())
 	}
-	return &roster{operator, ledger}, nil
+	return &roster{operator: operator, ledger: ledger, stopWatch: func() {}}, nil
 }
 
 func (r *roster) close() {
@@ -83,6 +85,7 @@ func (r *roster) awaitRemoval(ctx context.Context, n localNode) bool {
 
 // awaitReady returns once the verifiers have elected a leader and the ledger has a collective key.
 func (r *roster) awaitReady(ctx context.Context, w *ward, c *console) error {
+	defer r.stopWatch()
 	if err := c.await(ctx, "the verifiers to elect a leader", func() error { return r.awaitLeader(ctx) }); err != nil {
 		return err
 	}

@@ -32,6 +32,7 @@ type collector struct {
 	*console
 	shared  []string // paths of the nodes of the lost computer
 	without []string // ids
+	former  formerComputer
 
 	mu       sync.Mutex
 	rebuild  *backup.Rebuild   // guarded by mu until isClosed
@@ -40,8 +41,8 @@ type collector struct {
 }
 
 // collectCopies listens in the issuer's place until it has the copy of every gateway and server of the newest roster.
-func collectCopies(ctx context.Context, o options, operator *node.Node, r *backup.Rebuild, c *console) error {
-	k := &collector{shared: operator.Cluster.SharedComputer, without: o.without, console: c, rebuild: r, refused: map[string]string{}}
+func collectCopies(ctx context.Context, o options, operator *node.Node, r *backup.Rebuild, former formerComputer, c *console) error {
+	k := &collector{shared: operator.Cluster.SharedComputer, without: o.without, former: former, console: c, rebuild: r, refused: map[string]string{}}
 	lis, err := net.Listen("tcp", operator.Move().Listen(operator.Config.Issuer.Listen))
 	if err != nil {
 		return cli.Usagef("stop the ward or the program that uses it", "restore: listen at the issuer's address: %v", err)
@@ -110,8 +111,12 @@ func (k *collector) await(ctx context.Context, answers io.Reader) error {
 			return err
 		case len(missing) > 0:
 			if now := strings.Join(missing, ", "); now != said || time.Since(saidAt) >= remindEvery {
+				if err := k.former.checkNotWriting(k.rebuild.Saved); err != nil { // no gateway calls while the ward runs
+					return err
+				}
 				said, saidAt = now, time.Now()
-				k.print("Waiting for %s. Each must run this version, and reach this computer. If one is lost too, stop and add --without %s.", now, missing[0])
+				k.print("Waiting for %s. Each must run this version, and reach this computer. If one is lost too, stop and add --without %s.\n"+
+					"None calls while the former computer runs. If this is a trial, stop and add --check instead.", now, missing[0])
 			}
 		case time.Since(began) < leastWait:
 		case survivors > 0 || isSure:
@@ -133,27 +138,42 @@ func (k *collector) await(ctx context.Context, answers io.Reader) error {
 func (k *collector) survey() (survivors int, missing []string, err error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	var members []config.Member
-	k.rebuild.Ledger.View(func(s *fsm.State) {
+	members := membersElsewhere(k.rebuild, k.shared)
+	if err := checkNoVerifier(members); err != nil {
+		return 0, nil, err
+	}
+	for _, m := range members {
+		if !mayHaveCopy(m.Path()) {
+			continue
+		}
+		if survivors++; !k.rebuild.HasCopy(m.Path()) && !slices.Contains(k.without, m.ID) {
+			missing = append(missing, m.ID)
+		}
+	}
+	return survivors, missing, nil
+}
+
+// membersElsewhere returns the members of the newest roster whose paths are not among those of the lost computer.
+func membersElsewhere(r *backup.Rebuild, shared []string) (members []config.Member) {
+	r.Ledger.View(func(s *fsm.State) {
 		members = s.Cluster().Members()
 		rosters := s.Rosters()
 		for _, v := range rosters[len(rosters)-1].Verifiers { // it may await its first checkpoint
 			members = append(members, config.Member{Role: config.RoleVerifier, ID: v.ID})
 		}
 	})
-	for _, m := range members {
-		switch {
-		case slices.Contains(k.shared, m.Path()):
-		case m.Role == config.RoleVerifier:
-			return 0, nil, &cli.Error{Code: cli.Refused, What: "restore the ward: " + m.Path() + " runs on a machine of its own",
+	return slices.DeleteFunc(members, func(m config.Member) bool { return slices.Contains(shared, m.Path()) })
+}
+
+// checkNoVerifier returns an error if a verifier is among the members on other machines.
+func checkNoVerifier(elsewhere []config.Member) error {
+	for _, m := range elsewhere {
+		if m.Role == config.RoleVerifier {
+			return &cli.Error{Code: cli.Refused, What: "restore the ward: " + m.Path() + " runs on a machine of its own",
 				Cause: "restored verifiers would not know what they have signed with it, and could contradict it", Next: "see docs/cluster.md for lost verifiers"}
-		case mayHaveCopy(m.Path()):
-			if survivors++; !k.rebuild.HasCopy(m.Path()) && !slices.Contains(k.without, m.ID) {
-				missing = append(missing, m.ID)
-			}
 		}
 	}
-	return survivors, missing, nil
+	return nil
 }
 
 func (k *collector) close() {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"sync"
 	"time"
 
 	"statnet/config"
@@ -18,6 +19,26 @@ import (
 func warnOfHold(now *health.Cluster, c *console) {
 	if n, holds := now.Holding(); holds {
 		c.warn("no query is answered yet: %s %s\n  %s", n.Path, n.Health, n.Remedy)
+	}
+}
+
+// watchHold names the verifiers' hold once while up waits for the ward, whose servers may not start before it ends. It
+// leaves a running gateway the time to end it.
+func watchHold(ctx context.Context, poll func(context.Context) *health.Cluster, c *console) (stop func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	var watching sync.WaitGroup
+	watching.Go(func() {
+		for pause := holdGrace; clock.Sleep(ctx, pause); pause = waitInterval {
+			now := poll(ctx)
+			if _, holds := now.Holding(); holds {
+				warnOfHold(now, c)
+				return
+			}
+		}
+	})
+	return func() {
+		cancel()
+		watching.Wait()
 	}
 }
 

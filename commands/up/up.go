@@ -11,6 +11,7 @@ import (
 
 	"statnet/internal/cli"
 	"statnet/internal/disk"
+	"statnet/internal/node/health"
 	"statnet/internal/node/nodeconfig"
 )
 
@@ -19,6 +20,7 @@ type options struct {
 	file, dir, keysTo string
 	synthetic         bool
 	timeIsRight       bool
+	rehearses         bool     // --check
 	backupTo, restore string   // absolute
 	without           []string // ids of the nodes for which a restore does not wait
 	proofs            string   // a value of proofs in ward.yaml; "" without the flag
@@ -45,6 +47,9 @@ func (o options) withPlace(root bool) options {
 	return o
 }
 
+// actsBesideWard reports whether a flag asks for a change that needs no start of the ward.
+func (o options) actsBesideWard() bool { return o.keysTo != "" || o.timeIsRight || o.backupTo != "" }
+
 // run creates the ward if it does not exist, and starts it.
 func run(ctx context.Context, o options, c *console) error {
 	if err := o.check(); err != nil {
@@ -54,9 +59,11 @@ func run(ctx context.Context, o options, c *console) error {
 		return cli.Usagef("choose another --dir", "create the ward's folder: %v", err)
 	}
 	unlock, err := lock(o.dir)
-	needsNoStart := o.keysTo != "" || o.timeIsRight || o.backupTo != ""
-	if errors.Is(err, disk.ErrLocked) && needsNoStart && exists(filepath.Join(o.dir, nodeconfig.OperatorLink)) {
+	if errors.Is(err, disk.ErrLocked) && o.actsBesideWard() && exists(filepath.Join(o.dir, nodeconfig.OperatorLink)) {
 		return besideRunningWard(ctx, o, c)
+	}
+	if errors.Is(err, disk.ErrLocked) && o.restore != "" {
+		return cli.Usagef("to rehearse a restore, add --check; otherwise stop the other one first", "restore into %s: another statnet up is running it", o.dir)
 	}
 	if err != nil {
 		return err
@@ -87,6 +94,8 @@ func run(ctx context.Context, o options, c *console) error {
 		return err
 	}
 	defer r.close()
+	r.stopWatch = watchHold(ctx, func(ctx context.Context) *health.Cluster { return health.Of(ctx, r.operator) }, c)
+	defer r.stopWatch()
 	if o.services {
 		return runServices(ctx, o, w, r, moved, c)
 	}

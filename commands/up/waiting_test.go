@@ -10,6 +10,7 @@ import (
 	"statnet/config"
 	"statnet/internal/node/health"
 	"statnet/test/must"
+	"statnet/wire"
 )
 
 func TestALongWaitIsShownLessAndLessOften(t *testing.T) {
@@ -51,4 +52,22 @@ waiting for v1 to start; gw-1, which is importing its history, 37 % done (15s)
 waiting for gw-1, which is importing its history, 37 % done (20s)
 `)
 	})
+}
+
+func TestUpNamesAHoldOnceWhileItWaits(t *testing.T) {
+	for lasts, want := range map[time.Duration]int{0: 0, holdGrace - time.Second: 0, holdGrace + time.Second: 1, time.Hour: 1} {
+		synctest.Test(t, func(t *testing.T) {
+			var said strings.Builder
+			began := time.Now()
+			stop := watchHold(t.Context(), func(context.Context) *health.Cluster {
+				if time.Since(began) >= lasts {
+					return &health.Cluster{}
+				}
+				return &health.Cluster{Nodes: []health.Node{{Path: "verifier/v1", Health: wire.HealthClockJumped, Remedy: "start a gateway"}}}
+			}, &console{err: &said})
+			time.Sleep(time.Hour)
+			stop()
+			must.Equal(t, strings.Count(said.String(), "verifier/v1 "+wire.HealthClockJumped+"\n  start a gateway"), want)
+		})
+	}
 }
