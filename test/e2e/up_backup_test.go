@@ -3,6 +3,7 @@
 package e2e
 
 import (
+	"bytes"
 	"fmt"
 	"os"
 	"os/exec"
@@ -16,6 +17,7 @@ import (
 	"statnet/internal/node/health"
 	"statnet/test/level"
 	"statnet/test/must"
+	"statnet/test/testkit"
 )
 
 var shownPassphrase = regexp.MustCompile(`passphrase: ([a-z2-7-]{31})\n`)
@@ -73,6 +75,18 @@ func (w *homeWard) startRestore(nas, answers string, flags ...string) (stop func
 	return stop
 }
 
+// rehearse runs `up --restore --check`, and returns an error unless it has that exit code and text.
+func rehearse(t *testing.T, nas, passphrase string, code int, text string, flags ...string) error {
+	cmd := exec.CommandContext(t.Context(), binary, append([]string{"up", "--restore", nas, "--check", "--dir", t.TempDir()}, flags...)...)
+	cmd.Stdin = strings.NewReader(passphrase + "\n")
+	out, _ := cmd.CombinedOutput()
+	if got := cmd.ProcessState.ExitCode(); got != code || !strings.Contains(string(out), text) {
+		return fmt.Errorf("up --restore --check = %d, want %d and %q\n%s", got, code, text, out)
+	}
+	t.Logf("up --restore --check:\n%s", out)
+	return nil
+}
+
 // loseCard cuts a gateway's power, and starts it with its keys and no data, as `statnet restore` leaves it.
 func (w *homeWard) loseCard(id string) {
 	w.t.Helper()
@@ -104,10 +118,15 @@ func TestAWardSurvivesItsComputerAndACard(t *testing.T) {
 	}
 	want := w.sums(t, window).Sums
 	w.awaitStatusText(binary, 0, "The backup lacks the recordings of gw-1")
+	w.waitFor(func() error { return rehearse(t, nas, passphrase, 7, "gateway/gw-1 would NOT return") })
 	if out, _ := succeeds(t, "backup", filepath.Join(t.TempDir(), "gw-1.age"), "--config", w.file("gw-1")); !strings.Contains(out, "now opens the gateway's recordings") {
 		t.Errorf("backup does not say what the file opens:\n%s", out)
 	}
 	w.awaitBackup()
+	must.OK(t, rehearse(t, nas, passphrase, 0, "gateway/gw-1 would return until", "--dir", w.home))
+	spare := newHomeWard(t)
+	spare.startRestore(nas, passphrase+"\n", "--without", "gw-1")
+	spare.says("the ward still runs")
 	receipt := filepath.Join(t.TempDir(), "receipt.tar")
 	succeeds(t, append([]string{"query", "--stat", "mean", "--receipt", receipt, "--config", w.file("dr-a")}, window...)...)
 	officer := w.officer()
@@ -129,6 +148,7 @@ func TestAWardSurvivesItsComputerAndACard(t *testing.T) {
 	if out := next.says("\nready: "); !strings.Contains(out, "No record is lost.") {
 		t.Errorf("the restore has lost something:\n%s", out)
 	}
+	next.says("No notices are sent")
 	must.Equal(t, w.sums(t, window).Sums, want)
 	succeeds(t, "ledger", "verify", receipt, "--config", w.file("dr-a"))
 	ends(t, 6, "refused by policy", named...)
@@ -169,4 +189,49 @@ func TestAWardGoesOnWithoutALostGateway(t *testing.T) {
 	next.says("\nready: ")
 	w.start("gw-1")
 	must.Equal(t, w.sums(t, window).Sums, want)
+}
+
+// TestABackupOfTheReleaseRestores has d9791532 run a ward and write its backup. This build restores the computer from it,
+// takes the deposits of the gateway that still runs the release, and returns them to that gateway's new card.
+func TestABackupOfTheReleaseRestores(t *testing.T) {
+	old, w, nas := released(t, backupRelease), newHomeWard(t), t.TempDir()
+	w.describe("127.0.0.1")
+	w.fleet.Binary = old
+	passphrase := shownPassphrase.FindStringSubmatch(w.up("--base-port", fmt.Sprint(w.base), "--backup-to", nas))[1]
+	window, _ := latest(30 * time.Minute)
+	w.join(old, w.officer())
+	want := w.sums(t, window).Sums
+	if out, errs, code := runAs(t, old, "backup", filepath.Join(t.TempDir(), "gw-1.age"), "--config", w.file("gw-1")); code != 0 {
+		t.Fatalf("backup of the release = %d\n%s%s", code, out, errs)
+	}
+	w.awaitBackup()
+	must.OK(t, rehearse(t, nas, passphrase, 0, "without a digest"))
+
+	officer, next := w.officer(), w.loseComputer(t)
+	next.startRestore(nas, passphrase+"\n")
+	next.says("No record is lost.")
+	next.says("\nready: ")
+	must.Equal(t, w.sums(t, window).Sums, want)
+
+	next.operate(append([]string{"patient", "discharge", "p-0001"}, officer...)...)
+	w.waitFor(func() error { // an erasure returns once a new series has replaced the release's
+		out, errs, code := runAs(t, old, "patient", "erase", "p-0001", "--yes", "--config", w.file("gw-1"))
+		if code != 0 || !strings.Contains(out, "replaced: this gateway's deposits") {
+			return fmt.Errorf("erase of the release = %d\n%s%s", code, out, errs)
+		}
+		return nil
+	})
+	must.OK(t, rehearse(t, nas, passphrase, 0, " deposits.\n")) // all have a digest
+
+	testkit.Edit(t, w.file("gw-1"), func(text []byte) []byte { return bytes.ReplaceAll(text, []byte("history: 1h, "), nil) }) // the past must come from the deposits
+	w.fleet.Binary = old
+	w.loseCard("gw-1")
+	w.waitFor(func() error {
+		dir := filepath.Join(t.TempDir(), "export")
+		out, errs, code := runAs(t, old, "patient", "export", "p-0002", "--dir", dir, "--config", w.file("gw-1"))
+		if code != 0 || len(readBeats(t, dir, "heartbeats")) < 1000 {
+			return fmt.Errorf("export of the release = %d, want an hour of heartbeats\n%s%s", code, out, errs)
+		}
+		return nil
+	})
 }

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
-# Runs the manual's "When a machine dies" on machines with a real systemd (machines.sh). A ward with proofs loses its
-# computer, gets a new one at another address, and then loses a gateway's card. The doctors must get the same results.
+# Runs the manual's "When a machine dies" on machines with a real systemd (machines.sh). A ward with proofs rehearses its
+# restore, loses its computer, gets a new one at another address, and then loses a gateway's card.
+# The doctors must get the same results.
 #   restore.sh PACKAGE.deb MANUAL.md
 # The patients are synthetic. Needs root. It takes half an hour, most of which it waits for epochs to end.
 set -euo pipefail
@@ -104,13 +105,25 @@ results > "$base/before"
 grep -q microvolts "$base/before" || fail "the trends have no ECG"
 head -n 1 "$base/before"
 
+step "a rehearsal, and a restore beside the running ward"
+restore=$(block 'When a machine dies' 2)
+sed 's/10.78.0.1/10.78.0.6/' "$base/homes/home/ward.yaml" > "$base/homes/new-home/ward.yaml"
+inside new-home mount -o remount,bind,ro /mnt/nas
+for name in home new-home; do
+	on "$name" "echo $ward_passphrase | $restore --check" > "$base/said" 2>&1 || fail "$(cat "$base/said")"
+	says 'The computer would return until .* the proof keys' && says 'gw-1 would return until' && says 'gw-2 would return until'
+	[ -z "$(inside "$name" find /var/tmp /tmp -name 'statnet-check-*')" ] || fail "the rehearsal has left its folder on $name"
+done
+inside new-home mount -o remount,bind,rw /mnt/nas
+refused 6 on new-home "echo $ward_passphrase | $restore -f ward.yaml"
+says 'the ward still runs'
+
 step "the computer dies, and the backup lacks its last record"
 inside home systemctl kill --signal STOP statnet-ward-issuer@op-1
 results > /dev/null
 destroy home
 computer=new-home
-sed 's/10.78.0.1/10.78.0.6/' "$base/homes/home/ward.yaml" > "$base/homes/new-home/ward.yaml"
-on new-home "echo $ward_passphrase | $(block 'When a machine dies' 2) -f ward.yaml" > "$base/restore" 2>&1 &
+on new-home "echo $ward_passphrase | $restore -f ward.yaml" > "$base/restore" 2>&1 &
 restoring=$!
 await grep 'Waiting for gw-1, gw-2' "$base/restore"
 for name in gw-1 gw-2; do on "$name" "$(block "Change the computer's address" 2 | sed 's/192.168.1.57/10.78.0.6/')" > /dev/null; done
@@ -118,6 +131,8 @@ for name in dr-a dr-b; do on "$name" "echo 'ward_host: \"10.78.0.6\"' >> .config
 wait $restoring || fail "$(cat "$base/restore")"
 cat "$base/restore"
 grep -q 'No record is lost' "$base/restore" || fail "the restore has lost something"
+on new-home "$(grep -o 'sudo systemctl enable --now statnet-ward-notify.*' "$base/restore")"
+await inside new-home systemctl is-active statnet-ward-notify@op-1
 nothing_has_changed
 on gw-2 "sudo rm /media/usb/gw-2.age; $(line 'When a machine dies' 1 'statnet backup' | sed 's/gw-1/gw-2/')" > "$base/said" # node.yaml has changed
 card_passphrase=$(passphrase)
