@@ -96,6 +96,15 @@ func (f formerComputer) checkNotWriting(read uint64) error {
 	return f.stillRuns(fmt.Sprintf("its backup has grown from %d to %d records during this restore", read, size))
 }
 
+// warnIfRecent warns of a backup that a running ward could have written. An idle ward writes only every five minutes, so
+// [formerComputer.checkNotWriting] may miss it.
+func warnIfRecent(end, now time.Time, c *console) {
+	if now.Sub(end) <= backup.MaxAge {
+		c.warn("the backup is only minutes old. If the former computer still runs where this one cannot reach it, " +
+			"press Ctrl-C now, because this restore would ruin its backup. To rehearse a restore, add --check")
+	}
+}
+
 func (f formerComputer) stillRuns(evidence string) error {
 	return &cli.Error{Code: cli.Refused, What: "restore " + f.credentials.Identity.Cluster + ": the ward still runs, and a second computer would ruin its backup",
 		Cause: evidence, Next: "to rehearse the restore, add --check; to replace the former computer, switch it off for good and run this again"}

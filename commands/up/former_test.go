@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"statnet/config"
 	"statnet/crypto/pki"
@@ -117,4 +118,13 @@ func TestARestoreStopsWhenTheBackupGrows(t *testing.T) {
 		must.Equal(t, cli.CodeOf(err), cli.Refused)
 		contains(t, err.Error(), "its backup has grown")
 	})
+}
+
+func TestOnlyARecentBackupGetsAWarning(t *testing.T) {
+	now := time.Date(2027, 1, 1, 12, 0, 0, 0, time.UTC)
+	for age, want := range map[time.Duration]bool{backup.MaxAge: true, backup.MaxAge + time.Second: false} {
+		var said strings.Builder
+		warnIfRecent(now.Add(-age), now, &console{err: &said})
+		must.Equal(t, strings.Contains(said.String(), "press Ctrl-C now"), want)
+	}
 }

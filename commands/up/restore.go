@@ -193,6 +193,9 @@ func (w *ward) rebuildLedger(ctx context.Context, o options, former formerComput
 	}
 	defer func() { err = errors.Join(err, r.Close()) }()
 	c.print("The backup has %d records, until %s.", r.Saved, formatTime(r.Ledger.Time()))
+	if len(o.without) > 0 { // a gateway that calls would show that the former verifiers are gone
+		warnIfRecent(r.Ledger.Time(), time.Now(), c)
+	}
 	if err := collectCopies(ctx, o, operator, r, former, c); err != nil {
 		return rebuiltLedger{}, err
 	}

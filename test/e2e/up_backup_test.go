@@ -148,7 +148,7 @@ func TestAWardSurvivesItsComputerAndACard(t *testing.T) {
 	if out := next.says("\nready: "); !strings.Contains(out, "No record is lost.") {
 		t.Errorf("the restore has lost something:\n%s", out)
 	}
-	next.says("No notices are sent")
+	next.says("This computer sends no notices")
 	must.Equal(t, w.sums(t, window).Sums, want)
 	succeeds(t, "ledger", "verify", receipt, "--config", w.file("dr-a"))
 	ends(t, 6, "refused by policy", named...)
