@@ -5,7 +5,7 @@
 //
 // The tree is never touched: the go command reads the altered file through an
 // overlay. Run it with make seeded; make test only checks that every line that a
-// fault changes is still there, once. The first three need strace.
+// fault changes is still there, once. Some of the tests need strace.
 //
 // It does not show that the tests catch faults other than the listed ones.
 package seeded
