@@ -150,5 +150,5 @@ func explainUnreachable(n *config.Node, err error) error {
 		return nodeconfig.Explain("start "+n.Path(), n.File, err)
 	}
 	return &cli.Error{Code: cli.Unavailable, What: "fetch the deposits of " + n.Path() + ": the ward does not answer, or no longer lists it", Cause: err.Error(),
-		Next: "sudo statnet doctor; if the ward has moved since this backup, put its ward_host into " + n.File + "; then repeat this"}
+		Next: "sudo statnet doctor; if the ward has moved since this backup, put its ward_host into " + n.File + "; if the gateway has been enrolled again, see docs/troubleshooting.md; then repeat this"}
 }
