@@ -139,11 +139,10 @@ func (p patient) headRows() []row {
 // head returns the part that precedes a patient's others. Only a fresh one has the indexes, which a loaded store extends.
 func (p patient) head(isFresh bool, closed int64, reduce ReduceState) *part {
 	out := &part{Patient: p.id, IsFresh: isFresh, Rows: p.headRows()}
-	if _, err := p.epochValue(kindClosed); err != nil {
+	if _, err := p.epochValue(kindClosed); err != nil { // it counts as damage, and the next row repairs it
 		out.Rows = append(out.Rows, p.values(kindClosed)...)
-	} else {
-		out.Rows = append(out.Rows, p.newValue(kindClosed, timeKey(closed)))
 	}
+	out.Rows = append(out.Rows, p.newValue(kindClosed, timeKey(closed)))
 	if state, _ := p.value(kindState); state != nil { // a damaged one counts as none
 		out.Rows = append(out.Rows, p.newValue(kindState, slices.Clone(reduce(state, closed))))
 	}

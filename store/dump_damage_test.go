@@ -7,7 +7,6 @@ import (
 
 	bolt "go.etcd.io/bbolt"
 
-	"statnet/ecg"
 	"statnet/store"
 	"statnet/test/must"
 )
@@ -68,17 +67,20 @@ func TestADumpOfChangesDamagesNoEarlierRow(t *testing.T) {
 	}
 }
 
-// An erasure forces a whole dump of a damaged store, which must then keep what it can.
-func TestAWholeDumpHasTheBeatsOfAPatientWhoseEndIsDamaged(t *testing.T) {
+// An erasure forces a whole dump of a damaged store, and an absent NAS delays the changes. Both must have all closed epochs.
+func TestADumpHasTheEpochsOfAPatientWhoseEndIsDamaged(t *testing.T) {
 	s := open(t)
+	var changes, whole series
 	recordEpoch(t, s, epoch0, true)
-	count := func(s *file) (n int) {
-		must.OK(t, s.EachBeat(patient, func(ecg.Beat) error { n++; return nil }))
-		return n
-	}
-	want := count(s)
+	changes.add(t, s)
+	recordEpoch(t, s, epoch0+1, true)
+	want, err := s.Window(patient, epoch0, epoch0+2)
+	must.OK(t, err)
 	flipLast(t, s, ofPatient, "closed")
-	var d series
-	d.add(t, s)
-	must.Equal(t, count(d.load(t, 0)), want)
+	for _, d := range []series{changes, whole} {
+		d.add(t, s)
+		got, err := d.load(t, 0).Window(patient, epoch0, epoch0+2)
+		must.OK(t, err)
+		must.Equal(t, got, want)
+	}
 }

@@ -1,7 +1,6 @@
 package store
 
 import (
-	"cmp"
 	"hash/crc32"
 	"slices"
 
@@ -79,13 +78,13 @@ func (s *Store) mark(tx *bolt.Tx, since Mark) (Mark, error) {
 	})
 }
 
-// mark keeps the earlier position of a damaged value, so that no dump takes the damage for a rewrite of the patient.
+// mark puts a damaged value at its earlier position or later, so that no dump takes the damage for a rewrite of the patient.
 func (p patient) mark(was PatientMark) PatientMark {
 	m := PatientMark{Resets: p.b.Sequence(), Erased: p.epochValueOr(kindErased, was.Erased)}
 	var damaged error
 	if m.Closed, damaged = p.epochValue(kindClosed); damaged != nil {
-		m.Closed = cmp.Or(was.Closed, p.endOfRows(kindSums, 1)) // only a closed epoch has sums
-		m.Pending = m.Closed                                    // nothing has been stored since, so that time is lost
+		m.Closed = max(was.Closed, p.endOfRows(kindSums, 1), p.endOfRows(kindCommits, 1)) // only closed epochs have those
+		m.Pending = m.Closed                                                              // nothing has been stored since, so that time is lost
 	} else if at := p.table(kindBeats).nextKey(m.Closed*epochUs, maxAt); at < maxAt {
 		m.Pending = at / epochUs
 	}
