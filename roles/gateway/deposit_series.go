@@ -96,19 +96,24 @@ func (d *depositor) replaceIfDue(ctx context.Context) (hasUploaded bool, err err
 		return false, err
 	}
 	var v verdict
-	var before depositState
+	var isResumed bool
+	var before seriesState
 	var series uint64
 	err = d.inTurn(ctx, func(s *depositState) error {
 		held, err := d.g.Depository.Deposits(ctx)
 		if err != nil {
 			return err
 		}
+		isResumed = s.resumeLeft(held)
 		if v, err = d.judgeSeries(*s, held, key); v != keepSeries {
-			before, series = *s, max(s.Claimed+1, uint64(d.epoch())) // later than that of any former card or disk
-			s.claim(series, held)
+			before = s.seriesState
+			series = s.claim(d.epoch(), held)
 		}
 		return err
 	})
+	if err == nil && isResumed { // the changes do not wait for a whole dump
+		_ = d.depositChanges(ctx, noSample)
+	}
 	if err != nil || v == keepSeries {
 		return false, err
 	}
@@ -129,7 +134,8 @@ func (d *depositor) replaceIfDue(ctx context.Context) (hasUploaded bool, err err
 	if err != nil {
 		return true, err
 	}
-	if err := d.inTurn(ctx, func(s *depositState) error { s.begin(key.ID(), began, mark); return nil }); err != nil {
+	next := seriesState{Claimed: series, Series: series, Key: key.ID(), Began: began, Count: 1, Mark: mark, Damage: mark.Damage}
+	if err := d.inTurn(ctx, func(s *depositState) error { s.goOn(next); return nil }); err != nil {
 		return true, err
 	}
 	d.g.Config.Log.Info("the store is deposited in the ward's backup", "series", series)

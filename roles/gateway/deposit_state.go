@@ -11,6 +11,18 @@ import (
 
 // depositState is how far a gateway's deposits are. It is kept in the store, so that an old copy of that shows as one.
 type depositState struct {
+	seriesState
+
+	// Made has each series that this store has begun, and the deposits that were acknowledged before it went on to the next.
+	Made map[uint64]uint64 `cbor:"Made"`
+	// Inherited is the last series before those, which an earlier build or the card before a restore has begun.
+	Inherited uint64 `cbor:"Inherited"`
+	// Left is the series on the disk before this one. It goes on if that disk returns.
+	Left seriesState `cbor:"Left"`
+}
+
+// seriesState is how far the deposits on one disk are.
+type seriesState struct {
 	Claimed uint64  `cbor:"Claimed"` // the newest series whose upload has begun; 0 if none ever has
 	Series  uint64  `cbor:"Series"`  // the newest whose whole dump is stored
 	Key     [8]byte `cbor:"Key"`     // the id of the key that opens it
@@ -20,13 +32,8 @@ type depositState struct {
 	Mark        store.Mark `cbor:"Mark"`        // after the last of them
 	HoldsErased bool       `cbor:"HoldsErased"` // one of them has recordings that were deleted since
 
-	// Made has each series that this store has begun, and the deposits that were acknowledged before it went on to the next.
-	Made map[uint64]uint64 `cbor:"Made"`
-	// Inherited is the last series before those, which an earlier build or the card before a restore has begun.
-	Inherited uint64 `cbor:"Inherited"`
-
 	Damage       store.Damage `cbor:"Damage"`       // the rows that are damaged in the series too
-	DamagedSince int64        `cbor:"DamagedSince"` // the ledger's epoch in which another one was found; 0 if none was
+	DamagedSince int64        `cbor:"DamagedSince"` // the epoch in which another one was found; 0 if none was
 }
 
 func readDepositState(st *store.Store) (s depositState, err error) {
@@ -56,23 +63,39 @@ func (s depositState) save(st *store.Store) error {
 	return st.SetDepositState(data)
 }
 
-// claim notes a series before its upload begins. It forgets those that were never finished, unless the folder holds one.
-func (s *depositState) claim(series uint64, held wire.Deposits) {
-	made := map[uint64]uint64{series: 0}
+// claim notes a new series before its upload begins, and returns its number. That is later than those of any former card
+// or disk. It forgets the series that were never finished, unless the folder holds one.
+func (s *depositState) claim(epoch int64, held wire.Deposits) uint64 {
+	series, made := max(s.Claimed+1, s.Left.Claimed+1, uint64(epoch)), map[uint64]uint64{}
 	for earlier, count := range s.Made {
 		if count > 0 || earlier == held.Series {
 			made[earlier] = count
 		}
 	}
-	s.Claimed, s.Made = series, made
+	if s.Series != 0 && held.Series < s.Series { // this is another disk
+		s.Left = s.seriesState
+	}
+	s.Claimed, s.Made, made[series] = series, made, 0
+	return series
 }
 
-// begin goes on to the claimed series, whose whole dump is stored.
-func (s *depositState) begin(key [8]byte, epoch int64, mark store.Mark) {
+// goOn makes another series the present one.
+func (s *depositState) goOn(next seriesState) {
 	if s.Series != 0 {
 		s.Made[s.Series] = s.Count
 	}
-	*s = depositState{Claimed: s.Claimed, Series: s.Claimed, Key: key, Began: epoch, Count: 1, Mark: mark, Made: s.Made, Inherited: s.Inherited, Damage: mark.Damage}
+	s.seriesState = next
+}
+
+// resumeLeft goes on with the series that was left, if the folder holds it whole. A new one could have damage that it lacks.
+func (s *depositState) resumeLeft(held wire.Deposits) (isResumed bool) {
+	if s.Left.Series == s.Series || !s.Left.isHeld(held) || held.Count > s.Left.Count+1 {
+		return false
+	}
+	present := s.seriesState
+	s.goOn(s.Left)
+	s.Left = present
+	return true
 }
 
 // isBehind reports whether the folder has deposits that this store has not made. One whose acknowledgement was lost does not
@@ -100,7 +123,7 @@ func (s depositState) holdsErased(st *store.Store) (bool, error) {
 func (s depositState) isOnlySeries() bool { return s.Series == s.Claimed && s.Count > 1 }
 
 // isHeld reports whether the folder has all of the series.
-func (s depositState) isHeld(held wire.Deposits) bool {
+func (s seriesState) isHeld(held wire.Deposits) bool {
 	return s.Series != 0 && held.Series == s.Series && held.Count >= s.Count && !held.HasGap
 }
 

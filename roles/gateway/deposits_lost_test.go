@@ -127,6 +127,53 @@ func TestChangesContinueInTheOldSeriesOfADamagedStore(t *testing.T) {
 	})
 }
 
+// A spare disk takes the damaged store. The series on the NAS has the row intact, and goes on when that returns.
+func TestASpareDiskDoesNotCarryDamageToTheNAS(t *testing.T) {
+	for name, isFoundBefore := range map[string]bool{"found before": true, "found on the spare disk": false} {
+		t.Run(name, func(t *testing.T) {
+			onCardWard(t, func(w *cardWard, g *simGateway) {
+				patient, nas := g.assignedIDs()[0], g.folder.own
+				if isFoundBefore {
+					w.damageOldRow(g)
+				} else {
+					w.flipBit(g, patient, "beats")
+				}
+				w.useSpareDisk(g)
+				w.runEpoch(false)
+				w.ageSeries(g)
+				w.runEpoch(false)
+				g.folder.own = nas
+				w.deposit(g)
+				w.ageSeries(g)
+				w.deposit(g)
+				must.Equal(w.t, advisesRestore(g), true)
+				w.loseCard(g)
+				must.Equal(w.t, w.restoreCard(g).Lags, false)
+				w.requireBeats(g, patient, 1)
+				w.checkResults()
+			})
+		})
+	}
+}
+
+// An erasure on the spare disk has not reached the NAS.
+func TestAnErasureReachesTheNASThatReturns(t *testing.T) {
+	onCardWard(t, func(w *cardWard, g *simGateway) {
+		erased, nas := g.assignedIDs()[1], g.folder.own
+		w.discharge(erased)
+		w.useSpareDisk(g)
+		for range 3 {
+			w.runEpoch(false)
+		}
+		_, err := g.erasePatient(w.t.Context(), erased)
+		must.OK(w.t, err)
+		w.deposit(g)
+		g.folder.own = nas
+		w.deposit(g)
+		w.requireNoDepositOf(g, erased)
+	})
+}
+
 func TestRetentionWaitsThirtyDaysForADamagedStore(t *testing.T) {
 	onCardWard(t, func(w *cardWard, g *simGateway) {
 		kept := w.heldBy(g).Series
@@ -253,8 +300,10 @@ func TestAStoreReplacesItsOwnEarlierSeries(t *testing.T) {
 					must.OK(w.t, errors.Join(err, s.save(g.Store)))
 				}
 				nas, before := g.folder.own, w.heldBy(g)
-				w.useSpareDisk(g)
-				w.runEpoch(false)
+				for range 2 { // it remembers how to go on only with the last disk
+					w.useSpareDisk(g)
+					w.runEpoch(false)
+				}
 				g.folder.own = nas
 				must.OK(w.t, w.tryDeposit(g))
 				must.Equal(w.t, w.heldBy(g).Series > before.Series, true)

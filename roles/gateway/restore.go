@@ -213,7 +213,7 @@ func (r restorer) run(ctx context.Context) (out Restored, err error) {
 		return out, err
 	}
 	out.Deposits, out.Assignments = int(held.Count), last.assignments
-	state := depositState{Claimed: held.Series, Series: held.Series, Key: r.key.ID(), Count: held.Count, Mark: mark, HoldsErased: loader.HasDeleted(), Damage: mark.Damage}
+	state := depositState{seriesState: seriesState{Claimed: held.Series, Series: held.Series, Key: r.key.ID(), Count: held.Count, Mark: mark, HoldsErased: loader.HasDeleted(), Damage: mark.Damage}}
 	if err := state.save(loader.Store); err != nil {
 		return out, err
 	}
