@@ -3,10 +3,12 @@ package wire
 import (
 	"bufio"
 	"context"
+	"encoding/hex"
 	"errors"
 	"io"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/metadata"
 
 	"statnet/wire/pb"
 )
@@ -64,20 +66,42 @@ func restoreService(h RestoreHandler) *grpc.ServiceDesc {
 	return service("RestoreService", []grpc.MethodDesc{wanted}, put)
 }
 
+// keyIDHeader has the id of the caller's record key, in hexadecimal. A certificate names only a gateway's path, which all its
+// enrolments share. Older builds neither send nor read the header.
+const keyIDHeader = "statnet-key-id"
+
+// WithKeyID returns a client that names the caller's record key in its calls about deposits.
+func (c *IssuerClient) WithKeyID(id [8]byte) *IssuerClient {
+	return &IssuerClient{c.node, hex.EncodeToString(id[:])}
+}
+
+func (c *IssuerClient) nameKey(ctx context.Context) context.Context {
+	if c.keyID == "" {
+		return ctx
+	}
+	return metadata.AppendToOutgoingContext(ctx, keyIDHeader, c.keyID)
+}
+
+// PeerNamesOtherKey reports whether the caller of a [DepositHandler] has named a record key, and that has another id.
+func PeerNamesOtherKey(ctx context.Context, id [8]byte) bool {
+	named := firstHeader(ctx, keyIDHeader)
+	return named != "" && named != hex.EncodeToString(id[:])
+}
+
 // Deposits returns what the issuer holds of this gateway.
 func (c *IssuerClient) Deposits(ctx context.Context) (Deposits, error) {
-	r, err := depositHeld.invoke(ctx, c.node, none{})
+	r, err := depositHeld.invoke(c.nameKey(ctx), c.node, none{})
 	return Deposits{AreOff: r.GetOff(), Series: r.GetSeries(), Count: r.GetCount(), HasGap: r.GetGap()}, err
 }
 
 // PutDeposit uploads what write produces. If write fails, the issuer stores nothing.
 func (c *IssuerClient) PutDeposit(ctx context.Context, series, number uint64, write func(io.Writer) error) error {
-	return c.upload(ctx, depositPut, &pb.Chunk{Series: series, Number: number}, write)
+	return c.upload(c.nameKey(ctx), depositPut, &pb.Chunk{Series: series, Number: number}, write)
 }
 
 // GetDeposit passes a deposit of this gateway to read.
 func (c *IssuerClient) GetDeposit(ctx context.Context, series, number uint64, read func(io.Reader) error) error {
-	return c.call(ctx, depositGet.method, func(ctx context.Context, conn *grpc.ClientConn) error {
+	return c.call(c.nameKey(ctx), depositGet.method, func(ctx context.Context, conn *grpc.ClientConn) error {
 		s, err := depositGet.request(ctx, conn, &pb.Chunk{Series: series, Number: number})
 		if err != nil {
 			return err

@@ -14,12 +14,15 @@ import (
 )
 
 // IssuerClient calls one issuer. Its errors are of type [*Error].
-type IssuerClient struct{ node }
+type IssuerClient struct {
+	node
+	keyID string // see [IssuerClient.WithKeyID]
+}
 
 // Issuer returns a client for the issuer that operator id runs. See
 // [Dialer.Verifier].
 func (d *Dialer) Issuer(id string) *IssuerClient {
-	return &IssuerClient{d.node(pki.RoleOperator + "/" + id)}
+	return &IssuerClient{node: d.node(pki.RoleOperator + "/" + id)}
 }
 
 // Renew returns a new PEM certificate chain for this node. The caller must

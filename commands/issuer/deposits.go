@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"time"
 
+	"statnet/chain/record"
 	"statnet/config"
 	"statnet/internal/backup"
 	"statnet/wire"
@@ -51,7 +52,8 @@ func (k *keeper) countCall(gateway string, change int) (running int) {
 	return k.calls[gateway]
 }
 
-// depositsOf returns the deposits of the gateway that has made a call.
+// depositsOf returns the deposits of the gateway that has made a call. It refuses any enrolment but the roster's, because the
+// certificate of a replaced card stays valid.
 func (k *keeper) depositsOf(ctx context.Context) (backup.Deposits, error) {
 	folder := k.currentFolder()
 	if folder.Dir == "" {
@@ -61,6 +63,10 @@ func (k *keeper) depositsOf(ctx context.Context) (backup.Deposits, error) {
 	key, isListed := k.node.Live().RecordKey(caller.Path())
 	if !isListed {
 		return backup.Deposits{}, wire.NewError(wire.CodeUnknownSigner, "the roster does not list %s", caller.Path())
+	}
+	if wire.PeerNamesOtherKey(ctx, record.KeyID(key)) {
+		return backup.Deposits{}, wire.NewError(wire.CodeUnknownSigner,
+			"%s was enrolled again, and the roster has another card's key. A new card needs approval; for a former card, see docs/troubleshooting.md", caller.Path())
 	}
 	return folder.DepositsOf(caller.ID, key), nil
 }

@@ -3,6 +3,7 @@ package issuer
 import (
 	"io"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"statnet/internal/backup"
@@ -42,4 +43,26 @@ func TestDepositsNeedAFolderAndEndWithTheirGateway(t *testing.T) {
 	held, err = gateway.Deposits(ctx)
 	must.OK(t, err)
 	must.Equal(t, held, wire.Deposits{})
+}
+
+func TestOnlyTheRostersEnrolmentReachesItsDeposits(t *testing.T) {
+	o, ctx := startBackupOffice(t), t.Context()
+	o.putSeries(5)
+	card := wardtest.Open(t, o.Written, "gw-1")
+	card.Key = wardtest.Open(t, o.Written, "op-1").Key // any key that the roster does not have for gw-1
+	o.client = card.Issuer()
+	_, errList := o.client.Deposits(ctx)
+	errRead := o.client.GetDeposit(ctx, 5, 0, func(r io.Reader) error {
+		_, err := io.ReadAll(r)
+		return err
+	})
+	for _, err := range []error{errList, errRead, o.put(6, 0), o.put(5, 2)} {
+		must.Equal(t, wire.Code(err), wire.CodeUnknownSigner)
+		must.Equal(t, strings.Contains(err.Error(), "gateway/gw-1 was enrolled again"), true)
+		must.Equal(t, strings.HasSuffix(err.Error(), "docs/troubleshooting.md"), true)
+	}
+
+	held, err := card.Dialer.Issuer("op-1").Deposits(ctx) // a gateway of d9791532 names no key
+	must.OK(t, err)
+	must.Equal(t, held, wire.Deposits{Series: 5, Count: 2})
 }

@@ -115,7 +115,9 @@ func (n *Node) Server(id string) *wire.ServerClient {
 }
 
 // Issuer returns the client of the issuer that node.yaml names under renew.
-func (n *Node) Issuer() *wire.IssuerClient { return n.issuerAt(n.Config.Renew) }
+func (n *Node) Issuer() *wire.IssuerClient {
+	return n.issuerAt(n.Config.Renew).WithKeyID(n.Key.KeyID())
+}
 
 func (n *Node) issuerAt(r config.Renew) *wire.IssuerClient {
 	n.Dialer.SetAddress(config.RoleOperator+"/"+r.Issuer, r.Address)
