@@ -135,10 +135,12 @@ func (k *keeper) moveTo(chosen string) {
 	defer k.mu.Unlock()
 	k.writer, k.folder, k.report = nil, backup.Folder{}, backup.Report{Dir: chosen}
 	k.listed, k.faultless = nil, time.Time{}
-	if chosen != "" {
-		k.folder = backup.Folder{Dir: backup.FolderIn(chosen), Origin: k.node.Origin}
-		k.folder.Key, _ = k.readKey() // each round reads it again, and reports its error
+	if chosen == "" { // a later backup at the same path is a new one
+		k.findings.keepOnly(nil)
+		return
 	}
+	k.folder = backup.Folder{Dir: backup.FolderIn(chosen), Origin: k.node.Origin}
+	k.folder.Key, _ = k.readKey() // each round reads it again, and reports its error
 }
 
 func (k *keeper) readKey() (backup.Secret, error) {

@@ -165,7 +165,6 @@ func explainToGateway(err error) error {
 func (k *keeper) keepDeposits(folder backup.Folder, roster *config.Cluster) error {
 	var kept []backup.Deposits
 	known, found, listed := k.currentReport().Deposits, map[string]time.Time{}, map[string]listedDeposits{}
-	before := k.currentListing()
 	for _, m := range roster.Members() {
 		if m.Role != config.RoleGateway {
 			continue
@@ -175,13 +174,18 @@ func (k *keeper) keepDeposits(folder backup.Folder, roster *config.Cluster) erro
 		if err != nil {
 			return err
 		}
-		kept, listed[m.ID], found[m.ID] = append(kept, own), before[m.ID].next(own, held), held.Newest
+		kept, listed[m.ID], found[m.ID] = append(kept, own), listedDeposits{own, held}, held.Newest
 		isKnown := !known[m.ID].IsZero() && roster == k.roster
 		if isKnown && held.Series != 0 { // the disk's clock may be wrong
 			found[m.ID] = known[m.ID]
 		}
 	}
 	k.setDeposits(listed, found, known)
+	for _, l := range listed { // only now, because the listing before may be one without deposits
+		if l.held.Series != 0 {
+			k.findings.noteListed(l.own)
+		}
+	}
 	k.findings.keepOnly(kept)
 	k.roster = roster
 	elapsed := time.Since(k.keptAt)

@@ -12,23 +12,15 @@ import (
 
 // listedDeposits is what the last round has seen of a gateway's deposits.
 type listedDeposits struct {
-	own     backup.Deposits
-	held    backup.Held
-	areGone bool // an earlier round has seen some, and this one none
-}
-
-// next returns the listing that follows l.
-func (l listedDeposits) next(own backup.Deposits, held backup.Held) listedDeposits {
-	hadSome := l.areGone || l.held.Series != 0
-	isSameEnrolment := l.own.Path() == own.Path()
-	return listedDeposits{own: own, held: held, areGone: isSameEnrolment && hadSome && held.Series == 0}
+	own  backup.Deposits
+	held backup.Held
 }
 
 // damage says why the deposits would not restore the gateway, or returns "".
 func (l listedDeposits) damage(found finding) string {
 	number, isBad := found.firstBad(l.held)
 	switch {
-	case l.areGone:
+	case found.WereListed && l.held.Series == 0:
 		return l.own.Path() + " has lost its deposits"
 	case isBad:
 		return l.own.Path() + "/" + backup.DepositName(l.held.Series, number) + " is missing or damaged"

@@ -142,9 +142,39 @@ func TestDepositsThatVanishAreReported(t *testing.T) {
 	must.OK(t, os.RemoveAll(o.own.Path()))
 	for range 2 {
 		must.Equal(t, o.report().Damaged["gw-1"], o.own.Path()+" has lost its deposits")
+		o.restart()
 	}
 	o.putSeries(6)
 	must.Equal(t, o.report().HasBadFiles(), false)
+}
+
+func TestLostDepositsCanBeGivenUp(t *testing.T) {
+	for name, giveUp := range map[string]func(*backupOffice){
+		"a new folder": func(o *backupOffice) {
+			o.keeper.moveTo(o.t.TempDir())
+			must.OK(o.t, o.keeper.folder.Create())
+		},
+		"a backup that ends and begins again": func(o *backupOffice) {
+			chosen := o.keeper.currentReport().Dir
+			o.keeper.moveTo("")
+			o.restart()
+			o.keeper.moveTo(chosen)
+		},
+		"a restart without the findings": func(o *backupOffice) {
+			must.OK(o.t, os.Remove(o.keeper.findings.file))
+			o.restart()
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			o := startBackupOffice(t)
+			o.putSeries(5)
+			o.report()
+			must.OK(t, os.RemoveAll(o.own.Path()))
+			must.Equal(t, o.report().HasBadFiles(), true)
+			giveUp(o)
+			must.Equal(t, o.report().HasBadFiles(), false)
+		})
+	}
 }
 
 func TestARefusedDepositIsReportedUntilOneLikeItIsStored(t *testing.T) {

@@ -30,6 +30,9 @@ type finding struct {
 	BadSeries uint64    `json:"bad_series,omitempty"` // in which it has found a bad deposit; 0 for none
 	BadNumber uint64    `json:"bad_number,omitempty"`
 
+	// WereListed is set once a round has seen deposits. A gateway that has lost all looks like one that has made none.
+	WereListed bool `json:"were_listed,omitempty"`
+
 	Whole   refusal `json:"refused_whole,omitzero"`
 	Changes refusal `json:"refused_changes,omitzero"`
 }
@@ -106,6 +109,11 @@ func (f *findings) isReadBackDue(own backup.Deposits, now time.Time) bool {
 	}
 	isClockSetBack := now.Before(last.ReadAt)
 	return isClockSetBack || last.ReadAt.Before(f.asked) || now.Sub(last.ReadAt) >= pause
+}
+
+// noteListed keeps that a gateway has deposits.
+func (f *findings) noteListed(own backup.Deposits) {
+	f.change(own, func(found *finding) { found.WereListed = true })
 }
 
 // noteReadBack keeps the result of a read-back. One that has failed acquits no deposit.

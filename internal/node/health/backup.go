@@ -116,7 +116,8 @@ func (b *Backup) judgeFiles(r backup.Report, issuer nodeconfig.Service, now time
 	case len(r.Damaged) > 0:
 		return "it cannot restore " + listByGateway(r.Damaged),
 			"a running gateway begins to replace its deposits within five minutes; if it does not, " + gatewayLog +
-				". If its card has died, put the file back from a snapshot, then: " + b.renewCommand(issuer)
+				". If its card has died, put the file back from a snapshot, then: " + b.renewCommand(issuer) +
+				". To give the deposits up, see docs/troubleshooting.md"
 	case len(stale) > 0:
 		return "no deposit has come from " + strings.Join(stale, ", "),
 			"start the gateway; if it runs, " + gatewayLog + "; if its card has died, on a new one: sudo statnet restore FILE"
