@@ -81,7 +81,7 @@ func (b *Backup) judge(r backup.Report, issuer nodeconfig.Service, now time.Time
 	case r.Fault == backup.ErrUnconfirmed.Error():
 		b.Health, b.Remedy = r.Fault, issuer.Start()
 	case strings.HasSuffix(r.Fault, backup.ErrAhead.Error()):
-		b.Health, b.Remedy = r.Fault, "stop the ward, and restore it from that backup: see docs/troubleshooting.md"
+		b.Health, b.Remedy = r.Fault, aheadRemedy(issuer)
 	case strings.HasSuffix(r.Fault, backup.ErrChanged.Error()):
 		b.Health, b.Remedy = cli.Printable(r.Fault), "wait a minute; if nothing changes: "+issuer.Log()
 	case isUnmarked(r.Fault):
@@ -123,6 +123,12 @@ func (b *Backup) judgeFiles(r backup.Report, issuer nodeconfig.Service, now time
 			"start the gateway; if it runs, " + gatewayLog + "; if its card has died, on a new one: sudo statnet restore FILE"
 	}
 	return healthy, ""
+}
+
+// aheadRemedy is for a backup with records that the ledger lacks. The safe case comes first, because the other stops the ward.
+func aheadRemedy(issuer nodeconfig.Service) string {
+	return "if this ward's gateways are healthy, a restore was tried on another computer: keep this one, switch the other off, and name a new folder: " +
+		issuer.Start() + " --backup-to NEW-DIR. If they are not, this computer may be an old copy: read docs/troubleshooting.md before you restore it from that backup"
 }
 
 // listByGateway returns each gateway's id with its fault.

@@ -60,3 +60,12 @@ func TestAGatewayWhoseFirstDepositIsRefusedIsNotToldToBegin(t *testing.T) {
 	must.Equal(t, b.Without, []string{"gw-1"})
 	must.Equal(t, len(b.Gaps()), 0)
 }
+
+func TestAWardWhoseBackupIsAheadIsFirstToldWhatIsSafe(t *testing.T) {
+	b := &Backup{Dir: "/mnt/nas"}
+	b.judge(backup.Report{Dir: b.Dir, Fault: b.Dir + ": " + backup.ErrAhead.Error()}, nodeconfig.Service{}, time.Time{})
+	safe, other, _ := strings.Cut(b.Remedy, "--backup-to NEW-DIR")
+	must.Equal(t, strings.HasPrefix(safe, "if this ward's gateways are healthy"), true)
+	must.Equal(t, strings.Contains(safe, "keep this one, switch the other off"), true)
+	must.Equal(t, strings.Contains(other, "old copy"), true)
+}
