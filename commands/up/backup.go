@@ -147,7 +147,7 @@ func (w *ward) checkBackupDisk(o options, isChosen bool, c *console) error {
 	if info, err := os.Stat(o.backupTo); err != nil || !info.IsDir() {
 		return cli.Usagef(mount, "--backup-to %s: is not a folder", o.backupTo)
 	}
-	switch isNew := !backup.HasKeys(backup.FolderIn(o.backupTo)); {
+	switch isNew := !w.hasBackupIn(o.backupTo); {
 	case !disk.OnOneFileSystem(o.backupTo, w.dir):
 	case isNew && (isChosen || w.dir == nodeconfig.SystemWard):
 		return cli.Usagef(mount, "--backup-to %s: is on the ward's own disk, so nothing is mounted there", o.backupTo)
@@ -155,6 +155,15 @@ func (w *ward) checkBackupDisk(o options, isChosen bool, c *console) error {
 		c.warn("--backup-to %s is on the ward's own disk, and would be lost with it", o.backupTo)
 	}
 	return nil
+}
+
+// hasBackupIn reports whether a chosen folder has the keys of any ward, or the mark of this one.
+func (w *ward) hasBackupIn(chosen string) bool {
+	if backup.HasKeys(backup.FolderIn(chosen)) {
+		return true
+	}
+	folder, err := w.backupIn(chosen)
+	return err == nil && folder.Check() == nil
 }
 
 // saveKeys replaces the archive of keys in the backup.

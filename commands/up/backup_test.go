@@ -89,6 +89,29 @@ func TestAnAbsentOrForeignFolderGetsNoBackup(t *testing.T) {
 	must.Equal(t, exists(backup.FolderIn(nas)), false)
 }
 
+func TestLostKeysAreSavedAgainOnTheWardsOwnDisk(t *testing.T) {
+	w, nas := trialWard(t), t.TempDir()
+	_, err := backUp(w, nas)
+	must.OK(t, err)
+	for _, name := range []string{"keys.age", "keys-copy.age"} {
+		must.OK(t, os.Remove(filepath.Join(backup.FolderIn(nas), name)))
+	}
+	_, err = backUp(w, nas)
+	must.OK(t, err)
+	must.Equal(t, backup.HasKeys(backup.FolderIn(nas)), true)
+}
+
+func TestAnotherWardsKeysStayEvenWithoutItsMark(t *testing.T) {
+	nas := t.TempDir()
+	_, err := backUp(trialWard(t), nas)
+	must.OK(t, err)
+	must.OK(t, os.Remove(filepath.Join(backup.FolderIn(nas), "ward.age")))
+	keys := testkit.Read(t, backup.FolderIn(nas), "keys.age")
+	_, err = backUp(trialWard(t), nas)
+	contains(t, err.Error(), backup.ErrForeign.Error())
+	must.Equal(t, testkit.Read(t, backup.FolderIn(nas), "keys.age"), keys)
+}
+
 func TestADamagedArchiveOfKeysIsRefused(t *testing.T) {
 	w, nas := trialWard(t), t.TempDir()
 	_, err := backUp(w, nas)
