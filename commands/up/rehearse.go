@@ -204,11 +204,16 @@ func (r *rehearsal) report(ctx context.Context, now time.Time, c *console) error
 	}
 	c.print("Deposits are checked only by sequence and digest, because no deposit key reaches the computer. " +
 		"A gateway also needs its own backup file and passphrase, which this check does not try.")
-	if now.Sub(r.until) > backup.MaxAge {
+	hasEnded := now.Sub(r.until) > backup.MaxAge
+	if hasEnded {
 		c.warn("the backup ends at %s, and it is now %s. If the ward runs, its backup is not current: see statnet status", formatTime(r.until), formatTime(now))
 	}
 	if err := cmp.Or(faults...); err != nil {
 		return err
+	}
+	if hasEnded {
+		c.print("This backup would restore the ward ONLY until %s, when it ends. The rehearsal has changed nothing.", formatTime(r.until))
+		return nil
 	}
 	c.print("The rehearsal has passed. It has changed nothing.")
 	return nil

@@ -55,12 +55,13 @@ func (r *rehearsal) judgeDeposits(m config.Member, held backup.Held) (line strin
 	}
 	line = fmt.Sprintf("would return until %s, from %s.", until, cli.Count(held.Intact, "deposit"))
 	if held.Undigested > 0 {
-		line += fmt.Sprintf(" An older statnet has stored %d of them without a digest, so only their beginning and end are checked.", held.Undigested)
+		line += fmt.Sprintf(" An older statnet has stored %d of them without a digest, so this check does not find one that is truncated or altered.", held.Undigested)
 	}
 	return line, nil
 }
 
 func stoppedDeposits(what, since string) error {
 	return &cli.Error{Code: cli.Unavailable, What: what, Cause: "no deposit has come from it since " + since,
-		Next: "start the gateway; if it runs, on its machine: journalctl -u statnet-gateway"}
+		Next: "start the gateway; if it runs, on its machine: journalctl -u statnet-gateway. " +
+			"If statnet status shows a current backup, check the clock of the NAS, which dates the deposits"}
 }

@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"context"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"io"
 	"io/fs"
@@ -119,14 +120,28 @@ func TestReleasedBackupPassesARehearsal(t *testing.T) {
 		must.OK(d, err)
 		contains(d.T, said, "The computer would return until 2026-12-30T18:08:10Z, with its keys and 38 records")
 		contains(d.T, said, "gateway/gw-1 would return until 2026-12-30T18:07:10Z, from 4 deposits. An older statnet has stored 4 of them without a digest")
+		contains(d.T, said, "does not find one that is truncated or altered")
 		contains(d.T, said, "This backup has nothing of querier/dr-a.")
 		contains(d.T, said, "only by sequence and digest")
 		must.Equal(d, strings.Contains(said, "warning"), false)
+		must.Equal(d, strings.HasSuffix(said, "The rehearsal has passed. It has changed nothing.\n"), true)
 
 		time.Sleep(backup.MaxAge)
 		said, err = d.rehearse(d.Context(), io.Discard)
 		must.OK(d, err)
 		contains(d.T, said, "warning: the backup ends at 2026-12-30T18:08:10Z")
+		must.Equal(d, strings.HasSuffix(said, "ONLY until 2026-12-30T18:08:10Z, when it ends. The rehearsal has changed nothing.\n"), true)
+		must.Equal(d, strings.Contains(said, "has passed"), false)
+	})
+}
+
+func TestARehearsalSuspectsTheClockOfTheNAS(t *testing.T) {
+	withDrill(t, func(d *drill) {
+		d.dateDeposits(releasedEnd.Add(-time.Hour))
+		_, err := d.rehearse(d.Context(), io.Discard)
+		known, isKnown := errors.AsType[*cli.Error](err)
+		must.Equal(d, isKnown, true)
+		contains(d.T, known.Next, "the clock of the NAS")
 	})
 }
 
