@@ -8,7 +8,7 @@ import (
 	"statnet/chain/record"
 )
 
-// FormerKey is a record key that a gateway of the roster had before it was enrolled again.
+// FormerKey is a record key that a gateway had before it was enrolled again or removed.
 type FormerKey struct {
 	Gateway string // "gw-1"
 	Key     [32]byte
@@ -26,6 +26,19 @@ func (s *State) FormerKeysFor(patient string) (out []FormerKey) {
 	}
 	for _, gateway := range slices.Sorted(maps.Keys(came)) {
 		out = append(out, s.formerKeysSince(gateway, came[gateway])...)
+	}
+	return out
+}
+
+// RemovedKeys returns every key of the gateways that have left the roster, by gateway and oldest first.
+func (s *State) RemovedKeys() (out []FormerKey) {
+	for _, gateway := range slices.Sorted(maps.Keys(s.d.Tenures)) {
+		if _, isListed := s.settings.keys[gateway]; isListed {
+			continue
+		}
+		for _, t := range s.d.Tenures[gateway] {
+			out = append(out, FormerKey{gatewayID(gateway), t.Key, timeOrZero(t.Ended)})
+		}
 	}
 	return out
 }

@@ -256,7 +256,10 @@ func (k *keeper) openWriter(folder backup.Folder) (err error) {
 func (k *keeper) write(ctx context.Context, folder backup.Folder) error {
 	var manifests []record.Hash
 	var roster *config.Cluster
-	k.ledger.View(func(s *fsm.State) { manifests, roster = backup.ManifestsOf(k.node.Cluster, s), s.Cluster() })
+	var removed []fsm.FormerKey
+	k.ledger.View(func(s *fsm.State) {
+		manifests, roster, removed = backup.ManifestsOf(k.node.Cluster, s), s.Cluster(), s.RemovedKeys()
+	})
 	for _, manifest := range manifests {
 		if err := k.writer.SaveProofKeys(ctx, manifest, k.fetchKeyFile); err != nil {
 			return err
@@ -266,7 +269,7 @@ func (k *keeper) write(ctx context.Context, folder backup.Folder) error {
 		return err
 	}
 	k.checkKeys(folder)
-	return k.keepDeposits(folder, roster)
+	return k.keepDeposits(folder, roster, removed)
 }
 
 // checkKeys repairs the archive of keys, or reports it. That is no fault of the round, because `statnet up` saves the keys

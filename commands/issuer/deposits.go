@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"time"
 
+	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/config"
 	"statnet/internal/backup"
@@ -161,8 +162,8 @@ func explainToGateway(err error) error {
 	return wire.NewError(wire.CodeUnavailable, "the backup folder: %v", err)
 }
 
-// keepDeposits lists the deposits of every gateway of a roster, and deletes those of the gateways that it lacks.
-func (k *keeper) keepDeposits(folder backup.Folder, roster *config.Cluster) error {
+// keepDeposits lists the deposits of every gateway of a roster, and deletes those under the keys of removed gateways.
+func (k *keeper) keepDeposits(folder backup.Folder, roster *config.Cluster, removedKeys []fsm.FormerKey) error {
 	var kept []backup.Deposits
 	known, found, listed := k.currentReport().Deposits, map[string]time.Time{}, map[string]listedDeposits{}
 	for _, m := range roster.Members() {
@@ -190,7 +191,11 @@ func (k *keeper) keepDeposits(folder backup.Folder, roster *config.Cluster) erro
 	k.roster = roster
 	elapsed := time.Since(k.keptAt)
 	k.keptAt = time.Now()
-	return folder.KeepDeposits(kept, elapsed)
+	var removed []backup.Deposits
+	for _, r := range removedKeys {
+		removed = append(removed, folder.DepositsOf(r.Gateway, r.Key[:]))
+	}
+	return folder.KeepDeposits(kept, removed, elapsed)
 }
 
 // setDeposits replaces the report's deposits, except for those that have arrived since it had the ones before.

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"statnet/chain/fsm"
 	"statnet/internal/backup"
 	"statnet/test/must"
 	"statnet/test/wardtest"
@@ -39,7 +40,13 @@ func TestDepositsNeedAFolderAndEndWithTheirGateway(t *testing.T) {
 
 	removed, err := o.node.Cluster.WithMembers(nil, []string{"gateway/gw-1"})
 	must.OK(t, err)
-	must.OK(t, o.keeper.keepDeposits(o.keeper.folder, removed))
+	must.OK(t, o.keeper.keepDeposits(o.keeper.folder, removed, nil)) // as with a ledger that ends before the enrolment
+	held, err = gateway.Deposits(ctx)
+	must.OK(t, err)
+	must.Equal(t, held, wire.Deposits{Series: 1, Count: 1})
+
+	key, _ := o.node.Cluster.RecordKey("gateway/gw-1")
+	must.OK(t, o.keeper.keepDeposits(o.keeper.folder, removed, []fsm.FormerKey{{Gateway: "gw-1", Key: [32]byte(key)}}))
 	held, err = gateway.Deposits(ctx)
 	must.OK(t, err)
 	must.Equal(t, held, wire.Deposits{})

@@ -17,9 +17,12 @@ import (
 // A gateway that is enrolled again has a new record key, and so a new folder. Its former deposits may be the only copy of
 // its recordings, so they stay for a while:
 //
-//	deposits/gw-1.KEY/         the roster has this id and key: kept
-//	deposits/gw-1.FORMER-KEY/  the roster has this id:         kept for 30 days, which the file kept-for counts
-//	deposits/gw-2.KEY/         the roster lacks this id:       deleted
+//	deposits/gw-1.KEY/         the roster has this id and key:     kept
+//	deposits/gw-1.FORMER-KEY/  the roster has this id:             kept for 30 days, which the file kept-for counts
+//	deposits/gw-2.KEY/         the ledger shows gw-2 as removed:   deleted
+//	deposits/gw-3.KEY/         the ledger has never had this key:  kept for 30 days
+//
+// The last case follows the restore of a ledger that ends before an enrolment.
 //
 // The days are added up from durations. A date would come early if a clock were behind at the enrolment, or ahead later.
 
@@ -42,10 +45,10 @@ func PathOfDeposits(id string, recordKey []byte) string {
 	return path.Join(FolderName, depositsDir, Folder{}.DepositsOf(id, recordKey).name)
 }
 
-// KeepDeposits deletes the deposits of the gateways that have left the roster, and former deposits whose time is over. listed
-// has the gateways of the roster. elapsed is the time since the previous call, by a monotonic clock. It counts only up to
-// [MaxAge], because nobody could have restored from the folder during a longer pause.
-func (f Folder) KeepDeposits(listed []Deposits, elapsed time.Duration) error {
+// KeepDeposits keeps the listed deposits, deletes the removed ones, and deletes all others once their time is over. elapsed is
+// the time since the previous call, by a monotonic clock. It counts only up to [MaxAge], because nobody could have restored
+// from the folder during a longer pause.
+func (f Folder) KeepDeposits(listed, removed []Deposits, elapsed time.Duration) error {
 	if err := f.Check(); err != nil {
 		return err
 	}
@@ -53,26 +56,21 @@ func (f Folder) KeepDeposits(listed []Deposits, elapsed time.Duration) error {
 	for _, e := range entries {
 		if e.IsDir() && gatewayFolderName.MatchString(e.Name()) {
 			found := Deposits{folder: f, name: e.Name()}
-			err = errors.Join(err, found.keepOrDelete(listed, elapsed))
+			err = errors.Join(err, found.keepOrDelete(listed, removed, elapsed))
 		}
 	}
 	return err
 }
 
-func (d Deposits) keepOrDelete(listed []Deposits, elapsed time.Duration) error {
-	i := slices.IndexFunc(listed, func(l Deposits) bool { return l.gatewayID() == d.gatewayID() })
+func (d Deposits) keepOrDelete(listed, removed []Deposits, elapsed time.Duration) error {
+	isSame := func(other Deposits) bool { return other.name == d.name }
 	switch {
-	case i < 0:
+	case slices.ContainsFunc(removed, isSame):
 		return d.deleteAll()
-	case listed[i].name == d.name: // its key may have returned to the roster
+	case slices.ContainsFunc(listed, isSame): // its key may have returned to the roster
 		return removeEntries(d.dir(), func(name string) bool { return name == keptForFile })
 	}
 	return d.keepAsFormer(elapsed)
-}
-
-func (d Deposits) gatewayID() string {
-	id, _, _ := strings.Cut(d.name, ".")
-	return id
 }
 
 // keepAsFormer adds to the time for which former deposits have been kept, and deletes them once that is over.
