@@ -30,7 +30,8 @@ const (
 	HealthNoLedger  = "no verifier reached yet"
 	HealthNoAdapter = "no Bluetooth adapter"
 
-	HealthDamagedStore = "gateway.db is damaged"
+	HealthDamagedStore   = "gateway.db is damaged"
+	HealthOldAssignments = "node.yaml has older assignments than the deposits"
 )
 
 // GatewayTooOld is the health of a gateway whose build does not support the
