@@ -108,8 +108,11 @@ func restoreData(ctx context.Context, flags *pflag.FlagSet, progress io.Writer, 
 		return notes, nil
 	}
 	s, err := nodeconfig.LoadFile(filepath.Join(to.dir, "node.yaml"), flags, config.RoleGateway)
-	if err != nil || !gateway.AwaitsRestore(s.Node) {
-		return notes, err
+	if err != nil {
+		return nil, err
+	}
+	if !gateway.AwaitsRestore(s.Node) {
+		return []string{"the recordings in " + gateway.StoreFile + " are kept as they are"}, nil
 	}
 	fmt.Fprintln(progress, "fetching the ledger and the recordings from the ward's computer")
 	n, err := node.OpenEnrolled(ctx, s.Node, s.Cluster, s.Genesis, s.Log(), wardWait)

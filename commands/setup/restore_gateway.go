@@ -104,7 +104,7 @@ func (r *gatewayRestore) unfinishedCard() (*nodeconfig.Setup, bool) {
 	if err != nil || !bytes.Equal(installed, brought) {
 		return nil, false
 	}
-	return card, gateway.LacksStore(card.Node) || gateway.AwaitsAssignments(card.Node)
+	return card, gateway.LacksStore(card.Node) || gateway.AwaitsAssignments(card.Node) || gateway.HasOutdatedAssignments(card.Node)
 }
 
 func (r *gatewayRestore) install(ctx context.Context) error {

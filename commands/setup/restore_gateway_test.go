@@ -88,8 +88,13 @@ func (w *depositWard) deposit(hasList bool) {
 	plain := bytes.NewBufferString("statnet-deposit 1\n" + w.origin + "\ngateway/gw-1\n")
 	must.OK(w.t, binary.Write(plain, binary.BigEndian, [3]uint64{1, 0, 0}))
 	if hasList {
-		text, err := gateway.AssignmentsForBackup(readNode(w.t, w.card)).Encode()
+		n := readNode(w.t, w.card)
+		a := gateway.AssignmentsForBackup(n)
+		a.Revision, a.Draft = a.Revision+1, 0
+		text, err := a.Encode()
 		must.OK(w.t, err)
+		must.OK(w.t, os.MkdirAll(n.DataDir, 0o700))
+		testkit.Write(w.t, filepath.Join(n.DataDir, gateway.AssignmentsFile), string(text))
 		must.OK(w.t, store.WriteAnnex(plain, text))
 	}
 	var sealed bytes.Buffer
@@ -266,6 +271,27 @@ func TestTheNewestFileCompletesACardWhoseStoreIsMovedAway(t *testing.T) {
 	must.OK(t, os.Remove(stored))
 	newest.requireRestores(t, to, "1b", "the last deposit")
 	must.Equal(t, gateway.AwaitsRestore(readNode(t, to.dir)), true)
+}
+
+func TestARestoreCorrectsACardThatAStartHasFoundOutdated(t *testing.T) {
+	w, to := newDepositWard(t), newDisk(t)
+	old := w.backUp("1a")
+	old.requireRestores(t, to, "1a", old.path)
+	assign(t, w.card, "1b 2a")
+	w.deposit(true)
+	fetched := gateway.AssignmentsForBackup(readNode(t, w.card))
+	fetched.IsOutdated, fetched.Installed = true, readNode(t, to.dir).Patches
+	text, err := fetched.Encode()
+	must.OK(t, err)
+	testkit.Write(t, filepath.Join(to.data, gateway.AssignmentsFile), string(text))
+	stored := testkit.Write(t, filepath.Join(to.data, gateway.StoreFile), "recordings")
+	assign(t, to.dir, "1a 3c")
+
+	_, err = old.restore(t, to)
+	must.OK(t, err)
+	must.Equal(t, strapsIn(t, to.dir), "1b 2a 3c")
+	must.Equal(t, gateway.HasOutdatedAssignments(readNode(t, to.dir)), false)
+	must.Equal(t, string(testkit.Read(t, stored)), "recordings")
 }
 
 func TestAPatchThatTheOldFileCannotServeIsLeftOutAndNamed(t *testing.T) {

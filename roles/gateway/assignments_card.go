@@ -14,8 +14,8 @@ import (
 	"statnet/internal/node/clock"
 )
 
-// AssignmentsFile has the [Assignments] that a gateway last put into a deposit or a backup file. It is in the data
-// directory, and in that backup file.
+// AssignmentsFile has the [Assignments] that a gateway last put into an acknowledged deposit or a backup file. It is in
+// the data directory, and in that backup file.
 const AssignmentsFile = "assignments.json"
 
 // readAssignments returns the content of the AssignmentsFile in dir, or nil if there is none.
@@ -48,13 +48,31 @@ func (a Assignments) save(dir string) error {
 	return disk.LikeFolder(file)
 }
 
-// revise returns the assignments that follow a, and reports whether they have a new revision.
-func (a Assignments) revise(patches []config.Patch, c *clock.Clock) (next Assignments, isNew bool) {
-	next = Assignments{Patches: patches, Revision: a.Revision, At: c.Now()}
-	if isNew = a.Revision == 0 || a.IsUnconfirmed || !areSamePatches(a.Patches, patches); isNew {
-		next.Revision = max(a.Revision+1, c.Ledger().Unix())
+// follow returns a with the changes in a card's node.yaml, under the same revision. An outdated node.yaml contributes only
+// its changes, until it agrees with the list.
+func (a Assignments) follow(present []config.Patch) Assignments {
+	next := Assignments{Patches: present, Revision: a.Revision, Draft: a.Draft, At: a.At}
+	if areSamePatches(a.base(), a.Patches) {
+		return next
 	}
-	return next, isNew
+	if merged := rebasePatches(a.base(), present, a.Patches); !areSameButForIDs(merged, present) {
+		next.Patches, next.IsOutdated, next.Installed = merged, true, present
+	}
+	return next
+}
+
+// revise returns the assignments for a deposit that follows a.
+func (a Assignments) revise(present []config.Patch, c *clock.Clock) Assignments {
+	next := a.follow(present)
+	isDeposited := a.Revision != 0 && a.Draft == 0 && !a.IsUnconfirmed
+	isChanged := !areSamePatches(a.Patches, next.Patches)
+	if isChanged || !isDeposited {
+		next.Revision, next.Draft = max(a.Revision+1, c.Ledger().Unix()), 0
+	}
+	if isChanged || !next.IsOutdated {
+		next.At = c.Now()
+	}
+	return next
 }
 
 // AssignmentsForBackup returns the assignments in a gateway's node.yaml, with their revision. It works on a card that can no
@@ -64,11 +82,14 @@ func AssignmentsForBackup(n *config.Node) Assignments {
 	if stored, _ := readAssignments(n.DataDir); stored != nil {
 		last = *stored
 	}
-	if last.IsUnconfirmed && HasDepositKey(n) { // a new file must not make an old list the newest
-		return Assignments{Patches: portablePatches(n), At: last.At}
+	present := portablePatches(n)
+	next := last.follow(present)
+	if next.IsOutdated || last.IsUnconfirmed && HasDepositKey(n) { // a new file must not make an old list the newest
+		return Assignments{Patches: present, At: last.At}
 	}
-	next, isNew := last.revise(portablePatches(n), clock.Open(n.DataDir))
-	if isNew {
+	next.At = clock.Open(n.DataDir).Now()
+	if last.compareRevision(Assignments{}) == 0 || last.IsUnconfirmed || !areSamePatches(last.Patches, present) {
+		next.Draft++
 		_ = next.save(n.DataDir)
 	}
 	return next
@@ -78,9 +99,10 @@ func AssignmentsForBackup(n *config.Node) Assignments {
 type assigned struct {
 	changed chan struct{} // capacity 1; asks for a deposit
 
-	mu        sync.Mutex
-	patches   []config.Patch // as in [Assignments]; guarded by mu
-	deposited Assignments    // the last that were given to a deposit; guarded by mu
+	mu      sync.Mutex
+	patches []config.Patch // as in [Assignments]; guarded by mu
+	offered Assignments    // the last that were given to a deposit, or a later AssignmentsFile; guarded by mu
+	isRead  bool           // the AssignmentsFile has been read; guarded by mu
 }
 
 func newAssigned(patches []config.Patch) *assigned {
@@ -101,26 +123,63 @@ func (a *assigned) set(patches []config.Patch) {
 	}
 }
 
-// assignmentsForDeposit returns the present assignments. A failure to store their revision does not stop the deposit.
-func (g *Gateway) assignmentsForDeposit() Assignments {
-	a, dir := g.assigned, g.Config.Dir
+// read takes over the AssignmentsFile in dir if that is later, because `statnet backup` and `restore` write it too. A damaged
+// one counts as none. The caller holds mu.
+func (a *assigned) read(dir string) {
+	a.isRead = true
+	if dir == "" {
+		return
+	}
+	stored, _ := readAssignments(dir)
+	if stored == nil || stored.compareRevision(a.offered) <= 0 {
+		return
+	}
+	if a.offered.IsOutdated { // a restore does not change the patches of a running gateway
+		stored.IsOutdated, stored.Installed = true, a.offered.Installed
+	}
+	a.offered = *stored
+}
+
+// hasOutdatedAssignments reports whether the gateway records by an older list than its deposits have.
+func (g *Gateway) hasOutdatedAssignments() bool {
+	a := g.assigned
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if dir == "" {
-		a.deposited, _ = a.deposited.revise(a.patches, g.Config.Clock)
-		return a.deposited
+	if !a.isRead {
+		a.read(g.Config.Dir)
 	}
-	stored, _ := readAssignments(dir) // `statnet backup` writes it too; a damaged one is replaced
-	if stored != nil && stored.Revision >= a.deposited.Revision {
-		a.deposited = *stored
+	return a.offered.IsOutdated && a.offered.follow(a.patches).IsOutdated
+}
+
+// depositAssignments calls upload with the newest assignments, and stores their revision if that succeeds. A failure to store
+// it is only logged.
+func (g *Gateway) depositAssignments(upload func(Assignments) error) error {
+	a, dir := g.assigned, g.Config.Dir
+	a.mu.Lock()
+	a.read(dir)
+	a.offered = a.offered.revise(a.patches, g.Config.Clock)
+	offered := a.offered
+	a.mu.Unlock()
+	if err := upload(Assignments{Patches: offered.Patches, Revision: offered.Revision, At: offered.At}); err != nil || dir == "" {
+		return err
 	}
-	a.deposited, _ = a.deposited.revise(a.patches, g.Config.Clock)
-	if stored == nil || stored.Revision != a.deposited.Revision {
-		if err := a.deposited.save(dir); err != nil {
-			g.Config.Log.Warn("cannot store the revision of the assignments", "err", err)
-		}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if stored, _ := readAssignments(dir); stored != nil && !offered.supersedes(*stored) {
+		return nil
 	}
-	return a.deposited
+	if err := offered.save(dir); err != nil {
+		g.Config.Log.Warn("cannot store the revision of the assignments", "err", err)
+	}
+	return nil
+}
+
+// supersedes reports whether an acknowledged list must replace the stored one. Uploads can end in any order.
+func (a Assignments) supersedes(stored Assignments) bool {
+	if order := a.compareRevision(stored); order != 0 {
+		return order > 0
+	}
+	return stored.IsOutdated && !areSamePatches(a.base(), stored.base())
 }
 
 // followAssignments makes a deposit after each change of the assignments. If that fails, followChanges repeats it.

@@ -190,13 +190,15 @@ func (d *depositor) key() (backup.Secret, error) {
 
 // put uploads the changes since a mark. The issuer stores nothing if check refuses the mark after them.
 func (d *depositor) put(ctx context.Context, key backup.Secret, series, number uint64, since store.Mark, check func(store.Mark) error) (next store.Mark, err error) {
-	head := depositHead{d.epoch(), new(d.g.assignmentsForDeposit())}
-	err = d.g.Depository.PutDeposit(ctx, series, number, func(w io.Writer) (err error) {
-		next, err = writeDeposit(w, key, depositID{d.g.origin, d.g.path, series, number}, head, d.g.Store, since)
-		if err != nil {
-			return err
-		}
-		return check(next)
+	err = d.g.depositAssignments(func(a Assignments) error {
+		head := depositHead{d.epoch(), &a}
+		return d.g.Depository.PutDeposit(ctx, series, number, func(w io.Writer) (err error) {
+			next, err = writeDeposit(w, key, depositID{d.g.origin, d.g.path, series, number}, head, d.g.Store, since)
+			if err != nil {
+				return err
+			}
+			return check(next)
+		})
 	})
 	return next, err
 }

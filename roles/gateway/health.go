@@ -25,6 +25,8 @@ func (g *Gateway) fault() string {
 	switch {
 	case isConflict: // first, because other faults claim that the gateway records
 		return conflict.Health()
+	case g.hasOutdatedAssignments():
+		return wire.HealthOldAssignments + ": a patch may be recorded for its former wearer"
 	case g.failures.tooOld.Load():
 		return wire.GatewayTooOld
 	case size == 0:

@@ -29,11 +29,15 @@ func TestFault(t *testing.T) {
 		change func(*gatewayUnderTest)
 		want   string
 	}{
-		"nothing wrong":     {shift(0), ""},
-		"a slow clock":      {shift(-5 * time.Hour), "wrong clock: 5 h behind the cluster"},
-		"a fast clock":      {shift(5 * time.Hour), "wrong clock: 5 h ahead of the cluster"},
-		"an adapter":        {radio(intake.RadioStatus{Up: true, State: "up"}), ""},
-		"no adapter":        {radio(intake.RadioStatus{State: "down: no such device"}), "no Bluetooth adapter: its patches record nothing; the radio is down: no such device"},
+		"nothing wrong": {shift(0), ""},
+		"a slow clock":  {shift(-5 * time.Hour), "wrong clock: 5 h behind the cluster"},
+		"a fast clock":  {shift(5 * time.Hour), "wrong clock: 5 h ahead of the cluster"},
+		"an adapter":    {radio(intake.RadioStatus{Up: true, State: "up"}), ""},
+		"no adapter":    {radio(intake.RadioStatus{State: "down: no such device"}), "no Bluetooth adapter: its patches record nothing; the radio is down: no such device"},
+		"an old node.yaml": {func(w *gatewayUnderTest) {
+			w.assigned = newAssigned(beforeSwap)
+			w.assigned.offered = Assignments{Patches: afterSwap, IsOutdated: true, Installed: beforeSwap}
+		}, "node.yaml has older assignments than the deposits"},
 		"too old":           {func(w *gatewayUnderTest) { w.failures.tooOld.Store(true) }, "too old for the ledger"},
 		"no collective key": {func(w *gatewayUnderTest) { w.failures.noCollectiveKey.Store(true) }, "cannot load the collective key"},
 		"no proving keys":   {func(w *gatewayUnderTest) { w.failures.noProvingKeys.Store(true) }, "cannot load the proving keys"},

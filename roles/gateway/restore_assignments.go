@@ -58,18 +58,13 @@ func BeginAssignmentsAgain(n *config.Node, file Assignments) (isCardNewer bool, 
 		if err != nil {
 			return false, err
 		}
-		own.Revision = 1 // it is no older than a file of d9791532, whatever the clocks have read
 		card = &own
-	}
-	installed := card.Patches
-	if card.IsUnconfirmed {
-		installed = card.Installed
 	}
 	newest := file
 	if isCardNewer = card.isNewerThan(file); isCardNewer {
 		newest = *card
 	}
-	newest.IsUnconfirmed, newest.Installed = true, installed
+	newest.IsUnconfirmed, newest.IsOutdated, newest.Installed = true, false, card.base()
 	if err := disk.MakeFolder(n.DataDir); err != nil {
 		return false, err
 	}
@@ -80,6 +75,12 @@ func BeginAssignmentsAgain(n *config.Node, file Assignments) (isCardNewer bool, 
 func AwaitsAssignments(n *config.Node) bool {
 	card, _ := readAssignments(n.DataDir)
 	return card != nil && card.IsUnconfirmed && HasDepositKey(n)
+}
+
+// HasOutdatedAssignments reports whether a start has found newer assignments in a gateway's deposits than in its node.yaml.
+func HasOutdatedAssignments(n *config.Node) bool {
+	card, _ := readAssignments(n.DataDir)
+	return card != nil && card.IsOutdated
 }
 
 // Choice is the list that a restore gives a gateway.
@@ -98,7 +99,7 @@ func chooseAssignments(n *config.Node, card Assignments, deposited *Assignments,
 	if c.IsDeposited = deposited != nil && !card.isNewerThan(*deposited); c.IsDeposited {
 		c.Assignments = *deposited
 	}
-	c.IsUnconfirmed, c.Installed = false, nil
+	c.IsUnconfirmed, c.IsOutdated, c.Installed = false, false, nil
 	c.Patches = slices.DeleteFunc(slices.Clone(c.Patches), func(p config.Patch) bool {
 		if hasPatch(present, p) {
 			return false
@@ -129,9 +130,7 @@ func FinishAssignments(n *config.Node, deposited *Assignments, hasWardAnswered b
 	if card == nil {
 		return c, fmt.Errorf("finish the restore of %s: %s has disappeared", n.Path(), AssignmentsFile)
 	}
-	if !card.IsUnconfirmed { // the service has started meanwhile, and has found nothing to change
-		card.Installed = card.Patches
-	}
+	card.Installed = card.base() // the service may have confirmed the list meanwhile
 	_, err = nodeconfig.EditPatches(n.File, "", func(present []config.Patch) ([]config.Patch, error) {
 		c = chooseAssignments(n, *card, deposited, portablePatches(&config.Node{Dir: n.Dir, Patches: present}))
 		return c.Result, nil
@@ -167,19 +166,22 @@ func confirmAssignments(n *config.Node, deposited *Assignments) error {
 	return c.save(n.DataDir)
 }
 
-// keepAssignments makes a gateway's list follow that of the deposits which it has fetched at a start. It returns the patches
-// that those have newer entries for.
-func keepAssignments(n *config.Node, deposited Assignments) (outdated []string, err error) {
+// keepAssignments stores the list of the deposits that a gateway fetches at a start, if that is newer than the card's. It
+// reports whether node.yaml is outdated by it.
+func keepAssignments(n *config.Node, deposited Assignments) (isOutdated bool, err error) {
+	present := portablePatches(n)
 	card, _ := readAssignments(n.DataDir)
-	if card != nil && card.Revision >= deposited.Revision {
-		return nil, nil
+	if card == nil {
+		card = &Assignments{Patches: present}
 	}
-	for _, p := range portablePatches(n) {
-		if !hasPatch(deposited.Patches, p) {
-			outdated = append(outdated, p.ID)
-		}
+	if card.IsUnconfirmed || card.compareRevision(deposited) >= 0 {
+		return card.follow(present).IsOutdated, nil
 	}
-	return outdated, deposited.save(n.DataDir)
+	deposited.IsOutdated, deposited.Installed = !areSamePatches(card.base(), deposited.Patches), card.base()
+	if err := disk.MakeFolder(n.DataDir); err != nil {
+		return false, err
+	}
+	return deposited.follow(present).IsOutdated, deposited.save(n.DataDir)
 }
 
 // Describe returns lines that list the assignments, and say where they come from and how old they are.

@@ -76,12 +76,29 @@ func restoreAtStart(ctx context.Context, n *node.Node, setup *nodeconfig.Setup) 
 		if !AwaitsRestore(n.Config) { // `statnet restore` has been faster
 			return nil
 		}
+		if err := fetchNewerAssignments(ctx, n); err != nil { // first, because no start looks at them once it has a store
+			return err
+		}
 		r, err := Restore(ctx, n)
 		if err == nil && r.Deposits > 0 {
 			logRestored(n, r)
 		}
 		return err
 	})
+}
+
+// fetchNewerAssignments keeps the list of the last deposit from being replaced by that of an old node.yaml.
+func fetchNewerAssignments(ctx context.Context, n *node.Node) error {
+	deposited, err := FetchAssignments(ctx, n)
+	if deposited == nil {
+		return err
+	}
+	isOutdated, err := keepAssignments(n.Config, *deposited)
+	if isOutdated {
+		n.Log.Error("node.yaml is an old copy: the deposits have newer assignments, so a patch may be recorded for its former wearer",
+			"next", "stop the gateway, run sudo statnet restore FILE, and start it")
+	}
+	return err
 }
 
 // rereadPatches takes over what `statnet restore` or `patch assign` has written while the gateway waited for the ward.
@@ -114,15 +131,4 @@ func logRestored(n *node.Node, r Restored) {
 		r.Departed[i] = member{id, record.PseudonymOf(n.Cluster.Name, id)}.logName()
 	}
 	n.Log.Warn("gateway.db is restored from the deposits", "notes", r.Notes())
-	if r.Assignments == nil {
-		return
-	}
-	outdated, err := keepAssignments(n.Config, *r.Assignments)
-	if err != nil {
-		n.Log.Warn("cannot store the revision of the assignments", "err", err)
-	}
-	if len(outdated) > 0 {
-		n.Log.Error("node.yaml may be an old copy: the deposits assign these patches differently", "patches", outdated,
-			"next", "check who wears them with sudo statnet doctor, and correct that with sudo statnet patch assign")
-	}
 }

@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -15,6 +16,7 @@ import (
 	"statnet/config"
 	"statnet/internal/backup"
 	"statnet/internal/cli"
+	"statnet/internal/node"
 	"statnet/internal/node/nodeconfig"
 	"statnet/internal/provision"
 	"statnet/store"
@@ -151,6 +153,26 @@ func (oneDeposit) Deposits(context.Context) (wire.Deposits, error) {
 
 func (d oneDeposit) GetDeposit(_ context.Context, _, _ uint64, w io.Writer) error { return d.write(w) }
 
+// besideDeposit returns a gateway with the list before the swap, whose issuer has the head of one deposit.
+func besideDeposit(t *testing.T, deposited func() *Assignments) (*node.Node, *nodeconfig.Setup) {
+	listener := testkit.Listen(t)
+	w := wardtest.Write(t, provision.Spec{Gateways: 1, Servers: 1, Verifiers: 1, Issuer: true, Adjust: func(_ *config.Cluster, nodes map[string]*config.Node) {
+		nodes["gateway/gw-1"].Renew.Address, nodes["gateway/gw-1"].Patches = listener.Addr().String(), beforeSwap
+	}})
+	n, key := wardtest.Open(t, w, "gw-1"), backup.NewKey()
+	issuer := wire.NewServer(wardtest.Open(t, w, "op-1").Credentials, slog.New(slog.DiscardHandler), func(string) bool { return true })
+	issuer.RegisterDeposits(oneDeposit{write: func(out io.Writer) error {
+		return key.Seal(out, func(plain io.Writer) error {
+			return depositHead{assignments: deposited()}.write(plain, depositID{n.Origin, n.Config.Path(), 1, 0})
+		})
+	}})
+	wardtest.Serve(t, issuer, listener)
+	must.OK(t, key.Save(DepositKeyFile(n.Config)))
+	setup, err := nodeconfig.LoadFile(n.Config.File, &pflag.FlagSet{}, config.RoleGateway)
+	must.OK(t, err)
+	return n, setup
+}
+
 func TestAGatewayDoesNotStartWithTheListOfAnUnfinishedRestore(t *testing.T) {
 	for name, c := range map[string]struct {
 		deposited *Assignments
@@ -163,26 +185,12 @@ func TestAGatewayDoesNotStartWithTheListOfAnUnfinishedRestore(t *testing.T) {
 		"the deposit is of d9791532": {nil, true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			listener := testkit.Listen(t)
-			w := wardtest.Write(t, provision.Spec{Gateways: 1, Servers: 1, Verifiers: 1, Issuer: true, Adjust: func(_ *config.Cluster, nodes map[string]*config.Node) {
-				nodes["gateway/gw-1"].Renew.Address, nodes["gateway/gw-1"].Patches = listener.Addr().String(), beforeSwap
-			}})
-			n, key := wardtest.Open(t, w, "gw-1"), backup.NewKey()
-			issuer := wire.NewServer(wardtest.Open(t, w, "op-1").Credentials, slog.New(slog.DiscardHandler), func(string) bool { return true })
-			issuer.RegisterDeposits(oneDeposit{write: func(out io.Writer) error {
-				return key.Seal(out, func(plain io.Writer) error {
-					return depositHead{assignments: c.deposited}.write(plain, depositID{n.Origin, n.Config.Path(), 1, 0})
-				})
-			}})
-			wardtest.Serve(t, issuer, listener)
-			must.OK(t, key.Save(DepositKeyFile(n.Config)))
+			n, setup := besideDeposit(t, func() *Assignments { return c.deposited })
 			must.OK(t, BeginAssignments(n.Config.DataDir, Assignments{Patches: beforeSwap, Revision: 5}))
 			testkit.Write(t, filepath.Join(n.Config.DataDir, StoreFile), "no deposit is loaded")
-			setup, err := nodeconfig.LoadFile(n.Config.File, &pflag.FlagSet{}, config.RoleGateway)
-			must.OK(t, err)
 			before := testkit.Read(t, n.Config.File)
 
-			err = restoreAtStart(t.Context(), n, setup)
+			err := restoreAtStart(t.Context(), n, setup)
 			if c.mayStart {
 				must.OK(t, err)
 			} else {
@@ -194,14 +202,18 @@ func TestAGatewayDoesNotStartWithTheListOfAnUnfinishedRestore(t *testing.T) {
 	}
 }
 
-func TestAStartThatFetchesDepositsKeepsItsOwnListAndNamesOutdatedPatches(t *testing.T) {
-	n := &config.Node{Dir: t.TempDir(), DataDir: t.TempDir(), Patches: beforeSwap}
-	deposited := Assignments{Patches: afterSwap, Revision: 9}
-	outdated, err := keepAssignments(n, deposited)
-	must.OK(t, err)
-	must.Equal(t, outdated, []string{"patch-1"})
-	must.Equal(t, AssignmentsForBackup(n).Revision, int64(10))
-	outdated, err = keepAssignments(n, deposited)
-	must.OK(t, err)
-	must.Equal(t, len(outdated), 0)
+func TestAStartStoresNewerAssignmentsBeforeItFetchesTheStore(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	var fetches atomic.Int32
+	n, setup := besideDeposit(t, func() *Assignments {
+		if fetches.Add(1) > 1 { // the power fails while the store is fetched
+			cancel()
+		}
+		return &Assignments{Patches: afterSwap, Revision: 6}
+	})
+	before := testkit.Read(t, n.Config.File)
+	must.Equal(t, restoreAtStart(ctx, n, setup) != nil, true)
+	must.Equal(t, HasOutdatedAssignments(n.Config), true)
+	must.Equal(t, testkit.Read(t, n.Config.File), before)
 }

@@ -66,6 +66,8 @@ func (c *Cluster) remedyFor(n Node) string {
 		return "on the machine of " + id + ": plug the adapter in; sudo statnet doctor says what else it lacks"
 	case is(wire.HealthDamagedStore):
 		return "restore " + id + " from its deposits within 30 days, while the backup is current: on its machine, stop it, move gateway.db away and start it; see docs/troubleshooting.md"
+	case is(wire.HealthOldAssignments):
+		return "on the machine of " + id + ", at once: stop it, run sudo statnet restore FILE with its backup file, and start it; see docs/troubleshooting.md"
 	case is(clock.HealthStale), is(wire.HealthNoLedger):
 		return "start the verifiers; if they run, on the machine of " + id + ": sudo statnet doctor"
 	case is(unknownHealth):
