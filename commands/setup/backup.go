@@ -27,7 +27,8 @@ func filesOf(n *config.Node) ([]backup.File, error) {
 
 // identityOf lists the files in the folder of n, without the data directory. The certificate is replaced by its newest renewal.
 func identityOf(n *config.Node) (files []backup.File, err error) {
-	err = filepath.WalkDir(n.Dir, func(path string, d fs.DirEntry, err error) error {
+	// With the separator, the walk follows a folder that is a symbolic link.
+	err = filepath.WalkDir(n.Dir+string(filepath.Separator), func(path string, d fs.DirEntry, err error) error {
 		switch {
 		case err != nil:
 			return err

@@ -126,7 +126,9 @@ func restore(cmd *cobra.Command, file string, to target) (*config.Node, error) {
 		return nil, err
 	}
 	defer os.RemoveAll(dir)
-	switch err := backup.ReadArchive(f, backup.ParsePassphrase(passphrase), dir); {
+	archive := newRereader(f)
+	defer archive.discard()
+	switch err := backup.ReadArchive(archive, backup.ParsePassphrase(passphrase), dir); {
 	case backup.IsDamage(err):
 		return nil, &cli.Error{Code: cli.Usage, What: "restore " + file + ": cannot be decrypted", Cause: "the passphrase is wrong, or the file is damaged",
 			Next: "run the command again with the passphrase that backup printed for this file; each backup has its own"}
@@ -137,5 +139,5 @@ func restore(cmd *cobra.Command, file string, to target) (*config.Node, error) {
 		r := gatewayRestore{flags: cmd.Flags(), out: cmd.OutOrStdout(), file: file, folder: dir, to: to}
 		return r.run(cmd.Context())
 	}
-	return checkedBackup{f, backup.ParsePassphrase(passphrase), dir}.install(cmd.Flags(), cmd.OutOrStdout(), to)
+	return checkedBackup{file, archive, backup.ParsePassphrase(passphrase), dir}.install(cmd.Flags(), cmd.OutOrStdout(), to)
 }

@@ -109,7 +109,8 @@ func describeRecords(n *config.Node, files []backup.File) string {
 
 // checkedBackup is a backup file that has been read to its end.
 type checkedBackup struct {
-	file       *os.File
+	name       string
+	file       *rereader
 	passphrase backup.Secret
 	folder     string // has its members, except for the records
 }
@@ -129,8 +130,10 @@ func (b checkedBackup) install(flags *pflag.FlagSet, out io.Writer, to target) (
 	if err := errors.Join(err, os.Remove(filepath.Join(b.folder, savedFile))); err != nil {
 		return nil, err
 	}
-	if _, err := b.file.Seek(0, io.SeekStart); err != nil {
-		return nil, cli.Usagef("copy it to a disk, and restore the copy", "restore %s: a doctor's backup is read twice, so it cannot come from a pipe", b.file.Name())
+	again, err := b.file.again()
+	if err != nil {
+		return nil, &cli.Error{Code: cli.Unexpected, What: "restore " + b.name + ": keep a temporary copy of the pipe", Cause: err.Error(), Err: err,
+			Next: "set TMPDIR to a folder with room for the backup, or restore it from a file"}
 	}
 	r := recordWriter{dir: to.data, out: out}
 	n := b.installedDoctor(to)
@@ -140,8 +143,8 @@ func (b checkedBackup) install(flags *pflag.FlagSet, out io.Writer, to target) (
 	} else if n, err = install(flags, b.folder, to); err != nil {
 		return nil, err
 	}
-	if err := r.restore(b, to.owner); err != nil {
-		return nil, &cli.Error{Code: cli.Unexpected, What: "restore " + b.file.Name() + ": " + n.Path() + " is installed, but some of its records are not", Cause: err.Error(), Err: err,
+	if err := r.restore(again, b.passphrase, to.owner); err != nil {
+		return nil, &cli.Error{Code: cli.Unexpected, What: "restore " + b.name + ": " + n.Path() + " is installed, but some of its records are not", Cause: err.Error(), Err: err,
 			Next: "the same command again, once " + r.dir + " has room for that file's size"}
 	}
 	_, err = fmt.Fprintf(r.out, "restored as of %s: %s\nnot restored: every reading, note, name and result since then. What you have deleted since is back, so repeat any erasure\n", saved, r.contents)
@@ -171,7 +174,7 @@ type recordWriter struct {
 	contents contents
 }
 
-func (w *recordWriter) restore(b checkedBackup, owner string) error {
+func (w *recordWriter) restore(archive io.Reader, passphrase backup.Secret, owner string) error {
 	uid, gid, err := lookupUser(owner)
 	if err != nil {
 		return err
@@ -179,7 +182,7 @@ func (w *recordWriter) restore(b checkedBackup, owner string) error {
 	if err := errors.Join(disk.MakeFolder(w.dir), copier{uid: uid, gid: gid}.setOwner(w.dir)); err != nil {
 		return err
 	}
-	if err := backup.ReadRecords(b.file, b.passphrase, w.add); err != nil {
+	if err := backup.ReadRecords(archive, passphrase, w.add); err != nil {
 		return err
 	}
 	if w.contents.queries == 0 {

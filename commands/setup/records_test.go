@@ -1,6 +1,7 @@
 package setup
 
 import (
+	"fmt"
 	"io"
 	"io/fs"
 	"os"
@@ -81,6 +82,33 @@ func TestADoctorsBackupBringsBackHerRecords(t *testing.T) {
 	for name := range filesIn(t, to.dir) {
 		must.Equal(t, strings.HasPrefix(name, "statnet-records"), false)
 	}
+}
+
+func TestADoctorsBackupRestoresFromAPipe(t *testing.T) {
+	file, passphrase := backedUp(t, practisingDoctor(t))
+	content, to, scratch := testkit.Read(t, file), newDisk(t), t.TempDir()
+	t.Setenv("TMPDIR", scratch)
+	r, w, err := os.Pipe()
+	must.OK(t, err)
+	defer r.Close()
+	go func() {
+		_, _ = w.Write(content)
+		_ = w.Close()
+	}()
+	_, err = restoreTo(fmt.Sprint("/dev/fd/", r.Fd()), passphrase, to)
+	must.OK(t, err)
+	must.Equal(t, filesIn(t, to.data), doctorsRecords)
+	must.Equal(t, len(filesIn(t, scratch)), 0)
+}
+
+func TestAFolderThatIsASymbolicLinkIsBackedUp(t *testing.T) {
+	link := filepath.Join(t.TempDir(), "link")
+	must.OK(t, os.Symlink(practisingDoctor(t), link))
+	file, passphrase := backedUp(t, link)
+	to := newDisk(t)
+	_, err := restoreTo(file, passphrase, to)
+	must.OK(t, err)
+	must.Equal(t, filesIn(t, to.data), doctorsRecords)
 }
 
 func TestARepeatedRestoreAddsRecordsAndOverwritesNone(t *testing.T) {
