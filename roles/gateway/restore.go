@@ -132,6 +132,9 @@ func (r restorer) explain(ctx context.Context, n *config.Node, err error) error 
 		return err
 	case errors.Is(err, backup.ErrSecret) && errors.Is(CheckDepositKey(ctx, r.from, &r.key), ErrOtherKey):
 		return ExplainOtherKey(n, "fetch the deposits of "+n.Path(), "they are encrypted with another key than "+DepositKeyFile(n))
+	case wire.Code(err) == wire.CodeUnknownSigner:
+		return &cli.Error{Code: cli.Unavailable, What: "fetch the deposits of " + n.Path(), Cause: err.Error(), Err: err,
+			Next: `see "A gateway was enrolled again by mistake" in docs/troubleshooting.md, and then repeat this`}
 	case isRefused:
 		return &cli.Error{Code: cli.VerificationFailed, What: "VERIFICATION FAILED: deposit: " + n.Path() + " is not restored", Cause: err.Error(), Err: err,
 			Next: "on the ward's computer, put that file back into " + backup.FolderName + "/deposits/" + n.ID + ".*/ from a snapshot, or move it and all later ones away; then repeat this"}

@@ -42,7 +42,6 @@ func CheckDepositKey(ctx context.Context, from Depository, key *backup.Secret) e
 // ExplainOtherKey returns the refusal of a restore that lacks the key to a gateway's deposits.
 func ExplainOtherKey(n *config.Node, what, cause string) error {
 	return &cli.Error{Code: cli.Refused, What: what, Cause: cause, Err: ErrOtherKey,
-		Next: "sudo statnet restore with the newest file that statnet backup wrote on " + n.ID + ". If " + n.ID + " has been enrolled again since, its former key must " +
-			"return to the roster first: see docs/troubleshooting.md. If the newest file is lost for good, so are the recordings: " +
+		Next: "sudo statnet restore with the newest file that statnet backup wrote on " + n.ID + ". If that file is lost for good, so are the recordings: " +
 			"on the ward's computer, move " + backup.FolderName + "/deposits/" + n.ID + ".* out of " + backup.FolderName + ", and repeat this"}
 }
