@@ -109,10 +109,12 @@ step "a rehearsal, and a restore beside the running ward"
 restore=$(block 'When a machine dies' 2)
 sed 's/10.78.0.1/10.78.0.6/' "$base/homes/home/ward.yaml" > "$base/homes/new-home/ward.yaml"
 inside new-home mount -o remount,bind,ro /mnt/nas
+scratch_folders() { { inside "$1" find /var/tmp /tmp -name 'statnet-check-*' || true; } | sort; } # a machine also sees those of its host
 for name in home new-home; do
+	earlier=$(scratch_folders "$name")
 	on "$name" "echo $ward_passphrase | $restore --check" > "$base/said" 2>&1 || fail "$(cat "$base/said")"
 	says 'The computer would return until .* the proof keys' && says 'gw-1 would return until' && says 'gw-2 would return until'
-	[ -z "$(inside "$name" find /var/tmp /tmp -name 'statnet-check-*')" ] || fail "the rehearsal has left its folder on $name"
+	[ -z "$(scratch_folders "$name" | comm -13 <(echo "$earlier") -)" ] || fail "the rehearsal has left its folder on $name"
 done
 inside new-home mount -o remount,bind,rw /mnt/nas
 refused 6 on new-home "echo $ward_passphrase | $restore -f ward.yaml"
