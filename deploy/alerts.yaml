@@ -190,14 +190,14 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.node }}: the ward's backup has not been current for 15 minutes"
-          action: "Run sudo statnet status, which names the cause and its remedy: a disk or NAS that is not mounted or is full, or a damaged file."
+          action: "Run sudo statnet status, which names the cause and its remedy."
       - alert: StatnetDepositsStale
         expr: statnet_deposit_saved_seconds > 0 and time() - statnet_deposit_saved_seconds > 1200
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "gateway {{ $labels.gateway }} has made no deposit for 20 minutes: if its card dies now, results lose its present patients' past"
-          action: "Start the gateway. If it runs, read journalctl -u statnet-gateway there, which gives the cause. If its card has died, run sudo statnet restore FILE on a new one."
+          action: "If the gateway's card has died, restore it. Otherwise start the gateway. If it runs, read journalctl -u statnet-gateway there, which gives the cause."
 
   - name: statnet-identity
     rules:
