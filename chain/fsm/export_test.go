@@ -26,3 +26,6 @@ func (s *State) AtLeaf(leaf uint64) *Query {
 	}
 	return nil
 }
+
+// Packed counts the packed trends and their shapes.
+func (s *State) Packed() (trends, shapes int) { return len(s.d.Packed), len(s.d.Shapes) }
