@@ -36,7 +36,7 @@ func setting(name string, usual int) int {
 	return cmp.Or(n, usual)
 }
 
-func newLedger(t *testing.T) *fsmtest.Ledger {
+func newLedger(t testing.TB) *fsmtest.Ledger {
 	return fsmtest.New(t, fsmtest.Options{Proofs: true, Gateways: 5, Patients: beds / 5})
 }
 

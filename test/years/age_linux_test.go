@@ -1,0 +1,123 @@
+package years
+
+import (
+	"cmp"
+	"encoding/hex"
+	"os"
+	"path/filepath"
+	"runtime"
+	"strconv"
+	"strings"
+	"testing"
+
+	"statnet/chain"
+	"statnet/chain/fsm"
+	"statnet/chain/record"
+	"statnet/chain/samples"
+	"statnet/store"
+	"statnet/test/fsmtest"
+	"statnet/test/level"
+	"statnet/test/must"
+	"statnet/test/testkit"
+)
+
+// releasedDigests holds the beginning of the state's digest in d9791532, by day, with the usual rounds and sums.
+var releasedDigests = map[int]string{30: "c13f0f1e46b1", 100: "1031b8d5e760", 200: "62d60d9e8f4a", 365: "422cb2dcfe4f"}
+
+// TestAge measures a reader's copy at each age in $DAYS. WATCH_EPOCHS=1 selects five-minute rounds.
+func TestAge(t *testing.T) {
+	level.SkipUnlessLong(t, "a year of ledger")
+	h, file := newHome(newLedger(t)), filepath.Join(t.TempDir(), "ledger.db")
+	var fetched cost
+	for _, field := range strings.Fields(cmp.Or(os.Getenv("DAYS"), "30 100 200 365")) {
+		day, err := strconv.Atoi(field)
+		must.OK(t, err)
+		h.liveUntil(day - 1)
+		v := h.Serve()
+		v.Size = h.State.Size()
+		h.liveUntil(day)
+
+		f := h.open(file, v)
+		stop := testkit.Go(t, f.Run)
+		c := h.fetch(f, v.Size)
+		fetched.cpu, fetched.written = fetched.cpu+c.cpu, fetched.written+c.written
+		daily := h.followEachCheckpoint(f, v)
+		must.OK(t, stop())
+		must.OK(t, f.Close())
+		must.OK(t, h.open(file, v).Close()) // a build may convert the file once
+
+		again, start, heap := h.start(file, v)
+		runtime.KeepAlive(f)
+		var state []byte
+		var digest record.Hash
+		save := costOf(func() { again.View(func(s *fsm.State) { state, _ = s.Snapshot() }) })
+		again.View(func(s *fsm.State) { digest = s.Digest() })
+		must.OK(t, again.Close())
+		t.Logf("day %d: %d records, file %.0f MB, state %.1f MB (a save allocates %.0f), heap %.1f MB; start %.2f s, reads %.0f MB; a day writes %.0f MB; first fetch %.1f s, writes %.0f MB; digest %x",
+			day, len(h.Leaves), usedMB(t, file), float64(len(state))/1e6, save.allocated, heap, start.cpu, start.read, daily.written, fetched.cpu, fetched.written, digest[:6])
+		if heap > 15 || start.read > 80 {
+			t.Errorf("day %d: want at most 15 MB of heap, and 80 MB read at a start", day)
+		}
+		isUsual := h.every == 3 && h.sums == 144
+		if want, isKnown := releasedDigests[day]; isUsual && isKnown {
+			must.Equal(t, hex.EncodeToString(digest[:6]), want)
+		}
+	}
+}
+
+// followEachCheckpoint serves the remaining leaves one checkpoint at a time, and returns what it costs f to follow.
+func (h *home) followEachCheckpoint(f *chain.Follower, v *fsmtest.Verifiers) cost {
+	return costOf(func() {
+		for i := v.Size; i < uint64(len(h.Leaves)); i++ {
+			if e, _ := record.Decode(h.Leaves[i]); e.Type == record.TypeCut {
+				v.Change(func(*fsmtest.Ledger) { v.Size = i + 1 })
+				must.OK(h.T, f.WaitForCheckpoint(h.T.Context(), i+1))
+			}
+		}
+	})
+}
+
+// TestStoresPerDay measures what a day adds for ever beside the ledger.
+func TestStoresPerDay(t *testing.T) {
+	level.SkipUnlessLong(t, "three days of commitments and answers")
+	const days = 3
+	h, dir := newHome(newLedger(t)), t.TempDir()
+	index, err := samples.Open(filepath.Join(dir, "commitments.db"))
+	must.OK(t, err)
+	must.OK(t, index.Begin(nil))
+	batchLists := 0
+	for i := range uint64(days * epochsPerDay) {
+		var signed [][]byte
+		for _, g := range h.Gateways {
+			signed = append(signed, h.Seal(g, h.SampleRecord(g, h.LastEpoch()+i)))
+		}
+		list, err := record.EncodeList(signed)
+		must.OK(t, err)
+		must.OK(t, index.Add(i+1, i, list))
+		batchLists += len(list)
+	}
+	must.OK(t, index.Close())
+
+	id := h.Ask(h.trendOf(h.last(1)))
+	answer := store.Answer{Leaf: h.Seal(h.Gateways[0], h.AnswerRecord(id, h.Gateways[0]))}
+	for _, p := range h.Named[:beds/5] {
+		answer.Parts = append(answer.Parts, store.Part{Ciphertext: make([]byte, 2160+12*427), Proof: make([]byte, 13*36)})
+		answer.Spent = append(answer.Spent, store.Spending{Patient: p, Day: 20_000, Units: 1})
+	}
+	s, err := store.Open(filepath.Join(dir, "gateway.db"), store.Options{Cluster: h.State.Origin()})
+	must.OK(t, err)
+	defer s.Close()
+	c := costOf(func() {
+		for i := range days * 102 {
+			must.OK(t, s.SaveAnswer(fsmtest.Digest(i), answer))
+			must.OK(t, s.CloseQuery(fsmtest.Digest(i), true))
+		}
+	})
+	used, _ := s.Size()
+	commitments, answers := usedMB(t, filepath.Join(dir, "commitments.db"))/days, float64(used)/1e6/days
+	t.Logf("MB a day: commitments.db %.2f; answers in gateway.db %.2f, with %.0f written; in the backup, lists of BATCHes %.2f and of answers %.2f",
+		commitments, answers, c.written/days, float64(batchLists)/1e6/days, float64(len(h.Replies(id)))*102/1e6)
+	if commitments > 4 || answers > 0.5 {
+		t.Error("want at most 4 MB of commitments and 0.5 MB of answers a day, on which the manual's disk sizes rest")
+	}
+}
