@@ -1,8 +1,10 @@
 package wardsim
 
 import (
+	"maps"
 	"time"
 
+	"statnet/chain/record"
 	"statnet/internal/node/health"
 )
 
@@ -57,7 +59,23 @@ func (w *Ward) upsetGateway(g *gateway) {
 	case g.trouble != none && w.Once(25):
 		g.trouble = none
 	}
-	g.lead = w.drift(g.lead)
+	wasAhead := g.lead > 0
+	if g.lead = w.drift(g.lead); wasAhead && g.lead == 0 {
+		w.rewind(g)
+	}
+}
+
+// rewind corrects a gateway's clock that was ahead. Like the product, the gateway keeps heartbeats that are dated up
+// to the next epoch. If it has later ones, it sets aside all from the present epoch on.
+func (w *Ward) rewind(g *gateway) {
+	const epoch = record.WindowGrain * time.Second
+	present := w.Now.Truncate(epoch)
+	for id, at := range g.lastBeat {
+		if !at.Before(present.Add(2 * epoch)) {
+			g.lastBeat[id] = present.Add(-time.Second)
+		}
+	}
+	g.misdated = maps.Clone(g.lastBeat)
 }
 
 // drift returns the error that a clock has in the next minute.

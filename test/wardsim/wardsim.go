@@ -50,6 +50,7 @@ type gateway struct {
 	trouble  trouble
 	lead     time.Duration        // of its clock
 	lastBeat map[string]time.Time // by patient, on its own clock
+	misdated map[string]time.Time // lastBeat when that clock was last set back
 	relayed  []byte               // the report that its server has for the operator
 }
 
@@ -127,9 +128,14 @@ func (w *Ward) Clock() time.Time { return w.Now.Add(w.lead) }
 // Once reports whether something that happens about once in so many minutes does so in this one.
 func (w *Ward) Once(minutes int) bool { return w.random.IntN(minutes) == 0 }
 
-// Overdue returns the patients who have not been recorded for longer than a delay.
+// Overdue returns the patients who have not been recorded for longer than a delay. As docs/notices.md states, a
+// heartbeat that a corrected clock has left behind counts by its wrong date.
 func (w *Ward) Overdue(delay time.Duration) []*Patient {
-	return slices.DeleteFunc(w.sorted(), func(p *Patient) bool { return w.Now.Sub(p.Recorded) <= delay })
+	isRecent := func(at time.Time) bool { return w.Now.Sub(at) <= delay }
+	return slices.DeleteFunc(w.sorted(), func(p *Patient) bool {
+		at := slices.IndexFunc(w.gateways, func(g *gateway) bool { return g.id == p.Gateway })
+		return isRecent(p.Recorded) || isRecent(w.gateways[at].misdated[p.ID])
+	})
 }
 
 func (w *Ward) sorted() (all []*Patient) {
