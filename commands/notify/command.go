@@ -2,7 +2,7 @@
 //
 //	operator: the verdict, every minute ─ ─▶ devices ─┐
 //	                                                  ├─▶ notify.json ─▶ POST to the first URL
-//	querier: a trend, every 15 minutes ────▶ rhythm ──┘                  POST to the second, while all is well
+//	querier: a trend, every 15 or 5 min ───▶ rhythm ──┘                  POST to the second, while all is well
 //
 // The service behind a URL reads every notice, so a notice names no patient and no rhythm. Every node sees the
 // queries, so none depends on a finding.
@@ -29,7 +29,7 @@ const help = "statnet notify --help"
 
 type flags struct {
 	urlFile, aliveFile string
-	silence            time.Duration
+	silence, every     time.Duration
 }
 
 // Command returns the command `statnet notify`.
@@ -46,21 +46,28 @@ and reads no heart data. As a querier it queries the last hour of all its patien
 asystole, sustained or fast VT, pauses over 5 s, rates under 35 or over 180/min, and a signal that ends after an
 urgent event. Both send a summary at 08:00.
 
-statnet is no alarm system: a finding is reported 3 to 18 minutes after the event, and some events are missed.`,
+statnet is no alarm system: a finding is reported 3 to 18 minutes after the event, and some events are missed.
+With --every 5m it is reported after 3 to 8 minutes. That triples the watch's queries and their share of every
+node's disk. A patient stays at 15 minutes if a rule about her has a budget under 576.`,
 		Example: `  statnet notify
-  statnet notify --url-file nurses.url --alive-url-file alive.url --silence 1h`,
+  statnet notify --url-file nurses.url --alive-url-file alive.url --silence 1h
+  statnet notify --url-file doctor.url --every 5m`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return f.run(cmd) },
 	}
 	cmd.Flags().StringVar(&f.urlFile, "url-file", "", "file of mode 0600 with the URL that gets the notices (default: standard output)")
 	cmd.Flags().StringVar(&f.aliveFile, "alive-url-file", "", "file of mode 0600 with a URL that is called every 30 minutes while the watch works")
 	cmd.Flags().DurationVar(&f.silence, "silence", outageAfter, "operators: how long a strap may be silent without a notice, at least 5m")
+	cmd.Flags().DurationVar(&f.every, "every", roundEvery, "queriers: the time between rounds, 15m or 5m")
 	return cmd
 }
 
 func (f flags) run(cmd *cobra.Command) error {
 	if f.silence < health.Silence {
 		return cli.Usagef(help, "--silence %s: must be at least 5m, because gateways report only once a minute", f.silence)
+	}
+	if f.every != roundEvery && f.every != epoch {
+		return cli.Usagef(help, "--every %s: must be 15m or 5m", config.Duration(f.every))
 	}
 	w := &watch{channel: printer{cmd.OutOrStdout(), time.Now}, now: time.Now}
 	if err := f.openChannels(w); err != nil {

@@ -125,9 +125,16 @@ func newWard(t *testing.T) *ward {
 	for _, id := range append(patients, "p-0004") {
 		w.days[id] = days.New(midnight, true)
 	}
-	w.simulation = simulate(t, &rhythm{id: "watch", query: w.query,
-		cluster: func() *config.Cluster { return w.config }, knownAF: func() map[string]bool { return w.known }})
+	w.simulation = simulate(t, nil)
+	w.restartWith(roundEvery)
 	return w
+}
+
+// restartWith starts the watch anew with a value of --every.
+func (w *ward) restartWith(every time.Duration) {
+	w.observer = &rhythm{id: "watch", every: every, log: w.log, query: w.query,
+		cluster: func() *config.Cluster { return w.config }, knownAF: func() map[string]bool { return w.known }}
+	w.restart()
 }
 
 func (w *ward) query(_ context.Context, patients []string, from, to time.Time) (report.Courses, error) {

@@ -63,7 +63,7 @@ func selectPatients(c *config.Cluster, groups []querier.TrendGroup, patients map
 		var ids []string
 		for _, id := range g.Patients {
 			p := patients[id]
-			p.SmallBudget = hasSmallBudget(c, id)
+			p.SmallBudget = hasBudgetUnder(c, id, leastBudget)
 			p.CoarseGrain = g.Rule.Grain > config.DefaultGrain // the ledger refuses every trend under such a rule
 			if !p.SmallBudget && !p.CoarseGrain {
 				ids = append(ids, id)
@@ -76,10 +76,10 @@ func selectPatients(c *config.Cluster, groups []querier.TrendGroup, patients map
 	return selected
 }
 
-// hasSmallBudget reports whether watching a patient would lock another querier out. Each rule has its own budget, but
-// a gateway compares it with what all queriers have spent.
-func hasSmallBudget(c *config.Cluster, patient string) bool {
-	return slices.ContainsFunc(c.Policy, func(r config.Rule) bool { return r.Budget < leastBudget && coversPatient(c, r, patient) })
+// hasBudgetUnder reports whether any querier's rule about a patient has a smaller budget, so that the watch could lock
+// that querier out. Each rule has its own budget, but a gateway compares it with what all queriers have spent.
+func hasBudgetUnder(c *config.Cluster, patient string, least int) bool {
+	return slices.ContainsFunc(c.Policy, func(r config.Rule) bool { return r.Budget < least && coversPatient(c, r, patient) })
 }
 
 // coversPatient reports whether a rule covers a patient, by name or in a cohort.

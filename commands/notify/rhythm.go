@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"slices"
 	"time"
 
@@ -15,51 +16,68 @@ import (
 )
 
 const (
-	roundEvery = 15 * time.Minute
-	window     = time.Hour // longer than a round, so that it has the beginnings of the events that end in one
+	roundEvery = 15 * time.Minute // of the regular rounds; see interval.go for the others
+	window     = time.Hour        // longer than a round, so that it has the beginnings of the events that end in one
 	maxGap     = 24 * time.Hour
 
 	// roundDelay is how long after the end of its window a round begins. The margin allows for other clocks.
 	roundDelay = querier.EpochDelay + 5*time.Second
 
-	repeatAfter    = time.Minute // of a round that has failed
+	repeatAfter    = time.Minute // of a regular round that has failed
 	unwatchedAfter = 45 * time.Minute
 )
 
 // rhythm is the observer of a querier.
 type rhythm struct {
 	id      string
+	every   time.Duration // roundEvery, or epoch for interim rounds as well
+	log     *slog.Logger
 	cluster func() *config.Cluster
 	query   func(ctx context.Context, patients []string, from, to time.Time) (report.Courses, error) // called concurrently
 	knownAF func() map[string]bool
 
-	failedAt time.Time // when the last round began that failed at its first attempt
+	failedAt time.Time // when the last regular round began that failed at its first attempt
 	lagging  []string  // of that round; a repeat would only spend their budget
+	repeated time.Time // the end of the window with which that round was repeated; zero until then
 }
 
 // windowEnd returns the end of the window to query.
-func windowEnd(now time.Time) time.Time { return now.Add(-roundDelay).Truncate(roundEvery) }
+func (r *rhythm) windowEnd(now time.Time) time.Time { return now.Add(-roundDelay).Truncate(r.every) }
 
 // round returns the end of the window to query, and a later time once a failed round is to be repeated.
-func (r *rhythm) round(now time.Time) time.Time {
-	if r.isRepeat(now) {
-		return windowEnd(now).Add(repeatAfter)
+func (r *rhythm) round(last, now time.Time) time.Time {
+	end := r.windowEnd(now)
+	switch lastEnd := last.Truncate(epoch); {
+	case lastEnd.After(end) && !lastEnd.After(now.Add(-roundDelay)):
+		return last // an interim round before the option was removed; an older window would look like a clock that was set back
+	case r.isRepeat(now):
+		return end.Add(repeatAfter)
 	}
-	return windowEnd(now)
+	return end
 }
 
+// isRepeat reports whether the round at a time repeats a failed one. If that has outlasted its epoch, the repeat takes
+// the place of an interim round.
 func (r *rhythm) isRepeat(now time.Time) bool {
-	return windowEnd(r.failedAt).Equal(windowEnd(now)) && now.Sub(r.failedAt) >= repeatAfter
+	end := r.windowEnd(now)
+	isOver := !r.repeated.IsZero() && !r.repeated.Equal(end)
+	return !isOver && isSameQuarter(r.windowEnd(r.failedAt), end) && now.Sub(r.failedAt) >= repeatAfter
 }
 
 // observe returns an error unless every patient whom the watch may query has a current result.
 func (r *rhythm) observe(ctx context.Context, s *state, now time.Time) (_ news, err error) {
-	cluster, end, repeat := r.cluster(), windowEnd(now), r.isRepeat(now)
+	cluster, end, repeat := r.cluster(), r.windowEnd(now), r.isRepeat(now)
+	interim := !repeat && r.isInterim(s.Round, end)
 	groups := querier.DividePatients(cluster, r.id, false)
 	s.Patients = enrol(s.Patients, admitted(cluster), querier.PatientsOf(groups), end)
 	selected := selectPatients(cluster, groups, s.Patients)
+	noInterim := r.markNoInterim(cluster, slices.Concat(selected...), s.Patients)
+	queried := selected
+	if interim {
+		queried = selectInterim(selected, s.Patients, end)
+	}
 	t := &trends{query: r.query, patients: s.Patients, knownAF: r.knownAF(), end: end}
-	t.queryGroups(selected, func(group *trends, ids []string) {
+	t.queryGroups(queried, func(group *trends, ids []string) {
 		if repeat {
 			group.queryAgain(ctx, slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return slices.Contains(r.lagging, id) }))
 		} else {
@@ -70,12 +88,22 @@ func (r *rhythm) observe(ctx context.Context, s *state, now time.Time) (_ news, 
 	if len(selected) == 0 {
 		err = cmp.Or(checkPolicy(cluster, r.id), errors.New("the policy leaves no patient to watch"))
 	}
-	if err != nil && !repeat {
-		r.failedAt, r.lagging = now, t.lagging
+	switch {
+	case repeat:
+		r.repeated = end
+	case err != nil && !interim:
+		r.failedAt, r.lagging, r.repeated = now, t.lagging, time.Time{}
 	}
-	findings, unwatched := 0, map[cause]int{}
-	for _, p := range s.Patients {
-		if p.takeDue(end) { // rounds are exactly 15 minutes apart, unlike the times at which they finish
+	findings, unwatched := takeNews(s.Patients, end, now)
+	sentences := slices.Concat(describeFindings(findings), r.describeUnwatched(unwatched), describeSkipped(t.skipped), describeNoInterim(noInterim))
+	return news{sentences, findings > 0}, err
+}
+
+// takeNews counts the patients who have a finding that is due, and by cause those who are newly unwatched. It notes that they are told.
+func takeNews(patients map[string]*patient, end, now time.Time) (findings int, unwatched map[cause]int) {
+	unwatched = map[cause]int{}
+	for _, p := range patients {
+		if p.takeDue(end) { // windows end at exact intervals, unlike the times at which rounds finish
 			findings++
 		}
 		c := p.causeAt(now)
@@ -84,7 +112,7 @@ func (r *rhythm) observe(ctx context.Context, s *state, now time.Time) (_ news, 
 		}
 		p.Unwatched, p.Cause = c != watched, c
 	}
-	return news{slices.Concat(describeFindings(findings), r.describeUnwatched(unwatched), describeSkipped(t.skipped)), findings > 0}, err
+	return findings, unwatched
 }
 
 // enrol returns the entries of the patients who are admitted now. named are those whom the querier may watch.
@@ -105,8 +133,18 @@ func enrol(before map[string]*patient, admitted, named []string, end time.Time) 
 
 func (p *patient) isNamed() bool { return !p.Since.IsZero() }
 
-// isCurrent reports whether a patient is judged into the newest 15 minutes of a window. Its last epochs may be late.
-func (p *patient) isCurrent(end time.Time) bool { return p.SeenUntil.After(end.Add(-roundEvery)) }
+// isCurrent reports whether a patient is judged into the newest 15 minutes of the last regular window that ends by a
+// time. Its last epochs may be late.
+func (p *patient) isCurrent(end time.Time) bool {
+	return p.SeenUntil.After(end.Truncate(roundEvery).Add(-roundEvery))
+}
+
+// isAnswered reports whether the last round that queried a patient has brought her a current result. That she is
+// current does not show it, because an interim round may have made her so.
+func (p *patient) isAnswered(end time.Time) bool {
+	hasAdvanced := p.SeenUntil.After(p.seenBefore) || p.SeenUntil.Equal(end)
+	return hasAdvanced && p.isCurrent(end)
+}
 
 // cause says why a patient is not watched. The state stores these names.
 type cause string
@@ -142,7 +180,7 @@ func (p *patient) causeAt(now time.Time) cause {
 func (p *patient) isTold(c cause) bool { return p.Unwatched && cmp.Or(p.Cause, c) == c }
 
 func (r *rhythm) summarise(s *state, now time.Time) []string {
-	recorded, other, causes := 0, 0, map[cause]int{}
+	recorded, other, noInterim, causes := 0, 0, 0, map[cause]int{}
 	for _, p := range s.Patients {
 		c := p.causeAt(now)
 		causes[c]++
@@ -152,10 +190,13 @@ func (r *rhythm) summarise(s *state, now time.Time) []string {
 		if p.OtherEvents {
 			other++
 		}
+		if p.NoInterim {
+			noInterim++
+		}
 		p.Recorded, p.OtherEvents = false, false
 	}
 	text := fmt.Sprintf("Heartbeats of %d of %s were watched, and %d had events that need no notice.", recorded, cli.Count(len(s.Patients), "patient"), other)
-	return append([]string{text}, r.describeUnwatched(causes)...)
+	return slices.Concat([]string{text}, r.describeUnwatched(causes), describeNoInterim(noInterim))
 }
 
 func describeFindings(n int) []string {

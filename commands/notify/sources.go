@@ -42,13 +42,16 @@ func (f flags) newObserver(ctx context.Context, n *node.Node, ledger *chain.Foll
 	}
 	s := source{n, ledger}
 	if n.Config.Role == config.RoleOperator {
+		if f.every != roundEvery { // no error, because the services of both watches read one file of options
+			n.Log.Info("--every applies only to a querier's watch; an operator's looks once a minute")
+		}
 		return &devices{silence: f.silence, examine: s.examine}, nil
 	}
 	if err := checkPolicy(s.cluster(), n.Config.ID); err != nil {
 		return nil, err
 	}
 	knownAF := func() map[string]bool { return dashboard.KnownAF(n.Config.DataDir) }
-	return &rhythm{id: n.Config.ID, cluster: s.cluster, query: s.query, knownAF: knownAF}, s.deleteQueries()
+	return &rhythm{id: n.Config.ID, every: f.every, log: n.Log, cluster: s.cluster, query: s.query, knownAF: knownAF}, s.deleteQueries()
 }
 
 // cluster returns the roster and the policy in force.

@@ -70,6 +70,9 @@ func (t *trends) queryGroups(groups [][]string, query func(group *trends, ids []
 
 // queryAll queries the last hour of some patients, and then the gap of those whose gateway is back after a longer time.
 func (t *trends) queryAll(ctx context.Context, ids []string) {
+	for _, id := range ids {
+		t.patients[id].seenBefore = t.patients[id].SeenUntil
+	}
 	spent, others := t.splitByBudget(ids)
 	t.queryHour(ctx, others)
 	t.queryHour(ctx, spent) // apart, lest their gateways decline for the others
@@ -205,13 +208,13 @@ func (t *trends) splitByBudget(ids []string) (spent, others []string) {
 func (t *trends) unanswered(ids []string) []string {
 	return slices.DeleteFunc(slices.Clone(ids), func(id string) bool {
 		_, isBack := t.back[id]
-		return isBack || t.patients[id].isCurrent(t.end)
+		return isBack || t.patients[id].isAnswered(t.end)
 	})
 }
 
 // check returns an error unless each of some patients has a current result.
 func (t *trends) check(ids []string) error {
-	lacking := slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return t.patients[id].isCurrent(t.end) })
+	lacking := slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return t.patients[id].isAnswered(t.end) })
 	if len(lacking) == 0 {
 		return nil
 	}
