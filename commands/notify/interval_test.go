@@ -58,14 +58,14 @@ func TestInterimRoundsTellAFindingWithinEightMinutes(t *testing.T) {
 
 func TestADeferralLastsAsLongWithInterimRounds(t *testing.T) {
 	w := newInterimWard(t)
+	w.happens("p-0001", vf, "1:01", 0, 20*second, 0)
 	w.happens("p-0001", vf, "1:06", 0, 20*second, 0)
-	w.happens("p-0001", vf, "1:11", 0, 20*second, 0)
 	w.runUntil("1:14")
 	w.restartWith(roundEvery)
 	w.runUntil("1:20")
 	w.restartWith(epoch)
 	w.runUntil("2:30")
-	w.expect("01:13"+finding, "01:43"+finding)
+	w.expect("01:08"+finding, "01:38"+finding)
 }
 
 func TestABudgetUnder576KeepsAPatientAtFifteenMinutes(t *testing.T) {
@@ -167,6 +167,18 @@ func TestInterimRoundsLeaveOutAPatientWhoMakesQueriesFail(t *testing.T) {
 	w.inject(failing(errors.New("a trend does not decode"), "p-0001"))
 	w.runUntil("2:00")
 	w.expect("01:38"+finding, "01:48 1 patient has not been watched for 45 min or more")
+}
+
+func TestAGatewayThatIsAlwaysTenMinutesLateStaysWatched(t *testing.T) {
+	w := newInterimWard(t)
+	w.happens("p-0002", vf, "1:21", 0, minute, 0)
+	for ; w.clock.Before(at("2:10")); w.clock = w.clock.Add(epoch) {
+		end := w.clock.Truncate(epoch)
+		w.missing["p-0002"] = stat.Absence{Reason: string(fsm.NotCommitted), From: end.Add(-10 * minute), To: end}
+		w.step(t.Context())
+	}
+	w.expect("01:38" + finding)
+	must.Equal(t, w.logged.String(), "")
 }
 
 func TestAnOutageIsToldAndCaughtUpAlikeAtBothIntervals(t *testing.T) {
