@@ -80,6 +80,7 @@ func (n *Node) Run(ctx context.Context) error {
 		loops = n.upgradeLoops()
 	}
 	eg, work := errgroup.WithContext(ctx)
+	eg.Go(func() error { return n.replica.DB.AwaitDamage(work) })
 	for _, loop := range loops {
 		eg.Go(func() error { return loop(work) })
 	}

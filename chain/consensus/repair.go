@@ -59,6 +59,9 @@ func repair(ctx context.Context, cfg Config, fresh ledger.StateFactory) (done Re
 	if err := r.checkRepairable(); err != nil {
 		return done, err
 	}
+	if err := disk.SuspectLog(r.n.ledgerFile()); err != nil { // a start would check only the newest pages
+		return done, err
+	}
 	n, err := open(cfg, fresh)
 	if damage := (*disk.DamageError)(nil); errors.As(err, &damage) {
 		if damage.File != r.n.ledgerFile() {

@@ -46,11 +46,11 @@ func (r *repairer) rebuild(ctx context.Context) (err error) {
 func (r *repairer) rebuildTo(ctx context.Context, base manifest, s note.Signed) (err error) {
 	n := r.n
 	leaves, fresh := n.file("repair.db"), n.file("ledger.db.new")
-	clear := func() error { return errors.Join(os.RemoveAll(leaves), os.RemoveAll(fresh)) }
+	clear := func() error { return errors.Join(os.RemoveAll(leaves), disk.RemoveLog(fresh)) }
 	if err := clear(); err != nil {
 		return err
 	}
-	if n.replica.Ledger, err = ledger.Open(fresh, disk.OpenBolt, n.cfg.Genesis, n.cfg.Cluster, n.newState); err != nil {
+	if n.replica.Ledger, err = ledger.Open(fresh, disk.OpenLog, n.cfg.Genesis, n.cfg.Cluster, n.newState); err != nil {
 		return err
 	}
 	err = errors.Join(r.fillLedger(ctx, leaves, base, s), n.replica.Close())

@@ -205,6 +205,7 @@ func (n *Node) installLeaves(db *bolt.DB, replayed *ledger.Ledger, own uint64, m
 	tree := l.Tree.Clone()
 	err := db.View(func(from *bolt.Tx) error {
 		return l.DB.Update(func(tx *bolt.Tx) error {
+			l.DB.Bucket(tx, ledger.BucketKey).CheckAll() // the new keys may fall on any page
 			return errors.Join(putLeaves(tx, &tree, from.Bucket([]byte(ledger.BucketLeaf)), m.Size),
 				ledger.PutValue(tx, ledger.BucketState, "restored", restoredTo(m.Applied)), ledger.PutHead(tx, m.Applied, &tree))
 		})

@@ -6,8 +6,6 @@ import (
 	"errors"
 	"slices"
 
-	bolt "go.etcd.io/bbolt"
-
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/config"
@@ -138,9 +136,9 @@ func (l *legacyReplay) reject(leaf uint64) {
 // RollBack removes the BATCHes after leaf, because the upgrade to protocol version 5 may have
 // truncated the ledger. Earlier BATCHes stay, since no other verifier may have their lists.
 func (x *Index) RollBack(leaf uint64) error {
-	return x.db.Update(func(tx *bolt.Tx) error {
+	return x.update(func(tx transaction) error {
 		var gone [][]byte
-		lists := tx.Bucket([]byte(bucketList))
+		lists := tx.bucket(bucketList).CheckAll()
 		err := lists.ForEach(func(digest, at []byte) error {
 			if binary.BigEndian.Uint64(at) > leaf {
 				gone = append(gone, digest)
@@ -153,11 +151,12 @@ func (x *Index) RollBack(leaf uint64) error {
 		if err != nil {
 			return err
 		}
-		c := tx.Bucket([]byte(bucketBatch)).Cursor()
+		samples, links := tx.bucket(bucketSample).CheckAll(), tx.bucket(bucketLink).CheckAll()
+		c := tx.bucket(bucketBatch).CheckAll().Cursor()
 		k, items := c.Last()
 		for ; k != nil && binary.BigEndian.Uint64(k) > leaf; k, items = c.Last() {
 			for ; len(items) >= itemSize; items = items[itemSize:] {
-				if err := deleteSample(tx, items[:itemSize]); err != nil {
+				if err := deleteSample(tx, samples, links, items[:itemSize]); err != nil {
 					return err
 				}
 			}

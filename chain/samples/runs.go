@@ -4,8 +4,6 @@ import (
 	"bytes"
 	"encoding/binary"
 
-	bolt "go.etcd.io/bbolt"
-
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/internal/disk"
@@ -25,16 +23,16 @@ const (
 	maxEpoch = 1<<32 - 1
 )
 
-func (r run) put(tx *bolt.Tx, p record.Pseudonym) error {
+func (r run) put(tx transaction, p record.Pseudonym) error {
 	v := binary.BigEndian.AppendUint32(nil, r.to)
 	v = binary.BigEndian.AppendUint32(v, r.before)
 	v = binary.BigEndian.AppendUint32(v, r.begun)
 	return put(tx, bucketRun, epochKey(p[:], uint64(r.from)), binary.BigEndian.AppendUint64(v, r.first))
 }
 
-func readRun(tx *bolt.Tx, k, v []byte) (r run, err error) {
+func readRun(tx transaction, k, v []byte) (r run, err error) {
 	if len(v) != runSize {
-		return r, disk.Damaged(tx.DB().Path(), "run of %d bytes", len(v))
+		return r, disk.Damaged(tx.path(), "run of %d bytes", len(v))
 	}
 	u := binary.BigEndian.Uint32
 	return run{from: u(k[len(k)-4:]), to: u(v), before: u(v[4:]), begun: u(v[8:]), first: binary.BigEndian.Uint64(v[12:])}, nil
@@ -42,9 +40,9 @@ func readRun(tx *bolt.Tx, k, v []byte) (r run, err error) {
 
 // appendEpoch adds an epoch to a patient's runs. It must be later than the others of its stay, but
 // the gateway of a later stay may have committed first.
-func appendEpoch(tx *bolt.Tx, p record.Pseudonym, epoch uint32, first uint64) error {
+func appendEpoch(tx transaction, p record.Pseudonym, epoch uint32, first uint64) error {
 	next := run{from: epoch, to: epoch + 1, begun: epoch, first: first}
-	if k, v := seekBefore(tx.Bucket([]byte(bucketRun)).Cursor(), p[:], uint64(epoch)+1); bytes.HasPrefix(k, p[:]) {
+	if k, v := seekBefore(tx.bucket(bucketRun).Cursor(), p[:], uint64(epoch)+1); bytes.HasPrefix(k, p[:]) {
 		last, err := readRun(tx, k, v)
 		if err != nil || epoch < last.to {
 			return err
@@ -62,22 +60,23 @@ func appendEpoch(tx *bolt.Tx, p record.Pseudonym, epoch uint32, first uint64) er
 }
 
 // rebuildRuns recomputes all runs from the commitments.
-func rebuildRuns(tx *bolt.Tx) error {
-	err := tx.DeleteBucket([]byte(bucketRun))
+func rebuildRuns(tx transaction) error {
+	tx.bucket(bucketRun).CheckAll() // bbolt visits each page to free it
+	err := tx.raw.DeleteBucket([]byte(bucketRun))
 	if err == nil {
-		_, err = tx.CreateBucket([]byte(bucketRun))
+		_, err = tx.raw.CreateBucket([]byte(bucketRun))
 	}
 	if err != nil {
 		return err
 	}
-	return tx.Bucket([]byte(bucketLink)).ForEach(func(k, v []byte) error { return countLink(tx, k, v) })
+	return tx.bucket(bucketLink).CheckAll().ForEach(func(k, v []byte) error { return countLink(tx, k, v) })
 }
 
 // countLink adds a row of the link bucket to its patient's runs. A beatless epoch is in no run,
 // so disclosure control does not count it as recorded time.
-func countLink(tx *bolt.Tx, k, v []byte) error {
+func countLink(tx transaction, k, v []byte) error {
 	if len(k) != 16+4 || len(v) < linkSize {
-		return disk.Damaged(tx.DB().Path(), "commitment of %d bytes", len(v))
+		return disk.Damaged(tx.path(), "commitment of %d bytes", len(v))
 	}
 	if len(v) == beatlessSize {
 		return nil
@@ -86,8 +85,8 @@ func countLink(tx *bolt.Tx, k, v []byte) error {
 }
 
 // ensureRuns builds the runs of a file that an older build wrote without them.
-func ensureRuns(tx *bolt.Tx) error {
-	if k, _ := tx.Bucket([]byte(bucketRun)).Cursor().First(); k != nil {
+func ensureRuns(tx transaction) error {
+	if k, _ := tx.bucket(bucketRun).Cursor().Last(); k != nil {
 		return nil
 	}
 	return rebuildRuns(tx)
@@ -99,11 +98,11 @@ func ensureRuns(tx *bolt.Tx) error {
 func (x *Index) Recorded(chain fsm.ChainID, window record.Span, leaf uint64) (runs []record.Span, known record.Span, err error) {
 	p := chain.Patient
 	stay := record.Span{From: chain.Span.From / record.WindowGrain, To: min(chain.Span.To/record.WindowGrain, maxEpoch)}
-	err = x.db.View(func(tx *bolt.Tx) error {
+	err = x.view(func(tx transaction) error {
 		if known, err = coveredSpan(tx, p, window, stay, leaf); err != nil || known.Empty() {
 			return err
 		}
-		c := tx.Bucket([]byte(bucketRun)).Cursor()
+		c := tx.bucket(bucketRun).Cursor()
 		for k, v := seekBefore(c, p[:], known.From+1); bytes.HasPrefix(k, p[:]); k, v = c.Next() {
 			r, err := readRun(tx, k, v)
 			if err != nil || uint64(r.from) >= known.To {
@@ -125,14 +124,14 @@ func (x *Index) Recorded(chain fsm.ChainID, window record.Span, leaf uint64) (ru
 
 // coveredSpan cuts a window to the part of a stay's chain since its last reset, as the chain stood
 // below leaf.
-func coveredSpan(tx *bolt.Tx, p record.Pseudonym, window, stay record.Span, leaf uint64) (record.Span, error) {
+func coveredSpan(tx transaction, p record.Pseudonym, window, stay record.Span, leaf uint64) (record.Span, error) {
 	// The search starts at the first commitment after the window. Starting from the newest one, it
 	// would pass every commitment that was accepted since leaf.
 	last, row, err := findRowBefore(tx, p, min(firstEpochFrom(tx, p, window.To)+1, stay.To), leaf)
 	if err != nil || row == nil || last < stay.From {
 		return record.Span{}, err
 	}
-	c := tx.Bucket([]byte(bucketRun)).Cursor()
+	c := tx.bucket(bucketRun).Cursor()
 	for k, v := seekBefore(c, p[:], stay.To); bytes.HasPrefix(k, p[:]); k, v = c.Prev() {
 		if r, err := readRun(tx, k, v); err != nil || r.first < max(leaf, 1) {
 			// A run knows nothing of stays, so it may have begun in an earlier one.
@@ -140,13 +139,13 @@ func coveredSpan(tx *bolt.Tx, p record.Pseudonym, window, stay record.Span, leaf
 			return window.Intersect(record.Span{From: begun, To: last + 1}), err
 		}
 	}
-	return record.Span{}, disk.Damaged(tx.DB().Path(), "commitment of epoch %d is in no run", last)
+	return record.Span{}, disk.Damaged(tx.path(), "commitment of epoch %d is in no run", last)
 }
 
 // firstEpochFrom returns the epoch of a patient's first commitment from the given epoch on, or the
 // given one if there is none.
-func firstEpochFrom(tx *bolt.Tx, p record.Pseudonym, epoch uint64) uint64 {
-	if k, _ := tx.Bucket([]byte(bucketLink)).Cursor().Seek(epochKey(p[:], epoch)); bytes.HasPrefix(k, p[:]) {
+func firstEpochFrom(tx transaction, p record.Pseudonym, epoch uint64) uint64 {
+	if k, _ := tx.bucket(bucketLink).Cursor().Seek(epochKey(p[:], epoch)); bytes.HasPrefix(k, p[:]) {
 		return uint64(binary.BigEndian.Uint32(k[len(p):]))
 	}
 	return epoch

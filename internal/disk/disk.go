@@ -1,9 +1,10 @@
 // Package disk stores files so that a power cut or a bad sector cannot change them unnoticed. It
-// replaces files atomically, checks every page of a bbolt database before opening it, and
+// replaces files atomically, checks every page of a bbolt database before bbolt follows it, and
 // reports damage as a [DamageError].
 //
 //	WriteFile: temporary file ▸ fsync ▸ rename ▸ fsync of the directory
 //	OpenBolt:  both metas ▸ length ▸ every page of every tree ▸ bbolt.Open
+//	OpenLog:   both metas ▸ length ▸ last path of every tree ▸ freelist ▸ bbolt.Open ▸ other pages on first use
 //
 // bbolt's own checks are not enough. It can open a truncated file without an error, silently
 // drops the last transaction if the newest meta page is broken, and on a broken page panics in

@@ -17,6 +17,9 @@ func (v *Verifier) withHistory(ctx context.Context, f func(*fsm.State) error) er
 	for {
 		var err error
 		v.Ledger.View(func(s *fsm.State) { err = f(s) })
+		if v.Index.Damage() != nil { // the planner may have found too little
+			return disclosure.ErrBehind
+		}
 		missing, ok := errors.AsType[*disclosure.MissingLists](err)
 		if !ok {
 			return err

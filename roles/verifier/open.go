@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
-	"os"
 	"path/filepath"
 	"slices"
 	"time"
@@ -92,7 +91,7 @@ func openVerifier(n *node.Node, api, raft net.Listener, o options) (*Verifier, e
 	}
 	ledger.Blobs().CountExternal(items.Used)
 	v := &Verifier{
-		ID: n.Config.ID, Cluster: n.Cluster, Origin: n.Origin, Signer: n.Key, Ledger: ledger,
+		ID: n.Config.ID, Cluster: n.Cluster, Origin: n.Origin, Signer: indexSigner{n.Key, index}, Ledger: ledger,
 		Waits: ledger.AwaitsUpgrade(), Peers: p, HE: n.HE, Proofs: n.Proofs, Index: index, Answers: items, KeepAnswers: answerRetention(n.Config), Now: n.Clock.Now, Log: n.Log, Dir: n.Config.DataDir,
 		clockFault: n.Clock.Fault, hold: held,
 	}
@@ -133,7 +132,7 @@ func openIndex(file string, ledger Ledger, log *slog.Logger) (*samples.Index, er
 }
 
 func recreateIndex(file string) (*samples.Index, error) {
-	if err := os.Remove(file); err != nil {
+	if err := disk.RemoveLog(file); err != nil {
 		return nil, err
 	}
 	return samples.Open(file)

@@ -59,7 +59,8 @@ func (own candidates) search(epoch uint64) (int, *candidate) {
 func refusal(c fsm.Code, text string) error { return &fsm.Refusal{Code: c, Text: text} }
 
 // viewPool calls f with the ledger's state, after it has checked the pool against that state. It
-// reports false, and does neither, while the index lacks the newest BATCH.
+// reports false, and does neither, while the index lacks the newest BATCH. It also reports false if
+// f has met a damaged page of the index.
 func (v *Verifier) viewPool(f func(*fsm.State)) (ok bool) {
 	v.Ledger.View(func(s *fsm.State) {
 		if ok = v.caughtUp(s); ok {
@@ -67,7 +68,7 @@ func (v *Verifier) viewPool(f func(*fsm.State)) (ok bool) {
 			f(s)
 		}
 	})
-	return ok
+	return ok && v.Index.Damage() == nil
 }
 
 // updatePool checks the pool against the ledger, unless the index is behind.

@@ -87,14 +87,14 @@ func TestReadLedger(t *testing.T) {
 		return errors.Join(tx.Bucket([]byte(ledger.BucketLeaf)).Put(ledger.BE64(2), []byte("other")), tx.Bucket([]byte(ledger.BucketNote)).Put([]byte("newest"), []byte("ab")))
 	})
 	must.OK(t, err)
-	if _, err := l.Leaf(2); ledgertest.DamagedFile(err) == "" {
-		t.Errorf("an altered leaf: %v, want damage", err)
-	}
 	if _, err := l.ReadValue(ledger.BucketNote, "newest"); ledgertest.DamagedFile(err) == "" {
 		t.Errorf("a value too short for its checksum: %v, want damage", err)
 	}
 	if v, err := l.ReadValue(ledger.BucketNote, "none"); v != nil || err != nil {
 		t.Errorf("a value that was never written: %q, %v; want neither", v, err)
+	}
+	if _, err := l.Leaf(2); ledgertest.DamagedFile(err) == "" {
+		t.Errorf("an altered leaf: %v, want damage", err)
 	}
 }
 
@@ -105,11 +105,11 @@ func TestLedgerOfAnother(t *testing.T) {
 	one, other := fsmtest.New(t, fsmtest.Options{}), fsmtest.New(t, fsmtest.Options{Gateways: 2})
 	path := t.TempDir() + "/ledger.db"
 	must.OK(t, ledgertest.Open(t, path, one).Close())
-	if _, err := ledger.Open(path, disk.OpenBolt, other.Leaves[0], one.Cluster, ledger.RealState); err == nil || !strings.Contains(err.Error(), "another ledger") {
+	if _, err := ledger.Open(path, disk.OpenLog, other.Leaves[0], one.Cluster, ledger.RealState); err == nil || !strings.Contains(err.Error(), "another ledger") {
 		t.Errorf("opened for another GENESIS: %v", err)
 	}
 	for name, leaf := range map[string][]byte{"junk": []byte("junk"), "a CUT": one.Leaves[1]} {
-		if _, err := ledger.Open("", disk.OpenBolt, leaf, one.Cluster, ledger.RealState); err == nil {
+		if _, err := ledger.Open("", disk.OpenLog, leaf, one.Cluster, ledger.RealState); err == nil {
 			t.Errorf("%s was taken for GENESIS", name)
 		}
 	}
@@ -191,7 +191,7 @@ func TestStateSnapshot(t *testing.T) {
 		t.Errorf("a changed leaf: %v, want damage", err)
 	}
 	must.OK(t, errors.Join(again.Close(), os.Remove(again.StateFile())))
-	if _, err := ledger.Open(path, disk.OpenBolt, src.Leaves[0], src.Cluster, ledger.RealState); ledgertest.DamagedFile(err) == "" {
+	if _, err := ledger.Open(path, disk.OpenLog, src.Leaves[0], src.Cluster, ledger.RealState); ledgertest.DamagedFile(err) == "" {
 		t.Errorf("folded from the first leaf on: %v, want damage", err)
 	}
 }

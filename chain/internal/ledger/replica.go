@@ -165,7 +165,11 @@ func (r *Replica) LoadNote() error {
 	if err != nil {
 		return disk.Damaged(r.Path, "stored note: %v", err)
 	}
-	if root, err := r.Root(s.Size); err != nil || root != s.Root {
+	root, err := r.Root(s.Size)
+	if damage := r.DB.Damage(); damage != nil {
+		return damage // unlike divergence, damage can be repaired
+	}
+	if err != nil || root != s.Root {
 		return fmt.Errorf("%w: a quorum signed %d leaves with another root", ErrDiverged, s.Size)
 	}
 	r.Newest = s

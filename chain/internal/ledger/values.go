@@ -21,7 +21,7 @@ func PutValue(tx *bolt.Tx, bucket, key string, value []byte) error {
 // getValue returns a value that [PutValue] stored, after checking its checksum.
 // It returns nil if the key is absent.
 func (l *Ledger) getValue(tx *bolt.Tx, bucket, key string) ([]byte, error) {
-	v := tx.Bucket([]byte(bucket)).Get([]byte(key))
+	v := l.DB.Bucket(tx, bucket).Get([]byte(key))
 	if v == nil {
 		return nil, nil
 	}

@@ -46,7 +46,7 @@ func BenchmarkYears(b *testing.B) {
 		l.Keygen()
 		path := filepath.Join(b.TempDir(), "ledger.db")
 		genesis := l.Leaves[0]
-		led, err := ledger.Open(path, disk.OpenBolt, genesis, l.Cluster, ledger.RealState)
+		led, err := ledger.Open(path, disk.OpenLog, genesis, l.Cluster, ledger.RealState)
 		must.OK(b, err)
 		l.Leaves = l.Leaves[1:]
 		// Each record is validated once, by the ledger that creates it.
@@ -82,7 +82,7 @@ func BenchmarkYears(b *testing.B) {
 		must.OK(b, err)
 		led, l = nil, nil
 		before, start := heap(), time.Now()
-		again, err := ledger.Open(path, disk.OpenBolt, genesis, cluster, ledger.RealState)
+		again, err := ledger.Open(path, disk.OpenLog, genesis, cluster, ledger.RealState)
 		must.OK(b, err)
 		took := time.Since(start)
 		b.ReportMetric(float64(heap()-before)/1e6, "MB-memory")
@@ -99,7 +99,7 @@ func BenchmarkYears(b *testing.B) {
 // leaves.
 func firstCopy(b *testing.B, from *ledger.Ledger, cluster *config.Cluster, genesis []byte) time.Duration {
 	start := time.Now()
-	led, err := ledger.Open("", disk.OpenBolt, genesis, cluster, ledger.RealState)
+	led, err := ledger.Open("", disk.OpenLog, genesis, cluster, ledger.RealState)
 	must.OK(b, err)
 	defer led.DB.Close()
 	led.State.AssumeCheckpointed("gateway/gw-1")

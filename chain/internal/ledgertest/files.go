@@ -16,7 +16,7 @@ import (
 // path selects a temporary file.
 func Open(t testing.TB, path string, l *fsmtest.Ledger) *ledger.Ledger {
 	t.Helper()
-	out, err := ledger.Open(path, disk.OpenBolt, l.Leaves[0], l.Cluster, ledger.RealState)
+	out, err := ledger.Open(path, disk.OpenLog, l.Leaves[0], l.Cluster, ledger.RealState)
 	must.OK(t, err)
 	t.Cleanup(func() { _ = out.Close() })
 	return out
