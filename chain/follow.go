@@ -54,6 +54,7 @@ func (f *Follower) Run(ctx context.Context) error {
 	if f.cfg.Later != nil {
 		eg.Go(func() error { return f.watchRosterVerifiers(work, eg) })
 	}
+	eg.Go(func() error { return f.replica.DB.AwaitDamage(work) })
 	err := eg.Wait()
 	if err == nil || ctx.Err() != nil && errors.Is(err, ctx.Err()) {
 		// A cancellation reaches contexts one after another, so a waiter may learn of it from here first.

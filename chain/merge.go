@@ -37,7 +37,7 @@ func OpenMerger(file string, genesis []byte, cluster *config.Cluster) (*Merger, 
 }
 
 func (m *Merger) open() error {
-	l, err := ledger.Open(m.file, disk.OpenBolt, m.genesis, m.cluster, ledger.RealState)
+	l, err := ledger.Open(m.file, disk.OpenLog, m.genesis, m.cluster, ledger.RealState)
 	if err != nil {
 		return err
 	}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"io/fs"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 
@@ -66,7 +67,8 @@ func (n *Node) InUseError(err error) error {
 // repairAdvice returns the next step for a damaged file. A reader's copy of the ledger can be
 // downloaded again, but a verifier's record of what it signed cannot.
 func (n *Node) repairAdvice(file string) string {
-	copied := strings.HasPrefix(filepath.Base(file), "ledger")
+	name := filepath.Base(file)
+	copied := strings.HasPrefix(name, "ledger") || slices.Contains([]string{commandsFile, "dashboard.db", "notify.db", "issuer-ledger.db", "up.db"}, name)
 	if n.Config.Role != config.RoleVerifier && copied {
 		return "rm " + file + " (it is a copy and is downloaded again)"
 	}

@@ -22,7 +22,7 @@ var backupFaults = []Fault{
 	{"a compacted Raft entry is replicated as an empty one", "chain/consensus",
 		"Type: logPlaceholder}", "Type: raft.LogNoop}", "chain/consensus", "TestACompactedEntryIsNotReplicatedAsAnEmptyOne"},
 	{"raft.db and ledger.db are not synced", "internal/disk",
-		"Timeout: lockWait, NoFreelistSync: true,", "Timeout: lockWait, NoSync: true, NoFreelistSync: true,", "test/chaos", "TestNothingLeavesBeforeItIsOnDisk"},
+		"Timeout: lockWait, NoFreelistSync:", "Timeout: lockWait, NoSync: true, NoFreelistSync:", "test/chaos", "TestNothingLeavesBeforeItIsOnDisk"},
 	{"a file's new name is not synced", "internal/disk",
 		"if err := errors.Join(syncFolder(d), d.Close()); err != nil {", "if err := errors.Join(d.Close()); err != nil {", "test/chaos", "TestNothingLeavesBeforeItIsOnDisk"},
 	{"a blob is served without its digest being checked", "chain/blob",
