@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"hash/crc32"
+	"os"
 
 	"statnet/chain/note"
 	"statnet/internal/disk"
@@ -52,16 +53,44 @@ func unmarshalEntry(b []byte) (e Entry, ok bool) {
 	return e, true
 }
 
+// newestEntries is how many entries are read at a start. Only the last one
+// determines what may be signed next, and a year adds 35 MB.
+const newestEntries = 1000
+
+// readEnds returns a journal's header followed by its newest entries, and the
+// number of bytes that it has skipped between them.
+func readEnds(path string) (data []byte, skipped int, err error) {
+	f, err := os.Open(path)
+	if err != nil {
+		return nil, 0, err
+	}
+	defer f.Close()
+	info, err := f.Stat()
+	if err != nil {
+		return nil, 0, err
+	}
+	size := int(info.Size())
+	skipped = max((size-headerSize)/entrySize-newestEntries, 0) * entrySize
+	data = make([]byte, size-skipped)
+	header := min(headerSize, size)
+	if _, err := f.ReadAt(data[:header], 0); err != nil {
+		return nil, 0, err
+	}
+	_, err = f.ReadAt(data[header:], int64(header+skipped))
+	return data, skipped, err
+}
+
 // parsedJournal describes a journal that can be continued once it is truncated
 // to validLen.
 type parsedJournal struct {
 	last     Entry
-	validLen int // bytes
+	validLen int // bytes, without the skipped ones
 }
 
 // parseJournal decodes a journal. The only damage it tolerates is a torn last
-// write: a tail that is shorter than an entry, or all zeros.
-func parseJournal(path string, id Identity, data []byte) (parsedJournal, error) {
+// write: a tail that is shorter than an entry, or all zeros. data lacks skipped
+// bytes after its header.
+func parseJournal(path string, id Identity, data []byte, skipped int) (parsedJournal, error) {
 	want := encodeHeader(id)
 	if len(data) < headerSize || crc32.Checksum(data[:headerSize-4], castagnoli) != binary.BigEndian.Uint32(data[headerSize-4:]) {
 		return parsedJournal{}, disk.Damaged(path, "header: truncated, or checksum mismatch")
@@ -76,12 +105,15 @@ func parseJournal(path string, id Identity, data []byte) (parsedJournal, error) 
 			break
 		}
 		if e.Size <= p.last.Size {
-			return parsedJournal{}, disk.Damaged(path, "entry at byte %d: size %d after %d", p.validLen, e.Size, p.last.Size)
+			return parsedJournal{}, disk.Damaged(path, "entry at byte %d: size %d after %d", skipped+p.validLen, e.Size, p.last.Size)
 		}
 		p.last, p.validLen = e, p.validLen+entrySize
 	}
 	if tail := data[p.validLen:]; len(tail) >= entrySize && !allZero(tail) {
-		return parsedJournal{}, disk.Damaged(path, "entry at byte %d: checksum mismatch", p.validLen)
+		return parsedJournal{}, disk.Damaged(path, "entry at byte %d: checksum mismatch", skipped+p.validLen)
+	}
+	if skipped > 0 && p.last.Size == 0 { // a torn write is never that long
+		return parsedJournal{}, disk.Damaged(path, "its last %d entries are blank", newestEntries)
 	}
 	if p.last.Size > 0 && !verifyEntry(id, p.last) {
 		return parsedJournal{}, disk.Damaged(path, "last entry: signature is invalid")

@@ -81,7 +81,7 @@ func Create(path string, id Identity) error {
 	return disk.SyncDir(filepath.Dir(path))
 }
 
-// Open reads the whole journal and checks its last entry against the ledger.
+// Open reads the end of the journal and checks its last entry against the ledger.
 // rootAt must return the root of the ledger's first size leaves. A torn last
 // write is truncated only if the entry before it matches the ledger. Any other
 // damage is a [*disk.DamageError], and this identity must never sign again.
@@ -89,11 +89,11 @@ func Open(path string, id Identity, key ed25519.PrivateKey, rootAt func(size uin
 	if !id.Cosigner.Key.Equal(key.Public()) {
 		return nil, fmt.Errorf("open signer journal %s: the key is not the roster's cosign key of %s", path, id.Cosigner.ID)
 	}
-	data, err := os.ReadFile(path)
+	data, skipped, err := readEnds(path)
 	if err != nil {
 		return nil, fmt.Errorf("open signer journal: %w", err)
 	}
-	j, err := parseJournal(path, id, data)
+	j, err := parseJournal(path, id, data, skipped)
 	if err != nil {
 		return nil, err
 	}
@@ -104,7 +104,7 @@ func Open(path string, id Identity, key ed25519.PrivateKey, rootAt func(size uin
 	if err != nil {
 		return nil, fmt.Errorf("open signer journal: %w", err)
 	}
-	if err := truncateTail(f, j.validLen, len(data)); err != nil {
+	if err := truncateTail(f, skipped+j.validLen, skipped+len(data)); err != nil {
 		return nil, errors.Join(fmt.Errorf("truncate torn tail of %s: %w", path, err), f.Close())
 	}
 	s := &Signer{path: path, id: id, key: key, file: f}
@@ -115,11 +115,11 @@ func Open(path string, id Identity, key ed25519.PrivateKey, rootAt func(size uin
 // Read returns a journal's last entry without comparing it with a ledger. It
 // reports damage as a [*disk.DamageError].
 func Read(path string, id Identity) (Entry, error) {
-	data, err := os.ReadFile(path)
+	data, skipped, err := readEnds(path)
 	if err != nil {
 		return Entry{}, fmt.Errorf("open signer journal: %w", err)
 	}
-	j, err := parseJournal(path, id, data)
+	j, err := parseJournal(path, id, data, skipped)
 	return j.last, err
 }
 

@@ -364,7 +364,7 @@ func FuzzJournal(f *testing.F) {
 	f.Add(data)
 	f.Add(data[:150])
 	f.Fuzz(func(t *testing.T, data []byte) {
-		p, err := parseJournal("journal", id, data)
+		p, err := parseJournal("journal", id, data, 0)
 		if err != nil {
 			return
 		}
