@@ -16,7 +16,8 @@ func Command() *cobra.Command {
 		Use: "doctor --config FILE", Short: "Check that this machine meets a node's requirements", Args: cobra.NoArgs,
 		Long: `Checks a node's configuration, files, certificate, clock, disk and ports, its
 connections to other nodes and, for Bluetooth patches, the radio. If the gateway
-is running, it also says which patients are not recorded.
+is running, it also says which patients are not recorded. It checks every page of
+the node's databases, and names those that are in use and so cannot be checked.
 
 Each check ends in OK, WARN or FAIL, with advice for the last two. The exit code
 is 7 if a check fails. doctor changes nothing and can run alongside the node.`,

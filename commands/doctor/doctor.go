@@ -1,8 +1,8 @@
 // Package doctor checks that a machine meets the requirements of its node, and gives advice for
 // each problem.
 //
-//	node.yaml ──▶ files · certificate · clock · disk · ports · connections · Bluetooth ──▶ OK | WARN | FAIL, next step
-//	running gateway ──radio.json in data_dir──▶ its patches ─────────────────────────────┘
+//	node.yaml ──▶ files · certificate · clock · disk · databases · ports · connections · Bluetooth ──▶ OK | WARN | FAIL, next step
+//	running gateway ──radio.json in data_dir──▶ its patches ─────────────────────────────────────────┘
 //
 // It changes nothing and can run alongside the node. It does not check the health of the cluster,
 // as `statnet status` does: it asks the verifiers for the current members, and only tests that each
@@ -66,7 +66,7 @@ func New(node *config.Node, cluster *config.Cluster) *Doctor {
 // Examine runs every check and returns the lines in a fixed order.
 func (d *Doctor) Examine(ctx context.Context) []Line {
 	lines := []Line{{OK, "configuration", d.Node.File + ", role " + d.Node.Role, ""}, d.checkKeys(), d.checkFiles(), d.checkCertificate(), d.checkClock(ctx), d.checkDisk()}
-	lines = slices.Concat(lines, d.checkWordSize(), d.checkJournal(), d.checkHostNames(), d.checkPorts(ctx))
+	lines = slices.Concat(lines, d.checkDatabases(), d.checkWordSize(), d.checkLedgerSize(), d.checkJournal(), d.checkHostNames(), d.checkPorts(ctx))
 	lines = append(lines, d.checkConnections(ctx)...)
 	if d.countRadioPatches() > 0 {
 		lines = append(lines, d.checkBluetooth(ctx)...)

@@ -1,0 +1,70 @@
+package doctor
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"time"
+
+	"statnet/chain/record"
+	"statnet/config"
+)
+
+const (
+	// maxLedger32 is the largest file in bytes that a 32-bit program can rely on mapping. For a larger one bbolt asks for
+	// 2 GiB in one piece, which the 3 GiB of a process do not have beside gateway.db.
+	maxLedger32 = 1 << 30
+
+	day           = 24 * time.Hour
+	ledgerWarning = 365 * day // warn this long before the ledger reaches maxLedger32
+	minLedgerAge  = 30 * day  // a younger ledger counts as this old, because its first records say little about its growth
+)
+
+// checkLedgerSize warns a 32-bit gateway whose ledger will be too large within a year, at the mean growth since GENESIS.
+// It returns no line otherwise.
+func (d *Doctor) checkLedgerSize() []Line {
+	const check = "ledger size"
+	const remedy = "move the gateway to a 64-bit system: sudo statnet backup FILE, and on a new card with that system sudo statnet restore FILE; " +
+		"keep the old card until the recordings are back, and copy gateway.db from it if the gateway makes no deposits"
+	if d.bits != 32 || d.Node.Role != config.RoleGateway {
+		return nil
+	}
+	info, err := os.Stat(filepath.Join(d.Node.DataDir, "ledger.db"))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	created, genesisErr := readCreation(d.Node.Genesis)
+	if err := errors.Join(err, genesisErr); err != nil {
+		return []Line{{Warn, check, "not checked: " + oneLine(err), "run this as the node's user, or with sudo"}}
+	}
+	size := info.Size()
+	found := fmt.Sprintf("ledger.db has %d MiB, and a 32-bit system can use %d", size>>20, maxLedger32>>20)
+	if size >= maxLedger32 {
+		return []Line{{Fail, check, found, remedy}}
+	}
+	age := max(d.now().Sub(created), minLedgerAge)
+	daysLeft := age.Hours() / 24 * float64(maxLedger32-size) / float64(max(size, 1))
+	if daysLeft > float64(ledgerWarning/day) {
+		return nil
+	}
+	return []Line{{Warn, check, fmt.Sprintf("%s; the gateway will stop in about %.0f days", found, daysLeft), remedy}}
+}
+
+// readCreation returns the time in a GENESIS file.
+func readCreation(file string) (time.Time, error) {
+	leaf, err := os.ReadFile(file)
+	if err != nil {
+		return time.Time{}, err
+	}
+	e, err := record.Decode(leaf)
+	if err != nil {
+		return time.Time{}, fmt.Errorf("read %s: %w", file, err)
+	}
+	g, ok := e.Payload.(*record.Genesis)
+	if !ok {
+		return time.Time{}, fmt.Errorf("read %s: it is %s, want GENESIS", file, e.Type)
+	}
+	return time.UnixMilli(int64(g.UnixMS)), nil
+}
