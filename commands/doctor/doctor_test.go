@@ -223,11 +223,11 @@ func TestCommand(t *testing.T) {
 			if err := json.Unmarshal([]byte(out), &lines); err != nil {
 				t.Fatalf("%v in %s", err, out)
 			}
-			if got, want := checks(lines), "configuration, key files, files, certificate, clock, disk, home server, verifiers, patients"; got != want {
+			if got, want := checks(lines), "configuration, key files, files, certificate, clock, disk, databases, home server, verifiers, patients"; got != want {
 				t.Errorf("checks = %s, want %s", got, want)
 			}
-			if len(lines) > 7 && (lines[6].Level != OK || lines[7].Level != OK) {
-				t.Errorf("%+v, want that both can be reached", lines[6:])
+			if len(lines) > 8 && (lines[7].Level != OK || lines[8].Level != OK) {
+				t.Errorf("%+v, want that both can be reached", lines[7:])
 			}
 		})
 	}

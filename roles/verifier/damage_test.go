@@ -1,0 +1,84 @@
+package verifier
+
+import (
+	"bytes"
+	"errors"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"statnet/chain/disclosure"
+	"statnet/chain/fsm"
+	"statnet/chain/record"
+	"statnet/chain/samples"
+	"statnet/internal/disk"
+	"statnet/internal/provision"
+	"statnet/test/must"
+	"statnet/test/testkit"
+	"statnet/test/wardtest"
+)
+
+// damageOldPages fills an index, and then empties its pages of commitments. Plain bbolt would find none.
+func damageOldPages(t *testing.T, index *samples.Index, file string) record.Pseudonym {
+	t.Helper()
+	patient := record.Pseudonym([]byte("a patient's name"))
+	var old []samples.Commitment
+	for epoch := range uint64(1000) {
+		old = append(old, samples.Commitment{Patient: patient, Link: fsm.Link{Epoch: 1 + epoch, By: gw1}})
+	}
+	must.OK(t, index.Begin(old))
+	data, size := testkit.Read(t, file), os.Getpagesize()
+	f, err := os.OpenFile(file, os.O_WRONLY, 0)
+	must.OK(t, err)
+	const countAt = 10 // in a page's header
+	for at := 0; at < len(data); at += size {
+		if bytes.Count(data[at:at+size], patient[:]) > 20 {
+			_, err := f.WriteAt([]byte{0, 0}, int64(at+countAt))
+			must.OK(t, err)
+		}
+	}
+	must.OK(t, f.Close())
+	return patient
+}
+
+// TestAVerifierWithADamagedIndexStopsAndRebuildsIt checks that the look-up which finds nothing leads to no signature.
+func TestAVerifierWithADamagedIndexStopsAndRebuildsIt(t *testing.T) {
+	w := wardtest.Small(t, provision.Spec{})
+	n := wardtest.Open(t, w.Written, "v1")
+	v, err := Open(n, w.API, w.Raft, WithHeartbeat(50*time.Millisecond))
+	must.OK(t, err)
+	file := filepath.Join(n.Config.DataDir, "commitments.db")
+	patient := damageOldPages(t, v.Index, file)
+	_, err = v.Signer.Sign([]byte("an objection"))
+	must.OK(t, err)
+
+	v.Index.Newest(patient, 5, 100)
+	_, err = v.Signer.Sign([]byte("an objection"))
+	must.Equal(t, errors.As(err, new(*disk.DamageError)), true)
+	must.Is(t, v.Run(testkit.Within(t, time.Minute)), err)
+
+	index, err := openIndex(file, v.Ledger, slog.New(slog.DiscardHandler))
+	must.OK(t, err)
+	_, begun := index.At()
+	must.Equal(t, begun, false)
+	must.OK(t, index.Close())
+}
+
+// TestACallThatMeetsADamagedIndexGivesNoVerdict checks that its caller hears only that this verifier is behind.
+func TestACallThatMeetsADamagedIndexGivesNoVerdict(t *testing.T) {
+	b := newVerifierUnderTest(t)
+	damaged := func() record.Pseudonym {
+		file := filepath.Join(t.TempDir(), "commitments.db")
+		b.Index = orFatal(samples.Open(file))(t)
+		index := b.Index
+		t.Cleanup(func() { _ = index.Close() })
+		return damageOldPages(t, index, file)
+	}
+	patient, called := damaged(), false
+	must.Equal(t, b.viewPool(func(*fsm.State) { called = true; b.Index.Newest(patient, 5, 100) }), false)
+	must.Equal(t, called, true)
+	patient = damaged()
+	must.Is(t, b.withHistory(t.Context(), func(*fsm.State) error { b.Index.Newest(patient, 5, 100); return nil }), disclosure.ErrBehind)
+}
