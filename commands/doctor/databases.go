@@ -10,12 +10,12 @@ import (
 	"strings"
 
 	"statnet/chain"
-	"statnet/chain/consensus"
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/internal/disk"
 	"statnet/internal/node/nodeconfig"
 	"statnet/roles/gateway"
+	"statnet/roles/verifier"
 )
 
 const databasesCheck = "databases"
@@ -37,17 +37,17 @@ func (d *Doctor) databases() []database {
 	leaves := func(check disk.PageCheck) func(string) error {
 		return func(path string) error { return chain.CheckLedgerFile(path, check) }
 	}
-	remove := func(name string) string { return "rm " + cli.QuotePath(file(name)) }
+	remove := func(path string) string { return "rm " + cli.QuotePath(path) }
 	copyIn := func(name string, absent Level) database {
-		return database{file(name), leaves(disk.CheckAfterCut), remove(name) + " (it is a copy and is downloaded again)", absent}
+		return database{file(name), leaves(disk.CheckAfterCut), remove(file(name)) + " (it is a copy and is downloaded again)", absent}
 	}
 	switch d.Node.Role {
 	case config.RoleVerifier:
-		ledger, raft := consensus.Databases(d.Node.DataDir)
+		ledger, raft, index := verifier.Databases(d.Node.DataDir)
 		return []database{
 			{ledger, leaves(disk.CheckBolt), "statnet verifier repair --config " + cli.QuotePath(d.Node.File), Fail},
 			{raft, pages(disk.CheckBolt), "keep " + d.Node.DataDir + " as evidence; on the operator's machine: sudo statnet token create --role verifier --id NEW --replaces " + d.Node.ID, Fail},
-			{file("commitments.db"), pages(disk.CheckAfterCut), remove("commitments.db") + " (it is rebuilt from the other verifiers)", Warn},
+			{index, pages(disk.CheckAfterCut), remove(index) + " (it is rebuilt from the other verifiers)", Warn},
 		}
 	case config.RoleServer:
 		replace := "restore the server's backup, or on the operator's machine: sudo statnet token create --role server --id NEW --replaces " + d.Node.ID

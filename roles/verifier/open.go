@@ -26,6 +26,15 @@ import (
 	"statnet/wire"
 )
 
+// indexFile holds the accepted commitments, in the data directory.
+const indexFile = "commitments.db"
+
+// Databases returns the paths of the bbolt files in a verifier's data directory.
+func Databases(dir string) (ledger, raft, index string) {
+	ledger, raft = consensus.Databases(dir)
+	return ledger, raft, filepath.Join(dir, indexFile)
+}
+
 // Option changes what [Open] builds. Only tests and attack demos use options.
 type Option func(*options)
 
@@ -80,7 +89,7 @@ func openVerifier(n *node.Node, api, raft net.Listener, o options) (*Verifier, e
 	if held != nil {
 		held.Ledger = ledger // it is not running yet
 	}
-	index, err := openIndex(filepath.Join(n.Config.DataDir, "commitments.db"), ledger, n.Log)
+	index, err := openIndex(filepath.Join(n.Config.DataDir, indexFile), ledger, n.Log)
 	if err != nil {
 		return nil, errors.Join(err, ledger.Close())
 	}
