@@ -2,6 +2,7 @@ package chain
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -44,6 +45,28 @@ type numberedSource struct {
 // [ErrFork], [ErrProtocol] or a write error, which calls that are waiting on the
 // Follower also receive.
 func (f *Follower) Run(ctx context.Context) error {
+	err := f.follow(ctx)
+	if err == nil {
+		// A cancellation reaches contexts one after another, so a waiter may learn of it from here first.
+		f.replica.Stop(fmt.Errorf("%w: %w", ErrStopped, context.Canceled))
+	}
+	return err
+}
+
+// RunDuring follows the ledger until wait returns. It returns the error that Run would, or else that
+// of wait. Unlike Run it leaves the Follower ready to run again.
+func (f *Follower) RunDuring(ctx context.Context, wait func(context.Context) error) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	followed := make(chan error, 1)
+	go func() { followed <- f.follow(ctx) }()
+	err := wait(ctx)
+	cancel()
+	return cmp.Or(<-followed, err)
+}
+
+// follow is Run, but stops the Follower only after a failure.
+func (f *Follower) follow(ctx context.Context) error {
 	if len(f.cfg.Sources) == 0 {
 		return errors.New("follow ledger: no verifier to follow")
 	}
@@ -57,8 +80,6 @@ func (f *Follower) Run(ctx context.Context) error {
 	eg.Go(func() error { return f.replica.DB.AwaitDamage(work) })
 	err := eg.Wait()
 	if err == nil || ctx.Err() != nil && errors.Is(err, ctx.Err()) {
-		// A cancellation reaches contexts one after another, so a waiter may learn of it from here first.
-		f.replica.Stop(fmt.Errorf("%w: %w", ErrStopped, context.Canceled))
 		return nil
 	}
 	err = f.reportFork(fmt.Errorf("follow ledger: %w", err))
@@ -144,6 +165,9 @@ func (f *Follower) catchUp(ctx context.Context, src numberedSource, data []byte)
 			return fmt.Errorf("get checkpoint: %w", err)
 		}
 	}
+	if claimed, err := note.ParseUnverified(data); err == nil {
+		f.meter.claim(src.number, claimed.Size, f.replica.NewestRoster().F)
+	}
 	var ahead note.Signed // a note signed by a roster that this copy has not reached
 	for {
 		more, err := f.fetchChunk(ctx, src, data, ahead)
@@ -183,14 +207,15 @@ func (f *Follower) fetchChunk(ctx context.Context, src numberedSource, data []by
 	if s.Size <= tree.Size() {
 		return false, f.checkCoveredNote(s, tree.Size())
 	}
+	f.meter.expect(s.Size)
 	leaves, err := ledger.FetchProvenLeaves(ctx, src, tree, s.Checkpoint)
 	if err != nil {
 		return false, f.diagnoseMismatch(ctx, src, s, err)
 	}
-	f.fetched.Add(uint64(len(leaves)))
 	if err := f.appendLeaves(leaves, s); err != nil {
 		return false, fatalError{err}
 	}
+	f.reportProgress()
 	return f.replica.NewestNote().Size < s.Size, nil
 }
 

@@ -107,7 +107,7 @@ func TestReaderFarBehind(t *testing.T) {
 		bad.Size, bad.Note, bad.Leaves = tt.size, tt.note, tt.entries
 		f := newTestFollower(t, l, "", bad)
 		data, _ := bad.Checkpoint(t.Context())
-		if _, err := f.verifyAcrossRosters(t.Context(), bad, data); err == nil || tt.want != nil && !errors.Is(err, tt.want) {
+		if _, err := f.verifyAcrossRosters(t.Context(), numberedSource{Source: bad}, data); err == nil || tt.want != nil && !errors.Is(err, tt.want) {
 			t.Errorf("%s: %v, want an error (%v)", tt.name, err, tt.want)
 		}
 	}

@@ -2,7 +2,6 @@ package node
 
 import (
 	"context"
-	"time"
 
 	"github.com/spf13/pflag"
 
@@ -17,7 +16,23 @@ import (
 // enrolled and then fails with exit code 4. Its other errors are also a [cli.Error], with exit
 // code 2. A node that runs no service renews its certificate until Close, if that is due.
 func FromFlags(ctx context.Context, flags *pflag.FlagSet, roles ...string) (*Node, *nodeconfig.Setup, error) {
-	n, setup, err := fromFlags(ctx, flags, userWait, roles)
+	return openCommand(ctx, flags, joining{limit: userWait}, roles)
+}
+
+// FromFlagsFollowing is [FromFlags] for a command that goes on to call [Node.FollowerIn] with file. A
+// node that has to read the ledger to join does so in that copy, which stays open.
+func FromFlagsFollowing(ctx context.Context, flags *pflag.FlagSet, file string, roles ...string) (*Node, *nodeconfig.Setup, error) {
+	return openCommand(ctx, flags, joining{limit: userWait, file: file}, roles)
+}
+
+// FromFlagsEarly is [FromFlagsFollowing] for a command that displays the progress of a long read. It
+// returns as soon as one begins, so the caller must run the copy and call [Node.AwaitEnrolment].
+func FromFlagsEarly(ctx context.Context, flags *pflag.FlagSet, file string, roles ...string) (*Node, *nodeconfig.Setup, error) {
+	return openCommand(ctx, flags, joining{limit: userWait, file: file, early: true}, roles)
+}
+
+func openCommand(ctx context.Context, flags *pflag.FlagSet, j joining, roles []string) (*Node, *nodeconfig.Setup, error) {
+	n, setup, err := fromFlags(ctx, flags, j, roles)
 	if err == nil && runsNoService(n.Config) {
 		n.stopRenewal = n.renewBesideCommand()
 	}
@@ -45,10 +60,10 @@ func Offline(flags *pflag.FlagSet, roles ...string) (*Node, error) {
 
 // Start is [FromFlags] for a long-running process. It waits for enrolment until ctx is done.
 func Start(ctx context.Context, flags *pflag.FlagSet, role string) (*Node, *nodeconfig.Setup, error) {
-	return fromFlags(ctx, flags, 0, []string{role})
+	return fromFlags(ctx, flags, joiningWithin(0, role), []string{role})
 }
 
-func fromFlags(ctx context.Context, flags *pflag.FlagSet, limit time.Duration, roles []string) (*Node, *nodeconfig.Setup, error) {
+func fromFlags(ctx context.Context, flags *pflag.FlagSet, j joining, roles []string) (*Node, *nodeconfig.Setup, error) {
 	setup, err := nodeconfig.Load(flags, roles...)
 	if err != nil {
 		return nil, nil, err
@@ -56,7 +71,7 @@ func fromFlags(ctx context.Context, flags *pflag.FlagSet, limit time.Duration, r
 	if err := CheckServerEnrolled(setup.Node, setup.Cluster); err != nil {
 		return nil, nil, err
 	}
-	n, err := OpenEnrolled(ctx, setup.Node, setup.Cluster, setup.Genesis, setup.Log(), limit)
+	n, err := openJoining(ctx, setup.Node, setup.Cluster, setup.Genesis, setup.Log(), j)
 	if err != nil {
 		return nil, nil, nodeconfig.Explain("start "+setup.Node.Path(), setup.Node.File, err)
 	}

@@ -34,7 +34,7 @@ func running(t *testing.T) (w *provision.Written, stop func()) {
 	return s.Written, wardtest.Start(t, v.Run, &v.Ready)
 }
 
-// TestReadARunningLedger as a gateway's command does, which keeps nothing on disk.
+// TestReadARunningLedger as a gateway's command does.
 func TestReadARunningLedger(t *testing.T) {
 	if testing.Short() {
 		t.Skip("waits for real connections")
@@ -50,8 +50,8 @@ func TestReadARunningLedger(t *testing.T) {
 	if err := n.Read(t.Context(), func(*chain.Follower) error { return mine }); !errors.Is(err, mine) {
 		t.Errorf("Read = %v, want its caller's error", err)
 	}
-	if _, err := os.Stat(filepath.Join(n.Config.DataDir, "ledger.db")); !errors.Is(err, os.ErrNotExist) {
-		t.Errorf("a copy is kept: %v", err)
+	if _, err := os.Stat(filepath.Join(n.Config.DataDir, "ledger.db")); err != nil {
+		t.Errorf("no copy is kept: %v", err)
 	}
 	notes := n.Verifiers.Checkpoints(t.Context())
 	if up, ailing := n.Verifiers.Reachable(t.Context()); len(notes) != 1 || up != 1 || len(ailing) > 0 {

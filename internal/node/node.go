@@ -34,7 +34,6 @@ import (
 	"statnet/internal/node/clock"
 	"statnet/internal/node/nodeconfig"
 	"statnet/internal/node/proofkeys"
-	"statnet/internal/node/quorum"
 	"statnet/wire"
 )
 
@@ -60,13 +59,15 @@ type Node struct {
 	Clock       *clock.Clock     // certificates are validated against its Now
 	Log         *slog.Logger
 
-	live        atomic.Pointer[ledger]  // see Follow
-	seen        atomic.Pointer[view]    // the state that OpenEnrolled read; nil once the node's own ledger has caught up
-	entry       *record.GenesisVerifier // see Entry
-	setup       *nodeconfig.Setup       // the configuration from the command line; nil without one
-	maintenance *maintenance            // nil until Maintain
-	stopRenewal func()                  // ends the renewal beside a command; nil without one
-	renewedErr  error                   // why the renewed certificate is not used; nil if it is, or there is none
+	live        atomic.Pointer[ledger]     // see Follow
+	seen        atomic.Pointer[view]       // the state that OpenEnrolled read; nil once the node's own ledger has caught up
+	joined      map[string]*chain.Follower // by file: the open copy that a process has joined with, until its role takes it
+	isJoining   bool                       // see AwaitEnrolment
+	entry       *record.GenesisVerifier    // see Entry
+	setup       *nodeconfig.Setup          // the configuration from the command line; nil without one
+	maintenance *maintenance               // nil until Maintain
+	stopRenewal func()                     // ends the renewal beside a command; nil without one
+	renewedErr  error                      // why the renewed certificate is not used; nil if it is, or there is none
 }
 
 // Open opens a node and checks that its files are consistent: GENESIS belongs to the cluster,
@@ -158,7 +159,11 @@ func (n *Node) Close() error {
 	if n.stopRenewal != nil {
 		n.stopRenewal()
 	}
-	return errors.Join(n.Dialer.Close(), disk.KeepOwner(n.Config.DataDir))
+	var err error
+	for _, f := range n.joined {
+		err = errors.Join(err, f.Close())
+	}
+	return errors.Join(err, n.Dialer.Close(), disk.KeepOwner(n.Config.DataDir))
 }
 
 // ErrOtherCluster means that cluster.yaml is not the file that GENESIS pins.
@@ -254,39 +259,6 @@ func addresses(cluster *config.Cluster) map[string]string {
 		}
 	}
 	return out
-}
-
-// Follower returns this node's verified copy of the ledger, which is stored in its data
-// directory. Each node starts with a different verifier, to spread the load.
-func (n *Node) Follower() (*chain.Follower, error) {
-	return n.follower(n.ledgerFile(), false)
-}
-
-func (n *Node) ledgerFile() string { return filepath.Join(n.Config.DataDir, "ledger.db") }
-
-// follower is Follower with another file, or with none if file is "". For brief see
-// [chain.FollowerConfig].
-func (n *Node) follower(file string, brief bool) (*chain.Follower, error) {
-	var sources []chain.Source
-	for _, v := range quorum.RotateFor(n.Config.Path(), n.Cluster.Verifiers) {
-		sources = append(sources, n.source(v.ID))
-	}
-	later := func(v record.GenesisVerifier) chain.Source {
-		n.Dialer.SetAddress(config.RoleVerifier+"/"+v.ID, v.Address)
-		return n.source(v.ID)
-	}
-	var f *chain.Follower
-	forked := func(err error) { SaveForkEvidence(n.evidenceDir(), n.Origin, f.Policy, n.Log, err) }
-	f, err := chain.NewFollower(chain.FollowerConfig{
-		Genesis: n.Genesis, Cluster: n.Cluster, Sources: sources, Later: later,
-		Forked: forked, Evidence: n.readEvidence(),
-		File: file, Brief: brief, Log: n.Log,
-	})
-	if err != nil {
-		return nil, err
-	}
-	n.Follow(f)
-	return f, nil
 }
 
 // WireError maps a ledger error to its wire code. It returns nil for errors that must not leave

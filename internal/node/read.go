@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"path/filepath"
 	"slices"
 	"sync"
 	"syscall"
@@ -65,7 +64,7 @@ func (n *Node) read(ctx context.Context, f *chain.Follower, use func(context.Con
 	var watch sync.WaitGroup
 	defer watch.Wait()
 	defer cancel(nil)
-	watch.Go(func() { cancel(n.awaitStall(ctx, f.Fetched)) })
+	watch.Go(func() { cancel(awaitStall(ctx, f.Fetched)) })
 	ran, err := whileFollowing(ctx, f, use)
 	for _, fork := range []error{ran, err} {
 		if errors.Is(fork, chain.ErrFork) {
@@ -158,10 +157,4 @@ func (n *Node) fetchHonestSize(ctx context.Context) (uint64, error) {
 func HonestSize(sizes []uint64, faulty int) uint64 {
 	slices.Sort(sizes)
 	return sizes[max(len(sizes)-1-faulty, 0)]
-}
-
-// FollowerIn is [Node.Follower] with another file name, for a process that shares its data
-// directory with commands.
-func (n *Node) FollowerIn(name string) (*chain.Follower, error) {
-	return n.follower(filepath.Join(n.Config.DataDir, name), false)
 }

@@ -1,7 +1,6 @@
 package node
 
 import (
-	"log/slog"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -12,9 +11,9 @@ import (
 // TestAReadEndsOnlyWhenItStalls has leaves arrive for an hour.
 func TestAReadEndsOnlyWhenItStalls(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n, began := &Node{Log: slog.New(slog.DiscardHandler)}, time.Now()
+		began := time.Now()
 		fetched := func() uint64 { return uint64(min(time.Since(began), time.Hour) / time.Minute) }
-		must.Is(t, n.awaitStall(t.Context(), fetched), errStalled)
+		must.Is(t, awaitStall(t.Context(), fetched), errStalled)
 		must.Equal(t, time.Since(began), time.Hour+stallTimeout)
 	})
 }
