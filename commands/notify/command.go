@@ -25,7 +25,10 @@ import (
 	"statnet/internal/node/health"
 )
 
-const help = "statnet notify --help"
+const (
+	help       = "statnet notify --help"
+	ledgerFile = "notify.db"
+)
 
 type flags struct {
 	urlFile, aliveFile string
@@ -73,7 +76,7 @@ func (f flags) run(cmd *cobra.Command) error {
 	if err := f.openChannels(w); err != nil {
 		return err
 	}
-	n, _, err := node.FromFlags(cmd.Context(), cmd.Flags(), config.RoleQuerier, config.RoleOperator)
+	n, _, err := node.FromFlagsFollowing(cmd.Context(), cmd.Flags(), ledgerFile, config.RoleQuerier, config.RoleOperator)
 	if err != nil {
 		return err
 	}
@@ -81,7 +84,7 @@ func (f flags) run(cmd *cobra.Command) error {
 	if n.Config.Role == config.RoleQuerier && cmd.Flags().Changed("silence") {
 		return cli.Usagef(help, "--silence: only an operator reports silent straps, and %s is a querier", n.Config.ID)
 	}
-	ledger, err := n.FollowerIn("notify.db") // its lock also guards the state
+	ledger, err := n.FollowerIn(ledgerFile) // its lock also guards the state
 	if err != nil {
 		return n.Explain(err)
 	}

@@ -29,6 +29,9 @@ import (
 // queryTimeout is short, because one unresponsive gateway delays the findings of all others by half of it.
 const queryTimeout = time.Minute
 
+// startTimeout is how long a starting watch waits for records that do not come. Reading does not count.
+const startTimeout = 10 * time.Second
+
 // source gives the observers what they need of a running cluster.
 type source struct {
 	node   *node.Node
@@ -37,7 +40,7 @@ type source struct {
 
 // newObserver returns the observer for the node's role. It starts while the cluster is down, too, and then reports that.
 func (f flags) newObserver(ctx context.Context, n *node.Node, ledger *chain.Follower) (observer, error) {
-	if err := n.CatchUp(ctx, ledger); err != nil {
+	if err := n.CatchUpWithin(ctx, ledger, startTimeout); err != nil {
 		n.Log.Warn("the ledger cannot be read yet", "err", err)
 	}
 	s := source{n, ledger}

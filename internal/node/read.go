@@ -110,6 +110,15 @@ func (n *Node) CatchUp(ctx context.Context, f *chain.Follower) error {
 	return f.WaitForCheckpoint(ctx, size)
 }
 
+// CatchUpWithin is [Node.CatchUp], but gives up after limit. The limit does not count the time spent reading.
+func (n *Node) CatchUpWithin(ctx context.Context, f *chain.Follower, limit time.Duration) error {
+	size, err := n.fetchHonestSize(ctx)
+	if err != nil {
+		return err
+	}
+	return f.UntilWithin(ctx, limit, func(s *fsm.State) bool { return s.Size() >= size })
+}
+
 // MustCatchUp retries CatchUp until it succeeds or ctx is done. A node calls it before comparing
 // its own files with the ledger, because its copy of the ledger may be as stale as they are.
 func (n *Node) MustCatchUp(ctx context.Context, f *chain.Follower) error {

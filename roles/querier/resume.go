@@ -48,6 +48,7 @@ func (k StoredQuery) Repeat(length time.Duration, now time.Time) (Request, error
 }
 
 func (q *Querier) resume(ctx context.Context, k StoredQuery, again Request) (*Result, error) {
+	q.catchUpIfOld(ctx)
 	clock := newStopwatch(q.Now)
 	if err := q.waitForLedger(ctx, mayHoldResults); err != nil {
 		return nil, err

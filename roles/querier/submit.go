@@ -45,6 +45,7 @@ func (q *Querier) register(ctx context.Context, ask Request) (*registeredQuery, 
 		if !clock.Sleep(ctx, time.Duration(again)*200*time.Millisecond) {
 			return nil, ctx.Err()
 		}
+		q.finishReading(ctx)
 		q.Verifiers.RotatePlanner() // the planning verifier may be behind, or may have named false leaves
 		r, err = q.submit(ctx, ask)
 	}

@@ -23,13 +23,13 @@ func (r Request) afterWaiting(waited time.Duration) Request {
 // waitForFirstKey blocks until the ledger accepts queries. While the servers generate the cluster's first
 // collective key, it waits for up to three quarters of the timeout, and returns the request with the rest.
 func (q *Querier) waitForFirstKey(ctx context.Context, ask Request) (Request, error) {
-	began := time.Now()
+	elapsed := q.Ledger.Stopwatch()
 	err := q.waitUntil(ctx, contactTimeout, acceptsQueries)
-	rest := ask.Timeout*3/4 - time.Since(began)
+	rest := ask.Timeout*3/4 - elapsed()
 	if err != nil && rest > 0 && q.isGeneratingFirstKey(ctx) {
 		q.Log.Info("waiting for the servers to generate the collective key", "at_most", rest.Round(time.Second))
 		err = q.waitUntil(ctx, rest, acceptsQueries)
-		ask = ask.afterWaiting(time.Since(began))
+		ask = ask.afterWaiting(elapsed())
 	}
 	return ask, q.ledgerWaitError(ctx, err)
 }
