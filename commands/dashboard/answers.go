@@ -8,12 +8,14 @@ import (
 	"html/template"
 	"io"
 	"io/fs"
+	"math"
 	"net/http"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"statnet/chain/record"
 	"statnet/commands/query/explain"
 	"statnet/commands/query/outcome"
 	"statnet/internal/cli"
@@ -115,36 +117,52 @@ func (e entry) Badge() report.Badge {
 	return e.Shown.Page.Badge
 }
 
-// listEntries returns the stored queries, newest first, without attempts that were retried.
-func (d *desk) listEntries() ([]entry, error) {
-	kept, err := d.querier.History()
+// listEntries returns the stored queries that a page may need, newest first, without attempts that were
+// retried; see [selection]. They include the newest depth entries, and the query with an id, if that is not "".
+func (d *desk) listEntries(depth int, id string) ([]entry, error) {
+	all, err := d.history.list(d.querier)
 	if err != nil {
 		return nil, err
 	}
-	d.results.retain(kept)
-	tasks := d.currentTasks()
+	d.results.retain(all)
+	chosen, tasks := newSelection(all, d.grantedPatients(), depth, id), d.currentTasks()
 	var out []entry
-	for _, k := range slices.DeleteFunc(kept, querier.StoredQuery.Repeated) {
-		e := entry{StoredQuery: k, ID: fmt.Sprintf("%x", k.ID), What: report.NameOf(k.Spec().Statistic, k.Spec().Signal), Whom: describeSubject(k.Record.Cohort, k.Patients), When: formatDayTime(k.Asked(), time.Now()), Length: k.To.Sub(k.From)}
-		switch s, err := d.results.summary(d.querier, k); {
-		case err == nil:
-			e.Shown, e.af, e.covered, e.urgent, e.Length = &s.Stored, s.af, s.covered, s.urgent, s.To.Sub(s.From)
-		case !errors.Is(err, fs.ErrNotExist):
-			e.Unreadable = err
-		case k.Record.Statistic == string(stat.Series), slices.ContainsFunc(tasks, func(t task) bool { return t.ID == e.ID && t.State == running }):
-			continue // an hour of a series, or a running query, which has its own card
+	for _, h := range all {
+		if !chosen.wants(h) {
+			continue
 		}
-		params := k.Record.Params
-		if k.Record.Statistic == string(stat.Profile) {
-			params = nil // the suppressed cells differ between repetitions
+		if e, ok := d.loadEntry(h.id, tasks); ok {
+			chosen.count(e)
+			out = append(out, e)
 		}
-		e.key = fmt.Sprint(k.Record.Statistic, params, k.Record.Cohort, k.Record.Pseudonyms, e.Length)
-		out = append(out, e)
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.courses = slices.ContainsFunc(out, entry.hasCourses)
 	return addChanges(out), nil
+}
+
+// loadEntry returns the entry of a stored query, and reports whether the query has one.
+func (d *desk) loadEntry(id record.Hash, tasks []task) (e entry, ok bool) {
+	k, ok := d.history.open(d.querier, id)
+	if !ok || k.Repeated() {
+		return e, false
+	}
+	e = entry{StoredQuery: k, ID: fmt.Sprintf("%x", k.ID), What: report.NameOf(k.Spec().Statistic, k.Spec().Signal), Whom: describeSubject(k.Record.Cohort, k.Patients), When: formatDayTime(k.Asked(), time.Now()), Length: k.To.Sub(k.From)}
+	switch s, err := d.results.summary(d.querier, k); {
+	case err == nil:
+		e.Shown, e.af, e.covered, e.urgent, e.Length = &s.Stored, s.af, s.covered, s.urgent, s.To.Sub(s.From)
+	case !errors.Is(err, fs.ErrNotExist):
+		e.Unreadable = err
+	case k.Record.Statistic == string(stat.Series), slices.ContainsFunc(tasks, func(t task) bool { return t.ID == e.ID && t.State == running }):
+		return e, false // an hour of a series, or a running query, which has its own card
+	}
+	params := k.Record.Params
+	if k.Record.Statistic == string(stat.Profile) {
+		params = nil // the suppressed cells differ between repetitions
+	}
+	e.key = fmt.Sprint(k.Record.Statistic, params, k.Record.Cohort, k.Record.Pseudonyms, e.Length)
+	return e, true
 }
 
 func describeSubject(cohort string, patients []string) string {
@@ -217,7 +235,9 @@ func (p answersPage) Handling() (text string) {
 const perPage = 50
 
 func (s *server) serveAnswers(w http.ResponseWriter, r *http.Request) {
-	all, err := s.desk.listEntries()
+	from, _ := strconv.Atoi(r.FormValue("from"))
+	from = min(max(from, 0), math.MaxInt32/2)
+	all, err := s.desk.listEntries(from+perPage, "")
 	if err != nil {
 		s.renderError(w, http.StatusInternalServerError, "Your queries cannot be read", err.Error())
 		return
@@ -226,8 +246,7 @@ func (s *server) serveAnswers(w http.ResponseWriter, r *http.Request) {
 	if p.Busy = slices.ContainsFunc(s.desk.currentTasks(), task.isPending); p.Busy {
 		p.Every = 5
 	}
-	from, _ := strconv.Atoi(r.FormValue("from"))
-	from = min(max(from, 0), len(all))
+	from = min(from, len(all))
 	p.Entries = all[from:min(from+perPage, len(all))]
 	if from+perPage < len(all) {
 		p.Older = from + perPage
@@ -237,7 +256,7 @@ func (s *server) serveAnswers(w http.ResponseWriter, r *http.Request) {
 
 // findEntry returns the query that a request names. If there is none, it responds with 404.
 func (s *server) findEntry(w http.ResponseWriter, r *http.Request) (entry, bool) {
-	all, err := s.desk.listEntries()
+	all, err := s.desk.listEntries(0, r.PathValue("id"))
 	if i := slices.IndexFunc(all, func(e entry) bool { return e.ID == r.PathValue("id") }); err == nil && i >= 0 {
 		e := all[i]
 		if e.Shown == nil {
@@ -348,10 +367,11 @@ func (s *server) toggleReminder(w http.ResponseWriter, r *http.Request) {
 	if !ok {
 		return
 	}
-	all, err := s.desk.listEntries()
+	all, err := s.desk.listEntries(0, e.ID)
 	for _, same := range all {
 		if err == nil && same.key == e.key && same.Weekly != (same.ID == e.ID && !e.Weekly) {
 			err = s.desk.querier.Remind(same.StoredQuery, !same.Weekly)
+			s.desk.history.open(s.desk.querier, same.StoredQuery.ID) // its heading has changed
 		}
 	}
 	if err != nil {

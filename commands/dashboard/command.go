@@ -35,7 +35,7 @@ later. Operators see only the gateways and patches.`,
   statnet dashboard --port 7080 --browser=false`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			n, _, err := node.FromFlags(cmd.Context(), cmd.Flags(), config.RoleQuerier, config.RoleOperator)
+			n, _, err := node.FromFlagsEarly(cmd.Context(), cmd.Flags(), ledgerFile, config.RoleQuerier, config.RoleOperator)
 			if err != nil {
 				return err
 			}

@@ -43,6 +43,7 @@ function showRunning() {
 }
 function update(text) {
   const now = new DOMParser().parseFromString(text, "text/html");
+  if (now.body.dataset.catchingUp !== page.catchingUp) return location.reload(); // a long read has begun or ended
   for (const part of now.querySelectorAll(".live")) {
     const old = document.getElementById(part.id);
     if (old.innerHTML !== part.innerHTML && !old.contains(document.activeElement)) old.innerHTML = part.innerHTML;

@@ -19,6 +19,9 @@ import (
 	"statnet/stat"
 )
 
+// ledgerFile is the dashboard's copy of the ledger.
+const ledgerFile = "dashboard.db"
+
 // States of a task.
 const (
 	waiting  = "waiting"
@@ -63,6 +66,9 @@ type desk struct {
 	queue    chan *task
 	readings readings
 	results  results
+	history  history
+
+	contacted chan struct{} // see [desk.makeContact]; nil unless the ledger is followed
 
 	mu      sync.Mutex
 	tasks   []*task // newest first; guarded by mu
@@ -72,7 +78,7 @@ type desk struct {
 
 // openDesk opens a copy of the ledger of its own, so that other commands can run beside it.
 func openDesk(n *node.Node) (*desk, error) {
-	ledger, err := n.FollowerIn("dashboard.db")
+	ledger, err := n.FollowerIn(ledgerFile)
 	if err != nil {
 		return nil, err
 	}
@@ -95,6 +101,15 @@ func (d *desk) run(ctx context.Context) error {
 			d.runTask(ctx, t)
 		}
 	}
+}
+
+// awaitEnrolment returns an error if the dashboard has started during a long read, and the ledger does not list its user.
+func (d *desk) awaitEnrolment(ctx context.Context) error {
+	err := d.node.AwaitEnrolment(ctx, d.ledger)
+	if err == nil || ctx.Err() != nil {
+		return nil
+	}
+	return d.explainLedgerError(err)
 }
 
 // explainLedgerError explains why the ledger cannot be followed any more.

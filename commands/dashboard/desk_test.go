@@ -85,7 +85,7 @@ func TestFirstAttemptIsNoFailure(t *testing.T) {
 	now := time.Date(2026, 12, 22, 12, 0, 0, 0, time.UTC)
 	first, retry := keepDay(t, s, now, courses.Ward), keepDay(t, s, now.Add(5*time.Minute), courses.Ward)
 	testkit.Write(t, filepath.Join(s.desk.querier.Dir, "queries", first, "repeated-as"), retry)
-	if list, err := s.desk.listEntries(); err != nil || len(list) != 1 || list[0].ID != retry {
+	if list, err := s.desk.listEntries(0, ""); err != nil || len(list) != 1 || list[0].ID != retry {
 		t.Errorf("got %d entries, %v; want the retry only", len(list), err)
 	}
 }

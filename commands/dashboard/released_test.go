@@ -34,7 +34,7 @@ func TestReleasedCourseOpens(t *testing.T) {
 	s, b := entered(t, "dr-a")
 	s.desk.querier.Dir = filepath.Join(released.Unpack(t, "../../testdata/released-fa279e18.tar.gz"), "dr-a/data")
 	s.desk.readings.path = filepath.Join(s.desk.querier.Dir, "queries/read.json")
-	entries, err := s.desk.listEntries()
+	entries, err := s.desk.listEntries(0, "")
 	course := newestDay(entries, entry.hasCourses)
 	if err != nil || course == nil {
 		t.Fatalf("no course among %d results: %v", len(entries), err)

@@ -90,10 +90,10 @@ func (c *results) makeRoom(forToday int) {
 func (c *results) room() int { return max(c.forToday, 1) + spareResults }
 
 // retain drops the outcomes of all queries but the stored ones, so that an erased result does not stay in memory.
-func (c *results) retain(stored []querier.StoredQuery) {
+func (c *results) retain(stored []*heading) {
 	exists := map[record.Hash]bool{}
-	for _, k := range stored {
-		exists[k.ID] = true
+	for _, h := range stored {
+		exists[h.id] = true
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()

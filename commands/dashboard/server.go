@@ -75,7 +75,10 @@ func newServer(n *node.Node, host string, tell func(address string)) (*server, e
 func (s *server) Run(ctx context.Context, lis net.Listener) error {
 	srv := &http.Server{Handler: s.handler(), ReadHeaderTimeout: 10 * time.Second, ErrorLog: slog.NewLogLogger(s.log.Handler(), slog.LevelDebug)}
 	eg, ctx := errgroup.WithContext(ctx)
+	s.desk.contacted = make(chan struct{})
+	eg.Go(func() error { s.desk.makeContact(ctx); return nil })
 	eg.Go(func() error { return s.desk.run(ctx) })
+	eg.Go(func() error { return s.desk.awaitEnrolment(ctx) })
 	eg.Go(func() error {
 		err := s.desk.ledger.Run(ctx)
 		if ctx.Err() != nil {
@@ -127,7 +130,7 @@ func (s *server) handler() http.Handler {
 	mux.HandleFunc("GET /enter/{token}", s.enter)
 	mux.HandleFunc("GET /dash.css", s.serveStyle)
 	mux.HandleFunc("GET /dash.js", func(w http.ResponseWriter, r *http.Request) { http.ServeFileFS(w, r, files, "dash.js") })
-	mux.Handle("/", s.requireSession(inside))
+	mux.Handle("/", s.requireSession(s.requireLedger(inside)))
 	return s.guard(mux)
 }
 
@@ -180,6 +183,8 @@ type frame struct {
 	Today bool   // the page Today exists
 	Every int    // refresh interval in seconds; 0 for none
 	Renew string // the address from which the script refreshes elements of class live
+
+	CatchingUp bool // the page stands in for another one; see [server.requireLedger]
 }
 
 // Reload returns the refresh interval for a browser without scripts. It is at least 5 s, because a

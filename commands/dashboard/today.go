@@ -45,7 +45,7 @@ func (s *server) serveStart(w http.ResponseWriter, r *http.Request) {
 // may not request one.
 func (s *server) todayPage() (p todayPage, ok bool) {
 	patients := s.desk.grantedPatients()
-	entries, err := s.desk.listEntries()
+	entries, err := s.desk.listEntries(0, "")
 	if err != nil {
 		s.log.Warn("cannot read the stored queries", "err", err)
 	}
@@ -88,7 +88,7 @@ func (s *server) todayPage() (p todayPage, ok bool) {
 // renderDay serves an earlier course.
 func (s *server) renderDay(w http.ResponseWriter, e entry) {
 	var d *day
-	entries, err := s.desk.listEntries()
+	entries, err := s.desk.listEntries(0, e.ID)
 	if err == nil {
 		d, err = s.desk.loadDay(e, entries)
 	}

@@ -107,7 +107,7 @@ func (q *Querier) linkAttempt(t *attempts, id record.Hash) error {
 // lastAttempt returns the attempt that has replaced k in the end, or k itself.
 func (q *Querier) lastAttempt(k StoredQuery) StoredQuery {
 	for seen := (map[record.Hash]bool{k.ID: true}); k.Repeated() && !seen[k.repeatedAs]; seen[k.ID] = true {
-		next, err := q.loadQuery(k.repeatedAs)
+		next, err := q.LoadQuery(k.repeatedAs)
 		if err != nil {
 			break // its directory was deleted
 		}

@@ -189,7 +189,7 @@ func TestFirstAttemptLeadsToItsRetry(t *testing.T) {
 	if slices.Index(stages, Closed) != len(stages)-1 || !slices.Contains(stages, Replanning) {
 		t.Errorf("stages = %v, want Replanning, and Closed only at the end", stages)
 	}
-	first, err := q.loadQuery(a.Query.Record.After)
+	first, err := q.LoadQuery(a.Query.Record.After)
 	if want := "repeated as " + shortID(a.Query.ID); err != nil || q.State(first) != want {
 		t.Fatalf("the first attempt is %q, %v; want %q", q.State(first), err, want)
 	}

@@ -89,8 +89,8 @@ func (q *Querier) storeQuery(r *registeredQuery, secret []byte) error {
 	return nil
 }
 
-// loadQuery reads a stored query. An error names the file that is damaged.
-func (q *Querier) loadQuery(id record.Hash) (StoredQuery, error) {
+// LoadQuery reads a stored query. An error names the file that is damaged.
+func (q *Querier) LoadQuery(id record.Hash) (StoredQuery, error) {
 	k := StoredQuery{ID: id}
 	path := filepath.Join(q.queryDir(id), queryName)
 	leaf, err := os.ReadFile(path)
@@ -117,27 +117,28 @@ func (q *Querier) loadQuery(id record.Hash) (StoredQuery, error) {
 	_, err = os.Stat(filepath.Join(q.queryDir(id), weeklyName))
 	k.Weekly = err == nil
 	if text, err := os.ReadFile(filepath.Join(q.queryDir(id), repeatedName)); err == nil {
-		k.repeatedAs, _ = parseID(string(text)) // a damaged link leads to no query
+		k.repeatedAs, _ = ParseID(string(text)) // a damaged link leads to no query
 	}
 	return k, nil
 }
 
-// storedIDs returns the ids of the queries that have a directory, in ascending order.
-func (q *Querier) storedIDs() ([]record.Hash, error) {
+// StoredIDs returns the ids of the queries that have a directory, in ascending order.
+func (q *Querier) StoredIDs() ([]record.Hash, error) {
 	entries, err := os.ReadDir(filepath.Join(q.Dir, "queries"))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("list the stored queries: %w", err)
 	}
 	var out []record.Hash
 	for _, e := range entries {
-		if id, err := parseID(e.Name()); err == nil {
+		if id, err := ParseID(e.Name()); err == nil {
 			out = append(out, id)
 		}
 	}
 	return out, nil
 }
 
-func parseID(text string) (id record.Hash, err error) {
+// ParseID returns the query id with this hexadecimal form.
+func ParseID(text string) (id record.Hash, err error) {
 	b, err := hex.DecodeString(text)
 	if err == nil && len(b) != len(id) {
 		err = fmt.Errorf("%d bytes, want %d", len(b), len(id))
@@ -148,13 +149,13 @@ func parseID(text string) (id record.Hash, err error) {
 
 // History returns the stored queries, newest first. It logs and skips those that it cannot read.
 func (q *Querier) History() ([]StoredQuery, error) {
-	ids, err := q.storedIDs()
+	ids, err := q.StoredIDs()
 	if err != nil {
 		return nil, err
 	}
 	var out []StoredQuery
 	for _, id := range ids {
-		k, err := q.loadQuery(id)
+		k, err := q.LoadQuery(id)
 		if errors.Is(err, fs.ErrNotExist) {
 			continue // the process ended before it sent the query
 		}
@@ -170,7 +171,7 @@ func (q *Querier) History() ([]StoredQuery, error) {
 
 // Find returns the one stored query whose hexadecimal id begins with prefix.
 func (q *Querier) Find(prefix string) (StoredQuery, error) {
-	ids, err := q.storedIDs()
+	ids, err := q.StoredIDs()
 	if err != nil {
 		return StoredQuery{}, err
 	}
@@ -186,7 +187,7 @@ func (q *Querier) Find(prefix string) (StoredQuery, error) {
 	case len(found) > 1:
 		return StoredQuery{}, failure.New(failure.AmbiguousPrefix{Prefix: prefix, Matches: len(found), Example: shortID(found[0])})
 	}
-	return q.loadQuery(found[0])
+	return q.LoadQuery(found[0])
 }
 
 // queryDir returns the directory of a query's files. It has mode 0700, because it holds the key to

@@ -123,7 +123,7 @@ func TestKeptFilesAreChecked(t *testing.T) {
 		os.Mkdir(filepath.Join(q.Dir, "queries", "0123"), 0o700), // no id
 	))
 	testkit.Write(t, filepath.Join(q.Dir, "queries", "notes"), "")
-	if _, err := q.loadQuery(record.Hash{2}); err == nil || !strings.Contains(textOf(err), "holds another record") {
+	if _, err := q.LoadQuery(record.Hash{2}); err == nil || !strings.Contains(textOf(err), "holds another record") {
 		t.Errorf("another query's record = %v", err)
 	}
 	kept, err := q.History()

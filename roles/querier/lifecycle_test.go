@@ -104,7 +104,7 @@ func TestQueryThatMayStillCome(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			w, q := newFakeCluster(t)
 			w.Offline = tt.away
-			k, err := q.loadQuery(keepOne(t, q, w.Now()))
+			k, err := q.LoadQuery(keepOne(t, q, w.Now()))
 			must.OK(t, err)
 			_, err = q.Fetch(t.Context(), k, Request{})
 			checkError(t, err, cli.Unavailable, tt.want)

@@ -91,7 +91,7 @@ func (q *Querier) previewByPolicy(ask Request, unknown string) (*Forecast, error
 // predictCoverage adds to a forecast what the result would lack.
 func (q *Querier) predictCoverage(ctx context.Context, f *Forecast, proven bool) {
 	p := f.planned
-	if id, err := parseID(p.covered.Near); err == nil && id != (record.Hash{}) {
+	if id, err := ParseID(p.covered.Near); err == nil && id != (record.Hash{}) {
 		_ = q.waitUntil(ctx, nearTimeout, func(s *fsm.State) bool { return s.PeekQuery(id) != nil }) // otherwise the text does not name it
 	}
 	var late backlog

@@ -26,7 +26,7 @@ func (q *Querier) describeSuppression(rec *record.Query, a plannedEpochs, indivi
 		return nil
 	}
 	var earlier *fsm.Query
-	if id, err := parseID(a.Near); err == nil {
+	if id, err := ParseID(a.Near); err == nil {
 		earlier = q.lookUp(id)
 	}
 	who := map[record.Pseudonym]bool{}
