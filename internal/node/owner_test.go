@@ -3,6 +3,7 @@
 package node_test
 
 import (
+	"context"
 	"errors"
 	"os"
 	"path/filepath"
@@ -12,6 +13,7 @@ import (
 
 	"statnet/test/testkit"
 
+	"statnet/chain"
 	"statnet/internal/node"
 	"statnet/internal/provision"
 	"statnet/test/must"
@@ -48,4 +50,21 @@ func TestACertificateThatCannotBeReadIsReported(t *testing.T) {
 	if !strings.Contains(said.String(), "the renewed certificate cannot be read") || !strings.Contains(said.String(), file) {
 		t.Errorf("the log has %q", said.String())
 	}
+}
+
+// TestAKilledCommandWithSudoKeepsTheOwner looks at the files while the command still reads.
+func TestAKilledCommandWithSudoKeepsTheOwner(t *testing.T) {
+	if os.Geteuid() != 0 {
+		t.Skip("only root can give files away")
+	}
+	n := open(t, write(t, provision.Spec{}), "op-1")
+	must.OK(t, os.Chown(n.Config.DataDir, 4711, 4711))
+	must.OK(t, n.ReadStored(t.Context(), func(context.Context, *chain.Follower) error {
+		for _, name := range []string{"ledger.db", "ledger.db.lock"} {
+			info, err := os.Stat(filepath.Join(n.Config.DataDir, name))
+			must.OK(t, err)
+			must.Equal(t, info.Sys().(*syscall.Stat_t).Uid, 4711)
+		}
+		return nil
+	}))
 }

@@ -43,6 +43,7 @@ func FetchWard(ctx context.Context, dir string) (Ward, error) {
 		return w, nodeconfig.Explain("open the ward's operator", w.operatorFile(), err)
 	}
 	defer operator.Close()
+	operator.Log = slog.Default() // for the progress of a long read
 	err = operator.Read(ctx, func(f *chain.Follower) error {
 		f.View(func(s *fsm.State) { w.Roster = s.Cluster() })
 		return nil
