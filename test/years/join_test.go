@@ -130,6 +130,20 @@ func TestAnInterruptedJoinResumes(t *testing.T) {
 	must.OK(t, f.WaitForCheckpoint(t.Context(), uint64(len(w.Leaves))+1))
 }
 
+// TestAStalledJoinBlamesTheVerifiers has verifiers that deliver five leaves and no more.
+func TestAStalledJoinBlamesTheVerifiers(t *testing.T) {
+	level.SkipUnlessLong(t, "waits for a read to stall")
+	w := newLateWard(t, "querier/dr-new", 0)
+	w.Page = 5
+	w.serve(t, func(from uint64) {
+		if from > 1 {
+			<-t.Context().Done()
+		}
+	})
+	_, _, err := wardtest.Type(t.Context(), notify.Command(), "--config", w.file)
+	queriertest.CheckError(t, err, cli.Unavailable, "read the ledger")
+}
+
 // TestALateWatchRestartsWhileTheWardIsDown has a watch without any right, which ends once it has joined.
 func TestALateWatchRestartsWhileTheWardIsDown(t *testing.T) {
 	w := newLateWard(t, "querier/dr-new", 0)
