@@ -131,7 +131,7 @@ func (m *meter) takeReport() bool {
 	return true
 }
 
-// Progress returns how far the Follower has read. It may be called from within View.
+// Progress returns how far the Follower has read.
 func (f *Follower) Progress() Progress {
 	m := f.meter
 	m.mu.Lock()

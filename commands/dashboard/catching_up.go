@@ -44,12 +44,13 @@ func (d *desk) awaitLedger(ctx context.Context) chain.Progress {
 		case <-time.After(shortRead / 10):
 		}
 	}
-	if p := d.ledger.Progress(); p.IsFarBehind() || p.Stalled {
+	p := d.ledger.Progress()
+	if !p.IsBehind() || p.IsFarBehind() || p.Stalled {
 		return p
 	}
 	ctx, cancel := context.WithTimeout(ctx, shortRead)
 	defer cancel()
-	_ = d.ledger.Until(ctx, func(*fsm.State) bool { return !d.ledger.Progress().IsBehind() })
+	_ = d.ledger.Until(ctx, func(s *fsm.State) bool { return s.Size() >= p.Of })
 	return d.ledger.Progress()
 }
 

@@ -44,5 +44,6 @@ func (q *Querier) catchUpIfOld(ctx context.Context) {
 
 // finishReading blocks while the local ledger copy reads records that it is known to lack.
 func (q *Querier) finishReading(ctx context.Context) {
-	_ = q.waitUntil(ctx, time.Second, func(*fsm.State) bool { return !q.Ledger.Progress().IsBehind() }) // the next step reports a stall
+	size := q.Ledger.Progress().Of
+	_ = q.waitUntil(ctx, time.Second, func(s *fsm.State) bool { return s.Size() >= size }) // the next step reports a stall
 }
