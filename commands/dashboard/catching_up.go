@@ -50,7 +50,9 @@ func (d *desk) awaitLedger(ctx context.Context) chain.Progress {
 	}
 	ctx, cancel := context.WithTimeout(ctx, shortRead)
 	defer cancel()
-	_ = d.ledger.Until(ctx, func(s *fsm.State) bool { return s.Size() >= p.Of })
+	if d.ledger.Until(ctx, func(s *fsm.State) bool { return s.Size() >= p.Of }) == nil {
+		return chain.Progress{Read: p.Of, Of: p.Of} // records that were announced meanwhile delay no page
+	}
 	return d.ledger.Progress()
 }
 
