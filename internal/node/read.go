@@ -25,12 +25,16 @@ const (
 // use, which must not call Read. It works beside a running process with the same data directory;
 // see [Node.openCopyForCommand].
 func (n *Node) Read(ctx context.Context, use func(*chain.Follower) error) error {
-	joined := n.seen.Load()
 	f, err := n.openCopyForCommand(ctx)
 	if err != nil {
 		return n.Explain(err)
 	}
-	if joined != nil {
+	return n.readToEnd(ctx, f, use)
+}
+
+// readToEnd is [Node.Read] with an opened copy, which it closes.
+func (n *Node) readToEnd(ctx context.Context, f *chain.Follower, use func(*chain.Follower) error) error {
+	if joined := n.seen.Load(); joined != nil {
 		defer n.keepLonger(joined, f)
 	}
 	return n.read(ctx, f, func(reading context.Context) error {
