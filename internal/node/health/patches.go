@@ -43,7 +43,8 @@ type Relay struct {
 // FetchPatches reads the ledger, and returns the reports for n. It also returns them with an error, which then
 // lists the reports that could not be decrypted or authenticated.
 func FetchPatches(ctx context.Context, n *node.Node) (*Patches, error) {
-	r, err := readRoster(ctx, n)
+	var r Roster
+	err := n.Read(ctx, r.takeFrom(n))
 	if err != nil {
 		return nil, err
 	}

@@ -11,8 +11,8 @@ import (
 	"statnet/internal/node"
 )
 
-// rosterTimeout limits the wait for the ledger, so that a verdict on the nodes also comes while a copy of the
-// ledger is far behind, or another command holds it.
+// rosterTimeout limits the wait for the ledger, so that a verdict on the nodes also comes while no verifier
+// delivers it, or another command holds its copy. Reading it does not count.
 const rosterTimeout = 15 * time.Second
 
 // Roster says who must be recorded, and which keys authenticate the reports about them.
@@ -47,9 +47,7 @@ func ReadRoster(ctx context.Context, n *node.Node) (r Roster) {
 	if role := n.Config.Role; role != config.RoleOperator && role != config.RoleQuerier {
 		return LastKnownRoster(n.Cluster, n.Config.Path()) // no gateway reports to it
 	}
-	ctx, cancel := context.WithTimeout(ctx, rosterTimeout)
-	defer cancel()
-	r, err := readRoster(ctx, n)
+	err := n.ReadWithin(ctx, rosterTimeout, r.takeFrom(n))
 	if err != nil {
 		n.Log.Debug("cannot read the list of patients", "err", err)
 		r = LastKnownRoster(n.Live(), n.Config.Path())
@@ -58,12 +56,12 @@ func ReadRoster(ctx context.Context, n *node.Node) (r Roster) {
 	return r
 }
 
-func readRoster(ctx context.Context, n *node.Node) (r Roster, err error) {
-	err = n.Read(ctx, func(f *chain.Follower) error {
-		f.View(func(s *fsm.State) { r = RosterOf(s, n.Config.Path()) })
+// takeFrom returns a function that sets r to the roster in n's current copy of the ledger.
+func (r *Roster) takeFrom(n *node.Node) func(*chain.Follower) error {
+	return func(f *chain.Follower) error {
+		f.View(func(s *fsm.State) { *r = RosterOf(s, n.Config.Path()) })
 		return nil
-	})
-	return r, err
+	}
 }
 
 // FollowedRoster returns the roster for a process whose copy of the ledger follows the verifiers. If that copy
