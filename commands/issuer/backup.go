@@ -29,8 +29,7 @@ const (
 	backupEvery   = time.Minute        // between rounds while the ledger rests
 	backupRetry   = 10 * time.Second   // the shortest pause after a round that has failed
 	backupRecheck = 7 * 24 * time.Hour // between readings of the whole folder, which find damage that sizes do not show
-	catchUpTime   = 10 * time.Second
-	stopWait      = 2 * time.Second // for calls to the folder when the issuer stops
+	stopWait      = 2 * time.Second    // for calls to the folder when the issuer stops
 )
 
 // keeper keeps a ward's backup folder current, and stores the gateways' deposits in it. A second `statnet up` cannot
@@ -39,7 +38,7 @@ const (
 // A call to the folder may block for ever, so none is made while the issuer starts or while a mutex is held.
 type keeper struct {
 	node   *node.Node
-	ledger *chain.Follower
+	ledger *countedLedger
 
 	findings   *findings
 	isRoundDue atomic.Bool // a gateway's series has changed
@@ -62,7 +61,7 @@ type keeper struct {
 }
 
 func newKeeper(n *node.Node, ledger *chain.Follower) *keeper {
-	k := &keeper{node: n, ledger: ledger, uploads: map[upload]bool{}, calls: map[string]int{}}
+	k := &keeper{node: n, ledger: &countedLedger{Follower: ledger}, uploads: map[upload]bool{}, calls: map[string]int{}}
 	k.findings = readFindings(filepath.Join(n.Config.DataDir, findingsFile), n.Log)
 	if k.isInWard() {
 		k.moveTo(n.Config.BackupDir) // before any gateway can ask
@@ -230,15 +229,6 @@ func (k *keeper) openFolder() (backup.Folder, error) {
 		k.writer = nil
 	}
 	return folder, err
-}
-
-func (k *keeper) catchUp(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, catchUpTime)
-	defer cancel()
-	if k.node.CatchUp(ctx, k.ledger) != nil {
-		return backup.ErrUnconfirmed
-	}
-	return nil
 }
 
 func (k *keeper) openWriter(folder backup.Folder) (err error) {

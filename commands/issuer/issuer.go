@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"strconv"
 	"strings"
 	"time"
 
@@ -17,6 +18,7 @@ import (
 	"statnet/crypto/pki"
 	"statnet/internal/cli"
 	"statnet/internal/node"
+	"statnet/internal/node/health"
 	"statnet/internal/node/metrics"
 	"statnet/wire"
 )
@@ -110,7 +112,7 @@ func (i *Issuer) Invite(ctx context.Context, j wire.JoinRequest, life time.Durat
 // replacement, so that the operator learns it before a machine is set up.
 func (i *Issuer) checkReplacement(j wire.JoinRequest) (err error) {
 	role, id, _ := strings.Cut(j.Node, "/")
-	if role != pki.RoleServer || j.Replaces == "" {
+	if role != pki.RoleServer || j.Replaces == "" || i.isReading() { // the approval checks it again
 		return nil
 	}
 	i.ledger.View(func(s *fsm.State) {
@@ -133,10 +135,13 @@ func (i *Issuer) Waiting(context.Context) (list []wire.JoinRequest, err error) {
 func (i *Issuer) Sign(_ context.Context, node string, a wire.Approval) error {
 	var officers map[string][32]byte
 	i.ledger.View(func(s *fsm.State) { officers, _ = s.Approvers(record.TypePolicy, 0) })
-	if _, inForce := officers[a.Path]; fsm.IsOfficer(a.Path) && !inForce {
-		return wire.NewError(wire.CodeMalformed, "%.80q is not an officer of this cluster", a.Path)
+	if _, inForce := officers[a.Path]; inForce || !fsm.IsOfficer(a.Path) {
+		return requestsOf(i.node).addApproval(node, a)
 	}
-	return requestsOf(i.node).addApproval(node, a)
+	if i.isReading() {
+		return wire.NewError(wire.CodeUnavailable, "the issuer is still reading the ledger, and has %d records so far", i.ledgerSize())
+	}
+	return wire.NewError(wire.CodeMalformed, "%.80q is not an officer of this cluster", a.Path)
 }
 
 func (i *Issuer) ledgerSize() (size uint64) {
@@ -147,7 +152,8 @@ func (i *Issuer) ledgerSize() (size uint64) {
 func (i *Issuer) status(ctx context.Context) (wire.NodeStatus, error) {
 	c, detail := i.node.Config, map[string]string{"issuer": "signs for " + strings.Join(i.roles(), ", ")}
 	if wire.PeerFrom(ctx).Role == pki.RoleOperator {
-		i.keeper.currentReport().AddTo(detail)
+		i.backupReport().AddTo(detail)
+		detail[health.BackupProgressKey] = strconv.FormatUint(i.keeper.progress(), 10)
 	}
 	return wire.NodeStatus{Path: c.Path(), Role: c.Role, Version: cli.Version(), Health: "ok", LedgerSize: i.ledgerSize(), Detail: detail}, nil
 }

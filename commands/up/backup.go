@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 	"unicode"
 
@@ -25,7 +26,7 @@ import (
 	"statnet/internal/provision"
 )
 
-// backupWait bounds the wait for the issuer's first round. It goes on afterwards.
+// backupWait bounds the wait for an issuer's round that makes no progress. It goes on afterwards.
 const backupWait = 5 * time.Minute
 
 // checkBackupFlags checks the flags of backup and restore, and makes their paths absolute.
@@ -225,7 +226,8 @@ func (w *ward) updateBackup(ctx context.Context, operator *node.Node, c *console
 	if err := os.Chtimes(w.operatorFile(), began, began); err != nil { // the issuer then begins a round
 		return err
 	}
-	b := awaitBackup(ctx, operator, began)
+	cluster := health.Of(ctx, operator)
+	b := awaitBackup(ctx, func(ctx context.Context) (*health.Issuer, *health.Backup) { return cluster.AskIssuer(ctx, operator) }, began, c)
 	if !b.IsCurrent {
 		return b.Err()
 	}
@@ -245,11 +247,21 @@ func (w *ward) updateBackup(ctx context.Context, operator *node.Node, c *console
 	return nil
 }
 
-// awaitBackup returns the state of the backup after a round that has begun since a time, or after backupWait.
-func awaitBackup(ctx context.Context, operator *node.Node, since time.Time) *health.Backup {
-	deadline := time.Now().Add(backupWait)
-	for cluster := health.Of(ctx, operator); ; {
-		if _, b := cluster.AskIssuer(ctx, operator); b.Tried.After(since) || time.Now().After(deadline) || !clock.Sleep(ctx, pollInterval) {
+// awaitBackup returns the state of the backup after a round that has begun since a time, or after backupWait
+// without progress.
+func awaitBackup(ctx context.Context, ask func(context.Context) (*health.Issuer, *health.Backup), since time.Time, c *console) *health.Backup {
+	var processed atomic.Uint64 // records, since the issuer's first answer
+	idle := idleStopwatch(processed.Load)
+	defer c.showWait(ctx, func(context.Context) string {
+		if processed.Load() < longRead {
+			return "the issuer to update the backup"
+		}
+		return fmt.Sprintf("the issuer to update the backup, %d records read so far", processed.Load())
+	})()
+	for read := (recordsRead{}); ; {
+		issuer, b := ask(ctx)
+		processed.Store(read.add("issuer", issuer.BackupProgress))
+		if b.Tried.After(since) || idle() > backupWait || !clock.Sleep(ctx, pollInterval) {
 			return b
 		}
 	}

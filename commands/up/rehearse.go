@@ -90,7 +90,7 @@ func rehearseComputer(ctx context.Context, o options, passphrase backup.Secret, 
 	}
 	r, err := w.rehearseLedger(ctx, folder, c)
 	if err == nil && checkNoVerifier(r.elsewhere) == nil {
-		err = w.rehearseNodes(ctx, r)
+		err = c.await(ctx, "each node to be restored and opened", func() error { return w.rehearseNodes(ctx, r) })
 	}
 	return r, explainUnrestorable(o, err)
 }

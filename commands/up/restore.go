@@ -63,7 +63,7 @@ func restore(ctx context.Context, o options, c *console) error {
 	if err != nil {
 		return err
 	}
-	if err := w.restoreNodes(folder, ledger.manifests); err != nil {
+	if err := c.awaitFiles(ctx, "the nodes' files to be written", draft, func() error { return w.restoreNodes(folder, ledger.manifests) }); err != nil {
 		return explainBackup(err)
 	}
 	if err := cmp.Or(former.checkSilent(ctx), former.checkNotWriting(ledger.saved)); err != nil { // it may have started meanwhile
@@ -174,9 +174,13 @@ func describeRebuilt(operator *node.Node, r *backup.Rebuild) rebuiltLedger {
 }
 
 // startRebuild reads the backup's ledger into rebuiltDir.
-func (w *ward) startRebuild(ctx context.Context, operator *node.Node, folder backup.Folder, c *console) (*backup.Rebuild, error) {
+func (w *ward) startRebuild(ctx context.Context, operator *node.Node, folder backup.Folder, c *console) (r *backup.Rebuild, err error) {
 	c.progress("reading the backup of %s", w.Name)
-	r, err := backup.StartRebuild(ctx, filepath.Join(w.dir, rebuiltDir), folder, operator.Genesis, operator.Cluster)
+	dir := filepath.Join(w.dir, rebuiltDir)
+	err = c.awaitFiles(ctx, "the ledger to be rebuilt", dir, func() (err error) {
+		r, err = backup.StartRebuild(ctx, dir, folder, operator.Genesis, operator.Cluster)
+		return err
+	})
 	return r, explainBackup(err)
 }
 

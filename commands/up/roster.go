@@ -89,7 +89,7 @@ func (r *roster) awaitReady(ctx context.Context, w *ward, c *console) error {
 	if err := c.await(ctx, "the verifiers to elect a leader", func() error { return r.awaitLeader(ctx) }); err != nil {
 		return err
 	}
-	if err := c.await(ctx, "the newest records of the ledger", func() error { return r.operator.MustCatchUp(ctx, r.ledger) }); err != nil {
+	if err := r.catchUp(ctx, c); err != nil {
 		return err
 	}
 	r.ledger.View(func(s *fsm.State) {
@@ -103,6 +103,11 @@ func (r *roster) awaitReady(ctx context.Context, w *ward, c *console) error {
 		}
 		return r.awaitShares(ctx, c)
 	})
+}
+
+func (r *roster) catchUp(ctx context.Context, c *console) error {
+	defer c.showWait(ctx, func(context.Context) string { return describeReading(r.ledger.Progress()) })()
+	return r.operator.MustCatchUp(ctx, r.ledger)
 }
 
 func (r *roster) awaitLeader(ctx context.Context) error {

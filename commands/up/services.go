@@ -18,11 +18,12 @@ import (
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/internal/disk"
+	"statnet/internal/node/clock"
 	"statnet/internal/node/health"
 	"statnet/internal/node/nodeconfig"
 )
 
-// readyTimeout limits the wait for services, which go on starting afterwards.
+// readyTimeout limits the wait for services, which go on starting afterwards. Reading the ledger does not count.
 const readyTimeout = 10 * time.Minute
 
 // userPrefix and a node's id name its system user, as in deploy/systemd/statnet-ward-.service.d.
@@ -81,7 +82,8 @@ func runServices(ctx context.Context, o options, w *ward, r *roster, moved bool,
 }
 
 func awaitServices(parent context.Context, w *ward, r *roster, c *console) error {
-	limited, cancel := context.WithTimeout(parent, readyTimeout)
+	read := countRecordsRead(r.ledger.Fetched, func() *health.Cluster { return health.Of(parent, r.operator) })
+	limited, cancel := clock.WithStopwatch(parent, readyTimeout, idleStopwatch(read))
 	defer cancel()
 	both, ctx := errgroup.WithContext(limited)
 	both.Go(func() error { return r.follow(ctx) })
@@ -90,7 +92,7 @@ func awaitServices(parent context.Context, w *ward, r *roster, c *console) error
 		return r.awaitReady(ctx, w, c)
 	})
 	err := both.Wait()
-	if err != nil && errors.Is(limited.Err(), context.DeadlineExceeded) {
+	if err != nil && errors.Is(context.Cause(limited), context.DeadlineExceeded) {
 		return &cli.Error{Code: cli.Unavailable, Err: err, What: fmt.Sprintf("start the ward: it is not ready after %v", readyTimeout),
 			Cause: "it needs a quorum of verifiers and, for a new collective key, every server", Next: "sudo statnet status; journalctl -u 'statnet-ward-*'"}
 	}

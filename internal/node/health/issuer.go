@@ -3,6 +3,7 @@ package health
 import (
 	"cmp"
 	"context"
+	"strconv"
 
 	"statnet/config"
 	"statnet/internal/backup"
@@ -16,8 +17,14 @@ type Issuer struct {
 	Health string `json:"health"`           // "ok", "unreachable" or the fault
 	Remedy string `json:"remedy,omitempty"` // what to do, unless Health is "ok"
 
+	// BackupProgress counts the records that it has fetched, compared with the backup or written there, since its start.
+	BackupProgress uint64 `json:"-"`
+
 	backup backup.Report
 }
+
+// BackupProgressKey names [Issuer.BackupProgress] among the details of the issuer's status.
+const BackupProgressKey = "backup_progress"
 
 // AskIssuer returns the state of a ward's issuer and of the backup that it keeps. Both are nil unless n is that
 // ward's operator.
@@ -30,6 +37,7 @@ func (c *Cluster) AskIssuer(ctx context.Context, n *node.Node) (*Issuer, *Backup
 	service, issuer := nodeconfig.ServiceOf(n.Config), &Issuer{Health: unreachable}
 	if s, err := n.Issuer().Status(ctx); err == nil {
 		issuer.Health, issuer.backup = cmp.Or(cli.Printable(s.Health), "unknown"), backup.ReportIn(s.Detail)
+		issuer.BackupProgress, _ = strconv.ParseUint(s.Detail[BackupProgressKey], 10, 64) // an older build reports none
 	}
 	if issuer.IsFaulty() {
 		issuer.Remedy = service.Start() + "; if it runs: " + service.Log()
