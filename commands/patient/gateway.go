@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io/fs"
+	"log/slog"
 	"slices"
 	"time"
 
@@ -13,13 +14,14 @@ import (
 	"statnet/ecg/strip"
 	"statnet/internal/cli"
 	"statnet/internal/node"
+	"statnet/internal/node/clock"
 	"statnet/internal/node/nodeconfig"
 	"statnet/roles/gateway"
 	"statnet/roles/gateway/control"
 	"statnet/store"
 )
 
-// catchUpTimeout bounds how long an export from a stopped gateway waits for the verifiers.
+// catchUpTimeout bounds how long an export from a stopped gateway waits for the verifiers. Reading the ledger does not count.
 const catchUpTimeout = 5 * time.Second
 
 // records reads patients' rows from a [store.Store], or from [gateway.Records] of a running
@@ -49,7 +51,7 @@ type ledgerReader func(use func(*chain.Follower) error) (stale string, err error
 // and uses read for the ledger. command names the caller in errors.
 func connect(ctx context.Context, s *nodeconfig.Setup, command, id string, read ledgerReader) (*localGateway, error) {
 	remote := gateway.RecordsAt(ctx, s.Node.DataDir)
-	info, err := remote.Describe(id)
+	info, err := describeWhenCurrent(s.Log(), func() (gateway.PatientInfo, error) { return remote.Describe(id) })
 	switch {
 	case err == nil:
 		return &localGateway{records: remote, PatientInfo: info, running: true, erase: remote.Erase, replace: remote.ReplaceDeposits, close: func() error { return nil }}, nil
@@ -86,6 +88,17 @@ func connect(ctx context.Context, s *nodeconfig.Setup, command, id string, read 
 	return g, nil
 }
 
+// describeWhenCurrent repeats describe for as long as the running gateway reads the ledger. Each call waits a few seconds.
+func describeWhenCurrent(log *slog.Logger, describe func() (gateway.PatientInfo, error)) (gateway.PatientInfo, error) {
+	for {
+		info, err := describe()
+		if err != nil || info.Unread == 0 {
+			return info, err
+		}
+		log.Info("the gateway is reading the ledger", "records_left", info.Unread)
+	}
+}
+
 // readCurrent reads the ledger to its end, or fails.
 func readCurrent(ctx context.Context, openNode func() (*node.Node, error)) ledgerReader {
 	return func(use func(*chain.Follower) error) (string, error) {
@@ -108,8 +121,8 @@ func readAvailable(ctx context.Context, openNode func() (*node.Node, error)) led
 		}
 		defer n.Close()
 		err = n.ReadStored(ctx, func(ctx context.Context, f *chain.Follower) error {
-			ctx, cancel := context.WithTimeout(ctx, catchUpTimeout)
-			defer cancel()
+			ctx, stop := clock.WithStopwatch(ctx, catchUpTimeout, f.Stopwatch())
+			defer stop()
 			if n.CatchUp(ctx, f) != nil {
 				stale = "the verifiers do not answer"
 			}

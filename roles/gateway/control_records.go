@@ -38,6 +38,7 @@ type PatientInfo struct {
 	Deposited  bool            // the ward's backup folder may have deposits of this store
 	Misdated   bool            // rows are set aside under [store.MisdatedOf]
 	Stale      string          // why Holdings may lack the newest changes; empty if the ledger was read to its end
+	Unread     uint64          // records that the gateway has yet to read, if Stale is set because they are still arriving
 }
 
 // HeldBy reports whether the policy in force gives the patient to a gateway.
@@ -72,20 +73,35 @@ func (g *Gateway) describePatient(ctx context.Context, id string) (info PatientI
 		return info, err
 	}
 	if err := g.catchUpBriefly(ctx); err != nil {
-		info.Stale = err.Error()
+		info.Stale, info.Unread = err.Error(), g.countUnread()
 	}
 	g.Ledger.View(func(s *fsm.State) { info.Holdings, info.FormerKeys = s.Holdings(id), s.FormerKeysFor(id) })
 	return info, nil
 }
 
+// countUnread returns the number of records that the verifiers are still delivering.
+func (g *Gateway) countUnread() uint64 {
+	if g.Progress == nil {
+		return 0
+	}
+	if p := g.Progress(); !p.Stalled {
+		return p.Of - p.Read
+	}
+	return 0
+}
+
+// catchUpBriefly waits for catchUpTime at most, so that the command can show the progress of a longer read.
 func (g *Gateway) catchUpBriefly(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, catchUpTime)
 	defer cancel()
 	err := g.CatchUp(ctx)
-	if errors.Is(err, context.DeadlineExceeded) {
-		return errors.New("the verifiers do not answer")
+	switch {
+	case !errors.Is(err, context.DeadlineExceeded):
+		return err
+	case g.countUnread() > 0:
+		return errors.New("the gateway is still reading the ledger")
 	}
-	return err
+	return errors.New("the verifiers do not answer")
 }
 
 // handleRows streams one kind of a patient's rows as a CBOR sequence.

@@ -54,6 +54,9 @@ func restoreAtStart(ctx context.Context, n *node.Node, setup *nodeconfig.Setup) 
 	if !HasDepositKey(n.Config) {
 		return nil
 	}
+	if AwaitsRestore(n.Config) {
+		releaseLedger(n)
+	}
 	if AwaitsAssignments(n.Config) {
 		var deposited *Assignments
 		err := untilWardAnswers(ctx, n, func() (err error) {
@@ -85,6 +88,14 @@ func restoreAtStart(ctx context.Context, n *node.Node, setup *nodeconfig.Setup) 
 		}
 		return err
 	})
+}
+
+// releaseLedger closes the copy of the ledger with which the node has joined. A restore, by this process or by a command, then
+// extends that copy instead of fetching a second one.
+func releaseLedger(n *node.Node) {
+	if f, err := n.Follower(); err == nil { // [Open] reports a faulty file
+		_ = f.Close()
+	}
 }
 
 // fetchNewerAssignments keeps the list of the last deposit from being replaced by that of an old node.yaml.
