@@ -35,7 +35,8 @@ In a ward with a backup folder (statnet up --backup-to), a gateway's first backu
 also creates its deposit key. From then on the gateway deposits its recordings in
 that folder, and the file with its passphrase opens them.
 
-Make a backup after setting up a node, and again after changing node.yaml.`,
+Make a backup after setting up a node, and again after changing node.yaml. A gateway
+that makes deposits needs none after a change that concerns only patches.`,
 		Example: "  sudo statnet backup /media/usb/gw-1.age",
 		Args:    cli.Exactly[*cobra.Command](1, "FILE", "statnet backup gw-1.age"),
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -1,7 +1,6 @@
 package setup
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -96,12 +95,7 @@ func (r *gatewayRestore) readFolder() (err error) {
 // unfinishedCard returns the installed gateway, if that is the file's and lacks its recordings or its assignments.
 func (r *gatewayRestore) unfinishedCard() (*nodeconfig.Setup, bool) {
 	card, err := r.load(r.to.dir)
-	if err != nil {
-		return nil, false
-	}
-	installed, _ := os.ReadFile(card.Node.Keys.RecordKeyFile)
-	brought, err := os.ReadFile(r.brought.Node.Keys.RecordKeyFile)
-	if err != nil || !bytes.Equal(installed, brought) {
+	if err != nil || !haveSameContent(card.Node.Keys.RecordKeyFile, r.brought.Node.Keys.RecordKeyFile) {
 		return nil, false
 	}
 	return card, gateway.LacksStore(card.Node) || gateway.AwaitsAssignments(card.Node) || gateway.HasOutdatedAssignments(card.Node)
