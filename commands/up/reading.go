@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"statnet/chain"
+	"statnet/internal/node/clock"
 	"statnet/internal/node/health"
 )
 
@@ -46,15 +47,16 @@ func idleStopwatch(count func() uint64) (elapsed func() time.Duration) {
 	}
 }
 
-// countRecordsRead returns a function that counts the records that up has fetched, and those that the nodes of poll have.
-func countRecordsRead(fetched func() uint64, poll func() *health.Cluster) func() uint64 {
+// whileNodesRead returns a context that ends after readyTimeout in which neither up nor a node has been catching up. fetched
+// counts the records of up's own copy, and poll returns the state of the nodes.
+func whileNodesRead(ctx context.Context, fetched func() uint64, poll func() *health.Cluster) (_ context.Context, stop func()) {
 	var read recordsRead
-	return func() uint64 {
+	return clock.WithStopwatch(ctx, readyTimeout, idleStopwatch(func() uint64 {
 		for _, n := range poll().Nodes {
 			read.add(n.Path, n.LedgerSize)
 		}
 		return fetched() + read.total
-	}
+	}))
 }
 
 // describeReading names what up waits for while its own copy catches up.

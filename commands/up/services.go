@@ -18,7 +18,6 @@ import (
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/internal/disk"
-	"statnet/internal/node/clock"
 	"statnet/internal/node/health"
 	"statnet/internal/node/nodeconfig"
 )
@@ -82,8 +81,7 @@ func runServices(ctx context.Context, o options, w *ward, r *roster, moved bool,
 }
 
 func awaitServices(parent context.Context, w *ward, r *roster, c *console) error {
-	read := countRecordsRead(r.ledger.Fetched, func() *health.Cluster { return health.Of(parent, r.operator) })
-	limited, cancel := clock.WithStopwatch(parent, readyTimeout, idleStopwatch(read))
+	limited, cancel := whileNodesRead(parent, r.ledger.Fetched, func() *health.Cluster { return health.Of(parent, r.operator) })
 	defer cancel()
 	both, ctx := errgroup.WithContext(limited)
 	both.Go(func() error { return r.follow(ctx) })
