@@ -30,6 +30,7 @@ func (l *countedLedger) Leaf(index uint64) ([]byte, error) {
 // progress returns a count that grows for as long as a round works on the ledger.
 func (k *keeper) progress() uint64 { return k.ledger.Fetched() + k.ledger.leavesRead.Load() }
 
+// catchUp waits for the whole ledger and for a checkpoint, without which nothing can be saved.
 func (k *keeper) catchUp(ctx context.Context) error {
 	ctx, stop := clock.WithStopwatch(ctx, catchUpTime, k.ledger.Stopwatch())
 	defer stop()

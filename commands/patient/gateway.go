@@ -14,7 +14,6 @@ import (
 	"statnet/ecg/strip"
 	"statnet/internal/cli"
 	"statnet/internal/node"
-	"statnet/internal/node/clock"
 	"statnet/internal/node/nodeconfig"
 	"statnet/roles/gateway"
 	"statnet/roles/gateway/control"
@@ -121,9 +120,7 @@ func readAvailable(ctx context.Context, openNode func() (*node.Node, error)) led
 		}
 		defer n.Close()
 		err = n.ReadStored(ctx, func(ctx context.Context, f *chain.Follower) error {
-			ctx, stop := clock.WithStopwatch(ctx, catchUpTimeout, f.Stopwatch())
-			defer stop()
-			if n.CatchUp(ctx, f) != nil {
+			if n.CatchUpWithin(ctx, f, catchUpTimeout) != nil {
 				stale = "the verifiers do not answer"
 			}
 			return use(f)
