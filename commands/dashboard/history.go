@@ -89,21 +89,24 @@ func loadQuery(q *querier.Querier, id record.Hash) (querier.StoredQuery, bool) {
 
 // selection decides which queries a page opens. It sees them newest first.
 type selection struct {
-	since   time.Time       // every query from then on
-	listed  int             // so many more entries of any kind
-	courses int             // so many more courses with a result
-	unseen  map[string]bool // the present patients whom no chosen result shows yet
-	named   record.Hash     // this query, and the entries before it, with which it is compared
+	since  time.Time   // every query from then on
+	listed int         // so many more entries of any kind
+	named  record.Hash // this query, and the entries before it, with which it is compared
+
+	// Of the queries before since, Today needs one course, which shows that a gap follows the doctor's first trend. It
+	// also needs a whole day of each present patient, which may be her newest, or the one with which that is compared.
+	hasCourse bool
+	lacksDay  map[string]bool // by patient
 }
 
 // newSelection returns the selection for a page that shows at most depth entries, or the query with an id.
 func newSelection(all []*heading, patients []string, depth int, id string) *selection {
-	c := &selection{listed: depth + perPage, courses: perPage, unseen: map[string]bool{}}
+	c := &selection{listed: depth + perPage, lacksDay: map[string]bool{}}
 	if len(all) > 0 {
 		c.since = all[0].asked.Add(-recentSpan)
 	}
 	for _, p := range patients {
-		c.unseen[p] = true
+		c.lacksDay[p] = true
 	}
 	c.named, _ = querier.ParseID(id) // no query has an invalid id
 	return c
@@ -113,10 +116,10 @@ func (c *selection) wants(h *heading) bool {
 	switch {
 	case c.listed > 0, h.weekly, h.id == c.named, !h.asked.Before(c.since):
 		return true
-	case h.isCourse && c.courses > 0:
+	case h.isCourse && !c.hasCourse:
 		return true
 	}
-	return slices.ContainsFunc(h.patients, func(p string) bool { return c.unseen[p] })
+	return slices.ContainsFunc(h.patients, func(p string) bool { return c.lacksDay[p] })
 }
 
 // count takes note of an entry that was chosen.
@@ -125,13 +128,16 @@ func (c *selection) count(e entry) {
 	if e.StoredQuery.ID == c.named {
 		c.listed = max(c.listed, perPage)
 	}
-	if !e.hasCourses() {
+	if !e.hasCourses() || !e.Asked().Before(c.since) {
 		return
 	}
-	c.courses--
+	c.hasCourse = true
+	if e.windowLength() < wholeDay {
+		return
+	}
 	for p, covered := range e.covered {
 		if len(covered) > 0 {
-			delete(c.unseen, p)
+			delete(c.lacksDay, p)
 		}
 	}
 }
