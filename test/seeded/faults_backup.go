@@ -103,4 +103,10 @@ var backupFaults = []Fault{
 		"if wire.PeerNamesOtherKey(", "if false && wire.PeerNamesOtherKey(", "commands/issuer", "TestOnlyTheRostersEnrolmentReachesItsDeposits"},
 	{"deposits that the ledger does not know are deleted at once", "internal/backup",
 		"case slices.ContainsFunc(removed, isSame):", "case len(listed) == 0, slices.ContainsFunc(removed, isSame):", "internal/backup", "TestDepositsThatTheLedgerDoesNotKnowStayForThirtyDays"},
+
+	// The restore of an old ward.
+	{"a restore at a start fetches a second copy of the ledger", "roles/gateway",
+		"\t\treleaseLedger(n)\n", "", "roles/gateway", "TestAnInterruptedRestoreAndTheStartFetchEachRecordOnce"},
+	{"up's limits count reading the ledger", "commands/up",
+		"now >= last+longRead", "now < last", "commands/up", "TestTheWaitForServicesDoesNotCountReading"},
 }

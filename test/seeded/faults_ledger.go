@@ -217,4 +217,16 @@ var ledgerFaults = []Fault{
 		"if seen[p.Epoch] {", "if seen[p.Epoch] && false {", "chain/receipt", "TestNoEpochIsOpenedTwice"},
 	{"a receipt's archive may be written in two ways", "chain/receipt",
 		"case err == nil && same.equal == archive.Size():", "case true || same.equal == archive.Size():", "chain/receipt", "TestMutationsOfTheArchive"},
+
+	// An old ledger.
+	{"a freelist that names an old page passes a short start", "internal/disk",
+		"sha256.Sum256(freelist))", "sha256.Sum256(freelist[:0]))", "internal/disk", "TestADamagedFreelistIsRefused"},
+	{"a verifier signs after a look-up in a damaged index", "roles/verifier",
+		"indexSigner{n.Key, index}", "n.Key", "roles/verifier", "TestAVerifierWithADamagedIndexStopsAndRebuildsIt"},
+	{"invented leaves count as progress of a read", "chain",
+		"min(end, m.of)", "end", "chain", "TestInventedLeavesAreNoProgress"},
+	{"a command extends a verifier's own ledger", "internal/node",
+		"if n.Config.Role != config.RoleVerifier {", "if true {", "internal/node", "TestACommandLeavesTheCopyOfAService"},
+	{"a packed trend does not count as a repeat", "chain/fsm",
+		"repeats := s.countPacked(key)", "repeats := 0", "chain/fsm", "TestAPackedTrendIsClosedAndCountsAsARepeat"},
 }

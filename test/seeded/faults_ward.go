@@ -95,4 +95,10 @@ var wardFaults = []Fault{
 	// Queries without --config.
 	{"a real ward queries in a doctor's name", "internal/node",
 		"len(here) != 1 || !w.isTrial()", "len(here) != 1", "internal/node", "TestOnlyATrialHasAQuerierOfItsOwn"},
+
+	// Five-minute rounds.
+	{"interim rounds spend a small budget", "commands/notify",
+		"return !p.NoInterim && p.isCurrent(end)", "return p.isCurrent(end)", "commands/notify", "TestABudgetUnder576KeepsAPatientAtFifteenMinutes"},
+	{"an interim round without queries says that the watch works", "commands/notify",
+		"t.check(slices.Concat(selected...))", "t.check(slices.Concat(queried...))", "commands/notify", "TestAnInterimRoundWithoutQueriesDoesNotSayThatTheWatchWorks"},
 }
