@@ -5,8 +5,8 @@ package chain
 // so it must not change.
 const Updating = "the network is being updated"
 
-// Restoring is the health of a verifier that fetches the leaves of a snapshot. The status command of
-// other builds matches it, so it must not change.
+// Restoring begins the health of a verifier that has no vote yet, or whose ledger or index of commitments is
+// far behind. The status command of other builds matches it, so it must not change.
 const Restoring = "copying the ledger from the other verifiers"
 
 // DiskNearlyFull begins the health of a verifier that is short of disk space. The status command

@@ -36,6 +36,7 @@ type Node struct {
 	snapshots       *snapshotStore
 	restoreRequests chan manifest // from Raft's goroutine to restoreLoop
 	copying         atomic.Bool   // leaves are being fetched; see Status.Restoring
+	catchUp         catchUp
 	rates           rateLimiter
 
 	closed sync.Once
@@ -155,7 +156,10 @@ type Status struct {
 	UpgradeWait string      // what the upgrade to protocol version 5 waits for, or ""
 	Updating    string      // the same, as queriers are told
 
-	Restoring bool // leaves are being fetched from other verifiers
+	Restoring      bool   // leaves are being fetched from other verifiers
+	Copied, Wanted uint64 // progress of that, in leaves; both are 0 unless Restoring
+	Behind         uint64 // committed Raft entries that it has not applied, or 0 if they are few
+	AwaitsVote     bool   // it has joined, but is no Raft voter yet
 }
 
 // Status reports the node's state.
@@ -164,6 +168,7 @@ func (n *Node) Status() Status {
 	if r := n.raftIfRunning(); r != nil {
 		_, id := r.LeaderWithID()
 		s.Raft, s.Leader, s.Term = r.State().String(), string(id), r.CurrentTerm()
+		n.reportCatchUp(r, &s)
 	}
 	n.reportUpgrade(&s)
 	n.replica.RLock()

@@ -49,9 +49,15 @@ func (v *Verifier) findBlob(ctx context.Context, digest record.Hash, limit int64
 		return data, nil
 	}
 	errs := []error{err}
-	for _, id := range others {
+	for _, id := range v.silentLast(others) {
+		asked := time.Now()
 		wait, cancel := context.WithTimeout(ctx, peerBlobTimeout)
 		data, err := v.Peers.Blob(wait, id, digest[:], limit)
+		if err != nil && time.Since(asked) >= peerBlobTimeout {
+			v.silent.Store(id, true)
+		} else {
+			v.silent.Delete(id)
+		}
 		cancel()
 		if err == nil && sha256.Sum256(data) != digest {
 			err = blob.ErrDigest
@@ -62,6 +68,20 @@ func (v *Verifier) findBlob(ctx context.Context, digest record.Hash, limit int64
 		errs = append(errs, fmt.Errorf("fetch from %s: %w", id, err))
 	}
 	return nil, fmt.Errorf("blob %x is not available from any verifier: %w", digest[:8], errors.Join(errs...))
+}
+
+// silentLast returns ids with the verifiers at the end whose last request timed out. A verifier that
+// is switched off would otherwise cost a new one peerBlobTimeout for every list of the ledger.
+func (v *Verifier) silentLast(ids []string) []string {
+	var answering, silent []string
+	for _, id := range ids {
+		if _, isSilent := v.silent.Load(id); isSilent {
+			silent = append(silent, id)
+		} else {
+			answering = append(answering, id)
+		}
+	}
+	return append(answering, silent...)
 }
 
 // fetchSizedBlob finds a blob that must have the given size, and stores it if it came from a peer.

@@ -36,8 +36,14 @@ func (v *Verifier) health(st consensus.Status) (health string, serving bool) {
 		return "no leader", false
 	case st.Full != "":
 		return st.Full, false
+	case st.Wanted > 0:
+		return fmt.Sprintf("%s: %d of %d records", chain.Restoring, st.Copied, st.Wanted), true
 	case st.Restoring:
 		return chain.Restoring, true
+	case st.Behind > 0:
+		return fmt.Sprintf("%s: about %d records to go", chain.Restoring, st.Behind), true
+	case st.AwaitsVote:
+		return chain.Restoring + ": it has no vote yet", true
 	}
 	if reason := v.hold.Reason(); reason != "" {
 		return reason, false
@@ -46,6 +52,9 @@ func (v *Verifier) health(st consensus.Status) (health string, serving bool) {
 		if fault := v.clockFault(); fault != "" {
 			return fault, true
 		}
+	}
+	if percent, lags := v.indexProgress(); lags {
+		return fmt.Sprintf("%s: %d %% of the commitments", chain.Restoring, percent), true
 	}
 	return "ok", false
 }
