@@ -21,7 +21,7 @@ func (s *Server) followQueries(ctx context.Context) error {
 	if err := s.Ledger.Until(ctx, (*fsm.State).IsCurrent); err != nil {
 		return err
 	}
-	return queries.Follow(ctx, s.Ledger, s.Log, func(id record.Hash) queries.Worker { return &shareWorker{s: s, id: id} })
+	return queries.FollowCopy(ctx, s.Ledger, s.Log, func(id record.Hash) queries.Worker { return &shareWorker{s: s, id: id} })
 }
 
 // shareWorker drives one query on this server. The verifiers aggregate the answers, and the servers

@@ -83,6 +83,9 @@ func (w *serverUnderTest) CheckTicket(context.Context, []byte, time.Time) (*reco
 // unless fork says so.
 func (w *serverUnderTest) CheckNote([]byte) error { return w.fork }
 
+// Checkpoint implements Ledger.
+func (w *serverUnderTest) Checkpoint() []byte { return w.ledger.Note(w.ledger.State.Size()) }
+
 // Policy implements Ledger.
 func (w *serverUnderTest) Policy(uint64) note.Policy { return note.Policy{} }
 

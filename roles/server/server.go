@@ -40,6 +40,7 @@ type Ledger interface {
 	Until(ctx context.Context, cond func(*fsm.State) bool) error
 	Ticket(queryID record.Hash) ([]byte, error)
 	CheckTicket(ctx context.Context, ticket []byte, now time.Time) (*record.Query, uint64, error)
+	Checkpoint() []byte
 	CheckNote(note []byte) error
 	Policy(size uint64) note.Policy
 }
