@@ -84,7 +84,7 @@ var layers = []struct {
 	// Every role needs the ledger's time, its open queries and a way to write to it.
 	{"internal/node/clock", []string{"chain/fsm", "internal/disk", "internal/host"}},
 	{"internal/node/hold", []string{"config", "chain/fsm", "chain/note", "wire", "internal/node/clock"}},
-	{"internal/node/queries", []string{"chain/fsm", "chain/record"}},
+	{"internal/node/queries", []string{"chain/fsm", "chain/note", "chain/record"}},
 	{"internal/node/quorum", []string{"chain/fsm", "wire", "internal/node/clock", "internal/fanout"}},
 	{"internal/node/proofkeys", []string{"chain/record", "crypto/zk", "internal/disk"}},
 	// A node's part in a ceremony rests on an opened node.
