@@ -128,6 +128,8 @@ type cluster struct {
 	fleet *fleet.Fleet
 
 	figures []string // where gateways show theirs, see watchGateways
+
+	reading time.Duration // that a wait may take longer, because the nodes read an old ledger
 }
 
 // newCluster is one whose files are in dir, or will be before it is started. Its nodes run a build.
@@ -185,7 +187,7 @@ func (c *cluster) log(node string) string  { return filepath.Join(c.dir, node+".
 // start runs nodes and waits until each says that it is ready.
 func (c *cluster) start(nodes ...string) {
 	c.t.Helper()
-	ctx := testkit.Within(c.t, testkit.Patience)
+	ctx := testkit.Within(c.t, testkit.Patience+c.reading)
 	var all errgroup.Group
 	for _, n := range nodes {
 		all.Go(func() error { return c.fleet.Start(ctx, n, role(n), "--config", c.file(n), "--log-level", "debug") })
@@ -275,7 +277,7 @@ const patient = 5 * time.Minute
 // waitFor tries something every second until it succeeds, or ends the test with its last error.
 func (c *cluster) waitFor(try func() error) {
 	c.t.Helper()
-	for deadline := time.Now().Add(patient); ; time.Sleep(time.Second) {
+	for deadline := time.Now().Add(patient + c.reading); ; time.Sleep(time.Second) {
 		err := try()
 		if err == nil {
 			return

@@ -55,25 +55,32 @@ func patientID(i int) string { return fmt.Sprintf("p-%04d", i+1) }
 // apart would isolate that patient.
 func dayOfIntervals(t *testing.T, patients int, end time.Time) *input {
 	t.Helper()
-	in, dir, start := &input{sources: map[string]config.Source{}}, t.TempDir(), end.Add(-25*time.Hour)
+	in, start := &input{sources: map[string]config.Source{}}, end.Add(-25*time.Hour)
 	for i := range patients {
 		length := end.Sub(start)
 		if i > 0 {
 			length -= epoch
 		}
-		list, random := []byte(listHead), rand.New(rand.NewPCG(uint64(i), 1))
-		for at := int64(0); ; {
-			rr := 800 + 20*int64(i) + random.Int64N(100) // within the 20 % that a gateway accepts
-			if at += rr; at >= length.Milliseconds() {
-				break
-			}
-			list = fmt.Appendf(list, "%d,%d\n", at, rr)
-			in.intervals = append(in.intervals, interval{start.Add(time.Duration(at) * time.Millisecond), rr})
-		}
-		file := testkit.Write(t, filepath.Join(dir, patientID(i)+".csv"), list)
-		in.sources[patientID(i)] = config.Source{Kind: config.SourceRR, File: file, Start: start}
+		in.addRandomList(t, patientID(i), start, length)
 	}
 	return in
+}
+
+// addRandomList writes a list of intervals for one more patient, whose heart is slower than those before.
+func (in *input) addRandomList(t *testing.T, patient string, start time.Time, length time.Duration) {
+	t.Helper()
+	nth := len(in.sources)
+	list, random := []byte(listHead), rand.New(rand.NewPCG(uint64(nth), 1))
+	for at := int64(0); ; {
+		rr := 800 + 20*int64(nth) + random.Int64N(100) // within the 20 % that a gateway accepts
+		if at += rr; at >= length.Milliseconds() {
+			break
+		}
+		list = fmt.Appendf(list, "%d,%d\n", at, rr)
+		in.intervals = append(in.intervals, interval{start.Add(time.Duration(at) * time.Millisecond), rr})
+	}
+	file := testkit.Write(t, filepath.Join(t.TempDir(), patient+".csv"), list)
+	in.sources[patient] = config.Source{Kind: config.SourceRR, File: file, Start: start}
 }
 
 // notAccepted matches the flags of `statnet ecg detect` that keep a beat out of the sums.

@@ -105,7 +105,7 @@ func newOldWard(b *testing.B, began time.Time) *oldWard {
 	l.Cut(0)
 	l.State.AssumeCheckpointed("")
 	l.State.SetLeaves(l.LeafAt)
-	l.State.SetCommitments(everyEpoch{})
+	l.State.SetCommitments(fsmtest.EveryEpoch{})
 	l.Keygen()
 	w.Ward = fsmtest.NewWard(l)
 	testkit.Write(b, filepath.Join(w.files.Dir, "op-1", provision.GenesisFile), genesis)
@@ -133,13 +133,6 @@ func useTestKeys(c *config.Cluster, _ map[string]*config.Node) {
 	for i := range c.Policy {
 		c.Policy[i].Cohorts = []string{"ward-a"}
 	}
-}
-
-// everyEpoch is an index in which every patient has committed to every epoch.
-type everyEpoch struct{}
-
-func (everyEpoch) Newest(_ record.Pseudonym, epoch, _ uint64) fsm.Link {
-	return fsm.Link{Epoch: epoch - 1, Leaf: 1, Commitment: record.Hash{1}}
 }
 
 func (w *oldWard) newPatient() string {

@@ -134,3 +134,11 @@ func Beatless(s *record.Sample, i int, epochs uint8) *record.Sample {
 	s.Beatless[i] = epochs
 	return s
 }
+
+// EveryEpoch is an index in which every patient has committed to every epoch. It saves a long simulation the time of a real one.
+type EveryEpoch struct{}
+
+// Newest implements [fsm.Commitments].
+func (EveryEpoch) Newest(p record.Pseudonym, epoch, _ uint64) fsm.Link {
+	return fsm.Link{Epoch: epoch - 1, Leaf: 1, Commitment: record.Hash(Commitment(p, epoch-1))}
+}

@@ -1,0 +1,197 @@
+//go:build e2e && linux
+
+package e2e
+
+import (
+	"cmp"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"statnet/config"
+	"statnet/internal/node/health"
+	"statnet/test/level"
+	"statnet/test/must"
+	"statnet/test/program"
+	"statnet/test/testkit"
+)
+
+// TestAnOldWardTakesNewNodes restores a simulated ward that is $STATNET_DAYS old, by default 365. Then a gateway and a
+// doctor enrol, a doctor returns after 30 days, the gateway is restored, and a verifier is replaced. Each must get to the
+// right result, although no command but status is repeated. The test logs the time of each step.
+func TestAnOldWardTakesNewNodes(t *testing.T) {
+	level.SkipUnlessLong(t, "every node reads the ledger of a year")
+	days, err := strconv.Atoi(cmp.Or(os.Getenv("STATNET_DAYS"), "365"))
+	must.OK(t, err)
+	w := &agedWard{homeWard: newHomeWard(t), t: t}
+	w.reading = time.Duration(days) * 10 * time.Second
+
+	w.step("the past is simulated", func() { w.past = saveOldWard(t, w.base, days, min(30, days/2)) })
+	w.step("the computer is restored", w.restoreComputer)
+	w.step("a gateway enrols", w.enrolGateway)
+	w.step("a doctor enrols", w.enrolDoctor)
+	w.step("a doctor returns", func() { w.checkResult(filepath.Join(w.past.doctor, "node.yaml")) })
+	w.step("the gateway is restored", w.restoreGateway)
+	w.step("a verifier is replaced", w.replaceVerifier)
+	w.step("the ward starts with a quorum that needs the new verifier", w.restartWithoutV3)
+}
+
+// agedWard is a ward that was restored from an [oldBackup].
+type agedWard struct {
+	*homeWard
+	t    *testing.T
+	past *oldBackup
+
+	stopUp func(os.Signal) // ends the up that has restored the ward
+
+	input  *input   // of the new patients
+	window []string // flags of a query about them
+	want   totals   // of that window
+}
+
+var newPatients = []string{"p-9001", "p-9002", "p-9003"}
+
+func (w *agedWard) step(name string, do func()) {
+	w.t.Helper()
+	began := time.Now()
+	do()
+	w.t.Logf("%s: %v", name, time.Since(began).Round(time.Second))
+}
+
+// once runs a command that must succeed at its first attempt, for however long it reads the ledger.
+func (w *agedWard) once(args ...string) string {
+	w.t.Helper()
+	began := time.Now()
+	out, errs, code := program.Run(patient+w.reading, binary, args...)
+	if code != 0 {
+		w.t.Fatalf("statnet %s = %d after %v\n%s%s", strings.Join(args, " "), code, time.Since(began), out, errs)
+	}
+	w.t.Logf("    statnet %s: %v", args[0], time.Since(began).Round(100*time.Millisecond))
+	return strings.TrimSpace(out)
+}
+
+func (w *agedWard) operateOnce(args ...string) string {
+	w.t.Helper()
+	return w.once(append(args, "--config", w.file("op-1"))...)
+}
+
+// enrolOnce creates a token with the flags, and redeems it with the further ones.
+func (w *agedWard) enrolOnce(id string, flags []string, further ...string) {
+	w.t.Helper()
+	token := w.operateOnce(append([]string{"token", "create", "--id", id}, flags...)...)
+	w.once(append([]string{"enroll", token, "--dir", filepath.Join(w.dir, id)}, further...)...)
+}
+
+// awaitHealthy waits until status calls the nodes with these paths healthy, and the verifiers among them have the longest ledger.
+func (w *agedWard) awaitHealthy(paths ...string) {
+	w.t.Helper()
+	w.waitFor(func() error {
+		out, _, _ := run(w.t, "status", "--config", w.file("op-1"), "--output", "json")
+		nodes, longest := map[string]health.Node{}, uint64(0)
+		for _, n := range decode[health.Cluster](w.t, out).Nodes {
+			nodes[n.Path], longest = n, max(longest, n.LedgerSize)
+		}
+		for _, path := range paths {
+			isBehind := nodes[path].Role == config.RoleVerifier && nodes[path].LedgerSize < longest
+			if nodes[path].Health != "ok" || isBehind {
+				return fmt.Errorf("%s is not healthy, or lacks records:\n%s", path, out)
+			}
+		}
+		return nil
+	})
+}
+
+// checkResult runs one query as a doctor, and compares its result with the intervals that the gateway has imported.
+func (w *agedWard) checkResult(doctor string) {
+	w.t.Helper()
+	query := []string{"query", "--stat", "variance", "--patient", strings.Join(newPatients, ","), "--output", "json", "--config", doctor}
+	got := parse(w.t, w.once(append(query, w.window...)...))
+	got.of(w.t, 1, int64(len(newPatients)))
+	must.Equal(w.t, got.Verification.Status, "verified")
+	must.Equal(w.t, got.Verification.Keys, "")
+	must.Equal(w.t, got.sum(w.t, "count"), w.want.n)
+	must.Equal(w.t, got.sum(w.t, "sum"), w.want.s1)
+	must.Equal(w.t, got.sum(w.t, "sum_squares"), w.want.s2)
+	if variance := decode[float64](w.t, string(got.Value)); !near(variance, w.want.variance()) {
+		w.t.Fatalf("variance = %f, want %f", variance, w.want.variance())
+	}
+}
+
+func (w *agedWard) restoreComputer() {
+	w.stopUp = w.startRestore(w.past.nas, w.past.passphrase+"\nyes\n") // the ward has no gateway
+	w.says(fmt.Sprintf("The backup has %d records", w.past.records))
+	w.says("No record is lost.")
+	w.t.Logf("up --restore:\n%s", w.says("\nready: "))
+	must.Equal(w.t, len(decode[health.Cluster](w.t, w.operateOnce("status", "--output", "json")).Lost), 0)
+}
+
+// officer returns the flags that sign a change with the officer's key, which no backup has.
+func (w *agedWard) officer() []string {
+	return []string{"--yes", "--officer-key", filepath.Join(w.past.files.Dir, "officers", "dpo-1.key")}
+}
+
+// enrolGateway starts gw-6 with half an hour of intervals of each new patient, and waits until it has proven them.
+func (w *agedWard) enrolGateway() {
+	w.enrolOnce("gw-6", []string{"--patients", strings.Join(newPatients, ",")})
+	w.operateOnce(append([]string{"roster", "approve", "gw-6", "--doctor", "dr-a"}, w.officer()...)...)
+
+	const length = 30 * time.Minute
+	window, end := latest(length)
+	in, patches := &input{sources: map[string]config.Source{}}, "patches:\n"
+	for _, p := range newPatients {
+		in.addRandomList(w.t, p, end.Add(-length-epoch), length+epoch+time.Minute)
+		source := in.sources[p]
+		patches += fmt.Sprintf("  - {id: patch-%s, patient: %[1]s, source: {kind: rr, file: %q, start: %s}}\n", p, source.File, source.Start.Format(time.RFC3339))
+	}
+	w.input, w.window, w.want = in, window, in.sums(end.Add(-length), end)
+	settings, _, _ := strings.Cut(string(testkit.Read(w.t, w.file("gw-6"))), "patches: []")
+	testkit.Write(w.t, w.file("gw-6"), settings+patches)
+	w.start("gw-6")
+	w.awaitCommitments(end, "gw-6")
+}
+
+func (w *agedWard) enrolDoctor() {
+	w.enrolOnce("dr-c", []string{"--role", "querier"})
+	w.operateOnce("roster", "approve", "dr-c", "--yes")
+	w.operateOnce(append([]string{"policy", "grant", "dr-c", "--patient", strings.Join(newPatients, ",")}, w.officer()...)...)
+	w.checkResult(w.file("dr-c"))
+}
+
+// restoreGateway destroys gw-6's folder, and restores the gateway on a new card.
+func (w *agedWard) restoreGateway() {
+	for _, source := range w.input.sources { // the past must come from the deposits
+		testkit.Write(w.t, source.File, listHead+"900,900\n1800,900\n2700,900\n")
+	}
+	file := filepath.Join(w.t.TempDir(), "gw-6.age")
+	passphrase := shownPassphrase.FindStringSubmatch(w.once("backup", file, "--config", w.file("gw-6")))[1]
+	w.awaitBackup()
+	w.kill("gw-6")
+	must.OK(w.t, os.RemoveAll(filepath.Join(w.dir, "gw-6")))
+
+	restored := restoreOnNewCard(w.t, file, passphrase)
+	must.OK(w.t, w.fleet.Start(testkit.Within(w.t, patient+w.reading), "restored", "gateway", "--config", restored))
+	w.checkResult(w.file("dr-c"))
+}
+
+func (w *agedWard) replaceVerifier() {
+	w.enrolOnce("v5", []string{"--role", "verifier", "--replaces", "v4"}, "--listen", w.address(105), "--raft-listen", w.address(205))
+	must.OK(w.t, w.fleet.Spawn("v5", "verifier", "--config", w.file("v5")))
+	w.operateOnce("roster", "approve", "v5", "--local", "--yes")
+	w.says("verifier/v4 has left the roster")
+	w.awaitHealthy("verifier/v5")
+	w.checkResult(w.file("dr-c"))
+}
+
+// restartWithoutV3 leaves three verifiers, so that no result is released unless v5 approves it.
+func (w *agedWard) restartWithoutV3() {
+	w.stopUp(syscall.SIGTERM)
+	must.OK(w.t, os.Remove(w.file("v3")))
+	w.up()
+	w.awaitHealthy("verifier/v1", "verifier/v2", "verifier/v5", "gateway/gw-6")
+	w.checkResult(w.file("dr-c"))
+}
