@@ -229,4 +229,8 @@ var ledgerFaults = []Fault{
 		"if n.Config.Role != config.RoleVerifier {", "if true {", "internal/node", "TestACommandLeavesTheCopyOfAService"},
 	{"a packed trend does not count as a repeat", "chain/fsm",
 		"repeats := s.countPacked(key)", "repeats := 0", "chain/fsm", "TestAPackedTrendIsClosedAndCountsAsARepeat"},
+	{"a verifier is healthy although its index is far behind", "roles/verifier",
+		"len(missing) > maxIndexLag", "len(missing) > 99", "roles/verifier", "TestHealthOfAnIndexThatLags"},
+	{"a verifier is healthy without a vote", "roles/verifier",
+		"case st.AwaitsVote:", "case false:", "roles/verifier", "TestHealthOfALedgerThatLags"},
 }
