@@ -10,6 +10,7 @@ import (
 
 	"statnet/config"
 	"statnet/internal/cli"
+	"statnet/internal/node"
 	"statnet/internal/node/nodeconfig"
 )
 
@@ -44,7 +45,7 @@ before it was enrolled again: it names them, and says how to delete them.`,
 			if err != nil {
 				return err
 			}
-			g, err := connect(cmd.Context(), s, cmd.CommandPath()+" "+args[0], args[0], readCurrent(cmd.Context(), nodeOpener(cmd)))
+			g, err := connect(cmd.Context(), s, cmd.CommandPath()+" "+args[0], args[0], readCurrent(cmd.Context(), nodeOpener(cmd, node.FromFlags)))
 			if err != nil {
 				return err
 			}

@@ -19,7 +19,7 @@ import (
 const (
 	LedgerFile       = "ledger.db"        // of the node's role
 	IssuerFile       = "issuer-ledger.db" // of an operator's service
-	commandsFile     = "commands.db"      // of commands, while a service or a query may have ledger.db
+	CommandsFile     = "commands.db"      // of commands, which leave ledger.db to a service or a query
 	verifierJoinFile = "join.db"          // of a new verifier, until it has read its ROSTER
 )
 
@@ -84,9 +84,9 @@ func keepOwnerOfNew(file string) func() {
 	return func() { _ = disk.LikeFolder(file) } // Close tries again, and reports a failure
 }
 
-// removeCopy removes a closed copy with its state and its lock. A file that stays only takes space.
+// removeCopy removes a closed copy with its mark, its state and its lock. A file that stays only takes space.
 func removeCopy(file string) {
-	for _, name := range []string{file, strings.TrimSuffix(file, ".db") + ".state", file + ".lock"} {
-		_ = os.Remove(name)
-	}
+	_ = disk.RemoveLog(file)
+	_ = os.Remove(strings.TrimSuffix(file, ".db") + ".state")
+	_ = os.Remove(file + ".lock")
 }

@@ -83,6 +83,7 @@ func TestExplainSaysWhatToDo(t *testing.T) {
 		{"wiped verifier", "verifier", fmt.Errorf("open: %w", chain.ErrInstance), cli.Usage, "under a new id"},
 		{"damaged copy of a reader", "querier", disk.Damaged("data/ledger.db", "page 0"), cli.Unexpected, "rm data/ledger.db"},
 		{"damaged file of a verifier", "verifier", disk.Damaged("data/ledger.db", "page 0"), cli.Unexpected, "statnet verifier repair"},
+		{"damaged copy of a verifier's commands", "verifier", disk.Damaged("data/commands.db", "page 0"), cli.Unexpected, "rm data/commands.db"},
 		{"damaged file that is no copy", "server", disk.Damaged("data/server.db", "page 0"), cli.Unexpected, "restore data"},
 		{"explained already", "server", &cli.Error{Code: cli.Unavailable, Next: "wait"}, cli.Unavailable, "wait"},
 		{"anything else", "server", errors.New("x"), cli.Unexpected, ""},

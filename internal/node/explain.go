@@ -68,8 +68,9 @@ func (n *Node) InUseError(err error) error {
 // downloaded again, but a verifier's record of what it signed cannot.
 func (n *Node) repairAdvice(file string) string {
 	name := filepath.Base(file)
-	copied := strings.HasPrefix(name, "ledger") || slices.Contains([]string{commandsFile, "dashboard.db", "notify.db", "issuer-ledger.db", "up.db"}, name)
-	if n.Config.Role != config.RoleVerifier && copied {
+	copied := strings.HasPrefix(name, "ledger") || slices.Contains([]string{"dashboard.db", "notify.db", "issuer-ledger.db", "up.db"}, name)
+	isReadersCopy := n.Config.Role != config.RoleVerifier && copied
+	if isReadersCopy || name == CommandsFile || name == verifierJoinFile {
 		return "rm " + file + " (it is a copy and is downloaded again)"
 	}
 	if n.Config.Role == config.RoleVerifier {

@@ -11,12 +11,21 @@ import (
 	"statnet/internal/node/proofkeys"
 )
 
+// FlagsOpener is the type of [FromFlags] and [FromFlagsStored].
+type FlagsOpener func(ctx context.Context, flags *pflag.FlagSet, roles ...string) (*Node, *nodeconfig.Setup, error)
+
 // FromFlags loads and opens the node that --config names. The node must have one of the given
 // roles, or any role if none is given. FromFlags waits a few seconds for a node that is not
 // enrolled and then fails with exit code 4. Its other errors are also a [cli.Error], with exit
 // code 2. A node that runs no service renews its certificate until Close, if that is due.
 func FromFlags(ctx context.Context, flags *pflag.FlagSet, roles ...string) (*Node, *nodeconfig.Setup, error) {
 	return openCommand(ctx, flags, joining{limit: userWait}, roles)
+}
+
+// FromFlagsStored is [FromFlags] for a command that goes on to call [Node.ReadStored]. A node that has to
+// read the ledger to join does so in that copy.
+func FromFlagsStored(ctx context.Context, flags *pflag.FlagSet, roles ...string) (*Node, *nodeconfig.Setup, error) {
+	return openCommand(ctx, flags, joining{limit: userWait, forRole: true}, roles)
 }
 
 // FromFlagsFollowing is [FromFlags] for a command that goes on to call [Node.FollowerIn] with file. A

@@ -50,7 +50,7 @@ func TestReadARunningLedger(t *testing.T) {
 	if err := n.Read(t.Context(), func(*chain.Follower) error { return mine }); !errors.Is(err, mine) {
 		t.Errorf("Read = %v, want its caller's error", err)
 	}
-	if _, err := os.Stat(filepath.Join(n.Config.DataDir, "ledger.db")); err != nil {
+	if _, err := os.Stat(filepath.Join(n.Config.DataDir, node.CommandsFile)); err != nil {
 		t.Errorf("no copy is kept: %v", err)
 	}
 	notes := n.Verifiers.Checkpoints(t.Context())

@@ -32,6 +32,16 @@ func (n *Node) Read(ctx context.Context, use func(*chain.Follower) error) error 
 	return n.readToEnd(ctx, f, use)
 }
 
+// ReadForRole is [Node.Read] for a gateway's restore. It extends ledger.db if that is free, so that the first
+// start fetches nothing again. The service cannot start meanwhile.
+func (n *Node) ReadForRole(ctx context.Context, use func(*chain.Follower) error) error {
+	f, err := n.openRoleCopy(ctx)
+	if err != nil {
+		return n.Explain(err)
+	}
+	return n.readToEnd(ctx, f, use)
+}
+
 // readToEnd is [Node.Read] with an opened copy, which it closes.
 func (n *Node) readToEnd(ctx context.Context, f *chain.Follower, use func(*chain.Follower) error) error {
 	if joined := n.seen.Load(); joined != nil {

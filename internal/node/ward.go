@@ -20,7 +20,7 @@ import (
 	"statnet/internal/provision"
 )
 
-// adviceTimeout limits the time for which a command reads the roster of a real ward, which only improves its advice.
+// adviceTimeout limits the time for which a command waits for the roster of a real ward, which only improves its advice.
 const adviceTimeout = 10 * time.Second
 
 // Ward is the folder in which statnet up keeps a ward, together with a roster. The roster says which of the
@@ -33,18 +33,27 @@ type Ward struct {
 // FetchWard returns the ward in dir with the roster in force, which it reads as the ward's operator.
 func FetchWard(ctx context.Context, dir string) (Ward, error) {
 	w := Ward{Dir: dir}
-	if !w.IsSetUpAsTrial() {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, adviceTimeout)
-		defer cancel()
+	if w.IsSetUpAsTrial() {
+		return w.fetchRoster(func(operator *Node, use func(*chain.Follower) error) error { return operator.Read(ctx, use) })
 	}
+	return FetchWardWithin(ctx, dir, adviceTimeout)
+}
+
+// FetchWardWithin is [FetchWard] with the limit of [Node.ReadWithin].
+func FetchWardWithin(ctx context.Context, dir string, limit time.Duration) (Ward, error) {
+	return Ward{Dir: dir}.fetchRoster(func(operator *Node, use func(*chain.Follower) error) error {
+		return operator.ReadWithin(ctx, limit, use)
+	})
+}
+
+func (w Ward) fetchRoster(read func(operator *Node, use func(*chain.Follower) error) error) (Ward, error) {
 	operator, err := OpenFile(w.operatorFile())
 	if err != nil {
 		return w, nodeconfig.Explain("open the ward's operator", w.operatorFile(), err)
 	}
 	defer operator.Close()
 	operator.Log = slog.Default() // for the progress of a long read
-	err = operator.Read(ctx, func(f *chain.Follower) error {
+	err = read(operator, func(f *chain.Follower) error {
 		f.View(func(s *fsm.State) { w.Roster = s.Cluster() })
 		return nil
 	})

@@ -66,7 +66,7 @@ func Restore(ctx context.Context, n *node.Node) (out Restored, err error) {
 	}
 	r.from = &loggedDepository{Depository: r.from, log: n.Log, reported: time.Now()}
 	r.readLedger = func(ctx context.Context, use func(*fsm.State)) (last uint64, err error) {
-		err = n.Read(ctx, func(f *chain.Follower) (err error) {
+		err = n.ReadForRole(ctx, func(f *chain.Follower) (err error) {
 			awaitLedgerTime(ctx, f, r.now, func(ctx context.Context) error { return witness(ctx, n, f.Checkpoint) })
 			var hasProofs bool
 			if f.View(func(s *fsm.State) { hasProofs = commitsEnabled(s) }); hasProofs {

@@ -73,7 +73,7 @@ func (l *Ledger) prepareSnapshot() (write func(), err error) {
 	b := append(root[:], state...)
 	l.noteSnapshot(len(b))
 	return func() {
-		_ = disk.WriteFile(l.stateFile(), binary.BigEndian.AppendUint32(b, crc32.Checksum(b, castagnoli)))
+		_ = disk.WriteLikeFolder(l.stateFile(), binary.BigEndian.AppendUint32(b, crc32.Checksum(b, castagnoli)))
 	}, nil
 }
 
