@@ -3,11 +3,13 @@ package dashboard
 import (
 	"context"
 	"fmt"
+	"io"
 	"net"
 	"os/exec"
 	"path/filepath"
 	"runtime"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -50,8 +52,12 @@ later. Operators see only the gateways and patches.`,
 				return n.Explain(err)
 			}
 			defer s.desk.ledger.Close()
-			pointToToday(cmd, n)
 			address := s.entrance()
+			var advising sync.WaitGroup // the page does not wait for a long read
+			defer advising.Wait()
+			ctx, cancel := context.WithCancel(cmd.Context())
+			defer cancel()
+			advising.Go(func() { pointToToday(ctx, cmd.ErrOrStderr(), n) })
 			if browser && cli.IsTerminal(cmd.ErrOrStderr()) {
 				openBrowser(filepath.Join(n.Config.DataDir, "dashboard.html"), address)
 			}
@@ -63,16 +69,14 @@ later. Operators see only the gateways and patches.`,
 	return cmd
 }
 
-// pointToToday tells the operator of a ward's computer how to reach a doctor's pages, unless the ledger is slow to say who they are.
-func pointToToday(cmd *cobra.Command, n *node.Node) {
+// pointToToday tells the operator of a ward's computer how to reach a doctor's pages, unless the verifiers are slow to say who they are.
+func pointToToday(ctx context.Context, out io.Writer, n *node.Node) {
 	dir := nodeconfig.WardOf(n.Config.Dir)
 	if dir == "" || n.Config.Role != config.RoleOperator {
 		return
 	}
-	ctx, cancel := context.WithTimeout(cmd.Context(), 3*time.Second)
-	defer cancel()
-	if w, err := node.FetchWard(ctx, dir); err == nil {
-		fmt.Fprintf(cmd.ErrOrStderr(), "This is the operator's page. For a doctor's page Today: %s\n", strings.Join(w.AsQuerier("statnet dashboard"), ", or "))
+	if w, err := node.FetchWardWithin(ctx, dir, 3*time.Second); err == nil {
+		fmt.Fprintf(out, "This is the operator's page. For a doctor's page Today: %s\n", strings.Join(w.AsQuerier("statnet dashboard"), ", or "))
 	}
 }
 
