@@ -106,10 +106,13 @@ func copyNode(n *config.Node, folder string, to target) error {
 }
 
 // findStateFile returns the name of a file that shows that a node has run in dir, or "". The
-// instance id of a new verifier does not count; it is copied along.
+// instance id of a new verifier and the ledger copy of commands do not count; they are copied along.
 func findStateFile(dir string) (name string, err error) {
 	entries, err := os.ReadDir(dir)
 	for _, e := range entries {
+		if e.Name() == node.CommandsFile {
+			continue
+		}
 		if filepath.Ext(e.Name()) == ".db" || e.Name() == "signer.journal" {
 			return e.Name(), nil
 		}

@@ -104,3 +104,10 @@ func TestSettle(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestACommandsCopyOfTheLedgerDoesNotPreventAnInstall(t *testing.T) {
+	folder := filepath.Join(write(t), "gw-1")
+	hasRun(t, folder, "commands.db", "")
+	_, err := install((&cobra.Command{}).Flags(), folder, newDisk(t))
+	must.OK(t, err)
+}
