@@ -67,7 +67,7 @@ func checkInstall(s *nodeconfig.Setup, folder string, to target) error {
 		}
 		return cli.Usagef("move "+to.dir+" and "+to.data+" away first", "%s: %s is already installed there", to.dir, who)
 	}
-	if name, err := findStateFile(s.Node.DataDir); err != nil || name != "" {
+	if name, err := findStateFile(s.Node); err != nil || name != "" {
 		return errors.Join(err, cli.Usagef("move the folder instead, while the node is stopped",
 			"%s: the node has already run there (%s), and its state must not be duplicated", folder, name))
 	}
@@ -105,12 +105,17 @@ func copyNode(n *config.Node, folder string, to target) error {
 	return err
 }
 
-// findStateFile returns the name of a file that shows that a node has run in dir, or "". The
-// instance id of a new verifier and the ledger copy of commands do not count; they are copied along.
-func findStateFile(dir string) (name string, err error) {
-	entries, err := os.ReadDir(dir)
+// findStateFile returns the name of a file that shows that a node has run, or "". The instance id of a new
+// verifier does not count, nor does a copy of the ledger that a command or a wait for approval has left. They
+// are copied along.
+func findStateFile(n *config.Node) (name string, err error) {
+	copies := []string{node.CommandsFile, node.VerifierJoinFile}
+	if n.Role == config.RoleGateway || n.Role == config.RoleServer { // once they run, they have a database of their own
+		copies = append(copies, node.LedgerFile)
+	}
+	entries, err := os.ReadDir(n.DataDir)
 	for _, e := range entries {
-		if e.Name() == node.CommandsFile {
+		if slices.Contains(copies, e.Name()) {
 			continue
 		}
 		if filepath.Ext(e.Name()) == ".db" || e.Name() == "signer.journal" {

@@ -105,9 +105,16 @@ func TestSettle(t *testing.T) {
 	}
 }
 
-func TestACommandsCopyOfTheLedgerDoesNotPreventAnInstall(t *testing.T) {
-	folder := filepath.Join(write(t), "gw-1")
-	hasRun(t, folder, "commands.db", "")
-	_, err := install((&cobra.Command{}).Flags(), folder, newDisk(t))
-	must.OK(t, err)
+func TestACopyOfTheLedgerDoesNotPreventAnInstall(t *testing.T) {
+	ward := write(t)
+	for _, tt := range []struct {
+		id, file  string
+		isRefused bool
+	}{{"gw-1", "commands.db", false}, {"s1", "ledger.db", false}, {"v1", "join.db", false}, {"v2", "ledger.db", true}} {
+		folder := filepath.Join(ward, tt.id)
+		hasRun(t, folder, tt.file, "")
+		if _, err := install((&cobra.Command{}).Flags(), folder, newDisk(t)); (err != nil) != tt.isRefused {
+			t.Errorf("%s with %s: %v, want a refusal: %t", tt.id, tt.file, err, tt.isRefused)
+		}
+	}
 }

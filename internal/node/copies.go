@@ -20,7 +20,7 @@ const (
 	LedgerFile       = "ledger.db"        // of the node's role
 	IssuerFile       = "issuer-ledger.db" // of an operator's service
 	CommandsFile     = "commands.db"      // of commands, which leave ledger.db to a service or a query
-	verifierJoinFile = "join.db"          // of a new verifier, until it has read its ROSTER
+	VerifierJoinFile = "join.db"          // of a new verifier, until it has read its ROSTER
 )
 
 // Follower returns this node's verified copy of the ledger, which is stored in its data
@@ -59,6 +59,7 @@ func (n *Node) follower(file string, brief bool) (*chain.Follower, error) {
 		Genesis: n.Genesis, Cluster: n.Cluster, Sources: sources, Later: later,
 		Forked: forked, Evidence: n.readEvidence(),
 		File: file, TempDir: tempDirFor(n.Config.DataDir), Brief: brief, Log: n.Log,
+		Strict: n.Config.Role == config.RoleVerifier && file == n.pathOf(LedgerFile),
 	})
 	if err != nil {
 		return nil, err

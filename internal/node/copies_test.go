@@ -2,6 +2,7 @@ package node_test
 
 import (
 	"context"
+	"errors"
 	"os"
 	"path/filepath"
 	"testing"
@@ -140,4 +141,26 @@ func TestATemporaryCopyLiesInTheDataDirectory(t *testing.T) {
 	t.Setenv("TMPDIR", filepath.Join(t.TempDir(), "missing"))
 	err := n.Read(t.Context(), func(*chain.Follower) error { return nil })
 	must.Equal(t, cli.CodeOf(err), cli.Unavailable) // it has a copy, and lacks only verifiers
+}
+
+// TestReadingHidesNoDamageOfAVerifiersLedger breaks a meta page, which a reader's copy may lose and a verifier's may not.
+func TestReadingHidesNoDamageOfAVerifiersLedger(t *testing.T) {
+	t.Parallel()
+	w := write(t, provision.Spec{BasePort: 1})
+	for id, wantDamage := range map[string]bool{"v1": true, "gw-1": false} {
+		n := open(t, w, id)
+		f, err := n.Follower()
+		must.OK(t, err)
+		must.OK(t, f.Close())
+		file := filepath.Join(n.Config.DataDir, node.LedgerFile)
+		pages := testkit.Read(t, file)
+		pages[40] ^= 1
+		testkit.Write(t, file, pages)
+		if f, err = n.Follower(); err == nil {
+			must.OK(t, f.Close())
+		}
+		if _, isDamage := errors.AsType[*disk.DamageError](err); isDamage != wantDamage {
+			t.Errorf("%s: %v, want damage: %t", id, err, wantDamage)
+		}
+	}
 }

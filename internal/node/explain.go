@@ -61,7 +61,7 @@ func (n *Node) InUseError(err error) error {
 			Next: "run it again when the other one has ended, or give this one a --data-dir of its own"}
 	}
 	return &cli.Error{Code: cli.Usage, What: "start " + path + ": its data directory is in use", Cause: err.Error(), Err: err,
-		Next: "end the other statnet process of this node, or give this one a --data-dir of its own"}
+		Next: "wait for statnet doctor if it is checking this node's files; otherwise end the other statnet process of this node, or give this one a --data-dir of its own"}
 }
 
 // repairAdvice returns the next step for a damaged file. A reader's copy of the ledger can be
@@ -70,7 +70,7 @@ func (n *Node) repairAdvice(file string) string {
 	name := filepath.Base(file)
 	copied := strings.HasPrefix(name, "ledger") || slices.Contains([]string{"dashboard.db", "notify.db", "issuer-ledger.db", "up.db"}, name)
 	isReadersCopy := n.Config.Role != config.RoleVerifier && copied
-	if isReadersCopy || name == CommandsFile || name == verifierJoinFile {
+	if isReadersCopy || name == CommandsFile || name == VerifierJoinFile {
 		return "rm " + file + " (it is a copy and is downloaded again)"
 	}
 	if n.Config.Role == config.RoleVerifier {
