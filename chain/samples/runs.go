@@ -3,10 +3,10 @@ package samples
 import (
 	"bytes"
 	"encoding/binary"
+	"fmt"
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
-	"statnet/internal/disk"
 )
 
 // run is a range of consecutive recorded epochs with commitments. A patient has a few per day. The
@@ -32,7 +32,7 @@ func (r run) put(tx transaction, p record.Pseudonym) error {
 
 func readRun(tx transaction, k, v []byte) (r run, err error) {
 	if len(v) != runSize {
-		return r, disk.Damaged(tx.path(), "run of %d bytes", len(v))
+		return r, tx.db.Fail("run of %d bytes", len(v))
 	}
 	u := binary.BigEndian.Uint32
 	return run{from: u(k[len(k)-4:]), to: u(v), before: u(v[4:]), begun: u(v[8:]), first: binary.BigEndian.Uint64(v[12:])}, nil
@@ -76,7 +76,7 @@ func rebuildRuns(tx transaction) error {
 // so disclosure control does not count it as recorded time.
 func countLink(tx transaction, k, v []byte) error {
 	if len(k) != 16+4 || len(v) < linkSize {
-		return disk.Damaged(tx.path(), "commitment of %d bytes", len(v))
+		return tx.db.Fail("commitment of %d bytes", len(v))
 	}
 	if len(v) == beatlessSize {
 		return nil
@@ -139,7 +139,10 @@ func coveredSpan(tx transaction, p record.Pseudonym, window, stay record.Span, l
 			return window.Intersect(record.Span{From: begun, To: last + 1}), err
 		}
 	}
-	return record.Span{}, disk.Damaged(tx.path(), "commitment of epoch %d is in no run", last)
+	if len(row) == beatlessSize { // an intact file has no run for a patient whose epochs are all beatless
+		return record.Span{}, fmt.Errorf("commitment of epoch %d is beatless, and follows no recorded epoch", last)
+	}
+	return record.Span{}, tx.db.Fail("commitment of epoch %d is in no run", last)
 }
 
 // firstEpochFrom returns the epoch of a patient's first commitment from the given epoch on, or the

@@ -16,8 +16,6 @@ type transaction struct {
 
 func (tx transaction) bucket(name string) disk.Bucket { return tx.db.Bucket(tx.raw, name) }
 
-func (tx transaction) path() string { return tx.raw.DB().Path() }
-
 func (x *Index) view(f func(transaction) error) error {
 	return x.db.View(func(raw *bolt.Tx) error { return f(transaction{x.db, raw}) })
 }
@@ -26,7 +24,7 @@ func (x *Index) update(f func(transaction) error) error {
 	return x.db.Update(func(raw *bolt.Tx) error { return f(transaction{x.db, raw}) })
 }
 
-// Damage returns the error for a damaged page that a call has met, or nil. That call and all later ones have found
+// Damage returns the error for a damaged page or value that a call has met, or nil. That call and all later ones have found
 // nothing, so the caller must not act on their results.
 func (x *Index) Damage() error { return x.db.Damage() }
 
