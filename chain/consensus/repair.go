@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"log/slog"
 	"maps"
 	"slices"
@@ -57,6 +58,9 @@ func repair(ctx context.Context, cfg Config, fresh ledger.StateFactory) (done Re
 	}()
 	r := &repairer{done: &done, n: &Node{cfg: cfg, log: cmp.Or(cfg.Log, slog.Default()), newState: fresh}}
 	if err := r.checkRepairable(); err != nil {
+		return done, err
+	}
+	if err := r.checkWholeJournal(); err != nil {
 		return done, err
 	}
 	if err := disk.SuspectLog(r.n.ledgerFile()); err != nil { // a start would check only the newest pages
@@ -113,6 +117,19 @@ func (r *repairer) checkRepairable() error {
 	}
 	r.id = r.n.identity(self)
 	return nil
+}
+
+// checkWholeJournal reads the old entries too, which a start skips. It leaves
+// a missing journal to the opening of the node.
+func (r *repairer) checkWholeJournal() error {
+	err := signer.CheckFile(r.n.journalFile("signer.journal"))
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return nil
+	case errors.As(err, new(*disk.DamageError)):
+		return fmt.Errorf("%w: %w", ErrIrreparable, err)
+	}
+	return err
 }
 
 // repairBlobs verifies the digest of every stored blob, and fetches those that

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"github.com/hashicorp/raft"
@@ -92,6 +93,7 @@ func TestCorruption(t *testing.T) {
 			if setup.edit == nil {
 				files = append(files, "raft.db", "signer.journal", fmt.Sprintf("blobs/%x/%x", digest[:1], digest[1:]))
 				h.repairRefuses()
+				h.repairReadsOldSignatures()
 			}
 			for _, file := range files {
 				for _, harm := range corrupt {
@@ -226,4 +228,22 @@ func (h *harness) repairRefuses() {
 			t.Errorf("%s: a repair that failed changed ledger.db: %v", tt.name, err)
 		}
 	}
+}
+
+// repairReadsOldSignatures puts noise before the journal's newest 1,000 entries,
+// which are all that a start reads. A torn write fills them up.
+func (h *harness) repairReadsOldSignatures() {
+	t := h.t
+	t.Helper()
+	const header, entry = 100, 116
+	dir := testkit.Copy(t, h.path("v4"))
+	testkit.Edit(t, filepath.Join(dir, "signer.journal"), func(b []byte) []byte {
+		newest := make([]byte, 1000*entry)
+		copy(newest, b[header:])
+		return slices.Concat(b[:header], bytes.Repeat([]byte{1}, entry), newest)
+	})
+	_, err := h.openIn("v4", testkit.Copy(t, dir))
+	must.OK(t, err)
+	_, err = h.repairIn(dir)
+	must.Is(t, err, ErrIrreparable)
 }

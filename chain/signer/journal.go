@@ -91,13 +91,46 @@ type parsedJournal struct {
 // write: a tail that is shorter than an entry, or all zeros. data lacks skipped
 // bytes after its header.
 func parseJournal(path string, id Identity, data []byte, skipped int) (parsedJournal, error) {
-	want := encodeHeader(id)
-	if len(data) < headerSize || crc32.Checksum(data[:headerSize-4], castagnoli) != binary.BigEndian.Uint32(data[headerSize-4:]) {
-		return parsedJournal{}, disk.Damaged(path, "header: truncated, or checksum mismatch")
+	if err := checkHeader(path, data); err != nil {
+		return parsedJournal{}, err
 	}
-	if string(data[:headerSize]) != string(want) {
+	if string(data[:headerSize]) != string(encodeHeader(id)) {
 		return parsedJournal{}, disk.Damaged(path, "journal of another ledger, key or data directory")
 	}
+	p, err := parseEntries(path, data, skipped)
+	if err != nil {
+		return parsedJournal{}, err
+	}
+	if p.last.Size > 0 && !verifyEntry(id, p.last) {
+		return parsedJournal{}, disk.Damaged(path, "last entry: signature is invalid")
+	}
+	return p, nil
+}
+
+// CheckFile checks the checksums and the order of all entries of a journal,
+// whereas [Open] and [Read] check only the newest. It changes nothing, and
+// reports damage as a [*disk.DamageError].
+func CheckFile(path string) error {
+	data, err := os.ReadFile(path)
+	if err != nil {
+		return err
+	}
+	if err := checkHeader(path, data); err != nil {
+		return err
+	}
+	_, err = parseEntries(path, data, 0)
+	return err
+}
+
+func checkHeader(path string, data []byte) error {
+	if len(data) < headerSize || crc32.Checksum(data[:headerSize-4], castagnoli) != binary.BigEndian.Uint32(data[headerSize-4:]) {
+		return disk.Damaged(path, "header: truncated, or checksum mismatch")
+	}
+	return nil
+}
+
+// parseEntries is the part of parseJournal that needs no identity.
+func parseEntries(path string, data []byte, skipped int) (parsedJournal, error) {
 	p := parsedJournal{validLen: headerSize}
 	for len(data)-p.validLen >= entrySize {
 		e, ok := unmarshalEntry(data[p.validLen : p.validLen+entrySize])
@@ -112,11 +145,8 @@ func parseJournal(path string, id Identity, data []byte, skipped int) (parsedJou
 	if tail := data[p.validLen:]; len(tail) >= entrySize && !allZero(tail) {
 		return parsedJournal{}, disk.Damaged(path, "entry at byte %d: checksum mismatch", skipped+p.validLen)
 	}
-	if skipped > 0 && p.last.Size == 0 { // a torn write is never that long
+	if len(data)-p.validLen >= newestEntries*entrySize { // a torn write is never that long
 		return parsedJournal{}, disk.Damaged(path, "its last %d entries are blank", newestEntries)
-	}
-	if p.last.Size > 0 && !verifyEntry(id, p.last) {
-		return parsedJournal{}, disk.Damaged(path, "last entry: signature is invalid")
 	}
 	return p, nil
 }

@@ -25,6 +25,7 @@ func TestAStartReadsOnlyTheEndOfALongJournal(t *testing.T) {
 	whole := slices.Concat(one[:headerSize], earlier, one[headerSize:])
 
 	testkit.Write(t, path, append(slices.Clone(whole), "torn"...))
+	must.Equal(t, damaged(CheckFile(path), path), true)
 	s := open(t, path, m)
 	must.Equal(t, s.Last().Size, last)
 	_, err := s.Sign(checkpoint(m, last+1), proof(t, m, last, last+1), 1795000001)
@@ -35,4 +36,7 @@ func TestAStartReadsOnlyTheEndOfALongJournal(t *testing.T) {
 	if _, err := Open(testkit.Write(t, path, whole), id, key, roots(m)); !damaged(err, path) {
 		t.Errorf("a blank end: %v, want damage", err)
 	}
+	whole[headerSize] ^= 1 // only the blank end remains
+	must.Equal(t, damaged(CheckFile(testkit.Write(t, path, whole)), path), true)
+	must.OK(t, CheckFile(testkit.Write(t, path, append(one, "torn"...))))
 }
