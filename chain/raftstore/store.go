@@ -84,7 +84,7 @@ func Open(path string) (*Store, error) {
 		return nil, err
 	}
 	s := &Store{path: path, db: db}
-	if err := disk.Guard(path, s.checkAll); err != nil {
+	if err := disk.Guard(path, func() error { return db.View(s.checkAll) }); err != nil {
 		return nil, errors.Join(err, db.Close())
 	}
 	return s, nil
@@ -93,29 +93,39 @@ func Open(path string) (*Store, error) {
 // Close releases the file.
 func (s *Store) Close() error { return s.db.Close() }
 
+// CheckFile checks a file that is not open as [Open] does, and changes nothing.
+func CheckFile(path string) error {
+	return disk.Inspect(path, disk.CheckBolt, (&Store{path: path}).checkAll)
+}
+
 // checkAll verifies every checksum, and that the log has no gaps.
-func (s *Store) checkAll() error {
-	return s.db.View(func(tx *bolt.Tx) error {
-		var next uint64
-		err := tx.Bucket(bucketLog).ForEach(func(k, v []byte) error {
-			if len(k) != 8 {
-				return disk.Damaged(s.path, "raft entry with a key of %d bytes", len(k))
-			}
-			index := binary.BigEndian.Uint64(k)
-			if next != 0 && index != next {
-				return disk.Damaged(s.path, "raft entry %d missing", next)
-			}
-			next = index + 1
-			var l raft.Log
-			return s.decode(index, v, &l)
-		})
-		if err != nil {
-			return err
+func (s *Store) checkAll(tx *bolt.Tx) error {
+	if first, _ := tx.Cursor().First(); first == nil {
+		return nil // the creation was interrupted
+	}
+	log, stable := tx.Bucket(bucketLog), tx.Bucket(bucketStable)
+	if log == nil || stable == nil {
+		return disk.Damaged(s.path, "a bucket is missing")
+	}
+	var next uint64
+	err := log.ForEach(func(k, v []byte) error {
+		if len(k) != 8 {
+			return disk.Damaged(s.path, "raft entry with a key of %d bytes", len(k))
 		}
-		return tx.Bucket(bucketStable).ForEach(func(k, v []byte) error {
-			_, err := s.decodeStable(k, v)
-			return err
-		})
+		index := binary.BigEndian.Uint64(k)
+		if next != 0 && index != next {
+			return disk.Damaged(s.path, "raft entry %d missing", next)
+		}
+		next = index + 1
+		var l raft.Log
+		return s.decode(index, v, &l)
+	})
+	if err != nil {
+		return err
+	}
+	return stable.ForEach(func(k, v []byte) error {
+		_, err := s.decodeStable(k, v)
+		return err
 	})
 }
 

@@ -10,6 +10,8 @@ import (
 	"strings"
 
 	"statnet/chain"
+	"statnet/chain/raftstore"
+	"statnet/chain/signer"
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/internal/disk"
@@ -20,41 +22,52 @@ import (
 
 const databasesCheck = "databases"
 
-// database is a bbolt file of a node.
+// database is a bbolt file of a node, or its signer journal.
 type database struct {
 	path   string
 	check  func(path string) error
 	remedy string // if it is damaged, once the node has stopped
 	absent Level  // of a node that has run and lacks the file
+	depth  depth
 }
 
-// databases lists the files that the node's role may have. Each is checked as strictly as at its start.
+// depth says how much of a database its check covers.
+type depth string
+
+const (
+	inFull    depth = "checked in full"
+	pagesOnly depth = "pages checked, but not the rows in them"
+)
+
+// databases lists the files that the node's role may have.
 func (d *Doctor) databases() []database {
 	file := func(name string) string { return filepath.Join(d.Node.DataDir, name) }
-	pages := func(check disk.PageCheck) func(string) error {
-		return func(path string) error { return disk.Guard(path, func() error { return check(path, 0) }) }
+	pages := func(path string) error {
+		return disk.Guard(path, func() error { return disk.CheckAfterCut(path, 0) })
 	}
 	leaves := func(check disk.PageCheck) func(string) error {
 		return func(path string) error { return chain.CheckLedgerFile(path, check) }
 	}
 	remove := func(path string) string { return "rm " + cli.QuotePath(path) }
 	copyIn := func(name string, absent Level) database {
-		return database{file(name), leaves(disk.CheckAfterCut), remove(file(name)) + " (it is a copy and is downloaded again)", absent}
+		return database{file(name), leaves(disk.CheckAfterCut), remove(file(name)) + " (it is a copy and is downloaded again)", absent, inFull}
 	}
 	switch d.Node.Role {
 	case config.RoleVerifier:
 		ledger, raft, index := verifier.Databases(d.Node.DataDir)
+		replace := "keep " + d.Node.DataDir + " as evidence; on the operator's machine: sudo statnet token create --role verifier --id NEW --replaces " + d.Node.ID
 		return []database{
-			{ledger, leaves(disk.CheckBolt), "statnet verifier repair --config " + cli.QuotePath(d.Node.File), Fail},
-			{raft, pages(disk.CheckBolt), "keep " + d.Node.DataDir + " as evidence; on the operator's machine: sudo statnet token create --role verifier --id NEW --replaces " + d.Node.ID, Fail},
-			{index, pages(disk.CheckAfterCut), remove(index) + " (it is rebuilt from the other verifiers)", Warn},
+			{ledger, leaves(disk.CheckBolt), "statnet verifier repair --config " + cli.QuotePath(d.Node.File), Fail, inFull},
+			{raft, raftstore.CheckFile, replace, Fail, inFull},
+			{filepath.Join(filepath.Dir(raft), "signer.journal"), signer.CheckFile, replace, Fail, inFull},
+			{index, pages, remove(index) + " (it is rebuilt from the other verifiers)", Warn, pagesOnly},
 		}
 	case config.RoleServer:
 		replace := "restore the server's backup, or on the operator's machine: sudo statnet token create --role server --id NEW --replaces " + d.Node.ID
-		return []database{{file("server.db"), pages(disk.CheckAfterCut), replace, Warn}, copyIn("ledger.db", Warn)}
+		return []database{{file("server.db"), pages, replace, Warn, pagesOnly}, copyIn("ledger.db", Warn)}
 	case config.RoleGateway:
 		restore := "check that statnet status calls the backup current, move " + file(gateway.StoreFile) + " away and start the gateway, which fetches its deposits if it makes any"
-		return []database{{file(gateway.StoreFile), pages(disk.CheckAfterCut), restore, Warn}, copyIn("ledger.db", Warn)}
+		return []database{{file(gateway.StoreFile), pages, restore, Warn, pagesOnly}, copyIn("ledger.db", Warn)}
 	}
 	var copies []database // each exists only if its command has run
 	for _, name := range []string{"ledger.db", "commands.db", "dashboard.db", "notify.db", "issuer-ledger.db", "up.db"} {
@@ -71,12 +84,13 @@ func (d *Doctor) checkDatabases() []Line {
 		return d.explainNoDatabases(all)
 	}
 	var lines []Line
-	var whole, inUse []string
+	var inUse []string
+	checked := map[depth][]string{}
 	for _, db := range all {
 		name := filepath.Base(db.path)
 		switch err := db.check(db.path); {
 		case err == nil:
-			whole = append(whole, name)
+			checked[db.depth] = append(checked[db.depth], name)
 		case errors.Is(err, disk.ErrLocked):
 			inUse = append(inUse, name)
 		case errors.Is(err, fs.ErrNotExist):
@@ -90,10 +104,20 @@ func (d *Doctor) checkDatabases() []Line {
 	if len(inUse) > 0 {
 		lines = append(lines, Line{Warn, databasesCheck, "in use, and so not checked: " + strings.Join(inUse, ", "), d.explainHowToStop()})
 	}
-	if len(whole) > 0 {
-		lines = append(lines, Line{OK, databasesCheck, "every page checked: " + strings.Join(whole, ", "), ""})
+	if len(checked) > 0 {
+		lines = append(lines, Line{OK, databasesCheck, describeChecked(checked), ""})
 	}
 	return lines
+}
+
+func describeChecked(checked map[depth][]string) string {
+	var parts []string
+	for _, how := range []depth{inFull, pagesOnly} {
+		if names := checked[how]; len(names) > 0 {
+			parts = append(parts, string(how)+": "+strings.Join(names, ", "))
+		}
+	}
+	return strings.Join(parts, "; ")
 }
 
 func isAbsent(path string) bool {

@@ -2,6 +2,7 @@ package doctor
 
 import (
 	"bytes"
+	"crypto/ed25519"
 	"maps"
 	"os"
 	"path/filepath"
@@ -10,7 +11,12 @@ import (
 	"testing"
 	"time"
 
+	bolt "go.etcd.io/bbolt"
+
 	"statnet/chain"
+	"statnet/chain/note"
+	"statnet/chain/raftstore"
+	"statnet/chain/signer"
 	"statnet/config"
 	"statnet/internal/disk"
 	"statnet/test/fsmtest"
@@ -25,11 +31,62 @@ func stoppedNode(t *testing.T, l *fsmtest.Ledger, role string, names ...string) 
 	for _, name := range names {
 		path := filepath.Join(d.Node.DataDir, name)
 		must.OK(t, os.MkdirAll(filepath.Dir(path), 0o700))
+		if filepath.Base(name) == "raft.db" {
+			createVotesAndJournal(t, path)
+			continue
+		}
 		f, err := chain.NewFollower(chain.FollowerConfig{Genesis: l.Leaves[0], Cluster: l.Cluster, File: path})
 		must.OK(t, err)
 		must.OK(t, f.Close())
 	}
 	return d
+}
+
+// createVotesAndJournal writes raft.db, and the signer journal beside it.
+func createVotesAndJournal(t *testing.T, path string) {
+	t.Helper()
+	s, err := raftstore.Open(path)
+	must.OK(t, err)
+	must.OK(t, s.Set([]byte("CurrentTerm"), []byte("the term")))
+	must.OK(t, s.Close())
+	id := signer.Identity{Cosigner: note.Cosigner{Key: make([]byte, ed25519.PublicKeySize)}}
+	must.OK(t, signer.Create(filepath.Join(filepath.Dir(path), "signer.journal"), id))
+}
+
+func TestAValueThatAStartWouldRefuseFails(t *testing.T) {
+	d := stoppedNode(t, fsmtest.New(t, fsmtest.Options{}), "verifier", "ledger.db", "raft.db", "commitments.db")
+	must.Equal(t, d.checkDatabases(), []Line{{OK, databasesCheck,
+		"checked in full: ledger.db, raft.db, signer.journal; pages checked, but not the rows in them: commitments.db", ""}})
+	put := func(bucket, key string) func(string) {
+		return func(path string) {
+			db, err := disk.OpenBolt(path)
+			must.OK(t, err)
+			must.OK(t, db.Update(func(tx *bolt.Tx) error { return tx.Bucket([]byte(bucket)).Put([]byte(key), []byte("no checksum")) }))
+			must.OK(t, db.Close())
+		}
+	}
+	appendNoise := func(path string) {
+		testkit.Edit(t, path, func(b []byte) []byte { return append(b, bytes.Repeat([]byte{1}, 116)...) })
+	}
+	for _, tt := range []struct {
+		name   string
+		damage func(path string)
+	}{
+		{"raft.db", put("stable", "CurrentTerm")},
+		{"ledger.db", put("note", "newest")},
+		{"ledger.db", put("state", "signed")},
+		{"signer.journal", appendNoise},
+	} {
+		path := filepath.Join(d.Node.DataDir, tt.name)
+		whole := testkit.Read(t, path)
+		tt.damage(path)
+		got := d.checkDatabases()
+		must.Equal(t, levels(got), "FAIL OK")
+		if !strings.HasPrefix(got[0].Found, path) || !strings.Contains(got[0].Found, "checksum mismatch") {
+			t.Errorf("%s: %+v, want a checksum mismatch", tt.name, got[0])
+		}
+		testkit.Write(t, path, whole)
+	}
 }
 
 func TestEveryDatabaseOfAStoppedNodeIsChecked(t *testing.T) {
@@ -57,7 +114,7 @@ func TestEveryDatabaseOfAStoppedNodeIsChecked(t *testing.T) {
 			must.OK(t, db.Close())
 			must.Equal(t, levels(got), "WARN OK")
 			must.Equal(t, got[0].Found, "in use, and so not checked: "+filepath.Base(name))
-			must.Equal(t, slices.Contains(strings.Fields(strings.ReplaceAll(got[1].Found, ",", "")), filepath.Base(name)), false)
+			must.Equal(t, slices.Contains(strings.Fields(strings.NewReplacer(",", "", ";", "").Replace(got[1].Found)), filepath.Base(name)), false)
 
 			bad := bytes.Clone(whole)
 			clear(bad[2*os.Getpagesize():])
@@ -94,7 +151,7 @@ func TestMissingDatabasesAreNoAllClear(t *testing.T) {
 	l := fsmtest.New(t, fsmtest.Options{})
 	for _, tt := range []struct{ role, files, want string }{
 		{"verifier", "", "WARN"},
-		{"verifier", "ledger.db", "FAIL WARN OK"},
+		{"verifier", "ledger.db", "FAIL FAIL WARN OK"},
 		{"gateway", "ledger.db", "WARN OK"},
 		{"server", "server.db", "WARN OK"},
 		{"querier", "", ""},

@@ -12,11 +12,11 @@ import (
 	"statnet/internal/disk"
 )
 
-// CheckFile checks every page and every leaf of a ledger that is not open, and
+// CheckFile checks every page, leaf and value of a ledger that is not open, and
 // changes nothing. checkPages is [disk.CheckBolt] or [disk.CheckAfterCut].
 func CheckFile(path string, checkPages disk.PageCheck) error {
 	return disk.Inspect(path, checkPages, func(tx *bolt.Tx) error {
-		if err := checkLeaves(tx); err != nil {
+		if err := checkContents(tx); err != nil {
 			return disk.Damaged(path, "%v", err)
 		}
 		return nil
@@ -27,8 +27,34 @@ func CheckFile(path string, checkPages disk.PageCheck) error {
 // been checked.
 func (l *Ledger) checkAllLeaves() error {
 	return l.DB.View(func(tx *bolt.Tx) error {
-		if err := checkLeaves(tx); err != nil {
+		if err := checkContents(tx); err != nil {
 			return l.DB.Fail("%v", err)
+		}
+		return nil
+	})
+}
+
+func checkContents(tx *bolt.Tx) error {
+	if first, _ := tx.Cursor().First(); first == nil {
+		return nil // the creation was interrupted
+	}
+	for _, bucket := range []string{BucketNote, BucketState} {
+		if err := checkValues(tx, bucket); err != nil {
+			return err
+		}
+	}
+	return checkLeaves(tx)
+}
+
+// checkValues checks the checksums in a bucket that [PutValue] writes.
+func checkValues(tx *bolt.Tx, bucket string) error {
+	values := tx.Bucket([]byte(bucket))
+	if values == nil {
+		return errors.New("a bucket is missing")
+	}
+	return values.ForEach(func(k, v []byte) error {
+		if !hasChecksum(bucket, string(k), v) {
+			return fmt.Errorf("%s %q: checksum mismatch", bucket, k)
 		}
 		return nil
 	})
@@ -38,9 +64,6 @@ func (l *Ledger) checkAllLeaves() error {
 // their root against the head. It does not apply them.
 func checkLeaves(tx *bolt.Tx) error {
 	leaves, hashes, keys := tx.Bucket([]byte(BucketLeaf)), tx.Bucket([]byte(BucketHash)), tx.Bucket([]byte(BucketKey))
-	if first, _ := tx.Cursor().First(); first == nil {
-		return nil // the creation was interrupted
-	}
 	if leaves == nil || hashes == nil || keys == nil {
 		return errors.New("a bucket is missing")
 	}

@@ -25,10 +25,15 @@ func (l *Ledger) getValue(tx *bolt.Tx, bucket, key string) ([]byte, error) {
 	if v == nil {
 		return nil, nil
 	}
-	if len(v) < 4 || binary.BigEndian.Uint32(v) != crc32.Checksum(append([]byte(bucket+key), v[4:]...), castagnoli) {
+	if !hasChecksum(bucket, key, v) {
 		return nil, disk.Damaged(l.Path, "%s %q: checksum mismatch", bucket, key)
 	}
 	return bytes.Clone(v[4:]), nil
+}
+
+// hasChecksum reports whether v is as [PutValue] stored it.
+func hasChecksum(bucket, key string, v []byte) bool {
+	return len(v) >= 4 && binary.BigEndian.Uint32(v) == crc32.Checksum(append([]byte(bucket+key), v[4:]...), castagnoli)
 }
 
 // ReadValue is getValue in a transaction of its own.
