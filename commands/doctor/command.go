@@ -20,7 +20,8 @@ is running, it also says which patients are not recorded. It checks every page o
 the node's databases, and names those that are in use and so cannot be checked.
 
 Each check ends in OK, WARN or FAIL, with advice for the last two. The exit code
-is 7 if a check fails. doctor changes nothing and can run alongside the node.`,
+is 7 if a check fails. doctor changes nothing. A running node is not disturbed,
+but a stopped node cannot start while doctor checks its databases.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			setup, err := nodeconfig.Load(cmd.Flags())
 			if err != nil {

@@ -4,7 +4,8 @@
 //	node.yaml ──▶ files · certificate · clock · disk · databases · ports · connections · Bluetooth ──▶ OK | WARN | FAIL, next step
 //	running gateway ──radio.json in data_dir──▶ its patches ─────────────────────────────────────────┘
 //
-// It changes nothing and can run alongside the node. It does not check the health of the cluster,
+// It changes nothing and does not disturb a running node, but a stopped node cannot start while its
+// databases are checked. It does not check the health of the cluster,
 // as `statnet status` does: it asks the verifiers for the current members, and only tests that each
 // accepts a TCP connection.
 package doctor
