@@ -173,10 +173,10 @@ func TestA32BitGatewayIsWarnedAYearBeforeItsLedgerIsTooLarge(t *testing.T) {
 		mib, days int
 		want      string
 	}{
-		{"gateway", 32, 767, 3 * 365, ""},
-		{"gateway", 32, 769, 3 * 365, "WARN"},
-		{"gateway", 32, 511, 365, ""},
-		{"gateway", 32, 513, 365, "WARN"},
+		{"gateway", 32, 451, 3 * 365, ""},
+		{"gateway", 32, 453, 3 * 365, "WARN"},
+		{"gateway", 32, 340, 182, ""},
+		{"gateway", 32, 342, 182, "WARN"},
 		{"gateway", 32, 32, 0, ""},
 		{"gateway", 32, 32, -5, ""},
 		{"gateway", 32, 1024, 5 * 365, "FAIL"},

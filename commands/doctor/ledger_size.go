@@ -20,10 +20,14 @@ const (
 	day           = 24 * time.Hour
 	ledgerWarning = 365 * day // warn this long before the ledger reaches maxLedger32
 	minLedgerAge  = 30 * day  // a younger ledger counts as this old, because its first records say little about its growth
+
+	// fastGrowth is the ledger's growth in bytes per day with rounds every five minutes. The mean growth would hide a
+	// recent change to them.
+	fastGrowth = 0.6e9 / 365
 )
 
-// checkLedgerSize warns a 32-bit gateway whose ledger will be too large within a year, at the mean growth since GENESIS.
-// It returns no line otherwise.
+// checkLedgerSize warns a 32-bit gateway whose ledger may be too large within a year, at fastGrowth or at the mean growth
+// since GENESIS, whichever is greater. It returns no line otherwise.
 func (d *Doctor) checkLedgerSize() []Line {
 	const check = "ledger size"
 	const remedy = "move the gateway to a 64-bit system: sudo statnet backup FILE, and on a new card with that system sudo statnet restore FILE; " +
@@ -45,11 +49,12 @@ func (d *Doctor) checkLedgerSize() []Line {
 		return []Line{{Fail, check, found, remedy}}
 	}
 	age := max(d.now().Sub(created), minLedgerAge)
-	daysLeft := age.Hours() / 24 * float64(maxLedger32-size) / float64(max(size, 1))
+	meanGrowth := float64(size) / (age.Hours() / 24)
+	daysLeft := float64(maxLedger32-size) / max(meanGrowth, fastGrowth)
 	if daysLeft > float64(ledgerWarning/day) {
 		return nil
 	}
-	return []Line{{Warn, check, fmt.Sprintf("%s; the gateway will stop in about %.0f days", found, daysLeft), remedy}}
+	return []Line{{Warn, check, fmt.Sprintf("%s; the gateway may stop in as few as %.0f days", found, daysLeft), remedy}}
 }
 
 // readCreation returns the time in a GENESIS file.
