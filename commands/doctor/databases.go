@@ -61,13 +61,14 @@ func (d *Doctor) databases() []database {
 			{raft, raftstore.CheckFile, replace, Fail, inFull},
 			{filepath.Join(filepath.Dir(raft), "signer.journal"), signer.CheckFile, replace, Fail, inFull},
 			{index, pages, remove(index) + " (it is rebuilt from the other verifiers)", Warn, pagesOnly},
+			copyIn("commands.db", OK),
 		}
 	case config.RoleServer:
 		replace := "restore the server's backup, or on the operator's machine: sudo statnet token create --role server --id NEW --replaces " + d.Node.ID
-		return []database{{file("server.db"), pages, replace, Warn, pagesOnly}, copyIn("ledger.db", Warn)}
+		return []database{{file("server.db"), pages, replace, Warn, pagesOnly}, copyIn("ledger.db", Warn), copyIn("commands.db", OK)}
 	case config.RoleGateway:
 		restore := "check that statnet status calls the backup current, move " + file(gateway.StoreFile) + " away and start the gateway, which fetches its deposits if it makes any"
-		return []database{{file(gateway.StoreFile), pages, restore, Warn, pagesOnly}, copyIn("ledger.db", Warn)}
+		return []database{{file(gateway.StoreFile), pages, restore, Warn, pagesOnly}, copyIn("ledger.db", Warn), copyIn("commands.db", OK)}
 	}
 	var copies []database // each exists only if its command has run
 	for _, name := range []string{"ledger.db", "commands.db", "dashboard.db", "notify.db", "issuer-ledger.db", "up.db"} {

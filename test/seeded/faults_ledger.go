@@ -233,4 +233,8 @@ var ledgerFaults = []Fault{
 		"len(missing) > maxIndexLag", "len(missing) > 99", "roles/verifier", "TestHealthOfAnIndexThatLags"},
 	{"a verifier is healthy without a vote", "roles/verifier",
 		"case st.AwaitsVote:", "case false:", "roles/verifier", "TestHealthOfALedgerThatLags"},
+	{"a start trusts an index in which damage was met", "chain/samples",
+		"if db.Suspect() {", "if false {", "chain/samples", "TestADamagedValueStopsTheIndexUntilItIsRebuilt"},
+	{"doctor skips the checksums of a ledger's note and state", "chain/internal/ledger",
+		"if !hasChecksum(bucket, string(k), v) {", "if false {", "commands/doctor", "TestAValueThatAStartWouldRefuseFails"},
 }
