@@ -25,7 +25,7 @@ import (
 
 // ledgerFile is the issuer's own copy of the ledger in data_dir. The operator's other commands use
 // ledger.db.
-const ledgerFile = "issuer-ledger.db"
+const ledgerFile = node.IssuerFile
 
 // Issuer serves enrolment and certificate renewal on two listeners. It is safe for concurrent use.
 type Issuer struct {

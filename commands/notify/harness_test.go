@@ -130,7 +130,7 @@ func newWard(t *testing.T) *ward {
 	return w
 }
 
-// restartWith starts the watch anew with a value of --every.
+// restartWith restarts the watch with a value of --every.
 func (w *ward) restartWith(every time.Duration) {
 	w.observer = &rhythm{id: "watch", every: every, log: w.log, query: w.query,
 		cluster: func() *config.Cluster { return w.config }, knownAF: func() map[string]bool { return w.known }}
