@@ -37,12 +37,12 @@ func EarlierECGs(path string, o Options, fits func(samples int64) bool) iter.Seq
 		if !info.Mode().IsRegular() || u.unpack() != nil {
 			u.member = onDisk
 		}
-		whole := textPart{file: u.member, size: math.MaxInt64, fits: fits}
-		if !whole.yieldECGs(o.Options, yield) {
+		whole, released := textPart{file: u.member, size: math.MaxInt64, fits: fits}, o.WithReleasedTiming()
+		if !whole.yieldECGs(released, yield) || !whole.yieldECGs(o.Options, yield) {
 			return
 		}
 		if size := firstSectionSize(path); size > 0 {
-			textPart{file: onDisk, size: size, fits: fits}.yieldECGs(o.Options, yield)
+			textPart{file: onDisk, size: size, fits: fits}.yieldECGs(released, yield)
 		}
 	}
 }
@@ -60,7 +60,8 @@ const anyRateHz = 250
 // yieldECGs yields the readings that are likely today, and then every column in every unit. It
 // returns false if yield does.
 func (p textPart) yieldECGs(given table.Options, yield func(*Recording) bool) bool {
-	columns, likely := p.explore(table.Options{Content: table.ECG, Column: given.Column, Unit: given.Unit, RateHz: given.RateHz})
+	given.Content, given.Signal = table.ECG, 0
+	columns, likely := p.explore(given)
 	for _, c := range likely {
 		if n, ok := p.count(c); ok && !p.yieldReading(c, n, yield) {
 			return false
@@ -72,7 +73,8 @@ func (p textPart) yieldECGs(given table.Options, yield func(*Recording) bool) bo
 			name += fmt.Sprint("@", column.Section)
 		}
 		for _, unit := range []string{"uV", "mV", "V"} {
-			_, all := p.explore(table.Options{Content: table.ECG, Column: name, Unit: unit, RateHz: given.RateHz})
+			given.Column, given.Unit = name, unit
+			_, all := p.explore(given)
 			if len(all) == 0 {
 				continue
 			}

@@ -7,6 +7,8 @@ type Options struct {
 	Unit    string  // one of Units; "" to detect
 	RateHz  float64 // samples a second; 0 to detect
 	Signal  int     // if above 0, the index of the ECG among the columns that hold no times
+
+	releasedTiming bool // see [Options.WithReleasedTiming]
 }
 
 // Content is the meaning of a series of numbers.

@@ -10,14 +10,13 @@ func (c *column) inPackets() bool {
 	return len(c.places) > 1 || c.packed() && 2*len(c.sample) >= 3*(c.rows[len(c.rows)-1]+1)
 }
 
-// readPackets delivers the samples of rows that hold several each.
-func (t *Table) readPackets(out *signal) {
+// readPackets reads rows that hold several samples each.
+func (t *Table) readPackets(finder gapFinder) {
 	if t.values.holdsLeads() {
 		t.line = t.first
 		t.refuse("the cells of column %d hold several leads; save each lead in a column of its own", t.values.places[0]+1)
 		return
 	}
-	q := packetQueue{out: out, period: t.packetPeriod()}
 	last, cut := math.NaN(), false
 	var before []float64
 	for cells := range t.data {
@@ -41,10 +40,9 @@ func (t *Table) readPackets(out *signal) {
 		if at == at {
 			last = at
 		}
-		q.push(values, at, cut)
+		finder.push(values, at, mark{line: uint32(t.line), cut: cut})
 		before, cut = values, false
 	}
-	q.flush()
 }
 
 // packet reads a row's samples. An empty cell before the last one is a missing sample.
@@ -69,6 +67,9 @@ func (t *Table) packetPeriod() float64 {
 	}
 	times := *t.times // candidates share the column
 	t.times = &times
+	if t.uneven { // the rate was compared with them, which gave their scale
+		return period
+	}
 	if hz := times.rate(); hz > 0 {
 		return 1e6 / hz
 	}
@@ -87,94 +88,4 @@ func (t *Table) packetPeriod() float64 {
 		t.times = nil
 	}
 	return period
-}
-
-const (
-	// packetsAhead is the number of packets from which the usual delay is
-	// estimated.
-	packetsAhead = 16
-	// maxJitter is how late, in microseconds, the first packets may be without a gap.
-	maxJitter = 250_000
-)
-
-// packetQueue finds the gaps between packets. Their timestamps may be arrival
-// times, so one late packet is no gap; after missing samples, all following
-// packets are late.
-type packetQueue struct {
-	out    *signal
-	period float64 // microseconds
-	count  float64 // samples pushed
-	lag    float64 // of the last packet pushed
-	timed  bool    // a packet had a time
-	queue  []packet
-	past   []float64 // lags of the last packets delivered
-}
-
-type packet struct {
-	values []float64
-	lag    float64 // of its time behind the samples before it, in microseconds
-	cut    bool    // the file says that samples are missing before it
-}
-
-// push adds a packet; at is NaN if it has no time.
-func (q *packetQueue) push(values []float64, at float64, cut bool) {
-	if cut {
-		q.flush()
-	}
-	if at == at {
-		q.lag = at - q.count*q.period
-		if !q.timed { // the packets before the first time precede it without a gap
-			q.flush()
-			q.past, q.timed = nil, true
-		}
-	}
-	q.count += float64(len(values))
-	if q.queue = append(q.queue, packet{values, q.lag, cut}); len(q.queue) == packetsAhead {
-		q.pop()
-	}
-}
-
-func (q *packetQueue) flush() {
-	for len(q.queue) > 0 {
-		q.pop()
-	}
-}
-
-// pop delivers the first packet, preceded by any gap before it.
-func (q *packetQueue) pop() {
-	p := q.queue[0]
-	if n := q.missing(); n > 0 {
-		q.out.skip(n)
-	} else if p.cut {
-		q.out.skipUnknown()
-		q.past = nil
-	}
-	for _, v := range p.values {
-		q.out.put(v)
-	}
-	q.queue = q.queue[1:]
-	q.past = append(q.past[max(len(q.past)+1-packetsAhead, 0):], p.lag)
-}
-
-// missing counts the samples that are missing before the first packet.
-func (q *packetQueue) missing() float64 {
-	if len(q.past) == 0 {
-		return 0
-	}
-	least, size := math.Inf(1), float64(len(q.queue[0].values))
-	for _, p := range q.queue {
-		least = min(least, p.lag)
-	}
-	jump, jitter := least-slices.Min(q.past), slices.Max(q.past)-slices.Min(q.past)
-	if jump <= max(jitter, min(size*q.period/2, maxJitter)) {
-		return 0
-	}
-	for i := range q.past {
-		q.past[i] += jump
-	}
-	n := math.Round(jump / q.period)
-	if whole := math.Round(n/size) * size; whole > 0 && math.Abs(n-whole) <= jitter/q.period+1 {
-		return whole
-	}
-	return n
 }

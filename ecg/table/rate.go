@@ -5,9 +5,16 @@ import (
 	"slices"
 )
 
-// rate returns the sampling rate that these timestamps imply, or 0 if they
-// imply none. Many samples may share a timestamp, such as all those of one
-// second.
+const (
+	// rateTolerance is the share by which a declared rate may differ from that of the times.
+	rateTolerance = 0.02
+	// wholeRate is the share within which a rate is taken to be a whole number.
+	wholeRate = 0.0005
+)
+
+// rate returns the sampling rate that these timestamps imply if they are those of
+// measurement, or 0 if they imply none. It sets their unit. Many samples may share
+// a timestamp, such as all those of one second.
 func (c *column) rate() float64 {
 	periods, steady := c.periods()
 	if !steady {
@@ -19,26 +26,79 @@ func (c *column) rate() float64 {
 			sum, n = sum+p, n+1
 		}
 	}
-	units := []unit{"s", "ms", "us", "ns", "d"}
-	if i := slices.IndexFunc(units, c.isDate); c.unit != "" {
-		units = []unit{c.unit}
-	} else if i >= 0 && !(units[i] == "d" && allIntegers(c.sample)) { // whole days are no times of samples
-		units = units[i : i+1]
-	} else if !c.hasEvenSteps() {
-		units = units[:1] // or they are those of heartbeats
-	}
-	for _, u := range units {
-		hz := 1e9 * n / (sum * unitSize[u])
-		if !(hz >= 0.99*minRate && hz <= 1.01*maxRate) {
-			continue
+	for _, u := range c.timeUnits(c.hasEvenSteps()) {
+		if hz := 1e9 * n / (sum * unitSize[u]); isSamplingRate(hz) {
+			c.unit, c.scale = u, unitSize[u]
+			return roundRate(hz)
 		}
-		c.unit, c.scale = u, unitSize[u]
-		if near := math.Round(hz); math.Abs(near-hz) < 0.0005*hz {
-			return near
-		}
-		return hz
 	}
 	return 0
+}
+
+// arrivalRate is like rate, for timestamps that may be late or bunched. ofSamples reports whether
+// timestamps in an unknown unit, which imply that rate, cannot be those of heartbeats instead.
+func (c *column) arrivalRate(ofSamples func(hz float64) bool) float64 {
+	fit := fitStamps(endsOfBunches(c.stamps()))
+	if len(c.sample) < minRate || !(fit.margin < roughRate*fit.period) {
+		return 0
+	}
+	safe := c.timeUnits(c.hasEvenSteps() && !c.packed())
+	for _, u := range c.timeUnits(true) {
+		hz := fit.rateHz(1e9 / unitSize[u])
+		if isSamplingRate(hz) && (slices.Contains(safe, u) || ofSamples(hz)) {
+			c.unit, c.scale = u, unitSize[u]
+			return hz
+		}
+	}
+	return 0
+}
+
+// roughRate is the share by which a rate from the first rows may be off. Reading more rows refines it.
+const roughRate = 0.1
+
+// timeUnits returns the units that the timestamps may have. Unless they are known to be those of
+// samples, an unknown unit is seconds: in a smaller one, heartbeats would pass for samples.
+func (c *column) timeUnits(ofSamples bool) []unit {
+	units := []unit{"s", "ms", "us", "ns", "d"}
+	switch i := slices.IndexFunc(units, c.isDate); {
+	case c.unit != "":
+		return []unit{c.unit}
+	case i >= 0 && !(units[i] == "d" && allIntegers(c.sample)): // whole days are no times of samples
+		return units[i : i+1]
+	case !ofSamples:
+		return units[:1]
+	}
+	return units
+}
+
+func isSamplingRate(hz float64) bool { return hz >= 0.99*minRate && hz <= 1.01*maxRate }
+
+func roundRate(hz float64) float64 {
+	if near := math.Round(hz); math.Abs(near-hz) < wholeRate*hz {
+		return near
+	}
+	return hz
+}
+
+// isEvenAt reports whether nine in ten steps between distinct timestamps are those of that rate, and
+// not those within bursts.
+func (c *column) isEvenAt(hz float64) bool {
+	const longestBurst = 256 // rows
+	period, all := 1e9/(hz*c.scale), c.stamps()
+	distinct := slices.CompactFunc(slices.Clone(all), func(a, b stamp) bool { return a.at == b.at })
+	steps, uneven, excess := len(distinct)-1, 0, 0.0
+	for i := range steps {
+		if off := distinct[i+1].lag(period) - distinct[i].lag(period); math.Abs(off) < period/2 {
+			excess += off
+		} else {
+			uneven++
+		}
+	}
+	if math.Abs(excess) > wholeRate*period*float64(len(all))+period { // many gaps have lowered the rate
+		return false
+	}
+	inBursts := longestBurst*uneven > steps && roughPeriod(all) > 4*period
+	return 10*uneven <= steps && !inBursts
 }
 
 // periods returns the sample periods, sorted. steady is false if the timestamps

@@ -37,6 +37,7 @@ type reading struct {
 	times  *column // beside them; nil without
 	clock  clock   // what the times of intervals mean
 	rateHz float64 // of an ECG, or of intervals and times that count samples
+	timing
 
 	labelled  bool // the file says that the numbers are of this kind
 	hasUnit   bool // the file gives intervals the unit of time in which they are read

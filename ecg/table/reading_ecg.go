@@ -34,15 +34,27 @@ func (r *reading) asECG(h hints) {
 	}
 }
 
+// timing says what the times beside an ECG are.
+type timing struct {
+	uneven         bool // their first rows are late or bunched
+	timesGiveRate  bool // nothing else does, so reading more of them may refine it
+	releasedTiming bool // see [Options.WithReleasedTiming]
+}
+
 // findRate takes the rate of an ECG from the user, from its times or from the lines above it.
 func (r *reading) findRate(h hints) {
+	r.releasedTiming = h.releasedTiming
 	timed, other := 0.0, 0.0
 	if t := r.times; t != nil {
-		if timed = t.rate(); timed == 0 && r.labelled && t.unit.seconds() && t.hasEvenSteps() && quantile(sorted(t.steps()), 0) > 0 {
+		if timed = r.rateOfTimes(h); timed == 0 && r.labelled && t.unit.seconds() && t.hasEvenSteps() && quantile(sorted(t.steps()), 0) > 0 {
 			other = 1e9 / (t.step() * t.unit.size()) // outside the rates that are read
 		}
 	}
-	r.rateHz = cmp.Or(h.RateHz, timed, h.above.rateHz, other)
+	declared := h.RateHz
+	if r.uneven && mayHaveLost(timed, h.above.rateHz) { // the header is more exact than such times
+		declared = h.rate()
+	}
+	r.rateHz, r.timesGiveRate = cmp.Or(declared, timed, h.above.rateHz, other), declared == 0 && timed > 0
 	if !r.observe(timed > 0, "the times beside them are those of samples") {
 		if !r.values.inPackets() { // whose times show which of them are lost
 			r.times = nil // they are those of messages
@@ -50,10 +62,35 @@ func (r *reading) findRate(h hints) {
 		r.observe(r.rateHz > 0, "their sampling rate is known")
 		return
 	}
-	if r.confirmed = true; math.Abs(r.rateHz/timed-1) > 0.02 {
+	r.confirmed = true
+	if r.uneven && (r.values.inPackets() || mayHaveLost(timed, r.rateHz)) {
+		return
+	}
+	if math.Abs(r.rateHz/timed-1) > rateTolerance {
 		r.remark("the times in column %d are those of %.6g Hz, but the declared rate of %.6g Hz is used", r.times.places[0]+1, timed, r.rateHz)
 		r.times = nil
 	}
+}
+
+// mayHaveLost reports whether uneven times that imply one rate fit a declared one. Lost samples lower
+// the former.
+func mayHaveLost(timed, declared float64) bool {
+	return timed >= 0.75*declared && timed <= (1+roughRate/2)*declared
+}
+
+// rateOfTimes returns the sampling rate that the times imply, or 0. It sets their unit.
+func (r *reading) rateOfTimes(h hints) float64 {
+	arrivals := *r.times
+	measured := r.times.rate()
+	if h.releasedTiming || measured > 0 && r.times.isEvenAt(measured) {
+		return measured
+	}
+	arrived := arrivals.arrivalRate(func(hz float64) bool { return r.labelled || mayHaveLost(hz, h.rate()) })
+	if arrived == 0 {
+		return measured
+	}
+	*r.times, r.uneven = arrivals, true
+	return arrived
 }
 
 // voltsOf infers the unit of samples from their range. Integers are microvolts

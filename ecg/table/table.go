@@ -26,12 +26,16 @@ type Table struct {
 	layout
 	cursor
 	tally tally
+
+	late     bool     // the times of an ECG are late or bunched
+	unplaced int      // its samples that were left out because a gap may lie among them
+	cautions []string // see [Facts.Cautions]
 }
 
 // Intervals reports whether the table holds heartbeats; else it holds an ECG.
 func (t *Table) Intervals() bool { return t.kind != asVoltages }
 
-// RateMilliHz returns the sampling rate of an ECG.
+// RateMilliHz returns the sampling rate of an ECG. [Table.Runs] refines one that uneven times give.
 func (t *Table) RateMilliHz() int64 { return int64(math.Round(t.rateHz * 1000)) }
 
 // Facts describes a file that was read and how it was interpreted.
@@ -52,6 +56,7 @@ type Facts struct {
 
 	Warnings []string // to be shown to the user
 	Doubts   []string // those of them that say why the numbers may be something else; they belong in the result
+	Cautions []string // those of them that say what the times of an ECG leave open; they belong in the result, too
 }
 
 // AddDoubt records why the numbers may not be what they are read as.
@@ -63,7 +68,7 @@ func (f *Facts) AddDoubt(reason string) {
 func (t *Table) Facts() Facts {
 	f := Facts{
 		Says: t.describeReading(), Why: strings.Join(t.why, ", "), Guessed: t.values.role == unknown && !t.labelled, Dated: t.dated(), Start: t.start,
-		Used: t.used, Passed: t.unused - t.absent, Warnings: slices.Concat(t.remarks, t.warnings), Objection: t.objection,
+		Used: t.used, Passed: t.unused - t.absent, Warnings: slices.Concat(t.remarks, t.warnings), Objection: t.objection, Cautions: t.cautions,
 	}
 	for _, reason := range t.doubts {
 		f.AddDoubt(reason)
@@ -82,6 +87,13 @@ func (t *Table) Facts() Facts {
 	return f
 }
 
+// caution is like warn, for something that the times leave open.
+func (t *Table) caution(format string, args ...any) {
+	n := len(t.warnings)
+	t.warn(format, args...)
+	t.cautions = append(t.cautions, t.warnings[n:]...)
+}
+
 func (f *Facts) warn(format string, args ...any) {
 	f.Warnings = append(f.Warnings, fmt.Sprintf(format, args...))
 }
@@ -93,6 +105,9 @@ func (t *Table) describeReading() string {
 	switch t.kind {
 	case asVoltages:
 		out = append(out, fmt.Sprintf("%.7g Hz", t.rateHz))
+		if t.late {
+			out = append(out, "with late or bunched times")
+		}
 	case asIntervals:
 		out = append(out, string(t.clock))
 	}
@@ -104,9 +119,9 @@ func (t *Table) describeReading() string {
 	for _, x := range []struct {
 		n    int
 		says string
-	}{{t.place, "the section with line %d"}, {t.end, "not the one from line %d"}, {t.title, "line %d taken for a title"}, {t.rows, "%d rows"}, {t.gaps, "%d gaps"}, {t.unused, "%d rows without a usable interval"}} {
+	}{{t.place, "the section with line %d"}, {t.end, "not the one from line %d"}, {t.title, "line %d taken for a title"}, {t.rows, "%d rows"}, {t.gaps, "%d gaps"}, {t.unplaced, "%d samples left out beside them"}, {t.unused, "%d rows without a usable interval"}} {
 		if x.n == 1 {
-			x.says = strings.NewReplacer("rows", "row", "gaps", "gap").Replace(x.says)
+			x.says = strings.NewReplacer("rows", "row", "gaps", "gap", "samples", "sample").Replace(x.says)
 		}
 		if x.n > 0 {
 			out = append(out, fmt.Sprintf(x.says, x.n))

@@ -1,0 +1,221 @@
+package table
+
+import "math"
+
+// bunchQueue finds the gaps in an ECG whose times may be those of arrival. The lag of a sample is
+// its time less the duration of the samples before it. A delay raises the lag until later rows make
+// it up, whereas lost samples raise it for good:
+//
+//	lag │   ╷           ╷       ┌─────┴────
+//	    │───┴───────────┴───────┘
+//	      delay       delay    gap  delay
+//
+// The queue therefore holds rows back until it has seen the floor of the lags that follow them.
+// Times are in microseconds.
+type bunchQueue struct {
+	out    *signal
+	period float64 // from a sample to the next, on the clock of the times
+	fitted bool    // the period has been fitted to the first rows
+
+	held    []sample
+	bunches []bunch   // of the held samples
+	passed  float64   // samples before the held ones
+	level   float64   // the floor of the lags before them; NaN at the start
+	longest float64   // the longest delay in the last pass
+	row     float64   // of the last bunch that was passed
+	scratch []float64 // for sorting
+}
+
+// bunch is a run of rows that were stamped together, such as a packet or the backlog of a stall.
+// With the times of measurement, each row is one.
+type bunch struct {
+	stamp          // the last one, which is the least late
+	first  int     // index among the held samples
+	size   int     // samples
+	stamps int     // rows with a time
+	lag    float64 // of the stamp, at the queue's period
+	floor  float64 // the least lag from here on
+}
+
+const (
+	// A delay must be made up within lookahead microseconds or minAhead bunches, whichever is longer.
+	lookahead, minAhead = 10_000_000, 24
+	// maxBunch bounds the samples of a bunch, and with that the queue's memory.
+	maxBunch = 1 << 15
+	// drift is the share by which the lag may rise or fall because the period is not exact.
+	drift = 0.001
+)
+
+// push implements gapFinder.
+func (q *bunchQueue) push(values []float64, at float64, m mark) {
+	timed := !math.IsNaN(at)
+	if !timed && len(q.bunches) == 0 { // no time precedes them
+		q.out.putRow(values, 0, m)
+		return
+	}
+	if q.beginsBunch(at, m) {
+		q.begin()
+	}
+	a := &q.bunches[len(q.bunches)-1]
+	if timed {
+		a.stamp, a.stamps = stamp{row: q.passed + float64(len(q.held)), at: at}, a.stamps+1
+	}
+	a.size += len(values)
+	for _, v := range values {
+		q.held, m = append(q.held, sample{v, m}), mark{line: m.line}
+	}
+}
+
+func (q *bunchQueue) beginsBunch(at float64, m mark) bool {
+	if len(q.bunches) == 0 {
+		return true
+	}
+	last := &q.bunches[len(q.bunches)-1]
+	if last.size >= maxBunch {
+		return true
+	}
+	return at-last.at >= q.period/2 || m.cut && !math.IsNaN(at)
+}
+
+// begin adds an empty bunch, after it has passed on the older half of a full queue.
+func (q *bunchQueue) begin() {
+	ahead := int(lookahead / q.period)
+	if len(q.held) >= 2*ahead && len(q.bunches) >= 2*minAhead {
+		n := len(q.bunches) - minAhead
+		for len(q.held)-q.bunches[n-1].first < ahead {
+			n--
+		}
+		q.pass(n)
+	}
+	next := bunch{first: len(q.held)}
+	if n := len(q.bunches); n > 0 {
+		next.stamp = q.bunches[n-1].stamp // until a row has a time
+	}
+	q.bunches = append(q.bunches, next)
+}
+
+// flush implements gapFinder.
+func (q *bunchQueue) flush() {
+	if len(q.bunches) > 0 {
+		q.pass(len(q.bunches))
+	}
+	q.level = math.NaN()
+}
+
+// pass delivers at least the first n bunches, and the gaps among them.
+func (q *bunchQueue) pass(n int) {
+	if !q.fitted {
+		q.fitPeriod()
+	}
+	d := q.measureDelays()
+	q.reportDelays(d)
+	d.longest, q.longest = max(d.longest, q.longest), d.longest // the level stems from the last pass
+	i := 0
+	for i < n {
+		a := &q.bunches[i]
+		q.level += drift * q.period * (a.row - q.row)
+		if q.row = a.row; a.floor-q.level > d.noise(a, len(q.bunches)-i) {
+			i = q.passRise(i, d)
+			continue
+		}
+		q.deliver(q.bunches[i:i+1], 0)
+		if !(q.level < a.lag) {
+			q.level = a.lag
+		}
+		q.level = max(q.level, a.lag-d.longest)
+		i++
+	}
+	q.drop(i)
+}
+
+// passRise delivers the bunches from i on, before which the lag rises for good, up to the first one
+// that surely follows the rise. It returns the index of the next.
+func (q *bunchQueue) passRise(i int, d delays) int {
+	after := q.firstBehindRise(i, d)
+	floor := q.bunches[after].floor
+	rise := floor - q.level
+	q.level, q.row = floor, q.bunches[after].row
+	for ; i < after && q.bunches[i].floor < floor-d.usual; i++ { // too early to follow the rise
+		q.deliver(q.bunches[i:i+1], 0)
+	}
+	t, span := q.out.t, q.bunches[i:after+1]
+	unfinished := after == len(q.bunches)-1 && d.isBacklog(&q.bunches[after]) // no row is left to make it up
+	switch {
+	case rise <= d.shortestGap(), unfinished:
+		if rise > slight {
+			t.caution("from %s on the times stay %s later; that is read as a delay, but samples may be missing there", q.where(i), spellMicros(rise))
+		}
+		q.deliver(span, 0)
+	case rise <= slight:
+		q.deliver(span, d.samplesIn(rise, t.rateHz))
+	default:
+		q.deliverGap(i, after, d.samplesIn(rise, t.rateHz), d)
+	}
+	return after + 1
+}
+
+// firstBehindRise returns the first bunch from i on whose lag is unlikely to be yet another delay.
+// Without one, it gives up after a second and a dozen bunches.
+func (q *bunchQueue) firstBehindRise(i int, d delays) int {
+	const unlikely = 0.002
+	chance := 1.0
+	for k := i; k < len(q.bunches); k++ {
+		b := &q.bunches[k]
+		late := b.lag - q.level - d.shortfall(b)
+		chance *= d.chanceOf(late)
+		waited := float64(b.first-q.bunches[i].first) * q.period
+		switch {
+		case q.held[b.first].cut:
+			return k
+		case d.isCatchingUp(b): // samples may be lost anywhere in a backlog
+		case chance < unlikely && late > d.shortestGap():
+			return k
+		case k-i >= minAhead/2 && waited >= 1e6:
+			return k
+		}
+	}
+	return len(q.bunches) - 1
+}
+
+// deliverGap passes on a gap that lies before one of the bunches from i to after, or anywhere within the
+// last if that is a backlog. The samples in question join the gap, so that no interval can span it.
+func (q *bunchQueue) deliverGap(i, after int, missing float64, d delays) {
+	last, t := q.bunches[after], q.out.t
+	unplaced, placed := last.first-q.bunches[i].first, q.bunches[after:after+1]
+	if d.isBacklog(&last) && !q.held[last.first].cut {
+		unplaced, placed = unplaced+last.size, nil
+	}
+	if t.unplaced += unplaced; unplaced > 0 {
+		t.caution("the times do not show where exactly samples are missing, first near %s; the samples in question are left out", q.where(i))
+	}
+	if missing += float64(unplaced); placed == nil {
+		q.out.putGap(missing, q.held[last.first].line)
+	}
+	q.deliver(placed, missing)
+}
+
+// deliver passes on bunches behind that many missing samples.
+func (q *bunchQueue) deliver(bunches []bunch, missing float64) {
+	for i := range bunches {
+		for _, s := range q.held[bunches[i].first:][:bunches[i].size] {
+			q.out.putSample(s, missing)
+			missing = 0
+		}
+	}
+}
+
+// drop forgets the first n bunches.
+func (q *bunchQueue) drop(n int) {
+	last := q.bunches[n-1]
+	samples := last.first + last.size
+	q.held, q.passed = append(q.held[:0], q.held[samples:]...), q.passed+float64(samples)
+	q.bunches = append(q.bunches[:0], q.bunches[n:]...)
+	for i := range q.bunches {
+		q.bunches[i].first -= samples
+	}
+}
+
+// where names the line of a bunch.
+func (q *bunchQueue) where(i int) string {
+	return q.out.t.where(int(q.held[q.bunches[i].first].line))
+}
