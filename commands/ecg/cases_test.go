@@ -12,9 +12,11 @@ import (
 	_ "time/tzdata"
 
 	"statnet/internal/cli"
-	"statnet/test/ecgtest"
 	"statnet/test/must"
 )
+
+// testFile returns the path of one of the generated recordings.
+func testFile(name string) string { return filepath.Join("testdata", "files", name) }
 
 // fileCase is the right outcome of `ecg hrv` for a file that was once misread or refused.
 type fileCase struct {
@@ -66,20 +68,19 @@ var fileCases = []fileCase{
 
 // The files are synthetic. The expected figures are those of the series that they were written from.
 func TestAwkwardFiles(t *testing.T) {
-	dir := filepath.Join("testdata", "files")
 	berlin, err := time.LoadLocation("Europe/Berlin")
 	must.OK(t, err)
 	defer func(local *time.Location) { time.Local = local }(time.Local)
 	time.Local = berlin // one file spans the end of its summer time
 	for _, want := range fileCases {
-		t.Run(want.args, func(t *testing.T) { want.check(t, "hrv", dir) })
+		t.Run(want.args, func(t *testing.T) { want.check(t, "hrv") })
 	}
 }
 
-func (want fileCase) check(t *testing.T, command, dir string) {
+func (want fileCase) check(t *testing.T, command string) {
 	t.Helper()
 	args := strings.Fields(want.args)
-	out, notes, err := execute(append([]string{command, filepath.Join(dir, args[0]), "--output", "json"}, args[1:]...)...)
+	out, notes, err := execute(append([]string{command, testFile(args[0]), "--output", "json"}, args[1:]...)...)
 	if (err != nil) != want.refused {
 		t.Fatalf("error = %v, want a refusal: %t; standard error: %s", err, want.refused, notes)
 	}
@@ -88,7 +89,7 @@ func (want fileCase) check(t *testing.T, command, dir string) {
 	} else if command == "hrv" {
 		want.checkFigures(t, out)
 	}
-	if notes = strings.ReplaceAll(notes, filepath.Join(dir, args[0]), ""); !regexp.MustCompile(want.says).MatchString(notes) {
+	if notes = strings.ReplaceAll(notes, testFile(args[0]), ""); !regexp.MustCompile(want.says).MatchString(notes) {
 		t.Errorf("it says %q, want %q", notes, want.says)
 	}
 }
@@ -124,9 +125,7 @@ func TestMisleadingFiles(t *testing.T) {
 		{args: "ecg_nan_time.csv", beats: 13, meanMS: 780.8},
 	} {
 		for _, command := range []string{"hrv", "events"} {
-			t.Run(command+" "+want.args, func(t *testing.T) {
-				want.check(t, command, filepath.Dir(ecgtest.File(t, "..", "cases", "import", want.args)))
-			})
+			t.Run(command+" "+want.args, func(t *testing.T) { want.check(t, command) })
 		}
 	}
 }
@@ -149,8 +148,6 @@ func TestDeclaredFiles(t *testing.T) {
 		{args: "rr_two_in_a_row.csv --content rr --column 3-4", intervals: 120, meanMS: 798.9},
 		{args: "rr_comma_seconds.csv", refused: true, says: "decimal comma"},
 	} {
-		t.Run(want.args, func(t *testing.T) {
-			want.check(t, "hrv", filepath.Dir(ecgtest.File(t, "..", "cases", "import2", strings.Fields(want.args)[0])))
-		})
+		t.Run(want.args, func(t *testing.T) { want.check(t, "hrv") })
 	}
 }

@@ -82,20 +82,18 @@ func TestWarningsAreInTheResult(t *testing.T) {
 
 // TestDoubtPrecedesTheFindings in every format, and a file without one has none.
 func TestDoubtPrecedesTheFindings(t *testing.T) {
-	var walk, irregular strings.Builder
+	walk := testFile("walk.csv") // an accelerometer
+	var irregular strings.Builder
 	for i := range 4000 {
-		step := math.Remainder(float64(i)/100, 0.45) / 0.05
-		fmt.Fprintf(&walk, "%.2f,%.3f\n", float64(i)/100, math.Exp(-step*step/2)-0.3+0.005*math.Sin(float64(i*i)))
 		fmt.Fprintf(&irregular, "%.0f\n", 520+120*math.Sin(float64(i*i)))
 	}
-	for _, c := range []struct{ text, doubt, finding string }{
-		{"time,value\n" + walk.String(), "the signal may be no ECG", "tachycardia"},
-		{"# Sampling rate: 1000 Hz\n" + irregular.String(), "the numbers may be no RR intervals", "AF"},
+	for _, c := range []struct{ path, doubt, finding string }{
+		{walk, "the signal may be no ECG", "tachycardia"},
+		{written(t, "x.csv", "# Sampling rate: 1000 Hz\n"+irregular.String()), "the numbers may be no RR intervals", "AF"},
 	} {
-		path := written(t, "x.csv", c.text)
 		for _, format := range []string{"table", "json", "yaml", "csv"} {
 			for command, finding := range map[string]string{"events": c.finding, "hrv": "beats"} {
-				out, err := run(command, path, "--output", format)
+				out, err := run(command, c.path, "--output", format)
 				if command == "events" && format == "csv" { // its first column is for programs
 					out = out[strings.Index(out, `"`)+1:]
 				}
@@ -106,7 +104,7 @@ func TestDoubtPrecedesTheFindings(t *testing.T) {
 		}
 	}
 	for _, format := range []string{"table", "json"} {
-		if out, err := run("detect", written(t, "x.csv", walk.String()), "--output", format); err != nil || !strings.Contains(out, "may be no ECG") {
+		if out, err := run("detect", walk, "--output", format); err != nil || !strings.Contains(out, "may be no ECG") {
 			t.Errorf("detect as %s: %v, %.300q; want a doubt", format, err, out)
 		}
 		if out, err := run("events", written(t, "x.csv", "RR\n"+irregular.String()), "--output", format); err != nil || strings.Contains(strings.ToLower(out), "doubt") {
