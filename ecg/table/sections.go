@@ -27,11 +27,23 @@ type report struct {
 	spent    int   // bytes of maxExplored
 	unseen   int   // sections that were not looked at
 	err      error // why there is no section
+
+	examine func(*excerpt, *section) // see [readSections]
 }
 
 // readReport divides lines into sections and lists the readings of each.
 func readReport(lines iter.Seq[[]byte], o Options) *report {
-	r := &report{err: errEmpty}
+	return readSections(lines, o, func(_ *excerpt, s *section) {
+		if s != nil {
+			s.findReadings(o)
+		}
+	})
+}
+
+// readSections divides lines into sections. It calls examine for each excerpt that it looks at, with
+// its section, or with nil if the excerpt is none.
+func readSections(lines iter.Seq[[]byte], o Options, examine func(*excerpt, *section)) *report {
+	r := &report{err: errEmpty, examine: examine}
 	var b border
 	x, number, offset := excerpt{from: 1}, 0, 0
 	for line := range lines {
@@ -72,12 +84,13 @@ func (r *report) add(x *excerpt, o Options) {
 		if r.above = parseMetadata(r.above, x.lines); errors.Is(r.err, errEmpty) {
 			r.err = err
 		}
+		r.examine(x, nil)
 		return
 	}
 	// A summary such as "Sample rate;250" is a section with numbers, too.
 	r.above = parseMetadata(r.above, x.lines[:min(len(x.lines), s.first-x.from+64)])
 	s.number = len(r.sections) + 1
-	s.findReadings(o)
+	r.examine(x, s)
 	s.rows = nil
 	r.sections = append(r.sections, s)
 }
