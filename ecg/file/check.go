@@ -24,6 +24,7 @@ type verdict struct {
 	unusual     string       // see [plausible.Intervals.Unusual]
 	tail        string       // how much of the end of the series is constant; "" if little is
 
+	partial    bool // the check ended before the last row
 	short      bool // an ECG is too short to be judged
 	broad      bool // see [plausible.QRS.Possible]
 	wide       bool // see [plausible.QRS.OnlyWide]
@@ -50,6 +51,7 @@ type depth int
 const (
 	whole   depth = iota // everything, because the reading may be accepted
 	settled              // until the verdict is known, because the reading is only a rival
+	glance               // the beginning at most, because the reading can only be offered
 )
 
 // rivalSamples bounds the search for QRS complexes in a table's other columns, each of
@@ -64,7 +66,7 @@ func checkTable(t *table.Table, d depth, cache *sampleCache) (v verdict, err err
 		v, err = checkSamples(t, d, cache)
 		v.cache = cache
 	}
-	if errors.Is(err, errSettled) {
+	if v.partial = errors.Is(err, errSettled); v.partial {
 		err = nil
 	}
 	if v.facts = t.Facts(); v.facts.Contradiction != "" {
@@ -95,7 +97,7 @@ var weights = map[plausible.Finding]weight{
 func checkIntervals(t *table.Table, d depth) (v verdict, err error) {
 	check := plausible.NewIntervals()
 	err = t.Beats(0, func(b ecg.Beat) error {
-		if check.Add(b.RR); d == settled && check.Refuted() {
+		if check.Add(b.RR); d != whole && check.Refuted() {
 			return errSettled
 		}
 		return nil
@@ -122,7 +124,7 @@ func checkSamples(t *table.Table, d depth, cache *sampleCache) (verdict, error) 
 		}
 		qrs.Add(float64(uv))
 		least, most = min(least, uv), max(most, uv)
-		if present++; d == settled && (qrs.Established() || present > rivalSamples) {
+		if present++; d != whole && (qrs.Established() || present > rivalSamples) {
 			return errSettled
 		}
 		return nil
