@@ -26,12 +26,12 @@ func chooseReading(s *table.Survey, o Options, check checker) (checked, error) {
 	if first.verdict, err = check(first.Candidate, whole); err != nil && first.Basis != table.Guessed {
 		return first, err
 	}
-	rivals, doubtful := checkRivals(s.Candidates, o, first, err != nil, check)
+	leader, rivals, doubtful := checkRivals(s.Candidates, o, first, err != nil, check)
 	if err == nil && first.fits() {
 		return acceptConfirmed(s, first, rivals, doubtful)
 	}
 	if len(rivals) > 0 && rivals[0].Basis >= first.Basis {
-		return replace(s, o, first, rivals, check)
+		return replace(s, o, first, leader, rivals[1:], check)
 	}
 	best, refusal := acceptUnconfirmed(s, o, first, rivals)
 	switch {
@@ -40,7 +40,7 @@ func chooseReading(s *table.Survey, o Options, check checker) (checked, error) {
 	case first.Basis != table.Guessed || len(doubtful) == 0 || o.Final:
 		return best, refusal
 	case refusal != nil:
-		return replace(s, o, first, doubtful[:1], check)
+		return replace(s, o, first, checked{doubtful[0], verdict{partial: true}}, nil, check)
 	case first.weight == weak: // neither fits better
 		return best, s.Ambiguity(describeTie(first.Candidate, doubtful[0]), slices.Insert(doubtful, 0, first.Candidate)...)
 	}
@@ -55,9 +55,19 @@ func describeTie(a, b table.Candidate) string {
 const maxRivals = 16
 
 // checkRivals returns the other candidates that pass the check, and those with only a weak problem. If the
-// first one has an unreadable row, no other column of the same content may hide that error.
-func checkRivals(all []table.Candidate, o Options, first checked, unreadable bool, check checker) (rivals, doubtful []table.Candidate) {
-	found := !unreadable && first.fits()
+// first one has an unreadable row, no other column of the same content may hide that error. leader is
+// the first reading that passes, which may be the first candidate.
+//
+// Each rival is checked in full until two readings tie, because its last row may still decide which reading
+// is accepted. No later one can undo a tie, so a glance decides whether it is offered.
+func checkRivals(all []table.Candidate, o Options, first checked, unreadable bool, check checker) (leader checked, rivals, doubtful []table.Candidate) {
+	found, d := !unreadable && first.fits(), settled
+	if found {
+		leader = first
+	}
+	if found && first.facts.Question != "" { // the file is refused in any case
+		d = glance
+	}
 	for i, c := range all[1:] {
 		same := c.Options.Content == first.Options.Content
 		// The table's own warnings name the other declared columns.
@@ -65,23 +75,35 @@ func checkRivals(all []table.Candidate, o Options, first checked, unreadable boo
 			continue
 		}
 		besideIntervals := found && !same && c.Options.Column == first.Options.Column
-		switch v, err := check(c, settled); {
+		switch v, err := check(c, d); {
 		case err != nil:
 		case v.wide && besideIntervals && !o.Final: // a run of long intervals looks like a wide complex
 		case v.fits():
+			if !found {
+				leader = checked{c, v}
+			} else if ties(leader.Candidate, c) {
+				d = glance
+			}
 			rivals, found = append(rivals, c), true
 		case v.weight == weak:
 			doubtful = append(doubtful, c)
 		}
 	}
-	return rivals, doubtful
+	return leader, rivals, doubtful
 }
 
-// replace checks the first rival on the whole file, to be read in place of the first choice.
-func replace(s *table.Survey, o Options, first checked, rivals []table.Candidate, check checker) (best checked, err error) {
-	best.Candidate, rivals = rivals[0], rivals[1:]
-	if best.verdict, err = check(best.Candidate, whole); err != nil {
-		return best, err
+// ties reports whether a rival that fits keeps a reading from being accepted without the user's decision.
+func ties(best, rival table.Candidate) bool {
+	return rival.Basis >= best.Basis && conflict(best, rival)
+}
+
+// replace reads best in place of the first choice, once it has been checked on the whole file. An ECG is
+// checked again in any case, because the check of a rival caches no samples.
+func replace(s *table.Survey, o Options, first, best checked, rivals []table.Candidate, check checker) (_ checked, err error) {
+	if best.partial || best.Options.Content == table.ECG {
+		if best.verdict, err = check(best.Candidate, whole); err != nil {
+			return best, err
+		}
 	}
 	if first.Options.Column != best.Options.Column && !first.fits() {
 		best.warn("column %s is read, and not column %s: %s", best.Options.Column, first.Options.Column, first.problem)
@@ -112,7 +134,7 @@ func acceptConfirmed(s *table.Survey, best checked, rivals, doubtful []table.Can
 		best.facts.AddDoubt("nothing declares what these numbers are, and they may as well be " + doubtful[i].Meaning)
 	}
 	rivals = slices.DeleteFunc(rivals, func(c table.Candidate) bool { return c.Basis < best.Basis })
-	if i := slices.IndexFunc(rivals, func(c table.Candidate) bool { return conflict(best.Candidate, c) }); i >= 0 {
+	if i := slices.IndexFunc(rivals, func(c table.Candidate) bool { return ties(best.Candidate, c) }); i >= 0 {
 		reason := describeTie(best.Candidate, rivals[i])
 		if best.Basis != table.ByUser {
 			return best, s.Ambiguity(reason, slices.Insert(rivals, 0, best.Candidate)...)

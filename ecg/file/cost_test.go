@@ -14,18 +14,24 @@ import (
 
 const hundredDays = 100 * 24 * 3600 // seconds
 
+// encodeOnsets returns the signal that gives the start of each data record of an EDF+D file, in seconds.
+func encodeOnsets(records int, onset func(record int) int) edfSignal {
+	var counts []int32
+	for record := range records {
+		note := fmt.Sprintf("+%d\x14\x14%s", onset(record), strings.Repeat("\x00", 16))
+		for i := range 8 {
+			counts = append(counts, int32(note[2*i])|int32(note[2*i+1])<<8)
+		}
+	}
+	return edfSignal{"EDF Annotations", "", 8, counts}
+}
+
 // encodeGaps returns files with twice 8 s of ECG at 250 Hz, whose second part begins after 100 days.
 func encodeGaps(t testing.TB) map[string]string {
 	counts := synthesiseECG(t, 250, 16)
-	var onsets []int32
-	for second := range 16 {
-		note := fmt.Sprintf("+%d\x14\x14%s", second%8+second/8*hundredDays, strings.Repeat("\x00", 16))
-		for i := range 8 {
-			onsets = append(onsets, int32(note[2*i])|int32(note[2*i+1])<<8)
-		}
-	}
+	onsets := encodeOnsets(16, func(second int) int { return second%8 + second/8*hundredDays })
 	return map[string]string{
-		"EDF+D": encodeEDF("EDF+D", 16, edfSignal{"EDF Annotations", "", 8, onsets}, edfSignal{"ECG", "uV", 250, counts}),
+		"EDF+D": encodeEDF("EDF+D", 16, onsets, edfSignal{"ECG", "uV", 250, counts}),
 		"WFDB": packZip("all.hea", fmt.Sprintf("all/3 1 250\na 2000\n~ %d\na 2000\n", int64(hundredDays-8)*250),
 			"a.hea", "a 1 250 2000\na.dat 16 1000/mV 16 0 0 0 0 II\n", "a.dat", encodeSamples(counts[:2000])),
 	}
@@ -57,12 +63,8 @@ func benchmarkFiles(b *testing.B, files map[string]string) {
 			b.SetBytes(int64(len(content)))
 			for b.Loop() {
 				r, err := Open(path, Options{})
-				if err == nil && r.ECG != nil {
-					_, err = countBeats(r)
-				} else if err == nil {
-					_, err = readRR(r)
-				}
 				must.OK(b, err)
+				must.OK(b, readToTheEnd(r))
 			}
 		})
 	}

@@ -19,7 +19,6 @@ package file
 import (
 	"bufio"
 	"bytes"
-	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -58,43 +57,23 @@ type Recording struct {
 	fitWarning string // see [fit.List]
 }
 
-// openPlain opens one of o.files that is in no container. An ambiguity offers only readings that work.
+// openPlain opens one of o.files that is in no container. An ambiguity offers only readings that work
+// on the beginning of the file.
 func openPlain(path string, o Options) (*Recording, error) {
-	r, err := openAs(path, o)
-	ambiguity, ambiguous := errors.AsType[*table.Ambiguity](err)
-	if !ambiguous {
-		return r, err
+	rec, kind, err := readRecord(o.files, path)
+	if err != nil {
+		return nil, err
 	}
-	var failed error
-	ambiguity.Readings = slices.DeleteFunc(ambiguity.Readings, func(offer table.Reading) bool {
-		err := try(offer, path, o)
-		failed = cmp.Or(failed, err)
-		return err != nil
-	})
-	if len(ambiguity.Readings) == 0 && failed != nil {
-		ambiguity.Err = nil
-		return nil, fmt.Errorf("%w; no declaration helps: %s", err, strings.TrimPrefix(failed.Error(), "read "+path+": "))
+	var r *Recording
+	var t trial
+	if kind == "" {
+		t = &textTrial{path: path, given: o}
+		r, err = openText(path, o)
+	} else {
+		t = recordTrial{cloneRecord(rec), kind}
+		r, err = openRecord(rec, kind, o)
 	}
-	return nil, err
-}
-
-// try opens the file as a user does who accepts an offered reading.
-func try(offer table.Reading, path string, o Options) error {
-	if o.Options = offer.Over(o.Options); o.Column != "" {
-		o.Signal, o.Forced = 0, false
-	}
-	if offer.NeedsRate {
-		o.RateHz = cmp.Or(o.RateHz, anyRateHz)
-	}
-	_, err := openAs(path, o)
-	return err
-}
-
-func openAs(path string, o Options) (*Recording, error) {
-	if r, isRecord, err := openRecord(path, o); isRecord {
-		return r, err
-	}
-	return openText(path, o)
+	return r, tryOffers(err, t, path, o)
 }
 
 // headerOf is the header of the WFDB record that path belongs to, "" if it
@@ -117,7 +96,7 @@ func headOf(files fs.FS, path string) []byte {
 		return nil // and the next one who opens it says why
 	}
 	defer f.Close()
-	head := make([]byte, 8)
+	head := make([]byte, 12)
 	n, _ := io.ReadFull(f, head)
 	return head[:n]
 }

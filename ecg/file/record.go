@@ -30,32 +30,34 @@ func readRecord(files fs.FS, path string) (rec *wfdb.Record, kind string, err er
 	return nil, "", nil
 }
 
-// openRecord opens a file that has a header and signals, and chooses the signal to read. Facts.Guessed
-// is set if neither the file nor the user declares that signal an ECG.
-func openRecord(path string, o Options) (_ *Recording, isRecord bool, err error) {
-	rec, kind, err := readRecord(o.files, path)
-	if kind == "" || err != nil {
-		return nil, kind != "", err
-	}
+// selectSignal chooses the signal of a record to read, and applies the options to it. It reads no sample.
+func selectSignal(rec *wfdb.Record, kind string, o Options) (r *Recording, err error) {
 	if err := checkRecordOptions(o); err != nil {
-		return nil, true, fmt.Errorf("%s %s: %w", kind, rec.Name, err)
+		return nil, fmt.Errorf("%s %s: %w", kind, rec.Name, err)
 	}
-	r := &Recording{Name: rec.Name, ECG: rec, Facts: table.Facts{Start: rec.Start}, path: path, o: o}
+	r = &Recording{Name: rec.Name, ECG: rec, Facts: table.Facts{Start: rec.Start}, o: o}
 	rec.Measured(o.Unit)
 	if r.Signal, err = r.chooseSignal(); err != nil {
-		return nil, true, err
+		return nil, err
 	}
 	r.overruleHeader()
-	if err := r.checkSignal(); err != nil {
-		return nil, true, err
+	return r, r.checkSignal()
+}
+
+// openRecord chooses and checks a signal of a file that has a header and signals. Facts.Guessed
+// is set if neither the file nor the user declares that signal an ECG.
+func openRecord(rec *wfdb.Record, kind string, o Options) (*Recording, error) {
+	r, err := selectSignal(rec, kind, o)
+	if err != nil {
+		return nil, err
 	}
 	if err := r.confirmSignal(kind == kindISHNE); err != nil {
-		return nil, true, err
+		return nil, err
 	}
 	s := rec.Signals[r.Signal]
 	r.Guessed = kind != kindISHNE && o.Content == "" && !s.IsLead()
 	r.Says = fmt.Sprintf("%s, signal %d (%s) of %d, %g Hz", kind, r.Signal, wfdb.Printable(s.Name), len(rec.Signals), hertz(rec, r.Signal))
-	return r, true, nil
+	return r, nil
 }
 
 // OpenAsReleased returns the signal that released builds read from a WFDB record, or from an EDF or

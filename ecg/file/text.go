@@ -22,20 +22,7 @@ func openText(path string, o Options) (*Recording, error) {
 	if err != nil {
 		return nil, err
 	}
-	best, err := chooseReading(survey, o, func(c table.Candidate, d depth) (v verdict, err error) {
-		err = r.readTable(c, func(t *table.Table) (err error) {
-			var cache *sampleCache
-			if o.converted && d == whole {
-				cache = new(sampleCache)
-			}
-			v, err = checkTable(t, d, cache)
-			return err
-		})
-		if objection := v.facts.Objection; objection != "" && v.weight <= bears(c.Basis, false) {
-			v.object(bears(c.Basis, false), objection) // a doubt, which a final result does not bear
-		}
-		return v, err
-	})
+	best, err := chooseReading(survey, o, r.checkReading)
 	_, ambiguity := err.(*table.Ambiguity)
 	if (err == nil || ambiguity) && best.splitsNumbers() {
 		return nil, fmt.Errorf("read %s: %w", path, table.ErrDecimalComma)
@@ -63,6 +50,48 @@ func openText(path string, o Options) (*Recording, error) {
 		r.checkAmplitude(best.heightUV)
 	}
 	return r, nil
+}
+
+// checkReading is the [checker] of the file.
+func (r *Recording) checkReading(c table.Candidate, d depth) (v verdict, err error) {
+	var cache *sampleCache
+	if r.o.converted && d == whole {
+		cache = new(sampleCache)
+	}
+	_, err = r.readText(func(in io.Reader, _ table.Options) error {
+		if d == glance {
+			in = &beginning{in, glanceSize}
+		}
+		t, err := c.Open(in)
+		if err == nil {
+			v, err = checkTable(t, d, cache)
+		}
+		return err
+	})
+	if objection := v.facts.Objection; objection != "" && v.weight <= bears(c.Basis, false) {
+		v.object(bears(c.Basis, false), objection) // a doubt, which a final result does not bear
+	}
+	return v, err
+}
+
+// glanceSize is the number of bytes that a [glance] reads. It exceeds an excerpt in UTF-16, which
+// opening a table takes.
+const glanceSize = 2*table.ExcerptSize + 1<<13
+
+// beginning reads the first bytes of a file and then returns errSettled. Unlike the end of the file, an
+// error keeps a line that is cut off from being read.
+type beginning struct {
+	in   io.Reader
+	left int
+}
+
+func (b *beginning) Read(p []byte) (int, error) {
+	if b.left == 0 {
+		return 0, errSettled
+	}
+	n, err := b.in.Read(p[:min(len(p), b.left)])
+	b.left -= n
+	return n, err
 }
 
 // readTable reads the file from its start in one way.
