@@ -8,6 +8,7 @@ import (
 	"statnet/chain/record"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 // TestBeatlessAndIdleAreKnownSinceProtocol6 checks that version 5 refuses both flags, as its released
@@ -67,6 +68,21 @@ func TestABeatlessEpochFollowsARecordedOne(t *testing.T) {
 			t.Errorf("%s: got code %q, want %q", tt.name, got, tt.code)
 		}
 	}
+}
+
+// TestAStayCannotBeginBeatless checks that the last recorded epoch of a patient's former stay does not count,
+// although it is within the hour.
+func TestAStayCannotBeginBeatless(t *testing.T) {
+	w := fsmtest.NewWard(fsmtest.Keyed(t, fsmtest.Options{Proofs: true}))
+	her := w.Pseudonym("p-0001")
+	w.Place("p-0001", "gw-2")
+	moved := w.State.StaysOf(her)[1].From / record.WindowGrain
+	w.Cut(3600_000)
+	w.Accept(gw1, w.SampleOf(gw1, moved-1, her))
+	_, err := w.Show(gw2, fsmtest.Beatless(w.SampleOf(gw2, moved, her), 0, 1))
+	must.Equal(t, code(err), fsm.Malformed)
+	_, err = w.Show(gw2, w.SampleOf(gw2, moved, her))
+	must.OK(t, err)
 }
 
 // TestBeatlessEpochsCountInCoursesOnly uses a patient whose only epoch in the last hour is

@@ -34,6 +34,24 @@ func TestBeatlessEpochsAreNotRecorded(t *testing.T) {
 	}
 }
 
+// TestALostRecordedEpochIsAnError indexes a beatless commitment without the recorded one before it, as a
+// restore with partial lists can. An answer would sum the lost epoch, so the patient is not unrecorded.
+func TestALostRecordedEpochIsAnError(t *testing.T) {
+	l := fsmtest.Keyed(t, fsmtest.Options{Proofs: true})
+	epoch, her := l.LastEpoch(), l.Own(gw1)[0]
+	l.Accept(gw1, fsmtest.Beatless(l.SampleOf(gw1, epoch, her), 0, 1))
+	q := l.Query(l.Ask(l.QueryRecord()))
+	bounds := l.State.Bounds(q, q.SegmentsAt(gw1))
+	must.Equal(t, len(bounds), 1)
+	must.Equal(t, bounds[0].End.Epoch, epoch)
+
+	runs, _, err := l.Index.Recorded(l.State.ChainAt(her, epoch), record.Span{From: epoch, To: epoch + 1}, q.Leaf)
+	if err == nil {
+		t.Errorf("got the runs %v, want an error", runs)
+	}
+	must.OK(t, l.Index.Damage())
+}
+
 // TestAnIdleGatewayIsNotLate checks that only the newest SAMPLE determines whether a gateway has
 // more to commit to.
 func TestAnIdleGatewayIsNotLate(t *testing.T) {

@@ -13,7 +13,7 @@ import (
 	"statnet/test/must"
 )
 
-// TestADamagedValueStopsTheIndexUntilItIsRebuilt also checks that a patient without a heartbeat is not taken for damage.
+// TestADamagedValueStopsTheIndexUntilItIsRebuilt also checks that a beatless commitment in no run is not taken for damage.
 func TestADamagedValueStopsTheIndexUntilItIsRebuilt(t *testing.T) {
 	p := record.Pseudonym([]byte("a patient's name"))
 	newest := func(x *samples.Index) { x.Newest(p, 9, 100) }

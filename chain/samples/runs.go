@@ -139,7 +139,10 @@ func coveredSpan(tx transaction, p record.Pseudonym, window, stay record.Span, l
 			return window.Intersect(record.Span{From: begun, To: last + 1}), err
 		}
 	}
-	if len(row) == beatlessSize { // an intact file has no run for a patient whose epochs are all beatless
+	// Verifiers accept no chain that begins with a beatless commitment, but a restore with partial lists
+	// can lose the recorded one. That is no damage, because no rebuild finds it again. Nor may the patient
+	// count as unrecorded: an answer would sum the lost epoch unseen by disclosure control.
+	if len(row) == beatlessSize {
 		return record.Span{}, fmt.Errorf("commitment of epoch %d is beatless, and follows no recorded epoch", last)
 	}
 	return record.Span{}, tx.db.Fail("commitment of epoch %d is in no run", last)
