@@ -65,9 +65,6 @@ func checkRivals(all []table.Candidate, o Options, first checked, unreadable boo
 	if found {
 		leader = first
 	}
-	if found && first.facts.Question != "" { // the file is refused in any case
-		d = glance
-	}
 	for i, c := range all[1:] {
 		same := c.Options.Content == first.Options.Content
 		// The table's own warnings name the other declared columns.

@@ -65,7 +65,7 @@ func TestAnOfferThatFailsLateNamesTheLine(t *testing.T) {
 	line := strings.Count(text, "\n") + 1
 	text += "812,800,8o0\n"
 	_, err := openContent(t, text, Options{})
-	must.Equal(t, offeredColumns(t, err)[:3], []string{"1", "2", "3"})
+	must.Equal(t, offeredColumns(t, err), []string{"1", "2", "3", "1-3"})
 	_, err = openContent(t, text, Options{}.accepting(offersOf(t, err)[2]))
 	if want := fmt.Sprintf("line %d: column 3 holds no number", line); err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("got %v, want %q", err, want)
@@ -91,4 +91,9 @@ func TestAnEarlyFaultOfALaterSectionHasItsLineNumber(t *testing.T) {
 	if want := fmt.Sprintf("no declaration helps: line %d:", strings.Count(above, "\n")+1); err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("got %v, want %q", err, want)
 	}
+}
+
+func TestAReplacementThatNearlyFitsKeepsItsDoubt(t *testing.T) {
+	rr, _ := sinusRhythm()
+	wantOutcome(t, linesOf("", 600, func(i int) string { return fmt.Sprintf("%d;%d", fromSlowRate(i), rr[i/3]) }), "^read: RR.*column 2.*warning.*nothing declares")
 }

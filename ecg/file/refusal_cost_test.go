@@ -47,12 +47,14 @@ func refusedFiles(t testing.TB, size int, cell string) map[string]string {
 		"zip":                      packZip("night.csv", three),
 		"JSON":                     "[[" + arrays + "]]",
 		"xlsx":                     packWorkbook("", "<row><c><v>"+sheet+"</v></c></row>"),
-		"EDF with 16 signals":      encodeNoise(16, size),
+		"EDF with 16 signals":      encodeNoise("input", size),
+		"EDF with 16 EEG signals":  encodeNoise("EEG", 4*size),
 	}
 }
 
-// encodeNoise returns an EDF+D file of about size bytes whose signals have no known label and no heartbeat.
-func encodeNoise(signals, size int) string {
+// encodeNoise returns an EDF+D file of about size bytes with 16 numbered signals that have no heartbeat.
+func encodeNoise(label string, size int) string {
+	const signals = 16
 	seconds, random := size/signals/500, rand.New(rand.NewPCG(1, 2))
 	all := []edfSignal{encodeOnsets(seconds, func(second int) int { return second })}
 	for i := range signals {
@@ -60,7 +62,7 @@ func encodeNoise(signals, size int) string {
 		for k := range counts {
 			counts[k] = int32(200 * random.NormFloat64())
 		}
-		all = append(all, edfSignal{fmt.Sprint("input ", i), "uV", 250, counts})
+		all = append(all, edfSignal{fmt.Sprint(label, " ", i), "uV", 250, counts})
 	}
 	return encodeEDF("EDF+D", seconds, all...)
 }
