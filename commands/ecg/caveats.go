@@ -11,6 +11,7 @@ import (
 type caveats struct {
 	warnings []string
 	doubts   []string // the warnings that say why the file may hold something else
+	cautions []string // those that say what the times of an ECG leave open
 	isECG    bool
 }
 
@@ -31,13 +32,18 @@ func (c caveats) doubt() string {
 }
 
 // lead returns the lines that stand above all findings.
-func (c caveats) lead() []string {
-	if len(c.doubts) == 0 {
-		return nil
+func (c caveats) lead() (lines []string) {
+	if len(c.doubts) > 0 {
+		lines = append(lines, "DOUBTFUL: "+c.suspicion()+", so everything below may be wrong.")
 	}
-	lines := []string{"DOUBTFUL: " + c.suspicion() + ", so everything below may be wrong."}
 	for _, reason := range c.doubts {
 		lines = append(lines, "Reason: "+reason+".")
+	}
+	for _, caution := range c.cautions {
+		lines = append(lines, "CAUTION: "+caution+".")
+	}
+	if lines == nil {
+		return nil
 	}
 	return append(lines, "")
 }

@@ -198,6 +198,9 @@ func detectionTable(all []*detection) cli.Rows {
 		if doubt := d.caveats.doubt(); doubt != "" {
 			rows.Lead = append(rows.Lead, "DOUBTFUL: "+d.record.Name+": "+doubt+".")
 		}
+		for _, caution := range d.caveats.cautions {
+			rows.Lead = append(rows.Lead, "CAUTION: "+d.record.Name+": "+caution+".")
+		}
 		c := d.counts
 		rows.Add(d.record.Name, fmt.Sprintf("%g Hz", float64(d.record.Rate(d.signal))/1000), fmt.Sprintf("%d s", d.observed), c.Detected, c.Accepted, c.Rejected, c.First)
 	}

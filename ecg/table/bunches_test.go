@@ -191,3 +191,35 @@ func TestAFaultAmongHeldRows(t *testing.T) {
 	_, _, err := samplesOf(text, Options{})
 	must.Equal(t, strings.HasPrefix(fmt.Sprint(err), "line 8002: column 2 holds no ECG"), true)
 }
+
+// FuzzTimes repeats a pattern of steps. Each row is delivered in its order, or reported as left out.
+func FuzzTimes(f *testing.F) {
+	f.Add([]byte{40, 40, 40, 200, 8, 8, 8, 8, 40}, false)
+	f.Add([]byte{8, 8, 8, 8, 8, 8, 168, 8, 8, 8, 8, 8, 8, 255}, true)
+	f.Add([]byte{40, 0, 80, 40}, false)
+	f.Fuzz(func(t *testing.T, steps []byte, declared bool) {
+		if len(steps) == 0 {
+			return
+		}
+		const rows = 6000
+		ms, o := 0.0, Options{Content: ECG}
+		if declared {
+			o.RateHz = 250
+		}
+		table, err := openFirst(stampedRows("time_ms,ecg", rows, func(i int) float64 {
+			ms += (float64(steps[i%len(steps)]) - 8) / 8
+			return ms
+		}), o)
+		if err != nil || table.reversed {
+			return
+		}
+		delivered, last := 0, int32(-1)
+		must.OK(t, table.Runs(func(i int32) error {
+			must.Equal(t, i > last, true)
+			delivered, last = delivered+1, i
+			return nil
+		}, func(n int64) error { must.Equal(t, n > 0, true); return nil }))
+		must.Equal(t, delivered+table.unplaced, rows)
+		must.Equal(t, table.rateHz >= minRate && table.rateHz <= maxRate, true)
+	})
+}

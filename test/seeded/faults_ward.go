@@ -57,6 +57,12 @@ var wardFaults = []Fault{
 		"\t\treturn grave\n", "\t\treturn weak\n", "ecg/file", "TestOrderOfPrecedence"},
 	{"a doubt about a file is left out of the result", "commands/ecg",
 		"slices.Clone(r.Doubts)", "slices.Clone(r.Doubts[:0])", "commands/ecg", "TestDoubtPrecedesTheFindings"},
+	{"a late timestamp is a gap", "ecg/table",
+		"a.floor-q.level > d.noise(a, len(q.bunches)-i)", "a.lag-q.level > q.period/2", "ecg/table", "TestDelaysAndGaps"},
+	{"an interval spans samples that a backlog has lost", "ecg/table",
+		"if d.isBacklog(&last) && ", "if false && ", "ecg/table", "TestDelaysAndGaps"},
+	{"a gateway imports a file with late times again", "ecg/table",
+		"o.releasedTiming = true", "o.releasedTiming = false", "roles/gateway/intake", "TestAnImportWithLateTimesIsRecognised"},
 
 	// Notes and patient trends.
 	{"notes of version 2 are committed before protocol version 6", "roles/gateway",
