@@ -102,6 +102,7 @@ func checkIntervals(t *table.Table, d depth) (v verdict, err error) {
 		}
 		return nil
 	})
+	check.AddImpossible(t.Facts().Impossible)
 	if v.unusual = check.Unusual(); check.ConstantTail() > 0 {
 		v.tail = fmt.Sprint(check.ConstantTail(), " intervals")
 	}

@@ -28,6 +28,7 @@ const (
 // use it.
 type Intervals struct {
 	count, outside int
+	impossible     int
 	scales         []scale
 	drift          drift
 	slow           slowECG
@@ -72,6 +73,9 @@ func (c *Intervals) Add(ms int32) {
 	}
 }
 
+// AddImpossible counts n numbers that were left out of the series because they cannot be intervals.
+func (c *Intervals) AddImpossible(n int) { c.impossible += n }
+
 // Refuted reports that the series has behaved like a waveform for so long that further values
 // cannot make it pass.
 func (c *Intervals) Refuted() bool {
@@ -90,9 +94,14 @@ const maxRefuting = 6
 // a whole day may resemble a waveform for an hour.
 func (s *scale) refuting() int { return min(2+s.complexes.windows*s.perBin/20, maxRefuting) }
 
-// Finding judges the intervals so far.
-func (c *Intervals) Finding() Finding {
-	complexes, waves := false, false
+// LikeECG reports whether the values so far contain QRS complexes, in whatever range they lie.
+func (c *Intervals) LikeECG() bool {
+	complexes, _ := c.waveforms()
+	return complexes
+}
+
+// waveforms reports whether the values so far have QRS complexes, and whether they oscillate.
+func (c *Intervals) waveforms() (complexes, waves bool) {
 	for _, s := range c.scales { // a copy, so the last window is counted once
 		if s.hasSampledComplexes() {
 			s.complexes.add(true)
@@ -102,8 +111,14 @@ func (c *Intervals) Finding() Finding {
 		}
 		complexes, waves = complexes || s.complexes.holds(s.refuting()), waves || s.waves.holds(s.refuting())
 	}
+	return complexes, waves
+}
+
+// Finding judges the intervals so far.
+func (c *Intervals) Finding() Finding {
+	complexes, waves := c.waveforms()
 	switch spikes := c.slow.judge(); {
-	case 2*c.outside > c.count:
+	case 2*(c.outside+c.impossible) > c.count+c.impossible:
 		return OutOfRange
 	case complexes:
 		return Complexes

@@ -29,6 +29,7 @@ const (
 // interval of 0 start a new segment. The beat that begins a segment's first
 // interval is delivered too, so a list of n intervals yields n intervals.
 func (t *Table) Beats(startUs int64, sink func(ecg.Beat) error) error {
+	t.allowImpossible()
 	s := strap{start: startUs, sink: sink}
 	p := placer{clock: t.clock, rebase: t.rebased(startUs)}
 	list := func(yield func(interval) bool) { t.intervals(&p, yield) }
@@ -81,11 +82,20 @@ func (t *Table) intervals(p *placer, yield func(interval) bool) {
 		}
 		p.cut, p.flag = p.cut || t.cut || t.timeline.jumped, t.flagged
 		for _, v := range t.rowValues(cells, &t.values) {
+			impossible := t.passOver(v, at)
+			if missing := v == 0 || math.IsNaN(v); impossible || missing && p.skipped { // one gap
+				if t.unused++; missing {
+					t.absent++
+				}
+				t.balance.add(interval{at: at})
+				p.cut, p.skipped = true, true
+				continue
+			}
 			ns := v * t.values.scale
 			if math.IsNaN(ns) || t.clock == timesOnly {
 				ns = 0 // unknown
 			}
-			if ns < 0 || ns > 1e15 {
+			if !isDuration(ns) {
 				t.refuse("column %d holds no interval", t.values.places[0]+1)
 			}
 			if t.err != nil {

@@ -27,8 +27,12 @@ type column struct {
 	dated    bool    // they name a day
 	utc      bool    // its heading says that they are not local
 
+	groupedIntervals bool // as grouped, if the numbers are read as intervals
+	overflows        bool // infinities are numbers, so that they can be passed over
+
 	sample []float64 // its first values, NaN where a cell is empty
 	rows   []int     // in which they stand
+	raw    []float64 // sample with its impossible numbers, if [column.maskImpossible] has hidden any
 	words  int       // cells that hold something else
 }
 
@@ -88,9 +92,13 @@ func commaLists(rows [][][]byte, place int) bool {
 // The digits after a decimal or thousands comma take any value, whereas here
 // nearly all parts are plausible intervals, or all are close to each other.
 func commaIntervals(rows [][][]byte, place int) bool {
-	cells, plausible, near := 0, 0, 0
+	cells, plausible, near, faulty := 0, 0, 0, 0
 	for _, row := range rows {
 		if !hasCell(row, place) || bytes.IndexByte(row[place], ',') < 0 {
+			continue
+		}
+		if listsImpossible(row[place]) {
+			faulty++
 			continue
 		}
 		least, most := math.MaxInt, 0
@@ -107,6 +115,9 @@ func commaIntervals(rows [][][]byte, place int) bool {
 			}
 		}
 	}
+	if 4*faulty > cells {
+		return false
+	}
 	return cells >= 10 && near == cells || cells >= 30 && 100*plausible >= 97*cells
 }
 
@@ -116,6 +127,15 @@ func (c *column) parseNumber(cell []byte) (float64, bool) {
 	if v, ok := parsePlain(cell); ok && !c.grouped {
 		return v, true
 	}
+	v, ok := c.parseFinite(cell)
+	if !ok && c.overflows && overflow.Match(cell) {
+		return math.Inf(1), true
+	}
+	return v, ok
+}
+
+// parseFinite is the general path of [column.parseNumber].
+func (c *column) parseFinite(cell []byte) (float64, bool) {
 	var buffer [40]byte
 	if len(cell) == 0 || len(cell) > len(buffer) {
 		return 0, false
@@ -247,6 +267,8 @@ func parseColumn(rows [][][]byte, places ...int) *column {
 	c := &column{places: places, grouped: hasThousandsSeparators(rows, places[0], ""), commas: commaLists(rows, places[0])}
 	c.signed = !c.grouped && hasThousandsSeparators(rows, places[0], "-−+")
 	c.parse(rows)
+	c.groupAroundImpossible(rows)
+	c.maskImpossible()
 	return c
 }
 

@@ -27,6 +27,8 @@ type cursor struct {
 	timeline  timeline
 	balance   balance
 
+	impossible impossibles
+
 	start time.Time // see Facts
 
 	warnings []string // see Facts

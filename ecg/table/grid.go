@@ -53,7 +53,7 @@ func separatorOf(all [][]byte, half int) byte {
 				n++
 			}
 		}
-		if 2*n > len(rows) && !(separator == ',' && !slices.ContainsFunc(all, twoHeadings) && decimalCommas(rows)) {
+		if 2*n > len(rows) && !(separator == ',' && !slices.ContainsFunc(all, twoHeadings) && (decimalCommas(rows) || decimalSeconds(rows))) {
 			return outerSeparator(all, rows, separator)
 		}
 	}
@@ -133,6 +133,15 @@ func decimalCommas(rows [][]byte) bool {
 		return false
 	}
 	return zeros > 0 || quantile(sorted(columns[0].sample), 0.99) < 10
+}
+
+// decimalSeconds reports whether rows are intervals in seconds with decimal commas, apart from some
+// pauses or impossible numbers, whose whole parts look like a column of their own.
+func decimalSeconds(rows [][]byte) bool {
+	usual := slices.DeleteFunc(slices.Clone(rows), func(row []byte) bool {
+		return len(row) < 2 || row[1] != ',' || row[0] < '0' || row[0] > '2'
+	})
+	return 4*len(usual) >= 3*len(rows) && decimalCommas(usual)
 }
 
 // numericPlaces returns the columns in which at least half of the cells hold

@@ -26,6 +26,9 @@ type layout struct {
 	elsewhere int    // rows of other sections that could be read as well
 	question  string // why the choice of this section needs the user
 	gapFlags  []gapFlag
+
+	firstOfList int // as first, if the table holds intervals; see [leadingOverflows]
+
 	labels
 	reading
 }
@@ -81,6 +84,8 @@ func readSection(x *excerpt, before metadata, o Options) (*section, error) {
 		return nil, errNoNumbers
 	}
 	s.first, s.width, s.known = numbers[first], len(rows[first]), places
+	top := first - leadingOverflows(rows[:first])
+	s.firstOfList = numbers[top]
 	s.length, s.early = x.rows-first, max(x.early-first, 0)
 	s.spaced = 2*(numbers[len(numbers)-1]-s.first) > 3*(len(rows)-first)
 	if first > 0 && len(rows[first-1]) > 1 && slices.ContainsFunc(rows[first-1], isHeading) {
@@ -94,7 +99,7 @@ func readSection(x *excerpt, before metadata, o Options) (*section, error) {
 	}
 	head := x.lines[:s.first-x.from]
 	s.above = parseMetadata(before, head)
-	s.findColumns(rows, first, places, openSignals(head), o)
+	s.findColumns(slices.Delete(rows, top, first), top, places, openSignals(head), o)
 	if len(s.columns) == 0 {
 		return nil, errNoNumbers
 	}

@@ -122,6 +122,7 @@ func readAs(k kind, c column, h hints) []reading {
 		return r.asBeats(h)
 	}
 	r.asECG(h)
+	r.questionImpossible(h)
 	return []reading{r}
 }
 
@@ -144,6 +145,7 @@ func (r reading) asIntervals(h hints) []reading {
 		timed.compareWithTimes(h)
 		timed.remark("column %d counts 1/1024 s, not milliseconds: read as milliseconds, its intervals would be 2.4%% too long", r.column())
 	}
+	timed.questionImpossible(h)
 	if wanted != "" || said.seconds() || h.rate() == 0 || h.rate() == 1000 && timed.fits || !allIntegers(series) {
 		return []reading{timed}
 	}

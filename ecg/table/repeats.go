@@ -15,6 +15,9 @@ type preamble [][]byte
 
 // add remembers a line, unless it could be a row or the title of another section.
 func (p *preamble) add(line []byte) {
+	if isOverflowRow(line) {
+		return
+	}
 	if !bytes.ContainsFunc(line, unicode.IsLetter) || isNote(line) || numeric(line) || line[0] == '[' && line[len(line)-1] == ']' {
 		return
 	}

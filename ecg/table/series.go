@@ -80,6 +80,13 @@ func onlyLine(all [][]byte) int {
 
 func isDelimiter(c rune) bool { return strings.ContainsRune(",;|\t \"[]", c) }
 
+func firstField(text []byte) []byte {
+	for field := range bytes.FieldsFuncSeq(text, isDelimiter) {
+		return field
+	}
+	return nil
+}
+
 func countNumbers(text []byte) (n int) {
 	for field := range bytes.FieldsFuncSeq(text, isDelimiter) {
 		if beginsNumber(field) {
@@ -149,7 +156,7 @@ func (s *series) inCell(line, heading []byte, cut bool) (name []byte, ok bool) {
 // inLine finds a series that fills a line, perhaps behind a label, which it returns.
 func (s *series) inLine(line, above []byte) (label []byte, ok bool) {
 	from := 0
-	if !beginsNumber(bytes.TrimLeftFunc(line, isDelimiter)) {
+	if first := firstField(line); !beginsNumber(first) && !overflow.Match(first) {
 		if from = labelEnd(line); countNumbers(line[from:]) < minSeries {
 			return nil, false
 		}

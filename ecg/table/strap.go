@@ -12,6 +12,8 @@ type interval struct {
 	rr   int64 // nanoseconds; 0 is unknown
 	cut  bool  // beats are missing before it
 	poor bool  // the signal was bad
+
+	skipped bool // an impossible number precedes it, which may have taken no time
 }
 
 // placer gives every interval the time at which it ended.
@@ -20,6 +22,8 @@ type placer struct {
 	rebase bool // the list's own times count from its first beat
 	flag   bool // the row says so, and its interval may span the gap
 	cut    bool // a note said that beats are missing
+
+	skipped bool // see [interval]
 
 	rows   int
 	origin int64
@@ -59,6 +63,7 @@ func (p *placer) place(x interval) interval {
 		x.rr = 0
 	}
 	x.cut = x.cut || p.cut
+	x.skipped, p.skipped = p.skipped, false
 	p.cut, p.flag, p.rows, p.last = false, false, p.rows+1, x.at
 	return x
 }
@@ -141,7 +146,11 @@ func (s *strap) put(x interval) (used bool, err error) {
 		return false, ecg.ErrTime
 	}
 	segment := !s.started || x.rr == 0 || x.cut
-	if begun := x.at - (x.rr+500)/1000; segment && begun < x.at && begun >= 0 && (!s.started || begun > s.last) {
+	begun := x.at - (x.rr+500)/1000
+	if x.skipped && s.started && begun >= s.last-tolerance {
+		begun = max(begun, s.last+1000) // the segments on both sides need a beat each
+	}
+	if segment && begun < x.at && begun >= 0 && (!s.started || begun > s.last) {
 		if err := s.beat(ecg.First, 0, begun); err != nil {
 			return false, err
 		}

@@ -47,6 +47,7 @@ type Facts struct {
 	Start   time.Time // of an ECG whose header or times say so; zero otherwise
 
 	Used, Passed int    // numbers of the chosen series that were used, and that were passed over
+	Impossible   int    // numbers that cannot be intervals, and were read as gaps
 	Question     string // why the file, read to its end, needs the user's decision; "" if it does not
 
 	Timed         bool   // the intervals equal the steps of the times beside them, so they are not samples
@@ -82,6 +83,7 @@ func (t *Table) Facts() Facts {
 	if t.dropped {
 		f.warn("%s was skipped as a title, but may be the first row", t.where(t.title))
 	}
+	t.reportImpossible(&f)
 	t.reportLabels(&f)
 	t.reportBalance(&f)
 	return f

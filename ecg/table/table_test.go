@@ -255,7 +255,7 @@ func TestRefused(t *testing.T) {
 		"a word among intervals": {"812\n830\n841\nsecret\n800\n", "line 4: column 1 holds no number"},
 		"a spreadsheet's error":  {"time_ms,rr_ms\n1000,800\n#REF!,900\n2800,900\n3700,900\n", "line 3: column 1 holds no number"},
 		"a word in the first":    {"time_ms,rr_ms\nsecret,800\n1900,900\n2800,900\n3700,900\n", "line 2: column 1 holds no number"},
-		"negative":               {"time_ms,rr_ms\n1000,800\n1900,-900\n", "line 3"},
+		"negative":               {"time_ms,rr_ms\n1000,-800\n1900,-900\n", "not intervals"},
 		"no time":                {"time_ms,rr_ms\n1000,800\n,900\n2800,900\n", "line 3: column 1 holds no time"},
 		"time not rising":        {"time_ms,rr_ms\n1000,800\n1000,800\n1800,800\n2600,800\n", "line 3: its time does not rise"},
 		"beyond the year 2255":   {"time_ms,rr_ms\n1000,800\n100000000000001,800\n", "line 3"},

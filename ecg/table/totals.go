@@ -159,7 +159,8 @@ func (s *intervalSum) matches(t *Table, cells [][]byte) bool {
 		fraction := math.Abs(ms-math.Round(ms)) > 1e-6
 		if len(s.numbers) == 1 && s.n >= 4 {
 			timeless, off := t.times != nil && !hasCell(cells, t.times.places[0]), math.Abs(ms-s.ms/s.n)
-			if ms > 3000 && math.Abs(ms-s.ms) <= 0.5 || timeless && off <= 0.501 || fraction && !s.fraction && off <= 0.0501 {
+			total := ms > 3000 && ms < maxTime && math.Abs(ms-s.ms) <= 0.5 // a larger number swallows what is added to it
+			if total || timeless && off <= 0.501 || fraction && !s.fraction && off <= 0.0501 {
 				return true
 			}
 		}

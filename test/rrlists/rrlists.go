@@ -15,6 +15,8 @@ type List struct {
 	Declared   bool   // the heading names intervals or their unit
 	Text       string
 	Intervals  []int // milliseconds
+
+	Faults map[int][]string // impossible numbers, by the index of the interval that they precede
 }
 
 // Sum returns the sum of the intervals.
@@ -40,7 +42,12 @@ var (
 )
 
 // New returns the list of a seed.
-func New(seed uint64) List {
+func New(seed uint64) List { return generate(seed, false) }
+
+// WithFaults returns the intervals of a seed with a few impossible numbers among them.
+func WithFaults(seed uint64) List { return generate(seed, true) }
+
+func generate(seed uint64, faulty bool) List {
 	r := rand.New(rand.NewPCG(seed, 65))
 	p := physiologies[seed%uint64(len(physiologies))]
 	l := List{Physiology: p.name, Heading: oneOf(r, silent...), Declared: r.IntN(2) == 0}
@@ -50,6 +57,9 @@ func New(seed uint64) List {
 	tick := oneOf(r, 1, 1, 1, 1000/1024.0, 4, 1000/128.0) // of the recorder's clock
 	for _, ms := range p.generate(r, oneOf(r, 40, 120, 300, 600, 900, 2500)) {
 		l.Intervals = append(l.Intervals, int(math.Round(tick*math.Round(min(max(ms, 250), 2900)/tick))))
+	}
+	if faulty {
+		l.Faults = DrawFaults(rand.New(rand.NewPCG(seed, 66)), len(l.Intervals))
 	}
 	l.write(r)
 	return l
@@ -67,14 +77,23 @@ func (l *List) write(r *rand.Rand) {
 		b.WriteString(l.Heading + "\n")
 	}
 	at := 0
-	for _, ms := range l.Intervals {
-		if at += ms; timed {
+	writeRow := func(ms string) {
+		if timed {
 			fmt.Fprintf(&b, "%.3f,", float64(at)/1000)
 		}
 		if seconds {
-			fmt.Fprintf(&b, "%.3f\n", float64(ms)/1000)
-		} else {
-			fmt.Fprintln(&b, ms)
+			ms = InSeconds(ms)
+		}
+		fmt.Fprintln(&b, ms)
+	}
+	for i := range len(l.Intervals) + 1 {
+		for _, fault := range l.Faults[i] {
+			at += 800 // it replaces an interval
+			writeRow(fault)
+		}
+		if i < len(l.Intervals) {
+			at += l.Intervals[i]
+			writeRow(fmt.Sprint(l.Intervals[i]))
 		}
 	}
 	l.Text = b.String()
