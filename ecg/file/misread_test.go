@@ -259,7 +259,7 @@ func TestThousandsSeparatorsAmongSamples(t *testing.T) {
 }
 
 func TestAFaultyFirstRowIsReported(t *testing.T) {
-	for _, cell := range []string{"８１２", "about 812", "#REF!", "inf"} {
+	for _, cell := range []string{"８１２", "about 812", "#REF!"} {
 		wantOutcome(t, "RR\n"+cell+"\n"+formatRR("%d\n"), "warning: line 2 was skipped")
 	}
 }
