@@ -52,14 +52,18 @@ func readList(t *testing.T, build, path string, l rrlists.List) (_ outcome, why 
 }
 
 // TestWhatReleasesReadIsStillRead gives ordinary lists to the newest two releases and to this build.
+// The last ones have a few impossible numbers. This build must read those if it reads the list without them.
 func TestWhatReleasesReadIsStillRead(t *testing.T) {
-	level.SkipUnlessLong(t, "builds two releases, and runs three builds on 3,000 files")
-	const lists = 3000
+	level.SkipUnlessLong(t, "builds two releases, and runs three builds on 3,600 files")
+	const ordinary, lists = 3000, 3600
 	builds := map[string]string{protocol7Release: released(t, protocol7Release), newestRelease: released(t, newestRelease), "this build": binary}
 	counts := map[string]map[outcome]int{protocol7Release: {}, newestRelease: {}, "this build": {}}
 	path := filepath.Join(t.TempDir(), "list.csv")
 	for seed := range uint64(lists) {
 		l, got, why := rrlists.New(seed), map[string]outcome{}, map[string]string{}
+		if seed >= ordinary {
+			l = rrlists.WithFaults(seed)
+		}
 		testkit.Write(t, path, l.Text)
 		for name, build := range builds {
 			got[name], why[name] = readList(t, build, path, l)
@@ -68,6 +72,11 @@ func TestWhatReleasesReadIsStillRead(t *testing.T) {
 		older, newer, now := got[protocol7Release], got[newestRelease], got["this build"]
 		lost := (older.right() || newer.right()) && !now.right()
 		newlyWrong := now == isWrong && (older != isWrong || newer != isWrong)
+		if len(l.Faults) > 0 && !now.right() {
+			clean := rrlists.New(seed)
+			without, _ := readList(t, binary, testkit.Write(t, path, clean.Text), clean)
+			lost = lost || without.right()
+		}
 		if lost || newlyWrong {
 			t.Errorf("seed %d: %v: %v\n%s", seed, l, got, why["this build"])
 		}
