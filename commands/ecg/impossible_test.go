@@ -283,6 +283,14 @@ func TestNegativePeaksAreNotImpossible(t *testing.T) {
 	}
 }
 
+// TestImpossibleNumbersInDeclaredListsThatResembleAnECG has sighs, and a child's sudden slowing.
+func TestImpossibleNumbersInDeclaredListsThatResembleAnECG(t *testing.T) {
+	for _, seed := range []uint64{3007, 3016} {
+		l := rrlists.WithFaults(seed)
+		must.Equal(t, hrvOf(t, written(t, "rr.txt", l.Text), "--beats", "all").Sums.N, len(l.Intervals))
+	}
+}
+
 func TestManyImpossibleNumbersAreRefused(t *testing.T) {
 	many := func(ms string, n int) string { return restingWith(slices.Repeat([]string{ms}, n)...) }
 	for name, c := range map[string]struct{ text, want string }{

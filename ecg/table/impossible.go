@@ -57,10 +57,16 @@ func listsImpossible(cell []byte) (found bool) {
 	return found
 }
 
+// hasUsualMedian reports whether the median of the first numbers is an interval in a unit of scale nanoseconds.
+func (c *column) hasUsualMedian(scale float64) bool {
+	ms := quantile(sorted(c.sample), 0.5) * scale / 1e6
+	return ms >= ecg.MinRR && ms <= ecg.MaxRR
+}
+
 // mayHoldIntervals reports whether the first numbers are typical intervals in a unit of scale
 // nanoseconds. It is false for an ECG whose baseline lies there, because its peaks are not faults.
 func (c *column) mayHoldIntervals(scale float64) bool {
-	if ms := quantile(sorted(c.sample), 0.5) * scale / 1e6; !(ms >= ecg.MinRR && ms <= ecg.MaxRR) {
+	if !c.hasUsualMedian(scale) {
 		return false
 	}
 	const maxSample = 1 << 15 // no converter gives more, in milliseconds
@@ -201,7 +207,11 @@ type impossibles struct {
 
 // allowImpossible prepares a table of intervals to pass over impossible numbers.
 func (t *Table) allowImpossible() {
-	if t.kind != asIntervals || !t.values.mayHoldIntervals(t.values.scale) {
+	if t.kind != asIntervals || !t.values.hasUsualMedian(t.values.scale) {
+		return
+	}
+	guessed := !t.labelled && !t.hasUnit && !t.confirmed && !t.declared
+	if guessed && !t.values.mayHoldIntervals(t.values.scale) {
 		return
 	}
 	t.impossible.allowed, t.values.overflows = true, true

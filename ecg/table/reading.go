@@ -40,6 +40,7 @@ type reading struct {
 	timing
 
 	labelled  bool // the file says that the numbers are of this kind
+	declared  bool // the user says so
 	hasUnit   bool // the file gives intervals the unit of time in which they are read
 	fits      bool // the numbers lie in the range of this kind
 	confirmed bool // the times beside them agree
@@ -104,7 +105,7 @@ func (r *reading) doubt(format string, args ...any) {
 // readAs returns the ways to read a column as one kind of numbers: one, or two that
 // differ in their unit.
 func readAs(k kind, c column, h hints) []reading {
-	r := reading{kind: k, values: c, clock: noTimes}
+	r := reading{kind: k, values: c, clock: noTimes, declared: h.declares()}
 	if h.times != nil && !slices.Contains(c.places, h.times.places[0]) {
 		beside := *h.times
 		beside.sample = nil
