@@ -283,11 +283,11 @@ func TestNegativePeaksAreNotImpossible(t *testing.T) {
 	}
 }
 
-// TestImpossibleNumbersInDeclaredListsThatResembleAnECG has sighs, and a child's sudden slowing.
-func TestImpossibleNumbersInDeclaredListsThatResembleAnECG(t *testing.T) {
-	for _, seed := range []uint64{3007, 3016} {
+// TestImpossibleNumbersInListsWithASecondReading has lists that resemble an ECG, and times that resemble intervals.
+func TestImpossibleNumbersInListsWithASecondReading(t *testing.T) {
+	for _, seed := range []uint64{3007, 3016, 3291, 3477} {
 		l := rrlists.WithFaults(seed)
-		must.Equal(t, hrvOf(t, written(t, "rr.txt", l.Text), "--beats", "all").Sums.N, len(l.Intervals))
+		must.Equal(t, hrvOf(t, written(t, "rr.txt", l.Text), "--beats", "all").Sums.N, uint64(len(l.Intervals)))
 	}
 }
 

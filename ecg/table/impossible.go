@@ -93,7 +93,7 @@ func (c *column) withoutImpossible() (sample []float64, n int) {
 		}
 	}
 	switch {
-	case n == 0, rest.mostlyMonotonic(), plausibleShare(sorted(rest.sample), scale) < 0.9, !c.mayHoldIntervals(scale):
+	case n == 0, rest.mostlyMonotonic(), c.beginsRowsWithTimes(), plausibleShare(sorted(rest.sample), scale) < 0.9, !c.mayHoldIntervals(scale):
 		return nil, 0
 	}
 	return rest.sample, n
@@ -105,6 +105,17 @@ func (c *column) maskImpossible() {
 	if sample, n := c.withoutImpossible(); n > 0 && areFew(n, len(sorted(c.sample))) {
 		c.sample, c.raw = sample, c.sample
 	}
+}
+
+// beginsRowsWithTimes reports whether the first of several columns that are read together holds times.
+func (c *column) beginsRowsWithTimes() bool {
+	var first column
+	for i, row := range c.rows {
+		if i == 0 || c.rows[i-1] != row {
+			first.sample = append(first.sample, c.sample[i])
+		}
+	}
+	return len(c.places) > 1 && len(first.sample) >= 10 && first.mostlyMonotonic()
 }
 
 // mostlyMonotonic reports whether nearly all steps have one direction, as those of times do.
@@ -120,7 +131,9 @@ func (r *reading) questionImpossible(h hints) {
 		return
 	}
 	if c := &r.values; r.kind == asVoltages && r.readable() && c.raw != nil {
-		r.excluded = r.excluded || showsQRS(c.raw, r.rateHz) && !showsQRS(c.sample, r.rateHz)
+		const kilovolt = 1e9 // microvolts
+		unreadable := slices.ContainsFunc(c.raw, func(v float64) bool { return math.Abs(v*c.scale) > kilovolt })
+		r.excluded = r.excluded || unreadable || showsQRS(c.raw, r.rateHz) && !showsQRS(c.sample, r.rateHz)
 	}
 	sampled := h.rate() >= minRate && h.rate() <= maxRate
 	if c := &r.values; r.kind == asIntervals && sampled && c.fallsGradually() && showsQRS(c.raw, h.rate()) {
