@@ -11,7 +11,8 @@ import (
 type caveats struct {
 	warnings []string
 	doubts   []string // the warnings that say why the file may hold something else
-	cautions []string // those that say what the times of an ECG leave open
+	cautions []string // those that say what is uncertain about parts of the recording
+	gaps     int      // of a table
 	isECG    bool
 }
 

@@ -205,8 +205,20 @@ func (r eventsReport) table() cli.Rows {
 	if !slices.ContainsFunc(r.Events, func(e stat.Event) bool { return !e.Kind.Unread() }) {
 		rows.Cells = slices.Insert(rows.Cells, 0, []string{r.finding.Headline})
 	}
-	rows.Notes = append(rows.Notes, r.finding.NotRead+".", r.finding.NotSought+".", disclaimer)
+	rows.Notes = append(rows.Notes, r.notRead()+".", r.finding.NotSought+".", disclaimer)
 	return rows
+}
+
+// notRead says what time was not read. A file may have gaps that the course does not count as such time.
+func (r eventsReport) notRead() string {
+	switch n := r.caveats.gaps; {
+	case n == 0, r.finding.NotRead != report.AllRead:
+		return r.finding.NotRead
+	case n == 1:
+		return "Not read: 1 gap, which is short or of unknown length"
+	default:
+		return fmt.Sprintf("Not read: %d gaps, which are short or of unknown length", n)
+	}
 }
 
 // overview returns the heading: duration, mean heart rate and the number of

@@ -189,3 +189,12 @@ func TestPlotsOfNearlyNothing(t *testing.T) {
 		}
 	}
 }
+
+// A gap without times has no length, but the result must not claim that everything was read.
+func TestAListWithImpossibleNumbers(t *testing.T) {
+	fileCase{args: "rr_garbage.txt", intervals: 248, meanMS: 800.4, says: "1 gap,"}.check(t, "hrv")
+	out := mustRun(t, "events", testFile("rr_garbage.txt"))
+	if !strings.HasPrefix(out, "CAUTION: 4 numbers are impossible") || !strings.Contains(out, "Not read: 1 gap") {
+		t.Errorf("want a caution and the gap:\n%s", out)
+	}
+}

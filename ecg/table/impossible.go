@@ -2,6 +2,7 @@ package table
 
 import (
 	"bytes"
+	"fmt"
 	"math"
 	"regexp"
 	"slices"
@@ -258,10 +259,12 @@ func (t *Table) passOver(v float64, at int64) bool {
 func (t *Table) reportImpossible(f *Facts) {
 	n := t.impossible
 	f.Impossible, f.Passed = n.count, f.Passed-n.durations
-	switch {
-	case n.count == 1:
-		f.warn("1 number is impossible as an interval and is read as a gap, in %s", t.where(n.firstLine))
-	case n.count > 1:
-		f.warn("%d numbers are impossible as intervals and are read as gaps, the first in %s", n.count, t.where(n.firstLine))
+	if n.count == 0 {
+		return
 	}
+	text := "1 number is impossible as an interval and is read as a gap, in " + t.where(n.firstLine)
+	if n.count > 1 {
+		text = fmt.Sprintf("%d numbers are impossible as intervals and are read as gaps, the first in %s", n.count, t.where(n.firstLine))
+	}
+	f.Warnings, f.Cautions = append(f.Warnings, text), append(slices.Clip(f.Cautions), text)
 }

@@ -47,6 +47,7 @@ type Facts struct {
 	Start   time.Time // of an ECG whose header or times say so; zero otherwise
 
 	Used, Passed int    // numbers of the chosen series that were used, and that were passed over
+	Gaps         int    // places where beats or samples are missing
 	Impossible   int    // numbers that cannot be intervals, and were read as gaps
 	Question     string // why the file, read to its end, needs the user's decision; "" if it does not
 
@@ -57,7 +58,7 @@ type Facts struct {
 
 	Warnings []string // to be shown to the user
 	Doubts   []string // those of them that say why the numbers may be something else; they belong in the result
-	Cautions []string // those of them that say what the times of an ECG leave open; they belong in the result, too
+	Cautions []string // those of them that say what is uncertain about parts of the series; they belong in the result, too
 }
 
 // AddDoubt records why the numbers may not be what they are read as.
@@ -69,7 +70,7 @@ func (f *Facts) AddDoubt(reason string) {
 func (t *Table) Facts() Facts {
 	f := Facts{
 		Says: t.describeReading(), Why: strings.Join(t.why, ", "), Guessed: t.values.role == unknown && !t.labelled, Dated: t.dated(), Start: t.start,
-		Used: t.used, Passed: t.unused - t.absent, Warnings: slices.Concat(t.remarks, t.warnings), Objection: t.objection, Cautions: t.cautions,
+		Gaps: t.gaps, Used: t.used, Passed: t.unused - t.absent, Warnings: slices.Concat(t.remarks, t.warnings), Objection: t.objection, Cautions: t.cautions,
 	}
 	for _, reason := range t.doubts {
 		f.AddDoubt(reason)
@@ -89,7 +90,7 @@ func (t *Table) Facts() Facts {
 	return f
 }
 
-// caution is like warn, for something that the times leave open.
+// caution is like warn, for one of [Facts.Cautions].
 func (t *Table) caution(format string, args ...any) {
 	n := len(t.warnings)
 	t.warn(format, args...)

@@ -77,12 +77,15 @@ func describeUnread(c stat.PatientCourse, window time.Duration) string {
 	case parts == nil && lowered:
 		return notReadLabel + "gaps under 3 s; " + GapsMayLowerRate
 	case parts == nil:
-		return "All of the time was read"
+		return AllRead
 	case lowered:
 		return notReadLabel + strings.Join(parts, ", ") + "; " + GapsMayLowerRate
 	}
 	return notReadLabel + strings.Join(parts, ", ")
 }
+
+// AllRead is [CourseFinding.NotRead] for a course without unread time.
+const AllRead = "All of the time was read"
 
 // GapsMayExplainSlowRate reports whether a slow rate that was found in five-minute means, and not timed in the ECG, may be
 // too low. The sums cannot tell a gap from a rejected beat, so the rate is corrected for only some of the gaps.
