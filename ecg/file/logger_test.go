@@ -24,6 +24,8 @@ type logger struct {
 	skewed   bool    // most delays are short
 	stall    float64 // the longest time for which the logger reads nothing
 	drain    float64 // time in which it writes a row
+	interval float64 // between the moments at which its link delivers; 0 without
+	tick     float64 // of its clock; 0 for a fine one
 	backdate bool    // it counts a packet's times back from its arrival
 	inRows   bool    // it writes a row for each packet
 	clock    string  // key of clocks
@@ -63,13 +65,15 @@ func newLogger(t testing.TB, seed uint64, seconds float64) *logger {
 	}
 	if l.backdate {
 		l.stall, l.drain = 0, 0
+	} else if l.tick = draw(rng, 0, 0, 0, 0.01, 0.015625); l.packet > 1 {
+		l.interval = draw(rng, 0, 0, 0.0075, 0.03, 0.045)
 	}
 	l.measure(t, seed, int(seconds*l.hz))
 	for i := range rng.IntN(4) {
 		from := int((0.1+0.28*float64(i)+0.1*rng.Float64())*float64(len(l.samples))) / l.packet * l.packet
 		packets := max(int(draw(rng, 0, 0.1, 0.5, 3)*l.hz)/l.packet, 1)
-		if l.jitter+l.stall > 0 { // else the times show even a single sample's loss
-			packets = max(packets, int(0.012*l.hz)/l.packet+1)
+		if l.jitter+l.stall+l.tick > 0 { // else the times show even a single sample's loss
+			packets = max(packets, int(0.025*l.hz)/l.packet+1)
 		}
 		l.lost = append(l.lost, span{from, from + packets*l.packet})
 	}
@@ -78,8 +82,8 @@ func newLogger(t testing.TB, seed uint64, seconds float64) *logger {
 }
 
 func (l *logger) String() string {
-	return fmt.Sprintf("%g Hz off by %g, %s, packets of %d (in rows: %t, backdated: %t), jitter %g s (skewed: %t), stalls of %g s, %g s a row, lost %v",
-		l.hz, l.crystal, l.clock, l.packet, l.inRows, l.backdate, l.jitter, l.skewed, l.stall, l.drain, l.lost)
+	return fmt.Sprintf("%g Hz off by %g, %s, packets of %d (in rows: %t, backdated: %t), jitter %g s (skewed: %t), stalls of %g s, %g s a row, interval %g s, tick %g s, lost %v",
+		l.hz, l.crystal, l.clock, l.packet, l.inRows, l.backdate, l.jitter, l.skewed, l.stall, l.drain, l.interval, l.tick, l.lost)
 }
 
 func (l *logger) measure(t testing.TB, seed uint64, n int) {
@@ -109,6 +113,13 @@ func (l *logger) delay() float64 {
 	return l.jitter * l.rng.Float64()
 }
 
+func (l *logger) spell(at float64) string {
+	if l.tick > 0 {
+		at = math.Floor(at/l.tick) * l.tick
+	}
+	return clocks[l.clock](at)
+}
+
 func (l *logger) write() {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s;ecg\n", l.clock)
@@ -118,13 +129,16 @@ func (l *logger) write() {
 			continue
 		}
 		at := 1 + float64(i+l.packet-1)*period + l.delay()
+		if l.interval > 0 {
+			at = math.Ceil(at/l.interval) * l.interval
+		}
 		if every := math.Max(0.5, 8*l.stall); l.rng.Float64() < float64(l.packet)*period/every {
 			at += l.stall * l.rng.Float64()
 		}
 		free = max(free, at)
 		packet := l.samples[i : i+l.packet]
 		if l.inRows {
-			fmt.Fprintf(&b, "%s;%d\n", clocks[l.clock](free), packet)
+			fmt.Fprintf(&b, "%s;%d\n", l.spell(free), packet)
 			continue
 		}
 		for k, v := range packet {
@@ -132,7 +146,7 @@ func (l *logger) write() {
 			if l.backdate {
 				stamp -= float64(l.packet-1-k) / l.hz
 			}
-			fmt.Fprintf(&b, "%s;%d\n", clocks[l.clock](stamp), v)
+			fmt.Fprintf(&b, "%s;%d\n", l.spell(stamp), v)
 			free += l.drain
 		}
 	}

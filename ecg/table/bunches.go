@@ -1,6 +1,9 @@
 package table
 
-import "math"
+import (
+	"math"
+	"slices"
+)
 
 // bunchQueue finds the gaps in an ECG whose times may be those of arrival. The lag of a sample is
 // its time less the duration of the samples before it. A delay raises the lag until later rows make
@@ -53,17 +56,32 @@ func (q *bunchQueue) push(values []float64, at float64, m mark) {
 		q.out.putRow(values, 0, m)
 		return
 	}
+	if q.isSetBack(at) {
+		q.out.t.warn(timeGoesBack, q.out.t.where(int(m.line)))
+		q.flush()
+	}
 	if q.beginsBunch(at, m) {
 		q.begin()
 	}
-	a := &q.bunches[len(q.bunches)-1]
+	b := &q.bunches[len(q.bunches)-1]
 	if timed {
-		a.stamp, a.stamps = stamp{row: q.passed + float64(len(q.held)), at: at}, a.stamps+1
+		b.stamp, b.stamps = stamp{row: q.passed + float64(len(q.held)), at: at}, b.stamps+1
 	}
-	a.size += len(values)
+	b.size += len(values)
 	for _, v := range values {
 		q.held, m = append(q.held, sample{v, m}), mark{line: m.line}
 	}
+}
+
+// isSetBack reports whether a time steps back to well below all held lags. It makes up no delay then:
+// the clock was set, or rows are repeated.
+func (q *bunchQueue) isSetBack(at float64) bool {
+	const least, history = 50_000, 2e6
+	if float64(len(q.held))*q.period < history || !(at < q.bunches[len(q.bunches)-1].at-least) {
+		return false
+	}
+	lag := stamp{row: q.passed + float64(len(q.held)), at: at}.lag(q.period)
+	return !slices.ContainsFunc(q.bunches, func(b bunch) bool { return b.stamp.lag(q.period) < lag+least })
 }
 
 func (q *bunchQueue) beginsBunch(at float64, m mark) bool {
@@ -112,17 +130,17 @@ func (q *bunchQueue) pass(n int) {
 	d.longest, q.longest = max(d.longest, q.longest), d.longest // the level stems from the last pass
 	i := 0
 	for i < n {
-		a := &q.bunches[i]
-		q.level += drift * q.period * (a.row - q.row)
-		if q.row = a.row; a.floor-q.level > d.noise(a, len(q.bunches)-i) {
+		b := &q.bunches[i]
+		q.level += drift * q.period * (b.row - q.row)
+		if q.row = b.row; b.floor-q.level > d.noise(b, len(q.bunches)-i) {
 			i = q.passRise(i, d)
 			continue
 		}
 		q.deliver(q.bunches[i:i+1], 0)
-		if !(q.level < a.lag) {
-			q.level = a.lag
+		if !(q.level < b.lag) {
+			q.level = b.lag
 		}
-		q.level = max(q.level, a.lag-d.longest)
+		q.level = max(q.level, b.lag-d.longest)
 		i++
 	}
 	q.drop(i)
@@ -139,7 +157,8 @@ func (q *bunchQueue) passRise(i int, d delays) int {
 		q.deliver(q.bunches[i:i+1], 0)
 	}
 	t, span := q.out.t, q.bunches[i:after+1]
-	unfinished := after == len(q.bunches)-1 && d.isBacklog(&q.bunches[after]) // no row is left to make it up
+	isLast := after == len(q.bunches)-1 // no row is left to make up a stall
+	unfinished := isLast && rise < lookahead && d.isBacklog(&q.bunches[after])
 	switch {
 	case rise <= d.shortestGap(), unfinished:
 		if rise > slight {
@@ -149,6 +168,9 @@ func (q *bunchQueue) passRise(i int, d delays) int {
 	case rise <= slight:
 		q.deliver(span, d.samplesIn(rise, t.rateHz))
 	default:
+		if d.splitsAPacket(rise, span) {
+			t.caution("from %s on the times stay %s later, which is no whole number of packets; that is read as a gap, but may be a delay", q.where(i), spellMicros(rise))
+		}
 		q.deliverGap(i, after, d.samplesIn(rise, t.rateHz), d)
 	}
 	return after + 1

@@ -42,6 +42,8 @@ func onTime(i int) float64   { return 4 * float64(i) }
 func inBursts(i int) float64 { return onTime(i/15*15+14) + float64(i/15*37%11) + 0.005*float64(i%15) }
 func bySecond(i int) float64 { return 1000 * math.Floor(onTime(i+100)/1000) }
 
+func onTick(tick, ms float64) float64 { return tick * math.Floor(ms/tick) }
+
 // stalled holds up sample 3000 for a second, and then writes a row in that many milliseconds.
 func stalled(drain float64) func(int) float64 {
 	return func(i int) float64 {
@@ -90,16 +92,22 @@ func TestDelaysAndGaps(t *testing.T) {
 		"a backlog at the end": {caution: "read as a delay", at: func(i int) float64 {
 			return onTime(i + 1000*(i/8900) - i%100*(i/8900))
 		}},
-		"bursts":                       {at: inBursts},
-		"bursts of a declared rate":    {at: losing(3000, 3030, inBursts), rate: 250, gaps: "3000-3030"},
-		"bursts in an unknown unit":    {at: losing(3000, 3030, inBursts), heading: "t,ecg", gaps: "3000-3030"},
-		"bursts without headings":      {at: losing(3000, 3030, inBursts), heading: "t,ecg", rate: 250, gaps: "3000-3030"},
-		"bursts below their rate":      {at: losing(3000, 3030, inBursts), heading: "# 250 Hz\ntime_ms,ecg", gaps: "3000-3030"},
-		"a link that becomes slower":   {at: func(i int) float64 { return inBursts(i) + 25*float64(min(i/4500, 1)) }, caution: "stay 2. ms later"},
-		"whole seconds":                {at: bySecond},
-		"whole seconds and a gap":      {at: losing(3000, 5000, bySecond), gaps: "3000-5000"},
-		"a gap within a whole second":  {at: losing(3000, 3100, bySecond), gaps: "2900-3150", caution: "where exactly"},
-		"the clock is set back by 5 s": {at: losing(6000, 6010, func(i int) float64 { return onTime(i - 1250*min(i/5000, 1)) }), gaps: "6000-6010"},
+		"bursts":                        {at: inBursts},
+		"bursts of a declared rate":     {at: losing(3000, 3030, inBursts), rate: 250, gaps: "3000-3030"},
+		"bursts in an unknown unit":     {at: losing(3000, 3030, inBursts), heading: "t,ecg", gaps: "3000-3030"},
+		"bursts without headings":       {at: losing(3000, 3030, inBursts), heading: "t,ecg", rate: 250, gaps: "3000-3030"},
+		"bursts below their rate":       {at: losing(3000, 3030, inBursts), heading: "# 250 Hz\ntime_ms,ecg", gaps: "3000-3030"},
+		"a link that becomes slower":    {at: func(i int) float64 { return inBursts(i) + 25*float64(min(i/4500, 1)) }, caution: "stay 2. ms later"},
+		"ticks of 10 ms":                {at: losing(3000, 5000, func(i int) float64 { return onTick(10, onTime(i)) }), gaps: "3000-5000"},
+		"the ticks of Windows":          {at: func(i int) float64 { return onTick(15.625, onTime(i)) }},
+		"a connection interval":         {at: func(i int) float64 { return onTick(30, onTime(i/10*10)) }},
+		"nearly that of a packet":       {at: func(i int) float64 { return onTick(97.5, onTime(i/25*25)) }},
+		"part of a packet":              {at: func(i int) float64 { return onTime(i/25*25) + 72*float64(min(i/4500, 1)) }, gaps: "4500-4500 as 18", caution: "may be a delay"},
+		"a gap before the clock is set": {at: losing(4900, 4950, func(i int) float64 { return onTime(i - 150*min(i/5000, 1)) }), gaps: "4900-4950"},
+		"whole seconds":                 {at: bySecond},
+		"whole seconds and a gap":       {at: losing(3000, 5000, bySecond), gaps: "3000-5000"},
+		"a gap within a whole second":   {at: losing(3000, 3100, bySecond), gaps: "2900-3150", caution: "where exactly"},
+		"the clock is set back by 5 s":  {at: losing(6000, 6010, func(i int) float64 { return onTime(i - 1250*min(i/5000, 1)) }), gaps: "6000-6010"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if tt.heading == "" {
@@ -153,6 +161,37 @@ func TestBurstsWithManyLosses(t *testing.T) {
 	}
 	got, table := gapsOf(t, stampedRows("time_ms,ecg", 9000, at), Options{})
 	must.Equal(t, got, want)
+	must.Equal(t, table.RateMilliHz(), 250_000)
+}
+
+// Regular losses look like a link that waits for a tick, but then the rate would be unusual.
+func TestRegularLosses(t *testing.T) {
+	got, table := gapsOf(t, stampedRows("time_ms,ecg", 9000, func(i int) float64 {
+		if i/15%10 == 5 {
+			return lostRow
+		}
+		return onTime(i / 15 * 15)
+	}), Options{})
+	must.Equal(t, len(got), 60)
+	must.Equal(t, table.RateMilliHz(), 250_000)
+	must.Equal(t, strings.HasPrefix(strings.Join(table.cautions, ""), "the times show 60 gaps"), true)
+}
+
+// An ECG that begins with an infinity is read as released builds did, so that its digest stays.
+func TestInfinitiesAmongSamples(t *testing.T) {
+	got, _, err := samplesOf("inf\n"+strings.Repeat("-3\n5\n", 200)+"inf\n-4\n", Options{RateHz: 250})
+	must.OK(t, err)
+	must.Equal(t, len(got), 400+1250+1)
+}
+
+func TestRegularLossesWithExactTimes(t *testing.T) {
+	got, table := gapsOf(t, stampedRows("time_ms,ecg", 9000, func(i int) float64 {
+		if i/5%10 == 5 {
+			return lostRow
+		}
+		return onTime(i)
+	}), Options{})
+	must.Equal(t, len(got), 180)
 	must.Equal(t, table.RateMilliHz(), 250_000)
 }
 

@@ -16,6 +16,7 @@ type delays struct {
 	size      float64   // samples of a usual bunch
 	stamps    float64   // its rows with a time
 	all       []float64 // the delays, sorted
+	recovery  int       // the most bunches in a row with more than the usual delay
 	stepsBack bool      // a time precedes the one above it
 }
 
@@ -24,22 +25,29 @@ func (q *bunchQueue) measureDelays() delays {
 	d := delays{period: q.period}
 	next := bunch{stamp: stamp{at: math.Inf(1)}, floor: math.Inf(1)}
 	for i := len(q.bunches) - 1; i >= 0; i-- {
-		a := &q.bunches[i]
-		a.lag = a.stamp.lag(q.period)
-		a.floor = min(a.lag, next.floor+drift*q.period*(next.row-a.row))
-		d.longest, d.stepsBack = max(d.longest, a.lag-a.floor), d.stepsBack || next.at < a.at
-		next = *a
+		b := &q.bunches[i]
+		b.lag = b.stamp.lag(q.period)
+		b.floor = min(b.lag, next.floor+drift*q.period*(next.row-b.row))
+		d.longest, d.stepsBack = max(d.longest, b.lag-b.floor), d.stepsBack || next.at < b.at
+		next = *b
 	}
-	sizes := q.sorted(func(a *bunch) float64 { return float64(a.size) })
+	sizes := q.sorted(func(b *bunch) float64 { return float64(b.size) })
 	d.size = quantile(sizes, 0.5)
 	if largest := sizes[len(sizes)-1]; largest > 1.5*d.size {
 		d.stall = largest * q.period
 	}
-	d.stamps = quantile(q.sorted(func(a *bunch) float64 { return float64(a.stamps) }), 0.5)
-	d.all = q.sorted(func(a *bunch) float64 { return a.lag - a.floor })
+	d.stamps = quantile(q.sorted(func(b *bunch) float64 { return float64(b.stamps) }), 0.5)
+	d.all = q.sorted(func(b *bunch) float64 { return b.lag - b.floor })
 	d.usual = quantile(d.all, 0.5) + q.period/2
 	if d.size > 1 { // a bunch has a sample more or less by chance
 		d.usual += q.period
+	}
+	run := 0
+	for i := range q.bunches {
+		if run++; q.bunches[i].lag-q.bunches[i].floor <= d.usual {
+			run = 0
+		}
+		d.recovery = max(d.recovery, run)
 	}
 	return d
 }
@@ -58,11 +66,11 @@ func (q *bunchQueue) sorted(of func(*bunch) float64) []float64 {
 func (d delays) plausible() float64 { return max(1.5*d.longest, d.usual) }
 
 // noise is the rise of the floor at a bunch that means nothing, with that many left to make it up.
-func (d delays) noise(a *bunch, ahead int) float64 {
+func (d delays) noise(b *bunch, ahead int) float64 {
 	const millisecond, lastRows = 1000, 2e6
 	switch {
-	case ahead < minAhead/2, d.size == 1 && float64(ahead)*d.period < lastRows:
-		return d.plausible() + d.shortfall(a)
+	case ahead < max(minAhead/2, 2*d.recovery), d.size == 1 && float64(ahead)*d.period < lastRows:
+		return d.plausible() + d.shortfall(b)
 	case d.longest > 0.9*millisecond: // times may be rounded to it
 		return max(d.usual, 1.25*millisecond)
 	}
@@ -70,13 +78,13 @@ func (d delays) noise(a *bunch, ahead int) float64 {
 }
 
 // shortfall is by how much a bunch seems late if a gap, or the end of the file, has cut it short.
-func (d delays) shortfall(a *bunch) float64 { return max(d.stamps-float64(a.stamps), 0) * d.period }
+func (d delays) shortfall(b *bunch) float64 { return max(d.stamps-float64(b.stamps), 0) * d.period }
 
-func (d delays) isBacklog(a *bunch) bool { return float64(a.stamps) > 1.5*d.stamps }
+func (d delays) isBacklog(b *bunch) bool { return float64(b.stamps) > 1.5*d.stamps }
 
 // isCatchingUp reports whether a bunch is so late that further samples were waiting behind it.
-func (d delays) isCatchingUp(a *bunch) bool {
-	return !d.stepsBack && a.lag-a.floor-d.shortfall(a) > max(d.size*d.period, 2*d.usual)
+func (d delays) isCatchingUp(b *bunch) bool {
+	return !d.stepsBack && b.lag-b.floor-d.shortfall(b) > max(d.size*d.period, 2*d.usual)
 }
 
 // chanceOf returns the share of bunches with about that delay or more. Times that step back are
@@ -106,10 +114,21 @@ func (d delays) shortestGap() float64 {
 	return shortest
 }
 
+// splitsAPacket reports whether a short rise is no whole number of packets, although no bunch at it is short.
+func (d delays) splitsAPacket(rise float64, at []bunch) bool {
+	packet := d.size * d.period
+	if packet <= slight || rise > max(packet, maxJitter) {
+		return false
+	}
+	isShort := func(b bunch) bool { return d.shortfall(&b) > d.period }
+	return math.Abs(math.Remainder(rise, packet)) > max(packet/5, d.usual) && !slices.ContainsFunc(at, isShort)
+}
+
 // samplesIn returns the samples that a rise stands for: whole packets, if delays explain the rest.
 func (d delays) samplesIn(rise, rateHz float64) float64 {
 	n := max(math.Round(rise*rateHz/1e6), 1)
-	if whole := math.Round(n/d.size) * d.size; whole > 0 && math.Abs(n-whole)*d.period <= d.plausible() {
+	whole, slack := math.Round(n/d.size)*d.size, min(d.usual, 2*quantile(d.all, 0.25)+2*d.period)
+	if whole > 0 && math.Abs(n-whole)*d.period <= slack {
 		return whole
 	}
 	return n
@@ -121,9 +140,9 @@ const slight = 10_000
 // reportDelays notes late times for the description, and warns if they can hide a lost packet.
 func (q *bunchQueue) reportDelays(d delays) {
 	t := q.out.t
-	t.late = t.late || d.longest > q.period || slices.ContainsFunc(q.bunches, func(a bunch) bool { return a.stamps > 2 })
-	if d.usual > max(d.size*d.period+d.period, slight) {
-		t.caution("the times near %s vary so much that a loss of less than %s would go unnoticed", q.where(0), spellMicros(d.usual))
+	t.late = t.late || d.longest > q.period || slices.ContainsFunc(q.bunches, func(b bunch) bool { return b.stamps > 2 })
+	if d.usual > max(0.75*d.size*d.period, 2*slight) {
+		t.caution("the times from %s on vary so much that a loss of less than %s would go unnoticed", q.where(0), spellMicros(d.usual))
 	}
 }
 
@@ -131,12 +150,16 @@ func (q *bunchQueue) reportDelays(d delays) {
 func (q *bunchQueue) fitPeriod() {
 	q.fitted = true
 	var stamps []stamp
-	for _, a := range q.bunches {
-		if a.stamps > 0 {
-			stamps = append(stamps, a.stamp)
+	for _, b := range q.bunches {
+		if b.stamps > 0 {
+			stamps = append(stamps, b.stamp)
 		}
 	}
-	t, fit := q.out.t, fitStamps(stamps)
+	t, declaredHz := q.out.t, q.out.t.rateHz
+	if t.timesGiveRate {
+		declaredHz = 0
+	}
+	fit := fitStamps(stamps).choose(1e6, declaredHz)
 	switch agrees := math.Abs(fit.period/q.period-1) <= rateTolerance; {
 	case !fit.isUsable():
 		return
@@ -148,11 +171,13 @@ func (q *bunchQueue) fitPeriod() {
 	if late := t.uneven || d.longest > q.period/2; late && t.timesGiveRate && hz >= minRate && hz <= maxRate {
 		t.rateHz = hz
 	}
+	mayHideLosses := d.longest > max(d.size*d.period/2, slight)
+	mayWaitForTicks := d.stamps > 1 && len(fit.parts) > 2
 	switch {
-	case d.longest <= max(d.size*d.period/2, slight): // no loss can hide among the delays
+	case !mayHideLosses && !mayWaitForTicks:
 	case t.timesGiveRate && !isAbout(hz, nearestCustomary(hz)):
-		t.caution("the rate of %.5g Hz is estimated from uneven times, and lost samples would make it too low; if you know the rate, declare it with --rate", hz)
-	case hz < (1-wholeRate)*t.rateHz:
+		t.caution("the rate of %.5g Hz is estimated from uneven times, and may be wrong; if you know the rate, declare it with --rate", hz)
+	case mayHideLosses && hz < (1-wholeRate)*t.rateHz:
 		t.caution("the uneven times give %.5g Hz, which is less than the declared rate, so samples may be missing unnoticed", hz)
 	}
 }

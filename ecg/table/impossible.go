@@ -31,7 +31,7 @@ func isImpossible(v, scale float64) bool {
 	switch ms := math.Round(v * scale / 1e6); {
 	case v == 0:
 		return false
-	case v == invalid, ms == invalid, ms == invalid*1000/1024: // also after a change of unit
+	case v == invalid, ms == invalid, math.Abs(ms-invalid*1000/1024) <= 1: // also after a change of unit
 		return true
 	}
 	return v*scale < shortest || v*scale > longest

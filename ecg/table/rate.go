@@ -35,17 +35,23 @@ func (c *column) rate() float64 {
 	return 0
 }
 
-// arrivalRate is like rate, for timestamps that may be late or bunched. ofSamples reports whether
-// timestamps in an unknown unit, which imply that rate, cannot be those of heartbeats instead.
-func (c *column) arrivalRate(ofSamples func(hz float64) bool) float64 {
-	fit := fitStamps(endsOfBunches(c.stamps()))
-	if len(c.sample) < minRate || !(fit.margin < roughRate*fit.period) {
+// arrivalRate is like rate, for timestamps that may be late or bunched. Their unit may be unknown only
+// if they stand beside a labelled ECG or fit the declared rate, which is 0 if there is none.
+func (c *column) arrivalRate(labelled bool, declaredHz float64) float64 {
+	if len(c.sample) < minRate {
 		return 0
 	}
-	safe := c.timeUnits(c.hasEvenSteps() && !c.packed())
+	all := c.stamps()
+	ends := endsOfBunches(all)
+	fits, safe := fitStamps(ends), c.timeUnits(c.hasEvenSteps() && !c.packed())
 	for _, u := range c.timeUnits(true) {
-		hz := fit.rateHz(1e9 / unitSize[u])
-		if isSamplingRate(hz) && (slices.Contains(safe, u) || ofSamples(hz)) {
+		perSecond, hz := 1e9/unitSize[u], 0.0
+		if fit := fits.choose(perSecond, declaredHz); fit.margin < roughRate*fit.period {
+			hz = fit.rateHz(perSecond)
+		} else if len(ends) < minStamps && len(ends) > 1 && mayHaveLost(perSecond/roughPeriod(ends), declaredHz) {
+			hz = declaredHz // the bunches are too large to give a rate
+		}
+		if isSamplingRate(hz) && (labelled || slices.Contains(safe, u) || mayHaveLost(hz, declaredHz)) {
 			c.unit, c.scale = u, unitSize[u]
 			return hz
 		}
@@ -95,6 +101,9 @@ func (c *column) isEvenAt(hz float64) bool {
 		}
 	}
 	if math.Abs(excess) > wholeRate*period*float64(len(all))+period { // many gaps have lowered the rate
+		return false
+	}
+	if uneven > 0 && 2*len(distinct) <= len(all) { // packets may have waited for the link
 		return false
 	}
 	inBursts := longestBurst*uneven > steps && roughPeriod(all) > 4*period

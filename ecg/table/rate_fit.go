@@ -6,20 +6,13 @@ import (
 	"slices"
 )
 
-// stamp is the time of a sample.
-type stamp struct {
-	row float64 // the samples before it
-	at  float64
-}
-
-// lag returns the time less the duration of the samples before it.
-func (s stamp) lag(period float64) float64 { return s.at - s.row*period }
-
 // periodFit is an estimate of the time from a sample to the next, in the unit of the stamps.
 type periodFit struct {
 	period float64
-	margin float64 // by which it may be off
-	delay  float64 // the mean height of the stamps above the line
+	margin float64   // by which it may be off
+	delay  float64   // the mean height of the stamps above the line
+	parts  [][]stamp // between the gaps
+	rows   float64   // that the parts span
 }
 
 // isUsable reports whether the fit is close enough to compare with a declared rate.
@@ -41,141 +34,85 @@ func nearestCustomary(hz float64) float64 {
 	return slices.MinFunc(customaryRates, func(a, b float64) int { return cmp.Compare(math.Abs(a-hz), math.Abs(b-hz)) })
 }
 
+// sensorError is the share by which a sensor's rate may differ from the nominal one.
+const sensorError = 0.003
+
 // isAbout reports whether a rate is that of a sensor with a nominal rate. It may hardly be lower,
 // because that is what lost samples look like.
-func isAbout(hz, nominal float64) bool { return hz >= (1-wholeRate)*nominal && hz <= 1.003*nominal }
+func isAbout(hz, nominal float64) bool {
+	return hz >= (1-wholeRate)*nominal && hz <= (1+sensorError)*nominal
+}
 
 // minStamps is the least number of bunches that give a period.
 const minStamps = 5
 
-// fitStamps estimates the period from stamps that may be late, with samples missing between them. It
-// splits them at the gaps, and fits parallel lines below the parts. Finding the gaps takes a period,
-// and one that is too long hides them, so each round starts a little below the last estimate.
-func fitStamps(stamps []stamp) periodFit {
+// periodFits are the two explanations of stamps whose lag rises in regular small steps. Either samples
+// are lost there, or the stamps wait for a tick, such as that of a coarse clock or of a Bluetooth link.
+type periodFits struct {
+	withLosses periodFit
+	withTicks  periodFit // zero unless ticks explain the stamps
+	tick       float64   // the usual step
+	inBunches  bool
+}
+
+// fitStamps estimates the period from stamps that may be late, with samples missing between them.
+func fitStamps(stamps []stamp) (f periodFits) {
 	if len(stamps) < minStamps {
-		return periodFit{}
+		return f
 	}
-	best := periodFit{period: roughPeriod(stamps)}
-	for _, below := range []float64{0.5, 0.2, 0.05, 0.01, 0.002} {
-		best = fitParts(splitAtGaps(stamps, best.period*(1-below), 0), best.period)
+	f.withLosses = fitFromBelow(stamps, roughPeriod(stamps), 0.5, 0.2, 0.05, 0.01, 0.002)
+	parts, period := f.withLosses.parts, f.withLosses.period
+	if len(parts) < 3 {
+		return f
 	}
-	// A gap that jitter has hidden tilts the line, so that the stamps lie much higher above it.
-	for extra := 1; extra <= 3; extra++ {
-		if fit := fitParts(splitAtGaps(stamps, 0.99*best.period, extra), best.period); fit.delay < 0.7*best.delay {
-			best = fit
+	var rises []float64
+	for i, part := range parts[1:] {
+		rises = append(rises, leastLate(part, period).lag(period)-leastLate(parts[i], period).lag(period))
+	}
+	f.tick, f.inBunches = quantile(sorted(rises), 0.49), areInBunches(stamps)
+	joined := [][]stamp{slices.Clone(parts[0])}
+	for i, part := range parts[1:] {
+		if rises[i] > 1.5*f.tick {
+			joined = append(joined, nil)
 		}
+		joined[len(joined)-1] = append(joined[len(joined)-1], part...)
 	}
-	return best
+	fit := fitParts(joined, period)
+	if among := fitFromBelow(stamps, fit.period, 0.005, 0.002); 2*len(among.parts) <= len(parts) && among.delay < 0.7*fit.delay {
+		fit = among // some steps are losses all the same
+	}
+	if 2*len(fit.parts) <= len(parts) && fit.delay <= f.withLosses.delay+f.tick {
+		f.withTicks = fit
+	}
+	return f
 }
 
-func fitParts(parts [][]stamp, guess float64) periodFit {
-	period, sum, stamps, rows := slopeBelow(parts, guess), 0.0, 0.0, 0.0
-	for _, part := range parts {
-		floor := leastLate(part, period).lag(period)
-		for _, s := range part {
-			sum, stamps = sum+s.lag(period)-floor, stamps+1
-		}
-		rows += part[len(part)-1].row - part[0].row
+// choose returns the explanation whose rate is closer to the declared one or, if that is 0, to a
+// customary one. Many slight steps are ticks in any case, because the mean rate then times every beat well.
+func (f periodFits) choose(unitsPerSecond, declaredHz float64) periodFit {
+	off := func(fit periodFit) float64 {
+		hz := unitsPerSecond / fit.period
+		return max(math.Abs(hz/cmp.Or(declaredHz, nearestCustomary(hz))-1)-fit.margin/fit.period, wholeRate)
 	}
-	delay := sum / stamps
-	return periodFit{period: period, delay: delay, margin: delay * math.Sqrt(float64(len(parts))) / rows}
-}
-
-// roughPeriod returns the median period of a few long steps, which neither bunches nor a few gaps
-// distort much.
-func roughPeriod(stamps []stamp) float64 {
-	const longSteps = 7
-	var periods []float64
-	for i, n := 0, max((len(stamps)-1)/longSteps, 1); i+n < len(stamps); i += n {
-		periods = append(periods, (stamps[i+n].at-stamps[i].at)/(stamps[i+n].row-stamps[i].row))
+	const (
+		longestTick = 100_000 // microseconds
+		frequent    = 250     // samples from a step to the next
+		many        = 6       // steps, which are unlikely to be regular by chance
+	)
+	tick, steps := f.tick*1e6/unitsPerSecond, float64(len(f.withLosses.parts)-1)
+	areFrequent := f.withLosses.rows < frequent*steps
+	areExact := f.withLosses.delay < f.withLosses.period/50
+	switch {
+	case !f.withTicks.isUsable(), tick > longestTick:
+		return f.withLosses
+	case areFrequent && tick <= slight, areFrequent && f.inBunches && tick <= 2*slight:
+		return f.withTicks
+	case !f.inBunches, off(f.withTicks) > sensorError:
+		return f.withLosses
+	case off(f.withTicks) < off(f.withLosses):
+		return f.withTicks
+	case off(f.withTicks) == off(f.withLosses) && steps >= many && !areExact:
+		return f.withTicks
 	}
-	return quantile(sorted(periods), 0.49)
-}
-
-// splitAtGaps splits stamps where the floor of their lags rises much more than it usually does, and at
-// that many of the next largest rises.
-func splitAtGaps(stamps []stamp, period float64, extra int) (parts [][]stamp) {
-	rises := make([]float64, len(stamps)-1) // behind each stamp; NaN if it is above the floor
-	steps := make([]float64, len(rises))
-	floor, back := stamps[len(rises)].lag(period), 0.0
-	for i := len(rises) - 1; i >= 0; i-- {
-		if rises[i] = floor - stamps[i].lag(period); rises[i] < 0 {
-			rises[i] = math.NaN()
-		}
-		steps[i] = stamps[i+1].lag(period) - stamps[i].lag(period)
-		floor, back = min(floor, stamps[i].lag(period)), max(back, stamps[i].at-stamps[i+1].at)
-	}
-	usual, spread := medianAndSpread(rises)
-	_, jitter := medianAndSpread(steps)
-	limit := usual + 6*spread + 2*jitter + 2*back + period/2
-	if lesser := slices.DeleteFunc(sorted(rises), func(rise float64) bool { return rise > limit }); extra > 0 && extra < len(lesser) {
-		limit = lesser[len(lesser)-extra-1]
-	}
-	from := 0
-	for i, rise := range rises {
-		if rise > limit {
-			parts, from = append(parts, stamps[from:i+1]), i+1
-		}
-	}
-	return append(parts, stamps[from:])
-}
-
-// medianAndSpread returns the median and its distance from the lower quartile, which gaps do not raise.
-func medianAndSpread(values []float64) (median, spread float64) {
-	all := sorted(values)
-	median = quantile(all, 0.49)
-	return median, median - quantile(all, 0.25)
-}
-
-// slopeBelow returns the period of the parallel lines that lie as closely as possible below each part,
-// within a factor of two of a guess. At that period, the lines touch the parts in their middles.
-func slopeBelow(parts [][]stamp, guess float64) float64 {
-	low, high := guess/2, 2*guess
-	for range 20 {
-		period, beyondMiddle := (low+high)/2, 0.0
-		for _, part := range parts {
-			touching := leastLate(part, period)
-			for _, s := range part {
-				beyondMiddle += touching.row - s.row
-			}
-		}
-		if beyondMiddle > 0 {
-			high = period
-		} else {
-			low = period
-		}
-	}
-	return (low + high) / 2
-}
-
-func leastLate(stamps []stamp, period float64) stamp {
-	least := stamps[0]
-	for _, s := range stamps[1:] {
-		if s.lag(period) < least.lag(period) {
-			least = s
-		}
-	}
-	return least
-}
-
-// stamps returns the first timestamps, counted from the first.
-func (c *column) stamps() (all []stamp) {
-	first := slices.IndexFunc(c.sample, func(at float64) bool { return !math.IsNaN(at) })
-	for i, at := range c.sample {
-		if !math.IsNaN(at) {
-			all = append(all, stamp{row: float64(i), at: at - c.sample[first]})
-		}
-	}
-	return all
-}
-
-// endsOfBunches returns the last stamp of each run of rows that were stamped together.
-func endsOfBunches(stamps []stamp) (ends []stamp) {
-	together := roughPeriod(stamps) / 4
-	for i := 0; i+1 < len(stamps); i++ { // the last run may be cut off
-		if math.Abs(stamps[i+1].at-stamps[i].at) > together {
-			ends = append(ends, stamps[i])
-		}
-	}
-	return ends
+	return f.withLosses
 }

@@ -85,7 +85,7 @@ func (r *reading) rateOfTimes(h hints) float64 {
 	if h.releasedTiming || measured > 0 && r.times.isEvenAt(measured) {
 		return measured
 	}
-	arrived := arrivals.arrivalRate(func(hz float64) bool { return r.labelled || mayHaveLost(hz, h.rate()) })
+	arrived := arrivals.arrivalRate(r.labelled, h.rate())
 	if arrived == 0 {
 		return measured
 	}

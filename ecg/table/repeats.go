@@ -15,9 +15,6 @@ type preamble [][]byte
 
 // add remembers a line, unless it could be a row or the title of another section.
 func (p *preamble) add(line []byte) {
-	if isOverflowRow(line) {
-		return
-	}
 	if !bytes.ContainsFunc(line, unicode.IsLetter) || isNote(line) || numeric(line) || line[0] == '[' && line[len(line)-1] == ']' {
 		return
 	}
@@ -61,7 +58,7 @@ func (r *repeats) masks(line []byte) bool {
 	}
 	text, after := bytes.TrimLeft(line, " \t,;|\""), r.blank
 	switch r.blank = len(text) == 0; {
-	case r.blank || isNote(line):
+	case r.blank || isNote(line), !r.inData && isOverflowRow(line):
 	case beginsNumber(text):
 		r.inData = true
 	case r.inData && r.above.holds(line):

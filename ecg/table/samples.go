@@ -27,6 +27,9 @@ func (t *Table) Runs(sample func(int32) error, gap func(n int64) error) error {
 	finder.flush()
 	out.endFlags()
 	t.err = cmp.Or(t.err, fault)
+	if seconds := float64(t.used) / t.rateHz; t.late && t.timesGiveRate && t.gaps > 10 && float64(t.gaps) > seconds/2 {
+		t.caution("the times show %d gaps, which leave few whole intervals; if the samples only arrived unevenly, declare their rate with --rate", t.gaps)
+	}
 	return t.err
 }
 
@@ -52,6 +55,8 @@ func (t *Table) newGapFinder(out *signal) gapFinder {
 	return newPace(out)
 }
 
+const timeGoesBack = "the time goes backwards at %s; the samples were joined without a gap"
+
 // readSamples reads rows that hold one sample each.
 func (t *Table) readSamples(finder gapFinder) {
 	last, value := math.NaN(), make([]float64, 1)
@@ -67,7 +72,7 @@ func (t *Table) readSamples(finder gapFinder) {
 			return
 		}
 		if at < last-1e6 {
-			t.warn("the time goes backwards at %s; the samples were joined without a gap", t.where(t.line))
+			t.warn(timeGoesBack, t.where(t.line))
 			finder.flush()
 		}
 		if !math.IsNaN(at) {

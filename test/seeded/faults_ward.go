@@ -58,7 +58,7 @@ var wardFaults = []Fault{
 	{"a doubt about a file is left out of the result", "commands/ecg",
 		"slices.Clone(r.Doubts)", "slices.Clone(r.Doubts[:0])", "commands/ecg", "TestDoubtPrecedesTheFindings"},
 	{"a late timestamp is a gap", "ecg/table",
-		"a.floor-q.level > d.noise(a, len(q.bunches)-i)", "a.lag-q.level > q.period/2", "ecg/table", "TestDelaysAndGaps"},
+		"b.floor-q.level > d.noise(b, len(q.bunches)-i)", "b.lag-q.level > q.period/2", "ecg/table", "TestDelaysAndGaps"},
 	{"an interval spans samples that a backlog has lost", "ecg/table",
 		"if d.isBacklog(&last) && ", "if false && ", "ecg/table", "TestDelaysAndGaps"},
 	{"a gateway imports a file with late times again", "ecg/table",
