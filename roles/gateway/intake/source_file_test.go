@@ -246,10 +246,21 @@ func TestCutOffImportGoesOn(t *testing.T) {
 	}
 }
 
+func TestAnImpossibleNumberDoesNotFailThePatch(t *testing.T) {
+	file := testkit.Write(t, filepath.Join(t.TempDir(), "beats.csv"), "time_ms,rr_ms\n900,800\n1700,-987\n2500,810\n3300,790\n4100,800\n")
+	db := openStore(t)
+	collect(t, db, rrSourceOf(file))
+	var intervals []int32
+	for _, b := range stored(t, db) {
+		intervals = append(intervals, b.RR)
+	}
+	must.Equal(t, intervals, []int32{0, 800, 0, 810, 790, 800}) // 0 begins a segment
+}
+
 // TestBadListFailsThePatchOnly checks that the error names the line but does not quote it, because
 // it is a heartbeat and errors are logged.
 func TestBadListFailsThePatchOnly(t *testing.T) {
-	for _, line := range []string{"1300,-987", "98765,812,7", "98765,a987", "0,98765"} {
+	for _, line := range []string{"98765,812,7", "98765,a987", "0,98765"} {
 		file := testkit.Write(t, filepath.Join(t.TempDir(), "beats.csv"), "time_ms,rr_ms\n500,800\n"+line+"\n1300,800\n2100,800\n2900,800\n")
 		src := rrSourceOf(file)
 		c := collect(t, openStore(t), src)
