@@ -81,6 +81,8 @@ var layers = []struct {
 	{"internal/provision", []string{"config", "crypto/pki", "crypto/zk", "chain", "chain/record", "chain/fsm", "internal/node/proofkeys"}},
 	// `up`, the demo and the tests run nodes as child processes.
 	{"internal/fleet", []string{"internal/host", "internal/provision"}},
+	// A loan is read from the policy alone.
+	{"internal/node/strap", []string{"config"}},
 	// Every role needs the ledger's time, its open queries and a way to write to it.
 	{"internal/node/clock", []string{"chain/fsm", "internal/disk", "internal/host"}},
 	{"internal/node/hold", []string{"config", "chain/fsm", "chain/note", "wire", "internal/node/clock"}},
@@ -114,7 +116,9 @@ var layers = []struct {
 
 	// commands/root.go lists them all, the laboratory's too.
 	{"commands", []string{"commands/...", "lab/...", "roles/...", "internal/cli"}},
-	{"commands/dashboard", append([]string{"commands/query/...", "roles/..."}, below...)},
+	{"commands/dashboard/stick", []string{"config", "crypto/pki"}},
+	// The page Ward admits patients with the code of the commands.
+	{"commands/dashboard", append([]string{"commands/dashboard/stick", "commands/query/...", "commands/roster", "roles/..."}, below...)},
 	{"commands/notify", append([]string{"commands/dashboard", "commands/query/...", "roles/..."}, below...)},
 	{"commands/query/...", append([]string{"commands/query/...", "roles/..."}, below...)},
 	// An enrolled node's files are installed by the same code as in install.

@@ -10,6 +10,7 @@ import (
 
 	"statnet/config"
 	"statnet/crypto/pki"
+	"statnet/internal/node/strap"
 )
 
 // PatchReport is the state of one gateway's patches. It goes only to readers who may know the
@@ -31,6 +32,15 @@ type PatchState struct {
 
 	// Encrypted is nil unless a Bluetooth link is up and not idle. Released gateways never send it.
 	Encrypted *bool `json:"encrypted,omitempty"`
+
+	// Strap is set for a stock strap, whose Patient is its wearer or, while it records nobody, its label.
+	// Released gateways cannot lend a strap, and never send it.
+	Strap strap.Number `json:"strap,omitempty"`
+	// LentSince is when this run of the gateway began to record Strap for Patient. An earlier
+	// LastBeat may be from another strap.
+	LentSince time.Time `json:"lent_since,omitzero"`
+	// Withheld says why the gateway does not record the strap that its policy lends to Patient.
+	Withheld string `json:"strap_withheld,omitempty"`
 }
 
 // LowBattery is the charge in percent below which a battery needs attention the same day.

@@ -1,0 +1,134 @@
+package strap
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"statnet/config"
+)
+
+// Loan is what a policy says about one strap. A released build or an edited document can give it several patients.
+type Loan struct {
+	Strap    Number
+	Patients []string
+}
+
+// Loans returns the loans of a policy, by number.
+func Loans(c *config.Cluster) (out []Loan) {
+	for _, h := range c.Cohorts {
+		if n, ok := lentBy(c, h.ID); ok {
+			out = append(out, Loan{n, h.Patients})
+		}
+	}
+	slices.SortFunc(out, func(a, b Loan) int { return int(a.Strap - b.Strap) })
+	return out
+}
+
+// lentBy returns the strap that a cohort with this id lends. A cohort that a rule grants keeps its meaning.
+func lentBy(c *config.Cluster, cohort string) (Number, bool) {
+	n, ok := InStock(c, cohort)
+	if !ok {
+		return None, false
+	}
+	if slices.ContainsFunc(c.Policy, func(r config.Rule) bool { return slices.Contains(r.Cohorts, cohort) }) {
+		return None, false
+	}
+	return n, true
+}
+
+// IsLoan reports whether a cohort with this id is a loan under the policy, or would be one if it were added.
+func IsLoan(c *config.Cluster, cohort string) bool {
+	_, ok := lentBy(c, cohort)
+	return ok
+}
+
+// Cohorts returns the cohorts of a policy that are not loans, in their order.
+func Cohorts(c *config.Cluster) []config.Cohort {
+	return slices.DeleteFunc(slices.Clone(c.Cohorts), func(h config.Cohort) bool { return IsLoan(c, h.ID) })
+}
+
+// LentTo returns the straps that the policy lends to a patient. She is recorded only if [WornBy] agrees.
+func LentTo(c *config.Cluster, patient string) (out []Number) {
+	for _, l := range Loans(c) {
+		if slices.Contains(l.Patients, patient) {
+			out = append(out, l.Strap)
+		}
+	}
+	return out
+}
+
+// Borrowers returns the patients to whom the policy lends a strap.
+func Borrowers(c *config.Cluster, n Number) []string {
+	if h, ok := c.Cohort(n.Label()); ok && IsLoan(c, h.ID) {
+		return h.Patients
+	}
+	return nil
+}
+
+// Doubt says why the policy leaves open which strap a patient wears. It returns "" if she has none, or one to herself.
+func Doubt(c *config.Cluster, patient string) string {
+	straps := LentTo(c, patient)
+	if len(straps) > 1 {
+		var names []string
+		for _, n := range straps {
+			names = append(names, n.String())
+		}
+		return "the policy lends this patient " + strings.Join(names, " and ")
+	}
+	if len(straps) == 1 && len(Borrowers(c, straps[0])) > 1 {
+		return fmt.Sprintf("the policy lends %s to more than one patient", straps[0])
+	}
+	return ""
+}
+
+// WornBy returns the strap that records a patient. It returns None if she has none, or if there is a [Doubt].
+func WornBy(c *config.Cluster, patient string) Number {
+	if straps := LentTo(c, patient); len(straps) == 1 && Doubt(c, patient) == "" {
+		return straps[0]
+	}
+	return None
+}
+
+// Wearer returns the patient whom a strap records. It returns "" if the strap is not lent, or if there is a [Doubt].
+func Wearer(c *config.Cluster, n Number) string {
+	if patients := Borrowers(c, n); len(patients) == 1 && WornBy(c, patients[0]) == n {
+		return patients[0]
+	}
+	return ""
+}
+
+// Lend makes a strap the only one of a patient, or refuses and leaves c as it is. Like [Return], it replaces
+// lists and never writes to them.
+func Lend(c *config.Cluster, n Number, patient string) error {
+	if !IsLoan(c, n.Label()) {
+		return fmt.Errorf("%s is the id of a patient or of a granted cohort, so that number cannot be used", n.Label())
+	}
+	if WornBy(c, patient) == n {
+		return nil
+	}
+	if others := without(Borrowers(c, n), patient); len(others) > 0 {
+		return fmt.Errorf("%s is lent to %s", n, strings.Join(others, " and "))
+	}
+	Return(c, patient)
+	c.Cohorts = append(c.Cohorts, config.Cohort{ID: n.Label(), Patients: []string{patient}})
+	return nil
+}
+
+// Return ends every loan to a patient.
+func Return(c *config.Cluster, patient string) {
+	var kept []config.Cohort
+	for _, h := range c.Cohorts {
+		if IsLoan(c, h.ID) {
+			if h.Patients = without(h.Patients, patient); len(h.Patients) == 0 {
+				continue
+			}
+		}
+		kept = append(kept, h)
+	}
+	c.Cohorts = kept
+}
+
+func without(patients []string, patient string) []string {
+	return slices.DeleteFunc(slices.Clone(patients), func(id string) bool { return id == patient })
+}
