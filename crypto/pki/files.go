@@ -80,12 +80,20 @@ func readBounded(file string) ([]byte, error) {
 		return nil, err
 	}
 	defer f.Close()
-	data, err := io.ReadAll(io.LimitReader(f, maxFile+1))
+	return readOpened(f)
+}
+
+// readOpened reads an open file of at most maxFile bytes. Its buffer never grows, so a caller that
+// wipes the result leaves no copy of a key behind.
+func readOpened(f *os.File) ([]byte, error) {
+	data := make([]byte, maxFile+1)
+	n, err := io.ReadFull(f, data)
+	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
+		return data[:n], nil
+	}
+	clear(data)
 	if err != nil {
 		return nil, err
 	}
-	if len(data) > maxFile {
-		return nil, fmt.Errorf("%s: more than %d bytes", file, maxFile)
-	}
-	return data, nil
+	return nil, fmt.Errorf("%s: more than %d bytes", f.Name(), maxFile)
 }

@@ -2,6 +2,7 @@ package pki
 
 import (
 	"bytes"
+	"cmp"
 	"crypto"
 	"crypto/ecdsa"
 	"crypto/elliptic"
@@ -10,6 +11,7 @@ import (
 	"encoding/pem"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -47,7 +49,11 @@ func WriteKey(file string, key crypto.Signer) error {
 	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
 		return fmt.Errorf("write key: %w", err)
 	}
-	if err := checkMode(filepath.Dir(file), 0o022, 0o700); err != nil {
+	folder, err := os.Stat(filepath.Dir(file))
+	if err != nil {
+		return fmt.Errorf("write key %s: %w", file, err)
+	}
+	if err := checkMode(filepath.Dir(file), folder, 0o022, 0o700); err != nil {
 		return fmt.Errorf("write key %s: %w", file, err)
 	}
 	block := pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der})
@@ -62,20 +68,60 @@ func WriteKey(file string, key crypto.Signer) error {
 // systemd's $CREDENTIALS_DIRECTORY may have mode 0440. Windows has no mode
 // bits, so the check is skipped there.
 func LoadKey(file string) (crypto.Signer, error) {
+	folder, folderErr := os.Stat(filepath.Dir(file))
+	info, err := os.Stat(file)
+	if err := cmp.Or(err, folderErr); err != nil {
+		return nil, fmt.Errorf("read key %s: %w", file, err)
+	}
+	if err := checkKeyModes(file, info, folder); err != nil {
+		return nil, err
+	}
+	data, err := readBounded(file)
+	if err != nil {
+		return nil, fmt.Errorf("read key: %w", err)
+	}
+	defer clear(data)
+	return parseKey(file, data)
+}
+
+// ReadKey is [LoadKey] for a file that the caller has opened in the given folder. It checks the
+// modes of the open file, so the file cannot be replaced between the check and the read.
+func ReadKey(f *os.File, folder fs.FileInfo) (crypto.Signer, error) {
+	info, err := f.Stat()
+	if err != nil {
+		return nil, fmt.Errorf("read key: %w", err)
+	}
+	if err := checkKeyModes(f.Name(), info, folder); err != nil {
+		return nil, err
+	}
+	data, err := readOpened(f)
+	if err != nil {
+		return nil, fmt.Errorf("read key: %w", err)
+	}
+	defer clear(data)
+	return parseKey(f.Name(), data)
+}
+
+// checkKeyModes refuses a key file that other users could read or replace.
+func checkKeyModes(file string, info, folder fs.FileInfo) error {
 	forbidden, want := os.FileMode(0o077), os.FileMode(0o600)
 	if dir := os.Getenv("CREDENTIALS_DIRECTORY"); dir != "" && filepath.Dir(file) == filepath.Clean(dir) {
 		// systemd grants access through an ACL, whose mask appears as group
 		// read permission. The directory is private to the service.
 		forbidden, want = 0o037, 0o440
 	}
-	if err := errors.Join(checkMode(filepath.Dir(file), 0o022, 0o700), checkMode(file, forbidden, want)); err != nil {
-		return nil, fmt.Errorf("read key %s: %w", file, err)
+	if err := errors.Join(checkMode(filepath.Dir(file), folder, 0o022, 0o700), checkMode(file, info, forbidden, want)); err != nil {
+		return fmt.Errorf("read key %s: %w", file, err)
 	}
-	data, err := readBounded(file)
-	if err != nil {
-		return nil, fmt.Errorf("read key: %w", err)
-	}
+	return nil
+}
+
+// parseKey decodes the content of a key file.
+func parseKey(file string, data []byte) (crypto.Signer, error) {
 	block, rest := pem.Decode(data)
+	if block != nil {
+		defer clear(block.Bytes)
+	}
 	if block == nil || block.Type != "PRIVATE KEY" || len(bytes.TrimSpace(rest)) != 0 {
 		return nil, fmt.Errorf("read key %s: want one PEM block PRIVATE KEY and nothing else", file)
 	}
@@ -92,13 +138,9 @@ func LoadKey(file string) (crypto.Signer, error) {
 }
 
 // checkMode refuses a path whose mode has any of the forbidden bits.
-func checkMode(path string, forbidden, want os.FileMode) error {
+func checkMode(path string, info fs.FileInfo, forbidden, want os.FileMode) error {
 	if runtime.GOOS == "windows" {
 		return nil
-	}
-	info, err := os.Stat(path)
-	if err != nil {
-		return err
 	}
 	if mode := info.Mode().Perm(); mode&forbidden != 0 {
 		return &ModeError{Path: path, Mode: mode, Want: want}
