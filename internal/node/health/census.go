@@ -16,7 +16,12 @@ type Census struct {
 	Judged    []Patient `json:"judged"`     // those whose reports this node may read, by id
 	NotJudged int       `json:"not_judged"` // the number of the others
 
-	// Spare holds the reported patches whose patients the ledger does not assign to their gateways.
+	// Free holds the stock straps that record nobody by both the newest policy and a live report. Unavailable holds
+	// those that are neither free nor worn. Only an operator's reports have all of them.
+	Free        []StockStrap `json:"free_straps,omitempty"`
+	Unavailable []StockStrap `json:"unavailable_straps,omitempty"`
+
+	// Spare holds the reported patches whose patients the ledger does not assign to their gateways, but no stock strap.
 	Spare []Patch `json:"-"`
 
 	isReader, isUnread bool
@@ -27,11 +32,13 @@ func (c *Cluster) Judge(r Roster, p *Patches, now time.Time) {
 	if c.ClockLead.Abs() <= Silence { // a small error must not make heartbeats look old
 		now = now.Add(-c.ClockLead)
 	}
-	c.Patients, c.Lost, c.Waiting = r.census(p, now), p.lostPatients(), p.waitingPatches()
+	c.Patients = r.census(p, now)
+	c.Lost, c.Waiting = p.lostPatients(), p.waitingPatches(c.Patients)
 	for i, x := range c.Patients.Judged {
 		switch fault := c.clockFault(x.Gateway); {
 		case c.Gateway(x.Gateway).HasClockConflict(): // an old report or a silent patch is only its consequence
 			c.Patients.Judged[i].Condition, c.Patients.Judged[i].Cause = Unreported, x.Gateway+" records nothing while its clock differs from its server's"
+			c.Patients.Judged[i].Obstacle = NoObstacle
 		case fault != "" && x.IsRecorded():
 			c.Patients.Judged[i].Condition, c.Patients.Judged[i].Cause = Unreported, fault
 		}
@@ -50,7 +57,7 @@ func (r Roster) census(p *Patches, now time.Time) Census {
 				c.NotJudged++
 				continue
 			}
-			x := p.judge(id, g.ID, now)
+			x := r.checkLoan(p.judge(id, g.ID, now), p)
 			if g.Removed {
 				x.Cause = g.ID + " has left the roster; enrol it again, or move or discharge this patient"
 			}
@@ -59,8 +66,9 @@ func (r Roster) census(p *Patches, now time.Time) Census {
 		}
 	}
 	slices.SortFunc(c.Judged, func(a, b Patient) int { return cmp.Compare(a.ID, b.ID) })
+	c.Free, c.Unavailable = r.sortStock(p, now)
 	c.Spare = slices.DeleteFunc(slices.Clone(p.Patches), func(x Patch) bool {
-		return slices.Contains(r.cluster.PatientsAt(x.Gateway), x.Patient)
+		return c.isStock(x) || slices.Contains(r.cluster.PatientsAt(x.Gateway), x.Patient)
 	})
 	return c
 }
@@ -101,7 +109,7 @@ func (c Census) countRecorded() string {
 
 // notes returns the last lines of `statnet status`.
 func (c Census) notes() []string {
-	lines := []string{c.Summary()}
+	lines := append(c.strapNotes(), c.Summary())
 	const next = "statnet status --patches waits for the ledger, or says why it cannot be read."
 	switch {
 	case c.isUnread:

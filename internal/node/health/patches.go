@@ -29,7 +29,7 @@ type Patches struct {
 	UnreachableServers []string `json:"servers_away,omitempty"` // unreachable servers, whose gateways' patches are missing
 
 	unverified map[string]error // why a report was not accepted, by gateway id
-	unlisted   []Patient        // the patients who are in no report
+	census     Census           // the verdict on these reports, for their table
 }
 
 // Relay is what one server passes on from its gateways.
@@ -49,7 +49,7 @@ func FetchPatches(ctx context.Context, n *node.Node) (*Patches, error) {
 		return nil, err
 	}
 	p := r.Open(fetchRelays(ctx, n, r.cluster.Servers), n.Key, n.Origin)
-	p.unlisted = slices.DeleteFunc(r.census(p, time.Now()).Judged, func(x Patient) bool { return !x.At.IsZero() })
+	p.census = r.census(p, time.Now())
 	if len(p.unverified) > 0 && r.keyOf(r.reader) != [32]byte(n.Key.Public()) { // gateways seal their reports to the roster's key
 		return nil, node.ReplacedKeyError(r.reader)
 	}
@@ -143,10 +143,10 @@ func (p *Patches) lostPatients() (out []string) {
 	return out
 }
 
-// waitingPatches lists the patches that record nothing because of the policy. It names no patient.
-func (p *Patches) waitingPatches() (out []string) {
+// waitingPatches lists the patches that record nothing because of the policy, but no stock strap. It names no patient.
+func (p *Patches) waitingPatches(c Census) (out []string) {
 	for _, x := range p.Patches {
-		if x.Waits() {
+		if x.Waits() && !c.isStock(x) {
 			out = append(out, fmt.Sprintf("%s: %s: %s", x.Gateway, x.Patch, x.State))
 		}
 	}

@@ -12,7 +12,10 @@ import (
 func (p *Patches) Rows(f cli.Format, now time.Time) cli.Rows {
 	r := cli.Rows{Head: []string{"patient", "patch", "gateway", "state", "battery", "last heartbeat", "encrypted"}}
 	for _, x := range p.Patches {
-		state, battery, encrypted := x.State, "-", "-"
+		patient, state, battery, encrypted := x.Patient, x.State, "-", "-"
+		if x.IsFreeStrap() && f == cli.Table {
+			patient, state = "-", p.describeStock(x)
+		}
 		if x.MadeUp && f == cli.Table {
 			state += ", synthetic"
 		} else if x.MadeUp {
@@ -29,27 +32,48 @@ func (p *Patches) Rows(f cli.Format, now time.Time) cli.Rows {
 			battery = fmt.Sprintf("%d %%", *x.Battery)
 		}
 		last := "never"
-		if !x.LastBeat.IsZero() {
+		if x.IsFreeStrap() && f == cli.Table {
+			last = "-"
+		} else if !x.LastBeat.IsZero() {
 			last = x.LastBeat.Format(time.RFC3339)
 			if quiet := now.Sub(x.LastBeat); quiet > Silence && !x.Waits() {
 				last += ", silent for " + formatAge(quiet)
 			}
 		}
-		r.Add(x.Patient, cmp.Or(x.Patch, "-"), x.Gateway, state, battery, last, encrypted)
+		r.Add(patient, cmp.Or(x.Patch, "-"), x.Gateway, state, battery, last, encrypted)
 	}
-	if len(p.Patches)+len(p.unlisted) == 0 {
+	if len(p.Patches)+len(p.census.Judged) == 0 {
 		r.Notes = append(r.Notes, "no patch reports: an operator sees all patches, a querier only those of patients that a rule of the policy names")
 	}
-	if len(p.waitingPatches()) > 0 {
+	if len(p.waitingPatches(p.census)) > 0 {
 		r.Notes = append(r.Notes, "a waiting patch starts after statnet patient admit or move; if its patient has left, on its gateway: sudo statnet patch remove PATIENT")
 	}
 	for _, s := range p.UnreachableServers {
 		r.Notes = append(r.Notes, s+" does not answer: the patches of its gateways are missing")
 	}
-	for _, x := range p.unlisted {
-		r.Notes = append(r.Notes, x.String())
+	for _, x := range p.census.Judged {
+		if x.isUnexplained() {
+			r.Notes = append(r.Notes, x.String())
+		}
 	}
+	r.Notes = append(r.Notes, p.census.stockNotes()...)
 	return r
+}
+
+// describeStock returns the state of a stock strap that recorded nobody at the time of its report.
+func (p *Patches) describeStock(x Patch) string {
+	switch {
+	case x.Kind() == Offline:
+		return x.State
+	case p.census.isFree(x):
+		return "free"
+	}
+	return "not free"
+}
+
+// isUnexplained reports whether a patient has no row in the table, or a problem that her row does not show.
+func (p Patient) isUnexplained() bool {
+	return p.At.IsZero() || p.Obstacle != NoObstacle && p.Obstacle != NoStrap
 }
 
 func formatAge(d time.Duration) string {

@@ -55,7 +55,7 @@ func TestPatchesTable(t *testing.T) {
 	lost := strings.Join(p.lostPatients(), "\n")
 	must.Equal(t, lost, "gw-3: patient p-5: in no answer: store is damaged\ngw-3: patient p-6: failed: no such file")
 	p.add(&PatchReport{Gateway: "gw-4", At: now, Patches: []PatchState{{Patient: "p-7", Patch: "patch-7", State: "waiting: the policy"}}})
-	if got := strings.Join(p.waitingPatches(), "\n"); got != "gw-4: patch-7: waiting: the policy" || !strings.Contains(p.Rows(cli.Table, now).Notes[0], "patch remove") {
+	if got := strings.Join(p.waitingPatches(Census{}), "\n"); got != "gw-4: patch-7: waiting: the policy" || !strings.Contains(p.Rows(cli.Table, now).Notes[0], "patch remove") {
 		t.Errorf("waiting are %q, with the notes %q", got, p.Rows(cli.Table, now).Notes)
 	}
 	if notes := (&Patches{}).Rows(cli.Table, now).Notes; len(notes) != 1 || !strings.Contains(notes[0], "a rule of the policy names") {

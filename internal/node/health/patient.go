@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"statnet/internal/cli"
+	"statnet/internal/node/strap"
 )
 
 // Silence is how old a patient's last heartbeat or a gateway's last report may be before it is
@@ -20,7 +21,7 @@ type Condition int
 
 // The conditions of a patient. All but Recorded are problems.
 const (
-	Unknown    Condition = iota // her report has a state or a time that this build cannot interpret
+	Unknown    Condition = iota // her report has a state or a time that this build cannot interpret, or another strap than the policy
 	Recorded                    // a current, verified report has a recent heartbeat
 	Silent                      // her gateway gets no heartbeat from her
 	Omitted                     // her gateway leaves her out of every result
@@ -45,6 +46,10 @@ type Patient struct {
 	Condition Condition `json:"condition"`
 	Cause     string    `json:"cause,omitempty"` // unless she is recorded
 
+	// Strap is the stock strap that the policy lends her, and None if that is in doubt. See also [Patient.Wears].
+	Strap    strap.Number `json:"strap,omitempty"`
+	Obstacle Obstacle     `json:"-"`
+
 	Patch   PatchState `json:"-"` // as last reported
 	At      time.Time  `json:"-"` // of that report; zero if there is none
 	Arrived time.Time  `json:"-"` // at this gateway; in the distant past if that is not known
@@ -60,6 +65,9 @@ func (p Patient) HasLowBattery() bool {
 
 // String names a patient who is not recorded, with the cause.
 func (p Patient) String() string {
+	if p.Wears() != strap.None {
+		return fmt.Sprintf("%s: patient %s (%s): %s", p.Gateway, p.ID, p.Strap, p.Cause)
+	}
 	return fmt.Sprintf("%s: patient %s: %s", p.Gateway, p.ID, p.Cause)
 }
 
@@ -78,10 +86,21 @@ func (p *Patches) judge(id, gateway string, now time.Time) Patient {
 	return out
 }
 
-// Judge returns the verdict on the patient of a verified report.
+// Judge returns the verdict on the patient of a verified report. It takes the gateway's word for the strap that is hers.
 func (x Patch) Judge(now time.Time) Patient {
 	condition, cause := x.condition(now)
-	return Patient{ID: x.Patient, Gateway: x.Gateway, Condition: condition, Cause: cli.Printable(cause), Patch: x.PatchState, At: x.At}
+	out := Patient{ID: x.Patient, Gateway: x.Gateway, Condition: condition, Strap: x.Strap, Patch: x.PatchState, At: x.At}
+	switch {
+	case condition != Silent:
+	case x.Withheld != "":
+		out.Obstacle, cause = Withheld, "the gateway does not record the strap: "+x.Withheld
+	case x.Kind() == NoPatch:
+		out.Obstacle = NoStrap
+	case x.awaitsBeat() && !x.Kind().LosesData():
+		out.Obstacle = NoBeatYet
+	}
+	out.Cause = cli.Printable(cause)
+	return out
 }
 
 func (x Patch) condition(now time.Time) (c Condition, cause string) {
@@ -96,6 +115,8 @@ func (x Patch) condition(now time.Time) (c Condition, cause string) {
 		return Omitted, x.State
 	case kind.RecordsNothing():
 		return Silent, x.State
+	case x.awaitsBeat():
+		return Silent, x.describeWait(formatAge(max(quiet, 0)))
 	case x.LastBeat.IsZero():
 		return Silent, "no heartbeat yet (" + x.State + ")"
 	case hasStopped:
