@@ -14,6 +14,7 @@ import (
 	"statnet/chain/record"
 	"statnet/config"
 	"statnet/internal/cli"
+	"statnet/internal/node/health"
 	"statnet/internal/node/quorum"
 )
 
@@ -29,6 +30,7 @@ type amendment struct {
 	done     string    // the state that the edit brings about, for a repeated command
 	querier  string    // whose rights the output summarises; "" for none
 	repeated *transfer // whose next steps a repeated command prints; nil for none
+	lends    *loan     // without its gateway; nil for none
 }
 
 // signing identifies the signers of an amendment.
@@ -82,9 +84,15 @@ func refusedPolicy(err error) error {
 // is in force if enough officers have signed, and writes a proposal file otherwise. If another
 // policy reaches the ledger first, amend applies the edit to that one.
 func amend(ctx context.Context, l *ledger, a amendment, by signing) (out *Outcome, err error) {
+	var reports *health.Patches
+	if a.lends != nil {
+		if reports, err = l.reports(ctx); err != nil {
+			return nil, err
+		}
+	}
 	err = l.read(ctx, func(c ledgerCopy) error {
 		for attempt := 1; ; attempt++ {
-			var d draft
+			d := draft{reports: reports}
 			c.View(func(s *fsm.State) { err = d.prepare(s, l.origin, a, by) })
 			if out = d.out; err != nil || d.policy == nil || !by.yes {
 				return err
@@ -122,6 +130,26 @@ type draft struct {
 	approvals []record.Approval
 	file      string
 	resumed   bool // file has this proposal already
+
+	next    *config.Cluster // in force after the amendment
+	reports *health.Patches // nil unless the amendment lends a strap
+}
+
+// derive applies an amendment to the policy in force, and sets the body if that changes anything.
+func (d *draft) derive(s *fsm.State, a amendment) (err error) {
+	if d.next, err = a.apply(s, ledgerTime(s)); err != nil {
+		return err
+	}
+	if len(clusterChanges(s.Cluster(), d.next)) == 0 {
+		return nil
+	}
+	if d.body, err = derivePolicy(s, d.next); err != nil {
+		return err
+	}
+	if keys, _ := d.approvers(s); len(keys) == 0 {
+		return refusedPolicy(errors.New("cluster.yaml names no data protection officer, so the policy cannot be changed"))
+	}
+	return nil
 }
 
 func (d *draft) prepare(s *fsm.State, origin string, a amendment, by signing) error {
@@ -129,20 +157,17 @@ func (d *draft) prepare(s *fsm.State, origin string, a amendment, by signing) er
 	if err != nil {
 		return err
 	}
-	next, err := a.apply(s, ledgerTime(s))
-	if err != nil {
+	if err := d.derive(s, a); err != nil {
 		return err
 	}
-	if len(clusterChanges(s.Cluster(), next)) == 0 {
+	if d.policy == nil {
 		d.out, err = nothingToDo(s, a)
 		return err
 	}
-	if d.body, err = derivePolicy(s, next); err != nil {
-		return err
-	}
-	keys, need := d.approvers(s)
-	if len(keys) == 0 {
-		return refusedPolicy(errors.New("cluster.yaml names no data protection officer, so the policy cannot be changed"))
+	if a.lends != nil {
+		if err := checkLoans(newLoans(s.Cluster(), d.next), d.reports); err != nil {
+			return err
+		}
 	}
 	if err := d.chooseFile(s, origin, a, by.file); err != nil && by.yes { // a preview shows the proposal that --yes would resume
 		return err
@@ -154,10 +179,12 @@ func (d *draft) prepare(s *fsm.State, origin string, a amendment, by signing) er
 			}
 		}
 	}
+	_, need := d.approvers(s)
 	d.out = d.outcome("")
+	d.out.loan = a.loanIn(d.next)
 	d.out.Changes, d.out.Needed, d.out.Next, d.out.Preview = d.changes(s), need, d.nextSteps(s), !by.yes
 	if a.querier != "" {
-		d.out.summary = summariseRights(a.querier, s.Cluster(), next, ledgerTime(s))
+		d.out.summary = summariseRights(a.querier, s.Cluster(), d.next, ledgerTime(s))
 	}
 	for _, x := range d.approvals {
 		d.out.Approvals = append(d.out.Approvals, x.Path)
@@ -168,6 +195,7 @@ func (d *draft) prepare(s *fsm.State, origin string, a amendment, by signing) er
 func nothingToDo(s *fsm.State, a amendment) (*Outcome, error) {
 	out := body{policy: &record.PolicyBody{Seq: s.Policy().Seq}}.outcome("")
 	out.Changes, out.Unchanged = []string{"nothing to do: " + a.done}, true
+	out.loan = a.loanIn(s.Cluster())
 	if t := a.repeated; t != nil {
 		if t.to == "" && len(s.Holdings(t.patient)) == 0 { // a typing error must not pass for a discharge
 			return nil, cli.Usagef("statnet patient list", "PATIENT %s: was never admitted", t.patient)

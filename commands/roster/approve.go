@@ -32,6 +32,7 @@ type Outcome struct {
 	Leaf      *uint64  `json:"leaf,omitempty"` // of the record, once submitted
 	waits     bool     // on the ledger, and not in force yet
 	summary   []string // of a grant or revocation, in sentences
+	loan      *loan    // that the command asked for
 
 	Preview   bool     `json:"preview,omitempty"`   // the change was only shown
 	Unchanged bool     `json:"unchanged,omitempty"` // there was nothing to do

@@ -1,7 +1,9 @@
 package roster
 
 import (
+	"cmp"
 	"errors"
+	"fmt"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -10,6 +12,7 @@ import (
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/internal/node"
+	"statnet/internal/node/strap"
 )
 
 // amendHelp ends the help of every command that amends the policy.
@@ -36,11 +39,15 @@ func asAmendingCommand(cmd *cobra.Command, of func(arg string) (amendment, error
 			return err
 		}
 		var out *Outcome
+		var unconfirmed error // follows the outcome, because the change is made
 		if err := withNode(cmd, func(n *node.Node) (_ result, err error) {
-			out, err = amend(cmd.Context(), ledgerOf(n), a, by)
+			l := ledgerOf(n)
+			if out, err = amend(cmd.Context(), l, a, by); err == nil {
+				unconfirmed = out.confirmLoan(cmd.Context(), l)
+			}
 			return out, err
 		}, config.RoleOperator); err != nil || !out.Preview {
-			return err
+			return cmp.Or(err, unconfirmed)
 		}
 		return &cli.Error{Code: cli.Usage, Preview: true, What: "nothing is changed yet",
 			Next: "to apply it, add --yes --officer-key FILE; --yes alone writes a proposal for the officers"}
@@ -61,42 +68,86 @@ func requireGateway(cmd *cobra.Command, gateway string) error {
 
 func patientAdmit() *cobra.Command {
 	var gateway string
-	var cohorts, doctors []string
+	var cohorts, doctors, ecg []string
+	var lent strapChoice
 	cmd := &cobra.Command{
-		Use: "admit PATIENT --gateway ID", Short: "Admit a patient: assign a gateway, cohorts and doctors",
+		Use: "admit PATIENT --gateway ID", Short: "Admit a patient: assign a gateway, doctors and a strap",
 		Long: `Amends the policy to assign PATIENT, a pseudonym of your choice, to the gateway. The
 patient joins every cohort that has all patients or, with --cohort, those cohorts and
-"all". If the patient is already at that gateway, only cohorts and doctors are added.
+"all". If the patient is already at that gateway, only what the flags give is added.
 
 Each --doctor may query the patient by name. The patient is added to the doctor's rules
 that name all patients of the same cohorts; failing that, to the doctor's clinical rule
-with the most patients; failing that, to a new rule for every statistic but ecg.`,
-		Example: "  sudo statnet patient admit p-0010 --gateway gw-1 --doctor dr-a --officer-key /media/usb/dpo-1.key --yes",
-		Args:    cli.Exactly[*cobra.Command](1, "PATIENT", "statnet patient admit p-0010 --gateway gw-1"),
+with the most patients; failing that, to a new rule for every statistic but ecg.
+
+--strap lends one of the gateway's stock straps, which its current report must show as
+free, and waits until the gateway confirms the loan. Repeat the command with another
+number to swap the strap, or with none to return it.`,
+		Example: "  sudo statnet patient admit p-0010 --gateway gw-1 --doctor dr-a --ecg dr-a --strap 7 --officer-key /media/usb/dpo-1.key --yes\n" +
+			"  sudo statnet patient admit p-0010 --gateway gw-1 --strap 8 --officer-key /media/usb/dpo-1.key --yes",
+		Args: cli.Exactly[*cobra.Command](1, "PATIENT", "statnet patient admit p-0010 --gateway gw-1"),
 	}
 	f := cmd.Flags()
 	f.StringVar(&gateway, "gateway", "", "gateway that records the patient")
 	f.StringSliceVar(&doctors, "doctor", nil, "querier who treats the patient and may query the patient by name; repeatable")
 	f.StringSliceVar(&cohorts, "cohort", nil, "cohort that the patient joins; repeatable (default: those that have all patients)")
+	f.StringSliceVar(&ecg, "ecg", nil, "querier who may see the patient's trend with ECG; repeatable")
+	f.Var(&lent, "strap", "number on the strap that the patient is to wear, or none")
 	return asAmendingCommand(cmd, func(patient string) (amendment, error) {
-		return admitPatient(patient, gateway, cohorts, doctors), requireGateway(cmd, gateway)
+		return lent.extend(withECG(admitPatient(patient, gateway, cohorts, doctors), patient, ecg), patient), requireGateway(cmd, gateway)
 	})
 }
 
 func patientMove() *cobra.Command {
 	var gateway string
+	var lent strapChoice
 	cmd := &cobra.Command{
 		Use: "move PATIENT --gateway ID", Short: "Move a patient to another gateway",
 		Long: `Amends the policy to assign PATIENT to another gateway. Cohorts and doctors are
 unchanged. The old gateway keeps its recordings and answers for the time in which it
-held the patient, so results about earlier times need it to keep running.`,
-		Example: "  sudo statnet patient move p-0010 --gateway gw-2 --officer-key /media/usb/dpo-1.key --yes",
+held the patient, so results about earlier times need it to keep running.
+
+A strap belongs to one gateway, so the patient returns hers. --strap lends her one of
+the new gateway, as in statnet patient admit.`,
+		Example: "  sudo statnet patient move p-0010 --gateway gw-2 --strap 12 --officer-key /media/usb/dpo-1.key --yes",
 		Args:    cli.Exactly[*cobra.Command](1, "PATIENT", "statnet patient move p-0010 --gateway gw-2"),
 	}
 	cmd.Flags().StringVar(&gateway, "gateway", "", "gateway that records the patient from now on")
+	cmd.Flags().Var(&lent, "strap", "number on the strap of that gateway that the patient is to wear, or none")
 	return asAmendingCommand(cmd, func(patient string) (amendment, error) {
-		return movePatient(patient, gateway), requireGateway(cmd, gateway)
+		return lent.extend(movePatient(patient, gateway), patient), requireGateway(cmd, gateway)
 	})
+}
+
+// strapChoice is the value of --strap: a strap's number, or "none".
+type strapChoice struct {
+	given  string
+	number strap.Number
+}
+
+func (c *strapChoice) String() string { return c.given }
+
+func (c *strapChoice) Type() string { return "number" }
+
+func (c *strapChoice) Set(value string) (err error) {
+	if c.given != "" {
+		return errors.New("a patient wears one strap")
+	}
+	if c.given = value; value == "none" {
+		return nil
+	}
+	if c.number, err = strap.Parse(value); err != nil {
+		return fmt.Errorf("%w, or none", err)
+	}
+	return nil
+}
+
+// extend adds the choice to an amendment, if the flag was given.
+func (c *strapChoice) extend(a amendment, patient string) amendment {
+	if c.given == "" {
+		return a
+	}
+	return withStrap(a, patient, c.number)
 }
 
 func patientDischarge() *cobra.Command {
@@ -104,7 +155,7 @@ func patientDischarge() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "discharge PATIENT", Short: "End a patient's admission; the doctors keep access to it for a time",
 		Long: `Amends the policy to remove PATIENT from the gateway, all cohorts and all rules. A
-cohort that has no other patient is removed too.
+cohort that has no other patient is removed too, and a lent strap is returned.
 
 A discharge erases nothing. Results about earlier times include the patient until
 statnet patient erase has run on every gateway that the command lists.
@@ -144,7 +195,7 @@ func (p *accessPeriod) Set(value string) error {
 
 func patientList() *cobra.Command {
 	return &cobra.Command{
-		Use: "list", Short: "List the admitted patients with their gateways, cohorts and doctors", Args: cobra.NoArgs,
+		Use: "list", Short: "List the admitted patients with their gateways, cohorts, doctors and straps", Args: cobra.NoArgs,
 		Long: "Reads the policy in force from the ledger, on any node's or doctor's machine. A\npatient's doctors are the queriers who may query the patient by name. The\ndischarged patients whom a doctor may still query follow the table.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return withNode(cmd, func(n *node.Node) (result, error) {

@@ -25,7 +25,7 @@ func TestGrantAndRevoke(t *testing.T) {
 		{grantRights(grant{Querier: "dr-b", Cohorts: ward, Statistics: ids("count")}, false), []string{"~ dr-b, rule 1: statistics gains count"}},
 		{grantRights(grant{Querier: "dr-b", Cohorts: ward, Statistics: ids("mean variance count"), MinCohort: 5}, false), []string{"~ dr-b, rule 1: min_cohort 3 becomes 5"}},
 		{grantRights(grant{Querier: "dr-b", Patients: ids("p-0001"), Statistics: ids("ecg")}, false),
-			[]string{"+ dr-b, rule 2: may query ecg course of rr hr about each of p-0001 for purpose clinical; min_cohort 5, " + limits}},
+			[]string{"+ dr-b, rule 2: may query ecg course of rr hr about each of p-0001 for purpose clinical; min_cohort 5, " + limits, "+ dr-b may see the ECG of p-0001"}},
 		{revokeRights(grant{Querier: "dr-b", Statistics: ids("course count")}), []string{"~ dr-b, rule 1: statistics loses count",
 			"- dr-b, rule 2: may query ecg course of rr hr about each of p-0001 for purpose clinical; min_cohort 5, " + limits}},
 		{grantRights(grant{Querier: "dr-b", Cohorts: ward, Statistics: ids("mean variance")}, true), []string{"~ dr-b, rule 1: patients gains p-0001 p-0002 p-0003 p-0004 p-0005 p-0006"}},

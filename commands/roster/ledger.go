@@ -8,6 +8,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/internal/node"
+	"statnet/internal/node/health"
 )
 
 // ledger is the part of a node that a change needs. Tests replace its functions.
@@ -16,6 +17,8 @@ type ledger struct {
 	key    record.Signer // of the node, which submits the record
 	read   func(ctx context.Context, use func(ledgerCopy) error) error
 	submit func(ctx context.Context, leaf []byte) (index uint64, err error)
+	// reports returns the gateways' verified reports. It reads the ledger, so it must not be called within read.
+	reports func(ctx context.Context) (*health.Patches, error)
 
 	previews previews
 }
@@ -31,7 +34,14 @@ func ledgerOf(n *node.Node) *ledger {
 	read := func(ctx context.Context, use func(ledgerCopy) error) error {
 		return n.Read(ctx, func(f *chain.Follower) error { return use(f) })
 	}
-	return &ledger{origin: n.Origin, key: n.Key, read: read, submit: n.Verifiers.Submit,
+	reports := func(ctx context.Context) (*health.Patches, error) {
+		verified, err := health.FetchPatches(ctx, n)
+		if verified == nil {
+			return nil, err
+		}
+		return verified, nil // a report that cannot be verified counts as none
+	}
+	return &ledger{origin: n.Origin, key: n.Key, read: read, submit: n.Verifiers.Submit, reports: reports,
 		previews: previews(filepath.Join(n.Config.DataDir, "previews"))}
 }
 

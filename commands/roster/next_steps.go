@@ -7,6 +7,7 @@ import (
 
 	"statnet/chain/fsm"
 	"statnet/config"
+	"statnet/internal/node/strap"
 )
 
 // gatewaysOf lists the gateways that ever held a patient, oldest first. retired are those that have
@@ -33,6 +34,7 @@ func (b body) nextSteps(s *fsm.State) (out []string) {
 		return nil
 	}
 	moved := transfers(now, next)
+	out = loanSteps(now, next)
 	for _, t := range moved {
 		out = append(out, t.nextSteps(s, next)...)
 	}
@@ -54,7 +56,7 @@ func describeRights(querier string, rules []config.Rule) string {
 // nextSteps lists the steps to take after a patient's admission, move or discharge, once next is in force.
 func (t transfer) nextSteps(s *fsm.State, next *config.Cluster) (out []string) {
 	if t.to != "" {
-		return t.stepsAfterArrival(s)
+		return t.stepsAfterArrival(s, next)
 	}
 	running, retired := gatewaysOf(s, t.patient)
 	if len(running) > 0 {
@@ -73,10 +75,16 @@ func (t transfer) nextSteps(s *fsm.State, next *config.Cluster) (out []string) {
 	return out
 }
 
-// stepsAfterArrival names the patch to assign, and says whether queries include what other gateways have
+// stepsAfterArrival says how the patient gets a patch, and says whether queries include what other gateways have
 // recorded of the patient.
-func (t transfer) stepsAfterArrival(s *fsm.State) []string {
-	out := []string{fmt.Sprintf("on %s, unless the patient's patch is assigned there: sudo statnet patch assign %s ADDRESS", t.to, t.patient)}
+func (t transfer) stepsAfterArrival(s *fsm.State, next *config.Cluster) (out []string) {
+	switch {
+	case hasLoan(next, t.patient):
+	case len(strap.Loans(s.Cluster())) > 0: // this home lends its straps
+		out = append(out, fmt.Sprintf("to lend %s a strap: sudo statnet patient admit %[1]s --gateway %s --strap NUMBER", t.patient, t.to))
+	default:
+		out = append(out, fmt.Sprintf("on %s, unless the patient's patch is assigned there: sudo statnet patch assign %s ADDRESS", t.to, t.patient))
+	}
 	running, _ := gatewaysOf(s, t.patient)
 	earlier := without(union(running, []string{t.from}), []string{t.to, ""})
 	var answering []string

@@ -4,11 +4,13 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
 	"statnet/config"
 	"statnet/internal/cli"
+	"statnet/internal/node/strap"
 )
 
 // Patients is the output of `statnet patient list`.
@@ -41,13 +43,15 @@ type Patient struct {
 	GatewayRemoved bool     `json:"gateway_removed,omitempty"` // from the roster: no gateway answers for the patient
 	Cohorts        []string `json:"cohorts"`
 	Doctors        []string `json:"doctors"` // the queriers who may name the patient
+
+	Straps []strap.Number `json:"straps,omitempty"` // that the policy lends her; more than one records nobody
 }
 
 func patientsOf(c *config.Cluster, now time.Time) Patients {
 	out := Patients{Schema: "statnet.patients.v1", Patients: []Patient{}, Former: pastAdmissions(c, now)}
 	for _, id := range patientIDs(c) {
 		g, _ := c.GatewayOf(id)
-		out.Patients = append(out.Patients, Patient{id, g.ID, g.Removed, append([]string{}, cohortsOf(c, id)...), append([]string{}, doctorsOf(c, id)...)})
+		out.Patients = append(out.Patients, Patient{id, g.ID, g.Removed, append([]string{}, cohortsOf(c, id)...), append([]string{}, doctorsOf(c, id)...), strap.LentTo(c, id)})
 	}
 	return out
 }
@@ -80,10 +84,26 @@ func (x PastAdmission) note() string {
 	return fmt.Sprintf("former patient %s, admission %d: %s", x.Patient, x.Admission, strings.Join(rights, ", "))
 }
 
+func (p Patient) strapNumbers() string {
+	var numbers []string
+	for _, n := range p.Straps {
+		numbers = append(numbers, strconv.Itoa(int(n)))
+	}
+	return cmp.Or(joinNames(numbers), "-")
+}
+
 func (l Patients) rows() cli.Rows {
 	r := cli.Rows{Head: []string{"patient", "gateway", "cohorts", "doctors"}}
+	lends := slices.ContainsFunc(l.Patients, func(p Patient) bool { return len(p.Straps) > 0 })
+	if lends {
+		r.Head = append(r.Head, "strap")
+	}
 	for _, p := range l.Patients {
-		r.Add(p.ID, p.Gateway, cmp.Or(strings.Join(p.Cohorts, " "), "-"), cmp.Or(strings.Join(p.Doctors, " "), "-"))
+		cells := []any{p.ID, p.Gateway, cmp.Or(strings.Join(p.Cohorts, " "), "-"), cmp.Or(strings.Join(p.Doctors, " "), "-")}
+		if lends {
+			cells = append(cells, p.strapNumbers())
+		}
+		r.Add(cells...)
 		if p.GatewayRemoved {
 			r.Notes = append(r.Notes, p.Gateway+" has left the roster: statnet patient move "+p.ID+" --gateway ID")
 		}

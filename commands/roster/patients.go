@@ -10,6 +10,7 @@ import (
 	"statnet/chain/record"
 	"statnet/config"
 	"statnet/internal/cli"
+	"statnet/internal/node/strap"
 )
 
 // cohortAll is the id that `statnet init` gives to the cohort of every patient.
@@ -21,6 +22,9 @@ func admitPatient(patient, gateway string, cohorts, doctors []string) amendment 
 	edit := func(s *fsm.State, c *config.Cluster, _ time.Time) error {
 		if !config.ValidID(patient) {
 			return cli.Usagef("statnet patient list", "PATIENT %q: must be a pseudonym of 1 to 63 of a-z, 0-9 and '-', e.g. p-0010", patient)
+		}
+		if n, isLabel := strap.InStock(c, patient); isLabel && len(strap.Borrowers(c, n)) > 0 {
+			return cli.Usagef("choose another pseudonym", "PATIENT %s: is the label of %s, which is lent", patient, n)
 		}
 		g, err := gatewayInRoster(c, gateway)
 		if err != nil {
@@ -45,8 +49,29 @@ func admitPatient(patient, gateway string, cohorts, doctors []string) amendment 
 		repeated: &transfer{patient: patient, to: gateway}}
 }
 
+// withECG extends an amendment so that the queriers may see the patient's ECG.
+func withECG(a amendment, patient string, queriers []string) amendment {
+	first := a.edit
+	a.edit = func(s *fsm.State, c *config.Cluster, now time.Time) error {
+		if err := first(s, c, now); err != nil {
+			return err
+		}
+		for _, id := range queriers {
+			if err := checkQuerier(c, "--ecg", id); err != nil {
+				return err
+			}
+			right := grantRights(grant{Querier: id, Patients: []string{patient}, Statistics: []string{config.ECG}}, false)
+			if err := right.edit(s, c, now); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+	return a
+}
+
 // movePatient returns the amendment that assigns a patient to another gateway. Cohorts and doctors
-// are unchanged.
+// are unchanged. She returns her strap, which belongs to the old gateway.
 func movePatient(patient, gateway string) amendment {
 	edit := func(_ *fsm.State, c *config.Cluster, _ time.Time) error {
 		to, err := gatewayInRoster(c, gateway)
@@ -59,6 +84,7 @@ func movePatient(patient, gateway string) amendment {
 		}
 		if from.ID != to.ID {
 			from.Patients, to.Patients = without(from.Patients, []string{patient}), union(to.Patients, []string{patient})
+			strap.Return(c, patient)
 		}
 		return nil
 	}
@@ -77,6 +103,7 @@ func dischargePatient(patient string, access time.Duration) amendment {
 		if access > 0 && s.Has(fsm.FormerPatients) {
 			keepAccess(s, c, patient, now, access)
 		}
+		strap.Return(c, patient)
 		gone := []string{patient}
 		g.Patients = without(g.Patients, gone)
 		var emptied []string
@@ -122,7 +149,7 @@ func memberIDs(c *config.Cluster, role string) (out []string) {
 }
 
 func cohortIDs(c *config.Cluster) (out []string) {
-	for _, h := range c.Cohorts {
+	for _, h := range strap.Cohorts(c) {
 		out = append(out, h.ID)
 	}
 	return out
@@ -131,7 +158,7 @@ func cohortIDs(c *config.Cluster) (out []string) {
 // completeCohorts returns the cohorts that have every patient.
 func completeCohorts(c *config.Cluster) (out []string) {
 	all := patientIDs(c)
-	for _, h := range c.Cohorts {
+	for _, h := range strap.Cohorts(c) {
 		if includes(h.Patients, all) {
 			out = append(out, h.ID)
 		}
@@ -170,6 +197,9 @@ func everExisted(s *fsm.State, cohort string) bool {
 // mayCreate allows it.
 func joinCohorts(s *fsm.State, c *config.Cluster, cohorts, patients []string) error {
 	for _, id := range cohorts {
+		if strap.IsLoan(c, id) {
+			return cli.Usagef("statnet patient admit --help; --strap lends a strap", "--cohort %s: is the label of a strap", id)
+		}
 		if h, ok := c.Cohort(id); ok {
 			h.Patients = union(h.Patients, patients)
 		} else if mayCreate(s, id) {
@@ -186,7 +216,7 @@ func unknownCohort(c *config.Cluster, id string) error {
 }
 
 func cohortsOf(c *config.Cluster, patient string) (out []string) {
-	for _, h := range c.Cohorts {
+	for _, h := range strap.Cohorts(c) {
 		if slices.Contains(h.Patients, patient) {
 			out = append(out, h.ID)
 		}

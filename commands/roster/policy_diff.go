@@ -9,6 +9,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/config"
+	"statnet/internal/node/strap"
 )
 
 // noChange is the preview of a policy that leaves the effective state as it is.
@@ -21,7 +22,7 @@ func policyChanges(s *fsm.State, b *record.PolicyBody) []string {
 	if err != nil {
 		return []string{"the document does not fit the roster: " + err.Error()}
 	}
-	out := slices.Concat(clusterChanges(s.Cluster(), next), endChanges(s, b.To), warnings(s, next))
+	out := slices.Concat(clusterChanges(s.Cluster(), next), ecgGains(s.Cluster(), next), endChanges(s, b.To), warnings(s, next))
 	if len(out) == 0 {
 		out = append(out, noChange)
 	}
@@ -71,9 +72,29 @@ func clusterChanges(now, next *config.Cluster) (out []string) {
 			out = append(out, fmt.Sprintf("~ gateway/%s: server %s becomes %s", g.ID, old.Server, g.Server))
 		}
 	}
+	out = append(out, loanChanges(now, next)...)
 	out = append(out, cohortChanges(now, next)...)
 	for _, q := range next.Queriers {
 		out = append(out, ruleChanges(now.Rules(q.ID), next.Rules(q.ID))...)
+	}
+	return out
+}
+
+// ecgGains names the patients whose ECG a querier may see for the first time, by whichever rule.
+func ecgGains(now, next *config.Cluster) (out []string) {
+	for _, id := range memberIDs(next, config.RoleQuerier) {
+		if gained := without(patientsWithECG(next.Rules(id)), patientsWithECG(now.Rules(id))); len(gained) > 0 {
+			out = append(out, fmt.Sprintf("+ %s may see the ECG of %s", id, joinNames(gained)))
+		}
+	}
+	return out
+}
+
+func patientsWithECG(rules []config.Rule) (out []string) {
+	for _, r := range rules {
+		if slices.Contains(r.Statistics, config.ECG) {
+			out = union(out, r.Patients)
+		}
 	}
 	return out
 }
@@ -118,13 +139,13 @@ func cohortChanges(now, next *config.Cluster) (out []string) {
 	describe := func(h config.Cohort) string {
 		return fmt.Sprintf("cohort %s: %s: %s", h.ID, countPatients(len(h.Patients)), joinNames(h.Patients))
 	}
-	for _, h := range now.Cohorts {
-		if _, ok := next.Cohort(h.ID); !ok {
+	for _, h := range strap.Cohorts(now) {
+		if _, ok := next.Cohort(h.ID); !ok || strap.IsLoan(next, h.ID) {
 			out = append(out, "- "+describe(h))
 		}
 	}
-	for _, h := range next.Cohorts {
-		if old, ok := now.Cohort(h.ID); !ok {
+	for _, h := range strap.Cohorts(next) {
+		if old, ok := now.Cohort(h.ID); !ok || strap.IsLoan(now, h.ID) {
 			out = append(out, "+ "+describe(h))
 		} else if change := setChange(old.Patients, h.Patients); change != "" {
 			out = append(out, fmt.Sprintf("~ cohort %s %s, and then has %s", h.ID, change, countPatients(len(h.Patients))))

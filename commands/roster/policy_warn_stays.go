@@ -33,6 +33,10 @@ func departureWarnings(s *fsm.State, next *config.Cluster) (out []string) {
 	}
 	for _, w := range ways {
 		out = append(out, describeDeparture(s, joinNames(patients[w]), w.from, w.to)...)
+		hasOwnPatch := func(patient string) bool { return !hasLoan(s.Cluster(), patient) && !hasLoan(next, patient) }
+		if w.to != "" && slices.ContainsFunc(patients[w], hasOwnPatch) {
+			out = append(out, "! after the move, assign each patch on "+w.to)
+		}
 	}
 	return out
 }
@@ -40,16 +44,15 @@ func departureWarnings(s *fsm.State, next *config.Cluster) (out []string) {
 // describeDeparture returns the warnings about patients who leave gateways. to is empty for a discharge.
 func describeDeparture(s *fsm.State, patients, from, to string) []string {
 	lack := fmt.Sprintf("! results about earlier times will lack what %s recorded of %s: save the reports that you need first", from, patients)
-	assign := "! after the move, assign each patch on " + to
 	switch {
 	case !s.Has(fsm.Stays) && to == "":
 		return []string{lack, "! the recordings stay on " + from + " until they are erased"}
 	case !s.Has(fsm.Stays):
-		return []string{lack, assign}
+		return []string{lack}
 	case to == "":
 		return []string{fmt.Sprintf("! a discharge erases nothing: results about earlier times include %s until the data is erased on %s", patients, from)}
 	}
-	return []string{fmt.Sprintf("! results about earlier times include what %s recorded of %s only while %[1]s is in the roster and answers", from, patients), assign}
+	return []string{fmt.Sprintf("! results about earlier times include what %s recorded of %s only while %[1]s is in the roster and answers", from, patients)}
 }
 
 // formerWarnings states the rights to past admissions that queriers keep and lose.

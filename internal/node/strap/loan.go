@@ -108,25 +108,17 @@ func Lend(c *config.Cluster, n Number, patient string) error {
 		return nil
 	}
 	if others := without(Borrowers(c, n), patient); len(others) > 0 {
-		return fmt.Errorf("%s is lent to %s", n, strings.Join(others, " and "))
+		return fmt.Errorf("it is lent to %s", strings.Join(others, " and "))
 	}
 	Return(c, patient)
 	c.Cohorts = append(c.Cohorts, config.Cohort{ID: n.Label(), Patients: []string{patient}})
 	return nil
 }
 
-// Return ends every loan to a patient.
+// Return ends every loan to a patient. It ends one that she shares for all, because nothing shows who has that strap on.
 func Return(c *config.Cluster, patient string) {
-	var kept []config.Cohort
-	for _, h := range c.Cohorts {
-		if IsLoan(c, h.ID) {
-			if h.Patients = without(h.Patients, patient); len(h.Patients) == 0 {
-				continue
-			}
-		}
-		kept = append(kept, h)
-	}
-	c.Cohorts = kept
+	isHers := func(h config.Cohort) bool { return IsLoan(c, h.ID) && slices.Contains(h.Patients, patient) }
+	c.Cohorts = slices.DeleteFunc(slices.Clone(c.Cohorts), isHers)
 }
 
 func without(patients []string, patient string) []string {

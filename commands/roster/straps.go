@@ -1,0 +1,142 @@
+package roster
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"statnet/chain/fsm"
+	"statnet/config"
+	"statnet/internal/cli"
+	"statnet/internal/node/strap"
+)
+
+// loan is a strap of a gateway that is to record a patient.
+type loan struct {
+	strap            strap.Number
+	patient, gateway string
+}
+
+// withStrap extends an amendment so that the patient wears this strap and no other. strap.None returns hers.
+func withStrap(a amendment, patient string, n strap.Number) amendment {
+	first := a.edit
+	a.edit = func(s *fsm.State, c *config.Cluster, now time.Time) error {
+		if err := first(s, c, now); err != nil {
+			return err
+		}
+		if n == strap.None {
+			strap.Return(c, patient)
+			return nil
+		}
+		if err := strap.Lend(c, n, patient); err != nil {
+			return &cli.Error{Code: cli.Usage, What: n.String() + " cannot be lent", Cause: err.Error(), Next: chooseAnotherStrap}
+		}
+		return nil
+	}
+	if n == strap.None {
+		a.done += ", and has no strap"
+		return a
+	}
+	a.done += ", and wears " + n.String()
+	a.lends = &loan{strap: n, patient: patient}
+	return a
+}
+
+// loanIn returns the loan that the amendment asks for, at the gateway that a cluster gives its patient, or nil.
+func (a amendment) loanIn(c *config.Cluster) *loan {
+	if a.lends == nil {
+		return nil
+	}
+	return &loan{a.lends.strap, a.lends.patient, gatewaysByPatient(c)[a.lends.patient]}
+}
+
+// newLoans returns the loans of next that are new to their patient or to her gateway.
+func newLoans(now, next *config.Cluster) (out []loan) {
+	from, to := gatewaysByPatient(now), gatewaysByPatient(next)
+	for _, l := range strap.Loans(next) {
+		patient := strap.Wearer(next, l.Strap)
+		if patient == "" {
+			continue
+		}
+		hadIt := slices.Contains(strap.Borrowers(now, l.Strap), patient)
+		if !hadIt || from[patient] != to[patient] {
+			out = append(out, loan{l.Strap, patient, to[patient]})
+		}
+	}
+	return out
+}
+
+// endedLoans returns the loans of now that next lacks, without their gateways.
+func endedLoans(now, next *config.Cluster) (out []loan) {
+	for _, l := range strap.Loans(now) {
+		for _, patient := range without(l.Patients, strap.Borrowers(next, l.Strap)) {
+			out = append(out, loan{strap: l.Strap, patient: patient})
+		}
+	}
+	return out
+}
+
+// loanChanges names each strap whose wearer changes.
+func loanChanges(now, next *config.Cluster) (out []string) {
+	for _, l := range endedLoans(now, next) {
+		out = append(out, fmt.Sprintf("- %s returns %s", l.patient, l.strap))
+	}
+	for _, l := range strap.Loans(next) {
+		wearer := strap.Wearer(next, l.Strap)
+		isUnchanged := wearer == strap.Wearer(now, l.Strap) && sameSet(l.Patients, strap.Borrowers(now, l.Strap))
+		switch {
+		case isUnchanged:
+		case wearer == "":
+			out = append(out, fmt.Sprintf("~ %s is lent to %s, and records NOBODY: %s", l.Strap, enumerate(l.Patients), strap.Doubt(next, l.Patients[0])))
+		default:
+			out = append(out, fmt.Sprintf("+ %s wears %s", wearer, l.Strap))
+		}
+	}
+	return out
+}
+
+// loanWarnings warns of a patient who is left without a strap, and of the changes that could put a
+// heartbeat under another name. Only an edited document or a gateway's replacement makes those.
+func loanWarnings(now, next *config.Cluster) (out []string) {
+	for _, patient := range common(patientIDs(now), patientIDs(next)) {
+		if hasLoan(now, patient) && !hasLoan(next, patient) {
+			out = append(out, "! "+patient+" is left without a strap")
+		}
+	}
+	for _, l := range newLoans(now, next) {
+		former := strap.Borrowers(now, l.strap)
+		if others := without(former, []string{l.patient}); len(others) > 0 {
+			out = append(out, fmt.Sprintf("! %s passes straight from %s to %s: nobody may wear it from before the signature until %s reports the change",
+				l.strap, enumerate(others), l.patient, l.gateway))
+		} else if len(former) > 0 {
+			out = append(out, fmt.Sprintf("! %s keeps %s, but a strap belongs to one gateway: %s records it only if it is assigned there", l.patient, l.strap, l.gateway))
+		}
+	}
+	for _, patient := range without(patientIDs(next), patientIDs(now)) {
+		if n, isLabel := strap.FromLabel(patient); isLabel {
+			out = append(out, fmt.Sprintf("! the pseudonym %s is the label of a stock strap: whoever wears %s is recorded under it", patient, n))
+		}
+	}
+	return out
+}
+
+func hasLoan(c *config.Cluster, patient string) bool { return len(strap.LentTo(c, patient)) > 0 }
+
+// loanSteps lists what staff do with the straps once next is in force.
+func loanSteps(now, next *config.Cluster) (out []string) {
+	for _, l := range endedLoans(now, next) {
+		out = append(out, fmt.Sprintf("take %s off %s", l.strap, l.patient))
+	}
+	for _, l := range newLoans(now, next) {
+		out = append(out, l.stepUntilConfirmed())
+	}
+	return out
+}
+
+func (l loan) stepUntilConfirmed() string {
+	return fmt.Sprintf("put %s on %s only once %s confirms the loan: statnet status --patches", l.strap, l.patient, l.gateway)
+}
+
+func (l loan) stepOnceConfirmed() string {
+	return fmt.Sprintf("%s has confirmed the loan: put %s on %s", l.gateway, l.strap, l.patient)
+}

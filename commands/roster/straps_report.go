@@ -1,0 +1,115 @@
+package roster
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"statnet/internal/cli"
+	"statnet/internal/node/health"
+	"statnet/internal/node/strap"
+)
+
+// A gateway reports within seconds of a new policy, and every minute in any case.
+const (
+	confirmPoll    = 2 * time.Second
+	confirmTimeout = 90 * time.Second
+)
+
+const chooseAnotherStrap = "check the number on the strap; statnet status --patches lists the free ones"
+
+// check returns why the gateways' reports forbid a loan, or nil. The policy alone cannot show that a strap is
+// free, because a gateway that is offline goes on recording it for its former wearer.
+func (l loan) check(reports *health.Patches, now time.Time) error {
+	own := slices.DeleteFunc(slices.Clone(reports.Patches), func(x health.Patch) bool { return x.Gateway != l.gateway })
+	if len(own) == 0 {
+		return l.refuse(cli.Unavailable, l.gateway+" has reported no strap: it is off, has just started, or has none", "statnet status")
+	}
+	if slices.ContainsFunc(own, func(x health.Patch) bool { return !x.IsLive(now) }) {
+		return l.refuse(cli.Unavailable, l.gateway+" is off or has sent no current report, so it may still record that strap for another patient", "statnet status")
+	}
+	hers := stateOf(own, l.patient)
+	if hers.HasOwnEntry() {
+		return l.refuse(cli.Usage, fmt.Sprintf("%s has a patch of her own on %s, which a strap cannot override", l.patient, l.gateway),
+			fmt.Sprintf("on %s: sudo statnet patch remove %s; then try again", l.gateway, l.patient))
+	}
+	holders := slices.DeleteFunc(slices.Clone(reports.Patches), func(x health.Patch) bool { return x.Strap != l.strap })
+	switch {
+	case len(holders) > 1:
+		return l.refuse(cli.Usage, fmt.Sprintf("both %s and %s have a strap with that number", holders[0].Gateway, holders[1].Gateway),
+			"on one of them: sudo statnet patch remove "+l.strap.Label()+"; then assign that strap under a new number")
+	case len(holders) == 0 && stateOf(own, l.strap.Label()).Patch != "":
+		return l.refuse(cli.Usage, l.gateway+" has that strap, but runs a version of statnet that cannot lend straps", "update "+l.gateway)
+	case len(holders) == 0:
+		return l.refuse(cli.Usage, l.gateway+" has no strap with that number", chooseAnotherStrap)
+	case holders[0].Gateway != l.gateway:
+		return l.refuse(cli.Usage, fmt.Sprintf("it belongs to %s, not to %s", holders[0].Gateway, l.gateway), chooseAnotherStrap)
+	case !holders[0].IsFreeStrap() && holders[0].Patient != l.patient:
+		return l.refuse(cli.Unavailable, fmt.Sprintf("%s still records it for %s", l.gateway, holders[0].Patient), "try again in a minute")
+	case holders[0].MadeUp && wearsRealStrap(hers):
+		return l.refuse(cli.Usage, "it is synthetic, and "+l.patient+" wears a real strap", chooseAnotherStrap)
+	}
+	return nil
+}
+
+func (l loan) refuse(code cli.Code, cause, next string) error {
+	return &cli.Error{Code: code, What: l.strap.String() + " cannot be lent", Cause: cli.Printable(cause), Next: next}
+}
+
+// stateOf returns what one gateway's report says about a patient, and the zero value if it lacks her.
+func stateOf(report []health.Patch, patient string) health.PatchState {
+	if i := slices.IndexFunc(report, func(x health.Patch) bool { return x.Patient == patient }); i >= 0 {
+		return report[i].PatchState
+	}
+	return health.PatchState{}
+}
+
+func wearsRealStrap(s health.PatchState) bool { return s.Strap != strap.None && !s.MadeUp }
+
+// checkLoans is [loan.check] for all loans of a change.
+func checkLoans(loans []loan, reports *health.Patches) error {
+	for _, l := range loans {
+		if err := l.check(reports, time.Now()); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// awaitConfirmation returns nil once a current report shows a loan that is on the ledger.
+func (l loan) awaitConfirmation(ctx context.Context, from *ledger) error {
+	ctx, cancel := context.WithTimeout(ctx, confirmTimeout)
+	defer cancel()
+	cause := "its reports do not show it"
+	for {
+		if reports, err := from.reports(ctx); err == nil {
+			if reports.Confirms(l.gateway, l.patient, l.strap, time.Now()) {
+				return nil
+			}
+			own := slices.DeleteFunc(slices.Clone(reports.Patches), func(x health.Patch) bool { return x.Gateway != l.gateway })
+			if why := stateOf(own, l.patient).Withheld; why != "" { // it may be about her former loan, so the wait goes on
+				cause = cli.Printable(why)
+			}
+		}
+		select {
+		case <-ctx.Done():
+			return &cli.Error{Code: cli.Unavailable, What: fmt.Sprintf("the loan is on the ledger, but %s has not confirmed it: do NOT put %s on %s yet", l.gateway, l.strap, l.patient),
+				Cause: cause, Next: "statnet status --patches, or the same command again, which waits for " + l.gateway}
+		case <-time.After(confirmPoll):
+		}
+	}
+}
+
+// confirmLoan waits for the gateway if the outcome has put a loan in force, or has found it so.
+func (o *Outcome) confirmLoan(ctx context.Context, from *ledger) error {
+	isInForce := o.Leaf != nil || o.Unchanged
+	if o.loan == nil || !isInForce {
+		return nil
+	}
+	if err := o.loan.awaitConfirmation(ctx, from); err != nil {
+		return err
+	}
+	o.Next = append(without(o.Next, []string{o.loan.stepUntilConfirmed()}), o.loan.stepOnceConfirmed())
+	return nil
+}
