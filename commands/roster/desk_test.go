@@ -1,0 +1,115 @@
+package roster
+
+import (
+	"os"
+	"testing"
+
+	"statnet/internal/cli"
+	"statnet/internal/node/health"
+	"statnet/internal/node/strap"
+	"statnet/test/fsmtest"
+	"statnet/test/must"
+)
+
+func admissionOf(patient string, n strap.Number) Request {
+	return Request{Action: Admit, Patient: patient, Gateway: "gw-1", Doctors: ids("dr-a"), ECG: ids("dr-a"), Strap: n}
+}
+
+func (h *strapHome) preview(r Request) *Change {
+	h.t.Helper()
+	shown, err := h.desk.Preview(h.t.Context(), r)
+	must.OK(h.t, err)
+	return shown
+}
+
+func (h *strapHome) sign(shown *Change, officer string) (bool, error) {
+	return h.desk.Sign(h.t.Context(), shown, fsmtest.Signer("officer/"+officer))
+}
+
+func (h *strapHome) mustSign(shown *Change, officer string, wantInForce bool) {
+	h.t.Helper()
+	inForce, err := h.sign(shown, officer)
+	must.OK(h.t, err)
+	must.Equal(h.t, inForce, wantInForce)
+}
+
+func TestTheDeskShowsWhatTheCommandDoes(t *testing.T) {
+	h := newStrapHome(t, oneOfficer, treating)
+	for _, step := range []struct {
+		Request
+		command  amendment
+		returned []strap.Number
+	}{
+		{admissionOf("p-0010", 1), withECG(admitWith("p-0010", "gw-1", 1), "p-0010", ids("dr-a")), nil},
+		{Request{Action: ChangeStrap, Patient: "p-0010", Strap: 2}, admitWith("p-0010", "gw-1", 2), []strap.Number{1}},
+		{Request{Action: Move, Patient: "p-0010", Gateway: "gw-2", Strap: 4}, withStrap(movePatient("p-0010", "gw-2"), "p-0010", 4), []strap.Number{2}},
+		{Request{Action: Discharge, Patient: "p-0010"}, dischargePatient("p-0010", defaultAccess), []strap.Number{4}},
+	} {
+		seq := h.State.Policy().Seq
+		byCommand, err := amend(t.Context(), h.desk.ledger, step.command, signing{})
+		must.OK(t, err)
+		shown := h.preview(step.Request)
+		wantLines(t, shown.Lines, byCommand.Changes...)
+		must.Equal(t, shown.Patient, "p-0010")
+		must.Equal(t, shown.Returned, step.returned)
+		h.mustSign(shown, "dpo-1", true)
+		h.mustSign(shown, "dpo-1", true) // a double click
+		must.Equal(t, h.State.Policy().Seq, seq+1)
+		must.Equal(t, strap.WornBy(h.State.Cluster(), "p-0010"), step.Strap)
+	}
+}
+
+func TestTwoAdmissionsUnderOnePseudonymAreNoSwap(t *testing.T) {
+	h := newStrapHome(t, oneOfficer, treating)
+	first, second := h.preview(admissionOf("p-0010", 1)), h.preview(admissionOf("p-0010", 2))
+	h.mustSign(first, "dpo-1", true)
+	_, err := h.sign(second, "dpo-1")
+	wantReport(t, err, cli.Refused, "the policy has changed since this preview")
+	_, err = h.desk.Preview(t.Context(), admissionOf("p-0010", 2))
+	wantReport(t, err, cli.Usage, "the pseudonym p-0010 is taken")
+	must.Equal(t, strap.WornBy(h.State.Cluster(), "p-0010"), 1)
+
+	h.mustRun(dischargePatient("p-0010", 0))
+	_, err = h.desk.Preview(t.Context(), admissionOf("p-0010", 2))
+	wantReport(t, err, cli.Usage, "the pseudonym p-0010 is taken")
+}
+
+func TestTheDeskChecksAgainWhenItSigns(t *testing.T) {
+	h := newStrapHome(t, oneOfficer, treating)
+	seq, shown := h.State.Policy().Seq, h.preview(admissionOf("p-0010", 1))
+	h.alter = func([]health.Patch) []health.Patch { return nil }
+	_, err := h.sign(shown, "dpo-1")
+	wantReport(t, err, cli.Unavailable, "gw-1 has reported no strap")
+
+	h.alter = nil
+	signedBy(t, h.Ledger, leaves("officer/dpo-1"), "officer/dpo-2", "operator/op-1")
+	_, err = h.sign(shown, "dpo-1")
+	wantReport(t, err, cli.NotAuthorised, "is revoked")
+	must.Equal(t, h.State.Policy().Seq, seq)
+}
+
+func TestOfficersSignInTurnAtTheDesk(t *testing.T) {
+	h := newStrapHome(t, fsmtest.Options{Approvals: 2}, treating)
+	shown := h.preview(admissionOf("p-0010", 1))
+	h.mustSign(shown, "dpo-1", false)
+	h.mustSign(shown, "dpo-1", false)
+	h.Cut(3_600_000)
+
+	h.desk = &Desk{ledger: h.desk.ledger, folder: h.desk.folder} // the service has restarted
+	waiting, err := h.desk.Waiting(t.Context())
+	must.OK(t, err)
+	must.Equal(t, len(waiting), 1)
+	must.Equal(t, waiting[0].Signed, ids("officer/dpo-1"))
+	must.Equal(t, h.preview(admissionOf("p-0010", 1)).Fingerprint, shown.Fingerprint)
+	other := h.preview(Request{Action: Discharge, Patient: "p-0001"})
+	wantLines(t, linesWith("! a change", other.Lines), "! a change for p-0010 awaits a signature: whichever is completed first cancels the other")
+	h.mustSign(other, "dpo-1", false)
+
+	h.mustSign(waiting[0], "dpo-2", true)
+	waiting, err = h.desk.Waiting(t.Context())
+	must.OK(t, err)
+	must.Equal(t, len(waiting), 0)
+	left, err := os.ReadDir(h.desk.folder)
+	must.OK(t, err)
+	must.Equal(t, len(left), 0)
+}
