@@ -110,7 +110,7 @@ func (w Ward) AsQuerier(command string) (remedies []string) {
 // use. A real ward has none, because its access log would name a doctor who has not asked.
 func (w Ward) TrialQuerier() (*config.Node, bool) {
 	here, _ := w.Queriers()
-	if len(here) != 1 || !w.isTrial() {
+	if len(here) != 1 || !w.IsTrial() {
 		return nil, false
 	}
 	return here[0], true
@@ -130,8 +130,8 @@ func (w Ward) IsSetUpAsTrial() bool {
 	return host == "localhost" || net.ParseIP(host).IsLoopback()
 }
 
-// isTrial reports whether the ward was set up as a trial, and every gateway still runs here with only synthetic patches.
-func (w Ward) isTrial() bool {
+// IsTrial reports whether the ward was set up as a trial, and every gateway still runs here with only synthetic patches.
+func (w Ward) IsTrial() bool {
 	mayBeReal := func(m config.Member) bool {
 		n, ok := w.folderOf(m)
 		return !ok || nodeconfig.WasInstalled(n) || !config.AreSynthetic(n.Patches)
