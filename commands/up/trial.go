@@ -5,6 +5,7 @@ import (
 
 	"statnet/config"
 	"statnet/ecg/synth"
+	"statnet/internal/node/strap"
 	"statnet/internal/provision"
 )
 
@@ -37,4 +38,21 @@ func addTrialPatients(w *config.Ward) {
 	provision.UseSources(w, provision.WithRhythms(provision.Synthetic(history), trialRhythms))
 	w.Policy = provision.DefaultPolicy(w.Cluster(func(string, string) config.Hex { return nil }))
 	w.Policy[0].Statistics = append(w.Policy[0].Statistics, config.ECG)
+}
+
+// trialStraps is the number of spare straps of each gateway of a trial.
+const trialStraps = 2
+
+// addTrialStraps gives each gateway spare synthetic straps, which are numbered throughout the ward. They have no history,
+// because a strap records nobody before it is lent. Only node.yaml can list them: a patch of ward.yaml needs a patient.
+func addTrialStraps(c *config.Cluster, nodes map[string]*config.Node) {
+	n := strap.None
+	for i, g := range c.Gateways {
+		gateway := nodes[config.RoleGateway+"/"+g.ID]
+		for range trialStraps {
+			n++
+			gateway.Patches = append(gateway.Patches, config.Patch{ID: n.Label(), Patient: n.Label(), Source: provision.Synthetic(0)(i, n.Label())[0]})
+		}
+		*gateway = gateway.WithDefaults()
+	}
 }
