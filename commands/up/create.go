@@ -68,6 +68,9 @@ func create(o options, c *console) error {
 	}
 	defer os.RemoveAll(keys) // every node has its copy by then
 	spec := provision.Spec{Ward: w, RadioStack: config.StackKernel, Validity: certificateLife}
+	if o.synthetic {
+		spec.Adjust = addTrialStraps
+	}
 	if w.Proofs == config.CeremonyAuto && sharesOneComputer(w) {
 		if spec.Proofs, err = makeProofKeys(keys, c); err != nil {
 			return err
