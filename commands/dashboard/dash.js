@@ -41,12 +41,21 @@ function showRunning() {
   document.body.classList.remove("stopped");
   lost.textContent = "";
 }
+// replace renews a live part unless the user is working in it. A link or button with the focus must not keep a page out of date.
+function replace(old, part) {
+  const focused = old.contains(document.activeElement) ? document.activeElement : null;
+  const isTyped = [...old.querySelectorAll("input, textarea")].some(field => !field.matches("[type=radio], [type=checkbox]") && field.value !== field.defaultValue);
+  if (isTyped || (focused && !focused.matches("a, button"))) return;
+  old.innerHTML = part.innerHTML;
+  [...old.querySelectorAll("a, button")].find(control => control.isEqualNode(focused))?.focus({ preventScroll: true });
+}
 function update(text) {
   const now = new DOMParser().parseFromString(text, "text/html");
   if (now.body.dataset.catchingUp !== page.catchingUp) return location.reload(); // a long read has begun or ended
   for (const part of now.querySelectorAll(".live")) {
     const old = document.getElementById(part.id);
-    if (old.innerHTML !== part.innerHTML && !old.contains(document.activeElement)) old.innerHTML = part.innerHTML;
+    if (!old) return location.reload(); // the address now leads to another page
+    if (old.innerHTML !== part.innerHTML) replace(old, part);
   }
   document.title = now.title;
   page.every = now.body.dataset.every ?? "";

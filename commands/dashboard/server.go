@@ -1,5 +1,5 @@
 // Package dashboard is the querier's web interface. It is served on the doctor's own computer,
-// because only that computer can decrypt a result. An operator sees only gateways and patches.
+// because only that computer can decrypt a result. An operator sees only gateways and patches, and admits residents.
 //
 //	browser ─127.0.0.1, one cookie─▶ server ─▶ desk ─one query at a time─▶ querier
 package dashboard
@@ -20,6 +20,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/internal/node"
 	"statnet/internal/report"
@@ -54,6 +55,7 @@ var pages = template.Must(template.New("").Funcs(template.FuncMap{
 // server serves the pages of one user to one browser at a time.
 type server struct {
 	desk     *desk
+	office   *office // nil unless the user is an operator
 	log      *slog.Logger
 	host     string               // the only one that a request may name: "127.0.0.1:40123"
 	announce func(address string) // announces an entrance to the user who started the dashboard, and to no one else
@@ -68,7 +70,11 @@ func newServer(n *node.Node, host string, tell func(address string)) (*server, e
 	if err != nil {
 		return nil, err
 	}
-	return &server{desk: d, log: n.Log, host: host, announce: tell}, nil
+	s := &server{desk: d, log: n.Log, host: host, announce: tell}
+	if n.Config.Role == config.RoleOperator {
+		s.office = openOffice(n)
+	}
+	return s, nil
 }
 
 // Run serves the pages until ctx ends.
@@ -122,6 +128,7 @@ func (s *server) handler() http.Handler {
 		inside.Handle("GET /{$}", http.RedirectHandler("/ward", http.StatusSeeOther))
 	}
 	inside.HandleFunc("GET /ward", s.serveWard)
+	s.routeAdmissions(inside)
 	inside.HandleFunc("GET /dash.css", s.serveStyle) // pages link to it under their base path
 	inside.HandleFunc("/", func(w http.ResponseWriter, _ *http.Request) {
 		s.renderError(w, http.StatusNotFound, "There is no such page", "Choose a page from the menu above.")
@@ -164,8 +171,9 @@ func (s *server) serveStyle(w http.ResponseWriter, _ *http.Request) {
 	patients, err2 := files.ReadFile("patients.css")
 	patient, err3 := files.ReadFile("patient.css")
 	ward, err4 := files.ReadFile("ward.css")
-	if err = errors.Join(err, err2, err3, err4); err == nil {
-		_, err = w.Write(slices.Concat([]byte(report.Page{}.Style()), own, patients, patient, ward))
+	admission, err5 := files.ReadFile("admission.css")
+	if err = errors.Join(err, err2, err3, err4, err5); err == nil {
+		_, err = w.Write(slices.Concat([]byte(report.Page{}.Style()), own, patients, patient, ward, admission))
 	}
 	if err != nil {
 		s.log.Debug("cannot send the style sheet", "err", err)
@@ -201,9 +209,13 @@ type message struct {
 }
 
 func (s *server) renderError(w http.ResponseWriter, code int, title, text string) {
+	s.renderStatus(w, code, "message", message{s.frame(""), title, text})
+}
+
+func (s *server) renderStatus(w http.ResponseWriter, code int, name string, data any) {
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	w.WriteHeader(code)
-	s.render(w, "message", message{s.frame(""), title, text})
+	s.render(w, name, data)
 }
 
 func (s *server) render(w http.ResponseWriter, name string, data any) {

@@ -2,6 +2,7 @@ package dashboard
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"net/http"
 	"path/filepath"
@@ -12,11 +13,15 @@ import (
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/internal/node/health"
+	"statnet/internal/node/strap"
 	"statnet/internal/report"
 )
 
 // need is a problem that requires action, with advice.
 type need struct{ Title, Text string }
+
+// link leads to the page on which a problem is solved.
+type link struct{ Text, Address string }
 
 type wardPage struct {
 	frame
@@ -27,12 +32,17 @@ type wardPage struct {
 	Others   string // servers and verifiers, if all are well
 	Names    string // what is wrong with names.csv
 	Folder   string // where names.csv is missing; else ""
+
+	Admits bool          // the user is an operator, whose page has the buttons
+	Links  map[need]link // of those problems that have one
 }
 
 type gatewayView struct {
-	ID, State string
-	OK        bool
-	Patches   []patchView
+	ID, State   string
+	OK          bool
+	Patches     []patchView
+	Free        []strap.Number // the stock straps that can be lent, in order
+	Unavailable []string       // why each of the others that nobody wears cannot
 }
 
 // attention returns that of the card's most pressing row. A gateway's own problem counts as much as an unrecorded patient.
@@ -47,11 +57,25 @@ func (g gatewayView) attention() attention {
 	return most
 }
 
+// examine returns the verdict on the ward as it is now.
+func (s *server) examine(ctx context.Context) *health.Cluster {
+	return health.Examine(ctx, s.desk.node, health.FollowedRoster(ctx, s.desk.node, s.desk.ledger))
+}
+
+// residentNames returns the names that this computer knows. A row that cannot be read keeps its pseudonym.
+func (s *server) residentNames() (names, error) {
+	return readNames(filepath.Join(s.desk.node.Config.DataDir, namesFile))
+}
+
 func (s *server) serveWard(w http.ResponseWriter, r *http.Request) {
-	n := s.desk.node
-	verdict := health.Examine(r.Context(), n, health.FollowedRoster(r.Context(), n, s.desk.ledger))
-	known, err := readNames(filepath.Join(n.Config.DataDir, namesFile)) // a row that cannot be read keeps its pseudonym
+	n, verdict := s.desk.node, s.examine(r.Context())
+	known, err := s.residentNames()
 	p := wardOf(verdict, known, time.Now())
+	if s.office != nil {
+		p.Admits = true
+		p.addMissingDoctors(s.desk.roster(), known)
+		s.addSigning(r.Context(), &p, known)
+	}
 	p.explainNames(verdict.Patients.Judged, known, err, n.Config.DataDir)
 	p.frame = s.frame("Ward")
 	p.Every, p.Renew = 30, "/ward"
@@ -81,16 +105,17 @@ func (p *wardPage) explainNames(patients []health.Patient, known names, err erro
 
 // wardOf builds the page Ward from the verdict on the ward.
 func wardOf(c *health.Cluster, known names, now time.Time) wardPage {
-	p := wardPage{Census: c.Patients.Summary(), Partial: !c.Patients.IsComplete()}
+	p := wardPage{Census: c.Patients.Summary(), Partial: !c.Patients.IsComplete(), Links: map[need]link{}}
 	p.addServices(c)
 	patients := slices.SortedFunc(slices.Values(c.Patients.Judged), func(a, b health.Patient) int { return compareNatural(a.ID, b.ID) })
 	for _, id := range c.GatewayIDs() {
 		unreported := slices.DeleteFunc(slices.Clone(patients), func(x health.Patient) bool { return x.Gateway != id || x.Condition != health.Unreported })
 		p.addGateway(c.Gateway(id), unreported, known, now)
 	}
+	p.addStock(c.Patients)
 	for _, x := range patients {
 		p.addPatch(x.Gateway, patchOf(x, known.of(x.ID), now))
-		p.Needs = append(p.Needs, needsOf(x, known.of(x.ID), now)...)
+		p.addResidentNeeds(x, known.of(x.ID), now)
 	}
 	for _, x := range patients {
 		if x.HasLowBattery() { // it can wait for longer than any missing heartbeat
@@ -176,7 +201,15 @@ func (p *wardPage) addGateway(n health.Node, unreported []health.Patient, known 
 }
 
 func (p *wardPage) addPatch(gateway string, v patchView) {
-	if i := slices.IndexFunc(p.Gateways, func(g gatewayView) bool { return g.ID == gateway }); i >= 0 {
-		p.Gateways[i].Patches = append(p.Gateways[i].Patches, v)
+	if g := p.card(gateway); g != nil {
+		g.Patches = append(g.Patches, v)
 	}
+}
+
+// card returns a gateway's card, or nil if it has none.
+func (p *wardPage) card(gateway string) *gatewayView {
+	if i := slices.IndexFunc(p.Gateways, func(g gatewayView) bool { return g.ID == gateway }); i >= 0 {
+		return &p.Gateways[i]
+	}
+	return nil
 }

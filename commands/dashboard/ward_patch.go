@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"statnet/internal/node/health"
+	"statnet/internal/node/strap"
 )
 
 // attention is how much a row needs the staff. Rows with more come first.
@@ -24,6 +25,7 @@ type patchView struct {
 	Title                      string // the resident's name, or else her pseudonym
 	Pseudonym                  string // "" unless Title is a name
 	Place                      string
+	Resident                   string // her pseudonym, if the row is that of a present patient
 	Patch, Worn, Battery, Last string
 	Low, Silent, Synthetic     bool
 	Charge                     float64 // width of the bar
@@ -59,7 +61,10 @@ func describePatch(id string, s health.PatchState, who person, now time.Time) pa
 // patchOf returns the row of a present patient.
 func patchOf(x health.Patient, who person, now time.Time) patchView {
 	v := describePatch(x.ID, x.Patch, who, now)
-	v.Worn, v.attention = describeState(x), notRecorded
+	v.Resident, v.Worn, v.attention = x.ID, describeState(x), notRecorded
+	if x.Wears() != strap.None {
+		v.Patch = x.Wears().String()
+	}
 	v.Low, v.Silent = x.HasLowBattery(), x.Condition == health.Silent
 	switch {
 	case x.IsRecorded() && v.Low:
@@ -93,6 +98,8 @@ func spareOf(x health.Patch, census health.Census, who person, now time.Time) pa
 // describeState returns the state of a patch, but does not call a silent one running, as its source is.
 func describeState(x health.Patient) string {
 	switch kind := x.Patch.Kind(); {
+	case obstacleWords[x.Obstacle] != "":
+		return obstacleWords[x.Obstacle]
 	case kind == health.NoPatch:
 		return "No strap is assigned"
 	case kind == health.Running && x.Condition == health.Silent:

@@ -1,0 +1,120 @@
+package dashboard
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+
+	"statnet/chain/record"
+	"statnet/commands/dashboard/stick"
+	"statnet/commands/roster"
+	"statnet/internal/cli"
+	"statnet/internal/node"
+	"statnet/internal/report"
+)
+
+// An operator's page Ward admits, moves and discharges residents, and changes their straps:
+//
+//	form ─▶ POST /ward/preview ─▶ /ward/changes/FINGERPRINT ─an officer signs─▶ /ward/patients/PSEUDONYM
+//
+// The browser names only a change that it was shown, and an officer. The last page has no state of its own.
+
+// amender changes the policy. It is a [roster.Desk].
+type amender interface {
+	Preview(context.Context, roster.Request) (*roster.Change, error)
+	Sign(ctx context.Context, shown *roster.Change, officer record.Signer) (inForce bool, err error)
+	Waiting(context.Context) ([]*roster.Change, error)
+}
+
+// mediaDir is the folder below which a desktop mounts a stick.
+const mediaDir = "/media"
+
+// maxShown is the number of changes that can await a signature in the browser's tabs.
+const maxShown = 32
+
+// office holds what an operator's pages need to change the policy.
+type office struct {
+	policy       amender
+	findOnSticks func() []stick.Key
+
+	signing sync.Mutex // the second press of a double click waits for the first
+
+	mu    sync.Mutex
+	shown []shownChange // oldest first; guarded by mu
+}
+
+// shownChange is a change that a page has shown. Nothing else is ever signed.
+type shownChange struct {
+	*roster.Change
+	isInForce bool
+	refusal   *need // of the last attempt to sign it
+}
+
+func openOffice(n *node.Node) *office {
+	return &office{policy: roster.OpenDesk(n), findOnSticks: func() []stick.Key { return stick.Find(mediaDir) }}
+}
+
+// keep stores a change in place of one with the same fingerprint, and forgets the oldest if there are too many.
+func (o *office) keep(c shownChange) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.shown = slices.DeleteFunc(o.shown, func(x shownChange) bool { return x.Fingerprint == c.Fingerprint })
+	if len(o.shown) == maxShown {
+		o.shown = slices.Delete(o.shown, 0, 1)
+	}
+	o.shown = append(o.shown, c)
+}
+
+// find returns the shown change with a fingerprint.
+func (o *office) find(fingerprint string) (shownChange, bool) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if i := slices.IndexFunc(o.shown, func(x shownChange) bool { return x.Fingerprint == fingerprint }); i >= 0 {
+		return o.shown[i], true
+	}
+	return shownChange{}, false
+}
+
+// routeAdmissions adds an operator's routes. Any other user gets only the reason for their absence.
+func (s *server) routeAdmissions(mux *http.ServeMux) {
+	if s.office == nil {
+		mux.HandleFunc("/ward/", func(w http.ResponseWriter, _ *http.Request) {
+			s.renderError(w, http.StatusForbidden, "This dashboard cannot change the ward",
+				"Nothing was changed. Residents are admitted, moved and discharged on the page Ward of the ward’s computer.")
+		})
+		return
+	}
+	mux.HandleFunc("GET /ward/admit", s.serveForm(admitForm))
+	mux.HandleFunc("GET /ward/patients/{patient}/strap", s.serveForm(strapForm))
+	mux.HandleFunc("GET /ward/patients/{patient}/move", s.serveForm(moveForm))
+	mux.HandleFunc("POST /ward/preview", s.previewChange)
+	mux.HandleFunc("GET /ward/changes/{fingerprint}", s.serveChange)
+	mux.HandleFunc("POST /ward/changes/{fingerprint}/sign", s.signChange)
+	mux.HandleFunc("GET /ward/patients/{patient}", s.serveResident)
+}
+
+func addressOfChange(c *roster.Change) string { return "/ward/changes/" + c.Fingerprint }
+func addressOfResident(id string) string      { return "/ward/patients/" + id }
+
+// explainRefusal words an error of the [amender] for the staff. It omits the next step, which is a command.
+func explainRefusal(err error) *need {
+	e, ok := errors.AsType[*cli.Error](err)
+	switch {
+	case !ok:
+		return &need{asSentence(err.Error()), "If this lasts, tell the operator."}
+	case e.Cause == "":
+		return &need{Title: asSentence(e.What)}
+	}
+	return &need{asSentence(e.What), asSentence(e.Cause)}
+}
+
+// asSentence ends a clause with a full stop. It capitalises the first word unless that is an id, such as gw-1.
+func asSentence(clause string) string {
+	if first, _, _ := strings.Cut(clause, " "); !strings.ContainsAny(first, "-/0123456789") {
+		clause = report.Capitalise(clause)
+	}
+	return strings.TrimSuffix(clause, ".") + "."
+}

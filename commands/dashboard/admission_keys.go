@@ -1,0 +1,68 @@
+package dashboard
+
+import (
+	"bytes"
+	"path/filepath"
+	"slices"
+
+	"statnet/chain/fsm"
+	"statnet/chain/record"
+	"statnet/commands/dashboard/stick"
+	"statnet/config"
+	"statnet/internal/node"
+	"statnet/internal/node/nodeconfig"
+)
+
+// keyring holds the officers' keys that are within reach at one moment. It has no private key.
+type keyring struct {
+	IsTrial  bool   // they lie in the folder of a trial, and not on a stick
+	HasStick bool   // a stick with a key file is in the computer
+	Problems []need // of the files that cannot sign
+
+	usable map[string]stick.Key // by officer's id
+}
+
+// findKeys looks for the keys of the officers in force.
+func (s *server) findKeys() keyring {
+	c := s.desk.roster()
+	files := s.trialKeys(c)
+	ring := keyring{IsTrial: len(files) > 0, usable: map[string]stick.Key{}}
+	if !ring.IsTrial {
+		files = s.office.findOnSticks()
+		ring.HasStick = slices.ContainsFunc(files, func(k stick.Key) bool { return filepath.Ext(k.File) == ".key" }) // the others are folders
+	}
+	officers := c.OfficersInForce()
+	for _, key := range files {
+		i := slices.IndexFunc(officers, func(o config.Officer) bool { return bytes.Equal(o.RecordKey, key.Public) })
+		if key.Err == nil && i >= 0 {
+			ring.usable[officers[i].ID] = key
+		} else {
+			ring.Problems = append(ring.Problems, s.explainKey(key))
+		}
+	}
+	return ring
+}
+
+// trialKeys returns the officers' keys in the folder of a trial. The folder of a real ward may still have such keys
+// too, but there they would let the staff sign without an officer.
+func (s *server) trialKeys(c *config.Cluster) []stick.Key {
+	dir := nodeconfig.WardOf(s.desk.node.Config.Dir)
+	if dir == "" || !(node.Ward{Dir: dir, Roster: c}).IsTrial() {
+		return nil
+	}
+	return stick.FindIn(filepath.Join(dir, nodeconfig.ClusterDir, "officers"))
+}
+
+// explainKey says why a file is not the key of an officer in force.
+func (s *server) explainKey(key stick.Key) need {
+	subject := key.File
+	if key.Err != nil {
+		return need{subject + " cannot be used.", key.Err.Error()}
+	}
+	var isRevoked bool
+	s.desk.ledger.View(func(state *fsm.State) { _, isRevoked = state.RevokedOfficerKey(record.KeyID(key.Public)) })
+	if isRevoked {
+		return need{subject + " is revoked.", "It can never sign again. Use the officer’s new stick, or ask another officer."}
+	}
+	return need{subject + " belongs to no officer of this ward.", "Check that this is the right stick."}
+}

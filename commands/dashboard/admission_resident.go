@@ -1,0 +1,76 @@
+package dashboard
+
+import (
+	"net/http"
+	"slices"
+	"time"
+
+	"statnet/internal/node/health"
+	"statnet/internal/node/strap"
+)
+
+// residentPage leads the staff from a signature to a resident's first heartbeat. It prints as a slip for her doctor.
+type residentPage struct {
+	frame
+	ID, Whom string
+	Gateway  string       // "" unless she is present
+	Strap    strap.Number // that the policy lends her
+	Now      need         // what to do now
+	Icon     string
+	HasStick bool
+}
+
+func (s *server) serveResident(w http.ResponseWriter, r *http.Request) {
+	id, census := r.PathValue("patient"), s.examine(r.Context()).Patients
+	if census.IsCurrent && !s.hadStay(id) {
+		s.renderError(w, http.StatusNotFound, "This resident is not admitted", "Ward lists the present residents.")
+		return
+	}
+	known, _ := s.residentNames() // Ward says what is wrong with them
+	p := residentOf(id, census, known.of(id), time.Now())
+	p.frame, p.HasStick = s.frame("Ward"), s.findKeys().HasStick
+	p.Title, p.Every, p.Renew = id, stepRefresh, addressOfResident(id)
+	s.render(w, "admission-resident", p)
+}
+
+// residentOf builds the page of a resident who has, or has had, a stay.
+func residentOf(id string, census health.Census, who person, now time.Time) residentPage {
+	p := residentPage{ID: id, Whom: nameResident(id, who), Icon: "look"}
+	i := slices.IndexFunc(census.Judged, func(x health.Patient) bool { return x.ID == id })
+	switch {
+	case !census.IsComplete():
+		p.Now = need{"The ward’s records cannot be read just now", "Do not put a strap on yet. This page tries again by itself, and Ward shows what is down."}
+	case i < 0:
+		p.Icon, p.Now = "ok", need{"The resident is discharged", "Make sure that the strap is off. A numbered strap can go to another resident once Ward lists it as free."}
+	default:
+		x := census.Judged[i]
+		p.Gateway, p.Strap = x.Gateway, x.Wears()
+		p.Icon, p.Now = nextStep(x, who, now)
+	}
+	return p
+}
+
+// nextStep returns what the staff must do now about a present resident's strap, and its icon.
+func nextStep(x health.Patient, who person, now time.Time) (icon string, step need) {
+	name, whom := x.Strap.String(), nameResident(x.ID, who)
+	problem, hasObstacle := describeObstacle(x, whom, now)
+	switch {
+	case x.Condition == health.Unreported, x.Obstacle == health.Unconfirmed:
+		return "now", need{"Wait for gateway " + x.Gateway, "The change is signed, but the gateway has not confirmed it. " + adviseOnWait(x)}
+	case x.Obstacle == health.NoBeatYet:
+		return "now", need{"Put " + name + " on the resident", "Gateway " + x.Gateway + " has confirmed the strap. Check its number once more. " +
+			"This page shows the first heartbeats within about two minutes; admit nobody else until then."}
+	case hasObstacle:
+		return "look", problem
+	case x.Obstacle == health.NoStrap:
+		return "look", describeNoStrap(x, whom)
+	case x.IsOverridden():
+		return "look", describeOverride(x, whom)
+	case !x.IsRecorded():
+		return "look", needsOf(x, who, now)[0]
+	case x.Strap == strap.None:
+		name = x.Patch.Patch
+	}
+	return "ok", need{"Heartbeats arrive", "They come from " + name + ", and are recorded for " + x.ID + ". If this resident is not wearing " + name +
+		", another person is: take it off at once, and tell the operator."}
+}

@@ -1,0 +1,160 @@
+package dashboard
+
+import (
+	"context"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"statnet/commands/roster"
+	"statnet/config"
+	"statnet/crypto/pki"
+	"statnet/internal/cli"
+)
+
+const (
+	signTimeout    = 2 * time.Minute
+	waitingTimeout = 5 * time.Second // Ward must also appear while the verifiers are down
+	stepRefresh    = 2               // seconds; for a page that awaits a stick or a gateway
+)
+
+// changePage shows a change to the officers who sign it.
+type changePage struct {
+	frame
+	*roster.Change
+	keyring
+	Whom              string
+	Effects, Warnings []string
+	TakeOff           string   // what the resident must no longer wear; "" if she is new
+	SignedBy          string   // the officers who have signed
+	Missing           int      // signatures
+	Officers          []string // those who can sign now
+	Refusal           *need
+}
+
+// serveChange shows a change that was previewed here, or one that awaits more signatures.
+func (s *server) serveChange(w http.ResponseWriter, r *http.Request) {
+	fingerprint := r.PathValue("fingerprint")
+	c, ok := s.office.find(fingerprint)
+	if !ok {
+		if c.Change, ok = s.findWaiting(r.Context(), fingerprint); !ok {
+			s.refuseUnknownChange(w)
+			return
+		}
+		s.office.keep(c)
+	}
+	if c.isInForce {
+		http.Redirect(w, r, addressOfResident(c.Patient), http.StatusSeeOther)
+		return
+	}
+	s.render(w, "admission-change", s.changePageOf(c))
+}
+
+func (s *server) changePageOf(c shownChange) changePage {
+	p := changePage{frame: s.frame("Ward"), Change: c.Change, keyring: s.findKeys(), Whom: s.nameOf(c.Patient), Refusal: c.refusal,
+		SignedBy: strings.Join(signersOf(c.Change), " and "), Missing: c.Needed - len(c.Signed)}
+	p.Title, p.Every, p.Renew = "Check and sign", stepRefresh, addressOfChange(c.Change)
+	for _, line := range c.Lines {
+		if warning, ok := strings.CutPrefix(line, "! "); ok {
+			p.Warnings = append(p.Warnings, warning)
+		} else {
+			p.Effects = append(p.Effects, line)
+		}
+	}
+	if len(c.Returned) > 0 {
+		p.TakeOff = joinStraps(c.Returned)
+	} else if _, isPresent := s.desk.roster().GatewayOf(c.Patient); isPresent {
+		p.TakeOff = "any old strap" // the policy does not know a patch that was assigned on the gateway
+	}
+	p.Officers = slices.Sorted(maps.Keys(p.usable))
+	if p.Missing > 0 { // otherwise the submission has failed, and any officer can repeat it
+		p.Officers = slices.DeleteFunc(p.Officers, func(id string) bool { return slices.Contains(signersOf(c.Change), id) })
+	}
+	return p
+}
+
+// signersOf returns the ids of the officers who have signed a change.
+func signersOf(c *roster.Change) (ids []string) {
+	for _, path := range c.Signed {
+		ids = append(ids, strings.TrimPrefix(path, config.RoleOfficer+"/"))
+	}
+	return ids
+}
+
+func (s *server) refuseUnknownChange(w http.ResponseWriter) {
+	s.renderError(w, http.StatusNotFound, "This change is no longer open", "Nothing was signed. Open Ward to see how things stand, and start again if the change is still needed.")
+}
+
+// signChange signs a shown change for one officer. It leads back to the change, so that a reload signs nothing.
+func (s *server) signChange(w http.ResponseWriter, r *http.Request) {
+	s.office.signing.Lock()
+	defer s.office.signing.Unlock()
+	c, ok := s.office.find(r.PathValue("fingerprint"))
+	if !ok {
+		s.refuseUnknownChange(w)
+		return
+	}
+	if !c.isInForce {
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), signTimeout) // a double click cancels the first request
+		defer cancel()
+		s.office.keep(s.signAs(ctx, c.Change, r.PostFormValue("officer")))
+	}
+	http.Redirect(w, r, addressOfChange(c.Change), http.StatusSeeOther)
+}
+
+// signAs signs with the key of one officer, and returns the change as it then stands.
+func (s *server) signAs(ctx context.Context, shown *roster.Change, officer string) shownChange {
+	c := shownChange{Change: shown}
+	key, ok := s.findKeys().usable[officer]
+	if !ok {
+		c.refusal = &need{"No valid key of " + officer + " was found.", "Nothing was signed. Insert that officer’s stick, and sign again."}
+		return c
+	}
+	err := key.Use(config.RoleOfficer+"/"+officer, func(signer *pki.RecordKey) (err error) {
+		c.isInForce, err = s.office.policy.Sign(ctx, shown, signer)
+		return err
+	})
+	if err != nil {
+		c.refusal = explainRefusal(err)
+	} else if kept, ok := s.findWaiting(ctx, shown.Fingerprint); ok {
+		c.Change = kept
+	}
+	return c
+}
+
+// waitingChanges returns the changes that await more signatures.
+func (s *server) waitingChanges(ctx context.Context) ([]*roster.Change, error) {
+	ctx, cancel := context.WithTimeout(ctx, waitingTimeout)
+	defer cancel()
+	return s.office.policy.Waiting(ctx)
+}
+
+func (s *server) findWaiting(ctx context.Context, fingerprint string) (*roster.Change, bool) {
+	all, _ := s.waitingChanges(ctx) // Ward says why they cannot be read
+	if i := slices.IndexFunc(all, func(c *roster.Change) bool { return c.Fingerprint == fingerprint }); i >= 0 {
+		return all[i], true
+	}
+	return nil, false
+}
+
+// describeWaiting returns the problem of a change that lacks signatures.
+func describeWaiting(c *roster.Change, known names) need {
+	return need{"A change for " + nameResident(c.Patient, known.of(c.Patient)) + " awaits a signature.",
+		"It needs " + cli.Count(c.Needed, "officer") + ", and is signed by " + strings.Join(signersOf(c), " and ") + ". If another change takes effect first, this one is dropped."}
+}
+
+// addSigning adds the changes that await a signature to the page Ward, and warns of a stick that was left in the computer.
+func (s *server) addSigning(ctx context.Context, p *wardPage, known names) {
+	waiting, err := s.waitingChanges(ctx)
+	if err != nil {
+		p.Needs = append(p.Needs, need{"It is unknown whether a change awaits a signature.", explainRefusal(err).Title})
+	}
+	for _, c := range waiting {
+		p.addLinked(describeWaiting(c, known), link{"Check and sign", addressOfChange(c)})
+	}
+	if s.findKeys().HasStick {
+		p.Needs = append(p.Needs, need{"Remove the stick.", "A stick with a key is in this computer. While it is there, anyone at this screen can sign in the officer’s name."})
+	}
+}

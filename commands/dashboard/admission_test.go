@@ -1,0 +1,376 @@
+package dashboard
+
+import (
+	"context"
+	"html"
+	"net/http"
+	"net/url"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"statnet/chain/fsm"
+	"statnet/commands/dashboard/stick"
+	"statnet/commands/roster"
+	"statnet/config"
+	"statnet/crypto/pki"
+	"statnet/internal/node/nodeconfig"
+	"statnet/internal/node/strap"
+	"statnet/internal/provision"
+	"statnet/roles/verifier"
+	"statnet/test/must"
+	"statnet/test/testkit"
+	"statnet/test/wardtest"
+)
+
+// staffRoom is an operator's dashboard in a ward whose verifier runs. p-0001 has strap 7, and the officers are dpo-1 to
+// dpo-3. No gateway reports, so residents are admitted without a strap.
+type staffRoom struct {
+	*browser
+	server *server
+	stop   func()
+	ward   *provision.Written
+	keys   map[string]*pki.RecordKey // of the officers
+	stick  string                    // the folder that stands for a mounted stick
+}
+
+func openStaffRoom(t *testing.T, signatures int) *staffRoom {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("runs a verifier")
+	}
+	testkit.NeedLinux(t, "reads keys as from a stick")
+	r := &staffRoom{keys: map[string]*pki.RecordKey{}, stick: testkit.PrivateDir(t)}
+	w := wardtest.Small(t, provision.Spec{Gateways: 2, Patients: 4, Adjust: func(c *config.Cluster, _ map[string]*config.Node) {
+		c.Officers, c.Approvals.Officers = nil, signatures
+		for _, id := range []string{"dpo-1", "dpo-2", "dpo-3"} {
+			key, err := pki.GenerateKey(config.RoleOfficer)
+			must.OK(t, err)
+			r.keys[id], c.Officers = key, append(c.Officers, config.Officer{ID: id, RecordKey: config.Hex(key.Public())})
+		}
+		must.OK(t, strap.Lend(c, 7, "p-0001"))
+	}})
+	must.OK(t, w.Server.Close())
+	v, err := verifier.Open(wardtest.Open(t, w.Written, "v1"), w.API, w.Raft, verifier.WithHeartbeat(50*time.Millisecond))
+	must.OK(t, err)
+	wardtest.Start(t, v.Run, &v.Ready)
+	r.ward = w.Written
+	r.start(t)
+	return r
+}
+
+// start starts the dashboard, in place of an earlier one.
+func (r *staffRoom) start(t *testing.T) {
+	t.Helper()
+	if r.server != nil {
+		r.stop()
+	}
+	s, err := newServer(wardtest.Open(t, r.ward, "op-1"), ledgerFile, "127.0.0.1:7080", func(string) {})
+	must.OK(t, err)
+	ctx, cancel := context.WithCancel(t.Context())
+	var following sync.WaitGroup
+	following.Go(func() { _ = s.desk.ledger.Run(ctx) })
+	r.stop = sync.OnceFunc(func() {
+		cancel()
+		following.Wait()
+		_ = s.desk.ledger.Close()
+	})
+	t.Cleanup(r.stop)
+	s.office.findOnSticks = func() []stick.Key { return stick.FindIn(r.stick) }
+	r.server, r.browser = s, &browser{T: t, site: "http://" + s.host, transport: direct{s.handler()}}
+	r.get(strings.TrimPrefix(s.entrance(), r.site))
+	r.policies()
+}
+
+// insert replaces the stick by one with these officers' keys.
+func (r *staffRoom) insert(officers ...string) {
+	r.Helper()
+	r.stick = testkit.PrivateDir(r.T)
+	for _, id := range officers {
+		must.OK(r.T, r.keys[id].WriteFile(filepath.Join(r.stick, id+".key")))
+	}
+}
+
+// policies returns the number of policies that have reached the ledger.
+func (r *staffRoom) policies() (n uint64) {
+	r.Helper()
+	must.OK(r.T, r.server.desk.node.CatchUp(testkit.Within(r.T, time.Minute), r.server.desk.ledger))
+	r.server.desk.ledger.View(func(s *fsm.State) { n = s.Policy().Seq })
+	return n
+}
+
+func admissionOf(patient string) url.Values {
+	return url.Values{"action": {"admit"}, "patient": {patient}, "gateway": {"gw-1"}, "doctor": {"dr-a"}, "none": {"on"}}
+}
+
+// preview sends a form, and returns the address of its change, which it does not yet open.
+func (r *staffRoom) preview(form url.Values) string {
+	r.Helper()
+	if code, page := r.post("/ward/preview", form); code != http.StatusSeeOther {
+		r.Fatalf("preview: %d\n%s", code, page)
+	}
+	shown := r.server.office.shown
+	return addressOfChange(shown[len(shown)-1].Change)
+}
+
+func (r *staffRoom) sign(change, officer string) {
+	r.Helper()
+	code, _ := r.post(change+"/sign", url.Values{"officer": {officer}})
+	must.Equal(r.T, code, http.StatusSeeOther)
+}
+
+// buttons returns the officers for whom the page of a change has a button.
+func (r *staffRoom) buttons(change string) (officers []string) {
+	for _, m := range regexp.MustCompile(`>Sign as ([^<]+)<`).FindAllStringSubmatch(r.page(change), -1) {
+		officers = append(officers, m[1])
+	}
+	return officers
+}
+
+func mustHave(t *testing.T, page string, texts ...string) {
+	t.Helper()
+	for _, text := range texts {
+		if !strings.Contains(html.UnescapeString(page), text) {
+			t.Fatalf("the page lacks %q:\n%s", text, page)
+		}
+	}
+}
+
+func TestADoubleClickAdmitsOnce(t *testing.T) {
+	r := openStaffRoom(t, 1)
+	mustHave(t, r.page("/ward/admit"), `name="patient" value="p-0005"`, `name="doctor" value="dr-a" checked`, `name="strap" value=""`)
+	before, change := r.policies(), r.preview(admissionOf("p-0005"))
+	r.insert("dpo-1")
+	must.Equal(t, r.buttons(change), []string{"dpo-1"})
+	must.Equal(t, r.policies(), before)
+
+	var clicks sync.WaitGroup
+	for range 2 {
+		request := r.request(http.MethodPost, change+"/sign", url.Values{"officer": {"dpo-1"}})
+		request.AddCookie(r.cookies[0])
+		clicks.Go(func() {
+			if answer, err := r.transport.RoundTrip(request); err == nil {
+				answer.Body.Close()
+			}
+		})
+	}
+	clicks.Wait()
+	must.Equal(t, r.policies(), before+1)
+	mustHave(t, r.page("/ward/patients/p-0005"), "Remove the stick.", "Slip for the doctor")
+	mustHave(t, r.page("/ward"), "Remove the stick.", `aria-label="Discharge p-0005"`)
+
+	r.insert()
+	r.sign(change, "dpo-1") // a late click needs no key, and shows no refusal
+	code, _ := r.get(change)
+	must.Equal(t, code, http.StatusSeeOther)
+	must.Equal(t, strings.Contains(r.page("/ward"), "Remove the stick"), false)
+	_, page := r.post("/ward/preview", admissionOf("p-0005"))
+	mustHave(t, page, "The pseudonym p-0005 is taken.")
+
+	r.insert("dpo-1")
+	r.sign(r.preview(url.Values{"action": {"discharge"}, "patient": {"p-0005"}}), "dpo-1")
+	mustHave(t, r.page("/ward/patients/p-0005"), "The resident is discharged")
+	mustHave(t, r.page("/ward/admit"), `name="patient" value="p-0006"`)
+	testkit.Write(t, filepath.Join(r.server.desk.node.Config.DataDir, namesFile), []byte("patient,name\np-0006,Maria Huber\n"))
+	mustHave(t, r.page("/ward/admit"), `name="patient" value="p-0007"`)
+}
+
+func TestOnlyTheSignedInPageSigns(t *testing.T) {
+	r := openStaffRoom(t, 1)
+	r.insert("dpo-1")
+	before, change := r.policies(), r.preview(admissionOf("p-0005"))
+	form := url.Values{"officer": {"dpo-1"}}
+
+	stranger := &browser{T: t, site: r.site, transport: r.transport}
+	code, page := stranger.post(change+"/sign", form)
+	must.Equal(t, code, http.StatusForbidden)
+	mustHave(t, page, "This browser is not signed in")
+
+	for header, value := range map[string]string{"Origin": "http://127.0.0.1:7081", "Sec-Fetch-Site": "same-site"} {
+		foreign := r.request(http.MethodPost, change+"/sign", form)
+		foreign.Header.Set(header, value)
+		code, page = r.send(foreign)
+		must.Equal(t, code, http.StatusForbidden)
+		mustHave(t, page, "Nothing was changed", "another website")
+	}
+
+	r.get(change + "/sign?officer=dpo-1")
+	code, page = r.post("/ward/changes/0123/sign", form)
+	must.Equal(t, code, http.StatusNotFound)
+	mustHave(t, page, "Nothing was signed.")
+	must.Equal(t, r.policies(), before)
+}
+
+func TestADoctorsDashboardAdmitsNobody(t *testing.T) {
+	s, b := entered(t, "dr-a")
+	must.Equal(t, s.office == nil, true)
+	for _, path := range []string{"/ward/preview", "/ward/changes/0123/sign"} {
+		code, page := b.post(path, admissionOf("p-0005"))
+		must.Equal(t, code, http.StatusForbidden)
+		mustHave(t, page, "This dashboard cannot change the ward")
+	}
+	must.Equal(t, strings.Contains(b.page("/ward"), `"/ward/`), false)
+}
+
+func TestAKeyThatCannotSignChangesNothing(t *testing.T) {
+	r := openStaffRoom(t, 1)
+	r.insert("dpo-1", "dpo-2")
+	proposal := filepath.Join(t.TempDir(), "revoke.json")
+	for _, args := range [][]string{{"propose", "--remove", "officer/dpo-3", "--out", proposal},
+		{"approve", proposal, "--yes", "--officer-key", filepath.Join(r.stick, "dpo-1.key"), "--officer-key", filepath.Join(r.stick, "dpo-2.key")}} {
+		_, _, err := wardtest.Type(t.Context(), roster.Commands()[0], append(args, "--config", wardtest.File(r.ward, "op-1"))...)
+		must.OK(t, err)
+	}
+	var err error
+	r.keys["<b>stranger"], err = pki.GenerateKey(config.RoleOfficer)
+	must.OK(t, err)
+	before, change := r.policies(), r.preview(admissionOf("p-0005"))
+	for _, tt := range []struct {
+		stick         []string
+		mode          os.FileMode
+		officer, want string
+	}{
+		{nil, 0, "dpo-1", "Insert the officer’s USB stick."},
+		{[]string{"dpo-1"}, 0o644, "dpo-1", "dpo-1.key cannot be used."},
+		{[]string{"dpo-3"}, 0o600, "dpo-3", "dpo-3.key is revoked."},
+		{[]string{"<b>stranger"}, 0o600, "<b>stranger", "<b>stranger.key belongs to no officer"},
+	} {
+		r.insert(tt.stick...)
+		for _, id := range tt.stick {
+			must.OK(t, os.Chmod(filepath.Join(r.stick, id+".key"), tt.mode))
+		}
+		must.Equal(t, len(r.buttons(change)), 0)
+		r.sign(change, tt.officer)
+		mustHave(t, r.page(change), tt.want, "No valid key of "+tt.officer, "Nothing was signed.", "ext4")
+		must.Equal(t, strings.Contains(r.page(change), "<b>stranger"), false)
+	}
+	r.insert("dpo-2")
+	r.sign(change, "dpo-1") // another officer's key does not stand in
+	r.sign(change, filepath.Join(r.stick, "dpo-2.key"))
+	must.Equal(t, r.policies(), before)
+}
+
+func TestThePageSignsOnlyWhatItHasShown(t *testing.T) {
+	r := openStaffRoom(t, 1)
+	r.insert("dpo-1")
+	elsewhere := admissionOf("p-0005")
+	elsewhere.Set("gateway", "gw-2")
+	before, first, second := r.policies(), r.preview(admissionOf("p-0005")), r.preview(elsewhere)
+	must.Equal(t, strings.Contains(r.page(first), "off the resident"), false)
+	r.sign(first, "dpo-1")
+	r.sign(second, "dpo-1")
+	mustHave(t, r.page(second), "Nothing was changed.", "The policy has changed since this preview.")
+	must.Equal(t, r.policies(), before+1)
+	must.Equal(t, r.server.desk.roster().PatientsAt("gw-1"), []string{"p-0001", "p-0002", "p-0005"})
+
+	for _, action := range []string{"strap", "move", "discharge"} {
+		change := r.preview(url.Values{"action": {action}, "patient": {"p-0001"}, "gateway": {"gw-2"}, "none": {"on"}})
+		mustHave(t, r.page(change), "Take strap 7 off the resident before signing.")
+	}
+	mustHave(t, r.page(r.preview(url.Values{"action": {"discharge"}, "patient": {"p-0002"}})), "Take any old strap off")
+}
+
+func TestARefusedFormKeepsWhatWasTyped(t *testing.T) {
+	r := openStaffRoom(t, 1)
+	for want, typed := range map[string]url.Values{
+		"Strap 7 is lent to p-0001.":          {"strap": {"7"}, "none": nil},
+		"gw-1 has reported no strap":          {"strap": {"8"}, "none": nil},
+		"The strap’s number is missing.":      {"none": nil},
+		"A number is typed, and":              {"strap": {"8"}},
+		"“\"><script>” is not the number":     {"strap": {`"><script>`}, "none": nil},
+		"“<script>” cannot be a pseudonym":    {"patient": {"<script>"}},
+		"“strap-8” is the label of a strap":   {"patient": {"strap-8"}},
+		"No gateway is chosen.":               {"gateway": nil},
+		"No doctor is ticked.":                {"doctor": nil},
+		"The ECG is ticked for <script>, who": {"ecg": {"<script>"}},
+	} {
+		form := admissionOf("p-0005")
+		for field, values := range typed {
+			form[field] = values
+		}
+		code, page := r.post("/ward/preview", form)
+		must.Equal(t, code, http.StatusUnprocessableEntity)
+		mustHave(t, page, want, `name="strap" value="`+form.Get("strap")+`"`, `name="patient" value="`+form.Get("patient")+`"`)
+		for _, unwanted := range []string{"<script>", "data-renew", "http-equiv", "statnet status"} {
+			must.Equal(t, strings.Contains(page, unwanted), false)
+		}
+	}
+	must.Equal(t, len(r.server.office.shown), 0)
+}
+
+func TestOfficersSignInTurn(t *testing.T) {
+	r := openStaffRoom(t, 2)
+	r.insert("dpo-1", "dpo-2")
+	before, change := r.policies(), r.preview(admissionOf("p-0005"))
+	must.Equal(t, r.buttons(change), []string{"dpo-1", "dpo-2"})
+	r.sign(change, "dpo-1")
+	r.sign(change, "dpo-1")
+	must.Equal(t, r.policies(), before) // one press signs for one officer, although both keys are there
+	must.Equal(t, r.buttons(change), []string{"dpo-2"})
+
+	r.start(t)
+	mustHave(t, r.page("/ward"), "A change for p-0005 awaits a signature.", `href="`+change+`"`)
+	mustHave(t, r.page("/ward/admit"), "Admit one resident at a time", `name="patient" value="p-0006"`)
+	mustHave(t, r.page(change), "Signed by dpo-1.", "1 more signature")
+	r.sign(change, "dpo-2")
+	must.Equal(t, r.policies(), before+1)
+	must.Equal(t, strings.Contains(r.page("/ward"), "awaits a signature"), false)
+}
+
+// The folder of a real ward has the officers' keys until the operator moves them.
+func TestOnlyATrialSignsWithTheKeysInItsFolder(t *testing.T) {
+	testkit.NeedLinux(t, "reads keys as from a stick")
+	for name, tt := range map[string]struct {
+		host, patch string
+		want        bool
+	}{
+		"trial":                 {"127.0.0.1", "source: {kind: synth}", true},
+		"a real strap":          {"127.0.0.1", `address: "c0:11:22:33:44:55", profile: polar-pmd`, false},
+		"on the home's network": {"192.0.2.10", "source: {kind: synth}", false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			described, err := config.ParseWard("ward.yaml", []byte("version: 1\nname: ward.example\nhost: "+tt.host+
+				"\nqueriers: [{id: dr-a}]\ngateways: [{id: gw-1, patches: [{id: patch-1, patient: p-0001, "+tt.patch+"}]}]\n"))
+			must.OK(t, err)
+			dir := t.TempDir()
+			w, err := provision.Write(filepath.Join(dir, nodeconfig.ClusterDir), provision.Spec{Ward: described})
+			must.OK(t, err)
+			must.OK(t, os.Symlink(filepath.Join(nodeconfig.ClusterDir, "op-1"), filepath.Join(dir, nodeconfig.OperatorLink)))
+			s := &server{desk: &desk{node: wardtest.Open(t, w, "op-1")}}
+			must.Equal(t, len(s.trialKeys(w.Cluster)) > 0, tt.want)
+		})
+	}
+}
+
+func TestShownChangesAreBounded(t *testing.T) {
+	var o office
+	for i := range maxShown + 1 {
+		o.keep(shownChange{Change: &roster.Change{Fingerprint: strconv.Itoa(i)}})
+	}
+	_, hasOldest := o.find("0")
+	_, hasNext := o.find("1")
+	must.Equal(t, []bool{hasOldest, hasNext}, []bool{false, true})
+}
+
+func TestTheFormProposesTheUsualDoctors(t *testing.T) {
+	both := []string{"p-1", "p-2"}
+	c := &config.Cluster{Gateways: []config.Gateway{{ID: "gw-1", Patients: both}},
+		Queriers: []config.Querier{{ID: "dr-a"}, {ID: "dr-b"}, {ID: "study"}, {ID: "watch"}, {ID: "gone", Removed: true}},
+		Policy: []config.Rule{
+			{Querier: "dr-a", Patients: both[:1], Statistics: []string{config.ECG}}, {Querier: "dr-a", Patients: both[1:], Statistics: []string{config.ECG}},
+			{Querier: "dr-b", Patients: both[:1], Statistics: []string{config.ECG}}, {Querier: "study", Cohorts: []string{"all"}}, {Querier: "gone", Patients: both},
+			{Querier: "watch", Patients: both}, {Querier: "watch", Patients: both[:1], Statistics: []string{config.ECG}},
+		}}
+	doctors, ecg := usualDoctors(c)
+	must.Equal(t, doctors, []string{"dr-a", "watch"})
+	must.Equal(t, ecg, []string{"dr-a"})
+
+	c.Gateways[0].Patients = nil
+	doctors, ecg = usualDoctors(c)
+	must.Equal(t, len(doctors)+len(ecg), 0)
+}

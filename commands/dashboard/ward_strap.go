@@ -1,0 +1,133 @@
+package dashboard
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"statnet/config"
+	"statnet/internal/node/health"
+	"statnet/internal/node/strap"
+	"statnet/internal/report"
+)
+
+// What remains of an admission follows from the policy and the gateway's report, so one that was left half finished
+// needs no state.
+
+// obstacleWords describes the obstacles of a loan in a row of the page Ward.
+var obstacleWords = map[health.Obstacle]string{
+	health.InDoubt:     "wearer unclear",
+	health.Unconfirmed: "not confirmed by the gateway",
+	health.Withheld:    "refused by the gateway",
+	health.NotInStock:  "not a strap of this gateway",
+	health.CannotLend:  "refused by the gateway",
+	health.NoBeatYet:   "no heartbeat yet",
+}
+
+// isUnfinished reports whether a signed change of a resident's strap awaits her gateway or her first heartbeat.
+func isUnfinished(x health.Patient) bool {
+	return x.Obstacle == health.Unconfirmed || x.Obstacle == health.NoBeatYet
+}
+
+// describeObstacle returns the problem of a resident whom her loan keeps from being recorded, and reports whether she has one.
+func describeObstacle(x health.Patient, whom string, now time.Time) (need, bool) {
+	name, cause := x.Strap.String(), asSentence(x.Cause)+" "
+	switch x.Obstacle {
+	case health.InDoubt:
+		return need{"It is unclear which strap records " + whom + ".", cause + "Take the strap off, and change it for a free one."}, true
+	case health.Withheld, health.NotInStock, health.CannotLend:
+		return need{"Gateway " + x.Gateway + " does not record " + name + " for " + whom + ".", cause + "If this lasts, change the strap for a free one, or tell the operator."}, true
+	case health.Unconfirmed:
+		return need{"Gateway " + x.Gateway + " has not confirmed the change of strap for " + whom + ".", adviseOnWait(x)}, true
+	case health.NoBeatYet:
+		if x.Patch.LastBeat.IsZero() {
+			return need{"No heartbeat from " + whom + " yet.", "Put " + name + " on the resident. If it is on, check its number, and that it is near its gateway."}, true
+		}
+		// A gateway that restarts confirms each strap anew, so she may have worn hers for weeks.
+		return need{"No heartbeat from " + whom + " since " + formatDayTime(x.Patch.LastBeat, now) + ".",
+			"Check the resident first, then that " + name + " is on and near its gateway."}, true
+	}
+	return need{}, false
+}
+
+// adviseOnWait says what to do until a gateway confirms a change of strap.
+func adviseOnWait(x health.Patient) string {
+	advice := "Do not put a strap on yet."
+	if old := x.Patch.Strap; old != strap.None && old != x.Strap {
+		advice += " Nobody may wear " + old.String() + ", which may still be recorded for " + x.ID + "."
+	}
+	return advice + " If this lasts for more than two minutes, check the gateway’s power and network."
+}
+
+// describeNoStrap returns the problem of a resident without a strap, for staff who can lend her one.
+func describeNoStrap(x health.Patient, whom string) need {
+	return need{"No strap is assigned to " + whom + ".", "Nothing is recorded until the resident has one. Take a free strap of gateway " + x.Gateway + ", and press Change strap."}
+}
+
+// addStock lists the straps that nobody is confirmed to wear.
+func (p *wardPage) addStock(census health.Census) {
+	for _, s := range census.Free {
+		if g := p.card(s.Gateway); g != nil {
+			g.Free = append(g.Free, s.Strap)
+		}
+	}
+	for _, s := range census.Unavailable {
+		if g := p.card(s.Gateway); g != nil {
+			g.Unavailable = append(g.Unavailable, report.Capitalise(s.Strap.String())+" is not free: "+s.Cause+".")
+		}
+	}
+}
+
+// addResidentNeeds adds the problems of a present resident, each with the page that solves it.
+func (p *wardPage) addResidentNeeds(x health.Patient, who person, now time.Time) {
+	whom, g := nameResident(x.ID, who), p.card(x.Gateway)
+	changeStrap := link{"Change strap", addressOfResident(x.ID) + "/strap"}
+	problem, hasObstacle := describeObstacle(x, whom, now)
+	switch hasFreeStrap := g != nil && len(g.Free) > 0; {
+	case isUnfinished(x):
+		p.addLinked(problem, link{"Continue", addressOfResident(x.ID)})
+	case hasObstacle:
+		p.addLinked(problem, changeStrap)
+	case x.Obstacle == health.NoStrap && hasFreeStrap:
+		p.addLinked(describeNoStrap(x, whom), changeStrap)
+	default:
+		p.Needs = append(p.Needs, needsOf(x, who, now)...)
+	}
+	if x.IsOverridden() {
+		p.Needs = append(p.Needs, describeOverride(x, whom))
+	}
+}
+
+// describeOverride returns the problem of a resident whose own entry on the gateway wins over her loan.
+func describeOverride(x health.Patient, whom string) need {
+	return need{report.Capitalise(x.Strap.String()) + " is not recorded for " + whom + ".",
+		"Gateway " + x.Gateway + " records " + x.Patch.Patch + " instead, which the operator has assigned. Check which of them the resident wears, and tell the operator."}
+}
+
+func (p *wardPage) addLinked(n need, to link) {
+	p.Needs, p.Links[n] = append(p.Needs, n), to
+}
+
+// addMissingDoctors names the residents whom no querier may name. That is no fault in a ward whose rules grant only cohorts.
+func (p *wardPage) addMissingDoctors(c *config.Cluster, known names) {
+	var rules []config.Rule
+	for _, id := range membersOf(c, config.RoleQuerier) {
+		rules = append(rules, c.Rules(id)...)
+	}
+	namesAnybody := slices.ContainsFunc(c.Policy, func(r config.Rule) bool { return len(r.Patients) > 0 })
+	for _, id := range residentsOf(c) {
+		needsDoctor := namesAnybody || len(strap.LentTo(c, id)) > 0
+		if needsDoctor && !namesPatient(rules, id) {
+			p.Needs = append(p.Needs, need{"No doctor may see " + nameResident(id, known.of(id)) + ".", "Nobody is told of this resident’s findings. Ask the operator to name a doctor."})
+		}
+	}
+}
+
+// joinStraps names straps in a sentence: "strap 7 and strap 8".
+func joinStraps(all []strap.Number) string {
+	var each []string
+	for _, n := range all {
+		each = append(each, n.String())
+	}
+	return strings.Join(each, " and ")
+}
