@@ -78,6 +78,8 @@ func (s *server) requireLedger(next http.Handler) http.Handler {
 		switch {
 		case !p.IsBehind(), p.Stalled && isUsable:
 			next.ServeHTTP(w, r)
+		case r.Method == http.MethodPost && s.office != nil:
+			s.renderError(w, http.StatusServiceUnavailable, "Nothing was changed", "This computer is still reading the ledger. Open Ward to see its progress.")
 		case r.Method == http.MethodPost:
 			s.renderError(w, http.StatusServiceUnavailable, "The query was not sent", "This computer is still reading the ledger. Open Query to see its progress.")
 		default:
