@@ -7,6 +7,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/cookiejar"
+	"net/url"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -119,7 +120,8 @@ func (r *reader) run(l lesson) error {
 // TestTutorial runs the commands of docs/tutorial.md as they are printed, and compares their output with
 // the page. It moves the ward's ports only if another ward has them.
 func TestTutorial(t *testing.T) {
-	lessons, ports := lessonsOf(t, string(testkit.Read(t, "../../docs/tutorial.md"))), newHomeWard(t)
+	page := string(testkit.Read(t, "../../docs/tutorial.md"))
+	lessons, ports := lessonsOf(t, page), newHomeWard(t)
 	free := ports.base
 	ports.base = 7000
 	if slices.ContainsFunc([]int{1, 2, 3, 101, 102, 103, 104, 201, 202, 203, 204, 301, 302}, ports.isTaken) {
@@ -135,6 +137,9 @@ func TestTutorial(t *testing.T) {
 		switch name := strings.Fields(l.commands[0])[1]; name {
 		case "up", "dashboard":
 			r.start(name, l)
+			if name == "dashboard" && !strings.Contains(l.commands[0], "--config") {
+				r.admitOnWard(page)
+			}
 		default:
 			must.OK(t, r.run(l))
 		}
@@ -147,20 +152,20 @@ var (
 	patientLink      = regexp.MustCompile(`href="/patients/(p-\d+)`)
 )
 
-// patientsOnToday opens the dashboard that was started last, presses the button of Today, and returns the patients
-// whom the page then links.
-func (r *reader) patientsOnToday() (patients []string) {
+// openDashboard signs in to the dashboard that was started last. The function that it returns loads a page.
+func (r *reader) openDashboard() (load func(method, path string, form url.Values) string) {
 	address := dashboardAddress.FindStringSubmatch(r.said)
 	if address == nil {
-		r.t.Fatalf("the tutorial does not end with a dashboard:\n%s", r.said)
+		r.t.Fatalf("no dashboard was started last:\n%s", r.said)
 	}
 	jar, err := cookiejar.New(nil)
 	must.OK(r.t, err)
 	browser, ctx := &http.Client{Jar: jar}, testkit.Within(r.t, 10*time.Minute)
-	defer browser.CloseIdleConnections()
-	load := func(method, path string) string {
-		request, err := http.NewRequestWithContext(ctx, method, address[1]+path, nil)
+	r.t.Cleanup(browser.CloseIdleConnections)
+	load = func(method, path string, form url.Values) string {
+		request, err := http.NewRequestWithContext(ctx, method, address[1]+path, strings.NewReader(form.Encode()))
 		must.OK(r.t, err)
+		request.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 		response, err := browser.Do(request)
 		must.OK(r.t, err)
 		defer response.Body.Close()
@@ -171,11 +176,52 @@ func (r *reader) patientsOnToday() (patients []string) {
 		}
 		return string(page)
 	}
-	load(http.MethodGet, address[2])
-	load(http.MethodPost, "/today")
-	page := load(http.MethodGet, "/")
+	load(http.MethodGet, address[2], nil)
+	return load
+}
+
+var (
+	filledField = regexp.MustCompile(`name="(action|patient)" value="([^"]+)"|name="(\w+)" value="([^"]+)"[^>]* checked`)
+	signAddress = regexp.MustCompile(`/ward/changes/\w+/sign`)
+)
+
+// admitOnWard takes the tutorial's steps on the page Ward, checks that the pages have each text that it prints
+// in bold, and ends the dashboard.
+func (r *reader) admitOnWard(tutorial string) {
+	load := r.openDashboard()
+	page := load(http.MethodGet, "/ward", nil)
+	for poll := time.Tick(time.Second); !strings.Contains(page, "Free straps: <b>1, 2</b>"); <-poll {
+		page = load(http.MethodGet, "/ward", nil)
+	}
+	form, typed := load(http.MethodGet, "/ward/admit", nil), url.Values{"strap": {"1"}, "gateway": {"gw-1"}}
+	for _, m := range filledField.FindAllStringSubmatch(form, -1) {
+		typed.Add(m[1]+m[3], m[2]+m[4])
+	}
+	preview := load(http.MethodPost, "/ward/preview", typed)
+	seen := page + form + preview
+	page = load(http.MethodPost, signAddress.FindString(preview), url.Values{"officer": {"dpo-1"}})
+	must.Equal(r.t, strings.Contains(page, "Slip for the doctor"), true)
+	for poll := time.Tick(time.Second); !strings.Contains(page, "Heartbeats arrive"); <-poll {
+		page = load(http.MethodGet, "/ward/patients/p-0005", nil)
+	}
+	_, section, _ := strings.Cut(tutorial, "## Admit a resident")
+	section, _, _ = strings.Cut(section, "\n## ")
+	for _, bold := range regexp.MustCompile(`\*\*(.+?)\*\*`).FindAllStringSubmatch(section, -1) {
+		if !strings.Contains(seen+page, bold[1]+"<") {
+			r.t.Errorf("no page says %q", bold[1])
+		}
+	}
+	r.stop["dashboard"]()
+	delete(r.stop, "dashboard")
+}
+
+// patientsOnToday presses the button of Today, and returns the patients whom the page then links.
+func (r *reader) patientsOnToday() (patients []string) {
+	load := r.openDashboard()
+	load(http.MethodPost, "/today", nil)
+	page := load(http.MethodGet, "/", nil)
 	for poll := time.Tick(100 * time.Millisecond); strings.Contains(page, `class="steps"`); <-poll {
-		page = load(http.MethodGet, "/")
+		page = load(http.MethodGet, "/", nil)
 	}
 	for _, link := range patientLink.FindAllStringSubmatch(page, -1) {
 		patients = append(patients, link[1])
