@@ -42,6 +42,12 @@ block() {
 		END { exit !found }' "$manual" "${manual%/*}/cluster.md" "${manual%/*}/upgrading.md" "${manual%/*}/notices.md"
 }
 
+# stock_strap GATEWAY NUMBER numbers a strap as the manual does. It is synthetic, because these machines have no Bluetooth adapter.
+stock_strap() { on "$1" "$(block 'Number the straps' 1 | grep assign | sed -E "s/strap-7 .*/strap-$2 --synthetic/")"; }
+
+# is_free COMPUTER NUMBER reports whether a gateway reports that strap, and records nobody with it.
+is_free() { on "$1" "sudo statnet status --patches --output json" | jq --exit-status "any(.patches[]; .strap == $2 and .patient == \"strap-$2\")"; }
+
 # install_on NAME PACKAGE SECTION installs it as that section says.
 install_on() {
 	cp "$2" "$base/homes/$1/statnet_any.deb"

@@ -92,36 +92,32 @@ check_gateway() {
 	check_json "$base/list" "[.. | objects | select(.patient == \"$patient\") | .gateway // \"\"] | join(\" \") == \"$1\""
 }
 
-# assign_strap GATEWAY gives the patient a synthetic source, because these machines have no Bluetooth
-# adapter.
-assign_strap() { on "$1" "$(block 'Assign or swap a strap' 1 | grep assign | sed -E 's/(..:){5}..\b.*/--synthetic/')"; }
-
 pids() { for name in admin "${nodes[@]}"; do pid_of "$name"; done; }
 
 follow_patient() {
-	local began ended before gateway neighbour assigned moved last
+	local began ended before gateway neighbour moved last
 	began=$(utc) before=$(pids)
 
+	step "two straps are numbered"
+	stock_strap gw-1 7
+	stock_strap gw-2 12
+	await is_free admin 7
+	await is_free admin 12
+
 	step "a patient is admitted"
-	refused 2 on admin "$(block 'Admit a patient' 1 | grep -v -- --yes)"
+	refused 2 on admin "$(block 'Admit a patient' 1 | sed 's/ --yes//')"
 	check_gateway ""
-	on admin "$(block 'Admit a patient' 1 | grep -- --yes)"
+	on admin "$(block 'Admit a patient' 1)"
 	check_gateway gw-1
 	check_windows admit
-
-	step "she gets a strap"
-	assign_strap gw-1
-	check_windows assign
 	await records_after gw-1 $patient "$began"
-	assigned=$(utc)
 	await_own_heartbeats
 
 	step "she moves to another gateway"
 	on admin "$(block 'Move a patient' 1 | grep 'patient move')"
 	check_gateway gw-2
-	assign_strap gw-2
 	moved=$(utc)
-	await inside gw-1 journalctl --unit statnet-gateway --since "$assigned UTC" --grep 'patch waits'
+	await is_free admin 7
 	check_windows move
 	await records_after gw-2 $patient "$moved"
 	await_own_heartbeats

@@ -35,6 +35,22 @@ same_numbers() {
 	[ "$(tail -n 1 "$base/said")" = "$first" ] || fail "the sums were $first, and are now $(cat "$base/said")"
 }
 
+# lend_straps follows the manual from two numbered straps to a discharge.
+lend_straps() {
+	step "a resident borrows a strap of each gateway"
+	stock_strap gw-1 7
+	stock_strap gw-2 12
+	await is_free home 7
+	await is_free home 12
+	on home "$(block 'Admit a patient' 1)" > "$base/said"
+	says 'gw-1 has confirmed the loan: put strap 7 on p-0006'
+	on home "$(block 'Move a patient' 1)" > "$base/said"
+	says 'gw-2 has confirmed the loan: put strap 12 on p-0006'
+	on home "$(block 'Discharge a patient' 1)" > /dev/null
+	await is_free home 7
+	await is_free home 12
+}
+
 kill_everything() {
 	local name
 	for name in home gw-1 gw-2; do inside "$name" systemctl kill --signal KILL 'statnet-*'; done
@@ -145,6 +161,7 @@ on home "sudo dpkg --purge statnet" > /dev/null
 on home "sudo dpkg --install statnet_any.deb && sudo statnet up" > /dev/null
 if [ -z "$long" ]; then
 	same_numbers checked
+	lend_straps
 	step "all as the manual says"
 	exit
 fi

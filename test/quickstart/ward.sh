@@ -17,16 +17,16 @@ machines "${names[@]}"
 line() { block "$1" "$2" | grep -- "$3"; }
 says() { grep -- "$1" "$base/said" || fail "want \"$1\" in:"$'\n'"$(cat "$base/said")"; }
 
-# join_gateway NAME PATIENT… follows the manual. The patches get half an hour of history, which no command gives them.
+# join_gateway NAME PATIENT… follows the manual, with a token that brings the patients. Their own patches get half an hour of history, which no command gives them.
 # With $with_ecg, dr-a may see their ECG.
 join_gateway() {
 	local token patient patients="${*:2}"
-	token=$(on "$computer" "$(line 'Add a gateway' 1 token | sed "s/gw-1/$1/; s/p-0001.*/${patients// /,}/")")
+	token=$(on "$computer" "$(line 'Add a gateway' 1 token | sed "s/gw-1/$1/") ${patients:+--patients ${patients// /,}}")
 	on "$1" "$(line 'Add a gateway' 1 enroll | sed "s/TOKEN/$token/")" > /dev/null
-	on "$computer" "$(line 'Add a gateway' 1 approve | sed "s/gw-1/$1/")" > /dev/null
+	on "$computer" "$(line 'Add a gateway' 1 approve | sed "s/gw-1/$1/") ${patients:+--doctor dr-a --officer-key /media/usb/dpo-1.key}" > /dev/null
 	[ -z "${with_ecg:-}" ] || on "$computer" "sudo statnet policy grant dr-a --patient ${patients// /,} --stat ecg --officer-key /media/usb/dpo-1.key --yes" > /dev/null
 	inside "$1" systemctl stop statnet-gateway
-	for patient in "${@:2}"; do on "$1" "$(line 'Add a gateway' 1 assign | sed "s/p-0001 ADDRESS/$patient --synthetic/")" > /dev/null; done
+	for patient in "${@:2}"; do on "$1" "sudo statnet patch assign $patient --synthetic" > /dev/null; done
 	inside "$1" sed -i 's/live: true/history: 30m, &/' /etc/statnet/node.yaml
 	inside "$1" systemctl start statnet-gateway
 }
