@@ -21,7 +21,7 @@ func (g *Gateway) startAssignedPatches(ctx context.Context) error {
 	if !slices.ContainsFunc(g.assignedIDs(), func(id string) bool { return g.collector.State(id) == intake.Waiting }) {
 		return nil
 	}
-	return g.collector.FollowPolicy(ctx)
+	return g.changeLending(ctx, nil)
 }
 
 // followPolicy starts and stops patches after every change of the roster or the policy.
@@ -29,7 +29,7 @@ func (g *Gateway) followPolicy(ctx context.Context) error {
 	for {
 		var seen *config.Cluster
 		g.Ledger.View(func(s *fsm.State) { seen = s.Cluster() })
-		if err := g.collector.FollowPolicy(ctx); err != nil {
+		if err := g.changeLending(ctx, nil); err != nil {
 			return err
 		}
 		if err := g.Ledger.Until(ctx, func(s *fsm.State) bool { return s.Cluster() != seen }); err != nil {

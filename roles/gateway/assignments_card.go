@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 
 	"statnet/config"
@@ -149,6 +150,17 @@ func (g *Gateway) hasOutdatedAssignments() bool {
 		a.read(g.Config.Dir)
 	}
 	return a.offered.IsOutdated && a.offered.follow(a.patches).IsOutdated
+}
+
+// isReplacedInDeposits reports whether node.yaml is outdated, and the newer list lacks one of its Bluetooth entries.
+func (g *Gateway) isReplacedInDeposits(p config.Patch) bool {
+	if !p.Radio() || !g.hasOutdatedAssignments() {
+		return false
+	}
+	a := g.assigned
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return !slices.ContainsFunc(a.offered.follow(a.patches).Patches, func(q config.Patch) bool { return q.Patient == p.Patient && isSameDevice(p, q) })
 }
 
 // depositAssignments calls upload with the newest assignments, and stores their revision if that succeeds. A failure to store

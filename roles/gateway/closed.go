@@ -65,7 +65,7 @@ func (g *Gateway) unclosed(stays []stay, k int64) (open []stay, err error) {
 // mayAddTo reports whether a patient's running patch may still add to epoch k.
 func (g *Gateway) mayAddTo(patient string, k int64) (bool, error) {
 	closed, err := g.closedThrough(patient)
-	return closed <= k && g.collector.State(patient) == intake.Running, err
+	return closed <= k && g.isRecording(patient), err
 }
 
 // closedThrough returns a patient's first open epoch. It is [endless] if the patient's rows are

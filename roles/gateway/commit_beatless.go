@@ -7,7 +7,6 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/crypto/zk"
-	"statnet/roles/gateway/intake"
 	"statnet/store"
 )
 
@@ -77,7 +76,7 @@ func (c *committer) isIdleAfter(k int64) (bool, error) {
 		return false, err
 	}
 	for _, s := range c.g.staysIn(k + 1) {
-		if s.lasts() && c.g.collector.State(s.id) != intake.Running || c.abandonCause(s.key()) != nil {
+		if s.lasts() && !c.g.isRecording(s.id) || c.abandonCause(s.key()) != nil {
 			continue
 		}
 		com, err := c.newestOf(s, k+1)

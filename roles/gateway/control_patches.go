@@ -54,7 +54,7 @@ func (g *Gateway) preparePatches(next *config.Node) (apply func(context.Context)
 	apply = func(ctx context.Context) error {
 		g.collector.SetAdapter(next.Radio.Adapter)
 		g.assigned.set(portablePatches(next))
-		return g.collector.SetPatches(ctx, next.Patches)
+		return g.changeLending(ctx, func(l *lending) { l.entries = next.Patches })
 	}
 	return apply, g.collector.Check(next.Patches)
 }

@@ -1,17 +1,24 @@
 package gateway
 
 import (
+	"maps"
 	"slices"
+	"time"
 
 	"statnet/internal/node/health"
 	"statnet/roles/gateway/intake"
 )
 
-// patchStates returns the state of each patient whom the gateway holds or has a patch for.
+// patchStates returns the state of each patient whom the gateway holds or has a patch for, and of each free strap.
 func (g *Gateway) patchStates() (out []health.PatchState) {
+	l := &g.lending
+	l.mu.Lock()
+	l.dateNoLaterThan(g.reportTime())
+	status, loans, withheld, free := g.collector.Status(), maps.Clone(l.loans), l.withheld, l.freeStraps()
+	l.mu.Unlock()
 	ids := slices.Clone(g.assignedIDs())
 	patches := map[string]intake.PatchStatus{}
-	for _, p := range g.collector.Status().Patches {
+	for _, p := range status.Patches {
 		if patches[p.Patient] = p; !slices.Contains(ids, p.Patient) {
 			ids = append(ids, p.Patient)
 		}
@@ -22,7 +29,7 @@ func (g *Gateway) patchStates() (out []health.PatchState) {
 	}
 	heartbeats := g.heartbeats.read(g.Store, ids)
 	for _, id := range ids {
-		s := health.PatchState{Patient: id, State: health.NoPatchState}
+		s := health.PatchState{Patient: id, State: health.NoPatchState, Withheld: withheld[id]}
 		if p, ok := patches[id]; ok {
 			s.Patch, s.State = p.ID, p.Summary()
 			if p.Link != nil && p.Link.Battery >= 0 {
@@ -33,11 +40,40 @@ func (g *Gateway) patchStates() (out []health.PatchState) {
 			}
 			s.MadeUp = p.Synthetic
 		}
-		if why := g.committer.abandonCause(latest[id]); why != nil && !s.Waits() {
+		if lent, ok := loans[id]; ok {
+			s.Patch, s.Strap, s.LentSince = lent.strap.Label(), lent.strap, lent.since
+		}
+		if why := g.committer.abandonCause(latest[id]); why != nil && !s.Waits() && s.Withheld == "" {
 			s.State = health.OmittedPrefix + why.Error()
 		}
 		s.LastBeat = heartbeats[id]
 		out = append(out, s)
 	}
+	return append(out, free...)
+}
+
+// freeStraps returns the states of the stock straps that record nobody, by number. The caller holds the lock.
+func (l *lending) freeStraps() (out []health.PatchState) {
+	free := maps.Clone(l.stock)
+	for _, lent := range l.loans {
+		delete(free, lent.strap)
+	}
+	waiting := intake.PatchStatus{State: intake.Waiting}.Summary()
+	for _, n := range slices.Sorted(maps.Keys(free)) {
+		out = append(out, health.PatchState{Patient: n.Label(), Patch: n.Label(), Strap: n, State: waiting, MadeUp: isSynthetic(free[n])})
+	}
 	return out
 }
+
+// dateNoLaterThan corrects the starts of loans after the clock was set back. The caller holds the lock.
+func (l *lending) dateNoLaterThan(now time.Time) {
+	for patient, lent := range l.loans {
+		if lent.since.After(now) {
+			lent.since = now
+			l.loans[patient] = lent
+		}
+	}
+}
+
+// reportTime returns the present in the precision of a report.
+func (g *Gateway) reportTime() time.Time { return g.Config.Clock.Now().UTC().Truncate(time.Second) }

@@ -22,9 +22,10 @@ func (g *Gateway) reportPatches(ctx context.Context) error {
 	var sentAt time.Time
 	var sentKey string
 	for {
-		now := g.Config.Clock.Now()
 		states := g.patchStates()
-		if key := changeKey(states); key != sentKey || now.Sub(sentAt) >= patchesEvery {
+		now := g.Config.Clock.Now()
+		isEarly := g.isAboutToLend(states)
+		if key := changeKey(states); !isEarly && (key != sentKey || now.Sub(sentAt) >= patchesEvery) {
 			sealed, err := g.sealPatches(states, now)
 			if err == nil && len(sealed) > 0 {
 				err = g.Link.TellPatches(sealed)
@@ -48,6 +49,7 @@ func changeKey(states []health.PatchState) string {
 	var b strings.Builder
 	for _, s := range states {
 		fmt.Fprintln(&b, s.Patient, s.Patch, s.State, s.Battery != nil && *s.Battery < health.LowBattery, s.LastBeat.IsZero(), s.Encrypted != nil && *s.Encrypted)
+		fmt.Fprintln(&b, s.Strap, s.LentSince, s.Withheld, s.LastBeat.After(s.LentSince))
 	}
 	return b.String()
 }

@@ -48,6 +48,8 @@ type Config struct {
 
 	KeepsECG func(patient string) bool // whether to store the patient's ECG strips now; nil for never; called concurrently
 	Assigned func(patient string) bool // whether the policy assigns the patient to this gateway now; nil for always
+
+	StartRadio func(ble.Order) Radio // replaces the process that holds the Bluetooth adapter; nil except in tests
 }
 
 // Collector runs the source of every patch and writes the heartbeats to the store.
@@ -81,6 +83,9 @@ func New(cfg Config) (*Collector, error) {
 		caughtUp: make(chan struct{}), changes: make(chan change), stopped: make(chan struct{}),
 		state: map[string]State{}, failure: map[string]string{}, behind: map[string]bool{}, until: map[string]int64{}}
 	c.hub.kernel = cfg.Radio.Kernel()
+	if cfg.StartRadio != nil {
+		c.hub.start = cfg.StartRadio
+	}
 	all, err := c.buildPatches(cfg.Patches)
 	if err != nil {
 		return nil, err

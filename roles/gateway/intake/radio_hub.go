@@ -20,8 +20,8 @@ const (
 	retryReset = 30 * time.Second // a child that delivered data and ran this long resets the backoff
 )
 
-// radio delivers the frames of all patches. It is implemented by [bluetooth.Child].
-type radio interface {
+// Radio delivers the frames of all patches. It is implemented by [bluetooth.Child].
+type Radio interface {
 	// Run delivers frames until ctx is done, and then returns nil. If the radio ends first, it
 	// returns the reason. It must not block on out.
 	Run(ctx context.Context, out chan<- ble.Frame) error
@@ -41,12 +41,12 @@ type radio interface {
 //	  └── restarted after 0.2 s, 0.4 s ... 10 s; a patch that crashes it is quarantined
 type hub struct {
 	kernel   bool // radio.stack is kernel
-	start    func(ble.Order) radio
+	start    func(ble.Order) Radio
 	log      *slog.Logger
 	changed  chan struct{} // holds a token if patches has changed
 	reporter reporter      // owned by run
 
-	running atomic.Pointer[radio]
+	running atomic.Pointer[Radio]
 
 	mu      sync.Mutex
 	adapter string         // as in radio.adapter; guarded by mu
@@ -59,7 +59,7 @@ type hub struct {
 
 func newHub(adapter, dir string, log *slog.Logger) *hub {
 	return &hub{adapter: adapter, log: log, reporter: reporter{dir: dir}, changed: make(chan struct{}, 1),
-		start: func(o ble.Order) radio { return &bluetooth.Child{Order: o} }}
+		start: func(o ble.Order) Radio { return &bluetooth.Child{Order: o} }}
 }
 
 // run keeps a radio running while there are patches, until ctx is cancelled.

@@ -30,8 +30,8 @@ func (s *scripted) Sleep(uint16)      {}
 func (s *scripted) Update(ble.Order)  {}
 
 // playing starts radios that do so in each run.
-func playing(run func(context.Context, ble.Order, chan<- ble.Frame) error) func(ble.Order) radio {
-	return func(o ble.Order) radio { return &scripted{order: o, run: run} }
+func playing(run func(context.Context, ble.Order, chan<- ble.Frame) error) func(ble.Order) Radio {
+	return func(o ble.Order) Radio { return &scripted{order: o, run: run} }
 }
 
 // playHearts is a radio on which every patch sends a heart in real time, and a
@@ -193,7 +193,7 @@ func TestALongRunWithDataIsForgiven(t *testing.T) {
 		defer cancel()
 		var waits []time.Duration
 		var ended time.Time
-		h.start = func(o ble.Order) radio {
+		h.start = func(o ble.Order) Radio {
 			r := runs[len(waits)]
 			if waits = append(waits, time.Since(ended)); len(waits) == len(runs) {
 				cancel()
@@ -224,7 +224,7 @@ func TestALongRunWithDataIsForgiven(t *testing.T) {
 // the status says why.
 func TestEveryPatchLeftOut(t *testing.T) {
 	h := hubOf(t, statnetPatches(1)...)
-	h.start = func(ble.Order) radio { t.Error("a child without patches"); return nil }
+	h.start = func(ble.Order) Radio { t.Error("a child without patches"); return nil }
 	q := newQuarantine()
 	q.excluded[0] = time.Unix(100, 0)
 	order, patches := h.nextOrder(q, time.Unix(99, 0))

@@ -93,7 +93,7 @@ func (h *hub) awaitPatch(ctx context.Context) bool {
 }
 
 // updateChild sends the current patches to a running child. It returns false if there are none.
-func (h *hub) updateChild(child radio) bool {
+func (h *hub) updateChild(child Radio) bool {
 	order := h.emptyOrder()
 	for _, s := range h.sources() {
 		if !s.linkStatus().Excluded {

@@ -24,21 +24,14 @@ var errStopped = errors.New("the gateway is stopping")
 
 // change asks Run to bring the sources in line with the configuration and the policy.
 type change struct {
-	patches *[]config.Patch // nil keeps the present ones
+	patches []config.Patch
 	done    chan error
 }
 
-// SetPatches replaces the patches, which [Collector.Check] must have accepted. It returns when the
-// sources that are gone have stopped and their heartbeats are stored.
+// SetPatches replaces the patches, which [Collector.Check] must have accepted. It must also be called
+// when the result of Config.Assigned may have changed. It returns when the sources that are gone have stopped and
+// their heartbeats are stored.
 func (c *Collector) SetPatches(ctx context.Context, patches []config.Patch) error {
-	return c.request(ctx, &patches)
-}
-
-// FollowPolicy is SetPatches with the present patches, after the result of Config.Assigned may
-// have changed.
-func (c *Collector) FollowPolicy(ctx context.Context) error { return c.request(ctx, nil) }
-
-func (c *Collector) request(ctx context.Context, patches *[]config.Patch) error {
 	done := make(chan error, 1)
 	select {
 	case c.changes <- change{patches, done}:
@@ -116,8 +109,8 @@ func (s *supervisor) stopTask(patient string) {
 
 // applyChange stops outdated sources before it starts any. A new source resumes from the state
 // that the old one stored, and may use a device that another patient had.
-func (s *supervisor) applyChange(ctx context.Context, configured *[]config.Patch) error {
-	next := s.planPatches(configured)
+func (s *supervisor) applyChange(ctx context.Context, wanted []config.Patch) error {
+	next := s.planPatches(wanted)
 	var stopped []patch
 	for _, p := range s.patches {
 		if p.source != nil && !slices.ContainsFunc(next, func(n plannedPatch) bool { return n.source != nil && n.Patient == p.Patient }) {
@@ -149,14 +142,7 @@ type plannedPatch struct {
 	assigned bool
 }
 
-func (s *supervisor) planPatches(configured *[]config.Patch) (next []plannedPatch) {
-	var wanted []config.Patch
-	for _, p := range s.patches {
-		wanted = append(wanted, p.Patch)
-	}
-	if configured != nil {
-		wanted = *configured
-	}
+func (s *supervisor) planPatches(wanted []config.Patch) (next []plannedPatch) {
 	for _, p := range wanted {
 		n := plannedPatch{patch{Patch: p}, s.isAssigned(p.Patient)}
 		if i := slices.IndexFunc(s.patches, func(old patch) bool { return reflect.DeepEqual(old.Patch, p) }); i >= 0 && n.assigned {

@@ -80,7 +80,7 @@ func startWard(t *testing.T, away string, patches ...config.Patch) *liveWard {
 	w.Collector, err = New(Config{Patches: patches, Store: w.mem, Buffer: w.mem, Clock: testClock{now: time.Now}, Log: new(testkit.Log).Logger(),
 		Assigned: func(patient string) bool { _, gone := w.away.Load(patient); return !gone }})
 	must.OK(t, err)
-	w.hub.start = func(o ble.Order) radio { w.radio.Update(o); return &w.radio }
+	w.hub.start = func(o ble.Order) Radio { w.radio.Update(o); return &w.radio }
 	testkit.Go(t, w.Run)
 	return w
 }
@@ -95,7 +95,11 @@ func (w *liveWard) move(t *testing.T, patient string, here bool) {
 	if w.away.Store(patient, true); here {
 		w.away.Delete(patient)
 	}
-	must.OK(t, w.FollowPolicy(t.Context()))
+	var present []config.Patch
+	for _, p := range w.patches {
+		present = append(present, p.Patch)
+	}
+	w.set(t, present...)
 }
 
 // beats returns a patient's stored beats.

@@ -110,7 +110,7 @@ func flushed(t *testing.T, s *radioSource, frames []ble.Frame) (got store.Patien
 // dropsOf gives a patch a radio, and counts how often that is asked to drop its link.
 func dropsOf(s *radioSource) func() int {
 	src := &scripted{}
-	s.hub.running.Store(new(radio(src)))
+	s.hub.running.Store(new(Radio(src)))
 	return func() int { return len(src.drops) }
 }
 

@@ -54,7 +54,7 @@ func newStrap(t *testing.T) *strap {
 	gen, err := synth.New(synth.Config{RateMilliHz: 130_000, Seed: 7})
 	must.OK(t, err)
 	s := &strap{t: t, r: receive(t, source, sourceState{}), boot: time.Now(), heart: gen}
-	source.hub.running.Store(new(radio(s)))
+	source.hub.running.Store(new(Radio(s)))
 	return s
 }
 

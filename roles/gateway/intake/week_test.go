@@ -171,7 +171,7 @@ func TestWeekOfFaults(t *testing.T) {
 			Clock: testClock{now: time.Now}, Log: slog.New(slog.DiscardHandler), KeepsECG: func(string) bool { return true }})
 		must.OK(t, err)
 		air := &faultyRadio{every: int(every.Seconds()), heart: newHeart(t)}
-		c.hub.start = func(ble.Order) radio { return air }
+		c.hub.start = func(ble.Order) Radio { return air }
 		stop := testkit.Go(t, c.Run)
 		pass(time.Hour)
 		first := measureResources(t)

@@ -1,0 +1,101 @@
+package gateway
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"statnet/chain/fsm"
+	"statnet/internal/node/clock"
+	"statnet/internal/node/health"
+)
+
+// A copy of the ledger that is new or stale passes through old policies, whose straps have other wearers by now. A loan therefore
+// begins only under a policy that was the newest when the gateway had caught up with the verifiers. The store remembers that
+// for a start without them. The copy itself cannot, because a verifier that lags also has a cosigned checkpoint, and because
+// the file may be replaced or lose its last transaction.
+
+// catchUpGrace is how long a gateway waits for verifiers that show no sign of life, before it resumes its loans after a start.
+// Its reports wait no longer than that for a loan to begin.
+const catchUpGrace = 10 * time.Second
+
+// currency is what a gateway knows about the age of its policy.
+type currency struct {
+	caughtUp   uint64    // the size of the copy when it had caught up, as in the store; 0 once it has another policy
+	isStarting bool      // the verifiers may yet show that the card is an old image
+	doubted    time.Time // when the gateway started, or last got a policy that it had not caught up with
+}
+
+func (c *currency) mayBeginLoans() bool { return c.caughtUp != 0 && !c.isStarting }
+
+// isPolicyOf reports whether s has the policy of the ledger of some size.
+func isPolicyOf(s *fsm.State, size uint64) bool { return s.Policy().Leaf < size && size <= s.Size() }
+
+// setCaughtUp changes [currency.caughtUp]. The caller holds the lock. A failure to store it is only logged, because the former
+// value does not fit the policy that is on the card.
+func (g *Gateway) setCaughtUp(size uint64) {
+	l := &g.lending
+	if size == l.caughtUp {
+		return
+	}
+	if l.caughtUp = size; size == 0 {
+		l.doubted = time.Now()
+	}
+	if err := g.Store.SetCaughtUp(size); err != nil {
+		g.Config.Log.Warn("after a restart, no stock strap is recorded until the verifiers answer", "err", err)
+	}
+}
+
+// confirmPolicies catches up with the verifiers at the start and after each new policy, and then begins the loans.
+func (g *Gateway) confirmPolicies(ctx context.Context) error {
+	for {
+		if err := g.CatchUp(ctx); err != nil {
+			return err
+		}
+		var size uint64
+		g.Ledger.View(func(s *fsm.State) { size = s.Size() })
+		err := g.changeLending(ctx, func(l *lending) {
+			l.isStarting = false
+			g.setCaughtUp(size)
+		})
+		if err != nil {
+			return err
+		}
+		if err := g.Ledger.Until(ctx, func(s *fsm.State) bool { return s.Size() > size && !isPolicyOf(s, size) }); err != nil {
+			return err
+		}
+	}
+}
+
+// resumeLoans lets a gateway that cannot reach the verifiers after its start record by the policy that it last caught up with.
+func (g *Gateway) resumeLoans(ctx context.Context) error {
+	for isWaiting := true; isWaiting; isWaiting = g.isReadingLedger() {
+		if !clock.Sleep(ctx, catchUpGrace) {
+			return ctx.Err()
+		}
+	}
+	return g.changeLending(ctx, func(l *lending) {
+		if l.isStarting && l.caughtUp == 0 && len(l.stock) > 0 {
+			g.Config.Log.Warn("no stock strap is recorded until the verifiers answer", "why", withheldBehind)
+		}
+		l.isStarting = false
+	})
+}
+
+// isReadingLedger reports whether the copy lacks leaves that are on their way.
+func (g *Gateway) isReadingLedger() bool {
+	if g.Progress == nil {
+		return false
+	}
+	p := g.Progress()
+	return p.IsBehind() && !p.Stalled
+}
+
+// isAboutToLend reports whether loans are likely to begin in a moment. A report of the states would then raise a false alarm.
+func (g *Gateway) isAboutToLend(states []health.PatchState) bool {
+	l := &g.lending
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	isWaiting := slices.ContainsFunc(states, func(s health.PatchState) bool { return s.Withheld == withheldBehind })
+	return isWaiting && time.Since(l.doubted) <= catchUpGrace
+}
