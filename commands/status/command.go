@@ -21,7 +21,7 @@ the servers. The exit code is 7 if any node is not ok. On a ward's computer it a
 shows the backup, and the exit code is 7 if there is one and it is not current.
 
 The last lines say how many patients are recorded, and who is not. Patients do not
-change the exit code.
+change the exit code. The lines before them name the worn and the free stock straps.
 
 With --patches, shows the state of each patch instead. An operator sees all
 patches; a querier sees those of the patients that the policy names to it.`,

@@ -32,6 +32,7 @@ func (c *Cluster) Judge(r Roster, p *Patches, now time.Time) {
 	if c.ClockLead.Abs() <= Silence { // a small error must not make heartbeats look old
 		now = now.Add(-c.ClockLead)
 	}
+	c.excuseEmptyGateways(r)
 	c.Patients = r.census(p, now)
 	c.Lost, c.Waiting = p.lostPatients(), p.waitingPatches(c.Patients)
 	for i, x := range c.Patients.Judged {

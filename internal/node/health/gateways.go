@@ -123,6 +123,18 @@ func (s *gatewayReports) gatewayStatus(g config.Gateway, suspended string) Node 
 	return n
 }
 
+// excuseEmptyGateways calls a gateway healthy that has committed nothing because it has no patient.
+func (c *Cluster) excuseEmptyGateways(r Roster) {
+	if !r.isCurrent {
+		return
+	}
+	for i, n := range c.Nodes {
+		if n.Health == notCommitted && len(r.cluster.PatientsAt(n.ID())) == 0 {
+			c.Nodes[i].Health, c.Nodes[i].Remedy = healthy, ""
+		}
+	}
+}
+
 // Gateway returns the status of a gateway. One that the ledger has given patients may have left the roster.
 func (c *Cluster) Gateway(id string) Node {
 	path := config.RoleGateway + "/" + id

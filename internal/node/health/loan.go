@@ -71,21 +71,21 @@ func (r Roster) findObstacle(x Patient, p *Patches) (o Obstacle, cause string) {
 	if doubt := strap.Doubt(r.cluster, x.ID); doubt != "" {
 		return InDoubt, doubt
 	}
-	switch {
-	case x.Strap == x.Patch.Strap:
+	if x.Strap == x.Patch.Strap && x.Obstacle != Withheld {
 		return NoObstacle, ""
-	case x.Strap == strap.None:
-		return Unconfirmed, "the return of the strap is not confirmed"
-	case x.Obstacle == Withheld:
-		return Withheld, x.Gateway + " does not record " + x.Strap.String() + ": " + x.Patch.Withheld
 	}
 	entry := slices.IndexFunc(p.Patches, func(e Patch) bool { return e.Gateway == x.Gateway && r.numberOf(e) == x.Strap })
 	switch {
+	case x.Strap == strap.None:
+		return Unconfirmed, "the return of the strap is not confirmed"
 	case !r.seesStock():
 	case entry < 0:
 		return NotInStock, x.Gateway + " has no " + x.Strap.String()
 	case p.Patches[entry].Strap == strap.None:
 		return CannotLend, describeOldGateway(x.Gateway)
+	}
+	if x.Obstacle == Withheld {
+		return Withheld, x.Gateway + " does not record " + x.Strap.String() + ": " + x.Patch.Withheld
 	}
 	return Unconfirmed, "the loan of " + x.Strap.String() + " is not confirmed"
 }

@@ -75,6 +75,9 @@ func TestAPatientIsRecordedOnlyByTheStrapOfThePolicy(t *testing.T) {
 			"gw-1 does not record strap 7: it is synthetic"},
 		"a strap of another gateway": {strap7OfPatient, []Patch{withoutPatch, changed(inStock(7), func(x *Patch) { x.Gateway = "gw-2" })}, Silent, NotInStock,
 			"gw-1 has no strap 7"},
+		"withheld for lack of it": {strap7OfPatient, []Patch{changed(withoutPatch, func(x *Patch) { x.Withheld = "it is missing" })}, Silent, NotInStock, "gw-1 has no strap 7"},
+		"withheld, and returned": {nil, []Patch{changed(withoutPatch, func(x *Patch) { x.Withheld = "it is missing" })}, Silent, Unconfirmed,
+			"the return of the strap is not confirmed"},
 		"a released gateway": {strap7OfPatient, []Patch{withoutPatch, releasedStrap7}, Silent, CannotLend, "the statnet on gw-1 is too old to lend straps"},
 		"an old report": {strap7OfPatient, []Patch{changed(lentTo("p-1", 8), func(x *Patch) { x.At = noon.Add(-time.Hour) })}, Unreported, NoObstacle,
 			"the last report of gw-1 is 60 min old by this machine's clock"},
@@ -159,4 +162,16 @@ func TestTheTableOfPatchesExplainsAnUnconfirmedSwap(t *testing.T) {
 	p := &Patches{Patches: []Patch{lentTo("p-1", 8), inStock(7)}}
 	p.census = lendingRoster("operator/op-1", strap7OfPatient).census(p, noon)
 	must.Equal(t, p.Rows(cli.Table, noon).Notes[0], "gw-1: patient p-1 (strap 7): the loan of strap 7 is not confirmed; gw-1 still records strap 8 for this patient")
+}
+
+func TestAGatewayWithOnlyFreeStrapsIsHealthy(t *testing.T) {
+	for _, isCurrent := range []bool{true, false} {
+		c := &Cluster{Nodes: []Node{{Path: "gateway/gw-1", Health: notCommitted}, {Path: "gateway/gw-2", Health: notCommitted, Remedy: "wait"}}}
+		r := lendingRoster("operator/op-1", nil)
+		r.isCurrent = isCurrent
+		c.Judge(r, &Patches{Patches: []Patch{changed(inStock(7), func(x *Patch) { x.Gateway = "gw-2" })}}, noon)
+		must.Equal(t, c.Nodes[0].OK(), false) // it has patients
+		must.Equal(t, c.Nodes[1].OK(), isCurrent)
+		must.Equal(t, c.Nodes[1].Remedy == "", isCurrent)
+	}
 }

@@ -93,7 +93,7 @@ func (x Patch) Judge(now time.Time) Patient {
 	switch {
 	case condition != Silent:
 	case x.Withheld != "":
-		out.Obstacle, cause = Withheld, "the gateway does not record the strap: "+x.Withheld
+		out.Obstacle, cause = Withheld, "the gateway withholds the loan: "+x.Withheld
 	case x.Kind() == NoPatch:
 		out.Obstacle = NoStrap
 	case x.awaitsBeat() && !x.Kind().LosesData():

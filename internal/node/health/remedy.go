@@ -45,7 +45,7 @@ func (c *Cluster) remedyFor(n Node) string {
 	case n.Importing():
 		return "wait for the import of " + id + " to complete, then run statnet status again"
 	case is(notCommitted):
-		return "wait a few minutes; if nothing changes, check that node.yaml of " + id + " names its patches, and that they are worn"
+		return "wait a few minutes; if nothing changes, check that the patients of " + id + " have straps (statnet status --patches), and wear them"
 	case is(chain.Updating), is(wire.HealthTooNew):
 		return "install the newest statnet on every machine; the ledger then upgrades automatically"
 	case is(wire.HealthTooOld), n.Health == unreachable && slices.Contains(c.TooOld, n.Path):
