@@ -9,6 +9,7 @@ import (
 	"statnet/config"
 	"statnet/ecg/event"
 	"statnet/internal/node/health"
+	"statnet/internal/node/strap"
 )
 
 // The kinds of problems, which the state stores.
@@ -54,6 +55,10 @@ type problem struct {
 	// Returned is when reports about a silent strap resumed after an outage; see [reconnectTime].
 	Returned time.Time `json:"returned,omitzero"`
 
+	// Swapped is when a patient got this stock strap after a notice about her former one. Staff then need time to put it on.
+	Swapped time.Time `json:"swapped,omitzero"`
+
+	isLent   bool      // Device is a stock strap, in this round
 	patient  string    // whom it concerns, in this round
 	lastBeat time.Time // of a silent strap that would record, in this round
 	clocks   string    // both times of a gateway with a wrong clock, in this round
@@ -121,7 +126,7 @@ func reportProblem(x health.Patient, gateway health.Node, now time.Time) *proble
 }
 
 func strapProblem(x health.Patient, now time.Time) *problem {
-	p := &problem{Kind: unknownStrap, Device: nameStrap(x), Gateway: x.Gateway, Since: now, patient: x.ID}
+	p := &problem{Kind: unknownStrap, Device: nameStrap(x), Gateway: x.Gateway, Since: now, patient: x.ID, isLent: x.Wears() != strap.None}
 	switch x.Condition {
 	case health.Omitted:
 		p.Kind = omitted
@@ -139,9 +144,21 @@ func strapProblem(x health.Patient, now time.Time) *problem {
 	return p
 }
 
-// nameStrap names a strap as its label does. An id that contains the pseudonym would name the patient.
+// nameStrap names the strap that a patient must wear, as its label does.
 func nameStrap(x health.Patient) string {
+	if x.Wears() != strap.None {
+		return x.Gateway + " " + x.Strap.String()
+	}
+	return nameReported(x)
+}
+
+// nameReported names the strap of a patient's report. An id that contains the pseudonym would name the patient.
+func nameReported(x health.Patient) string {
 	switch patch := x.Patch.Patch; {
+	case x.Patch.Strap != strap.None:
+		return x.Gateway + " " + x.Patch.Strap.String()
+	case x.Obstacle == health.InDoubt:
+		return x.Gateway + " (see the page Ward)"
 	case patch == "":
 		return x.Gateway + " (a resident without a strap)"
 	case strings.Contains(strings.ToLower(patch), strings.ToLower(x.ID)):
