@@ -71,7 +71,7 @@ func (d *Doctor) checkPatches() (lines []Line) {
 		return []Line{{Warn, "patches", "the gateway has not reported since " + r.At.Format(time.RFC3339), "check that it is running: systemctl status statnet-gateway"}}
 	}
 	for _, p := range r.Patches {
-		line := Line{OK, "patch " + p.ID, p.State, ""}
+		line := Line{OK, "patch " + d.nameEntry(p.ID), p.State, ""}
 		if p.Up && p.Encrypted {
 			line.Found += ", encrypted"
 		} else if p.Up {

@@ -69,6 +69,9 @@ func explainDaemon(err error) Line {
 // method, so the gateway cannot compare it with legacy_pairing itself.
 func checkBond(ctx context.Context, a adapter, p config.Patch) Line {
 	check, pair := "bond "+p.ID, "sudo statnet patch pair "+p.Address
+	if isStock(p) {
+		check = "bond " + p.Patient
+	}
 	if !p.Paired {
 		return Line{Warn, check, "node.yaml does not require encryption: anyone in radio range can pose as this patch, and read an unencrypted link",
 			pair + ", then paired: true in node.yaml"}

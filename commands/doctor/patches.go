@@ -2,11 +2,14 @@ package doctor
 
 import (
 	"context"
+	"slices"
+	"strings"
 	"time"
 
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/internal/node/health"
+	"statnet/internal/node/strap"
 	"statnet/roles/gateway"
 )
 
@@ -26,12 +29,24 @@ func (d *Doctor) checkPatients(ctx context.Context) []Line {
 }
 
 func (d *Doctor) describePatients(states []health.PatchState, now time.Time) (lines []Line) {
+	var stock []string
 	for _, s := range states {
+		if s.IsFreeStrap() {
+			stock = append(stock, s.Strap.String())
+			continue
+		}
+		_, isLabel := strap.FromLabel(s.Patient)
 		verdict, check := health.Patch{PatchState: s, Gateway: d.Node.ID, At: now}.Judge(now), "patch "+s.Patch
 		var next string
 		switch kind := s.Kind(); {
 		case verdict.IsRecorded():
 			continue
+		case verdict.Obstacle == health.Withheld:
+			check, next = "patient "+s.Patient, "if this lasts, run statnet status on the operator's machine; to change the loan: "+d.lendRemedy(s.Patient)
+		case verdict.Obstacle == health.NoStrap && d.hasStock():
+			check, next = "patient "+s.Patient, "lend a strap: "+d.lendRemedy(s.Patient)
+		case kind == health.Waiting && isLabel:
+			check, verdict.Cause, next = "patch "+s.Patient, "the running gateway is too old to lend straps", "sudo systemctl restart statnet-gateway"
 		case kind == health.Waiting:
 			next = "statnet patient list on the operator's machine shows where its patient is; if the patient has left: sudo statnet patch remove PATIENT"
 		case kind == health.FileFailed:
@@ -45,8 +60,30 @@ func (d *Doctor) describePatients(states []health.PatchState, now time.Time) (li
 		}
 		lines = append(lines, Line{Warn, check, verdict.Cause, next})
 	}
-	if recorded := len(states) - len(lines); recorded > 0 {
+	if recorded := len(states) - len(stock) - len(lines); recorded > 0 {
 		lines = append(lines, Line{OK, "patients", "recent heartbeats from " + cli.Count(recorded, "patient"), ""})
 	}
+	if stock != nil {
+		lines = append(lines, Line{OK, "stock", "recorded for nobody: " + strings.Join(stock, ", "), ""})
+	}
 	return lines
+}
+
+func (d *Doctor) lendRemedy(patient string) string {
+	return "the page Ward, or on the operator's machine statnet patient admit " + patient + " --gateway " + d.Node.ID + " --strap NUMBER"
+}
+
+func (d *Doctor) hasStock() bool { return slices.ContainsFunc(d.Node.Patches, isStock) }
+
+func isStock(p config.Patch) bool {
+	_, isLabel := strap.FromLabel(p.Patient)
+	return isLabel
+}
+
+// nameEntry returns the name by which reports know the entry of node.yaml with this id. That of a stock strap is its label.
+func (d *Doctor) nameEntry(id string) string {
+	if i := slices.IndexFunc(d.Node.Patches, func(p config.Patch) bool { return p.ID == id && isStock(p) }); i >= 0 {
+		return d.Node.Patches[i].Patient
+	}
+	return id
 }
