@@ -15,6 +15,7 @@ import (
 	"statnet/internal/cli"
 	"statnet/internal/node/health"
 	"statnet/internal/node/nodeconfig"
+	"statnet/internal/node/strap"
 	"statnet/roles/gateway"
 	"statnet/roles/gateway/control"
 )
@@ -33,7 +34,7 @@ type assignment struct {
 	profile, addressType                     string // "" means detect
 	unencrypted, legacy, reassign, synthetic bool
 
-	states []health.PatchState // before the change; nil if the gateway is stopped
+	states gatewayStates // before the change
 }
 
 func (a *assignment) run(ctx context.Context) (out Assigned, err error) {
@@ -49,6 +50,9 @@ func (a *assignment) run(ctx context.Context) (out Assigned, err error) {
 		if entry, err = a.findDevice(ctx); err != nil {
 			return out, err
 		}
+		if stored, err = a.inspectGateway(ctx); err != nil { // a strap may have been lent during the pairing
+			return out, explainEdit(a.node, err)
+		}
 	}
 	out = Assigned{Schema: "statnet.patch-assign.v1", Patient: a.patient, Gateway: a.node.ID, DeletesSynthetic: !a.synthetic && stored == gateway.SyntheticRecordings}
 	out.Changed, err = nodeconfig.EditPatches(a.node.File, a.adapterToPin(ctx), func(patches []config.Patch) ([]config.Patch, error) {
@@ -57,6 +61,7 @@ func (a *assignment) run(ctx context.Context) (out Assigned, err error) {
 	if err != nil {
 		return out, explainEdit(a.node, err)
 	}
+	a.noteStock(&out)
 	return out, out.awaitState(ctx, a.node)
 }
 
@@ -116,7 +121,7 @@ func (a *assignment) refuseSynthetic(cause string) error {
 
 // insertEntry returns patches with entry as the patient's only one, and records the changes in out.
 func (a *assignment) insertEntry(patches []config.Patch, entry config.Patch, out *Assigned) ([]config.Patch, error) {
-	entry.ID = config.UnusedPatchID(patches)
+	entry.ID = a.newID(patches)
 	if i := indexOfAddress(patches, entry.Address); i >= 0 && patches[i].Patient != a.patient {
 		if err := a.checkRelease(patches[i]); err != nil {
 			return nil, err
@@ -137,6 +142,9 @@ func (a *assignment) insertEntry(patches []config.Patch, entry config.Patch, out
 	case indexOfAddress(patches, entry.Address) == i:
 		entry.Address = old.Address // keep its spelling
 	default:
+		if err := a.checkReplacement(); err != nil {
+			return nil, err
+		}
 		out.Replaced = old.Address
 	}
 	entry.ID = patches[i].ID
@@ -146,14 +154,22 @@ func (a *assignment) insertEntry(patches []config.Patch, entry config.Patch, out
 }
 
 // checkRelease refuses to take a device from another patient, unless --reassign is given or the
-// running gateway reports that the policy no longer assigns that patient to it.
+// running gateway reports that the policy no longer assigns that patient to it. A stock strap always needs the flag.
 func (a *assignment) checkRelease(other config.Patch) error {
+	if n := a.states.stockStrap(other.Patient); n != strap.None && !a.reassign {
+		return a.refuseStockDevice(other, n)
+	}
 	if a.reassign || slices.ContainsFunc(a.states, func(s health.PatchState) bool { return s.Patient == other.Patient && s.Waits() }) {
 		return nil
 	}
-	return &cli.Error{Code: cli.Refused, What: "assign " + other.Address + " to " + a.patient + ": " + other.Patient + " has this patch",
+	refusal := &cli.Error{Code: cli.Refused, What: "assign " + other.Address + " to " + a.patient + ": " + other.Patient + " has this patch",
 		Cause: "while " + other.Patient + " wears it, those heartbeats would be stored as those of " + a.patient,
 		Next:  "check the address with sudo statnet patch scan; if " + a.patient + " wears this patch now, repeat the command with --reassign"}
+	if n := a.states.stockStrap(a.patient); n != strap.None {
+		refusal.Cause = "as " + n.String() + " it would record only the patient to whom the policy lends that number"
+		refusal.Next = "check the address with sudo statnet patch scan; if " + other.Patient + " keeps wearing it, repeat the command with --reassign, and then lend it to that patient"
+	}
+	return refusal
 }
 
 // indexOfAddress returns the index of the patch with this address, in any spelling, or -1. The

@@ -113,6 +113,8 @@ func (a *assignment) scanDevice(ctx context.Context, entry config.Patch) (config
 
 func (a *assignment) gatewayUsesRadio() bool {
 	return slices.ContainsFunc(a.node.Patches, func(p config.Patch) bool {
-		return p.Radio() && slices.ContainsFunc(a.states, func(s health.PatchState) bool { return s.Patch == p.ID && !s.Waits() })
+		isOwn := slices.ContainsFunc(a.states, func(s health.PatchState) bool { return s.Patch == p.ID && !s.Waits() })
+		isLent := a.states.wearer(a.states.stockStrap(p.Patient)) != ""
+		return p.Radio() && (isOwn || isLent)
 	})
 }

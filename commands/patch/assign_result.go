@@ -1,6 +1,7 @@
 package patch
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -11,6 +12,7 @@ import (
 	"statnet/internal/node/clock"
 	"statnet/internal/node/health"
 	"statnet/internal/node/nodeconfig"
+	"statnet/internal/node/strap"
 	"statnet/roles/gateway"
 	"statnet/roles/gateway/control"
 )
@@ -42,7 +44,26 @@ type Assigned struct {
 	TakenFrom        string `json:"taken_from,omitempty"` // the patient who had the address
 	DeletesSynthetic bool   `json:"deletes_synthetic_data,omitempty"`
 	State            string `json:"state"` // as in status --patches, or stateStopped
+
+	Strap     strap.Number `json:"strap,omitempty"`           // if Patient is the label of a stock strap
+	Wearer    string       `json:"wearer,omitempty"`          // for whom the gateway records that strap
+	Overrides strap.Number `json:"overrides_strap,omitempty"` // the lent strap that recorded the patient until now
+
+	mayOverride  bool         // the gateway has stock straps
+	cannotLend   bool         // the running gateway is of a released build
+	takenStrap   strap.Number // if TakenFrom is a label
+	formerWearer string       // of takenStrap
 }
+
+// isAbout reports whether a state is that of the assigned entry.
+func (r *Assigned) isAbout(s health.PatchState) bool {
+	if s.Strap != strap.None {
+		return s.Strap == r.Strap
+	}
+	return s.Patient == r.Patient && s.Patch == r.Patch
+}
+
+func (r *Assigned) waits() bool { return health.PatchState{State: r.State}.Waits() }
 
 func (r *Assigned) describe(p config.Patch) {
 	r.Patch, r.Address, r.Type, r.Profile = p.ID, p.Address, p.AddressType, p.Profile
@@ -55,12 +76,12 @@ func (r *Assigned) awaitState(ctx context.Context, n *config.Node) error {
 	states, running, err := reloadGateway(ctx, n)
 	r.State = stateStopped
 	for waited := time.Duration(0); running && err == nil; waited += linkPoll {
-		i := slices.IndexFunc(states, func(s health.PatchState) bool { return s.Patient == r.Patient && s.Patch == r.Patch })
+		i := slices.IndexFunc(states, r.isAbout)
 		if i < 0 {
 			return &cli.Error{Code: cli.Unavailable, What: "the gateway does not have " + r.Patch + " of " + n.File,
 				Cause: "it runs from another node.yaml, or another command has changed the entry", Next: "systemctl status statnet-gateway"}
 		}
-		r.State = states[i].State
+		r.State, r.Wearer, r.cannotLend = states[i].State, states.wearer(r.Strap), states[i].Strap != r.Strap
 		if states[i].Kind() != health.Down || waited >= linkWait {
 			break
 		}
@@ -72,7 +93,7 @@ func (r *Assigned) awaitState(ctx context.Context, n *config.Node) error {
 	return err
 }
 
-func reloadGateway(ctx context.Context, n *config.Node) (states []health.PatchState, running bool, err error) {
+func reloadGateway(ctx context.Context, n *config.Node) (states gatewayStates, running bool, err error) {
 	states, err = gateway.ReloadPatches(ctx, n.DataDir)
 	if errors.Is(err, control.ErrNotRunning) {
 		return nil, false, nil
@@ -84,7 +105,7 @@ func reloadGateway(ctx context.Context, n *config.Node) (states []health.PatchSt
 	return states, true, err
 }
 
-func (r *Assigned) rows() cli.Rows {
+func (r *Assigned) rows(f cli.Format) cli.Rows {
 	rows := cli.Rows{Head: []string{"PATIENT", "PATCH", "SOURCE", "LINK", "STATE"}}
 	source, link := r.Address+", "+r.Profile, "not encrypted"
 	switch {
@@ -95,18 +116,30 @@ func (r *Assigned) rows() cli.Rows {
 	case r.Paired:
 		link = "encrypted"
 	}
-	rows.Add(r.Patient, r.Patch, source, link, r.State)
+	patient, state := r.Patient, r.State
+	if r.Strap != strap.None && f == cli.Table {
+		patient = cmp.Or(r.Wearer, "-")
+		if r.waits() {
+			state = "in stock"
+		}
+	}
+	rows.Add(patient, r.Patch, source, link, state)
 	note := func(applies bool, text string) {
 		if applies {
 			rows.Notes = append(rows.Notes, text)
 		}
 	}
 	note(!r.Changed, "nothing to do: node.yaml has this entry already")
-	note(r.Replaced != "", r.Replaced+" is no longer used; the recording of "+r.Patient+" continues with the new patch")
-	note(r.TakenFrom != "", r.TakenFrom+" had this patch and has none now")
-	note(r.DeletesSynthetic, "the synthetic data of "+r.Patient+" is deleted when this patch starts")
+	note(r.TakenFrom != "", r.describeTaken())
+	if r.Strap != strap.None {
+		rows.Notes = append(rows.Notes, r.stockNotes()...)
+	} else {
+		note(r.Replaced != "", r.Replaced+" is no longer used; the recording of "+r.Patient+" continues with the new patch")
+		note(r.DeletesSynthetic, "the synthetic data of "+r.Patient+" is deleted when this patch starts")
+		note(r.waits(), "recording starts automatically after statnet patient admit "+r.Patient+" --gateway "+r.Gateway+" (or patient move) on the operator's machine")
+		rows.Notes = append(rows.Notes, r.loanNotes()...)
+	}
 	kind := health.PatchState{State: r.State}.Kind()
-	note(kind == health.Waiting, "recording starts automatically after statnet patient admit "+r.Patient+" --gateway "+r.Gateway+" (or patient move) on the operator's machine")
 	note(kind == health.Down, "the gateway keeps trying to connect; sudo statnet doctor shows the state")
 	return rows
 }
@@ -117,23 +150,45 @@ type Removed struct {
 	Patient string `json:"patient"`
 	Changed bool   `json:"changed"`         // node.yaml
 	Running bool   `json:"gateway_running"` // and has reloaded node.yaml
+
+	strap        strap.Number      // if Patient is the label of a stock strap
+	formerWearer string            // of that strap
+	after        health.PatchState // of a patient, who may have a lent strap
 }
 
 func removePatch(ctx context.Context, n *config.Node, patient string) (r Removed, err error) {
-	r = Removed{Schema: "statnet.patch-remove.v1", Patient: patient}
+	var states gatewayStates
+	states, _ = gateway.ReadPatches(ctx, n.DataDir) // the reload reports a fault of the gateway
+	r = Removed{Schema: "statnet.patch-remove.v1", Patient: patient, strap: states.stockStrap(patient)}
+	r.formerWearer = states.wearer(r.strap)
 	if r.Changed, err = nodeconfig.RemovePatches(n.File, patient); err != nil {
 		return r, explainEdit(n, err)
 	}
-	_, r.Running, err = reloadGateway(ctx, n)
+	states, r.Running, err = reloadGateway(ctx, n)
+	r.after = states.of(patient)
 	return r, err
 }
 
 func (r Removed) rows() cli.Rows {
 	rows := cli.Rows{Head: []string{"PATIENT", "PATCH"}}
-	if r.Changed {
+	switch {
+	case r.Changed:
 		rows.Add(r.Patient, "removed from node.yaml; the recordings remain")
-	} else {
+	case r.strap != strap.None:
+		rows.Add(r.Patient, "nothing to do: this gateway has no "+r.strap.String())
+	case r.after.Strap != strap.None:
+		rows.Add(r.Patient, "nothing to do: the patient has no entry in node.yaml")
+	default:
 		rows.Add(r.Patient, "nothing to do: the patient has no patch on this gateway")
+	}
+	const endLoan = "; change or return it on the page Ward, or with statnet patient admit --strap"
+	switch {
+	case r.formerWearer != "":
+		rows.Notes = []string{r.formerWearer + " wore " + r.strap.String() + " and is no longer recorded" + endLoan}
+	case r.after.Strap != strap.None:
+		rows.Notes = []string{r.Patient + " is recorded by " + r.after.Strap.String() + ", which the policy lends" + endLoan}
+	case r.after.Withheld != "":
+		rows.Notes = []string{"the policy lends " + r.Patient + " a strap, which the gateway may start to record" + endLoan}
 	}
 	return rows
 }

@@ -15,6 +15,7 @@ import (
 	"statnet/ecg/ble"
 	"statnet/internal/cli"
 	"statnet/internal/node/nodeconfig"
+	"statnet/internal/node/strap"
 	"statnet/roles/gateway/intake/bluetooth"
 )
 
@@ -301,6 +302,11 @@ func (s settings) findNodePatch(id string) (config.Patch, error) {
 	for _, p := range s.node.Patches {
 		if p.ID == id && p.Radio() {
 			return p, nil
+		}
+	}
+	if _, isLabel := strap.FromLabel(id); isLabel { // reports name a stock strap by its label, whatever its id is
+		if i := slices.IndexFunc(s.node.Patches, func(p config.Patch) bool { return p.Patient == id && p.Radio() }); i >= 0 {
+			return s.node.Patches[i], nil
 		}
 	}
 	return config.Patch{}, cli.Usagef("statnet patch scan", "patch %s: node.yaml has no Bluetooth patch of that name", id)

@@ -25,8 +25,12 @@ pair does, or keeps an existing bond, so that the link is encrypted.
 
 A new address replaces the patient's patch and continues the recording. The patch
 waits until the policy assigns the patient to this gateway. Assigning a real patch
-deletes the patient's synthetic data. The command needs root.`,
-		Example: "  sudo statnet patch assign p-0010 c0:11:22:33:44:55",
+deletes the patient's synthetic data. The command needs root.
+
+With strap-N as PATIENT, the patch becomes the stock strap with the number N. It
+records the patient to whom the policy lends it, on the page Ward or with patient
+admit --strap. A patient's own entry overrides such a loan.`,
+		Example: "  sudo statnet patch assign strap-7 c0:11:22:33:44:66\n  sudo statnet patch assign p-0010 c0:11:22:33:44:55",
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			if a.settings, err = loadGateway(cmd.Flags()); err != nil {
 				return err
@@ -42,7 +46,7 @@ deletes the patient's synthetic data. The command needs root.`,
 			if err != nil {
 				return err
 			}
-			return cli.Print(cmd.OutOrStdout(), a.output, result, result.rows())
+			return cli.Print(cmd.OutOrStdout(), a.output, result, result.rows(a.output))
 		},
 	}
 	f := cmd.Flags()
@@ -50,7 +54,7 @@ deletes the patient's synthetic data. The command needs root.`,
 	f.StringVar(&a.addressType, "address-type", "", "public or random, for --unencrypted (default: as the patch advertises)")
 	f.BoolVar(&a.unencrypted, "unencrypted", false, "do not pair: anybody in radio range can read the signal and imitate the patch")
 	f.BoolVar(&a.legacy, "legacy", false, "accept legacy pairing, whose key an eavesdropper on the pairing can compute")
-	f.BoolVar(&a.reassign, "reassign", false, "take the patch from the patient who has it in node.yaml and no longer wears it")
+	f.BoolVar(&a.reassign, "reassign", false, "take the patch from the patient or stock strap that has it in node.yaml, or replace a lent stock strap")
 	f.BoolVar(&a.synthetic, "synthetic", false, "record a synthetic ECG in place of a patch, for a trial")
 	f.Duration("time", time.Minute, "how long to try to pair, 1s to 10m")
 	return cmd
@@ -60,7 +64,7 @@ func removeCommand() *cobra.Command {
 	return &cobra.Command{
 		Use: "remove PATIENT", Short: "Stop recording a patient and remove the patch from node.yaml",
 		Args: cli.Exactly[*cobra.Command](1, "PATIENT", "sudo statnet patch remove p-0010"),
-		Long: "Removes the patient's entry from this gateway's node.yaml and makes the running\ngateway reload it. The recordings and the patch's bond remain. The command needs root.",
+		Long: "Removes the patient's entry from this gateway's node.yaml and makes the running\ngateway reload it. The recordings and the patch's bond remain. The command needs root.\n\nWith strap-N as PATIENT, takes that strap out of the stock.",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			s, err := loadGateway(cmd.Flags())
 			if err != nil {
