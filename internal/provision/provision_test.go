@@ -316,6 +316,9 @@ func TestDefaults(t *testing.T) {
 	if DefaultPolicy(&config.Cluster{Queriers: []config.Querier{{ID: "dr-a"}}}) != nil || DefaultPolicy(&config.Cluster{Cohorts: []config.Cohort{{ID: "all"}}}) != nil {
 		t.Error("a policy without a querier, or about nobody")
 	}
+	if DefaultPolicy(&config.Cluster{Queriers: []config.Querier{{ID: "dr-a"}}, Cohorts: []config.Cohort{{ID: "strap-7"}}}) != nil {
+		t.Error("a policy that grants the loan of a strap")
+	}
 }
 
 // TestClusterFileSaysWhatItPromises checks the comment that states the ledger's fault tolerance.

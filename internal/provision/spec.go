@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"statnet/config"
+	"statnet/internal/node/strap"
 )
 
 // Defaults of a Spec.
@@ -25,10 +26,11 @@ const (
 // patients and about each of them. It is a start for a demonstration, not a
 // policy for a hospital.
 func DefaultPolicy(c *config.Cluster) []config.Rule {
-	if len(c.Queriers) == 0 || len(c.Cohorts) == 0 {
+	cohorts := strap.Cohorts(c)
+	if len(c.Queriers) == 0 || len(cohorts) == 0 {
 		return nil
 	}
-	all := c.Cohorts[0]
+	all := cohorts[0]
 	return []config.Rule{{
 		Querier: c.Queriers[0].ID, Statistics: config.Statistics(), Signals: []string{"rr", "hr"},
 		Cohorts: []string{all.ID}, Patients: all.Patients, MinCohort: min(3, len(all.Patients)), Purpose: "clinical",

@@ -39,10 +39,11 @@ func (q *Querier) neededGrant(ask Request) failure.Grant {
 		return g
 	}
 	g.Research = ask.Purpose == "research"
-	if ask.Cohort == "" && len(q.Cluster.Cohorts) > 0 {
-		ask.Cohort = q.Cluster.Cohorts[0].ID
+	cohorts := q.cohortIDs()
+	if ask.Cohort == "" && len(cohorts) > 0 {
+		ask.Cohort = cohorts[0]
 	}
-	if _, known := q.Cluster.Cohort(ask.Cohort); known {
+	if slices.Contains(cohorts, ask.Cohort) {
 		g.Cohort = ask.Cohort
 	}
 	return g

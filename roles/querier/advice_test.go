@@ -7,8 +7,10 @@ import (
 	"time"
 
 	"statnet/commands/query/explain"
+	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/stat"
+	"statnet/test/must"
 )
 
 // TestADoctorWithoutRightsIsSentToThePolicy checks that the advised command has the query's own
@@ -42,4 +44,14 @@ func TestADoctorWithoutRightsIsSentToThePolicy(t *testing.T) {
 			t.Errorf("%s: %#v, want exit code %d and advice that ends with %q", tt.name, err, tt.code, tt.want)
 		}
 	}
+}
+
+func TestALoanIsNoCohort(t *testing.T) {
+	_, q := newFakeCluster(t)
+	cohorts, lending := q.cohortIDs(), *q.Cluster
+	lending.Cohorts = append([]config.Cohort{{ID: "strap-7", Patients: []string{"p-0001"}}}, lending.Cohorts...)
+	q.Cluster = &lending
+	must.Equal(t, q.cohortIDs(), cohorts)
+	must.Equal(t, q.neededGrant(Request{}).Cohort, "ward-a")
+	must.Equal(t, q.neededGrant(Request{Cohort: "strap-7"}).Cohort, "")
 }

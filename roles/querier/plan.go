@@ -11,6 +11,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/config"
+	"statnet/internal/node/strap"
 	"statnet/roles/querier/failure"
 	"statnet/stat"
 )
@@ -233,14 +234,18 @@ func (q *Querier) checkCohort(rec *record.Query) error {
 	if rec.Cohort == "" {
 		return failure.New(failure.CohortRequired{Allowed: q.allowedQuery()})
 	}
-	if _, ok := q.Cluster.Cohort(rec.Cohort); !ok {
-		var all []string
-		for _, c := range q.Cluster.Cohorts {
-			all = append(all, c.ID)
-		}
+	if all := q.cohortIDs(); !slices.Contains(all, rec.Cohort) {
 		return failure.New(failure.UnknownCohort{Cohort: rec.Cohort, Known: all})
 	}
 	return nil
+}
+
+// cohortIDs returns the cohorts that a query or a grant can name. The loan of a strap is none.
+func (q *Querier) cohortIDs() (ids []string) {
+	for _, c := range strap.Cohorts(q.Cluster) {
+		ids = append(ids, c.ID)
+	}
+	return ids
 }
 
 // refreshPolicy takes the roster and the policy from the ledger, once they differ from
