@@ -55,10 +55,12 @@ type problem struct {
 	// Returned is when reports about a silent strap resumed after an outage; see [reconnectTime].
 	Returned time.Time `json:"returned,omitzero"`
 
+	// Strap is set if Device is a stock strap.
+	Strap strap.Number `json:"strap,omitempty"`
+
 	// Swapped is when a patient got this stock strap after a notice about her former one. Staff then need time to put it on.
 	Swapped time.Time `json:"swapped,omitzero"`
 
-	isLent   bool      // Device is a stock strap, in this round
 	patient  string    // whom it concerns, in this round
 	lastBeat time.Time // of a silent strap that would record, in this round
 	clocks   string    // both times of a gateway with a wrong clock, in this round
@@ -126,7 +128,7 @@ func reportProblem(x health.Patient, gateway health.Node, now time.Time) *proble
 }
 
 func strapProblem(x health.Patient, now time.Time) *problem {
-	p := &problem{Kind: unknownStrap, Device: nameStrap(x), Gateway: x.Gateway, Since: now, patient: x.ID, isLent: x.Wears() != strap.None}
+	p := &problem{Kind: unknownStrap, Device: nameStrap(x), Gateway: x.Gateway, Since: now, patient: x.ID, Strap: x.Wears()}
 	switch x.Condition {
 	case health.Omitted:
 		p.Kind = omitted

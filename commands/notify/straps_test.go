@@ -16,10 +16,11 @@ type lendingHome struct {
 	*simulation
 	policy *config.Cluster
 
-	recorded    strap.Number // by the gateway, for the resident
-	lentSince   time.Time
-	silentSince time.Time // zero while heartbeats come
-	battery     *int
+	recorded     strap.Number // by the gateway, for the resident
+	lentSince    time.Time
+	silentSince  time.Time // zero while heartbeats come
+	battery      *int
+	isUnreported bool
 }
 
 func newLendingHome(t *testing.T, silence time.Duration) *lendingHome {
@@ -46,6 +47,9 @@ func (h *lendingHome) examine(context.Context) *health.Cluster {
 			}
 		}
 		report.Patches = append(report.Patches, health.Patch{PatchState: s, Gateway: "gw-1", At: h.clock})
+	}
+	if h.isUnreported {
+		report.Patches = nil
 	}
 	c := &health.Cluster{Nodes: []health.Node{{Path: "gateway/gw-1", Role: "gateway", Health: "ok", Detail: map[string]string{"attached_to": "s1"}}}}
 	c.Judge(health.LastKnownRoster(h.policy, "operator/op-1"), &report, h.clock)
@@ -96,6 +100,17 @@ func TestASwapDelaysNoFirstNotice(t *testing.T) {
 	h.lend(8)
 	h.follow(8)
 	h.runUntil("3:00")
+	h.expect("02:15 No heartbeat at gw-1 strap 8 for 15 min.")
+}
+
+func TestAWaitingNoticeNamesThePresentStrap(t *testing.T) {
+	h := newLendingHome(t, outageAfter)
+	h.silentSince = at("2:00")
+	h.runUntil("2:10")
+	h.isUnreported = true
+	h.restart()
+	h.lend(8)
+	h.runUntil("2:20")
 	h.expect("02:15 No heartbeat at gw-1 strap 8 for 15 min.")
 }
 
