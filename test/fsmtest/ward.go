@@ -21,11 +21,12 @@ const (
 // Ward is a ledger on which patients come and go. The cohort ward-a consists of all admitted patients.
 type Ward struct {
 	*Ledger
-	At     map[string]string // gateway id, by the id of each admitted patient
-	Joined []config.Gateway  // the gateways that a ROSTER has added
-	Named  []string
-	Former []config.FormerPatient
-	Split  map[string][]string // further cohorts by id; the colleague may query these instead of ward-a
+	At      map[string]string // gateway id, by the id of each admitted patient
+	Joined  []config.Gateway  // the gateways that a ROSTER has added
+	Named   []string
+	Former  []config.FormerPatient
+	Split   map[string][]string // further cohorts by id; the colleague may query these instead of ward-a
+	Unruled []config.Cohort     // further cohorts, which no rule grants
 }
 
 // NewWard returns the ward of a [Keyed] ledger, whose doctor may name the given patients.
@@ -55,6 +56,9 @@ func (w *Ward) Document() string {
 	parts := slices.Sorted(maps.Keys(w.Split))
 	for _, id := range parts {
 		fmt.Fprintf(&b, ", {id: %s, patients: [%s]}", id, strings.Join(w.Split[id], ", "))
+	}
+	for _, h := range w.Unruled {
+		fmt.Fprintf(&b, ", {id: %s, patients: [%s]}", h.ID, strings.Join(h.Patients, ", "))
 	}
 	fmt.Fprintf(&b, "]\npolicy:\n  - {querier: dr-b, %s, cohorts: [%s]}\n", rule, cmp.Or(strings.Join(parts, ", "), "ward-a"))
 	fmt.Fprintf(&b, "  - {querier: dr-a, %s, cohorts: [ward-a], patients: [%s]", rule, strings.Join(w.Named, ", "))

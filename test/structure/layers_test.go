@@ -78,7 +78,7 @@ var layers = []struct {
 	{"internal/node/metrics", []string{"internal/cli"}}, // the program's version
 	{"internal/node/nodeconfig", []string{"config", "internal/cli", "internal/disk"}},
 	// fsm.Genesis is the one first record that a ledger accepts.
-	{"internal/provision", []string{"config", "crypto/pki", "crypto/zk", "chain", "chain/record", "chain/fsm", "internal/node/proofkeys"}},
+	{"internal/provision", []string{"config", "crypto/pki", "crypto/zk", "chain", "chain/record", "chain/fsm", "internal/node/proofkeys", "internal/node/strap"}},
 	// `up`, the demo and the tests run nodes as child processes.
 	{"internal/fleet", []string{"internal/host", "internal/provision"}},
 	// A loan is read from the policy alone.
