@@ -15,6 +15,7 @@ import (
 	"statnet/config"
 	"statnet/crypto/pki"
 	"statnet/internal/node/health"
+	"statnet/internal/node/strap"
 	"statnet/test/fsmtest"
 	"statnet/test/level"
 	"statnet/test/must"
@@ -42,6 +43,10 @@ type Patient struct {
 	heard time.Time // the last minute in which a gateway stored her heartbeats, or that of her admission
 	isOff bool      // her strap is not worn
 	fault string    // the state that her gateway reports while it cannot record her
+
+	lent      strap.Number // by the policy; None if she has an entry of her own
+	followed  strap.Number // the stock strap that her gateway records for her
+	lentSince time.Time    // on the clock of her gateway
 }
 
 // gateway is the truth about a gateway.
@@ -71,12 +76,13 @@ type Ward struct {
 	Now      time.Time // the true time
 	Patients map[string]*Patient
 
-	t        testing.TB
-	random   *rand.Rand
-	isCalm   bool
-	ledger   *fsmtest.Ward
-	gateways []*gateway
-	admitted int
+	t         testing.TB
+	random    *rand.Rand
+	isCalm    bool
+	ledger    *fsmtest.Ward
+	gateways  []*gateway
+	admitted  int
+	lastStrap strap.Number
 
 	lead      time.Duration   // of the operator's clock
 	lastKnown *config.Cluster // while the operator cannot read the ledger
@@ -106,7 +112,7 @@ func Calm(t testing.TB) *Ward {
 func newWard(t testing.TB, seed uint64) *Ward {
 	l := fsmtest.NewWard(fsmtest.Keyed(t, fsmtest.Options{Gateways: 2, Patients: 3}))
 	w := &Ward{Now: time.UnixMilli(int64(l.NowMS)).UTC().Truncate(time.Minute).Add(time.Minute), Patients: map[string]*Patient{},
-		t: t, random: rand.New(rand.NewPCG(seed, 0)), ledger: l} //nolint:gosec // a seed must repeat its day
+		t: t, random: rand.New(rand.NewPCG(seed, 0)), ledger: l, lastStrap: firstStrap - 1} //nolint:gosec // a seed must repeat its day
 	for _, g := range l.Cluster.Gateways {
 		w.gateways = append(w.gateways, &gateway{id: g.ID, lastBeat: map[string]time.Time{}})
 		for _, id := range g.Patients {
@@ -149,6 +155,7 @@ func (w *Ward) sorted() (all []*Patient) {
 func (w *Ward) Step() {
 	w.Now = w.Now.Add(time.Minute)
 	w.changeRoster()
+	w.swapStrap()
 	if !w.isCalm {
 		w.upset()
 	}
@@ -164,7 +171,8 @@ func (w *Ward) run(g *gateway) {
 		if p.Gateway != g.id {
 			continue
 		}
-		isHeard := !p.isOff && g.trouble != powerless
+		g.followLoan(p, report.At)
+		isHeard := !p.isOff && g.trouble != powerless && p.followed == p.lent
 		if isHeard {
 			p.heard, g.lastBeat[p.ID] = w.Now, report.At.Add(-time.Second)
 		}
@@ -174,11 +182,15 @@ func (w *Ward) run(g *gateway) {
 		isRecorded := isHeard && p.fault == ""
 		p.IsObserved = isRecorded && g.trouble == none && g.lead == 0 && w.lead == 0 && w.lastKnown == nil
 		state := health.PatchState{Patient: p.ID, Patch: p.Strap, State: "connected", LastBeat: g.lastBeat[p.ID]}
+		if p.followed != strap.None {
+			state.Patch, state.Strap, state.LentSince = p.followed.Label(), p.followed, p.lentSince
+		}
 		if p.fault != "" {
 			state.State = p.fault
 		}
 		report.Patches = append(report.Patches, state)
 	}
+	report.Patches = append(report.Patches, w.freeStrap(g))
 	switch g.trouble {
 	case none:
 		g.relayed = w.seal(report, "gateway/"+g.id)
@@ -231,9 +243,14 @@ func (w *Ward) changeRoster() {
 	case len(w.gateways) < 4 && w.Once(30):
 		w.enrol()
 	case len(w.Patients) < beds && w.Once(40):
-		w.place(w.add(fmt.Sprintf("p-1%03d", w.admitted), g.id), g)
+		p = w.add(fmt.Sprintf("p-1%03d", w.admitted), g.id)
+		if w.lastKnown == nil {
+			w.lend(p)
+		}
+		w.place(p, g)
 	case len(w.Patients) > beds/2 && w.Once(90):
 		delete(w.Patients, p.ID)
+		w.editLoans(func(c *config.Cluster) { strap.Return(c, p.ID) })
 		w.catchUp()
 		w.ledger.Discharge(p.ID)
 	case w.Once(30):
@@ -252,6 +269,9 @@ func (w *Ward) enrol() {
 
 func (w *Ward) place(p *Patient, g *gateway) {
 	p.Gateway, p.IsHidden = g.id, w.lastKnown != nil
+	if p.lent != strap.None {
+		w.lend(p) // a strap belongs to one gateway
+	}
 	p.isOff = p.isOff || !w.isCalm && w.Once(3)
 	w.catchUp()
 	w.ledger.Place(p.ID, g.id)

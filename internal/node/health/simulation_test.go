@@ -23,7 +23,7 @@ func TestStatusNamesEveryPatientWhoIsNotRecorded(t *testing.T) {
 			w.Step()
 			out := printedStatus(t, w)
 			for _, p := range w.Overdue(wardsim.PageDelay) {
-				want := fmt.Sprintf("NOT RECORDED at %s: patient %s:", p.Gateway, p.ID)
+				want := fmt.Sprintf("NOT RECORDED at %s: patient %s", p.Gateway, p.ID)
 				if p.IsHidden {
 					want = "That list may lack patients"
 				}
