@@ -136,7 +136,7 @@ func (r *Assigned) loanNotes() (notes []string) {
 // describeTaken says who or what had the device before.
 func (r *Assigned) describeTaken() string {
 	switch {
-	case r.formerWearer != "":
+	case r.formerWearer != "" && r.formerWearer != r.Patient:
 		return r.takenStrap.String() + " has left the stock, and " + r.formerWearer + ", who wore it, is no longer recorded"
 	case r.takenStrap != strap.None:
 		return r.takenStrap.String() + " has left the stock; take that number off it"

@@ -59,6 +59,7 @@ func TestAStockStrapKeepsItsDevice(t *testing.T) {
 		"on a released gateway":        {gatewayStates{released}, "p-2", addressOf7, "it is strap 7 of the stock", "strap 7 has left the stock"},
 		"a free one for a number":      {gatewayStates{free}, "strap-8", addressOf7, "it is strap 7 of the stock", "strap 8 is in the stock"},
 		"a worn one for a patient":     {gatewayStates{worn}, "p-2", addressOf7, "p-1 wears it", "p-1, who wore it, is no longer recorded"},
+		"a worn one for its wearer":    {gatewayStates{worn}, "p-1", addressOf7, "p-1 wears it", "strap 7 has left the stock; take"},
 		"the same device again":        {gatewayStates{worn}, "strap-7", addressOf7, "", ""},
 		"a new device for a free one":  {gatewayStates{free}, "strap-7", otherAddress, "", "take the number off that strap"},
 		"a new device for a worn one":  {gatewayStates{worn}, "strap-7", otherAddress, "p-1 wears it", ""},
