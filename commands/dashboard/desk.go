@@ -77,8 +77,8 @@ type desk struct {
 }
 
 // openDesk opens a copy of the ledger of its own, so that other commands can run beside it.
-func openDesk(n *node.Node) (*desk, error) {
-	ledger, err := n.FollowerIn(ledgerFile)
+func openDesk(n *node.Node, file string) (*desk, error) {
+	ledger, err := n.FollowerIn(file)
 	if err != nil {
 		return nil, err
 	}

@@ -301,10 +301,10 @@ func TestAMarkOutlastsChanges(t *testing.T) {
 		e := episode{vf, -time.Hour, time.Minute, 0}
 		keepEpisodes(t, s, e)
 		b.read(vfName, artefact)
-		_, err := openDesk(s.desk.node)
+		_, err := openDesk(s.desk.node, ledgerFile)
 		must.Is(t, err, disk.ErrLocked) // a second dashboard could lose readings of the first
 		must.OK(t, s.desk.ledger.Close())
-		s.desk, err = openDesk(s.desk.node)
+		s.desk, err = openDesk(s.desk.node, ledgerFile)
 		must.OK(t, err)
 
 		time.Sleep(time.Hour)

@@ -59,12 +59,12 @@ type server struct {
 	announce func(address string) // announces an entrance to the user who started the dashboard, and to no one else
 
 	mu      sync.Mutex
-	token   string  // opens the pages once; guarded by mu
+	signIn  signIn  // guarded by mu
 	session session // guarded by mu
 }
 
-func newServer(n *node.Node, host string, tell func(address string)) (*server, error) {
-	d, err := openDesk(n)
+func newServer(n *node.Node, ledger, host string, tell func(address string)) (*server, error) {
+	d, err := openDesk(n, ledger)
 	if err != nil {
 		return nil, err
 	}
@@ -137,7 +137,7 @@ func (s *server) handler() http.Handler {
 // guard sets the security headers, rejects foreign Host headers and cross-origin requests, and
 // parses the form.
 func (s *server) guard(next http.Handler) http.Handler {
-	sameOrigin := http.NewCrossOriginProtection().Handler(next)
+	sameOrigin := s.requireSameOrigin(next)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		h := w.Header()
 		h.Set("Content-Security-Policy", "default-src 'none'; script-src 'self'; style-src 'self'; font-src data:; connect-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'")

@@ -71,7 +71,7 @@ func (d *Doctor) databases() []database {
 		return []database{{file(gateway.StoreFile), pages, restore, Warn, pagesOnly}, copyIn("ledger.db", Warn), copyIn("commands.db", OK)}
 	}
 	var copies []database // each exists only if its command has run
-	for _, name := range []string{"ledger.db", "commands.db", "dashboard.db", "notify.db", "issuer-ledger.db", "up.db"} {
+	for _, name := range []string{"ledger.db", "commands.db", "dashboard.db", "desk.db", "notify.db", "issuer-ledger.db", "up.db"} {
 		copies = append(copies, copyIn(name, OK))
 	}
 	return copies

@@ -68,7 +68,7 @@ func (n *Node) InUseError(err error) error {
 // downloaded again, but a verifier's record of what it signed cannot.
 func (n *Node) repairAdvice(file string) string {
 	name := filepath.Base(file)
-	copied := strings.HasPrefix(name, "ledger") || slices.Contains([]string{"dashboard.db", "notify.db", IssuerFile, "up.db"}, name)
+	copied := strings.HasPrefix(name, "ledger") || slices.Contains([]string{"dashboard.db", "desk.db", "notify.db", IssuerFile, "up.db"}, name)
 	isReadersCopy := n.Config.Role != config.RoleVerifier && copied
 	if isReadersCopy || name == CommandsFile || name == VerifierJoinFile {
 		return "rm " + file + " (it is a copy and is downloaded again)"
