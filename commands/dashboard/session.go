@@ -1,6 +1,7 @@
 package dashboard
 
 import (
+	"cmp"
 	"crypto/rand"
 	"crypto/subtle"
 	"net"
@@ -24,20 +25,71 @@ type session struct {
 	secret string // the value of the cookie
 }
 
+// signIn is the state of the one-time address that starts a session.
+type signIn struct {
+	token       string       // opens the pages once; "" until it is needed
+	isAnnounced bool         // the token has been printed
+	file        *addressFile // where the icon finds the address; nil if there is none
+	advice      string       // tells a refused browser how to sign in; "" for [adviceInTerminal]
+}
+
+// How a refused browser signs in depends on how the dashboard was started.
+const (
+	adviceInTerminal = "To use this one, open the last address in the window where statnet dashboard was started. Each address works only once."
+	adviceWithIcon   = "To use this one, click the statnet icon among this computer’s applications."
+	adviceAtDesk     = adviceWithIcon + " It opens the desk for the staff whom the operator has named."
+)
+
 // entrance returns the address that starts a session, and announces it if it is new. The address
 // works once, and stays the same until it is used.
 func (s *server) entrance() (address string) {
 	s.mu.Lock()
-	isNew := s.token == ""
-	if isNew {
-		s.token = rand.Text()
-	}
-	address = "http://" + s.host + "/enter/" + s.token
+	address = s.currentAddress()
+	isNew := !s.signIn.isAnnounced
+	s.signIn.isAnnounced = true
 	s.mu.Unlock()
 	if isNew {
 		s.announce(address)
 	}
 	return address
+}
+
+// currentAddress returns the one-time address. The caller holds s.mu.
+func (s *server) currentAddress() string {
+	if s.signIn.token == "" {
+		s.signIn.token = rand.Text()
+	}
+	return "http://" + s.host + "/enter/" + s.signIn.token
+}
+
+// publishAddress keeps the one-time address in file, until [server.withdrawAddress].
+func (s *server) publishAddress(file *addressFile) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if err := file.write(s.currentAddress()); err != nil {
+		return err
+	}
+	s.signIn.file = file
+	return nil
+}
+
+// renewAddressFile writes the current address, if it is published. The caller holds s.mu.
+func (s *server) renewAddressFile() {
+	if s.signIn.file == nil {
+		return
+	}
+	if err := s.signIn.file.write(s.currentAddress()); err != nil {
+		s.log.Error("cannot renew the address that the icon opens", "err", err)
+	}
+}
+
+func (s *server) withdrawAddress() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.signIn.file != nil {
+		s.signIn.file.remove()
+		s.signIn.file = nil
+	}
 }
 
 // enter starts a session for the client that has the entrance's token, and ends the previous one.
@@ -54,10 +106,15 @@ func (s *server) enter(w http.ResponseWriter, r *http.Request) {
 func (s *server) redeemToken(token string) (started session, ok bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if !equalSecrets(token, s.token) {
+	if !equalSecrets(token, s.signIn.token) {
+		if s.signIn.file.isOutdated() { // the disk was full, so the icon has opened a used address
+			s.renewAddressFile()
+		}
 		return session{}, false
 	}
-	s.token, s.session = "", session{base: "/s/" + rand.Text(), secret: rand.Text()}
+	s.signIn.token, s.signIn.isAnnounced = "", false
+	s.session = session{base: "/s/" + rand.Text(), secret: rand.Text()}
+	s.renewAddressFile()
 	return s.session, true
 }
 
@@ -131,7 +188,25 @@ func (w basedWriter) rebaseLinks(page string) string {
 // statnet dashboard, where only its user can read it.
 func (s *server) refuseClient(w http.ResponseWriter) {
 	s.entrance()
+	s.mu.Lock()
+	advice := cmp.Or(s.signIn.advice, adviceInTerminal)
+	s.mu.Unlock()
+	s.refuse(w, "This browser is not signed in", "The dashboard admits one browser at a time. "+advice)
+}
+
+// requireSameOrigin refuses a form that a page of another origin has sent.
+func (s *server) requireSameOrigin(next http.Handler) http.Handler {
+	protection := http.NewCrossOriginProtection()
+	protection.SetDenyHandler(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		s.refuse(w, "This request came from another site",
+			"A page that is not part of statnet has sent it, so the dashboard has refused it and has changed nothing. Close that page, and use the dashboard’s own buttons.")
+	}))
+	return protection.Handler(next)
+}
+
+// refuse answers a client that may be a stranger, so the page names no user and has no menu.
+func (s *server) refuse(w http.ResponseWriter, title, text string) {
+	w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	w.WriteHeader(http.StatusForbidden)
-	s.render(w, "message", message{Title: "This browser is not signed in",
-		Text: "The dashboard admits one browser at a time. To use this one, open the last address in the window where statnet dashboard was started. Each address works only once."})
+	s.render(w, "message", message{frame{Title: title}, title, text})
 }
