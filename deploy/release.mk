@@ -134,6 +134,9 @@ install: build pages ## install the program, services and manual pages below PRE
 	install -m 0644 deploy/systemd/*.service $(DESTDIR)/etc/systemd/system
 	install -m 0644 deploy/systemd/statnet-.service.d/common.conf $(DESTDIR)/etc/systemd/system/statnet-.service.d
 	install -D -m 0644 deploy/systemd/statnet-ward-.service.d/ward.conf $(DESTDIR)/etc/systemd/system/statnet-ward-.service.d/ward.conf
+	install -D -m 0644 deploy/systemd/statnet-ward-desk@.service.d/desk.conf $(DESTDIR)/etc/systemd/system/statnet-ward-desk@.service.d/desk.conf
+	install -D -m 0644 deploy/desktop/statnet.desktop $(DESTDIR)$(PREFIX)/share/applications/statnet.desktop
+	install -D -m 0644 deploy/desktop/statnet.svg $(DESTDIR)$(PREFIX)/share/icons/hicolor/scalable/apps/statnet.svg
 	install -D -m 0644 deploy/systemd/statnet-watchdog.service.d/watchdog.conf $(DESTDIR)/etc/systemd/system/statnet-watchdog.service.d/watchdog.conf
 	install -m 0644 deploy/systemd/bluetooth.service.d/statnet.conf $(DESTDIR)/etc/systemd/system/bluetooth.service.d
 	install -m 0644 deploy/systemd/statnet.sysusers $(DESTDIR)/etc/sysusers.d/statnet.conf

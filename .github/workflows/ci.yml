@@ -37,6 +37,7 @@ jobs:
           - nightly-release
           - nightly-ward
           - nightly-restore
+          - nightly-desk
           - nightly-cluster
     uses: ./.github/workflows/make.yml
     with:

@@ -44,6 +44,9 @@ As root and without --dir, up keeps the ward in ` + nodeconfig.SystemWard + `, e
 systemd service for each node, and returns when the cluster is ready. Otherwise it
 stays in the foreground, restarts nodes that crash, and stops them on Ctrl-C or SIGTERM.
 
+With --desk, given once for each user, staff open the operator's dashboard with the
+statnet icon on this computer, and admit residents there without sudo.
+
 With --backup-to, given once, the ward keeps an encrypted backup current on another
 disk or a NAS. On a new computer, --restore reads its passphrase from standard input,
 completes the backup from the gateways, and starts the same ward. It is refused while
@@ -54,7 +57,7 @@ The computer's administrator has the keys of all these nodes, and so can decrypt
 gateway's sums, forge proofs and falsify results. To prevent that, replace servers and
 verifiers by other machines (statnet token create --replaces), and then repeat the
 trusted setup (statnet ceremony run).`,
-		Example: "  statnet up --synthetic --dir ward\n  sudo statnet up -f ward.yaml --keys-to /media/usb\n  sudo statnet up --backup-to /mnt/nas\n  sudo statnet up --restore /mnt/nas --check\n  sudo statnet up --restore /mnt/nas",
+		Example: "  statnet up --synthetic --dir ward\n  sudo statnet up -f ward.yaml --keys-to /media/usb\n  sudo statnet up --desk nurse\n  sudo statnet up --backup-to /mnt/nas\n  sudo statnet up --restore /mnt/nas --check\n  sudo statnet up --restore /mnt/nas",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			globals, err := cli.GlobalsFrom(cmd.Flags())
 			if err != nil {
@@ -72,6 +75,12 @@ trusted setup (statnet ceremony run).`,
 				return cli.Usagef(help, "--synthetic and --file %s: a synthetic ward needs no file; omit one of them", o.file)
 			}
 			if err := o.checkBackupFlags(); err != nil {
+				return err
+			}
+			if cmd.Flags().Changed("desk") && len(o.staff) == 0 {
+				return cli.Usagef(help, "--desk: needs a login name, e.g. --desk nurse")
+			}
+			if err := o.withPlace(os.Geteuid() == 0).checkDesk(); err != nil {
 				return err
 			}
 			if o.binary, err = os.Executable(); err != nil {
@@ -96,6 +105,7 @@ trusted setup (statnet ceremony run).`,
 	f.StringVar(&o.keysTo, "keys-to", "", "move the root key and the officers' keys to this folder, such as a USB stick")
 	f.BoolVar(&o.timeIsRight, "time-is-right", false, "confirm this computer's date after a long time off, when no gateway can; it shows the date and asks")
 	f.StringVar(&o.backupTo, "backup-to", "", "from now on, keep an encrypted backup in this folder on another disk or a NAS")
+	f.StringSliceVar(&o.staff, "desk", nil, "from now on, run the ward's desk as a service, and let these users of this computer open it with the icon")
 	f.StringVar(&o.restore, "restore", "", "bring back the ward whose backup is in this folder; with -f, at another address")
 	f.BoolVar(&o.rehearses, "check", false, "with --restore: only rehearse it, in a temporary folder within --dir or "+defaultScratch)
 	f.StringSliceVar(&o.without, "without", nil, "with --restore: gateways or servers that are lost too, e.g. gw-2")

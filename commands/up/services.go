@@ -56,11 +56,12 @@ func runServices(ctx context.Context, o options, w *ward, r *roster, moved bool,
 	if err := c.await(ctx, "systemd to start the services", func() error { return setServices("enable", nodes) }); err != nil {
 		c.warn("%v", err) // systemd tries again, and the others may suffice
 	}
+	deskErr := c.await(ctx, "systemd to start the desk", func() error { return w.startDesk(o, nodes, moved) })
 	if err := awaitServices(ctx, w, r, c); err != nil {
 		return err
 	}
 	_, left := r.split(all)
-	if err := setServices("disable", left); err != nil {
+	if err := errors.Join(setServices("disable", left), disableDesk(left)); err != nil {
 		return err
 	}
 	for _, n := range left {
@@ -72,12 +73,13 @@ func runServices(ctx context.Context, o options, w *ward, r *roster, moved bool,
 	for _, line := range backlogOf(now) {
 		c.progress("%s", line)
 	}
+	deskErr = reportDesk(o, deskErr, c)
 	err := w.updateBackup(ctx, r.operator, c)
 	if err != nil && o.backupTo == "" {
 		warnOfBackup(err, c)
-		return nil
+		return deskErr
 	}
-	return err
+	return errors.Join(err, deskErr)
 }
 
 func awaitServices(parent context.Context, w *ward, r *roster, c *console) error {

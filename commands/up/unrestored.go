@@ -22,6 +22,9 @@ func (w *ward) unrestoredText(o options, created, now *config.Cluster) string {
 			"sudo systemctl enable --now " + nodeconfig.Service{Command: "notify", ID: operator}.WardUnit()
 	}
 	lines := []string{"The restore has not brought back everything:", notices}
+	if o.services && len(o.staff) == 0 {
+		lines = append(lines, "On a new computer the desk is off. If staff used it: sudo statnet up --desk USER")
+	}
 	if ids := createdOnComputer(created, now, config.RoleQuerier); len(ids) > 0 {
 		lines = append(lines, "If the folder of "+strings.Join(ids, ", ")+" was still on the former computer, it is lost with its results and notes. "+
 			"The doctor restores her own file (statnet restore FILE), or enrols again (statnet token create --role querier --id "+ids[0]+").")

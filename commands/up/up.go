@@ -23,6 +23,7 @@ type options struct {
 	rehearses         bool     // --check
 	backupTo, restore string   // absolute
 	without           []string // ids of the nodes for which a restore does not wait
+	staff             []string // --desk: login names
 	proofs            string   // a value of proofs in ward.yaml; "" without the flag
 	basePort          int      // 0 without the flag
 

@@ -18,6 +18,7 @@ depends:
   - systemd | systemd-standalone-sysusers # postinst makes the user
   - procps # /bin/kill, for ExecReload
 recommends: [bluez] # only a gateway with radio.stack: kernel needs it
+suggests: [xdg-utils] # only the icon needs it, and every desktop has it
 scripts:
   preinstall: deploy/deb/preinst
   postinstall: deploy/deb/postinst
@@ -28,10 +29,13 @@ contents:
   - {src: "deploy/systemd/*.service", dst: /usr/lib/systemd/system/, file_info: {mode: 0644}}
   - {src: deploy/systemd/statnet-.service.d/common.conf, dst: /usr/lib/systemd/system/statnet-.service.d/common.conf, file_info: {mode: 0644}}
   - {src: deploy/systemd/statnet-ward-.service.d/ward.conf, dst: /usr/lib/systemd/system/statnet-ward-.service.d/ward.conf, file_info: {mode: 0644}}
+  - {src: deploy/systemd/statnet-ward-desk@.service.d/desk.conf, dst: /usr/lib/systemd/system/statnet-ward-desk@.service.d/desk.conf, file_info: {mode: 0644}}
   - {src: deploy/systemd/statnet-watchdog.service.d/watchdog.conf, dst: /usr/lib/systemd/system/statnet-watchdog.service.d/watchdog.conf, file_info: {mode: 0644}}
   - {src: deploy/systemd/bluetooth.service.d/statnet.conf, dst: /usr/lib/systemd/system/bluetooth.service.d/statnet.conf, file_info: {mode: 0644}}
   - {src: deploy/systemd/statnet.sysusers, dst: /usr/lib/sysusers.d/statnet.conf, file_info: {mode: 0644}}
   - {src: deploy/systemd/journald.conf, dst: /usr/share/statnet/journald.conf, file_info: {mode: 0644}} # for the operator to copy
+  - {src: deploy/desktop/statnet.desktop, dst: /usr/share/applications/statnet.desktop, file_info: {mode: 0644}}
+  - {src: deploy/desktop/statnet.svg, dst: /usr/share/icons/hicolor/scalable/apps/statnet.svg, file_info: {mode: 0644}}
   - {src: "${WORK}/man/*.1.gz", dst: /usr/share/man/man1/, expand: true, file_info: {mode: 0644}}
   - {src: "${WORK}/completion/statnet.bash", dst: /usr/share/bash-completion/completions/statnet, expand: true, file_info: {mode: 0644}}
   - {src: "${WORK}/completion/_statnet", dst: /usr/share/zsh/vendor-completions/_statnet, expand: true, file_info: {mode: 0644}}

@@ -51,8 +51,12 @@ func units(t *testing.T) map[string]map[string][]string {
 
 // withDropIns returns a unit's file and its drop-ins, in the order in which systemd reads them.
 func withDropIns(file string) []string {
+	const ward = "deploy/systemd/statnet-ward-.service.d/ward.conf"
+	if file == deskUnit {
+		return []string{file, common, file + ".d/desk.conf", ward}
+	}
 	if isWardUnit(file) {
-		return []string{file, common, "deploy/systemd/statnet-ward-.service.d/ward.conf"}
+		return []string{file, common, ward}
 	}
 	if file == watchdogUnit {
 		return []string{file, common, file + ".d/watchdog.conf"}
@@ -118,7 +122,7 @@ func TestUnitsRunACommand(t *testing.T) {
 		}
 	}
 	slices.Sort(roles)
-	if want := []string{"gateway", "issuer", "issuer", "notify", "notify", "server", "server", "verifier", "verifier", "watchdog"}; !slices.Equal(roles, want) {
+	if want := []string{"dashboard", "gateway", "issuer", "issuer", "notify", "notify", "server", "server", "verifier", "verifier", "watchdog"}; !slices.Equal(roles, want) {
 		t.Errorf("services for %v, want %v", roles, want)
 	}
 }
