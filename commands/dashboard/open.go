@@ -133,7 +133,7 @@ func (l *launcher) openDesk(ctx context.Context) error {
 	case !l.isStaff:
 		return &cli.Error{Code: cli.Usage, What: "the user " + l.user + " has no dashboard on this computer",
 			Cause: "this user is neither enrolled as a doctor nor one of the staff who may open the ward's desk",
-			Next:  "ask the operator. A doctor needs a token for statnet enroll. For staff, the operator runs on the ward's computer: sudo statnet up --desk " + l.user}
+			Next:  "ask the operator. A doctor needs a token for statnet enroll, and statnet install if that has only written a folder. For staff, the operator runs on the ward's computer: sudo statnet up --desk " + l.user}
 	case errors.Is(err, fs.ErrPermission):
 		return &cli.Error{Code: cli.Usage, Err: err, What: "the desk does not know this login yet",
 			Cause: "the user " + l.user + " was given access after logging in", Next: "log out and in again, or restart the computer, and then click the icon"}

@@ -19,7 +19,7 @@ as() {
 enrol_doctor() {
 	local token
 	token=$(on home "$(line 'Run a query' 2 token)")
-	as doctor "statnet enroll $token" > /dev/null
+	as doctor "statnet enroll $token && statnet install dr-a" > /dev/null
 	on home "$(line 'Run a query' 2 approve)" > /dev/null
 }
 
