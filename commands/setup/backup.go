@@ -91,7 +91,7 @@ func describeLoss(role string) string {
 	case config.RoleQuerier:
 		return "the results of queries that the file lacks can no longer be decrypted; run those queries again"
 	case config.RoleOperator:
-		return "unused enrolment tokens are void, and the file has no " + namesFile
+		return "unused enrolment tokens are void, and the file has no " + namesFile + " and no " + enteredFile
 	}
 	return ""
 }

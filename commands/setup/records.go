@@ -9,6 +9,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -24,12 +25,17 @@ import (
 // reads the backup twice: it first checks all of it and unpacks the identity, and then streams the records to their place.
 const (
 	namesFile    = "names.csv"
+	enteredFile  = "names.json" // the names that she entered on the dashboard
 	queriesDir   = "queries"
 	readingsFile = queriesDir + "/read.json"
 
 	// savedFile is the member of a backup that says when its records were saved. Files of older builds have neither.
 	savedFile = "statnet-records.saved"
 )
+
+// ownFiles are the records that she changes. enteredFile precedes namesFile, whose lines it overrules, so that an
+// interrupted restore brings back no name that she has corrected.
+var ownFiles = []string{readingsFile, enteredFile, namesFile}
 
 // recordsOf lists a doctor's records for her backup. Her dashboard may be running, because it replaces each file atomically.
 func recordsOf(n *config.Node) (files []backup.File, err error) {
@@ -39,7 +45,7 @@ func recordsOf(n *config.Node) (files []backup.File, err error) {
 	add := func(name string) {
 		files = append(files, backup.File{Name: backup.RecordsPrefix + name, Path: filepath.Join(n.DataDir, filepath.FromSlash(name)), IsOptional: true})
 	}
-	for _, name := range []string{readingsFile, namesFile} { // first, so that an interrupted restore has them
+	for _, name := range ownFiles { // first, so that an interrupted restore has them
 		if _, err := os.Stat(filepath.Join(n.DataDir, name)); !errors.Is(err, fs.ErrNotExist) {
 			add(name)
 		}
@@ -68,7 +74,7 @@ func (c *contents) add(name string) {
 	switch {
 	case name == readingsFile:
 		c.hasReadings = true
-	case name == namesFile:
+	case name == namesFile, name == enteredFile:
 		c.hasNames = true
 	case path.Base(name) == "query.cbor":
 		c.queries++
@@ -123,7 +129,7 @@ func (b checkedBackup) install(flags *pflag.FlagSet, out io.Writer, to target) (
 		n, err := install(flags, b.folder, to)
 		if err == nil && n.Role == config.RoleQuerier {
 			_, err = fmt.Fprintf(out, "not restored: your readings, notes, results and the patients' names, because an older build wrote this file without them. "+
-				"If you have a copy of %s and %s, put it into %s\n", queriesDir, namesFile, to.data)
+				"If you have a copy of %s, %s and %s, put it into %s\n", queriesDir, enteredFile, namesFile, to.data)
 		}
 		return n, err
 	}
@@ -199,7 +205,7 @@ func (w *recordWriter) add(name string, content io.Reader) error {
 		return writeRecord(file, content)
 	case err != nil:
 		return err
-	case name != readingsFile && name != namesFile: // it belongs to the same query
+	case !slices.Contains(ownFiles, name): // it belongs to the same query
 		return nil
 	}
 	beside := file + ".restored"

@@ -21,6 +21,7 @@ import (
 // doctorsRecords has the files of a data directory that a backup must bring back.
 var doctorsRecords = map[string]string{
 	"names.csv": "patient,name\np-0001,Erika Muster\n", "queries/read.json": `[{"patient":"p-0001","note":"called her"}]`,
+	"names.json":            `{"format":"statnet-names-1","patients":{"p-0002":{"name":"Max Muster"}}}`,
 	"queries/aa/query.cbor": "query", "queries/aa/answer.json": "strips", "queries/aa/receipt.tar": "receipt", "queries/aa/weekly": "",
 	"queries/bb/query.cbor": "an open query", "queries/bb/querier.key": "its key",
 }
@@ -134,6 +135,21 @@ func TestARepeatedRestoreAddsRecordsAndOverwritesNone(t *testing.T) {
 	namesake, passphrase := backedUp(t, practisingDoctor(t)) // of another ward
 	_, err = restoreTo(namesake, passphrase, to)
 	must.Equal(t, cli.CodeOf(err), cli.Usage)
+}
+
+func TestARestoreKeepsNewerEnteredNamesAndSaysSo(t *testing.T) {
+	folder := practisingDoctor(t)
+	must.OK(t, os.Remove(filepath.Join(folder, "data", namesFile)))
+	file, passphrase := backedUp(t, folder)
+	to := newDisk(t)
+	must.OK(t, os.MkdirAll(to.data, 0o700))
+	testkit.Write(t, filepath.Join(to.data, enteredFile), "newer")
+	out, err := restoreTo(file, passphrase, to)
+	must.OK(t, err)
+	requireSaid(t, out, "the patients' names", "names.json.restored")
+	got := filesIn(t, to.data)
+	must.Equal(t, got[enteredFile], "newer")
+	must.Equal(t, got[enteredFile+".restored"], doctorsRecords[enteredFile])
 }
 
 func TestADoctorHearsWhatHerFileLacks(t *testing.T) {
