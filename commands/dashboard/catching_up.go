@@ -60,6 +60,9 @@ func (d *desk) awaitLedger(ctx context.Context) chain.Progress {
 // readings of them do not.
 func needsLedger(r *http.Request) bool {
 	path := r.URL.Path
+	if r.Method == http.MethodPost && strings.HasPrefix(path, "/names/") { // a refusal would lose what was typed
+		return false
+	}
 	if r.Method == http.MethodPost {
 		return !strings.HasSuffix(path, "/read") && !strings.HasSuffix(path, "/weekly")
 	}

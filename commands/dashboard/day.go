@@ -3,7 +3,6 @@ package dashboard
 import (
 	"fmt"
 	"maps"
-	"path/filepath"
 	"slices"
 	"time"
 
@@ -17,7 +16,7 @@ import (
 type day struct {
 	entry
 	Patients []row    // by urgency
-	Trouble  []string // errors in reading names.csv and read.json
+	Trouble  []string // errors in reading the files of names and read.json
 	Of       string   // query string of its pages' addresses; empty for the page Today
 
 	known       names
@@ -96,11 +95,8 @@ func (d *desk) loadDay(e entry, others []entry) (*day, error) {
 	}
 	e.Shown = &whole.Stored
 	out := &day{entry: e, read: map[string][]reading{}}
-	known, err := readNames(filepath.Join(d.querier.Dir, namesFile))
-	if err != nil {
-		out.Trouble = append(out.Trouble, namesFile+": "+err.Error()+".")
-	}
-	out.known = known
+	files := readNameFiles(d.querier.Dir)
+	out.known, out.Trouble = files.names(), files.faults()
 	read, err := d.readings.all()
 	if err != nil {
 		out.readingsErr = err

@@ -6,7 +6,6 @@ import (
 	"io"
 	"io/fs"
 	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -22,10 +21,12 @@ const namesFile = "names.csv"
 // maxNames bounds the size of namesFile, in bytes.
 const maxNames = 4 << 20
 
-// person is one row of namesFile.
+// person is one row of namesFile, or one entry of enteredFile.
 type person struct {
-	Name, Born, Place string
-	Known             string // one of knownAF, or a remark
+	Name  string `json:"name,omitempty"`
+	Born  string `json:"born,omitempty"`
+	Place string `json:"place,omitempty"`
+	Known string `json:"known,omitempty"` // one of knownAF, or a remark
 }
 
 // names maps pseudonyms, in lower case, to persons.
@@ -183,11 +184,10 @@ var knownAF = []string{"af", "afib", "atrial fibrillation", "paroxysmal af", "pe
 // hasKnownAF reports whether the whole cell "known" is one of [knownAF].
 func (p person) hasKnownAF() bool { return slices.Contains(knownAF, strings.ToLower(p.Known)) }
 
-// KnownAF returns the pseudonyms, in lower case, of the patients whom the namesFile in a data directory declares to have AF.
+// KnownAF returns the pseudonyms, in lower case, of the patients whom the files of names in a data directory declare to have AF.
 func KnownAF(dir string) map[string]bool {
-	known, _ := readNames(filepath.Join(dir, namesFile)) // the dashboard reports its faults
 	out := map[string]bool{}
-	for id, p := range known {
+	for id, p := range readNameFiles(dir).names() { // the dashboard reports their faults
 		out[id] = p.hasKnownAF()
 	}
 	return out

@@ -1,7 +1,6 @@
 package dashboard
 
 import (
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -9,11 +8,8 @@ import (
 	"statnet/internal/report"
 )
 
-// knownNames returns the rows of namesFile that can be read. The page Today reports its faults.
-func (d *desk) knownNames() names {
-	known, _ := readNames(filepath.Join(d.querier.Dir, namesFile))
-	return known
-}
+// knownNames returns the names that can be read. The page Today reports the faults of their files.
+func (d *desk) knownNames() names { return readNameFiles(d.querier.Dir).names() }
 
 // idLike matches a word that may be a patient's id.
 var idLike = regexp.MustCompile(`\w+(?:[-.]\w+)*`)

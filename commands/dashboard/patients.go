@@ -27,7 +27,7 @@ type found struct {
 	Topic  stat.Topic
 	Events []review // most urgent first
 	Last   *reading // of any event of this kind; may be nil
-	Known  bool     // names.csv declares it
+	Known  bool     // the doctor has declared it
 	Pinned bool     // only a mark as artefact moves one of its events down
 }
 

@@ -95,7 +95,7 @@ type rowCache struct {
 	rows []row  // in the order of the courses; guarded by mu
 }
 
-// current returns a copy of the rows. It draws a row again if the patient's line in names.csv or her readings have changed.
+// current returns a copy of the rows. It draws a row again if the patient's details or her readings have changed.
 func (c *rowCache) current(d day) []row {
 	c.mu.Lock()
 	defer c.mu.Unlock()

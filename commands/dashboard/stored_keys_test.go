@@ -9,6 +9,7 @@ import (
 
 func TestStoredKeysStay(t *testing.T) {
 	testkit.StoredKeys(t, "testdata/stored-keys.txt", "json", map[string]reflect.Type{
-		"read.json": reflect.TypeFor[[]reading](),
+		"read.json":  reflect.TypeFor[[]reading](),
+		"names.json": reflect.TypeFor[enteredNames](),
 	})
 }

@@ -3,7 +3,6 @@ package dashboard
 import (
 	"html/template"
 	"net/http"
-	"path/filepath"
 	"slices"
 
 	"statnet/internal/report/chart"
@@ -20,9 +19,8 @@ type todayPage struct {
 	Groups []group // only those with patients
 	Named  []row   // the patients that may be queried, while List is nil
 	Hatch  template.HTML
-	ECG    bool   // some row has a thumbnail
-	Names  string // what is wrong with names.csv, unless List says it
-	Folder string // where names.csv is missing; else ""
+	ECG    bool     // some row has a thumbnail
+	Names  []string // what is wrong with the files of names, unless List says it
 }
 
 // group is the patients of one level of urgency.
@@ -63,21 +61,17 @@ func (s *server) todayPage() (p todayPage, ok bool) {
 	if p.List != nil {
 		p.Age, p.Every, p.Renew = list.Age(), 60, "/" // so that the age stays true
 	}
-	p.addTasks(s.desk.knownNames().inTasks(s.desk.currentTasks()))
+	files := readNameFiles(s.desk.querier.Dir)
+	known := files.names()
+	p.addTasks(known.inTasks(s.desk.currentTasks()))
 	if i := slices.IndexFunc(entries, entry.isCourse); i >= 0 && !entries[i].hasCourses() && len(p.Tasks) == 0 {
 		p.Last = &entries[i]
 	}
-	known, err := readNames(filepath.Join(s.desk.querier.Dir, namesFile))
-	switch {
-	case err != nil && p.List == nil:
-		p.Names = namesFile + ": " + err.Error() + "."
-	case err != nil:
-	case known == nil:
-		p.Folder = s.desk.querier.Dir
-	case len(known) > 0 && len(patients) > 0 && !known.listsAny(patients):
-		p.Names = namesFile + ": the column patient has none of your patients' pseudonyms, such as " + patients[0] + "."
+	if files.missesAll(patients) {
+		p.Names = []string{namesFile + ": the column patient has none of your patients' pseudonyms, such as " + patients[0] + "."}
 	}
 	if p.List == nil {
+		p.Names = append(files.faults(), p.Names...)
 		for _, id := range patients {
 			p.Named = append(p.Named, emptyRow(id, known.of(id)))
 		}

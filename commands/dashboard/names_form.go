@@ -1,0 +1,181 @@
+package dashboard
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"net/http"
+	"net/url"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+)
+
+// maxField bounds each field of an entry, in characters.
+const maxField = 200
+
+// nameForm is the page on which one patient's entry is made, corrected or deleted. It is never refreshed, and
+// a refusal shows it again with what was typed.
+type nameForm struct {
+	frame
+	Patient string
+	Typed   person
+	Entry   *person // as stored; nil if there is none
+	Line    *person // of namesFile; nil if there is none
+	Faults  []string
+	Refusal string
+
+	from, of string // the page that linked here, and its result if that is not today's
+}
+
+// nameAddress returns the address of a patient's form. from is "today", "patient", "ward" or "", and of is a result's id or "".
+func nameAddress(patient, from, of string) string {
+	query := url.Values{}
+	if from != "" {
+		query.Set("from", from)
+	}
+	if of != "" {
+		query.Set("of", of)
+	}
+	return (&url.URL{Path: "/names/" + patient, RawQuery: query.Encode()}).String()
+}
+
+// NameAddress returns the address of the form for the row's patient.
+func (r row) NameAddress() string {
+	return nameAddress(r.Patient, "today", strings.TrimPrefix(r.Of, "?of="))
+}
+
+// NameAddress returns the address of the form for the page's patient.
+func (p patientPage) NameAddress() string {
+	return nameAddress(p.Patient.Patient, "patient", strings.TrimPrefix(p.Day.Of, "?of="))
+}
+
+// LacksName reports whether a row of Ward offers "Add name". Its Title is then the pseudonym. For an operator, a room is enough.
+func (v patchView) LacksName(isDoctor bool) bool {
+	if v.attention == spare || v.Pseudonym != "" {
+		return false
+	}
+	return isDoctor || v.Place == ""
+}
+
+// Address returns the form's own address.
+func (f nameForm) Address() string { return nameAddress(f.Patient, f.from, f.of) }
+
+// Back returns the address of the page that linked to the form.
+func (f nameForm) Back() string {
+	switch {
+	case f.from == "ward":
+		return "/ward"
+	case f.from == "today" && f.of == "":
+		return "/"
+	case f.from == "today":
+		return "/answers/" + url.PathEscape(f.of)
+	case f.from == "patient" && f.of == "":
+		return "/patients/" + f.Patient
+	case f.from == "patient":
+		return "/patients/" + f.Patient + "?of=" + url.QueryEscape(f.of)
+	}
+	return "/names"
+}
+
+// MaxField returns [maxField].
+func (nameForm) MaxField() int { return maxField }
+
+// Revision identifies the entry and the line that the form shows.
+func (f nameForm) Revision() string {
+	return fmt.Sprintf("%x", sha256.Sum256(fmt.Appendf(nil, "%#v %#v", f.Entry, f.Line)))
+}
+
+// findName returns the form of the patient that a request names. It responds with 404 if the user may not name her.
+func (s *server) findName(w http.ResponseWriter, r *http.Request) (f nameForm, files nameFiles, ok bool) {
+	files = readNameFiles(s.desk.node.Config.DataDir)
+	f = nameForm{frame: s.frame("Names"), Patient: r.PathValue("patient"), Faults: files.faults(), from: r.FormValue("from"), of: r.FormValue("of")}
+	if !s.desk.mayName(f.Patient, f.of, files.entered) {
+		s.renderError(w, http.StatusNotFound, "There is no such patient", "You can name only the patients whom your pages show. "+strings.Join(f.Faults, " "))
+		return f, files, false
+	}
+	if line := files.table[f.Patient]; line != (person{}) {
+		f.Line, f.Typed = &line, line
+	}
+	if entry, ok := files.entered[f.Patient]; ok {
+		f.Entry, f.Typed = &entry, entry
+	}
+	return f, files, true
+}
+
+func (s *server) serveName(w http.ResponseWriter, r *http.Request) {
+	if f, _, ok := s.findName(w, r); ok {
+		s.render(w, "name", f)
+	}
+}
+
+// storeName stores or deletes a patient's entry.
+func (s *server) storeName(w http.ResponseWriter, r *http.Request) {
+	enteredMu.Lock()
+	defer enteredMu.Unlock()
+	if r.PostForm.Has("delete") && s.isDeleted(r.PathValue("patient")) { // as after a double click, when a former patient is already unknown
+		http.Redirect(w, r, "/names", http.StatusSeeOther)
+		return
+	}
+	f, files, ok := s.findName(w, r)
+	if !ok {
+		return
+	}
+	typed, fits := typedPerson(r.PostForm)
+	f.Typed = typed
+	refuse := func(code int, why string) {
+		f.Refusal = "Nothing was saved. " + why
+		w.Header().Set("Content-Type", "text/html; charset=utf-8")
+		w.WriteHeader(code)
+		s.render(w, "name", f)
+	}
+	isEmpty := typed == person{} && f.Line == nil // an empty entry serves only to hide a line
+	isDeletion := r.PostForm.Has("delete") || isEmpty
+	switch {
+	case files.enteredErr != nil:
+		refuse(http.StatusInternalServerError, enteredFile+" cannot be read, and is left as it is.")
+		return
+	case isDeletion && f.Entry == nil, !isDeletion && f.Entry != nil && *f.Entry == typed: // as after a double click
+		http.Redirect(w, r, f.Back(), http.StatusSeeOther) //nolint:gosec // the path is one of ours, and the rest is escaped
+		return
+	case !isDeletion && !fits:
+		refuse(http.StatusUnprocessableEntity, fmt.Sprintf("Shorten each field to %d characters.", maxField))
+		return
+	case r.PostFormValue("revision") != f.Revision():
+		refuse(http.StatusConflict, "This patient’s details have changed since you opened the page. Compare them with yours, and press the button again.")
+		return
+	}
+	next := f.Back()
+	if isDeletion {
+		delete(files.entered, f.Patient)
+		next = "/names" // it shows what applies now
+	} else {
+		files.entered[f.Patient] = typed
+	}
+	if err := writeEntered(files.dir, files.entered); err != nil {
+		refuse(http.StatusInternalServerError, "The cause: "+err.Error()+".")
+		return
+	}
+	http.Redirect(w, r, next, http.StatusSeeOther) //nolint:gosec // the path is one of ours, and the rest is escaped
+}
+
+// isDeleted reports whether a patient is known to have no entry.
+func (s *server) isDeleted(patient string) bool {
+	entered, err := readEntered(s.desk.node.Config.DataDir)
+	_, exists := entered[patient]
+	return err == nil && !exists
+}
+
+// typedPerson returns a form's fields, each as one line of printable text. fits is false if one is too long.
+func typedPerson(form url.Values) (p person, fits bool) {
+	fits = true
+	for key, field := range map[string]*string{"name": &p.Name, "born": &p.Born, "place": &p.Place, "known": &p.Known} {
+		text, _ := cleanNote(form.Get(key)) // a field has its own limit
+		if strings.ContainsFunc(text, isVisible) {
+			*field = text
+		}
+		fits = fits && utf8.RuneCountInString(text) <= maxField
+	}
+	return p, fits
+}
+
+func isVisible(r rune) bool { return r != ' ' && !unicode.Is(unicode.Cf, r) }

@@ -1,0 +1,209 @@
+package dashboard
+
+import (
+	"fmt"
+	"html"
+	"net/http"
+	"net/url"
+	"os"
+	"path/filepath"
+	"regexp"
+	"runtime"
+	"strings"
+	"sync"
+	"testing"
+
+	"statnet/internal/disk"
+	"statnet/test/must"
+	"statnet/test/testkit"
+)
+
+var revisionOfName = regexp.MustCompile(`name="revision" value="(\w+)"`)
+
+// fillIn opens a patient's form, and returns what it sends with the given keys and values.
+func (b *browser) fillIn(patient string, fields ...string) url.Values {
+	b.Helper()
+	m := revisionOfName.FindStringSubmatch(b.page("/names/" + patient))
+	if m == nil {
+		b.Fatalf("%s has no form", patient)
+	}
+	form := url.Values{"revision": {m[1]}}
+	for i := 0; i < len(fields); i += 2 {
+		form.Set(fields[i], fields[i+1])
+	}
+	return form
+}
+
+func (b *browser) sendName(patient string, form url.Values, want int) (page string) {
+	b.Helper()
+	code, page := b.post("/names/"+patient, form)
+	must.Equal(b.T, code, want)
+	return page
+}
+
+func (b *browser) saveName(patient string, fields ...string) {
+	b.Helper()
+	b.sendName(patient, b.fillIn(patient, fields...), http.StatusSeeOther)
+}
+
+func requireOnPage(t *testing.T, page string, texts ...string) {
+	t.Helper()
+	for _, text := range texts {
+		if !strings.Contains(page, text) {
+			t.Errorf("the page lacks %q:\n%s", text, page)
+		}
+	}
+}
+
+func enteredIn(t *testing.T, s *server) names {
+	t.Helper()
+	entered, err := readEntered(s.desk.node.Config.DataDir)
+	must.OK(t, err)
+	return entered
+}
+
+func TestANameIsEnteredAndStaysText(t *testing.T) {
+	testkit.At(t, eightOClock, func(t *testing.T) {
+		s, b := morning(t)
+		requireOnPage(t, b.page("/"), `href="/names/p-0002?from=today"`)
+		requireOnPage(t, b.page("/patients/p-0002"), `href="/names/p-0002?from=patient">Add name`)
+		const name = `=Hübner, "Mia" <script>x</script> 李 مريم`
+		b.saveName("p-0002", "name", strings.Replace(name, " ", "\r\n\u202e\x00", 1), "born", "1950-03-12", "place", "bed 12", "known", "\u200b")
+		must.Equal(t, enteredIn(t, s), names{"p-0002": {Name: name, Born: "1950-03-12", Place: "bed 12"}})
+		for _, path := range []string{"/", "/patients/p-0002", "/names", "/names/p-0002"} {
+			page := b.page(path)
+			requireOnPage(t, page, html.EscapeString(name))
+			must.Equal(t, strings.Contains(page, "<script>x"), false)
+		}
+		must.Equal(t, strings.Contains(b.page("/"), "/names/p-0002"), false)
+		info, err := os.Stat(filepath.Join(s.desk.querier.Dir, enteredFile))
+		must.OK(t, err)
+		if runtime.GOOS != "windows" {
+			must.Equal(t, info.Mode(), 0o600)
+		}
+	})
+}
+
+func TestAnEntryOverrulesTheTableAndNeverRewritesIt(t *testing.T) {
+	s, b := entered(t, "dr-a")
+	const table = "patient;name;known\r\np-0001;Huber;AF\r\np-0002;Keller;\r\n"
+	dir := s.desk.querier.Dir
+	testkit.Write(t, filepath.Join(dir, namesFile), table)
+	b.saveName("p-0001", "name", "Novak")
+	b.saveName("p-0002", "name", "Keller", "known", "AF")
+	must.Equal(t, s.desk.knownNames().of("p-0001"), person{Name: "Novak"})
+	must.Equal(t, KnownAF(dir), map[string]bool{"p-0001": false, "p-0002": true})
+
+	b.saveName("p-0001") // emptying the fields brings no line back
+	must.Equal(t, s.desk.knownNames().of("p-0001"), person{})
+	requireOnPage(t, b.page("/names/p-0001"), "names.csv has: <b><bdi>Huber", "Delete entry and use names.csv")
+	b.saveName("p-0001", "delete", "yes")
+	must.Equal(t, s.desk.knownNames().of("p-0001").Name, "Huber")
+	must.Equal(t, string(testkit.Read(t, dir, namesFile)), table)
+
+	testkit.Write(t, filepath.Join(dir, namesFile), "\x00")
+	requireOnPage(t, b.page("/names"), "names.csv: ", "Keller")
+}
+
+func TestDamagedEntriesAreKeptAndConfirmNothing(t *testing.T) {
+	testkit.At(t, eightOClock, func(t *testing.T) {
+		s, b := morning(t)
+		dir := s.desk.querier.Dir
+		testkit.Write(t, filepath.Join(dir, namesFile), "patient,name,known\np-0002,Huber,AF\n")
+		const begin = `{"format":"statnet-names-1","patients":`
+		for _, damaged := range []string{"", "null", begin, begin + "null}", begin + "{}}{}", begin + `{"P 1":{}}}`, begin + `{"p-1":{"room":"1"}}}`,
+			begin + "{\"p-1\":{\"name\":\"H\xfcbner\"}}}", `{"format":"statnet-names-2","patients":{}}`} {
+			testkit.Write(t, filepath.Join(dir, enteredFile), damaged)
+			page := b.sendName("p-0002", b.fillIn("p-0002", "name", "Novak"), http.StatusInternalServerError)
+			requireOnPage(t, page, "Nothing was saved", `value="Novak"`)
+			must.Equal(t, string(testkit.Read(t, dir, enteredFile)), damaged)
+		}
+		for _, path := range []string{"/", "/patients/p-0002", "/names"} {
+			requireOnPage(t, b.page(path), "names.json: it is damaged", "Huber (unconfirmed)")
+		}
+		requireOnPage(t, strings.Join(readNameFiles(dir).explain(nil), ""), "names.json: it is damaged")
+		must.Equal(t, KnownAF(dir)["p-0002"], false)
+	})
+}
+
+func TestOnlyAVisiblePatientCanBeNamed(t *testing.T) {
+	s, b := treating(t, "p-0001", "p-0002")
+	form := b.fillIn("p-0001", "name", "Huber")
+	for _, patient := range []string{"p-0003", "p-9999", "P-0001", "strap-7", "..%2Fx"} {
+		b.sendName(patient, form, http.StatusNotFound)
+	}
+	must.Equal(t, strings.Contains(b.page("/names"), "p-0003"), false)
+	must.Equal(t, enteredIn(t, s), names{})
+
+	b.saveName("p-0002", "name", "Keler")
+	s.desk.node.Cluster.Policy[0].Patients = []string{"p-0001"} // she is discharged
+	requireOnPage(t, b.page("/names"), "Former patients", `href="/names/p-0002"`)
+	b.saveName("p-0002", "name", "Keller")
+	deletion := b.fillIn("p-0002", "delete", "yes")
+	b.sendName("p-0002", deletion, http.StatusSeeOther)
+	b.sendName("p-0002", deletion, http.StatusSeeOther)
+	must.Equal(t, strings.Contains(string(testkit.Read(t, s.desk.querier.Dir, enteredFile)), "p-0002"), false)
+}
+
+func TestAnOperatorIsAdvisedToEnterRooms(t *testing.T) {
+	s, b := entered(t, "op-1")
+	requireOnPage(t, b.page("/names/p-0003"), "Enter only the room")
+	b.saveName("p-0003", "place", "Room 12")
+	b.sendName("p-0004", b.fillIn("p-0001", "place", "Room 13"), http.StatusNotFound)
+	must.Equal(t, enteredIn(t, s), names{"p-0003": {Place: "Room 12"}})
+	row := patchView{Title: "p-0003", Place: "Room 12", attention: recorded}
+	must.Equal(t, row.LacksName(false), false)
+	must.Equal(t, row.LacksName(true), true)
+	must.Equal(t, patchView{Title: "Free strap"}.LacksName(true), false)
+}
+
+func TestARefusedFormKeepsWhatWasTyped(t *testing.T) {
+	s, b := entered(t, "dr-a")
+	longest := strings.Repeat("ü", maxField)
+	stale := b.fillIn("p-0001", "name", "Novak")
+	page := b.sendName("p-0001", b.fillIn("p-0001", "name", longest+"x"), http.StatusUnprocessableEntity)
+	requireOnPage(t, page, "200 characters", longest+"x")
+	b.saveName("p-0001", "name", longest)
+	page = b.sendName("p-0001", stale, http.StatusConflict)
+	requireOnPage(t, page, `value="Novak"`, "The saved entry: <b><bdi>"+longest)
+	must.Equal(t, enteredIn(t, s)["p-0001"].Name, longest)
+	must.Equal(t, strings.Contains(page, "data-every"), false) // no refresh
+	must.Equal(t, needsLedger(b.request(http.MethodPost, "/names/p-0001", stale)), false)
+}
+
+func TestSimultaneousEntriesAndDoubleClicksLoseNothing(t *testing.T) {
+	s, b := entered(t, "dr-a")
+	want := names{}
+	var clicks sync.WaitGroup
+	for i := 1; i <= 3; i++ {
+		id := fmt.Sprintf("p-%04d", i)
+		want[id] = person{Name: "Name of " + id}
+		form := b.fillIn(id, "name", want[id].Name)
+		for range 2 {
+			tab := *b
+			clicks.Go(func() {
+				if code, _ := tab.post("/names/"+id, form); code != http.StatusSeeOther {
+					t.Errorf("%s: got status %d", id, code)
+				}
+			})
+		}
+	}
+	clicks.Wait()
+	must.Equal(t, enteredIn(t, s), want)
+}
+
+// TestASecondDashboardCannotWriteNames checks what [enteredMu] relies on.
+func TestASecondDashboardCannotWriteNames(t *testing.T) {
+	testkit.At(t, eightOClock, func(t *testing.T) {
+		s, _ := openServer(t, "dr-a")
+		_, err := openDesk(s.desk.node)
+		must.Is(t, err, disk.ErrLocked)
+	})
+}
+
+func TestTheFormLeadsBackOnlyToTheDashboard(t *testing.T) {
+	for _, tt := range [][3]string{{"", "", "/names"}, {"//example.org", "", "/names"}, {"ward", "", "/ward"}, {"today", "", "/"},
+		{"today", "../../x", "/answers/..%2F..%2Fx"}, {"patient", "", "/patients/p-1"}, {"patient", "ab", "/patients/p-1?of=ab"}} {
+		must.Equal(t, nameForm{Patient: "p-1", from: tt[0], of: tt[1]}.Back(), tt[2])
+	}
+}

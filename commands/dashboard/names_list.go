@@ -1,0 +1,75 @@
+package dashboard
+
+import (
+	"maps"
+	"net/http"
+	"slices"
+)
+
+// namesPage lists the patients whom the user can name.
+type namesPage struct {
+	frame
+	Present []namedPatient
+	Former  []namedPatient // those who have an entry
+	Faults  []string
+	Folder  string
+}
+
+type namedPatient struct {
+	person
+	Patient string
+	InTable bool // the details come from namesFile
+}
+
+// presentPatients returns the pseudonyms that the user may see on the page Ward.
+func (d *desk) presentPatients() (patients []string) {
+	cluster := d.roster()
+	if d.querier == nil {
+		for _, g := range cluster.Gateways {
+			patients = append(patients, g.Patients...)
+		}
+	} else {
+		for _, rule := range cluster.Rules(d.querier.ID) {
+			patients = append(patients, rule.Patients...)
+		}
+	}
+	slices.SortFunc(patients, compareNatural)
+	return slices.Compact(patients)
+}
+
+// mayName reports whether the user's pages show a patient: she is present, has an entry, or is in a result of the
+// page Today or in the result with the id of.
+func (d *desk) mayName(patient, of string, entered names) bool {
+	if _, ok := entered[patient]; ok || slices.Contains(d.presentPatients(), patient) {
+		return true
+	}
+	if d.querier == nil {
+		return false
+	}
+	results, _ := d.listEntries(0, of) // a result that cannot be read shows no patient
+	return slices.ContainsFunc(results, func(e entry) bool { return e.includes(patient) })
+}
+
+func (s *server) serveNames(w http.ResponseWriter, _ *http.Request) {
+	files, present := readNameFiles(s.desk.node.Config.DataDir), s.desk.presentPatients()
+	p := namesPage{frame: s.frame("Names"), Faults: files.faults(), Folder: files.dir}
+	known := files.names()
+	for _, id := range present {
+		_, isEntered := files.entered[id]
+		p.Present = append(p.Present, namedPatient{known[id], id, !isEntered && known[id] != person{}})
+	}
+	for _, id := range slices.SortedFunc(maps.Keys(files.entered), compareNatural) {
+		if !slices.Contains(present, id) {
+			p.Former = append(p.Former, namedPatient{person: known[id], Patient: id})
+		}
+	}
+	s.render(w, "names", p)
+}
+
+// Details returns all but the name, as written.
+func (p person) Details() string {
+	if p.Born != "" {
+		p.Born = "born " + p.Born
+	}
+	return joinDetails(p.Born, p.Place, p.Background())
+}
