@@ -122,6 +122,9 @@ func (s *server) handler() http.Handler {
 		inside.Handle("GET /{$}", http.RedirectHandler("/ward", http.StatusSeeOther))
 	}
 	inside.HandleFunc("GET /ward", s.serveWard)
+	inside.HandleFunc("GET /names", s.serveNames)
+	inside.HandleFunc("GET /names/{patient}", s.serveName)
+	inside.HandleFunc("POST /names/{patient}", s.storeName)
 	inside.HandleFunc("GET /dash.css", s.serveStyle) // pages link to it under their base path
 	inside.HandleFunc("/", func(w http.ResponseWriter, _ *http.Request) {
 		s.renderError(w, http.StatusNotFound, "There is no such page", "Choose a page from the menu above.")

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"net/http"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -24,9 +23,8 @@ type wardPage struct {
 	Census   string // how many patients are recorded
 	Partial  bool   // this user cannot judge all patients
 	Gateways []gatewayView
-	Others   string // servers and verifiers, if all are well
-	Names    string // what is wrong with names.csv
-	Folder   string // where names.csv is missing; else ""
+	Others   string   // servers and verifiers, if all are well
+	Names    []string // what is wrong with the files of names
 }
 
 type gatewayView struct {
@@ -50,33 +48,15 @@ func (g gatewayView) attention() attention {
 func (s *server) serveWard(w http.ResponseWriter, r *http.Request) {
 	n := s.desk.node
 	verdict := health.Examine(r.Context(), n, health.FollowedRoster(r.Context(), n, s.desk.ledger))
-	known, err := readNames(filepath.Join(n.Config.DataDir, namesFile)) // a row that cannot be read keeps its pseudonym
-	p := wardOf(verdict, known, time.Now())
-	p.explainNames(verdict.Patients.Judged, known, err, n.Config.DataDir)
+	files := readNameFiles(n.Config.DataDir) // a row that cannot be read keeps its pseudonym
+	p := wardOf(verdict, files.names(), time.Now())
+	p.Names = files.explain(verdict.Patients.Judged)
 	p.frame = s.frame("Ward")
 	p.Every, p.Renew = 30, "/ward"
 	if len(p.Needs) > 0 {
 		p.Title = fmt.Sprintf("(%d) Ward", len(p.Needs))
 	}
 	s.render(w, "ward", p)
-}
-
-// explainNames says why the page lacks names, given what [readNames] has returned for the file in dir. An operator
-// has no other page that could.
-func (p *wardPage) explainNames(patients []health.Patient, known names, err error, dir string) {
-	var ids []string
-	for _, x := range patients {
-		ids = append(ids, x.ID)
-	}
-	switch {
-	case err != nil:
-		p.Names = namesFile + ": " + err.Error() + "."
-	case len(ids) == 0:
-	case known == nil:
-		p.Folder = dir
-	case len(known) > 0 && !known.listsAny(ids):
-		p.Names = namesFile + ": the column patient has none of these patients' pseudonyms, such as " + ids[0] + "."
-	}
 }
 
 // wardOf builds the page Ward from the verdict on the ward.

@@ -147,20 +147,20 @@ func TestWardSaysWhyItLacksNames(t *testing.T) {
 		err   error
 		want  string
 	}{
-		"no file":          {nil, nil, "as <code>names.csv</code> in <code>/data</code>"},
+		"no file":          {nil, nil, `href="/names/p-1?from=ward"`},
 		"unreadable":       {nil, errors.New("permission denied"), "names.csv: permission denied."},
 		"other pseudonyms": {names{"p-9": {Name: "Huber"}}, nil, "pseudonyms, such as p-1."},
 		"her name":         {names{"p-1": {Name: "Huber"}}, nil, `<b>Huber</b> <span class="id">p-1</span>`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			page := wardOf(c, tt.known, now)
-			page.explainNames(c.Patients.Judged, tt.known, tt.err, "/data")
+			page.Names = nameFiles{table: tt.known, tableErr: tt.err}.explain(c.Patients.Judged)
 			var html strings.Builder
 			must.OK(t, pages.ExecuteTemplate(&html, "ward", page))
 			if !strings.Contains(html.String(), tt.want) {
 				t.Errorf("the page lacks %q:\n%s", tt.want, &html)
 			}
-			must.Equal(t, strings.Contains(html.String(), "names.csv"), name != "her name")
+			must.Equal(t, strings.Contains(html.String(), "names.csv"), name != "her name" && name != "no file")
 		})
 	}
 }
