@@ -1,7 +1,7 @@
 // Package stick finds officers' keys on USB sticks, and lends one for a single signature.
 //
-// A root process calls it on volumes that anybody may have prepared. It therefore follows no link,
-// opens only folders and regular files, and bounds what it lists and reads.
+// A process that may read root's files calls it on volumes that anybody may have prepared. It therefore
+// follows no link, opens only folders and regular files, and bounds what it lists and reads.
 package stick
 
 import (

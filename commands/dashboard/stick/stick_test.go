@@ -108,6 +108,14 @@ func TestEachUnusableKeyHasItsCause(t *testing.T) {
 	must.Equal(t, outcomes(dir, FindIn(dir))["good.key"], errMode)
 }
 
+func TestOnlyRootOrTheProcessMayOwnAKey(t *testing.T) {
+	const root, service, nurse = 0, 999, 1000
+	must.Equal(t, isTrustedOwner(root, service), true)
+	must.Equal(t, isTrustedOwner(service, service), true)
+	must.Equal(t, isTrustedOwner(nurse, service), false)
+	must.Equal(t, isTrustedOwner(nurse, root), false)
+}
+
 func TestAFileThatIsReplacedAfterItsCheckIsNotRead(t *testing.T) {
 	for name, replace := range map[string]func(file string) error{
 		"by a link": func(file string) error { return os.Symlink("other.key", file) },
