@@ -89,7 +89,7 @@ func (s *server) formOf(action string, typed url.Values) formPage {
 func (s *server) proposeAdmission(ctx context.Context, p *formPage) {
 	census := s.examine(ctx).Patients
 	waiting, _ := s.waitingChanges(ctx) // Ward says why they cannot be read
-	known, _ := s.residentNames()
+	known := s.residentNames()
 	c := s.desk.roster()
 	// A name, a patch or a proposal that already has the pseudonym may be meant for another person.
 	isTaken := func(id string) bool {
@@ -118,7 +118,7 @@ func (s *server) hadStay(patient string) (had bool) {
 
 // nameOf names a resident for the staff.
 func (s *server) nameOf(patient string) string {
-	known, _ := s.residentNames() // Ward says what is wrong with them
+	known := s.residentNames()
 	return nameResident(patient, known.of(patient))
 }
 

@@ -26,7 +26,7 @@ func (s *server) serveResident(w http.ResponseWriter, r *http.Request) {
 		s.renderError(w, http.StatusNotFound, "This resident is not admitted", "Ward lists the present residents.")
 		return
 	}
-	known, _ := s.residentNames() // Ward says what is wrong with them
+	known := s.residentNames()
 	p := residentOf(id, census, known.of(id), time.Now())
 	p.frame, p.HasStick = s.frame("Ward"), s.findKeys().HasStick
 	p.Title, p.Every, p.Renew = id, stepRefresh, addressOfResident(id)

@@ -196,7 +196,7 @@ func TestOnlyTheSignedInPageSigns(t *testing.T) {
 		foreign.Header.Set(header, value)
 		code, page = r.send(foreign)
 		must.Equal(t, code, http.StatusForbidden)
-		mustHave(t, page, "Nothing was changed", "another website")
+		mustHave(t, page, "has changed nothing", "another site")
 	}
 
 	r.get(change + "/sign?officer=dpo-1")

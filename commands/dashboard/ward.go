@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"net/http"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -29,9 +28,8 @@ type wardPage struct {
 	Census   string // how many patients are recorded
 	Partial  bool   // this user cannot judge all patients
 	Gateways []gatewayView
-	Others   string // servers and verifiers, if all are well
-	Names    string // what is wrong with names.csv
-	Folder   string // where names.csv is missing; else ""
+	Others   string   // servers and verifiers, if all are well
+	Names    []string // what is wrong with the files of names
 
 	Admits bool          // the user is an operator, whose page has the buttons
 	Links  map[need]link // of those problems that have one
@@ -62,45 +60,25 @@ func (s *server) examine(ctx context.Context) *health.Cluster {
 	return health.Examine(ctx, s.desk.node, health.FollowedRoster(ctx, s.desk.node, s.desk.ledger))
 }
 
-// residentNames returns the names that this computer knows. A row that cannot be read keeps its pseudonym.
-func (s *server) residentNames() (names, error) {
-	return readNames(filepath.Join(s.desk.node.Config.DataDir, namesFile))
-}
+// residentNames returns the names that this computer knows. Ward says what is wrong with their files.
+func (s *server) residentNames() names { return readNameFiles(s.desk.node.Config.DataDir).names() }
 
 func (s *server) serveWard(w http.ResponseWriter, r *http.Request) {
-	n, verdict := s.desk.node, s.examine(r.Context())
-	known, err := s.residentNames()
-	p := wardOf(verdict, known, time.Now())
+	verdict := s.examine(r.Context())
+	files := readNameFiles(s.desk.node.Config.DataDir) // a row that cannot be read keeps its pseudonym
+	p := wardOf(verdict, files.names(), time.Now())
+	p.Names = files.explain(verdict.Patients.Judged)
 	if s.office != nil {
 		p.Admits = true
-		p.addMissingDoctors(s.desk.roster(), known)
-		s.addSigning(r.Context(), &p, known)
+		p.addMissingDoctors(s.desk.roster(), files.names())
+		s.addSigning(r.Context(), &p, files.names())
 	}
-	p.explainNames(verdict.Patients.Judged, known, err, n.Config.DataDir)
 	p.frame = s.frame("Ward")
 	p.Every, p.Renew = 30, "/ward"
 	if len(p.Needs) > 0 {
 		p.Title = fmt.Sprintf("(%d) Ward", len(p.Needs))
 	}
 	s.render(w, "ward", p)
-}
-
-// explainNames says why the page lacks names, given what [readNames] has returned for the file in dir. An operator
-// has no other page that could.
-func (p *wardPage) explainNames(patients []health.Patient, known names, err error, dir string) {
-	var ids []string
-	for _, x := range patients {
-		ids = append(ids, x.ID)
-	}
-	switch {
-	case err != nil:
-		p.Names = namesFile + ": " + err.Error() + "."
-	case len(ids) == 0:
-	case known == nil:
-		p.Folder = dir
-	case len(known) > 0 && !known.listsAny(ids):
-		p.Names = namesFile + ": the column patient has none of these patients' pseudonyms, such as " + ids[0] + "."
-	}
 }
 
 // wardOf builds the page Ward from the verdict on the ward.
