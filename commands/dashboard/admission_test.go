@@ -275,7 +275,7 @@ func TestThePageSignsOnlyWhatItHasShown(t *testing.T) {
 	mustHave(t, r.page(r.preview(url.Values{"action": {"discharge"}, "patient": {"p-0002"}})), "Take any old strap off")
 }
 
-func TestARefusedFormKeepsWhatWasTyped(t *testing.T) {
+func TestARefusedAdmissionKeepsWhatWasTyped(t *testing.T) {
 	r := openStaffRoom(t, 1)
 	for want, typed := range map[string]url.Values{
 		"Strap 7 is lent to p-0001.":          {"strap": {"7"}, "none": nil},

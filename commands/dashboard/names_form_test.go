@@ -196,7 +196,7 @@ func TestSimultaneousEntriesAndDoubleClicksLoseNothing(t *testing.T) {
 func TestASecondDashboardCannotWriteNames(t *testing.T) {
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, _ := openServer(t, "dr-a")
-		_, err := openDesk(s.desk.node)
+		_, err := openDesk(s.desk.node, ledgerFile)
 		must.Is(t, err, disk.ErrLocked)
 	})
 }
