@@ -278,7 +278,7 @@ func TestThePageSignsOnlyWhatItHasShown(t *testing.T) {
 func TestARefusedAdmissionKeepsWhatWasTyped(t *testing.T) {
 	r := openStaffRoom(t, 1)
 	for want, typed := range map[string]url.Values{
-		"Strap 7 is lent to p-0001.":          {"strap": {"7"}, "none": nil},
+		"It is lent to p-0001.":               {"strap": {"7"}, "none": nil},
 		"gw-1 has reported no strap":          {"strap": {"8"}, "none": nil},
 		"The strap’s number is missing.":      {"none": nil},
 		"A number is typed, and":              {"strap": {"8"}},
@@ -329,9 +329,9 @@ func TestOnlyATrialSignsWithTheKeysInItsFolder(t *testing.T) {
 		host, patch string
 		want        bool
 	}{
-		"trial":                 {"127.0.0.1", "source: {kind: synth}", true},
-		"a real strap":          {"127.0.0.1", `address: "c0:11:22:33:44:55", profile: polar-pmd`, false},
-		"on the home's network": {"192.0.2.10", "source: {kind: synth}", false},
+		"trial":                 {"127.0.0.1", "source: {kind: synth, live: true}", true},
+		"a real strap":          {"127.0.0.1", `address: "c0:11:22:33:44:55", address_type: random, profile: polar-pmd`, false},
+		"on the home's network": {"192.0.2.10", "source: {kind: synth, live: true}", false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			described, err := config.ParseWard("ward.yaml", []byte("version: 1\nname: ward.example\nhost: "+tt.host+
