@@ -7,7 +7,9 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -19,24 +21,40 @@ import (
 	"statnet/test/testkit"
 )
 
-// trial starts the ward of `statnet up --synthetic`, and returns the entrance of its operator's dashboard.
+// trial starts the ward of `statnet up --synthetic`, and returns the entrance of its operator's dashboard. It
+// shortens the day of history, whose import would take most of the test's time.
 func trial(t *testing.T) string {
 	t.Helper()
-	var log testkit.Log
 	dir := filepath.Join(t.TempDir(), "ward")
-	up := exec.Command(binary, "up", "--synthetic", "--proofs=false", "--dir", dir, "--base-port", "17600")
+	stop := runUp(t, "created the cluster", "--synthetic", "--proofs=false", "--dir", dir, "--base-port", "17600")
+	stop()
+	for _, gateway := range []string{"gw-1", "gw-2"} {
+		file := filepath.Join(dir, "cluster", gateway, "node.yaml")
+		testkit.Write(t, file, regexp.MustCompile(`history: \w+`).ReplaceAll(testkit.Read(t, file), []byte("history: 10m")))
+	}
+	runUp(t, "The gateways have caught up.", "--dir", dir)
+	return pages(t, "dashboard", "--browser=false", "--config", filepath.Join(dir, "operator", "node.yaml"))()
+}
+
+// runUp starts `statnet up` and waits until it has printed a text. It runs until stop, or the end of the test.
+func runUp(t *testing.T, text string, args ...string) (stop func()) {
+	t.Helper()
+	var log testkit.Log
+	up := exec.Command(binary, append([]string{"up"}, args...)...)
 	up.Stdout, up.Stderr = &log, &log
 	must.OK(t, up.Start())
 	ended := make(chan error, 1)
 	go func() { ended <- up.Wait() }()
-	t.Cleanup(func() {
+	stop = sync.OnceFunc(func() {
 		_ = up.Process.Signal(os.Interrupt)
-		if err := <-ended; err != nil {
-			t.Errorf("up: %v\n%s", err, &log)
+		if err := <-ended; t.Failed() {
+			t.Logf("up: %v\n%s", err, &log)
 		}
 	})
-	awaitSlowly(t, "the trial", func() bool { return len(ended) > 0 || strings.Contains(log.String(), "The gateways have caught up.") })
-	return pages(t, "dashboard", "--browser=false", "--config", filepath.Join(dir, "operator", "node.yaml"))()
+	t.Cleanup(stop)
+	awaitSlowly(t, text, func() bool { return len(ended) > 0 || strings.Contains(log.String(), text) })
+	must.Equal(t, len(ended), 0)
+	return stop
 }
 
 // awaitSlowly waits for something that may need a gateway's next report.
