@@ -30,6 +30,9 @@ func (s *server) serveResident(w http.ResponseWriter, r *http.Request) {
 	p := residentOf(id, census, known.of(id), time.Now())
 	p.frame, p.HasStick = s.frame("Ward"), s.findKeys().HasStick
 	p.Title, p.Every, p.Renew = id, stepRefresh, addressOfResident(id)
+	if p.Icon == "ok" && !p.HasStick { // nothing is awaited any more
+		p.Every = wardRefresh
+	}
 	s.render(w, "admission-resident", p)
 }
 

@@ -16,6 +16,9 @@ import (
 	"statnet/internal/report"
 )
 
+// wardRefresh is the interval at which the page Ward renews itself, in seconds.
+const wardRefresh = 30
+
 // need is a problem that requires action, with advice.
 type need struct{ Title, Text string }
 
@@ -74,7 +77,7 @@ func (s *server) serveWard(w http.ResponseWriter, r *http.Request) {
 		s.addSigning(r.Context(), &p, files.names())
 	}
 	p.frame = s.frame("Ward")
-	p.Every, p.Renew = 30, "/ward"
+	p.Every, p.Renew = wardRefresh, "/ward"
 	if len(p.Needs) > 0 {
 		p.Title = fmt.Sprintf("(%d) Ward", len(p.Needs))
 	}
