@@ -14,7 +14,6 @@ import (
 	"statnet/chain/record"
 	"statnet/config"
 	"statnet/internal/cli"
-	"statnet/internal/node/health"
 	"statnet/internal/node/quorum"
 )
 
@@ -84,15 +83,15 @@ func refusedPolicy(err error) error {
 // is in force if enough officers have signed, and writes a proposal file otherwise. If another
 // policy reaches the ledger first, amend applies the edit to that one.
 func amend(ctx context.Context, l *ledger, a amendment, by signing) (out *Outcome, err error) {
-	var reports *health.Patches
+	var check func([]loan) error
 	if a.lends != nil {
-		if reports, err = l.reports(ctx); err != nil {
+		if check, err = l.loanCheck(ctx); err != nil {
 			return nil, err
 		}
 	}
 	err = l.read(ctx, func(c ledgerCopy) error {
 		for attempt := 1; ; attempt++ {
-			d := draft{reports: reports}
+			d := draft{checkLoans: check}
 			c.View(func(s *fsm.State) { err = d.prepare(s, l.origin, a, by) })
 			if out = d.out; err != nil || d.policy == nil || !by.yes {
 				return err
@@ -131,8 +130,8 @@ type draft struct {
 	file      string
 	resumed   bool // file has this proposal already
 
-	next    *config.Cluster // in force after the amendment
-	reports *health.Patches // nil unless the amendment lends a strap
+	next       *config.Cluster    // in force after the amendment
+	checkLoans func([]loan) error // nil unless the amendment lends a strap
 }
 
 // derive applies an amendment to the policy in force, and sets the body if that changes anything.
@@ -165,7 +164,7 @@ func (d *draft) prepare(s *fsm.State, origin string, a amendment, by signing) er
 		return err
 	}
 	if a.lends != nil {
-		if err := checkLoans(newLoans(s.Cluster(), d.next), d.reports); err != nil {
+		if err := d.checkLoans(newLoans(s.Cluster(), d.next)); err != nil {
 			return err
 		}
 	}

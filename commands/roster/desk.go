@@ -166,11 +166,11 @@ func (d *Desk) checkLoans(ctx context.Context, c *Change) error {
 	if len(c.loans) == 0 {
 		return nil
 	}
-	reports, err := d.ledger.reports(ctx)
+	check, err := d.ledger.loanCheck(ctx)
 	if err != nil {
 		return err
 	}
-	return checkLoans(c.loans, reports)
+	return check(c.loans)
 }
 
 // Sign adds one officer's signature to a change that was shown. It submits the policy if enough have

@@ -3,6 +3,7 @@ package roster
 import (
 	"context"
 	"path/filepath"
+	"time"
 
 	"statnet/chain"
 	"statnet/chain/fsm"
@@ -19,6 +20,7 @@ type ledger struct {
 	submit func(ctx context.Context, leaf []byte) (index uint64, err error)
 	// reports returns the gateways' verified reports. It reads the ledger, so it must not be called within read.
 	reports func(ctx context.Context) (*health.Patches, error)
+	now     func() time.Time // by which the age of a report is judged
 
 	previews previews
 }
@@ -41,7 +43,7 @@ func ledgerOf(n *node.Node) *ledger {
 		}
 		return verified, nil // a report that cannot be verified counts as none
 	}
-	return &ledger{origin: n.Origin, key: n.Key, read: read, submit: n.Verifiers.Submit, reports: reports,
+	return &ledger{origin: n.Origin, key: n.Key, read: read, submit: n.Verifiers.Submit, reports: reports, now: time.Now,
 		previews: previews(filepath.Join(n.Config.DataDir, "previews"))}
 }
 

@@ -67,14 +67,20 @@ func stateOf(report []health.Patch, patient string) health.PatchState {
 
 func wearsRealStrap(s health.PatchState) bool { return s.Strap != strap.None && !s.MadeUp }
 
-// checkLoans is [loan.check] for all loans of a change.
-func checkLoans(loans []loan, reports *health.Patches) error {
-	for _, l := range loans {
-		if err := l.check(reports, time.Now()); err != nil {
-			return err
-		}
+// loanCheck fetches the reports, and returns a function that applies [loan.check] to all loans of a change.
+func (l *ledger) loanCheck(ctx context.Context) (func([]loan) error, error) {
+	reports, err := l.reports(ctx)
+	if err != nil {
+		return nil, err
 	}
-	return nil
+	return func(loans []loan) error {
+		for _, x := range loans {
+			if err := x.check(reports, l.now()); err != nil {
+				return err
+			}
+		}
+		return nil
+	}, nil
 }
 
 // awaitConfirmation returns nil once a current report shows a loan that is on the ledger.
@@ -84,7 +90,7 @@ func (l loan) awaitConfirmation(ctx context.Context, from *ledger) error {
 	cause := "its reports do not show it"
 	for {
 		if reports, err := from.reports(ctx); err == nil {
-			if reports.Confirms(l.gateway, l.patient, l.strap, time.Now()) {
+			if reports.Confirms(l.gateway, l.patient, l.strap, from.now()) {
 				return nil
 			}
 			own := slices.DeleteFunc(slices.Clone(reports.Patches), func(x health.Patch) bool { return x.Gateway != l.gateway })

@@ -18,6 +18,9 @@ import (
 // stock is the gateway of each strap of a [strapHome].
 var stock = map[strap.Number]string{1: "gw-1", 2: "gw-1", 3: "gw-1", 4: "gw-2"}
 
+// reported is the time of every report, and the present.
+var reported = time.Date(2026, 11, 18, 9, 0, 0, 0, time.UTC)
+
 // strapHome is a ward whose gateways report at once what the policy in force lends.
 type strapHome struct {
 	policyLedger
@@ -30,7 +33,7 @@ func newStrapHome(t *testing.T, o fsmtest.Options, rules ...string) *strapHome {
 	t.Helper()
 	h := &strapHome{policyLedger: newWardOf(t, o, rules...)}
 	l := ledgerIn(h.Ledger, "operator/op-1")
-	l.reports = h.reports
+	l.reports, l.now = h.reports, func() time.Time { return reported }
 	h.desk = &Desk{ledger: l, folder: t.TempDir() + "/proposals"}
 	return h
 }
@@ -43,7 +46,7 @@ func (h *strapHome) reports(context.Context) (*health.Patches, error) {
 		if wearer := strap.Wearer(h.State.Cluster(), n); wearer != "" {
 			s.Patient, s.State = wearer, "connected"
 		}
-		out = append(out, health.Patch{PatchState: s, Gateway: stock[n], At: time.Now()})
+		out = append(out, health.Patch{PatchState: s, Gateway: stock[n], At: reported})
 	}
 	if h.alter != nil {
 		out = h.alter(out)
@@ -147,7 +150,7 @@ func TestALoanIsRefusedWithItsCause(t *testing.T) {
 	}
 	plus := func(s health.PatchState) func(reports) reports {
 		return func(r reports) reports {
-			return append(r, health.Patch{PatchState: s, Gateway: "gw-1", At: time.Now()})
+			return append(r, health.Patch{PatchState: s, Gateway: "gw-1", At: reported})
 		}
 	}
 	for name, tt := range map[string]struct {
@@ -187,7 +190,7 @@ func TestAnUnconfirmedLoanIsNotCalledDone(t *testing.T) {
 		h.t = t
 		h.alter = func(r []health.Patch) []health.Patch {
 			r[0].Patient = r[0].Strap.Label()
-			return append(r, health.Patch{Gateway: "gw-1", At: time.Now(), PatchState: health.PatchState{Patient: "p-0010", State: health.NoPatchState, Withheld: "it is catching up"}})
+			return append(r, health.Patch{Gateway: "gw-1", At: reported, PatchState: health.PatchState{Patient: "p-0010", State: health.NoPatchState, Withheld: "it is catching up"}})
 		}
 		out, err := h.run(admitWith("p-0010", "gw-1", 1))
 		wantReport(t, err, cli.Unavailable, "do NOT put strap 1 on p-0010 yet", "it is catching up")
