@@ -19,6 +19,7 @@ import (
 // enteredFile holds what the user has entered on the pages. It lies beside namesFile, which the dashboard never writes.
 const (
 	enteredFile   = "names.json"
+	enteredLock   = "names.lock"
 	enteredFormat = "statnet-names-1"
 )
 
@@ -28,8 +29,21 @@ type enteredNames struct {
 	Patients names  `json:"patients"`
 }
 
-// enteredMu is held from reading enteredFile for a change until that change is stored. Only one process
-// writes the file, because a dashboard locks its data directory's dashboard.db.
+// lockEntered excludes all other changes of enteredFile, in this process and in others: the desk's service and an
+// operator's own dashboard share a data directory. A change holds the lock from reading the file until it is written.
+func lockEntered(dir string) (unlock func(), err error) {
+	enteredMu.Lock()
+	file := filepath.Join(dir, enteredLock)
+	unlockFile, err := disk.Lock(file)
+	if err != nil {
+		enteredMu.Unlock()
+		return nil, err
+	}
+	_ = disk.LikeFolder(file) // only root's file needs it, and a share may refuse it
+	return func() { unlockFile(); enteredMu.Unlock() }, nil
+}
+
+// enteredMu lets the second request of a double click wait for a slow disk, as the file's lock would not.
 var enteredMu sync.Mutex
 
 // readEntered reads enteredFile in a data directory. A missing file has no entries. An error quotes nothing from the file.
@@ -70,7 +84,7 @@ func parseEntered(data []byte) (names, error) {
 	return content.Patients, nil
 }
 
-// writeEntered replaces enteredFile durably, with mode 0600. The caller holds enteredMu, and has read the file without an error.
+// writeEntered replaces enteredFile durably, with mode 0600. The caller holds the lock, and has read the file without an error.
 func writeEntered(dir string, entered names) error {
 	data, err := json.MarshalIndent(enteredNames{enteredFormat, entered}, "", "  ")
 	if err != nil {

@@ -110,8 +110,10 @@ func (s *server) serveName(w http.ResponseWriter, r *http.Request) {
 
 // storeName stores or deletes a patient's entry.
 func (s *server) storeName(w http.ResponseWriter, r *http.Request) {
-	enteredMu.Lock()
-	defer enteredMu.Unlock()
+	unlock, lockErr := lockEntered(s.desk.node.Config.DataDir)
+	if lockErr == nil {
+		defer unlock()
+	}
 	if r.PostForm.Has("delete") && s.isDeleted(r.PathValue("patient")) { // as after a double click, when a former patient is already unknown
 		http.Redirect(w, r, "/names", http.StatusSeeOther)
 		return
@@ -131,6 +133,9 @@ func (s *server) storeName(w http.ResponseWriter, r *http.Request) {
 	isEmpty := typed == person{} && f.Line == nil // an empty entry serves only to hide a line
 	isDeletion := r.PostForm.Has("delete") || isEmpty
 	switch {
+	case lockErr != nil:
+		refuse(http.StatusServiceUnavailable, "Try again. The cause: "+lockErr.Error()+".")
+		return
 	case files.enteredErr != nil:
 		refuse(http.StatusInternalServerError, enteredFile+" cannot be read, and is left as it is.")
 		return

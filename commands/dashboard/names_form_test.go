@@ -192,12 +192,17 @@ func TestSimultaneousEntriesAndDoubleClicksLoseNothing(t *testing.T) {
 	must.Equal(t, enteredIn(t, s), want)
 }
 
-// TestASecondDashboardCannotWriteNames checks what [enteredMu] relies on.
-func TestASecondDashboardCannotWriteNames(t *testing.T) {
+func TestNoNameIsWrittenWhileAnotherDashboardWrites(t *testing.T) {
 	testkit.At(t, eightOClock, func(t *testing.T) {
-		s, _ := openServer(t, "dr-a")
-		_, err := openDesk(s.desk.node)
-		must.Is(t, err, disk.ErrLocked)
+		s, b := entered(t, "op-1")
+		unlock, err := disk.Lock(filepath.Join(s.desk.node.Config.DataDir, enteredLock))
+		must.OK(t, err)
+		form := b.fillIn("p-0001", "place", "Room 1")
+		requireOnPage(t, b.sendName("p-0001", form, http.StatusServiceUnavailable), `value="Room 1"`)
+		must.OK(t, writeEntered(s.desk.node.Config.DataDir, names{"p-0002": {Place: "Room 2"}}))
+		unlock()
+		b.sendName("p-0001", form, http.StatusSeeOther)
+		must.Equal(t, enteredIn(t, s), names{"p-0001": {Place: "Room 1"}, "p-0002": {Place: "Room 2"}})
 	})
 }
 
