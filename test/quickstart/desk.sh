@@ -14,6 +14,7 @@ names=(home)
 . "$(dirname "$0")/ward.sh"
 # shellcheck source=test/quickstart/staff.sh
 . "$(dirname "$0")/staff.sh"
+trap 'fail "line $LINENO: $BASH_COMMAND"' ERR
 
 unit=statnet-ward-desk@op-1 ward=/var/lib/statnet-ward
 desk() { inside home systemctl "$@" $unit; }
@@ -78,8 +79,9 @@ groups_of_login=--clear-groups sees nurse 'log out and in again'
 
 step "the operator works beside the desk, which shows the same faults"
 on home "sudo statnet status || [ \$? = 7 ]" > /dev/null
-on home "sudo timeout --preserve-status 5 statnet dashboard" > "$base/said" 2>&1
-says '^open http' > /dev/null
+inside home systemd-run --quiet --unit own-dashboard statnet dashboard
+await inside home journalctl --unit own-dashboard --grep '^open http'
+inside home systemctl stop own-dashboard
 [ -z "$(inside home find $ward/operator/data ! -user statnet-op-1)" ] || fail "the operator's data has files of another user"
 on home "sudo systemctl stop statnet-ward-issuer@op-1"
 has_remedy() { click nurse | grep 'sudo statnet up; if it runs: sudo journalctl -u statnet-ward-issuer@op-1'; }
