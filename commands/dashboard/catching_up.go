@@ -60,6 +60,9 @@ func (d *desk) awaitLedger(ctx context.Context) chain.Progress {
 // readings of them do not.
 func needsLedger(r *http.Request) bool {
 	path := r.URL.Path
+	if r.Method == http.MethodPost && strings.HasPrefix(path, "/names/") { // a refusal would lose what was typed
+		return false
+	}
 	if r.Method == http.MethodPost {
 		return !strings.HasSuffix(path, "/read") && !strings.HasSuffix(path, "/weekly")
 	}
@@ -78,6 +81,8 @@ func (s *server) requireLedger(next http.Handler) http.Handler {
 		switch {
 		case !p.IsBehind(), p.Stalled && isUsable:
 			next.ServeHTTP(w, r)
+		case r.Method == http.MethodPost && s.office != nil:
+			s.renderError(w, http.StatusServiceUnavailable, "Nothing was changed", "This computer is still reading the ledger. Open Ward to see its progress.")
 		case r.Method == http.MethodPost:
 			s.renderError(w, http.StatusServiceUnavailable, "The query was not sent", "This computer is still reading the ledger. Open Query to see its progress.")
 		default:
