@@ -36,6 +36,9 @@ func TestMain(m *testing.M) {
 		fmt.Println("skipped: these tests need Chromium and axe-core, which make browser installs")
 		return
 	}
+	if os.Getenv("ICON") != "" { // the tests of staff_test.go use the installed program
+		os.Exit(m.Run())
+	}
 	os.Exit(program.Main(m, &binary))
 }
 
@@ -102,6 +105,17 @@ func launch(t *testing.T, host string) *tab {
 	return (&tab{T: t, ctx: ctx, host: host}).another()
 }
 
+// anyPort is the host of a tab that does not know its dashboard's port yet.
+const anyPort = "127.0.0.1:"
+
+func (b *tab) mayRequest(address string) bool {
+	own := "http://" + b.host
+	if b.host != anyPort {
+		own += "/"
+	}
+	return strings.HasPrefix(address, own) || strings.HasPrefix(address, "data:")
+}
+
 // another opens a new tab of the same browser.
 func (b *tab) another() *tab {
 	b.Helper()
@@ -109,7 +123,7 @@ func (b *tab) another() *tab {
 	b.Cleanup(cancel)
 	n := &tab{b.T, ctx, b.host}
 	err := chromedp.Listen(ctx, func(event any) {
-		if e, ok := event.(*network.EventRequestWillBeSent); ok && !strings.HasPrefix(e.Request.URL, "http://"+b.host+"/") && !strings.HasPrefix(e.Request.URL, "data:") {
+		if e, ok := event.(*network.EventRequestWillBeSent); ok && !b.mayRequest(e.Request.URL) {
 			b.Errorf("a page asks for %s", e.Request.URL)
 		}
 	})
