@@ -6,6 +6,7 @@ set -euo pipefail
 trap "exit 130" INT TERM # which process 1 would ignore
 package=$(realpath "$1") manual=$(realpath "$2")
 
+"$(dirname "$0")/../need.sh" curl mkfs.ext4=e2fsprogs losetup=mount
 # shellcheck source=test/quickstart/common.sh
 . "$(dirname "$0")/common.sh"
 
