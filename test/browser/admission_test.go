@@ -175,7 +175,7 @@ func TestAResidentsStay(t *testing.T) {
 
 	_, err := chromedp.Call(n.ctx, emulation.SetScriptExecutionDisabled, emulation.SetScriptExecutionDisabledParams{Value: true})
 	must.OK(t, err)
-	n.open("/ward")
+	n.do("reload without scripts", chromedp.Reload()) // only the script leads a bookmark to the session's path
 	n.press(`button[aria-label="Discharge p-0005"]`)
 	n.shows("#take-off", "Take strap 3 off")
 	n.press(signButton)
