@@ -243,7 +243,7 @@ func (s *server) previewChange(w http.ResponseWriter, r *http.Request) {
 		change, err := s.office.policy.Preview(r.Context(), q)
 		if err == nil {
 			s.office.keep(shownChange{Change: change})
-			http.Redirect(w, r, addressOfChange(change), http.StatusSeeOther)
+			http.Redirect(w, r, addressOfChange(change), http.StatusSeeOther) //nolint:gosec // the path begins with /ward/changes/, and the rest is a digest
 			return
 		}
 		wrong = explainRefusal(err)
