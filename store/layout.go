@@ -13,7 +13,8 @@ import (
 // Layout of the file, format version 2. Integers are big endian, so that keys sort by time.
 // Every value outside meta ends in a CRC-32C.
 //
-//	meta      format, cluster; loss: "new", or until (8) leaf (8); restored: likewise; deposits: the gateway's own state
+//	meta      format, cluster; loss: "new", or until (8) leaf (8); restored: likewise; deposits: the gateway's own state;
+//	          caught-up: size of the ledger (8)
 //	patients  <id>  beats     at us (8)             → rr (4) flags (2)
 //	                hours     hour, us (8)          → beats of a past hour, packed
 //	                segments  from us (8)           → to us (8)

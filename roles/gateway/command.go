@@ -70,7 +70,8 @@ func runOnce(cmd *cobra.Command, dropOnce *sync.Once) (err error) {
 	if len(cfg.Patches) == 0 {
 		n.Log.Warn("no heartbeats are collected: patches in node.yaml is empty", "next", "sudo statnet patch assign PATIENT ADDRESS")
 	}
-	if count := countSyntheticPatches(cfg.Patches); count > 0 {
+	own, _ := splitEntries(n.Live(), cfg.Patches)
+	if count := countSyntheticPatches(own); count > 0 {
 		n.Log.Warn("synthetic patients: their heartbeats are generated, not recorded", "patches", count)
 	}
 	n.Log.Info("gateway runs", "id", cfg.ID, "patches", len(cfg.Patches), "cluster", n.Cluster.Name)

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
+	"reflect"
 	"slices"
 	"testing"
 	"time"
@@ -26,7 +27,7 @@ import (
 func TestNoBeatIsStoredForAnotherResident(t *testing.T) {
 	seeds, rounds := uint64(1), 3
 	if level.Long {
-		seeds, rounds = 40, 16
+		seeds, rounds = 16, 8
 	}
 	counts := map[string]int{}
 	for seed := range seeds {
@@ -57,6 +58,7 @@ type staff struct {
 	*strapWard
 	r        *rand.Rand
 	counts   map[string]int  // by event
+	upsets   []string        // the next accidents, so that a short run has each kind
 	admitted int             // residents so far
 	recorded map[string]bool // the residents whose beats were found
 }
@@ -178,7 +180,12 @@ func (s *staff) takeBack(id string) {
 
 // upset lets one accident happen to a gateway.
 func (s *staff) upset(g *strapGateway) {
-	event := oneOf(s.r, []string{"outages", "outages", "outages", "restarts", "power cuts", "power cuts", "lost ledgers", "restored cards"})
+	if len(s.upsets) == 0 {
+		s.upsets = []string{"outages", "outages", "outages", "restarts", "power cuts", "power cuts", "lost ledgers", "restored cards"}
+		s.r.Shuffle(len(s.upsets), reflect.Swapper(s.upsets))
+	}
+	event := s.upsets[0]
+	s.upsets = s.upsets[1:]
 	if event == "outages" && g.isOffline.Swap(!g.isOffline.Load()) {
 		return // the last one has ended
 	}

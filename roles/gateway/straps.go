@@ -147,6 +147,9 @@ func (g *Gateway) changeLending(ctx context.Context, change func(*lending)) erro
 			withheld[patient] = why
 			continue
 		}
+		if isSynthetic(next.entry) {
+			g.Config.Log.Warn("a synthetic strap is lent: its heartbeats are generated, not recorded", "patch", next.entry.ID)
+		}
 		next.since = g.reportTime()
 		l.loans[patient] = next
 	}

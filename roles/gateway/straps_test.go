@@ -240,6 +240,7 @@ func TestSyntheticStrapsBringNoPast(t *testing.T) {
 		lent := w.now()
 		w.fit(anna, berta)
 		g.expectRecorded(anna, berta)
+		must.Equal(t, g.logs.Count("a synthetic strap is lent"), 2)
 		before := g.beats(anna)
 		w.fit(berta, anna)
 		g.expectRecorded(anna, berta)
