@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 	"golang.org/x/sync/errgroup"
 
 	"statnet/config"
@@ -48,9 +49,9 @@ it if necessary. For the staff of statnet up --desk it opens the ward's desk. It
 			case opens && !browser:
 				return cli.Usagef("statnet dashboard --help", "--open and --browser=false: --open always opens the browser; omit one of them")
 			case opens:
-				return newLauncher(cmd, port).run(cmd.Context())
+				return newLauncher(cmd.Flags(), port).run(cmd.Context())
 			case isDesk:
-				return serveDesk(cmd, port)
+				return serveDesk(cmd.Context(), cmd.Flags(), port)
 			}
 			return serveInTerminal(cmd, port, browser)
 		},
@@ -72,8 +73,8 @@ type instance struct {
 
 // listen opens the node that the flags name, with its copy of the ledger in the given file. The dashboard announces
 // no address. The caller must close it.
-func listen(cmd *cobra.Command, port uint16, ledger string, roles ...string) (*instance, error) {
-	n, _, err := node.FromFlagsEarly(cmd.Context(), cmd.Flags(), ledger, roles...)
+func listen(ctx context.Context, flags *pflag.FlagSet, port uint16, ledger string, roles ...string) (*instance, error) {
+	n, _, err := node.FromFlagsEarly(ctx, flags, ledger, roles...)
 	if err != nil {
 		return nil, err
 	}
@@ -116,7 +117,7 @@ func followCertificate(ctx context.Context, n *node.Node) {
 
 // serveInTerminal serves a dashboard that prints its addresses.
 func serveInTerminal(cmd *cobra.Command, port uint16, browser bool) error {
-	i, err := listen(cmd, port, ledgerFile, config.RoleQuerier, config.RoleOperator)
+	i, err := listen(cmd.Context(), cmd.Flags(), port, ledgerFile, config.RoleQuerier, config.RoleOperator)
 	if err != nil {
 		return err
 	}

@@ -12,7 +12,7 @@ import (
 	"strconv"
 	"sync"
 
-	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"statnet/config"
 	"statnet/internal/cli"
@@ -22,7 +22,7 @@ import (
 
 // launcher is `statnet dashboard --open`, which the icon runs.
 type launcher struct {
-	cmd     *cobra.Command
+	flags   *pflag.FlagSet
 	port    uint16
 	browser handover
 
@@ -32,8 +32,8 @@ type launcher struct {
 	lockFile string // "" if the user has no folder for it
 }
 
-func newLauncher(cmd *cobra.Command, port uint16) *launcher {
-	l := &launcher{cmd: cmd, port: port, browser: handover{os.Geteuid(), runXDGOpen}, user: "USER", deskFile: nodeconfig.DeskAddressFile}
+func newLauncher(flags *pflag.FlagSet, port uint16) *launcher {
+	l := &launcher{flags: flags, port: port, browser: handover{os.Geteuid(), runXDGOpen}, user: "USER", deskFile: nodeconfig.DeskAddressFile}
 	groups := []string{}
 	if me, err := user.Current(); err == nil {
 		l.user = me.Username
@@ -84,14 +84,14 @@ func (l *launcher) beginClick() (end func(), isSecond bool) {
 // open prefers a node that the user has named, then a doctor's own, then the desk. An operator's comes last, because
 // staff must not admit a resident to a trial ward in their home folder.
 func (l *launcher) open(ctx context.Context, endClick func()) error {
-	globals, err := cli.GlobalsFrom(l.cmd.Flags())
+	globals, err := cli.GlobalsFrom(l.flags)
 	if err != nil {
 		return err
 	}
 	if _, err := nodeconfig.FindFile(globals.Config); err != nil {
 		return l.openDesk(ctx)
 	}
-	setup, err := nodeconfig.Load(l.cmd.Flags())
+	setup, err := nodeconfig.Load(l.flags)
 	if err != nil {
 		return err
 	}
@@ -110,7 +110,7 @@ func (l *launcher) open(ctx context.Context, endClick func()) error {
 
 // start serves the user's dashboard, and signs her browser in.
 func (l *launcher) start(ctx context.Context, file *addressFile, endClick func()) error {
-	i, err := listen(l.cmd, l.port, ledgerFile, config.RoleQuerier, config.RoleOperator)
+	i, err := listen(ctx, l.flags, l.port, ledgerFile, config.RoleQuerier, config.RoleOperator)
 	if err != nil {
 		return err
 	}

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"statnet/config"
 	"statnet/internal/cli"
@@ -55,16 +55,15 @@ func recordingBrowser(t *testing.T) (handover, chan visit) {
 // launcherOf returns the launcher of a user who has no node unless args name one, and the visits of her browser.
 func launcherOf(t *testing.T, args ...string) (*launcher, chan visit) {
 	t.Helper()
-	cmd := &cobra.Command{}
-	cmd.Flags().String(cli.FlagConfig, "", "")
-	must.OK(t, cmd.ParseFlags(args))
-	cmd.SetContext(t.Context())
+	flags := pflag.NewFlagSet("statnet", pflag.ContinueOnError)
+	flags.String(cli.FlagConfig, "", "")
+	must.OK(t, flags.Parse(args))
 	home := t.TempDir()
 	t.Chdir(home)
 	t.Setenv("XDG_CONFIG_HOME", home)
 	t.Setenv("STATNET_CONFIG", "")
 	browser, visits := recordingBrowser(t)
-	return &launcher{cmd: cmd, browser: browser, user: "ada", deskFile: filepath.Join(home, "address"), lockFile: filepath.Join(home, "lock")}, visits
+	return &launcher{flags: flags, browser: browser, user: "ada", deskFile: filepath.Join(home, "address"), lockFile: filepath.Join(home, "lock")}, visits
 }
 
 func offlineNodeFile(t *testing.T, id string) string {

@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"statnet/config"
 	"statnet/internal/cli"
@@ -23,7 +23,7 @@ import (
 const deskLedgerFile = "desk.db"
 
 // serveDesk serves the operator's dashboard to the ward's staff. It prints no address, because other users read the journal.
-func serveDesk(cmd *cobra.Command, port uint16) error {
+func serveDesk(ctx context.Context, flags *pflag.FlagSet, port uint16) error {
 	group, err := user.LookupGroup(nodeconfig.DeskGroup)
 	if err != nil {
 		return cli.Usagef("sudo statnet up --desk USER", "start the desk: %v", err)
@@ -32,7 +32,7 @@ func serveDesk(cmd *cobra.Command, port uint16) error {
 	if err != nil {
 		return fmt.Errorf("read the id of the group %s: %w", group.Name, err)
 	}
-	i, err := listen(cmd, port, deskLedgerFile, config.RoleOperator)
+	i, err := listen(ctx, flags, port, deskLedgerFile, config.RoleOperator)
 	if err != nil {
 		return err
 	}
@@ -42,7 +42,7 @@ func serveDesk(cmd *cobra.Command, port uint16) error {
 		return err
 	}
 	host.Complete()
-	return i.serve(cmd.Context(), func(ctx context.Context) error { return watchResolver(ctx, i.node) })
+	return i.serve(ctx, func(ctx context.Context) error { return watchResolver(ctx, i.node) })
 }
 
 // watchResolver returns an error when no verifier's name can be resolved, so that systemd starts the desk again. Its
