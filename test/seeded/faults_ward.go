@@ -100,7 +100,7 @@ var wardFaults = []Fault{
 
 	// Queries without --config.
 	{"a real ward queries in a doctor's name", "internal/node",
-		"len(here) != 1 || !w.isTrial()", "len(here) != 1", "internal/node", "TestOnlyATrialHasAQuerierOfItsOwn"},
+		"len(here) != 1 || !w.IsTrial()", "len(here) != 1", "internal/node", "TestOnlyATrialHasAQuerierOfItsOwn"},
 
 	// Five-minute rounds.
 	{"interim rounds spend a small budget", "commands/notify",
