@@ -122,13 +122,13 @@ func TestDoctorSeesTheResident(t *testing.T) {
 	d.look("doctor-resident")
 }
 
-// queryShowsECG queries the last day on Today, and reports whether a patient's row has ECG.
+// queryShowsECG queries the last day on Today, and reports whether a patient's row has ECG and both of her gateways have answered.
 func (n *nurse) queryShowsECG() bool {
 	n.Helper()
 	holds := func(expression string) bool { return get(n.tab, "read the page", chromedp.Evaluate[bool](expression)) }
 	n.press(`.periods button[value="24h"]`)
 	awaitSlowly(n.T, "the end of the query", func() bool { return holds(`!document.querySelector(".steps")`) })
-	return holds(`document.body.innerText.includes("ECG, grid of 1 s")`)
+	return holds(`["ECG, grid of 1 s", "2 of 2 gateways"].every(text => document.body.innerText.includes(text))`)
 }
 
 func TestNurseDischargesAtTheDesk(t *testing.T) {
