@@ -46,7 +46,7 @@ var strapFaults = []Fault{
 	{"a real ward signs with the keys in its folder", "commands/dashboard",
 		"if dir == \"\" || !(node.Ward{Dir: dir, Roster: c}).IsTrial() {", "if dir == \"\" || (node.Ward{}).Dir != \"\" {", "commands/dashboard", "TestOnlyATrialSignsWithTheKeysInItsFolder"},
 	{"a strap is put on without a report", "commands/dashboard",
-		"case x.Condition == health.Unreported, x.Obstacle == health.Unconfirmed:", "case x.Obstacle == health.Unconfirmed:", "commands/dashboard", "TestOnlyAConfirmedStrapIsPutOn"},
+		"case x.Condition == health.Unreported, x.Obstacle == health.Unconfirmed:", "case x.Condition == health.Unreported:", "commands/dashboard", "TestOnlyAConfirmedStrapIsPutOn"},
 	{"a double click signs twice", "commands/dashboard",
 		"if !c.isInForce {", "if true {", "commands/dashboard", "TestADoubleClickAdmitsOnce"},
 	{"another user is handed the desk's address", "commands/dashboard",
