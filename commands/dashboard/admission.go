@@ -27,6 +27,7 @@ type amender interface {
 	Preview(context.Context, roster.Request) (*roster.Change, error)
 	Sign(ctx context.Context, shown *roster.Change, officer record.Signer) (inForce bool, err error)
 	Waiting(context.Context) ([]*roster.Change, error)
+	Withdraw(*roster.Change) error
 }
 
 // mediaDir is the folder below which a desktop mounts a stick.
@@ -54,7 +55,7 @@ type shownChange struct {
 }
 
 func openOffice(n *node.Node) *office {
-	return &office{policy: roster.OpenDesk(n), findOnSticks: func() []stick.Key { return stick.Find(mediaDir) }}
+	return &office{policy: roster.OpenDesk(n), findOnSticks: withinTime(func() []stick.Key { return stick.Find(mediaDir) })}
 }
 
 // keep stores a change in place of one with the same fingerprint, and forgets the oldest if there are too many.
@@ -66,6 +67,13 @@ func (o *office) keep(c shownChange) {
 		o.shown = slices.Delete(o.shown, 0, 1)
 	}
 	o.shown = append(o.shown, c)
+}
+
+// forget drops a shown change, so that it can no longer be signed.
+func (o *office) forget(fingerprint string) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.shown = slices.DeleteFunc(o.shown, func(x shownChange) bool { return x.Fingerprint == fingerprint })
 }
 
 // find returns the shown change with a fingerprint.
@@ -93,18 +101,21 @@ func (s *server) routeAdmissions(mux *http.ServeMux) {
 	mux.HandleFunc("POST /ward/preview", s.previewChange)
 	mux.HandleFunc("GET /ward/changes/{fingerprint}", s.serveChange)
 	mux.HandleFunc("POST /ward/changes/{fingerprint}/sign", s.signChange)
+	mux.HandleFunc("POST /ward/changes/{fingerprint}/withdraw", s.withdrawChange)
 	mux.HandleFunc("GET /ward/patients/{patient}", s.serveResident)
 }
 
 func addressOfChange(c *roster.Change) string { return "/ward/changes/" + c.Fingerprint }
 func addressOfResident(id string) string      { return "/ward/patients/" + id }
 
-// explainRefusal words an error of the [amender] for the staff. It omits the next step, which is a command.
+// explainRefusal words an error of the [amender] for the staff. It gives the next step only if that is the operator's.
 func explainRefusal(err error) *need {
 	e, ok := errors.AsType[*cli.Error](err)
 	switch {
 	case !ok:
 		return &need{asSentence(err.Error()), "If this lasts, tell the operator."}
+	case strings.Contains(e.Next, "sudo "):
+		return &need{asSentence(e.What), asSentence(e.Cause) + " For the operator, " + e.Next + "."}
 	case e.Cause == "":
 		return &need{Title: asSentence(e.What)}
 	}

@@ -137,32 +137,6 @@ func nextPseudonym(present []string, isTaken func(id string) bool) string {
 	}
 }
 
-// usualDoctors returns the queriers who name every present resident, and those of them who may see the ECG of each.
-// In an empty ward that would be everybody, also a researcher, so it returns nobody.
-func usualDoctors(c *config.Cluster) (doctors, ecg []string) {
-	residents := residentsOf(c)
-	if len(residents) == 0 {
-		return nil, nil
-	}
-	nameAll := func(rules []config.Rule) bool {
-		return !slices.ContainsFunc(residents, func(id string) bool { return !namesPatient(rules, id) })
-	}
-	lacksECG := func(r config.Rule) bool { return !slices.Contains(r.Statistics, config.ECG) }
-	for _, id := range membersOf(c, config.RoleQuerier) {
-		if nameAll(c.Rules(id)) {
-			doctors = append(doctors, id)
-		}
-		if nameAll(slices.DeleteFunc(slices.Clone(c.Rules(id)), lacksECG)) {
-			ecg = append(ecg, id)
-		}
-	}
-	return doctors, ecg
-}
-
-func namesPatient(rules []config.Rule, patient string) bool {
-	return slices.ContainsFunc(rules, func(r config.Rule) bool { return slices.Contains(r.Patients, patient) })
-}
-
 func residentsOf(c *config.Cluster) (ids []string) {
 	for _, g := range c.Gateways {
 		ids = append(ids, g.Patients...)
@@ -242,6 +216,10 @@ func (s *server) previewChange(w http.ResponseWriter, r *http.Request) {
 	if wrong == nil {
 		change, err := s.office.policy.Preview(r.Context(), q)
 		if err == nil {
+			if q.Action == roster.Admit && ownDoctorCheck(s.desk.roster())(q.Doctors) {
+				problem := describeNoOwnDoctor(q.Patient, q.Doctors)
+				change.Lines = append(change.Lines, "! "+problem.Title+" "+problem.Text+" To tick one, cancel and start again.")
+			}
 			s.office.keep(shownChange{Change: change})
 			http.Redirect(w, r, addressOfChange(change), http.StatusSeeOther) //nolint:gosec // the path begins with /ward/changes/, and the rest is a digest
 			return

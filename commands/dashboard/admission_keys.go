@@ -2,8 +2,12 @@ package dashboard
 
 import (
 	"bytes"
+	"errors"
 	"path/filepath"
 	"slices"
+	"time"
+
+	"golang.org/x/sync/singleflight"
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
@@ -15,11 +19,30 @@ import (
 
 // keyring holds the officers' keys that are within reach at one moment. It has no private key.
 type keyring struct {
-	IsTrial  bool   // they lie in the folder of a trial, and not on a stick
-	HasStick bool   // a stick with a key file is in the computer
-	Problems []need // of the files that cannot sign
+	IsTrial   bool   // they lie in the folder of a trial, and not on a stick
+	IsStalled bool   // a volume does not answer, so no stick is known
+	HasStick  bool   // a stick with a key file is in the computer
+	Problems  []need // of the files that cannot sign
 
 	usable map[string]stick.Key // by officer's id
+}
+
+// searchTimeout limits the wait for the volumes, because Ward must also appear while a NAS or a stick hangs.
+const searchTimeout = 3 * time.Second
+
+var errStalled = errors.New("a stick or a network folder does not answer, so no key can be read: remove the stick, or ask the operator to unmount that folder")
+
+// withinTime returns a search that waits for at most searchTimeout. While one call of search hangs, it makes no other.
+func withinTime(search func() []stick.Key) func() []stick.Key {
+	var searches singleflight.Group
+	return func() []stick.Key {
+		select {
+		case found := <-searches.DoChan("", func() (any, error) { return search(), nil }):
+			return found.Val.([]stick.Key)
+		case <-time.After(searchTimeout):
+			return []stick.Key{{File: mediaDir, Err: errStalled}}
+		}
+	}
 }
 
 // findKeys looks for the keys of the officers in force.
@@ -30,6 +53,7 @@ func (s *server) findKeys() keyring {
 	if !ring.IsTrial {
 		files = s.office.findOnSticks()
 		ring.HasStick = slices.ContainsFunc(files, func(k stick.Key) bool { return filepath.Ext(k.File) == ".key" }) // the others are folders
+		ring.IsStalled = slices.ContainsFunc(files, func(k stick.Key) bool { return errors.Is(k.Err, errStalled) })
 	}
 	officers := c.OfficersInForce()
 	for _, key := range files {
@@ -57,7 +81,7 @@ func (s *server) trialKeys(c *config.Cluster) []stick.Key {
 func (s *server) explainKey(key stick.Key) need {
 	subject := key.File
 	if key.Err != nil {
-		return need{subject + " cannot be used.", key.Err.Error()}
+		return need{subject + " cannot be used.", asSentence(key.Err.Error())}
 	}
 	var isRevoked bool
 	s.desk.ledger.View(func(state *fsm.State) { _, isRevoked = state.RevokedOfficerKey(record.KeyID(key.Public)) })

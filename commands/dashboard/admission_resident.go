@@ -13,6 +13,7 @@ import (
 type residentPage struct {
 	frame
 	ID, Whom string
+	Place    string       // a move does not change it
 	Gateway  string       // "" unless she is present
 	Strap    strap.Number // that the policy lends her
 	Now      need         // what to do now
@@ -38,7 +39,7 @@ func (s *server) serveResident(w http.ResponseWriter, r *http.Request) {
 
 // residentOf builds the page of a resident who has, or has had, a stay.
 func residentOf(id string, census health.Census, who person, now time.Time) residentPage {
-	p := residentPage{ID: id, Whom: nameResident(id, who), Icon: "look"}
+	p := residentPage{ID: id, Whom: nameResident(id, who), Place: who.Place, Icon: "look"}
 	i := slices.IndexFunc(census.Judged, func(x health.Patient) bool { return x.ID == id })
 	switch {
 	case !census.IsComplete():
@@ -58,7 +59,9 @@ func nextStep(x health.Patient, who person, now time.Time) (icon string, step ne
 	name, whom := x.Strap.String(), nameResident(x.ID, who)
 	problem, hasObstacle := describeObstacle(x, whom, now)
 	switch {
-	case x.Condition == health.Unreported, x.Obstacle == health.Unconfirmed:
+	case x.Condition == health.Unreported:
+		return "now", need{"Wait for gateway " + x.Gateway, "The gateway has sent no current report about this resident. " + adviseOnWait(x)}
+	case x.Obstacle == health.Unconfirmed:
 		return "now", need{"Wait for gateway " + x.Gateway, "The change is signed, but the gateway has not confirmed it. " + adviseOnWait(x)}
 	case x.Obstacle == health.NoBeatYet:
 		return "now", need{"Put " + name + " on the resident", "Gateway " + x.Gateway + " has confirmed the strap. Check its number once more. " +

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"statnet/chain/fsm"
 	"statnet/commands/roster"
 	"statnet/config"
 	"statnet/crypto/pki"
@@ -45,11 +46,16 @@ func (s *server) serveChange(w http.ResponseWriter, r *http.Request) {
 		}
 		s.office.keep(c)
 	}
-	if c.isInForce {
+	var isDone, isOvertaken bool
+	s.desk.ledger.View(func(state *fsm.State) { isDone, isOvertaken = c.IsInForce(state), c.IsOvertaken(state) })
+	switch {
+	case c.isInForce, isDone:
 		http.Redirect(w, r, addressOfResident(c.Patient), http.StatusSeeOther)
-		return
+	case isOvertaken:
+		s.render(w, "admission-overtaken", changePage{frame: s.frame("Ward"), Whom: s.nameOf(c.Patient)})
+	default:
+		s.render(w, "admission-change", s.changePageOf(c))
 	}
-	s.render(w, "admission-change", s.changePageOf(c))
 }
 
 func (s *server) changePageOf(c shownChange) changePage {
@@ -104,6 +110,20 @@ func (s *server) signChange(w http.ResponseWriter, r *http.Request) {
 	http.Redirect(w, r, addressOfChange(c.Change), http.StatusSeeOther)
 }
 
+// withdrawChange drops a change that awaits more signatures. That needs no key, because it changes no policy.
+func (s *server) withdrawChange(w http.ResponseWriter, r *http.Request) {
+	s.office.signing.Lock()
+	defer s.office.signing.Unlock()
+	if c, ok := s.office.find(r.PathValue("fingerprint")); ok {
+		if err := s.office.policy.Withdraw(c.Change); err != nil {
+			s.renderError(w, http.StatusInternalServerError, "The change was not withdrawn", asSentence(err.Error())+" Tell the operator.")
+			return
+		}
+		s.office.forget(c.Fingerprint)
+	}
+	http.Redirect(w, r, "/ward", http.StatusSeeOther)
+}
+
 // signAs signs with the key of one officer, and returns the change as it then stands.
 func (s *server) signAs(ctx context.Context, shown *roster.Change, officer string) shownChange {
 	c := shownChange{Change: shown}
@@ -154,7 +174,11 @@ func (s *server) addSigning(ctx context.Context, p *wardPage, known names) {
 	for _, c := range waiting {
 		p.addLinked(describeWaiting(c, known), link{"Check and sign", addressOfChange(c)})
 	}
-	if s.findKeys().HasStick {
+	keys := s.findKeys()
+	if keys.IsStalled {
+		p.Needs = append(p.Needs, need{"It is unknown whether a stick is in this computer.", asSentence(errStalled.Error())})
+	}
+	if keys.HasStick {
 		p.Needs = append(p.Needs, need{"Remove the stick.", "A stick with a key is in this computer. While it is there, anyone at this screen can sign in the officer’s name."})
 	}
 }

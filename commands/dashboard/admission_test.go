@@ -11,7 +11,9 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"statnet/chain/fsm"
@@ -19,6 +21,7 @@ import (
 	"statnet/commands/roster"
 	"statnet/config"
 	"statnet/crypto/pki"
+	"statnet/internal/cli"
 	"statnet/internal/node/nodeconfig"
 	"statnet/internal/node/strap"
 	"statnet/internal/provision"
@@ -263,6 +266,8 @@ func TestThePageSignsOnlyWhatItHasShown(t *testing.T) {
 	before, first, second := r.policies(), r.preview(admissionOf("p-0005")), r.preview(elsewhere)
 	must.Equal(t, strings.Contains(r.page(first), "off the resident"), false)
 	r.sign(first, "dpo-1")
+	must.Equal(t, r.policies(), before+1)
+	must.Equal(t, r.buttons(second), nil)
 	r.sign(second, "dpo-1")
 	mustHave(t, r.page(second), "Nothing was changed.", "The policy has changed since this preview.")
 	must.Equal(t, r.policies(), before+1)
@@ -320,6 +325,49 @@ func TestOfficersSignInTurn(t *testing.T) {
 	r.sign(change, "dpo-2")
 	must.Equal(t, r.policies(), before+1)
 	must.Equal(t, strings.Contains(r.page("/ward"), "awaits a signature"), false)
+}
+
+func TestAHalfSignedChangeCanBeWithdrawn(t *testing.T) {
+	r := openStaffRoom(t, 2)
+	r.insert("dpo-1", "dpo-2")
+	before, change := r.policies(), r.preview(admissionOf("p-0005"))
+	r.sign(change, "dpo-1")
+	mustHave(t, r.page(change), "Withdraw this change")
+	r.post(change+"/withdraw", nil)
+	must.Equal(t, strings.Contains(r.page("/ward"), "awaits a signature"), false)
+	code, _ := r.post(change+"/sign", url.Values{"officer": {"dpo-2"}})
+	must.Equal(t, code, http.StatusNotFound)
+	must.Equal(t, r.policies(), before)
+}
+
+func TestWardSaysThatAVolumeHangs(t *testing.T) {
+	r := openStaffRoom(t, 1)
+	r.server.office.findOnSticks = func() []stick.Key { return []stick.Key{{File: mediaDir, Err: errStalled}} }
+	mustHave(t, r.page("/ward"), "It is unknown whether a stick is in this computer.")
+}
+
+func TestAVolumeThatHangsDoesNotHangThePage(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var searches atomic.Int32
+		answers := make(chan struct{})
+		search := withinTime(func() []stick.Key {
+			searches.Add(1)
+			<-answers
+			return []stick.Key{{File: "dpo-1.key"}}
+		})
+		must.Is(t, search()[0].Err, errStalled)
+		must.Is(t, search()[0].Err, errStalled)
+		must.Equal(t, searches.Load(), 1)
+		close(answers)
+		must.Equal(t, search()[0].File, "dpo-1.key")
+	})
+}
+
+func TestARefusalNamesOnlyTheOperatorsRemedy(t *testing.T) {
+	refusal := &cli.Error{What: "strap 7 cannot be lent", Cause: "p-1 has a patch of her own", Next: "on gw-1: sudo statnet patch remove p-1"}
+	must.Equal(t, explainRefusal(refusal).Text, "p-1 has a patch of her own. For the operator, on gw-1: sudo statnet patch remove p-1.")
+	refusal.Next = "statnet status"
+	must.Equal(t, explainRefusal(refusal).Text, "p-1 has a patch of her own.")
 }
 
 // The folder of a real ward has the officers' keys until the operator moves them.

@@ -33,7 +33,7 @@ function showStopped() {
   shown.set(title, title.innerHTML);
   title.textContent = "Stopped · statnet";
   document.body.classList.add("stopped");
-  lost.textContent = "The dashboard is not responding. Check that statnet dashboard is still running.";
+  lost.textContent = "The dashboard is not responding. Click the statnet icon, or check that statnet dashboard is still running.";
 }
 function showRunning() {
   for (const [heading, before] of shown) heading.innerHTML = before;

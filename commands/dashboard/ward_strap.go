@@ -1,11 +1,9 @@
 package dashboard
 
 import (
-	"slices"
 	"strings"
 	"time"
 
-	"statnet/config"
 	"statnet/internal/node/health"
 	"statnet/internal/node/strap"
 	"statnet/internal/report"
@@ -106,21 +104,6 @@ func describeOverride(x health.Patient, whom string) need {
 
 func (p *wardPage) addLinked(n need, to link) {
 	p.Needs, p.Links[n] = append(p.Needs, n), to
-}
-
-// addMissingDoctors names the residents whom no querier may name. That is no fault in a ward whose rules grant only cohorts.
-func (p *wardPage) addMissingDoctors(c *config.Cluster, known names) {
-	var rules []config.Rule
-	for _, id := range membersOf(c, config.RoleQuerier) {
-		rules = append(rules, c.Rules(id)...)
-	}
-	namesAnybody := slices.ContainsFunc(c.Policy, func(r config.Rule) bool { return len(r.Patients) > 0 })
-	for _, id := range residentsOf(c) {
-		needsDoctor := namesAnybody || len(strap.LentTo(c, id)) > 0
-		if needsDoctor && !namesPatient(rules, id) {
-			p.Needs = append(p.Needs, need{"No doctor may see " + nameResident(id, known.of(id)) + ".", "Nobody is told of this resident’s findings. Ask the operator to name a doctor."})
-		}
-	}
 }
 
 // joinStraps names straps in a sentence: "strap 7 and strap 8".

@@ -98,3 +98,24 @@ func TestWardNamesAResidentWithoutADoctor(t *testing.T) {
 	c.Policy[0].Patients = []string{"p-1"}
 	must.Equal(t, untreated(), []string{"No doctor may see p-2."})
 }
+
+func TestTheWatchIsNoDoctor(t *testing.T) {
+	c := &config.Cluster{Gateways: []config.Gateway{{ID: "gw-1", Patients: []string{"p-1", "p-2", "p-3"}}}, Queriers: []config.Querier{{ID: "dr-a"}, {ID: "dr-b"}, {ID: "watch"}},
+		Policy: []config.Rule{{Querier: "watch", Patients: []string{"p-1", "p-2", "p-3"}}, {Querier: "dr-a", Patients: []string{"p-1"}}}}
+	var p wardPage
+	p.addMissingDoctors(c, nil) // the first querier may be the home's doctor, and the second a specialist
+	must.Equal(t, p.Needs, nil)
+
+	c.Policy = append(c.Policy, config.Rule{Querier: "dr-b", Patients: []string{"p-2"}})
+	p.addMissingDoctors(c, nil)
+	must.Equal(t, p.Needs, []need{{"Only watch may see p-3.", "Most residents also have a doctor of their own. Ask the operator to name one."}})
+	must.Equal(t, ownDoctorCheck(c)([]string{"watch"}), true)
+	must.Equal(t, ownDoctorCheck(c)([]string{"watch", "dr-b"}), false)
+}
+
+func TestAResidentsPageAsksWhetherHerRoomIsStillRight(t *testing.T) {
+	census := judgeLoans([]strap.Number{8}, 0).Patients
+	var page strings.Builder
+	must.OK(t, pages.ExecuteTemplate(&page, "admission-resident", residentOf("p-1", census, person{Place: "Room 12"}, eightOClock)))
+	mustHave(t, page.String(), "still in <b>Room 12</b>", `href="/names/p-1?from=ward"`, "has sent no current report")
+}

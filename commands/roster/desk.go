@@ -72,6 +72,20 @@ type Change struct {
 	loans []loan // that need a report
 }
 
+// IsInForce reports whether the change has become the policy in force.
+func (c *Change) IsInForce(s *fsm.State) bool {
+	if s.Policy().Seq != c.body.seq() {
+		return false
+	}
+	next, err := s.ClusterUnder(c.body.policy.Document)
+	return err == nil && len(clusterChanges(s.Cluster(), next)) == 0
+}
+
+// IsOvertaken reports whether a later policy than the previewed one is in force, and is not the change itself.
+func (c *Change) IsOvertaken(s *fsm.State) bool {
+	return s.Policy().Seq >= c.body.seq() && !c.IsInForce(s)
+}
+
 // Desk previews and signs the changes of the page Ward. Its methods may be called concurrently.
 type Desk struct {
 	ledger *ledger
@@ -179,10 +193,10 @@ func (d *Desk) Sign(ctx context.Context, shown *Change, officer record.Signer) (
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	unlendable := d.checkLoans(ctx, shown)
-	next := draft{body: shown.body, out: shown.body.outcome(""), file: filepath.Join(d.folder, shown.Fingerprint+".json")}
+	next := draft{body: shown.body, out: shown.body.outcome(""), file: d.fileOf(shown)}
 	err = d.ledger.read(ctx, func(c ledgerCopy) (err error) {
 		c.View(func(s *fsm.State) {
-			if inForce = next.isInForce(s); !inForce {
+			if inForce = shown.IsInForce(s); !inForce {
 				err = d.addSignature(s, &next, officer, unlendable)
 			}
 		})
@@ -201,13 +215,19 @@ func (d *Desk) Sign(ctx context.Context, shown *Change, officer record.Signer) (
 	return inForce, err
 }
 
-var errPolicyChanged = &cli.Error{Code: cli.Refused, What: "nothing was changed", Cause: "the policy has changed since this preview"}
-
-// isInForce reports whether the body has become the policy in force.
-func (b body) isInForce(s *fsm.State) bool {
-	next, err := s.ClusterUnder(b.policy.Document)
-	return err == nil && s.Policy().Seq == b.seq() && len(clusterChanges(s.Cluster(), next)) == 0
+// Withdraw deletes the kept proposal of a change, with its signatures.
+func (d *Desk) Withdraw(c *Change) error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if err := os.Remove(d.fileOf(c)); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return nil
 }
+
+func (d *Desk) fileOf(c *Change) string { return filepath.Join(d.folder, c.Fingerprint+".json") }
+
+var errPolicyChanged = &cli.Error{Code: cli.Refused, What: "nothing was changed", Cause: "the policy has changed since this preview"}
 
 // addSignature signs a draft, beside the officers who have signed its kept proposal. unlendable is the
 // verdict of the reports, which a newer policy explains better.

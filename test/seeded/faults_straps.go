@@ -45,8 +45,8 @@ var strapFaults = []Fault{
 	// The desk, its sticks and its names.
 	{"a real ward signs with the keys in its folder", "commands/dashboard",
 		"if dir == \"\" || !(node.Ward{Dir: dir, Roster: c}).IsTrial() {", "if dir == \"\" || (node.Ward{}).Dir != \"\" {", "commands/dashboard", "TestOnlyATrialSignsWithTheKeysInItsFolder"},
-	{"a strap is put on without a report", "commands/dashboard",
-		"case x.Condition == health.Unreported, x.Obstacle == health.Unconfirmed:", "case x.Condition == health.Unreported:", "commands/dashboard", "TestOnlyAConfirmedStrapIsPutOn"},
+	{"the page does not wait for the gateway", "commands/dashboard",
+		"case x.Obstacle == health.Unconfirmed:", "case false:", "commands/dashboard", "TestOnlyAConfirmedStrapIsPutOn"},
 	{"a double click signs twice", "commands/dashboard",
 		"if !c.isInForce {", "if true {", "commands/dashboard", "TestADoubleClickAdmitsOnce"},
 	{"another user is handed the desk's address", "commands/dashboard",
