@@ -131,6 +131,9 @@ func (a *assignment) insertEntry(patches []config.Patch, entry config.Patch, out
 	}
 	i := slices.IndexFunc(patches, func(p config.Patch) bool { return p.Patient == a.patient })
 	if i < 0 {
+		if err := a.checkNewNumber(); err != nil {
+			return nil, err
+		}
 		out.describe(entry)
 		return append(patches, entry), nil
 	}

@@ -89,6 +89,22 @@ func (a *assignment) checkReplacement() error {
 		Next:  "give the new strap a number of its own, and swap on the page Ward; if that wearer has the new strap on, or there is none, repeat the command with --reassign"}
 }
 
+// checkNewNumber refuses to add a stock strap whose number is lent already, as it is after the gateway's replacement or
+// the removal of a broken strap. Whoever has the strap on for pairing would be recorded under the borrower's name.
+func (a *assignment) checkNewNumber() error {
+	n := a.states.stockStrap(a.patient)
+	if n == strap.None || a.reassign {
+		return nil
+	}
+	borrower := a.states.find(func(s health.PatchState) bool { return s.Withheld == health.WithheldAsMissing(n) }).Patient
+	if borrower == "" {
+		return nil
+	}
+	return &cli.Error{Code: cli.Refused, What: "add " + n.String() + ": the policy lends that number to " + borrower,
+		Cause: "the heartbeats from this strap would at once be stored as those of " + borrower,
+		Next:  "if " + borrower + " has this strap on, repeat the command with --reassign; otherwise give it another number, and swap on the page Ward"}
+}
+
 // noteStock adds to a result what the assignment does to the stock and the loans that the gateway had before it.
 func (a *assignment) noteStock(r *Assigned) {
 	r.Strap, r.takenStrap = a.states.stockStrap(a.patient), a.states.stockStrap(r.TakenFrom)
@@ -111,6 +127,8 @@ func (r *Assigned) stockNotes() (notes []string) {
 	switch {
 	case r.Wearer != "":
 		return append(notes, "the policy lends "+r.Strap.String()+" to "+r.Wearer+", so its heartbeats are stored as those of "+r.Wearer+"; nobody else may wear it")
+	case r.State == stateStopped:
+		notes = append(notes, "take the strap off before the gateway starts, because the policy may already lend "+r.Strap.String()+" to a patient")
 	case r.cannotLend:
 		return append(notes, "the running gateway is too old to lend straps: sudo systemctl restart statnet-gateway")
 	}

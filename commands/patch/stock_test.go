@@ -47,6 +47,7 @@ func TestAStockStrapKeepsItsDevice(t *testing.T) {
 		released = health.PatchState{Patient: "strap-7", Patch: "patch-1", State: "waiting: the policy"}
 		worn     = health.PatchState{Patient: "p-1", Patch: "strap-7", Strap: 7, State: "connected"}
 		withheld = health.PatchState{Patient: "p-1", State: health.NoPatchState, Withheld: "the gateway has not caught up"}
+		lacking  = health.PatchState{Patient: "p-1", State: health.NoPatchState, Withheld: health.WithheldAsMissing(8)}
 		patient  = health.PatchState{Patient: "strap-7", Patch: "patch-1", State: "connected"}
 	)
 	for name, tt := range map[string]struct {
@@ -65,6 +66,8 @@ func TestAStockStrapKeepsItsDevice(t *testing.T) {
 		"a new device for a worn one":  {gatewayStates{worn}, "strap-7", otherAddress, "p-1 wears it", ""},
 		"while a loan is withheld":     {gatewayStates{free, withheld}, "strap-7", otherAddress, "a patient may wear it", ""},
 		"while the gateway is stopped": {nil, "strap-7", otherAddress, "a patient may wear it", ""},
+		"a new number that is lent":    {gatewayStates{free, lacking}, "strap-8", otherAddress, "the policy lends that number to p-1", ""},
+		"another new number":           {gatewayStates{free, lacking}, "strap-9", otherAddress, "", "strap 9 is in the stock"},
 		"a patient named like a strap": {gatewayStates{patient}, "strap-7", otherAddress, "", "the recording of strap-7 continues"},
 		"an entry for the wearer":      {gatewayStates{worn}, "p-1", otherAddress, "", "overrides the loan of strap 7"},
 	} {

@@ -67,7 +67,7 @@ func (w *ward) nextCommands(now *config.Cluster) []string {
 	}
 	commands := []string{"status" + asOperator}
 	if len(now.Gateways) == 0 {
-		return append(commands, "token create --id gw-1 --patients p-0001,p-0002,p-0003"+asOperator)
+		return append(commands, "token create --id gw-1"+asOperator)
 	}
 	folders := node.Ward{Dir: w.dir, Roster: now}
 	here, _ := folders.Queriers()

@@ -68,7 +68,7 @@ func runOnce(cmd *cobra.Command, dropOnce *sync.Once) (err error) {
 	g.Ready = host.Complete
 	host.Serving()
 	if len(cfg.Patches) == 0 {
-		n.Log.Warn("no heartbeats are collected: patches in node.yaml is empty", "next", "sudo statnet patch assign PATIENT ADDRESS")
+		n.Log.Warn("no heartbeats are collected: patches in node.yaml is empty", "next", "sudo statnet patch assign strap-NUMBER ADDRESS")
 	}
 	own, _ := splitEntries(n.Live(), cfg.Patches)
 	if count := countSyntheticPatches(own); count > 0 {

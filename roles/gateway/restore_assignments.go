@@ -13,6 +13,7 @@ import (
 	"statnet/internal/cli"
 	"statnet/internal/disk"
 	"statnet/internal/node/nodeconfig"
+	"statnet/internal/node/strap"
 	"statnet/roles/gateway/intake"
 )
 
@@ -204,7 +205,24 @@ func (c Choice) Describe(source string, now time.Time) string {
 	for _, note := range c.LeftOut {
 		text += "note: " + note + "\n"
 	}
-	return text + "If a patch has changed its wearer since, correct that before the start: sudo statnet patch assign PATIENT ADDRESS --reassign\n"
+	return text + adviseOnWearers(c.Result)
+}
+
+// adviseOnWearers says which entries of a restored list the operator must check.
+func adviseOnWearers(patches []config.Patch) string {
+	const correct = "has changed its wearer since, correct that before the start: sudo statnet patch assign PATIENT ADDRESS --reassign\n"
+	const stock = "Stock straps need no correction, because the policy says who wears them.\n"
+	own := slices.DeleteFunc(slices.Clone(patches), func(p config.Patch) bool {
+		_, isLabel := strap.FromLabel(p.Patient)
+		return isLabel
+	})
+	switch len(own) {
+	case len(patches):
+		return "If a patch " + correct
+	case 0:
+		return stock
+	}
+	return stock + "If a patient's own patch " + correct
 }
 
 func describeSource(p config.Patch) string {

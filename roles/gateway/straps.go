@@ -9,6 +9,7 @@ import (
 
 	"statnet/chain/fsm"
 	"statnet/config"
+	"statnet/internal/node/health"
 	"statnet/internal/node/strap"
 	"statnet/roles/gateway/intake"
 )
@@ -20,10 +21,9 @@ import (
 //
 // Any policy ends a loan at once. Only a policy that is known to be current begins one; see straps_current.go.
 
-// The causes for which a gateway does not follow a loan, besides [strap.Doubt].
+// The causes for which a gateway does not follow a loan, besides [strap.Doubt] and [health.WithheldAsMissing].
 const (
 	withheldBehind    = "the gateway has not caught up with the ledger, so its policy may be outdated"
-	withheldMissing   = " is not in this gateway's stock"
 	withheldReplaced  = " may be another device by now, because the gateway's node.yaml is an old copy"
 	withheldFile      = " is a file, which is never lent"
 	withheldSynthetic = " is synthetic, and would delete this patient's real recordings"
@@ -91,7 +91,7 @@ func planLoans(c *config.Cluster, gateway string, own []config.Patch, stock map[
 		case n == strap.None:
 			withheld[patient] = strap.Doubt(c, patient)
 		case !isInStock:
-			withheld[patient] = n.String() + withheldMissing
+			withheld[patient] = health.WithheldAsMissing(n)
 		case !entry.Radio() && !isSynthetic(entry):
 			withheld[patient] = n.String() + withheldFile
 		default:

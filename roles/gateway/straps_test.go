@@ -411,3 +411,10 @@ func TestAStartRaisesNoFalseAlarm(t *testing.T) {
 		g.expectRecorded(anna)
 	})
 }
+
+func TestARestoreAsksForNoCorrectionOfStockStraps(t *testing.T) {
+	stock, own := config.Patch{Patient: "strap-7"}, config.Patch{Patient: "p-0001"}
+	must.Equal(t, strings.Contains(adviseOnWearers([]config.Patch{stock}), "--reassign"), false)
+	must.Equal(t, strings.Contains(adviseOnWearers([]config.Patch{stock, own}), "If a patient's own patch has changed"), true)
+	must.Equal(t, strings.HasPrefix(adviseOnWearers([]config.Patch{own}), "If a patch has changed"), true)
+}

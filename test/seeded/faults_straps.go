@@ -15,6 +15,8 @@ var strapFaults = []Fault{
 		"if unlendable != nil {", "if false {", "commands/roster", "TestTheDeskChecksAgainWhenItSigns"},
 	{"a number gets another device while it is worn", "commands/patch",
 		"if a.reassign || a.synthetic {", "if true {", "commands/patch", "TestAStockStrapKeepsItsDevice"},
+	{"a lent number is given to a new device", "commands/patch",
+		"if borrower == \"\" {", "if true {", "commands/patch", "TestAStockStrapKeepsItsDevice"},
 	{"a patient takes the device of a stock strap", "commands/patch",
 		"n != strap.None && !a.reassign {", "n != strap.None && false {", "commands/patch", "TestAStockStrapKeepsItsDevice"},
 
