@@ -36,8 +36,8 @@ The printed address works once, for one browser. If that browser was closed, ope
 a new address is then printed here. Ctrl-C stops the dashboard; a running query continues, and its result can be fetched
 later. Operators see only the gateways and patches.
 
-On Linux, the package's icon runs statnet dashboard --open. That signs the browser in to a doctor's dashboard, and starts
-it if necessary. For the staff of statnet up --desk it opens the ward's desk. It shows a failure in the browser, too.`,
+On Linux, the package's icon runs statnet dashboard --open. That signs the browser in to a doctor's dashboard, and
+starts it if necessary. For the staff of statnet up --desk it opens the ward's desk. It shows a failure as a page.`,
 		Example: `  statnet dashboard
   statnet dashboard --open
   statnet dashboard --port 7080 --browser=false`,

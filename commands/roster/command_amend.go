@@ -83,8 +83,8 @@ with the most patients; failing that, to a new rule for every statistic but ecg.
 --strap lends one of the gateway's stock straps, which its current report must show as
 free, and waits until the gateway confirms the loan. Repeat the command with another
 number to swap the strap, or with none to return it.`,
-		Example: "  sudo statnet patient admit p-0010 --gateway gw-1 --doctor dr-a --ecg dr-a --strap 7 --officer-key /media/usb/dpo-1.key --yes\n" +
-			"  sudo statnet patient admit p-0010 --gateway gw-1 --strap 8 --officer-key /media/usb/dpo-1.key --yes",
+		Example: "  sudo statnet patient admit p-0010 --gateway gw-1 --doctor dr-a --ecg dr-a --strap 7 --officer-key KEY --yes\n" +
+			"  sudo statnet patient admit p-0010 --gateway gw-1 --strap 8 --officer-key KEY --yes",
 		Args: cli.Exactly[*cobra.Command](1, "PATIENT", "statnet patient admit p-0010 --gateway gw-1"),
 	}
 	f := cmd.Flags()
