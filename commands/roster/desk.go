@@ -59,6 +59,16 @@ func (r Request) amendment(s *fsm.State) (amendment, error) {
 	return dischargePatient(r.Patient, defaultAccess), nil
 }
 
+// ecgWarnings names the doctors who get a new patient's ECG although the form withholds it.
+func (r Request) ecgWarnings(next *config.Cluster) (out []string) {
+	for _, id := range without(r.Doctors, r.ECG) {
+		if slices.Contains(patientsWithECG(next.Rules(id)), r.Patient) {
+			out = append(out, "! "+id+" gets the ECG although that is not ticked, because one rule grants it for the other residents too; the operator can revoke it")
+		}
+	}
+	return out
+}
+
 // Change is a policy as a page shows it. [Desk.Sign] signs exactly its body.
 type Change struct {
 	Patient     string
@@ -115,8 +125,11 @@ func (d *Desk) Preview(ctx context.Context, r Request) (shown *Change, err error
 		if next.policy == nil {
 			return &cli.Error{Code: cli.Usage, What: "there is nothing to change", Cause: a.done}
 		}
-		shown, err = d.resumeOrDescribe(s, a, next.body)
-		return err
+		if shown, err = d.resumeOrDescribe(s, a, next.body); err != nil {
+			return err
+		}
+		shown.Lines = append(shown.Lines, r.ecgWarnings(next.next)...)
+		return nil
 	})
 	if err != nil {
 		return nil, err

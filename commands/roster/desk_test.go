@@ -2,6 +2,7 @@ package roster
 
 import (
 	"os"
+	"strings"
 	"testing"
 
 	"statnet/internal/cli"
@@ -112,4 +113,14 @@ func TestOfficersSignInTurnAtTheDesk(t *testing.T) {
 	left, err := os.ReadDir(h.desk.folder)
 	must.OK(t, err)
 	must.Equal(t, len(left), 0)
+}
+
+func TestTheDeskWarnsOfECGThatWasNotTicked(t *testing.T) {
+	for statistics, want := range map[string]int{"[course, ecg]": 1, "[course]": 0} {
+		h := newStrapHome(t, oneOfficer, strings.Replace(treating, "[mean]", statistics, 1))
+		r := admissionOf("p-0010", 1)
+		must.Equal(t, len(linesWith("! dr-a gets the ECG", h.preview(r).Lines)), 0)
+		r.ECG = nil
+		must.Equal(t, len(linesWith("! dr-a gets the ECG", h.preview(r).Lines)), want)
+	}
 }
