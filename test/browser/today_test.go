@@ -118,7 +118,7 @@ func TestDemo(t *testing.T) {
 	entrance := demo(t)()
 	b := launch(t, strings.Split(entrance, "/")[2])
 	b.do("enter", chromedp.Navigate(entrance), chromedp.WaitVisible(".who"))
-	if got := b.text("main"); !regexp.MustCompile(`(?s)4 of 9 patients to review.*Synthetic patients: 9 of 9.*Review first\s.*p-0002\s+Pause.*p-0003\s+Non-sustained VT.*p-0007\s+No signal since.*p-0005\s.*Suspected AF.*AF burden.*Nothing new\s.*Not looked for`).MatchString(got) {
+	if got := b.text("main"); !regexp.MustCompile(`(?s)4 of 9 patients to review.*Synthetic patients: 9 of 9.*Review first\s.*p-0002\s+Add name\s+Pause.*p-0003\s+Add name\s+Non-sustained VT.*p-0007\s+Add name\s+No signal since.*p-0005\s.*Suspected AF.*AF burden.*Nothing new\s.*Not looked for`).MatchString(got) {
 		t.Errorf("the demonstration opens on\n%s", got)
 	}
 	b.look("demo")
