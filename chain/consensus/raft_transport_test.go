@@ -3,6 +3,7 @@ package consensus
 import (
 	"context"
 	"errors"
+	"io"
 	"log/slog"
 	"math"
 	"net"
@@ -108,7 +109,7 @@ func TestVotesOverClosedConnections(t *testing.T) {
 }
 
 // TestHeartbeatAtTheEnd checks that the transport does not close while a
-// heartbeat is being handled. The heartbeat may carry a new term, the files are
+// heartbeat is being handled. A candidate stores its term again, the files are
 // closed after the transport, and Raft panics if it cannot store a term.
 func TestHeartbeatAtTheEnd(t *testing.T) {
 	t.Parallel()
@@ -124,7 +125,7 @@ func TestHeartbeatAtTheEnd(t *testing.T) {
 			early <- false
 		}
 	})
-	beat := &raft.AppendEntriesRequest{RPCHeader: raft.RPCHeader{ID: []byte("v2"), Addr: []byte("host-v2")}, Term: 8}
+	beat := &raft.AppendEntriesRequest{RPCHeader: raft.RPCHeader{ID: []byte("v2"), Addr: []byte("host-v2")}, Term: 7}
 	go func() {
 		_ = leader.AppendEntries("v1", s.NetworkTransport.LocalAddr(), beat, new(raft.AppendEntriesResponse))
 	}()
@@ -132,6 +133,38 @@ func TestHeartbeatAtTheEnd(t *testing.T) {
 	_ = s.Close()
 	if close(closed); <-early {
 		t.Error("the transport has ended while raft handles a heartbeat")
+	}
+}
+
+// TestADeposedLeaderWritesNothingInItsSuccessorsTerm sends a leader the first heartbeat of its successor, and then a
+// record. An entry of the successor's term would pass for one of the successor's own, and never be replaced.
+func TestADeposedLeaderWritesNothingInItsSuccessorsTerm(t *testing.T) {
+	t.Parallel()
+	store, c := raft.NewInmemStore(), raft.DefaultConfig()
+	c.LocalID, c.LogOutput = "v1", io.Discard
+	c.HeartbeatTimeout, c.ElectionTimeout, c.LeaderLeaseTimeout = 300*time.Millisecond, 300*time.Millisecond, 300*time.Millisecond
+	term := func() uint64 {
+		stored, _ := store.GetUint64([]byte("CurrentTerm"))
+		return stored
+	}
+	_, inner := transportOn(t, testkit.Listen(t), dialTCP)
+	r, err := raft.NewRaft(c, new(raft.MockFSM), store, store, raft.NewInmemSnapshotStore(), newCheckedTransport(inner, "host-v1", term, slog.New(slog.DiscardHandler)))
+	must.OK(t, err)
+	t.Cleanup(func() { _ = r.Shutdown().Error() })
+	must.OK(t, r.BootstrapCluster(raft.Configuration{Servers: []raft.Server{{ID: "v1", Address: "host-v1"}}}).Error())
+	testkit.Eventually(t, "the election", func() bool { return r.Barrier(0).Error() == nil })
+
+	_, successor := transportOn(t, testkit.Listen(t), dialTCP)
+	beat := &raft.AppendEntriesRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: c.ProtocolVersion, ID: []byte("v2"), Addr: []byte("host-v2")}, Term: term() + 1}
+	must.OK(t, successor.AppendEntries("v1", inner.LocalAddr(), beat, new(raft.AppendEntriesResponse)))
+	_ = r.Apply([]byte("record"), 0).Error() // it is refused, unless the node has won a later election
+
+	for index := uint64(1); index <= r.LastIndex(); index++ {
+		var entry raft.Log
+		must.OK(t, store.GetLog(index, &entry))
+		if entry.Term == beat.Term {
+			t.Errorf("entry %d has the successor's term %d", index, entry.Term)
+		}
 	}
 }
 

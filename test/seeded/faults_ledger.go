@@ -237,4 +237,6 @@ var ledgerFaults = []Fault{
 		"if db.Suspect() {", "if false {", "chain/samples", "TestADamagedValueStopsTheIndexUntilItIsRebuilt"},
 	{"doctor skips the checksums of a ledger's note and state", "chain/internal/ledger",
 		"if !hasChecksum(bucket, string(k), v) {", "if false {", "commands/doctor", "TestAValueThatAStartWouldRefuseFails"},
+	{"a deposed leader logs a record under its successor's term", "chain/consensus",
+		"ok && beat.Term > s.current() {", "ok && beat.Term > s.current() && false {", "chain/consensus", "TestADeposedLeaderWritesNothingInItsSuccessorsTerm"},
 }
