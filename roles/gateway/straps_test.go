@@ -148,8 +148,9 @@ func TestStrapsChangeHandsInOnePolicy(t *testing.T) {
 			must.OK(t, g.copy.catchUp(t.Context()))
 			w.wear(1, wearers[0])
 			w.wear(2, wearers[1])
-			slices.Reverse(g.entries)
-			g.reload(slices.Clone(g.entries)...)
+			reversed := slices.Clone(g.entries) // the gateway still reads the present list
+			slices.Reverse(reversed)
+			g.reload(reversed...)
 			g.expectRecorded(wearers...)
 			g.checkNames()
 		}
