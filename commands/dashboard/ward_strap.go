@@ -41,7 +41,7 @@ func describeObstacle(x health.Patient, whom string, now time.Time) (need, bool)
 		if x.Patch.LastBeat.IsZero() {
 			return need{"No heartbeat from " + whom + " yet.", "Put " + name + " on the resident. If it is on, check its number, and that it is near its gateway."}, true
 		}
-		// A gateway that restarts confirms each strap anew, so she may have worn hers for weeks.
+		// A gateway that restarts confirms each strap again, so she may have worn hers for weeks.
 		return need{"No heartbeat from " + whom + " since " + formatDayTime(x.Patch.LastBeat, now) + ".",
 			"Check the resident first, then that " + name + " is on and near its gateway."}, true
 	}

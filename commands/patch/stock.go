@@ -90,7 +90,7 @@ func (a *assignment) checkReplacement() error {
 }
 
 // checkNewNumber refuses to add a stock strap whose number is lent already, as it is after the gateway's replacement or
-// the removal of a broken strap. Whoever has the strap on for pairing would be recorded under the borrower's name.
+// the removal of a broken strap. The operator who wears the strap for pairing would be recorded under the borrower's name.
 func (a *assignment) checkNewNumber() error {
 	n := a.states.stockStrap(a.patient)
 	if n == strap.None || a.reassign {

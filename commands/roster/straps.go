@@ -114,7 +114,7 @@ func loanWarnings(now, next *config.Cluster) (out []string) {
 	}
 	for _, patient := range without(patientIDs(next), patientIDs(now)) {
 		if n, isLabel := strap.FromLabel(patient); isLabel {
-			out = append(out, fmt.Sprintf("! the pseudonym %s is the label of a stock strap: whoever wears %s is recorded under it", patient, n))
+			out = append(out, fmt.Sprintf("! the pseudonym %s is the label of a stock strap: the wearer of %s is recorded under it", patient, n))
 		}
 	}
 	return out

@@ -15,7 +15,7 @@ import (
 // mountTest reports whether a folder is a mount point, given its parent.
 type mountTest func(dir, parent fs.FileInfo) bool
 
-// folder is the way to a folder, which is opened anew for each use.
+// folder is the path of a folder, which is opened again for each use.
 type folder struct {
 	root      string    // chosen by the program, so it may be a link
 	below     []string  // untrusted names that lead from root to the folder
