@@ -38,10 +38,10 @@ linters:
               desc: only commands/root.go and command*.go know cobra
         viper: # its pitfalls are handled in one place
           list-mode: lax
-          files: ["!**/internal/node/nodeconfig/*.go", "!$test"]
+          files: ["!**/roles/node/nodeconfig/*.go", "!$test"]
           deny:
             - pkg: github.com/spf13/viper
-              desc: only internal/node/nodeconfig knows viper
+              desc: only roles/node/nodeconfig knows viper
         random: # keys and nonces
           list-mode: lax
           files: ["!$test"]
@@ -103,7 +103,7 @@ linters:
       - path: commands/dashboard/
         text: G124 # the pages stay on this machine, without TLS: browsers would drop a Secure cookie
         linters: [gosec]
-      - path: internal/report/
+      - path: roles/querier/report/
         text: G203 # every text in the drawings is escaped; the style sheet is ours
         linters: [gosec]
       - path: test/released/

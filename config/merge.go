@@ -11,7 +11,7 @@ import (
 //
 //	bytes ──NodeCodec──▶ NodeFile ──Map──▶ viper (flag > env > file > default) ──▶ Node ──Finish──▶ Node or Problems
 //
-// This package does not import viper: internal/node/nodeconfig does.
+// This package does not import viper: roles/node/nodeconfig does.
 type NodeFile struct {
 	path     string
 	doc      *document

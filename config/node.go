@@ -141,7 +141,7 @@ func (n *Node) Path() string { return n.Role + "/" + n.ID }
 
 // ReadNode reads, decodes and validates node.yaml, makes its paths absolute and checks the
 // permissions of its key files. It ignores flags and environment; a running process uses
-// internal/node/nodeconfig, which applies both.
+// roles/node/nodeconfig, which applies both.
 func ReadNode(path string) (*Node, error) {
 	data, err := readFile(path)
 	if err != nil {

@@ -1,7 +1,7 @@
 // Package ceremony implements `statnet ceremony`, the multi-party trusted setup in which servers
 // and verifiers generate the proving and verifying keys.
 //
-// The protocol is in crypto/zk/ceremony, and internal/node/contributor runs it between nodes. This
+// The protocol is in crypto/zk/ceremony, and roles/node/contributor runs it between nodes. This
 // package adds rosters, signing keys and messages.
 package ceremony
 
@@ -17,10 +17,10 @@ import (
 	"statnet/crypto/zk"
 	"statnet/crypto/zk/ceremony"
 	"statnet/internal/cli"
-	"statnet/internal/node"
-	"statnet/internal/node/contributor"
-	"statnet/internal/node/nodeconfig"
-	"statnet/internal/provision"
+	"statnet/roles/node"
+	"statnet/roles/node/contributor"
+	"statnet/roles/node/nodeconfig"
+	"statnet/roles/node/provision"
 )
 
 // circuits compiles this version's circuits once, which takes about a second.

@@ -8,7 +8,7 @@ import (
 
 	"statnet/config"
 	"statnet/internal/cli"
-	"statnet/internal/node"
+	"statnet/roles/node"
 )
 
 // maxSince is the age of the oldest heartbeats that gateways commit to.

@@ -11,8 +11,8 @@ import (
 	"statnet/crypto/pki"
 	"statnet/crypto/zk/ceremony"
 	"statnet/internal/cli"
-	"statnet/internal/node/contributor"
-	"statnet/internal/node/nodeconfig"
+	"statnet/roles/node/contributor"
+	"statnet/roles/node/nodeconfig"
 )
 
 // The hidden commands are the single steps of a ceremony. A node runs contribute, prepare and finish as child

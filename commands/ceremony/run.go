@@ -12,8 +12,8 @@ import (
 	"statnet/config"
 	"statnet/crypto/zk/ceremony"
 	"statnet/internal/cli"
-	"statnet/internal/node"
-	"statnet/internal/node/contributor"
+	"statnet/roles/node"
+	"statnet/roles/node/contributor"
 )
 
 // coordinate runs or resumes the ceremony in dir on an operator's machine, or takes the test keys there,

@@ -12,8 +12,8 @@ import (
 	"statnet/commands/dashboard/stick"
 	"statnet/commands/roster"
 	"statnet/internal/cli"
-	"statnet/internal/node"
-	"statnet/internal/report"
+	"statnet/roles/node"
+	"statnet/roles/querier/report"
 )
 
 // An operator's page Ward admits, moves and discharges residents, and changes their straps:

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"statnet/config"
-	"statnet/internal/node/strap"
+	"statnet/roles/node/strap"
 )
 
 // usualDoctors returns the queriers who name every present resident, and those of them who may see the ECG of each.

@@ -13,8 +13,8 @@ import (
 	"statnet/chain/fsm"
 	"statnet/commands/roster"
 	"statnet/config"
-	"statnet/internal/node/health"
-	"statnet/internal/node/strap"
+	"statnet/roles/node/health"
+	"statnet/roles/node/strap"
 )
 
 // The values of a form's field "action".

@@ -13,8 +13,8 @@ import (
 	"statnet/chain/record"
 	"statnet/commands/dashboard/stick"
 	"statnet/config"
-	"statnet/internal/node"
-	"statnet/internal/node/nodeconfig"
+	"statnet/roles/node"
+	"statnet/roles/node/nodeconfig"
 )
 
 // keyring holds the officers' keys that are within reach at one moment. It has no private key.

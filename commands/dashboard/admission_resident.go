@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"statnet/internal/node/health"
-	"statnet/internal/node/strap"
+	"statnet/roles/node/health"
+	"statnet/roles/node/strap"
 )
 
 // residentPage leads the staff from a signature to a resident's first heartbeat. It prints as a slip for her doctor.

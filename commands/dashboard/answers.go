@@ -16,11 +16,11 @@ import (
 	"time"
 
 	"statnet/chain/record"
-	"statnet/commands/query/explain"
-	"statnet/commands/query/outcome"
 	"statnet/internal/cli"
-	"statnet/internal/report"
 	"statnet/roles/querier"
+	"statnet/roles/querier/explain"
+	"statnet/roles/querier/outcome"
+	"statnet/roles/querier/report"
 	"statnet/stat"
 )
 

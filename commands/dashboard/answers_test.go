@@ -4,9 +4,9 @@ import (
 	"testing"
 
 	"statnet/chain/record"
-	"statnet/commands/query/outcome"
-	"statnet/internal/report"
 	"statnet/roles/querier"
+	"statnet/roles/querier/outcome"
+	"statnet/roles/querier/report"
 	"statnet/stat"
 )
 

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"statnet/commands/query/explain"
 	"statnet/config"
+	"statnet/roles/querier/explain"
 )
 
 // TestForm checks that the form offers what the policy allows, and parses its fields like flags.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"statnet/internal/report"
+	"statnet/roles/querier/report"
 	"statnet/stat"
 )
 

@@ -5,9 +5,9 @@ import (
 	"testing"
 	"time"
 
-	"statnet/commands/query/outcome"
 	"statnet/internal/disk"
-	"statnet/internal/report"
+	"statnet/roles/querier/outcome"
+	"statnet/roles/querier/report"
 	"statnet/test/courses"
 	"statnet/test/must"
 	"statnet/test/testkit"

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"statnet/chain/record"
-	"statnet/internal/report"
-	"statnet/internal/report/chart"
+	"statnet/roles/querier/report"
+	"statnet/roles/querier/report/chart"
 )
 
 // addChanges sets the Change of each entry, relative to the same query's previous window.

@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"statnet/chain/record"
-	"statnet/commands/query/outcome"
-	"statnet/internal/report"
 	"statnet/roles/querier"
+	"statnet/roles/querier/outcome"
+	"statnet/roles/querier/report"
 )
 
 // at returns the entry of a query, run at day, for the two hours before it.

@@ -18,9 +18,9 @@ import (
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/internal/disk"
-	"statnet/internal/node"
-	"statnet/internal/node/clock"
-	"statnet/internal/node/nodeconfig"
+	"statnet/roles/node"
+	"statnet/roles/node/clock"
+	"statnet/roles/node/nodeconfig"
 )
 
 // Command returns the command `statnet dashboard`.

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"statnet/internal/provision"
+	"statnet/roles/node/provision"
 	"statnet/test/must"
 	"statnet/test/wardtest"
 )

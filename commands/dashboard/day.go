@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"statnet/ecg/event"
-	"statnet/internal/report"
 	"statnet/roles/querier"
+	"statnet/roles/querier/report"
 	"statnet/stat"
 )
 

@@ -11,11 +11,11 @@ import (
 
 	"statnet/chain"
 	"statnet/chain/fsm"
-	"statnet/commands/query/explain"
-	"statnet/commands/query/outcome"
 	"statnet/config"
-	"statnet/internal/node"
+	"statnet/roles/node"
 	"statnet/roles/querier"
+	"statnet/roles/querier/explain"
+	"statnet/roles/querier/outcome"
 	"statnet/stat"
 )
 

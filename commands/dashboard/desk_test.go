@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"statnet/commands/query"
-	"statnet/commands/query/explain"
 	"statnet/roles/querier"
+	"statnet/roles/querier/explain"
 	"statnet/roles/querier/failure"
 	"statnet/test/courses"
 	"statnet/test/testkit"

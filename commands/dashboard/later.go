@@ -4,7 +4,7 @@ import (
 	"net/url"
 	"slices"
 
-	"statnet/internal/report"
+	"statnet/roles/querier/report"
 )
 
 // A shorter trend does not replace the day on the page Today. What it has found must not stay hidden there either.

@@ -4,7 +4,7 @@ import (
 	"maps"
 	"path/filepath"
 
-	"statnet/internal/node/health"
+	"statnet/roles/node/health"
 )
 
 // nameFiles is what could be read of the two files of names in a data directory.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"statnet/internal/report"
+	"statnet/roles/querier/report"
 )
 
 // knownNames returns the names that can be read. The page Today reports the faults of their files.

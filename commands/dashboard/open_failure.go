@@ -8,7 +8,7 @@ import (
 	"strconv"
 
 	"statnet/internal/cli"
-	"statnet/internal/report"
+	"statnet/roles/querier/report"
 )
 
 // failurePage has its style within, because nothing serves a second request.

@@ -18,7 +18,7 @@ import (
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/internal/disk"
-	"statnet/internal/provision"
+	"statnet/roles/node/provision"
 	"statnet/test/must"
 	"statnet/test/wardtest"
 )

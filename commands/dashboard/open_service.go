@@ -14,9 +14,9 @@ import (
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/internal/host"
-	"statnet/internal/node"
-	"statnet/internal/node/clock"
-	"statnet/internal/node/nodeconfig"
+	"statnet/roles/node"
+	"statnet/roles/node/clock"
+	"statnet/roles/node/nodeconfig"
 )
 
 // deskLedgerFile is the service's copy of the ledger. It leaves [ledgerFile] to sudo statnet dashboard.

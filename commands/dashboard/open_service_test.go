@@ -9,8 +9,8 @@ import (
 
 	"statnet/config"
 	"statnet/crypto/pki"
-	"statnet/internal/node"
-	"statnet/internal/provision"
+	"statnet/roles/node"
+	"statnet/roles/node/provision"
 	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/test/wardtest"

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"statnet/commands/query/explain"
+	"statnet/roles/querier/explain"
 	"statnet/stat"
 )
 

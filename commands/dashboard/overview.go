@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"statnet/internal/cli"
-	"statnet/internal/report/chart"
+	"statnet/roles/querier/report/chart"
 )
 
 // overview is a list of patients by urgency. That of the page Today takes its rows from several results.

@@ -14,10 +14,10 @@ import (
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
-	"statnet/commands/query/explain"
 	"statnet/config"
 	"statnet/ecg/event"
 	"statnet/roles/querier"
+	"statnet/roles/querier/explain"
 	"statnet/roles/querier/failure"
 	"statnet/stat"
 	"statnet/test/courses"

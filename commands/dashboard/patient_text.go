@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"statnet/chain/record"
-	"statnet/internal/report"
+	"statnet/roles/querier/report"
 	"statnet/stat"
 )
 

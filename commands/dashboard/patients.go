@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"statnet/ecg/event"
-	"statnet/internal/report"
+	"statnet/roles/querier/report"
 	"statnet/stat"
 )
 

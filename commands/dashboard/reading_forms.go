@@ -3,7 +3,7 @@ package dashboard
 import (
 	"slices"
 
-	"statnet/internal/report"
+	"statnet/roles/querier/report"
 	"statnet/stat"
 )
 

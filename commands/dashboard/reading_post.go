@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strconv"
 
-	"statnet/internal/report"
+	"statnet/roles/querier/report"
 )
 
 // storeReading stores a doctor's reading of the event that a form names, or else of the finding's events

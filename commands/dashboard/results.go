@@ -9,11 +9,11 @@ import (
 	"sync"
 
 	"statnet/chain/record"
-	"statnet/commands/query/outcome"
 	"statnet/internal/cli"
 	"statnet/internal/disk"
-	"statnet/internal/report"
 	"statnet/roles/querier"
+	"statnet/roles/querier/outcome"
+	"statnet/roles/querier/report"
 )
 
 // spareResults is how many results of trends stay in memory beside those of the page Today, to compare them with.

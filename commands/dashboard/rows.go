@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"statnet/internal/report"
+	"statnet/roles/querier/report"
 	"statnet/stat"
 )
 

@@ -22,8 +22,8 @@ import (
 
 	"statnet/config"
 	"statnet/internal/cli"
-	"statnet/internal/node"
-	"statnet/internal/report"
+	"statnet/roles/node"
+	"statnet/roles/querier/report"
 )
 
 //go:embed *.html *.css dash.js

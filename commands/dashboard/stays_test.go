@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"statnet/chain/record"
-	"statnet/commands/query/outcome"
 	"statnet/config"
 	"statnet/internal/disk"
-	"statnet/internal/report"
+	"statnet/roles/querier/outcome"
+	"statnet/roles/querier/report"
 	"statnet/stat"
 	"statnet/test/days"
 	"statnet/test/must"

@@ -5,7 +5,7 @@ import (
 	"net/http"
 	"slices"
 
-	"statnet/internal/report/chart"
+	"statnet/roles/querier/report/chart"
 	"statnet/stat"
 )
 

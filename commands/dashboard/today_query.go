@@ -7,9 +7,9 @@ import (
 	"slices"
 	"time"
 
-	"statnet/commands/query/explain"
 	"statnet/internal/cli"
 	"statnet/roles/querier"
+	"statnet/roles/querier/explain"
 	"statnet/roles/querier/failure"
 	"statnet/stat"
 )

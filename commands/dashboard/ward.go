@@ -11,9 +11,9 @@ import (
 
 	"statnet/config"
 	"statnet/internal/cli"
-	"statnet/internal/node/health"
-	"statnet/internal/node/strap"
-	"statnet/internal/report"
+	"statnet/roles/node/health"
+	"statnet/roles/node/strap"
+	"statnet/roles/querier/report"
 )
 
 // wardRefresh is the interval at which the page Ward renews itself, in seconds.

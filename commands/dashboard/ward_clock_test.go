@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
-	"statnet/internal/node/clock"
-	"statnet/internal/node/health"
+	"statnet/roles/node/clock"
+	"statnet/roles/node/health"
 	"statnet/test/must"
 	"statnet/test/wardsim"
 )

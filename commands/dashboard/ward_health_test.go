@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"statnet/internal/node/health"
+	"statnet/roles/node/health"
 	"statnet/test/wardsim"
 )
 

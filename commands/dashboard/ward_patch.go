@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"statnet/internal/node/health"
-	"statnet/internal/node/strap"
+	"statnet/roles/node/health"
+	"statnet/roles/node/strap"
 )
 
 // attention is how much a row needs the staff. Rows with more come first.

@@ -4,9 +4,9 @@ import (
 	"strings"
 	"time"
 
-	"statnet/internal/node/health"
-	"statnet/internal/node/strap"
-	"statnet/internal/report"
+	"statnet/roles/node/health"
+	"statnet/roles/node/strap"
+	"statnet/roles/querier/report"
 )
 
 // What remains of an admission follows from the policy and the gateway's report, so one that was left half finished

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"statnet/internal/node/health"
+	"statnet/roles/node/health"
 	"statnet/test/must"
 	"statnet/test/wardsim"
 )

@@ -11,8 +11,8 @@ import (
 
 	"statnet/ecg/ble"
 	"statnet/ecg/ble/hcidev"
-	"statnet/internal/node/nodeconfig"
 	"statnet/roles/gateway/intake/bluetooth"
+	"statnet/roles/node/nodeconfig"
 )
 
 // checkBluetooth checks the radio without using it, because a running gateway may hold it.

@@ -5,9 +5,9 @@ import (
 
 	"statnet/config"
 	"statnet/internal/cli"
-	"statnet/internal/node"
-	"statnet/internal/node/health"
-	"statnet/internal/node/nodeconfig"
+	"statnet/roles/node"
+	"statnet/roles/node/health"
+	"statnet/roles/node/nodeconfig"
 )
 
 // Command returns `statnet doctor`.

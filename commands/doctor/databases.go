@@ -15,8 +15,8 @@ import (
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/internal/disk"
-	"statnet/internal/node/nodeconfig"
 	"statnet/roles/gateway"
+	"statnet/roles/node/nodeconfig"
 	"statnet/roles/verifier"
 )
 

@@ -11,7 +11,7 @@ import (
 	"statnet/config"
 	"statnet/crypto/pki"
 	"statnet/internal/host"
-	"statnet/internal/node/nodeconfig"
+	"statnet/roles/node/nodeconfig"
 )
 
 // serviceUser runs the services; see deploy/systemd.

@@ -11,8 +11,8 @@ import (
 	"statnet/config"
 	"statnet/ecg/ble"
 	"statnet/ecg/ble/bluez"
-	"statnet/internal/node/nodeconfig"
 	"statnet/roles/gateway/intake/bluetooth"
+	"statnet/roles/node/nodeconfig"
 	"statnet/test/must"
 )
 

@@ -16,11 +16,11 @@ import (
 
 	"statnet/config"
 	"statnet/crypto/pki"
-	"statnet/internal/node"
-	"statnet/internal/node/clock"
-	"statnet/internal/node/health"
-	"statnet/internal/node/nodeconfig"
 	"statnet/roles/gateway"
+	"statnet/roles/node"
+	"statnet/roles/node/clock"
+	"statnet/roles/node/health"
+	"statnet/roles/node/nodeconfig"
 	"statnet/wire"
 )
 

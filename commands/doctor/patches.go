@@ -8,9 +8,9 @@ import (
 
 	"statnet/config"
 	"statnet/internal/cli"
-	"statnet/internal/node/health"
-	"statnet/internal/node/strap"
 	"statnet/roles/gateway"
+	"statnet/roles/node/health"
+	"statnet/roles/node/strap"
 )
 
 // checkPatients presents the verdict on each patient whom the running gateway holds or has a patch for.

@@ -6,7 +6,7 @@ import (
 
 	"statnet/config"
 	"statnet/crypto/pki"
-	"statnet/internal/node/nodeconfig"
+	"statnet/roles/node/nodeconfig"
 )
 
 // checkPorts checks that this node, and no other process, listens on its configured ports.

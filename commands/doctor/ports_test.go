@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"statnet/config"
-	"statnet/internal/provision"
+	"statnet/roles/node/provision"
 	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/test/wardtest"

@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"statnet/config"
-	"statnet/internal/node/clock"
-	"statnet/internal/node/health"
 	"statnet/roles/gateway/control"
+	"statnet/roles/node/clock"
+	"statnet/roles/node/health"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )

@@ -9,7 +9,7 @@ import (
 
 	"statnet/ecg/event"
 	"statnet/internal/cli"
-	"statnet/internal/report"
+	"statnet/roles/querier/report"
 	"statnet/stat"
 )
 

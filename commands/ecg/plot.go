@@ -8,7 +8,7 @@ import (
 	"statnet/ecg"
 	"statnet/ecg/wfdb"
 	"statnet/internal/cli"
-	"statnet/internal/report/chart"
+	"statnet/roles/querier/report/chart"
 )
 
 // stripSeconds is how much signal a plot shows from the record's start.

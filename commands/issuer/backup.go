@@ -16,11 +16,11 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/config"
-	"statnet/internal/backup"
-	"statnet/internal/node"
-	"statnet/internal/node/clock"
-	"statnet/internal/node/metrics"
-	"statnet/internal/node/nodeconfig"
+	"statnet/roles/node"
+	"statnet/roles/node/backup"
+	"statnet/roles/node/clock"
+	"statnet/roles/node/metrics"
+	"statnet/roles/node/nodeconfig"
 	"statnet/wire"
 )
 

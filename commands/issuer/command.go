@@ -19,9 +19,9 @@ import (
 	"statnet/config"
 	"statnet/crypto/pki"
 	"statnet/internal/cli"
-	"statnet/internal/node"
-	"statnet/internal/node/nodeconfig"
-	"statnet/internal/provision"
+	"statnet/roles/node"
+	"statnet/roles/node/nodeconfig"
+	"statnet/roles/node/provision"
 	"statnet/wire"
 )
 

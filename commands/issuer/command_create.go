@@ -16,8 +16,8 @@ import (
 	"statnet/crypto/pki"
 	"statnet/internal/cli"
 	"statnet/internal/disk"
-	"statnet/internal/node"
-	"statnet/internal/node/nodeconfig"
+	"statnet/roles/node"
+	"statnet/roles/node/nodeconfig"
 )
 
 // createCommand returns `statnet issuer create`, which derives new issuing certificates from the

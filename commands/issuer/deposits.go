@@ -10,7 +10,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/config"
-	"statnet/internal/backup"
+	"statnet/roles/node/backup"
 	"statnet/wire"
 )
 

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"statnet/internal/backup"
-	"statnet/internal/node/clock"
+	"statnet/roles/node/backup"
+	"statnet/roles/node/clock"
 )
 
 // listedDeposits is what the last round has seen of a gateway's deposits.

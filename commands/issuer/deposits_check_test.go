@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"statnet/internal/backup"
+	"statnet/roles/node/backup"
 	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/test/wardtest"

@@ -11,8 +11,8 @@ import (
 	"sync"
 	"time"
 
-	"statnet/internal/backup"
 	"statnet/internal/disk"
+	"statnet/roles/node/backup"
 )
 
 // findingsFile in data_dir has the [findings], so that a restart neither hides a fault nor puts off a read-back.

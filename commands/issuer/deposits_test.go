@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"statnet/chain/fsm"
-	"statnet/internal/backup"
+	"statnet/roles/node/backup"
 	"statnet/test/must"
 	"statnet/test/wardtest"
 	"statnet/wire"

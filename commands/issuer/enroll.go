@@ -16,9 +16,9 @@ import (
 	"statnet/crypto/pki"
 	"statnet/internal/cli"
 	"statnet/internal/disk"
-	"statnet/internal/node"
-	"statnet/internal/node/nodeconfig"
-	"statnet/internal/provision"
+	"statnet/roles/node"
+	"statnet/roles/node/nodeconfig"
+	"statnet/roles/node/provision"
 	"statnet/wire"
 )
 

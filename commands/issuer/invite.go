@@ -9,7 +9,7 @@ import (
 	"statnet/config"
 	"statnet/crypto/pki"
 	"statnet/internal/cli"
-	"statnet/internal/node"
+	"statnet/roles/node"
 	"statnet/wire"
 )
 

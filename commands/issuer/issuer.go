@@ -17,9 +17,9 @@ import (
 	"statnet/chain/record"
 	"statnet/crypto/pki"
 	"statnet/internal/cli"
-	"statnet/internal/node"
-	"statnet/internal/node/health"
-	"statnet/internal/node/metrics"
+	"statnet/roles/node"
+	"statnet/roles/node/health"
+	"statnet/roles/node/metrics"
 	"statnet/wire"
 )
 

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"statnet/chain"
-	"statnet/internal/backup"
-	"statnet/internal/node/clock"
+	"statnet/roles/node/backup"
+	"statnet/roles/node/clock"
 )
 
 // After a restore the issuer reads the whole ledger, which takes minutes in an old ward. It serves meanwhile.

@@ -6,9 +6,9 @@ import (
 	"testing"
 
 	"statnet/config"
-	"statnet/internal/backup"
-	"statnet/internal/node"
-	"statnet/internal/node/health"
+	"statnet/roles/node"
+	"statnet/roles/node/backup"
+	"statnet/roles/node/health"
 	"statnet/test/ledgerward"
 	"statnet/test/level"
 	"statnet/test/must"

@@ -14,7 +14,7 @@ import (
 	"statnet/config"
 	"statnet/crypto/pki"
 	"statnet/internal/disk"
-	"statnet/internal/node"
+	"statnet/roles/node"
 	"statnet/wire"
 )
 

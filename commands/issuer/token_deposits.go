@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"statnet/config"
-	"statnet/internal/backup"
-	"statnet/internal/node"
+	"statnet/roles/node"
+	"statnet/roles/node/backup"
 	"statnet/wire"
 )
 

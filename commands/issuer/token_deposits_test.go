@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"statnet/internal/backup"
+	"statnet/roles/node/backup"
 	"statnet/test/must"
 	"statnet/test/wardtest"
 )

@@ -12,7 +12,7 @@ import (
 
 	"statnet/crypto/pki"
 	"statnet/internal/disk"
-	"statnet/internal/node"
+	"statnet/roles/node"
 )
 
 // Tokens is the folder of enrolment tokens. Each is a file with mode 0600, named by the token's

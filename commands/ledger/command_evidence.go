@@ -12,9 +12,9 @@ import (
 	"statnet/chain/record"
 	"statnet/config"
 	"statnet/internal/cli"
-	"statnet/internal/node"
-	"statnet/internal/node/nodeconfig"
-	"statnet/internal/node/quorum"
+	"statnet/roles/node"
+	"statnet/roles/node/nodeconfig"
+	"statnet/roles/node/quorum"
 )
 
 // evidenceClaims describes what each kind of evidence shows about the accused node.

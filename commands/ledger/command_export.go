@@ -16,7 +16,7 @@ import (
 	"statnet/chain/note"
 	"statnet/internal/cli"
 	"statnet/internal/disk"
-	"statnet/internal/node/nodeconfig"
+	"statnet/roles/node/nodeconfig"
 )
 
 func exportCommand() *cobra.Command {

@@ -21,7 +21,7 @@ import (
 	"statnet/chain/note"
 	"statnet/chain/record"
 	"statnet/internal/cli"
-	"statnet/internal/provision"
+	"statnet/roles/node/provision"
 	"statnet/test/fsmtest"
 	"statnet/test/must"
 	"statnet/test/released"

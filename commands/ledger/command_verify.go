@@ -11,7 +11,7 @@ import (
 	"statnet/chain/record"
 	"statnet/crypto/zk"
 	"statnet/internal/cli"
-	"statnet/internal/node/nodeconfig"
+	"statnet/roles/node/nodeconfig"
 )
 
 func verifyCommand() *cobra.Command {

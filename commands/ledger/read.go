@@ -18,7 +18,7 @@ import (
 	"statnet/chain/merkle"
 	"statnet/chain/note"
 	"statnet/internal/cli"
-	"statnet/internal/node"
+	"statnet/roles/node"
 )
 
 // contactTimeout limits the wait for a verifier's checkpoint.

@@ -21,8 +21,8 @@ import (
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/internal/host"
-	"statnet/internal/node"
-	"statnet/internal/node/health"
+	"statnet/roles/node"
+	"statnet/roles/node/health"
 )
 
 const (

@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"statnet/config"
-	"statnet/internal/report"
+	"statnet/roles/querier/report"
 	"statnet/stat"
 	"statnet/test/courses"
 	"statnet/test/days"

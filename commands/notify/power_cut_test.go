@@ -3,7 +3,7 @@ package notify
 import (
 	"testing"
 
-	"statnet/internal/node/clock"
+	"statnet/roles/node/clock"
 )
 
 func TestAGatewayThatRefusesItsClockIsReportedOnceWithBothTimes(t *testing.T) {

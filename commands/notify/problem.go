@@ -8,8 +8,8 @@ import (
 
 	"statnet/config"
 	"statnet/ecg/event"
-	"statnet/internal/node/health"
-	"statnet/internal/node/strap"
+	"statnet/roles/node/health"
+	"statnet/roles/node/strap"
 )
 
 // The kinds of problems, which the state stores.

@@ -11,8 +11,8 @@ import (
 
 	"statnet/config"
 	"statnet/internal/cli"
-	"statnet/internal/report"
 	"statnet/roles/querier"
+	"statnet/roles/querier/report"
 )
 
 const (

@@ -16,13 +16,13 @@ import (
 	"statnet/chain/receipt"
 	"statnet/chain/record"
 	"statnet/commands/dashboard"
-	"statnet/commands/query/explain"
 	"statnet/config"
-	"statnet/internal/node"
-	"statnet/internal/node/health"
-	"statnet/internal/report"
+	"statnet/roles/node"
+	"statnet/roles/node/health"
 	"statnet/roles/querier"
+	"statnet/roles/querier/explain"
 	"statnet/roles/querier/failure"
+	"statnet/roles/querier/report"
 	"statnet/stat"
 )
 

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"statnet/config"
-	"statnet/internal/node/health"
-	"statnet/internal/node/strap"
+	"statnet/roles/node/health"
+	"statnet/roles/node/strap"
 	"statnet/test/must"
 )
 

@@ -12,8 +12,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"statnet/chain/record"
-	"statnet/internal/report"
 	"statnet/roles/querier/failure"
+	"statnet/roles/querier/report"
 )
 
 // parallelGroups is how many groups are queried at once. A round's notice waits for all of them, and each group with a

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"statnet/ecg/event"
-	"statnet/internal/report"
+	"statnet/roles/querier/report"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )

@@ -13,11 +13,11 @@ import (
 	"statnet/config"
 	"statnet/ecg/ble"
 	"statnet/internal/cli"
-	"statnet/internal/node/health"
-	"statnet/internal/node/nodeconfig"
-	"statnet/internal/node/strap"
 	"statnet/roles/gateway"
 	"statnet/roles/gateway/control"
+	"statnet/roles/node/health"
+	"statnet/roles/node/nodeconfig"
+	"statnet/roles/node/strap"
 )
 
 // assignment is one run of `patch assign`.

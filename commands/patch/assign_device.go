@@ -12,7 +12,7 @@ import (
 	"statnet/ecg/ble"
 	"statnet/ecg/ble/bluez"
 	"statnet/internal/cli"
-	"statnet/internal/node/health"
+	"statnet/roles/node/health"
 )
 
 // assignScan is how long `patch assign` listens for a patch that it does not pair.

@@ -9,12 +9,12 @@ import (
 
 	"statnet/config"
 	"statnet/internal/cli"
-	"statnet/internal/node/clock"
-	"statnet/internal/node/health"
-	"statnet/internal/node/nodeconfig"
-	"statnet/internal/node/strap"
 	"statnet/roles/gateway"
 	"statnet/roles/gateway/control"
+	"statnet/roles/node/clock"
+	"statnet/roles/node/health"
+	"statnet/roles/node/nodeconfig"
+	"statnet/roles/node/strap"
 )
 
 // How long `patch assign` waits for a link, and how often it polls.

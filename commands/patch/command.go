@@ -14,9 +14,9 @@ import (
 	"statnet/config"
 	"statnet/ecg/ble"
 	"statnet/internal/cli"
-	"statnet/internal/node/nodeconfig"
-	"statnet/internal/node/strap"
 	"statnet/roles/gateway/intake/bluetooth"
+	"statnet/roles/node/nodeconfig"
+	"statnet/roles/node/strap"
 )
 
 // radio is the Bluetooth side of this machine.

@@ -9,8 +9,8 @@ import (
 	"statnet/config"
 	"statnet/ecg/ble"
 	"statnet/internal/cli"
-	"statnet/internal/node/nodeconfig"
 	"statnet/roles/gateway/intake/bluetooth"
+	"statnet/roles/node/nodeconfig"
 )
 
 const assignHelp = "statnet patch assign --help"

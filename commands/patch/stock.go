@@ -5,8 +5,8 @@ import (
 
 	"statnet/config"
 	"statnet/internal/cli"
-	"statnet/internal/node/health"
-	"statnet/internal/node/strap"
+	"statnet/roles/node/health"
+	"statnet/roles/node/strap"
 )
 
 // gatewayStates is what the running gateway reports, and nil while it is stopped. The commands have no

@@ -9,7 +9,7 @@ import (
 	"statnet/config"
 	"statnet/ecg/ble/bluez"
 	"statnet/internal/cli"
-	"statnet/internal/node/health"
+	"statnet/roles/node/health"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )

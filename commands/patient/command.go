@@ -22,9 +22,9 @@ import (
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/internal/disk"
-	"statnet/internal/node"
-	"statnet/internal/node/nodeconfig"
 	"statnet/roles/gateway"
+	"statnet/roles/node"
+	"statnet/roles/node/nodeconfig"
 	"statnet/store"
 )
 

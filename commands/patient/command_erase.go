@@ -10,8 +10,8 @@ import (
 
 	"statnet/config"
 	"statnet/internal/cli"
-	"statnet/internal/node"
-	"statnet/internal/node/nodeconfig"
+	"statnet/roles/node"
+	"statnet/roles/node/nodeconfig"
 )
 
 func eraseCommand() *cobra.Command {

@@ -11,9 +11,9 @@ import (
 
 	"statnet/config"
 	"statnet/internal/cli"
-	"statnet/internal/node/clock"
-	"statnet/internal/node/nodeconfig"
 	"statnet/roles/gateway"
+	"statnet/roles/node/clock"
+	"statnet/roles/node/nodeconfig"
 )
 
 // erasePoll is how often a running gateway is asked again while an erasure must wait.

@@ -6,7 +6,7 @@ import (
 
 	"statnet/chain/fsm"
 	"statnet/config"
-	"statnet/internal/backup"
+	"statnet/roles/node/backup"
 )
 
 // FormerDeposits are those that a gateway made before it was enrolled again. No gateway has their key, so an erasure cannot

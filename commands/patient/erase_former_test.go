@@ -7,9 +7,9 @@ import (
 
 	"statnet/chain/fsm"
 	"statnet/config"
-	"statnet/internal/backup"
 	"statnet/internal/cli"
 	"statnet/roles/gateway"
+	"statnet/roles/node/backup"
 	"statnet/test/must"
 )
 

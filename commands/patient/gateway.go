@@ -13,10 +13,10 @@ import (
 	"statnet/ecg"
 	"statnet/ecg/strip"
 	"statnet/internal/cli"
-	"statnet/internal/node"
-	"statnet/internal/node/nodeconfig"
 	"statnet/roles/gateway"
 	"statnet/roles/gateway/control"
+	"statnet/roles/node"
+	"statnet/roles/node/nodeconfig"
 	"statnet/store"
 )
 

@@ -6,8 +6,8 @@ import (
 
 	"statnet/chain"
 	"statnet/config"
-	"statnet/internal/node"
 	"statnet/roles/gateway"
+	"statnet/roles/node"
 	"statnet/test/ledgerward"
 	"statnet/test/level"
 	"statnet/test/must"

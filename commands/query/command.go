@@ -11,12 +11,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"statnet/commands/query/explain"
-	"statnet/commands/query/outcome"
 	"statnet/config"
 	"statnet/internal/cli"
-	"statnet/internal/node/nodeconfig"
+	"statnet/roles/node/nodeconfig"
 	"statnet/roles/querier"
+	"statnet/roles/querier/explain"
+	"statnet/roles/querier/outcome"
 	"statnet/stat"
 )
 

@@ -12,9 +12,9 @@ import (
 
 	"statnet/internal/cli"
 	"statnet/internal/disk"
-	"statnet/internal/node/nodeconfig"
-	"statnet/internal/report"
+	"statnet/roles/node/nodeconfig"
 	"statnet/roles/querier"
+	"statnet/roles/querier/report"
 )
 
 // delivery holds the flags that `statnet query` and `statnet report` share, which say how a result

@@ -7,11 +7,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"statnet/commands/query/explain"
-	"statnet/commands/query/outcome"
 	"statnet/internal/cli"
-	"statnet/internal/node/nodeconfig"
+	"statnet/roles/node/nodeconfig"
 	"statnet/roles/querier"
+	"statnet/roles/querier/explain"
+	"statnet/roles/querier/outcome"
 	"statnet/stat"
 )
 

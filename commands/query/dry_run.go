@@ -11,11 +11,11 @@ import (
 	"statnet/chain/course"
 	"statnet/chain/fsm"
 	"statnet/chain/record"
-	"statnet/commands/query/explain"
 	"statnet/crypto/he"
 	"statnet/internal/cli"
-	"statnet/internal/report"
 	"statnet/roles/querier"
+	"statnet/roles/querier/explain"
+	"statnet/roles/querier/report"
 	"statnet/stat"
 )
 

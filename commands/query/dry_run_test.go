@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"statnet/chain/record"
-	"statnet/commands/query/outcome"
 	"statnet/internal/cli"
 	"statnet/roles/querier"
+	"statnet/roles/querier/outcome"
 	"statnet/stat"
 	"statnet/test/fsmtest"
 	"statnet/test/must"

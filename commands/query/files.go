@@ -10,8 +10,8 @@ import (
 
 	"statnet/internal/cli"
 	"statnet/internal/disk"
-	"statnet/internal/report"
 	"statnet/roles/querier"
+	"statnet/roles/querier/report"
 )
 
 // checkWritable returns a usage error if the file that a flag names cannot be created. It leaves an

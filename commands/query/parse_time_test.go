@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"statnet/commands/query/explain"
 	"statnet/internal/cli"
+	"statnet/roles/querier/explain"
 	"statnet/test/must"
 )
 

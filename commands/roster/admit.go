@@ -15,8 +15,8 @@ import (
 	"statnet/chain/record"
 	"statnet/config"
 	"statnet/internal/cli"
-	"statnet/internal/node"
-	"statnet/internal/node/nodeconfig"
+	"statnet/roles/node"
+	"statnet/roles/node/nodeconfig"
 	"statnet/wire"
 )
 

@@ -14,7 +14,7 @@ import (
 	"statnet/chain/record"
 	"statnet/config"
 	"statnet/internal/cli"
-	"statnet/internal/node/quorum"
+	"statnet/roles/node/quorum"
 )
 
 // maxAttempts bounds how often an amendment is derived again because another policy came first.

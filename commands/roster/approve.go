@@ -14,7 +14,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/internal/cli"
-	"statnet/internal/node/quorum"
+	"statnet/roles/node/quorum"
 )
 
 // submitTimeout limits the wait for the ledger to accept a record.

@@ -11,8 +11,8 @@ import (
 	"statnet/chain/fsm"
 	"statnet/config"
 	"statnet/internal/cli"
-	"statnet/internal/node"
-	"statnet/internal/node/strap"
+	"statnet/roles/node"
+	"statnet/roles/node/strap"
 )
 
 // amendHelp ends the help of every command that amends the policy.

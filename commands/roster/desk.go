@@ -15,8 +15,8 @@ import (
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/internal/disk"
-	"statnet/internal/node"
-	"statnet/internal/node/strap"
+	"statnet/roles/node"
+	"statnet/roles/node/strap"
 )
 
 // Action is one of the four changes that staff make on the page Ward.

@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"statnet/internal/cli"
-	"statnet/internal/node/health"
-	"statnet/internal/node/strap"
+	"statnet/roles/node/health"
+	"statnet/roles/node/strap"
 	"statnet/test/fsmtest"
 	"statnet/test/must"
 )

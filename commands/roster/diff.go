@@ -8,8 +8,8 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/config"
-	"statnet/internal/backup"
 	"statnet/internal/cli"
+	"statnet/roles/node/backup"
 )
 
 // changes describes the effect of a body on the ledger's present state. No line has a control

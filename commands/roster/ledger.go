@@ -8,8 +8,8 @@ import (
 	"statnet/chain"
 	"statnet/chain/fsm"
 	"statnet/chain/record"
-	"statnet/internal/node"
-	"statnet/internal/node/health"
+	"statnet/roles/node"
+	"statnet/roles/node/health"
 )
 
 // ledger is the part of a node that a change needs. Tests replace its functions.

@@ -8,8 +8,8 @@ import (
 	"statnet/chain/fsm"
 	"statnet/config"
 	"statnet/internal/cli"
-	"statnet/internal/node"
-	"statnet/internal/node/nodeconfig"
+	"statnet/roles/node"
+	"statnet/roles/node/nodeconfig"
 )
 
 // approveAs approves one change as the node n, if the change has this fingerprint.

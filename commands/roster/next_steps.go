@@ -7,7 +7,7 @@ import (
 
 	"statnet/chain/fsm"
 	"statnet/config"
-	"statnet/internal/node/strap"
+	"statnet/roles/node/strap"
 )
 
 // gatewaysOf lists the gateways that ever held a patient, oldest first. retired are those that have

@@ -10,7 +10,7 @@ import (
 
 	"statnet/config"
 	"statnet/internal/cli"
-	"statnet/internal/node/strap"
+	"statnet/roles/node/strap"
 )
 
 // Patients is the output of `statnet patient list`.

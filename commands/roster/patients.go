@@ -10,7 +10,7 @@ import (
 	"statnet/chain/record"
 	"statnet/config"
 	"statnet/internal/cli"
-	"statnet/internal/node/strap"
+	"statnet/roles/node/strap"
 )
 
 // cohortAll is the id that `statnet init` gives to the cohort of every patient.

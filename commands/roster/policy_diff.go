@@ -9,7 +9,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/config"
-	"statnet/internal/node/strap"
+	"statnet/roles/node/strap"
 )
 
 // noChange is the preview of a policy that leaves the effective state as it is.

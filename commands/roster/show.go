@@ -11,7 +11,7 @@ import (
 	"statnet/chain/record"
 	"statnet/config"
 	"statnet/internal/cli"
-	"statnet/internal/node"
+	"statnet/roles/node"
 	"statnet/wire"
 )
 

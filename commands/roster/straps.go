@@ -8,7 +8,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/config"
 	"statnet/internal/cli"
-	"statnet/internal/node/strap"
+	"statnet/roles/node/strap"
 )
 
 // loan is a strap of a gateway that is to record a patient.

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"statnet/internal/cli"
-	"statnet/internal/node/health"
-	"statnet/internal/node/strap"
+	"statnet/roles/node/health"
+	"statnet/roles/node/strap"
 )
 
 // A gateway reports within seconds of a new policy, and every minute in any case.

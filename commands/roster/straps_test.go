@@ -9,8 +9,8 @@ import (
 
 	"statnet/config"
 	"statnet/internal/cli"
-	"statnet/internal/node/health"
-	"statnet/internal/node/strap"
+	"statnet/roles/node/health"
+	"statnet/roles/node/strap"
 	"statnet/test/fsmtest"
 	"statnet/test/must"
 )

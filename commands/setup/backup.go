@@ -9,10 +9,10 @@ import (
 
 	"statnet/config"
 	"statnet/crypto/pki"
-	"statnet/internal/backup"
 	"statnet/internal/cli"
 	"statnet/internal/disk"
-	"statnet/internal/node"
+	"statnet/roles/node"
+	"statnet/roles/node/backup"
 )
 
 // filesOf lists the files of a node's backup.

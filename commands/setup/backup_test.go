@@ -13,10 +13,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"statnet/config"
-	"statnet/internal/backup"
 	"statnet/internal/cli"
 	"statnet/internal/host"
-	"statnet/internal/node"
+	"statnet/roles/node"
+	"statnet/roles/node/backup"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )

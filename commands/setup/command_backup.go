@@ -11,9 +11,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"statnet/config"
-	"statnet/internal/backup"
 	"statnet/internal/cli"
-	"statnet/internal/node/nodeconfig"
+	"statnet/roles/node/backup"
+	"statnet/roles/node/nodeconfig"
 )
 
 // backupCommand returns `statnet backup`, which saves a node's identity and configuration.

@@ -13,9 +13,9 @@ import (
 
 	"statnet/config"
 	"statnet/internal/cli"
-	"statnet/internal/node"
-	"statnet/internal/node/nodeconfig"
 	"statnet/roles/gateway/intake"
+	"statnet/roles/node"
+	"statnet/roles/node/nodeconfig"
 )
 
 // configCommand returns `statnet config`. Its help documents every key, so that `statnet help

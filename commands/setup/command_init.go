@@ -12,8 +12,8 @@ import (
 
 	"statnet/config"
 	"statnet/internal/cli"
-	"statnet/internal/node/nodeconfig"
-	"statnet/internal/provision"
+	"statnet/roles/node/nodeconfig"
+	"statnet/roles/node/provision"
 )
 
 // initCommand returns `statnet init`, which writes a deployable cluster into a directory.

@@ -8,7 +8,7 @@ import (
 
 	"statnet/config"
 	"statnet/internal/cli"
-	"statnet/internal/node/nodeconfig"
+	"statnet/roles/node/nodeconfig"
 )
 
 // installCommand returns `statnet install`, which copies a node's folder to where services and

@@ -10,7 +10,7 @@ import (
 
 	"statnet/config"
 	"statnet/internal/cli"
-	"statnet/internal/node/nodeconfig"
+	"statnet/roles/node/nodeconfig"
 )
 
 // applyCommand is `statnet config apply`, which the package also runs at every update.

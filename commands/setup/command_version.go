@@ -11,8 +11,8 @@ import (
 	"statnet/config"
 	"statnet/crypto/zk"
 	"statnet/internal/cli"
-	"statnet/internal/node"
-	"statnet/internal/node/nodeconfig"
+	"statnet/roles/node"
+	"statnet/roles/node/nodeconfig"
 )
 
 // versionCommand returns `statnet version`. With --config it also shows the node's proof keys, and

@@ -13,11 +13,11 @@ import (
 	"github.com/spf13/pflag"
 
 	"statnet/config"
-	"statnet/internal/backup"
 	"statnet/internal/cli"
-	"statnet/internal/node"
-	"statnet/internal/node/nodeconfig"
 	"statnet/roles/gateway"
+	"statnet/roles/node"
+	"statnet/roles/node/backup"
+	"statnet/roles/node/nodeconfig"
 	"statnet/wire"
 )
 

@@ -17,8 +17,8 @@ import (
 	"statnet/crypto/pki"
 	"statnet/internal/cli"
 	"statnet/internal/disk"
-	"statnet/internal/node"
-	"statnet/internal/node/nodeconfig"
+	"statnet/roles/node"
+	"statnet/roles/node/nodeconfig"
 )
 
 // The data directory and user that the systemd services expect.

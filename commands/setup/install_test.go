@@ -13,7 +13,7 @@ import (
 
 	"statnet/config"
 	"statnet/internal/cli"
-	"statnet/internal/node/nodeconfig"
+	"statnet/roles/node/nodeconfig"
 	"statnet/test/must"
 )
 

@@ -16,9 +16,9 @@ import (
 	"github.com/spf13/pflag"
 
 	"statnet/config"
-	"statnet/internal/backup"
 	"statnet/internal/cli"
 	"statnet/internal/disk"
+	"statnet/roles/node/backup"
 )
 
 // A doctor's records are the files of her data directory that cannot be made again. Years of them fill gigabytes, so a restore

@@ -12,8 +12,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"statnet/config"
-	"statnet/internal/backup"
 	"statnet/internal/cli"
+	"statnet/roles/node/backup"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )

@@ -13,10 +13,10 @@ import (
 	"github.com/spf13/pflag"
 
 	"statnet/config"
-	"statnet/internal/backup"
-	"statnet/internal/node"
-	"statnet/internal/node/nodeconfig"
 	"statnet/roles/gateway"
+	"statnet/roles/node"
+	"statnet/roles/node/backup"
+	"statnet/roles/node/nodeconfig"
 )
 
 // gatewayRestore installs a gateway from its unpacked backup file, with the newest assignments:

@@ -14,7 +14,7 @@ import (
 
 	"statnet/config"
 	"statnet/internal/disk"
-	"statnet/internal/node/nodeconfig"
+	"statnet/roles/node/nodeconfig"
 )
 
 // rawHCIDropIn is what the gateway's unit needs in addition for raw HCI.

@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"statnet/config"
-	"statnet/internal/node/nodeconfig"
+	"statnet/roles/node/nodeconfig"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )

@@ -7,8 +7,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"statnet/internal/cli"
-	"statnet/internal/node"
-	"statnet/internal/node/health"
+	"statnet/roles/node"
+	"statnet/roles/node/health"
 )
 
 // Command returns `statnet status`.

@@ -13,8 +13,8 @@ import (
 
 	"statnet/config"
 	"statnet/internal/cli"
-	"statnet/internal/node/health"
-	"statnet/internal/provision"
+	"statnet/roles/node/health"
+	"statnet/roles/node/provision"
 	"statnet/test/wardtest"
 	"statnet/wire"
 )

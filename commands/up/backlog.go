@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"statnet/config"
-	"statnet/internal/node/clock"
-	"statnet/internal/node/health"
+	"statnet/roles/node/clock"
+	"statnet/roles/node/health"
 )
 
 // backlogInterval is the least time between two reports of the gateways' progress.

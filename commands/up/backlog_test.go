@@ -7,7 +7,7 @@ import (
 
 	"statnet/chain/samples"
 	"statnet/config"
-	"statnet/internal/node/health"
+	"statnet/roles/node/health"
 	"statnet/test/must"
 )
 

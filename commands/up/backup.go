@@ -16,14 +16,14 @@ import (
 	"statnet/chain/record"
 	"statnet/config"
 	"statnet/crypto/pki"
-	"statnet/internal/backup"
 	"statnet/internal/cli"
 	"statnet/internal/disk"
-	"statnet/internal/node"
-	"statnet/internal/node/clock"
-	"statnet/internal/node/health"
-	"statnet/internal/node/nodeconfig"
-	"statnet/internal/provision"
+	"statnet/roles/node"
+	"statnet/roles/node/backup"
+	"statnet/roles/node/clock"
+	"statnet/roles/node/health"
+	"statnet/roles/node/nodeconfig"
+	"statnet/roles/node/provision"
 )
 
 // backupWait bounds the wait for an issuer's round that makes no progress. It goes on afterwards.

@@ -15,9 +15,9 @@ import (
 
 	"statnet/chain/record"
 	"statnet/config"
-	"statnet/internal/backup"
 	"statnet/internal/cli"
-	"statnet/internal/provision"
+	"statnet/roles/node/backup"
+	"statnet/roles/node/provision"
 	"statnet/test/fsmtest"
 	"statnet/test/must"
 	"statnet/test/testkit"

@@ -9,8 +9,8 @@ import (
 	"statnet/config"
 	"statnet/crypto/pki"
 	"statnet/internal/disk"
-	"statnet/internal/node"
-	"statnet/internal/node/clock"
+	"statnet/roles/node"
+	"statnet/roles/node/clock"
 )
 
 // certificateLife is about that of the root. A shorter one would protect nothing: the roster revokes

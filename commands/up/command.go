@@ -15,8 +15,8 @@ import (
 
 	"statnet/config"
 	"statnet/internal/cli"
-	"statnet/internal/fleet"
-	"statnet/internal/node/nodeconfig"
+	"statnet/roles/node/fleet"
+	"statnet/roles/node/nodeconfig"
 )
 
 const help = "statnet up --help"

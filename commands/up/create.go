@@ -13,8 +13,8 @@ import (
 	"statnet/crypto/zk"
 	"statnet/internal/cli"
 	"statnet/internal/disk"
-	"statnet/internal/node/nodeconfig"
-	"statnet/internal/provision"
+	"statnet/roles/node/nodeconfig"
+	"statnet/roles/node/provision"
 )
 
 // check refuses options that could create nothing, before a folder is made.

@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"statnet/internal/cli"
-	"statnet/internal/node/nodeconfig"
+	"statnet/roles/node/nodeconfig"
 )
 
 // The desk is the operator's dashboard as a service. Whether it is on is systemd's state alone, and who may open it is

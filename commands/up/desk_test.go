@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"statnet/internal/cli"
-	"statnet/internal/node/nodeconfig"
+	"statnet/roles/node/nodeconfig"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )

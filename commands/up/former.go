@@ -10,10 +10,10 @@ import (
 
 	"statnet/config"
 	"statnet/crypto/pki"
-	"statnet/internal/backup"
 	"statnet/internal/cli"
-	"statnet/internal/node"
-	"statnet/internal/node/nodeconfig"
+	"statnet/roles/node"
+	"statnet/roles/node/backup"
+	"statnet/roles/node/nodeconfig"
 	"statnet/wire"
 )
 

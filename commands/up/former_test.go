@@ -13,10 +13,10 @@ import (
 
 	"statnet/config"
 	"statnet/crypto/pki"
-	"statnet/internal/backup"
 	"statnet/internal/cli"
-	"statnet/internal/node"
-	"statnet/internal/provision"
+	"statnet/roles/node"
+	"statnet/roles/node/backup"
+	"statnet/roles/node/provision"
 	"statnet/test/fsmtest"
 	"statnet/test/must"
 	"statnet/test/testkit"

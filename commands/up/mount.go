@@ -5,8 +5,8 @@ import (
 	"os"
 	"time"
 
-	"statnet/internal/backup"
 	"statnet/internal/cli"
+	"statnet/roles/node/backup"
 )
 
 // mountTimeout is how long a disk may take to wake up, or a NAS to answer.

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"statnet/chain"
-	"statnet/internal/node/clock"
-	"statnet/internal/node/health"
+	"statnet/roles/node/clock"
+	"statnet/roles/node/health"
 )
 
 // In an old ward the nodes may read the ledger for longer than any fixed limit, so up limits only the time without progress.

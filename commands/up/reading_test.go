@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"statnet/chain"
-	"statnet/internal/node/health"
+	"statnet/roles/node/health"
 	"statnet/test/must"
 )
 

@@ -9,9 +9,9 @@ import (
 	"statnet/chain/fsm"
 	"statnet/config"
 	"statnet/internal/cli"
-	"statnet/internal/node"
-	"statnet/internal/node/health"
-	"statnet/internal/node/nodeconfig"
+	"statnet/roles/node"
+	"statnet/roles/node/health"
+	"statnet/roles/node/nodeconfig"
 )
 
 // readyText says that the cluster runs, what it does not protect, and what to type next. sudo

@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"statnet/config"
-	"statnet/internal/node/nodeconfig"
-	"statnet/internal/provision"
+	"statnet/roles/node/nodeconfig"
+	"statnet/roles/node/provision"
 	"statnet/test/must"
 )
 

@@ -16,9 +16,9 @@ import (
 	"time"
 
 	"statnet/config"
-	"statnet/internal/backup"
 	"statnet/internal/cli"
-	"statnet/internal/node"
+	"statnet/roles/node"
+	"statnet/roles/node/backup"
 )
 
 // A rehearsal takes the steps of a restore in a scratch folder, except those that need the network. It only reads the backup,

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"statnet/config"
-	"statnet/internal/backup"
 	"statnet/internal/cli"
+	"statnet/roles/node/backup"
 )
 
 // diskClockSlack is how far the clock of the backup's disk, which dates the deposits, may be behind the ledger's.

@@ -18,9 +18,9 @@ import (
 
 	"statnet/chain/record"
 	"statnet/config"
-	"statnet/internal/backup"
 	"statnet/internal/cli"
 	"statnet/internal/disk"
+	"statnet/roles/node/backup"
 	"statnet/test/fsmtest"
 	"statnet/test/must"
 	"statnet/test/released"

@@ -13,8 +13,8 @@ import (
 
 	"statnet/chain"
 	"statnet/chain/merkle"
-	"statnet/internal/backup"
-	"statnet/internal/node"
+	"statnet/roles/node"
+	"statnet/roles/node/backup"
 	"statnet/test/must"
 	"statnet/test/released"
 	"statnet/test/testkit"

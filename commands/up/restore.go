@@ -14,12 +14,12 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/config"
-	"statnet/internal/backup"
 	"statnet/internal/cli"
 	"statnet/internal/disk"
-	"statnet/internal/node"
-	"statnet/internal/node/nodeconfig"
-	"statnet/internal/provision"
+	"statnet/roles/node"
+	"statnet/roles/node/backup"
+	"statnet/roles/node/nodeconfig"
+	"statnet/roles/node/provision"
 	"statnet/roles/verifier"
 )
 

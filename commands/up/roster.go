@@ -11,10 +11,10 @@ import (
 	"statnet/chain"
 	"statnet/chain/fsm"
 	"statnet/config"
-	"statnet/internal/node"
-	"statnet/internal/node/clock"
-	"statnet/internal/node/health"
-	"statnet/internal/node/nodeconfig"
+	"statnet/roles/node"
+	"statnet/roles/node/clock"
+	"statnet/roles/node/health"
+	"statnet/roles/node/nodeconfig"
 )
 
 // ledgerFile is up's own copy of the ledger, in the operator's data directory.

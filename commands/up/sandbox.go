@@ -11,9 +11,9 @@ import (
 	"slices"
 	"strings"
 
-	"statnet/internal/backup"
 	"statnet/internal/disk"
-	"statnet/internal/node/nodeconfig"
+	"statnet/roles/node/backup"
+	"statnet/roles/node/nodeconfig"
 )
 
 // The drop-ins of the ward's issuer. deploy/deb/postinst and deploy/deb/postrm name them too.

@@ -7,10 +7,10 @@ import (
 	"path/filepath"
 	"strings"
 
-	"statnet/internal/backup"
 	"statnet/internal/cli"
 	"statnet/internal/disk"
-	"statnet/internal/node/nodeconfig"
+	"statnet/roles/node/backup"
+	"statnet/roles/node/nodeconfig"
 )
 
 const (

@@ -18,8 +18,8 @@ import (
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/internal/disk"
-	"statnet/internal/node/health"
-	"statnet/internal/node/nodeconfig"
+	"statnet/roles/node/health"
+	"statnet/roles/node/nodeconfig"
 )
 
 // readyTimeout limits the wait for services, which go on starting afterwards. Reading the ledger does not count.

@@ -13,10 +13,10 @@ import (
 
 	"statnet/chain/fsm"
 	"statnet/config"
-	"statnet/internal/backup"
 	"statnet/internal/cli"
-	"statnet/internal/node"
-	"statnet/internal/node/clock"
+	"statnet/roles/node"
+	"statnet/roles/node/backup"
+	"statnet/roles/node/clock"
 	"statnet/wire"
 )
 

@@ -10,9 +10,9 @@ import (
 
 	"statnet/config"
 	"statnet/internal/cli"
-	"statnet/internal/node/clock"
-	"statnet/internal/node/health"
-	"statnet/internal/node/hold"
+	"statnet/roles/node/clock"
+	"statnet/roles/node/health"
+	"statnet/roles/node/hold"
 )
 
 // warnOfHold says why the verifiers hold, if they do.

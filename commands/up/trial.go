@@ -5,8 +5,8 @@ import (
 
 	"statnet/config"
 	"statnet/ecg/synth"
-	"statnet/internal/node/strap"
-	"statnet/internal/provision"
+	"statnet/roles/node/provision"
+	"statnet/roles/node/strap"
 )
 
 // trialFile describes the ward of --synthetic, apart from its patches and policy.

@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 	"statnet/config"
 	"statnet/internal/cli"
-	"statnet/internal/node/nodeconfig"
-	"statnet/internal/provision"
+	"statnet/roles/node/nodeconfig"
+	"statnet/roles/node/provision"
 )
 
 // unrestoredText says what the former computer may have had besides its nodes, which no backup holds. created is the

@@ -11,8 +11,8 @@ import (
 
 	"statnet/internal/cli"
 	"statnet/internal/disk"
-	"statnet/internal/node/health"
-	"statnet/internal/node/nodeconfig"
+	"statnet/roles/node/health"
+	"statnet/roles/node/nodeconfig"
 )
 
 // options are the flags of `statnet up`, and what it knows about its process.

@@ -13,10 +13,10 @@ import (
 
 	"statnet/config"
 	"statnet/internal/cli"
-	"statnet/internal/node"
-	"statnet/internal/node/clock"
-	"statnet/internal/node/nodeconfig"
-	"statnet/internal/provision"
+	"statnet/roles/node"
+	"statnet/roles/node/clock"
+	"statnet/roles/node/nodeconfig"
+	"statnet/roles/node/provision"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )

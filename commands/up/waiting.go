@@ -7,8 +7,8 @@ import (
 	"sync"
 	"time"
 
-	"statnet/internal/node/clock"
-	"statnet/internal/node/health"
+	"statnet/roles/node/clock"
+	"statnet/roles/node/health"
 )
 
 // waitInterval is the least time before, and between, two lines about what up waits for.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"statnet/config"
-	"statnet/internal/node/health"
+	"statnet/roles/node/health"
 	"statnet/test/must"
 	"statnet/wire"
 )

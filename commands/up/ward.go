@@ -7,8 +7,8 @@ import (
 
 	"statnet/config"
 	"statnet/internal/cli"
-	"statnet/internal/node/nodeconfig"
-	"statnet/internal/provision"
+	"statnet/roles/node/nodeconfig"
+	"statnet/roles/node/provision"
 )
 
 // The entries of a ward's folder.

@@ -18,17 +18,17 @@ func TestEveryLinkedWorkHasItsNotice(t *testing.T) {
 	must.OK(t, writeNotices("linux-armv6", file))
 	text := string(testkit.Read(t, file))
 	for part, want := range map[string]bool{
-		"\nGo runtime and standard library, go1.":      true,
-		"\ngithub.com/hashicorp/raft@v":                true,
-		"Mozilla Public License":                       true,
-		": UNLICENSE\n":                                true,
-		": internal/github.com/golang/gddo/LICENSE\n":  true, // copied into a module
-		"statnet: internal/report/inter-LICENSE.txt\n": true,
-		"statnet: ecg/rhythm/NOTICE\n":                 true,
-		"statnet: LICENSE\n":                           false,
-		"chromedp":                                     false, // only tests use it
-		"go-containerregistry":                         false, // only the release uses it
-		"third_party/svgpan":                           false, // in a linked module, but not linked
+		"\nGo runtime and standard library, go1.":           true,
+		"\ngithub.com/hashicorp/raft@v":                     true,
+		"Mozilla Public License":                            true,
+		": UNLICENSE\n":                                     true,
+		": internal/github.com/golang/gddo/LICENSE\n":       true, // copied into a module
+		"statnet: roles/querier/report/inter-LICENSE.txt\n": true,
+		"statnet: ecg/rhythm/NOTICE\n":                      true,
+		"statnet: LICENSE\n":                                false,
+		"chromedp":                                          false, // only tests use it
+		"go-containerregistry":                              false, // only the release uses it
+		"third_party/svgpan":                                false, // in a linked module, but not linked
 	} {
 		if got := strings.Contains(text, part); got != want {
 			t.Errorf("the notices contain %q: %t, want %t", part, got, want)

@@ -23,8 +23,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"statnet/config"
-	"statnet/internal/fleet"
-	"statnet/internal/provision"
+	"statnet/roles/node/fleet"
+	"statnet/roles/node/provision"
 	"statnet/roles/querier"
 	"statnet/stat"
 )

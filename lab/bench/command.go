@@ -15,10 +15,10 @@ import (
 
 	"statnet/crypto/zk"
 	"statnet/internal/cli"
-	"statnet/internal/fleet"
 	"statnet/internal/host"
-	"statnet/internal/node"
 	"statnet/lab/demo"
+	"statnet/roles/node"
+	"statnet/roles/node/fleet"
 )
 
 // Command returns `statnet bench`.

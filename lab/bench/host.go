@@ -13,9 +13,9 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"statnet/config"
-	"statnet/internal/node"
-	"statnet/internal/provision"
 	"statnet/roles/gateway"
+	"statnet/roles/node"
+	"statnet/roles/node/provision"
 )
 
 // gatewaysPerProcess limits the gateways in a shared process, since each has

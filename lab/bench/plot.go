@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"statnet/internal/report/chart"
+	"statnet/roles/querier/report/chart"
 )
 
 // plot returns an SVG of latency and CPU time against the number of gateways.

@@ -12,13 +12,13 @@ import (
 	"time"
 
 	"statnet/chain/fsm"
-	"statnet/commands/query/outcome"
 	"statnet/config"
 	"statnet/crypto/he"
-	"statnet/internal/fleet"
-	"statnet/internal/node"
-	"statnet/internal/provision"
+	"statnet/roles/node"
+	"statnet/roles/node/fleet"
+	"statnet/roles/node/provision"
 	"statnet/roles/querier"
+	"statnet/roles/querier/outcome"
 	"statnet/stat"
 )
 

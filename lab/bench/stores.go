@@ -14,7 +14,7 @@ import (
 
 	"statnet/chain/record"
 	"statnet/ecg"
-	"statnet/internal/provision"
+	"statnet/roles/node/provision"
 	"statnet/stat"
 	"statnet/store"
 )

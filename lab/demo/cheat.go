@@ -10,9 +10,9 @@ import (
 
 	"statnet/config"
 	"statnet/internal/cli"
-	"statnet/internal/fleet"
-	"statnet/internal/provision"
 	"statnet/lab/cheat"
+	"statnet/roles/node/fleet"
+	"statnet/roles/node/provision"
 )
 
 // bftVerifiers is the smallest number of verifiers that tolerates one Byzantine

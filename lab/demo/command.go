@@ -13,11 +13,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"statnet/internal/cli"
-	"statnet/internal/fleet"
 	"statnet/internal/recording"
 	"statnet/lab/cheat"
 	"statnet/lab/radio"
 	"statnet/lab/radio/patch"
+	"statnet/roles/node/fleet"
 )
 
 // Command returns `statnet demo`.

@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"statnet/internal/cli"
-	"statnet/internal/fleet"
-	"statnet/internal/provision"
+	"statnet/roles/node/fleet"
+	"statnet/roles/node/provision"
 	"statnet/test/must"
 	"statnet/test/program"
 	"statnet/test/wardtest"

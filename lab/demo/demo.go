@@ -24,8 +24,8 @@ import (
 
 	"statnet/config"
 	"statnet/internal/cli"
-	"statnet/internal/fleet"
-	"statnet/internal/provision"
+	"statnet/roles/node/fleet"
+	"statnet/roles/node/provision"
 )
 
 // startTimeout bounds the start of the cluster, most of which is spent

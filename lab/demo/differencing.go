@@ -9,7 +9,7 @@ import (
 
 	"statnet/config"
 	"statnet/internal/cli"
-	"statnet/internal/provision"
+	"statnet/roles/node/provision"
 )
 
 // A second querier, who may query only cohorts, attempts a differencing attack:

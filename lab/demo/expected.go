@@ -7,7 +7,7 @@ import (
 	"math"
 
 	"statnet/internal/cli"
-	"statnet/internal/provision"
+	"statnet/roles/node/provision"
 )
 
 // Relative tolerances between the result and the simulation, for the mean RR

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"statnet/internal/provision"
 	"statnet/lab/radio/patch"
+	"statnet/roles/node/provision"
 	"statnet/test/must"
 	"statnet/test/program"
 	"statnet/test/wardtest"

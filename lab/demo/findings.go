@@ -16,10 +16,10 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/config"
-	"statnet/internal/fleet"
-	"statnet/internal/node"
-	"statnet/internal/provision"
 	"statnet/lab/cheat"
+	"statnet/roles/node"
+	"statnet/roles/node/fleet"
+	"statnet/roles/node/provision"
 )
 
 const (

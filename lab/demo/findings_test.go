@@ -11,8 +11,8 @@ import (
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
-	"statnet/internal/fleet"
 	"statnet/lab/cheat"
+	"statnet/roles/node/fleet"
 	"statnet/test/fsmtest"
 	"statnet/test/must"
 	"statnet/test/testkit"

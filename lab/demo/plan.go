@@ -12,8 +12,8 @@ import (
 	"statnet/ecg"
 	"statnet/ecg/file"
 	"statnet/internal/cli"
-	"statnet/internal/provision"
 	"statnet/internal/recording"
+	"statnet/roles/node/provision"
 	"statnet/roles/querier"
 	"statnet/stat"
 )

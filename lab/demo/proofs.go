@@ -13,7 +13,7 @@ import (
 	"github.com/vbauerster/mpb/v8/decor"
 
 	"statnet/crypto/zk"
-	"statnet/internal/provision"
+	"statnet/roles/node/provision"
 )
 
 // cacheVariable is the environment variable that overrides the folder of the

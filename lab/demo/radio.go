@@ -10,9 +10,9 @@ import (
 
 	"statnet/config"
 	"statnet/internal/cli"
-	"statnet/internal/provision"
 	"statnet/lab/radio"
 	"statnet/lab/radio/patch"
+	"statnet/roles/node/provision"
 	"statnet/roles/querier"
 )
 

@@ -15,7 +15,7 @@ import (
 	"statnet/config"
 	"statnet/crypto/zk"
 	"statnet/internal/cli"
-	"statnet/internal/provision"
+	"statnet/roles/node/provision"
 	"statnet/stat"
 	"statnet/store"
 )

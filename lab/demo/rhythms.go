@@ -2,7 +2,7 @@ package demo
 
 import (
 	"statnet/ecg/synth"
-	"statnet/internal/provision"
+	"statnet/roles/node/provision"
 )
 
 // abnormalRhythms holds the rhythms of the patients with findings. The

@@ -13,9 +13,9 @@ import (
 	"statnet/config"
 	"statnet/ecg/synth"
 	"statnet/internal/cli"
-	"statnet/internal/fleet"
-	"statnet/internal/provision"
 	"statnet/lab/cheat"
+	"statnet/roles/node/fleet"
+	"statnet/roles/node/provision"
 )
 
 // The tour is what the demo shows without flags: five scenes on one screen.

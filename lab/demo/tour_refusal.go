@@ -8,9 +8,9 @@ import (
 	"statnet/chain"
 	"statnet/chain/fsm"
 	"statnet/chain/record"
-	"statnet/internal/node"
-	"statnet/internal/node/quorum"
-	"statnet/internal/provision"
+	"statnet/roles/node"
+	"statnet/roles/node/provision"
+	"statnet/roles/node/quorum"
 )
 
 // submitUnchecked signs a query of the ledger as another querier and submits

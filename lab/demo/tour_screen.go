@@ -14,7 +14,7 @@ import (
 	"statnet/chain/record"
 	"statnet/ecg/event"
 	"statnet/internal/cli"
-	"statnet/internal/provision"
+	"statnet/roles/node/provision"
 	"statnet/stat"
 )
 

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"statnet/internal/cli"
-	"statnet/internal/provision"
+	"statnet/roles/node/provision"
 	"statnet/stat"
 	"statnet/test/must"
 )

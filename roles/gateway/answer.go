@@ -11,9 +11,9 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/crypto/he"
-	"statnet/internal/node"
-	"statnet/internal/node/clock"
 	"statnet/roles/gateway/intake"
+	"statnet/roles/node"
+	"statnet/roles/node/clock"
 	"statnet/store"
 )
 

@@ -12,8 +12,8 @@ import (
 	"statnet/chain/record"
 	"statnet/config"
 	"statnet/crypto/zk"
-	"statnet/internal/node/health"
 	"statnet/roles/gateway/intake"
+	"statnet/roles/node/health"
 	"statnet/test/must"
 )
 

@@ -12,7 +12,7 @@ import (
 
 	"statnet/config"
 	"statnet/internal/disk"
-	"statnet/internal/node/clock"
+	"statnet/roles/node/clock"
 )
 
 // AssignmentsFile has the [Assignments] that a gateway last put into an acknowledged deposit or a backup file. It is in

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"statnet/config"
-	"statnet/internal/node/clock"
+	"statnet/roles/node/clock"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )

@@ -10,10 +10,10 @@ import (
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/internal/host"
-	"statnet/internal/node"
-	"statnet/internal/node/nodeconfig"
 	"statnet/roles/gateway/intake"
 	"statnet/roles/gateway/intake/bluetooth"
+	"statnet/roles/node"
+	"statnet/roles/node/nodeconfig"
 )
 
 // Command returns the `statnet gateway` command.

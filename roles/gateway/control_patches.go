@@ -8,9 +8,9 @@ import (
 	"path/filepath"
 
 	"statnet/config"
-	"statnet/internal/node/health"
 	"statnet/roles/gateway/control"
 	"statnet/roles/gateway/intake"
+	"statnet/roles/node/health"
 	"statnet/store"
 )
 

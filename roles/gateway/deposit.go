@@ -12,7 +12,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"statnet/chain/record"
-	"statnet/internal/backup"
+	"statnet/roles/node/backup"
 	"statnet/store"
 )
 

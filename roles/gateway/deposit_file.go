@@ -11,8 +11,8 @@ import (
 	"path/filepath"
 
 	"statnet/config"
-	"statnet/internal/backup"
 	"statnet/roles/gateway/intake"
+	"statnet/roles/node/backup"
 	"statnet/store"
 	"statnet/wire"
 )

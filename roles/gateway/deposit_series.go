@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"statnet/chain/fsm"
-	"statnet/internal/backup"
+	"statnet/roles/node/backup"
 	"statnet/store"
 	"statnet/wire"
 )

@@ -13,7 +13,7 @@ import (
 	"statnet/crypto/zk"
 	"statnet/ecg"
 	"statnet/ecg/strip"
-	"statnet/internal/backup"
+	"statnet/roles/node/backup"
 	"statnet/store"
 	"statnet/test/level"
 	"statnet/test/must"

@@ -10,7 +10,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 
 	"statnet/ecg"
-	"statnet/internal/backup"
+	"statnet/roles/node/backup"
 	"statnet/test/fsmtest"
 	"statnet/test/must"
 	"statnet/test/testkit"

@@ -7,8 +7,8 @@ import (
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
-	"statnet/internal/node/contributor"
 	"statnet/roles/gateway/intake"
+	"statnet/roles/node/contributor"
 	"statnet/store"
 	"statnet/wire"
 )

@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
-	"statnet/internal/node/contributor"
 	"statnet/roles/gateway/intake"
+	"statnet/roles/node/contributor"
 	"statnet/test/must"
 	"statnet/wire"
 )

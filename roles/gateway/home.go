@@ -7,8 +7,8 @@ import (
 
 	"statnet/chain/fsm"
 	"statnet/config"
-	"statnet/internal/node"
-	"statnet/internal/node/queries"
+	"statnet/roles/node"
+	"statnet/roles/node/queries"
 	"statnet/wire"
 )
 

@@ -3,8 +3,8 @@ package gateway
 import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
-	"statnet/internal/node/metrics"
 	"statnet/roles/gateway/intake"
+	"statnet/roles/node/metrics"
 )
 
 // metrics returns the gateway's monitoring metrics. None describes an individual patient.

@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	"statnet/internal/node/clock"
 	"statnet/roles/gateway/control"
+	"statnet/roles/node/clock"
 )
 
 // patchClock timestamps heartbeats with the machine's time. It also checks that time against the

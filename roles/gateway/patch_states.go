@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"statnet/internal/node/health"
 	"statnet/roles/gateway/intake"
+	"statnet/roles/node/health"
 )
 
 // patchStates returns the state of each patient whom the gateway holds or has a patch for, and of each free strap.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"statnet/internal/node/health"
+	"statnet/roles/node/health"
 )
 
 // Patch reports are sent once a minute and soon after a change.

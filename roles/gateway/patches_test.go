@@ -10,8 +10,8 @@ import (
 	"statnet/chain/record"
 	"statnet/config"
 	"statnet/crypto/pki"
-	"statnet/internal/node/health"
 	"statnet/roles/gateway/intake"
+	"statnet/roles/node/health"
 	"statnet/test/must"
 )
 

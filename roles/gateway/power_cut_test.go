@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"statnet/internal/node/clock"
+	"statnet/roles/node/clock"
 	"statnet/test/must"
 )
 

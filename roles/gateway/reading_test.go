@@ -16,10 +16,10 @@ import (
 
 	"statnet/chain"
 	"statnet/config"
-	"statnet/internal/backup"
 	"statnet/internal/cli"
-	"statnet/internal/node"
-	"statnet/internal/node/nodeconfig"
+	"statnet/roles/node"
+	"statnet/roles/node/backup"
+	"statnet/roles/node/nodeconfig"
 	"statnet/store"
 	"statnet/test/fsmtest"
 	"statnet/test/ledgerward"

@@ -13,7 +13,7 @@ import (
 	"statnet/chain/record"
 	"statnet/config"
 	"statnet/ecg"
-	"statnet/internal/backup"
+	"statnet/roles/node/backup"
 	"statnet/store"
 	"statnet/test/must"
 	"statnet/test/released"

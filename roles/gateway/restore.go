@@ -15,10 +15,10 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/config"
-	"statnet/internal/backup"
 	"statnet/internal/cli"
-	"statnet/internal/node"
 	"statnet/roles/gateway/intake"
+	"statnet/roles/node"
+	"statnet/roles/node/backup"
 	"statnet/store"
 	"statnet/wire"
 )

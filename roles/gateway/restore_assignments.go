@@ -12,9 +12,9 @@ import (
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/internal/disk"
-	"statnet/internal/node/nodeconfig"
-	"statnet/internal/node/strap"
 	"statnet/roles/gateway/intake"
+	"statnet/roles/node/nodeconfig"
+	"statnet/roles/node/strap"
 )
 
 // A restore installs the node.yaml of a backup file before it can ask for the deposits. Until it has compared the two, the

@@ -6,8 +6,8 @@ import (
 	"io"
 
 	"statnet/config"
-	"statnet/internal/backup"
 	"statnet/internal/cli"
+	"statnet/roles/node/backup"
 )
 
 // ErrOtherKey means that a gateway's deposits are encrypted with a key that it does not have.

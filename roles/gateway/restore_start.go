@@ -10,9 +10,9 @@ import (
 	"statnet/chain/record"
 	"statnet/config"
 	"statnet/internal/cli"
-	"statnet/internal/node"
-	"statnet/internal/node/clock"
-	"statnet/internal/node/nodeconfig"
+	"statnet/roles/node"
+	"statnet/roles/node/clock"
+	"statnet/roles/node/nodeconfig"
 	"statnet/store"
 )
 

@@ -15,7 +15,7 @@ import (
 	"statnet/chain/record"
 	"statnet/config"
 	"statnet/crypto/he"
-	"statnet/internal/node"
+	"statnet/roles/node"
 )
 
 // TestAShortFaultIsNoRefusal checks that temporary errors are retried until the deadline,

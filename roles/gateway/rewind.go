@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"statnet/chain/record"
-	"statnet/internal/node/clock"
 	"statnet/roles/gateway/intake"
+	"statnet/roles/node/clock"
 	"statnet/store"
 )
 

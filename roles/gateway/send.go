@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"statnet/chain/fsm"
-	"statnet/internal/node/quorum"
+	"statnet/roles/node/quorum"
 	"statnet/store"
 )
 

@@ -16,7 +16,7 @@ import (
 
 	"statnet/chain/fsm"
 	"statnet/ecg"
-	"statnet/internal/backup"
+	"statnet/roles/node/backup"
 	"statnet/stat"
 	"statnet/store"
 	"statnet/test/fsmtest"

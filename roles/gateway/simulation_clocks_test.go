@@ -9,7 +9,7 @@ import (
 	"statnet/chain/note"
 	"statnet/chain/record"
 	"statnet/ecg"
-	"statnet/internal/node/hold"
+	"statnet/roles/node/hold"
 	"statnet/store"
 	"statnet/test/fsmtest"
 	"statnet/test/level"

@@ -14,7 +14,7 @@ import (
 	"statnet/config"
 	"statnet/crypto/he"
 	"statnet/crypto/zk"
-	"statnet/internal/backup"
+	"statnet/roles/node/backup"
 	"statnet/stat"
 	"statnet/store"
 	"statnet/test/fsmtest"

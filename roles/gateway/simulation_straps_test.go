@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"statnet/internal/node/health"
-	"statnet/internal/node/strap"
+	"statnet/roles/node/health"
+	"statnet/roles/node/strap"
 	"statnet/test/level"
 	"statnet/test/must"
 )

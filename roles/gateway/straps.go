@@ -9,9 +9,9 @@ import (
 
 	"statnet/chain/fsm"
 	"statnet/config"
-	"statnet/internal/node/health"
-	"statnet/internal/node/strap"
 	"statnet/roles/gateway/intake"
+	"statnet/roles/node/health"
+	"statnet/roles/node/strap"
 )
 
 // The collector never sees a label. It gets the patients' own entries of node.yaml, and each lent strap as an entry of its wearer:

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"statnet/chain/fsm"
-	"statnet/internal/node/clock"
-	"statnet/internal/node/health"
+	"statnet/roles/node/clock"
+	"statnet/roles/node/health"
 )
 
 // A copy of the ledger that is new or stale passes through old policies, whose straps have other wearers by now. A loan therefore

@@ -11,8 +11,8 @@ import (
 
 	"statnet/config"
 	"statnet/ecg"
-	"statnet/internal/node/health"
-	"statnet/internal/node/strap"
+	"statnet/roles/node/health"
+	"statnet/roles/node/strap"
 	"statnet/test/must"
 )
 

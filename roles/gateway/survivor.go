@@ -5,7 +5,7 @@ import (
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
-	"statnet/internal/backup"
+	"statnet/roles/node/backup"
 	"statnet/store"
 )
 

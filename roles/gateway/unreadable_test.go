@@ -11,7 +11,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 
 	"statnet/chain/record"
-	"statnet/internal/node/health"
+	"statnet/roles/node/health"
 	"statnet/test/must"
 )
 

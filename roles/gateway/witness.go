@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"statnet/config"
-	"statnet/internal/node"
-	"statnet/internal/node/clock"
+	"statnet/roles/node"
+	"statnet/roles/node/clock"
 	"statnet/wire"
 )
 

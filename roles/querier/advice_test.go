@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"statnet/commands/query/explain"
 	"statnet/config"
 	"statnet/internal/cli"
+	"statnet/roles/querier/explain"
 	"statnet/stat"
 	"statnet/test/must"
 )

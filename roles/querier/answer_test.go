@@ -10,7 +10,7 @@ import (
 
 	"statnet/chain/receipt"
 	"statnet/chain/record"
-	"statnet/internal/report"
+	"statnet/roles/querier/report"
 	"statnet/stat"
 	"statnet/test/fsmtest"
 	"statnet/test/must"

@@ -6,7 +6,7 @@ import (
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
-	"statnet/internal/report"
+	"statnet/roles/querier/report"
 	"statnet/stat"
 	"statnet/test/fsmtest"
 	"statnet/test/must"

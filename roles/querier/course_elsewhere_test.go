@@ -11,7 +11,7 @@ import (
 	"statnet/chain/record"
 	"statnet/crypto/zk"
 	"statnet/internal/cli"
-	"statnet/internal/report"
+	"statnet/roles/querier/report"
 	"statnet/stat"
 	"statnet/test/fsmtest"
 	"statnet/test/must"

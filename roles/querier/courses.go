@@ -12,7 +12,7 @@ import (
 	"statnet/chain/receipt"
 	"statnet/chain/record"
 	"statnet/internal/disk"
-	"statnet/internal/report"
+	"statnet/roles/querier/report"
 	"statnet/stat"
 )
 

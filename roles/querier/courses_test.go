@@ -14,7 +14,7 @@ import (
 	"statnet/chain/record"
 	"statnet/config"
 	"statnet/internal/cli"
-	"statnet/internal/report"
+	"statnet/roles/querier/report"
 	"statnet/stat"
 	"statnet/test/fsmtest"
 	"statnet/test/must"

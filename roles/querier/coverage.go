@@ -8,7 +8,7 @@ import (
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
-	"statnet/internal/report"
+	"statnet/roles/querier/report"
 )
 
 // coverage says for each patient with a stay in a window what a query requests and its result lacks.

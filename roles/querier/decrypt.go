@@ -14,9 +14,9 @@ import (
 	"statnet/chain/record"
 	"statnet/crypto/he"
 	"statnet/internal/disk"
-	"statnet/internal/node/proofkeys"
-	"statnet/internal/report"
+	"statnet/roles/node/proofkeys"
 	"statnet/roles/querier/failure"
+	"statnet/roles/querier/report"
 	"statnet/stat"
 )
 

@@ -6,10 +6,10 @@ import (
 	"testing"
 
 	"statnet/chain/fsm"
-	"statnet/commands/query/explain"
 	"statnet/config"
 	"statnet/internal/cli"
-	"statnet/internal/provision"
+	"statnet/roles/node/provision"
+	"statnet/roles/querier/explain"
 	"statnet/test/must"
 	"statnet/test/wardtest"
 	"statnet/wire"

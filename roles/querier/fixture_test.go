@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"statnet/commands/query/explain"
 	"statnet/crypto/he"
 	"statnet/internal/cli"
+	"statnet/roles/querier/explain"
 	"statnet/test/fsmtest"
 	"statnet/test/must"
 	"statnet/test/queriertest"

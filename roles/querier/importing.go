@@ -3,7 +3,7 @@ package querier
 import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
-	"statnet/internal/report"
+	"statnet/roles/querier/report"
 )
 
 // importWarnings names the gateways that are missing from a result because of their import, in

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"statnet/chain/record"
-	"statnet/internal/report"
+	"statnet/roles/querier/report"
 	"statnet/test/queriertest"
 )
 

@@ -11,7 +11,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/receipt"
 	"statnet/chain/record"
-	"statnet/internal/report"
+	"statnet/roles/querier/report"
 	"statnet/stat"
 )
 

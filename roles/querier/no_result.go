@@ -8,8 +8,8 @@ import (
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
-	"statnet/internal/report"
 	"statnet/roles/querier/failure"
+	"statnet/roles/querier/report"
 )
 
 // lackingError is a [failure.ErrNoResult] that knows why some of the window is missing.

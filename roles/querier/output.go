@@ -7,7 +7,7 @@ import (
 
 	"statnet/chain/fsm"
 	"statnet/config"
-	"statnet/internal/report"
+	"statnet/roles/querier/report"
 )
 
 // individualLevel reports whether the result of a query is individual-level data: the querier has

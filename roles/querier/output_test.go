@@ -14,7 +14,7 @@ import (
 	"statnet/chain/receipt"
 	"statnet/chain/record"
 	"statnet/internal/cli"
-	"statnet/internal/report"
+	"statnet/roles/querier/report"
 	"statnet/stat"
 	"statnet/test/fsmtest"
 	"statnet/test/must"

@@ -7,8 +7,8 @@ import (
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
-	"statnet/internal/report"
 	"statnet/roles/querier/failure"
+	"statnet/roles/querier/report"
 	"statnet/stat"
 )
 

@@ -7,9 +7,9 @@ import (
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
-	"statnet/commands/query/explain"
 	"statnet/internal/cli"
-	"statnet/internal/report"
+	"statnet/roles/querier/explain"
+	"statnet/roles/querier/report"
 	"statnet/stat"
 	"statnet/test/fsmtest"
 	"statnet/test/must"

@@ -11,7 +11,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/config"
-	"statnet/internal/node/strap"
+	"statnet/roles/node/strap"
 	"statnet/roles/querier/failure"
 	"statnet/stat"
 )

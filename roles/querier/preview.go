@@ -10,9 +10,9 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/note"
 	"statnet/chain/record"
-	"statnet/internal/node"
-	"statnet/internal/report"
+	"statnet/roles/node"
 	"statnet/roles/querier/failure"
+	"statnet/roles/querier/report"
 	"statnet/stat"
 )
 

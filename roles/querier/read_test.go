@@ -18,7 +18,7 @@ import (
 	"statnet/config"
 	"statnet/crypto/pki"
 	"statnet/internal/cli"
-	"statnet/internal/report"
+	"statnet/roles/querier/report"
 	"statnet/test/released"
 	"statnet/test/testkit"
 )

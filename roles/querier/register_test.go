@@ -12,8 +12,8 @@ import (
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
-	"statnet/commands/query/explain"
 	"statnet/internal/cli"
+	"statnet/roles/querier/explain"
 	"statnet/stat"
 	"statnet/test/fsmtest"
 )

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"statnet/internal/node/clock"
+	"statnet/roles/node/clock"
 )
 
 // The pause between retries doubles from firstPause to longestPause.

@@ -9,9 +9,9 @@ import (
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
-	"statnet/internal/node"
-	"statnet/internal/node/clock"
-	"statnet/internal/node/quorum"
+	"statnet/roles/node"
+	"statnet/roles/node/clock"
+	"statnet/roles/node/quorum"
 	"statnet/roles/querier/failure"
 	"statnet/stat"
 )

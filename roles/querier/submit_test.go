@@ -12,7 +12,7 @@ import (
 	"statnet/chain/record"
 	"statnet/config"
 	"statnet/internal/cli"
-	"statnet/internal/provision"
+	"statnet/roles/node/provision"
 	"statnet/stat"
 	"statnet/test/fsmtest"
 	"statnet/test/must"

@@ -9,7 +9,7 @@ import (
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
-	"statnet/internal/report"
+	"statnet/roles/querier/report"
 )
 
 // plannedEpochs counts, as a verifier planned it, the patient-epochs that were recorded in a window

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"statnet/internal/node"
+	"statnet/roles/node"
 	"statnet/roles/querier/failure"
 )
 

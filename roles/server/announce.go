@@ -8,7 +8,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"statnet/chain/fsm"
-	"statnet/internal/node/queries"
+	"statnet/roles/node/queries"
 )
 
 // announceEvery is the interval between two announcements for a query, and the timeout of each.

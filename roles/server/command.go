@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"statnet/internal/host"
-	"statnet/internal/node"
+	"statnet/roles/node"
 )
 
 // Command returns `statnet server`.

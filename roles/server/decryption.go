@@ -11,7 +11,7 @@ import (
 	"statnet/chain/keys"
 	"statnet/chain/record"
 	"statnet/crypto/he"
-	"statnet/internal/node/queries"
+	"statnet/roles/node/queries"
 	"statnet/wire"
 )
 

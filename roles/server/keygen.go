@@ -12,8 +12,8 @@ import (
 	"statnet/chain/record"
 	"statnet/crypto/he"
 	"statnet/crypto/zk"
-	"statnet/internal/node/queries"
-	"statnet/internal/node/quorum"
+	"statnet/roles/node/queries"
+	"statnet/roles/node/quorum"
 )
 
 // spareDecryptions is how many decryptions a key generation has left when the next one is started, so

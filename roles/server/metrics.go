@@ -6,7 +6,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/config"
 	"statnet/crypto/he"
-	"statnet/internal/node/metrics"
+	"statnet/roles/node/metrics"
 )
 
 // metrics returns this server's Prometheus samples.

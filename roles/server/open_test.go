@@ -14,7 +14,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/crypto/he"
 	"statnet/internal/cli"
-	"statnet/internal/provision"
+	"statnet/roles/node/provision"
 	"statnet/test/fsmtest"
 	"statnet/test/must"
 	"statnet/test/testkit"

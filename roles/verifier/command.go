@@ -12,7 +12,7 @@ import (
 	"statnet/internal/cli"
 	"statnet/internal/disk"
 	"statnet/internal/host"
-	"statnet/internal/node"
+	"statnet/roles/node"
 )
 
 // Command returns `statnet verifier`.

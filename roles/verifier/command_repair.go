@@ -12,8 +12,8 @@ import (
 	"statnet/chain/consensus"
 	"statnet/internal/cli"
 	"statnet/internal/disk"
-	"statnet/internal/node"
-	"statnet/internal/node/nodeconfig"
+	"statnet/roles/node"
+	"statnet/roles/node/nodeconfig"
 )
 
 // repairTimeout bounds a repair. A year of one ward's ledger takes a few minutes.

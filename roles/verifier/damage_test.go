@@ -14,7 +14,7 @@ import (
 	"statnet/chain/record"
 	"statnet/chain/samples"
 	"statnet/internal/disk"
-	"statnet/internal/provision"
+	"statnet/roles/node/provision"
 	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/test/wardtest"

@@ -10,7 +10,7 @@ import (
 	"statnet/chain"
 	"statnet/chain/fsm"
 	"statnet/chain/record"
-	"statnet/internal/node/clock"
+	"statnet/roles/node/clock"
 )
 
 // evidenceStagger separates the verifiers' turns to file evidence, in roster order. One record

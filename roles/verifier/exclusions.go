@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"statnet/chain/record"
-	"statnet/internal/node/clock"
+	"statnet/roles/node/clock"
 	"statnet/wire"
 )
 

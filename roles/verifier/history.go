@@ -8,7 +8,7 @@ import (
 	"statnet/chain/disclosure"
 	"statnet/chain/fsm"
 	"statnet/chain/record"
-	"statnet/internal/node/clock"
+	"statnet/roles/node/clock"
 )
 
 // withHistory calls f, which uses the planner, with the ledger's state. It calls f again each time

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"statnet/chain/record"
-	"statnet/internal/node/clock"
-	"statnet/internal/node/hold"
+	"statnet/roles/node/clock"
+	"statnet/roles/node/hold"
 	"statnet/wire"
 )
 

@@ -8,8 +8,8 @@ import (
 
 	"statnet/chain/fsm"
 	"statnet/chain/note"
-	"statnet/internal/node/clock"
-	"statnet/internal/node/hold"
+	"statnet/roles/node/clock"
+	"statnet/roles/node/hold"
 	"statnet/test/fsmtest"
 	"statnet/test/must"
 	"statnet/test/testkit"

@@ -9,7 +9,7 @@ import (
 	"statnet/chain/answers"
 	"statnet/chain/fsm"
 	"statnet/chain/record"
-	"statnet/internal/node/clock"
+	"statnet/roles/node/clock"
 	"statnet/wire"
 )
 

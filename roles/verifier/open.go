@@ -20,9 +20,9 @@ import (
 	"statnet/config"
 	"statnet/crypto/pki"
 	"statnet/internal/disk"
-	"statnet/internal/node"
-	"statnet/internal/node/contributor"
-	"statnet/internal/node/hold"
+	"statnet/roles/node"
+	"statnet/roles/node/contributor"
+	"statnet/roles/node/hold"
 	"statnet/wire"
 )
 

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"statnet/chain/consensus"
-	"statnet/internal/node"
+	"statnet/roles/node"
 )
 
 // Rebuild fills the data directory of a verifier that has not run there from the files of a backup.Rebuild in the folder

@@ -17,8 +17,8 @@ import (
 	"statnet/chain/samples"
 	"statnet/config"
 	"statnet/internal/cli"
-	"statnet/internal/node/contributor"
-	"statnet/internal/node/metrics"
+	"statnet/roles/node/contributor"
+	"statnet/roles/node/metrics"
 	"statnet/wire"
 )
 

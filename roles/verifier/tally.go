@@ -11,7 +11,7 @@ import (
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
-	"statnet/internal/node/queries"
+	"statnet/roles/node/queries"
 	"statnet/wire"
 )
 

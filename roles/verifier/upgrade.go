@@ -11,7 +11,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/internal/fanout"
-	"statnet/internal/node/clock"
+	"statnet/roles/node/clock"
 	"statnet/wire"
 )
 

@@ -7,7 +7,7 @@ import (
 
 	"statnet/chain/fsm"
 	"statnet/crypto/he"
-	"statnet/internal/provision"
+	"statnet/roles/node/provision"
 	"statnet/test/wardtest"
 	"statnet/wire"
 )

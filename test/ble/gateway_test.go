@@ -15,9 +15,9 @@ import (
 
 	"statnet/config"
 	"statnet/ecg"
-	"statnet/internal/fleet"
-	"statnet/internal/provision"
 	"statnet/lab/radio"
+	"statnet/roles/node/fleet"
+	"statnet/roles/node/provision"
 	"statnet/store"
 	"statnet/test/must"
 	"statnet/test/testkit"

@@ -15,11 +15,11 @@ import (
 	"time"
 
 	"statnet/ecg/ble"
-	"statnet/internal/node/clock"
 	"statnet/lab/radio"
 	"statnet/lab/radio/patch"
 	"statnet/lab/radio/shim"
 	"statnet/roles/gateway/intake/bluetooth"
+	"statnet/roles/node/clock"
 	"statnet/test/must"
 	"statnet/test/program"
 	"statnet/test/testkit"

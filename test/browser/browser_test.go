@@ -22,7 +22,7 @@ import (
 	"github.com/chromedp/cdproto/page"
 	"github.com/chromedp/chromedp"
 
-	"statnet/internal/fleet"
+	"statnet/roles/node/fleet"
 	"statnet/test/must"
 	"statnet/test/program"
 	"statnet/test/testkit"

@@ -18,7 +18,7 @@ import (
 	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/chromedp"
 
-	"statnet/internal/provision"
+	"statnet/roles/node/provision"
 	"statnet/stat"
 	"statnet/test/courses"
 	"statnet/test/must"

@@ -21,7 +21,7 @@ import (
 
 	"statnet/chain"
 	"statnet/chain/record"
-	"statnet/internal/fleet"
+	"statnet/roles/node/fleet"
 	"statnet/test/fsmtest"
 	"statnet/test/level"
 	"statnet/test/must"

@@ -13,9 +13,9 @@ import (
 	"time"
 
 	"statnet/chain/record"
-	"statnet/commands/query/outcome"
 	"statnet/internal/disk"
-	"statnet/internal/report"
+	"statnet/roles/querier/outcome"
+	"statnet/roles/querier/report"
 	"statnet/stat"
 	"statnet/test/fsmtest"
 )

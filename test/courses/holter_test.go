@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"statnet/internal/report"
+	"statnet/roles/querier/report"
 )
 
 func TestEachCaseHasItsEventFirstWithAStrip(t *testing.T) {

@@ -15,7 +15,7 @@ import (
 
 	"statnet/commands"
 	"statnet/config"
-	"statnet/internal/node/nodeconfig"
+	"statnet/roles/node/nodeconfig"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )

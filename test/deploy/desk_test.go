@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"statnet/commands"
-	"statnet/internal/node/nodeconfig"
+	"statnet/roles/node/nodeconfig"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )

@@ -14,7 +14,7 @@ import (
 	"statnet/config"
 	"statnet/ecg/event"
 	"statnet/ecg/synth"
-	"statnet/internal/provision"
+	"statnet/roles/node/provision"
 	"statnet/stat"
 	"statnet/test/level"
 	"statnet/test/must"

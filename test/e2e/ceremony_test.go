@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"statnet/internal/node/health"
+	"statnet/roles/node/health"
 	"statnet/test/testkit"
 )
 

@@ -11,7 +11,7 @@ import (
 	"statnet/chain/course"
 	"statnet/config"
 	"statnet/ecg/event"
-	"statnet/internal/provision"
+	"statnet/roles/node/provision"
 	"statnet/stat"
 	"statnet/test/level"
 )

@@ -17,10 +17,10 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"statnet/internal/fleet"
-	"statnet/internal/node/health"
-	"statnet/internal/report"
+	"statnet/roles/node/fleet"
+	"statnet/roles/node/health"
 	"statnet/roles/querier"
+	"statnet/roles/querier/report"
 	"statnet/stat"
 	"statnet/test/must"
 	"statnet/test/program"

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"statnet/config"
-	"statnet/internal/provision"
+	"statnet/roles/node/provision"
 	"statnet/test/must"
 )
 

@@ -18,8 +18,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"statnet/config"
-	"statnet/internal/fleet"
-	"statnet/internal/provision"
+	"statnet/roles/node/fleet"
+	"statnet/roles/node/provision"
 	"statnet/test/fsmtest"
 	"statnet/test/level"
 	"statnet/test/must"

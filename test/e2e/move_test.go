@@ -16,7 +16,7 @@ import (
 
 	"statnet/config"
 	"statnet/ecg/event"
-	"statnet/internal/provision"
+	"statnet/roles/node/provision"
 	"statnet/stat"
 	"statnet/store"
 	"statnet/test/level"

@@ -16,7 +16,7 @@ import (
 
 	"statnet/chain/record"
 	"statnet/config"
-	"statnet/internal/provision"
+	"statnet/roles/node/provision"
 	"statnet/stat"
 	"statnet/test/level"
 	"statnet/test/must"

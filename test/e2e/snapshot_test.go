@@ -14,7 +14,7 @@ import (
 
 	"statnet/config"
 	"statnet/crypto/pki"
-	"statnet/internal/provision"
+	"statnet/roles/node/provision"
 	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/program"

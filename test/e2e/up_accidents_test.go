@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"statnet/config"
-	"statnet/internal/provision"
+	"statnet/roles/node/provision"
 	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/wire"

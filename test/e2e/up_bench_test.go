@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"statnet/internal/node/health"
+	"statnet/roles/node/health"
 	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"statnet/config"
-	"statnet/internal/node/contributor"
-	"statnet/internal/node/health"
+	"statnet/roles/node/contributor"
+	"statnet/roles/node/health"
 	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/program"

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"statnet/config"
-	"statnet/internal/node/health"
+	"statnet/roles/node/health"
 	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/program"

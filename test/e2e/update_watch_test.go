@@ -19,8 +19,8 @@ import (
 	"time"
 
 	"statnet/config"
-	"statnet/internal/node"
-	"statnet/internal/node/clock"
+	"statnet/roles/node"
+	"statnet/roles/node/clock"
 	"statnet/test/must"
 	"statnet/test/program"
 	"statnet/test/testkit"

@@ -11,5 +11,5 @@ if [ ! -d "$cache/node_modules/@medplum/definitions" ]; then
 fi
 bundles=$(mktemp -d)
 trap 'rm -r "$bundles"' EXIT
-BUNDLES="$bundles" go test -count=1 ./internal/report
+BUNDLES="$bundles" go test -count=1 ./roles/querier/report
 node test/fhir/check.mjs "$cache" "$bundles"/*.json

@@ -11,7 +11,7 @@ import (
 	"statnet/chain/record"
 	"statnet/config"
 	"statnet/ecg/event"
-	"statnet/internal/report"
+	"statnet/roles/querier/report"
 	"statnet/stat"
 	"statnet/test/must"
 )

@@ -16,7 +16,7 @@ import (
 	"statnet/commands"
 	"statnet/crypto/pki"
 	"statnet/internal/cli"
-	"statnet/internal/provision"
+	"statnet/roles/node/provision"
 	"statnet/roles/querier"
 	"statnet/stat"
 	"statnet/test/must"

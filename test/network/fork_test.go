@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"statnet/internal/cli"
-	"statnet/internal/node"
 	"statnet/lab/cheat/double"
+	"statnet/roles/node"
 	"statnet/stat"
 	"statnet/test/level"
 	"statnet/test/must"

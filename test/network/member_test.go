@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"statnet/config"
-	"statnet/internal/node"
-	"statnet/internal/provision"
 	"statnet/lab/cheat/double"
 	"statnet/roles/gateway"
+	"statnet/roles/node"
+	"statnet/roles/node/provision"
 	"statnet/roles/server"
 	"statnet/roles/verifier"
 	"statnet/test/testkit"

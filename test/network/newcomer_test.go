@@ -10,7 +10,7 @@ import (
 
 	"statnet/config"
 	"statnet/crypto/pki"
-	"statnet/internal/provision"
+	"statnet/roles/node/provision"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )

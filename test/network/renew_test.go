@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"statnet/crypto/pki"
-	"statnet/internal/node"
+	"statnet/roles/node"
 	"statnet/stat"
 )
 

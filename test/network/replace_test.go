@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"statnet/internal/cli"
-	"statnet/internal/provision"
+	"statnet/roles/node/provision"
 	"statnet/roles/querier"
 	"statnet/stat"
 	"statnet/test/level"

@@ -15,7 +15,7 @@ import (
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
-	"statnet/internal/backup"
+	"statnet/roles/node/backup"
 	"statnet/stat"
 	"statnet/test/fsmtest"
 	"statnet/test/must"

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"statnet/commands/query/outcome"
+	"statnet/roles/querier/outcome"
 	"statnet/stat"
 	"statnet/test/must"
 	"statnet/test/testkit"

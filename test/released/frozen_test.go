@@ -16,8 +16,8 @@ import (
 	"statnet/commands/roster"
 	"statnet/crypto/he"
 	"statnet/crypto/zk/ceremony"
-	"statnet/internal/node/health"
 	"statnet/roles/gateway/intake/bluetooth"
+	"statnet/roles/node/health"
 	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/wire"
@@ -57,9 +57,9 @@ var matchedTexts = map[string][]string{
 	"chain/samples":        {"catching_up "},
 	"commands/dashboard":   {"pauses", "irregular", "slow", "fast", "confirmed", "not so", "cannot tell"},
 	"crypto/pki":           {"refuse "},
-	"internal/report":      {"ok", "look", "stop"},
-	"internal/node/clock":  {"wrong clock", "out of touch with the ledger", ": it records nothing over Bluetooth, because its clock reads ", " and its server's "},
-	"internal/node/health": {"a second machine", "suspended", "in no answer: ", "no patch"},
+	"roles/querier/report": {"ok", "look", "stop"},
+	"roles/node/clock":     {"wrong clock", "out of touch with the ledger", ": it records nothing over Bluetooth, because its clock reads ", " and its server's "},
+	"roles/node/health":    {"a second machine", "suspended", "in no answer: ", "no patch"},
 	"roles/gateway/intake": {"failed", "waiting", "running", "ended"},
 	"wire": {
 		"the node refused this node's certificate", "ok", "never", "rules", "rules_known", "rules_wait", "proof_keys",

@@ -3,8 +3,8 @@ package seeded
 // strapFaults could put a heartbeat under the wrong name, or let a change be signed that no officer meant.
 var strapFaults = []Fault{
 	// Loans in the policy and the commands.
-	{"a strap with two wearers records the first", "internal/node/strap",
-		"len(straps) == 1 && len(Borrowers(c, straps[0])) > 1", "false", "internal/node/strap", "TestADoubtRecordsNobody"},
+	{"a strap with two wearers records the first", "roles/node/strap",
+		"len(straps) == 1 && len(Borrowers(c, straps[0])) > 1", "false", "roles/node/strap", "TestADoubtRecordsNobody"},
 	{"a strap of a gateway that is off is lent", "commands/roster",
 		"return !x.IsLive(now) })", "return !x.IsLive(now) && false })", "commands/roster", "TestALoanIsRefusedWithItsCause"},
 	{"a strap is lent while its gateway records another patient", "commands/roster",
@@ -33,12 +33,12 @@ var strapFaults = []Fault{
 		"if hasOwnEntry ||", "if hasOwnEntry && false ||", "roles/gateway", "TestAPatientsOwnEntryWins"},
 
 	// The verdict and the notices.
-	{"a beat of the former strap counts for the new one", "internal/node/health",
-		"!s.LastBeat.After(s.LentSince)", "s.LastBeat.IsZero()", "internal/node/health", "TestAPatientIsRecordedOnlyByTheStrapOfThePolicy"},
-	{"a strap is free by the policy alone", "internal/node/health",
-		"case !x.IsFreeStrap():", "case false:", "internal/node/health", "TestAStrapIsFreeOnlyByPolicyAndReport"},
-	{"a strap is free by an old report", "internal/node/health",
-		"case !x.IsLive(now):", "case false:", "internal/node/health", "TestAStrapIsFreeOnlyByPolicyAndReport"},
+	{"a beat of the former strap counts for the new one", "roles/node/health",
+		"!s.LastBeat.After(s.LentSince)", "s.LastBeat.IsZero()", "roles/node/health", "TestAPatientIsRecordedOnlyByTheStrapOfThePolicy"},
+	{"a strap is free by the policy alone", "roles/node/health",
+		"case !x.IsFreeStrap():", "case false:", "roles/node/health", "TestAStrapIsFreeOnlyByPolicyAndReport"},
+	{"a strap is free by an old report", "roles/node/health",
+		"case !x.IsLive(now):", "case false:", "roles/node/health", "TestAStrapIsFreeOnlyByPolicyAndReport"},
 	{"a waiting notice names the former strap", "commands/notify",
 		"known.followSwap(x)", "", "commands/notify", "TestAWaitingNoticeNamesThePresentStrap"},
 	{"a swap is announced as a recovery", "commands/notify",

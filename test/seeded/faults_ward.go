@@ -11,12 +11,12 @@ var wardFaults = []Fault{
 		"case !a.Smooth(s):", "case false:", "ecg/rhythm", "TestNoTrueEpisodeIsDismissed"},
 	{"a second VF waits for six hours", "commands/notify",
 		"if g.isGrave() {", "if false {", "commands/notify", "TestDeferral"},
-	{"a patient who is in no report counts as recorded", "internal/node/health",
+	{"a patient who is in no report counts as recorded", "roles/node/health",
 		"Gateway: gateway, Condition: Unreported,", "Gateway: gateway, Condition: Recorded,", "commands/notify", "TestEveryPatientWhoIsNotRecordedGivesANotice"},
-	{"a patient who is in no answer counts as recorded", "internal/node/health",
+	{"a patient who is in no answer counts as recorded", "roles/node/health",
 		"return Omitted, x.State", "return Recorded, x.State", "commands/dashboard", "TestWardNamesEveryPatientWhoIsNotRecorded"},
-	{"an unknown state of a patch counts as recorded", "internal/node/health",
-		"return Unknown, fmt.Sprintf(", "return Recorded, fmt.Sprintf(", "internal/node/health", "TestStatusNamesEveryPatientWhoIsNotRecorded"},
+	{"an unknown state of a patch counts as recorded", "roles/node/health",
+		"return Unknown, fmt.Sprintf(", "return Recorded, fmt.Sprintf(", "roles/node/health", "TestStatusNamesEveryPatientWhoIsNotRecorded"},
 	{"a changing cause delays the notice about a patient", "commands/notify",
 		"p.inherit(unreported)", "", "commands/notify", "TestAChangingCauseDelaysNoNotice"},
 	{"the watch skips time that is missing", "commands/notify",
@@ -41,12 +41,12 @@ var wardFaults = []Fault{
 		"KnownBefore(s.NamedUntil(by))", "KnownBefore(nil)", "chain/disclosure", "TestARevocationReleasesNothingMore"},
 	{"the squares of a former patient are never protected", "chain/disclosure",
 		"return one.end <= a.KnownBefore(one.patient)", "return 0 < a.KnownBefore(one.patient)", "chain/disclosure", "TestSquaresProtectAFormerPatient"},
-	{"a verifier may begin a ceremony of older circuits", "internal/node/contributor",
-		"if !h.IsCurrent(c.Circuits) {", "if false {", "internal/node/contributor", "TestAVerifierCannotBeginAnOlderCeremony"},
-	{"a verifier may activate an older proof system", "internal/node/contributor",
-		"if b.System != zk.System {", "if b.System != zk.System && false {", "internal/node/contributor", "TestAVerifierCannotActivateOlderCircuits"},
+	{"a verifier may begin a ceremony of older circuits", "roles/node/contributor",
+		"if !h.IsCurrent(c.Circuits) {", "if false {", "roles/node/contributor", "TestAVerifierCannotBeginAnOlderCeremony"},
+	{"a verifier may activate an older proof system", "roles/node/contributor",
+		"if b.System != zk.System {", "if b.System != zk.System && false {", "roles/node/contributor", "TestAVerifierCannotActivateOlderCircuits"},
 	{"a turn stores files that no transcript has", "crypto/zk/ceremony",
-		"return t.complete(RoundReveal) && slices.Contains(derived, f.Name)", "return len(derived) > 0", "internal/node/contributor", "TestATurnCannotFillTheDisk"},
+		"return t.complete(RoundReveal) && slices.Contains(derived, f.Name)", "return len(derived) > 0", "roles/node/contributor", "TestATurnCannotFillTheDisk"},
 
 	// File import.
 	{"a reading of a file is accepted without the check on the whole file", "ecg/file",
@@ -99,8 +99,8 @@ var wardFaults = []Fault{
 		"utf8.RuneCountInString(note) <= maxNote", "utf8.RuneCountInString(note) >= 0", "commands/dashboard", "TestNotes"},
 
 	// Queries without --config.
-	{"a real ward queries in a doctor's name", "internal/node",
-		"len(here) != 1 || !w.IsTrial()", "len(here) != 1", "internal/node", "TestOnlyATrialHasAQuerierOfItsOwn"},
+	{"a real ward queries in a doctor's name", "roles/node",
+		"len(here) != 1 || !w.IsTrial()", "len(here) != 1", "roles/node", "TestOnlyATrialHasAQuerierOfItsOwn"},
 
 	// Five-minute rounds.
 	{"interim rounds spend a small budget", "commands/notify",

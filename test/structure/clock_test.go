@@ -22,16 +22,16 @@ var realClock = map[string]string{
 	"test/e2e/*":     "real processes; build tag e2e",
 	"test/network/*": "nodes on real sockets; the one short test fixes its window once, ten minutes back",
 
-	"commands/doctor/doctor_test.go":         certificates,
-	"commands/issuer/command_test.go":        certificates,
-	"commands/issuer/handler_test.go":        certificates,
-	"commands/patient/running_test.go":       "a gateway on real sockets; its one epoch is fixed once, an hour back",
-	"internal/node/join_test.go":             certificates,
-	"internal/node/maintain_test.go":         certificates,
-	"internal/provision/predecessor_test.go": "raft on a real socket; the genesis record is written at the same time",
-	"wire/enrol_test.go":                     certificates,
-	"wire/harness_test.go":                   certificates,
-	"wire/tls_test.go":                       certificates,
+	"commands/doctor/doctor_test.go":           certificates,
+	"commands/issuer/command_test.go":          certificates,
+	"commands/issuer/handler_test.go":          certificates,
+	"commands/patient/running_test.go":         "a gateway on real sockets; its one epoch is fixed once, an hour back",
+	"roles/node/join_test.go":                  certificates,
+	"roles/node/maintain_test.go":              certificates,
+	"roles/node/provision/predecessor_test.go": "raft on a real socket; the genesis record is written at the same time",
+	"wire/enrol_test.go":                       certificates,
+	"wire/harness_test.go":                     certificates,
+	"wire/tls_test.go":                         certificates,
 }
 
 const certificates = "real sockets cannot run in virtual time; certificates and tokens are valid relative to now"

@@ -20,9 +20,9 @@ import (
 
 const module = "statnet"
 
-// layers lists the imports that each folder is allowed. The first row whose name matches a folder
-// applies: a name ending in "/..." matches a folder and everything under it. "..." as an import allows
-// everything. To allow a new import, change a row and give the reason in the commit.
+// layers lists the folders that may import less than [order] allows. The first row whose name matches a folder
+// applies: a name ending in "/..." matches a folder and everything under it. To allow a new import, change a
+// row and give the reason in the commit.
 var layers = []struct {
 	folder string
 	may    []string
@@ -47,8 +47,8 @@ var layers = []struct {
 	// Files that must not change unnoticed; store and chain both keep some.
 	{"internal/disk", nil},
 	// These packages present a result; they do not compute it.
-	{"internal/report/chart", nil},
-	{"internal/report", []string{"internal/report/chart", "internal/cli", "stat", "ecg", "ecg/event", "chain/receipt"}},
+	{"roles/querier/report/chart", nil},
+	{"roles/querier/report", []string{"roles/querier/report/chart", "internal/cli", "stat", "ecg", "ecg/event", "chain/receipt"}},
 
 	// The radio delivers bytes and times; other packages interpret them as heartbeats.
 	{"ecg/ble", nil},
@@ -73,68 +73,54 @@ var layers = []struct {
 	{"wire", []string{"wire/pb", "crypto/pki", "config"}},
 
 	// A backup holds the ledger and its lists. The gateways' deposits are opaque to it.
-	{"internal/backup", []string{"config", "crypto/zk", "chain/...", "internal/disk"}},
+	{"roles/node/backup", []string{"config", "crypto/zk", "chain/...", "internal/disk"}},
 	{"internal/recording", []string{"ecg/file", "ecg/table", "internal/cli"}},
-	{"internal/node/metrics", []string{"internal/cli"}}, // the program's version
-	{"internal/node/nodeconfig", []string{"config", "internal/cli", "internal/disk"}},
+	{"roles/node/metrics", []string{"internal/cli"}}, // the program's version
+	{"roles/node/nodeconfig", []string{"config", "internal/cli", "internal/disk"}},
 	// fsm.Genesis is the one first record that a ledger accepts.
-	{"internal/provision", []string{"config", "crypto/pki", "crypto/zk", "chain", "chain/record", "chain/fsm", "internal/node/proofkeys", "internal/node/strap"}},
+	{"roles/node/provision", []string{"config", "crypto/pki", "crypto/zk", "chain", "chain/record", "chain/fsm", "roles/node/proofkeys", "roles/node/strap"}},
 	// `up`, the demo and the tests run nodes as child processes.
-	{"internal/fleet", []string{"internal/host", "internal/provision"}},
+	{"roles/node/fleet", []string{"internal/host", "roles/node/provision"}},
 	// A loan is read from the policy alone.
-	{"internal/node/strap", []string{"config"}},
+	{"roles/node/strap", []string{"config"}},
 	// Every role needs the ledger's time, its open queries and a way to write to it.
-	{"internal/node/clock", []string{"chain/fsm", "internal/disk", "internal/host"}},
-	{"internal/node/hold", []string{"config", "chain/fsm", "chain/note", "wire", "internal/node/clock"}},
-	{"internal/node/queries", []string{"chain/fsm", "chain/note", "chain/record"}},
-	{"internal/node/quorum", []string{"chain/fsm", "wire", "internal/node/clock", "internal/fanout"}},
-	{"internal/node/proofkeys", []string{"chain/record", "crypto/zk", "internal/disk"}},
+	{"roles/node/clock", []string{"chain/fsm", "internal/disk", "internal/host"}},
+	{"roles/node/hold", []string{"config", "chain/fsm", "chain/note", "wire", "roles/node/clock"}},
+	{"roles/node/queries", []string{"chain/fsm", "chain/note", "chain/record"}},
+	{"roles/node/quorum", []string{"chain/fsm", "wire", "roles/node/clock", "internal/fanout"}},
+	{"roles/node/proofkeys", []string{"chain/record", "crypto/zk", "internal/disk"}},
 	// A node's part in a ceremony rests on an opened node.
-	{"internal/node/contributor", []string{"config", "crypto/zk/...", "chain/...", "wire", "internal/..."}},
-	// The verdict on a ward's health rests on an opened node, and imports no role.
-	{"internal/node/health", []string{"config", "crypto/pki", "chain/...", "wire", "internal/..."}},
+	{"roles/node/contributor", []string{"config", "crypto/zk/...", "chain/...", "wire", "internal/...", "roles/node/..."}},
+	// The verdict on a ward's health rests on an opened node.
+	{"roles/node/health", []string{"config", "crypto/pki", "chain/...", "wire", "internal/...", "roles/node/..."}},
 	// Every process loads its identity, roster and connections before it takes a role.
-	{"internal/node", []string{"config", "crypto/...", "chain/...", "wire", "internal/..."}},
+	{"roles/node", []string{"config", "crypto/...", "chain/...", "wire", "internal/...", "roles/node/..."}},
 
 	// Heartbeats come from patches and go to the store; the ledger is none of its
 	// business. The process that holds the Bluetooth adapter knows no heartbeats.
 	{"roles/gateway/intake/bluetooth", []string{"config", "ecg/ble/...", "internal/cli", "internal/host"}},
 	{"roles/gateway/intake", []string{"config", "ecg/...", "store", "roles/gateway/intake/bluetooth"}},
 	{"roles/gateway/control", nil},
-	{"roles/gateway", append([]string{"roles/gateway/control", "roles/gateway/intake/..."}, below...)},
-	// The querier returns facts. Its commands choose the words and the exit code, so it has no internal/cli.
-	{"roles/querier/failure", []string{"stat", "config", "chain/fsm", "chain/record", "internal/report"}},
-	{"roles/querier", []string{"roles/querier/failure", "stat", "crypto/...", "chain/...", "wire", "config", "internal/disk", "internal/node/...", "internal/report"}},
-	{"roles/...", below}, // a role never imports another role
+	// The querier returns facts. The words and the exit code are chosen above it, so it has neither internal/cli nor explain.
+	{"roles/querier/failure", []string{"stat", "config", "chain/fsm", "chain/record", reports}},
+	{"roles/querier", []string{"roles/querier/failure", "stat", "crypto/...", "chain/...", "wire", "config", "internal/disk", "roles/node/...", reports}},
 
 	// In the laboratory, the virtual radio plays heart signals without knowing the receiver, and the
 	// list of attacks does not import the doubles that perform them.
 	{"lab/radio/...", []string{"lab/radio/...", "ecg/...", "internal/cli"}},
 	{"lab/cheat", []string{"internal/cli"}},
-	{"lab/bench", append([]string{"commands/query/outcome", "lab/...", "roles/..."}, below...)}, // it times a query as the command runs it
-	{"lab/...", append([]string{"lab/...", "roles/..."}, below...)},
 
 	// commands/root.go lists them all, the laboratory's too.
 	{"commands", []string{"commands/...", "lab/...", "roles/...", "internal/cli"}},
 	{"commands/dashboard/stick", []string{"config", "crypto/pki"}},
-	// The page Ward admits patients with the code of the commands.
-	{"commands/dashboard", append([]string{"commands/dashboard/stick", "commands/query/...", "commands/roster", "roles/..."}, below...)},
-	{"commands/notify", append([]string{"commands/dashboard", "commands/query/...", "roles/..."}, below...)},
-	{"commands/query/...", append([]string{"commands/query/...", "roles/..."}, below...)},
-	// An enrolled node's files are installed by the same code as in install.
-	{"commands/issuer", append([]string{"commands/setup", "roles/..."}, below...)},
-	// Assigning a first Bluetooth patch unblocks the adapter, as the service does at its start.
-	{"commands/patch", append([]string{"commands/setup", "roles/..."}, below...)},
-	// A restore rebuilds the verifiers' files.
-	{"commands/up", append([]string{"roles/verifier"}, below...)},
-	{"commands/...", append([]string{"roles/..."}, below...)},
+	// A restore rebuilds the verifiers' files. Otherwise up knows the roles only as processes.
+	{"commands/up", []string{"roles/verifier", "roles/node/...", "chain/...", "wire", "crypto/...", "internal/...", "config", "ecg/..."}},
 	{".", []string{"commands", "internal/cli"}},
 	{"deploy/notices", nil},
 	{"deploy/image", nil},
 	{"deploy/man", []string{"commands"}},    // writes the commands' manual pages
 	{"test/testkit", []string{"test/must"}}, // so that tests of every package may import it
 	{"test/must", nil},
-	{"test/...", []string{"..."}},
 }
 
 // ledgerTest is the one package of test helpers outside test/, where it could not import chain/internal.
@@ -143,9 +129,6 @@ const ledgerTest = "chain/internal/ledgertest"
 // isEquipment reports whether a folder holds code for tests only.
 func isEquipment(folder string) bool { return matches("test/...", folder) || folder == ledgerTest }
 
-// below lists the packages that roles, commands and the laboratory build on.
-var below = []string{"stat", "ecg/...", "crypto/...", "chain/...", "store", "wire/...", "config", "internal/..."}
-
 // keepers says which files may import a library that we keep in one place.
 var keepers = []struct {
 	dependency string
@@ -153,8 +136,8 @@ var keepers = []struct {
 	why        string
 }{
 	{"github.com/spf13/cobra", []string{"commands/root.go", "commands/usage.go", "deploy/man/*.go", "test/wardtest/command.go", "commands/*/command*.go", "lab/*/command*.go", "lab/*/*/command*.go", "roles/*/command*.go", "roles/*/*/*/command*.go"}, "commands are thin"},
-	{"github.com/spf13/viper", []string{"internal/node/nodeconfig/*.go"}, "its traps are handled in one place"},
-	{"github.com/goccy/go-yaml", []string{"config/*.go", "internal/cli/*.go", "internal/provision/*.go", "commands/ecg/*.go"}, "configuration is read in one place; `statnet ecg` reads a developer's tuning file, which is none"},
+	{"github.com/spf13/viper", []string{"roles/node/nodeconfig/*.go"}, "its traps are handled in one place"},
+	{"github.com/goccy/go-yaml", []string{"config/*.go", "internal/cli/*.go", "roles/node/provision/*.go", "commands/ecg/*.go"}, "configuration is read in one place; `statnet ecg` reads a developer's tuning file, which is none"},
 	{"github.com/go-ble/ble/...", []string{"ecg/ble/radio/*.go", "lab/radio/patch/*.go"}, "any device in range can crash it: it runs in the radio child, and in simulated patches"},
 	{"github.com/godbus/dbus/...", []string{"ecg/ble/bluez/*.go", "test/bluez/*.go", "test/bluez/*/*.go"}, "one package talks to bluetoothd; the tests' strap is a client of its own"},
 	{"github.com/ldsec/lattigo/...", []string{"crypto/he/ring.go"}, "of a library that trusts its input only the ring is used, on polynomials that were checked"},
@@ -173,13 +156,23 @@ func TestImportsGoOneWay(t *testing.T) {
 	for _, f := range sources(t) {
 		row := slices.IndexFunc(layers, func(l layer) bool { return matches(l.folder, f.folder) })
 		if row < 0 {
-			t.Errorf("%s: folder %s has no row in layers_test.go", f.path, f.folder)
 			continue
 		}
 		for _, target := range f.ours {
 			if !slices.ContainsFunc(layers[row].may, func(p string) bool { return matches(p, target) }) {
 				t.Errorf("%s imports %s: %s", f.path, target, allowed(layers[row]))
 			}
+		}
+	}
+}
+
+// TestEveryLayerHasAFolder finds the row of a package that has moved, which would restrict nothing.
+func TestEveryLayerHasAFolder(t *testing.T) {
+	t.Chdir(root)
+	all := sources(t)
+	for _, l := range layers {
+		if !slices.ContainsFunc(all, func(f source) bool { return matches(l.folder, f.folder) }) {
+			t.Errorf("layers has a row for %s, which holds no code", l.folder)
 		}
 	}
 }
@@ -253,7 +246,6 @@ func TestLayersCatchAWrongArrow(t *testing.T) {
 		{"chain/...", "chain/fsm", true},
 		{"chain/...", "chainsaw", false},
 		{"ecg", "ecg/synth", false},
-		{"...", "anything", true},
 		{".", ".", true},
 		{"config", ".", false},
 	} {
@@ -276,9 +268,6 @@ func allowed(l layer) string {
 }
 
 func matches(pattern, folder string) bool {
-	if pattern == "..." {
-		return true
-	}
 	if base, ok := strings.CutSuffix(pattern, "/..."); ok {
 		return folder == base || strings.HasPrefix(folder, base+"/")
 	}

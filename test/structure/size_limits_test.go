@@ -17,7 +17,7 @@ import (
 	"statnet/chain/raftstore"
 	"statnet/chain/record"
 	"statnet/config"
-	"statnet/internal/node/queries"
+	"statnet/roles/node/queries"
 	"statnet/test/fsmtest"
 	"statnet/test/must"
 	"statnet/wire"

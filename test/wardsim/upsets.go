@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"statnet/chain/record"
-	"statnet/internal/node/health"
+	"statnet/roles/node/health"
 )
 
 // faults are states in which a gateway may still hear a patient's heart, but does not record her.

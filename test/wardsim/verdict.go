@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"statnet/config"
-	"statnet/internal/node/health"
+	"statnet/roles/node/health"
 )
 
 // Judge adds to c the operator's verdict on a ward whose ledger has the given patients, by gateway id.

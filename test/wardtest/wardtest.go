@@ -1,6 +1,6 @@
 // Package wardtest provisions a cluster on disk for in-process tests, reserves
 // its ports, opens its nodes and runs commands on them. It starts no process;
-// internal/fleet does.
+// roles/node/fleet does.
 package wardtest
 
 import (
@@ -11,8 +11,8 @@ import (
 	"testing"
 
 	"statnet/config"
-	"statnet/internal/node"
-	"statnet/internal/provision"
+	"statnet/roles/node"
+	"statnet/roles/node/provision"
 	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/wire"

@@ -7,9 +7,9 @@ import (
 
 	"statnet/internal/cli"
 	"statnet/internal/host"
-	"statnet/internal/node"
-	"statnet/internal/node/nodeconfig"
 	"statnet/lab/cheat"
+	"statnet/roles/node"
+	"statnet/roles/node/nodeconfig"
 )
 
 // Command returns the hidden `statnet cheat`, which runs a node of the demo that violates the

@@ -10,7 +10,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/note"
 	"statnet/crypto/pki"
-	"statnet/internal/node"
+	"statnet/roles/node"
 	"statnet/roles/verifier"
 )
 

@@ -7,9 +7,9 @@ import (
 	"net"
 
 	"statnet/chain/record"
-	"statnet/internal/node"
 	"statnet/lab/cheat"
 	"statnet/roles/gateway"
+	"statnet/roles/node"
 	"statnet/roles/server"
 	"statnet/roles/verifier"
 )

@@ -1,5 +1,5 @@
 // Package failure states why a query has no result. It holds facts and no wording: the querier returns an
-// [Error], and package commands/query/explain words it for the terminal and for the dashboard.
+// [Error], and package roles/querier/explain words it for the terminal and for the dashboard.
 //
 // Each kind of failure is a struct with the facts that its messages need. It embeds its [Class].
 package failure

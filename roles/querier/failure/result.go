@@ -3,7 +3,7 @@ package failure
 import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
-	"statnet/internal/report"
+	"statnet/roles/querier/report"
 )
 
 // These kinds say that a query has, or would have, no result.

@@ -1,0 +1,93 @@
+package node
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"statnet/chain"
+	"statnet/chain/record"
+	"statnet/config"
+	"statnet/internal/disk"
+	"statnet/internal/host"
+	"statnet/roles/node/quorum"
+)
+
+// The stored copies of the ledger in a data directory. One process at a time has a copy open.
+const (
+	LedgerFile       = "ledger.db"        // of the node's role
+	IssuerFile       = "issuer-ledger.db" // of an operator's service
+	CommandsFile     = "commands.db"      // of commands, which leave ledger.db to a service or a query
+	VerifierJoinFile = "join.db"          // of a new verifier, until it has read its ROSTER
+)
+
+// Follower returns this node's verified copy of the ledger, which is stored in its data
+// directory. Each node starts with a different verifier, to spread the load.
+func (n *Node) Follower() (*chain.Follower, error) { return n.FollowerIn(LedgerFile) }
+
+// FollowerIn is [Node.Follower] with another file name, for a process that shares its data
+// directory with commands.
+func (n *Node) FollowerIn(name string) (*chain.Follower, error) {
+	f, isOpen := n.joined[name]
+	if !isOpen {
+		return n.follower(n.pathOf(name), false)
+	}
+	delete(n.joined, name)
+	n.Follow(f)
+	return f, nil
+}
+
+func (n *Node) pathOf(name string) string { return filepath.Join(n.Config.DataDir, name) }
+
+// follower opens the copy in file, or a temporary one if file is "". For brief see
+// [chain.FollowerConfig].
+func (n *Node) follower(file string, brief bool) (*chain.Follower, error) {
+	var sources []chain.Source
+	for _, v := range quorum.RotateFor(n.Config.Path(), n.Cluster.Verifiers) {
+		sources = append(sources, n.source(v.ID))
+	}
+	later := func(v record.GenesisVerifier) chain.Source {
+		n.Dialer.SetAddress(config.RoleVerifier+"/"+v.ID, v.Address)
+		return n.source(v.ID)
+	}
+	var f *chain.Follower
+	forked := func(err error) { SaveForkEvidence(n.evidenceDir(), n.Origin, f.Policy, n.Log, err) }
+	defer keepOwnerOfNew(file)()
+	f, err := chain.NewFollower(chain.FollowerConfig{
+		Genesis: n.Genesis, Cluster: n.Cluster, Sources: sources, Later: later,
+		Forked: forked, Evidence: n.readEvidence(),
+		File: file, TempDir: tempDirFor(n.Config.DataDir), Brief: brief, Log: n.Log,
+		Strict: n.Config.Role == config.RoleVerifier && file == n.pathOf(LedgerFile),
+	})
+	if err != nil {
+		return nil, err
+	}
+	n.Follow(f)
+	return f, nil
+}
+
+// tempDirFor returns the folder for a temporary copy. That is never /tmp, which may be in memory.
+func tempDirFor(dataDir string) string {
+	if host.Writable(dataDir) != nil {
+		return "/var/tmp"
+	}
+	return dataDir
+}
+
+// keepOwnerOfNew returns a function that gives file the owner of its folder, if root has created the file
+// meanwhile. [Node.Close] is too late for that, because a long read may be killed.
+func keepOwnerOfNew(file string) func() {
+	if _, err := os.Lstat(file); file == "" || !errors.Is(err, fs.ErrNotExist) {
+		return func() {}
+	}
+	return func() { _ = disk.LikeFolder(file) } // Close tries again, and reports a failure
+}
+
+// removeCopy removes a closed copy with its mark, its state and its lock. A file that stays only takes space.
+func removeCopy(file string) {
+	_ = disk.RemoveLog(file)
+	_ = os.Remove(strings.TrimSuffix(file, ".db") + ".state")
+	_ = os.Remove(file + ".lock")
+}

@@ -1,0 +1,198 @@
+package health
+
+import (
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"statnet/config"
+	"statnet/internal/cli"
+	"statnet/roles/node/backup"
+	"statnet/roles/node/nodeconfig"
+)
+
+// Backup is the state of a ward's backup. Its methods accept nil, which is that of any other cluster.
+type Backup struct {
+	Dir     string    `json:"dir,omitempty"`
+	Health  string    `json:"health"`           // "ok", "none" or the fault
+	Remedy  string    `json:"remedy,omitempty"` // what to do, unless Health is "ok"
+	Saved   time.Time `json:"saved,omitzero"`   // when the folder last had the whole ledger
+	Without []string  `json:"gateways_without_deposits,omitempty"`
+
+	// Separate lists the verifiers on other machines. While there is one, the ward cannot be restored.
+	Separate []string `json:"separate_verifiers,omitempty"`
+
+	// Tried is when the issuer began its last attempt that the verifiers did not leave in doubt.
+	Tried time.Time `json:"-"`
+	// IsCurrent is set if the folder has the whole ledger, whether or not it has the keys and current deposits.
+	IsCurrent bool `json:"-"`
+
+	unstarted []string // those of Without that have never sent a deposit
+}
+
+const noBackup = "none"
+
+// NoBackupNote returns the line that says that the ward in a folder has no backup.
+func NoBackupNote(ward string) string {
+	return "The ward has no backup, so its history would be lost with this computer: " + backupCommand(ward)
+}
+
+func backupCommand(ward string) string { return nodeconfig.UpCommand(ward) + " --backup-to /mnt/nas" }
+
+// backupIn returns the state of the backup in a folder, given the issuer's report. dir is "" if the ward has none.
+func (c *Cluster) backupIn(dir string, issuer *Issuer, service nodeconfig.Service) *Backup {
+	if dir == "" {
+		return &Backup{Health: noBackup, Remedy: NoBackupNote(filepath.Dir(c.wardDir))}
+	}
+	b := &Backup{Dir: dir}
+	for _, v := range c.Nodes {
+		if v.Role == config.RoleVerifier && !slices.Contains(c.shared, v.Path) {
+			b.Separate = append(b.Separate, v.Path)
+		}
+	}
+	if issuer.Health == unreachable {
+		b.Health, b.Remedy = "the issuer, which keeps it, does not answer", issuer.Remedy
+		return b
+	}
+	b.judge(issuer.backup, service, time.Now())
+	return b
+}
+
+// judge derives the health from the issuer's report.
+func (b *Backup) judge(r backup.Report, issuer nodeconfig.Service, now time.Time) {
+	for _, id := range slices.Sorted(maps.Keys(r.Deposits)) {
+		if !r.Deposits[id].IsZero() {
+			continue
+		}
+		b.Without = append(b.Without, id)
+		if r.Refused[id] == "" && r.Damaged[id] == "" {
+			b.unstarted = append(b.unstarted, id)
+		}
+	}
+	if b.Saved = r.Saved; r.Dir == b.Dir && r.Fault != backup.ErrUnconfirmed.Error() {
+		b.Tried = r.Tried
+	}
+	switch {
+	case r.Dir != b.Dir, r.Fault == "" && r.Saved.IsZero():
+		b.Health, b.Remedy = "the issuer has not brought it up to date yet", "wait a minute; if nothing changes: "+issuer.Log()
+	case r.Fault == backup.ErrUnconfirmed.Error():
+		b.Health, b.Remedy = r.Fault, issuer.Start()
+	case strings.HasSuffix(r.Fault, backup.ErrAhead.Error()):
+		b.Health, b.Remedy = r.Fault, aheadRemedy(issuer)
+	case strings.HasSuffix(r.Fault, backup.ErrChanged.Error()):
+		b.Health, b.Remedy = cli.Printable(r.Fault), "wait a minute; if nothing changes: "+issuer.Log()
+	case isUnmarked(r.Fault):
+		b.Health, b.Remedy = cli.Printable(r.Fault), "mount this ward's disk there, or move "+cli.QuotePath(backup.FolderIn(b.Dir))+" away; then: "+b.renewCommand(issuer)
+	case isDenied(r.Fault, issuer):
+		b.Health, b.Remedy = cli.Printable(r.Fault), accessRemedy(b.Dir, issuer)
+	case r.Fault != "":
+		b.Health, b.Remedy = cli.Printable(r.Fault), "mount its disk, check that it has room and is writable, then: "+b.renewCommand(issuer)
+	case now.Sub(r.Saved) > backup.MaxAge:
+		b.Health, b.Remedy = "it is stale since "+formatTime(r.Saved), "check that its disk or NAS answers; "+issuer.Log()
+	default:
+		b.IsCurrent = true
+		b.Health, b.Remedy = b.judgeFiles(r, issuer, now)
+	}
+}
+
+// judgeFiles returns the health of a backup that has the whole ledger, by what else a restore needs.
+func (b *Backup) judgeFiles(r backup.Report, issuer nodeconfig.Service, now time.Time) (health, remedy string) {
+	const gatewayLog = "on its machine: journalctl -u statnet-gateway"
+	var stale []string
+	for _, id := range slices.Sorted(maps.Keys(r.Deposits)) {
+		if newest := r.Deposits[id]; !newest.IsZero() && now.Sub(newest) > backup.MaxDepositAge {
+			stale = append(stale, id+" since "+formatTime(newest))
+		}
+	}
+	switch {
+	case r.KeysFault != "":
+		return "the computer's keys would not restore: " + cli.Printable(r.KeysFault), b.renewCommand(issuer)
+	case len(r.Refused) > 0:
+		return "it has refused a deposit of " + listByGateway(r.Refused),
+			"make room on its disk and check that it is writable, or name a larger one: " + issuer.Start() + " --backup-to DIR. The gateway tries again within an hour, and when it is restarted"
+	case len(r.Damaged) > 0:
+		return "it cannot restore " + listByGateway(r.Damaged),
+			"a running gateway begins to replace its deposits within five minutes; if it does not, " + gatewayLog +
+				". If its card has died, put the file back from a snapshot, then: " + b.renewCommand(issuer) +
+				". To give the deposits up, see docs/troubleshooting.md"
+	case len(stale) > 0:
+		return "no deposit has come from " + strings.Join(stale, ", "),
+			"start the gateway; if it runs, " + gatewayLog + "; if its card has died, on a new one: sudo statnet restore FILE"
+	}
+	return healthy, ""
+}
+
+// aheadRemedy is for a backup with records that the ledger lacks. The safe case comes first, because the other stops the ward.
+func aheadRemedy(issuer nodeconfig.Service) string {
+	return "if this ward's gateways are healthy, a restore was tried on another computer: keep this one, switch the other off, and name a new folder: " +
+		issuer.Start() + " --backup-to NEW-DIR. If they are not, this computer may be an old copy: read docs/troubleshooting.md before you restore it from that backup"
+}
+
+// listByGateway returns each gateway's id with its fault.
+func listByGateway(faults map[string]string) string {
+	var all []string
+	for _, id := range slices.Sorted(maps.Keys(faults)) {
+		all = append(all, id+": "+faults[id])
+	}
+	return cli.Printable(strings.Join(all, "; and "))
+}
+
+// isUnmarked reports whether a fault is that of a folder which nothing shows to be this ward's.
+func isUnmarked(fault string) bool {
+	return strings.HasSuffix(fault, backup.ErrForeign.Error()) || strings.HasSuffix(fault, "ward.age: "+backup.ErrDamaged.Error())
+}
+
+// renewCommand returns the command that saves the keys again, and has the issuer read the whole folder.
+func (b *Backup) renewCommand(issuer nodeconfig.Service) string {
+	return issuer.Start() + " --backup-to " + cli.QuotePath(b.Dir)
+}
+
+func formatTime(t time.Time) string { return t.UTC().Format(time.RFC3339) }
+
+// IsFaulty reports whether a backup is configured and has not shown that it is current.
+func (b *Backup) IsFaulty() bool { return b != nil && b.Health != healthy && b.Health != noBackup }
+
+// Err returns the error of a backup that is not current.
+func (b *Backup) Err() error {
+	if !b.IsFaulty() {
+		return nil
+	}
+	return &cli.Error{Code: cli.Unavailable, What: "the backup in " + b.Dir + " is not current", Cause: b.Health, Next: b.Remedy}
+}
+
+// cells returns its row of the summary.
+func (b *Backup) cells() [][]string {
+	switch {
+	case b == nil || b.Health == noBackup:
+		return nil
+	case b.Health == healthy:
+		return [][]string{{"backup", fmt.Sprintf("%s, current at %s", b.Dir, formatTime(b.Saved))}}
+	}
+	return [][]string{{"backup", b.Dir + ", NOT CURRENT: " + b.Health}}
+}
+
+func (b *Backup) notes() []string {
+	switch {
+	case b == nil:
+		return nil
+	case b.Health == noBackup:
+		return []string{b.Remedy}
+	case b.Remedy != "":
+		return append(b.Gaps(), "next for the backup: "+b.Remedy)
+	}
+	return b.Gaps()
+}
+
+// Gaps returns a line for each thing that the backup does not protect.
+func (b *Backup) Gaps() (lines []string) {
+	if len(b.unstarted) > 0 {
+		lines = append(lines, "The backup lacks the recordings of "+strings.Join(b.unstarted, ", ")+". Deposits begin after this on a gateway: sudo statnet backup FILE")
+	}
+	if len(b.Separate) > 0 {
+		lines = append(lines, "The backup cannot restore this computer, because other machines run "+strings.Join(b.Separate, ", ")+". Replace lost verifiers instead.")
+	}
+	return lines
+}

@@ -1,0 +1,66 @@
+package health
+
+import (
+	"context"
+	"errors"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"statnet/chain/record"
+	"statnet/config"
+	"statnet/roles/node"
+	"statnet/roles/node/nodeconfig"
+	"statnet/roles/node/proofkeys"
+)
+
+// Examine returns the whole verdict: on the nodes, the patients of a roster and, for the operator of a ward, its
+// issuer and backup.
+func Examine(ctx context.Context, n *node.Node, r Roster) *Cluster {
+	c := Of(ctx, n)
+	c.Issuer, c.Backup = c.AskIssuer(ctx, n)
+	var relays []Relay
+	if r.isReader() {
+		relays = fetchRelays(ctx, n, c.reachableServers())
+	}
+	c.Judge(r, r.Open(relays, n.Key, n.Origin), time.Now())
+	return c
+}
+
+// reachableServers returns the servers that have responded, with their current addresses.
+func (c *Cluster) reachableServers() []config.Server {
+	return slices.DeleteFunc(slices.Clone(c.servers), func(s config.Server) bool {
+		return !slices.ContainsFunc(c.Nodes, func(n Node) bool { return n.Path == config.RoleServer+"/"+s.ID && !n.IsUnreachable() })
+	})
+}
+
+// insecureKeys marks proof keys from a single-machine setup, whose creator can forge proofs.
+const insecureKeys = "INSECURE TEST KEYS"
+
+// usesTestKeys reports whether the proof keys with this manifest are known to be test keys.
+func usesTestKeys(ctx context.Context, n *node.Node, manifest record.Hash) bool {
+	if n.ZK != nil && (manifest == record.Hash{} || n.ZK.Manifest() == manifest) {
+		return n.ZK.Insecure()
+	}
+	ctx, cancel := context.WithTimeout(ctx, pollTimeout)
+	defer cancel()
+	keys, err := n.Proofs.Get(ctx, manifest)
+	return errors.Is(err, proofkeys.ErrTestKeys) || err == nil && keys.Insecure()
+}
+
+// Of collects the status of every node of the cluster, and judges nothing else.
+func Of(ctx context.Context, n *node.Node) *Cluster {
+	c := pollCluster(ctx, n.Dialer, n.Cluster)
+	c.localDir = localClusterDir(n)
+	if ward := nodeconfig.WardOf(n.Config.Dir); ward != "" {
+		c.wardDir = filepath.Join(ward, nodeconfig.ClusterDir)
+	}
+	c.addRemedies()
+	if n.Config.Proofs.Automatic() {
+		c.expectCeremony()
+	}
+	if c.Proofs != "none" && usesTestKeys(ctx, n, c.manifest) {
+		c.Keys = insecureKeys
+	}
+	return c
+}

@@ -1,0 +1,131 @@
+package health
+
+import (
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"statnet/chain"
+	"statnet/config"
+	"statnet/roles/node/clock"
+	"statnet/roles/node/nodeconfig"
+	"statnet/wire"
+)
+
+// addRemedies sets the remedy of every node that is not ok.
+func (c *Cluster) addRemedies() {
+	for i, n := range c.Nodes {
+		if !n.OK() {
+			c.Nodes[i].Remedy = c.remedyFor(n)
+		}
+	}
+}
+
+// firstRemedy returns the remedy of the first unhealthy node. Verifiers and servers come before the
+// gateways that depend on them.
+func (c *Cluster) firstRemedy() string {
+	i := slices.IndexFunc(c.Nodes, func(n Node) bool { return !n.OK() })
+	if i < 0 {
+		return ""
+	}
+	return c.remedyFor(c.Nodes[i])
+}
+
+// remedyFor returns what to do about a node that is not ok. The advice is this program's own: a
+// node's text only selects it.
+func (c *Cluster) remedyFor(n Node) string {
+	role, id, _ := strings.Cut(n.Path, "/")
+	is := func(prefix string) bool { return strings.HasPrefix(n.Health, prefix) }
+	switch {
+	case is(suspendedHealth):
+		return "docs/troubleshooting.md explains how to reinstate " + id
+	case is(rivalHealth):
+		return "stop the second machine, or give it an identity of its own: statnet token create, then statnet enroll TOKEN"
+	case n.Importing():
+		return "wait for the import of " + id + " to complete, then run statnet status again"
+	case is(notCommitted):
+		return "wait a few minutes; if nothing changes, check that the patients of " + id + " have straps (statnet status --patches), and wear them"
+	case is(chain.Updating), is(wire.HealthTooNew):
+		return "install the newest statnet on every machine; the ledger then upgrades automatically"
+	case is(wire.HealthTooOld), n.Health == unreachable && slices.Contains(c.TooOld, n.Path):
+		return "install the newest statnet on the machine of " + id + ", and start it again"
+	case is(chain.DiskNearlyFull):
+		return "free disk space on the machine of " + id + "; see blob_quota and keep_blobs in its node.yaml"
+	case is(chain.Restoring):
+		return "wait until " + id + " has copied the ledger, then run statnet status again"
+	case is(wire.HealthClockJumped):
+		return "if the date of the ward's computer is wrong, set it (timedatectl); if it is right, start a gateway, or confirm it there: " + c.upCommand() + " --time-is-right"
+	case is(wire.HealthOldCopy):
+		return "stop the ward, and put back the disk with which it last ran, or restore its backup; an old copy cannot continue: see docs/troubleshooting.md"
+	case n.HasClockConflict():
+		return ConflictRemedy(id)
+	case is(clock.HealthWrong):
+		return "on the machine of " + id + ": sudo timedatectl set-ntp true, and check that it reaches a time server"
+	case is(wire.HealthNoAdapter):
+		return "on the machine of " + id + ": plug the adapter in; sudo statnet doctor says what else it lacks"
+	case is(wire.HealthDamagedStore):
+		return "restore " + id + " from its deposits within 30 days, while the backup is current: on its machine, stop it, move gateway.db away and start it; see docs/troubleshooting.md"
+	case is(wire.HealthOldAssignments):
+		return "on the machine of " + id + ", at once: stop it, run sudo statnet restore FILE with its backup file, and start it; see docs/troubleshooting.md"
+	case is(clock.HealthStale), is(wire.HealthNoLedger):
+		return "start the verifiers; if they run, on the machine of " + id + ": sudo statnet doctor"
+	case is(unknownHealth):
+		return "start the server of " + id + ", then run statnet status again"
+	case role == config.RoleServer && is(unreachable), role == config.RoleGateway && !n.Running():
+		return c.startRemedy(n) + c.lossRemedy(n)
+	}
+	return c.startRemedy(n)
+}
+
+// startRemedy says how to start a node, or where to read its log.
+func (c *Cluster) startRemedy(n Node) string {
+	role, id, _ := strings.Cut(n.Path, "/")
+	switch {
+	case c.wardDir != "" && slices.Contains(c.shared, n.Path):
+		service := nodeconfig.Service{Command: role, ID: id, Dir: filepath.Join(c.wardDir, id)}
+		return service.Start() + "; if it runs: " + service.Log()
+	case slices.Contains(c.shared, n.Path):
+		return fmt.Sprintf("on the shared computer: sudo statnet up; if it runs: journalctl -u statnet-ward-%s@%s, or logs/%[2]s.log in the ward's folder", role, id)
+	case n.Running() && c.localDir != "":
+		return nodeconfig.Service{Command: role, ID: id, Dir: filepath.Join(c.localDir, id)}.Log()
+	case n.Running():
+		return fmt.Sprintf("on the machine of %s: journalctl -u statnet-%s", id, role)
+	case c.localDir != "":
+		return nodeconfig.Service{Command: role, ID: id, Dir: filepath.Join(c.localDir, id)}.Start()
+	}
+	return fmt.Sprintf("on the machine of %s: sudo systemctl start statnet-%s; if it runs: journalctl -u statnet-%s", id, role, role)
+}
+
+// lossRemedy continues the remedy of a server or gateway that is gone, in case its own machine is lost.
+func (c *Cluster) lossRemedy(n Node) string {
+	isWard := c.wardDir != "" || len(c.shared) > 0
+	switch {
+	case slices.Contains(c.shared, n.Path):
+	case n.Role == config.RoleGateway && isWard:
+		return "; if its card is dead and you have its backup file, on a new card: sudo statnet restore FILE"
+	case n.Role == config.RoleServer && c.localDir == "":
+		return "; if it is lost for good, replace it before the key is used up: statnet token create --role server --id NEW --replaces " + n.ID()
+	}
+	return ""
+}
+
+// upCommand returns the command that runs the ward, as it is typed on the ward's computer.
+func (c *Cluster) upCommand() string {
+	if c.wardDir == "" {
+		return nodeconfig.UpCommand(nodeconfig.SystemWard)
+	}
+	return nodeconfig.UpCommand(filepath.Dir(c.wardDir))
+}
+
+// Holding returns a verifier that holds, and whether there is one.
+func (c *Cluster) Holding() (Node, bool) {
+	i := slices.IndexFunc(c.Nodes, func(n Node) bool { return wire.IsHold(n.Health) })
+	if i < 0 {
+		return Node{}, false
+	}
+	return c.Nodes[i], true
+}
+
+// Running reports whether the node is a gateway that is attached to its server.
+func (n Node) Running() bool { return n.Detail[attachedTo] != "" }

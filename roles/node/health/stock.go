@@ -1,0 +1,115 @@
+package health
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"statnet/internal/cli"
+	"statnet/roles/node/strap"
+)
+
+// StockStrap is a stock strap that no patient is confirmed to wear.
+type StockStrap struct {
+	Strap   strap.Number `json:"strap"`
+	Gateway string       `json:"gateway"`
+	Cause   string       `json:"cause,omitempty"` // why it is not free
+
+	Patch Patch `json:"-"` // as last reported
+}
+
+// sortStock returns the reported straps that are free, and those that are neither free nor worn, by number.
+func (r Roster) sortStock(p *Patches, now time.Time) (free, unavailable []StockStrap) {
+	for _, x := range p.Patches {
+		n := r.numberOf(x)
+		if n == strap.None || r.isWorn(x) {
+			continue
+		}
+		s := StockStrap{Strap: n, Gateway: x.Gateway, Cause: cli.Printable(r.whyNotFree(x, p, now)), Patch: x}
+		if s.Cause == "" {
+			free = append(free, s)
+		} else {
+			unavailable = append(unavailable, s)
+		}
+	}
+	byNumber := func(a, b StockStrap) int {
+		return cmp.Or(cmp.Compare(a.Strap, b.Strap), cmp.Compare(a.Gateway, b.Gateway))
+	}
+	slices.SortFunc(free, byNumber)
+	slices.SortFunc(unavailable, byNumber)
+	return free, unavailable
+}
+
+// isWorn reports whether the policy and the last report agree on the wearer of a strap.
+func (r Roster) isWorn(x Patch) bool {
+	return strap.Wearer(r.cluster, x.Strap) == x.Patient && slices.Contains(r.cluster.PatientsAt(x.Gateway), x.Patient)
+}
+
+// whyNotFree returns "" only if the newest policy and a live report both say that a stock strap records nobody.
+func (r Roster) whyNotFree(x Patch, p *Patches, now time.Time) string {
+	n := r.numberOf(x)
+	borrowers := strap.Borrowers(r.cluster, n)
+	twin := slices.IndexFunc(p.Patches, func(e Patch) bool { return e.Gateway != x.Gateway && r.numberOf(e) == n })
+	switch {
+	case x.Strap == strap.None:
+		return describeOldGateway(x.Gateway)
+	case !x.IsFreeStrap():
+		return x.Gateway + " may still record it for " + x.Patient
+	case twin >= 0:
+		return p.Patches[twin].Gateway + " has a strap with the same number"
+	case len(borrowers) > 0:
+		return "the policy lends it to " + strings.Join(borrowers, " and ") + ", but it records nobody"
+	case !strap.IsLoan(r.cluster, n.Label()):
+		return n.Label() + " is the id of a patient or of a granted cohort"
+	case !x.IsLive(now):
+		return "there is no current report of " + x.Gateway
+	case !r.isCurrent:
+		return "the newest policy could not be read"
+	}
+	return ""
+}
+
+// isStock reports whether a reported patch is a stock strap, also at a gateway that cannot lend it.
+func (c Census) isStock(x Patch) bool {
+	isSame := func(s StockStrap) bool { return s.Gateway == x.Gateway && s.Patch.Patient == x.Patient }
+	return x.Strap != strap.None || slices.ContainsFunc(c.Unavailable, isSame)
+}
+
+// isFree reports whether a reported patch is one of the free straps.
+func (c Census) isFree(x Patch) bool {
+	return slices.ContainsFunc(c.Free, func(s StockStrap) bool { return s.Gateway == x.Gateway && s.Strap == x.Strap })
+}
+
+// strapNotes returns a line for each gateway with worn or free straps, and then the exceptions.
+func (c Census) strapNotes() (lines []string) {
+	straps := map[string][]string{}
+	for _, x := range c.Judged {
+		if x.Wears() != strap.None {
+			straps[x.Gateway] = append(straps[x.Gateway], fmt.Sprintf("%s has %s", x.ID, x.Strap))
+		}
+	}
+	for _, s := range c.Free {
+		straps[s.Gateway] = append(straps[s.Gateway], s.Strap.String()+" is free")
+	}
+	for gateway, list := range straps {
+		lines = append(lines, "At "+gateway+", "+strings.Join(list, ", ")+".")
+	}
+	slices.Sort(lines)
+	return append(lines, c.stockNotes()...)
+}
+
+// stockNotes explains the straps that are neither free nor worn.
+func (c Census) stockNotes() (lines []string) {
+	for _, s := range c.Unavailable {
+		lines = append(lines, fmt.Sprintf("%s: %s is not free: %s", s.Gateway, s.Strap, s.Cause))
+	}
+	for _, x := range c.Judged {
+		if x.IsOverridden() {
+			lines = append(lines, fmt.Sprintf("%s: patient %s has the patch %s, which overrides %s; to use the strap, on that gateway: sudo statnet patch remove %[2]s",
+				x.Gateway, x.ID, cli.Printable(x.Patch.Patch), x.Strap))
+		}
+	}
+	return lines
+}

@@ -1,0 +1,144 @@
+package node
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"statnet/config"
+	"statnet/internal/cli"
+	"statnet/roles/node/quorum"
+	"statnet/wire"
+)
+
+const (
+	tryNext = 2 * time.Second // wait for one verifier before also asking the next
+	putWait = 5 * time.Second // for a quorum to have a blob
+)
+
+// Verifiers is a client of all verifiers in the roster. Any one of them may be Byzantine or
+// unresponsive; package quorum decides which replies count.
+type Verifiers struct {
+	quorum.Client // writes
+	dialer        *wire.Dialer
+	live          func() *config.Cluster // the roster in force
+
+	lastSuccess atomic.Pointer[string] // path of the verifier that last replied successfully
+	planner     atomic.Uint32          // how often RotatePlanner was called
+	fetches     chan struct{}          // semaphore for the requests of Answers
+}
+
+func newVerifiers(d *wire.Dialer, live func() *config.Cluster, self string) *Verifiers {
+	v := &Verifiers{dialer: d, live: live, fetches: make(chan struct{}, fetchCalls)}
+	v.Self, v.Roster = self, v.roster
+	return v
+}
+
+// roster returns the current verifiers in the form that [quorum.Client] takes.
+func (v *Verifiers) roster() quorum.Roster {
+	clients, faulty, need := v.current()
+	r := quorum.Roster{Faulty: faulty, Quorum: need}
+	for _, c := range clients {
+		r.Verifiers, r.Keepers = append(r.Verifiers, c), append(r.Keepers, c)
+	}
+	return r
+}
+
+// ordered returns the clients in an order that differs between nodes, to spread the load.
+func (v *Verifiers) ordered() []*wire.VerifierClient { return quorum.RotateFor(v.Self, v.Clients()) }
+
+// Clients lists the verifiers in roster order.
+func (v *Verifiers) Clients() []*wire.VerifierClient {
+	clients, _, _ := v.current()
+	return clients
+}
+
+// PutBlob stores data on a quorum of verifiers. It gives up after putWait, because a server
+// repeats its step anyway and a user needs a prompt error.
+func (v *Verifiers) PutBlob(ctx context.Context, digest, data []byte) error {
+	ctx, cancel := context.WithTimeout(ctx, putWait)
+	defer cancel()
+	return v.Client.PutBlob(ctx, digest, data)
+}
+
+// Reachable counts the verifiers that reply, and describes each unhealthy one, as in "v3: disk
+// nearly full".
+func (v *Verifiers) Reachable(ctx context.Context) (up int, unhealthy []string) {
+	clients := v.Clients()
+	health := make([]string, len(clients))
+	for i, err := range Probe(ctx, len(clients), len(clients), func(ctx context.Context, i int) error {
+		s, err := clients[i].Status(ctx)
+		health[i] = s.Health
+		return err
+	}) {
+		if wire.Refused(err) {
+			unhealthy = append(unhealthy, noMember)
+		}
+		if err != nil {
+			continue
+		}
+		up++
+		if h := health[i]; h != "ok" {
+			unhealthy = append(unhealthy, fmt.Sprintf("%s: %s", strings.TrimPrefix(clients[i].Path(), config.RoleVerifier+"/"), h))
+		}
+	}
+	return up, unhealthy
+}
+
+// noMember is the entry that Reachable returns for a verifier that refuses this node.
+const noMember = "does not let this node in"
+
+// CountRefusals counts the entries from [Verifiers.Reachable] for verifiers that refuse this node.
+func CountRefusals(unhealthy []string) (n int) {
+	for _, a := range unhealthy {
+		if a == noMember {
+			n++
+		}
+	}
+	return n
+}
+
+// RemovedError returns the error of a node that the roster no longer lists. A node may conclude that once
+// more than f verifiers refuse it, because one of them is honest.
+func RemovedError(path string) *cli.Error {
+	return &cli.Error{Code: cli.NotAuthorised, What: "your access was removed", Cause: "the roster of the cluster does not list " + path + " any more",
+		Next: "ask an operator of the cluster; with a token from there: statnet enroll TOKEN"}
+}
+
+// ReplacedKeyError returns the error of a node whose id the roster lists with another key.
+func ReplacedKeyError(path string) *cli.Error {
+	return &cli.Error{Code: cli.NotAuthorised, What: "not authorised: this folder has an earlier key of " + path,
+		Cause: "the roster lists another key, as it does after " + path + " has enrolled on another computer",
+		Next:  "run the command on that computer, or ask an operator for a token, and then: statnet enroll TOKEN"}
+}
+
+// Checkpoints returns the newest checkpoint of each verifier that replies. It does not verify
+// their signatures.
+func (v *Verifiers) Checkpoints(ctx context.Context) [][]byte {
+	ctx, cancel := context.WithTimeout(ctx, contactTimeout)
+	defer cancel()
+	clients := v.Clients()
+	shown := make([][]byte, len(clients))
+	var work sync.WaitGroup
+	for i, c := range clients {
+		work.Go(func() { shown[i], _ = c.Checkpoint(ctx) }) // nil if the verifier is offline
+	}
+	work.Wait()
+	return slices.DeleteFunc(shown, func(note []byte) bool { return note == nil })
+}
+
+// oneLine joins errors like [errors.Join], but without line breaks, for logs.
+func oneLine(errs []error) (all error) {
+	for _, err := range errs {
+		if all == nil {
+			all = err
+		} else {
+			all = fmt.Errorf("%w; %w", all, err)
+		}
+	}
+	return all
+}

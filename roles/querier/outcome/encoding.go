@@ -1,0 +1,155 @@
+package outcome
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"time"
+
+	"statnet/internal/cli"
+	"statnet/roles/querier"
+	"statnet/roles/querier/report"
+	"statnet/stat"
+)
+
+// Encode writes the outcome as answer.json. Each course is a string, the base64 of [report.Course.Bytes].
+// Older builds stored an object in its place, so they refuse this file rather than show a ward without findings.
+func (s Stored) Encode(w io.Writer) error {
+	if s.Courses == nil {
+		return json.NewEncoder(w).Encode(s)
+	}
+	var packed [][]byte
+	for _, c := range s.Courses {
+		packed = append(packed, c.Bytes())
+	}
+	s.Courses = report.Courses{}
+	return cli.PrintList(w, cli.JSON, s, "courses", slices.Values(packed))
+}
+
+// outcomeDecoder reads answer.json one member and one course at a time, because older builds
+// stored hundreds of megabytes in it.
+type outcomeDecoder struct {
+	Stored
+	in          *json.Decoder
+	query       querier.StoredQuery
+	brief       bool // see [LoadBrief]
+	addedEvents bool // an older build has stored a course without events
+}
+
+func decodeOutcome(r io.Reader, k querier.StoredQuery, brief bool) (Stored, error) {
+	d := &outcomeDecoder{in: json.NewDecoder(r), query: k, brief: brief}
+	err := d.decodeEach('{', d.decodeMember)
+	if err == nil {
+		err = d.checkComplete()
+	}
+	if err == nil {
+		err = d.correctOlder()
+	}
+	return d.Stored, err
+}
+
+// decodeEach reads the brackets of an object or a list, and calls element until it has read what is between them.
+func (d *outcomeDecoder) decodeEach(open json.Delim, element func() error) error {
+	got, err := d.in.Token()
+	if err == nil && got != open {
+		return fmt.Errorf("want %s before byte %d", open, d.in.InputOffset())
+	}
+	for err == nil && d.in.More() {
+		err = element()
+	}
+	if err == nil {
+		_, err = d.in.Token()
+	}
+	return err
+}
+
+func (d *outcomeDecoder) decodeMember() error {
+	key, err := d.in.Token()
+	if err != nil {
+		return err
+	}
+	if key == "courses" {
+		return d.decodeEach('[', d.decodeCourse)
+	}
+	field, known := map[json.Token]any{"from": &d.From, "to": &d.To, "page": &d.Page, "csv": &d.Sheet, "fhir": &d.FHIR, "why": &d.Why, "fhir_header": &d.Bundle}[key]
+	if !known || d.brief && (key == "csv" || key == "fhir") {
+		field = new(json.RawMessage)
+	}
+	return d.in.Decode(field)
+}
+
+func (d *outcomeDecoder) decodeCourse() error {
+	var text json.RawMessage
+	if err := d.in.Decode(&text); err != nil {
+		return err
+	}
+	c, err := d.parseCourse(text)
+	if err != nil {
+		return fmt.Errorf("trend %d: %w", len(d.Courses)+1, err)
+	}
+	d.Courses = append(d.Courses, c)
+	return nil
+}
+
+// window returns the window of the query's record, to which the requested one was shrunk.
+func (d *outcomeDecoder) window() (from, to time.Time) {
+	return time.Unix(int64(d.query.Record.From), 0).UTC(), time.Unix(int64(d.query.Record.To), 0).UTC()
+}
+
+func (d *outcomeDecoder) parseCourse(text json.RawMessage) (report.Course, error) {
+	from, to := d.window()
+	if text[0] != '{' {
+		var packed []byte
+		if err := json.Unmarshal(text, &packed); err != nil {
+			return report.Course{}, err
+		}
+		return report.ParseCourse(packed, to.Sub(from))
+	}
+	var c stat.PatientCourse
+	if err := json.Unmarshal(text, &c); err != nil {
+		return report.Course{}, err
+	}
+	if c.Events == nil && !report.IsMissing(c) {
+		c.FindEvents(nil, from, to)
+		d.addedEvents = true
+	}
+	if d.brief {
+		return report.SummariseCourse(c, to.Sub(from)), nil
+	}
+	return report.PackCourse(c, to.Sub(from))
+}
+
+func (d *outcomeDecoder) checkComplete() error {
+	switch _, err := d.in.Token(); {
+	case !errors.Is(err, io.EOF):
+		return errors.New("data follows the result")
+	case d.Page == nil && d.Why == nil:
+		return errors.New("it has no result")
+	case d.Page != nil && !d.Page.Stopped() && d.query.Record.Statistic == string(stat.Course) && len(d.Courses) == 0:
+		return errors.New("it has no trends")
+	}
+	return nil
+}
+
+// correctOlder corrects what older builds have stored. The file stays as it is.
+func (d *outcomeDecoder) correctOlder() (err error) {
+	if d.Page == nil {
+		return nil
+	}
+	if !d.Page.Stopped() && d.query.Record.Cohort == "" { // they stored no marking
+		d.Page.Handling = cli.IndividualLevel
+	}
+	report.RepairText(d.Page)
+	if d.FHIR, err = report.RecodeHeartRates(d.FHIR); err != nil || !d.addedEvents {
+		return err
+	}
+	// Without events, the finding in page, spreadsheet and bundle missed dangerous rhythms.
+	from, to := d.window()
+	d.Page.Finding, d.Sheet = report.FindingOfAll(d.Courses, to.Sub(from)), nil
+	if d.FHIR != nil {
+		d.FHIR, err = report.AddEventsToBundle(d.FHIR, d.query.ID[:], d.Courses)
+	}
+	return err
+}

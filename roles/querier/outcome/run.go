@@ -1,0 +1,75 @@
+package outcome
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+
+	"statnet/chain/record"
+	"statnet/internal/cli"
+	"statnet/internal/disk"
+	"statnet/roles/querier"
+	"statnet/roles/querier/explain"
+	"statnet/roles/querier/failure"
+	"statnet/roles/querier/report"
+)
+
+// Run is [querier.Querier.Run]. It also stores the outcome for [Load], and words an error.
+func Run(ctx context.Context, q *querier.Querier, request querier.Request) (*querier.Result, error) {
+	result, err := q.Run(ctx, request)
+	store(q, request, result, err)
+	return result, explain.Error(err)
+}
+
+// Fetch is [querier.Querier.Fetch]. It also stores the outcome for [Load], and words an error.
+func Fetch(ctx context.Context, q *querier.Querier, k querier.StoredQuery, again querier.Request) (*querier.Result, error) {
+	result, err := q.Fetch(ctx, k, again)
+	store(q, querier.Request{Cohort: k.Record.Cohort, From: k.From, To: k.To}, result, err)
+	return result, explain.Error(err)
+}
+
+// store writes a result, or an error that is final. It only logs a failure to write, because the caller
+// still has the result.
+func store(q *querier.Querier, request querier.Request, result *querier.Result, cause error) {
+	var s Stored
+	var err error
+	id, class := q.LastSent(), failure.ClassOf(cause)
+	switch {
+	case result != nil:
+		id = result.Query.ID
+		s, err = render(q, result)
+	case id == (record.Hash{}):
+		return
+	case class == failure.Unverified:
+		worded, _ := errors.AsType[*cli.Error](explain.Error(cause))
+		s.Page = new(report.FailurePage(q.ID, request.Cohort, request.From, request.To, worded))
+	case class == failure.Refused, errors.Is(cause, failure.ErrNoResult):
+		s.Why = explain.Page(cause)
+	default: // the result may still arrive
+		return
+	}
+	if err == nil {
+		s.From, s.To = request.From.UTC(), request.To.UTC()
+		err = disk.WriteStream(q.OutcomeOf(id), s.Encode)
+	}
+	if err != nil {
+		q.Log.Warn("cannot store the result", "query", fmt.Sprintf("%x", id[:8]), "err", err)
+	}
+}
+
+func render(q *querier.Querier, result *querier.Result) (s Stored, err error) {
+	in := q.ReportInput(result)
+	if result.Hours == 0 { // a series has one receipt for each hour
+		in.Output.Verification.Receipt = q.ReceiptOf(result.Query.ID)
+	}
+	s.Page, s.Courses = new(in.Page()), report.CoursesOf(result.Result)
+	if s.Courses != nil {
+		s.Bundle = new(in.BundleHeader())
+		return s, nil
+	}
+	var sheet, bundle bytes.Buffer
+	err = errors.Join(in.WriteCSV(&sheet), in.WriteFHIR(&bundle, ""))
+	s.Sheet, s.FHIR = sheet.Bytes(), bundle.Bytes()
+	return s, err
+}

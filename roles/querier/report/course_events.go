@@ -1,0 +1,137 @@
+package report
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"statnet/ecg/event"
+	"statnet/internal/cli"
+	"statnet/roles/querier/report/chart"
+	"statnet/stat"
+)
+
+const (
+	// longGap is the duration from which lost signal or artefact has a place among the reported events.
+	longGap = 5 * time.Minute
+
+	// eventsPerPriority is how many events of one priority a terminal lists for a patient.
+	eventsPerPriority = 5
+)
+
+// patientFinding is the course of a patient with its finding.
+type patientFinding struct {
+	stat.PatientCourse
+	finding CourseFinding
+}
+
+// reportedEvents returns a patient's events, most urgent first, without the short gaps and artefact
+// that only count as time not read.
+func reportedEvents(p patientFinding) []stat.Event {
+	beside := map[stat.Event]bool{}
+	for _, e := range p.finding.Events {
+		beside[e] = true
+		for _, lost := range []*stat.Event{p.SignalLostBefore(e), p.SignalLostAfter(e)} {
+			if lost != nil {
+				beside[*lost] = true
+			}
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(p.Events), func(e stat.Event) bool {
+		return e.Kind.Unread() && e.Duration() < longGap && !beside[e]
+	})
+}
+
+// byPriority splits events, ordered by urgency, into the groups of one priority.
+func byPriority(events []stat.Event) (groups [][]stat.Event) {
+	for i, e := range events {
+		if i == 0 || e.Priority() != events[i-1].Priority() {
+			groups = append(groups, nil)
+		}
+		groups[len(groups)-1] = append(groups[len(groups)-1], e)
+	}
+	return groups
+}
+
+// eventRows lists a patient's rates, ectopic beats, AF and events for a terminal.
+func eventRows(p patientFinding, window time.Duration) (rows [][]string) {
+	clock := clockOf(p.PatientCourse, window)
+	rows = append(rows, []string{p.Patient, describeRates(p.PatientCourse, clock)}, []string{"  ventricular", describeVentricular(p.PatientCourse)})
+	rows = append(rows, []string{"  supraventr.", describeSupraventricular(p.PatientCourse)}, []string{"  AF", describeBurden(p.PatientCourse)})
+	pauses := p.Total(event.Pause)
+	for _, group := range byPriority(slices.DeleteFunc(reportedEvents(p), isShortSVT)) {
+		for _, e := range group[:min(len(group), eventsPerPriority)] {
+			rows = append(rows, []string{"  event", describeWithLoss(p.PatientCourse, e, clock)})
+		}
+		if more := len(group) - eventsPerPriority; more > 0 {
+			rows = append(rows, []string{"", fmt.Sprintf("and %d more, which --output json lists", more)})
+		}
+		if group[0].Kind == event.Pause && pauses.Unlisted > 0 {
+			rows = append(rows, []string{"", countUnlistedPauses(pauses)})
+			pauses.Unlisted = 0 // the disturbed pauses are a group of their own
+		}
+	}
+	if p.finding.ShortSVT != "" {
+		rows = append(rows, []string{"  event", p.finding.ShortSVT})
+	}
+	if text := unlistedText(p.PatientCourse); text != "" {
+		rows = append(rows, []string{"  event", text})
+	}
+	if p.finding.Absences != "" {
+		rows = append(rows, []string{"  absent", p.finding.Absences})
+	}
+	if p.finding.Elsewhere != "" {
+		rows = append(rows, []string{"  earlier data", listElsewhere(p.PatientCourse, window)})
+	}
+	if p.UnreadSeconds > 0 {
+		rows = append(rows, []string{"  not read", strings.TrimPrefix(p.finding.NotRead, notReadLabel)})
+	}
+	return rows
+}
+
+func countUnlistedPauses(pauses stat.EventTotal) string {
+	return fmt.Sprintf("%d pauses, %d of them counted but not listed", pauses.Count, pauses.Unlisted)
+}
+
+// describeRates words the minimum, mean and maximum rate of a course.
+func describeRates(c stat.PatientCourse, clock func(time.Time) string) string {
+	text := "no reliable heart rate"
+	switch mean := c.MeanRate(); {
+	case c.Slowest != nil && c.Fastest != nil:
+		text = fmt.Sprintf("minimum %s at %s, mean %s, maximum %s/min at %s (five-minute means)",
+			rateText(c.Slowest.HeartRate), clock(c.Slowest.From), rateText(mean), rateText(c.Fastest.HeartRate), clock(c.Fastest.From))
+	case !mean.Absent():
+		text = "mean " + rateText(mean) + "/min"
+	}
+	unreliable := 0
+	for _, f := range c.FiveMinutes {
+		if f.RateUnreliable {
+			unreliable++
+		}
+	}
+	if unreliable > 0 {
+		text += "; excluded as unreliable: " + FormatSeconds(uint64(unreliable)*stat.EpochSeconds)
+	}
+	return text
+}
+
+func describeVentricular(c stat.PatientCourse) string {
+	share, _ := c.VentricularShare()
+	return describeEctopy(c.VentricularBeats, share, c.AnalysedSeconds)
+}
+
+// describeEctopy words the count and the share of ectopic beats.
+func describeEctopy(beats uint64, share float64, analysedSeconds uint64) string {
+	if analysedSeconds == 0 {
+		return notLookedFor
+	}
+	text := cli.Count(int(beats), "beat")
+	switch {
+	case share >= 0.001:
+		text += ", " + chart.Grouped(100*share, 1) + " % of all beats"
+	case share > 0:
+		text += ", under 0.1 % of all beats"
+	}
+	return text + " in " + FormatSeconds(analysedSeconds) + " of analysed ECG"
+}

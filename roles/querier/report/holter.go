@@ -1,0 +1,233 @@
+package report
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"statnet/ecg/event"
+	"statnet/roles/querier/report/chart"
+	"statnet/stat"
+)
+
+// Holter presents one patient's course as a Holter report, for the dashboard and for --report.
+// Findings, their order and their wording come from [FindingOf].
+type Holter struct {
+	stat.PatientCourse
+	Finding  CourseFinding
+	From, To time.Time // of the window, in the reader's time zone
+
+	// Settled reports whether the reader already knows an event, which is then drawn in grey. It may be nil.
+	Settled func(stat.Event) bool
+	// Verdict returns the reader's verdict on an event, for the list of events; "" if there is none. It may be nil.
+	Verdict func(stat.Event) string
+
+	needsLook map[stat.Event]bool
+}
+
+// HolterOf returns the report of a course over the window [from, to).
+func HolterOf(c stat.PatientCourse, from, to time.Time) Holter {
+	c = c.ForDisplay()
+	h := Holter{PatientCourse: c, Finding: FindingOf(c, to.Sub(from)), From: from.Local(), To: to.Local(), needsLook: map[stat.Event]bool{}}
+	h.ECG = withoutRepeatedLoss(c)
+	for _, e := range h.Finding.Events {
+		h.needsLook[e] = true
+	}
+	return h
+}
+
+// WithPatients returns the page of a course with a Holter report of each patient, the most urgent
+// first, in place of the numbers of all patients together. It returns other pages unchanged.
+func WithPatients(r Page, all Courses, from, to time.Time) Page {
+	if len(all) == 0 {
+		return r
+	}
+	r.Finding, r.Figures, r.Table, r.Note = FindingOfAll(all, to.Sub(from)), nil, Table{}, ""
+	if len(all) > 1 { // the list of patients says the rest
+		r.Finding.Text = joinSentences(describeNotAssessedInAll(all), notADiagnosis)
+	}
+	if r.Profile != nil {
+		r.Profile = &Profile{Table: r.Profile.Table} // the trend replaces the chart
+	}
+	for i, c := range all.byUrgency() {
+		r.Patients = append(r.Patients, PagePatient{c, fmt.Sprintf("patient-%d", i+1), from, to})
+	}
+	return r
+}
+
+// Page draws the report. Its element ids begin with id, which must be safe in a URL fragment.
+func (h Holter) Page(id string) HolterSection {
+	out := HolterSection{ID: id, Title: h.Patient, Finding: h.Finding.Finding, NoECG: "No ECG was stored for this time."}
+	if len(h.ECG) == 0 {
+		out.NoECG = "This result has no ECG of this patient."
+	}
+	if len(h.FiveMinutes) == 0 {
+		return out
+	}
+	panes := h.choosePanes(id)
+	var marks []chart.Mark
+	for _, p := range panes {
+		out.Panes, marks = append(out.Panes, h.drawPane(p)), append(marks, p.Mark)
+	}
+	out.Figures, out.Trend, out.AF, out.Groups = h.figures(), h.Trend().Day(marks), h.afSection(), h.groupEvents(panes)
+	return out
+}
+
+func (h Holter) clock(t time.Time) string { return ClockUntil(h.To, h.To.Sub(h.From))(t) }
+
+// exactClock writes a time to the second.
+func (h Holter) exactClock(t time.Time) string { return h.clock(t) + t.Format(":05") }
+
+// isOpen reports whether an event needs a look and the reader does not know it yet.
+func (h Holter) isOpen(e stat.Event) bool {
+	return h.needsLook[e] && (h.Settled == nil || !h.Settled(e))
+}
+
+// Trend returns the reliable five-minute rates and all events, for charts.
+func (h Holter) Trend() chart.Course {
+	c := chart.Course{From: h.From, To: h.To, Label: "Heart rate and events. " + h.Finding.Headline}
+	for _, f := range h.FiveMinutes {
+		drawn := chart.FiveMinutes{From: f.From.Local()}
+		if f.ObservedSeconds >= stat.MinRhythmSeconds && !f.RateUnreliable {
+			drawn.Rate, _ = f.HeartRate.Float()
+		}
+		c.Five = append(c.Five, drawn)
+	}
+	for _, e := range h.Events {
+		if e.IsEpisode() {
+			c.Events = append(c.Events, h.chartEvent(e))
+		}
+	}
+	return c
+}
+
+func (h Holter) chartEvent(e stat.Event) chart.Event {
+	out := chart.Event{Span: chart.Span{From: e.From.Local(), To: e.To.Local()}, Lane: shortTitle(e.Topic()), Label: shortTitle(e.Topic()) + ", " + describeExtent(e),
+		Quiet: !h.isOpen(e), Technical: e.Kind.Unread(), Minor: isShortSVT(e)}
+	if e.Disturbed || e.Kind == event.Asystole { // their names say if an electrode may be the cause
+		out.Label = e.Name() + ", " + describeExtent(e)
+	}
+	if out.Minor {
+		out.Lane = "Short SVT"
+	}
+	if hasOwnRate(e) {
+		out.Rate = float64(e.HeartRate)
+	}
+	return out
+}
+
+// hasOwnRate reports whether an event has a rate that the five-minute means may not show.
+func hasOwnRate(e stat.Event) bool {
+	fromMeans := e.Kind == event.Irregular || e.Pattern != ""
+	return e.HeartRate > 0 && !fromMeans && !e.Kind.Unread() && !isShortSVT(e)
+}
+
+// shortTitle names a topic where there is little room.
+func shortTitle(t stat.Topic) string {
+	switch {
+	case t.Is(event.VentricularFibrillation):
+		return "Suspected VF"
+	case t.Is(event.SupraventricularTachycardia):
+		return "SVT"
+	case t.Pattern == stat.VentricularRhythm:
+		return "Ventricular"
+	}
+	return t.Title()
+}
+
+// describeExtent writes the duration and the rate of an event.
+func describeExtent(e stat.Event) string {
+	switch {
+	case e.Untimed > 0:
+		return e.Name()
+	case !e.IsEpisode():
+		return fmt.Sprintf("%d %% of all beats", e.Percent)
+	}
+	text := atLeast(e.Ongoing || e.BeganEarlier) + event.FormatDuration(e.Duration())
+	if e.HeartRate > 0 {
+		text += fmt.Sprintf(" at %d/min", e.HeartRate)
+	}
+	if e.Percent > 0 {
+		text += fmt.Sprintf(", %d %% of the beats", e.Percent)
+	}
+	return text
+}
+
+// RateRange returns the lowest and the highest rate, of five minutes or of an event, as the trend
+// draws them. ok is false if no five minutes have a reliable rate: events alone give no range.
+func (h Holter) RateRange() (lowest, highest Figure, ok bool) {
+	type rate struct {
+		value float64
+		note  string
+	}
+	var all []rate
+	for _, x := range []*stat.Extreme{h.Slowest, h.Fastest} {
+		if x != nil {
+			value, _ := x.HeartRate.Float()
+			all = append(all, rate{value, "5 min at " + h.clock(x.From)})
+		}
+	}
+	if len(all) == 0 {
+		return lowest, highest, false
+	}
+	for _, e := range h.Events {
+		if hasOwnRate(e) {
+			all = append(all, rate{float64(e.HeartRate), event.FormatDuration(e.Duration()) + " at " + h.clock(e.From)})
+		}
+	}
+	byValue := func(a, b rate) int { return cmp.Compare(a.value, b.value) }
+	figure := func(name string, r rate) Figure {
+		return Figure{Name: name, Value: chart.Grouped(r.value, 0), Unit: "/min", Note: r.note}
+	}
+	return figure("Minimum rate", slices.MinFunc(all, byValue)), figure("Maximum rate", slices.MaxFunc(all, byValue)), true
+}
+
+func (h Holter) figures() []Figure {
+	out := []Figure{{Name: "Heart rate", Value: absent, Note: "no reliable rate"}}
+	if lowest, highest, ok := h.RateRange(); ok {
+		out = []Figure{lowest, {Name: "Mean rate", Value: rateText(h.MeanRate()), Unit: "/min"}, highest}
+	}
+	window := h.To.Sub(h.From)
+	read := Figure{Name: "Time read", Value: event.FormatDuration(timeRead(h.PatientCourse, window)), Note: "of " + event.FormatDuration(window)}
+	out = append(out, ectopyFigure("Ventricular beats", h.VentricularBeats, h.VentricularShare))
+	if atrialSeconds(h.PatientCourse) > 0 {
+		out = append(out, ectopyFigure("Supraventricular beats", h.SupraventricularBeats, h.SupraventricularShare))
+	}
+	return append(out, h.pauseFigure(), h.burdenFigure(), read)
+}
+
+func ectopyFigure(name string, beats uint64, shareOfAll func() (float64, bool)) Figure {
+	f := Figure{Name: name, Value: absent, Note: notLookedFor}
+	if share, ok := shareOfAll(); ok {
+		f.Value, f.Note = chart.Grouped(float64(beats), 0), percent(share)+" % of beats"
+	}
+	return f
+}
+
+func (h Holter) pauseFigure() Figure {
+	f := Figure{Name: "Pauses over 3 s", Value: chart.Grouped(float64(h.Finding.Pauses), 0), Look: h.Finding.Pauses > 0}
+	timed := func(e stat.Event) bool {
+		return (e.Kind == event.Asystole || e.Kind == event.Pause) && e.Untimed == 0 && !e.Disturbed
+	}
+	if i := slices.IndexFunc(h.Events, timed); i >= 0 { // the most urgent one is the longest
+		f.Note = "longest: " + describeExtent(h.Events[i])
+	}
+	if n := h.Total(event.Asystole).Count; n > 0 && n < h.Finding.Pauses { // the list of events has them apart
+		f.Note = fmt.Sprintf("%d of them asystole; %s", n, f.Note)
+	}
+	return f
+}
+
+// percent writes a share so that a small one does not read as none, nor a large one as all.
+func percent(share float64) string {
+	switch {
+	case share == 0 || share == 1:
+		return chart.Grouped(100*share, 0)
+	case share < 0.001:
+		return "<0.1"
+	case share > 0.999:
+		return ">99.9"
+	}
+	return chart.Grouped(100*share, 1)
+}

@@ -1,0 +1,114 @@
+package report
+
+import (
+	"html/template"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"statnet/roles/querier/report/chart"
+	"statnet/stat"
+)
+
+// PagePatient is a patient on the page of a course. Her section is drawn only while the page is written.
+type PagePatient struct {
+	Course
+	ID       string // of her section
+	from, to time.Time
+}
+
+// Section draws the patient's part of the report.
+func (p PagePatient) Section() HolterSection { return HolterOf(p.Unpack(), p.from, p.to).Page(p.ID) }
+
+// HolterSection is one patient's part of a Holter report. The dashboard and the saved report show
+// the same one. It is never stored, but drawn again from the stored course.
+type HolterSection struct {
+	ID      string // of its section; every id within it begins with this one
+	Title   string
+	Finding Finding
+	Figures []Figure
+	Trend   template.HTML // empty if nothing was recorded
+	AF      *AFSection    // nil if no episode was found
+	Groups  []EventGroup  // most urgent first
+	Panes   []Pane        // most urgent first
+	NoECG   string        // why a pane has no strip
+}
+
+// AFSection is the part of a Holter report about atrial fibrillation.
+type AFSection struct {
+	Figures    []Figure
+	Timeline   template.HTML
+	Unsearched bool // the timeline has time that was not searched for AF
+}
+
+// EventGroup lists the events of one kind.
+type EventGroup struct {
+	Name, Summary string
+	Look          bool
+	Target        string      // id of the pane that shows the group first; may be empty
+	Listed        []EventLine // the most urgent ones, and those with a strip
+	All           []EventLine // by time; nil if Listed has all
+	Printed       []EventLine // further events that appear only in print
+}
+
+// Unprinted returns how many events of the group are not on paper.
+func (g EventGroup) Unprinted() int { return max(len(g.All)-len(g.Listed)-len(g.Printed), 0) }
+
+// EventLine is an event in a list.
+type EventLine struct {
+	When, Text string
+	Number     int    // of its strip; 0 if it has none
+	Target     string // id of that strip's pane
+}
+
+// Pane shows one strip, or only the trend around a finding that has no strip.
+type Pane struct {
+	ID         string
+	Number     int
+	Name       string // short, for the list of panes
+	Title      string
+	Kinds      []string     // of the findings that this pane shows first
+	Events     []stat.Event // that need a look and whose strip this is; without a strip, the one that it shows
+	Look       bool
+	ScreenOnly bool          // a routine strip for which paper has no room
+	ECG        template.HTML // at every gain; empty if there is no strip
+	Gain       int           // shown first, mm/mV
+	Scale      string        // start, length and paper speed of the strip
+	Near       template.HTML // the trend around it
+	Forms      template.HTML // the dashboard's forms for a reading
+}
+
+// Foremost returns the id of the pane that is printed right under a finding that needs a look: the most urgent
+// one with a strip. It returns "" if there is none.
+func (h HolterSection) Foremost() string {
+	i := slices.IndexFunc(h.Panes, func(p Pane) bool { return p.ECG != "" && !p.ScreenOnly })
+	if i < 0 || !h.Finding.Look {
+		return ""
+	}
+	return h.Panes[i].ID
+}
+
+// Unprinted lists the numbers of the strips that are not on paper.
+func (h HolterSection) Unprinted() string {
+	var numbers []string
+	for _, p := range h.Panes {
+		if p.ScreenOnly {
+			numbers = append(numbers, strconv.Itoa(p.Number))
+		}
+	}
+	return strings.Join(numbers, ", ")
+}
+
+// Gains returns the gains that a reader can choose.
+func (Pane) Gains() []int { return chart.Gains }
+
+// HTML returns figures, trend, event list and strips, for a page that has [Page.Style] and [chart.Hatch].
+func (h HolterSection) HTML() (template.HTML, error) { return render("holter", h) }
+
+// Legend returns the legend of trends, with a description of their line.
+func Legend(line string) (template.HTML, error) { return render("legend", line) }
+
+// Signature returns the lines on which the reader dates and signs a patient's report. They appear only in print,
+// and stay on a sheet with the last strip if they stand within the element of class "holter".
+func Signature() (template.HTML, error) { return render("signature", nil) }
