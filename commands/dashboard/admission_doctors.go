@@ -6,6 +6,7 @@ import (
 
 	"statnet/config"
 	"statnet/roles/node/strap"
+	"statnet/roles/querier/report/names"
 )
 
 // usualDoctors returns the queriers who name every present resident, and those of them who may see the ECG of each.
@@ -62,11 +63,11 @@ func describeNoOwnDoctor(whom string, queriers []string) need {
 }
 
 // addMissingDoctors names the residents whom no doctor may name. That is no fault in a ward whose rules grant only cohorts.
-func (p *wardPage) addMissingDoctors(c *config.Cluster, known names) {
+func (p *wardPage) addMissingDoctors(c *config.Cluster, known names.Persons) {
 	namesAnybody := slices.ContainsFunc(c.Policy, func(r config.Rule) bool { return len(r.Patients) > 0 })
 	lacksOwn := ownDoctorCheck(c)
 	for _, id := range residentsOf(c) {
-		whom, doctors := nameResident(id, known.of(id)), doctorsOf(c, id)
+		whom, doctors := nameResident(id, known.Of(id)), doctorsOf(c, id)
 		switch needsDoctor := namesAnybody || len(strap.LentTo(c, id)) > 0; {
 		case needsDoctor && len(doctors) == 0:
 			p.Needs = append(p.Needs, need{"No doctor may see " + whom + ".", "Nobody is told of this resident’s findings. Ask the operator to name a doctor."})

@@ -15,6 +15,7 @@ import (
 	"statnet/config"
 	"statnet/roles/node/health"
 	"statnet/roles/node/strap"
+	"statnet/roles/querier/report/names"
 )
 
 // The values of a form's field "action".
@@ -93,7 +94,7 @@ func (s *server) proposeAdmission(ctx context.Context, p *formPage) {
 	c := s.desk.roster()
 	// A name, a patch or a proposal that already has the pseudonym may be meant for another person.
 	isTaken := func(id string) bool {
-		return s.hadStay(id) || known.of(id) != person{} ||
+		return s.hadStay(id) || known.Of(id) != names.Person{} ||
 			slices.ContainsFunc(census.Spare, func(x health.Patch) bool { return x.Patient == id }) ||
 			slices.ContainsFunc(waiting, func(x *roster.Change) bool { return x.Patient == id })
 	}
@@ -104,7 +105,7 @@ func (s *server) proposeAdmission(ctx context.Context, p *formPage) {
 	}
 	for _, x := range census.Judged {
 		if isUnfinished(x) {
-			remains, _ := describeObstacle(x, nameResident(x.ID, known.of(x.ID)), time.Now())
+			remains, _ := describeObstacle(x, nameResident(x.ID, known.Of(x.ID)), time.Now())
 			p.Pending = append(p.Pending, remains)
 		}
 	}
@@ -119,7 +120,7 @@ func (s *server) hadStay(patient string) (had bool) {
 // nameOf names a resident for the staff.
 func (s *server) nameOf(patient string) string {
 	known := s.residentNames()
-	return nameResident(patient, known.of(patient))
+	return nameResident(patient, known.Of(patient))
 }
 
 // nextPseudonym returns the first pseudonym above those of the present residents that is not taken.

@@ -7,6 +7,7 @@ import (
 
 	"statnet/roles/node/health"
 	"statnet/roles/node/strap"
+	"statnet/roles/querier/report/names"
 )
 
 // residentPage leads the staff from a signature to a resident's first heartbeat. It prints as a slip for her doctor.
@@ -28,7 +29,7 @@ func (s *server) serveResident(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	known := s.residentNames()
-	p := residentOf(id, census, known.of(id), time.Now())
+	p := residentOf(id, census, known.Of(id), time.Now())
 	p.frame, p.HasStick = s.frame("Ward"), s.findKeys().HasStick
 	p.Title, p.Every, p.Renew = id, stepRefresh, addressOfResident(id)
 	if p.Icon == "ok" && !p.HasStick { // nothing is awaited any more
@@ -38,7 +39,7 @@ func (s *server) serveResident(w http.ResponseWriter, r *http.Request) {
 }
 
 // residentOf builds the page of a resident who has, or has had, a stay.
-func residentOf(id string, census health.Census, who person, now time.Time) residentPage {
+func residentOf(id string, census health.Census, who names.Person, now time.Time) residentPage {
 	p := residentPage{ID: id, Whom: nameResident(id, who), Place: who.Place, Icon: "look"}
 	i := slices.IndexFunc(census.Judged, func(x health.Patient) bool { return x.ID == id })
 	switch {
@@ -55,7 +56,7 @@ func residentOf(id string, census health.Census, who person, now time.Time) resi
 }
 
 // nextStep returns what the staff must do now about a present resident's strap, and its icon.
-func nextStep(x health.Patient, who person, now time.Time) (icon string, step need) {
+func nextStep(x health.Patient, who names.Person, now time.Time) (icon string, step need) {
 	name, whom := x.Strap.String(), nameResident(x.ID, who)
 	problem, hasObstacle := describeObstacle(x, whom, now)
 	switch {

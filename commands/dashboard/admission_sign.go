@@ -13,6 +13,7 @@ import (
 	"statnet/config"
 	"statnet/crypto/pki"
 	"statnet/internal/cli"
+	"statnet/roles/querier/report/names"
 )
 
 const (
@@ -160,13 +161,13 @@ func (s *server) findWaiting(ctx context.Context, fingerprint string) (*roster.C
 }
 
 // describeWaiting returns the problem of a change that lacks signatures.
-func describeWaiting(c *roster.Change, known names) need {
-	return need{"A change for " + nameResident(c.Patient, known.of(c.Patient)) + " awaits a signature.",
+func describeWaiting(c *roster.Change, known names.Persons) need {
+	return need{"A change for " + nameResident(c.Patient, known.Of(c.Patient)) + " awaits a signature.",
 		"It needs " + cli.Count(c.Needed, "officer") + ", and is signed by " + strings.Join(signersOf(c), " and ") + ". If another change takes effect first, this one is dropped."}
 }
 
 // addSigning adds the changes that await a signature to the page Ward, and warns of a stick that was left in the computer.
-func (s *server) addSigning(ctx context.Context, p *wardPage, known names) {
+func (s *server) addSigning(ctx context.Context, p *wardPage, known names.Persons) {
 	waiting, err := s.waitingChanges(ctx)
 	if err != nil {
 		p.Needs = append(p.Needs, need{"It is unknown whether a change awaits a signature.", explainRefusal(err).Title})

@@ -25,6 +25,7 @@ import (
 	"statnet/roles/node/nodeconfig"
 	"statnet/roles/node/provision"
 	"statnet/roles/node/strap"
+	"statnet/roles/querier/report/names"
 	"statnet/roles/verifier"
 	"statnet/test/must"
 	"statnet/test/testkit"
@@ -179,7 +180,7 @@ func TestADoubleClickAdmitsOnce(t *testing.T) {
 	r.sign(r.preview(url.Values{"action": {"discharge"}, "patient": {"p-0005"}}), "dpo-1")
 	mustHave(t, r.page("/ward/patients/p-0005"), "The resident is discharged")
 	mustHave(t, r.page("/ward/admit"), `name="patient" value="p-0006"`)
-	testkit.Write(t, filepath.Join(r.server.desk.node.Config.DataDir, namesFile), []byte("patient,name\np-0006,Maria Huber\n"))
+	testkit.Write(t, filepath.Join(r.server.desk.node.Config.DataDir, names.TableFile), []byte("patient,name\np-0006,Maria Huber\n"))
 	mustHave(t, r.page("/ward/admit"), `name="patient" value="p-0007"`)
 }
 

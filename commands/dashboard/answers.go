@@ -292,7 +292,7 @@ func (s *server) serveAnswer(w http.ResponseWriter, r *http.Request) {
 		s.renderError(w, http.StatusNotFound, e.Answer(), e.Detail())
 		return
 	}
-	sheet, err := s.desk.knownNames().inPage(*e.Shown.Page).Sheet()
+	sheet, err := namesInPage(s.desk.knownNames(), *e.Shown.Page).Sheet()
 	if err != nil {
 		s.renderError(w, http.StatusInternalServerError, "The result cannot be shown", err.Error())
 		return

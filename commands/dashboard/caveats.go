@@ -32,7 +32,7 @@ func (o overview) Caveats() caveats {
 		}
 		for _, m := range own.Faults {
 			if ours, others := p.namedBy(m, p.patients); ours || !others {
-				c.Faults = appendNew(c.Faults, report.Message{Title: m.Title, Text: o.known.insert(m.Text)})
+				c.Faults = appendNew(c.Faults, report.Message{Title: m.Title, Text: insertNames(o.known, m.Text)})
 			}
 		}
 		c.Permanent = appendNew(c.Permanent, own.Permanent...)
@@ -41,7 +41,7 @@ func (o overview) Caveats() caveats {
 		c.Weakest.Badge.Text = "" // it counts the gateways of one query
 	}
 	if omitted := o.Page().Omitted; omitted != nil && o.Of != "" { // the page Today has rows for them
-		c.Faults = append(c.Faults, report.Message{Text: o.known.insert(omitted.Title()) + " The page Today shows all your patients."})
+		c.Faults = append(c.Faults, report.Message{Text: insertNames(o.known, omitted.Title()) + " The page Today shows all your patients."})
 	}
 	if len(o.Uncovered) > 0 {
 		c.Faults = append(c.Faults, report.Message{Title: o.Uncovered[0], Text: strings.Join(o.Uncovered[1:], " ")})

@@ -78,7 +78,7 @@ func (r row) describeEarlierAF(entries []entry, to time.Time) string {
 		return label + "not searched for AF."
 	}
 	text := label + "no AF in the " + event.FormatDuration(time.Duration(was.ReadableSeconds)*time.Second) + " searched."
-	if isSearched(was) && !r.hasKnownAF() {
+	if isSearched(was) && !r.HasKnownAF() {
 		return "The AF is new. " + text
 	}
 	return text

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"statnet/ecg/event"
+	"statnet/roles/querier/report/names"
 	"statnet/stat"
 	"statnet/test/courses"
 	"statnet/test/days"
@@ -31,7 +32,7 @@ func TestPagesShowAFAndSVT(t *testing.T) {
 		b.shows("/", "Nothing new .*p-0001 .*"+burden)
 		b.read("Suspected AF, all 3", "")
 		compare(t, listed(b.page("/")), "p-0001: Suspected AF.*", "p-0002: .*")
-		testkit.Write(t, filepath.Join(s.desk.querier.Dir, namesFile), "patient,known\np-0001,AF\n")
+		testkit.Write(t, filepath.Join(s.desk.querier.Dir, names.TableFile), "patient,known\np-0001,AF\n")
 		b.shows("/", "Nothing new .*p-0001 .*"+burden)
 	})
 }
@@ -89,7 +90,7 @@ func TestConfirmedAFExplainsRejectedBeats(t *testing.T) {
 		c := courses.Case("paroxysmal", "p-1", eightOClock)
 		c.RejectedBeats = c.Beats * tt.rejectedPercent / 100
 		read := []reading{{Patient: "p-1", Verdict: tt.verdict, Events: c.Events, Times: epochsOf(c.Events...)}}
-		p := patientOf(c, person{Known: tt.known}, read, eightOClock.Add(-24*time.Hour), eightOClock)
+		p := patientOf(c, names.Person{Known: tt.known}, read, eightOClock.Add(-24*time.Hour), eightOClock)
 		if text := p.Head() + ". " + p.Text(); p.group() != tt.want || strings.Count(text, "do not fit") != 1 {
 			t.Errorf("%+v: got group %d and %q", tt, p.group(), text)
 		}

@@ -9,6 +9,7 @@ import (
 	"statnet/ecg/event"
 	"statnet/roles/querier"
 	"statnet/roles/querier/report"
+	"statnet/roles/querier/report/names"
 	"statnet/stat"
 )
 
@@ -19,7 +20,7 @@ type day struct {
 	Trouble  []string // errors in reading the files of names and read.json
 	Of       string   // query string of its pages' addresses; empty for the page Today
 
-	known       names
+	known       names.Persons
 	read        map[string][]reading // by patient
 	readingsErr error
 }
@@ -95,8 +96,8 @@ func (d *desk) loadDay(e entry, others []entry) (*day, error) {
 	}
 	e.Shown = &whole.Stored
 	out := &day{entry: e, read: map[string][]reading{}}
-	files := readNameFiles(d.querier.Dir)
-	out.known, out.Trouble = files.names(), files.faults()
+	files := names.Read(d.querier.Dir)
+	out.known, out.Trouble = files.All(), files.Faults()
 	read, err := d.readings.all()
 	if err != nil {
 		out.readingsErr = err
@@ -116,5 +117,5 @@ func (d *desk) loadDay(e entry, others []entry) (*day, error) {
 // unpack returns the patient of one of the day's courses.
 func (d day) unpack(c report.Course) patient {
 	id := c.Summary.Patient
-	return patientOf(c.Unpack(), d.known.of(id), d.read[id], d.From(), d.To())
+	return patientOf(c.Unpack(), d.known.Of(id), d.read[id], d.From(), d.To())
 }

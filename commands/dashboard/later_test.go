@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"statnet/ecg/event"
+	"statnet/roles/querier/report/names"
 	"statnet/stat"
 	"statnet/test/courses"
 	"statnet/test/days"
@@ -56,7 +57,7 @@ func TestAShorterTrendAddsItsUrgentFindingsToTheDay(t *testing.T) {
 func TestPatternsAreReviewedLikeEvents(t *testing.T) {
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := treating(t, "p-0001")
-		testkit.Write(t, s.desk.querier.Dir+"/"+namesFile, "patient,known\np-0001,AF\n")
+		testkit.Write(t, s.desk.querier.Dir+"/"+names.TableFile, "patient,known\np-0001,AF\n")
 		d := days.New(time.Now().Truncate(5*time.Minute).Add(-24*time.Hour), true)
 		d.SetRate(72, 96, 31)
 		d.AddEvent(event.Bradycardia, 6*time.Hour, 2*time.Hour, 31)

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"statnet/roles/querier/report/names"
 )
 
 // maxField bounds each field of an entry, in characters.
@@ -18,9 +20,9 @@ const maxField = 200
 type nameForm struct {
 	frame
 	Patient string
-	Typed   person
-	Entry   *person // as stored; nil if there is none
-	Line    *person // of namesFile; nil if there is none
+	Typed   names.Person
+	Entry   *names.Person // as stored; nil if there is none
+	Line    *names.Person // of names.TableFile; nil if there is none
 	Faults  []string
 	Refusal string
 
@@ -86,17 +88,17 @@ func (f nameForm) Revision() string {
 }
 
 // findName returns the form of the patient that a request names. It responds with 404 if the user may not name her.
-func (s *server) findName(w http.ResponseWriter, r *http.Request) (f nameForm, files nameFiles, ok bool) {
-	files = readNameFiles(s.desk.node.Config.DataDir)
-	f = nameForm{frame: s.frame("Names"), Patient: r.PathValue("patient"), Faults: files.faults(), from: r.FormValue("from"), of: r.FormValue("of")}
-	if !s.desk.mayName(f.Patient, f.of, files.entered) {
+func (s *server) findName(w http.ResponseWriter, r *http.Request) (f nameForm, files names.Files, ok bool) {
+	files = names.Read(s.desk.node.Config.DataDir)
+	f = nameForm{frame: s.frame("Names"), Patient: r.PathValue("patient"), Faults: files.Faults(), from: r.FormValue("from"), of: r.FormValue("of")}
+	if !s.desk.mayName(f.Patient, f.of, files.Entered) {
 		s.renderError(w, http.StatusNotFound, "There is no such patient", "You can name only the patients whom your pages show. "+strings.Join(f.Faults, " "))
 		return f, files, false
 	}
-	if line := files.table[f.Patient]; line != (person{}) {
+	if line := files.Table[f.Patient]; line != (names.Person{}) {
 		f.Line, f.Typed = &line, line
 	}
-	if entry, ok := files.entered[f.Patient]; ok {
+	if entry, ok := files.Entered[f.Patient]; ok {
 		f.Entry, f.Typed = &entry, entry
 	}
 	return f, files, true
@@ -110,7 +112,7 @@ func (s *server) serveName(w http.ResponseWriter, r *http.Request) {
 
 // storeName stores or deletes a patient's entry.
 func (s *server) storeName(w http.ResponseWriter, r *http.Request) {
-	unlock, lockErr := lockEntered(s.desk.node.Config.DataDir)
+	unlock, lockErr := names.LockEntered(s.desk.node.Config.DataDir)
 	if lockErr == nil {
 		defer unlock()
 	}
@@ -130,14 +132,14 @@ func (s *server) storeName(w http.ResponseWriter, r *http.Request) {
 		w.WriteHeader(code)
 		s.render(w, "name", f)
 	}
-	isEmpty := typed == person{} && f.Line == nil // an empty entry serves only to hide a line
+	isEmpty := typed == names.Person{} && f.Line == nil // an empty entry serves only to hide a line
 	isDeletion := r.PostForm.Has("delete") || isEmpty
 	switch {
 	case lockErr != nil:
 		refuse(http.StatusServiceUnavailable, "Try again. The cause: "+lockErr.Error()+".")
 		return
-	case files.enteredErr != nil:
-		refuse(http.StatusInternalServerError, enteredFile+" cannot be read, and is left as it is.")
+	case files.EnteredErr != nil:
+		refuse(http.StatusInternalServerError, names.EnteredFile+" cannot be read, and is left as it is.")
 		return
 	case isDeletion && f.Entry == nil, !isDeletion && f.Entry != nil && *f.Entry == typed: // as after a double click
 		http.Redirect(w, r, f.Back(), http.StatusSeeOther) //nolint:gosec // the path is one of ours, and the rest is escaped
@@ -151,12 +153,12 @@ func (s *server) storeName(w http.ResponseWriter, r *http.Request) {
 	}
 	next := f.Back()
 	if isDeletion {
-		delete(files.entered, f.Patient)
+		delete(files.Entered, f.Patient)
 		next = "/names" // it shows what applies now
 	} else {
-		files.entered[f.Patient] = typed
+		files.Entered[f.Patient] = typed
 	}
-	if err := writeEntered(files.dir, files.entered); err != nil {
+	if err := names.WriteEntered(files.Dir, files.Entered); err != nil {
 		refuse(http.StatusInternalServerError, "The cause: "+err.Error()+".")
 		return
 	}
@@ -165,13 +167,13 @@ func (s *server) storeName(w http.ResponseWriter, r *http.Request) {
 
 // isDeleted reports whether a patient is known to have no entry.
 func (s *server) isDeleted(patient string) bool {
-	entered, err := readEntered(s.desk.node.Config.DataDir)
+	entered, err := names.ReadEntered(s.desk.node.Config.DataDir)
 	_, exists := entered[patient]
 	return err == nil && !exists
 }
 
 // typedPerson returns a form's fields, each as one line of printable text. fits is false if one is too long.
-func typedPerson(form url.Values) (p person, fits bool) {
+func typedPerson(form url.Values) (p names.Person, fits bool) {
 	fits = true
 	for key, field := range map[string]*string{"name": &p.Name, "born": &p.Born, "place": &p.Place, "known": &p.Known} {
 		text, _ := cleanNote(form.Get(key)) // a field has its own limit

@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"statnet/internal/disk"
+	"statnet/roles/querier/report/names"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -55,9 +56,9 @@ func requireOnPage(t *testing.T, page string, texts ...string) {
 	}
 }
 
-func enteredIn(t *testing.T, s *server) names {
+func enteredIn(t *testing.T, s *server) names.Persons {
 	t.Helper()
-	entered, err := readEntered(s.desk.node.Config.DataDir)
+	entered, err := names.ReadEntered(s.desk.node.Config.DataDir)
 	must.OK(t, err)
 	return entered
 }
@@ -69,14 +70,14 @@ func TestANameIsEnteredAndStaysText(t *testing.T) {
 		requireOnPage(t, b.page("/patients/p-0002"), `href="/names/p-0002?from=patient">Add name`)
 		const name = `=Hübner, "Mia" <script>x</script> 李 مريم`
 		b.saveName("p-0002", "name", strings.Replace(name, " ", "\r\n\u202e\x00", 1), "born", "1950-03-12", "place", "bed 12", "known", "\u200b")
-		must.Equal(t, enteredIn(t, s), names{"p-0002": {Name: name, Born: "1950-03-12", Place: "bed 12"}})
+		must.Equal(t, enteredIn(t, s), names.Persons{"p-0002": {Name: name, Born: "1950-03-12", Place: "bed 12"}})
 		for _, path := range []string{"/", "/patients/p-0002", "/names", "/names/p-0002"} {
 			page := b.page(path)
 			requireOnPage(t, page, html.EscapeString(name))
 			must.Equal(t, strings.Contains(page, "<script>x"), false)
 		}
 		must.Equal(t, strings.Contains(b.page("/"), "/names/p-0002"), false)
-		info, err := os.Stat(filepath.Join(s.desk.querier.Dir, enteredFile))
+		info, err := os.Stat(filepath.Join(s.desk.querier.Dir, names.EnteredFile))
 		must.OK(t, err)
 		if runtime.GOOS != "windows" {
 			must.Equal(t, info.Mode(), 0o600)
@@ -88,20 +89,20 @@ func TestAnEntryOverrulesTheTableAndNeverRewritesIt(t *testing.T) {
 	s, b := entered(t, "dr-a")
 	const table = "patient;name;known\r\np-0001;Huber;AF\r\np-0002;Keller;\r\n"
 	dir := s.desk.querier.Dir
-	testkit.Write(t, filepath.Join(dir, namesFile), table)
+	testkit.Write(t, filepath.Join(dir, names.TableFile), table)
 	b.saveName("p-0001", "name", "Novak")
 	b.saveName("p-0002", "name", "Keller", "known", "AF")
-	must.Equal(t, s.desk.knownNames().of("p-0001"), person{Name: "Novak"})
-	must.Equal(t, KnownAF(dir), map[string]bool{"p-0001": false, "p-0002": true})
+	must.Equal(t, s.desk.knownNames().Of("p-0001"), names.Person{Name: "Novak"})
+	must.Equal(t, names.KnownAF(dir), map[string]bool{"p-0001": false, "p-0002": true})
 
 	b.saveName("p-0001") // emptying the fields brings no line back
-	must.Equal(t, s.desk.knownNames().of("p-0001"), person{})
+	must.Equal(t, s.desk.knownNames().Of("p-0001"), names.Person{})
 	requireOnPage(t, b.page("/names/p-0001"), "names.csv has: <b><bdi>Huber", "Delete entry and use names.csv")
 	b.saveName("p-0001", "delete", "yes")
-	must.Equal(t, s.desk.knownNames().of("p-0001").Name, "Huber")
-	must.Equal(t, string(testkit.Read(t, dir, namesFile)), table)
+	must.Equal(t, s.desk.knownNames().Of("p-0001").Name, "Huber")
+	must.Equal(t, string(testkit.Read(t, dir, names.TableFile)), table)
 
-	testkit.Write(t, filepath.Join(dir, namesFile), "\x00")
+	testkit.Write(t, filepath.Join(dir, names.TableFile), "\x00")
 	requireOnPage(t, b.page("/names"), "names.csv: ", "Keller")
 }
 
@@ -109,20 +110,20 @@ func TestDamagedEntriesAreKeptAndConfirmNothing(t *testing.T) {
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := morning(t)
 		dir := s.desk.querier.Dir
-		testkit.Write(t, filepath.Join(dir, namesFile), "patient,name,known\np-0002,Huber,AF\n")
+		testkit.Write(t, filepath.Join(dir, names.TableFile), "patient,name,known\np-0002,Huber,AF\n")
 		const begin = `{"format":"statnet-names-1","patients":`
 		for _, damaged := range []string{"", "null", begin, begin + "null}", begin + "{}}{}", begin + `{"P 1":{}}}`, begin + `{"p-1":{"room":"1"}}}`,
 			begin + "{\"p-1\":{\"name\":\"H\xfcbner\"}}}", `{"format":"statnet-names-2","patients":{}}`} {
-			testkit.Write(t, filepath.Join(dir, enteredFile), damaged)
+			testkit.Write(t, filepath.Join(dir, names.EnteredFile), damaged)
 			page := b.sendName("p-0002", b.fillIn("p-0002", "name", "Novak"), http.StatusInternalServerError)
 			requireOnPage(t, page, "Nothing was saved", `value="Novak"`)
-			must.Equal(t, string(testkit.Read(t, dir, enteredFile)), damaged)
+			must.Equal(t, string(testkit.Read(t, dir, names.EnteredFile)), damaged)
 		}
 		for _, path := range []string{"/", "/patients/p-0002", "/names"} {
 			requireOnPage(t, b.page(path), "names.json: it is damaged", "Huber (unconfirmed)")
 		}
-		requireOnPage(t, strings.Join(readNameFiles(dir).explain(nil), ""), "names.json: it is damaged")
-		must.Equal(t, KnownAF(dir)["p-0002"], false)
+		requireOnPage(t, strings.Join(explainMissingNames(names.Read(dir), nil), ""), "names.json: it is damaged")
+		must.Equal(t, names.KnownAF(dir)["p-0002"], false)
 	})
 }
 
@@ -133,7 +134,7 @@ func TestOnlyAVisiblePatientCanBeNamed(t *testing.T) {
 		b.sendName(patient, form, http.StatusNotFound)
 	}
 	must.Equal(t, strings.Contains(b.page("/names"), "p-0003"), false)
-	must.Equal(t, enteredIn(t, s), names{})
+	must.Equal(t, enteredIn(t, s), names.Persons{})
 
 	b.saveName("p-0002", "name", "Keler")
 	s.desk.node.Cluster.Policy[0].Patients = []string{"p-0001"} // she is discharged
@@ -142,7 +143,7 @@ func TestOnlyAVisiblePatientCanBeNamed(t *testing.T) {
 	deletion := b.fillIn("p-0002", "delete", "yes")
 	b.sendName("p-0002", deletion, http.StatusSeeOther)
 	b.sendName("p-0002", deletion, http.StatusSeeOther)
-	must.Equal(t, strings.Contains(string(testkit.Read(t, s.desk.querier.Dir, enteredFile)), "p-0002"), false)
+	must.Equal(t, strings.Contains(string(testkit.Read(t, s.desk.querier.Dir, names.EnteredFile)), "p-0002"), false)
 }
 
 func TestAnOperatorIsAdvisedToEnterRooms(t *testing.T) {
@@ -150,7 +151,7 @@ func TestAnOperatorIsAdvisedToEnterRooms(t *testing.T) {
 	requireOnPage(t, b.page("/names/p-0003"), "Enter only the room")
 	b.saveName("p-0003", "place", "Room 12")
 	b.sendName("p-0004", b.fillIn("p-0001", "place", "Room 13"), http.StatusNotFound)
-	must.Equal(t, enteredIn(t, s), names{"p-0003": {Place: "Room 12"}})
+	must.Equal(t, enteredIn(t, s), names.Persons{"p-0003": {Place: "Room 12"}})
 	row := patchView{Title: "p-0003", Place: "Room 12", attention: recorded}
 	must.Equal(t, row.LacksName(false), false)
 	must.Equal(t, row.LacksName(true), true)
@@ -173,11 +174,11 @@ func TestARefusedFormKeepsWhatWasTyped(t *testing.T) {
 
 func TestSimultaneousEntriesAndDoubleClicksLoseNothing(t *testing.T) {
 	s, b := entered(t, "dr-a")
-	want := names{}
+	want := names.Persons{}
 	var clicks sync.WaitGroup
 	for i := 1; i <= 3; i++ {
 		id := fmt.Sprintf("p-%04d", i)
-		want[id] = person{Name: "Name of " + id}
+		want[id] = names.Person{Name: "Name of " + id}
 		form := b.fillIn(id, "name", want[id].Name)
 		for range 2 {
 			tab := *b
@@ -195,14 +196,14 @@ func TestSimultaneousEntriesAndDoubleClicksLoseNothing(t *testing.T) {
 func TestNoNameIsWrittenWhileAnotherDashboardWrites(t *testing.T) {
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := entered(t, "op-1")
-		unlock, err := disk.Lock(filepath.Join(s.desk.node.Config.DataDir, enteredLock))
+		unlock, err := disk.Lock(filepath.Join(s.desk.node.Config.DataDir, names.EnteredLock))
 		must.OK(t, err)
 		form := b.fillIn("p-0001", "place", "Room 1")
 		requireOnPage(t, b.sendName("p-0001", form, http.StatusServiceUnavailable), `value="Room 1"`)
-		must.OK(t, writeEntered(s.desk.node.Config.DataDir, names{"p-0002": {Place: "Room 2"}}))
+		must.OK(t, names.WriteEntered(s.desk.node.Config.DataDir, names.Persons{"p-0002": {Place: "Room 2"}}))
 		unlock()
 		b.sendName("p-0001", form, http.StatusSeeOther)
-		must.Equal(t, enteredIn(t, s), names{"p-0001": {Place: "Room 1"}, "p-0002": {Place: "Room 2"}})
+		must.Equal(t, enteredIn(t, s), names.Persons{"p-0001": {Place: "Room 1"}, "p-0002": {Place: "Room 2"}})
 	})
 }
 

@@ -4,6 +4,8 @@ import (
 	"maps"
 	"net/http"
 	"slices"
+
+	"statnet/roles/querier/report/names"
 )
 
 // namesPage lists the patients whom the user can name.
@@ -16,9 +18,9 @@ type namesPage struct {
 }
 
 type namedPatient struct {
-	person
+	names.Person
 	Patient string
-	InTable bool // the details come from namesFile
+	InTable bool // the details come from names.TableFile
 }
 
 // presentPatients returns the pseudonyms that the user may see on the page Ward.
@@ -39,7 +41,7 @@ func (d *desk) presentPatients() (patients []string) {
 
 // mayName reports whether the user's pages show a patient: she is present, has an entry, or is in a result of the
 // page Today or in the result with the id of.
-func (d *desk) mayName(patient, of string, entered names) bool {
+func (d *desk) mayName(patient, of string, entered names.Persons) bool {
 	if _, ok := entered[patient]; ok || slices.Contains(d.presentPatients(), patient) {
 		return true
 	}
@@ -51,23 +53,23 @@ func (d *desk) mayName(patient, of string, entered names) bool {
 }
 
 func (s *server) serveNames(w http.ResponseWriter, _ *http.Request) {
-	files, present := readNameFiles(s.desk.node.Config.DataDir), s.desk.presentPatients()
-	p := namesPage{frame: s.frame("Names"), Faults: files.faults(), Folder: files.dir}
-	known := files.names()
+	files, present := names.Read(s.desk.node.Config.DataDir), s.desk.presentPatients()
+	p := namesPage{frame: s.frame("Names"), Faults: files.Faults(), Folder: files.Dir}
+	known := files.All()
 	for _, id := range present {
-		_, isEntered := files.entered[id]
-		p.Present = append(p.Present, namedPatient{known[id], id, !isEntered && known[id] != person{}})
+		_, isEntered := files.Entered[id]
+		p.Present = append(p.Present, namedPatient{known[id], id, !isEntered && known[id] != names.Person{}})
 	}
-	for _, id := range slices.SortedFunc(maps.Keys(files.entered), compareNatural) {
+	for _, id := range slices.SortedFunc(maps.Keys(files.Entered), compareNatural) {
 		if !slices.Contains(present, id) {
-			p.Former = append(p.Former, namedPatient{person: known[id], Patient: id})
+			p.Former = append(p.Former, namedPatient{Person: known[id], Patient: id})
 		}
 	}
 	s.render(w, "names", p)
 }
 
-// Details returns all but the name, as written.
-func (p person) Details() string {
+// detailsOf returns all but the name, as written.
+func detailsOf(p names.Person) string {
 	if p.Born != "" {
 		p.Born = "born " + p.Born
 	}

@@ -5,11 +5,13 @@ import (
 	"slices"
 	"strings"
 
+	"statnet/roles/node/health"
 	"statnet/roles/querier/report"
+	"statnet/roles/querier/report/names"
 )
 
 // knownNames returns the names that can be read. The page Today reports the faults of their files.
-func (d *desk) knownNames() names { return readNameFiles(d.querier.Dir).names() }
+func (d *desk) knownNames() names.Persons { return names.Read(d.querier.Dir).All() }
 
 // idLike matches a word that may be a patient's id.
 var idLike = regexp.MustCompile(`\w+(?:[-.]\w+)*`)
@@ -20,36 +22,48 @@ func mayBeAWord(id string) bool {
 	return !strings.ContainsAny(id, digits+"-") || strings.Trim(id, digits) == ""
 }
 
-// insert puts each patient's name before her id in a sentence, unless the id may be a word.
-func (n names) insert(text string) string {
+// insertNames puts each patient's name before her id in a sentence, unless the id may be a word.
+func insertNames(n names.Persons, text string) string {
 	return idLike.ReplaceAllStringFunc(text, func(id string) string {
-		if name := n.of(id).Name; name != "" && !mayBeAWord(id) {
+		if name := n.Of(id).Name; name != "" && !mayBeAWord(id) {
 			return name + " (" + id + ")"
 		}
 		return id
 	})
 }
 
-// inPage returns a copy of a page with names in its warnings and in what it lacks.
-func (n names) inPage(p report.Page) report.Page {
+// namesInPage returns a copy of a page with names in its warnings and in what it lacks.
+func namesInPage(n names.Persons, p report.Page) report.Page {
 	if p.Partial != nil {
-		p.Partial = &report.Message{Title: p.Partial.Title, Text: n.insert(p.Partial.Text)}
+		p.Partial = &report.Message{Title: p.Partial.Title, Text: insertNames(n, p.Partial.Text)}
 	}
 	p.Warnings = slices.Clone(p.Warnings)
 	for i, w := range p.Warnings {
-		p.Warnings[i].Text = n.insert(w.Text)
+		p.Warnings[i].Text = insertNames(n, w.Text)
 	}
 	return p
 }
 
-// inTasks puts names into the explanations of a copy of the tasks, and returns that copy.
-func (n names) inTasks(tasks []task) []task {
+// namesInTasks puts names into the explanations of a copy of the tasks, and returns that copy.
+func namesInTasks(n names.Persons, tasks []task) []task {
 	for i, t := range tasks {
 		if t.Why != nil {
 			why := *t.Why
-			why.What = n.insert(why.What)
+			why.What = insertNames(n, why.What)
 			tasks[i].Why = &why
 		}
 	}
 	return tasks
+}
+
+// explainMissingNames says why the page Ward lacks names. An operator has no page Today that could.
+func explainMissingNames(f names.Files, patients []health.Patient) []string {
+	var ids []string
+	for _, x := range patients {
+		ids = append(ids, x.ID)
+	}
+	if f.MissesAll(ids) {
+		return append(f.Faults(), names.TableFile+": the column patient has none of these patients' pseudonyms, such as "+ids[0]+".")
+	}
+	return f.Faults()
 }

@@ -25,7 +25,7 @@ type part struct {
 }
 
 // Patients names the part's patients, or counts them if they are many.
-func (p part) Patients() string { return p.known.insert(describeSubject("", p.patients)) }
+func (p part) Patients() string { return insertNames(p.known, describeSubject("", p.patients)) }
 
 // overviewOf returns the list of all patients of one result.
 func overviewOf(d *day) overview {
@@ -80,7 +80,7 @@ type rowLoader struct {
 // finding that the doctor has not reviewed stays.
 func (l rowLoader) choose(from sources, patient string) (row, error) {
 	if from.byPatient[patient] == nil {
-		return emptyRow(patient, l.desk.knownNames().of(patient)), nil
+		return emptyRow(patient, l.desk.knownNames().Of(patient)), nil
 	}
 	newest, err := l.load(from.byPatient[patient], patient)
 	answered := from.lastAnswered(l.entries, patient)

@@ -8,12 +8,13 @@ import (
 
 	"statnet/ecg/event"
 	"statnet/roles/querier/report"
+	"statnet/roles/querier/report/names"
 	"statnet/stat"
 )
 
 // patient is one patient's course, joined with the doctor's own names and readings.
 type patient struct {
-	person
+	names.Person
 	report.Holter
 	Standing  report.CourseFinding // the finding of the course if the dismissed events are artefact
 	Open      report.CourseFinding // the same without the events that are known or read
@@ -57,8 +58,8 @@ func pinned(k event.Kind) bool {
 	return k == event.VentricularFibrillation || k == event.Asystole || k == event.VentricularTachycardia || k.Unread()
 }
 
-func patientOf(c stat.PatientCourse, who person, read []reading, from, to time.Time) patient {
-	p := patient{person: who, Holter: report.HolterOf(c, from, to), History: readingsOf(read, c.Patient)}
+func patientOf(c stat.PatientCourse, who names.Person, read []reading, from, to time.Time) patient {
+	p := patient{Person: who, Holter: report.HolterOf(c, from, to), History: readingsOf(read, c.Patient)}
 	p.reviewEvents()
 	settled, verdicts := map[stat.Event]bool{}, map[stat.Event]string{}
 	for _, f := range p.Found {
@@ -95,7 +96,7 @@ func (p *patient) reviewEvents() {
 	for _, e := range events {
 		if p.found(e.Topic()) == nil {
 			p.Found = append(p.Found, found{Topic: e.Topic(), Last: p.lastReading(e.Topic()), Pinned: pinned(e.Kind),
-				Known: suggestsAF(e.Topic()) && p.hasKnownAF()})
+				Known: suggestsAF(e.Topic()) && p.HasKnownAF()})
 		}
 		f := p.found(e.Topic())
 		f.Events = append(f.Events, reviewOf(e, near))
@@ -172,11 +173,11 @@ func (p patient) IsAFSettled() bool {
 func (p patient) Title() string { return cmp.Or(p.Name, p.Patient) }
 
 // About returns the patient's age and place.
-func (p patient) About() string { return joinDetails(p.person.age(p.To), p.Place) }
+func (p patient) About() string { return joinDetails(p.Age(p.To), p.Place) }
 
 // Whole returns the details that identify the patient, also in print.
 func (p patient) Whole() string {
-	age := p.person.age(p.To)
+	age := p.Age(p.To)
 	if age != "" && !strings.HasSuffix(age, p.Born) {
 		age += ", born " + p.Born
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"statnet/ecg/event"
+	"statnet/roles/querier/report/names"
 	"statnet/stat"
 	"statnet/test/courses"
 	"statnet/test/days"
@@ -27,13 +28,13 @@ func TestDangerousFindingsStayUp(t *testing.T) {
 		table := "patient,known\n"
 		for _, c := range courses.Holter(time.Now()) {
 			table += c.Patient + ",AF\n"
-			for _, f := range patientOf(c, person{}, nil, time.Now().Add(-24*time.Hour), time.Now()).Found {
+			for _, f := range patientOf(c, names.Person{}, nil, time.Now().Add(-24*time.Hour), time.Now()).Found {
 				if code, text := b.post("/patients/"+c.Patient+"/read", url.Values{"finding": {findingKey(f.Topic)}, "verdict": {"not so"}}); code != http.StatusSeeOther {
 					t.Fatalf("read %s of %s: %d %s", f.Topic, c.Patient, code, text)
 				}
 			}
 		}
-		testkit.Write(t, filepath.Join(s.desk.querier.Dir, namesFile), table)
+		testkit.Write(t, filepath.Join(s.desk.querier.Dir, names.TableFile), table)
 		text := b.page("/")
 		compare(t, listed(text)[:5], append(dangerous, "p-0008: Non-sustained VT.*", "p-0009: No signal since 02:00")...)
 		if !strings.Contains(text, "<h1>5 of 10 patients to review</h1>") || strings.Count(text, "Check the patient first, then the patch.</strong>") != 2 {
@@ -48,7 +49,7 @@ func TestARemarkHidesNothing(t *testing.T) {
 		day, known string
 		want       int
 	}{{"af", "AF", nothingNew}, {"af", "AF ruled out", lookFirst}, {"af", "suspected AF", lookFirst}, {"af", "Defibrillator", lookFirst}, {"flutter", "AF", lookFirst}} {
-		p := patientOf(courses.Case(tt.day, "p-1", eightOClock), person{Known: tt.known}, nil, eightOClock.Add(-24*time.Hour), eightOClock)
+		p := patientOf(courses.Case(tt.day, "p-1", eightOClock), names.Person{Known: tt.known}, nil, eightOClock.Add(-24*time.Hour), eightOClock)
 		if p.group() != tt.want || !strings.Contains(p.Text(), tt.known) {
 			t.Errorf("%s with %q is in group %d, want %d; its text is %q", tt.day, tt.known, p.group(), tt.want, p.Text())
 		}

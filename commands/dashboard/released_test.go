@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"statnet/ecg/event"
+	"statnet/roles/querier/report/names"
 	"statnet/stat"
 	"statnet/test/released"
 )
@@ -14,9 +15,9 @@ import (
 // TestReleasedFilesOpen reads the names and the reading that a dashboard of fa279e18 used.
 func TestReleasedFilesOpen(t *testing.T) {
 	dir := filepath.Join(released.Unpack(t, "../../testdata/released-fa279e18.tar.gz"), "dr-a/data")
-	known, err := readNames(filepath.Join(dir, namesFile))
-	if got, want := known.of("p-0002"), (person{Name: "Synthetic Patient Two", Born: "1940-05-17", Place: "bed 2"}); err != nil || got != want {
-		t.Errorf("p-0002 is %+v, %v; want %+v", got, err, want)
+	files := names.Read(dir)
+	if got, want := files.Table.Of("p-0002"), (names.Person{Name: "Synthetic Patient Two", Born: "1940-05-17", Place: "bed 2"}); files.TableErr != nil || got != want {
+		t.Errorf("p-0002 is %+v, %v; want %+v", got, files.TableErr, want)
 	}
 	all, err := (&readings{path: filepath.Join(dir, "queries/read.json")}).all()
 	if err != nil || len(all) != 1 {

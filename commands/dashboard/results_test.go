@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"statnet/roles/querier/report/names"
 	"statnet/test/courses"
 	"statnet/test/must"
 	"statnet/test/testkit"
@@ -60,7 +61,7 @@ func TestOnlyAChangedRowIsDrawnAgain(t *testing.T) {
 		}
 		must.Equal(t, redrawn(func() {}), 0)
 		must.Equal(t, redrawn(func() {
-			testkit.Write(t, filepath.Join(s.desk.querier.Dir, namesFile), "patient,name\np-0003,Test Name\n")
+			testkit.Write(t, filepath.Join(s.desk.querier.Dir, names.TableFile), "patient,name\np-0003,Test Name\n")
 		}), 1)
 		must.Equal(t, redrawn(func() { b.post("/patients/p-0001/read", url.Values{"finding": {"irregular"}, "verdict": {confirmed}}) }), 1)
 		must.Equal(t, redrawn(func() { must.OK(t, os.Remove(s.desk.readings.path)) }), 1)

@@ -11,12 +11,13 @@ import (
 	"time"
 
 	"statnet/roles/querier/report"
+	"statnet/roles/querier/report/names"
 	"statnet/stat"
 )
 
 // row is a patient in the list. It holds her texts and charts, and her course only in compressed form.
 type row struct {
-	person
+	names.Person
 	report.Course
 	Patient, Title, About         string
 	Head, Advice, Text, Artefacts string
@@ -43,9 +44,9 @@ type row struct {
 }
 
 // emptyRow returns the row of a patient whom no result includes.
-func emptyRow(id string, who person) row {
-	p := patient{person: who, Holter: report.Holter{PatientCourse: stat.PatientCourse{Patient: id}, To: time.Now()}}
-	return row{person: who, Patient: id, Title: p.Title(), About: p.About(), Head: "No result", group: unjudged}
+func emptyRow(id string, who names.Person) row {
+	p := patient{Person: who, Holter: report.Holter{PatientCourse: stat.PatientCourse{Patient: id}, To: time.Now()}}
+	return row{Person: who, Patient: id, Title: p.Title(), About: p.About(), Head: "No result", group: unjudged}
 }
 
 // until returns the end of the row's window, or the zero time if it has none.
@@ -63,7 +64,7 @@ var rowHeights = []float64{lookFirst: 62, unjudged: 40, nothingNew: 34}
 func (d day) drawRow(i int) row {
 	c := d.Shown.Courses[i]
 	p := d.unpack(c)
-	r := row{person: p.person, Course: c, Patient: p.Patient, Title: p.Title(), About: p.About(),
+	r := row{Person: p.Person, Course: c, Patient: p.Patient, Title: p.Title(), About: p.About(),
 		Head: p.Head(), Advice: p.Advice(), Text: p.Text(), Artefacts: p.Artefacts(), AFRow: p.AFRow(), IsAFSettled: p.IsAFSettled(),
 		group: p.group(), open: p.Open.Brief(), standing: p.Standing.Brief(), history: d.read[p.Patient]}
 	r.Chart = p.Trend().Row(rowHeights[r.group], r.group == lookFirst)
@@ -103,7 +104,7 @@ func (c *rowCache) current(d day) []row {
 		c.date, c.rows = date, make([]row, len(d.Shown.Courses))
 	}
 	for i, r := range c.rows {
-		if r.Patient == "" || r.person != d.known.of(r.Patient) || !reflect.DeepEqual(r.history, d.read[r.Patient]) {
+		if r.Patient == "" || r.Person != d.known.Of(r.Patient) || !reflect.DeepEqual(r.history, d.read[r.Patient]) {
 			c.rows[i] = d.drawRow(i)
 		}
 	}

@@ -44,6 +44,7 @@ func icon(name string) template.HTML {
 
 var pages = template.Must(template.New("").Funcs(template.FuncMap{
 	"icon":       icon,
+	"details":    detailsOf,
 	"count":      cli.Count[int],
 	"signature":  report.Signature,
 	"legend":     report.Legend,

@@ -13,6 +13,7 @@ import (
 	"statnet/internal/disk"
 	"statnet/roles/querier/outcome"
 	"statnet/roles/querier/report"
+	"statnet/roles/querier/report/names"
 	"statnet/stat"
 	"statnet/test/days"
 	"statnet/test/must"
@@ -75,7 +76,7 @@ func TestOnlyTheListNamesThePatientsOfAWarning(t *testing.T) {
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := morning(t)
 		dir := s.desk.querier.Dir
-		must.OK(t, os.WriteFile(filepath.Join(dir, namesFile), []byte("patient,name\np-0777,Test Name\n"), 0o600))
+		must.OK(t, os.WriteFile(filepath.Join(dir, names.TableFile), []byte("patient,name\np-0777,Test Name\n"), 0o600))
 		stored, err := s.desk.querier.History()
 		must.OK(t, err)
 		shown, err := outcome.Load(s.desk.querier, stored[0])
@@ -91,8 +92,8 @@ func TestOnlyTheListNamesThePatientsOfAWarning(t *testing.T) {
 }
 
 func TestNamesReplaceWholeIDsOnly(t *testing.T) {
-	known := names{"p-1": {Name: "A"}, "10": {Name: "B"}, "of": {Name: "C"}}
-	must.Equal(t, known.insert("10 min of p-1, p-10 and p-1."), "10 min of A (p-1), p-10 and A (p-1).")
+	known := names.Persons{"p-1": {Name: "A"}, "10": {Name: "B"}, "of": {Name: "C"}}
+	must.Equal(t, insertNames(known, "10 min of p-1, p-10 and p-1."), "10 min of A (p-1), p-10 and A (p-1).")
 }
 
 func TestTheFormOffersAFormerPatientWhileTheRightLasts(t *testing.T) {

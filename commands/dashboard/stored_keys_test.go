@@ -8,8 +8,5 @@ import (
 )
 
 func TestStoredKeysStay(t *testing.T) {
-	testkit.StoredKeys(t, "testdata/stored-keys.txt", "json", map[string]reflect.Type{
-		"read.json":  reflect.TypeFor[[]reading](),
-		"names.json": reflect.TypeFor[enteredNames](),
-	})
+	testkit.StoredKeys(t, "testdata/stored-keys.txt", "json", map[string]reflect.Type{"read.json": reflect.TypeFor[[]reading]()})
 }

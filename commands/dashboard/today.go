@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"statnet/roles/querier/report/chart"
+	"statnet/roles/querier/report/names"
 	"statnet/stat"
 )
 
@@ -61,19 +62,19 @@ func (s *server) todayPage() (p todayPage, ok bool) {
 	if p.List != nil {
 		p.Age, p.Every, p.Renew = list.Age(), 60, "/" // so that the age stays true
 	}
-	files := readNameFiles(s.desk.querier.Dir)
-	known := files.names()
-	p.addTasks(known.inTasks(s.desk.currentTasks()))
+	files := names.Read(s.desk.querier.Dir)
+	known := files.All()
+	p.addTasks(namesInTasks(known, s.desk.currentTasks()))
 	if i := slices.IndexFunc(entries, entry.isCourse); i >= 0 && !entries[i].hasCourses() && len(p.Tasks) == 0 {
 		p.Last = &entries[i]
 	}
-	if files.missesAll(patients) {
-		p.Names = []string{namesFile + ": the column patient has none of your patients' pseudonyms, such as " + patients[0] + "."}
+	if files.MissesAll(patients) {
+		p.Names = []string{names.TableFile + ": the column patient has none of your patients' pseudonyms, such as " + patients[0] + "."}
 	}
 	if p.List == nil {
-		p.Names = append(files.faults(), p.Names...)
+		p.Names = append(files.Faults(), p.Names...)
 		for _, id := range patients {
-			p.Named = append(p.Named, emptyRow(id, known.of(id)))
+			p.Named = append(p.Named, emptyRow(id, known.Of(id)))
 		}
 	}
 	return p, true

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"statnet/roles/querier/report/names"
 	"statnet/stat"
 	"statnet/test/courses"
 	"statnet/test/days"
@@ -135,7 +136,7 @@ func TestASlowRowSaysThatGapsMayLowerTheRate(t *testing.T) {
 		for _, e := range d.Epoch[12:24] {
 			e.Totals = stat.Totals{REJ: 42 * observed / 60, OBS: observed}
 		}
-		p := patientOf(d.Course("p-0001"), person{}, nil, d.From, eightOClock)
+		p := patientOf(d.Course("p-0001"), names.Person{}, nil, d.From, eightOClock)
 		must.Equal(t, p.group(), lookFirst)
 		must.Equal(t, strings.Contains(p.Text(), "Gaps may lower the rate."), want)
 	}
@@ -172,7 +173,7 @@ func TestNamesStay(t *testing.T) {
 		s, b := morning(t)
 		const name = `Hübner <script>alert("x")</script>`
 		table := "patient;name;place;known\np-0002;\"" + strings.ReplaceAll(name, `"`, `""`) + "\";bed 12;\np-0004;Steiner;;AF\n"
-		testkit.Write(t, filepath.Join(s.desk.querier.Dir, namesFile), table)
+		testkit.Write(t, filepath.Join(s.desk.querier.Dir, names.TableFile), table)
 		text := b.page("/")
 		compare(t, listed(text)[:4], "p-0002: .*", "p-0006: .*", "p-0001: .*", "p-0003: .*") // p-0004 is known
 		if !strings.Contains(text, "Hübner &lt;script&gt;") || !strings.Contains(text, "bed 12") || strings.Contains(text, "<script>alert") {
@@ -185,7 +186,7 @@ func TestNamesStay(t *testing.T) {
 		b.post("/patients/p-0002/read", url.Values{"finding": {"pauses"}, "verdict": {"confirmed"}})
 		b.post("/today", nil)
 		err := filepath.WalkDir(filepath.Dir(filepath.Dir(s.desk.querier.Dir)), func(path string, d fs.DirEntry, err error) error {
-			if err != nil || d.IsDir() || d.Name() == namesFile {
+			if err != nil || d.IsDir() || d.Name() == names.TableFile {
 				return err
 			}
 			data, err := os.ReadFile(path)
@@ -262,7 +263,7 @@ func TestMissingPatients(t *testing.T) {
 	now := eightOClock
 	for reason, want := range map[string]string{"no_answer": "Gateway gw-1 did not answer", "no_data": "Nothing was recorded", "check_failed": "A check failed",
 		"declined_clock": "No data from gateway gw-1"} {
-		p := patientOf(stat.PatientCourse{Patient: "p-1", Gateway: "gw-1", Missing: reason}, person{}, nil, now.Add(-24*time.Hour), now)
+		p := patientOf(stat.PatientCourse{Patient: "p-1", Gateway: "gw-1", Missing: reason}, names.Person{}, nil, now.Add(-24*time.Hour), now)
 		if p.group() != unjudged || !strings.HasPrefix(p.Text(), want) || p.Page(holterID).Figures != nil || (p.Advice() != "") != (reason == "no_data") || strings.Contains(p.Text(), "%") {
 			t.Errorf("%s: group %d, %q, %q", reason, p.group(), p.Head(), p.Text())
 		}

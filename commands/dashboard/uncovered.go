@@ -121,7 +121,7 @@ func describeUncovered(o overview, entries []entry, admittedAt func(patient stri
 		text := "No result covers " + gap.String()
 		if who := patients[gap]; len(who) < len(o.Rows) {
 			slices.SortFunc(who, compareNatural)
-			text += " for " + o.known.insert(describeSubject("", who))
+			text += " for " + insertNames(o.known, describeSubject("", who))
 		}
 		out = append(out, text+".")
 	}

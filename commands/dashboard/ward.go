@@ -14,6 +14,7 @@ import (
 	"statnet/roles/node/health"
 	"statnet/roles/node/strap"
 	"statnet/roles/querier/report"
+	"statnet/roles/querier/report/names"
 )
 
 // wardRefresh is the interval at which the page Ward renews itself, in seconds.
@@ -64,17 +65,17 @@ func (s *server) examine(ctx context.Context) *health.Cluster {
 }
 
 // residentNames returns the names that this computer knows. Ward says what is wrong with their files.
-func (s *server) residentNames() names { return readNameFiles(s.desk.node.Config.DataDir).names() }
+func (s *server) residentNames() names.Persons { return names.Read(s.desk.node.Config.DataDir).All() }
 
 func (s *server) serveWard(w http.ResponseWriter, r *http.Request) {
 	verdict := s.examine(r.Context())
-	files := readNameFiles(s.desk.node.Config.DataDir) // a row that cannot be read keeps its pseudonym
-	p := wardOf(verdict, files.names(), time.Now())
-	p.Names = files.explain(verdict.Patients.Judged)
+	files := names.Read(s.desk.node.Config.DataDir) // a row that cannot be read keeps its pseudonym
+	p := wardOf(verdict, files.All(), time.Now())
+	p.Names = explainMissingNames(files, verdict.Patients.Judged)
 	if s.office != nil {
 		p.Admits = true
-		p.addMissingDoctors(s.desk.roster(), files.names())
-		s.addSigning(r.Context(), &p, files.names())
+		p.addMissingDoctors(s.desk.roster(), files.All())
+		s.addSigning(r.Context(), &p, files.All())
 	}
 	p.frame = s.frame("Ward")
 	p.Every, p.Renew = wardRefresh, "/ward"
@@ -85,7 +86,7 @@ func (s *server) serveWard(w http.ResponseWriter, r *http.Request) {
 }
 
 // wardOf builds the page Ward from the verdict on the ward.
-func wardOf(c *health.Cluster, known names, now time.Time) wardPage {
+func wardOf(c *health.Cluster, known names.Persons, now time.Time) wardPage {
 	p := wardPage{Census: c.Patients.Summary(), Partial: !c.Patients.IsComplete(), Links: map[need]link{}}
 	p.addServices(c)
 	patients := slices.SortedFunc(slices.Values(c.Patients.Judged), func(a, b health.Patient) int { return compareNatural(a.ID, b.ID) })
@@ -95,16 +96,16 @@ func wardOf(c *health.Cluster, known names, now time.Time) wardPage {
 	}
 	p.addStock(c.Patients)
 	for _, x := range patients {
-		p.addPatch(x.Gateway, patchOf(x, known.of(x.ID), now))
-		p.addResidentNeeds(x, known.of(x.ID), now)
+		p.addPatch(x.Gateway, patchOf(x, known.Of(x.ID), now))
+		p.addResidentNeeds(x, known.Of(x.ID), now)
 	}
 	for _, x := range patients {
 		if x.HasLowBattery() { // it can wait for longer than any missing heartbeat
-			p.Needs = append(p.Needs, describeLowBattery(x, known.of(x.ID)))
+			p.Needs = append(p.Needs, describeLowBattery(x, known.Of(x.ID)))
 		}
 	}
 	for _, x := range c.Patients.Spare {
-		p.addPatch(x.Gateway, spareOf(x, c.Patients, known.of(x.Patient), now))
+		p.addPatch(x.Gateway, spareOf(x, c.Patients, known.Of(x.Patient), now))
 	}
 	p.putProblemsFirst()
 	return p
@@ -146,7 +147,7 @@ func (p *wardPage) addServices(c *health.Cluster) {
 }
 
 // addGateway adds a gateway's card. The patients of whom it has no current report are named in its own problem.
-func (p *wardPage) addGateway(n health.Node, unreported []health.Patient, known names, now time.Time) {
+func (p *wardPage) addGateway(n health.Node, unreported []health.Patient, known names.Persons, now time.Time) {
 	g := gatewayView{ID: n.ID(), State: n.Health}
 	var advice string
 	switch {
@@ -167,7 +168,7 @@ func (p *wardPage) addGateway(n health.Node, unreported []health.Patient, known 
 	if len(unreported) > 0 {
 		var whom []string
 		for _, x := range unreported {
-			whom = append(whom, nameResident(x.ID, known.of(x.ID)))
+			whom = append(whom, nameResident(x.ID, known.Of(x.ID)))
 		}
 		verdict := "It is unknown whether these patients are recorded: "
 		if n.HasClockConflict() {

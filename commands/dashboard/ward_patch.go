@@ -8,6 +8,7 @@ import (
 
 	"statnet/roles/node/health"
 	"statnet/roles/node/strap"
+	"statnet/roles/querier/report/names"
 )
 
 // attention is how much a row needs the staff. Rows with more come first.
@@ -44,7 +45,7 @@ func (v patchView) Icon() string {
 }
 
 // describePatch returns the row of a patient's patch as it was reported, without a verdict.
-func describePatch(id string, s health.PatchState, who person, now time.Time) patchView {
+func describePatch(id string, s health.PatchState, who names.Person, now time.Time) patchView {
 	v := patchView{Title: id, Place: who.Place, Patch: s.Patch, Worn: s.State, Synthetic: s.MadeUp, Battery: "not reported", Last: "never"}
 	if who.Name != "" {
 		v.Title, v.Pseudonym = who.Name, id
@@ -59,7 +60,7 @@ func describePatch(id string, s health.PatchState, who person, now time.Time) pa
 }
 
 // patchOf returns the row of a present patient.
-func patchOf(x health.Patient, who person, now time.Time) patchView {
+func patchOf(x health.Patient, who names.Person, now time.Time) patchView {
 	v := describePatch(x.ID, x.Patch, who, now)
 	v.Resident, v.Worn, v.attention = x.ID, describeState(x), notRecorded
 	if x.Wears() != strap.None {
@@ -80,7 +81,7 @@ func patchOf(x health.Patient, who person, now time.Time) patchView {
 }
 
 // spareOf returns the row of a patch whose patient the ledger does not assign to its gateway. Silence there is no alarm.
-func spareOf(x health.Patch, census health.Census, who person, now time.Time) patchView {
+func spareOf(x health.Patch, census health.Census, who names.Person, now time.Time) patchView {
 	v := describePatch(x.Patient, x.PatchState, who, now)
 	moved := slices.IndexFunc(census.Judged, func(p health.Patient) bool { return p.ID == x.Patient })
 	switch {
@@ -109,7 +110,7 @@ func describeState(x health.Patient) string {
 }
 
 // needsOf returns the problem of a present patient who is not recorded. The lack of a report is a problem of her gateway.
-func needsOf(x health.Patient, who person, now time.Time) (needs []need) {
+func needsOf(x health.Patient, who names.Person, now time.Time) (needs []need) {
 	whom := nameResident(x.ID, who)
 	switch x.Condition {
 	case health.Recorded, health.Unreported:
@@ -124,7 +125,7 @@ func needsOf(x health.Patient, who person, now time.Time) (needs []need) {
 }
 
 // describeLowBattery returns the problem of a patient whose patch has a low battery.
-func describeLowBattery(x health.Patient, who person) need {
+func describeLowBattery(x health.Patient, who names.Person) need {
 	return need{fmt.Sprintf("The patch of %s has %d %% of its battery left.", nameResident(x.ID, who), *x.Patch.Battery), "Charge or change it today."}
 }
 
@@ -146,7 +147,7 @@ func describeSilence(x health.Patient, whom string, now time.Time) need {
 }
 
 // nameResident names a resident for the staff, and keeps the pseudonym that commands need.
-func nameResident(id string, who person) string {
+func nameResident(id string, who names.Person) string {
 	switch {
 	case who.Name != "" && who.Place != "":
 		return who.Name + " (" + id + ", " + who.Place + ")"

@@ -7,6 +7,7 @@ import (
 	"statnet/roles/node/health"
 	"statnet/roles/node/strap"
 	"statnet/roles/querier/report"
+	"statnet/roles/querier/report/names"
 )
 
 // What remains of an admission follows from the policy and the gateway's report, so one that was left half finished
@@ -77,7 +78,7 @@ func (p *wardPage) addStock(census health.Census) {
 }
 
 // addResidentNeeds adds the problems of a present resident, each with the page that solves it.
-func (p *wardPage) addResidentNeeds(x health.Patient, who person, now time.Time) {
+func (p *wardPage) addResidentNeeds(x health.Patient, who names.Person, now time.Time) {
 	whom, g := nameResident(x.ID, who), p.card(x.Gateway)
 	changeStrap := link{"Change strap", addressOfResident(x.ID) + "/strap"}
 	problem, hasObstacle := describeObstacle(x, whom, now)

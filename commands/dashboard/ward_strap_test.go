@@ -8,6 +8,7 @@ import (
 	"statnet/config"
 	"statnet/roles/node/health"
 	"statnet/roles/node/strap"
+	"statnet/roles/querier/report/names"
 	"statnet/test/must"
 )
 
@@ -56,14 +57,14 @@ func TestOnlyAConfirmedStrapIsPutOn(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			census := tt.verdict.Patients
-			must.Equal(t, residentOf("p-1", census, person{}, eightOClock).Now.Title, tt.step)
+			must.Equal(t, residentOf("p-1", census, names.Person{}, eightOClock).Now.Title, tt.step)
 			needs := wardOf(tt.verdict, nil, eightOClock).Needs
 			must.Equal(t, len(needs), min(len(tt.need), 1))
 			for _, n := range needs {
 				mustHave(t, n.Title, tt.need)
 			}
 			census.IsCurrent = false
-			mustHave(t, residentOf("p-1", census, person{}, eightOClock).Now.Text, "Do not put a strap on yet.")
+			mustHave(t, residentOf("p-1", census, names.Person{}, eightOClock).Now.Text, "Do not put a strap on yet.")
 		})
 	}
 }
@@ -72,7 +73,7 @@ func TestWardListsFreeStrapsAndNeedsNoShellToLendOne(t *testing.T) {
 	verdict := judgeLoans(nil, 0, health.PatchState{Patient: "p-1", State: health.NoPatchState})
 	verdict.Patients.Free = []health.StockStrap{{Strap: 2, Gateway: "gw-1"}, {Strap: 10, Gateway: "gw-1"}}
 	verdict.Patients.Unavailable = []health.StockStrap{{Strap: 3, Gateway: "gw-1", Cause: "gw-1 may still record it for p-9"}}
-	p := wardOf(verdict, names{"p-1": {Name: "<i>Huber"}}, eightOClock)
+	p := wardOf(verdict, names.Persons{"p-1": {Name: "<i>Huber"}}, eightOClock)
 	p.Admits = true
 	var page strings.Builder
 	must.OK(t, pages.ExecuteTemplate(&page, "ward", p))
@@ -116,6 +117,6 @@ func TestTheWatchIsNoDoctor(t *testing.T) {
 func TestAResidentsPageAsksWhetherHerRoomIsStillRight(t *testing.T) {
 	census := judgeLoans([]strap.Number{8}, 0).Patients
 	var page strings.Builder
-	must.OK(t, pages.ExecuteTemplate(&page, "admission-resident", residentOf("p-1", census, person{Place: "Room 12"}, eightOClock)))
+	must.OK(t, pages.ExecuteTemplate(&page, "admission-resident", residentOf("p-1", census, names.Person{Place: "Room 12"}, eightOClock)))
 	mustHave(t, page.String(), "still in <b>Room 12</b>", `href="/names/p-1?from=ward"`, "has sent no current report")
 }

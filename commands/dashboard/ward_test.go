@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"statnet/roles/node/health"
+	"statnet/roles/querier/report/names"
 	"statnet/test/must"
 	"statnet/test/wardsim"
 )
@@ -46,7 +47,7 @@ func TestWardNamesResidentsAndCallsNoSilentStrapRunning(t *testing.T) {
 		return health.Patch{Gateway: "gw-1", At: now, PatchState: health.PatchState{Patient: patient, Patch: "patch-1", State: "running", LastBeat: now.Add(-silent)}}
 	}
 	p := wardOf(wardsim.Judge(&health.Cluster{Nodes: []health.Node{{Path: "gateway/gw-1", Role: "gateway", Health: "ok"}}},
-		map[string][]string{"gw-1": {"p-1", "p-2"}}, []health.Patch{strap("p-1", time.Hour), strap("p-2", time.Minute)}, now), names{"p-1": {Name: "Huber, Maria", Place: "room 12"}}, now)
+		map[string][]string{"gw-1": {"p-1", "p-2"}}, []health.Patch{strap("p-1", time.Hour), strap("p-2", time.Minute)}, now), names.Persons{"p-1": {Name: "Huber, Maria", Place: "room 12"}}, now)
 	must.Equal(t, p.Needs, []need{{"No heartbeat from Huber, Maria (p-1, room 12) since today 11:00.",
 		"Patch status: no heartbeat. Check the patient first, then that the patch is worn and near its gateway."}})
 	silent, well := p.Gateways[0].Patches[0], p.Gateways[0].Patches[1]
@@ -132,7 +133,7 @@ func TestWardCallsAStrapFreeOnlyIfItsPatientHasLeft(t *testing.T) {
 			c := reportedWard(now, map[string][]string{"gw-1": nil, "gw-2": tt.atOtherGateway}, map[string][]health.PatchState{
 				"gw-1": {{Patient: "p-1", Patch: "patch-1", State: tt.state}}})
 			c.Patients.IsCurrent = tt.isCurrent
-			v := spareOf(c.Patients.Spare[0], c.Patients, person{Name: "Huber", Place: "room 12"}, now)
+			v := spareOf(c.Patients.Spare[0], c.Patients, names.Person{Name: "Huber", Place: "room 12"}, now)
 			must.Equal(t, []string{v.Title, v.Place, v.Worn}, tt.want)
 			must.Equal(t, v.Patch, "patch-1")
 		})
@@ -143,18 +144,18 @@ func TestWardSaysWhyItLacksNames(t *testing.T) {
 	now := time.Date(2026, 11, 20, 8, 0, 0, 0, time.UTC)
 	c := reportedWard(now, map[string][]string{"gw-1": {"p-1"}}, map[string][]health.PatchState{"gw-1": {{Patient: "p-1", State: "connected", LastBeat: now}}})
 	for name, tt := range map[string]struct {
-		known names
+		known names.Persons
 		err   error
 		want  string
 	}{
 		"no file":          {nil, nil, `href="/names/p-1?from=ward"`},
 		"unreadable":       {nil, errors.New("permission denied"), "names.csv: permission denied."},
-		"other pseudonyms": {names{"p-9": {Name: "Huber"}}, nil, "pseudonyms, such as p-1."},
-		"her name":         {names{"p-1": {Name: "Huber"}}, nil, `<b>Huber</b> <span class="id">p-1</span>`},
+		"other pseudonyms": {names.Persons{"p-9": {Name: "Huber"}}, nil, "pseudonyms, such as p-1."},
+		"her name":         {names.Persons{"p-1": {Name: "Huber"}}, nil, `<b>Huber</b> <span class="id">p-1</span>`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			page := wardOf(c, tt.known, now)
-			page.Names = nameFiles{table: tt.known, tableErr: tt.err}.explain(c.Patients.Judged)
+			page.Names = explainMissingNames(names.Files{Table: tt.known, TableErr: tt.err}, c.Patients.Judged)
 			var html strings.Builder
 			must.OK(t, pages.ExecuteTemplate(&html, "ward", page))
 			if !strings.Contains(html.String(), tt.want) {

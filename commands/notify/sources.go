@@ -15,7 +15,6 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/receipt"
 	"statnet/chain/record"
-	"statnet/commands/dashboard"
 	"statnet/config"
 	"statnet/roles/node"
 	"statnet/roles/node/health"
@@ -23,6 +22,7 @@ import (
 	"statnet/roles/querier/explain"
 	"statnet/roles/querier/failure"
 	"statnet/roles/querier/report"
+	"statnet/roles/querier/report/names"
 	"statnet/stat"
 )
 
@@ -53,7 +53,7 @@ func (f flags) newObserver(ctx context.Context, n *node.Node, ledger *chain.Foll
 	if err := checkPolicy(s.cluster(), n.Config.ID); err != nil {
 		return nil, err
 	}
-	knownAF := func() map[string]bool { return dashboard.KnownAF(n.Config.DataDir) }
+	knownAF := func() map[string]bool { return names.KnownAF(n.Config.DataDir) }
 	return &rhythm{id: n.Config.ID, every: f.every, log: n.Log, cluster: s.cluster, query: s.query, knownAF: knownAF}, s.deleteQueries()
 }
 

@@ -61,6 +61,6 @@ var strapFaults = []Fault{
 		"defer clear(private)", "", "commands/dashboard/stick", "TestUseSignsAndWipesTheKey"},
 	{"a stale form overwrites a name", "commands/dashboard",
 		"case r.PostFormValue(\"revision\") != f.Revision():", "case false:", "commands/dashboard", "TestARefusedFormKeepsWhatWasTyped"},
-	{"an overruled name comes back unmarked", "commands/dashboard",
+	{"an overruled name comes back unmarked", "roles/querier/report/names",
 		"p = p.unconfirmed()", "_ = p", "commands/dashboard", "TestDamagedEntriesAreKeptAndConfirmNothing"},
 }

@@ -1,4 +1,4 @@
-package dashboard
+package names
 
 import (
 	"bytes"
@@ -16,24 +16,24 @@ import (
 	"statnet/internal/disk"
 )
 
-// enteredFile holds what the user has entered on the pages. It lies beside namesFile, which the dashboard never writes.
+// EnteredFile holds what the user has entered on the pages. It lies beside TableFile, which the dashboard never writes.
 const (
-	enteredFile   = "names.json"
-	enteredLock   = "names.lock"
+	EnteredFile   = "names.json"
+	EnteredLock   = "names.lock"
 	enteredFormat = "statnet-names-1"
 )
 
-// enteredNames is the content of enteredFile.
+// enteredNames is the content of EnteredFile.
 type enteredNames struct {
-	Format   string `json:"format"`
-	Patients names  `json:"patients"`
+	Format   string  `json:"format"`
+	Patients Persons `json:"patients"`
 }
 
-// lockEntered excludes all other changes of enteredFile, in this process and in others: the desk's service and an
+// LockEntered excludes all other changes of EnteredFile, in this process and in others: the desk's service and an
 // operator's own dashboard share a data directory. A change holds the lock from reading the file until it is written.
-func lockEntered(dir string) (unlock func(), err error) {
+func LockEntered(dir string) (unlock func(), err error) {
 	enteredMu.Lock()
-	file := filepath.Join(dir, enteredLock)
+	file := filepath.Join(dir, EnteredLock)
 	unlockFile, err := disk.Lock(file)
 	if err != nil {
 		enteredMu.Unlock()
@@ -46,11 +46,11 @@ func lockEntered(dir string) (unlock func(), err error) {
 // enteredMu lets the second request of a double click wait for a slow disk, as the file's lock would not.
 var enteredMu sync.Mutex
 
-// readEntered reads enteredFile in a data directory. A missing file has no entries. An error quotes nothing from the file.
-func readEntered(dir string) (names, error) {
-	f, err := os.Open(filepath.Join(dir, enteredFile))
+// ReadEntered reads EnteredFile in a data directory. A missing file has no entries. An error quotes nothing from the file.
+func ReadEntered(dir string) (Persons, error) {
+	f, err := os.Open(filepath.Join(dir, EnteredFile))
 	if errors.Is(err, fs.ErrNotExist) {
-		return names{}, nil
+		return Persons{}, nil
 	}
 	if err != nil {
 		return nil, err
@@ -66,7 +66,7 @@ func readEntered(dir string) (names, error) {
 var errEnteredDamaged = errors.New("it is damaged, or does not have the format " + enteredFormat)
 
 // parseEntered refuses what it does not understand, because the next change would drop that.
-func parseEntered(data []byte) (names, error) {
+func parseEntered(data []byte) (Persons, error) {
 	var content enteredNames
 	decoder := json.NewDecoder(bytes.NewReader(data))
 	decoder.DisallowUnknownFields()
@@ -84,14 +84,14 @@ func parseEntered(data []byte) (names, error) {
 	return content.Patients, nil
 }
 
-// writeEntered replaces enteredFile durably, with mode 0600. The caller holds the lock, and has read the file without an error.
-func writeEntered(dir string, entered names) error {
+// WriteEntered replaces EnteredFile durably, with mode 0600. The caller holds the lock, and has read the file without an error.
+func WriteEntered(dir string, entered Persons) error {
 	data, err := json.MarshalIndent(enteredNames{enteredFormat, entered}, "", "  ")
 	if err != nil {
 		return err
 	}
 	if len(data) >= maxNames {
-		return fmt.Errorf("%s would be longer than %d MB; delete the entries of former patients", enteredFile, maxNames>>20)
+		return fmt.Errorf("%s would be longer than %d MB; delete the entries of former patients", EnteredFile, maxNames>>20)
 	}
-	return disk.WriteLikeFolder(filepath.Join(dir, enteredFile), append(data, '\n'))
+	return disk.WriteLikeFolder(filepath.Join(dir, EnteredFile), append(data, '\n'))
 }

@@ -1,4 +1,4 @@
-package dashboard
+package names
 
 import (
 	"encoding/binary"
@@ -30,10 +30,10 @@ func inUTF16(text string) string {
 func TestNames(t *testing.T) {
 	latin, err := charmap.Windows1252.NewEncoder().String("patient;name;born\r\np-0002;Müller–Großmann, Zoë;12.03.1950\r\n")
 	must.OK(t, err)
-	want := person{Name: "Müller–Großmann, Zoë", Born: "12.03.1950"}
+	want := Person{Name: "Müller–Großmann, Zoë", Born: "12.03.1950"}
 	for name, tt := range map[string]struct {
 		text  string
-		want  person
+		want  Person
 		wrong string
 	}{
 		"commas":                {"patient,name,born,place,known\np-0002,\"Müller–Großmann, Zoë\",12.03.1950,,\n", want, ""},
@@ -43,31 +43,31 @@ func TestNames(t *testing.T) {
 		"an old Mac":            {"name,patient,born\r\"Müller–Großmann, Zoë\",p-0002,12.03.1950\r", want, ""},
 		"Excel's first line":    {"sep=;\r\npatient;name;born\r\np-0002;Müller–Großmann, Zoë;12.03.1950", want, ""},
 		"a line break in it":    {"patient,name,born\n p-0002 ,\"Müller–Großmann,\n  Zoë\",12.03.1950\n", want, ""},
-		"only a number":         {"patient\np-0002\n", person{}, ""},
-		"a short line":          {"patient,name,place\np-0002,Zoë\n", person{Name: "Zoë"}, ""},
-		"without titles":        {"p-0002,Zoë\n", person{}, "no column patient"},
-		"empty":                 {"", person{}, "no column patient"},
-		"two names":             {"patient,name\np-0002,Zoë\np-0002,Max\n", person{}, "p-0002 stands in two lines"},
-		"twice the same":        {"patient,name\np-0002,Zoë\np-0002,Zoë\n", person{Name: "Zoë"}, ""},
-		"a quotation mark":      {"patient,name\np-0002,Zoë\np-0003,\"Max\np-0004,Eva\n", person{Name: "Zoë"}, "line 3 has a quotation mark"},
-		"a nickname":            {"patient,name,place\np-0002,Zoë \"Zo\" M,\"3, left\"\n", person{Name: `Zoë "Zo" M`, Place: "3, left"}, ""},
-		"a nickname first":      {"patient;name\np-0002;\"Zo\" M\n", person{Name: `"Zo" M`}, ""},
-		"behind a nickname":     {"patient,name\np-0001,Max \"A\" M\np-0003,\"B\" M\np-0002,Zoë\n", person{Name: "Zoë"}, ""},
-		"a table of numbers":    {"PK\x03\x04\x00\x00\x00patient", person{}, "it is no text: save it as CSV"},
-		"a file without an end": {"patient,name\n" + strings.Repeat("x", maxNames), person{}, "longer than 4 MB"},
+		"only a number":         {"patient\np-0002\n", Person{}, ""},
+		"a short line":          {"patient,name,place\np-0002,Zoë\n", Person{Name: "Zoë"}, ""},
+		"without titles":        {"p-0002,Zoë\n", Person{}, "no column patient"},
+		"empty":                 {"", Person{}, "no column patient"},
+		"two names":             {"patient,name\np-0002,Zoë\np-0002,Max\n", Person{}, "p-0002 stands in two lines"},
+		"twice the same":        {"patient,name\np-0002,Zoë\np-0002,Zoë\n", Person{Name: "Zoë"}, ""},
+		"a quotation mark":      {"patient,name\np-0002,Zoë\np-0003,\"Max\np-0004,Eva\n", Person{Name: "Zoë"}, "line 3 has a quotation mark"},
+		"a nickname":            {"patient,name,place\np-0002,Zoë \"Zo\" M,\"3, left\"\n", Person{Name: `Zoë "Zo" M`, Place: "3, left"}, ""},
+		"a nickname first":      {"patient;name\np-0002;\"Zo\" M\n", Person{Name: `"Zo" M`}, ""},
+		"behind a nickname":     {"patient,name\np-0001,Max \"A\" M\np-0003,\"B\" M\np-0002,Zoë\n", Person{Name: "Zoë"}, ""},
+		"a table of numbers":    {"PK\x03\x04\x00\x00\x00patient", Person{}, "it is no text: save it as CSV"},
+		"a file without an end": {"patient,name\n" + strings.Repeat("x", maxNames), Person{}, "longer than 4 MB"},
 	} {
 		n, err := parseNames(strings.NewReader(tt.text))
 		if (err == nil) != (tt.wrong == "") || err != nil && !strings.Contains(err.Error(), tt.wrong) {
 			t.Errorf("%s: error %v, want %q", name, err, tt.wrong)
 		}
-		if got := n.of("p-0002"); got != tt.want {
+		if got := n.Of("p-0002"); got != tt.want {
 			t.Errorf("%s: %+v, want %+v", name, got, tt.want)
 		}
 	}
-	if n, err := readNames(filepath.Join(t.TempDir(), namesFile)); n != nil || err != nil {
+	if n, err := readNames(filepath.Join(t.TempDir(), TableFile)); n != nil || err != nil {
 		t.Errorf("without a file: %v, %v", n, err)
 	}
-	folder := filepath.Join(t.TempDir(), namesFile)
+	folder := filepath.Join(t.TempDir(), TableFile)
 	must.OK(t, os.Mkdir(folder, 0o700))
 	if n, err := readNames(folder); len(n) != 0 || err == nil {
 		t.Errorf("a folder of that name: %v, %v", n, err)
@@ -80,7 +80,7 @@ func TestAge(t *testing.T) {
 		"": "", "1950-12-24": "76 y", "1950-12-25": "75 y", "25.12.1950": "75 y", "12.3.1950": "76 y", "3/4/2003": "23 y", "1963": "born 1963",
 		"12.03.50": "76 y", "3/4/20": "born 3/4/20", "1/12/1950": "76 y", "25/12/1950": "75 y", "12/30/1950": "75 y", "2 Jan 1950": "76 y", "soon": "born soon", "2030-01-01": "born 2030-01-01",
 	} {
-		if got := (person{Born: born}).age(now); got != want {
+		if got := (Person{Born: born}).Age(now); got != want {
 			t.Errorf("born %q: %q, want %q", born, got, want)
 		}
 	}
@@ -95,9 +95,9 @@ func TestOnlyExactTermsAreKnown(t *testing.T) {
 		"": {""},
 	} {
 		for _, cell := range cells {
-			p := person{Known: cell}
-			if got, want := p.Background(), label+cell; got != want || p.hasKnownAF() != (label == "Known: ") {
-				t.Errorf("%q is shown as %q and counts as known: %t; want %q", cell, got, p.hasKnownAF(), want)
+			p := Person{Known: cell}
+			if got, want := p.Background(), label+cell; got != want || p.HasKnownAF() != (label == "Known: ") {
+				t.Errorf("%q is shown as %q and counts as known: %t; want %q", cell, got, p.HasKnownAF(), want)
 			}
 		}
 	}
@@ -110,8 +110,8 @@ func TestAnyNameIsReadBack(t *testing.T) {
 		separator := rapid.SampledFrom([]string{",", ";", "\t"}).Draw(t, "separator")
 		text := strings.Join([]string{"known", "patient", "name"}, separator) + "\n" + strings.Join([]string{"", "p-1", `"` + strings.ReplaceAll(name, `"`, `""`) + `"`}, separator) + "\n"
 		n, err := parseNames(strings.NewReader(text))
-		if err != nil || n.of("p-1").Name != name {
-			t.Fatalf("%q came back as %q, %v", name, n.of("p-1").Name, err)
+		if err != nil || n.Of("p-1").Name != name {
+			t.Fatalf("%q came back as %q, %v", name, n.Of("p-1").Name, err)
 		}
 	})
 }
@@ -128,7 +128,7 @@ func FuzzNames(f *testing.F) {
 			if id == "" || !utf8.ValidString(id+p.Name+p.Born) || strings.ContainsAny(p.Name, "\n\r\x00") {
 				t.Errorf("%q is %+v", id, p)
 			}
-			_ = p.age(time.Date(2026, 12, 24, 0, 0, 0, 0, time.UTC))
+			_ = p.Age(time.Date(2026, 12, 24, 0, 0, 0, 0, time.UTC))
 		}
 	})
 }

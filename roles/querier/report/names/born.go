@@ -1,4 +1,4 @@
-package dashboard
+package names
 
 import (
 	"fmt"
@@ -53,8 +53,8 @@ func parseBirthDates(text string) (dates []time.Time) {
 	return dates
 }
 
-// age returns the age if all ways to read the date of birth agree, and otherwise the date as written.
-func (p person) age(now time.Time) string {
+// Age returns the age if all ways to read the date of birth agree, and otherwise the date as written.
+func (p Person) Age(now time.Time) string {
 	if p.Born == "" {
 		return ""
 	}

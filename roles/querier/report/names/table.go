@@ -1,4 +1,4 @@
-package dashboard
+package names
 
 import (
 	"errors"
@@ -14,29 +14,16 @@ import (
 	"statnet/config"
 )
 
-// namesFile maps pseudonyms to names. It is in the data directory and is read for every page. Its
+// TableFile maps pseudonyms to names. It is in the data directory and is read for every page. Its
 // content appears only on the dashboard's pages, and in no export.
-const namesFile = "names.csv"
+const TableFile = "names.csv"
 
-// maxNames bounds the size of namesFile, in bytes.
+// maxNames bounds the size of TableFile, in bytes.
 const maxNames = 4 << 20
 
-// person is one row of namesFile, or one entry of enteredFile.
-type person struct {
-	Name  string `json:"name,omitempty"`
-	Born  string `json:"born,omitempty"`
-	Place string `json:"place,omitempty"`
-	Known string `json:"known,omitempty"` // one of knownAF, or a remark
-}
-
-// names maps pseudonyms, in lower case, to persons.
-type names map[string]person
-
-func (n names) of(patient string) person { return n[strings.ToLower(patient)] }
-
-// readNames reads namesFile at path. A missing file is not an error. With an error it still returns
+// readNames reads TableFile at path. A missing file is not an error. With an error it still returns
 // the rows that it could read.
-func readNames(path string) (names, error) {
+func readNames(path string) (Persons, error) {
 	f, err := os.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
@@ -50,7 +37,7 @@ func readNames(path string) (names, error) {
 
 // parseNames reads a table as spreadsheets save it. The error reports everything that was not used,
 // and quotes only titles and pseudonyms.
-func parseNames(r io.Reader) (names, error) {
+func parseNames(r io.Reader) (Persons, error) {
 	text, err := plainText(r)
 	if err != nil {
 		return nil, err
@@ -59,7 +46,7 @@ func parseNames(r io.Reader) (names, error) {
 	if rows == nil {
 		return nil, unread
 	}
-	list := namesList{names: names{}, faults: map[string][]string{}, uniform: isUniform(rows[1:])}
+	list := namesList{names: Persons{}, faults: map[string][]string{}, uniform: isUniform(rows[1:])}
 	for i, row := range rows {
 		if h := parseHeader(row.cells); i == 0 || len(h.columns) > 1 && !list.header.hasPseudonym(row.cells) {
 			list.setHeader(h)
@@ -93,7 +80,7 @@ const maxPlaces = 8
 
 // namesList collects the persons and the faults of a table, row by row.
 type namesList struct {
-	names   names
+	names   Persons
 	header  header
 	uniform bool                // all rows have the same length
 	faults  map[string][]string // places by fault, at most maxPlaces+1
@@ -134,12 +121,12 @@ func (l *namesList) addRow(row namesRow) {
 		return
 	case long && h.isShifted(row):
 		l.report(faultShifted, line)
-		p = person{}
+		p = Person{}
 	case !config.ValidID(patient):
 		l.report(faultPseudonym, line)
 	case h.isShifted(row):
 		l.report(faultMisplaced, line)
-		p = person{}
+		p = Person{}
 	case long && !h.isPadded(row, l.uniform):
 		l.report(faultSurplus, line)
 	}
@@ -153,7 +140,7 @@ func (l *namesList) addRow(row namesRow) {
 	}
 	if old, known := l.names[patient]; known && old != p {
 		l.report(faultTwice, patient)
-		p = person{} // either line could be wrong
+		p = Person{} // either line could be wrong
 	}
 	l.names[patient] = p
 }
@@ -169,37 +156,4 @@ func cleanPseudonym(cell string) string {
 		}
 		return unicode.ToLower(r)
 	}, cell)
-}
-
-// listsAny reports whether the table has a row for one of the patients.
-func (n names) listsAny(patients []string) bool {
-	return slices.ContainsFunc(patients, func(id string) bool { _, ok := n[id]; return ok })
-}
-
-// knownAF lists the terms, in lower case, that declare atrial fibrillation as known. Free text is never
-// interpreted: "AF ruled out" and "AF, suspected" contain a term and mean something else.
-var knownAF = []string{"af", "afib", "atrial fibrillation", "paroxysmal af", "persistent af", "permanent af",
-	"paroxysmal atrial fibrillation", "persistent atrial fibrillation", "permanent atrial fibrillation", "vhf", "vorhofflimmern"}
-
-// hasKnownAF reports whether the whole cell "known" is one of [knownAF].
-func (p person) hasKnownAF() bool { return slices.Contains(knownAF, strings.ToLower(p.Known)) }
-
-// KnownAF returns the pseudonyms, in lower case, of the patients whom the files of names in a data directory declare to have AF.
-func KnownAF(dir string) map[string]bool {
-	out := map[string]bool{}
-	for id, p := range readNameFiles(dir).names() { // the dashboard reports their faults
-		out[id] = p.hasKnownAF()
-	}
-	return out
-}
-
-// Background returns the cell "known" with a label that says whether it affects the order of patients.
-func (p person) Background() string {
-	switch {
-	case p.Known == "":
-		return ""
-	case p.hasKnownAF():
-		return "Known: " + p.Known
-	}
-	return "Remark: " + p.Known
 }

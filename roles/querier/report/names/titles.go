@@ -1,4 +1,4 @@
-package dashboard
+package names
 
 import (
 	"cmp"
@@ -100,7 +100,7 @@ func (h header) hasPseudonym(cells []string) bool {
 }
 
 // readPerson joins the parts of the name and of the place. A bare number gets its title: "Room 11".
-func (h header) readPerson(cells []string) person {
+func (h header) readPerson(cells []string) Person {
 	name := h.cell(cells, "name")
 	if first := h.cell(cells, "first"); !hasWords(name, first) {
 		name = strings.TrimSpace(first + " " + name)
@@ -118,7 +118,7 @@ func (h header) readPerson(cells []string) person {
 			place = append(place, part)
 		}
 	}
-	return person{Name: name, Born: h.cell(cells, "born"), Known: h.cell(cells, "known"),
+	return Person{Name: name, Born: h.cell(cells, "born"), Known: h.cell(cells, "known"),
 		Place: cmp.Or(h.cell(cells, "place"), strings.Join(place, ", "))}
 }
 
