@@ -87,7 +87,7 @@ func (p depositPlan) addFiles(files []backup.File, n *config.Node) ([]backup.Fil
 	} else if !gateway.HasDepositKey(n) {
 		return files, nil
 	}
-	files = slices.DeleteFunc(files, func(f backup.File) bool { return f.Name == gateway.AssignmentsFile }) // left by a restore of d9791532
+	files = slices.DeleteFunc(files, func(f backup.File) bool { return f.Name == gateway.AssignmentsFile }) // left by a restore of statnet 0.6
 	text, err := gateway.AssignmentsForBackup(n).Encode()
 	return append(files, backup.File{Name: gateway.AssignmentsFile, Text: string(text)}), err
 }

@@ -19,7 +19,7 @@ type Assignments struct {
 	Patches []config.Patch
 
 	// Revision orders the lists of a gateway, whatever its clock reads. It is a hybrid logical clock (Kulkarni et al., 2014):
-	// a change raises it by at least one, and to the ledger's time in Unix seconds. It is 0 for a list of d9791532.
+	// a change raises it by at least one, and to the ledger's time in Unix seconds. It is 0 for a list of statnet 0.6.
 	// Only a deposit that the issuer acknowledges raises it, so an old image of a card cannot overtake the deposits.
 	Revision int64
 	Draft    int64 // counts the changes since that revision which have gone into backup files

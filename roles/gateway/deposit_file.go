@@ -38,7 +38,7 @@ func HasDepositKey(n *config.Node) bool {
 //
 //	age, with the deposit key: "statnet-deposit 1\n" · origin \n gateway \n · series (8) · number (8) · epoch (8) · annex · dump
 //
-// The annex has the [Assignments] as JSON. A deposit of d9791532 has none, and that build skips it.
+// The annex has the [Assignments] as JSON. A deposit of statnet 0.6 has none, and that build skips it.
 type depositID struct {
 	origin, gateway string
 	series, number  uint64
@@ -55,7 +55,7 @@ var errMisplaced = errors.New("it belongs to another place, or a newer build has
 // depositHead is what a deposit says about the time at which it was made.
 type depositHead struct {
 	epoch       int64
-	assignments *Assignments // nil in a deposit of d9791532
+	assignments *Assignments // nil in a deposit of statnet 0.6
 }
 
 func (h depositHead) write(w io.Writer, id depositID) error {

@@ -35,7 +35,7 @@ type Restored struct {
 	Departed []string // the patients with recordings who have left the gateway; the deposits may lack their erasure
 	Erased   []string // those who have left, and whose recordings are erased
 
-	Assignments *Assignments // of the last deposit; nil if d9791532 has made that
+	Assignments *Assignments // of the last deposit; nil if statnet 0.6 has made that
 }
 
 // Notes says what was restored and what was lost, in one sentence each.

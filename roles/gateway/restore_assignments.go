@@ -25,7 +25,7 @@ import (
 // AssignmentsInBackup returns the assignments of a backup file that is unpacked in the folder of n. It removes their file from
 // there, because a card has it in the data directory.
 func AssignmentsInBackup(n *config.Node) (Assignments, error) {
-	stored, _ := readAssignments(n.Dir) // an unreadable one counts as that of d9791532
+	stored, _ := readAssignments(n.Dir) // an unreadable one counts as that of statnet 0.6
 	if err := os.RemoveAll(filepath.Join(n.Dir, AssignmentsFile)); err != nil {
 		return Assignments{}, err
 	}

@@ -58,7 +58,7 @@ func ReadKeys(dir string, passphrase Secret, into string) error {
 }
 
 // RepairKeys reads the archive of keys and its copy back, and writes a damaged one again from the other. After an error,
-// only [Folder.WriteKeys] helps. An archive without a copy, as d9791532 writes it, is good unless it is impossible.
+// only [Folder.WriteKeys] helps. An archive without a copy, as statnet 0.6 writes it, is good unless it is impossible.
 func (f Folder) RepairKeys() (isRepaired bool, err error) {
 	if err := f.Check(); err != nil {
 		return false, err

@@ -18,7 +18,7 @@ type Held struct {
 
 	Intact      uint64    // how many deposits from number 0 on are present and good
 	IntactUntil time.Time // when the last of those was stored
-	Undigested  uint64    // files without a digest, as d9791532 writes them; each counts as good unless it is impossible
+	Undigested  uint64    // files without a digest, as statnet 0.6 writes them; each counts as good unless it is impossible
 	LacksEnd    bool      // a digest shows that the series once had more than Count deposits
 }
 
