@@ -1,7 +1,8 @@
 // Package commands assembles the command line of statnet. Most subdirectories implement the command
 // of the same name. Package roster also has policy and the subcommands of patient that change the
-// policy, and package setup has the commands that prepare a machine, such as init, config and backup.
-// The commands that run a node are in roles, and those for demonstrations in lab.
+// policy, package issuer also has token and enroll, and package setup has the commands that prepare a
+// machine, such as init, config and backup. The commands that run a gateway, server or verifier are in
+// roles, and those for demonstrations in lab.
 package commands
 
 import (

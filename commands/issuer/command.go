@@ -1,3 +1,7 @@
+// Package issuer implements the commands issuer, token and enroll. The first runs the service of
+// roles/issuer, or creates its issuing certificates from the root key. The second asks that service
+// for an enrolment token. The third is the client side of enrolment: it generates a new node's keys,
+// redeems the token and writes the node's folder.
 package issuer
 
 import (
@@ -19,11 +23,15 @@ import (
 	"statnet/config"
 	"statnet/crypto/pki"
 	"statnet/internal/cli"
+	"statnet/roles/issuer"
 	"statnet/roles/node"
 	"statnet/roles/node/nodeconfig"
 	"statnet/roles/node/provision"
 	"statnet/wire"
 )
+
+// issuerWait is how long an operator's command waits for the issuer.
+const issuerWait = 3 * time.Second
 
 // Commands returns `statnet issuer`, `statnet token` and `statnet enroll`.
 func Commands() []*cobra.Command {
@@ -62,15 +70,15 @@ not certify.`,
 				_ = nodes.Close()
 				return n.Explain(fmt.Errorf("issuer.enrol_listen: %w", err))
 			}
-			i, err := OpenIssuer(n, nodes, public)
+			i, err := issuer.OpenIssuer(n, nodes, public)
 			if err != nil {
 				return nodeconfig.Explain("start the issuer of "+c.Path(), c.File, n.Explain(err))
 			}
 			defer i.Close()
-			if err := n.Maintain(i.metrics); err != nil {
+			if err := n.Maintain(i.Metrics); err != nil {
 				return n.Explain(err)
 			}
-			n.Log.Info("issuer runs", "id", c.ID, "listen", c.Issuer.Listen, "enrol_listen", c.Issuer.EnrolListen, "roles", strings.Join(i.roles(), ","))
+			n.Log.Info("issuer runs", "id", c.ID, "listen", c.Issuer.Listen, "enrol_listen", c.Issuer.EnrolListen, "roles", strings.Join(i.Roles(), ","))
 			_, _ = daemon.SdNotify(false, daemon.SdNotifyReady) // the listeners already queue connections
 			return i.Run(cmd.Context())
 		},
@@ -142,7 +150,7 @@ recordings. The command warns of a gateway that has deposits in a ward's backup.
 // requestToken asks the issuer for a token. If no issuer responds, or one of an older build, it
 // creates the token locally, in the folder that an issuer with this --config reads.
 func requestToken(cmd *cobra.Command, n *node.Node, j wire.JoinRequest, life time.Duration) (*pki.Token, error) {
-	if err := checkInvitation(n, j, life); err != nil {
+	if err := issuer.CheckInvitation(n, j, life); err != nil {
 		return nil, err
 	}
 	to := n.Config.Renew
@@ -163,7 +171,7 @@ func requestToken(cmd *cobra.Command, n *node.Node, j wire.JoinRequest, life tim
 		return nil, &cli.Error{Code: cli.Unavailable, What: "the issuer of " + to.Issuer + " at " + to.Address + " did not create a token", Cause: err.Error(), Err: err,
 			Next: nodeconfig.StartIssuer(n.Config, n.Cluster)}
 	}
-	t, err := newToken(n, j, life)
+	t, err := issuer.NewToken(n, j, life)
 	if err == nil {
 		fmt.Fprintf(cmd.ErrOrStderr(), "no issuer answers at %s: start it before the token is used: %s\n", to.Address, nodeconfig.ServiceOf(n.Config).Start())
 	}
@@ -250,7 +258,7 @@ func runEnroll(cmd *cobra.Command, r Request, again bool) (*Outcome, error) {
 	switch verifier := id.Role == pki.RoleVerifier; {
 	case verifier && (r.Listen == "") != (r.RaftListen == ""):
 		return nil, cli.Usagef(next, "--listen and --raft-listen: one needs the other, e.g. --listen v5.example.org:7100 --raft-listen v5.example.org:7200")
-	case !verifier && r.RaftListen != "", !listens(id.Role) && r.Listen != "":
+	case !verifier && r.RaftListen != "", !issuer.Listens(id.Role) && r.Listen != "":
 		return nil, cli.Usagef(next, "--listen and --raft-listen: only a verifier listens at both, and a server at --listen; the token is for %s", id.Path())
 	}
 	for _, f := range [][2]string{{"--listen", r.Listen}, {"--raft-listen", r.RaftListen}} {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"net"
 	"os"
 	"path/filepath"
 	"slices"
@@ -17,6 +16,7 @@ import (
 	"statnet/config"
 	"statnet/crypto/pki"
 	"statnet/internal/cli"
+	"statnet/roles/issuer"
 	"statnet/roles/node"
 	"statnet/roles/node/provision"
 	"statnet/test/must"
@@ -63,38 +63,6 @@ func TestTokenToNode(t *testing.T) {
 	out, _, err = statnet(t, "", "enroll", got.Token, "--again", "--config", o.Of(config.RoleGateway)[0].File)
 	if err != nil || !strings.Contains(out, "gateway/gw-1") || strings.Contains(out, "roster propose") {
 		t.Errorf("enroll --again = %s, %v", out, err)
-	}
-}
-
-func TestTokensThatAreNotMade(t *testing.T) {
-	o := startOffice(t)
-	must.OK(t, os.Remove(filepath.Join(o.node.Config.Issuer.Dir, "querier.key")))
-	for _, tt := range []struct {
-		role, id string
-		life     time.Duration
-		want     string // "" for a token
-	}{
-		{"gateway", "gw-9", time.Minute, ""},
-		{"gateway", "gw-8", 24 * time.Hour, ""},
-		{"server", "s1", time.Hour, ""}, // it is listed: its certificate has ended
-		{"doctor", "dr-b", time.Hour, "--role doctor: must be one of"},
-		{"gateway", "", time.Hour, "--id: required"},
-		{"gateway", "GW 9", time.Hour, "--id GW 9: must be"},
-		{"gateway", "gw-7", time.Minute - 1, "--ttl"},
-		{"gateway", "gw-7", 24*time.Hour + 1, "--ttl"},
-		{"server", "s2", time.Hour, "takes no further servers"},
-		{"querier", "dr-b", time.Hour, "this issuer does not sign for it"},
-	} {
-		tok, err := newToken(o.node, wire.JoinRequest{Node: tt.role + "/" + tt.id}, tt.life)
-		if tt.want == "" {
-			if err != nil || tok.Identity.Path() != tt.role+"/"+tt.id {
-				t.Errorf("%s/%s for %v: %v", tt.role, tt.id, tt.life, err)
-			}
-			continue
-		}
-		if cli.CodeOf(err) != cli.Usage || !strings.Contains(err.Error(), tt.want) {
-			t.Errorf("%s/%s for %v: %v, want exit code 2 with %q", tt.role, tt.id, tt.life, err, tt.want)
-		}
 	}
 }
 
@@ -151,61 +119,6 @@ func TestIssuerCommandNeedsAnIssuer(t *testing.T) {
 	}
 }
 
-// TestFiguresOfTheIssuer checks the metric for the expiry of each issuing certificate.
-func TestFiguresOfTheIssuer(t *testing.T) {
-	o := startOffice(t)
-	s, err := o.status(t.Context())
-	if err != nil || s.Path != "operator/op-1" || s.Health != "ok" || s.LedgerSize != 1 || s.Detail["issuer"] != "signs for gateway, server, verifier, querier, operator" {
-		t.Errorf("status = %+v, %v", s, err)
-	}
-	got := map[string]float64{}
-	for _, m := range o.metrics() {
-		got[m.Name+" "+m.Of] = m.Value
-	}
-	if ends := time.Unix(int64(got["issuer_expires_seconds gateway"]), 0); len(got) != 6 || got["ledger_size "] != 1 || !ends.After(time.Now()) {
-		t.Errorf("figures = %v", got)
-	}
-}
-
-// TestFailedStartClosesItsListeners checks that the ports are free for the next attempt.
-func TestFailedStartClosesItsListeners(t *testing.T) {
-	o := startOffice(t)
-	n := wardtest.Open(t, o.Written, "op-1")
-	fails := func(want string) {
-		t.Helper()
-		nodes, public := testkit.Listen(t), testkit.Listen(t)
-		if _, err := OpenIssuer(n, nodes, public); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("OpenIssuer = %v, want %q", err, want)
-		}
-		for _, lis := range []net.Listener{nodes, public} {
-			if err := lis.Close(); !errors.Is(err, net.ErrClosed) {
-				t.Errorf("%s still listens: %v", lis.Addr(), err)
-			}
-		}
-	}
-	fails("in use by another process") // one of the same node runs
-	n.Config.Issuer.Dir = t.TempDir()
-	fails("no ROLE.key in it")
-	n.Config.Issuer.Dir = o.node.Config.Issuer.Dir
-	n.Config.Keys.Root = n.Config.File // not a certificate
-	fails("root")
-	n.Config.Keys.Root = filepath.Join(t.TempDir(), "root.pem")
-	fails("root.pem: no such file")
-}
-
-// TestCloseReleasesTheLedger checks that the issuer can be restarted at once.
-func TestCloseReleasesTheLedger(t *testing.T) {
-	n := wardtest.Open(t, wardtest.Small(t, provision.Spec{Issuer: true}).Written, "op-1")
-	for range 2 {
-		nodes, public := testkit.Listen(t), testkit.Listen(t)
-		i, err := OpenIssuer(n, nodes, public)
-		must.OK(t, errors.Join(err, nodes.Close(), public.Close()))
-		if err := i.Close(); err != nil {
-			t.Errorf("Close = %v", err)
-		}
-	}
-}
-
 // TestAgainNeedsTheKeysOfTheNode also checks that no token is spent without the keys.
 func TestAgainNeedsTheKeysOfTheNode(t *testing.T) {
 	o := startOffice(t)
@@ -222,14 +135,14 @@ func TestAgainNeedsTheKeysOfTheNode(t *testing.T) {
 			t.Errorf("without %s: %v, want %v", name, err, os.ErrNotExist)
 		}
 	}
-	if _, err := tokensOf(o.node).readUnused(tok.Lookup()); err != nil {
+	if _, err := os.Stat(o.fileOf(tok)); err != nil {
 		t.Errorf("the token is spent: %v", err)
 	}
 }
 
 // liar alters the issuer's response and authenticates it, which it can because it knows the token.
 type liar struct {
-	*Issuer
+	*issuer.Issuer
 	token  *pki.Token
 	change func(*wire.Enrolled)
 }
@@ -251,9 +164,11 @@ func TestAnswersThatDoNotFit(t *testing.T) {
 	lis := testkit.Listen(t)
 	wardtest.Serve(t, server, lis)
 	o.node.Config.Issuer.EnrolListen = lis.Addr().String()
+	gateways, err := pki.LoadIssuer(o.node.Config.Issuer.Dir, pki.RoleGateway, o.node.Credentials)
+	must.OK(t, err)
 	other := func(e *wire.Enrolled) { // a certificate for another name
 		key, _ := pki.NewTLSKey()
-		e.Certificate, _ = o.issuers[pki.RoleGateway].Issue(pki.Identity{Cluster: o.Cluster.Name, Role: pki.RoleGateway, ID: "gw-8"}, key.Public(), time.Now())
+		e.Certificate, _ = gateways.Issue(pki.Identity{Cluster: o.Cluster.Name, Role: pki.RoleGateway, ID: "gw-8"}, key.Public(), time.Now())
 	}
 	for name, change := range map[string]func(*wire.Enrolled){
 		"another's certificate":  other,
@@ -287,32 +202,7 @@ func TestDirectoryOfANewNode(t *testing.T) {
 			t.Errorf("--dir %s: %v, want %q", tt.dir, err, tt.want)
 		}
 	}
-	if _, err := tokensOf(o.node).readUnused(tok.Lookup()); err != nil {
+	if _, err := os.Stat(o.fileOf(tok)); err != nil {
 		t.Errorf("the token is spent: %v", err)
-	}
-}
-
-// TestATokenThatCannotBeSpent checks that no certificate is issued for such a token.
-func TestATokenThatCannotBeSpent(t *testing.T) {
-	o := startOffice(t)
-	tok := o.token(t, "gateway/gw-9")
-	must.OK(t, os.MkdirAll(filepath.Join(string(tokensOf(o.node)), tok.Lookup()+usedSuffix), 0o700)) // in its way
-	if err := o.ask(tok, nil); wire.Code(err) != wire.CodeNotAllowed {
-		t.Errorf("Enrol = %v, want %s", err, wire.CodeNotAllowed)
-	}
-}
-
-func TestOpenTokensAreBounded(t *testing.T) {
-	dir, now := t.TempDir(), time.Now()
-	made := func() *pki.Token { return unknown(t, gw9, "127.0.0.1:1", [32]byte{}) }
-	for range maxTokens - 1 {
-		tok := made()
-		testkit.Write(t, filepath.Join(dir, tok.Lookup()), tok.Text())
-	}
-	if err := Tokens(dir).add(made(), now); err != nil {
-		t.Errorf("the last token: %v", err)
-	}
-	if err := Tokens(dir).add(made(), now); err == nil || !strings.Contains(err.Error(), "1000 are unused") {
-		t.Errorf("one more: %v", err)
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"statnet/crypto/pki"
 	"statnet/internal/cli"
 	"statnet/internal/disk"
+	"statnet/roles/issuer"
 	"statnet/roles/node"
 	"statnet/roles/node/nodeconfig"
 	"statnet/roles/node/provision"
@@ -126,7 +127,7 @@ func checkFiled(sent, filed wire.JoinRequest) error {
 	switch {
 	case sent.Fingerprint() != filed.Fingerprint():
 		return errors.New("the issuer has filed another name, key or address than this node sent")
-	case !mayJoin(filed):
+	case !issuer.MayJoin(filed):
 		return errors.New("the issuer is too old to replace a server")
 	}
 	return nil

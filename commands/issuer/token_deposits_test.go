@@ -1,6 +1,7 @@
 package issuer
 
 import (
+	"context"
 	"strings"
 	"testing"
 	"time"
@@ -8,10 +9,26 @@ import (
 	"statnet/roles/node/backup"
 	"statnet/test/must"
 	"statnet/test/wardtest"
+	"statnet/wire"
 )
 
+// startOfficeThatReports serves an issuer whose status has the given report of the backup.
+func startOfficeThatReports(t *testing.T, report backup.Report) *office {
+	t.Helper()
+	o, nodes := openOffice(t)
+	server := wire.NewServer(o.node.Credentials, o.node.Log, o.node.Known)
+	server.RegisterIssuer(o.Issuer)
+	server.RegisterStatus(func(context.Context) (wire.NodeStatus, error) {
+		status := wire.NodeStatus{Path: o.node.Config.Path(), Role: o.node.Config.Role, Health: "ok", Detail: map[string]string{}}
+		report.AddTo(status.Detail)
+		return status, nil
+	})
+	wardtest.Serve(t, server, nodes)
+	return o
+}
+
 func TestTokenCreateWarnsOfDeposits(t *testing.T) {
-	o, then := startOffice(t), time.Unix(1_800_000_000, 0)
+	then := time.Unix(1_800_000_000, 0)
 	current := backup.Report{Dir: "/mnt/nas", Saved: then, Deposits: map[string]time.Time{"gw-1": then, "gw-2": {}}}
 	for _, c := range []struct {
 		name, flags string
@@ -28,9 +45,7 @@ func TestTokenCreateWarnsOfDeposits(t *testing.T) {
 		{"while the NAS is away", "--id gw-1", backup.Report{Dir: "/mnt/nas", Saved: then, Fault: "not mounted"}, []string{"may have deposits of gw-1"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			o.keeper.mu.Lock()
-			o.keeper.report = c.report
-			o.keeper.mu.Unlock()
+			o := startOfficeThatReports(t, c.report)
 			token, said, err := statnet(t, "", append(strings.Fields("token create "+c.flags), "--config", wardtest.File(o.Written, "op-1"))...)
 			must.OK(t, err)
 			must.Equal(t, len(strings.Fields(token)), 1)

@@ -3,9 +3,9 @@ package seeded
 // accessFaults concern who may sign, change and call what.
 var accessFaults = []Fault{
 	// Signatures cover exactly the previewed content.
-	{"a new token leaves older ones valid", "commands/issuer",
+	{"a new token leaves older ones valid", "roles/issuer",
 		"unusable == nil && tok.Identity.Path() == node {", "unusable == nil && tok.Identity.Path() == node && false {", "commands/issuer", "TestANewTokenVoidsOlderOnes"},
-	{"a stored token replaces a waiting request", "commands/issuer",
+	{"a stored token replaces a waiting request", "roles/issuer",
 		"case len(j.RecordKey) > 0 && !slices.Equal(j.RecordKey, n.RecordKey):", "case false:", "commands/issuer", "TestAStoredTokenReplacesNoRequest"},
 	{"enroll prints the fingerprint of a stranger's key", "commands/issuer",
 		"case sent.Fingerprint() != filed.Fingerprint():", "case false:", "commands/issuer", "TestEnrollVouchesOnlyForItsOwnKeys"},

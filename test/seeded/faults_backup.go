@@ -99,8 +99,8 @@ var backupFaults = []Fault{
 		"return p.hardware != l.hardware", "return p.machine != l.machine", "wire", "TestPlaceAcrossBuilds"},
 	{"the machine's id depends on its directory alone", "internal/host",
 		"return hashMachine(dir, hardware().id)", "return LegacyMachine(dir)", "internal/host", "TestSpecsMachine"},
-	{"a replaced card deposits into its successor's folder", "commands/issuer",
-		"if wire.PeerNamesOtherKey(", "if false && wire.PeerNamesOtherKey(", "commands/issuer", "TestOnlyTheRostersEnrolmentReachesItsDeposits"},
+	{"a replaced card deposits into its successor's folder", "roles/issuer",
+		"if wire.PeerNamesOtherKey(", "if false && wire.PeerNamesOtherKey(", "roles/issuer", "TestOnlyTheRostersEnrolmentReachesItsDeposits"},
 	{"deposits that the ledger does not know are deleted at once", "roles/node/backup",
 		"case slices.ContainsFunc(removed, isSame):", "case len(listed) == 0, slices.ContainsFunc(removed, isSame):", "roles/node/backup", "TestDepositsThatTheLedgerDoesNotKnowStayForThirtyDays"},
 

@@ -24,8 +24,11 @@ var realClock = map[string]string{
 
 	"commands/doctor/doctor_test.go":           certificates,
 	"commands/issuer/command_test.go":          certificates,
-	"commands/issuer/handler_test.go":          certificates,
+	"commands/issuer/enroll_test.go":           certificates,
 	"commands/patient/running_test.go":         "a gateway on real sockets; its one epoch is fixed once, an hour back",
+	"roles/issuer/handler_test.go":             certificates,
+	"roles/issuer/issuer_test.go":              certificates,
+	"roles/issuer/tokens_test.go":              certificates,
 	"roles/node/join_test.go":                  certificates,
 	"roles/node/maintain_test.go":              certificates,
 	"roles/node/provision/predecessor_test.go": "raft on a real socket; the genesis record is written at the same time",

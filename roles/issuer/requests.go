@@ -113,14 +113,14 @@ func isFulfilled(s *fsm.State, j wire.JoinRequest) bool {
 func (i *Issuer) buildJoinRequest(t *pki.Token, n wire.EnrolRequest) (*wire.JoinRequest, error) {
 	role := t.Identity.Role
 	sent, ok, err := n.VerifyJoin(t)
-	if err != nil || !ok && listens(role) {
+	if err != nil || !ok && Listens(role) {
 		return nil, err
 	}
 	j, err := requestsOf(i.node).get(t.Identity.Path())
 	switch {
 	case err != nil:
 		return nil, err
-	case !mayJoin(j):
+	case !MayJoin(j):
 		return nil, wire.NewError(wire.CodeMalformed, "the token of %s names no server that it replaces", j.Node)
 	case len(j.RecordKey) > 0 && !slices.Equal(j.RecordKey, n.RecordKey): // older builds did not void tokens
 		return nil, wire.NewError(wire.CodeNotAllowed, "%s has already enrolled with another token", j.Node)

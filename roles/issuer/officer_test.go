@@ -25,8 +25,7 @@ func TestTheIssuerStoresSignaturesOfTheLedgersOfficers(t *testing.T) {
 	must.OK(t, f.Until(testkit.Within(t, testkit.Patience), func(s *fsm.State) bool { return s.RosterSeq() == 1 }))
 
 	o := startOffice(t)
-	_, err = enrol(t, Request{Token: o.token(t, "gateway/gw-9")})
-	must.OK(t, err)
+	must.OK(t, o.ask(o.token(t, "gateway/gw-9"), nil))
 	issuer := &Issuer{node: o.node, ledger: f}
 	for path, want := range map[string]bool{"officer/dpo-1": false, "officer/dpo-4": true} {
 		err := issuer.Sign(t.Context(), "gateway/gw-9", wire.Approval{Path: path, Kid: make([]byte, 8), Sig: make([]byte, 64)})

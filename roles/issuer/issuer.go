@@ -96,7 +96,7 @@ func (i *Issuer) Invite(ctx context.Context, j wire.JoinRequest, life time.Durat
 	if err := i.checkReplacement(j); err != nil {
 		return "", wire.NewError(wire.CodeMalformed, "--replaces %s: %v", j.Replaces, err)
 	}
-	t, err := newToken(i.node, j, life)
+	t, err := NewToken(i.node, j, life)
 	var wrong *cli.Error
 	if errors.As(err, &wrong) {
 		return "", wire.NewError(wire.CodeMalformed, "%s", wrong.What)
@@ -150,7 +150,7 @@ func (i *Issuer) ledgerSize() (size uint64) {
 }
 
 func (i *Issuer) status(ctx context.Context) (wire.NodeStatus, error) {
-	c, detail := i.node.Config, map[string]string{"issuer": "signs for " + strings.Join(i.roles(), ", ")}
+	c, detail := i.node.Config, map[string]string{"issuer": "signs for " + strings.Join(i.Roles(), ", ")}
 	if wire.PeerFrom(ctx).Role == pki.RoleOperator {
 		i.backupReport().AddTo(detail)
 		detail[health.BackupProgressKey] = strconv.FormatUint(i.keeper.progress(), 10)
@@ -158,9 +158,11 @@ func (i *Issuer) status(ctx context.Context) (wire.NodeStatus, error) {
 	return wire.NodeStatus{Path: c.Path(), Role: c.Role, Version: cli.Version(), Health: "ok", LedgerSize: i.ledgerSize(), Detail: detail}, nil
 }
 
-func (i *Issuer) metrics() []metrics.Sample {
+// Metrics returns the size of the ledger, the expiry of each issuing certificate, and the times at
+// which the backup and the deposits were last saved.
+func (i *Issuer) Metrics() []metrics.Sample {
 	out := []metrics.Sample{{Name: "ledger_size", Help: "records of the ledger that this node has checked", Value: float64(i.ledgerSize())}}
-	for _, role := range i.roles() {
+	for _, role := range i.Roles() {
 		out = append(out, metrics.Sample{Name: "issuer_expires_seconds", Help: "expiry of the role's issuing certificate, Unix time", Label: "role", Of: role,
 			Value: float64(i.issuers[role].Expires().Unix())})
 	}

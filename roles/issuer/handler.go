@@ -1,5 +1,8 @@
-// Package issuer implements the online certificate issuer, its enrolment tokens, and the client
-// side of enrolment. A ward's issuer also keeps its backup folder.
+// Package issuer implements the role that certifies nodes. An issuer runs on an operator's node and
+// holds the certificate authority's issuing keys, one for each role. It renews the certificates of
+// the roster's members. On a second listener it accepts callers without a certificate, and certifies
+// those that prove possession of an enrolment token. A ward's issuer also keeps the backup folder
+// current, and receives the gateways' deposits.
 //
 //	operator                     issuer (operator's machine)          new node
 //	token create ──▶ Invite ──▶ tokens/ ◀── spends it, once ◀── Enrol ── enroll TOKEN
@@ -46,8 +49,8 @@ func (i *Issuer) loadIssuers() error {
 	return nil
 }
 
-// roles lists the roles that this issuer certifies.
-func (i *Issuer) roles() []string {
+// Roles lists the roles that this issuer certifies.
+func (i *Issuer) Roles() []string {
 	return slices.DeleteFunc(slices.Clone(pki.Roles), func(role string) bool { return i.issuers[role] == nil })
 }
 
@@ -132,11 +135,11 @@ func (i *Issuer) issuerFor(role string) (*pki.Issuer, error) {
 	if iss := i.issuers[role]; iss != nil {
 		return iss, nil
 	}
-	return nil, wire.NewError(wire.CodeNotAllowed, "this issuer signs for %s, not for a %s: its keys are kept elsewhere", strings.Join(i.roles(), ", "), role)
+	return nil, wire.NewError(wire.CodeNotAllowed, "this issuer signs for %s, not for a %s: its keys are kept elsewhere", strings.Join(i.Roles(), ", "), role)
 }
 
-// mayJoin reports whether a running cluster can admit the node. The number of servers is fixed,
+// MayJoin reports whether a running cluster can admit the node. The number of servers is fixed,
 // so a server joins only in place of another one.
-func mayJoin(j wire.JoinRequest) bool {
+func MayJoin(j wire.JoinRequest) bool {
 	return j.Replaces != "" || !strings.HasPrefix(j.Node, pki.RoleServer+"/")
 }

@@ -13,11 +13,8 @@ import (
 	"statnet/wire"
 )
 
-// issuerWait is how long an operator's command waits for the issuer.
-const issuerWait = 3 * time.Second
-
-// checkInvitation validates the flags of `token create` without contacting any node.
-func checkInvitation(n *node.Node, j wire.JoinRequest, life time.Duration) error {
+// CheckInvitation validates the flags of `token create` without contacting any node.
+func CheckInvitation(n *node.Node, j wire.JoinRequest, life time.Duration) error {
 	const next = "statnet token create --help"
 	role, id, _ := strings.Cut(j.Node, "/")
 	switch {
@@ -33,9 +30,9 @@ func checkInvitation(n *node.Node, j wire.JoinRequest, life time.Duration) error
 		return cli.Usagef(next, "--patients: only a gateway has patients, not a %s", role)
 	case len(j.Patients) > config.MaxPatientsOfGateway:
 		return cli.Usagef(next, "--patients: %d, at most %d for a gateway", len(j.Patients), config.MaxPatientsOfGateway)
-	case j.Address != "" && !listens(role):
+	case j.Address != "" && !Listens(role):
 		return cli.Usagef(next, "--host: only a verifier or server has an address, not a %s", role)
-	case j.Replaces != "" && !listens(role) && role != pki.RoleGateway:
+	case j.Replaces != "" && !Listens(role) && role != pki.RoleGateway:
 		return cli.Usagef(next, "--replaces: only a gateway, verifier or server replaces another, not a %s", role)
 	case j.Replaces != "" && !config.ValidID(j.Replaces):
 		return cli.Usagef(next, "--replaces %.80q: must be the id of a %s, without its role", j.Replaces, role)
@@ -50,22 +47,22 @@ func checkInvitation(n *node.Node, j wire.JoinRequest, life time.Duration) error
 	return nil
 }
 
-// listens reports whether the roster lists an address for nodes of a role.
-func listens(role string) bool { return role == pki.RoleVerifier || role == pki.RoleServer }
+// Listens reports whether the roster lists an address for nodes of a role.
+func Listens(role string) bool { return role == pki.RoleVerifier || role == pki.RoleServer }
 
 func identity(n *node.Node, j wire.JoinRequest) pki.Identity {
 	role, id, _ := strings.Cut(j.Node, "/")
 	return pki.Identity{Cluster: n.Cluster.Name, Role: role, ID: id}
 }
 
-// newToken creates a token in the folder of n's issuer and stores the description of the new node.
+// NewToken creates a token in the folder of n's issuer and stores the description of the new node.
 // It voids the node's earlier tokens and withdraws its pending request.
-func newToken(n *node.Node, j wire.JoinRequest, life time.Duration) (*pki.Token, error) {
-	if err := checkInvitation(n, j, life); err != nil {
+func NewToken(n *node.Node, j wire.JoinRequest, life time.Duration) (*pki.Token, error) {
+	if err := CheckInvitation(n, j, life); err != nil {
 		return nil, err
 	}
 	who, now := identity(n, j), n.Credentials.Clock()
-	if _, listed := n.Live().RecordKey(j.Node); !listed && !mayJoin(j) {
+	if _, listed := n.Live().RecordKey(j.Node); !listed && !MayJoin(j) {
 		return nil, cli.Usagef("statnet token create --help", "--role %s: a running cluster takes no further servers; to replace a lost one, add --replaces ID", who.Role)
 	}
 	if _, err := pki.LoadIssuer(n.Config.Issuer.Dir, who.Role, n.Credentials); err != nil {

@@ -1,0 +1,24 @@
+package wardtest
+
+import (
+	"net"
+	"testing"
+
+	"statnet/config"
+	"statnet/roles/node/provision"
+	"statnet/test/testkit"
+)
+
+// WithIssuer writes a [Small] cluster in which op-1 is the issuer, and returns its listeners for
+// nodes and for enrolment.
+func WithIssuer(t testing.TB) (w *provision.Written, nodes, public net.Listener) {
+	t.Helper()
+	nodes, public = testkit.Listen(t), testkit.Listen(t)
+	return Small(t, provision.Spec{Issuer: true, Adjust: func(_ *config.Cluster, all map[string]*config.Node) {
+		for _, n := range all {
+			n.Renew.Address = nodes.Addr().String()
+		}
+		all["operator/op-1"].Issuer.Listen = nodes.Addr().String()
+		all["operator/op-1"].Issuer.EnrolListen = public.Addr().String()
+	}}).Written, nodes, public
+}
