@@ -1,5 +1,5 @@
-# Archives, Debian packages, container images, releases and installation. The Makefile includes this file, and defines GO, VERSION, LDFLAGS and NEED.
-# The rules need the GNU forms of tar, install and touch.
+# Archives, Debian packages, container images, releases and installation. The Makefile includes this file, and defines GO, VERSION
+# and its parts, LDFLAGS and NEED. The rules need the GNU forms of date, tar, install and touch.
 
 PLATFORMS = linux-armv6 linux-armv7 linux-arm64 linux-amd64 windows-amd64 darwin-arm64 darwin-amd64
 PREFIX   ?= /usr/local
@@ -30,7 +30,7 @@ IMAGES   = $(addprefix image-,$(filter linux-arm64 linux-amd64,$(PLATFORMS)))
 .PHONY: $(BINARIES) $(NOTICES) $(FOLDERS) $(SBOMS) $(TARBALLS) $(ZIPS) $(DEBS) $(IMAGES)
 
 # Every file in an archive or a package has the time of the commit.
-commit_time = $(shell git show -s --format=%ct 2>/dev/null || echo 0)
+commit_time = $(if $(commit),$(shell git show -s --no-show-signature --format=%ct),0)
 
 # In a rule for one platform, $* is its name.
 os          = $(word 1,$(subst -, ,$*))
@@ -113,18 +113,16 @@ $(SBOMS): sbom-%: binary-%
 	$(GO) run $(CYCLONEDX) bin -json -std -licenses -short-purls -noserial -version '$(VERSION)' -output $(WORK)/sbom-$*.json $(binary)
 	jq '.metadata.timestamp = ($(commit_time) | todate) | del(.metadata.tools[].hashes)' $(WORK)/sbom-$*.json > $(OUT)/$(name).cdx.json
 
-# A package's version has no hyphen, which Debian reads as a revision. The tag v1.2.0-rc1 becomes 1.2.0~rc1, and a commit
-# without an earlier tag 0.0.0~DATE.VERSION.
-tagged_version   = $(shell git describe --tags --abbrev=8 --match 'v[0-9]*' 2>/dev/null | sed 's/^v//; s/-\([a-z]\)/~\1/')
-untagged_version = 0.0.0~$(shell git show -s --format=%cd --date=format:%Y%m%d%H%M%S 2>/dev/null).$(VERSION)
+# Hashes have no order, so a package's version has the commit's time in UTC before the commit: 1.2.0+20270102010405.0123abcd.
+DEB_VERSION = $(release_number)$(if $(commit),+$(shell date -u -d @$(commit_time) +%Y%m%d%H%M%S).$(commit)$(dirty))
 
-$(DEBS): export DEB_VERSION = $(subst -,+,$(or $(tagged_version),$(untagged_version)))
 $(DEBS): export DEB_MAINTAINER = $(MAINTAINER)
 $(DEBS): export SOURCE_DATE_EPOCH = $(commit_time)
 $(DEBS): deb-%: binary-linux-% notices-linux-% pages
 	printf 'statnet (%s) unstable; urgency=medium\n\n  * Build of %s. CHANGELOG.md lists the changes.\n\n -- %s  %s\n' \
-	  "$$DEB_VERSION" '$(VERSION)' "$$DEB_MAINTAINER" "$$(git show -s --format=%cD 2>/dev/null)" | gzip -9n > $(WORK)/changelog-$*.gz
-	WORK=$(WORK) DIST_ARCH=$* DEB_ARCH=$(*:armv6=armhf) $(GO) run $(NFPM) package --config deploy/deb/nfpm.yaml --packager deb --target $(DEB_TARGET)
+	  '$(DEB_VERSION)' '$(VERSION)' "$$DEB_MAINTAINER" "$$(date -u -R -d @$(commit_time))" | gzip -9n > $(WORK)/changelog-$*.gz
+	WORK=$(WORK) DIST_ARCH=$* DEB_ARCH=$(*:armv6=armhf) DEB_VERSION='$(DEB_VERSION)' \
+	  $(GO) run $(NFPM) package --config deploy/deb/nfpm.yaml --packager deb --target $(DEB_TARGET)
 
 install: build pages ## install the program, services and manual pages below PREFIX (as root)
 	install -D -m 0755 statnet $(DESTDIR)$(PREFIX)/bin/statnet

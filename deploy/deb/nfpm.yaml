@@ -3,6 +3,7 @@
 name: statnet
 arch: ${DEB_ARCH}
 version: ${DEB_VERSION}
+version_schema: none # nfpm would rewrite what it takes for a semantic version
 section: net
 priority: optional
 maintainer: ${DEB_MAINTAINER}

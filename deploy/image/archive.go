@@ -24,7 +24,7 @@ const repository = "localhost/statnet"
 
 // writeArchive writes the image to a file, as a tar archive of an OCI image layout.
 func (r release) writeArchive(file string) error {
-	tag := repository + ":" + r.version
+	tag := repository + ":" + strings.ReplaceAll(r.version, "+", "_") // a tag may not contain "+"
 	if _, err := name.NewTag(tag, name.StrictValidation); err != nil {
 		return fmt.Errorf("version %q: want a valid tag: %w", r.version, err)
 	}

@@ -43,7 +43,7 @@ func newRelease(t *testing.T, arch string, program []byte) release {
 	t.Helper()
 	write := func(text string) string { return testkit.Write(t, filepath.Join(t.TempDir(), "input"), text) }
 	return release{program: write(string(program)), licence: write("the licence"), notices: write("the notices"),
-		arch: arch, version: "v1.2.0-3-gabc", time: commitTime}
+		arch: arch, version: "1.2.0+0123abcd", time: commitTime}
 }
 
 func archiveOf(t *testing.T, r release) []byte {
@@ -138,7 +138,7 @@ func TestImageRunsUpAsAUserWhoOwnsOnlyTheVolume(t *testing.T) {
 	for arch, machine := range map[string]elf.Machine{"amd64": elf.EM_X86_64, "arm64": elf.EM_AARCH64} {
 		program := elfFile(t, machine, elf.PT_LOAD)
 		u := unpack(t, archiveOf(t, newRelease(t, arch, program)))
-		must.Equal(t, u.manifest.Annotations["org.opencontainers.image.ref.name"], "localhost/statnet:v1.2.0-3-gabc")
+		must.Equal(t, u.manifest.Annotations["org.opencontainers.image.ref.name"], "localhost/statnet:1.2.0_0123abcd")
 		must.Equal(t, u.manifest.Platform.OS+"/"+u.manifest.Platform.Architecture, "linux/"+arch)
 		must.Equal(t, u.config.OS+"/"+u.config.Architecture, "linux/"+arch)
 		must.Equal(t, u.config.Created, commitTime)
@@ -185,7 +185,7 @@ func TestSameInputsGiveTheSameBytes(t *testing.T) {
 
 func TestDockersManifestNamesTheSameImage(t *testing.T) {
 	archive := archiveOf(t, newRelease(t, "amd64", elfFile(t, elf.EM_X86_64, elf.PT_LOAD)))
-	tag, err := name.NewTag("localhost/statnet:v1.2.0-3-gabc")
+	tag, err := name.NewTag("localhost/statnet:1.2.0_0123abcd")
 	must.OK(t, err)
 	img, err := tarball.Image(func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(archive)), nil }, &tag)
 	must.OK(t, err)
@@ -204,7 +204,7 @@ func TestInputsThatCouldNotRunAreRefused(t *testing.T) {
 		`architecture "armv6"`:                 func(r *release) { r.arch = "armv6" },
 		"want a program for Linux":             func(r *release) { r.program = r.licence },
 		"linked dynamically":                   func(r *release) { r.program = dynamic.program },
-		`version "1.0+dirty"`:                  func(r *release) { r.version = "1.0+dirty" },
+		`version "1.0~dirty"`:                  func(r *release) { r.version = "1.0~dirty" },
 		`version ""`:                           func(r *release) { r.version = "" },
 		"absent":                               func(r *release) { r.notices += "absent" },
 	} {

@@ -3,7 +3,7 @@
 //
 //	program, licence and notices ─▶ one layer ─▶ OCI image layout ─▶ tar file
 //
-//	go run ./deploy/image -arch arm64 -version v1.2.0 -time 1795000000 PROGRAM LICENCE NOTICES FILE
+//	go run ./deploy/image -arch arm64 -version 1.2.0+0123abcd -time 1795000000 PROGRAM LICENCE NOTICES FILE
 package main
 
 import (
@@ -15,7 +15,7 @@ import (
 
 func main() {
 	arch := flag.String("arch", "", "architecture of the program: amd64 or arm64")
-	version := flag.String("version", "", "version of the program, which becomes the image's tag")
+	version := flag.String("version", "", "version of the program, which becomes the image's tag, with _ for +")
 	seconds := flag.Int64("time", 0, "time of the image and of its files, in Unix seconds")
 	flag.Parse()
 	if flag.NArg() != 4 {

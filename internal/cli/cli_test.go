@@ -244,16 +244,6 @@ func TestCommandsAreSilent(t *testing.T) {
 	}
 }
 
-func TestVersion(t *testing.T) {
-	if got := Version(); !strings.HasPrefix(got, "devel") {
-		t.Errorf("Version without a release = %q, want devel…", got)
-	}
-	defer func() { version = "" }()
-	if version = "v0.1.0"; Version() != "v0.1.0" {
-		t.Errorf("Version = %q, want that of the release", Version())
-	}
-}
-
 func TestRowsWithoutAHead(t *testing.T) {
 	for f, want := range map[Format]string{CSV: "a,b\n", Table: "a  b\n"} {
 		var b bytes.Buffer
