@@ -48,11 +48,11 @@ func exampleWard(t *testing.T, added ...string) *fsmtest.Ledger {
 func manualWard(t *testing.T) *fsmtest.Ledger {
 	t.Helper()
 	l := exampleWard(t, "gw-4")
-	_, section, _ := strings.Cut(string(testkit.Read(t, "docs/operating.md")), "\n## Change the policy\n")
+	_, section, _ := strings.Cut(string(testkit.Read(t, "docs/reference/policy.md")), "\n## An example\n")
 	_, document, _ := strings.Cut(section, "```yaml\n")
 	document, _, found := strings.Cut(document, "```")
 	if !found {
-		t.Fatal(`docs/operating.md has no YAML block under "Change the policy"`)
+		t.Fatal(`docs/reference/policy.md has no YAML block under "An example"`)
 	}
 	l.Must("operator/op-1", l.Policy(document))
 	l.Cut(20)
