@@ -88,7 +88,7 @@ history="--from $(iso $begin) --to $(iso $((begin + 900)))"
 on home "sudo statnet policy show" | sed \
 	-e '/^cohorts:/a\  - {id: six, patients: [p-0001, p-0002, p-0003, p-0004, p-0005, p-0006]}\n  - {id: five, patients: [p-0001, p-0002, p-0003, p-0004, p-0005]}' \
 	-e '/^policy:/a\  - {querier: dr-b, statistics: [variance], signals: [rr], cohorts: [six, five], min_cohort: 3, purpose: clinical}' > "$base/homes/home/policy.yaml"
-on home "$(manual=${manual%/*}/reference/policy.md block 'Change the policy' 1 | tail -n 2)" > /dev/null
+on home "$(block 'Change the policy' 1 | tail -n 2)" > /dev/null
 on home "$(block 'Move a patient' 1 | sed 's/p-0006/p-0001/; s/--strap 12//')" > /dev/null
 end=$(($(date +%s) / 300 * 300 + 600)) # of her first epoch at gw-2
 on gw-2 "sudo statnet patch assign p-0001 --synthetic" > /dev/null
