@@ -34,7 +34,7 @@ queriers:
 operators: # certificates are issued and renewed on the first one's machine
   - {id: op-1, host: admin.home.lan}
 
-officers: # one of them signs each change of the policy; nothing replaces a lost key
+officers: # one of them signs each change of the policy; only another officer can replace a lost key
   - {id: dpo-1}
   - {id: dpo-2}
 
