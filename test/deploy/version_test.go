@@ -95,6 +95,16 @@ func TestMakeShowsNumberAndCommit(t *testing.T) {
 	expect("a source archive in another repository", newSource(t, filepath.Join(s.dir, "archive")), number, number)
 }
 
+func TestMakeWarnsOfACloneThatGitRefuses(t *testing.T) {
+	testkit.NeedLinux(t, "the rules of a release")
+	s := newSource(t, t.TempDir())
+	s.commit("2027-01-02T03:04:05+02:00")
+	s.write(".git/HEAD", "damaged")
+	if out := s.run(nil, "make", "-f", "Makefile", "-f", "show.mk", "show", "GO=true"); !strings.Contains(out, "git cannot name the commit") {
+		t.Errorf("make does not warn:\n%s", out)
+	}
+}
+
 // earlierPackages has each form of version that a package had before the file VERSION, when it came from git describe.
 var earlierPackages = []string{
 	"0.0.0~20261224030021.c94b860",        // without tags

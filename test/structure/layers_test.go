@@ -48,6 +48,7 @@ var layers = []struct {
 	{"internal/disk", nil},
 	// These packages present a result; they do not compute it.
 	{"roles/querier/report/chart", nil},
+	{"roles/querier/report/names", []string{"config", "ecg/table", "internal/disk"}}, // names stay on this computer
 	{"roles/querier/report", []string{"roles/querier/report/chart", "internal/cli", "stat", "ecg", "ecg/event", "chain/receipt"}},
 
 	// The radio delivers bytes and times; other packages interpret them as heartbeats.
@@ -103,7 +104,8 @@ var layers = []struct {
 	{"roles/gateway/control", nil},
 	// The querier returns facts. The words and the exit code are chosen above it, so it has neither internal/cli nor explain.
 	{"roles/querier/failure", []string{"stat", "config", "chain/fsm", "chain/record", reports}},
-	{"roles/querier", []string{"roles/querier/failure", "stat", "crypto/...", "chain/...", "wire", "config", "internal/disk", "roles/node/...", reports}},
+	{"roles/querier", []string{"roles/querier/failure", "stat", "crypto/...", "chain/...", "wire", "config", "internal/disk", reports,
+		"roles/node", "roles/node/clock", "roles/node/proofkeys", "roles/node/quorum", "roles/node/strap"}},
 
 	// In the laboratory, the virtual radio plays heart signals without knowing the receiver, and the
 	// list of attacks does not import the doubles that perform them.

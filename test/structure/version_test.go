@@ -22,7 +22,7 @@ var (
 	// versionCalls are the functions and methods that return a version.
 	versionCalls = []string{"ProtocolVersion", "Since", "PeerProtocol", "GetRules"}
 	// versionsOf lists, by package, the constants and fields whose names mean other things elsewhere.
-	versionsOf = map[string][]string{"fsm": {"Version", "TallyVersion", "BatchVersion", "version"}, "status": {"Newest"}}
+	versionsOf = map[string][]string{"fsm": {"Version", "TallyVersion", "BatchVersion", "version"}, "health": {"Newest"}}
 	// versionVariables are versions wherever they are declared as uint64.
 	versionVariables = []string{"protocol", "ledgerProtocol"}
 )
@@ -32,7 +32,7 @@ var (
 // numbers. Any file may test a version for 0, which stands for none.
 func TestVersionsAreComparedInOnePlace(t *testing.T) {
 	t.Chdir(root)
-	seen := map[string]bool{}
+	seen := map[string]bool{} // names, alone and after that of their package
 	for _, f := range sources(t) {
 		if isEquipment(f.folder) {
 			continue
@@ -42,7 +42,7 @@ func TestVersionsAreComparedInOnePlace(t *testing.T) {
 		must.OK(t, err)
 		for n := range ast.Preorder(tree) {
 			if id, ok := n.(*ast.Ident); ok {
-				seen[id.Name] = true
+				seen[id.Name], seen[tree.Name.Name+"."+id.Name] = true, true
 			}
 		}
 		if f.path == "chain/fsm/version.go" || strings.HasPrefix(path.Base(f.path), "legacy") {
@@ -52,7 +52,13 @@ func TestVersionsAreComparedInOnePlace(t *testing.T) {
 			t.Errorf("%s: compares a ledger protocol version; name a feature in chain/fsm/version.go", fset.Position(at))
 		}
 	}
-	for _, name := range slices.Concat(versionFields, versionKeys, versionCalls, versionsOf["fsm"], versionsOf["status"]) {
+	listed := slices.Concat(versionFields, versionKeys, versionCalls)
+	for pkg, names := range versionsOf {
+		for _, name := range names {
+			listed = append(listed, pkg+"."+name)
+		}
+	}
+	for _, name := range listed {
 		if !seen[name] {
 			t.Errorf("the program has no %s: list its new name in version_test.go", name)
 		}
