@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"statnet/chain/fsm"
+	"statnet/chain/record"
 	"statnet/commands/dashboard/stick"
 	"statnet/commands/roster"
 	"statnet/config"
@@ -145,8 +146,21 @@ func mustHave(t *testing.T, page string, texts ...string) {
 	}
 }
 
+// countingAmender counts how often an officer's key is handed over for a signature.
+type countingAmender struct {
+	amender
+	keyUses atomic.Int64
+}
+
+func (a *countingAmender) Sign(ctx context.Context, shown *roster.Change, officer record.Signer) (inForce bool, err error) {
+	a.keyUses.Add(1)
+	return a.amender.Sign(ctx, shown, officer)
+}
+
 func TestADoubleClickAdmitsOnce(t *testing.T) {
 	r := openStaffRoom(t, 1)
+	policy := &countingAmender{amender: r.server.office.policy}
+	r.server.office.policy = policy
 	mustHave(t, r.page("/ward/admit"), `name="patient" value="p-0005"`, `name="doctor" value="dr-a" checked`, `name="strap" value=""`)
 	before, change := r.policies(), r.preview(admissionOf("p-0005"))
 	r.insert("dpo-1")
@@ -165,6 +179,7 @@ func TestADoubleClickAdmitsOnce(t *testing.T) {
 	}
 	clicks.Wait()
 	must.Equal(t, r.policies(), before+1)
+	must.Equal(t, policy.keyUses.Load(), 1)
 	mustHave(t, r.page("/ward/patients/p-0005"), "Remove the stick.", "Slip for the doctor")
 	mustHave(t, r.page("/ward"), "Remove the stick.", `aria-label="Discharge p-0005"`)
 
