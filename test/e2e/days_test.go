@@ -14,6 +14,7 @@ import (
 	"statnet/stat"
 	"statnet/test/ecgtest"
 	"statnet/test/level"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -36,6 +37,8 @@ type day struct {
 	lead, length, slack time.Duration
 	rate                int          // 0: not checked
 	also                []event.Kind // the only other findings that the day may have
+
+	patterns []stat.Pattern // all that the querier derives from the day's five-minute values, most urgent first
 }
 
 func part(name string, times int) clip { return clip{file: "parts/" + name + ".s16", times: times} }
@@ -67,8 +70,10 @@ var days = []day{
 	paused("pause15", event.Asystole, 15*time.Second),
 	paused("pause40", event.Asystole, 40*time.Second),
 	paused("standstill25", event.Asystole, 25*time.Second),
+	// The VT before this asystole has most of the beats of its epoch. The repeated 40 s have four premature ventricular beats in 34.
 	{name: "asystole607", hz: 250, gain: 200, clips: []clip{{"asystole607.dat", 40, 80, 700}, {file: "asystole607.dat", times: 1}, {"asystole607.dat", 40, 80, 1500}},
-		kind: event.Asystole, lead: 214 * time.Second, length: 83 * time.Second, slack: 10 * time.Second, also: append(ventricular, event.Pause)},
+		kind: event.Asystole, lead: 214 * time.Second, length: 83 * time.Second, slack: 10 * time.Second, also: append(ventricular, event.Pause),
+		patterns: []stat.Pattern{stat.VentricularRhythm, stat.VentricularBurden}},
 	{name: "q1804", hz: 360, gain: 1000, clips: []clip{{file: "q1804.dat", times: 144}}, rate: 52},
 	{name: "healthy", hz: 360, gain: 200, clips: []clip{{"pause7.dat", 200, 599, 217}}},
 }
@@ -156,13 +161,19 @@ func (d day) checkFirst(t *testing.T, c stat.PatientCourse, second time.Time) {
 // checkRest allows short unreadable stretches, which every real day has, and no finding that the day lacks.
 func (d day) checkRest(t *testing.T, c stat.PatientCourse) {
 	t.Helper()
+	var patterns []stat.Pattern
 	for _, e := range c.Events {
+		if e.Pattern != "" {
+			patterns = append(patterns, e.Pattern)
+			continue
+		}
 		expected := len(d.clips) > 1 && e.Kind == d.kind || slices.Contains(d.also, e.Kind)
 		unread := e.Kind == event.Artefact || e.Kind == event.SignalLost
 		if !expected && (!unread || e.To.Sub(e.From) > 5*time.Minute && d.name != "arrest") {
 			t.Fatalf("unexpected event %+v", e)
 		}
 	}
+	must.Equal(t, patterns, d.patterns)
 }
 
 // checkSignalEnds expects the six hours after the arrest to be reported to the end of the window.
