@@ -36,7 +36,7 @@ type day struct {
 	kind                event.Kind
 	lead, length, slack time.Duration
 	rate                int          // 0: not checked
-	also                []event.Kind // the only other findings that the day may have
+	also                []event.Kind // the only other kinds of event that the day may have
 
 	patterns []stat.Pattern // all that the querier derives from the day's five-minute values, most urgent first
 }
