@@ -30,6 +30,8 @@ jobs:
           - nightly-chaos
           - nightly-faults
           - nightly-e2e
+          - nightly-up
+          - nightly-update
           - nightly-seeded
           - nightly-fuzz
           - nightly-platforms

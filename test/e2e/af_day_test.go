@@ -16,6 +16,7 @@ import (
 	"statnet/ecg/synth"
 	"statnet/roles/node/provision"
 	"statnet/stat"
+	"statnet/test/harness"
 	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
@@ -34,22 +35,22 @@ func TestDayWithParoxysmalAF(t *testing.T) {
 	if !level.Long {
 		t.Parallel()
 	}
-	_, end := latest(0)
+	_, end := harness.Latest(0)
 	start := end.Add(-25 * time.Hour)
 	c := recordParoxysms(t, start)
 
 	receipt, page := filepath.Join(t.TempDir(), "receipt.tar"), filepath.Join(t.TempDir(), "report.html")
 	ask := func(to time.Time, args ...string) stat.PatientCourse {
-		a := c.query(t, 0, "", slices.Concat(args, between(to.Add(-24*time.Hour), to), []string{"--stat", "course", "--ecg", "--patient", "p-0001", "--timeout", "3m"})...)
+		a := c.Query(t, 0, "", slices.Concat(args, harness.Between(to.Add(-24*time.Hour), to), []string{"--stat", "course", "--ecg", "--patient", "p-0001", "--timeout", "3m"})...)
 		must.Equal(t, a.Verification.Status == "verified", level.Long)
-		return decode[[]stat.PatientCourse](t, string(a.Value))[0]
+		return harness.Decode[[]stat.PatientCourse](t, string(a.Value))[0]
 	}
-	checkParoxysms(t, ask(end.Add(-epoch)), start)
+	checkParoxysms(t, ask(end.Add(-harness.Epoch)), start)
 	checkParoxysms(t, ask(end, "--receipt", receipt, "--report", page), start)
-	c.verifies(t, "", receipt)
+	verifies(t, c, "", receipt)
 
-	open := c.dashboard(t)
-	pages := map[string]string{"the report": string(testkit.Read(t, page)), "Today": c.today(open), "her page": open(http.MethodGet, "/patients/p-0001")}
+	open := dashboard(t, c)
+	pages := map[string]string{"the report": string(testkit.Read(t, page)), "Today": today(c, open), "her page": open(http.MethodGet, "/patients/p-0001")}
 	for name, text := range pages {
 		if !strings.Contains(text, "Suspected AF") || !strings.Contains(text, "3 episodes") {
 			t.Errorf("%s lacks the three episodes of AF:\n%s", name, text)
@@ -59,24 +60,24 @@ func TestDayWithParoxysmalAF(t *testing.T) {
 
 // recordParoxysms returns a running cluster whose gateway has recorded one patient. A restart 15 hours
 // after start has cost it 40 s of signal.
-func recordParoxysms(t *testing.T, start time.Time) *cluster {
+func recordParoxysms(t *testing.T, start time.Time) *harness.Cluster {
 	t.Helper()
-	before := writeParoxysms(t, start, time.Hour-epoch, 15*time.Hour-15*time.Second)
+	before := writeParoxysms(t, start, time.Hour-harness.Epoch, 15*time.Hour-15*time.Second)
 	after := writeParoxysms(t, start, 15*time.Hour+25*time.Second, 25*time.Hour)
 	c := provisioned(t, provision.Spec{
 		Verifiers: 1, Servers: 1, PatientsOf: [][]string{{"p-0001"}}, Policy: policyWithECG,
 		Sources: func(int, string) []config.Source { return []config.Source{before} },
 	})
 	if level.Long {
-		c.installTestKeys(t)
+		installTestKeys(t, c)
 	}
-	c.start("v1", "s1")
-	ctx, file := testkit.Within(t, timeLeft(t)), c.file("gw-1")
-	must.OK(t, c.fleet.Start(ctx, "gw-1", "gateway", "--config", file))
-	c.fleet.Stop("gw-1")
+	c.Start("v1", "s1")
+	ctx, file := testkit.Within(t, timeLeft(t)), c.File("gw-1")
+	must.OK(t, c.Fleet.Start(ctx, "gw-1", "gateway", "--config", file))
+	c.Fleet.Stop("gw-1")
 	next := strings.NewReplacer(before.File, after.File, before.Start.Format(time.RFC3339), after.Start.Format(time.RFC3339))
 	testkit.Write(t, file, []byte(next.Replace(string(testkit.Read(t, file)))))
-	must.OK(t, c.fleet.Start(ctx, "gw-1", "gateway", "--config", file))
+	must.OK(t, c.Fleet.Start(ctx, "gw-1", "gateway", "--config", file))
 	return c
 }
 

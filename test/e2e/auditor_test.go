@@ -12,6 +12,7 @@ import (
 	"syscall"
 	"testing"
 
+	"statnet/test/harness"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -20,41 +21,41 @@ import (
 // and fetches its result later, and an auditor that has only files.
 func TestAnswersOutliveTheNetwork(t *testing.T) {
 	t.Parallel()
-	c := deploy(t, "--gateways", "2", "--servers", "2", "--verifiers", "3", "--patients", "8")
-	c.start("v1", "v2", "v3", "s1", "s2", "gw-1", "gw-2")
+	c := harness.Deploy(t, "--gateways", "2", "--servers", "2", "--verifiers", "3", "--patients", "8")
+	c.Start("v1", "v2", "v3", "s1", "s2", "gw-1", "gw-2")
 	files := t.TempDir()
 	file := func(name string) string { return filepath.Join(files, name) }
 
-	if a := c.query(t, 0, "", "--stat", "mean", "--window", "10m", "--reverify", "--with-blobs", "--receipt", file("receipt.tar")); !a.Verification.Reverified {
+	if a := c.Query(t, 0, "", "--stat", "mean", "--window", "10m", "--reverify", "--with-blobs", "--receipt", file("receipt.tar")); !a.Verification.Reverified {
 		t.Fatal("query --reverify does not say that it did")
 	}
 	t.Run("export", func(t *testing.T) { export(t, c, file) })
 	t.Run("the doctor leaves", func(t *testing.T) { doctorLeaves(t, c) })
-	c.stop()
+	c.Stop()
 	t.Run("two files are enough", func(t *testing.T) { onlyFiles(t, file) })
 }
 
 // export writes the ledger with everything that verifiers keep, and the proof of
 // its first record, which is on every node as genesis.cbor.
-func export(t *testing.T, c *cluster, file func(string) string) {
-	out, _ := succeeds(t, "ledger", "export", file("ledger"), "--with-blobs", "--config", c.file("op-1"), "--output", "json")
-	if wrote := decode[struct{ Blobs int }](t, out); wrote.Blobs < 5 {
+func export(t *testing.T, c *harness.Cluster, file func(string) string) {
+	out, _ := harness.Succeeds(t, "ledger", "export", file("ledger"), "--with-blobs", "--config", c.File("op-1"), "--output", "json")
+	if wrote := harness.Decode[struct{ Blobs int }](t, out); wrote.Blobs < 5 {
 		t.Errorf("%d blobs, want two ciphertexts, their sum and two shares at least", wrote.Blobs)
 	}
-	succeeds(t, "ledger", "export", file("genesis"), "--tlog-proof", "0", "--config", c.file("op-1"))
+	harness.Succeeds(t, "ledger", "export", file("genesis"), "--tlog-proof", "0", "--config", c.File("op-1"))
 	if proof := testkit.Read(t, file("genesis")); !bytes.HasPrefix(proof, []byte("c2sp.org/tlog-proof@v1\nindex 0\n")) {
 		t.Errorf("proof = %.60q", proof)
 	}
-	if !bytes.Equal(testkit.Read(t, file("genesis.record")), testkit.Read(t, c.dir, "op-1", "genesis.cbor")) {
+	if !bytes.Equal(testkit.Read(t, file("genesis.record")), testkit.Read(t, c.Dir, "op-1", "genesis.cbor")) {
 		t.Error("record 0 is not genesis.cbor")
 	}
 }
 
 // doctorLeaves interrupts a query that is waiting for a gateway, then runs the command that the
 // message suggests.
-func doctorLeaves(t *testing.T, c *cluster) {
-	c.kill("gw-2")
-	cmd := exec.Command(binary, "query", "--config", c.file("dr-a"), "--stat", "mean", "--window", "24h", "--timeout", "15s", "--log-level", "debug")
+func doctorLeaves(t *testing.T, c *harness.Cluster) {
+	c.Kill("gw-2")
+	cmd := exec.Command(harness.Binary, "query", "--config", c.File("dr-a"), "--stat", "mean", "--window", "24h", "--timeout", "15s", "--log-level", "debug")
 	stderr, err := cmd.StderrPipe()
 	must.OK(t, err)
 	must.OK(t, cmd.Start())
@@ -72,14 +73,14 @@ func doctorLeaves(t *testing.T, c *cluster) {
 		t.Fatalf("interrupted query = %d, next: %q; want 130 and statnet report", code, next)
 	}
 	list := func() string {
-		out, _, _ := run(t, "report", "--config", c.file("dr-a"))
+		out, _, _ := harness.Run(t, "report", "--config", c.File("dr-a"))
 		return out
 	}
 	if got := list(); strings.Count(got, "not read") != 1 {
 		t.Errorf("list of queries after Ctrl-C:\n%s", got)
 	}
-	out, _ := ends(t, 3, "gw-2: no_answer", append(strings.Fields(next), "--config", c.file("dr-a"), "--output", "json")...)
-	parse(t, out).of(t, 1, 4)
+	out, _ := harness.Ends(t, 3, "gw-2: no_answer", append(strings.Fields(next), "--config", c.File("dr-a"), "--output", "json")...)
+	harness.Parse(t, out).Of(t, 1, 4)
 	if got := list(); strings.Contains(got, "not read") {
 		t.Errorf("list of queries when all are read:\n%s", got)
 	}
@@ -89,7 +90,7 @@ func doctorLeaves(t *testing.T, c *cluster) {
 // policy: no configuration, no environment, no network.
 func onlyFiles(t *testing.T, file func(string) string) {
 	dir := t.TempDir()
-	for name, from := range map[string]string{"statnet": binary, "receipt.tar": file("receipt.tar"), "ledger": file("ledger"), "ward.policy": file("genesis.policy")} {
+	for name, from := range map[string]string{"statnet": harness.Binary, "receipt.tar": file("receipt.tar"), "ledger": file("ledger"), "ward.policy": file("genesis.policy")} {
 		data := testkit.Read(t, from)
 		must.OK(t, os.WriteFile(filepath.Join(dir, name), data, 0o700))
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"statnet/roles/node/health"
+	"statnet/test/harness"
 	"statnet/test/testkit"
 )
 
@@ -16,33 +17,33 @@ import (
 // about earlier times. It takes test keys, which every node accepts.
 func TestProofsStart(t *testing.T) {
 	keys := testkit.KeyCache(t)
-	succeeds(t, "ceremony", "insecure", keys)
-	c := deploy(t, "--gateways", "1", "--servers", "2", "--verifiers", "1", "--patients", "3")
+	harness.Succeeds(t, "ceremony", "insecure", keys)
+	c := harness.Deploy(t, "--gateways", "1", "--servers", "2", "--verifiers", "1", "--patients", "3")
 	nodes := []string{"v1", "s1", "s2", "gw-1"}
 	for _, n := range append(nodes, "dr-a") {
-		testkit.Edit(t, c.file(n), func(was []byte) []byte { return append(was, "proofs: {insecure: true}\n"...) })
+		testkit.Edit(t, c.File(n), func(was []byte) []byte { return append(was, "proofs: {insecure: true}\n"...) })
 	}
-	c.start(nodes...)
-	c.asked(t, "checked", "--window", "1h")
-	if out, _ := succeeds(t, "ceremony", "run", keys, "--since", "30m", "--config", c.file("op-1")); !strings.Contains(out, "OK: results have proofs for data recorded from") {
+	c.Start(nodes...)
+	asked(t, c, "checked", "--window", "1h")
+	if out, _ := harness.Succeeds(t, "ceremony", "run", keys, "--since", "30m", "--config", c.File("op-1")); !strings.Contains(out, "OK: results have proofs for data recorded from") {
 		t.Fatalf("ceremony run printed %s", out)
 	}
-	window := c.proven(t, 15*time.Minute)
-	c.asked(t, "verified", append(window, "--reverify")...)
-	c.query(t, 6, "heartbeats are proven from", "--stat", "mean", "--window", "2h")
-	if out, _, _ := run(t, "status", "--config", c.file("dr-a")); !strings.Contains(out, "INSECURE TEST KEYS") {
+	window := proven(t, c, 15*time.Minute)
+	asked(t, c, "verified", append(window, "--reverify")...)
+	c.Query(t, 6, "heartbeats are proven from", "--stat", "mean", "--window", "2h")
+	if out, _, _ := harness.Run(t, "status", "--config", c.File("dr-a")); !strings.Contains(out, "INSECURE TEST KEYS") {
 		t.Errorf("status does not say that the keys are test keys\n%s", out)
 	}
-	c.kill(nodes...)
-	c.start(nodes...)
-	c.asked(t, "verified", window...)
+	c.Kill(nodes...)
+	c.Start(nodes...)
+	asked(t, c, "verified", window...)
 }
 
 // asked runs a query that every gateway answers, and checks that the result's verification status is
 // want.
-func (c *cluster) asked(t *testing.T, want string, args ...string) {
+func asked(t *testing.T, c *harness.Cluster, want string, args ...string) {
 	t.Helper()
-	a := c.query(t, 0, "", append([]string{"--stat", "mean", "--timeout", "1m"}, args...)...) // proofs take seconds
+	a := c.Query(t, 0, "", append([]string{"--stat", "mean", "--timeout", "1m"}, args...)...) // proofs take seconds
 	if a.Verification.Status != want {
 		t.Errorf("query %v: the answer is %s, want %s", args, a.Verification.Status, want)
 	}
@@ -50,12 +51,12 @@ func (c *cluster) asked(t *testing.T, want string, args ...string) {
 
 // proven waits until the servers have a key with proofs, and verifiers have accepted gw-1's part of
 // the latest window, whose flags it returns.
-func (c *cluster) proven(t *testing.T, length time.Duration) []string {
+func proven(t *testing.T, c *harness.Cluster, length time.Duration) []string {
 	t.Helper()
-	window, to := latest(length)
-	c.waitFor(func() error {
-		out, errs, _ := run(t, "status", "--config", c.file("dr-a"), "--output", "json")
-		for _, n := range decode[health.Cluster](t, out).Nodes {
+	window, to := harness.Latest(length)
+	c.WaitFor(func() error {
+		out, errs, _ := harness.Run(t, "status", "--config", c.File("dr-a"), "--output", "json")
+		for _, n := range harness.Decode[health.Cluster](t, out).Nodes {
 			if through, err := time.Parse(time.RFC3339, n.Committed); err == nil && !through.Before(to) && logged(t, c, "collective key active", "s1") > 1 {
 				return nil
 			}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"statnet/test/harness"
 	"statnet/test/level"
 )
 
@@ -48,7 +49,7 @@ func TestCheats(t *testing.T) {
 			if tt.cheat == "gw-1=range" || tt.cheat == "gw-1=rhythm" { // which loses an epoch of at least two
 				history = "20m"
 			}
-			out, errs, code := run(t, "demo", "--cheat", tt.cheat, "--history", history, "--output", "json")
+			out, errs, code := harness.Run(t, "demo", "--cheat", tt.cheat, "--history", history, "--output", "json")
 			if code != tt.code {
 				t.Fatalf("demo = %d, want %d\n%s", code, tt.code, errs)
 			}

@@ -13,6 +13,7 @@ import (
 	"statnet/ecg/event"
 	"statnet/roles/node/provision"
 	"statnet/stat"
+	"statnet/test/harness"
 	"statnet/test/level"
 )
 
@@ -22,7 +23,7 @@ import (
 func TestCourseOfAWeek(t *testing.T) {
 	t.Parallel()
 	const patients, week = 16, 7 * 24 * time.Hour
-	window, to := latest(week)
+	window, to := harness.Latest(week)
 	history := map[string]time.Duration{}
 	if level.Long {
 		history["p-0001"] = week
@@ -38,10 +39,10 @@ func TestCourseOfAWeek(t *testing.T) {
 			return []config.Source{{Kind: config.SourceSynth, RateHz: 130, Rhythm: "pause", Start: to.Add(-recorded(patient)), History: config.Duration(recorded(patient))}}
 		},
 	})
-	c.start("v1", "s1", "gw-1")
+	c.Start("v1", "s1", "gw-1")
 	receipt := filepath.Join(t.TempDir(), "week.receipt")
-	out, _ := succeeds(t, append([]string{"query", "--config", c.file("dr-a"), "--output", "json", "--stat", "course", "--ecg", "--timeout", "2m", "--receipt", receipt}, window...)...)
-	courses := decode[struct{ Value []stat.PatientCourse }](t, out).Value
+	out, _ := harness.Succeeds(t, append([]string{"query", "--config", c.File("dr-a"), "--output", "json", "--stat", "course", "--ecg", "--timeout", "2m", "--receipt", receipt}, window...)...)
+	courses := harness.Decode[struct{ Value []stat.PatientCourse }](t, out).Value
 	if len(courses) != patients {
 		t.Fatalf("%d patients, want %d", len(courses), patients)
 	}
@@ -54,5 +55,5 @@ func TestCourseOfAWeek(t *testing.T) {
 			t.Errorf("%s: the first event is %+v, want a pause from the ECG with its strip", p.Patient, first)
 		}
 	}
-	succeeds(t, "ledger", "verify", receipt, "--config", c.file("op-1"))
+	harness.Succeeds(t, "ledger", "verify", receipt, "--config", c.File("op-1"))
 }

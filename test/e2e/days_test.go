@@ -13,6 +13,7 @@ import (
 	"statnet/ecg/event"
 	"statnet/stat"
 	"statnet/test/ecgtest"
+	"statnet/test/harness"
 	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
@@ -114,8 +115,8 @@ func TestWholeDays(t *testing.T) {
 				level.SkipUnlessLong(t, "replays a day of ECG")
 			}
 			record, second := d.write(t)
-			out, _ := succeeds(t, "demo", "--proofs=false", "--stat", "course", "--ecg", "--output", "json", "--record", record)
-			result := decode[struct {
+			out, _ := harness.Succeeds(t, "demo", "--proofs=false", "--stat", "course", "--ecg", "--output", "json", "--record", record)
+			result := harness.Decode[struct {
 				Window struct{ From, To time.Time }
 				Value  []stat.PatientCourse
 			}](t, out)

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"statnet/test/harness"
 	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/program"
@@ -56,8 +57,8 @@ func readList(t *testing.T, build, path string, l rrlists.List) (_ outcome, why 
 func TestWhatReleasesReadIsStillRead(t *testing.T) {
 	level.SkipUnlessLong(t, "builds two releases, and runs three builds on 3,600 files")
 	const ordinary, lists = 3000, 3600
-	builds := map[string]string{protocol7Release: released(t, protocol7Release), newestRelease: released(t, newestRelease), "this build": binary}
-	counts := map[string]map[outcome]int{protocol7Release: {}, newestRelease: {}, "this build": {}}
+	builds := map[string]string{harness.Protocol7Release: harness.Released(t, harness.Protocol7Release), harness.NewestRelease: harness.Released(t, harness.NewestRelease), "this build": harness.Binary}
+	counts := map[string]map[outcome]int{harness.Protocol7Release: {}, harness.NewestRelease: {}, "this build": {}}
 	path := filepath.Join(t.TempDir(), "list.csv")
 	for seed := range uint64(lists) {
 		l, got, why := rrlists.New(seed), map[string]outcome{}, map[string]string{}
@@ -69,12 +70,12 @@ func TestWhatReleasesReadIsStillRead(t *testing.T) {
 			got[name], why[name] = readList(t, build, path, l)
 			counts[name][got[name]]++
 		}
-		older, newer, now := got[protocol7Release], got[newestRelease], got["this build"]
+		older, newer, now := got[harness.Protocol7Release], got[harness.NewestRelease], got["this build"]
 		lost := (older.right() || newer.right()) && !now.right()
 		newlyWrong := now == isWrong && (older != isWrong || newer != isWrong)
 		if len(l.Faults) > 0 && !now.right() {
 			clean := rrlists.New(seed)
-			without, _ := readList(t, binary, testkit.Write(t, path, clean.Text), clean)
+			without, _ := readList(t, harness.Binary, testkit.Write(t, path, clean.Text), clean)
 			lost = lost || without.right()
 		}
 		if lost || newlyWrong {

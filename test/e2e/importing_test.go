@@ -14,6 +14,7 @@ import (
 
 	"statnet/config"
 	"statnet/roles/node/provision"
+	"statnet/test/harness"
 	"statnet/test/must"
 )
 
@@ -32,12 +33,12 @@ func TestImportingGateway(t *testing.T) {
 			return provision.Synthetic(config.Duration(30*time.Minute))(gateway, patient)
 		},
 	})
-	c.start("v1", "s1", "gw-1")
-	must.OK(t, c.fleet.Spawn("gw-2", "gateway", "--config", c.file("gw-2")))
+	c.Start("v1", "s1", "gw-1")
+	must.OK(t, c.Fleet.Spawn("gw-2", "gateway", "--config", c.File("gw-2")))
 	awaitStatus := func(wantCode int, want string) {
 		t.Helper()
-		c.waitFor(func() error {
-			if out, errs, code := run(t, "status", "--config", c.file("dr-a")); code != wantCode || !strings.Contains(errs, want) {
+		c.WaitFor(func() error {
+			if out, errs, code := harness.Run(t, "status", "--config", c.File("dr-a")); code != wantCode || !strings.Contains(errs, want) {
 				return fmt.Errorf("status = %d, want %d and %q\n%s%s", code, wantCode, want, out, errs)
 			}
 			return nil
@@ -46,8 +47,8 @@ func TestImportingGateway(t *testing.T) {
 	awaitStatus(7, "cause: gateway/gw-2 importing its history, 0 % done\n")
 
 	ask := []string{"--stat", "mean", "--window", "1h"}
-	c.query(t, 3, "gw-2: declined_importing", ask...).of(t, 1, 3)
-	c.query(t, 7, "gateways are still importing their history", append(ask, "--patient", "p-0004")...)
+	c.Query(t, 3, "gw-2: declined_importing", ask...).Of(t, 1, 3)
+	c.Query(t, 7, "gateways are still importing their history", append(ask, "--patient", "p-0004")...)
 
 	// The gateway is blocked in opening the pipe. It now finds it empty and then gone, and gives the file up.
 	writer, err := os.OpenFile(pipe, os.O_WRONLY, 0)
@@ -56,5 +57,5 @@ func TestImportingGateway(t *testing.T) {
 	}
 	must.OK(t, err)
 	awaitStatus(0, "")
-	c.query(t, 7, "have no heartbeats in this window", append(ask, "--patient", "p-0004")...)
+	c.Query(t, 7, "have no heartbeats in this window", append(ask, "--patient", "p-0004")...)
 }

@@ -21,6 +21,7 @@ import (
 	"statnet/roles/node/fleet"
 	"statnet/roles/node/provision"
 	"statnet/test/fsmtest"
+	"statnet/test/harness"
 	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
@@ -55,13 +56,13 @@ func BenchmarkGatewayMemory(b *testing.B) {
 // measureMemory runs one cluster with these gateways and prints their figures.
 func measureMemory(b *testing.B, all []*measuredGateway) {
 	const history = 15 * time.Minute
-	window, to := latest(history)
-	c := newCluster(b, filepath.Join(b.TempDir(), "ward"), binary)
-	defer c.stop()
-	written, err := provision.Write(c.dir, memorySpec(b, all, to.Add(-history), history))
+	window, to := harness.Latest(history)
+	c := harness.NewCluster(b, filepath.Join(b.TempDir(), "ward"), harness.Binary)
+	defer c.Stop()
+	written, err := provision.Write(c.Dir, memorySpec(b, all, to.Add(-history), history))
 	must.OK(b, err)
-	c.start("v1", "v2", "v3", "s1", "s2", "s3")
-	c.fleet.Launch = func(name string, cmd *exec.Cmd) error {
+	c.Start("v1", "v2", "v3", "s1", "s2", "s3")
+	c.Fleet.Launch = func(name string, cmd *exec.Cmd) error {
 		g := all[slices.IndexFunc(all, func(g *measuredGateway) bool { return g.id == name })]
 		cmd.Env = append(cmd.Env, "GOMAXPROCS=4", "GOGC=100", "GOMEMLIMIT="+g.limit)
 		if err := cmd.Start(); err != nil {
@@ -73,19 +74,19 @@ func measureMemory(b *testing.B, all []*measuredGateway) {
 	var starting errgroup.Group
 	ctx := testkit.Within(b, preparationTime)
 	for _, n := range written.Of(config.RoleGateway) {
-		starting.Go(func() error { return c.fleet.Start(ctx, n.ID, config.RoleGateway, "--config", n.File) })
+		starting.Go(func() error { return c.Fleet.Start(ctx, n.ID, config.RoleGateway, "--config", n.File) })
 	}
 	must.OK(b, starting.Wait())
 	for _, g := range all {
 		g.ready = peakMemory(b, g.pid)
 	}
 	for _, statistic := range []string{"summary", "variance"} {
-		out, _ := succeeds(b, append([]string{"query", "--config", c.file("dr-a"), "--stat", statistic, "--timeout", "3m", "--output", "json"}, window...)...)
-		if a := decode[answer](b, out); a.Verification.Proofs != "full" || a.Gateways.Included != len(all) {
+		out, _ := harness.Succeeds(b, append([]string{"query", "--config", c.File("dr-a"), "--stat", statistic, "--timeout", "3m", "--output", "json"}, window...)...)
+		if a := harness.Decode[harness.Answer](b, out); a.Verification.Proofs != "full" || a.Gateways.Included != len(all) {
 			b.Fatalf("result = %s, want proven answers of %d gateways", out, len(all))
 		}
 	}
-	used, err := c.fleet.ProcessorTimes()
+	used, err := c.Fleet.ProcessorTimes()
 	must.OK(b, err)
 	fmt.Printf("\n%8s %10s %18s %18s %8s\n", "patients", "GOMEMLIMIT", "peak until ready", "peak with queries", "CPU")
 	for _, g := range all {

@@ -19,6 +19,7 @@ import (
 	"statnet/roles/node/provision"
 	"statnet/stat"
 	"statnet/store"
+	"statnet/test/harness"
 	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
@@ -37,47 +38,47 @@ func TestMovedPatientKeepsHerRecord(t *testing.T) {
 		t.Parallel()
 	}
 	c := startProvenWard(t)
-	_, end := latest(0)
+	_, end := harness.Latest(0)
 	start := end.Add(-time.Hour)
-	c.awaitCommitments(end, "gw-1", "gw-2")
-	want := c.readRecord(t, start, end)
+	c.AwaitCommitments(end, "gw-1", "gw-2")
+	want := readRecord(t, c, start, end)
 
-	succeeds(t, c.signed("patient", "move", mover, "--gateway", "gw-2", "--config", c.file("op-1"))...)
-	succeeds(t, "patch", "assign", mover, "--synthetic", "--config", c.file("gw-2"))
+	harness.Succeeds(t, c.Signed("patient", "move", mover, "--gateway", "gw-2", "--config", c.File("op-1"))...)
+	harness.Succeeds(t, "patch", "assign", mover, "--synthetic", "--config", c.File("gw-2"))
 	moved := time.Now().UTC()
-	after := c.readRecord(t, start, end)
+	after := readRecord(t, c, start, end)
 	after.mustEqual(t, want)
 	if level.Long {
-		end = moved.Truncate(epoch).Add(2 * epoch)
-		c.awaitQueryable(end, "gw-1", "gw-2")
-		after = c.readRecord(t, start, end)
+		end = moved.Truncate(harness.Epoch).Add(2 * harness.Epoch)
+		c.AwaitQueryable(end, "gw-1", "gw-2")
+		after = readRecord(t, c, start, end)
 		must.Equal(t, after.trend.Gateway, "gw-2")
 	}
-	c.checkToday(t, after.trend.Events[0])
+	checkToday(t, c, after.trend.Events[0])
 
-	succeeds(t, c.signed("patient", "discharge", mover, "--config", c.file("op-1"))...)
-	discharged := c.readRecord(t, start, end)
+	harness.Succeeds(t, c.Signed("patient", "discharge", mover, "--config", c.File("op-1"))...)
+	discharged := readRecord(t, c, start, end)
 	discharged.mustEqual(t, after)
 
-	c.stop()
+	c.Stop()
 	for _, r := range []wardRecord{after, discharged} {
-		c.verifies(t, "ok  proofs: ", r.wardReceipt, "--reverify")
-		c.verifies(t, "ok  states: ", r.trendReceipt, "--reverify")
+		verifies(t, c, "ok  proofs: ", r.wardReceipt, "--reverify")
+		verifies(t, c, "ok  states: ", r.trendReceipt, "--reverify")
 	}
-	c.checkAgainstStores(t, after, start, end)
+	checkAgainstStores(t, c, after, start, end)
 }
 
 // verifies requires that `ledger verify` accepts a receipt, and that it has made a check.
-func (c *cluster) verifies(t *testing.T, check string, args ...string) {
+func verifies(t *testing.T, c *harness.Cluster, check string, args ...string) {
 	t.Helper()
-	out, _ := succeeds(t, append([]string{"ledger", "verify", "--config", c.file("op-1")}, args...)...)
+	out, _ := harness.Succeeds(t, append([]string{"ledger", "verify", "--config", c.File("op-1")}, args...)...)
 	if !strings.HasSuffix(out, "OK\n") || !strings.Contains(out, check) {
 		t.Errorf("ledger verify %v lacks %q or OK:\n%s", args, check, out)
 	}
 }
 
 // startProvenWard starts two gateways with two live synthetic patients each. dr-a may see their ECG.
-func startProvenWard(t *testing.T) *cluster {
+func startProvenWard(t *testing.T) *harness.Cluster {
 	t.Helper()
 	c := provisioned(t, provision.Spec{
 		Verifiers: 1, Servers: 1, PatientsOf: [][]string{{mover, "p-0002"}, {"p-0003", "p-0004"}},
@@ -90,8 +91,8 @@ func startProvenWard(t *testing.T) *cluster {
 		},
 		Policy: policyWithECG,
 	})
-	c.installTestKeys(t)
-	c.start("v1", "s1", "gw-1", "gw-2")
+	installTestKeys(t, c)
+	c.Start("v1", "s1", "gw-1", "gw-2")
 	return c
 }
 
@@ -102,16 +103,16 @@ func policyWithECG(c *config.Cluster) []config.Rule {
 }
 
 // installTestKeys turns on proofs in a cluster that has not started.
-func (c *cluster) installTestKeys(t *testing.T) {
+func installTestKeys(t *testing.T, c *harness.Cluster) {
 	t.Helper()
 	keys := testkit.KeyCache(t)
-	succeeds(t, "ceremony", "insecure", keys)
-	succeeds(t, "ceremony", "install", keys, c.dir)
+	harness.Succeeds(t, "ceremony", "insecure", keys)
+	harness.Succeeds(t, "ceremony", "install", keys, c.Dir)
 }
 
 // wardRecord is what dr-a learns about one window.
 type wardRecord struct {
-	ward  answer // the variance of all patients
+	ward  harness.Answer // the variance of all patients
 	trend stat.PatientCourse
 
 	wardReceipt, trendReceipt string // files
@@ -119,20 +120,20 @@ type wardRecord struct {
 
 // readRecord queries the ward's variance and the mover's trend. Both must be proven and lack nothing, and the
 // trend must have her ventricular tachycardia as its most urgent event, with a strip.
-func (c *cluster) readRecord(t *testing.T, from, to time.Time) (r wardRecord) {
+func readRecord(t *testing.T, c *harness.Cluster, from, to time.Time) (r wardRecord) {
 	t.Helper()
 	dir := t.TempDir()
 	r.wardReceipt, r.trendReceipt = filepath.Join(dir, "ward.tar"), filepath.Join(dir, "trend.tar")
-	ask := func(args ...string) answer {
+	ask := func(args ...string) harness.Answer {
 		t.Helper()
-		a := c.query(t, 0, "", slices.Concat(args, between(from, to), []string{"--timeout", "3m"})...)
+		a := c.Query(t, 0, "", slices.Concat(args, harness.Between(from, to), []string{"--timeout", "3m"})...)
 		must.Equal(t, a.Verification.Status, "verified")
 		must.Equal(t, a.Partial, nil)
 		return a
 	}
 	r.ward = ask("--stat", "variance", "--receipt", r.wardReceipt, "--with-blobs")
 	trend := ask("--stat", "course", "--ecg", "--patient", mover, "--receipt", r.trendReceipt)
-	r.trend = decode[[]stat.PatientCourse](t, string(trend.Value))[0]
+	r.trend = harness.Decode[[]stat.PatientCourse](t, string(trend.Value))[0]
 	if len(r.trend.Events) == 0 || r.trend.Events[0].Kind != event.VentricularTachycardia {
 		t.Fatalf("events = %+v, want a ventricular tachycardia first", r.trend.Events)
 	}
@@ -151,12 +152,12 @@ func (r wardRecord) mustEqual(t *testing.T, want wardRecord) {
 
 // checkAgainstStores compares a record with the sums in the stopped gateways' files. gw-2 answers for the
 // mover from the epoch after her last one on gw-1.
-func (c *cluster) checkAgainstStores(t *testing.T, r wardRecord, start, end time.Time) {
+func checkAgainstStores(t *testing.T, c *harness.Cluster, r wardRecord, start, end time.Time) {
 	t.Helper()
 	var stores [2]*store.Store
 	for i := range stores {
 		var err error
-		stores[i], err = store.Open(filepath.Join(c.dir, fmt.Sprint("gw-", i+1), "data", "gateway.db"), store.Options{})
+		stores[i], err = store.Open(filepath.Join(c.Dir, fmt.Sprint("gw-", i+1), "data", "gateway.db"), store.Options{})
 		must.OK(t, err)
 		defer stores[i].Close()
 	}
@@ -164,7 +165,7 @@ func (c *cluster) checkAgainstStores(t *testing.T, r wardRecord, start, end time
 	handover, err := stores[0].ClosedThrough(mover)
 	must.OK(t, err)
 	must.Equal(t, handover < to, level.Long)
-	var ward totals
+	var ward harness.Totals
 	add := func(st *store.Store, patient string, from, to int64) (beats uint64) {
 		if from >= to {
 			return 0
@@ -174,22 +175,22 @@ func (c *cluster) checkAgainstStores(t *testing.T, r wardRecord, start, end time
 		if w.N == 0 {
 			t.Errorf("%s has no beats in the epochs from %d to %d", patient, from, to)
 		}
-		ward.n, ward.s1, ward.s2 = ward.n+int64(w.N), ward.s1+int64(w.S1), ward.s2+int64(w.S2)
+		ward.Count, ward.Sum, ward.SumSquares = ward.Count+int64(w.N), ward.Sum+int64(w.S1), ward.SumSquares+int64(w.S2)
 		return w.N
 	}
 	beats := add(stores[0], mover, from, min(handover, to)) + add(stores[1], mover, handover, to)
 	must.Equal(t, r.trend.Beats-r.trend.RejectedBeats, beats)
 	for i := 1; i < 4; i++ {
-		add(stores[i/2], patientID(i), from, to)
+		add(stores[i/2], harness.PatientID(i), from, to)
 	}
-	must.Equal(t, totals{n: r.ward.sum(t, "count"), s1: r.ward.sum(t, "sum"), s2: r.ward.sum(t, "sum_squares")}, ward)
+	must.Equal(t, harness.Totals{Count: r.ward.Sum(t, "count"), Sum: r.ward.Sum(t, "sum"), SumSquares: r.ward.Sum(t, "sum_squares")}, ward)
 }
 
 // checkToday has the dashboard query the last day. The mover must come first, with her event and its ECG.
-func (c *cluster) checkToday(t *testing.T, vt stat.Event) {
+func checkToday(t *testing.T, c *harness.Cluster, vt stat.Event) {
 	t.Helper()
-	open := c.dashboard(t)
-	today := c.today(open)
+	open := dashboard(t, c)
+	today := today(c, open)
 	first := regexp.MustCompile(`(?s)<article class="who">.*?</article>`).FindString(today)
 	for _, want := range []string{`href="/patients/` + mover, "Non-sustained VT", vt.From.Local().Format("15:04"), `id="trace-0"`} {
 		if !strings.Contains(first, want) {
@@ -211,11 +212,11 @@ func (c *cluster) checkToday(t *testing.T, vt stat.Event) {
 }
 
 // today has a dashboard query the last day, and returns the finished page.
-func (c *cluster) today(open func(method, path string) string) string {
-	c.t.Helper()
+func today(c *harness.Cluster, open func(method, path string) string) string {
+	c.T.Helper()
 	open(http.MethodPost, "/today")
 	var today string
-	c.waitFor(func() error {
+	c.WaitFor(func() error {
 		if today = open(http.MethodGet, "/"); strings.Contains(today, `data-every="1"`) {
 			return fmt.Errorf("the query of Today has not ended:\n%s", today)
 		}
@@ -225,12 +226,12 @@ func (c *cluster) today(open func(method, path string) string) string {
 }
 
 // dashboard starts the dashboard of dr-a, and returns a function that fetches a page in its session.
-func (c *cluster) dashboard(t *testing.T) (open func(method, path string) string) {
+func dashboard(t *testing.T, c *harness.Cluster) (open func(method, path string) string) {
 	t.Helper()
-	must.OK(t, c.fleet.Spawn("dashboard", "dashboard", "--config", c.file("dr-a"), "--browser=false"))
+	must.OK(t, c.Fleet.Spawn("dashboard", "dashboard", "--config", c.File("dr-a"), "--browser=false"))
 	var entrance []string
 	testkit.Eventually(t, "the address of the dashboard", func() bool {
-		entrance = regexp.MustCompile(`open (http://[\d.:]+)(/enter/\S+)\n`).FindStringSubmatch(string(testkit.Read(t, c.log("dashboard"))))
+		entrance = regexp.MustCompile(`open (http://[\d.:]+)(/enter/\S+)\n`).FindStringSubmatch(string(testkit.Read(t, c.Log("dashboard"))))
 		return entrance != nil
 	})
 	jar, err := cookiejar.New(nil)

@@ -13,6 +13,7 @@ import (
 	"statnet/stat"
 	"statnet/store"
 	"statnet/test/ecgtest"
+	"statnet/test/harness"
 	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
@@ -85,8 +86,8 @@ func TestRhythmOfRecordings(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			ward := filepath.Join(t.TempDir(), "ward")
-			out, _ := succeeds(t, "demo", "--keep", ward, "--rr", filepath.Join(dir, name+".csv"), "--patient", "p-0001", "--stat", string(statistic), "--output", "json", proofs)
-			a := decode[opened](t, out)
+			out, _ := harness.Succeeds(t, "demo", "--keep", ward, "--rr", filepath.Join(dir, name+".csv"), "--patient", "p-0001", "--stat", string(statistic), "--output", "json", proofs)
+			a := harness.Decode[opened](t, out)
 			spec := stat.Spec{Statistic: statistic, Signal: stat.RR, Rhythm: statistic == stat.Profile}
 			var got strings.Builder
 			must.OK(t, json.NewEncoder(&got).Encode(a.Value))
@@ -105,7 +106,7 @@ func TestAnHourOfOnePatientStaysClosed(t *testing.T) {
 	end := time.Now().Add(-5 * time.Minute)
 	closed := end.Truncate(time.Hour).Add(-3 * time.Hour) // the hour that begins then
 	for i := range 3 {
-		list := []byte(listHead)
+		list := []byte(harness.ListHead)
 		for at := int64(0); at < (5 * time.Hour).Milliseconds(); {
 			rr := int64(800 + 10*i + int(at/1000)%7)
 			at += rr
@@ -116,13 +117,13 @@ func TestAnHourOfOnePatientStaysClosed(t *testing.T) {
 		}
 		args = append(args, "--rr", testkit.Write(t, filepath.Join(t.TempDir(), fmt.Sprintf("heart-%d.csv", i)), list))
 	}
-	out, _ := succeeds(t, args...)
-	a := decode[opened](t, out)
+	out, _ := harness.Succeeds(t, args...)
+	a := harness.Decode[opened](t, out)
 	type cell struct {
 		From  int64
 		Beats *uint64
 	}
-	for _, c := range decode[[]cell](t, string(a.Value)) {
+	for _, c := range harness.Decode[[]cell](t, string(a.Value)) {
 		if (c.Beats == nil) != (c.From == closed.Unix()) {
 			t.Errorf("hour from %s: opened %t; only that from %s must stay closed", time.Unix(c.From, 0), c.Beats != nil, closed)
 		}

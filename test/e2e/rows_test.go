@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"statnet/test/harness"
 	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/program"
@@ -70,12 +71,12 @@ func BenchmarkRows(b *testing.B) {
 		}
 		return []prepared{small, large}
 	}
-	all := pair(binary, "")
+	all := pair(harness.Binary, "")
 	if baseline := os.Getenv("STATNET_BENCH_BASELINE"); baseline != "" {
 		all = append(all, pair(baseline, "baseline-")...)
 	}
 	for _, p := range all {
-		newCluster(b, p.dir, p.build).start("v1", "v2", "v3", "s1", "s2", "s3", "gw-1", "gw-2", "gw-3")
+		harness.NewCluster(b, p.dir, p.build).Start("v1", "v2", "v3", "s1", "s2", "s3", "gw-1", "gw-2", "gw-3")
 		p.ask(b) // the first proof loads the test keys
 	}
 	for b.Loop() {
@@ -109,7 +110,7 @@ func prepare(b *testing.B, build, dir string, more ...string) prepared {
 	p := prepared{dir: filepath.Join(dir, "cluster"), build: build}
 	record := filepath.Join(dir, "prepared.json")
 	if text, err := os.ReadFile(record); err == nil {
-		kept := decode[prepared](b, string(text))
+		kept := harness.Decode[prepared](b, string(text))
 		return prepared{p.dir, build, kept.First, kept.Took}
 	}
 	must.OK(b, errors.Join(os.RemoveAll(dir), os.MkdirAll(dir, 0o700)))
@@ -119,7 +120,7 @@ func prepare(b *testing.B, build, dir string, more ...string) prepared {
 		b.Fatalf("demo = %d\n%s", code, errs)
 	}
 	p.Took = time.Since(begun)
-	p.First = decode[timed](b, out)
+	p.First = harness.Decode[timed](b, out)
 	text, err := json.Marshal(p)
 	must.OK(b, err)
 	testkit.Write(b, record, text)
@@ -136,7 +137,7 @@ func lists(b *testing.B, dir string) (flags []string) {
 
 // listOf returns the intervals of one synthetic patient at 60 beats a minute.
 func listOf(patient int) []byte {
-	list := []byte(listHead)
+	list := []byte(harness.ListHead)
 	r, at := rand.New(rand.NewPCG(uint64(patient), 0)), 0
 	for range rowsPerPatient {
 		rr := meanRR - 60 + r.IntN(121)
@@ -155,7 +156,7 @@ func (p prepared) ask(b *testing.B) timed {
 	if code != 0 {
 		b.Fatalf("query = %d\n%s", code, errs)
 	}
-	a := decode[timed](b, out)
+	a := harness.Decode[timed](b, out)
 	a.Timing["command"] = time.Since(begun).Milliseconds()
 	if a.Verification.Status != "verified" || a.Verification.Proofs != "full" || a.Beats != p.First.Beats {
 		b.Fatalf("answer = %+v, want %d beats, verified", a, p.First.Beats)

@@ -6,7 +6,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"math"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -18,6 +17,7 @@ import (
 	"statnet/config"
 	"statnet/roles/node/provision"
 	"statnet/stat"
+	"statnet/test/harness"
 	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/program"
@@ -26,8 +26,6 @@ import (
 // These tests run a treating doctor's usual queries, move the window and run them again. Every result
 // must be complete and equal to the sums of the input. All times are counted from a whole hour in
 // the past, so the tests do the same at any time of day.
-
-const epoch = stat.EpochSeconds * time.Second
 
 // pastHour returns the last whole hour that is at least 20 minutes ago: the three epochs after it
 // can be committed and queried.
@@ -39,7 +37,7 @@ func TestSequenceOverADay(t *testing.T) {
 	end := pastHour()
 	in := dayOfIntervals(t, 6, end)
 	w := startWard(t, in, provision.Spec{Verifiers: 4, Servers: 3, Gateways: 3}, false)
-	w.runSequence(end.Add(-epoch))
+	w.runSequence(end.Add(-harness.Epoch))
 	w.runSequence(end)
 	w.runLatestDay()
 	w.slideCohortWindow(end)
@@ -54,9 +52,9 @@ func TestSequenceOverRecords(t *testing.T) {
 				t.Parallel()
 			}
 			hour := pastHour()
-			w := startWard(t, mitRecords(t, hour.Add(-4*epoch)), provision.Spec{Verifiers: 1, Servers: 1, Gateways: 1}, proofs)
-			w.runSequence(hour.Add(epoch))
-			w.runSequence(hour.Add(2 * epoch))
+			w := startWard(t, mitRecords(t, hour.Add(-4*harness.Epoch)), provision.Spec{Verifiers: 1, Servers: 1, Gateways: 1}, proofs)
+			w.runSequence(hour.Add(harness.Epoch))
+			w.runSequence(hour.Add(2 * harness.Epoch))
 			w.runLatestDay()
 		})
 	}
@@ -67,17 +65,17 @@ func TestSequenceOverAProvenDay(t *testing.T) {
 	level.SkipUnlessLong(t, "898 epoch proofs")
 	end := pastHour()
 	w := startWard(t, dayOfIntervals(t, 3, end), provision.Spec{Verifiers: 1, Servers: 1, Gateways: 1}, true)
-	w.runSequence(end.Add(-epoch))
+	w.runSequence(end.Add(-harness.Epoch))
 	w.runSequence(end)
 }
 
 // provisioned writes a cluster on free ports, for configurations that the flags of init cannot
 // describe.
-func provisioned(t *testing.T, spec provision.Spec) *cluster {
+func provisioned(t *testing.T, spec provision.Spec) *harness.Cluster {
 	t.Helper()
-	c := newCluster(t, filepath.Join(t.TempDir(), "ward"), binary)
-	spec.BasePort = freeBase(t)
-	_, err := provision.Write(c.dir, spec)
+	c := harness.NewCluster(t, filepath.Join(t.TempDir(), "ward"), harness.Binary)
+	spec.BasePort = harness.FreeBase(t)
+	_, err := provision.Write(c.Dir, spec)
 	must.OK(t, err)
 	return c
 }
@@ -85,27 +83,27 @@ func provisioned(t *testing.T, spec provision.Spec) *cluster {
 // importedCluster is a running cluster that has imported an input. The policy names every patient to dr-a, as
 // that of init does, and none to dr-b.
 type importedCluster struct {
-	*cluster
+	*harness.Cluster
 	t      *testing.T
-	in     *input
+	in     *harness.Input
 	proofs bool
 }
 
 // startWard returns when the gateways have stored the input and, with proofs, when all of it is
 // accepted. Only the timeout of go test limits that.
-func startWard(t *testing.T, in *input, spec provision.Spec, proofs bool) *importedCluster {
+func startWard(t *testing.T, in *harness.Input, spec provision.Spec, proofs bool) *importedCluster {
 	t.Helper()
-	spec.Patients, spec.Queriers = len(in.sources), []string{"dr-a", "dr-b"}
-	spec.Sources = func(_ int, patient string) []config.Source { return []config.Source{in.sources[patient]} }
+	spec.Patients, spec.Queriers = len(in.Sources), []string{"dr-a", "dr-b"}
+	spec.Sources = func(_ int, patient string) []config.Source { return []config.Source{in.Sources[patient]} }
 	spec.Policy = func(c *config.Cluster) []config.Rule {
 		rules := provision.DefaultPolicy(c)
 		cohortOnly := rules[0]
 		cohortOnly.Querier, cohortOnly.Patients = "dr-b", nil
 		return append(rules, cohortOnly)
 	}
-	w := &importedCluster{cluster: provisioned(t, spec), t: t, in: in, proofs: proofs}
+	w := &importedCluster{Cluster: provisioned(t, spec), t: t, in: in, proofs: proofs}
 	if proofs {
-		w.installTestKeys(t)
+		installTestKeys(t, w.Cluster)
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), timeLeft(t))
 	defer cancel()
@@ -114,11 +112,11 @@ func startWard(t *testing.T, in *input, spec provision.Spec, proofs bool) *impor
 	for prefix, n := range map[string]int{"v": spec.Verifiers, "s": spec.Servers, "gw-": spec.Gateways} {
 		for i := range n {
 			node := fmt.Sprint(prefix, i+1)
-			all.Go(func() error { return w.fleet.Start(ctx, node, role(node), "--config", w.file(node)) })
+			all.Go(func() error { return w.Fleet.Start(ctx, node, harness.Role(node), "--config", w.File(node)) })
 		}
 	}
 	must.OK(t, all.Wait())
-	t.Logf("%d intervals of %d patients are ready after %v", len(in.intervals), spec.Patients, time.Since(began).Round(time.Second))
+	t.Logf("%d intervals of %d patients are ready after %v", len(in.Intervals), spec.Patients, time.Since(began).Round(time.Second))
 	return w
 }
 
@@ -132,7 +130,7 @@ func timeLeft(t *testing.T) time.Duration {
 
 // result is the part of a query's JSON that the sequence checks beside an answer's.
 type result struct {
-	answer
+	harness.Answer
 	Window  struct{ From, To time.Time }
 	LeftOut json.RawMessage `json:"left_out"`
 }
@@ -140,21 +138,16 @@ type result struct {
 // ask runs a query that must exit with code 0 and include every gateway.
 func (w *importedCluster) ask(querier string, statistic stat.Statistic, window ...string) result {
 	w.t.Helper()
-	args := append([]string{"query", "--config", w.file(querier), "--output", "json", "--timeout", "30m", "--stat", string(statistic)}, window...)
-	out, errs, code := program.Run(timeLeft(w.t), binary, args...)
+	args := append([]string{"query", "--config", w.File(querier), "--output", "json", "--timeout", "30m", "--stat", string(statistic)}, window...)
+	out, errs, code := program.Run(timeLeft(w.t), harness.Binary, args...)
 	if code != 0 {
 		w.t.Fatalf("statnet %s = %d, want 0\n%s%s", strings.Join(args, " "), code, out, errs)
 	}
-	r := decode[result](w.t, out)
+	r := harness.Decode[result](w.t, out)
 	if proven := r.Verification.Status == "verified"; proven != w.proofs || r.Gateways.Included != r.Gateways.Asked {
 		w.t.Errorf("%s %v: %s, from %d of %d gateways; want all, and proofs %t", statistic, window, r.Verification.Status, r.Gateways.Included, r.Gateways.Asked, w.proofs)
 	}
 	return r
-}
-
-// between returns the flags of the window [from, to).
-func between(from, to time.Time) []string {
-	return []string{"--from", from.Format(time.RFC3339), "--to", to.Format(time.RFC3339)}
 }
 
 // runSequence runs dr-a's queries over windows that end at end.
@@ -165,7 +158,7 @@ func (w *importedCluster) runSequence(end time.Time) {
 		hours     time.Duration
 	}{{stat.Mean, 2}, {stat.Mean, 8}, {stat.Profile, 24}, {stat.Series, 3}, {stat.Variance, 24}} {
 		length, to := q.hours*time.Hour, end
-		r := w.ask("dr-a", q.statistic, between(to.Add(-length), to)...)
+		r := w.ask("dr-a", q.statistic, harness.Between(to.Add(-length), to)...)
 		if q.statistic == stat.Profile { // its cells are whole hours
 			to = to.Truncate(time.Hour)
 		}
@@ -176,9 +169,9 @@ func (w *importedCluster) runSequence(end time.Time) {
 // runLatestDay runs `statnet query --stat variance --window 24h`, whose window depends on the clock.
 func (w *importedCluster) runLatestDay() {
 	w.t.Helper()
-	_, earliest := latest(0)
+	_, earliest := harness.Latest(0)
 	r := w.ask("dr-a", stat.Variance, "--window", "24h")
-	if _, last := latest(0); r.Window.To.Before(earliest) || r.Window.To.After(last) {
+	if _, last := harness.Latest(0); r.Window.To.Before(earliest) || r.Window.To.After(last) {
 		w.t.Errorf("--window 24h ends at %v, want %v to %v", r.Window.To, earliest, last)
 	}
 	w.checkComplete(stat.Variance, r, r.Window.To.Add(-24*time.Hour), r.Window.To)
@@ -190,15 +183,15 @@ func (w *importedCluster) runLatestDay() {
 func (w *importedCluster) slideCohortWindow(end time.Time) {
 	w.t.Helper()
 	const day = 24 * time.Hour
-	for _, to := range []time.Time{end.Add(-2 * epoch), end.Add(-epoch)} {
-		w.checkComplete(stat.Variance, w.ask("dr-b", stat.Variance, between(to.Add(-day), to)...), to.Add(-day), to)
+	for _, to := range []time.Time{end.Add(-2 * harness.Epoch), end.Add(-harness.Epoch)} {
+		w.checkComplete(stat.Variance, w.ask("dr-b", stat.Variance, harness.Between(to.Add(-day), to)...), to.Add(-day), to)
 	}
-	r := w.ask("dr-b", stat.Variance, between(end.Add(-day), end)...)
+	r := w.ask("dr-b", stat.Variance, harness.Between(end.Add(-day), end)...)
 	if r.LeftOut == nil {
 		w.t.Error("dr-b's last result does not say that something was suppressed")
 	}
-	w.checkSums("dr-b's variance without the last epoch", stat.Variance, r, w.in.sums(end.Add(-day), end.Add(-epoch)))
-	log, _ := succeeds(w.t, "ledger", "log", "--config", w.file("op-1"))
+	w.checkSums("dr-b's variance without the last epoch", stat.Variance, r, w.in.Sums(end.Add(-day), end.Add(-harness.Epoch)))
+	log, _ := harness.Succeeds(w.t, "ledger", "log", "--config", w.File("op-1"))
 	if got := strings.Count(log, record.OutcomeTooClose.String()); got != 1 {
 		w.t.Errorf("%d attempts ended as %s, want 1\n%s", got, record.OutcomeTooClose, log)
 	}
@@ -214,26 +207,26 @@ func (w *importedCluster) checkComplete(statistic stat.Statistic, r result, from
 	if statistic == stat.Profile || statistic == stat.Series {
 		w.checkCells(name, r, from, to)
 	} else {
-		w.checkSums(name, statistic, r, w.in.sums(from, to))
+		w.checkSums(name, statistic, r, w.in.Sums(from, to))
 	}
 }
 
 // checkSums compares the decrypted integers and the value of a mean or variance with want.
-func (w *importedCluster) checkSums(name string, statistic stat.Statistic, r result, want totals) {
+func (w *importedCluster) checkSums(name string, statistic stat.Statistic, r result, want harness.Totals) {
 	w.t.Helper()
-	sums, value := map[string]int64{"count": want.n, "sum": want.s1}, want.mean()
+	sums, value := map[string]int64{"count": want.Count, "sum": want.Sum}, want.Mean()
 	if statistic == stat.Variance {
-		sums["sum_squares"], value = want.s2, want.variance()
+		sums["sum_squares"], value = want.SumSquares, want.Variance()
 	}
 	for key, sum := range sums {
-		if got := r.sum(w.t, key); got != sum || sum == 0 {
+		if got := r.Sum(w.t, key); got != sum || sum == 0 {
 			w.t.Errorf("%s: sums.%s = %d, want %d and not 0", name, key, got, sum)
 		}
 	}
-	if got := decode[float64](w.t, string(r.Value)); !near(got, value) {
+	if got := harness.Decode[float64](w.t, string(r.Value)); !harness.Near(got, value) {
 		w.t.Errorf("%s = %f, want %f", name, got, value)
 	}
-	w.t.Logf("%s: %d beats, value %s", name, r.sum(w.t, "count"), r.Value)
+	w.t.Logf("%s: %d beats, value %s", name, r.Sum(w.t, "count"), r.Value)
 }
 
 // checkCells checks that the hours of a profile or series tile [from, to), each with its own sums.
@@ -243,11 +236,11 @@ func (w *importedCluster) checkCells(name string, r result, from, to time.Time) 
 		From, To, Beats int64
 		Mean            struct{ Value float64 }
 	}
-	cells, next, beats := decode[[]cell](w.t, string(r.Value)), from.Unix(), int64(0)
+	cells, next, beats := harness.Decode[[]cell](w.t, string(r.Value)), from.Unix(), int64(0)
 	for _, c := range cells {
-		want := w.in.sums(time.Unix(c.From, 0), time.Unix(c.To, 0))
-		if c.From != next || c.To-c.From > 3600 || c.Beats != want.n || want.n > 0 && !near(c.Mean.Value, want.mean()) {
-			w.t.Errorf("%s: cell %+v, want at most an hour from %d, with %d beats and mean %f", name, c, next, want.n, want.mean())
+		want := w.in.Sums(time.Unix(c.From, 0), time.Unix(c.To, 0))
+		if c.From != next || c.To-c.From > 3600 || c.Beats != want.Count || want.Count > 0 && !harness.Near(c.Mean.Value, want.Mean()) {
+			w.t.Errorf("%s: cell %+v, want at most an hour from %d, with %d beats and mean %f", name, c, next, want.Count, want.Mean())
 		}
 		next, beats = c.To, beats+c.Beats
 	}
@@ -256,6 +249,3 @@ func (w *importedCluster) checkCells(name string, r result, from, to time.Time) 
 	}
 	w.t.Logf("%s: %d beats in %d cells", name, beats, len(cells))
 }
-
-// near allows for the six decimals of a printed value, and for the rounding of a float64 variance.
-func near(got, want float64) bool { return math.Abs(got-want) < 2e-6 }

@@ -15,6 +15,7 @@ import (
 	"statnet/config"
 	"statnet/crypto/pki"
 	"statnet/roles/node/provision"
+	"statnet/test/harness"
 	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/program"
@@ -28,13 +29,13 @@ func TestVerifiersJoinFromASnapshot(t *testing.T) {
 	level.SkipUnlessLong(t, "waits for the next epoch")
 	t.Parallel()
 	c := provisioned(t, provision.Spec{Servers: 1, Gateways: 1, Patients: 3, Sources: provision.Synthetic(config.Duration(20 * time.Minute))})
-	c.fleet.Binary = buildWithShortRaftLog(t)
-	c.installTestKeys(t)
-	c.start("v1", "v2", "v3", "v4", "s1", "gw-1")
-	window, end := latest(time.Hour)
-	c.awaitCommitments(end, "gw-1")
-	variance := func(window []string) answer {
-		a := c.query(t, 0, "", append([]string{"--stat", "variance", "--timeout", "2m"}, window...)...)
+	c.Fleet.Binary = buildWithShortRaftLog(t)
+	installTestKeys(t, c)
+	c.Start("v1", "v2", "v3", "v4", "s1", "gw-1")
+	window, end := harness.Latest(time.Hour)
+	c.AwaitCommitments(end, "gw-1")
+	variance := func(window []string) harness.Answer {
+		a := c.Query(t, 0, "", append([]string{"--stat", "variance", "--timeout", "2m"}, window...)...)
 		must.Equal(t, a.Verification.Status, "verified")
 		return a
 	}
@@ -42,21 +43,21 @@ func TestVerifiersJoinFromASnapshot(t *testing.T) {
 
 	verifiers := []string{"v1", "v2", "v3", "v4"}
 	for _, id := range []string{"v5", "v6", "v7"} {
-		c.changeRoster(verifiers[:3], "--add-verifier", c.writeVerifier(id), "--quorum", "4")
-		c.start(id)
+		changeRoster(c, verifiers[:3], "--add-verifier", writeVerifier(c, id), "--quorum", "4")
+		c.Start(id)
 		must.Equal(t, logged(t, c, "snapshot restored", id) > 0, true)
 		leaving := verifiers[0]
 		verifiers = append(verifiers[1:], id)
-		c.changeRoster(verifiers, "--remove-verifier", leaving, "--quorum", "3")
-		c.kill(leaving)
+		changeRoster(c, verifiers, "--remove-verifier", leaving, "--quorum", "3")
+		c.Kill(leaving)
 	}
 	must.Equal(t, variance(window).Sums, want.Sums)
 
-	next := time.Now().Truncate(epoch).Add(epoch)
-	c.awaitCommitments(next, "gw-1")
+	next := time.Now().Truncate(harness.Epoch).Add(harness.Epoch)
+	c.AwaitCommitments(next, "gw-1")
 	must.Equal(t, logged(t, c, "SAMPLE or key share rejected", verifiers...), 0)
 	must.Equal(t, variance(window).Sums, want.Sums)
-	succeeds(t, "status", "--config", c.file("op-1"))
+	harness.Succeeds(t, "status", "--config", c.File("op-1"))
 }
 
 // buildWithShortRaftLog builds the program with other constants, so that Raft compacts its log every few entries.
@@ -78,33 +79,33 @@ func buildWithShortRaftLog(t *testing.T) string {
 }
 
 // changeRoster proposes a change of verifiers, and has some of them approve it.
-func (c *cluster) changeRoster(approvers []string, change ...string) {
-	c.t.Helper()
-	file := filepath.Join(c.t.TempDir(), "roster.json")
-	succeeds(c.t, append([]string{"roster", "propose", "--force", "--out", file, "--config", c.file("op-1")}, change...)...)
+func changeRoster(c *harness.Cluster, approvers []string, change ...string) {
+	c.T.Helper()
+	file := filepath.Join(c.T.TempDir(), "roster.json")
+	harness.Succeeds(c.T, append([]string{"roster", "propose", "--force", "--out", file, "--config", c.File("op-1")}, change...)...)
 	for _, id := range approvers {
-		succeeds(c.t, "roster", "approve", file, "--yes", "--config", c.file(id))
+		harness.Succeeds(c.T, "roster", "approve", file, "--yes", "--config", c.File(id))
 	}
 }
 
 // writeVerifier writes the files of a new verifier as `statnet enroll` does, and returns its value for --add-verifier.
-func (c *cluster) writeVerifier(id string) string {
-	t := c.t
+func writeVerifier(c *harness.Cluster, id string) string {
+	t := c.T
 	t.Helper()
-	cluster, err := config.ReadCluster(filepath.Join(c.dir, "op-1", "cluster.yaml"))
+	cluster, err := config.ReadCluster(filepath.Join(c.Dir, "op-1", "cluster.yaml"))
 	must.OK(t, err)
-	who, dir := pki.Identity{Cluster: cluster.Name, Role: config.RoleVerifier, ID: id}, filepath.Join(c.dir, id)
+	who, dir := pki.Identity{Cluster: cluster.Name, Role: config.RoleVerifier, ID: id}, filepath.Join(c.Dir, id)
 	keys, err := provision.GenerateKeys(dir, who)
 	must.OK(t, err)
 	tlsKey, err := pki.LoadKey(keys.TLSKeyFile)
 	must.OK(t, err)
-	ca, err := pki.LoadCA(who.Cluster, filepath.Join(c.dir, "ca", "root.pem"), filepath.Join(c.dir, "ca", "root.key"), time.Now())
+	ca, err := pki.LoadCA(who.Cluster, filepath.Join(c.Dir, "ca", "root.pem"), filepath.Join(c.Dir, "ca", "root.key"), time.Now())
 	must.OK(t, err)
 	certificate, err := ca.Issue(who, tlsKey.Public(), 24*time.Hour)
 	must.OK(t, err)
 	api, raft := testkit.Address(t), testkit.Address(t)
 	must.OK(t, provision.WriteJoined(dir, provision.Joined{Identity: who, Certificate: certificate, Root: ca.RootPEM(),
-		Cluster: cluster.Raw, Genesis: testkit.Read(t, c.dir, "op-1", provision.GenesisFile), Listen: api, RaftListen: raft, TestKeys: true}))
+		Cluster: cluster.Raw, Genesis: testkit.Read(t, c.Dir, "op-1", provision.GenesisFile), Listen: api, RaftListen: raft, TestKeys: true}))
 	return strings.Join([]string{"id=" + id, "address=" + api, "raft=" + raft, "record_key=" + hex.EncodeToString(keys.Record.Public()),
 		"cosign_key=" + hex.EncodeToString(keys.Cosign.Public()), fmt.Sprintf("instance=%x", keys.Instance[:])}, ",")
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"statnet/test/harness"
 	"statnet/test/must"
 )
 
@@ -51,7 +52,7 @@ func TestDemoTour(t *testing.T) {
 		`   ok  proofs: [1-9]\d* of key, answers and shares verified again`,
 		``, `Next.*: statnet up --synthetic --dir ward`,
 	}
-	out, errs := succeeds(t, "demo")
+	out, errs := harness.Succeeds(t, "demo")
 	lines := strings.Split(strings.TrimSuffix(out, "\n"), "\n")
 	if len(lines) != len(want) {
 		t.Fatalf("%d lines, want %d:\n%s", len(lines), len(want), out)

@@ -21,6 +21,7 @@ import (
 	"statnet/stat"
 	"statnet/store"
 	"statnet/test/courses"
+	"statnet/test/harness"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -36,12 +37,12 @@ const (
 func writeHome(b *testing.B, build, dir string, patients int, to time.Time) {
 	gateways := patients / patientsPerGateway
 	initialise := func(args ...string) {
-		if _, errs, code := runAs(b, build, append([]string{"init"}, args...)...); code != 0 {
+		if _, errs, code := harness.RunAs(b, build, append([]string{"init"}, args...)...); code != 0 {
 			b.Fatal(errs)
 		}
 	}
 	draft := filepath.Join(b.TempDir(), "draft")
-	initialise(draft, "--gateways", fmt.Sprint(gateways), "--patients", fmt.Sprint(patients), "--issuer=false", "--base-port", fmt.Sprint(freeBase(b)))
+	initialise(draft, "--gateways", fmt.Sprint(gateways), "--patients", fmt.Sprint(patients), "--issuer=false", "--base-port", fmt.Sprint(harness.FreeBase(b)))
 	// The default budget allows five queries about a week in a day.
 	ward := strings.NewReplacer("course]", "course, ecg]", "budget: 1000", "budget: 100000").Replace(string(testkit.Read(b, draft, "ward.yaml")))
 	initialise(dir, "--file", testkit.Write(b, filepath.Join(draft, "ward.yaml"), ward))

@@ -20,6 +20,7 @@ import (
 	"testing"
 	"time"
 
+	"statnet/test/harness"
 	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
@@ -32,7 +33,7 @@ import (
 func BenchmarkWeek(b *testing.B) {
 	level.SkipUnlessLong(b, "70 million heartbeats")
 	dir := cmp.Or(os.Getenv("STATNET_BENCH_DIR"), b.TempDir())
-	homes := []*home{startHome(b, dir, "this", binary, homePatients)}
+	homes := []*home{startHome(b, dir, "this", harness.Binary, homePatients)}
 	if baseline := os.Getenv("STATNET_BENCH_BASELINE"); baseline != "" {
 		homes = append(homes, startHome(b, dir, "baseline", baseline, homePatients))
 	}
@@ -69,7 +70,7 @@ func BenchmarkWeek(b *testing.B) {
 		}
 		for _, file := range []string{"report.html", "fhir.json"} {
 			measure(file, func(h *home, b *testing.B) {
-				h.measure(b, "report", h.id, "--report", filepath.Join(h.dir, file), "--receipt", filepath.Join(h.dir, "receipt.tar"))
+				h.measure(b, "report", h.id, "--report", filepath.Join(h.Dir, file), "--receipt", filepath.Join(h.Dir, "receipt.tar"))
 			})
 		}
 	}
@@ -80,11 +81,11 @@ func BenchmarkWeek(b *testing.B) {
 func BenchmarkToday(b *testing.B) {
 	level.SkipUnlessLong(b, "20 million heartbeats")
 	const residents = 30
-	h := startHome(b, b.TempDir(), "this", binary, residents)
+	h := startHome(b, b.TempDir(), "this", harness.Binary, residents)
 	h.patients = residents
 	h.query(b) // waits for the gateways
-	succeeds(b, "policy", "revoke", "dr-a", "--patient", "p-0002", "--stat", "ecg", "--yes",
-		"--officer-key", filepath.Join(h.dir, "officers", "dpo-1.key"), "--config", h.file("op-1"))
+	harness.Succeeds(b, "policy", "revoke", "dr-a", "--patient", "p-0002", "--stat", "ecg", "--yes",
+		"--officer-key", filepath.Join(h.Dir, "officers", "dpo-1.key"), "--config", h.File("op-1"))
 	first := h.openDashboard(b)
 	testkit.Eventually(b, "the dashboard knows the new policy", func() bool { return strings.Contains(first.queryWeek(), "joins 2 results") })
 	first.close()
@@ -106,7 +107,7 @@ func BenchmarkToday(b *testing.B) {
 
 // home is the running cluster of one build.
 type home struct {
-	*cluster
+	*harness.Cluster
 	name     string
 	window   []string // flags
 	patients int      // of the next query
@@ -116,22 +117,22 @@ type home struct {
 }
 
 func startHome(b *testing.B, dir, name, build string, patients int) *home {
-	h := &home{cluster: newCluster(b, filepath.Join(dir, "week-"+name), build), name: name, samples: map[string][]float64{}}
-	file := filepath.Join(h.dir, "window")
+	h := &home{Cluster: harness.NewCluster(b, filepath.Join(dir, "week-"+name), build), name: name, samples: map[string][]float64{}}
+	file := filepath.Join(h.Dir, "window")
 	if _, err := os.Stat(file); err != nil {
-		window, to := latest(7 * 24 * time.Hour)
-		writeHome(b, build, h.dir, patients, to)
+		window, to := harness.Latest(7 * 24 * time.Hour)
+		writeHome(b, build, h.Dir, patients, to)
 		testkit.Write(b, file, strings.Join(window, " "))
 	}
 	h.window = strings.Fields(string(testkit.Read(b, file)))
-	h.start("v1", "v2", "v3", "v4", "s1", "s2", "s3")
+	h.Start("v1", "v2", "v3", "v4", "s1", "s2", "s3")
 	for g := range patients / patientsPerGateway {
-		h.start(fmt.Sprint("gw-", g+1))
+		h.Start(fmt.Sprint("gw-", g+1))
 	}
 	return h
 }
 
-func (h *home) queries() string { return filepath.Join(h.dir, "dr-a", "data", "queries") }
+func (h *home) queries() string { return filepath.Join(h.Dir, "dr-a", "data", "queries") }
 
 func (h *home) add(unit string, value float64) { h.samples[unit] = append(h.samples[unit], value) }
 
@@ -147,7 +148,7 @@ func (h *home) reportMedians(b *testing.B) {
 func (h *home) command(b *testing.B, args ...string) *exec.Cmd {
 	debug.FreeOSMemory()
 	must.OK(b, os.WriteFile("/proc/self/clear_refs", []byte("5"), 0)) // a child's peak memory starts at its parent's
-	cmd := exec.CommandContext(b.Context(), h.fleet.Binary, append(args, "--config", h.file("dr-a"))...)
+	cmd := exec.CommandContext(b.Context(), h.Fleet.Binary, append(args, "--config", h.File("dr-a"))...)
 	cmd.Env, cmd.Stderr = append(os.Environ(), "GOGC=", "GOMEMLIMIT="), os.Stderr
 	return cmd
 }

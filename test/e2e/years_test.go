@@ -5,7 +5,6 @@ package e2e
 import (
 	"cmp"
 	"context"
-	"crypto/ed25519"
 	"crypto/sha256"
 	"fmt"
 	"net"
@@ -21,13 +20,14 @@ import (
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
-	"statnet/config"
 	"statnet/crypto/pki"
 	"statnet/roles/node"
 	"statnet/roles/node/provision"
 	"statnet/test/fsmtest"
+	"statnet/test/harness"
 	"statnet/test/level"
 	"statnet/test/must"
+	"statnet/test/oldward"
 	"statnet/test/testkit"
 	"statnet/test/wardtest"
 	"statnet/wire"
@@ -56,15 +56,15 @@ func BenchmarkAdmitAfterYears(b *testing.B) {
 	w.serve()
 	for b.Loop() {
 		w.interruptFirstRead()
-		must.OK(b, w.measure("resumed", binary, w.newPatient()))
-		must.OK(b, w.measure("second", binary, w.newPatient()))
-		must.OK(b, w.measure("readmission", binary, w.lastDischarged))
+		must.OK(b, w.measure("resumed", harness.Binary, w.newPatient()))
+		must.OK(b, w.measure("second", harness.Binary, w.newPatient()))
+		must.OK(b, w.measure("readmission", harness.Binary, w.lastDischarged))
 		w.reportFiles()
 		var all errgroup.Group
-		all.Go(w.admit(binary, w.newPatient()).Run)
-		all.Go(w.admit(binary, w.newPatient()).Run)
-		all.Go(w.command(binary, "policy", "show").Run)
-		all.Go(w.command(binary, "roster", "show").Run)
+		all.Go(w.admit(harness.Binary, w.newPatient()).Run)
+		all.Go(w.admit(harness.Binary, w.newPatient()).Run)
+		all.Go(w.command(harness.Binary, "policy", "show").Run)
+		all.Go(w.command(harness.Binary, "roster", "show").Run)
 		must.OK(b, all.Wait())
 		if baseline := os.Getenv("STATNET_BENCH_BASELINE"); baseline != "" {
 			b.Logf("the baseline ended with: %v", w.measure("baseline", baseline, w.newPatient()))
@@ -93,7 +93,7 @@ func newOldWard(b *testing.B, began time.Time) *oldWard {
 		addresses.Verifiers[i] = w.listeners[i].Addr().String()
 	}
 	w.files = wardtest.Write(b, provision.Spec{Patients: beds, Queriers: []string{"dr-a", "dr-b"}, Addresses: addresses,
-		Proofs: provision.Proofs{Manifest: fsmtest.Digest("manifest"), File: "manifest.json"}, Adjust: useTestKeys})
+		Proofs: provision.Proofs{Manifest: fsmtest.Digest("manifest"), File: "manifest.json"}, Adjust: oldward.UseTestKeys})
 	for path, file := range map[string]string{"operator/op-1": "op-1/record.key", "officer/dpo-1": "officers/dpo-1.key"} {
 		file = filepath.Join(w.files.Dir, file)
 		must.OK(b, os.Remove(file))
@@ -110,29 +110,6 @@ func newOldWard(b *testing.B, began time.Time) *oldWard {
 	w.Ward = fsmtest.NewWard(l)
 	testkit.Write(b, filepath.Join(w.files.Dir, "op-1", provision.GenesisFile), genesis)
 	return w
-}
-
-// useTestKeys gives all members the keys with which package fsmtest signs.
-func useTestKeys(c *config.Cluster, _ map[string]*config.Node) {
-	key := func(role, id string) config.Hex { return config.Hex(fsmtest.Signer(role + "/" + id).Public()) }
-	for i, v := range c.Verifiers {
-		c.Verifiers[i].RecordKey = key(config.RoleVerifier, v.ID)
-		c.Verifiers[i].CosignKey = config.Hex(fsmtest.CosignKey("verifier/" + v.ID).Public().(ed25519.PublicKey))
-	}
-	for i, s := range c.Servers {
-		c.Servers[i].RecordKey = key(config.RoleServer, s.ID)
-	}
-	for i, g := range c.Gateways {
-		c.Gateways[i].RecordKey = key(config.RoleGateway, g.ID)
-	}
-	for i, q := range c.Queriers {
-		c.Queriers[i].RecordKey = key(config.RoleQuerier, q.ID)
-	}
-	c.Operators[0].RecordKey, c.Officers[0].RecordKey = key("operator", "op-1"), key("officer", "dpo-1")
-	c.Cohorts[0].ID = "ward-a"
-	for i := range c.Policy {
-		c.Policy[i].Cohorts = []string{"ward-a"}
-	}
 }
 
 func (w *oldWard) newPatient() string {
@@ -232,9 +209,9 @@ func (w *oldWard) interruptFirstRead() {
 	for _, leaf := range w.Leaves[:len(w.Leaves)/2] {
 		half += int64(len(leaf))
 	}
-	cmd := w.admit(binary, w.newPatient())
+	cmd := w.admit(harness.Binary, w.newPatient())
 	must.OK(w.b, cmd.Start())
-	(&cluster{t: w.b}).waitFor(func() error {
+	(&harness.Cluster{T: w.b}).WaitFor(func() error {
 		info, err := os.Stat(filepath.Join(w.files.Dir, "op-1", "data", "ledger.db"))
 		if err == nil && info.Size() < half {
 			return fmt.Errorf("the copy has %d of %d bytes", info.Size(), half)

@@ -21,6 +21,8 @@ var realClock = map[string]string{
 	"test/chaos/*":   "real processes; skipped with -short",
 	"test/e2e/*":     "real processes; build tag e2e",
 	"test/network/*": "nodes on real sockets; the one short test fixes its window once, ten minutes back",
+	"test/up/*":      "real processes; build tag e2e",
+	"test/update/*":  "real processes; build tag e2e",
 
 	"commands/doctor/doctor_test.go":           certificates,
 	"commands/issuer/command_test.go":          certificates,

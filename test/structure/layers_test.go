@@ -146,7 +146,7 @@ var keepers = []struct {
 	{"github.com/ldsec/lattigo/v2/bfv/...", nil, "it decrypts wrongly on 32-bit machines; tests compare with it on others"},
 	{"github.com/google/go-containerregistry/...", []string{"deploy/image/*.go"}, "it builds the release, and is no part of the program"},
 	{"math/rand", nil, "randomness is crypto/rand or an argument"},
-	{"math/rand/v2", []string{"wire/link.go", "ecg/synth/*.go", "ecg/rhythm/refit/*.go", "crypto/zk/sample.go", "test/rrlists/*.go", "test/wardsim/*.go"}, "randomness is crypto/rand or an argument; weak is enough for the jitter of a reconnection, for synthetic hearts, wards and training runs that must be repeatable, and for the synthetic statements of a self-test"},
+	{"math/rand/v2", []string{"wire/link.go", "ecg/synth/*.go", "ecg/rhythm/refit/*.go", "crypto/zk/sample.go", "test/harness/input.go", "test/rrlists/*.go", "test/wardsim/*.go"}, "randomness is crypto/rand or an argument; weak is enough for the jitter of a reconnection, for synthetic hearts, wards and training runs that must be repeatable, and for the synthetic statements of a self-test"},
 }
 
 // root is the module's. Each test goes there by itself: go test's cache does not see where

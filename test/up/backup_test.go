@@ -1,6 +1,6 @@
 //go:build e2e && linux
 
-package e2e
+package up
 
 import (
 	"bytes"
@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"statnet/roles/node/health"
+	"statnet/test/harness"
 	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
@@ -24,21 +25,21 @@ var shownPassphrase = regexp.MustCompile(`passphrase: ([a-z2-7-]{31})\n`)
 
 // backUpTo begins the backup beside the running up, and returns its passphrase.
 func (w *homeWard) backUpTo(nas string) string {
-	w.t.Helper()
-	out, _ := ends(w.t, 0, "is on the ward's own disk", "up", "--dir", w.home, "--backup-to", nas)
+	w.T.Helper()
+	out, _ := harness.Ends(w.T, 0, "is on the ward's own disk", "up", "--dir", w.home, "--backup-to", nas)
 	shown := shownPassphrase.FindStringSubmatch(out)
 	if shown == nil || !strings.Contains(out, "has the whole ledger") {
-		w.t.Fatalf("up --backup-to:\n%s", out)
+		w.T.Fatalf("up --backup-to:\n%s", out)
 	}
 	return shown[1]
 }
 
 // awaitBackup waits until status shows a current backup with the deposits of every gateway.
 func (w *homeWard) awaitBackup() {
-	w.t.Helper()
-	w.waitFor(func() error {
-		out, errs, _ := run(w.t, "status", "--config", w.file("op-1"), "--output", "json")
-		if b := decode[health.Cluster](w.t, out).Backup; b.Health != "ok" || len(b.Without) > 0 {
+	w.T.Helper()
+	w.WaitFor(func() error {
+		out, errs, _ := harness.Run(w.T, "status", "--config", w.File("op-1"), "--output", "json")
+		if b := harness.Decode[health.Cluster](w.T, out).Backup; b.Health != "ok" || len(b.Without) > 0 {
 			return fmt.Errorf("the backup is %+v\n%s", b, errs)
 		}
 		return nil
@@ -48,9 +49,9 @@ func (w *homeWard) awaitBackup() {
 // loseComputer cuts the power, and destroys the folders of the computer's nodes. It returns an empty computer at the same
 // address. The folders of gateways and doctors stay with w.
 func (w *homeWard) loseComputer(t *testing.T) *homeWard {
-	w.kill(w.process())
+	w.Kill(w.process())
 	for _, id := range []string{"v1", "v2", "v3", "v4", "s1", "s2", "s3", "op-1"} {
-		w.waitFor(func() error { return os.RemoveAll(filepath.Join(w.dir, id)) })
+		w.WaitFor(func() error { return os.RemoveAll(filepath.Join(w.Dir, id)) })
 	}
 	next := newHomeWard(t)
 	next.base = w.base
@@ -59,25 +60,25 @@ func (w *homeWard) loseComputer(t *testing.T) *homeWard {
 
 // startRestore starts `up --restore` with its answers on standard input, and returns a function that ends it with a signal.
 func (w *homeWard) startRestore(nas, answers string, flags ...string) (stop func(os.Signal)) {
-	w.t.Helper()
+	w.T.Helper()
 	w.runs++
 	log, err := os.Create(filepath.Join(w.home, w.process()+".log"))
-	must.OK(w.t, err)
+	must.OK(w.T, err)
 	defer log.Close()
-	cmd := exec.Command(binary, append([]string{"up", "--dir", w.home, "--restore", nas}, flags...)...)
+	cmd := exec.Command(harness.Binary, append([]string{"up", "--dir", w.home, "--restore", nas}, flags...)...)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = strings.NewReader(answers), log, log
-	must.OK(w.t, cmd.Start())
+	must.OK(w.T, cmd.Start())
 	stop = func(s os.Signal) {
 		_ = cmd.Process.Signal(s) // it may have ended
 		_ = cmd.Wait()
 	}
-	w.t.Cleanup(func() { stop(syscall.SIGTERM) })
+	w.T.Cleanup(func() { stop(syscall.SIGTERM) })
 	return stop
 }
 
 // rehearse runs `up --restore --check`, and returns an error unless it has that exit code and text.
 func rehearse(t *testing.T, nas, passphrase string, code int, text string, flags ...string) error {
-	cmd := exec.CommandContext(t.Context(), binary, append([]string{"up", "--restore", nas, "--check", "--dir", t.TempDir()}, flags...)...)
+	cmd := exec.CommandContext(t.Context(), harness.Binary, append([]string{"up", "--restore", nas, "--check", "--dir", t.TempDir()}, flags...)...)
 	cmd.Stdin = strings.NewReader(passphrase + "\n")
 	out, _ := cmd.CombinedOutput()
 	if got := cmd.ProcessState.ExitCode(); got != code || !strings.Contains(string(out), text) {
@@ -89,10 +90,10 @@ func rehearse(t *testing.T, nas, passphrase string, code int, text string, flags
 
 // loseCard cuts a gateway's power, and starts it with its keys and no data, as `statnet restore` leaves it.
 func (w *homeWard) loseCard(id string) {
-	w.t.Helper()
-	w.kill(id)
-	must.OK(w.t, os.RemoveAll(filepath.Join(w.dir, id, "data")))
-	w.start(id)
+	w.T.Helper()
+	w.Kill(id)
+	must.OK(w.T, os.RemoveAll(filepath.Join(w.Dir, id, "data")))
+	w.Start(id)
 }
 
 func copyTree(t *testing.T, from, to string) {
@@ -111,15 +112,15 @@ func TestAWardSurvivesItsComputerAndACard(t *testing.T) {
 	passphrase := w.backUpTo(nas)
 	ledger, old := filepath.Join(nas, "statnet-backup", "ledger"), filepath.Join(t.TempDir(), "ledger")
 	copyTree(t, ledger, old) // it does not know the gateway
-	window, end := latest(30 * time.Minute)
-	w.join(binary, w.officer())
+	window, end := harness.Latest(30 * time.Minute)
+	w.join(harness.Binary, w.officer())
 	if level.Long {
-		w.awaitCommitments(end, "gw-1")
+		w.AwaitCommitments(end, "gw-1")
 	}
 	want := w.sums(t, window).Sums
-	w.awaitStatusText(binary, 0, "The backup lacks the recordings of gw-1")
-	w.waitFor(func() error { return rehearse(t, nas, passphrase, 7, "gateway/gw-1 would NOT return") })
-	if out, _ := succeeds(t, "backup", filepath.Join(t.TempDir(), "gw-1.age"), "--config", w.file("gw-1")); !strings.Contains(out, "now opens the gateway's recordings") {
+	w.awaitStatusText(harness.Binary, 0, "The backup lacks the recordings of gw-1")
+	w.WaitFor(func() error { return rehearse(t, nas, passphrase, 7, "gateway/gw-1 would NOT return") })
+	if out, _ := harness.Succeeds(t, "backup", filepath.Join(t.TempDir(), "gw-1.age"), "--config", w.File("gw-1")); !strings.Contains(out, "now opens the gateway's recordings") {
 		t.Errorf("backup does not say what the file opens:\n%s", out)
 	}
 	w.awaitBackup()
@@ -128,12 +129,12 @@ func TestAWardSurvivesItsComputerAndACard(t *testing.T) {
 	spare.startRestore(nas, passphrase+"\n", "--without", "gw-1")
 	spare.says("the ward still runs")
 	receipt := filepath.Join(t.TempDir(), "receipt.tar")
-	succeeds(t, append([]string{"query", "--stat", "mean", "--receipt", receipt, "--config", w.file("dr-a")}, window...)...)
+	harness.Succeeds(t, append([]string{"query", "--stat", "mean", "--receipt", receipt, "--config", w.File("dr-a")}, window...)...)
 	officer := w.officer()
-	named := append([]string{"query", "--stat", "mean", "--patient", "p-0003", "--config", w.file("dr-a")}, window...)
-	succeeds(t, named...)
+	named := append([]string{"query", "--stat", "mean", "--patient", "p-0003", "--config", w.File("dr-a")}, window...)
+	harness.Succeeds(t, named...)
 	w.operate(append([]string{"policy", "revoke", "dr-a", "--patient", "p-0003"}, officer...)...)
-	ends(t, 6, "refused by policy", named...)
+	harness.Ends(t, 6, "refused by policy", named...)
 	w.sums(t, window) // the gateway has followed the ledger this far
 
 	next := w.loseComputer(t)
@@ -150,23 +151,23 @@ func TestAWardSurvivesItsComputerAndACard(t *testing.T) {
 	}
 	next.says("This computer sends no notices")
 	must.Equal(t, w.sums(t, window).Sums, want)
-	succeeds(t, "ledger", "verify", receipt, "--config", w.file("dr-a"))
-	ends(t, 6, "refused by policy", named...)
+	harness.Succeeds(t, "ledger", "verify", receipt, "--config", w.File("dr-a"))
+	harness.Ends(t, 6, "refused by policy", named...)
 	next.awaitBackup()
 
 	w.loseCard("gw-1")
 	must.Equal(t, w.sums(t, window).Sums, want)
 
 	next.operate(append([]string{"patient", "discharge", "p-0001"}, officer...)...)
-	if out, _ := succeeds(t, "patient", "erase", "p-0001", "--yes", "--config", w.file("gw-1")); !strings.Contains(out, "replaced: this gateway's deposits") {
+	if out, _ := harness.Succeeds(t, "patient", "erase", "p-0001", "--yes", "--config", w.File("gw-1")); !strings.Contains(out, "replaced: this gateway's deposits") {
 		t.Errorf("erase does not mention the deposits:\n%s", out)
 	}
 	w.loseCard("gw-1")
-	ends(t, 2, "nothing of this patient is kept here any more", "patient", "export", "p-0001", "--dir", filepath.Join(t.TempDir(), "export"), "--config", w.file("gw-1"))
+	harness.Ends(t, 2, "nothing of this patient is kept here any more", "patient", "export", "p-0001", "--dir", filepath.Join(t.TempDir(), "export"), "--config", w.File("gw-1"))
 
 	must.OK(t, os.Rename(filepath.Join(nas, "statnet-backup"), filepath.Join(t.TempDir(), "unmounted")))
 	next.operate(append([]string{"patient", "discharge", "p-0002"}, officer...)...)
-	next.awaitStatusText(binary, 7, "its disk is not mounted")
+	next.awaitStatusText(harness.Binary, 7, "its disk is not mounted")
 	if entries, _ := os.ReadDir(nas); len(entries) > 0 {
 		t.Errorf("the mount point has got %s", entries[0].Name())
 	}
@@ -177,31 +178,31 @@ func TestAWardGoesOnWithoutALostGateway(t *testing.T) {
 	w, window, want := startWardWithGateway(t)
 	nas := t.TempDir()
 	passphrase := w.backUpTo(nas)
-	succeeds(t, "backup", filepath.Join(t.TempDir(), "gw-1.age"), "--config", w.file("gw-1"))
+	harness.Succeeds(t, "backup", filepath.Join(t.TempDir(), "gw-1.age"), "--config", w.File("gw-1"))
 	w.awaitBackup()
-	w.kill("gw-1")
-	must.OK(t, os.RemoveAll(filepath.Join(w.dir, "gw-1", "data")))
+	w.Kill("gw-1")
+	must.OK(t, os.RemoveAll(filepath.Join(w.Dir, "gw-1", "data")))
 	next := w.loseComputer(t)
 	stop := next.startRestore(nas, passphrase+"\n")
 	next.says("Waiting for gw-1.")
 	stop(os.Interrupt)
 	next.startRestore(nas, passphrase+"\n", "--without", "gw-1")
 	next.says("\nready: ")
-	w.start("gw-1")
+	w.Start("gw-1")
 	must.Equal(t, w.sums(t, window).Sums, want)
 }
 
 // TestABackupOfTheReleaseRestores has d9791532 run a ward and write its backup. This build restores the computer from it,
 // takes the deposits of the gateway that still runs the release, and returns them to that gateway's new card.
 func TestABackupOfTheReleaseRestores(t *testing.T) {
-	old, w, nas := released(t, backupRelease), newHomeWard(t), t.TempDir()
+	old, w, nas := harness.Released(t, harness.BackupRelease), newHomeWard(t), t.TempDir()
 	w.describe("127.0.0.1")
-	w.fleet.Binary = old
+	w.Fleet.Binary = old
 	passphrase := shownPassphrase.FindStringSubmatch(w.up("--base-port", fmt.Sprint(w.base), "--backup-to", nas))[1]
-	window, _ := latest(30 * time.Minute)
+	window, _ := harness.Latest(30 * time.Minute)
 	w.join(old, w.officer())
 	want := w.sums(t, window).Sums
-	if out, errs, code := runAs(t, old, "backup", filepath.Join(t.TempDir(), "gw-1.age"), "--config", w.file("gw-1")); code != 0 {
+	if out, errs, code := harness.RunAs(t, old, "backup", filepath.Join(t.TempDir(), "gw-1.age"), "--config", w.File("gw-1")); code != 0 {
 		t.Fatalf("backup of the release = %d\n%s%s", code, out, errs)
 	}
 	w.awaitBackup()
@@ -214,8 +215,8 @@ func TestABackupOfTheReleaseRestores(t *testing.T) {
 	must.Equal(t, w.sums(t, window).Sums, want)
 
 	next.operate(append([]string{"patient", "discharge", "p-0001"}, officer...)...)
-	w.waitFor(func() error { // an erasure returns once a new series has replaced the release's
-		out, errs, code := runAs(t, old, "patient", "erase", "p-0001", "--yes", "--config", w.file("gw-1"))
+	w.WaitFor(func() error { // an erasure returns once a new series has replaced the release's
+		out, errs, code := harness.RunAs(t, old, "patient", "erase", "p-0001", "--yes", "--config", w.File("gw-1"))
 		if code != 0 || !strings.Contains(out, "replaced: this gateway's deposits") {
 			return fmt.Errorf("erase of the release = %d\n%s%s", code, out, errs)
 		}
@@ -223,12 +224,12 @@ func TestABackupOfTheReleaseRestores(t *testing.T) {
 	})
 	must.OK(t, rehearse(t, nas, passphrase, 0, " deposits.\n")) // all have a digest
 
-	testkit.Edit(t, w.file("gw-1"), func(text []byte) []byte { return bytes.ReplaceAll(text, []byte("history: 1h, "), nil) }) // the past must come from the deposits
-	w.fleet.Binary = old
+	testkit.Edit(t, w.File("gw-1"), func(text []byte) []byte { return bytes.ReplaceAll(text, []byte("history: 1h, "), nil) }) // the past must come from the deposits
+	w.Fleet.Binary = old
 	w.loseCard("gw-1")
-	w.waitFor(func() error {
+	w.WaitFor(func() error {
 		dir := filepath.Join(t.TempDir(), "export")
-		out, errs, code := runAs(t, old, "patient", "export", "p-0002", "--dir", dir, "--config", w.file("gw-1"))
+		out, errs, code := harness.RunAs(t, old, "patient", "export", "p-0002", "--dir", dir, "--config", w.File("gw-1"))
 		if code != 0 || len(readBeats(t, dir, "heartbeats")) < 1000 {
 			return fmt.Errorf("export of the release = %d, want an hour of heartbeats\n%s%s", code, out, errs)
 		}

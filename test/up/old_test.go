@@ -1,6 +1,6 @@
 //go:build e2e && linux
 
-package e2e
+package up
 
 import (
 	"cmp"
@@ -15,6 +15,7 @@ import (
 
 	"statnet/config"
 	"statnet/roles/node/health"
+	"statnet/test/harness"
 	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/program"
@@ -29,7 +30,7 @@ func TestAnOldWardTakesNewNodes(t *testing.T) {
 	days, err := strconv.Atoi(cmp.Or(os.Getenv("STATNET_DAYS"), "365"))
 	must.OK(t, err)
 	w := &agedWard{homeWard: newHomeWard(t), t: t}
-	w.reading = time.Duration(days) * 10 * time.Second
+	w.Reading = time.Duration(days) * 10 * time.Second
 
 	w.step("the past is simulated", func() { w.past = saveOldWard(t, w.base, days, min(30, days/2)) })
 	w.step("the computer is restored", w.restoreComputer)
@@ -49,9 +50,9 @@ type agedWard struct {
 
 	stopUp func(os.Signal) // ends the up that has restored the ward
 
-	input  *input   // of the new patients
-	window []string // flags of a query about them
-	want   totals   // of that window
+	input  *harness.Input // of the new patients
+	window []string       // flags of a query about them
+	want   harness.Totals // of that window
 }
 
 var newPatients = []string{"p-9001", "p-9002", "p-9003"}
@@ -67,7 +68,7 @@ func (w *agedWard) step(name string, do func()) {
 func (w *agedWard) once(args ...string) string {
 	w.t.Helper()
 	began := time.Now()
-	out, errs, code := program.Run(patient+w.reading, binary, args...)
+	out, errs, code := program.Run(harness.Patience+w.Reading, harness.Binary, args...)
 	if code != 0 {
 		w.t.Fatalf("statnet %s = %d after %v\n%s%s", strings.Join(args, " "), code, time.Since(began), out, errs)
 	}
@@ -77,23 +78,23 @@ func (w *agedWard) once(args ...string) string {
 
 func (w *agedWard) operateOnce(args ...string) string {
 	w.t.Helper()
-	return w.once(append(args, "--config", w.file("op-1"))...)
+	return w.once(append(args, "--config", w.File("op-1"))...)
 }
 
 // enrolOnce creates a token with the flags, and redeems it with the further ones.
 func (w *agedWard) enrolOnce(id string, flags []string, further ...string) {
 	w.t.Helper()
 	token := w.operateOnce(append([]string{"token", "create", "--id", id}, flags...)...)
-	w.once(append([]string{"enroll", token, "--dir", filepath.Join(w.dir, id)}, further...)...)
+	w.once(append([]string{"enroll", token, "--dir", filepath.Join(w.Dir, id)}, further...)...)
 }
 
 // awaitHealthy waits until status calls the nodes with these paths healthy, and the verifiers among them have the longest ledger.
 func (w *agedWard) awaitHealthy(paths ...string) {
 	w.t.Helper()
-	w.waitFor(func() error {
-		out, _, _ := run(w.t, "status", "--config", w.file("op-1"), "--output", "json")
+	w.WaitFor(func() error {
+		out, _, _ := harness.Run(w.t, "status", "--config", w.File("op-1"), "--output", "json")
 		nodes, longest := map[string]health.Node{}, uint64(0)
-		for _, n := range decode[health.Cluster](w.t, out).Nodes {
+		for _, n := range harness.Decode[health.Cluster](w.t, out).Nodes {
 			nodes[n.Path], longest = n, max(longest, n.LedgerSize)
 		}
 		for _, path := range paths {
@@ -110,15 +111,15 @@ func (w *agedWard) awaitHealthy(paths ...string) {
 func (w *agedWard) checkResult(doctor string) {
 	w.t.Helper()
 	query := []string{"query", "--stat", "variance", "--patient", strings.Join(newPatients, ","), "--output", "json", "--config", doctor}
-	got := parse(w.t, w.once(append(query, w.window...)...))
-	got.of(w.t, 1, int64(len(newPatients)))
+	got := harness.Parse(w.t, w.once(append(query, w.window...)...))
+	got.Of(w.t, 1, int64(len(newPatients)))
 	must.Equal(w.t, got.Verification.Status, "verified")
 	must.Equal(w.t, got.Verification.Keys, "")
-	must.Equal(w.t, got.sum(w.t, "count"), w.want.n)
-	must.Equal(w.t, got.sum(w.t, "sum"), w.want.s1)
-	must.Equal(w.t, got.sum(w.t, "sum_squares"), w.want.s2)
-	if variance := decode[float64](w.t, string(got.Value)); !near(variance, w.want.variance()) {
-		w.t.Fatalf("variance = %f, want %f", variance, w.want.variance())
+	must.Equal(w.t, got.Sum(w.t, "count"), w.want.Count)
+	must.Equal(w.t, got.Sum(w.t, "sum"), w.want.Sum)
+	must.Equal(w.t, got.Sum(w.t, "sum_squares"), w.want.SumSquares)
+	if variance := harness.Decode[float64](w.t, string(got.Value)); !harness.Near(variance, w.want.Variance()) {
+		w.t.Fatalf("variance = %f, want %f", variance, w.want.Variance())
 	}
 }
 
@@ -127,7 +128,7 @@ func (w *agedWard) restoreComputer() {
 	w.says(fmt.Sprintf("The backup has %d records", w.past.records))
 	w.says("No record is lost.")
 	w.t.Logf("up --restore:\n%s", w.says("\nready: "))
-	must.Equal(w.t, len(decode[health.Cluster](w.t, w.operateOnce("status", "--output", "json")).Lost), 0)
+	must.Equal(w.t, len(harness.Decode[health.Cluster](w.t, w.operateOnce("status", "--output", "json")).Lost), 0)
 }
 
 // officer returns the flags that sign a change with the officer's key, which no backup has.
@@ -141,57 +142,57 @@ func (w *agedWard) enrolGateway() {
 	w.operateOnce(append([]string{"roster", "approve", "gw-6", "--doctor", "dr-a"}, w.officer()...)...)
 
 	const length = 30 * time.Minute
-	window, end := latest(length)
-	in, patches := &input{sources: map[string]config.Source{}}, "patches:\n"
+	window, end := harness.Latest(length)
+	in, patches := &harness.Input{Sources: map[string]config.Source{}}, "patches:\n"
 	for _, p := range newPatients {
-		in.addRandomList(w.t, p, end.Add(-length-epoch), length+epoch+time.Minute)
-		source := in.sources[p]
+		in.AddRandomList(w.t, p, end.Add(-length-harness.Epoch), length+harness.Epoch+time.Minute)
+		source := in.Sources[p]
 		patches += fmt.Sprintf("  - {id: patch-%s, patient: %[1]s, source: {kind: rr, file: %q, start: %s}}\n", p, source.File, source.Start.Format(time.RFC3339))
 	}
-	w.input, w.window, w.want = in, window, in.sums(end.Add(-length), end)
-	settings, _, _ := strings.Cut(string(testkit.Read(w.t, w.file("gw-6"))), "patches: []")
-	testkit.Write(w.t, w.file("gw-6"), settings+patches)
-	w.start("gw-6")
-	w.awaitCommitments(end, "gw-6")
+	w.input, w.window, w.want = in, window, in.Sums(end.Add(-length), end)
+	settings, _, _ := strings.Cut(string(testkit.Read(w.t, w.File("gw-6"))), "patches: []")
+	testkit.Write(w.t, w.File("gw-6"), settings+patches)
+	w.Start("gw-6")
+	w.AwaitCommitments(end, "gw-6")
 }
 
 func (w *agedWard) enrolDoctor() {
 	w.enrolOnce("dr-c", []string{"--role", "querier"})
 	w.operateOnce("roster", "approve", "dr-c", "--yes")
 	w.operateOnce(append([]string{"policy", "grant", "dr-c", "--patient", strings.Join(newPatients, ",")}, w.officer()...)...)
-	w.checkResult(w.file("dr-c"))
+	w.checkResult(w.File("dr-c"))
 }
 
 // restoreGateway destroys gw-6's folder, and restores the gateway on a new card.
 func (w *agedWard) restoreGateway() {
-	for _, source := range w.input.sources { // the past must come from the deposits
-		testkit.Write(w.t, source.File, listHead+"900,900\n1800,900\n2700,900\n")
+	for _, source := range w.input.Sources { // the past must come from the deposits
+		testkit.Write(w.t, source.File, harness.ListHead+"900,900\n1800,900\n2700,900\n")
 	}
 	file := filepath.Join(w.t.TempDir(), "gw-6.age")
-	passphrase := shownPassphrase.FindStringSubmatch(w.once("backup", file, "--config", w.file("gw-6")))[1]
+	passphrase := shownPassphrase.FindStringSubmatch(w.once("backup", file, "--config", w.File("gw-6")))[1]
 	w.awaitBackup()
-	w.kill("gw-6")
-	must.OK(w.t, os.RemoveAll(filepath.Join(w.dir, "gw-6")))
+	w.Kill("gw-6")
+	must.OK(w.t, os.RemoveAll(filepath.Join(w.Dir, "gw-6")))
 
 	restored := restoreOnNewCard(w.t, file, passphrase)
-	must.OK(w.t, w.fleet.Start(testkit.Within(w.t, patient+w.reading), "restored", "gateway", "--config", restored))
-	w.checkResult(w.file("dr-c"))
+	must.OK(w.t, w.Fleet.Start(testkit.Within(w.t, harness.Patience+w.Reading), "restored", "gateway", "--config", restored))
+	w.checkResult(w.File("dr-c"))
 }
 
 func (w *agedWard) replaceVerifier() {
 	w.enrolOnce("v5", []string{"--role", "verifier", "--replaces", "v4"}, "--listen", w.address(105), "--raft-listen", w.address(205))
-	must.OK(w.t, w.fleet.Spawn("v5", "verifier", "--config", w.file("v5")))
+	must.OK(w.t, w.Fleet.Spawn("v5", "verifier", "--config", w.File("v5")))
 	w.operateOnce("roster", "approve", "v5", "--local", "--yes")
 	w.says("verifier/v4 has left the roster")
 	w.awaitHealthy("verifier/v5")
-	w.checkResult(w.file("dr-c"))
+	w.checkResult(w.File("dr-c"))
 }
 
 // restartWithoutV3 leaves three verifiers, so that no result is released unless v5 approves it.
 func (w *agedWard) restartWithoutV3() {
 	w.stopUp(syscall.SIGTERM)
-	must.OK(w.t, os.Remove(w.file("v3")))
+	must.OK(w.t, os.Remove(w.File("v3")))
 	w.up()
 	w.awaitHealthy("verifier/v1", "verifier/v2", "verifier/v5", "gateway/gw-6")
-	w.checkResult(w.file("dr-c"))
+	w.checkResult(w.File("dr-c"))
 }

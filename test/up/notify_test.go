@@ -1,6 +1,6 @@
 //go:build e2e && linux
 
-package e2e
+package up
 
 import (
 	"fmt"
@@ -14,6 +14,7 @@ import (
 	"sync"
 	"testing"
 
+	"statnet/test/harness"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -55,13 +56,13 @@ func (s *pushService) has(path, text string) error {
 // TestBothWatchesRunOnATrialWard starts them beside the ward's other processes. The second URL shows that a round has worked.
 func TestBothWatchesRunOnATrialWard(t *testing.T) {
 	w, push := newHomeWard(t), newPushService(t)
-	succeeds(t, w.startTrial("--proofs=false")...)
+	harness.Succeeds(t, w.startTrial("--proofs=false")...)
 	for _, id := range []string{"op-1", "dr-a"} {
-		must.OK(t, w.fleet.Spawn("notify-"+id, "notify", "--config", w.file(id), "--url-file", push.urlFile(t, "/"+id), "--alive-url-file", push.urlFile(t, "/"+id+"/alive")))
-		w.waitFor(func() error { return push.has("/"+id, "This is a test.") })
-		w.waitFor(func() error { return push.has("/"+id+"/alive", "") })
+		must.OK(t, w.Fleet.Spawn("notify-"+id, "notify", "--config", w.File(id), "--url-file", push.urlFile(t, "/"+id), "--alive-url-file", push.urlFile(t, "/"+id+"/alive")))
+		w.WaitFor(func() error { return push.has("/"+id, "This is a test.") })
+		w.WaitFor(func() error { return push.has("/"+id+"/alive", "") })
 	}
-	data := filepath.Join(w.dir, "dr-a", "data")
+	data := filepath.Join(w.Dir, "dr-a", "data")
 	if state := string(testkit.Read(t, data, "notify.json")); strings.Count(state, `"recorded":true`) != 4 {
 		t.Errorf("the watch has not seen four patients: %s", state)
 	}
@@ -71,7 +72,7 @@ func TestBothWatchesRunOnATrialWard(t *testing.T) {
 	if out := w.operate("ledger", "log", "--patient", "p-0001"); !strings.Contains(out, "course") {
 		t.Errorf("the access log lacks the watch's query:\n%s", out)
 	}
-	if _, errs, code := run(t, "notify", "--config", w.file("dr-a")); code == 0 || !strings.Contains(errs, "notify.db") {
+	if _, errs, code := harness.Run(t, "notify", "--config", w.File("dr-a")); code == 0 || !strings.Contains(errs, "notify.db") {
 		t.Errorf("a second watch = %d\n%s", code, errs)
 	}
 }

@@ -1,6 +1,6 @@
 //go:build e2e
 
-package e2e
+package update
 
 import (
 	"fmt"
@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"statnet/test/harness"
 	"statnet/test/must"
 )
 
@@ -15,12 +16,12 @@ import (
 // in which one patient was moved and one was discharged. Queries never pause, so after each machine the
 // queriers of both builds must get the earlier sums. At the end, every node returns to the release.
 func TestRollingUpdateFromProtocol7(t *testing.T) {
-	rollingUpdate(t, protocol7Release, updateWithoutPause, "v1", "s1", "gw-1", "v2", "s2", "v3", "gw-2", "s3", "v4")
+	rollingUpdate(t, harness.Protocol7Release, updateWithoutPause, "v1", "s1", "gw-1", "v2", "s2", "v3", "gw-2", "s3", "v4")
 }
 
 // TestRollingUpdateFromTheBackupRelease is the same of the first release with a ward's backup, beginning with a gateway.
 func TestRollingUpdateFromTheBackupRelease(t *testing.T) {
-	rollingUpdate(t, backupRelease, updateWithoutPause, "gw-1", "s1", "v1", "v2", "s2", "v3", "gw-2", "s3", "v4")
+	rollingUpdate(t, harness.BackupRelease, updateWithoutPause, "gw-1", "s1", "v1", "v2", "s2", "v3", "gw-2", "s3", "v4")
 }
 
 func updateWithoutPause(t *testing.T, u *rolling) {
@@ -29,9 +30,9 @@ func updateWithoutPause(t *testing.T, u *rolling) {
 	// begin before the recordings.
 	from := u.results[0].Window.From
 	for i, n := range u.nodes {
-		u.replace(binary, n)
+		u.Replace(harness.Binary, n)
 		u.record(u.gateways...)
-		from = from.Add(epoch)
+		from = from.Add(harness.Epoch)
 		u.bothBuildsAnswer(t, from)
 		if u.proven() && i == len(u.nodes)/2 {
 			u.awaitNextCommitments()
@@ -39,9 +40,9 @@ func updateWithoutPause(t *testing.T, u *rolling) {
 	}
 	u.checkUpdated(t)
 
-	u.replace(u.old, u.nodes...)
+	u.Replace(u.old, u.nodes...)
 	u.record(u.gateways...)
-	u.bothBuildsAnswer(t, from.Add(epoch))
+	u.bothBuildsAnswer(t, from.Add(harness.Epoch))
 }
 
 // bothBuildsAnswer repeats the first query with another start of its window, once with each build. It
@@ -49,14 +50,14 @@ func updateWithoutPause(t *testing.T, u *rolling) {
 func (u *rolling) bothBuildsAnswer(t *testing.T, from time.Time) {
 	t.Helper()
 	first := u.results[0]
-	args := slices.Concat([]string{"query", "--config", u.file("dr-a")}, u.variance, between(from, first.Window.To))
-	for _, build := range []string{u.old, binary} {
-		u.waitFor(func() error {
-			out, errs, code := runAs(t, build, args...)
+	args := slices.Concat([]string{"query", "--config", u.File("dr-a")}, u.variance, harness.Between(from, first.Window.To))
+	for _, build := range []string{u.old, harness.Binary} {
+		u.WaitFor(func() error {
+			out, errs, code := harness.RunAs(t, build, args...)
 			if code != 0 {
 				return fmt.Errorf("query of %s = %d\n%s%s", build, code, out, errs)
 			}
-			got := parse(t, out)
+			got := harness.Parse(t, out)
 			must.Equal(t, got.Sums, first.Sums)
 			must.Equal(t, got.Verification.Status, first.Verification.Status)
 			return nil

@@ -1,6 +1,6 @@
 //go:build e2e && linux
 
-package e2e
+package up
 
 import (
 	"encoding/hex"
@@ -14,6 +14,7 @@ import (
 	"statnet/config"
 	"statnet/roles/node/contributor"
 	"statnet/roles/node/health"
+	"statnet/test/harness"
 	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/program"
@@ -23,21 +24,21 @@ import (
 // TestReleasedNodesJoinANewWard enrols a gateway and a doctor's computer that run the newest release.
 func TestReleasedNodesJoinANewWard(t *testing.T) {
 	level.SkipUnlessLong(t, "proof keys of full size, and another build")
-	w, old := newHomeWard(t), released(t, newestRelease)
+	w, old := newHomeWard(t), harness.Released(t, harness.NewestRelease)
 	testkit.Write(t, filepath.Join(w.home, "ward.yaml"), "version: 1\nname: home.example\nhost: 127.0.0.1\n")
 	w.up("--base-port", fmt.Sprint(w.base))
 	w.enrolAs(old, "dr-a", w.operate("token", "create", "--role", "querier", "--id", "dr-a"))
 	w.operate("roster", "approve", "dr-a", "--yes")
-	window, to := latest(30 * time.Minute)
+	window, to := harness.Latest(30 * time.Minute)
 	w.join(old, w.officer())
 	w.awaitStatus(func(s health.Cluster) bool { return s.Healthy() && !hasGatewayBehind(s, to) })
 
-	out, errs, code := runAs(t, old, append([]string{"query", "--config", w.file("dr-a"), "--output", "json", "--stat", "variance", "--reverify"}, window...)...)
+	out, errs, code := harness.RunAs(t, old, append([]string{"query", "--config", w.File("dr-a"), "--output", "json", "--stat", "variance", "--reverify"}, window...)...)
 	if code != 0 {
 		t.Fatalf("query = %d\n%s%s", code, out, errs)
 	}
-	result := parse(t, out)
-	result.of(t, 1, 3)
+	result := harness.Parse(t, out)
+	result.Of(t, 1, 3)
 	must.Equal(t, result.Verification.Status, "verified")
 	must.Equal(t, result.Verification.Keys, "")
 }
@@ -47,43 +48,43 @@ func TestReleasedNodesJoinANewWard(t *testing.T) {
 func TestCeremony(t *testing.T) {
 	level.SkipUnlessLong(t, "a trusted setup of full size")
 	w, began := newHomeWard(t), time.Now()
-	w.fleet.Binary = released(t, protocol7Release)
+	w.Fleet.Binary = harness.Released(t, harness.Protocol7Release)
 	w.startTrial()
-	w.fleet.Binary = binary
-	window, to := latest(24 * time.Hour)
-	variance := append([]string{"query", "--config", w.file("dr-a"), "--output", "json", "--stat", "variance", "--timeout", "3m"}, window...)
-	out, _ := succeeds(t, variance...)
-	before := parse(t, out)
+	w.Fleet.Binary = harness.Binary
+	window, to := harness.Latest(24 * time.Hour)
+	variance := append([]string{"query", "--config", w.File("dr-a"), "--output", "json", "--stat", "variance", "--timeout", "3m"}, window...)
+	out, _ := harness.Succeeds(t, variance...)
+	before := harness.Parse(t, out)
 	must.Equal(t, before.Verification.Status, "checked")
-	before.of(t, 2, 4)
+	before.Of(t, 2, 4)
 
 	const phase2 = 3*7 + 2 // the second turn of the fourth round
 	w.awaitStatus(func(s health.Cluster) bool { return s.Ceremony != nil && s.Ceremony.Step >= phase2 })
-	w.kill(w.process())
+	w.Kill(w.process())
 	w.up()
 	w.awaitStatus(func(s health.Cluster) bool { return s.Proofs == "full" && s.Ceremony == nil && s.Keys == "" })
 	t.Logf("the ceremony has ended after %s", time.Since(began).Round(time.Second))
 
 	w.awaitStatus(func(s health.Cluster) bool { return !hasGatewayBehind(s, to.Add(-23*time.Hour)) })
-	if out, errs, code := run(t, variance...); code == 3 { // a result during the backlog is whole, or says that it is not
+	if out, errs, code := harness.Run(t, variance...); code == 3 { // a result during the backlog is whole, or says that it is not
 		t.Logf("during the backlog: %s", errs)
-		must.Equal(t, parse(t, out).Partial != nil, true)
+		must.Equal(t, harness.Parse(t, out).Partial != nil, true)
 	} else {
-		must.Equal(t, parse(t, out).Sums, before.Sums)
+		must.Equal(t, harness.Parse(t, out).Sums, before.Sums)
 	}
 
 	w.awaitStatus(func(s health.Cluster) bool { return !hasGatewayBehind(s, to) })
 	t.Logf("the day is proven after %s", time.Since(began).Round(time.Second))
-	out, _ = succeeds(t, append(variance, "--reverify")...)
-	after := parse(t, out)
+	out, _ = harness.Succeeds(t, append(variance, "--reverify")...)
+	after := harness.Parse(t, out)
 	must.Equal(t, after.Verification.Status, "verified")
 	must.Equal(t, after.Sums, before.Sums)
 	if !strings.Contains(out, config.SharedKeysWarning) {
 		t.Errorf("the result does not say that one computer made the keys:\n%s", out)
 	}
 
-	data := filepath.Join(w.dir, "v1", "data")
-	out, errs, code := program.Run(time.Hour, binary, "ceremony", "verify", filepath.Join(data, contributor.AutomaticDir), "--cluster", filepath.Join(w.dir, "cluster.yaml"))
+	data := filepath.Join(w.Dir, "v1", "data")
+	out, errs, code := program.Run(time.Hour, harness.Binary, "ceremony", "verify", filepath.Join(data, contributor.AutomaticDir), "--cluster", filepath.Join(w.Dir, "cluster.yaml"))
 	var manifest []byte
 	if _, err := fmt.Sscanf(out, "manifest %x", &manifest); code != 0 || err != nil {
 		t.Fatalf("ceremony verify = %d\n%s%s", code, out, errs)
@@ -101,16 +102,16 @@ func hasGatewayBehind(s health.Cluster, to time.Time) bool {
 
 // awaitStatus waits until the status satisfies done. It fails as soon as the ceremony needs an operator.
 func (w *homeWard) awaitStatus(done func(health.Cluster) bool) {
-	w.t.Helper()
-	ctx := testkit.Within(w.t, 2*time.Hour)
+	w.T.Helper()
+	ctx := testkit.Within(w.T, 2*time.Hour)
 	for tick := time.Tick(5 * time.Second); ; <-tick {
-		out, _, _ := run(w.t, "status", "--config", w.file("dr-a"), "--output", "json")
-		s := decode[health.Cluster](w.t, out)
+		out, _, _ := harness.Run(w.T, "status", "--config", w.File("dr-a"), "--output", "json")
+		s := harness.Decode[health.Cluster](w.T, out)
 		if done(s) {
 			return
 		}
 		if ctx.Err() != nil || s.Ceremony != nil && s.Ceremony.State != contributor.Running {
-			w.t.Fatalf("the ward does not get there\n%s", out)
+			w.T.Fatalf("the ward does not get there\n%s", out)
 		}
 	}
 }

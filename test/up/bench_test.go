@@ -1,6 +1,6 @@
 //go:build e2e && linux
 
-package e2e
+package up
 
 import (
 	"fmt"
@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"statnet/roles/node/health"
+	"statnet/test/harness"
 	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
@@ -22,7 +23,7 @@ import (
 // $STATNET_BENCH_BASELINE names another binary, that one runs both wards, too.
 func BenchmarkNewWard(b *testing.B) {
 	level.SkipUnlessLong(b, "proof keys of full size")
-	builds := [][2]string{{"this", binary}}
+	builds := [][2]string{{"this", harness.Binary}}
 	if baseline := os.Getenv("STATNET_BENCH_BASELINE"); baseline != "" {
 		builds = append(builds, [2]string{"baseline", baseline})
 	}
@@ -36,9 +37,9 @@ func measureWard(b *testing.B, build string, use func(*homeWard)) {
 	before := childrenCPU(b)
 	for b.Loop() {
 		w := newHomeWard(b)
-		w.fleet.Binary = build
+		w.Fleet.Binary = build
 		use(w)
-		w.fleet.Stop()
+		w.Fleet.Stop()
 	}
 	b.ReportMetric((childrenCPU(b)-before).Seconds()/float64(b.N), "cpu-s/op")
 }
@@ -51,16 +52,16 @@ func childrenCPU(b *testing.B) time.Duration {
 }
 
 func startEmptyWard(w *homeWard) {
-	testkit.Write(w.t, filepath.Join(w.home, "ward.yaml"), "version: 1\nname: home.example\nhost: 127.0.0.1\nqueriers: [{id: dr-a}]\n")
+	testkit.Write(w.T, filepath.Join(w.home, "ward.yaml"), "version: 1\nname: home.example\nhost: 127.0.0.1\nqueriers: [{id: dr-a}]\n")
 	w.up("--base-port", fmt.Sprint(w.base))
 	w.awaitStatus(func(s health.Cluster) bool { return s.Proofs == "full" })
 }
 
 func queryTrial(w *homeWard) {
-	_, to := latest(time.Hour)
+	_, to := harness.Latest(time.Hour)
 	query := w.startTrial()
 	w.awaitStatus(func(s health.Cluster) bool { return s.Proofs == "full" && !hasGatewayBehind(s, to) })
-	if out, errs, code := runAs(w.t, w.fleet.Binary, query...); code != 0 || !strings.Contains(out, "\nverified ") {
-		w.t.Fatalf("query = %d, want a whole verified result\n%s%s", code, out, errs)
+	if out, errs, code := harness.RunAs(w.T, w.Fleet.Binary, query...); code != 0 || !strings.Contains(out, "\nverified ") {
+		w.T.Fatalf("query = %d, want a whole verified result\n%s%s", code, out, errs)
 	}
 }

@@ -1,11 +1,10 @@
 //go:build e2e
 
-package e2e
+package update
 
 import (
 	"encoding/json"
 	"fmt"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -13,90 +12,45 @@ import (
 	"time"
 
 	"statnet/chain/fsm"
+	"statnet/test/harness"
 	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/program"
-	"statnet/test/testkit"
 )
-
-// Builds whose clusters every later one takes over.
-const (
-	firstRelease     = "25a2644"  // protocol version 1
-	lastOfBefore     = "c94b860"  // protocol version 4: the last build before protocol version 5
-	protocol5Release = "fa279e18" // protocol version 5
-	protocol6Release = "c37d8ccb" // protocol version 6
-	protocol7Release = "d0e2723e" // protocol version 7
-	backupRelease    = "d9791532" // protocol version 7, with a ward's backup and the watches
-
-	// Only a long run updates from the other releases, so a new release does not make CI longer.
-	newestRelease = backupRelease
-)
-
-// released builds a commit out of the repository's history.
-func released(t *testing.T, commit string) string {
-	t.Helper()
-	dir := t.TempDir()
-	archive := filepath.Join(dir, "source.tar")
-	git := exec.CommandContext(t.Context(), testkit.NeedProgram(t, "git"), "-C", "../..", "archive", "--output", archive, commit)
-	if out, err := git.CombinedOutput(); err != nil {
-		testkit.Unavailable(t, "the history has no commit %s: %v\n%s", commit, err, out)
-	}
-	if out, err := exec.CommandContext(t.Context(), "tar", "-x", "-f", archive, "-C", dir).CombinedOutput(); err != nil {
-		t.Fatalf("unpack %s: %v\n%s", commit, err, out)
-	}
-	old := filepath.Join(dir, "statnet-"+commit)
-	if err := program.Build(".", dir, old); err != nil {
-		t.Fatalf("%s: %v", commit, err)
-	}
-	return old
-}
-
-// replace starts nodes again with another build.
-func (c *cluster) replace(build string, nodes ...string) {
-	c.t.Helper()
-	c.fleet.Binary = build
-	for _, n := range nodes {
-		c.fleet.Stop(n)
-		c.start(n)
-	}
-}
 
 // TestRollingUpdate upgrades a cluster, machine by machine and while queries run, from the last build
 // before ledger protocol version 5 to this build. This build's queries are answered once the ledger
 // has upgraded itself to version 5 and then to the newest version.
 func TestRollingUpdate(t *testing.T) {
-	rollingUpdate(t, lastOfBefore, updateFromProtocol4, "gw-1", "gw-2", "s1", "s2", "s3", "v4", "v3", "v2", "v1")
+	rollingUpdate(t, harness.Protocol4Release, updateFromProtocol4, "gw-1", "gw-2", "s1", "s2", "s3", "v4", "v3", "v2", "v1")
 }
 
 // TestRollingUpdateOfTheFirst is the same of the first release, in the other order.
 func TestRollingUpdateOfTheFirst(t *testing.T) {
-	rollingUpdate(t, firstRelease, updateFromProtocol4, "v1", "v2", "v3", "v4", "s1", "s2", "s3", "gw-1", "gw-2")
+	rollingUpdate(t, harness.FirstRelease, updateFromProtocol4, "v1", "v2", "v3", "v4", "s1", "s2", "s3", "gw-1", "gw-2")
 }
 
 // rollingUpdate starts clusters of a released build, without and with proofs, and has update take each
 // to this build.
 func rollingUpdate(t *testing.T, commit string, update func(*testing.T, *rolling), nodes ...string) {
-	if commit != newestRelease {
+	if commit != harness.NewestRelease {
 		level.SkipUnlessLong(t, "builds an older release, whose files test/released opens")
 	}
-	if !level.Long {
-		t.Parallel()
-	}
-	old := released(t, commit)
+	old := harness.Released(t, commit)
 	t.Run("without proofs", func(t *testing.T) {
-		c := deployAs(t, old, "--gateways", "2", "--servers", "3", "--verifiers", "4", "--patients", "6")
+		c := harness.DeployAs(t, old, "--gateways", "2", "--servers", "3", "--verifiers", "4", "--patients", "6")
 		update(t, beginUpdate(old, c, "20s", nodes...))
 	})
 	t.Run("with proofs", func(t *testing.T) {
 		level.SkipUnlessLong(t, "five minutes")
 		t.Setenv("STATNET_ZK_CACHE", t.TempDir()) // for keys of that build
-		c := newCluster(t, filepath.Join(t.TempDir(), "ward"), old)
-		if out, errs, code := program.Run(15*time.Minute, old, "demo", "--keep", c.dir, "--proofs"); code != 0 { // it makes keys
+		c := harness.NewCluster(t, filepath.Join(t.TempDir(), "ward"), old)
+		if out, errs, code := program.Run(15*time.Minute, old, "demo", "--keep", c.Dir, "--proofs"); code != 0 { // it makes keys
 			t.Fatalf("demo = %d\n%s%s", code, out, errs)
 		}
 		// The demo has three verifiers, and all must sign.
 		update(t, beginUpdate(old, c, "90s", slices.DeleteFunc(append(slices.Clone(nodes), "gw-3"), func(n string) bool { return n == "v4" })...))
-		if commit == firstRelease {
+		if commit == harness.FirstRelease {
 			rhythm(t, c)
 		}
 	})
@@ -104,16 +58,16 @@ func rollingUpdate(t *testing.T, commit string, update func(*testing.T, *rolling
 
 // rhythm gives a cluster proving keys that cover rhythm, and waits for the first epoch that is
 // committed with them. Queries about earlier epochs must still be answered.
-func rhythm(t *testing.T, c *cluster) {
+func rhythm(t *testing.T, c *harness.Cluster) {
 	burden := func() (out, errs string, code int) {
-		return run(t, "query", "--config", c.file("dr-a"), "--output", "json", "--timeout", "60s", "--stat", "burden", "--window", "24h")
+		return harness.Run(t, "query", "--config", c.File("dr-a"), "--output", "json", "--timeout", "60s", "--stat", "burden", "--window", "24h")
 	}
 	if _, errs, code := burden(); code == 0 || !strings.Contains(errs, "ceremony run") {
 		t.Errorf("burden with the first release's keys = %d\n%s", code, errs)
 	}
 	keys := filepath.Join(t.TempDir(), "keys")
-	succeeds(t, "ceremony", "insecure", keys)
-	succeeds(t, "ceremony", "run", keys, "--config", c.file("op-1"))
+	harness.Succeeds(t, "ceremony", "insecure", keys)
+	harness.Succeeds(t, "ceremony", "run", keys, "--config", c.File("op-1"))
 	for deadline := time.Now().Add(15 * time.Minute); ; time.Sleep(10 * time.Second) {
 		out, errs, code := burden()
 		var a struct {
@@ -139,12 +93,13 @@ func rhythm(t *testing.T, c *cluster) {
 
 // rolling is an update of a cluster, machine by machine.
 type rolling struct {
-	*cluster
+	*harness.Cluster
 	old                 string   // build
 	nodes               []string // in the order of the update
 	verifiers, gateways []string // likewise
 	variance            []string // arguments of a query, without its window
 	yesterday           []string // the same, with the window of the first result
+	metrics             []string // addresses of the gateways, see watchGateways
 	asked               *asking
 	results             []olderResult
 	before              [][]byte // the leaves after the last of them
@@ -154,7 +109,7 @@ type rolling struct {
 
 // olderResult is the result of a query of the older build.
 type olderResult struct {
-	answer
+	harness.Answer
 	QueryID string `json:"query_id"`
 	Window  struct{ From, To time.Time }
 	receipt string // file
@@ -162,31 +117,31 @@ type olderResult struct {
 
 // beginUpdate starts the nodes with the older build, and keeps its result about the last day. Every
 // query has the given timeout.
-func beginUpdate(old string, c *cluster, timeout string, nodes ...string) *rolling {
-	u := &rolling{cluster: c, old: old, nodes: nodes}
+func beginUpdate(old string, c *harness.Cluster, timeout string, nodes ...string) *rolling {
+	u := &rolling{Cluster: c, old: old, nodes: nodes}
 	for _, n := range nodes {
-		switch role(n) {
+		switch harness.Role(n) {
 		case "verifier":
 			u.verifiers = append(u.verifiers, n)
 		case "gateway":
 			u.gateways = append(u.gateways, n)
 		}
 	}
-	c.watchGateways(u.gateways)
-	c.start(nodes...)
+	u.watchGateways(u.gateways)
+	c.Start(nodes...)
 	u.variance = []string{"--output", "json", "--timeout", timeout, "--stat", "variance"}
 	day := u.keepResult(append(u.variance, "--window", "24h")...).Window
-	u.yesterday = slices.Concat(u.variance, between(day.From, day.To))
+	u.yesterday = slices.Concat(u.variance, harness.Between(day.From, day.To))
 	return u
 }
 
 // keepResult runs a query with the older build, and keeps its result and receipt.
 func (u *rolling) keepResult(args ...string) olderResult {
-	u.t.Helper()
-	receipt := filepath.Join(u.t.TempDir(), "receipt.tar")
-	r := decode[olderResult](u.t, u.older("dr-a", append([]string{"query", "--receipt", receipt}, args...)...))
+	u.T.Helper()
+	receipt := filepath.Join(u.T.TempDir(), "receipt.tar")
+	r := harness.Decode[olderResult](u.T, u.older("dr-a", append([]string{"query", "--receipt", receipt}, args...)...))
 	if r.receipt = receipt; len(r.Sums) == 0 {
-		u.t.Fatalf("the older build's result has no sums: %+v", r)
+		u.T.Fatalf("the older build's result has no sums: %+v", r)
 	}
 	u.results, u.before = append(u.results, r), u.leaves("v1")
 	return r
@@ -194,10 +149,10 @@ func (u *rolling) keepResult(args ...string) olderResult {
 
 // older runs a command of the older build on a node's machine, and requires exit code 0.
 func (u *rolling) older(node string, args ...string) (stdout string) {
-	u.t.Helper()
-	out, errs, code := runAs(u.t, u.old, append(args, "--config", u.file(node))...)
+	u.T.Helper()
+	out, errs, code := harness.RunAs(u.T, u.old, append(args, "--config", u.File(node))...)
 	if code != 0 {
-		u.t.Fatalf("statnet %s of the older build = %d\n%s%s", strings.Join(args, " "), code, out, errs)
+		u.T.Fatalf("statnet %s of the older build = %d\n%s%s", strings.Join(args, " "), code, out, errs)
 	}
 	return out
 }
@@ -213,16 +168,16 @@ func (u *rolling) repeatQuery(code int) {
 func updateFromProtocol4(t *testing.T, u *rolling) {
 	u.repeatQuery(0)
 	for _, n := range u.nodes {
-		if role(n) == "verifier" {
+		if harness.Role(n) == "verifier" {
 			u.verifier(n)
 		} else {
-			u.replace(binary, n)
+			u.Replace(harness.Binary, n)
 			u.record(u.gateways...)
 		}
 	}
 	if u.dead != "" {
 		u.says(fmt.Sprintf("rules %d begin when all 4 verifiers know them; no answer: %s", fsm.Version, u.dead), "status")
-		u.replace(binary, u.dead)
+		u.Replace(harness.Binary, u.dead)
 	}
 	u.finish(t, "install the newer statnet again")
 }
@@ -233,11 +188,11 @@ func (u *rolling) checkUpdated(t *testing.T) {
 	u.says(fmt.Sprintf(" %d, up to date", fsm.Version), "status")
 	u.sameLedger(u.before, u.verifiers)
 	for _, r := range u.results {
-		if out, errs, code := run(t, "ledger", "verify", r.receipt, "--config", u.file("op-1")); code != 0 || !strings.HasSuffix(out, "OK\n") {
+		if out, errs, code := harness.Run(t, "ledger", "verify", r.receipt, "--config", u.File("op-1")); code != 0 || !strings.HasSuffix(out, "OK\n") {
 			t.Errorf("the older build's receipt = %d\n%s%s", code, out, errs)
 		}
-		out, _ := succeeds(t, "report", r.QueryID, "--config", u.file("dr-a"), "--output", "json")
-		must.Equal(t, decode[answer](t, out).Sums, r.Sums)
+		out, _ := harness.Succeeds(t, "report", r.QueryID, "--config", u.File("dr-a"), "--output", "json")
+		must.Equal(t, harness.Decode[harness.Answer](t, out).Sums, r.Sums)
 	}
 }
 
@@ -247,7 +202,7 @@ func (u *rolling) finish(t *testing.T, putBack string) {
 	u.asked.again(t)
 	u.checkUpdated(t)
 	u.olderBuilds(putBack)
-	u.replace(binary, u.nodes...)
+	u.Replace(harness.Binary, u.nodes...)
 	u.record(u.gateways...)
 	u.asked.again(t)
 	u.asked.stop()
@@ -258,15 +213,15 @@ func (u *rolling) finish(t *testing.T, putBack string) {
 // heartbeats are recorded, and a rollback to the older build works. A dead verifier does not delay the
 // upgrade to protocol version 5.
 func (u *rolling) verifier(n string) {
-	u.t.Helper()
+	u.T.Helper()
 	if u.new++; u.new == 3 && len(u.verifiers) == 4 {
 		u.dead = u.verifiers[3]
-		u.kill(u.dead)
+		u.Kill(u.dead)
 	}
 	if n == u.dead {
 		return
 	}
-	u.replace(binary, n)
+	u.Replace(harness.Binary, n)
 	if u.new >= 3 {
 		return
 	}
@@ -276,19 +231,19 @@ func (u *rolling) verifier(n string) {
 	}
 	u.says("the network is being updated: ", "query", u.yesterday...)
 	u.record(u.gateways...)
-	if len(u.verifiers) == 4 && role(u.nodes[0]) == "verifier" { // servers and gateways of this build wait for protocol version 5
-		u.replace(u.old, n)
+	if len(u.verifiers) == 4 && harness.Role(u.nodes[0]) == "verifier" { // servers and gateways of this build wait for protocol version 5
+		u.Replace(u.old, n)
 		u.answersOlder()
-		u.replace(binary, n)
+		u.Replace(harness.Binary, n)
 	}
 }
 
 // answersOlder waits until a querier of the older build gets an answer.
 func (u *rolling) answersOlder() {
-	u.t.Helper()
-	args := append([]string{"query", "--config", u.file("dr-a"), "--data-dir", u.t.TempDir()}, u.yesterday...)
-	u.waitFor(func() error {
-		if _, errs, code := runAs(u.t, u.old, args...); code != 0 {
+	u.T.Helper()
+	args := append([]string{"query", "--config", u.File("dr-a"), "--data-dir", u.T.TempDir()}, u.yesterday...)
+	u.WaitFor(func() error {
+		if _, errs, code := harness.RunAs(u.T, u.old, args...); code != 0 {
 			return fmt.Errorf("the older build does not take over again: %d\n%s", code, errs)
 		}
 		return nil
@@ -297,25 +252,25 @@ func (u *rolling) answersOlder() {
 
 // olderBuilds checks that a querier and a verifier of the older build name the remedy.
 func (u *rolling) olderBuilds(putBack string) {
-	u.t.Helper()
+	u.T.Helper()
 	cause := "this machine runs an older build; install the newest statnet on it"
-	if strings.HasSuffix(u.old, firstRelease) { // its querier does not print a verifier's reason
+	if strings.HasSuffix(u.old, harness.FirstRelease) { // its querier does not print a verifier's reason
 		cause = "the ledger is not available"
 	}
 	u.olderQuerierHears(cause)
-	u.kill("v1")
-	if _, errs, _ := program.Run(30*time.Second, u.old, "verifier", "--config", u.file("v1")); !strings.Contains(errs, putBack) {
-		u.t.Errorf("the older build in a directory of the newest rules says\n%s", errs)
+	u.Kill("v1")
+	if _, errs, _ := program.Run(30*time.Second, u.old, "verifier", "--config", u.File("v1")); !strings.Contains(errs, putBack) {
+		u.T.Errorf("the older build in a directory of the newest rules says\n%s", errs)
 	}
-	u.replace(binary, "v1")
+	u.Replace(harness.Binary, "v1")
 }
 
 // olderQuerierHears checks that a query of the older build ends with exit code 7 and names a cause.
 func (u *rolling) olderQuerierHears(cause string) {
-	u.t.Helper()
-	out, errs, code := runAs(u.t, u.old, append([]string{"query", "--config", u.file("dr-a"), "--data-dir", u.t.TempDir()}, u.yesterday...)...)
+	u.T.Helper()
+	out, errs, code := harness.RunAs(u.T, u.old, append([]string{"query", "--config", u.File("dr-a"), "--data-dir", u.T.TempDir()}, u.yesterday...)...)
 	if code != 7 || out != "" || !strings.Contains(errs, cause) {
-		u.t.Errorf("query of the older build = %d, want 7 and %q\n%s%s", code, cause, out, errs)
+		u.T.Errorf("query of the older build = %d, want 7 and %q\n%s%s", code, cause, out, errs)
 	}
-	u.t.Logf("the older querier says\n%s", errs)
+	u.T.Logf("the older querier says\n%s", errs)
 }

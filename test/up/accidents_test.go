@@ -1,6 +1,6 @@
 //go:build e2e && linux
 
-package e2e
+package up
 
 import (
 	"bytes"
@@ -16,6 +16,7 @@ import (
 
 	"statnet/config"
 	"statnet/roles/node/provision"
+	"statnet/test/harness"
 	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/wire"
@@ -32,7 +33,7 @@ func shifted(t *testing.T, ahead time.Duration) string {
 	}
 	const secondsFrom1885 = 2682288000
 	encode := func(seconds uint32) []byte { return bin.LittleEndian.AppendUint32(nil, seconds) }
-	code := testkit.Read(t, binary)
+	code := testkit.Read(t, harness.Binary)
 	if n := bytes.Count(code, encode(secondsFrom1885)); n != 1 {
 		t.Fatalf("the program has the constant %d times, want once", n)
 	}
@@ -43,12 +44,12 @@ func shifted(t *testing.T, ahead time.Duration) string {
 
 // describe writes ward.yaml for a ward without proofs on a host.
 func (w *homeWard) describe(host string) string {
-	return testkit.Write(w.t, filepath.Join(w.home, "ward.yaml"), fmt.Sprintf("version: 1\nname: home.example\nhost: %s\nproofs: manual\nqueriers: [{id: dr-a}]\n", host))
+	return testkit.Write(w.T, filepath.Join(w.home, "ward.yaml"), fmt.Sprintf("version: 1\nname: home.example\nhost: %s\nproofs: manual\nqueriers: [{id: dr-a}]\n", host))
 }
 
 // officer returns the flags that sign a change with the key that up has left in the ward's folder.
 func (w *homeWard) officer() []string {
-	return []string{"--yes", "--officer-key", filepath.Join(w.dir, "officers", "dpo-1.key")}
+	return []string{"--yes", "--officer-key", filepath.Join(w.Dir, "officers", "dpo-1.key")}
 }
 
 // startWardWithGateway creates a ward with one gateway, and returns a window with its sums.
@@ -56,25 +57,25 @@ func startWardWithGateway(t *testing.T) (w *homeWard, window []string, sums map[
 	w = newHomeWard(t)
 	w.describe("127.0.0.1")
 	w.up("--base-port", fmt.Sprint(w.base))
-	window, _ = latest(30 * time.Minute)
-	w.join(binary, w.officer())
+	window, _ = harness.Latest(30 * time.Minute)
+	w.join(harness.Binary, w.officer())
 	return w, window, w.sums(t, window).Sums
 }
 
 // reboot stops the computer, and starts it with a build.
 func (w *homeWard) reboot(build string, flags ...string) string {
-	w.t.Helper()
-	w.fleet.Stop(w.process())
-	w.fleet.Binary = build
-	defer func() { w.fleet.Binary = binary }()
+	w.T.Helper()
+	w.Fleet.Stop(w.process())
+	w.Fleet.Binary = build
+	defer func() { w.Fleet.Binary = harness.Binary }()
 	return w.up(flags...)
 }
 
 // awaitStatusText waits until the operator's status, run with a build, has that exit code and text.
 func (w *homeWard) awaitStatusText(build string, want int, text string) {
-	w.t.Helper()
-	w.waitFor(func() error {
-		if out, errs, code := runAs(w.t, build, "status", "--config", w.file("op-1")); code != want || !strings.Contains(out+errs, text) {
+	w.T.Helper()
+	w.WaitFor(func() error {
+		if out, errs, code := harness.RunAs(w.T, build, "status", "--config", w.File("op-1")); code != want || !strings.Contains(out+errs, text) {
 			return fmt.Errorf("status = %d, want %d and %q\n%s%s", code, want, text, out, errs)
 		}
 		return nil
@@ -84,7 +85,7 @@ func (w *homeWard) awaitStatusText(build string, want int, text string) {
 // exported returns the heartbeats of p-0001 in a folder of a new export.
 func (w *homeWard) exported(t *testing.T, folder string) []string {
 	dir := filepath.Join(t.TempDir(), "export")
-	succeeds(t, "patient", "export", "p-0001", "--dir", dir, "--config", w.file("gw-1"))
+	harness.Succeeds(t, "patient", "export", "p-0001", "--dir", dir, "--config", w.File("gw-1"))
 	return readBeats(t, dir, folder)
 }
 
@@ -105,16 +106,16 @@ func TestAWardSurvivesWrongClocks(t *testing.T) {
 	ahead := shifted(t, 100*oneDay)
 	w.reboot(ahead)
 	w.says(wire.HealthClockJumped)
-	w.awaitStatusText(binary, 7, "--time-is-right")
-	ends(t, 7, wire.HealthClockJumped, "query", "--stat", "variance", "--window", "1h", "--timeout", "10s", "--config", w.file("dr-a"))
-	w.reboot(binary)
+	w.awaitStatusText(harness.Binary, 7, "--time-is-right")
+	harness.Ends(t, 7, wire.HealthClockJumped, "query", "--stat", "variance", "--window", "1h", "--timeout", "10s", "--config", w.File("dr-a"))
+	w.reboot(harness.Binary)
 	must.Equal(t, w.sums(t, window).Sums, want)
 
-	w.replace(shifted(t, oneDay), "gw-1")
-	w.waitFor(func() error { return w.checkNewestBeat(t, oneDay) })
-	w.replace(binary, "gw-1")
-	w.waitFor(func() error { return w.checkNewestBeat(t, 0) })
-	w.awaitStatusText(binary, 0, "healthy")
+	w.Replace(shifted(t, oneDay), "gw-1")
+	w.WaitFor(func() error { return w.checkNewestBeat(t, oneDay) })
+	w.Replace(harness.Binary, "gw-1")
+	w.WaitFor(func() error { return w.checkNewestBeat(t, 0) })
+	w.awaitStatusText(harness.Binary, 0, "healthy")
 	must.Equal(t, w.sums(t, window).Sums, want)
 	if kept, aside := len(w.exported(t, "heartbeats")), len(w.exported(t, "misdated/heartbeats")); aside == 0 || kept+aside <= beats {
 		t.Errorf("%d heartbeats are in place and %d set aside, want the former %d and more", kept, aside, beats)
@@ -124,7 +125,7 @@ func TestAWardSurvivesWrongClocks(t *testing.T) {
 // checkNewestBeat returns an error unless the gateway's newest heartbeat is dated about that far ahead.
 func (w *homeWard) checkNewestBeat(t *testing.T, ahead time.Duration) error {
 	dir := filepath.Join(t.TempDir(), "export")
-	if out, errs, code := run(t, "patient", "export", "p-0001", "--dir", dir, "--config", w.file("gw-1")); code != 0 { // it may be restarting
+	if out, errs, code := harness.Run(t, "patient", "export", "p-0001", "--dir", dir, "--config", w.File("gw-1")); code != 0 { // it may be restarting
 		return fmt.Errorf("export = %d\n%s%s", code, out, errs)
 	}
 	rows := readBeats(t, dir, "heartbeats")
@@ -142,29 +143,29 @@ func TestAWardThatWasOffStartsAgain(t *testing.T) {
 	w.describe("127.0.0.1")
 	w.createWithInit()
 	w.up()
-	w.enrolAs(binary, "dr-b", w.operate("token", "create", "--role", "querier", "--id", "dr-b"))
+	w.enrolAs(harness.Binary, "dr-b", w.operate("token", "create", "--role", "querier", "--id", "dr-b"))
 	w.operate("roster", "approve", "dr-b", "--yes")
-	w.join(binary, w.officer())
-	window, _ := latest(30 * time.Minute)
+	w.join(harness.Binary, w.officer())
+	window, _ := harness.Latest(30 * time.Minute)
 	w.sums(t, window)
 	receipt := filepath.Join(t.TempDir(), "receipt.tar")
-	succeeds(t, "query", "--stat", "mean", "--window", "30m", "--receipt", receipt, "--config", w.file("dr-a"))
+	harness.Succeeds(t, "query", "--stat", "mean", "--window", "30m", "--receipt", receipt, "--config", w.File("dr-a"))
 	doctor := filepath.Join(t.TempDir(), "dr-b")
-	must.OK(t, os.Rename(filepath.Join(w.dir, "dr-b"), doctor)) // up renews only what is on its computer
+	must.OK(t, os.Rename(filepath.Join(w.Dir, "dr-b"), doctor)) // up renews only what is on its computer
 	gateway := filepath.Join(t.TempDir(), "gw-1")
-	w.fleet.Stop("gw-1")
-	must.OK(t, os.Rename(filepath.Join(w.dir, "gw-1"), gateway))
+	w.Fleet.Stop("gw-1")
+	must.OK(t, os.Rename(filepath.Join(w.Dir, "gw-1"), gateway))
 	as := func(build, dir string, want int, says string, args ...string) {
 		t.Helper()
-		out, errs, code := runAs(t, build, append(args, "--config", filepath.Join(dir, "node.yaml"))...)
+		out, errs, code := harness.RunAs(t, build, append(args, "--config", filepath.Join(dir, "node.yaml"))...)
 		if code != want || !strings.Contains(out+errs, says) {
 			t.Fatalf("%v = %d, want %d and %q\n%s%s", args, code, want, says, out, errs)
 		}
 	}
 	startGateway := func(build string) {
-		w.fleet.Stop("gw-1")
-		w.fleet.Binary = build
-		must.OK(t, w.fleet.Spawn("gw-1", "gateway", "--config", filepath.Join(gateway, "node.yaml")))
+		w.Fleet.Stop("gw-1")
+		w.Fleet.Binary = build
+		must.OK(t, w.Fleet.Spawn("gw-1", "gateway", "--config", filepath.Join(gateway, "node.yaml")))
 	}
 
 	day300 := shifted(t, 300*oneDay)
@@ -189,28 +190,28 @@ func TestAWardThatWasOffStartsAgain(t *testing.T) {
 		}
 	}
 	w.awaitStatusText(day800, 7, "cause: gateway/gw-1 not attached")
-	token, _, _ := runAs(t, day800, "token", "create", "--id", "gw-1", "--config", w.file("op-1"))
+	token, _, _ := harness.RunAs(t, day800, "token", "create", "--id", "gw-1", "--config", w.File("op-1"))
 	as(day800, gateway, 0, "", "enroll", strings.TrimSpace(token), "--again")
 	w.awaitStatusText(day800, 0, "healthy")
 }
 
 // createWithInit creates the ward of ward.yaml as up would, but with certificates of a year and without listening on its host.
 func (w *homeWard) createWithInit() {
-	w.t.Helper()
-	text := string(testkit.Read(w.t, w.home, "ward.yaml"))
-	testkit.Write(w.t, filepath.Join(w.home, "ward.original.yaml"), text)
+	w.T.Helper()
+	text := string(testkit.Read(w.T, w.home, "ward.yaml"))
+	testkit.Write(w.T, filepath.Join(w.home, "ward.original.yaml"), text)
 	described, err := config.ParseWard("ward.yaml", []byte(text))
-	must.OK(w.t, err)
+	must.OK(w.T, err)
 	described.MovePorts(w.base)
-	_, err = provision.Write(w.dir, provision.Spec{Ward: described, Validity: 365 * oneDay})
-	must.OK(w.t, err)
+	_, err = provision.Write(w.Dir, provision.Spec{Ward: described, Validity: 365 * oneDay})
+	must.OK(w.T, err)
 }
 
 // logs waits until a process has logged a text.
 func (w *homeWard) logs(process, text string) {
-	w.t.Helper()
-	w.waitFor(func() error {
-		if log := string(testkit.Read(w.t, w.home, process+".log")); !strings.Contains(log, text) {
+	w.T.Helper()
+	w.WaitFor(func() error {
+		if log := string(testkit.Read(w.T, w.home, process+".log")); !strings.Contains(log, text) {
 			return fmt.Errorf("%s does not log %q:\n%s", process, text, log)
 		}
 		return nil
@@ -220,22 +221,22 @@ func (w *homeWard) logs(process, text string) {
 // TestAnOldImageIsNotHealthy puts back a copy of the computer's disk from before a query.
 func TestAnOldImageIsNotHealthy(t *testing.T) {
 	w, window, _ := startWardWithGateway(t)
-	w.fleet.Stop(w.process())
+	w.Fleet.Stop(w.process())
 	image := t.TempDir()
 	verifiers := []string{"v1", "v2", "v3", "v4"}
 	for _, id := range verifiers {
-		must.OK(t, exec.CommandContext(t.Context(), "cp", "-a", filepath.Join(w.dir, id), image).Run())
+		must.OK(t, exec.CommandContext(t.Context(), "cp", "-a", filepath.Join(w.Dir, id), image).Run())
 	}
 	w.up()
 	w.sums(t, window)
-	w.fleet.Stop(w.process())
+	w.Fleet.Stop(w.process())
 	for _, id := range verifiers {
-		must.OK(t, os.RemoveAll(filepath.Join(w.dir, id)))
-		must.OK(t, os.Rename(filepath.Join(image, id), filepath.Join(w.dir, id)))
+		must.OK(t, os.RemoveAll(filepath.Join(w.Dir, id)))
+		must.OK(t, os.Rename(filepath.Join(image, id), filepath.Join(w.Dir, id)))
 	}
 	w.runs++
-	must.OK(t, w.fleet.Spawn(w.process(), "up", "--dir", w.home))
-	w.awaitStatusText(binary, 7, wire.HealthOldCopy)
+	must.OK(t, w.Fleet.Spawn(w.process(), "up", "--dir", w.home))
+	w.awaitStatusText(harness.Binary, 7, wire.HealthOldCopy)
 }
 
 // TestAWardFollowsItsComputer starts at another address than that of cluster.yaml, where nothing ever listens, and enrols a
@@ -248,15 +249,15 @@ func TestAWardFollowsItsComputer(t *testing.T) {
 	if out := w.up(); !strings.Contains(out, `ward_host: "127.0.0.1"`) || strings.Contains(out, "differs") {
 		t.Errorf("up at a new address:\n%s", out)
 	}
-	window, _ := latest(30 * time.Minute)
-	w.join(binary, w.officer())
+	window, _ := harness.Latest(30 * time.Minute)
+	w.join(harness.Binary, w.officer())
 	w.sums(t, window)
-	succeeds(t, "doctor", "--config", w.file("gw-1"))
+	harness.Succeeds(t, "doctor", "--config", w.File("gw-1"))
 
-	move := []string{"roster", "propose", "--out", filepath.Join(t.TempDir(), "move.json"), "--config", w.file("op-1")}
+	move := []string{"roster", "propose", "--out", filepath.Join(t.TempDir(), "move.json"), "--config", w.File("op-1")}
 	for i := 1; i <= 4; i++ {
 		move = append(move, "--move", fmt.Sprintf("verifier/v%d=%s,%s", i, w.address(100+i), w.address(200+i)))
 	}
-	ends(t, 2, "no verifier would remain", move...)
-	succeeds(t, move[:len(move)-2]...)
+	harness.Ends(t, 2, "no verifier would remain", move...)
+	harness.Succeeds(t, move[:len(move)-2]...)
 }

@@ -1,6 +1,6 @@
 //go:build e2e && linux
 
-package e2e
+package up
 
 import (
 	"context"
@@ -24,6 +24,7 @@ import (
 	"statnet/roles/node/backup"
 	"statnet/roles/node/provision"
 	"statnet/test/fsmtest"
+	"statnet/test/harness"
 	"statnet/test/must"
 	"statnet/test/oldward"
 	"statnet/test/testkit"
@@ -71,18 +72,18 @@ func saveOldWard(t *testing.T, base, days, away int) *oldBackup {
 // createOldWard writes a ward's folder as up did at an earlier time, but with the keys with which package fsmtest signs.
 func createOldWard(t *testing.T, home string, base int, at time.Time, proofs provision.Proofs) *provision.Written {
 	text := "version: 1\nname: home.example\nhost: 127.0.0.1\nqueriers: [{id: dr-a}, {id: dr-b}]\nofficers: [{id: dpo-1}]\ngateways:\n"
-	const gateways = 5
+	const beds, gateways = 30, 5
 	for g := range gateways {
 		var patients []string
 		for i := g; i < beds; i += gateways {
-			patients = append(patients, patientID(i))
+			patients = append(patients, harness.PatientID(i))
 		}
 		text += fmt.Sprintf("  - {id: gw-%d, patients: [%s]}\n", g+1, strings.Join(patients, ", "))
 	}
 	described, err := config.ReadWard(testkit.Write(t, filepath.Join(home, "ward.original.yaml"), text))
 	must.OK(t, err)
 	described.MovePorts(base)
-	files, err := provision.Write(filepath.Join(home, "cluster"), provision.Spec{Ward: described, Proofs: proofs, Now: at, Validity: 3650 * oneDay, Adjust: useTestKeys})
+	files, err := provision.Write(filepath.Join(home, "cluster"), provision.Spec{Ward: described, Proofs: proofs, Now: at, Validity: 3650 * oneDay, Adjust: oldward.UseTestKeys})
 	must.OK(t, err)
 
 	files.Genesis, err = record.Seal("", fsmtest.Signer("operator/op-1"), fsm.Genesis(files.Cluster, uint64(at.UnixMilli())))

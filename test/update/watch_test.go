@@ -1,6 +1,6 @@
 //go:build e2e
 
-package e2e
+package update
 
 import (
 	"bytes"
@@ -21,16 +21,17 @@ import (
 	"statnet/config"
 	"statnet/roles/node"
 	"statnet/roles/node/clock"
+	"statnet/test/harness"
 	"statnet/test/must"
 	"statnet/test/program"
 	"statnet/test/testkit"
 )
 
 // says repeats a command until its output has a text.
-func (c *cluster) says(text, command string, args ...string) {
-	c.t.Helper()
-	c.waitFor(func() error {
-		if out, errs, code := run(c.t, append([]string{command, "--config", c.file("dr-a")}, args...)...); !strings.Contains(out+errs, text) {
+func (u *rolling) says(text, command string, args ...string) {
+	u.T.Helper()
+	u.WaitFor(func() error {
+		if out, errs, code := harness.Run(u.T, append([]string{command, "--config", u.File("dr-a")}, args...)...); !strings.Contains(out+errs, text) {
 			return fmt.Errorf("%s = %d, want %q\n%s%s", command, code, text, out, errs)
 		}
 		return nil
@@ -38,24 +39,24 @@ func (c *cluster) says(text, command string, args ...string) {
 }
 
 // watchGateways has gateways write every second and show how much.
-func (c *cluster) watchGateways(gateways []string) {
-	c.t.Helper()
+func (u *rolling) watchGateways(gateways []string) {
+	u.T.Helper()
 	for _, gw := range gateways {
-		address := testkit.Address(c.t)
-		data := testkit.Read(c.t, c.file(gw))
+		address := testkit.Address(u.T)
+		data := testkit.Read(u.T, u.File(gw))
 		data = regexp.MustCompile(`(?m)^(flush_interval|metrics):.*\n`).ReplaceAll(data, nil)
 		data = append(data, "\nflush_interval: 1s\nmetrics: "+address+"\n"...)
-		testkit.Write(c.t, c.file(gw), data)
-		c.figures = append(c.figures, address)
+		testkit.Write(u.T, u.File(gw), data)
+		u.metrics = append(u.metrics, address)
 	}
 }
 
 // record waits until every gateway has written more heartbeats.
-func (c *cluster) record(gateways ...string) {
-	c.t.Helper()
+func (u *rolling) record(gateways ...string) {
+	u.T.Helper()
 	for i, gw := range gateways {
 		stored := func() string {
-			resp, err := http.Get("http://" + c.figures[i] + "/metrics")
+			resp, err := http.Get("http://" + u.metrics[i] + "/metrics")
 			if err != nil {
 				return ""
 			}
@@ -64,7 +65,7 @@ func (c *cluster) record(gateways ...string) {
 			return string(regexp.MustCompile(`beats_stored_total(\{.*\})? \d+`).Find(text))
 		}
 		was := ""
-		testkit.Eventually(c.t, "new heartbeats of "+gw, func() bool {
+		testkit.Eventually(u.T, "new heartbeats of "+gw, func() bool {
 			now := stored()
 			was = cmp.Or(was, now)
 			return now != "" && now != was
@@ -73,20 +74,20 @@ func (c *cluster) record(gateways ...string) {
 }
 
 // leaves are the records that a verifier shows.
-func (c *cluster) leaves(verifier string) (all [][]byte) {
-	c.t.Helper()
-	cfg, err := config.ReadNode(c.file("dr-a"))
-	must.OK(c.t, err)
+func (u *rolling) leaves(verifier string) (all [][]byte) {
+	u.T.Helper()
+	cfg, err := config.ReadNode(u.File("dr-a"))
+	must.OK(u.T, err)
 	cluster, err := config.ReadCluster(cfg.Cluster)
-	must.OK(c.t, err)
-	genesis := testkit.Read(c.t, cfg.Genesis)
+	must.OK(u.T, err)
+	genesis := testkit.Read(u.T, cfg.Genesis)
 	n, err := node.Open(cfg, cluster, genesis, slog.New(slog.DiscardHandler))
-	must.OK(c.t, err)
+	must.OK(u.T, err)
 	defer n.Close()
 	for {
-		more, err := n.Verifier(verifier).Entries(c.t.Context(), uint64(len(all)), 500)
+		more, err := n.Verifier(verifier).Entries(u.T.Context(), uint64(len(all)), 500)
 		if err != nil {
-			c.t.Fatalf("records of %s: %v", verifier, err)
+			u.T.Fatalf("records of %s: %v", verifier, err)
 		}
 		if len(more) == 0 {
 			return all
@@ -96,18 +97,18 @@ func (c *cluster) leaves(verifier string) (all [][]byte) {
 }
 
 // sameLedger: all verifiers have the same records, and those of before are among them.
-func (c *cluster) sameLedger(before [][]byte, verifiers []string) {
-	c.t.Helper()
+func (u *rolling) sameLedger(before [][]byte, verifiers []string) {
+	u.T.Helper()
 	all := before
 	for _, v := range verifiers {
-		now := c.leaves(v)
+		now := u.leaves(v)
 		for i := range min(len(now), len(all)) { // one may be a moment behind
 			if !bytes.Equal(now[i], all[i]) {
-				c.t.Fatalf("%s has another record at %d", v, i)
+				u.T.Fatalf("%s has another record at %d", v, i)
 			}
 		}
 		if len(now) < len(before) {
-			c.t.Fatalf("%s has %d records, there were %d", v, len(now), len(before))
+			u.T.Fatalf("%s has %d records, there were %d", v, len(now), len(before))
 		}
 		if len(now) > len(all) {
 			all = now
@@ -124,19 +125,19 @@ type asking struct {
 
 // askAlways asks until stop. It counts the results that have the given exit code and include every
 // gateway, and each of them must have the wanted sums.
-func (c *cluster) askAlways(exit int, want string, args ...string) *asking {
+func (u *rolling) askAlways(exit int, want string, args ...string) *asking {
 	a := &asking{}
-	args = append([]string{"query", "--config", c.file("dr-a"), "--data-dir", filepath.Join(c.t.TempDir(), "asking")}, args...)
-	a.stop = testkit.Run(c.t, func(ctx context.Context) error {
+	args = append([]string{"query", "--config", u.File("dr-a"), "--data-dir", filepath.Join(u.T.TempDir(), "asking")}, args...)
+	a.stop = testkit.Run(u.T, func(ctx context.Context) error {
 		for last := time.Now(); clock.Sleep(ctx, 500*time.Millisecond); {
-			out, _, code := program.Run(patient, binary, args...)
-			var got answer
+			out, _, code := program.Run(harness.Patience, harness.Binary, args...)
+			var got harness.Answer
 			err := json.Unmarshal([]byte(out), &got)
 			if code != exit || got.Gateways.Included < got.Gateways.Asked {
 				continue
 			}
 			if err != nil || fmt.Sprint(got.Sums) != want {
-				c.t.Errorf("sums = %v, %v; want %s", got.Sums, err, want)
+				u.T.Errorf("sums = %v, %v; want %s", got.Sums, err, want)
 			}
 			a.pause, last = max(a.pause, time.Since(last)), time.Now()
 			a.answers.Add(1)
@@ -150,7 +151,7 @@ func (c *cluster) askAlways(exit int, want string, args ...string) *asking {
 func (a *asking) again(t testing.TB) {
 	t.Helper()
 	was := a.answers.Load()
-	for deadline := time.Now().Add(patient); a.answers.Load() < was+2; time.Sleep(200 * time.Millisecond) {
+	for deadline := time.Now().Add(harness.Patience); a.answers.Load() < was+2; time.Sleep(200 * time.Millisecond) {
 		if time.Now().After(deadline) {
 			t.Fatalf("no query is answered; %d were", was)
 		}

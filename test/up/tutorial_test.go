@@ -1,6 +1,6 @@
 //go:build e2e && linux
 
-package e2e
+package up
 
 import (
 	"fmt"
@@ -18,6 +18,7 @@ import (
 	"testing"
 	"time"
 
+	"statnet/test/harness"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -72,7 +73,7 @@ type reader struct {
 
 func (r *reader) command(line string) *exec.Cmd {
 	cmd := exec.CommandContext(testkit.Within(r.t, 10*time.Minute), "sh", "-c", "exec "+line)
-	cmd.Dir, cmd.Env = r.dir, append(os.Environ(), "PATH="+filepath.Dir(binary)+":"+os.Getenv("PATH"))
+	cmd.Dir, cmd.Env = r.dir, append(os.Environ(), "PATH="+filepath.Dir(harness.Binary)+":"+os.Getenv("PATH"))
 	return cmd
 }
 

@@ -1,0 +1,44 @@
+//go:build e2e
+
+package harness
+
+import (
+	"os/exec"
+	"path/filepath"
+	"testing"
+
+	"statnet/test/program"
+	"statnet/test/testkit"
+)
+
+// Builds whose clusters every later one takes over.
+const (
+	FirstRelease     = "25a2644"  // protocol version 1
+	Protocol4Release = "c94b860"  // protocol version 4: the last build before protocol version 5
+	Protocol5Release = "fa279e18" // protocol version 5
+	Protocol6Release = "c37d8ccb" // protocol version 6
+	Protocol7Release = "d0e2723e" // protocol version 7
+	BackupRelease    = "d9791532" // protocol version 7, with a ward's backup and the watches
+
+	// Only a long run updates from the other releases, so a new release does not make CI longer.
+	NewestRelease = BackupRelease
+)
+
+// Released builds a commit out of the repository's history, for a test in a folder directly below test.
+func Released(t *testing.T, commit string) string {
+	t.Helper()
+	dir := t.TempDir()
+	archive := filepath.Join(dir, "source.tar")
+	git := exec.CommandContext(t.Context(), testkit.NeedProgram(t, "git"), "-C", "../..", "archive", "--output", archive, commit)
+	if out, err := git.CombinedOutput(); err != nil {
+		testkit.Unavailable(t, "the history has no commit %s: %v\n%s", commit, err, out)
+	}
+	if out, err := exec.CommandContext(t.Context(), "tar", "-x", "-f", archive, "-C", dir).CombinedOutput(); err != nil {
+		t.Fatalf("unpack %s: %v\n%s", commit, err, out)
+	}
+	old := filepath.Join(dir, "statnet-"+commit)
+	if err := program.Build(".", dir, old); err != nil {
+		t.Fatalf("%s: %v", commit, err)
+	}
+	return old
+}

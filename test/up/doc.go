@@ -1,0 +1,8 @@
+// Package up tests the ward that `statnet up` runs on one computer, with the built binary and one process
+// per node. The tests start a trial, follow the tutorial, run the watches, enrol and replace nodes, and
+// restore the computer and a gateway from their backups. They need Linux and have the build tag e2e, so
+// `make test-all` runs them.
+//
+// A long run adds a trusted setup among running nodes, nodes of the newest release that join a new ward,
+// and a ward with the ledger of a year.
+package up

@@ -1,0 +1,9 @@
+// Package update tests rolling updates. A test builds a release from the repository's history, starts a
+// cluster of it, and installs this build on one machine at a time. Gateways must keep recording, and the
+// ledger, receipts and results of the release must stay valid. The tests have the build tag e2e, so
+// `make test-all` runs them.
+//
+// A normal run updates from the newest release, without proofs. A long run updates from every release, with
+// and without proofs. The updates run one after the other, because an old release needs both cores of a
+// small machine to generate its proving keys in time.
+package update

@@ -1,0 +1,13 @@
+//go:build e2e
+
+package update
+
+import (
+	"os"
+	"testing"
+
+	"statnet/test/harness"
+	"statnet/test/program"
+)
+
+func TestMain(m *testing.M) { os.Exit(program.Main(m, &harness.Binary)) }
