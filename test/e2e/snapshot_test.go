@@ -45,7 +45,7 @@ func TestVerifiersJoinFromASnapshot(t *testing.T) {
 	for _, id := range []string{"v5", "v6", "v7"} {
 		changeRoster(c, verifiers[:3], "--add-verifier", writeVerifier(c, id), "--quorum", "4")
 		c.Start(id)
-		must.Equal(t, logged(t, c, "snapshot restored", id) > 0, true)
+		awaitSnapshot(t, c, id)
 		leaving := verifiers[0]
 		verifiers = append(verifiers[1:], id)
 		changeRoster(c, verifiers, "--remove-verifier", leaving, "--quorum", "3")
@@ -58,6 +58,17 @@ func TestVerifiersJoinFromASnapshot(t *testing.T) {
 	must.Equal(t, logged(t, c, "SAMPLE or key share rejected", verifiers...), 0)
 	must.Equal(t, variance(window).Sums, want.Sums)
 	harness.Succeeds(t, "status", "--config", c.File("op-1"))
+}
+
+// awaitSnapshot waits until a verifier has restored a snapshot. It may report that it is ready before that.
+func awaitSnapshot(t *testing.T, c *harness.Cluster, id string) {
+	t.Helper()
+	c.WaitFor(func() error {
+		if logged(t, c, "snapshot restored", id) == 0 {
+			return fmt.Errorf("%s has restored no snapshot:\n%s", id, testkit.Read(t, c.Log(id)))
+		}
+		return nil
+	})
 }
 
 // buildWithShortRaftLog builds the program with other constants, so that Raft compacts its log every few entries.

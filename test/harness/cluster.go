@@ -27,7 +27,8 @@ type Cluster struct {
 	Dir   string
 	Fleet *fleet.Fleet
 
-	Reading time.Duration // that a wait may take longer, because the nodes read an old ledger
+	// Reading is added to every wait, for nodes that must first read an old ledger or long recordings.
+	Reading time.Duration
 }
 
 // NewCluster is one whose files are in dir, or will be before it is started. Its nodes run a build.
