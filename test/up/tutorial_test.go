@@ -122,11 +122,9 @@ func (r *reader) run(l lesson) error {
 // the page. It moves the ward's ports only if another ward has them.
 func TestTutorial(t *testing.T) {
 	page := string(testkit.Read(t, "../../docs/tutorial.md"))
-	lessons, ports := lessonsOf(t, page), newHomeWard(t)
-	free := ports.base
-	ports.base = 7000
-	if slices.ContainsFunc([]int{1, 2, 3, 101, 102, 103, 104, 201, 202, 203, 204, 301, 302}, ports.isTaken) {
-		lessons[0].commands[0] += fmt.Sprint(" --base-port ", free)
+	lessons := lessonsOf(t, page)
+	if harness.AnyPortTaken(7000, 1, 2, 3, 101, 102, 103, 104, 201, 202, 203, 204, 301, 302) {
+		lessons[0].commands[0] += fmt.Sprint(" --base-port ", newHomeWard(t).base)
 	}
 	r := &reader{t: t, dir: t.TempDir(), stop: map[string]func(){}}
 	defer func() {

@@ -4,10 +4,8 @@ package up
 
 import (
 	"fmt"
-	"net"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -30,7 +28,7 @@ func newHomeWard(t testing.TB) *homeWard {
 	home := t.TempDir()
 	w := &homeWard{Cluster: harness.NewCluster(t, filepath.Join(home, "cluster"), harness.Binary), home: home, base: 8000}
 	w.Fleet.LogDir = home
-	for ; slices.ContainsFunc([]int{1, 2, 3, 4, 101, 102, 103, 104, 105, 201, 202, 203, 204, 205, 301, 302}, w.isTaken); w.base += 10 {
+	for ; harness.AnyPortTaken(w.base, 1, 2, 3, 4, 101, 102, 103, 104, 105, 201, 202, 203, 204, 205, 301, 302); w.base += 10 {
 		if w.base > 9600 { // package fleet uses the ports from 10000
 			t.Fatal("no free ports")
 		}
@@ -39,14 +37,6 @@ func newHomeWard(t testing.TB) *homeWard {
 }
 
 func (w *homeWard) address(offset int) string { return fmt.Sprintf("127.0.0.1:%d", w.base+offset) }
-
-func (w *homeWard) isTaken(offset int) bool {
-	l, err := net.Listen("tcp", w.address(offset))
-	if err == nil {
-		l.Close()
-	}
-	return err != nil
-}
 
 // process names the newest `up`, and its log.
 func (w *homeWard) process() string { return fmt.Sprint("up-", w.runs) }
