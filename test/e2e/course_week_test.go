@@ -39,7 +39,9 @@ func TestCourseOfAWeek(t *testing.T) {
 			return []config.Source{{Kind: config.SourceSynth, RateHz: 130, Rhythm: "pause", Start: to.Add(-recorded(patient)), History: config.Duration(recorded(patient))}}
 		},
 	})
-	c.Reading = 20 * time.Minute // the gateway is ready only when it has analysed the recordings
+	if level.Long {
+		c.Reading = 20 * time.Minute // the gateway is ready only when it has analysed the week
+	}
 	c.Start("v1", "s1", "gw-1")
 	receipt := filepath.Join(t.TempDir(), "week.receipt")
 	out, _ := harness.Succeeds(t, append([]string{"query", "--config", c.File("dr-a"), "--output", "json", "--stat", "course", "--ecg", "--timeout", "2m", "--receipt", receipt}, window...)...)

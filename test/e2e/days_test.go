@@ -71,7 +71,8 @@ var days = []day{
 	paused("pause15", event.Asystole, 15*time.Second),
 	paused("pause40", event.Asystole, 40*time.Second),
 	paused("standstill25", event.Asystole, 25*time.Second),
-	// The VT before this asystole has most of the beats of its epoch. The repeated 40 s have four premature ventricular beats in 34.
+	// The VT before this asystole has most of the beats of its epoch. The repeated 40 s have four premature ventricular
+	// beats in 34 (model-labelled from a plot).
 	{name: "asystole607", hz: 250, gain: 200, clips: []clip{{"asystole607.dat", 40, 80, 700}, {file: "asystole607.dat", times: 1}, {"asystole607.dat", 40, 80, 1500}},
 		kind: event.Asystole, lead: 214 * time.Second, length: 83 * time.Second, slack: 10 * time.Second, also: append(ventricular, event.Pause),
 		patterns: []stat.Pattern{stat.VentricularRhythm, stat.VentricularBurden}},

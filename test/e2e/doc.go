@@ -8,7 +8,9 @@
 // complete and equal the sums that the test computes from the input: 25 hours of six patients without
 // proofs, and MIT-BIH records 100, 119 and 208 with and without proofs. A querier who may name no
 // patient also slides a 24-hour window, and gets the last result through a retry that suppresses one
-// epoch. Another test moves and discharges a patient in a cluster with proofs.
+// epoch.
+//
+// One test moves and discharges a patient in a cluster with proofs.
 //
 // A long run adds 25 hours of three patients with 898 epoch proofs, every cheat, and a window with a move
 // in its middle.

@@ -160,13 +160,13 @@ func (c *Cluster) AwaitQueryable(end time.Time, gateways ...string) {
 	c.AwaitCommitments(end, gateways...)
 }
 
-// Patience is how long a test waits for an expected event in a cluster.
-const Patience = 5 * time.Minute
+// MaxWait is how long a test waits for an expected event in a cluster.
+const MaxWait = 5 * time.Minute
 
 // WaitFor tries something every second until it succeeds, or ends the test with its last error.
 func (c *Cluster) WaitFor(try func() error) {
 	c.T.Helper()
-	for deadline := time.Now().Add(Patience + c.Reading); ; time.Sleep(time.Second) {
+	for deadline := time.Now().Add(MaxWait + c.Reading); ; time.Sleep(time.Second) {
 		err := try()
 		if err == nil {
 			return

@@ -68,7 +68,7 @@ func (w *agedWard) step(name string, do func()) {
 func (w *agedWard) once(args ...string) string {
 	w.t.Helper()
 	began := time.Now()
-	out, errs, code := program.Run(harness.Patience+w.Reading, harness.Binary, args...)
+	out, errs, code := program.Run(harness.MaxWait+w.Reading, harness.Binary, args...)
 	if code != 0 {
 		w.t.Fatalf("statnet %s = %d after %v\n%s%s", strings.Join(args, " "), code, time.Since(began), out, errs)
 	}
@@ -175,7 +175,7 @@ func (w *agedWard) restoreGateway() {
 	must.OK(w.t, os.RemoveAll(filepath.Join(w.Dir, "gw-6")))
 
 	restored := restoreOnNewCard(w.t, file, passphrase)
-	must.OK(w.t, w.Fleet.Start(testkit.Within(w.t, harness.Patience+w.Reading), "restored", "gateway", "--config", restored))
+	must.OK(w.t, w.Fleet.Start(testkit.Within(w.t, harness.MaxWait+w.Reading), "restored", "gateway", "--config", restored))
 	w.checkResult(w.File("dr-c"))
 }
 

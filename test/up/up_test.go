@@ -18,7 +18,7 @@ import (
 
 // homeWard is a ward that `statnet up` runs, and the nodes that have joined it by token.
 type homeWard struct {
-	*harness.Cluster // its dir is the ward's folder "cluster"
+	*harness.Cluster // its Dir is the ward's folder "cluster"
 	home             string
 	base             int
 	runs             int

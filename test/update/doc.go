@@ -4,6 +4,7 @@
 // `make test-all` runs them.
 //
 // A normal run updates from the newest release, without proofs. A long run updates from every release, with
-// and without proofs. The updates run one after the other, because an old release needs both cores of a
-// small machine to generate its proving keys in time.
+// and without proofs. The updates run one after the other, because an old release does not generate its
+// proving keys in time on a busy machine. For that reason, give go test the flag -p 1 if it runs other
+// packages too.
 package update

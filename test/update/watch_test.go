@@ -130,7 +130,7 @@ func (u *rolling) askAlways(exit int, want string, args ...string) *asking {
 	args = append([]string{"query", "--config", u.File("dr-a"), "--data-dir", filepath.Join(u.T.TempDir(), "asking")}, args...)
 	a.stop = testkit.Run(u.T, func(ctx context.Context) error {
 		for last := time.Now(); clock.Sleep(ctx, 500*time.Millisecond); {
-			out, _, code := program.Run(harness.Patience, harness.Binary, args...)
+			out, _, code := program.Run(harness.MaxWait, harness.Binary, args...)
 			var got harness.Answer
 			err := json.Unmarshal([]byte(out), &got)
 			if code != exit || got.Gateways.Included < got.Gateways.Asked {
@@ -151,7 +151,7 @@ func (u *rolling) askAlways(exit int, want string, args ...string) *asking {
 func (a *asking) again(t testing.TB) {
 	t.Helper()
 	was := a.answers.Load()
-	for deadline := time.Now().Add(harness.Patience); a.answers.Load() < was+2; time.Sleep(200 * time.Millisecond) {
+	for deadline := time.Now().Add(harness.MaxWait); a.answers.Load() < was+2; time.Sleep(200 * time.Millisecond) {
 		if time.Now().After(deadline) {
 			t.Fatalf("no query is answered; %d were", was)
 		}
