@@ -83,7 +83,7 @@ func openDesk(n *node.Node, file string) (*desk, error) {
 		return nil, err
 	}
 	d := &desk{node: n, ledger: ledger, runQuery: outcome.Run, queue: make(chan *task, 32)}
-	d.readings.path = filepath.Join(n.Config.DataDir, "queries", "read.json")
+	d.readings.path = filepath.Join(n.Config.DataDir, querier.ReadingsFile)
 	if n.Config.Role == config.RoleQuerier {
 		d.querier = querier.New(n, ledger)
 		d.querier.Followed = true

@@ -13,6 +13,7 @@ import (
 	"statnet/internal/disk"
 	"statnet/roles/node"
 	"statnet/roles/node/backup"
+	"statnet/roles/querier/report/names"
 )
 
 // filesOf lists the files of a node's backup.
@@ -91,7 +92,7 @@ func describeLoss(role string) string {
 	case config.RoleQuerier:
 		return "the results of queries that the file lacks can no longer be decrypted; run those queries again"
 	case config.RoleOperator:
-		return "unused enrolment tokens are void, and the file has no " + namesFile + " and no " + enteredFile
+		return "unused enrolment tokens are void, and the file has no " + names.TableFile + " and no " + names.EnteredFile
 	}
 	return ""
 }

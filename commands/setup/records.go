@@ -19,25 +19,19 @@ import (
 	"statnet/internal/cli"
 	"statnet/internal/disk"
 	"statnet/roles/node/backup"
+	"statnet/roles/querier"
+	"statnet/roles/querier/report/names"
 )
 
-// A doctor's records are the files of her data directory that cannot be made again. Years of them fill gigabytes, so a restore
-// reads the backup twice: it first checks all of it and unpacks the identity, and then streams the records to their place.
-const (
-	namesFile    = "names.csv"
-	enteredFile  = "names.json" // the names that she entered on the dashboard
-	queriesDir   = "queries"
-	readingsFile = queriesDir + "/read.json"
+// savedFile is the member of a backup that says when its records were saved. Files of older builds have neither.
+const savedFile = "statnet-records.saved"
 
-	// savedFile is the member of a backup that says when its records were saved. Files of older builds have neither.
-	savedFile = "statnet-records.saved"
-)
-
-// ownFiles are the records that she changes. enteredFile precedes namesFile, whose lines it overrules, so that an
+// ownFiles are the records that a doctor changes. names.EnteredFile precedes names.TableFile, whose lines it overrules, so that an
 // interrupted restore brings back no name that she has corrected.
-var ownFiles = []string{readingsFile, enteredFile, namesFile}
+var ownFiles = []string{querier.ReadingsFile, names.EnteredFile, names.TableFile}
 
-// recordsOf lists a doctor's records for her backup. Her dashboard may be running, because it replaces each file atomically.
+// recordsOf lists a doctor's records for her backup: the files of her data directory that cannot be made again. Her dashboard may
+// be running, because it replaces each file atomically.
 func recordsOf(n *config.Node) (files []backup.File, err error) {
 	if n.Role != config.RoleQuerier {
 		return nil, nil
@@ -50,12 +44,12 @@ func recordsOf(n *config.Node) (files []backup.File, err error) {
 			add(name)
 		}
 	}
-	err = fs.WalkDir(os.DirFS(n.DataDir), queriesDir, func(name string, d fs.DirEntry, err error) error {
+	err = fs.WalkDir(os.DirFS(n.DataDir), querier.QueriesDir, func(name string, d fs.DirEntry, err error) error {
 		switch {
 		case errors.Is(err, fs.ErrNotExist): // she has made no query, or is deleting one
 		case err != nil:
 			return fmt.Errorf("list the results in %s: %w", n.DataDir, err)
-		case d.IsDir(), name == readingsFile, strings.HasPrefix(d.Name(), ".tmp-"):
+		case d.IsDir(), name == querier.ReadingsFile, strings.HasPrefix(d.Name(), ".tmp-"):
 		default:
 			add(name)
 		}
@@ -72,23 +66,23 @@ type contents struct {
 
 func (c *contents) add(name string) {
 	switch {
-	case name == readingsFile:
+	case name == querier.ReadingsFile:
 		c.hasReadings = true
-	case name == namesFile, name == enteredFile:
+	case name == names.TableFile, name == names.EnteredFile:
 		c.hasNames = true
-	case path.Base(name) == "query.cbor":
+	case path.Base(name) == querier.QueryName:
 		c.queries++
 	}
 }
 
 // String returns the contents as the object of a sentence.
 func (c contents) String() string {
-	readings, names, queries := "no readings or notes", "no names", "no queries"
+	readings, patients, queries := "no readings or notes", "no names", "no queries"
 	if c.hasReadings {
 		readings = "your readings and notes"
 	}
 	if c.hasNames {
-		names = "the patients' names"
+		patients = "the patients' names"
 	}
 	switch {
 	case c.queries == 1:
@@ -96,7 +90,7 @@ func (c contents) String() string {
 	case c.queries > 1:
 		queries = fmt.Sprint(c.queries, " queries with their stored results, ECG and receipts")
 	}
-	return readings + ", " + names + ", and " + queries
+	return readings + ", " + patients + ", and " + queries
 }
 
 // describeRecords returns the lines that say which records are among the files of a backup.
@@ -113,7 +107,8 @@ func describeRecords(n *config.Node, files []backup.File) string {
 	return fmt.Sprintf("Of %s it holds %s.\nKeep it like a patient record. It lacks what you add from now on, so repeat the backup regularly.\n", n.DataDir, c)
 }
 
-// checkedBackup is a backup file that has been read to its end.
+// checkedBackup is a backup file that has been read to its end. Years of records fill gigabytes, so a restore reads the backup
+// twice: it first checks all of it and unpacks the identity, and then streams the records to their place.
 type checkedBackup struct {
 	name       string
 	file       *rereader
@@ -129,7 +124,7 @@ func (b checkedBackup) install(flags *pflag.FlagSet, out io.Writer, to target) (
 		n, err := install(flags, b.folder, to)
 		if err == nil && n.Role == config.RoleQuerier {
 			_, err = fmt.Fprintf(out, "not restored: your readings, notes, results and the patients' names, because an older build wrote this file without them. "+
-				"If you have a copy of %s, %s and %s, put it into %s\n", queriesDir, enteredFile, namesFile, to.data)
+				"If you have a copy of %s, %s and %s, put it into %s\n", querier.QueriesDir, names.EnteredFile, names.TableFile, to.data)
 		}
 		return n, err
 	}
@@ -194,7 +189,7 @@ func (w *recordWriter) restore(archive io.Reader, passphrase backup.Secret, owne
 	if w.contents.queries == 0 {
 		return nil
 	}
-	return errors.Join(disk.SyncDir(filepath.Join(w.dir, queriesDir)), disk.SyncDir(w.dir)) // they have new folders
+	return errors.Join(disk.SyncDir(filepath.Join(w.dir, querier.QueriesDir)), disk.SyncDir(w.dir)) // they have new folders
 }
 
 func (w *recordWriter) add(name string, content io.Reader) error {

@@ -121,15 +121,15 @@ func TestARepeatedRestoreAddsRecordsAndOverwritesNone(t *testing.T) {
 	_, err := restoreTo(file, passphrase, to)
 	requireSaid(t, err.Error(), "some of its records are not")
 	must.OK(t, os.Remove(obstacle))
-	testkit.Write(t, filepath.Join(to.data, readingsFile), "newer")
+	testkit.Write(t, filepath.Join(to.data, "queries/read.json"), "newer")
 
 	out, err := restoreTo(file, passphrase, to)
 	must.OK(t, err)
 	requireSaid(t, out, "installed already", "read.json.restored")
 	got := filesIn(t, to.data)
-	must.Equal(t, got[readingsFile], "newer")
-	got[readingsFile] = got[readingsFile+".restored"]
-	delete(got, readingsFile+".restored")
+	must.Equal(t, got["queries/read.json"], "newer")
+	got["queries/read.json"] = got["queries/read.json.restored"]
+	delete(got, "queries/read.json.restored")
 	must.Equal(t, got, doctorsRecords)
 
 	namesake, passphrase := backedUp(t, practisingDoctor(t)) // of another ward
@@ -139,17 +139,17 @@ func TestARepeatedRestoreAddsRecordsAndOverwritesNone(t *testing.T) {
 
 func TestARestoreKeepsNewerEnteredNamesAndSaysSo(t *testing.T) {
 	folder := practisingDoctor(t)
-	must.OK(t, os.Remove(filepath.Join(folder, "data", namesFile)))
+	must.OK(t, os.Remove(filepath.Join(folder, "data", "names.csv")))
 	file, passphrase := backedUp(t, folder)
 	to := newDisk(t)
 	must.OK(t, os.MkdirAll(to.data, 0o700))
-	testkit.Write(t, filepath.Join(to.data, enteredFile), "newer")
+	testkit.Write(t, filepath.Join(to.data, "names.json"), "newer")
 	out, err := restoreTo(file, passphrase, to)
 	must.OK(t, err)
 	requireSaid(t, out, "the patients' names", "names.json.restored")
 	got := filesIn(t, to.data)
-	must.Equal(t, got[enteredFile], "newer")
-	must.Equal(t, got[enteredFile+".restored"], doctorsRecords[enteredFile])
+	must.Equal(t, got["names.json"], "newer")
+	must.Equal(t, got["names.json.restored"], doctorsRecords["names.json"])
 }
 
 func TestADoctorHearsWhatHerFileLacks(t *testing.T) {

@@ -19,11 +19,17 @@ import (
 	"statnet/stat"
 )
 
+// These paths are relative to the querier's data directory. They have slashes on every system, because backups store them.
+const (
+	QueriesDir   = "queries"                 // has a directory for each query
+	ReadingsFile = QueriesDir + "/read.json" // the doctor's readings and notes; the dashboard writes it
+)
+
 // These are the files in a query's directory, which exists before the query is sent.
 const (
 	keyName      = "querier.key" // the one-time secret key that decrypts the result
 	requestName  = "asked.json"  // the window and the patients as requested
-	queryName    = "query.cbor"  // the signed QUERY; written last of these three
+	QueryName    = "query.cbor"  // the signed QUERY; written last of these three
 	receiptName  = "receipt.tar" // exists once the result has been decrypted
 	resultName   = "answer.json" // the result or the error as it was shown; the commands write it
 	repeatedName = "repeated-as" // id of the next attempt of the same query, hexadecimal
@@ -81,7 +87,7 @@ func (q *Querier) storeQuery(r *registeredQuery, secret []byte) error {
 	for _, f := range []struct {
 		name string
 		data []byte
-	}{{keyName, secret}, {requestName, typed}, {queryName, r.leaf}} {
+	}{{keyName, secret}, {requestName, typed}, {QueryName, r.leaf}} {
 		if err := q.storeFile(r.id, f.name, f.data); err != nil {
 			return err
 		}
@@ -92,7 +98,7 @@ func (q *Querier) storeQuery(r *registeredQuery, secret []byte) error {
 // LoadQuery reads a stored query. An error names the file that is damaged.
 func (q *Querier) LoadQuery(id record.Hash) (StoredQuery, error) {
 	k := StoredQuery{ID: id}
-	path := filepath.Join(q.queryDir(id), queryName)
+	path := filepath.Join(q.queryDir(id), QueryName)
 	leaf, err := os.ReadFile(path)
 	if err != nil {
 		return k, fmt.Errorf("read the query: %w", err)
@@ -124,7 +130,7 @@ func (q *Querier) LoadQuery(id record.Hash) (StoredQuery, error) {
 
 // StoredIDs returns the ids of the queries that have a directory, in ascending order.
 func (q *Querier) StoredIDs() ([]record.Hash, error) {
-	entries, err := os.ReadDir(filepath.Join(q.Dir, "queries"))
+	entries, err := os.ReadDir(filepath.Join(q.Dir, QueriesDir))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("list the stored queries: %w", err)
 	}
@@ -193,7 +199,7 @@ func (q *Querier) Find(prefix string) (StoredQuery, error) {
 // queryDir returns the directory of a query's files. It has mode 0700, because it holds the key to
 // the result.
 func (q *Querier) queryDir(id record.Hash) string {
-	return filepath.Join(q.Dir, "queries", fmt.Sprintf("%x", id))
+	return filepath.Join(q.Dir, QueriesDir, fmt.Sprintf("%x", id))
 }
 
 // ReceiptOf returns the path of a query's stored receipt.

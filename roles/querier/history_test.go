@@ -84,8 +84,8 @@ func TestFind(t *testing.T) {
 		t.Errorf("Find(xyz) = %v", err)
 	}
 	// A damaged query is an error for Find, but hides no other query from the list.
-	testkit.Write(t, filepath.Join(q.queryDir(k.ID), queryName), "?")
-	if _, err := q.Find(newest); err == nil || !strings.Contains(textOf(err), queryName) {
+	testkit.Write(t, filepath.Join(q.queryDir(k.ID), QueryName), "?")
+	if _, err := q.Find(newest); err == nil || !strings.Contains(textOf(err), QueryName) {
 		t.Errorf("Find of a damaged query = %v", err)
 	}
 	kept, err := q.History()
@@ -119,7 +119,7 @@ func TestKeptFilesAreChecked(t *testing.T) {
 		os.Remove(filepath.Join(q.queryDir(id), requestName)),
 		q.storeFile(id, receiptName, nil),
 		q.storeFile(record.Hash{1}, keyName, nil),
-		q.storeFile(record.Hash{2}, queryName, testkit.Read(t, q.queryDir(id), queryName)),
+		q.storeFile(record.Hash{2}, QueryName, testkit.Read(t, q.queryDir(id), QueryName)),
 		os.Mkdir(filepath.Join(q.Dir, "queries", "0123"), 0o700), // no id
 	))
 	testkit.Write(t, filepath.Join(q.Dir, "queries", "notes"), "")

@@ -99,7 +99,7 @@ func TestQueryIsKeptBeforeItIsSent(t *testing.T) {
 				t.Errorf("%s: mode %v, %v, want 0600", f, info.Mode(), err)
 			}
 		}
-		if want := []string{requestName, keyName, queryName}; err != nil || !slices.Equal(names, want) {
+		if want := []string{requestName, keyName, QueryName}; err != nil || !slices.Equal(names, want) {
 			t.Errorf("kept %v, %v, want %v", names, err, want)
 		}
 		kept, err := q.History()
