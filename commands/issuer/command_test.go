@@ -69,7 +69,7 @@ func TestTokenToNode(t *testing.T) {
 // TestEnrollChecksItsFlags checks that invalid flags fail before the issuer is contacted.
 func TestEnrollChecksItsFlags(t *testing.T) {
 	token := func(role, id string) string {
-		return unknown(t, pki.Identity{Cluster: "ward.example", Role: role, ID: id}, "127.0.0.1:1", [32]byte{}).Text()
+		return wardtest.UnknownToken(t, pki.Identity{Cluster: "ward.example", Role: role, ID: id}, "127.0.0.1:1", [32]byte{}).Text()
 	}
 	secret := token("gateway", "gw-9")
 	for _, tt := range []struct {

@@ -75,14 +75,6 @@ func (o *office) gateway(t *testing.T) *config.Node {
 
 var gw9 = pki.Identity{Cluster: provision.DefaultName, Role: pki.RoleGateway, ID: "gw-9"}
 
-// unknown returns a valid one-hour token that no issuer has stored.
-func unknown(t *testing.T, id pki.Identity, address string, root [32]byte) *pki.Token {
-	t.Helper()
-	tok, err := pki.NewToken(id, address, root, time.Now().Add(time.Hour))
-	must.OK(t, err)
-	return tok
-}
-
 // fileOf returns the file in which the issuer has a token until it is spent.
 func (o *office) fileOf(tok *pki.Token) string {
 	return filepath.Join(o.node.Config.DataDir, "tokens", tok.Lookup())
@@ -173,9 +165,9 @@ func TestTokensThatOpenNothing(t *testing.T) {
 	must.OK(t, err)
 	address := o.node.Config.Issuer.EnrolListen
 	known := func(id pki.Identity, address string, root [32]byte) *pki.Token {
-		return o.keep(t, unknown(t, id, address, root))
+		return o.keep(t, wardtest.UnknownToken(t, id, address, root))
 	}
-	expired := unknown(t, gw9, address, root)
+	expired := wardtest.UnknownToken(t, gw9, address, root)
 	expired.Expires = expired.Expires.Add(-time.Hour - time.Second)
 	other := gw9
 	other.Cluster = "other.example"
@@ -185,7 +177,7 @@ func TestTokensThatOpenNothing(t *testing.T) {
 		want  cli.Code
 		says  string
 	}{
-		{"of another issuer", unknown(t, gw9, address, root), cli.NotAuthorised, "does not accept this token"},
+		{"of another issuer", wardtest.UnknownToken(t, gw9, address, root), cli.NotAuthorised, "does not accept this token"},
 		{"expired", o.keep(t, expired), cli.NotAuthorised, "does not accept this token"},
 		{"under another root", known(gw9, address, [32]byte{1}), cli.VerificationFailed, "did not show the root"},
 		{"of another cluster", known(other, address, root), cli.VerificationFailed, "of another cluster"},

@@ -47,25 +47,12 @@ func startOffice(t *testing.T) *office {
 // token is one that the issuer has made for a node, "gateway/gw-9".
 func (o *office) token(t *testing.T, path string) *pki.Token {
 	t.Helper()
-	return o.invite(t, wire.JoinRequest{Node: path})
-}
-
-func (o *office) invite(t *testing.T, j wire.JoinRequest) *pki.Token {
-	t.Helper()
-	tok, err := NewToken(o.node, j, time.Hour)
+	tok, err := NewToken(o.node, wire.JoinRequest{Node: path}, time.Hour)
 	must.OK(t, err)
 	return tok
 }
 
 var gw9 = pki.Identity{Cluster: provision.DefaultName, Role: pki.RoleGateway, ID: "gw-9"}
-
-// unknown returns a valid one-hour token that no issuer has stored.
-func unknown(t *testing.T, id pki.Identity, address string, root [32]byte) *pki.Token {
-	t.Helper()
-	tok, err := pki.NewToken(id, address, root, time.Now().Add(time.Hour))
-	must.OK(t, err)
-	return tok
-}
 
 // keep stores a token in a folder.
 func keep(t *testing.T, in Tokens, tok *pki.Token) *pki.Token {
@@ -134,7 +121,7 @@ func TestHandlerRefuses(t *testing.T) {
 	}
 	// Roles whose key is kept elsewhere.
 	must.OK(t, os.Remove(filepath.Join(o.node.Config.Issuer.Dir, "querier.key")))
-	tq := keep(t, tokensOf(o.node), unknown(t, pki.Identity{Cluster: o.Cluster.Name, Role: pki.RoleQuerier, ID: "dr-b"}, "127.0.0.1:1", [32]byte{}))
+	tq := keep(t, tokensOf(o.node), wardtest.UnknownToken(t, pki.Identity{Cluster: o.Cluster.Name, Role: pki.RoleQuerier, ID: "dr-b"}, "127.0.0.1:1", [32]byte{}))
 	must.OK(t, o.loadIssuers())
 	if err := o.ask(tq, nil); err == nil || !strings.Contains(err.Error(), "signs for gateway, server, verifier, operator, not for a querier") {
 		t.Errorf("a role that is not issued here: %v", err)
@@ -165,7 +152,7 @@ func TestTokenIsSpentOnce(t *testing.T) {
 func TestTokensAreForgotten(t *testing.T) {
 	dir, now := filepath.Join(t.TempDir(), "tokens"), time.Now()
 	tokens := Tokens(dir)
-	used, open := keep(t, tokens, unknown(t, gw9, "127.0.0.1:1", [32]byte{})), keep(t, tokens, unknown(t, gw9, "127.0.0.1:1", [32]byte{}))
+	used, open := keep(t, tokens, wardtest.UnknownToken(t, gw9, "127.0.0.1:1", [32]byte{})), keep(t, tokens, wardtest.UnknownToken(t, gw9, "127.0.0.1:1", [32]byte{}))
 	must.OK(t, tokens.spend(used.Lookup()))
 	if err := tokens.add(open, now); err == nil {
 		t.Error("one token is kept twice")

@@ -11,6 +11,7 @@ import (
 	"statnet/internal/cli"
 	"statnet/test/must"
 	"statnet/test/testkit"
+	"statnet/test/wardtest"
 	"statnet/wire"
 )
 
@@ -58,7 +59,7 @@ func TestATokenThatCannotBeSpent(t *testing.T) {
 
 func TestOpenTokensAreBounded(t *testing.T) {
 	dir, now := t.TempDir(), time.Now()
-	made := func() *pki.Token { return unknown(t, gw9, "127.0.0.1:1", [32]byte{}) }
+	made := func() *pki.Token { return wardtest.UnknownToken(t, gw9, "127.0.0.1:1", [32]byte{}) }
 	for range maxTokens - 1 {
 		tok := made()
 		testkit.Write(t, filepath.Join(dir, tok.Lookup()), tok.Text())

@@ -34,11 +34,10 @@ func TestDemoOfRealRecordsIsExact(t *testing.T) {
 		}
 	}
 	values := harness.Decode[map[string]struct{ Value float64 }](t, string(a.Value))
-	mean := float64(want.Sum) / float64(want.Count)
 	observed := float64(a.Sum(t, "observed_seconds"))
 	for name, value := range map[string]float64{
-		"mean":       mean,
-		"variance":   (float64(want.SumSquares) - mean*float64(want.Sum)) / float64(want.Count-1),
+		"mean":       want.Mean(),
+		"variance":   want.Variance(),
 		"rmssd":      math.Sqrt(float64(want.SumSquaredDifferences) / float64(want.Pairs)),
 		"pnn50":      float64(want.NN50) / float64(want.Pairs),
 		"heart_rate": 60 * float64(want.Count+want.Rejected) / observed, // all beats, accepted or not

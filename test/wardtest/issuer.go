@@ -3,9 +3,12 @@ package wardtest
 import (
 	"net"
 	"testing"
+	"time"
 
 	"statnet/config"
+	"statnet/crypto/pki"
 	"statnet/roles/node/provision"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -21,4 +24,12 @@ func WithIssuer(t testing.TB) (w *provision.Written, nodes, public net.Listener)
 		all["operator/op-1"].Issuer.Listen = nodes.Addr().String()
 		all["operator/op-1"].Issuer.EnrolListen = public.Addr().String()
 	}}).Written, nodes, public
+}
+
+// UnknownToken returns a valid one-hour token that no issuer has stored.
+func UnknownToken(t testing.TB, id pki.Identity, address string, root [32]byte) *pki.Token {
+	t.Helper()
+	tok, err := pki.NewToken(id, address, root, time.Now().Add(time.Hour))
+	must.OK(t, err)
+	return tok
 }
