@@ -61,5 +61,7 @@ func TestOnlyAPolicyDocumentHasFormerPatients(t *testing.T) {
 			t.Errorf("%s: got %v, want policy[0].former refused", file, err)
 		}
 	}
-	must.Equal(t, slices.ContainsFunc(slices.Concat(ClusterKeys(), WardKeys()), func(k Key) bool { return strings.Contains(k.Path, "former") }), false)
+	for _, k := range slices.Concat(ClusterKeys(), WardKeys()) {
+		must.Lacks(t, k.Path, "former")
+	}
 }

@@ -139,11 +139,7 @@ func (r *staffRoom) buttons(change string) (officers []string) {
 
 func mustHave(t *testing.T, page string, texts ...string) {
 	t.Helper()
-	for _, text := range texts {
-		if !strings.Contains(html.UnescapeString(page), text) {
-			t.Fatalf("the page lacks %q:\n%s", text, page)
-		}
-	}
+	must.Contains(t, html.UnescapeString(page), texts...)
 }
 
 // countingAmender counts how often an officer's key is handed over for a signature.
@@ -187,7 +183,7 @@ func TestADoubleClickAdmitsOnce(t *testing.T) {
 	r.sign(change, "dpo-1") // a late click needs no key, and shows no refusal
 	code, _ := r.get(change)
 	must.Equal(t, code, http.StatusSeeOther)
-	must.Equal(t, strings.Contains(r.page("/ward"), "Remove the stick"), false)
+	must.Lacks(t, r.page("/ward"), "Remove the stick")
 	_, page := r.post("/ward/preview", admissionOf("p-0005"))
 	mustHave(t, page, "The pseudonym p-0005 is taken.")
 
@@ -233,7 +229,7 @@ func TestADoctorsDashboardAdmitsNobody(t *testing.T) {
 		must.Equal(t, code, http.StatusForbidden)
 		mustHave(t, page, "This dashboard cannot change the ward")
 	}
-	must.Equal(t, strings.Contains(b.page("/ward"), `"/ward/`), false)
+	must.Lacks(t, b.page("/ward"), `"/ward/`)
 }
 
 func TestAKeyThatCannotSignChangesNothing(t *testing.T) {
@@ -266,7 +262,7 @@ func TestAKeyThatCannotSignChangesNothing(t *testing.T) {
 		must.Equal(t, len(r.buttons(change)), 0)
 		r.sign(change, tt.officer)
 		mustHave(t, r.page(change), tt.want, "No valid key of "+tt.officer, "Nothing was signed.", "ext4")
-		must.Equal(t, strings.Contains(r.page(change), "<b>stranger"), false)
+		must.Lacks(t, r.page(change), "<b>stranger")
 	}
 	r.insert("dpo-2")
 	r.sign(change, "dpo-1") // another officer's key does not stand in
@@ -280,7 +276,7 @@ func TestThePageSignsOnlyWhatItHasShown(t *testing.T) {
 	elsewhere := admissionOf("p-0005")
 	elsewhere.Set("gateway", "gw-2")
 	before, first, second := r.policies(), r.preview(admissionOf("p-0005")), r.preview(elsewhere)
-	must.Equal(t, strings.Contains(r.page(first), "off the resident"), false)
+	must.Lacks(t, r.page(first), "off the resident")
 	r.sign(first, "dpo-1")
 	must.Equal(t, r.policies(), before+1)
 	must.Equal(t, r.buttons(second), nil)
@@ -318,7 +314,7 @@ func TestARefusedAdmissionKeepsWhatWasTyped(t *testing.T) {
 		must.Equal(t, code, http.StatusUnprocessableEntity)
 		mustHave(t, page, want, `name="strap" value="`+form.Get("strap")+`"`, `name="patient" value="`+form.Get("patient")+`"`)
 		for _, unwanted := range []string{"<script>", "data-renew", "http-equiv", "statnet status"} {
-			must.Equal(t, strings.Contains(page, unwanted), false)
+			must.Lacks(t, page, unwanted)
 		}
 	}
 	must.Equal(t, len(r.server.office.shown), 0)
@@ -340,7 +336,7 @@ func TestOfficersSignInTurn(t *testing.T) {
 	mustHave(t, r.page(change), "Signed by dpo-1.", "1 more signature")
 	r.sign(change, "dpo-2")
 	must.Equal(t, r.policies(), before+1)
-	must.Equal(t, strings.Contains(r.page("/ward"), "awaits a signature"), false)
+	must.Lacks(t, r.page("/ward"), "awaits a signature")
 }
 
 func TestAHalfSignedChangeCanBeWithdrawn(t *testing.T) {
@@ -350,7 +346,7 @@ func TestAHalfSignedChangeCanBeWithdrawn(t *testing.T) {
 	r.sign(change, "dpo-1")
 	mustHave(t, r.page(change), "Withdraw this change")
 	r.post(change+"/withdraw", nil)
-	must.Equal(t, strings.Contains(r.page("/ward"), "awaits a signature"), false)
+	must.Lacks(t, r.page("/ward"), "awaits a signature")
 	code, _ := r.post(change+"/sign", url.Values{"officer": {"dpo-2"}})
 	must.Equal(t, code, http.StatusNotFound)
 	must.Equal(t, r.policies(), before)

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
-	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -52,7 +51,7 @@ func TestPagesShowTheProgressOfARead(t *testing.T) {
 		must.Equal(t, len(first), 0) // no verifier has said yet how long the ledger is
 		v.gate <- struct{}{}
 		testkit.Go(t, f.Run)
-		must.Equal(t, strings.Contains(<-first, title), true)
+		must.Contains(t, <-first, title)
 		close(s.desk.contacted)
 
 		b.mustSay(fmt.Sprintf("11 of %d records", len(l.Leaves)), "/", "/ask", "/ward", "/patients/p-0001")
@@ -66,6 +65,6 @@ func TestPagesShowTheProgressOfARead(t *testing.T) {
 
 		close(v.gate)
 		must.OK(t, f.WaitForCheckpoint(t.Context(), uint64(len(l.Leaves))))
-		must.Equal(t, strings.Contains(b.page("/"), title), false)
+		must.Lacks(t, b.page("/"), title)
 	})
 }

@@ -24,8 +24,8 @@ func TestPagesShowAFAndSVT(t *testing.T) {
 		const burden = `AF burden 13\.\d % of .*: 3 episodes, longest 3 h`
 		for _, path := range []string{"/", first} {
 			b.shows(path, "Suspected AF, .* for 3 h.*"+burden)
-			must.Equal(t, strings.Contains(b.page(path), "AF timeline. "), true)
-			must.Equal(t, strings.Contains(b.page(path), "Irregular rhythm"), false)
+			must.Contains(t, b.page(path), "AF timeline. ")
+			must.Lacks(t, b.page(path), "Irregular rhythm")
 		}
 		b.shows("/", `p-0002 .*\d+ short SVT runs`)
 		b.read("Suspected AF, all 3", confirmed)
@@ -74,7 +74,7 @@ func TestAFSinceYesterday(t *testing.T) {
 				query(0) // a repetition does not become the previous day
 				b.shows("/", tt.today)
 				b.shows(first, tt.today)
-				must.Equal(t, strings.Contains(b.page("/"), "AF is new"), tt.name == "new")
+				must.ContainsIf(t, b.page("/"), "AF is new", tt.name == "new")
 			})
 		})
 	}

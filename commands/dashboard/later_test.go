@@ -44,12 +44,12 @@ func TestAShorterTrendAddsItsUrgentFindingsToTheDay(t *testing.T) {
 		page := b.page("/")
 		compare(t, listed(page), "p-0001: Nothing found in 24 h", "p-0002: Nothing found in 24 h")
 		wantAll(t, page, "<h1>1 of 2 patients to review</h1>", `href="/patients/p-0001?of=`+hour+`"`, "Asystole, 12 s at 10:10", "data until today 08:00, 3 h ago")
-		must.Equal(t, strings.Contains(page, "Tachycardia"), false)
+		must.Lacks(t, page, "Tachycardia")
 
 		keepDay(t, s, time.Now(), func(time.Time) []stat.PatientCourse {
 			return []stat.PatientCourse{days.New(to.Add(-24*time.Hour), true).Course("p-0001"), days.New(to.Add(-24*time.Hour), true).Course("p-0002")}
 		})
-		must.Equal(t, strings.Contains(b.page("/"), "shorter trend"), false)
+		must.Lacks(t, b.page("/"), "shorter trend")
 	})
 }
 

@@ -74,9 +74,9 @@ func TestANameIsEnteredAndStaysText(t *testing.T) {
 		for _, path := range []string{"/", "/patients/p-0002", "/names", "/names/p-0002"} {
 			page := b.page(path)
 			requireOnPage(t, page, html.EscapeString(name))
-			must.Equal(t, strings.Contains(page, "<script>x"), false)
+			must.Lacks(t, page, "<script>x")
 		}
-		must.Equal(t, strings.Contains(b.page("/"), "/names/p-0002"), false)
+		must.Lacks(t, b.page("/"), "/names/p-0002")
 		info, err := os.Stat(filepath.Join(s.desk.querier.Dir, names.EnteredFile))
 		must.OK(t, err)
 		if runtime.GOOS != "windows" {
@@ -133,7 +133,7 @@ func TestOnlyAVisiblePatientCanBeNamed(t *testing.T) {
 	for _, patient := range []string{"p-0003", "p-9999", "P-0001", "strap-7", "..%2Fx"} {
 		b.sendName(patient, form, http.StatusNotFound)
 	}
-	must.Equal(t, strings.Contains(b.page("/names"), "p-0003"), false)
+	must.Lacks(t, b.page("/names"), "p-0003")
 	must.Equal(t, enteredIn(t, s), names.Persons{})
 
 	b.saveName("p-0002", "name", "Keler")
@@ -143,7 +143,7 @@ func TestOnlyAVisiblePatientCanBeNamed(t *testing.T) {
 	deletion := b.fillIn("p-0002", "delete", "yes")
 	b.sendName("p-0002", deletion, http.StatusSeeOther)
 	b.sendName("p-0002", deletion, http.StatusSeeOther)
-	must.Equal(t, strings.Contains(string(testkit.Read(t, s.desk.querier.Dir, names.EnteredFile)), "p-0002"), false)
+	must.Lacks(t, string(testkit.Read(t, s.desk.querier.Dir, names.EnteredFile)), "p-0002")
 }
 
 func TestAnOperatorIsAdvisedToEnterRooms(t *testing.T) {
@@ -168,7 +168,7 @@ func TestARefusedFormKeepsWhatWasTyped(t *testing.T) {
 	page = b.sendName("p-0001", stale, http.StatusConflict)
 	requireOnPage(t, page, `value="Novak"`, "The saved entry: <b><bdi>"+longest)
 	must.Equal(t, enteredIn(t, s)["p-0001"].Name, longest)
-	must.Equal(t, strings.Contains(page, "data-every"), false) // no refresh
+	must.Lacks(t, page, "data-every") // no refresh
 	must.Equal(t, needsLedger(b.request(http.MethodPost, "/names/p-0001", stale)), false)
 }
 

@@ -134,7 +134,7 @@ func TestIconStartsADoctorsDashboardAndThenFindsIt(t *testing.T) {
 	go func() { ended <- l.run(ctx) }()
 	first := <-visits
 	must.Equal(t, first.location == deskAddress, false)
-	must.Equal(t, strings.Contains(first.argument, "enter"), false)
+	must.Lacks(t, first.argument, "enter")
 	entrance, err := url.Parse(first.location)
 	must.OK(t, err)
 	hers := &browser{T: t, site: "http://" + entrance.Host}
@@ -215,7 +215,7 @@ func TestAnotherOriginIsToldWhy(t *testing.T) {
 	code, page := b.send(r)
 	must.Equal(t, code, http.StatusForbidden)
 	wantText(t, page, "<h1>This request came from another site</h1>")
-	must.Equal(t, strings.Contains(page, "op-1"), false)
+	must.Lacks(t, page, "op-1")
 }
 
 func TestDeskRestartsOnlyIfNoVerifierIsResolved(t *testing.T) {

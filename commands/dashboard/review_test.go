@@ -109,7 +109,7 @@ func TestAnArtefactMovesDownAlone(t *testing.T) {
 		const long, short = vfName + " or flutter for 20 s", vfName + " or flutter for 8 s"
 		b.read(long, artefact)
 		compare(t, listed(b.page("/")), "p-0003: "+long+".*", "p-0001: "+short+" from 07:02", "p-0002: .*")
-		must.Equal(t, strings.Contains(b.page(first), " open><summary>"+vfName), true)
+		must.Contains(t, b.page(first), " open><summary>"+vfName)
 		b.read(short, artefact)
 		compare(t, listed(b.page("/")), "p-0003: .*", "p-0002: .*", "p-0001: Non-sustained VT.*")
 		for _, path := range []string{"/", first} {
@@ -248,7 +248,7 @@ func TestOlderReadingsDismissNothing(t *testing.T) {
 			b.read(vfName, artefact)
 			b.shows("/", "Nothing new in 1 patient.*Marked as artefact.*shaving")
 			b.shows(first, "dr-a artefact .*08:00 "+verdict+" "+vfName+" or flutter between 22 Dec 07:00 and 22 Dec 07:05")
-			must.Equal(t, strings.HasSuffix(string(testkit.Read(t, s.desk.readings.path)), old), true)
+			must.HasSuffix(t, string(testkit.Read(t, s.desk.readings.path)), old)
 		})
 	}
 }

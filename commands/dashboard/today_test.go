@@ -138,7 +138,7 @@ func TestASlowRowSaysThatGapsMayLowerTheRate(t *testing.T) {
 		}
 		p := patientOf(d.Course("p-0001"), names.Person{}, nil, d.From, eightOClock)
 		must.Equal(t, p.group(), lookFirst)
-		must.Equal(t, strings.Contains(p.Text(), "Gaps may lower the rate."), want)
+		must.ContainsIf(t, p.Text(), "Gaps may lower the rate.", want)
 	}
 }
 

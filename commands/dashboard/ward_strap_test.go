@@ -78,8 +78,8 @@ func TestWardListsFreeStrapsAndNeedsNoShellToLendOne(t *testing.T) {
 	var page strings.Builder
 	must.OK(t, pages.ExecuteTemplate(&page, "ward", p))
 	mustHave(t, page.String(), "Free straps: <b>2, 10</b>", "Strap 3 is not free: gw-1 may still record it for p-9.", `href="/ward/patients/p-1/strap">Change strap`)
-	must.Equal(t, strings.Contains(page.String(), "sudo"), false)
-	must.Equal(t, strings.Contains(page.String(), "<i>"), false)
+	must.Lacks(t, page.String(), "sudo")
+	must.Lacks(t, page.String(), "<i>")
 }
 
 func TestWardNamesAResidentWithoutADoctor(t *testing.T) {

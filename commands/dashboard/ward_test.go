@@ -161,7 +161,7 @@ func TestWardSaysWhyItLacksNames(t *testing.T) {
 			if !strings.Contains(html.String(), tt.want) {
 				t.Errorf("the page lacks %q:\n%s", tt.want, &html)
 			}
-			must.Equal(t, strings.Contains(html.String(), "names.csv"), name != "her name" && name != "no file")
+			must.ContainsIf(t, html.String(), "names.csv", name != "her name" && name != "no file")
 		})
 	}
 }

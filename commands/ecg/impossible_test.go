@@ -223,11 +223,11 @@ func TestImpossibleNumbersAreReported(t *testing.T) {
 	var got hrvResult
 	must.OK(t, json.Unmarshal([]byte(out), &got))
 	must.Equal(t, fmt.Sprint(got.Sums.N, got.Sums.S1, got.Sums.M), "248 198400 246")
-	must.Equal(t, strings.Contains(out, want), true)
-	must.Equal(t, strings.Contains(notes, want), true)
-	must.Equal(t, strings.Contains(notes, "1 gap,"), true)
+	must.Contains(t, out, want)
+	must.Contains(t, notes, want)
+	must.Contains(t, notes, "1 gap,")
 	_, err = run("detect", path)
-	must.Equal(t, strings.Contains(fmt.Sprint(err), "holds a list of heartbeats"), true)
+	must.Contains(t, fmt.Sprint(err), "holds a list of heartbeats")
 }
 
 // TestLimitsOfPossibleIntervals checks that pauses and lost signal keep their time.
@@ -240,9 +240,9 @@ func TestLimitsOfPossibleIntervals(t *testing.T) {
 		must.OK(t, err)
 		if want == "" {
 			want = "Nothing found in 3 min 18 s"
-			must.Equal(t, strings.Contains(notes, "1 number is impossible"), true)
+			must.Contains(t, notes, "1 number is impossible")
 		} else {
-			must.Equal(t, strings.Contains(notes, "impossible"), false)
+			must.Lacks(t, notes, "impossible")
 		}
 		if !strings.Contains(out, want) {
 			t.Errorf("%s ms: events = %s, want %q", ms, out, want)

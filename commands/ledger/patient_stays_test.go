@@ -86,7 +86,7 @@ func TestTheAccessLogCoversEveryStay(t *testing.T) {
 		must.Equal(t, got, []string{"yes", "yes", "yes", "yes", "no no_right", "no not_admitted", "yes"})
 		out, err := run(t, w, "log", "--patient", "p-0001")
 		must.OK(t, err)
-		must.Equal(t, strings.Contains(out, "no (no right)"), true)
+		must.Contains(t, out, "no (no right)")
 	}
 }
 

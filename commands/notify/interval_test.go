@@ -87,9 +87,9 @@ func TestABudgetUnder576KeepsAPatientAtFifteenMinutes(t *testing.T) {
 		w.runUntil("1:20")
 		must.Equal(t, w.queries, []string{"00:00-01:00" + tt.regular, "00:05-01:05" + tt.interim, "00:10-01:10" + tt.interim, "00:15-01:15" + tt.regular})
 		isSlowed := tt.regular != tt.interim
-		must.Equal(t, strings.Contains(fmt.Sprint(w.notices.got), noInterim), isSlowed)
-		must.Equal(t, strings.Contains(w.logged.String(), "least_budget=576"), isSlowed)
-		must.Equal(t, strings.Contains(w.logged.String(), "failed"), false)
+		must.ContainsIf(t, fmt.Sprint(w.notices.got), noInterim, isSlowed)
+		must.ContainsIf(t, w.logged.String(), "least_budget=576", isSlowed)
+		must.Lacks(t, w.logged.String(), "failed")
 		w.expect(tt.notices...)
 	}
 }

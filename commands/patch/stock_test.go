@@ -27,7 +27,7 @@ func TestAssignMakesAStockStrap(t *testing.T) {
 	if !strings.Contains(out, "strap 7 is in the stock of gw-1") || strings.Contains(out, "admit strap-7") {
 		t.Errorf("got %q, want a stock strap and no admission", out)
 	}
-	must.Equal(t, strings.Contains(string(testkit.Read(t, file)), "{id: strap-7, patient: strap-7,"), true)
+	must.Contains(t, string(testkit.Read(t, file)), "{id: strap-7, patient: strap-7,")
 
 	for args, want := range map[string]string{
 		"assign strap-07 --synthetic": "strap-07 counts as a patient; for a stock strap: sudo statnet patch remove strap-07, then assign it as strap-7",
@@ -94,8 +94,8 @@ func TestAStockStrapKeepsItsDevice(t *testing.T) {
 }
 
 func TestRemoveSaysWhoIsStillRecorded(t *testing.T) {
-	must.Equal(t, strings.HasPrefix(Removed{Patient: "p-1", after: health.PatchState{Strap: 7}}.rows().Notes[0], "p-1 is recorded by strap 7"), true)
-	must.Equal(t, strings.HasPrefix(Removed{Changed: true, strap: 7, formerWearer: "p-1"}.rows().Notes[0], "p-1 wore strap 7 and is no longer recorded"), true)
+	must.HasPrefix(t, Removed{Patient: "p-1", after: health.PatchState{Strap: 7}}.rows().Notes[0], "p-1 is recorded by strap 7")
+	must.HasPrefix(t, Removed{Changed: true, strap: 7, formerWearer: "p-1"}.rows().Notes[0], "p-1 wore strap 7 and is no longer recorded")
 }
 
 func TestTestFindsAStockStrapByItsLabel(t *testing.T) {

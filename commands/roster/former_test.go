@@ -64,11 +64,11 @@ func TestADischargeKeepsTheRightUntilItExpires(t *testing.T) {
 	must.Equal(t, w.readable("p-0006", stat.Mean), ids("gw-1 gw-3"))
 	w.do(movePatient("p-0001", "gw-2"))
 	must.Equal(t, len(w.former("dr-a")), 1)
-	must.Equal(t, strings.Contains(string(policyText(w.State)), "expired"), false)
+	must.Lacks(t, string(policyText(w.State)), "expired")
 
 	w.cutTo(defaultExpiry)
 	must.Equal(t, w.readable("p-0006", stat.Mean), nil)
-	must.Equal(t, strings.Contains(string(policyText(w.State)), "until of "+defaultExpiry+" or earlier have expired"), true)
+	must.Contains(t, string(policyText(w.State)), "until of "+defaultExpiry+" or earlier have expired")
 	must.Equal(t, patientsOf(w.State.Cluster(), ledgerTime(w.State)).Former, nil)
 	again, err := w.try(movePatient("p-0001", "gw-2"), true)
 	must.OK(t, err)
@@ -89,7 +89,7 @@ func TestKeepAccessSetsTheExpiry(t *testing.T) {
 		w := newPolicyLedger(t, treating)
 		w.do(dischargePatient("p-0006", time.Duration(access)))
 		wantLines(t, w.former("dr-a"), want...)
-		must.Equal(t, strings.Contains(string(documentText(w.State.Cluster())), "former"), want != nil)
+		must.ContainsIf(t, string(documentText(w.State.Cluster())), "former", want != nil)
 	}
 	for _, value := range []string{"", "30", "-1d", "never"} {
 		if err := new(accessPeriod).Set(value); err == nil {
@@ -135,7 +135,7 @@ func TestRevokeEndsTheRightToAFormerPatient(t *testing.T) {
 			w.do(dischargePatient("p-0006", defaultAccess))
 			tt.revoked.Querier = "dr-a"
 			warned := strings.Join(linesWith("! dr-a can no longer query", w.do(revokeRights(tt.revoked)).Changes), "")
-			must.Equal(t, strings.Contains(warned, "p-0006 (admission 1)"), !tt.mean)
+			must.ContainsIf(t, warned, "p-0006 (admission 1)", !tt.mean)
 			must.Equal(t, w.readable("p-0006", stat.Mean) != nil, tt.mean)
 			must.Equal(t, w.readable("p-0006", stat.Variance) != nil, tt.variance)
 			must.Equal(t, w.readable("p-0005", stat.Variance) != nil, tt.other)
@@ -204,7 +204,7 @@ func TestADischargeBeforeTheUpgradeKeepsNoRight(t *testing.T) {
 		"! results about earlier times will lack what gw-3 recorded of p-0006: save the reports that you need first",
 		"! the recordings stay on gw-3 until they are erased",
 		"! dr-a can no longer query p-0006: the right to a former patient cannot be kept until the ledger has protocol version 7")
-	must.Equal(t, strings.Contains(string(documentText(w.State.Cluster())), "former"), false)
+	must.Lacks(t, string(documentText(w.State.Cluster())), "former")
 	w.Cut(2 * 3600_000)
 	wantLines(t, linesWith("! dr-a", w.do(admitPatient("p-0006", "gw-1", ids("room-1"), nil)).Changes),
 		"! dr-a loses individual-level results about cohort ward-a for windows in which it had p-0006, whom the querier may not name; --doctor dr-a on admission avoids that")

@@ -37,7 +37,7 @@ func TestGrantAndRevokeLeadWithASentence(t *testing.T) {
 		}
 		var table, csv strings.Builder
 		must.OK(t, cli.Print(&table, cli.Table, out, out.rows()))
-		must.Equal(t, strings.HasPrefix(table.String(), step.want[0]+"\n"), true)
+		must.HasPrefix(t, table.String(), step.want[0]+"\n")
 		for line := range strings.Lines(table.String()) {
 			if utf8.RuneCountInString(line) > 100 {
 				t.Errorf("%s prints the long line %q", step.name, line)
@@ -45,7 +45,7 @@ func TestGrantAndRevokeLeadWithASentence(t *testing.T) {
 		}
 		must.OK(t, cli.Print(&csv, cli.CSV, out, out.rows()))
 		for _, change := range out.Changes {
-			must.Equal(t, strings.Contains(csv.String(), change), true)
+			must.Contains(t, csv.String(), change)
 		}
 	}
 }

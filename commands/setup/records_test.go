@@ -81,7 +81,7 @@ func TestADoctorsBackupBringsBackHerRecords(t *testing.T) {
 	requireSaid(t, out, contents, "not restored: every reading, note, name and result since then")
 	must.Equal(t, filesIn(t, to.data), doctorsRecords)
 	for name := range filesIn(t, to.dir) {
-		must.Equal(t, strings.HasPrefix(name, "statnet-records"), false)
+		must.Lacks(t, name, "statnet-records")
 	}
 }
 

@@ -76,16 +76,16 @@ func TestAnAbsentOrForeignFolderGetsNoBackup(t *testing.T) {
 	must.OK(t, err)
 
 	_, err = backUp(trialWard(t), nas)
-	contains(t, err.Error(), backup.ErrForeign.Error())
+	must.Contains(t, err.Error(), backup.ErrForeign.Error())
 	must.Equal(t, cli.CodeOf(checkRestored(options{dir: trialWard(t).dir, restore: nas}, &console{out: io.Discard})), cli.Usage)
 
 	said, err := backUp(w, nas) // as at every start of a container
 	must.OK(t, err)
-	must.Equal(t, strings.Contains(said, "passphrase: "), false)
+	must.Lacks(t, said, "passphrase: ")
 	must.OK(t, os.RemoveAll(backup.FolderIn(nas)))
 	said, err = backUp(w, nas)
 	must.OK(t, err) // the ward starts all the same
-	contains(t, said, "nothing is mounted there")
+	must.Contains(t, said, "nothing is mounted there")
 	must.Equal(t, exists(backup.FolderIn(nas)), false)
 }
 
@@ -108,7 +108,7 @@ func TestAnotherWardsKeysStayEvenWithoutItsMark(t *testing.T) {
 	must.OK(t, os.Remove(filepath.Join(backup.FolderIn(nas), "ward.age")))
 	keys := testkit.Read(t, backup.FolderIn(nas), "keys.age")
 	_, err = backUp(trialWard(t), nas)
-	contains(t, err.Error(), backup.ErrForeign.Error())
+	must.Contains(t, err.Error(), backup.ErrForeign.Error())
 	must.Equal(t, testkit.Read(t, backup.FolderIn(nas), "keys.age"), keys)
 }
 
@@ -124,11 +124,11 @@ func TestADamagedArchiveOfKeysIsRefused(t *testing.T) {
 		must.Equal(t, len(left), 0)
 		return err
 	}
-	contains(t, tryRestore("wrong\n").Error(), "the passphrase is wrong")
+	must.Contains(t, tryRestore("wrong\n").Error(), "the passphrase is wrong")
 	testkit.Edit(t, filepath.Join(backup.FolderIn(nas), "keys.age"), func(b []byte) []byte { return b[:len(b)-1] })
 	err = tryRestore(passphrase)
 	must.Equal(t, cli.CodeOf(err), cli.VerificationFailed)
-	contains(t, err.Error(), "keys.age: it is truncated or altered")
+	must.Contains(t, err.Error(), "keys.age: it is truncated or altered")
 }
 
 func TestAPathWithAControlCharacterIsRefused(t *testing.T) {
@@ -164,7 +164,7 @@ func TestARestoreWaitsForTheNewestRoster(t *testing.T) {
 		all := backup.Records{From: k.rebuild.Saved, Leaves: l.Leaves[k.rebuild.Saved:], Note: l.Note(uint64(len(l.Leaves)))}
 		must.OK(t, k.rebuild.AddCopy("gateway/gw-1", all))
 		must.Is(t, awaitFor(t, k, ""), context.DeadlineExceeded)
-		contains(t, out.String(), "Waiting for s3, gw-9.")
+		must.Contains(t, out.String(), "Waiting for s3, gw-9.")
 		must.OK(t, errors.Join(k.rebuild.AddCopy("gateway/gw-9", all), k.rebuild.AddCopy("server/s3", all)))
 		must.OK(t, awaitFor(t, k, ""))
 

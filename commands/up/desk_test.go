@@ -25,7 +25,7 @@ func TestDeskNeedsServices(t *testing.T) {
 		if cli.CodeOf(err) != cli.Usage {
 			t.Fatalf("%s: got %v, want a usage error", name, err)
 		}
-		contains(t, err.Error(), "needs root, systemd")
+		must.Contains(t, err.Error(), "needs root, systemd")
 	}
 	must.OK(t, options{}.withPlace(false).checkDesk())
 }

@@ -65,7 +65,7 @@ func TestARestoreBesideTheRunningWardIsRefused(t *testing.T) {
 		var said strings.Builder
 		err = restore(t.Context(), o, &console{out: &said, err: io.Discard})
 		must.Equal(t, cli.CodeOf(err), cli.Refused)
-		contains(t, err.Error(), id+" answers at "+addresses[id])
+		must.Contains(t, err.Error(), id+" answers at "+addresses[id])
 		must.Equal(t, said.String(), "")
 		left, err := os.ReadDir(o.dir)
 		must.OK(t, err)
@@ -116,7 +116,7 @@ func TestARestoreStopsWhenTheBackupGrows(t *testing.T) {
 		must.OK(t, k.former.checkNotWriting(writer.Size()))
 		err = awaitFor(t, k, "")
 		must.Equal(t, cli.CodeOf(err), cli.Refused)
-		contains(t, err.Error(), "its backup has grown")
+		must.Contains(t, err.Error(), "its backup has grown")
 	})
 }
 
@@ -125,6 +125,6 @@ func TestOnlyARecentBackupGetsAWarning(t *testing.T) {
 	for age, want := range map[time.Duration]bool{backup.MaxAge: true, backup.MaxAge + time.Second: false} {
 		var said strings.Builder
 		warnIfRecent(now.Add(-age), now, &console{err: &said})
-		must.Equal(t, strings.Contains(said.String(), "press Ctrl-C now"), want)
+		must.ContainsIf(t, said.String(), "press Ctrl-C now", want)
 	}
 }

@@ -77,7 +77,7 @@ func TestTheWaitForTheBackupDoesNotCountReading(t *testing.T) {
 				}, began, &console{err: &said})
 				must.Equal(t, time.Since(began).Round(time.Minute), c.want)
 				must.Equal(t, b.IsCurrent, c.isCurrent)
-				must.Equal(t, strings.Contains(said.String(), "records read so far"), c.reading > 0)
+				must.ContainsIf(t, said.String(), "records read so far", c.reading > 0)
 			})
 		})
 	}

@@ -118,20 +118,20 @@ func TestReleasedBackupPassesARehearsal(t *testing.T) {
 		defer unlock()
 		said, err := d.rehearse(d.Context(), io.Discard)
 		must.OK(d, err)
-		contains(d.T, said, "The computer would return until 2026-12-30T18:08:10Z, with its keys and 38 records")
-		contains(d.T, said, "gateway/gw-1 would return until 2026-12-30T18:07:10Z, from 4 deposits. An older statnet has stored 4 of them without a digest")
-		contains(d.T, said, "does not find one that is truncated or altered")
-		contains(d.T, said, "This backup has nothing of querier/dr-a.")
-		contains(d.T, said, "only by sequence and digest")
-		must.Equal(d, strings.Contains(said, "warning"), false)
-		must.Equal(d, strings.HasSuffix(said, "The rehearsal has passed. It has changed nothing.\n"), true)
+		must.Contains(d.T, said, "The computer would return until 2026-12-30T18:08:10Z, with its keys and 38 records")
+		must.Contains(d.T, said, "gateway/gw-1 would return until 2026-12-30T18:07:10Z, from 4 deposits. An older statnet has stored 4 of them without a digest")
+		must.Contains(d.T, said, "does not find one that is truncated or altered")
+		must.Contains(d.T, said, "This backup has nothing of querier/dr-a.")
+		must.Contains(d.T, said, "only by sequence and digest")
+		must.Lacks(d, said, "warning")
+		must.HasSuffix(d, said, "The rehearsal has passed. It has changed nothing.\n")
 
 		time.Sleep(backup.MaxAge)
 		said, err = d.rehearse(d.Context(), io.Discard)
 		must.OK(d, err)
-		contains(d.T, said, "warning: the backup ends at 2026-12-30T18:08:10Z")
-		must.Equal(d, strings.HasSuffix(said, "ONLY until 2026-12-30T18:08:10Z, when it ends. The rehearsal has changed nothing.\n"), true)
-		must.Equal(d, strings.Contains(said, "has passed"), false)
+		must.Contains(d.T, said, "warning: the backup ends at 2026-12-30T18:08:10Z")
+		must.HasSuffix(d, said, "ONLY until 2026-12-30T18:08:10Z, when it ends. The rehearsal has changed nothing.\n")
+		must.Lacks(d, said, "has passed")
 	})
 }
 
@@ -141,7 +141,7 @@ func TestARehearsalSuspectsTheClockOfTheNAS(t *testing.T) {
 		_, err := d.rehearse(d.Context(), io.Discard)
 		known, isKnown := errors.AsType[*cli.Error](err)
 		must.Equal(d, isKnown, true)
-		contains(d.T, known.Next, "the clock of the NAS")
+		must.Contains(d.T, known.Next, "the clock of the NAS")
 	})
 }
 
@@ -172,8 +172,8 @@ func TestARehearsalPassesOnlyOnEvidence(t *testing.T) {
 				c.spoil(d)
 				said, err := d.rehearse(d.Context(), io.Discard)
 				must.Equal(d, cli.CodeOf(err), c.code)
-				contains(d.T, said+err.Error(), c.want)
-				must.Equal(d, strings.Contains(said, "has passed"), false)
+				must.Contains(d.T, said+err.Error(), c.want)
+				must.Lacks(d, said, "has passed")
 			})
 		})
 	}
@@ -282,7 +282,7 @@ func TestARehearsalNeedsTheProofKeys(t *testing.T) {
 		r, err := w.rehearseLedger(d.Context(), folder, &console{err: io.Discard})
 		must.OK(d, err)
 		r.manifests = []record.Hash{{1}}
-		contains(d.T, w.rehearseNodes(d.Context(), r).Error(), "restore the proof key")
+		must.Contains(d.T, w.rehearseNodes(d.Context(), r).Error(), "restore the proof key")
 	})
 }
 
@@ -300,7 +300,7 @@ func TestARehearsalNamesVerifiersOnOtherMachines(t *testing.T) {
 	r := &rehearsal{elsewhere: membersElsewhere(k.rebuild, k.shared[1:])}
 	var said strings.Builder
 	must.Equal(t, cli.CodeOf(r.reportComputer(&console{out: &said})), cli.Refused)
-	contains(t, said.String(), "would NOT return, because other machines run verifier/v1, of which")
+	must.Contains(t, said.String(), "would NOT return, because other machines run verifier/v1, of which")
 }
 
 func TestARehearsalTakesNoFlagThatChangesTheWard(t *testing.T) {

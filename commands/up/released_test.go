@@ -27,7 +27,7 @@ func TestReleasedWardOpens(t *testing.T) {
 	testkit.At(t, time.Date(2026, 12, 29, 23, 0, 0, 0, time.UTC), func(t *testing.T) {
 		w, said, err := open(t, options{dir: dir}.withPlace(false))
 		must.OK(t, err)
-		must.Equal(t, strings.Contains(said, "ignored"), false)
+		must.Lacks(t, said, "ignored")
 		r, err := openRoster(w)
 		must.OK(t, err)
 		defer r.close()

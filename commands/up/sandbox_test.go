@@ -62,7 +62,7 @@ func TestAnUpdateWritesTheSameSandboxAsUp(t *testing.T) {
 		must.OK(t, exec.Command("sh", "-ec", "dropins=$1\n"+step+"\nfi", "sh", dir).Run())
 		must.Equal(t, dropInsIn(t, dir), map[string]string{sandboxDropIn: sandboxFor(chosen)})
 	}
-	contains(t, string(testkit.Read(t, "../../deploy/deb/postrm")), "$dropins/"+sandboxDropIn)
+	must.Contains(t, string(testkit.Read(t, "../../deploy/deb/postrm")), "$dropins/"+sandboxDropIn)
 }
 
 func TestAMountThatHangsIsLeftBehind(t *testing.T) {
@@ -71,7 +71,7 @@ func TestAMountThatHangsIsLeftBehind(t *testing.T) {
 		defer close(nas)
 		err := awaitMount("/mnt/nas", func() { <-nas })
 		must.Equal(t, cli.CodeOf(err), cli.Unavailable)
-		contains(t, err.Error(), "has not answered for 30s")
+		must.Contains(t, err.Error(), "has not answered for 30s")
 		must.OK(t, checkAnswers(filepath.Join(t.TempDir(), "absent")))
 	})
 }

@@ -51,13 +51,6 @@ func open(t *testing.T, o options) (w *ward, said string, err error) {
 	return w, out.String(), err
 }
 
-func contains(t *testing.T, text, want string) {
-	t.Helper()
-	if !strings.Contains(text, want) {
-		t.Errorf("got %q, want %q in it", text, want)
-	}
-}
-
 func TestAWardIsCreatedOnce(t *testing.T) {
 	o := options{dir: t.TempDir(), file: homeFile(t, "")}
 	must.OK(t, os.MkdirAll(filepath.Join(o.dir, draftDir, "v1"), 0o700)) // an interrupted run
@@ -75,12 +68,12 @@ func TestAWardIsCreatedOnce(t *testing.T) {
 		testkit.Write(t, o.file, text+change)
 		_, said, err = open(t, o)
 		must.OK(t, err)
-		contains(t, said, "differs")
+		must.Contains(t, said, "differs")
 	}
 	_, said, err = open(t, options{dir: o.dir, proofs: config.CeremonyManual, basePort: 9000})
 	must.OK(t, err)
-	contains(t, said, "--proofs is ignored")
-	contains(t, said, "--base-port is ignored")
+	must.Contains(t, said, "--proofs is ignored")
+	must.Contains(t, said, "--base-port is ignored")
 	_, _, err = open(t, options{dir: o.dir, synthetic: true})
 	must.Equal(t, cli.CodeOf(err), cli.Usage)
 	must.Equal(t, testkit.Read(t, key), want)
@@ -115,7 +108,7 @@ func TestAWardMovesAgainAndBack(t *testing.T) {
 		must.OK(t, err)
 		must.Equal(t, moved, tt.moved)
 		must.Equal(t, w.host(), tt.now)
-		contains(t, said.String(), tt.says)
+		must.Contains(t, said.String(), tt.says)
 		must.Equal(t, sameWard(o.file, filepath.Join(o.dir, originalFile)), true)
 	}
 	must.Equal(t, testkit.Read(t, w.file("op-1")), original)
@@ -222,7 +215,7 @@ func TestOfflineKeysLeaveAndOverwriteNothing(t *testing.T) {
 	o, stick := options{dir: t.TempDir(), file: homeFile(t, "")}, t.TempDir()
 	w, said, err := open(t, o)
 	must.OK(t, err)
-	contains(t, said, "still on this computer")
+	must.Contains(t, said, "still on this computer")
 	second := filepath.Join(w.folder("officers"), "dpo-2.key")
 	want := testkit.Read(t, second)
 

@@ -174,7 +174,7 @@ func TestRegularLosses(t *testing.T) {
 	}), Options{})
 	must.Equal(t, len(got), 60)
 	must.Equal(t, table.RateMilliHz(), 250_000)
-	must.Equal(t, strings.HasPrefix(strings.Join(table.cautions, ""), "the times show 60 gaps"), true)
+	must.HasPrefix(t, strings.Join(table.cautions, ""), "the times show 60 gaps")
 }
 
 // An ECG that begins with an infinity is read as released builds did, so that its digest stays.
@@ -204,7 +204,7 @@ func TestUnusualRateFromUnevenTimes(t *testing.T) {
 		return last
 	})
 	_, table := gapsOf(t, text, Options{})
-	must.Equal(t, strings.Contains(strings.Join(table.cautions, ""), "the rate of 227.2"), true)
+	must.Contains(t, strings.Join(table.cautions, ""), "the rate of 227.2")
 	_, table = gapsOf(t, text, Options{RateHz: 227})
 	must.Equal(t, table.cautions, nil)
 }
@@ -228,7 +228,7 @@ func TestAFaultAmongHeldRows(t *testing.T) {
 	text := stampedRows("time_ms,ecg", 9000, onTime)
 	text = strings.Replace(strings.Replace(text, ",8000\n", ",1e12\n", 1), ",8010\n", ",x\n", 1)
 	_, _, err := samplesOf(text, Options{})
-	must.Equal(t, strings.HasPrefix(fmt.Sprint(err), "line 8002: column 2 holds no ECG"), true)
+	must.HasPrefix(t, fmt.Sprint(err), "line 8002: column 2 holds no ECG")
 }
 
 // FuzzTimes repeats a pattern of steps. Each row is delivered in its order, or reported as left out.

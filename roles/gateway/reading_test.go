@@ -7,7 +7,6 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -160,6 +159,6 @@ func TestARestoreOfAReplacedCardNamesItsRemedy(t *testing.T) {
 	err := restorer{}.explain(t.Context(), &config.Node{Role: config.RoleGateway, ID: "gw-1"}, refusal)
 	must.Equal(t, cli.CodeOf(err), cli.Unavailable)
 	const heading = "A gateway was enrolled again by mistake"
-	must.Equal(t, strings.Contains(err.(*cli.Error).Next, heading), true) //nolint:errorlint // explain returns it unwrapped
-	must.Equal(t, strings.Contains(string(testkit.Read(t, "../../docs/troubleshooting.md")), "# "+heading+"\n"), true)
+	must.Contains(t, err.(*cli.Error).Next, heading) //nolint:errorlint // explain returns it unwrapped
+	must.Contains(t, string(testkit.Read(t, "../../docs/troubleshooting.md")), "# "+heading+"\n")
 }

@@ -89,7 +89,7 @@ func TestARestoreNamesThePatientsWhoseErasureItMayUndo(t *testing.T) {
 		w.loseCard(g)
 		r := w.restoreCard(g)
 		must.Equal(w.t, r.Departed, []string{patient})
-		must.Equal(w.t, strings.Contains(strings.Join(r.Notes(), "\n"), patient+". If the erasure"), true)
+		must.Contains(w.t, strings.Join(r.Notes(), "\n"), patient+". If the erasure")
 		erase()
 		w.deposit(g)
 		w.loseCard(g)
@@ -135,7 +135,7 @@ func TestTheLostTimeEndsWhenTheVerifiersAgreeWithTheClock(t *testing.T) {
 				must.OK(w.t, err)
 				must.Equal(w.t, got.To.After(later), doAgree)
 				must.Equal(w.t, got.To.Before(endOf(died+2)), !doAgree)
-				must.Equal(w.t, strings.Contains(strings.Join(got.Notes(), "\n"), "the time until then is lost too"), !doAgree)
+				must.ContainsIf(w.t, strings.Join(got.Notes(), "\n"), "the time until then is lost too", !doAgree)
 			})
 		})
 	}

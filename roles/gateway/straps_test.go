@@ -4,7 +4,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -270,7 +269,7 @@ func TestAStrapThatCannotStartAffectsNoOther(t *testing.T) {
 		must.OK(t, os.Remove(g.profiles[0]))
 		w.fit(anna, clara)
 		g.expectRecorded(anna)
-		must.Equal(t, strings.HasPrefix(g.reported(clara).State, "failed: "), true)
+		must.HasPrefix(t, g.reported(clara).State, "failed: ")
 		g.checkNames()
 	})
 }
@@ -415,7 +414,7 @@ func TestAStartRaisesNoFalseAlarm(t *testing.T) {
 
 func TestARestoreAsksForNoCorrectionOfStockStraps(t *testing.T) {
 	stock, own := config.Patch{Patient: "strap-7"}, config.Patch{Patient: "p-0001"}
-	must.Equal(t, strings.Contains(adviseOnWearers([]config.Patch{stock}), "--reassign"), false)
-	must.Equal(t, strings.Contains(adviseOnWearers([]config.Patch{stock, own}), "If a patient's own patch has changed"), true)
-	must.Equal(t, strings.HasPrefix(adviseOnWearers([]config.Patch{own}), "If a patch has changed"), true)
+	must.Lacks(t, adviseOnWearers([]config.Patch{stock}), "--reassign")
+	must.Contains(t, adviseOnWearers([]config.Patch{stock, own}), "If a patient's own patch has changed")
+	must.HasPrefix(t, adviseOnWearers([]config.Patch{own}), "If a patch has changed")
 }

@@ -189,7 +189,7 @@ func TestARefusedDepositIsReportedUntilOneLikeItIsStored(t *testing.T) {
 	must.Equal(t, wire.Code(o.put(6, 0)), wire.CodeUnavailable)
 	must.OK(t, o.put(5, 2))
 	o.restart()
-	must.Equal(t, strings.Contains(o.report().Refused["gw-1"], obstacle), true)
+	must.Contains(t, o.report().Refused["gw-1"], obstacle)
 	must.OK(t, os.Remove(obstacle))
 	must.OK(t, o.put(7, 0))
 	must.Equal(t, o.report().HasBadFiles(), false)
@@ -206,7 +206,7 @@ func TestKeysThatCannotBeRepairedAreReportedUntilTheyAreSaved(t *testing.T) {
 	folder := o.keeper.folder
 	testkit.Write(t, filepath.Join(folder.Dir, "keys.age"), "")
 	o.keeper.checkKeys(folder)
-	must.Equal(t, strings.HasSuffix(o.report().KeysFault, "keys.age: it is truncated or altered"), true)
+	must.HasSuffix(t, o.report().KeysFault, "keys.age: it is truncated or altered")
 	must.OK(t, folder.WriteKeys(backup.NewPassphrase(), nil))
 	o.keeper.checkKeys(folder)
 	must.Equal(t, o.report().HasBadFiles(), false)

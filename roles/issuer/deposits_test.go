@@ -3,7 +3,6 @@ package issuer
 import (
 	"io"
 	"path/filepath"
-	"strings"
 	"testing"
 
 	"statnet/chain/fsm"
@@ -65,8 +64,8 @@ func TestOnlyTheRostersEnrolmentReachesItsDeposits(t *testing.T) {
 	})
 	for _, err := range []error{errList, errRead, o.put(6, 0), o.put(5, 2)} {
 		must.Equal(t, wire.Code(err), wire.CodeUnknownSigner)
-		must.Equal(t, strings.Contains(err.Error(), "gateway/gw-1 was enrolled again"), true)
-		must.Equal(t, strings.HasSuffix(err.Error(), "docs/troubleshooting.md"), true)
+		must.Contains(t, err.Error(), "gateway/gw-1 was enrolled again")
+		must.HasSuffix(t, err.Error(), "docs/troubleshooting.md")
 	}
 
 	held, err := card.Dialer.Issuer("op-1").Deposits(ctx) // a gateway of d9791532 names no key

@@ -65,7 +65,7 @@ func TestTheLimitOfAJoinCountsNoReading(t *testing.T) {
 				err = f.RunDuring(t.Context(), func(ctx context.Context) error { return n.awaitEnrolment(ctx, f, joining{limit: userWait}) })
 				var said strings.Builder
 				must.Equal(t, cli.Report(&said, err), tt.code)
-				must.Equal(t, strings.Contains(said.String(), tt.says), true)
+				must.Contains(t, said.String(), tt.says)
 				must.Equal(t, time.Since(began), tt.took)
 				must.Equal(t, log.Count("not enrolled yet") > 0, tt.code != cli.OK)
 			})

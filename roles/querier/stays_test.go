@@ -53,7 +53,7 @@ func TestAPatientWhoMovedCountsOnce(t *testing.T) {
 			must.Equal(t, o.Partial, nil)
 			sdnn, _ := o.Value.Object.(stat.Members).Get("sdnn")
 			must.Equal(t, sdnn.Value, tt.sdnn)
-			must.Equal(t, strings.Contains(fmt.Sprint(o.Notes), "withheld, because a patient moved or was readmitted in this window"), tt.sdnn == "")
+			must.ContainsIf(t, fmt.Sprint(o.Notes), "withheld, because a patient moved or was readmitted in this window", tt.sdnn == "")
 		})
 	}
 }

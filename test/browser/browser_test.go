@@ -357,7 +357,7 @@ func TestLostConnection(t *testing.T) {
 	}
 	offline(true)
 	get(b, "see that it is lost", chromedp.Poll[bool](`document.getElementById("lost").textContent.includes("is not responding")`))
-	must.Equal(t, strings.HasPrefix(b.text("h1"), "The dashboard has stopped."), true)
+	must.HasPrefix(t, b.text("h1"), "The dashboard has stopped.")
 	offline(false)
 	get(b, "see that it is back", chromedp.Poll[bool](`document.getElementById("lost").textContent == ""`))
 	b.answered()

@@ -40,7 +40,7 @@ func TestDeskSeesOnlyWhatItNeeds(t *testing.T) {
 		node.yaml cluster.yaml genesis.cbor root.pem node.pem node.key record.key proofs /media`))
 	must.Equal(t, o["SystemCallFilter"][0], "@system-service") // the first entry decides that the list allows
 	must.Equal(t, slices.Contains(o["SystemCallFilter"], "~open_by_handle_at"), true)
-	must.Equal(t, strings.Contains(string(testkit.Read(t, "deploy/systemd/statnet.sysusers")), "\ng "+nodeconfig.DeskGroup+" "), true)
+	must.Contains(t, string(testkit.Read(t, "deploy/systemd/statnet.sysusers")), "\ng "+nodeconfig.DeskGroup+" ")
 }
 
 func TestIconRunsACommand(t *testing.T) {

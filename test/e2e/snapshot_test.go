@@ -79,7 +79,9 @@ func buildWithShortRaftLog(t *testing.T) string {
 	source, dir := string(testkit.Read(t, file)), t.TempDir()
 	for name, value := range map[string]string{"trailingLogs": "4", "snapshotThreshold": "4", "snapshotInterval": "time.Second"} {
 		constant := regexp.MustCompile(`(?m)^\t` + name + ` += .*$`)
-		must.Equal(t, constant.MatchString(source), true)
+		if !constant.MatchString(source) {
+			t.Fatalf("%s has no line that matches %s", file, constant)
+		}
 		source = constant.ReplaceAllString(source, name+" = "+value)
 	}
 	overlay, err := json.Marshal(map[string]any{"Replace": map[string]string{file: testkit.Write(t, filepath.Join(dir, "raft.go"), source)}})

@@ -97,8 +97,8 @@ func BenchmarkToday(b *testing.B) {
 		page := d.queryWeek()
 		h.add("press-to-page-s", time.Since(began).Seconds())
 		must.Equal(b, strings.Count(page, `<article class="who">`), residents)
-		must.Equal(b, strings.Contains(page, "joins 2 results"), true)
-		must.Equal(b, strings.Contains(page, "no result"), false)
+		must.Contains(b, page, "joins 2 results")
+		must.Lacks(b, page, "no result")
 		d.timePages("?again", "patients/p-0005")
 		d.close()
 	}

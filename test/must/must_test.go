@@ -32,6 +32,14 @@ func TestAssertions(t *testing.T) {
 		{"a missing error", func(t testing.TB) { must.Is(t, nil, io.EOF) }, "got error <nil>, want EOF"},
 		{"equal values", func(t testing.TB) { must.Equal(t, epoch{[]int{800}}, epoch{[]int{800}}) }, ""},
 		{"a different unexported field", func(t testing.TB) { must.Equal(t, epoch{[]int{800}}, epoch{[]int{812}}) }, "812"},
+		{"all parts", func(t testing.TB) { must.Contains(t, "sinus rhythm", "sinus", "rhythm") }, ""},
+		{"a missing second part", func(t testing.TB) { must.Contains(t, "sinus rhythm", "sinus", "AF") }, "want \"AF\" in:\nsinus rhythm"},
+		{"an absent part", func(t testing.TB) { must.Lacks(t, "sinus rhythm", "AF") }, ""},
+		{"an unwanted part", func(t testing.TB) { must.Lacks(t, "sinus rhythm", "us rh") }, "want no \"us rh\" in:\nsinus rhythm"},
+		{"a prefix", func(t testing.TB) { must.HasPrefix(t, "sinus rhythm", "sinus") }, ""},
+		{"a part that is no prefix", func(t testing.TB) { must.HasPrefix(t, "sinus rhythm", "rhythm") }, "want \"rhythm\" at the beginning of:\nsinus rhythm"},
+		{"a suffix", func(t testing.TB) { must.HasSuffix(t, "sinus rhythm", "rhythm") }, ""},
+		{"a part that is no suffix", func(t testing.TB) { must.HasSuffix(t, "sinus rhythm", "sinus") }, "want \"sinus\" at the end of:\nsinus rhythm"},
 	} {
 		r := &recorder{TB: t}
 		tt.assert(r)

@@ -199,7 +199,7 @@ func (r *reader) admitOnWard(tutorial string) {
 	preview := load(http.MethodPost, "/ward/preview", typed)
 	seen := page + form + preview
 	page = load(http.MethodPost, signAddress.FindString(preview), url.Values{"officer": {"dpo-1"}})
-	must.Equal(r.t, strings.Contains(page, "Slip for the doctor"), true)
+	must.Contains(r.t, page, "Slip for the doctor")
 	for poll := time.Tick(time.Second); !strings.Contains(page, "Heartbeats arrive"); <-poll {
 		page = load(http.MethodGet, "/ward/patients/p-0005", nil)
 	}

@@ -91,8 +91,8 @@ func TestLateDoctorJoins(t *testing.T) {
 		}
 		t.Logf("attempt %d said:\n%s", attempt+1, said)
 		must.Equal(t, int(w.sent.Swap(0)), want)
-		must.Equal(t, strings.Contains(said, fmt.Sprint("of=", len(w.Leaves))), want > 0)
-		must.Equal(t, strings.Contains(said, "not enrolled"), false)
+		must.ContainsIf(t, said, fmt.Sprint("of=", len(w.Leaves)), want > 0)
+		must.Lacks(t, said, "not enrolled")
 	}
 }
 
@@ -149,7 +149,7 @@ func TestALateWatchRestartsWhileTheWardIsDown(t *testing.T) {
 	w := newLateWard(t, "querier/dr-new", 0)
 	stop := w.serve(t, func(uint64) {})
 	_, _, withWard := wardtest.Type(t.Context(), notify.Command(), "--config", w.file)
-	must.Equal(t, strings.Contains(fmt.Sprint(withWard), "not enrolled"), false)
+	must.Lacks(t, fmt.Sprint(withWard), "not enrolled")
 	must.Equal(t, w.copies(t), []string{"notify.db"})
 	must.Equal(t, int(w.sent.Load()), len(w.Leaves)-1)
 	stop()

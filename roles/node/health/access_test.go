@@ -1,7 +1,6 @@
 package health
 
 import (
-	"strings"
 	"testing"
 
 	"statnet/roles/node/nodeconfig"
@@ -10,6 +9,6 @@ import (
 
 func TestTheRemedyOfADeniedBackupNamesTheMountOptions(t *testing.T) {
 	issuer := nodeconfig.Service{Command: "issuer", ID: "op-1", Dir: t.TempDir()}
-	must.Equal(t, strings.Contains(accessRemedy("/mnt/smb", issuer), "uid=statnet-op-1,gid=statnet-op-1"), true)
+	must.Contains(t, accessRemedy("/mnt/smb", issuer), "uid=statnet-op-1,gid=statnet-op-1")
 	must.Equal(t, isDenied("mkdir /mnt/smb/statnet-backup/ledger: permission denied", issuer), false) // it runs as the operator
 }

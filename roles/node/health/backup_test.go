@@ -51,7 +51,7 @@ func TestBadKeysDoNotStopUpFromSavingThem(t *testing.T) {
 	now, b := time.Date(2026, 12, 1, 3, 0, 0, 0, time.UTC), &Backup{Dir: "/mnt/nas"}
 	b.judge(backup.Report{Dir: b.Dir, Saved: now, KeysFault: "empty"}, nodeconfig.Service{}, now)
 	must.Equal(t, b.IsCurrent, true)
-	must.Equal(t, strings.HasSuffix(b.Remedy, "--backup-to /mnt/nas"), true)
+	must.HasSuffix(t, b.Remedy, "--backup-to /mnt/nas")
 }
 
 func TestAGatewayWhoseFirstDepositIsRefusedIsNotToldToBegin(t *testing.T) {
@@ -65,7 +65,7 @@ func TestAWardWhoseBackupIsAheadIsFirstToldWhatIsSafe(t *testing.T) {
 	b := &Backup{Dir: "/mnt/nas"}
 	b.judge(backup.Report{Dir: b.Dir, Fault: b.Dir + ": " + backup.ErrAhead.Error()}, nodeconfig.Service{}, time.Time{})
 	safe, other, _ := strings.Cut(b.Remedy, "--backup-to NEW-DIR")
-	must.Equal(t, strings.HasPrefix(safe, "if this ward's gateways are healthy"), true)
-	must.Equal(t, strings.Contains(safe, "keep this one, switch the other off"), true)
-	must.Equal(t, strings.Contains(other, "old copy"), true)
+	must.HasPrefix(t, safe, "if this ward's gateways are healthy")
+	must.Contains(t, safe, "keep this one, switch the other off")
+	must.Contains(t, other, "old copy")
 }

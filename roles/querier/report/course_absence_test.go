@@ -57,7 +57,7 @@ func TestAnAbsenceIsNoLostSignalAndDoesNotReassure(t *testing.T) {
 			}
 			must.Equal(t, c.Total(event.SignalLost).Seconds, tt.lost)
 			all := FindingOfAll(pack(t, []stat.PatientCourse{c, days.New(from, true).Course("p-0002")}, 24*time.Hour), 24*time.Hour)
-			must.Equal(t, strings.Contains(all.Text, "Missing from this result: "), tt.reason != stat.NotAdmitted)
+			must.ContainsIf(t, all.Text, "Missing from this result: ", tt.reason != stat.NotAdmitted)
 		})
 	}
 }

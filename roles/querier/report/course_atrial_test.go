@@ -72,15 +72,6 @@ func dayResult(t *testing.T, all ...stat.PatientCourse) Input {
 	return in
 }
 
-func mustHave(t *testing.T, text string, wants ...string) {
-	t.Helper()
-	for _, want := range wants {
-		if !strings.Contains(text, want) {
-			t.Errorf("no %q in %.3000s", want, text)
-		}
-	}
-}
-
 func TestAFInTheTerminal(t *testing.T) {
 	urgent := paroxysmalDay()
 	urgent.AddEvent(event.Asystole, time.Hour, 15*time.Second, 0)
@@ -92,7 +83,7 @@ func TestAFInTheTerminal(t *testing.T) {
 func TestPagesReplaceIrregularRhythmWithAF(t *testing.T) {
 	in := dayResult(t, paroxysmalDay().Course("p-1"))
 	for _, text := range []string{printedAs(t, cli.Table, in.Output), document(t, in.WriteHTML)} {
-		mustHave(t, text, "Suspected AF, 100/min for 3 h from 12:00", "burden 13.2 % of 24 h: 3 episodes, longest 3 h, mean 102/min")
+		must.Contains(t, text, "Suspected AF, 100/min for 3 h from 12:00", "burden 13.2 % of 24 h: 3 episodes, longest 3 h, mean 102/min")
 		must.Equal(t, regexp.MustCompile(`[iI]rregular|ossible AF`).FindString(text), "")
 	}
 }
@@ -106,7 +97,7 @@ func TestCSVHasAFAndKeepsIrregularRhythm(t *testing.T) {
 		must.Equal(t, strings.Join(lines[1+epoch][added:], ","), want)
 	}
 	must.Equal(t, lines[1+144][irregular], "true")
-	mustHave(t, lines[1+144][events], "atrial_fibrillation 2026-11-18T12:00:00Z/", "irregular 2026-11-18T12:00:00Z/")
+	must.Contains(t, lines[1+144][events], "atrial_fibrillation 2026-11-18T12:00:00Z/", "irregular 2026-11-18T12:00:00Z/")
 }
 
 // test/fhir validates the bundle.
@@ -143,7 +134,7 @@ func TestOnlySustainedSVTNeedsALook(t *testing.T) {
 	d.AddEvent(event.SupraventricularTachycardia, time.Minute, 30*time.Second, 140)
 	f := FindingOf(d.Course("p-1"), wholeDay)
 	must.Equal(t, f.Title, "Supraventricular tachycardia, 140/min for 30 s from 00:01. Look at the ECG.")
-	mustHave(t, f.Text, "300 short SVT runs, longest 29 s, fastest 169/min")
+	must.Contains(t, f.Text, "300 short SVT runs, longest 29 s, fastest 169/min")
 }
 
 func TestTimeThatWasNotSearchedIsNotFreeOfAF(t *testing.T) {
@@ -154,8 +145,8 @@ func TestTimeThatWasNotSearchedIsNotFreeOfAF(t *testing.T) {
 	must.Equal(t, HolterOf(d.Course("p-1"), midnight, midnight.Add(wholeDay)).burdenFigure(),
 		Figure{Name: "AF burden", Value: "0", Unit: "%", Note: "of 1 h; 23 h not searched, with possible AF", Look: true})
 	h := HolterOf(mixedScopes().Course("p-1"), midnight, midnight.Add(wholeDay))
-	mustHave(t, h.Finding.Text, "in 1 h known from five-minute means", "in 3 h known from RR intervals", "in 2 h known from an older analysis")
-	mustHave(t, string(h.AFRow()), `<rect x="0" y="7" width="57" height="12" class="unsearched"/>`) // an eighth of the row
+	must.Contains(t, h.Finding.Text, "in 1 h known from five-minute means", "in 3 h known from RR intervals", "in 2 h known from an older analysis")
+	must.Contains(t, string(h.AFRow()), `<rect x="0" y="7" width="57" height="12" class="unsearched"/>`) // an eighth of the row
 }
 
 func TestAFOfAMovedPatient(t *testing.T) {
@@ -164,8 +155,8 @@ func TestAFOfAMovedPatient(t *testing.T) {
 	c := d.Course("p-1")
 	c.AddAbsence(stat.Absence{Reason: "gateway_silent", Gateway: "gw-2", From: midnight.Add(13 * time.Hour), To: midnight.Add(14 * time.Hour)})
 	h := HolterOf(c, midnight, midnight.Add(wholeDay))
-	mustHave(t, h.Finding.Text, "AF burden 9.5 % of 23 h: 4 episodes, longest 1 h", "Missing from 13:00 to 14:00")
-	mustHave(t, string(h.AFRow()), `<rect x="247" y="7" width="19" height="12" class="unread"/>`)
+	must.Contains(t, h.Finding.Text, "AF burden 9.5 % of 23 h: 4 episodes, longest 1 h", "Missing from 13:00 to 14:00")
+	must.Contains(t, string(h.AFRow()), `<rect x="247" y="7" width="19" height="12" class="unread"/>`)
 }
 
 // The week includes the day of 25 hours on which summer time ends.
@@ -191,7 +182,7 @@ func TestAWeekShowsAnEpisodeOf40Seconds(t *testing.T) {
 		rows = append(rows, fmt.Sprint(len(r.Epochs)/12, " h"))
 	}
 	must.Equal(t, strings.Join(rows, ", "), "16 h, 24 h, 24 h, 25 h, 24 h, 24 h, 24 h, 7 h")
-	mustHave(t, string(timeline.Whole()), "AF burden &lt;0.1 % of 168 h: 1 episode, 40 s", "Sat 24: 0 %; Sun 25: &lt;0.1 %",
+	must.Contains(t, string(timeline.Whole()), "AF burden &lt;0.1 % of 168 h: 1 episode, 40 s", "Sat 24: 0 %; Sun 25: &lt;0.1 %",
 		`<rect x="370" y="92" width="2" height="4" class="af"/>`, `<path d="M370 79l`) // on paper, the middle of the fourth row
 }
 
@@ -201,7 +192,7 @@ func TestHundredsOfAFEpisodesFillOnlyTheirShare(t *testing.T) {
 		d.AddEvent(event.AtrialFibrillation, i*5*time.Minute+time.Minute, 75*time.Second, 120)
 	}
 	p := HolterOf(d.Course("p-1"), midnight, midnight.Add(wholeDay)).Page("p")
-	mustHave(t, p.Finding.Text, "AF burden 25.0 % of 24 h: 288 episodes, longest 75 s, mean 120/min")
+	must.Contains(t, p.Finding.Text, "AF burden 25.0 % of 24 h: 288 episodes, longest 75 s, mean 120/min")
 	must.Equal(t, len(p.Groups[0].Listed)+len(p.Groups[0].Printed), maxPrinted)
-	mustHave(t, string(p.AF.Timeline), `width="608" height="8" class="af"`)
+	must.Contains(t, string(p.AF.Timeline), `width="608" height="8" class="af"`)
 }

@@ -35,7 +35,7 @@ func TestAWardOpensWithEveryPatientWhoNeedsALook(t *testing.T) {
 	}
 	must.Equal(t, lines[len(all)], "others         Nothing found in 1 patient in 24 h. All of that time was read.")
 	quiet := printedAs(t, cli.Table, dayInput(t, midnight, healthy.Course("i"), healthy.Course("j")).Output)
-	must.Equal(t, strings.HasPrefix(quiet, "finding        Nothing found in 2 patients in 24 h."), true)
+	must.HasPrefix(t, quiet, "finding        Nothing found in 2 patients in 24 h.")
 }
 
 func TestAFadingECGEndsOnce(t *testing.T) {

@@ -137,5 +137,5 @@ func TestPausesWithoutASlotAreInThatCount(t *testing.T) {
 	page := HolterOf(d.Course("p-0001"), patternDay, patternDay.Add(24*time.Hour)).Page("x")
 	must.Equal(t, page.Groups[0].Summary, "7 pauses, 6 of them counted but not listed")
 	must.Equal(t, page.Finding.Title, "Pause, 4 s at 01:00 (and 6 more). Look at the ECG.")
-	must.Equal(t, strings.Contains(page.Finding.Text, "Pause"), false)
+	must.Lacks(t, page.Finding.Text, "Pause")
 }

@@ -76,7 +76,7 @@ func TestNamesStayText(t *testing.T) {
 	}
 	in := inputOf(t, stat.Spec{Statistic: stat.Mean, Signal: stat.RR})
 	in.Output.Verification.Warnings = []string{"=1+1", "-0.5"}
-	mustHave(t, document(t, in.WriteCSV), "Note:,'=1+1,,\nNote:,-0.5,,\n")
+	must.Contains(t, document(t, in.WriteCSV), "Note:,'=1+1,,\nNote:,-0.5,,\n")
 }
 
 // TestBundle checks that the FHIR bundle has the exact values, all under one subject.
