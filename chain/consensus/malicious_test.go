@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"context"
 	"encoding/binary"
+	"errors"
+	"fmt"
 	"math"
 	"net"
 	"testing"
@@ -45,25 +47,76 @@ func (i *intruder) address(id string) raft.ServerAddress {
 	return raft.ServerAddress(v.Raft)
 }
 
+// errRefused is Raft's negative response to an intruder. Unlike an error of the transport, it shows
+// that the request arrived.
+var errRefused = errors.New("raft refused the request")
+
+// send makes a call that reports whether the peer accepted a request. It returns nil if the peer
+// did, errRefused if it did not, and otherwise the error of the peer or the transport.
+func (i *intruder) send(call func() (accepted bool, err error)) error {
+	return retryClosedConn(func() error { // the peer closes a pooled connection that is idle
+		accepted, err := call()
+		if err == nil && !accepted {
+			return errRefused
+		}
+		return err
+	})
+}
+
 // append sends entries after prev, as the leader of term.
-func (i *intruder) append(victim string, term, prev, prevTerm, commit uint64, entries ...*raft.Log) bool {
-	i.h.t.Helper()
+func (i *intruder) append(victim string, term, prev, prevTerm, commit uint64, entries ...*raft.Log) error {
 	for n, e := range entries {
 		e.Index, e.Term = prev+1+uint64(n), term
 	}
-	var resp raft.AppendEntriesResponse
-	err := i.AppendEntries(raft.ServerID(victim), i.address(victim), &raft.AppendEntriesRequest{RPCHeader: i.header(),
-		Term: term, PrevLogEntry: prev, PrevLogTerm: prevTerm, LeaderCommitIndex: commit, Entries: entries}, &resp)
-	return err == nil && resp.Success
+	return i.send(func() (bool, error) {
+		var resp raft.AppendEntriesResponse
+		err := i.AppendEntries(raft.ServerID(victim), i.address(victim), &raft.AppendEntriesRequest{RPCHeader: i.header(),
+			Term: term, PrevLogEntry: prev, PrevLogTerm: prevTerm, LeaderCommitIndex: commit, Entries: entries}, &resp)
+		return resp.Success, err
+	})
 }
 
 // install sends a snapshot of raft's entry index, as the leader of term.
-func (i *intruder) install(term, index uint64, data []byte) bool {
-	var resp raft.InstallSnapshotResponse
+func (i *intruder) install(term, index uint64, data []byte) error {
 	voters := raft.EncodeConfiguration(i.h.node(victim).voters())
-	err := i.InstallSnapshot(victim, i.address(victim), &raft.InstallSnapshotRequest{RPCHeader: i.header(), SnapshotVersion: 1, Term: term,
-		LastLogIndex: index, LastLogTerm: term, Configuration: voters, ConfigurationIndex: 1, Size: int64(len(data))}, &resp, bytes.NewReader(data))
-	return err == nil && resp.Success
+	return i.send(func() (bool, error) {
+		var resp raft.InstallSnapshotResponse
+		err := i.InstallSnapshot(victim, i.address(victim), &raft.InstallSnapshotRequest{RPCHeader: i.header(), SnapshotVersion: 1, Term: term,
+			LastLogIndex: index, LastLogTerm: term, Configuration: voters, ConfigurationIndex: 1, Size: int64(len(data))}, &resp, bytes.NewReader(data))
+		return resp.Success, err
+	})
+}
+
+// vote requests the victim's vote in term, for a log that is longer than any.
+func (i *intruder) vote(header raft.RPCHeader, term uint64) error {
+	return i.send(func() (bool, error) {
+		var resp raft.RequestVoteResponse
+		err := i.RequestVote(victim, i.address(victim), &raft.RequestVoteRequest{RPCHeader: header, Term: term,
+			LastLogIndex: 1 << 40, LastLogTerm: term, LeadershipTransfer: true}, &resp)
+		return resp.Granted, err
+	})
+}
+
+// startElection tells the victim to stand for election at once.
+func (i *intruder) startElection() error {
+	return i.send(func() (bool, error) {
+		return true, i.TimeoutNow(victim, i.address(victim), &raft.TimeoutNowRequest{RPCHeader: i.header()}, new(raft.TimeoutNowResponse))
+	})
+}
+
+// mustArrive stops the test unless Raft accepted or refused an intruder's request.
+func mustArrive(t *testing.T, err error) {
+	t.Helper()
+	if !errors.Is(err, errRefused) {
+		must.OK(t, err)
+	}
+}
+
+// mustReject stops the test unless the peer responded with an error that gives the reason. Raft's
+// transport preserves only an error's text.
+func mustReject(t *testing.T, err error, reason string) {
+	t.Helper()
+	must.Contains(t, fmt.Sprint(err), reason)
 }
 
 // signedItsOwn checks a node's journal against its ledger: sizes must grow and
@@ -148,7 +201,8 @@ func begins(t *testing.T, n *Node, was [][]byte) {
 
 // TestIntruder uses one verifier's Raft connection for every attack that Raft's
 // own checks allow. No applied leaf may change, no node may equivocate, and the
-// cluster must continue.
+// cluster must continue. Each attack must get its response, because one that
+// does not arrive changes nothing either.
 func TestIntruder(t *testing.T) {
 	if testing.Short() {
 		t.Skip("waits for elections after each attack")
@@ -157,51 +211,37 @@ func TestIntruder(t *testing.T) {
 	h, in := attacked(t, nil)
 	forged := func(n byte) *raft.Log { return command(t, h.audit("gateway/gw-2", 500, n)) }
 	leader := func() *intruder { return &intruder{in.NetworkTransport, h, h.leader()} }
-	vote := func(in *intruder, term uint64) bool {
-		var resp raft.RequestVoteResponse
-		err := in.RequestVote(victim, in.address(victim), &raft.RequestVoteRequest{RPCHeader: in.header(), Term: term,
-			LastLogIndex: 1 << 40, LastLogTerm: term, LeadershipTransfer: true}, &resp)
-		return err == nil && resp.Granted
-	}
 	for i, tt := range []struct {
 		name string
 		do   func(n *Node, last, term uint64)
 	}{
 		{"rewrite from entry 4 with a higher term", func(n *Node, last, term uint64) {
-			if in.append(victim, term+10, 3, h.entry(victim, 3).Term, last, forged(1), forged(2), forged(3)) {
-				t.Error("the victim says Success")
-			}
+			must.Is(t, in.append(victim, term+10, 3, h.entry(victim, 3).Term, last, forged(1), forged(2), forged(3)), errRefused)
 			if now, err := n.store.LastIndex(); err != nil || now < last {
 				t.Errorf("raft's log ends at %d, was %d", now, last)
 			}
 		}},
 		{"the same in the leader's name", func(_ *Node, last, term uint64) {
-			if leader().append(victim, term+10, 3, h.entry(victim, 3).Term, last, forged(4)) {
-				t.Error("the victim says Success")
-			}
+			must.Is(t, leader().append(victim, term+10, 3, h.entry(victim, 3).Term, last, forged(4)), errRefused)
 		}},
 		{"entries of an old term", func(_ *Node, last, _ uint64) {
-			if in.append(victim, 0, last, 0, last+1, forged(5)) {
-				t.Error("the victim says Success")
-			}
+			must.Is(t, in.append(victim, 0, last, 0, last+1, forged(5)), errRefused)
 		}},
-		{"commit of what is not there", func(_ *Node, last, term uint64) { in.append(victim, term+1, last, term, math.MaxUint64) }},
+		{"commit of what is not there", func(_ *Node, last, term uint64) {
+			mustArrive(t, in.append(victim, term+1, last, term, math.MaxUint64))
+		}},
 		{"a gap", func(_ *Node, last, term uint64) {
-			if in.append(victim, term+1, last+1000, term, last+1001, forged(6)) {
-				t.Error("the victim says Success")
-			}
+			must.Is(t, in.append(victim, term+1, last+1000, term, last+1001, forged(6)), errRefused)
 		}},
 		{"entries that raft cannot read", func(_ *Node, last, term uint64) {
 			for _, e := range []*raft.Log{{Type: raft.LogConfiguration, Data: []byte("junk")}, {Type: raft.LogAddPeerDeprecated, Data: []byte("junk")}, {Type: 99}} {
-				if in.append(victim, term+1, last, term, 0, e) {
-					t.Errorf("the victim says Success to %+v", e)
-				}
+				mustReject(t, in.append(victim, term+1, last, term, 0, e), fmt.Sprint("entry ", last+1))
 			}
 		}},
 		{"the largest terms, after which comes 0", func(*Node, uint64, uint64) {
 			for _, term := range []uint64{math.MaxUint64, 1 << 63, math.MaxUint64 - 1} {
-				vote(in, term)
-				in.append("v3", term, 1, 1, 1)
+				mustReject(t, in.vote(in.header(), term), errTermTooHigh.Error())
+				mustReject(t, in.append("v3", term, 1, 1, 1), errTermTooHigh.Error())
 			}
 			for _, id := range h.ids {
 				if now := h.node(id).raftIfRunning().CurrentTerm(); now > 1000 {
@@ -209,25 +249,19 @@ func TestIntruder(t *testing.T) {
 				}
 			}
 		}},
-		{"a vote for a longer log that nobody has", func(_ *Node, _, term uint64) { vote(in, term+5) }},
+		{"a vote for a longer log that nobody has", func(_ *Node, _, term uint64) { mustArrive(t, in.vote(in.header(), term+5)) }},
 		{"a vote in the name of somebody unknown", func(_ *Node, _, term uint64) {
-			vote(&intruder{in.NetworkTransport, h, "mallory"}, term+5)
+			mallory := &intruder{in.NetworkTransport, h, "mallory"}
+			must.Is(t, mallory.vote(mallory.header(), term+5), errRefused)
 		}},
-		{"an election now", func(*Node, uint64, uint64) {
-			var resp raft.TimeoutNowResponse
-			_ = in.TimeoutNow(victim, in.address(victim), &raft.TimeoutNowRequest{RPCHeader: in.header()}, &resp)
-		}},
+		{"an election now", func(*Node, uint64, uint64) { must.OK(t, in.startElection()) }},
 		{"a snapshot of other leaves", func(n *Node, last, term uint64) {
 			data, err := record.EncodeStrict(manifest{Applied: last + 50, Size: n.Status().Size + 40, Root: [32]byte{1}, Note: n.Checkpoint()})
 			must.OK(t, err)
-			if in.install(term+10, last+50, data) {
-				t.Error("the victim says Success")
-			}
+			mustReject(t, in.install(term+10, last+50, data), errFetching.Error())
 		}},
 		{"a snapshot of junk", func(_ *Node, last, term uint64) {
-			if in.install(term+10, last+50, []byte("junk")) {
-				t.Error("the victim says Success")
-			}
+			mustReject(t, in.install(term+10, last+50, []byte("junk")), "read manifest")
 		}},
 	} {
 		n := h.node(victim)
@@ -270,8 +304,9 @@ func TestFalseCommit(t *testing.T) {
 	})
 	n := h.node(victim)
 	sealed, size, last := h.nextCut("v1", n), n.Size(), h.lastIndex(victim)
-	if !in.append(victim, n.raftIfRunning().CurrentTerm()+10, last, h.entry(victim, last).Term, last+2, command(t, h.audit("gateway/gw-2", 500, 9)), command(t, sealed)) {
-		t.Fatal("the follower did not take the entries: this test would show nothing")
+	entries := []*raft.Log{command(t, h.audit("gateway/gw-2", 500, 9)), command(t, sealed)}
+	if err := in.append(victim, n.raftIfRunning().CurrentTerm()+10, last, h.entry(victim, last).Term, last+2, entries...); err != nil {
+		t.Fatalf("the follower did not take the entries, so this test would show nothing: %v", err)
 	}
 	h.eventually("a signature of the follower over its own ledger", func() bool { return n.Status().Signed == size+2 })
 	h.cosigned(h.writeDays("v2", 100, 110)+1, "v1", "v2", "v3")

@@ -187,17 +187,13 @@ func TestOneVoteATerm(t *testing.T) {
 	}
 	h.stop("v1", "v2", "v3") // alone, v4 begins no term
 	term := h.node(victim).raftIfRunning().CurrentTerm() + 5
-	for _, c := range []struct {
-		id      string
-		granted bool
-	}{{"v1", true}, {"v2", false}, {"v1", true}, {"", false}} {
-		head := raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(c.id), Addr: []byte("[::]:7200")}
-		var vote raft.RequestVoteResponse
-		err := in.RequestVote(victim, in.address(victim), &raft.RequestVoteRequest{RPCHeader: head, Term: term, LastLogIndex: 1 << 40, LastLogTerm: term, LeadershipTransfer: true}, &vote)
-		if vote.Granted != c.granted || (err != nil) != (c.id == "") {
-			t.Errorf("vote for %q in term %d: %v, %v; want %v", c.id, term, vote.Granted, err, c.granted)
-		}
+	vote := func(id string) error {
+		return in.vote(raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(id), Addr: []byte("[::]:7200")}, term)
 	}
+	must.OK(t, vote("v1"))
+	must.Is(t, vote("v2"), errRefused)
+	must.OK(t, vote("v1"))
+	mustReject(t, vote(""), "candidate has no id")
 }
 
 // TestMalformedEntries covers entries that Raft would store and then panic on,
