@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"sync/atomic"
 
 	"statnet/chain/blob"
 	"statnet/chain/internal/ledger"
@@ -25,6 +26,23 @@ type liar struct {
 	approve func(body []byte, honest func() ([]byte, error)) ([]byte, error)
 	leaves  func(good [][]byte) [][]byte
 	root    func(good []byte) []byte
+}
+
+// counted returns a liar like l, and the number of calls in which it has lied about leaves or roots.
+func (l liar) counted() (liar, *atomic.Int64) {
+	sent := new(atomic.Int64)
+	l.leaves, l.root = countCalls(l.leaves, sent), countCalls(l.root, sent)
+	return l, sent
+}
+
+func countCalls[T any](lie func(T) T, calls *atomic.Int64) func(T) T {
+	if lie == nil {
+		return nil
+	}
+	return func(good T) T {
+		calls.Add(1)
+		return lie(good)
+	}
 }
 
 // at calls a node if it is running.

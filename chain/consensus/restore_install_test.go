@@ -3,6 +3,7 @@ package consensus
 import (
 	"bytes"
 	"errors"
+	"maps"
 	"os"
 	"testing"
 
@@ -128,12 +129,22 @@ var liars = map[string]liar{
 // leaves and roots.
 func TestRestoreAmongLiars(t *testing.T) {
 	t.Parallel()
-	for name, lie := range liars {
+	// The state machine accepts this CUT as the next leaf, so only the Merkle proof can expose it.
+	fork, _ := ledgertest.Asking(t, 1)
+	next := fork.State.Size()
+	fork.Cut(20)
+	all := maps.Clone(liars)
+	all["a valid leaf of a fork"] = liar{leaves: func([][]byte) [][]byte { return fork.Leaves[next:] }}
+	for name, lie := range all {
 		l, id := ledgertest.Asking(t, 1)
 		n, m := lacking(t, l, id)
+		lie, calls := lie.counted()
 		n.cfg.Peers, m.Note = served{l: l, lies: map[string]liar{"v2": lie}}, nil
 		if err := n.restoreSnapshot(t.Context(), m); err != nil || n.replica.Tree.Root() != m.Root || n.replica.Halted != nil {
 			t.Errorf("%s: %v, %d leaves, halted %v; want the %d of the others", name, err, n.replica.Tree.Size(), n.replica.Halted, m.Size)
+		}
+		if calls.Load() == 0 {
+			t.Errorf("%s: the liar was never asked", name)
 		}
 	}
 }

@@ -73,12 +73,16 @@ func (h *harness) compacted(index uint64) {
 func TestRestore(t *testing.T) {
 	t.Parallel()
 	h := behind(t)
-	h.lies["v1"] = liars["another leaf"]
+	lie, calls := liars["another leaf"].counted()
+	h.lies["v1"] = lie
 	testkit.Write(t, h.path("v4")+"/"+restoreFile, strings.Repeat("junk", 5000))
 	h.start("v4")
 	h.checkAcked()
 	if st := h.node("v4").Status(); st.Halted != "" || h.restoredTo("v4") == "" {
 		t.Errorf("status %+v, restored to %x; want a restore", st, h.restoredTo("v4"))
+	}
+	if calls.Load() == 0 {
+		t.Error("the liar was never asked")
 	}
 	h.write("v4", 100)
 	h.checkAcked()
