@@ -1,8 +1,11 @@
 package consensus
 
 import (
+	"errors"
 	"testing"
 	"time"
+
+	berrors "go.etcd.io/bbolt/errors"
 
 	"statnet/chain"
 	"statnet/chain/blob"
@@ -23,7 +26,6 @@ func TestLedgerFileGone(t *testing.T) {
 	s := ledgertest.Verified(t, n, l.Note(size))
 	older := ledgertest.Verified(t, n, l.Note(size-1))
 	n.replica.Newest = s
-	root := ledgertest.RootAt(t, n.replica.Ledger, size)
 	must.OK(t, n.replica.DB.Close())
 	for _, tt := range []struct {
 		name string
@@ -34,33 +36,29 @@ func TestLedgerFileGone(t *testing.T) {
 		{"Root", ledgertest.ErrorOf(n.Root(size))},
 		{"Consistency", ledgertest.ErrorOf(n.Consistency(1, size))},
 		{"Ticket", ledgertest.ErrorOf(n.Ticket(id))},
-		{"adopt", n.adoptNote(note.Signed{Checkpoint: note.Checkpoint{Size: size + 1}})},
+		{"adoptNote", n.adoptNote(note.Signed{Checkpoint: note.Checkpoint{Size: size + 1}})},
 		{"compareRoot", n.compareRoot(older)},
-		{"holds", n.checkManifest(manifest{Size: size - 1})},
+		{"checkManifest", n.checkManifest(manifest{Size: size - 1})},
 		{"checkStoredState", n.checkStoredState()},
 		{"checkJournal", n.checkJournal()},
 		{"loadOrSealCut", ledgertest.ErrorOf(n.loadOrSealCut(t.Context(), 1, time.Second))},
-		{"named", n.forEachRetainedBlob(0, func(blob.Digest) {})},
-		{"forkProof", ledgertest.ErrorOf(ledger.ForkProof(n.replica.Ledger, 1, size))},
+		{"forEachRetainedBlob", n.forEachRetainedBlob(0, func(blob.Digest) {})},
+		{"ForkProof", ledgertest.ErrorOf(ledger.ForkProof(n.replica.Ledger, 1, size))},
 	} {
-		if tt.err == nil {
-			t.Errorf("%s without the file: no error", tt.name)
+		if !errors.Is(tt.err, berrors.ErrDatabaseNotOpen) {
+			t.Errorf("%s without the file: got error %v, want %v", tt.name, tt.err, berrors.ErrDatabaseNotOpen)
 		}
 	}
 	if es, done := n.evidenceOf(suspicion{leaf: l.Leaves[1], old: 1}, s); es != nil || !done {
 		t.Errorf("evidence without the leaf that it is about: %v, %v", es, done)
 	}
-	if err := n.haltDiverged(chain.ErrDiverged); err == nil || n.replica.Halted == nil {
-		t.Errorf("diverged, and could not write it down: %v, halted %v", err, n.replica.Halted)
-	}
+	must.Is(t, n.haltDiverged(chain.ErrDiverged), berrors.ErrDatabaseNotOpen)
+	must.Is(t, n.replica.Halted, chain.ErrDiverged)
 
 	n.replica.Halted = nil
-	if err := n.applyNext(command(t, l.Seal("gateway/gw-2", l.AnswerRecord(id, "gateway/gw-2")))); err == nil || n.replica.Halted == nil {
-		t.Errorf("a command that could not be written: %v, halted %v; want the node stopped", err, n.replica.Halted)
-	}
-	if now, err := n.replica.Root(size); err == nil && now == root {
-		t.Error("the file is not gone")
-	}
+	must.Is(t, n.applyNext(command(t, l.Seal("gateway/gw-2", l.AnswerRecord(id, "gateway/gw-2")))), berrors.ErrDatabaseNotOpen)
+	must.Is(t, n.replica.Halted, berrors.ErrDatabaseNotOpen)
+	must.Is(t, ledgertest.ErrorOf(n.replica.Root(size)), berrors.ErrDatabaseNotOpen)
 }
 
 // TestRaftFileGone does the same for raft.db.
@@ -80,10 +78,10 @@ func TestRaftFileGone(t *testing.T) {
 	_, base := r.baseManifest()
 	for name, err := range map[string]error{
 		"bootstrap": n.bootstrap(), "checkRaftLog": n.checkRaftLog(),
-		"base of a repair": base,
+		"baseManifest": base,
 	} {
-		if err == nil {
-			t.Errorf("%s without the file: no error", name)
+		if !errors.Is(err, berrors.ErrDatabaseNotOpen) {
+			t.Errorf("%s without the file: got error %v, want %v", name, err, berrors.ErrDatabaseNotOpen)
 		}
 	}
 }
