@@ -81,9 +81,10 @@ func randomEnd(l *fsmtest.Ledger, q *fsm.Query, r *rapid.T) *record.End {
 
 // TestAnyHistory checks on random sequences of records that refusals and duplicates change nothing,
 // that decryptions are counted, and that applying the leaves again, with resends, gives the same
-// state.
+// state. The sequences must reach every phase of a query, with every possible number of TALLYs, and
+// start a key generation. The seed is fixed, and a longer run begins with the cases of a shorter one.
 func TestAnyHistory(t *testing.T) {
-	reached := map[string]int{}
+	reached := map[string]bool{}
 	begin := withProofs(t)
 	id := begin.Ask(begin.QueryRecord())
 	property.Check(t, func(r *rapid.T) {
@@ -105,14 +106,23 @@ func TestAnyHistory(t *testing.T) {
 			if err == nil && res.Duplicate != same {
 				r.Fatalf("duplicate %t, but state unchanged %t", res.Duplicate, same)
 			}
-			checkQuery(r, &l, l.Query(id))
+			q := l.Query(id)
+			checkQuery(r, &l, q)
+			reached[fmt.Sprintf("%s with %d TALLYs", q.Phase, len(q.Tallies))] = true
+			if key, _ := l.State.LatestKey(); key.Status == fsm.KeyRunning {
+				reached["a running key generation"] = true
+			}
 		}
-		q := l.Query(id)
-		key, _ := l.State.LatestKey()
-		reached[fmt.Sprint(q.Phase, " ", len(q.Tallies), ", key ", key.Status)]++
 		refold(r, &l)
 	})
-	t.Logf("phase, TALLYs and key reached: %v", reached)
+	for _, want := range []string{
+		"OPEN with 0 TALLYs", "SWITCH with 1 TALLYs", "SWITCH with 2 TALLYs",
+		"CLOSED with 0 TALLYs", "CLOSED with 1 TALLYs", "CLOSED with 2 TALLYs", "a running key generation",
+	} {
+		if !reached[want] {
+			t.Errorf("no history reached %s", want)
+		}
+	}
 }
 
 // checkQuery checks that a query counts as released from its TALLY on, and so do its
