@@ -3,9 +3,12 @@ package config
 import (
 	"bytes"
 	"encoding/json"
+	"fmt"
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/goccy/go-yaml"
 
 	"statnet/test/must"
 	"statnet/test/testkit"
@@ -88,18 +91,49 @@ func TestSchemasAreGenerated(t *testing.T) {
 	}
 }
 
-// TestValuesNameEveryKey that the sample sets.
+// TestValuesNameEveryKey checks that Values lists each key that a sample sets, with the sample's
+// text. The YAML library's own decoder supplies the keys.
 func TestValuesNameEveryKey(t *testing.T) {
-	n, err := ParseNode("gateway.yaml", testkit.Read(t, "../deploy/gateway.yaml"))
-	must.OK(t, err)
-	var lines []string
-	for _, v := range n.Values() {
-		lines = append(lines, v.Key+"="+v.Text)
+	const optionalZero = "patches[1].source.signal" // Values omits a zero unless its key is required
+	for _, name := range []string{"cluster", RoleGateway, RoleServer, RoleVerifier, RoleQuerier, RoleOperator} {
+		t.Run(name, func(t *testing.T) {
+			data := testkit.Read(t, "../deploy/"+name+".yaml")
+			var file interface{ Values() []Value }
+			var err error
+			if name == "cluster" {
+				file, err = ParseCluster(name, data)
+			} else {
+				file, err = ParseNode(name, data)
+			}
+			must.OK(t, err)
+			var tree any
+			must.OK(t, yaml.Unmarshal(data, &tree))
+			got, want := map[string]string{}, map[string]string{}
+			addScalars(want, "", tree)
+			must.Equal(t, want["version"], "1")
+			for _, v := range file.Values() {
+				if _, set := want[v.Key]; set { // the others are defaults
+					got[v.Key] = v.Text
+				}
+			}
+			delete(want, optionalZero)
+			must.Equal(t, got, want)
+		})
 	}
-	text := strings.Join(lines, "\n")
-	for _, want := range []string{"flush_interval=1m", "patches[1].source.start=2026-11-20T00:00:00Z", "patches[0].source.live=true", "keys.tls_key_file=node.key"} {
-		if !strings.Contains(text, want) {
-			t.Errorf("Values lacks %s:\n%s", want, text)
+}
+
+// addScalars adds to texts every scalar of a decoded YAML tree, under a key like patches[0].id.
+func addScalars(texts map[string]string, path string, tree any) {
+	switch tree := tree.(type) {
+	case map[string]any:
+		for key, value := range tree {
+			addScalars(texts, path+"."+key, value)
 		}
+	case []any:
+		for i, value := range tree {
+			addScalars(texts, fmt.Sprintf("%s[%d]", path, i), value)
+		}
+	default:
+		texts[strings.TrimPrefix(path, ".")] = fmt.Sprint(tree)
 	}
 }
