@@ -10,36 +10,42 @@ import (
 	"testing"
 )
 
-// basesTried counts the base ports that this process has tried, so that no two of its clusters have the same ports.
+// offsets are those of a cluster's ports from its base: servers, verifiers, Raft and the issuer. They leave room
+// for a server and a verifier that replace others.
+var offsets = []int{1, 2, 3, 4, 101, 102, 103, 104, 105, 201, 202, 203, 204, 205, 301, 302}
+
+// bases is the number of base ports. Their ranges lie between the ports that package fleet gives to demos and the
+// ephemeral ports.
+const bases = 60
+
+func nthBase(n int) int { return 30_000 + 10*(n%10) + 400*(n/10) }
+
+// basesTried counts the base ports that this process has tried, so that a cluster rarely gets the ports of an earlier one.
 var basesTried atomic.Int64
 
-// FreeBase finds a base port for init whose range is unused: servers, verifiers and raft listen from
-// base+1, base+101 and base+201. The range lies between the ports that package fleet gives to demos
-// and the ephemeral ports.
+// FreeBase finds a base port for init or up whose range is unused.
 //
-// The test listens on the base port itself until it ends. A suite in another process therefore avoids
-// the range, even while no node is running.
+// The test listens on the base port itself until it ends. Other tests therefore avoid the range, also
+// in another process, and even while no node is running.
 func FreeBase(t testing.TB) int {
 	t.Helper()
-	for {
-		n := int(basesTried.Add(1))
-		base := 30_000 + 5*(n%20) + 300*(n/20)
-		if base > 32_500 {
-			t.Fatal("no free ports")
-		}
+	for range bases {
+		base := nthBase(int(basesTried.Add(1) % bases))
 		reservation, err := listen(base)
 		if err != nil {
 			continue
 		}
 		t.Cleanup(func() { _ = reservation.Close() })
-		if !AnyPortTaken(base, 1, 2, 3, 101, 102, 103, 104, 201, 202, 203, 204) {
+		if !AnyPortTaken(base) {
 			return base
 		}
 	}
+	t.Fatal("no free ports")
+	return 0
 }
 
-// AnyPortTaken reports whether a port at one of the offsets from base is in use.
-func AnyPortTaken(base int, offsets ...int) bool {
+// AnyPortTaken reports whether a port of the cluster with this base is in use.
+func AnyPortTaken(base int) bool {
 	return slices.ContainsFunc(offsets, func(offset int) bool {
 		l, err := listen(base + offset)
 		if err == nil {

@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -38,6 +39,9 @@ func shifted(t *testing.T, ahead time.Duration) string {
 		t.Fatalf("the program has the constant %d times, want once", n)
 	}
 	file := filepath.Join(t.TempDir(), "statnet")
+	// A child that another test forks meanwhile would hold the file open, and Linux would refuse to run it.
+	syscall.ForkLock.RLock()
+	defer syscall.ForkLock.RUnlock()
 	must.OK(t, os.WriteFile(file, bytes.Replace(code, encode(secondsFrom1885), encode(secondsFrom1885+uint32(ahead.Seconds())), 1), 0o755))
 	return file
 }
@@ -100,6 +104,7 @@ func readBeats(t *testing.T, dir, folder string) (rows []string) {
 
 // TestAWardSurvivesWrongClocks starts first the computer and then the gateway with a clock that is ahead.
 func TestAWardSurvivesWrongClocks(t *testing.T) {
+	t.Parallel()
 	w, window, want := startWardWithGateway(t)
 	beats := len(w.exported(t, "heartbeats"))
 
@@ -139,6 +144,7 @@ func (w *homeWard) checkNewestBeat(t *testing.T, ahead time.Duration) error {
 // TestAWardThatWasOffStartsAgain has a year of certificates, as wards of earlier builds do. The doctor renews hers by using
 // it. After the second outage all others have expired, so that a person must confirm the time.
 func TestAWardThatWasOffStartsAgain(t *testing.T) {
+	t.Parallel()
 	w := newHomeWard(t)
 	w.describe("127.0.0.1")
 	w.createWithInit()
@@ -220,6 +226,7 @@ func (w *homeWard) logs(process, text string) {
 
 // TestAnOldImageIsNotHealthy puts back a copy of the computer's disk from before a query.
 func TestAnOldImageIsNotHealthy(t *testing.T) {
+	t.Parallel()
 	w, window, _ := startWardWithGateway(t)
 	w.Fleet.Stop(w.process())
 	image := t.TempDir()
@@ -242,6 +249,7 @@ func TestAnOldImageIsNotHealthy(t *testing.T) {
 // TestAWardFollowsItsComputer starts at another address than that of cluster.yaml, where nothing ever listens, and enrols a
 // gateway there. The roster must keep a verifier at that old address.
 func TestAWardFollowsItsComputer(t *testing.T) {
+	t.Parallel()
 	w := newHomeWard(t)
 	w.describe("127.0.0.2")
 	w.createWithInit()

@@ -102,6 +102,9 @@ func copyTree(t *testing.T, from, to string) {
 // TestAWardSurvivesItsComputerAndACard restores the computer from a backup that lacks the newest records, and then the
 // gateway. The nightly level does so with proofs.
 func TestAWardSurvivesItsComputerAndACard(t *testing.T) {
+	if !level.Long {
+		t.Parallel()
+	}
 	w, nas := newHomeWard(t), t.TempDir()
 	w.describe("127.0.0.1")
 	if out := w.up("--base-port", fmt.Sprint(w.base), fmt.Sprint("--proofs=", level.Long)); !strings.Contains(out, "The ward has no backup") {
@@ -173,6 +176,7 @@ func TestAWardSurvivesItsComputerAndACard(t *testing.T) {
 
 // TestAWardGoesOnWithoutALostGateway loses the only gateway together with the computer, and restores both.
 func TestAWardGoesOnWithoutALostGateway(t *testing.T) {
+	t.Parallel()
 	w, window, want := startWardWithGateway(t)
 	nas := t.TempDir()
 	passphrase := w.backUpTo(nas)

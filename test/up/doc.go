@@ -3,6 +3,8 @@
 // restore the computer and a gateway from their backups. They need Linux and have the build tag e2e, so
 // `make test-all` runs them.
 //
+// Most wards wait more than they compute, so their tests run in parallel. Trials and wards with proofs run alone.
+//
 // A long run adds a trusted setup among running nodes, nodes of the newest release that join a new ward,
 // and a ward with the ledger of a year.
 package up

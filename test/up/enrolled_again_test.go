@@ -39,6 +39,7 @@ func restoreOnNewCard(t *testing.T, file, passphrase string) string {
 // TestTheRecordingsReturnFromFormerDeposits enrols a gateway again after its card has died, and then takes the steps of
 // "A gateway was enrolled again by mistake" in docs/troubleshooting.md.
 func TestTheRecordingsReturnFromFormerDeposits(t *testing.T) {
+	t.Parallel()
 	w, window, want := startWardWithGateway(t)
 	nas, file := t.TempDir(), filepath.Join(t.TempDir(), "gw-1.age")
 	w.backUpTo(nas)

@@ -7,7 +7,6 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -53,22 +52,26 @@ func (s *pushService) has(path, text string) error {
 	return nil
 }
 
-// TestBothWatchesRunOnATrialWard starts them beside the ward's other processes. The second URL shows that a round has worked.
-func TestBothWatchesRunOnATrialWard(t *testing.T) {
-	w, push := newHomeWard(t), newPushService(t)
-	harness.Succeeds(t, w.startTrial("--proofs=false")...)
+// checkBothWatches starts them beside a trial's other processes. The second URL shows that a round has worked.
+func (w *homeWard) checkBothWatches(t *testing.T) {
+	push, data := newPushService(t), filepath.Join(w.Dir, "dr-a", "data")
+	countStored := func() int {
+		stored, err := filepath.Glob(filepath.Join(data, "queries", "*"))
+		must.OK(t, err)
+		return len(stored)
+	}
+	before := countStored()
+	harness.Succeeds(t, "query", "--stat", "mean", "--window", "24h", "--config", w.File("dr-a"))
+	defer w.Fleet.Stop("notify-op-1", "notify-dr-a")
 	for _, id := range []string{"op-1", "dr-a"} {
 		must.OK(t, w.Fleet.Spawn("notify-"+id, "notify", "--config", w.File(id), "--url-file", push.urlFile(t, "/"+id), "--alive-url-file", push.urlFile(t, "/"+id+"/alive")))
 		w.WaitFor(func() error { return push.has("/"+id, "This is a test.") })
 		w.WaitFor(func() error { return push.has("/"+id+"/alive", "") })
 	}
-	data := filepath.Join(w.Dir, "dr-a", "data")
 	if state := string(testkit.Read(t, data, "notify.json")); strings.Count(state, `"recorded":true`) != 4 {
 		t.Errorf("the watch has not seen four patients: %s", state)
 	}
-	stored, err := os.ReadDir(filepath.Join(data, "queries"))
-	must.OK(t, err)
-	must.Equal(t, len(stored), 1) // the doctor's own
+	must.Equal(t, countStored(), before+1) // the doctor's own
 	if out := w.operate("ledger", "log", "--patient", "p-0001"); !strings.Contains(out, "course") {
 		t.Errorf("the access log lacks the watch's query:\n%s", out)
 	}

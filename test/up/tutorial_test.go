@@ -123,8 +123,8 @@ func (r *reader) run(l lesson) error {
 func TestTutorial(t *testing.T) {
 	page := string(testkit.Read(t, "../../docs/tutorial.md"))
 	lessons := lessonsOf(t, page)
-	if harness.AnyPortTaken(7000, 1, 2, 3, 101, 102, 103, 104, 201, 202, 203, 204, 301, 302) {
-		lessons[0].commands[0] += fmt.Sprint(" --base-port ", newHomeWard(t).base)
+	if harness.AnyPortTaken(7000) {
+		lessons[0].commands[0] += fmt.Sprint(" --base-port ", harness.FreeBase(t))
 	}
 	r := &reader{t: t, dir: t.TempDir(), stop: map[string]func(){}}
 	defer func() {

@@ -5,7 +5,6 @@ package up
 import (
 	"fmt"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -25,14 +24,9 @@ type homeWard struct {
 }
 
 func newHomeWard(t testing.TB) *homeWard {
-	home := t.TempDir()
-	w := &homeWard{Cluster: harness.NewCluster(t, filepath.Join(home, "cluster"), harness.Binary), home: home, base: 8000}
+	home, base := t.TempDir(), harness.FreeBase(t)
+	w := &homeWard{Cluster: harness.NewCluster(t, filepath.Join(home, "cluster"), harness.Binary), home: home, base: base}
 	w.Fleet.LogDir = home
-	for ; harness.AnyPortTaken(w.base, 1, 2, 3, 4, 101, 102, 103, 104, 105, 201, 202, 203, 204, 205, 301, 302); w.base += 10 {
-		if w.base > 9600 { // package fleet uses the ports from 10000
-			t.Fatal("no free ports")
-		}
-	}
 	return w
 }
 
@@ -96,80 +90,6 @@ func (w *homeWard) sums(t *testing.T, window []string) (a harness.Answer) {
 	return a
 }
 
-// startTrial creates a synthetic ward, and returns the arguments of the query that `up` prints.
-func (w *homeWard) startTrial(flags ...string) []string {
-	w.T.Helper()
-	out := w.up(append([]string{"--synthetic", "--base-port", fmt.Sprint(w.base)}, flags...)...)
-	printed := regexp.MustCompile(`statnet (query --stat variance --window 24h.*)`).FindStringSubmatch(out)
-	if printed == nil {
-		w.T.Fatalf("up prints no query:\n%s", out)
-	}
-	return strings.Fields(printed[1])
-}
-
-// TestATrialAnswersThePrintedQuery runs that query at once, and expects a whole day, with findings in its last hour.
-func TestATrialAnswersThePrintedQuery(t *testing.T) {
-	w := newHomeWard(t)
-	out, _ := harness.Succeeds(t, w.startTrial("--proofs=false")...)
-	for _, want := range []string{`recorded +100 % of the window`, `patients +4\n`, `gateways +2 of 2`, `installation +All servers run on one computer`} {
-		if !regexp.MustCompile(want).MatchString(out) {
-			t.Errorf("the result lacks %q:\n%s", want, out)
-		}
-	}
-	out, _ = harness.Succeeds(t, "query", "--stat", "course", "--window", "1h", "--ecg", "--config", w.File("dr-a"))
-	for _, want := range []string{`(?m)^p-0002 +look `, `(?m)^p-0003 +look `, `event +Pause`, `event +Suspected AF`} {
-		if !regexp.MustCompile(want).MatchString(out) {
-			t.Errorf("the last hour lacks %q:\n%s", want, out)
-		}
-	}
-}
-
-// typeIn runs a command line in a folder, and checks its exit code.
-func typeIn(t *testing.T, dir, line string, code int) (stdout, stderr string) {
-	t.Helper()
-	var out, errs strings.Builder
-	cmd := (&reader{t: t, dir: dir}).command(line)
-	cmd.Stdout, cmd.Stderr = &out, &errs
-	if err := cmd.Run(); cmd.ProcessState.ExitCode() != code {
-		t.Fatalf("%s: %v, want exit code %d\n%s%s", line, err, code, &out, &errs)
-	}
-	return out.String(), errs.String()
-}
-
-// TestOnlyATrialQueriesWithoutConfig types one query in the ward's folder while the trial becomes a real ward, and
-// follows the remedy of each refusal.
-func TestOnlyATrialQueriesWithoutConfig(t *testing.T) {
-	const query = "statnet query --output json --stat variance --window 1h"
-	w := newHomeWard(t)
-	w.startTrial("--proofs=false")
-	remedy := func(line string, code int) string {
-		t.Helper()
-		_, errs := typeIn(t, w.home, line, code)
-		_, next, _ := strings.Cut(errs, "\nnext:  ")
-		return strings.TrimSpace(next)
-	}
-	out, errs := typeIn(t, w.home, query, 0)
-	must.Equal(t, errs, "as dr-a\n")
-	harness.Parse(t, out).Of(t, 2, 4)
-
-	const asDoctor = query + " --config cluster/dr-a/node.yaml"
-	must.Equal(t, remedy("env STATNET_CONFIG=operator/node.yaml "+query, 2), asDoctor)
-	must.Equal(t, remedy(query+" --config operator/node.yaml", 2), "statnet config show operator/node.yaml --origin")
-
-	w.enrol("gw-3", []string{"--patients", "p-0009"})
-	w.operate("roster", "approve", "gw-3", "--yes", "--officer-key", filepath.Join(w.Dir, "officers", "dpo-1.key"))
-	must.Equal(t, remedy(query, 2), asDoctor)
-	typeIn(t, w.home, asDoctor+" --patient p-0001", 0)
-
-	token := w.operate("token", "create", "--role", "querier", "--id", "dr-a")
-	harness.Succeeds(t, "enroll", token, "--dir", filepath.Join(t.TempDir(), "dr-a"))
-	w.operate("roster", "approve", "dr-a", "--yes")
-	must.Equal(t, remedy(query, 2), "run it on dr-a's computer")
-
-	w.Fleet.Stop(w.process())
-	must.Equal(t, remedy(query, 7), "statnet up --dir .")
-}
-
 // join enrols gw-1 with three synthetic patients and an hour of history, and starts it. The gateway runs the given build.
 func (w *homeWard) join(build string, officer []string) {
 	w.T.Helper()
@@ -186,30 +106,10 @@ func (w *homeWard) join(build string, officer []string) {
 	w.Fleet.Binary = harness.Binary
 }
 
-// TestDoctorPassesOnEveryRole examines each kind of node of a healthy ward, and follows the remedy for a
-// node of a stopped one.
-func TestDoctorPassesOnEveryRole(t *testing.T) {
-	w := newHomeWard(t)
-	w.startTrial("--proofs=false")
-	for _, id := range []string{"v1", "s1", "gw-1", "dr-a", "op-1"} {
-		if out, _ := harness.Succeeds(t, "doctor", "--config", w.File(id)); id == "v1" && !regexp.MustCompile(`OK +raft_listen`).MatchString(out) {
-			t.Errorf("doctor does not recognise the Raft listener:\n%s", out)
-		}
-	}
-	w.Fleet.Stop(w.process())
-	out, _, _ := harness.Run(t, "doctor", "--config", w.File("v1"))
-	remedy := regexp.MustCompile(`start the verifier: statnet (.*)`).FindStringSubmatch(out)
-	if remedy == nil {
-		t.Fatalf("doctor does not say how to start the verifier:\n%s", out)
-	}
-	w.runs++
-	must.OK(t, w.Fleet.Spawn(w.process(), strings.Fields(remedy[1])...))
-	w.says("\nready: ")
-}
-
 // TestAWardOnOneComputerSurvivesAndGrows starts without gateways or rules. The same window must give
 // the same numbers after everything was killed, and after nodes were replaced.
 func TestAWardOnOneComputerSurvivesAndGrows(t *testing.T) {
+	t.Parallel()
 	w, stick := newHomeWard(t), testkit.PrivateDir(t)
 	testkit.Write(t, filepath.Join(w.home, "ward.yaml"), "version: 1\nname: home.example\nhost: 127.0.0.1\nqueriers: [{id: dr-a}]\n")
 	officer := []string{"--yes", "--officer-key", filepath.Join(stick, "dpo-1.key")}
