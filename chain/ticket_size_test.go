@@ -8,12 +8,14 @@ import (
 	"statnet/chain/internal/ledgertest"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
 // TestEveryRegisteredQueryHasATicket runs a ward of 30 beds, on which six patients leave and six arrive every day.
 // Without a ticket no gateway is asked.
 func TestEveryRegisteredQueryHasATicket(t *testing.T) {
+	level.SkipIfQuick(t)
 	const day = 24 * 3600
 	w := fsmtest.NewWard(fsmtest.Keyed(t, fsmtest.Options{Gateways: 3, Patients: 10}))
 	for i := range 90 * 6 {

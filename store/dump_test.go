@@ -16,6 +16,7 @@ import (
 	"statnet/ecg"
 	"statnet/ecg/strip"
 	"statnet/store"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -87,7 +88,7 @@ func recordEpoch(t testing.TB, s *file, k int64, isWorn bool) {
 // TestDumpsRebuildTheStore dumps at random moments of half a year, while SAMPLEs are accepted and refused, old rows expire,
 // a patient is forgotten and a clock is set back. After its own retention the loaded store must have the same rows.
 func TestDumpsRebuildTheStore(t *testing.T) {
-	for seed := range uint64(6) {
+	for seed := range level.Seeds(6) {
 		r, s := rand.New(rand.NewPCG(seed, 1)), open(t)
 		var d series
 		k, accepted := epoch0, int64(0)

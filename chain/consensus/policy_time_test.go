@@ -8,6 +8,7 @@ import (
 	"statnet/chain/internal/ledger"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -31,6 +32,9 @@ func TestAMoveAfterAnOutageKeepsTheNight(t *testing.T) {
 		"one of three verifiers is off":      {fsmtest.Options{Verifiers: 3}, ledger.RealState, func(h *harness) { h.stop("v3"); h.ahead.Store(night) }},
 	} {
 		t.Run(name, func(t *testing.T) {
+			if name == "one of three verifiers is off" {
+				level.SkipIfQuick(t)
+			}
 			h := newHarness(t, tt.options, tt.state)
 			h.start()
 			h.cosigned(2)

@@ -8,6 +8,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -29,6 +30,7 @@ func heapOf(build func() *fsm.State) int64 {
 // TestAClosedQueryReleasesItsPolicy admits patients to a cluster of 100 gateways, and follows each admission with a query
 // about one patient. A node that has applied these leaves should need about as much memory as one that was restarted.
 func TestAClosedQueryReleasesItsPolicy(t *testing.T) {
+	level.SkipIfQuick(t)
 	const admissions = 30
 	w := newTimedWard(t, fsmtest.Options{Gateways: 100, Patients: 3}, "p-0001")
 	for i := range admissions {

@@ -14,6 +14,7 @@ import (
 	"statnet/chain/record"
 	"statnet/crypto/he"
 	"statnet/crypto/zk"
+	"statnet/test/level"
 )
 
 // older reads a receipt from testdata/older, written under protocol versions 1 to 4. One is of a
@@ -82,7 +83,11 @@ func TestOlderReceiptsAreWhole(t *testing.T) {
 		s, sample := e.Payload.(*record.Sample)
 		return sample && len(s.Anew) > 0 || slices.Contains([]record.Type{record.TypeCut, record.TypeVerdict, record.TypeAggregate, record.TypeKeySwitch, record.TypeRoster}, e.Type)
 	}
-	for _, name := range []string{"rules-1", "rules-3", "rules-4"} {
+	names := []string{"rules-4", "rules-3", "rules-1"}
+	if level.Quick() {
+		names = names[:1]
+	}
+	for _, name := range names {
 		data, policy := older(t, name)
 		r := orFatal(receipt.Read(bytes.NewReader(data)))(t)
 		r.Blobs = nil // a receipt may be without

@@ -23,6 +23,7 @@ import (
 	"statnet/test/courses"
 	"statnet/test/days"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -315,7 +316,7 @@ func TestTimeThatAResultLacksIsNotCovered(t *testing.T) {
 // TestTodayListsExactlyTheGrantedPatients changes the ward at random. As in a real policy, a revocation splits
 // a rule and a grant adds one. TestTrendGroupsFollowThePolicy in commands/roster makes the real changes.
 func TestTodayListsExactlyTheGrantedPatients(t *testing.T) {
-	for seed := range uint64(4) {
+	for seed := range level.Seeds(4) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			testkit.At(t, eightOClock, func(t *testing.T) {
 				random := rand.New(rand.NewPCG(seed, 0))

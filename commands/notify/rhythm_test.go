@@ -11,6 +11,7 @@ import (
 	"statnet/config"
 	"statnet/ecg/event"
 	"statnet/stat"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -56,6 +57,9 @@ func TestWhatNotifies(t *testing.T) {
 		"a strap that is off for a while": {event.SignalLost, minute, 3 * hour, 0, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
+			if name != "VF" && name != "non-sustained VT" {
+				level.SkipIfQuick(t)
+			}
 			w := newWard(t)
 			w.happens("p-0001", tt.kind, "2:00", tt.after, tt.length, tt.rate)
 			w.runUntil("23:00")

@@ -12,13 +12,14 @@ import (
 	"statnet/config"
 	"statnet/roles/querier"
 	"statnet/stat"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
 // TestTrendGroupsFollowThePolicy makes random admissions, moves, discharges, grants and revocations. The ledger
 // is the judge: it must accept each group's query, and refuse that of any patient or ECG that the groups lack.
 func TestTrendGroupsFollowThePolicy(t *testing.T) {
-	for seed := range uint64(6) {
+	for seed := range level.Seeds(6) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			random := rand.New(rand.NewPCG(seed, 0))
 			w := newPolicyLedger(t, "querier: dr-a, statistics: [mean, course, ecg], cohorts: [ward-a], patients: ["+sixPatients+"]")

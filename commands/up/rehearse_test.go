@@ -22,6 +22,7 @@ import (
 	"statnet/internal/disk"
 	"statnet/roles/node/backup"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/released"
 	"statnet/test/testkit"
@@ -168,6 +169,9 @@ func TestARehearsalPassesOnlyOnEvidence(t *testing.T) {
 		"data outside a folder": {moveDataOutside, cli.Usage, "outside its folder"},
 	} {
 		t.Run(name, func(t *testing.T) {
+			if name != "an altered deposit" {
+				level.SkipIfQuick(t)
+			}
 			withDrill(t, func(d *drill) {
 				c.spoil(d)
 				said, err := d.rehearse(d.Context(), io.Discard)

@@ -21,6 +21,7 @@ import (
 // result has a caution, it must have all of the logger's samples and gaps, and only true intervals.
 // Most results must have none, or else a reader that always gives one would pass.
 func TestLateTimesAreNoGaps(t *testing.T) {
+	level.SkipIfQuick(t)
 	rounds := uint64(30)
 	if level.Long {
 		rounds = 1000

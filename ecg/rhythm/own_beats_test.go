@@ -12,6 +12,7 @@ import (
 
 	"statnet/ecg/event"
 	"statnet/test/ecgtest"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -83,6 +84,7 @@ func TestRecordedNoiseAndStandstill(t *testing.T) {
 
 // In both records something marches through a true episode: pacing spikes, and flutter waves that resemble the smooth beats.
 func TestNoTrueEpisodeIsDismissed(t *testing.T) {
+	level.SkipIfQuick(t)
 	for _, path := range [][]string{{"..", "cases", "rhythm2", "paced_vf_small"}, {"events", "vfdb", "418"}} {
 		name := recordIn(t, path...)
 		for _, hz := range []int{0, 130} {

@@ -15,6 +15,7 @@ import (
 	"statnet/ecg"
 	"statnet/ecg/wfdb"
 	"statnet/test/ecgtest"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -153,6 +154,7 @@ func TestEqualsReferenceScript(t *testing.T) {
 // The expected figures are the script's recorded output for the default detector. They guard the score
 // on machines without python3.
 func TestScoreOfTheDefaultDetector(t *testing.T) {
+	level.SkipIfQuick(t)
 	refDir := filepath.Join(ecgtest.Dir(t), "mitdb")
 	detDir := writeDetections(t, refDir, "")
 	recs, _, err := Dir(refDir, detDir, nil, Default())

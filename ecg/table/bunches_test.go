@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -128,6 +129,7 @@ func TestDelaysAndGaps(t *testing.T) {
 // Exact times give exactly their gaps, however much is lost. With few losses, they give the rate that
 // released builds found.
 func TestExactTimes(t *testing.T) {
+	level.SkipIfQuick(t)
 	for seed := range uint64(40) {
 		rng := rand.New(rand.NewPCG(seed, 1))
 		hz := []float64{128, 130.2, 249.9, 250, 360, 511.5, 1000, 2000}[seed%8]

@@ -6,9 +6,35 @@
 //
 // A test of the second level skips itself if [testing.Short] is true, or its file has the build tag e2e. A
 // test of the third calls [SkipUnlessLong], or chooses its size by [Long].
+//
+// The race detector and the tests on 32 bit use -short, because most tests of the second level would take too long
+// there. A costly test is one that takes a few seconds: too long for make test, but not for those runs, which
+// include it by STATNET_COSTLY=true. It calls [SkipIfQuick], or chooses its size by [Quick] or [Seeds].
 package level
 
-import "testing"
+import (
+	"os"
+	"testing"
+)
+
+// Quick reports whether this run leaves out the costly tests and cases.
+func Quick() bool { return testing.Short() && os.Getenv("STATNET_COSTLY") != "true" }
+
+// SkipIfQuick skips a costly test in a quick run.
+func SkipIfQuick(t testing.TB) {
+	t.Helper()
+	if Quick() {
+		t.Skip("is too slow for -short")
+	}
+}
+
+// Seeds returns how many seeds a costly test tries: one in a quick run, and otherwise all.
+func Seeds(all uint64) uint64 {
+	if Quick() {
+		return 1
+	}
+	return all
+}
 
 // SkipUnlessLong skips a test or benchmark unless it was built with the tag long. The reason says what
 // takes the time.

@@ -16,6 +16,7 @@ import (
 	"statnet/chain/record"
 	"statnet/internal/disk"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -139,6 +140,7 @@ func TestPrivateLedgerOnWindows(t *testing.T) {
 
 // TestLongReplayIsNotRepeated opens a ledger for each new leaf, as a querier does for each query.
 func TestLongReplayIsNotRepeated(t *testing.T) {
+	level.SkipIfQuick(t)
 	t.Parallel()
 	src, _ := ledgertest.Asking(t, 3)
 	for len(src.Leaves) < 110 {

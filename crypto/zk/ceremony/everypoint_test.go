@@ -13,6 +13,7 @@ import (
 	"github.com/consensys/gnark/frontend/cs/r1cs"
 
 	"statnet/crypto/zk/msm"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -54,6 +55,7 @@ func leastOrderPoint(t *testing.T) g2 {
 }
 
 // changeEveryPoint changes each point of a file in turn, in up to three ways, and expects check to fail each time.
+// A quick run changes only the last point of each vector.
 func changeEveryPoint(t *testing.T, name string, c content, check func() error) {
 	must.OK(t, check())
 	small, changes := leastOrderPoint(t), 0
@@ -64,6 +66,9 @@ func changeEveryPoint(t *testing.T, name string, c content, check func() error) 
 	}
 	for k, v := range c.ones {
 		for i, was := range v {
+			if level.Quick() && i < len(v)-1 {
+				continue
+			}
 			for _, v[i] = range []g1{*new(g1).Add(&was, &generator1), {}} {
 				if v[i] != was {
 					refused(1, k, i)
@@ -74,6 +79,9 @@ func changeEveryPoint(t *testing.T, name string, c content, check func() error) 
 	}
 	for k, v := range c.twos {
 		for i, was := range v {
+			if level.Quick() && i < len(v)-1 {
+				continue
+			}
 			for _, v[i] = range []g2{*new(g2).Add(&was, &generator2), {}, *new(g2).Add(&was, &small)} {
 				if v[i] != was {
 					refused(2, k, i)

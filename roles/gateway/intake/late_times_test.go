@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"statnet/config"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -45,6 +46,7 @@ var statesWithLateTimes = map[string]string{
 }
 
 func TestAnImportWithLateTimesIsRecognised(t *testing.T) {
+	level.SkipIfQuick(t)
 	others := lateImports(t, 7)
 	for name, src := range lateImports(t, 0) {
 		t.Run(name, func(t *testing.T) {

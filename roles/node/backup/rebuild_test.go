@@ -15,6 +15,7 @@ import (
 	"statnet/chain"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -146,7 +147,7 @@ func (w *ward) requireWhole(r *Rebuild) {
 // different leaves, and the longest copy may end beyond its checkpoint.
 func TestARestoreContradictsNoSurvivor(t *testing.T) {
 	errKilled := errors.New("killed")
-	for seed := range uint64(12) {
+	for seed := range level.Seeds(12) {
 		r, w := rand.New(rand.NewPCG(seed, 2)), newWard(t)
 		w.runEpoch()
 		w.save()

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"statnet/internal/cli"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/wardsim"
 )
@@ -39,6 +40,7 @@ func TestStatusNamesEveryPatientWhoIsNotRecorded(t *testing.T) {
 }
 
 func TestStatusCountsEveryPatientOfAHealthyWard(t *testing.T) {
+	level.SkipIfQuick(t)
 	w := wardsim.Calm(t)
 	for range 3 * 60 {
 		w.Step()

@@ -10,6 +10,7 @@ import (
 	"statnet/ecg/event"
 	"statnet/internal/cli"
 	"statnet/stat"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -30,6 +31,7 @@ func (w *heapWatcher) Write(p []byte) (int, error) {
 
 // TestEveryFormatWritesOnePatientAtATime allows less for each further patient than her day takes, unpacked or in any format.
 func TestEveryFormatWritesOnePatientAtATime(t *testing.T) {
+	level.SkipIfQuick(t)
 	const few, many, limit = 3, 15, 20_000
 	in := dayResult(t, shortRuns().Course("p-1"))
 	one := CoursesOf(in.Output.Result)
