@@ -27,7 +27,7 @@ chown -R "$user": "$base" "$build_cache"
 environment=(
 	HOME="$home" USER="$user" TMPDIR="$base/tmp" PATH="$base/goroot/bin:/usr/local/bin:/usr/bin:/bin"
 	TZ=Pacific/Chatham LANG=de_DE.UTF-8 LOCPATH="$base/locales"
-	GOMODCACHE="$base/modules" GOCACHE="$base/build" GOPROXY=off GOFLAGS=-count=1 GOGC="${GOGC:-100}"
+	GOMODCACHE="$base/modules" GOCACHE="$base/build" GOPROXY=off GOFLAGS=-count=1
 )
 
 # The caches are usually in root's home directory, which the user may not enter. The mounts end with the command.

@@ -34,6 +34,7 @@ jobs:
           - nightly-update
           - nightly-seeded
           - nightly-fuzz
+          - nightly-race
           - nightly-platforms
           - nightly-bluez
           - nightly-release
