@@ -8,6 +8,9 @@ if [ $$ != 1 ]; then # all that follows ends with process 1 of its namespace
 		exit 1
 	fi
 	"$(dirname "${BASH_SOURCE[0]}")/../need.sh" systemctl=systemd dbus-daemon=dbus sudo ip=iproute2 pgrep=procps jq
+	# The machines share this computer's files, and must not see a half-installed package. need.sh waits for this lock.
+	exec 9< "$(dirname "${BASH_SOURCE[0]}")/../need.sh"
+	flock --shared 9
 	base=$(mktemp -d) cgroup=$(mktemp -d "$groups$(sed -n 's/^0:://p' /proc/self/cgroup)/statnet-XXXXXX")
 	trap 'rmdir "$base"; find "$cgroup" -depth -type d -delete' EXIT
 	base=$base cgroup=$cgroup unshare --mount --net --pid --fork --kill-child --mount-proc "$0" "$@"
