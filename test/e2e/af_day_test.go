@@ -30,19 +30,21 @@ var paroxysms = []struct{ onset, length time.Duration }{
 }
 
 // TestDayWithParoxysmalAF follows three episodes of AF from an ECG of 130 Hz to the report and to Today.
-// A long run has proofs.
 func TestDayWithParoxysmalAF(t *testing.T) {
-	if !level.Long {
-		t.Parallel()
-	}
+	level.SkipUnlessLong(t, "replays a day of ECG")
+	t.Run("without proofs", func(t *testing.T) { followParoxysms(t, false) })
+	t.Run("with proofs", func(t *testing.T) { followParoxysms(t, true) })
+}
+
+func followParoxysms(t *testing.T, proofs bool) {
 	_, end := harness.Latest(0)
 	start := end.Add(-25 * time.Hour)
-	c := recordParoxysms(t, start)
+	c := recordParoxysms(t, start, proofs)
 
 	receipt, page := filepath.Join(t.TempDir(), "receipt.tar"), filepath.Join(t.TempDir(), "report.html")
 	ask := func(to time.Time, args ...string) stat.PatientCourse {
 		a := c.Query(t, 0, "", slices.Concat(args, harness.Between(to.Add(-24*time.Hour), to), []string{"--stat", "course", "--ecg", "--patient", "p-0001", "--timeout", "3m"})...)
-		must.Equal(t, a.Verification.Status == "verified", level.Long)
+		must.Equal(t, a.Verification.Status == "verified", proofs)
 		return harness.Decode[[]stat.PatientCourse](t, string(a.Value))[0]
 	}
 	checkParoxysms(t, ask(end.Add(-harness.Epoch)), start)
@@ -60,7 +62,7 @@ func TestDayWithParoxysmalAF(t *testing.T) {
 
 // recordParoxysms returns a running cluster whose gateway has recorded one patient. A restart 15 hours
 // after start has cost it 40 s of signal.
-func recordParoxysms(t *testing.T, start time.Time) *harness.Cluster {
+func recordParoxysms(t *testing.T, start time.Time, proofs bool) *harness.Cluster {
 	t.Helper()
 	before := writeParoxysms(t, start, time.Hour-harness.Epoch, 15*time.Hour-15*time.Second)
 	after := writeParoxysms(t, start, 15*time.Hour+25*time.Second, 25*time.Hour)
@@ -68,7 +70,7 @@ func recordParoxysms(t *testing.T, start time.Time) *harness.Cluster {
 		Verifiers: 1, Servers: 1, PatientsOf: [][]string{{"p-0001"}}, Policy: policyWithECG,
 		Sources: func(int, string) []config.Source { return []config.Source{before} },
 	})
-	if level.Long {
+	if proofs {
 		installTestKeys(t, c)
 	}
 	c.Start("v1", "s1")

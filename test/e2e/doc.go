@@ -6,12 +6,12 @@
 // The sequence tests run a day of queries: mean over 2 and 8 hours, profile over 24, series over 3
 // and variance over 24. They move the window by five minutes and run them again. Every result must be
 // complete and equal the sums that the test computes from the input: 25 hours of six patients without
-// proofs, and MIT-BIH records 100, 119 and 208 with and without proofs. A querier who may name no
-// patient also slides a 24-hour window, and gets the last result through a retry that suppresses one
-// epoch.
+// proofs. A querier who may name no patient also slides a 24-hour window, and gets the last result
+// through a retry that suppresses one epoch.
 //
-// One test moves and discharges a patient in a cluster with proofs.
+// One test moves and discharges a patient in a cluster with proofs, and one replays a day of ECG.
 //
-// A long run adds 25 hours of three patients with 898 epoch proofs, every cheat, and a window with a move
-// in its middle.
+// A long run adds the sequence over MIT-BIH records 100, 119 and 208 with and without proofs, and over
+// 25 hours of three patients with 898 epoch proofs. It also adds further days of ECG, every cheat, and
+// a window with a move in its middle.
 package e2e

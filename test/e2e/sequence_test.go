@@ -46,6 +46,7 @@ func TestSequenceOverADay(t *testing.T) {
 // TestSequenceOverRecords places the records across a whole hour, so that the profile and the series
 // cut them.
 func TestSequenceOverRecords(t *testing.T) {
+	level.SkipUnlessLong(t, "proves a whole sequence of queries")
 	for name, proofs := range map[string]bool{"without proofs": false, "with proofs": true} {
 		t.Run(name, func(t *testing.T) {
 			if !proofs {
