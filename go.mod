@@ -2,6 +2,8 @@ module statnet
 
 go 1.26.0
 
+toolchain go1.26.8
+
 require (
 	filippo.io/age v1.2.1
 	github.com/anishathalye/porcupine v1.0.3
