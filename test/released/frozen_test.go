@@ -41,7 +41,7 @@ func TestStoredKeysStay(t *testing.T) {
 }
 
 // matchedTexts lists, by package, the texts that a released build has stored or looks for in a peer's
-// messages. Each is declared at package level, with a comment that names the code that matches it.
+// messages. Each is a whole literal that is declared at package level.
 var matchedTexts = map[string][]string{
 	"chain": {
 		"the network is being updated",
@@ -53,36 +53,112 @@ var matchedTexts = map[string][]string{
 		"older than what this node has applied",
 		"fetching leaves from peers",
 	},
-	"chain/fsm":            {"refused by policy ", "(question "},
-	"chain/samples":        {"catching_up "},
-	"commands/dashboard":   {"pauses", "irregular", "slow", "fast", "confirmed", "not so", "cannot tell"},
-	"crypto/pki":           {"refuse "},
-	"roles/querier/report": {"ok", "look", "stop"},
-	"roles/node/clock":     {"wrong clock", "out of touch with the ledger", ": it records nothing over Bluetooth, because its clock reads ", " and its server's "},
-	"roles/node/health":    {"a second machine", "suspended", "in no answer: ", "no patch"},
+	"chain/fsm":             {"refused by policy ", "(question "},
+	"chain/receipt":         {"no_data"},
+	"chain/record":          {"declined_no_data"},
+	"chain/samples":         {"catching_up "},
+	"commands/dashboard":    {"pauses", "irregular", "slow", "fast", "confirmed", "not so", "cannot tell"},
+	"crypto/pki":            {"refuse "},
+	"roles/querier/explain": {"Nothing was recorded at that time"},
+	"roles/querier/report": {
+		"ok", "look", "stop",
+		"Their heartbeats are simulated.",
+		"run on one computer. Its administrator can decrypt every gateway's sums.",
+		"run on one computer. The ledger does not tolerate its failure or a dishonest administrator.",
+		"The proof keys were made on one computer, whose administrator could forge proofs.",
+		"Proofs were not set up yet for this query; statnet status shows the progress.",
+		"Screening hint, not a diagnosis; not a medical device.",
+	},
+	"roles/node/backup": {
+		"it has records that this computer's ledger lacks, so this computer may be an old copy",
+		"it is missing or has another size, and is being written again",
+		"the verifiers do not answer the issuer",
+		"it belongs to another ward",
+		"it is truncated or altered",
+	},
+	"roles/node/clock": {"wrong clock", "out of touch with the ledger", ": it records nothing over Bluetooth, because its clock reads ", " and its server's "},
+	"roles/node/health": {
+		"a second machine", "suspended", "in no answer: ", "no patch",
+		"connected", "down", "idle", "left out", "failed, tried again every minute",
+		"running", "ended", "waiting", "failed", "in no answer", "unknown",
+	},
 	"roles/gateway/intake": {"failed", "waiting", "running", "ended"},
+	"store":                {"store is damaged"},
 	"wire": {
 		"the node refused this node's certificate", "ok", "never", "rules", "rules_known", "rules_wait", "proof_keys",
 		"committed ", "member ", "suspended ", "rival ", "synthetic ", "unhealthy ",
 		"too old for the ledger", "too new for the ledger", "no verifier reached yet", "no Bluetooth adapter",
 		"holds, because its clock has jumped", "holds, because its ledger is an old copy",
+		"gateway.db is damaged", "node.yaml has older assignments than the deposits",
+		"statnet-witness/1", "statnet-rules/",
 	},
+}
+
+// matchedParts lists the matched texts that are only a part of a literal, or stand within a function. It names the
+// declaration that writes a text, and then the one that matches it, unless [matchedTexts] has that.
+var matchedParts = []struct{ pkg, declaration, part string }{
+	// The state of a patch.
+	{"roles/gateway/intake", "summary", ", tried again every minute: "},
+	{"roles/gateway/intake", "summary", "left out: "},
+	{"roles/gateway/intake", "stateIdle", "idle: "},
+	{"roles/gateway/intake", "summary", "down: "},
+	{"roles/gateway/intake", "summary", "connected, "},
+	{"roles/node/health", "Kind", "connected, "},
+
+	// The reason for a withheld loan, which `patch assign` compares with the result of the same function.
+	{"roles/node/health", "WithheldAsMissing", " is not in this gateway's stock"},
+
+	// The radio's advice in radio.json.
+	{"ecg/ble/radio", "pairingAdvice", "patch pair"},
+	{"ecg/ble/radio", "reportFailure", "patch pair"},
+	{"commands/doctor", "checkPatches", "patch pair"},
+
+	// A stored page.
+	{"roles/querier/report", "describeSynthetic", "Synthetic patients: %d of %s."},
+	{"commands/dashboard", "countsAllAsSynthetic", "Synthetic patients: %d of %d."},
+	{"roles/querier/report", "provenance", "Receipt"},
+	{"roles/querier/report", "Folded", "Receipt"},
+	{"roles/querier/report", "RepairText", "fewer than 1 patients"},
+	{"roles/querier/report", "RepairText", ", "},
+
+	// The fault model.
+	{"config", "Describe", "byzantine f=%d, not live"},
+	{"roles/querier/report", "describeFaultModel", "byzantine f=%d"},
+	{"roles/node/health", "summaryCells", ", not live"},
 }
 
 // TestMatchedTextsStay reads the source, so that a constant may be unexported or renamed.
 func TestMatchedTextsStay(t *testing.T) {
+	parsed := map[string]literals{}
+	literalsOf := func(pkg string) literals {
+		if _, ok := parsed[pkg]; !ok {
+			parsed[pkg] = readLiterals(t, filepath.Join("../..", pkg))
+		}
+		return parsed[pkg]
+	}
 	for pkg, texts := range matchedTexts {
-		declared := declaredTexts(t, filepath.Join("../..", pkg))
 		for _, text := range texts {
-			if !slices.Contains(declared, text) {
+			if !slices.Contains(literalsOf(pkg).declared, text) {
 				t.Errorf("package %s no longer declares %q, which released builds store or match", pkg, text)
 			}
 		}
 	}
+	for _, m := range matchedParts {
+		hasPart := func(text string) bool { return strings.Contains(text, m.part) }
+		if !slices.ContainsFunc(literalsOf(m.pkg).byName[m.declaration], hasPart) {
+			t.Errorf("%s in package %s no longer has %q, which released builds store or match", m.declaration, m.pkg, m.part)
+		}
+	}
 }
 
-// declaredTexts returns the string literals in the package-level constants and variables of dir.
-func declaredTexts(t *testing.T, dir string) (texts []string) {
+// literals holds the string literals of a package.
+type literals struct {
+	declared []string            // in its package-level constants and variables, outside functions
+	byName   map[string][]string // in each of those, and in each function or method
+}
+
+func readLiterals(t *testing.T, dir string) literals {
+	l := literals{byName: map[string][]string{}}
 	for _, file := range match(t, dir, "*.go") {
 		if strings.HasSuffix(file, "_test.go") {
 			continue
@@ -91,15 +167,32 @@ func declaredTexts(t *testing.T, dir string) (texts []string) {
 		must.OK(t, err)
 		ast.Inspect(tree, func(n ast.Node) bool {
 			switch n := n.(type) {
-			case *ast.FuncDecl, *ast.FuncLit, *ast.ImportSpec:
+			case *ast.FuncDecl:
+				l.byName[n.Name.Name] = append(l.byName[n.Name.Name], literalsIn(n)...)
 				return false
-			case *ast.BasicLit:
-				if text, err := strconv.Unquote(n.Value); err == nil {
-					texts = append(texts, text)
-				}
+			case *ast.ValueSpec:
+				l.byName[n.Names[0].Name] = append(l.byName[n.Names[0].Name], literalsIn(n)...)
+				l.declared = append(l.declared, literalsIn(n)...)
+				return false
 			}
 			return true
 		})
 	}
+	return l
+}
+
+// literalsIn returns the string literals of a declaration, without those of its function literals.
+func literalsIn(declaration ast.Node) (texts []string) {
+	ast.Inspect(declaration, func(n ast.Node) bool {
+		switch n := n.(type) {
+		case *ast.FuncLit:
+			return false
+		case *ast.BasicLit:
+			if text, err := strconv.Unquote(n.Value); err == nil {
+				texts = append(texts, text)
+			}
+		}
+		return true
+	})
 	return texts
 }
