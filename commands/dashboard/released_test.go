@@ -9,6 +9,7 @@ import (
 	"statnet/ecg/event"
 	"statnet/roles/querier/report/names"
 	"statnet/stat"
+	"statnet/test/must"
 	"statnet/test/released"
 )
 
@@ -64,5 +65,18 @@ func TestReleasedReadingOfOneEvent(t *testing.T) {
 		if !strings.Contains(text, want) {
 			t.Errorf("the patient's page lacks %q", want)
 		}
+	}
+}
+
+// TestReleasedEnteredNamesOpen reads what a doctor and an operator have typed into the dashboards of 4ae13a3c.
+func TestReleasedEnteredNamesOpen(t *testing.T) {
+	dir := released.Unpack(t, "../../testdata/released-4ae13a3c-no-proofs.tar.gz")
+	for node, want := range map[string]names.Person{
+		"dr-a": {Name: "Synthetic, Zoë", Born: "1950-03-12", Place: "bed 12", Known: "AF"},
+		"op-1": {Place: "Room 12"},
+	} {
+		files := names.Read(filepath.Join(dir, "cluster", node, "data"))
+		must.OK(t, files.EnteredErr)
+		must.Equal(t, files.All(), names.Persons{"p-0002": want})
 	}
 }

@@ -42,10 +42,19 @@ func TestReleasedWardOpens(t *testing.T) {
 	})
 }
 
-// TestReleasedBackupRestoresTheComputer takes the steps of [restore] on a backup of d9791532, without waiting for the
+// TestReleasedBackupRestoresTheComputer takes the steps of [restore] on the backup of each release, without waiting for the
 // gateway. The nodes must get their former files, and each verifier the ledger behind the result that the release printed.
 func TestReleasedBackupRestoresTheComputer(t *testing.T) {
-	dir := filepath.Join(released.Unpack(t, "../../testdata/released-d9791532-no-proofs.tar.gz"), "backup")
+	for commit, now := range map[string]time.Time{
+		"d9791532": time.Date(2026, 12, 30, 19, 0, 0, 0, time.UTC),
+		"4ae13a3c": time.Date(2027, 1, 1, 15, 0, 0, 0, time.UTC),
+	} {
+		t.Run(commit, func(t *testing.T) { restoreReleasedComputer(t, commit, now) })
+	}
+}
+
+func restoreReleasedComputer(t *testing.T, commit string, now time.Time) {
+	dir := filepath.Join(released.Unpack(t, "../../testdata/released-"+commit+"-no-proofs.tar.gz"), "backup")
 	var printed struct {
 		Verification struct {
 			Checkpoint struct {
@@ -57,7 +66,7 @@ func TestReleasedBackupRestoresTheComputer(t *testing.T) {
 	must.OK(t, json.Unmarshal(testkit.Read(t, dir, "answer.json"), &printed))
 	want := printed.Verification.Checkpoint
 
-	testkit.At(t, time.Date(2026, 12, 30, 19, 0, 0, 0, time.UTC), func(t *testing.T) {
+	testkit.At(t, now, func(t *testing.T) {
 		o := options{restore: dir, answers: strings.NewReader(string(testkit.Read(t, dir, "backup.passphrase")))}
 		w, err := restoreKeys(t.Context(), o, testkit.PrivateDir(t), &console{out: io.Discard, err: io.Discard})
 		must.OK(t, err)

@@ -9,11 +9,13 @@ import (
 	"testing"
 	"time"
 
+	"statnet/chain"
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/config"
 	"statnet/ecg"
 	"statnet/roles/node/backup"
+	"statnet/roles/node/strap"
 	"statnet/store"
 	"statnet/test/must"
 	"statnet/test/released"
@@ -41,11 +43,16 @@ func (d releasedDeposits) GetDeposit(_ context.Context, series, number uint64, r
 	return read(f)
 }
 
-// TestReleasedDepositsRestoreTheGateway restores a gateway of d9791532 from its backup file and its deposits. The new store
+// TestReleasedDepositsRestoreTheGateway restores a gateway of each release from its backup file and its deposits. The new store
 // must have the heartbeats of the former one, and the sums that the release printed.
 func TestReleasedDepositsRestoreTheGateway(t *testing.T) {
-	const patient = "p-0001"
-	dir := filepath.Join(released.Unpack(t, "../../testdata/released-d9791532-no-proofs.tar.gz"), "backup")
+	for commit, patient := range map[string]string{"d9791532": "p-0001", "4ae13a3c": "p-0002"} {
+		t.Run(commit, func(t *testing.T) { restoreReleasedGateway(t, commit, patient) })
+	}
+}
+
+func restoreReleasedGateway(t *testing.T, commit, patient string) {
+	dir := filepath.Join(released.Unpack(t, "../../testdata/released-"+commit+"-no-proofs.tar.gz"), "backup")
 	var printed struct {
 		Window       struct{ From, To time.Time }
 		Sums         struct{ Count, Sum uint64 }
@@ -83,6 +90,57 @@ func TestReleasedDepositsRestoreTheGateway(t *testing.T) {
 	must.Equal(t, state.Key, r.key.ID())
 	must.Equal(t, state.isHeld(held), true)
 	must.Equal(t, state.Count, uint64(out.Deposits))
+}
+
+// TestReleasedAssignmentsFollowTheirRevisions reads the assignments of 4ae13a3c. Its gateway got strap 8 after the backup
+// file was written, so the last deposit has the newer list, which is that of the former card.
+func TestReleasedAssignmentsFollowTheirRevisions(t *testing.T) {
+	dir := released.Unpack(t, "../../testdata/released-4ae13a3c-no-proofs.tar.gz")
+	card, err := config.ReadNode(filepath.Join(dir, "cluster/gw-1/node.yaml"))
+	must.OK(t, err)
+	must.Equal(t, len(card.Patches), 2)
+	r := releasedRestorer(t, filepath.Join(dir, "backup"), "home.example/baa1bd6e642fa5556302203e4e3b7fcb")
+
+	deposited, err := r.lastAssignments(t.Context())
+	must.OK(t, err)
+	must.Equal(t, config.FormatPatches(deposited.Patches), config.FormatPatches(card.Patches))
+	onCard, err := readAssignments(card.DataDir)
+	must.OK(t, err)
+	must.Equal(t, onCard.Patches, deposited.Patches)
+	must.Equal(t, onCard.Revision, 1798812832)
+	must.Equal(t, onCard.At, time.Date(2027, 1, 1, 14, 13, 52, 0, time.UTC))
+	must.Equal(t, deposited.Revision, onCard.Revision)
+
+	inFile, err := readAssignments(filepath.Dir(r.file))
+	must.OK(t, err)
+	must.Equal(t, inFile.Patches, deposited.Patches[:1])
+	must.Equal(t, inFile.Draft, 1)
+	must.Equal(t, deposited.isNewerThan(*inFile), true)
+}
+
+// TestAReleasedCardResumesItsLoan opens the card of a gateway of 4ae13a3c, whose ward's status said "p-0002 has strap 7,
+// strap 8 is free". Its store shows that the policy was current, so the loan would begin without the verifiers.
+func TestAReleasedCardResumesItsLoan(t *testing.T) {
+	dir := filepath.Join(released.Unpack(t, "../../testdata/released-4ae13a3c-no-proofs.tar.gz"), "cluster/gw-1")
+	card, err := config.ReadNode(filepath.Join(dir, "node.yaml"))
+	must.OK(t, err)
+	cluster, err := config.ReadCluster(card.Cluster)
+	must.OK(t, err)
+	ledger, err := chain.OpenMerger(filepath.Join(card.DataDir, "ledger.db"), testkit.Read(t, card.Genesis), cluster)
+	must.OK(t, err)
+	defer ledger.Close()
+	caughtUp, err := openReleasedStore(t, filepath.Join(card.DataDir, StoreFile)).CaughtUp()
+	must.OK(t, err)
+
+	ledger.View(func(s *fsm.State) {
+		must.Equal(t, isPolicyOf(s, caughtUp), true)
+		own, stock := splitEntries(s.Cluster(), card.Patches)
+		must.Equal(t, len(own), 0)
+		must.Equal(t, stock, map[strap.Number]config.Patch{7: card.Patches[0], 8: card.Patches[1]})
+		loans, withheld := planLoans(s.Cluster(), card.ID, own, stock)
+		must.Equal(t, loans, map[string]loan{"p-0002": {strap: 7, entry: stock[7]}})
+		must.Equal(t, len(withheld), 0)
+	})
 }
 
 // releasedRestorer takes the deposit key from the gateway's backup file, and the ledger from the backup folder.

@@ -34,13 +34,16 @@ const (
 // watchedWard is a ward of `statnet up` with two watches. Its gateway was restored, and then had a wrong clock.
 const watchedWard = "released-d9791532-no-proofs/cluster"
 
+// deskWard is a ward of `statnet up` that has run for two days, and lends a numbered strap.
+const deskWard = "released-4ae13a3c-no-proofs/cluster"
+
 // The clusters of the releases, as [unpack] names them.
 var (
 	beforeProtocol5 = []string{"released-cluster", "released-c94b860"}
 	withProtocol5   = []string{"released-fa279e18", "released-fa279e18-no-proofs"}
 	withProtocol6   = []string{"released-c37d8ccb", twoGateways}
 	withProtocol7   = []string{provenWard, homeWard}
-	releases        = slices.Concat(beforeProtocol5, withProtocol5, withProtocol6, withProtocol7, []string{watchedWard})
+	releases        = slices.Concat(beforeProtocol5, withProtocol5, withProtocol6, withProtocol7, []string{watchedWard, deskWard})
 )
 
 // unpack returns the directory of a cluster. Its name is that of an archive in testdata without
@@ -284,7 +287,7 @@ func TestRepair(t *testing.T) {
 		t.Skip("it repairs the verifier of every archive")
 	}
 	for _, release := range releases {
-		if release == homeWard || release == watchedWard { // they have four verifiers
+		if release == homeWard || release == watchedWard || release == deskWard { // they have four verifiers
 			continue
 		}
 		dir := unpack(t, release)
