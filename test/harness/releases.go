@@ -19,9 +19,10 @@ const (
 	Protocol6Release = "c37d8ccb" // protocol version 6
 	Protocol7Release = "d0e2723e" // protocol version 7
 	BackupRelease    = "d9791532" // protocol version 7, with a ward's backup and the watches
+	DeskRelease      = "4ae13a3c" // protocol version 7, with numbered straps and the desk
 
 	// Only a long run updates from the other releases, so a new release does not make CI longer.
-	NewestRelease = BackupRelease
+	NewestRelease = DeskRelease
 )
 
 // Released builds a commit out of the repository's history, for a test in a folder directly below test.

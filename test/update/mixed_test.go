@@ -24,6 +24,11 @@ func TestRollingUpdateFromTheBackupRelease(t *testing.T) {
 	rollingUpdate(t, harness.BackupRelease, updateWithoutPause, "gw-1", "s1", "v1", "v2", "s2", "v3", "gw-2", "s3", "v4")
 }
 
+// TestRollingUpdateFromTheDeskRelease is the same of the first release with numbered straps, beginning with a server.
+func TestRollingUpdateFromTheDeskRelease(t *testing.T) {
+	rollingUpdate(t, harness.DeskRelease, updateWithoutPause, "s1", "gw-1", "v1", "v2", "s2", "v3", "gw-2", "s3", "v4")
+}
+
 func updateWithoutPause(t *testing.T, u *rolling) {
 	u.moveAndDischarge()
 	// The policy limits the repeats of a query, so each window begins one epoch later. All of them
