@@ -11,14 +11,29 @@ import (
 	"time"
 
 	"statnet/test/harness"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
-// TestABackupOfTheReleaseRestores has d9791532 run a ward and write its backup. This build restores the computer from it,
-// takes the deposits of the gateway that still runs the release, and returns them to that gateway's new card.
-func TestABackupOfTheReleaseRestores(t *testing.T) {
-	old, w, nas := harness.Released(t, harness.BackupRelease), newHomeWard(t), t.TempDir()
+// allDigested ends a rehearsal's line about a gateway if each of its deposits has a digest.
+const allDigested = " deposits.\n"
+
+func TestABackupOfTheNewestReleaseRestores(t *testing.T) {
+	t.Parallel()
+	restoreBackupOf(t, harness.NewestRelease, allDigested)
+}
+
+func TestABackupWithoutDigestsRestores(t *testing.T) {
+	t.Parallel()
+	level.SkipUnlessLong(t, "builds an older release, whose backup commands/up and roles/gateway open")
+	restoreBackupOf(t, harness.BackupRelease, "without a digest")
+}
+
+// restoreBackupOf has a release run a ward and write its backup, of which a rehearsal must say the given text. This build restores
+// the computer from it, takes the deposits of the gateway that still runs the release, and returns them to that gateway's new card.
+func restoreBackupOf(t *testing.T, commit, rehearsed string) {
+	old, w, nas := harness.Released(t, commit), newHomeWard(t), t.TempDir()
 	w.describe("127.0.0.1")
 	w.Fleet.Binary = old
 	passphrase := shownPassphrase.FindStringSubmatch(w.up("--base-port", fmt.Sprint(w.base), "--backup-to", nas))[1]
@@ -29,7 +44,7 @@ func TestABackupOfTheReleaseRestores(t *testing.T) {
 		t.Fatalf("backup of the release = %d\n%s%s", code, out, errs)
 	}
 	w.awaitBackup()
-	must.OK(t, rehearse(t, nas, passphrase, 0, "without a digest"))
+	must.OK(t, rehearse(t, nas, passphrase, 0, rehearsed))
 
 	officer, next := w.officer(), w.loseComputer(t)
 	next.startRestore(nas, passphrase+"\n")
@@ -45,7 +60,7 @@ func TestABackupOfTheReleaseRestores(t *testing.T) {
 		}
 		return nil
 	})
-	must.OK(t, rehearse(t, nas, passphrase, 0, " deposits.\n")) // all have a digest
+	must.OK(t, rehearse(t, nas, passphrase, 0, allDigested))
 
 	testkit.Edit(t, w.File("gw-1"), func(text []byte) []byte { return bytes.ReplaceAll(text, []byte("history: 1h, "), nil) }) // the past must come from the deposits
 	w.Fleet.Binary = old
