@@ -5,6 +5,7 @@ package e2e
 import (
 	"encoding/json"
 	"path/filepath"
+	"slices"
 	"testing"
 	"time"
 
@@ -52,13 +53,17 @@ func readList(t *testing.T, build, path string, l rrlists.List) (_ outcome, why 
 	return isWrong, why
 }
 
-// TestWhatReleasesReadIsStillRead gives ordinary lists to the newest two releases and to this build.
+// TestWhatReleasesReadIsStillRead gives ordinary lists to three releases and to this build.
 // The last ones have a few impossible numbers. This build must read those if it reads the list without them.
 func TestWhatReleasesReadIsStillRead(t *testing.T) {
-	level.SkipUnlessLong(t, "builds two releases, and runs three builds on 3,600 files")
+	level.SkipUnlessLong(t, "builds three releases, and runs four builds on 3,600 files")
 	const ordinary, lists = 3000, 3600
-	builds := map[string]string{harness.Protocol7Release: harness.Released(t, harness.Protocol7Release), harness.NewestRelease: harness.Released(t, harness.NewestRelease), "this build": harness.Binary}
-	counts := map[string]map[outcome]int{harness.Protocol7Release: {}, harness.NewestRelease: {}, "this build": {}}
+	releases := []string{harness.Protocol7Release, harness.BackupRelease, harness.DeskRelease}
+	builds := map[string]string{"this build": harness.Binary}
+	counts := map[string]map[outcome]int{"this build": {}}
+	for _, commit := range releases {
+		builds[commit], counts[commit] = harness.Released(t, commit), map[outcome]int{}
+	}
 	path := filepath.Join(t.TempDir(), "list.csv")
 	for seed := range uint64(lists) {
 		l, got, why := rrlists.New(seed), map[string]outcome{}, map[string]string{}
@@ -70,9 +75,9 @@ func TestWhatReleasesReadIsStillRead(t *testing.T) {
 			got[name], why[name] = readList(t, build, path, l)
 			counts[name][got[name]]++
 		}
-		older, newer, now := got[harness.Protocol7Release], got[harness.NewestRelease], got["this build"]
-		lost := (older.right() || newer.right()) && !now.right()
-		newlyWrong := now == isWrong && (older != isWrong || newer != isWrong)
+		now := got["this build"]
+		lost := !now.right() && slices.ContainsFunc(releases, func(commit string) bool { return got[commit].right() })
+		newlyWrong := now == isWrong && slices.ContainsFunc(releases, func(commit string) bool { return got[commit] != isWrong })
 		if len(l.Faults) > 0 && !now.right() {
 			clean := rrlists.New(seed)
 			without, _ := readList(t, harness.Binary, testkit.Write(t, path, clean.Text), clean)
