@@ -16,7 +16,7 @@ import (
 // act posts a random record, which may or may not be valid now.
 func act(l *fsmtest.Ledger, id record.Hash, r *rapid.T) (fsm.Result, error) {
 	verifier := rapid.SampledFrom(l.Verifiers).Draw(r, "verifier")
-	switch rapid.SampledFrom([]string{"tally", "end", "cut", "resend", "another", "key", "shares"}).Draw(r, "act") {
+	switch rapid.SampledFrom([]string{"end", "tally", "end", "cut", "resend", "another", "key", "shares"}).Draw(r, "act") {
 	case "tally":
 		return l.Post(verifier, randomTally(l, id, r))
 	case "end":
@@ -79,10 +79,22 @@ func randomEnd(l *fsmtest.Ledger, q *fsm.Query, r *rapid.T) *record.End {
 	return l.EndOf(b)
 }
 
+// postTallies posts a query's first n TALLYs. Random records alone rarely reach the second.
+func postTallies(l *fsmtest.Ledger, id record.Hash, n int) {
+	if n >= 1 {
+		l.Must("verifier/v1", l.TallyRecord(id))
+	}
+	if n >= 2 {
+		b := *l.Query(id).LatestTally().TallyBody
+		b.Attempt, b.Servers = 2, []byte{1, 3}
+		l.Must("verifier/v1", l.TallyOf(b))
+	}
+}
+
 // TestAnyHistory checks on random sequences of records that refusals and duplicates change nothing,
 // that decryptions are counted, and that applying the leaves again, with resends, gives the same
 // state. The sequences must reach every phase of a query, with every possible number of TALLYs, and
-// start a key generation. The seed is fixed, and a longer run begins with the cases of a shorter one.
+// start a key generation.
 func TestAnyHistory(t *testing.T) {
 	reached := map[string]bool{}
 	begin := withProofs(t)
@@ -91,11 +103,9 @@ func TestAnyHistory(t *testing.T) {
 		l := *begin
 		l.Leaves, l.State = slices.Clone(begin.Leaves), begin.Restored()
 		l.State.SetCommitments(l.Index)
-		if rapid.Bool().Draw(r, "summed") {
-			l.Must("verifier/v1", l.TallyRecord(id))
-		}
+		postTallies(&l, id, rapid.IntRange(0, 2).Draw(r, "TALLYs at the start"))
 		digest := l.State.Digest()
-		for range rapid.IntRange(0, 40).Draw(r, "steps") {
+		for range rapid.IntRange(8, 40).Draw(r, "steps") {
 			before := digest
 			res, err := act(&l, id, r)
 			digest = l.State.Digest()
