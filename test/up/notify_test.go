@@ -60,7 +60,8 @@ func (w *homeWard) checkBothWatches(t *testing.T) {
 		must.OK(t, err)
 		return len(stored)
 	}
-	before := countStored()
+	countLogged := func() int { return strings.Count(w.operate("ledger", "log", "--patient", "p-0001"), "course") }
+	stored, logged := countStored(), countLogged()
 	harness.Succeeds(t, "query", "--stat", "mean", "--window", "24h", "--config", w.File("dr-a"))
 	defer w.Fleet.Stop("notify-op-1", "notify-dr-a")
 	for _, id := range []string{"op-1", "dr-a"} {
@@ -71,9 +72,9 @@ func (w *homeWard) checkBothWatches(t *testing.T) {
 	if state := string(testkit.Read(t, data, "notify.json")); strings.Count(state, `"recorded":true`) != 4 {
 		t.Errorf("the watch has not seen four patients: %s", state)
 	}
-	must.Equal(t, countStored(), before+1) // the doctor's own
-	if out := w.operate("ledger", "log", "--patient", "p-0001"); !strings.Contains(out, "course") {
-		t.Errorf("the access log lacks the watch's query:\n%s", out)
+	must.Equal(t, countStored(), stored+1) // the doctor's own
+	if got := countLogged(); got <= logged {
+		t.Errorf("the access log lacks the watch's query: it has %d trends, and had %d before", got, logged)
 	}
 	if _, errs, code := harness.Run(t, "notify", "--config", w.File("dr-a")); code == 0 || !strings.Contains(errs, "notify.db") {
 		t.Errorf("a second watch = %d\n%s", code, errs)
