@@ -104,7 +104,7 @@ func TestCINoticesOutdatedGeneratedFiles(t *testing.T) {
 	p := newPipeline(t)
 	out, _ := p.start(1, "CHANGING=generate", "generated")
 	must.Contains(t, out, "+changed")
-	p.start(0, "CHANGING=", "generated") // an uncommitted change is no fault
+	p.start(1, "CHANGING=", "generated") // the commit still has the outdated file
 }
 
 func TestTemporaryFilesAreInMemoryOnlyIfItIsLarge(t *testing.T) {
