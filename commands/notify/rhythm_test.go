@@ -29,7 +29,7 @@ func (w *ward) happens(patient string, kind event.Kind, clock string, after, len
 }
 
 func TestWhatNotifies(t *testing.T) {
-	for name, tt := range map[string]struct {
+	cases := map[string]struct {
 		kind          event.Kind
 		after, length time.Duration // from 2:00
 		rate          int
@@ -55,11 +55,9 @@ func TestWhatNotifies(t *testing.T) {
 		"181/min":                         {event.Tachycardia, minute, minute, 181, "02:18"},
 		"180/min":                         {event.Tachycardia, minute, minute, 180, ""},
 		"a strap that is off for a while": {event.SignalLost, minute, 3 * hour, 0, ""},
-	} {
+	}
+	for name, tt := range level.Cases(t, cases, "VF", "non-sustained VT") {
 		t.Run(name, func(t *testing.T) {
-			if name != "VF" && name != "non-sustained VT" {
-				level.SkipIfQuick(t)
-			}
 			w := newWard(t)
 			w.happens("p-0001", tt.kind, "2:00", tt.after, tt.length, tt.rate)
 			w.runUntil("23:00")

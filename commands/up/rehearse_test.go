@@ -148,7 +148,7 @@ func TestARehearsalSuspectsTheClockOfTheNAS(t *testing.T) {
 
 func TestARehearsalPassesOnlyOnEvidence(t *testing.T) {
 	shorten := func(b []byte) []byte { return b[:len(b)-1] }
-	for name, c := range map[string]struct {
+	cases := map[string]struct {
 		spoil func(*drill)
 		code  cli.Code
 		want  string
@@ -167,11 +167,9 @@ func TestARehearsalPassesOnlyOnEvidence(t *testing.T) {
 		"a server without keys": {withoutInKeys("s2"), cli.VerificationFailed, "restore server/s2"},
 		"no cosigning key":      {withoutInKeys("v4/cosign.key"), cli.VerificationFailed, "restore verifier/v4"},
 		"data outside a folder": {moveDataOutside, cli.Usage, "outside its folder"},
-	} {
+	}
+	for name, c := range level.Cases(t, cases, "an altered deposit") {
 		t.Run(name, func(t *testing.T) {
-			if name != "an altered deposit" {
-				level.SkipIfQuick(t)
-			}
 			withDrill(t, func(d *drill) {
 				c.spoil(d)
 				said, err := d.rehearse(d.Context(), io.Discard)

@@ -9,7 +9,7 @@
 //
 // The race detector and the tests on 32 bit use -short, because most tests of the second level would take too long
 // there. A costly test is one that takes a few seconds: too long for make test, but not for those runs, which
-// include it by STATNET_COSTLY=true. It calls [SkipIfQuick], or chooses its size by [Quick] or [Seeds].
+// include it by STATNET_COSTLY=true. It calls [SkipIfQuick], or chooses its size by [Quick], [Seeds] or [Cases].
 package level
 
 import (
@@ -32,6 +32,23 @@ func SkipIfQuick(t testing.TB) {
 func Seeds(all uint64) uint64 {
 	if Quick() {
 		return 1
+	}
+	return all
+}
+
+// Cases returns the cases that a costly table test runs: the named ones in a quick run, and otherwise all.
+func Cases[Case any](t testing.TB, all map[string]Case, quick ...string) map[string]Case {
+	t.Helper()
+	named := map[string]Case{}
+	for _, name := range quick {
+		c, ok := all[name]
+		if !ok {
+			t.Fatalf("there is no case %q", name)
+		}
+		named[name] = c
+	}
+	if Quick() {
+		return named
 	}
 	return all
 }
