@@ -13,7 +13,7 @@ if ! command -v promtool > /dev/null; then
 	mkdir -p "$cache"
 	(
 		cd "$cache"
-		download || { apt-get update -qq && download; }
+		download || { flock ../../test/need.sh apt-get update -qq && download; } # the lock under which need.sh updates
 		dpkg-deb --fsys-tarfile ./*.deb | tar -x ./usr/bin/promtool
 		rm ./*.deb
 	)
