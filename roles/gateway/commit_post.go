@@ -203,9 +203,9 @@ func (c *committer) previousSample(k int64) (uint64, error) {
 	return uint64(newest), err
 }
 
-// followBatches stores the decisions of the newest BATCH. If none arrives for a while, it marks
-// all pending SAMPLEs for posting again, because verifiers hold them only in memory and may have
-// restarted.
+// followBatches stores the decisions of the newest BATCH. A while after the last post, it marks
+// all pending SAMPLEs for posting again, because verifiers hold their proofs only in memory and may have
+// restarted. A BATCH does not show that they still have them, since it may be for other gateways.
 func (c *committer) followBatches(ctx context.Context) error {
 	if c.newestBatch() > c.syncedBatch.Load() {
 		try, cancel := context.WithTimeout(ctx, batchTime)
@@ -213,8 +213,8 @@ func (c *committer) followBatches(ctx context.Context) error {
 		if err := c.syncDecisions(try); err != nil && try.Err() == nil {
 			return err
 		}
-		c.lastOffer = time.Now()
-	} else if time.Since(c.lastOffer) >= reoffer {
+	}
+	if time.Since(c.lastOffer) >= reoffer {
 		c.posted.Store(0)
 	}
 	return ctx.Err()

@@ -15,7 +15,9 @@ import (
 
 	"statnet/lab/radio"
 	"statnet/lab/radio/patch"
+	"statnet/test/level"
 	"statnet/test/must"
+	"statnet/test/testkit"
 )
 
 // connected is a gateway that hears all three patches, and whose processes a test disturbs. The
@@ -62,18 +64,26 @@ func (g *gateway) awaitSignal(t *testing.T, d time.Duration, patches ...*patch.P
 // child is the process ID of the gateway's radio child.
 func (g *gateway) child(t *testing.T) int {
 	t.Helper()
+	pids := g.children(t)
+	if len(pids) == 0 {
+		t.Skip("this kernel does not list the children of a process")
+	}
+	return pids[0]
+}
+
+func (g *gateway) children(t *testing.T) (pids []int) {
+	t.Helper()
 	tasks, err := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/children", g.cmd.Process.Pid))
 	must.OK(t, err)
 	for _, task := range tasks {
 		b, _ := os.ReadFile(task)
 		for _, f := range strings.Fields(string(b)) {
 			if pid, err := strconv.Atoi(f); err == nil {
-				return pid
+				pids = append(pids, pid)
 			}
 		}
 	}
-	t.Skip("this kernel does not list the children of a process")
-	return 0
+	return pids
 }
 
 // TestStoppedChildIsReplaced: a child that hangs is killed.
@@ -84,6 +94,28 @@ func TestStoppedChildIsReplaced(t *testing.T) {
 	g.await(t, "another child", func() bool { return g.radio.Air.Counts().Sessions == 2 })
 	g.await(t, "all connected again", func() bool { return g.connections() >= 6 })
 	g.stop(t)
+}
+
+// TestAllPatchesRecordAfterAStall stops every new child for 90 s, as an overloaded machine does.
+func TestAllPatchesRecordAfterAStall(t *testing.T) {
+	level.SkipUnlessLong(t, "stalls for 90 s")
+	t.Parallel()
+	g := connected(t, radio.Config{})
+	until(testkit.Within(t, 90*time.Second), func() bool {
+		for _, pid := range g.children(t) {
+			_ = syscall.Kill(pid, syscall.SIGSTOP) // it may have been killed meanwhile
+		}
+		return false
+	})
+	g.awaitSignal(t, 10*time.Second, g.radio.Patches...)
+	g.stop(t)
+	must.Lacks(t, g.log(), "left out")
+	resumed := g.radio.Patches[0].Start().Add(90 * time.Second).UnixMicro()
+	for i, p := range g.patients {
+		if len(p.beats) == 0 || p.beats[len(p.beats)-1].At < resumed {
+			t.Errorf("patient %d has no heartbeat after the stall", i)
+		}
+	}
 }
 
 // TestGarbageIsNotStored checks that bytes that are not a frame end the child, and that the frames

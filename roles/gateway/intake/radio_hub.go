@@ -46,6 +46,8 @@ type hub struct {
 	changed  chan struct{} // holds a token if patches has changed
 	reporter reporter      // owned by run
 
+	quarantine *quarantine // owned by run
+
 	running atomic.Pointer[Radio]
 
 	mu      sync.Mutex
@@ -58,17 +60,17 @@ type hub struct {
 }
 
 func newHub(adapter, dir string, log *slog.Logger) *hub {
-	return &hub{adapter: adapter, log: log, reporter: reporter{dir: dir}, changed: make(chan struct{}, 1),
+	return &hub{adapter: adapter, log: log, reporter: reporter{dir: dir}, changed: make(chan struct{}, 1), quarantine: newQuarantine(),
 		start: func(o ble.Order) Radio { return &bluetooth.Child{Order: o} }}
 }
 
 // run keeps a radio running while there are patches, until ctx is cancelled.
 func (h *hub) run(ctx context.Context) {
 	defer h.reporter.remove()
-	q, wait := newQuarantine(), firstRetry
+	wait := firstRetry
 	for h.awaitPatch(ctx) {
 		began := time.Now()
-		order, patches := h.nextOrder(q, began)
+		order, patches := h.nextOrder(began)
 		hadData, err := h.runChild(ctx, order)
 		if ctx.Err() != nil {
 			return
@@ -79,7 +81,7 @@ func (h *hub) run(ctx context.Context) {
 		h.childEnded(err)
 		h.writeReport()
 		if crashed(err) {
-			p, ok := q.recordCrash(time.Now(), patches, time.Since(began))
+			p, ok := h.quarantine.recordCrash(time.Now(), patches, time.Since(began))
 			if s := h.find(uint16(p)); ok && s != nil {
 				h.log.Error("patch left out for a while: it comes before every crash of the radio", "patch", s.patch, "minutes", quarantineTime.Minutes())
 				s.updateStatus(func(st *LinkStatus) { st.Excluded = true })
@@ -100,19 +102,26 @@ func (h *hub) run(ctx context.Context) {
 
 // nextOrder returns the order for the next child, and its patches in the sequence in which it
 // connects them.
-func (h *hub) nextOrder(q *quarantine, now time.Time) (o ble.Order, patches []int) {
-	var all []int
-	for _, s := range h.sources() {
-		all = append(all, int(s.index))
-	}
-	o, patches = h.emptyOrder(), q.nextPatches(now, all)
+func (h *hub) nextOrder(now time.Time) (o ble.Order, patches []int) {
+	h.readmit(now)
+	o, patches = h.emptyOrder(), h.quarantine.nextPatches(h.indexes())
 	for i, patch := range patches {
 		if s := h.find(uint16(patch)); s != nil {
-			s.updateStatus(func(st *LinkStatus) { st.Excluded = false })
-			o.Patches = append(o.Patches, s.order(q.delay(i)))
+			o.Patches = append(o.Patches, s.order(h.quarantine.delay(i)))
 		}
 	}
 	return o, patches
+}
+
+// readmit ends the quarantines that are over.
+func (h *hub) readmit(now time.Time) {
+	h.quarantine.readmit(now, h.indexes())
+	for _, s := range h.sources() {
+		if s.linkStatus().Excluded && !h.quarantine.excludes(int(s.index)) {
+			h.log.Info("patch is tried again", "patch", s.patch)
+			s.updateStatus(func(st *LinkStatus) { st.Excluded = false })
+		}
+	}
 }
 
 func (h *hub) emptyOrder() ble.Order {
@@ -150,8 +159,13 @@ func (h *hub) runChild(ctx context.Context, order ble.Order) (hadData bool, err 
 		return child.Run(ctx, frames)
 	})
 	var changed <-chan struct{} // nil until the child reads updates
+	returning := h.quarantine.nextReturn()
 	for {
 		select {
+		case <-returning:
+			h.readmit(time.Now())
+			h.announceChange()
+			returning = h.quarantine.nextReturn()
 		case <-changed:
 			if !h.updateChild(child) {
 				stop()
@@ -184,8 +198,11 @@ func (h *hub) routeFrame(ctx context.Context, f ble.Frame) {
 }
 
 // crashed reports whether the child ended without stating a cause, in which case a patch may
-// have crashed it.
+// have crashed it. A child's heartbeats depend on no patch, so its silence means that the machine has stalled.
 func crashed(err error) bool {
+	if errors.Is(err, bluetooth.ErrSilent) {
+		return false
+	}
 	var end *bluetooth.EndError
 	return errors.As(err, &end) && end.Cause == 0
 }

@@ -225,9 +225,8 @@ func TestALongRunWithDataIsForgiven(t *testing.T) {
 func TestEveryPatchLeftOut(t *testing.T) {
 	h := hubOf(t, statnetPatches(1)...)
 	h.start = func(ble.Order) Radio { t.Error("a child without patches"); return nil }
-	q := newQuarantine()
-	q.excluded[0] = time.Unix(100, 0)
-	order, patches := h.nextOrder(q, time.Unix(99, 0))
+	h.quarantine.excluded[0] = time.Unix(100, 0)
+	order, patches := h.nextOrder(time.Unix(99, 0))
 	if _, err := h.runChild(t.Context(), order); !errors.Is(err, errAllExcluded) || len(patches) != 0 {
 		t.Errorf("runChild = %v with patches %v", err, patches)
 	}

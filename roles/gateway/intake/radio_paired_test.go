@@ -18,7 +18,7 @@ func TestOnlyAPairedLinkIsEncrypted(t *testing.T) {
 	c, err := New(Config{Patches: patches, Radio: config.Radio{Stack: config.StackKernel}, Log: slog.New(slog.DiscardHandler)})
 	must.OK(t, err)
 	h := c.hub
-	order, _ := h.nextOrder(newQuarantine(), time.Time{})
+	order, _ := h.nextOrder(time.Time{})
 	if err := order.Validate(); err != nil || !order.Kernel || !order.Patches[0].Paired || order.Patches[1].Paired {
 		t.Errorf("order = %+v, %v, want the kernel stack and only the first patch paired", order, err)
 	}

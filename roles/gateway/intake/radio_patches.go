@@ -34,6 +34,11 @@ func (h *hub) changePatches(change func()) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	change()
+	h.announceChange()
+}
+
+// announceChange makes the hub send its patches to the child.
+func (h *hub) announceChange() {
 	select {
 	case h.changed <- struct{}{}:
 	default:
@@ -59,6 +64,14 @@ func (h *hub) sources() []*radioSource {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return h.patches
+}
+
+// indexes returns the indexes of the patches that the hub serves now.
+func (h *hub) indexes() (all []int) {
+	for _, s := range h.sources() {
+		all = append(all, int(s.index))
+	}
+	return all
 }
 
 // find returns the patch with an index, or nil.

@@ -1,6 +1,7 @@
 package intake
 
 import (
+	"maps"
 	"slices"
 	"time"
 )
@@ -17,6 +18,9 @@ const (
 // connected one by one in a rotating order, and the last one connected before a crash is
 // suspected. A patch that is suspected twice is excluded for quarantineTime.
 //
+// That search interrupts the other patches for about a minute. It is therefore skipped if the radio
+// crashes just after exactly one patch has returned, and that patch is excluded again at once.
+//
 // This is a heuristic. A patch that crashes the radio only occasionally causes short gaps for
 // all patches, but is not identified.
 type quarantine struct {
@@ -25,21 +29,43 @@ type quarantine struct {
 	rotation   int
 	suspicions map[int]int       // by patch
 	excluded   map[int]time.Time // until when, by patch
+	returned   map[int]time.Time // when its exclusion ended, by patch; only since the last crash
 }
 
 func newQuarantine() *quarantine {
-	return &quarantine{suspicions: map[int]int{}, excluded: map[int]time.Time{}}
+	return &quarantine{suspicions: map[int]int{}, excluded: map[int]time.Time{}, returned: map[int]time.Time{}}
 }
 
-// nextPatches returns the patches for the next run, in the order in which they are connected.
-func (q *quarantine) nextPatches(now time.Time, all []int) (patches []int) {
-	for _, p := range all {
-		if until, ok := q.excluded[p]; ok && now.Before(until) {
+// readmit ends the exclusions that are over. all lists the patches that the gateway still has.
+func (q *quarantine) readmit(now time.Time, all []int) {
+	for p, until := range q.excluded {
+		if now.Before(until) {
 			continue
 		}
 		delete(q.excluded, p)
-		patches = append(patches, p)
+		if slices.Contains(all, p) {
+			q.returned[p] = now
+		}
 	}
+}
+
+func (q *quarantine) excludes(patch int) bool {
+	_, ok := q.excluded[patch]
+	return ok
+}
+
+// nextReturn returns a channel that delivers when the first exclusion is over, or nil if there is none.
+func (q *quarantine) nextReturn() <-chan time.Time {
+	if len(q.excluded) == 0 {
+		return nil
+	}
+	first := slices.MinFunc(slices.Collect(maps.Values(q.excluded)), time.Time.Compare)
+	return time.After(time.Until(first))
+}
+
+// nextPatches returns the patches for the next run, in the order in which they are connected.
+func (q *quarantine) nextPatches(all []int) []int {
+	patches := slices.DeleteFunc(slices.Clone(all), q.excludes)
 	if q.oneByOne && len(patches) > 0 {
 		k := q.rotation % len(patches)
 		patches = append(patches[k:len(patches):len(patches)], patches[:k]...)
@@ -59,6 +85,11 @@ func (q *quarantine) delay(i int) time.Duration {
 // recordCrash records that a run with these patches crashed after the given time. If that
 // identifies a patch to exclude, it returns the patch and true.
 func (q *quarantine) recordCrash(now time.Time, patches []int, after time.Duration) (patch int, ok bool) {
+	if suspects := q.takeJustReturned(now); len(suspects) == 1 {
+		q.excluded[suspects[0]] = now.Add(quarantineTime)
+		q.oneByOne = false
+		return suspects[0], true
+	}
 	q.crashes = append(slices.DeleteFunc(q.crashes, func(t time.Time) bool { return now.Sub(t) > crashWindow }), now)
 	if !q.oneByOne {
 		q.oneByOne = len(q.crashes) >= maxCrashes
@@ -78,4 +109,15 @@ func (q *quarantine) recordCrash(now time.Time, patches []int, after time.Durati
 	q.excluded[p] = now.Add(quarantineTime)
 	q.oneByOne = len(patches) > 1
 	return p, true
+}
+
+// takeJustReturned returns the patches that have returned within crashWindow, and forgets all returns.
+func (q *quarantine) takeJustReturned(now time.Time) (patches []int) {
+	for p, at := range q.returned {
+		if now.Sub(at) <= crashWindow {
+			patches = append(patches, p)
+		}
+	}
+	clear(q.returned)
+	return patches
 }

@@ -1,9 +1,12 @@
 package intake
 
 import (
+	"maps"
 	"slices"
 	"testing"
 	"time"
+
+	"statnet/test/must"
 )
 
 // TestQuarantine checks that after the third crash in a minute patches are added one by one, and
@@ -12,7 +15,8 @@ func TestQuarantine(t *testing.T) {
 	q, now := newQuarantine(), time.Unix(0, 0)
 	next := func(want ...int) {
 		t.Helper()
-		if got := q.nextPatches(now, []int{0, 1, 2}); !slices.Equal(got, want) {
+		q.readmit(now, []int{0, 1, 2})
+		if got := q.nextPatches([]int{0, 1, 2}); !slices.Equal(got, want) {
 			t.Fatalf("at %v: patches %v, want %v", now.Sub(time.Unix(0, 0)), got, want)
 		}
 	}
@@ -55,19 +59,44 @@ func TestQuarantine(t *testing.T) {
 	}
 }
 
-// TestTheOnlyPatchIsLeftOut checks that a sole patch is quarantined too, and is later tried like a
-// new one.
+// TestTheOnlyPatchIsLeftOut checks that a sole patch is quarantined too.
 func TestTheOnlyPatchIsLeftOut(t *testing.T) {
 	q, now := newQuarantine(), time.Unix(0, 0)
 	for i := range 5 {
-		if got := q.nextPatches(now, []int{0}); len(got) != 1 {
+		if got := q.nextPatches([]int{0}); len(got) != 1 {
 			t.Fatalf("run %d serves %v", i, got)
 		}
 		if _, out := q.recordCrash(now, []int{0}, time.Second); out != (i == 4) {
 			t.Fatalf("left out after %d crashes: %t", i+1, out)
 		}
 	}
-	if got := q.nextPatches(now, []int{0}); len(got) != 0 || q.oneByOne {
+	if got := q.nextPatches([]int{0}); len(got) != 0 || q.oneByOne {
 		t.Errorf("patches %v, one by one %t, want none", got, q.oneByOne)
+	}
+}
+
+func TestACrashExcludesAPatchAtOnceOnlyIfItAloneHasJustReturned(t *testing.T) {
+	all, now := []int{0, 1, 2}, time.Unix(1000, 0)
+	for name, tt := range map[string]struct {
+		returned map[int]time.Duration // how long before the crash
+		want     []int
+	}{
+		"one":                    {map[int]time.Duration{1: crashWindow}, []int{1}},
+		"one, too long ago":      {map[int]time.Duration{1: crashWindow + 1}, nil},
+		"two":                    {map[int]time.Duration{1: time.Second, 2: crashWindow}, nil},
+		"two, one too long ago":  {map[int]time.Duration{1: time.Second, 2: crashWindow + 1}, []int{1}},
+		"one that was removed":   {map[int]time.Duration{9: time.Second}, nil},
+		"two, of which one left": {map[int]time.Duration{1: time.Second, 9: time.Second}, []int{1}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			q := newQuarantine()
+			for p, ago := range tt.returned {
+				q.excluded[p] = now.Add(-ago)
+				q.readmit(now.Add(-ago), all)
+			}
+			q.recordCrash(now, all, time.Hour)
+			q.recordCrash(now.Add(time.Second), all, time.Second) // by now only one of two has just returned
+			must.Equal(t, slices.Sorted(maps.Keys(q.excluded)), tt.want)
+		})
 	}
 }

@@ -64,10 +64,16 @@ func (s *supervisor) supervise(ctx context.Context) error {
 			s.startSource(ctx, p)
 		}
 	}
+	retry := time.NewTicker(restartAfter)
+	defer retry.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return nil
+		case <-retry.C:
+			if err := s.replaceBrokenSources(ctx); err != nil {
+				return err
+			}
 		case next := <-s.changes:
 			err := s.applyChange(ctx, next.patches)
 			if next.done <- err; err != nil {
@@ -145,7 +151,8 @@ type plannedPatch struct {
 func (s *supervisor) planPatches(wanted []config.Patch) (next []plannedPatch) {
 	for _, p := range wanted {
 		n := plannedPatch{patch{Patch: p}, s.isAssigned(p.Patient)}
-		if i := slices.IndexFunc(s.patches, func(old patch) bool { return reflect.DeepEqual(old.Patch, p) }); i >= 0 && n.assigned {
+		keepsRunning := func(old patch) bool { return reflect.DeepEqual(old.Patch, p) && !s.isRepaired(old) }
+		if i := slices.IndexFunc(s.patches, keepsRunning); i >= 0 && n.assigned {
 			n.source = s.patches[i].source
 		}
 		next = append(next, n)
@@ -188,6 +195,25 @@ func resumedSource(src source, err error) source {
 	return src
 }
 
+// replaceBrokenSources starts the sources that could not be built before, and can be now.
+func (s *supervisor) replaceBrokenSources(ctx context.Context) error {
+	if !slices.ContainsFunc(s.patches, s.isRepaired) {
+		return nil
+	}
+	var same []config.Patch
+	for _, p := range s.patches {
+		same = append(same, p.Patch)
+	}
+	return s.applyChange(ctx, same)
+}
+
+// isRepaired reports whether a patch has a [brokenSource], although its source can be built now.
+func (s *supervisor) isRepaired(p patch) bool {
+	_, isBroken := p.source.(brokenSource)
+	return isBroken && s.Check([]config.Patch{p.Patch}) == nil
+}
+
+// brokenSource stands in for a source that could not be built.
 type brokenSource struct{ err error }
 
 // Run implements source.
