@@ -40,6 +40,7 @@ type renewal struct {
 	log    *slog.Logger
 	remedy string // once the certificate has expired
 
+	unsaved  []byte    // the certificate in use, until it is in file; owned by run
 	failures int       // consecutive failures; owned by run
 	warned   bool      // the lack of an issuer has been logged; owned by run
 	toldAt   time.Time // when the expiry was last logged; owned by run
@@ -65,12 +66,14 @@ func (r *renewal) run(ctx context.Context) {
 
 // step renews the certificate if it is due, and returns how long to wait until the next step.
 func (r *renewal) step(ctx context.Context, now time.Time) time.Duration {
+	if now.After(r.creds.Expires()) {
+		r.unsaved = nil // it must not overwrite its replacement
+		return r.awaitReplacement()
+	}
+	r.save()
 	at, to := r.creds.RenewAt(), *r.target.Load()
 	if left := at.Sub(now); left > 0 {
 		return min(left, renewPoll)
-	}
-	if now.After(r.creds.Expires()) {
-		return r.awaitReplacement()
 	}
 	if !to.On() {
 		if !r.warned {
@@ -164,9 +167,19 @@ func (r *renewal) renew(ctx context.Context, to config.Renew) error {
 	if !r.creds.Expires().After(before) {
 		return fmt.Errorf("issuer %s signed a certificate that ends on %s, no later than the old one", to.Issuer, r.creds.Expires().UTC().Format(time.RFC3339))
 	}
-	if err := disk.WriteFile(r.file, chain); err != nil {
-		// The certificate is in use anyway. The next start uses the old one and renews it.
-		r.log.Error("cannot save the renewed certificate", "file", r.file, "err", err)
-	}
+	r.unsaved = chain
+	r.save()
 	return nil
+}
+
+// save writes the renewed certificate, unless that is done. A start needs it once the former one has expired.
+func (r *renewal) save() {
+	if r.unsaved == nil {
+		return
+	}
+	if err := disk.WriteFile(r.file, r.unsaved); err != nil {
+		r.log.Error("cannot save the renewed certificate", "file", r.file, "err", err)
+		return
+	}
+	r.unsaved = nil
 }
