@@ -1,0 +1,102 @@
+package consensus
+
+import (
+	"context"
+	"io"
+	"log/slog"
+	"slices"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"statnet/test/must"
+	"statnet/test/testkit"
+)
+
+// slowTerms is a store with one writer at a time, like bbolt. Storing term 2 lasts until finish is called.
+type slowTerms struct {
+	*raft.InmemStore
+	writing, written chan struct{}
+	begin, finish    func()
+
+	mu    sync.Mutex
+	terms []uint64 // guarded by mu
+}
+
+func newSlowTerms() *slowTerms {
+	s := &slowTerms{InmemStore: raft.NewInmemStore(), writing: make(chan struct{}), written: make(chan struct{})}
+	s.begin, s.finish = sync.OnceFunc(func() { close(s.writing) }), sync.OnceFunc(func() { close(s.written) })
+	return s
+}
+
+func (s *slowTerms) SetUint64(key []byte, v uint64) error {
+	if string(key) != "CurrentTerm" {
+		return s.InmemStore.SetUint64(key, v)
+	}
+	select {
+	case <-s.writing: // a second writer waits for the first
+		s.finish()
+	default:
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.terms = append(s.terms, v); v == 2 {
+		s.begin()
+		<-s.written
+	}
+	return s.InmemStore.SetUint64(key, v)
+}
+
+// TestATermNeverGoesBack sends a candidate its former leader's heartbeat while the candidate stores its next term.
+func TestATermNeverGoesBack(t *testing.T) {
+	t.Parallel()
+	store, c := newSlowTerms(), raft.DefaultConfig()
+	c.LocalID, c.LogOutput = "v1", io.Discard
+	c.HeartbeatTimeout, c.ElectionTimeout, c.LeaderLeaseTimeout = 300*time.Millisecond, 300*time.Millisecond, 300*time.Millisecond
+	_, inner := transportOn(t, testkit.Listen(t), dialTCP)
+	_, other := transportOn(t, testkit.Listen(t), dialTCP)
+	testkit.Go(t, func(ctx context.Context) error { // v2 grants every pre-vote, and no vote
+		for {
+			select {
+			case rpc := <-other.Consumer():
+				if _, isPreVote := rpc.Command.(*raft.RequestPreVoteRequest); isPreVote {
+					rpc.Respond(&raft.RequestPreVoteResponse{Term: 1, Granted: true}, nil)
+				} else {
+					rpc.Respond(&raft.RequestVoteResponse{Term: 1}, nil)
+				}
+			case <-ctx.Done():
+				return nil
+			}
+		}
+	})
+	n := new(Node)
+	term := func() uint64 {
+		stored, _ := store.GetUint64([]byte("CurrentTerm"))
+		return stored
+	}
+	follows := func() bool {
+		is := n.isFollower()
+		if !is { // the heartbeat is on its way to Raft's loop
+			store.finish()
+		}
+		return is
+	}
+	trans := newCheckedTransport(inner, "host-v1", term, follows, slog.New(slog.DiscardHandler))
+	r, err := raft.NewRaft(c, new(raft.MockFSM), store, store, raft.NewInmemSnapshotStore(), trans)
+	must.OK(t, err)
+	n.raft.Store(r)
+	t.Cleanup(func() { stopped := r.Shutdown(); _ = trans.Close(); _ = other.Close(); _ = stopped.Error() })
+	must.OK(t, r.BootstrapCluster(raft.Configuration{Servers: []raft.Server{{ID: "v1", Address: "host-v1"}, {ID: "v2", Address: other.LocalAddr()}}}).Error())
+
+	<-store.writing
+	beat := &raft.AppendEntriesRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: c.ProtocolVersion, ID: []byte("v2"), Addr: []byte("host-v2")}, Term: 1}
+	var reply raft.AppendEntriesResponse
+	must.OK(t, other.AppendEntries("v1", inner.LocalAddr(), beat, &reply))
+	store.mu.Lock()
+	defer store.mu.Unlock()
+	if !slices.IsSorted(store.terms) || reply.Success {
+		t.Errorf("the node has stored the terms %v, and accepts the heartbeat of term 1: %t", store.terms, reply.Success)
+	}
+}
