@@ -210,7 +210,8 @@ func TestTrySamples(t *testing.T) {
 	if got.Frames != count || got.Lost != 0 || got.Skipped != 1 || got.Battery != 55 || math.Abs(got.RateHz-rate) > 0.01 || len(got.Causes) != 1 {
 		t.Errorf("Try = %+v, want %d frames at %d Hz, one of another kind, a battery at 55 %% and one interruption", got, count, rate)
 	}
-	if lost := len(truth) - got.Beats; lost < 0 || lost > 2 || math.Abs(got.HeartRate-mean) > 1 {
+	const settling = 2 * 3 // beats in the first 2.2 s of both links
+	if lost := len(truth) - got.Beats; lost < 0 || lost > 2+settling || math.Abs(got.HeartRate-mean) > 1 {
 		t.Errorf("%d beats, %.1f a minute; the heart had %d, %.1f", got.Beats, got.HeartRate, len(truth), mean)
 	}
 }

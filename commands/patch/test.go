@@ -141,6 +141,9 @@ func (t *trial) handleFrame(f ble.Frame) {
 			t.Battery = int(f.Battery)
 		}
 		t.breakSegment("reconnected")
+		if t.timeline != nil {
+			t.timeline.Settle()
+		}
 	case ble.KindDown:
 		if f.Cause != ble.CauseStop {
 			t.Causes = append(t.Causes, strings.TrimSuffix(f.Cause.String()+": "+printable(f.Text), ": "))

@@ -13,6 +13,7 @@
   mtu: 232
   rate_hz: 130
   sleep_s: 120 # it streams off the body, too, until it is disconnected
+  settle_s: 2 # its signal swings by 13 mV after the start command, and the detector would learn its levels from that
   control: {char: "fb005c81-02e7-f387-1cad-8acd2d8df0c8", reply: indicate}
   data: {char: "fb005c82-02e7-f387-1cad-8acd2d8df0c8"}
   start: [{write: "0200 0001 8200 0101 0e00", expect: "f0 02 00 00"}]

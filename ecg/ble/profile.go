@@ -31,6 +31,7 @@ type Profile struct {
 	RRPerS  int     `yaml:"rr_per_s" example:"1024" doc:"heart-rate: units of an RR interval in a second, 100 to 100000. Default: 1024"`
 
 	Sleep    Seconds  `yaml:"sleep_s" example:"120" doc:"samples: how long the device is left disconnected after an hour without heartbeats, so that it can fall asleep, 0 to 600. Default: 0, it stays connected"`
+	Settle   Seconds  `yaml:"settle_s" example:"3" doc:"samples: how much of the signal is discarded after each connection, while the device's filters settle, 0 to 10. Default: 0"`
 	Fallback Fallback `yaml:"fallback" example:"{rate_hz: 125, frame: {samples: {type: i16le, nv: 1000}}}" doc:"samples: the format of other firmware, whose frames do not have frame.len"`
 }
 

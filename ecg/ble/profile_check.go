@@ -32,6 +32,7 @@ func (p Profile) Faults() []Fault {
 		return c.faults
 	}
 	c.when(p.Sleep < 0 || p.Sleep > MaxSleep, "sleep_s", "sleep_s: 120", "%g is not between 0 and 600", float64(p.Sleep)/1e9)
+	c.when(p.Settle < 0 || p.Settle > 10e9, "settle_s", "settle_s: 3", "%g is not between 0 and 10", float64(p.Settle)/1e9)
 	c.format(p.RateHz, p.Frame, p.MTU)
 	if p.hasFallback() {
 		c.fallback(p)
@@ -77,6 +78,7 @@ func (c *checker) steps(key string, steps []Step, reply string) {
 func (c *checker) heartRate(p Profile) {
 	c.when(p.RateHz != 0, "rate_hz", "", "has no meaning for kind heart-rate")
 	c.when(p.Sleep != 0, "sleep_s", "", "has no meaning for kind heart-rate")
+	c.when(p.Settle != 0, "settle_s", "", "has no meaning for kind heart-rate")
 	c.when(p.hasFallback(), "fallback", "", "has no meaning for kind heart-rate")
 	f := p.Frame
 	used := f.Len != 0 || len(f.Match) > 0 || f.Seq.Type.Bytes != 0 || f.Time.Type.Bytes != 0 || f.Samples.Type.Bytes != 0

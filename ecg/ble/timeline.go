@@ -32,7 +32,7 @@ const (
 
 // Counts holds the frame counters of a patch.
 type Counts struct {
-	Frames     uint64 // taken
+	Frames     uint64 // taken, or discarded while the device settles
 	Duplicates uint64 // dropped: seen before
 	Late       uint64 // more than 2 s after their time, kept
 	Lost       uint64 // known to be lost, by counter
@@ -88,6 +88,8 @@ type Timeline struct {
 	recent  [64]struct{ seq, raw uint64 }
 	seen    int // frames ever put into recent
 	back    int // frames in a row that were dropped as going back
+
+	unsettled int64 // samples of this link that are still to be discarded
 
 	broken bool   // the next frame begins a segment
 	cause  string // why
@@ -165,6 +167,9 @@ func (t *Timeline) Break(cause string) {
 	t.endSegment(cause)
 	t.broken = true
 }
+
+// Settle discards the next frames, until they cover [Profile.Settle]. Call it when a link comes up, after Break.
+func (t *Timeline) Settle() { t.unsettled = int64(t.p.Settle) * int64(t.p.RateHz) / nsPerS }
 
 // endSegment closes the open segment, if any. A gap keeps its first cause.
 func (t *Timeline) endSegment(cause string) {

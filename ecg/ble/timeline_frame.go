@@ -22,6 +22,11 @@ func (t *Timeline) Frame(d *Decoded, at Stamp) {
 	if n == 0 {
 		return
 	}
+	if t.unsettled > 0 {
+		t.unsettled -= n
+		t.count.Frames++
+		return
+	}
 	if t.pending == 0 && !t.followsSilence(at, n) {
 		t.takeFrame(d, at, false)
 		return

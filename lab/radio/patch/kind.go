@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	goble "github.com/go-ble/ble"
+
+	"statnet/ecg/synth"
 )
 
 // Kind names a device after the profile that reads it.
@@ -37,6 +39,9 @@ const (
 	pmdMTU   = 232
 	pmdTail  = "-02e7-f387-1cad-8acd2d8df0c8"
 	pmdStart = "\x02\x00\x00\x01\x82\x00\x01\x01\x0e\x00"
+
+	// pmdUnsettled is the number of a stream's first frames that a gateway discards. They count as not sent.
+	pmdUnsettled = 4
 )
 
 var kinds = map[Kind]kind{
@@ -64,6 +69,19 @@ func pmdFrame(k, rateMilliHz int64, s Signal) []byte {
 	for range n {
 		v := s.Next()
 		b = append(b, byte(v), byte(v>>8), byte(v>>16))
+	}
+	return b
+}
+
+// withSettling returns a copy of a frame of [pmdFrame] as an H10 sends it when it is the k-th after the start command.
+func withSettling(frame []byte, k int64) []byte {
+	const header, size = 10, 3
+	b := slices.Clone(frame[:header])
+	sample := k * int64((len(frame)-header)/size)
+	for s := range slices.Chunk(frame[header:], size) {
+		v := (int32(s[0]) | int32(s[1])<<8 | int32(s[2])<<16) + synth.H10Settling(sample)
+		b = append(b, byte(v), byte(v>>8), byte(v>>16))
+		sample++
 	}
 	return b
 }

@@ -55,6 +55,14 @@ func TestPolarClock(t *testing.T) {
 	}
 }
 
+func TestAnH10SettlesAfterItsStart(t *testing.T) {
+	sample := func(frame []byte, i int) int32 { return int32(binary.LittleEndian.Uint32(frame[9+3*i:])) >> 8 }
+	frame := newPatch(t, Config{Kind: PolarPMD, Seed: 7}).frame(0)
+	must.Equal(t, sample(withSettling(frame, 0), 2)-sample(frame, 2), -5900)
+	must.Equal(t, sample(withSettling(frame, 1), 57)-sample(frame, 57), 4900)
+	must.Equal(t, withSettling(frame, 8), frame)
+}
+
 // TestFramesAreDueByTheClock: half-way through frame k it is k's turn.
 func TestFramesAreDueByTheClock(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

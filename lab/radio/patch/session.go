@@ -122,24 +122,26 @@ func (s *session) stream(_ goble.Request, n goble.Notifier) {
 	if s.patch.links.Load() > 1 {
 		next = max(next-int64(p.cfg.Repeat), 0)
 	}
-	for !s.stopped.Load() {
+	for first := next; !s.stopped.Load(); next++ {
 		if _, ok := receive(s, n, time.After(time.Until(p.due(next)))); !ok {
 			return
 		}
 		if now := p.nowFrame(); now-next > p.maxBacklog() {
 			next = now // older frames are lost
 		}
-		if !s.send(n, next) {
+		if !s.send(n, next, first) {
 			return
 		}
-		next++
 	}
 }
 
-// send sends frame k in the patch's mode.
-func (s *session) send(n goble.Notifier, k int64) bool {
+// send sends frame k in the patch's mode. The stream began with frame first.
+func (s *session) send(n goble.Notifier, k, first int64) bool {
 	p := s.patch
 	frame := p.frame(k)
+	if p.cfg.Kind == PolarPMD {
+		frame = withSettling(frame, k-first)
+	}
 	if p.skip.Load() > 0 {
 		p.skip.Add(-1)
 		return true
@@ -159,7 +161,9 @@ func (s *session) send(n goble.Notifier, k int64) bool {
 		}
 		p.sent.Add(1)
 	}
-	p.recordSent(k)
+	if p.cfg.Kind != PolarPMD || k-first >= pmdUnsettled {
+		p.recordSent(k)
+	}
 	return true
 }
 

@@ -14,6 +14,9 @@ func (r *reception) handleFrame(f ble.Frame) error {
 		r.handleData(f)
 	case ble.KindUp:
 		r.line.Break("reconnected")
+		if r.timeline != nil {
+			r.timeline.Settle()
+		}
 		r.unreadable, r.dropped, r.contact = 0, false, contactCheck{}
 		r.noteLink(true)
 		r.source.updateStatus(func(st *LinkStatus) {
