@@ -32,7 +32,7 @@ func WriteInstance(dir string, id [16]byte) error {
 func CheckInstance(dir string, want [16]byte) error {
 	data, err := os.ReadFile(filepath.Join(dir, InstanceFile))
 	if errors.Is(err, os.ErrNotExist) {
-		return fmt.Errorf("%s has no %s: %w; a wiped node must return under a new id", dir, InstanceFile, ErrInstance)
+		return fmt.Errorf("%s has no %s: %w", dir, InstanceFile, ErrInstance)
 	}
 	if err != nil {
 		return fmt.Errorf("read %s: %w", InstanceFile, err)

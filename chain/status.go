@@ -12,3 +12,7 @@ const Restoring = "copying the ledger from the other verifiers"
 // DiskNearlyFull begins the health of a verifier that is short of disk space. The status command
 // of released builds matches it, so it must not change.
 const DiskNearlyFull = "disk nearly full"
+
+// Diverged begins the health of a verifier whose files contradict the cluster's ledger. The status command
+// of other builds matches it, so it must not change.
+const Diverged = "diverged"

@@ -42,3 +42,9 @@ func (c *Cluster) checkSharedComputer() (ps Problems) {
 	checkRepeats(&ps, "shared_computer", c.SharedComputer)
 	return ps
 }
+
+// IsRestorable reports whether c is the roster of a ward whose verifiers all run on its computer. No other ledger returns from a backup.
+func (c *Cluster) IsRestorable() bool {
+	isElsewhere := func(v Verifier) bool { return !slices.Contains(c.SharedComputer, RoleVerifier+"/"+v.ID) }
+	return len(c.SharedComputer) > 0 && !slices.ContainsFunc(c.Verifiers, isElsewhere)
+}

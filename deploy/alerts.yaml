@@ -17,7 +17,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.node }}: this verifier's files contradict the cluster's ledger, and it has stopped signing"
-          action: "Keep its data_dir, including the evidence folder, and enrol a new verifier in its place."
+          action: "Keep its data_dir, including the evidence folder. statnet doctor with the verifier's node.yaml prints the steps."
       - alert: StatnetNotCosigned
         expr: >-
           statnet_last_cosigned_age_seconds > 900

@@ -32,11 +32,27 @@ func TestShortRaftLog(t *testing.T) {
 	must.OK(t, err)
 	last, err := s.LastIndex()
 	must.OK(t, errors.Join(err, s.DeleteRange(last-5, last), s.Close()))
-	for range 2 {
+	var marks []string
+	for range 3 {
 		st, err := h.openIn("v1", dir)
 		if err != nil || st.Diverged == "" {
 			t.Errorf("opened as %+v, %v, want diverged", st, err)
 		}
+		mark, err := ReadDivergence(dir)
+		must.OK(t, err)
+		must.Contains(t, mark, "raft's log ends")
+		marks = append(marks, mark)
+	}
+	must.Equal(t, marks[2], marks[0])
+}
+
+func TestOnlyADivergenceIsReadAsOne(t *testing.T) {
+	for mark, want := range map[string]string{"": "ledger diverged", "ledger diverged: why\n": "ledger diverged: why\n", errApproved.Error() + "\n": ""} {
+		dir := t.TempDir()
+		testkit.Write(t, filepath.Join(dir, divergedFile), mark)
+		got, err := ReadDivergence(dir)
+		must.OK(t, err)
+		must.Equal(t, got, want)
 	}
 }
 

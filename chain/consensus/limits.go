@@ -33,6 +33,22 @@ func (l Limits) withDefaults(dir string) Limits {
 	return l
 }
 
+// FreeSpace returns the free bytes below which a node warns of its disk, and those below which it stops queries.
+func (l Limits) FreeSpace() (warns, stops int64) {
+	stops = max(cmp.Or(l.BlobFree, defaultBlobFree), cmp.Or(l.RecordFree, defaultRecordFree))
+	return 2 * stops, stops
+}
+
+// earlyDiskWarning describes a disk that is nearly full or soon will be. It returns "" for any other.
+func (n *Node) earlyDiskWarning() string {
+	warns, stops := n.cfg.Limits.FreeSpace()
+	free, err := n.cfg.Limits.Free()
+	if err != nil || free >= warns { // diskWarning reports the error
+		return ""
+	}
+	return fmt.Sprintf("%d MiB free, and queries stop below %d MiB", free>>20, stops>>20)
+}
+
 // checkFreeSpace refuses new input if fewer than need bytes are free. Entries
 // that Raft has committed are not subject to it: they are written until a write
 // fails, which halts the node.

@@ -62,6 +62,10 @@ func TestDiskLow(t *testing.T) {
 			t.Errorf("status with %d free says %q, want %q in it", tt.free, got, said)
 		}
 	}
+	for left, isLow := range map[int64]bool{4000: false, 3999: true, 0: true} {
+		free = left
+		must.ContainsIf(t, n.Status().DiskLow, "queries stop below", isLow)
+	}
 }
 
 // TestLeaderWithoutRoom checks that a leader whose disk is nearly full

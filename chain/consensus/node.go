@@ -153,6 +153,7 @@ type Status struct {
 	Halted      string      // why the node stopped voting and signing, or ""
 	Diverged    string      // equal to Halted if its files contradict the cluster's
 	Full        string      // what it refuses for lack of disk space, or ""
+	DiskLow     string      // the free disk space if it is below twice the limit, or ""
 	UpgradeWait string      // what the upgrade to protocol version 5 waits for, or ""
 	Updating    string      // the same, as queriers are told
 
@@ -164,7 +165,7 @@ type Status struct {
 
 // Status reports the node's state.
 func (n *Node) Status() Status {
-	s := Status{Raft: raft.Shutdown.String(), Signed: n.lastSigned(), Full: n.diskWarning(), Restoring: n.copying.Load()}
+	s := Status{Raft: raft.Shutdown.String(), Signed: n.lastSigned(), Full: n.diskWarning(), DiskLow: n.earlyDiskWarning(), Restoring: n.copying.Load()}
 	if r := n.raftIfRunning(); r != nil {
 		_, id := r.LeaderWithID()
 		s.Raft, s.Leader, s.Term = r.State().String(), string(id), r.CurrentTerm()

@@ -49,11 +49,7 @@ func open(cfg Config, fresh ledger.StateFactory) (*Node, error) {
 		return nil, err
 	}
 	if err := n.openFiles(self); err != nil {
-		err = errors.Join(err, n.closeFiles())
-		if damage := (*disk.DamageError)(nil); errors.As(err, &damage) {
-			return nil, fmt.Errorf("open verifier %s: %w; run statnet verifier repair", cfg.ID, err)
-		}
-		return nil, fmt.Errorf("open verifier %s: %w", cfg.ID, err)
+		return nil, fmt.Errorf("open verifier %s: %w", cfg.ID, errors.Join(err, n.closeFiles()))
 	}
 	return n, nil
 }
@@ -109,11 +105,14 @@ func (n *Node) openFiles(self record.GenesisVerifier) (err error) {
 	if n.blobs, err = blob.Open(n.file("blobs"), n.cfg.MaxBlobs); err != nil {
 		return err
 	}
-	if err := n.checkStoredState(); err != nil {
-		if !errors.Is(err, chain.ErrDiverged) {
-			return err
-		}
+	switch err := n.checkStoredState(); {
+	case errors.Is(err, errMarked) && exists(n.file(divergedFile)):
+		n.halt(err)
+		return nil
+	case errors.Is(err, chain.ErrDiverged):
 		return n.haltDiverged(err)
+	case err != nil:
+		return err
 	}
 	return n.openSigners(self)
 }
@@ -165,7 +164,7 @@ func (n *Node) checkFiles(id signer.Identity) error {
 	}
 	for _, name := range []string{"raft.db", "signer.journal"} {
 		if !exists(n.file(name)) {
-			return disk.Damaged(n.file(name), "missing beside ledger.db: the record of votes and signatures is lost; set the node up again under a new id")
+			return disk.Damaged(n.file(name), "missing beside ledger.db: the record of votes and signatures is lost")
 		}
 	}
 	return nil
@@ -202,7 +201,7 @@ func (n *Node) createOnce(name, path string, make func(path string) error) error
 		return err
 	}
 	if made != nil {
-		return disk.Damaged(path, "missing: the record of votes or signatures is lost; set the node up again under a new id")
+		return disk.Damaged(path, "missing: the record of votes or signatures is lost")
 	}
 	if !exists(path) {
 		if err := make(path); err != nil {

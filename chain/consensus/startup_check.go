@@ -2,9 +2,13 @@ package consensus
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
 	"slices"
 
 	"statnet/chain"
@@ -12,6 +16,9 @@ import (
 	"statnet/chain/merkle"
 	"statnet/internal/disk"
 )
+
+// errMarked is in the error of a ledger that already bears the divergence mark.
+var errMarked = errors.New("on an earlier run")
 
 // checkStoredState checks at a start that the ledger bears no divergence mark
 // and agrees with Raft's log and the newest quorum-cosigned note.
@@ -21,7 +28,7 @@ func (n *Node) checkStoredState() error {
 		return err
 	}
 	if reason != nil && !n.isApprovalMark(reason) {
-		return fmt.Errorf("%w, on an earlier run: %s", chain.ErrDiverged, reason)
+		return fmt.Errorf("%w, %w: %s", chain.ErrDiverged, errMarked, reason)
 	}
 	if !n.AwaitsUpgrade() {
 		if err := n.checkRaftLog(); err != nil {
@@ -69,6 +76,15 @@ func restoredTo(index uint64) []byte { return append(ledger.BE64(0), ledger.BE64
 // divergedFile repeats the divergence mark outside ledger.db, so that a repair
 // that rebuilds ledger.db still finds it.
 const divergedFile = "diverged.txt"
+
+// ReadDivergence returns why the verifier with this data directory has diverged, or "" if it has not.
+func ReadDivergence(dir string) (string, error) {
+	reason, err := os.ReadFile(filepath.Join(dir, divergedFile))
+	if errors.Is(err, fs.ErrNotExist) || bytes.Contains(reason, []byte(errApproved.Error())) {
+		return "", nil
+	}
+	return cmp.Or(string(reason), chain.ErrDiverged.Error()), err
+}
 
 // haltDiverged halts the node and marks its directory, so that it stays halted
 // after a restart.

@@ -138,6 +138,9 @@ func (p *wardPage) addServices(c *health.Cluster) {
 	if !c.Patients.IsCurrent {
 		p.Needs = append(p.Needs, need{"The list of patients cannot be read.", "This page may lack patients who were admitted lately. For the operator: statnet status."})
 	}
+	if warning := c.DiskWarning(); warning != "" {
+		p.Needs = append(p.Needs, need{warning, "For the operator: " + health.DiskRemedy + "."})
+	}
 	if c.Issuer.IsFaulty() {
 		p.Needs = append(p.Needs, need{"Issuer: " + c.Issuer.Health + ".", "No node can enrol or renew its certificate. For the operator: " + c.Issuer.Remedy + "."})
 	}

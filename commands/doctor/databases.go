@@ -13,9 +13,9 @@ import (
 	"statnet/chain/raftstore"
 	"statnet/chain/signer"
 	"statnet/config"
-	"statnet/internal/cli"
 	"statnet/internal/disk"
 	"statnet/roles/gateway"
+	"statnet/roles/node"
 	"statnet/roles/node/nodeconfig"
 	"statnet/roles/verifier"
 )
@@ -26,8 +26,7 @@ const databasesCheck = "databases"
 type database struct {
 	path   string
 	check  func(path string) error
-	remedy string // if it is damaged, once the node has stopped
-	absent Level  // of a node that has run and lacks the file
+	absent Level // of a node that has run and lacks the file
 	depth  depth
 }
 
@@ -48,33 +47,45 @@ func (d *Doctor) databases() []database {
 	leaves := func(check disk.PageCheck) func(string) error {
 		return func(path string) error { return chain.CheckLedgerFile(path, check) }
 	}
-	remove := func(path string) string { return "rm " + cli.QuotePath(path) }
 	copyIn := func(name string, absent Level) database {
-		return database{file(name), leaves(disk.CheckAfterCut), remove(file(name)) + " (it is a copy and is downloaded again)", absent, inFull}
+		return database{file(name), leaves(disk.CheckAfterCut), absent, inFull}
 	}
 	switch d.Node.Role {
 	case config.RoleVerifier:
 		ledger, raft, index := verifier.Databases(d.Node.DataDir)
-		replace := "keep " + d.Node.DataDir + " as evidence; on the operator's machine: sudo statnet token create --role verifier --id NEW --replaces " + d.Node.ID
 		return []database{
-			{ledger, leaves(disk.CheckBolt), "statnet verifier repair --config " + cli.QuotePath(d.Node.File), Fail, inFull},
-			{raft, raftstore.CheckFile, replace, Fail, inFull},
-			{filepath.Join(filepath.Dir(raft), "signer.journal"), signer.CheckFile, replace, Fail, inFull},
-			{index, pages, remove(index) + " (it is rebuilt from the other verifiers)", Warn, pagesOnly},
-			copyIn("commands.db", OK),
+			{ledger, leaves(disk.CheckBolt), Fail, inFull},
+			{raft, raftstore.CheckFile, Fail, inFull},
+			{filepath.Join(filepath.Dir(raft), "signer.journal"), signer.CheckFile, Fail, inFull},
+			{index, pages, Warn, pagesOnly},
+			copyIn(node.CommandsFile, OK),
 		}
 	case config.RoleServer:
-		replace := "restore the server's backup, or on the operator's machine: sudo statnet token create --role server --id NEW --replaces " + d.Node.ID
-		return []database{{file("server.db"), pages, replace, Warn, pagesOnly}, copyIn("ledger.db", Warn), copyIn("commands.db", OK)}
+		return []database{{file("server.db"), pages, Warn, pagesOnly}, copyIn(node.LedgerFile, Warn), copyIn(node.CommandsFile, OK)}
 	case config.RoleGateway:
-		restore := "check that statnet status calls the backup current, move " + file(gateway.StoreFile) + " away and start the gateway, which fetches its deposits if it makes any"
-		return []database{{file(gateway.StoreFile), pages, restore, Warn, pagesOnly}, copyIn("ledger.db", Warn), copyIn("commands.db", OK)}
+		return []database{{file(gateway.StoreFile), pages, Warn, pagesOnly}, copyIn(node.LedgerFile, Warn), copyIn(node.CommandsFile, OK)}
 	}
 	var copies []database // each exists only if its command has run
-	for _, name := range []string{"ledger.db", "commands.db", "dashboard.db", "desk.db", "notify.db", "issuer-ledger.db", "up.db"} {
+	for _, name := range node.CopyFiles() {
 		copies = append(copies, copyIn(name, OK))
 	}
 	return copies
+}
+
+func (d *Doctor) remedies() node.Remedies { return node.Remedies{Node: d.Node, Roster: d.Cluster} }
+
+// checkDivergence returns a line if a verifier has diverged. Its databases may be intact nevertheless.
+func (d *Doctor) checkDivergence() []Line {
+	if d.Node.Role != config.RoleVerifier {
+		return nil
+	}
+	switch reason, err := verifier.ReadDivergence(d.Node.DataDir); {
+	case err != nil:
+		return []Line{{Warn, databasesCheck, "not checked for a divergence: " + oneLine(err), "run this as the node's user, or with sudo"}}
+	case reason != "":
+		return []Line{{Fail, databasesCheck, strings.TrimSpace(reason), d.remedies().ForLostVerifier()}}
+	}
+	return nil
 }
 
 // checkDatabases checks every page of each database that no process has open, which a start does not.
@@ -95,9 +106,9 @@ func (d *Doctor) checkDatabases() []Line {
 		case errors.Is(err, disk.ErrLocked):
 			inUse = append(inUse, name)
 		case errors.Is(err, fs.ErrNotExist):
-			lines = append(lines, db.explainAbsence()...)
+			lines = append(lines, d.explainAbsence(db)...)
 		case errors.As(err, new(*disk.DamageError)):
-			lines = append(lines, Line{Fail, databasesCheck, oneLine(err), db.remedy})
+			lines = append(lines, Line{Fail, databasesCheck, oneLine(err), d.remedies().ForDamage(db.path)})
 		default:
 			lines = append(lines, Line{Warn, databasesCheck, name + " was not checked: " + oneLine(err), "run this as the node's user, or with sudo"})
 		}
@@ -126,10 +137,10 @@ func isAbsent(path string) bool {
 	return errors.Is(err, fs.ErrNotExist)
 }
 
-func (db database) explainAbsence() []Line {
+func (d *Doctor) explainAbsence(db database) []Line {
 	switch db.absent {
 	case Fail:
-		return []Line{{Fail, databasesCheck, db.path + " is missing", db.remedy}}
+		return []Line{{Fail, databasesCheck, db.path + " is missing", d.remedies().ForDamage(db.path)}}
 	case Warn:
 		return []Line{{Warn, databasesCheck, db.path + " is missing", "the next start creates it; if the node had it before, find out what removed it"}}
 	}

@@ -97,7 +97,7 @@ func TestEveryDatabaseOfAStoppedNodeIsChecked(t *testing.T) {
 	}{
 		{"verifier", map[string]string{"ledger.db": "verifier repair", "raft.db": "--replaces n1", "commitments.db": "rm "}},
 		{"verifier", map[string]string{"rules-5/ledger.db": "verifier repair", "rules-5/raft.db": "--replaces n1", "commitments.db": "rm "}},
-		{"server", map[string]string{"ledger.db": "rm ", "server.db": "--replaces n1"}},
+		{"server", map[string]string{"ledger.db": "rm ", "server.db": "a new collective key"}},
 		{"gateway", map[string]string{"ledger.db": "rm ", "commands.db": "rm ", "gateway.db": "its deposits"}},
 		{"querier", map[string]string{"ledger.db": "rm ", "commands.db": "rm ", "dashboard.db": "rm ", "notify.db": "rm "}},
 		{"operator", map[string]string{"issuer-ledger.db": "rm ", "up.db": "rm "}},

@@ -268,11 +268,11 @@ func TestCapabilities(t *testing.T) {
 func TestKeys(t *testing.T) {
 	file := filepath.Join(machine(t, "node.key=x"), "node.key")
 	d := &Doctor{Node: &config.Node{Keys: config.Keys{TLSKeyFile: file}}}
-	if got := d.checkKeys(); got.Level != OK {
+	if got := d.checkKeyAccess(); got.Level != OK {
 		t.Errorf("%+v, want OK", got)
 	}
 	must.OK(t, os.Chmod(file, 0o644))
-	if got := d.checkKeys(); got.Level != Fail || !strings.Contains(got.Found, "0644") {
+	if got := d.checkKeyAccess(); got.Level != Fail || !strings.Contains(got.Found, "0644") {
 		t.Errorf("%+v, want FAIL for a key that others can read", got)
 	}
 }

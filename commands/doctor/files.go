@@ -11,14 +11,27 @@ import (
 	"statnet/config"
 	"statnet/crypto/pki"
 	"statnet/internal/host"
+	"statnet/roles/node"
 	"statnet/roles/node/nodeconfig"
 )
 
 // serviceUser runs the services; see deploy/systemd.
 const serviceUser = "statnet"
 
-// checkKeys checks that the node, and no other user, can read its secret keys.
+// checkKeys checks the files of the secret keys, and loads them as a start does.
 func (d *Doctor) checkKeys() Line {
+	line := d.checkKeyAccess()
+	if line.Level != OK {
+		return line
+	}
+	if err := node.CheckKeys(d.Node, d.Cluster); err != nil {
+		return Line{Fail, line.Check, oneLine(err), d.remedies().ForIdentity()}
+	}
+	return line
+}
+
+// checkKeyAccess checks that the node, and no other user, can read its secret keys.
+func (d *Doctor) checkKeyAccess() Line {
 	if err := d.Node.CheckKeyFiles(); err != nil {
 		return Line{Fail, "key files", oneLine(err), "chmod 600 the file, or restore it"}
 	}

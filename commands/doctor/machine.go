@@ -26,8 +26,6 @@ import (
 
 const (
 	expiryWarning = 14 * 24 * time.Hour // warn this long before a certificate expires
-	minFreeDisk   = 100 << 20           // bytes; with less, the next flush may fail
-	lowFreeDisk   = 1 << 30
 	dialTimeout   = 3 * time.Second
 )
 
@@ -94,24 +92,6 @@ func (d *Doctor) clockConflict(ctx context.Context) (clock.Conflict, bool) {
 		return clock.Conflict{}, false
 	}
 	return gateway.ReadClockConflict(ctx, d.Node.DataDir)
-}
-
-func (d *Doctor) checkDisk() Line {
-	path := d.Node.DataDir
-	if _, err := os.Stat(path); errors.Is(err, os.ErrNotExist) {
-		path = d.Node.Dir
-	}
-	free, percent, err := d.free(path)
-	found := fmt.Sprintf("%d MiB free (%d %%) for %s", free>>20, percent, d.Node.DataDir)
-	switch {
-	case err != nil:
-		return Line{Warn, "disk", oneLine(err), "check that the disk of " + d.Node.DataDir + " has free space"}
-	case free < minFreeDisk:
-		return Line{Fail, "disk", found, "free disk space, or move data_dir"}
-	case free < lowFreeDisk:
-		return Line{Warn, "disk", found, "free disk space"}
-	}
-	return Line{OK, "disk", found, ""}
 }
 
 func dialTCP(ctx context.Context, address string) error {

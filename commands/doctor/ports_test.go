@@ -46,11 +46,11 @@ func TestFilesThatCannotBeRead(t *testing.T) {
 	dir := machine(t, "node.key=x", "ecg.csv=800")
 	d := &Doctor{Node: &config.Node{Dir: dir, Keys: config.Keys{TLSKeyFile: filepath.Join(dir, "node.key")},
 		Patches: []config.Patch{{Source: config.Source{File: filepath.Join(dir, "ecg.csv")}}}}}
-	if k, f := d.checkKeys(), d.checkFiles(); k.Level != OK || f.Level != OK {
+	if k, f := d.checkKeyAccess(), d.checkFiles(); k.Level != OK || f.Level != OK {
 		t.Errorf("%+v, %+v, want OK", k, f)
 	}
 	d.system = true // whose user is another one than this test's
-	if got := d.checkKeys(); got.Level != Fail || !strings.Contains(got.Found, "cannot read it") || !strings.Contains(got.Next, "chown -R statnet: "+dir) {
+	if got := d.checkKeyAccess(); got.Level != Fail || !strings.Contains(got.Found, "cannot read it") || !strings.Contains(got.Next, "chown -R statnet: "+dir) {
 		t.Errorf("%+v, want a failure", got)
 	}
 	must.OK(t, os.Remove(d.Node.Patches[0].Source.File))

@@ -80,7 +80,7 @@ not certify.`,
 			}
 			n.Log.Info("issuer runs", "id", c.ID, "listen", c.Issuer.Listen, "enrol_listen", c.Issuer.EnrolListen, "roles", strings.Join(i.Roles(), ","))
 			_, _ = daemon.SdNotify(false, daemon.SdNotifyReady) // the listeners already queue connections
-			return i.Run(cmd.Context())
+			return n.ExplainEnd(i.Run(cmd.Context()))
 		},
 	}
 	cmd.AddCommand(createCommand())
@@ -134,6 +134,7 @@ recordings. The command warns of a gateway that has deposits in a ward's backup.
 			}
 			nodeconfig.WarnMDNS(cmd.ErrOrStderr(), j.Address, t.Issuer)
 			warnOfDeposits(cmd.Context(), cmd.ErrOrStderr(), n, j)
+			warnOfVerifier(cmd.ErrOrStderr(), n, j)
 			return printToken(cmd, setup.Globals.Output, t)
 		},
 	}

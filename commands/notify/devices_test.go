@@ -23,6 +23,7 @@ type home struct {
 	moved     string               // a patient whom the ledger has elsewhere
 	noReports bool
 	noLedger  bool
+	isDiskLow bool
 	issuer    *health.Issuer
 	backup    *health.Backup
 }
@@ -44,6 +45,9 @@ func (h *home) examine(context.Context) *health.Cluster {
 			n.Detail = map[string]string{"attached_to": "s1"}
 		}
 		cluster.Nodes = append(cluster.Nodes, n)
+	}
+	if h.isDiskLow {
+		cluster.Nodes = append(cluster.Nodes, health.Node{Path: "verifier/v1", Role: "verifier", Health: "ok", Detail: map[string]string{"disk_low": "3000 MiB free"}})
 	}
 	var admitted []string
 	var reported []health.Patch
@@ -201,7 +205,8 @@ func TestFaultsOfTheWardAreToldOnceAndInTheSummary(t *testing.T) {
 		"The issuer does not work": func(h *home, fails bool) {
 			h.issuer = &health.Issuer{Health: map[bool]string{false: "ok", true: "unreachable"}[fails]}
 		},
-		"The list of residents cannot be read": func(h *home, fails bool) { h.noLedger = fails },
+		"The list of residents cannot be read":  func(h *home, fails bool) { h.noLedger = fails },
+		"The disk of verifier v1 is filling up": func(h *home, fails bool) { h.isDiskLow = fails },
 		"The second URL cannot be reached": func(h *home, fails bool) {
 			h.pings.fault = map[bool]error{true: errors.New("refused")}[fails]
 		},

@@ -21,6 +21,7 @@ const (
 	noReport     = "report" // the gateway runs, but has no current report about a patient
 	wrongClock   = "clock"  // the gateway records nothing, because its server has another time
 	nodeDown     = "node"
+	lowDisk      = "disk"
 	noLedger     = "ledger"
 	issuerDown   = "issuer"
 	staleBackup  = "backup"
@@ -35,6 +36,7 @@ var wordings = []struct{ kind, text string }{
 	{unknownStrap, "It is unknown whether heartbeats come from %s. Check the resident, and tell the operator."},
 	{omitted, "The heartbeats of %s are missing from results. Tell the operator."},
 	{nodeDown, "There is a fault of %s. Tell the operator."},
+	{lowDisk, "The disk of %s is filling up, and queries stop once it is nearly full. Tell the operator."},
 	{noLedger, "The list of residents cannot be read, so new ones are not watched. Tell the operator."},
 	{issuerDown, "The issuer does not work, so no certificate is renewed. Tell the operator."},
 	{staleBackup, "The backup is not current. Tell the operator."},
@@ -81,6 +83,9 @@ func problemsIn(c *health.Cluster, now time.Time) map[string]*problem {
 		all[p.deviceKey()] = p
 	}
 	for _, n := range c.Nodes {
+		if n.IsDiskLow() {
+			add(lowDisk, n.Role+" "+n.ID())
+		}
 		switch {
 		case n.OK():
 		case n.Role == config.RoleGateway && !n.Running(), n.HasClockConflict():

@@ -143,9 +143,18 @@ func sharedIDs(list, other []record.GenesisVerifier) string {
 	return strings.Join(ids, " ")
 }
 
+// restoreWarnings returns a line if a ward's backup can restore its computer now, and cannot after the change.
+func restoreWarnings(now *config.Cluster, before, after []record.GenesisVerifier) []string {
+	i := slices.IndexFunc(after, func(v record.GenesisVerifier) bool { return indexOf(before, v.ID) < 0 })
+	if i < 0 || !now.IsRestorable() {
+		return nil
+	}
+	return []string{"! " + backup.VerifierWarning(after[i].ID)}
+}
+
 func verifierChanges(s *fsm.State, b *record.RosterBody) []string {
-	var out []string
 	old := newestList(s)
+	out := restoreWarnings(s.Cluster(), old.Verifiers, b.Verifiers)
 	for _, v := range old.Verifiers {
 		if indexOf(b.Verifiers, v.ID) < 0 {
 			out = append(out, "- verifier/"+v.ID+" leaves permanently: its id cannot be reused")

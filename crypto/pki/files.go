@@ -25,7 +25,7 @@ func readCertificates(file string) ([]*x509.Certificate, error) {
 	}
 	certs, err := parseCertificates(data)
 	if err != nil {
-		return nil, fmt.Errorf("read certificate %s: %w", file, err)
+		return nil, ContentError{fmt.Errorf("read certificate %s: %w", file, err)}
 	}
 	return certs, nil
 }

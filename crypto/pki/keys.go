@@ -29,6 +29,12 @@ func (e *ModeError) Error() string {
 	return fmt.Sprintf("%s has mode %04o, others could read or replace the key: run chmod %04o %s", e.Path, e.Mode, e.Want, e.Path)
 }
 
+// ContentError means that a file could be read, and holds no key or certificate.
+type ContentError struct{ error }
+
+// Unwrap returns what is wrong with the content.
+func (e ContentError) Unwrap() error { return e.error }
+
 // NewTLSKey makes an ECDSA P-256 key for a certificate.
 func NewTLSKey() (crypto.Signer, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
@@ -123,12 +129,12 @@ func parseKey(file string, data []byte) (crypto.Signer, error) {
 		defer clear(block.Bytes)
 	}
 	if block == nil || block.Type != "PRIVATE KEY" || len(bytes.TrimSpace(rest)) != 0 {
-		return nil, fmt.Errorf("read key %s: want one PEM block PRIVATE KEY and nothing else", file)
+		return nil, ContentError{fmt.Errorf("read key %s: want one PEM block PRIVATE KEY and nothing else", file)}
 	}
 	key, err := x509.ParsePKCS8PrivateKey(block.Bytes)
 	if err != nil {
 		// The parser's error may quote the input.
-		return nil, fmt.Errorf("read key %s: not a PKCS#8 private key", file)
+		return nil, ContentError{fmt.Errorf("read key %s: not a PKCS#8 private key", file)}
 	}
 	signer, ok := key.(crypto.Signer)
 	if !ok {

@@ -30,7 +30,7 @@ type DamageError struct {
 }
 
 // Error returns the file and the reason. The remedy is left to the caller, because it depends on
-// the role: a verifier is set up again under a new id, while a reader can delete its copy.
+// the node and the file.
 func (e *DamageError) Error() string { return fmt.Sprintf("%s is damaged: %s", e.File, e.Reason) }
 
 // Damaged returns a [*DamageError].

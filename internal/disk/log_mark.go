@@ -26,6 +26,15 @@ func SuspectLog(path string) error { return writeMark(path, suspectMark) }
 // RemoveLog removes a [Log] that is not open, with its mark. A missing file is no error.
 func RemoveLog(path string) error { return errors.Join(removeIfExists(path), removeMark(path)) }
 
+// SetLogAside renames a damaged [Log] that is not open, and returns its new path. It replaces the one that was set aside before.
+func SetLogAside(path string) (string, error) {
+	aside := path + ".damaged"
+	if err := os.Rename(path, aside); err != nil {
+		return "", err
+	}
+	return aside, removeMark(path)
+}
+
 // readMark returns "" for a mark that cannot be read, which leads to the check of every page.
 func readMark(path string) string {
 	mark, _ := os.ReadFile(path + markSuffix)

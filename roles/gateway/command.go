@@ -80,7 +80,7 @@ func runOnce(cmd *cobra.Command, dropOnce *sync.Once) (err error) {
 		return &cli.Error{Code: cli.Usage, What: "start gateway " + cfg.ID + ": " + file + " is an old copy", Cause: err.Error(), Err: err,
 			Next: "mv " + file + " " + file + ".old, and start again: the gateway continues from its deposits or, without any, from now with an empty store"}
 	}
-	return err
+	return n.ExplainEnd(err)
 }
 
 // dropPrivileges drops every capability that the gateway itself could use. With raw HCI it

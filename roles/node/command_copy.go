@@ -59,14 +59,9 @@ func (n *Node) openWithin(ctx context.Context, limit time.Duration, open copyOpe
 	return n.follower("", true)
 }
 
-// openOrReplace waits for a copy that only commands use. It replaces a damaged one, and opens a
-// temporary one if the file cannot be used.
+// openOrReplace waits for a copy that only commands use. It opens a temporary one if the file cannot be used.
 func (n *Node) openOrReplace(ctx context.Context, file string) (*chain.Follower, error) {
 	f, err := n.openWhenFree(ctx, file)
-	if _, damaged := errors.AsType[*disk.DamageError](err); damaged && disk.RemoveLog(file) == nil {
-		n.Log.Warn("the stored copy of the ledger is damaged; fetching it again", "err", err)
-		f, err = n.openWhenFree(ctx, file)
-	}
 	if err == nil || ctx.Err() != nil {
 		return f, err
 	}

@@ -2,6 +2,7 @@ package node
 
 import (
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -42,8 +43,31 @@ func (n *Node) FollowerIn(name string) (*chain.Follower, error) {
 func (n *Node) pathOf(name string) string { return filepath.Join(n.Config.DataDir, name) }
 
 // follower opens the copy in file, or a temporary one if file is "". For brief see
-// [chain.FollowerConfig].
+// [chain.FollowerConfig]. It replaces a damaged copy by an empty one, which fetches the ledger again.
 func (n *Node) follower(file string, brief bool) (*chain.Follower, error) {
+	f, damage := n.followerAsStored(file, brief)
+	if !errors.As(damage, new(*disk.DamageError)) || !n.mayReplace(file) {
+		return f, damage
+	}
+	aside, err := disk.SetLogAside(file)
+	if err != nil {
+		return nil, fmt.Errorf("replace a damaged copy of the ledger: %w", err)
+	}
+	n.Log.Warn("a copy of the ledger is damaged, and is fetched again: check this disk", "err", damage, "kept_as", aside)
+	return n.followerAsStored(file, brief)
+}
+
+// mayReplace reports whether the verifiers can supply all that a copy holds. After a fork they may have another ledger.
+func (n *Node) mayReplace(file string) bool {
+	return file != "" && !n.isVerifiersLedger(file) && !hasSeenFork(n.Config)
+}
+
+func (n *Node) isVerifiersLedger(file string) bool {
+	return n.Config.Role == config.RoleVerifier && file == n.pathOf(LedgerFile)
+}
+
+// followerAsStored is [Node.follower], but fails on a damaged copy.
+func (n *Node) followerAsStored(file string, brief bool) (*chain.Follower, error) {
 	var sources []chain.Source
 	for _, v := range quorum.RotateFor(n.Config.Path(), n.Cluster.Verifiers) {
 		sources = append(sources, n.source(v.ID))
@@ -59,7 +83,7 @@ func (n *Node) follower(file string, brief bool) (*chain.Follower, error) {
 		Genesis: n.Genesis, Cluster: n.Cluster, Sources: sources, Later: later,
 		Forked: forked, Evidence: n.readEvidence(),
 		File: file, TempDir: tempDirFor(n.Config.DataDir), Brief: brief, Log: n.Log,
-		Strict: n.Config.Role == config.RoleVerifier && file == n.pathOf(LedgerFile),
+		Strict: n.isVerifiersLedger(file),
 	})
 	if err != nil {
 		return nil, err

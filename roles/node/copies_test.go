@@ -1,6 +1,7 @@
 package node_test
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"os"
@@ -163,4 +164,58 @@ func TestReadingHidesNoDamageOfAVerifiersLedger(t *testing.T) {
 			t.Errorf("%s: %v, want damage: %t", id, err, wantDamage)
 		}
 	}
+}
+
+// damageCopy writes a copy of the ledger that has a wrong byte throughout, and returns its path and content.
+func damageCopy(t *testing.T, n *node.Node, name string, fill byte) (file string, content []byte) {
+	t.Helper()
+	content = bytes.Repeat([]byte{fill}, 1<<15)
+	return testkit.Write(t, filepath.Join(n.Config.DataDir, name), content), content
+}
+
+func TestADamagedCopyIsSetAsideAndOnlyTheLastIsKept(t *testing.T) {
+	t.Parallel()
+	w := write(t, provision.Spec{BasePort: 1})
+	for id, name := range map[string]string{"gw-1": "ledger.db", "s1": "ledger.db", "dr-a": "notify.db", "op-1": "issuer-ledger.db", "v1": "commands.db"} {
+		log := new(testkit.Log)
+		n, err := read(t, w, id).Open(t, log)
+		must.OK(t, err)
+		for fill := range byte(2) {
+			file, damaged := damageCopy(t, n, name, fill)
+			f, err := n.FollowerIn(name)
+			must.OK(t, err)
+			must.Equal(t, f.Size(), 1)
+			must.OK(t, f.Close())
+			kept, err := filepath.Glob(file + ".damaged*")
+			must.OK(t, err)
+			must.Equal(t, len(kept), 1)
+			must.Equal(t, testkit.Read(t, kept[0]), damaged)
+		}
+		must.Equal(t, log.Count("is damaged, and is fetched again"), 2)
+	}
+}
+
+func TestADamagedCopyStaysWhileTheNodeHasEvidenceOfAFork(t *testing.T) {
+	t.Parallel()
+	n := open(t, write(t, provision.Spec{BasePort: 1}), "gw-1")
+	file, damaged := damageCopy(t, n, node.LedgerFile, 0)
+	evidence := filepath.Join(n.Config.DataDir, "evidence")
+	must.OK(t, os.Mkdir(evidence, 0o700))
+	testkit.Write(t, filepath.Join(evidence, "fork-1.note"), "a checkpoint")
+	_, err := n.Follower()
+	must.Contains(t, nextOf(t, n.Explain(err)), "two ledgers", evidence)
+	must.Equal(t, testkit.Read(t, file), damaged)
+}
+
+// TestACommandThatJoinsLeavesTheDamagedCopyOfAService opens a node as doctor does, which must still find the damage.
+func TestACommandThatJoinsLeavesTheDamagedCopyOfAService(t *testing.T) {
+	t.Parallel()
+	w := write(t, provision.Spec{BasePort: 1})
+	file, damaged := damageCopy(t, open(t, w, "gw-1"), node.LedgerFile, 0)
+	flags := pflag.NewFlagSet("", pflag.ContinueOnError)
+	flags.String(cli.FlagConfig, "", "")
+	must.OK(t, flags.Set(cli.FlagConfig, withOtherKey(t, w, "gw-1").Node.File))
+	_, _, err := node.FromFlags(interrupted(t), flags)
+	must.Is(t, err, context.Canceled)
+	must.Equal(t, testkit.Read(t, file), damaged)
 }

@@ -278,7 +278,7 @@ func (n *Node) joinFromDisk() bool {
 }
 
 // joinFromFile returns the size of a stored copy, and reports whether it lists the node and is longer than
-// one of known leaves that does not. An unreadable copy is reported later, when the role opens it.
+// one of known leaves that does not. An unreadable copy is left to the process that follows it, and to doctor.
 func (n *Node) joinFromFile(name string, known uint64) (size uint64, ok bool) {
 	if open := n.joined[name]; open != nil { // join has looked at it
 		return open.Size(), false
@@ -286,7 +286,7 @@ func (n *Node) joinFromFile(name string, known uint64) (size uint64, ok bool) {
 	if _, err := os.Stat(n.pathOf(name)); err != nil {
 		return 0, false
 	}
-	f, err := n.follower(n.pathOf(name), true)
+	f, err := n.followerAsStored(n.pathOf(name), true)
 	if err != nil {
 		return 0, false
 	}

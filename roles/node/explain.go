@@ -3,9 +3,6 @@ package node
 import (
 	"errors"
 	"io/fs"
-	"path/filepath"
-	"slices"
-	"strings"
 	"syscall"
 
 	"statnet/chain"
@@ -17,11 +14,10 @@ import (
 )
 
 // Explain converts a start-up error into a [cli.Error] if the operator can act on it: an address
-// or data directory in use, a damaged file, a wiped verifier or an outdated build. It returns
+// or data directory in use, a damaged file, a wiped or diverged verifier or an outdated build. It returns
 // other errors unchanged.
 func (n *Node) Explain(err error) error {
 	var known *cli.Error
-	var damaged *disk.DamageError
 	what := "start " + n.Config.Path()
 	switch {
 	case err == nil, errors.As(err, &known):
@@ -39,15 +35,31 @@ func (n *Node) Explain(err error) error {
 		return n.InUseError(err)
 	case errors.Is(err, chain.ErrInstance):
 		return &cli.Error{Code: cli.Usage, What: what + ": its data directory is not the one that the cluster knows", Cause: err.Error(), Err: err,
-			Next: "check data_dir in " + n.Config.File + "; a verifier that lost its data may only come back under a new id"}
+			Next: n.Remedies().ForMissingData()}
 	case errors.Is(err, fsm.ErrNewer):
 		return &cli.Error{Code: cli.Usage, What: "this build of statnet is too old for the ledger", Cause: err.Error(), Err: err,
 			Next: "install the newest statnet on this machine; statnet status names every node that is too old"}
-	case errors.As(err, &damaged):
-		return &cli.Error{Code: cli.Unexpected, What: what + ": a file is damaged", Cause: err.Error(), Err: err, Next: n.repairAdvice(damaged.File)}
+	case errors.As(err, new(*disk.DamageError)), errors.Is(err, chain.ErrDiverged):
+		return n.explainFiles(what, err)
 	case errors.Is(err, fs.ErrPermission), errors.Is(err, fs.ErrNotExist), errors.Is(err, syscall.EROFS), errors.Is(err, syscall.ENOSPC):
 		return &cli.Error{Code: cli.Usage, What: what + ": its data directory cannot be written", Cause: err.Error(), Err: err,
 			Next: "df -h " + n.Config.DataDir + "; ls -ld " + n.Config.DataDir}
+	}
+	return err
+}
+
+// ExplainEnd adds the remedy to the error with which a running node has stopped, if its files are the cause.
+func (n *Node) ExplainEnd(err error) error {
+	return n.explainFiles(n.Config.Path()+" has stopped", err)
+}
+
+// explainFiles explains damage and divergence, and returns other errors unchanged.
+func (n *Node) explainFiles(what string, err error) error {
+	if damage, ok := errors.AsType[*disk.DamageError](err); ok {
+		return &cli.Error{Code: cli.Unexpected, What: what + ": a file is damaged", Cause: err.Error(), Err: err, Next: n.Remedies().ForDamage(damage.File)}
+	}
+	if errors.Is(err, chain.ErrDiverged) && n.Config.Role == config.RoleVerifier {
+		return &cli.Error{Code: cli.Unexpected, What: what + ": its files contradict the cluster's ledger", Cause: err.Error(), Err: err, Next: n.Remedies().ForLostVerifier()}
 	}
 	return err
 }
@@ -62,19 +74,4 @@ func (n *Node) InUseError(err error) error {
 	}
 	return &cli.Error{Code: cli.Usage, What: "start " + path + ": its data directory is in use", Cause: err.Error(), Err: err,
 		Next: "wait for statnet doctor if it is checking this node's files; otherwise end the other statnet process of this node, or give this one a --data-dir of its own"}
-}
-
-// repairAdvice returns the next step for a damaged file. A reader's copy of the ledger can be
-// downloaded again, but a verifier's record of what it signed cannot.
-func (n *Node) repairAdvice(file string) string {
-	name := filepath.Base(file)
-	copied := strings.HasPrefix(name, "ledger") || slices.Contains([]string{"dashboard.db", "desk.db", "notify.db", IssuerFile, "up.db"}, name)
-	isReadersCopy := n.Config.Role != config.RoleVerifier && copied
-	if isReadersCopy || name == CommandsFile || name == VerifierJoinFile {
-		return "rm " + file + " (it is a copy and is downloaded again)"
-	}
-	if n.Config.Role == config.RoleVerifier {
-		return "statnet verifier repair --config " + n.Config.File
-	}
-	return "restore " + n.Config.DataDir + " from a whole disk; a verifier that lost its data may only come back under a new id"
 }

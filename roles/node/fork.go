@@ -9,8 +9,12 @@ import (
 	"statnet/chain"
 	"statnet/chain/note"
 	"statnet/chain/record"
+	"statnet/config"
 	"statnet/internal/cli"
 )
+
+// forkFile is the first of the two checkpoints in the folder of evidence.
+const forkFile = "fork-1.note"
 
 // SaveForkEvidence saves in dir the evidence that a quorum of verifiers signed two ledgers: both
 // checkpoints, and one file for each verifier that signed both at the same size. It logs where
@@ -24,7 +28,7 @@ func SaveForkEvidence(dir, origin string, policy func(size uint64) note.Policy, 
 		log.Error("cannot save evidence", "err", err)
 		return
 	}
-	for name, n := range map[string][]byte{"fork-1.note": fork.First, "fork-2.note": fork.Second} {
+	for name, n := range map[string][]byte{forkFile: fork.First, "fork-2.note": fork.Second} {
 		if err := os.WriteFile(filepath.Join(dir, name), n, 0o600); err != nil {
 			log.Error("cannot save evidence", "err", err)
 		}
@@ -47,7 +51,17 @@ func (n *Node) ForkError(f *chain.Follower, err error) error {
 		Next: "keep the files in " + n.evidenceDir() + " and call the operators of the verifiers", Err: err}
 }
 
-func (n *Node) evidenceDir() string { return filepath.Join(n.Config.DataDir, "evidence") }
+func (n *Node) evidenceDir() string { return evidenceDirOf(n.Config) }
+
+func evidenceDirOf(n *config.Node) string { return filepath.Join(n.DataDir, "evidence") }
+
+// hasSeenFork reports whether the node keeps the evidence of a fork.
+func hasSeenFork(n *config.Node) bool { return exists(filepath.Join(evidenceDirOf(n), forkFile)) }
+
+func exists(path string) bool {
+	_, err := os.Lstat(path)
+	return err == nil
+}
 
 // readEvidence returns the evidence against verifiers that this node saved or an operator placed
 // there. The node no longer counts those verifiers' signatures. Unreadable files are logged and

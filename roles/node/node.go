@@ -10,12 +10,10 @@ package node
 import (
 	"bytes"
 	"context"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"log/slog"
 	"net"
-	"path/filepath"
 	"sync/atomic"
 	"time"
 
@@ -28,7 +26,6 @@ import (
 	"statnet/crypto/he"
 	"statnet/crypto/pki"
 	"statnet/crypto/zk"
-	"statnet/internal/cli"
 	"statnet/internal/disk"
 	"statnet/internal/host"
 	"statnet/roles/node/clock"
@@ -134,8 +131,12 @@ func check(cfg *config.Node, cluster *config.Cluster, genesis []byte) (*Node, er
 	if err := n.openGenesis(); err != nil {
 		return nil, err
 	}
-	if err := n.openIdentity(); err != nil {
-		return nil, err
+	load := pki.LoadCredentialsAt
+	if cfg.Role == config.RoleGateway { // it must record even while no other node accepts it
+		load = pki.LoadEvenIfExpired
+	}
+	if err := n.openIdentity(load); err != nil {
+		return nil, n.explainKeys(err)
 	}
 	var err error
 	if n.HE, err = he.New(he.Std4096()); err != nil {
@@ -196,51 +197,6 @@ func (n *Node) openGenesis() error {
 	}
 	n.Policy = receipt.PolicyOf(n.Origin, g)
 	return nil
-}
-
-func (n *Node) openIdentity() error {
-	keys := n.Config.Keys
-	n.Clock = clock.Open(n.Config.DataDir)
-	renewed := filepath.Join(n.Config.DataDir, RenewedFile)
-	n.renewedErr = pki.CheckRenewedFile(renewed)
-	load := pki.LoadCredentialsAt
-	if n.Config.Role == config.RoleGateway { // it must record even while no other node accepts it
-		load = pki.LoadEvenIfExpired
-	}
-	creds, err := load(pki.NewestCertificateFile(keys.Certificate, renewed), keys.TLSKeyFile, keys.Root, n.Clock.Now)
-	if errors.Is(err, pki.ErrExpired) {
-		return &cli.Error{Code: cli.Usage, What: "start " + n.Config.Path() + ": its certificate has expired, unless this machine's date is wrong",
-			Cause: errors.Join(err, n.renewedErr).Error(), Next: nodeconfig.RenewExpired(n.Config), Err: err}
-	}
-	if err != nil {
-		return errors.Join(clockHint(err), n.renewedErr)
-	}
-	var roots []string
-	for _, r := range n.Cluster.Roots {
-		roots = append(roots, hex.EncodeToString(r))
-	}
-	if err := creds.CheckRoots(roots); err != nil {
-		return err
-	}
-	path := n.Config.Path()
-	if creds.Identity.Cluster != n.Cluster.Name || creds.Identity.Path() != path {
-		return fmt.Errorf("%s is the certificate of %s, this node is %s of %s", keys.Certificate, creds.Identity.URI(), path, n.Cluster.Name)
-	}
-	key, err := pki.LoadRecordKey(keys.RecordKeyFile, path)
-	if err != nil {
-		return err
-	}
-	n.Credentials, n.Key = creds, key
-	return nil
-}
-
-// clockHint extends the error for a certificate that is not yet valid with its usual cause, an
-// unset clock.
-func clockHint(err error) error {
-	if !errors.Is(err, pki.ErrNotYetValid) {
-		return err
-	}
-	return fmt.Errorf("%w; this machine's clock is behind: wait until it is set from the network (timedatectl), or set it", err)
 }
 
 // Move returns how the addresses of the ward's computer map to its present host.

@@ -48,7 +48,7 @@ func Command() *cobra.Command {
 			s.Ready = host.Complete
 			host.Serving()
 			n.Log.Info("server runs", "id", cfg.ID, "listen", cfg.Listen, "cluster", n.Cluster.Name)
-			return s.Run(cmd.Context())
+			return n.ExplainEnd(s.Run(cmd.Context()))
 		},
 	}
 }

@@ -9,8 +9,6 @@ import (
 
 	"statnet/chain/consensus"
 	"statnet/chain/fsm"
-	"statnet/internal/cli"
-	"statnet/internal/disk"
 	"statnet/internal/host"
 	"statnet/roles/node"
 )
@@ -69,14 +67,5 @@ func runOnce(cmd *cobra.Command) error {
 	if errors.Is(err, consensus.ErrUpgraded) {
 		n.Log.Info("ledger upgraded to a new protocol version; reopening the verifier's files", "rules", fsm.Version)
 	}
-	if errors.As(err, new(*disk.DamageError)) {
-		return explainDamage(n, err)
-	}
-	return err
-}
-
-// explainDamage gives the next step for damage that the verifier has met while it ran.
-func explainDamage(n *node.Node, err error) error {
-	return &cli.Error{Code: cli.Unexpected, What: n.Config.Path() + " has stopped: a file is damaged", Cause: err.Error(), Err: err,
-		Next: "start it again: it checks the whole file, and then rebuilds it or says how to repair it"}
+	return n.ExplainEnd(err)
 }

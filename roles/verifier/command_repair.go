@@ -27,7 +27,8 @@ func repairCommand() *cobra.Command {
 other verifiers, each of which is validated. Damaged ciphertexts and proofs are fetched again.
 
 The verifier's votes (raft.db) and signatures (signer.journal) exist nowhere else and cannot be repaired. If either
-file is damaged, remove the verifier from the roster and enrol it under a new id.`,
+file is damaged, a ward's computer is restored from its backup, and any other verifier is replaced under a new id. The
+command then prints the steps.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			n, setup, err := node.FromFlags(cmd.Context(), cmd.Flags(), "verifier")
 			if err != nil {
@@ -62,16 +63,16 @@ func explainRepair(n *node.Node, err error) error {
 	switch {
 	case errors.Is(err, consensus.ErrIrreparable):
 		return &cli.Error{Code: cli.Unexpected, What: what + ": this verifier cannot be repaired", Cause: err.Error(), Err: err,
-			Next: "keep " + n.Config.DataDir + " as evidence; on the operator's machine: sudo statnet token create --role verifier --id NEW --replaces " + n.Config.ID}
+			Next: n.Remedies().ForLostVerifier()}
 	case errors.Is(err, chain.ErrDiverged):
 		return &cli.Error{Code: cli.VerificationFailed, What: "VERIFICATION FAILED: two ledgers: " + n.Config.Path(), Cause: err.Error(), Err: err,
-			Next: "keep " + n.Config.DataDir + " as evidence and call the other operators"}
+			Next: "call the other operators, if there are any; " + n.Remedies().ForLostVerifier()}
 	case errors.Is(err, consensus.ErrNoPeer):
 		return &cli.Error{Code: cli.Unavailable, What: what + ": the other verifiers did not supply the missing data", Cause: err.Error(), Err: err,
 			Next: "statnet status, and run it again when they are up"}
 	case errors.Is(err, consensus.ErrUnused):
 		return &cli.Error{Code: cli.Usage, What: what + ": no verifier has run there", Cause: err.Error(), Err: err,
-			Next: "check data_dir in " + n.Config.File + "; a verifier that lost its data may only come back under a new id"}
+			Next: n.Remedies().ForMissingData()}
 	case errors.Is(err, disk.ErrLocked):
 		return &cli.Error{Code: cli.Usage, What: what + ": a verifier cannot be repaired while it is running", Cause: err.Error(), Err: err, Next: nodeconfig.ServiceOf(n.Config).Stop() + ", then run this command again"}
 	}

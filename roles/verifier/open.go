@@ -35,6 +35,12 @@ func Databases(dir string) (ledger, raft, index string) {
 	return ledger, raft, filepath.Join(dir, indexFile)
 }
 
+// ReadDivergence returns why the verifier with this data directory has diverged, or "" if it has not.
+func ReadDivergence(dir string) (string, error) { return consensus.ReadDivergence(dir) }
+
+// FreeSpace returns the free bytes below which a verifier warns of its disk, and those below which it stops queries.
+func FreeSpace(n *config.Node) (warns, stops int64) { return ledgerLimits(n.Limits).FreeSpace() }
+
 // Option changes what [Open] builds. Only tests and attack demos use options.
 type Option func(*options)
 

@@ -235,7 +235,7 @@ func TestRepairIsExplained(t *testing.T) {
 		says string
 	}{
 		{consensus.ErrIrreparable, cli.Unexpected, "--id NEW --replaces "},
-		{chain.ErrDiverged, cli.VerificationFailed, "keep data as evidence"},
+		{chain.ErrDiverged, cli.VerificationFailed, "Keep data as evidence"},
 		{consensus.ErrNoPeer, cli.Unavailable, "run it again when they are up"},
 		{consensus.ErrUnused, cli.Usage, "check data_dir in node.yaml"},
 		{disk.ErrLocked, cli.Usage, "stop statnet verifier, then run this command again"},

@@ -27,7 +27,7 @@ import (
 func (v *Verifier) health(st consensus.Status) (health string, serving bool) {
 	switch {
 	case st.Diverged != "":
-		return "diverged: " + st.Diverged, false
+		return chain.Diverged + ": " + st.Diverged, false
 	case st.Halted != "":
 		return "halted: " + st.Halted, false
 	case st.UpgradeWait != "":
@@ -83,6 +83,9 @@ func (v *Verifier) status(ctx context.Context) (wire.NodeStatus, error) {
 			detail["openings_left"] = fmt.Sprint(fsm.MaxDecryptions - min(k.Reserved, fsm.MaxDecryptions))
 		}
 	})
+	if st.DiskLow != "" {
+		detail[wire.DiskLow] = st.DiskLow
+	}
 	v.addCatchingUp(detail)
 	v.addCeremony(detail)
 	out := wire.NodeStatus{

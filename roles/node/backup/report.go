@@ -86,3 +86,9 @@ func withPrefix(detail map[string]string, prefix string) map[string]string {
 	}
 	return found
 }
+
+// VerifierWarning says that a ward's computer cannot be restored once a verifier with a new id has joined.
+func VerifierWarning(id string) string {
+	return "once " + id + " has joined, NO BACKUP RESTORES THE WARD'S COMPUTER, and statnet up does not start " + id + ". " +
+		"To repair a verifier on that computer, restore the computer instead: statnet doctor with that verifier's --config prints the steps"
+}

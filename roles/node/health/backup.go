@@ -168,6 +168,8 @@ func (b *Backup) cells() [][]string {
 	switch {
 	case b == nil || b.Health == noBackup:
 		return nil
+	case b.Health == healthy && len(b.Separate) > 0:
+		return [][]string{{"backup", fmt.Sprintf("%s, CANNOT RESTORE THIS COMPUTER; it has the ledger until %s", b.Dir, formatTime(b.Saved))}}
 	case b.Health == healthy:
 		return [][]string{{"backup", fmt.Sprintf("%s, current at %s", b.Dir, formatTime(b.Saved))}}
 	}

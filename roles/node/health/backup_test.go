@@ -69,3 +69,10 @@ func TestAWardWhoseBackupIsAheadIsFirstToldWhatIsSafe(t *testing.T) {
 	must.Contains(t, safe, "keep this one, switch the other off")
 	must.Contains(t, other, "old copy")
 }
+
+func TestABackupThatCannotRestoreTheComputerIsNotCalledCurrent(t *testing.T) {
+	b := &Backup{Dir: "/mnt/nas", Health: healthy, Separate: []string{"verifier/v5"}}
+	must.Contains(t, b.cells()[0][1], "CANNOT RESTORE")
+	must.Lacks(t, b.cells()[0][1], "current")
+	must.OK(t, b.Err())
+}

@@ -8,6 +8,7 @@ import (
 
 	"statnet/chain"
 	"statnet/config"
+	"statnet/internal/cli"
 	"statnet/roles/node/clock"
 	"statnet/roles/node/nodeconfig"
 	"statnet/wire"
@@ -52,6 +53,8 @@ func (c *Cluster) remedyFor(n Node) string {
 		return "install the newest statnet on the machine of " + id + ", and start it again"
 	case is(chain.DiskNearlyFull):
 		return "free disk space on the machine of " + id + "; see blob_quota and keep_blobs in its node.yaml"
+	case is(chain.Diverged):
+		return c.doctorCommand(n) + " prints the steps"
 	case is(chain.Restoring):
 		return "wait until " + id + " has copied the ledger, then run statnet status again"
 	case is(wire.HealthClockJumped):
@@ -95,6 +98,22 @@ func (c *Cluster) startRemedy(n Node) string {
 		return nodeconfig.Service{Command: role, ID: id, Dir: filepath.Join(c.localDir, id)}.Start()
 	}
 	return fmt.Sprintf("on the machine of %s: sudo systemctl start statnet-%s; if it runs: journalctl -u statnet-%s", id, role, role)
+}
+
+// doctorCommand says where and how to run doctor for a node.
+func (c *Cluster) doctorCommand(n Node) string {
+	withConfig := func(dir string) string {
+		return "statnet doctor --config " + cli.QuotePath(filepath.Join(dir, n.ID(), "node.yaml"))
+	}
+	switch isShared := slices.Contains(c.shared, n.Path); {
+	case isShared && c.wardDir != "":
+		return nodeconfig.Sudo(filepath.Dir(c.wardDir)) + withConfig(c.wardDir)
+	case isShared:
+		return "on the shared computer: sudo " + withConfig(filepath.Join(nodeconfig.SystemWard, nodeconfig.ClusterDir))
+	case c.localDir != "":
+		return withConfig(c.localDir)
+	}
+	return "on the machine of " + n.ID() + ": sudo statnet doctor"
 }
 
 // lossRemedy continues the remedy of a server or gateway that is gone, in case its own machine is lost.

@@ -1,8 +1,11 @@
 package health
 
 import (
+	"path/filepath"
 	"strings"
 	"testing"
+
+	"statnet/test/must"
 )
 
 func TestTheRemedyOfADeadGatewayOfAWardNamesRestore(t *testing.T) {
@@ -23,4 +26,11 @@ func TestTheRemedyOfADeadGatewayOfAWardNamesRestore(t *testing.T) {
 			t.Errorf("%s: remedy %q, want restore in it: %t", name, got, tt.want)
 		}
 	}
+}
+
+func TestTheRemedyOfADivergedVerifierIsThatOfDoctor(t *testing.T) {
+	diverged := Node{Path: "verifier/v1", Role: "verifier", Health: "diverged: ledger diverged"}
+	onComputer := Cluster{wardDir: filepath.Join("ward", "cluster"), shared: []string{diverged.Path}}
+	must.Contains(t, onComputer.remedyFor(diverged), "statnet doctor --config ", filepath.Join("ward", "cluster", "v1", "node.yaml"))
+	must.Contains(t, new(Cluster).remedyFor(diverged), "on the machine of v1: sudo statnet doctor")
 }

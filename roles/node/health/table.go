@@ -113,6 +113,7 @@ func (n Node) cell(key string) string {
 func (n Node) unknownDetails() string {
 	rest := maps.Clone(n.Detail)
 	delete(rest, importedPercent) // part of the health
+	delete(rest, wire.DiskLow)    // a note
 	for _, column := range roleColumns[n.Role] {
 		delete(rest, column.key)
 	}
@@ -175,7 +176,7 @@ func (c *Cluster) notes() []string {
 	if c.Healthy() {
 		allHealthy = fmt.Sprintf("All %d nodes are healthy.", len(c.Nodes))
 	}
-	notes := slices.Concat([]string{allHealthy, c.SharedComputer, c.SharedKeys, c.ceremonyNote(), c.protocolNote(), c.outdatedNote()}, c.Waiting, c.Issuer.notes(), c.Backup.notes())
+	notes := slices.Concat([]string{allHealthy, c.SharedComputer, c.SharedKeys, c.ceremonyNote(), c.protocolNote(), c.outdatedNote()}, c.Waiting, c.Issuer.notes(), c.Backup.notes(), c.diskNotes())
 	if c.Keys != "" {
 		notes = append(notes, "PROOFS: "+c.Keys)
 	}

@@ -136,11 +136,12 @@ func checkRole(path string, node *config.Node, roles []string, named bool) error
 		return cli.Usagef("statnet config show "+path+" --origin", "--config %s: role is %s, must be %s", path, node.Role, wanted)
 	}
 	next := "run it on the machine of a " + wanted
-	if files := filesOfRoles(node.Dir, roles); len(files) > 0 {
-		for i, file := range files {
-			files[i] = "--config " + cli.QuotePath(file)
-		}
-		next = "add " + strings.Join(files, " or ")
+	var flags []string
+	for _, other := range NodesBeside(node.Dir, roles...) {
+		flags = append(flags, "--config "+cli.QuotePath(other.File))
+	}
+	if len(flags) > 0 {
+		next = "add " + strings.Join(flags, " or ")
 	}
 	refusal := cli.Usagef(next, "--config: required, because this command runs as a %s, and without it statnet runs as the ward's %s", wanted, node.Role)
 	refusal.Err = &WardRoleError{Ward: WardOf(node.Dir), ByEnvironment: IsNamedByEnvironment()}

@@ -2,6 +2,7 @@ package nodeconfig
 
 import (
 	"path/filepath"
+	"strings"
 
 	"statnet/config"
 	"statnet/internal/cli"
@@ -72,11 +73,23 @@ func (s Service) Log() string {
 }
 
 // UpCommand returns the command that runs the ward in a folder.
-func UpCommand(ward string) string {
+func UpCommand(ward string) string { return UpWith(ward, "") }
+
+// UpWith is [UpCommand] with further flags.
+func UpWith(ward, flags string) string {
+	up := strings.TrimSpace("statnet up " + flags)
 	if isSystemWard(ward) {
-		return "sudo statnet up"
+		return "sudo " + up
 	}
-	return "statnet up --dir " + cli.QuotePath(ward)
+	return up + " --dir " + cli.QuotePath(ward)
+}
+
+// StopWard says how to stop all processes of the ward in a folder.
+func StopWard(ward string) string {
+	if isSystemWard(ward) && SystemdRuns() {
+		return "sudo systemctl stop 'statnet-ward-*'"
+	}
+	return "stop statnet up, and any notify or dashboard on this computer"
 }
 
 // Sudo returns what must precede a command that reads the folders of a ward's nodes.

@@ -46,6 +46,15 @@ func WardOf(nodeDir string) string {
 	return ward
 }
 
+// BackupDirOf returns the folder that the operator of a ward has chosen for its backup, or "" if there is none.
+func BackupDirOf(ward string) (string, error) {
+	operator, err := config.ReadNode(filepath.Join(ward, OperatorLink, "node.yaml"))
+	if err != nil {
+		return "", err
+	}
+	return operator.BackupDir, nil
+}
+
 // ShortPath returns a path relative to the working directory if it lies below that, and otherwise unchanged.
 func ShortPath(path string) string {
 	here, err := os.Getwd()
@@ -64,17 +73,17 @@ func isSameDir(a, b string) bool {
 	return errX == nil && errY == nil && os.SameFile(x, y)
 }
 
-// filesOfRoles returns the node.yaml of each node with one of the roles whose folder is beside nodeDir.
-func filesOfRoles(nodeDir string, roles []string) (files []string) {
+// NodesBeside returns each readable node with one of the roles whose folder is beside nodeDir.
+func NodesBeside(nodeDir string, roles ...string) (nodes []*config.Node) {
 	nodeDir, _ = filepath.EvalSymlinks(nodeDir)
 	entries, _ := os.ReadDir(filepath.Dir(nodeDir))
 	for _, e := range entries {
 		file := filepath.Join(filepath.Dir(nodeDir), e.Name(), "node.yaml")
 		if n, err := config.ReadNode(file); err == nil && slices.Contains(roles, n.Role) {
-			files = append(files, file)
+			nodes = append(nodes, n)
 		}
 	}
-	return files
+	return nodes
 }
 
 // wardOperators returns where the node.yaml of a ward's operator may be. It resolves the links, so

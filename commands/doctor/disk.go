@@ -1,0 +1,64 @@
+package doctor
+
+import (
+	"errors"
+	"fmt"
+	"os"
+
+	"statnet/config"
+	"statnet/internal/cli"
+	"statnet/internal/host"
+	"statnet/roles/node/health"
+	"statnet/roles/node/nodeconfig"
+	"statnet/roles/verifier"
+)
+
+// Free bytes on a disk that no verifier uses.
+const (
+	minFreeDisk = 100 << 20 // with less, the next flush may fail
+	lowFreeDisk = 1 << 30
+)
+
+func (d *Doctor) checkDisk() Line {
+	const check = "disk"
+	path := d.Node.DataDir
+	if err := host.Writable(path); err != nil {
+		return Line{Fail, check, oneLine(err), "ls -ld " + cli.QuotePath(path) + " shows who may write there; a card or disk that has turned read-only is failing, so replace it"}
+	}
+	if _, err := os.Stat(path); errors.Is(err, os.ErrNotExist) {
+		path = d.Node.Dir
+	}
+	free, percent, err := d.free(path)
+	if err != nil {
+		return Line{Warn, check, oneLine(err), "check that the disk of " + d.Node.DataDir + " has free space"}
+	}
+	found := fmt.Sprintf("%d MiB free (%d %%) for %s", free>>20, percent, d.Node.DataDir)
+	warns, stops := d.verifiersFreeSpace()
+	switch {
+	case free < stops:
+		return Line{Fail, check, fmt.Sprintf("%s; a verifier refuses queries below %d MiB", found, stops>>20), health.DiskRemedy}
+	case free < minFreeDisk:
+		return Line{Fail, check, found, "free disk space, or move data_dir"}
+	case free < warns:
+		return Line{Warn, check, fmt.Sprintf("%s; a verifier will refuse queries below %d MiB", found, stops>>20), health.DiskRemedy}
+	case free < lowFreeDisk:
+		return Line{Warn, check, found, "free disk space"}
+	}
+	return Line{OK, check, found, ""}
+}
+
+// verifiersFreeSpace returns the largest [verifier.FreeSpace] of the verifiers on the node's disk, or 0 if there is none.
+func (d *Doctor) verifiersFreeSpace() (warns, stops uint64) {
+	var verifiers []*config.Node
+	switch {
+	case d.Node.Role == config.RoleVerifier:
+		verifiers = append(verifiers, d.Node)
+	case nodeconfig.WardOf(d.Node.Dir) != "":
+		verifiers = nodeconfig.NodesBeside(d.Node.Dir, config.RoleVerifier)
+	}
+	for _, v := range verifiers {
+		w, s := verifier.FreeSpace(v)
+		warns, stops = max(warns, uint64(w)), max(stops, uint64(s))
+	}
+	return warns, stops
+}

@@ -1,0 +1,156 @@
+package node
+
+import (
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"statnet/config"
+	"statnet/internal/cli"
+	"statnet/roles/node/nodeconfig"
+)
+
+// Remedies says what to do about a node's damaged files. The node and doctor both take their advice from here.
+type Remedies struct {
+	Node   *config.Node
+	Roster *config.Cluster // the newest that is known
+}
+
+// Remedies returns the advice for this node.
+func (n *Node) Remedies() Remedies { return Remedies{n.Config, n.Live()} }
+
+// copyFiles lists the copies of the ledger that a data directory may have.
+var copyFiles = []string{LedgerFile, CommandsFile, "dashboard.db", "desk.db", "notify.db", IssuerFile, "up.db", VerifierJoinFile}
+
+// CopyFiles returns the names of the copies of the ledger that a data directory may have.
+func CopyFiles() []string { return slices.Clone(copyFiles) }
+
+// ForDamage returns the remedy for a damaged file.
+func (r Remedies) ForDamage(file string) string {
+	name := filepath.Base(file)
+	switch {
+	case r.Node.Role == config.RoleVerifier && name != CommandsFile && name != VerifierJoinFile:
+		return r.forVerifier(file)
+	case slices.Contains(copyFiles, name):
+		return r.forCopy(file)
+	case name == "gateway.db":
+		return "check that statnet status calls the backup current, move " + cli.QuotePath(file) + " away and start the gateway, which fetches its deposits if it makes any"
+	case name == "server.db":
+		return "move " + cli.QuotePath(file) + " away and start the server; all servers then generate a new collective key"
+	case filepath.Ext(name) == ".key":
+		return r.ForIdentity()
+	}
+	return "statnet doctor --config " + cli.QuotePath(r.Node.File) + " checks the node's other files; docs/reference/data-dir.md says what this one holds"
+}
+
+func (r Remedies) forCopy(file string) string {
+	if hasSeenFork(r.Node) {
+		return "keep it and " + evidenceDirOf(r.Node) + ", because this node has seen two ledgers, and call the operators of the verifiers. " +
+			"Once they have found the cause, move both away and start it again"
+	}
+	return "start it again, and it fetches this copy from the verifiers" + orRemove(file)
+}
+
+// orRemove continues a remedy for damage that only doctor finds, because a start checks only the newest pages of a large file.
+func orRemove(file string) string {
+	return "; if doctor still finds the damage afterwards: rm " + cli.QuotePath(file)
+}
+
+func (r Remedies) forVerifier(file string) string {
+	switch name := filepath.Base(file); {
+	case name == "commitments.db":
+		return "start it again, and it rebuilds this file from the other verifiers" + orRemove(file)
+	case name == "raft.db", strings.HasSuffix(name, ".journal"):
+		return r.ForLostVerifier()
+	}
+	service := nodeconfig.ServiceOf(r.Node)
+	return "statnet verifier repair --config " + cli.QuotePath(r.Node.File) + "; before that: " + service.Stop() + "; afterwards: " + service.Start()
+}
+
+// ForLostVerifier returns the remedy for a verifier that has diverged, or no longer knows what it has voted and signed.
+func (r Remedies) ForLostVerifier() string {
+	const meanwhile = "the other verifiers carry on meanwhile, unless too few are left. "
+	ward := r.restorableWard()
+	if ward == "" {
+		return meanwhile + "Keep " + r.Node.DataDir + " as evidence, and " + r.replacement()
+	}
+	makeBackup := nodeconfig.UpWith(ward, "--backup-to DIR") + ", with another disk or a NAS at DIR"
+	switch dir, err := nodeconfig.BackupDirOf(ward); {
+	case err != nil: // each service of a ward can read only its own folder
+		return meanwhile + "Restore this computer from the backup that statnet status names as DIR; if there is none, first run " + makeBackup + ". Then: " + restoreSteps(ward, "DIR")
+	case dir == "":
+		return meanwhile + "Make a backup: " + makeBackup + ". Then restore this computer from it: " + restoreSteps(ward, "DIR")
+	default:
+		return meanwhile + "Restore this computer from its backup: " + restoreSteps(ward, cli.QuotePath(dir))
+	}
+}
+
+// ForMissingData returns the remedy for a verifier that does not find its data.
+func (r Remedies) ForMissingData() string {
+	return "check data_dir in " + r.Node.File + "; if the data are lost, " + r.fromEarlierBackup()
+}
+
+// ForIdentity returns the remedy for a damaged key or certificate.
+func (r Remedies) ForIdentity() string {
+	return "check the file's name in " + r.Node.File + "; if the file is damaged, " + r.fromEarlierBackup()
+}
+
+// fromEarlierBackup returns the remedy for a loss that a new backup would have too.
+func (r Remedies) fromEarlierBackup() string {
+	if ward := r.restorableWard(); ward != "" {
+		return "restore this computer from the backup that statnet status names as DIR: " + restoreSteps(ward, "DIR") + ". Without a backup, " + r.replacement()
+	}
+	if r.Node.Role == config.RoleVerifier {
+		return r.replacement()
+	}
+	return "stop the node and restore its backup file: sudo statnet restore FILE. Without one, " + r.replacement()
+}
+
+// replacement says how another node takes this one's place.
+func (r Remedies) replacement() string {
+	create := "on the operator's machine: sudo statnet token create --role " + r.Node.Role
+	switch {
+	case r.Node.Role == config.RoleOperator:
+		return "see docs/cluster.md"
+	case r.Node.Role == config.RoleGateway, r.Node.Role == config.RoleQuerier:
+		return "enrol it again; " + create + " --id " + r.Node.ID
+	case nodeconfig.WardOf(r.Node.Dir) != "": // up starts no node that has joined later
+		return "replace it by a " + r.Node.Role + " on another machine; " + create + " --id NEW --replaces " + r.Node.ID + " --host HOST"
+	}
+	return "replace it under a new id; " + create + " --id NEW --replaces " + r.Node.ID
+}
+
+// restorableWard returns the folder of the ward whose restore would bring this node back, or "" if there is none.
+func (r Remedies) restorableWard() string {
+	ward := nodeconfig.WardOf(r.Node.Dir)
+	switch {
+	case ward == "", !r.Roster.IsRestorable():
+		return ""
+	case r.Node.Role == config.RoleOperator && r.Node.Issuer.On():
+		return ward
+	case slices.Contains(r.Roster.SharedComputer, r.Node.Path()):
+		return ward
+	}
+	return ""
+}
+
+// restoreSteps lists the steps that replace a ward's folder by its backup.
+func restoreSteps(ward, backup string) string {
+	former := ward + ".damaged"
+	for i := 2; exists(former); i++ { // mv would move the ward into it
+		former = fmt.Sprintf("%s.damaged-%d", ward, i)
+	}
+	steps := []string{
+		nodeconfig.UpWith(ward, "--restore "+backup+" --check") + ", and go on only if the computer would return",
+		nodeconfig.StopWard(ward),
+		nodeconfig.Sudo(ward) + "mv " + cli.QuotePath(ward) + " " + cli.QuotePath(former),
+		nodeconfig.UpWith(ward, "--restore "+backup),
+		"move any doctor's folder back from " + filepath.Join(former, nodeconfig.ClusterDir) + ", and keep the rest",
+		"set up the notices and the desk again",
+	}
+	for i, step := range steps {
+		steps[i] = fmt.Sprintf("(%d) %s", i+1, step)
+	}
+	return strings.Join(steps, "; ")
+}

@@ -1,0 +1,104 @@
+package node_test
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"statnet/config"
+	"statnet/internal/cli"
+	"statnet/roles/node"
+	"statnet/roles/node/nodeconfig"
+	"statnet/roles/node/provision"
+	"statnet/test/must"
+	"statnet/test/testkit"
+)
+
+func nextOf(t *testing.T, err error) string {
+	t.Helper()
+	known, ok := errors.AsType[*cli.Error](err)
+	if !ok {
+		t.Fatalf("%v has no remedy", err)
+	}
+	return known.Next
+}
+
+// computer is a ward's folder, and the remedies of its verifier v1.
+type computer struct {
+	node.Remedies
+	dir, operator string
+}
+
+func newComputer(t *testing.T) computer {
+	dir, err := filepath.EvalSymlinks(t.TempDir())
+	must.OK(t, err)
+	dir = filepath.Join(dir, "ward")
+	w, err := provision.Write(filepath.Join(dir, nodeconfig.ClusterDir), provision.Spec{Gateways: 1, Patients: 1, Servers: 1, Verifiers: 1, BasePort: 1, Issuer: true})
+	must.OK(t, err)
+	if err := os.Symlink(filepath.Join(nodeconfig.ClusterDir, "op-1"), filepath.Join(dir, nodeconfig.OperatorLink)); err != nil {
+		t.Skip("no ward runs on a system without symbolic links:", err)
+	}
+	f := read(t, w, "v1")
+	f.Cluster.SharedComputer = []string{"verifier/v1", "server/s1"}
+	return computer{node.Remedies{Node: f.Node, Roster: f.Cluster}, dir, read(t, w, "op-1").Node.File}
+}
+
+// inOrder checks that the text has the parts one after the other.
+func inOrder(t *testing.T, text string, parts ...string) {
+	t.Helper()
+	for _, part := range parts {
+		must.Contains(t, text, part)
+		_, text, _ = strings.Cut(text, part)
+	}
+}
+
+func TestALostVerifierOfAWardReturnsByARestore(t *testing.T) {
+	t.Parallel()
+	c := newComputer(t)
+	ward := cli.QuotePath(c.dir)
+	steps := func(backup, former string) []string {
+		return []string{"statnet up --restore " + backup + " --check --dir " + ward, "stop statnet up", "mv " + ward + " " + cli.QuotePath(c.dir+former),
+			"statnet up --restore " + backup + " --dir " + ward, "notices and the desk"}
+	}
+	inOrder(t, c.ForLostVerifier(), append([]string{"carry on meanwhile", "Make a backup: statnet up --backup-to DIR"}, steps("DIR", ".damaged")...)...)
+
+	testkit.Edit(t, c.operator, func(text []byte) []byte { return append(text, "backup_dir: /mnt/nas\n"...) })
+	must.OK(t, os.Mkdir(c.dir+".damaged", 0o700))
+	for _, name := range []string{"raft.db", "signer.journal", "signer-0123abcd.journal"} {
+		remedy := c.ForDamage(filepath.Join(c.Node.DataDir, name))
+		inOrder(t, remedy, append([]string{"carry on meanwhile"}, steps("/mnt/nas", ".damaged-2")...)...)
+		must.Lacks(t, remedy, "--backup-to")
+		must.Lacks(t, remedy, "token create")
+	}
+
+	must.OK(t, os.Remove(c.operator)) // which a verifier's service cannot read
+	inOrder(t, c.ForLostVerifier(), append([]string{"if there is none, first run statnet up --backup-to DIR"}, steps("DIR", ".damaged-2")...)...)
+}
+
+func TestNoRestoreIsAdvisedThatWouldBeRefused(t *testing.T) {
+	t.Parallel()
+	c := newComputer(t)
+	c.Roster.Verifiers = append(slices.Clone(c.Roster.Verifiers), config.Verifier{ID: "v5"})
+	for _, remedy := range []string{c.ForLostVerifier(), c.ForIdentity(), c.ForMissingData()} {
+		must.Lacks(t, remedy, "--restore")
+		must.Contains(t, remedy, "on another machine", "--replaces v1 --host HOST")
+	}
+}
+
+func TestANodeWithADamagedKeyNamesItsBackup(t *testing.T) {
+	t.Parallel()
+	f := read(t, write(t, provision.Spec{BasePort: 1}), "gw-1")
+	must.OK(t, node.CheckKeys(f.Node, f.Cluster))
+	for _, file := range []string{f.Node.Keys.RecordKeyFile, f.Node.Keys.TLSKeyFile, f.Node.Keys.Root} {
+		intact := testkit.Read(t, file)
+		testkit.Write(t, file, make([]byte, len(intact)))
+		_, err := f.Open(t, nil)
+		must.Equal(t, cli.CodeOf(err), cli.Usage)
+		must.Contains(t, nextOf(t, err), "statnet restore FILE")
+		must.Contains(t, node.CheckKeys(f.Node, f.Cluster).Error(), file)
+		testkit.Write(t, file, intact)
+	}
+}
