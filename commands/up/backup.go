@@ -6,16 +6,13 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
 	"unicode"
 
-	"statnet/chain"
 	"statnet/chain/record"
 	"statnet/config"
-	"statnet/crypto/pki"
 	"statnet/internal/cli"
 	"statnet/internal/disk"
 	"statnet/roles/node"
@@ -115,7 +112,7 @@ func (w *ward) beginBackup(o options, c *console) error {
 	}
 	passphrase, err := backup.ReadOrCreate(filepath.Join(w.dir, passphraseFile), backup.ReadPassphrase, backup.NewPassphrase())
 	if err != nil {
-		return err
+		return w.explainPassphrase(o.backupTo, err)
 	}
 	if _, err := backup.ReadOrCreate(w.backupKeyFile(), backup.ReadKey, backup.NewKey()); err != nil {
 		return err
@@ -131,7 +128,7 @@ func (w *ward) beginBackup(o options, c *console) error {
 		return cli.Usagef("mount the disk or NAS there, writable", "--backup-to %s: %v", o.backupTo, err)
 	}
 	if err := w.saveKeys(folder, passphrase); err != nil {
-		return err
+		return w.explainPassphrase(o.backupTo, err)
 	}
 	if isChosen {
 		c.print("The backup's passphrase is in %s.", filepath.Join(w.dir, passphraseFile))
@@ -167,51 +164,6 @@ func (w *ward) hasBackupIn(chosen string) bool {
 	return err == nil && folder.Check() == nil
 }
 
-// saveKeys replaces the archive of keys in the backup.
-func (w *ward) saveKeys(folder backup.Folder, passphrase backup.Secret) error {
-	dir, err := filepath.Abs(w.dir)
-	if err != nil {
-		return err
-	}
-	cluster := filepath.Join(dir, nodeconfig.ClusterDir)
-	paths := []string{filepath.Join(dir, originalFile), filepath.Join(cluster, provision.WardFile),
-		filepath.Join(cluster, provision.ClusterFile), filepath.Join(cluster, provision.GenesisFile)}
-	for _, local := range w.localNodes() {
-		if local.command == config.RoleGateway || !exists(w.folder(local.id)) { // the operator may delete a replaced node
-			continue
-		}
-		n, err := config.ReadNode(filepath.Join(cluster, local.id, provision.NodeFile))
-		if err != nil {
-			return fmt.Errorf("back up the keys of %s: %w", local.path, err)
-		}
-		paths = append(paths, keyFilesOf(n)...)
-	}
-	var files []backup.File
-	for _, path := range slices.DeleteFunc(paths, func(path string) bool { return !exists(path) }) {
-		name, err := filepath.Rel(dir, path)
-		if err != nil || !filepath.IsLocal(name) {
-			return fmt.Errorf("back up %s: it is not in the ward's folder", path)
-		}
-		files = append(files, backup.File{Name: name, Path: path})
-	}
-	return folder.WriteKeys(passphrase, files)
-}
-
-// keyFilesOf lists what a node may have of identity and configuration. It names each file, so that no other key that
-// lies in the node's folder reaches the backup.
-func keyFilesOf(n *config.Node) []string {
-	k := n.Keys
-	files := append([]string{n.File, n.Cluster, n.Genesis, k.Root, k.Certificate, k.TLSKeyFile, k.RecordKeyFile, k.CosignKeyFile,
-		filepath.Join(n.DataDir, node.RenewedFile), filepath.Join(n.DataDir, chain.InstanceFile)}, k.NextCosignKeyFiles...)
-	if !n.Issuer.On() {
-		return files
-	}
-	for _, role := range pki.Roles {
-		files = append(files, filepath.Join(n.Issuer.Dir, role+".pem"), filepath.Join(n.Issuer.Dir, role+".key"))
-	}
-	return append(files, filepath.Join(n.Dir, backup.KeyFile))
-}
-
 // updateBackup waits until the issuer has brought the backup up to date, and saves the keys again, which may have changed.
 // It runs after the start, because an absent NAS can block for long.
 func (w *ward) updateBackup(ctx context.Context, operator *node.Node, c *console) error {
@@ -238,6 +190,9 @@ func (w *ward) updateBackup(ctx context.Context, operator *node.Node, c *console
 	}
 	if err == nil {
 		err = disk.KeepOwner(folder.Dir)
+	}
+	if known, ok := errors.AsType[*cli.Error](w.explainPassphrase(chosen, err)); ok {
+		return known
 	}
 	if err != nil {
 		return &cli.Error{Code: cli.Unavailable, What: "save the keys in " + chosen, Cause: err.Error(), Err: err,

@@ -182,3 +182,44 @@ func TestARestoreWithoutGatewaysAsks(t *testing.T) {
 		must.OK(t, awaitFor(t, k, "yes\n"))
 	})
 }
+
+func TestAChangedPassphraseKeepsTheKeysAndNamesBothWaysOn(t *testing.T) {
+	w, nas := trialWard(t), t.TempDir()
+	_, err := backUp(w, nas)
+	must.OK(t, err)
+	file := filepath.Join(w.dir, passphraseFile)
+	paper, keys := testkit.Read(t, file), testkit.Read(t, backup.FolderIn(nas), "keys.age")
+	for _, changed := range []string{backup.NewPassphrase().Reveal(), "\x00\x00"} {
+		testkit.Write(t, file, changed)
+		said, err := backUp(w, nas)
+		must.OK(t, err) // the ward starts all the same
+		must.Contains(t, said, "copy the passphrase from the paper", "--backup-to NEW-DIR")
+		must.Equal(t, testkit.Read(t, backup.FolderIn(nas), "keys.age"), keys)
+	}
+
+	testkit.Write(t, file, strings.ToUpper(string(paper)))
+	said, err := backUp(w, nas)
+	must.OK(t, err)
+	must.Lacks(t, said, "not saved")
+
+	must.OK(t, os.Remove(file))
+	said, err = backUp(w, t.TempDir())
+	must.OK(t, err)
+	must.Contains(t, said, "passphrase: ")
+}
+
+func TestADamagedIdentityReplacesNoneInTheBackup(t *testing.T) {
+	w, nas := trialWard(t), t.TempDir()
+	_, err := backUp(w, nas)
+	must.OK(t, err)
+	keys := testkit.Read(t, backup.FolderIn(nas), "keys.age")
+	for _, name := range []string{"v1/cosign.key", "s2/node.key", "op-1/issuer/gateway.key", "v3/data/instance-id"} {
+		intact := testkit.Read(t, w.folder(name))
+		testkit.Write(t, w.folder(name), make([]byte, len(intact)))
+		said, err := backUp(w, nas)
+		must.OK(t, err)
+		must.Contains(t, said, "the keys are not saved", filepath.Base(name))
+		must.Equal(t, testkit.Read(t, backup.FolderIn(nas), "keys.age"), keys)
+		testkit.Write(t, w.folder(name), intact)
+	}
+}

@@ -25,25 +25,52 @@ import (
 // the newer one, as after a rollback, so the issuer leaves it.
 var ErrOtherKeys = errors.New("it is not the archive that statnet up has saved last")
 
+// ErrOtherPassphrase means that [Folder.WriteKeys] has left an archive that the given passphrase does not open.
+var ErrOtherPassphrase = errors.New("it is encrypted with another passphrase, and is not replaced")
+
 type keysCopy struct {
 	replaces [sha256.Size]byte
 	archive  []byte
 }
 
-// WriteKeys replaces the archive of the computer's keys.
+// WriteKeys replaces the archive of the computer's keys, unless that is intact and has another passphrase.
 func (f Folder) WriteKeys(passphrase Secret, files []File) error {
 	if err := f.Check(); err != nil {
 		return err
+	}
+	former, err := f.readKeysFile()
+	if err != nil && !isLost(err) {
+		return err
+	}
+	if f.hasOtherPassphrase(former, passphrase) {
+		return f.keysError(ErrOtherPassphrase)
 	}
 	var archive bytes.Buffer
 	if err := WriteArchive(&archive, passphrase, files); err != nil {
 		return err
 	}
-	former, _ := f.readKeysFile() // one that cannot be read is replaced too
 	if err := f.writeKeysCopy(keysCopy{sha256.Sum256(former), archive.Bytes()}); err != nil {
 		return err
 	}
 	return f.writeKeysFile(archive.Bytes())
+}
+
+// hasOtherPassphrase reports whether the backup has intact keys, and none that the passphrase opens. An archive with a damaged
+// header also looks encrypted with another secret, so the authenticated copy counts too.
+func (f Folder) hasOtherPassphrase(archive []byte, passphrase Secret) bool {
+	saved, _ := f.readKeysCopy() // a lost one has no archive
+	hasOther := false
+	for _, sealed := range [][]byte{archive, saved.archive} {
+		if checkSealed(bytes.NewReader(sealed), int64(len(sealed))) != nil {
+			continue
+		}
+		err := passphrase.Open(bytes.NewReader(sealed), func(io.Reader) error { return nil })
+		if err == nil {
+			return false
+		}
+		hasOther = hasOther || errors.Is(err, ErrSecret)
+	}
+	return hasOther
 }
 
 // HasKeys reports whether the backup in dir has an archive of keys.

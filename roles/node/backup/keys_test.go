@@ -10,9 +10,11 @@ import (
 	"statnet/test/testkit"
 )
 
+var paper = NewPassphrase()
+
 // saveKeys writes an archive of keys, and returns its path and content.
 func saveKeys(t *testing.T, f Folder) (file string, archive []byte) {
-	must.OK(t, f.WriteKeys(NewPassphrase(), []File{{Name: "key", Secret: NewKey()}}))
+	must.OK(t, f.WriteKeys(paper, []File{{Name: "key", Secret: NewKey()}}))
 	file = filepath.Join(f.Dir, keysFile)
 	return file, testkit.Read(t, file)
 }
@@ -99,4 +101,22 @@ func TestUnknownKeysAreReportedAndLeft(t *testing.T) {
 	must.Equal(t, testkit.Read(t, file), other)
 	_, archive := saveKeys(t, f)
 	requireKeys(t, f, false, archive)
+}
+
+func TestAnotherPassphraseReplacesNoIntactKeys(t *testing.T) {
+	for name, harm := range harms {
+		for _, harmed := range []string{keysFile, keysCopyFile} {
+			t.Run(name+" in "+harmed, func(t *testing.T) {
+				f := newFolder(t, "ward")
+				_, archive := saveKeys(t, f)
+				must.Is(t, f.WriteKeys(NewPassphrase(), nil), ErrOtherPassphrase)
+				harm(t, filepath.Join(f.Dir, harmed))
+				must.Is(t, f.WriteKeys(NewPassphrase(), nil), ErrOtherPassphrase)
+				requireKeys(t, f, harmed == keysFile, archive)
+
+				harm(t, filepath.Join(f.Dir, harmed))
+				saveKeys(t, f)
+			})
+		}
+	}
 }

@@ -1,0 +1,96 @@
+package up
+
+import (
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+
+	"statnet/chain"
+	"statnet/config"
+	"statnet/crypto/pki"
+	"statnet/internal/cli"
+	"statnet/internal/disk"
+	"statnet/roles/node"
+	"statnet/roles/node/backup"
+	"statnet/roles/node/nodeconfig"
+	"statnet/roles/node/provision"
+)
+
+// saveKeys replaces the archive of keys in the backup.
+func (w *ward) saveKeys(folder backup.Folder, passphrase backup.Secret) error {
+	dir, err := filepath.Abs(w.dir)
+	if err != nil {
+		return err
+	}
+	cluster := filepath.Join(dir, nodeconfig.ClusterDir)
+	paths := []string{filepath.Join(dir, originalFile), filepath.Join(cluster, provision.WardFile),
+		filepath.Join(cluster, provision.ClusterFile), filepath.Join(cluster, provision.GenesisFile)}
+	for _, local := range w.localNodes() {
+		if local.command == config.RoleGateway || !exists(w.folder(local.id)) { // the operator may delete a replaced node
+			continue
+		}
+		n, err := config.ReadNode(filepath.Join(cluster, local.id, provision.NodeFile))
+		if err != nil {
+			return fmt.Errorf("back up the keys of %s: %w", local.path, err)
+		}
+		if err := checkKeysOf(n); err != nil {
+			return err
+		}
+		paths = append(paths, keyFilesOf(n)...)
+	}
+	var files []backup.File
+	for _, path := range slices.DeleteFunc(paths, func(path string) bool { return !exists(path) }) {
+		name, err := filepath.Rel(dir, path)
+		if err != nil || !filepath.IsLocal(name) {
+			return fmt.Errorf("back up %s: it is not in the ward's folder", path)
+		}
+		files = append(files, backup.File{Name: name, Path: path})
+	}
+	return folder.WriteKeys(passphrase, files)
+}
+
+// keyFilesOf lists what a node may have of identity and configuration. It names each file, so that no other key that
+// lies in the node's folder reaches the backup.
+func keyFilesOf(n *config.Node) []string {
+	k := n.Keys
+	files := append([]string{n.File, n.Cluster, n.Genesis, k.Root, k.Certificate, k.TLSKeyFile, k.RecordKeyFile, k.CosignKeyFile,
+		filepath.Join(n.DataDir, node.RenewedFile), filepath.Join(n.DataDir, chain.InstanceFile)}, k.NextCosignKeyFiles...)
+	if !n.Issuer.On() {
+		return files
+	}
+	for _, role := range pki.Roles {
+		files = append(files, filepath.Join(n.Issuer.Dir, role+".pem"), filepath.Join(n.Issuer.Dir, role+".key"))
+	}
+	return append(files, filepath.Join(n.Dir, backup.KeyFile))
+}
+
+// checkKeysOf refuses the damaged or incomplete identity of a node, which would replace the intact one in the backup.
+func checkKeysOf(n *config.Node) error {
+	cluster, err := config.ReadCluster(n.Cluster)
+	if err != nil {
+		return err
+	}
+	err = node.CheckKeys(n, cluster)
+	if v, isListed := cluster.Verifier(n.ID); err == nil && isListed {
+		err = chain.CheckInstance(n.DataDir, [16]byte(v.Instance))
+	}
+	if err != nil {
+		return &cli.Error{Code: cli.Unavailable, What: "the keys are not saved in the backup, because those of " + n.Path() + " do not load", Cause: err.Error(), Err: err,
+			Next: "if it has left the roster, delete " + n.Dir + "; otherwise follow the remedy in its log: " + nodeconfig.ServiceOf(n).Log()}
+	}
+	return nil
+}
+
+// explainPassphrase adds the remedy to an error that means that the ward's copy of the passphrase has changed.
+func (w *ward) explainPassphrase(chosen string, err error) error {
+	file, up := filepath.Join(w.dir, passphraseFile), nodeconfig.UpCommand(w.dir)
+	damage, isDamage := errors.AsType[*disk.DamageError](err)
+	isUnreadable := isDamage && damage.File == file
+	if !isUnreadable && !errors.Is(err, backup.ErrOtherPassphrase) {
+		return err
+	}
+	return &cli.Error{Code: cli.Unavailable, What: "the keys are not saved in " + chosen + ", because " + file + " has changed", Cause: err.Error(), Err: err,
+		Next: "copy the passphrase from the paper into that file, and run " + up + " --backup-to " + cli.QuotePath(chosen) +
+			". If the paper is lost, delete the file and choose a new folder: " + up + " --backup-to NEW-DIR"}
+}
