@@ -16,11 +16,6 @@ names=(home gw-1 gw-2 dr-a dr-b new-home new-card)
 
 trap 'fail "line $LINENO: $BASH_COMMAND"' ERR
 officer='--officer-key /media/usb/dpo-1.key --yes'
-iso() { date -u -d "@$1" +%FT%TZ; }
-passphrase() { sed -n 's/^passphrase: //p' "$base/said"; }
-
-# plug_in NAME FOLDER PATH mounts a folder that outlasts the machines.
-plug_in() { inside "$1" sh -ec "mkdir -p -m 755 /homes/$2 $3; mount --bind /homes/$2 $3"; }
 
 # destroy NAME cuts a machine's power for good.
 destroy() {

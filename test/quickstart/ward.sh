@@ -1,4 +1,4 @@
-# What up.sh and restore.sh share. It starts the machines in $names, and installs $package on them. The ward's computer is $computer.
+# What the scripts about a ward share. It starts the machines in $names, and installs $package on them. The ward's computer is $computer.
 # shellcheck shell=bash disable=SC2154
 
 computer=home
@@ -16,6 +16,12 @@ machines "${names[@]}"
 # line SECTION N TEXT prints the line with that text in a block of the manual.
 line() { block "$1" "$2" | grep -- "$3"; }
 says() { grep -- "$1" "$base/said" || fail "want \"$1\" in:"$'\n'"$(cat "$base/said")"; }
+
+iso() { date -u -d "@$1" +%FT%TZ; }
+passphrase() { sed -n 's/^passphrase: //p' "$base/said"; }
+
+# plug_in NAME FOLDER PATH mounts a folder that outlasts the machines.
+plug_in() { inside "$1" sh -ec "mkdir -p -m 755 /homes/$2 $3; mount --bind /homes/$2 $3"; }
 
 # join_gateway NAME PATIENT… follows the manual, with a token that brings the patients. Their own patches get half an hour of history, which no command gives them.
 # With $with_ecg, dr-a may see their ECG.
