@@ -15,7 +15,8 @@
 //
 // A power cut loses at most the contents of the [Buffer], and never part of a transaction. Every
 // row carries a CRC-32C over its location and its bytes, so a damaged or displaced row yields an
-// [ErrDamaged] that names it, never a wrong number.
+// [ErrDamaged] that names it. No checksum covers the name of a bucket: an optional bucket with a damaged
+// name counts as absent, and reads then give other values without an error.
 //
 // Beats and segments are in Unix microseconds, and epochs in Unix seconds / 300. Ranges are half
 // open.
