@@ -34,7 +34,6 @@ has_notice() { inside home journalctl --output cat --unit push-service | grep "^
 
 # set_up_notices TOPIC follows the manual, and waits for the test notice.
 set_up_notices() {
-	on home "$(block 'Silent straps' 1 | head -n 1)" > /dev/null
 	on home "echo http://127.0.0.1:8099/$1 > nurses.url; echo http://127.0.0.1:8099/alive > alive.url; $(block 'Send notices to a telephone' 1)" > /dev/null
 	patience=120 await has_notice "$1"
 	cat "$base/said"
@@ -57,9 +56,9 @@ on home "$(block 'Start a ward' 2) --proofs=false" > /dev/null
 end=$((($(date +%s) - 200) / 300 * 300))
 window="--from $(iso $((end - 900))) --to $(iso $end)"
 join_gateway gw-1 p-0001 p-0002 p-0003
-on gw-1 "$(line 'When a machine dies' 1 'statnet backup')" > /dev/null
 await sums
 cp "$base/said" "$base/before"
+on home "$(block 'Silent straps' 1 | head -n 1)" > /dev/null
 set_up_notices before
 
 step "raft.db is damaged, and the other verifiers carry on"
@@ -75,6 +74,7 @@ await remedy
 on home "$(grep -o 'sudo statnet up --backup-to DIR' "$base/said" | sed 's|DIR|/mnt/nas|')" > "$base/said"
 says 'has the whole ledger'
 ward_passphrase=$(passphrase)
+on gw-1 "$(line 'When a machine dies' 1 'statnet backup')" > /dev/null
 await remedy
 tee "$base/remedy" < "$base/said"
 await on home "echo $ward_passphrase | $(command_of 1)"
@@ -83,7 +83,9 @@ on home "$(command_of 2); $(command_of 3)"
 on home "echo $ward_passphrase | $(command_of 4)" | tee "$base/said"
 says 'No record is lost' > /dev/null
 on home "sudo mv $ward.damaged/cluster/dr-a $ward/cluster"
+inside home test -e "$(sed 's/.*which are in //' "$base/remedy")/nurses.url"
 set_up_notices after
+inside home systemctl is-enabled --quiet statnet-ward-notify@op-1
 
 step "the ward works, and can be restored"
 await on home "sudo statnet status"
