@@ -61,6 +61,9 @@ func (g *Gateway) openLending() (own []config.Patch) {
 	}
 	l.withheld, l.isStarting, l.doubted = withheld, true, time.Now()
 	l.caughtUp, _ = g.Store.CaughtUp() // 0 is safe, and the jobs that write to the store report its damage
+	if g.WasLedgerReplaced {
+		g.formerSize.Store(l.caughtUp)
+	}
 	return own
 }
 

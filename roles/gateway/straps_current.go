@@ -31,6 +31,15 @@ func (c *currency) mayBeginLoans() bool { return c.caughtUp != 0 && !c.isStartin
 // isPolicyOf reports whether s has the policy of the ledger of some size.
 func isPolicyOf(s *fsm.State, size uint64) bool { return s.Policy().Leaf < size && size <= s.Size() }
 
+// isRefetching reports whether the copy of the ledger is still shorter than the damaged one that it has replaced.
+func (g *Gateway) isRefetching() bool {
+	former := g.formerSize.Load()
+	return former > 0 && g.ledgerSatisfies(func(s *fsm.State) bool { return s.Size() < former })
+}
+
+// mayRecord reports whether the policy gives a patient to this gateway, and is no older than one that the gateway has followed.
+func (g *Gateway) mayRecord(patient string) bool { return !g.isRefetching() && g.isAssigned(patient) }
+
 // setCaughtUp changes [currency.caughtUp]. The caller holds the lock. A failure to store it is only logged, because the former
 // value does not fit the policy that is on the card.
 func (g *Gateway) setCaughtUp(size uint64) {
@@ -40,6 +49,9 @@ func (g *Gateway) setCaughtUp(size uint64) {
 	}
 	if l.caughtUp = size; size == 0 {
 		l.doubted = time.Now()
+	}
+	if g.isRefetching() { // the next start must know the former size, too
+		return
 	}
 	if err := g.Store.SetCaughtUp(size); err != nil {
 		g.Config.Log.Warn("after a restart, no stock strap is recorded until the verifiers answer", "err", err)
@@ -56,6 +68,7 @@ func (g *Gateway) confirmPolicies(ctx context.Context) error {
 		g.Ledger.View(func(s *fsm.State) { size = s.Size() })
 		err := g.changeLending(ctx, func(l *lending) {
 			l.isStarting = false
+			g.formerSize.Store(0)
 			g.setCaughtUp(size)
 		})
 		if err != nil {

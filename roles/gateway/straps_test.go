@@ -312,6 +312,7 @@ const replaying = 80 * time.Second
 func TestNoStrapIsLentByAnOldPolicy(t *testing.T) {
 	for name, accident := range map[string]func(*strapGateway, oldCard){
 		"a deleted ledger":           func(g *strapGateway, _ oldCard) { g.loseLedger() },
+		"a damaged ledger":           func(g *strapGateway, _ oldCard) { g.loseLedger(); g.wasDamaged = true },
 		"an old ledger":              func(g *strapGateway, old oldCard) { g.rewindLedger(old.leaves) },
 		"a ledger that lost its end": func(g *strapGateway, _ oldCard) { g.rewindLedger(g.copy.size() - 6) },
 		"a restored card":            func(g *strapGateway, _ oldCard) { g.restoreCard() },
@@ -337,6 +338,48 @@ func TestNoStrapIsLentByAnOldPolicy(t *testing.T) {
 			})
 		})
 	}
+}
+
+// TestAReplacedCopyRecordsNoDischargedPatient leaves Anna's own patch in node.yaml, and puts it on Berta.
+func TestAReplacedCopyRecordsNoDischargedPatient(t *testing.T) {
+	onStrapWard(t, func(t *testing.T, w *strapWard, g *strapGateway) {
+		for n, id := range map[strap.Number]string{20: anna, 21: clara} {
+			own := stockEntry(n)
+			own.Patient, w.at[id] = id, g.id
+			g.entries = append(g.entries, own)
+			w.wear(n, id)
+		}
+		w.sign()
+		admitted := uint64(len(w.leaves()))
+		g.reload(g.entries...)
+		pass(settling)
+		g.expectRecorded(anna, clara)
+		delete(w.at, anna)
+		w.sign()
+		pass(settling)
+		w.wear(20, berta)
+
+		g.shutDown()
+		g.rewindLedger(admitted) // as far as the new copy gets before the verifiers stop
+		g.wasDamaged = true
+		g.isOffline.Store(true)
+		g.start()
+		for range 2 {
+			pass(10 * time.Minute)
+			g.expectRecorded()
+			g.cutPower()
+			g.start()
+		}
+		g.isOffline.Store(false)
+		pass(settling)
+		g.expectRecorded(clara)
+
+		g.isOffline.Store(true) // the damaged file is still there
+		g.cutPower()
+		g.start()
+		g.expectRecorded(clara)
+		g.checkNames()
+	})
 }
 
 func TestAnOldImageOfTheCardWaitsForTheVerifiers(t *testing.T) {
