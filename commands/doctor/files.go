@@ -24,7 +24,7 @@ func (d *Doctor) checkKeys() Line {
 	if line.Level != OK {
 		return line
 	}
-	if err := node.CheckKeys(d.Node, d.Cluster); err != nil {
+	if err := node.CheckKeys(d.Node); err != nil {
 		return Line{Fail, line.Check, oneLine(err), d.remedies().ForIdentity()}
 	}
 	return line

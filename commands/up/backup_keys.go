@@ -67,17 +67,9 @@ func keyFilesOf(n *config.Node) []string {
 
 // checkKeysOf refuses the damaged or incomplete identity of a node, which would replace the intact one in the backup.
 func checkKeysOf(n *config.Node) error {
-	cluster, err := config.ReadCluster(n.Cluster)
-	if err != nil {
-		return err
-	}
-	err = node.CheckKeys(n, cluster)
-	if v, isListed := cluster.Verifier(n.ID); err == nil && isListed {
-		err = chain.CheckInstance(n.DataDir, [16]byte(v.Instance))
-	}
-	if err != nil {
-		return &cli.Error{Code: cli.Unavailable, What: "the keys are not saved in the backup, because those of " + n.Path() + " do not load", Cause: err.Error(), Err: err,
-			Next: "if it has left the roster, delete " + n.Dir + "; otherwise follow the remedy in its log: " + nodeconfig.ServiceOf(n).Log()}
+	if err := node.CheckKeys(n); err != nil {
+		return &cli.Error{Code: cli.Unavailable, What: "the keys are not saved in the backup, because those of " + n.Path() + " are damaged", Cause: err.Error(), Err: err,
+			Next: nodeconfig.Sudo(nodeconfig.WardOf(n.Dir)) + "statnet doctor --config " + cli.QuotePath(n.File) + " prints the steps; if that node has left the roster, delete its folder"}
 	}
 	return nil
 }

@@ -17,6 +17,7 @@ import (
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/roles/node/backup"
+	"statnet/roles/node/nodeconfig"
 	"statnet/roles/node/provision"
 	"statnet/test/fsmtest"
 	"statnet/test/must"
@@ -209,17 +210,27 @@ func TestAChangedPassphraseKeepsTheKeysAndNamesBothWaysOn(t *testing.T) {
 }
 
 func TestADamagedIdentityReplacesNoneInTheBackup(t *testing.T) {
+	testkit.NeedLinux(t, "a ward")
 	w, nas := trialWard(t), t.TempDir()
+	if link := filepath.Join(w.dir, nodeconfig.OperatorLink); !exists(link) {
+		must.OK(t, os.Symlink(filepath.Join(nodeconfig.ClusterDir, "op-1"), link))
+	}
 	_, err := backUp(w, nas)
 	must.OK(t, err)
 	keys := testkit.Read(t, backup.FolderIn(nas), "keys.age")
-	for _, name := range []string{"v1/cosign.key", "s2/node.key", "op-1/issuer/gateway.key", "v3/data/instance-id"} {
+	for name, other := range map[string]string{
+		"v1/cosign.key": "v2/cosign.key", "v1/record.key": "v2/record.key", "s2/node.key": "s1/node.key", "s2/record.key": "s1/record.key",
+		"op-1/record.key": "s1/record.key", "op-1/issuer/gateway.key": "op-1/issuer/server.key", "v3/data/instance-id": "v2/data/instance-id",
+	} {
 		intact := testkit.Read(t, w.folder(name))
-		testkit.Write(t, w.folder(name), make([]byte, len(intact)))
-		said, err := backUp(w, nas)
-		must.OK(t, err)
-		must.Contains(t, said, "the keys are not saved", filepath.Base(name))
-		must.Equal(t, testkit.Read(t, backup.FolderIn(nas), "keys.age"), keys)
+		valid := testkit.Read(t, w.folder(other)) // as after one flipped bit
+		for _, damaged := range [][]byte{make([]byte, len(intact)), valid} {
+			testkit.Write(t, w.folder(name), damaged)
+			said, err := backUp(w, nas)
+			must.OK(t, err)
+			must.Contains(t, said, "the keys are not saved", filepath.Base(name))
+			must.Equal(t, testkit.Read(t, backup.FolderIn(nas), "keys.age"), keys)
+		}
 		testkit.Write(t, w.folder(name), intact)
 	}
 }

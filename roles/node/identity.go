@@ -1,13 +1,15 @@
 package node
 
 import (
+	"bytes"
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"io/fs"
 	"path/filepath"
-	"slices"
 	"time"
 
+	"statnet/chain"
 	"statnet/config"
 	"statnet/crypto/pki"
 	"statnet/internal/cli"
@@ -16,25 +18,69 @@ import (
 )
 
 // CheckKeys loads a node's secret keys and certificates as a start does, but accepts them at any date.
-func CheckKeys(cfg *config.Node, cluster *config.Cluster) error {
-	secrets := append([]string{cfg.Keys.RecordKeyFile, cfg.Keys.CosignKeyFile}, cfg.Keys.NextCosignKeyFiles...)
-	if cfg.Issuer.On() {
-		for _, role := range pki.Roles {
-			if file := filepath.Join(cfg.Issuer.Dir, role+".key"); exists(file) {
-				secrets = append(secrets, file)
-			}
-		}
+func CheckKeys(cfg *config.Node) error {
+	cluster, err := config.ReadCluster(cfg.Cluster)
+	if err != nil {
+		return err
 	}
-	for _, file := range slices.DeleteFunc(secrets, func(file string) bool { return file == "" }) {
+	n := &Node{Config: cfg, Cluster: cluster}
+	switch err := n.openIdentity(pki.LoadEvenIfExpired); {
+	case errors.Is(err, pki.ErrNotYetValid): // its cause hides all others
+		return nil
+	case err != nil:
+		return err
+	}
+	return errors.Join(n.checkRecordKey(), n.checkVerifier(), n.checkIssuerKeys())
+}
+
+// checkRecordKey compares the key with cluster.yaml, if that lists the node for good. A damaged Ed25519 key is usually another valid one.
+func (n *Node) checkRecordKey() error {
+	listed, _ := n.Cluster.RecordKey(n.Config.Path())
+	isWardIssuer := n.Config.Issuer.On() && nodeconfig.WardOf(n.Config.Dir) != ""
+	keepsItsKey := n.Config.Role == config.RoleVerifier || n.Config.Role == config.RoleServer || isWardIssuer
+	if listed == nil || !keepsItsKey {
+		return nil
+	}
+	return n.CheckListed()
+}
+
+// checkVerifier checks the cosigning keys, and the id of the data directory.
+func (n *Node) checkVerifier() error {
+	if n.Config.Role != config.RoleVerifier {
+		return nil
+	}
+	keys := n.Config.Keys
+	for _, file := range keys.NextCosignKeyFiles {
 		if _, err := pki.LoadKey(file); err != nil {
 			return err
 		}
 	}
-	err := (&Node{Config: cfg, Cluster: cluster}).openIdentity(pki.LoadEvenIfExpired)
-	if errors.Is(err, pki.ErrNotYetValid) {
+	first, err := pki.LoadRecordKey(keys.CosignKeyFile, n.Config.Path())
+	if err != nil {
+		return err
+	}
+	v, isListed := n.Cluster.Verifier(n.Config.ID)
+	if !isListed {
 		return nil
 	}
-	return err
+	if !bytes.Equal(v.CosignKey, first.Public()) {
+		return fmt.Errorf("%s is not the cosign key that cluster.yaml lists for %s", keys.CosignKeyFile, n.Config.Path())
+	}
+	return chain.CheckInstance(n.Config.DataDir, [16]byte(v.Instance))
+}
+
+// checkIssuerKeys accepts an authority that has expired, and one whose key the operator has deleted.
+func (n *Node) checkIssuerKeys() error {
+	if !n.Config.Issuer.On() {
+		return nil
+	}
+	for _, role := range pki.Roles {
+		_, err := pki.LoadIssuer(n.Config.Issuer.Dir, role, n.Credentials)
+		if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, pki.ErrUntrusted) {
+			return err
+		}
+	}
+	return nil
 }
 
 // credentialsLoader is the type of [pki.LoadCredentialsAt].

@@ -49,7 +49,7 @@ func (r Remedies) forCopy(file string) string {
 		return "keep it and " + evidenceDirOf(r.Node) + ", because this node has seen two ledgers, and call the operators of the verifiers. " +
 			"Once they have found the cause, move both away and start it again"
 	}
-	return "start it again, and it fetches this copy from the verifiers" + orRemove(file)
+	return "start it again: the service or command that uses this copy then fetches it from the verifiers" + orRemove(file)
 }
 
 // orRemove continues a remedy for damage that only doctor finds, because a start checks only the newest pages of a large file.
@@ -76,13 +76,15 @@ func (r Remedies) ForLostVerifier() string {
 		return meanwhile + "Keep " + r.Node.DataDir + " as evidence, and " + r.replacement()
 	}
 	makeBackup := nodeconfig.UpWith(ward, "--backup-to DIR") + ", with another disk or a NAS at DIR"
+	// A verifier that cannot open its ledger does not know the present roster.
+	otherwise := ". Only if step 1 says that a verifier runs on a machine of its own, " + r.replacement()
 	switch dir, err := nodeconfig.BackupDirOf(ward); {
 	case err != nil: // each service of a ward can read only its own folder
-		return meanwhile + "Restore this computer from the backup that statnet status names as DIR; if there is none, first run " + makeBackup + ". Then: " + restoreSteps(ward, "DIR")
+		return meanwhile + "If the ward has no backup, first run " + makeBackup + ". Restore this computer from its backup in DIR: " + restoreSteps(ward, "DIR") + otherwise
 	case dir == "":
-		return meanwhile + "Make a backup: " + makeBackup + ". Then restore this computer from it: " + restoreSteps(ward, "DIR")
+		return meanwhile + "Make a backup: " + makeBackup + ". Then restore this computer from it: " + restoreSteps(ward, "DIR") + otherwise
 	default:
-		return meanwhile + "Restore this computer from its backup: " + restoreSteps(ward, cli.QuotePath(dir))
+		return meanwhile + "Restore this computer from its backup: " + restoreSteps(ward, cli.QuotePath(dir)) + otherwise
 	}
 }
 
@@ -98,13 +100,22 @@ func (r Remedies) ForIdentity() string {
 
 // fromEarlierBackup returns the remedy for a loss that a new backup would have too.
 func (r Remedies) fromEarlierBackup() string {
-	if ward := r.restorableWard(); ward != "" {
-		return "restore this computer from the backup that statnet status names as DIR: " + restoreSteps(ward, "DIR") + ". Without a backup, " + r.replacement()
-	}
-	if r.Node.Role == config.RoleVerifier {
+	ward := r.restorableWard()
+	if ward == "" && r.Node.Role == config.RoleVerifier {
 		return r.replacement()
 	}
-	return "stop the node and restore its backup file: sudo statnet restore FILE. Without one, " + r.replacement()
+	if ward == "" {
+		return "stop the node, move only that node.yaml away, and run statnet restore FILE with the node's backup file, which keeps its data; a service needs sudo. Without such a file, " + r.replacement()
+	}
+	otherwise := ". If step 1 fails, " + r.replacement()
+	switch dir, err := nodeconfig.BackupDirOf(ward); {
+	case err != nil:
+		return "restore this computer from its backup in DIR: " + restoreSteps(ward, "DIR") + otherwise
+	case dir == "":
+		return r.replacement()
+	default:
+		return "restore this computer from its backup: " + restoreSteps(ward, cli.QuotePath(dir)) + otherwise
+	}
 }
 
 // replacement says how another node takes this one's place.
@@ -112,9 +123,9 @@ func (r Remedies) replacement() string {
 	create := "on the operator's machine: sudo statnet token create --role " + r.Node.Role
 	switch {
 	case r.Node.Role == config.RoleOperator:
-		return "see docs/cluster.md"
+		return "another operator must remove this one from the roster; a cluster without one must be created anew"
 	case r.Node.Role == config.RoleGateway, r.Node.Role == config.RoleQuerier:
-		return "enrol it again; " + create + " --id " + r.Node.ID
+		return "move " + r.Node.Dir + " and its data away, and enrol it again; " + create + " --id " + r.Node.ID
 	case nodeconfig.WardOf(r.Node.Dir) != "": // up starts no node that has joined later
 		return "replace it by a " + r.Node.Role + " on another machine; " + create + " --id NEW --replaces " + r.Node.ID + " --host HOST"
 	}

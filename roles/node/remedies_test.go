@@ -71,11 +71,11 @@ func TestALostVerifierOfAWardReturnsByARestore(t *testing.T) {
 		remedy := c.ForDamage(filepath.Join(c.Node.DataDir, name))
 		inOrder(t, remedy, append([]string{"carry on meanwhile"}, steps("/mnt/nas", ".damaged-2")...)...)
 		must.Lacks(t, remedy, "--backup-to")
-		must.Lacks(t, remedy, "token create")
+		inOrder(t, remedy, "notices and the desk", "runs on a machine of its own", "token create") // as a roster that is not known here may have it
 	}
 
 	must.OK(t, os.Remove(c.operator)) // which a verifier's service cannot read
-	inOrder(t, c.ForLostVerifier(), append([]string{"if there is none, first run statnet up --backup-to DIR"}, steps("DIR", ".damaged-2")...)...)
+	inOrder(t, c.ForLostVerifier(), append([]string{"has no backup, first run statnet up --backup-to DIR"}, steps("DIR", ".damaged-2")...)...)
 }
 
 func TestNoRestoreIsAdvisedThatWouldBeRefused(t *testing.T) {
@@ -91,14 +91,14 @@ func TestNoRestoreIsAdvisedThatWouldBeRefused(t *testing.T) {
 func TestANodeWithADamagedKeyNamesItsBackup(t *testing.T) {
 	t.Parallel()
 	f := read(t, write(t, provision.Spec{BasePort: 1}), "gw-1")
-	must.OK(t, node.CheckKeys(f.Node, f.Cluster))
+	must.OK(t, node.CheckKeys(f.Node))
 	for _, file := range []string{f.Node.Keys.RecordKeyFile, f.Node.Keys.TLSKeyFile, f.Node.Keys.Root} {
 		intact := testkit.Read(t, file)
 		testkit.Write(t, file, make([]byte, len(intact)))
 		_, err := f.Open(t, nil)
 		must.Equal(t, cli.CodeOf(err), cli.Usage)
-		must.Contains(t, nextOf(t, err), "statnet restore FILE")
-		must.Contains(t, node.CheckKeys(f.Node, f.Cluster).Error(), file)
+		must.Contains(t, nextOf(t, err), "move only that node.yaml away", "statnet restore FILE")
+		must.Contains(t, node.CheckKeys(f.Node).Error(), file)
 		testkit.Write(t, file, intact)
 	}
 }

@@ -90,5 +90,5 @@ func withPrefix(detail map[string]string, prefix string) map[string]string {
 // VerifierWarning says that a ward's computer cannot be restored once a verifier with a new id has joined.
 func VerifierWarning(id string) string {
 	return "once " + id + " has joined, NO BACKUP RESTORES THE WARD'S COMPUTER, and statnet up does not start " + id + ". " +
-		"To repair a verifier on that computer, restore the computer instead: statnet doctor with that verifier's --config prints the steps"
+		"If all verifiers still run on that computer, repair one by a restore instead: statnet doctor with that verifier's --config prints the steps"
 }
