@@ -19,6 +19,9 @@ func H10Link(t *testing.T, begin time.Time, length time.Duration, heart synth.Co
 	heart.RateMilliHz = rate * 1000
 	signal, err := synth.New(heart)
 	must.OK(t, err)
+	for range 37 * heart.Seed { // so that links begin at any phase of a heartbeat
+		signal.Next()
+	}
 	frames := []ble.Frame{{Kind: ble.KindUp, MTU: 232, Battery: 100}}
 	for n := int64(perFrame); time.Duration(n)*time.Second/rate <= length; n += perFrame {
 		at := time.Duration(n) * time.Second / rate
