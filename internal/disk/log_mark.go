@@ -26,17 +26,9 @@ func SuspectLog(path string) error { return writeMark(path, suspectMark) }
 // RemoveLog removes a [Log] that is not open, with its mark. A missing file is no error.
 func RemoveLog(path string) error { return errors.Join(removeIfExists(path), removeMark(path)) }
 
-const asideSuffix = ".damaged"
-
-// HasLogAside reports whether the file that [SetLogAside] has made of path still exists.
-func HasLogAside(path string) bool {
-	_, err := os.Lstat(path + asideSuffix)
-	return err == nil
-}
-
 // SetLogAside renames a damaged [Log] that is not open, and returns its new path. It replaces the one that was set aside before.
 func SetLogAside(path string) (string, error) {
-	aside := path + asideSuffix
+	aside := path + ".damaged"
 	if err := os.Rename(path, aside); err != nil {
 		return "", err
 	}

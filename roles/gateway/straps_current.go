@@ -31,7 +31,7 @@ func (c *currency) mayBeginLoans() bool { return c.caughtUp != 0 && !c.isStartin
 // isPolicyOf reports whether s has the policy of the ledger of some size.
 func isPolicyOf(s *fsm.State, size uint64) bool { return s.Policy().Leaf < size && size <= s.Size() }
 
-// isRefetching reports whether the copy of the ledger is still shorter than the damaged one that it has replaced.
+// isRefetching reports whether the copy of the ledger is shorter than it has been, as after a damaged one was replaced.
 func (g *Gateway) isRefetching() bool {
 	former := g.formerSize.Load()
 	return former > 0 && g.ledgerSatisfies(func(s *fsm.State) bool { return s.Size() < former })

@@ -312,7 +312,6 @@ const replaying = 80 * time.Second
 func TestNoStrapIsLentByAnOldPolicy(t *testing.T) {
 	for name, accident := range map[string]func(*strapGateway, oldCard){
 		"a deleted ledger":           func(g *strapGateway, _ oldCard) { g.loseLedger() },
-		"a damaged ledger":           func(g *strapGateway, _ oldCard) { g.loseLedger(); g.wasDamaged = true },
 		"an old ledger":              func(g *strapGateway, old oldCard) { g.rewindLedger(old.leaves) },
 		"a ledger that lost its end": func(g *strapGateway, _ oldCard) { g.rewindLedger(g.copy.size() - 6) },
 		"a restored card":            func(g *strapGateway, _ oldCard) { g.restoreCard() },
@@ -361,7 +360,6 @@ func TestAReplacedCopyRecordsNoDischargedPatient(t *testing.T) {
 
 		g.shutDown()
 		g.rewindLedger(admitted) // as far as the new copy gets before the verifiers stop
-		g.wasDamaged = true
 		g.isOffline.Store(true)
 		g.start()
 		for range 2 {
@@ -374,7 +372,7 @@ func TestAReplacedCopyRecordsNoDischargedPatient(t *testing.T) {
 		pass(settling)
 		g.expectRecorded(clara)
 
-		g.isOffline.Store(true) // the damaged file is still there
+		g.isOffline.Store(true)
 		g.cutPower()
 		g.start()
 		g.expectRecorded(clara)

@@ -61,8 +61,6 @@ type strapGateway struct {
 	logs     *testkit.Log
 	stop     func() error
 
-	wasDamaged bool // its copy of the ledger
-
 	isOffline atomic.Bool
 	report    atomic.Pointer[health.PatchReport] // the last that has reached the operator
 }
@@ -162,7 +160,7 @@ func (g *strapGateway) start() {
 	cfg := Config{ID: g.id, Cluster: w.ledger.Cluster, Genesis: w.leaves()[0], Patches: g.entries, Radio: config.Radio{Profiles: g.profiles}, KeepBeats: store.MinKeep,
 		Clock: clockOf(w.now), Log: g.logs.Logger(), Live: own.cluster}
 	cfg.Clock.Synced = func() bool { return true }
-	g.Gateway, err = New(cfg, Parts{Store: st, Buffer: store.NewBuffer(st, time.Minute), Ledger: own, CatchUp: own.catchUp, Progress: own.progress, WasLedgerReplaced: g.wasDamaged,
+	g.Gateway, err = New(cfg, Parts{Store: st, Buffer: store.NewBuffer(st, time.Minute), Ledger: own, CatchUp: own.catchUp, Progress: own.progress,
 		Link: strapLink{&link{}, g}, Keys: &testKeys{}, Signer: fsmtest.Signer("gateway/" + g.id), Verifiers: func() []Verifier { return nil },
 		Depository: g.folder, DepositKey: func() (backup.Secret, error) { return g.folder.key, nil },
 		StartRadio: func(o ble.Order) intake.Radio { r := &wardRadio{w: w}; r.Update(o); return r }})

@@ -99,7 +99,7 @@ func openJoining(ctx context.Context, cfg *config.Node, cluster *config.Cluster,
 	}
 	var missing *NotListedError
 	if errors.As(err, &missing) && cfg.Role == config.RoleServer && missing.Has != nil {
-		return nil, errors.Join(err, n.Close()) // no ROSTER changes a server's key: a replacement has a new id
+		return nil, errors.Join(n.IdentityError(cli.Usage, err), n.Close()) // no ROSTER changes a server's key: a replacement has a new id
 	}
 	if missing == nil || missing.Has != nil {
 		j.limit = min(cmp.Or(j.limit, listedWait), listedWait)
@@ -333,6 +333,9 @@ func (n *Node) keepLonger(kept *view, f *chain.Follower) {
 func (n *Node) Entry() *record.GenesisVerifier { return n.entry }
 
 func (n *Node) notEnrolled(why error) error {
+	if n.checkRecordKey() != nil {
+		return n.IdentityError(cli.NotAuthorised, why)
+	}
 	return &cli.Error{Code: cli.NotAuthorised, What: "not enrolled: " + n.Config.Path(), Cause: why.Error(), Err: why,
 		Next: ApprovalHint(n.Config.Role) + ": sudo statnet roster approve " + n.Config.ID + " --yes"}
 }

@@ -35,10 +35,12 @@ func CheckKeys(cfg *config.Node) error {
 
 // checkRecordKey compares the key with cluster.yaml, if that lists the node for good. A damaged Ed25519 key is usually another valid one.
 func (n *Node) checkRecordKey() error {
-	listed, _ := n.Cluster.RecordKey(n.Config.Path())
-	isWardIssuer := n.Config.Issuer.On() && nodeconfig.WardOf(n.Config.Dir) != ""
-	keepsItsKey := n.Config.Role == config.RoleVerifier || n.Config.Role == config.RoleServer || isWardIssuer
-	if listed == nil || !keepsItsKey {
+	isInKeysArchive := n.Config.Role == config.RoleVerifier || n.Config.Issuer.On()
+	keepsItsKey := n.Config.Role == config.RoleServer || isInKeysArchive && nodeconfig.WardOf(n.Config.Dir) != ""
+	if !keepsItsKey {
+		return nil
+	}
+	if _, isListed := n.Cluster.RecordKey(n.Config.Path()); !isListed {
 		return nil
 	}
 	return n.CheckListed()
@@ -132,5 +134,10 @@ func (n *Node) explainKeys(err error) error {
 	if !errors.As(err, new(pki.ContentError)) {
 		return err
 	}
-	return &cli.Error{Code: cli.Usage, What: "start " + n.Config.Path(), Cause: err.Error(), Err: err, Next: n.Remedies().ForIdentity()}
+	return n.IdentityError(cli.Usage, err)
+}
+
+// IdentityError returns the error of a node that cannot start with one of its keys or certificates.
+func (n *Node) IdentityError(code cli.Code, err error) error {
+	return &cli.Error{Code: code, What: "start " + n.Config.Path(), Cause: err.Error(), Err: err, Next: n.Remedies().ForIdentity()}
 }

@@ -107,7 +107,7 @@ func (r Remedies) fromEarlierBackup() string {
 	if ward == "" {
 		return "stop the node, move only that node.yaml away, and run statnet restore FILE with the node's backup file, which keeps its data; a service needs sudo. Without such a file, " + r.replacement()
 	}
-	otherwise := ". If step 1 fails, " + r.replacement()
+	otherwise := ". Only if no backup can restore this computer, " + r.replacement()
 	switch dir, err := nodeconfig.BackupDirOf(ward); {
 	case err != nil:
 		return "restore this computer from its backup in DIR: " + restoreSteps(ward, "DIR") + otherwise

@@ -19,6 +19,7 @@ import (
 	"statnet/chain/samples"
 	"statnet/config"
 	"statnet/crypto/pki"
+	"statnet/internal/cli"
 	"statnet/internal/disk"
 	"statnet/roles/node"
 	"statnet/roles/node/contributor"
@@ -167,6 +168,9 @@ func ledgerLimits(l config.Limits) consensus.Limits {
 // node would accept signatures by another.
 func loadCosignKey(n *node.Node) (ed25519.PrivateKey, error) {
 	key, err := loadKey(n.Config.Keys.CosignKeyFile)
+	if errors.As(err, new(pki.ContentError)) {
+		return nil, n.IdentityError(cli.Unexpected, err)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -177,7 +181,7 @@ func loadCosignKey(n *node.Node) (ed25519.PrivateKey, error) {
 		listed = v.CosignKey
 	}
 	if string(listed) != string(key.Public().(ed25519.PublicKey)) {
-		return nil, fmt.Errorf("%s is not the cosign key that the roster lists for %s", n.Config.Keys.CosignKeyFile, n.Config.Path())
+		return nil, n.IdentityError(cli.Unexpected, fmt.Errorf("%s is not the cosign key that the roster lists for %s", n.Config.Keys.CosignKeyFile, n.Config.Path()))
 	}
 	return key, nil
 }

@@ -41,9 +41,6 @@ type Child struct {
 	added sync.Map // patch indices that updates have named
 }
 
-// ErrSilent means that the child sent nothing for three seconds.
-var ErrSilent = errors.New("no frame for 3 s")
-
 // Run starts the child and delivers its frames to out, whose buffer is the queue. It never
 // blocks on out; it drops frames instead and reports them with an overflow frame. Run returns
 // once the child has ended, with nil if ctx is done and an [*EndError] otherwise. It reads the

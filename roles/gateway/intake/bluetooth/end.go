@@ -1,10 +1,14 @@
 package bluetooth
 
 import (
+	"errors"
 	"fmt"
 
 	"statnet/ecg/ble"
 )
+
+// ErrSilent means that the child sent nothing for three seconds.
+var ErrSilent = errors.New("no frame for 3 s")
 
 // EndError describes how a child ended unexpectedly.
 type EndError struct {
