@@ -34,9 +34,10 @@ func TestAnUnlistedNode(t *testing.T) {
 		patience time.Duration
 		code     cli.Code
 		says     string
+		next     string
 	}{
-		{"op-1", time.Nanosecond, cli.NotAuthorised, "not enrolled: operator/op-1"},
-		{"s1", 0, cli.Unexpected, "is not the record key that cluster.yaml lists"},
+		{"op-1", time.Nanosecond, cli.NotAuthorised, "not enrolled: operator/op-1", "roster approve op-1 "},
+		{"s1", 0, cli.Usage, "is not the record key that cluster.yaml lists", "statnet restore FILE"},
 	} {
 		t.Run(tt.id, func(t *testing.T) {
 			f := read(t, w, tt.id)
@@ -49,10 +50,7 @@ func TestAnUnlistedNode(t *testing.T) {
 				t.Errorf("Open = %v, want a NotListedError with the key", err)
 			}
 			_, err = f.Enrolled(t.Context(), tt.patience)
-			var e *cli.Error
-			if errors.As(err, &e) && !strings.Contains(e.Next, "roster approve op-1 ") {
-				t.Errorf("next = %q, want the operator's command", e.Next)
-			}
+			must.Contains(t, nextOf(t, err), tt.next)
 			if cli.CodeOf(err) != tt.code || !strings.Contains(fmt.Sprint(err), tt.says) {
 				t.Errorf("OpenEnrolled = %v (exit %d), want exit %d and %q", err, cli.CodeOf(err), tt.code, tt.says)
 			}

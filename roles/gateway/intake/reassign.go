@@ -84,7 +84,7 @@ func (s *supervisor) supervise(ctx context.Context) error {
 }
 
 func (s *supervisor) logWaiting(p patch) {
-	s.log.Warn("patch waits: the policy does not give its patient to this gateway", "patch", p.ID)
+	s.log.Warn("patch waits: no current policy gives its patient to this gateway, as far as it has read the ledger", "patch", p.ID)
 }
 
 func (s *supervisor) startSource(ctx context.Context, p patch) {
