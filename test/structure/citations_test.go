@@ -99,7 +99,7 @@ func (x *repositoryIndex) isStale(dir, span string) bool {
 	if top, _, nested := strings.Cut(span, "/"); nested {
 		pkg, _, qualified := strings.Cut(span, ".")
 		// Only a folder counts, because make build leaves the file statnet.
-		return exists(top+"/") && !(m != nil && qualified && exists(pkg) && x.names[m[1]])
+		return exists(top+"/*") && !(m != nil && qualified && exists(pkg) && x.names[m[1]])
 	}
 	if m == nil || x.names[m[1]] {
 		return false
