@@ -60,7 +60,7 @@ func (g *Gateway) openLending() (own []config.Patch) {
 		withheld[patient] = withheldBehind
 	}
 	l.withheld, l.isStarting, l.doubted = withheld, true, time.Now()
-	l.caughtUp, _ = g.Store.CaughtUp() // 0 is safe, and the jobs that write to the store report its damage
+	l.caughtUp, _ = g.Store.CaughtUp() // 0 withholds every loan, and the jobs that write to the store report its damage
 	g.formerSize.Store(l.caughtUp)
 	if g.isRefetching() {
 		g.Config.Log.Warn("no patch is recorded until the verifiers have supplied what the copy of the ledger has lost", "records", l.caughtUp)

@@ -123,7 +123,7 @@ func (r Remedies) replacement() string {
 	create := "on the operator's machine: sudo statnet token create --role " + r.Node.Role
 	switch {
 	case r.Node.Role == config.RoleOperator:
-		return "another operator must remove this one from the roster; a cluster without one must be created anew"
+		return "another operator must remove this one from the roster; if there is none, create a new cluster"
 	case r.Node.Role == config.RoleGateway, r.Node.Role == config.RoleQuerier:
 		return "move " + r.Node.Dir + " and its data away, and enrol it again; " + create + " --id " + r.Node.ID
 	case nodeconfig.WardOf(r.Node.Dir) != "": // up starts no node that has joined later

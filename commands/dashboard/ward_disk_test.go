@@ -1,0 +1,18 @@
+package dashboard
+
+import (
+	"fmt"
+	"testing"
+
+	"statnet/roles/node/health"
+	"statnet/test/must"
+	"statnet/wire"
+)
+
+func TestWardNamesAFillingDisk(t *testing.T) {
+	for _, low := range []string{"", "3000 MiB free"} {
+		var p wardPage
+		p.addServices(&health.Cluster{Nodes: []health.Node{{Path: "verifier/v1", Role: "verifier", Health: "ok", Detail: map[string]string{wire.DiskLow: low}}}})
+		must.ContainsIf(t, fmt.Sprint(p.Needs), "The disk of v1 is filling up", low != "")
+	}
+}
