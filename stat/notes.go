@@ -2,6 +2,17 @@ package stat
 
 import "fmt"
 
+// Understated says what a variance or standard deviation is worth if many beats were rejected.
+const Understated = "the variance and standard deviation leave out irregular and disturbed beats, and probably understate the variability"
+
+// Caution returns [Understated] for a statistic, with the query that is not misled by rejected beats.
+func Caution(s Statistic) string {
+	if s == Arrhythmia {
+		return Understated
+	}
+	return Understated + "; --stat arrhythmia judges the rhythm, if the policy grants it"
+}
+
 // note adds the caveats that a reader of r needs.
 func (c computation) note(r *Result) {
 	s := c.s
@@ -14,7 +25,12 @@ func (c computation) note(r *Result) {
 	if 10*s.REJ > s.N+s.REJ && s.N > 0 {
 		// SDNN and RMSSD are not robust: in atrial fibrillation the 20 % rule
 		// drops 37 to 62 % of the beats.
-		add("%s %% of the beats were rejected: read variability with care", times(fraction(s.REJ, s.N+s.REJ), 100, 1).FloatString(1))
+		advice := "read variability with care"
+		switch c.spec.Statistic {
+		case Variance, StdDev, Summary, Arrhythmia, Series:
+			advice = Caution(c.spec.Statistic)
+		}
+		add("%s %% of the beats were rejected: %s", times(fraction(s.REJ, s.N+s.REJ), 100, 1).FloatString(1), advice)
 	}
 	if c.spec.Signal == HR {
 		switch c.spec.Statistic {

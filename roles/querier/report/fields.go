@@ -21,6 +21,7 @@ type field struct {
 	recordedTime string       // per patient; set if the value depends on it
 	bound        string       // "at least" or "at most": rejected beats may lie beyond
 	note         string       // the share of rejected beats, if it is large
+	caution      string       // what those beats do to a variance or standard deviation
 	bin          bool         // a bin of the histogram
 	hour         *hour        // nil for a number about the whole window
 }
@@ -57,6 +58,10 @@ var (
 	robustToRejects = map[string]bool{"heart_rate": true, "rejected_share": true, "count": true, "irregular_burden": true, "analysable_seconds": true,
 		"pauses_over_3s": true, "fast_share": true, "slow_share": true}
 
+	// isDispersion holds the variances and standard deviations, which a reader could take for a test of the rhythm.
+	isDispersion = map[string]bool{"variance": true, "stddev": true, "sdnn": true, "pooled_stddev": true,
+		"instantaneous_variance": true, "instantaneous_stddev": true}
+
 	// hasComponents holds the numbers that are split into within-patient and between-patient
 	// components.
 	hasComponents = map[string]bool{"variance": true, "instantaneous_variance": true, "stddev": true}
@@ -91,6 +96,9 @@ func (f field) remark() string {
 	words := []string{f.note}
 	if f.recordedTime != "" {
 		words = []string{"in " + f.recordedTime, f.note}
+	}
+	if f.caution != "" {
+		return strings.Join(words, ", ") + ". " + f.caution
 	}
 	return strings.TrimSuffix(strings.Join(words, ", "), ", ")
 }
@@ -177,6 +185,19 @@ func (l *fieldList) qualify(f *field) {
 	if !robustToRejects[f.label] && f.name != displayNames["heart_rate"] {
 		f.note = describeRejected(l.Output)
 	}
+	if known && f.note != "" && isDispersion[f.label] {
+		f.caution = joinSentences(stat.Caution(l.Statistic))
+	}
+}
+
+// cautionOf returns the caution of a result's variances and standard deviations, or "" if they need none.
+func cautionOf(fields []field) string {
+	for _, f := range fields {
+		if f.caution != "" {
+			return f.caution
+		}
+	}
+	return ""
 }
 
 // describeRejected returns a note on the share of rejected beats, or "" if it is small.

@@ -26,7 +26,8 @@ type Page struct {
 	Badge    Badge           `json:"Badge"`
 	Finding  *Finding        `json:"Finding"` // nil if the statistic screens for nothing
 	Figures  []Figure        `json:"Figures"`
-	Warnings []Message       `json:"Warnings"` // what is missing
+	Caution  string          `json:"Caution,omitempty"` // directly below the figures
+	Warnings []Message       `json:"Warnings"`          // what is missing
 	Profile  *Profile        `json:"Profile"`
 	Table    Table           `json:"Table"`
 	Charts   []template.HTML `json:"Charts"`

@@ -31,7 +31,7 @@ func (in Input) Page() Page {
 		Profile: profileOf(hoursOf(o)), Table: tableOf(o, fields), Charts: chartsOf(o),
 		Origin: in.provenance(), Foot: "statnet, " + time.Now().Format("2 Jan 2006"),
 	}
-	r.Figures = figuresOf(o, fields, r.Profile)
+	r.Figures, r.Caution = figuresOf(o, fields, r.Profile), cautionOf(fields)
 	if s := o.Partial; s != nil {
 		r.Partial = &Message{Title: s.Title, Text: s.Text}
 	}

@@ -52,10 +52,21 @@ func addCaveats(o Output, r *cli.Rows, format cli.Format) {
 		l.AddRows(r, format)
 	}
 	for _, n := range o.Notes {
-		if o.Omitted == nil || !strings.HasPrefix(n, omittedNote) { // that one stands above the table
+		switch {
+		case o.Omitted != nil && strings.HasPrefix(n, omittedNote): // it stands above the table
+		case format == cli.Table && isSaidInTable(o, n):
+		default:
 			r.Add("note", n)
 		}
 	}
+}
+
+// isSaidInTable reports whether the terminal's finding or figures already say what a note says.
+func isSaidInTable(o Output, note string) bool {
+	if note == stat.Hint {
+		return o.Finding != nil
+	}
+	return strings.Contains(note, stat.Understated) && cautionOf(fieldsOf(o)) != ""
 }
 
 // closingRows returns the query's id and its duration.

@@ -95,7 +95,7 @@ func describeFaultModel(model string) string {
 
 // valueRows returns the numbers of a result, ordered and rounded as on the page.
 func valueRows(o Output) (out [][]string) {
-	fields := fieldsOf(o)
+	fields, isCautioned := fieldsOf(o), false
 	for _, f := range fields {
 		text, unit := f.text()
 		if f.bin || f.hour != nil || text == absent && o.Value.Object != nil { // drawn below, or suppressed
@@ -113,6 +113,9 @@ func valueRows(o Output) (out [][]string) {
 			text += ", " + f.note
 		}
 		out = append(out, []string{name, text})
+		if f.caution != "" && !isCautioned {
+			out, isCautioned = append(out, []string{"", f.caution}), true
+		}
 	}
 	out = slices.Concat(out, histogramRows(fields), hourRows(o))
 	if rejected := describeRejected(o); rejected != "" && o.Statistic == stat.Profile { // cells count accepted beats only

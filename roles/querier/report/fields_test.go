@@ -1,0 +1,65 @@
+package report
+
+import (
+	"strings"
+	"testing"
+
+	"statnet/internal/cli"
+	"statnet/stat"
+	"statnet/test/must"
+)
+
+// withRejected returns a result of which the given share of the beats, in per cent, was rejected.
+func withRejected(t *testing.T, spec stat.Spec, percent uint64) Input {
+	t.Helper()
+	in := inputOf(t, spec)
+	o := &in.Output
+	o.Beats.Count, o.Coverage.RejectedBeats.Count = 100*(100-percent), 100*percent
+	if percent > 10 {
+		o.Notes = append(o.Notes, "beats were rejected: "+stat.Caution(spec.Statistic))
+	}
+	o.AddFinding()
+	return in
+}
+
+func oneLine(text string) string { return strings.Join(strings.Fields(text), " ") }
+
+// TestAVarianceSaysThatItUnderstates checks every form of a result, on both sides of the threshold.
+func TestAVarianceSaysThatItUnderstates(t *testing.T) {
+	const caution = "leave out irregular and disturbed beats, and probably understate the variability"
+	const advice = "--stat arrhythmia judges the rhythm, if the policy grants it."
+	for _, spec := range []stat.Spec{
+		{Statistic: stat.Variance, Signal: stat.RR}, {Statistic: stat.Variance, Signal: stat.HR}, {Statistic: stat.StdDev, Signal: stat.RR},
+		{Statistic: stat.Summary, Signal: stat.RR}, {Statistic: stat.Summary, Signal: stat.HR}, {Statistic: stat.Arrhythmia, Signal: stat.RR},
+		{Statistic: stat.Mean, Signal: stat.RR}, {Statistic: stat.RMSSD, Signal: stat.RR},
+	} {
+		hasDispersion := spec.Statistic != stat.Mean && spec.Statistic != stat.RMSSD
+		for _, percent := range []uint64{10, 11} {
+			in := withRejected(t, spec, percent)
+			if !hasDispersion {
+				in.Output.Notes = nil
+			}
+			isCautioned := hasDispersion && percent > 10
+			terminal := oneLine(printedAs(t, cli.Table, in.Output))
+			for _, text := range []string{terminal, document(t, in.Page().Write), document(t, in.WriteCSV), bundleOf(t, in, "")} {
+				must.ContainsIf(t, text, caution, isCautioned)
+				must.ContainsIf(t, text, advice, isCautioned && spec.Statistic != stat.Arrhythmia)
+			}
+			if n := strings.Count(terminal, caution); n > 1 {
+				t.Errorf("%v: the terminal has the caution %d times", spec, n)
+			}
+		}
+	}
+}
+
+func TestTheCautionStandsDirectlyBelowTheVariance(t *testing.T) {
+	in := withRejected(t, stat.Spec{Statistic: stat.Variance, Signal: stat.RR}, 40)
+	must.HasPrefix(t, oneLine(printedAs(t, cli.Table, in.Output)), "RR variance 381 ms², without 40 % of the beats The variance and standard deviation leave out")
+	must.Contains(t, document(t, in.Page().Write), `</dl><p class="small caution">The variance`)
+}
+
+func TestArrhythmiaSaysOnceThatItIsAHint(t *testing.T) {
+	in := inputOf(t, stat.Spec{Statistic: stat.Arrhythmia, Signal: stat.RR})
+	must.Equal(t, strings.Count(strings.ToLower(oneLine(printedAs(t, cli.Table, in.Output))), "screening hint"), 1)
+	must.Contains(t, printedAs(t, cli.CSV, in.Output), "note,\""+stat.Hint) // scripts rely on the rows
+}
