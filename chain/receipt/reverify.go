@@ -90,6 +90,9 @@ func (r *Receipt) AddBlobs(report *Report, fetch func(digest record.Hash) ([]byt
 	return nil
 }
 
+// HasAddedBlobs reports whether the receipt has any of the blobs that [Receipt.AddBlobs] adds.
+func (r *Receipt) HasAddedBlobs(report *Report) bool { return len(r.Blobs) > len(report.baseBlobs) }
+
 // Reverify repeats the verifiers' work with the receipt's blobs. It recomputes the sum of the
 // accepted ciphertexts and, with proofs, verifies the proof of every sub-key, answer and share
 // against a statement built from the records. report must come from [Check] on this receipt, and

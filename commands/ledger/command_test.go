@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -271,7 +272,6 @@ func TestVerifyFile(t *testing.T) {
 		{"a policy that is none", []string{receipt, "--policy", at("cluster.yaml")}, cli.Usage, "cluster.yaml: "},
 		{"an absent receipt", []string{at("absent"), "--policy", policy}, cli.Usage, "no such file"},
 		{"not a receipt", []string{at("cluster.yaml"), "--policy", policy}, cli.VerificationFailed, "VERIFICATION FAILED"},
-		{"again without ciphertexts", []string{receipt, "--policy", policy, "--reverify"}, cli.VerificationFailed, "VERIFICATION FAILED"},
 		{"again without a file", []string{"--reverify"}, cli.Usage, "only together"},
 		{"keys without again", []string{receipt, "--policy", policy, "--keys", dir}, cli.Usage, "only together"},
 		{"keys that are absent", []string{receipt, "--policy", policy, "--reverify", "--keys", dir}, cli.Usage, "manifest.json"},
@@ -280,6 +280,18 @@ func TestVerifyFile(t *testing.T) {
 		if cli.CodeOf(err) != tt.code || err != nil && (!strings.Contains(err.Error(), tt.want) || out != "") || err == nil && !strings.HasSuffix(out, "\nOK\n") {
 			t.Errorf("%s: %q, %v, want exit code %d with %q", tt.name, out, err, tt.code, tt.want)
 		}
+	}
+}
+
+// TestReverifyOfAnIntactReceiptWithoutBlobs checks that the receipt is verified, and that the command says how to get its blobs.
+func TestReverifyOfAnIntactReceiptWithoutBlobs(t *testing.T) {
+	dir := released.Unpack(t, "../../testdata/released-cluster.tar.gz")
+	out, err := run(t, &provision.Written{Dir: t.TempDir()}, "verify", filepath.Join(dir, "receipt.tar"), "--policy", filepath.Join(dir, "record-3.proof.policy"), "--reverify")
+	must.HasSuffix(t, out, "\nOK\n")
+	must.Equal(t, cli.CodeOf(err), cli.Usage)
+	e, _ := errors.AsType[*cli.Error](err)
+	if !regexp.MustCompile(`statnet report [0-9a-f]{16} --receipt FILE --with-blobs$`).MatchString(e.Next) {
+		t.Errorf("next: %s", e.Next)
 	}
 }
 

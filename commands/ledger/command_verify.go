@@ -1,6 +1,8 @@
 package ledger
 
 import (
+	"cmp"
+	"errors"
 	"io"
 	"os"
 	"strings"
@@ -8,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"statnet/chain/note"
+	"statnet/chain/receipt"
 	"statnet/chain/record"
 	"statnet/crypto/zk"
 	"statnet/internal/cli"
@@ -37,10 +40,10 @@ record, and compares the checkpoints of all verifiers.`,
 			} else {
 				c, err = checkFile(cmd, args[0], policyFile, again, keys)
 			}
-			if err != nil {
+			if err != nil && !errors.Is(err, errNoBlobs) {
 				return err
 			}
-			return printChecked(cmd, c)
+			return cmp.Or(printChecked(cmd, c), err)
 		},
 	}
 	cmd.Flags().StringVar(&policyFile, "policy", "", "file with the trusted verifier keys (C2SP tlog-policy)")
@@ -50,7 +53,7 @@ record, and compares the checkpoints of all verifiers.`,
 }
 
 // checkFile verifies an export or a receipt. If again is set, it also reverifies the receipt's
-// ciphertexts and proofs.
+// ciphertexts and proofs. The result is valid without an error, and with [errNoBlobs].
 func checkFile(cmd *cobra.Command, file, policyFile string, again bool, keysDir string) (c Checked, err error) {
 	policy, err := pinnedPolicy(cmd, policyFile)
 	if err != nil {
@@ -74,11 +77,14 @@ func checkFile(cmd *cobra.Command, file, policyFile string, again bool, keysDir 
 		if err != nil {
 			return c, err
 		}
-		if err := reverify(archive, report, keys); err != nil {
-			return c, err
-		}
+		err = reverify(archive, report, keys)
+		return checkedOf(report), err
 	}
-	return Checked{Lines: report.Lines, Warnings: report.Warnings, NotChecked: report.NotChecked}, nil
+	return checkedOf(report), nil
+}
+
+func checkedOf(report *receipt.Report) Checked {
+	return Checked{Lines: report.Lines, Warnings: report.Warnings, NotChecked: report.NotChecked}
 }
 
 // proofKeyLoader returns a function that provides the verifying keys: those in dir or, if dir is
@@ -111,6 +117,10 @@ func proofKeyLoader(cmd *cobra.Command, dir string) (func(record.Hash) (*zk.Keys
 func pinnedPolicy(cmd *cobra.Command, file string) (note.Policy, error) {
 	if file == "" {
 		n, err := openOffline(cmd)
+		if errors.Is(err, nodeconfig.ErrNoNode) {
+			return note.Policy{}, cli.Usagef("ask the cluster's operator for policy.txt (statnet ledger export ledger.tar; tar -xf ledger.tar policy.txt), and add --policy policy.txt",
+				"--policy: required, because there is no node.yaml here from which to take the verifiers' keys")
+		}
 		if err != nil {
 			return note.Policy{}, err
 		}

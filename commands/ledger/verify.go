@@ -3,6 +3,7 @@ package ledger
 import (
 	"crypto/sha256"
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -74,6 +75,9 @@ func reverify(archive receipt.Content, report *receipt.Report, keys func(record.
 	if err != nil {
 		return err
 	}
+	if !rcpt.HasAddedBlobs(report) {
+		return withoutBlobs(report.Query.ID)
+	}
 	hctx, err := he.New(he.Std4096())
 	if err != nil {
 		return err
@@ -96,6 +100,14 @@ func reverify(archive receipt.Content, report *receipt.Report, keys func(record.
 		return receiptError(err)
 	}
 	return err
+}
+
+// errNoBlobs means that a receipt is intact, but was written without the blobs that --reverify needs.
+var errNoBlobs = errors.New("the receipt was written without --with-blobs")
+
+func withoutBlobs(query record.Hash) error {
+	return &cli.Error{Code: cli.Usage, Err: errNoBlobs, What: "--reverify: the receipt is intact, but has no ciphertexts or proofs to check again",
+		Cause: errNoBlobs.Error(), Next: fmt.Sprintf("on the querier's computer: statnet report %x --receipt FILE --with-blobs", query[:8])}
 }
 
 // loadKeys reads the verifying keys in dir, trusting the manifest there. Reverify checks that they

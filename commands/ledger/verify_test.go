@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -50,9 +51,7 @@ func TestReceiptOfTheFirstRelease(t *testing.T) {
 	data := bytes.NewReader(testkit.Read(t, dir, "receipt.tar"))
 	report, err := verifyFile(data, policy)
 	must.OK(t, err)
-	if err := reverify(data, report, nil); cli.CodeOf(err) != cli.VerificationFailed {
-		t.Errorf("checked again without ciphertexts: %v", err)
-	}
+	must.Is(t, reverify(data, report, nil), errNoBlobs)
 	other := policy
 	other.Quorum++
 	if _, err := verifyFile(data, other); cli.CodeOf(err) != cli.VerificationFailed || !strings.HasPrefix(err.Error(), "VERIFICATION FAILED: policy") || !strings.Contains(err.Error(), "does not belong to the cluster") {
@@ -62,26 +61,32 @@ func TestReceiptOfTheFirstRelease(t *testing.T) {
 		t.Errorf("half a receipt: %v", err)
 	}
 
-	whole := func(change func(blob []byte)) receipt.Content {
+	whole := func(change func(blobs []receipt.Blob) []receipt.Blob) receipt.Content {
 		receipt, err := receipt.Read(data)
 		must.OK(t, err)
 		must.OK(t, receipt.AddBlobs(report, func(d record.Hash) ([]byte, error) {
 			name := hex.EncodeToString(d[:])
 			return testkit.Read(t, dir, "v1/data/blobs", name[:2], name[2:]), nil
 		}))
-		for _, b := range receipt.Blobs {
-			change(b.Data)
-		}
+		receipt.Blobs = change(receipt.Blobs)
 		var out bytes.Buffer
 		must.OK(t, receipt.Write(&out))
 		return bytes.NewReader(out.Bytes())
 	}
-	if err := reverify(whole(func([]byte) {}), report, nil); err != nil {
+	if err := reverify(whole(slices.Clone), report, nil); err != nil {
 		t.Errorf("checked again with its ciphertexts: %v", err)
 	}
-	if err := reverify(whole(func(b []byte) { b[len(b)-1] ^= 1 }), report, nil); err == nil {
+	altered := whole(func(blobs []receipt.Blob) []receipt.Blob {
+		for _, b := range blobs {
+			b.Data[len(b.Data)-1] ^= 1
+		}
+		return blobs
+	})
+	if err := reverify(altered, report, nil); err == nil {
 		t.Error("other ciphertexts are accepted")
 	}
+	lacksOne := whole(func(blobs []receipt.Blob) []receipt.Blob { return blobs[1:] })
+	must.Equal(t, cli.CodeOf(reverify(lacksOne, report, nil)), cli.VerificationFailed)
 }
 
 // TestKeysThatAreNone checks that an invalid --keys is a usage error, not a skipped check.

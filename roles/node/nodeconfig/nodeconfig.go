@@ -97,6 +97,9 @@ func UserDir() (string, error) {
 	return filepath.Join(dir, "statnet"), err
 }
 
+// ErrNoNode is the cause of the error with which [FindFile] says that it has found no node.yaml.
+var ErrNoNode = errors.New("no node.yaml")
+
 // FindFile returns the node.yaml to use: flag if it is set, then $STATNET_CONFIG, and then the
 // first node.yaml in the working directory, [UserDir] or [SystemDir], and last that of the
 // operator of a ward that statnet up has created here.
@@ -119,6 +122,7 @@ func FindFile(flag string) (string, error) {
 		}
 	}
 	missing := cli.Usagef(next, "--config: required, because there is no node.yaml here and no ward")
+	missing.Err = ErrNoNode
 	missing.After = []string{"or:    add --config FOLDER/node.yaml if you have a node's folder; statnet install FOLDER puts it where it is always found"}
 	return "", missing
 }
