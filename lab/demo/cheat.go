@@ -54,7 +54,34 @@ func parseTrial(text string, plan *Plan, proofs bool) (*trial, error) {
 		}
 		t.partner = &p
 	}
-	return t, nil
+	return t, t.allowExclusion(plan)
+}
+
+// allowExclusion lowers the minimum cohort of a plan of recordings to the patients who remain
+// without the cheating gateway. Otherwise the query would be refused, which shows nothing of the cheat.
+func (t *trial) allowExclusion(plan *Plan) error {
+	if len(plan.Spec.PatientsOf) == 0 {
+		return nil
+	}
+	honest := 0
+	for i, patients := range plan.Spec.PatientsOf {
+		id := fmt.Sprintf("gw-%d", i+1)
+		if !slices.ContainsFunc(t.cheaters(), func(c cheat.Cheat) bool { return c.Node == id }) {
+			honest += len(patients)
+		}
+	}
+	if honest == 0 && t.Kind.Code == cli.Partial {
+		return usage("--cheat %s: needs at least two recordings, so that one remains when the cheater is excluded", t.Cheat)
+	}
+	policy := plan.Spec.Policy
+	plan.Spec.Policy = func(c *config.Cluster) []config.Rule {
+		rules := policy(c)
+		for i := range rules {
+			rules[i].MinCohort = min(rules[i].MinCohort, max(honest, 1))
+		}
+		return rules
+	}
+	return nil
 }
 
 // nodeIDs returns the IDs of the plan's gateways and servers, and of the given

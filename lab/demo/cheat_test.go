@@ -8,6 +8,7 @@ import (
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
+	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/stat"
 	"statnet/test/must"
@@ -33,6 +34,7 @@ func TestCheaterFitsThePlan(t *testing.T) {
 		{text: "gw-4=value", fail: "WHO one of"},
 		{text: "gw-3=value", change: recordings, fail: "WHO one of"},
 		{text: "gw-1=value", change: recordings, verifiers: 3, all: "gw-1=value"},
+		{text: "gw-1=value", change: func(p *Plan) { p.Spec.PatientsOf = [][]string{{"p-0001"}} }, fail: "needs at least two recordings"},
 		{text: "gw-1=omit", change: recordings, fail: "needs a gateway with two patients"},
 	} {
 		plan := Synthetic(time.Hour, false, time.Unix(1_795_000_200, 0))
@@ -55,6 +57,18 @@ func TestCheaterFitsThePlan(t *testing.T) {
 		if err != nil || plan.Spec.Verifiers != tt.verifiers || strings.Join(all, " ") != tt.all {
 			t.Errorf("%s: %v, %v, %d verifiers; want %s, %d", tt.text, all, err, plan.Spec.Verifiers, tt.all, tt.verifiers)
 		}
+	}
+}
+
+// TestTheHonestRecordingsFormACohort checks that the policy allows a result without the cheater's patients.
+func TestTheHonestRecordingsFormACohort(t *testing.T) {
+	cluster := &config.Cluster{Queriers: []config.Querier{{ID: "dr-a"}}, Cohorts: []config.Cohort{{ID: "all", Patients: []string{"a", "b", "c", "d"}}}}
+	for text, want := range map[string]int{"gw-1=value": 2, "v1=approve-all": 2, "gw-2=value": 3, "s2=share": 3} {
+		plan := Synthetic(time.Hour, false, time.Unix(1_795_000_200, 0))
+		plan.Spec.PatientsOf = [][]string{{"a", "d"}, {"b"}, {"c"}}
+		_, err := parseTrial(text, &plan, true)
+		must.OK(t, err)
+		must.Equal(t, plan.Spec.Policy(cluster)[0].MinCohort, want)
 	}
 }
 

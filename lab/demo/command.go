@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/internal/recording"
 	"statnet/lab/cheat"
@@ -100,6 +101,7 @@ about 9 patients and prints the whole result.
 	fs.StringVar(&f.receipt, "receipt", "", "write the receipt to this file")
 	fs.StringVar(&f.report, "report", "", "also write the result to this file, as in statnet query: .html, .csv or .json")
 	fs.BoolVar(&f.dashboard, "dashboard", false, "keep the cluster running and open statnet dashboard; four synthetic patients have findings")
+	_ = cmd.RegisterFlagCompletionFunc("stat", cobra.FixedCompletions(config.Statistics(), cobra.ShellCompDirectiveNoFileComp))
 	return cmd
 }
 
