@@ -3,6 +3,7 @@ package config
 import (
 	"fmt"
 	"math"
+	"strings"
 )
 
 // Fault models of a ledger, as cluster.yaml spells them.
@@ -82,6 +83,11 @@ func (m Mode) Describe(f int) string {
 	default:
 		return fmt.Sprintf("byzantine f=%d", f)
 	}
+}
+
+// ExplainFaultModel words a result of [Mode.Describe] for an operator.
+func ExplainFaultModel(model string) string {
+	return strings.Replace(model, ", not live", "; queries halt if one verifier stops", 1)
 }
 
 // SubKeys returns C(n, t-1), the number of sub-keys of a t-of-n collective key,

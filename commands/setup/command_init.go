@@ -3,6 +3,7 @@ package setup
 import (
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -77,7 +78,7 @@ Nothing else carries over: all keys are new, and no heartbeats are moved.`,
 				}
 				spec.Ward = ward
 			}
-			return runInit(cmd, args[0], spec)
+			return runInit(cmd, args[0], file, spec)
 		},
 	}
 	f := cmd.Flags()
@@ -113,13 +114,17 @@ func readWard(cmd *cobra.Command, file string) (*config.Ward, error) {
 	return ward, nil
 }
 
-func runInit(cmd *cobra.Command, dir string, spec provision.Spec) error {
+// runInit writes the cluster into dir. wardFile is the file that describes it, or "".
+func runInit(cmd *cobra.Command, dir, wardFile string, spec provision.Spec) error {
 	globals, err := cli.GlobalsFrom(cmd.Flags())
 	if err != nil {
 		return err
 	}
 	if err := checkInit(spec); err != nil {
 		return err
+	}
+	if info, err := os.Stat(dir); err == nil && info.Mode().IsRegular() {
+		return cli.Usagef("statnet init -f "+cli.QuotePath(dir)+" DIR", "DIR %s: is a file; -f names the file that describes the cluster, and DIR the folder to write", dir)
 	}
 	written, err := provision.Write(dir, spec)
 	if err != nil {
@@ -132,8 +137,8 @@ func runInit(cmd *cobra.Command, dir string, spec provision.Spec) error {
 		}
 	}
 	nodeconfig.WarnMDNS(cmd.ErrOrStderr(), addresses...)
-	if len(written.Cluster.Officers) == 1 {
-		fmt.Fprintln(cmd.ErrOrStderr(), "warning: the cluster has one officer, whose key cannot be replaced if it is lost; name two officers in ward.yaml")
+	for _, warning := range initWarnings(written, spec.Ward, wardFile) {
+		fmt.Fprintln(cmd.ErrOrStderr(), "warning:", cli.Printable(warning))
 	}
 	return printInit(cmd, globals, written, spec)
 }
@@ -185,7 +190,7 @@ func explainInit(dir string, err error) error {
 const year = 365 * 24 * time.Hour
 
 // describeValidity says how long the certificates are valid and what renews them.
-func describeValidity(w *provision.Written) string {
+func describeValidity(w *provision.Written, spec provision.Spec) string {
 	for _, n := range w.Of(config.RoleOperator) {
 		c, err := config.ReadNode(n.File)
 		if err != nil || !c.Issuer.On() {
@@ -197,7 +202,11 @@ func describeValidity(w *provision.Written) string {
 		}
 		return "certificates are valid for " + life + " and renewed while this runs: statnet issuer --config " + n.File
 	}
-	return "certificates are valid for one year and nothing renews them; without --issuer=false they renew themselves"
+	const unrenewed = "certificates are valid for one year and nothing renews them"
+	if spec.Ward != nil {
+		return unrenewed + ", because the first operator has no host in ward.yaml"
+	}
+	return unrenewed + "; without --issuer=false they renew themselves"
 }
 
 func printInit(cmd *cobra.Command, globals cli.Globals, w *provision.Written, spec provision.Spec) error {
@@ -225,9 +234,10 @@ func printInit(cmd *cobra.Command, globals cli.Globals, w *provision.Written, sp
 		rows.Add(n.Path(), n.File, addresses[n.Path()])
 	}
 	rows.Notes = []string{
-		"", fmt.Sprintf("cluster %s, ledger %s, %d of %d servers needed to decrypt", w.Cluster.Name, w.Cluster.FaultModel(), w.Cluster.Decryption.Threshold, len(w.Cluster.Servers)),
+		"", fmt.Sprintf("cluster %s, %d of %d servers needed to decrypt, ledger %s", w.Cluster.Name, w.Cluster.Decryption.Threshold, len(w.Cluster.Servers),
+			config.ExplainFaultModel(w.Cluster.FaultModel())),
 		"keep " + filepath.Join(w.Dir, "ca", "root.key") + " away from every node",
-		describeValidity(w),
+		describeValidity(w, spec),
 	}
 	if spec.Ward == nil || spec.Ward.Proofs == "" {
 		rows.Notes = append(rows.Notes, `proofs are off; to turn them on, run init -f with "proofs: auto" in ward.yaml, or statnet ceremony run on the running cluster`)

@@ -124,7 +124,7 @@ var matchedParts = []struct{ pkg, declaration, part string }{
 	// The fault model.
 	{"config", "Describe", "byzantine f=%d, not live"},
 	{"roles/querier/report", "describeFaultModel", "byzantine f=%d"},
-	{"roles/node/health", "summaryCells", ", not live"},
+	{"config", "ExplainFaultModel", ", not live"},
 }
 
 // TestMatchedTextsStay reads the source, so that a constant may be unexported or renamed.

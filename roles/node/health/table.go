@@ -148,7 +148,7 @@ func (n Node) displayHealth() string {
 func (c *Cluster) summaryCells() [][]string {
 	cells := [][]string{
 		{"cluster", fmt.Sprintf("%s (cluster.yaml %s…)", c.Name, c.Digest[:16])},
-		{"fault model", strings.Replace(c.FaultModel, ", not live", "; queries halt if one verifier stops", 1)},
+		{"fault model", config.ExplainFaultModel(c.FaultModel)},
 		{"proofs", c.describeProofs()},
 	}
 	if version := c.protocolVersion(); version != "" {
