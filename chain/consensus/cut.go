@@ -119,19 +119,22 @@ func (n *Node) postCut(ctx context.Context, previous uint64, limit time.Duration
 }
 
 // announceCommit appends a Raft barrier, without waiting for it. Followers
-// learn that an entry is committed from the next entry, or else after 50 to 100
-// ms. A CUT is usually the last entry, and its checkpoint needs their
+// learn that an entry is committed from the next entry, or else after Raft's
+// commit timeout. A CUT is usually the last entry, and its checkpoint needs their
 // signatures.
 //
 // A ledger of an older protocol version gets no barriers. It may still have
 // verifiers of an older build, whose repair fails after a snapshot that ends
 // with one.
 func (n *Node) announceCommit() {
-	var barriers bool
-	n.View(func(s *fsm.State) { barriers = s.Has(fsm.CommitBarriers) })
-	if r := n.raftIfLeader(); r != nil && barriers {
+	if r := n.raftIfLeader(); r != nil && n.hasCommitBarriers() {
 		r.Barrier(enqueueTimeout)
 	}
+}
+
+func (n *Node) hasCommitBarriers() (has bool) {
+	n.View(func(s *fsm.State) { has = s.Has(fsm.CommitBarriers) })
+	return has
 }
 
 // loadOrSealCut returns this node's only CUT after the one at leaf previous.

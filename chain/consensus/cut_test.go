@@ -151,6 +151,19 @@ func TestCutIsSignedWithoutCommitTimeout(t *testing.T) {
 	})
 }
 
+// TestOnlyALedgerWithBarriersHasTheLongCommitTimeout checks that an idle ledger rests, and that one
+// of an older protocol version still tells its followers of a commit soon.
+func TestOnlyALedgerWithBarriersHasTheLongCommitTimeout(t *testing.T) {
+	t.Parallel()
+	for protocol, want := range map[int]time.Duration{fsm.Version: defaultHeartbeat, fsm.TallyVersion: raft.DefaultConfig().CommitTimeout} {
+		h := newHarness(t, fsmtest.Options{Protocol: protocol}, nil)
+		h.with("v1", func(n *Node) {
+			n.cfg.Heartbeat = defaultHeartbeat
+			must.Equal(t, n.raftConfig().CommitTimeout, want)
+		})
+	}
+}
+
 // TestNoBarrierUnderOlderProtocol checks that verifiers of an older build never receive a barrier.
 func TestNoBarrierUnderOlderProtocol(t *testing.T) {
 	t.Parallel()
