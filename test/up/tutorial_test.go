@@ -73,8 +73,13 @@ type reader struct {
 
 func (r *reader) command(line string) *exec.Cmd {
 	cmd := exec.CommandContext(testkit.Within(r.t, 10*time.Minute), "sh", "-c", "exec "+line)
-	cmd.Dir, cmd.Env = r.dir, append(os.Environ(), "PATH="+filepath.Dir(harness.Binary)+":"+os.Getenv("PATH"))
+	cmd.Dir, cmd.Env = r.dir, environWithProgram()
 	return cmd
+}
+
+// environWithProgram returns this process's environment with statnet on its PATH.
+func environWithProgram() []string {
+	return append(os.Environ(), "PATH="+filepath.Dir(harness.Binary)+":"+os.Getenv("PATH"))
 }
 
 // start runs a command that stays, in place of an earlier one of its kind, and waits for its output.
