@@ -42,6 +42,18 @@ func TestDescriptionsStateWhatIsReleased(t *testing.T) {
 	}
 }
 
+// TestDescriptionsBeginAlike checks that the help and the Debian package begin with the README's first sentence.
+func TestDescriptionsBeginAlike(t *testing.T) {
+	_, readme, _ := strings.Cut(string(testkit.Read(t, "../README.md")), "\n\n")
+	sentence, _, _ := strings.Cut(unwrap(readme), ". ")
+	help, err := run(t, "--help")
+	must.OK(t, err)
+	must.HasPrefix(t, unwrap(help), sentence)
+	_, description, _ := strings.Cut(string(testkit.Read(t, "../deploy/deb/nfpm.yaml")), "description: |-\n")
+	_, belowSynopsis, _ := strings.Cut(description, "\n")
+	must.HasPrefix(t, unwrap(belowSynopsis), sentence)
+}
+
 // TestNoTextOverstatesPrivacy checks the help of every command, the manual and the dashboard.
 func TestNoTextOverstatesPrivacy(t *testing.T) {
 	check := func(name, text string) {

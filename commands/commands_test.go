@@ -32,6 +32,12 @@ func run(t *testing.T, args ...string) (string, error) {
 func TestWrongUse(t *testing.T) {
 	for _, tt := range []struct{ args, what, next string }{
 		{"versoin", "statnet versoin: no such command; did you mean version?", "statnet --help"},
+		{"patch-gateway", "statnet patch-gateway: no such command; did you mean gateway?", "statnet --help"},
+		{"verifying-node", "statnet verifying-node: no such command; did you mean verifier?", "statnet --help"},
+		{"querier", "statnet querier: no such command; did you mean query?", "statnet --help"},
+		{"deploy", "statnet deploy: no such command; did you mean init?", "statnet --help"},
+		{"verify", "statnet verify: no such command; did you mean ledger?", "statnet --help"},
+		{"-v", "unknown shorthand flag: 'v' in -v", "statnet --help"},
 		{"xyzzy", "statnet xyzzy: no such command", "statnet --help"},
 		{"config validat x", "statnet config validat: no such command; did you mean validate?", "statnet config --help"},
 		{"help nosuch", "statnet help nosuch: no such topic; try statnet help query", "statnet --help"},
@@ -64,6 +70,7 @@ func TestHelp(t *testing.T) {
 	for args, want := range map[string]string{
 		"": "\nRun queries:\n", "config": "Available Commands", "help": "\nRun queries:\n",
 		"help version": "\nUsage:\n  statnet version [flags]\n", "help exit-codes": "  130  interrupted", "help version --help": "help", "help ledger log": "-h, --help",
+		"--version": "statnet version " + cli.Version() + "\n", "__complete query --stat v": "\nvariance\n", "__complete demo --stat a": "\narrhythmia\n",
 	} {
 		if out, err := run(t, strings.Fields(args)...); err != nil || !strings.Contains(out, want) {
 			t.Errorf("statnet %s = %q, %v, want %q", args, out, err, want)

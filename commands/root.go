@@ -59,15 +59,17 @@ func Run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 func Root() *cobra.Command {
 	root := &cobra.Command{
 		Use:   "statnet",
-		Short: "Verifiable, encrypted heart rate and rhythm statistics over many patients",
-		Long: `To try statnet, run "statnet demo", or "statnet up --synthetic" for a ward that stays.
+		Short: "Find arrhythmia, and compute encrypted, verifiable statistics over many hearts",
+		Long: `statnet finds arrhythmia in people who wear Bluetooth ECG patches, and computes
+verifiable statistics over many hearts under encryption.
+
+To try it, run "statnet demo", or "statnet up --synthetic" for a ward that stays.
 To set up a real ward, begin with "statnet up --help".
 
-statnet computes heart rate variability and rhythm statistics over many patients
-without collecting their ECGs in one place. Gateways encrypt their sums with
+Gateways near the patients analyse and store the ECG. They encrypt their sums with
 threshold homomorphic encryption and can prove them correct in zero knowledge.
-Verifiers check them and keep a ledger. A threshold of servers re-encrypts the
-total for the querier; that many servers could also decrypt a gateway's sums.
+Verifiers check and add them, and keep a ledger. A threshold of servers re-encrypts
+the total for the querier; that many servers could also decrypt a gateway's sums.
 
 Named patients' trends and ECG can be released to their doctor if the signed
 access policy grants it. Disclosure control audits cohort queries, unless the
@@ -75,8 +77,9 @@ querier may query every patient of the cohort by name. Every node learns who
 queried what, and whose patch recorded when.
 
 statnet is not a medical device.`,
-		SilenceErrors: true, SilenceUsage: true,
+		Version: cli.Version(), SilenceErrors: true, SilenceUsage: true,
 	}
+	root.Flags().Bool("version", false, "print the version") // cobra's own flag would also take -v
 	f := root.PersistentFlags()
 	f.String(cli.FlagConfig, "", "node.yaml of this process (default: $STATNET_CONFIG, else the first of ./node.yaml, ~/.config/statnet/node.yaml, /etc/statnet/node.yaml, the operator of statnet up)")
 	f.String(cli.FlagDataDir, "", "data directory, overriding data_dir in node.yaml")
@@ -98,6 +101,7 @@ statnet is not a medical device.`,
 		bluetooth.Command(), setup.WatchdogCommand(), demo.Command(), bench.Command(), double.Command(),
 	)
 	assignGroups(root)
+	addSuggestions(root)
 	wrapFlags(root)
 	readWholeLists(root)
 	root.InitDefaultHelpCmd()

@@ -100,6 +100,22 @@ func flagMessage(cmd *cobra.Command, err error) string {
 	return err.Error()
 }
 
+// synonyms maps commands to other words for their role or task. They are suggested, not accepted.
+var synonyms = map[string][]string{
+	"gateway":  {"patch-gateway", "data-provider", "provider"},
+	"verifier": {"verifying-node"},
+	"query":    {"querier"},
+	"init":     {"deploy"},
+	"ledger":   {"verify", "blockchain"},
+}
+
+// addSuggestions makes an unknown command that is one of the [synonyms] suggest its command.
+func addSuggestions(root *cobra.Command) {
+	for _, c := range root.Commands() {
+		c.SuggestFor = synonyms[c.Name()]
+	}
+}
+
 // runParent runs a command that only has subcommands. It prints help, or rejects an unknown subcommand.
 func runParent(cmd *cobra.Command, args []string) error {
 	if len(args) == 0 {

@@ -82,6 +82,7 @@ Most statistics are a single figure, such as mean, variance or rmssd. These are 
 	f.delivery.addFlags(fs)
 	fs.BoolVar(&f.dryRun, "dry-run", false, "predict the verdict, and show which gateways would be asked and what each party would learn; registers nothing")
 	fs.BoolVar(&f.offline, "offline", false, "with --dry-run: check the policy only, and contact no verifier")
+	_ = cmd.RegisterFlagCompletionFunc("stat", cobra.FixedCompletions(config.Statistics(), cobra.ShellCompDirectiveNoFileComp))
 	_ = fs.MarkHidden("offline") // for the demonstration, whose network does not run yet
 	return cmd
 }

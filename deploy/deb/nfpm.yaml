@@ -8,12 +8,13 @@ section: net
 priority: optional
 maintainer: ${DEB_MAINTAINER}
 description: |-
-  Encrypted statistics about the heartbeats of many patients
-  statnet computes heart rate variability and rhythm statistics over a cohort
-  with threshold homomorphic encryption and zero-knowledge proofs. Named
-  patients' trends and ECG can be released to their doctor if the access policy
-  grants it. This package has the program for every role, and a service for
-  gateway, server, verifier and issuer.
+  Arrhythmia detection and encrypted statistics over many hearts
+  statnet finds arrhythmia in people who wear Bluetooth ECG patches, and
+  computes verifiable statistics over many hearts under encryption. It uses
+  threshold homomorphic encryption and zero-knowledge proofs. Named patients'
+  trends and ECG can be released to their doctor if the access policy grants it.
+  This package has the program for every role, and a service for gateway,
+  server, verifier and issuer.
 license: Apache-2.0
 depends:
   - systemd | systemd-standalone-sysusers # postinst makes the user
