@@ -184,11 +184,11 @@ func formatDayTime(t, now time.Time) string {
 	t, now = t.Local(), now.Local()
 	switch {
 	case t.Format(time.DateOnly) == now.Format(time.DateOnly):
-		return "today " + t.Format("15:04")
+		return "today " + cli.FormatClock(t, "15:04")
 	case t.Year() == now.Year():
-		return t.Format("Mon 2 Jan 15:04")
+		return cli.FormatClock(t, "Mon 2 Jan 15:04")
 	}
-	return t.Format("2 Jan 2006 15:04")
+	return cli.FormatClock(t, "2 Jan 2006 15:04")
 }
 
 // Hours returns the length of the window.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"statnet/ecg/event"
+	"statnet/internal/cli"
 	"statnet/roles/querier"
 	"statnet/roles/querier/report"
 	"statnet/roles/querier/report/names"
@@ -33,7 +34,7 @@ func (d day) To() time.Time { return d.end() }
 
 // Window describes the window.
 func (d day) Window() string {
-	return d.From().Format("Mon 2 Jan, 15:04") + " to " + d.To().Format("Mon 2 Jan 2006, 15:04 MST")
+	return cli.FormatClock(d.From(), "Mon 2 Jan, 15:04") + " to " + d.To().Format("Mon 2 Jan 2006, 15:04 MST")
 }
 
 // Old returns a warning if the window ended at least 12 hours ago, and otherwise "".

@@ -31,12 +31,12 @@ func (r *reading) String() string {
 }
 
 // When returns the time of the reading with its date, which a printout needs.
-func (r *reading) When() string { return r.Read.Local().Format("2 Jan 2006, 15:04") }
+func (r *reading) When() string { return cli.FormatClock(r.Read.Local(), "2 Jan 2006, 15:04") }
 
 // Subject describes the events as the reader saw them.
 func (r *reading) Subject() string {
 	if len(r.Events) == 1 && r.Single {
-		return r.Events[0].Describe(func(t time.Time) string { return t.Local().Format("2 Jan 15:04:05") })
+		return r.Events[0].Describe(func(t time.Time) string { return cli.FormatClock(t.Local(), "2 Jan 15:04:05") })
 	}
 	text := r.Finding
 	for k := range event.Kind(event.Kinds) {
@@ -52,7 +52,7 @@ func (r *reading) Subject() string {
 	}
 	if n := len(r.Times); n > 0 {
 		const layout = "2 Jan 15:04"
-		text += " between " + r.Times[0].Local().Format(layout) + " and " + r.Times[n-1].Add(epoch).Local().Format(layout)
+		text += " between " + cli.FormatClock(r.Times[0].Local(), layout) + " and " + cli.FormatClock(r.Times[n-1].Add(epoch).Local(), layout)
 	}
 	return text
 }
@@ -149,7 +149,7 @@ func (p patient) nameSubject(s subject) string {
 	case p.Finding.Mean != nil && first == *p.Finding.Mean:
 		return fmt.Sprintf("Mean rate, %d/min", first.HeartRate)
 	default:
-		return first.Describe(func(t time.Time) string { return report.ClockUntil(p.To, p.To.Sub(p.From))(t) + t.Format(":05") })
+		return first.Describe(report.ExactClockUntil(p.To, p.To.Sub(p.From)))
 	}
 }
 

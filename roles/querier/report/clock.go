@@ -3,6 +3,7 @@ package report
 import (
 	"time"
 
+	"statnet/internal/cli"
 	"statnet/stat"
 )
 
@@ -15,15 +16,22 @@ const timeOfDay, weekdayAndTime = "15:04", "Mon 15:04"
 // A time has its weekday if it lies before the window's last day, or if the window is longer than a day. A week
 // has one weekday twice, so the times of its first day have the date too.
 func ClockUntil(end time.Time, window time.Duration) func(time.Time) string {
-	return func(t time.Time) string {
-		if isBeforeLastDay(t, end.AddDate(0, 0, -6)) {
-			return t.Local().Format("Mon 2 Jan 15:04")
-		}
-		if window > longestDay || isBeforeLastDay(t, end) {
-			return t.Local().Format(weekdayAndTime)
-		}
-		return t.Local().Format(timeOfDay)
+	return func(t time.Time) string { return cli.FormatClock(t.Local(), layoutOf(t, end, window)) }
+}
+
+// ExactClockUntil is [ClockUntil] with seconds.
+func ExactClockUntil(end time.Time, window time.Duration) func(time.Time) string {
+	return func(t time.Time) string { return cli.FormatClock(t.Local(), layoutOf(t, end, window)+":05") }
+}
+
+func layoutOf(t, end time.Time, window time.Duration) string {
+	switch {
+	case isBeforeLastDay(t, end.AddDate(0, 0, -6)):
+		return "Mon 2 Jan 15:04"
+	case window > longestDay, isBeforeLastDay(t, end):
+		return weekdayAndTime
 	}
+	return timeOfDay
 }
 
 // isBeforeLastDay reports whether t lies before the last local day of a window that ends at end.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"statnet/internal/cli"
 	"statnet/stat"
 )
 
@@ -24,7 +25,7 @@ func (r EarlierResult) String() string {
 }
 
 // FormatDayTime returns a local time with its weekday: "Wed 18 Nov, 11:10".
-func FormatDayTime(t time.Time) string { return t.Local().Format("Mon 2 Jan, 15:04") }
+func FormatDayTime(t time.Time) string { return cli.FormatClock(t.Local(), "Mon 2 Jan, 15:04") }
 
 // Lift is the query that lifts the restriction which unproven results from before ledger protocol
 // version 6 put on a window.

@@ -43,7 +43,7 @@ func FormatWindow(from, to time.Time) string {
 	if from.YearDay() == to.YearDay() && from.Year() == to.Year() {
 		until = to.Format(clock + " MST")
 	}
-	return from.Format(day+" 2006, "+clock) + " to " + until
+	return cli.FormatClock(from, day+" 2006, "+clock) + " to " + until
 }
 
 // joinSentences joins the non-empty parts, each capitalised and with a full stop.

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"statnet/internal/cli"
 	"statnet/roles/querier/report/chart"
 	"statnet/stat"
 )
@@ -118,7 +119,7 @@ func profileOf(hours []hour) *Profile {
 	}
 	p := &Profile{Table: Table{Head: []string{"From"}}}
 	for _, h := range hours {
-		p.Hours, p.Table.Rows = append(p.Hours, h.Hour), append(p.Table.Rows, Row{Name: h.From.Format("Mon 15:04")})
+		p.Hours, p.Table.Rows = append(p.Hours, h.Hour), append(p.Table.Rows, Row{Name: cli.FormatClock(h.From, "Mon 15:04")})
 	}
 	for _, c := range hourColumns {
 		var cells []string
@@ -149,7 +150,7 @@ func extremeHours(hours []chart.Hour) []Figure {
 	}
 	faster := func(a, b chart.Hour) int { return cmp.Compare(a.Mean, b.Mean) }
 	figure := func(name string, h chart.Hour) Figure {
-		return Figure{Name: name + " " + each + ", from " + h.From.Format("15:04"), Value: chart.Grouped(h.Mean, 0), Unit: "/min"}
+		return Figure{Name: name + " " + each + ", from " + cli.FormatClock(h.From, "15:04"), Value: chart.Grouped(h.Mean, 0), Unit: "/min"}
 	}
 	return []Figure{figure("Slowest", slices.MinFunc(known, faster)), figure("Fastest", slices.MaxFunc(known, faster))}
 }

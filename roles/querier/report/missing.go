@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"statnet/chain/receipt"
+	"statnet/internal/cli"
 )
 
 // MissingPart is a part of a patient's time that a result lacks.
@@ -107,7 +108,7 @@ func formatPeriod(from, to time.Time) string {
 	const day, clock = "2 Jan ", "15:04"
 	from, to = from.Local(), to.Local()
 	if from.Format(time.DateOnly) == to.Format(time.DateOnly) {
-		return from.Format(day+clock) + " to " + to.Format(clock)
+		return cli.FormatClock(from, day+clock) + " to " + cli.FormatClock(to, clock)
 	}
-	return from.Format(day+clock) + " to " + to.Format(day+clock)
+	return cli.FormatClock(from, day+clock) + " to " + cli.FormatClock(to, day+clock)
 }

@@ -154,7 +154,7 @@ func histogramRows(fields []field) (out [][]string) {
 // column for each 2.5/min.
 func hourRows(o Output) (out [][]string) {
 	for _, h := range hoursOf(o) {
-		name := h.From.Format("Mon 15:04")
+		name := cli.FormatClock(h.From, "Mon 15:04")
 		if !h.Known {
 			out = append(out, []string{name, h.gapReason()})
 			continue
