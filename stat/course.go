@@ -88,6 +88,11 @@ type FiveMinutes struct {
 	SupraventricularBeats uint64 `json:"supraventricular_beats"`
 }
 
+// HasReliableRate reports whether enough of the epoch was observed, and its beats could be counted.
+func (f FiveMinutes) HasReliableRate() bool {
+	return !f.HeartRate.Absent() && !f.RateUnreliable && f.ObservedSeconds >= MinRhythmSeconds
+}
+
 // AtrialAnalysed reports whether the epoch was searched for supraventricular beats and tachycardia.
 func (f FiveMinutes) AtrialAnalysed() bool { return f.ECGAnalysed && f.AFAnalysed }
 
@@ -121,7 +126,7 @@ func CourseOf(patient, gateway string, epochs []Epoch) PatientCourse {
 		}
 		c.FiveMinutes = append(c.FiveMinutes, five)
 		all.Add(e.Totals)
-		if rate, ok := five.HeartRate.Float(); ok && e.OBS >= MinRhythmSeconds && !five.RateUnreliable {
+		if rate, _ := five.HeartRate.Float(); five.HasReliableRate() {
 			x := &Extreme{five.From, five.HeartRate}
 			if c.Slowest == nil || rate < slowest {
 				c.Slowest, slowest = x, rate

@@ -103,6 +103,8 @@ func (e Event) Describe(clock func(time.Time) string) string {
 		return e.describePattern(clock)
 	case e.Disturbed:
 		return fmt.Sprintf("%s, %s at %s", e.Name(), event.FormatDuration(e.Duration()), clock(e.From))
+	case e.Kind == event.Artefact && e.Ongoing && e.Source == FromSums: // whole epochs without a reliable rate
+		return "No readable signal since " + clock(e.From)
 	case e.Untimed > 0:
 		return fmt.Sprintf("%s between %s and %s", e.Name(), clock(e.From), clock(e.To))
 	}

@@ -94,9 +94,8 @@ func (c PatientCourse) findPatterns() (out []Event) {
 func (f FiveMinutes) end() time.Time { return f.From.Add(EpochSeconds * time.Second) }
 
 func (f FiveMinutes) isSlow() bool {
-	rate, ok := f.HeartRate.Float()
-	reliable := ok && f.ObservedSeconds >= MinRhythmSeconds && !f.RateUnreliable
-	return reliable && rate > 0 && rate < slowRateBelow
+	rate, _ := f.HeartRate.Float()
+	return f.HasReliableRate() && rate > 0 && rate < slowRateBelow
 }
 
 func (f FiveMinutes) isVentricular() bool {

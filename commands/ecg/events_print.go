@@ -36,7 +36,7 @@ func newEventsReport(record string, start time.Time, a *analysis) eventsReport {
 	}
 	unclocked := r.PatientCourse // the finding would write the onset of the signal in the reader's time zone
 	unclocked.Events = slices.DeleteFunc(slices.Clone(r.Events), func(e stat.Event) bool { return e.Kind == event.SignalLost })
-	r.ventricular, r.supraventricular, r.finding = a.ventricular, a.supraventricular, report.FindingOf(unclocked, r.length)
+	r.ventricular, r.supraventricular, r.finding = a.ventricular, a.supraventricular, report.FindingOfRecording(unclocked, r.length)
 	return r
 }
 

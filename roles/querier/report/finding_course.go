@@ -63,6 +63,11 @@ func (f CourseFinding) Brief() CourseFinding {
 
 // FindingOf returns the finding of one patient's course over a window of the given length.
 func FindingOf(c stat.PatientCourse, window time.Duration) CourseFinding {
+	return FindingOfRecording(withUnreadableEnd(c.ForDisplay()), window)
+}
+
+// FindingOfRecording is [FindingOf] without [withUnreadableEnd], for a file, whose end says nothing about the present.
+func FindingOfRecording(c stat.PatientCourse, window time.Duration) CourseFinding {
 	if IsMissing(c) {
 		return findingOfMissing(c, window)
 	}
