@@ -32,6 +32,7 @@ const (
 
 type flags struct {
 	urlFile, aliveFile string
+	day                string
 	silence, every     time.Duration
 }
 
@@ -49,11 +50,15 @@ and reads no heart data. As a querier it queries the last hour of all its patien
 asystole, sustained or fast VT, pauses over 5 s, rates under 35 or over 180/min, and a signal that ends after an
 urgent event. Both send a summary at 08:00.
 
+With --day, residents may leave their rooms: within those hours, a silence that began with the Bluetooth link down
+is reported after two hours. That also delays the notice of a resident who collapses out of range. Do not use it
+with heart-rate straps, whose link drops when the heart stops.
+
 statnet is no alarm system: a finding is reported 3 to 18 minutes after the event, and some events are missed.
 With --every 5m it is reported after 3 to 8 minutes. That triples the watch's queries and their share of every
 node's disk. A patient stays at 15 minutes if a rule about her has a budget under 576.`,
 		Example: `  statnet notify
-  statnet notify --url-file nurses.url --alive-url-file alive.url --silence 1h
+  statnet notify --url-file nurses.url --alive-url-file alive.url --day 07:00-20:00 --silence 30m
   statnet notify --url-file doctor.url --every 5m`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return f.run(cmd) },
@@ -61,11 +66,18 @@ node's disk. A patient stays at 15 minutes if a rule about her has a budget unde
 	cmd.Flags().StringVar(&f.urlFile, "url-file", "", "file of mode 0600 with the URL that gets the notices (default: standard output)")
 	cmd.Flags().StringVar(&f.aliveFile, "alive-url-file", "", "file of mode 0600 with a URL that is called every 30 minutes while the watch works")
 	cmd.Flags().DurationVar(&f.silence, "silence", outageAfter, "operators: how long a strap may be silent without a notice, at least 5m")
+	cmd.Flags().StringVar(&f.day, "day", "", "operators: hours in this computer's time zone in which residents may be out of range for 2 h, e.g. 07:00-20:00")
 	cmd.Flags().DurationVar(&f.every, "every", roundEvery, "queriers: the time between rounds, 15m or 5m")
 	return cmd
 }
 
-func (f flags) run(cmd *cobra.Command) error {
+func (f flags) run(cmd *cobra.Command) (err error) {
+	var day dayHours
+	if cmd.Flags().Changed("day") {
+		if day, err = parseDayHours(f.day); err != nil {
+			return err
+		}
+	}
 	if f.silence < health.Silence {
 		return cli.Usagef(help, "--silence %s: must be at least 5m, because gateways report only once a minute", f.silence)
 	}
@@ -81,8 +93,13 @@ func (f flags) run(cmd *cobra.Command) error {
 		return err
 	}
 	defer n.Close()
-	if n.Config.Role == config.RoleQuerier && cmd.Flags().Changed("silence") {
-		return cli.Usagef(help, "--silence: only an operator reports silent straps, and %s is a querier", n.Config.ID)
+	for _, name := range []string{"silence", "day"} {
+		if n.Config.Role == config.RoleQuerier && cmd.Flags().Changed(name) {
+			return cli.Usagef(help, "--%s: only an operator reports silent straps, and %s is a querier", name, n.Config.ID)
+		}
+	}
+	if day.isSet() {
+		n.Log.Info("by day, residents may be out of range; the hours are in this computer's time zone", "day", day.describe(time.Now()), "for", config.Duration(awayLimit))
 	}
 	ledger, err := n.FollowerIn(ledgerFile) // its lock also guards the state
 	if err != nil {
@@ -94,7 +111,7 @@ func (f flags) run(cmd *cobra.Command) error {
 		return err
 	}
 	return follow(cmd.Context(), n, ledger, func(ctx context.Context) (err error) {
-		if w.observer, err = f.newObserver(ctx, n, ledger); err != nil {
+		if w.observer, err = f.newObserver(ctx, n, ledger, day); err != nil {
 			return err
 		}
 		host.Complete()

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net/http"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -231,7 +232,7 @@ func TestFaultsOfTheWardAreToldOnceAndInTheSummary(t *testing.T) {
 	}
 }
 
-func TestOnlyASilentStrapIsUrgentForAnOperator(t *testing.T) {
+func TestASilentStrapIsUrgentAndAFaultyServerIsNot(t *testing.T) {
 	h := newHome(t, outageAfter)
 	h.health["server/s1"], h.silent["patch-7"] = "unreachable", at("2:00")
 	h.runUntil("2:00")
@@ -242,6 +243,40 @@ func TestOnlyASilentStrapIsUrgentForAnOperator(t *testing.T) {
 	h.runUntil("9:00")
 	h.expect("01:18 There is a fault", "02:30 No heartbeat", "08:00 Daily summary")
 	must.Equal(t, h.notices.urgent, []bool{false, true, false})
+}
+
+func TestEveryNoticeOfUnwatchedResidentsIsUrgent(t *testing.T) {
+	for _, w := range wordings {
+		if strings.Contains(w.text, "not watched") && !(&problem{Kind: w.kind}).leavesUnwatched() {
+			t.Errorf("%q is not urgent", w.text)
+		}
+	}
+	h := newHome(t, outageAfter)
+	h.noReports, h.health["gateway/gw-1"] = true, "not attached to s1"
+	h.runUntil("9:00")
+	h.expect("01:18 No contact with gateway gw-1", "08:00 Daily summary")
+	must.Equal(t, h.notices.urgent, []bool{true, true})
+
+	w := newWard(t)
+	w.down = true
+	w.runUntil("9:00")
+	w.expect("01:48 3 patients have not been watched", "08:03 Daily summary. 0 of 3 patients")
+	must.Equal(t, w.notices.urgent, []bool{true, true})
+}
+
+func TestADeadGatewayIsNoFaultOfTheBackup(t *testing.T) {
+	h := newHome(t, outageAfter)
+	h.noReports, h.health["gateway/gw-1"] = true, "not attached to s1"
+	h.backup = &health.Backup{Health: "no deposit has come from gw-1", Overdue: []string{"gw-1"}}
+	h.runUntil("3:00")
+	h.expect("01:18 No contact with gateway gw-1")
+	must.Lacks(t, string(h.saved), staleBackup)
+	for _, fault := range []*health.Backup{{Health: "the disk is full"}, {Health: "no deposit has come from gw-1, gw-2", Overdue: []string{"gw-1", "gw-2"}}} {
+		h.backup = fault
+		must.Equal(t, problemsIn(h.examine(t.Context()), h.clock)[staleBackup+" "] != nil, true)
+	}
+	h.runUntil("4:00")
+	h.expect("03:15 The backup is not current")
 }
 
 func TestAnUrgentNoticeHasAHighPriority(t *testing.T) {

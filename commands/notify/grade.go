@@ -18,6 +18,8 @@ const (
 
 // These thresholds are our own.
 const (
+	verySlowBelow = 30 // 1/min; the notice of a slow night must not defer that of a heart block
+
 	fastVTFrom = 15 * time.Second // VT over fastAbove counts as sustained
 
 	// A loss of signal after an urgent event may be a collapse. Shorter runs of VT are too common, and a
@@ -37,6 +39,7 @@ const (
 	sustainedVT  grade = "vt"
 	longPause    grade = "pause"
 	slowRate     grade = "slow"
+	verySlowRate grade = "very_slow"
 	fastRate     grade = "fast"
 	signalEnds   grade = "signal" // after an urgent event
 )
@@ -54,7 +57,7 @@ func (g grade) isGrave() bool {
 // gradeOf returns the grade of an event of a trend that ends at a time; ok is false if it needs no notice.
 func gradeOf(c stat.PatientCourse, e stat.Event, windowEnd time.Time) (g grade, ok bool) {
 	switch {
-	case e.Pattern != "":
+	case e.Pattern != "" && e.Pattern != stat.SlowRate:
 		return "", false
 	case e.Kind == event.VentricularFibrillation:
 		return fibrillation, true
@@ -66,11 +69,21 @@ func gradeOf(c stat.PatientCourse, e stat.Event, windowEnd time.Time) (g grade, 
 	case e.Kind == event.Pause:
 		return longPause, e.Duration() > pauseOver && !e.Disturbed
 	case e.Kind == event.Bradycardia:
-		return slowRate, slices.ContainsFunc(ratesOf(c, e), func(rate int) bool { return rate > 0 && rate < slowBelow })
+		return gradeOfSlow(ratesOf(c, e))
 	case e.Kind == event.Tachycardia:
 		return fastRate, slices.Max(ratesOf(c, e)) > fastAbove
 	}
 	return "", false
+}
+
+func gradeOfSlow(rates []int) (g grade, ok bool) {
+	isUnder := func(limit int) bool {
+		return slices.ContainsFunc(rates, func(rate int) bool { return rate > 0 && rate < limit })
+	}
+	if isUnder(verySlowBelow) {
+		return verySlowRate, true
+	}
+	return slowRate, isUnder(slowBelow)
 }
 
 // ratesOf returns the mean rate of an episode and the reliable rates of the epochs within it, 1/min. The mean of
@@ -78,10 +91,9 @@ func gradeOf(c stat.PatientCourse, e stat.Event, windowEnd time.Time) (g grade, 
 func ratesOf(c stat.PatientCourse, e stat.Event) []int {
 	rates := []int{e.HeartRate}
 	for _, f := range c.FiveMinutes {
-		rate, known := f.HeartRate.Float()
-		reliable := known && !f.RateUnreliable && f.ObservedSeconds >= stat.MinRhythmSeconds
+		rate, _ := f.HeartRate.Float()
 		within := !f.From.Before(e.From) && !f.From.Add(stat.EpochSeconds*time.Second).After(e.To)
-		if reliable && within {
+		if f.HasReliableRate() && within {
 			rates = append(rates, int(math.Round(rate)))
 		}
 	}

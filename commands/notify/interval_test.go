@@ -100,7 +100,7 @@ func TestTheSummaryRepeatsThatABudgetPreventsInterimRounds(t *testing.T) {
 	w.clock = at("7:48").Add(10 * second)
 	w.runUntil("8:10")
 	w.expect("07:48 3 patients are"+noInterim,
-		"08:03 Daily summary. Heartbeats of 3 of 3 patients were watched, and 0 had events that need no notice. 3 patients are"+noInterim)
+		"08:03 Daily summary. 3 of 3 patients had a reliable heart rate in the last round's hour. Since the last summary, 0 had events that need no notice. 3 patients are"+noInterim)
 	must.Equal(t, len(w.takeQueries()), 2)
 
 	w.limitBudget(576, "p-0001", "p-0002", "p-0003")

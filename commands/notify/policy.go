@@ -16,6 +16,10 @@ const (
 
 	// leastBudget leaves the doctors as much of a patient's budget as the watch spends.
 	leastBudget = 2 * queriesPerDay
+
+	// advisedBudget lets the watch go on after the doctors have spent their default budget. A gateway compares the
+	// budget of a query's rule with what all queriers have spent.
+	advisedBudget = 2 * config.DefaultBudget
 )
 
 // checkPolicy returns an error unless at least one of a querier's rules lets it watch. That rule may name no patient yet.
@@ -35,7 +39,7 @@ func checkPolicy(c *config.Cluster, id string) error {
 		return faults[0]
 	}
 	return &cli.Error{Code: cli.NotAuthorised, What: id + " may query no patient's trend",
-		Next: "statnet policy grant " + id + " --cohort all --by-name --stat course"}
+		Next: fmt.Sprintf("statnet policy grant %s --cohort all --by-name --stat course --budget %d", id, advisedBudget)}
 }
 
 func allowsTrends(r config.Rule) bool {
@@ -51,7 +55,7 @@ func checkRule(r config.Rule) error {
 	if r.Budget < leastBudget {
 		return &cli.Error{Code: cli.Usage, What: "the watch would use up the budget of " + r.Querier,
 			Cause: fmt.Sprintf("it makes %d queries a day about each patient, those of all other queriers count as well, and its rule allows %d", queriesPerDay, r.Budget),
-			Next:  fmt.Sprintf("set budget: %d or more in that rule of the policy", leastBudget)}
+			Next:  fmt.Sprintf("set budget: %d in that rule of the policy", advisedBudget)}
 	}
 	return nil
 }

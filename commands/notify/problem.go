@@ -63,6 +63,13 @@ type problem struct {
 	// Swapped is when a patient got this stock strap after a notice about her former one. Staff then need time to put it on.
 	Swapped time.Time `json:"swapped,omitzero"`
 
+	// Away is set if the link was down when a silence began, as it is when a resident leaves her room. Linked counts
+	// the later rounds in which it was not; see [linkedRounds].
+	Away   bool `json:"away,omitempty"`
+	Linked int  `json:"linked,omitempty"`
+
+	isOutOfReach bool // the link is down, or the strap is idle, which hides its link; in this round
+
 	patient  string    // whom it concerns, in this round
 	lastBeat time.Time // of a silent strap that would record, in this round
 	clocks   string    // both times of a gateway with a wrong clock, in this round
@@ -101,7 +108,10 @@ func problemsIn(c *health.Cluster, now time.Time) map[string]*problem {
 	if c.Issuer.IsFaulty() {
 		add(issuerDown, "")
 	}
-	if c.Backup.IsFaulty() {
+	isDown := func(gateway string) bool {
+		return all[(&problem{Kind: gatewayDown, Device: gateway}).deviceKey()] != nil
+	}
+	if c.Backup.IsFaultyWithout(isDown) {
 		add(staleBackup, "")
 	}
 	for _, x := range c.Patients.NotRecorded() {
@@ -138,13 +148,14 @@ func strapProblem(x health.Patient, now time.Time) *problem {
 	case health.Omitted:
 		p.Kind = omitted
 	case health.Silent:
-		p.Kind = silentStrap
+		p.Kind, p.isOutOfReach = silentStrap, x.Patch.Kind() == health.Down || x.Patch.Kind() == health.Idle
 		// A heartbeat from before her arrival belongs to an earlier stay.
 		if last := x.Patch.LastBeat; last.After(x.Arrived) && last.Before(now) {
 			p.Since = last
 			if !x.Patch.Kind().RecordsNothing() {
 				p.lastBeat = last
 			}
+			p.Away = x.Patch.Kind() == health.Down && x.Obstacle == health.NoObstacle
 		}
 	}
 	p.Unrecorded = p.Since
@@ -180,6 +191,11 @@ func (p *problem) concernsGateway() bool {
 	return p.Kind == gatewayDown || p.Kind == noReport || p.Kind == wrongClock
 }
 
+// leavesUnwatched reports whether the problem's sentence says that residents are not watched, or may not be.
+func (p *problem) leavesUnwatched() bool {
+	return p.concernsGateway() || p.Kind == noLedger || p.Kind == unknownStrap
+}
+
 // describeProblems returns a text for each kind of problem.
 func describeProblems(problems []*problem, now time.Time) (out []string) {
 	named := map[string][]string{}
@@ -204,12 +220,16 @@ func describeProblems(problems []*problem, now time.Time) (out []string) {
 	return out
 }
 
-// maxListed keeps a notice under the 4,096 bytes from which ntfy turns it into an attachment.
-const maxListed = 20
+// maxListed is the length of a list in bytes. It has room for the straps of 40 residents, and keeps a notice
+// under the 4,096 bytes from which ntfy turns it into an attachment.
+const maxListed = 1200
 
 func list(items []string) string {
-	if more := len(items) - maxListed; more > 0 {
-		return fmt.Sprintf("%s and %d more", strings.Join(items[:maxListed], ", "), more)
+	length := 0
+	for i, item := range items {
+		if length += len(item) + len(", "); length > maxListed && i > 0 {
+			return fmt.Sprintf("%s and %d more", strings.Join(items[:i], ", "), len(items)-i)
+		}
 	}
 	return strings.Join(items, ", ")
 }

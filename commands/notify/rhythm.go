@@ -95,8 +95,8 @@ func (r *rhythm) observe(ctx context.Context, s *state, now time.Time) (_ news, 
 		r.failedAt, r.lagging, r.repeated = now, t.lagging, time.Time{}
 	}
 	findings, unwatched := takeNews(s.Patients, end, now)
-	sentences := slices.Concat(describeFindings(findings), r.describeUnwatched(unwatched), describeSkipped(t.skipped), describeNoInterim(noInterim))
-	return news{sentences, findings > 0}, err
+	urgent := slices.Concat(describeFindings(findings), r.describeUnwatched(unwatched))
+	return news{slices.Concat(urgent, describeSkipped(t.skipped), describeNoInterim(noInterim)), len(urgent) > 0}, err
 }
 
 // takeNews counts the patients who have a finding that is due, and by cause those who are newly unwatched. It notes that they are told.
@@ -179,7 +179,7 @@ func (p *patient) causeAt(now time.Time) cause {
 // stands for any cause.
 func (p *patient) isTold(c cause) bool { return p.Unwatched && cmp.Or(p.Cause, c) == c }
 
-func (r *rhythm) summarise(s *state, now time.Time) []string {
+func (r *rhythm) summarise(s *state, now time.Time) news {
 	recorded, other, noInterim, causes := 0, 0, 0, map[cause]int{}
 	for _, p := range s.Patients {
 		c := p.causeAt(now)
@@ -193,10 +193,12 @@ func (r *rhythm) summarise(s *state, now time.Time) []string {
 		if p.NoInterim {
 			noInterim++
 		}
-		p.Recorded, p.OtherEvents = false, false
+		p.OtherEvents = false
 	}
-	text := fmt.Sprintf("Heartbeats of %d of %s were watched, and %d had events that need no notice.", recorded, cli.Count(len(s.Patients), "patient"), other)
-	return slices.Concat([]string{text}, r.describeUnwatched(causes), describeNoInterim(noInterim))
+	text := fmt.Sprintf("%d of %s had a reliable heart rate in the last round's hour. Since the last summary, %d had events that need no notice.",
+		recorded, cli.Count(len(s.Patients), "patient"), other)
+	unwatched := r.describeUnwatched(causes)
+	return news{slices.Concat([]string{text}, unwatched, describeNoInterim(noInterim)), len(unwatched) > 0}
 }
 
 func describeFindings(n int) []string {

@@ -153,7 +153,7 @@ func TestAnEpisodeIsGradedByItsWorstFiveMinutes(t *testing.T) {
 		"181/min":              {fast, 155, 181, 36, asItIs, []string{"03:18"}},
 		"180/min":              {fast, 155, 180, 36, asItIs, nil},
 		"its first epoch":      {slow, 38, 22, 12, asItIs, []string{"01:18"}},
-		"the epoch before it":  {slow, 38, 22, 11, asItIs, nil},
+		"the epoch before it":  {slow, 38, 22, 11, asItIs, []string{"01:03"}}, // as the pattern "Slow rate"
 		"its last epoch":       {slow, 38, 22, 59, asItIs, []string{"05:03"}},
 		"the epoch after it":   {fast, 155, 230, 60, asItIs, nil},
 		"an epoch of artefact": {fast, 155, 230, 36, func(e *stat.Epoch) { e.ECG.Totals[event.Artefact].Seconds = 200 }, nil},
@@ -235,7 +235,7 @@ func TestTheDailySummary(t *testing.T) {
 	w.runUntil("12:00")
 	w.restart()
 	w.runUntil("23:00")
-	w.expect("08:03 Daily summary. Heartbeats of 2 of 3 patients were watched, and 1 had events that need no notice.")
+	w.expect("08:03 Daily summary. 2 of 3 patients had a reliable heart rate in the last round's hour. Since the last summary, 1 had events that need no notice.")
 }
 
 func TestAGatewayThatWasAwayIsCaughtUpOnce(t *testing.T) {
@@ -301,7 +301,7 @@ func TestAnAdmissionWithoutAGrantIsReported(t *testing.T) {
 	w.config.Gateways[0].Patients = append(w.config.Gateways[0].Patients, "p-0004")
 	w.runUntil("9:00")
 	w.expect("02:03 1 patient is not watched, for lack of a grant to watch.",
-		"08:03 Daily summary. Heartbeats of 3 of 4 patients were watched, and 0 had events that need no notice. 1 patient is not watched")
+		"08:03 Daily summary. 3 of 4 patients had a reliable heart rate in the last round's hour. Since the last summary, 0 had events that need no notice. 1 patient is not watched")
 	w.config.Policy[0].Patients = append(w.config.Policy[0].Patients, "p-0004")
 	w.happens("p-0004", vf, "9:05", 0, minute, 0)
 	w.runUntil("12:00")
@@ -392,7 +392,7 @@ func TestAPatientIsWatchedAgainOnceHerBudgetIsRaised(t *testing.T) {
 	w.restart()
 	w.runUntil("9:00")
 	w.expect("02:03 1 patient is not watched, because a rule",
-		"08:03 Daily summary. Heartbeats of 2 of 3 patients were watched, and 0 had events that need no notice. 1 patient is not watched, because a rule")
+		"08:03 Daily summary. 2 of 3 patients had a reliable heart rate in the last round's hour. Since the last summary, 0 had events that need no notice. 1 patient is not watched, because a rule")
 	w.config.Policy[1].Budget = 192
 	w.runUntil("11:00")
 	w.expect("09:03" + finding)

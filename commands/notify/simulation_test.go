@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -24,9 +25,9 @@ type watchedWard struct {
 	told                map[string]bool      // whether a notice has covered a patient since she was last seen well
 }
 
-func watchWard(t *testing.T, w *wardsim.Ward) *watchedWard {
-	o := &devices{silence: outageAfter, examine: func(context.Context) *health.Cluster { return w.Verdict() }}
-	return &watchedWard{simulation: simulate(t, o), ward: w, hiddenUntil: map[string]time.Time{}, told: map[string]bool{}}
+func watchWard(t *testing.T, w *wardsim.Ward, o devices) *watchedWard {
+	o.examine = func(context.Context) *health.Cluster { return w.Verdict() }
+	return &watchedWard{simulation: simulate(t, &o), ward: w, hiddenUntil: map[string]time.Time{}, told: map[string]bool{}}
 }
 
 // upset may stop the watch or cut it off from its push service, and may end either.
@@ -90,16 +91,26 @@ func covers(notice string, p *wardsim.Patient) bool {
 }
 
 func TestEveryPatientWhoIsNotRecordedGivesANotice(t *testing.T) {
+	checkNotices(t, devices{silence: outageAfter}, wardsim.NoticeDelay, wardsim.NoticeDelay)
+}
+
+func TestByDayEveryPatientWhoIsNotRecordedGivesANotice(t *testing.T) {
+	checkNotices(t, devices{silence: guideSilence, day: dayHours{0, 24 * hour}}, wardsim.GuideDelay, wardsim.AwayDelay)
+}
+
+// checkNotices simulates wards under a watch with some options. awayDelay applies to a patient whose link has been down.
+func checkNotices(t *testing.T, options devices, delay, awayDelay time.Duration) {
 	wardsim.Days(t, func(t *testing.T, ward *wardsim.Ward, minutes int) {
-		w, checked := watchWard(t, ward), 0
+		w, checked := watchWard(t, ward, options), 0
 		for range minutes {
 			w.upset()
 			w.passMinute()
 			if len(w.state.Pending) > 0 && len(w.pings.got) > 0 {
 				t.Fatalf("at %s, the watch says that it works while it cannot deliver %v", ward.Now, w.state.Pending)
 			}
-			for _, p := range ward.Overdue(wardsim.NoticeDelay) {
-				if ward.Now.Sub(latest(w.ableSince, w.hiddenUntil[p.ID])) <= wardsim.NoticeDelay {
+			for _, p := range ward.Overdue(delay) {
+				mayBeAway := p.LinkDown.After(p.Recorded) && !slices.Contains(ward.Overdue(awayDelay), p)
+				if mayBeAway || ward.Now.Sub(latest(w.ableSince, w.hiddenUntil[p.ID])) <= delay {
 					continue
 				}
 				if checked++; !w.told[p.ID] {
@@ -117,7 +128,7 @@ func TestAHealthyDaySendsOnlyTheSummary(t *testing.T) {
 	if testing.Short() {
 		t.Skip("seals and opens the reports of a whole day")
 	}
-	w := watchWard(t, wardsim.Calm(t))
+	w := watchWard(t, wardsim.Calm(t), devices{silence: outageAfter})
 	var notices []string
 	pings := 0
 	for minute := range 24 * 60 {

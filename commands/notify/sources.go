@@ -39,7 +39,7 @@ type source struct {
 }
 
 // newObserver returns the observer for the node's role. It starts while the cluster is down, too, and then reports that.
-func (f flags) newObserver(ctx context.Context, n *node.Node, ledger *chain.Follower) (observer, error) {
+func (f flags) newObserver(ctx context.Context, n *node.Node, ledger *chain.Follower, day dayHours) (observer, error) {
 	if err := n.CatchUpWithin(ctx, ledger, startTimeout); err != nil {
 		n.Log.Warn("the ledger cannot be read yet", "err", err)
 	}
@@ -48,7 +48,7 @@ func (f flags) newObserver(ctx context.Context, n *node.Node, ledger *chain.Foll
 		if f.every != roundEvery { // no error, because the services of both watches read one file of options
 			n.Log.Info("--every applies only to a querier's watch; an operator's looks once a minute")
 		}
-		return &devices{silence: f.silence, examine: s.examine}, nil
+		return &devices{silence: f.silence, day: day, examine: s.examine}, nil
 	}
 	if err := checkPolicy(s.cluster(), n.Config.ID); err != nil {
 		return nil, err

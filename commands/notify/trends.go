@@ -14,6 +14,7 @@ import (
 	"statnet/chain/record"
 	"statnet/roles/querier/failure"
 	"statnet/roles/querier/report"
+	"statnet/stat"
 )
 
 // parallelGroups is how many groups are queried at once. A round's notice waits for all of them, and each group with a
@@ -131,9 +132,11 @@ func (t *trends) queryHour(ctx context.Context, ids []string) (anyDeclined bool)
 		}
 		anyDeclined = anyDeclined || declined
 		if !found {
+			p.Recorded = false
 			continue
 		}
 		c := course.Unpack()
+		p.Recorded = slices.ContainsFunc(c.FiveMinutes, stat.FiveMinutes.HasReliableRate)
 		p.judge(c, t.end, t.knownAF[strings.ToLower(id)])
 		switch until := completeUntil(c, latest(p.SeenUntil, from), t.end); {
 		case !p.SeenUntil.Before(from):

@@ -46,7 +46,7 @@ func (w *Ward) upsetPatient(p *Patient) {
 	case p.fault != "" && w.Once(30):
 		p.fault = ""
 	case w.Once(90):
-		p.isOff = true
+		p.isOff, p.isFar = true, w.Now.Minute()%2 == 0
 	case w.Once(200):
 		p.fault = pick(w, faults)
 	}

@@ -25,6 +25,10 @@ import (
 const (
 	PageDelay   = 6 * time.Minute  // of status and Ward
 	NoticeDelay = 21 * time.Minute // of the operator's watch
+
+	// With --day and --silence 30m:
+	GuideDelay = 36 * time.Minute
+	AwayDelay  = 126 * time.Minute // if her link was down
 )
 
 const (
@@ -37,11 +41,13 @@ type Patient struct {
 	ID, Strap, Gateway string
 
 	Recorded   time.Time // the last minute in which she was recorded, or that of her admission
+	LinkDown   time.Time // the last minute in which her link was down
 	IsHidden   bool      // the operator's copy of the ledger lacks her admission or move
 	IsObserved bool      // she is recorded, and a report that shows it reaches the operator
 
 	heard time.Time // the last minute in which a gateway stored her heartbeats, or that of her admission
-	isOff bool      // her strap is not worn
+	isOff bool      // her strap is not worn, or she is out of range
+	isFar bool      // it is the latter, so that her link is down
 	fault string    // the state that her gateway reports while it cannot record her
 
 	lent      strap.Number // by the policy; None if she has an entry of her own
@@ -184,6 +190,9 @@ func (w *Ward) run(g *gateway) {
 		state := health.PatchState{Patient: p.ID, Patch: p.Strap, State: "connected", LastBeat: g.lastBeat[p.ID]}
 		if p.followed != strap.None {
 			state.Patch, state.Strap, state.LentSince = p.followed.Label(), p.followed, p.lentSince
+		}
+		if p.isOff && p.isFar {
+			state.State, p.LinkDown = "down: out of range", w.Now
 		}
 		if p.fault != "" {
 			state.State = p.fault

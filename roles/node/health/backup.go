@@ -30,6 +30,9 @@ type Backup struct {
 	// IsCurrent is set if the folder has the whole ledger, whether or not it has the keys and current deposits.
 	IsCurrent bool `json:"-"`
 
+	// Overdue lists the gateways whose deposits are old, if nothing else is wrong.
+	Overdue []string `json:"-"`
+
 	unstarted []string // those of Without that have never sent a deposit
 }
 
@@ -101,10 +104,10 @@ func (b *Backup) judge(r backup.Report, issuer nodeconfig.Service, now time.Time
 // judgeFiles returns the health of a backup that has the whole ledger, by what else a restore needs.
 func (b *Backup) judgeFiles(r backup.Report, issuer nodeconfig.Service, now time.Time) (health, remedy string) {
 	const gatewayLog = "on its machine: journalctl -u statnet-gateway"
-	var stale []string
+	var overdue, stale []string
 	for _, id := range slices.Sorted(maps.Keys(r.Deposits)) {
 		if newest := r.Deposits[id]; !newest.IsZero() && now.Sub(newest) > backup.MaxDepositAge {
-			stale = append(stale, id+" since "+formatTime(newest))
+			overdue, stale = append(overdue, id), append(stale, id+" since "+formatTime(newest))
 		}
 	}
 	switch {
@@ -119,6 +122,7 @@ func (b *Backup) judgeFiles(r backup.Report, issuer nodeconfig.Service, now time
 				". If its card has died, put the file back from a snapshot, then: " + b.renewCommand(issuer) +
 				". To give the deposits up, see docs/troubleshooting.md"
 	case len(stale) > 0:
+		b.Overdue = overdue
 		return "no deposit has come from " + strings.Join(stale, ", "),
 			"start the gateway; if it runs, " + gatewayLog + "; if its card has died, on a new one: sudo statnet restore FILE"
 	}
@@ -154,6 +158,14 @@ func formatTime(t time.Time) string { return t.UTC().Format(time.RFC3339) }
 
 // IsFaulty reports whether a backup is configured and has not shown that it is current.
 func (b *Backup) IsFaulty() bool { return b != nil && b.Health != healthy && b.Health != noBackup }
+
+// IsFaultyWithout is [Backup.IsFaulty], but excuses the old deposits of gateways that are down.
+func (b *Backup) IsFaultyWithout(isDown func(gateway string) bool) bool {
+	if !b.IsFaulty() {
+		return false
+	}
+	return len(b.Overdue) == 0 || slices.ContainsFunc(b.Overdue, func(gateway string) bool { return !isDown(gateway) })
+}
 
 // Err returns the error of a backup that is not current.
 func (b *Backup) Err() error {

@@ -11,6 +11,20 @@ import (
 	"statnet/test/must"
 )
 
+func TestOnlyOldDepositsAreExcusedByTheirGatewaysOutage(t *testing.T) {
+	now := time.Date(2026, 12, 1, 3, 0, 0, 0, time.UTC)
+	isDown := func(gateway string) bool { return gateway == "gw-1" }
+	for _, tt := range []struct {
+		gateway, keysFault string
+		isFaulty           bool
+	}{{"gw-1", "", false}, {"gw-2", "", true}, {"gw-1", "empty", true}} {
+		b := &Backup{Dir: "/mnt/nas"}
+		b.judge(backup.Report{Dir: b.Dir, Saved: now, KeysFault: tt.keysFault, Deposits: map[string]time.Time{tt.gateway: now.Add(-time.Hour)}}, nodeconfig.Service{}, now)
+		must.Equal(t, b.IsFaulty(), true)
+		must.Equal(t, b.IsFaultyWithout(isDown), tt.isFaulty)
+	}
+}
+
 func TestOnlyACurrentBackupIsOK(t *testing.T) {
 	const dir = "/mnt/nas"
 	now := time.Date(2026, 12, 1, 3, 0, 0, 0, time.UTC)
