@@ -79,7 +79,7 @@ func TestFindingOfACourse(t *testing.T) {
 		{"asystole that beats follow", byECG, func(d *days.Day) { d.AddEvent(event.Asystole, 6*h-10*s, 25*s, 0) }, look, "Asystole, 25 s at {05:59}. Look at the ECG.", ""},
 		{"the signal ends", bySums, func(d *days.Day) { clear(d.Epoch[216:]) }, look, "No signal since {18:00}. Check the patient first, then the patch.", "Not read: 6 h without signal."},
 		{"the signal ends in artefact", byECG, func(d *days.Day) { d.AddEvent(event.Artefact, 22*h, 2*h, 0) }, look,
-			"Artefact for at least 2 h from {22:00}. Check the patient first, then the patch.", ""},
+			"No readable signal since {22:00}. Check the patient first, then the patch.", ""},
 		{"a gap a minute after VT", byECG, func(d *days.Day) {
 			d.AddEvent(event.VentricularTachycardia, 6*h, 5*s, 180)
 			d.AddEvent(event.SignalLost, 6*h+65*s, 3*m, 0)
