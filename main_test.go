@@ -287,6 +287,9 @@ func yamlKeys(t *testing.T) (out []string) {
 // routes lists the addresses of the dashboard's pages, as its source registers them.
 func routes(t *testing.T) (out []string) {
 	sources, err := filepath.Glob("commands/dashboard/*.go")
+	must.OK(t, err)
+	ofWard, err := filepath.Glob("commands/dashboard/ward/*.go")
+	sources = append(sources, ofWard...)
 	if err != nil || len(sources) == 0 {
 		t.Fatalf("%d sources of the dashboard, %v", len(sources), err)
 	}

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"statnet/chain/record"
+	"statnet/commands/dashboard/web"
 	"statnet/internal/cli"
 	"statnet/roles/querier"
 	"statnet/roles/querier/explain"
@@ -119,7 +120,7 @@ func (e entry) Badge() report.Badge {
 
 // listEntries returns the stored queries that a page may need, newest first, without attempts that were
 // retried; see [selection]. They include the newest depth entries, and the query with an id, if that is not "".
-func (d *desk) listEntries(depth int, id string) ([]entry, error) {
+func (d *workspace) listEntries(depth int, id string) ([]entry, error) {
 	all, err := d.history.list(d.querier)
 	if err != nil {
 		return nil, err
@@ -143,12 +144,12 @@ func (d *desk) listEntries(depth int, id string) ([]entry, error) {
 }
 
 // loadEntry returns the entry of a stored query, and reports whether the query has one.
-func (d *desk) loadEntry(id record.Hash, tasks []task) (e entry, ok bool) {
+func (d *workspace) loadEntry(id record.Hash, tasks []task) (e entry, ok bool) {
 	k, ok := d.history.open(d.querier, id)
 	if !ok || k.Repeated() {
 		return e, false
 	}
-	e = entry{StoredQuery: k, ID: fmt.Sprintf("%x", k.ID), What: report.NameOf(k.Spec().Statistic, k.Spec().Signal), Whom: describeSubject(k.Record.Cohort, k.Patients), When: formatDayTime(k.Asked(), time.Now()), Length: k.To.Sub(k.From)}
+	e = entry{StoredQuery: k, ID: fmt.Sprintf("%x", k.ID), What: report.NameOf(k.Spec().Statistic, k.Spec().Signal), Whom: describeSubject(k.Record.Cohort, k.Patients), When: web.FormatDayTime(k.Asked(), time.Now()), Length: k.To.Sub(k.From)}
 	switch s, err := d.results.summary(d.querier, k); {
 	case err == nil:
 		e.Shown, e.af, e.covered, e.urgent, e.Length = &s.Stored, s.af, s.covered, s.urgent, s.To.Sub(s.From)
@@ -179,18 +180,6 @@ func describeSubject(cohort string, patients []string) string {
 	return cohort
 }
 
-// formatDayTime returns a short local time, such as "today 08:00".
-func formatDayTime(t, now time.Time) string {
-	t, now = t.Local(), now.Local()
-	switch {
-	case t.Format(time.DateOnly) == now.Format(time.DateOnly):
-		return "today " + cli.FormatClock(t, "15:04")
-	case t.Year() == now.Year():
-		return cli.FormatClock(t, "Mon 2 Jan 15:04")
-	}
-	return cli.FormatClock(t, "2 Jan 2006 15:04")
-}
-
 // Hours returns the length of the window.
 func (e entry) Hours() string { return report.ShortLength(e.Length) }
 
@@ -200,7 +189,7 @@ func (e entry) Window() string {
 	if e.Shown != nil {
 		to = e.Shown.To
 	}
-	return e.Hours() + " up to " + formatDayTime(to, time.Now())
+	return e.Hours() + " up to " + web.FormatDayTime(to, time.Now())
 }
 
 // dueReminders returns the queries with a weekly reminder that have not been repeated since the last Monday.
@@ -217,7 +206,7 @@ func dueReminders(entries []entry, now time.Time) (out []entry) {
 }
 
 type answersPage struct {
-	frame
+	web.Frame
 	Busy    bool // a query is running
 	News    []news
 	Entries []entry
@@ -237,13 +226,13 @@ const perPage = 50
 func (s *server) serveAnswers(w http.ResponseWriter, r *http.Request) {
 	from, _ := strconv.Atoi(r.FormValue("from"))
 	from = min(max(from, 0), math.MaxInt32/2)
-	all, err := s.desk.listEntries(from+perPage, "")
+	all, err := s.workspace.listEntries(from+perPage, "")
 	if err != nil {
 		s.renderError(w, http.StatusInternalServerError, "Your queries cannot be read", err.Error())
 		return
 	}
-	p := answersPage{frame: s.frame("Results"), News: newsOf(all)}
-	if p.Busy = slices.ContainsFunc(s.desk.currentTasks(), task.isPending); p.Busy {
+	p := answersPage{Frame: s.frame("Results"), News: newsOf(all)}
+	if p.Busy = slices.ContainsFunc(s.workspace.currentTasks(), task.isPending); p.Busy {
 		p.Every = 5
 	}
 	from = min(from, len(all))
@@ -251,18 +240,18 @@ func (s *server) serveAnswers(w http.ResponseWriter, r *http.Request) {
 	if from+perPage < len(all) {
 		p.Older = from + perPage
 	}
-	s.render(w, "answers", p)
+	s.pages.Render(w, "answers", p)
 }
 
 // findEntry returns the query that a request names. If there is none, it responds with 404.
 func (s *server) findEntry(w http.ResponseWriter, r *http.Request) (entry, bool) {
-	all, err := s.desk.listEntries(0, r.PathValue("id"))
+	all, err := s.workspace.listEntries(0, r.PathValue("id"))
 	if i := slices.IndexFunc(all, func(e entry) bool { return e.ID == r.PathValue("id") }); err == nil && i >= 0 {
 		e := all[i]
 		if e.Shown == nil {
 			return e, true
 		}
-		if whole, err := s.desk.results.whole(s.desk.querier, e.StoredQuery); err == nil {
+		if whole, err := s.workspace.results.whole(s.workspace.querier, e.StoredQuery); err == nil {
 			e.Shown = &whole.Stored
 		} else {
 			e.Shown, e.Unreadable = nil, err
@@ -274,7 +263,7 @@ func (s *server) findEntry(w http.ResponseWriter, r *http.Request) (entry, bool)
 }
 
 type answerPage struct {
-	frame
+	web.Frame
 	Entry entry
 	Sheet template.HTML
 }
@@ -292,14 +281,14 @@ func (s *server) serveAnswer(w http.ResponseWriter, r *http.Request) {
 		s.renderError(w, http.StatusNotFound, e.Answer(), e.Detail())
 		return
 	}
-	sheet, err := namesInPage(s.desk.knownNames(), *e.Shown.Page).Sheet()
+	sheet, err := namesInPage(s.workspace.knownNames(), *e.Shown.Page).Sheet()
 	if err != nil {
 		s.renderError(w, http.StatusInternalServerError, "The result cannot be shown", err.Error())
 		return
 	}
 	p := answerPage{s.frame("Results"), e, sheet}
 	p.Title = e.What + " of " + e.Whom + ", " + e.Window()
-	s.render(w, "answer", p)
+	s.pages.Render(w, "answer", p)
 }
 
 // serveFile serves a result as HTML, CSV or FHIR, or its receipt.
@@ -312,7 +301,7 @@ func (s *server) serveFile(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Content-Disposition", `attachment; filename="statnet-`+e.ID[:16]+"-"+name+`"`)
 	switch {
 	case name == "receipt.tar" && e.Read:
-		http.ServeFile(w, r, s.desk.querier.ReceiptOf(e.StoredQuery.ID))
+		http.ServeFile(w, r, s.workspace.querier.ReceiptOf(e.StoredQuery.ID))
 	case name == "report.html" && e.Readable():
 		d := day{entry: e}
 		s.sendFile(w, "text/html; charset=utf-8", report.WithPatients(d.Page(), d.Shown.Courses, d.From(), d.To()).Write)
@@ -349,7 +338,7 @@ func (s *server) repeatQuery(w http.ResponseWriter, r *http.Request) {
 	title := e.What + " of " + e.Whom
 	if e.Shown == nil {
 		s.queueTask(w, r, "/ask", &task{Title: title, Statistic: stat.Statistic(e.Record.Statistic), get: func(ctx context.Context) (*querier.Result, error) {
-			return outcome.Fetch(ctx, s.desk.querier, e.StoredQuery, querier.Request{})
+			return outcome.Fetch(ctx, s.workspace.querier, e.StoredQuery, querier.Request{})
 		}})
 		return
 	}
@@ -367,11 +356,11 @@ func (s *server) toggleReminder(w http.ResponseWriter, r *http.Request) {
 	if !ok {
 		return
 	}
-	all, err := s.desk.listEntries(0, e.ID)
+	all, err := s.workspace.listEntries(0, e.ID)
 	for _, same := range all {
 		if err == nil && same.key == e.key && same.Weekly != (same.ID == e.ID && !e.Weekly) {
-			err = s.desk.querier.Remind(same.StoredQuery, !same.Weekly)
-			s.desk.history.open(s.desk.querier, same.StoredQuery.ID) // its heading has changed
+			err = s.workspace.querier.Remind(same.StoredQuery, !same.Weekly)
+			s.workspace.history.open(s.workspace.querier, same.StoredQuery.ID) // its heading has changed
 		}
 	}
 	if err != nil {

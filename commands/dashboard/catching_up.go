@@ -8,6 +8,7 @@ import (
 
 	"statnet/chain"
 	"statnet/chain/fsm"
+	"statnet/commands/dashboard/web"
 )
 
 // While the copy of the ledger catches up, its patients are those of an earlier day. The pages that
@@ -20,7 +21,7 @@ const (
 
 // catchingUpPage shows how far the ledger has been read.
 type catchingUpPage struct {
-	frame
+	web.Frame
 	chain.Progress
 }
 
@@ -28,13 +29,13 @@ type catchingUpPage struct {
 func (p catchingUpPage) Done() uint64 { return max(p.Read, p.Ahead) }
 
 // makeContact lets the pages appear once the verifiers have said how long the ledger is, or have failed to.
-func (d *desk) makeContact(ctx context.Context) {
+func (d *workspace) makeContact(ctx context.Context) {
 	defer close(d.contacted)
 	_ = d.node.CatchUpWithin(ctx, d.ledger, contactTimeout) // the page Ward says what is down
 }
 
 // awaitLedger waits for a short read, and returns the progress of a longer one.
-func (d *desk) awaitLedger(ctx context.Context) chain.Progress {
+func (d *workspace) awaitLedger(ctx context.Context) chain.Progress {
 	for isStarting := d.contacted != nil; isStarting && !d.ledger.Progress().IsBehind(); {
 		select {
 		case <-d.contacted:
@@ -75,20 +76,20 @@ func (s *server) requireLedger(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		var p chain.Progress
 		if needsLedger(r) {
-			p = s.desk.awaitLedger(r.Context())
+			p = s.workspace.awaitLedger(r.Context())
 		}
 		isUsable := !p.IsFarBehind() || r.URL.Path == "/ward"
 		switch {
 		case !p.IsBehind(), p.Stalled && isUsable:
 			next.ServeHTTP(w, r)
-		case r.Method == http.MethodPost && s.office != nil:
+		case r.Method == http.MethodPost && s.workspace.querier == nil:
 			s.renderError(w, http.StatusServiceUnavailable, "Nothing was changed", "This computer is still reading the ledger. Open Ward to see its progress.")
 		case r.Method == http.MethodPost:
 			s.renderError(w, http.StatusServiceUnavailable, "The query was not sent", "This computer is still reading the ledger. Open Query to see its progress.")
 		default:
 			page := catchingUpPage{s.frame(""), p}
 			page.Title, page.Every, page.Renew, page.CatchingUp = "Reading the ledger", 1, "/", true
-			s.render(w, "catching-up", page)
+			s.pages.Render(w, "catching-up", page)
 		}
 	})
 }

@@ -42,8 +42,8 @@ func TestPagesShowTheProgressOfARead(t *testing.T) {
 		v.Page = 10
 		f, err := chain.NewFollower(chain.FollowerConfig{Genesis: l.Leaves[0], Cluster: l.Cluster, Sources: []chain.Source{v}, Log: s.log})
 		must.OK(t, err)
-		must.OK(t, s.desk.ledger.Close())
-		s.desk.ledger, s.desk.contacted = f, make(chan struct{})
+		must.OK(t, s.workspace.ledger.Close())
+		s.workspace.ledger, s.workspace.contacted = f, make(chan struct{})
 
 		first := make(chan string, 1)
 		go func() { first <- b.page("/") }()
@@ -52,13 +52,13 @@ func TestPagesShowTheProgressOfARead(t *testing.T) {
 		v.gate <- struct{}{}
 		testkit.Go(t, f.Run)
 		must.Contains(t, <-first, title)
-		close(s.desk.contacted)
+		close(s.workspace.contacted)
 
 		b.mustSay(fmt.Sprintf("11 of %d records", len(l.Leaves)), "/", "/ask", "/ward", "/patients/p-0001")
 		b.mustSay("10 patients", "/answers")
 		code, _ := b.post("/today", url.Values{})
 		must.Equal(t, code, http.StatusServiceUnavailable)
-		must.Equal(t, len(s.desk.currentTasks()), 0)
+		must.Equal(t, len(s.workspace.currentTasks()), 0)
 
 		<-time.After(time.Minute) // virtual time
 		b.mustSay("No more records arrive", "/")

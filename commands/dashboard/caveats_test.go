@@ -16,13 +16,13 @@ import (
 // changePages changes the page of every stored result.
 func changePages(t *testing.T, s *server, change func(patients []string, p *report.Page)) {
 	t.Helper()
-	stored, err := s.desk.querier.History()
+	stored, err := s.workspace.querier.History()
 	must.OK(t, err)
 	for _, k := range stored {
-		shown, err := outcome.Load(s.desk.querier, k)
+		shown, err := outcome.Load(s.workspace.querier, k)
 		must.OK(t, err)
 		change(k.Patients, shown.Page)
-		must.OK(t, disk.WriteStream(s.desk.querier.OutcomeOf(k.ID), shown.Encode))
+		must.OK(t, disk.WriteStream(s.workspace.querier.OutcomeOf(k.ID), shown.Encode))
 	}
 }
 
@@ -74,9 +74,9 @@ func TestAnOlderResultWarnsOnlyOfThePatientsWhoseRowsItGives(t *testing.T) {
 		changePages(t, w.s, func(_ []string, p *report.Page) {
 			p.Warnings = []report.Message{{Text: "p-0001 is late"}, {Text: "p-0003 is late"}}
 		})
-		w.s.desk.node.Cluster.Policy[0].Patients = []string{"p-0001", "p-0002"}
+		w.s.workspace.node.Cluster.Policy[0].Patients = []string{"p-0001", "p-0002"}
 		w.query("24h")
-		w.s.desk.node.Cluster.Policy[0].Patients = []string{"p-0001", "p-0002", "p-0003"}
+		w.s.workspace.node.Cluster.Policy[0].Patients = []string{"p-0001", "p-0002", "p-0003"}
 		wantAll(t, w.page("/"), "p-0003 is late", "Synthetic patients: some.")
 		wantNone(t, w.page("/"), "p-0001 is late")
 	})

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"statnet/commands/dashboard/web"
 	"statnet/ecg/event"
 	"statnet/roles/querier/report"
 	"statnet/stat"
@@ -33,7 +34,7 @@ func isSearched(af *stat.AFSummary) bool { return af != nil && af.UnsearchedSeco
 // that the earlier count rests on another analysis.
 func describeNewAF(before, after afByPatient) (text string, isNew bool) {
 	var patients []string
-	for _, id := range slices.SortedFunc(maps.Keys(after), compareNatural) {
+	for _, id := range slices.SortedFunc(maps.Keys(after), web.CompareNatural) {
 		switch was, recorded := before[id]; {
 		case !recorded || after[id] == nil:
 		case !isSearched(was):

@@ -32,7 +32,7 @@ func TestPagesShowAFAndSVT(t *testing.T) {
 		b.shows("/", "Nothing new .*p-0001 .*"+burden)
 		b.read("Suspected AF, all 3", "")
 		compare(t, listed(b.page("/")), "p-0001: Suspected AF.*", "p-0002: .*")
-		testkit.Write(t, filepath.Join(s.desk.querier.Dir, names.TableFile), "patient,known\np-0001,AF\n")
+		testkit.Write(t, filepath.Join(s.workspace.querier.Dir, names.TableFile), "patient,known\np-0001,AF\n")
 		b.shows("/", "Nothing new .*p-0001 .*"+burden)
 	})
 }

@@ -93,7 +93,7 @@ func listen(ctx context.Context, flags *pflag.FlagSet, port uint16, ledger strin
 
 func (i *instance) close() {
 	_ = i.listener.Close()
-	_ = i.server.desk.ledger.Close()
+	_ = i.server.workspace.ledger.Close()
 	_ = i.node.Close()
 }
 

@@ -34,7 +34,7 @@ func openServer(t *testing.T, id string) (*server, chan string) {
 	told := make(chan string, 9)
 	s, err := newServer(wardtest.Open(t, w, id), ledgerFile, "127.0.0.1:7080", func(address string) { told <- address })
 	must.OK(t, err)
-	t.Cleanup(func() { _ = s.desk.ledger.Close() })
+	t.Cleanup(func() { _ = s.workspace.ledger.Close() })
 	return s, told
 }
 
@@ -55,7 +55,7 @@ func entered(t *testing.T, id string) (*server, *browser) {
 func treating(t *testing.T, patients ...string) (*server, *browser) {
 	t.Helper()
 	s, b := entered(t, "dr-a")
-	s.desk.node.Cluster.Policy[0].Patients = patients
+	s.workspace.node.Cluster.Policy[0].Patients = patients
 	return s, b
 }
 

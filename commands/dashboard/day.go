@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"statnet/commands/dashboard/web"
 	"statnet/ecg/event"
 	"statnet/internal/cli"
 	"statnet/roles/querier"
@@ -49,7 +50,7 @@ func (d day) Old() string {
 func (d day) Age() string {
 	now := time.Now()
 	age := max(now.Sub(d.To()).Truncate(time.Minute), querier.EpochDelay) // no epoch can be queried sooner
-	return "data until " + formatDayTime(d.To(), now) + ", " + event.FormatDuration(age) + " ago"
+	return "data until " + web.FormatDayTime(d.To(), now) + ", " + event.FormatDuration(age) + " ago"
 }
 
 // Home returns the address of the list of its patients.
@@ -82,7 +83,9 @@ func (e entry) includes(patient string) bool {
 }
 
 // included returns the patients of whom the entry has a course.
-func (e entry) included() []string { return slices.SortedFunc(maps.Keys(e.covered), compareNatural) }
+func (e entry) included() []string {
+	return slices.SortedFunc(maps.Keys(e.covered), web.CompareNatural)
+}
 
 func (e entry) isCourse() bool { return e.Record.Statistic == string(stat.Course) }
 
@@ -90,7 +93,7 @@ func (e entry) isCourse() bool { return e.Record.Statistic == string(stat.Course
 func (e entry) hasCourses() bool { return e.isCourse() && e.Readable() && !e.Shown.Page.Stopped() }
 
 // loadDay loads a course with all its patients, ordered by urgency, and compares their AF with that of other entries.
-func (d *desk) loadDay(e entry, others []entry) (*day, error) {
+func (d *workspace) loadDay(e entry, others []entry) (*day, error) {
 	whole, err := d.results.whole(d.querier, e.StoredQuery)
 	if err != nil {
 		return nil, err

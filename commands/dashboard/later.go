@@ -20,7 +20,7 @@ func hasUrgent(courses report.Courses) bool {
 
 // laterFindings returns the listed patients in whom a trend that reaches beyond their rows has found something urgent that
 // the rows lack, and that the doctor has not read. Each has the row of her most urgent finding.
-func (d *desk) laterFindings(listed []row, entries []entry) (rows []row, err error) {
+func (d *workspace) laterFindings(listed []row, entries []entry) (rows []row, err error) {
 	for _, e := range entries {
 		reachesBeyond := func(r row) bool { return e.includes(r.Patient) && e.end().After(r.until()) }
 		if !e.urgent || !slices.ContainsFunc(listed, reachesBeyond) {

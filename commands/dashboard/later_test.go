@@ -38,7 +38,7 @@ func TestAShorterTrendAddsItsUrgentFindingsToTheDay(t *testing.T) {
 		still, fast := days.New(from, true), days.New(from, true)
 		still.AddEvent(event.Asystole, 10*time.Minute, 12*time.Second, 0)
 		fast.AddEvent(event.Tachycardia, 10*time.Minute, 10*time.Minute, 125)
-		hour, err := courses.KeepWindow(s.desk.querier.Dir, to, from, to, []stat.PatientCourse{still.Window("p-0001", from, to), fast.Window("p-0002", from, to)})
+		hour, err := courses.KeepWindow(s.workspace.querier.Dir, to, from, to, []stat.PatientCourse{still.Window("p-0001", from, to), fast.Window("p-0002", from, to)})
 		must.OK(t, err)
 
 		page := b.page("/")
@@ -57,7 +57,7 @@ func TestAShorterTrendAddsItsUrgentFindingsToTheDay(t *testing.T) {
 func TestPatternsAreReviewedLikeEvents(t *testing.T) {
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := treating(t, "p-0001")
-		testkit.Write(t, s.desk.querier.Dir+"/"+names.TableFile, "patient,known\np-0001,AF\n")
+		testkit.Write(t, s.workspace.querier.Dir+"/"+names.TableFile, "patient,known\np-0001,AF\n")
 		d := days.New(time.Now().Truncate(5*time.Minute).Add(-24*time.Hour), true)
 		d.SetRate(72, 96, 31)
 		d.AddEvent(event.Bradycardia, 6*time.Hour, 2*time.Hour, 31)

@@ -20,7 +20,7 @@ func TestAwkwardNamesFiles(t *testing.T) {
 		want := order(b.page("/"))
 		check := func(table string, texts ...string) {
 			t.Helper()
-			testkit.Write(t, filepath.Join(s.desk.querier.Dir, names.TableFile), strings.ReplaceAll(table, "p-0005", "p-0004"))
+			testkit.Write(t, filepath.Join(s.workspace.querier.Dir, names.TableFile), strings.ReplaceAll(table, "p-0005", "p-0004"))
 			page := b.page("/")
 			if got := order(page); !slices.Equal(got, want) {
 				t.Errorf("%q changes the order to %v, want %v", table, got, want)
@@ -62,7 +62,7 @@ func TestNamesAreReportedBeforeTheFirstQuery(t *testing.T) {
 			"patient,nom\np-0001,Zoë\n": "these columns are not read",
 			"patient,name\n4711,Zoë\n":  "pseudonyms, such as p-0001",
 		} {
-			testkit.Write(t, filepath.Join(s.desk.querier.Dir, names.TableFile), table)
+			testkit.Write(t, filepath.Join(s.workspace.querier.Dir, names.TableFile), table)
 			if page := b.page("/"); !strings.Contains(page, want) {
 				t.Errorf("with %q, Today lacks %q", table, want)
 			}

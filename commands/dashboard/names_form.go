@@ -9,6 +9,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"statnet/commands/dashboard/web"
 	"statnet/roles/querier/report/names"
 )
 
@@ -18,7 +19,7 @@ const maxField = 200
 // nameForm is the page on which one patient's entry is made, corrected or deleted. It is never refreshed, and
 // a refusal shows it again with what was typed.
 type nameForm struct {
-	frame
+	web.Frame
 	Patient string
 	Typed   names.Person
 	Entry   *names.Person // as stored; nil if there is none
@@ -51,14 +52,6 @@ func (p patientPage) NameAddress() string {
 	return nameAddress(p.Patient.Patient, "patient", strings.TrimPrefix(p.Day.Of, "?of="))
 }
 
-// LacksName reports whether a row of Ward offers "Add name". Its Title is then the pseudonym. For an operator, a room is enough.
-func (v patchView) LacksName(isDoctor bool) bool {
-	if v.attention == spare || v.Pseudonym != "" {
-		return false
-	}
-	return isDoctor || v.Place == ""
-}
-
 // Address returns the form's own address.
 func (f nameForm) Address() string { return nameAddress(f.Patient, f.from, f.of) }
 
@@ -89,9 +82,9 @@ func (f nameForm) Revision() string {
 
 // findName returns the form of the patient that a request names. It responds with 404 if the user may not name her.
 func (s *server) findName(w http.ResponseWriter, r *http.Request) (f nameForm, files names.Files, ok bool) {
-	files = names.Read(s.desk.node.Config.DataDir)
-	f = nameForm{frame: s.frame("Names"), Patient: r.PathValue("patient"), Faults: files.Faults(), from: r.FormValue("from"), of: r.FormValue("of")}
-	if !s.desk.mayName(f.Patient, f.of, files.Entered) {
+	files = names.Read(s.workspace.node.Config.DataDir)
+	f = nameForm{Frame: s.frame("Names"), Patient: r.PathValue("patient"), Faults: files.Faults(), from: r.FormValue("from"), of: r.FormValue("of")}
+	if !s.workspace.mayName(f.Patient, f.of, files.Entered) {
 		s.renderError(w, http.StatusNotFound, "There is no such patient", "You can name only the patients whom your pages show. "+strings.Join(f.Faults, " "))
 		return f, files, false
 	}
@@ -106,13 +99,13 @@ func (s *server) findName(w http.ResponseWriter, r *http.Request) (f nameForm, f
 
 func (s *server) serveName(w http.ResponseWriter, r *http.Request) {
 	if f, _, ok := s.findName(w, r); ok {
-		s.render(w, "name", f)
+		s.pages.Render(w, "name", f)
 	}
 }
 
 // storeName stores or deletes a patient's entry.
 func (s *server) storeName(w http.ResponseWriter, r *http.Request) {
-	unlock, lockErr := names.LockEntered(s.desk.node.Config.DataDir)
+	unlock, lockErr := names.LockEntered(s.workspace.node.Config.DataDir)
 	if lockErr == nil {
 		defer unlock()
 	}
@@ -130,7 +123,7 @@ func (s *server) storeName(w http.ResponseWriter, r *http.Request) {
 		f.Refusal = "Nothing was saved. " + why
 		w.Header().Set("Content-Type", "text/html; charset=utf-8")
 		w.WriteHeader(code)
-		s.render(w, "name", f)
+		s.pages.Render(w, "name", f)
 	}
 	isEmpty := typed == names.Person{} && f.Line == nil // an empty entry serves only to hide a line
 	isDeletion := r.PostForm.Has("delete") || isEmpty
@@ -167,7 +160,7 @@ func (s *server) storeName(w http.ResponseWriter, r *http.Request) {
 
 // isDeleted reports whether a patient is known to have no entry.
 func (s *server) isDeleted(patient string) bool {
-	entered, err := names.ReadEntered(s.desk.node.Config.DataDir)
+	entered, err := names.ReadEntered(s.workspace.node.Config.DataDir)
 	_, exists := entered[patient]
 	return err == nil && !exists
 }

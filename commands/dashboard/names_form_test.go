@@ -58,7 +58,7 @@ func requireOnPage(t *testing.T, page string, texts ...string) {
 
 func enteredIn(t *testing.T, s *server) names.Persons {
 	t.Helper()
-	entered, err := names.ReadEntered(s.desk.node.Config.DataDir)
+	entered, err := names.ReadEntered(s.workspace.node.Config.DataDir)
 	must.OK(t, err)
 	return entered
 }
@@ -77,7 +77,7 @@ func TestANameIsEnteredAndStaysText(t *testing.T) {
 			must.Lacks(t, page, "<script>x")
 		}
 		must.Lacks(t, b.page("/"), "/names/p-0002")
-		info, err := os.Stat(filepath.Join(s.desk.querier.Dir, names.EnteredFile))
+		info, err := os.Stat(filepath.Join(s.workspace.querier.Dir, names.EnteredFile))
 		must.OK(t, err)
 		if runtime.GOOS != "windows" {
 			must.Equal(t, info.Mode(), 0o600)
@@ -88,18 +88,18 @@ func TestANameIsEnteredAndStaysText(t *testing.T) {
 func TestAnEntryOverrulesTheTableAndNeverRewritesIt(t *testing.T) {
 	s, b := entered(t, "dr-a")
 	const table = "patient;name;known\r\np-0001;Huber;AF\r\np-0002;Keller;\r\n"
-	dir := s.desk.querier.Dir
+	dir := s.workspace.querier.Dir
 	testkit.Write(t, filepath.Join(dir, names.TableFile), table)
 	b.saveName("p-0001", "name", "Novak")
 	b.saveName("p-0002", "name", "Keller", "known", "AF")
-	must.Equal(t, s.desk.knownNames().Of("p-0001"), names.Person{Name: "Novak"})
+	must.Equal(t, s.workspace.knownNames().Of("p-0001"), names.Person{Name: "Novak"})
 	must.Equal(t, names.KnownAF(dir), map[string]bool{"p-0001": false, "p-0002": true})
 
 	b.saveName("p-0001") // emptying the fields brings no line back
-	must.Equal(t, s.desk.knownNames().Of("p-0001"), names.Person{})
+	must.Equal(t, s.workspace.knownNames().Of("p-0001"), names.Person{})
 	requireOnPage(t, b.page("/names/p-0001"), "names.csv has: <b><bdi>Huber", "Delete entry and use names.csv")
 	b.saveName("p-0001", "delete", "yes")
-	must.Equal(t, s.desk.knownNames().Of("p-0001").Name, "Huber")
+	must.Equal(t, s.workspace.knownNames().Of("p-0001").Name, "Huber")
 	must.Equal(t, string(testkit.Read(t, dir, names.TableFile)), table)
 
 	testkit.Write(t, filepath.Join(dir, names.TableFile), "\x00")
@@ -109,7 +109,7 @@ func TestAnEntryOverrulesTheTableAndNeverRewritesIt(t *testing.T) {
 func TestDamagedEntriesAreKeptAndConfirmNothing(t *testing.T) {
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := morning(t)
-		dir := s.desk.querier.Dir
+		dir := s.workspace.querier.Dir
 		testkit.Write(t, filepath.Join(dir, names.TableFile), "patient,name,known\np-0002,Huber,AF\n")
 		const begin = `{"format":"statnet-names-1","patients":`
 		for _, damaged := range []string{"", "null", begin, begin + "null}", begin + "{}}{}", begin + `{"P 1":{}}}`, begin + `{"p-1":{"room":"1"}}}`,
@@ -122,7 +122,7 @@ func TestDamagedEntriesAreKeptAndConfirmNothing(t *testing.T) {
 		for _, path := range []string{"/", "/patients/p-0002", "/names"} {
 			requireOnPage(t, b.page(path), "names.json: it is damaged", "Huber (unconfirmed)")
 		}
-		requireOnPage(t, strings.Join(explainMissingNames(names.Read(dir), nil), ""), "names.json: it is damaged")
+		requireOnPage(t, strings.Join(names.Read(dir).Faults(), ""), "names.json: it is damaged")
 		must.Equal(t, names.KnownAF(dir)["p-0002"], false)
 	})
 }
@@ -137,13 +137,13 @@ func TestOnlyAVisiblePatientCanBeNamed(t *testing.T) {
 	must.Equal(t, enteredIn(t, s), names.Persons{})
 
 	b.saveName("p-0002", "name", "Keler")
-	s.desk.node.Cluster.Policy[0].Patients = []string{"p-0001"} // she is discharged
+	s.workspace.node.Cluster.Policy[0].Patients = []string{"p-0001"} // she is discharged
 	requireOnPage(t, b.page("/names"), "Former patients", `href="/names/p-0002"`)
 	b.saveName("p-0002", "name", "Keller")
 	deletion := b.fillIn("p-0002", "delete", "yes")
 	b.sendName("p-0002", deletion, http.StatusSeeOther)
 	b.sendName("p-0002", deletion, http.StatusSeeOther)
-	must.Lacks(t, string(testkit.Read(t, s.desk.querier.Dir, names.EnteredFile)), "p-0002")
+	must.Lacks(t, string(testkit.Read(t, s.workspace.querier.Dir, names.EnteredFile)), "p-0002")
 }
 
 func TestAnOperatorIsAdvisedToEnterRooms(t *testing.T) {
@@ -152,10 +152,6 @@ func TestAnOperatorIsAdvisedToEnterRooms(t *testing.T) {
 	b.saveName("p-0003", "place", "Room 12")
 	b.sendName("p-0004", b.fillIn("p-0001", "place", "Room 13"), http.StatusNotFound)
 	must.Equal(t, enteredIn(t, s), names.Persons{"p-0003": {Place: "Room 12"}})
-	row := patchView{Title: "p-0003", Place: "Room 12", attention: recorded}
-	must.Equal(t, row.LacksName(false), false)
-	must.Equal(t, row.LacksName(true), true)
-	must.Equal(t, patchView{Title: "Free strap"}.LacksName(true), false)
 }
 
 func TestARefusedFormKeepsWhatWasTyped(t *testing.T) {
@@ -196,11 +192,11 @@ func TestSimultaneousEntriesAndDoubleClicksLoseNothing(t *testing.T) {
 func TestNoNameIsWrittenWhileAnotherDashboardWrites(t *testing.T) {
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := entered(t, "op-1")
-		unlock, err := disk.Lock(filepath.Join(s.desk.node.Config.DataDir, names.EnteredLock))
+		unlock, err := disk.Lock(filepath.Join(s.workspace.node.Config.DataDir, names.EnteredLock))
 		must.OK(t, err)
 		form := b.fillIn("p-0001", "place", "Room 1")
 		requireOnPage(t, b.sendName("p-0001", form, http.StatusServiceUnavailable), `value="Room 1"`)
-		must.OK(t, names.WriteEntered(s.desk.node.Config.DataDir, names.Persons{"p-0002": {Place: "Room 2"}}))
+		must.OK(t, names.WriteEntered(s.workspace.node.Config.DataDir, names.Persons{"p-0002": {Place: "Room 2"}}))
 		unlock()
 		b.sendName("p-0001", form, http.StatusSeeOther)
 		must.Equal(t, enteredIn(t, s), names.Persons{"p-0001": {Place: "Room 1"}, "p-0002": {Place: "Room 2"}})

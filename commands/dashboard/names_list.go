@@ -5,12 +5,13 @@ import (
 	"net/http"
 	"slices"
 
+	"statnet/commands/dashboard/web"
 	"statnet/roles/querier/report/names"
 )
 
 // namesPage lists the patients whom the user can name.
 type namesPage struct {
-	frame
+	web.Frame
 	Present []namedPatient
 	Former  []namedPatient // those who have an entry
 	Faults  []string
@@ -24,7 +25,7 @@ type namedPatient struct {
 }
 
 // presentPatients returns the pseudonyms that the user may see on the page Ward.
-func (d *desk) presentPatients() (patients []string) {
+func (d *workspace) presentPatients() (patients []string) {
 	cluster := d.roster()
 	if d.querier == nil {
 		for _, g := range cluster.Gateways {
@@ -35,13 +36,13 @@ func (d *desk) presentPatients() (patients []string) {
 			patients = append(patients, rule.Patients...)
 		}
 	}
-	slices.SortFunc(patients, compareNatural)
+	slices.SortFunc(patients, web.CompareNatural)
 	return slices.Compact(patients)
 }
 
 // mayName reports whether the user's pages show a patient: she is present, has an entry, or is in a result of the
 // page Today or in the result with the id of.
-func (d *desk) mayName(patient, of string, entered names.Persons) bool {
+func (d *workspace) mayName(patient, of string, entered names.Persons) bool {
 	if _, ok := entered[patient]; ok || slices.Contains(d.presentPatients(), patient) {
 		return true
 	}
@@ -53,19 +54,19 @@ func (d *desk) mayName(patient, of string, entered names.Persons) bool {
 }
 
 func (s *server) serveNames(w http.ResponseWriter, _ *http.Request) {
-	files, present := names.Read(s.desk.node.Config.DataDir), s.desk.presentPatients()
-	p := namesPage{frame: s.frame("Names"), Faults: files.Faults(), Folder: files.Dir}
+	files, present := names.Read(s.workspace.node.Config.DataDir), s.workspace.presentPatients()
+	p := namesPage{Frame: s.frame("Names"), Faults: files.Faults(), Folder: files.Dir}
 	known := files.All()
 	for _, id := range present {
 		_, isEntered := files.Entered[id]
 		p.Present = append(p.Present, namedPatient{known[id], id, !isEntered && known[id] != names.Person{}})
 	}
-	for _, id := range slices.SortedFunc(maps.Keys(files.Entered), compareNatural) {
+	for _, id := range slices.SortedFunc(maps.Keys(files.Entered), web.CompareNatural) {
 		if !slices.Contains(present, id) {
 			p.Former = append(p.Former, namedPatient{Person: known[id], Patient: id})
 		}
 	}
-	s.render(w, "names", p)
+	s.pages.Render(w, "names", p)
 }
 
 // detailsOf returns all but the name, as written.

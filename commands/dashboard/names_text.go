@@ -5,13 +5,12 @@ import (
 	"slices"
 	"strings"
 
-	"statnet/roles/node/health"
 	"statnet/roles/querier/report"
 	"statnet/roles/querier/report/names"
 )
 
 // knownNames returns the names that can be read. The page Today reports the faults of their files.
-func (d *desk) knownNames() names.Persons { return names.Read(d.querier.Dir).All() }
+func (d *workspace) knownNames() names.Persons { return names.Read(d.querier.Dir).All() }
 
 // idLike matches a word that may be a patient's id.
 var idLike = regexp.MustCompile(`\w+(?:[-.]\w+)*`)
@@ -54,16 +53,4 @@ func namesInTasks(n names.Persons, tasks []task) []task {
 		}
 	}
 	return tasks
-}
-
-// explainMissingNames says why the page Ward lacks names. An operator has no page Today that could.
-func explainMissingNames(f names.Files, patients []health.Patient) []string {
-	var ids []string
-	for _, x := range patients {
-		ids = append(ids, x.ID)
-	}
-	if f.MissesAll(ids) {
-		return append(f.Faults(), names.TableFile+": the column patient has none of these patients' pseudonyms, such as "+ids[0]+".")
-	}
-	return f.Faults()
 }

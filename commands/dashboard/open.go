@@ -89,7 +89,7 @@ func (l *launcher) open(ctx context.Context, endClick func()) error {
 		return err
 	}
 	if _, err := nodeconfig.FindFile(globals.Config); err != nil {
-		return l.openDesk(ctx)
+		return l.openWorkspace(ctx)
 	}
 	setup, err := nodeconfig.Load(l.flags)
 	if err != nil {
@@ -99,7 +99,7 @@ func (l *launcher) open(ctx context.Context, endClick func()) error {
 	switch role := setup.Node.Role; {
 	case isNamed, role == config.RoleQuerier:
 	case l.isStaff, role != config.RoleOperator:
-		return l.openDesk(ctx)
+		return l.openWorkspace(ctx)
 	}
 	file := ownAddressFile(setup.Node)
 	if _, err := readAddress(file.path); err == nil {
@@ -125,7 +125,7 @@ func (l *launcher) start(ctx context.Context, file *addressFile, endClick func()
 	})
 }
 
-func (l *launcher) openDesk(ctx context.Context) error {
+func (l *launcher) openWorkspace(ctx context.Context) error {
 	_, err := readAddress(l.deskFile)
 	switch {
 	case err == nil:

@@ -92,7 +92,7 @@ func wantText(t *testing.T, page, want string) {
 
 func TestAddressFileIsRenewedAfterEachUse(t *testing.T) {
 	s, told := pagesOf(t, "dr-a")
-	file := ownAddressFile(s.desk.node.Config)
+	file := ownAddressFile(s.workspace.node.Config)
 	must.OK(t, s.publishAddress(file))
 	site := "http://" + s.host
 	enter := func() int {

@@ -26,7 +26,7 @@ const deskLedgerFile = "desk.db"
 func serveDesk(ctx context.Context, flags *pflag.FlagSet, port uint16) error {
 	group, err := user.LookupGroup(nodeconfig.DeskGroup)
 	if err != nil {
-		return cli.Usagef("sudo statnet up --desk USER", "start the desk: %v", err)
+		return cli.Usagef("sudo statnet up --desk USER", "start the workspace: %v", err)
 	}
 	gid, err := strconv.Atoi(group.Gid)
 	if err != nil {

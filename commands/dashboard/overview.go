@@ -14,7 +14,7 @@ type overview struct {
 	*day               // of the window that most rows share
 	Results   []part   // those from which the rows come
 	Rows      []row    // by urgency
-	Later     []row    // see [desk.laterFindings]
+	Later     []row    // see [workspace.laterFindings]
 	Uncovered []string // see [describeUncovered]
 }
 
@@ -34,7 +34,7 @@ func overviewOf(d *day) overview {
 
 // loadToday returns the list of the page Today: every patient whose trend the querier may see, from her
 // newest day. Its day is nil if no result has any of them.
-func (d *desk) loadToday(entries []entry, patients []string) (o overview, err error) {
+func (d *workspace) loadToday(entries []entry, patients []string) (o overview, err error) {
 	if last := newestDay(entries, entry.hasCourses); len(patients) == 0 && last != nil {
 		patients = last.included() // the last day stays readable without any right
 	}
@@ -43,7 +43,7 @@ func (d *desk) loadToday(entries []entry, patients []string) (o overview, err er
 		return o, nil
 	}
 	d.results.makeRoom(from.count(entries))
-	rows := rowLoader{desk: d, entries: entries, days: map[*entry]*day{}}
+	rows := rowLoader{workspace: d, entries: entries, days: map[*entry]*day{}}
 	failures := findFailures(entries, d.currentTasks())
 	for _, id := range patients {
 		r, err := rows.choose(from, id)
@@ -71,16 +71,16 @@ func (d *desk) loadToday(entries []entry, patients []string) (o overview, err er
 
 // rowLoader takes rows from stored results, and loads each result once.
 type rowLoader struct {
-	desk    *desk
-	entries []entry
-	days    map[*entry]*day
+	workspace *workspace
+	entries   []entry
+	days      map[*entry]*day
 }
 
 // choose returns a patient's row for the page Today. If her gateway gave nothing for her source, an earlier
 // finding that the doctor has not reviewed stays.
 func (l rowLoader) choose(from sources, patient string) (row, error) {
 	if from.byPatient[patient] == nil {
-		return emptyRow(patient, l.desk.knownNames().Of(patient)), nil
+		return emptyRow(patient, l.workspace.knownNames().Of(patient)), nil
 	}
 	newest, err := l.load(from.byPatient[patient], patient)
 	answered := from.lastAnswered(l.entries, patient)
@@ -97,7 +97,7 @@ func (l rowLoader) choose(from sources, patient string) (row, error) {
 
 func (l rowLoader) load(e *entry, patient string) (r row, err error) {
 	if l.days[e] == nil {
-		if l.days[e], err = l.desk.loadDay(*e, l.entries); err != nil {
+		if l.days[e], err = l.workspace.loadDay(*e, l.entries); err != nil {
 			return r, err
 		}
 	}

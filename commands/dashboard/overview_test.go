@@ -46,7 +46,7 @@ func newAnsweringWard(t *testing.T, policy ...config.Rule) *answeringWard {
 	t.Helper()
 	s, b := entered(t, "dr-a")
 	w := &answeringWard{browser: b, s: s, fails: map[string]error{}, pauses: map[string]time.Time{}}
-	s.desk.node.Cluster.Policy, s.desk.runQuery = policy, w.answer
+	s.workspace.node.Cluster.Policy, s.workspace.runQuery = policy, w.answer
 	return w
 }
 
@@ -90,7 +90,7 @@ func (w *answeringWard) queryOne(patient string) string {
 	time.Sleep(time.Second) // as in query
 	code, _ := w.post("/ask", url.Values{"whom": {"patient " + patient}, "what": {"course"}, "window": {"24h"}, "sure": {"yes"}})
 	must.Equal(w.T, code, http.StatusSeeOther)
-	w.s.desk.runTask(w.Context(), <-w.s.desk.queue)
+	w.s.workspace.runTask(w.Context(), <-w.s.workspace.queue)
 	return w.page("/")
 }
 
@@ -101,7 +101,7 @@ func (w *answeringWard) query(window string) string {
 	w.requests = nil
 	code, _ := w.post("/today", url.Values{"window": {window}})
 	must.Equal(w.T, code, http.StatusSeeOther)
-	w.s.desk.runTask(w.Context(), <-w.s.desk.queue)
+	w.s.workspace.runTask(w.Context(), <-w.s.workspace.queue)
 	return w.page("/")
 }
 
@@ -134,7 +134,7 @@ func TestTheCacheHoldsAllResultsOfToday(t *testing.T) {
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		w := newAnsweringWard(t, trendRule("course", "p-0001"), trendRule("course", "p-0002"), trendRule("course", "p-0003"))
 		w.query("24h")
-		for _, r := range w.s.desk.results.open {
+		for _, r := range w.s.workspace.results.open {
 			r.rows.rows[0].Head = "from the cache"
 		}
 		must.Equal(t, strings.Count(w.page("/"), "from the cache"), 3)
@@ -160,7 +160,7 @@ func TestAPatientWithoutACurrentResultIsNotAssessable(t *testing.T) {
 		wantAll(t, page, "Before that: Nothing found in 24 h.", `<p class="own">Mon 21 Dec, 07:55 to`)
 		wantAll(t, w.page("/patients/p-0002"), "The last query brought no result.")
 
-		w.s.desk.tasks = nil // as after a restart
+		w.s.workspace.tasks = nil // as after a restart
 		wantAll(t, w.page("/"), "<h1>1 of 3 patients not assessable</h1>", "The last query did not include this patient.")
 
 		time.Sleep(time.Hour)
@@ -236,7 +236,7 @@ func TestADayDoesNotStandInForThreeThatFailed(t *testing.T) {
 				w.fails["p-0002"] = errors.New("disk full")
 				compare(t, listed(w.query("72h"))[:1], "p-0002: Nothing is known before Mon 21 Dec 07:55")
 				if len(policy) > 1 {
-					w.s.desk.tasks = nil // as after a restart
+					w.s.workspace.tasks = nil // as after a restart
 					compare(t, listed(w.page("/"))[:1], "p-0002: Nothing is known before .*")
 				}
 				clear(w.fails)
@@ -256,10 +256,10 @@ func TestANewPatientsTimeIsUncoveredFromHerAdmission(t *testing.T) {
 		l.Cut(3600_000)
 		w := newAnsweringWard(t)
 		followLedger(t, w.s, l)
-		admitted := time.Unix(w.s.desk.admittedAt("p-0007"), 0)
+		admitted := time.Unix(w.s.workspace.admittedAt("p-0007"), 0)
 		must.Equal(t, admitted.Sub(start).Round(time.Hour), 24*time.Hour)
 		to := start.Truncate(5 * time.Minute).Add(12 * time.Hour)
-		_, err := courses.Keep(w.s.desk.querier.Dir, to, to, []stat.PatientCourse{w.course("p-0001", to.Add(-24*time.Hour), to)})
+		_, err := courses.Keep(w.s.workspace.querier.Dir, to, to, []stat.PatientCourse{w.course("p-0001", to.Add(-24*time.Hour), to)})
 		must.OK(t, err)
 		from, _ := todayWindows[0].endingNow()
 		wantAll(t, w.query("24h"), span{to.Unix(), from.Unix()}.String()+" for p-0001.", span{admitted.Unix(), from.Unix()}.String()+" for p-0007.")
@@ -273,7 +273,7 @@ func TestAQueryOfAnEarlierDayLeavesTodayAlone(t *testing.T) {
 		w.query("24h")
 		time.Sleep(time.Minute)
 		to := eightOClock.Add(-72 * time.Hour)
-		_, err := courses.Keep(w.s.desk.querier.Dir, time.Now(), to, []stat.PatientCourse{days.New(to.Add(-24*time.Hour), true).Course("p-0001")})
+		_, err := courses.Keep(w.s.workspace.querier.Dir, time.Now(), to, []stat.PatientCourse{days.New(to.Add(-24*time.Hour), true).Course("p-0001")})
 		must.OK(t, err)
 		compare(t, listed(w.page("/")), "p-0001: Pause, .*")
 	})
@@ -321,7 +321,7 @@ func TestTodayListsExactlyTheGrantedPatients(t *testing.T) {
 			testkit.At(t, eightOClock, func(t *testing.T) {
 				random := rand.New(rand.NewPCG(seed, 0))
 				w := newAnsweringWard(t, trendRule("course ecg", "p-0001 p-0002 p-0003"))
-				c := w.s.desk.node.Cluster
+				c := w.s.workspace.node.Cluster
 				c.Gateways = append(c.Gateways, config.Gateway{ID: "gw-2"})
 				withECG := map[string]bool{"p-0001": true, "p-0002": true, "p-0003": true} // has the patients whose trend is granted
 				for range 20 {
@@ -405,7 +405,7 @@ func TestOnePatientsEventsAndECG(t *testing.T) {
 			form := url.Values{"whom": {"patient " + patient}, "what": {"course"}, "window": {"other"}, "from": {"5 days"}, "to": {"2 days"}, "sure": {"yes"}}
 			code, _ := w.post("/ask", form)
 			must.Equal(t, code, http.StatusSeeOther)
-			w.s.desk.runTask(t.Context(), <-w.s.desk.queue)
+			w.s.workspace.runTask(t.Context(), <-w.s.workspace.queue)
 			got := w.requests[len(w.requests)-1]
 			must.Equal(t, got.Patients, []string{patient})
 			must.Equal(t, got.Spec.ECG, ecg)

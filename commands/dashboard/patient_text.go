@@ -123,7 +123,7 @@ func describeMoves(stays []record.Stay, clock func(time.Time) string) string {
 }
 
 // missingReasons words why a patient has no data, by [stat.PatientCourse.Missing].
-var missingReasons = map[string]need{
+var missingReasons = map[string]explanation{
 	"no_answer":          {"Gateway %s did not answer", "Check the Ward page and repeat the query."},
 	"no_data":            {"Nothing was recorded", "Check on the Ward page that the patch is worn and connected."},
 	"declined_no_data":   {"Nothing was recorded", "Check on the Ward page that the patch is worn and connected."},
@@ -139,13 +139,13 @@ var missingReasons = map[string]need{
 	stat.NotAdmitted:     {"The patient had no stay in this period", ""},
 }
 
-func (p patient) explainMissing() need {
+func (p patient) explainMissing() explanation {
 	why, ok := missingReasons[p.Missing]
 	if !ok {
-		why = need{"No data from gateway %s", "Reason: " + strings.ReplaceAll(p.Missing, "_", " ") + ". Contact an operator."}
+		why = explanation{"No data from gateway %s", "Reason: " + strings.ReplaceAll(p.Missing, "_", " ") + ". Contact an operator."}
 	}
 	gateway := cmp.Or(p.Gateway, "unknown")
-	return need{strings.ReplaceAll(why.Title, "%s", gateway), strings.ReplaceAll(why.Text, "%s", gateway)}
+	return explanation{strings.ReplaceAll(why.Title, "%s", gateway), strings.ReplaceAll(why.Text, "%s", gateway)}
 }
 
 // Range returns the lowest and the highest rate.
@@ -159,3 +159,6 @@ func (p patient) Range() string {
 
 // Recorded returns the recorded time in hours.
 func (p patient) Recorded() string { return fmt.Sprintf("%.1f h", float64(p.RecordedSeconds)/3600) }
+
+// explanation is a heading and the text below it.
+type explanation struct{ Title, Text string }

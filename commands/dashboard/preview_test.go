@@ -40,7 +40,7 @@ func TestProposal(t *testing.T) {
 			}
 		}
 		typed.Set("window", "24h")
-		if code, text := b.post("/ask", typed); code != http.StatusSeeOther || len(s.desk.currentTasks()) != 1 {
+		if code, text := b.post("/ask", typed); code != http.StatusSeeOther || len(s.workspace.currentTasks()) != 1 {
 			t.Errorf("after confirming: %d %s", code, text)
 		}
 	})
@@ -77,9 +77,9 @@ func followLedger(t *testing.T, s *server, l *fsmtest.Ledger) {
 	t.Helper()
 	v := planningVerifiers{l.Serve(), l}
 	follower, err := chain.NewFollower(chain.FollowerConfig{Genesis: l.Leaves[0], Cluster: l.Cluster, Sources: []chain.Source{v}, Log: s.log})
-	err = errors.Join(err, s.desk.ledger.Close())
+	err = errors.Join(err, s.workspace.ledger.Close())
 	must.OK(t, err)
-	s.desk.node.Cluster, s.desk.ledger, s.desk.querier.Verifiers = l.Cluster, follower, v
+	s.workspace.node.Cluster, s.workspace.ledger, s.workspace.querier.Verifiers = l.Cluster, follower, v
 	testkit.Go(t, follower.Run)
 	synctest.Wait()
 }
@@ -110,8 +110,8 @@ func TestPartialResultNeedsConfirmation(t *testing.T) {
 
 		longer := until(released.To + record.WindowGrain)
 		code, page := b.post("/ask", longer)
-		if code != http.StatusOK || len(s.desk.currentTasks()) != 0 {
-			t.Fatalf("got status %d and %d queries, want the card and no query:\n%s", code, len(s.desk.currentTasks()), page)
+		if code != http.StatusOK || len(s.workspace.currentTasks()) != 0 {
+			t.Fatalf("got status %d and %d queries, want the card and no query:\n%s", code, len(s.workspace.currentTasks()), page)
 		}
 		for _, want := range []string{card, "<b>Partial result: covers 1 h 5 min for 5 of 6 patients, 1 h for 1.</b>", "Suppressed: data of 1 patient", "Run the query anyway"} {
 			if !strings.Contains(page, want) {
@@ -126,12 +126,12 @@ func TestPartialResultNeedsConfirmation(t *testing.T) {
 		if got, want := typedForm(confirmed), typedForm(longer); !reflect.DeepEqual(got, want) {
 			t.Errorf("the card submits %+v, want %+v", got, want)
 		}
-		if code, page := b.post("/ask", confirmed); code != http.StatusSeeOther || len(s.desk.currentTasks()) != 1 {
-			t.Errorf("after confirming: got status %d and %d queries, want one query:\n%s", code, len(s.desk.currentTasks()), page)
+		if code, page := b.post("/ask", confirmed); code != http.StatusSeeOther || len(s.workspace.currentTasks()) != 1 {
+			t.Errorf("after confirming: got status %d and %d queries, want one query:\n%s", code, len(s.workspace.currentTasks()), page)
 		}
 
 		code, _ = b.post("/ask", until(released.To))
-		if tasks := s.desk.currentTasks(); code != http.StatusSeeOther || len(tasks) != 2 || tasks[0].Unknown != "" {
+		if tasks := s.workspace.currentTasks(); code != http.StatusSeeOther || len(tasks) != 2 || tasks[0].Unknown != "" {
 			t.Errorf("a complete result: got status %d and tasks %+v, want it sent at once with a known verdict", code, tasks)
 		}
 	})

@@ -13,8 +13,8 @@ import (
 // storeReading stores a doctor's reading of the event that a form names, or else of the finding's events
 // together. A form without a note leaves the earlier note unchanged.
 func (s *server) storeReading(w http.ResponseWriter, r *http.Request) {
-	s.desk.readings.mu.Lock()
-	defer s.desk.readings.mu.Unlock()
+	s.workspace.readings.mu.Lock()
+	defer s.workspace.readings.mu.Unlock()
 	rows, i, ok := s.findPatient(w, r)
 	if !ok {
 		return
@@ -42,7 +42,7 @@ func (s *server) storeReading(w http.ResponseWriter, r *http.Request) {
 		s.renderError(w, http.StatusConflict, "The reading has changed since you opened the page", withNote("Your reading", note)+" was not stored. Go back and reload the page.")
 		return
 	default:
-		err = s.desk.readings.add(what.newReading(who.Patient, s.desk.node.Config.ID, verdict, note))
+		err = s.workspace.readings.add(what.newReading(who.Patient, s.workspace.node.Config.ID, verdict, note))
 	}
 	if err != nil {
 		s.renderError(w, http.StatusInternalServerError, "Your reading was not stored", err.Error())

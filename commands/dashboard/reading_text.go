@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"statnet/commands/dashboard/web"
 	"statnet/ecg/event"
 	"statnet/internal/cli"
 	"statnet/roles/querier/report"
@@ -23,7 +24,7 @@ func (r *reading) Outcome() string {
 
 // String returns the outcome, the time and the reader.
 func (r *reading) String() string {
-	text := r.Outcome() + ", " + formatDayTime(r.Read, time.Now())
+	text := r.Outcome() + ", " + web.FormatDayTime(r.Read, time.Now())
 	if r.Reader != "" {
 		text += " by " + r.Reader
 	}

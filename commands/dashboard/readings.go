@@ -9,12 +9,11 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"sync"
 	"time"
-	"unicode"
 	"unicode/utf8"
 
+	"statnet/commands/dashboard/web"
 	"statnet/ecg/event"
 	"statnet/internal/disk"
 	"statnet/stat"
@@ -83,10 +82,7 @@ func epochsOf(events ...stat.Event) (out []time.Time) {
 
 // cleanNote returns a note as one line of printable text; ok is false if it is too long.
 func cleanNote(typed string) (note string, ok bool) {
-	words := strings.FieldsFunc(strings.ToValidUTF8(typed, " "), func(r rune) bool {
-		return unicode.IsSpace(r) || unicode.IsControl(r) || unicode.Is(unicode.Bidi_Control, r)
-	})
-	note = strings.Join(words, " ")
+	note = web.CleanLine(typed)
 	return note, utf8.RuneCountInString(note) <= maxNote
 }
 

@@ -34,7 +34,7 @@ func TestDangerousFindingsStayUp(t *testing.T) {
 				}
 			}
 		}
-		testkit.Write(t, filepath.Join(s.desk.querier.Dir, names.TableFile), table)
+		testkit.Write(t, filepath.Join(s.workspace.querier.Dir, names.TableFile), table)
 		text := b.page("/")
 		compare(t, listed(text)[:5], append(dangerous, "p-0008: Non-sustained VT.*", "p-0009: No signal since 02:00")...)
 		if !strings.Contains(text, "<h1>5 of 10 patients to review</h1>") || strings.Count(text, "Check the patient first, then the patch.</strong>") != 2 {
@@ -98,7 +98,7 @@ func TestNotes(t *testing.T) {
 			t.Helper()
 			form.Set("finding", "irregular")
 			code, _ := b.post("/patients/p-0001/read", form)
-			all, err := s.desk.readings.all()
+			all, err := s.workspace.readings.all()
 			if code != wantCode || err != nil || len(all) == 0 || all[0].Note != wantNote {
 				t.Fatalf("got status %d and %+v, %v; want %d and the note %q", code, all, err, wantCode, wantNote)
 			}

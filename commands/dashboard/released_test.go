@@ -34,9 +34,9 @@ func TestReleasedFilesOpen(t *testing.T) {
 // TestReleasedCourseOpens shows the result that fa279e18 stored, with its reading, its strips and its report.
 func TestReleasedCourseOpens(t *testing.T) {
 	s, b := entered(t, "dr-a")
-	s.desk.querier.Dir = filepath.Join(released.Unpack(t, "../../testdata/released-fa279e18.tar.gz"), "dr-a/data")
-	s.desk.readings.path = filepath.Join(s.desk.querier.Dir, "queries/read.json")
-	entries, err := s.desk.listEntries(0, "")
+	s.workspace.querier.Dir = filepath.Join(released.Unpack(t, "../../testdata/released-fa279e18.tar.gz"), "dr-a/data")
+	s.workspace.readings.path = filepath.Join(s.workspace.querier.Dir, "queries/read.json")
+	entries, err := s.workspace.listEntries(0, "")
 	course := newestDay(entries, entry.hasCourses)
 	if err != nil || course == nil {
 		t.Fatalf("no course among %d results: %v", len(entries), err)
@@ -58,8 +58,8 @@ func TestReleasedCourseOpens(t *testing.T) {
 // TestReleasedReadingOfOneEvent shows a packed trend of d0e2723e, in which the doctor marked one event as artefact.
 func TestReleasedReadingOfOneEvent(t *testing.T) {
 	s, b := entered(t, "dr-a")
-	s.desk.querier.Dir = filepath.Join(released.Unpack(t, "../../testdata/released-d0e2723e.tar.gz"), "dr-a/data")
-	s.desk.readings.path = filepath.Join(s.desk.querier.Dir, "queries/read.json")
+	s.workspace.querier.Dir = filepath.Join(released.Unpack(t, "../../testdata/released-d0e2723e.tar.gz"), "dr-a/data")
+	s.workspace.readings.path = filepath.Join(s.workspace.querier.Dir, "queries/read.json")
 	text := b.page("/patients/p-0001")
 	for _, want := range []string{"Non-sustained VT", `value="" aria-pressed="true">artefact`, "dr-a", "synthetic"} {
 		if !strings.Contains(text, want) {

@@ -16,7 +16,7 @@ import (
 )
 
 func outcomeFile(s *server, id string) string {
-	return filepath.Join(s.desk.querier.Dir, "queries", id, "answer.json")
+	return filepath.Join(s.workspace.querier.Dir, "queries", id, "answer.json")
 }
 
 // mustSay requires a text on each of the pages.
@@ -52,7 +52,7 @@ func TestOnlyAChangedRowIsDrawnAgain(t *testing.T) {
 		s, b := morning(t)
 		b.page("/")
 		redrawn := func(change func()) int {
-			rows := s.desk.results.open[0].rows.rows
+			rows := s.workspace.results.open[0].rows.rows
 			for i := range rows {
 				rows[i].Head = "from the cache"
 			}
@@ -61,10 +61,10 @@ func TestOnlyAChangedRowIsDrawnAgain(t *testing.T) {
 		}
 		must.Equal(t, redrawn(func() {}), 0)
 		must.Equal(t, redrawn(func() {
-			testkit.Write(t, filepath.Join(s.desk.querier.Dir, names.TableFile), "patient,name\np-0003,Test Name\n")
+			testkit.Write(t, filepath.Join(s.workspace.querier.Dir, names.TableFile), "patient,name\np-0003,Test Name\n")
 		}), 1)
 		must.Equal(t, redrawn(func() { b.post("/patients/p-0001/read", url.Values{"finding": {"irregular"}, "verdict": {confirmed}}) }), 1)
-		must.Equal(t, redrawn(func() { must.OK(t, os.Remove(s.desk.readings.path)) }), 1)
+		must.Equal(t, redrawn(func() { must.OK(t, os.Remove(s.workspace.readings.path)) }), 1)
 		must.Equal(t, redrawn(func() { <-time.After(24 * time.Hour) }), 10) // virtual time
 	})
 }
@@ -91,11 +91,11 @@ func TestTheCacheIsBoundedAndForgetsErasedResults(t *testing.T) {
 		for i := range spareResults + 3 {
 			b.mustSay("of 10 patients", "/answers/"+keepDay(t, s, time.Now().Add(time.Duration(-i)*time.Hour), courses.Ward))
 		}
-		must.Equal(t, len(s.desk.results.open), spareResults+1)
-		must.OK(t, os.RemoveAll(filepath.Join(s.desk.querier.Dir, "queries")))
+		must.Equal(t, len(s.workspace.results.open), spareResults+1)
+		must.OK(t, os.RemoveAll(filepath.Join(s.workspace.querier.Dir, "queries")))
 		b.mustSay("No data for this patient", "/patients/p-0001")
-		must.Equal(t, len(s.desk.results.open), 0)
-		must.Equal(t, len(s.desk.results.summaries), 0)
+		must.Equal(t, len(s.workspace.results.open), 0)
+		must.Equal(t, len(s.workspace.results.summaries), 0)
 	})
 }
 
@@ -105,7 +105,7 @@ func TestAnOlderResultOpensAfterItWasOnlyListed(t *testing.T) {
 		s, b := morning(t)
 		id := keepDay(t, s, time.Now().Add(-24*time.Hour), courses.Ward)
 		list, page := b.page("/answers"), b.page("/answers/"+id)
-		older, err := json.Marshal(s.desk.results.open[0].Stored)
+		older, err := json.Marshal(s.workspace.results.open[0].Stored)
 		must.OK(t, err)
 		testkit.Write(t, outcomeFile(s, id), older)
 		must.Equal(t, b.page("/answers"), list)

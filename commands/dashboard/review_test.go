@@ -243,12 +243,12 @@ func TestOlderReadingsDismissNothing(t *testing.T) {
 			keepEpisodes(t, s, episode{vf, -time.Hour, time.Minute, 0})
 			old := fmt.Sprintf(`{"patient":"p-0001","finding":"ventricular_fibrillation","verdict":%q,"read":%q,"five_minutes":[%q],"note":"shaving"}]`,
 				verdict, eightOClock.UTC().Format(time.RFC3339), eightOClock.Add(-time.Hour).UTC().Format(time.RFC3339))
-			testkit.Write(t, s.desk.readings.path, "["+old)
+			testkit.Write(t, s.workspace.readings.path, "["+old)
 			b.shows("/", "(?i)1 of 1 patient to review.*"+verdict+", today 08:00.*shaving")
 			b.read(vfName, artefact)
 			b.shows("/", "Nothing new in 1 patient.*Marked as artefact.*shaving")
 			b.shows(first, "dr-a artefact .*08:00 "+verdict+" "+vfName+" or flutter between 22 Dec 07:00 and 22 Dec 07:05")
-			must.HasSuffix(t, string(testkit.Read(t, s.desk.readings.path)), old)
+			must.HasSuffix(t, string(testkit.Read(t, s.workspace.readings.path)), old)
 		})
 	}
 }
@@ -266,9 +266,9 @@ func TestAStaleFormChangesNothing(t *testing.T) {
 		otherTab.Set("event", "1-2")
 		must.Equal(t, b.press(otherTab, artefact), http.StatusUnprocessableEntity)
 		deleted := b.form(vfName)
-		must.OK(t, os.RemoveAll(filepath.Join(s.desk.querier.Dir, "queries", id)))
+		must.OK(t, os.RemoveAll(filepath.Join(s.workspace.querier.Dir, "queries", id)))
 		must.Equal(t, b.press(deleted, artefact), http.StatusNotFound)
-		all, err := s.desk.readings.all()
+		all, err := s.workspace.readings.all()
 		must.OK(t, err)
 		must.Equal(t, len(all), 2)
 	})
@@ -301,10 +301,10 @@ func TestAMarkOutlastsChanges(t *testing.T) {
 		e := episode{vf, -time.Hour, time.Minute, 0}
 		keepEpisodes(t, s, e)
 		b.read(vfName, artefact)
-		_, err := openDesk(s.desk.node, ledgerFile)
+		_, err := openWorkspace(s.workspace.node, ledgerFile)
 		must.Is(t, err, disk.ErrLocked) // a second dashboard could lose readings of the first
-		must.OK(t, s.desk.ledger.Close())
-		s.desk, err = openDesk(s.desk.node, ledgerFile)
+		must.OK(t, s.workspace.ledger.Close())
+		s.workspace, err = openWorkspace(s.workspace.node, ledgerFile)
 		must.OK(t, err)
 
 		time.Sleep(time.Hour)
@@ -315,11 +315,11 @@ func TestAMarkOutlastsChanges(t *testing.T) {
 		})
 		b.shows("/", "Nothing new in 1 patient.*Marked as artefact")
 
-		whole, undo := testkit.Read(t, s.desk.readings.path), b.form(vfName)
-		testkit.Write(t, s.desk.readings.path, whole[:len(whole)-1])
+		whole, undo := testkit.Read(t, s.workspace.readings.path), b.form(vfName)
+		testkit.Write(t, s.workspace.readings.path, whole[:len(whole)-1])
 		b.shows("/", "1 of 1 patient to review.*readings could not be loaded")
 		must.Equal(t, b.press(undo, ""), http.StatusInternalServerError)
-		testkit.Write(t, s.desk.readings.path, whole)
+		testkit.Write(t, s.workspace.readings.path, whole)
 
 		time.Sleep(time.Hour)
 		keepDay(t, s, time.Now(), func(time.Time) []stat.PatientCourse {

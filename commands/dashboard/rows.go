@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"statnet/commands/dashboard/web"
 	"statnet/roles/querier/report"
 	"statnet/roles/querier/report/names"
 	"statnet/stat"
@@ -86,7 +87,7 @@ func (d day) drawRow(i int) row {
 // byUrgency orders patients by what is new, then by what is known or read, then by what was dismissed, then by name.
 func byUrgency(a, b row) int {
 	return cmp.Or(a.open.Compare(b.open), a.standing.Compare(b.standing), a.Finding.Compare(b.Finding),
-		strings.Compare(strings.ToLower(a.Name), strings.ToLower(b.Name)), compareNatural(a.Patient, b.Patient))
+		strings.Compare(strings.ToLower(a.Name), strings.ToLower(b.Name)), web.CompareNatural(a.Patient, b.Patient))
 }
 
 // rowCache holds the rows of one result. The zero value is empty.

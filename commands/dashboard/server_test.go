@@ -79,7 +79,7 @@ func TestOtherPages(t *testing.T) {
 			t.Errorf("%s: %d %s, want %d", tt.name, code, text, tt.want)
 		}
 	}
-	if n := len(s.desk.currentTasks()); n != 1 {
+	if n := len(s.workspace.currentTasks()); n != 1 {
 		t.Errorf("%d queries, want that of the own page", n)
 	}
 }
@@ -111,7 +111,7 @@ func TestTitles(t *testing.T) {
 	if text := b.page("/ward"); !strings.Contains(text, `<noscript><meta http-equiv="refresh" content="30"></noscript>`) || !strings.Contains(text, `data-renew="/ward" data-every="30"`) {
 		t.Errorf("the ward does not renew itself:\n%s", text)
 	}
-	s.desk.enqueue(&task{Title: "Rhythm of p-1"})
+	s.workspace.enqueue(&task{Title: "Rhythm of p-1"})
 	if text := b.page("/progress"); !strings.Contains(text, "<title>Queued: Rhythm of p-1 · statnet</title>") || !strings.Contains(text, `data-every="1"`) {
 		t.Errorf("while a query waits:\n%s", text)
 	}

@@ -8,6 +8,8 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+
+	"statnet/commands/dashboard/web"
 )
 
 // A browser sends a cookie of 127.0.0.1 to every port, so any user of the computer who can make it
@@ -174,9 +176,9 @@ func (w basedWriter) WriteHeader(code int) {
 	w.ResponseWriter.WriteHeader(code)
 }
 
-// rebaseLinks adds the base path to the page's links, forms and refresh address. It cannot match
+// RebaseLinks adds the base path to the page's links, forms and refresh address. It cannot match
 // users' text, in which html/template has escaped every quotation mark.
-func (w basedWriter) rebaseLinks(page string) string {
+func (w basedWriter) RebaseLinks(page string) string {
 	var pairs []string
 	for _, attribute := range []string{` href="`, ` action="`, ` data-renew="`} {
 		pairs = append(pairs, attribute+"/", attribute+w.base+"/")
@@ -206,7 +208,5 @@ func (s *server) requireSameOrigin(next http.Handler) http.Handler {
 
 // refuse answers a client that may be a stranger, so the page names no user and has no menu.
 func (s *server) refuse(w http.ResponseWriter, title, text string) {
-	w.Header().Set("Content-Type", "text/html; charset=utf-8")
-	w.WriteHeader(http.StatusForbidden)
-	s.render(w, "message", message{frame{Title: title}, title, text})
+	s.pages.RenderMessage(w, http.StatusForbidden, web.Frame{Title: title}, title, text)
 }

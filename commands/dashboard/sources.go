@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"statnet/commands/dashboard/web"
 	"statnet/config"
 	"statnet/roles/querier"
 )
@@ -16,7 +17,7 @@ import (
 // grantedPatients returns the present patients whose trends a querier may see, in natural order.
 func grantedPatients(c *config.Cluster, id string) []string {
 	patients := querier.PatientsOf(querier.DividePatients(c, id, false))
-	slices.SortFunc(patients, compareNatural)
+	slices.SortFunc(patients, web.CompareNatural)
 	return patients
 }
 

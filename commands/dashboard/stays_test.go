@@ -75,15 +75,15 @@ func TestOnlyAdjacentStaysOnTwoGatewaysAreAMove(t *testing.T) {
 func TestOnlyTheListNamesThePatientsOfAWarning(t *testing.T) {
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := morning(t)
-		dir := s.desk.querier.Dir
+		dir := s.workspace.querier.Dir
 		must.OK(t, os.WriteFile(filepath.Join(dir, names.TableFile), []byte("patient,name\np-0777,Test Name\n"), 0o600))
-		stored, err := s.desk.querier.History()
+		stored, err := s.workspace.querier.History()
 		must.OK(t, err)
-		shown, err := outcome.Load(s.desk.querier, stored[0])
+		shown, err := outcome.Load(s.workspace.querier, stored[0])
 		must.OK(t, err)
 		shown.Page.Partial = &report.Message{Title: "Partial result.", Text: "Missing: 1 h of p-0777."}
 		shown.Page.Warnings = []report.Message{{Text: "p-0777 has no heartbeats"}}
-		must.OK(t, disk.WriteStream(s.desk.querier.OutcomeOf(stored[0].ID), shown.Encode))
+		must.OK(t, disk.WriteStream(s.workspace.querier.OutcomeOf(stored[0].ID), shown.Encode))
 		export := fmt.Sprintf("/answers/%x/report.html", stored[0].ID)
 		for path, want := range map[string]int{"/": 2, "/patients/" + shown.Courses[0].Summary.Patient: 0, export: 0} {
 			must.Equal(t, strings.Count(b.page(path), "Test Name (p-0777)"), want)

@@ -11,11 +11,11 @@ import (
 
 // noECG says why a result has no ECG of a patient, and whom to ask.
 func (s *server) noECG(d day, who patient) string {
-	cluster := s.desk.roster()
+	cluster := s.workspace.roster()
 	switch {
 	case d.Spec().ECG:
 		return "The gateway has no strips of this time. Either the patch sends no ECG, or the strips were not kept."
-	case mayECG(cluster, s.desk.querier.ID, who.Patient):
+	case mayECG(cluster, s.workspace.querier.ID, who.Patient):
 		return "This query did not ask for the ECG. Query again on the dashboard to see it."
 	case len(cluster.OfficersInForce()) == 0:
 		return "The access policy does not allow you to see the ECG."

@@ -60,12 +60,12 @@ func TestWhyNoECG(t *testing.T) {
 			}
 			return m[1]
 		}
-		policy := s.desk.node.Cluster.Policy
+		policy := s.workspace.node.Cluster.Policy
 		policy[0].Statistics = slices.DeleteFunc(policy[0].Statistics, func(s string) bool { return s == "ecg" })
 		if got := why(); got != "The access policy does not allow you to see the ECG. Ask dpo-1, who signs the policy." {
 			t.Errorf("without the right: %q", got)
 		}
-		officers := &s.desk.node.Cluster.Officers
+		officers := &s.workspace.node.Cluster.Officers
 		(*officers)[0].Removed = true
 		*officers = append(*officers, config.Officer{ID: "dpo-2"})
 		if got := why(); got != "The access policy does not allow you to see the ECG. Ask dpo-2, who signs the policy." {

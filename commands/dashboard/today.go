@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"slices"
 
+	"statnet/commands/dashboard/web"
 	"statnet/roles/querier/report/chart"
 	"statnet/roles/querier/report/names"
 	"statnet/stat"
@@ -12,7 +13,7 @@ import (
 
 // todayPage shows a doctor's patients by urgency, on one axis of time.
 type todayPage struct {
-	frame
+	web.Frame
 	Tasks  []task    // courses that are running or have failed
 	List   *overview // nil before the first course
 	Last   *entry    // a later course that has no result
@@ -34,7 +35,7 @@ type group struct {
 // serveStart serves the start page: Today if it exists, and otherwise the query form.
 func (s *server) serveStart(w http.ResponseWriter, r *http.Request) {
 	if p, ok := s.todayPage(); ok {
-		s.render(w, "today", p)
+		s.pages.Render(w, "today", p)
 		return
 	}
 	s.renderAskPage(w, r.Form, nil, nil)
@@ -43,28 +44,28 @@ func (s *server) serveStart(w http.ResponseWriter, r *http.Request) {
 // todayPage returns the page about each patient's newest day. ok is false if there is none and the querier
 // may not request one.
 func (s *server) todayPage() (p todayPage, ok bool) {
-	patients := s.desk.grantedPatients()
-	entries, err := s.desk.listEntries(0, "")
+	patients := s.workspace.grantedPatients()
+	entries, err := s.workspace.listEntries(0, "")
 	if err != nil {
 		s.log.Warn("cannot read the stored queries", "err", err)
 	}
 	if len(patients) == 0 && !slices.ContainsFunc(entries, entry.hasCourses) {
 		return p, false
 	}
-	list, err := s.desk.loadToday(entries, patients)
+	list, err := s.workspace.loadToday(entries, patients)
 	if err != nil {
 		s.log.Warn("cannot read a stored result", "err", err)
 	}
 	if list.day != nil {
 		p = todayOf(list)
 	}
-	p.frame = s.frame("Today")
+	p.Frame = s.frame("Today")
 	if p.List != nil {
 		p.Age, p.Every, p.Renew = list.Age(), 60, "/" // so that the age stays true
 	}
-	files := names.Read(s.desk.querier.Dir)
+	files := names.Read(s.workspace.querier.Dir)
 	known := files.All()
-	p.addTasks(namesInTasks(known, s.desk.currentTasks()))
+	p.addTasks(namesInTasks(known, s.workspace.currentTasks()))
 	if i := slices.IndexFunc(entries, entry.isCourse); i >= 0 && !entries[i].hasCourses() && len(p.Tasks) == 0 {
 		p.Last = &entries[i]
 	}
@@ -83,9 +84,9 @@ func (s *server) todayPage() (p todayPage, ok bool) {
 // renderDay serves an earlier course.
 func (s *server) renderDay(w http.ResponseWriter, e entry) {
 	var d *day
-	entries, err := s.desk.listEntries(0, e.ID)
+	entries, err := s.workspace.listEntries(0, e.ID)
 	if err == nil {
-		d, err = s.desk.loadDay(e, entries)
+		d, err = s.workspace.loadDay(e, entries)
 	}
 	if err != nil {
 		s.renderError(w, http.StatusInternalServerError, "The result cannot be shown", err.Error())
@@ -93,9 +94,9 @@ func (s *server) renderDay(w http.ResponseWriter, e entry) {
 	}
 	d.Of = "?of=" + e.ID
 	p := todayOf(overviewOf(d))
-	p.frame = s.frame("Results")
+	p.Frame = s.frame("Results")
 	p.Age = d.Age()
-	s.render(w, "today", p)
+	s.pages.Render(w, "today", p)
 }
 
 // addTasks adds the unfinished and failed courses, and makes the page refresh while one is open.

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"statnet/commands/dashboard/web"
 	"statnet/internal/cli"
 	"statnet/roles/querier"
 	"statnet/roles/querier/explain"
@@ -46,7 +47,7 @@ func (s *server) queryToday(w http.ResponseWriter, r *http.Request) {
 	}
 	window := todayWindows[i]
 	from, to := window.endingNow()
-	groups := querier.DividePatients(s.desk.roster(), s.desk.querier.ID, true)
+	groups := querier.DividePatients(s.workspace.roster(), s.workspace.querier.ID, true)
 	if len(groups) == 0 { // the querier says which right is missing
 		groups = []querier.TrendGroup{{Spec: stat.Spec{Statistic: stat.Course, Signal: stat.RR}}}
 	}
@@ -56,8 +57,8 @@ func (s *server) queryToday(w http.ResponseWriter, r *http.Request) {
 	}
 	t := &task{Title: "the last " + window.Title + " of " + cli.Count(len(querier.PatientsOf(groups)), "patient"), Statistic: stat.Course, window: span{from.Unix(), to.Unix()}}
 	t.get = func(ctx context.Context) (*querier.Result, error) {
-		last, failed, err := s.desk.runAll(ctx, requests)
-		s.desk.update(func() {
+		last, failed, err := s.workspace.runAll(ctx, requests)
+		s.workspace.update(func() {
 			if t.failed = failed; len(failed) > 0 {
 				t.Title = "the last " + window.Title + " of " + describeSubject("", failed)
 			}
@@ -69,7 +70,7 @@ func (s *server) queryToday(w http.ResponseWriter, r *http.Request) {
 
 // runAll runs queries in turn. It returns the last result, the patients without a result, and the first error.
 // A query that fails does not stop the others, unless they would wait for the ledger in vain.
-func (d *desk) runAll(ctx context.Context, requests []querier.Request) (last *querier.Result, failed []string, first error) {
+func (d *workspace) runAll(ctx context.Context, requests []querier.Request) (last *querier.Result, failed []string, first error) {
 	var err error
 	for _, request := range requests {
 		if _, noLedger := explain.KindOf(err).(failure.LedgerUnavailable); !noLedger {
@@ -79,6 +80,6 @@ func (d *desk) runAll(ctx context.Context, requests []querier.Request) (last *qu
 			failed, first = append(failed, request.Patients...), cmp.Or(first, err)
 		}
 	}
-	slices.SortFunc(failed, compareNatural)
+	slices.SortFunc(failed, web.CompareNatural)
 	return last, failed, first
 }

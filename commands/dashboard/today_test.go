@@ -32,7 +32,7 @@ func morning(t *testing.T) (*server, *browser) {
 func keepDay(t *testing.T, s *server, to time.Time, ward func(time.Time) []stat.PatientCourse) string {
 	t.Helper()
 	to = to.Truncate(5 * time.Minute)
-	id, err := courses.Keep(s.desk.querier.Dir, to, to, ward(to))
+	id, err := courses.Keep(s.workspace.querier.Dir, to, to, ward(to))
 	must.OK(t, err)
 	return id
 }
@@ -151,14 +151,14 @@ func TestWrongReadings(t *testing.T) {
 				t.Errorf("a reading of %s: %d, want %d", path, code, want)
 			}
 		}
-		if all, err := s.desk.readings.all(); len(all) != 0 || err != nil {
+		if all, err := s.workspace.readings.all(); len(all) != 0 || err != nil {
 			t.Errorf("kept %v, %v", all, err)
 		}
-		testkit.Write(t, s.desk.readings.path, "{")
+		testkit.Write(t, s.workspace.readings.path, "{")
 		if code, _ := b.post("/patients/p-0002/read", url.Values{"finding": {"pauses"}, "verdict": {"confirmed"}}); code != http.StatusInternalServerError {
 			t.Errorf("with a damaged file: %d", code)
 		}
-		if data, _ := os.ReadFile(s.desk.readings.path); string(data) != "{" {
+		if data, _ := os.ReadFile(s.workspace.readings.path); string(data) != "{" {
 			t.Errorf("the damaged file is now %s", data)
 		}
 		if text := b.page("/"); !strings.Contains(text, "Your earlier readings could not be loaded") {
@@ -173,7 +173,7 @@ func TestNamesStay(t *testing.T) {
 		s, b := morning(t)
 		const name = `Hübner <script>alert("x")</script>`
 		table := "patient;name;place;known\np-0002;\"" + strings.ReplaceAll(name, `"`, `""`) + "\";bed 12;\np-0004;Steiner;;AF\n"
-		testkit.Write(t, filepath.Join(s.desk.querier.Dir, names.TableFile), table)
+		testkit.Write(t, filepath.Join(s.workspace.querier.Dir, names.TableFile), table)
 		text := b.page("/")
 		compare(t, listed(text)[:4], "p-0002: .*", "p-0006: .*", "p-0001: .*", "p-0003: .*") // p-0004 is known
 		if !strings.Contains(text, "Hübner &lt;script&gt;") || !strings.Contains(text, "bed 12") || strings.Contains(text, "<script>alert") {
@@ -185,7 +185,7 @@ func TestNamesStay(t *testing.T) {
 		}
 		b.post("/patients/p-0002/read", url.Values{"finding": {"pauses"}, "verdict": {"confirmed"}})
 		b.post("/today", nil)
-		err := filepath.WalkDir(filepath.Dir(filepath.Dir(s.desk.querier.Dir)), func(path string, d fs.DirEntry, err error) error {
+		err := filepath.WalkDir(filepath.Dir(filepath.Dir(s.workspace.querier.Dir)), func(path string, d fs.DirEntry, err error) error {
 			if err != nil || d.IsDir() || d.Name() == names.TableFile {
 				return err
 			}
@@ -205,7 +205,7 @@ func TestNamesStay(t *testing.T) {
 func TestAskDay(t *testing.T) {
 	testkit.At(t, eightOClock, func(t *testing.T) {
 		s, b := entered(t, "dr-a")
-		policy := s.desk.node.Cluster.Policy
+		policy := s.workspace.node.Cluster.Policy
 		policy[0].Statistics = slices.DeleteFunc(policy[0].Statistics, func(s string) bool { return s == string(stat.Course) })
 		if text := b.page("/"); !strings.Contains(text, "<h1>New query</h1>") || strings.Contains(text, ">Today</a>") || !strings.Contains(text, `value="patient p-0001"`) {
 			t.Errorf("without that right:\n%s", text)
@@ -219,7 +219,7 @@ func TestAskDay(t *testing.T) {
 		if code, _ := b.post("/today", nil); code != http.StatusSeeOther {
 			t.Fatalf("asking: %d", code)
 		}
-		if tasks := s.desk.currentTasks(); len(tasks) != 1 || tasks[0].Title != "the last 24 hours of 3 patients" || tasks[0].Statistic != stat.Course || len(tasks[0].Steps()) != 4 {
+		if tasks := s.workspace.currentTasks(); len(tasks) != 1 || tasks[0].Title != "the last 24 hours of 3 patients" || tasks[0].Statistic != stat.Course || len(tasks[0].Steps()) != 4 {
 			t.Errorf("asked %+v", tasks)
 		}
 		if text := b.page("/"); !strings.Contains(text, "Queued: the last 24 hours") || !strings.Contains(text, `data-renew="/" data-every="1"`) {
@@ -235,7 +235,7 @@ func TestOtherDays(t *testing.T) {
 		s, b := morning(t)
 		old := keepDay(t, s, time.Now().Add(-30*time.Hour), courses.Ward)
 		keepDay(t, s, time.Now().Add(time.Hour), func(to time.Time) []stat.PatientCourse { return courses.Ward(to)[4:5] })
-		s.desk.node.Cluster.Policy[0].Statistics = append(s.desk.node.Cluster.Policy[0].Statistics, string(stat.Course))
+		s.workspace.node.Cluster.Policy[0].Statistics = append(s.workspace.node.Cluster.Policy[0].Statistics, string(stat.Course))
 		if text := b.page("/"); len(listed(text)) != 10 {
 			t.Errorf("the first page has %q", listed(text))
 		}

@@ -9,6 +9,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/receipt"
 	"statnet/chain/record"
+	"statnet/commands/dashboard/web"
 	"statnet/ecg/event"
 	"statnet/stat"
 )
@@ -20,7 +21,7 @@ type span struct{ from, to int64 }
 
 func (s span) String() string {
 	from, to, now := time.Unix(s.from, 0), time.Unix(s.to, 0), time.Now()
-	return formatDayTime(from, now) + " to " + formatDayTime(to, now) + " (" + event.FormatDuration(to.Sub(from)) + ")"
+	return web.FormatDayTime(from, now) + " to " + web.FormatDayTime(to, now) + " (" + event.FormatDuration(to.Sub(from)) + ")"
 }
 
 // isShorterThan reports whether a window is shorter than another by more than two days can differ.
@@ -82,7 +83,7 @@ func uncoveredWithin(entries []entry, patient string, period span) []span {
 }
 
 // admittedAt returns when a patient's last admission began, in Unix seconds, or 0 if the ledger does not say.
-func (d *desk) admittedAt(patient string) (began int64) {
+func (d *workspace) admittedAt(patient string) (began int64) {
 	d.ledger.View(func(s *fsm.State) {
 		if s.Size() == 0 {
 			return
@@ -120,14 +121,14 @@ func describeUncovered(o overview, entries []entry, admittedAt func(patient stri
 	for _, gap := range gaps[:min(len(gaps), maxGaps)] {
 		text := "No result covers " + gap.String()
 		if who := patients[gap]; len(who) < len(o.Rows) {
-			slices.SortFunc(who, compareNatural)
+			slices.SortFunc(who, web.CompareNatural)
 			text += " for " + insertNames(o.known, describeSubject("", who))
 		}
 		out = append(out, text+".")
 	}
 	earliest := time.Unix(gaps[len(gaps)-1].from, 0)
 	if len(gaps) > maxGaps {
-		out = append(out, "There are further gaps, back to "+formatDayTime(earliest, time.Now())+".")
+		out = append(out, "There are further gaps, back to "+web.FormatDayTime(earliest, time.Now())+".")
 	}
 	return append(out, adviseOnGap(earliest))
 }

@@ -1,167 +1,43 @@
 package dashboard
 
 import (
-	"errors"
-	"strings"
+	"net/http"
+	"net/url"
 	"testing"
-	"time"
 
-	"statnet/roles/node/health"
-	"statnet/roles/querier/report/names"
 	"statnet/test/must"
-	"statnet/test/wardsim"
 )
 
-// TestWard checks that each problem is listed once: an offline gateway's patches are not listed too.
-func TestWard(t *testing.T) {
-	now := time.Date(2026, 12, 22, 12, 0, 0, 0, time.Local)
-	low := 9
-	patch := func(gw, patient string, beat, told time.Duration, battery *int) health.Patch {
-		return health.Patch{Gateway: gw, At: now.Add(-told), PatchState: health.PatchState{Patient: patient, Patch: "patch-1", State: "connected", Battery: battery, LastBeat: now.Add(-beat)}}
+func TestOnlyTheSignedInPageSigns(t *testing.T) {
+	_, b := entered(t, "op-1")
+	const sign = "/ward/changes/0123/sign"
+	form := url.Values{"officer": {"dpo-1"}}
+
+	stranger := &browser{T: t, site: b.site, transport: b.transport}
+	code, page := stranger.post(sign, form)
+	must.Equal(t, code, http.StatusForbidden)
+	must.Contains(t, page, "This browser is not signed in")
+
+	for header, value := range map[string]string{"Origin": "http://127.0.0.1:7081", "Sec-Fetch-Site": "same-site"} {
+		foreign := b.request(http.MethodPost, sign, form)
+		foreign.Header.Set(header, value)
+		code, page = b.send(foreign)
+		must.Equal(t, code, http.StatusForbidden)
+		must.Contains(t, page, "has changed nothing", "another site")
 	}
-	p := wardOf(wardsim.Judge(&health.Cluster{Nodes: []health.Node{
-		{Path: "verifier/v1", Role: "verifier", Health: "ok"}, {Path: "server/s1", Role: "server", Health: "ok"}, {Path: "server/s2", Role: "server", Health: "unreachable"},
-		{Path: "gateway/gw-1", Role: "gateway", Health: "ok", Committed: now.Add(-time.Hour).Format(time.RFC3339)}, {Path: "gateway/gw-2", Role: "gateway", Health: "not attached to s1"},
-	}}, map[string][]string{"gw-1": {"p-1", "p-10", "p-2"}, "gw-2": {"p-4"}}, []health.Patch{
-		patch("gw-1", "p-1", time.Second, 0, nil), patch("gw-1", "p-10", time.Second, 0, &low), patch("gw-1", "p-2", time.Hour, 0, nil), patch("gw-2", "p-4", 10*time.Hour, 10*time.Hour, nil),
-	}, now), nil, now)
-	var needs []string
-	for _, n := range p.Needs {
-		needs = append(needs, n.Title)
-	}
-	want := "Server s2: unreachable.\nGateway gw-2: not attached to s1.\nNo heartbeat from p-2 since today 11:00.\nThe patch of p-10 has 9 % of its battery left."
-	if got := strings.Join(needs, "\n"); got != want {
-		t.Errorf("needs\n%s\nwant\n%s", got, want)
-	}
-	if text := p.Needs[2].Text; !strings.Contains(text, "Check the patient first") {
-		t.Errorf("the advice for a silent patch is %q", text)
-	}
-	if g := p.Gateways; len(g) != 2 || g[0].State != "connected; heartbeats committed up to today 11:00" || g[1].Patches[0].Worn != "unknown since today 02:00" || p.Others != "" {
-		t.Errorf("gateways %+v, others %q", g, p.Others)
-	}
+
+	must.Contains(t, b.page(sign+"?officer=dpo-1"), "There is no such page")
+	code, page = b.post(sign, form)
+	must.Equal(t, code, http.StatusNotFound)
+	must.Contains(t, page, "Nothing was signed.")
 }
 
-func TestWardNamesResidentsAndCallsNoSilentStrapRunning(t *testing.T) {
-	now := time.Date(2026, 12, 22, 12, 0, 0, 0, time.Local)
-	strap := func(patient string, silent time.Duration) health.Patch {
-		return health.Patch{Gateway: "gw-1", At: now, PatchState: health.PatchState{Patient: patient, Patch: "patch-1", State: "running", LastBeat: now.Add(-silent)}}
+func TestADoctorsDashboardAdmitsNobody(t *testing.T) {
+	_, b := entered(t, "dr-a")
+	for _, path := range []string{"/ward/preview", "/ward/changes/0123/sign"} {
+		code, page := b.post(path, url.Values{"action": {"admit"}})
+		must.Equal(t, code, http.StatusForbidden)
+		must.Contains(t, page, "This dashboard cannot change the ward")
 	}
-	p := wardOf(wardsim.Judge(&health.Cluster{Nodes: []health.Node{{Path: "gateway/gw-1", Role: "gateway", Health: "ok"}}},
-		map[string][]string{"gw-1": {"p-1", "p-2"}}, []health.Patch{strap("p-1", time.Hour), strap("p-2", time.Minute)}, now), names.Persons{"p-1": {Name: "Huber, Maria", Place: "room 12"}}, now)
-	must.Equal(t, p.Needs, []need{{"No heartbeat from Huber, Maria (p-1, room 12) since today 11:00.",
-		"Patch status: no heartbeat. Check the patient first, then that the patch is worn and near its gateway."}})
-	silent, well := p.Gateways[0].Patches[0], p.Gateways[0].Patches[1]
-	must.Equal(t, []string{silent.Title, silent.Pseudonym, silent.Place, silent.Worn, well.Title, well.Worn}, []string{"Huber, Maria", "p-1", "room 12", "no heartbeat", "p-2", "running"})
-}
-
-// A gateway that cannot commit a patient still stores her heartbeats, so her patch is not silent.
-func TestWardFlagsAPatientWhoIsInNoAnswer(t *testing.T) {
-	now := time.Date(2026, 11, 20, 8, 0, 0, 0, time.UTC)
-	cluster := &health.Cluster{Nodes: []health.Node{{Path: "gateway/gw-1", Role: "gateway", Health: "ok"}}}
-	state := health.PatchState{Patient: "p-0001", Patch: "patch-1", State: "in no answer: a row is damaged", LastBeat: now}
-	wardsim.Judge(cluster, map[string][]string{"gw-1": {"p-0001"}}, []health.Patch{{PatchState: state, Gateway: "gw-1", At: now}}, now)
-
-	page := wardOf(cluster, nil, now)
-
-	must.Equal(t, page.Needs, []need{{"The heartbeats of p-0001 are missing from results.", "Patch status: in no answer: a row is damaged. Tell the operator."}})
-	must.Equal(t, page.Gateways[0].Patches[0].Icon(), "look")
-}
-
-func TestWardListsWhatIsMissing(t *testing.T) {
-	now := time.Date(2026, 11, 20, 8, 0, 0, 0, time.UTC)
-	cluster := &health.Cluster{Nodes: []health.Node{{Path: "gateway/gw-1", Role: "gateway", Health: "ok"}},
-		Issuer: &health.Issuer{Health: "unreachable"}, Backup: &health.Backup{Health: "the disk is full"}}
-	wardsim.Judge(cluster, map[string][]string{"gw-1": {"p-1"}, "gw-2": {"p-2"}}, nil, now)
-	var titles []string
-	for _, n := range wardOf(cluster, nil, now).Needs {
-		titles = append(titles, n.Title)
-	}
-	must.Equal(t, titles, []string{"Issuer: unreachable.", "The backup is not current: the disk is full.",
-		"Gateway gw-1: no report has come from gw-1.", "Gateway gw-2: not in the roster."})
-}
-
-// reportedWard returns the verdict on healthy gateways gw-1 and gw-2 whose reports are from now.
-func reportedWard(now time.Time, admitted map[string][]string, reports map[string][]health.PatchState) *health.Cluster {
-	c := &health.Cluster{}
-	var patches []health.Patch
-	for _, id := range []string{"gw-1", "gw-2"} {
-		c.Nodes = append(c.Nodes, health.Node{Path: "gateway/" + id, Role: "gateway", Health: "ok"})
-		for _, s := range reports[id] {
-			patches = append(patches, health.Patch{PatchState: s, Gateway: id, At: now})
-		}
-	}
-	return wardsim.Judge(c, admitted, patches, now)
-}
-
-const waitingState = "waiting: the policy does not give its patient to this gateway"
-
-func TestWardPutsProblemsFirst(t *testing.T) {
-	now, low := time.Date(2026, 11, 20, 8, 0, 0, 0, time.UTC), 9
-	page := wardOf(reportedWard(now, map[string][]string{"gw-1": {"p-1"}, "gw-2": {"p-2", "p-3", "p-4", "p-5", "p-10"}}, map[string][]health.PatchState{
-		"gw-1": {{Patient: "p-1", State: "connected", LastBeat: now}},
-		"gw-2": {{Patient: "p-0", State: waitingState}, {Patient: "p-10", State: "connected", LastBeat: now}, {Patient: "p-2", State: "connected", LastBeat: now},
-			{Patient: "p-3", State: "connected", LastBeat: now, Battery: &low}, {Patient: "p-4", State: health.NoPatchState}, {Patient: "p-5", State: waitingState}},
-	}), nil, now)
-	var rows []string
-	for _, g := range page.Gateways {
-		for _, v := range g.Patches {
-			rows = append(rows, v.Title+" "+v.Class())
-		}
-	}
-	must.Equal(t, rows, []string{"p-4 problem", "p-5 problem", "p-3 problem", "p-2 well", "p-10 well", "Free strap spare", "p-1 well"})
-	must.Equal(t, page.Gateways[0].Patches[0].Worn, "No strap is assigned")
-	must.Equal(t, page.Needs, []need{
-		{"No strap is assigned to p-4.", "Nothing is recorded until the patient wears one. For the operator, on gateway gw-2: sudo statnet patch scan, then sudo statnet patch assign p-4 ADDRESS."},
-		{"No heartbeat from p-5 yet.", "Patch status: " + waitingState + ". The gateway has not read this admission. If this lasts, for the operator, on gateway gw-2: sudo statnet doctor."},
-		{"The patch of p-3 has 9 % of its battery left.", "Charge or change it today."}})
-}
-
-func TestWardCallsAStrapFreeOnlyIfItsPatientHasLeft(t *testing.T) {
-	now := time.Date(2026, 11, 20, 8, 0, 0, 0, time.UTC)
-	for name, tt := range map[string]struct {
-		atOtherGateway []string
-		state          string
-		isCurrent      bool
-		want           []string
-	}{
-		"discharged":                 {nil, waitingState, true, []string{"Free strap", "", "p-1 is not admitted"}},
-		"moved":                      {[]string{"p-1"}, waitingState, true, []string{"Huber", "room 12", "the patient is now at gw-2"}},
-		"the gateway still records":  {nil, "connected", true, []string{"p-1", "", "connected"}},
-		"the ledger's copy is stale": {nil, waitingState, false, []string{"Huber", "room 12", waitingState}},
-	} {
-		t.Run(name, func(t *testing.T) {
-			c := reportedWard(now, map[string][]string{"gw-1": nil, "gw-2": tt.atOtherGateway}, map[string][]health.PatchState{
-				"gw-1": {{Patient: "p-1", Patch: "patch-1", State: tt.state}}})
-			c.Patients.IsCurrent = tt.isCurrent
-			v := spareOf(c.Patients.Spare[0], c.Patients, names.Person{Name: "Huber", Place: "room 12"}, now)
-			must.Equal(t, []string{v.Title, v.Place, v.Worn}, tt.want)
-			must.Equal(t, v.Patch, "patch-1")
-		})
-	}
-}
-
-func TestWardSaysWhyItLacksNames(t *testing.T) {
-	now := time.Date(2026, 11, 20, 8, 0, 0, 0, time.UTC)
-	c := reportedWard(now, map[string][]string{"gw-1": {"p-1"}}, map[string][]health.PatchState{"gw-1": {{Patient: "p-1", State: "connected", LastBeat: now}}})
-	for name, tt := range map[string]struct {
-		known names.Persons
-		err   error
-		want  string
-	}{
-		"no file":          {nil, nil, `href="/names/p-1?from=ward"`},
-		"unreadable":       {nil, errors.New("permission denied"), "names.csv: permission denied."},
-		"other pseudonyms": {names.Persons{"p-9": {Name: "Huber"}}, nil, "pseudonyms, such as p-1."},
-		"her name":         {names.Persons{"p-1": {Name: "Huber"}}, nil, `<b>Huber</b> <span class="id">p-1</span>`},
-	} {
-		t.Run(name, func(t *testing.T) {
-			page := wardOf(c, tt.known, now)
-			page.Names = explainMissingNames(names.Files{Table: tt.known, TableErr: tt.err}, c.Patients.Judged)
-			var html strings.Builder
-			must.OK(t, pages.ExecuteTemplate(&html, "ward", page))
-			if !strings.Contains(html.String(), tt.want) {
-				t.Errorf("the page lacks %q:\n%s", tt.want, &html)
-			}
-			must.ContainsIf(t, html.String(), "names.csv", name != "her name" && name != "no file")
-		})
-	}
+	must.Lacks(t, b.page("/ward"), `"/ward/`)
 }

@@ -37,7 +37,7 @@ const (
 	// likely a mistake than a pending change.
 	listedWait  = 10 * time.Second
 	userWait    = 10 * time.Second // for an interactive command
-	lookEvery   = time.Second      // at the progress of a read
+	pollEvery   = time.Second      // at the progress of a read
 	reportFirst = 3 * time.Second  // before a waiting process first logs
 	reportAgain = 10 * time.Second // between its later log lines
 )
@@ -186,12 +186,12 @@ func (n *Node) awaitEnrolment(ctx context.Context, f *chain.Follower, j joining)
 		host.Serving() // an approval may take days
 	}
 	for reportAt := reportFirst; ; {
-		wait := lookEvery
+		wait := pollEvery
 		if j.limit > 0 && !f.Progress().IsBehind() {
 			wait = min(wait, j.limit-elapsed())
 		}
-		look, cancel := context.WithTimeout(ctx, wait)
-		err := f.Until(look, func(s *fsm.State) bool { return n.checkEnrolled(s) == nil })
+		poll, cancel := context.WithTimeout(ctx, wait)
+		err := f.Until(poll, func(s *fsm.State) bool { return n.checkEnrolled(s) == nil })
 		cancel()
 		if ctx.Err() != nil || !errors.Is(err, context.DeadlineExceeded) {
 			return err

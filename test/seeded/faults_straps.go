@@ -45,12 +45,12 @@ var strapFaults = []Fault{
 		"p.noteSwap(known, now)", "", "commands/notify", "TestASwapIsNoRecovery"},
 
 	// The desk, its sticks and its names.
-	{"a real ward signs with the keys in its folder", "commands/dashboard",
-		"if dir == \"\" || !(node.Ward{Dir: dir, Roster: c}).IsTrial() {", "if dir == \"\" || (node.Ward{}).Dir != \"\" {", "commands/dashboard", "TestOnlyATrialSignsWithTheKeysInItsFolder"},
-	{"the page does not wait for the gateway", "commands/dashboard",
-		"case x.Obstacle == health.Unconfirmed:", "case false:", "commands/dashboard", "TestOnlyAConfirmedStrapIsPutOn"},
-	{"a double click signs twice", "commands/dashboard",
-		"if !c.isInForce {", "if true {", "commands/dashboard", "TestADoubleClickAdmitsOnce"},
+	{"a real ward signs with the keys in its folder", "commands/dashboard/ward",
+		"if dir == \"\" || !(node.Ward{Dir: dir, Roster: c}).IsTrial() {", "if dir == \"\" || (node.Ward{}).Dir != \"\" {", "commands/dashboard/ward", "TestOnlyATrialSignsWithTheKeysInItsFolder"},
+	{"the page does not wait for the gateway", "commands/dashboard/ward",
+		"case x.Obstacle == health.Unconfirmed:", "case false:", "commands/dashboard/ward", "TestOnlyAConfirmedStrapIsPutOn"},
+	{"a double click signs twice", "commands/dashboard/ward",
+		"if !c.isInForce {", "if true {", "commands/dashboard/ward", "TestADoubleClickAdmitsOnce"},
 	{"another user is handed the desk's address", "commands/dashboard",
 		"return fields[7] == strconv.Itoa(uid)", "return fields[7] != strconv.Itoa(-uid-1)", "commands/dashboard", "TestHandoverRefusesAnotherUser"},
 	{"a key on the computer's disk signs", "commands/dashboard/stick",

@@ -14,7 +14,7 @@ var wardFaults = []Fault{
 	{"a patient who is in no report counts as recorded", "roles/node/health",
 		"Gateway: gateway, Condition: Unreported,", "Gateway: gateway, Condition: Recorded,", "commands/notify", "TestEveryPatientWhoIsNotRecordedGivesANotice"},
 	{"a patient who is in no answer counts as recorded", "roles/node/health",
-		"return Omitted, x.State", "return Recorded, x.State", "commands/dashboard", "TestWardNamesEveryPatientWhoIsNotRecorded"},
+		"return Omitted, x.State", "return Recorded, x.State", "commands/dashboard/ward", "TestWardNamesEveryPatientWhoIsNotRecorded"},
 	{"an unknown state of a patch counts as recorded", "roles/node/health",
 		"return Unknown, fmt.Sprintf(", "return Recorded, fmt.Sprintf(", "roles/node/health", "TestStatusNamesEveryPatientWhoIsNotRecorded"},
 	{"a changing cause delays the notice about a patient", "commands/notify",

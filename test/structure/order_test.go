@@ -28,10 +28,10 @@ const (
 
 // betweenCommands lists the imports from one command into another. In each, one command does what the other does.
 var betweenCommands = []arrow{
-	{"commands/dashboard", "commands/query"},  // the page Query reads a query as the command does
-	{"commands/dashboard", "commands/roster"}, // the page Ward admits patients
-	{"commands/issuer", "commands/setup"},     // enroll installs a node's files
-	{"commands/patch", "commands/setup"},      // a first Bluetooth patch unblocks the adapter
+	{"commands/dashboard", "commands/query"},       // the page Query reads a query as the command does
+	{"commands/dashboard/ward", "commands/roster"}, // the page Ward admits patients
+	{"commands/issuer", "commands/setup"},          // enroll installs a node's files
+	{"commands/patch", "commands/setup"},           // a first Bluetooth patch unblocks the adapter
 }
 
 // arrow is an import of one of our packages by another.

@@ -1,4 +1,4 @@
-package dashboard
+package ward
 
 import (
 	"slices"

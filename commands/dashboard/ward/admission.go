@@ -1,4 +1,4 @@
-package dashboard
+package ward
 
 import (
 	"context"
@@ -36,8 +36,8 @@ const mediaDir = "/media"
 // maxShown is the number of changes that can await a signature in the browser's tabs.
 const maxShown = 32
 
-// office holds what an operator's pages need to change the policy.
-type office struct {
+// desk holds what an operator's pages need to change the policy.
+type desk struct {
 	policy       amender
 	findOnSticks func() []stick.Key
 
@@ -54,41 +54,41 @@ type shownChange struct {
 	refusal   *need // of the last attempt to sign it
 }
 
-func openOffice(n *node.Node) *office {
-	return &office{policy: roster.OpenDesk(n), findOnSticks: withinTime(func() []stick.Key { return stick.Find(mediaDir) })}
+func openDesk(n *node.Node) *desk {
+	return &desk{policy: roster.OpenDesk(n), findOnSticks: withinTime(func() []stick.Key { return stick.Find(mediaDir) })}
 }
 
 // keep stores a change in place of one with the same fingerprint, and forgets the oldest if there are too many.
-func (o *office) keep(c shownChange) {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	o.shown = slices.DeleteFunc(o.shown, func(x shownChange) bool { return x.Fingerprint == c.Fingerprint })
-	if len(o.shown) == maxShown {
-		o.shown = slices.Delete(o.shown, 0, 1)
+func (d *desk) keep(c shownChange) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.shown = slices.DeleteFunc(d.shown, func(x shownChange) bool { return x.Fingerprint == c.Fingerprint })
+	if len(d.shown) == maxShown {
+		d.shown = slices.Delete(d.shown, 0, 1)
 	}
-	o.shown = append(o.shown, c)
+	d.shown = append(d.shown, c)
 }
 
 // forget drops a shown change, so that it can no longer be signed.
-func (o *office) forget(fingerprint string) {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	o.shown = slices.DeleteFunc(o.shown, func(x shownChange) bool { return x.Fingerprint == fingerprint })
+func (d *desk) forget(fingerprint string) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.shown = slices.DeleteFunc(d.shown, func(x shownChange) bool { return x.Fingerprint == fingerprint })
 }
 
 // find returns the shown change with a fingerprint.
-func (o *office) find(fingerprint string) (shownChange, bool) {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	if i := slices.IndexFunc(o.shown, func(x shownChange) bool { return x.Fingerprint == fingerprint }); i >= 0 {
-		return o.shown[i], true
+func (d *desk) find(fingerprint string) (shownChange, bool) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if i := slices.IndexFunc(d.shown, func(x shownChange) bool { return x.Fingerprint == fingerprint }); i >= 0 {
+		return d.shown[i], true
 	}
 	return shownChange{}, false
 }
 
 // routeAdmissions adds an operator's routes. Any other user gets only the reason for their absence.
-func (s *server) routeAdmissions(mux *http.ServeMux) {
-	if s.office == nil {
+func (s *Pages) routeAdmissions(mux *http.ServeMux) {
+	if s.desk == nil {
 		mux.HandleFunc("/ward/", func(w http.ResponseWriter, _ *http.Request) {
 			s.renderError(w, http.StatusForbidden, "This dashboard cannot change the ward",
 				"Nothing was changed. Residents are admitted, moved and discharged on the page Ward of the ward’s computer.")

@@ -1,10 +1,11 @@
-package dashboard
+package ward
 
 import (
 	"net/http"
 	"slices"
 	"time"
 
+	"statnet/commands/dashboard/web"
 	"statnet/roles/node/health"
 	"statnet/roles/node/strap"
 	"statnet/roles/querier/report/names"
@@ -12,7 +13,7 @@ import (
 
 // residentPage leads the staff from a signature to a resident's first heartbeat. It prints as a slip for her doctor.
 type residentPage struct {
-	frame
+	web.Frame
 	ID, Whom string
 	Place    string       // a move does not change it
 	Gateway  string       // "" unless she is present
@@ -22,7 +23,7 @@ type residentPage struct {
 	HasStick bool
 }
 
-func (s *server) serveResident(w http.ResponseWriter, r *http.Request) {
+func (s *Pages) serveResident(w http.ResponseWriter, r *http.Request) {
 	id, census := r.PathValue("patient"), s.examine(r.Context()).Patients
 	if census.IsCurrent && !s.hadStay(id) {
 		s.renderError(w, http.StatusNotFound, "This resident is not admitted", "Ward lists the present residents.")
@@ -30,12 +31,12 @@ func (s *server) serveResident(w http.ResponseWriter, r *http.Request) {
 	}
 	known := s.residentNames()
 	p := residentOf(id, census, known.Of(id), time.Now())
-	p.frame, p.HasStick = s.frame("Ward"), s.findKeys().HasStick
+	p.Frame, p.HasStick = s.frame("Ward"), s.findKeys().HasStick
 	p.Title, p.Every, p.Renew = id, stepRefresh, addressOfResident(id)
 	if p.Icon == "ok" && !p.HasStick { // nothing is awaited any more
 		p.Every = wardRefresh
 	}
-	s.render(w, "admission-resident", p)
+	s.renderer.Render(w, "admission-resident", p)
 }
 
 // residentOf builds the page of a resident who has, or has had, a stay.

@@ -1,4 +1,4 @@
-package dashboard
+package ward
 
 import (
 	"bytes"
@@ -46,12 +46,12 @@ func withinTime(search func() []stick.Key) func() []stick.Key {
 }
 
 // findKeys looks for the keys of the officers in force.
-func (s *server) findKeys() keyring {
-	c := s.desk.roster()
+func (s *Pages) findKeys() keyring {
+	c := s.roster()
 	files := s.trialKeys(c)
 	ring := keyring{IsTrial: len(files) > 0, usable: map[string]stick.Key{}}
 	if !ring.IsTrial {
-		files = s.office.findOnSticks()
+		files = s.desk.findOnSticks()
 		ring.HasStick = slices.ContainsFunc(files, func(k stick.Key) bool { return filepath.Ext(k.File) == ".key" }) // the others are folders
 		ring.IsStalled = slices.ContainsFunc(files, func(k stick.Key) bool { return errors.Is(k.Err, errStalled) })
 	}
@@ -69,8 +69,8 @@ func (s *server) findKeys() keyring {
 
 // trialKeys returns the officers' keys in the folder of a trial. The folder of a real ward may still have such keys
 // too, but there they would let the staff sign without an officer.
-func (s *server) trialKeys(c *config.Cluster) []stick.Key {
-	dir := nodeconfig.WardOf(s.desk.node.Config.Dir)
+func (s *Pages) trialKeys(c *config.Cluster) []stick.Key {
+	dir := nodeconfig.WardOf(s.node.Config.Dir)
 	if dir == "" || !(node.Ward{Dir: dir, Roster: c}).IsTrial() {
 		return nil
 	}
@@ -78,13 +78,13 @@ func (s *server) trialKeys(c *config.Cluster) []stick.Key {
 }
 
 // explainKey says why a file is not the key of an officer in force.
-func (s *server) explainKey(key stick.Key) need {
+func (s *Pages) explainKey(key stick.Key) need {
 	subject := key.File
 	if key.Err != nil {
 		return need{subject + " cannot be used.", asSentence(key.Err.Error())}
 	}
 	var isRevoked bool
-	s.desk.ledger.View(func(state *fsm.State) { _, isRevoked = state.RevokedOfficerKey(record.KeyID(key.Public)) })
+	s.ledger.View(func(state *fsm.State) { _, isRevoked = state.RevokedOfficerKey(record.KeyID(key.Public)) })
 	if isRevoked {
 		return need{subject + " is revoked.", "It can never sign again. Use the officer’s new stick, or ask another officer."}
 	}

@@ -58,7 +58,7 @@ func TestErrorsNameTheFormsFields(t *testing.T) {
 
 // TestTasks checks that a finished task is shown until the next query, and that the queue is bounded.
 func TestTasks(t *testing.T) {
-	d := &desk{queue: make(chan *task, 2)}
+	d := &workspace{queue: make(chan *task, 2)}
 	if !d.enqueue(&task{Title: "first"}) || !d.enqueue(&task{Title: "second"}) || d.enqueue(&task{Title: "third"}) {
 		t.Error("want room for two queries")
 	}
@@ -84,8 +84,8 @@ func TestFirstAttemptIsNoFailure(t *testing.T) {
 	s, _ := pagesOf(t, "dr-a")
 	now := time.Date(2026, 12, 22, 12, 0, 0, 0, time.UTC)
 	first, retry := keepDay(t, s, now, courses.Ward), keepDay(t, s, now.Add(5*time.Minute), courses.Ward)
-	testkit.Write(t, filepath.Join(s.desk.querier.Dir, "queries", first, "repeated-as"), retry)
-	if list, err := s.desk.listEntries(0, ""); err != nil || len(list) != 1 || list[0].ID != retry {
+	testkit.Write(t, filepath.Join(s.workspace.querier.Dir, "queries", first, "repeated-as"), retry)
+	if list, err := s.workspace.listEntries(0, ""); err != nil || len(list) != 1 || list[0].ID != retry {
 		t.Errorf("got %d entries, %v; want the retry only", len(list), err)
 	}
 }

@@ -57,8 +57,8 @@ func (t task) Heading() string { return headings[t.State] + t.Title }
 // isPending reports whether the task is waiting or running.
 func (t task) isPending() bool { return t.State == waiting || t.State == running }
 
-// desk runs queries one at a time, because a [querier.Querier] is not safe for concurrent use.
-type desk struct {
+// workspace holds the node, its ledger and a doctor's queries. It runs these one at a time, because a [querier.Querier] is not safe for concurrent use.
+type workspace struct {
 	node     *node.Node
 	ledger   *chain.Follower
 	querier  *querier.Querier // nil for an operator
@@ -68,7 +68,7 @@ type desk struct {
 	results  results
 	history  history
 
-	contacted chan struct{} // see [desk.makeContact]; nil unless the ledger is followed
+	contacted chan struct{} // see [workspace.makeContact]; nil unless the ledger is followed
 
 	mu      sync.Mutex
 	tasks   []*task // newest first; guarded by mu
@@ -76,13 +76,13 @@ type desk struct {
 	courses bool    // a course is stored; guarded by mu
 }
 
-// openDesk opens a copy of the ledger of its own, so that other commands can run beside it.
-func openDesk(n *node.Node, file string) (*desk, error) {
+// openWorkspace opens a copy of the ledger of its own, so that other commands can run beside it.
+func openWorkspace(n *node.Node, file string) (*workspace, error) {
 	ledger, err := n.FollowerIn(file)
 	if err != nil {
 		return nil, err
 	}
-	d := &desk{node: n, ledger: ledger, runQuery: outcome.Run, queue: make(chan *task, 32)}
+	d := &workspace{node: n, ledger: ledger, runQuery: outcome.Run, queue: make(chan *task, 32)}
 	d.readings.path = filepath.Join(n.Config.DataDir, querier.ReadingsFile)
 	if n.Config.Role == config.RoleQuerier {
 		d.querier = querier.New(n, ledger)
@@ -92,7 +92,7 @@ func openDesk(n *node.Node, file string) (*desk, error) {
 }
 
 // run executes queued tasks until ctx is done.
-func (d *desk) run(ctx context.Context) error {
+func (d *workspace) run(ctx context.Context) error {
 	for {
 		select {
 		case <-ctx.Done():
@@ -104,7 +104,7 @@ func (d *desk) run(ctx context.Context) error {
 }
 
 // awaitEnrolment returns an error if the dashboard has started during a long read, and the ledger does not list its user.
-func (d *desk) awaitEnrolment(ctx context.Context) error {
+func (d *workspace) awaitEnrolment(ctx context.Context) error {
 	err := d.node.AwaitEnrolment(ctx, d.ledger)
 	if err == nil || ctx.Err() != nil {
 		return nil
@@ -113,7 +113,7 @@ func (d *desk) awaitEnrolment(ctx context.Context) error {
 }
 
 // explainLedgerError explains why the ledger cannot be followed any more.
-func (d *desk) explainLedgerError(err error) error {
+func (d *workspace) explainLedgerError(err error) error {
 	if !errors.Is(err, chain.ErrFork) {
 		return d.node.Explain(err)
 	}
@@ -121,7 +121,7 @@ func (d *desk) explainLedgerError(err error) error {
 }
 
 // roster returns the current roster and policy, from the ledger if it has any records.
-func (d *desk) roster() *config.Cluster {
+func (d *workspace) roster() *config.Cluster {
 	cluster := d.node.Cluster
 	d.ledger.View(func(s *fsm.State) {
 		if s.Size() > 0 {
@@ -132,11 +132,11 @@ func (d *desk) roster() *config.Cluster {
 }
 
 // grantedPatients returns the present patients whose trends the querier may see.
-func (d *desk) grantedPatients() []string { return grantedPatients(d.roster(), d.querier.ID) }
+func (d *workspace) grantedPatients() []string { return grantedPatients(d.roster(), d.querier.ID) }
 
 // hasTodayPage reports whether the page Today exists: the querier may request a course, or has one
 // stored.
-func (d *desk) hasTodayPage() bool {
+func (d *workspace) hasTodayPage() bool {
 	if d.querier == nil {
 		return false
 	}
@@ -148,7 +148,7 @@ func (d *desk) hasTodayPage() bool {
 
 // enqueue queues a task and reports whether the queue had room. It drops the finished tasks, which the
 // list of results shows.
-func (d *desk) enqueue(t *task) bool {
+func (d *workspace) enqueue(t *task) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	t.Number, t.Asked, t.State = d.number+1, time.Now(), waiting
@@ -162,16 +162,16 @@ func (d *desk) enqueue(t *task) bool {
 	}
 }
 
-// preview predicts the verdict on a query. It uses a querier of its own, because the desk's may be
+// preview predicts the verdict on a query. It uses a querier of its own, because the workspace's may be
 // busy.
-func (d *desk) preview(ctx context.Context, ask querier.Request) (*querier.Forecast, error) {
+func (d *workspace) preview(ctx context.Context, ask querier.Request) (*querier.Forecast, error) {
 	q := querier.New(d.node, d.ledger)
 	q.Verifiers = d.querier.Verifiers
 	return q.Preview(ctx, ask)
 }
 
 // readable returns id if that query's outcome is stored here, and otherwise "".
-func (d *desk) readable(id string) string {
+func (d *workspace) readable(id string) string {
 	k, err := d.querier.Find(id)
 	if err == nil {
 		_, err = d.results.summary(d.querier, k)
@@ -183,13 +183,13 @@ func (d *desk) readable(id string) string {
 }
 
 // update changes a task that pages may be reading.
-func (d *desk) update(change func()) {
+func (d *workspace) update(change func()) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	change()
 }
 
-func (d *desk) runTask(ctx context.Context, t *task) {
+func (d *workspace) runTask(ctx context.Context, t *task) {
 	d.update(func() { t.State = running })
 	d.querier.Progress = func(p querier.Progress) {
 		d.update(func() { t.Progress, t.ID = p, fmt.Sprintf("%x", p.QueryID) })
@@ -205,7 +205,7 @@ func (d *desk) runTask(ctx context.Context, t *task) {
 }
 
 // currentTasks returns a copy of the tasks, newest first.
-func (d *desk) currentTasks() (out []task) {
+func (d *workspace) currentTasks() (out []task) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for _, t := range d.tasks {

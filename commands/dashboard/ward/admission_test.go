@@ -1,9 +1,10 @@
-package dashboard
+package ward
 
 import (
 	"context"
 	"html"
 	"net/http"
+	"net/http/httptest"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -19,6 +20,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/commands/dashboard/stick"
+	"statnet/commands/dashboard/web"
 	"statnet/commands/roster"
 	"statnet/config"
 	"statnet/crypto/pki"
@@ -36,8 +38,9 @@ import (
 // staffRoom is an operator's dashboard in a ward whose verifier runs. p-0001 has strap 7, and the officers are dpo-1 to
 // dpo-3. No gateway reports, so residents are admitted without a strap.
 type staffRoom struct {
-	*browser
-	server *server
+	*testing.T
+	server *Pages
+	routes *http.ServeMux
 	stop   func()
 	ward   *provision.Written
 	keys   map[string]*pki.RecordKey // of the officers
@@ -50,7 +53,7 @@ func openStaffRoom(t *testing.T, signatures int) *staffRoom {
 		t.Skip("runs a verifier")
 	}
 	testkit.NeedLinux(t, "reads keys as from a stick")
-	r := &staffRoom{keys: map[string]*pki.RecordKey{}, stick: testkit.PrivateDir(t)}
+	r := &staffRoom{T: t, keys: map[string]*pki.RecordKey{}, stick: testkit.PrivateDir(t)}
 	w := wardtest.Small(t, provision.Spec{Gateways: 2, Patients: 4, Adjust: func(c *config.Cluster, _ map[string]*config.Node) {
 		c.Officers, c.Approvals.Officers = nil, signatures
 		for _, id := range []string{"dpo-1", "dpo-2", "dpo-3"} {
@@ -75,22 +78,39 @@ func (r *staffRoom) start(t *testing.T) {
 	if r.server != nil {
 		r.stop()
 	}
-	s, err := newServer(wardtest.Open(t, r.ward, "op-1"), ledgerFile, "127.0.0.1:7080", func(string) {})
+	n := wardtest.Open(t, r.ward, "op-1")
+	ledger, err := n.FollowerIn("dashboard.db")
 	must.OK(t, err)
+	s := New(n, ledger, func(page string) web.Frame { return web.Frame{Page: page, Title: page} })
 	ctx, cancel := context.WithCancel(t.Context())
 	var following sync.WaitGroup
-	following.Go(func() { _ = s.desk.ledger.Run(ctx) })
+	following.Go(func() { _ = s.ledger.Run(ctx) })
 	r.stop = sync.OnceFunc(func() {
 		cancel()
 		following.Wait()
-		_ = s.desk.ledger.Close()
+		_ = s.ledger.Close()
 	})
 	t.Cleanup(r.stop)
-	s.office.findOnSticks = func() []stick.Key { return stick.FindIn(r.stick) }
-	r.server, r.browser = s, &browser{T: t, site: "http://" + s.host, transport: direct{s.handler()}}
-	r.get(strings.TrimPrefix(s.entrance(), r.site))
+	s.desk.findOnSticks = func() []stick.Key { return stick.FindIn(r.stick) }
+	r.server, r.routes = s, http.NewServeMux()
+	s.Route(r.routes)
 	r.policies()
 }
+
+// send follows no redirection.
+func (r *staffRoom) send(method, path string, form url.Values) *httptest.ResponseRecorder {
+	request, response := httptest.NewRequestWithContext(r.Context(), method, path, strings.NewReader(form.Encode())), httptest.NewRecorder()
+	request.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+	r.routes.ServeHTTP(response, request)
+	return response
+}
+
+func (r *staffRoom) post(path string, form url.Values) (code int, page string) {
+	response := r.send(http.MethodPost, path, form)
+	return response.Code, response.Body.String()
+}
+
+func (r *staffRoom) page(path string) string { return r.send(http.MethodGet, path, nil).Body.String() }
 
 // insert replaces the stick by one with these officers' keys.
 func (r *staffRoom) insert(officers ...string) {
@@ -104,8 +124,8 @@ func (r *staffRoom) insert(officers ...string) {
 // policies returns the number of policies that have reached the ledger.
 func (r *staffRoom) policies() (n uint64) {
 	r.Helper()
-	must.OK(r.T, r.server.desk.node.CatchUp(testkit.Within(r.T, time.Minute), r.server.desk.ledger))
-	r.server.desk.ledger.View(func(s *fsm.State) { n = s.Policy().Seq })
+	must.OK(r.T, r.server.node.CatchUp(testkit.Within(r.T, time.Minute), r.server.ledger))
+	r.server.ledger.View(func(s *fsm.State) { n = s.Policy().Seq })
 	return n
 }
 
@@ -119,7 +139,7 @@ func (r *staffRoom) preview(form url.Values) string {
 	if code, page := r.post("/ward/preview", form); code != http.StatusSeeOther {
 		r.Fatalf("preview: %d\n%s", code, page)
 	}
-	shown := r.server.office.shown
+	shown := r.server.desk.shown
 	return addressOfChange(shown[len(shown)-1].Change)
 }
 
@@ -155,8 +175,8 @@ func (a *countingAmender) Sign(ctx context.Context, shown *roster.Change, office
 
 func TestADoubleClickAdmitsOnce(t *testing.T) {
 	r := openStaffRoom(t, 1)
-	policy := &countingAmender{amender: r.server.office.policy}
-	r.server.office.policy = policy
+	policy := &countingAmender{amender: r.server.desk.policy}
+	r.server.desk.policy = policy
 	mustHave(t, r.page("/ward/admit"), `name="patient" value="p-0005"`, `name="doctor" value="dr-a" checked`, `name="strap" value=""`)
 	before, change := r.policies(), r.preview(admissionOf("p-0005"))
 	r.insert("dpo-1")
@@ -165,13 +185,7 @@ func TestADoubleClickAdmitsOnce(t *testing.T) {
 
 	var clicks sync.WaitGroup
 	for range 2 {
-		request := r.request(http.MethodPost, change+"/sign", url.Values{"officer": {"dpo-1"}})
-		request.AddCookie(r.cookies[0])
-		clicks.Go(func() {
-			if answer, err := r.transport.RoundTrip(request); err == nil {
-				answer.Body.Close()
-			}
-		})
+		clicks.Go(func() { r.post(change+"/sign", url.Values{"officer": {"dpo-1"}}) })
 	}
 	clicks.Wait()
 	must.Equal(t, r.policies(), before+1)
@@ -181,8 +195,7 @@ func TestADoubleClickAdmitsOnce(t *testing.T) {
 
 	r.insert()
 	r.sign(change, "dpo-1") // a late click needs no key, and shows no refusal
-	code, _ := r.get(change)
-	must.Equal(t, code, http.StatusSeeOther)
+	must.Equal(t, r.send(http.MethodGet, change, nil).Code, http.StatusSeeOther)
 	must.Lacks(t, r.page("/ward"), "Remove the stick")
 	_, page := r.post("/ward/preview", admissionOf("p-0005"))
 	mustHave(t, page, "The pseudonym p-0005 is taken.")
@@ -191,45 +204,8 @@ func TestADoubleClickAdmitsOnce(t *testing.T) {
 	r.sign(r.preview(url.Values{"action": {"discharge"}, "patient": {"p-0005"}}), "dpo-1")
 	mustHave(t, r.page("/ward/patients/p-0005"), "The resident is discharged")
 	mustHave(t, r.page("/ward/admit"), `name="patient" value="p-0006"`)
-	testkit.Write(t, filepath.Join(r.server.desk.node.Config.DataDir, names.TableFile), []byte("patient,name\np-0006,Maria Huber\n"))
+	testkit.Write(t, filepath.Join(r.server.node.Config.DataDir, names.TableFile), []byte("patient,name\np-0006,Maria Huber\n"))
 	mustHave(t, r.page("/ward/admit"), `name="patient" value="p-0007"`)
-}
-
-func TestOnlyTheSignedInPageSigns(t *testing.T) {
-	r := openStaffRoom(t, 1)
-	r.insert("dpo-1")
-	before, change := r.policies(), r.preview(admissionOf("p-0005"))
-	form := url.Values{"officer": {"dpo-1"}}
-
-	stranger := &browser{T: t, site: r.site, transport: r.transport}
-	code, page := stranger.post(change+"/sign", form)
-	must.Equal(t, code, http.StatusForbidden)
-	mustHave(t, page, "This browser is not signed in")
-
-	for header, value := range map[string]string{"Origin": "http://127.0.0.1:7081", "Sec-Fetch-Site": "same-site"} {
-		foreign := r.request(http.MethodPost, change+"/sign", form)
-		foreign.Header.Set(header, value)
-		code, page = r.send(foreign)
-		must.Equal(t, code, http.StatusForbidden)
-		mustHave(t, page, "has changed nothing", "another site")
-	}
-
-	r.get(change + "/sign?officer=dpo-1")
-	code, page = r.post("/ward/changes/0123/sign", form)
-	must.Equal(t, code, http.StatusNotFound)
-	mustHave(t, page, "Nothing was signed.")
-	must.Equal(t, r.policies(), before)
-}
-
-func TestADoctorsDashboardAdmitsNobody(t *testing.T) {
-	s, b := entered(t, "dr-a")
-	must.Equal(t, s.office == nil, true)
-	for _, path := range []string{"/ward/preview", "/ward/changes/0123/sign"} {
-		code, page := b.post(path, admissionOf("p-0005"))
-		must.Equal(t, code, http.StatusForbidden)
-		mustHave(t, page, "This dashboard cannot change the ward")
-	}
-	must.Lacks(t, b.page("/ward"), `"/ward/`)
 }
 
 func TestAKeyThatCannotSignChangesNothing(t *testing.T) {
@@ -283,7 +259,7 @@ func TestThePageSignsOnlyWhatItHasShown(t *testing.T) {
 	r.sign(second, "dpo-1")
 	mustHave(t, r.page(second), "Nothing was changed.", "The policy has changed since this preview.")
 	must.Equal(t, r.policies(), before+1)
-	must.Equal(t, r.server.desk.roster().PatientsAt("gw-1"), []string{"p-0001", "p-0002", "p-0005"})
+	must.Equal(t, r.server.roster().PatientsAt("gw-1"), []string{"p-0001", "p-0002", "p-0005"})
 
 	for _, action := range []string{"strap", "move", "discharge"} {
 		change := r.preview(url.Values{"action": {action}, "patient": {"p-0001"}, "gateway": {"gw-2"}, "none": {"on"}})
@@ -317,7 +293,7 @@ func TestARefusedAdmissionKeepsWhatWasTyped(t *testing.T) {
 			must.Lacks(t, page, unwanted)
 		}
 	}
-	must.Equal(t, len(r.server.office.shown), 0)
+	must.Equal(t, len(r.server.desk.shown), 0)
 }
 
 func TestOfficersSignInTurn(t *testing.T) {
@@ -354,7 +330,7 @@ func TestAHalfSignedChangeCanBeWithdrawn(t *testing.T) {
 
 func TestWardSaysThatAVolumeHangs(t *testing.T) {
 	r := openStaffRoom(t, 1)
-	r.server.office.findOnSticks = func() []stick.Key { return []stick.Key{{File: mediaDir, Err: errStalled}} }
+	r.server.desk.findOnSticks = func() []stick.Key { return []stick.Key{{File: mediaDir, Err: errStalled}} }
 	mustHave(t, r.page("/ward"), "It is unknown whether a stick is in this computer.")
 }
 
@@ -401,19 +377,19 @@ func TestOnlyATrialSignsWithTheKeysInItsFolder(t *testing.T) {
 			w, err := provision.Write(filepath.Join(dir, nodeconfig.ClusterDir), provision.Spec{Ward: described})
 			must.OK(t, err)
 			must.OK(t, os.Symlink(filepath.Join(nodeconfig.ClusterDir, "op-1"), filepath.Join(dir, nodeconfig.OperatorLink)))
-			s := &server{desk: &desk{node: wardtest.Open(t, w, "op-1")}}
+			s := &Pages{node: wardtest.Open(t, w, "op-1")}
 			must.Equal(t, len(s.trialKeys(w.Cluster)) > 0, tt.want)
 		})
 	}
 }
 
 func TestShownChangesAreBounded(t *testing.T) {
-	var o office
+	var d desk
 	for i := range maxShown + 1 {
-		o.keep(shownChange{Change: &roster.Change{Fingerprint: strconv.Itoa(i)}})
+		d.keep(shownChange{Change: &roster.Change{Fingerprint: strconv.Itoa(i)}})
 	}
-	_, hasOldest := o.find("0")
-	_, hasNext := o.find("1")
+	_, hasOldest := d.find("0")
+	_, hasNext := d.find("1")
 	must.Equal(t, []bool{hasOldest, hasNext}, []bool{false, true})
 }
 

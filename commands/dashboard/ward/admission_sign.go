@@ -1,4 +1,4 @@
-package dashboard
+package ward
 
 import (
 	"context"
@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"statnet/chain/fsm"
+	"statnet/commands/dashboard/web"
 	"statnet/commands/roster"
 	"statnet/config"
 	"statnet/crypto/pki"
@@ -24,7 +25,7 @@ const (
 
 // changePage shows a change to the officers who sign it.
 type changePage struct {
-	frame
+	web.Frame
 	*roster.Change
 	keyring
 	Whom              string
@@ -37,30 +38,30 @@ type changePage struct {
 }
 
 // serveChange shows a change that was previewed here, or one that awaits more signatures.
-func (s *server) serveChange(w http.ResponseWriter, r *http.Request) {
+func (s *Pages) serveChange(w http.ResponseWriter, r *http.Request) {
 	fingerprint := r.PathValue("fingerprint")
-	c, ok := s.office.find(fingerprint)
+	c, ok := s.desk.find(fingerprint)
 	if !ok {
 		if c.Change, ok = s.findWaiting(r.Context(), fingerprint); !ok {
 			s.refuseUnknownChange(w)
 			return
 		}
-		s.office.keep(c)
+		s.desk.keep(c)
 	}
 	var isDone, isOvertaken bool
-	s.desk.ledger.View(func(state *fsm.State) { isDone, isOvertaken = c.IsInForce(state), c.IsOvertaken(state) })
+	s.ledger.View(func(state *fsm.State) { isDone, isOvertaken = c.IsInForce(state), c.IsOvertaken(state) })
 	switch {
 	case c.isInForce, isDone:
 		http.Redirect(w, r, addressOfResident(c.Patient), http.StatusSeeOther)
 	case isOvertaken:
-		s.render(w, "admission-overtaken", changePage{frame: s.frame("Ward"), Whom: s.nameOf(c.Patient)})
+		s.renderer.Render(w, "admission-overtaken", changePage{Frame: s.frame("Ward"), Whom: s.nameOf(c.Patient)})
 	default:
-		s.render(w, "admission-change", s.changePageOf(c))
+		s.renderer.Render(w, "admission-change", s.changePageOf(c))
 	}
 }
 
-func (s *server) changePageOf(c shownChange) changePage {
-	p := changePage{frame: s.frame("Ward"), Change: c.Change, keyring: s.findKeys(), Whom: s.nameOf(c.Patient), Refusal: c.refusal,
+func (s *Pages) changePageOf(c shownChange) changePage {
+	p := changePage{Frame: s.frame("Ward"), Change: c.Change, keyring: s.findKeys(), Whom: s.nameOf(c.Patient), Refusal: c.refusal,
 		SignedBy: strings.Join(signersOf(c.Change), " and "), Missing: c.Needed - len(c.Signed)}
 	p.Title, p.Every, p.Renew = "Check and sign", stepRefresh, addressOfChange(c.Change)
 	for _, line := range c.Lines {
@@ -72,7 +73,7 @@ func (s *server) changePageOf(c shownChange) changePage {
 	}
 	if len(c.Returned) > 0 {
 		p.TakeOff = joinStraps(c.Returned)
-	} else if _, isPresent := s.desk.roster().GatewayOf(c.Patient); isPresent {
+	} else if _, isPresent := s.roster().GatewayOf(c.Patient); isPresent {
 		p.TakeOff = "any old strap" // the policy does not know a patch that was assigned on the gateway
 	}
 	p.Officers = slices.Sorted(maps.Keys(p.usable))
@@ -90,15 +91,15 @@ func signersOf(c *roster.Change) (ids []string) {
 	return ids
 }
 
-func (s *server) refuseUnknownChange(w http.ResponseWriter) {
+func (s *Pages) refuseUnknownChange(w http.ResponseWriter) {
 	s.renderError(w, http.StatusNotFound, "This change is no longer open", "Nothing was signed. Open Ward to see how things stand, and start again if the change is still needed.")
 }
 
 // signChange signs a shown change for one officer. It leads back to the change, so that a reload signs nothing.
-func (s *server) signChange(w http.ResponseWriter, r *http.Request) {
-	s.office.signing.Lock()
-	defer s.office.signing.Unlock()
-	c, ok := s.office.find(r.PathValue("fingerprint"))
+func (s *Pages) signChange(w http.ResponseWriter, r *http.Request) {
+	s.desk.signing.Lock()
+	defer s.desk.signing.Unlock()
+	c, ok := s.desk.find(r.PathValue("fingerprint"))
 	if !ok {
 		s.refuseUnknownChange(w)
 		return
@@ -106,27 +107,27 @@ func (s *server) signChange(w http.ResponseWriter, r *http.Request) {
 	if !c.isInForce {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), signTimeout) // a double click cancels the first request
 		defer cancel()
-		s.office.keep(s.signAs(ctx, c.Change, r.PostFormValue("officer")))
+		s.desk.keep(s.signAs(ctx, c.Change, r.PostFormValue("officer")))
 	}
 	http.Redirect(w, r, addressOfChange(c.Change), http.StatusSeeOther)
 }
 
 // withdrawChange drops a change that awaits more signatures. That needs no key, because it changes no policy.
-func (s *server) withdrawChange(w http.ResponseWriter, r *http.Request) {
-	s.office.signing.Lock()
-	defer s.office.signing.Unlock()
-	if c, ok := s.office.find(r.PathValue("fingerprint")); ok {
-		if err := s.office.policy.Withdraw(c.Change); err != nil {
+func (s *Pages) withdrawChange(w http.ResponseWriter, r *http.Request) {
+	s.desk.signing.Lock()
+	defer s.desk.signing.Unlock()
+	if c, ok := s.desk.find(r.PathValue("fingerprint")); ok {
+		if err := s.desk.policy.Withdraw(c.Change); err != nil {
 			s.renderError(w, http.StatusInternalServerError, "The change was not withdrawn", asSentence(err.Error())+" Tell the operator.")
 			return
 		}
-		s.office.forget(c.Fingerprint)
+		s.desk.forget(c.Fingerprint)
 	}
 	http.Redirect(w, r, "/ward", http.StatusSeeOther)
 }
 
 // signAs signs with the key of one officer, and returns the change as it then stands.
-func (s *server) signAs(ctx context.Context, shown *roster.Change, officer string) shownChange {
+func (s *Pages) signAs(ctx context.Context, shown *roster.Change, officer string) shownChange {
 	c := shownChange{Change: shown}
 	key, ok := s.findKeys().usable[officer]
 	if !ok {
@@ -134,7 +135,7 @@ func (s *server) signAs(ctx context.Context, shown *roster.Change, officer strin
 		return c
 	}
 	err := key.Use(config.RoleOfficer+"/"+officer, func(signer *pki.RecordKey) (err error) {
-		c.isInForce, err = s.office.policy.Sign(ctx, shown, signer)
+		c.isInForce, err = s.desk.policy.Sign(ctx, shown, signer)
 		return err
 	})
 	if err != nil {
@@ -146,13 +147,13 @@ func (s *server) signAs(ctx context.Context, shown *roster.Change, officer strin
 }
 
 // waitingChanges returns the changes that await more signatures.
-func (s *server) waitingChanges(ctx context.Context) ([]*roster.Change, error) {
+func (s *Pages) waitingChanges(ctx context.Context) ([]*roster.Change, error) {
 	ctx, cancel := context.WithTimeout(ctx, waitingTimeout)
 	defer cancel()
-	return s.office.policy.Waiting(ctx)
+	return s.desk.policy.Waiting(ctx)
 }
 
-func (s *server) findWaiting(ctx context.Context, fingerprint string) (*roster.Change, bool) {
+func (s *Pages) findWaiting(ctx context.Context, fingerprint string) (*roster.Change, bool) {
 	all, _ := s.waitingChanges(ctx) // Ward says why they cannot be read
 	if i := slices.IndexFunc(all, func(c *roster.Change) bool { return c.Fingerprint == fingerprint }); i >= 0 {
 		return all[i], true
@@ -167,7 +168,7 @@ func describeWaiting(c *roster.Change, known names.Persons) need {
 }
 
 // addSigning adds the changes that await a signature to the page Ward, and warns of a stick that was left in the computer.
-func (s *server) addSigning(ctx context.Context, p *wardPage, known names.Persons) {
+func (s *Pages) addSigning(ctx context.Context, p *wardPage, known names.Persons) {
 	waiting, err := s.waitingChanges(ctx)
 	if err != nil {
 		p.Needs = append(p.Needs, need{"It is unknown whether a change awaits a signature.", explainRefusal(err).Title})

@@ -1,4 +1,4 @@
-package dashboard
+package ward
 
 import (
 	"context"
@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"statnet/chain/fsm"
+	"statnet/commands/dashboard/web"
 	"statnet/commands/roster"
 	"statnet/config"
 	"statnet/roles/node/health"
@@ -33,7 +34,7 @@ var (
 
 // formPage asks for a change. It never refreshes itself, so nothing that was typed is lost.
 type formPage struct {
-	frame
+	web.Frame
 	Action   string
 	Typed    url.Values
 	Whom     string // the resident; "" for an admission
@@ -49,7 +50,7 @@ type formPage struct {
 func (p formPage) Has(field, value string) bool { return slices.Contains(p.Typed[field], value) }
 
 // serveForm returns the handler of a new form.
-func (s *server) serveForm(action string) http.HandlerFunc {
+func (s *Pages) serveForm(action string) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		p := s.formOf(action, url.Values{"patient": {r.PathValue("patient")}})
 		if action == admitForm {
@@ -62,14 +63,14 @@ func (s *server) serveForm(action string) http.HandlerFunc {
 		if len(p.Gateways) == 1 {
 			p.Typed.Set("gateway", p.Gateways[0])
 		}
-		s.render(w, "admission-form", p)
+		s.renderer.Render(w, "admission-form", p)
 	}
 }
 
 // formOf returns a form with the choices of the policy in force.
-func (s *server) formOf(action string, typed url.Values) formPage {
-	c, patient := s.desk.roster(), typed.Get("patient")
-	p := formPage{frame: s.frame("Ward"), Action: action, Typed: typed, Gateways: membersOf(c, config.RoleGateway),
+func (s *Pages) formOf(action string, typed url.Values) formPage {
+	c, patient := s.roster(), typed.Get("patient")
+	p := formPage{Frame: s.frame("Ward"), Action: action, Typed: typed, Gateways: membersOf(c, config.RoleGateway),
 		Queriers: membersOf(c, config.RoleQuerier), IsEmpty: len(residentsOf(c)) == 0}
 	p.Title = formTitles[action]
 	if action == admitForm {
@@ -87,11 +88,11 @@ func (s *server) formOf(action string, typed url.Values) formPage {
 }
 
 // proposeAdmission fills in a pseudonym and the usual doctors, and names the admissions that are not finished.
-func (s *server) proposeAdmission(ctx context.Context, p *formPage) {
+func (s *Pages) proposeAdmission(ctx context.Context, p *formPage) {
 	census := s.examine(ctx).Patients
 	waiting, _ := s.waitingChanges(ctx) // Ward says why they cannot be read
 	known := s.residentNames()
-	c := s.desk.roster()
+	c := s.roster()
 	// A name, a patch or a proposal that already has the pseudonym may be meant for another person.
 	isTaken := func(id string) bool {
 		return s.hadStay(id) || known.Of(id) != names.Person{} ||
@@ -112,13 +113,13 @@ func (s *server) proposeAdmission(ctx context.Context, p *formPage) {
 }
 
 // hadStay reports whether the ledger has ever assigned a pseudonym to a gateway.
-func (s *server) hadStay(patient string) (had bool) {
-	s.desk.ledger.View(func(state *fsm.State) { had = len(state.Holdings(patient)) > 0 })
+func (s *Pages) hadStay(patient string) (had bool) {
+	s.ledger.View(func(state *fsm.State) { had = len(state.Holdings(patient)) > 0 })
 	return had
 }
 
 // nameOf names a resident for the staff.
-func (s *server) nameOf(patient string) string {
+func (s *Pages) nameOf(patient string) string {
 	known := s.residentNames()
 	return nameResident(patient, known.Of(patient))
 }
@@ -206,7 +207,7 @@ func (p formPage) typedStrap() (strap.Number, *need) {
 }
 
 // previewChange leads to the change that a form asks for, or shows the form again with the reason for a refusal.
-func (s *server) previewChange(w http.ResponseWriter, r *http.Request) {
+func (s *Pages) previewChange(w http.ResponseWriter, r *http.Request) {
 	action := r.PostFormValue("action")
 	if _, ok := formActions[action]; !ok {
 		s.renderError(w, http.StatusUnprocessableEntity, "There is no such change", "Open Ward, and start again.")
@@ -215,18 +216,18 @@ func (s *server) previewChange(w http.ResponseWriter, r *http.Request) {
 	p := s.formOf(action, r.PostForm)
 	q, wrong := p.request()
 	if wrong == nil {
-		change, err := s.office.policy.Preview(r.Context(), q)
+		change, err := s.desk.policy.Preview(r.Context(), q)
 		if err == nil {
-			if q.Action == roster.Admit && ownDoctorCheck(s.desk.roster())(q.Doctors) {
+			if q.Action == roster.Admit && ownDoctorCheck(s.roster())(q.Doctors) {
 				problem := describeNoOwnDoctor(q.Patient, q.Doctors)
 				change.Lines = append(change.Lines, "! "+problem.Title+" "+problem.Text+" To tick one, cancel and start again.")
 			}
-			s.office.keep(shownChange{Change: change})
+			s.desk.keep(shownChange{Change: change})
 			http.Redirect(w, r, addressOfChange(change), http.StatusSeeOther) //nolint:gosec // the path begins with /ward/changes/, and the rest is a digest
 			return
 		}
 		wrong = explainRefusal(err)
 	}
 	p.Wrong = wrong
-	s.renderStatus(w, http.StatusUnprocessableEntity, "admission-form", p)
+	s.renderer.RenderStatus(w, http.StatusUnprocessableEntity, "admission-form", p)
 }

@@ -1,4 +1,4 @@
-package dashboard
+package ward
 
 import (
 	"cmp"
@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"statnet/commands/dashboard/web"
 	"statnet/roles/node/health"
 	"statnet/roles/node/strap"
 	"statnet/roles/querier/report/names"
@@ -51,7 +52,7 @@ func describePatch(id string, s health.PatchState, who names.Person, now time.Ti
 		v.Title, v.Pseudonym = who.Name, id
 	}
 	if !s.LastBeat.IsZero() {
-		v.Last = formatDayTime(s.LastBeat, now)
+		v.Last = web.FormatDayTime(s.LastBeat, now)
 	}
 	if s.Battery != nil {
 		v.Battery, v.Charge = fmt.Sprintf("%d %%", *s.Battery), 0.25*float64(*s.Battery)
@@ -75,7 +76,7 @@ func patchOf(x health.Patient, who names.Person, now time.Time) patchView {
 	case x.At.IsZero():
 		v.Worn, v.Last = "no report", "unknown"
 	case x.Condition == health.Unreported:
-		v.Worn = "unknown since " + formatDayTime(x.At, now)
+		v.Worn = "unknown since " + web.FormatDayTime(x.At, now)
 	}
 	return v
 }
@@ -137,7 +138,7 @@ func describeSilence(x health.Patient, whom string, now time.Time) need {
 	}
 	title := "No heartbeat from " + whom + " yet."
 	if !x.Patch.LastBeat.IsZero() {
-		title = "No heartbeat from " + whom + " since " + formatDayTime(x.Patch.LastBeat, now) + "."
+		title = "No heartbeat from " + whom + " since " + web.FormatDayTime(x.Patch.LastBeat, now) + "."
 	}
 	advice := "Check the patient first, then that the patch is worn and near its gateway."
 	if x.Patch.Waits() {
@@ -157,4 +158,12 @@ func nameResident(id string, who names.Person) string {
 		return id + " (" + who.Place + ")"
 	}
 	return id
+}
+
+// LacksName reports whether a row of Ward offers "Add name". Its Title is then the pseudonym. For an operator, a room is enough.
+func (v patchView) LacksName(isDoctor bool) bool {
+	if v.attention == spare || v.Pseudonym != "" {
+		return false
+	}
+	return isDoctor || v.Place == ""
 }

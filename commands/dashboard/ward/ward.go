@@ -1,4 +1,4 @@
-package dashboard
+package ward
 
 import (
 	"cmp"
@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"statnet/commands/dashboard/web"
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/roles/node/health"
@@ -27,7 +28,7 @@ type need struct{ Title, Text string }
 type link struct{ Text, Address string }
 
 type wardPage struct {
-	frame
+	web.Frame
 	Needs    []need
 	Census   string // how many patients are recorded
 	Partial  bool   // this user cannot judge all patients
@@ -60,36 +61,36 @@ func (g gatewayView) attention() attention {
 }
 
 // examine returns the verdict on the ward as it is now.
-func (s *server) examine(ctx context.Context) *health.Cluster {
-	return health.Examine(ctx, s.desk.node, health.FollowedRoster(ctx, s.desk.node, s.desk.ledger))
+func (s *Pages) examine(ctx context.Context) *health.Cluster {
+	return health.Examine(ctx, s.node, health.FollowedRoster(ctx, s.node, s.ledger))
 }
 
 // residentNames returns the names that this computer knows. Ward says what is wrong with their files.
-func (s *server) residentNames() names.Persons { return names.Read(s.desk.node.Config.DataDir).All() }
+func (s *Pages) residentNames() names.Persons { return names.Read(s.node.Config.DataDir).All() }
 
-func (s *server) serveWard(w http.ResponseWriter, r *http.Request) {
+func (s *Pages) serveWard(w http.ResponseWriter, r *http.Request) {
 	verdict := s.examine(r.Context())
-	files := names.Read(s.desk.node.Config.DataDir) // a row that cannot be read keeps its pseudonym
+	files := names.Read(s.node.Config.DataDir) // a row that cannot be read keeps its pseudonym
 	p := wardOf(verdict, files.All(), time.Now())
 	p.Names = explainMissingNames(files, verdict.Patients.Judged)
-	if s.office != nil {
+	if s.desk != nil {
 		p.Admits = true
-		p.addMissingDoctors(s.desk.roster(), files.All())
+		p.addMissingDoctors(s.roster(), files.All())
 		s.addSigning(r.Context(), &p, files.All())
 	}
-	p.frame = s.frame("Ward")
+	p.Frame = s.frame("Ward")
 	p.Every, p.Renew = wardRefresh, "/ward"
 	if len(p.Needs) > 0 {
 		p.Title = fmt.Sprintf("(%d) Ward", len(p.Needs))
 	}
-	s.render(w, "ward", p)
+	s.renderer.Render(w, "ward", p)
 }
 
 // wardOf builds the page Ward from the verdict on the ward.
 func wardOf(c *health.Cluster, known names.Persons, now time.Time) wardPage {
 	p := wardPage{Census: c.Patients.Summary(), Partial: !c.Patients.IsComplete(), Links: map[need]link{}}
 	p.addServices(c)
-	patients := slices.SortedFunc(slices.Values(c.Patients.Judged), func(a, b health.Patient) int { return compareNatural(a.ID, b.ID) })
+	patients := slices.SortedFunc(slices.Values(c.Patients.Judged), func(a, b health.Patient) int { return web.CompareNatural(a.ID, b.ID) })
 	for _, id := range c.GatewayIDs() {
 		unreported := slices.DeleteFunc(slices.Clone(patients), func(x health.Patient) bool { return x.Gateway != id || x.Condition != health.Unreported })
 		p.addGateway(c.Gateway(id), unreported, known, now)
@@ -157,7 +158,7 @@ func (p *wardPage) addGateway(n health.Node, unreported []health.Patient, known 
 	case n.OK() && len(unreported) == 0:
 		g.OK, g.State = true, "connected"
 		if t, err := time.Parse(time.RFC3339, n.Committed); err == nil {
-			g.State += "; heartbeats committed up to " + formatDayTime(t, now)
+			g.State += "; heartbeats committed up to " + web.FormatDayTime(t, now)
 		}
 	case n.OK():
 		g.State, advice = unreported[0].Cause, "If this lasts, check the clocks of the gateway and of this computer, and tell the operator."
@@ -197,4 +198,16 @@ func (p *wardPage) card(gateway string) *gatewayView {
 		return &p.Gateways[i]
 	}
 	return nil
+}
+
+// explainMissingNames says why the page Ward lacks names. An operator has no page Today that could.
+func explainMissingNames(f names.Files, patients []health.Patient) []string {
+	var ids []string
+	for _, x := range patients {
+		ids = append(ids, x.ID)
+	}
+	if f.MissesAll(ids) {
+		return append(f.Faults(), names.TableFile+": the column patient has none of these patients' pseudonyms, such as "+ids[0]+".")
+	}
+	return f.Faults()
 }

@@ -1,4 +1,4 @@
-package dashboard
+package ward
 
 import (
 	"strings"
@@ -11,6 +11,8 @@ import (
 	"statnet/roles/querier/report/names"
 	"statnet/test/must"
 )
+
+var eightOClock = time.Date(2026, 12, 22, 8, 0, 0, 0, time.Local)
 
 // judgeLoans returns an operator's verdict on gw-1, whose only resident p-1 is lent the given straps.
 func judgeLoans(lent []strap.Number, age time.Duration, report ...health.PatchState) *health.Cluster {
@@ -76,7 +78,7 @@ func TestWardListsFreeStrapsAndNeedsNoShellToLendOne(t *testing.T) {
 	p := wardOf(verdict, names.Persons{"p-1": {Name: "<i>Huber"}}, eightOClock)
 	p.Admits = true
 	var page strings.Builder
-	must.OK(t, pages.ExecuteTemplate(&page, "ward", p))
+	must.OK(t, templates.ExecuteTemplate(&page, "ward", p))
 	mustHave(t, page.String(), "Free straps: <b>2, 10</b>", "Strap 3 is not free: gw-1 may still record it for p-9.", `href="/ward/patients/p-1/strap">Change strap`)
 	must.Lacks(t, page.String(), "sudo")
 	must.Lacks(t, page.String(), "<i>")
@@ -117,6 +119,6 @@ func TestTheWatchIsNoDoctor(t *testing.T) {
 func TestAResidentsPageAsksWhetherHerRoomIsStillRight(t *testing.T) {
 	census := judgeLoans([]strap.Number{8}, 0).Patients
 	var page strings.Builder
-	must.OK(t, pages.ExecuteTemplate(&page, "admission-resident", residentOf("p-1", census, names.Person{Place: "Room 12"}, eightOClock)))
+	must.OK(t, templates.ExecuteTemplate(&page, "admission-resident", residentOf("p-1", census, names.Person{Place: "Room 12"}, eightOClock)))
 	mustHave(t, page.String(), "still in <b>Room 12</b>", `href="/names/p-1?from=ward"`, "has sent no current report")
 }

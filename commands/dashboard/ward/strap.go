@@ -1,9 +1,10 @@
-package dashboard
+package ward
 
 import (
 	"strings"
 	"time"
 
+	"statnet/commands/dashboard/web"
 	"statnet/roles/node/health"
 	"statnet/roles/node/strap"
 	"statnet/roles/querier/report"
@@ -43,7 +44,7 @@ func describeObstacle(x health.Patient, whom string, now time.Time) (need, bool)
 			return need{"No heartbeat from " + whom + " yet.", "Put " + name + " on the resident. If it is on, check its number, and that it is near its gateway."}, true
 		}
 		// A gateway that restarts confirms each strap again, so she may have worn hers for weeks.
-		return need{"No heartbeat from " + whom + " since " + formatDayTime(x.Patch.LastBeat, now) + ".",
+		return need{"No heartbeat from " + whom + " since " + web.FormatDayTime(x.Patch.LastBeat, now) + ".",
 			"Check the resident first, then that " + name + " is on and near its gateway."}, true
 	}
 	return need{}, false
