@@ -99,20 +99,40 @@ func TestClinicAVerySlowPatternNotifies(t *testing.T) {
 
 func TestARateAroundThirtySendsNoSeriesOfNotices(t *testing.T) {
 	for name, tt := range map[string]struct {
-		rates []int // of each hour from 1:00
+		rates []int // of each half hour from 1:00
 		want  []string
 	}{
-		"from above": {[]int{31, 29, 31, 31, 31, 29, 32}, []string{"01:18", "02:18"}},
-		"from below": {[]int{29, 31, 29, 33, 33, 33, 33, 33, 33}, []string{"01:18"}},
+		"from above": {[]int{31, 29, 31, 29, 31, 29, 32, 28, 30, 29}, []string{"01:18", "01:48"}},
+		"from below": {[]int{29, 31, 29, 33, 33, 33, 33, 33, 33, 33}, []string{"01:18"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWard(t)
 			for i, rate := range tt.rates {
-				w.happens("p-0001", event.Bradycardia, "1:00", time.Duration(i)*hour, hour, rate)
-				w.days["p-0001"].SetRate(12+12*i, 24+12*i, uint64(rate))
+				w.happens("p-0001", event.Bradycardia, "1:00", time.Duration(i)*30*minute, 30*minute, rate)
+				w.days["p-0001"].SetRate(12+6*i, 18+6*i, uint64(rate))
 			}
-			w.runUntil("8:00")
+			w.runUntil("8:00") // past the deferral
 			w.expect(tt.want...)
 		})
 	}
+}
+
+func TestADipDoesNotStandForALaterFall(t *testing.T) {
+	w := newWard(t)
+	w.happens("p-0001", event.Bradycardia, "1:00", 0, 90*minute, 32)
+	w.happens("p-0001", event.Bradycardia, "2:30", 0, 16*hour, 15)
+	day := w.days["p-0001"]
+	day.SetRate(12, 30, 32)
+	day.SetRate(13, 14, 29)
+	day.SetRate(30, 222, 15)
+	w.runUntil("8:00")
+	w.expect("01:18", "07:18")
+}
+
+func TestOneFailedRoundDoesNotEmptyTheSummary(t *testing.T) {
+	w := newWard(t)
+	w.runUntil("8:00")
+	w.down = true
+	w.runUntil("8:04")
+	w.expect("08:03 Daily summary. 3 of 3 patients had a reliable heart rate")
 }

@@ -53,6 +53,18 @@ func (d dayHours) isSet() bool { return d != dayHours{} }
 
 func (d dayHours) contains(t time.Time) bool { return d.from <= clockOf(t) && clockOf(t) < d.until }
 
+// hasEnded reports whether the hours have ended since the last round.
+func (d dayHours) hasEnded(last, now time.Time) bool {
+	return !last.IsZero() && d.contains(last.In(now.Location())) && !d.contains(now)
+}
+
+// retellAbsences makes the next notice name all who are away, because the night staff take it for the whole list.
+func retellAbsences(problems map[string]*problem) {
+	for _, p := range problems {
+		p.Told = p.Told && !p.Away
+	}
+}
+
 // describe returns the hours with the zone of a time, as in "07:00 to 20:00 CET".
 func (d dayHours) describe(now time.Time) string {
 	clock := func(x time.Duration) string { return fmt.Sprintf("%02d:%02d", x/time.Hour, x%time.Hour/time.Minute) }

@@ -36,7 +36,7 @@ func TestWhenASilenceIsReportedByDay(t *testing.T) {
 	}{
 		"lunch without the option":       {dayHours{}, []absence{{12 * hour, hour, linkDown}}, "12:30"},
 		"lunch":                          {byDay, []absence{{12 * hour, hour, linkDown}}, ""},
-		"not back from lunch":            {byDay, []absence{{12 * hour, rest, linkDown}}, "14:00"},
+		"not back from lunch":            {byDay, []absence{{12 * hour, rest, linkDown}}, "14:00 20:00"},
 		"back without a heartbeat":       {byDay, []absence{{12 * hour, 40 * minute, linkDown}, {12 * hour, rest, "connected"}}, "12:45"},
 		"an arrest, and then no link":    {byDay, []absence{{12 * hour, 10 * minute, "connected"}, {12 * hour, rest, linkDown}}, "12:30"},
 		"an arrest at night":             {byDay, []absence{{3 * hour, rest, linkDown}}, "03:30"},
@@ -66,10 +66,11 @@ func TestOneNoticeNamesAllWhoAreAwayWhenTheDayEnds(t *testing.T) {
 	for i := range 30 {
 		all = append(all, living(absence{18*hour + 30*minute + time.Duration(i)*minute, 4 * hour, linkDown}))
 	}
+	all[0] = living(absence{12 * hour, 12 * hour, linkDown})
 	got := nursesWatch(t, guideSilence, byDay, all...).told("22:00", "No heartbeat")
-	must.Equal(t, len(got), 1)
-	must.HasPrefix(t, got[0], "20:00")
-	must.Equal(t, strings.Count(got[0], "gw-1 bed-"), len(all))
+	must.Equal(t, len(got), 2)
+	must.HasPrefix(t, got[1], "20:00")
+	must.Equal(t, strings.Count(got[1], "gw-1 bed-"), len(all))
 }
 
 // TestTheDayFollowsSummerTime runs a watch in Berlin on the days on which its clocks change.
@@ -85,9 +86,10 @@ func TestTheDayFollowsSummerTime(t *testing.T) {
 			for h.clock = date; h.clock.Before(local(21, 0)); h.clock = h.clock.Add(minute) {
 				h.step(t.Context())
 			}
-			must.Equal(t, len(h.notices.got), 2)
+			alerts := slices.DeleteFunc(slices.Clone(h.notices.got), func(n string) bool { return strings.Contains(n, "Daily summary") })
+			must.HasPrefix(t, alerts[0], want+" No heartbeat")
+			must.HasPrefix(t, alerts[len(alerts)-1], "20:00 No heartbeat")
 			all := strings.Join(h.notices.got, "\n")
-			must.Contains(t, all, want+" No heartbeat")
 			must.Contains(t, all, "From 07:00 to 20:00 "+zone+", a resident may be out of range for 2 h.")
 		}
 	}
@@ -114,7 +116,7 @@ func modelDay(seed uint64) (plans [][]absence) {
 	return plans
 }
 
-// wearing returns a resident whose signal passes through a gateway's analysis. Her strap sends muscle noise while
+// wearing returns a resident whose signal passes through a gateway's analysis. Her strap sends faint noise while
 // it is off, and has motion noise in the minute before she leaves and after she returns.
 func wearing(t *testing.T, plan []absence, ecg, off, motion trace) *resident {
 	const length = 24 * hour
@@ -140,7 +142,7 @@ func wearing(t *testing.T, plan []absence, ecg, off, motion trace) *resident {
 func TestAModelDayIsQuiet(t *testing.T) {
 	live := func(plan []absence) *resident { return living(plan...) }
 	if level.Long {
-		ecg, off, motion := sinus(), recordedNoise(t, "ma", 100), recordedNoise(t, "em", 300)
+		ecg, off, motion := sinus(), recordedNoise(t, "ma", 20).plus(hiss(8)), recordedNoise(t, "em", 300)
 		live = func(plan []absence) *resident { return wearing(t, plan, ecg, off, motion) }
 	}
 	var all []*resident

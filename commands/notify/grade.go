@@ -1,6 +1,7 @@
 package notify
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"time"
@@ -86,15 +87,35 @@ func gradeOfSlow(rates []int) (g grade, ok bool) {
 	return slowRate, isUnder(slowBelow)
 }
 
+// verySlowPart returns the time from the first to the last very slow epoch of a bradycardia, so that a dip in a slow
+// night does not stand for a later fall. Without such an epoch it returns the whole event.
+func verySlowPart(c stat.PatientCourse, e stat.Event) episode {
+	part := episode{Grade: verySlowRate}
+	for _, f := range c.FiveMinutes {
+		rate, ok := rateWithin(f, e)
+		if !ok || rate == 0 || rate >= verySlowBelow {
+			continue
+		}
+		part.From, part.To = cmp.Or(part.From, f.From), f.From.Add(epoch)
+	}
+	part.From, part.To = cmp.Or(part.From, e.From), cmp.Or(part.To, e.To)
+	return part
+}
+
+// rateWithin returns the rate of an epoch, 1/min; ok is false unless that is reliable and the epoch lies within an event.
+func rateWithin(f stat.FiveMinutes, e stat.Event) (rate int, ok bool) {
+	exact, _ := f.HeartRate.Float()
+	isWithin := !f.From.Before(e.From) && !f.From.Add(epoch).After(e.To)
+	return int(math.Round(exact)), isWithin && f.HasReliableRate()
+}
+
 // ratesOf returns the mean rate of an episode and the reliable rates of the epochs within it, 1/min. The mean of
 // hours can hide the worst five minutes.
 func ratesOf(c stat.PatientCourse, e stat.Event) []int {
 	rates := []int{e.HeartRate}
 	for _, f := range c.FiveMinutes {
-		rate, _ := f.HeartRate.Float()
-		within := !f.From.Before(e.From) && !f.From.Add(stat.EpochSeconds*time.Second).After(e.To)
-		if f.HasReliableRate() && within {
-			rates = append(rates, int(math.Round(rate)))
+		if rate, ok := rateWithin(f, e); ok {
+			rates = append(rates, rate)
 		}
 	}
 	return rates

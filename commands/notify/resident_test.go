@@ -301,19 +301,18 @@ var byDay = dayHours{7 * hour, 20 * hour}
 // returnLag is how much later than her link the heartbeats of a resident who has returned are reported, at worst.
 const returnLag = 4 * minute
 
-// living returns a resident who has only reports. After 66 minutes without a heartbeat, an H10 is reported as idle.
+// living returns a resident who has only reports. After 66 minutes without a heartbeat, an H10 may be reported as idle.
 func living(absences ...absence) *resident {
 	r, last := new(resident), midnight
 	for now := time.Duration(0); now <= 26*hour; now += minute {
 		state := "connected"
 		switch i := slices.IndexFunc(absences, func(a absence) bool { return a.from < now && now <= a.from+a.length }); {
+		case i >= 0 && now-absences[i].from > 66*minute:
+			state = "idle"
 		case i >= 0:
 			state = absences[i].state
 		case !slices.ContainsFunc(absences, func(a absence) bool { return a.length > minute && a.from < now && now <= a.from+a.length+returnLag }):
 			last = midnight.Add(now)
-		}
-		if midnight.Add(now).Sub(last) > 66*minute {
-			state = "idle"
 		}
 		r.heartbeat, r.states = append(r.heartbeat, last), append(r.states, state)
 	}

@@ -132,7 +132,6 @@ func (t *trends) queryHour(ctx context.Context, ids []string) (anyDeclined bool)
 		}
 		anyDeclined = anyDeclined || declined
 		if !found {
-			p.Recorded = false
 			continue
 		}
 		c := course.Unpack()

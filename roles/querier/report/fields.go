@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"statnet/internal/cli"
 	"statnet/roles/querier/report/chart"
 	"statnet/stat"
 )
@@ -107,7 +108,7 @@ func (f field) remark() string {
 func (f field) title() string {
 	name := strings.TrimSpace(f.parent + " " + f.name)
 	if f.hour != nil {
-		name += f.hour.From.Format(", Mon 15:04")
+		name += cli.FormatClock(f.hour.From, ", Mon 15:04")
 	}
 	return name
 }

@@ -19,7 +19,7 @@ const (
 // Noise passes for beats now and then, so the gateway's own events of that time do not join into one.
 func withUnreadableEnd(c stat.PatientCourse) stat.PatientCourse {
 	run := unreadableRun(c)
-	if len(run) < unreadableEpochs || !areConsecutive(run[len(run)-unreadableEpochs:]) || endsAbsent(c) {
+	if len(run) < unreadableEpochs || !areConsecutive(run[len(run)-unreadableEpochs:]) {
 		return c
 	}
 	end := stat.Event{Kind: event.SignalLost, From: run[0].From, To: run[len(run)-1].From.Add(epochLength), Ongoing: true, Source: stat.FromSums}
@@ -49,11 +49,14 @@ func withUnreadableEnd(c stat.PatientCourse) stat.PatientCourse {
 }
 
 // unreadableRun returns the last epochs of a course that have no reliable rate, and no rhythm that explains that.
-// It does not reach back beyond an absence, of which the course knows nothing.
+// It does not reach back beyond an absence, of which the course knows nothing, unless that is only the newest epochs
+// on their way to the ledger.
 func unreadableRun(c stat.PatientCourse) []stat.FiveMinutes {
 	var absentUntil time.Time
-	if n := len(c.Absences); n > 0 {
-		absentUntil = c.Absences[n-1].To
+	for _, a := range c.Absences {
+		if isLate := a.Ongoing && a.Reason != stat.NotAdmitted && a.To.Sub(a.From) <= missingForDoubt; !isLate {
+			absentUntil = a.To
+		}
 	}
 	for i, f := range slices.Backward(c.FiveMinutes) {
 		if f.HasReliableRate() || hasUncountableRhythm(c, f) || f.From.Before(absentUntil) {

@@ -15,6 +15,7 @@ import (
 func TestTheSignalEndsWithThreeUnreadableEpochs(t *testing.T) {
 	const minute, last = time.Minute, days.Epochs - 1
 	from := time.Date(2026, 12, 22, 0, 0, 0, 0, time.UTC)
+	lastEpoch := from.Add(last * 5 * minute)
 	// Noise is artefact with a few clean seconds at the end of each epoch, so that its events do not join.
 	noise := func(d *days.Day, epochs ...int) {
 		for _, k := range epochs {
@@ -41,8 +42,10 @@ func TestTheSignalEndsWithThreeUnreadableEpochs(t *testing.T) {
 		"a move, whose strap is being put on": {change: func(d *days.Day) {
 			d.Epoch[last-3].OBS, d.Epoch[last-2], d.Epoch[last-1].OBS, d.Epoch[last].OBS = 40, nil, 10, 100
 		}, want: "Nothing found"},
-		"noise before a gateway's outage": {change: func(d *days.Day) { noise(d, last-3, last-2, last-1); d.Epoch[last] = nil },
-			absence: &stat.Absence{Reason: "no_answer", From: from.Add(23*time.Hour + 55*minute), To: from.Add(24 * time.Hour), Ongoing: true}, want: "Nothing found"},
+		"noise, and a late epoch": {change: func(d *days.Day) { noise(d, last-3, last-2, last-1); d.Epoch[last] = nil },
+			absence: &stat.Absence{Reason: "not_committed", From: lastEpoch, To: lastEpoch.Add(5 * minute), Ongoing: true}, want: "No readable signal since 23:40."},
+		"noise, and a discharge": {change: func(d *days.Day) { noise(d, last-3, last-2, last-1); d.Epoch[last] = nil },
+			absence: &stat.Absence{Reason: stat.NotAdmitted, From: lastEpoch, To: lastEpoch.Add(5 * minute), Ongoing: true}, want: "Nothing found"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			d := days.New(from, true)
