@@ -154,7 +154,7 @@ func listedPage(s outcome.Stored) *report.Page {
 	if p == nil {
 		return nil
 	}
-	out := &report.Page{Whom: p.Whom, Partial: p.Partial, Handling: p.Handling, Badge: p.Badge, Finding: p.Finding, Figures: p.Figures}
+	out := &report.Page{Whom: p.Whom, Partial: p.Partial, Handling: p.Handling, Badge: p.Badge, Finding: p.Finding, Figures: p.Figures, Caution: p.Caution}
 	if s.Courses == nil {
 		return out
 	}

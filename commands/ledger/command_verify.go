@@ -108,7 +108,10 @@ func proofKeyLoader(cmd *cobra.Command, dir string) (func(record.Hash) (*zk.Keys
 				return k, nil
 			}
 		}
-		return nil, cli.Usagef("statnet ledger verify --help", "--keys: required to check the proofs of this receipt again, e.g. --keys ward/dr-a/proofs: %v", err)
+		if errors.Is(err, nodeconfig.ErrNoNode) {
+			return nil, cli.Usagef("ask the cluster's operator for manifest.json and the .vk files, and add --keys FOLDER", "--keys: required to check the proofs of this receipt again")
+		}
+		return nil, cli.Usagef("statnet ledger verify --help", "--keys: required to check the proofs of this receipt again, e.g. --keys ward/v1/proofs: %v", err)
 	}, nil
 }
 
