@@ -183,7 +183,7 @@ func TestADetachedElectrodeStaysUp(t *testing.T) {
 		s, b := treating(t, "p-0001")
 		keepEpisodes(t, s, episode{event.Asystole, -2 * time.Hour, 3 * time.Hour, 0})
 		b.read("No heartbeat since", artefact)
-		b.shows("/", "1 of 1 patient to review.*Artefact for at least 2 h from 06:00 Check the patient first")
+		b.shows("/", "1 of 1 patient to review.*No readable signal since 06:00 Check the patient first")
 		b.shows(first, "Not read: 2 h of artefact")
 	})
 }

@@ -11,7 +11,6 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/receipt"
 	"statnet/chain/record"
-	"statnet/internal/cli"
 	"statnet/roles/querier/report"
 	"statnet/stat"
 )
@@ -113,7 +112,7 @@ func (q *Querier) assess(query *fsm.Query, missing []fsm.Missing, late backlog, 
 			c.Incomplete, warnings[m.Gateway] = true, catchingUp
 		case m.Reason == fsm.NotCommitted && a != nil && a.Decision == fsm.Accepted && now.Sub(unixTime(m.From)) <= longestLag:
 			warnings[m.Gateway] = cmp.Or(warnings[m.Gateway], fmt.Sprintf("%s has committed up to %s only: it is %s behind",
-				trimRole(m.Gateway), cli.FormatClock(unixTime(m.From).Local(), "15:04"), report.FormatSeconds(query.Record.To-m.From)))
+				trimRole(m.Gateway), report.FormatTimeOfDay(unixTime(m.From)), report.FormatSeconds(query.Record.To-m.From)))
 		default:
 			c.Incomplete = true
 		}

@@ -19,6 +19,9 @@ func ClockUntil(end time.Time, window time.Duration) func(time.Time) string {
 	return func(t time.Time) string { return cli.FormatClock(t.Local(), layoutOf(t, end, window)) }
 }
 
+// FormatTimeOfDay returns a local time without its day: "11:10".
+func FormatTimeOfDay(t time.Time) string { return cli.FormatClock(t.Local(), timeOfDay) }
+
 // ExactClockUntil is [ClockUntil] with seconds.
 func ExactClockUntil(end time.Time, window time.Duration) func(time.Time) string {
 	return func(t time.Time) string { return cli.FormatClock(t.Local(), layoutOf(t, end, window)+":05") }

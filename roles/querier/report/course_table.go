@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"statnet/ecg/event"
-	"statnet/internal/cli"
 	"statnet/roles/querier/report/chart"
 	"statnet/stat"
 )
@@ -96,7 +95,7 @@ func countEpisodes(c stat.PatientCourse) int {
 // whyMissing says why a patient has no data.
 func whyMissing(c stat.PatientCourse) string {
 	if c.Admitted != nil {
-		return "admitted at " + cli.FormatClock(c.Admitted.Local(), timeOfDay) + "; no data yet"
+		return "admitted at " + FormatTimeOfDay(*c.Admitted) + "; no data yet"
 	}
 	why := strings.ReplaceAll(c.Missing, "_", " ")
 	if c.Gateway != "" {
