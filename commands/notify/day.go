@@ -61,7 +61,7 @@ func (d dayHours) hasEnded(last, now time.Time) bool {
 // retellAbsences makes the next notice name all who are away, because the night staff take it for the whole list.
 func retellAbsences(problems map[string]*problem) {
 	for _, p := range problems {
-		p.Told = p.Told && !p.Away
+		p.Told = p.Told && !p.isOutOfReach
 	}
 }
 

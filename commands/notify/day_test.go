@@ -37,14 +37,14 @@ func TestWhenASilenceIsReportedByDay(t *testing.T) {
 		"lunch without the option":       {dayHours{}, []absence{{12 * hour, hour, linkDown}}, "12:30"},
 		"lunch":                          {byDay, []absence{{12 * hour, hour, linkDown}}, ""},
 		"not back from lunch":            {byDay, []absence{{12 * hour, rest, linkDown}}, "14:00 20:00"},
-		"back without a heartbeat":       {byDay, []absence{{12 * hour, 40 * minute, linkDown}, {12 * hour, rest, "connected"}}, "12:45"},
-		"an arrest, and then no link":    {byDay, []absence{{12 * hour, 10 * minute, "connected"}, {12 * hour, rest, linkDown}}, "12:30"},
+		"back without a heartbeat":       {byDay, []absence{{12 * hour, 40 * minute, linkDown}, {12 * hour, rest, "connected"}}, "12:45 20:00"},
+		"an arrest, and then no link":    {byDay, []absence{{12 * hour, 10 * minute, "connected"}, {12 * hour, rest, linkDown}}, "12:30 20:00"},
 		"an arrest at night":             {byDay, []absence{{3 * hour, rest, linkDown}}, "03:30"},
 		"gone just before the day":       {byDay, []absence{{6*hour + 59*minute, rest, linkDown}}, "07:29"},
 		"gone as the day begins":         {byDay, []absence{{7 * hour, rest, linkDown}}, "09:00"},
 		"gone just before the day's end": {byDay, []absence{{19*hour + 50*minute, 4 * hour, linkDown}}, "20:20"},
 		"a link that comes and goes": {byDay, []absence{{12*hour + 10*minute, 3 * minute, "connected"}, {12*hour + 40*minute, 3 * minute, "connected"},
-			{12 * hour, rest, linkDown}}, "12:42"},
+			{12 * hour, rest, linkDown}}, "12:42 20:00"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := nursesWatch(t, guideSilence, tt.day, living(tt.absences...))

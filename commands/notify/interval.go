@@ -20,8 +20,8 @@ import (
 const (
 	epoch = stat.EpochSeconds * time.Second
 
-	// leastInterimBudget is to a round in every epoch what leastBudget is to the regular rounds.
-	leastInterimBudget = leastBudget * int(roundEvery/epoch)
+	// leastInterimBudget is to a round in every epoch what config.LeastWatchBudget is to the regular rounds.
+	leastInterimBudget = config.LeastWatchBudget * int(roundEvery/epoch)
 )
 
 // hasInterimRounds reports whether the watch runs a round in every epoch.
@@ -41,7 +41,7 @@ func isSameQuarter(a, b time.Time) bool { return a.Truncate(roundEvery).Equal(b.
 func (r *rhythm) markNoInterim(c *config.Cluster, selected []string, patients map[string]*patient) (added int) {
 	for id, p := range patients {
 		before := p.NoInterim
-		p.NoInterim = r.hasInterimRounds() && slices.Contains(selected, id) && hasBudgetUnder(c, id, leastInterimBudget)
+		p.NoInterim = r.hasInterimRounds() && slices.Contains(selected, id) && c.HasBudgetUnder(id, leastInterimBudget)
 		if p.NoInterim && !before {
 			added++
 		}

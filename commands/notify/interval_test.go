@@ -100,7 +100,7 @@ func TestTheSummaryRepeatsThatABudgetPreventsInterimRounds(t *testing.T) {
 	w.clock = at("7:48").Add(10 * second)
 	w.runUntil("8:10")
 	w.expect("07:48 3 patients are"+noInterim,
-		"08:03 Daily summary. 3 of 3 patients had a reliable heart rate in the last round's hour. Since the last summary, 0 had events that need no notice. 3 patients are"+noInterim)
+		"08:03 Daily summary. 3 of 3 patients had a reliable heart rate in the last hour with a result. Since the last summary, 0 had events that need no notice. 3 patients are"+noInterim)
 	must.Equal(t, len(w.takeQueries()), 2)
 
 	w.limitBudget(576, "p-0001", "p-0002", "p-0003")
@@ -281,7 +281,7 @@ func TestEveryDangerIsToldOnceAndInTimeWhileTheIntervalChanges(t *testing.T) {
 			}
 			w.step(t.Context())
 			for id, p := range w.state.Patients {
-				if every == roundEvery || hasBudgetUnder(w.config, id, 576) {
+				if every == roundEvery || w.config.HasBudgetUnder(id, 576) {
 					slowAt[id] = w.clock
 				}
 				var last time.Time

@@ -11,16 +11,7 @@ import (
 	"statnet/roles/querier"
 )
 
-const (
-	queriesPerDay = int(24 * time.Hour / roundEvery)
-
-	// leastBudget leaves the doctors as much of a patient's budget as the watch spends.
-	leastBudget = 2 * queriesPerDay
-
-	// advisedBudget lets the watch go on after the doctors have spent their default budget. A gateway compares the
-	// budget of a query's rule with what all queriers have spent.
-	advisedBudget = 2 * config.DefaultBudget
-)
+const queriesPerDay = int(24 * time.Hour / roundEvery)
 
 // checkPolicy returns an error unless at least one of a querier's rules lets it watch. That rule may name no patient yet.
 func checkPolicy(c *config.Cluster, id string) error {
@@ -39,7 +30,7 @@ func checkPolicy(c *config.Cluster, id string) error {
 		return faults[0]
 	}
 	return &cli.Error{Code: cli.NotAuthorised, What: id + " may query no patient's trend",
-		Next: fmt.Sprintf("statnet policy grant %s --cohort all --by-name --stat course --budget %d", id, advisedBudget)}
+		Next: fmt.Sprintf("statnet policy grant %s --cohort all --by-name --stat course --budget %d", id, config.WatchBudget)}
 }
 
 func allowsTrends(r config.Rule) bool {
@@ -52,10 +43,10 @@ func checkRule(r config.Rule) error {
 		return &cli.Error{Code: cli.Usage, What: fmt.Sprintf("%s cannot query every 15 minutes", r.Querier), Cause: fmt.Sprintf("its rule has a grain of %s", grain),
 			Next: "set grain: 5m in that rule of the policy"}
 	}
-	if r.Budget < leastBudget {
+	if r.Budget < config.LeastWatchBudget {
 		return &cli.Error{Code: cli.Usage, What: "the watch would use up the budget of " + r.Querier,
 			Cause: fmt.Sprintf("it makes %d queries a day about each patient, those of all other queriers count as well, and its rule allows %d", queriesPerDay, r.Budget),
-			Next:  fmt.Sprintf("set budget: %d in that rule of the policy", advisedBudget)}
+			Next:  fmt.Sprintf("set budget: %d in that rule of the policy", config.WatchBudget)}
 	}
 	return nil
 }
@@ -67,7 +58,7 @@ func selectPatients(c *config.Cluster, groups []querier.TrendGroup, patients map
 		var ids []string
 		for _, id := range g.Patients {
 			p := patients[id]
-			p.SmallBudget = hasBudgetUnder(c, id, leastBudget)
+			p.SmallBudget = c.HasBudgetUnder(id, config.LeastWatchBudget)
 			p.CoarseGrain = g.Rule.Grain > config.DefaultGrain // the ledger refuses every trend under such a rule
 			if !p.SmallBudget && !p.CoarseGrain {
 				ids = append(ids, id)
@@ -78,20 +69,6 @@ func selectPatients(c *config.Cluster, groups []querier.TrendGroup, patients map
 		}
 	}
 	return selected
-}
-
-// hasBudgetUnder reports whether any querier's rule about a patient has a smaller budget, so that the watch could lock
-// that querier out. Each rule has its own budget, but a gateway compares it with what all queriers have spent.
-func hasBudgetUnder(c *config.Cluster, patient string, least int) bool {
-	return slices.ContainsFunc(c.Policy, func(r config.Rule) bool { return r.Budget < least && coversPatient(c, r, patient) })
-}
-
-// coversPatient reports whether a rule covers a patient, by name or in a cohort.
-func coversPatient(c *config.Cluster, r config.Rule, patient string) bool {
-	inCohort := func(cohort config.Cohort) bool {
-		return slices.Contains(r.Cohorts, cohort.ID) && slices.Contains(cohort.Patients, patient)
-	}
-	return slices.Contains(r.Patients, patient) || slices.ContainsFunc(c.Cohorts, inCohort)
 }
 
 // admitted returns the patients whom a gateway holds now.

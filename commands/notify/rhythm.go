@@ -195,7 +195,7 @@ func (r *rhythm) summarise(s *state, now time.Time) news {
 		}
 		p.OtherEvents = false
 	}
-	text := fmt.Sprintf("%d of %s had a reliable heart rate in the last round's hour. Since the last summary, %d had events that need no notice.",
+	text := fmt.Sprintf("%d of %s had a reliable heart rate in the last hour with a result. Since the last summary, %d had events that need no notice.",
 		recorded, cli.Count(len(s.Patients), "patient"), other)
 	unwatched := r.describeUnwatched(causes)
 	return news{slices.Concat([]string{text}, unwatched, describeNoInterim(noInterim)), len(unwatched) > 0}
@@ -217,7 +217,7 @@ func (r *rhythm) describeUnwatched(causes map[cause]int) (out []string) {
 		out = append(out, fmt.Sprintf("%s not watched, for lack of a grant to %s. Tell the operator.", subject(n, "is", "are"), r.id))
 	}
 	if n := causes[smallBudget]; n > 0 {
-		out = append(out, fmt.Sprintf("%s not watched, because a rule of the policy has a budget under %d. Tell the operator.", subject(n, "is", "are"), leastBudget))
+		out = append(out, fmt.Sprintf("%s not watched, because a rule of the policy has a budget under %d. Tell the operator.", subject(n, "is", "are"), config.LeastWatchBudget))
 	}
 	if n := causes[coarseGrain]; n > 0 {
 		out = append(out, fmt.Sprintf("%s not watched, because a rule for %s has a grain over 5 min. Tell the operator.", subject(n, "is", "are"), r.id))

@@ -235,7 +235,7 @@ func TestTheDailySummary(t *testing.T) {
 	w.runUntil("12:00")
 	w.restart()
 	w.runUntil("23:00")
-	w.expect("08:03 Daily summary. 2 of 3 patients had a reliable heart rate in the last round's hour. Since the last summary, 1 had events that need no notice.")
+	w.expect("08:03 Daily summary. 2 of 3 patients had a reliable heart rate in the last hour with a result. Since the last summary, 1 had events that need no notice.")
 }
 
 func TestAGatewayThatWasAwayIsCaughtUpOnce(t *testing.T) {
@@ -301,7 +301,7 @@ func TestAnAdmissionWithoutAGrantIsReported(t *testing.T) {
 	w.config.Gateways[0].Patients = append(w.config.Gateways[0].Patients, "p-0004")
 	w.runUntil("9:00")
 	w.expect("02:03 1 patient is not watched, for lack of a grant to watch.",
-		"08:03 Daily summary. 3 of 4 patients had a reliable heart rate in the last round's hour. Since the last summary, 0 had events that need no notice. 1 patient is not watched")
+		"08:03 Daily summary. 3 of 4 patients had a reliable heart rate in the last hour with a result. Since the last summary, 0 had events that need no notice. 1 patient is not watched")
 	w.config.Policy[0].Patients = append(w.config.Policy[0].Patients, "p-0004")
 	w.happens("p-0004", vf, "9:05", 0, minute, 0)
 	w.runUntil("12:00")
@@ -392,7 +392,7 @@ func TestAPatientIsWatchedAgainOnceHerBudgetIsRaised(t *testing.T) {
 	w.restart()
 	w.runUntil("9:00")
 	w.expect("02:03 1 patient is not watched, because a rule",
-		"08:03 Daily summary. 2 of 3 patients had a reliable heart rate in the last round's hour. Since the last summary, 0 had events that need no notice. 1 patient is not watched, because a rule")
+		"08:03 Daily summary. 2 of 3 patients had a reliable heart rate in the last hour with a result. Since the last summary, 0 had events that need no notice. 1 patient is not watched, because a rule")
 	w.config.Policy[1].Budget = 192
 	w.runUntil("11:00")
 	w.expect("09:03" + finding)
