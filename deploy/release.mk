@@ -138,4 +138,5 @@ install: build pages ## install the program, services and manual pages below PRE
 	install -D -m 0644 deploy/systemd/statnet-watchdog.service.d/watchdog.conf $(DESTDIR)/etc/systemd/system/statnet-watchdog.service.d/watchdog.conf
 	install -m 0644 deploy/systemd/bluetooth.service.d/statnet.conf $(DESTDIR)/etc/systemd/system/bluetooth.service.d
 	install -m 0644 deploy/systemd/statnet.sysusers $(DESTDIR)/etc/sysusers.d/statnet.conf
+	install -D -m 0644 deploy/systemd/statnet.tmpfiles $(DESTDIR)/etc/tmpfiles.d/statnet.conf
 	test -n "$(DESTDIR)" || sh deploy/deb/postinst configure "" $(PREFIX)/bin/statnet

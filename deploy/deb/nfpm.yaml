@@ -35,6 +35,7 @@ contents:
   - {src: deploy/systemd/statnet-watchdog.service.d/watchdog.conf, dst: /usr/lib/systemd/system/statnet-watchdog.service.d/watchdog.conf, file_info: {mode: 0644}}
   - {src: deploy/systemd/bluetooth.service.d/statnet.conf, dst: /usr/lib/systemd/system/bluetooth.service.d/statnet.conf, file_info: {mode: 0644}}
   - {src: deploy/systemd/statnet.sysusers, dst: /usr/lib/sysusers.d/statnet.conf, file_info: {mode: 0644}}
+  - {src: deploy/systemd/statnet.tmpfiles, dst: /usr/lib/tmpfiles.d/statnet.conf, file_info: {mode: 0644}}
   - {src: deploy/systemd/journald.conf, dst: /usr/share/statnet/journald.conf, file_info: {mode: 0644}} # for the operator to copy
   - {src: deploy/desktop/statnet.desktop, dst: /usr/share/applications/statnet.desktop, file_info: {mode: 0644}}
   - {src: deploy/desktop/statnet.svg, dst: /usr/share/icons/hicolor/scalable/apps/statnet.svg, file_info: {mode: 0644}}

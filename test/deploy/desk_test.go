@@ -37,7 +37,7 @@ func TestDeskSeesOnlyWhatItNeeds(t *testing.T) {
 	}
 	must.Equal(t, got, strings.Fields(`/usr/bin/statnet /usr/local/bin/statnet
 		/etc/group /etc/hosts /etc/resolv.conf /etc/nsswitch.conf /etc/localtime /run/systemd/system /run/systemd/notify
-		node.yaml cluster.yaml genesis.cbor root.pem node.pem node.key record.key proofs /media`))
+		node.yaml cluster.yaml genesis.cbor root.pem node.pem node.key record.key proofs /media /run/media`))
 	must.Equal(t, o["SystemCallFilter"][0], "@system-service") // the first entry decides that the list allows
 	must.Equal(t, slices.Contains(o["SystemCallFilter"], "~open_by_handle_at"), true)
 	must.Contains(t, string(testkit.Read(t, "deploy/systemd/statnet.sysusers")), "\ng "+nodeconfig.DeskGroup+" ")

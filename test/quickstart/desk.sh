@@ -113,6 +113,13 @@ refused 1 as_desk truncate --size 0 "$root$key"
 remove_stick
 if inside home grep OFFICER "/proc/$(pid)/mountinfo"; then fail "the service keeps the stick mounted"; fi
 
+step "a stick below /run/media, which a boot does not bring"
+inside home sh -ec "rmdir /run/media; systemd-tmpfiles --create --prefix /run/media"
+desk restart
+insert_stick /run/media/nurse/OFFICER
+as_desk grep --quiet 'PRIVATE KEY' "/proc/$(pid)/root/run$key" || fail "the service cannot read the stick"
+remove_stick
+
 step "a stick that was mounted before the start"
 insert_stick /media/nurse/OFFICER
 desk restart
