@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -26,6 +27,8 @@ type nameForm struct {
 	Line    *names.Person // of names.TableFile; nil if there is none
 	Faults  []string
 	Refusal string
+
+	Namesake string // another present patient with the name and date of birth of Entry
 
 	from, of string // the page that linked here, and its result if that is not today's
 }
@@ -92,9 +95,23 @@ func (s *server) findName(w http.ResponseWriter, r *http.Request) (f nameForm, f
 		f.Line, f.Typed = &line, line
 	}
 	if entry, ok := files.Entered[f.Patient]; ok {
-		f.Entry, f.Typed = &entry, entry
+		f.Entry, f.Typed, f.Namesake = &entry, entry, s.findNamesake(f.Patient, entry, files.All())
 	}
 	return f, files, true
+}
+
+// findNamesake returns another present patient with a patient's name and date of birth, or "".
+func (s *server) findNamesake(patient string, who names.Person, known names.Persons) string {
+	present := s.workspace.presentPatients()
+	if who.Name == "" || who.Born == "" || !slices.Contains(present, patient) {
+		return ""
+	}
+	for _, id := range present {
+		if other := known.Of(id); id != patient && strings.EqualFold(other.Name, who.Name) && other.Born == who.Born {
+			return id
+		}
+	}
+	return ""
 }
 
 func (s *server) serveName(w http.ResponseWriter, r *http.Request) {
@@ -150,6 +167,9 @@ func (s *server) storeName(w http.ResponseWriter, r *http.Request) {
 		next = "/names" // it shows what applies now
 	} else {
 		files.Entered[f.Patient] = typed
+	}
+	if !isDeletion && s.findNamesake(f.Patient, typed, files.All()) != "" {
+		next = f.Address() // which says so
 	}
 	if err := names.WriteEntered(files.Dir, files.Entered); err != nil {
 		refuse(http.StatusInternalServerError, "The cause: "+err.Error()+".")

@@ -154,6 +154,16 @@ func TestAnOperatorIsAdvisedToEnterRooms(t *testing.T) {
 	must.Equal(t, enteredIn(t, s), names.Persons{"p-0003": {Place: "Room 12"}})
 }
 
+func TestTwoPatientsWithOneNameAndBirthdayAreNoticed(t *testing.T) {
+	_, b := entered(t, "dr-a")
+	const warning = "p-0001 already has this name and date of birth"
+	b.saveName("p-0001", "name", "Novak", "born", "1950-03-12")
+	b.saveName("p-0002", "name", "Novak", "born", "1950-03-13")
+	must.Lacks(t, b.page("/names/p-0002"), warning)
+	b.saveName("p-0002", "name", "Novak", "born", "1950-03-12")
+	requireOnPage(t, b.page("/names/p-0002"), warning)
+}
+
 func TestARefusedFormKeepsWhatWasTyped(t *testing.T) {
 	s, b := entered(t, "dr-a")
 	longest := strings.Repeat("ü", maxField)

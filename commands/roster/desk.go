@@ -34,7 +34,7 @@ const (
 type Request struct {
 	Action           Action
 	Patient, Gateway string
-	Doctors, ECG     []string     // queriers; only for Admit
+	Doctors, ECG     []string     // queriers; only for Admit, which also includes every watch
 	Strap            strap.Number // strap.None leaves the patient without one
 }
 
@@ -46,7 +46,8 @@ func (r Request) amendment(s *fsm.State) (amendment, error) {
 	case r.Action == Admit && config.ValidID(r.Patient) && len(s.Holdings(r.Patient)) > 0:
 		return amendment{}, &cli.Error{Code: cli.Usage, What: "the pseudonym " + r.Patient + " is taken", Cause: "a patient is or was admitted under it"}
 	case r.Action == Admit:
-		return withStrap(withECG(admitPatient(r.Patient, r.Gateway, nil, r.Doctors), r.Patient, r.ECG), r.Patient, r.Strap), nil
+		admission := admitPatient(r.Patient, r.Gateway, nil, without(r.Doctors, watchesOf(s.Cluster())))
+		return withStrap(withECG(withWatches(admission, r.Patient), r.Patient, r.ECG), r.Patient, r.Strap), nil
 	case gateway == "":
 		return amendment{}, &cli.Error{Code: cli.Usage, What: fmt.Sprintf("%.80s is not admitted", cli.Printable(r.Patient))}
 	case r.Action == ChangeStrap:
@@ -63,7 +64,7 @@ func (r Request) amendment(s *fsm.State) (amendment, error) {
 func (r Request) ecgWarnings(next *config.Cluster) (out []string) {
 	for _, id := range without(r.Doctors, r.ECG) {
 		if slices.Contains(patientsWithECG(next.Rules(id)), r.Patient) {
-			out = append(out, "! "+id+" gets the ECG although that is not ticked, because one rule grants it for the other residents too; the operator can revoke it")
+			out = append(out, id+" gets the ECG although that is not ticked, because one rule grants it for the other residents too; the operator can revoke it")
 		}
 	}
 	return out
@@ -71,6 +72,7 @@ func (r Request) ecgWarnings(next *config.Cluster) (out []string) {
 
 // Change is a policy as a page shows it. [Desk.Sign] signs exactly its body.
 type Change struct {
+	Summary
 	Patient     string
 	Lines       []string // the preview; a warning begins with "! "
 	Returned    []strap.Number
@@ -80,6 +82,12 @@ type Change struct {
 
 	body  body
 	loans []loan // that need a report
+}
+
+func (c *Change) warn(warnings ...string) {
+	for _, w := range warnings {
+		c.Lines, c.Warnings = append(c.Lines, warningMark+w), append(c.Warnings, w)
+	}
 }
 
 // IsInForce reports whether the change has become the policy in force.
@@ -128,7 +136,7 @@ func (d *Desk) Preview(ctx context.Context, r Request) (shown *Change, err error
 		if shown, err = d.resumeOrDescribe(s, a, next.body); err != nil {
 			return err
 		}
-		shown.Lines = append(shown.Lines, r.ecgWarnings(next.next)...)
+		shown.warn(r.ecgWarnings(next.next)...)
 		return nil
 	})
 	if err != nil {
@@ -152,7 +160,7 @@ func (d *Desk) resumeOrDescribe(s *fsm.State, a amendment, b body) (*Change, err
 		return nil, err
 	}
 	for _, other := range waiting {
-		shown.Lines = append(shown.Lines, "! a change for "+other.Patient+" awaits a signature: whichever is completed first cancels the other")
+		shown.warn("a change for " + other.Patient + " awaits a signature: whichever is completed first cancels the other")
 	}
 	return shown, nil
 }
@@ -168,6 +176,7 @@ func (d *Desk) describe(s *fsm.State, b body, approvals []record.Approval) (*Cha
 		return nil, err
 	}
 	c := &Change{Patient: subjectOf(now, next), Lines: b.changes(s), Fingerprint: p.fingerprint(), body: b, loans: newLoans(now, next)}
+	c.Summary = summarise(s, next, c)
 	_, c.Needed = b.approvers(s)
 	for _, l := range endedLoans(now, next) {
 		c.Returned = append(c.Returned, l.strap)

@@ -10,19 +10,20 @@ import (
 	"statnet/chain/fsm"
 	"statnet/config"
 	"statnet/internal/cli"
+	"statnet/stat"
 )
 
 // grantDoctors lets the doctors query the patients by name in next, in which the patients have
-// already joined their cohorts. The doctors of a ward's first patients may also query the cohort
-// "all" that begins with them, because no rule could name it earlier.
+// already joined their cohorts. The doctors of an empty ward's first patients may also query the
+// cohort "all" that begins with them, because no rule could name it earlier.
 func grantDoctors(s *fsm.State, next *config.Cluster, doctors, patients []string, firstPatients bool) error {
 	now := s.Cluster()
 	for _, doctor := range doctors {
 		if err := checkQuerier(next, "--doctor", doctor); err != nil {
 			return err
 		}
-		if firstPatients && len(next.Rules(doctor)) == 0 {
-			next.Policy = addRule(next.Policy, grant{Querier: doctor, Cohorts: []string{cohortAll}, Patients: patients}.withDefaults(nil), false)
+		if _, hasAll := next.Cohort(cohortAll); firstPatients && hasAll && len(clinicalRules(next, doctor)) == 0 {
+			addFirstRule(next, grant{Querier: doctor, Cohorts: []string{cohortAll}, Patients: patients})
 		}
 		for _, p := range patients {
 			if !slices.Contains(namedPatients(next, doctor), p) {
@@ -34,13 +35,26 @@ func grantDoctors(s *fsm.State, next *config.Cluster, doctors, patients []string
 	return nil
 }
 
+// addFirstRule adds a rule for a querier who treats nobody. It has only the statistics and signals of her remaining
+// rules, such as those about former patients, and never the ECG. Without such rules it has the defaults.
+func addFirstRule(c *config.Cluster, g grant) {
+	remaining := c.Rules(g.Querier)
+	for _, r := range remaining {
+		g.Statistics, g.Signals = union(g.Statistics, r.Statistics), union(g.Signals, r.Signals)
+	}
+	if slices.Contains(g.Statistics, config.ECG) {
+		g.Statistics = union(without(g.Statistics, []string{config.ECG}), []string{string(stat.Course)})
+	}
+	c.Policy = addRule(c.Policy, g.withDefaults(remaining), false)
+}
+
 // addToTreatingRules names a patient in the rules by which a doctor treats the patient's cohorts.
 // It leaves alone a rule that gives more rights over a few patients, such as their ECG.
 func addToTreatingRules(now, next *config.Cluster, doctor, patient string) {
 	cohorts, held := cohortsOf(next, patient), heldPatients(now)
 	own := clinicalRules(next, doctor)
 	if len(own) == 0 {
-		next.Policy = addRule(next.Policy, grant{Querier: doctor, Patients: []string{patient}}.withDefaults(nil), false)
+		addFirstRule(next, grant{Querier: doctor, Patients: []string{patient}})
 		return
 	}
 	namesCohort := func(r *config.Rule) bool {
@@ -98,10 +112,12 @@ func clinicalRules(c *config.Cluster, querier string) (out []*config.Rule) {
 	return out
 }
 
-// withoutDoctor returns those of the patients whom no querier may query by name.
+// withoutDoctor returns those of the patients whom no querier but a watch may query by name.
 func withoutDoctor(c *config.Cluster, patients []string) []string {
 	for _, q := range c.Queriers {
-		patients = without(patients, namedPatients(c, q.ID))
+		if !config.IsWatch(q.ID) {
+			patients = without(patients, namedPatients(c, q.ID))
+		}
 	}
 	return patients
 }

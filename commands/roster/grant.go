@@ -45,7 +45,8 @@ func (g grant) check(c *config.Cluster) error {
 }
 
 // withDefaults returns the rule that a grant stands for. Absent limits are those of the first of
-// the querier's rules that allows a part of it, else of the first rule with that purpose.
+// the querier's rules that allows a part of it, else of the first rule with that purpose. A watch's
+// new rule has at least [config.WatchBudget].
 func (g grant) withDefaults(own []config.Rule) config.Rule {
 	r := config.Rule(g)
 	r.Purpose = cmp.Or(r.Purpose, clinical)
@@ -63,9 +64,13 @@ func (g grant) withDefaults(own []config.Rule) config.Rule {
 	if r.Purpose == research {
 		model.MinCohort, model.Grain = researchMinCohort, config.DefaultResearchGrain
 	}
-	if i := slices.IndexFunc(own, func(o config.Rule) bool { return overlap(o, r) }); i >= 0 {
+	if i := slices.IndexFunc(own, func(o config.Rule) bool { return o.Purpose == r.Purpose }); i >= 0 {
 		model = own[i]
-	} else if i := slices.IndexFunc(own, func(o config.Rule) bool { return o.Purpose == r.Purpose }); i >= 0 {
+	}
+	if config.IsWatch(r.Querier) {
+		model.Budget = max(model.Budget, config.WatchBudget)
+	}
+	if i := slices.IndexFunc(own, func(o config.Rule) bool { return overlap(o, r) }); i >= 0 {
 		model = own[i]
 	}
 	r.MinCohort, r.Grain = cmp.Or(r.MinCohort, model.MinCohort), cmp.Or(r.Grain, model.Grain)

@@ -43,7 +43,7 @@ func admitPatient(patient, gateway string, cohorts, doctors []string) amendment 
 		if err := joinCohorts(s, c, join, []string{patient}); err != nil {
 			return err
 		}
-		return grantDoctors(s, c, doctors, []string{patient}, awaitsFirstPatient(s))
+		return grantDoctors(s, c, doctors, []string{patient}, len(patientIDs(s.Cluster())) == 0)
 	}
 	return amendment{name: "admit-" + patient, edit: edit, done: fmt.Sprintf("%s is admitted to %s, with these cohorts and doctors", patient, gateway),
 		repeated: &transfer{patient: patient, to: gateway}}
@@ -96,30 +96,36 @@ func movePatient(patient, gateway string) amendment {
 // cannot have an empty cohort, or a rule without a subject, so these are removed with their last patient.
 func dischargePatient(patient string, access time.Duration) amendment {
 	edit := func(s *fsm.State, c *config.Cluster, now time.Time) error {
-		g, ok := c.GatewayOf(patient)
-		if !ok {
+		if _, ok := c.GatewayOf(patient); !ok {
 			return nil
 		}
 		if access > 0 && s.Has(fsm.FormerPatients) {
 			keepAccess(s, c, patient, now, access)
 		}
-		strap.Return(c, patient)
-		gone := []string{patient}
-		g.Patients = without(g.Patients, gone)
-		var emptied []string
-		for i, h := range c.Cohorts {
-			if c.Cohorts[i].Patients = without(h.Patients, gone); len(c.Cohorts[i].Patients) == 0 {
-				emptied = append(emptied, h.ID)
-			}
-		}
-		c.Cohorts = slices.DeleteFunc(c.Cohorts, func(h config.Cohort) bool { return len(h.Patients) == 0 })
-		for i, r := range c.Policy {
-			c.Policy[i].Cohorts, c.Policy[i].Patients = without(r.Cohorts, emptied), without(r.Patients, gone)
-		}
-		c.Policy = slices.DeleteFunc(c.Policy, allowsNothing)
+		removePatient(c, patient)
 		return nil
 	}
 	return amendment{name: "discharge-" + patient, edit: edit, done: patient + " is discharged", repeated: &transfer{patient: patient}}
+}
+
+// removePatient takes a patient out of her loan, her gateway, all cohorts and the present patients of all rules.
+func removePatient(c *config.Cluster, patient string) {
+	strap.Return(c, patient)
+	gone := []string{patient}
+	if g, ok := c.GatewayOf(patient); ok {
+		g.Patients = without(g.Patients, gone)
+	}
+	var emptied []string
+	for i, h := range c.Cohorts {
+		if c.Cohorts[i].Patients = without(h.Patients, gone); len(c.Cohorts[i].Patients) == 0 {
+			emptied = append(emptied, h.ID)
+		}
+	}
+	c.Cohorts = slices.DeleteFunc(c.Cohorts, func(h config.Cohort) bool { return len(h.Patients) == 0 })
+	for i, r := range c.Policy {
+		c.Policy[i].Cohorts, c.Policy[i].Patients = without(r.Cohorts, emptied), without(r.Patients, gone)
+	}
+	c.Policy = slices.DeleteFunc(c.Policy, allowsNothing)
 }
 
 // gatewayInRoster finds the gateway that --gateway names.

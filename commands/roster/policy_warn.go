@@ -27,7 +27,7 @@ func warnings(s *fsm.State, next *config.Cluster) []string {
 	out := without(minCohortWarnings(next), minCohortWarnings(now))
 	for _, q := range next.Queriers {
 		for _, h := range next.Cohorts {
-			if !q.Removed {
+			if !q.Removed && !config.IsWatch(q.ID) { // a watch queries no cohort
 				out = append(out, cohortWarnings(s, next, q.ID, h)...)
 			}
 		}
@@ -37,7 +37,7 @@ func warnings(s *fsm.State, next *config.Cluster) []string {
 			out = append(out, fmt.Sprintf("! gateway %s is suspended, so no query can include %s", t.to, t.patient))
 		}
 		if t.from == "" {
-			out = append(out, admissionWarnings(now, next, t.patient)...)
+			out = slices.Concat(out, admissionWarnings(now, next, t.patient), watchWarnings(next, t.patient))
 		}
 	}
 	return slices.Concat(out, loanWarnings(now, next), removedCohortWarnings(now, next), departureWarnings(s, next), formerWarnings(s, next), disclosureWarnings(s, next))

@@ -35,10 +35,14 @@ func departureWarnings(s *fsm.State, next *config.Cluster) (out []string) {
 		out = append(out, describeDeparture(s, joinNames(patients[w]), w.from, w.to)...)
 		hasOwnPatch := func(patient string) bool { return !hasLoan(s.Cluster(), patient) && !hasLoan(next, patient) }
 		if w.to != "" && slices.ContainsFunc(patients[w], hasOwnPatch) {
-			out = append(out, "! after the move, assign each patch on "+w.to)
+			out = append(out, assignPatchesWarning(w.to))
 		}
 	}
 	return out
+}
+
+func assignPatchesWarning(gateway string) string {
+	return "! after the move, assign each patch on " + gateway
 }
 
 // describeDeparture returns the warnings about patients who leave gateways. to is empty for a discharge.
@@ -71,7 +75,7 @@ func formerWarnings(s *fsm.State, next *config.Cluster) (out []string) {
 		had, has := formerRights(now.Rules(id), ledgerTime(s)), formerRights(next.Rules(id), ledgerTime(s))
 		_, gained := splitFormer(has, had)
 		for _, f := range gained {
-			out = append(out, fmt.Sprintf("! %s may query %s by name until %s, only about %s", id, f.Patient, formatExpiry(f), describeAdmission(s, f)))
+			out = append(out, formerRightWarning(s, id, f))
 		}
 		for _, p := range treated {
 			had = append(had, lastAdmission(s, p))
@@ -81,6 +85,10 @@ func formerWarnings(s *fsm.State, next *config.Cluster) (out []string) {
 		}
 	}
 	return append(out, roomWarnings(now, next)...)
+}
+
+func formerRightWarning(s *fsm.State, querier string, f config.FormerPatient) string {
+	return fmt.Sprintf("! %s may query %s by name until %s, only about %s", querier, f.Patient, formatExpiry(f), describeAdmission(s, f))
 }
 
 // lostAdmissions describes the admissions that a querier had and no longer has, either as a right of their

@@ -29,7 +29,11 @@ func withStrap(a amendment, patient string, n strap.Number) amendment {
 			return nil
 		}
 		if err := strap.Lend(c, n, patient); err != nil {
-			return &cli.Error{Code: cli.Usage, What: n.String() + " cannot be lent", Cause: err.Error(), Next: chooseAnotherStrap}
+			refusal := &cli.Error{Code: cli.Usage, What: n.String() + " cannot be lent", Cause: err.Error(), Next: chooseAnotherStrap}
+			if wearer := strap.Wearer(c, n); wearer != "" {
+				refusal.Err = &BusyStrapError{Strap: n, Wearer: wearer}
+			}
+			return refusal
 		}
 		return nil
 	}
@@ -100,7 +104,7 @@ func loanChanges(now, next *config.Cluster) (out []string) {
 func loanWarnings(now, next *config.Cluster) (out []string) {
 	for _, patient := range common(patientIDs(now), patientIDs(next)) {
 		if hasLoan(now, patient) && !hasLoan(next, patient) {
-			out = append(out, "! "+patient+" is left without a strap")
+			out = append(out, noStrapWarning(patient))
 		}
 	}
 	for _, l := range newLoans(now, next) {
@@ -119,6 +123,8 @@ func loanWarnings(now, next *config.Cluster) (out []string) {
 	}
 	return out
 }
+
+func noStrapWarning(patient string) string { return "! " + patient + " is left without a strap" }
 
 func hasLoan(c *config.Cluster, patient string) bool { return len(strap.LentTo(c, patient)) > 0 }
 

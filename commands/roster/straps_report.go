@@ -2,6 +2,7 @@ package roster
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -18,6 +19,17 @@ const (
 )
 
 const chooseAnotherStrap = "check the number on the strap; statnet status --patches lists the free ones"
+
+// BusyStrapError is the cause of a refused loan that staff can resolve themselves. One of its last three fields is set.
+type BusyStrapError struct {
+	Strap        strap.Number
+	Wearer       string // to whom the policy lends it
+	Gateway      string // to which it belongs, if that is not the patient's
+	JustReturned bool   // its gateway still records it for its former wearer
+}
+
+// Error names the strap.
+func (e *BusyStrapError) Error() string { return e.Strap.String() + " is not free at this gateway" }
 
 // check returns why the gateways' reports forbid a loan, or nil. The policy alone cannot show that a strap is
 // free, because a gateway that is offline goes on recording it for its former wearer.
@@ -44,17 +56,19 @@ func (l loan) check(reports *health.Patches, now time.Time) error {
 	case len(holders) == 0:
 		return l.refuse(cli.Usage, l.gateway+" has no strap with that number", chooseAnotherStrap)
 	case holders[0].Gateway != l.gateway:
-		return l.refuse(cli.Usage, fmt.Sprintf("it belongs to %s, not to %s", holders[0].Gateway, l.gateway), chooseAnotherStrap)
+		return l.refuse(cli.Usage, fmt.Sprintf("it belongs to %s, not to %s", holders[0].Gateway, l.gateway), chooseAnotherStrap,
+			&BusyStrapError{Strap: l.strap, Gateway: holders[0].Gateway})
 	case !holders[0].IsFreeStrap() && holders[0].Patient != l.patient:
-		return l.refuse(cli.Unavailable, fmt.Sprintf("%s still records it for %s", l.gateway, holders[0].Patient), "try again in a minute")
+		return l.refuse(cli.Unavailable, fmt.Sprintf("%s still records it for %s", l.gateway, holders[0].Patient), "try again in a minute",
+			&BusyStrapError{Strap: l.strap, JustReturned: true})
 	case holders[0].MadeUp && wearsRealStrap(hers):
 		return l.refuse(cli.Usage, "it is synthetic, and "+l.patient+" wears a real strap", chooseAnotherStrap)
 	}
 	return nil
 }
 
-func (l loan) refuse(code cli.Code, cause, next string) error {
-	return &cli.Error{Code: code, What: l.strap.String() + " cannot be lent", Cause: cli.Printable(cause), Next: next}
+func (l loan) refuse(code cli.Code, cause, next string, wrapped ...error) error {
+	return &cli.Error{Code: code, What: l.strap.String() + " cannot be lent", Cause: cli.Printable(cause), Next: next, Err: errors.Join(wrapped...)}
 }
 
 // stateOf returns what one gateway's report says about a patient, and the zero value if it lacks her.

@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -86,11 +87,23 @@ func (n *nurse) tick(selector string) {
 	n.do("tick "+selector, chromedp.Click(selector))
 }
 
-// typeStrap types into whatever has the focus, so it costs no click.
-func (n *nurse) typeStrap(number string) {
+// fill types into fields, given as ids and texts. The first has the focus, and Tab reaches the others.
+func (n *nurse) fill(fields ...string) {
 	n.Helper()
-	get(n.tab, "find the focus", chromedp.Poll[bool](`document.activeElement.id == "strap"`))
-	n.do("type", chromedp.SendKeys("#strap", number))
+	get(n.tab, "find the focus", chromedp.Poll[bool](fmt.Sprintf(`document.activeElement.id == %q`, fields[0])))
+	for field := range slices.Chunk(fields, 2) {
+		get(n.tab, "empty the field", chromedp.Evaluate[string](fmt.Sprintf(`document.getElementById(%q).value = ""`, field[0])))
+		n.do("type", chromedp.SendKeys("#"+field[0], field[1]))
+	}
+}
+
+// isRefused sends a form that is wrong in a field, and keeps a screenshot.
+func (n *nurse) isRefused(name, field, text string) {
+	n.Helper()
+	n.do("continue", clickAndLoad("#continue"))
+	n.shows("[role=alert]", text)
+	must.Equal(n.T, get(n.tab, "find the wrong field", chromedp.Evaluate[string](`document.querySelector("[aria-invalid]").id`)), field)
+	n.look("stay-refused-" + name)
 }
 
 // await waits until the page has refreshed itself to show a text.
@@ -123,12 +136,12 @@ func TestAResidentsStay(t *testing.T) {
 	n.look("stay-ward")
 
 	n.press(`a[href$="/ward/admit"]`)
-	n.typeStrap("1")
+	n.fill("room", "Room 12", "strap", "1")
 	n.tick(`input[value=gw-1]`)
 	get(n.tab, "let the page ask for news", chromedp.Evaluate[bool](`renew().then(() => true)`, chromedp.EvalAwaitPromise))
 	n.look("stay-admit")
 	n.press("#continue")
-	n.shows("main", "p-0005.*strap 1.*This is a trial")
+	n.shows("main", "Admit the resident in Room 12.*Strap: 1.*This is a trial")
 	n.look("stay-sign")
 	n.press(signButton)
 	n.look("stay-signed")
@@ -141,18 +154,26 @@ func TestAResidentsStay(t *testing.T) {
 	// The button with the focus does not keep Ward out of date.
 	get(n.tab, "make the page old", chromedp.Evaluate[bool](`document.querySelector(".changes a").focus(); document.querySelector(".census").textContent = "old";
 		renew().then(() => true)`, chromedp.EvalAwaitPromise))
-	n.shows(".census", "of 5 patients")
+	n.shows(".census", "of 5 residents")
 	must.Equal(t, get(n.tab, "the focus", chromedp.Evaluate[string](`document.activeElement.textContent`)), "Change strap")
 
 	n.open("/ward/admit")
-	n.typeStrap("1")
-	n.do("ask for a strap in use", chromedp.Click(`input[value=gw-1]`), clickAndLoad("#continue"))
-	n.shows("[role=alert]", "Strap 1 cannot be lent.*p-0005")
-	n.look("stay-refused")
+	n.fill("room", "Room 21", "strap", "1")
+	n.do("choose the gateway", chromedp.Click(`input[value=gw-1]`))
+	n.isRefused("worn", "strap", "Strap 1 belongs to the resident in Room 12")
+	n.fill("strap", "3")
+	n.isRefused("distant", "strap", "Strap 3 works only near gw-2. For a room near gw-1, take strap 2.")
+	n.fill("strap", "2")
+	n.do("leave it unsigned", clickAndLoad("#continue"))
+	n.open("/ward/patients/p-0005/discharge")
+	n.fill("worn", "2")
+	n.isRefused("row", "worn", "Strap 2 is not this resident’s strap")
 	n.open("/ward")
+	n.shows(".todo-list", "The admission of the resident in Room 21 awaits its signature")
+	n.look("stay-unsigned")
 
 	n.press(`a[href$="/p-0005/strap"]`)
-	n.typeStrap("2")
+	n.fill("worn", "1", "strap", "2")
 	n.look("stay-swap")
 	n.press("#continue")
 	n.shows("#take-off", "Take strap 1 off")
@@ -161,8 +182,16 @@ func TestAResidentsStay(t *testing.T) {
 	n.await("They come from strap 2")
 	n.finish("change strap", 3)
 
+	n.shows(".todo-list", "The resident in Room 21 is not admitted yet")
+	n.do("open it", clickAndLoad(".todo-list .btn"))
+	n.look("stay-overtaken")
+	n.do("check again", clickAndLoad("#again"))
+	n.fill("strap", "1")
+	n.do("cancel it", clickAndLoad("#continue"), clickAndLoad("#cancel"))
+	must.Lacks(t, n.text("main"), "Room 21")
+
 	n.press(`a[href$="/p-0005/move"]`)
-	n.typeStrap("3")
+	n.fill("worn", "2", "room", "Room 30", "strap", "3")
 	n.look("stay-move")
 	n.press("#continue")
 	n.shows("#take-off", "Take strap 2 off")
@@ -170,17 +199,26 @@ func TestAResidentsStay(t *testing.T) {
 	n.press(signButton)
 	n.await("They come from strap 3")
 	n.finish("move", 3)
-	n.shows("[aria-labelledby=gw-2]", "p-0005.*strap 3.*Free straps: 4")
+	n.shows("[aria-labelledby=gw-2]", "Room 30.*p-0005.*strap 3.*dr-a.*Free straps: 4")
 	n.look("stay-ward-moved")
+
+	n.open("/ward/patients/p-0005/discharge")
+	n.fill("worn", "3")
+	n.look("stay-discharge")
+	n.do("continue", clickAndLoad("#continue"))
+	n.look("stay-discharge-sign")
+	n.open("/ward")
 
 	_, err := chromedp.Call(n.ctx, emulation.SetScriptExecutionDisabled, emulation.SetScriptExecutionDisabledParams{Value: true})
 	must.OK(t, err)
 	n.do("reload without scripts", chromedp.Reload()) // only the script leads a bookmark to the session's path
-	n.press(`button[aria-label="Discharge p-0005"]`)
+	n.press(`a[aria-label="Discharge p-0005"]`)
+	n.do("type", chromedp.SendKeys("#worn", "3"))
+	n.press("#continue")
 	n.shows("#take-off", "Take strap 3 off")
 	n.press(signButton)
 	n.shows("main", "The resident is discharged")
-	n.finish("discharge, without scripts", 2)
+	n.finish("discharge, without scripts", 3)
 	_, err = chromedp.Call(n.ctx, emulation.SetScriptExecutionDisabled, emulation.SetScriptExecutionDisabledParams{})
 	must.OK(t, err)
 	n.open("/ward/patients/p-0005")

@@ -370,5 +370,5 @@ func TestLostConnection(t *testing.T) {
 	b.look("ward-stopped")
 	offline(false)
 	get(b, "refresh it again", chromedp.Evaluate[bool](`renew(), true`))
-	get(b, "see that it runs", chromedp.Poll[bool](`document.querySelector("h1").textContent == "Gateways and patches"`))
+	get(b, "see that it runs", chromedp.Poll[bool](`document.querySelector("h1").textContent == "Residents"`))
 }

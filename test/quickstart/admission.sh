@@ -44,7 +44,7 @@ browse() {
 		while read -r line; do
 			echo "$line"
 			case $line in
-			*'officer: insert the stick') insert_stick /media/nurse/OFFICER < /dev/null ;;
+			*'officer: insert the stick') insert_stick /run/media/nurse/OFFICER < /dev/null ;;
 			*'officer: remove the stick') remove_stick < /dev/null ;;
 			esac
 		done || code=$?

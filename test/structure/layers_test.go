@@ -116,7 +116,7 @@ var layers = []struct {
 	{"commands", []string{"commands/...", "lab/...", "roles/...", "internal/cli"}},
 	// The desk signs with officers' keys, so it runs no query and reads no result.
 	{"commands/dashboard/ward", []string{"commands/dashboard/stick", "commands/dashboard/web", "commands/roster", "roles/node/...",
-		"roles/querier/report", "roles/querier/report/names", "chain/...", "crypto/pki", "config", "internal/cli"}},
+		"roles/querier/report", "roles/querier/report/names", "chain/...", "crypto/pki", "stat", "config", "internal/cli"}},
 	{"commands/dashboard/stick", []string{"config", "crypto/pki"}},
 	// A restore rebuilds the verifiers' files. Otherwise up knows the roles only as processes.
 	{"commands/up", []string{"roles/verifier", "roles/node/...", "chain/...", "wire", "crypto/...", "internal/...", "config", "ecg/..."}},

@@ -197,7 +197,7 @@ func (r *reader) admitOnWard(tutorial string) {
 	for poll := time.Tick(time.Second); !strings.Contains(page, "Free straps: <b>1, 2</b>"); <-poll {
 		page = load(http.MethodGet, "/ward", nil)
 	}
-	form, typed := load(http.MethodGet, "/ward/admit", nil), url.Values{"strap": {"1"}, "gateway": {"gw-1"}}
+	form, typed := load(http.MethodGet, "/ward/admit", nil), url.Values{"room": {"Room 12"}, "strap": {"1"}, "gateway": {"gw-1"}}
 	for _, m := range filledField.FindAllStringSubmatch(form, -1) {
 		typed.Add(m[1]+m[3], m[2]+m[4])
 	}

@@ -4,13 +4,16 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"net/url"
 	"slices"
 	"strings"
 	"sync"
 
 	"statnet/chain/record"
 	"statnet/commands/dashboard/stick"
+	"statnet/commands/dashboard/web"
 	"statnet/commands/roster"
+	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/roles/node"
 	"statnet/roles/querier/report"
@@ -30,8 +33,8 @@ type amender interface {
 	Withdraw(*roster.Change) error
 }
 
-// mediaDir is the folder below which a desktop mounts a stick.
-const mediaDir = "/media"
+// mediaDirs are the folders below which desktops mount a stick.
+var mediaDirs = []string{"/media", "/run/media"}
 
 // maxShown is the number of changes that can await a signature in the browser's tabs.
 const maxShown = 32
@@ -50,21 +53,43 @@ type desk struct {
 // shownChange is a change that a page has shown. Nothing else is ever signed.
 type shownChange struct {
 	*roster.Change
+	form      url.Values // as typed, with the room; nil after a restart. It never leaves this process.
 	isInForce bool
+	hasRoom   bool  // the form's room is stored
 	refusal   *need // of the last attempt to sign it
 }
 
+// room returns the room that the form names for an admission or a move, or "".
+func (c shownChange) room() string {
+	if c.Action != roster.Admit && c.Action != roster.Move {
+		return ""
+	}
+	return web.CleanLine(c.form.Get("room"))
+}
+
+// isOpenAdmission reports whether a resident still waits for the change.
+func (c shownChange) isOpenAdmission() bool { return c.Action == roster.Admit && !c.isInForce }
+
 func openDesk(n *node.Node) *desk {
-	return &desk{policy: roster.OpenDesk(n), findOnSticks: withinTime(func() []stick.Key { return stick.Find(mediaDir) })}
+	return &desk{policy: roster.OpenDesk(n), findOnSticks: withinTime(findOnMedia)}
+}
+
+func findOnMedia() (keys []stick.Key) {
+	for _, dir := range mediaDirs {
+		keys = append(keys, stick.Find(dir)...)
+	}
+	return keys
 }
 
 // keep stores a change in place of one with the same fingerprint, and forgets the oldest if there are too many.
+// Open admissions are forgotten last.
 func (d *desk) keep(c shownChange) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.shown = slices.DeleteFunc(d.shown, func(x shownChange) bool { return x.Fingerprint == c.Fingerprint })
 	if len(d.shown) == maxShown {
-		d.shown = slices.Delete(d.shown, 0, 1)
+		oldest := max(slices.IndexFunc(d.shown, func(x shownChange) bool { return !x.isOpenAdmission() }), 0)
+		d.shown = slices.Delete(d.shown, oldest, oldest+1)
 	}
 	d.shown = append(d.shown, c)
 }
@@ -86,6 +111,13 @@ func (d *desk) find(fingerprint string) (shownChange, bool) {
 	return shownChange{}, false
 }
 
+// all returns the shown changes, the oldest first.
+func (d *desk) all() []shownChange {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return slices.Clone(d.shown)
+}
+
 // routeAdmissions adds an operator's routes. Any other user gets only the reason for their absence.
 func (s *Pages) routeAdmissions(mux *http.ServeMux) {
 	if s.desk == nil {
@@ -98,10 +130,14 @@ func (s *Pages) routeAdmissions(mux *http.ServeMux) {
 	mux.HandleFunc("GET /ward/admit", s.serveForm(admitForm))
 	mux.HandleFunc("GET /ward/patients/{patient}/strap", s.serveForm(strapForm))
 	mux.HandleFunc("GET /ward/patients/{patient}/move", s.serveForm(moveForm))
+	mux.HandleFunc("GET /ward/patients/{patient}/discharge", s.serveForm(dischargeForm))
+	mux.HandleFunc("POST /ward/patients/{patient}/forget", s.forgetRoom)
 	mux.HandleFunc("POST /ward/preview", s.previewChange)
 	mux.HandleFunc("GET /ward/changes/{fingerprint}", s.serveChange)
 	mux.HandleFunc("POST /ward/changes/{fingerprint}/sign", s.signChange)
 	mux.HandleFunc("POST /ward/changes/{fingerprint}/withdraw", s.withdrawChange)
+	mux.HandleFunc("POST /ward/changes/{fingerprint}/edit", s.editChange)
+	mux.HandleFunc("POST /ward/changes/{fingerprint}/again", s.checkAgain)
 	mux.HandleFunc("GET /ward/patients/{patient}", s.serveResident)
 }
 
@@ -123,9 +159,12 @@ func explainRefusal(err error) *need {
 }
 
 // asSentence ends a clause with a full stop. It capitalises the first word unless that is an id, such as gw-1.
-func asSentence(clause string) string {
-	if first, _, _ := strings.Cut(clause, " "); !strings.ContainsAny(first, "-/0123456789") {
+func asSentence(clause string) string { return strings.TrimSuffix(asHeading(clause), ".") + "." }
+
+// asHeading is [asSentence] without the full stop.
+func asHeading(clause string) string {
+	if first, _, _ := strings.Cut(clause, " "); !strings.ContainsAny(first, "-/0123456789") && !config.IsWatch(first) {
 		clause = report.Capitalise(clause)
 	}
-	return strings.TrimSuffix(clause, ".") + "."
+	return clause
 }

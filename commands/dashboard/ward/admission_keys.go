@@ -40,7 +40,7 @@ func withinTime(search func() []stick.Key) func() []stick.Key {
 		case found := <-searches.DoChan("", func() (any, error) { return search(), nil }):
 			return found.Val.([]stick.Key)
 		case <-time.After(searchTimeout):
-			return []stick.Key{{File: mediaDir, Err: errStalled}}
+			return []stick.Key{{File: mediaDirs[0], Err: errStalled}}
 		}
 	}
 }
@@ -64,7 +64,20 @@ func (s *Pages) findKeys() keyring {
 			ring.Problems = append(ring.Problems, s.explainKey(key))
 		}
 	}
+	if !ring.IsTrial && ring.hasSharedStick() {
+		ring.Problems = append(ring.Problems, need{"This stick has the keys of several officers.",
+			"Anybody at this screen can sign for each of them, and it may also have the root key. Ask the operator for a stick with only your own key."})
+	}
 	return ring
+}
+
+// hasSharedStick reports whether one stick has the keys of several officers.
+func (r keyring) hasSharedStick() bool {
+	sticks := map[string]bool{}
+	for _, key := range r.usable {
+		sticks[filepath.Dir(key.File)] = true
+	}
+	return len(sticks) < len(r.usable)
 }
 
 // trialKeys returns the officers' keys in the folder of a trial. The folder of a real ward may still have such keys

@@ -1,11 +1,15 @@
 package ward
 
 import (
+	"cmp"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"statnet/commands/dashboard/web"
+	"statnet/commands/roster"
+	"statnet/config"
 	"statnet/roles/node/health"
 	"statnet/roles/node/strap"
 	"statnet/roles/querier/report/names"
@@ -14,13 +18,20 @@ import (
 // residentPage leads the staff from a signature to a resident's first heartbeat. It prints as a slip for her doctor.
 type residentPage struct {
 	web.Frame
-	ID, Whom string
-	Place    string       // a move does not change it
-	Gateway  string       // "" unless she is present
-	Strap    strap.Number // that the policy lends her
-	Now      need         // what to do now
-	Icon     string
-	HasStick bool
+	ID, Whom     string
+	Place        string
+	IsRoomUnsure bool // she has moved, and her new room is not known
+	HasEntry     bool // this computer has stored her room or name
+	Date         string
+	Doctors      string
+	Readers      string       // who may see her, once heartbeats arrive
+	Gateway      string       // "" unless she is present
+	Strap        strap.Number // that the policy lends her
+	Now          need         // what to do now
+	Icon         string
+	HasStick     bool
+
+	IsDischarged bool
 }
 
 func (s *Pages) serveResident(w http.ResponseWriter, r *http.Request) {
@@ -29,24 +40,77 @@ func (s *Pages) serveResident(w http.ResponseWriter, r *http.Request) {
 		s.renderError(w, http.StatusNotFound, "This resident is not admitted", "Ward lists the present residents.")
 		return
 	}
-	known := s.residentNames()
-	p := residentOf(id, census, known.Of(id), time.Now())
+	files := names.Read(s.node.Config.DataDir)
+	who, isRoomUnsure := files.All().Of(id), r.URL.Query().Has("moved")
+	place, address := who.Place, addressOfResident(id)
+	if isRoomUnsure { // another resident may live in her old room
+		who.Place, address = "", address+"?moved"
+	}
+	p := residentOf(id, census, who, time.Now())
+	_, p.HasEntry = files.Entered[id]
+	p.Place, p.IsRoomUnsure = place, isRoomUnsure
+	p.addReaders(s.roster())
 	p.Frame, p.HasStick = s.frame("Ward"), s.findKeys().HasStick
-	p.Title, p.Every, p.Renew = id, stepRefresh, addressOfResident(id)
+	p.Title, p.Every, p.Renew = id, stepRefresh, address
 	if p.Icon == "ok" && !p.HasStick { // nothing is awaited any more
 		p.Every = wardRefresh
 	}
 	s.renderer.Render(w, "admission-resident", p)
 }
 
+// addReaders says who may see a present resident.
+func (p *residentPage) addReaders(c *config.Cluster) {
+	p.Doctors = strings.Join(doctorsOf(c, p.ID), " and ")
+	if p.Gateway == "" || p.Icon != "ok" {
+		return
+	}
+	notices := "No notice is sent about her findings."
+	if roster.IsWatched(c, p.ID) {
+		notices = "Notices are on."
+	}
+	p.Readers = cmp.Or(p.Doctors, "No doctor") + " may see her. " + notices
+}
+
+// editEntry changes what this computer has stored about a resident. An empty entry is deleted.
+func (s *Pages) editEntry(patient string, edit func(names.Person) names.Person) error {
+	unlock, err := names.LockEntered(s.node.Config.DataDir)
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	files := names.Read(s.node.Config.DataDir)
+	if files.EnteredErr != nil {
+		return files.EnteredErr
+	}
+	if files.Entered[patient] = edit(files.All().Of(patient)); files.Entered[patient] == (names.Person{}) {
+		delete(files.Entered, patient)
+	}
+	return names.WriteEntered(files.Dir, files.Entered)
+}
+
+// forgetRoom deletes the entry of a resident who has left.
+func (s *Pages) forgetRoom(w http.ResponseWriter, r *http.Request) {
+	id := r.PathValue("patient")
+	if _, isPresent := s.roster().GatewayOf(id); isPresent {
+		s.renderError(w, http.StatusConflict, "The room was not deleted", "This resident is admitted.")
+		return
+	}
+	if err := s.editEntry(id, func(names.Person) names.Person { return names.Person{} }); err != nil {
+		s.renderError(w, http.StatusInternalServerError, "The room was not deleted", asSentence(err.Error())+" Tell the operator.")
+		return
+	}
+	http.Redirect(w, r, "/ward", http.StatusSeeOther)
+}
+
 // residentOf builds the page of a resident who has, or has had, a stay.
 func residentOf(id string, census health.Census, who names.Person, now time.Time) residentPage {
-	p := residentPage{ID: id, Whom: nameResident(id, who), Place: who.Place, Icon: "look"}
+	p := residentPage{ID: id, Whom: nameResident(id, who), Icon: "look", Date: now.Format("2 January 2006")}
 	i := slices.IndexFunc(census.Judged, func(x health.Patient) bool { return x.ID == id })
 	switch {
 	case !census.IsComplete():
 		p.Now = need{"The ward’s records cannot be read just now", "Do not put a strap on yet. This page tries again by itself, and Ward shows what is down."}
 	case i < 0:
+		p.IsDischarged = true
 		p.Icon, p.Now = "ok", need{"The resident is discharged", "Make sure that the strap is off. A numbered strap can go to another resident once Ward lists it as free."}
 	default:
 		x := census.Judged[i]
@@ -66,7 +130,7 @@ func nextStep(x health.Patient, who names.Person, now time.Time) (icon string, s
 	case x.Obstacle == health.Unconfirmed:
 		return "now", need{"Wait for gateway " + x.Gateway, "The change is signed, but the gateway has not confirmed it. " + adviseOnWait(x)}
 	case x.Obstacle == health.NoBeatYet:
-		return "now", need{"Put " + name + " on the resident", "Gateway " + x.Gateway + " has confirmed the strap. Check its number once more. " +
+		return "now", need{strings.TrimSuffix("Put "+name+" on the resident in "+nameRoom(who.Place), " in "), "Gateway " + x.Gateway + " has confirmed the strap. Check its number once more. " +
 			"This page shows the first heartbeats within about two minutes; admit nobody else until then."}
 	case hasObstacle:
 		return "look", problem
@@ -79,6 +143,6 @@ func nextStep(x health.Patient, who names.Person, now time.Time) (icon string, s
 	case x.Strap == strap.None:
 		name = x.Patch.Patch
 	}
-	return "ok", need{"Heartbeats arrive", "They come from " + name + ", and are recorded for " + x.ID + ". If this resident is not wearing " + name +
+	return "ok", need{"Heartbeats arrive", "They come from " + name + ", and are recorded for " + whom + ". If this resident is not wearing " + name +
 		", another person is: take it off at once, and tell the operator."}
 }

@@ -8,12 +8,10 @@ import (
 	"strings"
 	"time"
 
-	"statnet/chain/fsm"
 	"statnet/commands/dashboard/web"
 	"statnet/commands/roster"
 	"statnet/config"
 	"statnet/crypto/pki"
-	"statnet/internal/cli"
 	"statnet/roles/querier/report/names"
 )
 
@@ -28,13 +26,14 @@ type changePage struct {
 	web.Frame
 	*roster.Change
 	keyring
-	Whom              string
-	Effects, Warnings []string
-	TakeOff           string   // what the resident must no longer wear; "" if she is new
-	SignedBy          string   // the officers who have signed
-	Missing           int      // signatures
-	Officers          []string // those who can sign now
-	Refusal           *need
+	Plain     summary
+	IsUnsure  bool     // no strap's number has shown that the row was the right one
+	Roommates string   // see [Pages.roommatesOf]
+	CanEdit   bool     // the form is known, and no officer has signed
+	SignedBy  string   // the officers who have signed
+	Missing   int      // signatures
+	Officers  []string // those who can sign now
+	Refusal   *need
 }
 
 // serveChange shows a change that was previewed here, or one that awaits more signatures.
@@ -48,34 +47,28 @@ func (s *Pages) serveChange(w http.ResponseWriter, r *http.Request) {
 		}
 		s.desk.keep(c)
 	}
-	var isDone, isOvertaken bool
-	s.ledger.View(func(state *fsm.State) { isDone, isOvertaken = c.IsInForce(state), c.IsOvertaken(state) })
-	switch {
-	case c.isInForce, isDone:
-		http.Redirect(w, r, addressOfResident(c.Patient), http.StatusSeeOther)
-	case isOvertaken:
-		s.renderer.Render(w, "admission-overtaken", changePage{Frame: s.frame("Ward"), Whom: s.nameOf(c.Patient)})
+	switch c = s.settle(c); {
+	case c.isInForce:
+		address := addressOfResident(c.Patient)
+		if c.Action == roster.Move && !c.hasRoom {
+			address += "?moved"
+		}
+		http.Redirect(w, r, address, http.StatusSeeOther) //nolint:gosec // the path begins with /ward/patients/, and the rest is an id of the policy
+	case s.isOvertaken(c):
+		s.renderer.Render(w, "admission-overtaken", s.overtakenPageOf(c))
 	default:
 		s.renderer.Render(w, "admission-change", s.changePageOf(c))
 	}
 }
 
 func (s *Pages) changePageOf(c shownChange) changePage {
-	p := changePage{Frame: s.frame("Ward"), Change: c.Change, keyring: s.findKeys(), Whom: s.nameOf(c.Patient), Refusal: c.refusal,
+	p := changePage{Frame: s.frame("Ward"), Change: c.Change, keyring: s.findKeys(), Refusal: c.refusal,
+		Plain:    summarise(c.Change, s.residentNames().Of(c.Patient), c.room()),
 		SignedBy: strings.Join(signersOf(c.Change), " and "), Missing: c.Needed - len(c.Signed)}
+	p.Roommates = strings.Join(s.roommatesOf(c), " and ")
+	p.IsUnsure = c.form.Has("lost") && strings.TrimSpace(c.form.Get("worn")) == ""
+	p.CanEdit = c.form != nil && len(c.Signed) == 0
 	p.Title, p.Every, p.Renew = "Check and sign", stepRefresh, addressOfChange(c.Change)
-	for _, line := range c.Lines {
-		if warning, ok := strings.CutPrefix(line, "! "); ok {
-			p.Warnings = append(p.Warnings, warning)
-		} else {
-			p.Effects = append(p.Effects, line)
-		}
-	}
-	if len(c.Returned) > 0 {
-		p.TakeOff = joinStraps(c.Returned)
-	} else if _, isPresent := s.roster().GatewayOf(c.Patient); isPresent {
-		p.TakeOff = "any old strap" // the policy does not know a patch that was assigned on the gateway
-	}
 	p.Officers = slices.Sorted(maps.Keys(p.usable))
 	if p.Missing > 0 { // otherwise the submission has failed, and any officer can repeat it
 		p.Officers = slices.DeleteFunc(p.Officers, func(id string) bool { return slices.Contains(signersOf(c.Change), id) })
@@ -107,12 +100,12 @@ func (s *Pages) signChange(w http.ResponseWriter, r *http.Request) {
 	if !c.isInForce {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), signTimeout) // a double click cancels the first request
 		defer cancel()
-		s.desk.keep(s.signAs(ctx, c.Change, r.PostFormValue("officer")))
+		s.desk.keep(s.settle(s.signAs(ctx, c, r.PostFormValue("officer"))))
 	}
 	http.Redirect(w, r, addressOfChange(c.Change), http.StatusSeeOther)
 }
 
-// withdrawChange drops a change that awaits more signatures. That needs no key, because it changes no policy.
+// withdrawChange cancels a change, also one that awaits more signatures. That needs no key, because it changes no policy.
 func (s *Pages) withdrawChange(w http.ResponseWriter, r *http.Request) {
 	s.desk.signing.Lock()
 	defer s.desk.signing.Unlock()
@@ -127,8 +120,9 @@ func (s *Pages) withdrawChange(w http.ResponseWriter, r *http.Request) {
 }
 
 // signAs signs with the key of one officer, and returns the change as it then stands.
-func (s *Pages) signAs(ctx context.Context, shown *roster.Change, officer string) shownChange {
-	c := shownChange{Change: shown}
+func (s *Pages) signAs(ctx context.Context, c shownChange, officer string) shownChange {
+	shown := c.Change
+	c.refusal = nil
 	key, ok := s.findKeys().usable[officer]
 	if !ok {
 		c.refusal = &need{"No valid key of " + officer + " was found.", "Nothing was signed. Insert that officer’s stick, and sign again."}
@@ -161,20 +155,14 @@ func (s *Pages) findWaiting(ctx context.Context, fingerprint string) (*roster.Ch
 	return nil, false
 }
 
-// describeWaiting returns the problem of a change that lacks signatures.
-func describeWaiting(c *roster.Change, known names.Persons) need {
-	return need{"A change for " + nameResident(c.Patient, known.Of(c.Patient)) + " awaits a signature.",
-		"It needs " + cli.Count(c.Needed, "officer") + ", and is signed by " + strings.Join(signersOf(c), " and ") + ". If another change takes effect first, this one is dropped."}
-}
-
 // addSigning adds the changes that await a signature to the page Ward, and warns of a stick that was left in the computer.
 func (s *Pages) addSigning(ctx context.Context, p *wardPage, known names.Persons) {
-	waiting, err := s.waitingChanges(ctx)
+	open, err := s.openChanges(ctx)
 	if err != nil {
 		p.Needs = append(p.Needs, need{"It is unknown whether a change awaits a signature.", explainRefusal(err).Title})
 	}
-	for _, c := range waiting {
-		p.addLinked(describeWaiting(c, known), link{"Check and sign", addressOfChange(c)})
+	for _, c := range open {
+		p.addLinked(s.describeOpen(c, known))
 	}
 	keys := s.findKeys()
 	if keys.IsStalled {

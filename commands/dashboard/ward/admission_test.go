@@ -62,7 +62,7 @@ func openStaffRoom(t *testing.T, signatures int) *staffRoom {
 			r.keys[id], c.Officers = key, append(c.Officers, config.Officer{ID: id, RecordKey: config.Hex(key.Public())})
 		}
 		must.OK(t, strap.Lend(c, 7, "p-0001"))
-	}})
+	}, Queriers: []string{"dr-a", "watch"}})
 	must.OK(t, w.Server.Close())
 	v, err := verifier.Open(wardtest.Open(t, w.Written, "v1"), w.API, w.Raft, verifier.WithHeartbeat(50*time.Millisecond))
 	must.OK(t, err)
@@ -151,7 +151,7 @@ func (r *staffRoom) sign(change, officer string) {
 
 // buttons returns the officers for whom the page of a change has a button.
 func (r *staffRoom) buttons(change string) (officers []string) {
-	for _, m := range regexp.MustCompile(`>Sign as ([^<]+)<`).FindAllStringSubmatch(r.page(change), -1) {
+	for _, m := range regexp.MustCompile(`>Sign and [a-z ]+, as ([^<]+)<`).FindAllStringSubmatch(r.page(change), -1) {
 		officers = append(officers, m[1])
 	}
 	return officers
@@ -252,18 +252,18 @@ func TestThePageSignsOnlyWhatItHasShown(t *testing.T) {
 	elsewhere := admissionOf("p-0005")
 	elsewhere.Set("gateway", "gw-2")
 	before, first, second := r.policies(), r.preview(admissionOf("p-0005")), r.preview(elsewhere)
-	must.Lacks(t, r.page(first), "off the resident")
+	must.Lacks(t, r.page(first), "take-off")
 	r.sign(first, "dpo-1")
 	must.Equal(t, r.policies(), before+1)
 	must.Equal(t, r.buttons(second), nil)
 	r.sign(second, "dpo-1")
-	mustHave(t, r.page(second), "Nothing was changed.", "The policy has changed since this preview.")
+	mustHave(t, r.page(second), "Another change was signed first")
 	must.Equal(t, r.policies(), before+1)
 	must.Equal(t, r.server.roster().PatientsAt("gw-1"), []string{"p-0001", "p-0002", "p-0005"})
 
 	for _, action := range []string{"strap", "move", "discharge"} {
 		change := r.preview(url.Values{"action": {action}, "patient": {"p-0001"}, "gateway": {"gw-2"}, "none": {"on"}})
-		mustHave(t, r.page(change), "Take strap 7 off the resident before signing.")
+		mustHave(t, r.page(change), "Take strap 7 off now.")
 	}
 	mustHave(t, r.page(r.preview(url.Values{"action": {"discharge"}, "patient": {"p-0002"}})), "Take any old strap off")
 }
@@ -271,7 +271,7 @@ func TestThePageSignsOnlyWhatItHasShown(t *testing.T) {
 func TestARefusedAdmissionKeepsWhatWasTyped(t *testing.T) {
 	r := openStaffRoom(t, 1)
 	for want, typed := range map[string]url.Values{
-		"It is lent to p-0001.":               {"strap": {"7"}, "none": nil},
+		"Strap 7 belongs to p-0001.":          {"strap": {"7"}, "none": nil},
 		"gw-1 has reported no strap":          {"strap": {"8"}, "none": nil},
 		"The strap’s number is missing.":      {"none": nil},
 		"A number is typed, and":              {"strap": {"8"}},
@@ -330,7 +330,7 @@ func TestAHalfSignedChangeCanBeWithdrawn(t *testing.T) {
 
 func TestWardSaysThatAVolumeHangs(t *testing.T) {
 	r := openStaffRoom(t, 1)
-	r.server.desk.findOnSticks = func() []stick.Key { return []stick.Key{{File: mediaDir, Err: errStalled}} }
+	r.server.desk.findOnSticks = func() []stick.Key { return []stick.Key{{File: mediaDirs[0], Err: errStalled}} }
 	mustHave(t, r.page("/ward"), "It is unknown whether a stick is in this computer.")
 }
 
@@ -386,11 +386,12 @@ func TestOnlyATrialSignsWithTheKeysInItsFolder(t *testing.T) {
 func TestShownChangesAreBounded(t *testing.T) {
 	var d desk
 	for i := range maxShown + 1 {
-		d.keep(shownChange{Change: &roster.Change{Fingerprint: strconv.Itoa(i)}})
+		d.keep(shownChange{Change: &roster.Change{Fingerprint: strconv.Itoa(i)}, isInForce: i > 0})
 	}
-	_, hasOldest := d.find("0")
-	_, hasNext := d.find("1")
-	must.Equal(t, []bool{hasOldest, hasNext}, []bool{false, true})
+	_, hasOpenAdmission := d.find("0")
+	_, hasOldestOther := d.find("1")
+	_, hasNext := d.find("2")
+	must.Equal(t, []bool{hasOpenAdmission, hasOldestOther, hasNext}, []bool{true, false, true})
 }
 
 func TestTheFormProposesTheUsualDoctors(t *testing.T) {
@@ -403,7 +404,7 @@ func TestTheFormProposesTheUsualDoctors(t *testing.T) {
 			{Querier: "watch", Patients: both}, {Querier: "watch", Patients: both[:1], Statistics: []string{config.ECG}},
 		}}
 	doctors, ecg := usualDoctors(c)
-	must.Equal(t, doctors, []string{"dr-a", "watch"})
+	must.Equal(t, doctors, []string{"dr-a"})
 	must.Equal(t, ecg, []string{"dr-a"})
 
 	c.Gateways[0].Patients = nil

@@ -17,5 +17,5 @@ func TestWardSaysThatAGatewayWithAClockConflictRecordsNothing(t *testing.T) {
 		Detail: map[string]string{"attached_to": "s1"}}}}
 	p := wardOf(wardsim.Judge(c, map[string][]string{"gw-1": {"p-0001"}}, nil, now), nil, now)
 	must.Equal(t, p.Needs, []need{{"Gateway gw-1: " + conflict.Health() + ".",
-		"These patients are not recorded: p-0001. It has power and network. For the operator: set the clock."}})
+		"These residents are not recorded: p-0001. It has power and network. For the operator: set the clock."}})
 }

@@ -6,6 +6,7 @@ import (
 	"embed"
 	"net/http"
 	"slices"
+	"text/template"
 
 	"statnet/chain"
 	"statnet/chain/fsm"
@@ -17,7 +18,7 @@ import (
 //go:embed *.html
 var files embed.FS
 
-var templates = web.Parse(files, nil)
+var templates = web.Parse(files, template.FuncMap{"numbers": joinNumbers, "sentence": asSentence, "capitalise": asHeading})
 
 //go:embed ward.css
 var wardStyle []byte

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"time"
+	"unicode"
 
 	"statnet/commands/dashboard/web"
 	"statnet/roles/node/health"
@@ -24,15 +25,17 @@ const (
 
 // patchView is a row of the page Ward.
 type patchView struct {
-	Title                      string // the resident's name, or else her pseudonym
-	Pseudonym                  string // "" unless Title is a name
-	Place                      string
+	Title                      string // the resident's name, or else her room, or else her pseudonym
+	Pseudonym                  string // "" if it is the Title
+	Place                      string // "" unless Title is a name
+	Doctors                    string
 	Resident                   string // her pseudonym, if the row is that of a present patient
 	Patch, Worn, Battery, Last string
 	Low, Silent, Synthetic     bool
 	Charge                     float64 // width of the bar
 
 	attention attention
+	who       names.Person
 }
 
 // Class returns the class of the row in ward.css.
@@ -47,9 +50,11 @@ func (v patchView) Icon() string {
 
 // describePatch returns the row of a patient's patch as it was reported, without a verdict.
 func describePatch(id string, s health.PatchState, who names.Person, now time.Time) patchView {
-	v := patchView{Title: id, Place: who.Place, Patch: s.Patch, Worn: s.State, Synthetic: s.MadeUp, Battery: "not reported", Last: "never"}
+	v := patchView{Title: id, Patch: s.Patch, Worn: s.State, Synthetic: s.MadeUp, Battery: "not reported", Last: "never", who: who}
 	if who.Name != "" {
-		v.Title, v.Pseudonym = who.Name, id
+		v.Title, v.Pseudonym, v.Place = who.Name, id, who.Place
+	} else if who.Place != "" {
+		v.Title, v.Pseudonym = nameRoom(who.Place), id
 	}
 	if !s.LastBeat.IsZero() {
 		v.Last = web.FormatDayTime(s.LastBeat, now)
@@ -88,9 +93,9 @@ func spareOf(x health.Patch, census health.Census, who names.Person, now time.Ti
 	switch {
 	case !census.IsCurrent: // she may have been admitted here since
 	case moved >= 0: // she may still wear this strap
-		v.Worn = "the patient is now at " + census.Judged[moved].Gateway
+		v.Worn = "the resident is now at " + census.Judged[moved].Gateway
 	case x.Waits():
-		return patchView{Title: "Free strap", Patch: x.Patch, Worn: x.Patient + " is not admitted"}
+		return patchView{Title: "Unused patch of " + x.Patient, Patch: x.Patch, Worn: "not admitted"}
 	default: // the gateway is away, or has not read her discharge
 		v.Title, v.Pseudonym, v.Place = x.Patient, "", ""
 	}
@@ -106,6 +111,8 @@ func describeState(x health.Patient) string {
 		return "No strap is assigned"
 	case kind == health.Running && x.Condition == health.Silent:
 		return "no heartbeat"
+	case x.IsRecorded() && (kind == health.Running || kind == health.Connected):
+		return "recording"
 	}
 	return x.Patch.State
 }
@@ -118,33 +125,33 @@ func needsOf(x health.Patient, who names.Person, now time.Time) (needs []need) {
 	case health.Silent:
 		needs = append(needs, describeSilence(x, whom, now))
 	case health.Omitted:
-		needs = append(needs, need{"The heartbeats of " + whom + " are missing from results.", "Patch status: " + x.Cause + ". Tell the operator."})
+		needs = append(needs, need{"The heartbeats of " + whom + " are missing from results.", "Strap: " + x.Cause + ". Tell the operator."})
 	default:
-		needs = append(needs, need{"It is unknown whether " + whom + " is recorded.", "Check the patient, and tell the operator: " + x.Cause + "."})
+		needs = append(needs, need{"It is unknown whether " + whom + " is recorded.", "Check the resident, and tell the operator: " + x.Cause + "."})
 	}
 	return needs
 }
 
 // describeLowBattery returns the problem of a patient whose patch has a low battery.
 func describeLowBattery(x health.Patient, who names.Person) need {
-	return need{fmt.Sprintf("The patch of %s has %d %% of its battery left.", nameResident(x.ID, who), *x.Patch.Battery), "Charge or change it today."}
+	return need{fmt.Sprintf("The strap of %s has %d %% of its battery left.", nameResident(x.ID, who), *x.Patch.Battery), "Charge or change it today."}
 }
 
 // describeSilence returns the problem of a patient whose gateway gets no heartbeat from her.
 func describeSilence(x health.Patient, whom string, now time.Time) need {
 	if x.Patch.Kind() == health.NoPatch {
-		return need{"No strap is assigned to " + whom + ".", "Nothing is recorded until the patient wears one. For the operator, on gateway " + x.Gateway +
+		return need{"No strap is assigned to " + whom + ".", "Nothing is recorded until the resident wears one. For the operator, on gateway " + x.Gateway +
 			": sudo statnet patch scan, then sudo statnet patch assign " + x.ID + " ADDRESS."}
 	}
 	title := "No heartbeat from " + whom + " yet."
 	if !x.Patch.LastBeat.IsZero() {
 		title = "No heartbeat from " + whom + " since " + web.FormatDayTime(x.Patch.LastBeat, now) + "."
 	}
-	advice := "Check the patient first, then that the patch is worn and near its gateway."
+	advice := "Check the resident first, then that the strap is worn and near its gateway."
 	if x.Patch.Waits() {
 		advice = "The gateway has not read this admission. If this lasts, for the operator, on gateway " + x.Gateway + ": sudo statnet doctor."
 	}
-	return need{title, "Patch status: " + cmp.Or(describeState(x), "unknown") + ". " + advice}
+	return need{title, "Strap: " + cmp.Or(describeState(x), "unknown") + ". " + advice}
 }
 
 // nameResident names a resident for the staff, and keeps the pseudonym that commands need.
@@ -155,15 +162,26 @@ func nameResident(id string, who names.Person) string {
 	case who.Name != "":
 		return who.Name + " (" + id + ")"
 	case who.Place != "":
-		return id + " (" + who.Place + ")"
+		return "the resident in " + nameRoom(who.Place) + " (" + id + ")"
 	}
 	return id
 }
 
-// LacksName reports whether a row of Ward offers "Add name". Its Title is then the pseudonym. For an operator, a room is enough.
-func (v patchView) LacksName(isDoctor bool) bool {
-	if v.attention == spare || v.Pseudonym != "" {
-		return false
+// nameRoom puts the word before a room that was typed as a number, such as 12 or 3b.
+func nameRoom(typed string) string {
+	if typed != "" && unicode.IsDigit(rune(typed[0])) {
+		return "Room " + typed
 	}
-	return isDoctor || v.Place == ""
+	return typed
+}
+
+// LacksName reports whether a row offers a doctor "Add name", or an operator "Add room".
+func (v patchView) LacksName(isDoctor bool) bool {
+	switch {
+	case v.attention == spare:
+		return false
+	case isDoctor:
+		return v.who.Name == ""
+	}
+	return v.who.Place == ""
 }

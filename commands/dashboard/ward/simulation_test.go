@@ -16,7 +16,7 @@ func TestWardNamesEveryPatientWhoIsNotRecorded(t *testing.T) {
 			for _, p := range w.Overdue(wardsim.PageDelay) {
 				want := p.ID
 				if p.IsHidden {
-					want = "The list of patients cannot be read."
+					want = "The list of residents cannot be read."
 				} else if icon := iconOf(page, p.ID, p.Gateway); icon != "look" {
 					t.Fatalf("at %s, the row of %+v has the icon %q", w.Now, p, icon)
 				}

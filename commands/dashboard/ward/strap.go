@@ -1,6 +1,7 @@
 package ward
 
 import (
+	"strconv"
 	"strings"
 	"time"
 
@@ -66,10 +67,8 @@ func describeNoStrap(x health.Patient, whom string) need {
 
 // addStock lists the straps that nobody is confirmed to wear.
 func (p *wardPage) addStock(census health.Census) {
-	for _, s := range census.Free {
-		if g := p.card(s.Gateway); g != nil {
-			g.Free = append(g.Free, s.Strap)
-		}
+	for i, g := range p.Gateways {
+		p.Gateways[i].Free = freeStrapsAt(census, g.ID)
 	}
 	for _, s := range census.Unavailable {
 		if g := p.card(s.Gateway); g != nil {
@@ -115,4 +114,19 @@ func joinStraps(all []strap.Number) string {
 		each = append(each, n.String())
 	}
 	return strings.Join(each, " and ")
+}
+
+// joinNumbers lists the numbers of straps, with a word before the last: "1, 2 or 3".
+func joinNumbers(all []strap.Number, beforeLast string) (text string) {
+	for i, n := range all {
+		switch {
+		case i == 0:
+		case i == len(all)-1:
+			text += beforeLast
+		default:
+			text += ", "
+		}
+		text += strconv.Itoa(int(n))
+	}
+	return text
 }

@@ -5,7 +5,10 @@ import (
 	"testing"
 	"time"
 
+	"statnet/commands/roster"
 	"statnet/config"
+	"statnet/internal/cli"
+	"statnet/roles/node"
 	"statnet/roles/node/health"
 	"statnet/roles/node/strap"
 	"statnet/roles/querier/report/names"
@@ -89,7 +92,7 @@ func TestWardNamesAResidentWithoutADoctor(t *testing.T) {
 		Policy: []config.Rule{{Querier: "dr-a", Cohorts: []string{"all"}}}}
 	untreated := func() (titles []string) {
 		var p wardPage
-		p.addMissingDoctors(c, nil)
+		p.addMissingReaders(c, nil)
 		for _, n := range p.Needs {
 			titles = append(titles, n.Title)
 		}
@@ -102,23 +105,46 @@ func TestWardNamesAResidentWithoutADoctor(t *testing.T) {
 	must.Equal(t, untreated(), []string{"No doctor may see p-2."})
 }
 
-func TestTheWatchIsNoDoctor(t *testing.T) {
-	c := &config.Cluster{Gateways: []config.Gateway{{ID: "gw-1", Patients: []string{"p-1", "p-2", "p-3"}}}, Queriers: []config.Querier{{ID: "dr-a"}, {ID: "dr-b"}, {ID: "watch"}},
-		Policy: []config.Rule{{Querier: "watch", Patients: []string{"p-1", "p-2", "p-3"}}, {Querier: "dr-a", Patients: []string{"p-1"}}}}
-	var p wardPage
-	p.addMissingDoctors(c, nil) // the first querier may be the home's doctor, and the second a specialist
-	must.Equal(t, p.Needs, nil)
-
-	c.Policy = append(c.Policy, config.Rule{Querier: "dr-b", Patients: []string{"p-2"}})
-	p.addMissingDoctors(c, nil)
-	must.Equal(t, p.Needs, []need{{"Only watch may see p-3.", "Most residents also have a doctor of their own. Ask the operator to name one."}})
-	must.Equal(t, ownDoctorCheck(c)([]string{"watch"}), true)
-	must.Equal(t, ownDoctorCheck(c)([]string{"watch", "dr-b"}), false)
+func TestWardNamesEachResidentWithoutADoctorOrTheWatch(t *testing.T) {
+	rule := func(querier, statistic string, patients ...string) config.Rule {
+		return config.Rule{Querier: querier, Statistics: []string{statistic}, Patients: patients, Budget: config.DefaultBudget}
+	}
+	c := &config.Cluster{Gateways: []config.Gateway{{ID: "gw-1", Patients: []string{"p-1", "p-2", "p-3"}}},
+		Queriers: []config.Querier{{ID: "dr-a"}, {ID: "watchman"}, {ID: "watch-east"}}}
+	for name, tt := range map[string]struct {
+		policy []config.Rule
+		want   []string
+	}{
+		"a second doctor for most": {[]config.Rule{rule("dr-a", "course", "p-1", "p-2", "p-3"), rule("watchman", "course", "p-1", "p-2"), rule("watch-east", "course", "p-1", "p-2", "p-3")}, nil},
+		"only the watch is left":   {[]config.Rule{rule("dr-a", "course", "p-1"), rule("watch-east", "course", "p-1", "p-2", "p-3")}, []string{"No doctor may see p-2; p-3."}},
+		"limits that keep the watch out": {[]config.Rule{rule("dr-a", "course", "p-1", "p-2", "p-3"), rule("watch-east", "course", "p-1", "p-2"),
+			{Querier: "dr-a", Patients: []string{"p-2"}, Budget: 100},
+			{Querier: "watch-east", Statistics: []string{"course"}, Patients: []string{"p-3"}, Budget: config.WatchBudget, Grain: 12 * config.DefaultGrain}},
+			[]string{"No notice is sent about p-2; p-3."}},
+		"the watch lacks two": {[]config.Rule{rule("watchman", "course", "p-1", "p-2", "p-3"), rule("watch-east", "course", "p-1"), rule("watch-east", "mean", "p-2")},
+			[]string{"No notice is sent about p-2; p-3."}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			var p wardPage
+			c.Policy = tt.policy
+			p.addMissingReaders(c, nil)
+			var titles []string
+			for _, n := range p.Needs {
+				titles = append(titles, n.Title)
+			}
+			must.Equal(t, titles, tt.want)
+		})
+	}
 }
 
-func TestAResidentsPageAsksWhetherHerRoomIsStillRight(t *testing.T) {
-	census := judgeLoans([]strap.Number{8}, 0).Patients
-	var page strings.Builder
-	must.OK(t, templates.ExecuteTemplate(&page, "admission-resident", residentOf("p-1", census, names.Person{Place: "Room 12"}, eightOClock)))
-	mustHave(t, page.String(), "still in <b>Room 12</b>", `href="/names/p-1?from=ward"`, "has sent no current report")
+func TestTheRefusalOfABusyStrapSaysWhatToDo(t *testing.T) {
+	s := &Pages{node: &node.Node{Config: &config.Node{DataDir: t.TempDir()}}}
+	census := health.Census{Free: []health.StockStrap{{Strap: 1, Gateway: "gw-1"}, {Strap: 2, Gateway: "gw-1"}, {Strap: 4, Gateway: "gw-2"}}}
+	for busy, want := range map[roster.BusyStrapError]need{
+		{Strap: 3, Gateway: "gw-2"}:    {"Strap 3 works only near gw-2.", "For a room near gw-1, take strap 1 or 2."},
+		{Strap: 2, JustReturned: true}: {"Strap 2 has just been returned.", "Press Continue again in a minute."},
+	} {
+		got := s.explainPreview(&cli.Error{Err: &busy}, "gw-1", census)
+		must.Equal(t, []string{got.Field, got.Title, got.Text}, []string{"strap", want.Title, want.Text})
+	}
 }

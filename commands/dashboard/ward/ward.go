@@ -73,9 +73,10 @@ func (s *Pages) serveWard(w http.ResponseWriter, r *http.Request) {
 	files := names.Read(s.node.Config.DataDir) // a row that cannot be read keeps its pseudonym
 	p := wardOf(verdict, files.All(), time.Now())
 	p.Names = explainMissingNames(files, verdict.Patients.Judged)
+	p.addDoctors(s.roster())
 	if s.desk != nil {
 		p.Admits = true
-		p.addMissingDoctors(s.roster(), files.All())
+		p.addMissingReaders(s.roster(), files.All())
 		s.addSigning(r.Context(), &p, files.All())
 	}
 	p.Frame = s.frame("Ward")
@@ -88,7 +89,7 @@ func (s *Pages) serveWard(w http.ResponseWriter, r *http.Request) {
 
 // wardOf builds the page Ward from the verdict on the ward.
 func wardOf(c *health.Cluster, known names.Persons, now time.Time) wardPage {
-	p := wardPage{Census: c.Patients.Summary(), Partial: !c.Patients.IsComplete(), Links: map[need]link{}}
+	p := wardPage{Census: c.Patients.SummaryOf("resident"), Partial: !c.Patients.IsComplete(), Links: map[need]link{}}
 	p.addServices(c)
 	patients := slices.SortedFunc(slices.Values(c.Patients.Judged), func(a, b health.Patient) int { return web.CompareNatural(a.ID, b.ID) })
 	for _, id := range c.GatewayIDs() {
@@ -137,7 +138,7 @@ func (p *wardPage) addServices(c *health.Cluster) {
 		p.Others = fmt.Sprintf("All %s and %s are healthy.", cli.Count(well[config.RoleServer], "server"), cli.Count(well[config.RoleVerifier], "verifier"))
 	}
 	if !c.Patients.IsCurrent {
-		p.Needs = append(p.Needs, need{"The list of patients cannot be read.", "This page may lack patients who were admitted lately. For the operator: statnet status."})
+		p.Needs = append(p.Needs, need{"The list of residents cannot be read.", "This page may lack residents who were admitted lately. For the operator: statnet status."})
 	}
 	if warning := c.DiskWarning(); warning != "" {
 		p.Needs = append(p.Needs, need{warning, "For the operator: " + health.DiskRemedy + "."})
@@ -163,25 +164,29 @@ func (p *wardPage) addGateway(n health.Node, unreported []health.Patient, known 
 	case n.OK():
 		g.State, advice = unreported[0].Cause, "If this lasts, check the clocks of the gateway and of this computer, and tell the operator."
 	case n.Importing():
-		advice = "Wait. Its patients may be missing from results until the import is complete."
+		advice = "Wait. Its residents may be missing from results until the import is complete."
 	case n.Running():
 		advice = "It has power and network. For the operator: " + n.Remedy + "."
 	default:
-		advice = "Check its power, then its network. Its patients are missing from results until it is back."
+		advice = "Check its power, then its network. Its residents are missing from results until it is back."
 	}
 	if len(unreported) > 0 {
 		var whom []string
 		for _, x := range unreported {
 			whom = append(whom, nameResident(x.ID, known.Of(x.ID)))
 		}
-		verdict := "It is unknown whether these patients are recorded: "
+		verdict := "It is unknown whether these residents are recorded: "
 		if n.HasClockConflict() {
-			verdict = "These patients are not recorded: "
+			verdict = "These residents are not recorded: "
 		}
 		advice = verdict + strings.Join(whom, "; ") + ". " + advice
 	}
+	title := "Gateway " + g.ID + ": " + g.State + "."
+	if n.IsOffline() {
+		title, g.State = "Gateway "+g.ID+" is offline.", "offline"
+	}
 	if !g.OK {
-		p.Needs = append(p.Needs, need{"Gateway " + g.ID + ": " + g.State + ".", advice})
+		p.Needs = append(p.Needs, need{title, advice})
 	}
 	p.Gateways = append(p.Gateways, g)
 }

@@ -29,11 +29,11 @@ func TestWard(t *testing.T) {
 	for _, n := range p.Needs {
 		needs = append(needs, n.Title)
 	}
-	want := "Server s2: unreachable.\nGateway gw-2: not attached to s1.\nNo heartbeat from p-2 since today 11:00.\nThe patch of p-10 has 9 % of its battery left."
+	want := "Server s2: unreachable.\nGateway gw-2 is offline.\nNo heartbeat from p-2 since today 11:00.\nThe strap of p-10 has 9 % of its battery left."
 	if got := strings.Join(needs, "\n"); got != want {
 		t.Errorf("needs\n%s\nwant\n%s", got, want)
 	}
-	if text := p.Needs[2].Text; !strings.Contains(text, "Check the patient first") {
+	if text := p.Needs[2].Text; !strings.Contains(text, "Check the resident first") {
 		t.Errorf("the advice for a silent patch is %q", text)
 	}
 	if g := p.Gateways; len(g) != 2 || g[0].State != "connected; heartbeats committed up to today 11:00" || g[1].Patches[0].Worn != "unknown since today 02:00" || p.Others != "" {
@@ -49,9 +49,9 @@ func TestWardNamesResidentsAndCallsNoSilentStrapRunning(t *testing.T) {
 	p := wardOf(wardsim.Judge(&health.Cluster{Nodes: []health.Node{{Path: "gateway/gw-1", Role: "gateway", Health: "ok"}}},
 		map[string][]string{"gw-1": {"p-1", "p-2"}}, []health.Patch{strap("p-1", time.Hour), strap("p-2", time.Minute)}, now), names.Persons{"p-1": {Name: "Huber, Maria", Place: "room 12"}}, now)
 	must.Equal(t, p.Needs, []need{{"No heartbeat from Huber, Maria (p-1, room 12) since today 11:00.",
-		"Patch status: no heartbeat. Check the patient first, then that the patch is worn and near its gateway."}})
+		"Strap: no heartbeat. Check the resident first, then that the strap is worn and near its gateway."}})
 	silent, well := p.Gateways[0].Patches[0], p.Gateways[0].Patches[1]
-	must.Equal(t, []string{silent.Title, silent.Pseudonym, silent.Place, silent.Worn, well.Title, well.Worn}, []string{"Huber, Maria", "p-1", "room 12", "no heartbeat", "p-2", "running"})
+	must.Equal(t, []string{silent.Title, silent.Pseudonym, silent.Place, silent.Worn, well.Title, well.Worn}, []string{"Huber, Maria", "p-1", "room 12", "no heartbeat", "p-2", "recording"})
 }
 
 // A gateway that cannot commit a patient still stores her heartbeats, so her patch is not silent.
@@ -63,7 +63,7 @@ func TestWardFlagsAPatientWhoIsInNoAnswer(t *testing.T) {
 
 	page := wardOf(cluster, nil, now)
 
-	must.Equal(t, page.Needs, []need{{"The heartbeats of p-0001 are missing from results.", "Patch status: in no answer: a row is damaged. Tell the operator."}})
+	must.Equal(t, page.Needs, []need{{"The heartbeats of p-0001 are missing from results.", "Strap: in no answer: a row is damaged. Tell the operator."}})
 	must.Equal(t, page.Gateways[0].Patches[0].Icon(), "look")
 }
 
@@ -108,12 +108,12 @@ func TestWardPutsProblemsFirst(t *testing.T) {
 			rows = append(rows, v.Title+" "+v.Class())
 		}
 	}
-	must.Equal(t, rows, []string{"p-4 problem", "p-5 problem", "p-3 problem", "p-2 well", "p-10 well", "Free strap spare", "p-1 well"})
+	must.Equal(t, rows, []string{"p-4 problem", "p-5 problem", "p-3 problem", "p-2 well", "p-10 well", "Unused patch of p-0 spare", "p-1 well"})
 	must.Equal(t, page.Gateways[0].Patches[0].Worn, "No strap is assigned")
 	must.Equal(t, page.Needs, []need{
-		{"No strap is assigned to p-4.", "Nothing is recorded until the patient wears one. For the operator, on gateway gw-2: sudo statnet patch scan, then sudo statnet patch assign p-4 ADDRESS."},
-		{"No heartbeat from p-5 yet.", "Patch status: " + waitingState + ". The gateway has not read this admission. If this lasts, for the operator, on gateway gw-2: sudo statnet doctor."},
-		{"The patch of p-3 has 9 % of its battery left.", "Charge or change it today."}})
+		{"No strap is assigned to p-4.", "Nothing is recorded until the resident wears one. For the operator, on gateway gw-2: sudo statnet patch scan, then sudo statnet patch assign p-4 ADDRESS."},
+		{"No heartbeat from p-5 yet.", "Strap: " + waitingState + ". The gateway has not read this admission. If this lasts, for the operator, on gateway gw-2: sudo statnet doctor."},
+		{"The strap of p-3 has 9 % of its battery left.", "Charge or change it today."}})
 }
 
 func TestWardCallsAStrapFreeOnlyIfItsPatientHasLeft(t *testing.T) {
@@ -124,8 +124,8 @@ func TestWardCallsAStrapFreeOnlyIfItsPatientHasLeft(t *testing.T) {
 		isCurrent      bool
 		want           []string
 	}{
-		"discharged":                 {nil, waitingState, true, []string{"Free strap", "", "p-1 is not admitted"}},
-		"moved":                      {[]string{"p-1"}, waitingState, true, []string{"Huber", "room 12", "the patient is now at gw-2"}},
+		"discharged":                 {nil, waitingState, true, []string{"Unused patch of p-1", "", "not admitted"}},
+		"moved":                      {[]string{"p-1"}, waitingState, true, []string{"Huber", "room 12", "the resident is now at gw-2"}},
 		"the gateway still records":  {nil, "connected", true, []string{"p-1", "", "connected"}},
 		"the ledger's copy is stale": {nil, waitingState, false, []string{"Huber", "room 12", waitingState}},
 	} {
@@ -167,8 +167,15 @@ func TestWardSaysWhyItLacksNames(t *testing.T) {
 }
 
 func TestARoomIsEnoughForAnOperator(t *testing.T) {
-	row := patchView{Title: "p-0003", Place: "Room 12", attention: recorded}
+	row := patchView{who: names.Person{Place: "Room 12"}, attention: recorded}
 	must.Equal(t, row.LacksName(false), false)
 	must.Equal(t, row.LacksName(true), true)
-	must.Equal(t, patchView{Title: "Free strap"}.LacksName(true), false)
+	must.Equal(t, patchView{attention: spare}.LacksName(true), false)
+}
+
+func TestABatteryWarnsFromThirtyPercent(t *testing.T) {
+	for charge, want := range map[int]int{30: 1, 31: 0} {
+		report := map[string][]health.PatchState{"gw-1": {{Patient: "p-1", State: "connected", LastBeat: eightOClock, Battery: &charge}}}
+		must.Equal(t, len(wardOf(reportedWard(eightOClock, map[string][]string{"gw-1": {"p-1"}}, report), nil, eightOClock).Needs), want)
+	}
 }

@@ -83,29 +83,32 @@ func (c Census) NotRecorded() []Patient {
 }
 
 // Summary says how many patients are recorded, and how many this node cannot judge.
-func (c Census) Summary() string {
-	const hidden = "Only an operator, and a querier whose rules name a patient, can read the reports about that patient."
+func (c Census) Summary() string { return c.SummaryOf("patient") }
+
+// SummaryOf is [Census.Summary] with another word for a patient.
+func (c Census) SummaryOf(patient string) string {
+	hidden := "Only an operator, and a querier whose rules name a " + patient + ", can read the reports about that " + patient + "."
 	switch {
 	case c.Judged == nil:
-		return "No patient was judged."
+		return "No " + patient + " was judged."
 	case c.isUnread:
-		return "It is UNKNOWN whether patients are recorded, because the ledger could not be read in time."
+		return "It is UNKNOWN whether " + patient + "s are recorded, because the ledger could not be read in time."
 	case !c.isReader:
-		return "This node cannot judge whether patients are recorded. " + hidden
+		return "This node cannot judge whether " + patient + "s are recorded. " + hidden
 	case c.NotJudged > 0:
-		return fmt.Sprintf("%s This node cannot judge %s. %s", c.countRecorded(), cli.Count(c.NotJudged, "other patient"), hidden)
+		return fmt.Sprintf("%s This node cannot judge %s. %s", c.countRecorded(patient), cli.Count(c.NotJudged, "other "+patient), hidden)
 	case len(c.Judged) == 0 && c.IsCurrent:
-		return "No patient is admitted."
+		return "No " + patient + " is admitted."
 	}
-	return c.countRecorded()
+	return c.countRecorded(patient)
 }
 
-func (c Census) countRecorded() string {
+func (c Census) countRecorded(patient string) string {
 	recorded, verb := len(c.Judged)-len(c.NotRecorded()), "are"
-	if recorded == 1 {
+	if recorded == 1 || len(c.Judged) == 1 {
 		verb = "is"
 	}
-	return fmt.Sprintf("%d of %s %s recorded.", recorded, cli.Count(len(c.Judged), "patient"), verb)
+	return fmt.Sprintf("%d of %s %s recorded.", recorded, cli.Count(len(c.Judged), patient), verb)
 }
 
 // notes returns the last lines of `statnet status`.

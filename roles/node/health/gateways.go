@@ -93,8 +93,13 @@ func (n Node) Backlog() string {
 	return ""
 }
 
+const notAttached = "not attached to "
+
+// IsOffline reports whether a gateway's server answers, and has no connection from it.
+func (n Node) IsOffline() bool { return strings.HasPrefix(n.Health, notAttached) }
+
 func (s *gatewayReports) gatewayStatus(g config.Gateway, suspended string) Node {
-	n := Node{Path: config.RoleGateway + "/" + g.ID, Role: config.RoleGateway, Health: "not attached to " + g.Server, Committed: s.details[committed+g.ID]}
+	n := Node{Path: config.RoleGateway + "/" + g.ID, Role: config.RoleGateway, Health: notAttached + g.Server, Committed: s.details[committed+g.ID]}
 	if server, ok := s.attached[g.ID]; ok {
 		n.Health, n.Detail, n.Protocol = healthy, map[string]string{attachedTo: server}, cmp.Or(parseNumber(s.details[wire.ProtocolKnown+" "+g.ID]), 1)
 		if made := s.details[wire.SyntheticPrefix+g.ID]; made != "" {

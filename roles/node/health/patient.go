@@ -60,7 +60,7 @@ func (p Patient) IsRecorded() bool { return p.Condition == Recorded }
 
 // HasLowBattery reports whether a current report shows that her patch needs attention the same day.
 func (p Patient) HasLowBattery() bool {
-	return p.Condition != Unreported && p.Patch.Battery != nil && *p.Patch.Battery < LowBattery
+	return p.Condition != Unreported && p.Patch.Battery != nil && *p.Patch.Battery <= LowBattery
 }
 
 // String names a patient who is not recorded, with the cause.

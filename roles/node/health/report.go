@@ -43,8 +43,9 @@ type PatchState struct {
 	Withheld string `json:"strap_withheld,omitempty"`
 }
 
-// LowBattery is the charge in percent below which a battery needs attention the same day.
-const LowBattery = 15
+// LowBattery is the charge in percent from which on a battery needs attention. An H10 seems to report its charge
+// in steps of ten, and may stop its ECG at 10 %.
+const LowBattery = 30
 
 // reader is a recipient of patch reports.
 type reader struct {

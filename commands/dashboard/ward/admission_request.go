@@ -1,0 +1,181 @@
+package ward
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"statnet/commands/dashboard/web"
+	"statnet/commands/roster"
+	"statnet/config"
+	"statnet/roles/node/health"
+	"statnet/roles/node/strap"
+	"statnet/roles/querier/report"
+)
+
+// maxRoom bounds a room's name, in characters.
+const maxRoom = 200
+
+// previewChange leads to the change that a form asks for.
+func (s *Pages) previewChange(w http.ResponseWriter, r *http.Request) {
+	if _, ok := formActions[r.PostFormValue("action")]; !ok {
+		s.renderError(w, http.StatusUnprocessableEntity, "There is no such change", "Open Ward, and start again.")
+		return
+	}
+	s.preview(w, r, r.PostForm)
+}
+
+// preview leads to the change that was typed, or shows the form again with the reason for a refusal.
+func (s *Pages) preview(w http.ResponseWriter, r *http.Request, typed url.Values) {
+	q, wrong := s.readForm(r.Context(), typed)
+	var change *roster.Change
+	var err error
+	if wrong == nil {
+		change, err = s.desk.policy.Preview(r.Context(), q)
+	}
+	if wrong == nil && err == nil {
+		s.desk.forget(typed.Get("replaces"))
+		typed.Del("replaces")
+		s.desk.keep(shownChange{Change: change, form: typed})
+		http.Redirect(w, r, addressOfChange(change), http.StatusSeeOther) //nolint:gosec // the path begins with /ward/changes/, and the rest is a digest
+		return
+	}
+	census := s.examine(r.Context()).Patients
+	p := s.formOf(typed, census)
+	if p.Wrong = wrong; wrong == nil {
+		p.Wrong = s.explainPreview(err, cmp.Or(q.Gateway, p.Gateway), census)
+	}
+	p.Title = "Error: " + p.Title
+	s.renderer.RenderStatus(w, http.StatusUnprocessableEntity, "admission-form", p)
+}
+
+// explainPreview words the refusal of a change for a resident at a gateway.
+func (s *Pages) explainPreview(err error, gateway string, census health.Census) *mistake {
+	busy, ok := errors.AsType[*roster.BusyStrapError](err)
+	if !ok {
+		return &mistake{need: *explainRefusal(err)}
+	}
+	name := report.Capitalise(busy.Strap.String())
+	switch free := freeStrapsAt(census, gateway); {
+	case busy.Wearer != "":
+		return wrongAt("strap", name+" belongs to "+nameResident(busy.Wearer, s.residentNames().Of(busy.Wearer))+".",
+			"Check the number. If two residents have exchanged straps, give each her own back, and tell their doctors since when.")
+	case busy.JustReturned:
+		return wrongAt("strap", name+" has just been returned.", "Press Continue again in a minute.")
+	case len(free) == 0:
+		return wrongAt("strap", name+" works only near "+busy.Gateway+".", gateway+" has no free strap. Ask the operator for one.")
+	default:
+		return wrongAt("strap", name+" works only near "+busy.Gateway+".", "For a room near "+gateway+", take strap "+joinNumbers(free, " or ")+".")
+	}
+}
+
+func wrongAt(field, title, text string) *mistake { return &mistake{need{title, text}, field} }
+
+// readForm returns the request of a form, or the first mistake in the order of its fields. The fields room and
+// worn are checked only if they are sent, because requests of 0.7 lack them.
+func (s *Pages) readForm(ctx context.Context, typed url.Values) (q roster.Request, wrong *mistake) {
+	q.Action = formActions[typed.Get("action")]
+	if q.Action == roster.Admit {
+		if wrong := s.settlePseudonym(ctx, typed); wrong != nil {
+			return q, wrong
+		}
+	}
+	q.Patient = strings.TrimSpace(typed.Get("patient"))
+	if wrong := checkPseudonym(q); wrong != nil {
+		return q, wrong
+	}
+	if q.Action != roster.Admit {
+		if wrong := checkWorn(typed, strap.LentTo(s.roster(), q.Patient)); wrong != nil || q.Action == roster.Discharge {
+			return q, wrong
+		}
+	}
+	if q.Action != roster.ChangeStrap {
+		if wrong := checkRoom(typed); wrong != nil {
+			return q, wrong
+		}
+		if q.Gateway = typed.Get("gateway"); q.Gateway == "" {
+			return q, wrongAt("gateway", "No gateway is chosen.", "Choose the gateway near the resident’s room.")
+		}
+	}
+	if q.Strap, wrong = typedStrap(typed); wrong != nil || q.Action != roster.Admit {
+		return q, wrong
+	}
+	q.Doctors, q.ECG = typed["doctor"], typed["ecg"]
+	return q, checkDoctors(q, doctorsIn(s.roster()))
+}
+
+func checkPseudonym(q roster.Request) *mistake {
+	if !config.ValidID(q.Patient) {
+		return wrongAt("", "“"+q.Patient+"” cannot be a pseudonym.", "Open Ward, and start again.")
+	}
+	if _, isLabel := strap.FromLabel(q.Patient); isLabel && q.Action == roster.Admit {
+		return wrongAt("", "“"+q.Patient+"” is the label of a strap, and cannot be a pseudonym.", "Open Ward, and start again.")
+	}
+	return nil
+}
+
+// checkWorn guards against a click in the wrong row. Its refusals never give the right number.
+func checkWorn(typed url.Values, lent []strap.Number) *mistake {
+	const wrongRow = "You may have pressed the button in another resident’s row. Check the number on her strap and her row on Ward."
+	text := strings.TrimSpace(typed.Get("worn"))
+	n, err := strap.Parse(text)
+	switch {
+	case !typed.Has("worn"), text == "" && typed.Has("lost"):
+		return nil
+	case text == "":
+		return wrongAt("worn", "The number of her strap is missing.", "Read it from the strap that she wears, or tick “The strap is lost, or she has none”.")
+	case err != nil:
+		return wrongAt("worn", "“"+text+"” is not the number of a strap.", "Read it from the strap that she wears.")
+	case len(lent) == 0:
+		return wrongAt("worn", "This resident has no numbered strap.", wrongRow)
+	case !slices.Contains(lent, n):
+		return wrongAt("worn", report.Capitalise(n.String())+" is not this resident’s strap.", wrongRow)
+	}
+	return nil
+}
+
+func checkRoom(typed url.Values) *mistake {
+	switch room := web.CleanLine(typed.Get("room")); {
+	case typed.Has("room") && room == "":
+		return wrongAt("room", "The room is missing.", "Type it as the staff know it, such as Room 12.")
+	case utf8.RuneCountInString(room) > maxRoom:
+		return wrongAt("room", "The room’s name is too long.", fmt.Sprintf("Shorten it to %d characters.", maxRoom))
+	}
+	return nil
+}
+
+// typedStrap reads the new strap's number. A field that was forgotten does not mean that the resident gets no strap.
+func typedStrap(typed url.Values) (strap.Number, *mistake) {
+	text, wantsNone := strings.TrimSpace(typed.Get("strap")), typed.Has("none")
+	switch {
+	case wantsNone && text == "":
+		return strap.None, nil
+	case wantsNone:
+		return strap.None, wrongAt("strap", "A number is typed, and “No strap for now” is ticked.", "Remove one of them.")
+	case text == "":
+		return strap.None, wrongAt("strap", "The strap’s number is missing.", "Type the number on the strap in your hand, or tick “No strap for now”.")
+	}
+	n, err := strap.Parse(text)
+	if err != nil {
+		return strap.None, wrongAt("strap", "“"+text+"” is not the number of a strap.", "Type the number on the strap in your hand, such as 7.")
+	}
+	return n, nil
+}
+
+func checkDoctors(q roster.Request, available []string) *mistake {
+	if len(q.Doctors) == 0 && len(available) > 0 {
+		return wrongAt("doctor", "No doctor is ticked.", "Tick at least one, or nobody will see this resident’s findings.")
+	}
+	for _, id := range q.ECG {
+		if !slices.Contains(q.Doctors, id) {
+			return wrongAt("doctor", "The ECG is ticked for "+id+", who is not ticked as a doctor.", "Tick both boxes, or neither.")
+		}
+	}
+	return nil
+}

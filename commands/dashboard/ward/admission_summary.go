@@ -1,0 +1,99 @@
+package ward
+
+import (
+	"cmp"
+	"strings"
+	"time"
+
+	"statnet/commands/roster"
+	"statnet/config"
+	"statnet/roles/node/strap"
+	"statnet/roles/querier/report/names"
+)
+
+// summary is a change in the staff's words. Only its rooms do not come from the policy that is signed.
+type summary struct {
+	Heading string
+	Verb    string // of the button
+	TakeOff string // what the resident must no longer wear; "" if she is new
+	Grave   string // what cannot be undone, or leaves her unrecorded
+	Facts   []string
+}
+
+// summarise words a change. who is the resident as this computer knows her, and room is the form's.
+func summarise(c *roster.Change, who names.Person, room string) summary {
+	whom := nameResident(c.Patient, who)
+	out := summary{TakeOff: cmp.Or(joinStraps(c.Returned), "any old strap")} // the policy does not know a patch of her own
+	switch c.Action {
+	case roster.Admit:
+		out = summariseAdmission(c, room)
+	case roster.ChangeStrap:
+		out.Heading, out.Verb = "Change the strap of "+whom+"?", "change the strap"
+		if c.Lent != strap.None {
+			out.Facts = []string{"Nothing is recorded until the page tells you to put on " + c.Lent.String() + "."}
+		}
+	case roster.Move:
+		out.Heading, out.Verb = "Move "+whom+" to "+cmp.Or(nameRoom(room), "gateway "+c.Gateway)+"?", "move"
+		gets := "She moves to gateway " + c.Gateway + "."
+		if c.Lent != strap.None {
+			gets = "She gets " + c.Lent.String() + ", at gateway " + c.Gateway + "."
+		}
+		out.Facts = []string{gets, "Her doctors stay the same.", "Up to five minutes after the move are missing from results and notices."}
+	case roster.Discharge:
+		out.Heading, out.Verb = "Discharge "+whom+"?", "discharge"
+		out.Grave, out.Facts = "Her heart is then no longer recorded, and this page cannot undo that.", append(describeFormerReaders(c.Readers), "Nothing is erased.")
+		return out
+	}
+	if c.Lent == strap.None {
+		out.Grave = "She gets no strap, so nothing is recorded unless the operator has assigned her a patch of her own."
+	}
+	return out
+}
+
+func summariseAdmission(c *roster.Change, room string) summary {
+	out := summary{Heading: "Admit " + nameNewcomer(c, room) + "?", Verb: "admit"}
+	var doctors []string
+	notices := "off; the operator can set them up"
+	if c.IsWatched {
+		notices = "on"
+	}
+	for _, r := range c.Readers {
+		if r.ECG { // of a watch too, which needs none
+			doctors = append(doctors, r.ID+", with ECG")
+		} else if !config.IsWatch(r.ID) {
+			doctors = append(doctors, r.ID+", without ECG")
+		}
+	}
+	number := "none"
+	if c.Lent != strap.None {
+		number = joinNumbers([]strap.Number{c.Lent}, "")
+	}
+	out.Facts = []string{"Strap: " + number + ", at gateway " + c.Gateway + ".", "Doctors: " + cmp.Or(strings.Join(doctors, "; "), "none") + ".",
+		"Notices about dangerous findings: " + notices + "."}
+	if len(c.Cohorts) > 0 {
+		out.Facts = append(out.Facts, "She counts in the statistics of the group "+strings.Join(c.Cohorts, " and ")+".")
+	}
+	if c.Lent != strap.None {
+		out.Facts = append(out.Facts, "Do not put the strap on yet.")
+	}
+	return out
+}
+
+// nameNewcomer names a resident who is not admitted yet. Her pseudonym may still go to another one.
+func nameNewcomer(c *roster.Change, room string) string {
+	if room == "" {
+		return c.Patient
+	}
+	return "the resident in " + nameRoom(room)
+}
+
+func describeFormerReaders(readers []roster.Reader) (sentences []string) {
+	for _, r := range readers {
+		who := r.ID
+		if config.IsWatch(r.ID) {
+			who = "The program that sends the notices (" + r.ID + ")"
+		}
+		sentences = append(sentences, who+" can read her recordings until "+r.Until.Add(-time.Second).UTC().Format("2 January 2006")+".")
+	}
+	return sentences
+}

@@ -1,0 +1,130 @@
+package roster
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"statnet/chain/fsm"
+	"statnet/config"
+	"statnet/roles/node/strap"
+	"statnet/stat"
+)
+
+const warningMark = "! "
+
+// Summary says what a [Change] does to its patient. It is derived from the policy that is signed, and not from the
+// request. Notes and Warnings have everything else that the change does.
+type Summary struct {
+	Action    Action
+	Gateway   string       // hers afterwards; "" after a discharge
+	Lent      strap.Number // that she gets, or strap.None
+	Readers   []Reader     // the queriers who may name her afterwards
+	IsWatched bool         // see [IsWatched]
+	Cohorts   []string     // hers afterwards
+	Notes     []string     // effects that need no action
+	Warnings  []string
+}
+
+// Reader is a querier's right to one patient.
+type Reader struct {
+	ID    string
+	ECG   bool
+	Until time.Time // the end of a right that outlasts a discharge; otherwise zero
+}
+
+// summarise returns the summary of a change that leads to the policy of next.
+func summarise(s *fsm.State, next *config.Cluster, c *Change) Summary {
+	now, patient := s.Cluster(), c.Patient
+	out := Summary{Gateway: gatewaysByPatient(next)[patient], Readers: readersOf(next, patient), Cohorts: cohortsOf(next, patient)}
+	out.IsWatched = IsWatched(next, patient)
+	if worn := strap.LentTo(next, patient); len(worn) > 0 {
+		out.Lent = worn[0]
+	}
+	covered := []string{noStrapWarning(patient)}
+	switch from := gatewaysByPatient(now)[patient]; {
+	case from == out.Gateway:
+		out.Action = ChangeStrap
+	case from == "":
+		out.Action, out.Notes = Admit, newRights(now, next, patient)
+	case out.Gateway == "":
+		out.Action = Discharge
+		covered = append(covered, out.addFormerReaders(s, next)...)
+	default:
+		out.Action = Move
+	}
+	if s.Has(fsm.Stays) { // otherwise results lose her past
+		covered = append(covered, without(departureWarnings(s, next), []string{assignPatchesWarning(out.Gateway)})...)
+	}
+	out.Notes = append(out.Notes, clusterChanges(withoutPatient(now, patient), withoutPatient(next, patient))...)
+	out.addWarnings(without(c.Lines, covered), slices.Concat(minCohortWarnings(next), removedCohortWarnings(now, next)))
+
+	keepsRights := slices.Equal(readersOf(now, patient), out.Readers) && sameSet(cohortsOf(now, patient), out.Cohorts)
+	mustKeepRights := out.Action == Move || out.Action == ChangeStrap
+	if mustKeepRights && !keepsRights || c.body.policy.To != s.Policy().To { // no form asks for either
+		out.Warnings = append(out.Warnings, "this change does more than its heading says; read the exact change before you sign")
+	}
+	return out
+}
+
+// addWarnings takes the warnings among the lines of a preview. Those about cohorts are usual in a small ward.
+func (out *Summary) addWarnings(lines, aboutCohorts []string) {
+	for _, line := range lines {
+		switch text, isWarning := strings.CutPrefix(line, warningMark); {
+		case slices.Contains(aboutCohorts, line):
+			out.Notes = append(out.Notes, text)
+		case isWarning:
+			out.Warnings = append(out.Warnings, text)
+		}
+	}
+}
+
+func readersOf(c *config.Cluster, patient string) (out []Reader) {
+	for _, id := range slices.Sorted(slices.Values(doctorsOf(c, patient))) {
+		out = append(out, Reader{ID: id, ECG: slices.Contains(patientsWithECG(c.Rules(id)), patient)})
+	}
+	return out
+}
+
+// addFormerReaders adds the rights that a discharge leaves, and returns the warnings that say the same.
+func (out *Summary) addFormerReaders(s *fsm.State, next *config.Cluster) (warnings []string) {
+	for _, id := range memberIDs(next, config.RoleQuerier) {
+		_, gained := splitFormer(formerRights(next.Rules(id), ledgerTime(s)), formerRights(s.Cluster().Rules(id), ledgerTime(s)))
+		for _, f := range gained {
+			out.Readers, warnings = append(out.Readers, Reader{ID: id, Until: f.Until}), append(warnings, formerRightWarning(s, id, f))
+		}
+	}
+	return warnings
+}
+
+// newRights describes each rule that an admission begins for a querier who had no such rule.
+func newRights(now, next *config.Cluster, patient string) (out []string) {
+	for _, id := range doctorsOf(next, patient) {
+		rules := slices.DeleteFunc(clinicalRules(next, id), func(r *config.Rule) bool { return !slices.Contains(r.Patients, patient) })
+		for _, r := range rules {
+			isKnown := slices.ContainsFunc(clinicalRules(now, id), func(o *config.Rule) bool { return sameSet(o.Statistics, r.Statistics) })
+			isECGRight := sameSet(r.Statistics, []string{config.ECG, string(stat.Course)}) && len(r.Cohorts) == 0 // see Reader.ECG
+			if isKnown || isECGRight {
+				continue
+			}
+			subject := "this resident"
+			if len(r.Cohorts) > 0 {
+				subject += " and the cohort " + joinNames(r.Cohorts)
+			}
+			out = append(out, fmt.Sprintf("%s gets a new rule for %s, with these statistics: %s", id, subject, strings.Join(r.Statistics, ", ")))
+		}
+	}
+	return out
+}
+
+// withoutPatient returns a copy of a cluster whose policy does not mention a patient.
+func withoutPatient(of *config.Cluster, patient string) *config.Cluster {
+	c := *of
+	c.Gateways, c.Cohorts, c.Policy = slices.Clone(c.Gateways), slices.Clone(c.Cohorts), slices.Clone(c.Policy)
+	for i, r := range c.Policy {
+		c.Policy[i].Former = slices.DeleteFunc(slices.Clone(r.Former), func(f config.FormerPatient) bool { return f.Patient == patient })
+	}
+	removePatient(&c, patient)
+	return &c
+}

@@ -1,0 +1,75 @@
+package roster
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"statnet/chain/fsm"
+	"statnet/config"
+	"statnet/stat"
+)
+
+// watchesOf returns the watches in the roster.
+func watchesOf(c *config.Cluster) []string {
+	return slices.DeleteFunc(memberIDs(c, config.RoleQuerier), func(id string) bool { return !config.IsWatch(id) })
+}
+
+// IsWatched reports whether the policy lets a watch query a patient's trend in every round.
+func IsWatched(c *config.Cluster, patient string) bool {
+	allowsRounds := func(r config.Rule) bool {
+		allowsTrend := fsm.Covers(r, stat.Spec{Statistic: stat.Course, Signal: stat.RR}) && r.Grain <= config.DefaultGrain
+		return allowsTrend && slices.Contains(r.Patients, patient)
+	}
+	mayQuery := func(watch string) bool { return slices.ContainsFunc(c.Rules(watch), allowsRounds) }
+	return slices.ContainsFunc(watchesOf(c), mayQuery) && !c.HasBudgetUnder(patient, config.LeastWatchBudget)
+}
+
+// withWatches extends an amendment so that every watch may query the patient's trend, and nothing else about her.
+func withWatches(a amendment, patient string) amendment {
+	first := a.edit
+	a.edit = func(s *fsm.State, c *config.Cluster, now time.Time) error {
+		if err := first(s, c, now); err != nil {
+			return err
+		}
+		for _, id := range watchesOf(c) {
+			addToWatch(c, id, patient)
+		}
+		return nil
+	}
+	return a
+}
+
+// addToWatch names a patient in the largest of a watch's rules that allow only trends, because each further rule
+// costs a query in every round. Without such a rule it adds one.
+func addToWatch(c *config.Cluster, watch, patient string) {
+	rules := slices.DeleteFunc(clinicalRules(c, watch), func(r *config.Rule) bool { return !allowsOnlyTrends(*r) })
+	if len(rules) == 0 {
+		own := grant{Querier: watch, Patients: []string{patient}, Statistics: []string{string(stat.Course)}, Grain: config.DefaultGrain}
+		c.Policy = addRule(c.Policy, own.withDefaults(c.Rules(watch)), false)
+		return
+	}
+	largest := slices.MaxFunc(rules, func(a, b *config.Rule) int { return len(a.Patients) - len(b.Patients) })
+	largest.Patients = union(largest.Patients, []string{patient})
+}
+
+func allowsOnlyTrends(r config.Rule) bool {
+	isOnlyCourse := sameSet(r.Statistics, []string{string(stat.Course)})
+	return isOnlyCourse && slices.Contains(r.Signals, string(stat.RR)) && r.Grain == config.DefaultGrain
+}
+
+// watchWarnings warns of a new patient whom a watch lacks, or whom only watches may name.
+func watchWarnings(next *config.Cluster, patient string) (out []string) {
+	readers, watches := doctorsOf(next, patient), watchesOf(next)
+	for _, id := range without(watches, readers) {
+		out = append(out, fmt.Sprintf("! no notice is sent about %s by %s; --doctor %[2]s adds the watch", patient, id))
+	}
+	if len(common(watches, readers)) > 0 && !IsWatched(next, patient) {
+		out = append(out, fmt.Sprintf("! no notice is sent about %s, because the watch needs course with a grain of 5m, and a budget of %d in every rule about her",
+			patient, config.LeastWatchBudget))
+	}
+	if len(readers) > 0 && includes(watches, readers) {
+		out = append(out, fmt.Sprintf("! no doctor may see %s, only %s", patient, joinNames(readers)))
+	}
+	return out
+}
