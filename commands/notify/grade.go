@@ -1,6 +1,7 @@
 package notify
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"time"
@@ -86,24 +87,19 @@ func gradeOfSlow(rates []int) (g grade, ok bool) {
 	return slowRate, isUnder(slowBelow)
 }
 
-// verySlowParts returns each run of very slow epochs in a bradycardia, so that a dip in a slow night does not stand for
-// a later fall. Without such an epoch it returns the whole event.
-func verySlowParts(c stat.PatientCourse, e stat.Event) (parts []episode) {
+// verySlowPart returns the time from the first to the last very slow epoch of a bradycardia, so that a dip in a slow
+// night does not stand for a later fall. Without such an epoch it returns the whole event.
+func verySlowPart(c stat.PatientCourse, e stat.Event) episode {
+	part := episode{Grade: verySlowRate}
 	for _, f := range c.FiveMinutes {
 		rate, ok := rateWithin(f, e)
 		if !ok || rate == 0 || rate >= verySlowBelow {
 			continue
 		}
-		if last := len(parts) - 1; last >= 0 && parts[last].To.Equal(f.From) {
-			parts[last].To = f.From.Add(epoch)
-		} else {
-			parts = append(parts, episode{verySlowRate, f.From, f.From.Add(epoch)})
-		}
+		part.From, part.To = cmp.Or(part.From, f.From), f.From.Add(epoch)
 	}
-	if len(parts) == 0 {
-		return []episode{{verySlowRate, e.From, e.To}}
-	}
-	return parts
+	part.From, part.To = cmp.Or(part.From, e.From), cmp.Or(part.To, e.To)
+	return part
 }
 
 // rateWithin returns the rate of an epoch, 1/min; ok is false unless that is reliable and the epoch lies within an event.
