@@ -64,18 +64,23 @@ func (g grant) withDefaults(own []config.Rule) config.Rule {
 	if r.Purpose == research {
 		model.MinCohort, model.Grain = researchMinCohort, config.DefaultResearchGrain
 	}
-	if i := slices.IndexFunc(own, func(o config.Rule) bool { return o.Purpose == r.Purpose }); i >= 0 {
-		model = own[i]
-	}
+	model = firstRule(own, func(o config.Rule) bool { return o.Purpose == r.Purpose }, model)
 	if config.IsWatch(r.Querier) {
 		model.Budget = max(model.Budget, config.WatchBudget)
 	}
-	if i := slices.IndexFunc(own, func(o config.Rule) bool { return overlap(o, r) }); i >= 0 {
-		model = own[i]
-	}
+	model = firstRule(own, func(o config.Rule) bool { return overlap(o, r) }, model)
 	r.MinCohort, r.Grain = cmp.Or(r.MinCohort, model.MinCohort), cmp.Or(r.Grain, model.Grain)
 	r.MaxRepeats, r.Budget = cmp.Or(r.MaxRepeats, model.MaxRepeats), cmp.Or(r.Budget, model.Budget)
 	return r
+}
+
+func firstRule(rules []config.Rule, matches func(config.Rule) bool, otherwise config.Rule) config.Rule {
+	for _, r := range rules {
+		if matches(r) {
+			return r
+		}
+	}
+	return otherwise
 }
 
 // grantRights returns the amendment that adds rights to a querier's. With byName the querier may

@@ -7,6 +7,7 @@ import (
 
 	"statnet/chain/fsm"
 	"statnet/config"
+	"statnet/roles/querier"
 	"statnet/stat"
 )
 
@@ -17,11 +18,10 @@ func watchesOf(c *config.Cluster) []string {
 
 // IsWatched reports whether the policy lets a watch query a patient's trend in every round.
 func IsWatched(c *config.Cluster, patient string) bool {
-	allowsRounds := func(r config.Rule) bool {
-		allowsTrend := fsm.Covers(r, stat.Spec{Statistic: stat.Course, Signal: stat.RR}) && r.Grain <= config.DefaultGrain
-		return allowsTrend && slices.Contains(r.Patients, patient)
+	hasHer := func(g querier.TrendGroup) bool {
+		return slices.Contains(g.Patients, patient) && g.Rule.Grain <= config.DefaultGrain
 	}
-	mayQuery := func(watch string) bool { return slices.ContainsFunc(c.Rules(watch), allowsRounds) }
+	mayQuery := func(watch string) bool { return slices.ContainsFunc(querier.DividePatients(c, watch, false), hasHer) }
 	return slices.ContainsFunc(watchesOf(c), mayQuery) && !c.HasBudgetUnder(patient, config.LeastWatchBudget)
 }
 

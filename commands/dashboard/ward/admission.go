@@ -55,7 +55,7 @@ type shownChange struct {
 	*roster.Change
 	form      url.Values // as typed, with the room; nil after a restart. It never leaves this process.
 	isInForce bool
-	hasRoom   bool  // the form's room is stored
+	isSettled bool  // see [Pages.settle]
 	refusal   *need // of the last attempt to sign it
 }
 

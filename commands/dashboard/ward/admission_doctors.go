@@ -81,7 +81,7 @@ func (p *wardPage) addMissingReaders(c *config.Cluster, known names.Persons) {
 	}
 	if unwatched != nil {
 		p.Needs = append(p.Needs, need{"No notice is sent about " + strings.Join(unwatched, "; ") + ".",
-			"The watch for dangerous findings lacks the right, or a budget is too small. Ask the operator to repeat its policy grant."})
+			"Ask the operator to repeat the policy grant of the watch for dangerous findings. If it has the right, its daily summary names the cause."})
 	}
 }
 

@@ -18,19 +18,20 @@ import (
 // A change is open from its preview until it is in force or cancelled. Ward lists every open admission, because a
 // resident waits for it, and every change that an officer has signed.
 
-// settle notes whether a change has come into force, and then stores its room.
+// settle notes whether a change has come into force, and then stores its room, once. If a restart has lost the new
+// room of a move, it deletes the old one, so that no page sends a strap to whoever lives there next.
 func (s *Pages) settle(c shownChange) shownChange {
 	s.ledger.View(func(state *fsm.State) { c.isInForce = c.isInForce || c.IsInForce(state) })
-	if !c.isInForce || c.form == nil {
+	if !c.isInForce || c.isSettled {
 		return c
 	}
-	if room := c.room(); room != "" {
-		err := s.editEntry(c.Patient, func(who names.Person) names.Person { who.Place = room; return who })
-		if c.hasRoom = err == nil; err != nil {
-			s.node.Log.Warn("a room was not stored, so the page asks for it", "err", err)
+	isRoomLost := c.Action == roster.Move && c.form == nil
+	if room := c.room(); room != "" || isRoomLost {
+		if err := s.editEntry(c.Patient, func(who names.Person) names.Person { who.Place = room; return who }); err != nil {
+			s.node.Log.Warn("a room was not stored; correct it on the page Ward", "err", err)
 		}
 	}
-	c.form = nil // a later correction of the room must stay
+	c.form, c.isSettled = nil, true // a later correction of the room must stay
 	s.desk.keep(c)
 	return c
 }

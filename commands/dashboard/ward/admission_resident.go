@@ -18,18 +18,17 @@ import (
 // residentPage leads the staff from a signature to a resident's first heartbeat. It prints as a slip for her doctor.
 type residentPage struct {
 	web.Frame
-	ID, Whom     string
-	Place        string
-	IsRoomUnsure bool // she has moved, and her new room is not known
-	HasEntry     bool // this computer has stored her room or name
-	Date         string
-	Doctors      string
-	Readers      string       // who may see her, once heartbeats arrive
-	Gateway      string       // "" unless she is present
-	Strap        strap.Number // that the policy lends her
-	Now          need         // what to do now
-	Icon         string
-	HasStick     bool
+	ID, Whom string
+	Place    string
+	HasEntry bool // this computer has stored her room or name
+	Date     string
+	Doctors  string
+	Readers  string       // who may see her, once heartbeats arrive
+	Gateway  string       // "" unless she is present
+	Strap    strap.Number // that the policy lends her
+	Now      need         // what to do now
+	Icon     string
+	HasStick bool
 
 	IsDischarged bool
 }
@@ -41,17 +40,11 @@ func (s *Pages) serveResident(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	files := names.Read(s.node.Config.DataDir)
-	who, isRoomUnsure := files.All().Of(id), r.URL.Query().Has("moved")
-	place, address := who.Place, addressOfResident(id)
-	if isRoomUnsure { // another resident may live in her old room
-		who.Place, address = "", address+"?moved"
-	}
-	p := residentOf(id, census, who, time.Now())
+	p := residentOf(id, census, files.All().Of(id), time.Now())
 	_, p.HasEntry = files.Entered[id]
-	p.Place, p.IsRoomUnsure = place, isRoomUnsure
 	p.addReaders(s.roster())
 	p.Frame, p.HasStick = s.frame("Ward"), s.findKeys().HasStick
-	p.Title, p.Every, p.Renew = id, stepRefresh, address
+	p.Title, p.Every, p.Renew = id, stepRefresh, addressOfResident(id)
 	if p.Icon == "ok" && !p.HasStick { // nothing is awaited any more
 		p.Every = wardRefresh
 	}
@@ -104,7 +97,7 @@ func (s *Pages) forgetRoom(w http.ResponseWriter, r *http.Request) {
 
 // residentOf builds the page of a resident who has, or has had, a stay.
 func residentOf(id string, census health.Census, who names.Person, now time.Time) residentPage {
-	p := residentPage{ID: id, Whom: nameResident(id, who), Icon: "look", Date: now.Format("2 January 2006")}
+	p := residentPage{ID: id, Whom: nameResident(id, who), Place: who.Place, Icon: "look", Date: now.Format("2 January 2006")}
 	i := slices.IndexFunc(census.Judged, func(x health.Patient) bool { return x.ID == id })
 	switch {
 	case !census.IsComplete():

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"statnet/roles/querier/report/names"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -53,9 +54,11 @@ func TestARoomIsStoredOnlyHereAndOnlyOnceInForce(t *testing.T) {
 	r.start(t) // the new room is lost
 	mustHave(t, r.visible(move), "to gateway gw-2?")
 	r.sign(move, "dpo-2")
-	moved := r.page(r.send(http.MethodGet, move, nil).Header().Get("Location"))
-	mustHave(t, moved, "Is the resident still in <b>"+room, "/ward/patients/p-0005?moved")
-	must.Equal(t, strings.Count(moved, "Linde"), 1) // no instruction leads to the old room
+	mustHave(t, r.page(r.send(http.MethodGet, move, nil).Header().Get("Location")), "Her room is not known here.")
+	must.Lacks(t, r.page("/ward"), "Linde")
+	must.OK(t, r.server.editEntry("p-0005", func(names.Person) names.Person { return names.Person{Place: "30"} }))
+	r.send(http.MethodGet, move, nil)
+	must.Equal(t, r.roomOf("p-0005"), "30")
 
 	code, _ := r.post("/ward/patients/p-0005/forget", nil)
 	must.Equal(t, code, http.StatusConflict)

@@ -49,11 +49,7 @@ func (s *Pages) serveChange(w http.ResponseWriter, r *http.Request) {
 	}
 	switch c = s.settle(c); {
 	case c.isInForce:
-		address := addressOfResident(c.Patient)
-		if c.Action == roster.Move && !c.hasRoom {
-			address += "?moved"
-		}
-		http.Redirect(w, r, address, http.StatusSeeOther) //nolint:gosec // the path begins with /ward/patients/, and the rest is an id of the policy
+		http.Redirect(w, r, addressOfResident(c.Patient), http.StatusSeeOther) //nolint:gosec // the path begins with /ward/patients/, and the rest is an id of the policy
 	case s.isOvertaken(c):
 		s.renderer.Render(w, "admission-overtaken", s.overtakenPageOf(c))
 	default:
@@ -85,7 +81,7 @@ func signersOf(c *roster.Change) (ids []string) {
 }
 
 func (s *Pages) refuseUnknownChange(w http.ResponseWriter) {
-	s.renderError(w, http.StatusNotFound, "This change is no longer open", "Nothing was signed. Open Ward to see how things stand, and start again if the change is still needed.")
+	s.renderError(w, http.StatusNotFound, "This change is no longer open", "Nothing was signed just now. Open Ward to see how things stand, and start again if the change is still needed.")
 }
 
 // signChange signs a shown change for one officer. It leads back to the change, so that a reload signs nothing.

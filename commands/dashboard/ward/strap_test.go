@@ -107,7 +107,7 @@ func TestWardNamesAResidentWithoutADoctor(t *testing.T) {
 
 func TestWardNamesEachResidentWithoutADoctorOrTheWatch(t *testing.T) {
 	rule := func(querier, statistic string, patients ...string) config.Rule {
-		return config.Rule{Querier: querier, Statistics: []string{statistic}, Patients: patients, Budget: config.DefaultBudget}
+		return config.Rule{Querier: querier, Statistics: []string{statistic}, Signals: []string{"rr"}, Patients: patients, Budget: config.DefaultBudget}
 	}
 	c := &config.Cluster{Gateways: []config.Gateway{{ID: "gw-1", Patients: []string{"p-1", "p-2", "p-3"}}},
 		Queriers: []config.Querier{{ID: "dr-a"}, {ID: "watchman"}, {ID: "watch-east"}}}
@@ -119,7 +119,7 @@ func TestWardNamesEachResidentWithoutADoctorOrTheWatch(t *testing.T) {
 		"only the watch is left":   {[]config.Rule{rule("dr-a", "course", "p-1"), rule("watch-east", "course", "p-1", "p-2", "p-3")}, []string{"No doctor may see p-2; p-3."}},
 		"limits that keep the watch out": {[]config.Rule{rule("dr-a", "course", "p-1", "p-2", "p-3"), rule("watch-east", "course", "p-1", "p-2"),
 			{Querier: "dr-a", Patients: []string{"p-2"}, Budget: 100},
-			{Querier: "watch-east", Statistics: []string{"course"}, Patients: []string{"p-3"}, Budget: config.WatchBudget, Grain: 12 * config.DefaultGrain}},
+			{Querier: "watch-east", Statistics: []string{"course"}, Signals: []string{"rr"}, Patients: []string{"p-3"}, Budget: config.WatchBudget, Grain: 12 * config.DefaultGrain}},
 			[]string{"No notice is sent about p-2; p-3."}},
 		"the watch lacks two": {[]config.Rule{rule("watchman", "course", "p-1", "p-2", "p-3"), rule("watch-east", "course", "p-1"), rule("watch-east", "mean", "p-2")},
 			[]string{"No notice is sent about p-2; p-3."}},
