@@ -143,6 +143,9 @@ func TestCommandsOfThePagesExist(t *testing.T) {
 			t.Error("README.md shows no statnet command")
 		}
 		for _, m := range shown {
+			if strings.HasPrefix(m[1], "$") { // the shell supplies the command
+				continue
+			}
 			cmd, rest, err := root.Find(strings.Fields(m[1]))
 			if err != nil || cmd == root {
 				t.Errorf("%s shows statnet %s: no such command (%v)", page, m[1], err)

@@ -70,7 +70,7 @@ func TestNoTextOverstatesPrivacy(t *testing.T) {
 	}
 	visit(Root())
 	t.Chdir("..")
-	for _, pattern := range []string{"main.go", "README.md", "docs/*.md", "docs/reference/*.md", "deploy/*.yaml", "deploy/deb/nfpm.yaml", "commands/dashboard/*.html"} {
+	for _, pattern := range []string{"main.go", "README.md", "docs/*.md", "docs/reference/*.md", "deploy/*.yaml", "deploy/deb/nfpm.yaml", "commands/dashboard/*.html", "commands/dashboard/*/*.html"} {
 		files, err := filepath.Glob(pattern)
 		if err != nil || len(files) == 0 {
 			t.Fatalf("%s matches no file: %v", pattern, err)

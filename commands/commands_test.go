@@ -22,7 +22,7 @@ func run(t *testing.T, args ...string) (string, error) {
 	t.Helper()
 	var out, warn bytes.Buffer
 	err := Run(t.Context(), args, &out, &warn)
-	if warn.Len() > 0 {
+	if isCompletion := len(args) > 0 && args[0] == "__complete"; warn.Len() > 0 && !isCompletion { // the shell discards that of a completion
 		t.Errorf("%v says %q on standard error", args, &warn)
 	}
 	return out.String(), err

@@ -156,7 +156,7 @@ func TestCutIsSignedWithoutCommitTimeout(t *testing.T) {
 func TestOnlyALedgerWithBarriersHasTheLongCommitTimeout(t *testing.T) {
 	t.Parallel()
 	for protocol, want := range map[int]time.Duration{fsm.Version: defaultHeartbeat, fsm.TallyVersion: raft.DefaultConfig().CommitTimeout} {
-		h := newHarness(t, fsmtest.Options{Protocol: protocol}, nil)
+		h := newHarness(t, fsmtest.Options{Protocol: protocol}, looseState)
 		h.with("v1", func(n *Node) {
 			n.cfg.Heartbeat = defaultHeartbeat
 			must.Equal(t, n.raftConfig().CommitTimeout, want)

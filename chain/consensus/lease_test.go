@@ -49,8 +49,8 @@ func TestLateAnswers(t *testing.T) {
 		for _, id := range ids {
 			n := &Node{cfg: Config{ID: id, Heartbeat: heartbeat, Now: time.Now}, log: slog.New(slog.DiscardHandler)}
 			store, snaps, tr := raft.NewInmemStore(), raft.NewInmemSnapshotStore(), late{trans[id], heartbeat * 7 / 10}
-			must.OK(t, raft.BootstrapCluster(n.raftConfig(), store, store, snaps, tr, voters))
-			r, err := raft.NewRaft(n.raftConfig(), &raft.MockFSM{}, store, store, snaps, tr)
+			must.OK(t, raft.BootstrapCluster(n.baseRaftConfig(), store, store, snaps, tr, voters))
+			r, err := raft.NewRaft(n.baseRaftConfig(), &raft.MockFSM{}, store, store, snaps, tr)
 			must.OK(t, err)
 			defer func() {
 				if err := r.Shutdown().Error(); err != nil {

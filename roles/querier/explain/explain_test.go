@@ -101,7 +101,7 @@ func TestEveryKindHasBothTexts(t *testing.T) {
 }
 
 func TestTheDashboardsTextsNameItsPagesAndNoCommands(t *testing.T) {
-	layout := string(testkit.Read(t, "../../../commands/dashboard/layout.html"))
+	layout := string(testkit.Read(t, "../../../commands/dashboard/web/layout.html"))
 	pageName := regexp.MustCompile(`(\w+) page\b|under ([A-Z]\w+)`)
 	for _, kind := range examples() {
 		page := Page(failure.Wrap(kind, errors.New("the cause")))
