@@ -90,7 +90,7 @@ func (d *Detector) Put(count int32, out []Peak) []Peak {
 		}
 	case d.lead.off:
 		d.collectWhileOff()
-	case d.lead.rail == railRun:
+	case d.lead.saturated:
 		out = d.leadOff(out)
 		d.lead.railed = true
 	default:
@@ -191,7 +191,7 @@ func (d *Detector) resumeAfterFlatline() {
 // leadOff ends the stretch. It classifies the pending candidates, except for a
 // maximum caused by the saturated samples themselves.
 func (d *Detector) leadOff(out []Peak) []Peak {
-	if d.track.p > d.f.n-1-railRun && d.lead.rail >= railRun {
+	if d.lead.saturated && d.track.p > d.f.n-1-d.f.railRun() {
 		d.track.on = false
 	}
 	out = d.endStretch(out)

@@ -2,12 +2,14 @@ package ecg
 
 // Thresholds of lead-off detection.
 const (
-	deadUV  = 5  // raw range of a second below it, less than any amplifier's noise: no signal
-	noiseUV = 50 // filtered signal below it is weak, once it was found to be bad
-	railRun = 3  // samples in a row at a rail: the input is saturated
-	deadOff = 3  // dead seconds in a row: the lead is off
-	restOff = 4  // weak seconds in a row, as of a slow heart between beats: from then on no signal
-	weakOff = 8  // weak seconds in a row: the lead is off
+	deadUV  = 5   // raw range of a second below it, less than any amplifier's noise: no signal
+	noiseUV = 50  // filtered signal below it is weak, once it was found to be bad
+	railMS  = 40  // at a rail for so long, longer than the tip of a clipped R wave: the input is saturated
+	clipRun = 3   // samples in a row at a rail: a wave is clipped
+	burstMS = 250 // four clipped waves within so long are no QRS complex, but hum or noise that saturates the input
+	deadOff = 3   // dead seconds in a row: the lead is off
+	restOff = 4   // weak seconds in a row, as of a slow heart between beats: from then on no signal
+	weakOff = 8   // weak seconds in a row: the lead is off
 )
 
 // secondStats summarises one second of signal.
@@ -36,11 +38,13 @@ type leadCheck struct {
 	off                bool
 	noisy              bool  // of bad quality, and small since
 	railed             bool  // off because of saturation
-	lastRail           int64 // sample that was the third or later in a row at a rail
+	lastRail           int64 // sample that was saturated
 	complete, observed int64
-	rail               int64 // samples in a row at a rail
-	weakSeconds        int64 // weak seconds in a row
-	deadSeconds        int64 // dead seconds in a row
+	rail               int64    // samples in a row at a rail
+	saturated          bool     // the newest sample
+	clips              [4]int64 // the last samples at which a wave was found to be clipped, oldest first; 0 for none
+	weakSeconds        int64    // weak seconds in a row
+	deadSeconds        int64    // dead seconds in a row
 	now, last          secondStats
 }
 
@@ -50,23 +54,26 @@ func (c *leadCheck) put(d *Detector, count int32) bool {
 	n := f.n - 1
 	at := n & f.mask
 	if n == c.complete*f.second {
-		c.now = secondStats{low: f.x[at], high: f.x[at], railed: c.rail >= railRun}
+		c.now = secondStats{low: f.x[at], high: f.x[at], railed: c.saturated}
 	}
 	t := &c.now
 	t.low, t.high = min(t.low, f.x[at]), max(t.high, f.x[at])
 	t.topB = max(t.topB, abs(int64(f.b[at])))
 	t.topD = max(t.topD, abs(int64(f.d[at])))
 	t.topM = max(t.topM, f.m[at])
-	if d.isAtRail(count) {
-		c.rail++
-		if c.rail >= railRun {
-			t.railed, c.lastRail = true, n
-		}
-	} else {
-		c.rail = 0
+	c.rail = extendRun(d.isAtRail(count), c.rail)
+	if c.rail == clipRun {
+		c.clips = [4]int64{c.clips[1], c.clips[2], c.clips[3], n}
+	}
+	isBurst := c.rail >= clipRun && c.clips[0] > 0 && c.clips[3]-c.clips[0] <= f.second*burstMS/1000
+	if c.saturated = isBurst || c.rail >= f.railRun(); c.saturated {
+		t.railed, c.lastRail = true, n
 	}
 	return n+1 == (c.complete+1)*f.second
 }
+
+// railRun returns the number of samples in a row at a rail that mean saturation.
+func (f *filter) railRun() int64 { return f.second * railMS / 1000 }
 
 // settled reports whether the last saturated sample has left the filters.
 func (c *leadCheck) settled(f *filter) bool {
