@@ -234,8 +234,11 @@ func findGaps(f *io.SectionReader, h *wfdb.Header, seconds float64) error {
 func onset(annotations []byte) (float64, error) {
 	field, _, ok := bytes.Cut(annotations, []byte{0x14})
 	begin, err := strconv.ParseFloat(string(field), 64)
-	if !ok || err != nil || !(math.Abs(begin) <= maxOnset) {
+	switch {
+	case !ok || err != nil || math.IsNaN(begin):
 		return 0, errors.New("has no start time")
+	case math.Abs(begin) > maxOnset:
+		return 0, errors.New("begins more than 366 days after the start, which is the limit")
 	}
 	return begin, nil
 }

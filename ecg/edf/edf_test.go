@@ -174,6 +174,7 @@ func TestRefusedFiles(t *testing.T) {
 		"no range":       {write(t, edf, "", "1", 2, []channel{flat}), "signal 0"},
 		"no onsets":      {write(t, edf, "EDF+D", "1", 2, []channel{good}), "no start times"},
 		"out of order":   {write(t, edf, "EDF+D", "1", 2, []channel{good, {"EDF Annotations", "", [2]float64{-1, 1}, [2]int{-32768, 32767}, 8, nil, []string{"+5\x14\x14", "+3\x14\x14"}}}), "data record 1 begins before"},
+		"a year's break": {write(t, edf, "EDF+D", "1", 2, []channel{good, {"EDF Annotations", "", [2]float64{-1, 1}, [2]int{-32768, 32767}, 8, nil, []string{"+0\x14\x14", "+40000000\x14\x14"}}}), "data record 1 begins more than 366 days"},
 		"not there":      {filepath.Join(t.TempDir(), "x.edf"), "no such file"},
 		"without a unit": {write(t, edf, "", "1", 2, []channel{still}), "none of its signals"},
 	} {

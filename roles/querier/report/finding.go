@@ -142,6 +142,8 @@ func (r rhythmSummary) limitation() string {
 		}
 	}
 	switch {
+	case known == 0 && r.window < stat.MinRhythmSeconds*time.Second:
+		return "the recording is too short"
 	case known < time.Duration(enoughRecorded*float64(r.window)):
 		return fmt.Sprintf("%s %s of %s", what, ShortLength(known), ShortLength(r.window))
 	case r.flag != nil && r.flag.Raised == nil:
