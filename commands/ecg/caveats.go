@@ -14,6 +14,8 @@ type caveats struct {
 	cautions []string // those that say what is uncertain about parts of the recording
 	gaps     int      // of a table
 	isECG    bool
+
+	timesUnread bool // so its gaps are unknown
 }
 
 // suspicion says what the file may not be.

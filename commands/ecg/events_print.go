@@ -212,8 +212,12 @@ func (r eventsReport) table() cli.Rows {
 // notRead says what time was not read. A file may have gaps that the course does not count as such time.
 func (r eventsReport) notRead() string {
 	switch n := r.caveats.gaps; {
-	case n == 0, r.finding.NotRead != report.AllRead:
+	case r.finding.NotRead != report.AllRead:
 		return r.finding.NotRead
+	case r.caveats.timesUnread:
+		return "It is unknown whether time is missing, because the file's times were not read"
+	case n == 0:
+		return report.AllRead
 	case n == 1:
 		return "Not read: 1 gap, which is short or of unknown length"
 	default:

@@ -2,6 +2,7 @@ package ecg
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"math"
 	"os"
@@ -14,6 +15,7 @@ import (
 	"statnet/ecg/event"
 	"statnet/ecg/rhythm/evaluate"
 	"statnet/ecg/wfdb"
+	"statnet/internal/cli"
 	"statnet/test/ecgtest"
 	"statnet/test/must"
 	"statnet/test/testkit"
@@ -132,7 +134,7 @@ func TestEventsAtTheEndAndOnTheClock(t *testing.T) {
 		seconds     int
 		start, want string
 	}{
-		{140, "", "The rhythm cannot be judged"}, // too short to tell whether it is irregular
+		{140, "", "The rhythm cannot be judged: the recording is too short"},
 		{180, "", "No heartbeat since 0:02:30, asystole or electrode off"},
 		{200, "0:0:0", "Asystole, 40 s at 0:02:30"},
 		{200, "23:59:00", "Asystole, 40 s at 00:01:30"},
@@ -143,6 +145,41 @@ func TestEventsAtTheEndAndOnTheClock(t *testing.T) {
 		if got := mustRun(t, "events", path); !strings.Contains(got, tt.want) || !strings.Contains(got, "All of the time was read") {
 			t.Errorf("%d s from %q: want %q, and all of it read:\n%s", tt.seconds, tt.start, tt.want, got)
 		}
+	}
+}
+
+func TestEventsBesideUnreadTimesClaimNoCompleteness(t *testing.T) {
+	text := "Timestamp;RR (ms)\n"
+	for i := range 600 {
+		text += fmt.Sprintf("03-11-2026 10:%02d:%02d;%d\n", i/60, i%60, 970+i*i%61)
+	}
+	got := mustRun(t, "events", written(t, "rr.csv", text))
+	must.Contains(t, got, "CAUTION: column 1 looks like times", "It is unknown whether time is missing")
+	must.Lacks(t, got, "All of the time was read")
+}
+
+func TestARefusalNamesTheFaultOfTheTimes(t *testing.T) {
+	ecgAt := func(name string, timeOf func(i int) int) string {
+		var b strings.Builder
+		b.WriteString("time_ms,ecg\n")
+		for i := range 10_000 {
+			fmt.Fprintf(&b, "%d,%d\n", timeOf(i), max(1000-200*max(i%200-100, 100-i%200), 0)+i*37%23-60)
+		}
+		return written(t, name, b.String())
+	}
+	for path, want := range map[string]cli.Error{
+		ecgAt("slow.csv", func(i int) int { return 20 * i }):                  {Cause: "with that sampling rate", Next: "record or export the ECG at 100 to 2048 Hz"},
+		ecgAt("uneven.csv", func(i int) int { return 30*i + i*i%23 }):         {Cause: "its times give no rate between 100 and 2048 Hz", Next: "--rate"},
+		ecgAt("changed.csv", func(i int) int { return 4*i + 4*min(i, 5000) }): {Cause: "has changed its rate", Next: "split the file"},
+	} {
+		_, err := run("events", path)
+		got, ok := errors.AsType[*cli.Error](err)
+		if !ok {
+			t.Fatalf("%s: got %v, want a refusal", path, err)
+		}
+		must.Equal(t, got.Code, cli.Usage)
+		must.Contains(t, got.Cause, want.Cause)
+		must.Contains(t, got.Next, want.Next)
 	}
 }
 

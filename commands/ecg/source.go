@@ -76,6 +76,7 @@ func (o source) printInterpretation(path string, r *file.Recording) {
 	o.warn(path, r.Warnings...)
 	if o.caveats != nil {
 		o.caveats.isECG, o.caveats.doubts = r.ECG != nil, slices.Clone(r.Doubts)
+		o.caveats.timesUnread = r.TimesUnread
 		o.caveats.cautions, o.caveats.gaps = r.Cautions, max(r.Gaps, min(r.Impossible, 1)) // those at an end lie between no beats
 	}
 }

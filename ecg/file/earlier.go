@@ -37,9 +37,11 @@ func EarlierECGs(path string, o Options, fits func(samples int64) bool) iter.Seq
 		if !info.Mode().IsRegular() || u.unpack() != nil {
 			u.member = onDisk
 		}
-		whole, released := textPart{file: u.member, size: math.MaxInt64, fits: fits}, o.WithReleasedTiming()
-		if !whole.yieldECGs(released, yield) || !whole.yieldECGs(o.Options, yield) {
-			return
+		whole, released := textPart{file: u.member, size: math.MaxInt64, fits: fits}, o.WithAllRows().WithReleasedTiming()
+		for _, given := range []table.Options{released, o.WithAllRows(), o.Options} {
+			if !whole.yieldECGs(given, yield) {
+				return
+			}
 		}
 		if size := firstSectionSize(path); size > 0 {
 			textPart{file: onDisk, size: size, fits: fits}.yieldECGs(released, yield)

@@ -33,6 +33,9 @@ func openText(path string, o Options) (*Recording, error) {
 	if err != nil {
 		return nil, err
 	}
+	if change := best.facts.RateChange; change != nil {
+		return nil, fmt.Errorf("read %s: %w", path, change)
+	}
 	if best.addCautions(); r.fitWarning != "" {
 		best.warn("%s", r.fitWarning)
 	}

@@ -57,7 +57,7 @@ func (q *bunchQueue) push(values []float64, at float64, m mark) {
 		return
 	}
 	if q.isSetBack(at) {
-		q.out.t.warn(timeGoesBack, q.out.t.where(int(m.line)))
+		q.out.t.noteSetBack(int(m.line))
 		q.flush()
 	}
 	if q.beginsBunch(at, m) {
@@ -166,14 +166,21 @@ func (q *bunchQueue) passRise(i int, d delays) int {
 		}
 		q.deliver(span, 0)
 	case rise <= slight:
-		q.deliver(span, d.samplesIn(rise, t.rateHz))
+		q.deliver(span, q.lose(d.samplesIn(rise, t.rateHz)))
 	default:
 		if d.splitsAPacket(rise, span) {
 			t.caution("from %s on the times stay %s later, which is no whole number of packets; that is read as a gap, but may be a delay", q.where(i), spellMicros(rise))
 		}
-		q.deliverGap(i, after, d.samplesIn(rise, t.rateHz), d)
+		q.deliverGap(i, after, q.lose(d.samplesIn(rise, t.rateHz)), d)
 	}
 	return after + 1
+}
+
+// lose counts n samples without a row as time that was read, and returns n.
+func (q *bunchQueue) lose(n float64) float64 {
+	t := q.out.t
+	t.span.addGap(n, 1e6/t.rateHz)
+	return n
 }
 
 // firstBehindRise returns the first bunch from i on whose lag is unlikely to be yet another delay.
@@ -218,7 +225,9 @@ func (q *bunchQueue) deliverGap(i, after int, missing float64, d delays) {
 
 // deliver passes on bunches behind that many missing samples.
 func (q *bunchQueue) deliver(bunches []bunch, missing float64) {
+	t := q.out.t
 	for i := range bunches {
+		t.span.add(bunches[i].at, bunches[i].row*1e6/t.rateHz, q.held[bunches[i].first].line)
 		for _, s := range q.held[bunches[i].first:][:bunches[i].size] {
 			q.out.putSample(s, missing)
 			missing = 0

@@ -225,6 +225,9 @@ func (c *column) date(out []float64, cell []byte) ([]float64, bool) {
 		zone = time.UTC
 	}
 	t, err := time.ParseInLocation(c.layout, string(cell), zone)
+	if rest, isMonthFirst := strings.CutPrefix(c.layout, "1/2/"); err != nil && isMonthFirst { // the 13th has shown that the day is first
+		t, err = time.ParseInLocation("2/1/"+rest, string(cell), zone)
+	}
 	if err != nil {
 		return out, false
 	}

@@ -266,5 +266,5 @@ func (t *Table) reportImpossible(f *Facts) {
 	if n.count > 1 {
 		text = fmt.Sprintf("%d numbers are impossible as intervals and are read as gaps, the first in %s", n.count, t.where(n.firstLine))
 	}
-	f.Warnings, f.Cautions = append(f.Warnings, text), append(slices.Clip(f.Cautions), text)
+	f.caution("%s", text)
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"slices"
+	"strings"
 )
 
 // labels describes the columns beside a series that may identify each row's
@@ -11,6 +12,7 @@ import (
 type labels struct {
 	kindPlace  int    // of the column that names the kind of each row
 	kindLabel  []byte // marks the rows with intervals; nil if all rows count
+	labelsECG  bool   // that column marks the rows of an ECG instead
 	tags       []tag
 	exclusions []int // columns of an export that say why an interval is in no statistic
 	vacant     []int // columns that are headed like the series, but empty in the first rows
@@ -50,6 +52,30 @@ func (l *labels) selectKind(rows [][][]byte, first int, places []int) ([][][]byt
 		}
 	}
 	return rows, ""
+}
+
+// selectECG drops the rows with heart rates from a table whose rows are labelled, such as "Heart Rate,71" between
+// "ECG,-15". A row with any other label stays, because that may name a phase or the signal's quality.
+func (l *labels) selectECG(rows [][][]byte, first int, places []int) [][][]byte {
+	const leading = 16 // rows, of which one is a sample
+	for _, row := range rows[first:min(first+leading, len(rows))] {
+		for p, cell := range row {
+			if r, _ := meaningOf(cell); r != isECG || slices.Contains(places, p) {
+				continue
+			}
+			l.kindPlace, l.labelsECG = p, true
+			isHeartRate := func(row [][]byte) bool { return isHeartRateRow(row, p) }
+			return append(slices.Clone(rows[:first]), slices.DeleteFunc(slices.Clone(rows[first:]), isHeartRate)...)
+		}
+	}
+	return rows
+}
+
+// heartRateLabels mark the rows that a strap's logger writes among those of its ECG.
+var heartRateLabels = []string{"heart rate", "heartrate", "heart_rate", "heart rate (bpm)", "hr", "bpm", "herzfrequenz", "rr", "rri", "ibi"}
+
+func isHeartRateRow(row [][]byte, place int) bool {
+	return hasCell(row, place) && slices.ContainsFunc(heartRateLabels, func(label string) bool { return strings.EqualFold(string(row[place]), label) })
 }
 
 // findTags lists the columns that are watched for a second person or kind. Classes of
@@ -110,12 +136,12 @@ func (c *labelCount) groups(rows int) bool {
 // admits reports whether a row belongs to the chosen series, and tallies its
 // other cells.
 func (t *Table) admits(cells [][]byte) bool {
-	if t.kindLabel != nil && !(hasCell(cells, t.kindPlace) && bytes.Equal(cells[t.kindPlace], t.kindLabel)) {
-		t.tally.otherKinds++
-		return false
-	}
 	if t.tally.seen == nil {
 		t.tally.seen = make([]labelCount, len(t.tags))
+	}
+	if t.isOfOtherKind(cells) {
+		t.tally.otherKinds++
+		return false
 	}
 	for i, tag := range t.tags {
 		if hasCell(cells, tag.place) {
@@ -129,6 +155,13 @@ func (t *Table) admits(cells [][]byte) bool {
 		}
 	}
 	return true
+}
+
+func (t *Table) isOfOtherKind(cells [][]byte) bool {
+	if t.labelsECG {
+		return isHeartRateRow(cells, t.kindPlace)
+	}
+	return t.kindLabel != nil && !(hasCell(cells, t.kindPlace) && bytes.Equal(cells[t.kindPlace], t.kindLabel))
 }
 
 // reportLabels adds to f what admits has counted. It repeats no label, which may be a name.
@@ -151,7 +184,11 @@ func (t *Table) reportLabels(f *Facts) {
 		}
 	}
 	if n := t.tally.otherKinds; n > 0 {
-		f.warn("column %d names several kinds of value: only the rows with intervals are read, ignoring %s of other kinds", t.kindPlace+1, plural(n, "row"))
+		kind := "intervals"
+		if t.labelsECG {
+			kind = "an ECG"
+		}
+		f.warn("column %d names several kinds of value: only the rows with %s are read, ignoring %s of other kinds", t.kindPlace+1, kind, plural(n, "row"))
 	}
 	if n := t.tally.stray; n > 0 {
 		f.Passed += n

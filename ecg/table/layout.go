@@ -27,6 +27,8 @@ type layout struct {
 	question  string // why the choice of this section needs the user
 	gapFlags  []gapFlag
 
+	unreadTimes int // see [findUnreadTimes]
+
 	firstOfList int // as first, if the table holds intervals; see [leadingOverflows]
 
 	labels
@@ -115,12 +117,16 @@ func (s *section) findColumns(rows [][][]byte, first int, places []int, sensors 
 	if o.allows(asIntervals) || o.allows(asTimes) {
 		rows, labelled = s.selectKind(rows, first, places)
 	}
+	if s.kindLabel == nil && o.allows(asVoltages) && !o.allRows {
+		rows = s.selectECG(rows, first, places)
+	}
 	s.columns, s.reversed = arrange(rows[first:], func() []*column { return columnsOf(rows, first, places, sensors) }, cmp.Or(o.RateHz, s.above.rateHz))
 	s.rows = rows[first:]
 	var headings [][]byte
 	if first > 0 && (len(places) == 1 || len(rows[first-1]) > 1) {
 		s.headings, headings = rows[:first], rows[first-1]
 	}
+	s.unreadTimes = findUnreadTimes(headings, s.rows, places)
 	s.findTags(headings, rows[first], places)
 	s.findGapFlags()
 	s.findExclusions(headings)

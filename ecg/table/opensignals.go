@@ -15,7 +15,7 @@ func openSignals(head [][]byte) map[int]float64 {
 		var devices map[string]struct {
 			Device                string
 			Column, Label, Sensor []string // Label: columns of the sensors
-			Resolution            []int    // bits of each column
+			Resolution            []int    // bits of each column of a BITalino, or of each sensor of a biosignalsplux
 		}
 		if !isNote(line) || !bytes.Contains(line, []byte(`"sensor"`)) || json.Unmarshal(bytes.TrimLeft(line, "# "), &devices) != nil || len(devices) != 1 {
 			continue
@@ -27,8 +27,13 @@ func openSignals(head [][]byte) map[int]float64 {
 				volts = 3.3 / 1100
 			}
 			for i, sensor := range d.Sensor[:min(len(d.Sensor), len(d.Label))] {
-				if at := slices.Index(d.Column, d.Label[i]); strings.HasPrefix(sensor, "ECG") && at >= 0 && at < len(d.Resolution) {
-					out[at] = 1e6 * volts / float64(uint64(1)<<min(max(d.Resolution[at], 1), 32))
+				at := slices.Index(d.Column, d.Label[i])
+				entry := at
+				if len(d.Resolution) == len(d.Sensor) {
+					entry = i
+				}
+				if strings.HasPrefix(sensor, "ECG") && at >= 0 && entry < len(d.Resolution) {
+					out[at] = 1e6 * volts / float64(uint64(1)<<min(max(d.Resolution[entry], 1), 32))
 				}
 			}
 		}

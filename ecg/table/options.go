@@ -9,6 +9,7 @@ type Options struct {
 	Signal  int     // if above 0, the index of the ECG among the columns that hold no times
 
 	releasedTiming bool // see [Options.WithReleasedTiming]
+	allRows        bool // see [Options.WithAllRows]
 }
 
 // Content is the meaning of a series of numbers.

@@ -28,6 +28,12 @@ const (
 // ErrRate reports numbers that need a sampling rate which the file does not have.
 var ErrRate = errors.New("the samples of an ECG need their sampling rate")
 
+// ErrNoRateInTimes is [ErrRate] for samples beside times that give no rate which is read.
+var ErrNoRateInTimes = fmt.Errorf("%w", ErrRate)
+
+// ErrRateRange reports an ECG whose own times or header give a rate that is not read.
+var ErrRateRange = fmt.Errorf("want %d to %d Hz", minRate, maxRate)
+
 const heartRates = "column %d: its numbers look like heart rates; the intervals between the beats are needed (if they count fractions of a second, declare the unit samples and their rate)"
 
 // reading is one way to read a table.

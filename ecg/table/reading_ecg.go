@@ -28,9 +28,12 @@ func (r *reading) asECG(h hints) {
 		r.excluded = true
 	case r.rateHz == 0:
 		r.excluded, r.needsRate = !expected && !negative && len(known) < 2*minRate, true
+		if h.times != nil {
+			r.requireConfirmation("%w", ErrNoRateInTimes)
+		}
 		r.requireConfirmation("%w", ErrRate)
 	case !(r.rateHz >= minRate && r.rateHz <= maxRate):
-		r.refuse("sampled at %.4g Hz: want %d to %d Hz", r.rateHz, minRate, maxRate)
+		r.refuse("sampled at %.4g Hz: %w", r.rateHz, ErrRateRange)
 	}
 }
 
@@ -46,9 +49,15 @@ func (r *reading) findRate(h hints) {
 	r.releasedTiming = h.releasedTiming
 	timed, other := 0.0, 0.0
 	if t := r.times; t != nil {
-		if timed = r.rateOfTimes(h); timed == 0 && r.labelled && t.unit.seconds() && t.hasEvenSteps() && quantile(sorted(t.steps()), 0) > 0 {
+		if timed = r.rateOfTimes(h); timed == 0 && t.unit.seconds() && t.hasEvenSteps() && quantile(sorted(t.steps()), 0) > 0 {
 			other = 1e9 / (t.step() * t.unit.size()) // outside the rates that are read
 		}
+	}
+	if h.RateHz > 0 && timed == 0 && !r.values.inPackets() {
+		r.remarkOnOverruledRate(cmp.Or(h.above.rateHz, other), h.RateHz)
+	}
+	if !r.labelled {
+		other = 0
 	}
 	declared := h.RateHz
 	if r.uneven && mayHaveLost(timed, h.above.rateHz) { // the header is more exact than such times
@@ -69,6 +78,13 @@ func (r *reading) findRate(h hints) {
 	if math.Abs(r.rateHz/timed-1) > rateTolerance {
 		r.remark("the times in column %d are those of %.6g Hz, but the declared rate of %.6g Hz is used", r.times.places[0]+1, timed, r.rateHz)
 		r.times = nil
+	}
+}
+
+// remarkOnOverruledRate warns if the user has declared a rate for an ECG whose own is too low to be read.
+func (r *reading) remarkOnOverruledRate(ownHz, declaredHz float64) {
+	if ownHz > 0 && ownHz < minRate {
+		r.remark("the file's own times or header give %.6g Hz, but the declared rate of %.6g Hz is used; if the file is right, every heart rate is too high", ownHz, declaredHz)
 	}
 }
 

@@ -14,6 +14,12 @@ func (o Options) WithReleasedTiming() Options {
 	return o
 }
 
+// WithAllRows returns the options that take every row for a sample of an ECG, whatever its label, as 0.7 and earlier builds did.
+func (o Options) WithAllRows() Options {
+	o.allRows = true
+	return o
+}
+
 func newPace(out *signal) *pace {
 	t := out.t
 	p := &pace{out: out, period: 1e9 / (t.rateHz * 1000), last: math.NaN()}

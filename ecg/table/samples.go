@@ -55,7 +55,10 @@ func (t *Table) newGapFinder(out *signal) gapFinder {
 	return newPace(out)
 }
 
-const timeGoesBack = "the time goes backwards at %s; the samples were joined without a gap"
+func (t *Table) noteSetBack(line int) {
+	t.warn("the time goes backwards at %s; the samples were joined without a gap", t.where(line))
+	t.span.isSetBack = true
+}
 
 // readSamples reads rows that hold one sample each.
 func (t *Table) readSamples(finder gapFinder) {
@@ -72,7 +75,7 @@ func (t *Table) readSamples(finder gapFinder) {
 			return
 		}
 		if at < last-1e6 {
-			t.warn(timeGoesBack, t.where(t.line))
+			t.noteSetBack(t.line)
 			finder.flush()
 		}
 		if !math.IsNaN(at) {

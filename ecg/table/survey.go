@@ -53,7 +53,8 @@ type Survey struct {
 	Columns    []Summary
 	Candidates []Candidate // at least one, all of one section; the declared ones come first
 
-	offers []Reading // those that only the user may choose
+	offers  []Reading // those that only the user may choose
+	errRate error     // [ErrRate], or [ErrNoRateInTimes]
 }
 
 // Explore reads r to its end and lists the ways to interpret it. It returns a
@@ -80,7 +81,11 @@ func survey(lines iter.Seq[[]byte], o Options) (*Survey, error) {
 	}
 	best := r.best()
 	r.compare(best)
-	s := &Survey{}
+	s := &Survey{errRate: ErrRate}
+	hasTimes := func(r reading) bool { return errors.Is(r.ambiguity, ErrNoRateInTimes) }
+	if best.unreadTimes > 0 || slices.ContainsFunc(best.offers, hasTimes) {
+		s.errRate = ErrNoRateInTimes
+	}
 	for _, x := range r.worthShowing(best) {
 		s.Columns = append(s.Columns, x.summarise(r.numberOf(x))...)
 		offers := x.offers
@@ -154,8 +159,11 @@ func (s *Survey) refusal(x *section) error {
 		err = cmp.Or(x.offers[0].cause, x.offers[0].ambiguity, err)
 	}
 	d := s.Ambiguity(err.Error())
-	if d.Err = nil; errors.Is(err, ErrRate) {
-		d.Err = ErrRate
+	switch d.Err = nil; {
+	case errors.Is(err, ErrRate):
+		d.Err = s.errRate
+	case errors.Is(err, ErrRateRange):
+		d.Err = ErrRateRange
 	}
 	return d
 }
@@ -176,7 +184,7 @@ func (s *Survey) Ambiguity(reason string, fitting ...Candidate) *Ambiguity {
 		}
 	}
 	if len(d.Readings) > 0 && d.Readings[0].NeedsRate {
-		d.Err = ErrRate
+		d.Err = s.errRate
 	}
 	return d
 }

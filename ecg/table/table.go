@@ -27,6 +27,7 @@ type Table struct {
 	cursor
 	tally tally
 
+	span     spanCheck
 	late     bool     // the times of an ECG are late or bunched
 	unplaced int      // its samples that were left out because a gap may lie among them
 	cautions []string // see [Facts.Cautions]
@@ -56,6 +57,9 @@ type Facts struct {
 	Objection     string // what its heading or its times say against the reading, as a clause; "" if nothing
 	Commas        Commas // whether decimal commas were taken for separators
 
+	RateChange  *RateChange // nil unless the later times of an ECG contradict the rate that its first ones give
+	TimesUnread bool        // a column looks like times but was not read, so gaps are unknown
+
 	Warnings []string // to be shown to the user
 	Doubts   []string // those of them that say why the numbers may be something else; they belong in the result
 	Cautions []string // those of them that say what is uncertain about parts of the series; they belong in the result, too
@@ -84,6 +88,8 @@ func (t *Table) Facts() Facts {
 	if t.dropped {
 		f.warn("%s was skipped as a title, but may be the first row", t.where(t.title))
 	}
+	t.reportRateChange(&f)
+	t.reportUnreadTimes(&f)
 	t.reportImpossible(&f)
 	t.reportLabels(&f)
 	t.reportBalance(&f)
@@ -95,6 +101,11 @@ func (t *Table) caution(format string, args ...any) {
 	n := len(t.warnings)
 	t.warn(format, args...)
 	t.cautions = append(t.cautions, t.warnings[n:]...)
+}
+
+func (f *Facts) caution(format string, args ...any) {
+	text := fmt.Sprintf(format, args...)
+	f.Warnings, f.Cautions = append(f.Warnings, text), append(slices.Clip(f.Cautions), text)
 }
 
 func (f *Facts) warn(format string, args ...any) {

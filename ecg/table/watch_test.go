@@ -67,6 +67,7 @@ func TestOpenSignals(t *testing.T) {
 	}{
 		"BITalino":             {`"device": "bitalino_rev", "sensor": ["EMG", "ECGBIT"], "column": ["nSeq", "A1", "A2"], "label": ["A1", "A2"], "resolution": [4, 10, 10]`, 1000, "%d\t600\t%d\t", "column 3", 1465},
 		"PLUX, 16 bit":         {`"device": "biosignalsplux", "sensor": ["ECG"], "column": ["nSeq", "DI", "CH1"], "label": ["CH1"], "resolution": [16, 1, 16]`, 500, "%d\t0\t%d", "column 3", 23},
+		"PLUX, bits by sensor": {`"device": "biosignalsplux", "sensor": ["ECG"], "column": ["nSeq", "DI", "CH1"], "label": ["CH1"], "resolution": [16]`, 500, "%d\t0\t%d", "column 3", 23},
 		"an ECG before others": {`"device": "bitalino", "sensor": ["ECG", "EDA"], "column": ["nSeq", "A3", "A4"], "label": ["A3", "A4"], "resolution": [4, 6, 10]`, 100, "%d\t%d\t512", "column 2", 23438},
 	} {
 		var b strings.Builder

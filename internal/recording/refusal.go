@@ -35,7 +35,13 @@ type Command struct {
 func (c Command) Explain(path string, given table.Options, err error) error {
 	e := &cli.Error{Code: cli.Usage, What: err.Error(), Cause: Cause(err), Next: c.Path + " --help", Err: err}
 	ambiguity, ambiguous := errors.AsType[*table.Ambiguity](err)
+	_, rateChanges := errors.AsType[*table.RateChange](err)
 	switch {
+	case rateChanges:
+		e.Next = "look the rate up in the recorder's manual or program; add it with --rate if it was never changed, and otherwise split the file"
+	case ambiguous && errors.Is(err, table.ErrRateRange) && len(ambiguity.Readings) == 0:
+		e.After = listColumns(ambiguity.Columns)
+		e.Next = fmt.Sprintf("record or export the ECG at %d to %d Hz", table.MinRateHz, table.MaxRateHz)
 	case ambiguous:
 		e.After = listColumns(ambiguity.Columns)
 		e.Next = "declare what the file holds with --content, --column, --unit and --rate; see " + e.Next
@@ -59,7 +65,14 @@ func (c Command) Explain(path string, given table.Options, err error) error {
 func Cause(err error) string {
 	_, ambiguous := errors.AsType[*table.Ambiguity](err)
 	_, unsupported := errors.AsType[*file.Unsupported](err)
+	_, rateChanges := errors.AsType[*table.RateChange](err)
 	switch {
+	case rateChanges:
+		return "the recorder has changed its rate, or the logger has first emptied a buffer"
+	case errors.Is(err, table.ErrRateRange):
+		return "statnet does not analyse an ECG with that sampling rate"
+	case errors.Is(err, table.ErrNoRateInTimes):
+		return fmt.Sprintf("its times give no rate between %d and %d Hz, and no line gives one", table.MinRateHz, table.MaxRateHz)
 	case unsupported:
 		return "statnet does not read this kind of file"
 	case errors.Is(err, table.ErrRate):
