@@ -110,7 +110,7 @@ func onlyFiles(t *testing.T, file func(string) string) {
 		{"ledger --policy ward.policy", 0, "OK\n"},
 		{"receipt.tar --policy wrong.policy", 5, "the receipt does not belong to the cluster of --config or --policy"},
 		{"ledger --policy wrong.policy", 5, "VERIFICATION FAILED"},
-		{"receipt.tar", 2, "--config: required"},
+		{"receipt.tar", 2, "--policy: required"},
 	} {
 		cmd := exec.Command(filepath.Join(dir, "statnet"), append([]string{"ledger", "verify"}, strings.Fields(tt.args)...)...)
 		cmd.Dir, cmd.Env = dir, []string{"HOME=" + dir}
