@@ -116,6 +116,11 @@ func TestRepairAfterSnapshotThatEndsWithBarrier(t *testing.T) {
 	h.all("a snapshot that ends with a barrier", func(n *Node) bool {
 		_ = n.raftIfRunning().Snapshot().Error() // fails if nothing is new
 		var last raft.Log
+		if n.store.GetLog(n.raftIfRunning().LastIndex(), &last) == nil && last.Type == raft.LogNoop {
+			for _, id := range h.running() { // an election has ended the log with another entry
+				h.node(id).announceCommit()
+			}
+		}
 		s := n.Status()
 		return s.Cosigned == s.Size && n.snapshots.lastIndex() == n.raftIfRunning().LastIndex() &&
 			n.store.GetLog(n.snapshots.lastIndex(), &last) == nil && last.Type == raft.LogBarrier
