@@ -19,7 +19,7 @@ import (
 // resident waits for it, and every change that an officer has signed.
 
 // settle notes whether a change has come into force, and then stores its room, once. If a restart has lost the new
-// room of a move, it deletes the old one, so that no page sends a strap to whoever lives there next.
+// room of a move, it deletes the old one, so that no page directs the staff to put a strap on its next resident.
 func (s *Pages) settle(c shownChange) shownChange {
 	s.ledger.View(func(state *fsm.State) { c.isInForce = c.isInForce || c.IsInForce(state) })
 	if !c.isInForce || c.isSettled {
