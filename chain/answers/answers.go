@@ -24,7 +24,8 @@ import (
 // which can be added again.
 var ErrNotFound = errors.New("item not found")
 
-// maxOpen is how many files stay open between calls.
+// maxOpen is how many files stay open between calls. They are the most recently used ones, because
+// opening a file reads all of it.
 const maxOpen = 64
 
 // Store is a directory with one file per query. It is safe for concurrent use.
@@ -33,8 +34,9 @@ type Store struct {
 	room func(bytes int64) error
 	used atomic.Int64 // bytes of all files
 
-	mu   sync.Mutex
-	open map[record.Hash]*file
+	mu    sync.Mutex
+	open  map[record.Hash]*file // guarded by mu
+	calls uint64                // that have ended; guarded by mu
 }
 
 // Open opens the store in dir, which it creates if necessary. The store calls room before every
@@ -83,11 +85,29 @@ func (s *Store) withFile(query record.Hash, do func(*file) error) error {
 	err := do(f)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if f.used--; f.used == 0 && len(s.open) > maxOpen {
-		delete(s.open, query)
-		return errors.Join(err, f.close())
+	s.calls++
+	f.used, f.lastCall = f.used-1, s.calls
+	return errors.Join(err, s.closeOldest())
+}
+
+// closeOldest closes the idle file that was used least recently, if too many are open. The caller
+// holds mu.
+func (s *Store) closeOldest() error {
+	if len(s.open) <= maxOpen {
+		return nil
 	}
-	return err
+	var query record.Hash
+	var oldest *file
+	for id, f := range s.open {
+		if f.used == 0 && (oldest == nil || f.lastCall < oldest.lastCall) {
+			query, oldest = id, f
+		}
+	}
+	if oldest == nil {
+		return nil
+	}
+	delete(s.open, query)
+	return oldest.close()
 }
 
 func (s *Store) path(query record.Hash) string {

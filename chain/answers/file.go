@@ -17,8 +17,9 @@ import (
 // file holds the items of one query, each after its length (be32). A power cut may leave the last
 // items incomplete. They were never acknowledged, and the next item overwrites them.
 type file struct {
-	path string
-	used int // calls in progress; guarded by the store's mu
+	path     string
+	used     int    // calls in progress; guarded by the store's mu
+	lastCall uint64 // the store's count when a call last ended; guarded by the store's mu
 
 	mu     sync.Mutex
 	out    *os.File // nil until something is added
