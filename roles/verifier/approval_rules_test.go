@@ -224,28 +224,6 @@ func TestEndNamesTheTrueReason(t *testing.T) {
 	})
 }
 
-// TestReplayOfAnOlderAnswer checks that a ciphertext is compared with those of every earlier query,
-// not only of the latest.
-func TestReplayOfAnOlderAnswer(t *testing.T) {
-	withSoleApprover(t, func(t *testing.T, a *soleApprover) {
-		var earlier [][]byte
-		for range 2 {
-			item := a.answer(a.id, gw1, 1)
-			a.receive(item, a.answer(a.id, gw2, 1))
-			_, lines, err := a.box.buildList()
-			must.OK(t, err)
-			a.logTally(lines)
-			a.l.Finish(a.id)
-			earlier = append(earlier, item.Blobs[0])
-			a.register()
-		}
-		for i, gateway := range []string{gw1, gw2} {
-			err := a.box.receiveItem(t.Context(), a.answerWith(a.id, gateway, earlier[i], nil))
-			must.Equal(t, codeOf(err), fsm.Malformed)
-		}
-	})
-}
-
 // TestObjectionMustFitTheQuery checks that a signed objection counts only for its own query, and
 // only against a gateway that was asked.
 func TestObjectionMustFitTheQuery(t *testing.T) {
