@@ -3,6 +3,7 @@ package consensus
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -204,6 +205,10 @@ func (n *Node) collectClaims(ctx context.Context, previous uint64, limit time.Du
 	return got, nil
 }
 
+// ErrLaterCut reports a request for a clock reading that has come after its CUT. That is no fault,
+// because the leader waits only for a quorum of readings.
+var ErrLaterCut = errors.New("the ledger has a later CUT")
+
 // Claim returns a signed reading of this machine's clock for the CUT that
 // follows the one at leaf previousCut. That must be the newest CUT here,
 // because a leader could use readings collected in advance to hold ledger time
@@ -224,7 +229,7 @@ func (n *Node) Claim(ctx context.Context, previousCut uint64) ([]byte, error) {
 		return nil, fmt.Errorf("claim time after leaf %d: %w", previousCut, err)
 	}
 	if last != previousCut {
-		return nil, fmt.Errorf("claim time after leaf %d: the last CUT is leaf %d", previousCut, last)
+		return nil, fmt.Errorf("claim time after leaf %d: %w: leaf %d", previousCut, ErrLaterCut, last)
 	}
 	now := n.cfg.Now() // read first, so that no jump of the clock after the check gets into the reading
 	if n.cfg.MayClaim != nil {

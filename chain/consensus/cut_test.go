@@ -68,9 +68,8 @@ func TestClaim(t *testing.T) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
 	must.OK(t, n.Until(ctx, func(s *fsm.State) bool { return s.LastCut() > last }))
-	if _, err := n.Claim(ctx, last); err == nil {
-		t.Error("a claim for a CUT that is not the newest was signed")
-	}
+	_, err = n.Claim(ctx, last)
+	must.Is(t, err, ErrLaterCut)
 	cancel()
 	if _, err := n.Claim(ctx, last+1000); !errors.Is(err, context.Canceled) {
 		t.Errorf("claim for a CUT to come: %v, want to wait for it", err)

@@ -29,6 +29,7 @@ const (
 	backupEvery   = time.Minute        // between rounds while the ledger rests
 	backupRetry   = 10 * time.Second   // the shortest pause after a round that has failed
 	backupRecheck = 7 * 24 * time.Hour // between readings of the whole folder, which find damage that sizes do not show
+	startWait     = time.Minute        // for the verifiers, which start together with the issuer
 	stopWait      = 2 * time.Second    // for calls to the folder when the issuer stops
 )
 
@@ -44,6 +45,8 @@ type keeper struct {
 	isRoundDue atomic.Bool // a gateway's series has changed
 
 	// Owned by run.
+	started time.Time
+	logged  string          // the fault that was last logged, while it lasts
 	touched time.Time       // when node.yaml last was
 	writer  *backup.Writer  // nil until the folder has been read, and after an error
 	opened  time.Time       // when that was
@@ -62,6 +65,7 @@ type keeper struct {
 
 func newKeeper(n *node.Node, ledger *chain.Follower) *keeper {
 	k := &keeper{node: n, ledger: &countedLedger{Follower: ledger}, uploads: map[upload]bool{}, calls: map[string]int{}}
+	k.started = time.Now()
 	k.findings = readFindings(filepath.Join(n.Config.DataDir, findingsFile), n.Log)
 	if k.isInWard() {
 		k.moveTo(n.Config.BackupDir) // before any gateway can ask
@@ -163,6 +167,7 @@ func (k *keeper) round(ctx context.Context) time.Duration {
 	if ctx.Err() != nil {
 		return 0
 	}
+	k.logFault(err)
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if k.report.Tried = began; err == nil {
@@ -175,11 +180,22 @@ func (k *keeper) round(ctx context.Context) time.Duration {
 		}
 		return backupEvery
 	}
-	if err.Error() != k.report.Fault {
-		k.node.Log.Error("the backup is not current", "err", err)
-	}
 	k.report.Fault = err.Error()
 	return max(backupRetry, min(10*time.Since(began), backup.MaxAge/2)) // it may have read a year's files
+}
+
+// logFault logs the result of a round if it is a new fault.
+func (k *keeper) logFault(err error) {
+	isStarting := errors.Is(err, backup.ErrUnconfirmed) && time.Since(k.started) < startWait
+	switch {
+	case err == nil:
+		k.logged = ""
+	case isStarting:
+		k.node.Log.Info("the backup waits for the verifiers")
+	case err.Error() != k.logged:
+		k.logged = err.Error()
+		k.node.Log.Error("the backup is not current", "err", err)
+	}
 }
 
 func (k *keeper) setFault(err error) {

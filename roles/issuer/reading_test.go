@@ -4,6 +4,8 @@ import (
 	"log/slog"
 	"path/filepath"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"statnet/config"
 	"statnet/roles/node"
@@ -74,4 +76,22 @@ func TestARoundWaitsForALongRead(t *testing.T) {
 	i, w, _ := startReading(t)
 	w.Outlast(t, catchUpTime)
 	must.OK(t, i.keeper.catchUp(t.Context()))
+}
+
+func TestVerifiersThatStartWithTheIssuerAreNoError(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var log testkit.Log
+		k := &keeper{node: &node.Node{Log: log.Logger()}, started: time.Now()}
+		errorsAfter := func(err error) int {
+			k.logFault(err)
+			return log.Count("level=ERROR")
+		}
+		must.Equal(t, errorsAfter(backup.ErrUnconfirmed), 0)
+		must.Equal(t, errorsAfter(backup.ErrForeign), 1)
+		time.Sleep(startWait)
+		must.Equal(t, errorsAfter(backup.ErrUnconfirmed), 2)
+		must.Equal(t, errorsAfter(backup.ErrUnconfirmed), 2)
+		must.Equal(t, errorsAfter(nil), 2)
+		must.Equal(t, errorsAfter(backup.ErrUnconfirmed), 3)
+	})
 }

@@ -88,6 +88,9 @@ func (s served) reads(t *testing.T, genesis []byte) {
 	if claim, err := record.ParseClaim(orFatal(s.p.ClaimTime(ctx, "v1", cut))(t)); err != nil || claim.Verify(s.n.Origin, cut, s.n.Key.Public()) != nil {
 		t.Errorf("time claim = %+v, %v", claim, err)
 	}
+	if _, err := s.p.ClaimTime(ctx, "v1", cut-1); wire.Code(err) != wire.CodeLate { // wire logs an error without a code
+		t.Errorf("time claim that is late: %v", err)
+	}
 	if err := s.p.PushNote(ctx, "v1", text); err != nil {
 		t.Errorf("the own signature comes back: %v", err)
 	}
