@@ -32,6 +32,7 @@ jobs:
           - nightly-e2e
           - nightly-up
           - nightly-update
+          - nightly-days
           - nightly-seeded
           - nightly-fuzz
           - nightly-race

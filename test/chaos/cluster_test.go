@@ -32,7 +32,7 @@ import (
 // ones measure, each alone.
 func parallel(t *testing.T) {
 	t.Helper()
-	if !level.Long && os.Getenv(envInside) == "" {
+	if !level.Long && !testkit.IsInside(t) {
 		t.Parallel()
 	}
 }

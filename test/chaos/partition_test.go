@@ -99,7 +99,7 @@ func TestPartition(t *testing.T) {
 	parallel(t)
 	testkit.NeedProgram(t, "ip")
 	testkit.NeedProgram(t, "nsenter")
-	if !inside(t, syscall.CLONE_NEWNET) {
+	if !testkit.Inside(t, syscall.CLONE_NEWNET) {
 		return
 	}
 	rounds := 4

@@ -5,7 +5,6 @@ package chaos
 import (
 	"errors"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"syscall"
@@ -16,50 +15,12 @@ import (
 	"statnet/test/testkit"
 )
 
-const envInside = "STATNET_CHAOS_INSIDE"
-
-// inside runs the calling test in a child process with new namespaces, so that its mounts and network
-// links need no clean-up. In the parent, it does not return. The test is skipped if the kernel forbids
-// new namespaces, except as root in CI, where they should be allowed and the test fails.
-func inside(t *testing.T, flags uintptr) bool {
-	t.Helper()
-	if os.Getenv(envInside) == t.Name() {
-		if err := syscall.Mount("", "/", "", syscall.MS_REC|syscall.MS_PRIVATE, ""); err != nil {
-			t.Fatalf("make mounts private: %v", err)
-		}
-		return true
-	}
-	args := []string{"-test.run=^" + t.Name() + "$", "-test.v", "-test.timeout=40m"}
-	cmd := exec.Command(os.Args[0], args...)
-	cmd.Env = append(os.Environ(), envInside+"="+t.Name())
-	cmd.SysProcAttr = &syscall.SysProcAttr{Cloneflags: flags | syscall.CLONE_NEWNS, Pdeathsig: syscall.SIGKILL}
-	if os.Getuid() != 0 {
-		cmd.SysProcAttr.Cloneflags |= syscall.CLONE_NEWUSER
-		cmd.SysProcAttr.UidMappings = []syscall.SysProcIDMap{{ContainerID: 0, HostID: os.Getuid(), Size: 1}}
-		cmd.SysProcAttr.GidMappings = []syscall.SysProcIDMap{{ContainerID: 0, HostID: os.Getgid(), Size: 1}}
-	}
-	out, err := cmd.CombinedOutput()
-	for line := range strings.Lines(string(out)) {
-		t.Log(strings.TrimRight(line, "\n"))
-	}
-	var exit *exec.ExitError
-	switch {
-	case errors.As(err, &exit):
-		t.Fatalf("inside: %v", err)
-	case err != nil:
-		testkit.Unavailable(t, "namespaces are not allowed here: %v", err)
-	case strings.Contains(string(out), "--- SKIP"):
-		t.Skip("see above")
-	}
-	return false
-}
-
 // TestFullDisk runs three verifiers on disks of their own, 6 MB each, and
 // fills one: a follower's, then the leader's. The full one halts and says so, the
 // others go on; with more room it comes back.
 func TestFullDisk(t *testing.T) {
 	parallel(t)
-	if !inside(t, syscall.CLONE_NEWNS) {
+	if !testkit.Inside(t, 0) {
 		return
 	}
 	for _, who := range []string{"follower", "leader"} {

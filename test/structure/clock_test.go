@@ -24,6 +24,8 @@ var realClock = map[string]string{
 	"test/up/*":      "real processes; build tag e2e",
 	"test/update/*":  "real processes; build tag e2e",
 
+	"test/wholedays/wholedays_test.go": "reads only the time until go test's timeout; the ward has a clock of its own",
+
 	"commands/doctor/doctor_test.go":           certificates,
 	"commands/issuer/command_test.go":          certificates,
 	"commands/issuer/enroll_test.go":           certificates,

@@ -1,0 +1,21 @@
+// Package wholedays runs a ward of the unchanged program for 42 simulated hours, on the clock of
+// package fastclock. `make nightly-days` runs it, on linux/amd64.
+//
+//	plan ──▶ ward: up, 2 gateways in rooms of 4 straps, 2 watches, desk, dashboard ──▶ diary ──▶ judge
+//
+// The plan has meals, lost links, admissions, a slow rate, outages and a dead card, and crosses
+// midnight and the start of summer time. The ward has no proofs, which would hold the clock.
+// The judge compares the diary with these invariants:
+//
+//   - Trends have each patient's worn time, within 1 % plus six minutes.
+//   - Each silence that outlasts its wait has its notice, and so has each slow rate. No urgent notice
+//     lacks a cause.
+//   - Each watch sends one summary a day, and pings every 30 minutes.
+//   - Commands and pages fail only during outages. Results are partial only for a day after a restore.
+//   - Descriptors and memory stay level, and so does what verifiers read for a query.
+//   - Nothing panics, and outside an outage no log has an ERROR.
+//   - The rehearsal of a restore passes.
+//
+// STATNET_HOURS chooses another length. With the flag -artifacts, go test keeps the diary, the logs,
+// the results and the pages.
+package wholedays

@@ -1,0 +1,112 @@
+//go:build e2e && linux && amd64
+
+package wholedays
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+
+	"statnet/test/must"
+	"statnet/test/testkit"
+)
+
+// Room 1 has the gateway gw-1 and the straps 1 to 4, and room 2 the next ones.
+const (
+	strapsPerRoom = 4
+	noStrap       = 0
+)
+
+func roomOf(strap int) int      { return (strap-1)/strapsPerRoom + 1 }
+func gatewayOf(room int) string { return fmt.Sprint("gw-", room) }
+func folderOf(room int) string  { return fmt.Sprint("room-", room) }
+
+// addGateway enrols a room's gateway, numbers its straps, makes its backup file and starts it.
+func (w *ward) addGateway(room int) {
+	id, first := gatewayOf(room), (room-1)*strapsPerRoom+1
+	config := filepath.Join(id, "node.yaml")
+	w.join("gateway", id)
+	testkit.Edit(w.t, config, func(text []byte) []byte { // the simulated adapter speaks raw HCI
+		return append(regexp.MustCompile(`(?m)^radio:.*\n`).ReplaceAll(text, nil), "radio: {stack: hci}\n"...)
+	})
+	for n := first; n < first+strapsPerRoom; n++ {
+		address, kind := fmt.Sprint("c0:de:00:00:00:0", n), "random"
+		if n%2 == 0 {
+			address, kind = fmt.Sprint("00:de:00:00:00:0", n), "public"
+		}
+		w.statnet("patch", "assign", fmt.Sprint("strap-", n), address, "--address-type", kind,
+			"--unencrypted", "--profile", "polar-pmd", "--config", config)
+	}
+	w.keepPassphrase(id, w.statnet("backup", "usb/"+id+".age", "--config", config))
+	must.OK(w.t, os.Mkdir(folderOf(room), 0o700))
+	w.start(id, "room", folderOf(room), strconv.Itoa(first), strconv.Itoa(strapsPerRoom),
+		filepath.Join(w.programs, "statnet"), "gateway", "--config", config)
+}
+
+func (w *ward) awaitStraps(count int) {
+	w.await("the gateways' straps", func() bool {
+		out, _ := w.command("statnet", "status", "--patches", "--output", "json").Output()
+		var status struct{ Patches []any }
+		return json.Unmarshal(out, &status) == nil && len(status.Patches) == count
+	})
+}
+
+func (w *ward) admit(patient string, strap int, rhythm string, args ...string) {
+	w.sign(append([]string{"patient", "admit", patient, "--gateway", gatewayOf(roomOf(strap)),
+		"--doctor", "dr-a", "--ecg", "dr-a", "--strap", strconv.Itoa(strap)}, args...)...)
+	w.strapOf[patient] = strap
+	w.setStraps(rhythm, strap)
+}
+
+func (w *ward) admitted() []string { return slices.Sorted(maps.Keys(w.strapOf)) }
+
+// lend notes a patient's new strap. With noStrap she is discharged.
+func (w *ward) lend(patient string, strap int) {
+	w.strapOf[patient] = strap
+	if strap == noStrap {
+		delete(w.strapOf, patient)
+		w.diary.endWear(patient, w.now())
+	}
+	w.noteWear()
+}
+
+// setStraps puts straps into a state that the program room knows.
+func (w *ward) setStraps(state string, straps ...int) {
+	for _, n := range straps {
+		w.write(filepath.Join(folderOf(roomOf(n)), fmt.Sprint("strap-", n)), state)
+		w.states[n] = state
+	}
+	w.noteWear()
+}
+
+// stopGateway stops a gateway with the signal term or kill.
+func (w *ward) stopGateway(room int, signal string) {
+	w.diary.beginOutage(gatewayOf(room), w.now())
+	w.write(filepath.Join(folderOf(room), "power"), signal)
+	w.isOff[room] = true
+	w.noteWear()
+}
+
+func (w *ward) startGateway(room int) {
+	w.write(filepath.Join(folderOf(room), "power"), "on")
+	w.diary.endOutage(gatewayOf(room), w.now())
+	w.isOff[room] = false
+	w.noteWear()
+}
+
+// noteWear writes each patient's present state into the diary.
+func (w *ward) noteWear() {
+	for patient, strap := range w.strapOf {
+		state := cmp.Or(w.states[strap], away)
+		if w.isOff[roomOf(strap)] {
+			state = unpowered
+		}
+		w.diary.setWear(patient, state, w.now())
+	}
+}

@@ -1,0 +1,79 @@
+//go:build e2e && linux && amd64
+
+package wholedays
+
+import (
+	"cmp"
+	"os"
+	"strconv"
+	"syscall"
+	"testing"
+	"time"
+	_ "time/tzdata" // the programs need the machine's zones, and the test checks that they have them
+
+	"statnet/test/fastclock"
+	"statnet/test/level"
+	"statnet/test/must"
+	"statnet/test/testkit"
+)
+
+// The parent process tells the one in the namespaces where the programs are, and where its records go.
+const (
+	envPrograms = "STATNET_TEST_PROGRAMS"
+	envRecords  = "STATNET_TEST_RECORDS"
+)
+
+// zone is the ward's time zone, in which summer time begins in the night after start.
+const zone = "Europe/Berlin"
+
+var start = time.Date(2026, 3, 28, 5, 0, 0, 0, time.UTC)
+
+// timeToJudge is the real time that the test keeps for its last steps before go test's timeout.
+const timeToJudge = 2 * time.Minute
+
+func TestAWardLivesWholeDays(t *testing.T) {
+	level.SkipUnlessLong(t, "simulates 42 hours")
+	hours, err := strconv.Atoi(cmp.Or(os.Getenv("STATNET_HOURS"), "42"))
+	must.OK(t, err)
+	var env []string
+	if !testkit.IsInside(t) {
+		testkit.NeedProgram(t, "ip")
+		if _, err := os.Stat("/usr/share/zoneinfo/" + zone); err != nil {
+			testkit.Unavailable(t, "tzdata is not installed: %v", err)
+		}
+		programs := t.TempDir()
+		must.OK(t, fastclock.Build(t.Context(), programs, "statnet", "statnet/test/wholedays/room"))
+		env = []string{envPrograms + "=" + programs, envRecords + "=" + t.ArtifactDir()}
+	}
+	if !testkit.Inside(t, syscall.CLONE_NEWNET, env...) {
+		return
+	}
+	w := newWard(t, os.Getenv(envPrograms), os.Getenv(envRecords))
+	w.setUp()
+	w.live(start.Add(time.Duration(hours) * time.Hour))
+	w.finish()
+	judge(t, w.diary, w.path("log"))
+}
+
+// live follows the plan until end, or until go test's timeout is near.
+func (w *ward) live(end time.Time) {
+	const step, afterEpoch = 5 * time.Minute, 20 * time.Second
+	w.diary.Begin = w.now()
+	for at := w.now().Truncate(step).Add(step); !at.After(end); at = at.Add(step) {
+		if deadline, ok := w.t.Deadline(); ok && time.Until(deadline) < timeToJudge {
+			w.t.Errorf("the timeout leaves time for only %.0f of %.0f hours", at.Sub(start).Hours(), end.Sub(start).Hours())
+			return
+		}
+		w.clock.Until(at.Add(afterEpoch))
+		w.followPlan(at.In(local))
+	}
+}
+
+// finish takes the last results and samples, rehearses a restore, and stops the ward.
+func (w *ward) finish() {
+	w.askAsDoctor()
+	w.inspect()
+	w.mustRun(w.withPassphrase("computer", "up", "--restore", "nas", "--check", "--dir", "/run"))
+	w.diary.close(w.now())
+	w.stopAll()
+}
