@@ -87,14 +87,15 @@ func (s *Store) withFile(query record.Hash, do func(*file) error) error {
 	defer s.mu.Unlock()
 	s.calls++
 	f.used, f.lastCall = f.used-1, s.calls
-	return errors.Join(err, s.closeOldest())
+	s.closeOldest()
+	return err
 }
 
 // closeOldest closes the idle file that was used least recently, if too many are open. The caller
 // holds mu.
-func (s *Store) closeOldest() error {
+func (s *Store) closeOldest() {
 	if len(s.open) <= maxOpen {
-		return nil
+		return
 	}
 	var query record.Hash
 	var oldest *file
@@ -103,11 +104,10 @@ func (s *Store) closeOldest() error {
 			query, oldest = id, f
 		}
 	}
-	if oldest == nil {
-		return nil
+	if oldest != nil {
+		delete(s.open, query)
+		_ = oldest.close() // its items are synced, and the caller has asked about another query
 	}
-	delete(s.open, query)
-	return oldest.close()
 }
 
 func (s *Store) path(query record.Hash) string {

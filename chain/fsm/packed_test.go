@@ -68,10 +68,6 @@ func TestPackingLosesNothing(t *testing.T) {
 		}
 		must.Equal(t, s.Digest(), want.Digest())
 		must.Equal(t, s.HasAnswered("gateway/gw-1"), true)
-		generation := l.Query(ids[0]).KeyGeneration
-		if lists := s.AnswerLists(generation, s.Size(), 0); len(lists) != len(ids) || !slices.Equal(lists, want.AnswerLists(generation, s.Size(), 0)) {
-			t.Errorf("%s: %d lists of answers, or other ones; want %d", name, len(lists), len(ids))
-		}
 		for _, id := range ids {
 			q, _ := s.Query(id)
 			was, _ := want.Query(id)
@@ -133,5 +129,12 @@ func TestSnapshotFormats(t *testing.T) {
 	fold(t, s, nextDay(l))
 	if trends, _ := s.Packed(); trends != 2 || s.Digest() != l.State.Digest() {
 		t.Errorf("a day after format 4 was read, the state has %d packed trends, or another digest; want 2", trends)
+	}
+}
+
+func TestASumDependsOnNoListOfATrend(t *testing.T) {
+	l, ids := watched(t, 2)
+	for _, s := range []*fsm.State{l.State, whole(t, l)} {
+		must.Equal(t, len(s.AnswerLists(l.Query(ids[0]).KeyGeneration, s.Size(), 0)), 0)
 	}
 }

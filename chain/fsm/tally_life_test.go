@@ -108,11 +108,11 @@ func TestListed(t *testing.T) {
 	l.Settle(few, l.Replies(few, gw1))
 	l.Finish(l.Ask(l.QueryRecord())) // no gateway answered
 	a, b := l.Query(answered), l.Query(few)
-	lists := []record.Hash{a.LatestTally().List, b.Ending.List}
+	lists := []fsm.AnswerList{{Leaf: a.LatestTally().Leaf, Digest: a.LatestTally().List}, {Leaf: b.CloseLeaf, Digest: b.Ending.List}}
 	for _, tt := range []struct {
 		name                    string
 		generation, leaf, after uint64
-		want                    []record.Hash
+		want                    []fsm.AnswerList
 	}{
 		{"all", 1, l.State.Size(), 0, lists},
 		{"before the second ended", 1, b.CloseLeaf, 0, lists[:1]},

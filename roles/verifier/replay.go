@@ -10,14 +10,15 @@ import (
 	"statnet/chain/record"
 )
 
-// replayCache holds the ciphertext digests of the answers before one query. Without proofs nothing
-// else binds an answer to its query, and two sums that share a ciphertext would disclose their
-// difference.
+// replayCache holds the ciphertext digests of earlier answers. Without proofs nothing else binds an
+// answer to its query, and two sums that share a ciphertext would disclose their difference. The
+// cache changes only for a newer query, and also serves the older ones that are still open.
 type replayCache struct {
-	mu     sync.Mutex
-	query  record.Hash                   // zero while lists are lacking; guarded by mu
-	byList map[record.Hash][]record.Hash // guarded by mu
-	count  map[record.Hash]int           // how often each digest is in byList; guarded by mu
+	mu         sync.Mutex
+	generation uint64                   // of the lists' key; guarded by mu
+	before     uint64                   // every list below this leaf is held; guarded by mu
+	lists      map[uint64][]record.Hash // the digests, by their list's leaf; guarded by mu
+	leaves     map[record.Hash][]uint64 // the inverse; guarded by mu
 }
 
 // isReplay reports whether an answer to q repeats a ciphertext of an earlier answer. It cannot see
@@ -29,58 +30,61 @@ func (v *Verifier) isReplay(ctx context.Context, q *fsm.Query, a *record.Answer)
 	c := &v.replays
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.query != q.ID {
+	if q.KeyGeneration != c.generation || q.Leaf > c.before {
 		if err := v.loadListsBefore(ctx, q); err != nil {
 			return false, err
 		}
 	}
-	return slices.ContainsFunc(a.Ciphertexts(), func(d record.Hash) bool { return c.count[d] > 0 }), nil
+	isEarlier := func(leaf uint64) bool { return leaf < q.Leaf }
+	return slices.ContainsFunc(a.Ciphertexts(), func(d record.Hash) bool { return slices.ContainsFunc(c.leaves[d], isEarlier) }), nil
 }
 
 // loadListsBefore makes the cache hold exactly the lists before q. The caller holds its lock.
 func (v *Verifier) loadListsBefore(ctx context.Context, q *fsm.Query) error {
-	var lists []record.Hash
+	var lists []fsm.AnswerList
 	v.Ledger.View(func(s *fsm.State) {
 		lists = s.AnswerLists(q.KeyGeneration, q.Leaf, uint64(max(s.LedgerTime()-v.KeepAnswers.Milliseconds(), 0)))
 	})
 	c := &v.replays
-	c.query = record.Hash{}
+	c.generation, c.before = q.KeyGeneration, 0
 	c.keepOnly(lists)
 	for _, list := range lists {
-		if _, isHeld := c.byList[list]; isHeld {
+		if _, isHeld := c.lists[list.Leaf]; isHeld {
 			continue
 		}
-		digests, err := v.ciphertextsOf(ctx, list)
+		digests, err := v.ciphertextsOf(ctx, list.Digest)
 		if err != nil {
 			return err
 		}
-		c.byList[list] = digests
+		c.lists[list.Leaf] = digests
 		for _, d := range digests {
-			c.count[d]++
+			c.leaves[d] = append(c.leaves[d], list.Leaf)
 		}
 	}
-	c.query = q.ID
+	c.before = q.Leaf
 	return nil
 }
 
 // keepOnly drops all other lists. The caller holds mu.
-func (c *replayCache) keepOnly(lists []record.Hash) {
-	kept := map[record.Hash][]record.Hash{}
-	for _, list := range lists {
-		if digests, isHeld := c.byList[list]; isHeld {
-			kept[list] = digests
-			delete(c.byList, list)
-		}
+func (c *replayCache) keepOnly(lists []fsm.AnswerList) {
+	if c.lists == nil {
+		c.lists, c.leaves = map[uint64][]record.Hash{}, map[record.Hash][]uint64{}
 	}
-	for _, digests := range c.byList {
+	isKept := map[uint64]bool{}
+	for _, list := range lists {
+		isKept[list.Leaf] = true
+	}
+	for leaf, digests := range c.lists {
+		if isKept[leaf] {
+			continue
+		}
+		delete(c.lists, leaf)
 		for _, d := range digests {
-			if c.count[d]--; c.count[d] == 0 {
-				delete(c.count, d)
+			c.leaves[d] = slices.DeleteFunc(c.leaves[d], func(l uint64) bool { return l == leaf })
+			if len(c.leaves[d]) == 0 {
+				delete(c.leaves, d)
 			}
 		}
-	}
-	if c.byList = kept; c.count == nil {
-		c.count = map[record.Hash]int{}
 	}
 }
 

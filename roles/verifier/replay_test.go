@@ -49,15 +49,24 @@ func TestOnlyAnswersBeforeAQueryAreReplays(t *testing.T) {
 			must.OK(t, err)
 			must.Equal(t, isReplay, q != first)
 		}
-		must.Equal(t, len(a.replays.count), 0)
+		rekeyed := *a.box.q
+		rekeyed.KeyGeneration++
+		isReplay, err := a.isReplay(t.Context(), &rekeyed, answer)
+		must.OK(t, err)
+		must.Equal(t, isReplay, false)
+		must.Equal(t, len(a.replays.lists)+len(a.replays.leaves), 0)
 	})
 }
 
 func TestTheCheckOfAnAnswerCostsTheSameAtAnyCount(t *testing.T) {
 	withSoleApprover(t, func(t *testing.T, a *soleApprover) {
+		older := a.box.q
 		answer := answerIn(t, finishQuery(t, a))
 		allocations := func() float64 {
-			return testing.AllocsPerRun(100, func() { _, _ = a.isReplay(t.Context(), a.box.q, answer) })
+			return testing.AllocsPerRun(100, func() { // two queries are open
+				_, _ = a.isReplay(t.Context(), a.box.q, answer)
+				_, _ = a.isReplay(t.Context(), older, answer)
+			})
 		}
 		first := allocations()
 		for range 4 {
