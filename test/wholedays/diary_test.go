@@ -3,6 +3,7 @@
 package wholedays
 
 import (
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -43,7 +44,8 @@ func (s span) overlap(other span) time.Duration {
 
 type period struct {
 	span
-	State string
+	State  string
+	Device string // of a patient: how a notice would name what is at fault
 }
 
 // A patient's state is one of these, or else the rhythm that her strap measures.
@@ -68,9 +70,14 @@ type step struct {
 	What   string
 	Code   int // the exit code, or a page's status other than 200
 	Errors string
+
+	IsRepeated bool // only the next step counts
 }
 
-const exitPartial = 3
+const (
+	exitPartial     = 3
+	exitUnavailable = 7
+)
 
 // course is the result of a query for trends.
 type course struct {
@@ -78,6 +85,13 @@ type course struct {
 	Patients     []string // whose trends were due
 	Recorded     map[string]time.Duration
 	Read, Stored int64 // bytes that the verifiers have read meanwhile, and added to their answers
+}
+
+// dueOrPresent returns the patients whose trends were due, and any others that the result has.
+func (c course) dueOrPresent() []string {
+	all := slices.AppendSeq(slices.Clone(c.Patients), maps.Keys(c.Recorded))
+	slices.Sort(all)
+	return slices.Compact(all)
 }
 
 type post struct {
@@ -106,12 +120,12 @@ func (d *diary) addPost(p post) {
 	d.Posts = append(d.Posts, p)
 }
 
-func (d *diary) setWear(patient, state string, now time.Time) {
+func (d *diary) setWear(patient, state, device string, now time.Time) {
 	if all := d.Wear[patient]; len(all) > 0 && all[len(all)-1].State == state {
 		return
 	}
 	d.endWear(patient, now)
-	d.Wear[patient] = append(d.Wear[patient], period{span{From: now}, state})
+	d.Wear[patient] = append(d.Wear[patient], period{span{From: now}, state, device})
 }
 
 func (d *diary) endWear(patient string, now time.Time) {
@@ -121,7 +135,7 @@ func (d *diary) endWear(patient string, now time.Time) {
 }
 
 func (d *diary) beginOutage(of string, now time.Time) {
-	d.Outages = append(d.Outages, period{span{From: now}, of})
+	d.Outages = append(d.Outages, period{span: span{From: now}, State: of})
 }
 
 func (d *diary) endOutage(of string, now time.Time) {

@@ -14,8 +14,9 @@
 //   - Commands and pages fail only during outages. Results are partial only for a day after a restore.
 //   - Descriptors and memory stay level, and so does what verifiers read for a query.
 //   - Nothing panics, and outside an outage no log has an ERROR.
+//   - While the NAS is away, only the backup fails.
 //   - The rehearsal of a restore passes.
 //
-// STATNET_HOURS chooses another length. With the flag -artifacts, go test keeps the diary, the logs,
-// the results and the pages.
+// STATNET_HOURS chooses another length, of at least 24. The make target keeps the diary, the logs,
+// the results and the pages in dist/days.
 package wholedays

@@ -77,13 +77,20 @@ func countIn(s span, posts []post) (n int) {
 }
 
 func (d *diary) judgeSilences(t *testing.T) {
-	silences, notices := d.silences(), d.urgentPostsTo("nurses", "")
+	silences, long := d.silences(), 0
 	for _, s := range silences {
-		if due := s.noticeTime(); s.To.After(due.To) && countIn(due, notices) == 0 {
-			t.Errorf("%s: a silence (%s) has no urgent notice after %v", when(s.From), s.State, s.wait())
+		if !s.To.After(s.noticeTime().To) {
+			continue
+		}
+		long++
+		if n := countIn(s.noticeTime(), d.urgentPostsTo("nurses", s.Device)); n != 1 {
+			t.Errorf("%s: %s (%s) has %d urgent notices after %v, want 1", when(s.From), s.Device, s.State, n, s.wait())
 		}
 	}
-	for _, p := range notices {
+	if long == 0 {
+		t.Error("no silence has outlasted its wait")
+	}
+	for _, p := range d.urgentPostsTo("nurses", "") {
 		hasCause := slices.ContainsFunc(silences, func(s silence) bool {
 			return s.noticeTime().has(p.At) && p.At.Before(s.To.Add(noticeDelay))
 		})
@@ -102,6 +109,9 @@ func (d *diary) judgeFindings(t *testing.T) {
 				due = append(due, span{p.From, p.From.Add(25 * time.Minute)})
 			}
 		}
+	}
+	if len(due) == 0 {
+		t.Error("no patient has had a slow rate")
 	}
 	for _, s := range due {
 		if n := countIn(s, d.urgentPostsTo("doctor", finding)); n != 1 && s.To.Before(d.End) {

@@ -37,14 +37,19 @@ func judge(t *testing.T, d *diary, logs string) {
 // recovery is how long the ward may take to work again after an outage.
 const recovery = 10 * time.Minute
 
-// isNearOutage reports whether an outage lasts at a time, or has ended at most after before.
+// isNearOutage reports whether a gateway or the computer is off at a time, or was at most after before.
 func (d *diary) isNearOutage(at time.Time, after time.Duration) bool {
-	return slices.ContainsFunc(d.Outages, func(o period) bool { return o.widen(time.Minute, after).has(at) })
+	return slices.ContainsFunc(d.Outages, func(o period) bool { return o.State != nas && o.widen(time.Minute, after).has(at) })
+}
+
+// isWithoutNAS reports whether the backup may be at fault. Nothing else may then fail.
+func (d *diary) isWithoutNAS(at time.Time) bool {
+	return slices.ContainsFunc(d.Outages, func(o period) bool { return o.State == nas && o.widen(0, recovery).has(at) })
 }
 
 func (d *diary) judgeTrends(t *testing.T) {
 	for _, c := range d.Courses {
-		for _, patient := range c.Patients {
+		for _, patient := range c.dueOrPresent() {
 			var worn time.Duration
 			for _, p := range d.Wear[patient] {
 				if p.isWorn() {
@@ -65,7 +70,10 @@ func (d *diary) judgeSteps(t *testing.T) {
 			return span{at, at.Add(24*time.Hour + recovery)}.has(s.From)
 		})
 		switch {
-		case s.Code == 0:
+		case crash.MatchString(s.Errors):
+			t.Errorf("%s: %s has crashed\n%s", when(s.From), s.What, s.Errors)
+		case s.Code == 0, s.IsRepeated:
+		case s.What == "status" && d.isWithoutNAS(s.From):
 		case s.Code == exitPartial && isAfterRestore:
 		case d.isNearOutage(s.From, recovery):
 		default:
@@ -99,8 +107,9 @@ func (d *diary) judgeProcesses(t *testing.T) {
 				lives = append(lives, []usage{u})
 			}
 		}
+		lives = slices.DeleteFunc(lives, func(life []usage) bool { return len(life) < firstHours+lastHours })
 		if len(lives) == 0 {
-			t.Errorf("no sample has %s", name)
+			t.Errorf("%s has never run long enough to be judged", name)
 		}
 		for _, life := range lives {
 			judgeGrowth(t, name, life)
@@ -108,18 +117,19 @@ func (d *diary) judgeProcesses(t *testing.T) {
 	}
 }
 
-// judgeGrowth compares the last hours of a process with its first ones.
+const firstHours, lastHours = 4, 3
+
+// judgeGrowth compares the last hours of a process with its first ones. It only logs the CPU time,
+// which depends on the machine.
 func judgeGrowth(t *testing.T, name string, life []usage) {
-	const firstHours, lastHours = 4, 3
-	if len(life) < firstHours+lastHours {
-		return
-	}
 	var memory, descriptors []int64
 	for _, u := range life {
 		memory, descriptors = append(memory, u.Memory>>20), append(descriptors, int64(u.Descriptors))
 	}
-	t.Logf("%-12s %3d h; MB and descriptors in the third hour, at most and at the end: %3d %3d %3d, %3d %3d %3d", name, len(life),
-		memory[2], slices.Max(memory), memory[len(life)-1], descriptors[2], slices.Max(descriptors), descriptors[len(life)-1])
+	last := len(life) - 1
+	cpuFrom := func(hour int) float64 { return (life[hour+lastHours].CPU - life[hour].CPU).Seconds() / lastHours }
+	t.Logf("%-11s %3d h, from hour 3 to the end: %d to %d MB (at most %d), %d to %d descriptors, %.1f to %.1f s of CPU an hour", name, len(life),
+		memory[2], memory[last], slices.Max(memory), descriptors[2], descriptors[last], cpuFrom(2), cpuFrom(last-lastHours))
 	growth := func(all []int64) int64 { return slices.Min(all[len(all)-lastHours:]) - slices.Max(all[:firstHours]) }
 	spare := int64(8)
 	if strings.HasPrefix(name, "verifier") {
@@ -154,8 +164,9 @@ func (d *diary) judgeReads(t *testing.T) {
 }
 
 var (
-	logLine = regexp.MustCompile(`^time=(\S+) level=(\w+) msg=("[^"]*"|\S+)`)
-	crash   = regexp.MustCompile(`^panic|fatal error`)
+	logLine     = regexp.MustCompile(`^time=(\S+) level=(\w+) msg=("[^"]*"|\S+)`)
+	crash       = regexp.MustCompile(`(?m)^panic|panicked|fatal error`)
+	aboutBackup = regexp.MustCompile(`backup|deposit`)
 )
 
 // wardLogs names the logs that must have lines.
@@ -181,6 +192,7 @@ func (d *diary) judgeLogs(t *testing.T, folder string) {
 			must.OK(t, err)
 			switch level := parts[2]; {
 			case at.After(d.End), d.isNearOutage(at, recovery):
+			case d.isWithoutNAS(at) && aboutBackup.MatchString(parts[3]):
 			case level == "ERROR":
 				t.Errorf("%s: %s", file.Name(), line)
 			case level == "WARN":

@@ -103,10 +103,11 @@ func (w *ward) startGateway(room int) {
 // noteWear writes each patient's present state into the diary.
 func (w *ward) noteWear() {
 	for patient, strap := range w.strapOf {
-		state := cmp.Or(w.states[strap], away)
+		gateway := gatewayOf(roomOf(strap))
+		state, device := cmp.Or(w.states[strap], away), fmt.Sprint(gateway, " strap ", strap)
 		if w.isOff[roomOf(strap)] {
-			state = unpowered
+			state, device = unpowered, "gateway "+gateway
 		}
-		w.diary.setWear(patient, state, w.now())
+		w.diary.setWear(patient, state, device, w.now())
 	}
 }

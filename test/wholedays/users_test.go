@@ -69,10 +69,12 @@ func (w *ward) openToday() {
 
 // inspect does the operator's hourly round, and samples the processes.
 func (w *ward) inspect() {
-	if w.command("statnet", "status").Run() != nil {
-		w.wait(time.Minute) // the machine may have stalled, and caused an election
+	nodes, _, code := w.run(w.command("statnet", "status"))
+	if code == exitUnavailable { // the machine may have stalled, and caused an election
+		w.diary.Steps[len(w.diary.Steps)-1].IsRepeated = true
+		w.wait(time.Minute)
+		nodes, _, _ = w.run(w.command("statnet", "status"))
 	}
-	nodes, _, _ := w.run(w.command("statnet", "status"))
 	patches, _, _ := w.run(w.command("statnet", "status", "--patches"))
 	w.keepSeen("status.txt", nodes+patches)
 	w.keepSeen("ward.html", w.visit(w.desk, http.MethodGet, "/"))

@@ -113,12 +113,20 @@ func (w *ward) run(cmd *exec.Cmd) (stdout, stderr string, code int) {
 	var out, errs strings.Builder
 	cmd.Stdout, cmd.Stderr = &out, &errs
 	began := w.now()
-	if err := cmd.Run(); cmd.ProcessState == nil {
-		w.t.Fatal(err)
-	}
+	must.OK(w.t, cmd.Start())
+	defer w.killIfHung(cmd.Process)()
+	cmd.Wait()
 	code = cmd.ProcessState.ExitCode()
-	w.diary.Steps = append(w.diary.Steps, step{span{began, w.now()}, strings.Join(cmd.Args[1:], " "), code, errs.String()})
+	w.diary.Steps = append(w.diary.Steps, step{span: span{began, w.now()}, What: strings.Join(cmd.Args[1:], " "), Code: code, Errors: errs.String()})
 	return out.String(), errs.String(), code
+}
+
+// killIfHung makes a process print its stacks and end, unless cancel is called within minutes.
+func (w *ward) killIfHung(p *os.Process) (cancel func() bool) {
+	return time.AfterFunc(5*time.Minute, func() {
+		w.t.Errorf("%s: process %d hangs", when(w.now()), p.Pid)
+		p.Signal(syscall.SIGABRT)
+	}).Stop
 }
 
 // mustRun runs a command on which the rest of the plan depends, and returns all that it has printed.
@@ -187,6 +195,7 @@ func (w *ward) stop(name string) {
 		w.t.Errorf("%s has ended by itself: %v", name, <-s.ended)
 		return
 	}
+	defer w.killIfHung(s.process)()
 	<-s.ended
 }
 
@@ -205,8 +214,8 @@ func (w *ward) saveRecords() {
 		testkit.Write(w.t, w.path("log", filepath.Base(log)), testkit.Read(w.t, log))
 	}
 	w.diary.mu.Lock()
-	defer w.diary.mu.Unlock()
 	text, err := json.Marshal(w.diary)
+	w.diary.mu.Unlock()
 	must.OK(w.t, err)
 	testkit.Write(w.t, w.path("diary.json"), text)
 }

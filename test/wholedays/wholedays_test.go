@@ -29,7 +29,7 @@ const zone = "Europe/Berlin"
 var start = time.Date(2026, 3, 28, 5, 0, 0, 0, time.UTC)
 
 // timeToJudge is the real time that the test keeps for its last steps before go test's timeout.
-const timeToJudge = 2 * time.Minute
+const timeToJudge = 10 * time.Minute
 
 func TestAWardLivesWholeDays(t *testing.T) {
 	level.SkipUnlessLong(t, "simulates 42 hours")
@@ -73,7 +73,9 @@ func (w *ward) live(end time.Time) {
 func (w *ward) finish() {
 	w.askAsDoctor()
 	w.inspect()
-	w.mustRun(w.withPassphrase("computer", "up", "--restore", "nas", "--check", "--dir", "/run"))
+	if out, errs, code := w.run(w.withPassphrase("computer", "up", "--restore", "nas", "--check", "--dir", "/run")); code != 0 {
+		w.t.Errorf("the rehearsal exits with %d:\n%s%s", code, out, errs)
+	}
 	w.diary.close(w.now())
 	w.stopAll()
 }
