@@ -59,7 +59,7 @@ add_users nurse doctor
 sed -n '/^```yaml/,/^```$/{/^```$/q; /^```/!p}' "$manual" | sed 's/192.168.1.10/10.78.0.1/' > "$base/homes/home/ward.yaml"
 new_stick
 insert_stick /media/usb
-on home "$(block 'Start a ward' 2) --desk nurse $([ -n "$long" ] || echo --proofs=false)" > /dev/null
+on home "$(block 'Set up the computer' 2) --desk nurse $([ -n "$long" ] || echo --proofs=false)" > /dev/null
 remove_stick
 if [ -n "$long" ]; then
 	has_proofs() { on home "sudo statnet status --output json || true" | jq --exit-status '.proofs == "full"'; }

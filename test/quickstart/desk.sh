@@ -51,7 +51,7 @@ inside home test ! -e $ward -a ! -e /home/ada/ward || fail "a refused up has cre
 step "the desk is off unless up asks for it"
 new_stick
 insert_stick /media/usb
-on home "$(block 'Start a ward' 2) --proofs=false" > /dev/null
+on home "$(block 'Set up the computer' 2) --proofs=false" > /dev/null
 inside home umount /media/usb
 refused 1 desk is-enabled
 refused 3 desk is-active

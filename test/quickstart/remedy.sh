@@ -52,7 +52,7 @@ command_of() { sed -E "s/.*\($1\) ([^,;]*).*/\1/" "$base/remedy"; }
 
 step "a ward with notices and without a backup"
 sed -n '/^```yaml/,/^```$/{/^```$/q; /^```/!p}' "$manual" | sed 's/192.168.1.10/10.78.0.1/' > "$base/homes/home/ward.yaml"
-on home "$(block 'Start a ward' 2) --proofs=false" > /dev/null
+on home "$(block 'Set up the computer' 2) --proofs=false" > /dev/null
 end=$((($(date +%s) - 200) / 300 * 300))
 window="--from $(iso $((end - 900))) --to $(iso $end)"
 join_gateway gw-1 p-0001 p-0002 p-0003
@@ -74,7 +74,7 @@ await remedy
 on home "$(grep -o 'sudo statnet up --backup-to DIR' "$base/said" | sed 's|DIR|/mnt/nas|')" > "$base/said"
 says 'has the whole ledger'
 ward_passphrase=$(passphrase)
-on gw-1 "$(line 'When a machine dies' 1 'statnet backup')" > /dev/null
+on gw-1 "$(block 'Back up the gateway' 1)" > /dev/null
 await remedy
 tee "$base/remedy" < "$base/said"
 await on home "echo $ward_passphrase | $(command_of 1)"

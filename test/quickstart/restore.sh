@@ -25,9 +25,9 @@ destroy() {
 
 join_doctor() {
 	local token
-	token=$(on "$computer" "$(line 'Run a query' 2 token | sed "s/dr-a/$1/")")
-	on "$1" "$(line 'Run a query' 2 enroll | sed "s/TOKEN/$token/")" > /dev/null
-	on "$computer" "$(line 'Run a query' 2 approve | sed "s/dr-a/$1/")" > /dev/null
+	token=$(on "$computer" "$(line 'Add a doctor' 1 token | sed "s/dr-a/$1/")")
+	on "$1" "$(line 'Add a doctor' 1 enroll | sed "s/TOKEN/$token/")" > /dev/null
+	on "$computer" "$(line 'Add a doctor' 1 approve | sed "s/dr-a/$1/")" > /dev/null
 }
 
 # committed_until TIME: both gateways have committed that far, and a query may name that time.
@@ -67,14 +67,14 @@ step "a ward with a backup"
 for name in home new-home; do plug_in "$name" nas /mnt/nas && plug_in "$name" officers /media/usb; done
 for name in gw-1 gw-2 new-card; do plug_in "$name" gateways /media/usb; done
 sed -n '/^```yaml/,/^```$/{/^```$/q; /^```/!p}' "$manual" | sed 's/192.168.1.10/10.78.0.1/' > "$base/homes/home/ward.yaml"
-on home "$(block 'Start a ward' 2)" > /dev/null
-on home "$(line 'When a machine dies' 1 backup-to)" > "$base/said"
+on home "$(block 'Set up the computer' 2)" > /dev/null
+on home "$(block 'Set up the backup' 1)" > "$base/said"
 ward_passphrase=$(passphrase)
 join_doctor dr-a
 join_doctor dr-b
 with_ecg=yes join_gateway gw-1 p-0001 p-0002 p-0003
 with_ecg=yes join_gateway gw-2 p-0004 p-0005 p-0006
-for name in gw-1 gw-2; do on "$name" "$(line 'When a machine dies' 1 'statnet backup' | sed "s/gw-1/$name/")" > "$base/said" && says 'now opens'; done
+for name in gw-1 gw-2; do on "$name" "$(block 'Back up the gateway' 1 | sed "s/gw-1/$name/")" > "$base/said" && says 'now opens'; done
 await has_deposits
 
 step "a move, a discharge and a revoked right"
@@ -101,7 +101,7 @@ grep -q microvolts "$base/before" || fail "the trends have no ECG"
 head -n 1 "$base/before"
 
 step "a rehearsal, and a restore beside the running ward"
-restore=$(block 'When a machine dies' 2)
+restore=$(block 'When a machine dies' 1)
 sed 's/10.78.0.1/10.78.0.6/' "$base/homes/home/ward.yaml" > "$base/homes/new-home/ward.yaml"
 inside new-home mount -o remount,bind,ro /mnt/nas
 scratch_folders() { { inside "$1" find /var/tmp /tmp -name 'statnet-check-*' || true; } | sort; } # a machine also sees those of its host
@@ -131,7 +131,7 @@ grep -q 'No record is lost' "$base/restore" || fail "the restore has lost someth
 on new-home "$(grep -o 'sudo systemctl enable --now statnet-ward-notify.*' "$base/restore")"
 await inside new-home systemctl is-active statnet-ward-notify@op-1
 nothing_has_changed
-on gw-2 "sudo rm /media/usb/gw-2.age; $(line 'When a machine dies' 1 'statnet backup' | sed 's/gw-1/gw-2/')" > "$base/said" # node.yaml has changed
+on gw-2 "sudo rm /media/usb/gw-2.age; $(block 'Back up the gateway' 1 | sed 's/gw-1/gw-2/')" > "$base/said" # node.yaml has changed
 card_passphrase=$(passphrase)
 patience=600 pause=5 await committed_until $((end + 300))
 await has_deposits
@@ -139,7 +139,7 @@ await has_deposits
 step "a card dies"
 destroy gw-2
 died=$(date +%s)
-on new-card "echo $card_passphrase | $(block 'When a machine dies' 3 | sed 's/gw-1/gw-2/')"
+on new-card "echo $card_passphrase | $(block 'When a machine dies' 2 | sed 's/gw-1/gw-2/')"
 restored=$(date +%s)
 nothing_has_changed
 

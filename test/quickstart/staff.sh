@@ -18,9 +18,9 @@ as() {
 # enrol_doctor makes the user "doctor" the querier dr-a.
 enrol_doctor() {
 	local token
-	token=$(on home "$(line 'Run a query' 2 token)")
+	token=$(on home "$(line 'Add a doctor' 1 token)")
 	as doctor "statnet enroll $token && statnet install dr-a" > /dev/null
-	on home "$(line 'Run a query' 2 approve)" > /dev/null
+	on home "$(line 'Add a doctor' 1 approve)" > /dev/null
 }
 
 # new_stick formats the stick with ext4. It is a loop device, which the kernel frees when the test ends.

@@ -23,7 +23,7 @@ running() { inside home systemctl list-units --state running --no-legend 'statne
 # The second gateway's patients joined the cohort after their history, so the fixed window names its patients.
 end=$((($(date +%s) - 200) / 300 * 300))
 window="--from $(date -u -d "@$((end - 600))" +%FT%TZ) --to $(date -u -d "@$end" +%FT%TZ) $(echo --patient=p-000{1..4})"
-querier=home query=$(block 'Run a query' 1)
+querier=home query=$(block 'Admit the first resident' 2)
 
 # sums STATUS prints the sums of the fixed window, if both gateways answer and the result has that status.
 sums() {
@@ -77,7 +77,7 @@ replace() {
 step "up"
 sed -n '/^```yaml/,/^```$/{/^```$/q; /^```/!p}' "$manual" | sed 's/192.168.1.10/10.78.0.1/' > "$base/homes/home/ward.yaml"
 on home "sudo install -d -m 0755 /media/usb"
-on home "$(block 'Start a ward' 2) $([ -n "$long" ] || echo --proofs=false)" | tee "$base/said"
+on home "$(block 'Set up the computer' 2) $([ -n "$long" ] || echo --proofs=false)" | tee "$base/said"
 says 'All servers run on one computer' > /dev/null
 [ -z "$(inside home find /var/lib/statnet-ward -name root.key -o -name 'dpo-*')" ] || fail "the root key or an officer's key is still on the computer"
 [ "$(inside home ps -C statnet -o uid= | sort -u | grep -cvw 0)" = 8 ] || fail "the nodes do not have a user each"
@@ -95,7 +95,7 @@ first=$(tail -n 1 "$base/said")
 on home "$query"
 
 step "the backup"
-backup=$(line 'When a machine dies' 1 backup-to)
+backup=$(block 'Set up the backup' 1)
 inside home mkdir /mnt/nas
 refused 2 on home "$backup"
 says 'nothing is mounted there' > /dev/null
@@ -118,13 +118,13 @@ patience=900 await on home "sudo statnet status"
 patience=900 same_numbers $status
 
 step "the doctor's own computer"
-token=$(on home "$(line 'Run a query' 2 token)")
-on dr-a "$(line 'Run a query' 2 enroll | sed "s/TOKEN/$token/")" > /dev/null
-on home "$(line 'Run a query' 2 approve)" > /dev/null
+token=$(on home "$(line 'Add a doctor' 1 token)")
+on dr-a "$(line 'Add a doctor' 1 enroll | sed "s/TOKEN/$token/")" > /dev/null
+on home "$(line 'Add a doctor' 1 approve)" > /dev/null
 refused 4 on home "$query"
 says 'this folder has an earlier key' > /dev/null
 if on home "sudo statnet up" | grep 'statnet query'; then fail "up prints a query for the folder that dr-a has left"; fi
-querier=dr-a query=$(line 'Run a query' 2 'statnet query')
+querier=dr-a query=$(block 'Admit the first resident' 1)
 
 step "both watches run as services"
 on home "$(block 'Silent straps' 1 | head -n 1)" > /dev/null

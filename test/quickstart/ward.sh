@@ -40,7 +40,7 @@ join_gateway() {
 step "the package"
 installing=()
 for name in "${names[@]}"; do
-	install_on "$name" "$package" 'Start a ward' &
+	install_on "$name" "$package" 'Set up the computer' &
 	installing+=($!)
 done
 for pid in "${installing[@]}"; do wait "$pid"; done

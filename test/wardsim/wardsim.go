@@ -21,7 +21,7 @@ import (
 	"statnet/test/must"
 )
 
-// The delays that docs/notices.md states, counted from the last minute in which a patient was recorded.
+// The delays that docs/reference/notices.md states, counted from the last minute in which a patient was recorded.
 const (
 	PageDelay   = 6 * time.Minute  // of status and Ward
 	NoticeDelay = 21 * time.Minute // of the operator's watch
@@ -140,7 +140,7 @@ func (w *Ward) Clock() time.Time { return w.Now.Add(w.lead) }
 // Once reports whether something that happens about once in so many minutes does so in this one.
 func (w *Ward) Once(minutes int) bool { return w.random.IntN(minutes) == 0 }
 
-// Overdue returns the patients who have not been recorded for longer than a delay. As docs/notices.md states, a
+// Overdue returns the patients who have not been recorded for longer than a delay. As docs/reference/notices.md states, a
 // heartbeat that a corrected clock has left behind counts by its wrong date.
 func (w *Ward) Overdue(delay time.Duration) []*Patient {
 	isRecent := func(at time.Time) bool { return w.Now.Sub(at) <= delay }
