@@ -107,7 +107,8 @@ func (h webhook) post(ctx context.Context, text string, isUrgent bool) error {
 	}
 	request.Header.Set("Content-Type", "text/plain; charset=utf-8")
 	if isUrgent {
-		request.Header.Set("Priority", "high") // below this, ntfy lets Android delay a notice
+		request.Header.Set("Priority", "high")   // below this, ntfy lets Android delay a notice
+		request.Header.Set("X-Priority", "high") // a proxy may replace the other, which RFC 9218 also uses
 	}
 	noRedirect := func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse } // it would become a GET, and seem to work
 	response, err := (&http.Client{Timeout: h.timeout, CheckRedirect: noRedirect}).Do(request)

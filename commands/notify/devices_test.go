@@ -281,11 +281,13 @@ func TestADeadGatewayIsNoFaultOfTheBackup(t *testing.T) {
 
 func TestAnUrgentNoticeHasAHighPriority(t *testing.T) {
 	priorities := make(chan string, 2)
-	note := func(_ http.ResponseWriter, r *http.Request) { priorities <- r.Header.Get("Priority") }
+	note := func(_ http.ResponseWriter, r *http.Request) {
+		priorities <- r.Header.Get("Priority") + "," + r.Header.Get("X-Priority")
+	}
 	e := newEndpoint(t, note, note)
 	must.OK(t, e.post(t.Context(), "text", true))
 	must.OK(t, e.post(t.Context(), "text", false))
-	must.Equal(t, []string{<-priorities, <-priorities}, []string{"high", ""})
+	must.Equal(t, []string{<-priorities, <-priorities}, []string{"high,high", ","})
 }
 
 func TestAFailedStrapIsToldOnceAlthoughItsHeartbeatsAdvance(t *testing.T) {

@@ -97,8 +97,8 @@ func adapterFlags(f *pflag.FlagSet, length time.Duration) {
 	f.Duration("time", length, "duration, 1s to 10m")
 }
 
-func radioFlags(f *pflag.FlagSet) {
-	adapterFlags(f, 10*time.Second)
+func radioFlags(f *pflag.FlagSet, length time.Duration) {
+	adapterFlags(f, length)
 	f.String("stack", "", "kernel or hci (default: node.yaml's, else kernel if bluetoothd manages the adapter)")
 }
 
@@ -193,7 +193,7 @@ func scanCommand(r radio) *cobra.Command {
 			return cli.Print(cmd.OutOrStdout(), s.output, devices, scanRows(devices))
 		},
 	}
-	radioFlags(cmd.Flags())
+	radioFlags(cmd.Flags(), 10*time.Second)
 	return cmd
 }
 
@@ -242,7 +242,7 @@ ECG and no key. Nothing is stored. The exit code is 7 if no usable data arrives.
 			return nil
 		},
 	}
-	radioFlags(cmd.Flags())
+	radioFlags(cmd.Flags(), time.Minute) // it also limits the set-up, which can take an H10 17 s
 	cmd.Flags().String("address", "", "device address, e.g. c0:11:22:33:44:55")
 	cmd.Flags().String("address-type", "random", "public or random, as patch scan shows it; by default, an address that cannot be random is public")
 	cmd.Flags().String("profile", "", "device profile; see patch list")

@@ -429,3 +429,9 @@ func TestTryRecognisesMovesenseFirmware(t *testing.T) {
 		}
 	}
 }
+
+func TestATrialHasTimeForTheSetUpOfAnH10(t *testing.T) {
+	length, err := durationFlag(testCommand(radio{}).Flags())
+	must.OK(t, err)
+	must.Equal(t, length, time.Minute)
+}

@@ -20,7 +20,7 @@ type Trial struct {
 	Address   string   `json:"address"`
 	Profile   string   `json:"profile"`
 	Connected bool     `json:"connected"`
-	Device    string   `json:"device,omitempty"` // maker/model/firmware
+	Device    string   `json:"device,omitempty"` // maker/model/version
 	MTU       int      `json:"mtu,omitempty"`
 	Battery   int      `json:"battery_percent"` // -1 unknown
 	Causes    []string `json:"link_ended,omitempty"`

@@ -26,7 +26,7 @@ const (
 	KindHello     FrameKind = 1 // Version, Adapter, Address, Patches; the first frame of a child
 	KindHeartbeat FrameKind = 2 // At.Boot, Queued, Dropped; every 500 ms
 	KindData      FrameKind = 3 // Patch, Stream, At, Value
-	KindUp        FrameKind = 4 // Patch, At, MTU, Battery, Text (maker/model/firmware)
+	KindUp        FrameKind = 4 // Patch, At, MTU, Battery, Text (maker/model/version)
 	KindDown      FrameKind = 5 // Patch, At, Cause, Text
 	KindOverflow  FrameKind = 6 // Patch, At, Lost
 	KindSeen      FrameKind = 7 // At.Boot, Address, Random, RSSI, Text (name), Services; while scanning

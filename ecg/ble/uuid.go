@@ -28,6 +28,7 @@ var (
 	ManufacturerName     = Short(0x2a29)
 	ModelNumber          = Short(0x2a24)
 	FirmwareRevision     = Short(0x2a26)
+	SoftwareRevision     = Short(0x2a28)
 )
 
 // ParseUUID reads four lower-case hexadecimal digits, or thirty-two in the

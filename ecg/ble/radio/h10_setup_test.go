@@ -14,6 +14,7 @@ import (
 	"github.com/go-ble/ble/linux/gatt"
 
 	"statnet/ecg/ble"
+	"statnet/test/must"
 )
 
 const tail = "-02e7-f387-1cad-8acd2d8df0c8"
@@ -28,6 +29,9 @@ var h10 = []string{
 	"fb005c80" + tail + " fb005c81" + tail + "+2902 fb005c82" + tail + "+2902",
 	"feee fb005c51" + tail + "+2902 fb005c52" + tail + "+2902 fb005c53" + tail,
 }
+
+// h10Values is the device information of an H10 with software 4.2.0 (fstanis/polar-h10-web, PROTOCOL.md).
+var h10Values = map[string]string{"2a29": "Polar Electro Oy", "2a24": "H10", "2a26": "5.0.0", "2a28": "4.2.0"}
 
 type attr struct {
 	typ goble.UUID
@@ -118,6 +122,9 @@ func (c *h10conn) answer(b []byte) []byte {
 	case 0x02:
 		return []byte{0x03, 232, 0}
 	case 0x0a:
+		if value, ok := h10Values[c.attrs[le16.Uint16(b[1:])].typ.String()]; ok {
+			return append([]byte{0x0b}, value...)
+		}
 		return []byte{0x0b, 90}
 	case 0x12:
 		if c.auth && le16.Uint16(b[1:]) == 0x47 {
@@ -184,6 +191,7 @@ func TestSpecsH10(t *testing.T) {
 			if c.requests != 17 || len(l.subs) != 4 {
 				t.Errorf("got %d requests and %d subscriptions, want 17 and 4", c.requests, len(l.subs))
 			}
+			must.Equal(t, l.readDeviceInfo(), "Polar Electro Oy/H10/4.2.0")
 		})
 	}
 }

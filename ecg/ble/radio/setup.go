@@ -131,11 +131,15 @@ func (l *link) readBattery() uint8 {
 	return ble.BatteryUnknown
 }
 
-// readDeviceInfo returns "maker/model/firmware". It does not read the serial
+// readDeviceInfo returns "maker/model/version". It does not read the serial
 // number, which identifies the device and therefore the patient.
 func (l *link) readDeviceInfo() string {
+	version := ble.SoftwareRevision // an H10 has the same firmware revision in every version
+	if _, err := l.find(&version); err != nil {
+		version = ble.FirmwareRevision
+	}
 	var parts []string
-	for _, u := range []ble.UUID{ble.ManufacturerName, ble.ModelNumber, ble.FirmwareRevision} {
+	for _, u := range []ble.UUID{ble.ManufacturerName, ble.ModelNumber, version} {
 		parts = append(parts, strings.Trim(sanitise(string(l.read(u))), " /"))
 	}
 	return sanitise(strings.Trim(strings.Join(parts, "/"), "/"))
