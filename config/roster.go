@@ -66,6 +66,14 @@ func (c *Cluster) PatientsAt(gateway string) []string {
 	return nil
 }
 
+// Admitted returns the patients whom a gateway holds now.
+func (c *Cluster) Admitted() (patients []string) {
+	for _, g := range c.Gateways {
+		patients = append(patients, g.Patients...)
+	}
+	return patients
+}
+
 // Querier finds a querier by id.
 func (c *Cluster) Querier(id string) (*Querier, bool) {
 	return find(c.Queriers, func(q *Querier) bool { return q.ID == id })
@@ -116,6 +124,16 @@ type Member struct {
 
 // Path returns "role/id", the name of a node in records and certificates.
 func (m Member) Path() string { return m.Role + "/" + m.ID }
+
+// MemberIDs returns the ids of the [Cluster.Members] that have a role.
+func (c *Cluster) MemberIDs(role string) (ids []string) {
+	for _, m := range c.Members() {
+		if m.Role == role {
+			ids = append(ids, m.ID)
+		}
+	}
+	return ids
+}
 
 // Members lists everyone in the roster who was not removed: verifiers, servers,
 // gateways, queriers, operators, each in the file's order.

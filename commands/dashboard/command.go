@@ -74,7 +74,7 @@ type instance struct {
 // listen opens the node that the flags name, with its copy of the ledger in the given file. The dashboard announces
 // no address. The caller must close it.
 func listen(ctx context.Context, flags *pflag.FlagSet, port uint16, ledger string, roles ...string) (*instance, error) {
-	n, _, err := node.FromFlagsEarly(ctx, flags, ledger, roles...)
+	n, _, err := node.Reader{File: ledger, Early: true}.FromFlags(ctx, flags, roles...)
 	if err != nil {
 		return nil, err
 	}
@@ -117,7 +117,7 @@ func followCertificate(ctx context.Context, n *node.Node) {
 
 // serveInTerminal serves a dashboard that prints its addresses.
 func serveInTerminal(cmd *cobra.Command, port uint16, browser bool) error {
-	i, err := listen(cmd.Context(), cmd.Flags(), port, ledgerFile, config.RoleQuerier, config.RoleOperator)
+	i, err := listen(cmd.Context(), cmd.Flags(), port, node.DashboardFile, config.RoleQuerier, config.RoleOperator)
 	if err != nil {
 		return err
 	}

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"statnet/roles/node"
 	"statnet/roles/node/provision"
 	"statnet/test/must"
 	"statnet/test/wardtest"
@@ -32,7 +33,7 @@ func openServer(t *testing.T, id string) (*server, chan string) {
 	w := wardtest.Write(t, provision.Spec{Gateways: 1, Servers: 1, Verifiers: 1, Patients: 3,
 		Addresses: &provision.Addresses{Verifiers: []string{"127.0.0.1:1"}, Servers: []string{"127.0.0.1:2"}, Raft: []string{"127.0.0.1:3"}}})
 	told := make(chan string, 9)
-	s, err := newServer(wardtest.Open(t, w, id), ledgerFile, "127.0.0.1:7080", func(address string) { told <- address })
+	s, err := newServer(wardtest.Open(t, w, id), node.DashboardFile, "127.0.0.1:7080", func(address string) { told <- address })
 	must.OK(t, err)
 	t.Cleanup(func() { _ = s.workspace.ledger.Close() })
 	return s, told

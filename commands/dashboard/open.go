@@ -17,6 +17,7 @@ import (
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/internal/disk"
+	"statnet/roles/node"
 	"statnet/roles/node/nodeconfig"
 )
 
@@ -110,7 +111,7 @@ func (l *launcher) open(ctx context.Context, endClick func()) error {
 
 // start serves the user's dashboard, and signs her browser in.
 func (l *launcher) start(ctx context.Context, file *addressFile, endClick func()) error {
-	i, err := listen(ctx, l.flags, l.port, ledgerFile, config.RoleQuerier, config.RoleOperator)
+	i, err := listen(ctx, l.flags, l.port, node.DashboardFile, config.RoleQuerier, config.RoleOperator)
 	if err != nil {
 		return err
 	}

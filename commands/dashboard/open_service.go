@@ -19,9 +19,6 @@ import (
 	"statnet/roles/node/nodeconfig"
 )
 
-// deskLedgerFile is the service's copy of the ledger. It leaves [ledgerFile] to sudo statnet dashboard.
-const deskLedgerFile = "desk.db"
-
 // serveDesk serves the operator's dashboard to the ward's staff. It prints no address, because other users read the journal.
 func serveDesk(ctx context.Context, flags *pflag.FlagSet, port uint16) error {
 	group, err := user.LookupGroup(nodeconfig.DeskGroup)
@@ -32,7 +29,7 @@ func serveDesk(ctx context.Context, flags *pflag.FlagSet, port uint16) error {
 	if err != nil {
 		return fmt.Errorf("read the id of the group %s: %w", group.Name, err)
 	}
-	i, err := listen(ctx, flags, port, deskLedgerFile, config.RoleOperator)
+	i, err := listen(ctx, flags, port, node.DeskFile, config.RoleOperator)
 	if err != nil {
 		return err
 	}

@@ -15,6 +15,7 @@ import (
 
 	"statnet/ecg/event"
 	"statnet/internal/disk"
+	"statnet/roles/node"
 	"statnet/stat"
 	"statnet/test/courses"
 	"statnet/test/days"
@@ -301,10 +302,10 @@ func TestAMarkOutlastsChanges(t *testing.T) {
 		e := episode{vf, -time.Hour, time.Minute, 0}
 		keepEpisodes(t, s, e)
 		b.read(vfName, artefact)
-		_, err := openWorkspace(s.workspace.node, ledgerFile)
+		_, err := openWorkspace(s.workspace.node, node.DashboardFile)
 		must.Is(t, err, disk.ErrLocked) // a second dashboard could lose readings of the first
 		must.OK(t, s.workspace.ledger.Close())
-		s.workspace, err = openWorkspace(s.workspace.node, ledgerFile)
+		s.workspace, err = openWorkspace(s.workspace.node, node.DashboardFile)
 		must.OK(t, err)
 
 		time.Sleep(time.Hour)

@@ -19,9 +19,6 @@ import (
 	"statnet/stat"
 )
 
-// ledgerFile is the dashboard's copy of the ledger.
-const ledgerFile = "dashboard.db"
-
 // States of a task.
 const (
 	waiting  = "waiting"

@@ -10,6 +10,7 @@ import (
 
 	"statnet/chain/record"
 	"statnet/config"
+	"statnet/roles/node"
 )
 
 const (
@@ -35,7 +36,7 @@ func (d *Doctor) checkLedgerSize() []Line {
 	if d.bits != 32 || d.Node.Role != config.RoleGateway {
 		return nil
 	}
-	info, err := os.Stat(filepath.Join(d.Node.DataDir, "ledger.db"))
+	info, err := os.Stat(filepath.Join(d.Node.DataDir, node.LedgerFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}

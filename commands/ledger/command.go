@@ -34,7 +34,7 @@ func withLedger(cmd *cobra.Command, use func(*nodeconfig.Setup, *Ledger) error) 
 }
 
 func openNode(cmd *cobra.Command) (*node.Node, *nodeconfig.Setup, error) {
-	return node.FromFlagsStored(cmd.Context(), cmd.Flags(), "querier", "operator")
+	return node.Reader{Stored: true}.FromFlags(cmd.Context(), cmd.Flags(), "querier", "operator")
 }
 
 // openOffline opens the node of --config for work on a file, which needs neither network nor a valid certificate.

@@ -25,10 +25,7 @@ import (
 	"statnet/roles/node/health"
 )
 
-const (
-	help       = "statnet notify --help"
-	ledgerFile = "notify.db"
-)
+const help = "statnet notify --help"
 
 type flags struct {
 	urlFile, aliveFile string
@@ -88,7 +85,7 @@ func (f flags) run(cmd *cobra.Command) (err error) {
 	if err := f.openChannels(w); err != nil {
 		return err
 	}
-	n, _, err := node.FromFlagsFollowing(cmd.Context(), cmd.Flags(), ledgerFile, config.RoleQuerier, config.RoleOperator)
+	n, _, err := node.Reader{File: node.NotifyFile}.FromFlags(cmd.Context(), cmd.Flags(), config.RoleQuerier, config.RoleOperator)
 	if err != nil {
 		return err
 	}
@@ -101,7 +98,7 @@ func (f flags) run(cmd *cobra.Command) (err error) {
 	if day.isSet() {
 		n.Log.Info("by day, residents may be out of range; the hours are in this computer's time zone", "day", day.describe(time.Now()), "for", config.Duration(awayLimit))
 	}
-	ledger, err := n.FollowerIn(ledgerFile) // its lock also guards the state
+	ledger, err := n.FollowerIn(node.NotifyFile) // its lock also guards the state
 	if err != nil {
 		return n.Explain(err)
 	}

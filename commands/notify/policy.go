@@ -70,11 +70,3 @@ func selectPatients(c *config.Cluster, groups []querier.TrendGroup, patients map
 	}
 	return selected
 }
-
-// admitted returns the patients whom a gateway holds now.
-func admitted(c *config.Cluster) (patients []string) {
-	for _, g := range c.Gateways {
-		patients = append(patients, g.Patients...)
-	}
-	return patients
-}

@@ -69,7 +69,7 @@ func (r *rhythm) observe(ctx context.Context, s *state, now time.Time) (_ news, 
 	cluster, end, repeat := r.cluster(), r.windowEnd(now), r.isRepeat(now)
 	interim := !repeat && r.isInterim(s.Round, end)
 	groups := querier.DividePatients(cluster, r.id, false)
-	s.Patients = enrol(s.Patients, admitted(cluster), querier.PatientsOf(groups), end)
+	s.Patients = enrol(s.Patients, cluster.Admitted(), querier.PatientsOf(groups), end)
 	selected := selectPatients(cluster, groups, s.Patients)
 	noInterim := r.markNoInterim(cluster, slices.Concat(selected...), s.Patients)
 	queried := selected

@@ -54,7 +54,7 @@ every other gateway that has held the patient, since each has only its own perio
 			if err != nil {
 				return err
 			}
-			g, err := connect(cmd.Context(), s, cmd.CommandPath()+" "+args[0], args[0], readAvailable(cmd.Context(), nodeOpener(cmd, node.FromFlagsStored)))
+			g, err := connect(cmd.Context(), s, cmd.CommandPath()+" "+args[0], args[0], readAvailable(cmd.Context(), nodeOpener(cmd, node.Reader{Stored: true})))
 			if err != nil {
 				return err
 			}
@@ -106,9 +106,9 @@ func openStore(s *nodeconfig.Setup, command string) (*store.Store, error) {
 }
 
 // nodeOpener returns a function that opens this machine's gateway node.
-func nodeOpener(cmd *cobra.Command, open node.FlagsOpener) func() (*node.Node, error) {
+func nodeOpener(cmd *cobra.Command, reader node.Reader) func() (*node.Node, error) {
 	return func() (*node.Node, error) {
-		n, _, err := open(cmd.Context(), cmd.Flags(), config.RoleGateway)
+		n, _, err := reader.FromFlags(cmd.Context(), cmd.Flags(), config.RoleGateway)
 		return n, err
 	}
 }

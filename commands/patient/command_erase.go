@@ -45,7 +45,7 @@ before it was enrolled again: it names them, and says how to delete them.`,
 			if err != nil {
 				return err
 			}
-			g, err := connect(cmd.Context(), s, cmd.CommandPath()+" "+args[0], args[0], readCurrent(cmd.Context(), nodeOpener(cmd, node.FromFlags)))
+			g, err := connect(cmd.Context(), s, cmd.CommandPath()+" "+args[0], args[0], readCurrent(cmd.Context(), nodeOpener(cmd, node.Reader{})))
 			if err != nil {
 				return err
 			}

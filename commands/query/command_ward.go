@@ -17,7 +17,7 @@ import (
 // openNode opens the querier that --config names. Without the flag, statnet finds the operator of a ward on this
 // computer, who may not query. In a trial, openNode then opens the trial's querier, and says so.
 func openNode(cmd *cobra.Command) (*node.Node, *nodeconfig.Setup, error) {
-	n, setup, refusal := node.FromFlagsFollowing(cmd.Context(), cmd.Flags(), node.LedgerFile, config.RoleQuerier)
+	n, setup, refusal := node.Reader{File: node.LedgerFile}.FromFlags(cmd.Context(), cmd.Flags(), config.RoleQuerier)
 	found, ok := errors.AsType[*nodeconfig.WardRoleError](refusal)
 	if !ok {
 		return n, setup, refusal
@@ -34,7 +34,7 @@ func openNode(cmd *cobra.Command) (*node.Node, *nodeconfig.Setup, error) {
 		return nil, nil, err
 	}
 	fmt.Fprintln(cmd.ErrOrStderr(), "as", doctor.ID)
-	return node.FromFlagsFollowing(cmd.Context(), cmd.Flags(), node.LedgerFile, config.RoleQuerier)
+	return node.Reader{File: node.LedgerFile}.FromFlags(cmd.Context(), cmd.Flags(), config.RoleQuerier)
 }
 
 // explainUnreadRoster returns the error for a ward whose roster could not be read, so that any querier's folder may be obsolete.

@@ -89,7 +89,7 @@ func readersOf(c *config.Cluster, patient string) (out []Reader) {
 
 // addFormerReaders adds the rights that a discharge leaves, and returns the warnings that say the same.
 func (out *Summary) addFormerReaders(s *fsm.State, next *config.Cluster) (warnings []string) {
-	for _, id := range memberIDs(next, config.RoleQuerier) {
+	for _, id := range next.MemberIDs(config.RoleQuerier) {
 		_, gained := splitFormer(formerRights(next.Rules(id), ledgerTime(s)), formerRights(s.Cluster().Rules(id), ledgerTime(s)))
 		for _, f := range gained {
 			out.Readers, warnings = append(out.Readers, Reader{ID: id, Until: f.Until}), append(warnings, formerRightWarning(s, id, f))

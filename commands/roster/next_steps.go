@@ -38,7 +38,7 @@ func (b body) nextSteps(s *fsm.State) (out []string) {
 	for _, t := range moved {
 		out = append(out, t.nextSteps(s, next)...)
 	}
-	for _, id := range memberIDs(next, config.RoleQuerier) {
+	for _, id := range next.MemberIDs(config.RoleQuerier) {
 		if len(moved) == 0 && len(ruleChanges(now.Rules(id), next.Rules(id))) > 0 {
 			out = append(out, describeRights(id, next.Rules(id)))
 		}
@@ -67,7 +67,7 @@ func (t transfer) nextSteps(s *fsm.State, next *config.Cluster) (out []string) {
 	for _, id := range retired {
 		out = append(out, fmt.Sprintf("the former gateway %s also held %s: if its disk still exists, erase the data there or destroy it", id, t.patient))
 	}
-	for _, id := range memberIDs(next, config.RoleQuerier) {
+	for _, id := range next.MemberIDs(config.RoleQuerier) {
 		if slices.ContainsFunc(formerRights(next.Rules(id), ledgerTime(s)), func(f config.FormerPatient) bool { return f.Patient == t.patient }) {
 			out = append(out, fmt.Sprintf("to end the right of %s to query %s before it expires: sudo statnet policy revoke %[1]s --patient %[2]s", id, t.patient))
 		}

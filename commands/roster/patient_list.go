@@ -58,7 +58,7 @@ func patientsOf(c *config.Cluster, now time.Time) Patients {
 
 // pastAdmissions lists the rights to former patients that queriers in the roster have at a ledger time.
 func pastAdmissions(c *config.Cluster, now time.Time) (out []PastAdmission) {
-	for _, id := range memberIDs(c, config.RoleQuerier) {
+	for _, id := range c.MemberIDs(config.RoleQuerier) {
 		for _, f := range formerRights(c.Rules(id), now) {
 			i := slices.IndexFunc(out, func(x PastAdmission) bool { return x.Patient == f.Patient && x.Admission == f.Admission })
 			if i < 0 {

@@ -133,25 +133,16 @@ func gatewayInRoster(c *config.Cluster, id string) (*config.Gateway, error) {
 	if g, ok := c.Gateway(id); ok && !g.Removed {
 		return g, nil
 	}
-	return nil, cli.Usagef("statnet roster show", "--gateway %s: is not a gateway in the roster, which has: %s", id, joinNames(memberIDs(c, config.RoleGateway)))
+	return nil, cli.Usagef("statnet roster show", "--gateway %s: is not a gateway in the roster, which has: %s", id, joinNames(c.MemberIDs(config.RoleGateway)))
 }
 
 // checkQuerier returns a usage error if id is not a querier. given is the flag or argument that
 // supplied it.
 func checkQuerier(c *config.Cluster, given, id string) error {
-	if all := memberIDs(c, config.RoleQuerier); !slices.Contains(all, id) {
+	if all := c.MemberIDs(config.RoleQuerier); !slices.Contains(all, id) {
 		return cli.Usagef("statnet roster show; a new doctor enrols first, see statnet token create --help", "%s %s: is not a querier in the roster, which has: %s", given, id, joinNames(all))
 	}
 	return nil
-}
-
-func memberIDs(c *config.Cluster, role string) (out []string) {
-	for _, m := range c.Members() {
-		if m.Role == role {
-			out = append(out, m.ID)
-		}
-	}
-	return out
 }
 
 func cohortIDs(c *config.Cluster) (out []string) {

@@ -82,7 +82,7 @@ func clusterChanges(now, next *config.Cluster) (out []string) {
 
 // ecgGains names the patients whose ECG a querier may see for the first time, by whichever rule.
 func ecgGains(now, next *config.Cluster) (out []string) {
-	for _, id := range memberIDs(next, config.RoleQuerier) {
+	for _, id := range next.MemberIDs(config.RoleQuerier) {
 		if gained := without(patientsWithECG(next.Rules(id)), patientsWithECG(now.Rules(id))); len(gained) > 0 {
 			out = append(out, fmt.Sprintf("+ %s may see the ECG of %s", id, joinNames(gained)))
 		}

@@ -63,7 +63,7 @@ func describeDeparture(s *fsm.State, patients, from, to string) []string {
 func formerWarnings(s *fsm.State, next *config.Cluster) (out []string) {
 	now := s.Cluster()
 	discharged := without(patientIDs(now), patientIDs(next))
-	for _, id := range memberIDs(next, config.RoleQuerier) {
+	for _, id := range next.MemberIDs(config.RoleQuerier) {
 		treated := common(namedPatients(now, id), discharged)
 		if !s.Has(fsm.FormerPatients) {
 			if len(treated) > 0 {

@@ -13,7 +13,7 @@ import (
 
 // watchesOf returns the watches in the roster.
 func watchesOf(c *config.Cluster) []string {
-	return slices.DeleteFunc(memberIDs(c, config.RoleQuerier), func(id string) bool { return !config.IsWatch(id) })
+	return slices.DeleteFunc(c.MemberIDs(config.RoleQuerier), func(id string) bool { return !config.IsWatch(id) })
 }
 
 // IsWatched reports whether the policy lets a watch query a patient's trend in every round.

@@ -33,7 +33,7 @@ func identityOf(n *config.Node) (files []backup.File, err error) {
 		switch {
 		case err != nil:
 			return err
-		case d.IsDir() && sameFile(path, n.DataDir):
+		case d.IsDir() && disk.SameFile(path, n.DataDir):
 			return fs.SkipDir
 		case d.IsDir():
 			return nil
@@ -42,7 +42,7 @@ func identityOf(n *config.Node) (files []backup.File, err error) {
 		if err != nil {
 			return err
 		}
-		if sameFile(path, n.Keys.Certificate) {
+		if disk.SameFile(path, n.Keys.Certificate) {
 			renewed := filepath.Join(n.DataDir, node.RenewedFile)
 			if err := pki.CheckRenewedFile(renewed); err != nil {
 				return err

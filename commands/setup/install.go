@@ -167,7 +167,7 @@ func (c copier) copyTree(from, to string) error {
 		if err != nil {
 			return err
 		}
-		isSkipped := slices.ContainsFunc(c.skip, func(skipped string) bool { return sameFile(path, skipped) })
+		isSkipped := slices.ContainsFunc(c.skip, func(skipped string) bool { return disk.SameFile(path, skipped) })
 		if isSkipped && d.IsDir() {
 			return fs.SkipDir
 		}
@@ -213,12 +213,6 @@ func (c copier) setOwner(path string) error {
 		return nil
 	}
 	return os.Chown(path, c.uid, c.gid)
-}
-
-func sameFile(a, b string) bool {
-	x, errX := os.Stat(a)
-	y, errY := os.Stat(b)
-	return errX == nil && errY == nil && os.SameFile(x, y)
 }
 
 var dataDirLine = regexp.MustCompile(`(?m)^data_dir:.*$`)

@@ -2,13 +2,13 @@ package up
 
 import (
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 
 	"statnet/chain/fsm"
 	"statnet/config"
 	"statnet/internal/cli"
+	"statnet/internal/disk"
 	"statnet/roles/node"
 	"statnet/roles/node/health"
 	"statnet/roles/node/nodeconfig"
@@ -60,7 +60,7 @@ func (w *ward) foldersToSend() (ids []string) {
 func (w *ward) nextCommands(now *config.Cluster) []string {
 	operator := w.operatorFile()
 	found, err := nodeconfig.FindFile("")
-	isFound := err == nil && sameFile(found, operator)
+	isFound := err == nil && disk.SameFile(found, operator)
 	asOperator := configFlag(operator)
 	if isFound {
 		asOperator = ""
@@ -84,9 +84,3 @@ func (w *ward) nextCommands(now *config.Cluster) []string {
 }
 
 func configFlag(file string) string { return " --config " + cli.QuotePath(file) }
-
-func sameFile(a, b string) bool {
-	x, errX := os.Stat(a)
-	y, errY := os.Stat(b)
-	return errX == nil && errY == nil && os.SameFile(x, y)
-}

@@ -17,9 +17,6 @@ import (
 	"statnet/roles/node/nodeconfig"
 )
 
-// ledgerFile is up's own copy of the ledger, in the operator's data directory.
-const ledgerFile = "up.db"
-
 const pollInterval = 250 * time.Millisecond // between requests for the verifiers' status
 
 // roster follows the ledger as the ward's operator. The copy is stored, so up knows which nodes
@@ -37,9 +34,9 @@ func openRoster(w *ward) (*roster, error) {
 	if err != nil {
 		return nil, nodeconfig.Explain("open the ward's operator", file, err)
 	}
-	ledger, err := operator.FollowerIn(ledgerFile)
-	if err != nil && os.Remove(filepath.Join(operator.Config.DataDir, ledgerFile)) == nil { // the verifiers have all of it
-		ledger, err = operator.FollowerIn(ledgerFile)
+	ledger, err := operator.FollowerIn(node.UpFile)
+	if err != nil && os.Remove(filepath.Join(operator.Config.DataDir, node.UpFile)) == nil { // the verifiers have all of it
+		ledger, err = operator.FollowerIn(node.UpFile)
 	}
 	if err != nil {
 		return nil, errors.Join(operator.Explain(err), operator.Close())

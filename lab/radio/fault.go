@@ -6,6 +6,7 @@ import (
 
 	"statnet/lab/radio/ctl"
 	"statnet/lab/radio/patch"
+	"statnet/roles/node/clock"
 )
 
 // Fault names a failure that the radio can inject.
@@ -98,7 +99,7 @@ func (r *Radio) inject(i int, b []byte) {
 func (r *Radio) crashEvery(ctx context.Context) {
 	var last *ctl.Link
 	for ctx.Err() == nil {
-		wait(ctx, 50*time.Millisecond)
+		clock.Sleep(ctx, 50*time.Millisecond)
 		l := r.Air.Link(AddressOf(r.Config.Victim))
 		if l != nil && l == last {
 			_ = l.Inject(crashers[ShortACL])

@@ -22,6 +22,7 @@ import (
 	"statnet/lab/radio/ctl"
 	"statnet/lab/radio/patch"
 	"statnet/lab/radio/shim"
+	"statnet/roles/node/clock"
 )
 
 // Config describes the simulated patches and the fault to inject.
@@ -154,19 +155,19 @@ func (r *Radio) Play(ctx context.Context) {
 	switch f {
 	case ConnFail:
 		r.Air.FailConnections(true)
-		wait(ctx, c.For)
+		clock.Sleep(ctx, c.For)
 		r.Air.FailConnections(false)
 	case Crash:
 		r.crashEvery(ctx)
 	case Cycle:
-		wait(ctx, c.At)
+		clock.Sleep(ctx, c.At)
 		r.waitStreaming(ctx)
 		for i := range cycles {
 			r.kill(i % c.Patches)
-			wait(ctx, c.For/cycles)
+			clock.Sleep(ctx, c.For/cycles)
 		}
 	default:
-		wait(ctx, c.At)
+		clock.Sleep(ctx, c.At)
 		r.waitStreaming(ctx)
 		if ctx.Err() == nil {
 			r.apply(f)
@@ -181,13 +182,6 @@ func (r *Radio) waitStreaming(ctx context.Context) {
 	victim := r.Patches[r.Config.Victim]
 	least := int64(max(victim.Repeats(), 4))
 	for victim.Counts().Sent < least && ctx.Err() == nil {
-		wait(ctx, 20*time.Millisecond)
-	}
-}
-
-func wait(ctx context.Context, d time.Duration) {
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
+		clock.Sleep(ctx, 20*time.Millisecond)
 	}
 }

@@ -23,10 +23,6 @@ import (
 	"statnet/wire"
 )
 
-// ledgerFile is the issuer's own copy of the ledger in data_dir. The operator's other commands use
-// ledger.db.
-const ledgerFile = node.IssuerFile
-
 // Issuer serves enrolment and certificate renewal on two listeners. It is safe for concurrent use.
 type Issuer struct {
 	node    *node.Node
@@ -65,7 +61,7 @@ func (i *Issuer) open() error {
 	if i.public, err = wire.NewEnrolServer(n.Credentials, root, n.Log, i); err != nil {
 		return err
 	}
-	if i.ledger, err = n.FollowerIn(ledgerFile); err != nil {
+	if i.ledger, err = n.FollowerIn(node.IssuerFile); err != nil {
 		return err
 	}
 	i.keeper = newKeeper(n, i.ledger)

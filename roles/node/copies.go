@@ -22,7 +22,16 @@ const (
 	IssuerFile       = "issuer-ledger.db" // of an operator's service
 	CommandsFile     = "commands.db"      // of commands, which leave ledger.db to a service or a query
 	VerifierJoinFile = "join.db"          // of a new verifier, until it has read its ROSTER
+	DashboardFile    = "dashboard.db"
+	DeskFile         = "desk.db" // of the desk's service, which leaves dashboard.db to sudo statnet dashboard
+	NotifyFile       = "notify.db"
+	UpFile           = "up.db"
 )
+
+// CopyFiles returns the names of the copies of the ledger that a data directory may have.
+func CopyFiles() []string {
+	return []string{LedgerFile, CommandsFile, DashboardFile, DeskFile, NotifyFile, IssuerFile, UpFile, VerifierJoinFile}
+}
 
 // Follower returns this node's verified copy of the ledger, which is stored in its data
 // directory. Each node starts with a different verifier, to spread the load.

@@ -84,21 +84,21 @@ func TestARestoreExtendsOnlyAGatewaysOwnCopy(t *testing.T) {
 func TestACommandJoinsWithTheCopyThatItReads(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
-		id   string
-		open node.FlagsOpener
-		want string
+		id     string
+		reader node.Reader
+		want   string
 	}{
-		"a doctor's status":        {"dr-a", node.FromFlags, "commands.db"},
-		"a gateway's status":       {"gw-1", node.FromFlags, "commands.db"},
-		"an operator's status":     {"op-1", node.FromFlags, "ledger.db"},
-		"a doctor's ledger verify": {"dr-a", node.FromFlagsStored, "ledger.db"},
+		"a doctor's status":        {"dr-a", node.Reader{}, "commands.db"},
+		"a gateway's status":       {"gw-1", node.Reader{}, "commands.db"},
+		"an operator's status":     {"op-1", node.Reader{}, "ledger.db"},
+		"a doctor's ledger verify": {"dr-a", node.Reader{Stored: true}, "ledger.db"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := withOtherKey(t, write(t, provision.Spec{BasePort: 1}), tt.id)
 			flags := pflag.NewFlagSet("", pflag.ContinueOnError)
 			flags.String(cli.FlagConfig, "", "")
 			must.OK(t, flags.Set(cli.FlagConfig, f.Node.File))
-			_, _, err := tt.open(interrupted(t), flags)
+			_, _, err := tt.reader.FromFlags(interrupted(t), flags)
 			must.Is(t, err, context.Canceled)
 			must.Equal(t, copiesIn(t, f.Node.DataDir), []string{tt.want})
 		})

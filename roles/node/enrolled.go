@@ -62,9 +62,7 @@ func (e *NotListedError) Error() string {
 type joining struct {
 	limit     time.Duration // without the time spent reading; 0 for none
 	isService bool
-	file      string // the copy that the process will follow; "" for a command that follows none
-	forRole   bool   // a command that follows none will read the role's copy, not that for commands
-	early     bool   // see [FromFlagsEarly]
+	Reader    // a service has only a File
 }
 
 // serviceFiles holds the copy with which the service of each role joins.
@@ -75,9 +73,9 @@ var serviceFiles = map[string]string{
 // joiningWithin returns how a restore joins, or for a limit of 0 the service of a role.
 func joiningWithin(limit time.Duration, role string) joining {
 	if limit > 0 {
-		return joining{limit: limit, forRole: true}
+		return joining{limit: limit, Reader: Reader{Stored: true}}
 	}
-	return joining{isService: true, file: serviceFiles[role]}
+	return joining{isService: true, Reader: Reader{File: serviceFiles[role]}}
 }
 
 // OpenEnrolled is like [Open], but also accepts a node that cluster.yaml does not list with its
@@ -112,17 +110,17 @@ func openJoining(ctx context.Context, cfg *config.Node, cluster *config.Cluster,
 
 // join blocks until the ledger lists this node.
 func (n *Node) join(ctx context.Context, j joining) error {
-	switch j.file {
+	switch j.File {
 	case "":
 		return n.joinAsCommand(ctx, j)
 	case VerifierJoinFile:
 		return n.joinAsVerifier(ctx, j)
 	}
-	f, err := n.follower(n.pathOf(j.file), !j.isService)
+	f, err := n.follower(n.pathOf(j.File), !j.isService)
 	if err != nil {
 		return err
 	}
-	n.joined = map[string]*chain.Follower{j.file: f}
+	n.joined = map[string]*chain.Follower{j.File: f}
 	if n.isListedIn(f) {
 		return nil
 	}
@@ -154,7 +152,7 @@ func (n *Node) joinAndClose(ctx context.Context, j joining, open copyOpener) err
 // joinAsCommand joins with the copy that the command will read, unless another command keeps that for too long.
 func (n *Node) joinAsCommand(ctx context.Context, j joining) error {
 	open := n.openCopyForCommand
-	if j.forRole {
+	if j.Stored {
 		open = n.openRoleCopy
 	}
 	return n.joinAndClose(ctx, j, func(ctx context.Context) (*chain.Follower, error) { return n.openWithin(ctx, j.limit, open) })
@@ -162,7 +160,7 @@ func (n *Node) joinAsCommand(ctx context.Context, j joining) error {
 
 // joinAsVerifier keeps its copy only until it has joined, because Raft then fills ledger.db.
 func (n *Node) joinAsVerifier(ctx context.Context, j joining) error {
-	file := n.pathOf(j.file)
+	file := n.pathOf(j.File)
 	err := n.joinAndClose(ctx, j, func(ctx context.Context) (*chain.Follower, error) { return n.openOrReplace(ctx, file) })
 	if err == nil {
 		removeCopy(file)
@@ -170,7 +168,7 @@ func (n *Node) joinAsVerifier(ctx context.Context, j joining) error {
 	return err
 }
 
-// AwaitEnrolment completes [FromFlagsEarly]: it blocks until the running follower f lists this node,
+// AwaitEnrolment completes [Reader.Early]: it blocks until the running follower f lists this node,
 // and fails as [FromFlags] does.
 func (n *Node) AwaitEnrolment(ctx context.Context, f *chain.Follower) error {
 	if !n.isJoining {
@@ -197,7 +195,7 @@ func (n *Node) awaitEnrolment(ctx context.Context, f *chain.Follower, j joining)
 			return err
 		}
 		switch {
-		case j.early && f.Progress().IsFarBehind():
+		case j.Early && f.Progress().IsFarBehind():
 			n.isJoining = true
 			return nil
 		case j.limit > 0 && elapsed() >= j.limit:

@@ -11,37 +11,29 @@ import (
 	"statnet/roles/node/proofkeys"
 )
 
-// FlagsOpener is the type of [FromFlags] and [FromFlagsStored].
-type FlagsOpener func(ctx context.Context, flags *pflag.FlagSet, roles ...string) (*Node, *nodeconfig.Setup, error)
-
 // FromFlags loads and opens the node that --config names. The node must have one of the given
 // roles, or any role if none is given. FromFlags waits a few seconds for a node that is not
 // enrolled and then fails with exit code 4. Its other errors are also a [cli.Error], with exit
 // code 2. A node that runs no service renews its certificate until Close, if that is due.
 func FromFlags(ctx context.Context, flags *pflag.FlagSet, roles ...string) (*Node, *nodeconfig.Setup, error) {
-	return openCommand(ctx, flags, joining{limit: userWait}, roles)
+	return Reader{}.FromFlags(ctx, flags, roles...)
 }
 
-// FromFlagsStored is [FromFlags] for a command that goes on to call [Node.ReadStored]. A node that has to
-// read the ledger to join does so in that copy.
-func FromFlagsStored(ctx context.Context, flags *pflag.FlagSet, roles ...string) (*Node, *nodeconfig.Setup, error) {
-	return openCommand(ctx, flags, joining{limit: userWait, forRole: true}, roles)
+// Reader says how a command goes on to read the ledger. A node that has to read the ledger to join
+// does so in the same copy. The zero value is for a command that calls [Node.Read].
+type Reader struct {
+	// Stored is for a command that calls [Node.ReadStored].
+	Stored bool
+	// File is for a command that calls [Node.FollowerIn] with this name. That copy stays open.
+	File string
+	// Early, with File, is for a command that displays the progress of a long read. The node opens as
+	// soon as one begins, so the caller must run the copy and call [Node.AwaitEnrolment].
+	Early bool
 }
 
-// FromFlagsFollowing is [FromFlags] for a command that goes on to call [Node.FollowerIn] with file. A
-// node that has to read the ledger to join does so in that copy, which stays open.
-func FromFlagsFollowing(ctx context.Context, flags *pflag.FlagSet, file string, roles ...string) (*Node, *nodeconfig.Setup, error) {
-	return openCommand(ctx, flags, joining{limit: userWait, file: file}, roles)
-}
-
-// FromFlagsEarly is [FromFlagsFollowing] for a command that displays the progress of a long read. It
-// returns as soon as one begins, so the caller must run the copy and call [Node.AwaitEnrolment].
-func FromFlagsEarly(ctx context.Context, flags *pflag.FlagSet, file string, roles ...string) (*Node, *nodeconfig.Setup, error) {
-	return openCommand(ctx, flags, joining{limit: userWait, file: file, early: true}, roles)
-}
-
-func openCommand(ctx context.Context, flags *pflag.FlagSet, j joining, roles []string) (*Node, *nodeconfig.Setup, error) {
-	n, setup, err := fromFlags(ctx, flags, j, roles)
+// FromFlags is [FromFlags] for a command that reads the ledger in this way.
+func (r Reader) FromFlags(ctx context.Context, flags *pflag.FlagSet, roles ...string) (*Node, *nodeconfig.Setup, error) {
+	n, setup, err := fromFlags(ctx, flags, joining{limit: userWait, Reader: r}, roles)
 	if err == nil && runsNoService(n.Config) {
 		n.stopRenewal = n.renewBesideCommand()
 	}

@@ -20,19 +20,13 @@ type Remedies struct {
 // Remedies returns the advice for this node.
 func (n *Node) Remedies() Remedies { return Remedies{n.Config, n.Live()} }
 
-// copyFiles lists the copies of the ledger that a data directory may have.
-var copyFiles = []string{LedgerFile, CommandsFile, "dashboard.db", "desk.db", "notify.db", IssuerFile, "up.db", VerifierJoinFile}
-
-// CopyFiles returns the names of the copies of the ledger that a data directory may have.
-func CopyFiles() []string { return slices.Clone(copyFiles) }
-
 // ForDamage returns the remedy for a damaged file.
 func (r Remedies) ForDamage(file string) string {
 	name := filepath.Base(file)
 	switch {
 	case r.Node.Role == config.RoleVerifier && name != CommandsFile && name != VerifierJoinFile:
 		return r.forVerifier(file)
-	case slices.Contains(copyFiles, name):
+	case slices.Contains(CopyFiles(), name):
 		return r.forCopy(file)
 	case name == "gateway.db":
 		return "check that statnet status calls the backup current, move " + cli.QuotePath(file) + " away and start the gateway, which fetches its deposits if it makes any"

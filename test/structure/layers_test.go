@@ -109,7 +109,7 @@ var layers = []struct {
 
 	// In the laboratory, the virtual radio plays heart signals without knowing the receiver, and the
 	// list of attacks does not import the doubles that perform them.
-	{"lab/radio/...", []string{"lab/radio/...", "ecg/...", "internal/cli"}},
+	{"lab/radio/...", []string{"lab/radio/...", "ecg/...", "internal/cli", "roles/node/clock"}},
 	{"lab/cheat", []string{"internal/cli"}},
 
 	// commands/root.go lists them all, the laboratory's too.

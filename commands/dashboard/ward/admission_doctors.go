@@ -14,7 +14,7 @@ import (
 // usualDoctors returns the doctors who name every present resident, and those of them who may see the ECG of each.
 // In an empty ward that would be everybody, also a researcher, so it returns nobody.
 func usualDoctors(c *config.Cluster) (doctors, ecg []string) {
-	residents := residentsOf(c)
+	residents := c.Admitted()
 	if len(residents) == 0 {
 		return nil, nil
 	}
@@ -39,7 +39,7 @@ func namesPatient(rules []config.Rule, patient string) bool {
 
 // doctorsIn returns the queriers in the roster who are no watch.
 func doctorsIn(c *config.Cluster) []string {
-	return slices.DeleteFunc(membersOf(c, config.RoleQuerier), config.IsWatch)
+	return slices.DeleteFunc(c.MemberIDs(config.RoleQuerier), config.IsWatch)
 }
 
 // doctorsOf returns the doctors who may name a patient.
@@ -48,7 +48,7 @@ func doctorsOf(c *config.Cluster, patient string) []string {
 }
 
 func hasWatch(c *config.Cluster) bool {
-	return slices.ContainsFunc(membersOf(c, config.RoleQuerier), config.IsWatch)
+	return slices.ContainsFunc(c.MemberIDs(config.RoleQuerier), config.IsWatch)
 }
 
 // addDoctors adds each resident's doctors to her row.
@@ -67,7 +67,7 @@ func (p *wardPage) addDoctors(c *config.Cluster) {
 func (p *wardPage) addMissingReaders(c *config.Cluster, known names.Persons) {
 	namesAnybody := slices.ContainsFunc(c.Policy, func(r config.Rule) bool { return len(r.Patients) > 0 })
 	var untreated, unwatched []string
-	for _, id := range residentsOf(c) {
+	for _, id := range c.Admitted() {
 		whom := nameResident(id, known.Of(id))
 		if needsDoctor := namesAnybody || len(strap.LentTo(c, id)) > 0; needsDoctor && len(doctorsOf(c, id)) == 0 {
 			untreated = append(untreated, whom)
@@ -83,20 +83,4 @@ func (p *wardPage) addMissingReaders(c *config.Cluster, known names.Persons) {
 		p.Needs = append(p.Needs, need{"No notice is sent about " + strings.Join(unwatched, "; ") + ".",
 			"Ask the operator to repeat the policy grant of the watch for dangerous findings. If it has the right, its daily summary names the cause."})
 	}
-}
-
-func residentsOf(c *config.Cluster) (ids []string) {
-	for _, g := range c.Gateways {
-		ids = append(ids, g.Patients...)
-	}
-	return ids
-}
-
-func membersOf(c *config.Cluster, role string) (ids []string) {
-	for _, m := range c.Members() {
-		if m.Role == role {
-			ids = append(ids, m.ID)
-		}
-	}
-	return ids
 }

@@ -107,12 +107,12 @@ func (s *Pages) serveForm(action string) http.HandlerFunc {
 // which guards against the wrong row.
 func (s *Pages) formOf(typed url.Values, census health.Census) formPage {
 	c, patient := s.roster(), typed.Get("patient")
-	p := formPage{Frame: s.frame("Ward"), Action: typed.Get("action"), Typed: typed, Doctors: doctorsIn(c), IsEmpty: len(residentsOf(c)) == 0}
+	p := formPage{Frame: s.frame("Ward"), Action: typed.Get("action"), Typed: typed, Doctors: doctorsIn(c), IsEmpty: len(c.Admitted()) == 0}
 	p.Title, p.Heading = formTitles[p.Action], formTitles[p.Action]
 	if g, isPresent := c.GatewayOf(patient); isPresent && p.Action != admitForm {
 		p.Whom, p.Gateway = nameResident(patient, s.residentNames().Of(patient)), g.ID
 	}
-	for _, id := range membersOf(c, config.RoleGateway) {
+	for _, id := range c.MemberIDs(config.RoleGateway) {
 		if isHers := id == p.Gateway; isHers == (p.Action == strapForm) {
 			p.Gateways = append(p.Gateways, gatewayChoice{id, freeStrapsAt(census, id)})
 		}

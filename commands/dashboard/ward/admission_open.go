@@ -83,7 +83,7 @@ func (s *Pages) roommatesOf(c shownChange) (out []string) {
 	}
 	isSameRoom := func(room string) bool { return strings.EqualFold(nameRoom(room), nameRoom(c.room())) }
 	known := s.residentNames()
-	for _, id := range residentsOf(s.roster()) {
+	for _, id := range s.roster().Admitted() {
 		if id != c.Patient && isSameRoom(known.Of(id).Place) {
 			out = append(out, id)
 		}

@@ -19,7 +19,7 @@ import (
 func (s *Pages) freePseudonym(ctx context.Context, census health.Census) string {
 	open, _ := s.openChanges(ctx) // Ward says why they cannot be read
 	known := s.residentNames()
-	return nextPseudonym(residentsOf(s.roster()), func(id string) bool {
+	return nextPseudonym(s.roster().Admitted(), func(id string) bool {
 		return s.hadStay(id) || known.Of(id) != names.Person{} ||
 			slices.ContainsFunc(census.Spare, func(x health.Patch) bool { return x.Patient == id }) ||
 			slices.ContainsFunc(open, func(x shownChange) bool { return x.Patient == id })

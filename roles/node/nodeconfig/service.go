@@ -6,6 +6,7 @@ import (
 
 	"statnet/config"
 	"statnet/internal/cli"
+	"statnet/internal/disk"
 )
 
 // Service is a process of a node on this machine. The commands that start and stop it depend on the
@@ -30,9 +31,9 @@ func (s Service) WardUnit() string { return "statnet-ward-" + s.Command + "@" + 
 // unit returns the service's systemd unit, or "" if systemd does not run it.
 func (s Service) unit() string {
 	switch {
-	case isSameDir(s.Dir, SystemDir):
+	case disk.SameFile(s.Dir, SystemDir):
 		return "statnet-" + s.Command
-	case isSameDir(WardOf(s.Dir), SystemWard) && SystemdRuns():
+	case disk.SameFile(WardOf(s.Dir), SystemWard) && SystemdRuns():
 		return s.WardUnit()
 	}
 	return ""
@@ -100,7 +101,7 @@ func Sudo(ward string) string {
 	return ""
 }
 
-func isSystemWard(ward string) bool { return ward == SystemWard || isSameDir(ward, SystemWard) }
+func isSystemWard(ward string) bool { return ward == SystemWard || disk.SameFile(ward, SystemWard) }
 
 // FollowAddress says how the ward in a folder follows its computer to another address.
 func FollowAddress(ward string) string {

@@ -67,12 +67,6 @@ func ShortPath(path string) string {
 	return path
 }
 
-func isSameDir(a, b string) bool {
-	x, errX := os.Stat(a)
-	y, errY := os.Stat(b)
-	return errX == nil && errY == nil && os.SameFile(x, y)
-}
-
 // NodesBeside returns each readable node with one of the roles whose folder is beside nodeDir.
 func NodesBeside(nodeDir string, roles ...string) (nodes []*config.Node) {
 	nodeDir, _ = filepath.EvalSymlinks(nodeDir)
