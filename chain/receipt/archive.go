@@ -251,12 +251,9 @@ func Verify(archive Content, policy note.Policy) (*Report, error) {
 	if err := r.checkSignature(report, policy.Origin); err != nil {
 		return nil, err
 	}
-	report.Lines = append(report.Lines, "ok  receipt: signed by "+report.Query.Querier)
-	word := "result.json: its numbers are the word of " + report.Query.Querier
-	if !report.Query.Course() {
-		word += "; only the querier's key decrypts the sum"
-	}
-	report.NotChecked = append(report.NotChecked, word)
+	report.Lines = append(report.Lines, "receipt: signed by "+report.Query.Querier)
+	report.scope.hasResult = true
+	report.describeScope()
 	return report, nil
 }
 

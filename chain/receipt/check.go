@@ -26,7 +26,7 @@ type checker struct {
 }
 
 func (c *checker) addLine(format string, args ...any) {
-	c.report.Lines = append(c.report.Lines, "ok  "+fmt.Sprintf(format, args...))
+	c.report.Lines = append(c.report.Lines, fmt.Sprintf(format, args...))
 }
 
 func (c *checker) warn(format string, args ...any) {
@@ -39,7 +39,6 @@ func (c *checker) warn(format string, args ...any) {
 // It checks neither result.json nor that the ledger extends one that the caller has seen.
 func Check(r *Receipt, policy note.Policy) (*Report, error) {
 	c := &checker{receipt: r, policy: policy}
-	c.report.NotChecked = []string{"consistency with an earlier checkpoint: none given"}
 	for _, check := range []func() error{
 		c.checkPolicy, c.checkCheckpoint, c.checkInclusion, c.checkGenesis,
 		c.replayRecords, c.checkComplete, c.checkReleased,
@@ -49,21 +48,8 @@ func Check(r *Receipt, policy note.Policy) (*Report, error) {
 		}
 	}
 	c.report.origin = policy.Origin
-	if c.report.NotChecked = append(c.report.NotChecked, c.proofsCaveat()); !c.report.Query.Course() {
-		c.report.NotChecked = append(c.report.NotChecked, sumsNotChecked)
-	}
+	c.report.describeScope()
 	return &c.report, nil
-}
-
-// proofsCaveat returns what a reader cannot know without verifying the proofs.
-func (c *checker) proofsCaveat() string {
-	switch {
-	case !c.state.Proofs():
-		return "proofs (this cluster has none): that gateways encrypted their true sums, that key and shares were formed honestly"
-	case !c.report.Query.Proven():
-		return "proofs (this answer has none: its time, or its key, is older than the cluster's proofs): that gateways encrypted their true sums"
-	}
-	return fmt.Sprintf("%sat least %d of %d verifiers checked them", proofsNotChecked, c.cluster.Q(), c.cluster.N())
 }
 
 func (c *checker) checkPolicy() error {

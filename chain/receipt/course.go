@@ -22,8 +22,6 @@ const (
 	MissingData = "no_data"
 	// MissingCheck marks a patient who is not shown because the states failed verification.
 	MissingCheck = "check_failed"
-
-	keyMissing = "the states of each patient: the receipt does not have the key that opens them"
 )
 
 // AddCourse adds the sealed states of a patient trend, by digest, and their key to the receipt.
@@ -48,10 +46,10 @@ func (r *Receipt) AddCourse(report *Report, key *course.Key, sealed map[record.H
 // OpenCourses decrypts and verifies the trends one patient at a time, calls each with every patient's
 // course, and adds what it finds to report. A course that fails verification has no values; see [MissingCheck].
 func (r *Receipt) OpenCourses(report *Report, each func(stat.PatientCourse) error) error {
-	report.NotChecked = slices.DeleteFunc(report.NotChecked, func(s string) bool { return s == keyMissing })
 	c := &checker{receipt: r, cluster: report.cluster, state: report.state, report: *report}
 	err := c.decryptCourses(each)
 	*report = c.report
+	report.describeScope()
 	return err
 }
 
@@ -60,8 +58,7 @@ func (r *Receipt) OpenCourses(report *Report, each func(stat.PatientCourse) erro
 func (c *checker) decryptCourses(each func(stat.PatientCourse) error) error {
 	q := c.report.Query
 	key, err := c.receipt.courseKey(q)
-	if key == nil {
-		c.report.NotChecked = append(c.report.NotChecked, keyMissing)
+	if c.report.scope.lacksKey = key == nil; key == nil {
 		return err
 	}
 	states, records, exclusions := 0, recordsOf(q), exclusionsOf(q)

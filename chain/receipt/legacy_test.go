@@ -51,7 +51,10 @@ func TestOlderReceipts(t *testing.T) {
 				t.Errorf("%s: %v", name, err)
 			}
 		}
-		got := rep.Lines
+		var got []string
+		for _, l := range rep.Lines {
+			got = append(got, "ok  "+l)
+		}
 		for _, w := range rep.Warnings {
 			got = append(got, "WARNING: "+w)
 		}

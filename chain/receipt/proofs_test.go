@@ -82,7 +82,7 @@ func TestReverifyWithoutProofs(t *testing.T) {
 		}
 	}
 	must.OK(t, f.receipt.Reverify(rep, f.he, receipt.OnlyKeys(nil)))
-	if got, want := rep.Lines[len(rep.Lines)-1], "ok  sum: 3 ciphertexts added again"; got != want {
+	if got, want := rep.Lines[len(rep.Lines)-1], "sum: 3 ciphertexts added again"; got != want {
 		t.Errorf("the report ends with %q, want %q", got, want)
 	}
 	if n := rep.NotChecked; len(n) != 2 || !strings.HasPrefix(n[0], "consistency") || !strings.HasPrefix(n[1], "proofs (this cluster has none)") {
@@ -110,7 +110,7 @@ func TestReverify(t *testing.T) {
 	if got, want := len(keys.items), 3+3+2; got != want {
 		t.Errorf("%d proofs checked, want %d: of 3 sub-keys, 3 answers, 2 shares", got, want)
 	}
-	want := []string{"ok  sum: 3 ciphertexts added again", "ok  proofs: 8 of key, answers and shares verified again"}
+	want := []string{"sum: 3 ciphertexts added again", "proofs: 8 of key, answers and shares verified again"}
 	if got := rep.Lines[len(rep.Lines)-2:]; !slices.Equal(got, want) {
 		t.Errorf("the report ends with %q, want %q", got, want)
 	}

@@ -101,9 +101,10 @@ type Report struct {
 	Checkpoint note.Signed
 	FaultModel string // "byzantine f=1, not live"
 
-	Lines      []string // one per check, in order
+	Lines      []string // one per check that has passed, in order
 	Warnings   []string // not failures: clock skew, gateways that were not queried
-	NotChecked []string // what this receipt cannot show
+	NotChecked []string // what this receipt cannot show; see [scope]
+	scope      scope
 
 	AnswerIDs [][]byte // ids (SHA-256) of the accepted ANSWERs, by which verifiers serve them
 

@@ -26,16 +26,16 @@ func TestReportLines(t *testing.T) {
 		records = 1 + keygen + 3 + 2  // GENESIS; QUERY, TALLY and END; CUTs
 	)
 	want := []string{
-		fmt.Sprintf("ok  policy: %s, 3 of 4 verifiers", f.policy.Origin),
-		fmt.Sprintf("ok  checkpoint: size %d, co-signed 3/4", f.size),
-		fmt.Sprintf("ok  inclusion: %d records in the ledger of size %d", records, f.size),
-		fmt.Sprintf("ok  GENESIS: %s, byzantine f=1", f.policy.Origin),
-		fmt.Sprintf("ok  KEYGEN: key generation 1, %d records, active at leaf %d", keygen, 1+keygen), // after GENESIS and the first CUT
-		fmt.Sprintf("ok  QUERY: %x by querier/dr-a (leaf %d), allowed by the policy", f.id[:8], q.Leaf),
-		"ok  signatures: 3 ANSWER, 1 TALLY, 1 END, 2 CUT",
-		"ok  accepted list: 2 of 3 answers, sum and 2 shares",
-		fmt.Sprintf("ok  TALLY: 4 participants, 1 gateways excluded (leaf %d)", f.size-4), // CUTs follow both
-		fmt.Sprintf("ok  END: outcome partial (leaf %d)", f.size-2),
+		fmt.Sprintf("policy: %s, 3 of 4 verifiers", f.policy.Origin),
+		fmt.Sprintf("checkpoint: size %d, co-signed 3/4", f.size),
+		fmt.Sprintf("inclusion: %d records in the ledger of size %d", records, f.size),
+		fmt.Sprintf("GENESIS: %s, byzantine f=1", f.policy.Origin),
+		fmt.Sprintf("KEYGEN: key generation 1, %d records, active at leaf %d", keygen, 1+keygen), // after GENESIS and the first CUT
+		fmt.Sprintf("QUERY: %x by querier/dr-a (leaf %d), allowed by the policy", f.id[:8], q.Leaf),
+		"signatures: 3 ANSWER, 1 TALLY, 1 END, 2 CUT",
+		"accepted list: 2 of 3 answers, sum and 2 shares",
+		fmt.Sprintf("TALLY: 4 participants, 1 gateways excluded (leaf %d)", f.size-4), // CUTs follow both
+		fmt.Sprintf("END: outcome partial (leaf %d)", f.size-2),
 	}
 	if !slices.Equal(rep.Lines, want) {
 		t.Errorf("got\n%s\nwant\n%s", strings.Join(rep.Lines, "\n"), strings.Join(want, "\n"))

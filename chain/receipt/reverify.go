@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"statnet/chain/fsm"
 	"statnet/chain/keys"
@@ -121,6 +120,7 @@ func (r *Receipt) Reverify(report *Report, hctx *he.Context, keys Keys) error {
 			return err
 		}
 	}
+	defer report.describeScope()
 	return v.verifyProofs()
 }
 
@@ -232,8 +232,8 @@ func (v *reverifier) checkShare(s record.EndShare, to *he.QuerierPublicKey) erro
 
 // verifyProofs verifies the queued proofs in batches and updates the report.
 func (v *reverifier) verifyProofs() error {
-	v.Lines = append(v.Lines, fmt.Sprintf("ok  sum: %d ciphertexts added again", v.sum.Count()))
-	v.NotChecked = slices.DeleteFunc(v.NotChecked, func(s string) bool { return s == sumsNotChecked })
+	v.Lines = append(v.Lines, fmt.Sprintf("sum: %d ciphertexts added again", v.sum.Count()))
+	v.scope.isSumAdded = true
 	proofs := 0
 	for manifest, items := range v.items {
 		var batch []zk.Item
@@ -252,17 +252,7 @@ func (v *reverifier) verifyProofs() error {
 	if proofs == 0 {
 		return nil
 	}
-	v.Lines = append(v.Lines, fmt.Sprintf("ok  proofs: %d of key, answers and shares verified again", proofs))
-	for i, s := range v.NotChecked {
-		if by, ok := strings.CutPrefix(s, proofsNotChecked); ok {
-			v.NotChecked[i] = "commitments: that those which the answers open follow from beats inside physiological bounds, and were accepted before the query; " + by
-		}
-	}
+	v.Lines = append(v.Lines, fmt.Sprintf("proofs: %d of key, answers and shares verified again", proofs))
+	v.scope.areProofsVerified = true
 	return nil
 }
-
-// Entries of Report.NotChecked that Reverify removes or replaces.
-const (
-	sumsNotChecked   = "sums: ciphertexts were not added here; the verifiers re-added them"
-	proofsNotChecked = "proofs: none was checked here; "
-)

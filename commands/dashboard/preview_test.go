@@ -18,6 +18,7 @@ import (
 	"statnet/chain/disclosure"
 	"statnet/chain/fsm"
 	"statnet/chain/record"
+	"statnet/roles/node"
 	"statnet/roles/querier"
 	"statnet/roles/querier/report"
 	"statnet/test/fsmtest"
@@ -68,8 +69,8 @@ func (v planningVerifiers) Plan(_ context.Context, payload []byte) (plan []byte,
 
 func (planningVerifiers) RotatePlanner() {}
 
-func (v planningVerifiers) Reachable(context.Context) (int, []string) {
-	return len(v.ledger.Verifiers), nil
+func (v planningVerifiers) Reachable(context.Context) node.Reach {
+	return node.Reach{Up: len(v.ledger.Verifiers)}
 }
 
 // followLedger points the dashboard at a test ledger in place of its own cluster.

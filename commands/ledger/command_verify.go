@@ -5,7 +5,6 @@ import (
 	"errors"
 	"io"
 	"os"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -153,9 +152,6 @@ func printChecked(cmd *cobra.Command, c Checked) error {
 			rows.Add(result, l)
 			text += result + separator + l + "\n"
 		}
-	}
-	for i, l := range c.Lines {
-		c.Lines[i] = strings.TrimPrefix(l, "ok  ")
 	}
 	add("ok", "  ", c.Lines)
 	add("WARNING", ": ", c.Warnings)

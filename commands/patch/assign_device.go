@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strings"
 	"time"
 
 	"statnet/config"
@@ -70,12 +69,9 @@ func (a *assignment) missingProfileError(cause string) error {
 }
 
 func (a *assignment) pairDevice(ctx context.Context, entry config.Patch) (config.Patch, error) {
-	p, err := a.radio.pairPatch(ctx, a.settings, a.address, a.limit, a.legacy)
-	if failure, ok := errors.AsType[*cli.Error](err); ok {
-		failure.Next = strings.ReplaceAll(failure.Next, "patch pair ", "patch assign "+a.patient+" ")
-		if entry.AddressType != "" {
-			failure.Next = "a patch that the gateway is connected to cannot be paired: sudo statnet patch remove PATIENT first; or " + failure.Next
-		}
+	p, err := a.radio.pairPatch(ctx, a.settings, a.address, a.limit, a.legacy, "patch assign "+a.patient)
+	if failure, ok := errors.AsType[*cli.Error](err); ok && entry.AddressType != "" {
+		failure.Next = "a patch that the gateway is connected to cannot be paired: sudo statnet patch remove PATIENT first; or " + failure.Next
 	}
 	entry.Address, entry.AddressType, entry.Profile = p.Address, p.Type, cmp.Or(entry.Profile, p.Profile)
 	entry.Paired, entry.LegacyPairing = true, p.Pairing == bluez.Legacy

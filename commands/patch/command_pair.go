@@ -32,7 +32,7 @@ The command needs root and bluetoothd. The exit code is 7 if pairing fails.`,
 				return cli.Usagef("statnet patch scan", "%v", err)
 			}
 			legacy, _ := cmd.Flags().GetBool("legacy")
-			p, err := r.pairPatch(cmd.Context(), s, address, d, legacy)
+			p, err := r.pairPatch(cmd.Context(), s, address, d, legacy, "patch pair")
 			if err != nil {
 				return err
 			}

@@ -23,11 +23,11 @@ type Paired struct {
 	Profile  string       `json:"profile,omitempty"` // the best match
 }
 
-// pairPatch pairs within the given time.
-func (r radio) pairPatch(ctx context.Context, s settings, address ble.Address, length time.Duration, legacy bool) (Paired, error) {
+// pairPatch pairs within the given time. Its remedies repeat the command, such as "patch pair".
+func (r radio) pairPatch(ctx context.Context, s settings, address ble.Address, length time.Duration, legacy bool, command string) (Paired, error) {
 	a, err := r.open(ctx, s.adapter)
 	if err != nil {
-		return Paired{}, explainPairing(address, bluez.Bond{}, err)
+		return Paired{}, explainPairing(command, address, bluez.Bond{}, err)
 	}
 	defer a.Close()
 	limited, cancel := context.WithTimeout(ctx, length)
@@ -37,7 +37,7 @@ func (r radio) pairPatch(ctx context.Context, s settings, address ble.Address, l
 	case err != nil && ctx.Err() != nil:
 		return Paired{}, ctx.Err()
 	case err != nil:
-		return Paired{}, explainPairing(address, b, err)
+		return Paired{}, explainPairing(command, address, b, err)
 	}
 	p := Paired{Address: b.Address.String(), Type: addressType(b.Random), Adapter: a.name, Pairing: b.Method, Existing: b.Existing}
 	if ids := matchingProfiles(s.profiles, b.Name, b.Services); len(ids) > 0 {
@@ -46,9 +46,9 @@ func (r radio) pairPatch(ctx context.Context, s settings, address ble.Address, l
 	return p, nil
 }
 
-func explainPairing(address ble.Address, b bluez.Bond, err error) error {
+func explainPairing(command string, address ble.Address, b bluez.Bond, err error) error {
 	e := &cli.Error{Code: cli.Unavailable, What: "pair with " + address.String(), Cause: strings.ReplaceAll(err.Error(), "\n", "; ")}
-	again := "sudo statnet patch pair " + address.String()
+	again := "sudo statnet " + command + " " + address.String()
 	switch {
 	case errors.Is(err, bluez.ErrNoDaemon):
 		e.Next = "sudo apt install bluez && sudo systemctl enable --now bluetooth"

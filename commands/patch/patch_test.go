@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"statnet/ecg/ble"
+	"statnet/ecg/ble/bluez"
 	"statnet/ecg/synth"
 	"statnet/internal/cli"
 	"statnet/roles/gateway/intake/bluetooth"
@@ -141,6 +142,8 @@ func TestTry(t *testing.T) {
 		{"paired only", []ble.Frame{{Kind: ble.KindDown, Cause: ble.CausePairing}}, false, "pairing demanded", "statnet patch pair c0:"},
 		{"old firmware", []ble.Frame{{Kind: ble.KindDown, Cause: ble.CauseCharacteristic}}, false, "characteristic missing", "update it"},
 		{"in its charger", []ble.Frame{{Kind: ble.KindDown, Cause: ble.CauseStart}}, false, "start refused", "charger"},
+		{"in use", []ble.Frame{{Kind: ble.KindDown, Cause: ble.CauseSetup, Text: bluez.ErrBusy.Error()}}, false, "another program", "stop the gateway"},
+		{"a cause within another's text", []ble.Frame{{Kind: ble.KindDown, Cause: ble.CauseStart, Text: ble.CauseMTU.String()}}, false, "start refused", "charger"},
 		{"short MTU", []ble.Frame{{Kind: ble.KindDown, Cause: ble.CauseMTU}}, false, "MTU too small", "lower mtu"},
 	} {
 		got := try(t, "heart-rate-service", tt.frames...)

@@ -41,6 +41,9 @@ type Trial struct {
 	FirstData float64      `json:"first_data_seconds,omitempty"` // from then to the first frame
 	Error     string       `json:"error,omitempty"`              // why the radio did not run
 	System    System       `json:"system"`
+
+	causes []ble.Cause // those that Causes describes
+	isBusy bool        // another program has held the patch
 }
 
 // OK reports whether the patch delivered what a gateway needs.
@@ -147,6 +150,8 @@ func (t *trial) handleFrame(f ble.Frame) {
 	case ble.KindDown:
 		if f.Cause != ble.CauseStop {
 			t.Causes = append(t.Causes, strings.TrimSuffix(f.Cause.String()+": "+printable(f.Text), ": "))
+			t.causes = append(t.causes, f.Cause)
+			t.isBusy = t.isBusy || strings.Contains(f.Text, bluez.ErrBusy.Error()) // the radio's process sends only text
 		}
 	case ble.KindOverflow:
 		t.breakSegment("overflow")
@@ -278,17 +283,17 @@ func (t Trial) remedy() (cause, next string) {
 	switch {
 	case t.Bad > 0:
 		return fmt.Sprintf("%d of its frames cannot be read by profile %s", t.Bad, t.Profile), "statnet patch list shows other profiles; its maker's documentation has the layout"
-	case strings.Contains(all, ble.CauseKey.String()):
+	case slices.Contains(t.causes, ble.CauseKey):
 		return all, "sudo statnet patch pair " + t.Address
-	case strings.Contains(all, ble.CausePairing.String()):
+	case slices.Contains(t.causes, ble.CausePairing):
 		return all, "sudo statnet patch pair " + t.Address + "; it needs bluetoothd, and the gateway then needs radio.stack: kernel"
-	case strings.Contains(all, bluez.ErrBusy.Error()):
+	case t.isBusy:
 		return all, "if the gateway records this patch, statnet status --patches shows it; stop the gateway to test it"
-	case strings.Contains(all, ble.CauseMTU.String()):
+	case slices.Contains(t.causes, ble.CauseMTU):
 		return all, "the device allows only short frames: lower mtu in a profile of your own"
-	case strings.Contains(all, ble.CauseCharacteristic.String()):
+	case slices.Contains(t.causes, ble.CauseCharacteristic):
 		return all, "its firmware may be too old: update it with its maker's app (ECG of a Polar H10 needs 3.0.35). Or it is another kind of device: statnet patch scan names the profiles that fit"
-	case strings.Contains(all, ble.CauseStart.String()):
+	case slices.Contains(t.causes, ble.CauseStart):
 		return all, "take it out of its charger and off other devices, then try again"
 	case t.Connected && t.Frames == 0:
 		return "connected, but it sends nothing", "put it on: most patches send only on skin"

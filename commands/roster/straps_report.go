@@ -31,6 +31,9 @@ type BusyStrapError struct {
 // Error names the strap.
 func (e *BusyStrapError) Error() string { return e.Strap.String() + " is not free at this gateway" }
 
+// ErrNeedsOperator is wrapped by a refusal whose next step only the operator can take.
+var ErrNeedsOperator = errors.New("the operator must act")
+
 // check returns why the gateways' reports forbid a loan, or nil. The policy alone cannot show that a strap is
 // free, because a gateway that is offline goes on recording it for its former wearer.
 func (l loan) check(reports *health.Patches, now time.Time) error {
@@ -44,13 +47,13 @@ func (l loan) check(reports *health.Patches, now time.Time) error {
 	hers := stateOf(own, l.patient)
 	if hers.HasOwnEntry() {
 		return l.refuse(cli.Usage, fmt.Sprintf("%s has a patch of her own on %s, which a strap cannot override", l.patient, l.gateway),
-			fmt.Sprintf("on %s: sudo statnet patch remove %s; then try again", l.gateway, l.patient))
+			fmt.Sprintf("on %s: sudo statnet patch remove %s; then try again", l.gateway, l.patient), ErrNeedsOperator)
 	}
 	holders := slices.DeleteFunc(slices.Clone(reports.Patches), func(x health.Patch) bool { return x.Strap != l.strap })
 	switch {
 	case len(holders) > 1:
 		return l.refuse(cli.Usage, fmt.Sprintf("both %s and %s have a strap with that number", holders[0].Gateway, holders[1].Gateway),
-			"on one of them: sudo statnet patch remove "+l.strap.Label()+"; then assign that strap under a new number")
+			"on one of them: sudo statnet patch remove "+l.strap.Label()+"; then assign that strap under a new number", ErrNeedsOperator)
 	case len(holders) == 0 && stateOf(own, l.strap.Label()).Patch != "":
 		return l.refuse(cli.Usage, l.gateway+" has that strap, but runs a version of statnet that cannot lend straps", "update "+l.gateway)
 	case len(holders) == 0:

@@ -2,6 +2,7 @@ package roster
 
 import (
 	"context"
+	"errors"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -179,6 +180,7 @@ func TestALoanIsRefusedWithItsCause(t *testing.T) {
 			wantReport(t, err, tt.code, "strap 1 cannot be lent", tt.want)
 			_, err = h.desk.Preview(t.Context(), Request{Action: ChangeStrap, Patient: "p-0001", Strap: 1})
 			wantReport(t, err, tt.code, "strap 1 cannot be lent", tt.want)
+			must.Equal(t, errors.Is(err, ErrNeedsOperator), name == "numbered twice" || name == "her own entry")
 			must.Equal(t, h.State.Size(), size)
 		})
 	}

@@ -54,9 +54,8 @@ func TestReadARunningLedger(t *testing.T) {
 		t.Errorf("no copy is kept: %v", err)
 	}
 	notes := n.Verifiers.Checkpoints(t.Context())
-	if up, ailing := n.Verifiers.Reachable(t.Context()); len(notes) != 1 || up != 1 || len(ailing) > 0 {
-		t.Fatalf("%d checkpoints of %d verifiers, ailing: %v; want one of one that is well", len(notes), up, ailing)
-	}
+	must.Equal(t, len(notes), 1)
+	must.Equal(t, n.Verifiers.Reachable(t.Context()), node.Reach{Up: 1})
 	if _, err := n.Policy.Verify(notes[0]); err != nil {
 		t.Error(err)
 	}
@@ -65,10 +64,9 @@ func TestReadARunningLedger(t *testing.T) {
 	if err := n.Read(interrupted, func(*chain.Follower) error { return nil }); cli.CodeOf(err) != cli.Interrupted {
 		t.Errorf("an interrupted Read = %v, want exit code 130", err)
 	}
-	must.Equal(t, node.CountRefusals([]string{"v1: disk nearly full"}), 0)
 	stop()
 	n = open(t, w, "dr-a") // without a connection that was there before
-	if up, _ := n.Verifiers.Reachable(t.Context()); up != 0 {
+	if up := n.Verifiers.Reachable(t.Context()).Up; up != 0 {
 		t.Errorf("%d verifiers there, want none", up)
 	}
 	err := n.Read(t.Context(), func(*chain.Follower) error { t.Error("there is nothing to read"); return nil })
@@ -137,4 +135,12 @@ func TestANewcomerJoins(t *testing.T) {
 	if !again.Known("gateway/gw-9") {
 		t.Error("the roster on disk does not count")
 	}
+}
+
+func TestAReachWordsWhatTheVerifiersSay(t *testing.T) {
+	r := node.Reach{Refusals: 1, Unhealthy: []node.VerifierHealth{{ID: "v1", Health: "disk nearly full"}}}
+	must.Equal(t, r.Complaints(), []string{"v1: disk nearly full", "does not let this node in"})
+	must.Equal(t, r.UpdateNotice(), "")
+	r.Unhealthy = append(r.Unhealthy, node.VerifierHealth{ID: "v2", Health: chain.Updating + ": v3 runs an older build"})
+	must.Equal(t, r.UpdateNotice(), "the network is being updated: v3 runs an older build")
 }

@@ -107,12 +107,12 @@ func (n *Node) ExplainReadError(ctx context.Context, err error) error {
 	if errors.Is(err, context.Canceled) { // by [Node.read], not by the user
 		err = errStalled
 	}
-	up, unhealthy := n.Verifiers.Reachable(ctx)
-	if CountRefusals(unhealthy) > n.Live().F() {
+	reach := n.Verifiers.Reachable(ctx)
+	if reach.Refusals > n.Live().F() {
 		return RemovedError(n.Config.Path())
 	}
 	return &cli.Error{Code: cli.Unavailable, What: "read the ledger", Next: "statnet status", Err: err,
-		Cause: fmt.Sprintf("%d of %d verifiers reachable, %d must sign", up, n.Live().N(), n.Live().Q())}
+		Cause: fmt.Sprintf("%d of %d verifiers reachable, %d must sign", reach.Up, n.Live().N(), n.Live().Q())}
 }
 
 // CatchUp blocks until the running follower f has every leaf that an honest verifier has now.

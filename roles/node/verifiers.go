@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"statnet/chain"
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/roles/node/quorum"
@@ -65,9 +66,18 @@ func (v *Verifiers) PutBlob(ctx context.Context, digest, data []byte) error {
 	return v.Client.PutBlob(ctx, digest, data)
 }
 
-// Reachable counts the verifiers that reply, and describes each unhealthy one, as in "v3: disk
-// nearly full".
-func (v *Verifiers) Reachable(ctx context.Context) (up int, unhealthy []string) {
+// Reach is how the verifiers have replied to a probe.
+type Reach struct {
+	Up        int // those that have given their status
+	Refusals  int // those that refuse this node
+	Unhealthy []VerifierHealth
+}
+
+// VerifierHealth is what a verifier says about itself, such as "disk nearly full".
+type VerifierHealth struct{ ID, Health string }
+
+// Reachable probes every verifier.
+func (v *Verifiers) Reachable(ctx context.Context) (r Reach) {
 	clients := v.Clients()
 	health := make([]string, len(clients))
 	for i, err := range Probe(ctx, len(clients), len(clients), func(ctx context.Context, i int) error {
@@ -76,30 +86,37 @@ func (v *Verifiers) Reachable(ctx context.Context) (up int, unhealthy []string) 
 		return err
 	}) {
 		if wire.Refused(err) {
-			unhealthy = append(unhealthy, noMember)
+			r.Refusals++
 		}
 		if err != nil {
 			continue
 		}
-		up++
-		if h := health[i]; h != "ok" {
-			unhealthy = append(unhealthy, fmt.Sprintf("%s: %s", strings.TrimPrefix(clients[i].Path(), config.RoleVerifier+"/"), h))
+		r.Up++
+		if health[i] != "ok" {
+			id := strings.TrimPrefix(clients[i].Path(), config.RoleVerifier+"/")
+			r.Unhealthy = append(r.Unhealthy, VerifierHealth{id, health[i]})
 		}
 	}
-	return up, unhealthy
+	return r
 }
 
-// noMember is the entry that Reachable returns for a verifier that refuses this node.
-const noMember = "does not let this node in"
-
-// CountRefusals counts the entries from [Verifiers.Reachable] for verifiers that refuse this node.
-func CountRefusals(unhealthy []string) (n int) {
-	for _, a := range unhealthy {
-		if a == noMember {
-			n++
+// UpdateNotice returns what the verifiers say while they wait for an update, or "". They all say
+// the same.
+func (r Reach) UpdateNotice() string {
+	for _, v := range r.Unhealthy {
+		if strings.Contains(v.Health, chain.Updating) { // the health has crossed the wire
+			return v.Health
 		}
 	}
-	return n
+	return ""
+}
+
+// Complaints returns a text for each verifier that is unhealthy or refuses this node.
+func (r Reach) Complaints() (all []string) {
+	for _, v := range r.Unhealthy {
+		all = append(all, v.ID+": "+v.Health)
+	}
+	return append(all, slices.Repeat([]string{"does not let this node in"}, r.Refusals)...)
 }
 
 // RemovedError returns the error of a node that the roster no longer lists. A node may conclude that once

@@ -12,6 +12,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/internal/cli"
+	"statnet/roles/node"
 	"statnet/roles/querier/failure"
 	"statnet/stat"
 	"statnet/test/fsmtest"
@@ -30,7 +31,8 @@ func TestWhatStopsAQuery(t *testing.T) {
 		{"nobody co-signs", func(w *fakeCluster, _ *Querier) { w.Size = w.LedgerSize() }, cli.Unavailable, []string{"fewer than 3 of 4 verifiers co-signed it", "next:  statnet report "}},
 		{"no end", func(*fakeCluster, *Querier) {}, cli.Unavailable, []string{"not closed within 2m15s", "next:  statnet report "}},
 		{"full disks", func(w *fakeCluster, _ *Querier) {
-			w.Refuse, w.Unhealthy = []error{errors.New("deadline")}, []string{"v3: disk nearly full", "v4: disk nearly full"}
+			w.Refuse = []error{errors.New("deadline")}
+			w.Unhealthy = []node.VerifierHealth{{ID: "v3", Health: "disk nearly full"}, {ID: "v4", Health: "disk nearly full"}}
 		}, cli.Unavailable, []string{"cause: 4 of 4 verifiers reachable, 3 must sign; v3: disk nearly full; v4: disk nearly full\n"}},
 		{"too few verifiers", func(w *fakeCluster, _ *Querier) { w.Refuse, w.Offline = []error{errors.New("deadline")}, 2 }, cli.Unavailable, []string{"cause: 2 of 4 verifiers reachable, 3 must sign\n"}},
 	} {

@@ -127,7 +127,7 @@ func (q *Querier) waitForQuery(ctx context.Context, k StoredQuery) (*fsm.Query, 
 	case ctx.Err() != nil:
 		return nil, err
 	}
-	if up, _ := q.Verifiers.Reachable(ctx); up < q.Cluster.Q() {
+	if q.Verifiers.Reachable(ctx).Up < q.Cluster.Q() {
 		return nil, q.unreachableError(ctx, "query "+shortID(k.ID), err)
 	}
 	return nil, failure.New(failure.NotYetRegistered{Query: k.ID, Deadline: time.UnixMilli(int64(k.Record.NotAfter))})

@@ -40,7 +40,7 @@ func (q *Querier) isGeneratingFirstKey(ctx context.Context) bool {
 	if ctx.Err() != nil || q.firstKeyError() == nil {
 		return false
 	}
-	up, _ := q.Verifiers.Reachable(ctx)
+	up := q.Verifiers.Reachable(ctx).Up
 	return up > 0
 }
 

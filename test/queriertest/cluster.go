@@ -16,6 +16,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/internal/cli"
+	"statnet/roles/node"
 	"statnet/test/fsmtest"
 	"statnet/test/must"
 	"statnet/test/testkit"
@@ -27,14 +28,14 @@ import (
 type Cluster struct {
 	*fsmtest.Verifiers
 	L         *fsmtest.Ledger
-	Refuse    []error              // errors that the next calls of Submit return
-	Taken     []*record.Query      // queries that Submit has accepted
-	Down      []string             // servers that do not answer
-	Offline   int                  // verifiers that do not answer
-	Unhealthy []string             // the complaints of some that do
-	ShownNote []byte               // replaces the verifiers' checkpoint if not nil
-	Rotations int                  // how often RotatePlanner was called
-	OnQuery   func(id record.Hash) // plays the other roles once a query is on the ledger
+	Refuse    []error               // errors that the next calls of Submit return
+	Taken     []*record.Query       // queries that Submit has accepted
+	Down      []string              // servers that do not answer
+	Offline   int                   // verifiers that do not answer
+	Unhealthy []node.VerifierHealth // the complaints of some that do
+	ShownNote []byte                // replaces the verifiers' checkpoint if not nil
+	Rotations int                   // how often RotatePlanner was called
+	OnQuery   func(id record.Hash)  // plays the other roles once a query is on the ledger
 }
 
 // New returns a cluster that serves l.
@@ -205,8 +206,8 @@ func (c *Cluster) Plan(_ context.Context, query []byte) (plan []byte, err error)
 func (c *Cluster) RotatePlanner() { c.Rotations++ }
 
 // Reachable reports Offline and Unhealthy.
-func (c *Cluster) Reachable(context.Context) (int, []string) {
-	return len(c.L.Verifiers) - c.Offline, c.Unhealthy
+func (c *Cluster) Reachable(context.Context) node.Reach {
+	return node.Reach{Up: len(c.L.Verifiers) - c.Offline, Unhealthy: c.Unhealthy}
 }
 
 // Checkpoints returns ShownNote, if it is set.

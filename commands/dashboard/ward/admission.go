@@ -150,7 +150,7 @@ func explainRefusal(err error) *need {
 	switch {
 	case !ok:
 		return &need{asSentence(err.Error()), "If this lasts, tell the operator."}
-	case strings.Contains(e.Next, "sudo "):
+	case errors.Is(err, roster.ErrNeedsOperator):
 		return &need{asSentence(e.What), asSentence(e.Cause) + " For the operator, " + e.Next + "."}
 	case e.Cause == "":
 		return &need{Title: asSentence(e.What)}

@@ -352,9 +352,10 @@ func TestAVolumeThatHangsDoesNotHangThePage(t *testing.T) {
 }
 
 func TestARefusalNamesOnlyTheOperatorsRemedy(t *testing.T) {
-	refusal := &cli.Error{What: "strap 7 cannot be lent", Cause: "p-1 has a patch of her own", Next: "on gw-1: sudo statnet patch remove p-1"}
+	refusal := &cli.Error{What: "strap 7 cannot be lent", Cause: "p-1 has a patch of her own", Next: "on gw-1: sudo statnet patch remove p-1",
+		Err: roster.ErrNeedsOperator}
 	must.Equal(t, explainRefusal(refusal).Text, "p-1 has a patch of her own. For the operator, on gw-1: sudo statnet patch remove p-1.")
-	refusal.Next = "statnet status"
+	refusal.Next, refusal.Err = "sudo statnet status", nil
 	must.Equal(t, explainRefusal(refusal).Text, "p-1 has a patch of her own.")
 }
 

@@ -1,0 +1,50 @@
+package receipt
+
+import "fmt"
+
+// scope holds the facts from which [Report.NotChecked] follows.
+type scope struct {
+	lacksKey  bool // the states of a trend could not be decrypted
+	hasResult bool // the receipt came from an archive, with result.json
+
+	isSumAdded        bool // by [Receipt.Reverify]
+	areProofsVerified bool // likewise
+}
+
+// describeScope sets NotChecked. Each exported check calls it at its end.
+func (r *Report) describeScope() {
+	all := []string{"consistency with an earlier checkpoint: none given"}
+	if r.scope.lacksKey {
+		all = append(all, "the states of each patient: the receipt does not have the key that opens them")
+	}
+	all = append(all, r.proofsCaveat())
+	if !r.Query.Course() && !r.scope.isSumAdded {
+		all = append(all, "sums: ciphertexts were not added here; the verifiers re-added them")
+	}
+	if r.scope.hasResult {
+		all = append(all, r.resultCaveat())
+	}
+	r.NotChecked = all
+}
+
+// proofsCaveat returns what a reader cannot know of the proofs.
+func (r *Report) proofsCaveat() string {
+	by := fmt.Sprintf("at least %d of %d verifiers checked them", r.cluster.Q(), r.cluster.N())
+	switch {
+	case !r.state.Proofs():
+		return "proofs (this cluster has none): that gateways encrypted their true sums, that key and shares were formed honestly"
+	case !r.Query.Proven():
+		return "proofs (this answer has none: its time, or its key, is older than the cluster's proofs): that gateways encrypted their true sums"
+	case r.scope.areProofsVerified:
+		return "commitments: that those which the answers open follow from beats inside physiological bounds, and were accepted before the query; " + by
+	}
+	return "proofs: none was checked here; " + by
+}
+
+func (r *Report) resultCaveat() string {
+	word := "result.json: its numbers are the word of " + r.Query.Querier
+	if r.Query.Course() {
+		return word
+	}
+	return word + "; only the querier's key decrypts the sum"
+}
