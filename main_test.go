@@ -174,6 +174,8 @@ func TestReleasedInterfaceStays(t *testing.T) {
 	// Once proofs are enabled, queries without them are no longer answered. The default of --since has
 	// therefore changed, so that the previous day is proven too.
 	today = append(today, `statnet ceremony run --since duration, default "0s"`)
+	// The set-up of a Polar H10 can take longer than this default, so the trial of a good patch failed.
+	today = append(today, `statnet patch test --time duration, default "10s"`)
 	for line := range strings.Lines(string(released)) {
 		if line = strings.TrimSuffix(line, "\n"); !slices.Contains(today, line) {
 			t.Errorf("missing or changed: %s", line)

@@ -298,7 +298,7 @@ func TestSettings(t *testing.T) {
 			t.Errorf("%v: %+v, %v, want %q and %s", tt.args, s, err, tt.adapter, tt.output)
 		}
 	}
-	for text, want := range map[string]time.Duration{"": 10 * time.Second, "--time=1s": time.Second, "--time=10m": 10 * time.Minute, "--time=999ms": 0, "--time=10m1ms": 0} {
+	for text, want := range map[string]time.Duration{"": time.Minute, "--time=1s": time.Second, "--time=10m": 10 * time.Minute, "--time=999ms": 0, "--time=10m1ms": 0} {
 		if got, err := durationFlag(flags(t, strings.Fields(text)...)); got != want || (err == nil) != (want != 0) {
 			t.Errorf("%s: %v, %v, want %v", text, got, err, want)
 		}
@@ -395,7 +395,7 @@ func TestCommands(t *testing.T) {
 		{"scan for too long", []string{"scan", "--time", "11m"}, played{}, nil, cli.Usage, ""},
 		{"scan in a wrong format", []string{"scan", "--output", "xml"}, played{}, nil, cli.Usage, ""},
 		{"test", device, played{frames: []ble.Frame{up, beat}}, &ble.Order{Mode: ble.ModeStream}, cli.OK, "\nheart,\"1 beat, 60 /min\"\n"},
-		{"test a silent one", device, played{}, &ble.Order{Mode: ble.ModeStream}, cli.Unavailable, "\nconnection,none in 10s\n"},
+		{"test a silent one", device, played{}, &ble.Order{Mode: ble.ModeStream}, cli.Unavailable, "\nconnection,none in 1m0s\n"},
 		{"test without a radio", device, played{err: &bluetooth.EndError{Cause: ble.CauseNotOpenable}}, &ble.Order{Mode: ble.ModeStream}, cli.Unavailable, ""},
 		{"test nothing", []string{"test"}, played{}, nil, cli.Usage, ""},
 		{"test for too short", append(device, "--time", "1ms"), played{}, nil, cli.Usage, ""},
@@ -431,10 +431,4 @@ func TestTryRecognisesMovesenseFirmware(t *testing.T) {
 			t.Errorf("got %+v, want 50 frames at %d Hz", got, hz)
 		}
 	}
-}
-
-func TestATrialHasTimeForTheSetUpOfAnH10(t *testing.T) {
-	length, err := durationFlag(testCommand(radio{}).Flags())
-	must.OK(t, err)
-	must.Equal(t, length, time.Minute)
 }
