@@ -26,8 +26,8 @@ type Reader struct {
 	Stored bool
 	// File is for a command that calls [Node.FollowerIn] with this name. That copy stays open.
 	File string
-	// Early, with File, is for a command that displays the progress of a long read. The node opens as
-	// soon as one begins, so the caller must run the copy and call [Node.AwaitEnrolment].
+	// Early, with File, is for a command that displays the progress of a long read. The node opens
+	// as soon as one begins, so the caller must run the copy and call [Node.AwaitEnrolment].
 	Early bool
 }
 

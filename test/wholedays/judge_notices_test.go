@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// The rules in this file are those of docs/notices.md, for the options of the nurses' watch.
+// The rules in this file are those of docs/reference/notices.md, for the options in the plan.
 
 // noticeDelay is how long a notice may take after its wait: a report is current for five minutes,
 // the watch looks once a minute, and the rooms follow the plan a moment late.

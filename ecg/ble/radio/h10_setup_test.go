@@ -30,7 +30,7 @@ var h10 = []string{
 	"feee fb005c51" + tail + "+2902 fb005c52" + tail + "+2902 fb005c53" + tail,
 }
 
-// h10Values is the device information of an H10 with software 4.2.0 (fstanis/polar-h10-web, PROTOCOL.md).
+// h10Values is the device information of an H10 (fstanis/polar-h10-web, PROTOCOL.md).
 var h10Values = map[string]string{"2a29": "Polar Electro Oy", "2a24": "H10", "2a26": "5.0.0", "2a28": "4.2.0"}
 
 type attr struct {
