@@ -129,14 +129,16 @@ querier=dr-a query=$(block 'Admit the first resident' 1)
 step "both watches run as services"
 on home "$(block 'Silent straps' 1 | head -n 1)" > /dev/null
 on home "echo http://127.0.0.1:9/nurses > nurses.url; echo http://127.0.0.1:9/alive > alive.url; $(block 'Send notices to a telephone' 1)" > /dev/null
-tries_to_deliver() { inside home journalctl --unit statnet-ward-notify@op-1 | grep 'a notice is not delivered.*127.0.0.1:9'; }
-patience=120 await tries_to_deliver
+tries_to_deliver() { inside "$1" journalctl --unit "$2" | grep 'a notice is not delivered.*127.0.0.1:9'; }
+patience=120 await tries_to_deliver home statnet-ward-notify@op-1
 on home "sudo systemctl disable --now statnet-ward-notify@op-1" > /dev/null
 token=$(on home "$(line 'Dangerous findings' 1 token)")
 on dr-a "$(line 'Dangerous findings' 1 enroll | sed "s/TOKEN/$token/")" > /dev/null
 on home "$(line 'Dangerous findings' 1 'approve\|grant')" > /dev/null
 on dr-a "$(line 'Dangerous findings' 1 systemctl)" > /dev/null
 patience=120 await inside dr-a grep '"worked":true' /var/lib/statnet/notify.json
+on dr-a "echo http://127.0.0.1:9/doctor > doctor.url; echo http://127.0.0.1:9/alive > alive.url; $(block 'Send notices to a telephone' 2)" > /dev/null
+patience=120 await tries_to_deliver dr-a statnet-notify
 on dr-a "sudo systemctl disable --now statnet-notify" > /dev/null
 
 step "an update restarts the nodes"
