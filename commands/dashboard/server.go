@@ -61,7 +61,7 @@ func newServer(n *node.Node, ledger, host string, tell func(address string)) (*s
 
 // Run serves the pages until ctx ends.
 func (s *server) Run(ctx context.Context, lis net.Listener) error {
-	srv := &http.Server{Handler: s.handler(), ReadHeaderTimeout: 10 * time.Second, ErrorLog: slog.NewLogLogger(s.log.Handler(), slog.LevelDebug)}
+	srv := &http.Server{Handler: s.handler(), ReadHeaderTimeout: 10 * time.Second, ErrorLog: slog.NewLogLogger(s.log.Handler(), slog.LevelWarn)}
 	eg, ctx := errgroup.WithContext(ctx)
 	s.workspace.contacted = make(chan struct{})
 	eg.Go(func() error { s.workspace.makeContact(ctx); return nil })

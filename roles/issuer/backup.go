@@ -29,7 +29,7 @@ const (
 	backupEvery   = time.Minute        // between rounds while the ledger rests
 	backupRetry   = 10 * time.Second   // the shortest pause after a round that has failed
 	backupRecheck = 7 * 24 * time.Hour // between readings of the whole folder, which find damage that sizes do not show
-	startWait     = time.Minute        // for the verifiers, which start together with the issuer
+	verifiersWait = time.Minute        // before their silence is an error, because they may be starting or electing
 	stopWait      = 2 * time.Second    // for calls to the folder when the issuer stops
 )
 
@@ -45,7 +45,7 @@ type keeper struct {
 	isRoundDue atomic.Bool // a gateway's series has changed
 
 	// Owned by run.
-	started time.Time
+	silent  time.Time       // since when the verifiers have not answered; zero while they do
 	logged  string          // the fault that was last logged, while it lasts
 	touched time.Time       // when node.yaml last was
 	writer  *backup.Writer  // nil until the folder has been read, and after an error
@@ -65,7 +65,6 @@ type keeper struct {
 
 func newKeeper(n *node.Node, ledger *chain.Follower) *keeper {
 	k := &keeper{node: n, ledger: &countedLedger{Follower: ledger}, uploads: map[upload]bool{}, calls: map[string]int{}}
-	k.started = time.Now()
 	k.findings = readFindings(filepath.Join(n.Config.DataDir, findingsFile), n.Log)
 	if k.isInWard() {
 		k.moveTo(n.Config.BackupDir) // before any gateway can ask
@@ -186,11 +185,16 @@ func (k *keeper) round(ctx context.Context) time.Duration {
 
 // logFault logs the result of a round if it is a new fault.
 func (k *keeper) logFault(err error) {
-	isStarting := errors.Is(err, backup.ErrUnconfirmed) && time.Since(k.started) < startWait
+	isSilent := errors.Is(err, backup.ErrUnconfirmed)
+	if !isSilent {
+		k.silent = time.Time{}
+	} else if k.silent.IsZero() {
+		k.silent = time.Now()
+	}
 	switch {
 	case err == nil:
 		k.logged = ""
-	case isStarting:
+	case isSilent && time.Since(k.silent) < verifiersWait:
 		k.node.Log.Info("the backup waits for the verifiers")
 	case err.Error() != k.logged:
 		k.logged = err.Error()

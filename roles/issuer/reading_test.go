@@ -78,20 +78,21 @@ func TestARoundWaitsForALongRead(t *testing.T) {
 	must.OK(t, i.keeper.catchUp(t.Context()))
 }
 
-func TestVerifiersThatStartWithTheIssuerAreNoError(t *testing.T) {
+func TestAMomentWithoutTheVerifiersIsNoError(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log testkit.Log
-		k := &keeper{node: &node.Node{Log: log.Logger()}, started: time.Now()}
+		k := &keeper{node: &node.Node{Log: log.Logger()}}
 		errorsAfter := func(err error) int {
 			k.logFault(err)
 			return log.Count("level=ERROR")
 		}
-		must.Equal(t, errorsAfter(backup.ErrUnconfirmed), 0)
 		must.Equal(t, errorsAfter(backup.ErrForeign), 1)
-		time.Sleep(startWait)
-		must.Equal(t, errorsAfter(backup.ErrUnconfirmed), 2)
-		must.Equal(t, errorsAfter(backup.ErrUnconfirmed), 2)
-		must.Equal(t, errorsAfter(nil), 2)
-		must.Equal(t, errorsAfter(backup.ErrUnconfirmed), 3)
+		for before := 1; before <= 2; before++ {
+			must.Equal(t, errorsAfter(backup.ErrUnconfirmed), before)
+			time.Sleep(verifiersWait)
+			must.Equal(t, errorsAfter(backup.ErrUnconfirmed), before+1)
+			must.Equal(t, errorsAfter(backup.ErrUnconfirmed), before+1)
+			must.Equal(t, errorsAfter(nil), before+1)
+		}
 	})
 }
