@@ -46,6 +46,10 @@ jobs:
           restore-keys: go-
       - run: make data
       - run: make ${{ inputs.target }}
+      - uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4.6.2
+        if: failure() && inputs.target == 'nightly-days'
+        with:
+          path: statnet/dist/days
       - uses: actions/cache/save@9255dc7a253b0ccc959486e2bca901246202afeb # v5.0.1
         if: inputs.target == 'ci' && steps.go.outputs.cache-hit != 'true'
         with:

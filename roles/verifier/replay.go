@@ -12,7 +12,7 @@ import (
 
 // replayCache holds the ciphertext digests of earlier answers. Without proofs nothing else binds an
 // answer to its query, and two sums that share a ciphertext would disclose their difference. The
-// cache changes only for a newer query, and also serves the older ones that are still open.
+// cache changes only for a newer query or another key, and serves the older open queries too.
 type replayCache struct {
 	mu         sync.Mutex
 	generation uint64                   // of the lists' key; guarded by mu

@@ -71,7 +71,7 @@ type step struct {
 	Code   int // the exit code, or a page's status other than 200
 	Errors string
 
-	IsRepeated bool // only the next step counts
+	IsRepeated bool // after a minute; that may happen once a day
 }
 
 const (

@@ -92,7 +92,8 @@ func (d *diary) judgeSilences(t *testing.T) {
 	}
 	for _, p := range d.urgentPostsTo("nurses", "") {
 		hasCause := slices.ContainsFunc(silences, func(s silence) bool {
-			return s.noticeTime().has(p.At) && p.At.Before(s.To.Add(noticeDelay))
+			isDue := s.noticeTime().has(p.At) && p.At.Before(s.To.Add(noticeDelay))
+			return isDue && strings.Contains(p.Text, s.Device)
 		})
 		if !hasCause {
 			t.Errorf("%s: no silence has outlasted its wait, but the nurses read: %s", when(p.At), p.Text)

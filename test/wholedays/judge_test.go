@@ -65,6 +65,7 @@ func (d *diary) judgeTrends(t *testing.T) {
 }
 
 func (d *diary) judgeSteps(t *testing.T) {
+	repeats, mostRepeats := 0, int(d.End.Sub(start)/(24*time.Hour))+1
 	for _, s := range d.Steps {
 		isAfterRestore := slices.ContainsFunc(d.Restores, func(at time.Time) bool {
 			return span{at, at.Add(24*time.Hour + recovery)}.has(s.From)
@@ -72,10 +73,13 @@ func (d *diary) judgeSteps(t *testing.T) {
 		switch {
 		case crash.MatchString(s.Errors):
 			t.Errorf("%s: %s has crashed\n%s", when(s.From), s.What, s.Errors)
-		case s.Code == 0, s.IsRepeated:
-		case s.What == "status" && d.isWithoutNAS(s.From):
+		case s.Code == 0:
+		case strings.HasPrefix(s.Errors, "error: the backup in") && d.isWithoutNAS(s.From): // status names a node first
 		case s.Code == exitPartial && isAfterRestore:
 		case d.isNearOutage(s.From, recovery):
+		case s.IsRepeated && repeats < mostRepeats:
+			repeats++
+			t.Logf("%s: %s was repeated\n%s", when(s.From), s.What, s.Errors)
 		default:
 			t.Errorf("%s: %s ends with %d\n%s", when(s.From), s.What, s.Code, s.Errors)
 		}
@@ -165,7 +169,7 @@ func (d *diary) judgeReads(t *testing.T) {
 
 var (
 	logLine     = regexp.MustCompile(`^time=(\S+) level=(\w+) msg=("[^"]*"|\S+)`)
-	crash       = regexp.MustCompile(`(?m)^panic|panicked|fatal error`)
+	crash       = regexp.MustCompile(`(?m)^panic|panicked|panic serving|fatal error`)
 	aboutBackup = regexp.MustCompile(`backup|deposit`)
 )
 

@@ -104,9 +104,10 @@ func (w *ward) once(at string) {
 	case "Mar 29 06:00":
 		w.setStraps("ectopy", 2)
 	case "Mar 29 08:45":
-		w.askCourse(w.admitted(), "--from", "yesterday 22:00", "--to", "6:00")
-		night := w.diary.Courses[len(w.diary.Courses)-1].Window
-		must.Equal(w.t, when(night.From)+" to "+when(night.To), "Mar 28 22:00 to Mar 29 06:00")
+		night := w.askCourse(w.admitted(), "--from", "yesterday 22:00", "--to", "6:00")
+		if when(night.From) != "Mar 28 22:00" || when(night.To) != "Mar 29 06:00" {
+			w.t.Errorf("the result about the night has the window %v", night)
+		}
 		w.ask("--stat", "profile", "--window", "yesterday")
 		w.askCourse([]string{"p-0003"}, "--patient", "p-0003", "--window", "yesterday")
 	case "Mar 29 09:30": // longer than the wait by day

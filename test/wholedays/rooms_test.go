@@ -51,9 +51,10 @@ func (w *ward) addGateway(room int) {
 
 func (w *ward) awaitStraps(count int) {
 	w.await("the gateways' straps", func() bool {
-		out, _ := w.command("statnet", "status", "--patches", "--output", "json").Output()
+		out, _, _ := w.run(w.command("statnet", "status", "--patches", "--output", "json"))
+		w.diary.Steps = w.diary.Steps[:len(w.diary.Steps)-1] // it may fail while the gateways start
 		var status struct{ Patches []any }
-		return json.Unmarshal(out, &status) == nil && len(status.Patches) == count
+		return json.Unmarshal([]byte(out), &status) == nil && len(status.Patches) == count
 	})
 }
 

@@ -37,12 +37,12 @@ func (w *ward) ask(args ...string) string {
 	return result
 }
 
-// askCourse queries trends, which must be those of the patients.
-func (w *ward) askCourse(patients []string, args ...string) {
+// askCourse queries trends, which must be those of the patients, and returns the result's window.
+func (w *ward) askCourse(patients []string, args ...string) span {
 	read, stored := w.readByVerifiers(), w.storedAnswers()
 	text := w.ask(append([]string{"--stat", "course"}, args...)...)
 	if text == "" {
-		return
+		return span{}
 	}
 	var result struct {
 		Window span
@@ -58,6 +58,7 @@ func (w *ward) askCourse(patients []string, args ...string) {
 		c.Recorded[v.Patient] = time.Duration(v.Seconds * float64(time.Second))
 	}
 	w.diary.Courses = append(w.diary.Courses, c)
+	return c.Window
 }
 
 // openToday presses the button of the doctor's page Today, and looks at it a minute later.
