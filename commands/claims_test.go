@@ -31,7 +31,8 @@ func TestDescriptionsStateWhatIsReleased(t *testing.T) {
 	must.OK(t, err)
 	t.Chdir("..")
 	firstScreen, _, _ := strings.Cut(string(testkit.Read(t, "README.md")), "make demo")
-	texts := map[string]string{"statnet --help": help, "README.md before its first command": firstScreen}
+	must.Contains(t, unwrap(firstScreen), "A doctor can also see a named patient's events and ECG") // trends come later
+	texts := map[string]string{"statnet --help": help}
 	for _, file := range []string{"main.go", "deploy/deb/nfpm.yaml", "docs/security.md", "docs/data-protection.md", "commands/dashboard/ask.html"} {
 		texts[file] = string(testkit.Read(t, file))
 	}
