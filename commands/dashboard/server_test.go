@@ -1,6 +1,7 @@
 package dashboard
 
 import (
+	"context"
 	"html"
 	"io"
 	"net/http"
@@ -9,6 +10,7 @@ import (
 	"testing"
 
 	"statnet/internal/cli"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -127,4 +129,21 @@ func TestPagesMarkIndividualLevelData(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestACrashedPageIsLogged(t *testing.T) {
+	var log testkit.Log
+	s, _ := openServer(t, "dr-a")
+	lis := testkit.Listen(t)
+	s.host, s.log = lis.Addr().String(), log.Logger()
+	s.announce = func(string) { panic("a fault of the page") }
+	testkit.Run(t, func(ctx context.Context) error { return s.Run(ctx, lis) })
+
+	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+s.host, nil)
+	must.OK(t, err)
+	if response, err := http.DefaultClient.Do(request); err == nil {
+		_ = response.Body.Close()
+		t.Fatalf("the page has not crashed: %s", response.Status)
+	}
+	must.Equal(t, log.Count(`level=WARN msg="http: panic serving`), 1)
 }

@@ -96,3 +96,12 @@ func TestAMomentWithoutTheVerifiersIsNoError(t *testing.T) {
 		}
 	})
 }
+
+func TestAFaultIsLoggedAgainForANewBackup(t *testing.T) {
+	var log testkit.Log
+	k := &keeper{node: &node.Node{Log: log.Logger()}, findings: &findings{}}
+	k.logFault(backup.ErrForeign)
+	k.moveTo("")
+	k.logFault(backup.ErrForeign)
+	must.Equal(t, log.Count("level=ERROR"), 2)
+}
