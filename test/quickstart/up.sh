@@ -25,10 +25,11 @@ end=$((($(date +%s) - 200) / 300 * 300))
 window="--from $(date -u -d "@$((end - 600))" +%FT%TZ) --to $(date -u -d "@$end" +%FT%TZ) $(echo --patient=p-000{1..4})"
 querier=home query=$(block 'Admit the first resident' 2)
 
-# sums STATUS prints the sums of the fixed window, if both gateways answer and the result has that status.
+# sums STATUS prints the sums of the fixed window, if the result is whole and has that status.
+# It is partial until the gateways have proven their history.
 sums() {
 	on "$querier" "${query/--window 24h/$window} --timeout 5m --output json --quiet" > "$base/result" &&
-		jq --exit-status --compact-output --arg status "$1" 'select(.providers.included == 2 and .verification.status == $status) | .sums' "$base/result"
+		jq --exit-status --compact-output --arg status "$1" 'select(.providers.included == 2 and .partial == null and .verification.status == $status) | .sums' "$base/result"
 }
 same_numbers() {
 	pause=20 await sums "$1" # the policy limits repeats
