@@ -136,7 +136,8 @@ func (k *keeper) moveTo(chosen string) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.writer, k.folder, k.report = nil, backup.Folder{}, backup.Report{Dir: chosen}
-	k.listed, k.faultless, k.logged = nil, time.Time{}, ""
+	k.listed, k.faultless = nil, time.Time{}
+	k.logged, k.silent = "", time.Time{}
 	if chosen == "" { // a later backup at the same path is a new one
 		k.findings.keepOnly(nil)
 		return

@@ -97,11 +97,16 @@ func TestAMomentWithoutTheVerifiersIsNoError(t *testing.T) {
 	})
 }
 
-func TestAFaultIsLoggedAgainForANewBackup(t *testing.T) {
+func TestANewBackupForgetsTheFaultsOfTheOld(t *testing.T) {
 	var log testkit.Log
 	k := &keeper{node: &node.Node{Log: log.Logger()}, findings: &findings{}}
 	k.logFault(backup.ErrForeign)
 	k.moveTo("")
 	k.logFault(backup.ErrForeign)
+	must.Equal(t, log.Count("level=ERROR"), 2)
+
+	k.silent = time.Now().Add(-verifiersWait)
+	k.moveTo("")
+	k.logFault(backup.ErrUnconfirmed)
 	must.Equal(t, log.Count("level=ERROR"), 2)
 }
