@@ -98,15 +98,18 @@ func TestAMomentWithoutTheVerifiersIsNoError(t *testing.T) {
 }
 
 func TestANewBackupForgetsTheFaultsOfTheOld(t *testing.T) {
-	var log testkit.Log
-	k := &keeper{node: &node.Node{Log: log.Logger()}, findings: &findings{}}
-	k.logFault(backup.ErrForeign)
-	k.moveTo("")
-	k.logFault(backup.ErrForeign)
-	must.Equal(t, log.Count("level=ERROR"), 2)
+	synctest.Test(t, func(t *testing.T) {
+		var log testkit.Log
+		k := &keeper{node: &node.Node{Log: log.Logger()}, findings: &findings{}}
+		k.logFault(backup.ErrForeign)
+		k.moveTo("")
+		k.logFault(backup.ErrForeign)
+		must.Equal(t, log.Count("level=ERROR"), 2)
 
-	k.silent = time.Now().Add(-verifiersWait)
-	k.moveTo("")
-	k.logFault(backup.ErrUnconfirmed)
-	must.Equal(t, log.Count("level=ERROR"), 2)
+		k.logFault(backup.ErrUnconfirmed)
+		time.Sleep(verifiersWait)
+		k.moveTo("")
+		k.logFault(backup.ErrUnconfirmed)
+		must.Equal(t, log.Count("level=ERROR"), 2)
+	})
 }
