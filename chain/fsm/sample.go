@@ -1,12 +1,17 @@
 package fsm
 
 import (
+	"time"
+
 	"statnet/chain/record"
 )
 
+// MaxSampleAge is how long after the end of an epoch the ledger accepts its SAMPLE.
+const MaxSampleAge = 7 * 24 * time.Hour
+
 // Durations in milliseconds.
 const (
-	maxSampleAgeMS = 7 * 24 * 3600 * 1000 // a SAMPLE is refused this long after the end of its epoch
+	maxSampleAgeMS = uint64(MaxSampleAge / time.Millisecond)
 	epochMS        = record.WindowGrain * 1000
 )
 

@@ -22,9 +22,6 @@ const (
 	// it is closed without it. One patch must not delay the other patients' commitments until
 	// the ledger marks them late.
 	silentPatchWait = 10 * time.Minute
-
-	// sampleAge is how long after the end of an epoch the ledger accepts its SAMPLE.
-	sampleAge = 7 * 24 * time.Hour
 )
 
 // errSampleFull means that an epoch has too many stays. A full gateway has them when one patient
@@ -169,7 +166,7 @@ func (c *committer) tryComplete(k int64) (bool, error) {
 // proveEpoch proves and stores the given stays' commitments for epoch k. A patient whose
 // proof fails, or for whom the SAMPLE has no room, is logged and omitted.
 func (c *committer) proveEpoch(ctx context.Context, k int64, stays []stay) error {
-	if c.g.Config.Clock.Now().Sub(endOf(k)) > sampleAge {
+	if c.g.Config.Clock.Now().Sub(endOf(k)) > fsm.MaxSampleAge {
 		return c.skipExpired(k, stays)
 	}
 	start := time.Now()
@@ -259,7 +256,7 @@ func (c *committer) loadProvingKeys(ctx context.Context) (ok bool, err error) {
 
 // skipExpired skips the epochs that the ledger would refuse as too old.
 func (c *committer) skipExpired(k int64, stays []stay) error {
-	oldest := c.g.Config.Clock.Now().Add(-sampleAge).Unix()/record.WindowGrain + 1
+	oldest := c.g.oldestProvable()
 	for _, s := range stays {
 		c.log.Warn("heartbeats older than 7 days are in no answer: the ledger takes no SAMPLE about them",
 			"patient", s.logName(), "from_epoch", k, "to_epoch", oldest)

@@ -88,7 +88,7 @@ func TestTheAgeOfAnEpoch(t *testing.T) {
 	for _, tt := range []struct {
 		after time.Duration
 		want  int // proofs
-	}{{sampleAge, 2}, {sampleAge + time.Second, 0}} {
+	}{{fsm.MaxSampleAge, 2}, {fsm.MaxSampleAge + time.Second, 0}} {
 		w := newCommitWorld(t)
 		w.open(t)
 		w.at(firstEpoch, tt.after)

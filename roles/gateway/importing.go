@@ -20,11 +20,23 @@ func (g *Gateway) importProgress() wire.Import {
 func (g *Gateway) declineNoData(p *plan, lacking []segment, omissions []record.Omission, reason error) error {
 	causes := project(omissions, func(o record.Omission) record.Cause { return o.Cause })
 	gone := slices.Contains(causes, record.CauseLost) || slices.Contains(causes, record.CauseErased)
-	if slices.Contains(causes, record.CauseNotCommitted) && !gone && p.query.Proven() && !g.committer.backlogDone() ||
-		slices.ContainsFunc(lacking, func(x segment) bool { return g.collector.Importing(x.id) }) {
+	isStarting := p.query.Proven() && !g.committer.backlogDone()
+	isInBacklog := isStarting && !gone && g.mayStillCommit(p, omissions)
+	if isInBacklog || slices.ContainsFunc(lacking, func(x segment) bool { return g.collector.Importing(x.id) }) {
 		return &declined{outcome: record.DeclinedImporting, reason: reason}
 	}
 	return &declined{outcome: record.DeclinedNoData, reason: reason, omissions: omissions}
+}
+
+// mayStillCommit reports whether one of the omissions is uncommitted time that a later answer may have.
+func (g *Gateway) mayStillCommit(p *plan, omissions []record.Omission) bool {
+	ids := map[record.Pseudonym]string{}
+	for _, x := range p.segments {
+		ids[x.pseudonym] = x.id
+	}
+	return slices.ContainsFunc(omissions, func(o record.Omission) bool {
+		return o.Cause == record.CauseNotCommitted && !g.isUnprovable(ids[o.Patient], o.Span())
+	})
 }
 
 // backlogDone reports whether every epoch stored at start-up has been committed and decided.

@@ -1,10 +1,13 @@
 package gateway
 
 import (
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 
 	"statnet/chain/record"
+	"statnet/test/must"
+	"statnet/test/testkit"
 )
 
 // importingCollector reports one patient as importing.
@@ -62,4 +65,39 @@ func TestDeclineBeforeTheFirstCommitment(t *testing.T) {
 			}
 		})
 	}
+}
+
+// historyCollector has stored its histories once stored is closed.
+type historyCollector struct {
+	collector
+	stored chan struct{}
+}
+
+func (c historyCollector) CaughtUp() <-chan struct{} { return c.stored }
+
+// countingLink counts the patch reports.
+type countingLink struct {
+	Link
+	reports atomic.Int32
+}
+
+func (l *countingLink) TellPatches(map[string][]byte) error {
+	l.reports.Add(1)
+	return nil
+}
+
+func TestTheEndOfAHistoryIsReportedAtOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newGatewayUnderTest(t)
+		stored, link := make(chan struct{}), &countingLink{Link: w.Link}
+		w.collector, w.Link = historyCollector{w.collector, stored}, link
+		testkit.Go(t, w.reportPatches)
+		pass(2 * patchesPoll)
+		must.Equal(t, link.reports.Load(), 1)
+		close(stored)
+		synctest.Wait()
+		must.Equal(t, link.reports.Load(), 2)
+		pass(2 * patchesPoll)
+		must.Equal(t, link.reports.Load(), 2)
+	})
 }

@@ -68,7 +68,7 @@ func (g *Gateway) stays() []stay { return g.staysSince(0) }
 func (g *Gateway) recentStays() []stay {
 	var now int64
 	g.Ledger.View(func(s *fsm.State) { now = s.LedgerTime() })
-	return g.staysSince(max(now-sampleAge.Milliseconds(), 0)/1000/record.WindowGrain - 1)
+	return g.staysSince(max(now-fsm.MaxSampleAge.Milliseconds(), 0)/1000/record.WindowGrain - 1)
 }
 
 // staysIn returns the stays that have epoch k. A patient has at most one of them.

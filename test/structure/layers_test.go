@@ -76,6 +76,8 @@ var layers = []struct {
 	// A backup holds the ledger and its lists. The gateways' deposits are opaque to it.
 	{"roles/node/backup", []string{"config", "crypto/zk", "chain/...", "internal/disk"}},
 	{"internal/recording", []string{"ecg/file", "ecg/table", "internal/cli"}},
+	// init and up read a recording as its gateway will, and know for how long the ledger accepts it.
+	{"roles/node/filesource", []string{"config", "ecg/...", "chain/fsm", "chain/record", "internal/cli"}},
 	{"roles/node/metrics", []string{"internal/cli"}}, // the program's version
 	{"roles/node/nodeconfig", []string{"config", "internal/cli", "internal/disk"}},
 	// fsm.Genesis is the one first record that a ledger accepts.
@@ -100,7 +102,7 @@ var layers = []struct {
 	// Heartbeats come from patches and go to the store; the ledger is none of its
 	// business. The process that holds the Bluetooth adapter knows no heartbeats.
 	{"roles/gateway/intake/bluetooth", []string{"config", "ecg/ble/...", "internal/cli", "internal/host"}},
-	{"roles/gateway/intake", []string{"config", "ecg/...", "store", "roles/gateway/intake/bluetooth"}},
+	{"roles/gateway/intake", []string{"config", "ecg/...", "store", "roles/gateway/intake/bluetooth", "roles/node/filesource"}},
 	{"roles/gateway/control", nil},
 	// The querier returns facts. The words and the exit code are chosen above it, so it has neither internal/cli nor explain.
 	{"roles/querier/failure", []string{"stat", "config", "chain/fsm", "chain/record", reports}},

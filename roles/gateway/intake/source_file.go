@@ -5,12 +5,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"log/slog"
+	"sync/atomic"
+	"time"
 
 	"statnet/config"
 	"statnet/ecg"
 	"statnet/ecg/file"
-	"statnet/ecg/table"
+	"statnet/roles/node/filesource"
 	"statnet/store"
 )
 
@@ -25,14 +28,15 @@ type fileSource struct {
 	cfg config.Source
 	log *slog.Logger
 	progress
+
+	cutoff  func(context.Context, filesource.Period) (Cutoff, error) // nil for none
+	warning atomic.Pointer[string]                                   // for the patch's status
 }
 
-// optionsOf returns the file options that node.yaml declares. Commitments are final, so they bear no doubt.
-func optionsOf(s config.Source) file.Options {
-	return file.Options{Options: table.Options{Content: table.Content(s.Content), Column: string(s.Column), Unit: s.Unit, RateHz: float64(s.RateHz)}, Signal: s.Signal, Final: true}
-}
+// declare is the instruction for an ambiguous file.
+const declare = "declare it in node.yaml and reload the gateway"
 
-// Run implements source. An ambiguous file fails before its first batch.
+// Run implements source. An ambiguous or unprovable file fails before its first batch.
 func (s *fileSource) Run(ctx context.Context, state []byte, put func(store.PatientBatch) error) error {
 	im := importer{ctx: ctx, put: put, state: sourceState{Kind: s.cfg.Kind}}
 	var err error
@@ -46,16 +50,20 @@ func (s *fileSource) Run(ctx context.Context, state []byte, put func(store.Patie
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	rec, err := file.Open(s.cfg.File, optionsOf(s.cfg))
+	rec, err := file.Open(s.cfg.File, filesource.Options(s.cfg))
+	if errors.Is(err, fs.ErrNotExist) && s.beginsBeforeEndOf(im.before) {
+		s.warn("the file does not exist; results have the earlier import, which ends at " + filesource.FormatTime(time.UnixMicro(im.before.Until)))
+		return nil
+	}
 	if err != nil {
-		return withDeclarations(fmt.Errorf("open recording: %w", err), s.cfg)
+		return filesource.WithDeclarations(fmt.Errorf("open recording: %w", err), s.cfg, declare)
 	}
 	run := s.importRR
 	if rec.ECG != nil {
 		run = s.importECG
 	}
 	if err := run(&im, rec); err != nil {
-		return withDeclarations(err, s.cfg)
+		return filesource.WithDeclarations(err, s.cfg, declare)
 	}
 	if im.imported {
 		s.logImported()
@@ -66,6 +74,17 @@ func (s *fileSource) Run(ctx context.Context, state []byte, put func(store.Patie
 		s.log.Warn("file read with a warning", "file", s.cfg.File, "why", warning)
 	}
 	return nil
+}
+
+// beginsBeforeEndOf reports whether stored is a finished import that the source may have made.
+func (s *fileSource) beginsBeforeEndOf(stored sourceState) bool {
+	return stored.Done && !s.cfg.Start.IsZero() && s.cfg.Start.UnixMicro() < stored.Until
+}
+
+// warn puts a warning into the log and into the patch's status.
+func (s *fileSource) warn(warning string) {
+	s.log.Warn("file imported with a warning", "file", s.cfg.File, "why", warning)
+	s.warning.Store(&warning)
 }
 
 // logImported tells an operator who has changed a declaration why nothing happens.
@@ -87,8 +106,11 @@ func (s *fileSource) importECG(im *importer, r *file.Recording) error {
 	if im.imported = im.before.Done && im.before.Digest == digest; im.imported {
 		return nil
 	}
-	im.begin(startUs)
 	endUs := startUs + samples*microsPerSecond*1000/rate
+	if err := s.checkProvable(im.ctx, filesource.Period{Start: s.cfg.Start, Length: time.UnixMicro(endUs).Sub(s.cfg.Start)}); err != nil {
+		return err
+	}
+	im.begin(startUs)
 	im.pending.ecg = newAnalysis(ecg.DetectorRate(rate), nil) // an interrupted import restarts and finds the same events
 	sink := im.pending.sink("missing")
 	sink.Beat = func(_ ecg.Peak, b ecg.Beat) error {
@@ -118,6 +140,13 @@ func (s *fileSource) importRR(im *importer, r *file.Recording) (err error) {
 		startUs = s.cfg.Start.UnixMicro()
 	} else if !r.Dated {
 		return errNoStart
+	}
+	period, _, err := filesource.Measure(s.cfg) // a list shows its end only when it has been read
+	if err != nil {
+		return err
+	}
+	if err := s.checkProvable(im.ctx, period); err != nil {
+		return err
 	}
 	im.pending.intervals = newIntervalAnalysis()
 	var stopped error // by put or ctx, as opposed to a fault of the list

@@ -1,4 +1,4 @@
-package intake
+package filesource
 
 import (
 	"errors"
@@ -17,9 +17,9 @@ import (
 // maxOffered bounds the readings and the columns in a patch's state, which is sent every minute.
 const maxOffered = 4
 
-// withDeclarations extends a [table.Ambiguity] with the lines for node.yaml that resolve it. It
-// returns any other error unchanged.
-func withDeclarations(err error, s config.Source) error {
+// WithDeclarations extends a [table.Ambiguity] with an instruction and the lines of YAML that
+// resolve it. It returns any other error unchanged.
+func WithDeclarations(err error, s config.Source, instruction string) error {
 	ambiguity, ok := errors.AsType[*table.Ambiguity](err)
 	if !ok {
 		return err
@@ -34,13 +34,13 @@ func withDeclarations(err error, s config.Source) error {
 			offers = append(offers, "column "+c.String())
 		}
 	}
-	return fmt.Errorf("%w; declare it in node.yaml and reload the gateway: %s", err, strings.Join(offers, "; "))
+	return fmt.Errorf("%w; %s: %s", err, instruction, strings.Join(offers, "; "))
 }
 
 // sourceLine returns the patch's whole source with the reading declared. As a flow mapping it fits
 // a node.yaml of either style.
 func sourceLine(s config.Source, r table.Reading) string {
-	o := r.Over(optionsOf(s).Options)
+	o := r.Over(Options(s).Options)
 	keys := []string{"kind: " + s.Kind, "file: " + yamlText(s.File)}
 	if !s.Start.IsZero() {
 		keys = append(keys, "start: "+s.Start.Format(time.RFC3339Nano))

@@ -1,0 +1,72 @@
+package intake
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"statnet/config"
+	"statnet/roles/node/filesource"
+	"statnet/test/must"
+	"statnet/test/testkit"
+)
+
+// importWith imports a source into mem, with a cutoff so long after listStart, and returns the state of its patch.
+func importWith(t *testing.T, mem *memory, src config.Source, cutoff time.Duration) (state string) {
+	t.Helper()
+	synctest.Test(t, func(t *testing.T) {
+		c, err := New(Config{Patches: []config.Patch{{ID: "patch-1", Patient: patient, Source: src}},
+			Store: mem, Buffer: mem, Clock: testClock{}, Log: new(testkit.Log).Logger(),
+			Cutoff: func(context.Context, string, filesource.Period) (Cutoff, error) {
+				return Cutoff{At: listStart.Add(cutoff), Why: "of this test"}, nil
+			}})
+		must.OK(t, err)
+		stop := testkit.Go(t, c.Run)
+		synctest.Wait()
+		state = c.Status().Patches[0].Summary()
+		must.Is(t, stop(), context.Canceled)
+	})
+	return state
+}
+
+// minuteFiles returns an ECG and a list of intervals that last a minute from listStart.
+func minuteFiles(t *testing.T) []config.Source {
+	signal := testkit.Write(t, filepath.Join(t.TempDir(), "ecg.csv"), "ECG uV\n"+rowsOf(0, 60*250, func(i int) string { return fmt.Sprint(spike(i)) }))
+	list := testkit.Write(t, filepath.Join(t.TempDir(), "rr.txt"), "RR (ms)\n"+rowsOf(0, 75, func(i int) string { return fmt.Sprint(780 + i%3*20) }))
+	return []config.Source{{Kind: config.SourceWFDB, File: signal, RateHz: 250, Start: listStart}, {Kind: config.SourceRR, File: list, Start: listStart}}
+}
+
+func TestOnlyARecordingWithAProvablePartIsStored(t *testing.T) {
+	for _, src := range minuteFiles(t) {
+		whole, part, refused := newMemory(), newMemory(), newMemory()
+		must.Equal(t, importWith(t, whole, src, 0), "ended")
+
+		must.Contains(t, importWith(t, part, src, 59*time.Second), "ended: this import adds only its part from 2026-11-10T00:00:59Z to 2026-11-10T00:01:00Z")
+		must.Equal(t, part.beats, whole.beats)
+
+		got := importWith(t, refused, src, 61*time.Second)
+		must.Contains(t, got, "failed: the recording from 2026-11-10T00:00:00Z to 2026-11-10T00:01:00Z is refused")
+		must.Contains(t, got, "because of this test. To query it, create a new cluster")
+		must.Equal(t, refused.count("Add"), 0)
+	}
+}
+
+func TestAFinishedImportStaysFinished(t *testing.T) {
+	for _, src := range minuteFiles(t) {
+		mem := newMemory()
+		must.Equal(t, importWith(t, mem, src, 0), "ended")
+		batches := mem.count("Add")
+		must.Equal(t, importWith(t, mem, src, time.Hour), "ended")
+
+		must.OK(t, os.Remove(src.File))
+		must.Contains(t, importWith(t, mem, src, time.Hour), "ended: the file does not exist")
+		must.Equal(t, mem.count("Add"), batches)
+
+		src.Start = src.Start.Add(2 * time.Hour) // a second recording
+		must.Contains(t, importWith(t, mem, src, time.Hour), "failed: open recording")
+	}
+}

@@ -1,0 +1,80 @@
+// Package filesource reads the recordings that ward.yaml and node.yaml name. The gateway shares it
+// with the commands that create a cluster, so they accept the same files.
+package filesource
+
+import (
+	"cmp"
+	"os"
+	"slices"
+	"time"
+
+	"statnet/config"
+	"statnet/ecg"
+	"statnet/ecg/file"
+	"statnet/ecg/table"
+)
+
+// Options returns the file options that a source declares. Commitments are final, so they bear no doubt.
+func Options(s config.Source) file.Options {
+	declared := table.Options{Content: table.Content(s.Content), Column: string(s.Column), Unit: s.Unit, RateHz: float64(s.RateHz)}
+	return file.Options{Options: declared, Signal: s.Signal, Final: true}
+}
+
+// Find returns an error unless path names a file, or a WFDB record without its extension.
+func Find(path string) error {
+	_, err := os.Stat(path)
+	if err != nil {
+		_, err = os.Stat(path + ".hea")
+	}
+	return err
+}
+
+// Period is the time that a recording covers.
+type Period struct {
+	Start  time.Time // zero if neither the source nor the file has a date
+	Length time.Duration
+}
+
+// End returns the first instant after the recording.
+func (p Period) End() time.Time { return p.Start.Add(p.Length) }
+
+// String returns both ends in the form of the key start.
+func (p Period) String() string { return FormatTime(p.Start) + " to " + FormatTime(p.End()) }
+
+// FormatTime returns t in the form of the key start.
+func FormatTime(t time.Time) string { return t.UTC().Format(time.RFC3339) }
+
+// Measure reads the whole file of a source, and returns its period and the reader's warnings.
+func Measure(s config.Source) (p Period, warnings []string, err error) {
+	r, err := file.Open(s.File, Options(s))
+	if err != nil {
+		return p, nil, err
+	}
+	if r.ECG == nil {
+		p, err = measureList(r, s.Start)
+		return p, r.Warnings, err
+	}
+	if _, err := r.ECG.Config(r.Signal, ecg.DefaultTuning()); err != nil {
+		return p, nil, err
+	}
+	err = r.ECG.Scan(r.Signal, func(int32) error { return nil }, func(int64) error { return nil })
+	return Period{s.Start, r.ECG.Length(r.Signal)}, slices.Concat(r.Warnings, r.ECG.Warnings()), err
+}
+
+// measureList returns the period of a list of intervals. Without a start, a dated list keeps its dates.
+func measureList(r *file.Recording, start time.Time) (Period, error) {
+	keepsDates := r.Dated && start.IsZero()
+	var first, last int64 // Unix microseconds
+	if !keepsDates {
+		first = time.Hour.Microseconds() // any start gives the same length
+	}
+	err := r.Beats(first, func(b ecg.Beat) error {
+		first = cmp.Or(first, b.At)
+		last = b.At
+		return nil
+	})
+	if keepsDates {
+		start = time.UnixMicro(first).UTC()
+	}
+	return Period{start, time.Duration(max(last+1-first, 0)) * time.Microsecond}, err
+}
