@@ -67,9 +67,9 @@ func TestAnIdleGatewayIsNotLate(t *testing.T) {
 		if _, late := catchingUp[gw1]; err != nil || late == idle {
 			t.Errorf("SAMPLE %d, idle %t: catching up %t, %v", i, idle, late, err)
 		}
-		through, err := reader(l).Through(batch, l.Gateways, now, time.Hour)
-		if _, late := through[gw1]; err != nil || late == idle {
-			t.Errorf("SAMPLE %d, idle %t: lagging %t, %v", i, idle, late, err)
+		heads, err := reader(l).Heads(batch, l.Gateways, now, time.Hour)
+		if head := heads[gw1]; err != nil || head.Idle != idle || head.Through.Unix() != int64(s.Epoch+1)*300 {
+			t.Errorf("SAMPLE %d, idle %t: head %+v, %v", i, idle, head, err)
 		}
 	}
 }

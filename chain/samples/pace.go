@@ -38,7 +38,7 @@ const (
 	lateAfter     = 3 * epoch   // a gateway that lags by more has a backlog
 	paceWindow    = 2 * epoch   // the pace is measured over at most this long
 	minPaceWindow = time.Minute // and at least this long, because SAMPLEs arrive in bursts
-	maxBack       = 500         // most BATCHes that Committed and Through read
+	maxBack       = 500         // most BATCHes that Committed and Heads read
 	maxToCut      = 1000        // most leaves between a BATCH and the CUT that dates it
 )
 

@@ -133,7 +133,7 @@ var missingReasons = map[string]explanation{
 	"suspended":          {"Gateway %s is suspended", "It signed conflicting records. Contact an operator."},
 	"data_lost":          {"The recording on gateway %s was lost", "Contact an operator."},
 	"erased":             {"The recording on gateway %s was erased", ""},
-	"not_committed":      {"Gateway %s has not committed its recording yet", "Check its progress on the Ward page, then repeat the query."},
+	"not_committed":      {"Gateway %s has not committed this recording", "The Ward page shows up to when it has committed. Only time after that can still be added."},
 	"no_right":           {"The access policy does not allow you to see this stay", ""},
 	"before_upgrade":     {"This stay ended before the cluster was updated, and no query reads it", ""},
 	stat.NotAdmitted:     {"The patient had no stay in this period", ""},

@@ -123,8 +123,12 @@ func (d *delivery) deliver(cmd *cobra.Command, q *querier.Querier, setup *nodeco
 		writeReport(d.report, renderReport(d.report, d.subject, in), cmd.ErrOrStderr())
 	}
 	if a.Partial() {
+		next := "statnet status"
+		if out.Partial.IsUnprovable() {
+			next = "use the result as it is, or query a window without that time"
+		}
 		return &cli.Error{Code: cli.Partial, What: "the result is " + out.Verification.Status + ", but partial",
-			Cause: report.DescribeMissing(*out), Next: "statnet status"}
+			Cause: report.DescribeMissing(*out), Next: next}
 	}
 	return nil
 }

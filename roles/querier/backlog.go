@@ -86,7 +86,7 @@ func (q *Querier) findBacklog(ctx context.Context, asked []string, w Window, bel
 		return b
 	case batch == 0:
 		for _, path := range asked {
-			b.through[path], b.catchingUp[path] = 0, "no gateway has committed to any heartbeats yet: the gateways have only just started"
+			b.through[path], b.catchingUp[path] = 0, "no gateway has committed to any heartbeats yet"
 		}
 		return b
 	}
@@ -146,13 +146,15 @@ func (b *backlog) addCatchingUp(read samples.Reader, batch uint64, asked []strin
 // addLagging adds the other gateways whose commitments end before the window does, but at most
 // maxLag before now. The ledger does not show whether they are late or had nothing to commit to.
 func (b *backlog) addLagging(read samples.Reader, batch uint64, asked []string, w Window, now time.Time, maxLag time.Duration) error {
-	all, err := read.Through(batch, asked, now, maxLag)
+	all, err := read.Heads(batch, asked, now, maxLag)
 	for _, path := range asked {
-		through, ok := all[path]
-		if _, known := b.through[path]; known || !ok || through.Unix() >= w.To || now.Sub(through) > maxLag {
+		head, ok := all[path]
+		if _, known := b.through[path]; known || !ok || head.Idle {
 			continue
 		}
-		b.through[path] = uint64(through.Unix())
+		if head.Through.Unix() < w.To && now.Sub(head.Through) <= maxLag {
+			b.through[path] = uint64(head.Through.Unix())
+		}
 	}
 	return err
 }

@@ -94,7 +94,11 @@ func secondsOf(spans []record.Span) (n uint64) {
 func (c coverage) parts() (out []report.MissingPart) {
 	for _, t := range c {
 		for _, m := range t.missing {
-			out = append(out, report.MissingPart{Patient: t.id, Gateway: trimRole(m.Gateway), From: unixTime(m.From), To: unixTime(m.To), Reason: string(m.Reason)})
+			part := report.MissingPart{Patient: t.id, Gateway: trimRole(m.Gateway), From: unixTime(m.From), To: unixTime(m.To), Reason: string(m.Reason)}
+			if m.Reason == unprovable {
+				part.Reason, part.Unprovable = string(fsm.NotCommitted), true
+			}
+			out = append(out, part)
 		}
 	}
 	return out

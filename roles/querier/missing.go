@@ -31,7 +31,7 @@ type completeness struct {
 func (q *Querier) assessResult(ctx context.Context, a *Result) {
 	query, first := a.Query, q.firstAttempt(ctx, a.Query)
 	late := q.backlogAt(ctx, query)
-	missing := query.Missing(first)
+	missing := q.markUnprovable(ctx, query, query.Missing(first))
 	if !query.Has(fsm.Stays) { // its answers state no omissions, and its gaps also stand for time outside the cohort
 		missing = slices.DeleteFunc(late.applyTo(query).Missing(first), func(m fsm.Missing) bool { return m.Reason == fsm.Suppressed && a.LeftOut == nil })
 	}
@@ -105,14 +105,17 @@ func (q *Querier) assess(query *fsm.Query, missing []fsm.Missing, late backlog, 
 	unasked, warnings := query.SuppressedGateways(), map[string]string{}
 	for _, m := range missing {
 		a, catchingUp := query.Answers[m.Gateway], late.catchingUp[m.Gateway]
+		isRecent := a != nil && a.Decision == fsm.Accepted && now.Sub(unixTime(m.From)) <= longestLag
 		switch {
 		case m.Reason == fsm.Suppressed:
 			c.Incomplete = c.Incomplete || slices.Contains(unasked, m.Gateway)
 		case m.Reason == fsm.NotCommitted && catchingUp != "":
 			c.Incomplete, warnings[m.Gateway] = true, catchingUp
-		case m.Reason == fsm.NotCommitted && a != nil && a.Decision == fsm.Accepted && now.Sub(unixTime(m.From)) <= longestLag:
+		case m.Reason == fsm.NotCommitted && isRecent:
 			warnings[m.Gateway] = cmp.Or(warnings[m.Gateway], fmt.Sprintf("%s has committed up to %s only: it is %s behind",
 				trimRole(m.Gateway), report.FormatTimeOfDay(unixTime(m.From)), report.FormatSeconds(query.Record.To-m.From)))
+		case m.Reason == unprovable && isRecent: // the exit code depends on the reason in the output, which is the same
+			c.Incomplete = c.Incomplete || catchingUp != ""
 		default:
 			c.Incomplete = true
 		}

@@ -47,7 +47,7 @@ func (q *Querier) noResultError(ctx context.Context, query *fsm.Query) error {
 			return &retryError{query.ID, q.tooCloseError(ctx, query, earlier)}
 		}
 	}
-	lacks := &lackingError{statedReasons(query)}
+	lacks := &lackingError{q.markUnprovable(ctx, query, statedReasons(query))}
 	k := failure.NoResult{Query: query, Missing: q.missingParts(lacks.missing), Verifiers: q.Cluster.N(), Quorum: q.Cluster.Q()}
 	if replies != nil || query.Outcome == record.OutcomeNoAnswers {
 		k.Excluded = query.Excluded()

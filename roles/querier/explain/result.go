@@ -135,6 +135,13 @@ func (w wording) awaitingImport() wording {
 	return w
 }
 
+// showingPatches adds where to see why a gateway has no heartbeats. Waiting does not help, because a
+// gateway that has yet to import or prove them says so.
+func (w wording) showingPatches() wording {
+	w.terminal.Next += "; statnet status --patches shows each patient's last heartbeat, or why a file was refused"
+	return w
+}
+
 func cohortTooSmall(k failure.NoResult) wording {
 	patients, minimum := k.Query.Participants(), k.Query.Minimum
 	w := wording{
@@ -146,7 +153,7 @@ func cohortTooSmall(k failure.NoResult) wording {
 		w.terminal.Cause += "; " + stillImporting
 		return w.awaitingImport()
 	case record.AnyDeclined(k.Excluded, record.DeclinedNoData):
-		return w.advising("repeat the query in some minutes, if gateways have only started; or query more patients")
+		return w.advising("query more patients, or another time").showingPatches()
 	}
 	return w.advising("query more patients")
 }
@@ -166,7 +173,7 @@ func noAnswers(k failure.NoResult) wording {
 		w = w.advising(anotherTime)
 	case noData:
 		w.terminal.Cause = "the gateways that were asked have no heartbeats in this window"
-		w = w.advising("query another time, or again in some minutes if gateways have only started")
+		w = w.advising(anotherTime).showingPatches()
 	case record.AnyDeclined(k.Excluded, record.DeclinedBudget):
 		w.terminal.Cause = "a gateway declined, because " + report.BudgetSpent
 		w = w.advising("query other patients, or again after midnight UTC, or ask an operator for a higher budget in the policy")
@@ -210,7 +217,8 @@ func (w wording) withMissing(missing []report.MissingPart) wording {
 	reasons := strings.Join(report.DescribeParts(missing), "; ")
 	w.terminal.Cause += "; " + reasons
 	w.page.What += ". " + report.Capitalise(reasons)
-	if slices.ContainsFunc(missing, func(m report.MissingPart) bool { return m.Reason == string(fsm.NotCommitted) }) {
+	isPending := func(m report.MissingPart) bool { return m.Reason == string(fsm.NotCommitted) && !m.Unprovable }
+	if slices.ContainsFunc(missing, isPending) {
 		w.terminal.Next = "repeat the query in some minutes; statnet status shows how far the gateways have committed"
 		w.page.Next = "repeat the query in some minutes"
 	}

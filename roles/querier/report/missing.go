@@ -19,6 +19,20 @@ type MissingPart struct {
 	From    time.Time `json:"from"`
 	To      time.Time `json:"to"`
 	Reason  string    `json:"reason"`
+
+	// Unprovable marks uncommitted time that can never be committed. Only the text of a result says so.
+	Unprovable bool `json:"-"`
+}
+
+// unprovable is the entry of missingReasons for [MissingPart.Unprovable].
+const unprovable = "unprovable"
+
+// wordedAs returns the part's entry of missingReasons.
+func (p MissingPart) wordedAs() string {
+	if p.Unprovable {
+		return unprovable
+	}
+	return p.Reason
 }
 
 // QueryFailed is the reason of an hour of a series whose query had no result.
@@ -40,6 +54,7 @@ var missingReasons = []missingReason{
 	{"before_upgrade", "that stay on %s ended before the cluster was updated, and no query reads it"},
 	{"gateway_excluded", "%s declined to answer or was excluded"},
 	{"gateway_silent", "%s did not answer"},
+	{unprovable, "%s can no longer commit to that time, so no result will have it"},
 	{"not_committed", "%s had not imported or committed the recording"},
 	{"suppressed", "disclosure control suppressed it"},
 	{QueryFailed, "the query about that time had no result"},
@@ -68,7 +83,7 @@ func (s *Shortfall) SetMissing(parts []MissingPart) {
 
 func sortedParts(parts []MissingPart) []MissingPart {
 	return slices.SortedFunc(slices.Values(parts), func(a, b MissingPart) int {
-		return cmp.Or(cmp.Compare(rankOf(a.Reason), rankOf(b.Reason)), cmp.Compare(a.Patient, b.Patient), a.From.Compare(b.From))
+		return cmp.Or(cmp.Compare(rankOf(a.wordedAs()), rankOf(b.wordedAs())), cmp.Compare(a.Patient, b.Patient), a.From.Compare(b.From))
 	})
 }
 
@@ -76,7 +91,7 @@ func sortedParts(parts []MissingPart) []MissingPart {
 func DescribeParts(parts []MissingPart) (sentences []string) {
 	for parts = sortedParts(parts); len(parts) > 0; {
 		n := 1
-		for n < len(parts) && parts[n].Reason == parts[0].Reason {
+		for n < len(parts) && parts[n].wordedAs() == parts[0].wordedAs() {
 			n++
 		}
 		sentences, parts = append(sentences, describeReason(parts[:n])), parts[n:]
@@ -100,7 +115,7 @@ func describeReason(parts []MissingPart) string {
 	if sameTime {
 		whom += " (" + formatPeriod(first.From, first.To) + ")"
 	}
-	return fmt.Sprintf("missing: %s of %s, %s", FormatRange(slices.Collect(maps.Values(lacks))), whom, because(first.Reason, slices.Sorted(maps.Keys(gateways))...))
+	return fmt.Sprintf("missing: %s of %s, %s", FormatRange(slices.Collect(maps.Values(lacks))), whom, because(first.wordedAs(), slices.Sorted(maps.Keys(gateways))...))
 }
 
 // formatPeriod writes a part of a window whose year and time zone the reader already knows.

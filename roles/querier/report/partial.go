@@ -31,6 +31,12 @@ func (s *Shortfall) concerns(patient string) bool {
 	return s != nil && (s.Unlisted > 0 || len(s.Missing) == 0 || slices.ContainsFunc(s.Missing, func(p MissingPart) bool { return p.Patient == patient }))
 }
 
+// IsUnprovable reports whether all that the result lacks is time that can never be committed.
+func (s *Shortfall) IsUnprovable() bool {
+	isListed := s != nil && len(s.Missing) > 0 && s.Unlisted == 0
+	return isListed && !slices.ContainsFunc(s.Missing, func(p MissingPart) bool { return !p.Unprovable })
+}
+
 // LeftOut describes the data that disclosure control suppressed in a result.
 type LeftOut struct {
 	Percent  int    `json:"answered_percent"`           // of the recorded time, rounded down
