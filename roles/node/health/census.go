@@ -122,7 +122,17 @@ func (c Census) notes() []string {
 		lines = append(lines, "That list may lack patients, or have some who have left, because it is from an older copy of the ledger. "+next)
 	}
 	for _, p := range c.NotRecorded() {
-		lines = append(lines, "NOT RECORDED at "+p.String())
+		lines = append(lines, p.note())
 	}
 	return lines
+}
+
+// note returns the line about a patient who is not recorded. It tells the end of a file from a fault.
+func (p Patient) note() string {
+	hasEnded := p.Condition == Silent && p.Obstacle == NoObstacle && p.Patch.Kind() == Ended
+	if !hasEnded || p.Patch.LastBeat.IsZero() {
+		return "NOT RECORDED at " + p.String()
+	}
+	p.Cause = fmt.Sprintf("the last heartbeat is at %s (%s)", p.Patch.LastBeat.UTC().Format(time.RFC3339), cli.Printable(p.Patch.State))
+	return "IMPORTED at " + p.String()
 }

@@ -141,3 +141,21 @@ func TestAWrongClockGivesNoEvidence(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyAnEndedFileWithHeartbeatsIsCalledImported(t *testing.T) {
+	hourAgo := noon.Add(-time.Hour)
+	for _, tt := range []struct {
+		state        string
+		beat, report time.Time
+		want         string
+	}{
+		{"ended", hourAgo, noon, "IMPORTED at gw-1"},
+		{"ended: only a part", hourAgo, noon, "T11:00:00Z (ended: only a part)"},
+		{"ended", time.Time{}, noon, "NOT RECORDED"},
+		{"ended", hourAgo, hourAgo, "NOT RECORDED"},
+		{"failed: refused", hourAgo, noon, "NOT RECORDED at gw-1: patient p-1: failed: refused"},
+	} {
+		x := Patch{PatchState{Patient: "p-1", State: tt.state, LastBeat: tt.beat}, "gw-1", tt.report}
+		must.Contains(t, x.Judge(noon).note(), tt.want)
+	}
+}
