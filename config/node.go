@@ -128,12 +128,12 @@ type Source struct {
 	Seed    uint64    `yaml:"seed" example:"1" doc:"synth: selects the patient's resting rate, variability, waveforms and hours of sleep, in the gateway's time zone; equal seeds give equal patients. Default: 0"`
 	History Duration  `yaml:"history" example:"1h" doc:"synth: how much signal before the start of the process is generated, at once. Default: none"`
 	Live    bool      `yaml:"live" example:"true" doc:"synth: whether the patch goes on sending, in real time. Default: false"`
-	File    string    `yaml:"file" example:"ecg/100" doc:"wfdb, rr: a WFDB record without extension, or a text file with RR intervals or an ECG"`
+	File    string    `yaml:"file" example:"ecg/100" doc:"wfdb, rr: a WFDB record without extension, or a text file with RR intervals or an ECG. If up runs the gateway, a path in ward.yaml is relative to that file; otherwise to the gateway's folder"`
 	Content string    `yaml:"content" enum:"ecg|rr|beats" example:"rr" doc:"wfdb, rr: what the file holds: samples of an ECG, intervals, or times of heartbeats. Default: detected"`
 	Column  Column    `yaml:"column" example:"RR" doc:"wfdb, rr: the column or signal to read: its heading, or its number from 1. Default: detected"`
 	Unit    string    `yaml:"unit" enum:"ms|s|us|1/1024s|samples|uV|mV|V" example:"ms" doc:"wfdb, rr: the unit of the numbers; samples are counted at rate_hz. Default: detected"`
 	Signal  int       `yaml:"signal" example:"0" doc:"wfdb: index of the signal in the record. Default: 0"`
-	Start   time.Time `yaml:"start" example:"2026-11-20T00:00:00Z" doc:"wfdb, rr: when the file begins. Lists of intervals with dates need none. synth: when the history begins, in the past; a live patch then fills the time until now"`
+	Start   time.Time `yaml:"start" example:"2026-11-20T00:00:00Z" doc:"wfdb, rr: when the file begins. Lists of intervals with dates need none. If ward.yaml has none, up and init date the file so that it has just ended. synth: when the history begins, in the past; a live patch then fills the time until now"`
 }
 
 // Path returns "role/id", the name of the node in records and certificates.

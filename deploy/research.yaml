@@ -1,23 +1,23 @@
 # yaml-language-server: $schema=ward.schema.json
 # Nine patches, three gateways, three servers, three verifiers and a querier, all on one
-# computer. docs/research.md runs this cluster; "statnet help config" explains every key.
+# computer. docs/research.md has the queries, and "statnet help config" explains every key.
+#
+#   statnet up -f research.yaml --dir study
 version: 1
 name: research.example
+host: 127.0.0.1 # for separate machines, give each verifier and server a host instead, and use statnet init
 
-verifiers: # on separate machines, write host: v1.lab.lan instead of address and raft
-  - {id: v1, address: "127.0.0.1:7101", raft: "127.0.0.1:7201"}
-  - {id: v2, address: "127.0.0.1:7102", raft: "127.0.0.1:7202"}
-  - {id: v3, address: "127.0.0.1:7103", raft: "127.0.0.1:7203"}
+verifiers: [{id: v1}, {id: v2}, {id: v3}]
+servers: [{id: s1}, {id: s2}, {id: s3}] # any two decrypt a result together
 
-servers: # any two decrypt a result together
-  - {id: s1, address: "127.0.0.1:7001"}
-  - {id: s2, address: "127.0.0.1:7002"}
-  - {id: s3, address: "127.0.0.1:7003"}
-
+# Replace any source before the first start. A path is relative to this file.
+#   Your WFDB record 100.hea, dated so that it has just ended:  {kind: wfdb, file: "100"}
+#   Your EDF file, at its true time within the last 7 days:     {kind: wfdb, file: holter.edf, start: 2027-01-01T08:00:00Z}
+#   Three synthetic days, which take minutes to prove:          {kind: synth, seed: 1, rhythm: af, history: 73h, live: true}
 gateways:
   - id: gw-1
     patches:
-      - {id: patch-1, patient: p-0001, source: {kind: synth, seed: 1, rhythm: af, history: 73h, live: true}}
+      - {id: patch-1, patient: p-0001, source: {kind: synth, seed: 1, rhythm: af, history: 1h, live: true}}
       - {id: patch-2, patient: p-0002, source: {kind: synth, seed: 2, history: 1h, live: true}}
       - {id: patch-3, patient: p-0003, source: {kind: synth, seed: 3, history: 1h, live: true}}
   - id: gw-2
@@ -29,8 +29,7 @@ gateways:
     patches:
       - {id: patch-1, patient: p-0007, source: {kind: synth, seed: 7, history: 1h, live: true}}
       - {id: patch-2, patient: p-0008, source: {kind: synth, seed: 8, history: 1h, live: true}}
-      # Your own recording, relative to the gateway's folder. It must have begun within the last 7 days.
-      - {id: patch-3, patient: p-0009, source: {kind: wfdb, file: recording, start: 2027-01-01T08:00:00Z}}
+      - {id: patch-3, patient: p-0009, source: {kind: synth, seed: 9, rhythm: pvc, history: 1h, live: true}}
 
 queriers:
   - {id: dr-a}

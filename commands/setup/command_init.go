@@ -13,6 +13,7 @@ import (
 
 	"statnet/config"
 	"statnet/internal/cli"
+	"statnet/roles/node/filesource"
 	"statnet/roles/node/nodeconfig"
 	"statnet/roles/node/provision"
 )
@@ -126,6 +127,14 @@ func runInit(cmd *cobra.Command, dir, wardFile string, spec provision.Spec) erro
 	if info, err := os.Stat(dir); err == nil && info.Mode().IsRegular() {
 		return cli.Usagef("statnet init -f "+cli.QuotePath(dir)+" DIR", "DIR %s: is a file; -f names the file that describes the cluster, and DIR the folder to write", dir)
 	}
+	warn := func(warning string) { fmt.Fprintln(cmd.ErrOrStderr(), "warning:", cli.Printable(warning)) }
+	if spec.Ward != nil {
+		tell := func(line string) { fmt.Fprintln(cmd.ErrOrStderr(), line) }
+		cluster := filesource.NewCluster{Ward: spec.Ward, File: wardFile, Now: time.Now(), Print: tell, Warn: warn}
+		if err := cluster.PrepareRemote(dir); err != nil {
+			return err
+		}
+	}
 	written, err := provision.Write(dir, spec)
 	if err != nil {
 		return explainInit(dir, err)
@@ -137,8 +146,8 @@ func runInit(cmd *cobra.Command, dir, wardFile string, spec provision.Spec) erro
 		}
 	}
 	nodeconfig.WarnMDNS(cmd.ErrOrStderr(), addresses...)
-	for _, warning := range initWarnings(written, spec.Ward, wardFile) {
-		fmt.Fprintln(cmd.ErrOrStderr(), "warning:", cli.Printable(warning))
+	for _, warning := range initWarnings(written) {
+		warn(warning)
 	}
 	return printInit(cmd, globals, written, spec)
 }

@@ -47,13 +47,13 @@ func followBacklog(ctx context.Context, poll func() *health.Cluster, areStarting
 	return false
 }
 
-// announce says when the ward is ready and, later, when its gateways have caught up. Those of a trial have
+// announce says when the ward is ready and, later, when its gateways have caught up. Those that up runs have
 // started with the other nodes, so their progress is shown at once.
 func announce(ctx context.Context, w *ward, r *roster, c *console) {
 	caughtUp := sync.OnceValue(func() bool {
-		return followBacklog(ctx, func() *health.Cluster { return health.Of(ctx, r.operator) }, w.IsTrial(), c)
+		return followBacklog(ctx, func() *health.Cluster { return health.Of(ctx, r.operator) }, w.runsGateways(), c)
 	})
-	if w.IsTrial() {
+	if w.runsGateways() {
 		go caughtUp()
 	}
 	isReady := r.awaitReady(ctx, w, c) == nil && ctx.Err() == nil
@@ -66,5 +66,8 @@ func announce(ctx context.Context, w *ward, r *roster, c *console) {
 	}
 	if caughtUp() && isReady {
 		c.print("The gateways have caught up.")
+		if w.isResearch {
+			warnOfFailedFiles(ctx, r, c)
+		}
 	}
 }

@@ -27,7 +27,7 @@ func runChildren(ctx context.Context, o options, w *ward, r *roster, c *console)
 	}
 	var running sync.WaitGroup
 	var starting startingNodes
-	isLost := func(n localNode) bool { return n.command == config.RoleGateway && !exists(w.folder(n.id)) } // a restore lacks a trial's gateways
+	isLost := func(n localNode) bool { return n.command == config.RoleGateway && !exists(w.folder(n.id)) } // a restore lacks the gateways
 	nodes, _ := r.split(slices.DeleteFunc(w.localNodes(), isLost))
 	c.progress("starting %d nodes, with their logs in %s; Ctrl-C stops them", len(nodes), f.LogDir)
 	for _, n := range nodes {

@@ -35,7 +35,7 @@ func readyText(w *ward, r *roster, sudo string) string {
 	default:
 		lines = append(lines, "Proofs are off, so results are checked, not verified.")
 	}
-	if w.backupDir() == "" && !w.IsTrial() {
+	if w.backupDir() == "" && !w.runsGateways() {
 		lines = append(lines, health.NoBackupNote(w.dir))
 	}
 	if unsent := w.foldersToSend(); len(unsent) > 0 {

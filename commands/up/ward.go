@@ -7,6 +7,7 @@ import (
 
 	"statnet/config"
 	"statnet/internal/cli"
+	"statnet/internal/disk"
 	"statnet/roles/node/nodeconfig"
 	"statnet/roles/node/provision"
 )
@@ -25,6 +26,7 @@ type ward struct {
 	*config.Ward        // as it was created; the ledger has the changes since
 	dir          string // contains nodeconfig.ClusterDir
 
+	isResearch   bool // it has the [researchMark]
 	awaitsShares bool // it is ready only once the servers have replaced the key that a restore lacks
 }
 
@@ -66,21 +68,17 @@ func openWard(dir string) (*ward, error) {
 	if err != nil {
 		return nil, nodeconfig.Explain("open the ward in "+dir, file, err)
 	}
-	return &ward{Ward: described, dir: dir}, nil
+	return &ward{Ward: described, dir: dir, isResearch: exists(filepath.Join(dir, nodeconfig.ClusterDir, researchMark))}, nil
 }
 
 // compare tells the operator which options have no effect on an existing ward. It refuses to start
 // a trial in place of a real ward, or the reverse.
 func (w *ward) compare(o options, c *console) error {
-	changed := o.file != "" && !sameWard(o.file, filepath.Join(w.dir, originalFile))
-	switch {
-	case o.synthetic && !w.IsTrial():
+	if o.synthetic && !w.IsTrial() {
 		return cli.Usagef("choose another --dir", "--synthetic: %s holds the ward %s, which is not synthetic", w.dir, w.Name)
-	case changed && w.IsTrial():
-		return cli.Usagef("choose another --dir", "--file %s: %s holds a synthetic ward", o.file, w.dir)
-	case changed:
-		c.warn("%s differs from %s, from which the ward was created, and is ignored. Add a gateway or doctor with statnet token create, "+
-			"a patient with statnet patient admit, and a right with statnet policy grant", o.file, filepath.Join(w.dir, originalFile))
+	}
+	if err := w.compareFile(o.file, c); err != nil {
+		return err
 	}
 	if o.proofs != "" && o.proofs != w.Proofs {
 		c.warn("--proofs is ignored: the ward was created with proofs: %s. statnet ceremony run creates proof keys for a ward that has none", w.Proofs)
@@ -91,6 +89,36 @@ func (w *ward) compare(o options, c *console) error {
 		}
 	}
 	return nil
+}
+
+// compareFile refuses an edited file. A real ward only warns of it, because its patients need the cluster.
+// Edits are never applied: an outdated file would restore revoked rights, and an added recording could not be proven.
+func (w *ward) compareFile(file string, c *console) error {
+	const changes = "a gateway or doctor with statnet token create, a patient with statnet patient admit, and a right with statnet policy grant"
+	original := filepath.Join(w.dir, originalFile)
+	switch {
+	case file == "":
+		return nil
+	case disk.SameFile(file, original):
+		c.warn("%s is the ward's own copy, in which every edit but a new host is ignored. Add "+changes, file)
+		return nil
+	case sameWard(file, original):
+		return nil
+	case !w.runsGateways():
+		c.warn("%s differs from %s, from which the ward was created, and is ignored. Add "+changes, file, original)
+		return nil
+	}
+	if _, err := config.ReadWard(file); err != nil {
+		return nodeconfig.Explain("read "+file, file, err)
+	}
+	kind := "a research cluster"
+	if w.IsTrial() {
+		kind = "a synthetic ward"
+	}
+	return &cli.Error{Code: cli.Usage, What: "--file " + file + ": differs from " + original,
+		Cause: w.dir + " holds " + kind + " that was created from the latter, and up applies no edit",
+		Next:  "choose a new --dir, for a new cluster from this file; an added recording needs that",
+		After: []string{"or:    undo the edit to start this cluster, and then add " + changes}}
 }
 
 // sameWard reports whether two files are valid and differ at most in layout, comments and host.
@@ -105,7 +133,7 @@ func sameWard(a, b string) bool {
 }
 
 // localNodes lists the nodes that were created for this computer. Real gateways run near their
-// patients, so only a trial has any here.
+// patients, so only a trial and a research cluster have any here.
 func (w *ward) localNodes() (nodes []localNode) {
 	add := func(command, role, id string) { nodes = append(nodes, localNode{command, id, role + "/" + id}) }
 	for _, v := range w.Verifiers {
@@ -119,7 +147,7 @@ func (w *ward) localNodes() (nodes []localNode) {
 		}
 	}
 	add("issuer", config.RoleOperator, w.Operators[0].ID)
-	if w.IsTrial() {
+	if w.runsGateways() {
 		for _, g := range w.Gateways {
 			add("gateway", config.RoleGateway, g.ID)
 		}

@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"context"
 	"log/slog"
-	"net"
 	"os"
 	"path/filepath"
 	"slices"
@@ -126,8 +125,7 @@ func (w Ward) IsSetUpAsTrial() bool {
 	if err != nil {
 		return false
 	}
-	host := cmp.Or(operator.WardHost, created.Host)
-	return host == "localhost" || net.ParseIP(host).IsLoopback()
+	return config.IsLoopbackHost(cmp.Or(operator.WardHost, created.Host))
 }
 
 // IsTrial reports whether the ward was set up as a trial, and every gateway still runs here with only synthetic patches.

@@ -1,0 +1,126 @@
+package filesource
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"statnet/config"
+	"statnet/ecg/synth"
+	"statnet/internal/cli"
+	"statnet/test/must"
+	"statnet/test/testkit"
+)
+
+var noon = time.Date(2026, 11, 20, 12, 2, 0, 0, time.UTC)
+
+// study is a new cluster with proofs, and what it has said.
+type study struct {
+	NewCluster
+	dir  string
+	said strings.Builder
+}
+
+// newStudy gives p-1, p-2 and so on the sources. Beside its file lie rr.txt with 30 minutes of
+// intervals, dated.csv with the same from 1 March 2015, and ecg.csv with a minute at 250 Hz.
+func newStudy(t *testing.T, sources ...string) *study {
+	t.Helper()
+	s := &study{dir: t.TempDir()}
+	var list, dated, signal strings.Builder
+	at := time.Date(2015, 3, 1, 8, 0, 0, 0, time.UTC)
+	for i := range 2250 {
+		rr := 780 + i%3*20
+		at = at.Add(time.Duration(rr) * time.Millisecond)
+		fmt.Fprintln(&list, rr)
+		fmt.Fprintf(&dated, "%s,%d\n", at.Format("2006-01-02T15:04:05.000Z"), rr)
+	}
+	heart, err := synth.New(synth.Config{RateMilliHz: 250_000, Rhythm: "sinus", Seed: 1})
+	must.OK(t, err)
+	for range 60 * 250 {
+		fmt.Fprintln(&signal, heart.Next())
+	}
+	testkit.Write(t, filepath.Join(s.dir, "rr.txt"), "RR (ms)\n"+list.String())
+	testkit.Write(t, filepath.Join(s.dir, "dated.csv"), "time,RR (ms)\n"+dated.String())
+	testkit.Write(t, filepath.Join(s.dir, "ecg.csv"), "ECG uV\n"+signal.String())
+
+	text := []byte("version: 1\nname: study.example\nhost: 127.0.0.1\nproofs: auto\ngateways:\n  - id: gw-1\n    patches:\n")
+	for i, source := range sources {
+		text = fmt.Appendf(text, "      - {id: patch-%d, patient: p-%[1]d, source: {%s}}\n", i+1, source)
+	}
+	s.File, s.Now = filepath.Join(s.dir, "study.yaml"), noon
+	s.Ward, err = config.ParseWard(s.File, text)
+	must.OK(t, err)
+	s.Print = func(line string) { fmt.Fprintln(&s.said, line) }
+	s.Warn = func(line string) { fmt.Fprintln(&s.said, "warning:", line) }
+	return s
+}
+
+func (s *study) source(i int) config.Source { return s.Ward.Gateways[0].Patches[i].Source }
+
+// refusal returns the text of a usage error as a user sees it.
+func refusal(t *testing.T, err error) string {
+	t.Helper()
+	var text strings.Builder
+	must.Equal(t, cli.Report(&text, err), cli.Usage)
+	return text.String()
+}
+
+func TestAnUndatedRecordingHasJustEnded(t *testing.T) {
+	s := newStudy(t, "kind: rr, file: rr.txt", "kind: wfdb, file: ecg.csv, rate_hz: 250", "kind: rr, file: rr.txt, start: 2026-11-19T07:01:00Z")
+	must.OK(t, s.PrepareLocal())
+	for i, want := range []string{"2026-11-20T11:20:00Z", "2026-11-20T11:50:00Z", "2026-11-19T07:01:00Z"} {
+		must.Equal(t, FormatTime(s.source(i).Start), want)
+		must.Equal(t, filepath.Dir(s.source(i).File), s.dir)
+	}
+	must.Equal(t, s.said.String(),
+		"p-1: the recording has no start and is dated 2026-11-20T11:20:00Z to 2026-11-20T11:50:00Z, so its times of day mean nothing.\n"+
+			"p-2: the recording has no start and is dated 2026-11-20T11:50:00Z to 2026-11-20T11:51:00Z, so its times of day mean nothing.\n")
+}
+
+func TestEveryUnusableRecordingIsNamedAtOnce(t *testing.T) {
+	s := newStudy(t, "kind: wfdb, file: misspelt", "kind: wfdb, file: ecg.csv", "kind: rr, file: dated.csv", "kind: rr, file: rr.txt")
+	got := refusal(t, s.PrepareLocal())
+	must.Contains(t, got, "recording of p-1: ")
+	must.Contains(t, got, "rate_hz")
+	must.Contains(t, got, "p-3: it runs from 2015-03-01T08:00:00Z to 2015-03-01T08:30:00Z")
+	must.Contains(t, got, "write start: 2026-11-20T11:20:00Z, or keep its dates with --proofs=false")
+	must.Contains(t, got, "3 recordings cannot be used")
+}
+
+func TestBothRemediesForAnOldRecordingWork(t *testing.T) {
+	must.OK(t, newStudy(t, "kind: rr, file: dated.csv, start: 2026-11-20T11:20:00Z").PrepareLocal())
+
+	s := newStudy(t, "kind: wfdb, file: dated.csv")
+	s.Ward.Proofs = config.CeremonyManual
+	must.OK(t, s.PrepareLocal())
+	must.Equal(t, s.source(0), config.Source{Kind: config.SourceRR, File: filepath.Join(s.dir, "dated.csv")})
+}
+
+func TestTimeThatResultsWillLackIsNamed(t *testing.T) {
+	for start, want := range map[string]string{
+		"2026-11-13T12:33:00Z": "may lack the recording before 2026-11-13T13:02:00Z",
+		"2026-11-13T13:02:00Z": "",
+		"2026-11-20T11:31:00Z": "",
+		"2026-11-20T11:33:00Z": "ends in the future, at 2026-11-20T12:03:00Z",
+	} {
+		s := newStudy(t, "kind: rr, file: rr.txt, start: "+start)
+		must.OK(t, s.PrepareLocal())
+		must.ContainsIf(t, s.said.String(), "warning", want != "")
+		must.Contains(t, s.said.String(), want)
+	}
+	refusal(t, newStudy(t, "kind: rr, file: rr.txt, start: 2026-11-13T12:31:00Z").PrepareLocal())
+}
+
+func TestAFileOfAnotherMachineIsReadOnlyForItsDate(t *testing.T) {
+	s := newStudy(t, "kind: wfdb, file: rr.txt", "kind: wfdb, file: there, start: 2015-03-01T08:00:00Z", "kind: rr, file: there.csv")
+	must.OK(t, s.PrepareRemote(filepath.Join(s.dir, "ward")))
+	must.Equal(t, s.source(0), config.Source{Kind: config.SourceWFDB, File: "rr.txt", Start: noon.Add(-42 * time.Minute)})
+	must.Contains(t, s.said.String(), "copy the recording to "+filepath.Join(s.dir, "ward", "gw-1", "rr.txt"))
+
+	s = newStudy(t, "kind: wfdb, file: rr.txt")
+	must.OK(t, os.Remove(filepath.Join(s.dir, "rr.txt")))
+	must.Contains(t, refusal(t, s.PrepareRemote(s.dir)), "a file that is only on the gateway needs a start")
+}
