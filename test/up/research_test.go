@@ -67,39 +67,56 @@ func (s *terminal) enter(lines []string) (output string, code int) {
 var (
 	stepPattern   = regexp.MustCompile("(?ms)^\n((?:    [^ \n][^\n]*\n)+)(?:\n```\n(.*?)^```$)?")
 	scriptPattern = regexp.MustCompile("(?ms)^```python\n(.*?)^```$")
-	samplePort    = regexp.MustCompile(`:7\d{3}`)
+	patchPattern  = regexp.MustCompile("(?m)^ +- .*patient: p-0009.*$")
 	twoVariances  = regexp.MustCompile(`variance (\d+) ms2, reported as (\d+)`)
 )
 
-// researchSample returns deploy/research.yaml. It moves the ports only if another cluster has them.
+// researchSample returns deploy/research.yaml with the line of docs/research.md that names the record holter.
 func researchSample(t *testing.T) string {
-	sample := string(testkit.Read(t, "../../deploy/research.yaml"))
-	if !harness.AnyPortTaken(7000) {
-		return sample
-	}
-	base := harness.FreeBase(t)
-	return samplePort.ReplaceAllStringFunc(sample, func(port string) string {
-		offset, _ := strconv.Atoi(port[2:])
-		return fmt.Sprint(":", base+offset)
-	})
+	own := patchPattern.FindString(string(testkit.Read(t, "../../docs/research.md")))
+	must.Contains(t, own, "file: holter")
+	return patchPattern.ReplaceAllLiteralString(string(testkit.Read(t, "../../deploy/research.yaml")), own)
 }
 
-// TestResearchPage types the commands of docs/research.md into one shell as they are printed, and
+func TestAResearchClusterKeepsTheSumsOfItsRecording(t *testing.T) {
+	w, dir := newHomeWard(t), t.TempDir()
+	file, holter := testkit.Write(t, filepath.Join(dir, "research.yaml"), researchSample(t)), filepath.Join(dir, "holter")
+	harness.Succeeds(t, "ecg", "synth", "--out", holter, "--seconds", "900", "--rhythm", "pvc")
+	plain, _ := harness.Succeeds(t, "ecg", "hrv", holter, "--output", "json")
+	want := harness.Decode[struct{ Sums map[string]float64 }](t, plain).Sums
+	must.Equal(t, want["n"] > 0, true)
+	for range 2 {
+		w.up("-f", file, "--proofs=false", "--base-port", fmt.Sprint(w.base))
+		out, _ := harness.Succeeds(t, "query", "--stat", "variance", "--patient", "p-0009", "--window", "24h", "--output", "json", "--config", w.File("dr-a"))
+		got := harness.Decode[struct{ Sums map[string]float64 }](t, out).Sums
+		must.Equal(t, []float64{got["count"], got["sum"], got["sum_squares"]}, []float64{want["n"], want["sum"], want["sumsq"]})
+		w.Fleet.Stop(w.process())
+	}
+	testkit.Write(t, holter+".hea", "damaged\n")
+	w.up("-f", file)
+	w.says("warning: gw-3: patient p-0009: failed: ")
+}
+
+// TestResearchPage types the commands of docs/research.md into two terminals as they are printed, and
 // compares their output with the page.
 func TestResearchPage(t *testing.T) {
-	level.SkipUnlessLong(t, "it proves three days of heartbeats")
+	level.SkipUnlessLong(t, "it proves nine hours of heartbeats")
 	testkit.NeedProgram(t, "python3")
 	page, dir := string(testkit.Read(t, "../../docs/research.md")), t.TempDir()
 	testkit.Write(t, filepath.Join(dir, "research.yaml"), researchSample(t))
 	testkit.Write(t, filepath.Join(dir, "read.py"), scriptPattern.FindStringSubmatch(page)[1])
 	shell, start, transcript := openTerminal(t, dir), time.Now(), ""
+	first := &reader{t: t, dir: dir, stop: map[string]func(){}}
 	for _, m := range stepPattern.FindAllStringSubmatch(page, -1) {
 		l := lesson{strings.Split(strings.TrimSpace(m[1]), "\n    "), m[2]}
-		output, code := shell.enter(l.commands)
-		for poll := time.Tick(10 * time.Second); l.commands[0] == "statnet status" && (code != 0 || !l.shownIn(output)); {
-			<-poll
-			output, code = shell.enter(l.commands)
+		if strings.HasPrefix(l.commands[0], "statnet up ") {
+			if harness.AnyPortTaken(7000) {
+				l.commands[0] += fmt.Sprint(" --base-port ", harness.FreeBase(t))
+			}
+			first.start("up", l)
+			continue
 		}
+		output, code := shell.enter(l.commands)
 		want := 0
 		if strings.Contains(l.output, "exit code 3") {
 			want = 3
@@ -110,6 +127,7 @@ func TestResearchPage(t *testing.T) {
 		t.Logf("after %.0f s: %s\n%s", time.Since(start).Seconds(), l.commands[0], output)
 		transcript += output
 	}
+	first.stop["up"]()
 	must.Contains(t, transcript, "exit code 3") // the last step has run
 	variances := twoVariances.FindStringSubmatch(transcript)
 	must.Equal(t, len(variances), 3)
