@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/roles/querier"
 	"statnet/stat"
@@ -127,4 +128,13 @@ func TestHearts(t *testing.T) {
 	if err != nil || h.beats != batch+stat.EpochSeconds || math.Abs(h.rate()-60_000.0/992) > 0.01 {
 		t.Errorf("hearts = %+v, %v, %f/min", h, err, h.rate())
 	}
+}
+
+func TestTheBenchmarkFitsASmallTemporaryFolder(t *testing.T) {
+	b := &Bench{Verifiers: 4}
+	written, err := b.provision(t.TempDir(), 3)
+	must.OK(t, err)
+	verifier, err := config.ReadNode(written.Of(config.RoleVerifier)[0].File)
+	must.OK(t, err)
+	must.Equal(t, verifier.Limits.BlobFree, 64<<20)
 }

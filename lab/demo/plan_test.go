@@ -171,3 +171,16 @@ func TestPatientsToLookAt(t *testing.T) {
 		}
 	}
 }
+
+func TestTheDemoFitsASmallTemporaryFolder(t *testing.T) {
+	now := at(t, "12:00:00")
+	f := flags{history: "10m"}
+	plan, _, err := f.plan(Command().Flags(), now)
+	must.OK(t, err)
+	d := &Demo{Dir: t.TempDir(), Plan: plan, Now: func() time.Time { return now }}
+	written, err := d.writeCluster(t.Context(), plan.Spec)
+	must.OK(t, err)
+	verifier, err := config.ReadNode(nodeFile(written, "v1"))
+	must.OK(t, err)
+	must.Equal(t, verifier.Limits.BlobFree, 64<<20)
+}

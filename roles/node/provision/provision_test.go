@@ -361,3 +361,10 @@ func TestWhatReadsBackDifferentlyIsNotWritten(t *testing.T) {
 		t.Error("another node, or none, is taken")
 	}
 }
+
+func TestOnlyASmallDiskLowersTheVerifiersReserve(t *testing.T) {
+	for isSmall, want := range map[bool]config.Limits{false: {}, true: {BlobFree: 64 << 20, RecordFree: 64 << 20}} {
+		w := mustWrite(t, Spec{SmallDisk: isSmall})
+		must.Equal(t, nodeIn(t, w.Dir, "v1").Limits, want)
+	}
+}
