@@ -34,11 +34,12 @@ const Grace = 15 * time.Second
 
 // process is one started process.
 type process struct {
-	name string
-	cmd  *exec.Cmd
-	log  *os.File
-	done chan struct{} // closed when the process has ended
-	err  error         // set before done is closed
+	name     string
+	cmd      *exec.Cmd
+	log      *os.File
+	logStart int64         // bytes that earlier processes wrote to log
+	done     chan struct{} // closed when the process has ended
+	err      error         // set before done is closed
 }
 
 // Fleet starts and stops a set of nodes. Its exported fields must not change
@@ -59,6 +60,9 @@ type Fleet struct {
 // and returns when the node has joined its cluster. The node reports that as
 // systemd's Type=notify services do (sd_notify(3)), with a READY=1 datagram on
 // $NOTIFY_SOCKET that does not contain [host.Waiting].
+//
+// If ctx ends first, the error quotes the latest warnings of all nodes, because
+// the cause is often in the log of another one.
 func (f *Fleet) Start(ctx context.Context, name string, args ...string) error {
 	_, err := f.start(ctx, name, args)
 	return err
@@ -82,7 +86,7 @@ func (f *Fleet) start(ctx context.Context, name string, args []string) (*process
 	case <-p.done:
 		return nil, fmt.Errorf("%s ended before it was ready (%v):\n%s", name, p.err, lastLines(p.log.Name(), 6))
 	case <-ctx.Done():
-		return nil, fmt.Errorf("%s was not ready in time: %w; the end of its log:\n%s", name, context.Cause(ctx), lastLines(p.log.Name(), 6))
+		return nil, fmt.Errorf("%s was not ready in time: %w; the end of its log:\n%s%s", name, context.Cause(ctx), lastLines(p.log.Name(), 6), f.quoteWarnings())
 	}
 }
 
@@ -112,6 +116,9 @@ func (f *Fleet) spawn(name string, args []string, env ...string) (*process, erro
 		launch = func(_ string, cmd *exec.Cmd) error { return cmd.Start() }
 	}
 	p := &process{name: name, cmd: cmd, log: log, done: make(chan struct{})}
+	if info, err := log.Stat(); err == nil {
+		p.logStart = info.Size()
+	}
 	ended := func(err error) {
 		p.err = err
 		close(p.done)
