@@ -1,6 +1,7 @@
 package zk
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -10,7 +11,7 @@ import (
 const checksVersion = "1"
 
 // checkedDir is the folder of [Options.CheckedDir]. It has an empty file for each circuit's keys that passed checkKey.
-// The empty name remembers nothing.
+// It has another for each call of [MarkOwn]. The empty name remembers nothing.
 type checkedDir string
 
 func (d checkedDir) path(e manifestEntry) string {
@@ -30,4 +31,30 @@ func (d checkedDir) add(e manifestEntry) {
 	if d != "" && os.MkdirAll(string(d), 0o700) == nil {
 		_ = os.WriteFile(d.path(e), nil, 0o600)
 	}
+}
+
+// MarkOwn records in checked, the folder of [Options.CheckedDir], that the computer with this
+// [Options.BootID] made the keys of a manifest. [Load] then skips their checks and self-test there.
+// The checks protect a prover from the keys' author, so only the caller of [OneParty] may call it.
+func MarkOwn(checked string, manifest [32]byte, bootID string) error {
+	if err := os.MkdirAll(checked, 0o700); err != nil {
+		return err
+	}
+	return os.WriteFile(checkedDir(checked).ownPath(manifest, bootID), nil, 0o600)
+}
+
+func (d checkedDir) ownPath(manifest [32]byte, bootID string) string {
+	return filepath.Join(string(d), "own-"+hashHex(fmt.Appendf(nil, "%x %s", manifest, bootID)))
+}
+
+// isOwn reports whether [MarkOwn] has marked the keys of a manifest with this boot id.
+func (d checkedDir) isOwn(manifest [32]byte, bootID string) bool {
+	if d == "" {
+		return false
+	}
+	if bootID == "" { // all computers without an id would count as one
+		return false
+	}
+	_, err := os.Stat(d.ownPath(manifest, bootID))
+	return err == nil
 }

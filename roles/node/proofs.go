@@ -11,12 +11,16 @@ import (
 
 	"statnet/config"
 	"statnet/crypto/zk"
+	"statnet/internal/host"
 	"statnet/roles/node/proofkeys"
 )
 
 // InsecureProofs is the warning that version, status, every result and every log show when the
 // proving and verifying keys are test keys, whose creator can forge any proof.
 const InsecureProofs = "PROOFS: INSECURE TEST KEYS"
+
+// checkedKeysFolder is the name of [zk.Options.CheckedDir] in a data directory.
+const checkedKeysFolder = "proofs-checked"
 
 // openProofs loads the proving and verifying keys that cluster.yaml pins. It refuses test keys
 // unless node.yaml accepts them. A node that joined later needs no copy, because it fetches the
@@ -38,7 +42,7 @@ func (n *Node) openProofs() error {
 		prove = nil
 	}
 	keys, err := zk.Load(filepath.Dir(p.Manifest), want, zk.Options{Prove: prove, DeferTestKeys: true,
-		RequireLagrange: p.Automatic(), CheckedDir: n.checkedKeysDir()})
+		RequireLagrange: p.Automatic(), CheckedDir: n.checkedKeysDir(), BootID: host.BootID()})
 	if err != nil {
 		return fmt.Errorf("proofs.manifest %s: %w", p.Manifest, err)
 	}
@@ -62,7 +66,13 @@ func (n *Node) checkedKeysDir() string {
 	if _, err := os.Stat(n.Config.DataDir); err != nil {
 		return ""
 	}
-	return filepath.Join(n.Config.DataDir, "proofs-checked")
+	return filepath.Join(n.Config.DataDir, checkedKeysFolder)
+}
+
+// MarkOwnKeys lets the node with this data directory skip the checks and the self-test of proof keys
+// that this process has made. The mark has no effect on another computer, or after a reboot.
+func MarkOwnKeys(dataDir string, manifest [32]byte) error {
+	return zk.MarkOwn(filepath.Join(dataDir, checkedKeysFolder), manifest, host.BootID())
 }
 
 // proofKeys returns the store of the keys that this node has or can fetch from the verifiers.
@@ -79,7 +89,7 @@ func (n *Node) proofKeys() *proofkeys.Store {
 func (n *Node) proofKeysConfig() proofkeys.Config {
 	cfg := proofkeys.Config{
 		Dir: filepath.Join(n.Config.DataDir, "proofs"), Prove: proofkeys.Proves[n.Config.Role], Insecure: n.Config.Proofs.Insecure,
-		RequireLagrange: n.Config.Proofs.Automatic(), CheckedDir: n.checkedKeysDir(),
+		RequireLagrange: n.Config.Proofs.Automatic(), CheckedDir: n.checkedKeysDir(), BootID: host.BootID(),
 		Loaded: func(k *zk.Keys) {
 			manifest := k.Manifest()
 			level := slog.LevelInfo

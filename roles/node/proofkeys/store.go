@@ -42,9 +42,10 @@ type Config struct {
 	Own      string       // directory of the keys that came with the node's folder; "" for none
 	Prove    []zk.Circuit // circuits for which this node makes proofs
 	Insecure bool         // test keys are accepted
-	// RequireLagrange and CheckedDir are those of [zk.Options].
+	// RequireLagrange, CheckedDir and BootID are those of [zk.Options].
 	RequireLagrange bool
 	CheckedDir      string
+	BootID          string
 	// Fetch retrieves a file of at most max bytes by its SHA-256 from any node that has it.
 	Fetch func(ctx context.Context, digest []byte, max int64) ([]byte, error)
 	// Loaded, if not nil, is called for each set of keys loaded after the start.
@@ -82,7 +83,7 @@ func (s *Store) cached(manifest record.Hash) *zk.Keys {
 }
 
 // Get returns the keys of a manifest, fetching them first if necessary. Loading proving keys
-// takes several seconds.
+// takes several seconds, and makes the garbage collector of the whole process run more often.
 func (s *Store) Get(ctx context.Context, manifest record.Hash) (*zk.Keys, error) {
 	if k := s.cached(manifest); k != nil {
 		return k, nil
@@ -100,6 +101,7 @@ func (s *Store) Get(ctx context.Context, manifest record.Hash) (*zk.Keys, error)
 	s.loaded[manifest] = k
 	s.mu.Unlock()
 	s.indexFiles()
+	limitHeapGrowth(s.cfg.Prove, k.Insecure())
 	if s.cfg.Loaded != nil {
 		s.cfg.Loaded(k)
 	}
@@ -158,7 +160,7 @@ func (s *Store) damagedFiles(manifest record.Hash) (paths []string) {
 
 // load loads the node's own keys if they are the wanted ones, and otherwise those in the cache.
 func (s *Store) load(ctx context.Context, manifest record.Hash) (*zk.Keys, error) {
-	options := zk.Options{Prove: s.cfg.Prove, DeferTestKeys: true, RequireLagrange: s.cfg.RequireLagrange, CheckedDir: s.cfg.CheckedDir}
+	options := zk.Options{Prove: s.cfg.Prove, DeferTestKeys: true, RequireLagrange: s.cfg.RequireLagrange, CheckedDir: s.cfg.CheckedDir, BootID: s.cfg.BootID}
 	if s.cfg.Own != "" {
 		if k, err := zk.Load(s.cfg.Own, manifest, options); err == nil { // otherwise they are other keys, or damaged
 			return k, nil
