@@ -55,6 +55,7 @@ func (s *Server) runKeygen(ctx context.Context) error {
 		})
 		g.eraseRetired(retired)
 		if size > 0 && member { // a replacement takes no part in its predecessor's keys
+			s.requestProofKeys()
 			g.activateKeys(ctx, used)
 			if err := g.advance(ctx, latest, next, free, proofs); err != nil && ctx.Err() == nil {
 				s.Log.Warn("key generation waits", "err", err)

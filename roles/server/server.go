@@ -88,7 +88,7 @@ type Prover interface {
 // implements it.
 type Checker interface {
 	// VerifyBatch returns the indices of the invalid proofs. An error means that nothing was
-	// verified.
+	// verified. It first loads the keys, with those of the [Prover], even if there are no items.
 	VerifyBatch(ctx context.Context, manifest record.Hash, items []zk.Item) (bad []int, err error)
 }
 
@@ -122,9 +122,10 @@ type Server struct {
 
 	index       int // 1..n in roster order
 	ready       sync.Once
-	forked      chan error    // ends Run when a gateway has seen a fork
-	release     func() error  // closes what Open opened
-	announceNow chan struct{} // capacity 1; wakes announceReadiness
+	forked      chan error         // ends Run when a gateway has seen a fork
+	release     func() error       // closes what Open opened
+	announceNow chan struct{}      // capacity 1; wakes announceReadiness
+	neededKeys  chan []record.Hash // capacity 1; manifests for preloadProofKeys
 
 	mu         sync.Mutex
 	decryptors map[uint64]*he.Decryptor               // by key generation; guarded by mu
@@ -150,6 +151,7 @@ func (s *Server) init(roster *config.Cluster) error {
 	s.tickets = map[record.Hash][]byte{}
 	s.answers = map[record.Hash]map[string]*fsm.Answer{}
 	s.announceNow = make(chan struct{}, 1)
+	s.neededKeys = make(chan []record.Hash, 1)
 	s.forked = make(chan error, 1)
 	return nil
 }
@@ -161,6 +163,7 @@ func (s *Server) Run(ctx context.Context) error {
 	eg.Go(func() error { return s.Ledger.Run(ctx) })
 	eg.Go(func() error { return s.Serve(ctx) })
 	eg.Go(func() error { return s.runKeygen(ctx) })
+	eg.Go(func() error { return s.preloadProofKeys(ctx) })
 	eg.Go(func() error { return s.followQueries(ctx) })
 	eg.Go(func() error { return s.announceReadiness(ctx) })
 	if s.offerCopy != nil {
