@@ -26,8 +26,8 @@ func TestDependenciesAreCompiledOnce(t *testing.T) {
 	makefile := testkit.Read(t, filepath.Join(root, "Makefile"))
 	packaging := testkit.Read(t, filepath.Join(root, "deploy/release.mk"))
 	for _, tt := range []struct{ name, goflags, cgo, want string }{
-		{"a fresh machine", "", "", "-trimpath CGO_ENABLED=0"},
-		{"the user has settings", "-gcflags=all=-l", "1", "-gcflags=all=-l -trimpath CGO_ENABLED=0"},
+		{"a fresh machine", "", "", "-gcflags=all=-dwarf=false -trimpath CGO_ENABLED=0"},
+		{"the user has settings", "-gcflags=all=-l", "1", "-gcflags=all=-dwarf=false -gcflags=all=-l -trimpath CGO_ENABLED=0"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			dir := t.TempDir()
@@ -58,8 +58,24 @@ func TestDependenciesAreCompiledOnce(t *testing.T) {
 			for _, target := range []string{"demo", "build", "test", "test-all", "lint", "deb-amd64"} {
 				check("make "+target, exec.Command("make", target).Run)
 			}
+			t.Setenv("GOFLAGS", "-gcflags=all=-dwarf=false "+tt.goflags) // a test inherits it from make
 			check("program.Build", func() error { return program.Build("statnet", "", "statnet") })
 		})
+	}
+}
+
+func TestOnlyTheCompilerOfTheDemoGetsALargerHeap(t *testing.T) {
+	testkit.NeedProgram(t, "make")
+	t.Setenv("GO", "go")
+	t.Setenv("MAKEFLAGS", "")
+	for gogc, want := range map[string]string{
+		"":   "GOGC=400 go run -exec 'env GOGC=' . demo",
+		"50": "GOGC=50 go run -exec 'env GOGC=50' . demo",
+	} {
+		t.Setenv("GOGC", gogc)
+		got, err := exec.Command("make", "-C", root, "--dry-run", "demo").Output()
+		must.OK(t, err)
+		must.Contains(t, string(got), want)
 	}
 }
 
