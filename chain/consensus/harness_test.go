@@ -157,7 +157,8 @@ func (h *harness) config(id string) Config {
 		RecordKey: fsmtest.Signer("verifier/" + id), CosignKey: fsmtest.CosignKey("verifier/" + id),
 		Listener: l, Dial: dial, Peers: peers{h, id}, Now: h.now, Log: h.log, Heartbeat: testHeartbeat,
 	}
-	c.Limits.Rate = -1 // tests write faster than people
+	c.Limits.Rate = -1                                            // tests write faster than people
+	c.Limits.Free = func() (int64, error) { return 1 << 40, nil } // the temporary folder may be small
 	if id == h.joined.ID {
 		c.Join = &h.joined
 	}

@@ -18,9 +18,10 @@ import (
 	"statnet/wire"
 )
 
-// Write writes a cluster into a folder of the test.
+// Write writes a cluster into a folder of the test, which may lie on a small tmpfs.
 func Write(t testing.TB, spec provision.Spec) *provision.Written {
 	t.Helper()
+	spec.SmallDisk = true
 	w, err := provision.Write(filepath.Join(t.TempDir(), "ward"), spec)
 	must.OK(t, err)
 	return w

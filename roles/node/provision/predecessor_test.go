@@ -75,7 +75,8 @@ func runVerifier(t *testing.T, w *Written, v Node) (last []byte) {
 	cosign := keyIn(t, n.Keys.CosignKeyFile, v.Path())
 	lis := testkit.Listen(t)
 	node, err := consensus.Open(consensus.Config{Dir: n.DataDir, ID: v.ID, Genesis: w.Genesis, Cluster: w.Cluster, RecordKey: key, CosignKey: cosign.PrivateKey(),
-		Peers: struct{ consensus.Peers }{}, Listener: lis, Dial: func(context.Context, string) (net.Conn, error) { return nil, errors.New("nobody else") }, Now: time.Now, Log: slog.New(slog.DiscardHandler)})
+		Limits: consensus.Limits{BlobFree: smallReserve, RecordFree: smallReserve},
+		Peers:  struct{ consensus.Peers }{}, Listener: lis, Dial: func(context.Context, string) (net.Conn, error) { return nil, errors.New("nobody else") }, Now: time.Now, Log: slog.New(slog.DiscardHandler)})
 	must.OK(t, err)
 	ctx := testkit.Within(t, testkit.Patience)
 	defer testkit.Run(t, node.Run)()
