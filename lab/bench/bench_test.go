@@ -138,3 +138,13 @@ func TestTheBenchmarkFitsASmallTemporaryFolder(t *testing.T) {
 	must.OK(t, err)
 	must.Equal(t, verifier.Limits.BlobFree, 64<<20)
 }
+
+func TestALargeBenchmarkLeavesASmallTmp(t *testing.T) {
+	free := func(dir string) uint64 { return map[bool]uint64{true: 50, false: 2}[dir == largeTempDir] }
+	t.Setenv("TMPDIR", "")
+	for bytes, moves := range map[uint64]bool{2: false, 3: true, 50: true, 51: false} {
+		must.Equal(t, tempDirFor(bytes, free) == largeTempDir, moves)
+	}
+	t.Setenv("TMPDIR", "/chosen")
+	must.Equal(t, tempDirFor(3, free) == largeTempDir, false)
+}

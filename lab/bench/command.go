@@ -98,7 +98,8 @@ func (f *flags) run(cmd *cobra.Command, globals cli.Globals) error {
 	ctx, abort, stop := fleet.CatchSignals(cmd.Context())
 	defer stop()
 	b.Abort = abort
-	if b.Dir, err = os.MkdirTemp("", "statnet-bench-"); err != nil {
+	most := slices.Max(b.Gateways)
+	if b.Dir, err = os.MkdirTemp(tempDirFor(diskOf(most, b.Rows), freeSpace), "statnet-bench-"); err != nil {
 		return err
 	}
 	defer os.RemoveAll(b.Dir)
@@ -106,7 +107,6 @@ func (f *flags) run(cmd *cobra.Command, globals cli.Globals) error {
 	if r.Machine, err = thisMachine(b.Dir); err != nil {
 		return err
 	}
-	most := slices.Max(b.Gateways)
 	if b.Own = f.processes; b.Own < 0 {
 		b.Own = r.Machine.maxProcesses(most)
 	}

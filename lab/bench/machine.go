@@ -73,10 +73,30 @@ func memoryOf(gateways, own int) uint64 {
 	return baseMemory + uint64(own)*ownMemory + uint64(gateways-own)*shareMemory
 }
 
+func diskOf(gateways, rows int) uint64 { return uint64(gateways) * uint64(storeBytes*rows+fixedBytes) }
+
+// largeTempDir is on a disk where /tmp is in memory.
+const largeTempDir = "/var/tmp"
+
+// tempDirFor returns the temporary folder for so many bytes. free returns the free space of a folder.
+func tempDirFor(bytes uint64, free func(dir string) uint64) string {
+	usual := os.TempDir()
+	if os.Getenv("TMPDIR") == "" && free(usual) < bytes && free(largeTempDir) >= bytes {
+		return largeTempDir
+	}
+	return usual
+}
+
+// freeSpace returns the bytes that are free in dir, or 0 if that is unknown.
+func freeSpace(dir string) uint64 {
+	m, _ := thisMachine(dir)
+	return m.Disk
+}
+
 // checkCapacity returns a usage error if the cluster would not fit in memory or
 // on disk.
 func (m machine) checkCapacity(gateways, own, rows int) error {
-	memory, disk := memoryOf(gateways, own), uint64(gateways)*uint64(storeBytes*rows+fixedBytes)
+	memory, disk := memoryOf(gateways, own), diskOf(gateways, rows)
 	switch {
 	case m.Memory > 0 && memory > m.Memory:
 		return tooSmall(gateways, "memory", memory, m.Memory, "--providers or --processes")
