@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"statnet/config"
 	"statnet/roles/node/clock"
 	"statnet/roles/node/health"
 )
@@ -63,6 +64,34 @@ func (s *startingNodes) add(n localNode) (started func()) {
 		s.nodes = slices.DeleteFunc(s.nodes, func(other localNode) bool { return other == n })
 		s.done.Done()
 	})
+}
+
+// longStart is the time after which a start is suspected to be stuck. up has no deadline, because the
+// nodes go on by themselves when the cause has gone.
+const longStart = time.Minute
+
+// explainDelay prints the nodes' warnings after longStart, and whenever the wait has doubled, until stop
+// is called. It is silent while only gateways are awaited, which may prove their history for hours.
+func (s *startingNodes) explainDelay(ctx context.Context, warnings func() string, c *console) (stop func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	var explaining sync.WaitGroup
+	explaining.Go(func() {
+		for began := time.Now(); clock.Sleep(ctx, max(longStart, time.Since(began))) && !s.areGateways(); {
+			if quoted := warnings(); quoted != "" {
+				c.warn("the nodes have not started yet%s", quoted)
+			}
+		}
+	})
+	return func() {
+		cancel()
+		explaining.Wait()
+	}
+}
+
+func (s *startingNodes) areGateways() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return !slices.ContainsFunc(s.nodes, func(n localNode) bool { return n.command != config.RoleGateway })
 }
 
 // describe names the nodes, and says how far each gateway is with its history. It returns "" without any.

@@ -71,3 +71,17 @@ func TestUpNamesAHoldOnceWhileItWaits(t *testing.T) {
 		})
 	}
 }
+
+func TestAStuckStartQuotesTheNodesWarnings(t *testing.T) {
+	for command, want := range map[string]int{"server": 3, "gateway": 0} {
+		synctest.Test(t, func(t *testing.T) {
+			var said strings.Builder
+			var starting startingNodes
+			defer starting.add(localNode{command: command})()
+			stop := starting.explainDelay(t.Context(), func() string { return "; v2: disk_low" }, &console{err: &said})
+			time.Sleep(5 * longStart)
+			stop()
+			must.Equal(t, strings.Count(said.String(), "have not started yet; v2: disk_low"), want)
+		})
+	}
+}

@@ -130,7 +130,7 @@ var accessFaults = []Fault{
 	{"a receipt lacks the CUT that dates a discharge", "chain/fsm",
 		"s.pinCuts(q, next.TimeCut)", "s.pinCuts(q, 0)", "chain/fsm", "TestALateSignatureChangesNoPastWindow"},
 	{"a backlog hides a lost disk", "roles/gateway",
-		" && !gone && p.query.Proven()", " && (gone || true) && p.query.Proven()", "roles/gateway", "TestABacklogHidesNoLostDisk"},
+		"isStarting && !gone", "isStarting && (gone || true)", "roles/gateway", "TestABacklogHidesNoLostDisk"},
 	{"a gateway commits to epochs beyond a stay", "roles/gateway",
 		"min(last+record.MaxBeatless, s.To-1)", "last + record.MaxBeatless", "roles/gateway", "TestTheBeatlessHourEndsWithTheStay"},
 	{"thinning deletes the sums at a move", "store",

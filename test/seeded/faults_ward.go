@@ -51,7 +51,7 @@ var wardFaults = []Fault{
 	// File import.
 	{"a reading of a file is accepted without the check on the whole file", "ecg/file",
 		"func (v verdict) fits() bool { return v.problem == \"\" }", "func (v verdict) fits() bool { return true }", "ecg/file", "TestReadingIsRightOrRefused"},
-	{"a gateway commits to a file that is in doubt", "roles/gateway/intake",
+	{"a gateway commits to a file that is in doubt", "roles/node/filesource",
 		"Final: true}", "Final: false}", "roles/gateway/intake", "TestCommitmentsCarryNoDoubt"},
 	{"a guess overrules a file's declaration that is in doubt", "ecg/file",
 		"\t\treturn grave\n", "\t\treturn weak\n", "ecg/file", "TestOrderOfPrecedence"},

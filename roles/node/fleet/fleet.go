@@ -86,7 +86,7 @@ func (f *Fleet) start(ctx context.Context, name string, args []string) (*process
 	case <-p.done:
 		return nil, fmt.Errorf("%s ended before it was ready (%v):\n%s", name, p.err, lastLines(p.log.Name(), 6))
 	case <-ctx.Done():
-		return nil, fmt.Errorf("%s was not ready in time: %w; the end of its log:\n%s%s", name, context.Cause(ctx), lastLines(p.log.Name(), 6), f.quoteWarnings())
+		return nil, fmt.Errorf("%s was not ready in time: %w; the end of its log:\n%s%s", name, context.Cause(ctx), lastLines(p.log.Name(), 6), f.QuoteWarnings())
 	}
 }
 

@@ -27,9 +27,9 @@ type warning struct {
 	message string
 }
 
-// quoteWarnings returns the latest warnings of all nodes for the end of an error, or "" if there
+// QuoteWarnings returns the latest warnings of all nodes for the end of an error, or "" if there
 // are none. It quotes each message once, so that one that many nodes repeat hides no other.
-func (f *Fleet) quoteWarnings() string {
+func (f *Fleet) QuoteWarnings() string {
 	f.mu.Lock()
 	nodes := slices.Clone(f.nodes)
 	f.mu.Unlock()

@@ -27,7 +27,7 @@ func TestAFailedStartQuotesTheWarningsOfOtherNodes(t *testing.T) {
 	log("s1", 0, slog.LevelWarn, "from an earlier process")
 	must.OK(t, f.Spawn("s1", "server"))
 	must.OK(t, f.Spawn("s2", "server"))
-	must.Equal(t, f.quoteWarnings(), "")
+	must.Equal(t, f.QuoteWarnings(), "")
 
 	log("s1", 1, slog.LevelWarn, "one too many")
 	log("s1", 2, slog.LevelWarn, "slow")
