@@ -69,3 +69,18 @@ func TestAReleasedQueriersWatchKeepsItsMemory(t *testing.T) {
 	must.Equal(t, p.Known[0].From, onReleaseDay(t, "17:29:42.1"))
 	must.Equal(t, p.Known[0].To, onReleaseDay(t, "17:29:48.08"))
 }
+
+// TestAReleasedWatchKeepsAnAbsence loads a watch of 16354a25. A strap's link was down, and has been
+// up for one round without a heartbeat. A verifier's disk is filling up.
+func TestAReleasedWatchKeepsAnAbsence(t *testing.T) {
+	dir := released.Unpack(t, "../../testdata/released-16354a25-no-proofs.tar.gz")
+	now := time.Date(2027, 1, 2, 11, 0, 0, 0, time.UTC)
+	w := &watch{file: filepath.Join(dir, "op-1", "data", stateFile), now: func() time.Time { return now }}
+	must.OK(t, w.load())
+	must.Equal(t, len(w.state.Problems), 2)
+	must.Equal(t, w.state.Problems["disk verifier v1"].Kind, lowDisk)
+
+	silence := w.state.Problems[strapKey("p-0002")]
+	must.Equal(t, silence.Linked, 1)
+	must.Equal(t, byDay.excuses(silence, now), true)
+}

@@ -113,6 +113,9 @@ var matchedParts = []struct{ pkg, declaration, part string }{
 	{"ecg/ble/radio", "reportFailure", "patch pair"},
 	{"commands/doctor", "checkPatches", "patch pair"},
 
+	// The detail by which a verifier reports a filling disk.
+	{"wire", "DiskLow", "disk_low"},
+
 	// A stored page.
 	{"roles/querier/report", "describeSynthetic", "Synthetic patients: %d of %s."},
 	{"commands/dashboard", "countsAllAsSynthetic", "Synthetic patients: %d of %d."},
