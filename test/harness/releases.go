@@ -20,9 +20,10 @@ const (
 	Protocol7Release = "d0e2723e" // protocol version 7
 	BackupRelease    = "d9791532" // protocol version 7, with a ward's backup and the watches
 	DeskRelease      = "4ae13a3c" // protocol version 7, with numbered straps and the desk
+	DayHoursRelease  = "16354a25" // protocol version 7, with notify --day
 
 	// Only a long run updates from the other releases, so a new release does not make CI longer.
-	NewestRelease = DeskRelease
+	NewestRelease = DayHoursRelease
 )
 
 // Released builds a commit out of the repository's history, for a test in a folder directly below test.

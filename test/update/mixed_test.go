@@ -29,6 +29,12 @@ func TestRollingUpdateFromTheDeskRelease(t *testing.T) {
 	rollingUpdate(t, harness.DeskRelease, updateWithoutPause, "s1", "gw-1", "v1", "v2", "s2", "v3", "gw-2", "s3", "v4")
 }
 
+// TestRollingUpdateFromTheDayHoursRelease is the same of the first release with notify --day,
+// beginning with a verifier.
+func TestRollingUpdateFromTheDayHoursRelease(t *testing.T) {
+	rollingUpdate(t, harness.DayHoursRelease, updateWithoutPause, "v1", "gw-1", "s1", "v2", "s2", "v3", "gw-2", "s3", "v4")
+}
+
 func updateWithoutPause(t *testing.T, u *rolling) {
 	u.moveAndDischarge()
 	// The policy limits the repeats of a query, so each window begins one epoch later. All of them
