@@ -32,9 +32,8 @@ func run(t *testing.T, args ...string) (string, error) {
 func TestWrongUse(t *testing.T) {
 	for _, tt := range []struct{ args, what, next string }{
 		{"versoin", "statnet versoin: no such command; did you mean version?", "statnet --help"},
-		{"patch-gateway", "statnet patch-gateway: no such command; did you mean gateway?", "statnet --help"},
-		{"verifying-node", "statnet verifying-node: no such command; did you mean verifier?", "statnet --help"},
-		{"querier", "statnet querier: no such command; did you mean query?", "statnet --help"},
+		{"provider", "statnet provider: no such command; did you mean gateway?", "statnet --help"},
+		{"querier --win 1h", "unknown flag: --win; did you mean --window?", "statnet query --help"},
 		{"deploy", "statnet deploy: no such command; did you mean init?", "statnet --help"},
 		{"verify", "statnet verify: no such command; did you mean ledger?", "statnet --help"},
 		{"-v", "unknown shorthand flag: 'v' in -v", "statnet --help"},
@@ -63,6 +62,19 @@ func TestWrongUse(t *testing.T) {
 		if !errors.As(err, &e) || e.Code != cli.Usage || e.What != tt.what || e.Next != tt.next || out != "" {
 			t.Errorf("statnet %s: %q, %#v, want %q and %q", tt.args, out, err, tt.what, tt.next)
 		}
+	}
+}
+
+func TestTheNamesOfTheRolesAreAliases(t *testing.T) {
+	for typed, want := range map[string]string{
+		"patch-gateway":         "statnet gateway",
+		"verifying-node":        "statnet verifier",
+		"verifying-node repair": "statnet verifier repair",
+		"querier":               "statnet query",
+	} {
+		got, _, err := Root().Find(strings.Fields(typed))
+		must.OK(t, err)
+		must.Equal(t, got.CommandPath(), want)
 	}
 }
 

@@ -101,7 +101,7 @@ statnet is not a medical device.`,
 		bluetooth.Command(), setup.WatchdogCommand(), demo.Command(), bench.Command(), double.Command(),
 	)
 	assignGroups(root)
-	addSuggestions(root)
+	addOtherNames(root)
 	wrapFlags(root)
 	readWholeLists(root)
 	root.InitDefaultHelpCmd()

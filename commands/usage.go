@@ -100,18 +100,24 @@ func flagMessage(cmd *cobra.Command, err error) string {
 	return err.Error()
 }
 
-// synonyms maps commands to other words for their role or task. They are suggested, not accepted.
-var synonyms = map[string][]string{
-	"gateway":  {"patch-gateway", "data-provider", "provider"},
+// aliases maps the commands of the roles to the other names by which they run.
+var aliases = map[string][]string{
+	"gateway":  {"patch-gateway"},
 	"verifier": {"verifying-node"},
 	"query":    {"querier"},
-	"init":     {"deploy"},
-	"ledger":   {"verify", "blockchain"},
 }
 
-// addSuggestions makes an unknown command that is one of the [synonyms] suggest its command.
-func addSuggestions(root *cobra.Command) {
+// synonyms maps commands to other words for their role or task. They are suggested, not accepted.
+var synonyms = map[string][]string{
+	"gateway": {"data-provider", "provider"},
+	"init":    {"deploy"},
+	"ledger":  {"verify", "blockchain"},
+}
+
+// addOtherNames gives the subcommands of root their [aliases] and [synonyms].
+func addOtherNames(root *cobra.Command) {
 	for _, c := range root.Commands() {
+		c.Aliases = append(c.Aliases, aliases[c.Name()]...)
 		c.SuggestFor = synonyms[c.Name()]
 	}
 }
