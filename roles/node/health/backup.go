@@ -38,6 +38,8 @@ type Backup struct {
 
 const noBackup = "none"
 
+const gatewayLog = "on its machine: journalctl -u statnet-gateway"
+
 // NoBackupNote returns the line that says that the ward in a folder has no backup.
 func NoBackupNote(ward string) string {
 	return "The ward has no backup, so its history would be lost with this computer: " + backupCommand(ward)
@@ -60,12 +62,12 @@ func (c *Cluster) backupIn(dir string, issuer *Issuer, service nodeconfig.Servic
 		b.Health, b.Remedy = "the issuer, which keeps it, does not answer", issuer.Remedy
 		return b
 	}
-	b.judge(issuer.backup, service, time.Now())
+	b.judge(c, issuer.backup, service, time.Now())
 	return b
 }
 
-// judge derives the health from the issuer's report.
-func (b *Backup) judge(r backup.Report, issuer nodeconfig.Service, now time.Time) {
+// judge derives the health from the issuer's report. The remedy depends on which nodes of c run.
+func (b *Backup) judge(c *Cluster, r backup.Report, issuer nodeconfig.Service, now time.Time) {
 	for _, id := range slices.Sorted(maps.Keys(r.Deposits)) {
 		if !r.Deposits[id].IsZero() {
 			continue
@@ -82,7 +84,7 @@ func (b *Backup) judge(r backup.Report, issuer nodeconfig.Service, now time.Time
 	case r.Dir != b.Dir, r.Fault == "" && r.Saved.IsZero():
 		b.Health, b.Remedy = "the issuer has not brought it up to date yet", "wait a minute; if nothing changes: "+issuer.Log()
 	case r.Fault == backup.ErrUnconfirmed.Error():
-		b.Health, b.Remedy = r.Fault, issuer.Start()
+		b.Health, b.Remedy = r.Fault, c.unconfirmedRemedy(issuer)
 	case strings.HasSuffix(r.Fault, backup.ErrAhead.Error()):
 		b.Health, b.Remedy = r.Fault, aheadRemedy(issuer)
 	case strings.HasSuffix(r.Fault, backup.ErrChanged.Error()):
@@ -97,13 +99,12 @@ func (b *Backup) judge(r backup.Report, issuer nodeconfig.Service, now time.Time
 		b.Health, b.Remedy = "it is stale since "+formatTime(r.Saved), "check that its disk or NAS answers; "+issuer.Log()
 	default:
 		b.IsCurrent = true
-		b.Health, b.Remedy = b.judgeFiles(r, issuer, now)
+		b.Health, b.Remedy = b.judgeFiles(c, r, issuer, now)
 	}
 }
 
 // judgeFiles returns the health of a backup that has the whole ledger, by what else a restore needs.
-func (b *Backup) judgeFiles(r backup.Report, issuer nodeconfig.Service, now time.Time) (health, remedy string) {
-	const gatewayLog = "on its machine: journalctl -u statnet-gateway"
+func (b *Backup) judgeFiles(c *Cluster, r backup.Report, issuer nodeconfig.Service, now time.Time) (health, remedy string) {
 	var overdue, stale []string
 	for _, id := range slices.Sorted(maps.Keys(r.Deposits)) {
 		if newest := r.Deposits[id]; !newest.IsZero() && now.Sub(newest) > backup.MaxDepositAge {
@@ -123,10 +124,26 @@ func (b *Backup) judgeFiles(r backup.Report, issuer nodeconfig.Service, now time
 				". To give the deposits up, see docs/troubleshooting.md"
 	case len(stale) > 0:
 		b.Overdue = overdue
-		return "no deposit has come from " + strings.Join(stale, ", "),
-			"start the gateway; if it runs, " + gatewayLog + "; if its card has died, on a new one: sudo statnet restore FILE"
+		return "no deposit has come from " + strings.Join(stale, ", "), c.overdueRemedy(overdue)
 	}
 	return healthy, ""
+}
+
+// unconfirmedRemedy says what to do if the verifiers do not answer the issuer.
+func (c *Cluster) unconfirmedRemedy(issuer nodeconfig.Service) string {
+	if len(c.stoppedIDs(config.RoleVerifier)) > 0 {
+		return issuer.Start()
+	}
+	return "wait a minute; if nothing changes: " + issuer.Log()
+}
+
+// overdueRemedy says what to do about the gateways whose deposits are old.
+func (c *Cluster) overdueRemedy(overdue []string) string {
+	stopped := slices.DeleteFunc(slices.Clone(overdue), func(id string) bool { return c.Gateway(id).Running() })
+	if len(stopped) == 0 {
+		return "the gateway runs; " + gatewayLog
+	}
+	return "start " + strings.Join(stopped, ", ") + "; if it runs, " + gatewayLog + "; if its card has died, on a new one: sudo statnet restore FILE"
 }
 
 // aheadRemedy is for a backup with records that the ledger lacks. The safe case comes first, because the other stops the ward.

@@ -19,7 +19,7 @@ func TestOnlyOldDepositsAreExcusedByTheirGatewaysOutage(t *testing.T) {
 		isFaulty           bool
 	}{{"gw-1", "", false}, {"gw-2", "", true}, {"gw-1", "empty", true}} {
 		b := &Backup{Dir: "/mnt/nas"}
-		b.judge(backup.Report{Dir: b.Dir, Saved: now, KeysFault: tt.keysFault, Deposits: map[string]time.Time{tt.gateway: now.Add(-time.Hour)}}, nodeconfig.Service{}, now)
+		b.judge(new(Cluster), backup.Report{Dir: b.Dir, Saved: now, KeysFault: tt.keysFault, Deposits: map[string]time.Time{tt.gateway: now.Add(-time.Hour)}}, nodeconfig.Service{}, now)
 		must.Equal(t, b.IsFaulty(), true)
 		must.Equal(t, b.IsFaultyWithout(isDown), tt.isFaulty)
 	}
@@ -52,7 +52,7 @@ func TestOnlyACurrentBackupIsOK(t *testing.T) {
 		c.report.AddTo(detail)
 		cluster := sampleCluster()
 		cluster.Backup = &Backup{Dir: dir}
-		cluster.Backup.judge(backup.ReportIn(detail), nodeconfig.Service{}, now)
+		cluster.Backup.judge(new(Cluster), backup.ReportIn(detail), nodeconfig.Service{}, now)
 		out := strings.Join(strings.Fields(printed(t, cluster, cli.Table)), " ")
 		if code := cli.CodeOf(cluster.Backup.Err()); code != c.want || !strings.Contains(out, says) {
 			t.Errorf("exit code %d, want %d and %q in: %s", code, c.want, says, out)
@@ -63,21 +63,21 @@ func TestOnlyACurrentBackupIsOK(t *testing.T) {
 // TestBadKeysDoNotStopUpFromSavingThem guards the remedy, because up saves the keys only if the backup has the whole ledger.
 func TestBadKeysDoNotStopUpFromSavingThem(t *testing.T) {
 	now, b := time.Date(2026, 12, 1, 3, 0, 0, 0, time.UTC), &Backup{Dir: "/mnt/nas"}
-	b.judge(backup.Report{Dir: b.Dir, Saved: now, KeysFault: "empty"}, nodeconfig.Service{}, now)
+	b.judge(new(Cluster), backup.Report{Dir: b.Dir, Saved: now, KeysFault: "empty"}, nodeconfig.Service{}, now)
 	must.Equal(t, b.IsCurrent, true)
 	must.HasSuffix(t, b.Remedy, "--backup-to /mnt/nas")
 }
 
 func TestAGatewayWhoseFirstDepositIsRefusedIsNotToldToBegin(t *testing.T) {
 	now, b := time.Date(2026, 12, 1, 3, 0, 0, 0, time.UTC), &Backup{Dir: "/mnt/nas"}
-	b.judge(backup.Report{Dir: b.Dir, Saved: now, Deposits: map[string]time.Time{"gw-1": {}}, Refused: map[string]string{"gw-1": "full"}}, nodeconfig.Service{}, now)
+	b.judge(new(Cluster), backup.Report{Dir: b.Dir, Saved: now, Deposits: map[string]time.Time{"gw-1": {}}, Refused: map[string]string{"gw-1": "full"}}, nodeconfig.Service{}, now)
 	must.Equal(t, b.Without, []string{"gw-1"})
 	must.Equal(t, len(b.Gaps()), 0)
 }
 
 func TestAWardWhoseBackupIsAheadIsFirstToldWhatIsSafe(t *testing.T) {
 	b := &Backup{Dir: "/mnt/nas"}
-	b.judge(backup.Report{Dir: b.Dir, Fault: b.Dir + ": " + backup.ErrAhead.Error()}, nodeconfig.Service{}, time.Time{})
+	b.judge(new(Cluster), backup.Report{Dir: b.Dir, Fault: b.Dir + ": " + backup.ErrAhead.Error()}, nodeconfig.Service{}, time.Time{})
 	safe, other, _ := strings.Cut(b.Remedy, "--backup-to NEW-DIR")
 	must.HasPrefix(t, safe, "if this ward's gateways are healthy")
 	must.Contains(t, safe, "keep this one, switch the other off")
@@ -89,4 +89,25 @@ func TestABackupThatCannotRestoreTheComputerIsNotCalledCurrent(t *testing.T) {
 	must.Contains(t, b.cells()[0][1], "CANNOT RESTORE")
 	must.Lacks(t, b.cells()[0][1], "current")
 	must.OK(t, b.Err())
+}
+
+func TestTheRemedyOfABackupStartsOnlyStoppedNodes(t *testing.T) {
+	const dir = "/mnt/nas"
+	now := time.Date(2026, 12, 1, 3, 0, 0, 0, time.UTC)
+	issuer := nodeconfig.Service{Command: "issuer", ID: "op-1"}
+	unconfirmed := backup.Report{Dir: dir, Fault: backup.ErrUnconfirmed.Error()}
+	overdue := backup.Report{Dir: dir, Saved: now, Deposits: map[string]time.Time{"gw-1": now.Add(-time.Hour), "gw-2": now.Add(-time.Hour)}}
+	for want, tt := range map[string]struct {
+		report  backup.Report
+		stopped []string
+	}{
+		"wait a minute;":    {unconfirmed, nil},
+		issuer.Start():      {unconfirmed, []string{"v2"}},
+		"the gateway runs;": {overdue, nil},
+		"start gw-2;":       {overdue, []string{"gw-2"}},
+	} {
+		b := &Backup{Dir: dir}
+		b.judge(&Cluster{Nodes: runningExcept(tt.stopped...)}, tt.report, issuer, now)
+		must.HasPrefix(t, b.Remedy, want)
+	}
 }

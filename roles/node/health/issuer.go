@@ -39,10 +39,19 @@ func (c *Cluster) AskIssuer(ctx context.Context, n *node.Node) (*Issuer, *Backup
 		issuer.Health, issuer.backup = cmp.Or(cli.Printable(s.Health), "unknown"), backup.ReportIn(s.Detail)
 		issuer.BackupProgress, _ = strconv.ParseUint(s.Detail[BackupProgressKey], 10, 64) // an older build reports none
 	}
-	if issuer.IsFaulty() {
-		issuer.Remedy = service.Start() + "; if it runs: " + service.Log()
-	}
+	issuer.Remedy = issuerRemedy(issuer.Health, service)
 	return issuer, c.backupIn(backupDir(n.Config), issuer, service)
+}
+
+// issuerRemedy returns what to do about an issuer with this health, or "" if it is ok.
+func issuerRemedy(health string, service nodeconfig.Service) string {
+	switch health {
+	case healthy:
+		return ""
+	case unreachable:
+		return service.Start() + "; if it runs: " + service.Log()
+	}
+	return service.Log()
 }
 
 // backupDir returns the folder that node.yaml names now. It may have been chosen after a watch or a dashboard started.

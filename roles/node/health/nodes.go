@@ -82,6 +82,7 @@ type Cluster struct {
 	servers  []config.Server // with their current addresses
 	shared   []string        // paths of the nodes that statnet up runs
 	refused  int             // number of verifiers that refused this node's certificate
+	refusing []string        // paths of the verifiers and servers that did so
 	wardDir  string          // parent of the nodes' folders, if this node belongs to a ward of statnet up
 	localDir string          // parent of all nodes' folders, if the whole cluster is on this machine
 }
@@ -220,6 +221,9 @@ func (c *Cluster) addNode(m config.Member, a response) {
 	if a.err != nil {
 		if m.Role == config.RoleVerifier && wire.Refused(a.err) {
 			c.refused++
+		}
+		if wire.Refused(a.err) {
+			c.refusing = append(c.refusing, m.Path())
 		}
 		c.Nodes = append(c.Nodes, Node{Path: m.Path(), Role: m.Role, Health: unreachable})
 		return

@@ -50,7 +50,7 @@ func (c *Cluster) remedyFor(n Node) string {
 	case is(chain.Updating), is(wire.HealthTooNew):
 		return "install the newest statnet on every machine; the ledger then upgrades automatically"
 	case is(wire.HealthTooOld), n.Health == unreachable && slices.Contains(c.TooOld, n.Path):
-		return "install the newest statnet on the machine of " + id + ", and start it again"
+		return "install the newest statnet on the machine of " + id + ", and restart it"
 	case is(chain.DiskNearlyFull):
 		return "free disk space on the machine of " + id + "; see blob_quota and keep_blobs in its node.yaml"
 	case is(chain.Diverged):
@@ -58,7 +58,7 @@ func (c *Cluster) remedyFor(n Node) string {
 	case is(chain.Restoring):
 		return "wait until " + id + " has copied the ledger, then run statnet status again"
 	case is(wire.HealthClockJumped):
-		return "if the date of the ward's computer is wrong, set it (timedatectl); if it is right, start a gateway, or confirm it there: " + c.upCommand() + " --time-is-right"
+		return c.jumpRemedy()
 	case is(wire.HealthOldCopy):
 		return "stop the ward, and put back the disk with which it last ran, or restore its backup; an old copy cannot continue: see docs/troubleshooting.md"
 	case n.HasClockConflict():
@@ -72,32 +72,91 @@ func (c *Cluster) remedyFor(n Node) string {
 	case is(wire.HealthOldAssignments):
 		return "on the machine of " + id + ", at once: stop it, run sudo statnet restore FILE with its backup file, and start it; see docs/troubleshooting.md"
 	case is(clock.HealthStale), is(wire.HealthNoLedger):
-		return "start the verifiers; if they run, on the machine of " + id + ": sudo statnet doctor"
+		return startFirst(c.stoppedIDs(config.RoleVerifier), id) + c.doctorCommand(n)
 	case is(unknownHealth):
-		return "start the server of " + id + ", then run statnet status again"
-	case role == config.RoleServer && is(unreachable), role == config.RoleGateway && !n.Running():
-		return c.startRemedy(n) + c.lossRemedy(n)
+		return "follow the advice for the server of " + id + ", then run statnet status again"
+	case slices.Contains(c.refusing, n.Path):
+		return id + " runs, but refuses this node's certificate, so its roster may be out of date; " + c.logRemedy(n)
+	case n.Running():
+		return startFirst(c.stoppedIDs(awaitedRoles[role]...), id) + c.logRemedy(n)
 	}
-	return c.startRemedy(n)
+	return c.startRemedy(n) + c.lossRemedy(n)
 }
 
-// startRemedy says how to start a node, or where to read its log.
+// awaitedRoles maps a role to those whose outage can make it unhealthy. Verifiers elect a leader,
+// and servers generate their key together on the ledger.
+var awaitedRoles = map[string][]string{
+	config.RoleVerifier: {config.RoleVerifier},
+	config.RoleServer:   {config.RoleVerifier, config.RoleServer},
+}
+
+// stoppedIDs returns the nodes of these roles that have given no sign of running.
+func (c *Cluster) stoppedIDs(roles ...string) (ids []string) {
+	for _, n := range c.Nodes {
+		runs := n.Running() || slices.Contains(c.refusing, n.Path)
+		if !runs && slices.Contains(roles, n.Role) {
+			ids = append(ids, n.ID())
+		}
+	}
+	return ids
+}
+
+// startFirst returns the beginning of the remedy of a node that may be waiting for stopped ones, or
+// "" if there are none.
+func startFirst(stopped []string, waiting string) string {
+	if len(stopped) == 0 {
+		return ""
+	}
+	return "start " + strings.Join(stopped, ", ") + ", for which " + waiting + " may be waiting; if that does not help, "
+}
+
+// jumpRemedy says how to end the hold of a verifier whose clock has jumped.
+func (c *Cluster) jumpRemedy() string {
+	confirm := "confirm it there: " + c.upCommand() + " --time-is-right"
+	if len(c.stoppedIDs(config.RoleGateway)) > 0 {
+		confirm = "start a gateway, or " + confirm
+	}
+	return "if the date of the ward's computer is wrong, set it (timedatectl); if it is right, " + confirm
+}
+
+// startRemedy says how to start a node that has given no sign of running.
 func (c *Cluster) startRemedy(n Node) string {
 	role, id, _ := strings.Cut(n.Path, "/")
-	switch {
-	case c.wardDir != "" && slices.Contains(c.shared, n.Path):
-		service := nodeconfig.Service{Command: role, ID: id, Dir: filepath.Join(c.wardDir, id)}
-		return service.Start() + "; if it runs: " + service.Log()
-	case slices.Contains(c.shared, n.Path):
-		return fmt.Sprintf("on the shared computer: sudo statnet up; if it runs: journalctl -u statnet-ward-%s@%s, or logs/%[2]s.log in the ward's folder", role, id)
-	case n.Running() && c.localDir != "":
-		return nodeconfig.Service{Command: role, ID: id, Dir: filepath.Join(c.localDir, id)}.Log()
-	case n.Running():
-		return fmt.Sprintf("on the machine of %s: journalctl -u statnet-%s", id, role)
+	switch isShared := slices.Contains(c.shared, n.Path); {
+	case isShared && c.wardDir != "":
+		return n.serviceIn(c.wardDir).Start() + "; if it runs: " + c.logRemedy(n)
+	case isShared:
+		return "on the shared computer: sudo statnet up; if it runs: " + n.sharedLog()
+	case c.localDir != "" && role == config.RoleGateway: // it may run without being attached
+		return n.serviceIn(c.localDir).Start() + "; if it runs: " + c.logRemedy(n)
 	case c.localDir != "":
-		return nodeconfig.Service{Command: role, ID: id, Dir: filepath.Join(c.localDir, id)}.Start()
+		return n.serviceIn(c.localDir).Start()
 	}
 	return fmt.Sprintf("on the machine of %s: sudo systemctl start statnet-%s; if it runs: journalctl -u statnet-%s", id, role, role)
+}
+
+// logRemedy says where to read a node's log.
+func (c *Cluster) logRemedy(n Node) string {
+	switch isShared := slices.Contains(c.shared, n.Path); {
+	case isShared && c.wardDir != "":
+		return n.serviceIn(c.wardDir).Log()
+	case isShared:
+		return "on the shared computer: " + n.sharedLog()
+	case c.localDir != "":
+		return n.serviceIn(c.localDir).Log()
+	}
+	return fmt.Sprintf("on the machine of %s: journalctl -u statnet-%s", n.ID(), n.Role)
+}
+
+// serviceIn returns the process of a node whose folder is in dir.
+func (n Node) serviceIn(dir string) nodeconfig.Service {
+	role, id, _ := strings.Cut(n.Path, "/")
+	return nodeconfig.Service{Command: role, ID: id, Dir: filepath.Join(dir, id)}
+}
+
+// sharedLog names both places in which statnet up may keep a node's log.
+func (n Node) sharedLog() string {
+	return fmt.Sprintf("journalctl -u statnet-ward-%s@%s, or logs/%[2]s.log in the ward's folder", n.Role, n.ID())
 }
 
 // doctorCommand says where and how to run doctor for a node.
@@ -146,5 +205,11 @@ func (c *Cluster) Holding() (Node, bool) {
 	return c.Nodes[i], true
 }
 
-// Running reports whether the node is a gateway that is attached to its server.
-func (n Node) Running() bool { return n.Detail[attachedTo] != "" }
+// Running reports whether the node is a verifier or server that has returned its status, or a
+// gateway that is attached to its server.
+func (n Node) Running() bool {
+	if n.Role == config.RoleVerifier || n.Role == config.RoleServer {
+		return !n.IsUnreachable()
+	}
+	return n.Detail[attachedTo] != ""
+}

@@ -2,10 +2,17 @@ package health
 
 import (
 	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
+	"statnet/chain"
+	"statnet/config"
+	"statnet/roles/node/clock"
+	"statnet/roles/node/nodeconfig"
 	"statnet/test/must"
+	"statnet/wire"
 )
 
 func TestTheRemedyOfADeadGatewayOfAWardNamesRestore(t *testing.T) {
@@ -33,4 +40,84 @@ func TestTheRemedyOfADivergedVerifierIsThatOfDoctor(t *testing.T) {
 	onComputer := Cluster{wardDir: filepath.Join("ward", "cluster"), shared: []string{diverged.Path}}
 	must.Contains(t, onComputer.remedyFor(diverged), "statnet doctor --config ", filepath.Join("ward", "cluster", "v1", "node.yaml"))
 	must.Contains(t, new(Cluster).remedyFor(diverged), "on the machine of v1: sudo statnet doctor")
+}
+
+var twoOfEachRole = []string{"verifier/v1", "verifier/v2", "server/s1", "server/s2", "gateway/gw-1", "gateway/gw-2"}
+
+// runningExcept returns the nodes of [twoOfEachRole], which are healthy unless their ids are given.
+func runningExcept(stopped ...string) (nodes []Node) {
+	for _, path := range twoOfEachRole {
+		role, id, _ := strings.Cut(path, "/")
+		n := Node{Path: path, Role: role, Health: healthy}
+		switch isStopped := slices.Contains(stopped, id); {
+		case isStopped && role == config.RoleGateway:
+			n.Health = notAttached + "s1"
+		case isStopped:
+			n.Health = unreachable
+		case role == config.RoleGateway:
+			n.Detail = map[string]string{attachedTo: "s1"}
+		}
+		nodes = append(nodes, n)
+	}
+	return nodes
+}
+
+var startAdvice = regexp.MustCompile(`\bstart\b|statnet (verifier|server|gateway) |if it runs`)
+
+func TestNoRemedyStartsANodeThatRuns(t *testing.T) {
+	faults := []string{
+		"no leader", "halted: disk error", "the collective key is not generated yet", "has no key share of generation 2", "on fire",
+		chain.Updating, chain.DiskNearlyFull, chain.Diverged, chain.Restoring, clock.HealthWrong, clock.HealthStale,
+		wire.HealthTooOld, wire.HealthTooNew, wire.HealthNoLedger, wire.HealthNoAdapter, wire.HealthClockJumped, wire.HealthOldCopy,
+		wire.HealthDamagedStore, wire.HealthOldAssignments, suspendedHealth, rivalHealth, importing, notCommitted,
+	}
+	for name, c := range map[string]Cluster{
+		"separate machines":   {},
+		"one machine":         {localDir: "ward"},
+		"the ward's computer": {wardDir: "ward/cluster", shared: twoOfEachRole},
+		"a doctor's computer": {shared: twoOfEachRole},
+	} {
+		c.Nodes = runningExcept()
+		for _, n := range c.Nodes {
+			for _, n.Health = range faults {
+				if whileRunning, _, _ := strings.Cut(c.remedyFor(n), "stop it"); startAdvice.MatchString(whileRunning) {
+					t.Errorf("%s: %s runs and says %q, but its remedy is %q", name, n.Path, n.Health, whileRunning)
+				}
+			}
+		}
+		for _, n := range runningExcept("v1", "v2", "s1", "s2", "gw-1", "gw-2") {
+			if got := c.remedyFor(n); !startAdvice.MatchString(got) {
+				t.Errorf("%s: %s is stopped, but its remedy is %q", name, n.Path, got)
+			}
+		}
+	}
+}
+
+func TestARemedyNamesTheStoppedNodesThatMatter(t *testing.T) {
+	c := Cluster{localDir: "ward", Nodes: runningExcept("v2", "s2", "gw-2")}
+	for _, tt := range []struct{ path, health, want string }{
+		{"verifier/v1", "no leader", "start v2, for which v1 may be waiting; if that does not help, read the log of v1"},
+		{"verifier/v1", wire.HealthClockJumped, "start a gateway"},
+		{"server/s1", "the collective key is not generated yet", "start v2, s2, for which s1"},
+		{"gateway/gw-1", wire.HealthNoLedger, "start v2, for which gw-1"},
+		{"gateway/gw-2", notAttached + "s1", "if it runs: read the log of gw-2"},
+	} {
+		n := c.Nodes[slices.Index(twoOfEachRole, tt.path)]
+		n.Health = tt.health
+		must.Contains(t, c.remedyFor(n), tt.want)
+	}
+}
+
+func TestANodeThatRefusesTheCertificateRuns(t *testing.T) {
+	c := new(Cluster)
+	c.addNode(config.Member{Role: config.RoleServer, ID: "s1"}, response{err: &wire.Error{Code: wire.CodeUnknownSigner}})
+	must.HasPrefix(t, c.firstRemedy(), "s1 runs, but refuses")
+	must.Equal(t, len(c.stoppedIDs(config.RoleServer)), 0)
+}
+
+func TestOnlyAnUnreachableIssuerIsStarted(t *testing.T) {
+	service := nodeconfig.Service{Command: "issuer", ID: "op-1"}
+	must.Equal(t, issuerRemedy(healthy, service), "")
+	must.Equal(t, issuerRemedy("on fire", service), service.Log())
+	must.HasPrefix(t, issuerRemedy(unreachable, service), service.Start())
 }
