@@ -19,7 +19,6 @@ defaults:
 jobs:
   make:
     runs-on: ubuntu-24.04
-    timeout-minutes: ${{ inputs.minutes }}
     # The tests need Debian and root: they install packages, create namespaces and boot systemd.
     container:
       image: golang:1.26-bookworm
@@ -33,7 +32,11 @@ jobs:
           path: statnet
           fetch-depth: 0 # the upgrade tests build released commits
           persist-credentials: false
-      - uses: actions/cache@9255dc7a253b0ccc959486e2bca901246202afeb # v5.0.1
+      # A cache is found only with the compression that saved it. That is zstd once a test has installed it.
+      - run: test/need.sh zstd
+        timeout-minutes: 15
+      - uses: actions/cache/restore@9255dc7a253b0ccc959486e2bca901246202afeb # v5.0.1
+        id: ecg
         with:
           path: shared/data
           key: ecg-${{ hashFiles('statnet/test/ecgtest/SHA256SUMS') }}
@@ -45,7 +48,16 @@ jobs:
           key: go-${{ hashFiles('statnet/go.mod', 'statnet/go.sum', 'statnet/Makefile') }}
           restore-keys: go-
       - run: make data
+        timeout-minutes: 60
+      - uses: actions/cache/save@9255dc7a253b0ccc959486e2bca901246202afeb # v5.0.1
+        if: steps.ecg.outputs.cache-hit != 'true'
+        with:
+          path: shared/data
+          key: ${{ steps.ecg.outputs.cache-primary-key }}
+      # The limit is that of the step, because a limit of the job would also cancel the steps below.
       - run: make ${{ inputs.target }}
+        id: target
+        timeout-minutes: ${{ inputs.minutes }}
       - uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4.6.2
         if: failure() && inputs.target == 'nightly-days'
         with:
@@ -55,3 +67,9 @@ jobs:
         with:
           path: /cache
           key: ${{ steps.go.outputs.cache-primary-key }}
+      # A failed run may have compiled only a part, and a key is never overwritten. It therefore saves under a key of its own.
+      - uses: actions/cache/save@9255dc7a253b0ccc959486e2bca901246202afeb # v5.0.1
+        if: failure() && steps.target.outcome == 'failure' && inputs.target == 'ci' && steps.go.outputs.cache-hit != 'true'
+        with:
+          path: /cache
+          key: ${{ steps.go.outputs.cache-primary-key }}-${{ github.run_id }}-${{ github.run_attempt }}

@@ -15,11 +15,20 @@ import (
 // workflow is a file in .github/workflows.
 type workflow struct {
 	Jobs map[string]struct {
-		Steps    []struct{ Run string }
+		Steps    []workflowStep
+		Minutes  any `yaml:"timeout-minutes"`
 		With     struct{ Target string }
 		Strategy struct{ Matrix struct{ Target []string } }
 	}
 }
+
+type workflowStep struct {
+	Run, Uses, If string
+	With          struct{ Path, Key string }
+}
+
+// installZstd is the only command of the workflow that prepares the runner.
+const installZstd = "test/need.sh zstd"
 
 func readWorkflow(t *testing.T, name string) (w workflow) {
 	t.Helper()
@@ -27,7 +36,7 @@ func readWorkflow(t *testing.T, name string) (w workflow) {
 	return w
 }
 
-// TestWorkflowOnlyCallsMakeTargets checks that each command of the GitHub workflow is make with one
+// TestWorkflowOnlyCallsMakeTargets checks that each check of the GitHub workflow is make with one
 // target, and that the target exists.
 func TestWorkflowOnlyCallsMakeTargets(t *testing.T) {
 	rules := append(testkit.Read(t, root, "Makefile"), testkit.Read(t, root, "deploy/release.mk")...)
@@ -36,6 +45,9 @@ func TestWorkflowOnlyCallsMakeTargets(t *testing.T) {
 		t.Error("the workflow runs no command")
 	}
 	for _, command := range commands {
+		if command == installZstd {
+			continue
+		}
 		target, ok := strings.CutPrefix(command, "make ")
 		if !ok || !regexp.MustCompile(`(?m)^`+regexp.QuoteMeta(target)+`:`).Match(rules) {
 			t.Errorf("the workflow runs %q, want make and one of its targets", command)
@@ -77,4 +89,30 @@ func TestEveryNightlyPartRuns(t *testing.T) {
 	}
 	must.Equal(t, run, defined)
 	must.Equal(t, readWorkflow(t, "ci.yml").Jobs["nightly"].Strategy.Matrix.Target, defined)
+}
+
+// TestAFailedWorkflowLeavesItsCaches guards against runs that all start without a cache, and all
+// exceed their time for that reason.
+func TestAFailedWorkflowLeavesItsCaches(t *testing.T) {
+	job := readWorkflow(t, "make.yml").Jobs["make"]
+	must.Equal(t, job.Minutes, nil)
+	var got []string
+	for _, step := range job.Steps {
+		action, _, _ := strings.Cut(step.Uses, "@")
+		verb, isCache := strings.CutPrefix(action, "actions/cache/")
+		switch {
+		case step.Run != "":
+			got = append(got, step.Run)
+		case isCache && strings.HasPrefix(step.If, "failure()"):
+			must.Contains(t, step.With.Key, "github.run_id")
+			got = append(got, verb+" "+step.With.Path+" after a failure")
+		case isCache:
+			got = append(got, verb+" "+step.With.Path)
+		}
+	}
+	must.Equal(t, got, []string{
+		installZstd, "restore shared/data", "restore /cache",
+		"make data", "save shared/data",
+		"make ${{ inputs.target }}", "save /cache", "save /cache after a failure",
+	})
 }
