@@ -5,7 +5,8 @@
 #   statnet up -f research.yaml --dir study
 version: 1
 name: research.example
-host: 127.0.0.1 # for separate machines, give each verifier and server a host instead, and use statnet init
+host: 127.0.0.1 # for separate machines, give each verifier, server and operator a host instead, as in ward.yaml
+proofs: auto
 
 verifiers: [{id: v1}, {id: v2}, {id: v3}]
 servers: [{id: s1}, {id: s2}, {id: s3}] # any two decrypt a result together

@@ -50,7 +50,7 @@ func (d *Doctor) describePatients(states []health.PatchState, now time.Time) (li
 		case kind == health.Waiting:
 			next = "statnet patient list on the operator's machine shows where its patient is; if the patient has left: sudo statnet patch remove PATIENT"
 		case kind == health.FileFailed:
-			next = "correct the patch's source in " + d.Node.File + " and reload the gateway; after a change to the file alone, restart it"
+			next = "unless that line names another remedy, correct the patch's source in " + d.Node.File + " and reload the gateway; after a change to the file alone, restart it"
 		case kind == health.NoPatch:
 			check, next = "patient "+s.Patient, "sudo statnet patch assign "+s.Patient
 		case verdict.Condition == health.Silent:

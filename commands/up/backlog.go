@@ -60,14 +60,14 @@ func announce(ctx context.Context, w *ward, r *roster, c *console) {
 	if isReady {
 		c.print("%s", readyText(w, r, ""))
 		warnOfHold(health.Of(ctx, r.operator), c)
+		if w.isResearch {
+			warnOfFailedFiles(ctx, r, c)
+		}
 		if err := w.updateBackup(ctx, r.operator, c); ctx.Err() == nil {
 			warnOfBackup(err, c)
 		}
 	}
 	if caughtUp() && isReady {
 		c.print("The gateways have caught up.")
-		if w.isResearch {
-			warnOfFailedFiles(ctx, r, c)
-		}
 	}
 }

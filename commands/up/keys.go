@@ -48,11 +48,11 @@ func checkKeyFolder(dir string, w *config.Ward) error {
 }
 
 // removeOfflineKeys moves the offline files that are still in the ward to dir. Without dir it warns
-// of them, except in a trial. An interrupted move can be repeated.
+// of them, unless the recordings are on this computer too. An interrupted move can be repeated.
 func (w *ward) removeOfflineKeys(dir string, c *console) error {
 	cluster := filepath.Join(w.dir, nodeconfig.ClusterDir)
 	left := slices.DeleteFunc(offlineFiles(w.Ward), func(f offlineFile) bool { return !exists(filepath.Join(cluster, f.from)) })
-	if len(left) == 0 || dir == "" && w.IsTrial() {
+	if len(left) == 0 || dir == "" && w.runsGateways() {
 		return nil
 	}
 	if dir == "" {

@@ -11,6 +11,7 @@ import (
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/roles/node"
+	"statnet/roles/node/nodeconfig"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -114,5 +115,28 @@ func TestRootRunsANewResearchClusterInTheForeground(t *testing.T) {
 		"with Bluetooth":      {options{file: studyFile(t, `address: "c0:11:22:33:44:55", address_type: random, profile: polar-pmd`)}, empty, false},
 	} {
 		t.Run(name, func(t *testing.T) { must.Equal(t, tt.o.needsForeground(tt.system), tt.want) })
+	}
+}
+
+func TestAReplacedRecordingIsNotJoinedToTheFormerOne(t *testing.T) {
+	o := options{dir: t.TempDir(), file: studyFile(t, undatedList)}
+	_, _, err := open(t, o)
+	must.OK(t, err)
+	list := testkit.Write(t, filepath.Join(filepath.Dir(o.file), "rr.txt"), "RR (ms)\n"+strings.Repeat("980\n1000\n1020\n", 200))
+	_, _, err = open(t, options{dir: o.dir})
+	must.Equal(t, cli.CodeOf(err), cli.Usage)
+	must.Contains(t, err.Error(), "rr.txt has changed")
+
+	must.OK(t, os.Remove(list))
+	_, _, err = open(t, o)
+	must.OK(t, err)
+}
+
+func TestUpIsNotAdvisedForAnEnrolledGateway(t *testing.T) {
+	w, _, err := open(t, options{dir: t.TempDir(), file: studyFile(t, undatedList)})
+	must.OK(t, err)
+	for id, want := range map[string]string{"gw-1": "statnet up --dir", "gw-2": "statnet gateway --config"} {
+		must.OK(t, os.MkdirAll(w.folder(id), 0o700))
+		must.Contains(t, nodeconfig.Service{Command: "gateway", ID: id, Dir: w.folder(id)}.Start(), want)
 	}
 }

@@ -1,6 +1,7 @@
 package up
 
 import (
+	"cmp"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -77,8 +78,11 @@ func (w *ward) compare(o options, c *console) error {
 	if o.synthetic && !w.IsTrial() {
 		return cli.Usagef("choose another --dir", "--synthetic: %s holds the ward %s, which is not synthetic", w.dir, w.Name)
 	}
-	if err := w.compareFile(o.file, c); err != nil {
+	if err := cmp.Or(w.compareFile(o.file, c), w.compareRecordings()); err != nil {
 		return err
+	}
+	if w.isResearch && o.file == "" {
+		c.progress("the cluster starts as it was created; an edited YAML file needs -f and a new --dir")
 	}
 	if o.proofs != "" && o.proofs != w.Proofs {
 		c.warn("--proofs is ignored: the ward was created with proofs: %s. statnet ceremony run creates proof keys for a ward that has none", w.Proofs)

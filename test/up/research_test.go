@@ -92,7 +92,7 @@ func TestAResearchClusterKeepsTheSumsOfItsRecording(t *testing.T) {
 		must.Equal(t, []float64{got["count"], got["sum"], got["sum_squares"]}, []float64{want["n"], want["sum"], want["sumsq"]})
 		w.Fleet.Stop(w.process())
 	}
-	testkit.Write(t, holter+".hea", "damaged\n")
+	testkit.Write(t, w.File("gw-3"), strings.ReplaceAll(string(testkit.Read(t, w.File("gw-3"))), holter, file)) // no recording
 	w.up("-f", file)
 	w.says("warning: gw-3: patient p-0009: failed: ")
 }

@@ -2,7 +2,10 @@ package intake
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
 	"statnet/roles/node/filesource"
@@ -29,21 +32,29 @@ func (c Cutoff) remedy() string {
 
 // checkProvable refuses a recording of which nothing can be proven, and notes the part of one that
 // begins too early. That one is stored whole, so that results state the time that they lack.
-func (s *fileSource) checkProvable(ctx context.Context, p filesource.Period) error {
-	if s.cutoff == nil {
-		return nil
+func (s *fileSource) checkProvable(ctx context.Context, stored sourceState, p filesource.Period) (err error) {
+	var cutoff Cutoff
+	if s.cutoff != nil {
+		if cutoff, err = s.cutoff(ctx, p); err != nil {
+			return err
+		}
 	}
-	cutoff, err := s.cutoff(ctx, p)
+	var notes []string
+	if until := time.UnixMicro(stored.Until); stored.Done && p.Start.Before(until) {
+		notes = append(notes, "results keep the earlier import, which differs from this one and ends at "+filesource.FormatTime(until))
+	}
 	switch {
-	case err != nil:
-		return err
 	case !p.Start.Before(cutoff.At):
-		return nil
 	case !p.End().After(cutoff.At):
-		return fmt.Errorf("the recording from %s is refused: nothing before %s can be proven, because %s. To query it, %s",
+		refusal := fmt.Sprintf("the recording from %s is refused: nothing before %s can be proven, because %s. To query it, %s",
 			p, filesource.FormatTime(cutoff.At), cutoff.Why, cutoff.remedy())
+		return errors.New(strings.Join(slices.Insert(notes, 0, refusal), "; "))
+	default:
+		notes = append(notes, fmt.Sprintf("this import adds only its part from %s to results: nothing earlier can be proven, because %s",
+			filesource.Period{Start: cutoff.At, Length: p.End().Sub(cutoff.At)}, cutoff.Why))
 	}
-	s.warn(fmt.Sprintf("this import adds only its part from %s to results: nothing earlier can be proven, because %s",
-		filesource.Period{Start: cutoff.At, Length: p.End().Sub(cutoff.At)}, cutoff.Why))
+	if notes != nil {
+		s.warn(strings.Join(notes, "; "))
+	}
 	return nil
 }

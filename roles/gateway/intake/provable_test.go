@@ -66,7 +66,20 @@ func TestAFinishedImportStaysFinished(t *testing.T) {
 		must.Contains(t, importWith(t, mem, src, time.Hour), "ended: the file does not exist")
 		must.Equal(t, mem.count("Add"), batches)
 
+		if src.Kind == config.SourceRR { // a list with dates has no start
+			must.Contains(t, importWith(t, mem, config.Source{Kind: src.Kind, File: src.File}, time.Hour), "ended: the file does not exist")
+		}
+
 		src.Start = src.Start.Add(2 * time.Hour) // a second recording
 		must.Contains(t, importWith(t, mem, src, time.Hour), "failed: open recording")
+	}
+}
+
+func TestAnOverlappingRecordingSaysThatTheEarlierOneStays(t *testing.T) {
+	for _, cutoff := range []time.Duration{0, time.Minute, time.Hour} {
+		mem, src := newMemory(), minuteFiles(t)[1]
+		importWith(t, mem, src, 0)
+		src.Start = src.Start.Add(30 * time.Second)
+		must.Contains(t, importWith(t, mem, src, cutoff), "results keep the earlier import")
 	}
 }

@@ -78,7 +78,7 @@ func (s *fileSource) Run(ctx context.Context, state []byte, put func(store.Patie
 
 // beginsBeforeEndOf reports whether stored is a finished import that the source may have made.
 func (s *fileSource) beginsBeforeEndOf(stored sourceState) bool {
-	return stored.Done && !s.cfg.Start.IsZero() && s.cfg.Start.UnixMicro() < stored.Until
+	return stored.Done && s.cfg.Start.Before(time.UnixMicro(stored.Until))
 }
 
 // warn puts a warning into the log and into the patch's status.
@@ -107,7 +107,7 @@ func (s *fileSource) importECG(im *importer, r *file.Recording) error {
 		return nil
 	}
 	endUs := startUs + samples*microsPerSecond*1000/rate
-	if err := s.checkProvable(im.ctx, filesource.Period{Start: s.cfg.Start, Length: time.UnixMicro(endUs).Sub(s.cfg.Start)}); err != nil {
+	if err := s.checkProvable(im.ctx, im.before, filesource.Period{Start: s.cfg.Start, Length: time.UnixMicro(endUs).Sub(s.cfg.Start)}); err != nil {
 		return err
 	}
 	im.begin(startUs)
@@ -145,7 +145,7 @@ func (s *fileSource) importRR(im *importer, r *file.Recording) (err error) {
 	if err != nil {
 		return err
 	}
-	if err := s.checkProvable(im.ctx, period); err != nil {
+	if err := s.checkProvable(im.ctx, im.before, period); err != nil {
 		return err
 	}
 	im.pending.intervals = newIntervalAnalysis()

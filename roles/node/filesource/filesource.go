@@ -4,6 +4,9 @@ package filesource
 
 import (
 	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
+	"io"
 	"os"
 	"slices"
 	"time"
@@ -27,6 +30,22 @@ func Find(path string) error {
 		_, err = os.Stat(path + ".hea")
 	}
 	return err
+}
+
+// Checksum returns the SHA-256 of a file in hex. A WFDB record has that of its header, which states the
+// length of its signals and usually their checksums.
+func Checksum(path string) (string, error) {
+	if info, err := os.Stat(path); err != nil || info.IsDir() {
+		path += ".hea"
+	}
+	f, err := os.Open(path)
+	if err != nil {
+		return "", err
+	}
+	defer f.Close()
+	h := sha256.New()
+	_, err = io.Copy(h, f)
+	return hex.EncodeToString(h.Sum(nil)), err
 }
 
 // Period is the time that a recording covers.

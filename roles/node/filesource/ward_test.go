@@ -69,9 +69,9 @@ func refusal(t *testing.T, err error) string {
 }
 
 func TestAnUndatedRecordingHasJustEnded(t *testing.T) {
-	s := newStudy(t, "kind: rr, file: rr.txt", "kind: wfdb, file: ecg.csv, rate_hz: 250", "kind: rr, file: rr.txt, start: 2026-11-19T07:01:00Z")
+	s := newStudy(t, "kind: rr, file: rr.txt", "kind: wfdb, file: ecg.csv, rate_hz: 250", "kind: rr, file: rr.txt, start: 2026-11-20T07:01:00Z")
 	must.OK(t, s.PrepareLocal())
-	for i, want := range []string{"2026-11-20T11:20:00Z", "2026-11-20T11:50:00Z", "2026-11-19T07:01:00Z"} {
+	for i, want := range []string{"2026-11-20T11:20:00Z", "2026-11-20T11:50:00Z", "2026-11-20T07:01:00Z"} {
 		must.Equal(t, FormatTime(s.source(i).Start), want)
 		must.Equal(t, filepath.Dir(s.source(i).File), s.dir)
 	}
@@ -102,16 +102,21 @@ func TestBothRemediesForAnOldRecordingWork(t *testing.T) {
 func TestTimeThatResultsWillLackIsNamed(t *testing.T) {
 	for start, want := range map[string]string{
 		"2026-11-13T12:33:00Z": "may lack the recording before 2026-11-13T13:02:00Z",
-		"2026-11-13T13:02:00Z": "",
+		"2026-11-13T13:02:00Z": "--from 2026-11-13T13:00:00Z --to 2026-11-13T13:35:00Z",
 		"2026-11-20T11:31:00Z": "",
-		"2026-11-20T11:33:00Z": "ends in the future, at 2026-11-20T12:03:00Z",
 	} {
 		s := newStudy(t, "kind: rr, file: rr.txt, start: "+start)
 		must.OK(t, s.PrepareLocal())
-		must.ContainsIf(t, s.said.String(), "warning", want != "")
+		must.ContainsIf(t, s.said.String(), "warning", strings.HasPrefix(want, "may"))
 		must.Contains(t, s.said.String(), want)
 	}
 	refusal(t, newStudy(t, "kind: rr, file: rr.txt, start: 2026-11-13T12:31:00Z").PrepareLocal())
+
+	future := newStudy(t, "kind: rr, file: rr.txt, start: 2026-11-20T11:33:00Z")
+	must.Contains(t, refusal(t, future.PrepareLocal()), "check its time zone")
+	future.Ward.Proofs = config.CeremonyManual
+	must.OK(t, future.PrepareLocal())
+	must.Contains(t, future.said.String(), "ends in the future, at 2026-11-20T12:03:00Z")
 }
 
 func TestAFileOfAnotherMachineIsReadOnlyForItsDate(t *testing.T) {

@@ -2,6 +2,7 @@ package nodeconfig
 
 import (
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"statnet/config"
@@ -39,10 +40,22 @@ func (s Service) unit() string {
 	return ""
 }
 
+// isEnrolledGateway reports whether the service is a gateway that has joined its ward by token. statnet up
+// does not run it, even if its folder lies in the ward's.
+func (s Service) isEnrolledGateway() bool {
+	ward := WardOf(s.Dir)
+	if ward == "" || s.Command != config.RoleGateway {
+		return false
+	}
+	created, err := config.ReadWard(filepath.Join(ward, ClusterDir, "ward.yaml"))
+	return err == nil && !slices.ContainsFunc(created.Gateways, func(g config.WardGateway) bool { return g.ID == s.ID })
+}
+
 // Start returns the command that starts the service.
 func (s Service) Start() string {
 	ward := WardOf(s.Dir)
 	switch {
+	case s.isEnrolledGateway():
 	case ward != "":
 		return UpCommand(ward)
 	case s.unit() != "":
@@ -56,7 +69,7 @@ func (s Service) Stop() string {
 	switch {
 	case s.unit() != "":
 		return "sudo systemctl stop " + s.unit()
-	case WardOf(s.Dir) != "":
+	case WardOf(s.Dir) != "" && !s.isEnrolledGateway():
 		return "stop statnet up"
 	}
 	return "stop statnet " + s.Command
@@ -67,7 +80,7 @@ func (s Service) Log() string {
 	switch ward := WardOf(s.Dir); {
 	case s.unit() != "":
 		return "sudo journalctl -u " + s.unit()
-	case ward != "":
+	case ward != "" && !s.isEnrolledGateway():
 		return "read " + filepath.Join(ward, LogDir, s.ID+".log")
 	}
 	return "read the log of " + s.ID
@@ -113,7 +126,7 @@ func FollowAddress(ward string) string {
 func RenewExpired(n *config.Node) string {
 	switch {
 	case WardOf(n.Dir) != "":
-		return ServiceOf(n).Start()
+		return UpCommand(WardOf(n.Dir))
 	case n.Issuer.On():
 		return "sudo statnet issuer create --ca /media/usb/ca, with the stick of the root key"
 	}
