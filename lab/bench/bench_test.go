@@ -55,7 +55,7 @@ func TestSmallMachine(t *testing.T) {
 	if got := tight.maxProcesses(100); got != 10 {
 		t.Errorf("with memory for 10 processes: %d", got)
 	}
-	if err := tight.checkCapacity(100, 10, defaultRows); err != nil {
+	if err := tight.checkCapacity(100, 10, diskOf(100, defaultRows, 20, 4)); err != nil {
 		t.Errorf("exactly enough memory: %v", err)
 	}
 	for _, tt := range []struct {
@@ -66,7 +66,7 @@ func TestSmallMachine(t *testing.T) {
 		{"one process too many", machine{Memory: memoryOf(100, 10) - 1}, []string{"--providers 100", "GiB of memory are needed"}},
 		{"a small disk", machine{Disk: 1 << 30}, []string{"GiB of disk are needed, 1.0 GiB are free", "TMPDIR"}},
 	} {
-		err := tt.m.checkCapacity(100, 10, defaultRows)
+		err := tt.m.checkCapacity(100, 10, diskOf(100, defaultRows, 20, 4))
 		var e *cli.Error
 		if !errors.As(err, &e) || e.Code != cli.Usage {
 			t.Errorf("%s: %v, want exit code 2", tt.name, err)
@@ -78,7 +78,7 @@ func TestSmallMachine(t *testing.T) {
 			}
 		}
 	}
-	if err := (machine{}).checkCapacity(1000, 1000, defaultRows); err != nil {
+	if err := (machine{}).checkCapacity(1000, 1000, diskOf(100, defaultRows, 20, 4)); err != nil {
 		t.Errorf("a system that tells nothing: %v", err)
 	}
 }
@@ -147,4 +147,10 @@ func TestALargeBenchmarkLeavesASmallTmp(t *testing.T) {
 	}
 	t.Setenv("TMPDIR", "/chosen")
 	must.Equal(t, tempDirFor(3, free) == largeTempDir, false)
+}
+
+func TestTheEstimateOfDiskCoversMeasuredClusters(t *testing.T) {
+	const reserve = 64 * mib
+	must.Equal(t, diskOf(30, 300, 20, 4) > 186*mib+reserve, true)
+	must.Equal(t, diskOf(10, 300, 100, 4) > 137*mib+reserve, true)
 }

@@ -99,7 +99,8 @@ func (f *flags) run(cmd *cobra.Command, globals cli.Globals) error {
 	defer stop()
 	b.Abort = abort
 	most := slices.Max(b.Gateways)
-	if b.Dir, err = os.MkdirTemp(tempDirFor(diskOf(most, b.Rows), freeSpace), "statnet-bench-"); err != nil {
+	disk := diskOf(most, b.Rows, b.Runs, b.Verifiers)
+	if b.Dir, err = os.MkdirTemp(tempDirFor(disk, freeSpace), "statnet-bench-"); err != nil {
 		return err
 	}
 	defer os.RemoveAll(b.Dir)
@@ -110,7 +111,7 @@ func (f *flags) run(cmd *cobra.Command, globals cli.Globals) error {
 	if b.Own = f.processes; b.Own < 0 {
 		b.Own = r.Machine.maxProcesses(most)
 	}
-	if err := r.Machine.checkCapacity(most, min(b.Own, most), b.Rows); err != nil {
+	if err := r.Machine.checkCapacity(most, min(b.Own, most), disk); err != nil {
 		return err
 	}
 	start := time.Now()

@@ -20,6 +20,8 @@ const (
 	shareMemory = 14 * mib  // a gateway in a shared process
 	storeBytes  = 60        // on disk, for each heartbeat
 	fixedBytes  = 4 * mib   // on disk, for each gateway
+	answerBytes = 48 << 10  // on disk, for each answer or share at a verifier
+	baseDisk    = 160 * mib // the ledgers, and the space that the verifiers keep free
 	ownPerCore  = 16        // gateway processes per core; more only contend for it
 )
 
@@ -73,7 +75,12 @@ func memoryOf(gateways, own int) uint64 {
 	return baseMemory + uint64(own)*ownMemory + uint64(gateways-own)*shareMemory
 }
 
-func diskOf(gateways, rows int) uint64 { return uint64(gateways) * uint64(storeBytes*rows+fixedBytes) }
+// diskOf returns the bytes of disk that a cluster needs. Every verifier keeps every answer.
+func diskOf(gateways, rows, runs, verifiers int) uint64 {
+	stores := uint64(gateways) * uint64(storeBytes*rows+fixedBytes)
+	ciphertexts := uint64(gateways+servers) * uint64(runs+1) * uint64(verifiers)
+	return baseDisk + stores + ciphertexts*answerBytes
+}
 
 // largeTempDir is on a disk where /tmp is in memory.
 const largeTempDir = "/var/tmp"
@@ -95,13 +102,13 @@ func freeSpace(dir string) uint64 {
 
 // checkCapacity returns a usage error if the cluster would not fit in memory or
 // on disk.
-func (m machine) checkCapacity(gateways, own, rows int) error {
-	memory, disk := memoryOf(gateways, own), diskOf(gateways, rows)
+func (m machine) checkCapacity(gateways, own int, disk uint64) error {
+	memory := memoryOf(gateways, own)
 	switch {
 	case m.Memory > 0 && memory > m.Memory:
 		return tooSmall(gateways, "memory", memory, m.Memory, "--providers or --processes")
 	case m.Disk > 0 && disk > m.Disk:
-		return tooSmall(gateways, "disk", disk, m.Disk, "--providers or --rows, or set TMPDIR to a larger disk")
+		return tooSmall(gateways, "disk", disk, m.Disk, "--providers, --rows or --runs, or set TMPDIR to a larger disk")
 	}
 	return nil
 }
