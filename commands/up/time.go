@@ -15,23 +15,27 @@ import (
 	"statnet/roles/node/hold"
 )
 
-// warnOfHold says why the verifiers hold, if they do.
-func warnOfHold(now *health.Cluster, c *console) {
+// warnOfHold says why the verifiers hold or have no room for a query, and reports whether one does.
+func warnOfHold(now *health.Cluster, c *console) (warned bool) {
 	if n, holds := now.Holding(); holds {
 		c.warn("no query is answered yet: %s %s\n  %s", n.Path, n.Health, n.Remedy)
+		return true
 	}
+	n, isFull := now.OutOfSpace()
+	if isFull {
+		c.warn("%s stores no keys or answers: %s\n  %s", n.Path, n.Health, n.Remedy)
+	}
+	return isFull
 }
 
-// watchHold names the verifiers' hold once while up waits for the ward, whose servers may not start before it ends. It
+// watchHold names the verifiers' hold or full disk once while up waits for the ward, whose servers may not start before it ends. It
 // leaves a running gateway the time to end it.
 func watchHold(ctx context.Context, poll func(context.Context) *health.Cluster, c *console) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var watching sync.WaitGroup
 	watching.Go(func() {
 		for pause := holdGrace; clock.Sleep(ctx, pause); pause = waitInterval {
-			now := poll(ctx)
-			if _, holds := now.Holding(); holds {
-				warnOfHold(now, c)
+			if warnOfHold(poll(ctx), c) {
 				return
 			}
 		}

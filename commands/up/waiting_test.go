@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"statnet/chain"
 	"statnet/config"
 	"statnet/roles/node/health"
 	"statnet/test/must"
@@ -84,4 +85,11 @@ func TestAStuckStartQuotesTheNodesWarnings(t *testing.T) {
 			must.Equal(t, strings.Count(said.String(), "have not started yet; v2: disk_low"), want)
 		})
 	}
+}
+
+func TestUpNamesAFullDisk(t *testing.T) {
+	var said strings.Builder
+	full := health.Node{Path: "verifier/v2", Health: chain.DiskNearlyFull, Remedy: "free disk space"}
+	must.Equal(t, warnOfHold(&health.Cluster{Nodes: []health.Node{full}}, &console{err: &said}), true)
+	must.Contains(t, said.String(), "verifier/v2 stores no keys or answers: "+chain.DiskNearlyFull+"\n  free disk space")
 }

@@ -6,7 +6,7 @@ import (
 )
 
 // BootID returns the random id that Linux draws at every boot, or "" if the system has none. It is
-// not copied with a disk, and unlike a network card's address, no other computer can have it.
+// not copied with a disk.
 func BootID() string {
 	id, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
 	if err != nil {

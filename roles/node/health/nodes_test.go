@@ -37,7 +37,7 @@ func TestAilingNamesWhatToStart(t *testing.T) {
 		t.Errorf("remedy = %q, want %q in it", got, want)
 	}
 	c.localDir = "ward"
-	if got, want := c.firstRemedy(), "statnet verifier --config "+filepath.Join("ward", "v1", "node.yaml"); got != want {
+	if got, want := c.firstRemedy(), "statnet verifier --config "+filepath.Join("ward", "v1", "node.yaml")+"; if it runs: read the log of v1"; got != want {
 		t.Errorf("on one machine: remedy = %q, want %q", got, want)
 	}
 	all := &Cluster{Nodes: []Node{{Health: "ok"}}}

@@ -52,7 +52,7 @@ func (c *Cluster) remedyFor(n Node) string {
 	case is(wire.HealthTooOld), n.Health == unreachable && slices.Contains(c.TooOld, n.Path):
 		return "install the newest statnet on the machine of " + id + ", and restart it"
 	case is(chain.DiskNearlyFull):
-		return "free disk space on the machine of " + id + "; see blob_quota and keep_blobs in its node.yaml"
+		return "free disk space on the machine of " + id + ", or give it a larger disk; see blob_quota, keep_blobs and limits.blob_free in its node.yaml"
 	case is(chain.Diverged):
 		return c.doctorCommand(n) + " prints the steps"
 	case is(chain.Restoring):
@@ -127,10 +127,8 @@ func (c *Cluster) startRemedy(n Node) string {
 		return n.serviceIn(c.wardDir).Start() + "; if it runs: " + c.logRemedy(n)
 	case isShared:
 		return "on the shared computer: sudo statnet up; if it runs: " + n.sharedLog()
-	case c.localDir != "" && role == config.RoleGateway: // it may run without being attached
-		return n.serviceIn(c.localDir).Start() + "; if it runs: " + c.logRemedy(n)
 	case c.localDir != "":
-		return n.serviceIn(c.localDir).Start()
+		return n.serviceIn(c.localDir).Start() + "; if it runs: " + c.logRemedy(n)
 	}
 	return fmt.Sprintf("on the machine of %s: sudo systemctl start statnet-%s; if it runs: journalctl -u statnet-%s", id, role, role)
 }
@@ -196,9 +194,18 @@ func (c *Cluster) upCommand() string {
 	return nodeconfig.UpCommand(filepath.Dir(c.wardDir))
 }
 
+// OutOfSpace returns a verifier whose disk is too full for queries and keys, and whether there is one.
+func (c *Cluster) OutOfSpace() (Node, bool) {
+	return c.find(func(n Node) bool { return strings.HasPrefix(n.Health, chain.DiskNearlyFull) })
+}
+
 // Holding returns a verifier that holds, and whether there is one.
 func (c *Cluster) Holding() (Node, bool) {
-	i := slices.IndexFunc(c.Nodes, func(n Node) bool { return wire.IsHold(n.Health) })
+	return c.find(func(n Node) bool { return wire.IsHold(n.Health) })
+}
+
+func (c *Cluster) find(matches func(Node) bool) (Node, bool) {
+	i := slices.IndexFunc(c.Nodes, matches)
 	if i < 0 {
 		return Node{}, false
 	}
