@@ -60,7 +60,7 @@ func (w *ward) compareRecordings() error {
 			return &cli.Error{Code: cli.Usage, What: "recording of " + p.Patient + ": " + p.Source.File + " has changed",
 				Cause: w.dir + " holds a research cluster that was created with its former content, and results would mix both",
 				Next:  "choose a new --dir, for a new cluster with this recording",
-				After: []string{"or:    move the changed file away, to start this cluster with what it has imported"}}
+				After: []string{"or:    move the recording's files away, to start this cluster with what it has imported"}}
 		}
 	}
 	return nil

@@ -6,9 +6,11 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
+	"errors"
 	"io"
 	"os"
 	"slices"
+	"strings"
 	"time"
 
 	"statnet/config"
@@ -32,20 +34,29 @@ func Find(path string) error {
 	return err
 }
 
-// Checksum returns the SHA-256 of a file in hex. A WFDB record has that of its header, which states the
-// length of its signals and usually their checksums.
+// Checksum returns the SHA-256 of a file in hex. That of a WFDB record covers its header, and the signal file of the same name.
 func Checksum(path string) (string, error) {
-	if info, err := os.Stat(path); err != nil || info.IsDir() {
-		path += ".hea"
+	files := []string{path}
+	if record := strings.TrimSuffix(strings.TrimSuffix(path, ".dat"), ".hea"); isFile(record + ".hea") {
+		files = slices.DeleteFunc([]string{record, record + ".hea", record + ".dat"}, func(name string) bool { return !isFile(name) })
 	}
-	f, err := os.Open(path)
-	if err != nil {
-		return "", err
-	}
-	defer f.Close()
 	h := sha256.New()
-	_, err = io.Copy(h, f)
-	return hex.EncodeToString(h.Sum(nil)), err
+	for _, name := range files {
+		f, err := os.Open(name)
+		if err != nil {
+			return "", err
+		}
+		_, err = io.Copy(h, f)
+		if err := errors.Join(err, f.Close()); err != nil {
+			return "", err
+		}
+	}
+	return hex.EncodeToString(h.Sum(nil)), nil
+}
+
+func isFile(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && info.Mode().IsRegular()
 }
 
 // Period is the time that a recording covers.

@@ -102,7 +102,7 @@ func TestBothRemediesForAnOldRecordingWork(t *testing.T) {
 func TestTimeThatResultsWillLackIsNamed(t *testing.T) {
 	for start, want := range map[string]string{
 		"2026-11-13T12:33:00Z": "may lack the recording before 2026-11-13T13:02:00Z",
-		"2026-11-13T13:02:00Z": "--from 2026-11-13T13:00:00Z --to 2026-11-13T13:35:00Z",
+		"2026-11-13T13:02:00Z": "--from 2026-11-13T13:00:00Z --to 2026-11-13T14:00:00Z",
 		"2026-11-20T11:31:00Z": "",
 	} {
 		s := newStudy(t, "kind: rr, file: rr.txt, start: "+start)
@@ -128,4 +128,19 @@ func TestAFileOfAnotherMachineIsReadOnlyForItsDate(t *testing.T) {
 	s = newStudy(t, "kind: wfdb, file: rr.txt")
 	must.OK(t, os.Remove(filepath.Join(s.dir, "rr.txt")))
 	must.Contains(t, refusal(t, s.PrepareRemote(s.dir)), "a file that is only on the gateway needs a start")
+}
+
+func TestTheChecksumOfARecordCoversItsSignal(t *testing.T) {
+	record := filepath.Join(t.TempDir(), "100")
+	testkit.Write(t, record+".hea", "100 1 250\n")
+	sums := map[string]bool{}
+	for _, signal := range []string{"first", "second"} {
+		testkit.Write(t, record+".dat", signal)
+		for _, extension := range []string{"", ".hea", ".dat"} {
+			sum, err := Checksum(record + extension)
+			must.OK(t, err)
+			sums[sum] = true
+		}
+	}
+	must.Equal(t, len(sums), 2)
 }
