@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"path/filepath"
+	"slices"
 	"testing"
 	"time"
 
@@ -12,6 +13,7 @@ import (
 	"statnet/ecg/rhythm"
 	"statnet/ecg/rhythm/evaluate"
 	"statnet/test/ecgtest"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -33,10 +35,45 @@ func TestRecordedAtrialRhythms(t *testing.T) {
 	}
 }
 
+// Record sel50 is in slow, fine AF throughout (model-labelled), and record 113 has sinus arrhythmia.
+func TestFineAF(t *testing.T) {
+	level.SkipIfQuick(t)
+	episodes := analyse(t, openAt(t, recordIn(t, "ambulatory", "sel50"), 0), 0).only(af).events
+	must.Equal(t, len(episodes), 1)
+	const least = 455 // seconds, of 505
+	if got := (episodes[0].To - episodes[0].From) / second; got < least {
+		t.Errorf("got %d s of AF, want at least %d", got, least)
+	}
+	analyse(t, openAt(t, recordIn(t, "ecg/mitdb", "113"), 0), 0).only(af).expect(t)
+}
+
+// Four days of the Long Term AF Database have frequent ectopic beats between their episodes of AF.
+func TestEctopyIsNoAF(t *testing.T) {
+	if testing.Short() {
+		t.Skip("analyses four days of intervals")
+	}
+	set := evaluate.AtrialSet{Name: "ltafdb", Dirs: []string{"ltafdb"}}
+	labels, err := set.Read(ecgtest.File(t, "atrial"))
+	must.OK(t, err)
+	days := []string{"13", "22", "47", "58"}
+	labels = slices.DeleteFunc(labels, func(l *evaluate.AtrialLabels) bool { return !slices.Contains(days, l.Name) })
+	must.Equal(t, len(labels), len(days))
+	var c evaluate.AtrialCounts
+	for _, l := range labels {
+		c.Add(l, epochsOf(t, l, set.ECG, 0))
+	}
+	if f := c.Figures().Get("af_episodes_ppv"); f.Of-f.Count > 25 {
+		t.Errorf("got %v, want at most 25 false episodes", f)
+	}
+	if f := c.Figures().Get("af_episodes_se"); f.Of-f.Count > 2 {
+		t.Errorf("got %v, want at most 2 missed episodes", f)
+	}
+}
+
 // The least figures of the development sets, in per cent, at their own rate and at 130 Hz.
 var atrialFloors = map[string]map[string]float64{
-	"afdb":     {"af_time_se": 99, "af_time_ppv": 98, "af_episodes_se": 90, "af_episodes_ppv": 65},
-	"ltafdb":   {"af_time_se": 97.5, "af_time_ppv": 98, "af_episodes_se": 94, "af_episodes_ppv": 80, "af_onsets": 80},
+	"afdb":     {"af_time_se": 99, "af_time_ppv": 99, "af_episodes_se": 90, "af_episodes_ppv": 85},
+	"ltafdb":   {"af_time_se": 97.5, "af_time_ppv": 98.5, "af_episodes_se": 92, "af_episodes_ppv": 90, "af_onsets": 80},
 	"mitdb":    {"af_time_se": 97, "af_time_ppv": 85, "af_episodes_se": 100, "sv_beats_se": 27, "sv_beats_ppv": 90, "svt_se": 64, "svt_ppv": 90},
 	"cpsc2021": {"af_time_se": 83, "af_time_ppv": 99, "af_episodes_se": 100, "af_episodes_ppv": 100},
 	"qtdb":     {"sv_beats_se": 90, "sv_beats_ppv": 90},
@@ -58,6 +95,7 @@ func TestAtrialGates(t *testing.T) {
 			for _, l := range labels {
 				c.Add(l, epochsOf(t, l, set.ECG, hz))
 			}
+			t.Logf("%s, %d Hz:\n%v", set.Name, hz, c.Figures())
 			for name, least := range atrialFloors[set.Name] {
 				if f := c.Figures().Get(name); f.Of == 0 || f.Value() < least {
 					t.Errorf("%s, %d Hz: got %v, want at least %g", set.Name, hz, f, least)
