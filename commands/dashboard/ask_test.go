@@ -8,6 +8,7 @@ import (
 
 	"statnet/config"
 	"statnet/roles/querier/explain"
+	"statnet/test/must"
 )
 
 // TestForm checks that the form offers what the policy allows, and parses its fields like flags.
@@ -70,5 +71,35 @@ func TestCare(t *testing.T) {
 		if got := formOf(c, "dr-a").Care; (got != "") != want {
 			t.Errorf("who may name %d of 5 reads %q", named, got)
 		}
+	}
+}
+
+func TestATypedPeriodIncludesItsLastMinutes(t *testing.T) {
+	now := time.Date(2026, 12, 22, 12, 11, 0, 0, time.UTC)
+	const patient, caveat = "patient p-1", ", without the time after 12:05"
+	for name, tt := range map[string]struct{ whom, what, from, to, want string }{
+		"both ends":            {patient, "course", "12-22 08:01", "12-22 08:09", "12-22 08:00 to 12-22 08:10"},
+		"whole epochs":         {patient, "course", "12-22 08:00", "12-22 08:10", "12-22 08:00 to 12-22 08:10"},
+		"within an epoch":      {patient, "course", "12-22 08:01", "12-22 08:03", "12-22 08:00 to 12-22 08:05"},
+		"seven days":           {patient, "course", "12-15 08:09", "12-22 08:09", "12-15 08:10 to 12-22 08:10"},
+		"seven days until now": {patient, "course", "12-15 12:11", "12-22 12:11", "12-15 12:10 to 12-22 12:05" + caveat},
+		"too long":             {patient, "course", "12-14 08:09", "12-22 08:09", "12-14 08:09 to 12-22 08:09"},
+		"the present":          {patient, "course", "12-22 12:01", "12-22 12:09", "12-22 12:00 to 12-22 12:05" + caveat},
+		"too recent":           {patient, "course", "12-22 12:06", "12-22 12:09", "12-22 12:06 to 12-22 12:09"},
+		"89 days back":         {patient, "course", "09-24 12:12", "09-24 14:09", "09-24 12:10 to 09-24 14:10"},
+		"90 days back":         {patient, "course", "09-23 12:12", "09-23 14:09", "09-23 12:12 to 09-23 14:10"},
+		"a patient's sums":     {patient, "arrhythmia", "12-14 08:09", "12-22 08:09", "12-14 08:05 to 12-22 08:10"},
+		"a profile":            {patient, "profile", "12-22 06:01", "12-22 08:09", "12-22 06:01 to 12-22 08:09"},
+		"a cohort":             {"cohort all", "arrhythmia", "12-22 06:01", "12-22 08:09", "12-22 06:01 to 12-22 08:09"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			values := url.Values{"whom": {tt.whom}, "what": {tt.what}, "window": {"other"},
+				"from": {"2026-" + tt.from + ":00Z"}, "to": {"2026-" + tt.to + ":00Z"}}
+			typed, err := typedForm(values).Ask(now)
+			must.OK(t, err)
+			got, said := coverPeriod(typed, now)
+			const layout = "01-02 15:04"
+			must.Equal(t, got.From.UTC().Format(layout)+" to "+got.To.UTC().Format(layout)+said, tt.want)
+		})
 	}
 }
