@@ -100,6 +100,7 @@ func run(cmd *cobra.Command, f *flags) error {
 		return err
 	}
 	f.delivery.ask = ask
+	f.delivery.typed = f.typedPeriod(ask, now)
 	return withQuerier(cmd, func(q *querier.Querier, setup *nodeconfig.Setup) error {
 		return f.deliver(cmd, q, setup, func(ctx context.Context) (*querier.Result, error) {
 			if f.dryRun {
@@ -202,7 +203,7 @@ func (f *flags) parseWindow(now time.Time) (from, to time.Time, err error) {
 		return parseSpan(window, now)
 	case f.from == "":
 		return from, to, explain.Usagef("%s: required, or %s and %s, e.g. %s", window, start, explain.Arg{Name: "to"}, explain.Arg{Name: "window", Value: "24h"})
-	case f.to == "", strings.EqualFold(strings.TrimSpace(f.to), "now"):
+	case f.endsNow():
 		return parseSpan(start, now)
 	}
 	return parseRange(start, end, now)

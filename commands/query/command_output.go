@@ -24,6 +24,7 @@ type delivery struct {
 	report              string          // path of the document to write
 	subject             string          // the patient's identifier in a FHIR document
 	ask                 querier.Request // the request, for the page about a failed verification
+	typed               period          // zero unless the user has named times
 	reverify, withBlobs bool
 }
 
@@ -114,6 +115,7 @@ func (d *delivery) deliver(cmd *cobra.Command, q *querier.Querier, setup *nodeco
 	if setup.Globals.Output == cli.CSV { // its columns have no room for them
 		out.Omitted.Print(cmd.ErrOrStderr())
 	}
+	d.typed.warnOfOmission(cmd.ErrOrStderr(), period{out.Window.From, out.Window.To})
 	if d.copy != "" {
 		if err := disk.WriteStream(d.copy, func(w io.Writer) error { return report.Print(w, cli.JSON, *out) }); err != nil {
 			return fmt.Errorf("write a copy of the result: %w", err)
