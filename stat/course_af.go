@@ -32,6 +32,26 @@ func (c PatientCourse) LongestAF() *Event {
 	return nil
 }
 
+// HasContinuousAF reports whether only unread time and short interruptions divide the episodes of AF: all of
+// the recording was searched, at least 95 % of it is AF, and no readable five minutes are free of it.
+func (c PatientCourse) HasContinuousAF() bool {
+	if c.AF == nil || c.AF.Episodes < 2 || c.AF.UnsearchedSeconds > 0 {
+		return false
+	}
+	var free uint64 // at most so many readable seconds have passed since the last AF
+	for _, f := range c.FiveMinutes {
+		other := f.AFReadableSeconds - min(f.AFSeconds, f.AFReadableSeconds)
+		isFreeEpoch := f.AFSeconds == 0 && other >= MinRhythmSeconds
+		if free += other; free >= EpochSeconds || isFreeEpoch {
+			return false
+		}
+		if f.AFSeconds > 0 {
+			free = other
+		}
+	}
+	return len(c.FiveMinutes) > 0 && 100*c.AF.Seconds >= 95*c.AF.ReadableSeconds
+}
+
 // UnsearchedSeconds returns the recorded time that was not searched for AF.
 func (c PatientCourse) UnsearchedSeconds() (n uint64) {
 	for _, f := range c.FiveMinutes {

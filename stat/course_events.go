@@ -36,6 +36,7 @@ func (c *PatientCourse) FindEvents(epochs []Epoch, from, to time.Time) {
 		c.Events = append(c.Events, newEvent(e, s.sourceOf(e)))
 	}
 	c.EventTotals = s.totals()
+	c.markWithoutECG()
 	slices.SortStableFunc(c.Events, ByUrgency)
 }
 

@@ -41,9 +41,12 @@ func (c PatientCourse) ForDisplay() PatientCourse {
 		return c
 	}
 	c = c.withoutSearchedIrregular()
-	if patterns := c.findPatterns(); patterns != nil {
-		c.Events = slices.SortedStableFunc(slices.Values(slices.Concat(c.Events, patterns)), ByUrgency)
+	c.Events = append(slices.Clone(c.Events), c.findPatterns()...)
+	for i, e := range c.Events {
+		c.Events[i].Slowest = c.slowestRate(e)
 	}
+	c.markWithoutECG()
+	slices.SortStableFunc(c.Events, ByUrgency)
 	c.displayed = true
 	return c
 }
@@ -62,7 +65,6 @@ func (c PatientCourse) withoutSearchedIrregular() PatientCourse {
 			events, total.Count, total.Seconds = append(events, part), total.Count+1, total.Seconds+roundSeconds(part.Duration())
 		}
 	}
-	slices.SortStableFunc(events, ByUrgency)
 	totals := slices.Clone(c.EventTotals)
 	if i := slices.IndexFunc(totals, func(t EventTotal) bool { return t.Kind == event.Irregular }); i >= 0 {
 		totals[i] = total

@@ -12,6 +12,9 @@ const (
 	unreliableFlat = 30 // observed time without a signal, which lowers the rate
 )
 
+// RejectedPerEctopicBeat is how many intervals an ectopic beat can cost: its own, the pause after it, and the next.
+const RejectedPerEctopicBeat = 3
+
 // rateUnreliable reports whether the analysis of the ECG shows that the epoch's beats were not counted right.
 func (e Epoch) rateUnreliable() bool {
 	if !e.ecgAnalysed() {
@@ -37,7 +40,7 @@ func (e Epoch) flatSeconds() int {
 // T waves. AF and ectopic beats, which cost up to three intervals each, explain rejections and keep their rate.
 func (e Epoch) rejectionsUnexplained() bool {
 	t, ectopic := e.ECG.Totals, uint64(e.ECG.VentricularBeats+e.ECG.SupraventricularBeats)
-	return e.REJ > e.N+3*ectopic && e.M < MinRhythmPairs &&
+	return e.REJ > e.N+RejectedPerEctopicBeat*ectopic && e.M < MinRhythmPairs &&
 		10*uint64(t[event.Artefact].Seconds) >= e.OBS && 2*uint64(t[event.AtrialFibrillation].Seconds) < e.OBS
 }
 

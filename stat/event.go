@@ -1,7 +1,6 @@
 package stat
 
 import (
-	"cmp"
 	"fmt"
 	"time"
 
@@ -29,6 +28,12 @@ type Event struct {
 
 	Pattern Pattern `json:"pattern,omitempty"` // if it is set, Kind is only the nearest one that older builds know
 	Percent int     `json:"percent,omitempty"` // of the beats of a pattern that are ventricular
+
+	// Slowest is the rate of the slowest five minutes of a bradycardia, if that is very slow to a higher degree than its mean.
+	// Only [PatientCourse.ForDisplay] sets it.
+	Slowest int `json:"-"`
+	// MayBeMissedBeats marks a long interval without an ECG. It follows from the course's pauses, so it is not stored.
+	MayBeMissedBeats bool `json:"-"`
 }
 
 // EventTotal adds up the events of one kind, also those for which an epoch's notes had no slot.
@@ -75,11 +80,6 @@ func (e Event) Urgent() bool { return e.Priority() < event.PriorityAF }
 // IsEpisode reports whether the event has a time of its own, unlike the burden of a whole window.
 func (e Event) IsEpisode() bool { return e.Pattern != VentricularBurden }
 
-// ByUrgency orders events by priority, then the longer one first, then the earlier one.
-func ByUrgency(a, b Event) int {
-	return cmp.Or(cmp.Compare(a.Priority(), b.Priority()), cmp.Compare(b.Duration(), a.Duration()), a.From.Compare(b.From))
-}
-
 // Name returns the clinical name of the event, without figures.
 func (e Event) Name() string {
 	switch {
@@ -91,18 +91,36 @@ func (e Event) Name() string {
 		return "1 pause over 3 s"
 	case e.Untimed > 1:
 		return fmt.Sprintf("%d pauses over 3 s", e.Untimed)
+	case e.MayBeMissedBeats:
+		return e.Kind.Title() + " or missed beats"
 	}
 	return e.timed().Name()
+}
+
+// markWithoutECG sets [Event.MayBeMissedBeats] in the course's events.
+func (c PatientCourse) markWithoutECG() {
+	withoutECG := map[int64]bool{}
+	for _, p := range c.Pauses {
+		withoutECG[p.From.UnixMicro()] = p.NoECG
+	}
+	for i, e := range c.Events {
+		c.Events[i].MayBeMissedBeats = e.IsTimedPause() && e.Source == FromSums && withoutECG[e.From.UnixMicro()]
+	}
 }
 
 // Describe returns the clinical wording of the event, with its time, duration and rate. The caller's
 // clock writes a time.
 func (e Event) Describe(clock func(time.Time) string) string {
-	switch {
+	switch slowest := e.Slowest; {
+	case slowest > 0:
+		e.Slowest = 0
+		return fmt.Sprintf("%s, down to %d/min", e.Describe(clock), slowest)
 	case e.Pattern != "":
 		return e.describePattern(clock)
-	case e.Disturbed:
+	case e.Disturbed, e.MayBeMissedBeats && !e.Ongoing:
 		return fmt.Sprintf("%s, %s at %s", e.Name(), event.FormatDuration(e.Duration()), clock(e.From))
+	case e.MayBeMissedBeats && e.Kind == event.Pause: // an ongoing asystole has a doubt of its own
+		return fmt.Sprintf("%s, at least %s at %s", e.Name(), event.FormatDuration(e.Duration()), clock(e.From))
 	case e.Kind == event.Artefact && e.Ongoing && e.Source == FromSums: // whole epochs without a reliable rate
 		return "No readable signal since " + clock(e.From)
 	case e.Untimed > 0:
@@ -124,10 +142,12 @@ func (c PatientCourse) StripOf(e Event) (best *ECG) {
 	switch {
 	case e.Pattern != "":
 		return c.stripOfPattern(e)
+	case e.Slowest > 0 && c.stripOfPattern(e) != nil:
+		return c.stripOfPattern(e)
 	case e.Untimed > 0:
 		return nil
 	}
-	exact := e.Source != FromSums || e.Kind == event.Pause || e.Kind == event.Asystole
+	exact := e.Source != FromSums || e.Kind.Still()
 	var most int64
 	for i, s := range c.ECG {
 		shown := overlap(s.From.UnixMicro(), s.End().UnixMicro(), e.timed())

@@ -151,10 +151,11 @@ func (c PatientCourse) patternOver(p Pattern, run []FiveMinutes) Event {
 	return e
 }
 
-// EpochsOf returns the starts of the epochs of a pattern, with the slowest one or that with the most ventricular beats first.
+// EpochsOf returns the starts of the epochs of a pattern or a bradycardia, with the slowest one or that with the most ventricular beats first.
 func (c PatientCourse) EpochsOf(pattern Event) (starts []time.Time) {
 	during := slices.DeleteFunc(slices.Clone(c.FiveMinutes), func(f FiveMinutes) bool { return f.From.Before(pattern.From) || !f.From.Before(pattern.To) })
-	if pattern.Pattern == SlowRate {
+	if pattern.Kind == event.Bradycardia {
+		during = slices.DeleteFunc(during, func(f FiveMinutes) bool { _, ok := f.RateWithin(pattern); return !ok })
 		rate := func(f FiveMinutes) float64 { x, _ := f.HeartRate.Float(); return x }
 		slices.SortStableFunc(during, func(a, b FiveMinutes) int { return cmp.Compare(rate(a), rate(b)) })
 	} else {

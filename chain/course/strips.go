@@ -158,7 +158,7 @@ func (s *selection) addDismissed(epochs []int64, stripFrom func(epoch int64) int
 func (s *selection) addEvent(e stat.Event) bool {
 	first, last := epochOf(e.From), epochOf(e.To.Add(-time.Microsecond))
 	switch {
-	case e.Pattern != "":
+	case e.Pattern != "", e.Slowest > 0:
 		return slices.ContainsFunc(s.course.EpochsOf(e), func(start time.Time) bool { return s.addEpoch(epochOf(start)) })
 	case e.Kind == event.SignalLost: // the last ECG before the loss, even if it shows something more urgent
 		return s.addEpoch(epochOf(e.From.Add(-time.Microsecond)))
@@ -191,7 +191,9 @@ func stripShows(k int64, summary *event.Summary, e stat.Event) bool {
 	case showsRate && (e.Kind == event.AtrialFibrillation || e.Kind == event.SupraventricularTachycardia):
 		return from-sameOnset <= focus.From && focus.From < to
 	}
-	return ok && focus.From < to && from < focus.To && family(focus.Kind) == family(e.Kind)
+	isItsInterval := e.Kind == event.Bradycardia && focus.Kind == event.Pause && e.HeartRate < stat.VerySlowBelow
+	showsKind := family(focus.Kind) == family(e.Kind) || isItsInterval
+	return ok && focus.From < to && from < focus.To && showsKind
 }
 
 // family maps to one kind the kinds between which an event can change when its pieces from several

@@ -124,6 +124,8 @@ func (s subject) Hint() string {
 	switch {
 	case s.Verdict() == artefact:
 		return "Press “artefact” again to undo."
+	case s.Verdict() == notSo && s.Key != "" && s.Targets[0].isShortRun:
+		return "Only “confirmed” or “artefact” can move this event down."
 	case s.Verdict() == notSo && s.Pinned && slices.Contains(s.verdicts(), artefact):
 		return "Only “artefact” moves this event down."
 	}

@@ -18,6 +18,8 @@ type review struct {
 	History []*reading // newest first
 	Current *reading   // the newest one, if it was made with all of the event in view; else nil
 	Held    bool       // it stands for unlisted events of its kind, so no verdict moves it down
+
+	isShortRun bool // see [patient.isShortRun]
 }
 
 // reviewOf finds the readings of an event among those of its patient, which come newest first.
@@ -65,6 +67,10 @@ func (r *reading) match(e stat.Event) (concerns, covers bool) {
 		return r.matchEpochs(e)
 	}
 	for _, seen := range r.Events {
+		if isPauseWithin(e, seen) {
+			wasFalseAsystole := seen.Kind != e.Kind && !e.BeganEarlier && !e.Ongoing
+			return true, r.Verdict != notSo || !wasFalseAsystole // the doctor has denied the asystole, not the pauses
+		}
 		if isSameEvent(seen, e) {
 			concerns, covers = true, covers || isPartOf(e, seen)
 		}
@@ -86,10 +92,17 @@ func (r *reading) matchEpochs(e stat.Event) (concerns, covers bool) {
 	return concerns, covers
 }
 
+// isPauseWithin reports whether e is one of the consecutive pauses that statnet 0.8 and earlier showed as the one event seen.
+func isPauseWithin(e, seen stat.Event) bool {
+	return e.IsTimedPause() && seen.IsTimedPause() && isWithin(e, seen)
+}
+
 // isSameEvent reports whether two events, possibly of different results, are views of one episode.
 func isSameEvent(a, b stat.Event) bool {
 	switch {
-	case !a.From.Before(b.To) || !b.From.Before(a.To) || a.Untimed != b.Untimed:
+	case min(a.To.Sub(b.From), b.To.Sub(a.From)) <= event.Resolution: // neighbours overlap by so much
+		return false
+	case a.Untimed != b.Untimed:
 		return false
 	case a.Pattern != b.Pattern:
 		return false
@@ -112,6 +125,7 @@ func shortKind(k event.Kind) event.Kind {
 
 // isPartOf reports whether e is all of an event that was seen, or what a window leaves of it, and no more urgent.
 func isPartOf(e, seen stat.Event) bool {
-	within := !e.From.Before(seen.From) && !e.To.After(seen.To)
-	return within && (e.From.Equal(seen.From) || e.To.Equal(seen.To) || e.BeganEarlier) && e.Priority() >= seen.Priority()
+	return isWithin(e, seen) && (e.From.Equal(seen.From) || e.To.Equal(seen.To) || e.BeganEarlier) && e.Priority() >= seen.Priority()
 }
+
+func isWithin(e, seen stat.Event) bool { return !e.From.Before(seen.From) && !e.To.After(seen.To) }

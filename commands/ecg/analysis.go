@@ -88,7 +88,7 @@ func (a *analysis) addBeat(b ecg.Beat) {
 		e.Reject()
 		if strip.IsPause(b, a.before) {
 			e.Pauses++
-			a.pauses = append(a.pauses, stat.Pause{From: time.UnixMicro(b.At - int64(b.RR)*1000), Ms: uint64(b.RR)})
+			a.pauses = append(a.pauses, stat.Pause{From: time.UnixMicro(b.At - int64(b.RR)*1000), Ms: uint64(b.RR), NoECG: a.analyzer == nil})
 		}
 	}
 	a.before, a.beats = b, a.beats+1
@@ -119,6 +119,9 @@ func (a *analysis) addEpochs(epochs []event.Epoch) {
 		for _, e := range found.Events {
 			if e.To >= a.length { // the analyzer reports the rest of the last epoch as lost signal
 				e.To, e.Continues = a.length, true
+			}
+			if e.Kind == event.VentricularTachycardia && a.length-e.To <= secondUs { // as before a loss of signal, its end was not seen
+				e.Continues = true
 			}
 			if e.From < e.To {
 				s.Events, lasted[e.Kind] = append(s.Events, e), lasted[e.Kind]+e.Duration()

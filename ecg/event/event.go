@@ -45,6 +45,9 @@ func (k Kind) String() string {
 // Unread reports whether events of the kind are time in which the rhythm could not be read.
 func (k Kind) Unread() bool { return k == SignalLost || k == Artefact }
 
+// Still reports whether events of the kind are time without a heartbeat.
+func (k Kind) Still() bool { return k == Pause || k == Asystole }
+
 // MarshalText implements encoding.TextMarshaler.
 func (k Kind) MarshalText() ([]byte, error) { return []byte(k.String()), nil }
 
@@ -74,6 +77,9 @@ const (
 	Sustained       = 30 * time.Second // ventricular tachycardia; the least of bradycardia, urgent tachycardia and AF
 	LongTachycardia = 5 * time.Minute
 )
+
+// Resolution is that of the times in an epoch's notes. They are rounded outwards, so events that touch overlap by so much.
+const Resolution = 10 * time.Millisecond
 
 // Event is a stretch of time with one finding, or the piece of it that lies in one epoch.
 type Event struct {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"fmt"
+	"time"
 
 	"statnet/ecg/event"
 )
@@ -32,7 +33,7 @@ const (
 
 	slotSize  = 6
 	totalSize = 3
-	tick      = 10_000 // µs: the resolution of a slot's times
+	tick      = int64(event.Resolution / time.Microsecond) // µs: the resolution of a slot's times
 	maxBPM    = 1<<12 - 1
 )
 

@@ -45,11 +45,12 @@ func reportedEvents(p patientFinding) []stat.Event {
 
 // byPriority splits events, ordered by urgency, into the groups of one priority.
 func byPriority(events []stat.Event) (groups [][]stat.Event) {
-	for i, e := range events {
-		if i == 0 || e.Priority() != events[i-1].Priority() {
-			groups = append(groups, nil)
+	for _, e := range events {
+		i := slices.IndexFunc(groups, func(g []stat.Event) bool { return g[0].Priority() == e.Priority() })
+		if i < 0 {
+			i, groups = len(groups), append(groups, nil)
 		}
-		groups[len(groups)-1] = append(groups[len(groups)-1], e)
+		groups[i] = append(groups[i], e)
 	}
 	return groups
 }

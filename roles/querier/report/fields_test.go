@@ -27,7 +27,7 @@ func oneLine(text string) string { return strings.Join(strings.Fields(text), " "
 // TestAVarianceSaysThatItUnderstates checks every form of a result, on both sides of the threshold.
 func TestAVarianceSaysThatItUnderstates(t *testing.T) {
 	const caution = "leave out irregular and disturbed beats, and probably understate the variability"
-	const advice = "--stat arrhythmia judges the rhythm, if the policy grants it."
+	const advice = "--stat course judges the rhythm of a patient and --stat arrhythmia that of a cohort, if the policy grants it."
 	for _, spec := range []stat.Spec{
 		{Statistic: stat.Variance, Signal: stat.RR}, {Statistic: stat.Variance, Signal: stat.HR}, {Statistic: stat.StdDev, Signal: stat.RR},
 		{Statistic: stat.Summary, Signal: stat.RR}, {Statistic: stat.Summary, Signal: stat.HR}, {Statistic: stat.Arrhythmia, Signal: stat.RR},

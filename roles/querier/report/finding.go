@@ -88,6 +88,9 @@ func rhythmOf(o Output) rhythmSummary {
 	return r
 }
 
+// checkWithECG is the advice of sums, which do not show whether their source has an ECG.
+const checkWithECG = "check with an ECG"
+
 // finding words a result that consists of sums over the whole window, as every result but a course
 // does. Such sums have no events, so the finding names what they cannot show and never says
 // "nothing found". It is nil for a statistic that screens for nothing, unless the mean rate is
@@ -98,7 +101,7 @@ func (r rhythmSummary) finding() *Finding {
 		is   bool
 		text string
 	}{
-		{r.pauses > 0, cli.Count(int(r.pauses), "pause") + " over 3 s"},
+		{r.pauses > 0, cli.Count(int(r.pauses), "pause") + " over 3 s, or missed beats"},
 		{r.rate > 0 && r.rate < slowBelow, fmt.Sprintf("bradycardia, mean %.0f/min", r.rate)},
 		{r.rate > fastAbove, fmt.Sprintf("tachycardia, mean %.0f/min", r.rate)},
 		{r.slow >= rateShareForFinding && r.rate >= slowBelow || r.fast >= rateShareForFinding && r.rate <= fastAbove, r.describeRateShares()},
@@ -111,18 +114,18 @@ func (r rhythmSummary) finding() *Finding {
 	doubt := r.limitation()
 	switch {
 	case len(seen) > 0:
-		return &Finding{Title: joinSentences(strings.Join(seen, "; "), "look at the ECG"), Look: true,
+		return &Finding{Title: joinSentences(strings.Join(seen, "; "), checkWithECG), Look: true,
 			Text: joinSentences(doubt, r.describeGaps(), r.describeBurden(), r.describeBlindSpots(), r.describePooling(), notADiagnosis)}
 	case !r.counted && r.flag == nil:
 		return nil
 	case doubt != "":
 		f := &Finding{Title: joinSentences("the rhythm cannot be judged: " + doubt), Text: joinSentences(r.describeBurden(), r.describeBlindSpots(), notADiagnosis), Unjudged: true}
 		if f.Look = r.rejected > manyRejected; f.Look {
-			f.Title += " Look at the ECG."
+			f.Title += " " + joinSentences(checkWithECG)
 		}
 		return f
 	}
-	return &Finding{Title: joinSentences(r.describeNormal(), "they cannot rule out a dangerous rhythm"),
+	return &Finding{Title: joinSentences(r.describeNormal(), "they cannot rule out a dangerous rhythm or short episodes of AF"),
 		Text: joinSentences(r.describeRateShares(), r.describeBurden(), r.describeBlindSpots(), r.describePooling(), notADiagnosis)}
 }
 
@@ -200,7 +203,7 @@ func (r rhythmSummary) describeBlindSpots() string {
 	if r.pausesCounted {
 		pauses = "long pauses"
 	}
-	return "these sums cannot show ventricular rhythms, asystole, " + pauses + ", episodes of bradycardia or tachycardia, or a signal that ends: query the trends of single patients (course)"
+	return "these sums cannot show ventricular rhythms, asystole, " + pauses + ", short episodes of AF, episodes of bradycardia or tachycardia, or a signal that ends: query the trends of single patients (course)"
 }
 
 func (r rhythmSummary) describeNormal() string {

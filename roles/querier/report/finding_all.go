@@ -19,7 +19,7 @@ func FindingOfAll(all Courses, window time.Duration) *Finding {
 		f := all[0].Finding.Finding
 		return &f
 	}
-	var found, check, look []string
+	var found, check, look, record []string
 	var unclear patientsByReason
 	var quiet Courses
 	for _, c := range all.byUrgency() {
@@ -40,6 +40,8 @@ func FindingOfAll(all Courses, window time.Duration) *Finding {
 			check = append(check, p.Patient)
 		case lookAtECG:
 			look = append(look, p.Patient)
+		case recordECG:
+			record = append(record, p.Patient)
 		}
 	}
 	if more := len(found) - maxNamed; more > 0 {
@@ -57,7 +59,7 @@ func FindingOfAll(all Courses, window time.Duration) *Finding {
 		return nil
 	}
 	return &Finding{Look: len(found) > 0, Unjudged: len(found) == 0 && unclear.patients > 0,
-		Title: joinSentences(parts[0], advise("check %s first, then the patch", check), advise("look at the ECG of %s", look)),
+		Title: joinSentences(parts[0], advise("check %s first, then the patch", check), advise("look at the ECG of %s", look), advise("record an ECG of %s", record)),
 		Text:  joinSentences(append(parts[1:], missingInAll(summaries), elsewhereInAll(summaries, window), describeNotAssessedInAll(all), notADiagnosis)...)}
 }
 
@@ -74,9 +76,11 @@ func nothingFoundIn(quiet Courses, window time.Duration) []string {
 		return nil
 	}
 	found := fmt.Sprintf("nothing found in %s in %s", cli.Count(len(quiet), "patient"), ShortLength(window))
-	if slices.ContainsFunc(quiet, func(c Course) bool { return c.Finding.ShortSVT != "" }) {
-		found += " except short SVT"
+	var ectopy string
+	if slices.ContainsFunc(quiet, func(c Course) bool { return c.Finding.ectopy != "" }) {
+		ectopy = "ectopic beats"
 	}
+	found += except(ectopy, slices.ContainsFunc(quiet, func(c Course) bool { return c.Finding.ShortSVT != "" }))
 	worst := slices.MaxFunc(quiet.Summaries(), func(a, b stat.PatientCourse) int { return cmp.Compare(a.UnreadSeconds, b.UnreadSeconds) })
 	if worst.UnreadSeconds == 0 {
 		return []string{found, "all of that time was read"}

@@ -36,7 +36,7 @@ func TestFindingOfACourse(t *testing.T) {
 		title, text string
 	}{
 		{"healthy", byECG, func(*days.Day) {}, quiet, "Nothing found in 24 h.", "All of the time was read. From an older analysis. Not looked for: short AF episodes"},
-		{"healthy, old data", bySums, func(*days.Day) {}, quiet, "Nothing found in 24 h.", "From five-minute means. Not looked for: ventricular rhythms and beats, long pauses"},
+		{"healthy, old data", bySums, func(*days.Day) {}, quiet, "Nothing found in 24 h.", "From five-minute means. Not looked for: ventricular rhythms and beats, pauses over 30 s"},
 		{"healthy, analysed from noon", byECG, func(d *days.Day) {
 			for _, e := range d.Epoch[:144] {
 				e.ECG = nil

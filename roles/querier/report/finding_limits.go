@@ -1,6 +1,7 @@
 package report
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -33,13 +34,46 @@ func limitationOf(c stat.PatientCourse, window time.Duration) string {
 	if missing > missingForDoubt {
 		return "the result lacks " + event.FormatDuration(missing)
 	}
-	r := rhythmSummary{patients: 1, counted: true, recorded: timeRead(c, window), window: window - notAdmitted, rejected: float64(c.RejectedBeats) / float64(max(c.Beats, 1))}
+	r := rhythmSummary{patients: 1, counted: true, recorded: timeRead(c, window), window: window - notAdmitted, rejected: unexplainedShare(c)}
 	for _, f := range c.FiveMinutes {
 		if f.Analysable {
 			r.analysable++
 		}
 	}
 	return r.limitation()
+}
+
+// unexplainedShare returns the share of beats that were rejected, less those around the ectopic beats that the gateway
+// has counted. Those of an irregular epoch explain nothing, because it may be AF that was missed.
+//
+// A course has its rejected beats only as a total. So that ectopy at one time does not explain those of another, half
+// of the beats of an irregular or unanalysable epoch stay unexplained, less those around its own ectopic beats.
+func unexplainedShare(c stat.PatientCourse) float64 {
+	var explained, suspect uint64
+	for _, f := range c.FiveMinutes {
+		aroundEctopy := stat.RejectedPerEctopicBeat * (f.VentricularBeats + f.SupraventricularBeats)
+		if !f.Irregular {
+			explained += min(aroundEctopy, f.Beats)
+		}
+		if f.Irregular || !f.Analysable {
+			suspect += f.Beats/2 - min(aroundEctopy, f.Beats/2)
+		}
+	}
+	rejected := max(c.RejectedBeats-min(explained, c.RejectedBeats), min(suspect, c.RejectedBeats))
+	return float64(rejected) / float64(max(c.Beats, 1))
+}
+
+// describeCountedEctopy names the ectopic beats of a course that could not be judged without them, and otherwise returns "".
+func describeCountedEctopy(c stat.PatientCourse) string {
+	if float64(c.RejectedBeats) <= manyRejected*float64(c.Beats) {
+		return ""
+	}
+	ventricular, _ := c.VentricularShare()
+	text := fmt.Sprintf("ectopic beats (%s %% ventricular", percent(ventricular))
+	if share, ok := c.SupraventricularShare(); ok {
+		text += fmt.Sprintf(", %s %% supraventricular", percent(share))
+	}
+	return text + ")"
 }
 
 // describeUnread says how much of the window was outside the stays, is missing, was on other gateways, had no signal, or was artefact.
@@ -120,8 +154,8 @@ func shareOfGaps(c stat.PatientCourse, e stat.Event, window time.Duration) float
 
 // omissions lists what was not looked for in an epoch beyond neverAssessed, for each analysis but the full one.
 var omissions = []omission{
-	{false, false, "five-minute means only", "ventricular rhythms and beats, long pauses and short episodes (including AF), supraventricular beats and SVT"},
-	{false, true, "RR intervals only", "ventricular rhythms and beats, long pauses and short episodes (except AF), supraventricular beats and SVT"},
+	{false, false, "five-minute means only", "ventricular rhythms and beats, pauses over 30 s and short episodes (including AF), supraventricular beats and SVT"},
+	{false, true, "RR intervals only", "ventricular rhythms and beats, pauses over 30 s and short episodes (except AF), supraventricular beats and SVT"},
 	{true, false, "an older analysis", "short AF episodes, supraventricular beats and SVT"},
 }
 

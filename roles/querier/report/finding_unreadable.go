@@ -66,12 +66,14 @@ func unreadableRun(c stat.PatientCourse) []stat.FiveMinutes {
 	return c.FiveMinutes
 }
 
-// hasUncountableRhythm reports whether an epoch has VT, VF or asystole.
+// hasUncountableRhythm reports whether an epoch has VT, VF or asystole, or is filled by a timed bradycardia. Under
+// 14/min its beats may be too few for the sums.
 func hasUncountableRhythm(c stat.PatientCourse, f stat.FiveMinutes) bool {
 	kinds := []event.Kind{event.VentricularTachycardia, event.VentricularFibrillation, event.Asystole}
 	return slices.ContainsFunc(c.Events, func(e stat.Event) bool {
 		overlaps := e.From.Before(f.From.Add(epochLength)) && f.From.Before(e.To)
-		return overlaps && slices.Contains(kinds, e.Kind)
+		isSlowThroughout := e.Kind == event.Bradycardia && !e.From.After(f.From) && e.To.Sub(f.From) >= epochLength-event.MinAsystole
+		return overlaps && (isSlowThroughout || slices.Contains(kinds, e.Kind))
 	})
 }
 

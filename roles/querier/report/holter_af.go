@@ -57,6 +57,9 @@ func (h Holter) afSection() *AFSection {
 		longest.Name = "One episode"
 		figures = []Figure{longest}
 	}
+	if h.HasContinuousAF() { // its episodes only count the gaps
+		figures = []Figure{figures[0], {Name: "Pattern", Value: "Continuous", Unit: "or nearly so"}}
+	}
 	rate := Figure{Name: "Mean rate in AF", Value: orAbsent(h.AF.HeartRate > 0, strconv.Itoa(h.AF.HeartRate)), Unit: "/min"}
 	return &AFSection{Timeline: h.afTimeline().Whole(), Unsearched: h.AF.UnsearchedSeconds > 0, Figures: append(figures, rate)}
 }

@@ -23,7 +23,8 @@ func (h Holter) groupEvents(panes []pane) (out []EventGroup) {
 	byName := map[string][]stat.Event{}
 	for _, e := range h.Events {
 		name := e.Name()
-		if e.Untimed > 0 || e.Disturbed && byName[e.Kind.Title()] != nil { // all pauses have one count
+		isQuietPause := e.Kind == event.Pause && !e.Disturbed
+		if isQuietPause || e.Disturbed && byName[e.Kind.Title()] != nil { // all pauses have one count
 			name = e.Kind.Title()
 		}
 		if isShortSVT(e) {
@@ -79,8 +80,11 @@ func (h Holter) eventLine(e stat.Event, panes []pane) EventLine {
 	if e.Untimed > 0 || e.Duration() >= stat.EpochSeconds*time.Second {
 		line.When = h.clock(e.From) + "–" + h.clock(e.To)
 	}
-	if e.Disturbed {
+	switch {
+	case e.Disturbed:
 		line.Text += ", or moved electrode"
+	case e.Kind == event.Pause && e.MayBeMissedBeats:
+		line.Text += ", or missed beats"
 	}
 	if h.Verdict != nil && h.Verdict(e) != "" {
 		line.Text += " (" + h.Verdict(e) + ")"

@@ -107,10 +107,10 @@ func withoutRepeatedLoss(c stat.PatientCourse) (kept []stat.ECG) {
 	return kept
 }
 
-// firstWithStrip returns the most urgent event of e's priority that has a strip, or e if none has one.
+// firstWithStrip returns the most urgent event of e's topic and rank that has a strip, or e if none has one.
 func (h Holter) firstWithStrip(e stat.Event) stat.Event {
 	for _, other := range h.Finding.Events {
-		if other.Priority() == e.Priority() && h.StripOf(other) != nil {
+		if other.Topic() == e.Topic() && other.Rank() == e.Rank() && h.StripOf(other) != nil {
 			return other
 		}
 	}
