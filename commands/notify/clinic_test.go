@@ -126,7 +126,7 @@ func TestADipDoesNotStandForALaterFall(t *testing.T) {
 	day.SetRate(13, 14, 29)
 	day.SetRate(30, 222, 15)
 	w.runUntil("8:00")
-	w.expect("01:18", "07:18")
+	w.expect("01:18", "02:48")
 }
 
 func TestOneFailedRoundDoesNotEmptyTheSummary(t *testing.T) {
