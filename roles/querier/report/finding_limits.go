@@ -44,7 +44,7 @@ func limitationOf(c stat.PatientCourse, window time.Duration) string {
 }
 
 // unexplainedShare returns the share of beats that were rejected, less those around the ectopic beats that the gateway
-// has counted. Those of an irregular epoch explain nothing, because it may be AF that was missed.
+// has counted. Those of an irregular epoch are not subtracted, because it may be AF that was missed.
 //
 // A course has its rejected beats only as a total. So that ectopy at one time does not explain those of another, half
 // of the beats of an irregular or unanalysable epoch stay unexplained, less those around its own ectopic beats.
