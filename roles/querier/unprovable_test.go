@@ -1,6 +1,7 @@
 package querier
 
 import (
+	"errors"
 	"strings"
 	"testing"
 
@@ -75,6 +76,8 @@ func TestNoQueryAdvisesWaitingForUnprovableTime(t *testing.T) {
 			w.CatchUp(t, q.Ledger)
 			err := q.noResultError(t.Context(), l.Query(query.ID))
 			if tt.waits {
+				lacks, _ := errors.AsType[*lackingError](err)
+				must.Equal(t, lacks.missing[0].Reason, fsm.NotCommitted)
 				checkError(t, err, cli.Unavailable, "had not imported or committed the recording\n", "repeat the query in some minutes")
 			} else {
 				checkError(t, err, cli.Unavailable, neverCommitted, "query another time")
