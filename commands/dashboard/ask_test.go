@@ -88,7 +88,7 @@ func TestATypedPeriodIncludesItsLastMinutes(t *testing.T) {
 		"too recent":           {patient, "course", "12-22 12:06", "12-22 12:09", "12-22 12:06 to 12-22 12:09"},
 		"89 days back":         {patient, "course", "09-24 12:12", "09-24 14:09", "09-24 12:10 to 09-24 14:10"},
 		"90 days back":         {patient, "course", "09-23 12:12", "09-23 14:09", "09-23 12:12 to 09-23 14:10"},
-		"a patient's sums":     {patient, "arrhythmia", "12-14 08:09", "12-22 08:09", "12-14 08:05 to 12-22 08:10"},
+		"a patient's sums":     {patient, "arrhythmia", "12-14 08:09", "12-22 08:09", "12-14 08:09 to 12-22 08:09"},
 		"a profile":            {patient, "profile", "12-22 06:01", "12-22 08:09", "12-22 06:01 to 12-22 08:09"},
 		"a cohort":             {"cohort all", "arrhythmia", "12-22 06:01", "12-22 08:09", "12-22 06:01 to 12-22 08:09"},
 	} {

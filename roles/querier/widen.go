@@ -8,17 +8,14 @@ import (
 	"statnet/stat"
 )
 
-// Widen returns the request with its window extended to whole epochs, so that [Snap] drops nothing.
+// Widen returns the request of a trend with its window extended to whole epochs, so that [Snap] drops nothing.
 // The window ends no later than the newest epoch that can be queried at time now, and loses its
 // first minutes if it would become too long or too old. A window that is too long or too recent in
 // any case is unchanged, so that its error names the times that the user gave.
 func (a Request) Widen(now time.Time) Request {
 	const epoch = record.WindowGrain * time.Second
 	roundUp := func(t time.Time) time.Time { return t.Add(epoch - 1).Truncate(epoch) }
-	longest := stat.MaxEpochs * epoch
-	if a.Spec.Statistic == stat.Course {
-		longest = stat.MaxCourse * epoch
-	}
+	const longest = stat.MaxCourse * epoch
 	end := a.To
 	if _, newest := WindowEndingNow(0, now); end.After(newest) {
 		end = newest
