@@ -99,7 +99,7 @@ func isRhythmOf(c stat.PatientCourse, e stat.Event, run stat.PauseRun) bool {
 	if e.Kind != event.Bradycardia || !e.From.Before(run.To) || !run.From.Before(e.To) {
 		return false
 	}
-	if isIsolated(c, e, run) {
+	if isIsolated(c, run) {
 		return false
 	}
 	similar := int(tolerance * float64(run.Count) / run.To.Sub(run.From).Minutes())
@@ -123,13 +123,14 @@ func isRhythmOf(c stat.PatientCourse, e stat.Event, run stat.PauseRun) bool {
 	return isOrdinary && !since.isComplete()
 }
 
-// isIsolated reports whether the epochs of a bradycardia before, at and after a run are known, and none has a critical rate.
-func isIsolated(c stat.PatientCourse, e stat.Event, run stat.PauseRun) bool {
+// isIsolated reports whether the epochs before, at and after a run are known, and none has a critical rate.
+func isIsolated(c stat.PatientCourse, run stat.PauseRun) bool {
 	isRecovered := func(at time.Time) bool {
 		return slices.ContainsFunc(c.FiveMinutes, func(f stat.FiveMinutes) bool {
-			rate, ok := f.RateWithin(e)
-			return ok && f.From.Equal(at.Truncate(epoch)) && rate >= stat.CriticalBelow
+			rate, _ := f.HeartRate.Float()
+			return f.HasReliableRate() && f.From.Equal(at.Truncate(epoch)) && rate >= stat.CriticalBelow
 		})
 	}
-	return isRecovered(run.From.Add(-epoch)) && isRecovered(run.From) && isRecovered(run.To.Add(epoch))
+	isRecoveredDuring := isRecovered(run.From) && isRecovered(run.To)
+	return isRecovered(run.From.Add(-epoch)) && isRecoveredDuring && isRecovered(run.To.Add(epoch))
 }
