@@ -158,6 +158,9 @@ type Epoch struct {
 
 	// Dismissed is the artefact that looked like a ventricular rhythm. It only guides the choice of the strip, and is not stored.
 	Dismissed []Event
+	// StillUntil is the end of the pause or asystole that Continues, as far as the analysis has
+	// seen it; 0 if there is none. It too only guides the choice of the strip.
+	StillUntil int64
 }
 
 // Summary is what the notes of an epoch keep of it.

@@ -12,6 +12,7 @@ const leadIn, dismissedLeadIn = 10 * second, 5 * second
 
 // Focus returns the event that the strip of an epoch shows: its most urgent one. ok is false if
 // the strip is better spent on the rhythm: a short artefact or dropout shows nothing about the heart.
+// The notes cut a pause at the epoch's end, so the strip may show that one instead of their focus.
 func Focus(events []event.Event) (focus event.Event, ok bool) {
 	episodes, _ := afEpisodes(events) // a piece that follows an artefact is no onset
 	_, others := partition(events, isAF)
@@ -30,6 +31,19 @@ func Focus(events []event.Event) (focus event.Event, ok bool) {
 		}
 	}
 	return focus, ok
+}
+
+// withWholePause returns the events with the pause or asystole that begins in the epoch and
+// outlasts it extended to its end. That end is rounded as in the next epoch's notes, so that the
+// gateway ranks the pause as the querier will.
+func withWholePause(events []event.Event, until int64) []event.Event {
+	events = slices.Clone(events)
+	for i, e := range events {
+		if e.Kind.Still() && e.Continues && !e.Continued {
+			events[i].To = max(e.To, (until+tick-1)/tick*tick)
+		}
+	}
+	return events
 }
 
 func worthAStrip(e event.Event) bool {
@@ -62,7 +76,7 @@ func shownElsewhere(e event.Event) bool {
 // foundWindow returns the window for an epoch's focus or its longest dismissed episode. It returns false if there is
 // neither, or if the tape does not hold that time.
 func (t *Tape) foundWindow(found event.Epoch) (w window, ok bool) {
-	focus, hasFocus := Focus(Summarise(found).Events)
+	focus, hasFocus := Focus(withWholePause(Summarise(found).Events, found.StillUntil))
 	needsStrip := hasFocus && !focus.Kind.Unread()
 	if len(found.Dismissed) > 0 && !needsStrip {
 		longest := slices.MinFunc(found.Dismissed, event.ByUrgency)

@@ -22,7 +22,7 @@ func Resume(earlier, later Trace) Trace {
 	t.Since, t.Found = earlier.Since, spliceEpochs(*earlier.Found, *later.Found, later.Since)
 	before := slices.DeleteFunc(slices.Clone(earlier.Notes.Pauses), func(p Pause) bool { return begin+int64(p.End)*1000 >= later.Since })
 	t.Notes.Pauses = append(before, later.Notes.Pauses...)
-	focus, ok := Focus(t.Found.Events)
+	focus, ok := Focus(withWholePause(t.Found.Events, later.Found.StillUntil))
 	if earlier.Notes.Strip != [32]byte{} && (later.Strip == nil || ok && focus.From <= later.Since) {
 		t.Strip, t.Notes.Strip = nil, earlier.Notes.Strip
 	}
