@@ -57,7 +57,7 @@ func Describe(patient, gateway string, from, to time.Time, stays ...Course) stat
 // of other irregular rhythm, the dismissed episodes, the fastest and the slowest epoch, then the rest spread evenly over
 // the window. stripFrom returns the time at which an epoch's strip begins, or 0 if that is gone.
 func (c Course) RankStrips(from, to time.Time, stripFrom func(epoch int64) int64) []int64 {
-	s := selection{withStrip: map[int64]*event.Summary{}}
+	s := selection{withStrip: map[int64]*event.Summary{}, stripFrom: stripFrom}
 	var all []int64
 	for _, p := range c.Points[min(1, len(c.Points)):] {
 		if p.Notes.Notes.Strip != [32]byte{} {
@@ -96,6 +96,7 @@ func epochOf(t time.Time) int64 { return t.Unix() / stat.EpochSeconds }
 // selection holds the state of [Course.RankStrips].
 type selection struct {
 	withStrip map[int64]*event.Summary // the epochs with a strip; nil for notes of version 1
+	stripFrom func(epoch int64) int64
 	course    stat.PatientCourse
 	selected  []int64
 }
@@ -167,12 +168,21 @@ func (s *selection) addEvent(e stat.Event) bool {
 	case e.Source == stat.FromSums && (e.Kind == event.Pause || e.Kind == event.Asystole) && s.withStrip[last] == nil:
 		first = last // version 1 notes a pause in the epoch in which it ends
 	}
+	if e.IsTimedPause() && first < last && s.showsOnset(first, e) { // the notes have only a piece, which may not be their focus
+		return s.addEpoch(first)
+	}
 	for k := first; k <= last; k++ {
 		if stripShows(k, s.withStrip[k], e) && s.addEpoch(k) {
 			return true
 		}
 	}
 	return false
+}
+
+// showsOnset reports whether the strip of epoch k has the first seconds of an event.
+func (s *selection) showsOnset(k int64, e stat.Event) bool {
+	lead := e.From.Sub(time.UnixMicro(s.stripFrom(k)))
+	return s.withStrip[k] != nil && lead >= 0 && lead+event.PauseOver <= strip.Length
 }
 
 // stripShows reports whether the strip of epoch k, which an event touches, shows it, and not another one.

@@ -127,3 +127,20 @@ func TestPatternsAndDismissedEpisodesHaveTheirStrips(t *testing.T) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }
+
+func TestAPauseAcrossAnEpochsEndHasItsStrip(t *testing.T) {
+	c, events := steady(100, nil), map[int][]event.Event{
+		10: {piece(event.Pause, 10, 100, 105), piece(event.Pause, 10, 296, 300)},
+		11: {piece(event.Pause, 11, 0, 4), piece(event.Pause, 11, 100, 105)},
+		50: {piece(event.Pause, 50, 100, 106)},
+	}
+	for i := range 100 {
+		note(c, i, events[i]...)
+	}
+	for second, want := range map[int64]int64{285: 10, 90: 50} { // statnet 0.8 kept the strip from 90 s
+		stripFrom := func(epoch int64) int64 { return (epoch*300 + second) * 1e6 }
+		if got := c.RankStrips(time.Unix(first*300, 0), time.Unix((first+100)*300, 0), stripFrom)[0] - first; got != want {
+			t.Errorf("strips from %d s: epoch %d comes first, want %d", second, got, want)
+		}
+	}
+}
