@@ -31,6 +31,7 @@ type Verifiers struct {
 	lastSuccess atomic.Pointer[string] // path of the verifier that last replied successfully
 	planner     atomic.Uint32          // how often RotatePlanner was called
 	fetches     chan struct{}          // semaphore for the requests of Answers
+	named       Finder                 // for GetNamed
 }
 
 func newVerifiers(d *wire.Dialer, live func() *config.Cluster, self string) *Verifiers {
