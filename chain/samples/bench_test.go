@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"statnet/chain/record"
+	"statnet/chain/samples"
 	"statnet/test/fsmtest"
 	"statnet/test/must"
 )
@@ -22,6 +23,7 @@ func BenchmarkDay(b *testing.B) {
 	}
 	epoch, leaf, took := l.LastEpoch(), uint64(0), time.Duration(0)
 	const epochs = 288 / 6
+	pack := make([]byte, 3*len(l.Gateways)*record.EpochProofSize)
 	for b.Loop() {
 		for range epochs {
 			epoch++
@@ -35,7 +37,7 @@ func BenchmarkDay(b *testing.B) {
 				leaves = append(leaves, l.Seal(g, s))
 			}
 			list, start := listOf(b, leaves...), time.Now()
-			must.OK(b, x.Add(leaf+2, leaf, list))
+			must.OK(b, x.AddAll(samples.Batch{Leaf: leaf + 2, Previous: leaf, List: list, Pack: pack}))
 			took, leaf = took+time.Since(start), leaf+2
 		}
 	}

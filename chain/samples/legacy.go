@@ -167,6 +167,6 @@ func (x *Index) RollBack(leaf uint64) error {
 		if k == nil {
 			k = be64(0)
 		}
-		return errors.Join(rebuildRuns(tx), put(tx, bucketState, []byte("at"), k))
+		return errors.Join(dropPacksAfter(tx, leaf), rebuildRuns(tx), put(tx, bucketState, []byte("at"), k))
 	})
 }

@@ -13,9 +13,9 @@ func TestAKeptListLastsUntilTheNextBatch(t *testing.T) {
 	l := fsmtest.New(t, fsmtest.Options{Proofs: true})
 	x, path := begun(t, nil)
 	accepted, rival, next := epochOf(l, 100), epochOf(l, 101), epochOf(l, 102)
-	must.OK(t, x.KeepList(0, accepted))
-	must.OK(t, x.KeepList(0, rival))
-	must.OK(t, x.KeepList(7, next))
+	must.OK(t, x.KeepList(0, accepted, nil))
+	must.OK(t, x.KeepList(0, rival, nil))
+	must.OK(t, x.KeepList(7, next, nil))
 	must.OK(t, x.Close())
 
 	x = open(t, path)

@@ -102,7 +102,7 @@ func (v *Verifier) fetchSizedBlob(ctx context.Context, digest record.Hash, size 
 // epochProofs holds the proofs of the last hour's SAMPLEs in memory. On disk, a file would have to
 // be written, synced and deleted for every patient every five minutes. A gateway resends the proofs
 // that a restart loses. Proofs expire by age alone, so that a gateway cannot delete another's proof
-// by naming it.
+// by naming it. Those that a BATCH accepts last in its pack; see [pool.packOf].
 type epochProofs struct {
 	mu sync.Mutex
 	by map[record.Hash]epochProof // guarded by mu

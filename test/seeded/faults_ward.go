@@ -28,7 +28,7 @@ var wardFaults = []Fault{
 
 	// Ordinary operations.
 	{"an approver does not store the list of a BATCH", "roles/verifier",
-		"return v.Index.KeepList(body.Previous, list)", "return nil", "roles/verifier", "TestAnApproverKeepsTheList"},
+		"return v.Index.KeepList(body.Previous, list, v.pool.packOf(leaves))", "return nil", "roles/verifier", "TestAnApproverKeepsTheList"},
 	{"a restored state loses its index of commitments", "chain/fsm",
 		"s.owner = kept", "_ = kept", "chain/consensus", "TestARestoredStateKeepsItsCommitments"},
 	{"a POLICY is dated to the start of an outage", "chain/consensus",
