@@ -256,6 +256,7 @@ func (k *keeper) openWriter(folder backup.Folder) (err error) {
 	if k.writer, err = folder.OpenWriter(k.ledger, k.fetch); err != nil {
 		return err
 	}
+	k.writer.FetchPack = k.fetchPack
 	if k.writer.Repaired != nil {
 		k.node.Log.Warn("the backup is written again from a damaged file on", "err", k.writer.Repaired)
 	}
@@ -328,6 +329,15 @@ func (k *keeper) fetch(ctx context.Context, digest record.Hash, max int64) ([]by
 		return nil, backup.ErrExpired
 	}
 	return nil, failure
+}
+
+// fetchPack implements [backup.FetchPack].
+func (k *keeper) fetchPack(ctx context.Context, name record.Hash, max int64, check func([]byte) error) ([]byte, error) {
+	pack, err := k.node.Verifiers.GetNamed(ctx, name[:], max, check)
+	if errors.Is(err, node.ErrAbsent) {
+		return nil, backup.ErrNoPack
+	}
+	return pack, err
 }
 
 func (k *keeper) currentReport() backup.Report {

@@ -4,7 +4,7 @@
 //	  ward.age       names the ledger         backup key     written by up, repaired by the issuer
 //	  keys.age       the computer's nodes     passphrase     written by up, repaired by the issuer
 //	  keys-copy.age  keys.age once more       backup key     written by up, repaired by the issuer
-//	  ledger/        records and their lists  backup key     written by the issuer
+//	  ledger/        records, lists, packs    backup key     written by the issuer
 //	  proofs/        the public proof keys    not encrypted  written by the issuer
 //	  deposits/      each gateway's rows      deposit key    stored by the issuer, which cannot open them
 //

@@ -21,7 +21,7 @@ import (
 	"statnet/internal/disk"
 )
 
-// The folder ledger has files of [Records], each named by the index of its first leaf. Only the last one changes: it is
+// The folder ledger has files of [Records], each named by the index of its first leaf. Only the last one gains leaves: it is
 // replaced until it is full. A file for every checkpoint would make 200,000 a year.
 const (
 	fullFile   = 256 << 10 // bytes of leaves and lists
@@ -67,18 +67,12 @@ func (f Folder) ReadLedger(visit func(Records) error) error {
 	}
 	next := uint64(0)
 	for _, from := range files {
-		var r Records
-		err := f.Key.openFile(f.ledgerFile(from), func(plain io.Reader) error {
-			if err := cbor.NewDecoder(io.LimitReader(plain, maxFile)).Decode(&r); err != nil || r.From != from {
-				return ErrDamaged
-			}
-			if from != next {
-				return ErrGap
-			}
-			return nil
-		})
+		r, err := f.readRecords(from)
 		if err != nil {
 			return err
+		}
+		if from != next {
+			return fmt.Errorf("read %s: %w", f.ledgerFile(from), ErrGap)
 		}
 		if err := visit(r); err != nil {
 			return err
@@ -86,6 +80,17 @@ func (f Folder) ReadLedger(visit func(Records) error) error {
 		next = r.end()
 	}
 	return nil
+}
+
+// readRecords returns the content of the file that begins at a leaf.
+func (f Folder) readRecords(from uint64) (r Records, err error) {
+	err = f.Key.openFile(f.ledgerFile(from), func(plain io.Reader) error {
+		if err := cbor.NewDecoder(io.LimitReader(plain, maxFile)).Decode(&r); err != nil || r.From != from {
+			return ErrDamaged
+		}
+		return nil
+	})
+	return r, err
 }
 
 // IsDamage reports whether err is about a file's content, and not about getting it.
@@ -103,6 +108,8 @@ type Fetch func(ctx context.Context, digest record.Hash, max int64) ([]byte, err
 type Writer struct {
 	// Repaired is the damage from which on the files are written again, or nil.
 	Repaired error
+	// FetchPack may be set before the first update. Without it, the Writer adds no epoch proofs.
+	FetchPack FetchPack
 
 	folder Folder
 	ledger Ledger
@@ -111,6 +118,7 @@ type Writer struct {
 	last       Records // the file that grows
 	bytes      int     // of its leaves and lists
 	hasWritten bool
+	pending    []uint64 // first leaves of the files with pending packs, in the order of their retries
 
 	sizes     map[string]int64 // of every file of the ledger and of the proof keys, by path
 	manifests []record.Hash    // whose proof keys are saved
@@ -149,7 +157,7 @@ func (w *Writer) resumeAfter(r Records) error {
 	if r.end() > w.ledger.Size() {
 		return fmt.Errorf("%s: %w", w.folder.Dir, ErrAhead)
 	}
-	w.last, w.bytes = r, 0
+	w.last, w.bytes = r, r.contentBytes()
 	for i, leaf := range r.Leaves {
 		own, err := w.ledger.Leaf(r.From + uint64(i))
 		if err != nil {
@@ -158,17 +166,16 @@ func (w *Writer) resumeAfter(r Records) error {
 		if !bytes.Equal(own, leaf) {
 			return fmt.Errorf("%s: %w", w.folder.Dir, ErrAhead)
 		}
-		w.bytes += len(leaf)
 	}
-	for _, list := range r.Lists {
-		w.bytes += len(list.Data)
+	if len(r.pendingLists()) > 0 {
+		w.queuePending(r.From)
 	}
-	return w.noteSize()
+	return w.noteSize(r.From)
 }
 
-// noteSize remembers the size of the file that grows.
-func (w *Writer) noteSize() error {
-	file := w.folder.ledgerFile(w.last.From)
+// noteSize remembers the size of the file that begins at a leaf.
+func (w *Writer) noteSize(from uint64) error {
+	file := w.folder.ledgerFile(from)
 	info, err := os.Stat(file)
 	if err == nil {
 		w.sizes[file] = info.Size()
@@ -186,7 +193,8 @@ func (w *Writer) IsBehind() bool { return !bytes.Equal(w.last.Note, w.ledger.Che
 // Writer repairs it.
 var ErrChanged = errors.New("it is missing or has another size, and is being written again")
 
-// Update checks the size of every file, and adds the leaves under the ledger's newest checkpoint, with their lists.
+// Update checks the size of every file, and adds the leaves under the ledger's newest checkpoint, with their lists
+// and packs. A pack that it cannot get is no error.
 func (w *Writer) Update(ctx context.Context) error {
 	if err := w.folder.Check(); err != nil {
 		return err
@@ -200,7 +208,7 @@ func (w *Writer) Update(ctx context.Context) error {
 		return fmt.Errorf("read the newest checkpoint: %w", err)
 	}
 	if w.hasWritten && !w.IsBehind() {
-		return nil
+		return w.retryPending(ctx)
 	}
 	for w.Size() < to.Size {
 		if err := w.addLeaf(ctx); err != nil {
@@ -208,7 +216,10 @@ func (w *Writer) Update(ctx context.Context) error {
 		}
 	}
 	w.last.Note = newest
-	return w.write()
+	if err := w.write(w.last); err != nil {
+		return err
+	}
+	return w.retryPending(ctx)
 }
 
 func (w *Writer) checkSizes() error {
@@ -227,7 +238,7 @@ func (w *Writer) checkSizes() error {
 // addLeaf adds the next leaf and its list, in a new file if the last one is full.
 func (w *Writer) addLeaf(ctx context.Context) error {
 	if w.bytes >= fullFile {
-		if err := w.write(); err != nil {
+		if err := w.write(w.last); err != nil {
 			return err
 		}
 		w.last, w.bytes = Records{From: w.Size()}, 0
@@ -256,6 +267,9 @@ func (w *Writer) addListOf(ctx context.Context, leaf []byte) error {
 		return err
 	}
 	w.last.Lists, w.bytes = append(w.last.Lists, List{digest, data}), w.bytes+len(data)
+	if isBatch {
+		w.addPackOf(ctx, List{digest, data})
+	}
 	return nil
 }
 
@@ -267,15 +281,15 @@ func (r *Records) list(digest record.Hash) *List {
 	return nil
 }
 
-// write replaces the file that grows, and reads it back.
-func (w *Writer) write() error {
-	file := w.folder.ledgerFile(w.last.From)
-	if err := w.folder.Key.sealFile(file, func(plain io.Writer) error { return cbor.NewEncoder(plain).Encode(w.last) }); err != nil {
+// write replaces a file, and reads it back.
+func (w *Writer) write(r Records) error {
+	file := w.folder.ledgerFile(r.From)
+	if err := w.folder.Key.sealFile(file, func(plain io.Writer) error { return cbor.NewEncoder(plain).Encode(r) }); err != nil {
 		return err
 	}
 	if err := w.folder.Key.openFile(file, func(io.Reader) error { return nil }); err != nil {
 		return err
 	}
 	w.hasWritten = true
-	return w.noteSize()
+	return w.noteSize(r.From)
 }

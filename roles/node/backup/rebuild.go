@@ -81,7 +81,9 @@ func (r *Rebuild) addSaved(file Records) error {
 		digest, isBatch := listOf(leaf)
 		list := file.list(digest)
 		if isBatch {
-			batches = append(batches, r.batchOf(file.From+uint64(i), leaf, list))
+			batch := r.batchOf(file.From+uint64(i), leaf, list)
+			batch.Pack = file.packOf(list)
+			batches = append(batches, batch)
 		} else if list != nil {
 			if err := r.blobs.PutBeyondQuota(list.Digest, list.Data); err != nil {
 				return err

@@ -17,11 +17,11 @@ type Records struct {
 	Leaves [][]byte `cbor:"Leaves"`
 	Note   []byte   `cbor:"Note"` // a cosigned checkpoint that ends no later than the leaves; may be nil
 
-	Lists  []List   `cbor:"Lists"`  // in the folder: those of its BATCHes, TALLYs and ENDs
+	Lists  []List   `cbor:"Lists"`  // in the folder: those of its BATCHes, TALLYs and ENDs, and the packs
 	Signed []Signed `cbor:"Signed"` // from a gateway: its entries of these lists
 }
 
-// List is a list of SAMPLEs or of answers.
+// List is a list of SAMPLEs or of answers, or a pack of epoch proofs; see packs.go.
 type List struct {
 	Digest record.Hash `cbor:"Digest"` // as the ledger names it; the data of a partial list has another one
 	Data   []byte      `cbor:"Data"`
@@ -34,6 +34,17 @@ type Signed struct {
 }
 
 func (r *Records) end() uint64 { return r.From + uint64(len(r.Leaves)) }
+
+// contentBytes returns the size of the leaves and lists.
+func (r *Records) contentBytes() (n int) {
+	for _, leaf := range r.Leaves {
+		n += len(leaf)
+	}
+	for _, list := range r.Lists {
+		n += len(list.Data)
+	}
+	return n
+}
 
 // copyPart bounds the leaves and the signed records in one part of a copy, and with them its sender's memory.
 const copyPart = 1000
