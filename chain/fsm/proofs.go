@@ -63,6 +63,15 @@ func (s *State) MadeOnSharedComputer(manifest record.Hash) bool {
 	return false
 }
 
+// HasSharedProofKeys reports whether [State.MadeOnSharedComputer] holds for the current proof keys, or for those
+// of the current collective key.
+func (s *State) HasSharedProofKeys() bool {
+	if k := s.currentKey(); k != nil && s.MadeOnSharedComputer(k.Proofs) {
+		return true
+	}
+	return s.MadeOnSharedComputer(s.Manifest())
+}
+
 // ProofSystem returns the name of the current proof system, or [record.ProofNone].
 func (s *State) ProofSystem() string { return s.settings.proofSystem() }
 

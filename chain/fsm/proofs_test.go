@@ -86,7 +86,9 @@ func TestKeysOfOneComputerStaySoUntilAnotherCeremony(t *testing.T) {
 	later := keysOf(1, 0)
 	later.System = l.State.ProofSystem()
 	l.Must("operator/op-1", l.Roster(later, slices.Concat(l.State.Verifiers(), []string{"server/s1", "server/s2", "server/s4"})...))
+	must.Equal(t, l.State.HasSharedProofKeys(), true) // those of the collective key
 	l.Keygen()
+	must.Equal(t, l.State.HasSharedProofKeys(), false)
 	must.Equal(t, l.State.MadeOnSharedComputer(l.State.Manifest()), false)
 	must.Equal(t, l.State.MadeOnSharedComputer(first), true)
 }

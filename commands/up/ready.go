@@ -20,7 +20,7 @@ func readyText(w *ward, r *roster, sudo string) string {
 	var now *config.Cluster
 	var proven, sharedKeys bool
 	r.ledger.View(func(s *fsm.State) {
-		now, proven, sharedKeys = s.Cluster(), s.Proofs(), s.MadeOnSharedComputer(s.Manifest())
+		now, proven, sharedKeys = s.Cluster(), s.Proofs(), s.HasSharedProofKeys()
 	})
 	lines := []string{fmt.Sprintf("ready: %s has %d verifiers, %d servers and a collective key.", now.Name, now.N(), len(now.Servers))}
 	if warning := now.SharedComputerWarning(); warning != "" {

@@ -120,7 +120,7 @@ func TestAMissingSeedIsComplainedAbout(t *testing.T) {
 		w.Submitted = nil
 		w.ledger.NowMS += after.ms
 		latest, _ := w.ledger.State.LatestKey()
-		err := g.advance(t.Context(), latest, 2, false, false)
+		err := g.advance(t.Context(), latest, 2, false, record.Hash{})
 		w.ledger.NowMS -= after.ms
 		if (err != nil) == after.said || (len(w.Submitted) > 0) != after.said {
 			t.Errorf("after %d ms: %d records, %v; want a complaint: %v", after.ms, len(w.Submitted), err, after.said)
@@ -171,7 +171,7 @@ func TestTheNextKeyIsMadeInTime(t *testing.T) {
 	} {
 		w.shelf.Submitted = nil
 		g := &generator{s: w.Server}
-		must.OK(t, g.advance(t.Context(), tt.latest, 2, tt.free, false))
+		must.OK(t, g.advance(t.Context(), tt.latest, 2, tt.free, record.Hash{}))
 		if r := posted(w.shelf); (len(r) == 1 && r[0].Epoch == 2) != tt.begins {
 			t.Errorf("%s: %d steps, want it to begin the next key: %v", tt.name, len(r), tt.begins)
 		}

@@ -43,21 +43,22 @@ func (s *Server) runKeygen(ctx context.Context) error {
 		var next uint64
 		var free bool
 		var used []*fsm.Key
-		var proofs, member bool
+		var member bool
+		var manifest record.Hash
 		var retired uint64
 		s.Ledger.View(func(st *fsm.State) {
 			size = st.Size()
 			latest, _ = st.LatestKey()
 			next, free = st.NextKeyGeneration()
 			used = keysInUse(st)
-			proofs, retired = st.Proofs(), st.RetiredThrough()
+			manifest, retired = st.Manifest(), st.RetiredThrough()
 			_, member = st.RecordKey(s.path())
 		})
 		g.eraseRetired(retired)
 		if size > 0 && member { // a replacement takes no part in its predecessor's keys
 			s.requestProofKeys()
 			g.activateKeys(ctx, used)
-			if err := g.advance(ctx, latest, next, free, proofs); err != nil && ctx.Err() == nil {
+			if err := g.advance(ctx, latest, next, free, manifest); err != nil && ctx.Err() == nil {
 				s.Log.Warn("key generation waits", "err", err)
 			}
 		}
@@ -76,9 +77,9 @@ type generator struct {
 }
 
 // advance submits this server's next record, if one is due. It starts a new generation if there is
-// no usable key, the key is nearly used up, this server has lost its share, or the key has no
-// proofs although the cluster now uses them.
-func (g *generator) advance(ctx context.Context, latest *fsm.Key, next uint64, free, proofs bool) error {
+// no usable key, the key is nearly used up, this server has lost its share, or the key's shares
+// are not proven with the cluster's current proof keys, which manifest names.
+func (g *generator) advance(ctx context.Context, latest *fsm.Key, next uint64, free bool, manifest record.Hash) error {
 	switch {
 	case latest == nil || latest.Status == fsm.KeyAborted || latest.Status == fsm.KeyRetired:
 		return g.commitNonce(ctx, next)
@@ -89,8 +90,8 @@ func (g *generator) advance(ctx context.Context, latest *fsm.Key, next uint64, f
 	}
 	nearlyUsedUp := latest.Reserved+spareDecryptions >= he.MaxDecryptions
 	shareLost := latest.Generation == g.lost
-	lacksProofs := proofs && !latest.Proven()
-	if nearlyUsedUp || shareLost || lacksProofs {
+	outdated := latest.Proofs != manifest
+	if nearlyUsedUp || shareLost || outdated {
 		return g.commitNonce(ctx, next)
 	}
 	return nil

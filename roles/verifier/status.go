@@ -71,7 +71,7 @@ func (v *Verifier) status(ctx context.Context) (wire.NodeStatus, error) {
 		if s.Proofs() {
 			manifest := s.Manifest()
 			detail["proof_system"], detail[wire.ProofKeys] = s.ProofSystem(), hex.EncodeToString(manifest[:])
-			if s.MadeOnSharedComputer(manifest) {
+			if s.HasSharedProofKeys() {
 				detail[wire.SharedProofKeys] = "true"
 			}
 			detail["samples_undecided"] = fmt.Sprint(v.pool.countPending())
