@@ -20,7 +20,7 @@ func (c *Cluster) SharedComputerWarning() string {
 	}
 	const decrypts = "Its administrator can decrypt every gateway's sums."
 	switch servers, verifiers := shared[RoleServer], shared[RoleVerifier]; {
-	case servers > 0 && servers == len(c.Servers):
+	case c.SharesAllServers():
 		return "All servers run on one computer. " + decrypts
 	case servers > 0 && servers >= c.Decryption.Threshold:
 		return fmt.Sprintf("%d of %d servers run on one computer. %s", servers, len(c.Servers), decrypts)
@@ -28,6 +28,12 @@ func (c *Cluster) SharedComputerWarning() string {
 		return fmt.Sprintf("%d of %d verifiers run on one computer. The ledger does not tolerate its failure or a dishonest administrator.", verifiers, c.N())
 	}
 	return ""
+}
+
+// SharesAllServers reports whether all of the cluster's current servers run on its shared computer.
+func (c *Cluster) SharesAllServers() bool {
+	isElsewhere := func(s Server) bool { return !slices.Contains(c.SharedComputer, RoleServer+"/"+s.ID) }
+	return len(c.Servers) > 0 && !slices.ContainsFunc(c.Servers, isElsewhere)
 }
 
 // checkSharedComputer checks that the file lists only its own servers and verifiers. It is no part

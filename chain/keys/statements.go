@@ -14,10 +14,16 @@ import (
 // follows from the patient's previous one.
 func EpochStatement(origin string, x *fsm.Sample, i int) zk.EpochStatement {
 	c := x.Record.Patients[i]
+	next := fsm.Link{Epoch: x.Epoch, Commitment: record.Hash(c.Commitment)} // package fsm has checked both ranges
+	return LinkStatement(origin, x.Gateway, c.Patient, x.Base[i], next)
+}
+
+// LinkStatement returns the statement that a patient's commitment next continues old.
+func LinkStatement(origin, gateway string, patient record.Pseudonym, old, next fsm.Link) zk.EpochStatement {
 	return zk.EpochStatement{
-		Origin: origin, Gateway: x.Gateway, Pseudonym: c.Patient,
-		ComOld: orGenesis(x.Base[i].Commitment), EpochOld: uint32(x.Base[i].Epoch),
-		ComNew: [32]byte(c.Commitment), Epoch: uint32(x.Epoch), // package fsm has checked both ranges
+		Origin: origin, Gateway: gateway, Pseudonym: patient,
+		ComOld: orGenesis(old.Commitment), EpochOld: uint32(old.Epoch),
+		ComNew: next.Commitment, Epoch: uint32(next.Epoch),
 	}
 }
 

@@ -84,7 +84,9 @@ func Read(archive Content) (*Receipt, error) {
 	return r, nil
 }
 
-// open is like Read, but leaves result.json and the blobs in the archive.
+// Open is like [Read], but leaves result.json and the blobs in the archive. That suffices for [Receipt.VerifyEpochs].
+func Open(archive Content) (*Receipt, error) { return open(archive, MaxSize) }
+
 func open(archive Content, limit int64) (*Receipt, error) {
 	if archive.Size() > limit {
 		return nil, archiveErr("%d bytes, limit %d", archive.Size(), limit)
@@ -240,7 +242,7 @@ func (r *Receipt) setRecords(b []byte) error {
 // such as a file that the user supplies or the genesis pinned in a state directory.
 // It holds one blob in memory at a time.
 func Verify(archive Content, policy note.Policy) (*Report, error) {
-	r, err := open(archive, MaxSize)
+	r, err := Open(archive)
 	if err != nil {
 		return nil, err
 	}

@@ -59,6 +59,9 @@ type checkerDouble struct {
 // Manifest implements receipt.Checker.
 func (c *checkerDouble) Manifest() [32]byte { return c.manifest }
 
+// Insecure implements receipt.Checker.
+func (c *checkerDouble) Insecure() bool { return false }
+
 // VerifyBatch implements receipt.Checker.
 func (c *checkerDouble) VerifyBatch(items []zk.Item) (bad []int, err error) {
 	c.items = items
@@ -81,7 +84,7 @@ func TestReverifyWithoutProofs(t *testing.T) {
 			t.Errorf("%d blobs, %d needed; want %d: the list of answers, 3 sub-keys, 3 ciphertexts, 2 shares", got, len(rep.Needs()), want)
 		}
 	}
-	must.OK(t, f.receipt.Reverify(rep, f.he, receipt.OnlyKeys(nil)))
+	must.OK(t, f.receipt.Reverify(rep, f.he, receipt.OnlyKeys()))
 	if got, want := rep.Lines[len(rep.Lines)-1], "sum: 3 ciphertexts added again"; got != want {
 		t.Errorf("the report ends with %q, want %q", got, want)
 	}
@@ -125,6 +128,13 @@ func TestReverify(t *testing.T) {
 		}
 	}
 	f.reverifyRefusals(t, again, keys)
+
+	other := &checkerDouble{}
+	must.OK(t, again.Reverify(rep, f.he, receipt.OnlyKeys(other, keys)))
+	err := again.Reverify(rep, f.he, receipt.OnlyKeys(other))
+	if missing, ok := errors.AsType[*receipt.MissingKeysError](err); !ok || missing.Manifest != keys.manifest || checkOf(err) != "" {
+		t.Errorf("with other keys: %v, want the missing manifest and no failure", err)
+	}
 }
 
 func (f *provenFixture) reverifyRefusals(t *testing.T, good *receipt.Receipt, keys *checkerDouble) {
@@ -148,8 +158,6 @@ func (f *provenFixture) reverifyRefusals(t *testing.T, good *receipt.Receipt, ke
 		{"a share cut short", "KEYSWITCH", func(m map[record.Hash][]byte) {
 			m[shares[0].Share] = m[shares[0].Share][1:]
 		}, keys},
-		{"no keys", "proofs", func(map[record.Hash][]byte) {}, nil},
-		{"other keys", "proofs", func(map[record.Hash][]byte) {}, &checkerDouble{}},
 		{"a checker that fails", "proofs", func(map[record.Hash][]byte) {}, &checkerDouble{manifest: keys.manifest, err: io.ErrUnexpectedEOF}},
 		{"a missing sub-key", "blobs", func(m map[record.Hash][]byte) { delete(m, k.Keys[3].Digest) }, keys},
 		{"another sub-key", "KEYGEN", func(m map[record.Hash][]byte) { m[k.Keys[3].Digest] = m[k.Keys[5].Digest] }, keys},

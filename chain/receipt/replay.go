@@ -24,12 +24,19 @@ func (c *checker) replayRecords() error {
 			id, c.report.legacy = e.QueryID(), !c.state.Has(fsm.TallyRecords)
 			c.report.querierKey, _ = c.state.RecordKey(e.Signer) // Step refuses a signer without a key
 		}
+		hadStays := c.state.Has(fsm.Stays)
 		res, err := c.state.Step(index, e.Command())
 		if err != nil {
 			return &Failure{Check: checkName(err, e.Type), Item: itemName(index, e), Err: err}
 		}
 		if res.Duplicate {
 			return fail("record", itemName(index, e), "repeats leaf %d", res.Index)
+		}
+		if id == (record.Hash{}) {
+			c.report.proofKeys = c.report.proofKeys.after(index, c.state)
+		}
+		if !hadStays {
+			c.report.staysFrom = index
 		}
 	}
 	q, ok := c.state.Query(id)

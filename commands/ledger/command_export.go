@@ -26,8 +26,12 @@ func exportCommand() *cobra.Command {
 		Use: "export FILE", Short: "Export the whole ledger to one file, as an archive for audits", Args: cobra.ExactArgs(1),
 		Long: `Verifies every co-signed record and writes it to FILE. statnet ledger verify FILE
 can check the export at any later time, without a server. --with-blobs adds the
-ciphertexts, shares and proofs that the verifiers still store. No command restores
-a ledger from an export.
+keys, aggregates, shares and their proofs that the verifiers still store. No command
+restores a ledger from an export.
+
+Every export lacks the lists of commitments, the epoch proofs, and the answers'
+ciphertexts and proofs. To keep all proofs of a result, write its receipt with
+statnet query --receipt FILE --with-blobs.
 
 With --tlog-proof INDEX, writes an inclusion proof for one record instead (C2SP
 tlog-proof), together with FILE.policy (C2SP tlog-policy) and FILE.record, for
@@ -52,7 +56,7 @@ third-party tools.`,
 			})
 		},
 	}
-	cmd.Flags().BoolVar(&withBlobs, "with-blobs", false, "include ciphertexts, shares and proofs")
+	cmd.Flags().BoolVar(&withBlobs, "with-blobs", false, "include the keys, aggregates and shares that records name, with their proofs")
 	cmd.Flags().Int64Var(&proofOf, "tlog-proof", -1, "write a C2SP inclusion proof for the record with this index instead")
 	return cmd
 }
@@ -62,6 +66,7 @@ func (e Exported) rows(withBlobs bool) cli.Rows {
 	if withBlobs {
 		rows.Add("blobs", fmt.Sprintf("%d, %d no longer stored by any verifier", e.Blobs, e.Missing))
 	}
+	rows.Add("lacks", e.Lacks)
 	return rows
 }
 

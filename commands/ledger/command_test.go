@@ -138,10 +138,10 @@ func TestExportCommand(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "ledger.tar")
 	out, err := run(t, w, "export", file, "--with-blobs", "--output", "csv")
 	root := v.l.Tree.Root()
-	if want := fmt.Sprintf("what,value\nfile,%s\nrecords,4\nroot,%x\nblobs,\"0, 0 no longer stored by any verifier\"\n", file, root[:]); err != nil || out != want {
+	if want := fmt.Sprintf("what,value\nfile,%s\nrecords,4\nroot,%x\nblobs,\"0, 0 no longer stored by any verifier\"\nlacks,%q\n", file, root[:], exportLacks); err != nil || out != want {
 		t.Errorf("export = %q, %v, want %q", out, err, want)
 	}
-	if out, err := run(t, w, "verify", file); err != nil || !strings.HasPrefix(out, "ok  4 records of ") {
+	if out, err := run(t, w, "verify", file); err != nil || !strings.HasPrefix(out, "ok  4 records of ") || !strings.Contains(out, "the epoch proofs") {
 		t.Errorf("verify = %q, %v", out, err)
 	}
 	if _, err := run(t, w, "verify", file, "--reverify"); cli.CodeOf(err) != cli.Usage {
@@ -274,6 +274,7 @@ func TestVerifyFile(t *testing.T) {
 		{"not a receipt", []string{at("cluster.yaml"), "--policy", policy}, cli.VerificationFailed, "VERIFICATION FAILED"},
 		{"again without a file", []string{"--reverify"}, cli.Usage, "only together"},
 		{"keys without again", []string{receipt, "--policy", policy, "--keys", dir}, cli.Usage, "only together"},
+		{"the first of repeated keys", []string{receipt, "--policy", policy, "--reverify", "--keys", dir, "--keys", ""}, cli.Usage, "manifest.json"},
 		{"keys that are absent", []string{receipt, "--policy", policy, "--reverify", "--keys", dir}, cli.Usage, "manifest.json"},
 	} {
 		out, err := run(t, nowhere, append([]string{"verify"}, tt.args...)...)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"os"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -17,19 +18,21 @@ import (
 )
 
 func verifyCommand() *cobra.Command {
-	var policyFile, keys string
+	var policyFile string
+	var keys folders
 	var again bool
 	cmd := &cobra.Command{
 		Use: "verify [FILE]", Short: "Verify a receipt or export offline, or the whole ledger online", Args: cobra.MaximumNArgs(1),
 		Long: `With FILE, verifies offline a receipt from statnet query --receipt or an export from
 statnet ledger export. The trusted verifier keys come from --policy or from the
 cluster of --config, never from FILE itself. --reverify also adds the ciphertexts
-and verifies the proofs again, if the receipt contains them (query --with-blobs).
+and verifies all proofs again, from each five minutes of heartbeats to the result,
+if the receipt contains them (query --with-blobs).
 
 Without FILE, reads the whole ledger from the verifiers, hashes and validates every
 record, and compares the checkpoints of all verifiers.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if again && (len(args) == 0 || isExport(args[0])) || keys != "" && !again {
+			if again && (len(args) == 0 || isExport(args[0])) || len(keys) > 0 && !again {
 				return cli.Usagef("statnet ledger verify --help", "--reverify, --keys: only together, for a FILE that statnet query --receipt FILE --with-blobs wrote")
 			}
 			var c Checked
@@ -47,13 +50,26 @@ record, and compares the checkpoints of all verifiers.`,
 	}
 	cmd.Flags().StringVar(&policyFile, "policy", "", "file with the trusted verifier keys (C2SP tlog-policy)")
 	cmd.Flags().BoolVar(&again, "reverify", false, "with FILE: add its ciphertexts and check its proofs again")
-	cmd.Flags().StringVar(&keys, "keys", "", "with --reverify: folder of the proof keys (manifest.json and the .vk files); default: those of the node of --config")
+	cmd.Flags().Var(&keys, "keys", "with --reverify: folder of the proof keys (manifest.json and the .vk files); repeat it for replaced keys; default: those of the node of --config")
 	return cmd
+}
+
+// folders is a string flag that may be repeated. An empty value names no folder.
+type folders []string
+
+func (f *folders) Type() string   { return "string" }
+func (f *folders) String() string { return strings.Join(*f, " ") }
+
+func (f *folders) Set(dir string) error {
+	if dir != "" {
+		*f = append(*f, dir)
+	}
+	return nil
 }
 
 // checkFile verifies an export or a receipt. If again is set, it also reverifies the receipt's
 // ciphertexts and proofs. The result is valid without an error, and with [errNoBlobs].
-func checkFile(cmd *cobra.Command, file, policyFile string, again bool, keysDir string) (c Checked, err error) {
+func checkFile(cmd *cobra.Command, file, policyFile string, again bool, keyDirs []string) (c Checked, err error) {
 	policy, err := pinnedPolicy(cmd, policyFile)
 	if err != nil {
 		return c, err
@@ -71,47 +87,53 @@ func checkFile(cmd *cobra.Command, file, policyFile string, again bool, keysDir 
 	if err != nil {
 		return c, err
 	}
-	if again {
-		keys, err := proofKeyLoader(cmd, keysDir)
-		if err != nil {
-			return c, err
-		}
-		err = reverify(archive, report, keys)
-		return checkedOf(report), err
+	if !again {
+		return checkedOf(report), nil
 	}
-	return checkedOf(report), nil
+	globals, err := cli.GlobalsFrom(cmd.Flags())
+	if err != nil {
+		return c, err
+	}
+	keys, err := proofKeys(cmd, keyDirs)
+	if err != nil {
+		return c, err
+	}
+	err = reverify(cmd.Context(), archive, report, keys, globals.SlowProgress(cmd.ErrOrStderr()))
+	return checkedOf(report), err
 }
 
-func checkedOf(report *receipt.Report) Checked {
-	return Checked{Lines: report.Lines, Warnings: report.Warnings, NotChecked: report.NotChecked}
-}
-
-// proofKeyLoader returns a function that provides the verifying keys: those in dir or, if dir is
-// empty, those that the node of --config has or can fetch.
-func proofKeyLoader(cmd *cobra.Command, dir string) (func(record.Hash) (*zk.Keys, error), error) {
-	if dir != "" {
+// proofKeys returns the verifying keys in dirs or, without any, those of the node of --config.
+func proofKeys(cmd *cobra.Command, dirs []string) (receipt.Keys, error) {
+	if len(dirs) == 0 {
+		return func(manifest record.Hash) (receipt.Checker, error) { return keysOfNode(cmd, manifest) }, nil
+	}
+	var given []receipt.Checker
+	for _, dir := range dirs {
 		k, err := loadKeys(dir)
-		return func(record.Hash) (*zk.Keys, error) { return k, nil }, err
+		if err != nil {
+			return nil, err
+		}
+		given = append(given, k)
 	}
-	return func(manifest record.Hash) (*zk.Keys, error) {
-		if n, err := openOffline(cmd); err == nil {
-			if k, err := n.Proofs.Get(cmd.Context(), manifest); err == nil {
-				return k, nil
-			}
+	return receipt.OnlyKeys(given...), nil
+}
+
+// keysOfNode returns verifying keys that the node of --config has or can fetch.
+func keysOfNode(cmd *cobra.Command, manifest record.Hash) (*zk.Keys, error) {
+	if n, err := openOffline(cmd); err == nil {
+		if k, err := n.Proofs.Get(cmd.Context(), manifest); err == nil {
+			return k, nil
 		}
-		n, _, err := openNode(cmd)
-		if err == nil {
-			defer n.Close()
-			var k *zk.Keys
-			if k, err = n.Proofs.Get(cmd.Context(), manifest); err == nil {
-				return k, nil
-			}
-		}
-		if errors.Is(err, nodeconfig.ErrNoNode) {
-			return nil, cli.Usagef("ask the cluster's operator for manifest.json and the .vk files, and add --keys FOLDER", "--keys: required to check the proofs of this receipt again")
-		}
-		return nil, cli.Usagef("statnet ledger verify --help", "--keys: required to check the proofs of this receipt again, e.g. --keys ward/v1/proofs: %v", err)
-	}, nil
+	}
+	n, _, err := openNode(cmd)
+	if errors.Is(err, nodeconfig.ErrNoNode) {
+		return nil, errors.New("there is no node.yaml here, and no --keys")
+	}
+	if err != nil {
+		return nil, err
+	}
+	defer n.Close()
+	return n.Proofs.Get(cmd.Context(), manifest)
 }
 
 // pinnedPolicy returns the trusted verifier keys, from file or else from the cluster of --config.

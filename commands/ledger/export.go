@@ -30,6 +30,10 @@ const (
 	maxExportMember = 65 << 20 // bytes; holds leavesPerMember leaves or one blob
 )
 
+// exportLacks names what no export has, because the records name it only through their lists.
+const exportLacks = "the lists of commitments, the epoch proofs, and the answers' ciphertexts and proofs; " +
+	"a receipt keeps the proofs of one result (statnet query --receipt FILE --with-blobs)"
+
 // errExport reports a file that is not a complete, well-formed export.
 var errExport = errors.New("not an export of a ledger")
 
@@ -41,6 +45,7 @@ type Exported struct {
 	Root    string `json:"root"` // hexadecimal
 	Blobs   int    `json:"blobs"`
 	Missing int    `json:"blobs_missing"` // named by records, but no longer on any verifier
+	Lacks   string `json:"lacks"`
 }
 
 // exportSource provides the contents of an export.
@@ -81,7 +86,7 @@ func writeExport(w io.Writer, s exportSource) (out Exported, err error) {
 			return out, err
 		}
 	}
-	out = Exported{Schema: "statnet.export.v1", Size: s.signed.Size, Root: hex.EncodeToString(s.signed.Root[:])}
+	out = Exported{Schema: "statnet.export.v1", Size: s.signed.Size, Root: hex.EncodeToString(s.signed.Root[:]), Lacks: exportLacks}
 	if s.blob != nil {
 		if out.Blobs, out.Missing, err = writeBlobs(tw, s); err != nil {
 			return out, err

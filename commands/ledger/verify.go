@@ -1,12 +1,14 @@
 package ledger
 
 import (
+	"context"
 	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"statnet/chain/note"
 	"statnet/chain/receipt"
@@ -14,6 +16,7 @@ import (
 	"statnet/crypto/he"
 	"statnet/crypto/zk"
 	"statnet/internal/cli"
+	"statnet/roles/querier/report"
 )
 
 // Checked is the report of a successful verification. A failed one yields only an error.
@@ -23,6 +26,8 @@ type Checked struct {
 	Lines      []string `json:"checked"`
 	Warnings   []string `json:"warnings,omitempty"`
 	NotChecked []string `json:"not_checked"`
+
+	Epochs *report.Epochs `json:"epochs,omitempty"` // with --reverify, if the receipt has the epoch proofs
 }
 
 // openReceipt opens a receipt file, without verifying it.
@@ -42,14 +47,14 @@ func openReceipt(path string) (f *os.File, size int64, err error) {
 
 // verifyFile verifies a receipt offline.
 func verifyFile(archive receipt.Content, policy note.Policy) (*receipt.Report, error) {
-	report, err := receipt.Verify(archive, policy)
+	checked, err := receipt.Verify(archive, policy)
 	if errors.As(err, new(*fs.PathError)) { // the disk has failed, not the receipt
 		return nil, err
 	}
 	if err != nil {
 		return nil, receiptError(err)
 	}
-	return report, nil
+	return checked, nil
 }
 
 // receiptError returns the error, with exit code 5, that names the failed check of a receipt.
@@ -67,39 +72,46 @@ func receiptError(err error) error {
 // reverify repeats the verifiers' checks on the ciphertexts and proofs that `statnet query
 // --receipt FILE --with-blobs` put into a receipt. The receipt's records determine which verifying
 // keys it needs.
-func reverify(archive receipt.Content, report *receipt.Report, keys func(record.Hash) (*zk.Keys, error)) error {
-	if report.Query.Course() {
-		return nil // it has nothing more to verify, and may not fit in memory
-	}
-	rcpt, err := receipt.Read(archive)
-	if err != nil {
-		return err
-	}
-	if !rcpt.HasAddedBlobs(report) {
-		return withoutBlobs(report.Query.ID)
-	}
-	hctx, err := he.New(he.Std4096())
-	if err != nil {
-		return err
-	}
-	var missing error
-	err = rcpt.Reverify(report, hctx, func(manifest record.Hash) (receipt.Checker, error) {
-		k, err := keys(manifest)
-		if missing = err; err != nil {
-			return nil, err
-		}
-		if k.Insecure() {
-			report.Warnings = append(report.Warnings, "PROOFS: INSECURE TEST KEYS: whoever made them can forge every proof")
-		}
-		return receipt.OnlyKeys(k)(manifest)
-	})
-	if missing != nil {
-		return missing
+func reverify(ctx context.Context, archive receipt.Content, checked *receipt.Report, keys receipt.Keys, progress receipt.Progress) error {
+	rcpt, err := reverifySum(archive, checked, keys)
+	if err == nil {
+		err = rcpt.VerifyEpochs(ctx, checked, keys, progress)
 	}
 	if _, ok := receipt.AsFailure(err); ok {
 		return receiptError(err)
 	}
+	if missing, ok := errors.AsType[*receipt.MissingKeysError](err); ok {
+		return &cli.Error{Code: cli.Usage, Err: err, What: "--keys: required to check the proofs of this receipt again", Cause: missing.Error(),
+			Next: fmt.Sprintf("ask the cluster's operator for the .vk files and the manifest.json with the SHA-256 %x, and add --keys FOLDER for each set of keys", missing.Manifest)}
+	}
 	return err
+}
+
+// reverifySum reads a receipt, and verifies its sum again if it has one.
+func reverifySum(archive receipt.Content, checked *receipt.Report, keys receipt.Keys) (*receipt.Receipt, error) {
+	if checked.Query.Course() {
+		return receipt.Open(archive) // it may not fit in memory
+	}
+	rcpt, err := receipt.Read(archive)
+	if err != nil {
+		return nil, err
+	}
+	if !rcpt.HasAddedBlobs(checked) {
+		return nil, withoutBlobs(checked.Query.ID)
+	}
+	hctx, err := he.New(he.Std4096())
+	if err != nil {
+		return nil, err
+	}
+	return rcpt, rcpt.Reverify(checked, hctx, keys)
+}
+
+func checkedOf(r *receipt.Report) Checked {
+	c := Checked{Lines: r.Lines, Warnings: slices.Concat(r.Warnings, r.Epochs.Warnings()), NotChecked: r.NotChecked, Epochs: report.EpochsOf(r.Epochs)}
+	if r.UsesTestKeys {
+		c.Warnings = append(c.Warnings, "PROOFS: INSECURE TEST KEYS: whoever made them can forge every proof")
+	}
+	return c
 }
 
 // errNoBlobs means that a receipt is intact, but was written without the blobs that --reverify needs.

@@ -167,7 +167,7 @@ func (c *exportChecker) finish() (Checked, error) {
 	out := Checked{Lines: []string{
 		fmt.Sprintf("%s of %s hashed and applied", cli.Count(c.tree.Size(), "record"), signed.Origin),
 		fmt.Sprintf("checkpoint: size %d, co-signed by %s", signed.Size, strings.Join(signed.Signers, " ")),
-	}, NotChecked: []string{notReverified}}
+	}, NotChecked: []string{notReverified, "what an export lacks: " + exportLacks}}
 	if c.blobs > 0 {
 		out.Lines = append(out.Lines, fmt.Sprintf("digests of ciphertexts, shares and proofs: %d checked", c.blobs))
 	}

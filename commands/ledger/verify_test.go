@@ -15,6 +15,7 @@ import (
 	"statnet/chain/record"
 	"statnet/internal/cli"
 	"statnet/test/must"
+	"statnet/test/queriertest"
 	"statnet/test/released"
 	"statnet/test/testkit"
 )
@@ -51,7 +52,7 @@ func TestReceiptOfTheFirstRelease(t *testing.T) {
 	data := bytes.NewReader(testkit.Read(t, dir, "receipt.tar"))
 	report, err := verifyFile(data, policy)
 	must.OK(t, err)
-	must.Is(t, reverify(data, report, nil), errNoBlobs)
+	must.Is(t, reverify(t.Context(), data, report, nil, nil), errNoBlobs)
 	other := policy
 	other.Quorum++
 	if _, err := verifyFile(data, other); cli.CodeOf(err) != cli.VerificationFailed || !strings.HasPrefix(err.Error(), "VERIFICATION FAILED: policy") || !strings.Contains(err.Error(), "does not belong to the cluster") {
@@ -73,7 +74,7 @@ func TestReceiptOfTheFirstRelease(t *testing.T) {
 		must.OK(t, receipt.Write(&out))
 		return bytes.NewReader(out.Bytes())
 	}
-	if err := reverify(whole(slices.Clone), report, nil); err != nil {
+	if err := reverify(t.Context(), whole(slices.Clone), report, nil, nil); err != nil {
 		t.Errorf("checked again with its ciphertexts: %v", err)
 	}
 	altered := whole(func(blobs []receipt.Blob) []receipt.Blob {
@@ -82,11 +83,11 @@ func TestReceiptOfTheFirstRelease(t *testing.T) {
 		}
 		return blobs
 	})
-	if err := reverify(altered, report, nil); err == nil {
+	if err := reverify(t.Context(), altered, report, nil, nil); err == nil {
 		t.Error("other ciphertexts are accepted")
 	}
 	lacksOne := whole(func(blobs []receipt.Blob) []receipt.Blob { return blobs[1:] })
-	must.Equal(t, cli.CodeOf(reverify(lacksOne, report, nil)), cli.VerificationFailed)
+	must.Equal(t, cli.CodeOf(reverify(t.Context(), lacksOne, report, nil, nil)), cli.VerificationFailed)
 }
 
 // TestKeysThatAreNone checks that an invalid --keys is a usage error, not a skipped check.
@@ -98,4 +99,19 @@ func TestKeysThatAreNone(t *testing.T) {
 		}
 		testkit.Write(t, filepath.Join(dir, "manifest.json"), "{")
 	}
+}
+
+func TestMissingKeysNameTheirManifest(t *testing.T) {
+	data := bytes.NewReader(testkit.Read(t, "../../chain/receipt/testdata/older/rules-4.tar"))
+	r, err := receipt.Read(data)
+	must.OK(t, err)
+	policy, err := note.ParsePolicy(r.Policy)
+	must.OK(t, err)
+	report, err := verifyFile(data, policy)
+	must.OK(t, err)
+	err = reverify(t.Context(), data, report, receipt.OnlyKeys(&queriertest.Keys{}), nil)
+	queriertest.CheckError(t, err, cli.Usage, hex.EncodeToString(report.Key.Proofs[:]), "--keys FOLDER")
+
+	must.OK(t, reverify(t.Context(), data, report, receipt.OnlyKeys(&queriertest.Keys{}, &queriertest.Keys{Digest: report.Key.Proofs}), nil))
+	must.Equal(t, checkedOf(report).Warnings, []string{"PROOFS: INSECURE TEST KEYS: whoever made them can forge every proof"})
 }

@@ -182,8 +182,6 @@ func (f *flags) checkParameters() string {
 		return f.delivery.checkFlags()
 	case f.stat == string(stat.Series) && f.receipt != "":
 		return fmt.Sprintf("--receipt %s: a series has a receipt for every hour, stored in data_dir/queries; use the flag with a single query, e.g. --stat mean", f.receipt)
-	case f.stat == string(stat.Course) && f.reverify:
-		return notReverified
 	case f.stat == string(stat.Course) && f.purpose == "research":
 		return "--purpose research: --stat course releases named patients' data and is for treatment only, e.g. --purpose clinical"
 	case f.purpose != "" && f.purpose != "clinical" && f.purpose != "research":
@@ -273,8 +271,6 @@ func formatTime(t, now time.Time) string {
 	}
 	return t.Format("Mon 2 Jan 15:04")
 }
-
-const notReverified = "--reverify: not with --stat course, whose commitments are always opened and compared here, and whose proofs the verifiers check"
 
 // splitPatients returns the patients in the values of --patient, which commas or lines separate.
 func splitPatients(values []string) (patients []string) {

@@ -30,7 +30,7 @@ type delivery struct {
 
 func (d *delivery) addFlags(fs *pflag.FlagSet) {
 	fs.StringVar(&d.receipt, "receipt", "", "write the receipt to this file, for statnet ledger verify")
-	fs.BoolVar(&d.reverify, "reverify", false, "repeat the verifiers' work on this machine: aggregate the ciphertexts and verify the proofs")
+	fs.BoolVar(&d.reverify, "reverify", false, "repeat the verifiers' work on this machine: aggregate the ciphertexts and verify all proofs, also those of every five minutes")
 	fs.BoolVar(&d.withBlobs, "with-blobs", false, "with --receipt: include ciphertexts and proofs, so that an auditor can verify them again")
 	fs.StringVar(&d.report, "report", "", "also write the result to this file: .html (a printable page), .csv, or .json (a FHIR R4 bundle)")
 	fs.StringVar(&d.subject, "subject", "", "with --report x.json: the patient's identifier in the health record, e.g. 12345 or 'urn:oid:1.2.3|12345'")
@@ -87,6 +87,7 @@ func (d *delivery) deliver(cmd *cobra.Command, q *querier.Querier, setup *nodeco
 	if !setup.Globals.Quiet && cli.IsTerminal(cmd.ErrOrStderr()) {
 		q.Progress, endLine = progressLine(cmd.ErrOrStderr())
 	}
+	q.Checking = setup.Globals.SlowProgress(cmd.ErrOrStderr())
 	a, err := get(cmd.Context())
 	endLine()
 	if err != nil {

@@ -12,7 +12,6 @@ import (
 	"statnet/roles/querier"
 	"statnet/roles/querier/explain"
 	"statnet/roles/querier/outcome"
-	"statnet/stat"
 )
 
 // ReportCommand returns the command `statnet report`.
@@ -39,9 +38,6 @@ Without ID, it lists the queries stored in the data directory, and needs no netw
 				kept, err := q.Find(args[0])
 				if err != nil {
 					return explain.Error(err)
-				}
-				if d.reverify && kept.Spec().Statistic == stat.Course {
-					return cli.Usagef("statnet report --help", "%s", notReverified)
 				}
 				return d.deliver(cmd, q, setup, func(ctx context.Context) (*querier.Result, error) {
 					return outcome.Fetch(ctx, q, kept, querier.Request{Reverify: d.reverify, WithBlobs: d.withBlobs})

@@ -54,7 +54,6 @@ func TestFlagErrors(t *testing.T) {
 		{"unknown purpose", func(f *flags) { f.purpose = "curiosity" }},
 		{"course of a cohort", func(f *flags) { f.stat, f.cohort = "course", "ward-a" }},
 		{"course for research", func(f *flags) { f.stat, f.purpose = "course", "research" }},
-		{"course checked again", func(f *flags) { f.stat, f.reverify = "course", true }},
 		{"patient and cohort", func(f *flags) { f.patients, f.cohort = []string{"p-0001"}, "ward-a" }},
 	} {
 		f := good

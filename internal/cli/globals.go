@@ -6,6 +6,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"time"
 
 	"golang.org/x/term"
 )
@@ -99,5 +100,23 @@ func Colour(w io.Writer) bool {
 func (g Globals) Progress(w io.Writer, format string, args ...any) {
 	if !g.Quiet {
 		fmt.Fprintf(w, format+"\n", args...)
+	}
+}
+
+// progressInterval is the time before and between the lines of [Globals.SlowProgress].
+const progressInterval = 3 * time.Second
+
+// SlowProgress returns a [Globals.Progress] that a loop may call at every turn. It writes a line every few seconds
+// from its first call on, and so none for short work.
+func (g Globals) SlowProgress(w io.Writer) func(format string, args ...any) {
+	var last time.Time
+	return func(format string, args ...any) {
+		switch {
+		case last.IsZero():
+			last = time.Now()
+		case time.Since(last) >= progressInterval:
+			last = time.Now()
+			g.Progress(w, format, args...)
+		}
 	}
 }

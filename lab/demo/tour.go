@@ -199,5 +199,5 @@ func (t *tour) showReceipt(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return t.quoteLines(out.text, "ok  checkpoint", "ok  proofs")
+	return t.quoteLines(out.text, "ok  checkpoint", "ok  proofs", "ok  epochs: all")
 }

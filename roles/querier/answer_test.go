@@ -30,7 +30,7 @@ func TestAnswer(t *testing.T) {
 		{"", false, Request{}, 0, 1, "checked", "added again"},
 		{"with proofs", true, Request{}, 0, 1, "verified", "added again"},
 		{"with proofs, checked here, too", true, Request{Reverify: true}, 3 + 2 + 2, 1, "verified", "none was checked"},
-		{"and with blobs", true, Request{Reverify: true, WithBlobs: true}, 3 + 2 + 2, 1 + 2*(3+2+2) + 1, "verified", "none was checked"},
+		{"and with blobs", true, Request{Reverify: true, WithBlobs: true}, 3 + 2 + 2, 1 + 2*(3+2+2) + 1 + 1, "verified", "none was checked"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			l := fsmtest.New(t, fsmtest.Options{Proofs: tt.proofs})

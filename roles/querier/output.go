@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"statnet/chain/fsm"
-	"statnet/config"
 	"statnet/roles/querier/report"
 )
 
@@ -31,7 +30,8 @@ func (q *Querier) output(a *Result) report.Output {
 			Checkpoint: report.OutputCheckpoint{
 				Origin: a.Report.Checkpoint.Origin, Size: a.Report.Checkpoint.Size, Root: fmt.Sprintf("%x", a.Report.Checkpoint.Root),
 			},
-			NotChecked: a.Report.NotChecked, Warnings: slices.Concat(a.Report.Warnings, q.clusterWarnings(a)),
+			NotChecked: a.Report.NotChecked, Warnings: slices.Concat(a.Report.Warnings, a.Report.Epochs.Warnings(), q.clusterWarnings(a)),
+			Epochs: verifiedEpochs(a),
 		},
 		LeftOut: a.LeftOut, Partial: a.coverage.shortfall(a.Window, a.LeftOut),
 		Timing: map[string]int64{},
@@ -70,19 +70,7 @@ func (q *Querier) clusterWarnings(a *Result) (warnings []string) {
 	if shared := q.Cluster.SharedComputerWarning(); shared != "" {
 		warnings = append(warnings, shared)
 	}
-	if a.Proven && q.hasSharedKeys(a.Query) {
-		warnings = append(warnings, config.SharedKeysWarning)
-	}
-	return warnings
-}
-
-// hasSharedKeys reports whether one computer made the keys of a query's proofs.
-func (q *Querier) hasSharedKeys(query *fsm.Query) (shared bool) {
-	if len(q.Cluster.SharedComputer) == 0 {
-		return false
-	}
-	q.Ledger.View(func(s *fsm.State) { shared = s.MadeOnSharedComputer(query.Proofs) })
-	return shared
+	return append(warnings, a.keyWarnings...)
 }
 
 // ReportInput returns what package report needs to present a result.

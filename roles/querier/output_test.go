@@ -122,9 +122,13 @@ func TestProofsAreNamed(t *testing.T) {
 	}{
 		{"proofs", false, false, "checked by the verifiers\n", "TEST KEYS", "", false},
 		{"checked here, too", false, true, "checked by the verifiers and here\n", "TEST KEYS", "", true},
+		{"but not every epoch", false, true, "answers, sub-keys and shares also here\nepochs,1 of 2 proofs", "and here", "", true},
 		{"test keys", true, false, report.InsecureKeys + ": whoever made them can forge every proof", "and here", report.InsecureKeys, false},
 	} {
 		a.Insecure, a.Ask.Reverify = tt.insecure, tt.again
+		if a.Report.Epochs.Total, a.Report.Epochs.Verified = 2, 2; tt.name == "but not every epoch" {
+			a.Report.Epochs.Verified = 1
+		}
 		o := q.output(a)
 		if v := o.Verification; v.Status != "verified" || v.Proofs != "full" || v.Keys != tt.keys || v.Reverified != tt.reverified {
 			t.Errorf("%s: %+v", tt.name, v)

@@ -91,13 +91,26 @@ func joinResults(answered []*Result) *Result {
 	out.LeftOut = joinSuppression(answered)
 	for _, a := range answered {
 		out.Incomplete, out.Proven, out.individual = out.Incomplete || a.Incomplete, out.Proven && a.Proven, out.individual || a.Query.Individual
-		for _, warning := range a.omitted {
-			if !slices.Contains(out.Report.Warnings, warning) {
-				out.Report.Warnings = append(out.Report.Warnings, warning)
-			}
+		out.Insecure = out.Insecure || a.Insecure
+		out.keyWarnings = appendNew(out.keyWarnings, a.keyWarnings)
+		if len(a.omitted) > 0 {
+			out.Report.Warnings = appendNew(out.Report.Warnings, a.omitted)
+		}
+		if a.Ask.wantsProofs() && a.Report != out.Report {
+			out.Report.JoinEpochs(a.Report.Epochs)
 		}
 	}
 	return &out
+}
+
+// appendNew appends the texts that a list does not have yet.
+func appendNew(list, texts []string) []string {
+	for _, text := range texts {
+		if !slices.Contains(list, text) {
+			list = append(list, text)
+		}
+	}
+	return list
 }
 
 // joinValues returns the value of a series. An hour has a result or an error; one without heartbeats is

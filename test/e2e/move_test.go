@@ -62,8 +62,9 @@ func TestMovedPatientKeepsHerRecord(t *testing.T) {
 
 	c.Stop()
 	for _, r := range []wardRecord{after, discharged} {
-		verifies(t, c, "ok  proofs: ", r.wardReceipt, "--reverify")
-		verifies(t, c, "ok  states: ", r.trendReceipt, "--reverify")
+		verifies(t, c, "ok  epochs: all ", r.wardReceipt, "--reverify")
+		verifies(t, c, "ok  states: ", r.trendReceipt)
+		verifies(t, c, "ok  epochs: all ", r.trendReceipt, "--reverify")
 	}
 	checkAgainstStores(t, c, after, start, end)
 }
@@ -132,7 +133,7 @@ func readRecord(t *testing.T, c *harness.Cluster, from, to time.Time) (r wardRec
 		return a
 	}
 	r.ward = ask("--stat", "variance", "--receipt", r.wardReceipt, "--with-blobs")
-	trend := ask("--stat", "course", "--ecg", "--patient", mover, "--receipt", r.trendReceipt)
+	trend := ask("--stat", "course", "--ecg", "--patient", mover, "--receipt", r.trendReceipt, "--with-blobs", "--reverify")
 	r.trend = harness.Decode[[]stat.PatientCourse](t, string(trend.Value))[0]
 	if len(r.trend.Events) == 0 || r.trend.Events[0].Kind != event.VentricularTachycardia {
 		t.Fatalf("events = %+v, want a ventricular tachycardia first", r.trend.Events)

@@ -50,6 +50,7 @@ func TestDemoTour(t *testing.T) {
 		`   dr-a\$ statnet ledger verify r\.tar --reverify`,
 		`   ok  checkpoint: size \d+, co-signed 3/3`,
 		`   ok  proofs: [1-9]\d* of key, answers and shares verified again`,
+		`   ok  epochs: all [1-9]\d* proofs verified again`,
 		``, `Next.*: statnet up --synthetic --dir ward`,
 	}
 	out, errs := harness.Succeeds(t, "demo")

@@ -193,6 +193,18 @@ func (v *Verifiers) GetBlob(_ context.Context, digest []byte, limit int64) (data
 	return data, err
 }
 
+// GetNamed is GetBlob for data that must pass check.
+func (v *Verifiers) GetNamed(ctx context.Context, name []byte, limit int64, check func([]byte) error) ([]byte, error) {
+	data, err := v.GetBlob(ctx, name, limit)
+	if err != nil {
+		return nil, err
+	}
+	if err := check(data); err != nil {
+		return nil, err
+	}
+	return data, nil
+}
+
 // Fetch is GetBlob as keys.Fetch.
 func (v *Verifiers) Fetch(ctx context.Context, digest record.Hash, limit int64) ([]byte, error) {
 	return v.GetBlob(ctx, digest[:], limit)

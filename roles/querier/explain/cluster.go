@@ -63,6 +63,12 @@ func aboutCluster(kind failure.Kind, cause error) wording {
 		}
 	case failure.NotFetched:
 		return notFetched(k, cause)
+	case failure.NoProofKeys:
+		what := fmt.Sprintf("proof keys of manifest %x are missing", k.Manifest[:8])
+		return wording{
+			terminal: Text{"--reverify: the " + what, fmt.Sprint(cause), "to read the result as the verifiers have checked it: " + reportCommand(k.Query)},
+			page:     Text{"The " + what, fmt.Sprint(cause), fetchOnResults},
+		}
 	case failure.NotStored:
 		check := "check the free space and the permissions of " + k.Dir
 		return wording{

@@ -84,6 +84,12 @@ type NotFetched struct {
 	Receipt string // path of the stored receipt, if the data has expired and there is one
 }
 
+// NoProofKeys is a result that cannot be reverified, because the verifying keys of a manifest are unavailable.
+type NoProofKeys struct {
+	invalid
+	Query, Manifest record.Hash
+}
+
 // NotStored is a receipt that cannot be written to Dir. The verifiers still have the answers.
 type NotStored struct {
 	local

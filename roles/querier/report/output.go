@@ -81,6 +81,7 @@ type Verification struct {
 	Proofs     string           `json:"proofs"`         // "full" or "none"
 	Keys       string           `json:"keys,omitempty"` // InsecureKeys if the proofs rest on test keys
 	Reverified bool             `json:"reverified"`     // the querier has repeated the verifiers' checks
+	Epochs     *Epochs          `json:"epochs,omitempty"`
 	Answers    int              `json:"answers"`
 	Verifiers  int              `json:"verifiers"`
 	Quorum     int              `json:"quorum"`

@@ -2,6 +2,7 @@ package report
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -139,10 +140,12 @@ func proofLines(o Output) [][]string {
 	switch {
 	case o.Statistic == stat.Course:
 		text = "full: every epoch, checked by the verifiers; all five minutes were compared with them here"
-	case v.Reverified:
+	case v.Epochs.areAllVerified():
 		text += " and here"
+	case v.Reverified:
+		text += "; answers, sub-keys and shares also here"
 	}
-	return append([][]string{{"proofs", text}}, proofLimits(o)...)
+	return slices.Concat([][]string{{"proofs", text}}, v.Epochs.rows(), proofLimits(o))
 }
 
 // proofLimits returns rows that say what verification has not shown.

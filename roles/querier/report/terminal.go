@@ -31,7 +31,7 @@ func terminalRows(o Output) cli.Rows {
 	r.Add("gateways", fmt.Sprintf("%d of %d", o.Gateways.Included, o.Gateways.Asked))
 	addCaveats(o, &r, cli.Table)
 	r.Add(o.Verification.Status, describeVerification(o.Verification))
-	r.Cells = wrapRows(slices.Concat(r.Cells, proofLimits(o), permanent, closingRows(o)))
+	r.Cells = wrapRows(slices.Concat(r.Cells, o.Verification.Epochs.rows(), proofLimits(o), permanent, closingRows(o)))
 	AddNotice(&r, cli.Table, "partial", o.Partial.String())
 	r.Lead = append(r.Lead, o.Omitted.lines()...)
 	AddNotice(&r, cli.Table, "handling", o.Handling)
