@@ -98,7 +98,7 @@ func (w *walk) readBatch(leaf uint64) (previous uint64, err error) {
 	}
 	var pack []byte
 	if slices.ContainsFunc(listed, w.needsProofs) {
-		pack = w.Pack(samples.PackName(body.List), func(p []byte) error { return samples.CheckPack(list, p) })
+		pack = w.Pack(samples.PackName(body.List), samples.PackLimit(list), func(p []byte) error { return samples.CheckPack(list, p) })
 	}
 	if err := w.addSamples(leaf, listed, pack); err != nil {
 		return 0, err

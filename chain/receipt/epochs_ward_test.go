@@ -214,8 +214,8 @@ func (w *epochWard) collect(f *fixture) (*receipt.Report, error) {
 		}
 		return w.Index.List(d), nil
 	}
-	src.Pack = func(name record.Hash, check func([]byte) error) []byte {
-		if check(w.packs[name]) != nil {
+	src.Pack = func(name record.Hash, limit int, check func([]byte) error) []byte {
+		if len(w.packs[name]) > limit || check(w.packs[name]) != nil {
 			return nil
 		}
 		return w.packs[name]

@@ -58,8 +58,8 @@ func (q *Querier) reverifyEpochs(ctx context.Context, ask Request, rcpt *receipt
 
 func (q *Querier) epochSource(ctx context.Context) receipt.EpochSource {
 	list := func(d record.Hash) ([]byte, error) { return q.Verifiers.GetBlob(ctx, d[:], record.MaxList) }
-	pack := func(name record.Hash, check func([]byte) error) []byte {
-		data, _ := q.Verifiers.GetNamed(ctx, name[:], samples.MaxPack, check) // the audit counts the absent proofs
+	pack := func(name record.Hash, limit int, check func([]byte) error) []byte {
+		data, _ := q.Verifiers.GetNamed(ctx, name[:], int64(limit), check) // the audit counts the absent proofs
 		return data
 	}
 	return receipt.EpochSource{Reader: samples.Reader{Leaf: q.Ledger.Leaf, List: list}, View: q.Ledger.View, Pack: pack, Progress: q.notifyChecking}
