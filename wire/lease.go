@@ -7,7 +7,7 @@ import (
 	"google.golang.org/grpc/peer"
 )
 
-// The home server leases a gateway's identity to one machine at a time. Two
+// A server leases a gateway's identity to one machine at a time. Two
 // machines with one identity, as after an SD card was copied, would sign
 // contradictory records and get the gateway suspended. So a machine signs only
 // while it is attached, and for a short time afterwards.
@@ -61,6 +61,19 @@ func (p *lease) heldByOther(l *link) bool {
 	return p.machine != "" && l.machine != "" && p.machine != l.machine
 }
 
+// Evict ends the stream of a gateway that is also attached to its home server. It frees the lease, because
+// the machine at the home server may need it next.
+func (h *LinkHub) Evict(gateway, home string) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if l := h.links[gateway]; l != nil {
+		h.cfg.Log.Warn("gateway evicted: it is also attached to its home server", "gateway", gateway, "address", l.address, "server", home)
+		l.end(NewError(CodeInUse, "another machine runs as gateway/%s at its home server %s: end one of the two", gateway, home))
+		delete(h.links, gateway)
+		delete(h.leases, gateway)
+	}
+}
+
 // Rival returns the address of a second machine that recently tried to attach
 // as the gateway, or "".
 func (h *LinkHub) Rival(gateway string) string {
@@ -89,4 +102,11 @@ func (l *Link) Claim(ctx context.Context) error {
 		return nil
 	}
 	return l.WaitAttached(ctx)
+}
+
+// dropLease ends the grace period, because another machine has the lease.
+func (l *Link) dropLease() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.left = time.Time{}
 }

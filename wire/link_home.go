@@ -3,7 +3,11 @@ package wire
 import (
 	"context"
 	"fmt"
+	"net"
 	"sync"
+	"sync/atomic"
+
+	"google.golang.org/grpc"
 
 	"statnet/crypto/pki"
 )
@@ -25,11 +29,12 @@ func (l *Link) Run(ctx context.Context) error {
 			return nil //nolint:nilerr // cancelling is not an error
 		}
 		l.cfg.Log.Info("home server changed", "server", next.ID, "address", next.Address)
-		old := l.conn
-		if err := l.connect(next); err != nil {
+		home, err := l.connect(next)
+		if err != nil {
 			return err
 		}
-		_ = old.Close() // its stream has ended
+		_ = l.home.conn.Close() // its stream has ended
+		l.home = home
 	}
 }
 
@@ -42,7 +47,7 @@ func (l *Link) attachUntilMoved(ctx context.Context) (next Home) {
 	if l.cfg.AwaitMove != nil {
 		watcher.Go(func() {
 			var err error
-			if next, err = l.cfg.AwaitMove(ctx, l.home); err == nil {
+			if next, err = l.cfg.AwaitMove(ctx, l.home.Home); err == nil {
 				cancel()
 			}
 		})
@@ -52,13 +57,32 @@ func (l *Link) attachUntilMoved(ctx context.Context) (next Home) {
 	return next
 }
 
-// connect prepares the connection to a home server; nothing is dialled yet.
-func (l *Link) connect(home Home) error {
-	path := pki.RoleServer + "/" + home.ID
-	conn, err := newClientConn(DialerConfig{Credentials: l.cfg.Credentials, Log: l.cfg.Log, ping: l.cfg.ping}, path, home.Address, l.dial)
-	if err != nil {
-		return fmt.Errorf("prepare link to %s: %w", path, err)
+// endpoint is a server with the connection to it.
+type endpoint struct {
+	Home
+	conn    *grpc.ClientConn
+	dialErr atomic.Pointer[error] // of the last dial, because gRPC retries without reporting it
+}
+
+// connect prepares the connection to a server; nothing is dialled yet.
+func (l *Link) connect(server Home) (e *endpoint, err error) {
+	e, path := &endpoint{Home: server}, pki.RoleServer+"/"+server.ID
+	dial := func(ctx context.Context, address string) (net.Conn, error) {
+		conn, err := l.cfg.Dial(ctx, address)
+		e.dialErr.Store(&err)
+		return conn, err
 	}
-	l.home, l.conn = home, conn
-	return nil
+	if e.conn, err = newClientConn(DialerConfig{Credentials: l.cfg.Credentials, Log: l.cfg.Log, ping: l.cfg.ping}, path, server.Address, dial); err != nil {
+		return nil, fmt.Errorf("prepare link to %s: %w", path, err)
+	}
+	return e, nil
+}
+
+// handshakeTimeoutError returns the error for a missing Welcome, with the last
+// dial error as its cause.
+func (e *endpoint) handshakeTimeoutError() error {
+	if err := e.dialErr.Load(); err != nil && *err != nil {
+		return NewError(CodeDeadline, "no welcome within %v: %v", handshakeTimeout, *err)
+	}
+	return NewError(CodeDeadline, "no welcome within %v", handshakeTimeout)
 }

@@ -23,7 +23,7 @@ func (g *Gateway) metrics() []metrics.Sample {
 	out := []metrics.Sample{
 		{Name: "ledger_size", Help: "records of the ledger that this node has checked", Value: float64(size)},
 		{Name: "healthy", Help: "1 if this node is healthy; otherwise statnet status shows the reason", Value: metrics.Bool(g.healthy())},
-		{Name: "link_up", Help: "1 if the stream to the home server is up", Value: metrics.Bool(g.Link.Attached())},
+		{Name: "link_up", Help: "1 if the stream to the home server or its standby is up", Value: metrics.Bool(g.Link.Attached())},
 		{Name: "beats_stored_total", Help: "heartbeats written since the start of the process", Counter: true, Value: float64(rows.Stored)},
 		{Name: "beats_late_total", Help: "heartbeats refused because their epoch was closed", Counter: true, Value: float64(rows.Late)},
 	}

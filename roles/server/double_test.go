@@ -25,8 +25,9 @@ type serverUnderTest struct {
 	fork   error  // returned by CheckNote
 	broken string // the gateway whose stream breaks when it gets a task
 
-	told sync.Mutex
-	sent []string // gateways that got a task; guarded by told while Run runs
+	told    sync.Mutex
+	sent    []string // gateways that got a task; guarded by told while Run runs
+	evicted []string
 }
 
 // newServerUnderTest returns s2 with a collective key of which no server holds a share.
@@ -40,7 +41,7 @@ func worldOf(t *testing.T, l *fsmtest.Ledger, id string) *serverUnderTest {
 	w := &serverUnderTest{ledger: l, shelf: idle(l)}
 	w.Server = &Server{
 		ID: id, Dir: t.TempDir(), Cluster: l.Cluster, Origin: l.State.Origin(), Signer: fsmtest.Signer("server/" + id),
-		Ledger: w, Links: w, Verifiers: w.shelf, Vault: newVault(t, t.TempDir()+"/data"), HE: fsmtest.NewHE(t), Checker: binds{}, Log: slog.New(slog.DiscardHandler),
+		Ledger: w, Links: w, Servers: homes{}, Verifiers: w.shelf, Vault: newVault(t, t.TempDir()+"/data"), HE: fsmtest.NewHE(t), Checker: binds{}, Log: slog.New(slog.DiscardHandler),
 		Decrypt: fsmtest.Signer("server/" + id).Decrypt,
 		Now:     func() time.Time { return time.UnixMilli(int64(w.ledger.NowMS)) },
 	}
@@ -104,6 +105,9 @@ func (w *serverUnderTest) Rival(gateway string) string {
 	}
 	return ""
 }
+
+// Evict implements Links.
+func (w *serverUnderTest) Evict(gateway, _ string) { w.evicted = append(w.evicted, gateway) }
 
 // Send implements Links.
 func (w *serverUnderTest) Send(gateway string, _ wire.Task) error {

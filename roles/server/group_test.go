@@ -15,6 +15,7 @@ import (
 	"statnet/crypto/zk"
 	"statnet/test/fsmtest"
 	"statnet/test/must"
+	"statnet/wire"
 )
 
 // serverGroup is all servers of a cluster around one ledger, without a network.
@@ -214,4 +215,9 @@ func TestDealt(t *testing.T) {
 	if kept, _ := w.Vault.get(bucketSeed, setKey(2, he.Set(set12))); bytes.Equal(kept, other) {
 		t.Error("the second seed of a set replaced the first")
 	}
+}
+
+// Status implements Servers.
+func (neighbour) Status(context.Context, string) (wire.NodeStatus, error) {
+	return wire.NodeStatus{}, nil
 }

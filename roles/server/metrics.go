@@ -33,7 +33,7 @@ func (s *Server) metrics() []metrics.Sample {
 	}
 	attached := s.Links.Attached()
 	for _, g := range gateways {
-		if g.Server == s.ID && !g.Removed {
+		if isOwn := g.Server == s.ID && !g.Removed; isOwn || slices.Contains(attached, g.ID) {
 			out = append(out, metrics.Sample{Name: "link_up", Help: "1 if the gateway's stream is up", Label: "gateway", Of: g.ID,
 				Value: metrics.Bool(slices.Contains(attached, g.ID))},
 				metrics.Sample{Name: "gateway_rival", Help: "1 if a second machine recently tried to attach as the gateway", Label: "gateway", Of: g.ID,

@@ -72,7 +72,8 @@ func TestStatus(t *testing.T) {
 				got[s.Name+s.Of] = s.Value
 			}
 			want := map[string]float64{"ledger_size": float64(w.ledger.State.Size()), "open_queries": 0, "key_epoch": tt.key, "key_part_held": tt.held,
-				"openings_left": he.MaxDecryptions - tt.held, "link_upgw-2": 1, "gateway_rivalgw-2": 0, // gw-1 and gw-3 belong to others
+				"openings_left": he.MaxDecryptions - tt.held, "link_upgw-2": 1, "gateway_rivalgw-2": 0,
+				"link_upgw-1": 1, "gateway_rivalgw-1": 0, "link_upgw-3": 1, "gateway_rivalgw-3": 0, // its guests
 				"healthy": tt.held, "gateway_healthygw-1": 0, "gateway_healthygw-2": 1, "gateway_healthygw-3": 0}
 			if fmt.Sprint(got) != fmt.Sprint(want) {
 				t.Errorf("metrics = %v, want %v", got, want)
@@ -97,7 +98,7 @@ func TestMetricsOfAQuietGateway(t *testing.T) {
 	asked(t, w)
 	for _, s := range w.metrics() {
 		up := s.Name == "link_up"
-		if up && (s.Of == "gw-2") != (s.Value == 1) || s.Name == "gateway_rival" && (s.Of == "gw-4") != (s.Value == 1) || s.Name == "open_queries" && s.Value != 1 {
+		if up && (s.Of != "gw-4") != (s.Value == 1) || s.Name == "gateway_rival" && (s.Of == "gw-4") != (s.Value == 1) || s.Name == "open_queries" && s.Value != 1 {
 			t.Errorf("%+v", s)
 		}
 	}

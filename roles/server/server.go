@@ -67,6 +67,7 @@ type Verifiers interface {
 // Servers makes calls to the other servers by id.
 type Servers interface {
 	Deal(ctx context.Context, id string, generation uint64, set uint16, seed []byte) error
+	Status(ctx context.Context, id string) (wire.NodeStatus, error)
 }
 
 // Links are the streams that this server's gateways hold open.
@@ -75,6 +76,7 @@ type Links interface {
 	Gateway(id string) (g wire.AttachedGateway, ok bool)
 	Rival(gateway string) string // address of a second machine that claims this id, or ""
 	Send(gateway string, t wire.Task) error
+	Evict(gateway, home string)
 }
 
 // Prover proves, with the proving keys of a manifest, that this server's sub-keys have small
@@ -166,6 +168,7 @@ func (s *Server) Run(ctx context.Context) error {
 	eg.Go(func() error { return s.preloadProofKeys(ctx) })
 	eg.Go(func() error { return s.followQueries(ctx) })
 	eg.Go(func() error { return s.announceReadiness(ctx) })
+	eg.Go(func() error { return s.watchGuests(ctx) })
 	if s.offerCopy != nil {
 		eg.Go(func() error { return s.offerCopy(ctx) })
 	}

@@ -42,9 +42,10 @@ func TestClusterOutlivesItsNodes(t *testing.T) {
 		defer c.Start("gw-3")
 		c.Query(t, 3, "gw-3: no_answer", ask...).Of(t, 2, 6)
 	})
+	patiently := append([]string{"--timeout", "3m"}, ask...)
 	t.Run("a node hangs", func(t *testing.T) {
 		c.Frozen("v4", func() { c.Query(t, 0, "", ask...).Of(t, 3, 9) })
-		c.Frozen("s3", func() { c.Query(t, 3, "gw-3: no_answer", ask...).Of(t, 2, 6) }) // whose home it is
+		c.Frozen("s3", func() { c.Query(t, 0, "", patiently...).Of(t, 3, 9) }) // gw-3 moves to its standby
 		c.Frozen("gw-2", func() { c.Query(t, 3, "gw-2: no_answer", ask...).Of(t, 2, 6) })
 	})
 	t.Run("one verifier of four is killed, then a second", func(t *testing.T) {
@@ -56,11 +57,12 @@ func TestClusterOutlivesItsNodes(t *testing.T) {
 	})
 	t.Run("one server of three is killed, then a second", func(t *testing.T) {
 		c.Kill("s1") // the one that coordinates, and gw-1's home
-		c.Query(t, 3, "gw-1: no_answer", ask...).Of(t, 2, 6)
+		c.Query(t, 0, "", patiently...).Of(t, 3, 9)
+		c.Query(t, 0, "", ask...).Of(t, 3, 9) // the standby does not send this one, so gw-1 finds it in its ledger
 		c.Kill("s2")
 		c.Query(t, 7, "1 of 3 servers reachable, want 2 for threshold decryption", ask...)
 		c.Start("s1", "s2")
-		c.Query(t, 0, "", ask...)
+		c.Query(t, 0, "", patiently...)
 	})
 	t.Run("patches", func(t *testing.T) {
 		for _, reader := range []string{"op-1", "dr-a"} { // the policy of init names all patients to dr-a

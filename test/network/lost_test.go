@@ -53,7 +53,7 @@ func TestNodesLostOnTheWay(t *testing.T) {
 				q.Progress = func(p querier.Progress) {
 					if p.Stage >= tt.at && !seen {
 						seen = true
-						if slices.Contains(tt.lost, "s1") { // gw-1 learns of queries only from s1
+						if slices.Contains(tt.lost, "s1") { // otherwise gw-1 must first move to its standby
 							testkit.Eventually(t, "answer of gw-1", func() bool { return handedIn() > before })
 						}
 						close(reached)

@@ -83,7 +83,7 @@ func withoutSomebody(t *testing.T, first, end int) {
 		{"Q1 all verifiers killed", verifiers, nil, cli.Unavailable, []string{"0 of 4 verifiers reachable"}},
 		{"Q2 two verifiers killed", []string{"v2", "v3"}, nil, cli.Unavailable, []string{"2 of 4 verifiers reachable, 3 must sign"}},
 		{"Q3 all servers killed", servers, nil, cli.Unavailable, []string{"0 of 3 servers reachable, want 2 for threshold decryption"}},
-		{"Q3 coordinator killed", []string{"s1"}, nil, cli.Partial, nil},
+		{"Q3 coordinator killed", []string{"s1"}, nil, cli.OK, nil},
 		{"Q4 one gateway killed", []string{"gw-1"}, nil, cli.Partial, nil},
 		{"Q4 all gateways killed", everybody, nil, cli.Unavailable, []string{"no gateway answered", "gw-1"}},
 		{"Q6 two verifiers approve no sum", []string{"v2", "v3"}, saysNothing(), cli.Unavailable, []string{"the query was not closed within"}},
@@ -98,7 +98,11 @@ func withoutSomebody(t *testing.T, first, end int) {
 					n.Restart(tt.double, id)
 				}
 			}
-			a, err := n.Ask(t.Context(), n.ByName(stat.Mean, stat.RR))
+			request := n.ByName(stat.Mean, stat.RR)
+			if tt.want == cli.OK {
+				request.Timeout = 3 * time.Minute // a gateway may have to move to its standby
+			}
+			a, err := n.Ask(t.Context(), request)
 			got := cli.CodeOf(err)
 			if err == nil && a.Partial() {
 				got = cli.Partial
