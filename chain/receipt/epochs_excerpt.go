@@ -85,17 +85,15 @@ func (x *excerpt) needs(p record.Pseudonym, l provenLink) bool {
 	return x.before(p, x.window.From).Epoch == 0
 }
 
-// isComplete reports whether older SAMPLEs can change no bound. isBeforeWindow says that they were accepted before the window began.
-func (x *excerpt) isComplete(isBeforeWindow bool) bool {
+// isComplete reports whether no bound depends on the SAMPLEs that were accepted before the window began and are not in the excerpt.
+func (x *excerpt) isComplete() bool {
 	switch {
 	case x.previous == 0:
 		return true
 	case len(x.wanted) > 0, x.lacksPredecessor():
 		return false
-	case x.previous < x.window.From:
-		return true
 	}
-	return isBeforeWindow && x.answer.Declined()
+	return x.previous < x.window.From || x.answer.Declined()
 }
 
 // lacksPredecessor reports whether a patient's oldest commitment is a beatless one in the window. Without

@@ -86,6 +86,17 @@ func TestEpochsAgainstAColludingQuorum(t *testing.T) {
 	}
 }
 
+func TestABranchCannotHideTheEarlierEpochsOfTheWindow(t *testing.T) {
+	w := newEpochWard(t, nil, fsmtest.Options{})
+	w.record(0, 3)
+	w.commit(3, "restart")
+	w.Named = []string{"p-0001"} // no other gateway prolongs the reading
+	got := w.audit(w.ask(w.query(stat.Mean, 4)))
+	if !strings.Contains(got, "its accepted SAMPLEs branch") {
+		t.Errorf("got %q, want a branch", got)
+	}
+}
+
 // auditedHour returns a receipt with two epoch proofs of each patient.
 func auditedHour(t testing.TB, statistic stat.Statistic) (*epochWard, *fixture, *receipt.Report) {
 	w := newEpochWard(t, nil, fsmtest.Options{})

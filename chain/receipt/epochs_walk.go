@@ -73,9 +73,11 @@ func (src EpochSource) newestBatchBelow(end uint64) (uint64, error) {
 // isCompleteAt reports whether no excerpt needs the BATCH at leaf, or an older one.
 func (w *walk) isCompleteAt(leaf uint64) bool {
 	from := unixTime(w.query.Record.From)
-	isBeforeWindow := w.TimeOf(leaf, from).Before(from)
+	if !w.TimeOf(leaf, from).Before(from) {
+		return false // a SAMPLE may name an older predecessor, to hide those of the window
+	}
 	for _, x := range w.excerpts {
-		if !x.isComplete(isBeforeWindow) {
+		if !x.isComplete() {
 			return false
 		}
 	}

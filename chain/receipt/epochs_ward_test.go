@@ -153,6 +153,8 @@ func (w *epochWard) sample(gateway string, epoch uint64, how string) (s *record.
 			if since := epoch - w.State.Head(w.State.ChainAt(w.first, epoch)).LastRecorded(); since <= record.MaxBeatless {
 				fsmtest.Beatless(s, i, uint8(since))
 			}
+		case how == "restart":
+			s.Previous, w.states[stay] = 0, zk.State{}
 		case how == "branch":
 			s.Previous--
 		}
