@@ -222,7 +222,7 @@ func (w *epochWard) collect(f *fixture) (*receipt.Report, error) {
 		}
 		return w.packs[name]
 	}
-	report := f.report()
+	report := orFatal(receipt.Check(f.receipt, f.policy))(w.T)
 	return report, f.receipt.AddEpochs(report, src)
 }
 
