@@ -13,6 +13,14 @@ const Restoring = "copying the ledger from the other verifiers"
 // of released builds matches it, so it must not change.
 const DiskNearlyFull = "disk nearly full"
 
+// QuotaUsedUp begins the health of a verifier whose blob_quota has no room for an answer. The query
+// and status commands of other builds match it, so it must not change.
+const QuotaUsedUp = "blob_quota used up"
+
+// QuotaLow is the key of the detail in which a verifier describes a blob_quota that is filling up.
+// Its health stays "ok" while queries work.
+const QuotaLow = "blob_quota_low"
+
 // Diverged begins the health of a verifier whose files contradict the cluster's ledger. The status command
 // of other builds matches it, so it must not change.
 const Diverged = "diverged"

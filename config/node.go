@@ -28,8 +28,8 @@ type Node struct {
 	Renew         Renew      `yaml:"renew" example:"{issuer: op-1, address: ca.example.org:7301}" doc:"the issuer that renews this node's certificate. Without it, keys.certificate is used until it expires"`
 	Issuer        Issuer     `yaml:"issuer" example:"{listen: 0.0.0.0:7301, enrol_listen: 0.0.0.0:7302, address: ca.example.org:7301, enrol_address: ca.example.org:7302}" doc:"operator: the online issuer, statnet issuer"`
 	BackupDir     string     `yaml:"backup_dir" reload:"true" example:"/mnt/nas" doc:"operator of a ward: the folder in which its issuer keeps the backup; statnet up --backup-to writes the line"`
-	BlobQuota     Size       `yaml:"blob_quota" example:"16GiB" doc:"verifier: disk quota for ciphertexts, shares and proofs. Default: 16GiB"`
-	KeepBlobs     Duration   `yaml:"keep_blobs" example:"90d" doc:"verifier: how long ciphertexts, shares and proofs are stored, 8d to 3650d; all verifiers should agree. Default: 90d"`
+	BlobQuota     Size       `yaml:"blob_quota" example:"16GiB" doc:"verifier: disk quota for the ciphertexts, shares and proofs of queries, which stop when it is used up. Default: 16GiB"`
+	KeepBlobs     Duration   `yaml:"keep_blobs" example:"90d" doc:"verifier: how long the ciphertexts, shares and proofs of queries are stored, 8d to 3650d; all verifiers should agree. Epoch proofs stay for good. Default: 90d"`
 	Limits        Limits     `yaml:"limits" example:"{record_rate: 20}" doc:"verifier: protection against a full disk and against flooding"`
 	FlushInterval Duration   `yaml:"flush_interval" default:"1m" example:"1m" doc:"gateway: how often beats are written to disk, one transaction each, 1s to 5m; a power cut loses at most this much"`
 	KeepBeats     Duration   `yaml:"keep_beats" default:"30d" example:"30d" doc:"gateway: how long individual heartbeats are stored, 8d to 3650d. After 8 days queries need only the sums, which are not deleted"`

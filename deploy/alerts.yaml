@@ -63,6 +63,13 @@ groups:
         annotations:
           summary: "{{ $labels.node }}: less than 4 GiB free; below 2 GiB ciphertexts are refused, below 1 GiB records"
           action: "Free some space, and restart the node if it has stopped. blob_quota and keep_blobs in node.yaml limit what a verifier stores."
+      - alert: StatnetBlobQuotaLow
+        expr: statnet_blob_quota_used_ratio > 0.8
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.node }} has used {{ $value | humanizePercentage }} of its blob_quota; queries stop when it is used up"
+          action: "Raise blob_quota in each verifier's node.yaml as far as its disk allows, and restart the verifiers."
 
   - name: statnet-nodes
     rules:

@@ -17,8 +17,8 @@ keys:
   record_key_file: record.key
   cosign_key_file: cosign.key # signs checkpoints and nothing else
 proofs: {manifest: keys/manifest.json} # keys/NAME.pk and keys/NAME.vk beside it
-blob_quota: 16GiB # ciphertexts, shares and proofs
-keep_blobs: 90d # after their query or epoch; the same on every verifier
+blob_quota: 16GiB # ciphertexts, shares and proofs of queries
+keep_blobs: 90d # after their query; the same on every verifier. Epoch proofs stay.
 limits: {blob_free: 2GiB, record_free: 1GiB, record_rate: 20, record_burst: 100}
 metrics: 127.0.0.1:7300 # deploy/alerts.yaml watches them
 renew: {issuer: op-1, address: "ca.example.org:7301"}

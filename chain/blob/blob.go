@@ -263,12 +263,16 @@ func (s *Store) CheckQuota(n int64) error {
 	return s.checkQuotaLocked(n, s.quota)
 }
 
-func (s *Store) checkQuotaLocked(n, quota int64) error {
-	used := s.used
-	if s.externalBytes != nil {
-		used += s.externalBytes()
+// countedLocked returns the bytes that count against the quota.
+func (s *Store) countedLocked() int64 {
+	if s.externalBytes == nil {
+		return s.used
 	}
-	if used+n > quota {
+	return s.used + s.externalBytes()
+}
+
+func (s *Store) checkQuotaLocked(n, quota int64) error {
+	if used := s.countedLocked(); used+n > quota {
 		return fmt.Errorf("put %d bytes, %d of %d used: %w", n, used, quota, ErrFull)
 	}
 	return nil

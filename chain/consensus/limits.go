@@ -39,6 +39,9 @@ func (l Limits) FreeSpace() (warns, stops int64) {
 	return 2 * stops, stops
 }
 
+// BlobQuota returns the quota in bytes that a value of [Config.MaxBlobs] selects.
+func BlobQuota(maxBlobs int64) int64 { return cmp.Or(maxBlobs, defaultMaxBlobs) }
+
 // earlyDiskWarning describes a disk that is nearly full or soon will be. It returns "" for any other.
 func (n *Node) earlyDiskWarning() string {
 	warns, stops := n.cfg.Limits.FreeSpace()

@@ -49,16 +49,45 @@ func (d *Doctor) checkDisk() Line {
 
 // verifiersFreeSpace returns the largest [verifier.FreeSpace] of the verifiers on the node's disk, or 0 if there is none.
 func (d *Doctor) verifiersFreeSpace() (warns, stops uint64) {
-	var verifiers []*config.Node
-	switch {
-	case d.Node.Role == config.RoleVerifier:
-		verifiers = append(verifiers, d.Node)
-	case nodeconfig.WardOf(d.Node.Dir) != "":
-		verifiers = nodeconfig.NodesBeside(d.Node.Dir, config.RoleVerifier)
-	}
-	for _, v := range verifiers {
+	for _, v := range d.localVerifiers() {
 		w, s := verifier.FreeSpace(v)
 		warns, stops = max(warns, uint64(w)), max(stops, uint64(s))
 	}
 	return warns, stops
+}
+
+// localVerifiers returns the node if it is a verifier, and otherwise those of its ward on this machine.
+func (d *Doctor) localVerifiers() []*config.Node {
+	switch {
+	case d.Node.Role == config.RoleVerifier:
+		return []*config.Node{d.Node}
+	case nodeconfig.WardOf(d.Node.Dir) != "":
+		return nodeconfig.NodesBeside(d.Node.Dir, config.RoleVerifier)
+	}
+	return nil
+}
+
+// checkQuotas returns a line about the blob_quota of each local verifier.
+func (d *Doctor) checkQuotas() (lines []Line) {
+	for _, v := range d.localVerifiers() {
+		lines = append(lines, checkQuota(v))
+	}
+	return lines
+}
+
+func checkQuota(v *config.Node) Line {
+	const check = "blob_quota"
+	usage, err := verifier.MeasureQuota(v)
+	if err != nil {
+		return Line{Warn, check, "not checked: " + oneLine(err), "run this as the verifier's user, or with sudo"}
+	}
+	found := v.ID + " has used " + usage.String()
+	remedy := health.QuotaRemedy(nodeconfig.ServiceOf(v))
+	switch {
+	case usage.IsUsedUp():
+		return Line{Fail, check, found + "; it is used up, which stops queries", remedy}
+	case usage.IsFilling():
+		return Line{Warn, check, found + "; it is filling up, and queries stop when it is used up", remedy}
+	}
+	return Line{OK, check, found, ""}
 }

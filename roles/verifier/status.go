@@ -48,6 +48,9 @@ func (v *Verifier) health(st consensus.Status) (health string, serving bool) {
 	if reason := v.hold.Reason(); reason != "" {
 		return reason, false
 	}
+	if quota := v.Ledger.Blobs().Usage(); quota.IsUsedUp() {
+		return chain.QuotaUsedUp + ": " + quota.String(), false
+	}
 	if v.clockFault != nil {
 		if fault := v.clockFault(); fault != "" {
 			return fault, true
@@ -85,6 +88,9 @@ func (v *Verifier) status(ctx context.Context) (wire.NodeStatus, error) {
 	})
 	if st.DiskLow != "" {
 		detail[wire.DiskLow] = st.DiskLow
+	}
+	if quota := v.Ledger.Blobs().Usage(); quota.IsFilling() {
+		detail[chain.QuotaLow] = quota.String()
 	}
 	v.addCatchingUp(detail)
 	v.addCeremony(detail)
@@ -176,6 +182,7 @@ func (v *Verifier) metrics() []metrics.Sample {
 		}
 	})
 	health, _ := v.health(m.Status)
+	quota := v.Ledger.Blobs().Usage()
 	out := []metrics.Sample{
 		{Name: "healthy", Help: "1 if this node is healthy; otherwise statnet status shows the reason", Value: metrics.Bool(health == "ok" && !v.upgradeDue())},
 		{Name: "ledger_size", Help: "records of the ledger that this node has checked", Value: float64(m.Size)},
@@ -187,6 +194,7 @@ func (v *Verifier) metrics() []metrics.Sample {
 		{Name: "restoring", Help: "1 while leaves are fetched for a snapshot", Value: metrics.Bool(m.Restoring)},
 		{Name: "verdict_conflicts_total", Help: "items on which verifiers gave conflicting verdicts, since the start", Counter: true, Value: float64(m.Conflicts)},
 		{Name: "blob_bytes", Help: "ciphertexts, shares and proofs stored", Value: float64(m.BlobBytes)},
+		{Name: "blob_quota_used_ratio", Help: "part of blob_quota that blobs and answers use; queries stop near 1", Value: float64(quota.Used) / float64(quota.Quota)},
 		{Name: "disk_free_bytes", Help: "free on the disk of data_dir, -1 if unknown", Value: float64(m.DiskFree)},
 	}
 	if m.CosignedAge >= 0 {

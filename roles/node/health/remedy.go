@@ -53,6 +53,8 @@ func (c *Cluster) remedyFor(n Node) string {
 		return "install the newest statnet on the machine of " + id + ", and restart it"
 	case is(chain.DiskNearlyFull):
 		return "free disk space on the machine of " + id + ", or give it a larger disk; see blob_quota, keep_blobs and limits.blob_free in its node.yaml"
+	case n.IsQuotaUsedUp():
+		return c.quotaRemedy(n)
 	case is(chain.Diverged):
 		return c.doctorCommand(n) + " prints the steps"
 	case is(chain.Restoring):
@@ -194,9 +196,9 @@ func (c *Cluster) upCommand() string {
 	return nodeconfig.UpCommand(filepath.Dir(c.wardDir))
 }
 
-// OutOfSpace returns a verifier whose disk is too full for queries and keys, and whether there is one.
+// OutOfSpace returns a verifier whose disk or blob_quota is too full for queries and keys, and whether there is one.
 func (c *Cluster) OutOfSpace() (Node, bool) {
-	return c.find(func(n Node) bool { return strings.HasPrefix(n.Health, chain.DiskNearlyFull) })
+	return c.find(func(n Node) bool { return strings.HasPrefix(n.Health, chain.DiskNearlyFull) || n.IsQuotaUsedUp() })
 }
 
 // Holding returns a verifier that holds, and whether there is one.

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"statnet/chain"
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/config"
@@ -114,6 +115,7 @@ func (n Node) unknownDetails() string {
 	rest := maps.Clone(n.Detail)
 	delete(rest, importedPercent) // part of the health
 	delete(rest, wire.DiskLow)    // a note
+	delete(rest, chain.QuotaLow)  // likewise
 	for _, column := range roleColumns[n.Role] {
 		delete(rest, column.key)
 	}
@@ -176,7 +178,7 @@ func (c *Cluster) notes() []string {
 	if c.Healthy() {
 		allHealthy = fmt.Sprintf("All %d nodes are healthy.", len(c.Nodes))
 	}
-	notes := slices.Concat([]string{allHealthy, c.SharedComputer, c.SharedKeys, c.ceremonyNote(), c.protocolNote(), c.outdatedNote()}, c.Waiting, c.Issuer.notes(), c.Backup.notes(), c.diskNotes())
+	notes := slices.Concat([]string{allHealthy, c.SharedComputer, c.SharedKeys, c.ceremonyNote(), c.protocolNote(), c.outdatedNote()}, c.Waiting, c.Issuer.notes(), c.Backup.notes(), c.diskNotes(), c.quotaNotes())
 	if c.Keys != "" {
 		notes = append(notes, "PROOFS: "+c.Keys)
 	}
