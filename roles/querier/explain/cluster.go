@@ -10,6 +10,7 @@ import (
 	"statnet/chain"
 	"statnet/chain/record"
 	"statnet/internal/cli"
+	"statnet/roles/node"
 	"statnet/roles/querier/failure"
 	"statnet/wire"
 )
@@ -99,6 +100,24 @@ func ledgerUnavailable(k failure.LedgerUnavailable) wording {
 		terminal: Text{k.Operation + ": the ledger is not available", cause, "statnet status shows which nodes to start"},
 		page:     Text{"The ledger is not available", cause, checkWardPage},
 	}
+}
+
+// withOutage puts a used-up quota or a stopped server before its consequences, and replaces the advice.
+func (w wording) withOutage(f *failure.Error) wording {
+	switch {
+	case len(f.OverQuota) > 0:
+		cause := "the blob_quota of " + node.ListIDs(f.OverQuota) + " is used up, so too few verifiers can store a query and its answers"
+		w.terminal.Cause = cause
+		w.terminal.Next = "ask the operator to raise blob_quota; statnet status has the steps"
+		w.page = Text{"The storage for queries is full", cause, "tell the operator; the Ward page has the remedy"}
+	case len(f.StoppedServers) > 0:
+		servers := "server " + strings.Join(f.StoppedServers, " and server ")
+		w.terminal.Cause = "gateways get their queries from " + servers + ", which cannot be reached; " + w.terminal.Cause
+		w.terminal.Next = "repeat the query in a minute, when they may have moved to a standby; statnet status says how to start " + servers
+		w.page.What = "There is no contact with " + servers + ". " + w.page.What
+		w.page.Next = "repeat the query in a minute, and tell the operator"
+	}
+	return w
 }
 
 func noKey(k failure.NoKey) wording {

@@ -54,7 +54,7 @@ func Error(err error) error {
 	if !ok {
 		return err
 	}
-	w := wordingOf(f.Kind, f.Err)
+	w := wordingOf(f.Kind, f.Err).withOutage(f)
 	if len(f.TooOld) > 0 {
 		w.terminal.Cause += "; " + node.DescribeTooOld(f.TooOld)
 		w.page.What += ". Not updated yet: " + node.ListIDs(f.TooOld)

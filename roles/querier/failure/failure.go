@@ -49,6 +49,9 @@ type Error struct {
 	Kind   Kind
 	Err    error    // the underlying error; may be nil
 	TooOld []string // ids of the nodes that took no part because they need an update
+
+	StoppedServers []string // ids of the unreachable home servers of gateways that did not answer
+	OverQuota      []string // ids of the verifiers whose used-up blob_quota leaves no quorum
 }
 
 // New returns an error of the given kind.
