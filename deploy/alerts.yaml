@@ -103,13 +103,14 @@ groups:
         annotations:
           summary: "{{ or $labels.gateway $labels.node }} runs, but cannot record or cannot take part in queries"
           action: "Run sudo statnet status, which gives the cause and the remedy."
+      # A home server reports 0 for a gateway that is attached to its standby.
       - alert: StatnetGatewayDetached
-        expr: statnet_link_up == 0
+        expr: statnet_link_up == 0 unless on (gateway) statnet_link_up{gateway!=""} == 1
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "gateway {{ or $labels.gateway $labels.node }} is not attached to its server: results lack its patients"
-          action: "Run sudo statnet doctor on the gateway."
+          summary: "gateway {{ or $labels.gateway $labels.node }} is not attached to any server: results lack its patients"
+          action: "Start its server if that has stopped. Otherwise run sudo statnet doctor on the gateway."
       - alert: StatnetGatewaySuspended
         expr: max by (gateway) (statnet_gateway_suspended) == 1
         labels: {severity: critical}

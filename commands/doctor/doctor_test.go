@@ -99,11 +99,13 @@ func TestReachable(t *testing.T) {
 		servers, verifiers Level
 		dialled, group     string
 	}{
-		{"gateway/gw-1", "", OK, OK, "s1 v1 v2 v3 v4", "home server"},
-		{"gateway/gw-2", "", OK, OK, "s2 v1 v2 v3 v4", "home server"},
-		{"gateway/gw-1", "v1", OK, Warn, "s1 v1 v2 v3 v4", "home server"},
-		{"gateway/gw-1", "v1 v4", OK, Fail, "s1 v1 v2 v3 v4", "home server"},
-		{"gateway/gw-1", "s1", Fail, OK, "s1 v1 v2 v3 v4", "home server"},
+		{"gateway/gw-1", "", OK, OK, "s1 s2 v1 v2 v3 v4", "home server"},
+		{"gateway/gw-2", "", OK, OK, "s2 s3 v1 v2 v3 v4", "home server"},
+		{"gateway/gw-1", "v1", OK, Warn, "s1 s2 v1 v2 v3 v4", "home server"},
+		{"gateway/gw-1", "v1 v4", OK, Fail, "s1 s2 v1 v2 v3 v4", "home server"},
+		{"gateway/gw-1", "s1", Warn, OK, "s1 s2 v1 v2 v3 v4", "home server"},
+		{"gateway/gw-1", "s2", OK, OK, "s1 s2 v1 v2 v3 v4", "home server"},
+		{"gateway/gw-1", "s1 s2", Fail, OK, "s1 s2 v1 v2 v3 v4", "home server"},
 		{"verifier/v2", "", OK, OK, "s1 s2 s3 v1 v3 v4", "servers"},
 		{"verifier/v2", "v1", OK, Warn, "s1 s2 s3 v1 v3 v4", "servers"},
 		{"verifier/v2", "v1 v3", OK, Fail, "s1 s2 s3 v1 v3 v4", "servers"},
@@ -126,6 +128,11 @@ func TestReachable(t *testing.T) {
 				return nil
 			}}
 			lines := d.checkConnections(t.Context())
+			if role == config.RoleGateway {
+				must.Equal(t, lines[1].Check, "standby server")
+				must.Equal(t, lines[1].Level == Warn, strings.Contains(tt.away, "s2"))
+				lines = slices.Delete(lines, 1, 2)
+			}
 			if role == config.RoleVerifier { // raft is at the same machines
 				if len(lines) != 3 || lines[2].Check != "raft" || lines[2].Level != tt.verifiers {
 					t.Fatalf("%+v, want raft %s", lines, tt.verifiers)

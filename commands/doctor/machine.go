@@ -104,17 +104,10 @@ func dialTCP(ctx context.Context, address string) error {
 	return c.Close()
 }
 
-// checkConnections dials the nodes that this node needs. A gateway needs its home server and the
-// verifiers. Other nodes need all servers and verifiers, and a verifier also its peers' Raft ports.
+// checkConnections dials the nodes that this node needs: servers, verifiers and, for a verifier, its
+// peers' Raft ports.
 func (d *Doctor) checkConnections(ctx context.Context) []Line {
-	servers, verifiers, raft, quorum := map[string]string{}, map[string]string{}, map[string]string{}, d.Cluster.Q()
-	own, isGateway := d.Cluster.Gateway(d.Node.ID)
-	isGateway = isGateway && d.Node.Role == config.RoleGateway
-	for _, s := range d.Cluster.Servers {
-		if me := d.Node.Role == config.RoleServer && d.Node.ID == s.ID; !me && (!isGateway || s.ID == own.Server) {
-			servers[s.ID] = s.Address
-		}
-	}
+	verifiers, raft, quorum := map[string]string{}, map[string]string{}, d.Cluster.Q()
 	for _, v := range d.Cluster.Verifiers {
 		if d.Node.Role == config.RoleVerifier && d.Node.ID == v.ID {
 			quorum-- // this node counts towards the quorum
@@ -125,15 +118,44 @@ func (d *Doctor) checkConnections(ctx context.Context) []Line {
 			raft[v.ID] = v.Raft
 		}
 	}
-	what := "servers"
-	if isGateway {
-		what = "home server"
-	}
-	lines := []Line{d.dialAll(ctx, what, servers, len(servers)), d.dialAll(ctx, "verifiers", verifiers, quorum)}
+	lines := append(d.checkServers(ctx), d.dialAll(ctx, "verifiers", verifiers, quorum))
 	if len(raft) > 0 {
 		lines = append(lines, d.dialAll(ctx, "raft", raft, quorum))
 	}
 	return lines
+}
+
+// checkServers dials all other servers or, for a gateway, those to which it may attach.
+func (d *Doctor) checkServers(ctx context.Context) []Line {
+	if own, ok := d.Cluster.Gateway(d.Node.ID); ok && d.Node.Role == config.RoleGateway {
+		return d.checkHomeAndStandby(ctx, own.Server)
+	}
+	servers := map[string]string{}
+	for _, s := range d.Cluster.Servers {
+		if d.Node.Role != config.RoleServer || d.Node.ID != s.ID {
+			servers[s.ID] = s.Address
+		}
+	}
+	return []Line{d.dialAll(ctx, "servers", servers, len(servers))}
+}
+
+// checkHomeAndStandby dials a gateway's two servers. It fails only if neither accepts.
+func (d *Doctor) checkHomeAndStandby(ctx context.Context, homeID string) []Line {
+	home, _ := d.Cluster.Server(homeID)
+	atHome := d.dialAll(ctx, "home server", map[string]string{homeID: home.Address}, 1)
+	standby, ok := d.Cluster.StandbyOf(homeID)
+	if !ok {
+		return []Line{atHome}
+	}
+	atStandby := d.dialAll(ctx, "standby server", map[string]string{standby.ID: standby.Address}, 0)
+	switch {
+	case atStandby.Level != OK:
+		atStandby.Next += "; this gateway needs " + standby.ID + " whenever " + homeID + " is stopped"
+	case atHome.Level != OK:
+		atHome.Level = Warn
+		atHome.Next += "; meanwhile this gateway can use " + standby.ID
+	}
+	return []Line{atHome, atStandby}
 }
 
 // dialFailure returns the short reason why a connection failed.

@@ -98,6 +98,19 @@ const notAttached = "not attached to "
 // IsOffline reports whether a gateway's server answers, and has no connection from it.
 func (n Node) IsOffline() bool { return strings.HasPrefix(n.Health, notAttached) }
 
+// serverAway ends the health of a gateway that is attached nowhere while its home server is stopped.
+const serverAway = " is unreachable"
+
+// AwaitedServer returns the stopped home server of a gateway that is not attached to its standby
+// either. For any other node it returns "".
+func (n Node) AwaitedServer() string {
+	cause, isUnknown := strings.CutPrefix(n.Health, unknownHealth)
+	if !isUnknown || n.Running() {
+		return ""
+	}
+	return strings.TrimSuffix(cause, serverAway)
+}
+
 func (s *gatewayReports) gatewayStatus(g config.Gateway, suspended string) Node {
 	n := Node{Path: config.RoleGateway + "/" + g.ID, Role: config.RoleGateway, Health: notAttached + g.Server, Committed: s.details[committed+g.ID]}
 	if server, ok := s.attached[g.ID]; ok {
@@ -117,7 +130,7 @@ func (s *gatewayReports) gatewayStatus(g config.Gateway, suspended string) Node 
 			n.CatchingUp = pace
 		}
 	} else if s.unreachable[g.Server] {
-		n.Health = unknownHealth + g.Server + " is unreachable" // a gateway dials only its own server, so no other node knows its state
+		n.Health = unknownHealth + g.Server + serverAway // it may be on its way to the standby, or too old to have one
 	}
 	if rival := s.details[wire.RivalPrefix+g.ID]; rival != "" {
 		n.Health = rivalHealth + ", at " + rival + ", has its identity and was turned away"

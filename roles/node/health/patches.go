@@ -26,7 +26,7 @@ type Patch struct {
 type Patches struct {
 	Schema             string   `json:"schema"` // "statnet.patches.v1"
 	Patches            []Patch  `json:"patches"`
-	UnreachableServers []string `json:"servers_away,omitempty"` // unreachable servers, whose gateways' patches are missing
+	UnreachableServers []string `json:"servers_away,omitempty"` // their gateways may report through a standby
 
 	unverified map[string]error // why a report was not accepted, by gateway id
 	census     Census           // the verdict on these reports, for their table
@@ -37,7 +37,15 @@ type Relay struct {
 	Server   string
 	Sealed   map[string][]byte // the last report of each gateway that was ever attached, by id
 	Detached []string          // those of them that are known to have left
+	Attached []string          // the gateways that are known to be there now
 	Err      error
+}
+
+// isLeftOver reports whether a gateway has left this server for another. It gives each server its
+// newest report on arrival, so the one that was kept here is outdated or the same.
+func (r Relay) isLeftOver(gateway string, all []Relay) bool {
+	hasIt := func(other Relay) bool { return slices.Contains(other.Attached, gateway) }
+	return slices.Contains(r.Detached, gateway) && slices.ContainsFunc(all, hasIt)
 }
 
 // FetchPatches reads the ledger, and returns the reports for n. It also returns them with an error, which then
@@ -71,6 +79,7 @@ func fetchRelays(ctx context.Context, n *node.Node, servers []config.Server) []R
 			server, relay := n.Dialer.Server(s.ID), Relay{Server: s.ID}
 			relay.Sealed, relay.Err = server.Patches(ctx)
 			if now, err := server.Status(ctx); err == nil {
+				relay.Attached = now.Attached
 				isAttached := func(id string) bool { return slices.Contains(now.Attached, id) }
 				relay.Detached = slices.DeleteFunc(slices.Collect(maps.Keys(relay.Sealed)), isAttached)
 			}
@@ -91,6 +100,9 @@ func (r Roster) Open(relays []Relay, key *pki.RecordKey, origin string) *Patches
 		}
 		for id, sealed := range relay.Sealed {
 			if g, ok := r.cluster.Gateway(id); ok && g.Removed { // a server keeps its last report
+				continue
+			}
+			if relay.isLeftOver(id, relays) {
 				continue
 			}
 			report, err := OpenPatches(sealed, key, origin, id, r.keyOf(config.RoleGateway+"/"+id))

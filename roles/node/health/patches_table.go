@@ -49,7 +49,7 @@ func (p *Patches) Rows(f cli.Format, now time.Time) cli.Rows {
 		r.Notes = append(r.Notes, "a waiting patch starts after statnet patient admit or move; if its patient has left, on its gateway: sudo statnet patch remove PATIENT")
 	}
 	for _, s := range p.UnreachableServers {
-		r.Notes = append(r.Notes, s+" does not answer: the patches of its gateways are missing")
+		r.Notes = append(r.Notes, s+" does not answer; a gateway that has moved to its standby server reports through that one")
 	}
 	for _, x := range p.census.Judged {
 		if x.isUnexplained() {

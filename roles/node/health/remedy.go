@@ -75,8 +75,8 @@ func (c *Cluster) remedyFor(n Node) string {
 		return "on the machine of " + id + ", at once: stop it, run sudo statnet restore FILE with its backup file, and start it; see docs/troubleshooting.md"
 	case is(clock.HealthStale), is(wire.HealthNoLedger):
 		return startFirst(c.stoppedIDs(config.RoleVerifier), id) + c.doctorCommand(n)
-	case is(unknownHealth):
-		return "follow the advice for the server of " + id + ", then run statnet status again"
+	case n.AwaitedServer() != "":
+		return "follow the advice for " + n.AwaitedServer() + ", without which " + id + " is not attached" + c.standbyRemedy(n)
 	case slices.Contains(c.refusing, n.Path):
 		return id + " runs, but refuses this node's certificate, so its roster may be out of date; " + c.logRemedy(n)
 	case n.Running():

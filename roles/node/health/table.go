@@ -157,18 +157,23 @@ func (c *Cluster) summaryCells() [][]string {
 		cells = append(cells, []string{"protocol version", version})
 	}
 	cells = append(cells, c.Backup.cells()...)
-	var newest Node
-	for _, n := range c.Nodes {
-		if n.Role == config.RoleVerifier && n.LedgerSize > newest.LedgerSize {
-			newest = n
-		}
-	}
+	newest := c.newestVerifier()
 	for _, d := range ledgerDetails {
 		if value := newest.cell(d.key); value != "" {
 			cells = append(cells, []string{d.label, value})
 		}
 	}
 	return cells
+}
+
+// newestVerifier returns the verifier with the longest ledger, or the zero value if none responds.
+func (c *Cluster) newestVerifier() (newest Node) {
+	for _, n := range c.Nodes {
+		if n.Role == config.RoleVerifier && n.LedgerSize > newest.LedgerSize {
+			newest = n
+		}
+	}
+	return newest
 }
 
 // notes returns the lines below the summary: pending upgrades, warnings, the remedy of every
@@ -178,7 +183,7 @@ func (c *Cluster) notes() []string {
 	if c.Healthy() {
 		allHealthy = fmt.Sprintf("All %d nodes are healthy.", len(c.Nodes))
 	}
-	notes := slices.Concat([]string{allHealthy, c.SharedComputer, c.SharedKeys, c.ceremonyNote(), c.protocolNote(), c.outdatedNote()}, c.Waiting, c.Issuer.notes(), c.Backup.notes(), c.diskNotes(), c.quotaNotes())
+	notes := slices.Concat([]string{allHealthy, c.decryptionsNote(), c.SharedComputer, c.SharedKeys, c.ceremonyNote(), c.protocolNote(), c.outdatedNote()}, c.Waiting, c.Issuer.notes(), c.Backup.notes(), c.diskNotes(), c.quotaNotes())
 	if c.Keys != "" {
 		notes = append(notes, "PROOFS: "+c.Keys)
 	}

@@ -209,3 +209,21 @@ tests:
         exp_samples:
           - {labels: '{alertname="StatnetBackupStale"}', value: 1}
           - {labels: '{alertname="StatnetDepositsStale",gateway="gw-1"}', value: 1}
+
+  - name: gw-1 is at its standby, and gw-2 nowhere; the quota of v2 is filling up
+    interval: 5m
+    input_series:
+      - {series: 'statnet_link_up{node="server/s1",gateway="gw-1"}', values: '0+0x6'}
+      - {series: 'statnet_link_up{node="server/s2",gateway="gw-1"}', values: '1+0x6'}
+      - {series: 'statnet_link_up{node="gateway/gw-1"}', values: '1+0x6'}
+      - {series: 'statnet_link_up{node="server/s2",gateway="gw-2"}', values: '0+0x6'}
+      - {series: 'statnet_link_up{node="gateway/gw-2"}', values: '0+0x6'}
+      - {series: 'statnet_blob_quota_used_ratio{node="verifier/v1"}', values: '0.8+0x6'}
+      - {series: 'statnet_blob_quota_used_ratio{node="verifier/v2"}', values: '0.81+0x6'}
+    promql_expr_test:
+      - expr: 'count by (alertname, node) (ALERTS{alertstate="firing"})'
+        eval_time: 30m
+        exp_samples:
+          - {labels: '{alertname="StatnetGatewayDetached",node="server/s2"}', value: 1}
+          - {labels: '{alertname="StatnetGatewayDetached",node="gateway/gw-2"}', value: 1}
+          - {labels: '{alertname="StatnetBlobQuotaLow",node="verifier/v2"}', value: 1}
