@@ -8,6 +8,7 @@ import (
 	"maps"
 	"net"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"statnet/crypto/pki"
@@ -21,15 +22,42 @@ const sweepEvery = time.Second
 // connections tracks a listener's open connections by the path in the peer's
 // certificate, in order to cut those of nodes that leave the roster.
 // admitMember refuses their new calls at once; this covers open streams, idle
-// peers, and Raft, which has no calls. The zero value is ready to use.
+// peers, and Raft, which has no calls. It also knows for how long a peer has
+// been absent. The zero value is ready to use.
 type connections struct {
 	mu   sync.Mutex
 	open map[*trackedConn]string // guarded by mu
+
+	began time.Time                // when listening began; written under mu, before the first connection
+	heard map[string]time.Duration // by path, the latest lastRead of the closed connections; guarded by mu
+}
+
+// AbsentFor returns 0 while the peer at path is connected. Otherwise it returns the time since the
+// peer's last bytes, or since [Server.Serve] began if there were none. Keepalive closes the connection
+// of a peer that has lost its power or network. Setting the clock has no effect on the result.
+func (s *Server) AbsentFor(path string) time.Duration {
+	c := &s.conns
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.began.IsZero() {
+		return 0
+	}
+	for _, connected := range c.open {
+		if connected == path {
+			return 0
+		}
+	}
+	return time.Since(c.began) - c.heard[path]
 }
 
 // trackListener wraps lis so that its connections can be tracked. Their
 // handshakes must use a configuration from trackingTLSConfig.
-func (c *connections) trackListener(lis net.Listener) net.Listener { return trackedListener{lis, c} }
+func (c *connections) trackListener(lis net.Listener) net.Listener {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.began = time.Now()
+	return trackedListener{lis, c}
+}
 
 type trackedListener struct {
 	net.Listener
@@ -70,6 +98,17 @@ type trackedConn struct {
 	net.Conn
 	owner  *connections
 	closed bool // guarded by the owner's mu
+
+	lastRead atomic.Int64 // when bytes last arrived, in nanoseconds since the owner began
+}
+
+// Read implements [net.Conn].
+func (k *trackedConn) Read(p []byte) (int, error) {
+	n, err := k.Conn.Read(p)
+	if n > 0 {
+		k.lastRead.Store(int64(time.Since(k.owner.began)))
+	}
+	return n, err
 }
 
 func (c *connections) register(k *trackedConn, path string) {
@@ -80,6 +119,7 @@ func (c *connections) register(k *trackedConn, path string) {
 	}
 	if c.open == nil {
 		c.open = map[*trackedConn]string{}
+		c.heard = map[string]time.Duration{}
 	}
 	c.open[k] = path
 }
@@ -88,7 +128,10 @@ func (c *connections) register(k *trackedConn, path string) {
 // alert.
 func (k *trackedConn) Close() error {
 	k.owner.mu.Lock()
-	_, admitted := k.owner.open[k]
+	path, admitted := k.owner.open[k]
+	if admitted {
+		k.owner.heard[path] = max(k.owner.heard[path], time.Duration(k.lastRead.Load()))
+	}
 	first := !k.closed
 	k.closed = true
 	delete(k.owner.open, k)
