@@ -83,7 +83,7 @@ Most statistics are a single figure, such as mean, variance or rmssd. These are 
 	fs.BoolVar(&f.ecg, "ecg", false, "for --stat course: include 30-second ECG strips of each patient")
 	fs.IntVar(&f.bins, "bins", 0, "for --stat histogram: number of bins, 2 to 64")
 	fs.Uint64Var(&f.minCohort, "min-cohort", 0, "refuse a result from fewer patients than this; the policy may require more")
-	fs.Var((*config.Duration)(&f.timeout), "timeout", "time limit of the query, 10s to 24h; default for --stat course: 20s")
+	fs.Var((*config.Duration)(&f.timeout), "timeout", "time limit of the query, 10s to 24h; above 3m it also waits for gateways that are switched off; default for --stat course: 20s")
 	f.delivery.addFlags(fs)
 	fs.BoolVar(&f.dryRun, "dry-run", false, "predict the verdict, and show which gateways would be asked and what each party would learn; registers nothing")
 	fs.BoolVar(&f.offline, "offline", false, "with --dry-run: check the policy only, and contact no verifier")

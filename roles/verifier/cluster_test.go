@@ -58,6 +58,8 @@ type member struct {
 	hangs  atomic.Bool // calls to it are never answered
 	mute   atomic.Bool // it requests no approvals
 	double atomic.Pointer[approver]
+
+	lastSeen sync.Map // times, by the paths of the gateways that are not connected to it
 }
 
 // approver answers other verifiers in the place of one.
@@ -133,7 +135,7 @@ func (m *member) start() {
 		return blobs.Put(d, orFatal(m.c.blobs.Get(d, blob.MaxBlob))(t))
 	}))(t)
 	v := &Verifier{ID: m.id, Cluster: m.c.Cluster, Origin: m.c.Origin, Signer: fsmtest.Signer("verifier/" + m.id),
-		Ledger: &memory{Live: m.c.live, blobs: blobs, now: m.c.now, write: life.write}, Peers: link{m.c, m}, Serve: m.serve, HE: m.c.HE, Index: orFatal(samples.Open(filepath.Join(m.dir, "commitments.db")))(t), Proofs: m.c.checkerDouble, Answers: store, KeepAnswers: consensus.DefaultRetention, Now: m.c.now, Dir: m.dir,
+		Ledger: &memory{Live: m.c.live, blobs: blobs, now: m.c.now, write: life.write}, Peers: link{m.c, m}, Serve: m.serve, HE: m.c.HE, Index: orFatal(samples.Open(filepath.Join(m.dir, "commitments.db")))(t), Proofs: m.c.checkerDouble, Answers: store, KeepAnswers: consensus.DefaultRetention, Now: m.c.now, Dir: m.dir, AbsentFor: m.absentFor,
 		Log: slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelDebug})).With("v", m.id)}
 	ctx, cancel := context.WithCancel(context.Background())
 	m.stop, m.done, m.next, m.serves = cancel, make(chan error, 1), v, make(chan bool)

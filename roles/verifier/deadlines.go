@@ -9,7 +9,7 @@ import (
 // The schedule of a query, in thousandths of its timeout and by this verifier's clock. The ledger's
 // state machine does not depend on it.
 const (
-	answersEnd    = 550 // deadline for the gateways' answers
+	answersEnd    = 550 // deadline for the gateways' answers; see deadlineOf
 	uncheckedFrom = 700 // a verifier also objects to answers that it could not check
 	pardonFrom    = 700 // a server whose share was once rejected may replace a slow one
 	tallyEnd      = 800 // a query that has no TALLY is ended
@@ -40,7 +40,9 @@ func (v *Verifier) startOf(q *fsm.Query) time.Time {
 // deadline returns the time at which the given thousandths of the query's timeout have passed.
 func (b *inbox) deadline(permille uint64) time.Time { return b.start.Add(timeoutPart(b.q, permille)) }
 
-func (b *inbox) passed(permille uint64) bool { return !b.v.Now().Before(b.deadline(permille)) }
+func (b *inbox) passed(permille uint64) bool { return b.reached(b.deadline(permille)) }
+
+func (b *inbox) reached(t time.Time) bool { return !b.v.Now().Before(t) }
 
 // headStart returns the time between two verifiers' turns, which is also how long a verifier waits
 // for an unresponsive peer.

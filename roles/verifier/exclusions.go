@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"slices"
+	"time"
 
 	"statnet/chain/record"
 	"statnet/roles/node/clock"
@@ -18,7 +19,7 @@ func (b *inbox) checkExclusions(ctx context.Context, proposer string, lines []re
 	b.fetchExcluded(ctx, proposer, lines)
 	if slices.ContainsFunc(lines, needsDeadline) {
 		// The proposer's clock may be a little ahead, and a refusal would cost it a retry.
-		if left := b.deadline(answersEnd).Sub(b.v.Now()); left > 0 && left <= ledgerWait && !clock.Sleep(ctx, left) {
+		if left := b.deadlineOfList(lines).Sub(b.v.Now()); left > 0 && left <= ledgerWait && !clock.Sleep(ctx, left) {
 			return ctx.Err()
 		}
 	}
@@ -38,6 +39,20 @@ func needsDeadline(line record.Reply) bool {
 	unanswered := line.Code == record.ExcludedMissing && len(line.Answers) == 0
 	unchecked := line.Code == record.CodeUnavailable && len(line.Answers) == 1
 	return unanswered || unchecked
+}
+
+// deadlineOfList returns the latest deadline that the exclusions of a list need.
+func (b *inbox) deadlineOfList(lines []record.Reply) (last time.Time) {
+	for _, line := range lines {
+		if !needsDeadline(line) {
+			continue
+		}
+		if len(line.Answers) > 0 {
+			return b.deadline(answersEnd)
+		}
+		last = later(last, b.deadlineOf(line.Gateway))
+	}
+	return last
 }
 
 // fetchExcluded fetches and validates the excluded answers that have not arrived here, and records
@@ -67,7 +82,8 @@ func (b *inbox) confirmsLine(line record.Reply, seen map[record.Hash]bool) bool 
 	timedOut := needsDeadline(line) && b.passed(answersEnd) && !answeredOnTime
 	switch len(line.Answers) {
 	case 0:
-		return timedOut
+		gone := needsDeadline(line) && len(own) == 0 && b.reached(b.deadlineOf(line.Gateway))
+		return timedOut || gone
 	case maxPerSigner:
 		return line.Code == record.CodeMalformed
 	}

@@ -98,7 +98,7 @@ func newBenchOn(t testing.TB, l *fsmtest.Ledger) *verifierUnderTest {
 		index = noIndex(t)
 	}
 	b.ledger = &memory{Live: l.Live(), blobs: b.blobs, now: func() time.Time { return b.clock }, write: func() error { return nil }}
-	b.Verifier = &Verifier{ID: "v1", Cluster: l.Cluster, Origin: l.State.Origin(), Signer: fsmtest.Signer("verifier/v1"),
+	b.Verifier = &Verifier{ID: "v1", Cluster: l.Cluster, Origin: l.State.Origin(), Signer: fsmtest.Signer("verifier/v1"), AbsentFor: func(string) time.Duration { return 0 },
 		Ledger: b.ledger, Peers: b.peer, HE: fsmtest.NewHE(t), Proofs: b.checkerDouble, Index: index, Answers: handed,
 		Now: b.ledger.now, Dir: dir, Log: slog.New(slog.DiscardHandler)}
 	b.init()

@@ -112,6 +112,7 @@ func openVerifier(n *node.Node, api, raft net.Listener, o options) (*Verifier, e
 		clockFault: n.Clock.Fault, hold: held,
 	}
 	s := wire.NewServer(n.Credentials, n.Log, n.Known, wire.WithErrors(node.WireError), wire.WithCallers(func(ctx context.Context) { v.noteCaller(ctx); v.noteWitness(ctx) }))
+	v.AbsentFor = s.AbsentFor
 	own := service{ledger, n.Proofs, v}
 	s.RegisterLedger(own)
 	s.RegisterPeer(o.peers(own))

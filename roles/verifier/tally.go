@@ -27,6 +27,7 @@ type tallier struct {
 	id        record.Hash
 	failed    bool      // the last proposal failed, so peers may have items that are missing here
 	lastFetch time.Time // when it last fetched items from its peers
+	nextEarly time.Time // when it may again propose to exclude gateways that are gone
 }
 
 // End implements queries.Worker.
@@ -125,14 +126,15 @@ func (p *tallier) tryTally(ctx context.Context, box *inbox, q *fsm.Query, log *s
 		return p.expireQuery(ctx, box, q)
 	}
 	since, all := box.progress()
-	over := box.passed(answersEnd)
-	if over && !all {
-		since = box.deadline(answersEnd)
+	due := all
+	if !all {
+		since, due = p.dueWithoutMissing(box, since)
 	}
+	early := !all && !box.passed(answersEnd)
 	if since.IsZero() || !p.hasTurn(q, since) {
 		return nil
 	}
-	if !all && !over {
+	if !due {
 		p.fetchIfIdle(ctx, box, q)
 		return nil
 	}
@@ -144,10 +146,28 @@ func (p *tallier) tryTally(ctx context.Context, box *inbox, q *fsm.Query, log *s
 		log.Info("answers aggregated", "step", "Q6", "gateways", c.body.Gateways, "asked", len(q.Asked), "outcome", c.outcome.String())
 		return nil
 	}
+	if early && isDissent(err) && !p.overtaken(c.body.Newest) {
+		// The others still see a gateway, have restarted or run an older build. Each refusal doubles the wait.
+		p.nextEarly = p.v.Now().Add(p.v.Now().Sub(box.start))
+		log.Info("other verifiers still wait for a gateway", "step", "Q6", "err", err)
+		return nil
+	}
 	if !box.passed(tallyEnd) {
 		return fmt.Errorf("answers not accepted yet: %w", err)
 	}
 	return errors.Join(err, p.submitEnd(ctx, q, &record.EndBody{QueryID: q.ID, Outcome: record.OutcomeNoVerdicts}))
+}
+
+// dueWithoutMissing reports whether a proposal without the missing gateways is due, and returns the
+// time from which the verifiers' turns count.
+func (p *tallier) dueWithoutMissing(box *inbox, lastItem time.Time) (since time.Time, due bool) {
+	if box.passed(answersEnd) {
+		return box.deadline(answersEnd), true
+	}
+	if end := later(box.deadlineOfMissing(), p.nextEarly); box.reached(end) {
+		return later(end, lastItem), true
+	}
+	return lastItem, false
 }
 
 // proposeAggregate aggregates the answers and submits the result with a quorum's approvals. That is
