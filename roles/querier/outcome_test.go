@@ -31,7 +31,7 @@ func TestEveryEndIsExplained(t *testing.T) {
 		page    string
 		words   []string
 	}{
-		{"gateways are silent", nothing, record.OutcomeNoAnswers, cli.Unavailable, "No gateway answered in time", []string{"no gateway answered within 66 s", "gw-1: no_answer", "next:  statnet status"}},
+		{"gateways are silent", nothing, record.OutcomeNoAnswers, cli.Unavailable, "No gateway answered in time", []string{"no gateway answered in time", "gw-1: no_answer", "next:  statnet status"}},
 		{"no heartbeats", declined(record.DeclinedNoData, all...), record.OutcomeNoAnswers, cli.Unavailable, "Nothing was recorded at that time",
 			[]string{"cause: the gateways that were asked have no heartbeats in this window\n", "next:  query another time"}},
 		{"gateways are importing", declined(record.DeclinedImporting, all...), record.OutcomeNoAnswers, cli.Unavailable, "The gateways are still importing their recordings",
@@ -45,7 +45,7 @@ func TestEveryEndIsExplained(t *testing.T) {
 		{"budgets are spent", declined(record.DeclinedBudget, all...), record.OutcomeNoAnswers, cli.Unavailable, "Some of these patients were queried too often today",
 			[]string{"the daily budget of queries about at least one of its patients is spent", "gw-3: declined_budget", "after midnight UTC"}},
 		{"one is silent, two have no heartbeats", declined(record.DeclinedNoData, all[:2]...), record.OutcomeNoAnswers, cli.Unavailable, "No gateway could answer",
-			[]string{"no gateway answered within", "gw-3: no_answer"}},
+			[]string{"no gateway answered in time", "gw-3: no_answer"}},
 		{"too few patients", func(l *fsmtest.Ledger, id record.Hash) []byte { return l.Replies(id, all[0]) }, record.OutcomeCohortTooSmall, cli.Refused,
 			"Too few patients are in the result: 2, and it needs 3", []string{"only 2 patients accepted, policy requires 3; nothing was decrypted; gw-2: no_answer; gw-3: no_answer", "next:  query more patients"}},
 		{"verifiers differ", nothing, record.OutcomeNoVerdicts, cli.Unavailable, "Too few verifiers checked the answers in time", []string{"fewer than 3 of 4 verifiers gave a verdict\n"}},
@@ -188,7 +188,7 @@ func TestProfileComesAgainWithoutSmallCells(t *testing.T) {
 	ask := lastHour(q)
 	ask.Spec.Statistic, ask.From = stat.Profile, ask.To.Add(-3*time.Hour)
 	_, err := q.Run(t.Context(), ask)
-	checkError(t, err, cli.Unavailable, "no gateway answered within 66 s")
+	checkError(t, err, cli.Unavailable, "no gateway answered in time")
 	var cells []uint32
 	for _, rec := range w.Taken {
 		spec, _ := stat.ParseSpec(rec.Statistic, rec.Params)

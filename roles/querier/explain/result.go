@@ -178,7 +178,7 @@ func noAnswers(k failure.NoResult) wording {
 		w.terminal.Cause = "a gateway declined, because " + report.BudgetSpent
 		w = w.advising("query other patients, or again after midnight UTC, or ask an operator for a higher budget in the policy")
 	case unresponsive:
-		w.terminal.Cause = fmt.Sprintf("no gateway answered within %d s", k.Query.Record.TimeoutMS*55/100/1000)
+		w.terminal.Cause = "no gateway answered in time"
 		w.terminal.Next = "statnet status"
 	default:
 		w.terminal.Cause = "every gateway declined, or its answer did not pass the checks"
