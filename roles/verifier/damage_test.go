@@ -2,6 +2,7 @@ package verifier
 
 import (
 	"bytes"
+	"crypto/sha256"
 	"errors"
 	"log/slog"
 	"os"
@@ -64,6 +65,33 @@ func TestAVerifierWithADamagedIndexStopsAndRebuildsIt(t *testing.T) {
 	_, begun := index.At()
 	must.Equal(t, begun, false)
 	must.OK(t, index.Close())
+}
+
+func TestARebuildNeedsNoPeerForWhatIsIntact(t *testing.T) {
+	b := batchBench(t)
+	batch, list := b.validatedList(t)
+	b.peer.has[samples.PackName(sha256.Sum256(list))] = b.pool.packOf(batch.leaves)
+	b.accept(t, batch)
+	b.requirePack(t, list) // in the index of the test's ledger
+	file := filepath.Join(t.TempDir(), "commitments.db")
+	b.Index = orFatal(samples.Open(file))(t)
+	b.requirePack(t, list)
+	must.OK(t, b.Index.Close())
+	must.OK(t, disk.SuspectLog(file))
+
+	alone := newBenchOn(t, b.l)
+	must.OK(t, orFatal(openIndex(file, b.ledger, b.Log))(t).Close()) // a start that ends before the rebuild
+	alone.Index = orFatal(openIndex(file, b.ledger, b.Log))(t)
+	defer alone.Index.Close()
+	alone.requirePack(t, list)
+	orFatal(os.Stat(file + ".salvage"))(t)
+
+	next := b.l.SampleRecord(gw2, b.l.LastEpoch())
+	b.l.Accept(gw2, next)
+	alone.put(t, encodeSamples(t, b.l.Seal(gw2, next)))
+	alone.requirePack(t, list)
+	_, err := os.Stat(file + ".salvage")
+	must.Is(t, err, os.ErrNotExist)
 }
 
 // TestACallThatMeetsADamagedIndexGivesNoVerdict checks that its caller hears only that this verifier is behind.

@@ -134,13 +134,13 @@ func holdOf(n *node.Node) *hold.Hold {
 	return &hold.Hold{Clock: n.Clock}
 }
 
-// openIndex opens the index of accepted commitments. It recreates a damaged index, and rolls back
+// openIndex opens the index of accepted commitments. It replaces a damaged index, and rolls back
 // one that is ahead of the ledger.
 func openIndex(file string, ledger Ledger, log *slog.Logger) (*samples.Index, error) {
 	index, err := samples.Open(file)
 	if damage := (*disk.DamageError)(nil); errors.As(err, &damage) {
-		log.Warn("commitments.db is damaged; rebuilding it from the ledger and the other verifiers", "err", err)
-		return recreateIndex(file)
+		log.Warn("commitments.db is damaged; rebuilding it from its intact parts and the other verifiers", "err", err)
+		return samples.Replace(file)
 	}
 	if err != nil {
 		return nil, err

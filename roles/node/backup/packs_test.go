@@ -114,11 +114,12 @@ func TestAPackLeavesAFileReadableForReleasedBuilds(t *testing.T) {
 	must.Equal(t, maxFile, 9_764_864) // their limit
 	w := newPackedWard(t)
 	tooLarge, large := w.runPackedEpoch(), w.runPackedEpoch()
-	w.packs[tooLarge] = make([]byte, samples.MaxPack+record.MaxList)
-	w.packs[large] = make([]byte, samples.MaxPack)
+	maxPack := samples.PackLimit(make([]byte, record.MaxList))
+	w.packs[tooLarge] = make([]byte, maxPack+record.MaxList)
+	w.packs[large] = make([]byte, maxPack)
 	must.OK(t, w.openWriter().Update(t.Context()))
 	file, err := w.folder.readRecords(0)
 	must.OK(t, err)
 	must.Equal(t, file.list(tooLarge) == nil, true)
-	must.Equal(t, len(file.list(large).Data), samples.MaxPack)
+	must.Equal(t, len(file.list(large).Data), maxPack)
 }
