@@ -173,7 +173,7 @@ func (w *ward) rehearseNode(id string, r *rehearsal) error {
 	if err != nil {
 		return err
 	}
-	if err := restoreNode(cfg, r.folder, r.manifests, filepath.Join(w.dir, rebuiltDir)); err != nil {
+	if err := restoreNode(cfg, r.folder, r.rebuiltLedger, filepath.Join(w.dir, rebuiltDir)); err != nil {
 		return err
 	}
 	n, err := node.OpenFile(cfg.File)

@@ -1,6 +1,7 @@
 package up
 
 import (
+	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
 	"io"
@@ -13,6 +14,7 @@ import (
 
 	"statnet/chain"
 	"statnet/chain/merkle"
+	"statnet/chain/record"
 	"statnet/roles/node"
 	"statnet/roles/node/backup"
 	"statnet/test/must"
@@ -83,7 +85,13 @@ func restoreReleasedComputer(t *testing.T, commit string, now time.Time) {
 		must.OK(t, err)
 		must.Equal(t, lost, backup.Losses{})
 		must.OK(t, r.Close())
-		must.OK(t, w.restoreNodes(folder, nil))
+		// Of the replaced proof keys, the backup has only one manifest. That must not stop the restore.
+		manifest := []byte("a replaced manifest")
+		absent, saved := record.Hash{1}, sha256.Sum256(manifest)
+		must.OK(t, os.MkdirAll(filepath.Join(folder.Dir, "proofs"), 0o700))
+		testkit.Write(t, filepath.Join(folder.Dir, "proofs", hex.EncodeToString(saved[:])), manifest)
+		must.OK(t, w.restoreNodes(folder, rebuiltLedger{replaced: []record.Hash{absent, saved}}))
+		must.Equal(t, testkit.Read(t, w.folder("v1"), "data", "proofs", hex.EncodeToString(saved[:]), "manifest.json"), manifest)
 
 		for _, id := range []string{"v1", "v2", "v3", "v4"} {
 			ledger, err := chain.OpenMerger(filepath.Join(w.folder(id), "data", "ledger.db"), operator.Genesis, operator.Cluster)

@@ -63,7 +63,7 @@ func restore(ctx context.Context, o options, c *console) error {
 	if err != nil {
 		return err
 	}
-	if err := c.awaitFiles(ctx, "the nodes' files to be written", draft, func() error { return w.restoreNodes(folder, ledger.manifests) }); err != nil {
+	if err := c.awaitFiles(ctx, "the nodes' files to be written", draft, func() error { return w.restoreNodes(folder, ledger) }); err != nil {
 		return explainBackup(err)
 	}
 	if err := cmp.Or(former.checkSilent(ctx), former.checkNotWriting(ledger.saved)); err != nil { // it may have started meanwhile
@@ -162,13 +162,14 @@ func explainBackup(err error) error {
 // rebuiltLedger is what the later steps need to know of the ledger in rebuiltDir.
 type rebuiltLedger struct {
 	saved     uint64          // leaves that came from the backup
-	manifests []record.Hash   // of the proof keys
+	manifests []record.Hash   // of the proof keys that a restore needs
+	replaced  []record.Hash   // of those that only audits need
 	created   *config.Cluster // the roster of cluster.yaml
 	roster    *config.Cluster // the newest one
 }
 
 func describeRebuilt(operator *node.Node, r *backup.Rebuild) rebuiltLedger {
-	l := rebuiltLedger{saved: r.Saved, created: operator.Cluster}
+	l := rebuiltLedger{saved: r.Saved, replaced: backup.ReplacedManifests(r.Ledger), created: operator.Cluster}
 	r.Ledger.View(func(s *fsm.State) { l.manifests, l.roster = backup.ManifestsOf(operator.Cluster, s), s.Cluster() })
 	return l
 }
@@ -239,16 +240,17 @@ func reportLosses(o options, r *backup.Rebuild, lost backup.Losses, c *console) 
 }
 
 // restoreNodes gives the nodes their proof keys, and the verifiers the rebuilt ledger.
-func (w *ward) restoreNodes(folder backup.Folder, manifests []record.Hash) error {
+func (w *ward) restoreNodes(folder backup.Folder, ledger rebuiltLedger) error {
 	for _, n := range w.folders() {
-		if err := restoreNode(n, folder, manifests, filepath.Join(w.dir, rebuiltDir)); err != nil {
+		if err := restoreNode(n, folder, ledger, filepath.Join(w.dir, rebuiltDir)); err != nil {
 			return fmt.Errorf("restore %s: %w", n.Path(), err)
 		}
 	}
 	return os.RemoveAll(filepath.Join(w.dir, rebuiltDir))
 }
 
-func restoreNode(cfg *config.Node, folder backup.Folder, manifests []record.Hash, rebuilt string) error {
+func restoreNode(cfg *config.Node, folder backup.Folder, ledger rebuiltLedger, rebuilt string) error {
+	manifests := ledger.manifests
 	if cfg.Proofs.Manifest != "" { // those of cluster.yaml
 		if err := folder.RestoreProofKeys(filepath.Dir(cfg.Proofs.Manifest), manifests[0], provision.ProvingKeysOf(cfg.Role)); err != nil {
 			return err
@@ -267,6 +269,9 @@ func restoreNode(cfg *config.Node, folder backup.Folder, manifests []record.Hash
 		if err := folder.RestoreProofKeys(n.Proofs.Folder(manifest), manifest, provision.ProvingKeysOf(cfg.Role)); err != nil {
 			return err
 		}
+	}
+	for _, manifest := range ledger.replaced {
+		_ = folder.RestoreProofKeys(n.Proofs.Folder(manifest), manifest, nil) // an audit names the keys that it lacks
 	}
 	return verifier.Rebuild(n, rebuilt)
 }

@@ -31,6 +31,9 @@ const (
 	backupRecheck = 7 * 24 * time.Hour // between readings of the whole folder, which find damage that sizes do not show
 	verifiersWait = time.Minute        // before their silence is an error, because they may be starting or electing
 	stopWait      = 2 * time.Second    // for calls to the folder when the issuer stops
+
+	replacedKeysEvery = time.Hour        // between attempts to save the replaced verifying keys
+	replacedKeysWait  = 20 * time.Second // for the verifiers in one attempt
 )
 
 // keeper keeps a ward's backup folder current, and stores the gateways' deposits in it. A second `statnet up` cannot
@@ -52,6 +55,7 @@ type keeper struct {
 	opened  time.Time       // when that was
 	roster  *config.Cluster // for which the report's deposits were looked up
 	keptAt  time.Time       // when the time of former deposits was last counted
+	keysAt  time.Time       // when the replaced verifying keys were last checked
 
 	mu      sync.Mutex
 	folder  backup.Folder   // its Dir is "" without a backup; guarded by mu
@@ -280,8 +284,24 @@ func (k *keeper) write(ctx context.Context, folder backup.Folder) error {
 	if err := k.writer.Update(ctx); err != nil {
 		return err
 	}
+	k.saveReplacedKeys(ctx, folder, k.fetchKeyFile)
 	k.checkKeys(folder)
 	return k.keepDeposits(folder, roster, removed)
+}
+
+// saveReplacedKeys saves the verifying keys that audits of earlier proofs need. A failure is no
+// fault of the round, because no verifier may have them any more.
+func (k *keeper) saveReplacedKeys(ctx context.Context, folder backup.Folder, fetch backup.Fetch) {
+	if k.keysAt.After(k.opened) && time.Since(k.keysAt) < replacedKeysEvery {
+		return
+	}
+	k.keysAt = time.Now()
+	wait, cancel := context.WithTimeout(ctx, replacedKeysWait)
+	defer cancel()
+	err := folder.SaveVerifyingKeys(wait, backup.ReplacedManifests(k.ledger), fetch)
+	if err != nil && ctx.Err() == nil {
+		k.node.Log.Info("the backup lacks replaced proof keys, which only audits need", "err", err)
+	}
 }
 
 // checkKeys repairs the archive of keys, or reports it. That is no fault of the round, because `statnet up` saves the keys

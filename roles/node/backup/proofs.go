@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -27,6 +28,34 @@ func ManifestsOf(first *config.Cluster, now *fsm.State) (manifests []record.Hash
 		manifests = append(manifests, now.Manifest())
 	}
 	return slices.Compact(manifests)
+}
+
+// History is a ledger with its state.
+type History interface {
+	View(func(*fsm.State))
+	Leaf(index uint64) ([]byte, error)
+}
+
+// ReplacedManifests returns the manifests that ROSTERs have activated and that are no longer in
+// force. Only audits need their verifying keys, so it skips a leaf that it cannot read.
+func ReplacedManifests(l History) (manifests []record.Hash) {
+	var leaves []uint64
+	var current record.Hash
+	l.View(func(s *fsm.State) { leaves, current = s.Basis(), s.Manifest() })
+	for _, index := range leaves {
+		leaf, err := l.Leaf(index)
+		if err != nil {
+			continue
+		}
+		e, err := record.Decode(leaf)
+		if err != nil {
+			continue
+		}
+		if r, ok := e.Payload.(*record.Roster); ok && r.Body.Kind == record.RosterProofs {
+			manifests = append(manifests, record.Hash(r.Body.Manifest))
+		}
+	}
+	return slices.DeleteFunc(manifests, func(m record.Hash) bool { return m == current })
 }
 
 func (f Folder) proofFile(digest record.Hash) string {
@@ -59,6 +88,16 @@ func (w *Writer) SaveProofKeys(ctx context.Context, manifest record.Hash, fetch 
 	})
 	if err == nil {
 		w.manifests = append(w.manifests, manifest)
+	}
+	return err
+}
+
+// SaveVerifyingKeys fetches those of the manifests and their verifying keys that the folder lacks
+// or that are damaged. After an error it goes on with the next manifest.
+func (f Folder) SaveVerifyingKeys(ctx context.Context, manifests []record.Hash, fetch Fetch) (err error) {
+	save := func(file zk.File) ([]byte, error) { return f.saveProofFile(ctx, file, fetch) }
+	for _, manifest := range manifests {
+		err = errors.Join(err, makeDir(filepath.Join(f.Dir, proofsDir)), eachProofFile(manifest, nil, save))
 	}
 	return err
 }

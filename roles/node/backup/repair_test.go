@@ -98,6 +98,32 @@ func TestADamagedProofKeyIsFetchedAgain(t *testing.T) {
 	}
 }
 
+func TestReplacedVerifyingKeysAreSavedAsFarAsTheyExist(t *testing.T) {
+	files, manifest := proofKeys(t)
+	fetch := func(_ context.Context, digest record.Hash, _ int64) ([]byte, error) {
+		if files[digest] == nil {
+			return nil, ErrExpired
+		}
+		return files[digest], nil
+	}
+	w := newWard(t)
+	lost, current := record.Hash{1}, record.Hash{2}
+	for _, m := range []record.Hash{lost, manifest, current} {
+		w.Must("operator/op-1", w.Roster(record.RosterBody{Kind: record.RosterProofs, Manifest: m[:], System: w.State.ProofSystem()}))
+		w.Cut(20)
+	}
+	writer := w.save()
+	r, err := w.startRebuild()
+	must.OK(t, err)
+	replaced := ReplacedManifests(r.Ledger)
+	must.Equal(t, replaced, []record.Hash{lost, manifest})
+	must.Is(t, w.folder.SaveVerifyingKeys(t.Context(), replaced, fetch), ErrExpired)
+	must.OK(t, writer.Update(t.Context()))
+	dir := t.TempDir()
+	must.OK(t, w.folder.RestoreProofKeys(dir, manifest, nil))
+	must.Equal(t, string(testkit.Read(t, dir, string(zk.Epoch)+".vk")), "a key")
+}
+
 // proofKeys returns a manifest's digest, and by their digests that manifest and the one key that it names for everything.
 func proofKeys(t *testing.T) (files map[record.Hash][]byte, manifest record.Hash) {
 	key := []byte("a key")
