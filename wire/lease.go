@@ -68,7 +68,7 @@ func (h *LinkHub) Evict(gateway, home string) {
 	defer h.mu.Unlock()
 	if l := h.links[gateway]; l != nil {
 		h.cfg.Log.Warn("gateway evicted: it is also attached to its home server", "gateway", gateway, "address", l.address, "server", home)
-		l.end(NewError(CodeInUse, "another machine runs as gateway/%s at its home server %s: end one of the two", gateway, home))
+		l.end(NewError(CodeInUse, "gateway/%s is also attached to its home server %s: if that is another machine, end one of the two", gateway, home))
 		delete(h.links, gateway)
 		delete(h.leases, gateway)
 	}

@@ -6,8 +6,10 @@ import (
 	"net"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/connectivity"
 
 	"statnet/crypto/pki"
 )
@@ -85,4 +87,18 @@ func (e *endpoint) handshakeTimeoutError() error {
 		return NewError(CodeDeadline, "no welcome within %v: %v", handshakeTimeout, *err)
 	}
 	return NewError(CodeDeadline, "no welcome within %v", handshakeTimeout)
+}
+
+// awaitUptime blocks until the server has been reachable for d without a break, or ctx is done.
+func (e *endpoint) awaitUptime(ctx context.Context, d time.Duration) {
+	for ctx.Err() == nil {
+		state := e.conn.GetState()
+		e.conn.Connect()
+		wait, cancel := context.WithTimeout(ctx, d)
+		hasChanged := e.conn.WaitForStateChange(wait, state)
+		cancel()
+		if state == connectivity.Ready && !hasChanged {
+			return
+		}
+	}
 }

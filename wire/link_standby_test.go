@@ -159,7 +159,39 @@ func TestAnEvictedCopyStopsSigningAndFreesTheLease(t *testing.T) {
 		n.standby.hub.Evict("gw-1", "s1")
 		must.Equal(t, copied.serverAfter(time.Millisecond), "")
 		must.Equal(t, copied.maySign(t), false)
+		copied.stop()
 		n.home.stop()
 		must.Equal(t, original.serverAfter(15*time.Second), "s2")
+	})
+}
+
+func TestARefusedCopyLetsTheOriginalReturnFirst(t *testing.T) {
+	withTwoServers(t, func(t *testing.T, n *twoServers) {
+		original := n.gateway("pi")
+		must.Equal(t, original.serverAfter(time.Second), "s1")
+		must.Equal(t, n.gateway("copy").serverAfter(time.Second), "")
+		for away := time.Second; away < 100*time.Second; away += 5 * time.Second {
+			n.home.stop()
+			time.Sleep(away)
+			var hellos atomic.Int32
+			n.home = n.start("s1", HubConfig{Admit: func(context.Context, string) error { hellos.Add(1); return nil }})
+			must.Equal(t, original.serverAfter(50*time.Second), "s1")
+			must.Equal(t, hellos.Load(), 1)
+		}
+	})
+}
+
+// TestAnEvictionOnTheWayHomeCostsNoMinute evicts the only machine while its home server prepares the Welcome.
+func TestAnEvictionOnTheWayHomeCostsNoMinute(t *testing.T) {
+	withTwoServers(t, func(t *testing.T, n *twoServers) {
+		n.home.stop()
+		g := n.gateway("pi")
+		must.Equal(t, g.serverAfter(15*time.Second), "s2")
+		n.start("s1", HubConfig{OnAttach: func(gateway string, _ []byte) []Task {
+			n.standby.hub.Evict(gateway, "s1")
+			time.Sleep(time.Second)
+			return nil
+		}})
+		must.Equal(t, g.serverAfter(10*time.Second), "s1")
 	})
 }

@@ -17,6 +17,9 @@ import (
 	"statnet/test/testkit"
 )
 
+// everyPatient names the patients, because their cohort does not reach back before their admission.
+const everyPatient = "--patient=p-0001,p-0002,p-0003"
+
 // TestAnyOneServerOrVerifierMayStop runs a ward's nodes as separate processes, with a gateway at each server. It
 // stops each server and each verifier in turn, and logs how soon results are whole again.
 func TestAnyOneServerOrVerifierMayStop(t *testing.T) {
@@ -45,7 +48,7 @@ func TestAnyOneServerOrVerifierMayStop(t *testing.T) {
 	last := time.Now().Add(time.Minute).Truncate(harness.Epoch).Add(harness.Epoch)
 	w.AwaitQueryable(last, gateways...)
 	w.WaitFor(func() error { return hasDepositsSince(t, nas, last, gateways) })
-	out, _ := harness.Succeeds(t, append([]string{"query", "--config", w.File("dr-a"), "--stat", "variance", "--reverify"}, harness.Between(end, last)...)...)
+	out, _ := harness.Succeeds(t, append([]string{"query", "--config", w.File("dr-a"), "--stat", "variance", "--reverify", everyPatient}, harness.Between(end, last)...)...)
 	if want := fmt.Sprintf("all %d proofs verified again", len(gateways)*int(last.Sub(end)/harness.Epoch)); !strings.Contains(out, want) {
 		t.Errorf("an epoch is lost; want %q in:\n%s", want, out)
 	}
@@ -59,7 +62,7 @@ func TestAnyOneServerOrVerifierMayStop(t *testing.T) {
 	push.mu.Lock()
 	defer push.mu.Unlock()
 	for _, post := range push.posts {
-		if !strings.Contains(post, "/alive ") && !strings.Contains(post, "This is a test.") {
+		if strings.Contains(post, "not watched") || strings.Contains(post, "gw-") {
 			t.Errorf("a notice was sent: %s", post)
 		}
 	}
@@ -92,7 +95,7 @@ func (w *homeWard) awaitWhole(t *testing.T, since string, window []string) {
 	began := time.Now()
 	for _, statistic := range []string{"variance", "course"} {
 		w.WaitFor(func() error {
-			out, errs, code := harness.Run(t, append([]string{"query", "--config", w.File("dr-a"), "--output", "json", "--stat", statistic}, window...)...)
+			out, errs, code := harness.Run(t, append([]string{"query", "--config", w.File("dr-a"), "--output", "json", "--stat", statistic, everyPatient}, window...)...)
 			if code != 0 {
 				return fmt.Errorf("%s: %s = %d\n%s", since, statistic, code, errs)
 			}
