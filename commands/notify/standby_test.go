@@ -29,6 +29,6 @@ func TestAGatewayWithoutAStandbyIsToldWithItsServer(t *testing.T) {
 	h.stopServer()
 	h.runUntil("9:00")
 	h.expect("08:00 Daily summary. Heartbeats come from 0 straps.",
-		"08:10 A stopped server cuts off gateway gw-1 (server s1), so its residents are not watched. Tell the operator. There is a fault of server s1.")
+		"08:10 A stopped server cuts off gateway gw-1 (server s1), so its residents are not watched. Tell the operator, and check the gateway's power too. There is a fault of server s1.")
 	must.Equal(t, h.notices.urgent[len(h.notices.urgent)-1], true)
 }

@@ -54,7 +54,8 @@ func orRemove(file string) string {
 func (r Remedies) forVerifier(file string) string {
 	switch name := filepath.Base(file); {
 	case name == "commitments.db":
-		return "start it again, and it rebuilds this file from the other verifiers" + orRemove(file)
+		return "start it again, and it rebuilds this file from its intact parts and the other verifiers; if doctor still finds the damage afterwards, stop it and run: mv " +
+			cli.QuotePath(file) + " " + cli.QuotePath(file+".salvage")
 	case name == "raft.db", strings.HasSuffix(name, ".journal"):
 		return r.ForLostVerifier()
 	}

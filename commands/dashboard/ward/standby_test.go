@@ -13,5 +13,5 @@ func TestWardDoesNotBlameAGatewayForItsServer(t *testing.T) {
 	var p wardPage
 	p.addGateway(health.Node{Path: "gateway/gw-2", Role: "gateway", Health: "unknown: s2 is unreachable"}, nil, nil, time.Time{})
 	must.Contains(t, fmt.Sprint(p.Needs), "because server s2 does not answer")
-	must.Lacks(t, fmt.Sprint(p.Needs), "power")
+	must.Contains(t, fmt.Sprint(p.Needs), "ask the operator to start that server")
 }

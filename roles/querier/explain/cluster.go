@@ -106,14 +106,14 @@ func ledgerUnavailable(k failure.LedgerUnavailable) wording {
 func (w wording) withOutage(f *failure.Error) wording {
 	switch {
 	case len(f.OverQuota) > 0:
-		cause := "the blob_quota of " + node.ListIDs(f.OverQuota) + " is used up, so too few verifiers can store a query and its answers"
-		w.terminal.Cause = cause
+		cause := "the blob_quota of " + node.ListIDs(f.OverQuota) + " is used up, which can stop a query or its answers"
+		w.terminal.Cause = cause + "; " + w.terminal.Cause
 		w.terminal.Next = "ask the operator to raise blob_quota; statnet status has the steps"
-		w.page = Text{"The storage for queries is full", cause, "tell the operator; the Ward page has the remedy"}
+		w.page = Text{"The storage for queries is full. " + w.page.What, cause, "tell the operator; the Ward page has the remedy"}
 	case len(f.StoppedServers) > 0:
 		servers := "server " + strings.Join(f.StoppedServers, " and server ")
 		w.terminal.Cause = "gateways get their queries from " + servers + ", which cannot be reached; " + w.terminal.Cause
-		w.terminal.Next = "repeat the query in a minute, when they may have moved to a standby; statnet status says how to start " + servers
+		w.terminal.Next = "repeat the query in a minute, when they may have moved to a standby, and otherwise check their power; statnet status says how to start " + servers
 		w.page.What = "There is no contact with " + servers + ". " + w.page.What
 		w.page.Next = "repeat the query in a minute, and tell the operator"
 	}
