@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"time"
 
 	"statnet/internal/cli"
 	"statnet/roles/querier/report/chart"
@@ -11,10 +12,11 @@ import (
 
 // overview is a list of patients by urgency. That of the page Today takes its rows from several results.
 type overview struct {
-	*day               // of the window that most rows share
-	Results   []part   // those from which the rows come
-	Rows      []row    // by urgency
-	Later     []row    // see [workspace.laterFindings]
+	*day             // of the window that most rows share
+	Results   []part // those from which the rows come
+	Rows      []row  // by urgency
+	Later     []row  // see [workspace.laterFindings]
+	Departed  []departure
 	Uncovered []string // see [describeUncovered]
 }
 
@@ -39,11 +41,17 @@ func (d *workspace) loadToday(entries []entry, patients []string) (o overview, e
 		patients = last.included() // the last day stays readable without any right
 	}
 	from := findSources(entries, patients)
-	if len(from.byPatient) == 0 {
-		return o, nil
+	since, _ := todayWindows[0].endingNow()
+	if len(from.byPatient) > 0 {
+		since = time.Unix(from.window.from, 0)
 	}
-	d.results.makeRoom(from.count(entries))
+	departed := d.findDepartures(entries, since)
+	d.results.makeRoom(from.count(entries) + len(departed))
 	rows := rowLoader{workspace: d, entries: entries, days: map[*entry]*day{}}
+	rows.loadDepartures(departed)
+	if len(from.byPatient) == 0 {
+		return overview{Departed: departed}, nil
+	}
 	failures := findFailures(entries, d.currentTasks())
 	for _, id := range patients {
 		r, err := rows.choose(from, id)
@@ -65,6 +73,7 @@ func (d *workspace) loadToday(entries []entry, patients []string) (o overview, e
 	if o.Later, err = d.laterFindings(o.Rows, entries); err != nil {
 		o.Trouble = append(o.Trouble, "A later trend with an urgent finding cannot be read. Repeat the query.")
 	}
+	o.Departed = departed
 	o.Uncovered = describeUncovered(o, entries, d.admittedAt)
 	return o, nil
 }

@@ -20,6 +20,7 @@ type todayPage struct {
 	Axis   template.HTML
 	Groups []group // only those with patients
 	Named  []row   // the patients that may be queried, while List is nil
+	Left   []departure
 	Hatch  template.HTML
 	ECG    bool     // some row has a thumbnail
 	Names  []string // what is wrong with the files of names, unless List says it
@@ -59,7 +60,7 @@ func (s *server) todayPage() (p todayPage, ok bool) {
 	if list.day != nil {
 		p = todayOf(list)
 	}
-	p.Frame = s.frame("Today")
+	p.Frame, p.Left = s.frame("Today"), list.Departed
 	if p.List != nil {
 		p.Age, p.Every, p.Renew = list.Age(), 60, "/" // so that the age stays true
 	}
