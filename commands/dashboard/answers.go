@@ -347,7 +347,7 @@ func (s *server) repeatQuery(w http.ResponseWriter, r *http.Request) {
 		s.renderAskPage(w, nil, explain.Page(err), nil)
 		return
 	}
-	s.previewAndQueue(w, r, title, request)
+	s.previewAndQueue(w, r, &task{Title: title}, request)
 }
 
 // toggleReminder toggles the reminder of a query, and clears it on the query's other repetitions.

@@ -12,11 +12,16 @@ type readingForm struct {
 	subject
 	Day                    *day
 	Patient, Finding, Name string
+	Moment                 string // see [report.Holter.MomentOf]
 	Pane, MaxNote          int
 }
 
 func (p patient) form(d *day, s subject, pane int) readingForm {
-	return readingForm{subject: s, Day: d, Patient: p.Patient, Finding: findingKey(s.Topic), Name: p.nameSubject(s), Pane: pane, MaxNote: maxNote}
+	f := readingForm{subject: s, Day: d, Patient: p.Patient, Finding: findingKey(s.Topic), Name: p.nameSubject(s), Pane: pane, MaxNote: maxNote}
+	if s.Key != "" {
+		f.Moment = p.MomentOf(s.Targets[0].Event)
+	}
+	return f
 }
 
 // button is one verdict that a doctor can give. Pressing it again withdraws the verdict.

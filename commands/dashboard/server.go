@@ -97,6 +97,7 @@ func (s *server) handler() http.Handler {
 		inside.HandleFunc("POST /today", s.queryToday)
 		inside.HandleFunc("GET /patients/{patient}", s.servePatient)
 		inside.HandleFunc("POST /patients/{patient}/read", s.storeReading)
+		inside.HandleFunc("POST /patients/{patient}/ecg", s.queryMoment)
 		inside.HandleFunc("GET /progress", s.serveProgress)
 		inside.HandleFunc("GET /words.css", s.serveSentenceCSS)
 		inside.HandleFunc("POST /ask", s.submitForm)

@@ -46,6 +46,10 @@ type task struct {
 	// Only the task of the page Today has these.
 	failed []string // the patients whose query has brought no result
 	window span
+
+	// Only a query of the ECG near a time has these.
+	patient string
+	moment  time.Time
 }
 
 // Heading returns the task's state and title.

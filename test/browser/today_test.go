@@ -125,6 +125,19 @@ func TestDemo(t *testing.T) {
 	b.do("open the first patient", clickAndLoad(".who a"), chromedp.WaitVisible(".events"))
 	b.look("demo-patient")
 	b.printed("demo-patient", 4)
+
+	// The demo's result of an hour has all strips already, so its events offer no query.
+	b.open("/")
+	b.do("query a day", clickAndLoad(".periods .btn"), chromedp.WaitNotPresent(".steps"))
+	const finished = `.task a[href*="/patients/"]`
+	for _, button := range []string{".events .link", ".near .btn"} {
+		b.open("/patients/p-0002")
+		get(b, "unfold the events", chromedp.Evaluate[bool](`document.querySelectorAll(".events details").forEach(d => d.open = true), true`))
+		get(b, "choose a button", chromedp.Evaluate[string](`[...document.querySelectorAll("`+button+`")].find(b => b.checkVisibility()).id = "chosen"`))
+		b.do("query the ECG near a time", clickAndLoad("#chosen"), chromedp.WaitVisible(finished), clickAndLoad(finished), chromedp.WaitVisible(".pane.open .gain"))
+		b.shows(".moment", "covers .*Only 30 s of every five minutes are stored")
+	}
+	b.look("moment")
 }
 
 // TestToday checks that the most urgent patient comes first, and moves down after a reading.

@@ -22,7 +22,10 @@ type Holter struct {
 	Settled func(stat.Event) bool
 	// Verdict returns the reader's verdict on an event, for the list of events; "" if there is none. It may be nil.
 	Verdict func(stat.Event) string
+	// OffersECG gives each event without a strip a button, which submits the page's form "event-ecg".
+	OffersECG bool
 
+	requested *stat.ECG // see [Holter.ShowMoment]; may be nil
 	needsLook map[stat.Event]bool
 }
 

@@ -76,7 +76,7 @@ func (h Holter) listEvents(events []stat.Event, panes []pane) EventGroup {
 func byTime(a, b stat.Event) int { return a.From.Compare(b.From) }
 
 func (h Holter) eventLine(e stat.Event, panes []pane) EventLine {
-	line := EventLine{When: h.exactClock(e.From), Text: describeExtent(AsWorded(h.PatientCourse, e))}
+	line := EventLine{When: h.exactClock(e.From), Text: describeExtent(AsWorded(h.PatientCourse, e)), Moment: h.MomentOf(e)}
 	if e.Untimed > 0 || e.Duration() >= stat.EpochSeconds*time.Second {
 		line.When = h.clock(e.From) + "–" + h.clock(e.To)
 	}

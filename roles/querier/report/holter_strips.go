@@ -152,6 +152,9 @@ func (h Holter) paneOfStrip(s *stat.ECG) pane {
 
 func (h Holter) drawPane(p pane) Pane {
 	out := Pane{ID: p.id, Number: p.Number, Name: p.name, Title: p.title, Look: p.look, ScreenOnly: p.screenOnly}
+	if p.strip != nil && p.strip == h.requested {
+		out.Requested, out.ScreenOnly = true, false
+	}
 	if h.To.Sub(h.From) > nearWindow {
 		out.Near = h.trendNear(p.At).Part(p.Mark)
 	}
@@ -165,7 +168,9 @@ func (h Holter) drawPane(p pane) Pane {
 	}
 	if p.strip != nil && drawable(*p.strip) {
 		s := h.chartStrip(*p.strip, p.id+"-trace", p.title)
-		s = p.printedPart(s)
+		if !out.Requested {
+			s = p.printedPart(s)
+		}
 		s.Beats = beatsOf(*p.strip, h.Events)
 		out.ECG, out.Gain = s.Trace()+s.Whole(), s.Gain()
 		out.Scale = s.From.Format("Mon 2 Jan 2006") + ", 25 mm/s"

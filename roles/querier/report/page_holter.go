@@ -60,6 +60,7 @@ type EventLine struct {
 	When, Text string
 	Number     int    // of its strip; 0 if it has none
 	Target     string // id of that strip's pane
+	Moment     string // see [Holter.MomentOf]
 }
 
 // Pane shows one strip, or only the trend around a finding that has no strip.
@@ -71,6 +72,7 @@ type Pane struct {
 	Kinds      []string     // of the findings that this pane shows first
 	Events     []stat.Event // that need a look and whose strip this is; without a strip, the one that it shows
 	Look       bool
+	Requested  bool          // see [Holter.ShowMoment]
 	ScreenOnly bool          // a routine strip for which paper has no room
 	ECG        template.HTML // at every gain; empty if there is no strip
 	Gain       int           // shown first, mm/mV
