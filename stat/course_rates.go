@@ -92,3 +92,13 @@ func (c PatientCourse) SupraventricularShare() (share float64, ok bool) {
 	}
 	return float64(c.SupraventricularBeats) / float64(max(beats, 1)), beats > 0
 }
+
+// rrVariance returns the value of [Variance] for one patient. It is absent below two beats, and for
+// sums that no intervals can have.
+func rrVariance(t Totals) Decimal {
+	v := computation{spec: Spec{Signal: RR}, s: &Sums{N: t.N, S1: t.S1, S2: t.S2}}.variance()
+	if v == nil || v.Sign() < 0 {
+		return ""
+	}
+	return decimal(v)
+}

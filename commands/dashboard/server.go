@@ -96,6 +96,7 @@ func (s *server) handler() http.Handler {
 		inside.HandleFunc("GET /{$}", s.serveStart)
 		inside.HandleFunc("POST /today", s.queryToday)
 		inside.HandleFunc("GET /patients/{patient}", s.servePatient)
+		inside.HandleFunc("GET /patients/{patient}/{file}", s.servePatientFile)
 		inside.HandleFunc("POST /patients/{patient}/read", s.storeReading)
 		inside.HandleFunc("POST /patients/{patient}/ecg", s.queryMoment)
 		inside.HandleFunc("GET /progress", s.serveProgress)

@@ -113,6 +113,22 @@ func (b *tab) showsECGWithoutScrolling() {
 	b.do("back to the desk", chromedp.ResetViewport())
 }
 
+// saveReport returns the file behind the page's button "Report".
+func (b *tab) saveReport() string {
+	b.Helper()
+	return get(b, "save the report", chromedp.Evaluate[string](`fetch(document.querySelector('a[href*="report.html"]').href).then(r => r.text())`, chromedp.EvalAwaitPromise))
+}
+
+// openSaved opens a saved report in a new tab.
+func (b *tab) openSaved(report string) *tab {
+	b.Helper()
+	saved := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, report) }))
+	b.Cleanup(saved.Close)
+	opened := (&tab{T: b.T, ctx: b.ctx, host: saved.Listener.Addr().String()}).another()
+	opened.do("open the report", chromedp.Navigate(saved.URL+"/"), chromedp.WaitVisible("main.sheet")) // ".sheet" would match the inline style sheet too
+	return opened
+}
+
 // TestDemo checks that the demo opens on its synthetic patients, the most urgent first.
 func TestDemo(t *testing.T) {
 	entrance := demo(t)()
@@ -138,6 +154,14 @@ func TestDemo(t *testing.T) {
 		b.shows(".moment", "covers .*Only 30 s of every five minutes are stored")
 	}
 	b.look("moment")
+
+	b.open("/patients/p-0005")
+	b.shows(".holter", "Mean rate.*RR variance")
+	b.printed("demo-af", 3)
+	b = b.openSaved(b.saveReport())
+	b.shows("main.sheet", "Patient p-0005.*is automatic.*RR variance")
+	b.look("saved-patient")
+	b.printed("saved-patient", 3)
 }
 
 // TestToday checks that the most urgent patient comes first, and moves down after a reading.
@@ -230,7 +254,7 @@ func TestHolterReport(t *testing.T) {
 	if got := b.text(".who"); !regexp.MustCompile(`(?s)Huber.*ventricular fibrillation.*No heartbeat since.*Check the patient first`).MatchString(got) {
 		t.Errorf("the first patient:\n%s", got)
 	}
-	report := get(b, "save the report", chromedp.Evaluate[string](`fetch(document.querySelector('a[href$="report.html"]').href).then(r => r.text())`, chromedp.EvalAwaitPromise))
+	report := b.saveReport()
 	b.do("open the first patient", clickAndLoad(".who a"), chromedp.WaitVisible(".pane.open .gain"))
 	if got := b.text(".pane.open h3"); !strings.Contains(got, "ventricular fibrillation") {
 		t.Errorf("the first strip is %q", got)
@@ -238,10 +262,7 @@ func TestHolterReport(t *testing.T) {
 	b.showsECGWithoutScrolling()
 	b.do("open the last strip", chromedp.Click(".tabs li:last-child a"), chromedp.WaitVisible(".pane:last-child h3"), chromedp.WaitNotVisible(".pane.open"))
 
-	saved := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, report) }))
-	defer saved.Close()
-	b = (&tab{T: t, ctx: b.ctx, host: saved.Listener.Addr().String()}).another()
-	b.do("open the report", chromedp.Navigate(saved.URL+"/"), chromedp.WaitVisible("ol.ward-list")) // ".ward-list" would match the inline style sheet too
+	b = b.openSaved(report)
 	b.look("report")
 	b.printed("report", 6)
 	b.changeGain()

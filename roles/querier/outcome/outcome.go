@@ -50,6 +50,9 @@ func (s Stored) WriteFHIR(w io.Writer) error {
 	if s.Bundle != nil {
 		return s.Courses.WriteFHIR(w, *s.Bundle, "")
 	}
+	if s.Courses != nil {
+		s.FHIR = report.MarkAutomatic(s.FHIR)
+	}
 	_, err := w.Write(s.FHIR)
 	return err
 }

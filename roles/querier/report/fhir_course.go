@@ -48,6 +48,12 @@ func (all Courses) WriteFHIR(w io.Writer, h BundleHeader, subject string) error 
 	return cli.PrintList(w, cli.JSON, frame.fhirBundle, "entry", entries)
 }
 
+// WriteFHIR writes one course of a result as a FHIR R4 bundle.
+func (c Course) WriteFHIR(w io.Writer, h BundleHeader) error {
+	h.only = c.Summary.Patient
+	return Courses{c}.WriteFHIR(w, h, "")
+}
+
 // addCourse adds a patient with the five-minute heart rates, ECG strips and events, and a
 // DiagnosticReport for that patient that is modelled on like.
 func (b *bundler) addCourse(c stat.PatientCourse, patient, like resource) {

@@ -16,7 +16,7 @@ const eventSystem = "urn:statnet:event"
 func (b *bundler) addFinding(c stat.PatientCourse, report *resource) {
 	window := report.Effective.End.Sub(report.Effective.Start)
 	f := FindingOf(c, window)
-	report.Conclusion = f.Title + " " + f.Text
+	report.Conclusion = f.Title + " " + f.Text + " " + automatic
 	if b.meta.Security != nil {
 		report.Conclusion = "This result includes synthetic patients. " + report.Conclusion
 	}

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
 	"time"
@@ -18,6 +19,8 @@ type BundleHeader struct {
 	Synthetic bool      `json:"synthetic,omitempty"`
 	Handling  string    `json:"handling,omitempty"` // of individual-level data
 	Partial   []string  `json:"partial,omitempty"`  // the patients whose trends lack data
+
+	only string // the patient, if the bundle is an extract of the result
 }
 
 // BundleHeader returns the header of a bundle that is issued now.
@@ -38,6 +41,10 @@ func (h BundleHeader) begin() (b bundler, report resource, err error) {
 	id, err := hex.DecodeString(h.QueryID)
 	if err != nil || len(id) < 16 {
 		return b, report, fmt.Errorf("query id %.70s: no SHA-256", h.QueryID)
+	}
+	if h.only != "" { // a record system must not find one URL in the extracts of two patients
+		own := sha256.Sum256(append(id, h.only...))
+		id = own[:]
 	}
 	b = bundler{id: id, fhirBundle: fhirBundle{Type: "Bundle", Kind: "collection", Timestamp: h.Issued, Entries: []entry{}}}
 	if h.Synthetic {

@@ -73,6 +73,7 @@ func (h Holter) Page(id string) HolterSection {
 	for _, p := range panes {
 		out.Panes, marks = append(out.Panes, h.drawPane(p)), append(marks, p.Mark)
 	}
+	out.Caution = h.varianceCaution()
 	out.Figures, out.Trend, out.AF, out.Groups = h.figures(), h.Trend().Day(marks), h.afSection(), h.groupEvents(panes)
 	return out
 }
@@ -191,6 +192,9 @@ func (h Holter) figures() []Figure {
 	if lowest, highest, ok := h.RateRange(); ok {
 		out = []Figure{lowest, {Name: "Mean rate", Value: rateText(h.MeanRate()), Unit: "/min"}, highest}
 	}
+	if variance, ok := h.RRVariance.Float(); ok {
+		out = append(out, Figure{Name: displayNames["variance"], Value: chart.Grouped(variance, 0), Unit: units["ms2"]})
+	}
 	window := h.To.Sub(h.From)
 	read := Figure{Name: "Time read", Value: event.FormatDuration(timeRead(h.PatientCourse, window)), Note: "of " + event.FormatDuration(window)}
 	out = append(out, ectopyFigure("Ventricular beats", h.VentricularBeats, h.VentricularShare))
@@ -198,6 +202,15 @@ func (h Holter) figures() []Figure {
 		out = append(out, ectopyFigure("Supraventricular beats", h.SupraventricularBeats, h.SupraventricularShare))
 	}
 	return append(out, h.pauseFigure(), h.burdenFigure(), read)
+}
+
+// varianceCaution returns the caution about many rejected beats, or "" if the variance needs none.
+func (h Holter) varianceCaution() string {
+	share := float64(h.RejectedBeats) / float64(max(h.Beats, 1))
+	if h.RRVariance.Absent() || share <= manyRejected {
+		return ""
+	}
+	return fmt.Sprintf("The RR variance leaves out %.0f %% of the beats as irregular or disturbed, and probably understates the variability.", 100*share)
 }
 
 func ectopyFigure(name string, beats uint64, shareOfAll func() (float64, bool)) Figure {

@@ -145,9 +145,7 @@ func TestPaperHasTheFindingAndTwoRoutineStrips(t *testing.T) {
 		}
 	}
 	must.Equal(t, printed, []string{"Asystole", "ECG", "Artefact", "Slowest"})
-	must.Equal(t, p.Foremost(), p.Panes[0].ID)
 	must.Equal(t, p.Unprinted(), "3, 5, 6, 7, 8")
-	must.Equal(t, holterOf("healthy").Page("p").Foremost(), "")
 }
 
 func TestOneEpisodeOfAFHasOneLength(t *testing.T) {

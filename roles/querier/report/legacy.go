@@ -66,3 +66,12 @@ func AddEventsToBundle(stored []byte, id []byte, all Courses) ([]byte, error) {
 	}
 	return b.encode()
 }
+
+// MarkAutomatic returns the bundle that an older build stored for a course, with the statement that
+// its reports are automatic.
+func MarkAutomatic(stored []byte) []byte {
+	if bytes.Contains(stored, []byte(automatic)) {
+		return stored
+	}
+	return bytes.ReplaceAll(stored, []byte(notADiagnosis), []byte(notADiagnosis+" "+automatic))
+}

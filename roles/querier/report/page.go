@@ -47,6 +47,9 @@ func (r Page) Stopped() bool { return r.Badge.Icon == IconStop }
 // Disclaimer appears on every page.
 const Disclaimer = "Screening hint, not a diagnosis; not a medical device. This is no alarm system: findings appear only after a query."
 
+// automatic appears in the saved page and the FHIR of a trend.
+const automatic = "This report is automatic and omits the doctor’s readings, so it may include events that were marked as artefact."
+
 // Badge summarises how a result was verified.
 type Badge struct {
 	Icon  string `json:"Icon"`
@@ -156,6 +159,7 @@ func Icon(name string) template.HTML { return icons[name] }
 var templates = template.Must(template.New("report").Funcs(template.FuncMap{
 	"icon":       Icon,
 	"disclaimer": func() string { return Disclaimer },
+	"automatic":  func() string { return automatic },
 	"hatch":      func() template.HTML { return chart.Hatch },
 }).Parse(pageLayout + holterLayout))
 

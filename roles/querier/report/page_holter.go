@@ -2,7 +2,6 @@ package report
 
 import (
 	"html/template"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -28,6 +27,7 @@ type HolterSection struct {
 	Title   string
 	Finding Finding
 	Figures []Figure
+	Caution string        // about the variance; may be empty
 	Trend   template.HTML // empty if nothing was recorded
 	AF      *AFSection    // nil if no episode was found
 	Groups  []EventGroup  // most urgent first
@@ -79,16 +79,6 @@ type Pane struct {
 	Scale      string        // start, length and paper speed of the strip
 	Near       template.HTML // the trend around it
 	Forms      template.HTML // the dashboard's forms for a reading
-}
-
-// Foremost returns the id of the pane that is printed right under a finding that needs a look: the most urgent
-// one with a strip. It returns "" if there is none.
-func (h HolterSection) Foremost() string {
-	i := slices.IndexFunc(h.Panes, func(p Pane) bool { return p.ECG != "" && !p.ScreenOnly })
-	if i < 0 || !h.Finding.Look {
-		return ""
-	}
-	return h.Panes[i].ID
 }
 
 // Unprinted lists the numbers of the strips that are not on paper.

@@ -1,0 +1,35 @@
+package dashboard
+
+import (
+	"regexp"
+	"slices"
+	"testing"
+
+	"statnet/roles/querier/report"
+	"statnet/test/must"
+	"statnet/test/testkit"
+)
+
+func TestAPatientsPageExportsHerAlone(t *testing.T) {
+	testkit.At(t, eightOClock, func(t *testing.T) {
+		s, b := morning(t)
+		b.saveName("p-0002", "name", "Test Name")
+		changePages(t, s, func(_ []string, p *report.Page) {
+			p.Partial = &report.Message{Title: "Partial result.", Text: "Missing: 1 h of p-0010."}
+			p.Omitted = &report.Omitted{Patients: []string{"p-0011"}}
+			p.Warnings = append(p.Warnings, report.Message{Text: "p-0003 is late"})
+		})
+		page := b.page("/patients/p-0002")
+		wantAll(t, page, `<div class="running"><p><b>Test Name</b>`)
+		links := regexp.MustCompile(`href="(/patients/p-0002/\w+\.(\w+)[^"]*)"`).FindAllStringSubmatch(page, -1)
+		must.Equal(t, len(links), 3)
+		for _, link := range links {
+			file := b.page(link[1])
+			must.Equal(t, slices.Compact(regexp.MustCompile(`p-\d{4}`).FindAllString(file, -1)), []string{"p-0002"})
+			wantNone(t, file, "Test Name")
+			must.ContainsIf(t, file, "is automatic and omits the doctor’s readings", link[2] != "csv")
+		}
+		urls := regexp.MustCompile(`urn:uuid:[-\w]+`).FindAllString(b.page("/patients/p-0001/fhir.json"), -1)
+		wantNone(t, b.page("/patients/p-0002/fhir.json"), urls[0], urls[len(urls)-1])
+	})
+}
