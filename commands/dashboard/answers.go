@@ -91,7 +91,7 @@ func (e entry) Readable() bool { return e.Shown != nil && e.Shown.Page != nil }
 
 func (e entry) figures(from, to int) string {
 	var out []string
-	list := e.Shown.Page.Figures
+	list := e.Shown.Page.ForDisplay().Figures
 	for _, f := range list[min(from, len(list)):min(to, len(list))] {
 		text := strings.TrimSpace(f.Name + " " + f.Value + " " + f.Unit)
 		if f.Note != "" {
@@ -100,6 +100,14 @@ func (e entry) figures(from, to int) string {
 		out = append(out, text)
 	}
 	return strings.Join(out, ", ")
+}
+
+// Caution returns what qualifies the entry's figures, or "".
+func (e entry) Caution() string {
+	if !e.Readable() {
+		return ""
+	}
+	return e.Shown.Page.ForDisplay().Caution
 }
 
 // Handling returns the instruction for individual-level data, or "".
@@ -231,6 +239,7 @@ func (s *server) serveAnswers(w http.ResponseWriter, r *http.Request) {
 		s.renderError(w, http.StatusInternalServerError, "Your queries cannot be read", err.Error())
 		return
 	}
+	namesInEntries(s.workspace.knownNames(), all)
 	p := answersPage{Frame: s.frame("Results"), News: newsOf(all)}
 	if p.Busy = slices.ContainsFunc(s.workspace.currentTasks(), task.isPending); p.Busy {
 		p.Every = 5

@@ -40,7 +40,7 @@ func TestListNamesQueries(t *testing.T) {
 		}
 	}
 	e := entry{Shown: &outcome.Stored{Page: &report.Page{Figures: []report.Figure{{Name: "SDNN", Value: "16", Unit: "ms", Note: "without 26 % of the beats"}}}}}
-	if got, want := e.Answer(), "SDNN 16 ms (without 26 % of the beats)"; got != want {
+	if got, want := e.Answer()+" "+e.Caution(), "SDNN* 16 ms * Without 26 % of the beats."; got != want {
 		t.Errorf("the list says %q, want %q", got, want)
 	}
 }

@@ -66,6 +66,7 @@ async function renew() {
   try {
     const answer = await fetch(isLive() ? page.renew : "/dash.js", { signal: AbortSignal.timeout(60_000) });
     if (answer.status === 403) return location.replace("/"); // another browser has signed in
+    if (answer.status === 404 && isLive()) return location.replace(page.renew); // that page says what has become of this one
     if (!answer.ok) throw new Error(answer.status);
     const text = await answer.text();
     showRunning();

@@ -66,7 +66,7 @@ func (d day) Page() report.Page {
 	if d.Shown.Page == nil {
 		return report.Page{}
 	}
-	return *d.Shown.Page
+	return d.Shown.Page.ForDisplay()
 }
 
 // begin and end return the bounds of the window in the local time zone.

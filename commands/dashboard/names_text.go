@@ -31,8 +31,9 @@ func insertNames(n names.Persons, text string) string {
 	})
 }
 
-// namesInPage returns a copy of a page with names in its warnings and in what it lacks.
+// namesInPage returns a copy of a page with names in its subject, its warnings and what it lacks.
 func namesInPage(n names.Persons, p report.Page) report.Page {
+	p.Whom = insertNames(n, p.Whom)
 	if p.Partial != nil {
 		p.Partial = &report.Message{Title: p.Partial.Title, Text: insertNames(n, p.Partial.Text)}
 	}
@@ -41,6 +42,13 @@ func namesInPage(n names.Persons, p report.Page) report.Page {
 		p.Warnings[i].Text = insertNames(n, w.Text)
 	}
 	return p
+}
+
+// namesInEntries puts names into the subjects of entries.
+func namesInEntries(n names.Persons, entries []entry) {
+	for i, e := range entries {
+		entries[i].Whom = insertNames(n, e.Whom)
+	}
 }
 
 // namesInTasks puts names into the explanations of a copy of the tasks, and returns that copy.

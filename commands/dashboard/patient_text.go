@@ -8,12 +8,16 @@ import (
 	"time"
 
 	"statnet/chain/record"
+	"statnet/ecg/event"
 	"statnet/roles/querier/report"
 	"statnet/stat"
 )
 
 // Head returns the patient's headline: the most urgent new event, or why there is none.
 func (p patient) Head() string {
+	if p.Missing != "" { // Text gives the reason
+		return strings.TrimSuffix(p.Open.Headline, " ("+p.Open.Doubt+")")
+	}
 	if p.group() == nothingNew {
 		return p.Standing.Headline
 	}
@@ -73,7 +77,7 @@ func (p patient) Text() string {
 		return ""
 	}
 	if p.Missing != "" {
-		return joinSentences(p.explainMissing().Title, p.explainMissing().Text, p.Finding.Absences, p.Finding.Elsewhere)
+		return joinSentences(p.explainMissing().Title, p.explainMissing().Text, p.otherAbsences(), p.Finding.Elsewhere)
 	}
 	out := slices.DeleteFunc(slices.Clone(p.Open.Also), func(s string) bool { return s == p.ending() })
 	for _, f := range p.Found {
@@ -104,7 +108,24 @@ func (p patient) Text() string {
 		}
 		return joinSentences(append(out, p.Background(), p.Open.Doubt, p.Finding.Absences, p.Finding.Elsewhere)...)
 	}
-	return joinSentences(append(out, p.Background(), p.Finding.Absences, p.Finding.Elsewhere, p.Standing.NotRead)...)
+	return joinSentences(append(out, p.Background(), p.Finding.Absences, p.Finding.Elsewhere, p.notRead())...)
+}
+
+// otherAbsences describes the absences of a patient without data, unless they only repeat why she has none.
+func (p patient) otherAbsences() string {
+	if len(p.Absences) == 1 && p.Absences[0].Reason == p.Missing {
+		return ""
+	}
+	return p.Finding.Absences
+}
+
+// notRead describes the time that was not read, unless it is too short to hide a pause.
+func (p patient) notRead() string {
+	unread := time.Duration(withArtefacts(p.PatientCourse, p.Dismissed).UnreadSeconds) * time.Second
+	if unread < event.PauseOver && !report.GapsMayExplainSlowRate(p.PatientCourse, p.To.Sub(p.From)) {
+		return ""
+	}
+	return p.Standing.NotRead
 }
 
 // describeMoves says where a trend passes from one gateway to the next, or returns "". The former gateway

@@ -25,7 +25,7 @@ type row struct {
 	Range, Recorded               string // empty if she has no data
 	Chart, AFRow                  template.HTML
 	ECG                           template.HTML // thumbnail of the most urgent new event; may be empty
-	IsAFSettled                   bool
+	IsAFSettled, IsGrave          bool
 
 	group          int
 	open, standing report.CourseFinding // the brief forms of those of [patient]
@@ -67,7 +67,7 @@ func (d day) drawRow(i int) row {
 	p := d.unpack(c)
 	r := row{Person: p.Person, Course: c, Patient: p.Patient, Title: p.Title(), About: p.About(),
 		Head: p.Head(), Advice: p.Advice(), Text: p.Text(), Artefacts: p.Artefacts(), AFRow: p.AFRow(), IsAFSettled: p.IsAFSettled(),
-		group: p.group(), open: p.Open.Brief(), standing: p.Standing.Brief(), history: d.read[p.Patient]}
+		IsGrave: p.isGrave(), group: p.group(), open: p.Open.Brief(), standing: p.Standing.Brief(), history: d.read[p.Patient]}
 	r.Chart = p.Trend().Row(rowHeights[r.group], r.group == lookFirst)
 	if len(p.FiveMinutes) > 0 {
 		r.Range, r.Recorded = p.Range(), p.Recorded()

@@ -35,7 +35,7 @@ func TestPagesSayWhyTimeIsMissing(t *testing.T) {
 			all[2].AddAbsence(stat.Absence{Reason: stat.NotAdmitted, From: to.Add(-6 * time.Hour), To: to, Ongoing: true})
 			return all
 		})
-		compare(t, listed(b.page("/")), "p-0001: The rhythm cannot be judged: the result lacks 6 h", `p-0002: Nothing is known of this time \(gw-3: erased\)`, "p-0003: Nothing found in 18 h")
+		compare(t, listed(b.page("/")), "p-0001: The rhythm cannot be judged: the result lacks 6 h", "p-0002: Nothing is known of this time", "p-0003: Nothing found in 18 h")
 		for patient, want := range map[string]string{"p-0001": "the recording on gw-2 was lost", "p-0002": "gateway gw-3 was erased", "p-0003": "Not admitted from"} {
 			for _, path := range []string{"/", "/patients/" + patient} {
 				page := b.page(path)

@@ -77,7 +77,7 @@ func readToday(t *testing.T) {
 		"p-0003: Irregular rhythm.* 30 min from .*", "p-0010: Nothing is known .*",
 		"p-0005: Nothing found in 24 h", "p-0007: Nothing found in 23 h 30 min", "p-0008: Nothing found in 24 h", "p-0009: Nothing found in 24 h")
 	for _, want := range []string{"<h1>5 of 10 patients to review</h1>", "Synthetic patients: 10 of 10.", "Gateway gw-3 did not answer", "<strong>Check the patient first",
-		"Not read: 30 min without signal", "All of the time was read", "From five-minute means. Not looked for: ventricular rhythms", "no alarm system"} {
+		"Not read: 30 min without signal", "From five-minute means. Not looked for: ventricular rhythms", "no alarm system"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("the page lacks %q:\n%s", want, text)
 		}

@@ -371,4 +371,8 @@ func TestLostConnection(t *testing.T) {
 	offline(false)
 	get(b, "refresh it again", chromedp.Evaluate[bool](`renew(), true`))
 	get(b, "see that it runs", chromedp.Poll[bool](`document.querySelector("h1").textContent == "Residents"`))
+
+	get(b, "refresh a page that is gone", chromedp.Evaluate[bool](`page.renew += "-gone"; renew(); true`))
+	b.do("see why it is gone", chromedp.WaitVisible("body:not([data-renew]) h1"))
+	must.Equal(t, b.text("h1"), "There is no such page")
 }

@@ -41,7 +41,13 @@ func TestAVarianceSaysThatItUnderstates(t *testing.T) {
 			}
 			isCautioned := hasDispersion && percent > 10
 			terminal := oneLine(printedAs(t, cli.Table, in.Output))
-			for _, text := range []string{terminal, document(t, in.Page().Write), document(t, in.WriteCSV), bundleOf(t, in, "")} {
+			page := document(t, in.Page().Write)
+			must.ContainsIf(t, page, caution, isCautioned)
+			must.ContainsIf(t, page, "--stat", false)
+			for _, text := range []string{terminal, page} {
+				must.Equal(t, strings.Count(text, "ithout 11 % of the beats"), boolToInt(percent == 11))
+			}
+			for _, text := range []string{terminal, document(t, in.WriteCSV), bundleOf(t, in, "")} {
 				must.ContainsIf(t, text, caution, isCautioned)
 				must.ContainsIf(t, text, advice, isCautioned && spec.Statistic != stat.Arrhythmia)
 			}
@@ -55,7 +61,7 @@ func TestAVarianceSaysThatItUnderstates(t *testing.T) {
 func TestTheCautionStandsDirectlyBelowTheVariance(t *testing.T) {
 	in := withRejected(t, stat.Spec{Statistic: stat.Variance, Signal: stat.RR}, 40)
 	must.HasPrefix(t, oneLine(printedAs(t, cli.Table, in.Output)), "RR variance 381 ms², without 40 % of the beats The variance and standard deviation leave out")
-	must.Contains(t, document(t, in.Page().Write), `</dl><p class="small caution">The variance`)
+	must.Contains(t, document(t, in.Page().Write), `</dl><p class="small caution">* Without 40 % of the beats. The variance`)
 }
 
 func TestArrhythmiaSaysOnceThatItIsAHint(t *testing.T) {

@@ -34,12 +34,12 @@ func (m *Omitted) Title() string {
 	return "Not in this result: " + strings.Join(m.Patients, ", ") + "."
 }
 
-// Text says why they are omitted, and introduces the commands.
+// Text says why they are omitted.
 func (m *Omitted) Text() string {
 	if len(m.Commands) == 0 {
 		return "The policy no longer grants their trends."
 	}
-	return "Another rule of the policy names them, and a query must fit one rule. Run:"
+	return "Another rule of the policy names them, and a query must fit one rule."
 }
 
 // AddFlag appends a flag and its quoted value to each command. m may be nil.
@@ -57,7 +57,11 @@ func (m *Omitted) lines() []string {
 	if m == nil {
 		return nil
 	}
-	lines := cli.WrapWords(m.Title()+" "+m.Text(), terminalWidth)
+	text := m.Title() + " " + m.Text()
+	if len(m.Commands) > 0 {
+		text += " Run:"
+	}
+	lines := cli.WrapWords(text, terminalWidth)
 	for _, command := range m.Commands {
 		lines = append(lines, "  "+command)
 	}

@@ -175,7 +175,7 @@ func (Page) Style() template.CSS {
 }
 
 // Sheet returns the content of the page, for embedding in a document that includes [Page.Style].
-func (r Page) Sheet() (template.HTML, error) { return render("sheet", r) }
+func (r Page) Sheet() (template.HTML, error) { return render("sheet", r.ForDisplay()) }
 
 // Provenance returns the lines of Origin, with hashes and commands folded away.
 func (r Page) Provenance() (template.HTML, error) { return render("origin", r.Origin) }
@@ -190,7 +190,7 @@ func render(name string, data any) (template.HTML, error) {
 
 // Write writes the page as one self-contained HTML file, which has no script and prints on A4.
 func (r Page) Write(w io.Writer) error {
-	if err := templates.Execute(w, r); err != nil {
+	if err := templates.Execute(w, r.ForDisplay()); err != nil {
 		return fmt.Errorf("write page: %w", err)
 	}
 	return nil

@@ -95,7 +95,8 @@ func describeFaultModel(model string) string {
 
 // valueRows returns the numbers of a result, ordered and rounded as on the page.
 func valueRows(o Output) (out [][]string) {
-	fields, isCautioned := fieldsOf(o), false
+	fields := fieldsOf(o)
+	var noted []int // the rows that leave out many beats
 	for _, f := range fields {
 		text, unit := f.text()
 		if f.bin || f.hour != nil || text == absent && o.Value.Object != nil { // drawn below, or suppressed
@@ -110,18 +111,34 @@ func valueRows(o Output) (out [][]string) {
 		}
 		text += unit
 		if f.note != "" {
-			text += ", " + f.note
+			noted = append(noted, len(out))
 		}
 		out = append(out, []string{name, text})
-		if f.caution != "" && !isCautioned {
-			out, isCautioned = append(out, []string{"", f.caution}), true
-		}
 	}
+	out = noteRejected(out, noted, describeRejected(o), cautionOf(fields))
 	out = slices.Concat(out, histogramRows(fields), hourRows(o))
 	if rejected := describeRejected(o); rejected != "" && o.Statistic == stat.Profile { // cells count accepted beats only
 		out = append(out, []string{"  each hour", rejected})
 	}
 	return out
+}
+
+// noteRejected adds the note about rejected beats to some rows, as a footnote if they are several.
+func noteRejected(rows [][]string, noted []int, note, caution string) [][]string {
+	switch len(noted) {
+	case 0:
+		return rows
+	case 1:
+		rows[noted[0]][1] += ", " + note
+		if caution == "" {
+			return rows
+		}
+		return slices.Insert(rows, noted[0]+1, []string{"", caution})
+	}
+	for _, i := range noted {
+		rows[i][1] += " " + footnoteMark
+	}
+	return append(rows, []string{"", formatFootnote(note, caution)})
 }
 
 // barWidth is the longest bar, in columns.

@@ -171,9 +171,7 @@ func (a area) clock(y float64) {
 			step = 24 * time.Hour
 		}
 	}
-	if step == 24*time.Hour {
-		format = "Mon"
-	}
+	hasSeveralDays := a.To.Sub(a.From) > 25*time.Hour
 	year, month, day := a.From.Date()
 	for minute := 0; ; minute += int(step.Minutes()) {
 		t := time.Date(year, month, day, 0, minute, 0, 0, a.From.Location()) // also on days of 23 or 25 hours
@@ -188,6 +186,10 @@ func (a area) clock(y float64) {
 		case x > a.w-a.right-8:
 			anchor = end
 		}
-		a.text(x, y, anchor, "k", t.Format(format))
+		if hasSeveralDays && minute%(24*60) == 0 {
+			a.text(x, y, anchor, "b", t.Format("Mon"))
+		} else {
+			a.text(x, y, anchor, "k", t.Format(format))
+		}
 	}
 }
