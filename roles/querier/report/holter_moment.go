@@ -24,7 +24,7 @@ func (h *Holter) ShowMoment(at time.Time, all []stat.ECG) string {
 	}
 	h.requested = &h.ECG[i]
 	switch gap := event.FormatDuration(max(distance(nearest), 0)); {
-	case at.Before(nearest.From):
+	case at.Before(nearest.From.Truncate(time.Second)): // as the page shows it
 		return uncovered + " The nearest one begins " + gap + " later."
 	case !at.Before(nearest.End()):
 		return uncovered + " The nearest one ends " + gap + " earlier."
