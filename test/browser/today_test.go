@@ -156,7 +156,7 @@ func TestDemo(t *testing.T) {
 	b.look("moment")
 
 	b.open("/patients/p-0005")
-	b.shows(".holter", "Mean rate.*RR variance")
+	b.shows(".figures", "Mean rate.*RR variance")
 	b.printed("demo-af", 3)
 	b = b.openSaved(b.saveReport())
 	b.shows("main.sheet", "Patient p-0005.*is automatic.*RR variance")
