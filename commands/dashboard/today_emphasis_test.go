@@ -13,7 +13,7 @@ import (
 	"statnet/test/testkit"
 )
 
-func TestOnlyAnEventThatNotifiesIsGrave(t *testing.T) {
+func TestOnlyAnEventThatNotifiesOrAMissingHeartbeatIsGrave(t *testing.T) {
 	for _, tt := range []struct {
 		kind   event.Kind
 		length time.Duration
@@ -24,7 +24,7 @@ func TestOnlyAnEventThatNotifiesIsGrave(t *testing.T) {
 		{event.Pause, 6 * time.Second, 0, true},
 		{event.VentricularTachycardia, 5 * time.Second, 150, false},
 		{event.VentricularTachycardia, 40 * time.Second, 150, true},
-		{event.SignalLost, time.Hour, 0, false},
+		{event.SignalLost, time.Hour, 0, true},
 		{event.Artefact, time.Hour, 0, true},
 	} {
 		testkit.At(t, eightOClock, func(t *testing.T) {

@@ -241,7 +241,7 @@ var dangers = []danger{
 	{kind: vf, length: 20 * second, loss: 20 * minute, evident: 20 * second},
 	{kind: event.Asystole, length: 25 * minute, evident: minute},
 	{kind: vt, length: 40 * second, rate: 150, evident: 40 * second},
-	{kind: event.Pause, length: 4 * second, loss: 20 * minute, evident: 6*second + lossFrom},
+	{kind: event.Pause, length: 4 * second, loss: 20 * minute, evident: 6*second + stat.DangerousLossFrom},
 }
 
 // endanger gives each patient a danger every two hours, often across the end of an epoch. It returns when each becomes evident.

@@ -30,11 +30,6 @@ func (g slowGrade) isReachedBy(f stat.FiveMinutes, rate int) bool {
 	return rate < g.below && f.Pauses >= g.pauses
 }
 
-// isUnder reports whether the mean of a bradycardia, or one of its epochs, is under a rate.
-func isUnder(c stat.PatientCourse, e stat.Event, limit int) bool {
-	return slices.ContainsFunc(ratesOf(c, e), func(rate int) bool { return rate > 0 && rate < limit })
-}
-
 // recovery is the time without a critical rate since the last epoch of a grave grade. After as long as that grade
 // waits, a fall is a new episode. After less, the rate only wavers.
 type recovery time.Duration
@@ -64,7 +59,7 @@ func (g slowGrade) episodesIn(c stat.PatientCourse, e stat.Event) (parts []episo
 			parts[len(parts)-1].To, since = f.From.Add(epoch), 0
 		}
 	}
-	if parts == nil && g.pauses == 0 && isUnder(c, e, g.below) {
+	if parts == nil && g.pauses == 0 && c.IsUnder(e, g.below) {
 		return []episode{{g.grade, e.From, e.To}}
 	}
 	return parts

@@ -107,7 +107,7 @@ func TestANoticeFromHoursAgoDoesNotCoverTheEndOfTheSignal(t *testing.T) {
 }
 
 func TestASignalThatEndsInNoiseIsALoss(t *testing.T) {
-	for gap, want := range map[time.Duration][]string{maxLossGap: {"02:18 1 patient has a new finding"}, maxLossGap + second: nil} {
+	for gap, want := range map[time.Duration][]string{stat.MaxLossGap: {"02:18 1 patient has a new finding"}, stat.MaxLossGap + second: nil} {
 		w := newWard(t)
 		w.happens("p-0001", vt, "2:06", 0, 25*second, 170)
 		w.happens("p-0001", event.Artefact, "2:07", 0, 2*minute, 0)
