@@ -50,3 +50,15 @@ func TestDeskRecognisesItsWardInItsRoot(t *testing.T) {
 	must.OK(t, os.MkdirAll(mounted, 0o700))
 	must.Equal(t, nodeconfig.WardOf(mounted), inside)
 }
+
+func TestDeskRootIsOpenedAndTheWardsFolderIsNot(t *testing.T) {
+	dir := testkit.PrivateDir(t)
+	inside := filepath.Join(dir, nodeconfig.DeskRoot, nodeconfig.SystemWard)
+	must.OK(t, os.MkdirAll(inside, 0o700))
+	must.OK(t, makeDeskRoot(dir, "op-1"))
+	for folder, want := range map[string]os.FileMode{dir: 0o700, filepath.Join(dir, nodeconfig.DeskRoot): 0o755, filepath.Dir(inside): 0o755, inside: 0o755} {
+		info, err := os.Stat(folder)
+		must.OK(t, err)
+		must.Equal(t, info.Mode().Perm(), want)
+	}
+}

@@ -58,7 +58,7 @@ refused 3 desk is-active
 sees nurse 'sudo statnet up --desk nurse'
 
 step "a member gets in, and another user does not"
-on home "sudo statnet up --desk nurse" | tail -n 2
+on home "umask 077; sudo statnet up --desk nurse" | tail -n 2
 await opens_desk
 first=$(cat "$base/said")
 as nurse "! grep enter argument" || fail "the browser's argument has the one-time address"
