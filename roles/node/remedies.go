@@ -153,7 +153,7 @@ func restoreSteps(ward, backup string) string {
 		nodeconfig.Sudo(ward) + "mv " + cli.QuotePath(ward) + " " + cli.QuotePath(former),
 		nodeconfig.UpWith(ward, "--restore "+backup),
 		"move any doctor's folder back from " + filepath.Join(former, nodeconfig.ClusterDir) + ", and keep the rest",
-		"set up the notices and the desk again, beginning with the watch's URL files, which are in " + filepath.Join(former, nodeconfig.OperatorLink, "data"),
+		"set up the notices and the desk again, beginning with the watch's URL files and the rooms' names.json, which are in " + filepath.Join(former, nodeconfig.OperatorLink, "data"),
 	}
 	for i, step := range steps {
 		steps[i] = fmt.Sprintf("(%d) %s", i+1, step)

@@ -84,6 +84,7 @@ on home "echo $ward_passphrase | $(command_of 4)" | tee "$base/said"
 says 'No record is lost' > /dev/null
 on home "sudo mv $ward.damaged/cluster/dr-a $ward/cluster"
 inside home test -e "$(sed -E 's/.*which are in ([^ ]*)\. .*/\1/' "$base/remedy")/nurses.url"
+grep -q names.json "$base/remedy" || fail "the remedy leaves the rooms behind"
 set_up_notices after
 inside home systemctl is-enabled --quiet statnet-ward-notify@op-1
 
