@@ -5,7 +5,6 @@ import (
 	"strings"
 	"time"
 
-	"statnet/commands/dashboard/web"
 	"statnet/roles/node/health"
 	"statnet/roles/node/strap"
 	"statnet/roles/querier/report"
@@ -41,12 +40,11 @@ func describeObstacle(x health.Patient, whom string, now time.Time) (need, bool)
 	case health.Unconfirmed:
 		return need{"Gateway " + x.Gateway + " has not confirmed the change of strap for " + whom + ".", adviseOnWait(x)}, true
 	case health.NoBeatYet:
-		if x.Patch.LastBeat.IsZero() {
-			return need{"No heartbeat from " + whom + " yet.", "Put " + name + " on the resident. If it is on, check its number, and that it is near its gateway."}, true
+		if !hasBeatInStay(x) {
+			return need{titleSilence(x, whom, now), "Put " + name + " on the resident. If it is on, check its number, and that it is near its gateway."}, true
 		}
 		// A gateway that restarts confirms each strap again, so she may have worn hers for weeks.
-		return need{"No heartbeat from " + whom + " since " + web.FormatDayTime(x.Patch.LastBeat, now) + ".",
-			"Check the resident first, then that " + name + " is on and near its gateway."}, true
+		return need{titleSilence(x, whom, now), "Check the resident first, then that " + name + " is on and near its gateway."}, true
 	}
 	return need{}, false
 }
@@ -77,8 +75,8 @@ func (p *wardPage) addStock(census health.Census) {
 	}
 }
 
-// addResidentNeeds adds the problems of a present resident, each with the page that solves it.
-func (p *wardPage) addResidentNeeds(x health.Patient, who names.Person, now time.Time) {
+// addResidentNeed adds the problem of a resident who is not recorded, with the page that solves it.
+func (p *wardPage) addResidentNeed(x health.Patient, who names.Person, now time.Time) {
 	whom, g := nameResident(x.ID, who), p.card(x.Gateway)
 	changeStrap := link{"Change strap", addressOfResident(x.ID) + "/strap"}
 	problem, hasObstacle := describeObstacle(x, whom, now)
@@ -91,9 +89,6 @@ func (p *wardPage) addResidentNeeds(x health.Patient, who names.Person, now time
 		p.addLinked(describeNoStrap(x, whom), changeStrap)
 	default:
 		p.Needs = append(p.Needs, needsOf(x, who, now)...)
-	}
-	if x.IsOverridden() {
-		p.Needs = append(p.Needs, describeOverride(x, whom))
 	}
 }
 

@@ -29,11 +29,11 @@ func TestWard(t *testing.T) {
 	for _, n := range p.Needs {
 		needs = append(needs, n.Title)
 	}
-	want := "Server s2: unreachable.\nGateway gw-2 is offline.\nNo heartbeat from p-2 since today 11:00.\nThe strap of p-10 has 9 % of its battery left."
+	want := "No heartbeat from p-2 since today 11:00.\nServer s2: unreachable.\nGateway gw-2 is offline.\nThe strap of p-10 has 9 % of its battery left."
 	if got := strings.Join(needs, "\n"); got != want {
 		t.Errorf("needs\n%s\nwant\n%s", got, want)
 	}
-	if text := p.Needs[2].Text; !strings.Contains(text, "Check the resident first") {
+	if text := p.Needs[0].Text; !strings.Contains(text, "Check the resident first") {
 		t.Errorf("the advice for a silent patch is %q", text)
 	}
 	if g := p.Gateways; len(g) != 2 || g[0].State != "connected; heartbeats committed up to today 11:00" || g[1].Patches[0].Worn != "unknown since today 02:00" || p.Others != "" {
@@ -49,7 +49,7 @@ func TestWardNamesResidentsAndCallsNoSilentStrapRunning(t *testing.T) {
 	p := wardOf(wardsim.Judge(&health.Cluster{Nodes: []health.Node{{Path: "gateway/gw-1", Role: "gateway", Health: "ok"}}},
 		map[string][]string{"gw-1": {"p-1", "p-2"}}, []health.Patch{strap("p-1", time.Hour), strap("p-2", time.Minute)}, now), names.Persons{"p-1": {Name: "Huber, Maria", Place: "room 12"}}, now)
 	must.Equal(t, p.Needs, []need{{"No heartbeat from Huber, Maria (p-1, room 12) since today 11:00.",
-		"Strap: no heartbeat. Check the resident first, then that the strap is worn and near its gateway."}})
+		"gw-1 patch-1: no heartbeat. Check the resident first, then the strap."}})
 	silent, well := p.Gateways[0].Patches[0], p.Gateways[0].Patches[1]
 	must.Equal(t, []string{silent.Title, silent.Pseudonym, silent.Place, silent.Worn, well.Title, well.Worn}, []string{"Huber, Maria", "p-1", "room 12", "no heartbeat", "p-2", "recording"})
 }
@@ -112,7 +112,7 @@ func TestWardPutsProblemsFirst(t *testing.T) {
 	must.Equal(t, page.Gateways[0].Patches[0].Worn, "No strap is assigned")
 	must.Equal(t, page.Needs, []need{
 		{"No strap is assigned to p-4.", "Nothing is recorded until the resident wears one. For the operator, on gateway gw-2: sudo statnet patch scan, then sudo statnet patch assign p-4 ADDRESS."},
-		{"No heartbeat from p-5 yet.", "Strap: " + waitingState + ". The gateway has not read this admission. If this lasts, for the operator, on gateway gw-2: sudo statnet doctor."},
+		{"No heartbeat from p-5 yet.", "gw-2: " + waitingState + ". The gateway has not read this admission. If this lasts, for the operator, on gateway gw-2: sudo statnet doctor."},
 		{"The strap of p-3 has 9 % of its battery left.", "Charge or change it today."}})
 }
 
