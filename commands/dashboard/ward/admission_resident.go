@@ -57,11 +57,10 @@ func (p *residentPage) addReaders(c *config.Cluster) {
 	if p.Gateway == "" || p.Icon != "ok" {
 		return
 	}
-	notices := "No notice is sent about her findings."
-	if roster.IsWatched(c, p.ID) {
-		notices = "Notices are on."
+	p.Readers = cmp.Or(p.Doctors, "No doctor") + " may see her."
+	if !roster.IsWatched(c, p.ID) {
+		p.Readers += " No notice is sent about her findings."
 	}
-	p.Readers = cmp.Or(p.Doctors, "No doctor") + " may see her. " + notices
 }
 
 // editEntry changes what this computer has stored about a resident. An empty entry is deleted.

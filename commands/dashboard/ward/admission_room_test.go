@@ -33,9 +33,10 @@ func TestARoomIsStoredOnlyHereAndOnlyOnceInForce(t *testing.T) {
 	r := openStaffRoom(t, 2)
 	r.insert("dpo-1", "dpo-2")
 	change := r.preview(admissionTo(room))
-	mustHave(t, r.visible(change), "Admit the resident in "+room+"?", "Doctors: dr-a, without ECG.", "Notices about dangerous findings: on.",
+	mustHave(t, r.visible(change), "Admit the resident in "+room+"?", "Doctors: dr-a, without ECG.",
 		"watch gets a new rule for this resident, with these statistics: course.", "Sign and admit, as dpo-1", "several officers")
 	must.Lacks(t, r.page(change), "<i>")
+	must.Lacks(t, r.page(change), "Notices")
 	r.sign(change, "dpo-1")
 	must.Equal(t, r.roomOf("p-0005"), "")
 	proposals, err := filepath.Glob(filepath.Join(r.server.node.Config.DataDir, "proposals", "*"))

@@ -2,6 +2,7 @@ package ward
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 	"time"
 
@@ -53,10 +54,6 @@ func summarise(c *roster.Change, who names.Person, room string) summary {
 func summariseAdmission(c *roster.Change, room string) summary {
 	out := summary{Heading: "Admit " + nameNewcomer(c, room) + "?", Verb: "admit"}
 	var doctors []string
-	notices := "off; the operator can set them up"
-	if c.IsWatched {
-		notices = "on"
-	}
 	for _, r := range c.Readers {
 		if r.ECG { // of a watch too, which needs none
 			doctors = append(doctors, r.ID+", with ECG")
@@ -68,8 +65,11 @@ func summariseAdmission(c *roster.Change, room string) summary {
 	if c.Lent != strap.None {
 		number = joinNumbers([]strap.Number{c.Lent}, "")
 	}
-	out.Facts = []string{"Strap: " + number + ", at gateway " + c.Gateway + ".", "Doctors: " + cmp.Or(strings.Join(doctors, "; "), "none") + ".",
-		"Notices about dangerous findings: " + notices + "."}
+	out.Facts = []string{"Strap: " + number + ", at gateway " + c.Gateway + ".", "Doctors: " + cmp.Or(strings.Join(doctors, "; "), "none") + "."}
+	isWarned := slices.ContainsFunc(c.Readers, func(r roster.Reader) bool { return config.IsWatch(r.ID) }) // with the cause
+	if !c.IsWatched && !isWarned {
+		out.Facts = append(out.Facts, "Notices about dangerous findings: off; the operator can set them up.")
+	}
 	if len(c.Cohorts) > 0 {
 		out.Facts = append(out.Facts, "She counts in the statistics of the group "+strings.Join(c.Cohorts, " and ")+".")
 	}
