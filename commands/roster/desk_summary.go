@@ -23,6 +23,7 @@ type Summary struct {
 	Readers   []Reader     // the queriers who may name her afterwards
 	IsWatched bool         // see [IsWatched]
 	Cohorts   []string     // hers afterwards
+	Return    *Return      // nil unless a former patient is admitted again
 	Notes     []string     // effects that need no action
 	Warnings  []string
 }
@@ -48,6 +49,7 @@ func summarise(s *fsm.State, next *config.Cluster, c *Change) Summary {
 		out.Action = ChangeStrap
 	case from == "":
 		out.Action, out.Notes = Admit, newRights(now, next, patient)
+		out.Return = summariseReturn(s, next, patient)
 	case out.Gateway == "":
 		out.Action = Discharge
 		covered = append(covered, out.addFormerReaders(s, next)...)

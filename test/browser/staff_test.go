@@ -139,6 +139,7 @@ func TestNurseDischargesAtTheDesk(t *testing.T) {
 	n.press("#continue")
 	n.signWithStick("discharge")
 	n.await("The resident is discharged")
+	n.shows("main", "Keep her pseudonym, p-0001,")
 	n.finish("discharge", 3)
 	n.await("Free straps: 3, 4")
 	n.look("desk-empty")

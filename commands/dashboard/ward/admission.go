@@ -128,6 +128,7 @@ func (s *Pages) routeAdmissions(mux *http.ServeMux) {
 		return
 	}
 	mux.HandleFunc("GET /ward/admit", s.serveForm(admitForm))
+	mux.HandleFunc("GET /ward/readmit", s.serveForm(returnForm))
 	mux.HandleFunc("GET /ward/patients/{patient}/strap", s.serveForm(strapForm))
 	mux.HandleFunc("GET /ward/patients/{patient}/move", s.serveForm(moveForm))
 	mux.HandleFunc("GET /ward/patients/{patient}/discharge", s.serveForm(dischargeForm))

@@ -17,14 +17,15 @@ import (
 // The values of a form's field "action".
 const (
 	admitForm     = "admit"
+	returnForm    = "readmit"
 	strapForm     = "strap"
 	moveForm      = "move"
 	dischargeForm = "discharge"
 )
 
 var (
-	formActions = map[string]roster.Action{admitForm: roster.Admit, strapForm: roster.ChangeStrap, moveForm: roster.Move, dischargeForm: roster.Discharge}
-	formTitles  = map[string]string{admitForm: "Admit a resident", strapForm: "Change strap", moveForm: "Move", dischargeForm: "Discharge"}
+	formActions = map[string]roster.Action{admitForm: roster.Admit, returnForm: roster.Admit, strapForm: roster.ChangeStrap, moveForm: roster.Move, dischargeForm: roster.Discharge}
+	formTitles  = map[string]string{admitForm: "Admit a resident", returnForm: "Admit again", strapForm: "Change strap", moveForm: "Move", dischargeForm: "Discharge"}
 )
 
 // formPage asks for a change. It never refreshes itself, so nothing that was typed is lost.
@@ -54,6 +55,11 @@ type mistake struct {
 	Field string // beside which it stands; "" for the whole form
 }
 
+// IsAdmission reports whether the form admits a resident, new or former.
+func (p formPage) IsAdmission() bool { return isAdmission(p.Action) }
+
+func isAdmission(action string) bool { return action == admitForm || action == returnForm }
+
 // Has reports whether a box or a radio button is ticked.
 func (p formPage) Has(field, value string) bool { return slices.Contains(p.Typed[field], value) }
 
@@ -72,6 +78,8 @@ func (p formPage) Focus() string {
 		return p.Wrong.Field
 	case p.Action == admitForm:
 		return "room"
+	case p.Action == returnForm:
+		return "patient"
 	}
 	return "worn"
 }
@@ -84,16 +92,16 @@ func (s *Pages) serveForm(action string) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		c, census := s.roster(), s.examine(r.Context()).Patients
 		typed := url.Values{"action": {action}, "patient": {r.PathValue("patient")}}
-		if _, isPresent := c.GatewayOf(typed.Get("patient")); action != admitForm && !isPresent {
+		if _, isPresent := c.GatewayOf(typed.Get("patient")); !isAdmission(action) && !isPresent {
 			s.renderError(w, http.StatusNotFound, "This resident is not admitted", "Ward lists the present residents.")
 			return
 		}
 		if action == admitForm {
 			typed.Set("patient", s.freePseudonym(r.Context(), census))
-			typed["doctor"], typed["ecg"] = usualDoctors(c)
 		}
 		p := s.formOf(typed, census)
-		if action == admitForm {
+		if p.IsAdmission() {
+			typed["doctor"], typed["ecg"] = usualDoctors(c)
 			p.Pending = s.unfinishedAdmissions(r.Context(), census)
 		}
 		if len(p.Gateways) == 1 {
@@ -109,7 +117,7 @@ func (s *Pages) formOf(typed url.Values, census health.Census) formPage {
 	c, patient := s.roster(), typed.Get("patient")
 	p := formPage{Frame: s.frame("Ward"), Action: typed.Get("action"), Typed: typed, Doctors: doctorsIn(c), IsEmpty: len(c.Admitted()) == 0}
 	p.Title, p.Heading = formTitles[p.Action], formTitles[p.Action]
-	if g, isPresent := c.GatewayOf(patient); isPresent && p.Action != admitForm {
+	if g, isPresent := c.GatewayOf(patient); isPresent && !p.IsAdmission() {
 		p.Whom, p.Gateway = nameResident(patient, s.residentNames().Of(patient)), g.ID
 	}
 	for _, id := range c.MemberIDs(config.RoleGateway) {

@@ -19,15 +19,15 @@ import (
 // resident waits for it, and every change that an officer has signed.
 
 // settle notes whether a change has come into force, and then stores its room, once. If a restart has lost the new
-// room of a move, it deletes the old one, so that no page directs the staff to put a strap on its next resident.
+// room of a move or a return, it deletes the old one, so that no page directs the staff to put a strap on its next resident.
 func (s *Pages) settle(c shownChange) shownChange {
 	s.ledger.View(func(state *fsm.State) { c.isInForce = c.isInForce || c.IsInForce(state) })
 	if !c.isInForce || c.isSettled {
 		return c
 	}
 	isRoomLost := c.Action == roster.Move && c.form == nil
-	if room := c.room(); room != "" || isRoomLost {
-		if err := s.editEntry(c.Patient, func(who names.Person) names.Person { who.Place = room; return who }); err != nil {
+	if room := c.room(); room != "" || isRoomLost || c.Return != nil {
+		if err := s.storeRoom(c.Patient, room); err != nil {
 			s.node.Log.Warn("a room was not stored; correct it on the page Ward", "err", err)
 		}
 	}
@@ -154,7 +154,7 @@ func (s *Pages) checkAgain(w http.ResponseWriter, r *http.Request) {
 	if !ok {
 		return
 	}
-	if c.Action == roster.Admit && s.hadStay(c.Patient) {
+	if c.form.Get("action") == admitForm && s.hadStay(c.Patient) {
 		c.form.Del("patient") // it has gone to the resident who was admitted first
 	}
 	c.form.Set("replaces", c.Fingerprint)

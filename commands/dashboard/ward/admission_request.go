@@ -49,7 +49,7 @@ func (s *Pages) preview(w http.ResponseWriter, r *http.Request, typed url.Values
 	census := s.examine(r.Context()).Patients
 	p := s.formOf(typed, census)
 	if p.Wrong = wrong; wrong == nil {
-		p.Wrong = s.explainPreview(err, cmp.Or(q.Gateway, p.Gateway), census)
+		p.Wrong = cmp.Or(explainReturn(err, q.Patient), s.explainPreview(err, cmp.Or(q.Gateway, p.Gateway), census))
 	}
 	p.Title = "Error: " + p.Title
 	s.renderer.RenderStatus(w, http.StatusUnprocessableEntity, "admission-form", p)
@@ -81,10 +81,15 @@ func wrongAt(field, title, text string) *mistake { return &mistake{need{title, t
 // worn are checked only if they are sent, because requests of 0.7 lack them.
 func (s *Pages) readForm(ctx context.Context, typed url.Values) (q roster.Request, wrong *mistake) {
 	q.Action = formActions[typed.Get("action")]
-	if q.Action == roster.Admit {
-		if wrong := s.settlePseudonym(ctx, typed); wrong != nil {
-			return q, wrong
-		}
+	switch typed.Get("action") {
+	case admitForm:
+		wrong = s.settlePseudonym(ctx, typed)
+	case returnForm:
+		q.IsReturn = true
+		wrong = s.settleReturn(ctx, typed)
+	}
+	if wrong != nil {
+		return q, wrong
 	}
 	q.Patient = strings.TrimSpace(typed.Get("patient"))
 	if wrong := checkPseudonym(q); wrong != nil {

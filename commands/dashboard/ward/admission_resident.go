@@ -31,6 +31,8 @@ type residentPage struct {
 	HasStick bool
 
 	IsDischarged bool
+	Keep         string // what to keep for her return
+	HasReturned  bool   // this is not her first admission
 }
 
 func (s *Pages) serveResident(w http.ResponseWriter, r *http.Request) {
@@ -42,6 +44,7 @@ func (s *Pages) serveResident(w http.ResponseWriter, r *http.Request) {
 	files := names.Read(s.node.Config.DataDir)
 	p := residentOf(id, census, files.All().Of(id), time.Now())
 	_, p.HasEntry = files.Entered[id]
+	p.HasReturned = s.hasReturned(id)
 	p.addReaders(s.roster())
 	p.Frame, p.HasStick = s.frame("Ward"), s.findKeys().HasStick
 	p.Title, p.Every, p.Renew = id, stepRefresh, addressOfResident(id)
@@ -63,8 +66,20 @@ func (p *residentPage) addReaders(c *config.Cluster) {
 	}
 }
 
-// editEntry changes what this computer has stored about a resident. An empty entry is deleted.
-func (s *Pages) editEntry(patient string, edit func(names.Person) names.Person) error {
+// storeRoom replaces a resident's room. An empty entry stays only to overrule a room in names.csv.
+func (s *Pages) storeRoom(patient, room string) error {
+	return s.editEntries(func(files names.Files) {
+		who := files.All().Of(patient)
+		who.Place = room
+		files.Entered[patient] = who
+		if who == (names.Person{}) && files.Table.Of(patient).Place == "" {
+			delete(files.Entered, patient)
+		}
+	})
+}
+
+// editEntries stores the changes that edit makes to the entered names and rooms.
+func (s *Pages) editEntries(edit func(names.Files)) error {
 	unlock, err := names.LockEntered(s.node.Config.DataDir)
 	if err != nil {
 		return err
@@ -74,9 +89,7 @@ func (s *Pages) editEntry(patient string, edit func(names.Person) names.Person) 
 	if files.EnteredErr != nil {
 		return files.EnteredErr
 	}
-	if files.Entered[patient] = edit(files.All().Of(patient)); files.Entered[patient] == (names.Person{}) {
-		delete(files.Entered, patient)
-	}
+	edit(files)
 	return names.WriteEntered(files.Dir, files.Entered)
 }
 
@@ -87,7 +100,7 @@ func (s *Pages) forgetRoom(w http.ResponseWriter, r *http.Request) {
 		s.renderError(w, http.StatusConflict, "The room was not deleted", "This resident is admitted.")
 		return
 	}
-	if err := s.editEntry(id, func(names.Person) names.Person { return names.Person{} }); err != nil {
+	if err := s.editEntries(func(files names.Files) { delete(files.Entered, id) }); err != nil {
 		s.renderError(w, http.StatusInternalServerError, "The room was not deleted", asSentence(err.Error())+" Tell the operator.")
 		return
 	}
@@ -96,13 +109,13 @@ func (s *Pages) forgetRoom(w http.ResponseWriter, r *http.Request) {
 
 // residentOf builds the page of a resident who has, or has had, a stay.
 func residentOf(id string, census health.Census, who names.Person, now time.Time) residentPage {
-	p := residentPage{ID: id, Whom: nameResident(id, who), Place: who.Place, Icon: "look", Date: now.Format("2 January 2006")}
+	p := residentPage{ID: id, Whom: nameResident(id, who), Place: who.Place, Icon: "look", Date: now.Format(dateLayout)}
 	i := slices.IndexFunc(census.Judged, func(x health.Patient) bool { return x.ID == id })
 	switch {
 	case !census.IsComplete():
 		p.Now = need{"The ward’s records cannot be read just now", "Do not put a strap on yet. This page tries again by itself, and Ward shows what is down."}
 	case i < 0:
-		p.IsDischarged = true
+		p.IsDischarged, p.Keep = true, adviseOnPseudonym(id)
 		p.Icon, p.Now = "ok", need{"The resident is discharged", "Make sure that the strap is off. A numbered strap can go to another resident once Ward lists it as free."}
 	default:
 		x := census.Judged[i]

@@ -8,7 +8,6 @@ import (
 	"strings"
 	"testing"
 
-	"statnet/roles/querier/report/names"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -57,7 +56,7 @@ func TestARoomIsStoredOnlyHereAndOnlyOnceInForce(t *testing.T) {
 	r.sign(move, "dpo-2")
 	mustHave(t, r.page(r.send(http.MethodGet, move, nil).Header().Get("Location")), "Her room is not known here.")
 	must.Lacks(t, r.page("/ward"), "Linde")
-	must.OK(t, r.server.editEntry("p-0005", func(names.Person) names.Person { return names.Person{Place: "30"} }))
+	must.OK(t, r.server.storeRoom("p-0005", "30"))
 	r.send(http.MethodGet, move, nil)
 	must.Equal(t, r.roomOf("p-0005"), "30")
 
@@ -75,7 +74,7 @@ func TestAnOrdinaryDischargeHasNoWarning(t *testing.T) {
 	r := openStaffRoom(t, 1)
 	r.insert("dpo-1")
 	change := r.preview(url.Values{"action": {"discharge"}, "patient": {"p-0001"}, "worn": {"7"}})
-	mustHave(t, r.visible(change), "Discharge p-0001?", "Take strap 7 off now.", "this page cannot undo that.", "dr-a can read her recordings until", "Sign and discharge, as dpo-1")
+	mustHave(t, r.visible(change), "Discharge p-0001?", "Take strap 7 off now.", "no longer recorded.", "dr-a can read her recordings until", "Sign and discharge, as dpo-1")
 	for _, unwanted := range []string{`class="warn"`, "rule 1", "several officers"} {
 		must.Lacks(t, r.visible(change), unwanted)
 	}

@@ -12,6 +12,8 @@ import (
 	"statnet/roles/querier/report/names"
 )
 
+const dateLayout = "2 January 2006"
+
 // summary is a change in the staff's words. Only its rooms do not come from the policy that is signed.
 type summary struct {
 	Heading string
@@ -19,6 +21,7 @@ type summary struct {
 	TakeOff string // what the resident must no longer wear; "" if she is new
 	Grave   string // what cannot be undone, or leaves her unrecorded
 	Facts   []string
+	Earlier []string // who may query the earlier recordings of a resident who returns
 }
 
 // summarise words a change. who is the resident as this computer knows her, and room is the form's.
@@ -42,11 +45,12 @@ func summarise(c *roster.Change, who names.Person, room string) summary {
 		out.Facts = []string{gets, "Her doctors stay the same.", "Up to five minutes after the move are missing from results and notices."}
 	case roster.Discharge:
 		out.Heading, out.Verb = "Discharge "+whom+"?", "discharge"
-		out.Grave, out.Facts = "Her heart is then no longer recorded, and this page cannot undo that.", append(describeFormerReaders(c.Readers), "Nothing is erased.")
+		out.Grave = "Her heart is then no longer recorded."
+		out.Facts = slices.Concat([]string{adviseOnPseudonym(c.Patient)}, describeFormerReaders(c.Readers), []string{"Nothing is erased."})
 		return out
 	}
 	if c.Lent == strap.None {
-		out.Grave = "She gets no strap, so nothing is recorded unless the operator has assigned her a patch of her own."
+		out.Grave = strings.TrimSpace(out.Grave + " She gets no strap, so nothing is recorded unless the operator has assigned her a patch of her own.")
 	}
 	return out
 }
@@ -55,10 +59,8 @@ func summariseAdmission(c *roster.Change, room string) summary {
 	out := summary{Heading: "Admit " + nameNewcomer(c, room) + "?", Verb: "admit"}
 	var doctors []string
 	for _, r := range c.Readers {
-		if r.ECG { // of a watch too, which needs none
-			doctors = append(doctors, r.ID+", with ECG")
-		} else if !config.IsWatch(r.ID) {
-			doctors = append(doctors, r.ID+", without ECG")
+		if r.ECG || !config.IsWatch(r.ID) { // a watch needs no ECG
+			doctors = append(doctors, r.ID+", "+describeECG(r))
 		}
 	}
 	number := "none"
@@ -76,6 +78,9 @@ func summariseAdmission(c *roster.Change, room string) summary {
 	if c.Lent != strap.None {
 		out.Facts = append(out.Facts, "Do not put the strap on yet.")
 	}
+	if c.Return != nil {
+		out.addReturn(c, room)
+	}
 	return out
 }
 
@@ -89,11 +94,29 @@ func nameNewcomer(c *roster.Change, room string) string {
 
 func describeFormerReaders(readers []roster.Reader) (sentences []string) {
 	for _, r := range readers {
-		who := r.ID
-		if config.IsWatch(r.ID) {
-			who = "The program that sends the notices (" + r.ID + ")"
-		}
-		sentences = append(sentences, who+" can read her recordings until "+r.Until.Add(-time.Second).UTC().Format("2 January 2006")+".")
+		sentences = append(sentences, nameReader(r)+" can read her recordings until "+lastDayOf(r)+".")
 	}
 	return sentences
+}
+
+// nameReader names a reader at the start of a sentence.
+func nameReader(r roster.Reader) string {
+	if config.IsWatch(r.ID) {
+		return "The program that sends the notices (" + r.ID + ")"
+	}
+	return r.ID
+}
+
+func describeECG(r roster.Reader) string {
+	if r.ECG {
+		return "with ECG"
+	}
+	return "without ECG"
+}
+
+func lastDayOf(r roster.Reader) string { return r.Until.Add(-time.Second).UTC().Format(dateLayout) }
+
+// adviseOnPseudonym tells the staff what the return of a discharged resident needs.
+func adviseOnPseudonym(id string) string {
+	return "Keep her pseudonym, " + id + ", in the home’s records. If she returns, “Admit again” asks for it."
 }
