@@ -259,7 +259,7 @@ func TestTheLastPatientLeaves(t *testing.T) {
 	w := newPolicyLedger(t, treating, "querier: dr-b, statistics: [mean], cohorts: [room-1], min_cohort: 1")
 	w.do(dischargePatient("p-0001", defaultAccess))
 	changes := w.do(dischargePatient("p-0002", defaultAccess)).Changes
-	wantLines(t, linesWith("! cohort", changes), "! cohort room-1 is removed with its last patient, so queries about it are refused, also about earlier times, until "+
+	wantLines(t, linesWith("! cohort", changes), "! cohort room-1 is removed with its last patient, so queries about it are refused, also about earlier times; "+
 		"statnet patient admit --cohort room-1 and statnet policy grant restore it; rights to query its former patients by name do not depend on it")
 	wantLines(t, linesWith("-", changes), "- patient p-0002 is discharged from gateway/gw-1", "- cohort room-1: 1 patient: p-0002",
 		"- dr-b, rule 1: may query mean of rr about cohorts room-1 for purpose clinical; min_cohort 1, grain 5m, max_repeats 32, budget 1000")

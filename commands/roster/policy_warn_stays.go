@@ -128,7 +128,7 @@ func roomWarnings(now, next *config.Cluster) []string {
 	if len(formerOf(next.Policy)) == 0 || size < documentRoom*9/10 || len(clusterChanges(now, next)) == 0 {
 		return nil
 	}
-	return []string{fmt.Sprintf("! the policy document has %d bytes; above %d, a change ends the rights to former patients that expire first: "+
+	return []string{fmt.Sprintf("! the policy document has %d bytes; above %d, a change ends the rights to former patients that expire first; "+
 		"make room with statnet policy revoke QUERIER --patient PATIENT, and discharge with a shorter --keep-access", size, documentRoom)}
 }
 
@@ -139,7 +139,7 @@ func removedCohortWarnings(now, next *config.Cluster) (out []string) {
 		_, stays := next.Cohort(h.ID)
 		granted := slices.ContainsFunc(now.Policy, func(r config.Rule) bool { return slices.Contains(r.Cohorts, h.ID) })
 		if !stays && granted && len(common(h.Patients, patientIDs(next))) == 0 {
-			out = append(out, fmt.Sprintf("! cohort %s is removed with its last patient, so queries about it are refused, also about earlier times, until "+
+			out = append(out, fmt.Sprintf("! cohort %s is removed with its last patient, so queries about it are refused, also about earlier times; "+
 				"statnet patient admit --cohort %[1]s and statnet policy grant restore it; rights to query its former patients by name do not depend on it", h.ID))
 		}
 	}

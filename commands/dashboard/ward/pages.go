@@ -18,7 +18,8 @@ import (
 //go:embed *.html
 var files embed.FS
 
-var templates = web.Parse(files, template.FuncMap{"numbers": joinNumbers, "sentence": asSentence, "capitalise": asHeading})
+var templates = web.Parse(files, template.FuncMap{"numbers": joinNumbers, "sentence": asSentence, "capitalise": asHeading,
+	"withoutFlags": withoutFlags, "exactLines": exactLines})
 
 //go:embed ward.css
 var wardStyle []byte
