@@ -26,15 +26,23 @@ import (
 // shortens the day of history, whose import would take most of the test's time.
 func trial(t *testing.T) string {
 	t.Helper()
+	dir := startTrial(t, "10m", slices.Clone)
+	return pages(t, "dashboard", "--browser=false", "--config", filepath.Join(dir, "operator", "node.yaml"))()
+}
+
+// startTrial starts that ward with another length of history, and returns its folder. edit changes
+// each gateway's node.yaml.
+func startTrial(t *testing.T, history string, edit func([]byte) []byte) string {
+	t.Helper()
 	dir := filepath.Join(t.TempDir(), "ward")
 	stop := runUp(t, "created the cluster", "--synthetic", "--proofs=false", "--dir", dir, "--base-port", "17600")
 	stop()
 	for _, gateway := range []string{"gw-1", "gw-2"} {
 		file := filepath.Join(dir, "cluster", gateway, "node.yaml")
-		testkit.Write(t, file, regexp.MustCompile(`history: \w+`).ReplaceAll(testkit.Read(t, file), []byte("history: 10m")))
+		testkit.Write(t, file, regexp.MustCompile(`history: \w+`).ReplaceAll(edit(testkit.Read(t, file)), []byte("history: "+history)))
 	}
 	runUp(t, "The gateways have caught up.", "--dir", dir)
-	return pages(t, "dashboard", "--browser=false", "--config", filepath.Join(dir, "operator", "node.yaml"))()
+	return dir
 }
 
 // runUp starts `statnet up` and waits until it has printed a text. It runs until stop, or the end of the test.
