@@ -113,18 +113,23 @@ func pass(d time.Duration) {
 }
 
 // vote has a quorum of verifiers decide the pending SAMPLEs, and lets the gateway learn the
-// result.
+// result. Even with valid proofs, they refuse a SAMPLE that breaks a rule, and its successors.
 func (w *gatewayUnderTest) vote(t *testing.T, code record.Code) {
 	t.Helper()
 	w.ledger.change(func() {
-		l, waiting := w.ledger.l, w.ledger.shown[len(w.ledger.shown)-len(w.ledger.waiting):]
-		w.ledger.waiting = nil
+		l, waiting, valid := w.ledger.l, w.ledger.pending(), 0
 		if code == record.CodeValid {
-			l.Batch(slices.Repeat(l.Gateways[:1], len(waiting)), waiting...)
+			valid, code = w.ledger.firstFault()
+		}
+		w.ledger.waiting = nil
+		if valid > 0 || code == record.CodeValid {
+			l.Batch(slices.Repeat(l.Gateways[:1], valid), waiting[:valid]...)
+		}
+		if code == record.CodeValid {
 			return
 		}
 		var refused []record.Refused
-		for _, s := range waiting {
+		for _, s := range waiting[valid:] {
 			refused = append(refused, record.Refused{Gateway: l.Gateways[0], Epoch: s.Epoch, Code: code})
 		}
 		l.Refuse(refused...)

@@ -73,9 +73,29 @@ func (l *ledger) apply(leaf []byte) (index uint64, err error) {
 	return index, err
 }
 
+// pending returns the SAMPLEs that no BATCH has decided.
+func (l *ledger) pending() []*record.Sample { return l.shown[len(l.shown)-len(l.waiting):] }
+
+// firstFault returns the number of pending SAMPLEs before the first that a BATCH must refuse now,
+// and the code of that refusal.
+func (l *ledger) firstFault() (valid int, code record.Code) {
+	pending := l.pending()
+	for i, s := range pending {
+		tip := func(chain fsm.ChainID) fsm.Link { return l.tipAfter(pending[:i], chain) }
+		_, err := l.l.State.RecheckSample(l.l.Gateways[0], s, l.l.NowMS, tip)
+		if fault, ok := errors.AsType[*fsm.SampleFault](err); ok {
+			return i, fault.Code
+		}
+	}
+	return len(pending), record.CodeValid
+}
+
 // tip is a chain's newest commitment, waiting or accepted.
-func (l *ledger) tip(chain fsm.ChainID) fsm.Link {
-	for _, s := range slices.Backward(l.shown[len(l.shown)-len(l.waiting):]) {
+func (l *ledger) tip(chain fsm.ChainID) fsm.Link { return l.tipAfter(l.pending(), chain) }
+
+// tipAfter is a chain's newest commitment among the given SAMPLEs and the accepted ones.
+func (l *ledger) tipAfter(pending []*record.Sample, chain fsm.ChainID) fsm.Link {
+	for _, s := range slices.Backward(pending) {
 		if i := slices.IndexFunc(s.Patients, func(c record.Commitment) bool { return l.l.State.ChainAt(c.Patient, s.Epoch) == chain }); i >= 0 {
 			return fsm.Link{Epoch: s.Epoch, Beatless: s.BeatlessAt(i)}
 		}
@@ -109,7 +129,8 @@ func (l *ledger) show(leaf []byte, gateway string, s *record.Sample) (uint64, er
 	case s.Previous > last || len(l.waiting) == mostWaiting:
 		return 0, &fsm.Refusal{Code: fsm.WrongPhase, Text: "the one before is not here, or too many wait"}
 	}
-	if _, err := l.l.State.CheckSample(leaf, l.l.NowMS, l.tip); err != nil {
+	_, err := l.l.State.CheckSample(leaf, l.l.NowMS, l.tip)
+	if _, isLeftToBatch := errors.AsType[*fsm.SampleFault](err); err != nil && !isLeftToBatch {
 		return 0, err
 	}
 	l.shown, l.waiting = append(l.shown, s), append(l.waiting, bytes.Clone(leaf))
