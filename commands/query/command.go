@@ -33,11 +33,8 @@ type flags struct {
 	delivery
 }
 
-// These are the defaults of --timeout. A course needs no aggregation and no threshold decryption.
-const (
-	defaultTimeout = 2 * time.Minute
-	courseTimeout  = 20 * time.Second
-)
+// defaultTimeout is the default of --timeout, except for a trend.
+const defaultTimeout = 2 * time.Minute
 
 // Command returns the command `statnet query`.
 func Command() *cobra.Command {
@@ -83,7 +80,7 @@ Most statistics are a single figure, such as mean, variance or rmssd. These are 
 	fs.BoolVar(&f.ecg, "ecg", false, "for --stat course: include 30-second ECG strips of each patient")
 	fs.IntVar(&f.bins, "bins", 0, "for --stat histogram: number of bins, 2 to 64")
 	fs.Uint64Var(&f.minCohort, "min-cohort", 0, "refuse a result from fewer patients than this; the policy may require more")
-	fs.Var((*config.Duration)(&f.timeout), "timeout", "time limit of the query, 10s to 24h; above 3m it also waits for gateways that are switched off; default for --stat course: 20s")
+	fs.Var((*config.Duration)(&f.timeout), "timeout", "time limit of the query, 10s to 24h; above 3m it also waits for gateways that are switched off; default for --stat course: 20s per day")
 	f.delivery.addFlags(fs)
 	fs.BoolVar(&f.dryRun, "dry-run", false, "predict the verdict, and show which gateways would be asked and what each party would learn; registers nothing")
 	fs.BoolVar(&f.offline, "offline", false, "with --dry-run: check the policy only, and contact no verifier")
@@ -135,9 +132,6 @@ func (f *flags) parse(now time.Time) (querier.Request, error) {
 	if f.stat == string(stat.Course) && f.cohort != "" {
 		return ask, explain.Usagef("%s: --stat course takes named patients, e.g. %s; the default is all patients you may name", explain.Arg{Name: "cohort", Value: f.cohort}, explain.Arg{Name: "patient", Value: "p-0001"})
 	}
-	if f.stat == string(stat.Course) && !f.timeoutSet {
-		f.timeout = courseTimeout
-	}
 	if len(f.patients) > 0 && f.cohort != "" {
 		return ask, explain.Usagef("%s and %s: give one of them", explain.Arg{Name: "patient", Value: strings.Join(f.patients, " ")}, explain.Arg{Name: "cohort", Value: f.cohort})
 	}
@@ -156,6 +150,9 @@ func (f *flags) parse(now time.Time) (querier.Request, error) {
 	}
 	var err error
 	ask.From, ask.To, err = f.parseWindow(now)
+	if f.stat == string(stat.Course) && !f.timeoutSet {
+		ask.Timeout = querier.TrendTimeout(ask.To.Sub(ask.From))
+	}
 	return ask, err
 }
 

@@ -150,7 +150,7 @@ func TestWhatACourseWouldTell(t *testing.T) {
 			t.Errorf("no %q in %s", want, &out)
 		}
 	}
-	for waits, want := range map[bool]time.Duration{false: courseTimeout, true: defaultTimeout} {
+	for waits, want := range map[bool]time.Duration{false: 20 * time.Second, true: defaultTimeout} {
 		f := flags{stat: "course", signal: "rr", window: "24h", timeout: defaultTimeout, timeoutSet: waits}
 		if ask, err := f.parse(q.Now()); err != nil || ask.Timeout != want {
 			t.Errorf("timeout %v, %v, want %v", ask.Timeout, err, want)
@@ -165,4 +165,13 @@ func TestTheTerminalRewordsAPlanAndCSVDoesNot(t *testing.T) {
 	must.Equal(t, subjectCells(p, cli.CSV), [][]string{{"question", "variance of rr"}, window, {"questions", "1"}, policy, {"patients", "all, 9, at least 3 must take part"}})
 	p.Cohort = ""
 	must.Equal(t, subjectCells(p, cli.Table)[4], []string{"patients", "9 named (minimum 3)"})
+}
+
+func TestALongTrendGetsMoreTime(t *testing.T) {
+	for window, want := range map[string]time.Duration{"1h": 20 * time.Second, "72h": time.Minute, "7d": 140 * time.Second} {
+		f := flags{stat: "course", signal: "rr", window: window, timeout: defaultTimeout}
+		ask, err := f.parse(time.Date(2026, 6, 10, 12, 1, 0, 0, time.UTC))
+		must.OK(t, err)
+		must.Equal(t, ask.Timeout, want)
+	}
 }
