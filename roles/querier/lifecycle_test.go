@@ -166,7 +166,7 @@ func TestWhenAQueryCannotComeAnyMore(t *testing.T) {
 	_, q := newFakeCluster(t)
 	var now int64
 	q.Ledger.View(func(s *fsm.State) { now = s.LedgerTime() })
-	for after, want := range map[int64]string{0: "no answer: not_registered", 1: "not read"} {
+	for after, want := range map[int64]string{0: "no answer: not_registered", 1: "not read", -90 * 24 * 3600_000: "not read"} {
 		k := StoredQuery{ID: record.Hash{1}, Record: &record.Query{NotAfter: uint64(now + after)}}
 		if got := q.State(k); got != want {
 			t.Errorf("%d ms before the end: %q, want %q", after, got, want)

@@ -101,10 +101,6 @@ func TestNoNumberWithoutEveryCheck(t *testing.T) {
 		}, cli.Unexpected, "of which there is no other copy"},
 		{"the key is of another query", Request{}, func(_ *fakeCluster, _ *Querier, k *StoredQuery) { k.Record.QuerierKey[0] ^= 1 }, cli.Unexpected, "is not the key that the query names"},
 		{"another cluster's verifiers", Request{}, func(_ *fakeCluster, q *Querier, _ *StoredQuery) { q.Policy.Quorum = 2 }, cli.VerificationFailed, "VERIFICATION FAILED: "},
-		{"never registered", Request{}, func(_ *fakeCluster, _ *Querier, k *StoredQuery) {
-			k.Record.NotAfter = 1
-			k.ID = record.Hash{1}
-		}, cli.Unavailable, "never reached the ledger"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			w, q, kept, then := asked(t)
@@ -128,5 +124,23 @@ func TestNoNumberWithoutEveryCheck(t *testing.T) {
 				t.Errorf("window %+v, reverified %t, partial %t", o.Window, o.Verification.Reverified, a.Partial())
 			}
 		})
+	}
+}
+
+func TestOnlyARecentQueryIsSaidNeverToHaveReachedTheLedger(t *testing.T) {
+	for _, tt := range []struct {
+		days       uint64
+		isRead     bool
+		what, next string
+	}{
+		{89, false, "never reached the ledger", "repeat the query"},
+		{90, false, "is too old to be fetched", "repeat the query"},
+		{90, true, "is too old to be fetched", "the stored result: tar"},
+	} {
+		_, q, k, _ := asked(t)
+		k.Record.NotAfter -= tt.days * 24 * 3600_000
+		k.ID, k.Read = record.Hash{1}, tt.isRead
+		_, err := q.Fetch(t.Context(), k, Request{})
+		checkError(t, err, cli.Unavailable, tt.what, tt.next)
 	}
 }

@@ -99,7 +99,7 @@ func (q *Querier) State(k StoredQuery) string {
 	q.Ledger.View(func(s *fsm.State) {
 		query, ok := s.Query(k.ID)
 		switch {
-		case !ok && expired(s, k):
+		case !ok && expired(s, k) && !s.MayHavePruned(k.Record):
 			state = "no answer: not_registered"
 		case ok && query.Phase == fsm.Closed && !query.Outcome.Opened():
 			state = "no answer: " + query.Outcome.String()
@@ -115,13 +115,17 @@ func expired(s *fsm.State, k StoredQuery) bool { return s.LedgerTime() >= int64(
 // waitForQuery blocks until the local ledger copy has the query, or the query has expired.
 func (q *Querier) waitForQuery(ctx context.Context, k StoredQuery) (*fsm.Query, error) {
 	var query *fsm.Query
+	var isOld bool
 	err := q.waitUntil(ctx, catchUpTimeout, func(s *fsm.State) bool {
 		query, _ = s.Query(k.ID)
+		isOld = s.MayHavePruned(k.Record)
 		return query != nil || expired(s, k)
 	})
 	switch {
 	case query != nil:
 		return query, nil
+	case isOld:
+		return nil, q.prunedError(k)
 	case err == nil:
 		return nil, failure.New(failure.NeverRegistered{Query: k.ID})
 	case ctx.Err() != nil:
@@ -131,6 +135,15 @@ func (q *Querier) waitForQuery(ctx context.Context, k StoredQuery) (*fsm.Query, 
 		return nil, q.unreachableError(ctx, "query "+shortID(k.ID), err)
 	}
 	return nil, failure.New(failure.NotYetRegistered{Query: k.ID, Deadline: time.UnixMilli(int64(k.Record.NotAfter))})
+}
+
+// prunedError returns the error for a query that is too old for the ledger's state.
+func (q *Querier) prunedError(k StoredQuery) error {
+	pruned := failure.Pruned{Query: k.ID, Asked: k.Asked()}
+	if k.Read {
+		pruned.Receipt = q.ReceiptOf(k.ID)
+	}
+	return failure.New(pruned)
 }
 
 // restoreQuery rebuilds from the stored files what [Querier.submit] had returned. It verifies that

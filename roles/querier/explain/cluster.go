@@ -57,6 +57,8 @@ func aboutCluster(kind failure.Kind, cause error) wording {
 			terminal: Text{"query " + shortID(k.Query) + " never reached the ledger", effect, "repeat the query: statnet query --help"},
 			page:     Text{"The query never reached the verifiers", effect, "repeat the query"},
 		}
+	case failure.Pruned:
+		return pruned(k)
 	case failure.NotYetRegistered:
 		return wording{
 			terminal: Text{"query " + shortID(k.Query) + " is not on the ledger", "verifiers may still accept it until " + k.Deadline.UTC().Format(time.RFC3339), reportCommand(k.Query)},
@@ -156,9 +158,26 @@ func notFetched(k failure.NotFetched, cause error) wording {
 		w.page = Text{What: "The verifiers no longer keep this result", Next: "repeat the query"}
 	}
 	if k.Receipt != "" {
-		w.terminal.Next = "the stored result: tar -xOf " + cli.QuotePath(k.Receipt) + " result.json"
+		w.terminal.Next = storedResult(k.Receipt)
 	}
 	return w
+}
+
+func pruned(k failure.Pruned) wording {
+	cause := "verifiers keep a trend, or a query without a result, for 90 days, and this one dates from " + k.Asked.Format(time.DateOnly)
+	w := wording{
+		terminal: Text{"query " + shortID(k.Query) + " is too old to be fetched", cause, "repeat the query: statnet query --help"},
+		page:     Text{"The query is too old to be fetched", cause, "repeat the query"},
+	}
+	if k.Receipt != "" {
+		w.terminal.Next = storedResult(k.Receipt)
+	}
+	return w
+}
+
+// storedResult says how to read the result in a receipt.
+func storedResult(receipt string) string {
+	return "the stored result: tar -xOf " + cli.QuotePath(receipt) + " result.json"
 }
 
 // interrupted says how to fetch the result of a query that was sent, because it continues without the

@@ -40,6 +40,7 @@ func examples() []failure.Kind {
 
 		failure.LedgerUnavailable{}, failure.Updating{}, failure.LedgerRefusal{Refusal: rule("")}, failure.NoKey{}, failure.TooFewServers{}, failure.NoValidPlan{},
 		failure.NotCosigned{}, failure.NotClosed{}, failure.NeverRegistered{}, failure.NotYetRegistered{}, failure.NotStored{}, failure.NoProofKeys{},
+		failure.Pruned{}, failure.Pruned{Receipt: "receipt.tar"},
 		failure.NotFetched{}, failure.NotFetched{Expired: true, Receipt: "receipt.tar"}, failure.Interrupted{}, failure.Interrupted{Query: record.Hash{1}},
 
 		failure.CheckFailed{}, failure.NoStays{}, failure.NothingReadable{Missing: late}, failure.NotRetried{Attempt: failure.Overlap{}},

@@ -67,6 +67,14 @@ type NeverRegistered struct {
 	Query record.Hash
 }
 
+// Pruned is a stored query so old that the ledger's state no longer shows whether it was registered.
+type Pruned struct {
+	unavailable
+	Query   record.Hash
+	Asked   time.Time
+	Receipt string // its path, if the result was read
+}
+
 // NotYetRegistered is a stored query that the ledger lacks, and may accept until Deadline.
 type NotYetRegistered struct {
 	unavailable
