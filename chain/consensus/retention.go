@@ -1,6 +1,7 @@
 package consensus
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -18,29 +19,35 @@ const (
 	DefaultRetention = 90 * 24 * time.Hour
 	unreferencedAge  = 8 * 24 * time.Hour // grace period of an unreferenced blob, whose record may still come
 	sweepEvery       = 24 * time.Hour     // of ledger time
+	fileTimeGrain    = 2 * time.Second    // by which a file system may round a blob's time down
 )
 
 // retainLoop deletes expired blobs once per day of ledger time.
 func (n *Node) retainLoop(ctx context.Context) error {
-	var next int64 // ledger time, ms
+	var previous, next int64 // ledger time, ms
 	for {
 		var now int64
 		if err := n.replica.Await(ctx, func() bool { now = n.replica.State.LedgerTime(); return now >= next }); err != nil {
 			return nil // cancelled or halted; Run reports that
 		}
-		if err := n.sweepBlobs(now); err != nil {
+		if err := n.sweepBlobs(cmp.Or(previous, now), now); err != nil {
 			n.log.Warn("delete old blobs", "err", err)
 		}
-		next = now + sweepEvery.Milliseconds()
+		previous, next = now, now+sweepEvery.Milliseconds()
 	}
 }
 
 // sweepBlobs deletes the blobs that have expired at ledger time now, in
 // milliseconds. Using ledger time makes all verifiers delete the same ones.
-func (n *Node) sweepBlobs(now int64) error {
+//
+// It spares the blobs that were stored since the previous sweep. The first query
+// after a long pause uploads its key before ledger time has caught up, so that
+// blob seems as old as the pause.
+func (n *Node) sweepBlobs(previous, now int64) error {
 	expired := map[blob.Digest]bool{}
 	err := n.blobs.Each(func(d blob.Digest) error {
-		if now-n.blobs.StoredAt(d).UnixMilli() >= unreferencedAge.Milliseconds() {
+		stored := n.blobs.StoredAt(d).UnixMilli()
+		if stored < previous-fileTimeGrain.Milliseconds() && now-stored >= unreferencedAge.Milliseconds() {
 			expired[d] = true
 		}
 		return nil

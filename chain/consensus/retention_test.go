@@ -60,13 +60,33 @@ func TestOldBlobsGo(t *testing.T) {
 		}
 		l.Cut(begin + tt.at - l.NowMS)
 		n.replica.Ledger = ledgertest.Stored(t, l)
-		must.OK(t, n.sweepBlobs(n.LedgerTime()))
+		must.OK(t, n.sweepBlobs(n.LedgerTime(), n.LedgerTime()))
 		var got []string
 		must.OK(t, n.blobs.Each(func(d blob.Digest) error { got = append(got, names[d]); return nil }))
 		if slices.Sort(got); !slices.Equal(got, tt.want) {
 			t.Errorf("%s: left are %q, want %q", tt.name, got, tt.want)
 		}
 	}
+}
+
+// TestTheFirstQueryAfterAPauseKeepsItsKey sweeps between the CUT that ends a pause and the QUERY.
+func TestTheFirstQueryAfterAPauseKeepsItsKey(t *testing.T) {
+	t.Parallel()
+	l := fsmtest.Keyed(t, fsmtest.Options{})
+	n := stillWithFiles(t, l)
+	n.cfg.Limits.Free = func() (int64, error) { return 1 << 40, nil }
+	key := sha256.Sum256([]byte("key"))
+	must.OK(t, n.PutBlob(key, []byte("key")))
+	isKeptAfter := func(days uint64) bool {
+		previous := n.LedgerTime()
+		l.Cut(days * 24 * 3600_000)
+		n.replica.Ledger = ledgertest.Stored(t, l)
+		must.OK(t, n.sweepBlobs(previous, n.LedgerTime()))
+		_, isKept := n.blobs.Has(key)
+		return isKept
+	}
+	must.Equal(t, isKeptAfter(9), true)
+	must.Equal(t, isKeptAfter(1), false) // no QUERY has come
 }
 
 // TestListsOfTheReleaseHistoryStay checks that a list of answers is kept for good just if disclosure
