@@ -49,7 +49,10 @@ func (d *Doctor) checkCertificate() Line {
 	}
 	now, end := d.now(), cert.NotAfter.UTC()
 	found := "valid until " + end.Format(time.RFC3339)
+	root := node.RootEndOf(d.Node, now)
 	switch {
+	case root != nil && root.HasPassed:
+		return Line{Fail, check, root.Cause(), root.Remedy()}
 	case now.Before(cert.NotBefore):
 		return Line{Fail, check, "not valid before " + cert.NotBefore.UTC().Format(time.RFC3339), "set this machine's clock: timedatectl"}
 	case !now.Before(end):
@@ -61,8 +64,11 @@ func (d *Doctor) checkCertificate() Line {
 		if end.Sub(now) < life/6 {
 			return Line{Warn, check, found + ", not renewed in time", "if the issuer at " + d.Node.Renew.Address + " is not running, " + nodeconfig.StartIssuer(d.Node, d.Cluster)}
 		}
-	case end.Sub(now) < expiryWarning:
+	case end.Sub(now) < expiryWarning && !d.endsWithRoot(file):
 		return Line{Warn, check, found, "ask the operator for a new one before then"}
+	}
+	if root != nil {
+		return Line{Warn, check, found + "; " + root.Cause(), root.Remedy()}
 	}
 	return Line{OK, check, found, ""}
 }

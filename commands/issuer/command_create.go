@@ -21,7 +21,7 @@ import (
 )
 
 // createCommand returns `statnet issuer create`, which derives new issuing certificates from the
-// root key. It is needed when the operator's machine is lost, and before the old ones expire.
+// root key. It is needed when the operator's machine is lost.
 func createCommand() *cobra.Command {
 	var ca string
 	var roles []string

@@ -13,7 +13,7 @@ import (
 	"statnet/roles/node/clock"
 )
 
-// certificateLife is about that of the root. A shorter one would protect nothing: the roster revokes
+// certificateLife is long, because a shorter one would protect nothing: the roster revokes
 // nodes, and the thief of a key could renew its certificate.
 const certificateLife = 3650 * 24 * time.Hour
 

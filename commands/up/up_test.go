@@ -139,14 +139,15 @@ func TestCertificatesOfAWrongClockStayValid(t *testing.T) {
 	})
 }
 
-func TestTheCertificatesOfANewWardNeedNoRenewal(t *testing.T) {
+func TestTheCertificatesOfANewWardLastTenYears(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, _, err := open(t, options{dir: t.TempDir(), file: homeFile(t, "")})
 		must.OK(t, err)
 		operator, err := node.OpenFile(w.file("op-1"))
 		must.OK(t, err)
 		defer operator.Close()
-		must.Equal(t, operator.Credentials.RenewAt().After(time.Now().AddDate(9, 11, 0)), true)
+		must.Equal(t, time.Until(operator.Credentials.Expires()).Round(time.Hour), 3650*24*time.Hour)
+		must.Equal(t, operator.Credentials.RenewAt().Before(time.Now().AddDate(7, 0, 0)), true)
 	})
 }
 

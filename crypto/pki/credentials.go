@@ -101,6 +101,16 @@ func (c Credentials) CheckRoots(digests []string) error {
 // Expires returns the end of the current certificate's validity.
 func (c Credentials) Expires() time.Time { return c.current().Leaf.NotAfter }
 
+// RootExpiry returns the end of the validity of the first root in a file. Unlike credentials, it can
+// be read after that time.
+func RootExpiry(rootFile string) (time.Time, error) {
+	roots, err := readCertificates(rootFile)
+	if err != nil {
+		return time.Time{}, err
+	}
+	return roots[0].NotAfter, nil
+}
+
 // RootDigest returns the SHA-256 of the first root, as a token carries it.
 func (c Credentials) RootDigest() (sum [32]byte, err error) {
 	if len(c.rootDigests) == 0 {

@@ -95,6 +95,9 @@ func (n *Node) openIdentity(load credentialsLoader) error {
 	n.renewedErr = pki.CheckRenewedFile(renewed)
 	creds, err := load(pki.NewestCertificateFile(keys.Certificate, renewed), keys.TLSKeyFile, keys.Root, n.Clock.Now)
 	if errors.Is(err, pki.ErrExpired) {
+		if err := CheckRootExpiry(n.Config, n.Clock.Now()); err != nil {
+			return err
+		}
 		return &cli.Error{Code: cli.Usage, What: "start " + n.Config.Path() + ": its certificate has expired, unless this machine's date is wrong",
 			Cause: errors.Join(err, n.renewedErr).Error(), Next: nodeconfig.RenewExpired(n.Config), Err: err}
 	}

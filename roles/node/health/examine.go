@@ -56,6 +56,9 @@ func Of(ctx context.Context, n *node.Node) *Cluster {
 		c.wardDir = filepath.Join(ward, nodeconfig.ClusterDir)
 	}
 	c.addRemedies()
+	if end := node.RootEndOf(n.Config, time.Now()); end != nil {
+		c.RootExpires = end.At
+	}
 	if n.Config.Proofs.Automatic() {
 		c.expectCeremony()
 	}

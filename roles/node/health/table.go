@@ -183,7 +183,7 @@ func (c *Cluster) notes() []string {
 	if c.Healthy() {
 		allHealthy = fmt.Sprintf("All %d nodes are healthy.", len(c.Nodes))
 	}
-	notes := slices.Concat([]string{allHealthy, c.decryptionsNote(), c.SharedComputer, c.SharedKeys, c.ceremonyNote(), c.protocolNote(), c.outdatedNote()}, c.Waiting, c.Issuer.notes(), c.Backup.notes(), c.diskNotes(), c.quotaNotes())
+	notes := slices.Concat([]string{allHealthy, c.decryptionsNote(), c.SharedComputer, c.SharedKeys, c.ceremonyNote(), c.protocolNote(), c.outdatedNote()}, c.Waiting, c.Issuer.notes(), c.Backup.notes(), c.diskNotes(), c.quotaNotes(), c.rootNotes())
 	if c.Keys != "" {
 		notes = append(notes, "PROOFS: "+c.Keys)
 	}
