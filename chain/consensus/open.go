@@ -99,6 +99,9 @@ func (n *Node) openFiles(self record.GenesisVerifier) (err error) {
 	if err := n.openLogs(); err != nil {
 		return err
 	}
+	if err := discardDraft(n.replica.Ledger); err != nil {
+		return err
+	}
 	if err := n.openSnapshots(); err != nil {
 		return err
 	}
