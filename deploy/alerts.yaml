@@ -226,7 +226,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "the issuer of {{ $labels.role }} certificates expires within 90 days"
-          action: "On the operator's machine, mount the stick with the root key and run sudo statnet issuer create --ca /media/usb/ca. Then restart the issuer as that command says."
+          action: "Issuers expire with the root, so new ones do not help. Export what must be kept, and create a new cluster."
       - alert: StatnetConfigRefused
         expr: statnet_config_ok == 0
         labels: {severity: warning}
