@@ -55,7 +55,7 @@ func (r Remedies) forVerifier(file string) string {
 	switch name := filepath.Base(file); {
 	case name == "commitments.db":
 		return "start it again, and it rebuilds this file from its intact parts and the other verifiers; if doctor still finds the damage afterwards, stop it and run: mv " +
-			cli.QuotePath(file) + " " + cli.QuotePath(file+".salvage")
+			cli.QuotePath(file) + " " + cli.QuotePath(file+".salvage-2") // the first name may hold the file of an unfinished rebuild
 	case name == "raft.db", strings.HasSuffix(name, ".journal"):
 		return r.ForLostVerifier()
 	}

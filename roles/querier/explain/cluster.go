@@ -110,7 +110,7 @@ func (w wording) withOutage(f *failure.Error) wording {
 	case len(f.OverQuota) > 0:
 		cause := "the blob_quota of " + node.ListIDs(f.OverQuota) + " is used up, which can stop a query or its answers"
 		w.terminal.Cause = cause + "; " + w.terminal.Cause
-		w.terminal.Next = "ask the operator to raise blob_quota; statnet status has the steps"
+		w.terminal.Next = "ask the operator to raise blob_quota; statnet status has the steps, and names any other fault"
 		w.page = Text{"The storage for queries is full. " + w.page.What, cause, "tell the operator; the Ward page has the remedy"}
 	case len(f.StoppedServers) > 0:
 		servers := "server " + strings.Join(f.StoppedServers, " and server ")
