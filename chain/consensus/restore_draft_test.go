@@ -3,6 +3,7 @@ package consensus
 import (
 	"bytes"
 	"encoding/binary"
+	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -93,6 +94,17 @@ func TestAFailedDraftChangesNoLeaf(t *testing.T) {
 	must.Equal(t, ledgertest.RootAt(t, b.n.replica.Ledger, b.m.Size), b.m.Root)
 	must.OK(t, b.n.replica.Close())
 	must.Equal(t, inspectLedger(t, path), ledgerFile{Leaves: b.m.Size})
+}
+
+func TestADraftReportsADamagedOwnLeafAsDamage(t *testing.T) {
+	b := stageBacklog(t, t.TempDir(), 1)
+	l := b.n.replica.Ledger
+	must.OK(t, l.DB.Update(func(tx *bolt.Tx) error {
+		return tx.Bucket([]byte(ledger.BucketLeaf)).Put(ledger.BE64(2), []byte("no record"))
+	}))
+	if _, err := writeDraft(l, nil, b.m); !errors.As(err, new(*disk.DamageError)) {
+		t.Errorf("got %v, want damage", err)
+	}
 }
 
 // TestAKilledInstallLeavesTheOldLedgerOrTheNew kills a process after each of its transactions.
