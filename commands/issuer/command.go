@@ -109,7 +109,10 @@ address it takes over. A server can join only as the replacement of a lost one.
 A new token voids the node's earlier tokens and withdraws its pending join request.
 
 If a gateway's card has died, use statnet restore instead, which brings back its
-recordings. The command warns of a gateway that has deposits in a ward's backup.`,
+recordings. The command warns of a gateway that has deposits in a ward's backup.
+
+Do not enrol a verifier to repair one on a ward's computer: once it has joined, no
+backup restores that computer. Run statnet doctor with the damaged verifier's --config.`,
 		Example: "  sudo statnet token create --id gw-4 --patients p-0010,p-0011\n  sudo statnet token create --role verifier --id v5 --replaces v2\n" +
 			"  sudo statnet token create --role server --id s4 --replaces s3",
 		RunE: func(cmd *cobra.Command, _ []string) error {

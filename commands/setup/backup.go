@@ -13,6 +13,7 @@ import (
 	"statnet/internal/disk"
 	"statnet/roles/node"
 	"statnet/roles/node/backup"
+	"statnet/roles/node/nodeconfig"
 	"statnet/roles/querier/report/names"
 )
 
@@ -117,6 +118,11 @@ func pairingNotes(n *config.Node) (notes string) {
 func refuseVerifier(n *config.Node) error {
 	if n.Role != config.RoleVerifier {
 		return nil
+	}
+	if ward := nodeconfig.WardOf(n.Dir); ward != "" {
+		return &cli.Error{Code: cli.Refused, What: "backup of " + n.Path() + ": a verifier cannot be backed up alone",
+			Cause: "a ward's verifiers are backed up and restored together, as long as all of them run on its computer",
+			Next:  nodeconfig.UpWith(ward, "--backup-to DIR") + ", with another disk or a NAS at DIR"}
 	}
 	return &cli.Error{Code: cli.Refused, What: "backup of " + n.Path() + ": a verifier cannot be backed up",
 		Cause: "a restored verifier would not know what it has signed and could sign conflicting checkpoints; if its disk is lost, replace it with a new verifier",

@@ -17,6 +17,7 @@ import (
 	"statnet/internal/host"
 	"statnet/roles/node"
 	"statnet/roles/node/backup"
+	"statnet/roles/node/nodeconfig"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -101,6 +102,23 @@ func TestBackupHasTheRenewedCertificate(t *testing.T) {
 	must.OK(t, err)
 	if got, err := os.ReadFile(filepath.Join(to.dir, "node.pem")); err != nil || !bytes.Equal(got, chain) {
 		t.Errorf("the certificate is %q, %v; want the renewed one", got, err)
+	}
+}
+
+// TestAWardsVerifierIsBackedUpWithTheWard guards against the advice to enrol a new verifier, after
+// which no backup restores the ward's computer.
+func TestAWardsVerifierIsBackedUpWithTheWard(t *testing.T) {
+	testkit.NeedLinux(t, "symbolic links")
+	ward := t.TempDir()
+	verifier := &config.Node{Role: config.RoleVerifier, ID: "v1", Dir: filepath.Join(ward, nodeconfig.ClusterDir, "v1")}
+	must.OK(t, os.MkdirAll(verifier.Dir, 0o700))
+	must.OK(t, os.Symlink(filepath.Join(nodeconfig.ClusterDir, "op-1"), filepath.Join(ward, nodeconfig.OperatorLink)))
+
+	var refusal *cli.Error
+	must.Equal(t, errors.As(refuseVerifier(verifier), &refusal), true)
+	must.Equal(t, refusal.Code, cli.Refused)
+	if !strings.HasPrefix(refusal.Next, "statnet up --backup-to DIR") {
+		t.Errorf("the advice is %q, want a backup of the ward", refusal.Next)
 	}
 }
 
