@@ -138,7 +138,8 @@ func TestCommandsOfThePagesExist(t *testing.T) {
 				t.Errorf("%s shows make %s, the Makefile has no such target", page, m[1])
 			}
 		}
-		shown := regexp.MustCompile("(?m)(?:^ {4}(?:.*?[ (])??|`)(?:\\./)?statnet ([^#`\n]+)").FindAllStringSubmatch(string(text), -1)
+		oneCommandPerLine := strings.ReplaceAll(string(text), " && ", "\n    ")
+		shown := regexp.MustCompile("(?m)(?:^ {4}(?:.*?[ (])??|`)(?:\\./)?statnet ([^#`\n]+)").FindAllStringSubmatch(oneCommandPerLine, -1)
 		if page == "README.md" && len(shown) == 0 {
 			t.Error("README.md shows no statnet command")
 		}

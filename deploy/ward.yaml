@@ -20,11 +20,12 @@ servers: # threshold decryption takes two of three; fewer learn nothing
 gateways:
   - id: gw-1
     patches: # "statnet patch scan" finds the addresses
-      - {id: patch-1, patient: p-0001, address: "c0:11:22:33:44:51", address_type: random, profile: polar-pmd}
-      - {id: patch-2, patient: p-0002, address: "c0:11:22:33:44:52", address_type: random, profile: polar-pmd}
+      # Without "paired: true" the radio link is not encrypted. With it, a patch records once it is paired.
+      - {id: patch-1, patient: p-0001, address: "c0:11:22:33:44:51", address_type: random, profile: polar-pmd, paired: true}
+      - {id: patch-2, patient: p-0002, address: "c0:11:22:33:44:52", address_type: random, profile: polar-pmd, paired: true}
   - id: gw-2
     patches:
-      - {id: patch-1, patient: p-0003, address: "c0:11:22:33:44:53", address_type: random, profile: polar-pmd}
+      - {id: patch-1, patient: p-0003, address: "c0:11:22:33:44:53", address_type: random, profile: polar-pmd, paired: true}
   - id: gw-3 # its patches are not known yet
     patients: [p-0004, p-0005]
 

@@ -165,7 +165,10 @@ func TestInitOfAWard(t *testing.T) {
 			t.Errorf("v1 listens on %s and %s, renews at %s, %v", n.Listen, n.RaftListen, n.Renew.Address, err)
 		}
 		if n, err = config.ReadNode(filepath.Join(dir, "gw-1", "node.yaml")); err != nil || len(n.Patches) != 2 || n.Patches[1].Address != "c0:11:22:33:44:52" {
-			t.Errorf("gw-1 has patches %+v, %v", n.Patches, err)
+			t.Fatalf("gw-1 has patches %+v, %v", n.Patches, err)
+		}
+		for _, p := range n.Patches {
+			must.Equal(t, p.Paired, true)
 		}
 		if out, _, err := run(t, "config", "validate", filepath.Join(dir, "ward.yaml")); err != nil || !strings.Contains(out, "ok (ward ward.example: 3 gateways, 3 servers, 4 verifiers)") {
 			t.Errorf("validate = %q, %v", out, err)

@@ -99,9 +99,9 @@ on admin "sudo install -d -m 0755 /media/usb" # stands for every USB stick
 on admin "$(block 'Set up' 5)"
 on admin "rmdir ward/officers; test ! -e ward/ca" || fail "the manual leaves an officer's key or the root key on the operator's machine"
 
-step "the nodes, three commands each"
-[ "$({ block 'Set up' 1 && block 'Set up' 3; } | wc -l)" -le 3 ] || fail "the manual has more than three commands for a node"
-set_up() { on "$1" "$(block 'Set up' 3 | sed "s/\bv1\b/$1/; s/verifier/$(role "$1")/; s/^sudo/& timeout 120/")"; }
+step "the nodes, one line each"
+[ "$(block 'Set up' 3 | wc -l)" = 1 ] || fail "the manual does not set up a node in one line"
+set_up() { on "$1" "$(block 'Set up' 3 | sed "s/\bv1\b/$1/; s/verifier/$(role "$1")/; s/sudo/& timeout 120/g")"; }
 for name in v1 s1 gw-1; do # neither systemctl nor dpkg may wait for the others
 	set_up "$name"
 	waits "$name"
