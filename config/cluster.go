@@ -99,7 +99,7 @@ type Server struct {
 // Gateway is a node that records patients' heartbeats and answers queries about them.
 type Gateway struct {
 	ID        string   `yaml:"id" required:"true" example:"gw-1" doc:"name of the node"`
-	Server    string   `yaml:"server" required:"true" example:"s1" doc:"its home server, which it connects to and which aggregates its answers"`
+	Server    string   `yaml:"server" required:"true" example:"s1" doc:"its home server, which it connects to and which forwards queries to it"`
 	RecordKey Hex      `yaml:"record_key" required:"true" example:"<64 hexadecimal digits>" doc:"Ed25519 public key that signs its records, 32 bytes"`
 	Patients  []string `yaml:"patients" example:"[p-0001, p-0002]" doc:"pseudonyms of the patients whose beats it holds, at most 200; each patient has one gateway"`
 

@@ -18,10 +18,10 @@ type Document struct {
 	Policy   []Rule       `yaml:"policy" example:"[{querier: dr-a, statistics: [mean], signals: [rr], cohorts: [ward-a], patients: [p-0001, p-0002], min_cohort: 3, purpose: clinical}]" doc:"the complete list of access rules; a query that no rule allows is refused"`
 }
 
-// Assignment names the patients of a gateway and the server that aggregates its answers.
+// Assignment names the patients of a gateway and its home server.
 type Assignment struct {
 	ID       string   `yaml:"id" required:"true" example:"gw-3" doc:"name of the gateway"`
-	Server   string   `yaml:"server" required:"true" example:"s1" doc:"its home server, which it connects to and which aggregates its answers"`
+	Server   string   `yaml:"server" required:"true" example:"s1" doc:"its home server, which it connects to and which forwards queries to it"`
 	Patients []string `yaml:"patients" example:"[p-0013]" doc:"pseudonyms of its patients"`
 }
 

@@ -20,7 +20,7 @@ type Rule struct {
 	Purpose    string          `yaml:"purpose" required:"true" enum:"clinical|research" example:"clinical" doc:"clinical: treatment; research: registered cohorts only"`
 	Grain      Duration        `yaml:"grain" example:"1h" doc:"windows begin and end at multiples of this, a multiple of 5m; research: at least 1h. Default: 5m, research 1h"`
 	MaxRepeats int             `yaml:"max_repeats" example:"32" doc:"how often the querier may query the same statistic of the same patients over the same window. Default: 32"`
-	Budget     int             `yaml:"budget" example:"1000" doc:"queries per day (UTC) about one patient, from all queriers together, that a gateway answers. Default: 1000"`
+	Budget     int             `yaml:"budget" example:"1000" doc:"units that all queriers together may spend on one patient in a day (UTC). Most queries cost 1; course and series cost 1 for each hour, and profile up to 24. Default: 1000"`
 }
 
 // Defaults of a Rule.

@@ -55,10 +55,13 @@ In or beside the folder of a trial (statnet up --synthetic), the query runs as t
 trial's doctor. On the computer of a real ward, --config must name the querier.
 
 Most statistics are a single figure, such as mean, variance or rmssd. These are more:
-  course    each named patient's trend: events, AF, heart rate and, with --ecg, strips
-  summary   a cohort's heart rate and its variability, in one query
-  burden    the share of a cohort's time in an irregular rhythm
-  profile   a cohort's heart rate and rhythm, hour by hour`,
+  course      each named patient's trend: events, AF, heart rate and, with --ecg, strips
+  summary     a cohort's heart rate and its variability, in one query
+  burden      the share of a cohort's time in an irregular rhythm
+  arrhythmia  heart rate, variability and burden, with a finding about the rhythm
+  profile     a cohort's heart rate and rhythm, hour by hour
+  series      the mean and standard deviation of each hour, as one query for each
+  histogram   the number of beats in each range of RR intervals or heart rates`,
 		Example: `  statnet query --stat variance --window 24h
   statnet query --stat mean --signal hr --window 72h --cohort ward-a --output json
   statnet query --stat course --window 24h

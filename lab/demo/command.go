@@ -81,7 +81,7 @@ about 9 patients and prints the whole result.
 	}
 	fs := cmd.Flags()
 	fs.StringArrayVar(&f.records, "record", nil, "replay this WFDB record (without extension), or an ECG in a text file, as one patient; may be repeated")
-	fs.IntVar(&f.read.Signal, "record-signal", 0, "index of the signal to read from each record")
+	fs.IntVar(&f.read.Signal, "record-signal", 0, "index of the signal to read from each record; 0 selects the first ECG lead")
 	recording.AddFlags(fs, &f.read.Options)
 	fs.IntVar(&f.rateHz, "rate", 0, recording.RateUsage)
 	fs.StringArrayVar(&f.rr, "rr", nil, "replay this list of RR intervals as one patient; may be repeated, one file goes to three gateways")
