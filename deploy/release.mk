@@ -49,7 +49,7 @@ release: ## build the archives, Debian packages, container images, SBOMs and SHA
 	cd dist/release && LC_ALL=C sh -c 'sha256sum statnet*' > SHA256SUMS
 
 # release-check builds the release twice. The second build has another directory, umask, time zone and time, and an empty build cache.
-release-check:
+release-check: ## build the release twice, and compare the checksums
 	@test -z "$$(git status --porcelain)" || { echo "release-check: a clone would lack the uncommitted changes" >&2; exit 1; }
 	$(MAKE) release
 	tmp=$$(mktemp -d) && trap 'rm -rf "$$tmp"' EXIT && umask 077 && \
@@ -58,19 +58,19 @@ release-check:
 	  diff dist/release/SHA256SUMS "$$tmp/clone/dist/release/SHA256SUMS"
 
 # lintian checks the last release that was built, and builds one if there is none.
-lintian:
+lintian: ## check the release's Debian packages
 	test -f dist/release/SHA256SUMS || $(MAKE) release
 	@$(NEED) lintian
 	lintian --allow-root --fail-on error,warning dist/release/*.deb
 
 # govulncheck fetches the Go vulnerability database.
-vulncheck:
+vulncheck: ## look for known vulnerabilities in the dependencies
 	$(GO) run $(GOVULNCHECK) ./...
 
-dist: $(TARBALLS) $(ZIPS)
-deb: $(DEBS)
-image: $(IMAGES)
-sbom: $(SBOMS)
+dist: $(TARBALLS) $(ZIPS) ## build only the archives, in dist
+deb: $(DEBS) ## build only the Debian packages, in dist
+image: $(IMAGES) ## build only the container images, in dist
+sbom: $(SBOMS) ## build only the SBOMs, in dist
 
 # VERSION names the commit. The go command's own stamp would differ between checkouts of it.
 $(BINARIES): binary-%:
