@@ -74,6 +74,9 @@ func (c *Clock) Now() time.Time {
 	return time.Unix(0, time.Now().UnixNano()+c.page.skipped.Load()+c.page.shift)
 }
 
+// Jump advances the clock to t at once, as if all machines had been suspended.
+func (c *Clock) Jump(t time.Time) { c.page.skipped.Add(int64(max(t.Sub(c.Now()), 0))) }
+
 // Until returns when the clock has reached t.
 func (c *Clock) Until(t time.Time) {
 	for poll := time.Tick(10 * time.Millisecond); c.Now().Before(t); {

@@ -33,9 +33,16 @@ var edits = []edit{
 	{"os/stat_linux.go", `\w+\.sys\.Mtim\.Unix\(\)`, `syscall.FastFileTime(fs.sys.Mtim)`},
 }
 
-// Build builds main packages for the fast clock into dir, as make build would. The programs run
-// only while a clock does.
-func Build(ctx context.Context, dir string, packages ...string) error {
+// Constant is another value for an integer constant of a program, so that a test reaches a count
+// which no clock brings closer.
+type Constant struct {
+	File, Name string // File is relative to the working directory
+	Value      int
+}
+
+// Build builds main packages for the fast clock into dir, as make build would but for the given
+// constants. The programs run only while a clock does.
+func Build(ctx context.Context, dir string, constants []Constant, packages ...string) error {
 	out, err := exec.CommandContext(ctx, "go", "env", "GOROOT").Output()
 	if err != nil {
 		return fmt.Errorf("find GOROOT: %w", err)
@@ -45,7 +52,7 @@ func Build(ctx context.Context, dir string, packages ...string) error {
 	if err := os.Symlink(strings.TrimSpace(string(out)), root); err != nil {
 		return err
 	}
-	overlay, err := writeOverlay(filepath.Join(root, "src"), dir)
+	overlay, err := writeOverlay(filepath.Join(root, "src"), dir, constants)
 	if err != nil {
 		return err
 	}
@@ -58,21 +65,32 @@ func Build(ctx context.Context, dir string, packages ...string) error {
 	return nil
 }
 
-// writeOverlay writes the changed files of the standard library in src to dir, and returns the
-// argument of go build's flag -overlay.
-func writeOverlay(src, dir string) (string, error) {
-	texts, err := applyEdits(src, edits)
+// writeOverlay writes the changed files of the standard library in src, and those of the constants,
+// to dir. It returns the argument of go build's flag -overlay.
+func writeOverlay(src, dir string, constants []Constant) (string, error) {
+	library, err := applyEdits(src, edits)
 	if err != nil {
-		return "", err
+		return "", fmt.Errorf("this release of Go does not fit the fast clock, so adapt test/fastclock/overlay.go: %w", err)
 	}
-	texts["runtime/fastclock.go"], texts["syscall/fastclock.go"] = runtimeAddition, syscallAddition
+	library["runtime/fastclock.go"], library["syscall/fastclock.go"] = runtimeAddition, syscallAddition
+	var scaled []edit
+	for _, c := range constants {
+		scaled = append(scaled, edit{c.File, `\b` + c.Name + ` += \d+`, fmt.Sprint(c.Name, " = ", c.Value)})
+	}
+	texts, err := applyEdits(".", scaled)
+	if err != nil {
+		return "", fmt.Errorf("replace a constant: %w", err)
+	}
+	for file, text := range library {
+		texts[filepath.Join(src, file)] = text
+	}
 	replaced := map[string]string{}
 	for file, text := range texts {
-		changed := filepath.Join(dir, strings.ReplaceAll(file, "/", "_"))
+		changed := filepath.Join(dir, fmt.Sprint(len(replaced), "_", filepath.Base(file)))
 		if err := os.WriteFile(changed, []byte(text), 0o600); err != nil {
 			return "", err
 		}
-		replaced[filepath.Join(src, file)] = changed
+		replaced[file] = changed
 	}
 	list, err := json.Marshal(map[string]any{"Replace": replaced})
 	if err != nil {
@@ -84,19 +102,18 @@ func writeOverlay(src, dir string) (string, error) {
 
 // applyEdits returns the edited texts by file.
 func applyEdits(src string, edits []edit) (map[string]string, error) {
-	const adapt = "this release of Go does not fit the fast clock, so adapt test/fastclock/overlay.go"
 	texts := map[string]string{}
 	for _, e := range edits {
 		if texts[e.file] == "" {
 			data, err := os.ReadFile(filepath.Join(src, e.file))
 			if err != nil {
-				return nil, fmt.Errorf("%s: %w", adapt, err)
+				return nil, err
 			}
 			texts[e.file] = string(data)
 		}
 		pattern := regexp.MustCompile(e.pattern)
 		if n := len(pattern.FindAllString(texts[e.file], -1)); n != 1 {
-			return nil, fmt.Errorf("%s: %s has %d matches of %s, want 1", adapt, e.file, n, e.pattern)
+			return nil, fmt.Errorf("%s has %d matches of %s, want 1", e.file, n, e.pattern)
 		}
 		texts[e.file] = pattern.ReplaceAllString(texts[e.file], e.replacement)
 	}

@@ -1,6 +1,7 @@
 package fastclock
 
 import (
+	"fmt"
 	"path/filepath"
 	"testing"
 
@@ -25,8 +26,10 @@ func TestAMovedLineIsNamed(t *testing.T) {
 		if err == nil {
 			t.Fatalf("%v was applied", e)
 		}
-		must.Contains(t, err.Error(), "this release of Go does not fit the fast clock", cause)
+		must.Contains(t, err.Error(), cause)
 	}
+	_, err = writeOverlay(src, t.TempDir(), nil)
+	must.Contains(t, fmt.Sprint(err), "this release of Go does not fit the fast clock")
 }
 
 func TestTheProgramsOpenTheClocksFile(t *testing.T) {

@@ -19,4 +19,8 @@
 //
 // STATNET_HOURS chooses another length, of at least 24. The make target keeps the diary, the logs,
 // the results and the pages in dist/days.
+//
+// A second test takes a ward with proofs through ten years. It records some minutes on each of a dozen
+// days, and jumps over the time between them, so that it crosses the ages at which data is packed or
+// deleted and rights and certificates expire. STATNET_DAYS ends it after an earlier day, such as 8.
 package wholedays

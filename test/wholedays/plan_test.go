@@ -29,9 +29,13 @@ func (w *ward) setUp() {
 	w.sign("policy", "grant", "dr-a", "--cohort", "all", "--by-name")
 	w.sign("policy", "grant", "watch", "--cohort", "all", "--by-name", "--stat", "course", "--budget", "2000")
 	w.startNursesWatch()
-	w.start("watch", "statnet", "notify", "--url-file", "doctor.url", "--alive-url-file", "alive-watch.url", "--config", "watch/node.yaml")
+	w.startDoctorsWatch()
 	w.desk = w.openDashboard("desk", "--port", "7081")
 	w.dashboard = w.openDashboard("dashboard", "--port", "7080", "--config", "dr-a/node.yaml")
+}
+
+func (w *ward) startDoctorsWatch() {
+	w.start("watch", "statnet", "notify", "--url-file", "doctor.url", "--alive-url-file", "alive-watch.url", "--config", "watch/node.yaml")
 }
 
 // startNursesWatch has the options from which [silence.wait] follows.
@@ -138,12 +142,16 @@ func (w *ward) once(at string) {
 	}
 }
 
-// replaceCard destroys a gateway's card, and restores it as an ordinary user, because root would
-// install into /etc.
 func (w *ward) replaceCard(room int) {
-	id := gatewayOf(room)
 	w.stopGateway(room, "kill")
 	w.wait(15 * time.Second)
+	w.restoreCard(gatewayOf(room))
+	w.startGateway(room)
+}
+
+// restoreCard destroys a stopped gateway's card, and restores it as an ordinary user, because root
+// would install into /etc.
+func (w *ward) restoreCard(id string) {
 	must.OK(w.t, os.RemoveAll(id))
 	must.OK(w.t, os.Mkdir("card", 0o700))
 	restore := w.withPassphrase(id, "restore", "usb/"+id+".age")
@@ -153,5 +161,4 @@ func (w *ward) replaceCard(room int) {
 	w.mustRun(restore)
 	w.diary.Restores = append(w.diary.Restores, w.now())
 	must.OK(w.t, os.Symlink("card/.config/statnet", id))
-	w.startGateway(room)
 }

@@ -165,11 +165,14 @@ func (w *ward) find(pattern, text string) string {
 
 // start starts a service, and returns a function that reads what it has printed since.
 func (w *ward) start(name, program string, args ...string) (printed func() string) {
+	return w.startCommand(name, w.command(program, args...))
+}
+
+func (w *ward) startCommand(name string, cmd *exec.Cmd) (printed func() string) {
 	log, err := os.OpenFile(w.path("log", name+".log"), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
 	must.OK(w.t, err)
 	defer log.Close()
 	before := len(testkit.Read(w.t, log.Name()))
-	cmd := w.command(program, args...)
 	cmd.Stdout, cmd.Stderr = log, log
 	must.OK(w.t, cmd.Start())
 	s := &service{cmd.Process, make(chan error, 1)}
@@ -223,8 +226,17 @@ func (w *ward) saveRecords() {
 // boot starts the ward's computer, and returns what it has printed until it was ready.
 func (w *ward) boot(args ...string) string {
 	up := []string{"up", "-f", "ward.yaml", "--dir", "ward", "--keys-to", "usb", "--proofs=false"}
-	printed := w.start("computer", "statnet", append(up, args...)...)
-	w.await("the ward", func() bool { return strings.Contains("\n"+printed(), "\nready") })
+	return w.bootWith(w.command("statnet", append(up, args...)...))
+}
+
+func (w *ward) bootWith(up *exec.Cmd) string {
+	printed := w.startCommand("computer", up)
+	w.await("the ward", func() bool {
+		if len(w.services["computer"].ended) > 0 {
+			w.t.Fatalf("%s: up has ended:\n%s", when(w.now()), printed())
+		}
+		return strings.Contains("\n"+printed(), "\nready")
+	})
 	return printed()
 }
 

@@ -35,6 +35,19 @@ func TestAWardLivesWholeDays(t *testing.T) {
 	level.SkipUnlessLong(t, "simulates 42 hours")
 	hours, err := strconv.Atoi(cmp.Or(os.Getenv("STATNET_HOURS"), "42"))
 	must.OK(t, err)
+	w := enterWard(t, nil)
+	if w == nil {
+		return
+	}
+	w.setUp()
+	w.live(start.Add(time.Duration(hours) * time.Hour))
+	w.finish()
+	judge(t, w.diary, w.path("log"))
+}
+
+// enterWard builds the programs, runs the test again in namespaces of its own, and returns nil. In
+// that second run it returns the ward.
+func enterWard(t *testing.T, constants []fastclock.Constant) *ward {
 	var env []string
 	if !testkit.IsInside(t) {
 		testkit.NeedProgram(t, "ip")
@@ -42,17 +55,13 @@ func TestAWardLivesWholeDays(t *testing.T) {
 			testkit.Unavailable(t, "tzdata is not installed: %v", err)
 		}
 		programs := t.TempDir()
-		must.OK(t, fastclock.Build(t.Context(), programs, "statnet", "statnet/test/wholedays/room"))
+		must.OK(t, fastclock.Build(t.Context(), programs, constants, "statnet", "statnet/test/wholedays/room"))
 		env = []string{envPrograms + "=" + programs, envRecords + "=" + t.ArtifactDir()}
 	}
 	if !testkit.Inside(t, syscall.CLONE_NEWNET, env...) {
-		return
+		return nil
 	}
-	w := newWard(t, os.Getenv(envPrograms), os.Getenv(envRecords))
-	w.setUp()
-	w.live(start.Add(time.Duration(hours) * time.Hour))
-	w.finish()
-	judge(t, w.diary, w.path("log"))
+	return newWard(t, os.Getenv(envPrograms), os.Getenv(envRecords))
 }
 
 // live follows the plan until end, or until go test's timeout is near.
@@ -73,9 +82,13 @@ func (w *ward) live(end time.Time) {
 func (w *ward) finish() {
 	w.askAsDoctor()
 	w.inspect()
-	if out, errs, code := w.run(w.withPassphrase("computer", "up", "--restore", "nas", "--check", "--dir", "/run")); code != 0 {
-		w.t.Errorf("the rehearsal exits with %d:\n%s%s", code, out, errs)
-	}
+	w.rehearse()
 	w.diary.close(w.now())
 	w.stopAll()
+}
+
+func (w *ward) rehearse() {
+	if out, errs, code := w.run(w.withPassphrase("computer", "up", "--restore", "nas", "--check", "--dir", "/run")); code != 0 {
+		w.t.Errorf("%s: the rehearsal exits with %d:\n%s%s", when(w.now()), code, out, errs)
+	}
 }
