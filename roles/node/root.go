@@ -42,7 +42,8 @@ func (e *RootEnd) Remedy() string {
 	if e.HasPassed {
 		return "if this machine's date is right, " + steps
 	}
-	return "at least a week before, " + steps // the nodes' last certificates may end some days before the root
+	const before = "; statnet ledger export and the doctors' statnet report work only until then"
+	return "at least a week before, " + steps + before // the nodes' last certificates may end some days before the root
 }
 
 // CheckRootExpiry returns an error if a node's root has expired.
