@@ -71,24 +71,36 @@ func (e Event) describePattern(clock func(time.Time) string) string {
 // findPatterns returns the patterns of a course. The two that last five minutes or more leave out the epochs that an
 // event of the same meaning explains.
 func (c PatientCourse) findPatterns() (out []Event) {
-	isSlow := func(f FiveMinutes) bool { return f.isSlow() && !c.halfCovered(f, event.Bradycardia) }
+	isSlow := func(f FiveMinutes) bool { return f.isSlow() && !c.halfCovered(f.From, f.end(), event.Bradycardia) }
 	for _, run := range runsOf(c.FiveMinutes, isSlow) {
 		e := c.patternOver(SlowRate, run)
 		e.HeartRate = min(e.HeartRate, slowRateBelow-1) // rounding must not reach the threshold
 		out = append(out, e)
 	}
 	isVentricular := func(f FiveMinutes) bool {
-		return f.isVentricular() && !c.halfCovered(f, event.VentricularTachycardia, event.VentricularFibrillation)
+		return f.isVentricular() && !c.halfCovered(f.From, f.end(), event.VentricularTachycardia, event.VentricularFibrillation)
 	}
 	for _, run := range runsOf(c.FiveMinutes, isVentricular) {
 		out = append(out, c.patternOver(VentricularRhythm, run))
 	}
 	if ventricularPercent(c.FiveMinutes) >= burdenPercent && c.RecordedSeconds >= MinRhythmSeconds {
-		e := c.patternOver(VentricularBurden, c.FiveMinutes)
-		e.HeartRate, e.BeganEarlier, e.Ongoing = 0, false, false // it is no episode
-		out = append(out, e)
+		out = append(out, c.burden())
 	}
 	return out
+}
+
+// burden returns the ventricular burden of a course that has ventricular beats. It lasts as long as the recording.
+func (c PatientCourse) burden() Event {
+	beating := slices.DeleteFunc(slices.Clone(c.FiveMinutes), func(f FiveMinutes) bool { return f.Beats+f.VentricularBeats == 0 })
+	e := c.patternOver(VentricularBurden, beating)
+	e.HeartRate, e.BeganEarlier, e.Ongoing = 0, false, false // it is no episode
+	for _, lost := range c.Events {
+		endsLastEpoch := lost.From.After(beating[len(beating)-1].From) && lost.From.Before(e.To) && !lost.To.Before(e.To)
+		if lost.Kind == event.SignalLost && endsLastEpoch {
+			e.To = lost.From
+		}
+	}
+	return e
 }
 
 func (f FiveMinutes) end() time.Time { return f.From.Add(EpochSeconds * time.Second) }
@@ -113,15 +125,15 @@ func ventricularPercent(five []FiveMinutes) int {
 	return int(100 * ventricular / max(all, 1))
 }
 
-// halfCovered reports whether events of the given kinds fill at least half of an epoch.
-func (c PatientCourse) halfCovered(f FiveMinutes, kinds ...event.Kind) bool {
+// halfCovered reports whether events of the given kinds fill at least half of a period.
+func (c PatientCourse) halfCovered(from, to time.Time, kinds ...event.Kind) bool {
 	var covered int64
 	for _, e := range c.Events {
 		if slices.Contains(kinds, e.Kind) {
-			covered += overlap(f.From.UnixMicro(), f.end().UnixMicro(), e.timed())
+			covered += overlap(from.UnixMicro(), to.UnixMicro(), e.timed())
 		}
 	}
-	return 2*covered >= epochMicros
+	return 2*covered >= to.Sub(from).Microseconds()
 }
 
 // runsOf returns the stretches of consecutive epochs for which is holds.
@@ -168,8 +180,9 @@ func (c PatientCourse) EpochsOf(pattern Event) (starts []time.Time) {
 	return starts
 }
 
-// stripOfPattern returns the strip of the first of [PatientCourse.EpochsOf] that has one, or nil.
-func (c PatientCourse) stripOfPattern(e Event) *ECG {
+// stripOfPattern returns the strip of the first of [PatientCourse.EpochsOf] that has one, or nil. For a burden,
+// a strip that hides ectopic beats is the last resort.
+func (c PatientCourse) stripOfPattern(e Event) (lastResort *ECG) {
 	if len(c.ECG) == 0 {
 		return nil
 	}
@@ -179,11 +192,21 @@ func (c PatientCourse) stripOfPattern(e Event) *ECG {
 		byEpoch[epochOf(middle)] = &c.ECG[i]
 	}
 	for _, start := range c.EpochsOf(e) {
-		if s := byEpoch[epochOf(start)]; s != nil {
+		switch s := byEpoch[epochOf(start)]; {
+		case s == nil:
+		case e.Pattern == VentricularBurden && c.hidesEctopy(*s):
+			lastResort = cmp.Or(lastResort, s)
+		default:
 			return s
 		}
 	}
-	return nil
+	return lastResort
+}
+
+// hidesEctopy reports whether VT, VF, asystole and unread time fill at least half of a strip.
+func (c PatientCourse) hidesEctopy(s ECG) bool {
+	kinds := []event.Kind{event.VentricularTachycardia, event.VentricularFibrillation, event.Asystole, event.SignalLost, event.Artefact}
+	return c.halfCovered(s.From, s.End(), kinds...)
 }
 
 // Topic is what an event is about: its kind, or its pattern if it has one. Pages group events by it.

@@ -84,6 +84,10 @@ func TestFindingOfACourse(t *testing.T) {
 			d.AddEvent(event.VentricularTachycardia, 6*h, 5*s, 180)
 			d.AddEvent(event.SignalLost, 6*h+65*s, 3*m, 0)
 		}, look, "Non-sustained VT, 180/min for 5 s from {06:00}, then no signal for 3 min. Look at the ECG.", ""},
+		{"a gap within VT", byECG, func(d *days.Day) {
+			d.AddEvent(event.VentricularTachycardia, 6*h, 25*s, 180)
+			d.AddEvent(event.SignalLost, 6*h+5*s, 12*s, 0)
+		}, look, "Non-sustained VT, 180/min for 25 s from {06:00}, including 12 s without signal. Look at the ECG.", ""},
 		{"a gap a minute before an asystole", byECG, func(d *days.Day) {
 			d.AddEvent(event.SignalLost, 6*h-100*s, 40*s, 0)
 			d.AddEvent(event.Asystole, 6*h, 12*s, 0)

@@ -139,3 +139,18 @@ func TestPausesWithoutASlotAreInThatCount(t *testing.T) {
 	must.Equal(t, page.Finding.Title, "Pause, 4 s at 01:00 (and 6 more). Look at the ECG.")
 	must.Lacks(t, page.Finding.Text, "Pause")
 }
+
+func TestABurdenEndsWithTheRecordingAndAvoidsAStripOfVT(t *testing.T) {
+	at := func(minute time.Duration) time.Time { return patternDay.Add(minute * time.Minute) }
+	c := stat.PatientCourse{RecordedSeconds: 540,
+		FiveMinutes: []stat.FiveMinutes{{From: at(0), ECGAnalysed: true, Beats: 800, VentricularBeats: 700},
+			{From: at(5), ECGAnalysed: true, Beats: 300, VentricularBeats: 30}, {From: at(10)}},
+		Events: []stat.Event{{Kind: event.VentricularTachycardia, From: at(0), To: at(4)}, {Kind: event.SignalLost, From: at(9), To: at(15)}},
+		ECG:    []stat.ECG{{From: at(1), RateHz: 1, Microvolts: make([]int32, 30)}, {From: at(6), RateHz: 1, Microvolts: make([]int32, 30)}},
+	}.ForDisplay()
+	burden := c.Events[slices.IndexFunc(c.Events, func(e stat.Event) bool { return e.Pattern == stat.VentricularBurden })]
+	must.Equal(t, burden.To, at(9))
+	must.Equal(t, c.StripOf(burden).From, at(6))
+	c.ECG = c.ECG[:1]
+	must.Equal(t, c.StripOf(burden).From, at(1))
+}

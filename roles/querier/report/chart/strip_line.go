@@ -20,13 +20,14 @@ type squared struct {
 	margin      float64 // before it, mm: for the calibration mark
 	size        float64 // of what is written, 1 is 3 mm
 	gain        float64 // mm/mV
+	level       float64 // at which the strip rests, µV
 	top, height float64
 	over, under float64
 }
 
 // newSquared returns the paper for lines of so many seconds, around the level at which the strip rests.
 func (s Strip) newSquared(level float64, gain int, seconds, margin, size float64) *squared {
-	p := &squared{canvas: &canvas{w: margin + seconds*mmPerSecond}, Strip: s, seconds: seconds, margin: margin, size: size, gain: float64(gain)}
+	p := &squared{canvas: &canvas{w: margin + seconds*mmPerSecond}, Strip: s, seconds: seconds, margin: margin, size: size, gain: float64(gain), level: level}
 	p.fit(s.reach(level, p.gain))
 	return p
 }
@@ -56,16 +57,38 @@ func (p *squared) base() float64 {
 	return p.top + p.head() + (p.height-p.head()-p.foot())*p.over/(p.over+p.under)
 }
 
+// placeTrace returns how far below the top of a line the strip's level lies, mm. A line whose trace has drifted
+// away is centred on its own samples. isCut reports that it is too large even so.
+func (p *squared) placeTrace(from float64) (depth float64, isCut bool) {
+	depth, part := p.base()-p.top, p.Part(from, from+p.seconds)
+	if len(part.Microvolts) == 0 {
+		return depth, false
+	}
+	mm := func(microvolts float64) float64 { return (microvolts - p.level) * p.gain / 1000 }
+	highest, lowest := mm(float64(slices.Max(part.Microvolts))), mm(float64(slices.Min(part.Microvolts)))
+	switch {
+	case highest <= p.over && -lowest <= p.under:
+		return depth, false
+	case highest-lowest <= p.height:
+		return (p.height + highest + lowest) / 2, false
+	}
+	return depth + mm(part.middle()), true
+}
+
 func (p *squared) x(second, from float64) float64 { return p.margin + (second-from)*mmPerSecond }
 
 // line draws one line of the strip, starting at the given second.
 func (p *squared) line(from float64) {
 	width, base := p.seconds*mmPerSecond, p.base()
+	depth, isCut := p.placeTrace(from)
 	fmt.Fprintf(&p.b, `<rect x="0" y="%s" width="%s" height="%s" fill="url(#paper)"/>`, num(p.top), num(p.margin+width), num(p.height))
 	// The calibration mark is a millivolt, for a fifth of a second.
 	fmt.Fprintf(&p.b, `<path class="mark" d="M%s %sh1v-%[3]sh5v%[3]sh1"/>`, num((p.margin-7)/2), num(base), num(p.gain))
 	fmt.Fprintf(&p.b, `<svg x="%s" y="%s" width="%s" height="%s" viewBox="%.2f %s %s %s"><use href="#%s" transform="scale(1 %s)"/></svg>`,
-		num(p.margin), num(p.top), num(width), num(p.height), from*mmPerSecond, num(p.top-base), num(width), num(p.height), html.EscapeString(p.ID), num(p.gain/mmPerMillivolt))
+		num(p.margin), num(p.top), num(width), num(p.height), from*mmPerSecond, num(-depth), num(width), num(p.height), html.EscapeString(p.ID), num(p.gain/mmPerMillivolt))
+	if isCut {
+		p.text(1, p.top+p.head()+3*p.size, start, "len halo", "Trace cut off")
+	}
 	p.beats(from)
 	p.drawEvents(from)
 	at := p.From.Add(time.Duration(from * float64(time.Second)))

@@ -10,6 +10,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"statnet/test/must"
 	"statnet/test/property"
 )
 
@@ -142,4 +143,25 @@ func TestALongIntervalIsWrittenAtTheEndOfALine(t *testing.T) {
 	if count(drawn, "4010") != 1 || count(drawn, "800") != 0 {
 		t.Errorf("want 4010 once and no 800: %q", drawn)
 	}
+}
+
+func TestADriftingTraceStaysOnThePaperOrIsMarked(t *testing.T) {
+	s := quiet(30, 100)
+	for i := range s.Microvolts {
+		s.Microvolts[i] = int32(8 * (i - 1500)) // 30 mm on each printed line
+	}
+	paper := drawingOf(s, "onpaper g5")
+	must.Lacks(t, paper, "cut off")
+	lines := regexp.MustCompile(`viewBox="([^"]+)"><use`).FindAllStringSubmatch(paper, -1)
+	must.Equal(t, len(lines), 4)
+	for i, line := range lines {
+		var left, top, width, height float64
+		_, err := fmt.Sscan(line[1], &left, &top, &width, &height)
+		must.OK(t, err)
+		if peak := float64(30 - 30*i); peak < top || peak+30 > top+height {
+			t.Errorf("line %d shows %g to %g mm of a trace from %g to %g", i, top, top+height, peak, peak+30)
+		}
+	}
+	s.Microvolts[100] = 20_000
+	must.Equal(t, strings.Count(drawingOf(s, "onpaper g5"), "Trace cut off"), 1)
 }
