@@ -2,6 +2,7 @@ package roster
 
 import (
 	"errors"
+	"path"
 	"slices"
 	"time"
 
@@ -24,6 +25,7 @@ type Return struct {
 // EarlierAdmission is the time from an admission to its discharge, with any moves.
 type EarlierAdmission struct {
 	From, To time.Time // From is zero if the ledger began with the patient
+	Gateway  string    // the id of her last one
 	Kept     []Reader  // the rights that the discharge has left, if they add to [Summary.Readers]
 }
 
@@ -43,6 +45,7 @@ func summariseReturn(s *fsm.State, next *config.Cluster, patient string) *Return
 			all = append(all, a)
 		}
 		all[len(all)-1].To = time.Unix(int64(stay.Ended), 0)
+		all[len(all)-1].Gateway = path.Base(stay.Gateway)
 	}
 	return &Return{Admissions: all}
 }

@@ -14,7 +14,7 @@ func TestAReturnCountsAMoveAsPartOfItsAdmission(t *testing.T) {
 		h.mustSign(h.preview(r), "dpo-1", true)
 	}
 	stays, shown := h.State.Holdings("p-0010"), h.preview(again)
-	must.Equal(t, shown.Return.Admissions, []EarlierAdmission{{From: stays[0].From, To: stays[1].To}})
+	must.Equal(t, shown.Return.Admissions, []EarlierAdmission{{From: stays[0].From, To: stays[1].To, Gateway: "gw-2"}})
 	must.Equal(t, len(shown.Warnings), 0)
 
 	again.Doctors, again.ECG = nil, nil

@@ -64,7 +64,9 @@ func (out *summary) addReturn(c *roster.Change, room string) {
 	if room != "" {
 		out.Heading = "Admit " + c.Patient + " again, to " + nameRoom(room) + "?"
 	}
-	out.Grave = "Her last stay was " + describeDates(past[len(past)-1]) + ". Compare that with the home’s records: a wrong pseudonym merges two people for good."
+	last := past[len(past)-1]
+	out.Grave = "Her last stay was " + describeDates(last) + ". She was discharged at " + cli.FormatClock(last.To.Local(), "15:04") + ", from gateway " + last.Gateway +
+		". Compare that with the home’s records: a wrong pseudonym merges two people for good."
 	for _, r := range c.Readers {
 		out.Earlier = append(out.Earlier, nameReader(r)+" may query all her earlier recordings ("+cli.Count(len(past), "stay")+"), "+describeECG(r)+".")
 	}

@@ -59,6 +59,7 @@ func TestAFormerResidentIsAdmittedAgain(t *testing.T) {
 	r.server.ledger.View(func(s *fsm.State) { stay = s.Holdings("p-0005")[0] })
 	dates := "from " + stay.From.Local().Format(dateLayout) + " to " + stay.To.Local().Format(dateLayout)
 	mustHave(t, r.visible(change), "Admit p-0005 again, to Room 30?", "Her last stay was "+dates, "She gets no strap",
+		"She was discharged at "+stay.To.Local().Format("15:04"), ", from gateway "+stay.Gateway+".",
 		"dr-a may query all her earlier recordings (1 stay), without ECG.", "dr-a may still query her stay "+dates+", with ECG.")
 	r.sign(change, "dpo-1")
 	r.policies()

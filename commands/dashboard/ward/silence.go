@@ -39,16 +39,19 @@ func isLinkUp(k health.Kind) bool { return k == health.Running || k == health.Co
 
 // hasFallenSilent reports whether heartbeats are missing for another reason than a change of strap.
 func hasFallenSilent(x health.Patient, now time.Time) bool {
-	if x.Obstacle == health.NoBeatYet { // also after a restart of her gateway
-		return hasBeatInStay(x) && silenceOf(x, now) > health.Silence
+	switch {
+	case x.Obstacle != health.NoBeatYet:
+		return x.Condition == health.Silent && x.Obstacle == health.NoObstacle
+	case hasBeatInStay(x): // also after a restart of her gateway
+		return silenceOf(x, now) > health.Silence
 	}
-	return x.Condition == health.Silent && x.Obstacle == health.NoObstacle
+	hasConnected := isLinkUp(x.Patch.Kind()) || x.Patch.Kind() == health.Idle
+	return hasConnected && x.At.Sub(x.Patch.LentSince) > health.Silence
 }
 
 // isAway reports whether a silent resident may only have left her room.
 func isAway(x health.Patient, now time.Time) bool {
-	isOnlyDown := x.Patch.Kind() == health.Down && x.Obstacle == health.NoObstacle
-	return isOnlyDown && hasBeatInStay(x) && silenceOf(x, now) < awayLimit
+	return x.Patch.Kind() == health.Down && hasBeatInStay(x) && silenceOf(x, now) < awayLimit
 }
 
 // hasBeatInStay reports whether the last heartbeat is from her present stay at this gateway.

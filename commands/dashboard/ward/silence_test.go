@@ -41,6 +41,7 @@ func TestAStrapThatIsNotOnYetIsNoArrest(t *testing.T) {
 		"an arrest":                     {time.Hour, time.Hour, 20 * time.Minute, 1, "gw-1 strap 7: connected. Check the resident first"},
 		"an arrest, and then a restart": {time.Hour, time.Minute, 20 * time.Minute, 1, "Check the resident first, then that strap 7"},
 		"a change of strap":             {time.Hour, time.Minute, 2 * time.Minute, 0, "strap 7 is on"},
+		"an arrest after a move":        {40 * time.Minute, 40 * time.Minute, 41 * time.Minute, 1, "Check the resident first"},
 		"back from hospital":            {time.Minute, time.Minute, 100 * time.Hour, 0, "Put strap 7 on"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -52,4 +53,10 @@ func TestAStrapThatIsNotOnYetIsNoArrest(t *testing.T) {
 			must.Contains(t, p.Needs[0].Text, tt.advice)
 		})
 	}
+}
+
+func TestThoseAtLunchShareAProblemAfterARestart(t *testing.T) {
+	c := judgeLoans([]strap.Number{7}, 0, health.PatchState{Patient: "p-1", Patch: "strap-7", Strap: 7, State: "down: out of range",
+		LentSince: eightOClock.Add(-time.Minute), LastBeat: eightOClock.Add(-20 * time.Minute)})
+	must.Contains(t, wardOf(c, nil, eightOClock).Needs[0].Title, "No connection")
 }

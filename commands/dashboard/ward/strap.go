@@ -40,7 +40,7 @@ func describeObstacle(x health.Patient, whom string, now time.Time) (need, bool)
 	case health.Unconfirmed:
 		return need{"Gateway " + x.Gateway + " has not confirmed the change of strap for " + whom + ".", adviseOnWait(x)}, true
 	case health.NoBeatYet:
-		if !hasBeatInStay(x) {
+		if !hasBeatInStay(x) && !hasFallenSilent(x, now) {
 			return need{titleSilence(x, whom, now), "Put " + name + " on the resident. If it is on, check its number, and that it is near its gateway."}, true
 		}
 		// A gateway that restarts confirms each strap again, so she may have worn hers for weeks.
