@@ -13,14 +13,14 @@ import (
 // the mark for synthetic data stand above the patients, and all else under "Source and verification".
 type caveats struct {
 	report.Caveats
-	Trouble  []string // see [day]
+	Trouble  []string // what is wrong with the files on this computer
 	Handling string
 	Weakest  report.Page // of the least verified result, whose badge and provenance stand for all
 }
 
 // Caveats returns the statements of the list's results, with the patients' names.
 func (o overview) Caveats() caveats {
-	c := caveats{Trouble: o.Trouble, Handling: o.Page().Handling, Weakest: o.Page()}
+	c := caveats{Trouble: slices.Concat(o.NameFaults, o.Trouble), Handling: o.Page().Handling, Weakest: o.Page()}
 	for _, p := range o.Results {
 		page := p.Page()
 		if c.Weakest.Badge.Icon == report.IconOK && page.Badge.Icon != report.IconOK {
@@ -51,16 +51,27 @@ func (o overview) Caveats() caveats {
 }
 
 // caveatsOf returns the statements of a result for the page of one patient. That page may be printed for her
-// record, so it has none about other patients. Her finding says what time of her own is missing.
-func (d day) caveatsOf(r row) caveats {
+// record, so it has none about other patients of the result or the ward. Her finding says what time of her own is missing.
+func (d day) caveatsOf(r row, ward []string) caveats {
 	page := d.Page()
 	c := caveats{Caveats: page.Caveats(), Trouble: d.Trouble, Handling: page.Handling, Weakest: page}
+	patients := slices.Concat(ward, d.included())
+	namesOther := func(text string) bool {
+		isOther := func(word string) bool { return word != r.Patient && slices.Contains(patients, word) }
+		return slices.ContainsFunc(idLike.FindAllString(text, -1), isOther)
+	}
 	c.Faults = slices.DeleteFunc(c.Faults, func(m report.Message) bool {
 		_, others := d.namedBy(m, []string{r.Patient})
-		return others
+		return others || namesOther(m.Title+" "+m.Text)
 	})
-	if r.Outdated != "" {
+	switch {
+	case namesOther(r.Outdated):
+		c.Faults = append(c.Faults, report.Message{Text: "This result is not current. The page Today says why."})
+	case r.Outdated != "":
 		c.Faults = append(c.Faults, report.Message{Text: r.Outdated})
+	}
+	if len(c.Synthetic) > 0 && !d.isAllSynthetic() {
+		c.Synthetic[0].Title = report.MayBeSynthetic
 	}
 	return c
 }
@@ -105,7 +116,7 @@ func (o overview) syntheticMark() (mark []report.Message) {
 	amount := "all"
 	for _, p := range o.Results {
 		own := p.Page().Caveats().Synthetic
-		if len(own) == 0 || !countsAllAsSynthetic(own[0]) {
+		if !p.isAllSynthetic() {
 			amount = "some"
 		}
 		mark = append(mark, own...)
@@ -116,9 +127,14 @@ func (o overview) syntheticMark() (mark []report.Message) {
 	return []report.Message{{Title: "Synthetic patients: " + amount + ".", Text: mark[0].Text}}
 }
 
-func countsAllAsSynthetic(mark report.Message) bool {
+// isAllSynthetic reports whether the result counts all its patients as synthetic.
+func (d day) isAllSynthetic() bool {
+	marks := d.Page().Caveats().Synthetic
+	if len(marks) == 0 {
+		return false
+	}
 	var synthetic, all int
-	_, err := fmt.Sscanf(mark.Title, "Synthetic patients: %d of %d.", &synthetic, &all)
+	_, err := fmt.Sscanf(marks[0].Title, "Synthetic patients: %d of %d.", &synthetic, &all)
 	return err == nil && synthetic >= all
 }
 

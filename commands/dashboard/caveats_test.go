@@ -22,6 +22,9 @@ func changePages(t *testing.T, s *server, change func(patients []string, p *repo
 		shown, err := outcome.Load(s.workspace.querier, k)
 		must.OK(t, err)
 		change(k.Patients, shown.Page)
+		if shown.Bundle != nil {
+			shown.Bundle.Synthetic = shown.Page.Caveats().Synthetic != nil
+		}
 		must.OK(t, disk.WriteStream(s.workspace.querier.OutcomeOf(k.ID), shown.Encode))
 	}
 }

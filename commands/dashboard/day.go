@@ -18,9 +18,10 @@ import (
 // day is the result of a course, joined with the doctor's own names and readings.
 type day struct {
 	entry
-	Patients []row    // by urgency
-	Trouble  []string // errors in reading the files of names and read.json
-	Of       string   // query string of its pages' addresses; empty for the page Today
+	Patients   []row    // by urgency
+	Trouble    []string // errors in reading read.json and other results
+	NameFaults []string // they may name any patient, so no patient's printout has them
+	Of         string   // query string of its pages' addresses; empty for the page Today
 
 	known       names.Persons
 	read        map[string][]reading // by patient
@@ -37,6 +38,9 @@ func (d day) To() time.Time { return d.end() }
 func (d day) Window() string {
 	return cli.FormatClock(d.From(), "Mon 2 Jan, 15:04") + " to " + d.To().Format("Mon 2 Jan 2006, 15:04 MST")
 }
+
+// Queried returns the time of the query.
+func (d day) Queried() string { return web.FormatDateTime(d.Asked(), time.Now()) }
 
 // Old returns a warning if the window ended at least 12 hours ago, and otherwise "".
 func (d day) Old() string {
@@ -101,7 +105,7 @@ func (d *workspace) loadDay(e entry, others []entry) (*day, error) {
 	e.Shown = &whole.Stored
 	out := &day{entry: e, read: map[string][]reading{}}
 	files := names.Read(d.querier.Dir)
-	out.known, out.Trouble = files.All(), files.Faults()
+	out.known, out.NameFaults = files.All(), files.Faults()
 	read, err := d.readings.all()
 	if err != nil {
 		out.readingsErr = err

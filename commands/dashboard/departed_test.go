@@ -50,3 +50,81 @@ func TestTodayNamesThoseWhoHaveLeftWithinItsWindow(t *testing.T) {
 		must.Equal(t, len(w.s.workspace.findDepartures(entries, start.Add(25*time.Hour))), 0)
 	})
 }
+
+// ledgerHour returns the time so many hours after a test ledger began.
+func ledgerHour(n time.Duration) time.Time { return time.UnixMilli(fsmtest.StartMS).Add(n * time.Hour) }
+
+// wardAfterDischarge returns a ward whose first patient left after so many hours.
+func wardAfterDischarge(t *testing.T, hours uint64, patients ...string) *answeringWard {
+	t.Helper()
+	l := fsmtest.Keyed(t, fsmtest.Options{Approvals: 1})
+	ward := fsmtest.NewWard(l, patients...)
+	l.Cut(hours * 3600_000)
+	queriertest.DischargeAndKeep(ward, patients[0], 90*24*time.Hour)
+	l.Cut(3600_000)
+	w := newAnsweringWard(t)
+	followLedger(t, w.s, l)
+	return w
+}
+
+func keepDayOf(t *testing.T, w *answeringWard, end time.Time, patients ...string) {
+	t.Helper()
+	keepDay(t, w.s, end, func(to time.Time) (all []stat.PatientCourse) {
+		for _, id := range patients {
+			all = append(all, w.course(id, to.Add(-24*time.Hour), to))
+		}
+		return all
+	})
+}
+
+func TestAShortTrendsFindingOutlastsADischarge(t *testing.T) {
+	testkit.At(t, ledgerHour(50), func(t *testing.T) {
+		w := wardAfterDischarge(t, 46, "p-0001", "p-0004")
+		keepDayOf(t, w, ledgerHour(26), "p-0001", "p-0004")
+		wantAll(t, w.page("/patients/p-0001"), "<b>Discharged ")
+		wantNone(t, w.page("/patients/p-0004"), "Discharged")
+		w.pauses["p-0001"] = ledgerHour(44)
+		w.post("/ask", url.Values{"sure": {"yes"}, "whom": {"patient p-0001"}, "what": {"course"}, "window": {"other"},
+			"from": {ledgerHour(43).UTC().Format(time.RFC3339)}, "to": {ledgerHour(46).UTC().Format(time.RFC3339)}})
+		w.s.workspace.runTask(t.Context(), <-w.s.workspace.queue)
+		wantAll(t, w.query("24h"), "Another result has", "Pause, 5")
+	})
+}
+
+func TestHerLastDayDoesNotHideTheDaysBeforeIt(t *testing.T) {
+	testkit.At(t, ledgerHour(100), func(t *testing.T) {
+		w := wardAfterDischarge(t, 70, "p-0001", "p-0004")
+		w.pauses["p-0001"] = ledgerHour(40)
+		keepDayOf(t, w, ledgerHour(72), "p-0001")
+		wantAll(t, w.query("72h"), "This result lacks")
+		keepDayOf(t, w, ledgerHour(48), "p-0001")
+		wantAll(t, w.page("/"), "Another result has", "Pause, 5")
+	})
+}
+
+func TestTodayNamesADoctorsOnlyPatientAfterHerDischarge(t *testing.T) {
+	testkit.At(t, ledgerHour(30), func(t *testing.T) {
+		page := wardAfterDischarge(t, 24, "p-0001").page("/")
+		wantAll(t, page, "No present patients; 1 discharged", "<b>p-0001</b> left", "Query events and ECG")
+		wantNone(t, page, "Query the last")
+	})
+}
+
+func TestTheUnqueriedEndOfAnEarlierStayIsUncovered(t *testing.T) {
+	testkit.At(t, ledgerHour(74), func(t *testing.T) {
+		l := fsmtest.Keyed(t, fsmtest.Options{Approvals: 1})
+		ward := fsmtest.NewWard(l, "p-0001", "p-0004")
+		l.Cut(46 * 3600_000)
+		queriertest.DischargeAndKeep(ward, "p-0001", 90*24*time.Hour)
+		l.Cut(5 * 3600_000)
+		ward.Named = []string{"p-0001", "p-0004"}
+		ward.Place("p-0001", "gw-1")
+		l.Cut(3600_000)
+		w := newAnsweringWard(t)
+		followLedger(t, w.s, l)
+		keepDayOf(t, w, ledgerHour(26), "p-0001", "p-0004")
+		keepDayOf(t, w, ledgerHour(50), "p-0004")
+		wantAll(t, w.query("24h"), "No result covers", "(20", " for p-0001.")
+		wantAll(t, w.page("/patients/p-0001"), ", and admitted again ")
+	})
+}

@@ -80,9 +80,9 @@ func (r *row) markOutdated(failures []failedQuery, wanted span) {
 	if r.day == nil || r.group == lookFirst {
 		return
 	}
-	known, unknown := "Before that: ", "Nothing is known since "+web.FormatDayTime(r.day.To(), time.Now())
+	known, unknown := "Before that: ", "Nothing is known since "+web.FormatDateTime(r.day.To(), time.Now())
 	if r.day.window().to >= wanted.to {
-		known, unknown = "Since then: ", "Nothing is known before "+web.FormatDayTime(r.day.From(), time.Now())
+		known, unknown = "Since then: ", "Nothing is known before "+web.FormatDateTime(r.day.From(), time.Now())
 	}
 	r.Head, r.Text, r.group = unknown, joinSentences(known+r.Head, r.Text), unjudged
 }

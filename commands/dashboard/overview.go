@@ -46,7 +46,7 @@ func (d *workspace) loadToday(entries []entry, patients []string) (o overview, e
 		since = time.Unix(from.window.from, 0)
 	}
 	departed := d.findDepartures(entries, since)
-	d.results.makeRoom(from.count(entries) + len(departed))
+	d.results.makeRoom(from.count(entries) + 2*len(departed)) // each may have two rows
 	rows := rowLoader{workspace: d, entries: entries, days: map[*entry]*day{}}
 	rows.loadDepartures(departed)
 	if len(from.byPatient) == 0 {
@@ -74,7 +74,7 @@ func (d *workspace) loadToday(entries []entry, patients []string) (o overview, e
 		o.Trouble = append(o.Trouble, "A later trend with an urgent finding cannot be read. Repeat the query.")
 	}
 	o.Departed = departed
-	o.Uncovered = describeUncovered(o, entries, d.admittedAt)
+	o.Uncovered = describeUncovered(o, entries, d.admissionsOf)
 	return o, nil
 }
 

@@ -28,7 +28,7 @@ func (s *server) servePatientFile(w http.ResponseWriter, r *http.Request) {
 	case "report.csv":
 		send("text/csv; charset=utf-8", report.Courses{who.Course}.WriteCSV)
 	case "fhir.json":
-		send("application/fhir+json", func(w io.Writer) error { return who.WriteFHIR(w, d.bundleHeader(cluster.Name)) })
+		send("application/fhir+json", func(w io.Writer) error { return who.WriteFHIR(w, d.bundleHeader(cluster.Name), d.isAllSynthetic()) })
 	default:
 		s.renderError(w, http.StatusNotFound, "There is no such file", "This patient has no file of that name.")
 	}
@@ -37,16 +37,11 @@ func (s *server) servePatientFile(w http.ResponseWriter, r *http.Request) {
 // pageOf returns the page to save for one patient. It names no other patient of the result or the
 // ward, and does not advise sending the receipt along, which names them all.
 func (d day) pageOf(r row, ward []string) report.Page {
-	whole, c := d.Page(), d.caveatsOf(r)
-	patients := slices.Concat(ward, d.included())
-	namesOther := func(m report.Message) bool {
-		isOther := func(word string) bool { return word != r.Patient && slices.Contains(patients, word) }
-		return slices.ContainsFunc(idLike.FindAllString(m.Title+" "+m.Text, -1), isOther)
-	}
+	whole, c := d.Page(), d.caveatsOf(r, ward)
 	isAboutReceipt := func(l report.Line) bool { return l.Name == "Receipt" || l.Name == "To verify" }
 	page := report.Page{Title: whole.Title, Whom: "Patient " + r.Patient, When: report.FormatWindow(d.From(), d.To()),
 		Handling: whole.Handling, Badge: report.Badge{Icon: whole.Badge.Icon, Title: whole.Badge.Title}, Foot: whole.Foot,
-		Warnings: slices.Concat(slices.DeleteFunc(c.Faults, namesOther), c.Synthetic, c.Permanent),
+		Warnings: slices.Concat(c.Faults, c.Synthetic, c.Permanent),
 		Origin:   slices.DeleteFunc(slices.Clone(whole.Origin), isAboutReceipt)}
 	return report.WithPatients(page, report.Courses{r.Course}, d.From(), d.To())
 }

@@ -1,6 +1,7 @@
 package dashboard
 
 import (
+	"path/filepath"
 	"regexp"
 	"slices"
 	"testing"
@@ -32,4 +33,31 @@ func TestAPatientsPageExportsHerAlone(t *testing.T) {
 		urls := regexp.MustCompile(`urn:uuid:[-\w]+`).FindAllString(b.page("/patients/p-0001/fhir.json"), -1)
 		wantNone(t, b.page("/patients/p-0002/fhir.json"), urls[0], urls[len(urls)-1])
 	})
+}
+
+func TestAFaultOfTheNamesPutsNobodyElseOnHerPrintout(t *testing.T) {
+	testkit.At(t, eightOClock, func(t *testing.T) {
+		s, b := morning(t)
+		testkit.Write(t, filepath.Join(s.workspace.querier.Dir, "names.csv"), "patient,name\np-0003,Other A\np-0003,Other B\n")
+		page := b.page("/patients/p-0002")
+		wantAll(t, page, "p-0003 stands in two lines")
+		wantNone(t, regexp.MustCompile(`<div class="screen">.*?</div>`).ReplaceAllString(page, ""), "p-0003 stands")
+		wantAll(t, b.page("/"), "p-0003 stands in two lines")
+	})
+}
+
+func TestAPatientIsCalledSyntheticOnlyIfAllAre(t *testing.T) {
+	for title, isKnown := range map[string]bool{"Synthetic patients: 10 of 10.": true, "Synthetic patients: 9 of 10.": false} {
+		testkit.At(t, eightOClock, func(t *testing.T) {
+			s, b := morning(t)
+			changePages(t, s, func(_ []string, p *report.Page) {
+				p.Warnings = []report.Message{{Title: title, Text: "Their heartbeats are simulated."}}
+			})
+			for file, mark := range map[string]string{"": title, "/report.html": title, "/fhir.json": "HTEST"} {
+				page := b.page("/patients/p-0002" + file)
+				must.ContainsIf(t, page, mark, isKnown)
+				must.ContainsIf(t, page, report.MayBeSynthetic, !isKnown)
+			}
+		})
+	}
 }

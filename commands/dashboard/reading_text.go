@@ -24,7 +24,7 @@ func (r *reading) Outcome() string {
 
 // String returns the outcome, the time and the reader.
 func (r *reading) String() string {
-	text := r.Outcome() + ", " + web.FormatDayTime(r.Read, time.Now())
+	text := r.Outcome() + ", " + web.FormatDateTime(r.Read, time.Now())
 	if r.Reader != "" {
 		text += " by " + r.Reader
 	}

@@ -114,7 +114,7 @@ func TestAnArtefactMovesDownAlone(t *testing.T) {
 		b.read(short, artefact)
 		compare(t, listed(b.page("/")), "p-0003: .*", "p-0002: .*", "p-0001: Non-sustained VT.*")
 		for _, path := range []string{"/", first} {
-			b.shows(path, "Non-sustained VT.*Marked as artefact, today 08:00 by dr-a: "+long+" from 07:00, and 1 more")
+			b.shows(path, "Non-sustained VT.*Marked as artefact, [A-Z][a-z]{2} [0-9]+ [A-Z][a-z]{2} 08:00 by dr-a: "+long+" from 07:00, and 1 more")
 		}
 		time.Sleep(time.Minute)
 		b.read(long, "")
@@ -245,7 +245,7 @@ func TestOlderReadingsDismissNothing(t *testing.T) {
 			old := fmt.Sprintf(`{"patient":"p-0001","finding":"ventricular_fibrillation","verdict":%q,"read":%q,"five_minutes":[%q],"note":"shaving"}]`,
 				verdict, eightOClock.UTC().Format(time.RFC3339), eightOClock.Add(-time.Hour).UTC().Format(time.RFC3339))
 			testkit.Write(t, s.workspace.readings.path, "["+old)
-			b.shows("/", "(?i)1 of 1 patient to review.*"+verdict+", today 08:00.*shaving")
+			b.shows("/", "(?i)1 of 1 patient to review.*"+verdict+", [A-Z][a-z]{2} [0-9]+ [A-Z][a-z]{2} 08:00.*shaving")
 			b.read(vfName, artefact)
 			b.shows("/", "Nothing new in 1 patient.*Marked as artefact.*shaving")
 			b.shows(first, "dr-a artefact .*08:00 "+verdict+" "+vfName+" or flutter between 22 Dec 07:00 and 22 Dec 07:05")

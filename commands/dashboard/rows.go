@@ -93,7 +93,7 @@ func byUrgency(a, b row) int {
 // rowCache holds the rows of one result. The zero value is empty.
 type rowCache struct {
 	mu   sync.Mutex
-	date string // on which they were drawn, because they say that a reading is from "today"; guarded by mu
+	date string // on which they were drawn, because their dates omit the current year; guarded by mu
 	rows []row  // in the order of the courses; guarded by mu
 }
 

@@ -50,12 +50,12 @@ func (s *server) todayPage() (p todayPage, ok bool) {
 	if err != nil {
 		s.log.Warn("cannot read the stored queries", "err", err)
 	}
-	if len(patients) == 0 && !slices.ContainsFunc(entries, entry.hasCourses) {
-		return p, false
-	}
 	list, err := s.workspace.loadToday(entries, patients)
 	if err != nil {
 		s.log.Warn("cannot read a stored result", "err", err)
+	}
+	if len(patients)+len(list.Departed) == 0 && !slices.ContainsFunc(entries, entry.hasCourses) {
+		return p, false
 	}
 	if list.day != nil {
 		p = todayOf(list)

@@ -6,9 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"statnet/chain/fsm"
 	"statnet/chain/receipt"
-	"statnet/chain/record"
 	"statnet/commands/dashboard/web"
 	"statnet/ecg/event"
 	"statnet/stat"
@@ -21,7 +19,7 @@ type span struct{ from, to int64 }
 
 func (s span) String() string {
 	from, to, now := time.Unix(s.from, 0), time.Unix(s.to, 0), time.Now()
-	return web.FormatDayTime(from, now) + " to " + web.FormatDayTime(to, now) + " (" + event.FormatDuration(to.Sub(from)) + ")"
+	return web.FormatDateTime(from, now) + " to " + web.FormatDateTime(to, now) + " (" + event.FormatDuration(to.Sub(from)) + ")"
 }
 
 // isShorterThan reports whether a window is shorter than another by more than two days can differ.
@@ -66,11 +64,10 @@ func coverageOf(courses []stat.PatientCourse, window span) coverage {
 	return out
 }
 
-// uncoveredWithin returns the parts of a period that none of a patient's results covers, and that follow the
+// uncoveredWithin returns the parts of some periods that none of a patient's results covers, and that follow the
 // beginning of the doctor's first trend.
-func uncoveredWithin(entries []entry, patient string, period span) []span {
-	gaps := []span{period}
-	first := period.to
+func uncoveredWithin(entries []entry, patient string, periods []span) []span {
+	gaps, first := periods, int64(openEnd)
 	for _, e := range entries {
 		if e.hasCourses() {
 			first = min(first, e.window().from)
@@ -82,33 +79,20 @@ func uncoveredWithin(entries []entry, patient string, period span) []span {
 	return subtract(gaps, span{0, first})
 }
 
-// admittedAt returns when a patient's last admission began, in Unix seconds, or 0 if the ledger does not say.
-func (d *workspace) admittedAt(patient string) (began int64) {
-	d.ledger.View(func(s *fsm.State) {
-		if s.Size() == 0 {
-			return
-		}
-		stays := s.StaysOf(record.PseudonymOf(d.node.Cluster.Name, patient))
-		if i := slices.IndexFunc(stays, func(x fsm.Stay) bool { return x.Admission == stays[len(stays)-1].Admission }); i >= 0 {
-			began = int64(stays[i].Began)
-		}
-	})
-	return began
-}
-
 // maxGaps is how many periods the page lists, beginning with the latest.
 const maxGaps = 3
 
 // describeUncovered returns a sentence for each period before a row's window that no result covers, as far back as
 // the page can query, and one about the remedy. The rows themselves say what their windows lack.
-func describeUncovered(o overview, entries []entry, admittedAt func(patient string) int64) (out []string) {
+func describeUncovered(o overview, entries []entry, admissionsOf func(patient string) []span) (out []string) {
 	horizon := o.To().Add(-todayWindows[len(todayWindows)-1].length).Unix()
 	patients := map[span][]string{}
 	for _, r := range o.Rows {
 		if r.day == nil {
 			continue
 		}
-		for _, gap := range uncoveredWithin(entries, r.Patient, span{admittedAt(r.Patient), r.day.window().from}) {
+		earlier := subtract(admissionsOf(r.Patient), span{r.day.window().from, openEnd})
+		for _, gap := range uncoveredWithin(entries, r.Patient, earlier) {
 			if gap.to >= horizon {
 				patients[gap] = append(patients[gap], r.Patient)
 			}
@@ -128,7 +112,7 @@ func describeUncovered(o overview, entries []entry, admittedAt func(patient stri
 	}
 	earliest := time.Unix(gaps[len(gaps)-1].from, 0)
 	if len(gaps) > maxGaps {
-		out = append(out, "There are further gaps, back to "+web.FormatDayTime(earliest, time.Now())+".")
+		out = append(out, "There are further gaps, back to "+web.FormatDateTime(earliest, time.Now())+".")
 	}
 	return append(out, adviseOnGap(earliest))
 }

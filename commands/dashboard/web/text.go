@@ -12,11 +12,16 @@ import (
 
 // FormatDayTime returns a short local time, such as "today 08:00".
 func FormatDayTime(t, now time.Time) string {
-	t, now = t.Local(), now.Local()
-	switch {
-	case t.Format(time.DateOnly) == now.Format(time.DateOnly):
-		return "today " + cli.FormatClock(t, "15:04")
-	case t.Year() == now.Year():
+	if t.Local().Format(time.DateOnly) == now.Local().Format(time.DateOnly) {
+		return "today " + cli.FormatClock(t.Local(), "15:04")
+	}
+	return FormatDateTime(t, now)
+}
+
+// FormatDateTime returns a local time with its date, for a text that may be printed.
+func FormatDateTime(t, now time.Time) string {
+	t = t.Local()
+	if t.Year() == now.Local().Year() {
 		return cli.FormatClock(t, "Mon 2 Jan 15:04")
 	}
 	return cli.FormatClock(t, "2 Jan 2006 15:04")

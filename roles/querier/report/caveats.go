@@ -15,6 +15,9 @@ type Caveats struct {
 // simulated is the text of the mark for synthetic data. Stored pages are recognised by it.
 const simulated = "Their heartbeats are simulated."
 
+// MayBeSynthetic is what is known about one patient of a result in which only some are synthetic: gateways count them without naming them.
+const MayBeSynthetic = "The query included synthetic patients, and its result does not say which."
+
 // permanentEndings are the last words of the warnings about the installation, as every release has stored them.
 // All other warnings of a verification are about one result: clock skew, a trend that fails its check, pauses
 // without room, unreadable verifying keys, and gateways or patients that are omitted, late or too old.

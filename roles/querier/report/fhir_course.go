@@ -31,7 +31,7 @@ func (all Courses) WriteFHIR(w io.Writer, h BundleHeader, subject string) error 
 		b := empty
 		for c := range all.Unpacked() {
 			report.Status = reportStatus(slices.Contains(h.Partial, c.Patient))
-			b.addCourse(c, patientResource(h.Cluster, c.Patient, subject), report)
+			b.addCourse(c, patientResource(h.Cluster, c.Patient, subject), report, h.caveat)
 			for _, e := range b.Entries {
 				if !yield(e) {
 					return
@@ -48,15 +48,18 @@ func (all Courses) WriteFHIR(w io.Writer, h BundleHeader, subject string) error 
 	return cli.PrintList(w, cli.JSON, frame.fhirBundle, "entry", entries)
 }
 
-// WriteFHIR writes one course of a result as a FHIR R4 bundle.
-func (c Course) WriteFHIR(w io.Writer, h BundleHeader) error {
+// WriteFHIR writes one course of a result as a FHIR R4 bundle. It is marked as test data only if the patient is known to be synthetic.
+func (c Course) WriteFHIR(w io.Writer, h BundleHeader, isSynthetic bool) error {
+	if h.Synthetic && !isSynthetic {
+		h.Synthetic, h.caveat = false, MayBeSynthetic+" "
+	}
 	h.only = c.Summary.Patient
 	return Courses{c}.WriteFHIR(w, h, "")
 }
 
 // addCourse adds a patient with the five-minute heart rates, ECG strips and events, and a
-// DiagnosticReport for that patient that is modelled on like.
-func (b *bundler) addCourse(c stat.PatientCourse, patient, like resource) {
+// DiagnosticReport for that patient that is modelled on like. Its conclusion begins with caveat.
+func (b *bundler) addCourse(c stat.PatientCourse, patient, like resource, caveat string) {
 	report := like
 	report.Subject = reference{Reference: b.add(patient)}
 	report.Identifier = []identifier{{"urn:statnet:query", like.Identifier[0].Value + "/" + c.Patient}}
@@ -74,6 +77,7 @@ func (b *bundler) addCourse(c stat.PatientCourse, patient, like resource) {
 		report.Result = append(report.Result, reference{Reference: b.add(made), Display: made.Code.Text})
 	}
 	b.addFinding(c, &report)
+	report.Conclusion = caveat + report.Conclusion
 	b.add(report)
 }
 

@@ -20,7 +20,8 @@ type BundleHeader struct {
 	Handling  string    `json:"handling,omitempty"` // of individual-level data
 	Partial   []string  `json:"partial,omitempty"`  // the patients whose trends lack data
 
-	only string // the patient, if the bundle is an extract of the result
+	only   string // the patient, if the bundle is an extract of the result
+	caveat string // begins the conclusion of that extract
 }
 
 // BundleHeader returns the header of a bundle that is issued now.
