@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"net/url"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -129,6 +130,14 @@ func (b *tab) openSaved(report string) *tab {
 	return opened
 }
 
+// queryECG presses a button that queries the ECG near a time, and opens the result of that query.
+func (b *tab) queryECG(button, at string) {
+	b.Helper()
+	finished := `.task a[href*="at=` + url.QueryEscape(at) + `"]`
+	b.do("query the ECG near "+at, clickAndLoad(button), chromedp.WaitVisible(finished), clickAndLoad(finished), chromedp.WaitVisible(".pane.open .gain"))
+	b.shows(".moment", "covers .*Only 30 s of every five minutes are stored")
+}
+
 // TestDemo checks that the demo opens on its synthetic patients, the most urgent first.
 func TestDemo(t *testing.T) {
 	entrance := demo(t)()
@@ -145,14 +154,16 @@ func TestDemo(t *testing.T) {
 	// The demo's result of an hour has all strips already, so its events offer no query.
 	b.open("/")
 	b.do("query a day", clickAndLoad(".periods .btn"), chromedp.WaitNotPresent(".steps"))
-	const finished = `.task a[href*="/patients/"]`
-	for _, button := range []string{".events .link", ".near .btn"} {
-		b.open("/patients/p-0002")
-		get(b, "unfold the events", chromedp.Evaluate[bool](`document.querySelectorAll(".events details").forEach(d => d.open = true), true`))
-		get(b, "choose a button", chromedp.Evaluate[string](`[...document.querySelectorAll("`+button+`")].find(b => b.checkVisibility()).id = "chosen"`))
-		b.do("query the ECG near a time", clickAndLoad("#chosen"), chromedp.WaitVisible(finished), clickAndLoad(finished), chromedp.WaitVisible(".pane.open .gain"))
-		b.shows(".moment", "covers .*Only 30 s of every five minutes are stored")
-	}
+	// Both times lie in the recorded hour, so their clock hours have a strip whenever the test runs.
+	b.open("/patients/p-0002")
+	b.queryECG("#chosen", get(b, "choose the last event without a strip", chromedp.Evaluate[string](`{
+		document.querySelectorAll(".events details").forEach(d => d.open = true);
+		const last = [...document.querySelectorAll(".events .link")].filter(b => b.checkVisibility()).sort((a, b) => new Date(b.value) - new Date(a.value))[0];
+		last.id = "chosen"; last.value }`)))
+	b.open("/patients/p-0002")
+	b.queryECG(".near .btn", get(b, "go back half an hour", chromedp.Evaluate[string](`{
+		const field = document.querySelector(".near input");
+		field.stepDown(30); new Date(field.value).toISOString().replace(".000", "") }`)))
 	b.look("moment")
 
 	b.open("/patients/p-0005")
@@ -209,7 +220,7 @@ func TestToday(t *testing.T) {
 	if got := b.text("h1"); got != "3 of 10 patients to review" {
 		t.Errorf("after reading, the page begins with %q", got)
 	}
-	if got := b.text(".calm"); !regexp.MustCompile(`(?s)Huber, Maria.*Confirmed, today`).MatchString(got) || !strings.Contains(got, note) {
+	if got := b.text(".calm"); !regexp.MustCompile(`(?s)Huber, Maria.*Confirmed, \w+ \w+ \w+ \d\d:`).MatchString(got) || !strings.Contains(got, note) {
 		t.Errorf("what was read is not under what is known:\n%s", got)
 	}
 	b.look("read")
