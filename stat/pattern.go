@@ -181,7 +181,7 @@ func (c PatientCourse) EpochsOf(pattern Event) (starts []time.Time) {
 }
 
 // stripOfPattern returns the strip of the first of [PatientCourse.EpochsOf] that has one, or nil. For a burden,
-// a strip that hides ectopic beats is the last resort.
+// a strip that hides ectopic beats yields to that of another epoch with such a burden.
 func (c PatientCourse) stripOfPattern(e Event) (lastResort *ECG) {
 	if len(c.ECG) == 0 {
 		return nil
@@ -196,11 +196,18 @@ func (c PatientCourse) stripOfPattern(e Event) (lastResort *ECG) {
 		case s == nil:
 		case e.Pattern == VentricularBurden && c.hidesEctopy(*s):
 			lastResort = cmp.Or(lastResort, s)
+		case lastResort != nil && !c.hasBurdenAt(start):
 		default:
 			return s
 		}
 	}
 	return lastResort
+}
+
+// hasBurdenAt reports whether the epoch that begins at a time reaches a ventricular burden by itself.
+func (c PatientCourse) hasBurdenAt(start time.Time) bool {
+	i := slices.IndexFunc(c.FiveMinutes, func(f FiveMinutes) bool { return f.From.Equal(start) })
+	return i >= 0 && ventricularPercent(c.FiveMinutes[i:i+1]) >= burdenPercent
 }
 
 // hidesEctopy reports whether VT, VF, asystole and unread time fill at least half of a strip.
