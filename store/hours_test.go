@@ -283,3 +283,22 @@ func TestThinnedOutByTheHour(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+// TestThinningKeepsTheCommitmentBeforeAnUndecidedSample has a gateway return after 100 days. The ledger then refuses its last SAMPLE.
+func TestThinningKeepsTheCommitmentBeforeAnUndecidedSample(t *testing.T) {
+	s := open(t)
+	const first, undecided = (epoch0/12 + 1) * 12, (epoch0/12+1)*12 + 3
+	add(t, s, store.PatientBatch{Beats: history(first*epochUs, 1500)})
+	closeTo(t, s, first+12)
+	for k, previous := int64(first), int64(0); k <= undecided; k, previous = k+1, k {
+		must.OK(t, s.Commit(k, map[string]store.Commitment{patient: {Epoch: k, Previous: previous, State: []byte{1}, Value: []byte{1}}}))
+		if must.OK(t, s.SealSample(k, []byte{1})); k < undecided {
+			must.OK(t, s.AcceptSample(k, uint64(k)))
+		}
+	}
+	tidy(t, s, time.UnixMicro(first*epochUs).Add(100*oneDay), 30*oneDay)
+	must.OK(t, s.CutSamples(undecided))
+	head, _, err := s.Newest(patient, first+12)
+	must.OK(t, err)
+	must.Equal(t, head.Epoch, undecided-1)
+}

@@ -39,9 +39,13 @@ type Keep struct {
 func (s *Store) Tidy(now time.Time, keep Keep) (more bool, err error) {
 	_, err = s.writeSkippingDamaged(headroom{forOthers, 0}, func(tx *bolt.Tx, bad []string) error {
 		more = false
-		err := tx.Bucket(bucketPatients).ForEachBucket(func(id []byte) (err error) {
+		undecided, err := s.undecidedBefore(tx, fineFrom(now))
+		if err != nil {
+			return err
+		}
+		err = tx.Bucket(bucketPatients).ForEachBucket(func(id []byte) (err error) {
 			if !more && !slices.Contains(bad, string(id)) {
-				more, err = s.patient(tx, string(id)).tidy(now, keep)
+				more, err = s.patient(tx, string(id)).tidy(now, keep, undecided)
 			}
 			return err
 		})
@@ -56,7 +60,19 @@ func (s *Store) Tidy(now time.Time, keep Keep) (more bool, err error) {
 // fineFrom returns the first epoch whose sums and commitments are never thinned out at time now.
 func fineFrom(now time.Time) int64 { return now.Add(-fineFor).UnixMicro() / hourUs * hourEpochs }
 
-func (p patient) tidy(now time.Time, keep Keep) (more bool, err error) {
+// undecidedBefore returns the epochs before a given one whose SAMPLEs may still be refused. Each is an edge
+// for thinning, because a chain then continues from the commitment before it.
+func (s *Store) undecidedBefore(tx *bolt.Tx, before int64) (epochs []int64, err error) {
+	err = s.eachSample(tx, 0, func(k int64, sm Sample) (more bool, err error) {
+		if k < before && !sm.Status.Final() {
+			epochs = append(epochs, k)
+		}
+		return k < before, nil
+	})
+	return epochs, err
+}
+
+func (p patient) tidy(now time.Time, keep Keep, undecided []int64) (more bool, err error) {
 	if more, err = p.indexRecorded(); more || err != nil { // it reads what is deleted below
 		return more, err
 	}
@@ -97,7 +113,7 @@ func (p patient) tidy(now time.Time, keep Keep) (more bool, err error) {
 		}
 	}
 	if keep.Hours && !more {
-		more, err = p.thin(fineFrom(now), keep.Edges[p.id])
+		more, err = p.thin(fineFrom(now), slices.Concat(keep.Edges[p.id], undecided))
 	}
 	return more, err
 }

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"statnet/roles/querier"
 	"statnet/test/fastclock"
 	"statnet/test/level"
 	"statnet/test/must"
@@ -18,8 +19,8 @@ import (
 const (
 	epoch  = 5 * time.Minute
 	oneDay = 24 * time.Hour
-	// commitTime is the time from the end of an epoch until a BATCH has accepted it.
-	commitTime = 2 * time.Minute
+	// commitTime is the time from the end of an epoch until it is accepted, and a query may name it.
+	commitTime = querier.EpochDelay
 )
 
 // scaledCounts renew the collective key after 4 decryptions, and compact Raft's log after 24 entries.
