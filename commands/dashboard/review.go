@@ -125,7 +125,9 @@ func shortKind(k event.Kind) event.Kind {
 
 // isPartOf reports whether e is all of an event that was seen, or what a window leaves of it, and no more urgent.
 func isPartOf(e, seen stat.Event) bool {
-	return isWithin(e, seen) && (e.From.Equal(seen.From) || e.To.Equal(seen.To) || e.BeganEarlier) && e.Priority() >= seen.Priority()
+	sharesAnEnd := e.From.Equal(seen.From) || e.To.Equal(seen.To) || e.BeganEarlier
+	isSame := sharesAnEnd || !e.IsEpisode() // statnet 0.8 let a burden outlast the recording
+	return isWithin(e, seen) && isSame && e.Priority() >= seen.Priority()
 }
 
 func isWithin(e, seen stat.Event) bool { return !e.From.Before(seen.From) && !e.To.After(seen.To) }
