@@ -17,16 +17,18 @@ func Listen(t testing.TB) net.Listener {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	must.OK(t, err)
-	t.Cleanup(func() { _ = l.Close() })
 
 	// An open connection holds the port. Its accepted end is closed first, so that TIME_WAIT holds
 	// it further, while earlier cleanups stop those who still dial it.
 	dialed, err := new(net.Dialer).DialContext(context.Background(), "tcp", l.Addr().String()) // t.Context ends before cleanups
 	must.OK(t, err)
-	t.Cleanup(func() { _ = dialed.Close() })
 	accepted, err := l.Accept()
 	must.OK(t, err)
-	t.Cleanup(func() { _ = accepted.Close() })
+	t.Cleanup(func() { // registered last, because it runs at once if a node restarts while its test ends
+		_ = accepted.Close()
+		_ = dialed.Close()
+		_ = l.Close()
+	})
 	return l
 }
 
