@@ -121,6 +121,7 @@ func (c *calendar) recordFirstHour() {
 	c.sign("policy", "grant", "researcher", "--cohort", "all", "--stat", "variance")
 	c.clock.Until(c.firstHour.To.Add(commitTime))
 	c.sign("patient", "discharge", "p-0003")
+	c.wait(90 * time.Second) // the gateway reports once a minute that the strap is free
 	c.admitTo(3, "p-0004")
 	c.sign("policy", "grant", "watch", "--cohort", "all", "--by-name", "--stat", "course", "--budget", "2000")
 	c.startNursesWatch()
