@@ -195,7 +195,7 @@ func TestRenew(t *testing.T) {
 			t.Errorf("gateway/gw-1 renews %s: %v, want %s", id, err, wire.CodeMalformed)
 		}
 	}
-	o.ahead.Store(int64(100 * 365 * 24 * time.Hour))
+	o.ahead.Store(int64(101 * 365 * 24 * time.Hour))
 	if _, err := renew(gw.Credentials.Identity); wire.Code(err) != wire.CodeInternal {
 		t.Errorf("renewed by an issuer that has ended: %v, want %s", err, wire.CodeInternal)
 	}

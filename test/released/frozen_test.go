@@ -118,7 +118,7 @@ var matchedParts = []struct{ pkg, declaration, part string }{
 
 	// A stored page.
 	{"roles/querier/report", "describeSynthetic", "Synthetic patients: %d of %s."},
-	{"commands/dashboard", "countsAllAsSynthetic", "Synthetic patients: %d of %d."},
+	{"commands/dashboard", "isAllSynthetic", "Synthetic patients: %d of %d."},
 	{"roles/querier/report", "provenance", "Receipt"},
 	{"roles/querier/report", "Folded", "Receipt"},
 	{"roles/querier/report", "RepairText", "fewer than 1 patients"},

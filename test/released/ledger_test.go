@@ -242,6 +242,12 @@ func (v verifiers) GetBlob(_ context.Context, digest []byte, limit int64) ([]byt
 	}
 	return v.node.Blobs().Get([32]byte(digest), limit)
 }
+
+func (v verifiers) GetNamed(_ context.Context, name []byte, _ int64, check func([]byte) error) ([]byte, error) {
+	pack := v.index.Pack([32]byte(name))
+	return pack, check(pack)
+}
+
 func (v verifiers) Checkpoints(context.Context) [][]byte { return [][]byte{v.node.Checkpoint()} }
 
 func (v verifiers) Answers(_ context.Context, queryID []byte, ids [][]byte, got func(wire.Item) error) error {
