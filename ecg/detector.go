@@ -191,7 +191,7 @@ func (d *Detector) resumeAfterFlatline() {
 // leadOff ends the stretch. It classifies the pending candidates, except for a
 // maximum caused by the saturated samples themselves.
 func (d *Detector) leadOff(out []Peak) []Peak {
-	if d.lead.saturated && d.track.p > d.f.n-1-d.f.railRun() {
+	if d.lead.saturated && d.track.p > d.f.n-1-max(d.lead.rail, d.f.railRun()) {
 		d.track.on = false
 	}
 	out = d.endStretch(out)

@@ -2,15 +2,21 @@ package ecg
 
 // Thresholds of lead-off detection.
 const (
-	deadUV  = 5   // raw range of a second below it, less than any amplifier's noise: no signal
-	noiseUV = 50  // filtered signal below it is weak, once it was found to be bad
-	railMS  = 40  // at a rail for so long, longer than the tip of a clipped R wave: the input is saturated
-	clipRun = 3   // samples in a row at a rail: a wave is clipped
-	burstMS = 250 // four clipped waves within so long are no QRS complex, but hum or noise that saturates the input
-	deadOff = 3   // dead seconds in a row: the lead is off
-	restOff = 4   // weak seconds in a row, as of a slow heart between beats: from then on no signal
-	weakOff = 8   // weak seconds in a row: the lead is off
+	deadUV  = 5    // raw range of a second below it, less than any amplifier's noise: no signal
+	noiseUV = 50   // filtered signal below it is weak, once it was found to be bad
+	railMS  = 40   // at a rail for so long, after a swing of railUV: the input is saturated
+	railUV  = 5000 // raw range that a heartbeat does not reach
+	clipRun = 3    // samples in a row at a rail: a wave is clipped
+	waveUV  = 200  // distance from the rail that separates two clipped waves; the noise on the crest of one is less
+	burstMS = 250  // four clipped waves within so long are no QRS complex, but hum or noise that saturates the input
+	deadOff = 3    // dead seconds in a row: the lead is off
+	restOff = 4    // weak seconds in a row, as of a slow heart between beats: from then on no signal
+	weakOff = 8    // weak seconds in a row: the lead is off
 )
+
+// MaxClippedMS is the longest time for which a clipped wave, such as a wide ventricular beat, stays
+// at a rail. A longer stay is saturation.
+const MaxClippedMS = 250
 
 // secondStats summarises one second of signal.
 type secondStats struct {
@@ -43,6 +49,8 @@ type leadCheck struct {
 	rail               int64    // samples in a row at a rail
 	saturated          bool     // the newest sample
 	clips              [4]int64 // the last samples at which a wave was found to be clipped, oldest first; 0 for none
+	clipLevel          int32    // of the last of them, uV
+	hasLeft            bool     // the signal has since been waveUV away from that level
 	weakSeconds        int64    // weak seconds in a row
 	deadSeconds        int64    // dead seconds in a row
 	now, last          secondStats
@@ -62,17 +70,29 @@ func (c *leadCheck) put(d *Detector, count int32) bool {
 	t.topD = max(t.topD, abs(int64(f.d[at])))
 	t.topM = max(t.topM, f.m[at])
 	c.rail = extendRun(d.isAtRail(count), c.rail)
-	if c.rail == clipRun {
+	c.hasLeft = c.hasLeft || abs(int64(f.x[at])-int64(c.clipLevel)) >= waveUV
+	if c.rail == clipRun && c.hasLeft {
 		c.clips = [4]int64{c.clips[1], c.clips[2], c.clips[3], n}
+		c.clipLevel, c.hasLeft = f.x[at], false
 	}
-	isBurst := c.rail >= clipRun && c.clips[0] > 0 && c.clips[3]-c.clips[0] <= f.second*burstMS/1000
-	if c.saturated = isBurst || c.rail >= f.railRun(); c.saturated {
+	clippedAt := n - c.rail + clipRun
+	isBurst := c.rail >= clipRun && c.clips[0] > 0 && clippedAt-c.clips[0] <= f.second*burstMS/1000
+	if c.saturated = isBurst || c.isStuck(f); c.saturated {
 		t.railed, c.lastRail = true, n
 	}
 	return n+1 == (c.complete+1)*f.second
 }
 
-// railRun returns the number of samples in a row at a rail that mean saturation.
+// isStuck reports whether the input has been at a rail for longer than a clipped wave explains.
+func (c *leadCheck) isStuck(f *filter) bool {
+	if c.rail < f.railRun() {
+		return false
+	}
+	swing := int64(max(c.now.high, c.last.high)) - int64(min(c.now.low, c.last.low))
+	return c.saturated || swing >= railUV || c.rail > f.second*MaxClippedMS/1000
+}
+
+// railRun returns the least number of samples in a row at a rail that mean saturation.
 func (f *filter) railRun() int64 { return f.second * railMS / 1000 }
 
 // settled reports whether the last saturated sample has left the filters.
