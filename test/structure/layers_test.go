@@ -75,7 +75,7 @@ var layers = []struct {
 
 	// A backup holds the ledger and its lists. The gateways' deposits are opaque to it.
 	{"roles/node/backup", []string{"config", "crypto/zk", "chain/...", "internal/disk"}},
-	{"internal/recording", []string{"ecg/file", "ecg/table", "internal/cli"}},
+	{"internal/recording", []string{"ecg/file", "ecg/table", "ecg/wfdb", "internal/cli"}},
 	// init and up read a recording as its gateway will, and know for how long the ledger accepts it.
 	{"roles/node/filesource", []string{"config", "ecg/...", "chain/fsm", "chain/record", "internal/cli"}},
 	{"roles/node/metrics", []string{"internal/cli"}}, // the program's version
@@ -83,7 +83,7 @@ var layers = []struct {
 	// fsm.Genesis is the one first record that a ledger accepts.
 	{"roles/node/provision", []string{"config", "crypto/pki", "crypto/zk", "chain", "chain/record", "chain/fsm", "roles/node/proofkeys", "roles/node/strap"}},
 	// `up`, the demo and the tests run nodes as child processes.
-	{"roles/node/fleet", []string{"internal/host", "roles/node/provision"}},
+	{"roles/node/fleet", []string{"internal/cli", "internal/host", "roles/node/provision"}},
 	// A loan is read from the policy alone.
 	{"roles/node/strap", []string{"config"}},
 	// Every role needs the ledger's time, its open queries and a way to write to it.

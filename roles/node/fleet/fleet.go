@@ -16,7 +16,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -25,8 +24,6 @@ import (
 	"sync"
 	"syscall"
 	"time"
-
-	"statnet/internal/host"
 )
 
 // Grace is how long a node may take to exit after SIGTERM.
@@ -59,7 +56,7 @@ type Fleet struct {
 // Start runs the program with args, such as a role and its configuration file,
 // and returns when the node has joined its cluster. The node reports that as
 // systemd's Type=notify services do (sd_notify(3)), with a READY=1 datagram on
-// $NOTIFY_SOCKET that does not contain [host.Waiting].
+// $NOTIFY_SOCKET that does not contain [statnet/internal/host.Waiting].
 //
 // If ctx ends first, the error quotes the latest warnings of all nodes, because
 // the cause is often in the log of another one.
@@ -192,53 +189,6 @@ func (f *Fleet) Signal(name string, s os.Signal) error {
 		return fmt.Errorf("signal %s: it does not run", name)
 	}
 	return f.nodes[i].cmd.Process.Signal(s)
-}
-
-// notifySocket receives one node's readiness.
-type notifySocket struct {
-	path string
-	conn *net.UnixConn
-}
-
-// listenNotify makes the socket in a directory of its own directly below the
-// system's temporary one, as a socket's path may not exceed 108 bytes.
-func listenNotify(name string) (*notifySocket, error) {
-	dir, err := os.MkdirTemp("", "statnet-")
-	if err != nil {
-		return nil, fmt.Errorf("make a socket for %s: %w", name, err)
-	}
-	path := filepath.Join(dir, "notify")
-	conn, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: path, Net: "unixgram"})
-	if err != nil {
-		return nil, errors.Join(fmt.Errorf("make a socket for %s: %w", name, err), os.RemoveAll(dir))
-	}
-	return &notifySocket{path: path, conn: conn}, nil
-}
-
-// wait blocks until the node has joined its cluster. It returns an error if the
-// socket is closed first.
-func (n *notifySocket) wait() error {
-	buf := make([]byte, 4096)
-	for {
-		k, err := n.conn.Read(buf)
-		if err != nil {
-			return fmt.Errorf("wait for readiness: %w", err)
-		}
-		if hasJoined(string(buf[:k])) {
-			return nil
-		}
-	}
-}
-
-// hasJoined reports whether a notification says that the node is ready and not
-// waiting for peers. Released builds send READY=1 only in that state.
-func hasJoined(datagram string) bool {
-	lines := strings.Split(datagram, "\n")
-	return slices.Contains(lines, "READY=1") && !slices.Contains(lines, host.Waiting)
-}
-
-func (n *notifySocket) Close() error {
-	return errors.Join(n.conn.Close(), os.RemoveAll(filepath.Dir(n.path)))
 }
 
 // lastLines returns the end of a log file, for an error message.
