@@ -2,9 +2,11 @@ package up
 
 import (
 	"cmp"
+	"errors"
 	"os"
 	"path/filepath"
 	"reflect"
+	"syscall"
 
 	"statnet/config"
 	"statnet/internal/cli"
@@ -52,7 +54,7 @@ func openOrCreate(o options, c *console) (*ward, error) {
 	}
 	if link := filepath.Join(o.dir, nodeconfig.OperatorLink); !exists(link) {
 		if err := os.Symlink(filepath.Join(nodeconfig.ClusterDir, w.Operators[0].ID), link); err != nil {
-			return nil, err
+			return nil, explainLinkError(o.dir, err)
 		}
 	}
 	if !isNew {
@@ -61,6 +63,16 @@ func openOrCreate(o options, c *console) (*ward, error) {
 	c.progress("created the cluster %s in %s", w.Name, o.dir)
 	nodeconfig.WarnMDNS(c.err, w.Operators[0].Address)
 	return w, nil
+}
+
+// explainLinkError explains the errors with which FAT, exFAT and some network shares refuse a symbolic link.
+func explainLinkError(dir string, err error) error {
+	if !errors.Is(err, errors.ErrUnsupported) && !errors.Is(err, syscall.EPERM) {
+		return err
+	}
+	return &cli.Error{Code: cli.Unexpected, What: err.Error(), Err: err,
+		Cause: "a ward's folder needs a file system with symbolic links, which FAT and exFAT lack",
+		Next:  "move " + cli.QuotePath(dir) + " to such a file system, such as ext4, and name it with --dir"}
 }
 
 func openWard(dir string) (*ward, error) {
