@@ -4,11 +4,13 @@ import (
 	"maps"
 	"math"
 	"slices"
+	"strconv"
 	"time"
 
 	"statnet/ecg"
 	"statnet/ecg/event"
 	"statnet/ecg/rhythm"
+	"statnet/ecg/screen"
 	"statnet/ecg/strip"
 	"statnet/stat"
 )
@@ -37,7 +39,8 @@ type analysis struct {
 	ventricular, supraventricular []int64
 	beats                         uint64
 	before                        ecg.Beat
-	taken                         int64 // the analyzer's epochs have been taken until then
+	measured                      screen.Sums // of the intervals from which `ecg hrv` takes its heart rate
+	taken                         int64       // the analyzer's epochs have been taken until then
 }
 
 func newAnalysis() *analysis {
@@ -90,6 +93,9 @@ func (a *analysis) addBeat(b ecg.Beat) {
 			e.Pauses++
 			a.pauses = append(a.pauses, stat.Pause{From: time.UnixMicro(b.At - int64(b.RR)*1000), Ms: uint64(b.RR), NoECG: a.analyzer == nil})
 		}
+	}
+	if b.Flags&ecg.First == 0 && b.RR <= stat.MaxPause {
+		a.measured.Put(b.RR, 0)
 	}
 	a.before, a.beats = b, a.beats+1
 }
@@ -151,12 +157,19 @@ func (a *analysis) endSamples() (ventricular int) {
 func (a *analysis) finish() stat.PatientCourse {
 	a.addEpochs(a.intervals.Take(math.MaxInt64))
 	var epochs []stat.Epoch
+	var all stat.Totals
 	for _, k := range slices.Sorted(maps.Keys(a.epochs)) {
 		a.epochs[k].CountRhythm()
 		epochs = append(epochs, *a.epochs[k])
+		all.Add(a.epochs[k].Totals)
 	}
 	c := stat.CourseOf("", "", epochs)
 	c.Pauses, c.Beats = a.pauses, a.beats
+	// Once an interval is rejected, a course divides the number of intervals by the observed time. That
+	// time includes the ends of the signal, which lower the rate of ten seconds by up to a tenth.
+	if rate := a.measured.Derive().MeanHR; rate != nil && all.REJ > 0 && all.OBS <= stat.EpochSeconds {
+		c.HeartRate = stat.Decimal(strconv.FormatFloat(*rate, 'f', 6, 64))
+	}
 	c.FindEvents(epochs, time.UnixMicro(0), time.UnixMicro(a.length))
 	a.clipToLength(&c)
 	return c

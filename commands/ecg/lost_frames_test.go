@@ -144,7 +144,7 @@ func TestLostFramesMakeNoBradycardia(t *testing.T) {
 
 func TestFileWithLostFrames(t *testing.T) {
 	out := mustRun(t, "events", testFile("ecg_lost_frames.csv.gz"))
-	for _, want := range []string{"mean rate 54/min", "Nothing found"} {
+	for _, want := range []string{"mean rate 55/min", "Nothing found"} {
 		if !strings.Contains(out, want) {
 			t.Errorf("got\n%s\nwant %q", out, want)
 		}
