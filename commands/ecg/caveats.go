@@ -2,6 +2,7 @@ package ecg
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"statnet/internal/cli"
@@ -68,5 +69,12 @@ func (o source) warn(path string, warnings ...string) {
 func (o source) doubt(path, reason string) {
 	if o.warn(path, reason); reason != "" && o.caveats != nil {
 		o.caveats.doubts = append(o.caveats.doubts, reason)
+	}
+}
+
+// caution is like warn, for what is uncertain about parts of the recording.
+func (o source) caution(path, text string) {
+	if o.warn(path, text); o.caveats != nil {
+		o.caveats.cautions = append(slices.Clip(o.caveats.cautions), text)
 	}
 }

@@ -106,7 +106,14 @@ func hrvCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "hrv RECORD",
 		Short: "Compute heart rate variability and screening hints from an ECG, its annotations or RR intervals",
-		Args:  cli.Exactly[*cobra.Command](1, "RECORD", "statnet ecg hrv mitdb/100"),
+		Long: "Computes heart rate variability (HRV) and screening hints from an ECG, its annotations or a list of RR intervals.\n" +
+			"By default the figures omit the intervals that the artefact filter rejects, so SDNN and RMSSD are lower than in\n" +
+			"programs that use every interval; --beats all gives their figures. pNN50 is a fraction from 0 to 1, not a percentage.\n" +
+			"The heart rate is always that of all beats.",
+		Example: "  statnet ecg hrv holter.edf\n" +
+			"  statnet ecg hrv intervals.txt --beats all --output json\n" +
+			"  statnet ecg hrv mitdb/100 --from atr",
+		Args: cli.Exactly[*cobra.Command](1, "RECORD", "statnet ecg hrv mitdb/100"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			g, err := cli.GlobalsFrom(cmd.Flags())
 			if err != nil {

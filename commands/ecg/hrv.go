@@ -15,6 +15,7 @@ import (
 	"statnet/ecg/screen"
 	"statnet/ecg/wfdb"
 	"statnet/internal/cli"
+	"statnet/internal/recording"
 	"statnet/stat"
 )
 
@@ -200,23 +201,13 @@ func (o *hrvOptions) readAnnotatedBeats(path string, put func(detectedBeat) erro
 // explainNoBeats returns the error for annotations without beats. It names the record's other
 // annotation files that contain some.
 func explainNoBeats(path, annotator string) error {
-	files, _ := filepath.Glob(path + ".*")
-	var names []string
-	for _, f := range files {
-		name := filepath.Ext(f)[1:]
-		if name == annotator || slices.Contains([]string{"hea", "dat", "txt", "csv"}, name) {
-			continue
-		}
-		if ann, err := wfdb.ReadAnnotations(f); err == nil && slices.ContainsFunc(ann, wfdb.Annotation.IsBeat) {
-			names = append(names, name)
-		}
-	}
+	names := wfdb.BeatAnnotators(path)
 	e := &cli.Error{Code: cli.Usage, What: path + "." + annotator + " labels no heartbeats", Cause: "it labels rhythms or something else; "}
 	if len(names) == 0 {
 		e.Cause, e.Next = e.Cause+"no other file of the record labels heartbeats", "leave out --from atr to detect them in the record's ECG"
 		return e
 	}
-	e.Cause, e.Next = e.Cause+"heartbeats are in "+strings.Join(names, ", "), "statnet ecg hrv "+cli.QuotePath(path)+" --from atr --annotator "+cli.Quote(names[0])
+	e.Cause, e.Next = e.Cause+"heartbeats are in "+strings.Join(names, ", "), recording.LabelsCommand(path, names[0])
 	return e
 }
 

@@ -97,6 +97,7 @@ type detection struct {
 	counts   beatCounts
 	observed int // seconds with signal
 	caveats  caveats
+	poorLead *file.PoorLead // nil for none
 
 	ventricular int // beats; 0 without an analysis
 
@@ -149,7 +150,8 @@ func detect(r *file.Recording, t ecg.Tuning, put func(detectedBeat) error, a *an
 	if a != nil {
 		sink = a.attach(r.ECG.Rate(r.Signal), r.ECG.Length(r.Signal), sink)
 	}
-	err := r.ECG.Beats(r.Signal, 0, t, sink)
+	var err error
+	d.poorLead, err = r.DetectBeats(0, t, sink)
 	if putErr != nil {
 		return nil, putErr
 	}
@@ -189,11 +191,15 @@ func (d *detection) plausibilityWarning() string {
 func (o source) detect(path string, r *file.Recording, t ecg.Tuning, put func(detectedBeat) error, a *analysis) (*detection, error) {
 	o.printInterpretation(path, r)
 	d, err := detect(r, t, put, a)
-	if err == nil {
-		o.warn(path, d.record.Warnings()...)
-		o.doubt(path, d.plausibilityWarning())
+	if err != nil {
+		return nil, err
 	}
-	return d, err
+	o.warn(path, d.record.Warnings()...)
+	o.doubt(path, d.plausibilityWarning())
+	if d.poorLead != nil {
+		o.caution(path, d.poorLead.Caution("with --column"))
+	}
+	return d, nil
 }
 
 // beatCounts counts beats by their classification.

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"io/fs"
 	"math"
 	"os"
 	"path/filepath"
@@ -121,7 +122,7 @@ func (o synthOptions) addNoise(name string) error {
 	if err != nil {
 		return badInput(err, "ls "+filepath.Dir(o.record))
 	}
-	labels, err := os.ReadFile(wfdb.Find(strings.TrimSuffix(o.record, ".hea") + ".atr"))
+	labels, err := fs.ReadFile(wfdb.Disk, strings.TrimSuffix(o.record, ".hea")+".atr")
 	if err != nil {
 		return badInput(err, "ls "+o.record+".atr")
 	}

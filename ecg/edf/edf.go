@@ -158,6 +158,7 @@ func parseSignal(field func(from, width int) []byte, format int) wfdb.Signal {
 	}
 	s.Gain, s.Inverted = math.Abs(perUnit), perUnit < 0
 	s.Baseline = int32(max(min(math.Round(low-least*perUnit), math.MaxInt32), math.MinInt32))
+	s.MayClipLow = low <= -math.Ldexp(1, format-1)          // EDF has no mark for a missing sample, but converters use this count
 	if span := uint64(high - low + 1); span&(span-1) == 0 { // a converter's whole range
 		s.ADCRes, s.ADCZero = bits.Len64(span)-1, int32(low+(high-low+1)/2)
 	}

@@ -55,16 +55,23 @@ func (r *Recording) confirmSignal(holter bool) error {
 
 // signalWithQRS returns the first other signal that can be an ECG and passes the check.
 func (r *Recording) signalWithQRS() (signal int, found bool) {
-	unlabelled := func(s wfdb.Signal) bool { return !s.IsLead() && !s.IsOther() }
-	for _, i := range slices.Concat(r.usableSignals(wfdb.Signal.IsLead), r.usableSignals(unlabelled)) {
-		if i == r.Signal {
-			continue
-		}
-		if v, err := r.findQRS(i); err == nil && v.fits() {
+	for _, i := range r.PossibleLeads() {
+		if i != r.Signal && r.hasQRS(i) {
 			return i, true
 		}
 	}
 	return 0, false
+}
+
+// PossibleLeads lists the signals of an ECG that are labelled as a lead, and then those without a known label.
+func (r *Recording) PossibleLeads() []int {
+	unlabelled := func(s wfdb.Signal) bool { return !s.IsLead() && !s.IsOther() }
+	return slices.Concat(r.usableSignals(wfdb.Signal.IsLead), r.usableSignals(unlabelled))
+}
+
+func (r *Recording) hasQRS(signal int) bool {
+	v, err := r.findQRS(signal)
+	return err == nil && v.fits()
 }
 
 func (r *Recording) describeSignal(signal int) string {

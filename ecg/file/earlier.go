@@ -5,7 +5,6 @@ import (
 	"bytes"
 	"cmp"
 	"errors"
-	"fmt"
 	"io"
 	"iter"
 	"math"
@@ -70,12 +69,8 @@ func (p textPart) yieldECGs(given table.Options, yield func(*Recording) bool) bo
 		}
 	}
 	for _, column := range columns {
-		name := fmt.Sprint(column.Number)
-		if column.Section > 0 {
-			name += fmt.Sprint("@", column.Section)
-		}
 		for _, unit := range []string{"uV", "mV", "V"} {
-			given.Column, given.Unit = name, unit
+			given.Column, given.Unit = columnName(column), unit
 			_, all := p.explore(given)
 			if len(all) == 0 {
 				continue
@@ -148,7 +143,7 @@ func (p textPart) recording(c table.Candidate, samples int64) *Recording {
 // firstSectionSize returns the offset of the first heading that follows rows of numbers and a blank
 // line, or 0. Released builds stopped there, even if the heading only repeats the first one.
 func firstSectionSize(path string) int64 {
-	f, err := os.Open(path)
+	f, err := wfdb.Disk.Open(path)
 	if err != nil {
 		return 0
 	}

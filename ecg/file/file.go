@@ -53,6 +53,7 @@ type Recording struct {
 	path    string
 	o       Options
 	reading table.Candidate // of a table
+	leads   []string        // of a table with an ECG; see [tableLeads]
 
 	fitWarning string // see [fit.List]
 }

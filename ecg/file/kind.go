@@ -2,6 +2,7 @@ package file
 
 import (
 	"bytes"
+	"fmt"
 	"io"
 	"regexp"
 
@@ -22,6 +23,9 @@ const (
 	exportData = "export the recording as EDF or CSV"
 	unpackIt   = "unpack it and name the recording"
 )
+
+// RateAdvice is the remedy for [table.ErrRateRange].
+var RateAdvice = fmt.Sprintf("record or export the ECG at %d to %d Hz, or resample a faster one to such a rate", table.MinRateHz, table.MaxRateHz)
 
 var errBinary = &Unsupported{"no text, but binary data of an unknown kind", exportData + ", or put its WFDB header (.hea) beside it"}
 

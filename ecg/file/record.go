@@ -120,5 +120,9 @@ func (r *Recording) checkSignal() error {
 		return r.signalAmbiguity(fmt.Sprintf("record %s: signal %d has a gain of %g counts per %s, which no ECG has; the unit is probably wrong",
 			r.Name, r.Signal, s.Gain, wfdb.Printable(s.Units)))
 	}
-	return r.signalAmbiguity(err.Error())
+	refusal := r.signalAmbiguity(err.Error())
+	if r.isTooFast(r.Signal) {
+		refusal.Err = table.ErrRateRange
+	}
+	return refusal
 }

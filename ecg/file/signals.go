@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"statnet/ecg"
 	"statnet/ecg/table"
 	"statnet/ecg/wfdb"
 )
@@ -128,9 +129,18 @@ func (r *Recording) signalAmbiguity(reason string) *table.Ambiguity {
 	return d
 }
 
+// isTooFast reports whether a signal's rate is too high for the detector. Recorders do sample that fast,
+// so the header is probably right, and declaring a lower rate would falsify every heart rate.
+func (r *Recording) isTooFast(signal int) bool {
+	return r.o.RateHz == 0 && hertz(r.ECG, signal) > ecg.MaxRateHz
+}
+
 // signalReadings lists the ways to read a signal as an ECG: in its own unit, or else in each unit that
 // gives it a possible gain.
 func (r *Recording) signalReadings(signal int) (readings []table.Reading) {
+	if r.isTooFast(signal) {
+		return nil
+	}
 	s := r.ECG.Signals[signal]
 	reading := table.Reading{
 		Meaning:   fmt.Sprintf("an ECG in signal %d (%s)", signal, wfdb.Printable(s.Name)),

@@ -30,8 +30,16 @@ const (
 // Open finds out what the file at path holds and reads it if it is an ECG. A WFDB
 // record goes by the name of any of its files, or by none of their extensions. The file
 // may be packed with gzip or zip. The error is an [*Unsupported] for a kind of file that
-// is not read.
+// is not read, a [*LabelsOnly] for annotations, and a [*wfdb.StreamError] for a pipe.
 func Open(path string, o Options) (*Recording, error) {
+	r, err := unpackAndOpen(path, o)
+	if err != nil {
+		return nil, explainPartOfRecord(path, err)
+	}
+	return r, nil
+}
+
+func unpackAndOpen(path string, o Options) (*Recording, error) {
 	o.files = wfdb.Disk
 	info, err := os.Stat(path)
 	if err != nil || !info.Mode().IsRegular() || info.Size() > maxText || headerOf(o.files, path) != "" {
@@ -68,7 +76,7 @@ type unpacker struct {
 
 func newUnpacker(path string, size int64) *unpacker {
 	return &unpacker{
-		member: &member{path, size, func() (io.ReadCloser, error) { return os.Open(path) }},
+		member: &member{path, size, func() (io.ReadCloser, error) { return wfdb.Disk.Open(path) }},
 		limit:  min(anyRatio+maxRatio*size, maxText),
 	}
 }

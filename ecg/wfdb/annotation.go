@@ -4,6 +4,9 @@ import (
 	"bytes"
 	"encoding/binary"
 	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
 	"strings"
 )
 
@@ -54,6 +57,22 @@ func (a Annotation) IsNormal() bool { return bytes.IndexByte([]byte{1, 2, 3, 11,
 // ReadAnnotations reads an annotation file.
 func ReadAnnotations(path string) ([]Annotation, error) {
 	return load(Disk, "annotations", path, maxAnn, ParseAnnotations)
+}
+
+// BeatAnnotators returns the extensions of a record's annotation files that label heartbeats.
+func BeatAnnotators(record string) (annotators []string) {
+	dir, name := filepath.Split(record)
+	files, _ := os.ReadDir(filepath.Clean(dir + ".")) // a folder that cannot be listed offers none
+	for _, f := range files {
+		annotator, belongs := strings.CutPrefix(f.Name(), name+".")
+		if !belongs || slices.Contains([]string{"hea", "dat", "txt", "csv"}, annotator) {
+			continue
+		}
+		if ann, err := ReadAnnotations(dir + f.Name()); err == nil && slices.ContainsFunc(ann, Annotation.IsBeat) {
+			annotators = append(annotators, annotator)
+		}
+	}
+	return annotators
 }
 
 // ParseAnnotations parses the MIT annotation format. Errors give the byte

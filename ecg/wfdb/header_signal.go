@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode"
@@ -26,6 +27,7 @@ type Signal struct {
 	Baseline    int32   // count at 0 V
 	ADCRes      int     // bits; 0 unknown
 	ADCZero     int32   // count at the middle of the converter's range
+	MayClipLow  bool    // the file declares the format's lowest count a valid one, so it need not mark a missing sample
 	Init        int32   // first sample
 	Checksum    int16
 	HasSum      bool // the header has a checksum
@@ -110,7 +112,12 @@ func (l *line) format(s *Signal) {
 	if _, known := formats[s.Format]; !known && (s.Format != noFormat || s.File != "~") {
 		s.Fault = fmt.Sprintf("signal format %d is not supported", s.Format)
 	}
+	if slices.Contains(flacFormats, s.Format) {
+		s.Fault += ", because it is compressed with FLAC; convert the record to format 16"
+	}
 }
+
+var flacFormats = []int{508, 516, 524}
 
 // parseClamped parses digits, with "" as 0, and limits the result to most.
 func parseClamped(digits string, most int) int {

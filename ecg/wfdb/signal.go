@@ -132,6 +132,7 @@ func (r *Record) readFile(signal int, to receiver) error {
 	defer f.Close()
 	u, sum := r.unpacker(signal, f.(io.ReaderAt)), int16(0)
 	summed := r.announced * int64(s.perFrame()) // the checksum covers no more
+	low := r.lowRuns(signal, to.sample)
 	for i := range samples {
 		v, err := u.next()
 		if err != nil {
@@ -140,12 +141,15 @@ func (r *Record) readFile(signal int, to receiver) error {
 		if i < summed {
 			sum += int16(v)
 		}
-		if v == u.missing {
-			v = Missing
-		}
-		if err := to.sample(v); err != nil {
+		if err := low.put(v); err != nil {
 			return err
 		}
+	}
+	if err := low.end(); err != nil {
+		return err
+	}
+	if warning := low.warning(signal); warning != "" {
+		r.warn(warning)
 	}
 	if r.sums && samples >= summed && s.Checksum != 0 && sum != s.Checksum { // 0: never computed
 		r.warn(checksumWarning(signal))

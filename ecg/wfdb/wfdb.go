@@ -169,6 +169,9 @@ func (r *Record) checkFileSize(signals []Signal) error {
 	if err != nil {
 		return fmt.Errorf("read signal: %w", err)
 	}
+	if err := RefuseStream(path, info); err != nil {
+		return fmt.Errorf("read signal: %w", err)
+	}
 	if !info.Mode().IsRegular() {
 		return fmt.Errorf("read signal %s: not a regular file", path)
 	}
@@ -266,6 +269,20 @@ func (r *Record) Length(signal int) time.Duration {
 	seconds := float64(r.Samples) * float64(r.Signals[signal].perFrame()) * 1000 / float64(r.Rate(signal))
 	for _, g := range r.Gaps {
 		seconds += g.Seconds
+	}
+	return time.Duration(min(seconds, 1e9) * float64(time.Second))
+}
+
+// Unrecorded returns the part of [Record.Length] in which no signal was recorded.
+func (r *Record) Unrecorded() time.Duration {
+	seconds := 0.0
+	for _, g := range r.Gaps {
+		seconds += g.Seconds
+	}
+	for _, s := range r.Segments {
+		if s.Name == "~" {
+			seconds += float64(s.Samples) * 1000 / float64(r.RateMilliHz)
+		}
 	}
 	return time.Duration(min(seconds, 1e9) * float64(time.Second))
 }

@@ -14,6 +14,7 @@ import (
 
 	"statnet/ecg/file"
 	"statnet/ecg/table"
+	"statnet/ecg/wfdb"
 	"statnet/internal/cli"
 )
 
@@ -36,12 +37,18 @@ func (c Command) Explain(path string, given table.Options, err error) error {
 	e := &cli.Error{Code: cli.Usage, What: err.Error(), Cause: Cause(err), Next: c.Path + " --help", Err: err}
 	ambiguity, ambiguous := errors.AsType[*table.Ambiguity](err)
 	_, rateChanges := errors.AsType[*table.RateChange](err)
+	labels, hasOnlyLabels := errors.AsType[*file.LabelsOnly](err)
+	_, isStream := errors.AsType[*wfdb.StreamError](err)
 	switch {
+	case hasOnlyLabels:
+		e.Next = LabelsCommand(labels.Record, labels.Annotator)
+	case isStream:
+		e.Next = "redirect the output of the program that gives the data into a file, and repeat the command with that file"
 	case rateChanges:
 		e.Next = "look the rate up in the recorder's manual or program; add it with --rate if it was never changed, and otherwise split the file"
 	case ambiguous && errors.Is(err, table.ErrRateRange) && len(ambiguity.Readings) == 0:
 		e.After = listColumns(ambiguity.Columns)
-		e.Next = fmt.Sprintf("record or export the ECG at %d to %d Hz", table.MinRateHz, table.MaxRateHz)
+		e.Next = file.RateAdvice
 	case ambiguous:
 		e.After = listColumns(ambiguity.Columns)
 		e.Next = "declare what the file holds with --content, --column, --unit and --rate; see " + e.Next
@@ -60,13 +67,24 @@ func (c Command) Explain(path string, given table.Options, err error) error {
 	return e
 }
 
+// LabelsCommand returns the command that reads the heartbeats which an annotator has labelled.
+func LabelsCommand(record, annotator string) string {
+	return "statnet ecg hrv " + cli.QuotePath(record) + " --from atr --annotator " + cli.Quote(annotator)
+}
+
 // Cause returns the likely cause of an error in reading a file. It never calls the file damaged:
 // only a reader can know that, and then its error says so.
 func Cause(err error) string {
 	_, ambiguous := errors.AsType[*table.Ambiguity](err)
 	_, unsupported := errors.AsType[*file.Unsupported](err)
 	_, rateChanges := errors.AsType[*table.RateChange](err)
+	_, hasOnlyLabels := errors.AsType[*file.LabelsOnly](err)
+	_, isStream := errors.AsType[*wfdb.StreamError](err)
 	switch {
+	case hasOnlyLabels:
+		return "only statnet ecg hrv reads labels, and only with --from atr"
+	case isStream:
+		return "statnet reads a recording several times, which only a file allows"
 	case rateChanges:
 		return "the recorder has changed its rate, or the logger has first emptied a buffer"
 	case errors.Is(err, table.ErrRateRange):

@@ -158,7 +158,7 @@ func (f *flags) examineSource(s *config.Source) (time.Duration, error) {
 	}()
 	if r.ECG != nil {
 		s.Kind = config.SourceWFDB
-		return r.ECG.Length(r.Signal), nil
+		return r.ECG.Length(r.Signal), r.Examine("with --column")
 	}
 	s.Kind = config.SourceRR
 	last := int64(-1000)

@@ -184,3 +184,10 @@ func TestTheDemoFitsASmallTemporaryFolder(t *testing.T) {
 	must.OK(t, err)
 	must.Equal(t, verifier.Limits.BlobFree, 64<<20)
 }
+
+func TestALeadThatComesOffIsNamed(t *testing.T) {
+	f := flags{history: shortHistory, records: []string{"../../commands/ecg/testdata/files/lead_comes_off.ecg.gz"}}
+	_, _, err := f.plan(Command().Flags(), at(t, "12:33:00"))
+	must.OK(t, err)
+	must.Contains(t, strings.Join(f.warnings, "\n"), "the file also has column 2 (V1); choose another lead with --column")
+}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io/fs"
 	"log/slog"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -103,7 +104,8 @@ func (s *fileSource) importECG(im *importer, r *file.Recording) error {
 		return fmt.Errorf("read signal: %w", err)
 	}
 	im.state.Digest = digest
-	if im.imported = im.before.Done && im.before.Digest == digest; im.imported {
+	isSameLead := im.before.Done && im.before.Digest == digest
+	if im.imported = isSameLead || isOtherLeadImported(r, startUs, im.before); im.imported {
 		return nil
 	}
 	endUs := startUs + samples*microsPerSecond*1000/rate
@@ -118,11 +120,12 @@ func (s *fileSource) importECG(im *importer, r *file.Recording) error {
 		im.pending.addBeat(b)
 		return im.deliverIfFull()
 	}
-	if err := rec.Beats(r.Signal, startUs, ecg.DefaultTuning(), sink); err != nil {
+	poor, err := r.DetectBeats(startUs, ecg.DefaultTuning(), sink)
+	if err != nil {
 		return fmt.Errorf("find beats: %w", err)
 	}
-	for _, warning := range rec.Warnings() {
-		s.log.Warn("file read with a warning", "file", s.cfg.File, "why", warning)
+	if r.Warnings = slices.Concat(r.Warnings, rec.Warnings()); poor != nil {
+		r.Warnings = append(r.Warnings, poor.Caution(filesource.ChooseLead))
 	}
 	return im.finish(endUs)
 }

@@ -11,6 +11,7 @@ import (
 	"unicode"
 
 	"statnet/config"
+	"statnet/ecg/file"
 	"statnet/ecg/table"
 )
 
@@ -23,6 +24,9 @@ func WithDeclarations(err error, s config.Source, instruction string) error {
 	ambiguity, ok := errors.AsType[*table.Ambiguity](err)
 	if !ok {
 		return err
+	}
+	if errors.Is(err, table.ErrRateRange) && len(ambiguity.Readings) == 0 {
+		return fmt.Errorf("%w; %s", err, file.RateAdvice)
 	}
 	var offers []string
 	for _, r := range ambiguity.Readings[:min(len(ambiguity.Readings), maxOffered)] {

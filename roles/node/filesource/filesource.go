@@ -17,6 +17,7 @@ import (
 	"statnet/ecg"
 	"statnet/ecg/file"
 	"statnet/ecg/table"
+	"statnet/ecg/wfdb"
 )
 
 // Options returns the file options that a source declares. Commitments are final, so they bear no doubt.
@@ -25,13 +26,20 @@ func Options(s config.Source) file.Options {
 	return file.Options{Options: declared, Signal: s.Signal, Final: true}
 }
 
+// ChooseLead says how a source chooses another lead, for [file.PoorLead.Caution].
+const ChooseLead = "with the key column of the patch's source; an import is final, so after it that takes a new cluster, or a new gateway and pseudonym"
+
 // Find returns an error unless path names a file, or a WFDB record without its extension.
 func Find(path string) error {
-	_, err := os.Stat(path)
+	info, err := os.Stat(path)
 	if err != nil {
-		_, err = os.Stat(path + ".hea")
+		path += ".hea"
+		info, err = os.Stat(path)
 	}
-	return err
+	if err != nil {
+		return err
+	}
+	return wfdb.RefuseStream(path, info)
 }
 
 // Checksum returns the SHA-256 of a file in hex. That of a WFDB record covers its header, and the signal file of the same name.
@@ -42,7 +50,7 @@ func Checksum(path string) (string, error) {
 	}
 	h := sha256.New()
 	for _, name := range files {
-		f, err := os.Open(name)
+		f, err := wfdb.Disk.Open(name)
 		if err != nil {
 			return "", err
 		}
@@ -84,11 +92,8 @@ func Measure(s config.Source) (p Period, warnings []string, err error) {
 		p, err = measureList(r, s.Start)
 		return p, r.Warnings, err
 	}
-	if _, err := r.ECG.Config(r.Signal, ecg.DefaultTuning()); err != nil {
-		return p, nil, err
-	}
-	err = r.ECG.Scan(r.Signal, func(int32) error { return nil }, func(int64) error { return nil })
-	return Period{s.Start, r.ECG.Length(r.Signal)}, slices.Concat(r.Warnings, r.ECG.Warnings()), err
+	err = r.Examine(ChooseLead)
+	return Period{s.Start, r.ECG.Length(r.Signal)}, r.Warnings, err
 }
 
 // measureList returns the period of a list of intervals. Without a start, a dated list keeps its dates.

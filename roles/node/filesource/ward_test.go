@@ -144,3 +144,13 @@ func TestTheChecksumOfARecordCoversItsSignal(t *testing.T) {
 	}
 	must.Equal(t, len(sums), 2)
 }
+
+func TestALeadThatComesOffIsNamed(t *testing.T) {
+	holter, err := os.ReadFile("../../../commands/ecg/testdata/files/lead_comes_off.ecg.gz")
+	must.OK(t, err)
+	s := newStudy(t, "kind: wfdb, file: holter.gz", "kind: wfdb, file: holter.gz, column: 2")
+	testkit.Write(t, filepath.Join(s.dir, "holter.gz"), holter)
+	must.OK(t, s.PrepareLocal())
+	must.Contains(t, s.said.String(), "warning: p-1: holter.gz: only column 1 (II) was read", "column 2 (V1)", "the key column")
+	must.Lacks(t, s.said.String(), "warning: p-2")
+}

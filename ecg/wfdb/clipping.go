@@ -1,0 +1,127 @@
+package wfdb
+
+import (
+	"fmt"
+
+	"statnet/ecg"
+)
+
+// The lowest count of a format marks a missing sample, and it is also what a converter gives for a
+// wave that exceeds its range. An ECG runs into that limit, whereas a mark interrupts it anywhere:
+//
+//	clipped  ──╮   ╭──      missing  ──   ──
+//	            ╲_╱                    ___
+const (
+	approach    = 8  // a clipped wave is within so many of its own steps of the limit
+	nearLimit   = 64 // or within this fraction of the range, as a drifting baseline is
+	manyClipped = 10 // runs that cause a warning where they must be read as gaps
+)
+
+// Marked returns a count as earlier builds read it: [Missing] if it is the lowest of its format,
+// even if it is a clipped sample. Gateways have stored digests of these counts.
+func (s Signal) Marked(count int32) int32 {
+	if s.MayClipLow && count == formats[s.Format].missing {
+		return Missing
+	}
+	return count
+}
+
+// lowRuns passes samples on, and decides for each run of the lowest count whether it is clipped or
+// missing. It holds a run back until it has seen the two samples behind it.
+type lowRuns struct {
+	sink    func(int32) error
+	lowest  int32
+	longest int64 // samples of a clipped wave
+	mayClip bool  // see Signal.MayClipLow
+
+	run           int64
+	before, after flank
+	clipped       int // runs that look clipped
+}
+
+func (r *Record) lowRuns(signal int, sink func(int32) error) *lowRuns {
+	s := r.Signals[signal]
+	return &lowRuns{sink: sink, lowest: formats[s.Format].missing, longest: r.Rate(signal) * ecg.MaxClippedMS / 1_000_000, mayClip: s.MayClipLow}
+}
+
+// flank holds the last two of the n samples on one side of a run.
+type flank struct {
+	older, newer int32
+	n            int64
+}
+
+func (f *flank) add(count int32) { f.older, f.newer, f.n = f.newer, count, f.n+1 }
+
+// step returns the size of the difference between both samples, or 0 if there are fewer.
+func (f flank) step() int64 {
+	if f.n < 2 {
+		return 0
+	}
+	d := int64(f.newer) - int64(f.older)
+	return max(d, -d)
+}
+
+// samples returns the samples of a flank that has had at most two.
+func (f flank) samples() []int32 { return []int32{f.older, f.newer}[2-f.n:] }
+
+func (l *lowRuns) put(count int32) error {
+	switch {
+	case count == l.lowest:
+		err := l.flushIf(l.after.n > 0)
+		l.run++
+		return err
+	case l.run == 0:
+		l.before.add(count)
+		return l.sink(count)
+	}
+	l.after.add(count)
+	return l.flushIf(l.after.n == 2)
+}
+
+// end passes on what is held back.
+func (l *lowRuns) end() error { return l.flushIf(l.run > 0) }
+
+// flushIf passes on the run and the samples behind it.
+func (l *lowRuns) flushIf(due bool) error {
+	if !due {
+		return nil
+	}
+	value, isClipped := Missing, l.looksClipped()
+	if isClipped {
+		l.clipped++
+	}
+	if isClipped && l.mayClip {
+		value = l.lowest
+	}
+	for ; l.run > 0; l.run-- {
+		if err := l.sink(value); err != nil {
+			return err
+		}
+	}
+	l.before, l.after = l.after, flank{}
+	for _, count := range l.before.samples() {
+		if err := l.sink(count); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// looksClipped reports whether the run is as short as a wave, and the signal reaches it from either side.
+func (l *lowRuns) looksClipped() bool {
+	reaches := func(nearest int32, f flank) bool {
+		distance, span := int64(nearest)-int64(l.lowest), -2*int64(l.lowest)
+		return distance <= max(approach*f.step(), span/nearLimit)
+	}
+	falls := l.before.n > 0 && reaches(l.before.newer, l.before)
+	rises := l.after.n > 0 && reaches(l.after.samples()[0], l.after)
+	return l.run <= l.longest && (falls || rises)
+}
+
+// warning returns the warning about a signal whose clipped waves were read as gaps, or "".
+func (l *lowRuns) warning(signal int) string {
+	if l.mayClip || l.clipped < manyClipped {
+		return ""
+	}
+	return fmt.Sprintf("signal %d seems to be clipped %d times at its lowest value, which marks a missing sample in this format; heartbeats are lost around each of these gaps", signal, l.clipped)
+}
