@@ -52,7 +52,7 @@ func (e eraser) check(w whereabouts) error {
 	case e.gateway.Stale != "":
 		return &cli.Error{Code: cli.Unavailable, What: "erase " + id + ": the policy in force cannot be read", Cause: e.gateway.Stale, Next: "statnet status"}
 	case e.gateway.HeldBy(e.node.ID):
-		return &cli.Error{Code: cli.Refused, What: "erase " + id + ": the patient is still assigned to this gateway", Cause: "it lists " + id + " among the patients of " + e.node.ID,
+		return &cli.Error{Code: cli.Refused, What: "erase " + id + ": the patient is still assigned to this gateway", Cause: "the policy lists " + id + " among the patients of " + e.node.ID,
 			Next: "on the operator's machine: statnet patient discharge " + id}
 	case !slices.Contains(e.gateway.Stored, id) && !w.heldHere() && len(e.patches()) == 0:
 		e.warnOfFormer() // they may be all that is left of the patient

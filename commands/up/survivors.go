@@ -193,5 +193,5 @@ func (k *collector) addTails() error {
 		return err
 	}
 	return &cli.Error{Code: cli.Unavailable, What: fmt.Sprintf("restore the ward: the copy of %s is missing", strings.Join(missing, ", ")),
-		Cause: "it was refused, or only the last records have enrolled it", Next: "run the command again; to go on without it, add --without " + missing[0]}
+		Cause: "that copy was refused, or its node was enrolled only by the last records", Next: "run the command again; to go on without that node, add --without " + missing[0]}
 }
