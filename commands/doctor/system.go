@@ -47,6 +47,6 @@ func (d *Doctor) checkJournal() []Line {
 	return []Line{{Warn, "journal", "is kept in memory only, so a reboot or power cut erases this node's log", keepJournal + " (this writes more to the SD card)"}}
 }
 
-// keepJournal is the command of docs/reference/ward.md that makes the journal persistent.
+// keepJournal is the command of docs/operating.md that makes the journal persistent.
 const keepJournal = "sudo install -D -m 0644 /usr/share/statnet/journald.conf /etc/systemd/journald.conf.d/90-statnet.conf" +
 	" && sudo systemctl restart systemd-journald && sudo journalctl --flush"

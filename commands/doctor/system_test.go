@@ -37,7 +37,7 @@ func TestAVolatileJournalIsAWarning(t *testing.T) {
 			t.Errorf("%s: %+v, want a warning: %t", tt.name, got, tt.want)
 		}
 	}
-	for file, want := range map[string]string{"docs/reference/ward.md": keepJournal, "deploy/deb/nfpm.yaml": "/usr/share/statnet/journald.conf"} {
+	for file, want := range map[string]string{"docs/operating.md": keepJournal, "deploy/deb/nfpm.yaml": "/usr/share/statnet/journald.conf"} {
 		if !strings.Contains(string(testkit.Read(t, "../../"+file)), want) {
 			t.Errorf("%s lacks %q", file, want)
 		}

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs the manual's "When a machine dies" on machines with a real systemd (machines.sh). A ward with proofs rehearses its
+# Runs the restores of docs/backup.md on machines with a real systemd (machines.sh). A ward with proofs rehearses its
 # restore, loses its computer, gets a new one at another address, and then loses a gateway's card.
 # The doctors must get the same results.
 #   restore.sh PACKAGE.deb MANUAL.md
@@ -101,7 +101,7 @@ grep -q microvolts "$base/before" || fail "the trends have no ECG"
 head -n 1 "$base/before"
 
 step "a rehearsal, and a restore beside the running ward"
-restore=$(block 'When a machine dies' 1)
+restore=$(block "Restore the ward's computer" 1)
 sed 's/10.78.0.1/10.78.0.6/' "$base/homes/home/ward.yaml" > "$base/homes/new-home/ward.yaml"
 inside new-home mount -o remount,bind,ro /mnt/nas
 scratch_folders() { { inside "$1" find /var/tmp /tmp -name 'statnet-check-*' || true; } | sort; } # a machine also sees those of its host
@@ -139,7 +139,8 @@ await has_deposits
 step "a card dies"
 destroy gw-2
 died=$(date +%s)
-on new-card "echo $card_passphrase | $(block 'When a machine dies' 2 | sed 's/gw-1/gw-2/')"
+on new-card "echo $card_passphrase | $(block 'Restore a gateway' 2 | sed 's/gw-1/gw-2/')"
+on new-card "$(block 'Restore a gateway' 4)" # block 3 is about Bluetooth, which these machines lack
 restored=$(date +%s)
 nothing_has_changed
 
