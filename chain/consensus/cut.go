@@ -229,7 +229,7 @@ func (n *Node) Claim(ctx context.Context, previousCut uint64) ([]byte, error) {
 		return nil, fmt.Errorf("claim time after leaf %d: %w", previousCut, err)
 	}
 	if last != previousCut {
-		return nil, fmt.Errorf("claim time after leaf %d: %w: leaf %d", previousCut, ErrLaterCut, last)
+		return nil, fmt.Errorf("sign a clock reading that follows the CUT at leaf %d: %w at leaf %d", previousCut, ErrLaterCut, last)
 	}
 	now := n.cfg.Now() // read first, so that no jump of the clock after the check gets into the reading
 	if n.cfg.MayClaim != nil {

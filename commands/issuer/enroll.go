@@ -233,8 +233,8 @@ func explain(t *pki.Token, err error) error {
 	var refused *pki.RefusedError
 	again := fmt.Sprintf("ask the operator for a new token: statnet token create --role %s --id %s", t.Identity.Role, t.Identity.ID)
 	if t.Identity.Role == pki.RoleServer && wire.Code(err) == wire.CodeMalformed {
-		return &cli.Error{Code: cli.Usage, What: "TOKEN: it is for " + t.Identity.Path() + ", which cannot join a running cluster; with --again it renews one that is listed",
-			Cause: err.Error(), Next: "to replace a lost server: statnet token create --role server --id NEW --replaces LOST", Err: err}
+		return &cli.Error{Code: cli.Usage, What: "TOKEN: the token is for " + t.Identity.Path() + ", and a server cannot join a running cluster", Cause: err.Error(), Err: err,
+			Next: "to renew the certificate of a server that the roster lists, add --again; to replace a lost server: statnet token create --role server --id NEW --replaces LOST"}
 	}
 	switch wire.Code(err) {
 	case wire.CodeNotAllowed, wire.CodeMalformed:
