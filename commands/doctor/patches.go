@@ -56,7 +56,7 @@ func (d *Doctor) describePatients(states []health.PatchState, now time.Time) (li
 		case verdict.Condition == health.Silent:
 			next = "check the patient first, then that the patch is worn and near this gateway"
 		default:
-			next = "read the gateway's log, and see docs/troubleshooting.md"
+			next = `read the gateway's log, and see "A patient is not recorded" in docs/troubleshooting.md`
 		}
 		lines = append(lines, Line{Warn, check, verdict.Cause, next})
 	}

@@ -83,7 +83,8 @@ func depositWarnings(now, next *config.Cluster) (lines []string) {
 			lines = append(lines, "- any deposits of "+m.ID+" are DELETED from the ward's backup. If only its card has died, restore it instead: sudo statnet restore FILE")
 		case !slices.Equal(key, m.RecordKey):
 			lines = append(lines, fmt.Sprintf("- any deposits of %s's former key stay in the ward's backup for %d days, and are then DELETED. ", m.ID, backup.FormerDays)+
-				"If only its card has died, restore it instead: sudo statnet restore FILE. After this change, see docs/troubleshooting.md")
+				"If only its card has died, restore it instead: sudo statnet restore FILE. "+
+				`After this change, see "A gateway was enrolled again by mistake" in docs/troubleshooting.md`)
 		}
 	}
 	return lines

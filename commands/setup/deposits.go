@@ -55,7 +55,8 @@ func planDeposits(ctx context.Context, s *nodeconfig.Setup) depositPlan {
 	case held.AreOff:
 		return depositPlan{note: lacks + "the ward has no backup folder. Run sudo statnet up --backup-to DIR on its computer, and then this command again.\n"}
 	case held.Series != 0:
-		return depositPlan{note: lacks + "the ward has deposits under a key that this card lacks: see docs/troubleshooting.md.\n"}
+		return depositPlan{note: lacks + "the ward has deposits under a key that this card lacks: " +
+			`see "A gateway's deposits have stopped" in docs/troubleshooting.md.` + "\n"}
 	}
 	return depositPlan{keyFile: file, key: backup.NewKey(), note: opensRecordings}
 }
@@ -153,5 +154,6 @@ func explainUnreachable(n *config.Node, err error) error {
 		return nodeconfig.Explain("start "+n.Path(), n.File, err)
 	}
 	return &cli.Error{Code: cli.Unavailable, What: "fetch the deposits of " + n.Path() + ": the ward does not answer, or no longer lists it", Cause: err.Error(),
-		Next: "sudo statnet doctor; if the ward has moved since this backup, put its ward_host into " + n.File + "; if the gateway has been enrolled again, see docs/troubleshooting.md; then repeat this"}
+		Next: "sudo statnet doctor; if the ward has moved since this backup, put its ward_host into " + n.File +
+			`; if the gateway has been enrolled again, see "A gateway was enrolled again by mistake" in docs/troubleshooting.md; then repeat this`}
 }

@@ -35,7 +35,8 @@ const (
 var (
 	errNoDepositKey = errors.New("this gateway has no deposit key: sudo statnet backup FILE")
 	errDepositsOff  = errors.New("the ward has no backup folder")
-	errNewerHeld    = errors.New("the ward's backup has deposits of this gateway that gateway.db lacks, and they are not overwritten: see docs/troubleshooting.md")
+	errNewerHeld    = errors.New("the ward's backup has deposits of this gateway that gateway.db lacks, and they are not overwritten: " +
+		`see "A gateway's deposits have stopped" in docs/troubleshooting.md`)
 )
 
 // depositor keeps the gateway's deposits current. Its failures stop neither recording nor commitments.

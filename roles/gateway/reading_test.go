@@ -158,7 +158,5 @@ func TestARestoreOfAReplacedCardNamesItsRemedy(t *testing.T) {
 	refusal := wire.NewError(wire.CodeUnknownSigner, "gateway/gw-1 was enrolled again")
 	err := restorer{}.explain(t.Context(), &config.Node{Role: config.RoleGateway, ID: "gw-1"}, refusal)
 	must.Equal(t, cli.CodeOf(err), cli.Unavailable)
-	const heading = "A gateway was enrolled again by mistake"
-	must.Contains(t, err.(*cli.Error).Next, heading) //nolint:errorlint // explain returns it unwrapped
-	must.Contains(t, string(testkit.Read(t, "../../docs/troubleshooting.md")), "# "+heading+"\n")
+	must.Contains(t, err.(*cli.Error).Next, "A gateway was enrolled again by mistake") //nolint:errorlint // explain returns it unwrapped
 }

@@ -67,7 +67,8 @@ func (k *keeper) depositsOf(ctx context.Context) (backup.Deposits, error) {
 	}
 	if wire.PeerNamesOtherKey(ctx, record.KeyID(key)) {
 		return backup.Deposits{}, wire.NewError(wire.CodeUnknownSigner,
-			"%s was enrolled again, and the roster has another card's key. A new card needs approval; for a former card, see docs/troubleshooting.md", caller.Path())
+			"%s was enrolled again, and the roster has another card's key. A new card needs approval; "+
+				`for a former card, see "A gateway was enrolled again by mistake" in docs/troubleshooting.md`, caller.Path())
 	}
 	return folder.DepositsOf(caller.ID, key), nil
 }

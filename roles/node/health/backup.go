@@ -121,7 +121,7 @@ func (b *Backup) judgeFiles(c *Cluster, r backup.Report, issuer nodeconfig.Servi
 		return "it cannot restore " + listByGateway(r.Damaged),
 			"a running gateway begins to replace its deposits within five minutes; if it does not, " + gatewayLog +
 				". If its card has died, put the file back from a snapshot, then: " + b.renewCommand(issuer) +
-				". To give the deposits up, see docs/troubleshooting.md"
+				`. To give the deposits up, see "The backup is not current" in docs/troubleshooting.md`
 	case len(stale) > 0:
 		b.Overdue = overdue
 		return "no deposit has come from " + strings.Join(stale, ", "), c.overdueRemedy(overdue)
@@ -149,7 +149,8 @@ func (c *Cluster) overdueRemedy(overdue []string) string {
 // aheadRemedy is for a backup with records that the ledger lacks. The safe case comes first, because the other stops the ward.
 func aheadRemedy(issuer nodeconfig.Service) string {
 	return "if this ward's gateways are healthy, a restore was tried on another computer: keep this one, switch the other off, and name a new folder: " +
-		issuer.Start() + " --backup-to NEW-DIR. If they are not, this computer may be an old copy: read docs/troubleshooting.md before you restore it from that backup"
+		issuer.Start() + " --backup-to NEW-DIR. If they are not, this computer may be an old copy: " +
+		`read "The computer runs an old copy of its disk" in docs/troubleshooting.md before you restore it from that backup`
 }
 
 // listByGateway returns each gateway's id with its fault.

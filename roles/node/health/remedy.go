@@ -40,7 +40,7 @@ func (c *Cluster) remedyFor(n Node) string {
 	is := func(prefix string) bool { return strings.HasPrefix(n.Health, prefix) }
 	switch {
 	case is(suspendedHealth):
-		return "docs/troubleshooting.md explains how to reinstate " + id
+		return `"A gateway is suspended" in docs/troubleshooting.md explains how to reinstate ` + id
 	case is(rivalHealth):
 		return "stop the second machine, or give it an identity of its own: statnet token create, then statnet enroll TOKEN"
 	case n.Importing():
@@ -62,7 +62,8 @@ func (c *Cluster) remedyFor(n Node) string {
 	case is(wire.HealthClockJumped):
 		return c.jumpRemedy()
 	case is(wire.HealthOldCopy):
-		return "stop the ward, and put back the disk with which it last ran, or restore its backup; an old copy cannot continue: see docs/troubleshooting.md"
+		return "stop the ward, and put back the disk with which it last ran, or restore its backup; an old copy cannot continue: " +
+			`see "The computer runs an old copy of its disk" in docs/troubleshooting.md`
 	case n.HasClockConflict():
 		return ConflictRemedy(id)
 	case is(clock.HealthWrong):
@@ -70,9 +71,11 @@ func (c *Cluster) remedyFor(n Node) string {
 	case is(wire.HealthNoAdapter):
 		return "on the machine of " + id + ": plug the adapter in; sudo statnet doctor says what else it lacks"
 	case is(wire.HealthDamagedStore):
-		return "restore " + id + " from its deposits within 30 days, while the backup is current: on its machine, stop it, move gateway.db away and start it; see docs/troubleshooting.md"
+		return "restore " + id + " from its deposits within 30 days, while the backup is current: on its machine, stop it, move gateway.db away and start it; " +
+			`see "A gateway's database is damaged or outdated" in docs/troubleshooting.md`
 	case is(wire.HealthOldAssignments):
-		return "on the machine of " + id + ", at once: stop it, run sudo statnet restore FILE with its backup file, and start it; see docs/troubleshooting.md"
+		return "on the machine of " + id + ", at once: stop it, run sudo statnet restore FILE with its backup file, and start it; " +
+			`see "A gateway has old assignments" in docs/troubleshooting.md`
 	case is(clock.HealthStale), is(wire.HealthNoLedger):
 		return startFirst(c.stoppedIDs(config.RoleVerifier), id) + c.doctorCommand(n)
 	case n.AwaitedServer() != "":

@@ -1,0 +1,58 @@
+package structure
+
+import (
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"regexp"
+	"strconv"
+	"strings"
+	"testing"
+
+	"statnet/test/must"
+)
+
+const troubleshooting = "docs/troubleshooting.md"
+
+// citedSection matches the page's name, and captures the heading that is quoted before it, if any.
+var citedSection = regexp.MustCompile(`(?:"([^"]+)" in )?` + regexp.QuoteMeta(troubleshooting))
+
+// TestMessagesQuoteAHeadingOfTroubleshooting checks that every message that sends its reader to the
+// troubleshooting page says to which section, and that the page has that section.
+func TestMessagesQuoteAHeadingOfTroubleshooting(t *testing.T) {
+	t.Chdir(root)
+	text, citations := read(t, troubleshooting), 0
+	for _, file := range files(t, ".go") {
+		if strings.HasSuffix(file, "_test.go") || !strings.Contains(read(t, file), troubleshooting) {
+			continue
+		}
+		for _, m := range citedSection.FindAllStringSubmatch(stringLiterals(t, file), -1) {
+			citations++
+			switch {
+			case m[1] == "":
+				t.Errorf(`%s cites no section, want "HEADING" in %s within one string literal`, file, troubleshooting)
+			case !strings.Contains(text, "# "+m[1]+"\n"):
+				t.Errorf("%s quotes %q, which is no heading of %s", file, m[1], troubleshooting)
+			}
+		}
+	}
+	if citations == 0 {
+		t.Errorf("no message cites %s", troubleshooting)
+	}
+}
+
+// stringLiterals returns the values of a Go file's string literals, each followed by a newline.
+func stringLiterals(t *testing.T, file string) string {
+	t.Helper()
+	tree, err := parser.ParseFile(token.NewFileSet(), file, nil, parser.SkipObjectResolution)
+	must.OK(t, err)
+	var all strings.Builder
+	for node := range ast.Preorder(tree) {
+		if literal, ok := node.(*ast.BasicLit); ok && literal.Kind == token.STRING {
+			value, err := strconv.Unquote(literal.Value)
+			must.OK(t, err)
+			all.WriteString(value + "\n")
+		}
+	}
+	return all.String()
+}
