@@ -17,7 +17,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.node }}: this verifier's files contradict the cluster's ledger, and it has stopped signing"
-          action: "Keep its data_dir, including the evidence folder. statnet doctor with the verifier's node.yaml prints the steps."
+          action: "Keep the verifier's data_dir, including the evidence folder. statnet doctor with the verifier's node.yaml prints the steps."
       - alert: StatnetNotCosigned
         expr: >-
           statnet_last_cosigned_age_seconds > 900
@@ -26,14 +26,14 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: '{{ or $labels.node "all verifiers" }}: no checkpoint has had a quorum of cosignatures for 15 minutes; queries stop'
-          action: "Run sudo statnet status to find the node. On a ward's computer, run sudo statnet up. On any other machine, run sudo systemctl start statnet-gateway (or statnet-verifier, statnet-server). If the node stops again, read sudo journalctl -u 'statnet-*'."
+          action: "1. Run sudo statnet status to find the node. 2. On a ward's computer, run sudo statnet up. On any other machine, run sudo systemctl start statnet-gateway (or statnet-verifier, statnet-server). 3. If the node stops again, read sudo journalctl -u 'statnet-*'."
       - alert: StatnetVerifierMissing
         expr: statnet_quorum_missing == 1
         for: 15m
         labels: {severity: warning}
         annotations:
           summary: "verifier {{ $labels.verifier }} is not cosigning, according to {{ $labels.node }}"
-          action: "Run sudo statnet status to find the node. On a ward's computer, run sudo statnet up. On any other machine, run sudo systemctl start statnet-gateway (or statnet-verifier, statnet-server). If the node stops again, read sudo journalctl -u 'statnet-*'."
+          action: "1. Run sudo statnet status to find the node. 2. On a ward's computer, run sudo statnet up. On any other machine, run sudo systemctl start statnet-gateway (or statnet-verifier, statnet-server). 3. If the node stops again, read sudo journalctl -u 'statnet-*'."
       - alert: StatnetNoLeader
         expr: >-
           (sum(statnet_raft_state{state="Leader"}) or vector(0)) < 1
@@ -42,7 +42,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "the verifiers have no Raft leader, so the ledger accepts no records"
-          action: "Run sudo statnet status to find the node. On a ward's computer, run sudo statnet up. On any other machine, run sudo systemctl start statnet-gateway (or statnet-verifier, statnet-server). If the node stops again, read sudo journalctl -u 'statnet-*'."
+          action: "1. Run sudo statnet status to find the node. 2. On a ward's computer, run sudo statnet up. On any other machine, run sudo systemctl start statnet-gateway (or statnet-verifier, statnet-server). 3. If the node stops again, read sudo journalctl -u 'statnet-*'."
       - alert: StatnetVerdictsDisagree
         expr: statnet_verdict_conflicts_total > 0 # until the verifier that counted it is restarted
         labels: {severity: critical}
@@ -95,7 +95,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} serves no metrics"
-          action: "Run sudo statnet status to find the node. On a ward's computer, run sudo statnet up. On any other machine, run sudo systemctl start statnet-gateway (or statnet-verifier, statnet-server). If the node stops again, read sudo journalctl -u 'statnet-*'."
+          action: "1. Run sudo statnet status to find the node. 2. On a ward's computer, run sudo statnet up. On any other machine, run sudo systemctl start statnet-gateway (or statnet-verifier, statnet-server). 3. If the node stops again, read sudo journalctl -u 'statnet-*'."
       - alert: StatnetUnhealthy
         expr: statnet_healthy == 0 or statnet_gateway_healthy == 0 or statnet_radio_up == 0
         for: 15m
@@ -110,13 +110,13 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "gateway {{ or $labels.gateway $labels.node }} is not attached to any server: results lack its patients"
-          action: "Start its server if that has stopped. Otherwise run sudo statnet doctor on the gateway."
+          action: "Start the gateway's server if that has stopped. Otherwise run sudo statnet doctor on the gateway."
       - alert: StatnetGatewaySuspended
         expr: max by (gateway) (statnet_gateway_suspended) == 1
         labels: {severity: critical}
         annotations:
           summary: "gateway {{ $labels.gateway }} has equivocated and is suspended: results lack its patients"
-          action: "Find the cause first: statnet ledger log lists the EVIDENCE record. To reinstate the gateway, run statnet roster propose --remove gateway/gw-2 --add gateway/gw-2=KEY, with its key from statnet roster show."
+          action: "1. Find the cause first. statnet ledger log lists the EVIDENCE record. 2. Look up the gateway's key with statnet roster show. 3. Reinstate the gateway with statnet roster propose --remove gateway/gw-2 --add gateway/gw-2=KEY."
       - alert: StatnetSecondMachine
         expr: statnet_gateway_rival == 1
         labels: {severity: critical}
@@ -204,8 +204,8 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "gateway {{ $labels.gateway }} has made no deposit for 20 minutes: if its card dies now, results lose its present patients' past"
-          action: "If the gateway's card has died, restore it. Otherwise start the gateway. If it runs, read journalctl -u statnet-gateway there, which gives the cause."
+          summary: "gateway {{ $labels.gateway }} has made no deposit for 20 minutes: if its SD card fails now, queries can no longer include its patients' earlier recordings"
+          action: "If the gateway's SD card has failed, restore the gateway. Otherwise start the gateway. If it runs already, journalctl -u statnet-gateway on its machine gives the cause."
 
   - name: statnet-identity
     rules:
@@ -214,22 +214,22 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.node }}: its certificate should have been renewed 6 hours ago"
-          action: "Start the issuer: run sudo statnet up on a ward's computer, or sudo systemctl start statnet-issuer on a separate operator's machine. If the certificate has expired, run sudo statnet token create --role ROLE --id ID there, and then sudo statnet enroll TOKEN --again --config FILE on the node, with its node.yaml."
+          action: "1. Start the issuer. Run sudo statnet up on a ward's computer, or sudo systemctl start statnet-issuer on a separate operator's machine. 2. If the certificate has expired, run sudo statnet token create --role ROLE --id ID on the same machine. 3. On the node, run sudo statnet enroll TOKEN --again --config FILE with that token and the node's node.yaml."
       - alert: StatnetCertificateEnds
         expr: statnet_certificate_expires_seconds - time() < 86400
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.node }}: its certificate expires within a day; all nodes will then refuse it"
-          action: "Start the issuer: run sudo statnet up on a ward's computer, or sudo systemctl start statnet-issuer on a separate operator's machine. If the certificate has expired, run sudo statnet token create --role ROLE --id ID there, and then sudo statnet enroll TOKEN --again --config FILE on the node, with its node.yaml."
+          action: "1. Start the issuer. Run sudo statnet up on a ward's computer, or sudo systemctl start statnet-issuer on a separate operator's machine. 2. If the certificate has expired, run sudo statnet token create --role ROLE --id ID on the same machine. 3. On the node, run sudo statnet enroll TOKEN --again --config FILE with that token and the node's node.yaml."
       - alert: StatnetIssuerEnds
         expr: statnet_issuer_expires_seconds - time() < 7776000
         labels: {severity: warning}
         annotations:
           summary: "the issuer of {{ $labels.role }} certificates expires within 90 days"
-          action: "Issuers expire with the root, so new ones do not help. Export what must be kept, and create a new cluster."
+          action: "Issuers expire with the root certificate, so new issuers do not help. Export what must be kept, and create a new cluster."
       - alert: StatnetConfigRefused
         expr: statnet_config_ok == 0
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.node }}: node.yaml was invalid at the last reload; the previous configuration is in force"
-          action: "Run sudo statnet config validate /var/lib/statnet-ward/cluster/ID/node.yaml on a ward's computer, or sudo statnet config validate on any other machine. It names the faulty line."
+          action: "Run sudo statnet config validate /var/lib/statnet-ward/cluster/ID/node.yaml on a ward's computer, or sudo statnet config validate on any other machine. The command names the faulty line."
