@@ -9,6 +9,17 @@ import (
 
 // The detector adapts to noise, so a stored beat does not prove that the heart has beaten. The rhythm analysis
 // and the flags of a closed epoch tell the two apart. An open epoch has only the flags.
+//
+// A closed epoch shows no beating heart if one of these holds:
+//
+//   - It has no beats, or more than maxUnread of it is unread.
+//   - Most of its rated beats have a bad signal quality, and it has no regular rhythm.
+//   - More than maxUnreadAlone of it is unread, and one of the above holds for the epoch before it.
+//     The patient's first epoch with beats is exempt.
+//
+// During a run of such epochs, the last heartbeat is the end of the epoch before the run, less that
+// epoch's unread time, or else the first stored beat. A clean minute counts at once, unless the
+// flags have been misleading during the run.
 
 const (
 	// maxUnread is how much of a readable epoch may be lost signal, artefact, asystole or VF. With half, a
@@ -42,7 +53,7 @@ type HeartbeatCache struct {
 
 // LastHeartbeat returns the time, in Unix microseconds, of the patient's newest beat that is not taken for
 // noise. During a run of epochs that show no beating heart, that is about the start of the run.
-// docs/reference/patches.md has the rules.
+// docs/reference/patches.md lists the signals that mislead it.
 //
 // ok is false if there is no beat. It is also false while the start of a long run is being searched, which
 // each call with the same cache continues.

@@ -37,7 +37,7 @@ func newCommand(r radio) *cobra.Command {
 		Use: "patch", Short: "Find, test, pair and assign Bluetooth ECG patches",
 		Long: `Finds, pairs and tests Bluetooth patches, and assigns them to patients. A gateway
 with radio.stack: kernel keeps recording meanwhile. With raw HCI only one program can
-use the adapter, so stop the gateway before scan and test.`,
+use the adapter, so stop the gateway before scan and test, and run them as root.`,
 	}
 	cmd.AddCommand(listCommand(), scanCommand(r), pairCommand(r), testCommand(r), assignCommand(r), removeCommand())
 	return cmd
@@ -202,10 +202,17 @@ func testCommand(r radio) *cobra.Command {
 		Use: "test [PATCH] [--address A --address-type T --profile P]", Short: "Connect to one patch and report on its signal", Args: cobra.MaximumNArgs(1),
 		Long: `Connects to a patch of node.yaml, or to one given by its address, and reports what it
 sends within --time of its first data. Some patches take half a minute to start. An
-existing bond is used, and the report says whether the link is encrypted.
+existing bond is used, and the report says whether the link is encrypted. The
+gateway must not be using the patch.
+
+PATCH is the id of an entry in node.yaml, or the label of a stock strap. --time also
+limits the wait for the connection.
 
 --output json adds this machine's software versions, for a bug report; it contains no
 ECG and no key. Nothing is stored. The exit code is 7 if no usable data arrives.`,
+		Example: `  sudo statnet patch test --address c0:11:22:33:44:55 --profile polar-pmd
+  sudo statnet patch test --address c0:11:22:33:44:55 --profile my-patch --profiles my-patches.yaml
+  sudo statnet patch test strap-7 --config /etc/statnet/node.yaml --output json`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			s, err := loadSettings(cmd.Flags())
 			if err != nil {

@@ -20,16 +20,31 @@ func assignCommand(r radio) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "assign PATIENT (ADDRESS | --synthetic)", Short: "Assign or swap a patient's patch without interrupting the others", Args: cobra.RangeArgs(1, 2),
 		Long: `Writes the patient's entry in this gateway's node.yaml, makes the running gateway
-reload it, and prints the patch's state. With radio.stack: kernel it pairs as patch
-pair does, or keeps an existing bond, so that the link is encrypted.
+reload it, and prints the patch's state after waiting up to 20 s for the link. With a
+stopped gateway it only writes the file, whose other lines, owner and mode it keeps.
+
+With radio.stack: kernel it pairs as patch pair does, or keeps an existing bond, so
+that the link is encrypted. Raw HCI, and a patch that cannot pair, need --unencrypted,
+which scans for the patch instead. While the gateway uses the adapter over raw HCI,
+no scan is possible, so give --profile too.
 
 A new address replaces the patient's patch and continues the recording. The patch
 waits until the policy assigns the patient to this gateway. Assigning a real patch
-deletes the patient's synthetic data. The command needs root.
+deletes the patient's synthetic data, and --synthetic refuses a patient with a real
+source or real recordings. The command needs root.
 
 With strap-N as PATIENT, the patch becomes the stock strap with the number N. It
 records the patient to whom the policy lends it, on the page Ward or with patient
-admit --strap. A patient's own entry overrides such a loan.`,
+admit --strap. A patient's own entry overrides such a loan. Any other spelling, such
+as strap-07, names a patient.
+
+These changes could store heartbeats under the wrong name, and need --reassign:
+  - taking the address of another patient, unless the running gateway reports that
+    patient's patch as waiting; the other entry is removed
+  - taking the address of a stock strap
+  - giving a stock strap another address, unless the running gateway reports that the
+    strap records nobody, and withholds no loan
+  - adding a stock strap whose number the running gateway reports as lent`,
 		Example: "  sudo statnet patch assign strap-7 c0:11:22:33:44:66\n  sudo statnet patch assign p-0010 c0:11:22:33:44:55",
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			if a.settings, err = loadGateway(cmd.Flags()); err != nil {
@@ -64,7 +79,7 @@ func removeCommand() *cobra.Command {
 	return &cobra.Command{
 		Use: "remove PATIENT", Short: "Stop recording a patient and remove the patch from node.yaml",
 		Args: cli.Exactly[*cobra.Command](1, "PATIENT", "sudo statnet patch remove p-0010"),
-		Long: "Removes the patient's entry from this gateway's node.yaml and makes the running\ngateway reload it. The recordings and the patch's bond remain. The command needs root.\n\nWith strap-N as PATIENT, takes that strap out of the stock.",
+		Long: "Removes the patient's entry from this gateway's node.yaml and makes the running\ngateway reload it. The recordings and the patch's bond remain. The command needs root.\nWith a stopped gateway it only writes the file, whose other lines, owner and mode it keeps.\n\nWith strap-N as PATIENT, it takes that strap out of the stock.",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			s, err := loadGateway(cmd.Flags())
 			if err != nil {

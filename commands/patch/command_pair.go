@@ -15,7 +15,8 @@ func pairCommand(r radio) *cobra.Command {
 		Long: `Pairs by LE Secure Connections with the patch at an address that patch scan shows,
 and prints its line for node.yaml. A patch has no display with which to prove its
 identity, so pair where no stranger is in radio range. An existing bond is kept
-unless the patch rejects its key.
+unless the patch rejects its key. Without --legacy, a new bond that legacy pairing
+has produced is removed.
 
 The command needs root and bluetoothd. The exit code is 7 if pairing fails.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
