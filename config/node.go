@@ -79,7 +79,7 @@ func (p NodeProofs) Automatic() bool { return p.Ceremony == CeremonyAuto }
 
 // Radio holds the Bluetooth settings of a gateway.
 type Radio struct {
-	Adapter  string   `yaml:"adapter" example:"hci0" doc:"Bluetooth adapter: its address, or hci0 to hci255, which can change at boot. Default: the first that can be opened"`
+	Adapter  string   `yaml:"adapter" example:"hci0" doc:"Bluetooth adapter: its address, or hci0 to hci255, which can change at boot. SIGHUP applies a change only while the gateway has no Bluetooth patch. Default: the first that can be opened"`
 	Profiles []string `yaml:"profiles" example:"[my-patches.yaml]" doc:"files with additional device profiles"`
 	Stack    string   `yaml:"stack" enum:"kernel|hci" example:"kernel" doc:"kernel: use the adapter through the kernel, beside bluetoothd, which paired patches need; hci: take the whole adapter by raw HCI, without encryption. Default: hci"`
 }
