@@ -41,13 +41,18 @@ binary      = $(WORK)/statnet-$*$(exe)
 name        = statnet-$(VERSION)-$*
 members     = $(addprefix $(name)/,LICENSE THIRD-PARTY-NOTICES.txt statnet$(exe))
 
-release: ## build the archives, Debian packages, container images, SBOMs and SHA256SUMS of this commit in dist/release
+##@ Packages and releases
+
+release: ## build all archives, packages, images, SBOMs and SHA256SUMS in dist/release; after a change to a dependency or the packaging
 	rm -rf dist/release dist/release-work
 	mkdir -p dist/release
 	$(MAKE) dist deb image sbom OUT=dist/release WORK=dist/release-work VERSION='$(VERSION)'
 	rm -r dist/release-work
 	cd dist/release && LC_ALL=C sh -c 'sha256sum statnet*' > SHA256SUMS
 
+# Two builds give the same bytes if they have the same commit, the same MAINTAINER, and the same versions of Go, tar, gzip, zip
+# and jq. Builds on different architectures have not been compared.
+#
 # release-check builds the release twice. The second build has another directory, umask, time zone and time, and an empty build cache.
 release-check: ## build the release twice, and compare the checksums
 	@test -z "$$(git status --porcelain)" || { echo "release-check: a clone would lack the uncommitted changes" >&2; exit 1; }
@@ -102,6 +107,7 @@ $(ZIPS): archive-%: folder-%
 	mv $(WORK)/archive-$*.zip $(OUT)/$(name).zip
 	rm -r $(WORK)/$(name)
 
+# An image's tag is the version with _ in place of +, which a tag may not contain.
 $(IMAGES): image-%: binary-% notices-%
 	$(GO) run ./deploy/image -arch $(arch) -version '$(VERSION)' -time $(commit_time) $(binary) LICENSE $(WORK)/notices-$*.txt $(OUT)/$(name).oci.tar
 
@@ -114,6 +120,7 @@ $(SBOMS): sbom-%: binary-%
 	jq '.metadata.timestamp = ($(commit_time) | todate) | del(.metadata.tools[].hashes)' $(WORK)/sbom-$*.json > $(OUT)/$(name).cdx.json
 
 # Hashes have no order, so a package's version has the commit's time in UTC before the commit: 1.2.0+20270102010405.0123abcd.
+# A later commit then upgrades an earlier one. make DEB_VERSION=... overrides it.
 DEB_VERSION = $(release_number)$(if $(commit),+$(shell date -u -d @$(commit_time) +%Y%m%d%H%M%S).$(commit)$(dirty))
 
 $(DEBS): export DEB_MAINTAINER = $(MAINTAINER)
@@ -124,7 +131,7 @@ $(DEBS): deb-%: binary-linux-% notices-linux-% pages
 	WORK=$(WORK) DIST_ARCH=$* DEB_ARCH=$(*:armv6=armhf) DEB_VERSION='$(DEB_VERSION)' \
 	  $(GO) run $(NFPM) package --config deploy/deb/nfpm.yaml --packager deb --target $(DEB_TARGET)
 
-install: build pages ## install the program, services and manual pages below PREFIX (as root)
+install: build pages ## install the program, services and man pages below PREFIX (as root)
 	install -D -m 0755 statnet $(DESTDIR)$(PREFIX)/bin/statnet
 	install -d $(DESTDIR)$(PREFIX)/share/man/man1 $(DESTDIR)/etc/systemd/system/statnet-.service.d $(DESTDIR)/etc/systemd/system/bluetooth.service.d $(DESTDIR)/etc/sysusers.d
 	install -m 0644 $(WORK)/man/*.gz $(DESTDIR)$(PREFIX)/share/man/man1

@@ -1,15 +1,25 @@
-// Package level lets a test say at which of three levels it runs. Each level includes the one before it.
+// Package level lets a test say at which of four levels it runs. Each level includes the one before
+// it. No target selects tests by name, so none can be forgotten.
 //
-//	go test -short ./...               make test      tests of about a second at most
-//	go test -tags e2e ./...            make test-all  every test that CI has time for
-//	go test -tags e2e,long -p 1 ./...  make nightly   the long forms, too
+//	quick   go test -short ./...               make test      about a second at most
+//	costly  the same with STATNET_COSTLY=true  make race      a few seconds
+//	slow    go test -tags e2e ./...            make test-all  as long as CI has time for
+//	long    go test -tags e2e,long -p 1 ./...  make nightly   minutes
 //
-// A test of the second level skips itself if [testing.Short] is true, or its file has the build tag e2e. A
-// test of the third calls [SkipUnlessLong], or chooses its size by [Long].
+// A quick test needs no mark. A security test keeps at least one case at this level.
 //
-// The race detector and the tests on 32 bit use -short, because most tests of the second level would take too long
-// there. A costly test is one that takes a few seconds: too long for make test, but not for those runs, which
-// include it by STATNET_COSTLY=true. It calls [SkipIfQuick], or chooses its size by [Quick], [Seeds] or [Cases].
+// A costly test calls [SkipIfQuick], or chooses its size by [Quick], [Seeds] or [Cases]. It thus
+// leaves make test, but stays in make race and make test32. Those targets use -short, because most
+// slow tests would take too long under the race detector and on 32 bit.
+//
+// A slow test skips itself if [testing.Short] is true. If it starts the built program, its file has
+// the build tag e2e instead.
+//
+// A long test calls [SkipUnlessLong], or chooses its size by [Long].
+//
+// CI runs the slow level only on the packages whose tests match the pattern BEYOND_QUICK in the
+// Makefile. Add every new helper that skips or shortens a test to that pattern; test/structure
+// fails until you do.
 package level
 
 import (
