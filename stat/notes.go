@@ -2,10 +2,12 @@ package stat
 
 import "fmt"
 
-// Understated says what a variance or standard deviation is worth if many beats were rejected.
+// Understated is the warning that accompanies a variance or standard deviation if many beats were
+// rejected.
 const Understated = "the variance and standard deviation leave out irregular and disturbed beats, and probably understate the variability"
 
-// Caution returns [Understated] for a statistic, with the query that is not misled by rejected beats.
+// Caution returns the warning for a result of s in which many beats were rejected. It is
+// [Understated], followed by the advice to query the rhythm unless s is already [Arrhythmia].
 func Caution(s Statistic) string {
 	if s == Arrhythmia {
 		return Understated

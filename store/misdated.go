@@ -185,7 +185,8 @@ func (p patient) reopen(k int64, state []byte) error {
 	return p.setValue(kindState, slices.Clone(state))
 }
 
-// endGapAt shortens the last gap before a time, if it lasts longer. The jump of the clock looked like one.
+// endGapAt cuts off the last gap that begins before at, if that gap ends after at. A clock that
+// jumps ahead is recorded as a gap, which would otherwise cover the epochs that are opened again.
 func (p patient) endGapAt(at int64) error {
 	gaps := p.table(kindGaps)
 	key, cause, err := gaps.last(at)

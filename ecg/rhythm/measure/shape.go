@@ -17,7 +17,8 @@ type waveform [wholeTo - pFrom + 2*(maxShift+1)]int32
 
 func (v *waveform) part(from, to int) []int32 { return v[from-pFrom+maxShift+1 : to-pFrom+maxShift+1] }
 
-// shape is a waveform with what is measured on it alone. Logarithms are in 1/One.
+// shape is a beat's waveform with the features that need no comparison with other beats. The fields
+// marked ln are natural logarithms in fixed point, where [One] stands for 1.
 type shape struct {
 	wave waveform
 	qrs  [qrsLen]int16 // normalised

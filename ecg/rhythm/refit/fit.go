@@ -123,7 +123,9 @@ func figures(all []*recording, hz int, model func(patient string) *rhythm.Model)
 	return append(evaluate.EventFigures(counts), tachycardia, fibrillation)
 }
 
-// addAgreement adds the labelled seconds that lie in any ventricular event, and those in one of the right kind.
+// addAgreement measures how often VT and VF are told apart. The spans are those labelled as kind.
+// Their seconds that were detected as either rhythm are added to to.Of, and those that were detected
+// as kind also to to.Count.
 func addAgreement(to *evaluate.Figure, f evaluate.Findings, kind event.Kind, labelled evaluate.Spans) {
 	for _, e := range f.Events {
 		if e.Kind != event.VentricularTachycardia && e.Kind != event.VentricularFibrillation {
