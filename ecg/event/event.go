@@ -2,6 +2,23 @@
 // order of urgency, and how the pieces that each five-minute epoch reports are joined.
 //
 // Thresholds are absolute rates and durations, never shares of a window. Times are Unix microseconds.
+//
+// # Adding a kind of event
+//
+// A new kind changes the gateway, the querier and the ledger protocol:
+//
+//  1. Define a new version of the epoch notes (docs/reference/notes.md) in ecg/strip, because each
+//     version has a fixed number of kinds. Gateways may commit to that version only under a new
+//     feature in chain/fsm/version.go, because older queriers cannot read it. Gateways must also
+//     keep the new kind out of the rows that an older build reads after a downgrade. Add a [Scope],
+//     so that older epochs do not count as free of the event.
+//  2. Append a [Kind], and fill in its entry in names, priorities and titles. The compiler does not
+//     notice a missing entry.
+//  3. Detect the event in ecg/rhythm, and score it against labelled records with
+//     ecg/rhythm/evaluate.
+//  4. In roles/querier/report, remove it from neverAssessed, and add it to omissions for the
+//     analyses that lack it.
+//  5. Describe it in docs/reference/findings.md and docs/reference/output.md.
 package event
 
 import (
@@ -14,7 +31,7 @@ import (
 // Kind says what happened. Its number is stored in notes, and its name is printed in JSON.
 type Kind uint8
 
-// The kinds.
+// The kinds of event. Notes store these numbers, so append a new kind and never renumber one.
 const (
 	VentricularFibrillation Kind = iota
 	Asystole
