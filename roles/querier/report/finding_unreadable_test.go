@@ -12,6 +12,10 @@ import (
 )
 
 // TestTheSignalEndsWithThreeUnreadableEpochs changes the end of a day that lasts from midnight to midnight.
+//
+// The rule is known to misjudge four records of the PhysioNet/CinC Challenge 2015, if they are looped to
+// 20 minutes: a670s and b708s, which are paced, t817l and v756s. As model-labelled from plots, each has a
+// readable heartbeat throughout.
 func TestTheSignalEndsWithThreeUnreadableEpochs(t *testing.T) {
 	const minute, last = time.Minute, days.Epochs - 1
 	from := time.Date(2026, 12, 22, 0, 0, 0, 0, time.UTC)
