@@ -65,6 +65,8 @@ verifiable statistics over many hearts under encryption.
 
 To try it, run "statnet demo", or "statnet up --synthetic" for a ward that stays.
 To set up a real ward, begin with "statnet up --help".
+The manual is in /usr/share/doc/statnet if you installed the Debian package, and
+in the folder docs of the source. Its index is in README.md.
 
 Gateways near the patients analyse and store the ECG. They encrypt their sums with
 threshold homomorphic encryption and can prove them correct in zero knowledge.

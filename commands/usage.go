@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"errors"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"statnet/config"
 	"statnet/internal/cli"
 )
 
@@ -41,12 +43,26 @@ func describeFlags(cmd *cobra.Command, flags *pflag.FlagSet) string {
 	shown := pflag.NewFlagSet("", pflag.ContinueOnError)
 	flags.VisitAll(func(f *pflag.Flag) {
 		clone := *f
+		clone.DefValue = shownDefault(f)
 		if strings.Contains(f.Usage, "(default: ") && f.DefValue != "" {
 			clone.DefValue = "0"
 		}
 		shown.AddFlag(&clone)
 	})
 	return shown.FlagUsagesWrapped(min(cmp.Or(cli.Width(cmd.OutOrStdout()), maxHelpWidth), maxHelpWidth))
+}
+
+// shownDefault returns a flag's default as a user would type it: 15m for pflag's 15m0s, and nothing
+// for an empty list.
+func shownDefault(f *pflag.Flag) string {
+	if _, ok := f.Value.(wholeList); ok && f.DefValue == "[]" { // pflag omits it only for its own types
+		return ""
+	}
+	// From 24h on, config.Duration would use days, which pflag's durations refuse.
+	if d, err := time.ParseDuration(f.DefValue); err == nil && f.Value.Type() == "duration" && d < 24*time.Hour {
+		return config.Duration(d).String()
+	}
+	return f.DefValue
 }
 
 // argumentError turns cobra's error about wrong arguments into a usage error that shows the usage
@@ -80,7 +96,7 @@ func flagMessage(cmd *cobra.Command, err error) string {
 		must, ok := examples[f.Value.Type()]
 		if !ok {
 			must = strings.TrimLeft(strings.TrimPrefix(errors.Unwrap(value).Error(), value.GetValue()), ": ")
-			if good := f.DefValue; good == "0s" { // zero means "not set", so it is no useful example
+			if good := shownDefault(f); good == "0s" { // zero means "not set", so it is no useful example
 				must += "; try 24h"
 			} else if good != "" {
 				must += "; try " + good

@@ -31,6 +31,9 @@ if the receipt contains them (query --with-blobs).
 
 Without FILE, reads the whole ledger from the verifiers, hashes and validates every
 record, and compares the checkpoints of all verifiers.`,
+		Example: `  statnet ledger verify receipt.tar
+  statnet ledger verify receipt.tar --policy policy.txt --reverify --keys proofs
+  statnet ledger verify`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if again && (len(args) == 0 || isExport(args[0])) || len(keys) > 0 && !again {
 				return cli.Usagef("statnet ledger verify --help", "--reverify, --keys: only together, for a FILE that statnet query --receipt FILE --with-blobs wrote")
