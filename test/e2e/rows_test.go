@@ -50,7 +50,8 @@ type prepared struct {
 // BenchmarkRows runs one query on two networks of nine patients: one with the
 // demo's half hour of heartbeats, one with 302,400 rows behind each gateway. It
 // prints the phases of both, and fails if the large one takes half as long again
-// as the small one: the time must not depend on the rows.
+// as the small one: the time must not depend on the rows. On two cores of an EPYC, the cores are idle
+// for 4 % of a query, and field multiplications take almost half of it.
 //
 // Committing the large past takes 1,008 epoch proofs per gateway, a quarter of an
 // hour of CPU in all. It is kept in $STATNET_BENCH_DIR, if that is set, so that a second

@@ -30,6 +30,9 @@ import (
 // without proofs. It reports medians, so run it with -benchtime 5x. If $STATNET_BENCH_BASELINE names another
 // binary, that one gets a cluster with the same data, and the two take turns. A cluster takes 3 GB, and is
 // kept for the next run in $STATNET_BENCH_DIR, if that is set.
+//
+// The query holds one gateway's answer, and about 80 kB of compressed trend for each patient, so its
+// memory rises if fewer gateways have the same patients.
 func BenchmarkWeek(b *testing.B) {
 	level.SkipUnlessLong(b, "70 million heartbeats")
 	dir := cmp.Or(os.Getenv("STATNET_BENCH_DIR"), b.TempDir())

@@ -45,7 +45,9 @@ const (
 // default five. The first run is interrupted and resumed. Then come a second run, a readmission, and four commands
 // at once. If $STATNET_BENCH_BASELINE names another binary, that one then runs on the same ledger.
 //
-// The commands are real processes. The verifiers are the test, which serves a simulated ledger from memory.
+// The ward has 30 beds, and six admissions and 96 audited sums a day, which makes 2.7 million records
+// in five years. The commands are real processes. The verifiers are the test, which serves a
+// simulated ledger from memory.
 func BenchmarkAdmitAfterYears(b *testing.B) {
 	level.SkipUnlessLong(b, "millions of records")
 	years, err := strconv.ParseFloat(cmp.Or(os.Getenv("STATNET_YEARS"), "5"), 64)

@@ -25,6 +25,11 @@ import (
 var releasedDigests = map[int]string{30: "c13f0f1e46b1", 100: "1031b8d5e760", 200: "62d60d9e8f4a", 365: "422cb2dcfe4f"}
 
 // TestAge measures a reader's copy at each age in $DAYS. WATCH_EPOCHS=1 selects five-minute rounds.
+//
+// docs/performance.md counts 19 such copies on a ward's computer: one for each of four verifiers and
+// three servers, five of the operator, and a commands.db for each of those seven nodes that has run
+// a command. A gateway has its own and commands.db. A doctor has one each for queries, for other
+// commands and for the dashboard.
 func TestAge(t *testing.T) {
 	level.SkipUnlessLong(t, "a year of ledger")
 	h, file := newHome(newLedger(t)), filepath.Join(t.TempDir(), "ledger.db")
@@ -77,7 +82,8 @@ func (h *home) followEachCheckpoint(f *chain.Follower, v *fsmtest.Verifiers) cos
 	})
 }
 
-// TestStoresPerDay measures what a day adds for ever beside the ledger.
+// TestStoresPerDay measures what a day adds for ever beside the ledger. For five-minute rounds,
+// docs/performance.md triples what the watch adds.
 func TestStoresPerDay(t *testing.T) {
 	level.SkipUnlessLong(t, "three days of commitments and answers")
 	const days = 3
