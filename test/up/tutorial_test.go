@@ -23,7 +23,7 @@ import (
 	"statnet/test/testkit"
 )
 
-// lesson is a block of commands of the tutorial, and the output that it shows below them.
+// lesson is a block of commands of a page, and the output that the page shows below them.
 type lesson struct {
 	commands []string
 	output   string
@@ -38,7 +38,7 @@ func lessonsOf(t *testing.T, page string) (all []lesson) {
 		all, count = append(all, lesson{commands, m[2]}), count+len(commands)
 	}
 	if printed := strings.Count(page, "\n    statnet "); count != printed || count == 0 {
-		t.Fatalf("%d of the tutorial's %d commands are followed by their output", count, printed)
+		t.Fatalf("%d of the page's %d commands are followed by their output", count, printed)
 	}
 	return all
 }
@@ -124,10 +124,12 @@ func (r *reader) run(l lesson) error {
 }
 
 // TestTutorial runs the commands of docs/tutorial.md as they are printed, and compares their output with
-// the page. It moves the ward's ports only if another ward has them.
+// the page. It does the same for the README's queries, which need the same ward. It moves the ward's
+// ports only if another ward has them.
 func TestTutorial(t *testing.T) {
 	page := string(testkit.Read(t, "../../docs/tutorial.md"))
 	lessons := lessonsOf(t, page)
+	lessons = slices.Insert(lessons, 1, lessonsOfReadme(t, lessons[0])...)
 	if harness.AnyPortTaken(7000) {
 		lessons[0].commands[0] += fmt.Sprint(" --base-port ", harness.FreeBase(t))
 	}
@@ -145,6 +147,10 @@ func TestTutorial(t *testing.T) {
 				r.admitOnWard(page)
 			}
 		default:
+			if strings.Contains(l.output, "patients are recorded") { // gateways report that once a minute
+				testkit.Eventually(t, "status prints\n"+l.output, func() bool { return r.run(l) == nil })
+				continue
+			}
 			must.OK(t, r.run(l))
 		}
 	}
@@ -208,7 +214,8 @@ func (r *reader) admitOnWard(tutorial string) {
 	for poll := time.Tick(time.Second); !strings.Contains(page, "Heartbeats arrive"); <-poll {
 		page = load(http.MethodGet, "/ward/patients/p-0005", nil)
 	}
-	_, section, _ := strings.Cut(tutorial, "## Admit a resident")
+	must.Contains(r.t, tutorial, "## Admit a patient")
+	_, section, _ := strings.Cut(tutorial, "## Admit a patient")
 	section, _, _ = strings.Cut(section, "\n## ")
 	for _, bold := range regexp.MustCompile(`\*\*(.+?)\*\*`).FindAllStringSubmatch(section, -1) {
 		if !strings.Contains(seen+page, bold[1]+"<") {
