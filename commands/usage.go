@@ -4,12 +4,10 @@ import (
 	"cmp"
 	"errors"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"statnet/config"
 	"statnet/internal/cli"
 )
 
@@ -58,9 +56,8 @@ func shownDefault(f *pflag.Flag) string {
 	if _, ok := f.Value.(wholeList); ok && f.DefValue == "[]" { // pflag omits it only for its own types
 		return ""
 	}
-	// From 24h on, config.Duration would use days, which pflag's durations refuse.
-	if d, err := time.ParseDuration(f.DefValue); err == nil && f.Value.Type() == "duration" && d < 24*time.Hour {
-		return config.Duration(d).String()
+	if f.Value.Type() == "duration" {
+		return strings.NewReplacer("h0m0s", "h", "m0s", "m").Replace(f.DefValue)
 	}
 	return f.DefValue
 }
