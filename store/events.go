@@ -75,7 +75,8 @@ func (p patient) closeEvents(k int64) error {
 }
 
 // putEvents stores a summary in each version of the notes that it has, so that an earlier build can
-// open what this one has committed under ledger protocol version 6.
+// open what this one has committed under ledger protocol version 6. Such a build ignores the other
+// versions, and deletes them only when the patient is erased.
 func (p patient) putEvents(k int64, s *event.Summary) (err error) {
 	if s.Scope != event.ECGWithoutAtrial {
 		err = p.table(kindEvents3).put(timeKey(k), strip.EncodeSummary(s))
