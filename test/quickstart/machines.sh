@@ -54,6 +54,7 @@ inside() { nsenter --target "$(cat "$base/$1/pid")" --mount --net --uts --ipc --
 
 # on NAME LINES runs LINES on machine NAME as the user ada.
 on() {
+	[ -n "$2" ] || { echo "on $1: no command; has the manual lost it?" >&2 && exit 1; }
 	inside "$1" setpriv --reuid ada --regid ada --init-groups \
 		env -i HOME=/home/ada PATH=/usr/local/bin:/usr/bin:/bin bash -c "set -euo pipefail; cd; $2"
 }

@@ -43,5 +43,5 @@ replace_server() {
 	grep '^gateways\|^verified' "$base/answer"
 
 	step "a receipt from before the replacement and the erasure verifies"
-	on dr-a "$(manual=${manual%/*}/security.md block Receipts 1 | grep 'receipt.tar --config dr-a/node.yaml$')"
+	on dr-a "statnet ledger verify receipt.tar --config dr-a/node.yaml"
 }
