@@ -10,6 +10,7 @@ import (
 
 	"statnet/config"
 	"statnet/crypto/pki"
+	"statnet/ecg/wfdb"
 	"statnet/internal/host"
 	"statnet/roles/node"
 	"statnet/roles/node/nodeconfig"
@@ -83,6 +84,11 @@ func (d *Doctor) explainUnreadable(names []string) string {
 	for _, name := range names {
 		if name == "" {
 			continue
+		}
+		if info, err := os.Stat(name); err == nil { // opening a pipe would block
+			if err := wfdb.RefuseStream(name, info); err != nil {
+				return oneLine(err)
+			}
 		}
 		f, err := os.Open(name)
 		if err != nil {
