@@ -77,19 +77,22 @@ func (c *leadCheck) put(d *Detector, count int32) bool {
 	}
 	clippedAt := n - c.rail + clipRun
 	isBurst := c.rail >= clipRun && c.clips[0] > 0 && clippedAt-c.clips[0] <= f.second*burstMS/1000
-	if c.saturated = isBurst || c.isStuck(f); c.saturated {
+	if c.saturated = isBurst || c.isStuck(d); c.saturated {
 		t.railed, c.lastRail = true, n
 	}
 	return n+1 == (c.complete+1)*f.second
 }
 
 // isStuck reports whether the input has been at a rail for longer than a clipped wave explains.
-func (c *leadCheck) isStuck(f *filter) bool {
+func (c *leadCheck) isStuck(d *Detector) bool {
+	f, cfg := &d.f, &d.cfg
 	if c.rail < f.railRun() {
 		return false
 	}
 	swing := int64(max(c.now.high, c.last.high)) - int64(min(c.now.low, c.last.low))
-	return c.saturated || swing >= railUV || c.rail > f.second*MaxClippedMS/1000
+	span := int64(cfg.Microvolts(cfg.RailHigh)) - int64(cfg.Microvolts(cfg.RailLow))
+	isArtefact := swing >= railUV && span > 2*railUV // a tall heartbeat may cross a narrower range
+	return c.saturated || isArtefact || c.rail > f.second*MaxClippedMS/1000
 }
 
 // railRun returns the least number of samples in a row at a rail that mean saturation.

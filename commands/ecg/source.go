@@ -175,7 +175,7 @@ func (d *detection) plausibilityWarning() string {
 	case c.Detected == 0 && length < 5*time.Second:
 		return fmt.Sprintf("no heartbeats found: it lasts %.0f s, and the detector's learning period is 4 s", length.Seconds())
 	case c.Detected == 0 && d.observed == 0:
-		return "no heartbeats found: the signal is flat; a lead may be off, or the unit wrong"
+		return "no heartbeats found: the signal is flat, or broken by gaps; a lead may be off, or the unit wrong"
 	case c.Detected == 0:
 		return "no heartbeats found: perhaps the signal is not an ECG"
 	case c.Detected > 20 && (perMinute < 20 || perMinute > 250):

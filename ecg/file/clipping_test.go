@@ -166,6 +166,30 @@ func TestTWavesThatTouchTheLimitAreNoHum(t *testing.T) {
 	must.Equal(t, got, want)
 }
 
+// These ventricular beats cross most of a range of 6.5 mV.
+func TestTallWideBeatsThatClipAreNoArtefact(t *testing.T) {
+	uv := synthesise(t, synth.Config{RateMilliHz: 250_000, Rhythm: synth.PVC, Seed: 1, WanderUV: -1}, 60)
+	for i := range uv {
+		uv[i] *= 6
+	}
+	_, want := beatTimes(t, encodeEDF("", 60, edfSignal{"ECG", "uV", 250, uv}))
+	_, got := beatTimes(t, holders[0].clippedAt(uv, 250, -3276, 6600))
+	must.Equal(t, got, want)
+}
+
+// In a narrow range, the flank of a QRS complex is steep enough to reach the limit.
+func TestADropoutThatBeginsInAQRSComplexIsAGap(t *testing.T) {
+	uv := synthesiseECG(t, 250, 10)
+	counts, nv, zero := holders[0].convert(uv, -1200, 5000)
+	peak := slices.Index(uv, slices.Max(uv[500:2000]))
+	copy(counts[peak+5:], slices.Repeat([]int32{math.MinInt16}, 30))
+	r, err := openContent(t, holders[0].write(counts, 250, nv, zero), Options{})
+	must.OK(t, err)
+	read, err := r.ECG.Counts(r.Signal)
+	must.OK(t, err)
+	must.Equal(t, read[peak+5], wfdb.Missing)
+}
+
 // A converter that lacks a sample writes the lowest count, whatever the range is, and also into a clipped ECG.
 func TestMarksForMissingSamplesStayGaps(t *testing.T) {
 	const hz = 250

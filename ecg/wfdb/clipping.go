@@ -14,6 +14,7 @@ import (
 const (
 	approach    = 8  // a clipped wave is within so many of its own steps of the limit
 	nearLimit   = 64 // or within this fraction of the range, as a drifting baseline is
+	tipShare    = 8  // the tip of a narrow wave lasts at most this fraction of [ecg.MaxClippedMS]
 	manyClipped = 10 // runs that cause a warning where they must be read as gaps
 )
 
@@ -107,7 +108,8 @@ func (l *lowRuns) flushIf(due bool) error {
 	return nil
 }
 
-// looksClipped reports whether the run is as short as a wave, and the signal reaches it from either side.
+// looksClipped reports whether the run is as short as a wave, and the signal reaches it from both
+// sides. One side suffices for the tip of a narrow wave, whose flank may fall between two samples.
 func (l *lowRuns) looksClipped() bool {
 	reaches := func(nearest int32, f flank) bool {
 		distance, span := int64(nearest)-int64(l.lowest), -2*int64(l.lowest)
@@ -115,7 +117,10 @@ func (l *lowRuns) looksClipped() bool {
 	}
 	falls := l.before.n > 0 && reaches(l.before.newer, l.before)
 	rises := l.after.n > 0 && reaches(l.after.samples()[0], l.after)
-	return l.run <= l.longest && (falls || rises)
+	if l.run <= l.longest/tipShare {
+		return falls || rises
+	}
+	return l.run <= l.longest && falls && rises
 }
 
 // warning returns the warning about a signal whose clipped waves were read as gaps, or "".
