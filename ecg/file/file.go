@@ -53,7 +53,9 @@ type Recording struct {
 	path    string
 	o       Options
 	reading table.Candidate // of a table
-	leads   []string        // of a table with an ECG; see [tableLeads]
+
+	column       table.Summary   // of a table's ECG
+	otherColumns []table.Summary // that may hold further leads
 
 	fitWarning string // see [fit.List]
 }

@@ -2,14 +2,14 @@ package file
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"time"
 
 	"statnet/ecg"
 	"statnet/ecg/event"
-	"statnet/ecg/table"
-	"statnet/ecg/wfdb"
+	"statnet/ecg/rhythm"
 )
 
 // A lead lacks much of a recording if it lacks a tenth, or ten minutes of a long one. Less than
@@ -18,6 +18,10 @@ const (
 	minLacking  = 10 * time.Second
 	longLacking = 10 * time.Minute
 )
+
+func isMuch(lacking, length time.Duration) bool {
+	return lacking >= max(min(length/10, longLacking), minLacking)
+}
 
 // PoorLead describes a lead that lacks much of a recording which has other leads.
 type PoorLead struct {
@@ -32,21 +36,15 @@ func (p *PoorLead) Caution(how string) string {
 		p.Lead, event.FormatDuration(p.Lacking), event.FormatDuration(p.Length), strings.Join(p.Others, ", "), how)
 }
 
-// DetectBeats runs the detector over the chosen lead of an ECG, as [wfdb.Record.Beats] does. The
-// result is nil unless that lead is a poor one. No other lead takes its place, because a gateway
-// recognises a finished import by the samples of its lead.
+// DetectBeats runs the detector over the chosen lead of an ECG, as [statnet/ecg/wfdb.Record.Beats]
+// does. The result is nil unless that lead is a poor one. No other lead takes its place, because a
+// gateway recognises a finished import by the samples of its lead.
 func (r *Recording) DetectBeats(startUs int64, t ecg.Tuning, sink ecg.Sink) (*PoorLead, error) {
-	var covered time.Duration
+	var accepted time.Duration
 	counting := sink
-	counting.Second = func(at int64) error {
-		if covered += time.Second; sink.Second == nil {
-			return nil
-		}
-		return sink.Second(at)
-	}
 	counting.Beat = func(p ecg.Peak, b ecg.Beat) error {
-		if b.Flags&ecg.Quality != 0 { // a loose electrode's noise counts as signal
-			covered -= time.Duration(min(b.RR, ecg.MaxRR)) * time.Millisecond
+		if b.Flags.Accepted() {
+			accepted += time.Duration(b.RR) * time.Millisecond
 		}
 		if sink.Beat == nil {
 			return nil
@@ -56,7 +54,10 @@ func (r *Recording) DetectBeats(startUs int64, t ecg.Tuning, sink ecg.Sink) (*Po
 	if err := r.ECG.Beats(r.Signal, startUs, t, counting); err != nil {
 		return nil, err
 	}
-	return r.judgeLead(max(covered, 0)), nil
+	if len(r.PossibleLeads()) < 2 && len(r.otherColumns) == 0 {
+		return nil, nil
+	}
+	return r.judgeLead(accepted, t)
 }
 
 // Examine reads an ECG to its end, as a gateway will, and adds what that shows to r.Warnings. how is
@@ -69,71 +70,59 @@ func (r *Recording) Examine(how string) error {
 	return err
 }
 
-// judgeLead returns nil if the chosen lead covers enough of the time in which any lead was
-// recorded, or if there is no other.
-func (r *Recording) judgeLead(covered time.Duration) *PoorLead {
-	length := (r.ECG.Length(r.Signal) - r.ECG.Unrecorded()).Truncate(time.Second)
-	lacking := (length - covered).Round(time.Second)
-	if lacking < max(min(length/10, longLacking), minLacking) {
-		return nil
+// judgeLead returns nil if the chosen lead shows enough of the time in which any lead was recorded,
+// or if there is no other. Each step costs a pass over the file, which most recordings are spared
+// because accepted intervals fill them. Noise has some such intervals too, hence the factor.
+func (r *Recording) judgeLead(accepted time.Duration, t ecg.Tuning) (*PoorLead, error) {
+	own := r.ECG.Length(r.Signal) - r.ECG.Unrecorded()
+	atMost := max(own, r.lengthOfLines())
+	if !isMuch(2*(atMost-accepted), atMost) {
+		return nil, nil
 	}
-	p := &PoorLead{Lacking: lacking, Length: length}
-	if len(r.leads) > 0 {
-		p.Lead, p.Others = r.leads[0], r.leads[1:]
-	} else {
-		p.Lead, p.Others = describeColumn(fmt.Sprint(r.Signal+1), r.ECG.Signals[r.Signal].Name), r.otherSignals()
+	readable, err := r.readableTime(t)
+	if err != nil || !isMuch(atMost-readable, atMost) {
+		return nil, err
 	}
-	if len(p.Others) == 0 {
-		return nil
+	others, longest := r.otherLeads()
+	length := max(own, longest).Truncate(time.Second)
+	lacking := (length - readable).Round(time.Second)
+	if len(others) == 0 || !isMuch(lacking, length) {
+		return nil, nil
 	}
-	return p
+	return &PoorLead{Lead: r.chosenLead(), Lacking: lacking, Length: length, Others: others}, nil
 }
 
-// otherSignals describes a record's other signals that are labelled as an ECG, or have QRS complexes.
-func (r *Recording) otherSignals() (leads []string) {
-	for _, i := range r.PossibleLeads() {
-		s := r.ECG.Signals[i]
-		if i != r.Signal && (s.IsLead() || r.hasQRS(i)) {
-			leads = append(leads, describeColumn(fmt.Sprint(i+1), s.Name))
+// readableTime returns the time in which the chosen lead has a signal that is no noise. The rhythm
+// analysis recognises the motion of a loose electrode, and the detector's quality flag its hiss. That
+// flag is also set in ventricular rhythms, which are no fault of the lead.
+func (r *Recording) readableTime(t ecg.Tuning) (time.Duration, error) {
+	var observed, poor time.Duration
+	var lasted [event.Kinds]time.Duration
+	analyzer := rhythm.NewAnalyzer(r.ECG.Rate(r.Signal), nil)
+	takeEvents := func(untilUs int64) {
+		for _, epoch := range analyzer.Take(untilUs) {
+			for _, e := range epoch.Events {
+				lasted[e.Kind] += e.Duration()
+			}
 		}
 	}
-	return leads
-}
-
-// tableLeads describes the columns of a table that can be read as an ECG, the chosen one first.
-func tableLeads(s *table.Survey, chosen table.Candidate) (leads []string) {
-	for _, c := range slices.Concat([]table.Candidate{chosen}, s.Candidates) {
-		if c.Options.Content != table.ECG || c.Basis < chosen.Basis {
-			continue
-		}
-		if lead := describeColumn(c.Options.Column, headingOf(s, c.Options.Column)); !slices.Contains(leads, lead) {
-			leads = append(leads, lead)
-		}
-	}
-	return leads
-}
-
-// headingOf returns the heading of a column, or "" if it has none.
-func headingOf(s *table.Survey, column string) string {
-	for _, c := range s.Columns {
-		if columnName(c) == column {
-			return c.Heading
-		}
-	}
-	return ""
-}
-
-// columnName returns the value of Options.Column that selects a column.
-func columnName(c table.Summary) string {
-	if c.Section > 0 {
-		return fmt.Sprint(c.Number, "@", c.Section)
-	}
-	return fmt.Sprint(c.Number)
-}
-
-func describeColumn(column, label string) string {
-	if label == "" {
-		return "column " + column
-	}
-	return fmt.Sprintf("column %s (%s)", column, wfdb.Printable(label))
+	err := r.ECG.Beats(r.Signal, 0, t, ecg.Sink{
+		Sample: analyzer.Put,
+		Gap:    func(_, _ int64) error { analyzer.Break(); return nil },
+		Beat: func(_ ecg.Peak, b ecg.Beat) error {
+			if analyzer.Beat(b); b.Flags&ecg.Quality != 0 {
+				poor += time.Duration(min(b.RR, ecg.MaxRR)) * time.Millisecond
+			}
+			return nil
+		},
+		Second: func(atUs int64) error {
+			observed += time.Second
+			takeEvents(atUs - time.Minute.Microseconds()) // no beat is reported later
+			return nil
+		},
+	})
+	takeEvents(math.MaxInt64)
+	ventricular := lasted[event.VentricularFibrillation] + lasted[event.VentricularTachycardia]
+	noise := max(lasted[event.Artefact], poor-ventricular)
+	return max(observed-noise, 0), err
 }

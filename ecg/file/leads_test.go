@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"statnet/ecg/table"
+	"statnet/test/ecgtest"
 	"statnet/test/must"
 )
 
@@ -47,6 +48,8 @@ func TestALeadThatLacksMuchHasACaution(t *testing.T) {
 	const seconds = 120
 	whole := synthesiseECG(t, 250, seconds)
 	flat, noise := comesOff(whole, 70, 0), comesOff(whole, 0, 300)
+	marked := slices.Concat(whole[:70*250], slices.Repeat([]int32{99999}, 50*250))
+	withoutValue := func(text, cell string) string { return strings.ReplaceAll(text, ",99999,", ","+cell+",") }
 	edf := func(labels string, signals ...[]int32) string {
 		var all []edfSignal
 		for i, label := range strings.Split(labels, ",") {
@@ -61,10 +64,14 @@ func TestALeadThatLacksMuchHasACaution(t *testing.T) {
 		"leads without their names": {edf("ch1,C3-A2,ch3,Resp", flat, noise, whole, whole), "column 3 (ch3)"},
 		"a table":                   {csvOf("time,II,V1", flat, whole), "column 3 (V1)"},
 		"a table with units":        {csvOf("time,ECG1 uV,ECG2 uV", flat, whole), "column 3 (ECG2 uV)"},
+		"headings of two kinds":     {csvOf("time,MLII,V1", flat, whole), "column 3 (V1)"},
+		"empty cells at the end":    {withoutValue(csvOf("time,II,V1", marked, whole), ""), "column 3 (V1)"},
+		"NaN at the end":            {withoutValue(csvOf("time,II,V1", marked, whole), "NaN"), "column 3 (V1)"},
 		"an escape code":            {edf("II,ECG\x1b[2J", flat, whole), `column 2 (ECG\x1b[2J)`},
 
 		"a whole lead":              {edf("II,V1", whole, flat), ""},
 		"the last seconds":          {edf("II,V1", comesOff(whole, seconds-8, 0), whole), ""},
+		"no other lead in a table":  {csvOf("time,ECG uV,acc_x", flat, noise), ""},
 		"no other lead":             {edf("II,C3-A2,Resp", flat, noise, whole), ""},
 		"a break in the whole file": {withBreak(whole), ""},
 	} {
@@ -83,5 +90,26 @@ func TestALeadThatLacksMuchHasACaution(t *testing.T) {
 			must.OK(t, other.Examine("so"))
 			must.Lacks(t, allNotes(other), "another lead")
 		})
+	}
+}
+
+// Fibrillation has as few accepted intervals as the motion of an electrode, but it is no fault of the lead.
+func TestMotionArtefactHasACautionAndFibrillationHasNone(t *testing.T) {
+	microvolts := func(record string) []int32 {
+		r, err := Open(ecgtest.File(t, "events", record+".hea"), Options{Options: table.Options{Content: table.ECG}})
+		must.OK(t, err)
+		counts, err := r.ECG.First(r.Signal, 250*400)
+		must.OK(t, err)
+		for i, c := range counts {
+			counts[i] = int32(1000 * r.ECG.Signals[r.Signal].Millivolts(c))
+		}
+		return counts
+	}
+	whole := synthesiseECG(t, 250, 400)
+	for want, first := range map[bool][]int32{true: slices.Concat(whole[:250*200], microvolts("nstdb/em")[:250*200]), false: microvolts("cudb/cu01")} {
+		r, err := openContent(t, encodeEDF("", 400, edfSignal{"II", "uV", 250, first}, edfSignal{"V1", "uV", 250, whole}), Options{})
+		must.OK(t, err)
+		must.OK(t, r.Examine("so"))
+		must.ContainsIf(t, allNotes(r), "another lead", want)
 	}
 }

@@ -51,7 +51,7 @@ func openText(path string, o Options) (*Recording, error) {
 			return r.readTable(r.reading, func(t *table.Table) error { return t.Runs(sample, gap) })
 		})
 		r.checkAmplitude(best.heightUV)
-		r.leads = tableLeads(survey, best.Candidate)
+		r.noteColumns(survey)
 	}
 	return r, nil
 }
