@@ -207,7 +207,7 @@ func TestMarksForMissingSamplesStayGaps(t *testing.T) {
 			counts, nv, zero := h.convert(uv, lowUV, 16_000)
 			var want []int
 			for i, run := range []int{1, 5, 20, 3 * hz} {
-				from := int(beats[4+5*i]+520_000) * hz / 1_000_000 // behind the T wave
+				from := int((beats[4+5*i] + 520_000) * hz / 1_000_000) // behind the T wave
 				for k := from; k < from+run; k++ {
 					counts[k], want = lowest, append(want, k)
 				}
