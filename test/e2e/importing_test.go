@@ -3,12 +3,10 @@
 package e2e
 
 import (
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
@@ -16,19 +14,23 @@ import (
 	"statnet/roles/node/provision"
 	"statnet/test/harness"
 	"statnet/test/must"
+	"statnet/test/testkit"
 )
 
-// TestImportingGateway holds up gw-2's import by giving it a named pipe as its file, and checks the
-// output of status and query until the import ends.
+// TestImportingGateway holds up gw-2's import with years of a flat ECG in a sparse file, and checks
+// the output of status and query until the import ends.
 func TestImportingGateway(t *testing.T) {
 	t.Parallel()
-	pipe := filepath.Join(t.TempDir(), "beats.csv")
-	must.OK(t, syscall.Mkfifo(pipe, 0o600))
+	const size = 1 << 36 // bytes; the most that a signal file may have
+	dir := t.TempDir()
+	header := testkit.Write(t, filepath.Join(dir, "flat.hea"), fmt.Sprintf("flat 1 250 %d\nflat.dat 16\n", int64(size/2)))
+	signal := testkit.Write(t, filepath.Join(dir, "flat.dat"), "")
+	must.OK(t, os.Truncate(signal, size))
 	c := provisioned(t, provision.Spec{
 		Verifiers: 1, Servers: 1, PatientsOf: [][]string{{"p-0001", "p-0002", "p-0003"}, {"p-0004"}},
 		Sources: func(gateway int, patient string) []config.Source {
 			if patient == "p-0004" {
-				return []config.Source{{Kind: config.SourceRR, File: pipe, Start: time.Now().Add(-time.Hour).Truncate(time.Second)}}
+				return []config.Source{{Kind: config.SourceWFDB, File: header, Start: time.Now().Add(-time.Hour).Truncate(time.Second)}}
 			}
 			return provision.Synthetic(config.Duration(30*time.Minute))(gateway, patient)
 		},
@@ -50,12 +52,8 @@ func TestImportingGateway(t *testing.T) {
 	c.Query(t, 3, "gw-2: declined_importing", ask...).Of(t, 1, 3)
 	c.Query(t, 7, "gateways are still importing their history", append(ask, "--patient", "p-0004")...)
 
-	// The gateway is blocked in opening the pipe. It now finds it empty and then gone, and gives the file up.
-	writer, err := os.OpenFile(pipe, os.O_WRONLY, 0)
-	if err == nil {
-		err = errors.Join(os.Remove(pipe), writer.Close())
-	}
-	must.OK(t, err)
+	// The gateway is still searching for QRS complexes. It now finds the file cut off, and gives it up.
+	must.OK(t, os.Truncate(signal, 0))
 	awaitStatus(0, "")
 	c.Query(t, 7, "have no heartbeats in this window", append(ask, "--patient", "p-0004")...)
 }
