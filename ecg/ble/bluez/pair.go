@@ -34,8 +34,8 @@ type Bond struct {
 // Pair creates a bond with the device that advertises at an address, waiting for it until ctx ends.
 // It needs root, see Pairing.
 //
-// An existing bond is replaced only if the patch refuses its key. A new bond is removed again unless
-// Pair succeeds. In every case the adapter is left not pairable.
+// An existing bond is replaced only if the patch refuses its key, or the link is unencrypted or has a short key.
+// A new bond is removed again unless Pair succeeds. In every case the adapter is left not pairable.
 func (a *Adapter) Pair(ctx context.Context, address ble.Address, allowLegacy bool) (b Bond, err error) {
 	if _, err := os.ReadDir(a.store); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return Bond{}, fmt.Errorf("read bluetoothd's keys: %w", err)
