@@ -46,6 +46,7 @@ var matchedTexts = map[string][]string{
 	"chain": {
 		"the network is being updated",
 		"disk nearly full",
+		"blob_quota used up", "blob_quota_low",
 		"copying the ledger from the other verifiers",
 	},
 	"chain/consensus": {
