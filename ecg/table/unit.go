@@ -9,13 +9,13 @@ import (
 type unit string
 
 // unitSize holds the size of each unit in nanoseconds or microvolts.
-var unitSize = map[unit]float64{"ns": 1, "us": 1e3, "ms": 1e6, "s": 1e9, "min": 60e9, "d": 86_400e9, "uV": 1, "mV": 1e3, "V": 1e6}
+var unitSize = map[unit]float64{"ns": 1, "us": 1e3, "ms": 1e6, "s": 1e9, "min": 60e9, "h": 3600e9, "d": 86_400e9, "uV": 1, "mV": 1e3, "V": 1e6}
 
 func (u unit) volts() bool   { return strings.HasSuffix(string(u), "V") }
 func (u unit) seconds() bool { return u != "" && !u.volts() }
 
 func (u unit) name() string {
-	return map[unit]string{"": "samples", "ns": "nanoseconds", "us": "microseconds", "ms": "milliseconds", "s": "seconds", "min": "minutes", "d": "days", "uV": "microvolts", "mV": "millivolts", "V": "volts"}[u]
+	return map[unit]string{"": "samples", "ns": "nanoseconds", "us": "microseconds", "ms": "milliseconds", "s": "seconds", "min": "minutes", "h": "hours", "d": "days", "uV": "microvolts", "mV": "millivolts", "V": "volts"}[u]
 }
 
 // spellings of units in headers, in small letters and without a micro sign.
