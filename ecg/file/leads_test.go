@@ -49,6 +49,12 @@ func TestALeadThatLacksMuchHasACaution(t *testing.T) {
 	whole := synthesiseECG(t, 250, seconds)
 	flat, noise := comesOff(whole, 70, 0), comesOff(whole, 0, 300)
 	marked := slices.Concat(whole[:70*250], slices.Repeat([]int32{99999}, 50*250))
+	faded, square, returning := slices.Clone(whole), slices.Clone(whole), slices.Clone(whole)
+	for i := 70 * 250; i < len(whole); i++ {
+		faded[i] = whole[i] * 3 / 100
+		square[i] = int32(i / 125 % 2 * 1000)
+	}
+	copy(returning, faded[:100*250])
 	withoutValue := func(text, cell string) string { return strings.ReplaceAll(text, ",99999,", ","+cell+",") }
 	edf := func(labels string, signals ...[]int32) string {
 		var all []edfSignal
@@ -60,6 +66,9 @@ func TestALeadThatLacksMuchHasACaution(t *testing.T) {
 	for name, tt := range map[string]struct{ content, others string }{
 		"a flat lead":               {edf("II,V1,V5", flat, whole, whole), "column 2 (V1), column 3 (V5)"},
 		"low noise":                 {edf("II,V1", comesOff(whole, 70, 10), whole), "column 2 (V1)"},
+		"a lead that fades":         {edf("II,V1", faded, whole), "column 2 (V1)"},
+		"a fade that ends":          {edf("II,V1", returning, whole), "column 2 (V1)"},
+		"a square wave":             {edf("II,V1", square, whole), "column 2 (V1)"},
 		"loud noise":                {edf("II,V1", comesOff(whole, 70, 800), whole), "column 2 (V1)"},
 		"leads without their names": {edf("ch1,C3-A2,ch3,Resp", flat, noise, whole, whole), "column 3 (ch3)"},
 		"a table":                   {csvOf("time,II,V1", flat, whole), "column 3 (V1)"},
