@@ -130,7 +130,7 @@ func hrvCommand() *cobra.Command {
 	f := c.Flags()
 	f.StringVar(&o.from, "from", "detect", "source of the beats: atr (the record's annotations) or detect (the QRS detector)")
 	f.StringVar(&o.annotator, "annotator", "atr", "extension of the annotation file that --from atr reads, e.g. qrs")
-	f.StringVar(&o.beats, "beats", "", "intervals to use: nn (annotated normal), all, or clean (accepted by the artefact filter) (default: nn with --from atr, else clean)")
+	f.StringVar(&o.beats, "beats", "", "intervals to use: nn (annotated normal), all (up to 30 s), or clean (accepted by the artefact filter) (default: nn with --from atr, else clean)")
 	f.StringVar(&o.limits, "limits", "none", "keep intervals within LOW-HIGH ms, or none")
 	f.Int32Var(&o.pauseMS, "pause-ms", stat.MinPause, "count a longer RR interval as a pause, ms")
 	o.source.addFlags(c)

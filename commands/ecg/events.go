@@ -50,7 +50,7 @@ func printEvents(w io.Writer, path string, o eventsOptions) error {
 func (o source) analyseList(path string, r *file.Recording, a *analysis) (start time.Time, err error) {
 	var f hrvAccumulator
 	err = r.Beats(0, func(b ecg.Beat) error {
-		err := f.put(detectedBeat{Beat: b})
+		err := f.putListed(b)
 		b.At -= f.firstBeatAt
 		a.addListed(b)
 		return err

@@ -77,8 +77,14 @@ type hrvAccumulator struct {
 	pauses                uint64
 	pauseMidpoints        []int64 // the middles of the pauses over 3 s, microseconds
 	unreliable            string  // see hrvResult
-	firstBeatAt, totalRR  int64   // the first beat, and the sum of the intervals; microseconds
+	firstBeatAt, totalRR  int64   // the first beat, and the sum of a list's numbers; microseconds
 	plotted               []interval
+}
+
+// putListed takes a beat from a list of intervals.
+func (f *hrvAccumulator) putListed(b ecg.Beat) error {
+	f.totalRR += int64(b.RR) * 1000
+	return f.put(detectedBeat{Beat: b.AsListed()})
 }
 
 func (f *hrvAccumulator) put(b detectedBeat) error {
@@ -86,7 +92,6 @@ func (f *hrvAccumulator) put(b detectedBeat) error {
 		f.firstBeatAt = b.At
 	}
 	f.counts.add(b.Flags)
-	f.totalRR += int64(b.RR) * 1000
 	x, ok := f.next(b)
 	if !ok {
 		f.counter.Gap()
@@ -94,7 +99,8 @@ func (f *hrvAccumulator) put(b detectedBeat) error {
 	}
 	chosen := f.beats == "all" || f.beats == "nn" && x.normal || f.beats == "clean" && x.flags.Accepted()
 	observed := x.rr <= stat.MaxPause // in a longer one the signal was lost
-	f.chosen.put(x, chosen && x.rr >= f.low && x.rr <= f.high)
+	inLimits := x.rr >= f.low && x.rr <= f.high
+	f.chosen.put(x, chosen && observed && inLimits)
 	f.observed.put(x, observed)
 	f.raw.put(x, x.flags&ecg.Range == 0)
 	f.counter.Put(x.rr)
