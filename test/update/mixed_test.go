@@ -35,6 +35,12 @@ func TestRollingUpdateFromTheDayHoursRelease(t *testing.T) {
 	rollingUpdate(t, harness.DayHoursRelease, updateWithoutPause, "v1", "gw-1", "s1", "v2", "s2", "v3", "gw-2", "s3", "v4")
 }
 
+// TestRollingUpdateFromTheResearchRelease is the same of the first release with research clusters
+// and standby servers, beginning with a gateway.
+func TestRollingUpdateFromTheResearchRelease(t *testing.T) {
+	rollingUpdate(t, harness.ResearchRelease, updateWithoutPause, "gw-1", "v1", "s1", "v2", "s2", "v3", "gw-2", "s3", "v4")
+}
+
 func updateWithoutPause(t *testing.T, u *rolling) {
 	u.moveAndDischarge()
 	// The policy limits the repeats of a query, so each window begins one epoch later. All of them
