@@ -21,6 +21,8 @@ type hour struct {
 	patients *stat.Cell
 	noBeats  bool // no patient has a heartbeat in it
 
+	signalMean, signalDeviation stat.Quantity // of a series only
+
 	inAF, readable uint64 // seconds, in the epochs of a course that were searched for AF
 }
 
@@ -35,6 +37,7 @@ func hoursOf(o Output) (out []hour) {
 	case []stat.SeriesPoint:
 		for _, p := range v {
 			h := hourOf(p.From, p.To, p.HeartRate.Value, p.Patients, p.Beats)
+			h.signalMean, h.signalDeviation = p.Mean, p.StdDev
 			mean, _ := p.Mean.Value.Float()
 			if deviation, ok := p.StdDev.Value.Float(); ok && h.Known && mean > 0 {
 				h.Low, h.High = h.Mean/(1+deviation/mean), h.Mean*(1+deviation/mean)

@@ -32,6 +32,9 @@ func exactRows(o Output) cli.Rows {
 		r.Add("warning", w)
 	}
 	r.Cells = append(r.Cells, closingRows(o)...)
+	for _, f := range momentFields(o) {
+		r.Add(f.title(), formatQuantity(f.exact, f.unit))
+	}
 	AddNotice(&r, cli.CSV, "partial", o.Partial.String())
 	AddNotice(&r, cli.CSV, "handling", o.Handling)
 	return r
