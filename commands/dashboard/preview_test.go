@@ -33,8 +33,8 @@ func TestProposal(t *testing.T) {
 		s, b := entered(t, "dr-a")
 		typed := url.Values{"whom": {"cohort all"}, "window": {"other"}, "from": {`"><b>`}, "what": {"mean"}, "sure": {"yes"}}
 		w := httptest.NewRecorder()
-		s.renderAskPage(w, typed, nil, &proposal{&querier.Forecast{Partial: &report.Shortfall{Title: "Partial result: covers 16 h."}, LeftOut: &report.LeftOut{Text: "Suppressed: data of 2 patients."}}, "/ask", typed, "1f3a"})
-		for _, want := range []string{"<b>Partial result: covers 16 h.</b>", " Suppressed: data of 2 patients.", `action="/ask"`,
+		s.renderAskPage(w, typed, nil, &proposal{&querier.Forecast{Partial: &report.Shortfall{Title: "Partial result: lacks 16 h."}, LeftOut: &report.LeftOut{Text: "Suppressed: data of 2 patients."}}, "/ask", typed, "1f3a"})
+		for _, want := range []string{"<b>Partial result: lacks 16 h.</b>", " Suppressed: data of 2 patients.", `action="/ask"`,
 			`name="sure" value="yes"`, `name="whom" value="cohort all"`, `name="from" value="&#34;&gt;&lt;b&gt;"`, `href="/answers/1f3a"`} {
 			if !strings.Contains(w.Body.String(), want) {
 				t.Errorf("the page lacks %s:\n%s", want, w.Body)
@@ -114,7 +114,7 @@ func TestPartialResultNeedsConfirmation(t *testing.T) {
 		if code != http.StatusOK || len(s.workspace.currentTasks()) != 0 {
 			t.Fatalf("got status %d and %d queries, want the card and no query:\n%s", code, len(s.workspace.currentTasks()), page)
 		}
-		for _, want := range []string{card, "<b>Partial result: covers 1 h 5 min for 5 of 6 patients, 1 h for 1.</b>", "Suppressed: data of 1 patient", "Run the query anyway"} {
+		for _, want := range []string{card, "<b>Partial result: lacks 5 min for 1 of 6 patients.</b>", "Suppressed: data of 1 patient", "Run the query anyway"} {
 			if !strings.Contains(page, want) {
 				t.Errorf("the page lacks %q:\n%s", want, page)
 			}

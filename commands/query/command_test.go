@@ -292,3 +292,16 @@ func TestProgressLine(t *testing.T) {
 		t.Errorf("interrupted = %q, want %q", got, want)
 	}
 }
+
+func TestTheLastCohortAppliesWithAWarning(t *testing.T) {
+	testkit.At(t, time.Date(2026, 12, 22, 9, 0, 0, 0, time.UTC), func(t *testing.T) {
+		w := wardtest.Write(t, provision.Spec{Gateways: 2, Patients: 5, Servers: 1, Verifiers: 1, Addresses: wardtest.Addresses(t, 1, 1)})
+		for first, warns := range map[string]bool{"treated": true, "all": false} {
+			out, said, err := wardtest.Type(t.Context(), Command(), "--config", filepath.Join(w.Dir, "dr-a", "node.yaml"), "--dry-run", "--offline",
+				"--stat", "mean", "--window", "1h", "--output", "json", "--cohort", first, "--cohort", "all")
+			must.OK(t, err)
+			must.Contains(t, out, `"cohort": "all"`)
+			must.Equal(t, strings.Contains(said, "warning: only the last --cohort applies, so this query ignores "+first), warns)
+		}
+	})
+}

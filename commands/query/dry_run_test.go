@@ -37,7 +37,7 @@ func TestDryRunGivesTheVerdict(t *testing.T) {
 	}{
 		{"the same window", true, func(setup) {}, cli.OK, "complete", "The query would be answered in full"},
 		{"a patient would be isolated", true, func(s setup) { s.ask.To = s.ask.To.Add(5 * time.Minute) }, cli.OK, "partial",
-			"Partial result: covers 1 h 5 min for 5 of 6 patients, 1 h for 1."},
+			"Partial result: lacks 5 min for 1 of 6 patients."},
 		{"only one patient recorded", true, func(s setup) { s.ask.From, s.ask.To = s.ask.To, s.ask.To.Add(5*time.Minute) }, cli.Refused, "", "fewer than 3 patients"},
 		{"an individual-level query is not trimmed", true, func(s setup) { individual(s); s.ask.To = s.ask.To.Add(5 * time.Minute) }, cli.OK, "complete", "The query would"},
 		{"asked too often", false, individual, cli.Refused, "", "P6"},
@@ -118,7 +118,7 @@ func TestDryRunWhileAGatewayCatchesUp(t *testing.T) {
 	ask.From = ask.To.Add(-time.Hour)
 	var table strings.Builder
 	queriertest.CheckError(t, dryRun(t.Context(), &table, q, ask, false, cli.Table), cli.Partial, "gw-1 has committed 10 min of the 1 h asked for, and is catching up")
-	if want := "Partial result: covers 1 h for 4 of 6 patients, 25 min for 2."; !strings.HasPrefix(table.String(), want) {
+	if want := "Partial result: lacks 35 min for 2 of 6 patients."; !strings.HasPrefix(table.String(), want) {
 		t.Errorf("got\n%s\nwant it to begin with %q", &table, want)
 	}
 }

@@ -52,9 +52,9 @@ func TestFlagErrors(t *testing.T) {
 		{"blobs without a receipt", func(f *flags) { f.withBlobs = true }},
 		{"receipt of a series", func(f *flags) { f.stat, f.receipt = "series", "r.tar" }},
 		{"unknown purpose", func(f *flags) { f.purpose = "curiosity" }},
-		{"course of a cohort", func(f *flags) { f.stat, f.cohort = "course", "ward-a" }},
+		{"course of a cohort", func(f *flags) { f.stat, f.cohort = "course", cohortFlag{"ward-a"} }},
 		{"course for research", func(f *flags) { f.stat, f.purpose = "course", "research" }},
-		{"patient and cohort", func(f *flags) { f.patients, f.cohort = []string{"p-0001"}, "ward-a" }},
+		{"patient and cohort", func(f *flags) { f.patients, f.cohort = []string{"p-0001"}, cohortFlag{"ward-a"} }},
 	} {
 		f := good
 		tt.change(&f)
@@ -136,7 +136,7 @@ func TestFlagsBecomeASpec(t *testing.T) {
 			querier.Request{Spec: stat.Spec{Statistic: stat.Quantile, Signal: stat.RR, QuantilePPM: 1}, Timeout: 10 * time.Second}},
 		{"the largest", flags{stat: "quantile", signal: "hr", quantile: 0.999999, timeout: 24 * time.Hour},
 			querier.Request{Spec: stat.Spec{Statistic: stat.Quantile, Signal: stat.HR, QuantilePPM: 999_999}, Timeout: 24 * time.Hour}},
-		{"two bins", flags{stat: "histogram", signal: "rr", bins: 2, timeout: time.Minute, cohort: "ward-a", purpose: "research", minCohort: 12},
+		{"two bins", flags{stat: "histogram", signal: "rr", bins: 2, timeout: time.Minute, cohort: cohortFlag{"ward-a"}, purpose: "research", minCohort: 12},
 			querier.Request{Spec: stat.Spec{Statistic: stat.Histogram, Signal: stat.RR, Bins: 2}, Timeout: time.Minute, Cohort: "ward-a", Purpose: "research", MinCohort: 12}},
 		{"64 bins", flags{stat: "histogram", signal: "rr", bins: 64, timeout: time.Minute, patients: []string{"p-1", "p-2"}, purpose: "clinical",
 			delivery: delivery{receipt: "r.tar", withBlobs: true, reverify: true}},

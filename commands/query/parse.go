@@ -99,7 +99,7 @@ type Form struct{ Statistic, Signal, Window, From, To, Cohort, Patient string }
 
 // Ask parses the fields as `statnet query` parses its flags, with the same errors.
 func (f Form) Ask(now time.Time) (querier.Request, error) {
-	typed := &flags{stat: f.Statistic, signal: f.Signal, window: f.Window, from: f.From, to: f.To, cohort: f.Cohort, timeout: defaultTimeout}
+	typed := &flags{stat: f.Statistic, signal: f.Signal, window: f.Window, from: f.From, to: f.To, cohort: cohortFlag{f.Cohort}, timeout: defaultTimeout}
 	if f.Patient != "" {
 		typed.patients = []string{f.Patient}
 	}

@@ -197,3 +197,18 @@ func TestACourseNamesThePatientsWhomItLeavesOut(t *testing.T) {
 	}
 	must.Equal(t, o.Omitted, &report.Omitted{Patients: []string{"p-0002", "p-0005", "p-0006"}, Commands: want})
 }
+
+func TestAResultNamesItsPatientsEvenIfTheyWereNotStored(t *testing.T) {
+	m, q := newTrends(t, false)
+	want := report.Subject{Named: []string{"p-0001", "p-0003"}, Eligible: 2}
+	a, err := q.Run(t.Context(), courseAsk(q, "p-0003", "p-0001", "p-0003"))
+	must.OK(t, err)
+	must.Equal(t, q.output(a).Subject, want)
+
+	kept := theQuery(t, q)
+	kept.Patients = nil
+	q.Ledger = m.Follower(t)
+	a, err = q.Fetch(t.Context(), kept, Request{})
+	must.OK(t, err)
+	must.Equal(t, q.output(a).Subject, want)
+}

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
@@ -71,7 +70,7 @@ func (c coverage) join(later coverage) {
 	}
 }
 
-// covered returns the requested time that the result has.
+// covered returns the requested time that is not missing.
 func (t patientTime) covered() (out []record.Span) {
 	holes := make([]record.Span, len(t.missing))
 	for i, m := range t.missing {
@@ -104,26 +103,18 @@ func (c coverage) parts() (out []report.MissingPart) {
 	return out
 }
 
-// shortfall describes what is covered of a window and what is missing, or returns nil if nothing is.
-func (c coverage) shortfall(w Window, suppressed *report.LeftOut) *report.Shortfall {
+// shortfall describes what a result lacks, or returns nil if it lacks nothing. It makes no claim about
+// the remaining time, in which the patients need not have been recorded.
+func (c coverage) shortfall(suppressed *report.LeftOut) *report.Shortfall {
 	parts := c.parts()
 	if len(parts) == 0 {
 		return nil
 	}
-	s, all := &report.Shortfall{}, slices.Collect(maps.Values(c))
-	first, alike := all[0].covered(), true
+	all := slices.Collect(maps.Values(c))
+	s := &report.Shortfall{Title: "Partial result: lacks " + describeLack(all) + "."}
 	for _, t := range all {
-		covered := t.covered()
-		s.RequestedSeconds, s.CoveredSeconds = s.RequestedSeconds+secondsOf(t.requested), s.CoveredSeconds+secondsOf(covered)
-		alike = alike && slices.Equal(covered, first) && slices.Equal(t.requested, all[0].requested)
-	}
-	if !alike || len(first) == 0 {
-		s.Title = "Partial result: covers " + describeGroups(all, uint64(w.To-w.From)) + "."
-	} else {
-		s.Title = fmt.Sprintf("Partial result: covers %s of the %s requested.", report.FormatSeconds(secondsOf(first)), report.FormatSeconds(secondsOf(all[0].requested)))
-		if len(first) == 1 {
-			s.Text = "That is " + report.FormatWindow(unixTime(first[0].From), unixTime(first[0].To)) + "."
-		}
+		s.RequestedSeconds += secondsOf(t.requested)
+		s.CoveredSeconds += secondsOf(t.covered())
 	}
 	if s.SetMissing(parts); suppressed != nil {
 		s.Text += " " + suppressed.Title()
@@ -131,40 +122,28 @@ func (c coverage) shortfall(w Window, suppressed *report.LeftOut) *report.Shortf
 	return s
 }
 
-// describeGroups says for how many patients all, some and none of their time in a window of so many
-// seconds is covered.
-func describeGroups(all []patientTime, window uint64) string {
-	var whole, some []uint64
-	none := 0
+// describeLack says for how many patients all of their time is missing, and for how many a part of it.
+func describeLack(all []patientTime) string {
+	var requested, partly []uint64 // seconds of each patient who lacks a part
+	wholly := 0
 	for _, t := range all {
-		switch covered := secondsOf(t.covered()); {
+		switch asked, covered := secondsOf(t.requested), secondsOf(t.covered()); {
 		case len(t.missing) == 0:
-			whole = append(whole, covered)
 		case covered == 0:
-			none++
+			wholly++
 		default:
-			some = append(some, covered)
+			requested = append(requested, asked)
+			partly = append(partly, asked-covered)
 		}
 	}
-	var parts []string
-	of := " of " + report.CountPatients(len(all))
-	add := func(n int, time string) { parts, of = append(parts, fmt.Sprintf("%s for %d%s", time, n, of)), "" }
+	patients := report.CountPatients(len(all))
 	switch {
-	case len(whole) == 0:
-	case slices.Min(whole) < window:
-		add(len(whole), "the whole stay")
-	default:
-		add(len(whole), report.FormatSeconds(window))
+	case len(partly) == 0:
+		return fmt.Sprintf("%d of %s", wholly, patients)
+	case wholly > 0:
+		return fmt.Sprintf("%d of %s, and %s for %d more", wholly, patients, report.FormatRange(partly), len(partly))
+	case len(partly) == len(all) && slices.Min(requested) == slices.Max(requested):
+		return fmt.Sprintf("%s of the %s requested", report.FormatRange(partly), report.FormatSeconds(requested[0]))
 	}
-	switch {
-	case len(some) == 0:
-	case len(whole) == 0:
-		add(len(some), report.FormatRange(some)+" of "+report.FormatSeconds(window))
-	default:
-		add(len(some), report.FormatRange(some))
-	}
-	if none > 0 {
-		add(none, "nothing")
-	}
-	return strings.Join(parts, ", ")
+	return fmt.Sprintf("%s for %d of %s", report.FormatRange(partly), len(partly), patients)
 }

@@ -46,15 +46,15 @@ func TestTimeCovered(t *testing.T) {
 	}{
 		{"everything", nil, 0, 3, backlog{}, "", 0},
 		{"the last hour is suppressed", gaps(from+2*hour, from+3*hour, patients...), 0, 3, backlog{},
-			"Partial result: covers 2 h of the 3 h requested. That is Wed 18 Nov 2026, 08:00 to 10:00 UTC.", 6 * hour},
-		{"one epoch of one patient", gaps(from, from+300, patients[0]), 0, 3, backlog{}, "Partial result: covers 3 h for 5 of 6 patients, 2 h 55 min for 1.", 300},
-		{"a closed cell", nil, 0b101, 3, backlog{}, "Partial result: covers 2 h of the 3 h requested.", 6 * hour},
-		{"a gateway is missing", nil, 0, 2, backlog{}, "Partial result: covers 3 h for 4 of 6 patients, nothing for 2.", 6 * hour},
+			"Partial result: lacks 1 h of the 3 h requested.", 6 * hour},
+		{"one epoch of one patient", gaps(from, from+300, patients[0]), 0, 3, backlog{}, "Partial result: lacks 5 min for 1 of 6 patients.", 300},
+		{"a closed cell", nil, 0b101, 3, backlog{}, "Partial result: lacks 1 h of the 3 h requested.", 6 * hour},
+		{"a gateway is missing", nil, 0, 2, backlog{}, "Partial result: lacks 2 of 6 patients.", 6 * hour},
 		{"one is missing, the others are behind", nil, 0, 2, allBehind(from + hour),
-			"Partial result: covers 1 h of 3 h for 4 of 6 patients, nothing for 2.", 14 * hour},
-		{"the gateways have proven 20 minutes", nil, 0, 3, allBehind(from + 1200), "Partial result: covers 20 min of the 3 h requested. That is Wed 18 Nov 2026, 08:00 to 08:20 UTC.", 16 * hour},
+			"Partial result: lacks 2 of 6 patients, and 2 h for 4 more.", 14 * hour},
+		{"the gateways have proven 20 minutes", nil, 0, 3, allBehind(from + 1200), "Partial result: lacks 2 h 40 min of the 3 h requested.", 16 * hour},
 		{"gaps of two lengths", append(gaps(from, from+hour, patients[0]), gaps(from, from+600, patients[1])...), 0, 3, backlog{},
-			"Partial result: covers 3 h for 4 of 6 patients, 2 h to 2 h 50 min for 2.", hour + 600},
+			"Partial result: lacks 10 min to 1 h for 2 of 6 patients.", hour + 600},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			rec := w.L.QueryRecord()
@@ -66,7 +66,7 @@ func TestTimeCovered(t *testing.T) {
 			for _, silent := range w.L.Gateways[tt.gateways:] {
 				delete(query.Answers, silent)
 			}
-			got := q.newCoverage(query.Segments(), tt.late.applyTo(query).Missing(nil)).shortfall(Window{from, from + 3*hour}, nil)
+			got := q.newCoverage(query.Segments(), tt.late.applyTo(query).Missing(nil)).shortfall(nil)
 			if said, _, _ := strings.Cut(got.String(), " Missing: "); said != tt.want || got != nil && (got.RequestedSeconds != 18*hour || got.RequestedSeconds-got.CoveredSeconds != tt.missing) {
 				t.Errorf("got %#v, want %q with %d s missing", got, tt.want, tt.missing)
 			}
@@ -76,7 +76,7 @@ func TestTimeCovered(t *testing.T) {
 
 // TestPartialResultSaysSoFirst covers a gw-3 that does not answer.
 func TestPartialResultSaysSoFirst(t *testing.T) {
-	const title, text = "Partial result: covers 1 h for 4 of 6 patients, nothing for 2.", "Missing: 1 h of each of p-0005, p-0006 (18 Nov 10:10 to 11:10), because gw-3 did not answer."
+	const title, text = "Partial result: lacks 2 of 6 patients.", "Missing: 1 h of each of p-0005, p-0006 (18 Nov 10:10 to 11:10), because gw-3 did not answer."
 	l := fsmtest.New(t, fsmtest.Options{Proofs: true})
 	world := fsmtest.NewReal(l)
 	queriertest.AllowNaming(l)

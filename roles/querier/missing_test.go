@@ -135,7 +135,7 @@ func TestAnUnwornPatchIsNotMissing(t *testing.T) {
 	q, a := assessed(t, l, query)
 	must.Equal(t, a.Partial(), false)
 	must.Equal(t, q.output(a).Partial, nil)
-	must.Equal(t, a.Result.Notes, []string{"4 of 6 patients were recorded; the patients of gw-3 wore no patch"})
+	must.Equal(t, q.output(a).Notes, []string{"the patients of gw-3 wore no patch", "4 of 6 patients were recorded"})
 	must.Equal(t, a.Report.Warnings, nil)
 
 	query, _ = askAndLoad(l, l.ByName(l.QueryRecord(), "p-0001", "p-0005"), nil)
@@ -191,7 +191,7 @@ func TestTimeOutsideAStayIsNotMissing(t *testing.T) {
 	q, a := assessed(t, w.Ledger, query)
 	got := q.output(a).Partial
 	must.Equal(t, listMissing(got), []string{"p-0003 gw-2 11:10-11:35 no_right"})
-	must.Equal(t, got.Title, "Partial result: covers the whole stay for 5 of 6 patients, nothing for 1.")
+	must.Equal(t, got.Title, "Partial result: lacks 1 of 6 patients.")
 	must.Equal(t, got.RequestedSeconds, 4*3600+2*25*60)
 	must.Equal(t, a.Partial(), true)
 
@@ -268,4 +268,17 @@ func TestASeriesJoinsWhatItsHoursLack(t *testing.T) {
 	got := q.output(a).Partial
 	must.Equal(t, listMissing(got), []string{"p-0001 gw-1 07:00-09:00 data_lost", "p-0001 gw-1 09:00-10:00 query_failed", "p-0003 gw-2 09:00-10:00 query_failed"})
 	must.Equal(t, []uint64{got.RequestedSeconds, got.CoveredSeconds}, []uint64{8 * 3600, 4 * 3600})
+}
+
+func TestACohortsResultCountsItsMembersAndNamesNone(t *testing.T) {
+	l := fsmtest.Keyed(t, fsmtest.Options{})
+	queriertest.TreatAll(l)
+	l.Worn = allWornBut("p-0005")
+	query, _ := askAndLoad(l, l.QueryRecord(), nil)
+	q, a := assessed(t, l, query)
+	for _, format := range []cli.Format{cli.Table, cli.JSON, cli.CSV} {
+		got := printedAs(t, format, q.output(a))
+		must.Contains(t, got, "ward-a", "5 of 6 patients")
+		must.Equal(t, strings.Contains(got, "p-000"), false)
+	}
 }

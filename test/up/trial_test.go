@@ -46,7 +46,7 @@ func TestATrial(t *testing.T) {
 
 func checkPrintedQuery(t *testing.T, query []string) {
 	out, _ := harness.Succeeds(t, query...)
-	for _, want := range []string{`recorded +100 % of the window`, `patients +4\n`, `gateways +2 of 2`, `installation +All servers run on one computer`} {
+	for _, want := range []string{`recorded +100 % of the window`, `patients +4 \(cohort all\)\n`, `gateways +2 of 2`, `installation +All servers run on one computer`} {
 		if !regexp.MustCompile(want).MatchString(out) {
 			t.Errorf("the result lacks %q:\n%s", want, out)
 		}

@@ -73,7 +73,7 @@ func TestASeriesHasTheMeanAndDeviationOfEachHour(t *testing.T) {
 		must.Contains(t, printedAs(t, cli.Table, in.Output), tt.table, "without 20 % of the beats")
 		must.Contains(t, document(t, in.WriteCSV), tt.sheet+"without 20 % of the beats of the window\n")
 		exact := printedAs(t, cli.CSV, in.Output)
-		must.Contains(t, exact, "time,1234 ms\n"+tt.exact) // after the released rows
+		must.Contains(t, exact, "eligible patients,6\n"+tt.exact) // after the released rows
 		must.Equal(t, strings.Contains(exact, "Wed 11:00"), false)
 	}
 }

@@ -50,7 +50,7 @@ func checkHeartRates(t *testing.T, text string) (vitalSigns int) {
 func TestOnePatientHasAVitalSign(t *testing.T) {
 	in := inputOf(t, stat.Spec{Statistic: stat.Mean, Signal: stat.RR})
 	cohort := bundleOf(t, in, "")
-	in.Patients = []string{"p-0001"}
+	in.Output.Named = []string{"p-0001"}
 	patient := bundleOf(t, in, "")
 	keep(t, "patient", patient)
 	course := fourPatients(t)

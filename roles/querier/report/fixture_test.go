@@ -26,8 +26,9 @@ func golden(t *testing.T, name, got string) {
 // emptyInput returns an hour of ward-a without a result. Gateway gw-3 has not answered.
 func emptyInput() Input {
 	from := time.Date(2026, 11, 18, 10, 10, 0, 0, time.UTC)
-	return Input{Querier: "dr-a", Cluster: "ward.example", Purpose: "clinical", Cohort: "ward-a", Eligible: 6, MinCohort: 3, Output: Output{
+	return Input{Querier: "dr-a", Cluster: "ward.example", Purpose: "clinical", MinCohort: 3, Output: Output{
 		Schema: Schema, QueryID: "0c63db3099cd4fafa9069c93c4108e380fafe1fb6ea26c6e5ff28eefb74321f5",
+		Subject:  Subject{Cohort: "ward-a", Eligible: 6},
 		Window:   OutputWindow{From: from, To: from.Add(time.Hour)},
 		Gateways: Gateways{Asked: 3, Included: 2, Excluded: []Excluded{{ID: "gw-3", Reason: "no_answer"}}},
 		Verification: Verification{Status: "checked", Proofs: "none", Answers: 2, Verifiers: 4, Quorum: 3, FaultModel: "byzantine f=1",
@@ -54,7 +55,7 @@ func (in *Input) setResult(r stat.Result) {
 
 // setPatients makes the input that of a query about named patients.
 func (in *Input) setPatients(patients ...string) {
-	in.Cohort, in.Patients, in.Output.Marking = "", patients, cli.Mark(true)
+	in.Output.Cohort, in.Output.Named, in.Output.Marking = "", patients, cli.Mark(true)
 }
 
 // printedAs returns what the query command prints.

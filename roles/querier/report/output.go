@@ -18,7 +18,7 @@ type Output struct {
 	Schema  string       `json:"schema"`
 	QueryID string       `json:"query_id"`
 	Window  OutputWindow `json:"window"`
-	Partial *Shortfall   `json:"partial,omitempty"` // the time covered, if some is missing
+	Partial *Shortfall   `json:"partial,omitempty"` // the time that is missing, if any
 	Omitted *Omitted     `json:"-"`                 // see [Output.Omit]
 	cli.Marking
 	Finding *OutputFinding `json:"finding,omitempty"` // nil if the statistic screens for nothing
@@ -28,6 +28,7 @@ type Output struct {
 	LeftOut      *LeftOut         `json:"left_out,omitempty"` // what disclosure control suppressed
 	Verification Verification     `json:"verification"`
 	Timing       map[string]int64 `json:"timing_ms"`
+	Subject
 }
 
 // OutputFinding is a [Finding] with the keys of the JSON output, which differ from the stored ones.

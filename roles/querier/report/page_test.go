@@ -62,7 +62,7 @@ func TestNoBrokenText(t *testing.T) {
 func TestNamesStayText(t *testing.T) {
 	for _, name := range []string{`<script>alert(1)</script>`, `"><img src=x onerror=y>`, `=1+1`, "@SUM(1)", "Müller & Söhne"} {
 		in := inputOf(t, stat.Spec{Statistic: stat.Summary, Signal: stat.RR})
-		in.Cohort = name
+		in.Output.Cohort = name
 		if page := document(t, in.WriteHTML); strings.Contains(page, "<script") || strings.Contains(page, "<img") {
 			t.Errorf("%s is markup in the page", name)
 		}
@@ -82,7 +82,7 @@ func TestNamesStayText(t *testing.T) {
 // TestBundle checks that the FHIR bundle has the exact values, all under one subject.
 func TestBundle(t *testing.T) {
 	in := inputOf(t, stat.Spec{Statistic: stat.Summary, Signal: stat.RR})
-	in.Patients = []string{"p-0001"}
+	in.Output.Named = []string{"p-0001"}
 	var b struct {
 		Entry []struct {
 			FullURL  string
@@ -155,7 +155,7 @@ func TestEveryStatisticHasItsNumbers(t *testing.T) {
 			o := in.Output
 			lines, sheet, bundle := printedAs(t, cli.CSV, o), document(t, in.WriteCSV), bundleOf(t, in, "")
 			keep(t, "ward", bundle)
-			in.Patients, in.Output.Gateways.Synthetic = []string{"p-0001"}, 1
+			in.Output.Named, in.Output.Gateways.Synthetic = []string{"p-0001"}, 1
 			keep(t, "patient", bundleOf(t, in, "12345"))
 			for i, got := range []string{sheet, bundle, lines} {
 				if !strings.Contains(got, want[i]) {
@@ -196,7 +196,7 @@ func TestSubject(t *testing.T) {
 	if err := in.WriteFHIR(io.Discard, "12345"); err == nil {
 		t.Error("a cohort is somebody's patient")
 	}
-	in.Patients = []string{"p-0001"}
+	in.Output.Named = []string{"p-0001"}
 	for called, want := range map[string]string{"": `"identifier":[{"system":"urn:statnet:`, "12345": `"identifier":[{"value":"12345"},{"system"`, "urn:oid:1.2.3|12 345": `"identifier":[{"system":"urn:oid:1.2.3","value":"12 345"},{`} {
 		data := []byte(bundleOf(t, in, called))
 		var text bytes.Buffer

@@ -6,13 +6,13 @@ import (
 	"strings"
 )
 
-// Shortfall states the time that a partial result covers. It is computed from the signed QUERY and
+// Shortfall states the time that a partial result lacks. It is computed from the signed QUERY and
 // its answers. Time in which a patient wore no patch, or was not admitted, is not missing.
 type Shortfall struct {
 	Title            string `json:"title"`
 	Text             string `json:"text,omitempty"`
 	RequestedSeconds uint64 `json:"requested_seconds"` // summed over the patients
-	CoveredSeconds   uint64 `json:"covered_seconds"`   // likewise
+	CoveredSeconds   uint64 `json:"covered_seconds"`   // of those, the ones that are not missing, whether recorded or not
 
 	Missing  []MissingPart `json:"missing"`                    // by reason, patient and time; see [Shortfall.SetMissing]
 	Unlisted int           `json:"missing_unlisted,omitempty"` // parts for which Missing has no room

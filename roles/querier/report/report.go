@@ -16,24 +16,21 @@ import "io"
 // Input is a result together with the facts about its query that documents state.
 type Input struct {
 	Output    Output
-	Querier   string   // id of the querier, such as "dr-a"
-	Cluster   string   // name of the cluster
-	Purpose   string   // "clinical" or "research"
-	Cohort    string   // empty if the query names patients
-	Patients  []string // the named patients; empty for a cohort
-	Eligible  int      // number of patients that the query is about, with or without data
-	MinCohort uint64   // counts that describe fewer patients are suppressed
+	Querier   string // id of the querier, such as "dr-a"
+	Cluster   string // name of the cluster
+	Purpose   string // "clinical" or "research"
+	MinCohort uint64 // counts that describe fewer patients are suppressed
 }
 
 // title returns the heading of every document.
 func (in Input) title() string {
 	title := "Heart rhythm"
 	switch {
-	case len(in.Patients) > 0:
-	case in.Cohort == "all":
+	case len(in.Output.Named) > 0:
+	case in.Output.Cohort == "all":
 		title += " of all patients"
 	default:
-		title += " of " + in.Cohort
+		title += " of " + in.Output.Cohort
 	}
 	return title + ", " + formatLength(in.Output.Window.Length())
 }

@@ -32,6 +32,7 @@ func exactRows(o Output) cli.Rows {
 		r.Add("warning", w)
 	}
 	r.Cells = append(r.Cells, closingRows(o)...)
+	r.Cells = append(r.Cells, subjectRows(o)...)
 	for _, f := range momentFields(o) {
 		r.Add(f.title(), formatQuantity(f.exact, f.unit))
 	}
@@ -58,6 +59,7 @@ func addCaveats(o Output, r *cli.Rows, format cli.Format) {
 	for _, n := range o.Notes {
 		switch {
 		case o.Omitted != nil && strings.HasPrefix(n, omittedNote): // it stands above the table
+		case n == o.recordedNote(): // see describePatients and subjectRows
 		case format == cli.Table && isSaidInTable(o, n):
 		default:
 			r.Add("note", n)

@@ -1,0 +1,82 @@
+package report
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"statnet/stat"
+)
+
+// Subject says whom a query is about. It never lists the members of a cohort.
+type Subject struct {
+	Cohort   string   `json:"cohort,omitempty"`         // empty if the query names patients
+	Named    []string `json:"named_patients,omitempty"` // sorted; empty for a cohort
+	Eligible int      `json:"eligible_patients"`        // the number of its patients, with or without data
+}
+
+// hasUnrecorded reports whether the result shows that some of its patients were not recorded. A partial
+// result does not, because they may have been recorded in the time that it lacks.
+func (o Output) hasUnrecorded() bool {
+	switch {
+	case o.Partial != nil, o.LeftOut != nil, o.Patients.Hidden():
+		return false
+	case slices.ContainsFunc(o.Gateways.Excluded, func(e Excluded) bool { return !e.hadNoData() }):
+		return false
+	case o.Statistic == stat.Series && o.Patients.Count == 0: // its hours are hidden
+		return false
+	}
+	return o.Patients.Count < uint64(o.Eligible)
+}
+
+// countedIn qualifies the number of patients of a series, which is the largest of any hour.
+func (o Output) countedIn() string {
+	if o.Statistic == stat.Series {
+		return " in the fullest hour"
+	}
+	return ""
+}
+
+func (o Output) recordedNote() string {
+	verb := "were"
+	if o.Patients.Count == 1 {
+		verb = "was"
+	}
+	return fmt.Sprintf("%s of %s %s recorded%s", o.Patients, CountPatients(o.Eligible), verb, o.countedIn())
+}
+
+// NoteUnrecorded adds a note if fewer patients were recorded than the query is about.
+func (o *Output) NoteUnrecorded() {
+	if o.hasUnrecorded() {
+		o.Notes = append(slices.Clip(o.Notes), o.recordedNote())
+	}
+}
+
+// describePatients says for the terminal how many patients a result has, and whom its query named.
+func describePatients(o Output) string {
+	count := o.Patients.String()
+	if o.hasUnrecorded() {
+		count += " of " + CountPatients(o.Eligible) + o.countedIn()
+	}
+	switch {
+	case o.Statistic == stat.Course: // it has a row for each of them
+		return count
+	case o.Cohort != "":
+		return count + " (cohort " + o.Cohort + ")"
+	}
+	return count + " (named: " + strings.Join(o.Named, ", ") + ")"
+}
+
+// subjectRows returns the rows of CSV that say whom a query is about.
+func subjectRows(o Output) [][]string {
+	whom := []string{"cohort", o.Cohort}
+	if o.Cohort == "" {
+		whom = []string{"named patients", strings.Join(o.Named, " ")}
+	}
+	rows := [][]string{whom, {"eligible patients", strconv.Itoa(o.Eligible)}}
+	if note := o.recordedNote(); slices.Contains(o.Notes, note) {
+		rows = append(rows, []string{"note", note})
+	}
+	return rows
+}
