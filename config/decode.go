@@ -244,7 +244,20 @@ func (d *decoder) decodeValue(n ast.Node, keyAt place, v reflect.Value, path str
 			return
 		}
 	}
-	d.fail(path, at, f.sample(), "%s", mismatch(n, describeType(v.Type())))
+	example := f.sample()
+	if v.Kind() == reflect.String && f.enum == nil && needsQuotes(n) {
+		example = fmt.Sprintf("%s: %q", f.key, n.GetToken().Value)
+		if strings.HasSuffix(path, "]") {
+			example = fmt.Sprintf("%s: [%q]", f.key, n.GetToken().Value)
+		}
+	}
+	d.fail(path, at, example, "%s", mismatch(n, describeType(v.Type())))
+}
+
+// needsQuotes reports whether YAML has read a word of the form of an id as a number.
+func needsQuotes(n ast.Node) bool {
+	isNumber := n.Type() == ast.IntegerType || n.Type() == ast.FloatType
+	return isNumber && ValidID(n.GetToken().Value)
 }
 
 func (d *decoder) decodeSequence(seq *ast.SequenceNode, at place, v reflect.Value, path string, f field) {

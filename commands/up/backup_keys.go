@@ -25,7 +25,7 @@ func (w *ward) saveKeys(folder backup.Folder, passphrase backup.Secret) error {
 	}
 	cluster := filepath.Join(dir, nodeconfig.ClusterDir)
 	paths := []string{filepath.Join(dir, originalFile), filepath.Join(cluster, provision.WardFile),
-		filepath.Join(cluster, provision.ClusterFile), filepath.Join(cluster, provision.GenesisFile), filepath.Join(cluster, researchMark)}
+		filepath.Join(cluster, provision.ClusterFile), filepath.Join(cluster, provision.GenesisFile), filepath.Join(cluster, nodeconfig.ResearchMark)}
 	for _, local := range w.localNodes() {
 		if local.command == config.RoleGateway || !exists(w.folder(local.id)) { // the operator may delete a replaced node
 			continue

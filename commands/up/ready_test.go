@@ -25,17 +25,17 @@ func TestUpPrintsTheShortQueryOnlyWhereItWorks(t *testing.T) {
 	written, err := provision.Write(w.folder(""), provision.Spec{Ward: described})
 	must.OK(t, err)
 	must.OK(t, os.Symlink("cluster/op-1", filepath.Join(w.dir, nodeconfig.OperatorLink)))
-	must.Equal(t, w.nextCommands(written.Cluster), []string{"status", query, "dashboard" + asDoctor})
+	must.Equal(t, w.nextCommands(written.Cluster, nil), []string{"status", query, "dashboard" + asDoctor})
 
 	grown := *written.Cluster
 	grown.Gateways = append([]config.Gateway{{ID: "gw-3"}}, grown.Gateways...)
-	must.Equal(t, w.nextCommands(&grown)[1], query+asDoctor)
+	must.Equal(t, w.nextCommands(&grown, nil)[1], query+asDoctor)
 
 	t.Setenv("STATNET_CONFIG", w.operatorFile())
-	must.Equal(t, w.nextCommands(written.Cluster)[1], query+asDoctor)
+	must.Equal(t, w.nextCommands(written.Cluster, nil)[1], query+asDoctor)
 
 	t.Setenv("STATNET_CONFIG", "")
 	must.OK(t, os.Rename(w.dir, "trial"))
 	w.dir = "trial"
-	must.Equal(t, w.nextCommands(written.Cluster)[1], query+" --config trial/cluster/dr-a/node.yaml")
+	must.Equal(t, w.nextCommands(written.Cluster, nil)[1], query+" --config trial/cluster/dr-a/node.yaml")
 }

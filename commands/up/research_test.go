@@ -36,7 +36,7 @@ func TestAResearchClusterRunsItsGatewayAndIsNoTrial(t *testing.T) {
 		for _, isFirst := range []bool{true, false} {
 			w, said, err := open(t, o)
 			must.OK(t, err)
-			must.ContainsIf(t, said, "is dated 1999-12-31T23:45:00Z", isFirst)
+			must.ContainsIf(t, said, "before 1999-12-31T23:50:00Z", isFirst)
 			must.Equal(t, startsGateway(w), true)
 			must.Equal(t, node.Ward{Dir: o.dir}.IsSetUpAsTrial(), false)
 			gateway, err := config.ReadNode(w.file("gw-1"))
@@ -70,6 +70,9 @@ func TestAnEditedFileIsNeverIgnoredSilently(t *testing.T) {
 			_, _, err = open(t, o)
 			var said strings.Builder
 			must.Equal(t, cli.Report(&said, err), cli.Usage)
+			for _, alternative := range []string{"--proofs=false", "a new gateway"} {
+				must.ContainsIf(t, said.String(), alternative, patch == undatedList && len(wants) > 1)
+			}
 			for _, want := range wants {
 				must.Contains(t, said.String(), want)
 			}
@@ -84,7 +87,7 @@ func TestAFolderOfAnEarlierReleaseLeavesItsGatewayToTheOperator(t *testing.T) {
 	o := options{dir: t.TempDir(), file: studyFile(t, undatedList)}
 	w, _, err := open(t, o)
 	must.OK(t, err)
-	must.OK(t, os.Remove(w.folder(researchMark)))
+	must.OK(t, os.Remove(w.folder(nodeconfig.ResearchMark)))
 	testkit.Write(t, o.file, string(testkit.Read(t, o.file))+"queriers: [{id: dr-b}]\n")
 	w, said, err := open(t, o)
 	must.OK(t, err)
@@ -138,5 +141,36 @@ func TestUpIsNotAdvisedForAnEnrolledGateway(t *testing.T) {
 	for id, want := range map[string]string{"gw-1": "statnet up --dir", "gw-2": "statnet gateway --config"} {
 		must.OK(t, os.MkdirAll(w.folder(id), 0o700))
 		must.Contains(t, nodeconfig.Service{Command: "gateway", ID: id, Dir: w.folder(id)}.Start(), want)
+	}
+}
+
+func TestUpRunsALateGatewayAndGuardsItsRecording(t *testing.T) {
+	w, _, err := open(t, options{dir: t.TempDir(), file: studyFile(t, undatedList)})
+	must.OK(t, err)
+	must.OK(t, os.MkdirAll(w.folder("gw-2"), 0o700))
+	first, err := config.ReadNode(w.file("gw-1"))
+	must.OK(t, err)
+	for _, key := range keyFilesOf(first) {
+		if text, err := os.ReadFile(key); err == nil {
+			must.OK(t, os.WriteFile(filepath.Join(w.folder("gw-2"), filepath.Base(key)), text, 0o600))
+		}
+	}
+	enrol := func(patch string) (isRun bool) {
+		testkit.Write(t, w.file("gw-2"), "version: 1\nrole: gateway\nid: gw-2\npatches: [{id: patch-1, patient: late, "+patch+"}]\n")
+		isRun = slices.Contains(w.localNodes(), localNode{"gateway", "gw-2", "gateway/gw-2"})
+		must.ContainsIf(t, nodeconfig.Service{Command: "gateway", ID: "gw-2", Dir: w.folder("gw-2")}.Start(), "statnet up", isRun)
+		return isRun
+	}
+	must.Equal(t, enrol(`address: "c0:11:22:33:44:55", address_type: random, profile: polar-pmd`), false)
+	must.Equal(t, enrol(undatedList), true) // the gateway says that it lacks a start
+	must.Equal(t, enrol("source: {kind: rr, file: late.txt, start: 2026-11-20T08:00:00Z}"), true)
+
+	for _, imported := range [][]string{nil, {"late"}} {
+		list := testkit.Write(t, filepath.Join(w.folder("gw-2"), "late.txt"), intervals(4))
+		w.recordings = w.findRecordings(quiet())
+		must.Equal(t, formatUnix(w.recordings["late"].span.To), "2026-11-20T08:04:01Z")
+		must.OK(t, w.storeRecordings(imported))
+		testkit.Write(t, list, intervals(8))
+		must.Equal(t, w.compareRecordings() != nil, imported != nil)
 	}
 }

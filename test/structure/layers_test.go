@@ -120,8 +120,9 @@ var layers = []struct {
 	{"commands/dashboard/ward", []string{"commands/dashboard/stick", "commands/dashboard/web", "commands/roster", "roles/node/...",
 		"roles/querier/report", "roles/querier/report/names", "chain/...", "crypto/pki", "stat", "config", "internal/cli"}},
 	{"commands/dashboard/stick", []string{"config", "crypto/pki"}},
-	// A restore rebuilds the verifiers' files. Otherwise up knows the roles only as processes.
-	{"commands/up", []string{"roles/verifier", "roles/node/...", "chain/...", "wire", "crypto/...", "internal/...", "config", "ecg/..."}},
+	// A restore rebuilds the verifiers' files. Otherwise up knows the roles only as processes. It needs stat
+	// to ask the ledger which queries it may print.
+	{"commands/up", []string{"stat", "roles/verifier", "roles/node/...", "chain/...", "wire", "crypto/...", "internal/...", "config", "ecg/..."}},
 	{".", []string{"commands", "internal/cli"}},
 	{"deploy/notices", nil},
 	{"deploy/image", nil},

@@ -2,6 +2,7 @@ package filesource
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"strings"
@@ -60,6 +61,11 @@ func newStudy(t *testing.T, sources ...string) *study {
 
 func (s *study) source(i int) config.Source { return s.Ward.Gateways[0].Patches[i].Source }
 
+func (s *study) prepare() error {
+	_, err := s.PrepareLocal()
+	return err
+}
+
 // refusal returns the text of a usage error as a user sees it.
 func refusal(t *testing.T, err error) string {
 	t.Helper()
@@ -68,61 +74,115 @@ func refusal(t *testing.T, err error) string {
 	return text.String()
 }
 
-func TestAnUndatedRecordingHasJustEnded(t *testing.T) {
+func TestUndatedRecordingsEndInOneEpoch(t *testing.T) {
 	s := newStudy(t, "kind: rr, file: rr.txt", "kind: wfdb, file: ecg.csv, rate_hz: 250", "kind: rr, file: rr.txt, start: 2026-11-20T07:01:00Z")
-	must.OK(t, s.PrepareLocal())
-	for i, want := range []string{"2026-11-20T11:20:00Z", "2026-11-20T11:50:00Z", "2026-11-20T07:01:00Z"} {
+	must.OK(t, s.prepare())
+	for i, want := range []string{"2026-11-20T11:15:00Z", "2026-11-20T11:45:00Z", "2026-11-20T07:01:00Z"} {
 		must.Equal(t, FormatTime(s.source(i).Start), want)
 		must.Equal(t, filepath.Dir(s.source(i).File), s.dir)
 	}
 	must.Equal(t, s.said.String(),
-		"p-1: the recording has no start and is dated 2026-11-20T11:20:00Z to 2026-11-20T11:50:00Z, so its times of day mean nothing.\n"+
-			"p-2: the recording has no start and is dated 2026-11-20T11:50:00Z to 2026-11-20T11:51:00Z, so its times of day mean nothing.\n")
+		"Each recording without the key start (2) is dated to end in the five minutes before 2026-11-20T11:50:00Z, so its times of day mean nothing.\n"+
+			"warning: p-1, p-3: these patients have the same recording, which a result counts once for each of them\n")
+}
+
+func TestNoGrainMakesARecordingTooOldToProve(t *testing.T) {
+	for proofs, want := range map[string]string{config.CeremonyAuto: "2026-11-25T22:55:00Z", config.CeremonyManual: "2026-11-18T23:55:00Z"} {
+		s := newStudy(t, "kind: wfdb, file: ecg.csv, rate_hz: 250")
+		s.Now = time.Date(2026, 11, 25, 23, 50, 0, 0, time.UTC) // weeks of Unix time end on Wednesday
+		s.Ward.Proofs = proofs
+		s.Ward.Policy = []config.Rule{{Grain: config.Duration(7 * 24 * time.Hour)}, {Grain: config.DefaultResearchGrain}}
+		must.OK(t, s.prepare())
+		must.Equal(t, FormatTime(s.source(0).Start), want)
+	}
+}
+
+func TestYearsThatNoGatewayStoresAreRefused(t *testing.T) {
+	for year, isRefused := range map[string]bool{"1924": true, "1969": true, "1970": false, "2128": false, "2150": true} {
+		s := newStudy(t, "kind: rr, file: rr.txt, start: "+year+"-12-31T08:00:00Z")
+		s.Ward.Proofs = config.CeremonyManual
+		if isRefused {
+			must.Contains(t, refusal(t, s.prepare()), "a gateway stores only", "write start: 2026-11-20")
+		} else {
+			must.OK(t, s.prepare())
+		}
+	}
+}
+
+func TestRecordingsThatNoWindowHoldsAreNamed(t *testing.T) {
+	for day, isTooFar := range map[string]bool{"2016-05-29": false, "2016-05-30": true} {
+		s := newStudy(t, "kind: rr, file: dated.csv", "kind: rr, file: rr.txt, start: "+day+"T08:00:00Z")
+		s.Ward.Proofs = config.CeremonyManual
+		must.OK(t, s.prepare())
+		must.ContainsIf(t, s.said.String(), "at most 455 days", isTooFar)
+	}
+}
+
+func TestAFileThatCannotBeReadGetsItsRemedy(t *testing.T) {
+	for name, want := range map[string]string{`data\rr.txt`: "backslash", `"data\rr.txt"`: "backslash", "labels": "-a atr -i s3"} {
+		s := newStudy(t, "kind: rr, file: "+name)
+		testkit.Write(t, filepath.Join(s.dir, "labels.hea"), "labels 0 128\n")
+		testkit.Write(t, filepath.Join(s.dir, "labels.atr"), strings.Repeat("\x64\x04", 100)+"\x00\x00")
+		must.Contains(t, refusal(t, s.prepare()), want)
+	}
+}
+
+func TestNoiseAndAReplacedStartAreNamed(t *testing.T) {
+	s := newStudy(t, "kind: wfdb, file: noise")
+	var noise []byte
+	random := rand.New(rand.NewPCG(1, 2))
+	for range 60 * 250 {
+		noise = append(noise, byte(random.IntN(200)), 0)
+	}
+	testkit.Write(t, filepath.Join(s.dir, "noise.dat"), noise)
+	testkit.Write(t, filepath.Join(s.dir, "noise.hea"), "noise 1 250 0 22:30:00 14/03/2024\nnoise.dat 16 200 16 0 0 0 0 ECG\n")
+	must.OK(t, s.prepare())
+	must.Contains(t, s.said.String(), "will distort the figures of its cohort", "p-1: the file's own start, 2024-03-14 22:30:00, is replaced")
 }
 
 func TestEveryUnusableRecordingIsNamedAtOnce(t *testing.T) {
 	s := newStudy(t, "kind: wfdb, file: misspelt", "kind: wfdb, file: ecg.csv", "kind: rr, file: dated.csv", "kind: rr, file: rr.txt")
-	got := refusal(t, s.PrepareLocal())
+	got := refusal(t, s.prepare())
 	must.Contains(t, got, "recording of p-1: ")
 	must.Contains(t, got, "rate_hz")
 	must.Contains(t, got, "p-3: it runs from 2015-03-01T08:00:00Z to 2015-03-01T08:30:00Z")
-	must.Contains(t, got, "write start: 2026-11-20T11:20:00Z, or keep its dates with --proofs=false")
+	must.Contains(t, got, "write start: 2026-11-20T11:15:00Z, or keep its dates with --proofs=false")
 	must.Contains(t, got, "3 recordings cannot be used")
 }
 
 func TestBothRemediesForAnOldRecordingWork(t *testing.T) {
-	must.OK(t, newStudy(t, "kind: rr, file: dated.csv, start: 2026-11-20T11:20:00Z").PrepareLocal())
+	must.OK(t, newStudy(t, "kind: rr, file: dated.csv, start: 2026-11-20T11:20:00Z").prepare())
 
 	s := newStudy(t, "kind: wfdb, file: dated.csv")
 	s.Ward.Proofs = config.CeremonyManual
-	must.OK(t, s.PrepareLocal())
+	must.OK(t, s.prepare())
 	must.Equal(t, s.source(0), config.Source{Kind: config.SourceRR, File: filepath.Join(s.dir, "dated.csv")})
 }
 
 func TestTimeThatResultsWillLackIsNamed(t *testing.T) {
 	for start, want := range map[string]string{
 		"2026-11-13T12:33:00Z": "may lack the recording before 2026-11-13T13:02:00Z",
-		"2026-11-13T13:02:00Z": "--from 2026-11-13T13:00:00Z --to 2026-11-13T14:00:00Z",
+		"2026-11-13T13:02:00Z": "",
 		"2026-11-20T11:31:00Z": "",
 	} {
 		s := newStudy(t, "kind: rr, file: rr.txt, start: "+start)
-		must.OK(t, s.PrepareLocal())
+		must.OK(t, s.prepare())
 		must.ContainsIf(t, s.said.String(), "warning", strings.HasPrefix(want, "may"))
 		must.Contains(t, s.said.String(), want)
 	}
-	refusal(t, newStudy(t, "kind: rr, file: rr.txt, start: 2026-11-13T12:31:00Z").PrepareLocal())
+	refusal(t, newStudy(t, "kind: rr, file: rr.txt, start: 2026-11-13T12:31:00Z").prepare())
 
 	future := newStudy(t, "kind: rr, file: rr.txt, start: 2026-11-20T11:33:00Z")
-	must.Contains(t, refusal(t, future.PrepareLocal()), "check its time zone")
+	must.Contains(t, refusal(t, future.prepare()), "check its time zone")
 	future.Ward.Proofs = config.CeremonyManual
-	must.OK(t, future.PrepareLocal())
+	must.OK(t, future.prepare())
 	must.Contains(t, future.said.String(), "ends in the future, at 2026-11-20T12:03:00Z")
 }
 
 func TestAFileOfAnotherMachineIsReadOnlyForItsDate(t *testing.T) {
 	s := newStudy(t, "kind: wfdb, file: rr.txt", "kind: wfdb, file: there, start: 2015-03-01T08:00:00Z", "kind: rr, file: there.csv")
 	must.OK(t, s.PrepareRemote(filepath.Join(s.dir, "ward")))
-	must.Equal(t, s.source(0), config.Source{Kind: config.SourceWFDB, File: "rr.txt", Start: noon.Add(-42 * time.Minute)})
+	must.Equal(t, s.source(0), config.Source{Kind: config.SourceWFDB, File: "rr.txt", Start: noon.Add(-47 * time.Minute)})
 	must.Contains(t, s.said.String(), "copy the recording to "+filepath.Join(s.dir, "ward", "gw-1", "rr.txt"))
 
 	s = newStudy(t, "kind: wfdb, file: rr.txt")
@@ -150,7 +210,8 @@ func TestALeadThatComesOffIsNamed(t *testing.T) {
 	must.OK(t, err)
 	s := newStudy(t, "kind: wfdb, file: holter.gz", "kind: wfdb, file: holter.gz, column: 2")
 	testkit.Write(t, filepath.Join(s.dir, "holter.gz"), holter)
-	must.OK(t, s.PrepareLocal())
+	must.OK(t, s.prepare())
 	must.Contains(t, s.said.String(), "warning: p-1: holter.gz: only column 1 (II) was read", "column 2 (V1)", "the key column")
 	must.Lacks(t, s.said.String(), "warning: p-2")
+	must.Lacks(t, s.said.String(), "the same recording")
 }

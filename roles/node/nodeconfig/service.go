@@ -1,6 +1,7 @@
 package nodeconfig
 
 import (
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -40,11 +41,28 @@ func (s Service) unit() string {
 	return ""
 }
 
-// isEnrolledGateway reports whether the service is a gateway that has joined its ward by token. statnet up
-// does not run it, even if its folder lies in the ward's.
+// ResearchMark is the file in [ClusterDir] that marks a research cluster. The description cannot decide
+// that, because the operator of such a ward from statnet 0.8 or earlier starts its gateways by hand.
+const ResearchMark = "local-gateways.txt"
+
+// IsResearchGateway reports whether a folder of a research cluster holds a gateway without Bluetooth,
+// which statnet up runs. An invalid node.yaml counts as one, so that the gateway reports the fault.
+func IsResearchGateway(dir string) bool {
+	if _, err := os.Stat(filepath.Join(dir, "..", ResearchMark)); err != nil {
+		return false
+	}
+	n, err := config.ReadNode(filepath.Join(dir, "node.yaml"))
+	if err != nil {
+		return config.AsProblems(err) != nil
+	}
+	return n.Role == config.RoleGateway && !slices.ContainsFunc(n.Patches, config.Patch.Radio)
+}
+
+// isEnrolledGateway reports whether the service is a gateway that has joined its ward by token, and
+// that statnet up does not run although its folder lies in the ward's.
 func (s Service) isEnrolledGateway() bool {
 	ward := WardOf(s.Dir)
-	if ward == "" || s.Command != config.RoleGateway {
+	if ward == "" || s.Command != config.RoleGateway || IsResearchGateway(s.Dir) {
 		return false
 	}
 	created, err := config.ReadWard(filepath.Join(ward, ClusterDir, "ward.yaml"))

@@ -1,0 +1,295 @@
+package up
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"statnet/chain/fsm"
+	"statnet/chain/record"
+	"statnet/config"
+	"statnet/roles/node/filesource"
+	"statnet/stat"
+)
+
+// Lengths of time, in seconds.
+const (
+	hour      = 3600
+	maxWindow = uint64(filesource.MaxWindow / time.Second)
+
+	// queryLag is the time after which the end of a window can certainly be queried.
+	queryLag = record.WindowGrain
+)
+
+// query is a query that up prints.
+type query struct {
+	spec stat.Spec
+	rule config.Rule // the first that allows it, from which `statnet query` takes the purpose and the grain
+
+	cohort   string   // "" for named patients
+	patients []string // the named patients, or the members of the cohort whose recordings it has
+	window   record.Span
+	isOpen   bool // it has no --to, and so follows the live patches
+}
+
+// grantedQuery returns a query of the first of specs that the rules allow for a cohort or, without
+// one, for named patients.
+func grantedQuery(rules []config.Rule, specs []stat.Spec, cohort string, patients []string) (query, bool) {
+	for _, spec := range specs {
+		for _, r := range rules {
+			namesSubject := slices.Contains(r.Cohorts, cohort)
+			if cohort == "" {
+				namesSubject = len(without(patients, r.Patients)) == 0
+			}
+			if namesSubject && fsm.Covers(r, spec) && slices.Contains(r.Signals, string(spec.Signal)) {
+				return query{spec: spec, rule: r, cohort: cohort, patients: patients}, true
+			}
+		}
+	}
+	return query{}, false
+}
+
+// sumSpecs returns the statistics that are one sum and need no further flag, the most telling first.
+func sumSpecs() (specs []stat.Spec) {
+	for _, s := range append([]stat.Statistic{stat.Variance, stat.Summary, stat.Mean}, stat.Statistics()...) {
+		for _, signal := range []stat.Signal{stat.RR, stat.HR} {
+			spec := stat.Spec{Statistic: s, Signal: signal}
+			if s != stat.Course && s != stat.Series && spec.Validate() == nil {
+				specs = append(specs, spec)
+			}
+		}
+	}
+	return specs
+}
+
+// lastDayQuery returns a query without a window, for a cluster that has no recordings.
+func lastDayQuery(rules []config.Rule) (query, bool) {
+	for _, cohort := range cohortsOf(rules) {
+		if q, ok := grantedQuery(rules, sumSpecs(), cohort, nil); ok {
+			return q, true
+		}
+	}
+	for _, r := range rules {
+		for _, patient := range r.Patients {
+			if q, ok := grantedQuery(rules, sumSpecs(), "", []string{patient}); ok {
+				return q, true
+			}
+		}
+	}
+	return query{}, false
+}
+
+// command returns the arguments of the query for a querier with these rules. It omits a subject
+// that is the only one they grant.
+func (q query) command(rules []config.Rule) string {
+	text := "query --stat " + string(q.spec.Statistic)
+	if q.spec.Signal != stat.RR {
+		text += " --signal " + string(q.spec.Signal)
+	}
+	namesOthers := func(r config.Rule) bool { return len(without(r.Patients, q.patients)) > 0 }
+	switch {
+	case q.cohort != "" && len(cohortsOf(rules)) == 1:
+	case q.cohort != "":
+		text += " --cohort " + q.cohort
+	case q.spec.Statistic != stat.Course || slices.ContainsFunc(rules, namesOthers):
+		text += " --patient " + strings.Join(slices.Sorted(slices.Values(q.patients)), ",")
+	}
+	switch {
+	case q.window.Empty():
+		return text + " --window 24h"
+	case q.isOpen:
+		return text + " --from " + formatUnix(q.window.From)
+	}
+	return text + " --from " + formatUnix(q.window.From) + " --to " + formatUnix(q.window.To)
+}
+
+// study finds the queries that have every heartbeat of a research cluster's recordings.
+type study struct {
+	state      *fsm.State
+	recordings catalogue
+	isLive     bool   // the cluster also has live patches
+	now        uint64 // Unix seconds
+}
+
+// queriesOf returns the trends and then the sums that a querier with these rules may run.
+func (s study) queriesOf(rules []config.Rule) []query {
+	var sums []query
+	left := s.datedPatients()
+	for i, cohort := range cohortsOf(rules) {
+		sums = append(sums, s.sums(rules, cohort, s.membersOf(cohort))...)
+		left = without(left, patientsOf(sums))
+		if i == 0 && len(left) == 0 {
+			break
+		}
+	}
+	var trends []query
+	for _, r := range rules {
+		sums = append(sums, s.sums(rules, "", among(left, r.Patients))...)
+		left = without(left, patientsOf(sums))
+		if q, ok := s.trend(rules, without(among(s.datedPatients(), r.Patients), patientsOf(trends))); ok {
+			trends = append(trends, q)
+		}
+	}
+	return append(trends, sums...)
+}
+
+// datedPatients returns the patients whose recording has a known start, the earliest first.
+func (s study) datedPatients() []string {
+	all := slices.DeleteFunc(s.recordings.patients(), func(p string) bool { return s.recordings[p].span.Empty() })
+	slices.SortStableFunc(all, func(a, b string) int { return cmp.Compare(s.recordings[a].span.From, s.recordings[b].span.From) })
+	return all
+}
+
+// membersOf returns the patients who belonged to a cohort throughout their recordings. A patient who
+// has joined it later is listed in the policy, but counts only from then on.
+func (s study) membersOf(cohort string) []string {
+	return slices.DeleteFunc(s.datedPatients(), func(p string) bool {
+		span := s.recordings[p].span
+		return !slices.Contains(s.state.Memberships(cohort, span), fsm.Membership{Patient: s.pseudonym(p), From: span.From, To: span.To})
+	})
+}
+
+func (s study) pseudonym(patient string) record.Pseudonym {
+	return record.PseudonymOf(s.state.Cluster().Name, patient)
+}
+
+// sums returns the queries of some patients' recordings: one, unless the cluster's recordings lie too
+// far apart. Its window encloses those of other patients too, so it also suits another --cohort.
+func (s study) sums(rules []config.Rule, cohort string, patients []string) (sums []query) {
+	q, ok := grantedQuery(rules, sumSpecs(), cohort, patients)
+	if !ok {
+		return nil
+	}
+	grain := uint64(q.rule.Grain.Std() / time.Second)
+	for left := s.datedPatients(); len(left) > 0; {
+		n := 1
+		for n < len(left) && fits(s.windowAround(left[:n+1], grain)) {
+			n++
+		}
+		q.patients = among(left[:n], patients)
+		q.window = s.windowAround(left[:n], grain)
+		left = left[n:]
+		reachesNow := len(left) == 0 && fits(record.Span{From: q.window.From, To: s.now})
+		q.isOpen = s.isLive && reachesNow
+		if fits(q.window) && s.isAuthorised(q) {
+			sums = append(sums, q)
+		}
+	}
+	return sums
+}
+
+func fits(window record.Span) bool { return window.To <= window.From+maxWindow }
+
+// trend returns the trend of some patients' recordings, if the policy and their times allow one. It
+// ends with their last epoch, because it would report any later one as lost signal.
+func (s study) trend(rules []config.Rule, patients []string) (query, bool) {
+	q, ok := grantedQuery(rules, []stat.Spec{{Statistic: stat.Course, Signal: stat.RR}}, "", patients)
+	q.window = s.enclose(patients, record.WindowGrain)
+	// The ledger's time may still be that of the last stop.
+	isRecent := q.window.From >= fsm.HourlyBefore(&record.Query{NotAfter: s.now * 1000})
+	return q, ok && isRecent && s.isAuthorised(q)
+}
+
+// windowAround returns a window on the grain around some patients' recordings. Its ends are whole
+// hours where these have passed, because no others remain valid after 90 days.
+func (s study) windowAround(patients []string, grain uint64) record.Span {
+	hours := grain
+	for hours%hour != 0 {
+		hours += grain
+	}
+	window := s.enclose(patients, hours)
+	window.From = max(window.From, (s.state.ProofsFrom()+grain-1)/grain*grain) // the verifiers refuse an earlier one
+	if window.To+queryLag > s.now {
+		window.To = s.enclose(patients, grain).To
+	}
+	return window
+}
+
+// enclose returns the shortest span on multiples of step that has some patients' recordings. One whose
+// end is unknown lasts as long as a window can.
+func (s study) enclose(patients []string, step uint64) record.Span {
+	all := record.Span{From: record.Always}
+	for _, p := range patients {
+		span := s.recordings[p].span
+		from, to := span.From/step*step, (span.To+step-1)/step*step
+		if span.To == record.Always {
+			to = max(min(s.now-queryLag, from+maxWindow)/step*step, from+step)
+		}
+		all = record.Span{From: min(all.From, from), To: max(all.To, to)}
+	}
+	return all
+}
+
+// isAuthorised reports whether the query has a recording, and the verifiers' rules allow it.
+func (s study) isAuthorised(q query) bool {
+	if len(q.patients) == 0 || q.window.Empty() {
+		return false
+	}
+	draft := &record.Query{Statistic: string(q.spec.Statistic), Params: q.spec.Params(), Cohort: q.cohort,
+		From: q.window.From, To: q.window.To, Purpose: q.rule.Purpose, PolicyLeaf: s.state.Policy().Leaf}
+	if q.cohort == "" {
+		for _, p := range q.patients {
+			draft.Pseudonyms = append(draft.Pseudonyms, s.pseudonym(p))
+		}
+		draft.Pseudonyms = record.SortPseudonyms(draft.Pseudonyms)
+	}
+	querier := record.RoleQuerier + "/" + q.rule.Querier
+	s.state.SetSubject(querier, draft)
+	plan, err := s.state.Authorise(querier, draft)
+	return err == nil && plan.Cost <= plan.Budget
+}
+
+// cautions returns a sentence for each way in which the queries lack recordings.
+func (s study) cautions(queries []query) (lines []string) {
+	if undated := without(s.recordings.patients(), s.datedPatients()); len(undated) > 0 {
+		lines = append(lines, fmt.Sprintf("The queries below may lack the recording of %s, whose dates up cannot read.", strings.Join(undated, ", ")))
+	}
+	if lacking := without(s.datedPatients(), patientsOf(queries)); len(lacking) > 0 {
+		lines = append(lines, fmt.Sprintf("No query below has the recording of %s. A rule must grant the patient, or a cohort that has min_cohort patients and had her from its start.",
+			strings.Join(lacking, ", ")))
+	}
+	if s.isCutByProofs(queries) {
+		lines = append(lines, fmt.Sprintf("The cluster's proofs begin at %s, so the queries below lack the earliest heartbeats.", formatUnix(s.state.ProofsFrom())))
+	}
+	for _, q := range queries {
+		whole := q.window.To + queryLag
+		line := fmt.Sprintf("Until %s, a query of %s lacks the newest heartbeats, because its window has not ended.", formatUnix(whole), q.rule.Querier)
+		if whole > s.now && !slices.Contains(lines, line) {
+			lines = append(lines, line)
+		}
+	}
+	return lines
+}
+
+// isCutByProofs reports whether a recording begins before the cluster's proofs, or before the first
+// window that they and a rule's grain allow.
+func (s study) isCutByProofs(queries []query) bool {
+	beginsLate := func(q query) bool { return s.enclose(q.patients, 1).From < q.window.From }
+	return s.enclose(s.datedPatients(), 1).From < s.state.ProofsFrom() || slices.ContainsFunc(queries, beginsLate)
+}
+
+func cohortsOf(rules []config.Rule) (ids []string) {
+	for _, r := range rules {
+		ids = append(ids, without(r.Cohorts, ids)...)
+	}
+	return ids
+}
+
+func patientsOf(queries []query) (patients []string) {
+	for _, q := range queries {
+		patients = append(patients, q.patients...)
+	}
+	return patients
+}
+
+// among returns the ids that others has too.
+func among(ids, others []string) []string { return without(ids, without(ids, others)) }
+
+// without returns the ids that others lacks.
+func without(ids, others []string) []string {
+	return slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return slices.Contains(others, id) })
+}
+
+func formatUnix(at uint64) string { return filesource.FormatTime(time.Unix(int64(at), 0)) }

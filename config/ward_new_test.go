@@ -1,0 +1,37 @@
+package config
+
+import (
+	"strings"
+	"testing"
+
+	"statnet/test/must"
+)
+
+func TestAFaultOfAPatchIsReportedOnceAtItsLine(t *testing.T) {
+	const (
+		head   = "version: 1\nname: study.example\nhost: 127.0.0.1\ngateways:\n  - id: gw-1\n    patches:\n"
+		first  = "      - {id: patch-1, patient: a, source: {kind: rr, file: a.txt}}\n"
+		second = "      - {id: patch-2, patient: a, source: {kind: rr, file: b.txt}}\n"
+		listed = first + second + "    patients: [a]\n"
+	)
+	for _, tt := range []struct {
+		text string
+		line int
+		want string
+	}{
+		{first + second, 8, "a pseudonym of its own"},
+		{listed, 8, "a pseudonym of its own"},
+		{first + "  - id: gw-2\n    patches:\n" + second, 10, "already has gateways[0].patches[0]"},
+		{strings.Replace(first, "rr", "edf", 1), 7, "synth, wfdb, rr"},
+		{strings.Replace(first, "patient: a", "patient: 007", 1), 7, `e.g. patient: "007"`},
+		{first + "cohorts: [{id: all, patients: [100]}]\n", 8, `e.g. patients: ["100"]`},
+	} {
+		_, err := ParseNewWard("study.yaml", []byte(head+tt.text))
+		problems := AsProblems(err)
+		must.Equal(t, len(problems), 1)
+		must.Equal(t, problems[0].Line, tt.line)
+		must.Contains(t, err.Error(), tt.want)
+	}
+	_, err := ParseWard("ward.yaml", []byte(head+listed)) // statnet 0.9 has created such wards
+	must.OK(t, err)
+}
