@@ -197,7 +197,7 @@ func (f *fileFigures) checkSummary(t *testing.T, got stat.Result) {
 
 func (f *fileFigures) checkTrend(t *testing.T, got stat.PatientCourse) {
 	must.Equal(t, got.Beats, f.N+f.rejected)
-	checkWithin(t, "the trend's variance", numberOf(got.RRVariance), *f.Derive().Variance, lastDigit)
+	f.checkVariability(t, numberOf(got.RRMean), numberOf(got.RRVariance), numberOf(got.RRRMSSD), numberOf(got.RRPNN50))
 	f.checkObserved(t, got.RecordedSeconds)
 	f.checkRate(t, numberOf(got.HeartRate))
 	for _, kind := range []event.Kind{event.Asystole, event.Pause, event.Bradycardia} {

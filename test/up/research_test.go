@@ -4,17 +4,23 @@ package up
 
 import (
 	"bufio"
+	"bytes"
+	"encoding/csv"
 	"fmt"
 	"io"
+	"math"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
 
+	"statnet/test/ecgtest"
 	"statnet/test/harness"
 	"statnet/test/level"
 	"statnet/test/must"
@@ -68,13 +74,14 @@ var (
 	stepPattern   = regexp.MustCompile("(?ms)^\n((?:    [^ \n][^\n]*\n)+)(?:\n```\n(.*?)^```$)?")
 	scriptPattern = regexp.MustCompile("(?ms)^```python\n(.*?)^```$")
 	patchPattern  = regexp.MustCompile("(?m)^ +- .*patient: p-0009.*$")
-	twoVariances  = regexp.MustCompile(`variance (\d+) ms2, reported as (\d+)`)
+	studyPattern  = regexp.MustCompile("(?ms)^```yaml\n(.*?)^```$")
+	windowPattern = regexp.MustCompile(`statnet query (--stat \w+).* (--from \S+ --to \S+)`)
+	beatsPattern  = regexp.MustCompile(`beats +([\d ]+) accepted`)
 )
 
-// researchSample returns deploy/research.yaml with the line of docs/research.md that names the record holter.
+// researchSample returns deploy/research.yaml, in which p-0009 has the record holter.
 func researchSample(t *testing.T) string {
-	own := patchPattern.FindString(string(testkit.Read(t, "../../docs/research.md")))
-	must.Contains(t, own, "file: holter")
+	const own = "      - {id: patch-3, patient: p-0009, source: {kind: wfdb, file: holter}}"
 	return patchPattern.ReplaceAllLiteralString(string(testkit.Read(t, "../../deploy/research.yaml")), own)
 }
 
@@ -98,13 +105,14 @@ func TestAResearchClusterKeepsTheSumsOfItsRecording(t *testing.T) {
 }
 
 // TestResearchPage types the commands of docs/research.md into two terminals as they are printed, and
-// compares their output with the page.
+// compares their output with the page, and their figures with those of `ecg hrv`.
 func TestResearchPage(t *testing.T) {
-	level.SkipUnlessLong(t, "it proves nine hours of heartbeats")
+	level.SkipUnlessLong(t, "it proves six hours of heartbeats")
 	testkit.NeedProgram(t, "python3")
 	page, dir := string(testkit.Read(t, "../../docs/research.md")), t.TempDir()
-	testkit.Write(t, filepath.Join(dir, "research.yaml"), researchSample(t))
-	testkit.Write(t, filepath.Join(dir, "read.py"), scriptPattern.FindStringSubmatch(page)[1])
+	must.OK(t, os.CopyFS(filepath.Join(dir, "mitdb"), os.DirFS(filepath.Dir(ecgtest.File(t, "ecg", "mitdb/100.hea")))))
+	testkit.Write(t, filepath.Join(dir, "study.yaml"), studyPattern.FindStringSubmatch(page)[1])
+	testkit.Write(t, filepath.Join(dir, "compare.py"), scriptPattern.FindStringSubmatch(page)[1])
 	shell, start, transcript := openTerminal(t, dir), time.Now(), ""
 	first := &reader{t: t, dir: dir, stop: map[string]func(){}}
 	for _, m := range stepPattern.FindAllStringSubmatch(page, -1) {
@@ -116,20 +124,59 @@ func TestResearchPage(t *testing.T) {
 			first.start("up", l)
 			continue
 		}
-		output, code := shell.enter(l.commands)
-		want := 0
-		if strings.Contains(l.output, "exit code 3") {
-			want = 3
-		}
-		if code != want || !l.shownIn(output) {
-			t.Errorf("%q ends with exit code %d, and prints\n%s\nwant %d and\n%s", l.commands, code, output, want, l.output)
+		output, code := shell.enter(withPrintedWindows(l.commands, first.said))
+		if code != 0 || !l.shownIn(output) {
+			t.Errorf("%q ends with exit code %d, and prints\n%s\nwant 0 and\n%s", l.commands, code, output, l.output)
 		}
 		t.Logf("after %.0f s: %s\n%s", time.Since(start).Seconds(), l.commands[0], output)
 		transcript += output
 	}
 	first.stop["up"]()
-	must.Contains(t, transcript, "exit code 3") // the last step has run
-	variances := twoVariances.FindStringSubmatch(transcript)
-	must.Equal(t, len(variances), 3)
-	must.Equal(t, variances[1], variances[2])
+	must.Contains(t, transcript, "ok  epochs: all") // the last step has run
+	inCohorts := 0
+	for _, m := range beatsPattern.FindAllStringSubmatch(transcript, -1) {
+		n, err := strconv.Atoi(strings.ReplaceAll(m[1], " ", ""))
+		must.OK(t, err)
+		inCohorts += n
+	}
+	must.Equal(t, inCohorts, compareRowsWithFiles(t, dir))
+	t.Logf("both cohorts and ecg hrv have %d accepted beats", inCohorts)
+}
+
+// withPrintedWindows gives each query the window that up has printed for its statistic.
+func withPrintedWindows(commands []string, printed string) (typed []string) {
+	for _, command := range commands {
+		for _, m := range windowPattern.FindAllStringSubmatch(printed, -1) {
+			if strings.Contains(command, m[1]) {
+				command = strings.Replace(command, "--from FROM --to TO", m[2], 1)
+			}
+		}
+		typed = append(typed, command)
+	}
+	return typed
+}
+
+// compareRowsWithFiles compares the twelve patients of trend.csv with their records, and returns the
+// records' accepted beats.
+func compareRowsWithFiles(t *testing.T, dir string) (accepted int) {
+	lines, err := csv.NewReader(bytes.NewReader(testkit.Read(t, dir, "trend.csv"))).ReadAll()
+	must.OK(t, err)
+	cell := func(line []string, column string) string { return line[slices.Index(lines[0], column)] }
+	patients := slices.DeleteFunc(lines[1:], func(line []string) bool { return cell(line, "finding") == "" })
+	must.Equal(t, len(patients), 12)
+	for _, line := range patients {
+		out, _ := harness.Succeeds(t, "ecg", "hrv", filepath.Join(dir, "mitdb", strings.TrimPrefix(line[0], "p")), "--output", "json")
+		file := harness.Decode[struct{ Counts, Statistics map[string]float64 }](t, out)
+		for column, want := range map[string]float64{
+			"rr_accepted": file.Counts["accepted"], "rr_rejected": file.Counts["rejected"],
+			"rr_mean": file.Statistics["mean_rr_ms"], "rr_variance": file.Statistics["var_ms2"], "rr_sdnn": file.Statistics["sdnn_ms"],
+			"rr_rmssd": file.Statistics["rmssd_ms"], "rr_pnn50": file.Statistics["pnn50"],
+		} {
+			if got, err := strconv.ParseFloat(cell(line, column), 64); err != nil || math.Abs(got-want) > 1e-6 {
+				t.Errorf("%s has the %s %q, want %f", line[0], column, cell(line, column), want)
+			}
+		}
+		accepted += int(file.Counts["accepted"])
+	}
+	return accepted
 }
