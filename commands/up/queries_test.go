@@ -57,7 +57,7 @@ func createStudy(t *testing.T, policy, last string) options {
 var printedQuery = regexp.MustCompile(`^query --stat (.*) --config .*cluster.(\w+).node.yaml.?$`)
 
 // printed returns the cautions and the queries of a start, without the date of [pastNoon].
-func printed(t *testing.T, o options) (lines []string) {
+func printed(t *testing.T, o options, now time.Time) (lines []string) {
 	t.Helper()
 	w, _, err := open(t, o)
 	must.OK(t, err)
@@ -68,7 +68,7 @@ func printed(t *testing.T, o options) (lines []string) {
 	defer r.close()
 	r.ledger.View(func(s *fsm.State) {
 		var queries map[string][]query
-		queries, lines = w.studyQueries(s, time.Now())
+		queries, lines = w.studyQueries(s, now)
 		for _, command := range w.nextCommands(s.Cluster(), queries) {
 			if m := printedQuery.FindStringSubmatch(command); m != nil {
 				lines = append(lines, m[2]+": "+m[1])
@@ -118,7 +118,7 @@ func TestThePrintedQueriesCoverEveryRecording(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			testkit.At(t, pastNoon(tt.minute), func(t *testing.T) {
-				must.Equal(t, printed(t, createStudy(t, tt.policy, tt.last)), tt.want)
+				must.Equal(t, printed(t, createStudy(t, tt.policy, tt.last), time.Now()), tt.want)
 			})
 		})
 	}
@@ -131,9 +131,9 @@ func TestALaterStartPrintsQueriesOfTheSameRecordings(t *testing.T) {
 		must.OK(t, os.Remove(filepath.Join(filepath.Dir(o.file), "l.txt")))
 		want := []string{"dr: course --from 12:25 --to 12:40", "dr: variance --from 12:00 --to 13:00"}
 		time.Sleep(89 * day)
-		must.Equal(t, printed(t, o), want)
+		must.Equal(t, printed(t, o, time.Now()), want)
 		time.Sleep(day)
-		must.Equal(t, printed(t, o), want[1:])
+		must.Equal(t, printed(t, o, time.Now()), want[1:])
 	})
 }
 
@@ -146,12 +146,12 @@ func TestAFolderOfRelease09GetsItsTimesFromTheFiles(t *testing.T) {
 			strings.Join(regexp.MustCompile(`\w: \w{64}`).FindAllString(current, -1), "\n") + "\n"
 		testkit.Write(t, mark, released)
 		time.Sleep(5 * time.Hour)
-		must.Equal(t, printed(t, o), []string{"res: variance --from 11:00 --to 13:00"})
+		must.Equal(t, printed(t, o, time.Now()), []string{"res: variance --from 11:00 --to 13:00"})
 		must.Equal(t, string(testkit.Read(t, mark)), current)
 
 		testkit.Write(t, mark, released)
 		must.OK(t, os.Remove(filepath.Join(filepath.Dir(o.file), "l.txt")))
-		must.Equal(t, printed(t, o), []string{"res: variance --from 11:00 --to 17:00"})
+		must.Equal(t, printed(t, o, time.Now()), []string{"res: variance --from 11:00 --to 17:00"})
 	})
 }
 
@@ -173,4 +173,18 @@ func TestALateRecordingCountsOnlyInANewCohort(t *testing.T) {
 		got[q.cohort] = q.patients
 	}
 	must.Equal(t, got, map[string][]string{"old": patients[:1], "new": patients})
+}
+
+func TestAQueryBeginsNoEarlierThanLateProofs(t *testing.T) {
+	l := fsmtest.Keyed(t, fsmtest.Options{})
+	now, manifest := l.NowMS/1000, fsmtest.Digest("keys")
+	from := now/hour*hour - 3*hour
+	l.Must("operator/op-1", l.Roster(record.RosterBody{Kind: record.RosterProofs, Manifest: manifest[:], From: from}))
+	for start, isCut := range map[uint64]bool{from - 1: true, from: false} {
+		recordings := catalogue{l.Cluster.Cohorts[0].Patients[0]: {span: record.Span{From: start, To: from + hour}}}
+		s := study{state: l.State, recordings: recordings, now: now}
+		queries := s.queriesOf(l.Cluster.Rules("dr-a"))
+		must.Equal(t, queries[len(queries)-1].window.From, from)
+		must.ContainsIf(t, strings.Join(s.cautions(queries), "\n"), "proofs begin at", isCut)
+	}
 }

@@ -46,7 +46,7 @@ func (c NewCluster) latestEnd(length time.Duration) time.Time {
 }
 
 // startBefore returns the start with which a recording ends in the epoch before end. It is the start
-// of an epoch, so that a gateway divides the recording as `statnet ecg` does.
+// of an epoch, so that a gateway divides the recording as `statnet ecg` does, and finds the same events.
 func startBefore(end time.Time, length time.Duration) time.Time {
 	return end.Add(-length).Truncate(epoch).UTC()
 }
