@@ -76,7 +76,7 @@ var (
 	patchPattern  = regexp.MustCompile("(?m)^ +- .*patient: p-0009.*$")
 	studyPattern  = regexp.MustCompile("(?ms)^```yaml\n(.*?)^```$")
 	windowPattern = regexp.MustCompile(`statnet query (--stat \w+).* (--from \S+ --to \S+)`)
-	beatsPattern  = regexp.MustCompile(`beats +([\d ]+) accepted`)
+	beatsPattern  = regexp.MustCompile(`beats +([\d\pZ]+) accepted`)
 )
 
 // researchSample returns deploy/research.yaml, in which p-0009 has the record holter.
@@ -135,7 +135,7 @@ func TestResearchPage(t *testing.T) {
 	must.Contains(t, transcript, "ok  epochs: all") // the last step has run
 	inCohorts := 0
 	for _, m := range beatsPattern.FindAllStringSubmatch(transcript, -1) {
-		n, err := strconv.Atoi(strings.ReplaceAll(m[1], " ", ""))
+		n, err := strconv.Atoi(strings.Join(strings.Fields(m[1]), ""))
 		must.OK(t, err)
 		inCohorts += n
 	}
