@@ -39,9 +39,11 @@ func TestTimesInMinutesOrHours(t *testing.T) {
 		"rounded minutes":         timedList("Zeit (Minuten);RR", "%.2f;%d", 60),
 		"hours":                   timedList("t [h],RR", "%.8f,%d", 3600),
 		"rounded hours":           timedList("elapsedHours,RR", "%.4f,%d", 3600),
+		"the unit first":          timedList("minutes_elapsed,RR", "%.5f,%d", 60),
+		"the unit inside":         timedList("Time (h) since start,RR", "%.5f,%d", 3600),
 		"the unit alone":          timedList("min,RR", "%.5f,%d", 60),
 		"a line of units":         timedList("time,RR\nh,ms", "%.7f,%d", 3600),
-		"times of beats":          timedList("time_min", "%.6[1]f", 60),
+		"times of beats":          timedList("time_min", "%.4[1]f", 60),
 		"seconds, wrongly headed": timedList("time [min],RR", "%.3f,%d", 1),
 		"an ECG":                  "time [min],ECG [uV]\n" + samples.String(),
 	} {
@@ -62,4 +64,11 @@ func TestTimesInMinutesOrHours(t *testing.T) {
 func TestWholeMinutesShowNoGaps(t *testing.T) {
 	out := mustRun(t, "events", written(t, "list.csv", timedList("time [min],RR", "%.0f,%d", 60)))
 	must.Contains(t, out, "CAUTION: column 1 has times in minutes with too few decimals", "mean rate 72/min", "unknown whether time is missing")
+}
+
+func TestRoundedTimesOfBeatsAreRefused(t *testing.T) {
+	for want, text := range map[string]string{"minutes need 4": timedList("time_min", "%.3[1]f", 60), "hours need 6": timedList("time_h", "%.5[1]f", 3600)} {
+		_, err := run("hrv", written(t, "list.csv", text))
+		must.Contains(t, fmt.Sprint(err), "too few decimals", want)
+	}
 }

@@ -215,3 +215,12 @@ func TestALeadThatComesOffIsNamed(t *testing.T) {
 	must.Lacks(t, s.said.String(), "warning: p-2")
 	must.Lacks(t, s.said.String(), "the same recording")
 }
+
+func TestACohortBelowItsMinimumGetsAWarning(t *testing.T) {
+	for minimum, isTooSmall := range map[int]bool{2: false, 3: true} {
+		s := newStudy(t, "kind: rr, file: rr.txt", "kind: wfdb, file: ecg.csv, rate_hz: 250")
+		s.Ward.Policy = []config.Rule{{Querier: "dr-a", Cohorts: []string{"all"}, MinCohort: minimum, Grain: config.DefaultGrain}}
+		must.OK(t, s.prepare())
+		must.ContainsIf(t, s.said.String(), "warning: cohort all has 2 patients, so the rule of dr-a", isTooSmall)
+	}
+}
