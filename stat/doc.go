@@ -44,8 +44,10 @@
 //  6. Raise fsm.Version and add a feature in chain/fsm/version.go, because older verifiers reject a
 //     name that they do not know, and all verifiers must agree on every record. Without that
 //     feature, settings.authorise must reject the statistic in a QUERY, and State.checkPolicy in a
-//     POLICY. Write a test for both, because no existing test notices their absence. Queries pause
-//     during the update to a new version, until every verifier runs it.
+//     POLICY. The same holds for a new parameter or limit of [ParseSpec]. TestLedgerLanguageIsFrozen
+//     in package config notices the change, but not a missing check of the feature. Write a test for
+//     both checks, and only then add the lines that it prints to its file. Queries pause during the
+//     update to a new version, until every verifier runs it.
 //  7. Add an independent definition to definition_test.go, correct the number of specs in
 //     spec_test.go, and run go test ./stat ./config -update.
 //  8. Describe it in docs/reference/statistics.md, docs/reference/output.md and the changelog.
