@@ -2,6 +2,7 @@ package querier
 
 import (
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
 
@@ -82,6 +83,47 @@ func TestNoQueryAdvisesWaitingForUnprovableTime(t *testing.T) {
 			} else {
 				checkError(t, err, cli.Unavailable, neverCommitted, "query another time")
 			}
+		})
+	}
+}
+
+// TestRefusedTimeIsUnprovable covers the time until a BATCH accepts a later SAMPLE of the gateway.
+func TestRefusedTimeIsUnprovable(t *testing.T) {
+	for name, tt := range map[string]struct {
+		gateway      string
+		beforeLast   uint64 // epochs between the refused one and the window's last
+		isAfterQuery bool
+		want         string
+	}{
+		"all of it":       {gw1, 0, false, "missing: 15 min unprovable"},
+		"its beginning":   {gw1, 2, false, "missing: 5 min unprovable 10 min not_committed"},
+		"earlier time":    {gw1, 3, false, "missing: 15 min not_committed"},
+		"another gateway": {"gateway/gw-2", 0, false, "missing: 15 min not_committed"},
+		"after the query": {gw1, 0, true, "missing: 15 min not_committed"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			l := fsmtest.Keyed(t, fsmtest.Options{Proofs: true})
+			l.SampleBy(l.Gateways, l.LastEpoch()-4)
+			refusal := record.Refused{Gateway: tt.gateway, Epoch: l.LastEpoch() - tt.beforeLast, Code: record.CodeInvalid}
+			if !tt.isAfterQuery {
+				l.Refuse(refusal)
+			}
+			l.Cut(20)
+			rec := l.QueryRecord()
+			query, _ := askAndLoad(l, rec, func(_ record.Hash, answers map[string]*record.Answer) {
+				answers[gw1].Omissions = []record.Omission{uncommitted(rec.To-900, rec.To)}
+			})
+			if tt.isAfterQuery {
+				l.Refuse(refusal)
+			}
+			l.SampleBy(l.Gateways[2:], l.LastEpoch())
+			q, a := assessed(t, l, query)
+			got := "missing:"
+			for _, m := range q.markUnprovable(t.Context(), query, query.Missing(nil)) {
+				got += fmt.Sprintf(" %d min %s", (m.To-m.From)/60, m.Reason)
+			}
+			must.Equal(t, got, tt.want)
+			must.ContainsIf(t, q.output(a).Partial.Text, neverCommitted, strings.Contains(tt.want, "unprovable"))
 		})
 	}
 }
