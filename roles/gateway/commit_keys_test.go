@@ -1,0 +1,110 @@
+package gateway
+
+import (
+	"bytes"
+	"context"
+	"testing"
+	"time"
+
+	"statnet/chain/record"
+	"statnet/crypto/zk"
+	"statnet/store"
+	"statnet/test/must"
+)
+
+// keyNoter remembers with which proof keys each epoch proof was made.
+type keyNoter struct {
+	Prover
+	manifests map[record.Hash]record.Hash // by the proof's digest
+}
+
+func (p keyNoter) ProveEpoch(ctx context.Context, manifest record.Hash, st zk.EpochStatement, w zk.EpochWitness) (zk.Proof, error) {
+	proof, err := p.Prover.ProveEpoch(ctx, manifest, st, w)
+	p.manifests[blobDigest(proof)] = manifest
+	return proof, err
+}
+
+// TestNoSampleIsSignedWithProofsOfReplacedKeys covers a gateway that has proven its epochs without a network, while a
+// ceremony replaced the proof keys. Verifiers refuse such proofs, and a signed epoch cannot be committed again.
+func TestNoSampleIsSignedWithProofsOfReplacedKeys(t *testing.T) {
+	const epochs = 12
+	for _, how := range []string{"it keeps running", "it is restarted", "it catches up while it seals"} {
+		t.Run(how, func(t *testing.T) {
+			resting(t, func(t *testing.T, w *gatewayUnderTest) {
+				made, next := map[record.Hash]record.Hash{}, record.Hash(bytes.Repeat([]byte{7}, 32))
+				w.Prover = keyNoter{w.Prover, made}
+				for k := int64(3); k < epochs; k++ {
+					w.beatIn(t, firstEpoch+k, "p-0001", "p-0002")
+				}
+				w.at(firstEpoch+epochs, 0)
+				for range epochs {
+					w.prove(t)
+				}
+				if how == "it is restarted" {
+					w.atRest(t)
+					w.Prover = keyNoter{w.Prover, made}
+				}
+				w.replaceProofKeys(next) // its copy of the ledger catches up
+				if how == "it catches up while it seals" {
+					_, err := w.committer.post(t.Context(), w.row(t, firstEpoch))
+					must.OK(t, err)
+				}
+				w.stepUntilIdle(t)
+
+				outdated := 0
+				for _, s := range w.expectSamples(t, epochs, "after the outage") {
+					if made[s.Patients[0].Proof] != next {
+						outdated++
+					}
+				}
+				if outdated > 0 {
+					t.Errorf("%d of %d SAMPLEs were signed with proofs of the replaced keys", outdated, epochs)
+				}
+			})
+		})
+	}
+}
+
+func (w *gatewayUnderTest) replaceProofKeys(next record.Hash) {
+	w.ledger.change(func() {
+		l := w.ledger.l
+		l.Must("operator/op-1", l.Roster(record.RosterBody{Kind: record.RosterProofs, Manifest: next[:], System: l.State.ProofSystem()}))
+	})
+}
+
+func TestARestartWithTheSameKeysDelaysNoBacklog(t *testing.T) {
+	resting(t, func(t *testing.T, w *gatewayUnderTest) {
+		w.commit(t)
+		w.prove(t)
+		w.prove(t)
+		proofs := w.rec.proven()
+		w.atRest(t)
+		w.at(firstEpoch+2, time.Minute)
+		w.stepUntilIdle(t)
+		w.expectSamples(t, 3, "before any BATCH")
+		must.Equal(t, w.rec.proven(), proofs)
+	})
+}
+
+func TestUnsignedSamplesOfUnknownKeysAreProvenAgain(t *testing.T) {
+	resting(t, func(t *testing.T, w *gatewayUnderTest) {
+		w.commit(t)
+		w.prove(t)
+		must.OK(t, w.Store.SetProofKeys(store.ProofKeys{})) // as in a store of statnet 0.9
+		w.atRest(t)
+		must.Equal(t, w.prove(t), firstEpoch+1)
+		w.expectStatus(t, firstEpoch, "sealed", "proven", "none")
+	})
+}
+
+func TestTheNewestRefusedEpochIsUnprovable(t *testing.T) {
+	resting(t, func(t *testing.T, w *gatewayUnderTest) {
+		k := w.commit(t)
+		w.vote(t, record.CodeInvalid)
+		must.OK(t, w.committer.syncDecisions(t.Context()))
+		_, err := w.committer.undecided()
+		must.OK(t, err)
+		must.Equal(t, w.isUnprovable("p-0001", spanOf(store.Run{From: k, To: k + 1})), true)
+		must.Equal(t, w.isUnprovable("p-0001", spanOf(store.Run{From: k, To: k + 2})), false)
+	})
+}
