@@ -38,7 +38,7 @@ func TestFault(t *testing.T) {
 			w.assigned = newAssigned(beforeSwap)
 			w.assigned.offered = Assignments{Patches: afterSwap, IsOutdated: true, Installed: beforeSwap}
 		}, "node.yaml has older assignments than the deposits"},
-		"too old":           {func(w *gatewayUnderTest) { w.failures.tooOld.Store(true) }, "too old for the ledger"},
+		"too old":           {func(w *gatewayUnderTest) { w.failures.stuck.Store(true) }, "too old for the ledger"},
 		"no collective key": {func(w *gatewayUnderTest) { w.failures.noCollectiveKey.Store(true) }, "cannot load the collective key"},
 		"no proving keys":   {func(w *gatewayUnderTest) { w.failures.noProvingKeys.Store(true) }, "cannot load the proving keys"},
 	} {

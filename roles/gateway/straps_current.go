@@ -2,18 +2,24 @@ package gateway
 
 import (
 	"context"
+	"crypto/sha256"
+	"maps"
 	"slices"
 	"time"
 
 	"statnet/chain/fsm"
 	"statnet/roles/node/clock"
 	"statnet/roles/node/health"
+	"statnet/store"
 )
 
 // A copy of the ledger that is new or stale passes through old policies, whose straps have other wearers by now. A loan therefore
 // begins only under a policy that was the newest when the gateway had caught up with the verifiers. The store remembers that
 // for a start without them. The copy itself cannot, because a verifier that lags also has a cosigned checkpoint, and because
 // the file may be replaced or lose its last transaction.
+//
+// A gateway that is stuck never catches up. It resumes only its confirmed loans: those of the last policy that it had caught up
+// with, unless a later one has ended them.
 
 // catchUpGrace is how long a gateway waits for verifiers that show no sign of life, before it resumes its loans after a start.
 // Its reports wait no longer than that for a loan to begin.
@@ -21,12 +27,43 @@ const catchUpGrace = 10 * time.Second
 
 // currency is what a gateway knows about the age of its policy.
 type currency struct {
-	caughtUp   uint64    // the size of the copy when it had caught up, as in the store; 0 once it has another policy
-	isStarting bool      // the verifiers may yet show that the card is an old image
-	doubted    time.Time // when the gateway started, or last got a policy that it had not caught up with
+	caughtUp   uint64        // the size of the copy when it had caught up, as in the store; 0 once it has another policy
+	isStarting bool          // the verifiers may yet show that the card is an old image
+	doubted    time.Time     // when the gateway started, or last got a policy that it had not caught up with
+	confirmed  store.LoanSet // as in the store
 }
 
 func (c *currency) mayBeginLoans() bool { return c.caughtUp != 0 && !c.isStarting }
+
+// mayBegin reports whether the policy is recent enough for a loan. The caller holds the lock.
+func (g *Gateway) mayBegin(patient string, next loan) bool {
+	if g.failures.stuck.Load() {
+		return g.lending.confirmed[next.digest(patient)]
+	}
+	return g.lending.mayBeginLoans()
+}
+
+// digest identifies a loan in the store, which must not keep the id of an erased patient.
+func (l loan) digest(patient string) [32]byte {
+	return sha256.Sum256([]byte(l.strap.Label() + " " + patient))
+}
+
+// confirmLoans updates [currency.confirmed] with the loans of a policy. The caller holds the lock.
+func (g *Gateway) confirmLoans(wanted map[string]loan, isCurrent bool) {
+	l, confirmed := &g.lending, store.LoanSet{}
+	for patient, next := range wanted {
+		if digest := next.digest(patient); isCurrent || l.confirmed[digest] {
+			confirmed[digest] = true
+		}
+	}
+	if maps.Equal(confirmed, l.confirmed) {
+		return
+	}
+	l.confirmed = confirmed
+	if err := g.Store.SetConfirmedLoans(confirmed); err != nil {
+		g.Config.Log.Warn("after a restart, a stock strap may wait until the gateway has caught up", "err", err)
+	}
+}
 
 // isPolicyOf reports whether s has the policy of the ledger of some size.
 func isPolicyOf(s *fsm.State, size uint64) bool { return s.Policy().Leaf < size && size <= s.Size() }
@@ -86,6 +123,9 @@ func (g *Gateway) resumeLoans(ctx context.Context) error {
 		if !clock.Sleep(ctx, catchUpGrace) {
 			return ctx.Err()
 		}
+	}
+	if g.failures.stuck.Load() { // followLedger has resumed them
+		return nil
 	}
 	return g.changeLending(ctx, func(l *lending) {
 		if l.isStarting && l.caughtUp == 0 && len(l.stock) > 0 {

@@ -22,9 +22,11 @@ var strapFaults = []Fault{
 
 	// The gateway.
 	{"a strap is lent by an old policy", "roles/gateway",
-		"if !g.lending.mayBeginLoans() {", "if false {", "roles/gateway", "TestNoBeatIsStoredForAnotherResident"},
+		"if !g.mayBegin(patient, next) {", "if false {", "roles/gateway", "TestNoBeatIsStoredForAnotherResident"},
 	{"an old image lends before it asks the verifiers", "roles/gateway",
 		"c.caughtUp != 0 && !c.isStarting", "c.caughtUp != 0", "roles/gateway", "TestAnOldImageOfTheCardWaitsForTheVerifiers"},
+	{"a gateway that is stuck begins a new loan", "roles/gateway",
+		"isCurrent || l.confirmed[digest]", "true", "roles/gateway", "TestOnlyConfirmedLoansOutlastARefusedLeaf"},
 	{"a rewound ledger counts as caught up", "roles/gateway",
 		"s.Policy().Leaf < size && size <= s.Size()", "s.Policy().Leaf < size", "roles/gateway", "TestNoStrapIsLentByAnOldPolicy"},
 	{"a synthetic strap deletes real recordings", "roles/gateway",
