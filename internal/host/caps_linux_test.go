@@ -4,9 +4,12 @@ import (
 	"errors"
 	"os"
 	"os/exec"
+	"runtime"
 	"strings"
 	"syscall"
 	"testing"
+
+	"golang.org/x/sys/unix"
 
 	"statnet/test/must"
 )
@@ -26,9 +29,14 @@ func TestDropCapabilities(t *testing.T) {
 	if err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	if strings.Contains(string(out), "SKIP") {
-		t.Skipf("%s", out)
-	}
+}
+
+// checkWithCgo checks that a build with cgo fails no longer once it holds no capability.
+func checkWithCgo(t *testing.T) {
+	runtime.LockOSThread() // capabilities belong to a thread
+	var none [2]unix.CapUserData
+	must.OK(t, unix.Capset(&unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}, &none[0]))
+	must.OK(t, DropCapabilities(nil, nil))
 }
 
 func dropped(t *testing.T) {
@@ -41,7 +49,8 @@ func dropped(t *testing.T) {
 	}
 	err := DropCapabilities(keep, hand)
 	if errors.Is(err, syscall.ENOTSUP) {
-		t.Skip("built with cgo: threads cannot be reached")
+		checkWithCgo(t)
+		return
 	}
 	must.OK(t, err)
 	tasks, err := os.ReadDir("/proc/self/task")
