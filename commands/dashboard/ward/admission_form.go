@@ -90,7 +90,7 @@ func (formPage) MaxRoom() int { return maxRoom }
 // serveForm returns the handler of a new form.
 func (s *Pages) serveForm(action string) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		c, census := s.roster(), s.examine(r.Context()).Patients
+		c, census := s.roster(), s.takeCensus(r.Context())
 		typed := url.Values{"action": {action}, "patient": {r.PathValue("patient")}}
 		if _, isPresent := c.GatewayOf(typed.Get("patient")); !isAdmission(action) && !isPresent {
 			s.renderError(w, http.StatusNotFound, "This resident is not admitted", "Ward lists the present residents.")

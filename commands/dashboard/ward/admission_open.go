@@ -144,7 +144,7 @@ func (s *Pages) editChange(w http.ResponseWriter, r *http.Request) {
 	}
 	s.desk.signing.Unlock()
 	if ok {
-		s.renderer.Render(w, "admission-form", s.formOf(c.form, s.examine(r.Context()).Patients))
+		s.renderer.Render(w, "admission-form", s.formOf(c.form, s.takeCensus(r.Context())))
 	}
 }
 

@@ -50,7 +50,7 @@ func (s *Pages) settlePseudonym(ctx context.Context, typed url.Values) *mistake 
 		}
 	}
 	if isTaken {
-		typed.Set("patient", s.freePseudonym(ctx, s.examine(ctx).Patients))
+		typed.Set("patient", s.freePseudonym(ctx, s.takeCensus(ctx)))
 	}
 	return nil
 }

@@ -46,7 +46,7 @@ func (s *Pages) preview(w http.ResponseWriter, r *http.Request, typed url.Values
 		http.Redirect(w, r, addressOfChange(change), http.StatusSeeOther) //nolint:gosec // the path begins with /ward/changes/, and the rest is a digest
 		return
 	}
-	census := s.examine(r.Context()).Patients
+	census := s.takeCensus(r.Context())
 	p := s.formOf(typed, census)
 	if p.Wrong = wrong; wrong == nil {
 		p.Wrong = cmp.Or(explainReturn(err, q.Patient), s.explainPreview(err, cmp.Or(q.Gateway, p.Gateway), census))

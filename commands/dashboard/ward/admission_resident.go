@@ -36,7 +36,7 @@ type residentPage struct {
 }
 
 func (s *Pages) serveResident(w http.ResponseWriter, r *http.Request) {
-	id, census := r.PathValue("patient"), s.examine(r.Context()).Patients
+	id, census := r.PathValue("patient"), s.takeCensus(r.Context())
 	if census.IsCurrent && !s.hadStay(id) {
 		s.renderError(w, http.StatusNotFound, "This resident is not admitted", "Ward lists the present residents.")
 		return

@@ -12,19 +12,35 @@ import (
 	"statnet/roles/node"
 	"statnet/roles/node/nodeconfig"
 	"statnet/roles/node/proofkeys"
+	"statnet/wire"
 )
 
 // Examine returns the whole verdict: on the nodes, the patients of a roster and, for the operator of a ward, its
-// issuer and backup.
+// issuer and backup. It waits up to [lagTime] for a server that is behind the verifiers.
 func Examine(ctx context.Context, n *node.Node, r Roster) *Cluster {
 	c := Of(ctx, n)
+	c.markLaggingServers(ctx, r.cluster.F(), func(ctx context.Context, id string) (wire.NodeStatus, error) {
+		return n.Dialer.Server(id).Status(ctx)
+	})
 	c.Issuer, c.Backup = c.AskIssuer(ctx, n)
+	c.examinePatients(ctx, n, r)
+	return c
+}
+
+// TakeCensus returns only the verdict on the patients, and does not wait for a lagging server.
+func TakeCensus(ctx context.Context, n *node.Node, r Roster) Census {
+	c := Of(ctx, n)
+	c.examinePatients(ctx, n, r)
+	return c.Patients
+}
+
+// examinePatients fetches the gateways' reports, and judges the patients of a roster by them.
+func (c *Cluster) examinePatients(ctx context.Context, n *node.Node, r Roster) {
 	var relays []Relay
 	if r.isReader() {
 		relays = fetchRelays(ctx, n, c.reachableServers())
 	}
 	c.Judge(r, r.Open(relays, n.Key, n.Origin), time.Now())
-	return c
 }
 
 // reachableServers returns the servers that have responded, with their current addresses.

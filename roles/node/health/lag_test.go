@@ -1,0 +1,62 @@
+package health
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"statnet/config"
+	"statnet/test/must"
+	"statnet/wire"
+)
+
+func TestOnlyAServerThatStaysBehindLags(t *testing.T) {
+	const never, lags = time.Hour, "lags behind the verifiers by 3 records"
+	ahead := []int{103, 103, 103, 103}
+	for name, tt := range map[string]struct {
+		cosigned []int         // by verifier; the server has 100 records
+		health   string        // as the server reports it
+		fetches  time.Duration // after which it has 103
+		err      error
+		want     string
+		waits    time.Duration
+	}{
+		"the newest records are not cosigned": {[]int{100, 100, 100, 100}, healthy, never, nil, healthy, 0},
+		"it is a moment behind":               {ahead, healthy, time.Millisecond, nil, healthy, lagPause},
+		"it catches up just in time":          {ahead, healthy, 9 * time.Second, nil, healthy, 9 * time.Second},
+		"it catches up too late":              {ahead, healthy, 11 * time.Second, nil, lags, lagTime},
+		"it stops responding":                 {ahead, healthy, 0, errors.New("connection refused"), lags, lagTime},
+		"one verifier exaggerates":            {[]int{100, 900, 100, 100}, healthy, never, nil, healthy, 0},
+		"two verifiers are behind too":        {[]int{103, 7, 100, 103}, healthy, never, nil, lags, lagTime},
+		"one verifier responds":               {[]int{103}, healthy, never, nil, lags, lagTime},
+		"no verifier responds":                {nil, healthy, never, nil, healthy, 0},
+		"its old ledger names an old key":     {ahead, "has no key share of generation 1", never, nil, lags, lagTime},
+		"its fault ends with its lag":         {ahead, "has no key share of generation 1", time.Second, nil, healthy, time.Second},
+		"its build is too old":                {ahead, wire.HealthTooNew, never, nil, wire.HealthTooNew, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				c := &Cluster{Nodes: []Node{{Path: "server/s2", Role: config.RoleServer, Health: tt.health, LedgerSize: 100}}}
+				for i, size := range tt.cosigned {
+					c.Nodes = append(c.Nodes, Node{Path: fmt.Sprint("verifier/v", i), Role: config.RoleVerifier, Health: healthy,
+						LedgerSize: 110, Detail: map[string]string{"cosigned": fmt.Sprint(size)}})
+				}
+				start := time.Now()
+				c.markLaggingServers(t.Context(), 1, func(context.Context, string) (wire.NodeStatus, error) {
+					if time.Since(start) < tt.fetches {
+						return wire.NodeStatus{LedgerSize: 100, Health: tt.health}, tt.err
+					}
+					return wire.NodeStatus{LedgerSize: 103, Health: healthy}, tt.err
+				})
+				must.Equal(t, c.Nodes[0].Health, tt.want)
+				must.Equal(t, time.Since(start), tt.waits)
+				must.ContainsIf(t, strings.Join(c.notes(), "\n"), "nodes are healthy", tt.want == healthy)
+				must.ContainsIf(t, c.Nodes[0].Remedy, "reaches the verifiers", tt.want == lags)
+			})
+		})
+	}
+}
