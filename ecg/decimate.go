@@ -49,7 +49,7 @@ func newDecimator(factor int64) *decimator {
 	for i := 1; i < len(d.taps); i++ {
 		x := math.Pi * float64(i)
 		w := x / float64(len(d.taps))
-		window := 0.42 + 0.5*math.Cos(w) + 0.08*math.Cos(2*w)
+		window := 0.42 + float64(0.5*math.Cos(w)) + float64(0.08*math.Cos(2*w))
 		d.taps[i] = int64(math.Round(aliasUnit * window * math.Sin(2*aliasCutoff*x/float64(factor)) / x))
 		d.taps[0] -= 2 * d.taps[i]
 	}

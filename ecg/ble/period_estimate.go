@@ -36,7 +36,7 @@ func (b *blocks) arrive(index, boot int64, period float64) (estimate float64, ok
 		return 0, false
 	}
 	if boot-b.part < blockPart {
-		if delay := float64(boot-b.part) - float64(index)*period; delay < b.least {
+		if delay := float64(boot-b.part) - float64(float64(index)*period); delay < b.least {
 			b.best, b.least = point{index, boot}, delay
 		}
 		return 0, false
@@ -82,7 +82,7 @@ func (b *blocks) fit() (period float64) {
 func leastDelayed(parts []point, period float64) (best point) {
 	least := math.Inf(1)
 	for _, p := range parts {
-		if delay := float64(p.ts-parts[0].ts) - float64(p.index-parts[0].index)*period; delay < least {
+		if delay := float64(p.ts-parts[0].ts) - float64(float64(p.index-parts[0].index)*period); delay < least {
 			best, least = p, delay
 		}
 	}

@@ -106,10 +106,10 @@ func fitLine(points []point, from int64, slope float64, free bool) (mid, base in
 			continue
 		}
 		x, y := float64(p.index-ref.index), float64(p.ts-ref.ts)
-		n, sx, sy, sxx, sxy = n+1, sx+x, sy+y, sxx+x*x, sxy+x*y
+		n, sx, sy, sxx, sxy = n+1, sx+x, sy+y, sxx+float64(x*x), sxy+float64(x*y)
 	}
-	if d := n*sxx - sx*sx; free && d > 0 {
-		slope = (n*sxy - sx*sy) / d
+	if d := float64(n*sxx) - float64(sx*sx); free && d > 0 {
+		slope = (float64(n*sxy) - float64(sx*sy)) / d
 	}
-	return ref.index, ref.ts + int64(math.Round((sy-slope*sx)/n)), slope
+	return ref.index, ref.ts + int64(math.Round((sy-float64(slope*sx))/n)), slope
 }

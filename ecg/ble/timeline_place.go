@@ -17,7 +17,7 @@ func (t *Timeline) place(d *Decoded, at Stamp, v verdict, step int64) {
 		t.hold(d)
 	default:
 		period := float64(step) / float64(n)
-		t.period += (period - t.period) / 16 // smooth: for the first frame of a segment that has no second
+		t.period += float64((period - t.period) / 16) // smooth: for the first frame of a segment that has no second
 		t.release(period)
 		t.emit(d.Counts, d.hole[:n], t.times.add(piece{t.index, n, t.dev - int64(math.Round(float64(n-1)*period)), step}))
 	}

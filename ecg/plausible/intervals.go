@@ -184,7 +184,7 @@ func (w *window) oscillates() bool {
 	var variance, jumps float64
 	centre := mean(x)
 	for i, v := range x {
-		variance, jumps = variance+(v-centre)*(v-centre), jumps+w.bins[i].jump
+		variance, jumps = variance+float64((v-centre)*(v-centre)), jumps+w.bins[i].jump
 	}
 	deviation := math.Sqrt(variance / float64(len(x)))
 	if jumps/float64(len(x)) >= maxRough*deviation {

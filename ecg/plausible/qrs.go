@@ -184,7 +184,7 @@ func correlation(a, b []float64) float64 {
 	meanA, meanB := mean(a), mean(b)
 	for i := range a {
 		u, v := a[i]-meanA, b[i]-meanB
-		ab, aa, bb = ab+u*v, aa+u*u, bb+v*v
+		ab, aa, bb = ab+float64(u*v), aa+float64(u*u), bb+float64(v*v)
 	}
 	return ab / math.Sqrt(aa*bb)
 }

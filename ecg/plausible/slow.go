@@ -96,7 +96,7 @@ func spikesOf(x []float64) (spikes []deflection) {
 		before, after := x[i]-x[i-k], x[i]-x[i+k]
 		if steps = append(steps, math.Abs(x[i]-x[i-1])); before*after > 0 {
 			heights[i] = math.Copysign(min(math.Abs(before), math.Abs(after)), before)
-			skew += heights[i] * math.Abs(heights[i])
+			skew += float64(heights[i] * math.Abs(heights[i]))
 		}
 	}
 	for i := range heights {

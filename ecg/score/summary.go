@@ -48,10 +48,10 @@ func percentile(v []float64, p float64) float64 {
 		return math.NaN()
 	}
 	s := slices.Sorted(slices.Values(v))
-	k := float64(len(s)-1) * p
+	k := float64(float64(len(s)-1) * p)
 	a := int(k)
 	b := min(a+1, len(s)-1)
-	return s[a] + (s[b]-s[a])*(k-float64(a))
+	return s[a] + float64((s[b]-s[a])*(k-float64(a)))
 }
 
 // mean returns the mean of v, or NaN if v is empty.
@@ -66,7 +66,7 @@ func mean(v []float64) float64 {
 // sumSquares returns the sum of the squared distances from centre.
 func sumSquares(v []float64, centre float64) (sum float64) {
 	for _, x := range v {
-		sum += (x - centre) * (x - centre)
+		sum += float64((x - centre) * (x - centre))
 	}
 	return sum
 }

@@ -115,7 +115,7 @@ func roughnessOf(columns []*column) roughness {
 	add := func(kind int, a, b []float64) {
 		for i := range min(len(a), len(b)) {
 			if d := a[i] - b[i]; d == d {
-				sums[kind], counts[kind] = sums[kind]+d*d, counts[kind]+1
+				sums[kind], counts[kind] = sums[kind]+float64(d*d), counts[kind]+1
 			}
 		}
 	}

@@ -45,7 +45,7 @@ func (t *Table) reportBalance(f *Facts) {
 		return
 	}
 	b := t.balance
-	exceeds := func(x, y float64) bool { return x > 1.04*y+late/1e6 }
+	exceeds := func(x, y float64) bool { return x > float64(1.04*y)+late/1e6 }
 	sums := func(elapsed float64) string {
 		return fmt.Sprintf("they add up to %.0f s, while %.0f s pass beside them", b.sum, elapsed)
 	}

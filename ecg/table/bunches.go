@@ -131,7 +131,7 @@ func (q *bunchQueue) pass(n int) {
 	i := 0
 	for i < n {
 		b := &q.bunches[i]
-		q.level += drift * q.period * (b.row - q.row)
+		q.level += float64(drift * q.period * (b.row - q.row))
 		if q.row = b.row; b.floor-q.level > d.noise(b, len(q.bunches)-i) {
 			i = q.passRise(i, d)
 			continue

@@ -27,7 +27,7 @@ func (q *bunchQueue) measureDelays() delays {
 	for i := len(q.bunches) - 1; i >= 0; i-- {
 		b := &q.bunches[i]
 		b.lag = b.stamp.lag(q.period)
-		b.floor = min(b.lag, next.floor+drift*q.period*(next.row-b.row))
+		b.floor = min(b.lag, next.floor+float64(drift*q.period*(next.row-b.row)))
 		d.longest, d.stepsBack = max(d.longest, b.lag-b.floor), d.stepsBack || next.at < b.at
 		next = *b
 	}
@@ -38,7 +38,7 @@ func (q *bunchQueue) measureDelays() delays {
 	}
 	d.stamps = quantile(q.sorted(func(b *bunch) float64 { return float64(b.stamps) }), 0.5)
 	d.all = q.sorted(func(b *bunch) float64 { return b.lag - b.floor })
-	d.usual = quantile(d.all, 0.5) + q.period/2
+	d.usual = quantile(d.all, 0.5) + float64(q.period/2)
 	if d.size > 1 { // a bunch has a sample more or less by chance
 		d.usual += q.period
 	}
@@ -78,7 +78,9 @@ func (d delays) noise(b *bunch, ahead int) float64 {
 }
 
 // shortfall is by how much a bunch seems late if a gap, or the end of the file, has cut it short.
-func (d delays) shortfall(b *bunch) float64 { return max(d.stamps-float64(b.stamps), 0) * d.period }
+func (d delays) shortfall(b *bunch) float64 {
+	return float64(max(d.stamps-float64(b.stamps), 0) * d.period)
+}
 
 func (d delays) isBacklog(b *bunch) bool { return float64(b.stamps) > 1.5*d.stamps }
 
@@ -127,7 +129,7 @@ func (d delays) splitsAPacket(rise float64, at []bunch) bool {
 // samplesIn returns the samples that a rise stands for: whole packets, if delays explain the rest.
 func (d delays) samplesIn(rise, rateHz float64) float64 {
 	n := max(math.Round(rise*rateHz/1e6), 1)
-	whole, slack := math.Round(n/d.size)*d.size, min(d.usual, 2*quantile(d.all, 0.25)+2*d.period)
+	whole, slack := float64(math.Round(n/d.size)*d.size), min(d.usual, 2*quantile(d.all, 0.25)+2*d.period)
 	if whole > 0 && math.Abs(n-whole)*d.period <= slack {
 		return whole
 	}

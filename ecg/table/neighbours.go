@@ -72,7 +72,7 @@ func holdSamples(columns []*column) bool {
 		intervals := check.NewIntervals()
 		for _, x := range c.sample {
 			if !math.IsNaN(x) {
-				intervals.Add(int32(1000 + 1000*(x/2-v[0]/2)/(v[len(v)-1]/2-v[0]/2))) // any unit, moved into the range of intervals
+				intervals.Add(int32(1000 + 1000*(float64(x/2)-float64(v[0]/2))/(float64(v[len(v)-1]/2)-float64(v[0]/2)))) // any unit, moved into the range of intervals
 			}
 		}
 		if signed > 1 || intervals.Finding() == check.Complexes {
@@ -134,7 +134,7 @@ func (c *column) distinct() int { return len(slices.Compact(sorted(c.sample))) }
 func (r *reading) repeats(other *reading) bool {
 	a, b, n := &r.values, &other.values, 0
 	for i, v := range a.sample[:min(len(a.sample), len(b.sample))] {
-		if math.Abs(v*a.scale-b.sample[i]*b.scale) <= 1.6e6 {
+		if math.Abs(float64(v*a.scale)-float64(b.sample[i]*b.scale)) <= 1.6e6 {
 			n++
 		}
 	}

@@ -52,8 +52,8 @@ func (c *column) isClockOf(intervals *column) bool {
 	return slices.ContainsFunc([]unit{"s", "ms"}, func(u unit) bool {
 		sum, elapsed := 0.0, 0.0
 		for i, t := range c.sample {
-			interval := intervals.sample[i] * scale
-			if elapsed = math.Abs(t-c.sample[0]) * unitSize[u]; !(math.Abs(elapsed-sum) <= slack+interval+0.03*sum) {
+			interval := float64(intervals.sample[i] * scale)
+			if elapsed = float64(math.Abs(t-c.sample[0]) * unitSize[u]); !(math.Abs(elapsed-sum) <= slack+interval+float64(0.03*sum)) {
 				return false
 			}
 			sum += interval

@@ -45,7 +45,7 @@ type pace struct {
 
 // skipped counts the samples that have no row before one with this time.
 func (p *pace) skipped(at float64) (n float64) {
-	if rows := math.Round((at-p.last)/p.period) - p.since; at-p.last > 1.5*max(p.period, p.grain)+p.jitter && rows >= 1 {
+	if rows := math.Round((at-p.last)/p.period) - p.since; at-p.last > float64(1.5*max(p.period, p.grain))+p.jitter && rows >= 1 {
 		n = rows
 	}
 	if at != p.last {
@@ -94,7 +94,7 @@ func (q *packetQueue) push(values []float64, at float64, m mark) {
 		q.flush()
 	}
 	if at == at {
-		q.lag = at - q.count*q.period
+		q.lag = at - float64(q.count*q.period)
 		if !q.timed { // the packets before the first time precede it without a gap
 			q.flush()
 			q.past, q.timed = nil, true
@@ -145,7 +145,7 @@ func (q *packetQueue) missing() float64 {
 		q.past[i] += jump
 	}
 	n := math.Round(jump / q.period)
-	if whole := math.Round(n/size) * size; whole > 0 && math.Abs(n-whole) <= jitter/q.period+1 {
+	if whole := float64(math.Round(n/size) * size); whole > 0 && math.Abs(n-whole) <= jitter/q.period+1 {
 		return whole
 	}
 	return n

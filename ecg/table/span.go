@@ -70,7 +70,7 @@ func (r gapRun) lost() float64 {
 func (c *spanCheck) addGap(n, period float64) {
 	const longestShortGap, longestStall = 2 * slight, 3 * lookahead
 	const quickSuccession = 4.5 // samples; those that are lost at random leave longer stretches
-	at, duration := c.last.sampled, n*period
+	at, duration := c.last.sampled, float64(n*period)
 	if duration > longestStall {
 		c.breaks += duration
 	}

@@ -13,7 +13,7 @@ type stamp struct {
 }
 
 // lag returns the time less the duration of the samples before it.
-func (s stamp) lag(period float64) float64 { return s.at - s.row*period }
+func (s stamp) lag(period float64) float64 { return s.at - float64(s.row*period) }
 
 // stamps returns the first timestamps, counted from the first.
 func (c *column) stamps() (all []stamp) {
@@ -82,10 +82,10 @@ func roughPeriod(stamps []stamp) float64 {
 func splitAtGaps(stamps []stamp, period float64, extra int) (parts [][]stamp) {
 	rises, noise := risesOfFloor(stamps, period)
 	usual, spread := medianAndSpread(rises)
-	limit, size := usual+6*spread+noise, usualSize(stamps)
+	limit, size := usual+float64(6*spread)+noise, usualSize(stamps)
 	isGap := func(i int) bool {
 		if isFull := stamps[i+1].row-stamps[i].row > size-2; isFull && size > 1 {
-			return rises[i] > max(limit, usual+size*period/2) // packets are lost whole
+			return rises[i] > max(limit, usual+float64(size*period/2)) // packets are lost whole
 		}
 		return rises[i] > limit
 	}
@@ -121,7 +121,7 @@ func risesOfFloor(stamps []stamp, period float64) (rises []float64, noise float6
 		floor, back = min(floor, stamps[i].lag(period)), max(back, stamps[i].at-stamps[i+1].at)
 	}
 	_, jitter := medianAndSpread(steps)
-	if noise = 2*jitter + 2*back + period/2; areInBunches(stamps) {
+	if noise = float64(2*jitter) + float64(2*back) + float64(period/2); areInBunches(stamps) {
 		noise += period // a bunch has a sample more or less by chance
 	}
 	return rises, noise

@@ -56,7 +56,7 @@ func (r *reading) countsTicks(h hints) bool {
 	return slices.ContainsFunc(h.measured, func(other *column) bool {
 		n := 0
 		for i, v := range r.values.sample[:min(len(r.values.sample), len(other.sample))] {
-			if w := other.sample[i]; v > 0 && (math.Abs(v-1.024*w) <= 1.6 || math.Abs(v-1024*w) <= 1.6) {
+			if w := other.sample[i]; v > 0 && (math.Abs(v-float64(1.024*w)) <= 1.6 || math.Abs(v-float64(1024*w)) <= 1.6) {
 				n++
 			}
 		}
@@ -74,15 +74,15 @@ func (r *reading) coverage() (ratio, margin float64) {
 	last, runs := math.NaN(), 1.0
 	for i, at := range r.times.sample {
 		if v := r.values.sample[i]; v == v {
-			sum += v * r.values.scale
+			sum += float64(v * r.values.scale)
 		}
 		if at != at || i+1 < len(r.times.sample) && r.times.sample[i+1] == at {
 			continue
 		}
-		if d := (at - last) * r.times.scale; math.Abs(d-sum) > late*1e3 {
+		if d := float64((at - last) * r.times.scale); math.Abs(d-sum) > late*1e3 {
 			runs++
 		} else if d == d {
-			total, elapsed, jitter = total+sum, elapsed+d, max(jitter, math.Abs(d-sum)-0.025*sum)
+			total, elapsed, jitter = total+sum, elapsed+d, max(jitter, math.Abs(d-sum)-float64(0.025*sum))
 		}
 		last, sum = at, 0
 	}

@@ -79,12 +79,12 @@ func occurrences(us float64) (first, second float64) {
 	begin, end := t.ZoneBounds()
 	if !begin.IsZero() && t.Sub(begin) < 3*time.Hour {
 		if _, before := begin.Add(-time.Second).Zone(); t.Sub(begin).Seconds() < float64(before-offset) {
-			return us - float64(before-offset)*1e6, us
+			return us - float64(float64(before-offset)*1e6), us
 		}
 	}
 	if !end.IsZero() && end.Sub(t) < 3*time.Hour {
 		if _, after := end.Zone(); offset > after && end.Sub(t).Seconds() <= float64(offset-after) {
-			return us, us + float64(offset-after)*1e6
+			return us, us + float64(float64(offset-after)*1e6)
 		}
 	}
 	return us, us
