@@ -8,10 +8,9 @@ trap 'rm -r "$work"' EXIT
 failed=0
 
 # A fused multiply-add omits a rounding, which only rare files reveal, so the code may have none. The generator of synthetic
-# ECG is exempt. The go command takes the compiled packages from its cache.
-GOARCH=arm64 "$GO" list -deps -export -f '{{.ImportPath}} {{.Export}}' ./commands/ecg ./roles/gateway/intake |
-	grep -E '^statnet/(ecg|roles/gateway/intake|roles/node/filesource)[/ ]' | grep -v '^statnet/ecg/synth ' |
-	while read -r _ archive; do "$GO" tool objdump "$archive"; done > "$work/listing"
+# ECG and the tools that train the rhythm model are exempt.
+"$GO" list ./ecg/... | grep -vE '/(synth|refit|evaluate)$' |
+	GOARCH=arm64 xargs "$GO" build -gcflags=-S 2> "$work/listing" || { tail "$work/listing" && exit 1; }
 grep -qw FMULD "$work/listing" || { echo "The listing has no floating-point instruction of arm64." && exit 1; }
 if grep -wE 'FN?M(ADD|SUB)[DS]' "$work/listing"; then
 	echo "These lines add a product without rounding it on arm64. Write a + float64(b*c)."
