@@ -67,7 +67,7 @@ func TestWholeMinutesShowNoGaps(t *testing.T) {
 }
 
 func TestRoundedTimesOfBeatsAreRefused(t *testing.T) {
-	for want, text := range map[string]string{"minutes need 4": timedList("time_min", "%.3[1]f", 60), "hours need 6": timedList("time_h", "%.5[1]f", 3600)} {
+	for want, text := range map[string]string{"minutes need 4": timedList("time_min", "%.4[1]g", 60), "hours need 6": timedList("time_h", "%.5[1]f", 3600)} {
 		_, err := run("hrv", written(t, "list.csv", text))
 		must.Contains(t, fmt.Sprint(err), "too few decimals", want)
 	}

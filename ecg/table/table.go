@@ -30,6 +30,7 @@ type Table struct {
 	span     spanCheck
 	late     bool     // the times of an ECG are late or bunched
 	unplaced int      // its samples that were left out because a gap may lie among them
+	rounded  int      // see [Table.checkDecimals]
 	cautions []string // see [Facts.Cautions]
 }
 
