@@ -75,7 +75,11 @@ func (g *Gateway) isRefetching() bool {
 }
 
 // mayRecord reports whether the policy gives a patient to this gateway, and is no older than one that the gateway has followed.
-func (g *Gateway) mayRecord(patient string) bool { return !g.isRefetching() && g.isAssigned(patient) }
+// A gateway that refuses a record will not reach that policy again, so it follows the one that it has.
+func (g *Gateway) mayRecord(patient string) bool {
+	awaitsPolicy := g.isRefetching() && !g.failures.stuck.Load()
+	return !awaitsPolicy && g.isAssigned(patient)
+}
 
 // setCaughtUp changes [currency.caughtUp]. The caller holds the lock. A failure to store it is only logged, because the former
 // value does not fit the policy that is on the card.

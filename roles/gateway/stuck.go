@@ -34,5 +34,5 @@ func (g *Gateway) markStuck(err error) {
 	}
 	g.Config.Log.Error("this gateway refuses a cosigned record: it keeps recording, but answers no query",
 		"why", "either the verifiers run a build with other rules, or a quorum of them is dishonest",
-		"next", "install the verifiers' build; if this gateway has it, keep ledger.db and tell the operator", "err", err)
+		"next", "install the verifiers' build, and lend none of this gateway's straps until then; if it has that build, keep ledger.db and tell the operator", "err", err)
 }

@@ -27,7 +27,7 @@ const (
 
 // causesOfLag begin the faults that say more than a lag does. A server derives its other faults
 // from its copy of the ledger, so they may be out of date.
-var causesOfLag = []string{unreachable, wire.HealthNoLedger, wire.HealthTooNew, clock.HealthStale, clock.HealthWrong}
+var causesOfLag = []string{unreachable, wire.HealthNoLedger, wire.HealthTooNew, clock.HealthWrong}
 
 // serverPoll returns the present status of a server.
 type serverPoll func(ctx context.Context, id string) (wire.NodeStatus, error)
@@ -40,7 +40,11 @@ func (c *Cluster) markLaggingServers(ctx context.Context, f int, poll serverPoll
 	var wg sync.WaitGroup
 	for i, n := range c.Nodes {
 		isExplained := slices.ContainsFunc(causesOfLag, func(cause string) bool { return strings.HasPrefix(n.Health, cause) })
-		if n.Role == config.RoleServer && !isExplained {
+		switch {
+		case n.Role != config.RoleServer:
+		case strings.HasPrefix(n.Health, clock.HealthStale): // it may be fetching a lost copy, which the watch sees from its lag
+			c.Nodes[i].Lag = cosigned - min(n.LedgerSize, cosigned)
+		case !isExplained:
 			wg.Go(func() { c.Nodes[i].awaitRecords(ctx, cosigned, poll) })
 		}
 	}
@@ -80,6 +84,7 @@ func (n *Node) awaitRecords(ctx context.Context, size uint64, poll serverPoll) {
 		}
 		if status, err := poll(ctx, n.ID()); err == nil {
 			n.LedgerSize, n.Health = status.LedgerSize, status.Health
+			n.Remedy = ""
 		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"statnet/config"
+	"statnet/roles/node/clock"
 	"statnet/test/must"
 	"statnet/wire"
 )
@@ -59,4 +60,13 @@ func TestOnlyAServerThatStaysBehindLags(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestAServerThatIsOutOfTouchHasALag(t *testing.T) {
+	c := &Cluster{Nodes: []Node{
+		{Path: "verifier/v1", Role: config.RoleVerifier, Health: healthy, Detail: map[string]string{"cosigned": "400"}},
+		{Path: "server/s1", Role: config.RoleServer, Health: clock.HealthStale, LedgerSize: 170}}}
+	c.markLaggingServers(t.Context(), 0, nil)
+	must.Equal(t, c.Nodes[1].Lag, 230)
+	must.Equal(t, c.Nodes[1].Health, clock.HealthStale)
 }
