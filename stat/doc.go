@@ -49,7 +49,8 @@
 //     both checks, and only then add the lines that it prints to its file. Queries pause during the
 //     update to a new version, until every verifier runs it.
 //  7. Add an independent definition to definition_test.go, correct the number of specs in
-//     spec_test.go, and run go test ./stat ./config -update.
+//     spec_test.go, and run go test ./stat ./config -update. Freeze its receipt with
+//     go test ./roles/querier -run TestEveryStatisticHasAFrozenReceipt -freeze.
 //  8. Describe it in docs/reference/statistics.md, docs/reference/output.md and the changelog.
 //
 // A statistic that needs a new sum is a much larger change. The sum must enter the store, the
@@ -57,5 +58,6 @@
 // setup. "Two proof systems" in crypto/zk/DESIGN.md shows how rhythm was added.
 //
 // To add a value to an existing summary, extend computation.summary instead. If its sums are
-// already selected, only the querier changes.
+// already selected, only the querier changes. Its audit must still accept the frozen receipts,
+// whose figures no release may compute otherwise.
 package stat

@@ -1,5 +1,7 @@
 package stat
 
+import "slices"
+
 // openedNames are the JSON names and units of the decrypted integers, in plaintext
 // order.
 var openedNames = [numValues]struct{ name, unit string }{
@@ -26,6 +28,16 @@ func (c computation) opened() Opened {
 		out = append(out, OpenedSum{Name: "bins", Unit: "1", Bins: c.hideSmall(c.s.Bins[:])})
 	}
 	return out
+}
+
+// HidesBins reports whether the decrypted sums have bins whose counts the result does not show.
+func (r Result) HidesBins() bool {
+	for _, s := range r.Sums {
+		if s.Bins != nil {
+			return slices.ContainsFunc(s.Bins, Cell.Hidden)
+		}
+	}
+	return r.Statistic == Histogram // it shows only wider bins
 }
 
 // Get returns the named integer.

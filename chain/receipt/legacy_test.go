@@ -27,7 +27,7 @@ func older(t testing.TB, name string) (data []byte, policy note.Policy) {
 }
 
 // TestOlderReceipts checks that the reports match those of the build that wrote the receipts,
-// except for its count of votes.
+// except for its count of votes and the advice about the key.
 func TestOlderReceipts(t *testing.T) {
 	hctx := orFatal(he.New(he.Std4096()))(t)
 	for _, name := range []string{"rules-1", "rules-3", "rules-4"} {
@@ -59,6 +59,7 @@ func TestOlderReceipts(t *testing.T) {
 			got = append(got, "WARNING: "+w)
 		}
 		for _, n := range rep.NotChecked {
+			n, _, _ = strings.Cut(n, ", and --")
 			got = append(got, "NOT CHECKED: "+n)
 		}
 		for _, item := range keys.items {

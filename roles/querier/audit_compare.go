@@ -1,0 +1,59 @@
+package querier
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"statnet/chain/receipt"
+)
+
+// These lists name members of result.json by their paths in [figures], with "*" for a patient. An audit
+// confirms a result only if all members agree that are not in uncompared.
+var (
+	// uncompared members are prose, describe the querier's own run, or need more of the ledger than a receipt has.
+	uncompared = strings.Fields(`finding notes partial left_out individual_level handling timing_ms window/requested
+		providers/asked providers/excluded
+		verification/status verification/proofs verification/keys verification/reverified verification/epochs verification/verifiers
+		verification/quorum verification/fault_model verification/receipt verification/not_checked verification/warnings
+		value/*/cohorts value/*/missing value/*/admitted value/*/elsewhere`)
+
+	// exact members fail the audit if they differ. The others only prevent its confirmation: the events and rates of a
+	// trend differ between honest releases, and a later release may add members.
+	exact = slices.Concat(newInTrends, strings.Fields(`schema query_id window/from window/to stat signal unit value quantile resolution
+		also beats patients sums parts coverage providers/included verification/answers verification/checkpoint
+		value/*/patient value/*/beats value/*/rejected_beats value/*/recorded_seconds`))
+
+	// newInTrends are the members that the trends of older releases lack.
+	newInTrends = strings.Fields(`cohort named_patients eligible_patients
+		value/*/rr_variance value/*/rr_mean value/*/rr_sdnn value/*/rr_rmssd value/*/rr_pnn50`)
+)
+
+// syntheticPatients is exact only for a sum, because older releases counted otherwise.
+const syntheticPatients = "providers/synthetic_patients"
+
+// compareFigures returns an error if an exact member differs, and otherwise the names of the other members that do.
+func compareFigures(stated, computed figures, isTrend bool) (doubted []string, err error) {
+	all := maps.Clone(stated)
+	maps.Copy(all, computed)
+	for _, name := range slices.Sorted(maps.Keys(all)) {
+		kind := name
+		if strings.HasPrefix(name, "value/") {
+			kind = "value/*/" + path.Base(name)
+		}
+		mayBeAbsent := isTrend && slices.Contains(newInTrends, kind)
+		switch {
+		case stated[name] == computed[name], slices.Contains(uncompared, kind):
+		case stated[name] == "" && mayBeAbsent:
+		case slices.Contains(exact, kind), kind == syntheticPatients && !isTrend:
+			cause := fmt.Errorf("result.json has %.400s, but the audit gives %.400s", cmp.Or(stated[name], "none"), cmp.Or(computed[name], "none"))
+			return nil, &receipt.Failure{Check: "result", Item: name, Err: cause}
+		default:
+			doubted = append(doubted, path.Base(name))
+		}
+	}
+	return unique(doubted), nil
+}
