@@ -174,7 +174,7 @@ func (t *tour) restartAsCheater(ctx context.Context, c cheat.Cheat) error {
 // showFalseSum checks the result as --cheat does, for which it stops the cluster.
 func (t *tour) showFalseSum(ctx context.Context, attack *trial) error {
 	t.heading("4. Gateway " + attack.Node + " now adds 1 ms to its encrypted sum, and is excluded.")
-	out, err := t.command(ctx, provision.DefaultQuerier, attack.Kind.Code, slices.Concat(varianceQuery, []string{"--receipt", tourReceipt, "--with-blobs"})...)
+	out, err := t.command(ctx, provision.DefaultQuerier, attack.Kind.Code, slices.Concat(varianceQuery, []string{"--receipt", tourReceipt, "--with-key"})...)
 	if err != nil {
 		return err
 	}
@@ -194,10 +194,11 @@ func (t *tour) showFalseSum(ctx context.Context, attack *trial) error {
 }
 
 func (t *tour) showReceipt(ctx context.Context) error {
-	t.heading("5. Every node has stopped. The receipt of that query is verified offline.")
+	t.heading("5. Every node has stopped. The receipt yields that figure again, offline.")
 	out, err := t.command(ctx, provision.DefaultQuerier, cli.OK, "ledger", "verify", tourReceipt, "--reverify")
 	if err != nil {
 		return err
 	}
-	return t.quoteLines(out.text, "ok  checkpoint", "ok  proofs", "ok  epochs: all")
+	text := strings.ReplaceAll(out.text, ", from ", "\n") // the result's window does not fit on its line
+	return t.quoteLines(text, "ok  proofs", "ok  epochs: all", "ok  result")
 }

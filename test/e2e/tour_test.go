@@ -42,15 +42,15 @@ func TestDemoTour(t *testing.T) {
 		`   cause: no rule lets dr-b see the course of named patients`,
 		`   .* the verifiers refuse it by rule P2\.`,
 		``, `4\. .*`,
-		`   dr-a\$ statnet query --stat variance --window 24h --receipt r\.tar --with-blobs`,
+		`   dr-a\$ statnet query --stat variance --window 24h --receipt r\.tar --with-key`,
 		variance,
 		`   gateways     2 of 3`,
 		`   excluded     gw-1: proof_invalid`,
 		``, `5\. .*`,
 		`   dr-a\$ statnet ledger verify r\.tar --reverify`,
-		`   ok  checkpoint: size \d+, co-signed 3/3`,
 		`   ok  proofs: [1-9]\d* of key, answers and shares verified again`,
 		`   ok  epochs: all [1-9]\d* proofs verified again`,
+		`   ok  result: variance of rr is [\d.]+ ms2, for cohort \S+`,
 		``, `Next.*: statnet up --synthetic --dir ward`,
 	}
 	out, errs := harness.Succeeds(t, "demo")
