@@ -10,6 +10,18 @@ var proofFaults = []Fault{
 	{"the encoding of a truncated answer is not checked", "chain/validate",
 		"return nil, v.HE.CheckTruncated(v.Query.KeyGeneration, fsm.K, data)", "return nil, nil", "chain/validate", "TestAQueryAcceptsOneEncoding"},
 
+	// The audit of a result.
+	{"a false figure does not fail the audit", "roles/querier",
+		"case slices.Contains(exact, kind), kind", "case kind", "roles/querier", "TestAnAuditorCatchesAFalseVariance"},
+	{"result.json may state a figure twice", "roles/querier",
+		"case seen[name]:", "case false:", "roles/querier", "TestAnAuditorCatchesAFalseVariance"},
+	{"a trend is confirmed without a patient's states", "roles/querier",
+		"case len(failed) > 0:", "case false:", "roles/querier", "TestATrendWithoutOnePatientsStatesIsNotConfirmed"},
+	{"the key of a result without proofs leaves the querier", "roles/querier",
+		"case !a.Report.IsDecryptionProven():", "case false:", "roles/querier", "TestAResultWithoutProofsKeepsItsKey"},
+	{"a receipt's key shows hidden bins", "roles/querier",
+		"case a.Result.HidesBins():", "case false:", "roles/querier", "TestAResultThatHidesACountKeepsItsKey"},
+
 	// Proofs.
 	{"a verifier votes valid without verifying the proofs", "roles/verifier",
 		"bad, err := v.proofQueue.verify(ctx, e.proofs, items)\n", "bad, err := []int(nil), error(nil)\n", "roles/verifier", "TestSamplesAreJudged"},
