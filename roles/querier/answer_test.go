@@ -7,6 +7,7 @@ import (
 	"reflect"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"statnet/chain/receipt"
 	"statnet/chain/record"
@@ -32,7 +33,7 @@ func TestAnswer(t *testing.T) {
 		{"with proofs, checked here, too", true, Request{Reverify: true}, 3 + 2 + 2, 1, "verified", "none was checked"},
 		{"and with blobs", true, Request{Reverify: true, WithBlobs: true}, 3 + 2 + 2, 1 + 2*(3+2+2) + 1 + 1, "verified", "none was checked"},
 	} {
-		t.Run(tt.name, func(t *testing.T) {
+		runInVirtualTime(t, tt.name, func(t *testing.T) { // the verifiers lack the lists of commitments, for which an audit waits
 			l := fsmtest.New(t, fsmtest.Options{Proofs: tt.proofs})
 			world := fsmtest.NewReal(l)
 			if tt.proofs {
@@ -57,6 +58,7 @@ func TestAnswer(t *testing.T) {
 			if keys.Checked != tt.checked || strings.Contains(string(said), tt.notSaid) {
 				t.Errorf("%d proofs checked, want %d; said %s", keys.Checked, tt.checked, said)
 			}
+			must.ContainsIf(t, string(said), "a second try can help", tt.again.Reverify)
 			if _, err := receipt.Verify(bytes.NewReader(testkit.Read(t, a.Receipt)), q.Policy); err != nil {
 				t.Error(err)
 			}
@@ -71,6 +73,10 @@ func TestAnswer(t *testing.T) {
 			}
 		})
 	}
+}
+
+func runInVirtualTime(t *testing.T, name string, f func(*testing.T)) {
+	t.Run(name, func(t *testing.T) { synctest.Test(t, f) })
 }
 
 // play lets two of three gateways answer. Their ciphertexts are not stored as separate blobs.
