@@ -3,6 +3,7 @@ package rhythm_test
 import (
 	"fmt"
 	"math"
+	"slices"
 	"testing"
 
 	"statnet/ecg/event"
@@ -36,6 +37,18 @@ func TestFastBigeminyIsNoRun(t *testing.T) {
 	r := analyse(t, openAt(t, ecgtest.File(t, "external", "801.hea"), 0), 0)
 	must.Equal(t, r.ventricular > 100, true)
 	r.only(event.VentricularTachycardia).expect(t)
+}
+
+// In this labelled VT, only every second beat scores as ventricular.
+func TestALongVTOfAlternatingShapesIsNoBigeminy(t *testing.T) {
+	const from, to = 1045 * second, 1069 * second
+	covers := func(e event.Event) bool { return e.From <= from && e.To >= to }
+	for _, hz := range []int{360, 130} {
+		r := analyse(t, openAt(t, ecgtest.File(t, "events", "mitdb", "223.hea"), hz), 0)
+		if got := r.only(event.VentricularTachycardia).events; !slices.ContainsFunc(got, covers) {
+			t.Errorf("%d Hz: got %v, want a VT from 1045 s to 1069 s", hz, got)
+		}
+	}
 }
 
 func TestARegularTachycardiaWithEqualRAndSIsNoAF(t *testing.T) {
