@@ -72,3 +72,14 @@ func TestRoundedTimesOfBeatsAreRefused(t *testing.T) {
 		must.Contains(t, fmt.Sprint(err), "too few decimals", want)
 	}
 }
+
+func TestPacedBeatsAreNotRounded(t *testing.T) {
+	text, at := "time_min\n", 0.0
+	for i := range 200 {
+		if at += 0.01; i >= 40 {
+			at += float64(i*i%7) / 10_000
+		}
+		text += fmt.Sprintf("%.4f\n", at)
+	}
+	must.Equal(t, hrvOf(t, written(t, "list.csv", text)).Sums.N, 199)
+}

@@ -28,9 +28,9 @@ type Table struct {
 	tally tally
 
 	span     spanCheck
-	late     bool     // the times of an ECG are late or bunched
-	unplaced int      // its samples that were left out because a gap may lie among them
-	rounded  int      // see [Table.checkDecimals]
+	late     bool // the times of an ECG are late or bunched
+	unplaced int  // its samples that were left out because a gap may lie among them
+	rounded  roundedTimes
 	cautions []string // see [Facts.Cautions]
 }
 
