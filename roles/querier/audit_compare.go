@@ -35,17 +35,28 @@ var (
 // syntheticPatients is exact only for a sum, because older releases counted otherwise.
 const syntheticPatients = "providers/synthetic_patients"
 
+// kindOfMember returns a member's path with "*" for its patient.
+func kindOfMember(name string) string {
+	if strings.HasPrefix(name, "value/") {
+		return "value/*/" + path.Base(name)
+	}
+	return name
+}
+
 // compareFigures returns an error if an exact member differs, and otherwise the names of the other members that do.
 func compareFigures(stated, computed figures, isTrend bool) (doubted []string, err error) {
 	all := maps.Clone(stated)
 	maps.Copy(all, computed)
+	isStated := map[string]bool{} // by kind: a release writes a member for all patients or for none
+	for name := range stated {
+		isStated[kindOfMember(name)] = true
+	}
 	for _, name := range slices.Sorted(maps.Keys(all)) {
-		kind := name
-		if strings.HasPrefix(name, "value/") {
-			kind = "value/*/" + path.Base(name)
-		}
-		mayBeAbsent := isTrend && slices.Contains(newInTrends, kind)
+		kind := kindOfMember(name)
+		mayBeAbsent := isTrend && slices.Contains(newInTrends, kind) && !isStated[kind]
 		switch {
+		case kind == "value/*/missing" && computed[name] == "": // its reason is not compared, but this patient has data
+			doubted = append(doubted, path.Base(name))
 		case stated[name] == computed[name], slices.Contains(uncompared, kind):
 		case stated[name] == "" && mayBeAbsent:
 		case slices.Contains(exact, kind), kind == syntheticPatients && !isTrend:
