@@ -31,7 +31,7 @@ type Tuning struct {
 	NoiseWeight  int32 `json:"noise_weight,omitempty" yaml:"noise_weight"`   // weight of noise in the noise levels, 32
 	TWaveMS      int32 `json:"t_wave_ms,omitempty" yaml:"t_wave_ms"`         // slope is compared up to here after a beat, 360
 	TWaveSlope   int32 `json:"t_wave_slope,omitempty" yaml:"t_wave_slope"`   // share of the last beat's slope that a beat must have, 128
-	RefractoryMS int32 `json:"refractory_ms,omitempty" yaml:"refractory_ms"` // no two beats are closer, 200
+	RefractoryMS int32 `json:"refractory_ms,omitempty" yaml:"refractory_ms"` // no two detections are closer, 200
 	FloorUV      int32 `json:"floor_uv,omitempty" yaml:"floor_uv"`           // smaller peaks are noise, and a lead that has no others is weak, microvolts, 50
 	LearnMS      int32 `json:"learn_ms,omitempty" yaml:"learn_ms"`           // learning period, 4000
 	FiducialMS   int32 `json:"fiducial_ms,omitempty" yaml:"fiducial_ms"`     // R is sought this far around the filtered peak, 50

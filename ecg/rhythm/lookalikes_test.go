@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"statnet/ecg/event"
+	"statnet/ecg/wfdb"
 	"statnet/test/ecgtest"
 	"statnet/test/must"
 )
@@ -48,6 +49,19 @@ func TestALongVTOfAlternatingShapesIsNoBigeminy(t *testing.T) {
 		if got := r.only(event.VentricularTachycardia).events; !slices.ContainsFunc(got, covers) {
 			t.Errorf("%d Hz: got %v, want a VT from 1045 s to 1069 s", hz, got)
 		}
+	}
+}
+
+func TestALostFrameHidesNoVTOfAlternatingShapes(t *testing.T) {
+	const hz = 360
+	counts, err := openAt(t, ecgtest.File(t, "events", "mitdb", "223.hea"), 0).First(0, 1140*hz)
+	must.OK(t, err)
+	copy(counts[1057*hz:], slices.Repeat([]int32{wfdb.Missing}, 200))
+	record, err := wfdb.NewRecord(wfdb.OneSignal("223", hz*1000, 200, "MLII"), [][]int32{counts[900*hz:]})
+	must.OK(t, err)
+	runs := analyse(t, record, 0).only(event.VentricularTachycardia).events
+	for _, at := range []int64{150 * second, 165 * second} {
+		must.Equal(t, slices.ContainsFunc(runs, func(e event.Event) bool { return e.From < at && at < e.To }), true)
 	}
 }
 
