@@ -143,12 +143,11 @@ func TestIntervals(t *testing.T) {
 // TestHRVSaysWhatWasLeftOut checks that a note appears once more than a tenth of the intervals are
 // rejected.
 func TestHRVSaysWhatWasLeftOut(t *testing.T) {
-	for share, notes := range map[float64]int{0.1: 1, 0.25: 2} {
+	for share, warns := range map[float64]bool{0.1: false, 0.25: true} {
 		r := hrvResult{Record: "x", From: "detect", Beats: "clean", Limits: "none", Rejected: &share, Counts: beatCounts{Detected: 9}, Screening: screen.Counts{Windows: 4, Irregular: 1, Tachycardia: 2, Bradycardia: 3, Pauses: 5}}
-		rows := r.rows()
-		if len(rows.Notes) != notes || rows.Notes[notes-1] != disclaimer || notes == 2 && !strings.HasPrefix(rows.Notes[0], "25 % of the intervals were rejected") {
-			t.Errorf("%g rejected: notes = %q, want %d", share, rows.Notes, notes)
-		}
+		must.ContainsIf(t, fmt.Sprint(r.terminalRows(nil).Cells), fmt.Sprintf("rejects %.0f %% of the intervals", 100*share), warns)
+		must.Equal(t, r.terminalRows(nil).Notes, []string{disclaimer})
+		rows := r.exactRows()
 		for _, want := range [][]string{
 			{"record", "x (detect, clean, none)", ""}, {"beats", "9", ""}, {"mean RR", "absent", "ms"}, {"rejected share", fmt.Sprintf("%.6f", share), ""},
 			{"irregular windows", "1 of 4", "128 intervals"}, {"fast / slow beats", "2 / 3", ""}, {"pauses", "5", ""},
