@@ -6,6 +6,9 @@ import "fmt"
 // rejected.
 const Understated = "the variance and standard deviation leave out irregular and disturbed beats, and probably understate the variability"
 
+// PartsOfVariance is the note on a result that has both [Result.Parts] and a standard deviation.
+const PartsOfVariance = "the within- and between-patient parts add up to the variance, not to the standard deviation"
+
 // Caution returns the warning for a result of s in which many beats were rejected. It is
 // [Understated], followed by the advice to query the rhythm unless s is already [Arrhythmia].
 func Caution(s Statistic) string {
@@ -48,7 +51,7 @@ func (c computation) note(r *Result) {
 		add(Hint)
 	}
 	if r.Parts != nil && c.spec.Statistic != Variance && c.patients > 1 {
-		add("the within- and between-patient parts add up to the variance, not to the standard deviation")
+		add(PartsOfVariance)
 	}
 }
 

@@ -2,8 +2,6 @@ package query
 
 import (
 	"cmp"
-	"fmt"
-	"io"
 	"strings"
 	"time"
 
@@ -54,15 +52,16 @@ func (p period) String() string {
 	return p.from.Local().Format("2 Jan "+clock) + " to " + p.to.Local().Format(clock+" MST")
 }
 
-// warnOfOmission names the parts of the period that lie outside a result's window, if there are any.
-func (p period) warnOfOmission(w io.Writer, window period) {
+// describeCut names the parts of the period that lie outside a result's window, or returns "".
+func (p period) describeCut(window period) string {
 	var omitted []string
 	for _, part := range []period{p.before(window.from), p.since(window.to)} {
 		if part.from.Before(part.to) {
 			omitted = append(omitted, part.String())
 		}
 	}
-	if len(omitted) > 0 {
-		fmt.Fprintf(w, "warning: the window was rounded, so the result leaves out %s\n", strings.Join(omitted, " and "))
+	if omitted == nil {
+		return ""
 	}
+	return "the window was rounded, so the result leaves out " + strings.Join(omitted, " and ")
 }

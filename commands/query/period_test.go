@@ -50,3 +50,17 @@ func TestOmittedTimeIsNamed(t *testing.T) {
 		})
 	}
 }
+
+func TestATableNamesOmittedTimeOnce(t *testing.T) {
+	q, result := partialResult(t)
+	result.Incomplete = false
+	d := delivery{typed: period{time.Unix(result.Window.From-120, 0), time.Unix(result.Window.To, 0)}}
+	var out, errs strings.Builder
+	cmd := &cobra.Command{}
+	cmd.SetOut(&out)
+	cmd.SetErr(&errs)
+	setup := &nodeconfig.Setup{Node: &config.Node{}, Globals: cli.Globals{Output: cli.Table}}
+	must.OK(t, d.deliver(cmd, q, setup, func(context.Context) (*querier.Result, error) { return result, nil }))
+	must.Contains(t, out.String(), "the window was rounded")
+	must.Equal(t, errs.String(), "")
+}

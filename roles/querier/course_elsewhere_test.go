@@ -58,7 +58,7 @@ func TestACourseSaysWhereEarlierDataIs(t *testing.T) {
 	if f := report.FindingOf(all[1], o.Window.Length()); !strings.HasPrefix(f.Title, "Earlier data is on gateway gw-2 (until ") || f.Advice != "" {
 		t.Errorf("her finding: %q", f.Title)
 	}
-	if got, want := printedAs(t, cli.Table, o), `(?m)^p-0004 +nothing known, gw-1: no data; earlier data on gw-2$`; !regexp.MustCompile(want).MatchString(got) {
+	if got, want := printedAs(t, cli.Table, o), `(?m)^p-0004 +Earlier data is on gateway gw-2 .*not in this result`; !regexp.MustCompile(want).MatchString(got) {
 		t.Errorf("the terminal shows\n%s\nwant a line that matches %s", got, want)
 	}
 	if said := o.Finding.Title + o.Finding.Text; !strings.Contains(said, "earlier data of p-0004 on gateway gw-2") || strings.Contains(said, "then the patch") {

@@ -46,7 +46,7 @@ func TestATrial(t *testing.T) {
 
 func checkPrintedQuery(t *testing.T, query []string) {
 	out, _ := harness.Succeeds(t, query...)
-	for _, want := range []string{`recorded +100 % of the window`, `patients +4 \(cohort all\)\n`, `gateways +2 of 2`, `installation +All servers run on one computer`} {
+	for _, want := range []string{`recorded +100 % of the window`, `patients +4 \(cohort all\)\n`, `gateways +2 of 2`, `One computer's administrator could decrypt`} {
 		if !regexp.MustCompile(want).MatchString(out) {
 			t.Errorf("the result lacks %q:\n%s", want, out)
 		}
@@ -55,7 +55,7 @@ func checkPrintedQuery(t *testing.T, query []string) {
 
 func (w *homeWard) checkLastHour(t *testing.T) {
 	out, _ := harness.Succeeds(t, "query", "--stat", "course", "--window", "1h", "--ecg", "--config", w.File("dr-a"))
-	for _, want := range []string{`(?m)^p-0002 +look `, `(?m)^p-0003 +look `, `event +Pause`, `event +Suspected AF`} {
+	for _, want := range []string{`(?m)^p-0002 +Pause`, `(?m)^p-0003 .*AF`} {
 		if !regexp.MustCompile(want).MatchString(out) {
 			t.Errorf("the last hour lacks %q:\n%s", want, out)
 		}

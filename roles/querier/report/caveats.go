@@ -21,12 +21,14 @@ const MayBeSynthetic = "The query included synthetic patients, and its result do
 // permanentEndings are the last words of the warnings about the installation, as every release has stored them.
 // All other warnings of a verification are about one result: clock skew, a trend that fails its check, pauses
 // without room, unreadable verifying keys, and gateways or patients that are omitted, late or too old.
-var permanentEndings = []string{
-	"run on one computer. Its administrator can decrypt every gateway's sums.",
-	"run on one computer. The ledger does not tolerate its failure or a dishonest administrator.",
-	"The proof keys were made on one computer, whose administrator could forge proofs.",
-	"Proofs were not set up yet for this query; statnet status shows the progress.",
+var permanentEndings = []permanentWarning{
+	{"run on one computer. Its administrator can decrypt every gateway's sums.", "decrypt each gateway's sums"},
+	{"run on one computer. The ledger does not tolerate its failure or a dishonest administrator.", "stop or falsify the ledger"},
+	{"The proof keys were made on one computer, whose administrator could forge proofs.", "forge proofs"},
+	{"Proofs were not set up yet for this query; statnet status shows the progress.", ""},
 }
+
+type permanentWarning struct{ ending, power string }
 
 // Caveats divides the warnings of a page, which any release may have stored. An unknown text is a fault.
 func (r Page) Caveats() (c Caveats) {
@@ -44,7 +46,18 @@ func (r Page) Caveats() (c Caveats) {
 }
 
 func isPermanent(warning string) bool {
-	return slices.ContainsFunc(permanentEndings, func(ending string) bool { return strings.HasSuffix(warning, ending) })
+	return slices.ContainsFunc(permanentEndings, func(p permanentWarning) bool { return strings.HasSuffix(warning, p.ending) })
+}
+
+// administratorPower returns what a warning about a shared computer says that its administrator could
+// do, or "" for any other warning.
+func administratorPower(warning string) string {
+	for _, p := range permanentEndings {
+		if strings.HasSuffix(warning, p.ending) {
+			return p.power
+		}
+	}
+	return ""
 }
 
 // Source returns the lines of "Source and verification": those of Origin, and the permanent caveats.

@@ -38,7 +38,7 @@ func TestFaultsAndPermanentCaveatsStandApart(t *testing.T) {
 	in := fourPatients(t)
 	in.Output.Gateways.Synthetic = 1
 	in.Output.Verification.Warnings = []string{config.SharedKeysWarning, fault}
-	inOrder(t, printedAs(t, cli.Table, in.Output), "\nwarning        "+fault, "\npatient ", "Not looked for:", "Screening hint", "\nSYNTHETIC", "\ninstallation   "+permanent)
+	inOrder(t, printedAs(t, cli.Table, in.Output), "\n\n", "\nwarning    "+fault, "\nSYNTHETIC", "Not looked for:", "\nquery ", "administrator could forge proofs")
 	page := document(t, in.WriteHTML)
 	inOrder(t, page, simulated, fault, `class="ward-list"`, "Source and verification", permanent, `class="foot"`)
 	must.Equal(t, strings.Count(page, `class="small fault"`), 2) // with the gateway that did not answer

@@ -55,23 +55,20 @@ func byPriority(events []stat.Event) (groups [][]stat.Event) {
 	return groups
 }
 
-// eventRows lists a patient's rates, ectopic beats, AF and events for a terminal.
+// eventRows lists a patient's events, AF, ectopic beats, rates and unread time for a terminal.
 func eventRows(p patientFinding, window time.Duration) (rows [][]string) {
 	clock := clockOf(p.PatientCourse, window)
-	rows = append(rows, []string{p.Patient, describeRates(p.PatientCourse, clock)}, []string{"  ventricular", describeVentricular(p.PatientCourse)})
-	rows = append(rows, []string{"  supraventr.", describeSupraventricular(p.PatientCourse)}, []string{"  AF", describeBurden(p.PatientCourse)})
-	pauses := p.Total(event.Pause)
-	for _, group := range byPriority(slices.DeleteFunc(reportedEvents(p), isShortSVT)) {
+	hasOwnRow := func(e stat.Event) bool { return isShortSVT(e) || isLateStart(e) }
+	for _, group := range withOneGroupOfPauses(byPriority(slices.DeleteFunc(reportedEvents(p), hasOwnRow))) {
 		for _, e := range group[:min(len(group), eventsPerPriority)] {
 			rows = append(rows, []string{"  event", describeWithLoss(p.PatientCourse, e, clock)})
 		}
-		if more := len(group) - eventsPerPriority; more > 0 {
-			rows = append(rows, []string{"", fmt.Sprintf("and %d more, which --output json lists", more)})
+		if text := describeRest(p, group, clock); text != "" {
+			rows = append(rows, []string{"", text})
 		}
-		if group[0].Kind == event.Pause && pauses.Unlisted > 0 {
-			rows = append(rows, []string{"", countUnlistedPauses(pauses)})
-			pauses.Unlisted = 0 // the disturbed pauses are a group of their own
-		}
+	}
+	if mean := p.finding.Mean; mean != nil && len(p.finding.Events) > 0 {
+		rows = append(rows, []string{"  event", describeMean(*mean)})
 	}
 	if p.finding.ShortSVT != "" {
 		rows = append(rows, []string{"  event", p.finding.ShortSVT})
@@ -79,16 +76,40 @@ func eventRows(p patientFinding, window time.Duration) (rows [][]string) {
 	if text := unlistedText(p.PatientCourse); text != "" {
 		rows = append(rows, []string{"  event", text})
 	}
+	rows = append(rows, []string{"  AF", describeBurden(p.PatientCourse)}, []string{"  ventricular", describeVentricular(p.PatientCourse)},
+		[]string{"  supraventr.", describeSupraventricular(p.PatientCourse)}, []string{"  heart rate", describeRates(p.PatientCourse, clock)})
 	if p.finding.Absences != "" {
 		rows = append(rows, []string{"  absent", p.finding.Absences})
 	}
 	if p.finding.Elsewhere != "" {
 		rows = append(rows, []string{"  earlier data", listElsewhere(p.PatientCourse, window)})
 	}
-	if p.UnreadSeconds > 0 {
+	if p.finding.NotRead != AllRead {
 		rows = append(rows, []string{"  not read", strings.TrimPrefix(p.finding.NotRead, notReadLabel)})
 	}
 	return rows
+}
+
+// describeRest refers to the events of a group that have no row. It counts them unless the headline does.
+func describeRest(p patientFinding, group []stat.Event, clock func(time.Time) string) string {
+	pauses := p.Total(event.Pause)
+	hasUnlisted := group[0].Kind == event.Pause && pauses.Unlisted > 0
+	isHeadline := len(p.finding.Events) > 0 && group[0] == p.finding.Events[0] && NeedsLook(group[0])
+	switch {
+	case hasUnlisted && isHeadline:
+		return "and more, of which some were counted but not listed"
+	case hasUnlisted:
+		return countUnlistedPauses(pauses) + describeOthers(group, true, clock)
+	case len(group) <= eventsPerPriority:
+		return ""
+	case isHeadline:
+		return "and more, which --output json lists"
+	}
+	var more uint64
+	for _, e := range group[eventsPerPriority:] {
+		more += max(e.Untimed, 1)
+	}
+	return fmt.Sprintf("and %d more, which --output json lists%s", more, describeOthers(group, false, clock))
 }
 
 func countUnlistedPauses(pauses stat.EventTotal) string {
@@ -119,7 +140,17 @@ func describeRates(c stat.PatientCourse, clock func(time.Time) string) string {
 
 func describeVentricular(c stat.PatientCourse) string {
 	share, _ := c.VentricularShare()
-	return describeEctopy(c.VentricularBeats, share, c.AnalysedSeconds)
+	return describeEctopy(c.VentricularBeats, share, observedSeconds(c, func(f stat.FiveMinutes) bool { return f.ECGAnalysed }))
+}
+
+// observedSeconds returns the observed time of the analysed epochs. It is 0 only if there are none.
+func observedSeconds(c stat.PatientCourse, isAnalysed func(stat.FiveMinutes) bool) (n uint64) {
+	for _, f := range c.FiveMinutes {
+		if isAnalysed(f) {
+			n = max(n+f.ObservedSeconds, 1)
+		}
+	}
+	return n
 }
 
 // describeEctopy words the count and the share of ectopic beats.

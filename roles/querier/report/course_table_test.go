@@ -89,3 +89,14 @@ func TestOnePatientHasHerHours(t *testing.T) {
 		t.Errorf("page of one patient: %+v", p)
 	}
 }
+
+// verdict returns the finding in one word.
+func (f CourseFinding) verdict() string {
+	switch {
+	case f.Look:
+		return "look"
+	case f.Unjudged:
+		return "unclear"
+	}
+	return "none"
+}

@@ -31,11 +31,11 @@ func TestAWardOpensWithEveryPatientWhoNeedsALook(t *testing.T) {
 	healthy := days.New(midnight, true)
 	lines := strings.Split(printedAs(t, cli.Table, dayInput(t, midnight, append(all, healthy.Course("i"))...).Output), "\n")
 	for i, c := range all {
-		must.Equal(t, lines[i], c.Patient+"              Pause, 4 s at 01:00. Look at the ECG.")
+		must.Equal(t, lines[i], c.Patient+"  Pause, 4 s at 01:00. Look at the ECG.")
 	}
-	must.Equal(t, lines[len(all)], "others         Nothing found in 1 patient in 24 h. All of that time was read.")
+	must.Equal(t, lines[len(all)], "i  Nothing found in 24 h.")
 	quiet := printedAs(t, cli.Table, dayInput(t, midnight, healthy.Course("i"), healthy.Course("j")).Output)
-	must.HasPrefix(t, quiet, "finding        Nothing found in 2 patients in 24 h.")
+	must.HasPrefix(t, quiet, "i  Nothing found in 24 h.\nj  Nothing found in 24 h.\n")
 }
 
 func TestAFadingECGEndsOnce(t *testing.T) {
@@ -55,11 +55,11 @@ func TestTheTerminalCountsUnlistedPauses(t *testing.T) {
 	c := d.Course("p-1")
 	c.EventTotals = []stat.EventTotal{{Kind: event.Pause, Count: 9, Unlisted: 8}}
 	in := dayInput(t, midnight, c)
-	inOrder(t, printedAs(t, cli.Table, in.Output), "9 pauses, 8 of them counted but not listed")
+	inOrder(t, printedAs(t, cli.Table, in.Output), "(and 8 more)", "some were counted but not listed")
 	inOrder(t, document(t, in.WriteHTML), "9 pauses, 8 of them counted but not listed")
 }
 
-func TestOmittedPatientsComeFirst(t *testing.T) {
+func TestOmittedPatientsAreNamed(t *testing.T) {
 	const title, command = "Not in this result: p-0007, p-0008.", "statnet query --stat course --patient p-0008 --config node.yaml"
 	in := fourPatients(t)
 	in.Output.Omit(Omitted{Patients: []string{"p-0007", "p-0008"}, Commands: []string{"statnet query --stat course --patient p-0008"}})

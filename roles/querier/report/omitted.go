@@ -52,7 +52,7 @@ func (m *Omitted) AddFlag(flag string) {
 	}
 }
 
-// lines returns the lines above a terminal's table. The commands are not wrapped, so that they can be copied.
+// lines returns the lines below a terminal's answer. The commands are not wrapped, so that they can be copied.
 func (m *Omitted) lines() []string {
 	if m == nil {
 		return nil

@@ -29,6 +29,10 @@ type Output struct {
 	Verification Verification     `json:"verification"`
 	Timing       map[string]int64 `json:"timing_ms"`
 	Subject
+
+	// What the user has typed affects only the terminal.
+	Cut       string `json:"-"` // names the minutes that rounding has cut from the window
+	WantsSDNN bool   `json:"-"` // SDNN precedes the pooled standard deviation
 }
 
 // OutputFinding is a [Finding] with the keys of the JSON output, which differ from the stored ones.

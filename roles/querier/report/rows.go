@@ -31,7 +31,8 @@ func exactRows(o Output) cli.Rows {
 	for _, w := range v.Warnings {
 		r.Add("warning", w)
 	}
-	r.Cells = append(r.Cells, closingRows(o)...)
+	r.Add("query", o.QueryID)
+	r.Add("time", fmt.Sprintf("%d ms", o.Timing["total"]))
 	r.Cells = append(r.Cells, subjectRows(o)...)
 	for _, f := range momentFields(o) {
 		r.Add(f.title(), formatQuantity(f.exact, f.unit))
@@ -45,7 +46,7 @@ func exactRows(o Output) cli.Rows {
 func addCaveats(o Output, r *cli.Rows, format cli.Format) {
 	for _, e := range o.Gateways.Excluded {
 		if format == cli.Table {
-			r.Add("  excluded", e.describe())
+			r.Add("excluded", e.describe())
 		} else {
 			r.Add("  excluded", e.ID+": "+e.Reason)
 		}
@@ -58,7 +59,7 @@ func addCaveats(o Output, r *cli.Rows, format cli.Format) {
 	}
 	for _, n := range o.Notes {
 		switch {
-		case o.Omitted != nil && strings.HasPrefix(n, omittedNote): // it stands above the table
+		case o.Omitted != nil && strings.HasPrefix(n, omittedNote): // see Omitted.lines
 		case n == o.recordedNote(): // see describePatients and subjectRows
 		case format == cli.Table && isSaidInTable(o, n):
 		default:
@@ -69,15 +70,13 @@ func addCaveats(o Output, r *cli.Rows, format cli.Format) {
 
 // isSaidInTable reports whether the terminal's finding or figures already say what a note says.
 func isSaidInTable(o Output, note string) bool {
-	if note == stat.Hint {
+	switch note {
+	case stat.Hint:
 		return o.Finding != nil
+	case stat.PartsOfVariance:
+		return true
 	}
 	return strings.Contains(note, stat.Understated) && cautionOf(fieldsOf(o)) != ""
-}
-
-// closingRows returns the query's id and its duration.
-func closingRows(o Output) [][]string {
-	return [][]string{{"query", o.QueryID}, {"time", fmt.Sprintf("%d ms", o.Timing["total"])}}
 }
 
 // AddRows adds the rows that say what disclosure control suppressed.
