@@ -59,6 +59,8 @@ func describeChange(before, after entry) (text string, moved bool) {
 	switch {
 	case !ok || !both || is.Name != was.Name:
 		return "", false
+	case after.isCourse() && after.windowLength() < wholeDay: // a calm hour after an event is no recovery
+		return "", false
 	case before.Shown.Page.Whom != after.Shown.Page.Whom:
 		return "not comparable: different patients", false
 	case x == y:

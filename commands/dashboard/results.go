@@ -32,11 +32,12 @@ type results struct {
 // summary is what the list of results needs of an outcome. It is read only.
 type summary struct {
 	outcome.Stored
-	af      afByPatient
-	covered coverage
-	urgent  bool // see hasUrgent
-	file    fs.FileInfo
-	damage  error // if it is set, only file is valid
+	af       afByPatient
+	covered  coverage
+	urgent   bool           // see hasUrgent
+	headline report.Finding // see headlineOf
+	file     fs.FileInfo
+	damage   error // if it is set, only file is valid
 }
 
 // openResult is a whole outcome, which is read only, with the rows that were drawn from it.
@@ -119,7 +120,7 @@ func (c *results) load(q *querier.Querier, k querier.StoredQuery, decode func(*q
 	}
 	courses := s.Courses.Summaries()
 	c.summaries[k.ID] = &summary{Stored: outcome.Stored{From: s.From, To: s.To, Why: s.Why, Page: listedPage(s)}, af: afOf(courses),
-		covered: coverageOf(courses, entry{StoredQuery: k}.window()), urgent: hasUrgent(s.Courses), file: file, damage: err}
+		covered: coverageOf(courses, entry{StoredQuery: k}.window()), urgent: hasUrgent(s.Courses), headline: headlineOf(s.Courses), file: file, damage: err}
 	return &openResult{Stored: s, id: k.ID}, err
 }
 
@@ -167,4 +168,20 @@ func listedPage(s outcome.Stored) *report.Page {
 	out.Whom, out.Finding = cli.Count(len(s.Courses), "patient"), nil
 	out.Figures = []report.Figure{{Name: "Patients with a finding", Value: fmt.Sprint(look), Unit: fmt.Sprintf("of %d", len(s.Courses))}}
 	return out
+}
+
+// headlineOf returns the finding of a result's most urgent trend, without the doctor's readings. It
+// is empty if there is no trend, or nothing was found in each of several.
+func headlineOf(courses report.Courses) report.Finding {
+	if len(courses) == 0 {
+		return report.Finding{}
+	}
+	first := slices.MinFunc(courses, func(a, b report.Course) int { return a.Finding.Compare(b.Finding) })
+	switch f := first.Finding; {
+	case len(courses) == 1:
+		return report.Finding{Title: f.Title, Look: f.Look}
+	case f.Look, f.Unjudged:
+		return report.Finding{Title: first.Summary.Patient + ": " + f.Title, Look: f.Look}
+	}
+	return report.Finding{}
 }
