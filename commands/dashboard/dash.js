@@ -20,6 +20,12 @@ function markStrip() {
 }
 addEventListener("hashchange", markStrip);
 addEventListener("load", markStrip);
+// The open strip is shown first, but follows the lists of events in the document, as on paper. Tab starts from it.
+const firstPane = document.querySelector(".pane.open .read")?.closest(".pane");
+if (firstPane && !location.hash) {
+  firstPane.tabIndex = -1;
+  firstPane.focus({ preventScroll: true });
+}
 // The headings of a page whose dashboard has stopped must not go on reassuring. shown has what they said before.
 const shown = new Map();
 function showStopped() {
@@ -41,11 +47,13 @@ function showRunning() {
   document.body.classList.remove("stopped");
   lost.textContent = "";
 }
+function hasTyped(part) {
+  return [...part.querySelectorAll("input, textarea")].some(field => !field.matches("[type=radio], [type=checkbox]") && field.value !== field.defaultValue);
+}
 // replace renews a live part unless the user is working in it. A link or button with the focus must not keep a page out of date.
 function replace(old, part) {
   const focused = old.contains(document.activeElement) ? document.activeElement : null;
-  const isTyped = [...old.querySelectorAll("input, textarea")].some(field => !field.matches("[type=radio], [type=checkbox]") && field.value !== field.defaultValue);
-  if (isTyped || (focused && !focused.matches("a, button"))) return;
+  if (hasTyped(old) || (focused && !focused.matches("a, button"))) return;
   old.innerHTML = part.innerHTML;
   [...old.querySelectorAll("a, button")].find(control => control.isEqualNode(focused))?.focus({ preventScroll: true });
 }
@@ -60,6 +68,14 @@ function update(text) {
   document.title = now.title;
   page.every = now.body.dataset.every ?? "";
 }
+// openResult leaves the patient's page for the ECG that has arrived, unless that would lose a note.
+function openResult(address) {
+  if (!hasTyped(document)) return location.replace(address);
+  const link = Object.assign(document.createElement("a"), { href: address, textContent: "The ECG has arrived. Open it." });
+  document.getElementById("ecg-query").replaceChildren(link);
+  page.every = "";
+  follow();
+}
 // A page without live parts only asks whether the dashboard still runs.
 const isLive = () => page.renew && page.every;
 async function renew() {
@@ -68,6 +84,7 @@ async function renew() {
     if (answer.status === 403) return location.replace("/"); // another browser has signed in
     if (answer.status === 404 && isLive()) return location.replace(page.renew); // that page says what has become of this one
     if (!answer.ok) throw new Error(answer.status);
+    if (answer.redirected && document.getElementById("ecg-query")) return openResult(answer.url);
     const text = await answer.text();
     showRunning();
     if (isLive()) update(text);

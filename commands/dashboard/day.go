@@ -104,7 +104,7 @@ func (d *workspace) loadDay(e entry, others []entry) (*day, error) {
 	}
 	e.Shown = &whole.Stored
 	out := &day{entry: e, read: map[string][]reading{}}
-	files := names.Read(d.querier.Dir)
+	files := d.readNames()
 	out.known, out.NameFaults = files.All(), files.Faults()
 	read, err := d.readings.all()
 	if err != nil {
@@ -122,8 +122,10 @@ func (d *workspace) loadDay(e entry, others []entry) (*day, error) {
 	return out, nil
 }
 
-// unpack returns the patient of one of the day's courses.
-func (d day) unpack(c report.Course) patient {
+// unpack returns the patient of one of the day's courses. A course without ECG may be given strips.
+func (d day) unpack(c report.Course, strips ...stat.ECG) patient {
 	id := c.Summary.Patient
-	return patientOf(c.Unpack(), d.known.Of(id), d.read[id], d.From(), d.To())
+	whole := c.Unpack()
+	whole.ECG = append(whole.ECG, strips...)
+	return patientOf(whole, d.known.Of(id), d.read[id], d.From(), d.To())
 }

@@ -1,11 +1,16 @@
 package dashboard
 
 import (
+	"errors"
 	"net/http"
 	"net/url"
+	"os"
+	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
+	"statnet/roles/querier/report/names"
 	"statnet/stat"
 	"statnet/test/fsmtest"
 	"statnet/test/must"
@@ -87,6 +92,7 @@ func TestAShortTrendsFindingOutlastsADischarge(t *testing.T) {
 		w.post("/ask", url.Values{"sure": {"yes"}, "whom": {"patient p-0001"}, "what": {"course"}, "window": {"other"},
 			"from": {ledgerHour(43).UTC().Format(time.RFC3339)}, "to": {ledgerHour(46).UTC().Format(time.RFC3339)}})
 		w.s.workspace.runTask(t.Context(), <-w.s.workspace.queue)
+		w.fails["p-0001"] = errors.New("refused")
 		wantAll(t, w.query("24h"), "Another result has", "Pause, 5")
 	})
 }
@@ -126,5 +132,41 @@ func TestTheUnqueriedEndOfAnEarlierStayIsUncovered(t *testing.T) {
 		keepDayOf(t, w, ledgerHour(50), "p-0004")
 		wantAll(t, w.query("24h"), "No result covers", "(20", " for p-0001.")
 		wantAll(t, w.page("/patients/p-0001"), ", and admitted again ")
+		checkOldRoomIsDropped(t, w, ledgerHour(26))
+	})
+}
+
+// checkOldRoomIsDropped saves rooms at a time before p-0001 has returned, and again now.
+func checkOldRoomIsDropped(t *testing.T, w *answeringWard, before time.Time) {
+	t.Helper()
+	file := filepath.Join(w.s.workspace.querier.Dir, names.TableFile)
+	testkit.Write(t, file, "patient,name,place\np-0001,Huber,Room 12\np-0004,Novak,Room 14\n")
+	must.OK(t, os.Chtimes(file, before, before))
+	wantAll(t, w.page("/"), "Huber", "Admitted again ", "Room 14")
+	wantNone(t, w.page("/"), "Room 12")
+	must.OK(t, os.Chtimes(file, ledgerHour(74), ledgerHour(74)))
+	wantAll(t, w.page("/"), "Room 12")
+}
+
+// The resident has a pause at night, and is discharged before her doctor presses the button of Today.
+func TestPages2TodayQueriesTheNightOfThoseWhoHaveLeft(t *testing.T) {
+	testkit.At(t, ledgerHour(50), func(t *testing.T) {
+		w := wardAfterDischarge(t, 46, "p-0001", "p-0004")
+		w.pauses["p-0001"] = ledgerHour(44)
+		if page := w.query("24h"); !strings.Contains(page, "Pause, 5") {
+			t.Error("Today does not show the pause of the resident who has left")
+		}
+		w.query("24h")
+		must.Equal(t, len(w.requests), 1) // her night is not queried twice
+	})
+}
+
+func TestARefusedDepartureCostsTheOthersNothing(t *testing.T) {
+	testkit.At(t, ledgerHour(50), func(t *testing.T) {
+		w := wardAfterDischarge(t, 46, "p-0001", "p-0004")
+		w.fails["p-0001"] = errors.New("refused")
+		page := w.query("24h")
+		compare(t, listed(page), "p-0004: Nothing found in 24 h")
+		wantAll(t, page, "No result: the last 24 hours of p-0001", "No result shows the last hours")
 	})
 }

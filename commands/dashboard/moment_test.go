@@ -1,6 +1,7 @@
 package dashboard
 
 import (
+	"errors"
 	"net/http"
 	"net/url"
 	"regexp"
@@ -23,8 +24,8 @@ func TestTheECGOfAMomentIsQueriedForItsWholeHour(t *testing.T) {
 		wantAll(t, w.page("/patients/p-0001"), `name="at" value="2026-12-22T03:12:00Z"`, "Only 30 s of every five minutes")
 		wantNone(t, w.page("/patients/p-0002"), "Query ECG")
 		for _, tt := range []struct{ patient, at, want string }{
-			{"p-0001", "2026-12-22T03:12:00Z", "03:00 to 04:00"},
-			{"p-0001", pause.Add(48 * time.Minute).Local().Format(typedMoment), "04:00 to 05:00"},
+			{"p-0001", "2026-12-22T03:12:00Z", "02:30 to 03:30"},
+			{"p-0001", pause.Add(48 * time.Minute).Local().Format(typedMoment), "03:30 to 04:30"},
 			{"p-0001", "2026-12-22T08:24:59Z", "08:00 to 08:25"},
 			{"p-0001", "2026-12-22T08:25:00Z", "no ECG of that time yet"},
 			{"p-0001", "soon", "cannot be read"},
@@ -63,5 +64,63 @@ func TestThePageOpensOnTheNearestStrip(t *testing.T) {
 			wantAll(t, page, want[0])
 			must.Contains(t, open.FindString(page), want[1])
 		}
+	})
+}
+
+// A fall is noticed after its cause, and its time is rounded. Each minute of an hour is typed once.
+func TestPages2TheECGNearAFallHasTheMinutesBeforeIt(t *testing.T) {
+	testkit.At(t, eightOClock, func(t *testing.T) {
+		w := newAnsweringWard(t, trendRule("course ecg", "p-0001"))
+		var short []string
+		for minute := range time.Duration(60) {
+			fall := eightOClock.Add(-5*time.Hour + minute*time.Minute)
+			time.Sleep(time.Second)
+			code, _ := w.post("/patients/p-0001/ecg", url.Values{"at": {fall.Local().Format(typedMoment)}, "sure": {"yes"}})
+			must.Equal(t, code, http.StatusSeeOther)
+			w.s.workspace.runTask(t.Context(), <-w.s.workspace.queue)
+			if r := w.requests[len(w.requests)-1]; fall.Sub(r.From) < 15*time.Minute || !r.To.After(fall) {
+				short = append(short, fall.Format("15:04"))
+			}
+		}
+		if short != nil {
+			t.Errorf("the query lacks a part of the 15 minutes before %v", short)
+		}
+	})
+}
+
+func TestAQueryOfTheECGStaysOnItsPatientsPage(t *testing.T) {
+	testkit.At(t, eightOClock, func(t *testing.T) {
+		w := newAnsweringWard(t, trendRule("course ecg", "p-0001 p-0002"))
+		w.query("24h")
+		run := func() { w.s.workspace.runTask(t.Context(), <-w.s.workspace.queue) }
+		fall := url.Values{"at": {eightOClock.Add(-5 * time.Hour).Format(typedMoment)}}
+		w.post("/patients/p-0001/ecg", fall)
+		wantAll(t, w.page(progressAddress("p-0001", 2, "")), "<h1>p-0001", "Queued: ECG of p-0001", `data-every="1"`)
+		run()
+		wantAll(t, w.page(progressAddress("p-0001", 2, "")), `href="/patients/p-0001?at=`, "See Other")
+
+		w.fails["p-0002"] = errors.New("disk full")
+		w.post("/patients/p-0002/ecg", fall)
+		run()
+		const refusal = "No result: ECG of p-0002"
+		wantAll(t, w.page(progressAddress("p-0002", 3, "")), "<h1>p-0002", refusal)
+		for _, other := range []string{"/", "/ask", progressAddress("p-0001", 3, "")} {
+			wantNone(t, w.page(other), refusal)
+		}
+	})
+}
+
+func TestResultsHasTheHeadlineOfAnHourAndNoRecovery(t *testing.T) {
+	testkit.At(t, eightOClock, func(t *testing.T) {
+		w := newAnsweringWard(t, trendRule("course ecg", "p-0001"))
+		w.pauses["p-0001"] = eightOClock.Add(-5 * time.Hour)
+		for _, ago := range []time.Duration{5 * time.Hour, 3 * time.Hour} {
+			w.post("/patients/p-0001/ecg", url.Values{"at": {eightOClock.Add(-ago).Format(typedMoment)}})
+			w.s.workspace.runTask(t.Context(), <-w.s.workspace.queue)
+			clear(w.pauses)
+		}
+		page := w.page("/answers")
+		wantAll(t, page, eventsAndECG, `class="warn">Pause, 5`)
+		wantNone(t, page, "down from", "What changed")
 	})
 }

@@ -85,7 +85,7 @@ func (f nameForm) Revision() string {
 
 // findName returns the form of the patient that a request names. It responds with 404 if the user may not name her.
 func (s *server) findName(w http.ResponseWriter, r *http.Request) (f nameForm, files names.Files, ok bool) {
-	files = names.Read(s.workspace.node.Config.DataDir)
+	files = s.workspace.readNames()
 	f = nameForm{Frame: s.frame("Names"), Patient: r.PathValue("patient"), Faults: files.Faults(), from: r.FormValue("from"), of: r.FormValue("of")}
 	if !s.workspace.mayName(f.Patient, f.of, files.Entered) {
 		s.renderError(w, http.StatusNotFound, "There is no such patient", "You can name only the patients whom your pages show. "+strings.Join(f.Faults, " "))

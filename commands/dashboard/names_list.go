@@ -54,7 +54,7 @@ func (d *workspace) mayName(patient, of string, entered names.Persons) bool {
 }
 
 func (s *server) serveNames(w http.ResponseWriter, _ *http.Request) {
-	files, present := names.Read(s.workspace.node.Config.DataDir), s.workspace.presentPatients()
+	files, present := s.workspace.readNames(), s.workspace.presentPatients()
 	p := namesPage{Frame: s.frame("Names"), Faults: files.Faults(), Folder: files.Dir}
 	known := files.All()
 	for _, id := range present {

@@ -10,7 +10,7 @@ import (
 )
 
 // knownNames returns the names that can be read. The page Today reports the faults of their files.
-func (d *workspace) knownNames() names.Persons { return names.Read(d.querier.Dir).All() }
+func (d *workspace) knownNames() names.Persons { return d.readNames().All() }
 
 // idLike matches a word that may be a patient's id.
 var idLike = regexp.MustCompile(`\w+(?:[-.]\w+)*`)
@@ -44,10 +44,11 @@ func namesInPage(n names.Persons, p report.Page) report.Page {
 	return p
 }
 
-// namesInEntries puts names into the subjects of entries.
+// namesInEntries puts names into the subjects and headlines of entries.
 func namesInEntries(n names.Persons, entries []entry) {
 	for i, e := range entries {
 		entries[i].Whom = insertNames(n, e.Whom)
+		entries[i].headline.Title = insertNames(n, e.headline.Title)
 	}
 }
 

@@ -84,5 +84,9 @@ func (r *row) markOutdated(failures []failedQuery, wanted span) {
 	if r.day.window().to >= wanted.to {
 		known, unknown = "Since then: ", "Nothing is known before "+web.FormatDateTime(r.day.From(), time.Now())
 	}
+	if r.isConfirmed {
+		r.Text, r.group = joinSentences(r.Text, unknown), unjudged
+		return
+	}
 	r.Head, r.Text, r.group = unknown, joinSentences(known+r.Head, r.Text), unjudged
 }

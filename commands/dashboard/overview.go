@@ -46,7 +46,7 @@ func (d *workspace) loadToday(entries []entry, patients []string) (o overview, e
 		since = time.Unix(from.window.from, 0)
 	}
 	departed := d.findDepartures(entries, since)
-	d.results.makeRoom(from.count(entries) + 2*len(departed)) // each may have two rows
+	d.results.makeRoom(from.count(entries) + d.countStripSources(from, entries) + 2*len(departed)) // a departure may have two rows
 	rows := rowLoader{workspace: d, entries: entries, days: map[*entry]*day{}}
 	rows.loadDepartures(departed)
 	if len(from.byPatient) == 0 {
@@ -68,6 +68,10 @@ func (d *workspace) loadToday(entries []entry, patients []string) (o overview, e
 	}
 	if len(o.Results) == 1 && !o.hasOutdatedRows() {
 		o = overviewOf(o.day) // its other patients leave the page with the next query, and not before
+	}
+	for i, r := range o.Rows {
+		o.Rows[i].Returned = d.describeReturn(r.Patient, since)
+		rows.keepStrips(&o.Rows[i])
 	}
 	slices.SortStableFunc(o.Rows, byUrgency)
 	if o.Later, err = d.laterFindings(o.Rows, entries); err != nil {

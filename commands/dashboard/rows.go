@@ -2,7 +2,6 @@ package dashboard
 
 import (
 	"cmp"
-	"fmt"
 	"html/template"
 	"reflect"
 	"slices"
@@ -28,6 +27,7 @@ type row struct {
 	IsAFSettled, IsGrave          bool
 
 	group          int
+	isConfirmed    bool                 // see [patient.hasConfirmed]
 	open, standing report.CourseFinding // the brief forms of those of [patient]
 	urgentUntil    time.Time            // when the last urgent event of open ends; zero if it has none
 	history        []reading            // hers, from which the row was drawn
@@ -38,6 +38,9 @@ type row struct {
 	Of        string // query string of the patient's address
 	NotSought string // empty if the group says it
 	Outdated  string // see [row.markOutdated]
+	Returned  string // see [workspace.describeReturn]
+
+	keptStrips []stat.ECG // see [rowLoader.keepStrips]
 
 	// These are set if the row has another window than its page.
 	OwnWindow string
@@ -65,9 +68,10 @@ var rowHeights = []float64{lookFirst: 62, unjudged: 40, nothingNew: 34}
 func (d day) drawRow(i int) row {
 	c := d.Shown.Courses[i]
 	p := d.unpack(c)
+	brief := p.forRow()
 	r := row{Person: p.Person, Course: c, Patient: p.Patient, Title: p.Title(), About: p.About(),
-		Head: p.Head(), Advice: p.Advice(), Text: p.Text(), Artefacts: p.Artefacts(), AFRow: p.AFRow(), IsAFSettled: p.IsAFSettled(),
-		IsGrave: p.isGrave(), group: p.group(), open: p.Open.Brief(), standing: p.Standing.Brief(), history: d.read[p.Patient]}
+		Head: brief.Head(), Advice: p.Advice(), Text: brief.Text(), Artefacts: p.Artefacts(), AFRow: p.AFRow(), IsAFSettled: p.IsAFSettled(),
+		IsGrave: p.isGrave(), isConfirmed: p.hasConfirmed(), group: p.group(), open: p.Open.Brief(), standing: p.Standing.Brief(), history: d.read[p.Patient]}
 	r.Chart = p.Trend().Row(rowHeights[r.group], r.group == lookFirst)
 	if len(p.FiveMinutes) > 0 {
 		r.Range, r.Recorded = p.Range(), p.Recorded()
@@ -78,10 +82,16 @@ func (d day) drawRow(i int) row {
 			r.urgentUntil = e.To
 		}
 	}
-	if len(p.Open.Events) > 0 {
-		r.ECG = p.Thumbnail(p.Open.Events[0], fmt.Sprintf("trace-%d", i))
-	}
+	r.ECG = p.leadingThumbnail(d.ID)
 	return r
+}
+
+// leadingThumbnail draws the ECG of the most urgent new event of a result, or returns "".
+func (p patient) leadingThumbnail(resultID string) template.HTML {
+	if len(p.Open.Events) == 0 {
+		return ""
+	}
+	return p.Thumbnail(p.Open.Events[0], "trace-"+resultID+"-"+p.Patient)
 }
 
 // byUrgency orders patients by what is new, then by what is known or read, then by what was dismissed, then by name.

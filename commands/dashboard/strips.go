@@ -3,6 +3,7 @@ package dashboard
 import (
 	"slices"
 	"strings"
+	"time"
 
 	"statnet/chain/fsm"
 	"statnet/config"
@@ -29,8 +30,13 @@ func (s *server) noECG(d day, who patient) string {
 
 // mayECG reports whether a rule of the policy lets a querier see the course of a present or former patient with its ECG.
 func mayECG(c *config.Cluster, id, patient string) bool {
+	isKept := func(f config.FormerPatient) bool { return f.Patient == patient && !f.Expired(time.Now()) }
 	return slices.ContainsFunc(c.Rules(id), func(r config.Rule) bool {
-		named := slices.Contains(r.Patients, patient) || r.HasFormer(patient)
-		return named && fsm.Covers(r, stat.Spec{Statistic: stat.Course, Signal: stat.RR, ECG: true})
+		named := slices.Contains(r.Patients, patient) || slices.ContainsFunc(r.Former, isKept)
+		return named && grantsECG(r)
 	})
+}
+
+func grantsECG(r config.Rule) bool {
+	return fsm.Covers(r, stat.Spec{Statistic: stat.Course, Signal: stat.RR, ECG: true})
 }

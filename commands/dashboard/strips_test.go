@@ -81,3 +81,24 @@ func TestWhyNoECG(t *testing.T) {
 		must.Equal(t, why(), "The gateway has no strips of this time. Either the patch sends no ECG, or the strips were not kept.")
 	})
 }
+
+func TestTodayKeepsTheStripOfTheSameEventWhileItIsGranted(t *testing.T) {
+	testkit.At(t, eightOClock, func(t *testing.T) {
+		w := newAnsweringWard(t, trendRule("course ecg", "p-0001"))
+		c := courses.Case("runs", "p-0001", eightOClock)
+		keep := func(later time.Duration) {
+			_, err := courses.Keep(w.s.workspace.querier.Dir, eightOClock.Add(later), eightOClock, []stat.PatientCourse{c})
+			must.OK(t, err)
+		}
+		keep(0)
+		must.Equal(t, len(stripsOfSameEvents(c, w.course("p-0001", eightOClock.Add(-24*time.Hour), eightOClock))), 0)
+		c.ECG = nil
+		keep(time.Second)
+		wantAll(t, w.page("/"), "ECG, grid of 1 s")
+		wantAll(t, w.page("/patients/p-0001"), "mm/mV", "The strips come from another result")
+
+		w.s.workspace.node.Cluster.Policy[0] = trendRule("course", "p-0001")
+		wantNone(t, w.page("/"), "ECG, grid of 1 s")
+		wantNone(t, w.page("/patients/p-0001"), "mm/mV")
+	})
+}

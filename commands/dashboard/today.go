@@ -64,10 +64,11 @@ func (s *server) todayPage() (p todayPage, ok bool) {
 	if p.List != nil {
 		p.Age, p.Every, p.Renew = list.Age(), 60, "/" // so that the age stays true
 	}
-	files := names.Read(s.workspace.querier.Dir)
+	files := s.workspace.readNames()
 	known := files.All()
-	p.addTasks(namesInTasks(known, s.workspace.currentTasks()))
-	if i := slices.IndexFunc(entries, entry.isCourse); i >= 0 && !entries[i].hasCourses() && len(p.Tasks) == 0 {
+	p.addTasks(namesInTasks(known, s.workspace.sharedTasks()))
+	concernsToday := func(e entry) bool { return e.isCourse() && !e.isHourOfECG() }
+	if i := slices.IndexFunc(entries, concernsToday); i >= 0 && !entries[i].hasCourses() && len(p.Tasks) == 0 {
 		p.Last = &entries[i]
 	}
 	if files.MissesAll(patients) {

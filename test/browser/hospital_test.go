@@ -19,7 +19,7 @@ import (
 )
 
 // wardAfterANight starts a trial ward in a time zone in which it is past seven, and returns its folder.
-// From two o'clock p-0001 has a real record with five minutes of VT, and nothing follows it. The
+// From 02:28 p-0001 has a real record with five minutes of VT, and nothing follows it. The
 // other residents stay synthetic, because a file cannot go on recording.
 func wardAfterANight(t *testing.T) (dir string) {
 	t.Helper()
@@ -27,7 +27,7 @@ func wardAfterANight(t *testing.T) (dir string) {
 	t.Setenv("TZ", fmt.Sprintf("Etc/GMT%+d", (now.Hour()-7+12)%24-12))
 	header, err := filepath.Abs(ecgtest.File(t, "events", "vfdb", "420.hea"))
 	must.OK(t, err)
-	night := fmt.Appendf(nil, "patient: p-0001, source: {kind: wfdb, file: %q, start: %s}", strings.TrimSuffix(header, ".hea"), now.Truncate(time.Hour).Add(-5*time.Hour).Format(time.RFC3339))
+	night := fmt.Appendf(nil, "patient: p-0001, source: {kind: wfdb, file: %q, start: %s}", strings.TrimSuffix(header, ".hea"), now.Truncate(time.Hour).Add(-5*time.Hour+28*time.Minute).Format(time.RFC3339))
 	source := regexp.MustCompile(`patient: p-0001, source: \{.*?\}`)
 	dir = startTrial(t, "2h", func(config []byte) []byte { return source.ReplaceAllLiteral(config, night) })
 
@@ -58,6 +58,34 @@ func (n *nurse) queryOnToday(button string) {
 	n.open("/")
 }
 
+// lookUpFall types two times for a fall that followed the VT of [wardAfterANight], and a wrong year.
+func (n *nurse) lookUpFall() {
+	n.Helper()
+	const button = ".near .btn"
+	retype := func(pattern, text string) {
+		get(n.tab, "type "+text, chromedp.Evaluate[string](fmt.Sprintf(`{
+			const field = document.querySelector(".near input");
+			field.value = field.value.replace(/%s/, %q) }`, pattern, text)))
+	}
+	retype("T.*", "T03:00")
+	n.awaitECG(button)
+	n.shows("section.finding p", "^02:30 to 03:30: .*VT")
+	n.look("fall-0300")
+	retype("T.*", "T03:20")
+	n.awaitECG(button)
+	n.shows("section.finding p", "^03:00 to 04:00: ")
+	n.look("fall-0320")
+	n.awaitECG("button[name=around]")
+	n.shows("section.finding p", "^02:00 to 03:00: .*VT")
+	n.shows(".pane.open h3", "VT")
+	n.look("fall-hour-before")
+	retype("^....", "2020")
+	n.press(button)
+	n.do("wait for the refusal", chromedp.WaitNotPresent(".steps"))
+	n.shows("main", "Maria Huber.*No result: ECG of p-0001")
+	n.look("fall-refused")
+}
+
 // TestAResidentGoesToHospitalAndReturns follows a VT from the night to her doctor's printed report, and
 // the resident back to another room.
 func TestAResidentGoesToHospitalAndReturns(t *testing.T) {
@@ -81,17 +109,15 @@ func TestAResidentGoesToHospitalAndReturns(t *testing.T) {
 		"p-0003,Lena Novak,1938-04-03,Room 26\np-0004,Karl Steiner,1945-01-31,Room 28\n")
 	d.await("Query the last 24 hours")
 	d.queryOnToday(lastDay)
-	d.shows(".departed", "Maria Huber.*left .*No result shows")
+	d.shows(".departed .grave", "Maria Huber.*left .*VT")
 	d.look("hospital-04-today")
-	d.queryOnToday(".departed button")
-	d.shows(".departed", "Maria Huber.*VT")
-	d.look("hospital-05-today-queried")
 	d.press(".departed a")
 	d.shows("main", "Maria Huber.*VT.*Discharged.*Mean rate.*RR variance.*mm/mV")
 	d.do("confirm the VT", chromedp.SendKeys(".pane.open textarea", note), clickAndLoad(".pane.open button[value=confirmed]"))
 	must.Lacks(t, d.text("main"), "today")
 	d.look("hospital-06-patient")
 	d.printed("hospital-07-report", 5)
+	d.lookUpFall()
 
 	n.press("#back")
 	n.press(`a[href$="/ward/readmit"]`)
@@ -118,6 +144,9 @@ func TestAResidentGoesToHospitalAndReturns(t *testing.T) {
 	must.Lacks(t, n.text("main"), "Room 12")
 	n.look("hospital-12-ward")
 
+	d.open("/")
+	d.shows(".who", "Maria Huber.*Admitted again")
+	must.Lacks(t, d.text("main"), "Room 12")
 	d.open("/names/p-0001") // as the slip asks
 	get(d.tab, "correct her room", chromedp.Evaluate[string](`document.querySelector("[name=place]").value = "Room 30"`))
 	d.press("form .btn")

@@ -130,11 +130,33 @@ func (b *tab) openSaved(report string) *tab {
 	return opened
 }
 
-// queryECG presses a button that queries the ECG near a time, and opens the result of that query.
+// awaitECG presses a button that queries a patient's ECG, and waits until the result has opened by itself.
+func (b *tab) awaitECG(button string) {
+	b.Helper()
+	b.do("query the ECG", clickAndLoad(button))
+	awaitSlowly(b.T, "the ECG", func() bool {
+		isOpen, err := chromedp.Run(b.ctx, chromedp.Evaluate[bool](`document.readyState == "complete" && !document.getElementById("ecg-query")`))
+		return err == nil && isOpen // the page may be replaced just then
+	})
+}
+
+// reachesVerdictByTab checks that the first verdict is within ten presses of Tab.
+func (b *tab) reachesVerdictByTab() {
+	b.Helper()
+	for range 10 {
+		b.do("press Tab", chromedp.KeyEvent("\t"))
+		if get(b, "find the focus", chromedp.Evaluate[bool](`document.activeElement.name == "verdict"`)) {
+			return
+		}
+	}
+	b.Error("ten presses of Tab reach no verdict")
+}
+
+// queryECG presses a button that queries the ECG near a time, and checks that its result opens.
 func (b *tab) queryECG(button, at string) {
 	b.Helper()
-	finished := `.task a[href*="at=` + url.QueryEscape(at) + `"]`
-	b.do("query the ECG near "+at, clickAndLoad(button), chromedp.WaitVisible(finished), clickAndLoad(finished), chromedp.WaitVisible(".pane.open .gain"))
+	b.awaitECG(button)
+	must.Contains(b.T, get(b, "read the address", chromedp.Evaluate[string](`location.search`)), "at="+url.QueryEscape(at))
 	b.shows(".moment", "covers .*Only 30 s of every five minutes are stored")
 }
 
@@ -154,7 +176,7 @@ func TestDemo(t *testing.T) {
 	// The demo's result of an hour has all strips already, so its events offer no query.
 	b.open("/")
 	b.do("query a day", clickAndLoad(".periods .btn"), chromedp.WaitNotPresent(".steps"))
-	// Both times lie in the recorded hour, so their clock hours have a strip whenever the test runs.
+	// Both times lie in the recorded hour, so their hours have a strip whenever the test runs.
 	b.open("/patients/p-0002")
 	b.queryECG("#chosen", get(b, "choose the last event without a strip", chromedp.Evaluate[string](`{
 		document.querySelectorAll(".events details").forEach(d => d.open = true);
@@ -195,6 +217,7 @@ func TestToday(t *testing.T) {
 	if got := get(b, "title", chromedp.Title()); strings.Contains(got, "Huber") {
 		t.Errorf("the browser keeps the name of a patient: %q", got)
 	}
+	b.reachesVerdictByTab()
 	b.look("patient")
 	b.showsECGWithoutScrolling()
 	b.printed("patient", 3)
