@@ -13,6 +13,7 @@ import (
 const (
 	mostUrgent   = 8 // further urgent events take precedence until this many strips are selected
 	mostEpisodes = 4
+	minReadable  = 2 // strips without artefact or lost signal among the first MaxStrips
 
 	epochUs   = stat.EpochSeconds * 1_000_000
 	sameOnset = 10_000_000 // µs: the strip of an onset also shows one that follows this soon
@@ -55,7 +56,8 @@ func Describe(patient, gateway string, from, to time.Time, stays ...Course) stat
 // RankStrips returns the epochs of the window [from, to) that have an ECG strip, in order of clinical
 // relevance: the worst event of each priority, further urgent events, the longest episodes of AF and
 // of other irregular rhythm, the dismissed episodes, the fastest and the slowest epoch, then the rest spread evenly over
-// the window. stripFrom returns the time at which an epoch's strip begins, or 0 if that is gone.
+// the window. Two strips of readable time are among the first [MaxStrips], unless events need the room.
+// stripFrom returns the time at which an epoch's strip begins, or 0 if that is gone.
 func (c Course) RankStrips(from, to time.Time, stripFrom func(epoch int64) int64) []int64 {
 	s := selection{withStrip: map[int64]*event.Summary{}, stripFrom: stripFrom}
 	var all []int64
@@ -67,6 +69,7 @@ func (c Course) RankStrips(from, to time.Time, stripFrom func(epoch int64) int64
 	seen := Describe("", "", from, to, c).ForDisplay()
 	s.course = seen
 	s.addEvents(seen.Events)
+	ofEvents := len(s.selected)
 	seen.Episodes = slices.DeleteFunc(seen.Episodes, func(e stat.Episode) bool {
 		return slices.ContainsFunc(seen.Events, func(af stat.Event) bool {
 			return af.Kind == event.AtrialFibrillation && af.From.Before(e.To) && e.From.Before(af.To)
@@ -88,6 +91,7 @@ func (c Course) RankStrips(from, to time.Time, stripFrom func(epoch int64) int64
 			s.addEpoch(all[i])
 		}
 	}
+	s.promoteReadable(max(ofEvents, MaxStrips-minReadable))
 	return s.selected
 }
 
@@ -153,6 +157,30 @@ func (s *selection) addDismissed(epochs []int64, stripFrom func(epoch int64) int
 	for _, e := range dismissed {
 		s.addEpoch(e.From / epochUs)
 	}
+}
+
+// promoteReadable moves the first strips of readable time up to a position. A noisy recording would
+// otherwise bring only its artefact, which does not show the patient's rhythm.
+func (s *selection) promoteReadable(position int) {
+	for i, found := 0, 0; i < len(s.selected) && found < minReadable; i++ {
+		k := s.selected[i]
+		if !s.isReadable(k) {
+			continue
+		}
+		if to := position + found; to < i {
+			s.selected = slices.Insert(slices.Delete(s.selected, i, i+1), to, k)
+		}
+		found++
+	}
+}
+
+// isReadable reports whether the strip of epoch k still exists, and has no listed artefact or loss of signal.
+func (s *selection) isReadable(k int64) bool {
+	start := s.stripFrom(k)
+	from := time.UnixMicro(start)
+	return start != 0 && !slices.ContainsFunc(s.course.Events, func(e stat.Event) bool {
+		return e.Kind.Unread() && e.From.Before(from.Add(strip.Length)) && from.Before(e.To)
+	})
 }
 
 // addEvent adds the first epoch whose strip shows an event, and reports whether there is one.

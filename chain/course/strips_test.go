@@ -144,3 +144,25 @@ func TestAPauseAcrossAnEpochsEndHasItsStrip(t *testing.T) {
 		}
 	}
 }
+
+func TestANoisyPatientKeepsTwoReadableStrips(t *testing.T) {
+	c := steady(100, nil)
+	for i := range 100 {
+		switch i {
+		case 5:
+			note(c, i, piece(event.Pause, i, 100, 105), piece(event.Artefact, i, 110, 120))
+		case 33:
+			note(c, i)
+		case 71: // the artefact follows its strip
+			note(c, i, piece(event.Artefact, i, 200, 210))
+		default: // dismissed
+			note(c, i, piece(event.Artefact, i, 100, 140))
+		}
+	}
+	ranked := c.RankStrips(time.Unix(first*300, 0), time.Unix((first+100)*300, 0), func(epoch int64) int64 { return (epoch*300 + 96) * 1e6 })
+	for _, want := range []int64{first + 5, first + 33, first + 71} {
+		if sent := ranked[:course.MaxStrips]; !slices.Contains(sent, want) {
+			t.Errorf("got %v, want %d among them", sent, want)
+		}
+	}
+}
