@@ -67,7 +67,7 @@ func pages(t *testing.T, args ...string) (entrance func() string) {
 	return func() string {
 		t.Helper()
 		var all [][]string
-		testkit.Eventually(t, "an address of the pages", func() bool {
+		awaitSlowly(t, "an address of the pages", func() bool { // a demo may prove its history first
 			all = address.FindAllStringSubmatch(out.String(), -1)
 			return len(all) > read || ended()
 		})

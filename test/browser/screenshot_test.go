@@ -28,14 +28,14 @@ const (
 	maxScreenshotBytes = 250 << 10 // every version stays in git
 )
 
-// TestScreenshot writes the manual's pictures to the folder $SCREENSHOT: the Today page of the demo,
-// and the report of its first patient. `make screenshot` runs it.
+// TestScreenshot writes the manual's pictures to the folder $SCREENSHOT: the Today page of the demo
+// with proofs, and the report of its first patient. `make screenshot` runs it.
 func TestScreenshot(t *testing.T) {
 	dir := os.Getenv("SCREENSHOT")
 	if dir == "" {
 		t.Skip("run make screenshot")
 	}
-	entrance := demo(t)()
+	entrance := pages(t, "demo", "--dashboard")()
 	b := launch(t, strings.Split(entrance, "/")[2])
 	light := emulation.SetEmulatedMediaParams{Features: []*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: "light"}}}
 	_, err := chromedp.Call(b.ctx, emulation.SetEmulatedMedia, light)
@@ -44,6 +44,7 @@ func TestScreenshot(t *testing.T) {
 	if got := b.text("main"); !strings.Contains(got, "Review first") || !strings.Contains(got, "Synthetic patients: 9 of 9") {
 		t.Fatalf("the page has no finding, or does not mark its patients as synthetic:\n%s", got)
 	}
+	must.Lacks(t, b.text("main"), "without proofs")
 	b.photograph(t, filepath.Join(dir, "dashboard.png"), ".key")
 	b.do("open the first patient", chromedp.Click(".who .name a"), chromedp.WaitVisible(".holter .events"))
 	b.photograph(t, filepath.Join(dir, "patient.png"), ".holter .trend")
