@@ -54,7 +54,7 @@ func (p patient) ending() string {
 }
 
 func (p patient) describe(e stat.Event) string {
-	return e.Describe(report.ClockUntil(p.To, p.To.Sub(p.From)))
+	return e.AsFinding().Describe(report.ClockUntil(p.To, p.To.Sub(p.From)))
 }
 
 // joinSentences joins the parts that are not empty, each with a full stop.

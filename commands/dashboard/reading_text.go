@@ -37,7 +37,7 @@ func (r *reading) When() string { return cli.FormatClock(r.Read.Local(), "2 Jan 
 // Subject describes the events as the reader saw them.
 func (r *reading) Subject() string {
 	if len(r.Events) == 1 && r.Single {
-		return r.Events[0].Describe(func(t time.Time) string { return cli.FormatClock(t.Local(), "2 Jan 15:04:05") })
+		return r.Events[0].AsFinding().Describe(func(t time.Time) string { return cli.FormatClock(t.Local(), "2 Jan 15:04:05") })
 	}
 	text := r.Finding
 	for k := range event.Kind(event.Kinds) {
@@ -152,7 +152,7 @@ func (p patient) nameSubject(s subject) string {
 	case p.Finding.Mean != nil && first == *p.Finding.Mean:
 		return fmt.Sprintf("Mean rate, %d/min", first.HeartRate)
 	default:
-		return first.Describe(report.ExactClockUntil(p.To, p.To.Sub(p.From)))
+		return first.AsFinding().Describe(report.ExactClockUntil(p.To, p.To.Sub(p.From)))
 	}
 }
 

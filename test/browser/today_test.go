@@ -62,6 +62,7 @@ func offline(t *testing.T, patients int, keep func(dataDir string, to time.Time)
 }
 
 // toScale checks that 30 s of ECG print 750 mm long, and that each strip has the given gain in mm/mV.
+// The row on a first sheet counts as a strip.
 func (b *tab) toScale(gains ...float64) {
 	b.Helper()
 	if _, err := chromedp.Call(b.ctx, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{Media: "print"}); err != nil {
@@ -221,9 +222,9 @@ func TestToday(t *testing.T) {
 	b.look("patient")
 	b.showsECGWithoutScrolling()
 	b.printed("patient", 3)
-	b.toScale(10, 10, 10, 10)
+	b.toScale(10, 10, 10, 10, 10)
 	b.changeGain()
-	b.toScale(20, 10, 10, 10)
+	b.toScale(10, 20, 10, 10, 10)
 	const note = `<b>Holter</b> & "ECG" on Monday`
 	const pauses, irregular = `.together[data-finding=pauses] `, `[data-finding=irregular] `
 	b.do("read the findings", chromedp.SendKeys(pauses+`textarea`, note), clickAndLoad(pauses+`button[value=confirmed]`), chromedp.WaitVisible(pauses+`button[aria-pressed=true]`),
@@ -300,5 +301,5 @@ func TestHolterReport(t *testing.T) {
 	b.look("report")
 	b.printed("report", 6)
 	b.changeGain()
-	b.toScale(20, 10, 10, 10, 10)
+	b.toScale(10, 20, 10, 10, 10, 10, 10)
 }

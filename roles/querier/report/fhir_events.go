@@ -26,7 +26,9 @@ func (b *bundler) addFinding(c stat.PatientCourse, report *resource) {
 	}
 	clock := ClockUntil(report.Effective.End, window)
 	for _, e := range reportedEvents(patientFinding{c, f}) {
-		all = append(all, eventObservation(e, describeWithLoss(c, e, clock)))
+		words := describeWithLoss(c, e, clock)
+		e.EndsSignal = AsWorded(c, e).EndsSignal
+		all = append(all, eventObservation(e, words))
 	}
 	if atrialSeconds(c) > 0 {
 		all = append(all, ectopyObservation("Supraventricular beats", c.SupraventricularBeats, c.SupraventricularShare, describeSupraventricular(c)))

@@ -33,6 +33,8 @@ type pane struct {
 	leads       []stat.Event // for each kind of finding that is shown here first, its most urgent event
 }
 
+func (p pane) traceID() string { return p.id + "-trace" }
+
 // PaneID returns the element id of a numbered pane in the report that [Holter.Page] draws under id.
 func PaneID(id string, number int) string { return fmt.Sprintf("%s-ecg-%d", id, number) }
 
@@ -118,12 +120,20 @@ func (h Holter) firstWithStrip(e stat.Event) stat.Event {
 }
 
 func (h Holter) paneOfEvent(e stat.Event) pane {
-	p := pane{Mark: chart.Mark{At: e.From.Local()}, strip: h.StripOf(e), title: e.Describe(h.clock), look: h.isOpen(e), event: &e}
+	p := pane{Mark: chart.Mark{At: e.From.Local()}, strip: h.StripOf(e), title: e.AsFinding().Describe(h.clock), look: h.isOpen(e), event: &e}
 	if p.strip != nil && p.strip.From.After(e.From) {
 		p.At = p.strip.From.Local()
 	}
-	p.name = shortTitle(e.Topic()) + " " + h.clock(p.At)
+	p.name = shortName(e) + " " + h.clock(p.At)
 	return p
+}
+
+// shortName names an event of a finding where there is little room.
+func shortName(e stat.Event) string {
+	if worded := e.AsFinding(); worded.EndsSignal {
+		return worded.Name()
+	}
+	return shortTitle(e.Topic())
 }
 
 // paneOfStrip names a strip that is not the strip of a finding.
@@ -136,7 +146,7 @@ func (h Holter) paneOfStrip(s *stat.ECG) pane {
 	}
 	if i := slices.IndexFunc(h.Finding.Events, during); i >= 0 {
 		e := h.Finding.Events[i]
-		p.name, p.title = shortTitle(e.Topic())+" "+h.clock(s.From), p.title+", during: "+e.Describe(h.clock)
+		p.name, p.title = shortName(e)+" "+h.clock(s.From), p.title+", during: "+e.AsFinding().Describe(h.clock)
 	}
 	for _, x := range []struct {
 		name string
@@ -167,7 +177,7 @@ func (h Holter) drawPane(p pane) Pane {
 		}
 	}
 	if p.strip != nil && drawable(*p.strip) {
-		s := h.chartStrip(*p.strip, p.id+"-trace", p.title)
+		s := h.chartStrip(*p.strip, p.traceID(), p.title)
 		if !out.Requested {
 			s = p.printedPart(s)
 		}
@@ -218,7 +228,7 @@ func (h Holter) Thumbnail(e stat.Event, id string) template.HTML {
 	if strip == nil || !drawable(*strip) {
 		return ""
 	}
-	s := h.chartStrip(*strip, id, e.Describe(h.clock))
+	s := h.chartStrip(*strip, id, e.AsFinding().Describe(h.clock))
 	s.Events = nil
 	if e.Pattern == "" {
 		s.Events = []chart.Event{h.chartEvent(e)}

@@ -97,8 +97,8 @@ func TestHundredsOfEvents(t *testing.T) {
 	}
 	p := report.HolterOf(d.Course("p-0001"), dayStart, dayEnd).Page("p")
 	g := p.Groups[0]
-	if len(p.Groups) != 1 || len(p.Panes) != 1 || g.Summary != "400 pauses" || len(g.All) != 400 || len(g.Listed) != 3 || g.Listed[0].Text != "7 s" || g.Unprinted() != 370 {
-		t.Errorf("%d groups, %d panes; %q with %d events, %d not printed, listed: %v", len(p.Groups), len(p.Panes), g.Summary, len(g.All), g.Unprinted(), g.Listed)
+	if len(p.Groups) != 1 || len(p.Panes) != 1 || g.Summary != "400 pauses" || len(g.All) != 400 || len(g.Listed) != 3 || g.Listed[0].Text != "7 s" || g.Unprinted != 397 {
+		t.Errorf("%d groups, %d panes; %q with %d events, %d not printed, listed: %v", len(p.Groups), len(p.Panes), g.Summary, len(g.All), g.Unprinted, g.Listed)
 	}
 }
 
@@ -156,4 +156,19 @@ func TestOneEpisodeOfAFHasOneLength(t *testing.T) {
 	d.AddEvent(event.AtrialFibrillation, 20*time.Hour, 595700*time.Millisecond, 90)
 	must.Equal(t, report.HolterOf(d.Course("p-0001"), dayStart, dayEnd).Page("p").AF.Figures,
 		[]report.Figure{{Name: "One episode", Value: "9 min 55 s", Unit: "from 04:00"}, {Name: "Mean rate in AF", Value: "90", Unit: "/min"}})
+}
+
+func TestTheFirstSheetHasOneRowOfTheLeadingEvent(t *testing.T) {
+	for _, name := range []string{"vt", "block", "arrest"} {
+		h := holterOf(name)
+		row := h.Page("p").Excerpt
+		must.HasPrefix(t, h.Finding.Headline, row.Title)
+		must.Equal(t, strings.Count(string(row.ECG), `<use href="#p-ecg-1-trace"`), 1)
+		must.Contains(t, string(row.ECG), `class="span"`)
+
+		h.ECG = nil
+		page, err := h.Page("p").HTML()
+		must.OK(t, err)
+		must.Contains(t, string(page), "no ECG of the most urgent event")
+	}
 }

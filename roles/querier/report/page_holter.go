@@ -26,6 +26,8 @@ type HolterSection struct {
 	ID      string // of its section; every id within it begins with this one
 	Title   string
 	Finding Finding
+	Method  string   // the caveat about the analysis
+	Excerpt *Excerpt // nil if no event needs a look
 	Figures []Figure
 	Caution string        // about the variance; may be empty
 	Trend   template.HTML // empty if nothing was recorded
@@ -33,6 +35,13 @@ type HolterSection struct {
 	Groups  []EventGroup  // most urgent first
 	Panes   []Pane        // most urgent first
 	NoECG   string        // why a pane has no strip
+}
+
+// Excerpt is the row of the leading event's ECG on the first sheet.
+type Excerpt struct {
+	Title string
+	Scale string        // the number of the whole strip, the paper speed and the gain
+	ECG   template.HTML // empty if the event has no strip
 }
 
 // AFSection is the part of a Holter report about atrial fibrillation.
@@ -47,13 +56,11 @@ type EventGroup struct {
 	Name, Summary string
 	Look          bool
 	Target        string      // id of the pane that shows the group first; may be empty
-	Listed        []EventLine // the most urgent ones, and those with a strip
-	All           []EventLine // by time; nil if Listed has all
-	Printed       []EventLine // further events that appear only in print
+	Listed        []EventLine // the most urgent ones
+	OnScreen      []EventLine // further ones that have a strip
+	All           []EventLine // by time; nil if Listed and OnScreen have all
+	Unprinted     uint64      // how many events Listed lacks
 }
-
-// Unprinted returns how many events of the group are not on paper.
-func (g EventGroup) Unprinted() int { return max(len(g.All)-len(g.Listed)-len(g.Printed), 0) }
 
 // EventLine is an event in a list.
 type EventLine struct {
