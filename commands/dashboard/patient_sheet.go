@@ -1,0 +1,73 @@
+package dashboard
+
+import (
+	"cmp"
+	"slices"
+
+	"statnet/roles/querier/report"
+	"statnet/stat"
+)
+
+// This file puts the doctor's readings on the first sheet of a patient's report.
+
+// reviewedHolter returns the report with the readings: no dismissed event leads it, and a confirmed
+// one keeps its colour.
+func (p patient) reviewedHolter() report.Holter {
+	h := p.Holter
+	h.Leading = p.Standing.Leading()
+	h.Settled = func(e stat.Event) bool { return p.Settled(e) && p.Verdict(e) != confirmed }
+	return h
+}
+
+// ReviewedTitle returns the title of the finding after the doctor's readings.
+func (p patient) ReviewedTitle() string {
+	if p.isHeadlineConfirmed() {
+		return p.Standing.ConfirmedTitle()
+	}
+	return p.Standing.Title
+}
+
+// isHeadlineConfirmed reports whether the doctor has confirmed all events that the headline counts.
+func (p patient) isHeadlineConfirmed() bool {
+	leading := p.Standing.Leading()
+	if leading == nil || p.Unlisted(leading.Topic()) > 0 {
+		return false
+	}
+	return !slices.ContainsFunc(p.Standing.Events, func(e stat.Event) bool {
+		isCounted := e.Priority() == leading.Priority() || e.Disturbed
+		return isCounted && p.Verdict(e) != confirmed
+	})
+}
+
+// ReadingSummary says how the doctor has read each finding, or returns "" if no finding stands.
+func (p patient) ReadingSummary() string {
+	var parts []string
+	for _, f := range p.Found {
+		standing := slices.DeleteFunc(slices.Clone(f.Events), review.isDismissed)
+		if len(standing) > 0 {
+			parts = append(parts, summariseReadings(f, standing))
+		}
+	}
+	return joinSentences(parts...)
+}
+
+// summariseReadings words the readings of a finding's events, and that of the most urgent one if
+// they differ.
+func summariseReadings(f found, events []review) string {
+	describe := func(targets []review) string {
+		s := subject{found: f, Targets: targets}
+		return withNote(cmp.Or(s.Status(), "not reviewed"), s.Note())
+	}
+	name := f.Topic.Title()
+	if worded := events[0].AsFinding(); worded.EndsSignal {
+		name = worded.Name()
+	}
+	if f.hasUnlisted {
+		name += ", listed events"
+	}
+	all, worst := describe(events), describe(events[:1])
+	if all == worst {
+		return name + ": " + all
+	}
+	return name + ": " + all + "; the most urgent one: " + worst
+}
