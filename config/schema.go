@@ -87,6 +87,9 @@ func objectSchema(t reflect.Type) *schema {
 		p.Description = f.doc
 		if f.def != "" {
 			p.Default = f.def
+			if p.Type == "integer" {
+				p.Default = json.Number(f.def)
+			}
 		}
 		f.restrict(p)
 		if f.required {
