@@ -7,7 +7,7 @@ import "time"
 // can answer is connected to a quorum, and any other quorum shares an honest verifier with that one.
 const (
 	goneAfter   = 2 * time.Minute // absence after which a gateway counts as gone
-	redialTime  = 6 * time.Second // in which a running gateway connects once the network is back
+	redialTime  = 6 * time.Second // in which a running gateway usually connects once the network is back
 	longTimeout = 3 * time.Minute // a query with a longer timeout also waits for a gateway that is gone
 )
 
