@@ -122,7 +122,10 @@ func addExactRows(o Output, r *cli.Rows) {
 		if f.hiddenBelow > 0 {
 			value, _ = f.text()
 		}
-		r.Add(name, strings.TrimSpace(f.bound+" "+value))
+		if f.bound != "" && !f.exact.Absent() {
+			value = f.bound + " " + value
+		}
+		r.Add(name, value)
 	}
 	if m, ok := o.Value.Object.(stat.Members); ok {
 		for _, f := range m.Flags {
