@@ -69,3 +69,10 @@ func TestArrhythmiaSaysOnceThatItIsAHint(t *testing.T) {
 	must.Equal(t, strings.Count(strings.ToLower(oneLine(printedAs(t, cli.Table, in.Output))), "screening hint"), 1)
 	must.Contains(t, printedAs(t, cli.CSV, in.Output), "note,\""+stat.Hint) // scripts rely on the rows
 }
+
+func TestAnAbsentValueHasNoBound(t *testing.T) {
+	o := withRejected(t, stat.Spec{Statistic: stat.Max, Signal: stat.RR}, 20).Output
+	must.Contains(t, printedAs(t, cli.CSV, o), "max,at least ")
+	o.Value.Number = ""
+	must.Contains(t, printedAs(t, cli.CSV, o), "max,absent")
+}
