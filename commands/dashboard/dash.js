@@ -71,7 +71,7 @@ function update(text) {
 // openResult leaves the patient's page for the ECG that has arrived, unless that would lose a note.
 function openResult(address) {
   if (!hasTyped(document)) return location.replace(address);
-  const link = Object.assign(document.createElement("a"), { href: address, textContent: "The ECG has arrived. Open it." });
+  const link = Object.assign(document.createElement("a"), { href: address, textContent: "The query has ended. Open its result." });
   document.getElementById("ecg-query").replaceChildren(link);
   page.every = "";
   follow();

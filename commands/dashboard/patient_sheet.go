@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"statnet/ecg/event"
 	"statnet/roles/querier/report"
 	"statnet/stat"
 )
@@ -34,7 +35,7 @@ func (p patient) isHeadlineConfirmed() bool {
 		return false
 	}
 	return !slices.ContainsFunc(p.Standing.Events, func(e stat.Event) bool {
-		isCounted := e.Priority() == leading.Priority() || e.Disturbed
+		isCounted := e.Priority() == leading.Priority() || e.Disturbed || e.Kind == event.AtrialFibrillation
 		return isCounted && p.Verdict(e) != confirmed
 	})
 }
