@@ -11,4 +11,7 @@
 // The backup key is in keys.age, so the passphrase opens everything but the deposits. No verifier is restored from a
 // snapshot of its own files, which could lack a signature that it has given. A [Rebuild] takes the longest ledger that the
 // folder and the surviving nodes prove, and all verifiers start from that.
+//
+// A gateway decides whether a new series of its deposits may begin. This package then deletes the
+// former series. It also deletes the deposits of removed gateways and former keys.
 package backup
