@@ -31,11 +31,11 @@ func TestADischargedRowKeepsTheEndOfTheSignal(t *testing.T) {
 	testkit.At(t, ledgerHour(50), func(t *testing.T) {
 		w := wardAfterDischarge(t, 46, "p-0001", "p-0004")
 		keepDay(t, w.s, ledgerHour(46), func(to time.Time) []stat.PatientCourse {
-			d := dayWith(to, episode{vt, to.Sub(eightOClock) - 250*time.Minute, time.Minute, 180})
+			d := dayWith(to, episode{vt, to.Sub(eightOClock) - 250*time.Minute, time.Minute, 180}, episode{event.Asystole, to.Sub(eightOClock) - 6*time.Hour, 15 * time.Second, 0})
 			clear(d.Epoch[days.Epochs-48:])
 			return []stat.PatientCourse{d.Course("p-0001")}
 		})
-		wantAll(t, w.page("/"), "180/min", "signal since")
+		wantAll(t, w.page("/"), "Asystole", "180/min", "signal since")
 	})
 }
 
@@ -71,6 +71,6 @@ func TestARefusalWaitsOnHerPage(t *testing.T) {
 		w.fails["p-0001"] = errors.New("refused")
 		w.post(first+"/ecg", url.Values{"at": {eightOClock.Add(-5 * time.Hour).Format(typedMoment)}})
 		w.s.workspace.runTask(t.Context(), <-w.s.workspace.queue)
-		must.Contains(t, w.page("/")+w.page("/ask")+w.page("/answers")+w.page(first), "No result: ECG of p-0001")
+		must.Contains(t, w.page(first), "No result: ECG of p-0001")
 	})
 }

@@ -25,7 +25,7 @@ type row struct {
 	Chart, AFRow                  template.HTML
 	ECG                           template.HTML // thumbnail of the most urgent new event; may be empty
 	IsAFSettled, IsGrave          bool
-	Limits                        string // the end of the signal and the doubt, unless Head has them
+	Details                       string // the end of the signal and Text, for a patient who has left
 
 	group          int
 	isConfirmed    bool                 // see [patient.hasConfirmed]
@@ -73,9 +73,7 @@ func (d day) drawRow(i int) row {
 	r := row{Person: p.Person, Course: c, Patient: p.Patient, Title: p.Title(), About: p.About(),
 		Head: brief.Head(), Advice: p.Advice(), Text: brief.Text(), Artefacts: p.Artefacts(), AFRow: p.AFRow(), IsAFSettled: p.IsAFSettled(),
 		IsGrave: p.isGrave(), isConfirmed: p.hasConfirmed(), group: p.group(), open: p.Open.Brief(), standing: p.Standing.Brief(), history: d.read[p.Patient]}
-	if brief.group() != unjudged {
-		r.Limits = joinSentences(p.ending(), brief.Open.Doubt)
-	}
+	r.Details = joinSentences(p.ending(), r.Text)
 	r.Chart = p.Trend().Row(rowHeights[r.group], r.group == lookFirst)
 	if len(p.FiveMinutes) > 0 {
 		r.Range, r.Recorded = p.Range(), p.Recorded()
