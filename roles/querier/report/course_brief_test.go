@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"statnet/ecg/event"
+	"statnet/stat"
 	"statnet/test/days"
 	"statnet/test/must"
 )
@@ -24,4 +25,12 @@ func TestAWardKeepsAnUnusualMeanAndRejectedBeats(t *testing.T) {
 	c := d.Course("p-0001")
 	c.RejectedBeats, c.HeartRate = c.Beats*4/10, "118"
 	must.Contains(t, describeBriefly(c, 24*time.Hour, 72), "Pause", "118/min", "40 % of the beats")
+}
+
+func TestAWardNamesAKindThatWasOnlyCounted(t *testing.T) {
+	d := days.New(midnight, true)
+	d.AddEvent(event.Pause, time.Hour, 4*time.Second, 0)
+	c := d.Course("p-0001")
+	c.EventTotals = append(c.EventTotals, stat.EventTotal{Kind: event.VentricularTachycardia, Count: 2, Unlisted: 2})
+	must.Contains(t, describeBriefly(c, 24*time.Hour, 72), "VT × 2")
 }
