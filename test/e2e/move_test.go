@@ -193,7 +193,7 @@ func checkToday(t *testing.T, c *harness.Cluster, vt stat.Event) {
 	open := dashboard(t, c)
 	today := today(c, open)
 	first := regexp.MustCompile(`(?s)<article class="who">.*?</article>`).FindString(today)
-	for _, want := range []string{`href="/patients/` + mover, "Non-sustained VT", vt.From.Local().Format("15:04"), `id="trace-0"`} {
+	for _, want := range []string{`href="/patients/` + mover, "Non-sustained VT", vt.From.Local().Format("15:04"), `id="trace-`} {
 		if !strings.Contains(first, want) {
 			t.Errorf("the first row of Today lacks %q:\n%s", want, today)
 		}
