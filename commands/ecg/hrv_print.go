@@ -45,7 +45,7 @@ func (r hrvResult) terminalRows(lead []string) cli.Rows {
 		warn(r.Unreliable + ": the intervals do not describe this. `statnet ecg events` lists such events.")
 	}
 	if r.Rejected != nil && *r.Rejected > 0.1 {
-		effect := "SDNN and RMSSD describe only the rest."
+		effect := "the variability describes only the rest."
 		if r.Beats != "clean" {
 			effect = "--beats " + r.Beats + " does not apply that filter."
 		}
