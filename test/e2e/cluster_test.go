@@ -63,6 +63,11 @@ func TestClusterOutlivesItsNodes(t *testing.T) {
 		c.Query(t, 7, "1 of 3 servers reachable, want 2 for threshold decryption", ask...)
 		c.Start("s1", "s2")
 		c.Query(t, 0, "", patiently...)
+		// A gateway that still holds its lease answers before it has dialled the restarted server.
+		testkit.Eventually(t, "all gateways are attached, and have reported their patches", func() bool {
+			out, _, code := harness.Run(t, "status", "--config", c.File("op-1"))
+			return code == 0 && !strings.Contains(out, "NOT RECORDED")
+		})
 	})
 	t.Run("patches", func(t *testing.T) {
 		for _, reader := range []string{"op-1", "dr-a"} { // the policy of init names all patients to dr-a
