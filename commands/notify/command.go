@@ -20,6 +20,7 @@ import (
 	"statnet/chain"
 	"statnet/config"
 	"statnet/internal/cli"
+	"statnet/internal/disk"
 	"statnet/internal/host"
 	"statnet/roles/node"
 	"statnet/roles/node/health"
@@ -81,7 +82,7 @@ func (f flags) run(cmd *cobra.Command) (err error) {
 	if f.every != roundEvery && f.every != epoch {
 		return cli.Usagef(help, "--every %s: must be 15m or 5m", config.Duration(f.every))
 	}
-	w := &watch{channel: printer{cmd.OutOrStdout(), time.Now}, now: time.Now}
+	w := &watch{channel: printer{cmd.OutOrStdout(), time.Now}, now: time.Now, write: disk.WriteFile}
 	if err := f.openChannels(w); err != nil {
 		return err
 	}

@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -78,9 +79,16 @@ func simulate(t *testing.T, o observer) *simulation {
 
 // restart keeps only what is on the disk.
 func (s *simulation) restart() {
-	s.watch = &watch{cluster: "home.example", file: s.file, observer: s.observer, channel: s.channel, alive: s.alive,
+	s.watch = &watch{cluster: "home.example", file: s.file, write: writeUnsynced, observer: s.observer, channel: s.channel, alive: s.alive,
 		now: func() time.Time { return s.clock }, log: slog.New(slog.NewTextHandler(&s.logged, nil))}
 	must.OK(s.t, s.load())
+}
+
+// writeUnsynced replaces a file without fsync, which would take most of a simulated minute's time.
+// It removes the file first, because ext4 flushes one that is overwritten.
+func writeUnsynced(file string, data []byte) error {
+	_ = os.Remove(file)
+	return os.WriteFile(file, data, 0o600)
 }
 
 // runUntil takes a step each minute.

@@ -130,9 +130,9 @@ type resident struct {
 // wear records a signal with a flush each minute.
 func wear(t *testing.T, s trace, length time.Duration) *resident {
 	t.Helper()
-	st, err := store.Open(filepath.Join(t.TempDir(), "gateway.db"), store.Options{})
+	st, err := store.NewLoader(filepath.Join(t.TempDir(), "gateway.db"), store.Options{}) // its store omits fsync
 	must.OK(t, err)
-	defer st.Close()
+	defer st.Discard()
 	line, err := ecg.NewLine(ecg.Config{RateMilliHz: strapHz * 1000, NanovoltPerCount: 1000, Tuning: ecg.DefaultTuning()}, midnight.UnixMicro())
 	must.OK(t, err)
 	analyzer, tape := analysis.NewAnalyzer(strapHz*1000, nil), strip.NewTape(strapHz*1000)
@@ -184,7 +184,7 @@ func wear(t *testing.T, s trace, length time.Duration) *resident {
 			r.heartbeat[len(r.heartbeat)-1] = time.UnixMicro(last)
 		}
 	}
-	r.commit(t, st, length)
+	r.commit(t, st.Store, length)
 	return r
 }
 

@@ -8,8 +8,6 @@ import (
 	"io/fs"
 	"os"
 	"time"
-
-	"statnet/internal/disk"
 )
 
 const (
@@ -78,7 +76,7 @@ func (w *watch) save() error {
 	if err != nil || bytes.Equal(data, w.saved) {
 		return err
 	}
-	if err := disk.WriteFile(w.file, data); err != nil {
+	if err := w.write(w.file, data); err != nil {
 		return err
 	}
 	w.saved = data
