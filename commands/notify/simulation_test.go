@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"statnet/roles/node/health"
+	"statnet/test/level"
 	"statnet/test/must"
 	"statnet/test/wardsim"
 )
@@ -125,9 +126,7 @@ func checkNotices(t *testing.T, options devices, delay, awayDelay time.Duration)
 }
 
 func TestAHealthyDaySendsOnlyTheSummary(t *testing.T) {
-	if testing.Short() {
-		t.Skip("seals and opens the reports of a whole day")
-	}
+	level.SkipUnlessHeavy(t, "seals and opens the reports of a whole day")
 	w := watchWard(t, wardsim.Calm(t), devices{silence: outageAfter})
 	var notices []string
 	pings := 0

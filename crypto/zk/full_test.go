@@ -4,6 +4,7 @@ import (
 	"sync"
 	"testing"
 
+	"statnet/test/level"
 	"statnet/test/testkit"
 )
 
@@ -33,6 +34,7 @@ func fullKeys(t testing.TB) *Keys {
 
 // TestFullSizeProves proves the sample of every circuit in full size.
 func TestFullSizeProves(t *testing.T) {
+	level.SkipUnlessHeavy(t, "loads and uses every key of full size")
 	k := fullKeys(t)
 	if !k.Insecure() {
 		t.Error("keys of a set-up on one machine are not called insecure")

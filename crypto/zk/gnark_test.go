@@ -16,6 +16,7 @@ import (
 	groth16 "github.com/consensys/gnark/backend/groth16/bn254"
 	"github.com/consensys/gnark/constraint/solver"
 
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -107,7 +108,7 @@ func TestProverMatchesGnark(t *testing.T) {
 
 // TestFullSizeProverMatchesGnark covers the circuits of both proof systems.
 func TestFullSizeProverMatchesGnark(t *testing.T) {
-	fullKeys(t)
+	level.SkipUnlessHeavy(t, "runs eight setups of full size")
 	for sh, circuits := range map[shape][]Circuit{fullShape: Circuits(), firstShape: {Epoch, Answer4, Answer16}} {
 		for _, c := range circuits {
 			pair, err := setup(compiledOf(t, c, sh))

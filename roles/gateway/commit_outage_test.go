@@ -11,6 +11,7 @@ import (
 
 	"statnet/chain/record"
 	"statnet/store"
+	"statnet/test/level"
 	"statnet/test/must"
 )
 
@@ -130,9 +131,9 @@ func lostEpochs(t *testing.T, w *gatewayUnderTest, p outagePlan) (lost int) {
 // combines each with a restart at every step. The seed chooses the rest of a plan.
 func TestNewKeysDuringAnOutageCostAtMostOneEpoch(t *testing.T) {
 	const restartSteps = 3 * outageSteps
-	stride := 1
-	if testing.Short() {
-		stride = 53
+	stride := 53
+	if level.Heavy() {
+		stride = 1
 	}
 	for seed := 0; seed < 2*outageSteps*restartSteps; seed += stride {
 		r := rand.New(rand.NewPCG(uint64(seed), 0))

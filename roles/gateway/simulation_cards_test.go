@@ -40,9 +40,7 @@ import (
 //
 // The gateways, their stores, the encryption and the folder are real, as in [TestNinetyDaysOnAWard].
 func TestCardsDieOnAWard(t *testing.T) {
-	if testing.Short() {
-		t.Skip("simulates dozens of restores")
-	}
+	level.SkipUnlessHeavy(t, "simulates dozens of restores")
 	t.Run("kills", runKills)
 	t.Run("accidents", runAccidentsInPairs)
 }

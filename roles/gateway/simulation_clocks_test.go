@@ -28,9 +28,7 @@ import (
 // The gateways, their stores and clocks, the hold and the state machine are real, as in [TestNinetyDaysOnAWard]. The test
 // plays the patches and the verifiers' other work.
 func TestClocksJumpOnAWard(t *testing.T) {
-	if testing.Short() {
-		t.Skip("simulates 21 accidents")
-	}
+	level.SkipUnlessHeavy(t, "simulates 21 accidents")
 	seeds := uint64(2)
 	if level.Long {
 		seeds = 20

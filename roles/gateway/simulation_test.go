@@ -46,9 +46,7 @@ import (
 // statement against the ledger. Answers are added without encryption ([clearCipher]). The test stores the
 // heartbeats, for four epochs a day, and plays the querier and the honest verifiers without a network.
 func TestNinetyDaysOnAWard(t *testing.T) {
-	if testing.Short() {
-		t.Skip("simulates 90 days, with and without proofs")
-	}
+	level.SkipUnlessHeavy(t, "simulates 90 days, with and without proofs")
 	monthlyCounts := map[string]int{}
 	for _, c := range scenarios() {
 		t.Run(fmt.Sprintf("seed=%d,proofs=%t,erasure=%dd", c.seed, c.proofs, c.daysPerErasure), func(t *testing.T) {

@@ -15,6 +15,11 @@
 // A slow test skips itself if [testing.Short] is true. If it starts the built program, its file has
 // the build tag e2e instead.
 //
+// A plain go test ./... also runs the slow tests that have no tag. It gives each package ten
+// minutes, of which a package may use two on idle cores, so that a slower machine passes too. The
+// slow tests that do not fit are heavy: they call [SkipUnlessHeavy], or choose their size by
+// [Heavy]. They stay at the slow level, but need its tag.
+//
 // A long test calls [SkipUnlessLong], or chooses its size by [Long].
 //
 // CI runs the slow level only on the packages whose tests match the pattern BEYOND_QUICK in the
@@ -61,6 +66,19 @@ func Cases[Case any](t testing.TB, all map[string]Case, quick ...string) map[str
 		return named
 	}
 	return all
+}
+
+// Heavy reports whether this run has the heavy tests and cases. They need the tag e2e or long, and
+// no -short.
+func Heavy() bool { return hasHeavyTag && !testing.Short() }
+
+// SkipUnlessHeavy skips a heavy test in a run without those tests. The reason says what takes the
+// time.
+func SkipUnlessHeavy(t testing.TB, reason string) {
+	t.Helper()
+	if !Heavy() {
+		t.Skipf("%s: needs -tags e2e, and no -short", reason)
+	}
 }
 
 // SkipUnlessLong skips a test or benchmark unless it was built with the tag long. The reason says what

@@ -96,12 +96,12 @@ type Ward struct {
 
 // Days runs a test on each seeded ward, and tells it for how many minutes to simulate it.
 func Days(t *testing.T, test func(t *testing.T, w *Ward, minutes int)) {
-	seeds, minutes := 4, 6*60
+	seeds, minutes := 1, 3*60
 	switch {
 	case level.Long:
 		seeds, minutes = 20, 24*60
-	case testing.Short():
-		seeds, minutes = 1, 3*60
+	case level.Heavy():
+		seeds, minutes = 4, 6*60
 	}
 	for seed := range uint64(seeds) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) { test(t, newWard(t, seed), minutes) })
