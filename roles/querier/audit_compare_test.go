@@ -15,7 +15,7 @@ func TestATrendCannotDropAPatient(t *testing.T) {
 		bytes.Replace(r.Result, variance, nil, 1),
 		bytes.Replace(r.Result, []byte(`"heart_rate":`), []byte(`"missing": "no_data", "heart_rate":`), 1),
 	} {
-		verdict, _ := r.auditWith(t, forged)
+		verdict, _ := r.auditWith(forged)
 		must.Lacks(t, verdict, "ok  result")
 	}
 }

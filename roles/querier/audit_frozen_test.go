@@ -26,7 +26,6 @@ func acceptingKeys(_ context.Context, manifest record.Hash) (ProofKeys, error) {
 // thawed is a frozen receipt whose sum has been verified and decrypted.
 type thawed struct {
 	receipt.Receipt
-	policy  note.Policy
 	checked *receipt.Report
 }
 
@@ -40,21 +39,17 @@ func thaw(t *testing.T, frozen frozenReceipts, name string) thawed {
 	checked, err := receipt.Verify(archive, policy)
 	must.OK(t, err)
 	must.OK(t, rcpt.Reverify(checked, fsmtest.NewHE(t), receipt.OnlyKeys(&queriertest.Keys{Digest: checked.Query.Proofs})))
-	return thawed{*rcpt, policy, checked}
+	return thawed{*rcpt, checked}
 }
 
-// auditWith signs the receipt with another result.json, and returns the lines and warnings of its audit.
-func (r thawed) auditWith(t *testing.T, result []byte) (string, error) {
-	t.Helper()
+// auditWith returns the lines and warnings of the receipt's audit with another result.json. A querier
+// can sign any such file, so the receipt is neither signed nor verified again.
+func (r thawed) auditWith(result []byte) (string, error) {
 	r.Result = result
-	var archive bytes.Buffer
-	must.OK(t, r.Sign(r.policy.Origin, fsmtest.Signer(fsmtest.Doctor)))
-	must.OK(t, r.Write(&archive))
-	checked, err := receipt.Verify(bytes.NewReader(archive.Bytes()), r.policy)
-	must.OK(t, err)
-	checked.Plaintext = r.checked.Plaintext
-	err = AuditResult(&r.Receipt, checked)
-	return verdictOf(checked), err
+	checked := *r.checked
+	checked.Lines, checked.Warnings = slices.Clone(checked.Lines), slices.Clone(checked.Warnings)
+	err := AuditResult(&r.Receipt, &checked)
+	return verdictOf(&checked), err
 }
 
 func verdictOf(checked *receipt.Report) string {
@@ -126,7 +121,7 @@ func TestNoFigureOfAFrozenReceiptCanBeChanged(t *testing.T) {
 					return
 				}
 				changed++
-				verdict, err := r.auditWith(t, forged)
+				verdict, err := r.auditWith(forged)
 				must.Lacks(t, verdict, "ok  result")
 				isOfPatient := name == "course" && strings.HasPrefix(path, "/value/")
 				if isOfPatient && !exactInTrend.MatchString(path) {
@@ -144,14 +139,14 @@ func TestNoFigureOfAFrozenReceiptCanBeChanged(t *testing.T) {
 func TestOnlyATrendMayLackItsSubject(t *testing.T) {
 	for name, mayLack := range map[string]bool{"course": true, "variance": false} {
 		r := thaw(t, readFrozen(t), name)
-		_, err := r.auditWith(t, regexp.MustCompile(`,\s*"(cohort|eligible_patients|rr_mean)": [^,\n]+`).ReplaceAll(r.Result, nil))
+		_, err := r.auditWith(regexp.MustCompile(`,\s*"(cohort|eligible_patients|rr_mean)": [^,\n]+`).ReplaceAll(r.Result, nil))
 		must.Equal(t, err == nil, mayLack)
 	}
 }
 
 func TestAnInventedMemberIsNotConfirmed(t *testing.T) {
 	r := thaw(t, readFrozen(t), "variance")
-	verdict, err := r.auditWith(t, append([]byte(`{"sdnn": 7,`), r.Result[1:]...))
+	verdict, err := r.auditWith(append([]byte(`{"sdnn": 7,`), r.Result[1:]...))
 	must.OK(t, err)
 	must.Contains(t, verdict, "not confirmed", "sdnn")
 	must.Lacks(t, verdict, "ok  result")
