@@ -200,6 +200,7 @@ func TestDecodersDoNotAllocate(t *testing.T) {
 	}
 }
 
+// BenchmarkDecodeH10 measures the decoding of one ECG frame of a Polar H10.
 func BenchmarkDecodeH10(b *testing.B) {
 	p, frame := builtin(b, "polar-pmd"), h10(b)[0]
 	var d Decoded

@@ -239,6 +239,8 @@ func (p *player) epoch(detect, analyse bool) {
 	p.analyzer.Take(t0 + p.played*second/p.hz - 15*second)
 }
 
+// BenchmarkEpoch measures five minutes of one patient in the QRS detector, the rhythm analysis, or
+// both. Run it with -cpu 1, so that the time includes the garbage collector.
 func BenchmarkEpoch(b *testing.B) {
 	for _, hz := range []int64{130, 360, 1000} {
 		for _, part := range []string{"detector", "analyser", "both"} {

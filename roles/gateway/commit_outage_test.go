@@ -128,7 +128,8 @@ func lostEpochs(t *testing.T, w *gatewayUnderTest, p outagePlan) (lost int) {
 }
 
 // TestNewKeysDuringAnOutageCostAtMostOneEpoch begins an outage at every step of the committer, and
-// combines each with a restart at every step. The seed chooses the rest of a plan.
+// combines each with a restart at every step. The seed chooses the rest of a plan. A run without
+// the heavy tests takes every 53rd plan.
 func TestNewKeysDuringAnOutageCostAtMostOneEpoch(t *testing.T) {
 	const restartSteps = 3 * outageSteps
 	stride := 53

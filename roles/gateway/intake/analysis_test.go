@@ -105,7 +105,7 @@ func TestTheDominantBeatSurvivesARestart(t *testing.T) {
 }
 
 // BenchmarkEpoch measures all that a gateway does with five minutes of one patch at 130 Hz, and the
-// memory that this holds between epochs.
+// memory that this holds between epochs. Run it with -cpu 1 and -benchtime 24x, for two hours.
 func BenchmarkEpoch(b *testing.B) {
 	gen, err := synth.New(synth.Config{RateMilliHz: 130_000})
 	must.OK(b, err)
