@@ -39,7 +39,7 @@ func measureWard(b *testing.B, build string, use func(*homeWard)) {
 		w := newHomeWard(b)
 		w.Fleet.Binary = build
 		use(w)
-		w.Fleet.Stop()
+		w.Stop()
 	}
 	b.ReportMetric((childrenCPU(b)-before).Seconds()/float64(b.N), "cpu-s/op")
 }

@@ -3,9 +3,12 @@
 package up
 
 import (
+	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -46,10 +49,15 @@ func (w *homeWard) up(args ...string) string {
 func (w *homeWard) says(text string) (output string) {
 	w.T.Helper()
 	w.WaitFor(func() error {
-		if output = string(testkit.Read(w.T, filepath.Join(w.home, w.process()+".log"))); !strings.Contains(output, text) {
-			return fmt.Errorf("up does not say %q:\n%s", text, output)
+		hasEnded := errors.Is(w.Fleet.Signal(w.process(), syscall.Signal(0)), os.ErrProcessDone)
+		output = string(testkit.Read(w.T, filepath.Join(w.home, w.process()+".log")))
+		if strings.Contains(output, text) {
+			return nil
 		}
-		return nil
+		if hasEnded {
+			w.T.Fatalf("up has ended without saying %q:\n%s", text, output)
+		}
+		return fmt.Errorf("up does not say %q:\n%s", text, output)
 	})
 	return output
 }
