@@ -132,6 +132,10 @@ func TestNoFigureOfAFrozenReceiptCanBeChanged(t *testing.T) {
 			})
 			t.Logf("changed %d figures", changed)
 			must.Equal(t, changed >= 20, true)
+
+			verdict, err := r.auditWith(r.Result) // no forgery has spoilt the report that they share
+			must.OK(t, err)
+			must.Contains(t, verdict, "ok  result")
 		})
 	}
 }
