@@ -166,13 +166,15 @@ func (h *harness) noDoubleSign() {
 const victim = "v4"
 
 // attacked returns a cluster with some leaves, and an intruder that
-// impersonates v1.
+// impersonates v1. The cluster is at rest: no CUT is due, and the victim has the
+// barrier that follows the last one.
 func attacked(t *testing.T, edit func(*Config)) (*harness, *intruder) {
 	t.Helper()
 	h := started(t, fsmtest.Options{}, edit)
 	last := h.writeDays("v2", 0, 8)
 	h.checkAcked()
-	h.cosigned(last)
+	h.cosigned(last + 1)
+	h.eventually("the barrier after the CUT", func() bool { return h.entry(victim, h.lastIndex(victim)).Type != raft.LogCommand })
 	return h, newIntruder(h, "v1")
 }
 
@@ -281,7 +283,7 @@ func TestIntruder(t *testing.T) {
 			t.Fatalf("after: %s", tt.name)
 		}
 	}
-	h.cosigned(h.acked[100])
+	h.cosigned(h.acked[100] + 1)
 }
 
 // TestFalseCommit has an intruder make one follower apply a record that no
