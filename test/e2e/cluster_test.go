@@ -3,11 +3,14 @@
 package e2e
 
 import (
+	"fmt"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"statnet/roles/node/health"
 	"statnet/test/harness"
 	"statnet/test/testkit"
 )
@@ -63,12 +66,8 @@ func TestClusterOutlivesItsNodes(t *testing.T) {
 		c.Query(t, 7, "1 of 3 servers reachable, want 2 for threshold decryption", ask...)
 		c.Start("s1", "s2")
 		c.Query(t, 0, "", patiently...)
-		// A gateway that still holds its lease answers before it has dialled the restarted server.
-		testkit.Eventually(t, "all gateways are attached, and have reported their patches", func() bool {
-			out, _, code := harness.Run(t, "status", "--config", c.File("op-1"))
-			return code == 0 && !strings.Contains(out, "NOT RECORDED")
-		})
 	})
+	c.WaitFor(func() error { return checkGatewaysAtHome(t, c) }) // a gateway that holds its lease answers from anywhere
 	t.Run("patches", func(t *testing.T) {
 		for _, reader := range []string{"op-1", "dr-a"} { // the policy of init names all patients to dr-a
 			if out, _ := harness.Succeeds(t, "status", "--patches", "--config", c.File(reader)); strings.Count(out, "running, synthetic") != 9 || !strings.Contains(out, "p-0009") {
@@ -89,6 +88,28 @@ func TestClusterOutlivesItsNodes(t *testing.T) {
 			t.Errorf("ledger log, want 5 queries that ended\n%s", out)
 		}
 	})
+}
+
+// checkGatewaysAtHome returns an error unless the three gateways are attached to their home servers, and
+// have reported on their nine patients. It accepts a silent patient, because the epoch in which a gateway
+// was killed counts as lost signal.
+func checkGatewaysAtHome(t *testing.T, c *harness.Cluster) error {
+	t.Helper()
+	out, errs, code := harness.Run(t, "status", "--config", c.File("op-1"), "--output", "json")
+	if code != 0 {
+		return fmt.Errorf("status = %d, want 0\n%s%s", code, out, errs)
+	}
+	status := harness.Decode[health.Cluster](t, out)
+	for gateway, home := range map[string]string{"gw-1": "s1", "gw-2": "s2", "gw-3": "s3"} {
+		if got := status.Gateway(gateway).Detail["attached_to"]; got != home {
+			return fmt.Errorf("%s is attached to %q, want %s", gateway, got, home)
+		}
+	}
+	reported := slices.DeleteFunc(status.Patients.Judged, func(p health.Patient) bool { return p.Condition == health.Unreported })
+	if len(reported) != 9 {
+		return fmt.Errorf("%d patients have a report, want 9\n%s", len(reported), out)
+	}
+	return nil
 }
 
 // checkReceipt verifies a receipt offline, then with one byte changed.
