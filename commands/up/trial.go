@@ -22,7 +22,7 @@ queriers: [{id: dr-a}]
 // The lengths of a trial's history. A rhythm's episodes lie in the first 20 minutes of every 24 hours, so both histories have
 // them in the last hour. The day also covers --window 24h, which ends some minutes in the past.
 const (
-	provenHistory   = config.Duration(time.Hour) // proving a day would take two minutes of CPU time for each patient
+	provenHistory   = config.Duration(time.Hour) // proving a day would take minutes of CPU time for each patient
 	unprovenHistory = config.Duration(24*time.Hour + 30*time.Minute)
 )
 

@@ -54,7 +54,7 @@ type prepared struct {
 // for 4 % of a query, and field multiplications take almost half of it.
 //
 // Committing the large past takes 1,008 epoch proofs per gateway, a quarter of an
-// hour of CPU in all. It is kept in $STATNET_BENCH_DIR, if that is set, so that a second
+// hour on two cores. It is kept in $STATNET_BENCH_DIR, if that is set, so that a second
 // run only queries; the policy's limit on repeated queries refuses a third. Stored networks are good
 // for a week, after which a ledger takes no more heartbeats of that age. If $STATNET_BENCH_BASELINE
 // names another binary, that one gets two networks with the same data.
