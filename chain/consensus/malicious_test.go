@@ -283,7 +283,7 @@ func TestIntruder(t *testing.T) {
 			t.Fatalf("after: %s", tt.name)
 		}
 	}
-	h.cosigned(h.acked[100] + 1)
+	h.cosigned(h.write(h.leader(), 200) + 1)
 }
 
 // TestFalseCommit has an intruder make one follower apply a record that no

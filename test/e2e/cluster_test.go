@@ -5,13 +5,13 @@ package e2e
 import (
 	"fmt"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"statnet/roles/node/health"
 	"statnet/test/harness"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -91,8 +91,8 @@ func TestClusterOutlivesItsNodes(t *testing.T) {
 }
 
 // checkGatewaysAtHome returns an error unless the three gateways are attached to their home servers, and
-// have reported on their nine patients. It accepts a silent patient, because the epoch in which a gateway
-// was killed counts as lost signal.
+// their nine patients are recorded. Those of gw-3 may count as silent, because it was killed, and the time
+// of that epoch before its restart is unread.
 func checkGatewaysAtHome(t *testing.T, c *harness.Cluster) error {
 	t.Helper()
 	out, errs, code := harness.Run(t, "status", "--config", c.File("op-1"), "--output", "json")
@@ -105,9 +105,11 @@ func checkGatewaysAtHome(t *testing.T, c *harness.Cluster) error {
 			return fmt.Errorf("%s is attached to %q, want %s", gateway, got, home)
 		}
 	}
-	reported := slices.DeleteFunc(status.Patients.Judged, func(p health.Patient) bool { return p.Condition == health.Unreported })
-	if len(reported) != 9 {
-		return fmt.Errorf("%d patients have a report, want 9\n%s", len(reported), out)
+	must.Equal(t, len(status.Patients.Judged), 9)
+	for _, p := range status.Patients.NotRecorded() {
+		if isExcused := p.Gateway == "gw-3" && p.Condition == health.Silent; !isExcused {
+			return fmt.Errorf("not recorded at %s", p)
+		}
 	}
 	return nil
 }

@@ -59,7 +59,7 @@ type prepared struct {
 // for a week, after which a ledger takes no more heartbeats of that age. If $STATNET_BENCH_BASELINE
 // names another binary, that one gets two networks with the same data.
 func BenchmarkRows(b *testing.B) {
-	level.SkipUnlessLong(b, "ten minutes of proofs")
+	level.SkipUnlessLong(b, "a quarter of an hour of proofs")
 	dir := os.Getenv("STATNET_BENCH_DIR")
 	if dir == "" {
 		dir = b.TempDir()
