@@ -11,7 +11,6 @@ import (
 
 	"statnet/roles/node/health"
 	"statnet/test/harness"
-	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -105,7 +104,9 @@ func checkGatewaysAtHome(t *testing.T, c *harness.Cluster) error {
 			return fmt.Errorf("%s is attached to %q, want %s", gateway, got, home)
 		}
 	}
-	must.Equal(t, len(status.Patients.Judged), 9)
+	if got := len(status.Patients.Judged); got != 9 {
+		return fmt.Errorf("%d patients are judged, want 9\n%s", got, out)
+	}
 	for _, p := range status.Patients.NotRecorded() {
 		if isExcused := p.Gateway == "gw-3" && p.Condition == health.Silent; !isExcused {
 			return fmt.Errorf("not recorded at %s", p)
