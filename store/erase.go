@@ -16,7 +16,7 @@ import (
 //	move the bucket to "erasing" ─▶ delete budgets ─▶ delete rows ─▶ zero free pages ─▶ remove the entry
 //
 // After the first one the patient's data can no longer be read. The entry in "erasing" lets a
-// later call finish an erasure that a crash interrupted.
+// later call finish an erasure that a crash interrupted. Older builds ignore that bucket.
 
 // Limits on the work in one transaction of an erasure.
 const (

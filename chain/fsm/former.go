@@ -9,7 +9,8 @@ import (
 
 // checkFormerPatients checks the rights to former patients in the settings that a POLICY would put in
 // force. Such a right only keeps one that the querier had when the admission ended. It therefore
-// discloses nothing new, and cannot be about a later admission.
+// discloses nothing new, and cannot be about a later admission. Disclosure control needs no
+// further case for it.
 func (s *State) checkFormerPatients(next *settings) error {
 	for _, querier := range sortedKeys(next.grants) {
 		for _, g := range next.grants[querier] {

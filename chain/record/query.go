@@ -28,6 +28,7 @@ func SortPseudonyms(ps []Pseudonym) []Pseudonym {
 
 // CohortDigest returns QUERY key 7: SHA-256("statnet/cohort/v1\0" ‖ sorted
 // pseudonyms). The argument need not be sorted and is not changed.
+// Sorting keeps the digest independent of the order in a policy's file.
 func CohortDigest(ps []Pseudonym) Hash {
 	sorted := SortPseudonyms(slices.Clone(ps))
 	buf := []byte("statnet/cohort/v1\x00")

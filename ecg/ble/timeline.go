@@ -68,7 +68,8 @@ func (r Resume) Valid() bool {
 //	                                                               └ wall: labels
 //
 // RR intervals are differences of [Timeline.TimeOf]; wall time only labels
-// beats. A Timeline is not safe for concurrent use.
+// beats, so adjustments of the system clock do not affect the intervals.
+// A Timeline is not safe for concurrent use.
 //
 // It does not detect a device clock that is off by a few percent. Intervals are
 // then off by the same factor.

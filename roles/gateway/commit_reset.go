@@ -17,6 +17,7 @@ import (
 // Continuing a commitment chain requires the opening of its last commitment. If the disk was lost or
 // the rows were deleted, the stay's chain is reset and restarts after its last epoch on the ledger.
 // Answers state the earlier time as omitted. Before [fsm.Stays] a move resets the chain too.
+// Rows are also deleted when a real source replaces a synthetic one.
 
 // errOldStore means that the store lacks a SAMPLE that this gateway has signed.
 var errOldStore = errors.New("gateway.db is an old copy: the ledger has a later record of this gateway")

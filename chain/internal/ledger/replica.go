@@ -18,7 +18,7 @@ import (
 //
 // One lock covers the state and the disk. The writer holds it until its
 // transaction has committed, so no reader sees a leaf that a power cut could
-// remove.
+// remove, and no verifier signs one. Readers wait for the batch in return.
 type Replica struct {
 	Origin   string
 	Genesis  []fsm.Roster      // the roster in GENESIS
