@@ -52,7 +52,8 @@ type Published struct {
 	Gateways int     `json:"providers,omitempty"` // 0 if not stated
 }
 
-// published holds the figures quoted for comparison.
+// published holds the figures quoted for comparison. The 95 ms and the 570 µs come from the
+// customer's report on the prototype that statnet reimplements.
 var published = []Published{
 	{What: "encryption on a Raspberry Pi", MS: 95},
 	{What: "decryption", MS: 0.57},
