@@ -117,6 +117,10 @@ var matchedParts = []struct{ pkg, declaration, part string }{
 	// The detail by which a verifier reports a filling disk.
 	{"wire", "DiskLow", "disk_low"},
 
+	// The detail by which a verifier reports its cosigned records, from which status finds a lagging server.
+	{"roles/verifier", "status", "cosigned"},
+	{"roles/node/health", "cosignedSize", "cosigned"},
+
 	// A stored page.
 	{"roles/querier/report", "describeSynthetic", "Synthetic patients: %d of %s."},
 	{"commands/dashboard", "isAllSynthetic", "Synthetic patients: %d of %d."},
