@@ -190,7 +190,7 @@ func openVerifier(t *testing.T, dir string) *consensus.Node {
 }
 
 // afterReleases is later than every record in the archives.
-var afterReleases = time.Date(2027, 1, 3, 4, 0, 0, 0, time.UTC)
+var afterReleases = time.Date(2027, 1, 4, 11, 0, 0, 0, time.UTC)
 
 func verifierConfig(t *testing.T, dir string) consensus.Config {
 	t.Helper()

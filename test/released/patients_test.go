@@ -44,6 +44,12 @@ var placements = map[string]map[string]placement{
 		"answer-events.json": {"gw-1": {"p-0001", "p-0002", "p-0003"}, "gw-2": {"p-0001"}},
 		"answer-course.json": {"gw-1": {"p-0001"}},
 	},
+	// p-0006 was admitted after the queries.
+	keyedCluster: {
+		"answer.json":        {"gw-1": keyedPatients},
+		"answer-named.json":  {"gw-1": keyedPatients[:2]},
+		"answer-course.json": {"gw-1": keyedPatients[:2]},
+	},
 }
 
 // exports lists the folders that the released `statnet patient export` wrote in [twoGateways].

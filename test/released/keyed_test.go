@@ -1,0 +1,127 @@
+package released
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"fmt"
+	"path/filepath"
+	"testing"
+
+	chaincourse "statnet/chain/course"
+	"statnet/chain/fsm"
+	"statnet/chain/receipt"
+	"statnet/crypto/pki"
+	"statnet/crypto/zk"
+	"statnet/internal/cli"
+	"statnet/internal/disk"
+	"statnet/roles/querier/outcome"
+	"statnet/stat"
+	"statnet/store"
+	"statnet/test/must"
+	"statnet/test/testkit"
+)
+
+// keyedPatients are the patients of [keyedCluster] with commitments. Each has two.
+var keyedPatients = []string{"p-0001", "p-0002", "p-0003", "p-0004", "p-0005"}
+
+// TestReceiptsWithKeysStayVerifiable audits the receipts of d79b8f2c offline. Together they have a
+// proof of each circuit, because a gateway proves an answer about five patients with answer16.
+// Missing proofs or an unknown key would not fail the audit, so the test requires its lines.
+func TestReceiptsWithKeysStayVerifiable(t *testing.T) {
+	const sumProofs = "ok  proofs: 3 of key, answers and shares verified again"
+	dir := unpack(t, keyedCluster)
+	keys := "--keys=" + filepath.Join(dir, "proofs")
+	for file, tt := range map[string]struct {
+		figure string // a member of result.json
+		lines  []string
+	}{
+		"receipt-answer4.tar": {"value", []string{sumProofs, "ok  epochs: all 4 proofs verified again",
+			"ok  result: variance of rr is 2123.146483 ms2, for 2 patients (p-0001, p-0002), "}},
+		"receipt-answer16.tar": {"value", []string{sumProofs, "ok  epochs: all 10 proofs verified again",
+			"ok  result: variance of rr is 2332.544984 ms2, for cohort all, "}},
+		"receipt-course.tar": {"rr_rmssd", []string{"ok  epochs: all 4 proofs verified again",
+			"ok  result: course of rr has the figures in result.json, for 2 patients (p-0001, p-0002), "}},
+	} {
+		t.Run(file, func(t *testing.T) {
+			out, err := audit(t, dir, filepath.Join(dir, file), keys)
+			must.OK(t, err)
+			must.Contains(t, out, tt.lines...)
+
+			_, err = audit(t, dir, falsify(t, dir, file, tt.figure), keys)
+			must.Equal(t, cli.CodeOf(err), cli.VerificationFailed)
+			must.Contains(t, err.Error(), "result: ", tt.figure)
+		})
+	}
+}
+
+// falsify returns the path of a copy of a receipt, in which a figure has a further digit. The
+// querier has signed the copy.
+func falsify(t *testing.T, dir, file, figure string) string {
+	t.Helper()
+	r, err := receipt.Read(bytes.NewReader(testkit.Read(t, dir, file)))
+	must.OK(t, err)
+	member := `"` + figure + `": `
+	r.Result = bytes.Replace(r.Result, []byte(member), []byte(member+"1"), 1)
+
+	key, err := pki.LoadRecordKey(filepath.Join(dir, "dr-a/record.key"), "querier/dr-a")
+	must.OK(t, err)
+	must.OK(t, r.Sign(readAnswer(t, filepath.Join(dir, "answer.json")).Verification.Checkpoint.Origin, key))
+	path := filepath.Join(t.TempDir(), file)
+	must.OK(t, disk.WriteStream(path, r.Write))
+	return path
+}
+
+// TestReleasedChainsCanContinue checks what a gateway of d79b8f2c needs to prove its next epoch:
+// each commitment is the one that the verifier accepted, and opens to the stored sums.
+func TestReleasedChainsCanContinue(t *testing.T) {
+	dir := unpack(t, keyedCluster)
+	v, s, index := openVerifier(t, dir), openStore(t, dir), openIndex(t, dir)
+	window := readAnswer(t, filepath.Join(dir, "answer.json"))
+	for _, id := range keyedPatients {
+		v.View(func(ledger *fsm.State) { agree(t, s, ledger, index, id) })
+
+		from, to := answeredEpochs(v, "gw-1", id, window)
+		must.Equal(t, to-from, 2)
+		for epoch := from; epoch < to; epoch++ {
+			c, ok, err := s.Commitment(id, epoch)
+			must.OK(t, err)
+			must.Equal(t, ok, true)
+			opening, err := zk.ParseState(c.State)
+			must.OK(t, err)
+			must.Equal(t, opening.Commit(), [32]byte(c.Value))
+			sums, err := s.Window(id, from, epoch+1)
+			must.OK(t, err)
+			must.Equal(t, chaincourse.Totals(opening), sums)
+		}
+	}
+}
+
+func TestAGatewayRemembersItsProofKeys(t *testing.T) {
+	dir := unpack(t, keyedCluster)
+	got, err := openStore(t, dir).ProofKeys()
+	must.OK(t, err)
+	must.Equal(t, got, store.ProofKeys{Manifest: sha256.Sum256(testkit.Read(t, dir, "proofs/manifest.json"))})
+}
+
+// TestAPackedTrendKeepsItsFiguresAndCohorts loads the querier's stored result, which has the trends
+// in packed form.
+func TestAPackedTrendKeepsItsFiguresAndCohorts(t *testing.T) {
+	dir := unpack(t, keyedCluster)
+	q := openQuerier(t, dir, openVerifier(t, dir))
+	kept, err := q.Find(readAnswer(t, filepath.Join(dir, "answer-course.json")).ID)
+	must.OK(t, err)
+	stored, err := outcome.Load(q, kept)
+	must.OK(t, err)
+
+	describe := func(c stat.PatientCourse) string {
+		return fmt.Sprintf("%s %v: %s %s %s %s %s", c.Patient, c.Cohorts, c.RRMean, c.RRVariance, c.RRSDNN, c.RRRMSSD, c.RRPNN50)
+	}
+	var got []string
+	for c := range stored.Courses.Unpacked() {
+		got = append(got, describe(c))
+	}
+	must.Equal(t, got, []string{
+		"p-0001 [all arm-a]: 848.128295 1746.066258 41.785958 52.923072 0.404453",
+		"p-0002 [all]: 780.036458 429.3885 20.721692 10.262716 0",
+	})
+}
