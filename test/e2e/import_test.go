@@ -53,12 +53,12 @@ func readList(t *testing.T, build, path string, l rrlists.List) (_ outcome, why 
 	return isWrong, why
 }
 
-// TestWhatReleasesReadIsStillRead gives ordinary lists to five releases and to this build.
+// TestWhatReleasesReadIsStillRead gives ordinary lists to six releases and to this build.
 // The last ones have a few impossible numbers. This build must read those if it reads the list without them.
 func TestWhatReleasesReadIsStillRead(t *testing.T) {
-	level.SkipUnlessLong(t, "builds five releases, and runs six builds on 3,600 files")
+	level.SkipUnlessLong(t, "builds six releases, and runs seven builds on 3,600 files")
 	const ordinary, lists = 3000, 3600
-	releases := []string{harness.Protocol7Release, harness.BackupRelease, harness.DeskRelease, harness.DayHoursRelease, harness.ResearchRelease}
+	releases := []string{harness.Protocol7Release, harness.BackupRelease, harness.DeskRelease, harness.DayHoursRelease, harness.ResearchRelease, harness.AuditRelease}
 	builds := map[string]string{"this build": harness.Binary}
 	counts := map[string]map[outcome]int{"this build": {}}
 	for _, commit := range releases {

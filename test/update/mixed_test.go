@@ -41,6 +41,12 @@ func TestRollingUpdateFromTheResearchRelease(t *testing.T) {
 	rollingUpdate(t, harness.ResearchRelease, updateWithoutPause, "gw-1", "v1", "s1", "v2", "s2", "v3", "gw-2", "s3", "v4")
 }
 
+// TestRollingUpdateFromTheAuditRelease is the same of the first release with one-time keys in
+// receipts, beginning with a server.
+func TestRollingUpdateFromTheAuditRelease(t *testing.T) {
+	rollingUpdate(t, harness.AuditRelease, updateWithoutPause, "s1", "v1", "gw-1", "v2", "s2", "v3", "gw-2", "s3", "v4")
+}
+
 func updateWithoutPause(t *testing.T, u *rolling) {
 	u.moveAndDischarge()
 	// The policy limits the repeats of a query, so each window begins one epoch later. All of them
