@@ -3,6 +3,8 @@ package zk
 import (
 	"testing"
 
+	"github.com/consensys/gnark"
+
 	"statnet/test/level"
 	"statnet/test/must"
 )
@@ -53,6 +55,21 @@ func TestCircuitsArePinned(t *testing.T) {
 			}
 		}
 	}
+}
+
+// A release of gnark that compiles the same constraints must not invalidate the keys.
+func TestHashesIgnoreTheVersionOfGnark(t *testing.T) {
+	hash := func() string {
+		c, err := compile(keyShareDefinition(), toyShape)
+		must.OK(t, err)
+		h, err := c.hash()
+		must.OK(t, err)
+		return h
+	}
+	want := hash()
+	gnark.Version.Minor++
+	defer func() { gnark.Version.Minor-- }()
+	must.Equal(t, hash(), want)
 }
 
 func TestProveAndVerifyToy(t *testing.T) {
