@@ -98,6 +98,30 @@ func TestEvaluation(t *testing.T) {
 	}
 }
 
+// BenchmarkInnerProduct evaluates a polynomial of full size, beside gnark-crypto's inner product.
+// A verifier evaluates four for each answer.
+func BenchmarkInnerProduct(b *testing.B) {
+	x := lift(newSampler(fullShape, 5).uniform(), false)
+	p := newPowers(someChallenges.gamma, fullShape.n)
+	elements := make(fr.Vector, len(x.v))
+	for i, v := range x.v {
+		elements[i] = fromInt128(v)
+	}
+	if got, want := p.of(x), elements.InnerProduct(fr.Vector(p)); got != want {
+		b.Fatalf("the evaluation is %v, want gnark-crypto's %v", &got, &want)
+	}
+	b.Run("statnet", func(b *testing.B) {
+		for b.Loop() {
+			p.of(x)
+		}
+	})
+	b.Run("gnark", func(b *testing.B) {
+		for b.Loop() {
+			elements.InnerProduct(fr.Vector(p))
+		}
+	})
+}
+
 func slowEvaluation(gamma fr.Element, x, y Residues, centre bool) *big.Int {
 	sum, g, p := new(big.Int), gamma.BigInt(new(big.Int)), fr.Modulus()
 	for i := toyShape.n - 1; i >= 0; i-- {

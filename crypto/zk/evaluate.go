@@ -67,10 +67,8 @@ func (p powers) atLifted(x, z lifted) fr.Element {
 // of returns sum v_i·y^i. Products are added as integers of six words and
 // reduced once at the end: v_i < 2^106, y^i < 2^254, and no more than 2^23 terms.
 //
-// gnark-crypto's Vector.InnerProduct must not be used: with AVX-512 it reads four
-// bytes behind the last element (a 64-bit broadcast at offset 28 of 32), which
-// ends the process when the vector ends where the heap does. Fuzzing found it in
-// v0.20.1.
+// Without AVX-512, gnark-crypto's Vector.InnerProduct reduces every product, and
+// takes three times as long (BenchmarkInnerProduct).
 func (p powers) of(x lifted) fr.Element {
 	var s [6]uint64
 	for i := range x.v {
