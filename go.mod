@@ -3,7 +3,7 @@ module statnet
 go 1.26.8
 
 require (
-	filippo.io/age v1.2.1
+	filippo.io/age v1.4.0
 	github.com/anishathalye/porcupine v1.0.3
 	github.com/chromedp/cdproto v0.160.8
 	github.com/chromedp/chromedp v0.24.0
@@ -42,7 +42,8 @@ require (
 )
 
 require (
-	filippo.io/edwards25519 v1.1.1 // indirect
+	filippo.io/edwards25519 v1.2.0 // indirect
+	filippo.io/hpke v0.4.0 // indirect
 	github.com/cpuguy83/go-md2man/v2 v2.0.7 // indirect
 	github.com/go-json-experiment/json v0.0.0-20260213210345-44df1a37e875 // indirect
 	github.com/klauspost/compress v1.20.1 // indirect

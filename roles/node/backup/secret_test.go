@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -41,6 +42,25 @@ func TestOpenNamesTheCause(t *testing.T) {
 	must.Is(t, key.Open(bytes.NewReader(altered), readsNothing), ErrDamaged)
 	offline := errors.New("the NAS is offline")
 	must.Is(t, key.Open(io.MultiReader(bytes.NewReader(file[:1000]), iotest.ErrReader(offline)), discardAll), offline)
+}
+
+type zeroes struct{}
+
+func (zeroes) Read(p []byte) (int, error) {
+	clear(p)
+	return len(p), nil
+}
+
+// A crash of the backup's disk can leave a file of the right size that holds only zeroes.
+func TestAZeroedFileIsNotHeldInMemory(t *testing.T) {
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	err := NewKey().Open(io.LimitReader(zeroes{}, 128<<20), discardAll)
+	runtime.ReadMemStats(&after)
+	must.Is(t, err, ErrDamaged)
+	if mib := (after.TotalAlloc - before.TotalAlloc) >> 20; mib > 32 {
+		t.Errorf("refusing 128 MiB of zeroes allocated %d MiB", mib)
+	}
 }
 
 func TestASecretSurvivesItsFileAndTyping(t *testing.T) {
