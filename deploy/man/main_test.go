@@ -11,12 +11,28 @@ import (
 	"statnet/test/testkit"
 )
 
-func TestAnExampleKeepsItsLayout(t *testing.T) {
-	dir := t.TempDir()
-	must.OK(t, write(dir, commands.Root()))
-	z, err := gzip.NewReader(bytes.NewReader(testkit.Read(t, dir, "man", "statnet-up.1.gz")))
+// readPage returns the roff source of a command's page.
+func readPage(t *testing.T, dir, command string) string {
+	t.Helper()
+	z, err := gzip.NewReader(bytes.NewReader(testkit.Read(t, dir, "man", "statnet-"+command+".1.gz")))
 	must.OK(t, err)
 	page, err := io.ReadAll(z)
 	must.OK(t, err)
-	must.Contains(t, string(page), ".EX\nversion: 1\nname: home.example\n")
+	return string(page)
+}
+
+func TestAnExampleKeepsItsLayout(t *testing.T) {
+	dir := t.TempDir()
+	must.OK(t, write(dir, commands.Root()))
+	must.Contains(t, readPage(t, dir, "up"), ".EX\nversion: 1\nname: home.example\n")
+}
+
+func TestATableUnderASentenceKeepsItsLayout(t *testing.T) {
+	dir := t.TempDir()
+	must.OK(t, write(dir, commands.Root()))
+	for command, start := range map[string]string{"query": "course ", "config": "version ", "demo": "gw-1, "} {
+		t.Run(command, func(t *testing.T) {
+			must.Contains(t, readPage(t, dir, command), ".EX\n"+start)
+		})
+	}
 }
