@@ -41,6 +41,16 @@ func TestMessagesQuoteAHeadingOfTroubleshooting(t *testing.T) {
 	}
 }
 
+func TestAlertsQuoteHeadingsThatExist(t *testing.T) {
+	t.Chdir(root)
+	alerts := read(t, "deploy/alerts.yaml")
+	citations := regexp.MustCompile(` '([^']+)' in (docs/\S+\.md)`).FindAllStringSubmatch(alerts, -1)
+	must.Equal(t, len(citations), max(1, strings.Count(alerts, "' in docs/")))
+	for _, m := range citations {
+		must.Contains(t, read(t, m[2]), "# "+m[1]+"\n")
+	}
+}
+
 // stringLiterals returns the values of a Go file's string literals, each followed by a newline.
 func stringLiterals(t *testing.T, file string) string {
 	t.Helper()
