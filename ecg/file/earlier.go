@@ -36,8 +36,9 @@ func EarlierECGs(path string, o Options, fits func(samples int64) bool) iter.Seq
 		if !info.Mode().IsRegular() || u.unpack() != nil {
 			u.member = onDisk
 		}
-		whole, released := textPart{file: u.member, size: math.MaxInt64, fits: fits}, o.WithAllRows().WithReleasedTiming()
-		for _, given := range []table.Options{released, o.WithAllRows(), o.Options} {
+		literal := o.WithLiteralHeadings()
+		whole, released := textPart{file: u.member, size: math.MaxInt64, fits: fits}, literal.WithAllRows().WithReleasedTiming()
+		for _, given := range []table.Options{released, literal.WithAllRows(), literal, o.Options} {
 			if !whole.yieldECGs(given, yield) {
 				return
 			}

@@ -101,10 +101,16 @@ func (l *labels) findTags(headings [][]byte, row [][]byte, places []int) {
 
 const people = "subject subj patient participant person user userid subjectid patientid pid name athlete proband sujet sujeto paciente"
 
+// The labels of WFDB annotations: those of common heartbeats, and the marks for a change of rhythm or
+// of the signal's quality, a blocked P wave, flutter, an artefact, and the limits of a wave.
+const beatLabels, nonBeatMarks = "NLRAV/", "+~x!|[]()"
+
 // tally counts what the rows read so far hold beside the series.
 type tally struct {
 	seen       []labelCount // for each tag
 	otherKinds int          // rows with another label
+	marks      int          // cells with one of nonBeatMarks
+	beats      int          // cells with one of beatLabels
 	stray      int          // numbers in columns that the first rows did not have
 }
 
@@ -149,6 +155,10 @@ func (t *Table) admits(cells [][]byte) bool {
 		}
 	}
 	for p, cell := range cells {
+		if len(cell) == 1 && t.Intervals() {
+			t.tally.beats += strings.Count(beatLabels, string(cell))
+			t.tally.marks += strings.Count(nonBeatMarks, string(cell))
+		}
 		surplus := p >= t.width && !(t.openEnded && t.kind == asIntervals) // else [Table.takeSurplus] reads it
 		if (surplus || slices.Contains(t.vacant, p)) && len(cell) > 0 && !slices.Contains(t.values.places, p) && !slices.Contains(t.known, p) && numeric(cell) && !isAbsent(cell) {
 			t.tally.stray++
@@ -189,6 +199,9 @@ func (t *Table) reportLabels(f *Facts) {
 			kind = "an ECG"
 		}
 		f.warn("column %d names several kinds of value: only the rows with %s are read, ignoring %s of other kinds", t.kindPlace+1, kind, plural(n, "row"))
+	}
+	if n := t.tally.marks; n > 0 && t.tally.beats > 0 {
+		f.caution("the labels of annotations are not read, so every row counts as a heartbeat; remove those that are none, such as the %s with + or x or a similar mark", plural(n, "row"))
 	}
 	if n := t.tally.stray; n > 0 {
 		f.Passed += n

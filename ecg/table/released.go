@@ -20,6 +20,12 @@ func (o Options) WithAllRows() Options {
 	return o
 }
 
+// WithLiteralHeadings returns the options that read titles and headings such as "ecg_time" as 0.10 and earlier builds did.
+func (o Options) WithLiteralHeadings() Options {
+	o.literalHeadings = true
+	return o
+}
+
 func newPace(out *signal) *pace {
 	t := out.t
 	p := &pace{out: out, period: 1e9 / (t.rateHz * 1000), last: math.NaN()}

@@ -72,7 +72,10 @@ func (r *reading) describe(section int, given Options) Reading {
 
 // meaning describes how the reading interprets the numbers.
 func (r *reading) meaning() string {
-	text := [...]string{"RR intervals", "times of heartbeats", "ECG"}[r.kind] + " in " + r.values.unit.spelt()
+	text := [...]string{"RR intervals", "times of heartbeats", "ECG"}[r.kind]
+	if r.values.layout == "" {
+		text += " in " + r.values.unit.spelt()
+	}
 	if r.kind != asVoltages && r.rateHz > 0 {
 		text += fmt.Sprintf(" at %.7g Hz", r.rateHz)
 	}

@@ -55,6 +55,8 @@ const (
 	isPlace // numbers of samples
 )
 
+const timeWords = "time timestamp date datetime clock elapsed since t zeit uhrzeit datum temps heure hora tiempo"
+
 // roles maps words of headings, in the languages of common software, to roles.
 // The first match wins.
 var roles = []struct {
@@ -64,7 +66,7 @@ var roles = []struct {
 	{isInterval, "rr ibi nn nni rri ppi rrinterval rrintervals rrintervalle rrms"},
 	{isPeak, "peak peaks rpeak rpeaks"},
 	{isECG, "ecg ekg lead ableitung mlii voltage waveform"},
-	{isTime, "time timestamp date datetime clock elapsed since t zeit uhrzeit datum temps heure hora tiempo secs seconds"},
+	{isTime, timeWords + " secs seconds"},
 	{isPlace, "sample samples index idx no nr nseq"},
 	{isOther, "hr bpm heart rate pulse puls flags"},
 }

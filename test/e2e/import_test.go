@@ -54,6 +54,7 @@ func readList(t *testing.T, build, path string, l rrlists.List) (_ outcome, why 
 }
 
 // TestWhatReleasesReadIsStillRead gives ordinary lists to six releases and to this build.
+// It begins with those whose titles name a duration, which 0.10.0 took for the unit of their times.
 // The last ones have a few impossible numbers. This build must read those if it reads the list without them.
 func TestWhatReleasesReadIsStillRead(t *testing.T) {
 	level.SkipUnlessLong(t, "builds six releases, and runs seven builds on 3,600 files")
@@ -65,6 +66,14 @@ func TestWhatReleasesReadIsStillRead(t *testing.T) {
 		builds[commit], counts[commit] = harness.Released(t, commit), map[outcome]int{}
 	}
 	path := filepath.Join(t.TempDir(), "list.csv")
+	for _, l := range rrlists.Titled() {
+		testkit.Write(t, path, l.Text)
+		for _, name := range []string{harness.ResearchRelease, "this build"} {
+			if got, why := readList(t, builds[name], path, l); got != isRight {
+				t.Errorf("%s: %v: %s\n%s", name, l, got, why)
+			}
+		}
+	}
 	for seed := range uint64(lists) {
 		l, got, why := rrlists.New(seed), map[string]outcome{}, map[string]string{}
 		if seed >= ordinary {
