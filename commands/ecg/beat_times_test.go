@@ -66,3 +66,8 @@ func TestLabelsOfAnnotationsGetACaution(t *testing.T) {
 		must.ContainsIf(t, said, "microseconds", false)
 	}
 }
+
+func TestAMarkBesideOtherLettersIsNoAnnotation(t *testing.T) {
+	text := timedList("time,rr,group,marker", "%.3f,%d,A,", 1) + "421.000,830,A,x\n"
+	must.ContainsIf(t, mustRun(t, "events", written(t, "list.csv", text)), "CAUTION", false)
+}

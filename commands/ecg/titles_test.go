@@ -90,6 +90,11 @@ func TestAHeadingThatMayNameNoUnitFollowsTheNumbers(t *testing.T) {
 		"hr as hours":             timedList("time_hr,hr,rr", "%.8f,72,%d", 3600),
 		"a duration in a heading": timedList("time after 5 min,RR 300 s", "%.0f,%d", 1),
 		"minutes of onsets":       timedList("onset_min,rr", "%.5f,%d", 60),
+		"a duration beside units": timedList("time,rr,RMSSD\nmin,ms,ms (60 s)", "%.5f,%d,20", 60),
+		"a duration as a heading": timedList("time (min),Rest 5 min", "%.5f,%d", 60),
+		"a duration after a unit": timedList("Beat times (ms) 5 min rest", "%.0[1]f", 0.001),
+		"hr in a row of units":    timedList("Time,RR\nhr,ms", "%.8f,%d", 3600),
+		"a length above headings": timedList("Recording time (min),five\ntime,rr", "%.0f,%d", 1),
 		"a title without number":  timedList("The first hour", "%.3[1]f", 1),
 	} {
 		t.Run(name, func(t *testing.T) { wantTheSameTime(t, eventFigures(t, text), want) })
@@ -108,7 +113,7 @@ func wantTheSameTime(t *testing.T, got, want listFigures) {
 
 func TestAHeadingOfSignalAndTimeHoldsTimesIfTheyRise(t *testing.T) {
 	list := eventFigures(t, timedList("time,rr", "%.3f,%d", 1))
-	for _, heading := range []string{"RRI_Time", "ibi_time", "RR timestamp", "rr_times", "RR time (s)", "t_rr"} {
+	for _, heading := range []string{"RRI_Time", "ibi_time", "RR timestamp", "rr_times", "RR time (s)", "t_rr", "RR_Zeitstempel", "RR_seconds"} {
 		t.Run(heading, func(t *testing.T) {
 			must.Equal(t, eventFigures(t, timedList("RRI,"+heading, "%[2]d,%.3[1]f", 1)), list)
 			wantTheSameTime(t, eventFigures(t, timedList(heading, "%.3[1]f", 1)), list)
@@ -122,8 +127,15 @@ func TestAHeadingOfSignalAndTimeHoldsTimesIfTheyRise(t *testing.T) {
 	must.Equal(t, eventFigures(t, timedECG(t, "ECG Timestamp,ECG", "%.0f,%d", 0.001), "--rate", "125"), signal)
 }
 
+// A clock that begins again must not refuse a list whose times earlier releases ignored.
+func TestTimesBesideTheirSignalMayRestart(t *testing.T) {
+	got := eventFigures(t, timedList("RRI,RRI_Time", "%[2]d,%.3[1]f", 1)+timedList("", "%[2]d,%.3[1]f", 1)[1:])
+	wantTheSameTime(t, got, listFigures{Duration: 2*420 + 5, Unread: 2*60 + 5})
+}
+
 func TestIntervalsBelowAHeadingWithTimeStayIntervals(t *testing.T) {
 	must.Equal(t, eventFigures(t, timedList("RR time (ms)", "%[2]d", 1)), eventFigures(t, timedList("RR", "%[2]d", 1)))
-	rising := "RR time (ms)\n700\n710\n725\n730\n745\n760\n770\n785\n790\n800\n"
-	must.Equal(t, hrvOf(t, written(t, "list.csv", rising)).Sums.S1, 7515)
+	rising := "700\n710\n725\n730\n745\n760\n770\n785\n790\n800\n"
+	must.Equal(t, hrvOf(t, written(t, "list.csv", "RR time\n"+rising)).Sums.S1, 7515)
+	must.Equal(t, hrvOf(t, written(t, "list.csv", "RR time (ms)\n"+rising+"805\n820\n")).Sums.S1, 9140)
 }

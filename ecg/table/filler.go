@@ -45,7 +45,7 @@ func (t *Table) joinFillers(list iter.Seq[interval]) iter.Seq[interval] {
 			}
 			last, held = x, append(held, x)
 			if endsFillers || x.isFiller(equal) {
-				t.caution("equal intervals of over 3 s that last over 30 s together are read as lost signal, and not as pauses")
+				t.caution("equal intervals of over 3 s that last over 30 s together are read as lost signal, and so is a pause at either end of them")
 				for _, later := range held[1:] {
 					held[0].at, held[0].rr = later.at, min(held[0].rr+later.rr, maxDuration)
 				}

@@ -109,8 +109,8 @@ const beatLabels, nonBeatMarks = "NLRAV/", "+~x!|[]()"
 type tally struct {
 	seen       []labelCount // for each tag
 	otherKinds int          // rows with another label
-	marks      int          // cells with one of nonBeatMarks
-	beats      int          // cells with one of beatLabels
+	marks      int          // a bit for each column that has one of nonBeatMarks
+	beats      int          // likewise for beatLabels
 	stray      int          // numbers in columns that the first rows did not have
 }
 
@@ -156,8 +156,8 @@ func (t *Table) admits(cells [][]byte) bool {
 	}
 	for p, cell := range cells {
 		if len(cell) == 1 && t.Intervals() {
-			t.tally.beats += strings.Count(beatLabels, string(cell))
-			t.tally.marks += strings.Count(nonBeatMarks, string(cell))
+			t.tally.beats |= strings.Count(beatLabels, string(cell)) << p
+			t.tally.marks |= strings.Count(nonBeatMarks, string(cell)) << p
 		}
 		surplus := p >= t.width && !(t.openEnded && t.kind == asIntervals) // else [Table.takeSurplus] reads it
 		if (surplus || slices.Contains(t.vacant, p)) && len(cell) > 0 && !slices.Contains(t.values.places, p) && !slices.Contains(t.known, p) && numeric(cell) && !isAbsent(cell) {
@@ -200,8 +200,8 @@ func (t *Table) reportLabels(f *Facts) {
 		}
 		f.warn("column %d names several kinds of value: only the rows with %s are read, ignoring %s of other kinds", t.kindPlace+1, kind, plural(n, "row"))
 	}
-	if n := t.tally.marks; n > 0 && t.tally.beats > 0 {
-		f.caution("the labels of annotations are not read, so every row counts as a heartbeat; remove those that are none, such as the %s with + or x or a similar mark", plural(n, "row"))
+	if t.tally.marks&t.tally.beats != 0 {
+		f.caution("the labels of annotations are not read, so every row counts as a heartbeat; remove the rows that are none, such as those with +, ~ or x")
 	}
 	if n := t.tally.stray; n > 0 {
 		f.Passed += n
