@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 
@@ -127,10 +128,28 @@ func TestAHeadingOfSignalAndTimeHoldsTimesIfTheyRise(t *testing.T) {
 	must.Equal(t, eventFigures(t, timedECG(t, "ECG Timestamp,ECG", "%.0f,%d", 0.001), "--rate", "125"), signal)
 }
 
-// A clock that begins again must not refuse a list whose times earlier releases ignored.
-func TestTimesBesideTheirSignalMayRestart(t *testing.T) {
-	got := eventFigures(t, timedList("RRI,RRI_Time", "%[2]d,%.3[1]f", 1)+timedList("", "%[2]d,%.3[1]f", 1)[1:])
-	wantTheSameTime(t, got, listFigures{Duration: 2*420 + 5, Unread: 2*60 + 5})
+// A faulty clock must not refuse a list whose times earlier releases ignored.
+func TestTimesBesideTheirSignalMayFall(t *testing.T) {
+	rows := strings.SplitAfter(timedList("RRI,RRI_Time", "%[2]d,%.3[1]f", 1), "\n")
+	withRow := func(row string) string { return strings.Join(slices.Insert(slices.Clone(rows), 100, row), "") }
+	for name, tt := range map[string]struct {
+		text     string
+		duration float64
+	}{
+		"a restart":       {strings.Join(slices.Concat(rows, rows[1:101]), ""), 503},
+		"a time of zero":  {withRow("830,0\n"), 421},
+		"a repeated time": {withRow(rows[99]), 421},
+	} {
+		t.Run(name, func(t *testing.T) {
+			wantTheSameTime(t, eventFigures(t, tt.text), listFigures{Duration: tt.duration, Unread: 60})
+			must.Contains(t, mustRun(t, "events", written(t, "list.csv", tt.text)), "CAUTION: the time in line")
+		})
+	}
+}
+
+func TestAHeartRateThatOnlyRisesIsNoClock(t *testing.T) {
+	text := timedList("Date,today\nHR,RR", "7%.0f,%d", 300)
+	wantTheSameTime(t, eventFigures(t, text), listFigures{Duration: 360})
 }
 
 func TestIntervalsBelowAHeadingWithTimeStayIntervals(t *testing.T) {

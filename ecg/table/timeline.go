@@ -50,7 +50,7 @@ func (l *timeline) follow(c *column, us float64) float64 {
 		l.shift, l.setBack, l.jumped = l.shift+microsPerHour, true, !twice
 	case local || ofDay:
 		l.jumped = withinAMinute(step - microsPerHour)
-	case l.restart && step <= 0 && !c.isDate(c.unit), c.mayRestart && step < 0:
+	case l.restart && step <= 0 && !c.isDate(c.unit):
 		l.shift += unknownGap - step
 	}
 	l.started, l.restart, l.last = true, false, us+l.shift
