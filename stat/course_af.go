@@ -11,7 +11,7 @@ import (
 // AFSummary describes a patient's atrial fibrillation (AF) in the epochs that were searched for it beat by
 // beat. Unread time within an episode is a part of its duration, but neither of Seconds nor of ReadableSeconds.
 type AFSummary struct {
-	Burden          Decimal `json:"burden"` // AF time over readable time, 0 to 1; null if no time was readable
+	Burden          Decimal `json:"burden"` // AF time over readable time, 0 to 1; null if no epoch has a burden
 	Seconds         uint64  `json:"seconds"`
 	ReadableSeconds uint64  `json:"readable_seconds"`
 	Episodes        uint64  `json:"episodes"`
@@ -60,6 +60,35 @@ func (c PatientCourse) UnsearchedSeconds() (n uint64) {
 		}
 	}
 	return n
+}
+
+// HasAFBurden reports whether the epoch's share of AF is known. The search also reads an epoch that is
+// not analysable, but it misses AF there, as in bigeminy. Only AF that it found then counts.
+func (f FiveMinutes) HasAFBurden() bool {
+	isJudged := f.Analysable || f.AFSeconds > 0
+	return isJudged && f.AFReadableSeconds > 0
+}
+
+// UnanalysableAFSeconds returns the part of [AFSummary.ReadableSeconds] in which no AF was found, but
+// which is not analysable.
+func (c PatientCourse) UnanalysableAFSeconds() (n uint64) {
+	for _, f := range c.FiveMinutes {
+		if !f.HasAFBurden() {
+			n += f.AFReadableSeconds
+		}
+	}
+	return n
+}
+
+// ClearUnfoundedAFBurden removes a burden of 0 that rests only on time that is not analysable.
+// statnet 0.10 and earlier stored such burdens.
+func (c *PatientCourse) ClearUnfoundedAFBurden() {
+	if c.AF == nil || c.AF.Episodes > 0 {
+		return
+	}
+	if !slices.ContainsFunc(c.FiveMinutes, FiveMinutes.HasAFBurden) {
+		c.AF.Burden = ""
+	}
 }
 
 // afSlack is how much readable time an epoch may have beside AF and still be in AF throughout.
@@ -125,6 +154,7 @@ func (s *eventSearch) findAF() []event.Event {
 	episodes := slices.DeleteFunc(joined, func(e event.Event) bool { return e.Kind != event.AtrialFibrillation })
 	s.course.AF = summariseAF(epochs, episodes)
 	s.course.AF.UnsearchedSeconds = s.course.UnsearchedSeconds()
+	s.course.ClearUnfoundedAFBurden()
 	return episodes
 }
 

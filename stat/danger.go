@@ -1,6 +1,7 @@
 package stat
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -69,6 +70,29 @@ func (c PatientCourse) ratesOf(e Event) []int {
 		}
 	}
 	return rates
+}
+
+// WorstRate returns the lowest rate of a bradycardia or the highest of a tachycardia, of its mean and
+// its reliable epochs, 1/min. For any other event it returns the mean.
+func (c PatientCourse) WorstRate(e Event) int {
+	rates := slices.DeleteFunc(c.ratesOf(e), func(rate int) bool { return rate == 0 })
+	switch {
+	case len(rates) == 0:
+	case e.Kind == event.Bradycardia:
+		return slices.Min(rates)
+	case e.Kind == event.Tachycardia:
+		return slices.Max(rates)
+	}
+	return e.HeartRate
+}
+
+// WithWorstRate returns the first of one or more events of one kind that has their worst rate.
+func (c PatientCourse) WithWorstRate(events []Event) Event {
+	byRate := func(a, b Event) int { return cmp.Compare(c.WorstRate(a), c.WorstRate(b)) }
+	if events[0].Kind == event.Bradycardia {
+		return slices.MinFunc(events, byRate)
+	}
+	return slices.MaxFunc(events, byRate)
 }
 
 // DangerousLossAfter returns the lasting loss of signal that follows an urgent event, if there is one.

@@ -32,15 +32,16 @@ const (
 	burdenPercent = 10 // of all beats
 )
 
-// Title returns the clinical name of the pattern.
+// Title returns the clinical name of the pattern. Gateways can count paced beats as ventricular, and
+// their counts do not tell the two apart.
 func (p Pattern) Title() string {
 	switch p {
 	case SlowRate:
 		return "Slow rate"
 	case VentricularRhythm:
-		return "Mostly ventricular beats"
+		return "Mostly ventricular beats (may be paced)"
 	}
-	return "Frequent ventricular beats"
+	return "Frequent ventricular beats (may be paced)"
 }
 
 func (p Pattern) priority() event.Priority {

@@ -43,9 +43,14 @@ func isBeforeLastDay(t, end time.Time) bool {
 	return t.Before(time.Date(year, month, day, 0, 0, 0, 0, time.Local))
 }
 
-// clockOf is [ClockUntil] for a course, whose epochs, lost signal and absences together reach its window's end.
+// clockOf is [ClockUntil] for a course.
 func clockOf(c stat.PatientCourse, window time.Duration) func(time.Time) string {
-	var end time.Time
+	return ClockUntil(windowEndOf(c), window)
+}
+
+// windowEndOf returns the end of a course's window, which its epochs, lost signal and absences
+// together reach.
+func windowEndOf(c stat.PatientCourse) (end time.Time) {
 	reach := func(t time.Time) {
 		if t.After(end) {
 			end = t
@@ -63,5 +68,5 @@ func clockOf(c stat.PatientCourse, window time.Duration) func(time.Time) string 
 	for _, p := range c.Elsewhere {
 		reach(p.To)
 	}
-	return ClockUntil(end, window)
+	return end
 }

@@ -17,7 +17,7 @@ func afObservations(c stat.PatientCourse, window period) []resource {
 	burden.Value, burden.Component = ucumQuantity(strconv.FormatFloat(100*share, 'f', 3, 64), "%"), afComponents(c.AF, c.LongestAF())
 	timeline := resource{Code: measure("af_timeline", "Suspected AF burden of each five minutes"),
 		Sampled: sampleEpochs(c, window, "%", func(f stat.FiveMinutes) string {
-			if f.AFReadableSeconds == 0 {
+			if !f.HasAFBurden() {
 				return ""
 			}
 			return strconv.FormatFloat(100*float64(f.AFSeconds)/float64(f.AFReadableSeconds), 'g', 3, 64)

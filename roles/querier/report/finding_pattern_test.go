@@ -39,14 +39,14 @@ func TestPatternsOnBothSidesOfTheirThresholds(t *testing.T) {
 			"Bradycardia, 31/min for 2 h from 06:00"},
 		"a brief bradycardia in a block": {func(d *days.Day) { d.SetRate(72, 96, 42); d.AddEvent(event.Bradycardia, 7*h, 40*time.Second, 38) },
 			"Bradycardia, 38/min for 40 s from 07:00; Slow rate, 42/min for 2 h from 06:00"},
-		"half ventricular": {func(d *days.Day) { d.SetVentricular(72, 73, 175) }, "Mostly ventricular beats, 50 % for 5 min from 06:00"},
+		"half ventricular": {func(d *days.Day) { d.SetVentricular(72, 73, 175) }, "Mostly ventricular beats (may be paced), 50 % for 5 min from 06:00"},
 		"one beat less":    {func(d *days.Day) { d.SetVentricular(72, 73, 174) }, nothing},
 		"a sustained VT says it": {func(d *days.Day) {
 			d.SetVentricular(72, 73, 350)
 			d.AddEvent(event.VentricularTachycardia, 6*h, 4*time.Minute, 150)
 		},
 			"Sustained wide-complex tachycardia, suspected VT, 150/min for 4 min from 06:00"},
-		"a tenth of all beats": {func(d *days.Day) { d.SetVentricular(0, 288, 35) }, "Frequent ventricular beats, 10 % of all beats"},
+		"a tenth of all beats": {func(d *days.Day) { d.SetVentricular(0, 288, 35) }, "Frequent ventricular beats (may be paced), 10 % of all beats"},
 		"just under a tenth":   {func(d *days.Day) { d.SetVentricular(1, 288, 35) }, nothing},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -72,7 +72,7 @@ func TestAPatternShowsItsOwnStripAndIsNoStoredEvent(t *testing.T) {
 	for _, p := range HolterOf(c, patternDay, patternDay.Add(24*time.Hour)).Page("x").Panes[:2] {
 		names = append(names, p.Name)
 	}
-	must.Equal(t, names, []string{"Slow rate 06:09", "Frequent ventricular beats 16:39"})
+	must.Equal(t, names, []string{"Slow rate 06:09", "Frequent ventricular beats (may be paced) 16:39"})
 	must.Equal(t, c.Events, []stat.Event{})
 }
 

@@ -11,13 +11,16 @@ import (
 	"statnet/stat"
 )
 
-// burdenFigure returns the AF burden or, where no readable time was searched for AF, the share of irregular rhythm.
+// burdenFigure returns the AF burden or, where that is not known, the share of irregular rhythm.
 func (h Holter) burdenFigure() Figure {
-	if h.AF == nil || h.AF.ReadableSeconds == 0 {
+	if h.AF == nil || h.AF.Burden.Absent() {
 		return h.irregularFigure()
 	}
 	f := Figure{Name: "AF burden", Value: burdenPercent(h.PatientCourse), Unit: "%", Look: hasAF(h.PatientCourse),
 		Note: "of " + event.FormatDuration(seconds(h.AF.ReadableSeconds)) + describeUnsearched(h.PatientCourse)}
+	if !hasAF(h.PatientCourse) {
+		f.Note = "of " + describeTimeWithoutAF(h.PatientCourse)
+	}
 	if h.Finding.Irregular {
 		f.Note, f.Look = f.Note+", with possible AF", true
 	}
@@ -93,6 +96,7 @@ func (h Holter) afTimeline() chart.AFTimeline {
 func (h Holter) afBetween(from, to time.Time) chart.AFRow {
 	row := chart.AFRow{Name: from.Format("Mon 2")}
 	var inAF, readable float64
+	isKnown := false
 	for at := from; at.Before(to); at = at.Add(seconds(stat.EpochSeconds)) {
 		e := chart.AFEpoch{From: at, Unread: 1}
 		if i, ok := slices.BinarySearchFunc(h.FiveMinutes, at, compareStart); ok {
@@ -100,13 +104,14 @@ func (h Holter) afBetween(from, to time.Time) chart.AFRow {
 			case f.AFAnalysed:
 				e.AF, e.Unread = float64(f.AFSeconds)/stat.EpochSeconds, 1-float64(f.AFReadableSeconds)/stat.EpochSeconds
 				inAF, readable = inAF+float64(f.AFSeconds), readable+float64(f.AFReadableSeconds)
+				isKnown = isKnown || f.HasAFBurden()
 			case !f.HeartRate.Absent():
 				e.Unread, e.Unsearched = 0, 1
 			}
 		}
 		row.Epochs = append(row.Epochs, e)
 	}
-	row.Burden = orAbsent(readable > 0, percent(inAF/max(readable, 1))+" %")
+	row.Burden = orAbsent(isKnown, percent(inAF/max(readable, 1))+" %")
 	for _, e := range h.Events {
 		if e.Kind == event.AtrialFibrillation && !e.BeganEarlier && !e.From.Before(from) && e.From.Before(to) {
 			row.Onsets = append(row.Onsets, e.From.In(from.Location()))
