@@ -13,15 +13,43 @@ import (
 	"statnet/stat"
 )
 
-// Head returns the patient's headline: the most urgent new event, or why there is none.
+// Head returns the patient's headline: the most urgent new event, or why there is none. See also
+// [patient.keepsPauses].
 func (p patient) Head() string {
 	if p.Missing != "" { // Text gives the reason
 		return strings.TrimSuffix(p.Open.Headline, " ("+p.Open.Doubt+")")
 	}
-	if p.group() == nothingNew {
+	if p.group() == nothingNew || p.keepsPauses() {
 		return p.Standing.Headline
 	}
 	return p.Open.Headline
+}
+
+// keepsPauses reports whether confirmed pauses stay the headline above a new event. They do if most
+// epochs have one, so that they are the patient's rhythm, and the new event is less urgent and not grave.
+func (p patient) keepsPauses() bool {
+	leading := p.Standing.Leading()
+	if leading == nil || !leading.Topic().Is(event.Pause) {
+		return false
+	}
+	if p.group() != lookFirst || p.isGrave() {
+		return false
+	}
+	withPause := 0
+	for _, r := range p.acceptedRhythms() {
+		if r.hasPause {
+			withPause++
+		}
+	}
+	return 2*withPause > len(p.FiveMinutes) && p.found(leading.Topic()).isSettled()
+}
+
+// newBelowPauses names the most urgent new event if [patient.keepsPauses], and otherwise returns "".
+func (p patient) newBelowPauses() string {
+	if !p.keepsPauses() {
+		return ""
+	}
+	return joinSentences("Also: " + p.Open.Headline)
 }
 
 // leadsWith reports whether [patient.Head] is about an event.
@@ -37,10 +65,10 @@ func (p patient) leadsWith(e stat.Event) bool {
 }
 
 // Advice returns what to do about a heartbeat or a signal that has ended, or about missing data,
-// and otherwise "".
+// and otherwise [patient.newBelowPauses].
 func (p patient) Advice() string {
 	if p.Open.Ended == nil && p.Missing == "" {
-		return ""
+		return p.newBelowPauses()
 	}
 	return joinSentences(p.ending(), p.Open.Advice)
 }
@@ -90,10 +118,12 @@ func (p patient) Text() string {
 			if f.Known && !leads {
 				out = append(out, p.describe(worst))
 			}
-		case leads:
+		case leads && !p.keepsPauses():
 			out = slices.Insert(out, 0, status)
+		case f.Topic.Is(event.Pause) && p.keepsPauses():
+			out = slices.Insert(out, 0, "Pauses: "+status)
 		case f.isSettled():
-			out = append(out, p.describe(worst)+": "+status)
+			out = append(out, p.describe(worst)+p.countOthers(f)+": "+status)
 		default:
 			out = append(out, f.Topic.Title()+": "+status)
 		}
@@ -109,6 +139,20 @@ func (p patient) Text() string {
 		return joinSentences(append(out, p.Background(), p.Open.Doubt, p.Finding.Absences, p.Finding.Elsewhere)...)
 	}
 	return joinSentences(append(out, p.Background(), p.Finding.Absences, p.Finding.Elsewhere, p.notRead())...)
+}
+
+// countOthers counts the events of a finding beside its worst one as a headline does, or returns "".
+// The finding must have an event that is not dismissed.
+func (p patient) countOthers(f found) string {
+	standing := slices.DeleteFunc(slices.Clone(f.Events), review.isDismissed)
+	more := uint64(countEvents(standing[1:]))
+	if !f.Topic.Is(event.SupraventricularTachycardia) { // its unlisted runs are short, and no finding
+		more += p.Unlisted(f.Topic)
+	}
+	if more == 0 {
+		return ""
+	}
+	return fmt.Sprintf(" (and %d more)", more)
 }
 
 // otherAbsences describes the absences of a patient without data, unless they only repeat why she has none.

@@ -73,7 +73,7 @@ func (d day) drawRow(i int) row {
 	r := row{Person: p.Person, Course: c, Patient: p.Patient, Title: p.Title(), About: p.About(),
 		Head: brief.Head(), Advice: p.Advice(), Text: brief.Text(), Artefacts: p.Artefacts(), AFRow: p.AFRow(), IsAFSettled: p.IsAFSettled(),
 		IsGrave: p.isGrave(), isConfirmed: p.hasConfirmed(), group: p.group(), open: p.Open.Brief(), standing: p.Standing.Brief(), history: d.read[p.Patient]}
-	r.Details = joinSentences(p.ending(), r.Text)
+	r.Details = joinSentences(p.ending(), p.newBelowPauses(), r.Text)
 	r.Chart = p.Trend().Row(rowHeights[r.group], r.group == lookFirst)
 	if len(p.FiveMinutes) > 0 {
 		r.Range, r.Recorded = p.Range(), p.Recorded()
