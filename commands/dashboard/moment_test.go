@@ -56,8 +56,8 @@ func TestThePageOpensOnTheNearestStrip(t *testing.T) {
 		open := regexp.MustCompile(`(?s)class="pane open.*?</h3>`)
 		for after, want := range map[time.Duration][2]string{
 			29 * time.Second:  {"The strip from 07:00:00 covers 07:00:29.", "07:00"},
-			50 * time.Second:  {"No strip of this result covers 07:00:50. The nearest one ends 20 s earlier.", "07:00"},
-			280 * time.Second: {"The nearest one begins 20 s later.", "07:05"},
+			50 * time.Second:  {"The strip nearest to 07:00:50 ends 20 s earlier.", "07:00"},
+			280 * time.Second: {"The strip nearest to 07:04:40 begins 20 s later.", "07:05"},
 			300 * time.Second: {"The strip from 07:05:00 covers 07:05:00.", "07:05"},
 		} {
 			page := w.page(task{ID: id, patient: "p-0001", moment: seven.Add(after)}.Address())

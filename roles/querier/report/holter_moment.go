@@ -9,12 +9,28 @@ import (
 	"statnet/stat"
 )
 
-// ShowMoment makes the report show all of the strip that is nearest to a time, and returns sentences
-// that say whether it covers that time. all are the strips of the course, of which [HolterOf] omits some.
-func (h *Holter) ShowMoment(at time.Time, all []stat.ECG) string {
-	uncovered := "No strip of this result covers " + h.exactClock(at) + "."
+// Moment says in sentences what a report has of one time.
+type Moment struct {
+	At      time.Time
+	Loss    string // that there was no signal then; empty if there was one
+	Caption string // how near the nearest strip is
+}
+
+// ShowMoment makes the report show all of the strip that is nearest to a time, and describes that
+// time. all are the strips of the course, of which [HolterOf] omits some.
+func (h *Holter) ShowMoment(at time.Time, all []stat.ECG) Moment {
+	m := Moment{At: at, Caption: h.requestNearest(at, all)}
+	isLoss := func(e stat.Event) bool { return e.Kind == event.SignalLost && !at.Before(e.From) && at.Before(e.To) }
+	if slices.ContainsFunc(h.Events, isLoss) {
+		m.Loss = "There was no signal at " + h.exactClock(at) + "."
+	}
+	return m
+}
+
+// requestNearest marks the strip that is nearest to a time as requested, and returns its caption.
+func (h *Holter) requestNearest(at time.Time, all []stat.ECG) string {
 	if len(all) == 0 {
-		return uncovered
+		return "This result has no strip."
 	}
 	distance := func(s stat.ECG) time.Duration { return max(s.From.Sub(at), at.Sub(s.End())) }
 	nearest := slices.MinFunc(all, func(a, b stat.ECG) int { return cmp.Compare(distance(a), distance(b)) })
@@ -25,9 +41,9 @@ func (h *Holter) ShowMoment(at time.Time, all []stat.ECG) string {
 	h.requested = &h.ECG[i]
 	switch gap := event.FormatDuration(max(distance(nearest), 0)); {
 	case at.Before(nearest.From.Truncate(time.Second)): // as the page shows it
-		return uncovered + " The nearest one begins " + gap + " later."
+		return "The strip nearest to " + h.exactClock(at) + " begins " + gap + " later."
 	case !at.Before(nearest.End()):
-		return uncovered + " The nearest one ends " + gap + " earlier."
+		return "The strip nearest to " + h.exactClock(at) + " ends " + gap + " earlier."
 	}
 	return "The strip from " + h.exactClock(nearest.From) + " covers " + h.exactClock(at) + "."
 }

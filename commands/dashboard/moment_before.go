@@ -1,0 +1,132 @@
+package dashboard
+
+import (
+	"fmt"
+	"html/template"
+	"net/url"
+	"slices"
+	"time"
+
+	"statnet/roles/querier/report"
+	"statnet/stat"
+)
+
+// The cause of a fall may precede the hour that was queried for it. The page of that hour therefore
+// names the urgent events that other stored results have in the hour before.
+
+// hourBefore is the most urgent event of the hour before a page's window.
+type hourBefore struct {
+	Text    string
+	Address string        // of the patient's report in the result that has the event
+	ECG     template.HTML // empty without a strip, or without the right to the patient's ECG
+	Leads   bool          // it is more urgent than all events of the window
+}
+
+// storedEvent is an event with its readings, and the result that has it.
+type storedEvent struct {
+	review
+	resultID string
+	holter   *report.Holter
+}
+
+// describeHourBefore returns the most urgent event that stored results have of a patient in the
+// hour before a window, or nil. It queries nothing.
+func (d *workspace) describeHourBefore(window day, who patient) *hourBefore {
+	events := d.findUrgentBefore(window, who)
+	if len(events) == 0 {
+		return nil
+	}
+	first, leading := events[0], who.Standing.Leading()
+	out := &hourBefore{
+		Text:    who.describe(first.Event),
+		Address: "/patients/" + url.PathEscape(who.Patient) + "?of=" + url.QueryEscape(first.resultID),
+		Leads:   leading == nil || first.Rank() < leading.Rank(),
+	}
+	if first.verdict() != "" {
+		out.Text += " (your reading: " + first.verdict() + ")"
+	}
+	if more := len(events) - 1; more > 0 {
+		out.Text += fmt.Sprintf(", and %d more", more)
+	}
+	if mayECG(d.roster(), d.querier.ID, who.Patient) {
+		out.ECG = first.holter.Thumbnail(first.Event, "trace-before")
+	}
+	return out
+}
+
+// findUrgentBefore returns the urgent events that begin before a window and reach into the hour
+// before it, the most urgent first. It omits those that the doctor has marked as artefact.
+func (d *workspace) findUrgentBefore(window day, who patient) (events []storedEvent) {
+	entries, err := d.listEntries(0, window.ID)
+	if err != nil {
+		d.node.Log.Warn("cannot list the stored results", "err", err)
+		return nil
+	}
+	slices.SortStableFunc(entries, func(a, b entry) int { return compareDays(b, a) })
+	hour := span{window.From().Add(-time.Hour).Unix(), window.From().Unix()}
+	unseen := []span{hour} // a day of queries has many results of the same time, and one suffices
+	for _, e := range entries {
+		if !e.urgent || !overlapAny(e.covered[who.Patient], unseen) {
+			continue
+		}
+		course, err := d.loadCourse(e, who.Patient)
+		if err != nil {
+			d.node.Log.Warn("cannot read a stored result", "err", err)
+			continue
+		}
+		other := patientOf(course, who.Person, window.read[who.Patient], e.begin(), e.end())
+		for _, v := range other.urgentWithin(hour) {
+			events = append(events, storedEvent{v, e.ID, &other.Holter})
+		}
+		for _, f := range course.FiveMinutes {
+			unseen = subtract(unseen, span{f.From.Unix(), f.From.Add(epoch).Unix()})
+		}
+	}
+	return distinctByUrgency(events)
+}
+
+// loadCourse returns a patient's course in a stored result.
+func (d *workspace) loadCourse(e entry, patient string) (stat.PatientCourse, error) {
+	whole, err := d.results.whole(d.querier, e.StoredQuery)
+	if err != nil {
+		return stat.PatientCourse{}, err
+	}
+	i := slices.IndexFunc(whole.Courses, func(c report.Course) bool { return c.Summary.Patient == patient })
+	if i < 0 {
+		return stat.PatientCourse{}, fmt.Errorf("the stored result %s has changed", e.ID[:16])
+	}
+	return whole.Courses[i].Unpack(), nil
+}
+
+// urgentWithin returns the patient's urgent episodes that overlap a period and are not dismissed.
+func (p patient) urgentWithin(period span) (out []review) {
+	for _, f := range p.Found {
+		for _, v := range f.Events {
+			isUrgentEpisode := v.Urgent() && v.IsEpisode()
+			overlaps := v.From.Unix() < period.to && v.To.Unix() >= period.from
+			if isUrgentEpisode && overlaps && !v.isDismissed() {
+				out = append(out, v)
+			}
+		}
+	}
+	return out
+}
+
+// distinctByUrgency sorts events, and keeps the most urgent view of one that several results have.
+func distinctByUrgency(events []storedEvent) (out []storedEvent) {
+	slices.SortStableFunc(events, func(a, b storedEvent) int { return stat.ByUrgency(a.Event, b.Event) })
+	for _, e := range events {
+		isSame := func(seen storedEvent) bool { return isSameEvent(seen.Event, e.Event) }
+		if !slices.ContainsFunc(out, isSame) {
+			out = append(out, e)
+		}
+	}
+	return out
+}
+
+// overlapAny reports whether two lists of spans have any time in common.
+func overlapAny(some, others []span) bool {
+	return slices.ContainsFunc(some, func(a span) bool {
+		return slices.ContainsFunc(others, func(b span) bool { return a.from < b.to && b.from < a.to })
+	})
+}
