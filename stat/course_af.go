@@ -11,7 +11,7 @@ import (
 // AFSummary describes a patient's atrial fibrillation (AF) in the epochs that were searched for it beat by
 // beat. Unread time within an episode is a part of its duration, but neither of Seconds nor of ReadableSeconds.
 type AFSummary struct {
-	Burden          Decimal `json:"burden"` // AF time over readable time, 0 to 1; null if no epoch has a burden
+	Burden          Decimal `json:"burden"` // AF time over readable time, 0 to 1; null if no time was readable
 	Seconds         uint64  `json:"seconds"`
 	ReadableSeconds uint64  `json:"readable_seconds"`
 	Episodes        uint64  `json:"episodes"`
@@ -80,15 +80,16 @@ func (c PatientCourse) UnanalysableAFSeconds() (n uint64) {
 	return n
 }
 
-// ClearUnfoundedAFBurden removes a burden of 0 that rests only on time that is not analysable.
-// statnet 0.10 and earlier stored such burdens.
-func (c *PatientCourse) ClearUnfoundedAFBurden() {
-	if c.AF == nil || c.AF.Episodes > 0 {
-		return
+// AFBurden returns the burden to report, which is absent if it rests only on time that is not analysable.
+// [AFSummary.Burden] keeps its 0 there, because an audit compares it with the receipts of earlier releases.
+func (c PatientCourse) AFBurden() Decimal {
+	if c.AF == nil {
+		return ""
 	}
-	if !slices.ContainsFunc(c.FiveMinutes, FiveMinutes.HasAFBurden) {
-		c.AF.Burden = ""
+	if c.AF.Episodes > 0 || slices.ContainsFunc(c.FiveMinutes, FiveMinutes.HasAFBurden) {
+		return c.AF.Burden
 	}
+	return ""
 }
 
 // afSlack is how much readable time an epoch may have beside AF and still be in AF throughout.
@@ -154,7 +155,6 @@ func (s *eventSearch) findAF() []event.Event {
 	episodes := slices.DeleteFunc(joined, func(e event.Event) bool { return e.Kind != event.AtrialFibrillation })
 	s.course.AF = summariseAF(epochs, episodes)
 	s.course.AF.UnsearchedSeconds = s.course.UnsearchedSeconds()
-	s.course.ClearUnfoundedAFBurden()
 	return episodes
 }
 

@@ -55,11 +55,6 @@ func TestAFSummary(t *testing.T) {
 			d.Epoch[46].ECG, d.Epoch[47].ECG.Scope = nil, event.ECGWithoutAtrial
 			d.AddEvent(af, 9*h, 5*h, 90)
 		}, stat.AFSummary{Burden: "0.25", Seconds: 18000, ReadableSeconds: 72000, Episodes: 1, LongestSeconds: 18000, HeartRate: 90, UnsearchedSeconds: 600}},
-		{"no analysable time gives no burden", func(d *days.Day) {
-			for _, e := range d.Epoch {
-				e.Analysable = 0
-			}
-		}, stat.AFSummary{ReadableSeconds: 86400}},
 		{"no readable time gives no burden", func(d *days.Day) { d.AddEvent(event.SignalLost, 0, 24*h, 0) }, stat.AFSummary{}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

@@ -45,9 +45,6 @@ func unpackCourse(packed []byte) (c stat.PatientCourse, err error) {
 	if len(data) > maxUnpacked {
 		return c, fmt.Errorf("more than %d bytes", maxUnpacked)
 	}
-	if err := courseDecoding.Unmarshal(data, &c); err != nil {
-		return c, err
-	}
-	c.ClearUnfoundedAFBurden()
-	return c, nil
+	err = courseDecoding.Unmarshal(data, &c)
+	return c, err
 }

@@ -69,10 +69,7 @@ func TestTimelinesOfAFHaveNoValueForUnanalysableTime(t *testing.T) {
 	must.Equal(t, h.afBetween(midnight.Add(5*time.Minute), midnight.Add(10*time.Minute)).Burden, absent)
 }
 
-func TestAStoredBurdenOfUnanalysableTimeIsCleared(t *testing.T) {
-	c := unanalysableDay(days.Epochs).Course("p-1")
-	c.AF.Burden = "0" // as statnet 0.10 stored it
-	packed, err := PackCourse(c, wholeDay)
-	must.OK(t, err)
-	must.Equal(t, packed.Unpack().AF, &stat.AFSummary{ReadableSeconds: 86400})
+// An audit compares this member of a result with the one that an earlier release has signed.
+func TestTheSignedBurdenOfUnanalysableTimeStays(t *testing.T) {
+	must.Equal(t, unanalysableDay(days.Epochs).Course("p-1").AF, &stat.AFSummary{Burden: "0", ReadableSeconds: 86400})
 }

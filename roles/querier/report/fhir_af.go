@@ -9,7 +9,7 @@ import (
 // afObservations returns the AF burden with its figures, and the timeline, of a course that was searched for AF.
 func afObservations(c stat.PatientCourse, window period) []resource {
 	burden := resource{Code: measure("af_burden", "Suspected AF burden"), Note: []annotation{{Capitalise(describeBurden(c)) + "."}}}
-	share, ok := c.AF.Burden.Float()
+	share, ok := c.AFBurden().Float()
 	if !ok {
 		burden.Absent = unknownBecause(describeBurden(c))
 		return []resource{burden}

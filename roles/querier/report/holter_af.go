@@ -13,7 +13,7 @@ import (
 
 // burdenFigure returns the AF burden or, where that is not known, the share of irregular rhythm.
 func (h Holter) burdenFigure() Figure {
-	if h.AF == nil || h.AF.Burden.Absent() {
+	if h.AFBurden().Absent() {
 		return h.irregularFigure()
 	}
 	f := Figure{Name: "AF burden", Value: burdenPercent(h.PatientCourse), Unit: "%", Look: hasAF(h.PatientCourse),
