@@ -47,6 +47,48 @@ func TestFineAF(t *testing.T) {
 	analyse(t, openAt(t, recordIn(t, "ecg/mitdb", "113"), 0), 0).only(af).expect(t)
 }
 
+// secondsOfAF returns the time that one lead of a record shows AF between two times, in seconds.
+func secondsOfAF(t *testing.T, path string, lead int, from, to int64) int64 {
+	t.Helper()
+	record := openAt(t, path, 0)
+	a := rhythm.NewAnalyzer(record.Rate(lead), nil)
+	must.OK(t, record.Beats(lead, t0, ecg.DefaultTuning(), sinkOf(a)))
+	r := result{epochs: a.Take(math.MaxInt64)}
+	r.join(t, t0, t0+record.Length(lead).Microseconds())
+	var sum int64
+	for _, e := range r.only(af).events {
+		sum += max(min(e.To, to*second)-max(e.From, from*second), 0)
+	}
+	return sum / second
+}
+
+// The AF of record 804 is model-labelled. The other rhythms follow from their databases' labels.
+func TestAFAmongEctopicBeatsAndRepeatedWaves(t *testing.T) {
+	level.SkipIfQuick(t)
+	for name, c := range map[string]struct {
+		dir, record string
+		lead        int
+		from, to    int64 // seconds
+		least, most int64 // seconds of AF in that time
+	}{
+		"very frequent ectopy is mostly no AF":       {"long", "868", 0, 0, 1800, 0, 270},
+		"it is no AF in the second lead":             {"long", "868", 1, 0, 1800, 0, 0},
+		"AF of the same database is found":           {"long", "804", 0, 0, 1800, 1750, 1800},
+		"few intervals among ventricular beats":      {"ecg/mitdb", "208", 1, 0, 1806, 0, 0},
+		"a wave that repeats does not hide AF":       {"long", "p46", 0, 1800, 2100, 280, 300},
+		"there is no AF before that onset":           {"long", "p46", 0, 0, 1790, 0, 0},
+		"wide complexes do not hide all of their AF": {"long", "104", 0, 106, 637, 200, 531},
+	} {
+		t.Run(name, func(t *testing.T) {
+			got := secondsOfAF(t, recordIn(t, c.dir, c.record), c.lead, c.from, c.to)
+			t.Logf("record %s has %d s of AF", c.record, got)
+			if got < c.least || got > c.most {
+				t.Errorf("got %d s of AF, want %d to %d", got, c.least, c.most)
+			}
+		})
+	}
+}
+
 // Four days of the Long Term AF Database have frequent ectopic beats between their episodes of AF.
 func TestEctopyIsNoAF(t *testing.T) {
 	if testing.Short() {
@@ -74,7 +116,7 @@ func TestEctopyIsNoAF(t *testing.T) {
 var atrialFloors = map[string]map[string]float64{
 	"afdb":     {"af_time_se": 99, "af_time_ppv": 99, "af_episodes_se": 90, "af_episodes_ppv": 85},
 	"ltafdb":   {"af_time_se": 97.5, "af_time_ppv": 98.5, "af_episodes_se": 92, "af_episodes_ppv": 90, "af_onsets": 80},
-	"mitdb":    {"af_time_se": 97, "af_time_ppv": 85, "af_episodes_se": 100, "sv_beats_se": 27, "sv_beats_ppv": 90, "svt_se": 64, "svt_ppv": 90},
+	"mitdb":    {"af_time_se": 98, "af_time_ppv": 89, "af_episodes_se": 100, "sv_beats_se": 27, "sv_beats_ppv": 90, "svt_se": 64, "svt_ppv": 90},
 	"cpsc2021": {"af_time_se": 83, "af_time_ppv": 99, "af_episodes_se": 100, "af_episodes_ppv": 100},
 	"qtdb":     {"sv_beats_se": 90, "sv_beats_ppv": 90},
 }
