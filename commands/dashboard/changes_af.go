@@ -18,7 +18,7 @@ type afByPatient map[string]*stat.AFSummary
 func afOf(courses []stat.PatientCourse) afByPatient {
 	out := afByPatient{}
 	for _, c := range courses {
-		if !report.IsMissing(c) && (c.AF == nil || !c.AFBurden().Absent()) {
+		if !report.IsMissing(c) && (c.AF == nil || c.AF.ReadableSeconds > 0) {
 			out[c.Patient] = c.AF
 		}
 	}
