@@ -28,7 +28,7 @@ func (p patient) discardFrom(from int64) error {
 	for _, k := range []kind{kindNotes, kindFound, kindFoundRR, kindStrips} {
 		err = errors.Join(err, p.table(k).delete(timeKey(from/epochUs), timeKey(maxEpoch)))
 	}
-	return err
+	return errors.Join(err, p.discardUnanalysed(from/epochUs))
 }
 
 // resetPatient replaces the patient's bucket with one that has only the mark of the erased time. The

@@ -29,6 +29,7 @@ type signal struct {
 	seconds    int64      // of that event
 	scope      event.Scope
 	unanalysed bool
+	restart    int64 // the second at which the analysis began, after a crash
 }
 
 const poor = ecg.Quality | ecg.Jump
@@ -71,7 +72,7 @@ func (g signal) batch(k int64) (b store.PatientBatch) {
 	if g.seconds > 0 {
 		found.Events = []event.Event{{Kind: g.kind, From: k * epochUs, To: k*epochUs + g.seconds*second}}
 	}
-	b.Traces = []strip.Trace{{Epoch: k, Found: found}}
+	b.Traces = []strip.Trace{{Epoch: k, Found: found, Since: k*epochUs + g.restart*second}}
 	return b
 }
 
@@ -111,12 +112,7 @@ func TestLastHeartbeat(t *testing.T) {
 	regularFor := func(seconds int64) signal {
 		return beatsOf(stretch{seconds: 300 - seconds, flags: poor}, stretch{seconds: seconds, flags: ecg.Quality})
 	}
-	for _, tt := range []struct {
-		name   string
-		closed []signal
-		open   signal
-		want   int64
-	}{
+	checkHeartbeats(t, []heartbeatCase{
 		{"no beat", []signal{noData}, noData, -1},
 		{"the first epoch is open", nil, noise, 299},
 		{"the open epoch counts after a beating heart", []signal{heart}, noise, 599},
@@ -167,7 +163,20 @@ func TestLastHeartbeat(t *testing.T) {
 		{"a clean minute in a later run than P waves", []signal{pWaves, heart, noise}, heart, 1199},
 		{"the flags passed a minute too much", []signal{heart, cleanFor(60).with(event.Artefact, 300)}, heart, 299},
 		{"the flags passed less", []signal{heart, cleanFor(59).with(event.Artefact, 300)}, heart, 899},
-	} {
+	})
+}
+
+type heartbeatCase struct {
+	name   string
+	closed []signal
+	open   signal
+	want   int64
+}
+
+// checkHeartbeats requires the same result of a cache that has followed each epoch, and of a new one.
+func checkHeartbeats(t *testing.T, cases []heartbeatCase) {
+	t.Helper()
+	for _, tt := range cases {
 		t.Run(tt.name, func(t *testing.T) {
 			s := open(t)
 			var polled store.HeartbeatCache

@@ -73,9 +73,13 @@ func (p patient) appendTraces(traces []strip.Trace, closed int64) error {
 // epoch.
 func (p patient) appendTrace(t strip.Trace) error {
 	if t.Found != nil && t.Found.Scope == event.IntervalsOnly {
-		return p.putFound(kindFoundRR, strip.Resume(p.readFound(kindFoundRR, t.Epoch), t))
+		earlier := p.readFound(kindFoundRR, t.Epoch)
+		return errors.Join(p.noteUnanalysed(earlier, t), p.putFound(kindFoundRR, strip.Resume(earlier, t)))
 	}
 	earlier := p.readFound(kindFound, t.Epoch)
+	if err := p.noteUnanalysed(earlier, t); err != nil {
+		return err
+	}
 	if o, err := p.notesRow(t.Epoch); err == nil { // a damaged row is replaced
 		earlier.Notes = o.Notes
 	}

@@ -130,14 +130,33 @@ type resident struct {
 // wear records a signal with a flush each minute.
 func wear(t *testing.T, s trace, length time.Duration) *resident {
 	t.Helper()
+	return wearThroughCrash(t, s, length, crash{})
+}
+
+// crash is a time in which the gateway is down. It keeps only what it had stored at the last full minute. The zero value is none.
+type crash struct{ at, restart time.Duration }
+
+// wearThroughCrash is [wear] for a gateway that crashes.
+func wearThroughCrash(t *testing.T, s trace, length time.Duration, c crash) *resident {
+	t.Helper()
 	st, err := store.NewLoader(filepath.Join(t.TempDir(), "gateway.db"), store.Options{}) // its store omits fsync
 	must.OK(t, err)
 	defer st.Discard()
-	line, err := ecg.NewLine(ecg.Config{RateMilliHz: strapHz * 1000, NanovoltPerCount: 1000, Tuning: ecg.DefaultTuning()}, midnight.UnixMicro())
-	must.OK(t, err)
-	analyzer, tape := analysis.NewAnalyzer(strapHz*1000, nil), strip.NewTape(strapHz*1000)
-	tape.Findings = analyzer.Take
-	var b store.PatientBatch
+	var (
+		line     *ecg.Line
+		analyzer *analysis.Analyzer
+		tape     *strip.Tape
+		cache    store.HeartbeatCache
+		b        store.PatientBatch
+		saved    []byte // the analyser's state, which a source stores with each trace
+	)
+	start := func(at time.Duration) {
+		line, err = ecg.NewLine(ecg.Config{RateMilliHz: strapHz * 1000, NanovoltPerCount: 1000, Tuning: ecg.DefaultTuning()}, midnight.Add(at).UnixMicro())
+		must.OK(t, err)
+		analyzer, tape, cache = analysis.NewAnalyzer(strapHz*1000, saved), strip.NewTape(strapHz*1000), store.HeartbeatCache{}
+		tape.Findings = analyzer.Take
+	}
+	start(0)
 	sink := ecg.Sink{
 		Sample: func(at int64, v int32) { analyzer.Put(at, v); tape.Put(at, v) },
 		Beat: func(_ ecg.Peak, beat ecg.Beat) error {
@@ -157,9 +176,13 @@ func wear(t *testing.T, s trace, length time.Duration) *resident {
 		Gap: func(_, _ int64) error { analyzer.Break(); tape.Break(); return nil },
 	}
 	r, missing := &resident{heartbeat: []time.Time{{}}}, int64(0)
-	var cache store.HeartbeatCache
 	for now := minute; now <= length+minute; now += minute {
-		for i := sampleAt(now - minute); i < sampleAt(now); i++ {
+		from := now - minute
+		if c.at < now && from < c.restart {
+			from, missing = min(c.restart, now), 0
+			start(from)
+		}
+		for i := sampleAt(from); i < sampleAt(now); i++ {
 			v := s(i)
 			if math.IsNaN(v) {
 				missing++
@@ -175,7 +198,9 @@ func wear(t *testing.T, s trace, length time.Duration) *resident {
 			}
 		}
 		b.Until = midnight.Add(now - 18*second).UnixMicro()
-		b.Traces = tape.Take(b.Until)
+		if b.Traces = tape.Take(b.Until); len(b.Traces) > 0 {
+			saved = analyzer.State()
+		}
 		_, err := st.Append(store.Batch{"p": b})
 		must.OK(t, err)
 		last, ok, err := st.LastHeartbeat("p", &cache)

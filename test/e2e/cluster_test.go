@@ -90,8 +90,7 @@ func TestClusterOutlivesItsNodes(t *testing.T) {
 }
 
 // checkGatewaysAtHome returns an error unless the three gateways are attached to their home servers, and
-// their nine patients are recorded. Those of gw-3 may count as silent, because it was killed, and the time
-// of that epoch before its restart is unread.
+// their nine patients are recorded.
 func checkGatewaysAtHome(t *testing.T, c *harness.Cluster) error {
 	t.Helper()
 	out, errs, code := harness.Run(t, "status", "--config", c.File("op-1"), "--output", "json")
@@ -107,10 +106,8 @@ func checkGatewaysAtHome(t *testing.T, c *harness.Cluster) error {
 	if got := len(status.Patients.Judged); got != 9 {
 		return fmt.Errorf("%d patients are judged, want 9\n%s", got, out)
 	}
-	for _, p := range status.Patients.NotRecorded() {
-		if isExcused := p.Gateway == "gw-3" && p.Condition == health.Silent; !isExcused {
-			return fmt.Errorf("not recorded at %s", p)
-		}
+	if missing := status.Patients.NotRecorded(); len(missing) > 0 {
+		return fmt.Errorf("not recorded at %s", missing[0])
 	}
 	return nil
 }
