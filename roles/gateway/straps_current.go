@@ -8,8 +8,10 @@ import (
 	"time"
 
 	"statnet/chain/fsm"
+	"statnet/config"
 	"statnet/roles/node/clock"
 	"statnet/roles/node/health"
+	"statnet/roles/node/strap"
 	"statnet/store"
 )
 
@@ -19,7 +21,7 @@ import (
 // the file may be replaced or lose its last transaction.
 //
 // A gateway that is stuck never catches up. It resumes only its confirmed loans: those of the last policy that it had caught up
-// with, unless a later one has ended them.
+// with, unless a later one has ended them. That policy may lie beyond the refused record, if a former build has read it.
 
 // catchUpGrace is how long a gateway waits for verifiers that show no sign of life, before it resumes its loans after a start.
 // Its reports wait no longer than that for a loan to begin.
@@ -65,6 +67,26 @@ func (g *Gateway) confirmLoans(wanted map[string]loan, isCurrent bool) {
 	}
 }
 
+// addConfirmedLoans adds the confirmed loans to those of an older policy, at which the gateway is stuck. The store has only
+// their digests, so each of its patients is tried with each strap. The caller holds the lock.
+func (g *Gateway) addConfirmedLoans(wanted map[string]loan, withheld map[string]string, own []config.Patch, stock map[strap.Number]config.Patch) {
+	l := &g.lending
+	patients, _ := g.Store.Patients() // the jobs that write to the store report its damage
+	l.laterWearers.Clear()
+	for _, patient := range patients {
+		if hasEntry(own, patient) {
+			continue
+		}
+		for n, entry := range stock {
+			if next := (loan{strap: n, entry: entry}); isLendable(entry) && l.confirmed[next.digest(patient)] {
+				wanted[patient] = next
+				delete(withheld, patient)
+				l.laterWearers.Store(patient, true)
+			}
+		}
+	}
+}
+
 // isPolicyOf reports whether s has the policy of the ledger of some size.
 func isPolicyOf(s *fsm.State, size uint64) bool { return s.Policy().Leaf < size && size <= s.Size() }
 
@@ -75,8 +97,11 @@ func (g *Gateway) isRefetching() bool {
 }
 
 // mayRecord reports whether the policy gives a patient to this gateway, and is no older than one that the gateway has followed.
-// A gateway that refuses a record will not reach that policy again, so it follows the one that it has.
+// A gateway that refuses a record will not reach that policy again, so it follows the one that it has, and its confirmed loans.
 func (g *Gateway) mayRecord(patient string) bool {
+	if _, ok := g.lending.laterWearers.Load(patient); ok {
+		return true
+	}
 	awaitsPolicy := g.isRefetching() && !g.failures.stuck.Load()
 	return !awaitsPolicy && g.isAssigned(patient)
 }

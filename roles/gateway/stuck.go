@@ -9,7 +9,7 @@ import (
 )
 
 // A gateway is stuck if the ledger has a cosigned leaf that this build cannot apply. It would meet that leaf again after each
-// restart, so it does not exit. It keeps recording by the leaves before that one, and neither answers nor commits.
+// restart, so it does not exit. It records by the leaves before that one and by its confirmed loans, and neither answers nor commits.
 
 var errStuck = errors.New("this gateway cannot follow the ledger")
 
@@ -32,7 +32,7 @@ func (g *Gateway) markStuck(err error) {
 		g.Config.Log.Error("no queries are answered until this gateway is updated", "err", err)
 		return
 	}
-	g.Config.Log.Error("this gateway refuses a cosigned record: it keeps recording, but answers no query",
+	g.Config.Log.Error("this gateway refuses a cosigned record: it answers no query, and status --patches shows whom it still records",
 		"why", "either the verifiers run a build with other rules, or a quorum of them is dishonest",
 		"next", "install the verifiers' build, and lend none of this gateway's straps until then; if it has that build, keep ledger.db and tell the operator", "err", err)
 }
