@@ -29,6 +29,7 @@ func TestLastHeartbeatAfterACrash(t *testing.T) {
 	recordedFor := func(seconds int64) signal {
 		return beatsOf(stretch{seconds: seconds}, stretch{seconds: 280 - seconds, missing: true}, stretch{seconds: 20}).crashed(280, 0)
 	}
+	lastMinute := beatsOf(stretch{seconds: 240, missing: true}, stretch{seconds: 60})
 	strap := late
 	strap.scope = event.IntervalsOnly
 	checkHeartbeats(t, []heartbeatCase{
@@ -57,6 +58,8 @@ func TestLastHeartbeatAfterACrash(t *testing.T) {
 		{"P waves follow", []signal{heart, late, pWaves}, heart, 299},
 		{"no data follows", []signal{heart, late, noData}, noData, 299},
 		{"a stray epoch ends in a clean minute", []signal{heart, late, strayUntil(290)}, heart, 1199},
+		{"it is two thirds unread", []signal{heart, late, lastMinute.with(event.Asystole, 200)}, heart, 1199},
+		{"it is more unread", []signal{heart, late, lastMinute.with(event.Asystole, 201)}, heart, 299},
 		{"it ends in less", []signal{heart, late, strayUntil(289)}, heart, 299},
 		{"it ends in less, in a later run", []signal{heart, late, heart, noData, strayUntil(289)}, heart, 1799},
 	})
