@@ -30,6 +30,8 @@ func TestLastHeartbeatAfterACrash(t *testing.T) {
 		return beatsOf(stretch{seconds: seconds}, stretch{seconds: 280 - seconds, missing: true}, stretch{seconds: 20}).crashed(280, 0)
 	}
 	lastMinute := beatsOf(stretch{seconds: 240, missing: true}, stretch{seconds: 60})
+	withoutSummary := heart
+	withoutSummary.unanalysed = true
 	strap := late
 	strap.scope = event.IntervalsOnly
 	checkHeartbeats(t, []heartbeatCase{
@@ -52,10 +54,15 @@ func TestLastHeartbeatAfterACrash(t *testing.T) {
 		{"after noise", []signal{heart, noise, late}, heart, 299},
 		{"after a stray epoch", []signal{heart, noise, strayUntil(300), late}, heart, 299},
 		{"after an early crash", []signal{heart, heart.crashed(200, 0), late}, heart, 1199},
+		{"after an asystole of 15 s", []signal{heart, heart.with(event.Asystole, 15), late}, heart, 1199},
+		{"after a longer one", []signal{heart, heart.with(event.Asystole, 16), late}, heart, 584},
 		{"after a late crash", []signal{heart, late, late}, heart, 299},
 
 		{"a beating heart follows", []signal{heart, late, heart}, noise, 1199},
 		{"P waves follow", []signal{heart, late, pWaves}, heart, 299},
+		{"epochs without a summary follow", []signal{heart, late, withoutSummary, withoutSummary}, heart, 299},
+		{"one follows P waves", []signal{heart, pWaves, withoutSummary}, heart, 299},
+		{"one follows a beating heart", []signal{heart, withoutSummary}, noise, 899},
 		{"no data follows", []signal{heart, late, noData}, noData, 299},
 		{"a stray epoch ends in a clean minute", []signal{heart, late, strayUntil(290)}, heart, 1199},
 		{"it is two thirds unread", []signal{heart, late, lastMinute.with(event.Asystole, 200)}, heart, 1199},
