@@ -8,8 +8,8 @@ import (
 )
 
 // A gateway rejects many beats of AF, of ectopy and of a rhythm with pauses. Once the doctor has
-// accepted such an event, they are no reason to call the recording not assessable. A course has its
-// rejected beats only as a total, so this file bounds how many of them lie in the events' own time.
+// accepted such an event, they are no reason to call the recording not assessable. A course that
+// statnet 0.10 or earlier stored has its rejected beats only as a total, so their time is estimated.
 
 // The largest shares of an epoch's beats that a rhythm explains.
 const (
@@ -25,16 +25,21 @@ type acceptedRhythm struct {
 }
 
 // unexplainedBeats returns the number of rejected beats that no known or confirmed event explains.
-// It is at least the number that the noisy and irregular epochs without such an event suggest.
+// Without the epochs' own counts, it is at least the number that the noisy and irregular epochs without such an event suggest.
 func (p patient) unexplainedBeats() uint64 {
 	accepted := p.acceptedRhythms()
-	var explained, elsewhere uint64
+	var explained, elsewhere, counted, countedAndExplained uint64
 	for _, f := range p.FiveMinutes {
 		n := accepted[f.From.Unix()].explainedBeats(f)
 		explained += n
+		counted += f.RejectedBeats
+		countedAndExplained += min(n, f.RejectedBeats)
 		if n == 0 {
 			elsewhere += suspectBeats(f)
 		}
+	}
+	if counted == p.RejectedBeats {
+		return counted - countedAndExplained
 	}
 	rest := p.RejectedBeats - min(explained, p.RejectedBeats)
 	return max(rest, min(elsewhere, p.RejectedBeats))

@@ -109,9 +109,15 @@ func TestAConfirmedEventExplainsOnlyItsOwnTime(t *testing.T) {
 						e.Analysable = 0
 					}
 				}
-				b, _ := showing(t, d.Course("p-0001"))
-				b.post(first+"/read", url.Values{"finding": {tt.finding}, "verdict": {confirmed}})
-				wantAll(t, b.page("/"), tt.want)
+				current, older := d.Course("p-0001"), d.Course("p-0001")
+				for i := range older.FiveMinutes { // as 0.10 stored it
+					older.FiveMinutes[i].RejectedBeats = 0
+				}
+				for _, c := range []stat.PatientCourse{current, older} {
+					b, _ := showing(t, c)
+					b.post(first+"/read", url.Values{"finding": {tt.finding}, "verdict": {confirmed}})
+					wantAll(t, b.page("/"), tt.want)
+				}
 			})
 		})
 	}
@@ -154,4 +160,30 @@ func TestEachReadingBelowConfirmedPausesNamesItsEvents(t *testing.T) {
 		b.read("Non-sustained VT", confirmed)
 		b.shows("/", `Also: Non-sustained VT.* Pauses: confirmed.* Suspected VT: confirmed`)
 	})
+}
+
+// The confirmed events have fewer rejected beats than they could explain.
+func TestAConfirmedEventLendsNothingToOtherHours(t *testing.T) {
+	for finding, add := range map[string]func(*days.Day){
+		findingKey(stat.Topic{Kind: event.AtrialFibrillation}): func(d *days.Day) {
+			d.AddEvent(event.AtrialFibrillation, 16*time.Hour, 8*time.Hour, 70)
+			misfit(d.Epoch[192:], 20)
+		},
+		"pauses": func(d *days.Day) {
+			for i := 240; i < days.Epochs; i++ {
+				d.AddEvent(event.Pause, time.Duration(i)*epoch+time.Minute, 4*time.Second, 0)
+			}
+		},
+	} {
+		t.Run(finding, func(t *testing.T) {
+			testkit.At(t, eightOClock, func(t *testing.T) {
+				d := searchedDay()
+				add(d)
+				misfit(d.Epoch[:100], 45)
+				b, _ := showing(t, d.Course("p-0001"))
+				b.post(first+"/read", url.Values{"finding": {finding}, "verdict": {confirmed}})
+				b.shows("/", notAssessable)
+			})
+		})
+	}
 }

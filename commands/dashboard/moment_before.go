@@ -5,8 +5,10 @@ import (
 	"html/template"
 	"net/url"
 	"slices"
+	"strings"
 	"time"
 
+	"statnet/ecg/event"
 	"statnet/roles/querier/report"
 	"statnet/stat"
 )
@@ -14,19 +16,20 @@ import (
 // The cause of a fall may precede the hour that was queried for it. The page of that hour therefore
 // names the urgent events that other stored results have in the hour before.
 
-// hourBefore is the most urgent event of the hour before a page's window.
+// hourBefore has the most urgent event, and the dangerous ones, of the hour before a page's window.
 type hourBefore struct {
 	Text    string
 	Address string        // of the patient's report in the result that has the event
 	ECG     template.HTML // empty without a strip, or without the right to the patient's ECG
-	Leads   bool          // it is more urgent than all events of the window
+	Leads   bool          // it is graver than all events of the window
 }
 
 // storedEvent is an event with its readings, and the result that has it.
 type storedEvent struct {
 	review
-	resultID string
-	holter   *report.Holter
+	isDangerous bool
+	resultID    string
+	holter      *report.Holter
 }
 
 // describeHourBefore returns the most urgent event that stored results have of a patient in the
@@ -36,17 +39,11 @@ func (d *workspace) describeHourBefore(window day, who patient) *hourBefore {
 	if len(events) == 0 {
 		return nil
 	}
-	first, leading := events[0], who.Standing.Leading()
+	first := events[0]
 	out := &hourBefore{
-		Text:    who.describe(first.Event),
+		Text:    describeStoredEvents(events, who),
 		Address: "/patients/" + url.PathEscape(who.Patient) + "?of=" + url.QueryEscape(first.resultID),
-		Leads:   leading == nil || first.Rank() < leading.Rank(),
-	}
-	if first.verdict() != "" {
-		out.Text += " (your reading: " + first.verdict() + ")"
-	}
-	if more := len(events) - 1; more > 0 {
-		out.Text += fmt.Sprintf(", and %d more", more)
+		Leads:   first.leads(who),
 	}
 	if mayECG(d.roster(), d.querier.ID, who.Patient) {
 		out.ECG = first.holter.Thumbnail(first.Event, "trace-before")
@@ -54,8 +51,52 @@ func (d *workspace) describeHourBefore(window day, who patient) *hourBefore {
 	return out
 }
 
+// describeStoredEvents words the first event, and of each priority the first and the fastest
+// dangerous one. It counts the others.
+func describeStoredEvents(events []storedEvent, who patient) string {
+	var named []string
+	fastest := map[event.Priority]int{}
+	for i, e := range events {
+		rate, isNamed := fastest[e.Priority()]
+		isFaster := e.HeartRate > rate && e.Kind != event.Bradycardia
+		addsFigures := !isNamed || isFaster
+		if needsWords := e.isDangerous && addsFigures; i > 0 && !needsWords {
+			continue
+		}
+		fastest[e.Priority()] = e.HeartRate
+		text := who.describe(e.Event)
+		if e.verdict() != "" {
+			text += " (your reading: " + e.verdict() + ")"
+		}
+		named = append(named, text)
+	}
+	text := strings.Join(named, "; ")
+	if more := len(events) - len(named); more > 0 {
+		text += fmt.Sprintf(", and %d more", more)
+	}
+	return text
+}
+
+// leads reports whether an event is graver than the headline of a patient's page.
+func (e storedEvent) leads(who patient) bool {
+	leading := who.Standing.Leading()
+	if leading == nil {
+		return true
+	}
+	if e.isDangerous != who.isDangerous(*leading) {
+		return e.isDangerous
+	}
+	return e.Rank() < leading.Rank()
+}
+
+// isDangerous reports whether one of the patient's events notifies, by itself or with the loss of signal after it.
+func (p patient) isDangerous(e stat.Event) bool {
+	_, precedesLoss := p.DangerousLossAfter(e, p.To)
+	return precedesLoss || p.IsDangerous(e, p.To)
+}
+
 // findUrgentBefore returns the urgent events that begin before a window and reach into the hour
-// before it, the most urgent first. It omits those that the doctor has marked as artefact.
+// before it, in the order of [distinctByUrgency]. It omits those that the doctor has marked as artefact.
 func (d *workspace) findUrgentBefore(window day, who patient) (events []storedEvent) {
 	entries, err := d.listEntries(0, window.ID)
 	if err != nil {
@@ -76,7 +117,7 @@ func (d *workspace) findUrgentBefore(window day, who patient) (events []storedEv
 		}
 		other := patientOf(course, who.Person, window.read[who.Patient], e.begin(), e.end())
 		for _, v := range other.urgentWithin(hour) {
-			events = append(events, storedEvent{v, e.ID, &other.Holter})
+			events = append(events, storedEvent{v, other.isDangerous(v.Event), e.ID, &other.Holter})
 		}
 		for _, f := range course.FiveMinutes {
 			unseen = subtract(unseen, span{f.From.Unix(), f.From.Add(epoch).Unix()})
@@ -112,9 +153,18 @@ func (p patient) urgentWithin(period span) (out []review) {
 	return out
 }
 
-// distinctByUrgency sorts events, and keeps the most urgent view of one that several results have.
+// distinctByUrgency sorts events by urgency, the dangerous ones first. It keeps the first view of one
+// that several results have.
 func distinctByUrgency(events []storedEvent) (out []storedEvent) {
-	slices.SortStableFunc(events, func(a, b storedEvent) int { return stat.ByUrgency(a.Event, b.Event) })
+	slices.SortStableFunc(events, func(a, b storedEvent) int {
+		switch {
+		case a.isDangerous == b.isDangerous:
+			return stat.ByUrgency(a.Event, b.Event)
+		case a.isDangerous:
+			return -1
+		}
+		return 1
+	})
 	for _, e := range events {
 		isSame := func(seen storedEvent) bool { return isSameEvent(seen.Event, e.Event) }
 		if !slices.ContainsFunc(out, isSame) {

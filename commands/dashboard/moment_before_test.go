@@ -156,3 +156,23 @@ func TestOnlyALostPatchReadsLikeOne(t *testing.T) {
 		wantNone(t, page, "Only 30 s of every five minutes")
 	})
 }
+
+func TestADangerousEventOfTheHourBeforeKeepsItsFigures(t *testing.T) {
+	const beforeThree, wantFast = three - 55*time.Minute, "230/min for 28 s"
+	fast := episode{vt, three - 2*time.Minute, 28 * time.Second, 230}
+	for name, other := range map[string]episode{
+		"a short pause before":  {event.Pause, beforeThree, 3200 * time.Millisecond, 0},
+		"a longer, slower run":  {vt, beforeThree, 29 * time.Second, 110},
+		"a longer, fast run":    {vt, beforeThree, 29 * time.Second, 200},
+		"an asystole":           {event.Asystole, beforeThree, 15 * time.Second, 0},
+		"a pause in the window": {event.Pause, three + 55*time.Minute, 3200 * time.Millisecond, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			testkit.At(t, eightOClock, func(t *testing.T) {
+				n := newNight(t, fast, other)
+				n.keepDay()
+				n.shows(n.fall(eightOClock.Add(twentyPastThree)), "In the hour before 03:00: .*"+wantFast+".*03:00 to 04:00")
+			})
+		})
+	}
+}
