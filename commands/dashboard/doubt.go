@@ -30,7 +30,12 @@ func (p patient) unexplainedBeats() uint64 {
 	accepted := p.acceptedRhythms()
 	var explained, elsewhere, counted, countedAndExplained uint64
 	for _, f := range p.FiveMinutes {
-		n := accepted[f.From.Unix()].explainedBeats(f)
+		r := accepted[f.From.Unix()]
+		// A sick sinus is as irregular between its pauses: record 232 has none in two of its six epochs.
+		for _, beside := range []time.Time{f.From.Add(-epoch), f.From.Add(epoch)} {
+			r.hasPause = r.hasPause || accepted[beside.Unix()].hasPause
+		}
+		n := r.explainedBeats(f)
 		explained += n
 		counted += f.RejectedBeats
 		countedAndExplained += min(n, f.RejectedBeats)

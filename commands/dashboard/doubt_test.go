@@ -67,10 +67,10 @@ func TestADischargedRowHasNoECGWithoutTheRight(t *testing.T) {
 	})
 }
 
-// pauseAllDay gives five of every six epochs a pause, as record 232 of MIT-BIH has.
+// pauseAllDay gives four of every six epochs a pause, as record 232 of MIT-BIH has.
 func pauseAllDay(d *days.Day) {
 	for i := range days.Epochs {
-		if i%6 > 0 {
+		if i%6 > 1 {
 			d.AddEvent(event.Pause, time.Duration(i)*epoch+time.Minute, 4*time.Second, 0)
 		}
 	}
@@ -134,8 +134,8 @@ func TestConfirmedPausesKeepTheirCountBesideANewEvent(t *testing.T) {
 		run    time.Duration
 		want   string
 	}{
-		{"all day", pauseAllDay, 2 * time.Second, `Pause, 4[^(]*\(and 239 more\) Also: Non-sustained VT.* Pauses: confirmed`},
-		{"below a grave event", pauseAllDay, time.Minute, `name Sustained.* Pause, 4[^(]*\(and 239 more\): confirmed`},
+		{"all day", pauseAllDay, 2 * time.Second, `Pause, 4[^(]*\(and 191 more\) Also: Non-sustained VT.* Pauses: confirmed`},
+		{"below a grave event", pauseAllDay, time.Minute, `name Sustained.* Pause, 4[^(]*\(and 191 more\): confirmed`},
 		{"two", twoPauses, 2 * time.Second, `name Non-sustained VT.* Pause, 4[^(]*\(and 1 more\): confirmed`},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

@@ -16,7 +16,7 @@ import (
 // The cause of a fall may precede the hour that was queried for it. The page of that hour therefore
 // names the urgent events that other stored results have in the hour before.
 
-// hourBefore has the most urgent event, and the dangerous ones, of the hour before a page's window.
+// hourBefore has the urgent events of the hour before a page's window.
 type hourBefore struct {
 	Text    string
 	Address string        // of the patient's report in the result that has the event
@@ -51,19 +51,20 @@ func (d *workspace) describeHourBefore(window day, who patient) *hourBefore {
 	return out
 }
 
-// describeStoredEvents words the first event, and of each priority the first and the fastest
-// dangerous one. It counts the others.
+// describeStoredEvents words the first event of each priority, and a further dangerous one if it
+// is faster or the latest event. It counts the others.
 func describeStoredEvents(events []storedEvent, who patient) string {
 	var named []string
 	fastest := map[event.Priority]int{}
-	for i, e := range events {
+	latest := slices.MaxFunc(events, func(a, b storedEvent) int { return a.From.Compare(b.From) })
+	for _, e := range events {
 		rate, isNamed := fastest[e.Priority()]
 		isFaster := e.HeartRate > rate && e.Kind != event.Bradycardia
-		addsFigures := !isNamed || isFaster
-		if needsWords := e.isDangerous && addsFigures; i > 0 && !needsWords {
+		addsFigures := isFaster || e.From.Equal(latest.From)
+		if needsWords := e.isDangerous && addsFigures; isNamed && !needsWords {
 			continue
 		}
-		fastest[e.Priority()] = e.HeartRate
+		fastest[e.Priority()] = max(rate, e.HeartRate)
 		text := who.describe(e.Event)
 		if e.verdict() != "" {
 			text += " (your reading: " + e.verdict() + ")"
@@ -77,13 +78,14 @@ func describeStoredEvents(events []storedEvent, who patient) string {
 	return text
 }
 
-// leads reports whether an event is graver than the headline of a patient's page.
+// leads reports whether an event is graver than those of a patient's page.
 func (e storedEvent) leads(who patient) bool {
 	leading := who.Standing.Leading()
 	if leading == nil {
 		return true
 	}
-	if e.isDangerous != who.isDangerous(*leading) {
+	hasDanger := slices.ContainsFunc(who.Standing.Events, who.isDangerous)
+	if e.isDangerous != hasDanger {
 		return e.isDangerous
 	}
 	return e.Rank() < leading.Rank()

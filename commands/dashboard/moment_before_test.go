@@ -71,7 +71,8 @@ func TestTheHourOfAFallNamesTheUrgentEventsOfTheHourBefore(t *testing.T) {
 		{"above a calm hour", []episode{vtBeforeThree}, `In the hour before 03:00: Sustained[^.]* from 02:52\..*03:00 to 04:00: Nothing found`},
 		{"below a graver event", []episode{vtBeforeThree, {vf, twentyPastThree, time.Minute, 0}}, `03:00 to 04:00: Suspected ventricular fib.*In the hour before 03:00: Sustained`},
 		{"although the day has a graver one", []episode{vtBeforeThree, {vf, -time.Hour, time.Minute, 0}}, `In the hour before 03:00: Sustained`},
-		{"with their number", []episode{vtBeforeThree, {event.Pause, three - 59*time.Minute, 4 * time.Second, 0}}, `from 02:52, and 1 more\.`},
+		{"with their number", []episode{vtBeforeThree, {event.Pause, three - 59*time.Minute, 4 * time.Second, 0}, {event.Pause, three - 30*time.Minute, 3500 * time.Millisecond, 0}},
+			`from 02:52; Pause, 4 s at 02:01, and 1 more\.`},
 		{"whole, if the hour has only its end", []episode{{vt, three - time.Minute, 62 * time.Second, 180}}, `In the hour before 03:00: Sustained[^.]* from 02:59`},
 		{"not an earlier one", []episode{{vt, three - 62*time.Minute, time.Minute, 180}}, none},
 		{"not one of the hour itself", []episode{{vt, three, time.Minute, 180}}, none},
@@ -114,7 +115,7 @@ func TestTheHourBeforeJoinsSeveralResults(t *testing.T) {
 		n := newNight(t, vtBeforeThree, episode{event.Pause, three - 50*time.Minute, 4 * time.Second, 0})
 		n.keep(eightOClock.Add(three-30*time.Minute), 5*time.Hour) // it has only the VT
 		n.keep(eightOClock.Add(three-time.Hour), time.Hour)
-		n.shows(n.fall(eightOClock.Add(twentyPastThree)), `from 02:52, and 1 more\.`)
+		n.shows(n.fall(eightOClock.Add(twentyPastThree)), `from 02:52; Pause, 4 s at 02:10\.`)
 	})
 }
 
@@ -173,6 +174,23 @@ func TestADangerousEventOfTheHourBeforeKeepsItsFigures(t *testing.T) {
 				n.keepDay()
 				n.shows(n.fall(eightOClock.Add(twentyPastThree)), "In the hour before 03:00: .*"+wantFast+".*03:00 to 04:00")
 			})
+		})
+	}
+}
+
+func TestTheHourBeforeNamesEachKindAndYieldsToTheFall(t *testing.T) {
+	const early, late = three - 55*time.Minute, three - 2*time.Minute
+	for want, episodes := range map[string][]episode{
+		"before 03:00: .*185/min.*Pause, 4.9 s.*178/min": {{event.Tachycardia, early, time.Minute, 185},
+			{vt, late, 29 * time.Second, 178}, {event.Pause, late + time.Minute, 4900 * time.Millisecond, 0}},
+		"before 03:00: .*15 s at 02:05.*14 s at 02:58": {{event.Asystole, early, 15 * time.Second, 0}, {event.Asystole, late, 14 * time.Second, 0}},
+		"03:00 to 04:00: .*In the hour before 03:00: .*33/min": {{event.Bradycardia, three - 30*time.Minute, 3 * time.Minute, 33},
+			{vt, twentyPastThree - time.Minute, 28 * time.Second, 230}, {event.Pause, three + 55*time.Minute, 3200 * time.Millisecond, 0}},
+	} {
+		testkit.At(t, eightOClock, func(t *testing.T) {
+			n := newNight(t, episodes...)
+			n.keepDay()
+			n.shows(n.fall(eightOClock.Add(twentyPastThree)), want)
 		})
 	}
 }
