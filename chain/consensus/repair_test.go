@@ -131,6 +131,7 @@ func TestRepairAfterSnapshotThatEndsWithBarrier(t *testing.T) {
 	h.eventually("the leader's snapshot at v4", func() bool { return h.node("v4").snapshots.lastIndex() > 0 })
 	index := h.write("v1", 100)
 	h.eventually("a signature of v4", func() bool { return h.node("v4").Status().Signed > index })
+	h.cosigned(h.node("v4").Status().Signed) // the repair needs a checkpoint over all that v4 has signed
 	h.stop("v4")
 	h.repairedGoesOn()
 }
