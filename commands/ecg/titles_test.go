@@ -137,6 +137,7 @@ func TestTimesBesideTheirSignalMayFall(t *testing.T) {
 		duration float64
 	}{
 		"a restart":       {strings.Join(slices.Concat(rows, rows[1:101]), ""), 503},
+		"then a fault":    {strings.Join(slices.Concat(rows, rows[1:51], []string{"65535,42.0\n"}, rows[52:102]), ""), 503},
 		"a time of zero":  {withRow("830,0\n"), 421},
 		"a repeated time": {withRow(rows[99]), 421},
 	} {
