@@ -95,6 +95,12 @@ func (c PatientCourse) WithWorstRate(events []Event) Event {
 	return slices.MaxFunc(events, byRate)
 }
 
+// Notifies reports whether an event is dangerous, by itself or with the loss of signal after it.
+func (c PatientCourse) Notifies(e Event, windowEnd time.Time) bool {
+	_, precedesLoss := c.DangerousLossAfter(e, windowEnd)
+	return precedesLoss || c.IsDangerous(e, windowEnd)
+}
+
 // DangerousLossAfter returns the lasting loss of signal that follows an urgent event, if there is one.
 // Without a heartbeat a strap sends noise, so artefact counts as a loss.
 func (c PatientCourse) DangerousLossAfter(e Event, windowEnd time.Time) (loss Event, ok bool) {

@@ -15,8 +15,7 @@ func (p patient) hasGraveEvent() bool {
 	if len(stat.PauseRuns(p.Open.Events)) > 0 {
 		return true
 	}
-	return slices.ContainsFunc(p.Open.Events, func(e stat.Event) bool {
-		_, precedesLoss := p.DangerousLossAfter(e, p.To)
-		return precedesLoss || p.IsDangerous(e, p.To)
-	})
+	return slices.ContainsFunc(p.Open.Events, p.isDangerous)
 }
+
+func (p patient) isDangerous(e stat.Event) bool { return p.Notifies(e, p.To) }

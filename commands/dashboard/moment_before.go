@@ -32,7 +32,7 @@ type storedEvent struct {
 	holter      *report.Holter
 }
 
-// describeHourBefore returns the most urgent event that stored results have of a patient in the
+// describeHourBefore returns the urgent events that stored results have of a patient in the
 // hour before a window, or nil. It queries nothing.
 func (d *workspace) describeHourBefore(window day, who patient) *hourBefore {
 	events := d.findUrgentBefore(window, who)
@@ -52,15 +52,20 @@ func (d *workspace) describeHourBefore(window day, who patient) *hourBefore {
 }
 
 // describeStoredEvents words the first event of each priority, and a further dangerous one if it
-// is faster or the latest event. It counts the others.
+// is faster or the latest of them. It counts the others.
 func describeStoredEvents(events []storedEvent, who patient) string {
 	var named []string
 	fastest := map[event.Priority]int{}
-	latest := slices.MaxFunc(events, func(a, b storedEvent) int { return a.From.Compare(b.From) })
+	var latest time.Time
+	for _, e := range events {
+		if e.isDangerous && e.From.After(latest) {
+			latest = e.From
+		}
+	}
 	for _, e := range events {
 		rate, isNamed := fastest[e.Priority()]
 		isFaster := e.HeartRate > rate && e.Kind != event.Bradycardia
-		addsFigures := isFaster || e.From.Equal(latest.From)
+		addsFigures := isFaster || e.From.Equal(latest)
 		if needsWords := e.isDangerous && addsFigures; isNamed && !needsWords {
 			continue
 		}
@@ -89,12 +94,6 @@ func (e storedEvent) leads(who patient) bool {
 		return e.isDangerous
 	}
 	return e.Rank() < leading.Rank()
-}
-
-// isDangerous reports whether one of the patient's events notifies, by itself or with the loss of signal after it.
-func (p patient) isDangerous(e stat.Event) bool {
-	_, precedesLoss := p.DangerousLossAfter(e, p.To)
-	return precedesLoss || p.IsDangerous(e, p.To)
 }
 
 // findUrgentBefore returns the urgent events that begin before a window and reach into the hour

@@ -183,7 +183,8 @@ func TestTheHourBeforeNamesEachKindAndYieldsToTheFall(t *testing.T) {
 	for want, episodes := range map[string][]episode{
 		"before 03:00: .*185/min.*Pause, 4.9 s.*178/min": {{event.Tachycardia, early, time.Minute, 185},
 			{vt, late, 29 * time.Second, 178}, {event.Pause, late + time.Minute, 4900 * time.Millisecond, 0}},
-		"before 03:00: .*15 s at 02:05.*14 s at 02:58": {{event.Asystole, early, 15 * time.Second, 0}, {event.Asystole, late, 14 * time.Second, 0}},
+		"before 03:00: .*15 s at 02:05.*14 s at 02:58": {{event.Asystole, early, 15 * time.Second, 0}, {event.Asystole, late, 14 * time.Second, 0},
+			{event.Pause, late + time.Minute, 3200 * time.Millisecond, 0}},
 		"03:00 to 04:00: .*In the hour before 03:00: .*33/min": {{event.Bradycardia, three - 30*time.Minute, 3 * time.Minute, 33},
 			{vt, twentyPastThree - time.Minute, 28 * time.Second, 230}, {event.Pause, three + 55*time.Minute, 3200 * time.Millisecond, 0}},
 	} {

@@ -17,9 +17,7 @@ func selectDangerous(c stat.PatientCourse, f CourseFinding) (selected []stat.Eve
 	end := windowEndOf(c)
 	dangerous := slices.DeleteFunc(slices.Clone(f.Events), func(e stat.Event) bool {
 		isEnd := f.Ended != nil && e == *f.Ended
-		_, precedesLoss := c.DangerousLossAfter(e, end)
-		isDangerous := precedesLoss || c.IsDangerous(e, end)
-		return isEnd || !isDangerous
+		return isEnd || !c.Notifies(e, end)
 	})
 	for _, group := range byPriority(dangerous) {
 		worst := slices.Compact([]stat.Event{group[0], c.WithWorstRate(group)})
