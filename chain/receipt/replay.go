@@ -22,6 +22,7 @@ func (c *checker) replayRecords() error {
 				return fail("record", itemName(index, e), "a second query")
 			}
 			id, c.report.legacy = e.QueryID(), !c.state.Has(fsm.TallyRecords)
+			c.report.atQuery, c.report.lacksEarlierPolicy = c.state.Cluster(), c.state.Policy().Seq > 1
 			c.report.querierKey, _ = c.state.RecordKey(e.Signer) // Step refuses a signer without a key
 		}
 		hadStays := c.state.Has(fsm.Stays)

@@ -19,7 +19,7 @@ var (
 		providers/asked providers/excluded
 		verification/status verification/proofs verification/keys verification/reverified verification/epochs verification/verifiers
 		verification/quorum verification/fault_model verification/receipt verification/not_checked verification/warnings
-		value/*/cohorts value/*/missing value/*/admitted value/*/elsewhere`)
+		value/*/missing value/*/admitted value/*/elsewhere`)
 
 	// exact members fail the audit if they differ. The others only prevent its confirmation: the events and rates of a
 	// trend differ between honest releases, and a later release may add members.
@@ -43,21 +43,27 @@ func kindOfMember(name string) string {
 	return name
 }
 
-// compareFigures returns an error if an exact member differs, and otherwise the names of the other members that do.
-func compareFigures(stated, computed figures, isTrend bool) (doubted []string, err error) {
+// namesOf returns the sorted names of the members that either result has.
+func namesOf(stated, computed figures) []string {
 	all := maps.Clone(stated)
 	maps.Copy(all, computed)
+	return slices.Sorted(maps.Keys(all))
+}
+
+// compareFigures returns an error if an exact member differs, and otherwise the names of the other members that do.
+// It leaves the patients' cohorts to [compareCohorts].
+func compareFigures(stated, computed figures, isTrend bool) (doubted []string, err error) {
 	isStated := map[string]bool{} // by kind: a release writes a member for all patients or for none
 	for name := range stated {
 		isStated[kindOfMember(name)] = true
 	}
-	for _, name := range slices.Sorted(maps.Keys(all)) {
+	for _, name := range namesOf(stated, computed) {
 		kind := kindOfMember(name)
 		mayBeAbsent := isTrend && slices.Contains(newInTrends, kind) && !isStated[kind]
 		switch {
 		case kind == "value/*/missing" && computed[name] == "": // its reason is not compared, but this patient has data
 			doubted = append(doubted, path.Base(name))
-		case stated[name] == computed[name], slices.Contains(uncompared, kind):
+		case stated[name] == computed[name], slices.Contains(uncompared, kind), kind == cohortsOfPatient:
 		case stated[name] == "" && mayBeAbsent:
 		case slices.Contains(exact, kind), kind == syntheticPatients && !isTrend:
 			cause := fmt.Errorf("result.json has %.400s, but the audit gives %.400s", cmp.Or(stated[name], "none"), cmp.Or(computed[name], "none"))

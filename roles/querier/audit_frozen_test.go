@@ -66,6 +66,9 @@ func TestFrozenReceiptsAreConfirmed(t *testing.T) {
 			verdict := verdictOf(r.checked)
 			must.Contains(t, verdict, "ok  result: "+r.checked.Query.Record.Statistic)
 			must.ContainsIf(t, verdict, "result: it is partial", name == "partial")
+			must.ContainsIf(t, verdict, "ms2, PARTIAL, for cohort", name == "partial")
+			must.ContainsIf(t, verdict, "PARTIAL", name == "partial")
+			must.ContainsIf(t, verdict, "SDNN", name == "stddev" || name == "named")
 			must.ContainsIf(t, verdict, "ms, for 2 patients (p-0001, p-0003), from 2026-11-18T11:00:00Z to 2026-11-18T12:00:00Z", name == "named")
 			must.ContainsIf(t, string(r.Result), "a patient moved", name == "moved")
 		})
@@ -110,7 +113,7 @@ func eachForgery(t *testing.T, text []byte, try func(path string, forged []byte)
 
 func TestNoFigureOfAFrozenReceiptCanBeChanged(t *testing.T) {
 	notCompared := regexp.MustCompile(`^/(finding|notes|partial|left_out|individual_level|handling|timing_ms|window/requested|providers/(asked|excluded)|` +
-		`verification/(status|proofs|keys|reverified|epochs|verifiers|quorum|fault_model|receipt|not_checked|warnings)|value/\*/(cohorts|missing|admitted|elsewhere))\b`)
+		`verification/(status|proofs|keys|reverified|epochs|verifiers|quorum|fault_model|receipt|not_checked|warnings)|value/\*/(missing|admitted|elsewhere))\b`)
 	exactInTrend := regexp.MustCompile(`^/value/\*/(patient|beats|rejected_beats|recorded_seconds|rr_\w+)$`)
 	frozen := readFrozen(t)
 	for name := range level.Cases(t, frozen.Receipts, "variance") {
