@@ -5,12 +5,15 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"net"
+	"slices"
 	"strings"
 	"time"
 
 	"statnet/chain/course"
 	"statnet/chain/fsm"
 	"statnet/chain/record"
+	"statnet/config"
 	"statnet/crypto/he"
 	"statnet/internal/cli"
 	"statnet/roles/querier"
@@ -83,17 +86,19 @@ func describePlan(q *querier.Querier, f *querier.Forecast) (Plan, error) {
 		return Plan{}, err
 	}
 	d := f.Draft()
+	isDivided := isTrustDivided(q.Cluster)
 	from, to := int64(d.Record.From), int64(d.Record.To)
 	out := Plan{
 		Schema: "statnet.plan.v1", Statistic: string(d.Spec.Statistic), Signal: string(d.Spec.Signal),
 		From: time.Unix(from, 0).UTC(), To: time.Unix(to, 0).UTC(), Queries: 1,
 		Policy: "allowed", Purpose: d.Record.Purpose, Cohort: d.Record.Cohort,
 		Patients: d.Patients, MinCohort: d.MinCohort, Gateways: d.Gateways, Ciphertext: size,
-		Verdict: verdictOf(f), Unknown: f.Unknown, Partial: f.Partial, LeftOut: f.LeftOut, Warnings: f.Warnings, Marking: cli.Mark(f.Individual),
+		Verdict: verdictOf(f), Unknown: f.Unknown, Partial: f.Partial, LeftOut: f.LeftOut, Marking: cli.Mark(f.Individual),
+		Warnings: slices.Concat(f.Warnings, q.SharedComputerWarnings()),
 		Learns: []PartyLearns{
 			{"gateways", "the query; nothing about other gateways' patients"},
-			{"servers", "who queries what, which gateways answer, and whose patch recorded when; no single server can decrypt a value"},
-			{"verifiers", "who queries what, which gateways answer, and whose patch recorded when; no value"},
+			{"servers", "who queries what, which gateways answer, and whose patch recorded when" + claimIf(isDivided, "no single server can decrypt a value")},
+			{"verifiers", "who queries what, which gateways answer, and whose patch recorded when" + claimIf(isDivided, "no value")},
 			{"you", "the result and the decrypted sums listed in it"},
 		},
 	}
@@ -101,7 +106,7 @@ func describePlan(q *querier.Querier, f *querier.Forecast) (Plan, error) {
 		out.Proof = record.ProofSize
 	}
 	if d.Spec.Statistic == stat.Course {
-		out.describeCourse(d)
+		out.describeCourse(d, isDivided)
 	}
 	if d.Spec.Statistic == stat.Series {
 		hours, err := stat.Hours(from, to)
@@ -111,6 +116,32 @@ func describePlan(q *querier.Querier, f *querier.Forecast) (Plan, error) {
 		out.Queries = len(hours)
 	}
 	return out, nil
+}
+
+// isTrustDivided reports whether no single computer runs enough servers to decrypt, or all verifiers.
+// It also compares addresses, because cluster.yaml names a shared computer only if ward.yaml had the key host.
+func isTrustDivided(c *config.Cluster) bool {
+	enough := map[string]int{config.RoleServer: c.Decryption.Threshold, config.RoleVerifier: c.N()}
+	running := map[[2]string]int{}
+	for _, m := range c.Members() {
+		host, _, _ := net.SplitHostPort(m.Address) // only servers and verifiers count, and theirs are valid
+		if config.IsLoopbackHost(host) {
+			host = "localhost"
+		}
+		place := [2]string{m.Role, host}
+		if running[place]++; running[place] == enough[m.Role] {
+			return false
+		}
+	}
+	return c.SharedComputerWarning() == ""
+}
+
+// claimIf returns the clause that says what a party cannot learn, or "" if the claim does not hold.
+func claimIf(holds bool, claim string) string {
+	if !holds {
+		return ""
+	}
+	return "; " + claim
 }
 
 // verdictOf returns the value of [Plan.Verdict].
@@ -136,7 +167,7 @@ func (out *Plan) verdictText() string {
 }
 
 // describeCourse adapts the plan to a course, which is sealed to the querier instead of aggregated.
-func (out *Plan) describeCourse(d querier.Draft) {
+func (out *Plan) describeCourse(d querier.Draft, isDivided bool) {
 	out.Ciphertext, out.Proof, out.Named, out.Others = course.SealedSize(d.Record), 0, d.Named, d.OtherPatients
 	released := "every five minutes of these patients, and their sums since the stay began"
 	if d.Spec.ECG {
@@ -144,7 +175,7 @@ func (out *Plan) describeCourse(d querier.Draft) {
 	}
 	out.Learns = []PartyLearns{
 		{"gateways", "the query; nothing about other gateways' patients"},
-		{"servers", "who queries which patients and when, and whose patch recorded when; nothing that they could decrypt, even together"},
+		{"servers", "who queries which patients and when, and whose patch recorded when" + claimIf(isDivided, "nothing that they could decrypt, even together")},
 		{"verifiers", "the same"},
 		{"you", released},
 	}

@@ -5,11 +5,13 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"statnet/chain/record"
+	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/roles/querier"
 	"statnet/roles/querier/outcome"
@@ -127,7 +129,8 @@ func TestDryRunWhileAGatewayCatchesUp(t *testing.T) {
 func TestDryRunStatesThatECGIsReleased(t *testing.T) {
 	for _, ecg := range []bool{false, true} {
 		var plan Plan
-		plan.describeCourse(querier.Draft{Record: &record.Query{}, Spec: stat.Spec{Statistic: stat.Course, ECG: ecg}})
+		plan.describeCourse(querier.Draft{Record: &record.Query{}, Spec: stat.Spec{Statistic: stat.Course, ECG: ecg}}, true)
+		must.Contains(t, plan.Learns[1].What, "nothing that they could decrypt")
 		if you := plan.Learns[len(plan.Learns)-1]; you.Party != "you" || strings.Contains(you.What, "ECG") != ecg {
 			t.Errorf("with ECG %t: got %+v", ecg, you)
 		}
@@ -145,7 +148,8 @@ func TestWhatACourseWouldTell(t *testing.T) {
 	course.Spec.Statistic = stat.Course
 	var out bytes.Buffer
 	must.OK(t, dryRun(t.Context(), &out, q, course, false, cli.Table))
-	for _, want := range []string{"p-0001 p-0003 p-0004 p-0005\n", "p-0006, whom another rule names", "for each patient, sealed to you", "nothing that they could decrypt"} {
+	must.Lacks(t, out.String(), "nothing that they could decrypt") // all nodes are on one host
+	for _, want := range []string{"p-0001 p-0003 p-0004 p-0005\n", "p-0006, whom another rule names", "for each patient, sealed to you"} {
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("no %q in %s", want, &out)
 		}
@@ -173,5 +177,47 @@ func TestALongTrendGetsMoreTime(t *testing.T) {
 		ask, err := f.parse(time.Date(2026, 6, 10, 12, 1, 0, 0, time.UTC))
 		must.OK(t, err)
 		must.Equal(t, ask.Timeout, want)
+	}
+}
+
+func TestADryRunNeverCallsOneComputerSafe(t *testing.T) {
+	servers := []string{"server/s1", "server/s2", "server/s3"}
+	for name, tt := range map[string]struct {
+		change  func(*config.Cluster)
+		isSafe  bool
+		warning string
+	}{
+		"separate machines":       {change: func(*config.Cluster) {}, isSafe: true},
+		"one server is left":      {change: func(c *config.Cluster) { c.SharedComputer = servers[:1] }, isSafe: true},
+		"all servers are listed":  {change: func(c *config.Cluster) { c.SharedComputer = servers }, warning: "Its administrator can decrypt"},
+		"verifiers are listed":    {change: func(c *config.Cluster) { c.SharedComputer = []string{"verifier/v1", "verifier/v2"} }, warning: "a dishonest administrator"},
+		"a single server":         {change: func(c *config.Cluster) { c.Servers, c.Decryption.Threshold = c.Servers[:1], 1 }},
+		"two servers have a host": {change: func(c *config.Cluster) { c.Servers[0].Address, c.Servers[1].Address = "localhost:1", "127.0.0.2:2" }},
+		"all verifiers have a host": {change: func(c *config.Cluster) {
+			for i := range c.Verifiers {
+				c.Verifiers[i].Address = fmt.Sprint("v.example:700", i)
+			}
+		}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			l := fsmtest.Keyed(t, fsmtest.Options{})
+			_, q := newQuerier(t, l)
+			c := *l.Cluster
+			c.Servers, c.Verifiers = slices.Clone(c.Servers), slices.Clone(c.Verifiers)
+			for i, s := range c.Servers {
+				c.Servers[i].Address = s.ID + ".example:7000"
+			}
+			for i, v := range c.Verifiers {
+				c.Verifiers[i].Address = v.ID + ".example:7000"
+			}
+			tt.change(&c)
+			q.Cluster = &c
+			var out strings.Builder
+			must.OK(t, dryRun(t.Context(), &out, q, lastHour(q), true, cli.JSON))
+			must.ContainsIf(t, out.String(), "no single server can decrypt", tt.isSafe)
+			must.ContainsIf(t, out.String(), "no value", tt.isSafe)
+			must.ContainsIf(t, out.String(), `"warnings"`, tt.warning != "")
+			must.Contains(t, out.String(), tt.warning)
+		})
 	}
 }
