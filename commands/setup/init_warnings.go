@@ -10,5 +10,8 @@ func initWarnings(w *provision.Written) (warnings []string) {
 	if len(w.Cluster.Policy) == 0 {
 		warnings = append(warnings, "the policy has no rule, so every query will be refused; add one under policy in ward.yaml, or later with statnet policy grant")
 	}
+	if shared := w.Cluster.SharedComputerWarning(); shared != "" {
+		warnings = append(warnings, shared)
+	}
 	return warnings
 }

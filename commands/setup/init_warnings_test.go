@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"statnet/internal/cli"
@@ -48,4 +49,41 @@ func TestInitNamesWhatAFirstWardLacks(t *testing.T) {
 	must.OK(t, err)
 	must.Contains(t, stderr, "the policy has no rule, so every query will be refused")
 	must.Contains(t, out, "nothing renews them, because the first operator has no host")
+}
+
+// oneComputer is a ward.yaml with patients, but without a querier or a rule.
+const oneComputer = `version: 1
+name: first.example
+host: 192.0.2.1
+gateways: [{id: gw-1, patients: [a, b]}]
+`
+
+func TestTheLinesThatValidateProposesEndItsWarning(t *testing.T) {
+	for _, text := range []string{oneComputer, oneComputer + "queriers: [{id: dr-b}]\n"} {
+		file := testkit.Write(t, filepath.Join(t.TempDir(), "ward.yaml"), text)
+		_, stderr, err := run(t, "config", "validate", file)
+		must.OK(t, err)
+		must.Contains(t, stderr, "the policy has no rule")
+
+		for line := range strings.Lines(stderr) {
+			if proposed, ok := strings.CutPrefix(line, "  "); ok {
+				text += proposed
+			}
+		}
+		testkit.Write(t, file, text)
+		_, stderr, err = run(t, "config", "validate", file)
+		must.OK(t, err)
+		must.Lacks(t, stderr, "no rule")
+	}
+}
+
+func TestTheFaultModelOfOneComputerComesWithAWarning(t *testing.T) {
+	for text, isShared := range map[string]bool{oneComputer: true, fmt.Sprintf(firstWard, "100"): false} {
+		dir := filepath.Join(t.TempDir(), "ward")
+		for _, args := range [][]string{{"init", "-f", testkit.Write(t, dir+".yaml", text), dir}, {"config", "validate", filepath.Join(dir, "cluster.yaml")}} {
+			_, stderr, err := run(t, args...)
+			must.OK(t, err)
+			must.ContainsIf(t, stderr, "All servers run on one computer", isShared)
+		}
+	}
 }
