@@ -95,6 +95,8 @@ type Verification struct {
 	Receipt    string           `json:"receipt,omitempty"` // path
 	NotChecked []string         `json:"not_checked"`
 	Warnings   []string         `json:"warnings,omitempty"`
+
+	OneComputer bool `json:"-"` // so many servers or verifiers share a computer that FaultModel does not protect the result
 }
 
 // OutputCheckpoint names the co-signed state of the ledger.
