@@ -94,8 +94,12 @@ func (c coverage) parts() (out []report.MissingPart) {
 	for _, t := range c {
 		for _, m := range t.missing {
 			part := report.MissingPart{Patient: t.id, Gateway: trimRole(m.Gateway), From: unixTime(m.From), To: unixTime(m.To), Reason: string(m.Reason)}
-			if m.Reason == unprovable {
+			switch m.Reason {
+			case unprovable:
 				part.Reason, part.Unprovable = string(fsm.NotCommitted), true
+			case report.InvalidProof, report.RejectedAnswer:
+				part.Reason, part.Rejection = string(fsm.GatewayExcluded), string(m.Reason)
+			default:
 			}
 			out = append(out, part)
 		}

@@ -22,7 +22,17 @@ type MissingPart struct {
 
 	// Unprovable marks uncommitted time that can never be committed. Only the text of a result says so.
 	Unprovable bool `json:"-"`
+
+	// Rejection is [InvalidProof] or [RejectedAnswer] if that is why the gateway was excluded. Only the
+	// text says so, too.
+	Rejection string `json:"-"`
 }
+
+// These are the values of [MissingPart.Rejection], and their entries of missingReasons.
+const (
+	InvalidProof   = "invalid_proof"
+	RejectedAnswer = "rejected_answer" // for any other fault of the gateway
+)
 
 // unprovable is the entry of missingReasons for [MissingPart.Unprovable].
 const unprovable = "unprovable"
@@ -32,7 +42,7 @@ func (p MissingPart) wordedAs() string {
 	if p.Unprovable {
 		return unprovable
 	}
-	return p.Reason
+	return cmp.Or(p.Rejection, p.Reason)
 }
 
 // QueryFailed is the reason of an hour of a series whose query had no result.
@@ -52,6 +62,8 @@ var missingReasons = []missingReason{
 	{"erased", "the recording on %s was erased"},
 	{"no_right", "the policy gives no right to that stay on %s"},
 	{"before_upgrade", "that stay on %s ended before the cluster was updated, and no query reads it"},
+	{InvalidProof, "%s answered with an invalid proof"},
+	{RejectedAnswer, "the verifiers rejected the answer of %s"},
 	{"gateway_excluded", "%s declined to answer or was excluded"},
 	{"gateway_silent", "%s did not answer"},
 	{unprovable, "%s can no longer commit to that time, so no result will have it"},
