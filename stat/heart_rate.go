@@ -35,6 +35,13 @@ func (s *Sums) heartRate() *big.Rat {
 	return plausible(rate)
 }
 
+// HeartRate returns the mean heart rate in /min that [Mean] gives for the accepted beats, the sum of their
+// intervals, the rejected beats and the observed time. It is absent if there is no plausible rate.
+func HeartRate(accepted, ms, rejected, observedSeconds uint64) Decimal {
+	s := Sums{N: accepted, S1: ms, REJ: rejected, OBS: observedSeconds}
+	return decimal(s.heartRate())
+}
+
 // provenGaps returns the least number of gaps in the signal, or 0 if the sums lack M or S1. There are
 // N − M runs of accepted intervals. Each but the first follows a rejected beat or a gap.
 func (s *Sums) provenGaps() uint64 {

@@ -25,11 +25,12 @@ func withRejected(t *testing.T, spec stat.Spec, percent uint64) Input {
 func oneLine(text string) string { return strings.Join(strings.Fields(text), " ") }
 
 // TestAVarianceSaysThatItUnderstates checks every form of a result, on both sides of the threshold.
+// screen_test.go has the variance of RR intervals.
 func TestAVarianceSaysThatItUnderstates(t *testing.T) {
 	const caution = "leave out irregular and disturbed beats, and probably understate the variability"
 	const advice = "--stat course judges the rhythm of a patient and --stat arrhythmia that of a cohort, if the policy grants it."
 	for _, spec := range []stat.Spec{
-		{Statistic: stat.Variance, Signal: stat.RR}, {Statistic: stat.Variance, Signal: stat.HR}, {Statistic: stat.StdDev, Signal: stat.RR},
+		{Statistic: stat.Variance, Signal: stat.HR}, {Statistic: stat.StdDev, Signal: stat.HR},
 		{Statistic: stat.Summary, Signal: stat.RR}, {Statistic: stat.Summary, Signal: stat.HR}, {Statistic: stat.Arrhythmia, Signal: stat.RR},
 		{Statistic: stat.Mean, Signal: stat.RR}, {Statistic: stat.RMSSD, Signal: stat.RR},
 	} {
@@ -59,8 +60,8 @@ func TestAVarianceSaysThatItUnderstates(t *testing.T) {
 }
 
 func TestTheCautionStandsDirectlyBelowTheVariance(t *testing.T) {
-	in := withRejected(t, stat.Spec{Statistic: stat.Variance, Signal: stat.RR}, 40)
-	must.HasPrefix(t, oneLine(printedAs(t, cli.Table, in.Output)), "RR variance 381 ms², without 40 % of the beats The variance and standard deviation leave out")
+	in := withRejected(t, stat.Spec{Statistic: stat.Variance, Signal: stat.HR}, 40)
+	must.Contains(t, oneLine(printedAs(t, cli.Table, in.Output)), "/min², without 40 % of the beats The variance and standard deviation leave out")
 	must.Contains(t, document(t, in.Page().Write), `</dl><p class="small caution">* Without 40 % of the beats. The variance`)
 }
 

@@ -68,10 +68,30 @@ func hourOf(from, to int64, rate stat.Decimal, patients, beats *stat.Cell) hour 
 
 func localTime(seconds int64) time.Time { return time.Unix(seconds, 0).Local() }
 
+// acceptedRate names the rate of an hour of a profile, whose sums have only the accepted beats.
+const acceptedRate = "Rate of the accepted beats"
+
+// describeProfileRates says that a profile's rates may differ from the heart rate. It returns "" if few
+// beats were rejected, and for any other statistic.
+func describeProfileRates(o Output) string {
+	switch rejected := describeRejected(o); {
+	case o.Statistic != stat.Profile:
+	case o.Coverage.RejectedBeats.Closed:
+		return "all rates count only the accepted beats, because the number of rejected ones is suppressed"
+	case rejected != "":
+		return "the hourly rates are computed " + rejected + ", so they are not the heart rate"
+	}
+	return ""
+}
+
 // fields returns the hour's rate and burden, as far as they are known.
-func (h *hour) fields() (out []field) {
+func (h *hour) fields(o Output) (out []field) {
+	rate := field{label: "heart_rate", name: displayNames["heart_rate"], exact: h.rate, unit: "1/min", hour: h}
+	if o.Statistic == stat.Profile && describeRejected(o) != "" { // the rate may be far from the heart rate
+		rate.label, rate.name, rate.note = "accepted_rate", acceptedRate, describeRejected(o)+" of the window"
+	}
 	if !h.rate.Absent() {
-		out = append(out, field{label: "heart_rate", name: displayNames["heart_rate"], exact: h.rate, unit: "1/min", hour: h})
+		out = append(out, rate)
 	}
 	if !h.burden.Absent() {
 		out = append(out, field{label: "irregular_burden", name: displayNames["irregular_burden"], exact: h.burden, unit: "1", hour: h})
@@ -89,12 +109,14 @@ func (h *hour) gapReason() string {
 	return "no answer"
 }
 
+const meanColumn = "Mean, /min"
+
 // hourColumns are the columns of the table of hours. A column without any value is omitted.
 var hourColumns = []struct {
 	head string
 	cell func(h hour) string
 }{
-	{"Mean, /min", func(h hour) string { return orAbsent(h.Known, chart.Grouped(h.Mean, 0)) }},
+	{meanColumn, func(h hour) string { return orAbsent(h.Known, chart.Grouped(h.Mean, 0)) }},
 	{"±1 SD, /min", func(h hour) string {
 		return orAbsent(h.High > h.Low, chart.Grouped(h.Low, 0)+" to "+chart.Grouped(h.High, 0))
 	}},
@@ -116,7 +138,8 @@ func orAbsent(known bool, text string) string {
 }
 
 // profileOf returns the hours as a chart and a table, or nil if there are none.
-func profileOf(hours []hour) *Profile {
+func profileOf(o Output) *Profile {
+	hours := hoursOf(o)
 	if len(hours) == 0 {
 		return nil
 	}
@@ -132,12 +155,19 @@ func profileOf(hours []hour) *Profile {
 		if !slices.ContainsFunc(cells, func(text string) bool { return text != absent }) {
 			continue
 		}
+		if c.head == meanColumn && o.Statistic == stat.Profile {
+			c.head = "Accepted beats, /min"
+		}
 		p.Table.Head = append(p.Table.Head, c.head)
 		for i, text := range cells {
 			p.Table.Rows[i].Cells = append(p.Table.Rows[i].Cells, text)
 		}
 	}
-	p.Chart = chart.Profile(p.Hours)
+	draw := chart.Profile
+	if o.Statistic == stat.Profile {
+		draw = chart.AcceptedProfile
+	}
+	p.Chart = draw(p.Hours)
 	return p
 }
 

@@ -30,6 +30,7 @@ func (r Page) ForDisplay() Page {
 	for i, w := range r.Warnings {
 		r.Warnings[i].Text = flagAdvice.ReplaceAllString(w.Text, "")
 	}
+	r.joinSuppression()
 	r.joinRejectedNotes()
 	return r
 }
@@ -38,6 +39,18 @@ func (r Page) ForDisplay() Page {
 func (r Page) repeatsPartial(w Message) bool {
 	gateway := missingGateway.FindStringSubmatch(w.Title)
 	return gateway != nil && r.Partial != nil && slices.Contains(strings.Fields(r.Partial.Text), gateway[1])
+}
+
+// joinSuppression moves the warning about suppressed time into Partial, if that ends with its title.
+func (r *Page) joinSuppression() {
+	if r.Partial == nil {
+		return
+	}
+	i := slices.IndexFunc(r.Warnings, func(w Message) bool { return strings.HasSuffix(r.Partial.Text, w.Title) })
+	if i >= 0 {
+		r.Partial = &Message{Title: r.Partial.Title, Text: r.Partial.Text + " " + r.Warnings[i].Text}
+		r.Warnings = slices.Delete(r.Warnings, i, i+1)
+	}
 }
 
 // joinRejectedNotes replaces the notes about rejected beats with one footnote, which begins Caution.

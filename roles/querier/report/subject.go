@@ -14,6 +14,14 @@ type Subject struct {
 	Cohort   string   `json:"cohort,omitempty"`         // empty if the query names patients
 	Named    []string `json:"named_patients,omitempty"` // sorted; empty for a cohort
 	Eligible int      `json:"eligible_patients"`        // the number of its patients, with or without data
+
+	MayQueryTrends bool `json:"-"` // the result has sums, and the policy grants the trend of one of its patients
+}
+
+// isOnePatient reports whether the query is about one patient. A count of the result cannot tell,
+// because it omits a patient all of whose beats were rejected.
+func (s Subject) isOnePatient() bool {
+	return len(s.Named) == 1 || len(s.Named) == 0 && s.Eligible == 1
 }
 
 // hasUnrecorded reports whether the result shows that some of its patients were not recorded. A partial

@@ -25,7 +25,7 @@ func TestEachParticularWarningShows(t *testing.T) {
 		"test-keys":   {InsecureKeys, func(o *Output) { o.Verification.Keys = InsecureKeys }},
 		"no-proofs":   {"NO PROOFS", func(o *Output) { o.Verification = emptyInput().Output.Verification }},
 		"synthetic":   {"SYNTHETIC", func(o *Output) { o.Gateways.Synthetic = 4 }},
-		"rejected":    {"without 20 %", func(o *Output) { o.Coverage.RejectedBeats.Count = 4400 }},
+		"rejected":    {"probably too low", func(o *Output) { o.Coverage.RejectedBeats.Count = 4400 }},
 		"cut":         {"was rounded", func(o *Output) { o.Cut = "the window was rounded, so the result leaves out 18 Nov 11:10 to 11:14 UTC" }},
 	} {
 		t.Run(name, func(t *testing.T) {

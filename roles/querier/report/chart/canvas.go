@@ -19,9 +19,10 @@ type canvas struct {
 	b      strings.Builder
 }
 
-// Widths of the two drawings.
+// Widths of drawings.
 const (
 	Wide   = 718
+	Beside = 240 // on a wide screen, beside a table
 	Narrow = 340
 )
 

@@ -32,16 +32,23 @@ func Length(hours []Hour) int {
 
 // Profile draws the heart rate of consecutive hours. Dates are those of the hours' zone;
 // the night is from 22 to 6.
-func Profile(hours []Hour) template.HTML {
+func Profile(hours []Hour) template.HTML { return drawHours("Heart rate, beats per minute", hours) }
+
+// AcceptedProfile is like [Profile] for hours whose rates omit the rejected beats.
+func AcceptedProfile(hours []Hour) template.HTML {
+	return drawHours("Rate of the accepted beats, per minute", hours)
+}
+
+func drawHours(title string, hours []Hour) template.HTML {
 	known, sum := 0, 0.0
 	for _, h := range hours {
 		if h.Known {
 			known, sum = known+1, sum+h.Mean
 		}
 	}
-	label := fmt.Sprintf("Heart rate by hour: nothing is known of these %d hours.", len(hours))
+	label := fmt.Sprintf("%s: nothing is known of these %d hours.", title, len(hours))
 	if known > 0 {
-		label = fmt.Sprintf("Heart rate by hour, %d of %d hours known, on average %.0f beats per minute. The table below has every hour.", known, len(hours), sum/float64(known))
+		label = fmt.Sprintf("%s: %d of %d hours known, on average %.0f. The table below has every hour.", title, known, len(hours), sum/float64(known))
 	}
 	return twice(label, Wide, func(c *canvas) float64 {
 		p := &profile{canvas: c, hours: hours, top: 24, height: 120, scale: usualScale}
@@ -62,7 +69,7 @@ func Profile(hours []Hour) template.HTML {
 		}
 		p.bottom = p.top + p.height
 		p.step = (c.w - 38) / float64(max(len(hours), 1))
-		c.text(0, 12, start, "b", "Heart rate, beats per minute")
+		c.text(0, 12, start, "b", title)
 		if c.narrow {
 			c.text(0, 27, start, "", legend)
 		} else {

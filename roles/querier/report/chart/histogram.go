@@ -14,20 +14,39 @@ type Bin struct {
 	Count    float64
 }
 
-// Range of the intervals that a histogram shows, ms: 200 to 43 beats a minute.
-const (
-	shortest = 300
-	longest  = 1400
-)
+// axis is a range of intervals with the step of its ticks, ms.
+type axis struct{ shortest, longest, step float64 }
 
-// Histogram draws the distribution of RR intervals, which are heart rates, too. Median
-// is 0 if it is not known.
-func Histogram(bins []Bin, median float64) template.HTML {
+// axes are the ranges of a histogram, the narrowest first. The last holds every accepted interval.
+var axes = []axis{{300, 1400, 200}, {200, 2000, 400}, {200, 3000, 500}}
+
+// axisOf returns the narrowest axis that holds the whole bins of 99 % of the beats.
+func axisOf(bins []Bin) (a axis) {
+	for _, a = range axes {
+		all, outside := 0.0, 0.0
+		for _, b := range bins {
+			all += b.Count
+			if b.From < a.shortest || b.To > a.longest {
+				outside += b.Count
+			}
+		}
+		if outside <= all/100 {
+			break
+		}
+	}
+	return a
+}
+
+// Histogram draws the distribution of RR intervals, which are heart rates, too. median is 0 if it is
+// not known, and width is that on a wide screen. The area of a bar is proportional to its count.
+func Histogram(bins []Bin, median, width float64) template.HTML {
+	a := axisOf(bins)
+	shortest, longest := a.shortest, a.longest
 	label := "Histogram of RR intervals"
 	if median > 0 {
 		label += fmt.Sprintf(", median %.0f ms", median)
 	}
-	return twice(label, 240, func(c *canvas) float64 {
+	return twice(label, width, func(c *canvas) float64 {
 		const left, right, top, height = 2, 4, 18, 120
 		at := func(ms float64) float64 {
 			return left + (c.w-left-right)*(min(max(ms, shortest), longest)-shortest)/(longest-shortest)
@@ -42,7 +61,7 @@ func Histogram(bins []Bin, median float64) template.HTML {
 		}
 		for _, b := range bins {
 			if b.Count > 0 && b.To > shortest && b.From < longest {
-				h := height * b.Count / (b.To - b.From) / most
+				h := max(height*b.Count/(b.To-b.From)/most, 1)
 				c.rect(at(b.From)+.3, top+height-h, at(b.To)-at(b.From)-.6, h, "pale")
 			}
 		}
@@ -50,7 +69,7 @@ func Histogram(bins []Bin, median float64) template.HTML {
 			c.line(at(median), top, at(median), top+height, "line")
 		}
 		c.line(left, top+height, c.w-right, top+height, "grid")
-		for ms := 400.0; ms <= 1200; ms += 200 {
+		for ms := a.step * math.Ceil(shortest/a.step); ms < longest; ms += a.step {
 			c.line(at(ms), top+height, at(ms), top+height+4, "grid")
 			c.text(at(ms), top+height+16, middle, "k", Grouped(ms, 0))
 			c.text(at(ms), top+height+30, middle, "", fmt.Sprintf("%.0f", 60000/ms))
@@ -82,7 +101,7 @@ func Grouped(x float64, places int) string {
 func Parts(within float64) template.HTML {
 	inside := math.Round(100 * within)
 	label := fmt.Sprintf("%.0f %% of the RR variance is within patients, %.0f %% between them", inside, 100-inside)
-	return twice(label, 240, func(c *canvas) float64 {
+	return twice(label, Beside, func(c *canvas) float64 {
 		at := (c.w - 2) * within
 		c.text(0, 12, start, "b", "Where the variance comes from")
 		c.rect(0, 19, at, 12, "heart")

@@ -1,0 +1,58 @@
+package report
+
+import "strings"
+
+// The terminal and the page show the finding of sums without what their figures state, and advise only
+// what the querier may do. JSON, CSV and FHIR have the whole finding, for any reader.
+
+// shownTitle returns the title of the finding. It advises an ECG only to a querier who may know the patients.
+func shownTitle(o Output) string {
+	if o.IndividualLevel || o.MayQueryTrends {
+		return o.Finding.Title
+	}
+	return strings.TrimSuffix(o.Finding.Title, " "+joinSentences(checkWithECG))
+}
+
+// describeLimits returns the terminal's short form of the finding's text.
+func (r rhythmSummary) describeLimits(unjudged, mayQueryTrends bool) string {
+	doubt, pauses := r.limitation(), "pauses"
+	if unjudged || isAboutRecordedTime(doubt) { // the title or the row "recorded" has it
+		doubt = ""
+	}
+	if r.pausesCounted {
+		pauses = "long pauses"
+	}
+	blind := "sums cannot show VT, VF, asystole, " + pauses + ", short AF, slow or fast episodes or an ended signal"
+	if r.patients > 1 {
+		blind += ", and can mask one patient's finding"
+	}
+	if mayQueryTrends {
+		blind += ": use --stat course"
+	}
+	return joinSentences(doubt, r.describeGaps(), blind, notADiagnosis)
+}
+
+// isAboutRecordedTime reports whether a result of [rhythmSummary.limitation] states the recorded time.
+func isAboutRecordedTime(limitation string) bool { return strings.HasPrefix(limitation, "recorded ") }
+
+// pageFinding returns the finding for the page, or nil if there is none.
+func pageFinding(o Output) *Finding {
+	if s, _ := screeningOf(o); s.advice != "" {
+		return &Finding{Title: s.advice, Text: notADiagnosis, Look: true}
+	}
+	if o.Finding == nil || CoursesOf(o.Result) != nil {
+		return (*Finding)(o.Finding)
+	}
+	r := rhythmOf(o)
+	doubt, blind := r.limitation(), r.listBlindSpots()
+	isAFigure := isAboutRecordedTime(doubt) || strings.HasSuffix(doubt, doNotFit)
+	if o.Finding.Unjudged || isAFigure { // the title of an unjudged finding has it
+		doubt = ""
+	}
+	if o.MayQueryTrends {
+		blind += adviseTrends
+	}
+	f := Finding(*o.Finding)
+	f.Title, f.Text = shownTitle(o), joinSentences(doubt, r.describeGaps(), blind, r.describePooling(), notADiagnosis)
+	return &f
+}

@@ -1,0 +1,189 @@
+package report
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"statnet/roles/querier/report/chart"
+	"statnet/stat"
+)
+
+// A page gives each number once: as a headline figure, in the caution below the figures, or in the table.
+
+// figureOrder lists the numbers that can be headline figures, most important first. The mean
+// interval comes late, because a summary also has the heart rate, which says the same.
+var figureOrder = []string{"irregular_burden", "heart_rate", "pauses_over_3s", "variance", "sdnn", "rmssd", "pnn50", "mean", "stddev", "median", "cv", "min", "max", "quantile", "count", "sum"}
+
+// maxHeadlines leaves room for the recorded time in a row of six figures.
+const maxHeadlines = 5
+
+// setNumbers sets the figures, the caution and the table. Profile must be set.
+func (r *Page) setNumbers(o Output) {
+	fields := shownFields(o)
+	headlines := headlinesOf(fields)
+	r.Figures, r.Caution = figuresOf(headlines), cautionOf(fields)
+	r.Table = tableOf(o, fields, headlines)
+	switch s, isScreened := screeningOf(o); {
+	case isScreened:
+		r.Figures = slices.Concat(r.Figures, rootOfVariance(o, headlines), s.figures())
+		r.Caution = strings.Replace(s.caution, "these beats", "the irregular or disturbed beats", 1)
+		r.addCounts(acceptedBeats(o))
+	case o.Statistic == stat.Histogram:
+		r.Figures = slices.Concat(acceptedBeats(o), rejectedBeats(o))
+		if describeRejected(o) != "" {
+			r.Caution = "The histogram omits the rejected beats, so it may hide an irregular rhythm."
+		}
+	case o.Statistic == stat.Profile:
+		r.Figures = append(r.Figures, extremesOfProfile(o, r.Profile)...)
+		r.Caution = joinSentences(describeProfileRates(o))
+		r.addBeats(o, fields)
+	default:
+		if r.Profile != nil {
+			r.Figures = append(r.Figures, extremeHours(r.Profile.Hours)...)
+		}
+		r.addBeats(o, fields)
+	}
+	if s := recordedPercent(o.Coverage); s != "" {
+		r.Figures = append(r.Figures, Figure{Name: "Recorded", Value: s, Unit: "% of time"})
+	}
+}
+
+// headlinesOf returns the fields that become figures.
+func headlinesOf(fields []field) (out []field) {
+	for _, label := range figureOrder {
+		for _, f := range fields {
+			if text, _ := f.text(); f.label == label && f.hour == nil && text != absent {
+				out = append(out, f)
+			}
+		}
+	}
+	return out[:min(len(out), maxHeadlines)]
+}
+
+// figuresOf states the recorded time of a patient only with the first figure that depends on it.
+func figuresOf(headlines []field) (out []Figure) {
+	isStated := false
+	for _, f := range headlines {
+		switch {
+		case isTotal[f.label], f.label == "irregular_burden": // see [field.figure]
+		case isStated:
+			f.recordedTime = ""
+		default:
+			isStated = f.recordedTime != ""
+		}
+		out = append(out, f.figure())
+	}
+	return out
+}
+
+func (f field) figure() Figure {
+	out := Figure{Name: f.name, Note: f.note}
+	out.Value, out.Unit = f.text()
+	if f.label == "irregular_burden" {
+		out.Unit = "% of time"
+	} else if f.recordedTime != "" && out.Unit == "" {
+		out.Unit = "in " + f.recordedTime
+	} else if f.recordedTime != "" {
+		out.Unit += ", " + f.recordedTime
+	}
+	x, _ := f.exact.Float()
+	out.Look = x > 0 && (f.label == "irregular_burden" || f.label == "pauses_over_3s")
+	return out
+}
+
+// rootOfVariance returns the square root of a headline variance. It is SDNN only for one patient.
+func rootOfVariance(o Output, headlines []field) []Figure {
+	i := slices.IndexFunc(headlines, func(f field) bool { return f.label == "variance" })
+	if i < 0 {
+		return nil
+	}
+	name := displayNames["sdnn"]
+	if o.Patients.Count > 1 {
+		name = "Pooled SD"
+	}
+	variance, _ := headlines[i].exact.Float()
+	return []Figure{{Name: name + " (its square root)", Value: chart.Grouped(math.Sqrt(variance), 0), Unit: "ms"}}
+}
+
+// extremesOfProfile returns the slowest and the fastest hour, unless the rejected beats, which the hours
+// omit, are many or put the mean of all beats outside their range.
+func extremesOfProfile(o Output, p *Profile) []Figure {
+	if p == nil || describeRejected(o) != "" {
+		return nil
+	}
+	const rounding = 1 // 1/min
+	mean := rhythmOf(o).rate
+	isNotFaster := func(h chart.Hour) bool { return h.Known && h.Mean <= mean+rounding }
+	isNotSlower := func(h chart.Hour) bool { return h.Known && h.Mean >= mean-rounding }
+	if !slices.ContainsFunc(p.Hours, isNotFaster) || !slices.ContainsFunc(p.Hours, isNotSlower) {
+		return nil
+	}
+	return extremeHours(p.Hours)
+}
+
+// acceptedBeats returns the number of accepted beats, unless that is the statistic itself.
+func acceptedBeats(o Output) []Figure {
+	if o.Statistic == stat.Count && !o.Value.Absent() {
+		return nil
+	}
+	return []Figure{{Name: displayNames["count"], Value: formatCell(o.Beats)}}
+}
+
+// rejectedBeats returns the share of rejected beats, unless it is suppressed.
+func rejectedBeats(o Output) []Figure {
+	if o.Coverage.RejectedBeats.Hidden() {
+		return nil
+	}
+	return []Figure{{Name: "Rejected", Value: chart.Grouped(100*rejectedShare(o), 1), Unit: "% of the beats"}}
+}
+
+// addBeats adds the accepted beats to the table, and the rejected ones unless a note gives their share.
+func (r *Page) addBeats(o Output, fields []field) {
+	r.addCounts(acceptedBeats(o))
+	hasNote := func(f field) bool { return f.note != "" && !f.exact.Absent() }
+	if !slices.ContainsFunc(fields, hasNote) {
+		r.addCounts(rejectedBeats(o))
+	}
+}
+
+func (r *Page) addCounts(counts []Figure) {
+	for _, c := range counts {
+		r.Table.add(c.Name, c.Value, c.Unit)
+	}
+}
+
+// tableOf returns the numbers about the whole window that are not among the headlines.
+func tableOf(o Output, fields, headlines []field) Table {
+	subject := countPatients(o.Patients) + ", recorded for " + formatLength(meanRecorded(o))
+	switch {
+	case o.Coverage.ObservedSeconds.Hidden():
+		subject = countPatients(o.Patients)
+	case o.Patients.Count > 1:
+		subject += " on average"
+	}
+	t := Table{Head: []string{subject, "Value"}}
+	for _, f := range fields {
+		text, unit := f.text()
+		switch {
+		case f.bin || f.hour != nil || text == absent: // shown in a chart, or not at all
+		case slices.Contains(headlines, f):
+		case f.label == "rejected_share": // see addBeats
+		case f.parent != "":
+			t.add("Variance "+f.name, text, unit)
+		case f.note != "":
+			t.add(fmt.Sprintf("%s (%s)", f.name, f.note), text, unit)
+		default:
+			t.add(f.name, text, unit)
+		}
+	}
+	return t
+}
+
+func (t *Table) add(name, value, unit string) {
+	if unit != "" {
+		name += ", " + unit
+	}
+	t.Rows = append(t.Rows, Row{Name: name, Cells: []string{value}})
+}

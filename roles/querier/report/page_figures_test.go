@@ -1,0 +1,117 @@
+package report
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"statnet/internal/cli"
+	"statnet/roles/querier/report/chart"
+	"statnet/stat"
+	"statnet/test/must"
+)
+
+// wardWithPauses returns four patients who have two pauses in half an hour each.
+func wardWithPauses(t *testing.T) Input {
+	t.Helper()
+	spec := stat.Spec{Statistic: stat.Arrhythmia, Signal: stat.RR, Rhythm: true}
+	r, err := stat.Compute(spec, stat.Sums{Sel: spec.Selection(), Patients: 4, N: 7740, S1: 800 * 7740, S2: 650_000 * 7740, WRR: 4000 * 7740,
+		M: 7000, D2: 7000 * 900, REJ: 1260, OBS: 7200, Analysable: 24, Irregular: 6, Pauses: 2})
+	must.OK(t, err)
+	in := emptyInput()
+	in.setResult(r)
+	return in
+}
+
+func TestAPageGivesEachFigureOnceAndTheLimitsBelow(t *testing.T) {
+	in := wardWithPauses(t)
+	page := document(t, in.WriteHTML)
+	inOrder(t, page, "2 pauses over 3 s", "Irregular rhythm", "25.0", "Mean heart rate", "Pauses over 3 s", "RR variance*", "SDNN", "14 %", "These sums cannot show", "RMSSD")
+	must.ContainsIf(t, page, "Rejected", false)
+}
+
+func TestACohortsPausesAreThoseOfAllItsTime(t *testing.T) {
+	in := wardWithPauses(t)
+	must.Equal(t, slices.Contains(figuresIn(in.Page()), "Pauses over 3 s 2 in 2 h"), true)
+	must.Contains(t, document(t, in.WriteCSV), "Pauses over 3 s,2,,in 2 h\n")
+	must.Contains(t, document(t, in.WriteCSV), "Mean heart rate,75,/min,in 30 min\n")
+	must.Contains(t, bundleOf(t, in, ""), `"in 2 h"`)
+}
+
+func TestTheAdviceIsWhatTheQuerierMayDo(t *testing.T) {
+	for name, tt := range map[string]struct{ individual, trends, wantECG bool }{
+		"researcher":             {false, false, false},
+		"doctor without trends":  {true, false, true},
+		"doctor of some of them": {false, true, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			in := wardWithPauses(t)
+			in.Output.Mark(tt.individual)
+			in.Output.MayQueryTrends = tt.trends
+			terminal, page := oneLine(printedAs(t, cli.Table, in.Output)), document(t, in.WriteHTML)
+			must.ContainsIf(t, terminal, "Check with an ECG", tt.wantECG)
+			must.ContainsIf(t, page, "Check with an ECG", tt.wantECG)
+			must.ContainsIf(t, terminal, "use --stat course", tt.trends)
+			must.ContainsIf(t, page, "query the trends", tt.trends)
+			must.Contains(t, printedAs(t, cli.JSON, in.Output), "Check with an ECG")
+		})
+	}
+}
+
+func TestThePageDrawsTheBinsOfTheResult(t *testing.T) {
+	for _, signal := range []stat.Signal{stat.RR, stat.HR} {
+		in := withRejected(t, stat.Spec{Statistic: stat.Histogram, Signal: signal, Bins: 16}, 20)
+		bins := binsOf(in.Output)
+		must.Equal(t, len(bins), 16)
+		must.Equal(t, slices.Contains(bins, chart.Bin{From: 780, To: 860, Count: 17600}), true)
+		must.Contains(t, document(t, in.WriteHTML), `aria-label="Histogram`)
+		must.Contains(t, in.Page().Caution, "omits the rejected beats")
+		must.Equal(t, figuresIn(in.Page())[1], "Rejected 20.0 % of the beats")
+	}
+}
+
+// profileOfOne returns an hour of p-1 whose accepted intervals last 800 ms, and whose rejected ones 1,600 ms.
+func profileOfOne(t *testing.T, rejected uint64) Input {
+	t.Helper()
+	spec, accepted := stat.Spec{Statistic: stat.Profile, Signal: stat.RR, Cells: 1}, 4500-2*rejected
+	sums := stat.Sums{Sel: spec.Selection(), Patients: 1, N: accepted, S1: 800 * accepted, REJ: rejected, OBS: 3600}
+	sums.Cells[0] = stat.CellSums{N: accepted, S1: 800 * accepted}
+	r, err := stat.Compute(spec, sums)
+	must.OK(t, err)
+	must.OK(t, r.Date(0, 3600, []uint64{1}, 1))
+	in := emptyInput()
+	in.setPatients("p-1")
+	in.setResult(r)
+	return in
+}
+
+func TestNoSlowestHourIsFasterThanTheMean(t *testing.T) {
+	for rejected, want := range map[uint64]bool{10: true, 300: false, 900: false} {
+		must.ContainsIf(t, strings.Join(figuresIn(profileOfOne(t, rejected).Page()), "\n"), "Slowest hour", want)
+	}
+}
+
+func TestHoursWithoutManyBeatsAreNoHeartRate(t *testing.T) {
+	for rejected, wantRates := range map[uint64]int{10: 2, 900: 1} {
+		in := profileOfOne(t, rejected)
+		must.Contains(t, string(in.Page().Profile.Chart), acceptedRate)
+		must.Equal(t, strings.Count(bundleOf(t, in, ""), loincHeartRate.Code), wantRates)
+		for _, text := range []string{document(t, in.WriteCSV), printedAs(t, cli.CSV, in.Output), bundleOf(t, in, "")} {
+			must.ContainsIf(t, text, acceptedRate, wantRates == 1)
+		}
+	}
+}
+
+func TestSuppressedHoursAreStatedOnce(t *testing.T) {
+	in := profileOfOne(t, 10)
+	o := &in.Output
+	o.Coverage.RejectedBeats, o.Coverage.ObservedSeconds = stat.Cell{Closed: true}, stat.Cell{Closed: true}
+	o.LeftOut = &LeftOut{Percent: 80, Text: "Two hours have too few patients."}
+	o.Partial = &Shortfall{Title: "Partial result.", Text: "Missing: 2 h. " + o.LeftOut.Title()}
+	page := document(t, in.WriteHTML)
+	inOrder(t, page, "Answered for 80 %", "too few patients", `class="figures"`)
+	for _, text := range []string{page, oneLine(printedAs(t, cli.Table, *o))} {
+		must.ContainsIf(t, text, "not opened", false)
+		must.Contains(t, text, "All rates count only the accepted beats")
+	}
+}
