@@ -48,7 +48,7 @@ func detectCommand() *cobra.Command {
 	f.StringVar(&o.outDir, "out-dir", "", "write DIR/RECORD.txt (samples only), or DIR/RECORD.FORMAT with --output")
 	o.source.addFlags(c)
 	addTuningFlag(c, &o.tuning)
-	f.StringVar(&o.plot, "plot", "", "write the ECG strip, tachogram and Poincare plot to this SVG file")
+	f.StringVar(&o.plot, "plot", "", "write the ECG strip, tachogram, Poincare plot and histogram to this SVG file")
 	return c
 }
 
@@ -135,7 +135,7 @@ func hrvCommand() *cobra.Command {
 	f.Int32Var(&o.pauseMS, "pause-ms", stat.MinPause, "count a longer RR interval as a pause, ms")
 	o.source.addFlags(c)
 	addTuningFlag(c, &o.tuning)
-	f.StringVar(&o.plot, "plot", "", "write the tachogram and Poincare plot to this SVG file")
+	f.StringVar(&o.plot, "plot", "", "write the figures, tachogram, Poincare plot and histogram to this SVG file")
 	return c
 }
 
@@ -169,10 +169,10 @@ func eventsCommand() *cobra.Command {
 // applyDefaults sets the default of --beats and validates --from and --beats.
 func (o *hrvOptions) applyDefaults() error {
 	if !slices.Contains([]string{"atr", "detect"}, o.from) {
-		return cli.Usagef("statnet ecg hrv --help", "--from %s: must be atr or detect, e.g. detect", o.from)
+		return cli.Usagef(hrvHelp, "--from %s: must be atr or detect, e.g. detect", o.from)
 	}
 	if o.from == "atr" && (o.declared.Content != "" || o.declared.Column != "") {
-		return cli.Usagef("statnet ecg hrv --help", "--from atr reads the record's labels, which have no columns: omit --content and --column")
+		return cli.Usagef(hrvHelp, "--from atr reads the record's labels, which have no columns: omit --content and --column")
 	}
 	if o.beats == "" {
 		o.beats = "clean"
@@ -181,7 +181,7 @@ func (o *hrvOptions) applyDefaults() error {
 		}
 	}
 	if !slices.Contains([]string{"nn", "all", "clean"}, o.beats) {
-		return cli.Usagef("statnet ecg hrv --help", "--beats %s: must be nn, all or clean, e.g. clean", o.beats)
+		return cli.Usagef(hrvHelp, "--beats %s: must be nn, all or clean, e.g. clean", o.beats)
 	}
 	return nil
 }

@@ -25,6 +25,8 @@ type detectOptions struct {
 	plot string
 }
 
+const detectHelp = "statnet ecg detect --help"
+
 var detectFormats = []string{"csv", "json", "yaml", "table", "rr", "atr"}
 
 // detectAll runs `ecg detect`. Records are handled one after the other; the
@@ -87,14 +89,16 @@ func (o *detectOptions) detectIn(path string, t ecg.Tuning, put func(detectedBea
 }
 
 func (o *detectOptions) validate(records int) error {
-	help := "statnet ecg detect --help"
+	if err := checkPlotName(o.plot, detectHelp); err != nil {
+		return err
+	}
 	switch {
 	case o.decimals < 0 || o.decimals > 3:
-		return cli.Usagef(help, "--decimals %d: must be 0 to 3, e.g. 2", o.decimals)
+		return cli.Usagef(detectHelp, "--decimals %d: must be 0 to 3, e.g. 2", o.decimals)
 	case o.samples && o.output != "":
-		return cli.Usagef(help, "--samples-only --output %s: choose one of the two", o.output)
+		return cli.Usagef(detectHelp, "--samples-only --output %s: choose one of the two", o.output)
 	case o.plot != "" && records > 1:
-		return cli.Usagef(help, "--plot %s: takes one record, not %d", o.plot, records)
+		return cli.Usagef(detectHelp, "--plot %s: takes one record, not %d", o.plot, records)
 	}
 	if o.output == "" && o.outDir != "" {
 		o.samples = true // a directory is for scoring unless a format is named
@@ -103,10 +107,10 @@ func (o *detectOptions) validate(records int) error {
 		o.output = "csv"
 	}
 	if !o.samples && !slices.Contains(detectFormats, o.output) {
-		return cli.Usagef(help, "--output %s: must be one of %v, e.g. csv", o.output, detectFormats)
+		return cli.Usagef(detectHelp, "--output %s: must be one of %v, e.g. csv", o.output, detectFormats)
 	}
 	if records > 1 && o.outDir == "" && o.output != "json" && o.output != "yaml" && o.output != "table" {
-		return cli.Usagef(help, "%d records in one stream cannot be told apart: add --out-dir DIR, or --output json", records)
+		return cli.Usagef(detectHelp, "%d records in one stream cannot be told apart: add --out-dir DIR, or --output json", records)
 	}
 	return nil
 }

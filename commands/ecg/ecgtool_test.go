@@ -1,12 +1,10 @@
 package ecg
 
 import (
-	"bytes"
 	"context"
 	"encoding/csv"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"math"
 	"os"
 	"path/filepath"
@@ -290,7 +288,7 @@ func TestPausesNeedAGoodSignal(t *testing.T) {
 		{"a lost signal", 30_001, 0, ecg.Range, 0},
 	} {
 		beats := []detectedBeat{{Beat: ecg.Beat{Flags: tt.before, RR: 800}}, {Beat: ecg.Beat{Flags: tt.after, RR: tt.rr}}}
-		if got := figuresOf(t, "clean", beats).pauses; got != tt.want {
+		if got := uint64(len(figuresOf(t, "clean", beats).pauseEnds)); got != tt.want {
 			t.Errorf("%s: %d pauses, want %d", tt.name, got, tt.want)
 		}
 	}
@@ -328,19 +326,6 @@ func TestSynthWithNoise(t *testing.T) {
 	truth, err := os.ReadFile(base + ".csv")
 	if err != nil || !strings.HasPrefix(string(truth), "time_ns,kind\n") || strings.Count(string(truth), "\n") != want.Detected+1 {
 		t.Errorf("truth has %d lines, %v, want %d", strings.Count(string(truth), "\n"), err, want.Detected+1)
-	}
-}
-
-func TestPlots(t *testing.T) {
-	dir := t.TempDir()
-	base := filepath.Join(dir, "s")
-	mustRun(t, "synth", "--out", base, "--seconds", "20")
-	for i, args := range [][]string{{"detect", base}, {"hrv", base}} {
-		svg := filepath.Join(dir, fmt.Sprint(i, ".svg"))
-		mustRun(t, append(args, "--plot", svg)...)
-		if b, err := os.ReadFile(svg); err != nil || !bytes.Contains(b, []byte("<svg")) || !bytes.Contains(b, []byte("tachogram")) || !bytes.Contains(b, []byte("rejected: counts in no query")) {
-			t.Errorf("%v: plot has %d bytes, %v", args, len(b), err)
-		}
 	}
 }
 

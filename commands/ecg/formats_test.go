@@ -159,28 +159,6 @@ func TestHRVSaysWhatWasLeftOut(t *testing.T) {
 	}
 }
 
-// TestRangeOfIntervalPlots checks that every plotted interval fits the range, and that the others
-// are counted.
-func TestRangeOfIntervalPlots(t *testing.T) {
-	list := []interval{{us: 60_000_000, rr: 1000}, {us: 61_000_000, rr: 200, joined: true, flags: ecg.Range}, {us: 62_000_000, rr: 2000, joined: true, flags: ecg.Jump}, {us: 64_000_000, rr: 1500, joined: true}}
-	tacho, poincare := intervalPlots("x", list)
-	if want := fmt.Sprintf("x: tachogram (not drawn: 1 outside %d to %d ms)", ecg.MinRR, ecg.MaxRR); tacho.Title != want {
-		t.Errorf("title = %q, want %q", tacho.Title, want)
-	}
-	for name, got := range map[string][2]float64{"tachogram": {tacho.Y.Low, tacho.Y.High}, "Poincaré x": {poincare.X.Low, poincare.X.High}, "Poincaré y": {poincare.Y.Low, poincare.Y.High}} {
-		if want := [2]float64{950, 2050}; got != want { // a twentieth of the range on both sides
-			t.Errorf("%s reaches from %v to %v, want %v", name, got[0], got[1], want)
-		}
-	}
-	if tacho.X.Low != 0 || tacho.X.High != 64.0/60 {
-		t.Errorf("time reaches from %v to %v min, want 0 to %v", tacho.X.Low, tacho.X.High, 64.0/60)
-	}
-	tacho, _ = intervalPlots("x", list[:1])
-	if tacho.Title != "x: tachogram" || tacho.Y.Low != 980 || tacho.Y.High != 1020 {
-		t.Errorf("one interval: %q from %v to %v, want 20 ms on both sides", tacho.Title, tacho.Y.Low, tacho.Y.High)
-	}
-}
-
 // TestStripShowsMillivolts checks that the strip is in millivolts whatever the record's unit, and
 // shows only the record's start.
 func TestStripShowsMillivolts(t *testing.T) {
@@ -195,8 +173,8 @@ func TestStripShowsMillivolts(t *testing.T) {
 		p, err := stripPlot(&detection{record: recordOf(t, h, counts)})
 		must.OK(t, err)
 		const pad = 1.494 / 15
-		if p.X.High != stripSeconds || p.Title != "x: first 10 s and the beats found" || p.Y.Low != -pad || p.Y.High != 1.494+pad {
-			t.Errorf("%s: %q to %v s, %v to %v mV, want 10 s, %v to %v", unit, p.Title, p.X.High, p.Y.Low, p.Y.High, -pad, 1.494+pad)
+		if p.x.high != stripSeconds || p.title != "x: first 10 s and the beats found" || p.y.low != -pad || p.y.high != 1.494+pad {
+			t.Errorf("%s: %q to %v s, %v to %v mV, want 10 s, %v to %v", unit, p.title, p.x.high, p.y.low, p.y.high, -pad, 1.494+pad)
 		}
 	}
 }

@@ -74,23 +74,24 @@ type hrvAccumulator struct {
 	intervalChain
 	counts                beatCounts
 	chosen, observed, raw selection
-	pauses                uint64
+	pauseEnds             []int64 // microseconds
 	pauseMidpoints        []int64 // the middles of the pauses over 3 s, microseconds
 	unreliable            string  // see hrvResult
-	firstBeatAt, totalRR  int64   // the first beat, and the sum of a list's numbers; microseconds
-	plotted               []interval
+	firstBeatAt, totalRR  int64   // a list's first beat, and the sum of its numbers; microseconds
+	plotted               []plottedInterval
 }
 
-// putListed takes a beat from a list of intervals.
+// putListed takes a beat from a list of intervals. Its time may be a date, so it counts from the first beat.
 func (f *hrvAccumulator) putListed(b ecg.Beat) error {
+	if f.counts.Detected == 0 {
+		f.firstBeatAt = b.At
+	}
+	b.At -= f.firstBeatAt
 	f.totalRR += int64(b.RR) * 1000
 	return f.put(detectedBeat{Beat: b.AsListed()})
 }
 
 func (f *hrvAccumulator) put(b detectedBeat) error {
-	if f.counts.Detected == 0 {
-		f.firstBeatAt = b.At
-	}
 	f.counts.add(b.Flags)
 	x, ok := f.next(b)
 	if !ok {
@@ -100,18 +101,19 @@ func (f *hrvAccumulator) put(b detectedBeat) error {
 	chosen := f.beats == "all" || f.beats == "nn" && x.normal || f.beats == "clean" && x.flags.Accepted()
 	observed := x.rr <= stat.MaxPause // in a longer one the signal was lost
 	inLimits := x.rr >= f.low && x.rr <= f.high
-	f.chosen.put(x, chosen && observed && inLimits)
+	used := chosen && observed && inLimits
+	f.chosen.put(x, used)
 	f.observed.put(x, observed)
 	f.raw.put(x, x.flags&ecg.Range == 0)
 	f.counter.Put(x.rr)
 	if x.rr > f.pauseMS && observed && !x.poor {
-		f.pauses++
+		f.pauseEnds = append(f.pauseEnds, x.us)
 		if x.rr > ecg.MaxRR {
 			f.pauseMidpoints = append(f.pauseMidpoints, x.us-500*int64(x.rr))
 		}
 	}
 	if f.plot {
-		f.plotted = append(f.plotted, x)
+		f.plotted = append(f.plotted, plottedInterval{x, used})
 	}
 	return nil
 }
@@ -125,7 +127,7 @@ func (f *hrvAccumulator) addEvents(events []stat.Event) {
 		shown := i < len(f.pauseMidpoints) && f.pauseMidpoints[i] < e.To.UnixMicro()
 		missed := (e.Kind == event.Pause || e.Kind == event.Asystole) && !shown
 		if missed && e.Duration().Milliseconds() > int64(f.pauseMS) {
-			f.pauses++
+			f.pauseEnds = append(f.pauseEnds, e.To.UnixMicro())
 		}
 		if f.unreliable == "" && e.Priority() <= event.PrioritySustainedVT {
 			f.unreliable = e.Describe(func(t time.Time) string { return fmt.Sprintf("second %d", t.Unix()) })
@@ -137,7 +139,7 @@ func (f *hrvAccumulator) addEvents(events []stat.Event) {
 // timestamps, or "" if they agree. A contradiction shows either as many segment
 // starts or as intervals that cover less than half of the time.
 func (f *hrvAccumulator) timingWarning() string {
-	switch c, span := f.counts, f.before.At-f.firstBeatAt; {
+	switch c, span := f.counts, f.before.At; {
 	case c.Detected <= 20:
 	case 10*c.First > c.Detected:
 		return fmt.Sprintf("%d of %d heartbeats do not follow the one before: perhaps a column holds several kinds of values", c.First, c.Detected)

@@ -162,12 +162,12 @@ func TestDoubtIsSaid(t *testing.T) {
 func TestEveryBeatHasItsMark(t *testing.T) {
 	for _, tt := range []struct {
 		flags ecg.Flags
-		want  string
+		want  mark
 	}{
-		{0, "accepted"}, {ecg.SearchBack, "accepted"}, {ecg.Jump, "rejected: counts in no query"},
-		{ecg.First, "first of a segment: no interval"}, {ecg.First | ecg.Quality, "first of a segment: no interval"},
+		{0, markUsed}, {ecg.SearchBack, markUsed}, {ecg.Jump, markUnused},
+		{ecg.First, markFirst}, {ecg.First | ecg.Quality, markFirst},
 	} {
-		if got := marks[markOf(tt.flags)]; got != tt.want {
+		if got := markOf(tt.flags); got != tt.want {
 			t.Errorf("mark of flags %v = %q, want %q", tt.flags, got, tt.want)
 		}
 	}

@@ -4,6 +4,9 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
+	"slices"
+	"strings"
 
 	"statnet/ecg"
 	"statnet/ecg/wfdb"
@@ -14,44 +17,68 @@ import (
 // stripSeconds is how much signal a plot shows from the record's start.
 const stripSeconds = 10
 
-// marks are the legend's classes of beats in drawing order, so that rejected
-// beats are drawn on top.
-var marks = [3]string{"accepted", "first of a segment: no interval", "rejected: counts in no query"}
+// otherImageFormats holds the extensions under which no viewer opens an SVG file.
+var otherImageFormats = []string{".avif", ".bmp", ".emf", ".eps", ".gif", ".jpeg", ".jpg", ".pdf", ".png", ".ps", ".tif", ".tiff", ".webp", ".wmf"}
 
-// markOf returns the index in marks of a beat with these flags.
-func markOf(f ecg.Flags) int {
-	switch {
-	case f.Accepted():
-		return 0
-	case f.Rejected():
-		return 2
+// checkPlotName refuses a name for --plot that promises another image format.
+func checkPlotName(path, help string) error {
+	ext := filepath.Ext(path)
+	if slices.Contains(otherImageFormats, strings.ToLower(ext)) {
+		return cli.Usagef(help, "--plot %s: the plot is an SVG file; try %s.svg", path, strings.TrimSuffix(path, ext))
 	}
-	return 1
+	return nil
 }
 
-// plotDetection draws the strip with the detected beats, the tachogram and the
-// Poincare plot.
+// markOf returns the mark of a detected beat with these flags.
+func markOf(f ecg.Flags) mark {
+	switch {
+	case f.Accepted():
+		return markUsed
+	case f.Rejected():
+		return markUnused
+	}
+	return markFirst
+}
+
+// plotDetection draws the strip with the detected beats, and their intervals.
 func plotDetection(path string, d *detection) error {
 	strip, err := stripPlot(d)
 	if err != nil {
 		return err
 	}
-	tacho, poincare := intervalPlots(d.record.Name, intervalsOf(d.beats))
-	return writePlot(path, chart.Sheet(marks, poincare, strip, tacho))
+	var list []plottedInterval
+	for _, x := range intervalsOf(d.beats) {
+		list = append(list, plottedInterval{x, x.flags.Accepted()})
+	}
+	var s sheet
+	s.addRow(strip)
+	s.addIntervals(d.record.Name, list, nil, []legendEntry{
+		{markUsed, "accepted"}, {markUnused, "rejected: counts in no query"}, {markFirst, "first of a segment: no interval"}})
+	return writePlot(path, &s, detectHelp)
 }
 
-// plotIntervals draws tachogram and Poincare plot.
-func plotIntervals(path, name string, list []interval) error {
-	tacho, poincare := intervalPlots(name, list)
-	return writePlot(path, chart.Sheet(marks, poincare, tacho))
+// plotHRV draws the table that the terminal shows, and the intervals from which its figures come.
+func plotHRV(path, name string, table cli.Rows, f *hrvAccumulator) error {
+	used := int(f.chosen.N)
+	legend := []legendEntry{
+		{markUsed, "used for the variability: " + cli.Count(used, "interval")},
+		{markUnused, "not used: " + cli.Count(len(f.plotted)-used, "interval")},
+	}
+	if n := len(f.pauseEnds); n > 0 {
+		legend = append(legend, legendEntry{markPause, fmt.Sprintf("%s over %g s", cli.Count(n, "pause"), float64(f.pauseMS)/1000)})
+	}
+	var s sheet
+	s.addTable(table)
+	s.addIntervals(name, f.plotted, f.pauseEnds, legend)
+	return writePlot(path, &s, hrvHelp)
 }
 
-func writePlot(path, svg string) error {
+func writePlot(path string, s *sheet, help string) error {
 	f, err := os.Create(path)
 	if err != nil {
-		return cli.Usagef("statnet ecg detect --help", "--plot %s: %s", path, err)
+		return cli.Usagef(help, "--plot %s: %s", path, err)
 	}
-	_, err = f.WriteString(svg)
+	_, err = f.WriteString(s.String())
 	if err := errors.Join(err, f.Close()); err != nil {
 		return fmt.Errorf("write plot %s: %w", path, err)
 	}
@@ -59,7 +86,7 @@ func writePlot(path, svg string) error {
 }
 
 // stripPlot plots the unfiltered signal and the detected R peaks.
-func stripPlot(d *detection) (p chart.Plot, err error) {
+func stripPlot(d *detection) (p panel, err error) {
 	fs := float64(d.record.Rate(d.signal)) / 1000
 	counts, err := d.record.First(d.signal, int64(stripSeconds*fs))
 	if err != nil {
@@ -67,25 +94,26 @@ func stripPlot(d *detection) (p chart.Plot, err error) {
 	}
 	mv := d.record.Signals[d.signal].Millivolts
 	seconds := min(stripSeconds, float64(len(counts))/fs)
-	p = chart.Plot{Title: fmt.Sprintf("%s: first %.3g s and the beats found", d.record.Name, seconds), XLabel: "time, s", YLabel: "mV", X: chart.Range{High: seconds}}
-	p.Lines = linesOf(counts[:int(seconds*fs)], fs, mv)
-	for i, l := range p.Lines {
+	p = panel{title: fmt.Sprintf("%s: first %.3g s and the beats found", d.record.Name, seconds),
+		x: axis{label: "time, s", high: seconds}, y: axis{label: "mV"}, marks: map[mark][]chart.Point{}}
+	p.lines = linesOf(counts[:int(seconds*fs)], fs, mv)
+	for i, l := range p.lines {
 		for j, at := range l {
 			if i+j == 0 {
-				p.Y = chart.Range{Low: at.Y, High: at.Y}
+				p.y.low, p.y.high = at.Y, at.Y
 			}
-			p.Y.Low, p.Y.High = min(p.Y.Low, at.Y), max(p.Y.High, at.Y)
+			p.y.low, p.y.high = min(p.y.low, at.Y), max(p.y.high, at.Y)
 		}
 	}
-	pad := (p.Y.High - p.Y.Low) / 15 // room for the marks
+	pad := (p.y.high - p.y.low) / 15 // room for the marks
 	if pad == 0 {
 		pad = 1 // a flat line
 	}
-	p.Y.Low, p.Y.High = p.Y.Low-pad, p.Y.High+pad
+	p.y.low, p.y.high = p.y.low-pad, p.y.high+pad
 	for _, f := range d.beats {
 		if x := float64(f.position()) / 1024 / fs; x < seconds && f.at < int64(len(counts)) {
 			kind := markOf(f.Flags)
-			p.Marks[kind] = append(p.Marks[kind], chart.Point{X: x, Y: mv(counts[f.at])})
+			p.marks[kind] = append(p.marks[kind], chart.Point{X: x, Y: mv(counts[f.at])})
 		}
 	}
 	return p, nil
@@ -106,42 +134,4 @@ func linesOf(counts []int32, fs float64, mv func(int32) float64) (lines [][]char
 		*last = append(*last, chart.Point{X: float64(i) / fs, Y: mv(c)})
 	}
 	return lines
-}
-
-// intervalPlots returns the tachogram and the Poincaré plot. Intervals outside
-// the physiological range are not drawn; the title gives their number.
-func intervalPlots(name string, list []interval) (tacho, poincare chart.Plot) {
-	low, high, outside := 0.0, 0.0, 0
-	prev := interval{flags: ecg.Range}
-	for _, x := range list {
-		rr := float64(x.rr)
-		if x.flags&ecg.Range != 0 {
-			outside++
-			prev = x
-			continue
-		}
-		if low == 0 {
-			low, high = rr, rr
-		}
-		low, high = min(low, rr), max(high, rr)
-		kind, minute := markOf(x.flags), float64(x.us)/60e6
-		tacho.Marks[kind] = append(tacho.Marks[kind], chart.Point{X: minute, Y: rr})
-		tacho.X.High = max(tacho.X.High, minute)
-		if x.joined && prev.flags&ecg.Range == 0 {
-			kind = max(kind, markOf(prev.flags))
-			poincare.Marks[kind] = append(poincare.Marks[kind], chart.Point{X: float64(prev.rr), Y: rr})
-		}
-		prev = x
-	}
-	tacho.Title, tacho.XLabel, tacho.YLabel = name+": tachogram", "time, min", "RR, ms"
-	if outside > 0 {
-		tacho.Title += fmt.Sprintf(" (not drawn: %d outside %d to %d ms)", outside, ecg.MinRR, ecg.MaxRR)
-	}
-	poincare.Title, poincare.XLabel, poincare.YLabel, poincare.Equal = "Poincaré plot", "RR, ms", "next RR, ms", true
-	if high > 0 { // without an interval, empty plots say so
-		pad := max(20, (high-low)/20)
-		tacho.Y = chart.Range{Low: low - pad, High: high + pad}
-		poincare.X, poincare.Y = tacho.Y, tacho.Y
-	}
-	return tacho, poincare
 }
