@@ -3,10 +3,19 @@ package report
 import (
 	"fmt"
 	"slices"
+	"strings"
 )
 
 // The first sheet of a report is often passed on alone, so it says how its findings were made and
 // shows the ECG behind its headline.
+
+// AfterDischarge returns the finding without the advice to check a patient who has left the ward.
+func (f CourseFinding) AfterDischarge() CourseFinding {
+	if f.Advice == checkPatient {
+		f.Title, f.Advice = strings.Replace(f.Title, " "+joinSentences(f.Advice), "", 1), ""
+	}
+	return f
+}
 
 // describeMethod returns the caveat about the analysis, which depends on whether it had an ECG.
 func (h Holter) describeMethod() string {

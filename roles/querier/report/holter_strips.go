@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"html/template"
 	"math"
@@ -17,6 +18,7 @@ const (
 	nearWindow       = 2 * time.Hour // of the trend beside a strip
 	thumbnailSeconds = 8
 	maxRoutine       = 2 // strips on paper that show neither a finding nor artefact
+	maxArtefact      = 2 // strips on paper that show artefact and no finding
 )
 
 // pane is a strip, or a finding that no strip shows.
@@ -26,8 +28,8 @@ type pane struct {
 	strip       *stat.ECG // nil if there is none
 	name, title string
 	look        bool
-	artefact    bool // it may be VF that was wrongly dismissed, so it is no routine strip
-	extreme     bool // of the slowest or the fastest five minutes
+	artefact    time.Duration // of the longest one on the strip, which may be VF that was wrongly dismissed
+	extreme     bool          // of the slowest or the fastest five minutes
 	screenOnly  bool
 	event       *stat.Event  // the finding that it is the strip of; may be nil
 	leads       []stat.Event // for each kind of finding that is shown here first, its most urgent event
@@ -72,6 +74,7 @@ func (h Holter) choosePanes(id string) (panes []pane) {
 		add(h.paneOfStrip(&h.ECG[i]))
 	}
 	limitRoutine(panes)
+	limitArtefact(panes)
 	return panes
 }
 
@@ -80,11 +83,26 @@ func limitRoutine(panes []pane) {
 	printed := 0
 	for _, extreme := range []bool{true, false} {
 		for i, p := range panes {
-			if routine := p.event == nil && !p.artefact; routine && p.extreme == extreme {
+			if routine := p.event == nil && p.artefact == 0; routine && p.extreme == extreme {
 				printed++
 				panes[i].screenOnly = printed > maxRoutine
 			}
 		}
+	}
+}
+
+// limitArtefact keeps all but [maxArtefact] strips of artefact off paper. It prefers those of the
+// longest artefact, which would be the most dangerous as VF.
+func limitArtefact(panes []pane) {
+	var all []*pane
+	for i := range panes {
+		if panes[i].artefact > 0 {
+			all = append(all, &panes[i])
+		}
+	}
+	slices.SortStableFunc(all, func(a, b *pane) int { return cmp.Compare(b.artefact, a.artefact) })
+	for i, p := range all {
+		p.screenOnly = i >= maxArtefact
 	}
 }
 
@@ -140,9 +158,13 @@ func shortName(e stat.Event) string {
 func (h Holter) paneOfStrip(s *stat.ECG) pane {
 	p := pane{Mark: chart.Mark{At: s.From.Local(), Quiet: true}, strip: s, name: "ECG " + h.clock(s.From), title: "ECG at " + h.clock(s.From)}
 	during := func(e stat.Event) bool { return e.IsEpisode() && touches(e, *s) }
-	if slices.ContainsFunc(h.Events, func(e stat.Event) bool { return e.Kind == event.Artefact && during(e) }) {
+	for _, e := range h.Events {
+		if e.Kind == event.Artefact && during(e) {
+			p.artefact = max(p.artefact, e.Duration())
+		}
+	}
+	if p.artefact > 0 {
 		p.name, p.title = "Artefact "+h.clock(s.From), p.title+", read as artefact"
-		p.artefact = true
 	}
 	if i := slices.IndexFunc(h.Finding.Events, during); i >= 0 {
 		e := h.Finding.Events[i]
@@ -161,7 +183,7 @@ func (h Holter) paneOfStrip(s *stat.ECG) pane {
 }
 
 func (h Holter) drawPane(p pane) Pane {
-	out := Pane{ID: p.id, Number: p.Number, Name: p.name, Title: p.title, Look: p.look, ScreenOnly: p.screenOnly}
+	out := Pane{ID: p.id, Number: p.Number, Name: p.name, Title: p.title, Look: p.look, Artefact: p.artefact > 0, ScreenOnly: p.screenOnly}
 	if p.strip != nil && p.strip == h.requested {
 		out.Requested, out.ScreenOnly = true, false
 	}

@@ -145,7 +145,7 @@ func TestPaperHasTheFindingAndTwoRoutineStrips(t *testing.T) {
 		}
 	}
 	must.Equal(t, printed, []string{"Asystole", "ECG", "Artefact", "Slowest"})
-	must.Equal(t, p.Unprinted(), "3, 5, 6, 7, 8")
+	must.Equal(t, p.Unprinted(), "Routine strips that are not printed: 3, 5, 6, 7, 8.")
 }
 
 func TestOneEpisodeOfAFHasOneLength(t *testing.T) {
@@ -170,5 +170,45 @@ func TestTheFirstSheetHasOneRowOfTheLeadingEvent(t *testing.T) {
 		page, err := h.Page("p").HTML()
 		must.OK(t, err)
 		must.Contains(t, string(page), "no ECG of the most urgent event")
+	}
+}
+
+func TestPaperHasTheTwoLongestArtefacts(t *testing.T) {
+	d := days.New(dayStart, true)
+	var strips []stat.ECG
+	for i, seconds := range []time.Duration{4, 20, 4, 9, 5} {
+		at := time.Duration(i+1) * time.Hour
+		d.AddEvent(event.Artefact, at+time.Second, seconds*time.Second, 0)
+		strips = append(strips, courses.ECG(dayStart.Add(at), synth.Sinus, 70, 0))
+	}
+	c := d.Course("p-0001")
+	c.ECG = strips
+	p := report.HolterOf(c, dayStart, dayEnd).Page("p")
+	must.Equal(t, len(p.Panes), 5)
+	must.Equal(t, p.Unprinted(), "Strips of artefact that are not printed: 1, 3, 5.")
+}
+
+func TestACountOfVentricularBeatsBelowThatOfTheVTSaysSo(t *testing.T) {
+	for name, tt := range map[string]struct {
+		runs, beats int
+		length      time.Duration
+		isTooLow    bool
+	}{
+		"no VT":                   {0, 0, 0, false},
+		"four beats for each run": {20, 80, time.Second, false},
+		"fewer":                   {20, 79, time.Second, true},
+		"half of a long VT":       {1, 90, time.Minute, false},
+		"less than half":          {1, 89, time.Minute, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			d := days.New(dayStart, true)
+			for i := range tt.runs {
+				d.AddEvent(event.VentricularTachycardia, time.Duration(i)*time.Hour+time.Minute, tt.length, 180)
+			}
+			d.SetVentricular(0, 1, tt.beats)
+			all := report.HolterOf(d.Course("p-0001"), dayStart, dayEnd).Page("p").Figures
+			f := all[slices.IndexFunc(all, func(f report.Figure) bool { return f.Name == "Ventricular beats" })]
+			must.ContainsIf(t, f.Note, "omits some VT beats", tt.isTooLow)
+		})
 	}
 }

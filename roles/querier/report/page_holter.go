@@ -80,7 +80,8 @@ type Pane struct {
 	Events     []stat.Event // that need a look and whose strip this is; without a strip, the one that it shows
 	Look       bool
 	Requested  bool          // see [Holter.ShowMoment]
-	ScreenOnly bool          // a routine strip for which paper has no room
+	Artefact   bool          // it shows artefact, and is not the strip of a finding
+	ScreenOnly bool          // a strip for which paper has no room
 	ECG        template.HTML // at every gain; empty if there is no strip
 	Gain       int           // shown first, mm/mV
 	Scale      string        // start, length and paper speed of the strip
@@ -88,15 +89,21 @@ type Pane struct {
 	Forms      template.HTML // the dashboard's forms for a reading
 }
 
-// Unprinted lists the numbers of the strips that are not on paper.
+// Unprinted names the strips that are not on paper by their numbers, or returns "".
 func (h HolterSection) Unprinted() string {
-	var numbers []string
-	for _, p := range h.Panes {
-		if p.ScreenOnly {
-			numbers = append(numbers, strconv.Itoa(p.Number))
+	list := func(kind string, artefact bool) string {
+		var numbers []string
+		for _, p := range h.Panes {
+			if p.ScreenOnly && p.Artefact == artefact {
+				numbers = append(numbers, strconv.Itoa(p.Number))
+			}
 		}
+		if numbers == nil {
+			return ""
+		}
+		return kind + " that are not printed: " + strings.Join(numbers, ", ")
 	}
-	return strings.Join(numbers, ", ")
+	return joinSentences(list("Strips of artefact", true), list("Routine strips", false))
 }
 
 // Gains returns the gains that a reader can choose.
