@@ -103,3 +103,11 @@ func TestATypedPeriodIncludesItsLastMinutes(t *testing.T) {
 		})
 	}
 }
+
+func TestTheFormNamesTheVariance(t *testing.T) {
+	all := statisticChoices(config.Statistics())
+	must.Equal(t, len(all), len(commonStatistics))
+	must.Contains(t, all[0].Text, "RR variance")
+	must.Equal(t, all[1].Title, "RR variance")
+	must.Equal(t, hasChoice(statisticChoices([]string{"arrhythmia", "mean"}), "variance"), false)
+}

@@ -42,7 +42,7 @@ func byWindow(entries []entry) (out []*entry) {
 // not be judged, or the figure is only a bound ("at least 9.0"). Stored pages of every release hold
 // their figures as text.
 func (e entry) firstFigure() (f report.Figure, x float64, ok bool) {
-	if !e.Readable() || len(e.Shown.Page.Figures) == 0 || e.Shown.Page.Finding != nil && e.Shown.Page.Finding.Unjudged {
+	if !e.hasLeadingFigure() || e.Shown.Page.Finding != nil && e.Shown.Page.Finding.Unjudged {
 		return f, 0, false
 	}
 	f = e.Shown.Page.Figures[0]
@@ -72,8 +72,10 @@ func describeChange(before, after entry) (text string, moved bool) {
 	}
 	aboutAF, newAF := describeNewAF(before.af, after.af)
 	text += aboutAF
-	switch shared := before.Shown.To.Sub(after.Shown.From); {
-	case shared >= after.Length:
+	_, earlierEnd := before.resultWindow()
+	from, to := after.resultWindow()
+	switch shared := earlierEnd.Sub(from); {
+	case shared >= to.Sub(from):
 		text += "; the same hours"
 	case shared >= record.WindowGrain*time.Second:
 		text += "; " + report.ShortLength(shared) + " in common"

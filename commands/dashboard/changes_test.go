@@ -13,7 +13,8 @@ import (
 
 // at returns the entry of a query, run at day, for the two hours before it.
 func at(day time.Time, key, whom, rate string, weekly bool) entry {
-	return entry{key: key, Length: 2 * time.Hour, StoredQuery: querier.StoredQuery{Weekly: weekly, Record: &record.Query{NotAfter: uint64(day.Add(5 * time.Minute).UnixMilli())}},
+	rec := &record.Query{From: uint64(day.Add(-2 * time.Hour).Unix()), To: uint64(day.Unix()), NotAfter: uint64(day.Add(5 * time.Minute).UnixMilli())}
+	return entry{key: key, Length: 2 * time.Hour, StoredQuery: querier.StoredQuery{Weekly: weekly, Record: rec},
 		Shown: &outcome.Stored{From: day.Add(-2 * time.Hour), To: day, Page: &report.Page{Whom: whom, Badge: report.Badge{Icon: report.IconOK}, Figures: []report.Figure{{Name: "Mean heart rate", Value: rate, Unit: "/min"}}}}}
 }
 
@@ -67,8 +68,8 @@ func TestChange(t *testing.T) {
 func TestTheOrderOfWindows(t *testing.T) {
 	four := time.Date(2026, 12, 24, 4, 0, 0, 0, time.Local)
 	about := func(to, asked time.Time, value string) entry {
-		e := at(asked, "k", "p", value, false)
-		e.Shown.From, e.Shown.To = to.Add(-2*time.Hour), to
+		e := at(to, "k", "p", value, false)
+		e.Record.NotAfter = uint64(asked.Add(5 * time.Minute).UnixMilli())
 		return e
 	}
 	first := about(four, four.Add(time.Hour), "95.8")                      // 02:00 to 04:00

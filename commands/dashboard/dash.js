@@ -68,11 +68,11 @@ function update(text) {
   document.title = now.title;
   page.every = now.body.dataset.every ?? "";
 }
-// openResult leaves the patient's page for the ECG that has arrived, unless that would lose a note.
+// openResult leaves the page for the result that it has awaited, unless that would lose a note.
 function openResult(address) {
   if (!hasTyped(document)) return location.replace(address);
   const link = Object.assign(document.createElement("a"), { href: address, textContent: "The query has ended. Open its result." });
-  document.getElementById("ecg-query").replaceChildren(link);
+  document.getElementById("awaited").replaceChildren(link);
   page.every = "";
   follow();
 }
@@ -84,7 +84,7 @@ async function renew() {
     if (answer.status === 403) return location.replace("/"); // another browser has signed in
     if (answer.status === 404 && isLive()) return location.replace(page.renew); // that page says what has become of this one
     if (!answer.ok) throw new Error(answer.status);
-    if (answer.redirected && document.getElementById("ecg-query")) return openResult(answer.url);
+    if (answer.redirected && document.getElementById("awaited")) return openResult(answer.url);
     const text = await answer.text();
     showRunning();
     if (isLive()) update(text);

@@ -170,3 +170,26 @@ func TestARefusedDepartureCostsTheOthersNothing(t *testing.T) {
 		wantAll(t, page, "No result: the last 24 hours of p-0001", "No result shows the last hours")
 	})
 }
+
+func TestTheSheetOfADischargedPatientSendsNobodyToHerBed(t *testing.T) {
+	testkit.At(t, ledgerHour(30), func(t *testing.T) {
+		w := wardAfterDischarge(t, 27, "p-0001", "p-0004")
+		ended := func(patient string, to time.Time) stat.PatientCourse {
+			d := dayWith(to)
+			clear(d.Epoch[276:])
+			return d.Course(patient)
+		}
+		empty := func(patient string, _ time.Time) stat.PatientCourse {
+			return stat.PatientCourse{Patient: patient, Gateway: "gw-1", Missing: "no_data"}
+		}
+		for i, course := range []func(string, time.Time) stat.PatientCourse{ended, empty} {
+			id := keepDay(t, w.s, ledgerHour(time.Duration(25+i)), func(to time.Time) []stat.PatientCourse {
+				return []stat.PatientCourse{course("p-0001", to), course("p-0004", to)}
+			})
+			page := w.page("/patients/p-0001?of=" + id)
+			wantAll(t, page, "<b>Discharged ", []string{"<p>No signal since ", "<p>Nothing is known"}[i])
+			wantNone(t, page, "Check the patient")
+			wantAll(t, w.page("/patients/p-0004?of="+id), "Check the patient first")
+		}
+	})
+}

@@ -78,17 +78,13 @@ func (t task) Address() string {
 
 // followECGQuery serves a [progressAddress], and leads to the result once that has arrived.
 func (s *server) followECGQuery(w http.ResponseWriter, r *http.Request) {
-	tasks := s.workspace.currentTasks()
-	i := slices.IndexFunc(tasks, func(t task) bool {
-		return t.patient == r.PathValue("patient") && strconv.Itoa(t.Number) == r.FormValue("query")
-	})
-	switch {
-	case i < 0: // a later query has displaced the task
+	switch t, ok := s.workspace.findTask(r.FormValue("query")); {
+	case !ok, t.patient != r.PathValue("patient"):
 		http.Redirect(w, r, "/answers", http.StatusSeeOther)
-	case tasks[i].State == answered:
-		http.Redirect(w, r, tasks[i].Address(), http.StatusSeeOther)
+	case t.State == answered:
+		http.Redirect(w, r, t.Address(), http.StatusSeeOther)
 	default:
-		s.renderECGQuery(w, r, http.StatusOK, tasks[i])
+		s.renderECGQuery(w, r, http.StatusOK, t)
 	}
 }
 

@@ -102,7 +102,7 @@ func (s *server) handler() http.Handler {
 		inside.HandleFunc("GET /progress", s.serveProgress)
 		inside.HandleFunc("GET /words.css", s.serveSentenceCSS)
 		inside.HandleFunc("POST /ask", s.submitForm)
-		inside.HandleFunc("GET /ask", func(w http.ResponseWriter, r *http.Request) { s.renderAskPage(w, r.Form, nil, nil) })
+		inside.HandleFunc("GET /ask", s.serveAsk)
 		inside.HandleFunc("GET /answers", s.serveAnswers)
 		inside.HandleFunc("GET /answers/{id}", s.serveAnswer)
 		inside.HandleFunc("GET /answers/{id}/{file}", s.serveFile)

@@ -239,7 +239,7 @@ func TestOtherDays(t *testing.T) {
 		if text := b.page("/"); len(listed(text)) != 10 {
 			t.Errorf("the first page has %q", listed(text))
 		}
-		if text := b.page("/answers"); !strings.Contains(text, "Patients with a finding 5 of 10") {
+		if text := b.page("/answers"); !strings.Contains(text, "Patients with a finding: 5 of 10") {
 			t.Errorf("the list says\n%s", text)
 		}
 		text := b.page("/answers/" + old)

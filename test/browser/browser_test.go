@@ -213,9 +213,13 @@ func (b *tab) look(name string) {
 	b.do("back to the desk", chromedp.ResetViewport())
 }
 
+// answered waits until the page of a running query has opened its result.
 func (b *tab) answered() {
 	b.Helper()
-	b.do("wait for the answer", chromedp.WaitVisible(`.task a[href*="/answers/"].btn`), chromedp.WaitNotPresent(".steps"))
+	awaitSlowly(b.T, "the page of the result", func() bool { // a page that is being left returns an error
+		isOpen, err := chromedp.Run(b.ctx, chromedp.Evaluate[bool](`document.readyState == "complete" && !!document.querySelector(".figures")`))
+		return err == nil && isOpen
+	})
 }
 
 // printed checks that the page takes at most so many sheets of A4, and keeps them in $SHOTS, too.
@@ -259,9 +263,7 @@ func TestDashboard(t *testing.T) {
 	second := b.another()
 	second.open("/ask")
 	b.answered()
-	second.answered() // the other tab has followed, too
-	b.look("answered")
-	b.do("read", clickAndLoad(`.task a[href*="/answers/"]`), chromedp.WaitVisible(".figures"))
+	second.do("see the form follow the query", chromedp.WaitVisible(`.task a[href*="/answers/"].btn`), chromedp.WaitNotPresent(".steps"))
 	if got := b.text("main"); !strings.Contains(got, "Patient p-0002") || !strings.Contains(got, "/min") {
 		t.Errorf("the answer says:\n%s", got)
 	}
@@ -305,7 +307,7 @@ func TestDashboard(t *testing.T) {
 	b.open("/ask?whom=patient+p-0002")
 	b.do("choose the day", chromedp.Click(`input[value="profile"]`), clickAndLoad("form.two .btn"), chromedp.WaitVisible(".steps"))
 	b.answered()
-	b.do("read", clickAndLoad(`.task a[href*="/answers/"]`), chromedp.WaitVisible(".hours"))
+	b.do("read", chromedp.WaitVisible(".hours"))
 	if got := b.text(".figures"); !strings.Contains(got, "Irregular rhythm") || !strings.Contains(got, "Slowest hour") {
 		t.Errorf("the day by the hour:\n%s", got)
 	}
@@ -358,8 +360,8 @@ func TestLostConnection(t *testing.T) {
 	offline(true)
 	get(b, "see that it is lost", chromedp.Poll[bool](`document.getElementById("lost").textContent.includes("is not responding")`))
 	must.HasPrefix(t, b.text("h1"), "The dashboard has stopped.")
+	b.look("awaited")
 	offline(false)
-	get(b, "see that it is back", chromedp.Poll[bool](`document.getElementById("lost").textContent == ""`))
 	b.answered()
 
 	b.open("/ward")

@@ -136,7 +136,7 @@ func (b *tab) awaitECG(button string) {
 	b.Helper()
 	b.do("query the ECG", clickAndLoad(button))
 	awaitSlowly(b.T, "the ECG", func() bool {
-		isOpen, err := chromedp.Run(b.ctx, chromedp.Evaluate[bool](`document.readyState == "complete" && !document.getElementById("ecg-query")`))
+		isOpen, err := chromedp.Run(b.ctx, chromedp.Evaluate[bool](`document.readyState == "complete" && !document.getElementById("awaited")`))
 		return err == nil && isOpen // the page may be replaced just then
 	})
 }
