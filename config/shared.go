@@ -30,6 +30,30 @@ func (c *Cluster) SharedComputerWarning() string {
 	return ""
 }
 
+// TrustsOneComputer reports whether one computer's administrator controls more nodes than the cluster
+// tolerates. It also compares addresses, because cluster.yaml names a shared computer only if ward.yaml
+// had the key host.
+func (c *Cluster) TrustsOneComputer() bool {
+	tooMany := map[string]int{RoleServer: c.Decryption.Threshold, RoleVerifier: c.N()}
+	running := map[[2]string]int{}
+	for _, m := range c.Members() {
+		place := [2]string{m.Role, computerOf(m.Address)}
+		running[place]++
+		if running[place] == tooMany[m.Role] {
+			return true
+		}
+	}
+	return c.SharedComputerWarning() != ""
+}
+
+// computerOf returns the host of an address, with one name for all loopback addresses.
+func computerOf(address string) string {
+	if host := HostOf(address); !IsLoopbackHost(host) {
+		return host
+	}
+	return "localhost"
+}
+
 // SharesAllServers reports whether all of the cluster's current servers run on its shared computer.
 func (c *Cluster) SharesAllServers() bool {
 	isElsewhere := func(s Server) bool { return !slices.Contains(c.SharedComputer, RoleServer+"/"+s.ID) }

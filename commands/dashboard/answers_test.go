@@ -72,12 +72,13 @@ func TestTheListKeepsNamesAndValuesApart(t *testing.T) {
 func TestTheRecordedTimeIsNotTheResultOfAHistogram(t *testing.T) {
 	histogram := func(to time.Time, percent string) entry {
 		e := at(to, "k", "p", "", false)
-		e.Shown.Page.Figures = []report.Figure{{Name: "Recorded", Value: percent, Unit: "% of time"}}
+		e.Record.Statistic = "histogram"
+		e.Shown.Page.Figures = []report.Figure{{Name: "Beats accepted", Value: percent + "00"}, {Name: "Recorded", Value: percent, Unit: "% of time"}}
 		return e
 	}
 	all := addChanges([]entry{histogram(eightOClock, "93"), histogram(eightOClock.Add(-2*time.Hour), "80")})
 	must.Equal(t, all[0].Answer(), "Open the result to see its values")
-	must.Equal(t, all[0].Detail(), "Recorded: 93 % of time")
+	must.Equal(t, all[0].Detail(), "Beats accepted: 9300; Recorded: 93 % of time")
 	must.Equal(t, all[0].Change, "")
 }
 

@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"net"
 	"slices"
 	"strings"
 	"time"
@@ -13,7 +12,6 @@ import (
 	"statnet/chain/course"
 	"statnet/chain/fsm"
 	"statnet/chain/record"
-	"statnet/config"
 	"statnet/crypto/he"
 	"statnet/internal/cli"
 	"statnet/roles/querier"
@@ -86,7 +84,7 @@ func describePlan(q *querier.Querier, f *querier.Forecast) (Plan, error) {
 		return Plan{}, err
 	}
 	d := f.Draft()
-	isDivided := isTrustDivided(q.Cluster)
+	isDivided := !q.Cluster.TrustsOneComputer()
 	from, to := int64(d.Record.From), int64(d.Record.To)
 	out := Plan{
 		Schema: "statnet.plan.v1", Statistic: string(d.Spec.Statistic), Signal: string(d.Spec.Signal),
@@ -116,24 +114,6 @@ func describePlan(q *querier.Querier, f *querier.Forecast) (Plan, error) {
 		out.Queries = len(hours)
 	}
 	return out, nil
-}
-
-// isTrustDivided reports whether no single computer runs enough servers to decrypt, or all verifiers.
-// It also compares addresses, because cluster.yaml names a shared computer only if ward.yaml had the key host.
-func isTrustDivided(c *config.Cluster) bool {
-	enough := map[string]int{config.RoleServer: c.Decryption.Threshold, config.RoleVerifier: c.N()}
-	running := map[[2]string]int{}
-	for _, m := range c.Members() {
-		host, _, _ := net.SplitHostPort(m.Address) // only servers and verifiers count, and theirs are valid
-		if config.IsLoopbackHost(host) {
-			host = "localhost"
-		}
-		place := [2]string{m.Role, host}
-		if running[place]++; running[place] == enough[m.Role] {
-			return false
-		}
-	}
-	return c.SharedComputerWarning() == ""
 }
 
 // claimIf returns the clause that says what a party cannot learn, or "" if the claim does not hold.

@@ -308,7 +308,7 @@ func TestDashboard(t *testing.T) {
 	b.do("choose the day", chromedp.Click(`input[value="profile"]`), clickAndLoad("form.two .btn"), chromedp.WaitVisible(".steps"))
 	b.answered()
 	b.do("read", chromedp.WaitVisible(".hours"))
-	if got := b.text(".figures"); !strings.Contains(got, "Irregular rhythm") || !strings.Contains(got, "Slowest hour") {
+	if got := b.text(".figures"); !strings.Contains(got, "Irregular rhythm") || !strings.Contains(got, "Mean heart rate") {
 		t.Errorf("the day by the hour:\n%s", got)
 	}
 	b.look("day")

@@ -32,7 +32,7 @@ func TestDemoTour(t *testing.T) {
 		`   dr-a\$ statnet query --stat variance --window 24h`,
 		variance,
 		`   gateways     3 of 3`,
-		`   verified     by 3 of 3 verifiers .*, with proofs`,
+		`   verified     by 3 of 3 verifiers, with proofs`,
 		``, `2\. .*`,
 		`   dr-a` + patient,
 		`   event        Non-sustained VT, 1[67]\d/min for 1\d s from .*`,
@@ -50,7 +50,7 @@ func TestDemoTour(t *testing.T) {
 		`   dr-a\$ statnet ledger verify r\.tar --reverify`,
 		`   ok  proofs: [1-9]\d* of key, answers and shares verified again`,
 		`   ok  epochs: all [1-9]\d* proofs verified again`,
-		`   ok  result: variance of rr is [\d.]+ ms2, for cohort \S+`,
+		`   ok  result: variance of rr is [\d.]+ ms2, PARTIAL, for cohort \S+`,
 		``, `Next.*: statnet up --synthetic --dir ward`,
 	}
 	out, errs := harness.Succeeds(t, "demo")

@@ -17,6 +17,8 @@ var proofFaults = []Fault{
 		"case seen[name]:", "case false:", "roles/querier", "TestAnAuditorCatchesAFalseVariance"},
 	{"a trend is confirmed without a patient's states", "roles/querier",
 		"case len(failed) > 0:", "case false:", "roles/querier", "TestATrendWithoutOnePatientsStatesIsNotConfirmed"},
+	{"a trend is confirmed with false cohorts", "roles/querier",
+		"case len(inOtherCohorts) > 0:", "case false:", "roles/querier", "TestATrendWithAFalseCohortIsNotConfirmed"},
 	{"the key of a result without proofs leaves the querier", "roles/querier",
 		"case !a.Report.IsDecryptionProven():", "case false:", "roles/querier", "TestAResultWithoutProofsKeepsItsKey"},
 	{"a receipt's key shows hidden bins", "roles/querier",

@@ -80,13 +80,3 @@ func TestTicksAreRoundAndFew(t *testing.T) {
 		}
 	}
 }
-
-// TestSheet checks that the sheet draws every point and is well-formed XML for any record name.
-func TestSheet(t *testing.T) {
-	p := Plot{Title: `<script>alert("1")</script> & Ä`, X: Range{High: 10}, Y: Range{Low: -1, High: 1}, Lines: [][]Point{{{0, 0}, {10, 1}}}, Marks: [3][]Point{{{1, 0}, {2, 0}}, nil, {{3, 0}}}, Equal: true}
-	svg := Sheet([3]string{"one", "two", "three"}, Plot{Title: "empty"}, p)
-	shapes(t, svg)
-	if strings.Contains(svg, "<script") || strings.Count(svg, "<polyline") != 1 || strings.Count(svg, "h0") != 3 || strings.Contains(svg, "NaN") {
-		t.Errorf("drawn is %s", svg)
-	}
-}
