@@ -34,13 +34,13 @@ func findIrregular(five []FiveMinutes) (out []event.Event) {
 }
 
 // ForDisplay returns the course with the Events and EventTotals that pages and findings show: irregular rhythm remains
-// only where AF was not searched for, and Events has the patterns. It does not modify c. A second call changes nothing,
-// also if the caller has removed events since the first.
+// only where AF was not searched for, Events has the patterns, and no signal is lost after the end of a file. It does not
+// modify c. A second call changes nothing, also if the caller has removed events since the first.
 func (c PatientCourse) ForDisplay() PatientCourse {
 	if c.displayed {
 		return c
 	}
-	c = c.withoutSearchedIrregular()
+	c = c.UntilFileEnd().withoutSearchedIrregular()
 	c.Events = append(slices.Clone(c.Events), c.findPatterns()...)
 	for i, e := range c.Events {
 		c.Events[i].Slowest = c.slowestRate(e)

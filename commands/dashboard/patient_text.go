@@ -101,7 +101,7 @@ func (p patient) Text() string {
 	if p.Finding.Moved {
 		return joinSentences("The patient is now on gateway " + p.Gateway + ", which has no data for this period")
 	}
-	if p.Finding.NewlyAdmitted {
+	if p.Finding.NewlyAdmitted || p.Finding.AfterFile {
 		return ""
 	}
 	if p.Missing != "" {

@@ -13,6 +13,7 @@ import (
 	"statnet/internal/cli"
 	"statnet/roles/node/nodeconfig"
 	"statnet/roles/querier"
+	"statnet/stat"
 	"statnet/test/must"
 )
 
@@ -54,7 +55,7 @@ func TestOmittedTimeIsNamed(t *testing.T) {
 func TestATableNamesOmittedTimeOnce(t *testing.T) {
 	q, result := partialResult(t)
 	result.Incomplete = false
-	d := delivery{typed: period{time.Unix(result.Window.From-120, 0), time.Unix(result.Window.To, 0)}}
+	d := delivery{typed: stat.Period{From: time.Unix(result.Window.From-120, 0), To: time.Unix(result.Window.To, 0)}}
 	var out, errs strings.Builder
 	cmd := &cobra.Command{}
 	cmd.SetOut(&out)

@@ -1,7 +1,6 @@
 package up
 
 import (
-	"context"
 	"fmt"
 	"maps"
 	"os"
@@ -156,12 +155,8 @@ func (w *ward) storeRecordings(imported []string) error {
 
 // importedPatients returns the patients whose files the gateways have reported as imported. Any other
 // file or start may still be corrected.
-func importedPatients(ctx context.Context, r *roster) (patients []string) {
-	reports, _ := health.FetchPatches(ctx, r.operator) // the next start asks again
-	if reports == nil {
-		return nil
-	}
-	for _, p := range reports.Patches {
+func importedPatients(reports []health.Patch) (patients []string) {
+	for _, p := range reports {
 		if p.Kind() == health.Ended {
 			patients = append(patients, p.Patient)
 		}

@@ -40,9 +40,10 @@ const (
 type StoredQuery struct {
 	ID            record.Hash
 	Record        *record.Query
-	From, To      time.Time // as requested
-	Patients      []string  // the named patients; older builds did not store them
-	otherPatients []string  // see Request
+	From, To      time.Time   // as requested
+	Patients      []string    // the named patients; older builds did not store them
+	otherPatients []string    // see Request
+	typed         stat.Period // see Request
 	covered       plannedEpochs
 	repeatedAs    record.Hash
 	Individual    bool // a cohort query whose result is individual-level data
@@ -70,17 +71,18 @@ func (k StoredQuery) Spec() stat.Spec {
 
 // storedRequest is the content of the file requestName. Its JSON keys must not change.
 type storedRequest struct {
-	From       time.Time `json:"from"`
-	To         time.Time `json:"to"`
-	Patients   []string  `json:"patients,omitempty"`
-	Others     []string  `json:"others,omitempty"`
-	Individual bool      `json:"individual,omitempty"`
+	From       time.Time   `json:"from"`
+	To         time.Time   `json:"to"`
+	Patients   []string    `json:"patients,omitempty"`
+	Others     []string    `json:"others,omitempty"`
+	Individual bool        `json:"individual,omitempty"`
+	Typed      stat.Period `json:"typed,omitzero"`
 	plannedEpochs
 }
 
 // storeQuery writes everything that [Querier.Fetch] needs to decrypt the result later.
 func (q *Querier) storeQuery(r *registeredQuery, secret []byte) error {
-	typed, err := json.Marshal(storedRequest{r.ask.From.UTC(), r.ask.To.UTC(), r.ask.Patients, r.ask.otherPatients, r.plan.Individual, r.covered})
+	typed, err := json.Marshal(storedRequest{r.ask.From.UTC(), r.ask.To.UTC(), r.ask.Patients, r.ask.otherPatients, r.plan.Individual, r.ask.typed, r.covered})
 	if err != nil {
 		return fmt.Errorf("encode the requested window: %w", err)
 	}
@@ -116,7 +118,7 @@ func (q *Querier) LoadQuery(id record.Hash) (StoredQuery, error) {
 	text, err := os.ReadFile(filepath.Join(q.queryDir(id), requestName))
 	if err == nil && json.Unmarshal(text, &typed) == nil { // older builds wrote no such file
 		k.From, k.To, k.Patients, k.otherPatients, k.covered = typed.From, typed.To, typed.Patients, typed.Others, typed.plannedEpochs
-		k.Individual = typed.Individual
+		k.Individual, k.typed = typed.Individual, typed.Typed
 	}
 	_, err = os.Stat(q.ReceiptOf(id))
 	k.Read = err == nil

@@ -10,7 +10,7 @@ import (
 
 // Widen returns the request of a trend with its window extended to whole epochs, so that [Snap] drops nothing.
 // The window ends no later than the newest epoch that can be queried at time now, and loses its
-// first minutes if it would become too long or too old. A window that is too long or too recent in
+// first minutes if it would become too long or too old; the result then says so. A window that is too long or too recent in
 // any case is unchanged, so that its error names the times that the user gave.
 func (a Request) Widen(now time.Time) Request {
 	const epoch = record.WindowGrain * time.Second
@@ -25,12 +25,16 @@ func (a Request) Widen(now time.Time) Request {
 	if isTooRecent || isTooLong {
 		return a
 	}
+	typed := stat.Period{From: a.From.UTC(), To: a.To.UTC()}
 	a.To = roundUp(end)
 	if start := a.From.Truncate(epoch); !start.Before(hourlyBefore(now)) {
 		a.From = start
 	}
 	if a.To.Sub(a.From) > longest {
 		a.From = a.To.Add(-longest)
+	}
+	if a.From.After(typed.From) || a.To.Before(typed.To) {
+		a.typed = typed
 	}
 	return a
 }

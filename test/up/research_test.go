@@ -20,6 +20,7 @@ import (
 	"testing"
 	"time"
 
+	"statnet/roles/node"
 	"statnet/test/ecgtest"
 	"statnet/test/harness"
 	"statnet/test/level"
@@ -97,6 +98,10 @@ func TestAResearchClusterKeepsTheSumsOfItsRecording(t *testing.T) {
 		out, _ := harness.Succeeds(t, "query", "--stat", "variance", "--patient", "p-0009", "--window", "24h", "--output", "json", "--config", w.File("dr-a"))
 		got := harness.Decode[struct{ Sums map[string]float64 }](t, out).Sums
 		must.Equal(t, []float64{got["count"], got["sum"], got["sum_squares"]}, []float64{want["n"], want["sum"], want["sumsq"]})
+		w.says("The gateways have caught up.")
+		ends, err := node.ReadFileEnds(filepath.Join(w.Dir, "dr-a", "data"))
+		must.OK(t, err)
+		must.Equal(t, ends["p-0009"].Gateway, "gw-3")
 		w.Fleet.Stop(w.process())
 	}
 	testkit.Write(t, w.File("gw-3"), strings.ReplaceAll(string(testkit.Read(t, w.File("gw-3"))), holter, file)) // no recording

@@ -68,5 +68,8 @@ func windowEndOf(c stat.PatientCourse) (end time.Time) {
 	for _, p := range c.Elsewhere {
 		reach(p.To)
 	}
+	if c.AfterFile != nil {
+		reach(c.AfterFile.To)
+	}
 	return end
 }

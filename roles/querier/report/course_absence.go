@@ -32,7 +32,7 @@ func endsAbsent(c stat.PatientCourse) bool {
 	return len(c.Absences) > 0 && c.Absences[len(c.Absences)-1].Ongoing
 }
 
-// describeAbsences says which periods a course lacks and why; empty if it has no absence.
+// describeAbsences says which periods a course lacks and why; empty if it has no absence, and no file that has ended.
 func describeAbsences(c stat.PatientCourse, window time.Duration) string {
 	clock := clockOf(c, window)
 	var parts []string
@@ -46,6 +46,9 @@ func describeAbsences(c stat.PatientCourse, window time.Duration) string {
 	}
 	if more := len(c.Absences) - len(parts); more > 0 {
 		parts = append(parts, "and "+cli.Count(more, "more period"))
+	}
+	if end := describeFileEnd(c, window); end != "" {
+		parts = append(parts, end)
 	}
 	return Capitalise(strings.Join(parts, "; "))
 }

@@ -60,7 +60,8 @@ func FindingOfAll(all Courses, window time.Duration) *Finding {
 	}
 	return &Finding{Look: len(found) > 0, Unjudged: len(found) == 0 && unclear.patients > 0,
 		Title: joinSentences(parts[0], advise("check %s first, then the patch", check), advise("look at the ECG of %s", look), advise("record an ECG of %s", record)),
-		Text:  joinSentences(append(parts[1:], missingInAll(summaries), elsewhereInAll(summaries, window), describeNotAssessedInAll(all), notADiagnosis)...)}
+		Text: joinSentences(append(parts[1:], missingInAll(summaries), elsewhereInAll(summaries, window), fileEndsInAll(all), all.describeCut(),
+			describeNotAssessedInAll(all), notADiagnosis)...)}
 }
 
 func advise(format string, patients []string) string {
@@ -82,7 +83,10 @@ func nothingFoundIn(quiet Courses, window time.Duration) []string {
 	}
 	found += except(ectopy, slices.ContainsFunc(quiet, func(c Course) bool { return c.Finding.ShortSVT != "" }))
 	worst := slices.MaxFunc(quiet.Summaries(), func(a, b stat.PatientCourse) int { return cmp.Compare(a.UnreadSeconds, b.UnreadSeconds) })
-	if worst.UnreadSeconds == 0 {
+	switch {
+	case worst.UnreadSeconds == 0 && len(worst.Cut) > 0:
+		return []string{found}
+	case worst.UnreadSeconds == 0:
 		return []string{found, "all of that time was read"}
 	}
 	return []string{found, fmt.Sprintf("not read of that time: at most %s (%s)", event.FormatDuration(seconds(worst.UnreadSeconds)), worst.Patient)}

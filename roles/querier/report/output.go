@@ -30,7 +30,7 @@ type Output struct {
 	Timing       map[string]int64 `json:"timing_ms"`
 	Subject
 
-	// What the user has typed affects only the terminal.
+	// What the user has typed is not in the JSON, except that the finding of a trend repeats Cut.
 	Cut       string `json:"-"` // names the minutes that rounding has cut from the window
 	WantsSDNN bool   `json:"-"` // SDNN precedes the pooled standard deviation
 }
@@ -106,10 +106,11 @@ type OutputCheckpoint struct {
 	Root   string `json:"root"`
 }
 
-// AddFinding derives o.Finding from the result, the window and the coverage, which must be set.
+// AddFinding derives o.Finding from the result, the window and the coverage, which must be set. For a trend it also sets o.Cut.
 func (o *Output) AddFinding() {
 	if all := CoursesOf(o.Result); all != nil {
 		o.Finding = (*OutputFinding)(FindingOfAll(all, o.Window.Length()))
+		o.Cut = all.describeCut()
 	} else {
 		o.Finding = (*OutputFinding)(rhythmOf(*o).finding())
 	}

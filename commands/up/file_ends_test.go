@@ -1,0 +1,99 @@
+package up
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"statnet/chain/record"
+	"statnet/config"
+	"statnet/roles/node"
+	"statnet/roles/node/health"
+	"statnet/test/must"
+	"statnet/test/testkit"
+)
+
+func reportOf(patient, state string) []health.Patch {
+	return []health.Patch{{Gateway: "gw-1", PatchState: health.PatchState{Patient: patient, State: state}}}
+}
+
+func TestOnlyAnImportedFileHasAnEnd(t *testing.T) {
+	end := time.Unix(9000, 0).UTC()
+	all := catalogue{"file": {span: record.Span{From: 600, To: 9000}}, "unreadable": {span: record.Span{From: 600, To: record.Always}}}
+	beatingLater := reportOf("file", "ended")
+	beatingLater[0].LastBeat = end.Add(time.Second)
+	for name, tt := range map[string]struct {
+		reports    []health.Patch
+		adds, kept bool
+	}{
+		"imported":                   {reportOf("file", "ended"), true, true},
+		"still importing":            {reportOf("file", "running"), false, false},
+		"refused":                    {reportOf("file", "failed: no such file"), false, true},
+		"not reported":               {nil, false, true},
+		"replaced by a patch":        {reportOf("file", "down: out of range"), false, false},
+		"with a beat after its end":  {beatingLater, false, false},
+		"another patient's, undated": {reportOf("unreadable", "ended"), false, true},
+		"a source that is no file":   {reportOf("synthetic", "ended"), false, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			want := map[bool]node.FileEnds{false: {}, true: {"file": {Gateway: "gw-1", End: end}}}
+			fresh, known := node.FileEnds{}, node.FileEnds{"file": {Gateway: "gw-1", End: end}}
+			all.updateEnds(fresh, tt.reports)
+			all.updateEnds(known, tt.reports)
+			must.Equal(t, fresh, want[tt.adds])
+			must.Equal(t, known, want[tt.kept])
+		})
+	}
+}
+
+func TestUpWaitsBrieflyForTheReportOfAnImport(t *testing.T) {
+	for lag, want := range map[time.Duration]health.Kind{0: health.Ended, 3 * time.Second: health.Ended, time.Hour: health.Running} {
+		synctest.Test(t, func(t *testing.T) {
+			began := time.Now()
+			got := catalogue{"file": {}}.awaitReports(t.Context(), func() []health.Patch {
+				if time.Since(began) < lag {
+					return reportOf("file", "running")
+				}
+				return append(reportOf("file", "ended"), reportOf("synthetic", "running")...)
+			})
+			must.Equal(t, got[0].Kind(), want)
+			must.Equal(t, time.Since(began), min(lag, reportDelay))
+		})
+	}
+}
+
+func TestTheQueriersOfAStudyLearnItsEnds(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		file := studyFile(t, undatedList)
+		testkit.Write(t, file, string(testkit.Read(t, file))+"queriers: [{id: dr-a}]\n")
+		w, _, err := open(t, options{dir: t.TempDir(), file: file})
+		must.OK(t, err)
+		w.recordings = w.findRecordings(quiet())
+		doctor, err := config.ReadNode(w.file("dr-a"))
+		must.OK(t, err)
+		for range 2 {
+			must.OK(t, w.shareFileEnds(reportOf("p-0001", "ended")))
+			ends, err := node.ReadFileEnds(doctor.DataDir)
+			must.OK(t, err)
+			must.Equal(t, ends["p-0001"].End.Format(time.RFC3339), "1999-12-31T23:49:01Z") // 300 intervals of 0.8 s from 23:45
+			testkit.Write(t, filepath.Join(doctor.DataDir, "file-ends.json"), "damaged")
+		}
+	})
+}
+
+func TestAFileThatIsGoneNeedsItsLastHeartbeats(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, _, err := open(t, options{dir: t.TempDir(), file: studyFile(t, undatedList)})
+		must.OK(t, err)
+		w.recordings = w.findRecordings(quiet())
+		end, _ := w.recordings["p-0001"].end()
+		whole, half := reportOf("p-0001", "ended")[0], reportOf("p-0001", "ended")[0]
+		whole.LastBeat, half.LastBeat = end.Add(-time.Second), end.Add(-2*time.Minute)
+		must.Equal(t, w.mayBeUnfinished(half), false) // the file may end in an arrest
+		must.OK(t, os.Remove(w.filePatches()[0].Source.File))
+		must.Equal(t, w.mayBeUnfinished(half), true)
+		must.Equal(t, w.mayBeUnfinished(whole), false)
+	})
+}

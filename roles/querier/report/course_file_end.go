@@ -1,0 +1,58 @@
+package report
+
+import (
+	"time"
+
+	"statnet/stat"
+)
+
+// timeAfterFile returns how much of the window follows the end of the patient's file, and is in no absence.
+func timeAfterFile(c stat.PatientCourse, window time.Duration) time.Duration {
+	if c.AfterFile == nil {
+		return 0
+	}
+	after := c.AfterFile.Since(c.AfterFile.To.Add(-window))
+	d := after.Length()
+	for _, a := range c.Absences {
+		d -= after.Since(a.From).Before(a.To).Length()
+	}
+	return max(d, 0)
+}
+
+// describeFileEnd says when the patient's file has ended; empty if it has not.
+func describeFileEnd(c stat.PatientCourse, window time.Duration) string {
+	if c.AfterFile == nil {
+		return ""
+	}
+	return "the recording ended at " + clockOf(c, window)(c.AfterFile.From)
+}
+
+// liesAfterFile reports whether the patient's file had ended when the window began.
+func liesAfterFile(c stat.PatientCourse, window time.Duration) bool {
+	if c.AfterFile == nil {
+		return false
+	}
+	return IsMissing(c) || c.AfterFile.Length() >= window
+}
+
+// findingAfterFile returns the finding of a course of which [liesAfterFile] is true.
+func findingAfterFile(c stat.PatientCourse, window time.Duration) CourseFinding {
+	f := CourseFinding{Doubt: describeFileEnd(c, window) + ", before this period", AfterFile: true}
+	f.Headline = Capitalise(f.Doubt)
+	f.Finding = Finding{Title: joinSentences(f.Headline), Text: joinSentences(DescribeCut(c.Cut), notADiagnosis), Unjudged: true}
+	return f
+}
+
+// fileEndsInAll names the patients whose files end within the window.
+func fileEndsInAll(all Courses) string {
+	var patients []string
+	for _, c := range all {
+		if c.Summary.AfterFile != nil && !c.Finding.AfterFile {
+			patients = append(patients, c.Summary.Patient)
+		}
+	}
+	if patients == nil {
+		return ""
+	}
+	return "The recording ended within this period for " + ListNames(patients)
+}

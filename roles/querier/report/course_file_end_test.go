@@ -1,0 +1,103 @@
+package report
+
+import (
+	"testing"
+	"time"
+
+	"statnet/ecg/event"
+	"statnet/internal/cli"
+	"statnet/stat"
+	"statnet/test/days"
+	"statnet/test/must"
+)
+
+const fileLength = 6*time.Hour + 2*time.Minute
+
+// fileCourse returns the trend of a day whose signal stops after fileLength, without a mark for the end of a file.
+func fileCourse(from time.Time, change func(*days.Day)) stat.PatientCourse {
+	d := days.New(from, true)
+	clear(d.Epoch[6*12+1:])
+	change(d)
+	d.AddEvent(event.SignalLost, fileLength, 3*time.Minute, 0)
+	return d.Course("p-0001")
+}
+
+func afterFile(from time.Time, length time.Duration) *stat.Period {
+	return &stat.Period{From: from.Add(length), To: from.Add(24 * time.Hour)}
+}
+
+func TestOnlyWhatIsInAFileEndsItsSignal(t *testing.T) {
+	from := time.Date(2026, 11, 23, 0, 0, 0, 0, time.UTC)
+	endingIn := func(kind event.Kind, length time.Duration) func(*days.Day) {
+		return func(d *days.Day) { d.AddEvent(kind, fileLength-length, length, 0) }
+	}
+	for name, tt := range map[string]struct {
+		change func(*days.Day)
+		title  string
+		check  bool
+	}{
+		"a healthy end":           {func(*days.Day) {}, "Nothing found in 6 h 2 min.", false},
+		"a second without signal": {endingIn(event.SignalLost, time.Second), "Nothing found in 6 h", false},
+		"10 s without signal":     {endingIn(event.SignalLost, 10*time.Second), "Nothing found in 6 h", false},
+		"11 s without signal":     {endingIn(event.SignalLost, 11*time.Second), "No signal since 06:01", true},
+		"an hour without signal":  {endingIn(event.SignalLost, time.Hour), "No signal since 05:02", true},
+		"an hour of noise":        {endingIn(event.Artefact, time.Hour), "No readable signal since 05:02", true},
+		"an asystole":             {endingIn(event.Asystole, 20*time.Second), "No heartbeat since 06:01", true},
+		"VF":                      {endingIn(event.VentricularFibrillation, time.Minute), "at least 60 s", false},
+		"VF, and then no signal": {func(d *days.Day) {
+			d.AddEvent(event.VentricularFibrillation, fileLength-35*time.Second, 30*time.Second, 0)
+			endingIn(event.SignalLost, 5*time.Second)(d)
+		}, "No signal since 06:01", true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := fileCourse(from, tt.change)
+			must.Equal(t, FindingOf(c, 24*time.Hour).Advice, checkPatient) // as for a live patch
+			c.AfterFile = afterFile(from, fileLength)
+			f := FindingOf(c, 24*time.Hour)
+			must.Contains(t, f.Title, tt.title)
+			must.ContainsIf(t, f.Title, checkPatient, tt.check)
+			must.Contains(t, f.Text, "The recording ended at 06:02.")
+			must.Contains(t, f.NotRead, "17 h 58 min after the recording ended")
+		})
+	}
+}
+
+func TestNoFormatCallsTheEndOfAFileLostSignal(t *testing.T) {
+	from := time.Date(2026, 11, 23, 0, 0, 0, 0, time.UTC)
+	ended := fileCourse(from, func(*days.Day) {})
+	ended.AfterFile = afterFile(from, fileLength)
+	earlier := stat.PatientCourse{Patient: "p-0002", Gateway: "gw-1", Missing: "no_data", AfterFile: afterFile(from, -time.Hour)}
+	for whom, all := range map[string][]stat.PatientCourse{"one": {ended}, "earlier": {earlier}, "several": {ended, earlier}} {
+		formats := formatsOf(t, from, all...)
+		delete(formats, "stored warnings")
+		for format, text := range formats {
+			t.Run(whom+" in "+format, func(t *testing.T) {
+				must.Contains(t, text, "recording ended")
+				must.Lacks(t, text, "first, then the patch")
+				must.Lacks(t, text, "No signal since")
+			})
+		}
+	}
+}
+
+func TestTimeAfterAFileIsNotAlsoMissing(t *testing.T) {
+	from := time.Date(2026, 11, 23, 0, 0, 0, 0, time.UTC)
+	c := fileCourse(from, func(d *days.Day) { clear(d.Epoch[12:24]) })
+	c.AddAbsence(stat.Absence{Reason: stat.NotAdmitted, From: from.Add(12 * time.Hour), To: from.Add(24 * time.Hour), Ongoing: true})
+	c.AfterFile = afterFile(from, fileLength)
+	must.Equal(t, FindingOf(c, 24*time.Hour).NotRead, "Not read: 12 h not admitted, 5 h 58 min after the recording ended, 1 h without signal")
+}
+
+func TestAnAuditSeesNeitherCutNorFileEnd(t *testing.T) {
+	from := time.Date(2026, 11, 23, 0, 0, 0, 0, time.UTC)
+	printed := func(c stat.PatientCourse) string {
+		in := emptyInput()
+		in.setCourses(t, []stat.PatientCourse{c})
+		in.Output.Finding = nil // an audit does not compare it
+		return printedAs(t, cli.JSON, in.Output)
+	}
+	c := fileCourse(from, func(*days.Day) {})
+	want := printed(c)
+	c.AfterFile, c.Cut = afterFile(from, fileLength), []stat.Period{{From: from.Add(-time.Minute), To: from}}
+	must.Equal(t, printed(c), want)
+}
