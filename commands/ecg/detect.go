@@ -35,6 +35,11 @@ func detectAll(w io.Writer, records []string, o detectOptions) error {
 	if err := o.validate(len(records)); err != nil {
 		return err
 	}
+	for _, path := range records {
+		if err := checkPlotName(o.plot, path, detectHelp); err != nil {
+			return err
+		}
+	}
 	tuning, err := readTuning(o.tuning)
 	if err != nil {
 		return err
@@ -89,9 +94,6 @@ func (o *detectOptions) detectIn(path string, t ecg.Tuning, put func(detectedBea
 }
 
 func (o *detectOptions) validate(records int) error {
-	if err := checkPlotName(o.plot, detectHelp); err != nil {
-		return err
-	}
 	switch {
 	case o.decimals < 0 || o.decimals > 3:
 		return cli.Usagef(detectHelp, "--decimals %d: must be 0 to 3, e.g. 2", o.decimals)

@@ -11,6 +11,7 @@ import (
 	"statnet/ecg"
 	"statnet/ecg/wfdb"
 	"statnet/internal/cli"
+	"statnet/internal/disk"
 	"statnet/roles/querier/report/chart"
 )
 
@@ -20,13 +21,35 @@ const stripSeconds = 10
 // otherImageFormats holds the extensions under which no viewer opens an SVG file.
 var otherImageFormats = []string{".avif", ".bmp", ".emf", ".eps", ".gif", ".jpeg", ".jpg", ".pdf", ".png", ".ps", ".tif", ".tiff", ".webp", ".wmf"}
 
-// checkPlotName refuses a name for --plot that promises another image format.
-func checkPlotName(path, help string) error {
+// checkPlotName refuses a name for --plot that promises another image format, or belongs to the recording.
+func checkPlotName(path, record, help string) error {
+	if path == "" {
+		return nil
+	}
+	if slices.ContainsFunc(filesOf(record), func(file string) bool { return disk.SameFile(path, file) }) {
+		return cli.Usagef(help, "--plot %s: the plot would overwrite the recording; try %s.svg", path, path)
+	}
 	ext := filepath.Ext(path)
 	if slices.Contains(otherImageFormats, strings.ToLower(ext)) {
 		return cli.Usagef(help, "--plot %s: the plot is an SVG file; try %s.svg", path, strings.TrimSuffix(path, ext))
 	}
 	return nil
+}
+
+// filesOf returns the files of a recording. A WFDB record has a header, signals and labels.
+func filesOf(record string) []string {
+	header := wfdb.HeaderPath(record)
+	stem := strings.TrimSuffix(header, filepath.Ext(header))
+	files := []string{record, header}
+	for _, annotator := range wfdb.BeatAnnotators(stem) {
+		files = append(files, stem+"."+annotator)
+	}
+	if h, err := wfdb.ReadHeader(header); err == nil { // other formats have none
+		for _, s := range h.Signals {
+			files = append(files, filepath.Join(filepath.Dir(header), s.File))
+		}
+	}
+	return files
 }
 
 // markOf returns the mark of a detected beat with these flags.

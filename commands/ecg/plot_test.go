@@ -160,3 +160,18 @@ func TestAListWithDatesIsPlottedFromItsFirstBeat(t *testing.T) {
 	d, _ := plotOf(t, "hrv", written(t, "rr.csv", list))
 	must.Contains(t, d.text(), "time since the start, s 0 5 10 15 20 25 30 35 ")
 }
+
+func TestAPlotNeverOverwritesItsRecording(t *testing.T) {
+	t.Chdir(t.TempDir())
+	mustRun(t, "synth", "--out", "s", "--seconds", "20")
+	list := written(t, "own.csv", "RR (ms)\n"+strings.Repeat("800\n", 40))
+	must.OK(t, os.Symlink(list, "link.svg"))
+	for _, command := range []string{"hrv", "detect"} {
+		for plot, record := range map[string]string{list: list, "link.svg": list, "./s.hea": "s", "s.dat": "s.hea", "s.atr": "s"} {
+			before := testkit.Read(t, plot)
+			_, err := run(command, record, "--plot", plot)
+			must.Contains(t, fmt.Sprint(err), "would overwrite the recording")
+			must.Equal(t, testkit.Read(t, plot), before)
+		}
+	}
+}
