@@ -3,6 +3,7 @@ package up
 import (
 	"context"
 	"errors"
+	"maps"
 	"slices"
 	"time"
 
@@ -15,23 +16,42 @@ import (
 	"statnet/roles/node/health"
 )
 
-// reportDelay is how long after an import its gateway's report may still call the file running.
-const reportDelay = 10 * time.Second
+const (
+	// reportDelay is how long after an import its gateway's report may still call the file running.
+	reportDelay = 10 * time.Second
+
+	// fileEndsInterval is the time between two updates of the queriers' [node.FileEnds].
+	fileEndsInterval = 5 * time.Second
+)
+
+// fetchReports returns nil if the reports cannot be read.
+func (r *roster) fetchReports(ctx context.Context) []health.Patch {
+	fetched, _ := health.FetchPatches(ctx, r.operator) // the callers ask again
+	if fetched == nil {
+		return nil
+	}
+	return fetched.Patches
+}
 
 // noteImports stores what the gateways of a research cluster have imported, once they have caught up.
 func (w *ward) noteImports(ctx context.Context, r *roster, c *console) {
-	reports := w.recordings.awaitReports(ctx, func() []health.Patch {
-		fetched, _ := health.FetchPatches(ctx, r.operator) // the next start asks again
-		if fetched == nil {
-			return nil
-		}
-		return fetched.Patches
-	})
+	reports := w.recordings.awaitReports(ctx, func() []health.Patch { return r.fetchReports(ctx) })
 	if err := w.storeRecordings(importedPatients(reports)); err != nil {
 		c.warn("store the checksums and times of the recordings: %v", err)
 	}
 	if err := w.shareFileEnds(reports); err != nil {
 		c.warn("tell the queriers when the recordings end: %v", err)
+	}
+}
+
+// followFileEnds keeps the queriers' ends current until ctx is done. It warns once of a failure that lasts.
+func (w *ward) followFileEnds(ctx context.Context, fetch func() []health.Patch, c *console) {
+	for hasFailed := false; clock.Sleep(ctx, fileEndsInterval); {
+		err := w.shareFileEnds(fetch())
+		if err != nil && !hasFailed {
+			c.warn("tell the queriers when the recordings end: %v", err)
+		}
+		hasFailed = err != nil
 	}
 }
 
@@ -51,22 +71,32 @@ func (all catalogue) awaitReports(ctx context.Context, fetch func() []health.Pat
 	return reports
 }
 
-// shareFileEnds tells the queriers in the ward's folder when each imported file ends.
+// shareFileEnds tells the queriers in the ward's folder when each imported file ends. It writes only what has changed.
 func (w *ward) shareFileEnds(reports []health.Patch) error {
 	reports = slices.DeleteFunc(slices.Clone(reports), w.mayBeUnfinished)
 	var errs []error
-	for _, n := range w.folders() {
+	nodes := w.folders()
+	for _, n := range nodes {
 		if n.Role != config.RoleQuerier {
 			continue
 		}
-		ends, err := node.ReadFileEnds(n.DataDir)
-		if err != nil { // the reports replace a damaged file
-			ends = node.FileEnds{}
-		}
+		stored, err := node.ReadFileEnds(n.DataDir)
+		ends := node.FileEnds{}
+		maps.Copy(ends, stored)
 		w.recordings.updateEnds(ends, reports)
-		errs = append(errs, ends.Write(n.DataDir))
+		maps.DeleteFunc(ends, func(patient string, end node.FileEnd) bool { return lacksFile(nodes, end.Gateway, patient) })
+		if err != nil || !maps.Equal(ends, stored) { // the reports replace a damaged file
+			errs = append(errs, ends.Write(n.DataDir))
+		}
 	}
 	return errors.Join(errs...)
+}
+
+// lacksFile reports whether the gateway is among the nodes, and names no file for the patient. She then has a live
+// source, or has been erased.
+func lacksFile(nodes []*config.Node, gateway, patient string) bool {
+	isHerFile := func(p config.Patch) bool { return p.Patient == patient && !isLive(p) }
+	return slices.ContainsFunc(nodes, func(n *config.Node) bool { return n.ID == gateway && !slices.ContainsFunc(n.Patches, isHerFile) })
 }
 
 // mayBeUnfinished reports whether a file is gone, and its gateway lacks its last heartbeats. The gateway

@@ -1,8 +1,10 @@
 package up
 
 import (
+	"context"
 	"os"
 	"path/filepath"
+	"regexp"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -11,6 +13,7 @@ import (
 	"statnet/config"
 	"statnet/roles/node"
 	"statnet/roles/node/health"
+	"statnet/roles/node/nodeconfig"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -96,4 +99,45 @@ func TestAFileThatIsGoneNeedsItsLastHeartbeats(t *testing.T) {
 		must.Equal(t, w.mayBeUnfinished(half), true)
 		must.Equal(t, w.mayBeUnfinished(whole), false)
 	})
+}
+
+func TestUpKeepsTheEndsCurrent(t *testing.T) {
+	for name, change := range map[string]func(t *testing.T, gatewayFile string){
+		"erased": func(t *testing.T, gatewayFile string) {
+			_, err := nodeconfig.RemovePatches(gatewayFile, "p-0001")
+			must.OK(t, err)
+		},
+		"given a live source": func(t *testing.T, gatewayFile string) {
+			source := regexp.MustCompile(`source: \{[^}]*\}`)
+			testkit.Write(t, gatewayFile, source.ReplaceAllString(string(testkit.Read(t, gatewayFile)), "source: {kind: synth, live: true}"))
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				file := studyFile(t, undatedList)
+				testkit.Write(t, file, string(testkit.Read(t, file))+"queriers: [{id: dr-a}]\n")
+				w, _, err := open(t, options{dir: t.TempDir(), file: file})
+				must.OK(t, err)
+				w.recordings = w.findRecordings(quiet())
+				doctor, err := config.ReadNode(w.file("dr-a"))
+				must.OK(t, err)
+				ctx, stop := context.WithCancel(t.Context())
+				defer stop()
+				go w.followFileEnds(ctx, func() []health.Patch { return reportOf("p-0001", "ended") }, quiet())
+				afterUpdate := func(want int) os.FileInfo {
+					time.Sleep(fileEndsInterval)
+					synctest.Wait()
+					ends, err := node.ReadFileEnds(doctor.DataDir)
+					must.OK(t, err)
+					must.Equal(t, len(ends), want)
+					info, err := os.Stat(filepath.Join(doctor.DataDir, "file-ends.json"))
+					must.OK(t, err)
+					return info
+				}
+				must.Equal(t, os.SameFile(afterUpdate(1), afterUpdate(1)), true) // it was not written again
+				change(t, w.file("gw-1"))
+				afterUpdate(0)
+			})
+		})
+	}
 }

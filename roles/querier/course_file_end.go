@@ -17,7 +17,7 @@ const longestInterval = 3 * time.Second
 func (q *Querier) readFileEnds() node.FileEnds {
 	ends, err := node.ReadFileEnds(q.Dir)
 	if err != nil {
-		q.Log.Warn("the end of a recording counts as lost signal until statnet up has run again", "err", err)
+		q.Log.Warn("the end of a recording counts as lost signal until statnet up has replaced the file", "err", err)
 	}
 	return ends
 }
