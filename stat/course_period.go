@@ -48,7 +48,7 @@ func (c PatientCourse) UntilFileEnd() PatientCourse {
 	if c.AfterFile == nil {
 		return c
 	}
-	var removed time.Duration
+	var removed, afterLastBeat time.Duration
 	var dropped uint64
 	events := c.Events[:0:0]
 	for _, e := range c.Events {
@@ -59,11 +59,12 @@ func (c PatientCourse) UntilFileEnd() PatientCourse {
 		removed += e.Duration()
 		e.To = c.AfterFile.From
 		if e.Duration() <= event.PauseOver { // a file ends somewhere between two beats
-			dropped++
+			dropped, afterLastBeat = dropped+1, afterLastBeat+max(e.Duration(), 0)
 			continue
 		}
 		events, removed = append(events, e), removed-e.Duration()
 	}
+	c.UnreadSeconds -= min(roundSeconds(afterLastBeat), c.UnreadSeconds)
 	slices.SortStableFunc(events, ByUrgency)
 	totals := slices.Clone(c.EventTotals)
 	if i := slices.IndexFunc(totals, func(t EventTotal) bool { return t.Kind == event.SignalLost }); i >= 0 {

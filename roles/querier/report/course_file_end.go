@@ -1,8 +1,10 @@
 package report
 
 import (
+	"slices"
 	"time"
 
+	"statnet/ecg/event"
 	"statnet/stat"
 )
 
@@ -17,6 +19,33 @@ func timeAfterFile(c stat.PatientCourse, window time.Duration) time.Duration {
 		d -= after.Since(a.From).Before(a.To).Length()
 	}
 	return max(d, 0)
+}
+
+// toleratedUnread returns the length up to which the last unread time, which lasts until the given time, does not
+// end the signal. It is short in a file, because no later epoch will show that the heartbeat has returned.
+func toleratedUnread(c stat.PatientCourse, until time.Time) time.Duration {
+	switch {
+	case c.AfterFile == nil:
+		return signalEndsAfter
+	case c.AfterFile.From.Sub(until) > event.PauseOver: // a few beats follow
+		return event.MinAsystole
+	}
+	return event.PauseOver
+}
+
+// mayBeginArrest reports whether an event is a pause, VT or VF that had not ended with the signal.
+func mayBeginArrest(e stat.Event) bool {
+	kinds := []event.Kind{event.Pause, event.VentricularTachycardia, event.VentricularFibrillation}
+	return e.Ongoing && e.Pattern == "" && slices.Contains(kinds, e.Kind)
+}
+
+// arrestAtFileEnd returns the pause, VT or VF that lasts until the end of the patient's file; nil if there is none.
+func arrestAtFileEnd(c stat.PatientCourse) *stat.Event {
+	i := slices.IndexFunc(c.Events, mayBeginArrest)
+	if c.AfterFile == nil || i < 0 {
+		return nil
+	}
+	return &c.Events[i]
 }
 
 // describeFileEnd says when the patient's file has ended; empty if it has not.

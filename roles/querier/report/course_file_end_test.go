@@ -38,12 +38,21 @@ func TestOnlyWhatIsInAFileEndsItsSignal(t *testing.T) {
 	}{
 		"a healthy end":           {func(*days.Day) {}, "Nothing found in 6 h 2 min.", false},
 		"a second without signal": {endingIn(event.SignalLost, time.Second), "Nothing found in 6 h", false},
-		"10 s without signal":     {endingIn(event.SignalLost, 10*time.Second), "Nothing found in 6 h", false},
-		"11 s without signal":     {endingIn(event.SignalLost, 11*time.Second), "No signal since 06:01", true},
-		"an hour without signal":  {endingIn(event.SignalLost, time.Hour), "No signal since 05:02", true},
-		"an hour of noise":        {endingIn(event.Artefact, time.Hour), "No readable signal since 05:02", true},
-		"an asystole":             {endingIn(event.Asystole, 20*time.Second), "No heartbeat since 06:01", true},
-		"VF":                      {endingIn(event.VentricularFibrillation, time.Minute), "at least 60 s", false},
+		"3 s without signal":      {endingIn(event.SignalLost, 3*time.Second), "Nothing found in 6 h", false},
+		"4 s without signal":      {endingIn(event.SignalLost, 4*time.Second), "No signal since 06:01", true},
+		"8 s of noise":            {endingIn(event.Artefact, 8*time.Second), "No readable signal since 06:01", true},
+		"noise, and then beats":   {func(d *days.Day) { d.AddEvent(event.Artefact, fileLength-13*time.Second, 8*time.Second, 0) }, "Nothing found in 6 h", false},
+		"a pause":                 {endingIn(event.Pause, 6*time.Second), "until the recording ends", true},
+		"a pause, and then beats": {func(d *days.Day) { d.AddEvent(event.Pause, fileLength-11*time.Second, 6*time.Second, 0) }, "Pause", false},
+		"a pause after a longer one": {func(d *days.Day) {
+			d.AddEvent(event.Pause, time.Hour, 9*time.Second, 0)
+			endingIn(event.Pause, 6*time.Second)(d)
+		}, "06:01, until the recording ends", true},
+		"VT":                     {endingIn(event.VentricularTachycardia, 7*time.Second), "until the recording ends", true},
+		"an hour without signal": {endingIn(event.SignalLost, time.Hour), "No signal since 05:02", true},
+		"an hour of noise":       {endingIn(event.Artefact, time.Hour), "No readable signal since 05:02", true},
+		"an asystole":            {endingIn(event.Asystole, 20*time.Second), "No heartbeat since 06:01", true},
+		"VF":                     {endingIn(event.VentricularFibrillation, time.Minute), "until the recording ends", true},
 		"VF, and then no signal": {func(d *days.Day) {
 			d.AddEvent(event.VentricularFibrillation, fileLength-35*time.Second, 30*time.Second, 0)
 			endingIn(event.SignalLost, 5*time.Second)(d)
@@ -56,6 +65,8 @@ func TestOnlyWhatIsInAFileEndsItsSignal(t *testing.T) {
 			f := FindingOf(c, 24*time.Hour)
 			must.Contains(t, f.Title, tt.title)
 			must.ContainsIf(t, f.Title, checkPatient, tt.check)
+			must.ContainsIf(t, describeBriefly(c, 24*time.Hour, 70), checkPatient, tt.check)
+			must.Contains(t, describeBriefly(c, 24*time.Hour, 70), tt.title)
 			must.Contains(t, f.Text, "The recording ended at 06:02.")
 			must.Contains(t, f.NotRead, "17 h 58 min after the recording ended")
 		})
@@ -100,4 +111,33 @@ func TestAnAuditSeesNeitherCutNorFileEnd(t *testing.T) {
 	want := printed(c)
 	c.AfterFile, c.Cut = afterFile(from, fileLength), []stat.Period{{From: from.Add(-time.Minute), To: from}}
 	must.Equal(t, printed(c), want)
+}
+
+func TestAFileThatEndsInNoiseIsUnreadableFromItsOnset(t *testing.T) {
+	from := time.Date(2026, 11, 23, 0, 0, 0, 0, time.UTC)
+	c := fileCourse(from, func(*days.Day) {})
+	for i := len(c.FiveMinutes) - 4; i < len(c.FiveMinutes); i++ {
+		c.FiveMinutes[i] = stat.FiveMinutes{From: c.FiveMinutes[i].From, Beats: 20}
+	}
+	c.AfterFile = afterFile(from, fileLength)
+	f := FindingOf(c, 24*time.Hour)
+	must.Contains(t, f.Title, "No readable signal since 05:45")
+	must.Equal(t, f.Ended.To, c.AfterFile.From)
+}
+
+func TestTheTimeAroundAFilesBeatsWasRead(t *testing.T) {
+	from := time.Date(2026, 11, 23, 0, 0, 0, 0, time.UTC)
+	c := fileCourse(from, func(d *days.Day) {
+		d.AddEvent(event.SignalLost, 0, time.Second, 0)
+		d.AddEvent(event.SignalLost, fileLength-2*time.Second, 2*time.Second, 0)
+	})
+	c.AfterFile = afterFile(from, fileLength)
+	must.Equal(t, FindingOf(c, 24*time.Hour).NotRead, "Not read: 17 h 58 min after the recording ended")
+}
+
+func TestTheLastSecondsOfAFileAreNoShortRecording(t *testing.T) {
+	from := time.Date(2026, 11, 23, 0, 0, 0, 0, time.UTC)
+	c := stat.PatientCourse{Patient: "p-0001", FiveMinutes: []stat.FiveMinutes{{From: from, Beats: 7}}, UnreadSeconds: 24*3600 - 6}
+	c.AfterFile = afterFile(from, 6*time.Second)
+	must.Contains(t, FindingOf(c, 24*time.Hour).Title, "this period has only the last 6")
 }

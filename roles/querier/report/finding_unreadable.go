@@ -44,6 +44,9 @@ func withUnreadableEnd(c stat.PatientCourse) stat.PatientCourse {
 			end.To = e.To
 		}
 	}
+	if c.AfterFile != nil && end.To.After(c.AfterFile.From) {
+		end.To = c.AfterFile.From
+	}
 	c.Events = slices.SortedStableFunc(slices.Values(append(events, end)), stat.ByUrgency)
 	return c
 }
