@@ -1,6 +1,10 @@
 package report
 
-import "strings"
+import (
+	"strings"
+
+	"statnet/internal/cli"
+)
 
 // The terminal and the page show the finding of sums without what their figures state, and advise only
 // what the querier may do. JSON, CSV and FHIR have the whole finding, for any reader.
@@ -10,7 +14,11 @@ func shownTitle(o Output) string {
 	if o.IndividualLevel || o.MayQueryTrends {
 		return o.Finding.Title
 	}
-	return strings.TrimSuffix(o.Finding.Title, " "+joinSentences(checkWithECG))
+	return withoutECG(o.Finding.Title)
+}
+
+func withoutECG(title string) string {
+	return strings.TrimSuffix(title, " "+joinSentences(checkWithECG))
 }
 
 // describeLimits returns the terminal's short form of the finding's text.
@@ -40,10 +48,10 @@ func pageFinding(o Output) *Finding {
 	if s, _ := screeningOf(o); s.advice != "" {
 		return &Finding{Title: s.advice, Text: notADiagnosis, Look: true}
 	}
+	o, r := withScreening(o)
 	if o.Finding == nil || CoursesOf(o.Result) != nil {
 		return (*Finding)(o.Finding)
 	}
-	r := rhythmOf(o)
 	doubt, blind := r.limitation(), r.listBlindSpots()
 	isAFigure := isAboutRecordedTime(doubt) || strings.HasSuffix(doubt, doNotFit)
 	if o.Finding.Unjudged || isAFigure { // the title of an unjudged finding has it
@@ -54,5 +62,8 @@ func pageFinding(o Output) *Finding {
 	}
 	f := Finding(*o.Finding)
 	f.Title, f.Text = shownTitle(o), joinSentences(doubt, r.describeGaps(), blind, r.describePooling(), notADiagnosis)
+	if rest, ok := strings.CutPrefix(f.Title, cli.Count(int(r.pauses), "pause")); ok { // a figure has their number
+		f.Title = plural(int(r.pauses), "Pause") + rest
+	}
 	return &f
 }

@@ -68,15 +68,20 @@ func hourOf(from, to int64, rate stat.Decimal, patients, beats *stat.Cell) hour 
 
 func localTime(seconds int64) time.Time { return time.Unix(seconds, 0).Local() }
 
-// acceptedRate names the rate of an hour of a profile, whose sums have only the accepted beats.
-const acceptedRate = "Rate of the accepted beats"
+// These name a rate of a profile that omits the rejected beats, and may be far from the heart rate.
+const acceptedRate, acceptedRateLabel = "Rate of the accepted beats", "accepted_rate"
+
+// lacksRejected reports whether a result is a profile whose number of rejected beats is suppressed.
+func (o Output) lacksRejected() bool {
+	return o.Statistic == stat.Profile && o.Coverage.RejectedBeats.Closed
+}
 
 // describeProfileRates says that a profile's rates may differ from the heart rate. It returns "" if few
 // beats were rejected, and for any other statistic.
 func describeProfileRates(o Output) string {
 	switch rejected := describeRejected(o); {
 	case o.Statistic != stat.Profile:
-	case o.Coverage.RejectedBeats.Closed:
+	case o.lacksRejected():
 		return "all rates count only the accepted beats, because the number of rejected ones is suppressed"
 	case rejected != "":
 		return "the hourly rates are computed " + rejected + ", so they are not the heart rate"
@@ -87,8 +92,11 @@ func describeProfileRates(o Output) string {
 // fields returns the hour's rate and burden, as far as they are known.
 func (h *hour) fields(o Output) (out []field) {
 	rate := field{label: "heart_rate", name: displayNames["heart_rate"], exact: h.rate, unit: "1/min", hour: h}
-	if o.Statistic == stat.Profile && describeRejected(o) != "" { // the rate may be far from the heart rate
-		rate.label, rate.name, rate.note = "accepted_rate", acceptedRate, describeRejected(o)+" of the window"
+	if describeProfileRates(o) != "" {
+		rate.label, rate.name = acceptedRateLabel, acceptedRate
+		if rejected := describeRejected(o); rejected != "" {
+			rate.note = rejected + " of the window"
+		}
 	}
 	if !h.rate.Absent() {
 		out = append(out, rate)
@@ -142,6 +150,11 @@ func profileOf(o Output) *Profile {
 	hours := hoursOf(o)
 	if len(hours) == 0 {
 		return nil
+	}
+	if o.Statistic == stat.Profile && rhythmOf(o).mayHideIrregular() {
+		for i := range hours {
+			hours[i].Epochs, hours[i].Analysable, hours[i].Irregular = 0, 0, 0
+		}
 	}
 	p := &Profile{Table: Table{Head: []string{"From"}}}
 	for _, h := range hours {

@@ -14,7 +14,7 @@ import (
 
 // figureOrder lists the numbers that can be headline figures, most important first. The mean
 // interval comes late, because a summary also has the heart rate, which says the same.
-var figureOrder = []string{"irregular_burden", "heart_rate", "pauses_over_3s", "variance", "sdnn", "rmssd", "pnn50", "mean", "stddev", "median", "cv", "min", "max", "quantile", "count", "sum"}
+var figureOrder = []string{"irregular_burden", "heart_rate", acceptedRateLabel, "pauses_over_3s", "variance", "sdnn", "rmssd", "pnn50", "mean", "stddev", "median", "cv", "min", "max", "quantile", "count", "sum"}
 
 // maxHeadlines leaves room for the recorded time in a row of six figures.
 const maxHeadlines = 5

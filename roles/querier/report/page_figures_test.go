@@ -26,8 +26,9 @@ func wardWithPauses(t *testing.T) Input {
 func TestAPageGivesEachFigureOnceAndTheLimitsBelow(t *testing.T) {
 	in := wardWithPauses(t)
 	page := document(t, in.WriteHTML)
-	inOrder(t, page, "2 pauses over 3 s", "Irregular rhythm", "25.0", "Mean heart rate", "Pauses over 3 s", "RR variance*", "SDNN", "14 %", "These sums cannot show", "RMSSD")
+	inOrder(t, page, "Pauses over 3 s, or missed beats", "Irregular rhythm", "25.0", "Mean heart rate", "in 2 h", "RR variance*", "SDNN", "14 %", "These sums cannot show", "RMSSD")
 	must.ContainsIf(t, page, "Rejected", false)
+	must.ContainsIf(t, page, "2 pauses", false)
 }
 
 func TestACohortsPausesAreThoseOfAllItsTime(t *testing.T) {
@@ -113,5 +114,41 @@ func TestSuppressedHoursAreStatedOnce(t *testing.T) {
 	for _, text := range []string{page, oneLine(printedAs(t, cli.Table, *o))} {
 		must.ContainsIf(t, text, "not opened", false)
 		must.Contains(t, text, "All rates count only the accepted beats")
+	}
+}
+
+func TestAProfileWithSuppressedHoursExportsNoHeartRate(t *testing.T) {
+	in := profileOfOne(t, 10)
+	in.Output.Coverage.RejectedBeats = stat.Cell{Closed: true}
+	for _, text := range []string{document(t, in.WriteCSV), printedAs(t, cli.CSV, in.Output), bundleOf(t, in, ""), document(t, in.WriteHTML)} {
+		must.Contains(t, text, acceptedRate)
+		must.ContainsIf(t, text, "Mean heart rate", false)
+	}
+	must.ContainsIf(t, bundleOf(t, in, ""), loincHeartRate.Code, false)
+	must.Contains(t, printedAs(t, cli.CSV, in.Output), "\nheart_rate,") // scripts rely on it
+	must.Equal(t, rhythmOf(in.Output).rate, 75.0)                       // the finding in JSON rests on it
+}
+
+func TestEpochsAreNotDrawnAsRegularIfManyBeatsWereRejected(t *testing.T) {
+	for _, tt := range []struct {
+		rejected uint64
+		burden   stat.Decimal
+		legends  int // one for each width
+	}{{10, "0", 2}, {900, "0", 0}, {900, "0.5", 2}} {
+		in := profileOfOne(t, tt.rejected)
+		cells, _ := in.Output.Value.Object.([]stat.ProfileCell)
+		cells[0].AnalysableSeconds, cells[0].IrregularBurden = new(uint64(3600)), &tt.burden
+		page := document(t, in.WriteHTML)
+		must.Equal(t, strings.Count(page, "grey: regular"), tt.legends)
+		must.ContainsIf(t, page, "Irregular epochs", tt.legends > 0)
+	}
+}
+
+func TestASuppressedBinDoesNotLookEmpty(t *testing.T) {
+	for count, want := range map[stat.Cell]bool{{}: false, {Below: 10}: true} {
+		var o Output
+		o.Value.Object = stat.HistogramValue{Bins: []stat.HistogramBin{{From: "700", To: "800", Count: stat.Cell{Count: 50}}, {From: "800", To: "900", Count: count}}}
+		must.ContainsIf(t, string(chartsOf(o)[0]), `class="night"`, want)
+		must.ContainsIf(t, string(chartsOf(o)[0]), "suppressed", want)
 	}
 }

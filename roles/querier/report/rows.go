@@ -115,8 +115,11 @@ func addExactRows(o Output, r *cli.Rows) {
 	r.Add("window", o.Window.From.Format(time.RFC3339)+" to "+o.Window.To.Format(time.RFC3339))
 	for _, f := range fieldsOf(o) {
 		name := f.label
-		if f.bin || f.hour != nil {
+		switch {
+		case f.bin || f.hour != nil:
 			name = f.title()
+		case name == acceptedRateLabel:
+			name = "heart_rate"
 		}
 		value := formatQuantity(f.exact, f.unit)
 		if f.hiddenBelow > 0 {

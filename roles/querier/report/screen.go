@@ -1,6 +1,9 @@
 package report
 
 import (
+	"math"
+	"strings"
+
 	"statnet/roles/querier/report/chart"
 	"statnet/stat"
 )
@@ -13,6 +16,7 @@ import (
 const (
 	irregularName   = "Irregular or disturbed"
 	irregularAdvice = "Possible AF, many ectopic beats or a poor signal: " + checkWithECG + "."
+	noiseMayRaise   = "A poor signal can instead raise it and the heart rate."
 )
 
 // spreadNames maps the statistics that have a [screening] to their names in a sentence.
@@ -23,8 +27,11 @@ type screening struct {
 	rate    field  // without a value if the sums give no plausible rate
 	percent string // of the beats that were rejected
 	isHigh  bool   // that share exceeds manyRejected
-	caution string // empty unless the share is high and the statistic has a value
-	advice  string // empty unless the share is high and the result is about one patient
+	caution string // what may falsify the statistic or the rate
+	advice  string // about one patient's high share, unless finding has it
+
+	rhythm  rhythmSummary // with the rate
+	finding *Finding      // of one patient's abnormal rate, otherwise nil
 }
 
 // screeningOf returns false for any other statistic, and if there are no beats or they are suppressed.
@@ -39,12 +46,35 @@ func screeningOf(o Output) (s screening, ok bool) {
 	s.rate = field{label: "heart_rate", name: displayNames["heart_rate"], exact: rate, unit: "1/min"}
 	s.percent, s.isHigh = chart.Grouped(100*share, 1), share > manyRejected
 	if s.isHigh && !o.Value.Absent() {
-		s.caution = "The " + spread + " omits these beats, and is probably too low."
+		s.caution = "The " + spread + " omits these beats, and is probably too low. " + noiseMayRaise
 	}
-	if s.isHigh && o.isOnePatient() {
+	perMinute, _ := rate.Float()
+	s.rhythm = rhythmOf(o)
+	s.rhythm.rate, s.rhythm.rejected = math.Round(perMinute), 0 // the share has its own row
+	if !o.isOnePatient() {
+		s.caution = strings.TrimSpace(s.caution + " " + joinSentences(s.rhythm.describeGaps()))
+		return s, true
+	}
+	s.finding = s.rhythm.finding()
+	switch {
+	case !s.isHigh:
+	case s.finding == nil:
 		s.advice = irregularAdvice
+	default:
+		s.finding.Title = withoutECG(s.finding.Title) + " " + irregularAdvice
 	}
 	return s, true
+}
+
+// withScreening returns the result with the finding of its screening, if that has one, and the
+// quantities from which its finding is derived.
+func withScreening(o Output) (Output, rhythmSummary) {
+	s, _ := screeningOf(o)
+	if s.finding == nil {
+		return o, rhythmOf(o)
+	}
+	o.Finding = (*OutputFinding)(s.finding)
+	return o, s.rhythm
 }
 
 // lines returns the rows of the statistic, followed by the screening, for the terminal.
@@ -55,7 +85,7 @@ func (s screening) lines(rows [][]string) []string {
 	lines := alignRows(append(rows, []string{irregularName, s.percent + " % of the beats"}))
 	for _, sentence := range []string{s.caution, s.advice} {
 		if sentence != "" {
-			lines = append(lines, sentence)
+			lines = append(lines, wrap(sentence, terminalWidth)...)
 		}
 	}
 	return lines

@@ -37,7 +37,8 @@ func TestAVarianceShowsTheRateAndTheIrregularBeats(t *testing.T) {
 		"RR variance             10\u202f005 ms²",
 		"Mean heart rate         70/min",
 		"Irregular or disturbed  50.0 % of the beats",
-		"The variance omits these beats, and is probably too low.",
+		"The variance omits these beats, and is probably too low. A poor signal can",
+		"instead raise it and the heart rate.",
 		"Possible AF, many ectopic beats or a poor signal: check with an ECG.",
 	})
 	must.Equal(t, figuresIn(in.Page()), []string{"RR variance 10 005 ms², 1 h", "SDNN (its square root) 100 ms", "Mean heart rate 70 /min",
@@ -69,10 +70,62 @@ func TestAHeartWithoutAnAcceptedBeatGetsAdvice(t *testing.T) {
 }
 
 func TestTheScreeningStaysOutOfTheExports(t *testing.T) {
-	in := hourOfOne(t, stat.Variance, 2100, 9000)
+	in := hourOfOne(t, stat.Variance, 2100, 9000) // 185/min
 	must.Equal(t, in.Output.Finding, nil)
 	for _, text := range []string{printedAs(t, cli.JSON, in.Output), printedAs(t, cli.CSV, in.Output), document(t, in.WriteCSV), bundleOf(t, in, "")} {
 		must.ContainsIf(t, text, "eart rate", false)
 		must.Contains(t, text, "probably understate the variability")
+	}
+}
+
+// steadyHeart returns the result of an hour of p-1, whose accepted intervals all last ms.
+func steadyHeart(t *testing.T, statistic stat.Statistic, ms, accepted, rejected, observed uint64) Input {
+	t.Helper()
+	spec := stat.Spec{Statistic: statistic, Signal: stat.RR}
+	r, err := stat.Compute(spec, stat.Sums{Sel: spec.Selection(), Patients: 1, N: accepted, S1: ms * accepted, S2: ms * ms * accepted, REJ: rejected, OBS: observed})
+	must.OK(t, err)
+	in := emptyInput()
+	in.setPatients("p-1")
+	in.setResult(r)
+	return in
+}
+
+func TestOnePatientsAbnormalRateIsAFinding(t *testing.T) {
+	for want, in := range map[string]Input{
+		"Bradycardia, mean 30/min. Check with an ECG.":  steadyHeart(t, stat.Variance, 2000, 1800, 0, 3600),
+		"Tachycardia, mean 120/min. Check with an ECG.": steadyHeart(t, stat.StdDev, 500, 7200, 0, 3600),
+		"Bradycardia, mean 30/min. " + irregularAdvice:  steadyHeart(t, stat.Variance, 2000, 900, 900, 3600),
+	} {
+		terminal := oneLine(printedAs(t, cli.Table, in.Output))
+		must.Contains(t, terminal, want)
+		must.Equal(t, strings.Count(terminal, "with an ECG"), 1)
+		must.Equal(t, in.Page().Finding.Title, want)
+		must.ContainsIf(t, printedAs(t, cli.JSON, in.Output), "cardia", false)
+		in.Output.Named = nil
+		must.ContainsIf(t, printedAs(t, cli.Table, in.Output)+document(t, in.WriteHTML), "cardia, mean", false)
+	}
+}
+
+func TestAVarianceHasTheCautionOfAMeanAboutGaps(t *testing.T) {
+	for observed, want := range map[uint64]bool{3240: true, 3600: false} {
+		for _, statistic := range []stat.Statistic{stat.Mean, stat.Variance} {
+			in := steadyHeart(t, statistic, 1100, 2500, 50, observed) // the intervals give 55/min, and the beats under 50/min
+			for _, named := range [][]string{{"p-1"}, nil} {
+				in.Output.Named = named
+				for _, text := range []string{printedAs(t, cli.Table, in.Output), document(t, in.WriteHTML)} {
+					must.ContainsIf(t, strings.ToLower(oneLine(text)), GapsMayLowerRate, want)
+				}
+			}
+		}
+	}
+}
+
+func TestTheOnlyRecordedOfTheNamedPatientsGetsAdvice(t *testing.T) {
+	for observed, want := range map[uint64]bool{3600: true, 7200: false} { // the latter includes a patient without an accepted beat
+		in := steadyHeart(t, stat.Variance, 800, 1700, observed*75/60-1700, observed)
+		in.setPatients("af", "late")
+		for _, text := range []string{printedAs(t, cli.Table, in.Output), document(t, in.WriteHTML)} {
+			must.ContainsIf(t, text, irregularAdvice, want)
+		}
 	}
 }

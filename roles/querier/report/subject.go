@@ -18,10 +18,16 @@ type Subject struct {
 	MayQueryTrends bool `json:"-"` // the result has sums, and the policy grants the trend of one of its patients
 }
 
-// isOnePatient reports whether the query is about one patient. A count of the result cannot tell,
-// because it omits a patient all of whose beats were rejected.
-func (s Subject) isOnePatient() bool {
-	return len(s.Named) == 1 || len(s.Named) == 0 && s.Eligible == 1
+// isOnePatient reports whether the query is about one patient, or the result holds one of those whom it names.
+// The result's count omits a patient all of whose beats were rejected, but its observed time does not.
+func (o Output) isOnePatient() bool {
+	switch len(o.Named) {
+	case 0:
+		return o.Eligible == 1
+	case 1:
+		return true
+	}
+	return o.Patients.Count == 1 && seconds(o.Coverage.ObservedSeconds.Count) <= o.Window.Length()
 }
 
 // hasUnrecorded reports whether the result shows that some of its patients were not recorded. A partial

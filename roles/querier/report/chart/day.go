@@ -149,10 +149,14 @@ func (p *profile) rhythm() {
 		return
 	}
 	const lane = 40
+	const legend = "orange: irregular; grey: regular; empty: not analysable"
 	top := p.bottom + 34
 	p.text(0, top-10, start, "b", "Irregular five-minute epochs")
-	if !p.narrow {
-		p.text(p.w, top-10, end, "", "orange: irregular; grey: regular; empty: not analysable")
+	if p.narrow {
+		top += 15
+		p.text(0, top-10, start, "", legend)
+	} else {
+		p.text(p.w, top-10, end, "", legend)
 	}
 	for i, h := range p.hours {
 		if h.Epochs == 0 {

@@ -10,8 +10,9 @@ import (
 
 // Bin is a part of a histogram of RR intervals.
 type Bin struct {
-	From, To float64 // ms
-	Count    float64
+	From, To   float64 // ms
+	Count      float64
+	Suppressed bool // its count is not known
 }
 
 // axis is a range of intervals with the step of its ticks, ms.
@@ -59,8 +60,14 @@ func Histogram(bins []Bin, median, width float64) template.HTML {
 		for _, b := range bins {
 			most = max(most, b.Count/(b.To-b.From))
 		}
+		isShaded := false
 		for _, b := range bins {
-			if b.Count > 0 && b.To > shortest && b.From < longest {
+			switch {
+			case b.To <= shortest || b.From >= longest:
+			case b.Suppressed:
+				isShaded = true
+				c.rect(at(b.From), top, at(b.To)-at(b.From), height, "night")
+			case b.Count > 0:
 				h := max(height*b.Count/(b.To-b.From)/most, 1)
 				c.rect(at(b.From)+.3, top+height-h, at(b.To)-at(b.From)-.6, h, "pale")
 			}
@@ -76,6 +83,10 @@ func Histogram(bins []Bin, median, width float64) template.HTML {
 		}
 		c.text(c.w, top+height+16, end, "", "ms")
 		c.text(c.w, top+height+30, end, "", "/min")
+		if isShaded {
+			c.text(0, top+height+46, start, "", "shaded: the count is suppressed")
+			return top + height + 50
+		}
 		return top + height + 34
 	})
 }
