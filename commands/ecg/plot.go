@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"statnet/ecg"
+	"statnet/ecg/file"
 	"statnet/ecg/wfdb"
 	"statnet/internal/cli"
 	"statnet/internal/disk"
@@ -38,13 +39,16 @@ func checkPlotName(path, record, help string) error {
 
 // filesOf returns the files of a recording. A WFDB record has a header, signals and labels.
 func filesOf(record string) []string {
-	header := wfdb.HeaderPath(record)
+	header := file.HeaderOf(wfdb.Disk, record)
+	if header == "" {
+		return []string{record}
+	}
 	stem := strings.TrimSuffix(header, filepath.Ext(header))
 	files := []string{record, header}
 	for _, annotator := range wfdb.BeatAnnotators(stem) {
 		files = append(files, stem+"."+annotator)
 	}
-	if h, err := wfdb.ReadHeader(header); err == nil { // other formats have none
+	if h, err := wfdb.ReadHeader(header); err == nil {
 		for _, s := range h.Signals {
 			files = append(files, filepath.Join(filepath.Dir(header), s.File))
 		}

@@ -167,7 +167,7 @@ func TestAPlotNeverOverwritesItsRecording(t *testing.T) {
 	list := written(t, "own.csv", "RR (ms)\n"+strings.Repeat("800\n", 40))
 	must.OK(t, os.Symlink(list, "link.svg"))
 	for _, command := range []string{"hrv", "detect"} {
-		for plot, record := range map[string]string{list: list, "link.svg": list, "./s.hea": "s", "s.dat": "s.hea", "s.atr": "s"} {
+		for plot, record := range map[string]string{list: list, "link.svg": list, "./s.hea": "s", "s.dat": "s.hea", "s.atr": "s", "s.hea": "s.dat", "./s.dat": "s.atr"} {
 			before := testkit.Read(t, plot)
 			_, err := run(command, record, "--plot", plot)
 			must.Contains(t, fmt.Sprint(err), "would overwrite the recording")

@@ -79,9 +79,9 @@ func openPlain(path string, o Options) (*Recording, error) {
 	return r, tryOffers(err, t, path, o)
 }
 
-// headerOf is the header of the WFDB record that path belongs to, "" if it
+// HeaderOf returns the header of the WFDB record that path belongs to, "" if it
 // belongs to none.
-func headerOf(files fs.FS, path string) string {
+func HeaderOf(files fs.FS, path string) string {
 	if header := wfdb.HeaderPath(path); exists(files, header) {
 		return header
 	}

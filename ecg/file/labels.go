@@ -20,10 +20,10 @@ type LabelsOnly struct {
 func (e *LabelsOnly) Error() string { return e.reason }
 
 // explainPartOfRecord returns a better error than refusal if path belongs to a WFDB record on disk
-// that [headerOf] does not lead to, or that has only labels.
+// that [HeaderOf] does not lead to, or that has only labels.
 func explainPartOfRecord(path string, refusal error) error {
 	isBinary := errors.Is(refusal, errBinary)
-	header := headerOf(wfdb.Disk, path)
+	header := HeaderOf(wfdb.Disk, path)
 	if isBinary {
 		header = wfdb.HeaderPath(strings.TrimSuffix(path, filepath.Ext(path)))
 	}

@@ -16,7 +16,7 @@ const kindISHNE = "ISHNE file"
 
 // readRecord reads the header of a WFDB record, or of an EDF or ISHNE file. kind is "" for any other file.
 func readRecord(files fs.FS, path string) (rec *wfdb.Record, kind string, err error) {
-	switch header, head := headerOf(files, path), headOf(files, path); {
+	switch header, head := HeaderOf(files, path), headOf(files, path); {
 	case header != "":
 		rec, err = wfdb.OpenIn(files, header)
 		return rec, "WFDB record", err

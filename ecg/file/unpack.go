@@ -42,7 +42,7 @@ func Open(path string, o Options) (*Recording, error) {
 func unpackAndOpen(path string, o Options) (*Recording, error) {
 	o.files = wfdb.Disk
 	info, err := os.Stat(path)
-	if err != nil || !info.Mode().IsRegular() || info.Size() > maxText || headerOf(o.files, path) != "" {
+	if err != nil || !info.Mode().IsRegular() || info.Size() > maxText || HeaderOf(o.files, path) != "" {
 		return openPlain(path, o)
 	}
 	u := newUnpacker(path, info.Size())
@@ -103,7 +103,7 @@ func isRecord(head []byte) bool { return edf.Is(head) || ishne.Is(head) || fit.I
 func (u *unpacker) unpack() error {
 	head, err := u.readFirst(headSize)
 	switch {
-	case err != nil || isRecord(head) || u.files != nil && headerOf(u.files, u.path) != "":
+	case err != nil || isRecord(head) || u.files != nil && HeaderOf(u.files, u.path) != "":
 		return err
 	case isGzip(head):
 		return u.unpackGzip()
