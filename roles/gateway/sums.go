@@ -57,15 +57,21 @@ func project[E, T any](all []E, of func(E) T) []T {
 func hasBeats(t stat.Totals) bool { return t.N > 0 || t.Pauses > 0 }
 
 // collectSums returns the contributions to an answer, and what they lack. It declines if there is no
-// contribution.
+// contribution, or if the query is too early for [Config.CompleteAnswers].
 func (g *Gateway) collectSums(ctx context.Context, p *plan) (in []contribution, omissions []record.Omission, err error) {
 	if err := g.decideLoss(ctx); err != nil {
 		return nil, nil, err
 	}
 	if p.query.Proven() {
 		g.syncCommitments(ctx, p.query)
-	} else if err := g.awaitClosed(ctx, p); err != nil {
+	}
+	if err := g.checkComplete(p); err != nil {
 		return nil, nil, err
+	}
+	if !p.query.Proven() {
+		if err := g.awaitClosed(ctx, p); err != nil {
+			return nil, nil, err
+		}
 	}
 	for rest := p.segments; len(rest) > 0; {
 		n := sort.Search(len(rest), func(i int) bool { return rest[i].member != rest[0].member })

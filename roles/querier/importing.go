@@ -6,7 +6,7 @@ import (
 	"statnet/roles/querier/report"
 )
 
-// importWarnings names the gateways that are missing from a result because of their import, in
+// importWarnings names the gateways that are missing from a result because they are not ready, in
 // this query or in the attempt that it retries.
 func importWarnings(query *fsm.Query, notAsked []report.Excluded) (warnings []string) {
 	var all []report.Excluded
@@ -15,7 +15,7 @@ func importWarnings(query *fsm.Query, notAsked []report.Excluded) (warnings []st
 	}
 	for _, e := range append(all, notAsked...) {
 		if e.Reason == record.DeclinedImporting.Exclusion().String() {
-			warnings = append(warnings, e.ID+" is still importing its history, so its patients are missing from this result")
+			warnings = append(warnings, e.ID+" is still importing its history, proving it or waiting for the trusted setup, so its patients are missing from this result")
 		}
 	}
 	return warnings

@@ -18,7 +18,7 @@ func TestImportingGatewaysAreNamed(t *testing.T) {
 	answers := queriertest.HonestAnswers(w.L, id, "gateway/gw-1", "gateway/gw-3")
 	answers["gateway/gw-2"] = &record.Answer{QueryID: id, HomeServer: "server/s2", Outcome: record.DeclinedImporting}
 	list := w.L.RepliesOf(id, answers)
-	want := []string{"gw-2 is still importing its history, so its patients are missing from this result"}
+	want := []string{"gw-2 is still importing its history, proving it or waiting for the trusted setup, so its patients are missing from this result"}
 	if got := importWarnings(w.L.Taken(id, list), nil); !slices.Equal(got, want) {
 		t.Errorf("warnings of the first attempt = %q, want %q", got, want)
 	}

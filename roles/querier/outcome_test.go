@@ -34,14 +34,14 @@ func TestEveryEndIsExplained(t *testing.T) {
 		{"gateways are silent", nothing, record.OutcomeNoAnswers, cli.Unavailable, "No gateway answered in time", []string{"no gateway answered in time", "gw-1: no_answer", "next:  statnet status"}},
 		{"no heartbeats", declined(record.DeclinedNoData, all...), record.OutcomeNoAnswers, cli.Unavailable, "Nothing was recorded at that time",
 			[]string{"cause: the gateways that were asked have no heartbeats in this window\n", "next:  query another time"}},
-		{"gateways are importing", declined(record.DeclinedImporting, all...), record.OutcomeNoAnswers, cli.Unavailable, "The gateways are still importing their recordings",
-			[]string{"cause: gateways are still importing their history; gw-1: declined_importing", "next:  statnet status shows how far"}},
+		{"gateways are importing", declined(record.DeclinedImporting, all...), record.OutcomeNoAnswers, cli.Unavailable, "The gateways are still preparing their recordings",
+			[]string{"cause: gateways are still importing their history, proving it or waiting for the trusted setup; gw-1: declined_importing", "next:  wait, and repeat the query; statnet status shows how far"}},
 		{"too few patients without those being imported", func(l *fsmtest.Ledger, id record.Hash) []byte {
 			answers := queriertest.HonestAnswers(l, id, all[0])
 			answers[all[1]] = &record.Answer{QueryID: id, HomeServer: "server/s2", Outcome: record.DeclinedImporting}
 			return l.RepliesOf(id, answers)
 		}, record.OutcomeCohortTooSmall, cli.Refused, "Too few patients are in the result: 2, and it needs 3",
-			[]string{"gateways are still importing their history; gw-2: declined_importing", "next:  statnet status shows how far"}},
+			[]string{"gateways are still importing their history, proving it or waiting for the trusted setup; gw-2: declined_importing", "next:  wait, and repeat the query; statnet status shows how far"}},
 		{"budgets are spent", declined(record.DeclinedBudget, all...), record.OutcomeNoAnswers, cli.Unavailable, "Some of these patients were queried too often today",
 			[]string{"the daily budget of queries about at least one of its patients is spent", "gw-3: declined_budget", "after midnight UTC"}},
 		{"one is silent, two have no heartbeats", declined(record.DeclinedNoData, all[:2]...), record.OutcomeNoAnswers, cli.Unavailable, "No gateway could answer",

@@ -126,12 +126,13 @@ func decryptionSet(query *fsm.Query) (out []string) {
 	return out
 }
 
-const stillImporting = "gateways are still importing their history"
+// stillImporting names every cause of [record.DeclinedImporting], because an answer does not say which applies.
+const stillImporting = "gateways are still importing their history, proving it or waiting for the trusted setup"
 
-// awaitingImport advises waiting for the gateways' import.
+// awaitingImport advises waiting until the gateways are ready.
 func (w wording) awaitingImport() wording {
-	w.terminal.Next = "statnet status shows how far the import is; repeat the query when it is complete"
-	w.page.Next = "repeat the query when the Ward page shows that the import is complete"
+	w.terminal.Next = "wait, and repeat the query; statnet status shows how far the gateways and the proofs are"
+	w.page.Next = "wait, and repeat the query; an operator can tell how long that will take"
 	return w
 }
 
@@ -192,7 +193,7 @@ func noAnswers(k failure.NoResult) wording {
 var pageExclusions = map[record.Code]string{
 	record.ExcludedMissing:               "No gateway answered in time",
 	record.DeclinedNoData.Exclusion():    nothingRecorded,
-	record.DeclinedImporting.Exclusion(): "The gateways are still importing their recordings",
+	record.DeclinedImporting.Exclusion(): "The gateways are still preparing their recordings",
 	record.DeclinedBudget.Exclusion():    "Some of these patients were queried too often today",
 	record.DeclinedPolicy.Exclusion():    "The gateways do not allow this query",
 }
