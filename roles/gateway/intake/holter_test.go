@@ -37,7 +37,7 @@ func TestTheLogNamesOtherLeadsAndTheImportStaysFinal(t *testing.T) {
 	src.Column = "2"
 	must.Equal(t, len(batchesOf(t, replay(src), first[0].State)), 0)
 	src.Start = src.Start.AddDate(0, 0, 1)
-	must.Equal(t, len(batchesOf(t, replay(src), first[0].State)), 1)
+	must.Contains(t, fmt.Sprint(replay(src).Run(t.Context(), first[0].State, nil)), "the file was imported before")
 }
 
 func TestARateThatIsTooHighGetsNoDeclaration(t *testing.T) {

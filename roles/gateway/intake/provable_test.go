@@ -79,7 +79,7 @@ func TestAnOverlappingRecordingSaysThatTheEarlierOneStays(t *testing.T) {
 	for _, cutoff := range []time.Duration{0, time.Minute, time.Hour} {
 		mem, src := newMemory(), minuteFiles(t)[1]
 		importWith(t, mem, src, 0)
-		src.Start = src.Start.Add(30 * time.Second)
+		src.File, src.Start = rrFile(t, 75), src.Start.Add(30*time.Second)
 		must.Contains(t, importWith(t, mem, src, cutoff), "results keep the earlier import")
 	}
 }

@@ -113,17 +113,14 @@ func TestRecordGivesTheDetectorsBeats(t *testing.T) {
 	}
 }
 
-// TestImportIsRecognised checks that an import is recognised by its content and place, not by its
-// name.
+// TestImportIsRecognised checks that an import is recognised by its content, not by its name.
 func TestImportIsRecognised(t *testing.T) {
 	list := rrSourceOf(rrFile(t, 100))
-	later := list
-	later.Start = later.Start.Add(time.Hour)
 	state := batchesOf(t, replay(list), nil)[0].State
 	for name, tt := range map[string]struct {
 		src     config.Source
 		batches int
-	}{"the same list again": {list, 0}, "the same list at another time": {later, 1}, "another list": {rrSourceOf(rrFile(t, 101)), 1}} {
+	}{"the same list again": {list, 0}, "a copy": {rrSourceOf(rrFile(t, 100)), 0}, "another list": {rrSourceOf(rrFile(t, 101)), 1}} {
 		if n := len(batchesOf(t, replay(tt.src), state)); n != tt.batches {
 			t.Errorf("%s: %d batches, want %d", name, n, tt.batches)
 		}

@@ -10,6 +10,7 @@ import (
 func TestStoredKeysStay(t *testing.T) {
 	testkit.StoredKeys(t, "testdata/stored-keys.txt", "json", map[string]reflect.Type{
 		"analysis": reflect.TypeFor[savedAnalysis](),
+		"files":    reflect.TypeFor[earlierFiles](),
 		"source":   reflect.TypeFor[sourceState](),
 	})
 }

@@ -1,0 +1,110 @@
+package intake
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"time"
+
+	"statnet/config"
+	"statnet/ecg/file"
+	"statnet/roles/node/filesource"
+)
+
+// A file under another start has another digest, and its heartbeats would count twice. The end of a
+// finished import and the length of a file give the start that the file would have had, and the digest
+// shows whether it did. This also recognises what earlier releases have imported.
+
+// maxImports is the number of a patient's finished imports with which a new file is compared. Each costs
+// a pass over every lead of the file.
+const maxImports = 8
+
+// finishedImport is what remains of the [sourceState] of a finished import when another follows.
+type finishedImport struct {
+	Digest string `json:"digest"`
+	Until  int64  `json:"until"`
+}
+
+// earlierFiles is the [sourceState.Resume] of a file.
+type earlierFiles struct {
+	Imports []finishedImport `json:"imports"` // oldest first
+}
+
+// finishedImports returns the imports in a stored state, oldest first. It ignores the kind of the source,
+// because both kinds read every file. It omits an import that has stored nothing because an earlier one
+// had closed its epochs: that file needs another start.
+func finishedImports(state []byte) []finishedImport {
+	var last sourceState
+	if !FromFile(state) || json.Unmarshal(state, &last) != nil {
+		return nil
+	}
+	var earlier earlierFiles
+	if last.Resume != nil {
+		_ = json.Unmarshal(*last.Resume, &earlier) // a list that cannot be read must not stop an import
+	}
+	all := earlier.Imports
+	hidesLast := func(f finishedImport) bool { return closingMark(f.Until) >= closingMark(last.Until) }
+	if last.Done && !slices.ContainsFunc(all, hidesLast) {
+		all = append(all, finishedImport{last.Digest, last.Until})
+	}
+	return all[max(len(all)-maxImports, 0):]
+}
+
+// encodeImports returns the [sourceState.Resume] that lists the imports, or nil if there are none.
+func encodeImports(all []finishedImport) *json.RawMessage {
+	if len(all) == 0 {
+		return nil
+	}
+	b, err := json.Marshal(earlierFiles{all})
+	if err != nil {
+		panic("intake: encode finished imports: " + err.Error()) // the types are fixed
+	}
+	return new(json.RawMessage(b))
+}
+
+// findECG returns the start with which any lead of a recording of the given length is among the imports.
+func findECG(r *file.Recording, lengthUs int64, imports []finishedImport) (start time.Time, found bool) {
+	for _, f := range imports {
+		startUs, stored := f.Until-lengthUs, sourceState{Digest: f.Digest, Done: true}
+		isSameLead := hasDigest(r, startUs, f.Digest) || isOtherBaselineImported(r, startUs, stored)
+		if isSameLead || isOtherLeadImported(r, startUs, stored) {
+			return time.UnixMicro(startUs), true
+		}
+	}
+	return time.Time{}, false
+}
+
+// findList returns the start with which a list of intervals is among the imports. That is the zero time
+// if the list was imported with its own dates.
+func findList(src config.Source, imports []finishedImport) (start time.Time, found bool, err error) {
+	if len(imports) == 0 {
+		return start, false, nil
+	}
+	src.Start = time.UnixMicro(imports[0].Until) // any start gives the length that an import with a start has
+	period, _, err := filesource.Measure(src)
+	if err != nil {
+		return start, false, err
+	}
+	for _, f := range imports {
+		for _, start := range []time.Time{time.UnixMicro(f.Until).Add(-period.Length), {}} {
+			digest, err := fileDigest(src.File, start)
+			if err != nil || digest == f.Digest {
+				return start, err == nil, err
+			}
+		}
+	}
+	return start, false, nil
+}
+
+// checkSameStart refuses a file that was imported with the given start, unless the source has that start.
+func (s *fileSource) checkSameStart(imported time.Time) error {
+	if imported.Equal(s.cfg.Start) {
+		return nil
+	}
+	how, undo := "start: "+filesource.FormatTime(imported), "Restore that start"
+	if imported.IsZero() {
+		how, undo = "its own dates", "Remove start, write kind: rr"
+	}
+	return fmt.Errorf("the file was imported before with %s, and results keep that import; a second one would count its heartbeats twice. "+
+		"%s and reload the gateway. To change its dates, %s", how, undo, Cutoff{}.remedy())
+}
