@@ -58,13 +58,13 @@ func (q *Querier) refusedDraftError(ask Request, rec *record.Query, refusal erro
 	}
 	ask.Cohort, ask.Purpose = rec.Cohort, rec.Purpose
 	if err := q.staysError(ask, rec, r); err != nil {
-		return err
+		return q.blameOwnMinimum(rec, r, err)
 	}
 	anyPurpose := ask
 	anyPurpose.Purpose = ""
 	lacksRule := r.Rule == "P1" || r.Rule == "P2"
 	if !lacksRule || slices.ContainsFunc(q.rules(), anyPurpose.allowedBy) {
-		return q.refusalError(planning, refusal)
+		return q.blameOwnMinimum(rec, r, q.refusalError(planning, refusal))
 	}
 	return failure.Wrap(failure.PolicyRefusal{Refusal: factsOf(planning, r), Allowed: q.allowedQuery(), Grant: new(q.neededGrant(ask))}, refusal)
 }

@@ -53,6 +53,8 @@ func (q *Querier) noResultError(ctx context.Context, query *fsm.Query) error {
 		k.Excluded = query.Excluded()
 	}
 	switch query.Outcome {
+	case record.OutcomeCohortTooSmall:
+		k.OwnMinimum = q.ownMinimumOf(query)
 	case record.OutcomeTooClose:
 		return &retryError{query.ID, failure.Wrap(k, lacks)}
 	case record.OutcomeNoAnswers:

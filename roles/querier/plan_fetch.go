@@ -114,6 +114,9 @@ func (q *Querier) planError(ctx context.Context, rec *record.Query, err error) e
 	if earlier := q.findOverlapped(ctx, r.Text); earlier != nil {
 		return q.overlapError(ctx, rec, earlier, q.lookUp(rec.After))
 	}
+	if tooFew := q.tooFewRecordedError(ctx, rec, r); tooFew != nil {
+		return tooFew
+	}
 	if r.Rule == "P3" {
 		return failure.Wrap(failure.TooFewOthers{Refusal: factsOf(planning, r), Allowed: q.allowedQuery()}, err)
 	}

@@ -43,7 +43,7 @@ func examples() []failure.Kind {
 		failure.Pruned{}, failure.Pruned{Receipt: "receipt.tar"},
 		failure.NotFetched{}, failure.NotFetched{Expired: true, Receipt: "receipt.tar"}, failure.Interrupted{}, failure.Interrupted{Query: record.Hash{1}},
 
-		failure.CheckFailed{}, failure.NoStays{}, failure.NothingReadable{Missing: late}, failure.NotRetried{Attempt: failure.Overlap{}},
+		failure.CheckFailed{}, failure.NoStays{}, failure.TooFewStays{}, failure.TooFewRecorded{}, failure.NothingReadable{Missing: late}, failure.NotRetried{Attempt: failure.Overlap{}},
 	}
 	for o := record.OutcomeCohortTooSmall; o <= record.OutcomeCellTooSmall; o++ {
 		query := &fsm.Query{Outcome: o, Record: &record.Query{}, Tallies: []*fsm.Tally{{TallyBody: &record.TallyBody{}}}}

@@ -37,6 +37,10 @@ func aboutResult(kind failure.Kind, cause error) wording {
 		return w.withMissing(k.Missing)
 	case failure.NoResult:
 		return noResult(k)
+	case failure.TooFewStays:
+		return tooFewStays(k)
+	case failure.TooFewRecorded:
+		return tooFewRecorded(k)
 	case failure.BeforeUpgrade:
 		return beforeUpgrade(k)
 	case failure.NotRetried:
@@ -149,10 +153,17 @@ func cohortTooSmall(k failure.NoResult) wording {
 		terminal: Text{Cause: fmt.Sprintf("only %s accepted, policy requires %d%s", cli.Count(patients, "patient"), minimum, notDecrypted)},
 		page:     Text{What: fmt.Sprintf("Too few patients are in the result: %d, and it needs %d", patients, minimum)},
 	}
+	if k.OwnMinimum != nil {
+		w.terminal.Cause = describeMinimum(*k.OwnMinimum, patients, "accepted") + notDecrypted
+	}
 	switch {
 	case record.AnyDeclined(k.Excluded, record.DeclinedImporting):
 		w.terminal.Cause += "; " + stillImporting
 		return w.awaitingImport()
+	case k.OwnMinimum != nil:
+		w = w.advising("repeat the query when the missing patients can take part")
+		w.terminal.Next += "; " + whyAbsent
+		return w.offeringSmallerMinimum(*k.OwnMinimum, patients)
 	case record.AnyDeclined(k.Excluded, record.DeclinedNoData):
 		return w.advising("query more patients, or another time").showingPatches()
 	}

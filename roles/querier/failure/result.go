@@ -33,11 +33,34 @@ type NoResult struct {
 	Excluded          []record.Excluded    // nil if the ledger names no list of answers
 	Missing           []report.MissingPart // the parts for which the ledger or a gateway gives a reason
 	CatchingUp        []string             // warnings about the gateways that are proving their past
+	OwnMinimum        *OwnMinimum          // nil unless the query has too few patients for its own minimum
 	Verifiers, Quorum int
 }
 
 // Class depends on the query's outcome.
 func (k NoResult) Class() Class { return ClassOfOutcome(k.Query.Outcome) }
+
+// OwnMinimum is the minimum of patients that a query has set itself, and that is at least the policy's.
+type OwnMinimum struct {
+	Minimum, PolicyMinimum uint64
+	Absent                 []string // the patients who do not count towards it, as far as they are known
+}
+
+// TooFewStays is a window in which fewer patients can be queried than the query's own minimum.
+type TooFewStays struct {
+	refused
+	OwnMinimum
+	Patients uint64
+	Missing  []report.MissingPart
+}
+
+// TooFewRecorded is a window in which, by a verifier's plan, fewer patients are recorded than the query's
+// own minimum.
+type TooFewRecorded struct {
+	refused
+	OwnMinimum
+	CatchingUp []string // warnings about the gateways that are proving their past
+}
 
 // BeforeUpgrade is a query that ended without a result before ledger protocol version 5, so that no list
 // of its answers exists.

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"statnet/internal/cli"
 	"statnet/stat"
 )
 
@@ -15,7 +16,8 @@ type Subject struct {
 	Named    []string `json:"named_patients,omitempty"` // sorted; empty for a cohort
 	Eligible int      `json:"eligible_patients"`        // the number of its patients, with or without data
 
-	MayQueryTrends bool `json:"-"` // the result has sums, and the policy grants the trend of one of its patients
+	LaterMembers   string `json:"-"` // see [Output.NoteLaterMembers]
+	MayQueryTrends bool   `json:"-"` // the result has sums, and the policy grants the trend of one of its patients
 }
 
 // isOnePatient reports whether the query is about one patient, or the result holds one of those whom it names.
@@ -65,6 +67,19 @@ func (o *Output) NoteUnrecorded() {
 	if o.hasUnrecorded() {
 		o.Notes = append(slices.Clip(o.Notes), o.recordedNote())
 	}
+}
+
+// NoteLaterMembers adds a note if n present members of the cohort joined it after the window.
+func (o *Output) NoteLaterMembers(n int) {
+	if n == 0 {
+		return
+	}
+	verb := "are"
+	if n == 1 {
+		verb = "is"
+	}
+	o.LaterMembers = fmt.Sprintf("%s of the cohort joined it after this window, and %s not in the result", cli.Count(n, "present member"), verb)
+	o.Notes = append(slices.Clip(o.Notes), o.LaterMembers)
 }
 
 // describePatients says for the terminal how many patients a result has, and whom its query named.

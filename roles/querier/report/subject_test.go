@@ -1,6 +1,7 @@
 package report
 
 import (
+	"io"
 	"strings"
 	"testing"
 
@@ -54,5 +55,20 @@ func TestWhenAResultCountsItsUnrecordedPatients(t *testing.T) {
 			must.Equal(t, describePatients(o), tt.row)
 			must.Equal(t, strings.Join(o.Notes, "; "), tt.note)
 		})
+	}
+}
+
+func TestEveryFormatCountsTheLaterMembers(t *testing.T) {
+	for later, want := range map[int]int{0: 0, 4: 1} {
+		in := inputOf(t, stat.Spec{Statistic: stat.Variance, Signal: stat.RR})
+		in.Output.NoteLaterMembers(later)
+		all := []string{document(t, in.WriteCSV), document(t, in.WriteHTML), document(t, func(w io.Writer) error { return in.WriteFHIR(w, "") })}
+		for _, format := range []cli.Format{cli.Table, cli.CSV, cli.JSON, cli.YAML} {
+			all = append(all, printedAs(t, format, in.Output))
+		}
+		for _, text := range all {
+			must.Equal(t, strings.Count(text, "joined it after"), want)
+			must.Equal(t, strings.Count(text, "4 present members"), want)
+		}
 	}
 }
