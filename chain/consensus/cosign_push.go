@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	pushTimeout = time.Second // of one PushNote
+	pushTimeout = time.Second // of one call to a peer
 	pushAgain   = time.Second // resend interval while this node's newest checkpoint lacks a quorum
 )
 
@@ -60,6 +60,7 @@ func (n *Node) pushLoop(ctx context.Context, id string) error {
 		case <-next:
 		case <-tick.C:
 			again = true
+			n.fetchNoteIfAwaited(ctx, id)
 		case <-ctx.Done():
 			return nil
 		}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"path/filepath"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -161,6 +162,8 @@ type Status struct {
 	Copied, Wanted uint64 // progress of that, in leaves; both are 0 unless Restoring
 	Behind         uint64 // committed Raft entries that it has not applied, or 0 if they are few
 	AwaitsVote     bool   // it has joined, but is no Raft voter yet
+
+	HandoverLacks string // the verifiers whose cosignatures an open handover lacks, as in "v2 and v4", or ""
 }
 
 // Status reports the node's state.
@@ -175,6 +178,7 @@ func (n *Node) Status() Status {
 	n.replica.RLock()
 	defer n.replica.RUnlock()
 	s.Size, s.Root, s.Cosigned = n.replica.Tree.Size(), n.replica.Tree.Root(), n.replica.Newest.Size
+	s.HandoverLacks = strings.Join(n.missingFromHandover(), " and ")
 	if n.replica.Halted != nil {
 		s.Halted = n.replica.Halted.Error()
 		if errors.Is(n.replica.Halted, chain.ErrDiverged) {

@@ -31,7 +31,8 @@ import (
 //
 // Verifiers accept its TLS connection only once they have the ROSTER, so until then it can read
 // nothing. It verifies the ledger as any reader does: GENESIS is pinned, and each set of
-// verifiers is approved by the previous one.
+// verifiers is approved by the previous one. Only a new verifier does not wait for the ROSTER's
+// checkpoint; see handover.go.
 const (
 	// listedWait applies to a node that cluster.yaml lists with another key, which is more
 	// likely a mistake than a pending change.
@@ -195,6 +196,8 @@ func (n *Node) awaitEnrolment(ctx context.Context, f *chain.Follower, j joining)
 			return err
 		}
 		switch {
+		case j.File == VerifierJoinFile && n.joinBeforeCheckpoint(ctx, f):
+			return nil
 		case j.Early && f.Progress().IsFarBehind():
 			n.isJoining = true
 			return nil

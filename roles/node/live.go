@@ -62,12 +62,12 @@ func (n *Node) Live() *config.Cluster {
 }
 
 // Known reports whether the roster lists a node path. An unlisted node may not connect, whatever
-// its certificate.
+// its certificate. A verifier also admits one that is leaving, until the handover is cosigned.
 func (n *Node) Known(path string) (ok bool) {
 	if !n.view(func(s *fsm.State) { ok = s.IsMember(path) }) {
 		_, ok = n.Cluster.RecordKey(path)
 	}
-	return ok
+	return ok || n.isHandingOver(path)
 }
 
 // RaftID returns the id of the verifier at a Raft address. It uses the newest set of verifiers
