@@ -153,6 +153,25 @@ func restoreWarnings(now *config.Cluster, before, after []record.GenesisVerifier
 	return []string{"! " + backup.VerifierWarning(after[i].ID)}
 }
 
+// handoverWarnings returns a line for the leaving verifiers and one for the joining verifiers, if
+// those that stay are too few to cosign the change without them.
+func handoverWarnings(old fsm.Roster, b *record.RosterBody) (lines []string) {
+	warn := func(list, other []record.GenesisVerifier, quorum uint64, format string) {
+		var ids []string
+		for _, v := range list {
+			if indexOf(other, v.ID) < 0 {
+				ids = append(ids, v.ID)
+			}
+		}
+		if staying := uint64(len(list) - len(ids)); staying < quorum {
+			lines = append(lines, fmt.Sprintf(format, strings.Join(ids, " and ")))
+		}
+	}
+	warn(old.Verifiers, b.Verifiers, old.Q, "! keep %s running until the change is in force: the ledger STOPS without a quorum of the old verifiers")
+	warn(b.Verifiers, old.Verifiers, *b.Q, "! start %s before the last approval: the ledger STOPS without a quorum of the new verifiers")
+	return lines
+}
+
 func verifierChanges(s *fsm.State, b *record.RosterBody) []string {
 	old := newestList(s)
 	out := restoreWarnings(s.Cluster(), old.Verifiers, b.Verifiers)
@@ -186,6 +205,7 @@ func verifierChanges(s *fsm.State, b *record.RosterBody) []string {
 	if b.F != nil && b.Q != nil {
 		out = append(out, fmt.Sprintf("quorum: %d of %d must sign and %d may be faulty; it was %d of %d, and %d",
 			*b.Q, len(b.Verifiers), *b.F, old.Q, len(old.Verifiers), old.F))
+		out = append(out, handoverWarnings(old, b)...)
 	}
 	if b.Effective != nil {
 		out = append(out, fmt.Sprintf("from the first checkpoint of at least %d records on", *b.Effective))

@@ -23,6 +23,7 @@ import (
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/internal/disk"
+	"statnet/roles/node"
 	"statnet/wire"
 )
 
@@ -150,8 +151,8 @@ func (b body) check(s *fsm.State) error {
 	return s.CheckRoster(b.roster)
 }
 
-// validate returns an error if the ledger would refuse the body, or if the body brings a malformed
-// address into the roster.
+// validate returns an error if the ledger would refuse the body, if the body brings a malformed
+// address into the roster, or if the verifiers could never cosign it.
 func (b body) validate(s *fsm.State) error {
 	if err := b.check(s); err != nil {
 		return refusedBy(err)
@@ -160,6 +161,9 @@ func (b body) validate(s *fsm.State) error {
 		if err := config.CheckAddress(address); err != nil {
 			return cli.Usagef("statnet roster propose --help", "address %.80q: %v", address, err)
 		}
+	}
+	if b.kind() == Verifiers {
+		return node.CheckSuccessors(s.Cluster(), b.roster.Verifiers)
 	}
 	return nil
 }
