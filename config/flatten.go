@@ -19,6 +19,9 @@ func (n *Node) Values() []Value { return flatten(nil, reflect.ValueOf(*n), "", f
 // Values lists every value of the cluster file.
 func (c *Cluster) Values() []Value { return flatten(nil, reflect.ValueOf(*c), "", false) }
 
+// Values lists every value of the ward.
+func (w *Ward) Values() []Value { return flatten(nil, reflect.ValueOf(*w), "", false) }
+
 // flatten appends the values below v to out. It omits zero values unless the key is required:
 // faulty: 0 is meaningful, whereas an absent list is not.
 func flatten(out []Value, v reflect.Value, path string, required bool) []Value {

@@ -24,7 +24,7 @@ func (w Ward) onSharedComputer() Ward {
 		w.Operators = []WardOperator{{ID: "op-1"}}
 	}
 	if len(w.Officers) == 0 {
-		w.Officers = []Person{{"dpo-1"}, {"dpo-2"}}
+		w.Officers = []Person{{ID: "dpo-1"}, {ID: "dpo-2"}}
 	}
 	place := func(address *string, host string, port int) {
 		if *address == "" && (host == "" || host == w.Host) {

@@ -41,6 +41,11 @@ type JoinRequest struct {
 	// WardHost is the issuer's ward_host, which the node needs as well if the ward's computer has moved.
 	WardHost string `json:"ward_host,omitempty"`
 
+	// Set only in a founding: the digest of the machine's copy of ward.yaml, and the public keys of
+	// its officers by id.
+	WardDigest  config.Hex            `json:"ward_digest,omitempty"`
+	OfficerKeys map[string]config.Hex `json:"officer_keys,omitempty"`
+
 	// Approvals are the signatures collected so far on the resulting roster
 	// change.
 	Approvals []Approval `json:"approvals,omitempty"`
@@ -94,9 +99,14 @@ func ParseJoin(data []byte) (j JoinRequest, err error) {
 		what string
 		key  config.Hex
 		size int
-	}{{"record key", j.RecordKey, recordKeySize}, {"cosign key", j.CosignKey, recordKeySize}, {"instance", j.Instance, 16}} {
+	}{{"record key", j.RecordKey, recordKeySize}, {"cosign key", j.CosignKey, recordKeySize}, {"instance", j.Instance, 16}, {"ward digest", j.WardDigest, sha256.Size}} {
 		if len(f.key) != 0 && len(f.key) != f.size {
 			return j, checkLen(f.what, f.key, f.size)
+		}
+	}
+	for _, key := range j.OfficerKeys {
+		if err := checkLen("officer's key", key, recordKeySize); err != nil {
+			return j, err
 		}
 	}
 	if err := checkCount("approvals", len(j.Approvals), maxSigners); err != nil {

@@ -205,22 +205,32 @@ func printToken(cmd *cobra.Command, format cli.Format, t *pki.Token) error {
 func enrollCommand() *cobra.Command {
 	var r Request
 	var again bool
+	var file string
 	cmd := &cobra.Command{
-		Use: "enroll TOKEN", Short: "Enrol this machine in a running cluster, using a token", Args: cobra.ExactArgs(1),
-		Long: `Generates keys, authenticates the issuer against the root named in TOKEN, fetches a
-certificate and the cluster's configuration, and files a request to join. Nothing is
-sent before the issuer is authenticated, and secret keys never leave the machine.
-It prints the command with which operators approve the request; its fingerprint
-binds the approval to this machine's keys.
+		Use: "enroll TOKEN", Short: "Enrol this machine in a founding or a running cluster, using a token", Args: cobra.ExactArgs(1),
+		Long: `Generates keys, authenticates the issuer against the root named in TOKEN, and fetches
+a certificate and the cluster's configuration. Nothing is sent before the issuer is
+authenticated, and secret keys never leave the machine.
 
-With sudo, on a machine with the package, the node is installed and its service is
-started. It waits for approval and then fetches its proof keys. With --dir, or
-without sudo, the command only writes the node's folder.
+With -f, the machine takes part in the founding for which statnet up -f has printed
+TOKEN. The command makes the keys of all the machine's entries, waits for the other
+machines, and checks the cluster against this copy of the file. Copies may differ only
+in patches, which a gateway takes from its own. Compare the fingerprint with every other
+party directly, and type yes. The command then prints what to run next. If it is
+interrupted, repeat it: it keeps its keys.
+
+Without -f, the node files a request to join a running cluster. The command prints how
+operators approve it; its fingerprint binds the approval to this machine's keys. The
+node waits for approval and then fetches its proof keys.
+
+With sudo, on a machine with the package, a single node is installed and its service is
+started. With --dir, or without sudo, the command only writes the node's folder. Several
+entries get a folder that statnet up runs.
 
 Give - as TOKEN to read it from standard input and keep it out of the process list.
 With --again, a node whose certificate has expired gets a new one for its existing
 keys.`,
-		Example: "  sudo statnet enroll statnet1-…\n  statnet enroll statnet1-… --dir gw-4\n  sudo statnet enroll - --again --config /etc/statnet/node.yaml",
+		Example: "  statnet enroll statnet1-… -f study.yaml --dir study\n  sudo statnet enroll statnet1-…\n  statnet enroll statnet1-… --dir gw-4\n  sudo statnet enroll - --again --config /etc/statnet/node.yaml",
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			globals, err := cli.GlobalsFrom(cmd.Flags())
 			if err != nil {
@@ -228,6 +238,9 @@ keys.`,
 			}
 			if r.Token, err = readToken(args[0], cmd.InOrStdin()); err != nil {
 				return err
+			}
+			if file != "" {
+				return runFounding(cmd, globals, r, file)
 			}
 			out, err := runEnroll(cmd, r, again)
 			if err != nil {
@@ -237,7 +250,8 @@ keys.`,
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&r.Dir, "dir", "", "only write the node's folder to this directory (default: ./ID)")
+	f.StringVarP(&file, "file", "f", "", "this party's copy of the file from which the cluster is founded")
+	f.StringVar(&r.Dir, "dir", "", "only write the node's folder to this directory (default: ./ID, or for several entries that of statnet up)")
 	f.StringVar(&r.Proofs, "proofs", "", "folder from which to copy the cluster's proof keys (default: fetch them)")
 	f.StringVar(&r.Listen, "listen", "", "host:port at which other nodes reach this verifier or server (default: as given to token create)")
 	f.StringVar(&r.RaftListen, "raft-listen", "", "host:port of this verifier's Raft listener (default: as given to token create)")
@@ -313,6 +327,9 @@ func (o *Outcome) rows() cli.Rows {
 	r.Add("certificate until", o.Expires.Format(time.RFC3339))
 	if o.note != "" {
 		r.Notes = append(r.Notes, "", o.note)
+	}
+	if o.access != "" {
+		r.Notes = append(append(r.Notes, ""), strings.Split(o.access, "\n")...)
 	}
 	if o.Approve != "" {
 		role, _, _ := strings.Cut(o.Node, "/")

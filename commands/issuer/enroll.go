@@ -48,6 +48,7 @@ type Outcome struct {
 	Fingerprint string `json:"fingerprint,omitempty"`
 
 	note           string // where the node was installed
+	access         string // of a gateway: who can grant access to its patients
 	bringsPatients bool
 }
 
@@ -92,7 +93,7 @@ func enroll(ctx context.Context, r Request, keys *provision.NewKeys) (*Outcome, 
 	}); err != nil {
 		return nil, badResponseError(id, err)
 	}
-	out, err := checkWritten(r, got)
+	out, err := checkWritten(r)
 	if err != nil {
 		return nil, badResponseError(id, err)
 	}
@@ -134,8 +135,21 @@ func checkFiled(sent, filed wire.JoinRequest) error {
 }
 
 // checkWritten loads the written directory as the node will at its start.
-func checkWritten(r Request, got wire.Enrolled) (*Outcome, error) {
+func checkWritten(r Request) (*Outcome, error) {
 	id, file := r.Token.Identity, filepath.Join(r.Dir, provision.NodeFile)
+	n, err := checkFolder(file)
+	if err != nil {
+		return nil, err
+	}
+	out := &Outcome{Schema: "statnet.enroll.v1", Node: id.Path(), Dir: r.Dir, Config: file, Expires: n.Credentials.Expires().UTC()}
+	if warning := n.Cluster.AccessWarning(); warning != "" && id.Role == pki.RoleGateway {
+		out.access = warning + "\nThese numbers are from the cluster's creation; once this gateway is approved, statnet roster show lists today's officers."
+	}
+	return out, nil
+}
+
+// checkFolder loads the node of a node.yaml without starting it.
+func checkFolder(file string) (*node.Node, error) {
 	cfg, err := config.ReadNode(file)
 	if err != nil {
 		return nil, err
@@ -144,11 +158,11 @@ func checkWritten(r Request, got wire.Enrolled) (*Outcome, error) {
 	if err != nil {
 		return nil, err
 	}
-	n, err := node.Check(cfg, cluster, got.Genesis)
+	genesis, err := os.ReadFile(cfg.Genesis)
 	if err != nil {
 		return nil, err
 	}
-	return &Outcome{Schema: "statnet.enroll.v1", Node: id.Path(), Dir: r.Dir, Config: file, Expires: n.Credentials.Expires().UTC()}, nil
+	return node.Check(cfg, cluster, genesis)
 }
 
 // proposeCommandLine returns the command that proposes adding the new node to the roster.
@@ -237,6 +251,9 @@ func explain(t *pki.Token, err error) error {
 			Next: "to renew the certificate of a server that the roster lists, add --again; to replace a lost server: statnet token create --role server --id NEW --replaces LOST"}
 	}
 	switch wire.Code(err) {
+	case wire.CodePhase:
+		return &cli.Error{Code: cli.Usage, What: "TOKEN: it founds a cluster, which needs the cluster's file", Cause: err.Error(), Err: err,
+			Next: "statnet enroll TOKEN -f FILE; the token is still valid"}
 	case wire.CodeNotAllowed, wire.CodeMalformed:
 		return &cli.Error{Code: cli.NotAuthorised, What: "enroll " + t.Identity.Path() + ": the issuer refuses", Cause: err.Error(), Next: again, Err: err}
 	case wire.CodeBadAnswer:

@@ -119,7 +119,7 @@ func refuseVerifier(n *config.Node) error {
 	if n.Role != config.RoleVerifier {
 		return nil
 	}
-	if ward := nodeconfig.WardOf(n.Dir); ward != "" {
+	if ward := nodeconfig.WardOf(n.Dir); ward != "" && !nodeconfig.IsFounded(ward) {
 		return &cli.Error{Code: cli.Refused, What: "backup of " + n.Path() + ": a verifier cannot be backed up alone",
 			Cause: "a ward's verifiers are backed up and restored together, as long as all of them run on its computer",
 			Next:  nodeconfig.UpWith(ward, "--backup-to DIR") + ", with another disk or a NAS at DIR"}

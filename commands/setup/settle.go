@@ -1,6 +1,7 @@
 package setup
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -12,6 +13,8 @@ import (
 	"github.com/spf13/pflag"
 
 	"statnet/config"
+	"statnet/crypto/pki"
+	"statnet/roles/node/provision"
 )
 
 // Settle installs the folder of a newly enrolled node and starts its service. Under sudo, a querier
@@ -24,6 +27,12 @@ func Settle(flags *pflag.FlagSet, folder, role string) (dir, note string, err er
 		return folder, "it is in " + folder + ", because " + err.Error(), nil
 	}
 	return settle(flags, folder, to, startService)
+}
+
+// SettledDir returns the folder in which [Settle] installs a node of this role, or "" if it installs none.
+func SettledDir(role string) string {
+	to, _ := targetForRole(role) // the folder may be taken
+	return to.dir
 }
 
 // targetForRole returns where a node of this role is installed on this machine, or why it cannot
@@ -68,7 +77,21 @@ func settle(flags *pflag.FlagSet, folder string, to target, start func(service s
 	if err := start(service); err != nil {
 		return to.dir, fmt.Sprintf("its service does not run yet (%v): sudo systemctl enable --now %s", err, service), nil
 	}
+	if isListed(to.dir, n) {
+		return to.dir, service + " is running", nil
+	}
 	return to.dir, service + " is running, and joins the cluster as soon as it is approved", nil
+}
+
+// isListed reports whether the cluster.yaml in dir has the node, as after a founding.
+func isListed(dir string, n *config.Node) bool {
+	c, err := config.ReadCluster(filepath.Join(dir, provision.ClusterFile))
+	if err != nil {
+		return false
+	}
+	listed, _ := c.RecordKey(n.Path())
+	key, err := pki.LoadRecordKey(filepath.Join(dir, filepath.Base(n.Keys.RecordKeyFile)), n.Path())
+	return err == nil && bytes.Equal(listed, key.Public())
 }
 
 // startService enables and starts a service. It returns once the process is ready, which is before

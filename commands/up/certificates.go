@@ -13,15 +13,11 @@ import (
 	"statnet/roles/node/clock"
 )
 
-// certificateLife is long, because a shorter one would protect nothing: the roster revokes
-// nodes, and the thief of a key could renew its certificate.
-const certificateLife = 3650 * 24 * time.Hour
-
 // renewCertificates renews those of the computer's folders that are due or have expired. An expired node cannot
 // ask the issuer, but the issuer's keys are on this computer.
 func (w *ward) renewCertificates(now time.Time, c *console) error {
 	operator, err := config.ReadNode(w.operatorFile())
-	if err != nil {
+	if err != nil || !operator.Issuer.On() { // on a founded machine without the issuer, each node asks for itself
 		return err
 	}
 	known := w.ledgerTime()

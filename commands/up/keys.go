@@ -55,18 +55,41 @@ func (w *ward) removeOfflineKeys(dir string, c *console) error {
 	if len(left) == 0 || dir == "" && w.runsGateways() {
 		return nil
 	}
+	if w.operatorID() != w.Operators[0].ID {
+		return w.removeOfficerKeys(left, dir, c)
+	}
 	if dir == "" {
 		c.warn("the root key and the officers' keys are still on this computer, in %s and %s. Before real patients are admitted, "+
 			"mount a USB stick and run up with --keys-to /media/usb", filepath.Join(cluster, "ca"), filepath.Join(cluster, "officers"))
 		return nil
 	}
-	for _, f := range left {
-		if err := moveFile(filepath.Join(cluster, f.from), dir, f.to); err != nil {
-			return fmt.Errorf("--keys-to %s: keys are still on this computer: move %s: %w", dir, f.from, err)
-		}
+	if err := w.moveFiles(left, dir); err != nil {
+		return err
 	}
 	c.print("The root key is now in %s, and the officers' keys are in %s. Give each officer their own, and keep a second copy of each elsewhere.",
 		filepath.Join(dir, "ca"), dir)
+	return nil
+}
+
+// removeOfficerKeys is [ward.removeOfflineKeys] for a founded machine that never had the root key.
+func (w *ward) removeOfficerKeys(left []offlineFile, dir string, c *console) error {
+	if dir == "" {
+		c.warn("the officers' keys are still on this computer, in %s. Before real patients are admitted, mount a USB stick and run up with --keys-to /media/usb", w.folder("officers"))
+		return nil
+	}
+	if err := w.moveFiles(left, dir); err != nil {
+		return err
+	}
+	c.print("The officers' keys are now in %s. Give each officer their own, and keep a second copy of each elsewhere.", dir)
+	return nil
+}
+
+func (w *ward) moveFiles(files []offlineFile, dir string) error {
+	for _, f := range files {
+		if err := moveFile(filepath.Join(w.folder(""), f.from), dir, f.to); err != nil {
+			return fmt.Errorf("--keys-to %s: keys are still on this computer: move %s: %w", dir, f.from, err)
+		}
+	}
 	return nil
 }
 

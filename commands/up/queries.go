@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -96,6 +97,9 @@ func (q query) command(rules []config.Rule) string {
 	case q.spec.Statistic != stat.Course || slices.ContainsFunc(rules, namesOthers):
 		text += " --patient " + strings.Join(slices.Sorted(slices.Values(q.patients)), ",")
 	}
+	if q.needsAllPatients() {
+		text += " --min-cohort " + strconv.Itoa(len(q.patients))
+	}
 	switch {
 	case q.window.Empty():
 		return text + " --window 24h"
@@ -103,6 +107,12 @@ func (q query) command(rules []config.Rule) string {
 		return text + " --from " + formatUnix(q.window.From)
 	}
 	return text + " --from " + formatUnix(q.window.From) + " --to " + formatUnix(q.window.To)
+}
+
+// needsAllPatients reports whether the query should be refused while a patient is missing. For
+// research, disclosure control would refuse the whole result after a partial one.
+func (q query) needsAllPatients() bool {
+	return q.rule.Purpose == "research" && q.cohort != "" && len(q.patients) > 0
 }
 
 // study finds the queries that have every heartbeat of a research cluster's recordings.

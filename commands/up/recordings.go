@@ -61,7 +61,9 @@ func (all catalogue) patients() []string { return slices.Sorted(maps.Keys(all)) 
 // folder have for other patients.
 func (w *ward) patches() (all []config.Patch) {
 	for _, g := range w.Gateways {
-		all = append(all, g.Patches...)
+		if !w.IsFounding() { // its file also lists the patches of other machines
+			all = append(all, g.Patches...)
+		}
 	}
 	for _, n := range w.folders() {
 		for _, p := range n.Patches {

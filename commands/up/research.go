@@ -10,6 +10,7 @@ import (
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/roles/node/filesource"
+	"statnet/roles/node/founding"
 	"statnet/roles/node/health"
 	"statnet/roles/node/nodeconfig"
 )
@@ -35,7 +36,7 @@ func (w *ward) lateGateways() (ids []string) {
 }
 
 // runsGateways reports whether up starts the gateways with which the ward was created.
-func (w *ward) runsGateways() bool { return w.isResearch || w.IsTrial() }
+func (w *ward) runsGateways() bool { return w.isResearch || w.IsTrial() && !w.IsFounding() }
 
 // needsForeground reports whether the options describe a ward with local gateways, for which there are no
 // services. It is false if the ward in systemDir is meant.
@@ -45,6 +46,9 @@ func (o options) needsForeground(systemDir string) bool {
 	}
 	if o.restore != "" || len(o.staff) > 0 {
 		return false
+	}
+	if plan, err := founding.ReadPlan(o.file); err == nil {
+		return plan.Machines[0].Count(config.RoleGateway) > 0
 	}
 	described, err := config.ReadWard(o.file)
 	if err != nil || !described.IsSelfContained() {

@@ -69,7 +69,7 @@ func restore(ctx context.Context, o options, c *console) error {
 	if err := cmp.Or(former.checkSilent(ctx), former.checkNotWriting(ledger.saved)); err != nil { // it may have started meanwhile
 		return err
 	}
-	if err := cmp.Or(setKey(w.operatorFile(), "backup_dir", o.restore), syncTree(draft)); err != nil {
+	if err := cmp.Or(setKey(w.operatorFile(), "backup_dir", o.restore), disk.SyncTree(draft)); err != nil {
 		return err
 	}
 	for _, name := range []string{originalFile, passphraseFile, nodeconfig.ClusterDir} {

@@ -56,7 +56,7 @@ func (w *ward) confirmTime(ctx context.Context, now func() time.Time, answers io
 	}
 	c.print("This computer's clock reads %s.\nIf that is too late, no query works until that time has really come, and this cannot be undone.\n"+
 		"Is it right? Type yes to confirm it.", clock.DescribeJump(ledger, now()))
-	if !isConfirmed(ctx, answers) {
+	if !cli.IsConfirmed(ctx, answers) {
 		return cli.Usagef("set the clock (timedatectl), or run this again and type yes", "--time-is-right: the time was not confirmed")
 	}
 	var errs []error

@@ -57,7 +57,10 @@ func (i *Issuer) Roles() []string {
 // Enrol implements [wire.EnrolHandler]. The token is spent after the whole request has been
 // validated and before anything is signed. An attacker who knows only a token's lookup id therefore
 // cannot spend it, and no token is spent twice.
-func (i *Issuer) Enrol(_ context.Context, n wire.EnrolRequest) (wire.Enrolled, error) {
+func (i *Issuer) Enrol(ctx context.Context, n wire.EnrolRequest) (wire.Enrolled, error) {
+	if i.founders.Knows(n.Token) {
+		return i.founders.Enrol(ctx, n)
+	}
 	refuse := func(err error) (wire.Enrolled, error) {
 		i.node.Log.Warn("enrolment refused", "token", n.Token, "err", err)
 		// All causes get the same response, so that it does not reveal whether a token exists.

@@ -18,6 +18,7 @@ import (
 	"statnet/crypto/pki"
 	"statnet/internal/cli"
 	"statnet/roles/node"
+	"statnet/roles/node/founding"
 	"statnet/roles/node/health"
 	"statnet/roles/node/metrics"
 	"statnet/wire"
@@ -28,6 +29,8 @@ type Issuer struct {
 	node    *node.Node
 	now     func() time.Time
 	issuers map[string]*pki.Issuer // by role
+
+	founders *founding.Registrar
 
 	ledger *chain.Follower
 	nodes  *wire.Server // mutual TLS: Renew
@@ -55,6 +58,7 @@ func (i *Issuer) open() error {
 	if err := i.loadIssuers(); err != nil {
 		return err
 	}
+	i.founders = i.newRegistrar()
 	i.nodes = wire.NewServer(n.Credentials, n.Log, n.Known)
 	i.nodes.RegisterIssuer(i)
 	i.nodes.RegisterStatus(i.status)

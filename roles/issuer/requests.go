@@ -116,6 +116,9 @@ func (i *Issuer) buildJoinRequest(t *pki.Token, n wire.EnrolRequest) (*wire.Join
 	if err != nil || !ok && Listens(role) {
 		return nil, err
 	}
+	if len(sent.WardDigest) > 0 {
+		return nil, wire.NewError(wire.CodePhase, "this token joins a cluster that is already running")
+	}
 	j, err := requestsOf(i.node).get(t.Identity.Path())
 	switch {
 	case err != nil:

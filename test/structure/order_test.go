@@ -31,6 +31,7 @@ var betweenCommands = []arrow{
 	{"commands/dashboard", "commands/query"},       // the page Query reads a query as the command does
 	{"commands/dashboard/ward", "commands/roster"}, // the page Ward admits patients
 	{"commands/issuer", "commands/setup"},          // enroll installs a node's files
+	{"commands/issuer", "commands/up"},             // enroll prints a founded cluster's queries as up does
 	{"commands/patch", "commands/setup"},           // a first Bluetooth patch unblocks the adapter
 }
 

@@ -29,6 +29,14 @@ const (
 
 func (c NewCluster) hasProofs() bool { return c.Ward.Proofs == config.CeremonyAuto }
 
+// proofsOff says how the cluster can be created without proofs.
+func (c NewCluster) proofsOff() string {
+	if c.Ward.IsFounding() {
+		return "proofs: manual in every copy of the file"
+	}
+	return "--proofs=false"
+}
+
 // latestEnd returns the latest boundary of an epoch that a window can reach now under every rule.
 // It disregards a grain that would make a recording of the given length too old to be proven.
 func (c NewCluster) latestEnd(length time.Duration) time.Time {
@@ -69,10 +77,14 @@ func (c NewCluster) date(all []*recording) {
 	if selfDated > 0 {
 		c.Print(fmt.Sprintf("The cluster keeps the dates that it has found in %s.", cli.Count(selfDated, "recording")))
 	}
+	c.endBefore(c.latestEnd(longest), undated)
+}
+
+// endBefore gives recordings the starts with which they end in the epoch before end.
+func (c NewCluster) endBefore(end time.Time, undated []*recording) {
 	if len(undated) == 0 {
 		return
 	}
-	end := c.latestEnd(longest)
 	c.Print(fmt.Sprintf("Each recording without the key start (%d) is dated to end in the five minutes before %s, so its times of day mean nothing.",
 		len(undated), FormatTime(end)))
 	for _, r := range undated {
@@ -110,10 +122,10 @@ func (c NewCluster) checkPeriod(patient string, p Period) error {
 		c.Warn(fmt.Sprintf("%s: the recording ends in the future, at %s, and results have only the time that has passed", patient, FormatTime(p.End())))
 	case !c.hasProofs():
 	case !p.End().After(oldest):
-		return fmt.Errorf("it runs from %s, and only the last 7 days can be proven; write start: %s, or keep its dates with --proofs=false", p, advised)
+		return fmt.Errorf("it runs from %s, and only the last 7 days can be proven; write start: %s, or keep its dates with %s", p, advised, c.proofsOff())
 	case p.Start.Before(oldest):
 		c.Warn(fmt.Sprintf("%s: only the last 7 days can be proven, so results may lack the recording before %s. "+
-			"To have all of it, choose a new --dir with --proofs=false", patient, FormatTime(oldest)))
+			"To have all of it, choose a new --dir with %s", patient, FormatTime(oldest), c.proofsOff()))
 	}
 	return nil
 }

@@ -136,6 +136,9 @@ func isSystemWard(ward string) bool { return ward == SystemWard || disk.SameFile
 
 // FollowAddress says how the ward in a folder follows its computer to another address.
 func FollowAddress(ward string) string {
+	if IsFounded(ward) {
+		return "give this machine its former address again; statnet roster propose --move gives a node another one"
+	}
 	return "if this computer has a new address, write it as host in ward.yaml, run " + UpCommand(ward) +
 		" -f ward.yaml, and give every gateway the line that it prints; gateways can commit their recordings for seven days"
 }
@@ -143,7 +146,7 @@ func FollowAddress(ward string) string {
 // RenewExpired says how a node gets a new certificate once its own has expired.
 func RenewExpired(n *config.Node) string {
 	switch {
-	case WardOf(n.Dir) != "":
+	case hasIssuer(n.Dir):
 		return UpCommand(WardOf(n.Dir))
 	case n.Issuer.On():
 		return "sudo statnet issuer create --ca /media/usb/ca, with the stick of the root key"
@@ -154,10 +157,10 @@ func RenewExpired(n *config.Node) string {
 // StartIssuer says how to start the issuer that a node renews its certificate with.
 func StartIssuer(n *config.Node, c *config.Cluster) string {
 	switch {
-	case n.Issuer.On(), WardOf(n.Dir) != "": // it is on this machine
+	case n.Issuer.On(), hasIssuer(n.Dir): // it is on this machine
 		return "start it: " + Service{"issuer", n.Renew.Issuer, n.Dir}.Start()
 	case len(c.SharedComputer) > 0:
 		return "on the ward's computer: sudo statnet up"
 	}
-	return "on its machine: sudo systemctl start statnet-issuer"
+	return "on its machine: statnet up, or after statnet init: sudo systemctl start statnet-issuer"
 }

@@ -20,6 +20,9 @@ const OperatorLink = "operator"
 // ClusterDir is the folder in a ward's folder with the folders of its nodes.
 const ClusterDir = "cluster"
 
+// OriginalFile is the copy in a ward's folder of the file from which its cluster was created.
+const OriginalFile = "ward.original.yaml"
+
 // LogDir is the folder in a ward's folder with the logs of the nodes that up runs as its children.
 const LogDir = "logs"
 
@@ -44,6 +47,23 @@ func WardOf(nodeDir string) string {
 		return ""
 	}
 	return ward
+}
+
+// IsFounded reports whether a ward's folder holds one machine of a founded cluster.
+func IsFounded(ward string) bool {
+	created, err := config.ReadWard(filepath.Join(ward, ClusterDir, "ward.yaml"))
+	return err == nil && created.IsFounding()
+}
+
+// hasIssuer reports whether a node's folder belongs to a ward's folder that also holds the issuer. In a
+// founded cluster only the coordinator's does.
+func hasIssuer(nodeDir string) bool {
+	ward := WardOf(nodeDir)
+	if ward == "" || !IsFounded(ward) {
+		return ward != ""
+	}
+	operator, err := config.ReadNode(filepath.Join(ward, OperatorLink, "node.yaml"))
+	return err == nil && operator.Issuer.On()
 }
 
 // BackupDirOf returns the folder that the operator of a ward has chosen for its backup, or "" if there is none.

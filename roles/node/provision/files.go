@@ -19,6 +19,7 @@ const (
 	GenesisFile = "genesis.cbor"
 	caDir       = "ca"
 	officersDir = "officers"
+	issuersDir  = "issuer" // the default of issuer.dir
 )
 
 // OfficerKey is the path of the data protection officer's key within a cluster's directory. An
@@ -26,35 +27,20 @@ const (
 const OfficerKey = officersDir + "/" + OfficerID + ".key"
 
 // writeShared writes the files that belong to the cluster rather than to one node.
-func (w *Written) writeShared(k *keys, clusterText, wardText []byte) error {
-	ca := filepath.Join(w.Dir, caDir)
-	if err := os.Mkdir(ca, 0o700); err != nil {
-		return err
-	}
-	if err := k.ca.WriteRoot(filepath.Join(ca, "root.pem"), filepath.Join(ca, "root.key")); err != nil {
-		return err
-	}
-	if err := os.Mkdir(filepath.Join(w.Dir, officersDir), 0o700); err != nil {
-		return err
-	}
-	for id, key := range k.officers {
-		if err := key.WriteFile(filepath.Join(w.Dir, officersDir, id+".key")); err != nil {
-			return err
-		}
-	}
+func (w *Written) writeShared(wardText []byte) error {
 	if err := os.WriteFile(filepath.Join(w.Dir, WardFile), wardText, 0o644); err != nil {
 		return err
 	}
-	if err := os.WriteFile(filepath.Join(w.Dir, ClusterFile), clusterText, 0o644); err != nil {
+	if err := os.WriteFile(filepath.Join(w.Dir, ClusterFile), w.Cluster.Raw, 0o644); err != nil {
 		return err
 	}
 	return os.WriteFile(filepath.Join(w.Dir, GenesisFile), w.Genesis, 0o644)
 }
 
 // writeNode completes a node's directory, which already contains its keys.
-func (w *Written) writeNode(spec Spec, k *keys, m config.Member, n *config.Node, clusterText []byte) error {
+func (w *Written) writeNode(spec Spec, k *keys, m config.Member, n *config.Node) error {
 	dir := filepath.Join(w.Dir, m.ID)
-	certificate, err := k.ca.Issue(pki.Identity{Cluster: spec.Name, Role: m.Role, ID: m.ID}, k.nodes[m.Path()].tls.Public(), cmp.Or(spec.Validity, pki.Validity(m.Role)))
+	certificate, err := k.ca.Issue(pki.Identity{Cluster: spec.Name, Role: m.Role, ID: m.ID}, k.nodes[m.Path()].TLS.Public(), cmp.Or(spec.Validity, pki.Validity(m.Role)))
 	if err != nil {
 		return fmt.Errorf("issue certificate: %w", err)
 	}
@@ -63,7 +49,7 @@ func (w *Written) writeNode(spec Spec, k *keys, m config.Member, n *config.Node,
 		patients = g.Patients
 	}
 	if err := writeNodeFiles(dir, n, patients, map[string][]byte{
-		n.Keys.Root: k.ca.RootPEM(), n.Keys.Certificate: certificate, ClusterFile: clusterText, GenesisFile: w.Genesis,
+		n.Keys.Root: k.ca.RootPEM(), n.Keys.Certificate: certificate, ClusterFile: w.Cluster.Raw, GenesisFile: w.Genesis,
 	}); err != nil {
 		return err
 	}
@@ -73,7 +59,7 @@ func (w *Written) writeNode(spec Spec, k *keys, m config.Member, n *config.Node,
 		}
 	}
 	if n.Issuer.On() {
-		if err := writeIssuers(k, filepath.Join(dir, n.Issuer.Dir)); err != nil {
+		if err := writeIssuers(k.ca, filepath.Join(dir, n.Issuer.Dir)); err != nil {
 			return err
 		}
 	}
@@ -98,12 +84,12 @@ func writeNodeFiles(dir string, n *config.Node, patients []string, files map[str
 
 // writeIssuers writes one issuer per role. To have a role's certificates signed only by hand, a
 // deployer deletes that role's two files.
-func writeIssuers(k *keys, dir string) error {
+func writeIssuers(ca *pki.CA, dir string) error {
 	if err := os.Mkdir(dir, 0o700); err != nil {
 		return err
 	}
 	for _, role := range pki.Roles {
-		if err := k.ca.WriteIssuer(dir, role); err != nil {
+		if err := ca.WriteIssuer(dir, role); err != nil {
 			return err
 		}
 	}

@@ -1,13 +1,9 @@
 package provision
 
 import (
-	"crypto"
-	"crypto/rand"
 	"fmt"
-	"os"
 	"path/filepath"
 
-	"statnet/chain"
 	"statnet/config"
 	"statnet/crypto/pki"
 )
@@ -30,62 +26,6 @@ type Joined struct {
 	AutoCeremony bool // the cluster creates its proof keys without an operator
 
 	Listen, RaftListen string // of a verifier: where others reach it
-}
-
-// NewKeys are a new node's keys. They never leave its directory.
-type NewKeys struct {
-	TLSKeyFile string
-	Record     *pki.RecordKey
-	Cosign     *pki.RecordKey // of a verifier
-	Instance   [16]byte       // of a verifier
-
-	tls     crypto.Signer
-	dir     string
-	created bool
-}
-
-// Discard removes the files that [GenerateKeys] wrote, for keys that were never registered.
-func (k *NewKeys) Discard() { discard(k.dir, k.created) }
-
-// GenerateKeys generates a node's keys in dir, which must be absent or empty.
-func GenerateKeys(dir string, id pki.Identity) (_ *NewKeys, err error) {
-	created, err := claimDir(dir)
-	if err != nil {
-		return nil, err
-	}
-	k := &NewKeys{dir: dir, created: created}
-	defer func() {
-		if err != nil {
-			k.Discard()
-		}
-	}()
-	if err := os.Chmod(dir, 0o700); err != nil {
-		return nil, err
-	}
-	n := config.Node{Role: id.Role}.WithDefaults()
-	if k.tls, err = pki.NewTLSKey(); err != nil {
-		return nil, err
-	}
-	k.TLSKeyFile = filepath.Join(dir, n.Keys.TLSKeyFile)
-	if err := pki.WriteKey(k.TLSKeyFile, k.tls); err != nil {
-		return nil, err
-	}
-	if k.Record, err = writeNewKey(filepath.Join(dir, n.Keys.RecordKeyFile), id); err != nil || id.Role != pki.RoleVerifier {
-		return k, err
-	}
-	if k.Cosign, err = writeNewKey(filepath.Join(dir, n.Keys.CosignKeyFile), id); err != nil {
-		return nil, err
-	}
-	rand.Read(k.Instance[:])
-	return k, chain.WriteInstance(filepath.Join(dir, n.DataDir), k.Instance)
-}
-
-func writeNewKey(file string, id pki.Identity) (*pki.RecordKey, error) {
-	key, err := pki.GenerateKey(id.Path())
-	if err == nil {
-		err = key.WriteFile(file)
-	}
-	return key, err
 }
 
 // WriteJoined completes the directory that [GenerateKeys] created. It writes the certificate, the

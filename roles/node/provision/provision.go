@@ -21,6 +21,7 @@ import (
 
 	"statnet/chain/record"
 	"statnet/config"
+	"statnet/crypto/pki"
 )
 
 // Spec describes the cluster to write. Every field has a usable zero value.
@@ -157,27 +158,32 @@ func write(dir string, spec Spec) (*Written, error) {
 	if spec.Adjust != nil {
 		spec.Adjust(cluster, nodes)
 	}
-	*cluster = cluster.WithDefaults()
-	text := clusterYAML(cluster, spec.Now)
-	cluster, err = readBack(cluster, text)
-	if err != nil {
-		return nil, err
-	}
 	operator := keys.nodes[config.RoleOperator+"/"+spec.Ward.Operators[0].ID]
-	genesis, err := sealGenesis(cluster, operator.Record, spec.Now, spec.After)
+	cluster, genesis, err := Seal(cluster, operator.Record, spec.Now, spec.After)
 	if err != nil {
 		return nil, err
 	}
 	w := &Written{Dir: dir, Cluster: cluster, Genesis: genesis}
-	if err := w.writeShared(keys, text, wardText); err != nil {
+	if err := w.writeShared(wardText); err != nil {
 		return nil, err
 	}
 	for _, m := range cluster.Members() {
-		if err := w.writeNode(spec, keys, m, nodes[m.Path()], text); err != nil {
+		if err := w.writeNode(spec, keys, m, nodes[m.Path()]); err != nil {
 			return nil, fmt.Errorf("write %s: %w", m.Path(), err)
 		}
 	}
 	return w, nil
+}
+
+// Seal renders a cluster's values as cluster.yaml, and signs the GENESIS that pins this text. It
+// returns the cluster as read from the text. after may be nil.
+func Seal(values *config.Cluster, operator *pki.RecordKey, now time.Time, after *record.Predecessor) (c *config.Cluster, genesis []byte, err error) {
+	complete := values.WithDefaults()
+	if c, err = readBack(&complete, clusterYAML(&complete, now)); err != nil {
+		return nil, nil, err
+	}
+	genesis, err = sealGenesis(c, operator, now, after)
+	return c, genesis, err
 }
 
 // claimDir creates dir if it is absent, and reports whether it did. An existing one must be

@@ -1,0 +1,127 @@
+package up
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"statnet/config"
+	"statnet/internal/cli"
+	"statnet/roles/node/filesource"
+	"statnet/roles/node/founding"
+	"statnet/roles/node/health"
+	"statnet/roles/node/nodeconfig"
+)
+
+// The ward's folder of a founded cluster holds only one machine's nodes. Its issuer runs on the
+// coordinator alone.
+
+// founds reports whether the options ask for a founding that has not ended here.
+func (o options) founds() bool {
+	if o.restore != "" || exists(filepath.Join(o.dir, nodeconfig.ClusterDir)) {
+		return false
+	}
+	described, err := config.ReadWard(o.file)
+	if err != nil {
+		return o.file != "" && founding.IsPending(o.dir) // the founding reports the fault of the file
+	}
+	return described.IsFounding()
+}
+
+// checkFounding refuses the flags that a founding or a founded cluster cannot follow.
+func (o options) checkFounding() error {
+	founds := o.founds()
+	switch {
+	case founds && o.proofs != "":
+		return cli.Usagef("write proofs: "+o.proofs+" into every copy of "+o.file, "--proofs: in a founding the file must say everything, because each party checks it")
+	case founds && o.basePort != 0:
+		return cli.Usagef("write the ports as address, raft and enrol_address into every copy of "+o.file,
+			"--base-port: in a founding the file must say everything, because each party checks it")
+	case o.backupTo == "":
+	case founds, nodeconfig.IsFounded(o.dir):
+		return cli.Usagef("statnet backup, for each node except a verifier", "--backup-to: no backup restores the machine of a founded cluster as a whole")
+	}
+	return nil
+}
+
+// found coordinates a founding, and returns once this machine's nodes can start.
+func found(ctx context.Context, o options, c *console) error {
+	plan, err := founding.ReadPlan(o.file)
+	if err != nil {
+		return err
+	}
+	if err := checkKeyFolder(o.keysTo, plan.Ward); err != nil {
+		return err
+	}
+	if _, isNeeded := health.FirstRule(plan.Ward); isNeeded {
+		c.warn("%s", health.NoRuleWarning(plan.Ward))
+	}
+	nodeconfig.WarnMDNS(c.err, append(plan.Ward.Cluster(func(string, string) config.Hex { return nil }).Addresses(), plan.Ward.Operators[0].Address)...)
+	f := founding.Founder{Plan: plan, Machine: plan.Machines[0], Dir: o.dir, In: o.answers, Out: c.out, Err: c.err, Globals: c.globals, Now: time.Now}
+	return f.Coordinate(ctx)
+}
+
+// foundedNodes lists the nodes whose folders are here. It includes one whose node.yaml cannot be read,
+// which reports that itself.
+func (w *ward) foundedNodes() (nodes []localNode) {
+	for _, m := range w.Cluster(func(string, string) config.Hex { return nil }).Members() {
+		switch {
+		case !exists(w.file(m.ID)), m.Role == config.RoleQuerier:
+		case m.Role != config.RoleOperator:
+			nodes = append(nodes, localNode{m.Role, m.ID, m.Path()})
+		case m.ID == w.Operators[0].ID:
+			nodes = append(nodes, localNode{"issuer", m.ID, m.Path()})
+		}
+	}
+	for _, id := range w.lateGateways() {
+		nodes = append(nodes, localNode{config.RoleGateway, id, config.RoleGateway + "/" + id})
+	}
+	return nodes
+}
+
+// prepareFoundedGateways makes a founded machine with a gateway run like a research cluster.
+func (w *ward) prepareFoundedGateways(o options) error {
+	isGateway := func(n localNode) bool { return n.command == config.RoleGateway }
+	if !w.IsFounding() || !slices.ContainsFunc(w.foundedNodes(), isGateway) {
+		return nil
+	}
+	if o.services {
+		return cli.Usagef("statnet up --dir "+cli.QuotePath(w.dir), "%s: has a gateway, which up runs only in the foreground", w.dir)
+	}
+	if err := w.checkFirstStart(); err != nil || w.isResearch {
+		return err
+	}
+	w.isResearch = true
+	return catalogue{}.write(w.folder(""))
+}
+
+// checkFirstStart refuses to start a gateway with proofs for the first time while one of its files is
+// missing. It would commit to the file's epochs as empty, which cannot be undone.
+func (w *ward) checkFirstStart() error {
+	if w.Proofs != config.CeremonyAuto {
+		return nil
+	}
+	var missing []string
+	for _, n := range w.folders() {
+		if _, err := os.Stat(filepath.Join(n.DataDir, gatewayStore)); err == nil {
+			continue
+		}
+		for _, p := range n.Patches {
+			if !isLive(p) && filesource.Find(p.Source.File) != nil {
+				missing = append(missing, "recording of "+p.Patient+": "+cli.Printable(p.Source.File))
+			}
+		}
+	}
+	if len(missing) == 0 {
+		return nil
+	}
+	return &cli.Error{Code: cli.Usage, Detail: strings.Join(missing, "\n"), What: "start " + w.Name + ": " + cli.Count(len(missing), "recording") + " cannot be found",
+		Cause: "with proofs, a gateway commits to its first epochs for good, and a file that comes later cannot be imported",
+		Next:  "put each file back, and repeat the command"}
+}
+
+// gatewayStore is the file in a gateway's data directory that its first start creates.
+const gatewayStore = "gateway.db"

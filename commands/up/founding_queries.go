@@ -1,0 +1,67 @@
+package up
+
+import (
+	"slices"
+	"time"
+
+	"statnet/chain/record"
+	"statnet/config"
+	"statnet/roles/node/filesource"
+)
+
+// FoundedQueries returns the arguments of the first queries of a founded cluster's querier. w is this
+// machine's copy of the file, and created the time of GENESIS.
+func FoundedQueries(w *config.Ward, c *config.Cluster, querier string, created time.Time) (commands []string) {
+	for _, q := range firstQueries(w, c, querier, created) {
+		commands = append(commands, q.command(c.Rules(querier)))
+	}
+	return commands
+}
+
+// foundedQueries returns the first queries of each querier.
+func (w *ward) foundedQueries(c *config.Cluster, created time.Time) map[string][]query {
+	queries := map[string][]query{}
+	for _, id := range c.MemberIDs(config.RoleQuerier) {
+		queries[id] = firstQueries(w.Ward, c, id, created)
+	}
+	return queries
+}
+
+// firstQueries returns one query for each cohort that a querier may query, or else one of a patient.
+func firstQueries(w *config.Ward, c *config.Cluster, querier string, created time.Time) (queries []query) {
+	rules := c.Rules(querier)
+	for _, cohort := range c.Cohorts {
+		if q, ok := grantedQuery(rules, sumSpecs(), cohort.ID, cohort.Patients); ok {
+			queries = append(queries, q)
+		}
+	}
+	if q, ok := lastDayQuery(rules); ok && len(queries) == 0 {
+		queries = append(queries, q)
+	}
+	for i, q := range queries {
+		if hasRecordings(w, q.rule) {
+			queries[i].window = onGrain(filesource.FoundedPeriod(w, created), q.rule)
+		}
+	}
+	return queries
+}
+
+// hasRecordings reports whether the gateways read files. A copy of the file need not list any patch, and
+// the purpose then decides: a window that ends now would release a part of each recording.
+func hasRecordings(w *config.Ward, r config.Rule) bool {
+	var patches []config.Patch
+	for _, g := range w.Gateways {
+		patches = append(patches, g.Patches...)
+	}
+	if len(patches) == 0 {
+		return r.Purpose == "research"
+	}
+	return slices.ContainsFunc(patches, func(p config.Patch) bool { return !isLive(p) })
+}
+
+// onGrain returns the shortest window that has a period, and that a rule allows.
+func onGrain(p filesource.Period, r config.Rule) record.Span {
+	grain := uint64(r.Grain.Std() / time.Second)
+	from, to := uint64(p.Start.Unix()), uint64(p.End().Unix())
+	return record.Span{From: from / grain * grain, To: (to + grain - 1) / grain * grain}
+}

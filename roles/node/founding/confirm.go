@@ -1,0 +1,73 @@
+package founding
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strings"
+
+	"statnet/chain/record"
+	"statnet/config"
+	"statnet/internal/cli"
+	"statnet/roles/node/provision"
+)
+
+// confirm dates the recordings, describes a cluster that has passed [Founder.check], and returns nil if
+// the administrator agrees to it.
+func (f *Founder) confirm(ctx context.Context, founded provision.Founded) error {
+	f.recordings.Date(founded.Created)
+	for _, line := range f.describe(founded.Cluster) {
+		f.print(line)
+	}
+	f.print("fingerprint  " + record.Origin(founded.Cluster.Name, founded.Genesis))
+	f.print("Compare it with every other party directly, not through the coordinator. Type yes to start.")
+	if cli.IsConfirmed(ctx, f.In) {
+		return nil
+	}
+	return cmp.Or[error](ctx.Err(), &cli.Error{Code: cli.Usage, What: "found " + founded.Cluster.Name + ": the fingerprint was not confirmed",
+		Cause: "no node of this machine starts until its administrator has typed yes",
+		Next:  "repeat the command to be asked again; if the fingerprints differ, every machine begins again with a new --dir"})
+}
+
+// describe says who can do what in the cluster.
+func (f *Founder) describe(c *config.Cluster) []string {
+	lines := []string{
+		fmt.Sprintf("%s is as %s describes it, and has this machine's keys.", c.Name, f.Plan.File),
+		fmt.Sprintf("%d of %d servers can decrypt. %d of %d operators can change the roster, and %d of %d officers the policy.",
+			c.Decryption.Threshold, len(c.Servers), c.Approvals.Operators, len(c.Operators), c.Approvals.Officers, len(c.Officers)),
+	}
+	if f.Machine.Count(config.RoleGateway) > 0 {
+		lines = append(lines, c.AccessWarning())
+	}
+	if c.Q() == c.N() {
+		lines = append(lines, fmt.Sprintf("All %d verifiers must run. If one loses its disk, the cluster ends.", c.N()))
+	} else {
+		lines = append(lines, fmt.Sprintf("%d of %d verifiers must run.", c.Q(), c.N()))
+	}
+	for _, m := range f.Plan.Machines {
+		if powers := m.powersIn(c); len(powers) > 0 {
+			lines = append(lines, fmt.Sprintf("%s alone can %s.", m.Name, strings.Join(powers, ", and can ")))
+		}
+	}
+	if f.Plan.Ward.Proofs != config.CeremonyAuto {
+		lines = append(lines, "Proofs are off, so a dishonest gateway or server can falsify a result unnoticed.")
+	}
+	return lines
+}
+
+// powersIn returns what the machine's administrator can do without any other party.
+func (m Machine) powersIn(c *config.Cluster) (powers []string) {
+	if m.Count(config.RoleServer) >= c.Decryption.Threshold {
+		powers = append(powers, "decrypt every gateway's sums")
+	}
+	if m.Count(config.RoleOperator) >= c.Approvals.Operators {
+		powers = append(powers, "change the roster")
+	}
+	if len(m.Officers) >= c.Approvals.Officers {
+		powers = append(powers, "grant access to any patient")
+	}
+	if m.Count(config.RoleVerifier) >= 2*c.Q()-c.N() { // the least that two quorums share
+		powers = append(powers, "fork the ledger")
+	}
+	return powers
+}

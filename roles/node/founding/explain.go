@@ -1,0 +1,63 @@
+package founding
+
+import (
+	"errors"
+	"strings"
+
+	"statnet/crypto/pki"
+	"statnet/internal/cli"
+	"statnet/wire"
+)
+
+// isWaiting reports whether the coordinator has stored the keys, and lacks those of other machines.
+func isWaiting(err error) bool {
+	e, ok := errors.AsType[*wire.Error](err)
+	return ok && e.Code == wire.CodeUnavailable && strings.HasPrefix(e.Text, waitingFor)
+}
+
+// isImpostor reports whether the peer's certificate does not fit the token.
+func isImpostor(err error) bool { return strings.Contains(err.Error(), pki.RefusedPrefix) }
+
+// describeDelay returns the line to show for a failed call that is worth repeating.
+func describeDelay(t *pki.Token, err error) (line string, isTemporary bool) {
+	e, ok := errors.AsType[*wire.Error](err)
+	switch {
+	case !ok:
+		return "", false
+	case isWaiting(err):
+		return e.Text, true
+	case isImpostor(err):
+		return "", false
+	}
+	isUnreachable := e.Code == wire.CodeUnavailable || e.Code == wire.CodeDeadline || e.Code == wire.CodeInterrupted
+	return "the coordinator at " + t.Issuer + " cannot be reached, and enroll keeps trying: " + e.Text, isUnreachable
+}
+
+// explainRefusal gives the error of a call its exit code and remedy.
+func (f *Founder) explainRefusal(t *pki.Token, err error) error {
+	switch code := wire.Code(err); {
+	case code == wire.CodeConflict:
+		return &cli.Error{Code: cli.Usage, Err: err, What: f.Plan.File + ": differs from the coordinator's copy",
+			Cause: "the copies may differ only in patches, and a gateway without the key patients takes them from its patches",
+			Next:  "agree on one file, and repeat the command; the token is still valid"}
+	case code == wire.CodePhase:
+		return &cli.Error{Code: cli.Usage, Err: err, What: "TOKEN: it does not found a cluster", Cause: err.Error(),
+			Next: "remove " + cli.QuotePath(f.Dir) + ", and repeat the command without -f; the token is still valid"}
+	case code == wire.CodeNotAllowed:
+		return &cli.Error{Code: cli.NotAuthorised, Err: err, What: "enroll " + f.Machine.Name + ": the coordinator refuses", Cause: err.Error(),
+			Next: "use the --dir of the first attempt, if there was one; otherwise the coordinator deletes " + InvitationsDir + "/" + f.Machine.Name +
+				" in its folder and repeats statnet up, for a new token",
+			After: []string{"or:    if the coordinator has shown a fingerprint, every machine begins again with a new --dir"}}
+	case code == wire.CodeBadAnswer:
+		return dishonestError(err)
+	case isImpostor(err):
+		return &cli.Error{Code: cli.VerificationFailed, Err: err, What: "VERIFICATION FAILED: coordinator: " + t.Issuer + " is not the one that the token names",
+			Cause: err.Error(), Next: "nothing was sent; check this machine's clock, and ask the coordinator for its current token"}
+	}
+	return err
+}
+
+func dishonestError(err error) error {
+	return &cli.Error{Code: cli.VerificationFailed, Err: err, What: "VERIFICATION FAILED: coordinator: its cluster is not the agreed one", Cause: cli.Printable(err.Error()),
+		Next: "no node was started; tell the other parties directly, and begin again with a new --dir and the same version of statnet on every machine"}
+}

@@ -1,0 +1,47 @@
+package provision
+
+import (
+	"os"
+	"path/filepath"
+	"time"
+
+	"statnet/config"
+	"statnet/crypto/pki"
+)
+
+// CertificateLife is the validity of certificates in a cluster of `statnet up`. It is long, because a
+// shorter one would protect nothing: the roster revokes nodes, and the thief of a key could renew its
+// certificate.
+const CertificateLife = 3650 * 24 * time.Hour
+
+// Founded is a cluster whose machines have made their own keys, as one of them knows it.
+type Founded struct {
+	Ward    *config.Ward // this machine's copy, with dated recordings
+	Cluster *config.Cluster
+	Genesis []byte
+	Created time.Time // the time of Genesis
+}
+
+// NodeFiles returns the files that complete the folder of a member, apart from its keys and
+// certificates. Every setting comes from this machine's copy of the ward.
+func (f Founded) NodeFiles(m config.Member) (map[string][]byte, error) {
+	spec := Spec{Ward: f.Ward, RadioStack: config.StackKernel, Validity: CertificateLife, Now: f.Created}.withDefaults()
+	n := spec.nodes(f.Cluster)[m.Path()]
+	n.CompleteAnswers = m.Role == config.RoleGateway
+	text := nodeYAML(n, f.Cluster.PatientsAt(m.ID))
+	return map[string][]byte{NodeFile: text, ClusterFile: f.Cluster.Raw, GenesisFile: f.Genesis}, checkNode(n, text)
+}
+
+// SharedFiles returns the files that lie beside the nodes' folders.
+func (f Founded) SharedFiles() map[string][]byte {
+	return map[string][]byte{WardFile: wardYAML(f.Ward, f.Created), ClusterFile: f.Cluster.Raw, GenesisFile: f.Genesis}
+}
+
+// ReplaceIssuers writes the issuing keys into the folder of a first operator that has never run.
+func ReplaceIssuers(ca *pki.CA, nodeDir string) error {
+	dir := filepath.Join(nodeDir, issuersDir)
+	if err := os.RemoveAll(dir); err != nil {
+		return err
+	}
+	return writeIssuers(ca, dir)
+}
