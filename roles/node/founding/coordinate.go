@@ -35,6 +35,9 @@ type coordinator struct {
 // keys and signs GENESIS. It returns nil once the administrator has agreed and the nodes can start.
 // The caller must hold the lock of f.Dir.
 func (f *Founder) Coordinate(ctx context.Context) error {
+	if m, ok := f.pendingGuest(); ok {
+		return cli.Usagef("repeat statnet enroll TOKEN -f "+cli.QuotePath(f.Plan.File)+", and type yes", "%s: holds the keys of %s, which has not finished enrolling", f.Dir, m)
+	}
 	if err := f.prepare(); err != nil {
 		return err
 	}
@@ -53,6 +56,19 @@ func (f *Founder) Coordinate(ctx context.Context) error {
 		return err
 	}
 	return os.RemoveAll(string(c.invitations)) // the issuer has a copy
+}
+
+// pendingGuest returns the other machine whose `statnet enroll` has left its keys in the folder.
+func (f *Founder) pendingGuest() (Machine, bool) {
+	if exists(filepath.Join(f.Dir, InvitationsDir)) { // an edit of the plan may have moved a node away
+		return Machine{}, false
+	}
+	for _, m := range f.Plan.Machines[1:] {
+		if exists(f.draftOf(m.Nodes[0])) {
+			return m, true
+		}
+	}
+	return Machine{}, false
 }
 
 // openCoordinator opens the certificate authority, and certifies the machine's own nodes.

@@ -108,7 +108,15 @@ func (f *Founder) makeKeys() error {
 		}
 		f.public.Set(officerPath(id), provision.KindRecord, key)
 	}
-	return disk.SyncTree(f.Dir) // the coordinator will accept no other keys
+	return f.syncKeys()
+}
+
+// syncKeys makes the keys durable before they are sent, because the coordinator will accept no others.
+func (f *Founder) syncKeys() error {
+	if !f.Machine.HasWardFolder() {
+		return errors.Join(disk.SyncTree(f.Dir), disk.SyncDir(filepath.Dir(f.Dir)))
+	}
+	return errors.Join(disk.SyncTree(f.draft()), disk.SyncDir(f.Dir))
 }
 
 // retractAgreement removes the node.yaml that an interrupted [Founder.complete] has left in a draft.
