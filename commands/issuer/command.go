@@ -5,7 +5,7 @@
 package issuer
 
 import (
-	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -236,7 +236,7 @@ keys.`,
 			if err != nil {
 				return err
 			}
-			if r.Token, err = readToken(args[0], cmd.InOrStdin()); err != nil {
+			if r.Token, err = readToken(cmd.Context(), args[0], cmd.InOrStdin()); err != nil {
 				return err
 			}
 			if file != "" {
@@ -301,13 +301,11 @@ func runEnroll(cmd *cobra.Command, r Request, again bool) (*Outcome, error) {
 
 // readToken parses the token in arg, or on in if arg is "-". Its errors never quote the token,
 // because errors end up in logs.
-func readToken(arg string, in io.Reader) (*pki.Token, error) {
+func readToken(ctx context.Context, arg string, in io.Reader) (*pki.Token, error) {
 	if arg == "-" {
-		line, err := bufio.NewReader(io.LimitReader(in, 4096)).ReadString('\n')
-		if err != nil && line == "" {
-			return nil, cli.Usagef("statnet enroll --help", "TOKEN -: nothing on standard input")
+		if arg = cli.ReadAnswer(ctx, in); arg == "" { // it leaves the next line for a founding's question
+			return nil, cmp.Or[error](ctx.Err(), cli.Usagef("statnet enroll --help", "TOKEN -: nothing on standard input"))
 		}
-		arg = line
 	}
 	t, err := pki.ParseToken(strings.TrimSpace(arg))
 	if err != nil {

@@ -15,6 +15,7 @@ import (
 	"statnet/internal/cli"
 	"statnet/roles/node/nodeconfig"
 	"statnet/test/must"
+	"statnet/test/testkit"
 )
 
 // TestInstall checks that the installed node is complete, that its keys stay private, that a
@@ -70,12 +71,25 @@ func TestInstall(t *testing.T) {
 	}
 }
 
+func TestOnlyANodeThatHasJoinedLaterAwaitsApproval(t *testing.T) {
+	for isLate, want := range map[bool]string{false: "statnet-gateway is running", true: "statnet-gateway is running, and joins the cluster as soon as it is approved"} {
+		folder := filepath.Join(write(t), "gw-1")
+		if isLate {
+			other := testkit.Read(t, write(t), "gw-1", "record.key")
+			must.OK(t, os.WriteFile(filepath.Join(folder, "record.key"), other, 0o600))
+		}
+		_, note, err := settle(&pflag.FlagSet{}, folder, newDisk(t), func(string) error { return nil })
+		must.OK(t, err)
+		must.Equal(t, note, want)
+	}
+}
+
 // TestSettle checks that an enrolled node exists in one place only and that its service is started.
 // If that fails, it can be started by hand.
 func TestSettle(t *testing.T) {
 	ward := write(t)
 	for id, want := range map[string]struct{ service, note string }{
-		"gw-1": {"statnet-gateway", "statnet-gateway is running, "}, "v1": {"statnet-verifier", "sudo systemctl enable --now statnet-verifier"}, "dr-a": {"", ""},
+		"gw-1": {"statnet-gateway", "statnet-gateway is running"}, "v1": {"statnet-verifier", "sudo systemctl enable --now statnet-verifier"}, "dr-a": {"", ""},
 	} {
 		folder, started := filepath.Join(ward, id), ""
 		to := newDisk(t)

@@ -91,17 +91,17 @@ func TestThePrintedQueriesCoverEveryRecording(t *testing.T) {
 		policy, last string
 		want         []string
 	}{
-		"research at 2 past":  {2, rules(researchRule), "", []string{"res: variance --from 10:00 --to 11:00"}},
-		"research at 10 past": {10, rules(researchRule), "", []string{"res: variance --from 11:00 --to 12:00"}},
-		"research at 50 past": {50, rules(researchRule), "", []string{"res: variance --from 11:00 --to 12:00"}},
+		"research at 2 past":  {2, rules(researchRule), "", []string{"res: variance --min-cohort 12 --from 10:00 --to 11:00"}},
+		"research at 10 past": {10, rules(researchRule), "", []string{"res: variance --min-cohort 12 --from 11:00 --to 12:00"}},
+		"research at 50 past": {50, rules(researchRule), "", []string{"res: variance --min-cohort 12 --from 11:00 --to 12:00"}},
 		"a doctor": {50, rules(clinicalRule), "", []string{
 			"dr: course --from 12:25 --to 12:40", "dr: variance --from 12:00 --to 12:40"}},
 		"both": {50, rules(clinicalRule, researchRule), "", []string{
-			"res: variance --from 11:00 --to 12:00", "dr: course --from 11:45 --to 12:00", "dr: variance --from 11:00 --to 12:00"}},
+			"res: variance --min-cohort 12 --from 11:00 --to 12:00", "dr: course --from 11:45 --to 12:00", "dr: variance --from 11:00 --to 12:00"}},
 		"grains that do not divide each other": {50, rules(withGrain(clinicalRule, "90m"), withGrain(researchRule, "8h")), "", []string{
-			"res: variance --from 00:00 --to 08:00", "dr: variance --from 06:00 --to 09:00"}},
+			"res: variance --min-cohort 12 --from 00:00 --to 08:00", "dr: variance --from 06:00 --to 09:00"}},
 		"a start within the open hour": {50, rules(researchRule), startsAt + "2026-11-20T12:10:00Z", []string{
-			"Until 13:05, a query of res lacks the newest heartbeats, because its window has not ended.", "res: variance --from 11:00 --to 13:00"}},
+			"Until 13:05, a query of res lacks the newest heartbeats, because its window has not ended.", "res: variance --min-cohort 12 --from 11:00 --to 13:00"}},
 		"a live patch": {50, rules(clinicalRule), "kind: synth, live: true", []string{
 			"dr: course --patient a,b,c,d,e,f,g,h,i,j,k --from 12:25 --to 12:40", "dr: variance --from 12:00"}},
 		"too long for a trend": {10, rules(clinicalRule), startsAt + "2026-11-13T11:55:00Z", []string{
@@ -146,12 +146,12 @@ func TestAFolderOfRelease09GetsItsTimesFromTheFiles(t *testing.T) {
 			strings.Join(regexp.MustCompile(`\w: \w{64}`).FindAllString(current, -1), "\n") + "\n"
 		testkit.Write(t, mark, released)
 		time.Sleep(5 * time.Hour)
-		must.Equal(t, printed(t, o, time.Now()), []string{"res: variance --from 11:00 --to 13:00"})
+		must.Equal(t, printed(t, o, time.Now()), []string{"res: variance --min-cohort 12 --from 11:00 --to 13:00"})
 		must.Equal(t, string(testkit.Read(t, mark)), current)
 
 		testkit.Write(t, mark, released)
 		must.OK(t, os.Remove(filepath.Join(filepath.Dir(o.file), "l.txt")))
-		must.Equal(t, printed(t, o, time.Now()), []string{"res: variance --from 11:00 --to 17:00"})
+		must.Equal(t, printed(t, o, time.Now()), []string{"res: variance --min-cohort 12 --from 11:00 --to 17:00"})
 	})
 }
 

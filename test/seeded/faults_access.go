@@ -2,6 +2,22 @@ package seeded
 
 // accessFaults concern who may sign, change and call what.
 var accessFaults = []Fault{
+	// A founding trusts neither the coordinator nor the holder of a token.
+	{"a founder accepts another key under its name", "roles/node/founding",
+		"maps.Copy(keys, f.public)", "maps.Copy(keys, provision.PublicKeys{})", "roles/node/founding", "TestEnrolRefusesWhatADishonestCoordinatorSends"},
+	{"a founder accepts further values", "roles/node/founding",
+		"firstAbsent(listed, wanted); found {", "firstAbsent(listed, wanted); found && false {", "roles/node/founding", "TestEnrolRefusesWhatADishonestCoordinatorSends"},
+	{"a founder accepts an older protocol version", "roles/node/founding",
+		"case fsm.IsOutdated(g.FSM):", "case false:", "roles/node/founding", "TestEnrolRefusesWhatADishonestCoordinatorSends"},
+	{"a founder accepts a predecessor", "roles/node/founding",
+		"case g.Previous != nil:", "case false:", "roles/node/founding", "TestEnrolRefusesWhatADishonestCoordinatorSends"},
+	{"a founder accepts an old GENESIS", "roles/node/founding",
+		"case now.Sub(created) > maxGenesisAge:", "case false:", "roles/node/founding", "TestEnrolRefusesWhatADishonestCoordinatorSends"},
+	{"other keys use a founder's token", "roles/node/founding",
+		"case isKnown && !slices.Equal(first, key):", "case isKnown && first == nil:", "roles/node/founding", "TestOtherKeysCannotUseAToken"},
+	{"a founder enrols another machine's node", "roles/node/founding",
+		"case !slices.Contains(i.Nodes, join.Node):", "case false:", "roles/node/founding", "TestTheRegistrarRefusesWhatAMachineMayNotSend"},
+
 	// Signatures cover exactly the previewed content.
 	{"a new token leaves older ones valid", "roles/issuer",
 		"unusable == nil && tok.Identity.Path() == node {", "unusable == nil && tok.Identity.Path() == node && false {", "commands/issuer", "TestANewTokenVoidsOlderOnes"},

@@ -29,6 +29,7 @@ var realClock = map[string]string{
 	"commands/doctor/doctor_test.go":           certificates,
 	"commands/issuer/command_test.go":          certificates,
 	"commands/issuer/enroll_test.go":           certificates,
+	"commands/issuer/founding_test.go":         certificates,
 	"commands/patient/running_test.go":         "a gateway on real sockets; its one epoch is fixed once, an hour back",
 	"roles/issuer/handler_test.go":             certificates,
 	"roles/issuer/issuer_test.go":              certificates,

@@ -69,7 +69,7 @@ func checkGenesis(leaf []byte, cluster *config.Cluster, now time.Time) (created 
 	}
 	created = time.UnixMilli(int64(g.UnixMS)).UTC()
 	switch {
-	case g.FSM != fsm.Version: // the ledger also accepts versions in which only TLS protects the servers' seeds
+	case fsm.IsOutdated(g.FSM): // the ledger refuses a newer one, but accepts those in which only TLS protects the servers' seeds
 		err = fmt.Errorf("GENESIS has protocol version %d, want this build's %d", g.FSM, fsm.Version)
 	case g.Previous != nil:
 		err = errors.New("GENESIS names a predecessor, want a new ledger")

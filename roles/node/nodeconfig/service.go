@@ -162,5 +162,5 @@ func StartIssuer(n *config.Node, c *config.Cluster) string {
 	case len(c.SharedComputer) > 0:
 		return "on the ward's computer: sudo statnet up"
 	}
-	return "on its machine: statnet up, or after statnet init: sudo systemctl start statnet-issuer"
+	return "on its machine: sudo systemctl start statnet-issuer, or in a founded cluster statnet up"
 }

@@ -27,6 +27,6 @@ func TestRemediesFitTheInstallation(t *testing.T) {
 	}
 
 	elsewhere := &config.Node{Role: config.RoleServer, Dir: t.TempDir()}
-	must.Equal(t, StartIssuer(elsewhere, &config.Cluster{}), "on its machine: sudo systemctl start statnet-issuer")
+	must.Equal(t, StartIssuer(elsewhere, &config.Cluster{}), "on its machine: sudo systemctl start statnet-issuer, or in a founded cluster statnet up")
 	must.Equal(t, StartIssuer(elsewhere, &config.Cluster{SharedComputer: []string{"server/s1"}}), "on the ward's computer: sudo statnet up")
 }

@@ -1,0 +1,131 @@
+package up
+
+import (
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"statnet/config"
+	"statnet/internal/cli"
+	"statnet/roles/node/nodeconfig"
+	"statnet/test/must"
+	"statnet/test/testkit"
+)
+
+// foundAlone founds a cluster whose entries are all on this machine, and returns the file of its recording.
+func foundAlone(t *testing.T, proofs string) (o options, recording string) {
+	t.Helper()
+	data := t.TempDir()
+	recording = testkit.Write(t, filepath.Join(data, "a.txt"), intervals(3))
+	o = options{dir: testkit.PrivateDir(t), answers: strings.NewReader("yes\n")}
+	o.file = testkit.Write(t, filepath.Join(data, "study.yaml"), fmt.Sprintf(`version: 1
+name: study.example
+proofs: %s
+verifiers: [{id: v1, address: %q, raft: %q}]
+servers: [{id: s1, address: %q}]
+operators: [{id: op-a, address: %q, enrol_address: %q}, {id: op-b, host: 127.0.0.1}]
+gateways: [{id: gw-a, host: 127.0.0.1, patches: [{id: f, patient: a, source: {kind: rr, file: a.txt}}]}]
+`, proofs, testkit.Address(t), testkit.Address(t), testkit.Address(t), testkit.Address(t), testkit.Address(t)))
+	must.Equal(t, o.founds(), true)
+	must.OK(t, found(t.Context(), o, &console{out: io.Discard, err: io.Discard}))
+	must.Equal(t, o.founds(), false)
+	return o, recording
+}
+
+func commandsOf(nodes []localNode) (commands []string) {
+	for _, n := range nodes {
+		commands = append(commands, n.command+" "+n.id)
+	}
+	return commands
+}
+
+func TestAFoundedMachineRunsTheNodesWhoseFoldersItHas(t *testing.T) {
+	o, _ := foundAlone(t, config.CeremonyManual)
+	w, _, err := open(t, o)
+	must.OK(t, err)
+	must.Equal(t, commandsOf(w.localNodes()), []string{"verifier v1", "server s1", "gateway gw-a", "issuer op-a"})
+	must.Equal(t, w.runsGateways(), true)
+	must.Equal(t, len(w.foldersToSend()), 0)
+
+	for _, gone := range []string{w.folder("op-a"), w.folder("v1"), w.folder("ca"), filepath.Join(o.dir, nodeconfig.OperatorLink)} {
+		must.OK(t, os.RemoveAll(gone))
+	}
+	o.keysTo = testkit.PrivateDir(t)
+	w, said, err := open(t, o)
+	must.OK(t, err)
+	must.Equal(t, commandsOf(w.localNodes()), []string{"server s1", "gateway gw-a"})
+	must.Equal(t, w.operatorFile(), w.file("op-b"))
+	must.Lacks(t, said, "root key")
+	must.Equal(t, exists(filepath.Join(o.keysTo, "dpo-1.key")), true)
+}
+
+func TestOnlyAFirstStartWithProofsNeedsEveryFile(t *testing.T) {
+	o, recording := foundAlone(t, config.CeremonyAuto)
+	w, _, err := open(t, o)
+	must.OK(t, err)
+	must.OK(t, os.Remove(recording))
+	_, _, err = open(t, o)
+	must.Equal(t, cli.CodeOf(err), cli.Usage)
+	must.Contains(t, err.Error(), "1 recording cannot be found")
+
+	must.OK(t, os.MkdirAll(filepath.Join(w.folder("gw-a"), "data"), 0o700))
+	testkit.Write(t, filepath.Join(w.folder("gw-a"), "data", gatewayStore), "")
+	_, _, err = open(t, o)
+	must.OK(t, err)
+
+	o, recording = foundAlone(t, config.CeremonyManual)
+	must.OK(t, os.Remove(recording))
+	_, _, err = open(t, o)
+	must.OK(t, err)
+}
+
+func TestAFoundingRefusesFlagsThatItsFileDoesNotShow(t *testing.T) {
+	founded, _ := foundAlone(t, config.CeremonyManual)
+	fresh := t.TempDir()
+	for flag, o := range map[string]options{
+		"--proofs":      {dir: fresh, file: founded.file, proofs: config.CeremonyManual},
+		"--base-port":   {dir: fresh, file: founded.file, basePort: 8000},
+		"--backup-to":   {dir: fresh, file: founded.file, backupTo: "/mnt/nas"},
+		"--backup-to: ": {dir: founded.dir, backupTo: "/mnt/nas"},
+	} {
+		err := o.check()
+		must.Equal(t, cli.CodeOf(err), cli.Usage)
+		must.HasPrefix(t, err.Error(), flag)
+	}
+}
+
+func TestOnlyACoordinatorWithAGatewayStaysInTheForeground(t *testing.T) {
+	o, _ := foundAlone(t, config.CeremonyManual)
+	must.Equal(t, o.needsForeground(t.TempDir()), true)
+	testkit.Edit(t, o.file, func(text []byte) []byte {
+		return []byte(strings.Replace(string(text), "gw-a, host: 127.0.0.1", "gw-a", 1))
+	})
+	must.Equal(t, o.needsForeground(t.TempDir()), false)
+}
+
+func TestTheFirstQueriesOfAFoundedCluster(t *testing.T) {
+	const (
+		file = ", patches: [{id: f, patient: a, source: {kind: rr, file: a.txt}}]"
+		live = ", patches: [{id: f, patient: a, source: {kind: synth, live: true}}]"
+		week = "--from 2026-11-13T11:00:00Z --to 2026-11-20T11:00:00Z"
+	)
+	for name, tt := range map[string]struct{ patches, querier, want string }{
+		"research on files":                 {file, "res", "query --stat variance --min-cohort 12 " + week},
+		"research, a copy without patches":  {"", "res", "query --stat variance --min-cohort 12 " + week},
+		"research on live patches":          {live, "res", "query --stat variance --min-cohort 12 --window 24h"},
+		"treatment on files":                {file, "dr", "query --stat variance " + week},
+		"treatment, a copy without patches": {"", "dr", "query --stat variance --window 24h"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w, err := config.ParseWard("study.yaml", []byte("version: 1\nname: study.example\nverifiers: [{id: v1, host: a}]\nservers: [{id: s1, host: a}]\n"+
+				"queriers: [{id: dr}, {id: res}]\ngateways: [{id: gw, patients: "+twelve+tt.patches+"}]\npolicy: ["+researchRule+", "+clinicalRule+"]\n"))
+			must.OK(t, err)
+			c := w.Cluster(func(string, string) config.Hex { return nil })
+			must.Equal(t, FoundedQueries(w, c, tt.querier, pastNoon(10).Add(-time.Second)), []string{tt.want})
+		})
+	}
+}
