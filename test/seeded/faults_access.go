@@ -14,7 +14,7 @@ var accessFaults = []Fault{
 	{"a founder accepts an old GENESIS", "roles/node/founding",
 		"case now.Sub(created) > maxGenesisAge:", "case false:", "roles/node/founding", "TestEnrolRefusesWhatADishonestCoordinatorSends"},
 	{"other keys use a founder's token", "roles/node/founding",
-		"case isKnown && !slices.Equal(first, key):", "case isKnown && first == nil:", "roles/node/founding", "TestOtherKeysCannotUseAToken"},
+		"case isKnown && !slices.Equal(first, key):", "case isKnown && first == nil:", "roles/node/founding", "TestTheRegistrarRefusesWhatAMachineMayNotSend"},
 	{"a founder enrols another machine's node", "roles/node/founding",
 		"case !slices.Contains(i.Nodes, join.Node):", "case false:", "roles/node/founding", "TestTheRegistrarRefusesWhatAMachineMayNotSend"},
 

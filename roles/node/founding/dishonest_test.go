@@ -137,6 +137,7 @@ func TestEnrolRefusesWhatADishonestCoordinatorSends(t *testing.T) {
 		"a certificate for a stranger": {forgery{identity: func(id *pki.Identity) { id.ID = "stranger" }}, "was issued to"},
 	} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			file := twoMachines(t)
 			token := mockCoordinator(t, file, tt.forgery)
 			newParty(t, file).enroll(t, token).mustRefuse(t, cli.VerificationFailed, tt.want)
