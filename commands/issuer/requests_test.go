@@ -69,9 +69,17 @@ func TestATokenReachesTheIssuer(t *testing.T) {
 }
 
 // TestAVerifierTakesAnothersPlace checks that the replacing verifier's address comes with the
-// token.
+// token, but only if a quorum remains without its predecessor.
 func TestAVerifierTakesAnothersPlace(t *testing.T) {
 	o := startOffice(t)
+	_, _, err := statnet(t, "", "token", "create", "--role", "verifier", "--id", "v5", "--replaces", "v1", "--config", filepath.Join(o.Dir, "op-1", "node.yaml"))
+	must.Equal(t, cli.CodeOf(err), cli.Usage)
+	must.ContainsIf(t, err.Error(), "another address with --host", true)
+
+	o, _ = openOffice(t)
+	c := o.node.Live()
+	c.Verifiers = append(c.Verifiers, config.Verifier{ID: "v2"}) // a quorum by itself
+	testkit.Run(t, o.Run)
 	v1 := o.Cluster.Verifiers[0]
 	out, err := enrol(t, Request{Token: o.invite(t, wire.JoinRequest{Node: "verifier/v5", Replaces: "v1"})})
 	if err != nil || out.Approve != "sudo statnet roster approve v5 --fingerprint "+o.waits(t)[0].Fingerprint()+" --yes" {

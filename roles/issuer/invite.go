@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"statnet/chain/record"
 	"statnet/config"
 	"statnet/crypto/pki"
 	"statnet/internal/cli"
@@ -71,6 +72,12 @@ func NewToken(n *node.Node, j wire.JoinRequest, life time.Duration) (*pki.Token,
 	j, err := inheritFromReplaced(n.Live(), j)
 	if err != nil {
 		return nil, err
+	}
+	if who.Role == pki.RoleVerifier && j.Replaces != "" {
+		successor := record.GenesisVerifier{ID: who.ID, Address: j.Address, Raft: j.Raft}
+		if err := node.CheckSuccessors(n.Live(), []record.GenesisVerifier{successor}); err != nil {
+			return nil, err
+		}
 	}
 	root, err := n.Credentials.RootDigest()
 	if err != nil {
