@@ -35,6 +35,8 @@ var proofFaults = []Fault{
 		"if store.IsUnreadable(err) || errors.Is(err, errChainLost) {", "if false {", "roles/gateway", "TestAPatientWhoCannotBeRead"},
 	{"a SAMPLE that is withdrawn while its proofs are in transit stops the gateway", "roles/gateway",
 		"case errors.Is(err, store.ErrSample):", "case errors.Is(err, store.ErrSample) && false:", "roles/gateway", "TestASampleIsTakenBackWhileItsProofsTravel"},
+	{"a founded gateway answers sums before the trusted setup has ended", "roles/gateway",
+		"if g.Config.AutomaticProofs &&", "if false &&", "roles/gateway", "TestCompleteAnswersWaitForTheCeremony"},
 	{"a verifier that hangs on a ciphertext costs a gateway its answer", "roles/node/quorum",
 		"start(len(all) - roster.Quorum)", "start(0)", "roles/node/quorum", "TestPutBlob"},
 	{"a gateway signs an epoch to which another machine has committed in its name", "roles/gateway",

@@ -48,7 +48,11 @@ func NoBackupNote(ward string) string {
 func backupCommand(ward string) string { return nodeconfig.UpCommand(ward) + " --backup-to /mnt/nas" }
 
 // backupIn returns the state of the backup in a folder, given the issuer's report. dir is "" if the ward has none.
+// It returns nil for a founded cluster, whose nodes have backup files of their own.
 func (c *Cluster) backupIn(dir string, issuer *Issuer, service nodeconfig.Service) *Backup {
+	if nodeconfig.IsFounded(filepath.Dir(c.wardDir)) {
+		return nil
+	}
 	if dir == "" {
 		return &Backup{Health: noBackup, Remedy: NoBackupNote(filepath.Dir(c.wardDir))}
 	}
