@@ -12,7 +12,7 @@ import (
 
 // TestAFoundedClusterIsNotToldToKeepAWardsBackup guards against advice that up refuses.
 func TestAFoundedClusterIsNotToldToKeepAWardsBackup(t *testing.T) {
-	separateMachines := testkit.Read(t, "../../../deploy/ward.yaml")
+	separateMachines := string(testkit.Read(t, "../../../deploy/ward.yaml"))
 	for text, isAdvised := range map[string]bool{separateMachines: false, "version: 1\nname: w.example\nhost: 127.0.0.1\n": true} {
 		c := Cluster{wardDir: filepath.Join(t.TempDir(), nodeconfig.ClusterDir)}
 		must.OK(t, os.Mkdir(c.wardDir, 0o700))
