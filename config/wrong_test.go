@@ -125,7 +125,7 @@ func TestNearestNeedsToBeNear(t *testing.T) {
 func TestWardsThatAreRefused(t *testing.T) {
 	good := testkit.Read(t, "../deploy/ward.yaml")
 	for name, tt := range map[string]struct{ old, new, want string }{
-		"no host":                  {"{id: s1, host: s1.home.lan}", "{id: s1}", "ward.yaml:16:5: servers[0].host: required: the machine that it runs on"},
+		"no host":                  {"{id: s1, host: s1.home.lan}", "{id: s1}", "ward.yaml:19:5: servers[0].host: required: the machine that it runs on"},
 		"a host with a port":       {"host: s1.home.lan", "host: s1.home.lan:7000", `servers[0].host: "s1.home.lan:7000" is not the name or address of a machine`},
 		"one name in two lists":    {"{id: dr-a}", "{id: s1}", "queriers[0].id: id s1 is already used by servers[0].id"},
 		"the name of a folder":     {"{id: dr-a}", "{id: ca}", "id ca is already used by the certificate authority"},

@@ -1,7 +1,10 @@
 # yaml-language-server: $schema=ward.schema.json
 # A nursing home with one ward: three Raspberry Pis near the patients, three servers and
-# four verifiers, each on a machine of its own. "statnet init -f ward.yaml ward" makes keys,
-# certificates and a folder for each machine; "statnet help config" explains every key.
+# four verifiers, each on a machine of its own, which makes its own keys. Every machine has a copy
+# of this file. docs/cluster.md has the steps, and "statnet help config" explains every key.
+#
+#   sudo statnet up -f ward.yaml --keys-to /media/usb    # on admin.home.lan, which prints the tokens
+#   sudo statnet enroll TOKEN -f ward.yaml               # on every other machine
 version: 1
 name: ward.example
 proofs: auto # the servers and verifiers create the keys for the proofs when they first run
@@ -19,7 +22,7 @@ servers: # threshold decryption takes two of three; fewer learn nothing
 
 gateways:
   - id: gw-1
-    patches: # "statnet patch scan" finds the addresses
+    patches: # a gateway takes them from its own copy; "statnet patch scan" finds the addresses
       # Without "paired: true" the radio link is not encrypted. With it, a patch records once it is paired.
       - {id: patch-1, patient: p-0001, address: "c0:11:22:33:44:51", address_type: random, profile: polar-pmd, paired: true}
       - {id: patch-2, patient: p-0002, address: "c0:11:22:33:44:52", address_type: random, profile: polar-pmd, paired: true}
@@ -32,10 +35,12 @@ gateways:
 queriers:
   - {id: dr-a}
 
-operators: # certificates are issued and renewed on the first one's machine
+operators: # the first one's machine coordinates the founding, and issues and renews certificates
   - {id: op-1, host: admin.home.lan}
 
-officers: # one of them signs each change of the policy; only another officer can replace a lost key
+# One officer signs each change of the policy, and only another can replace a lost key. Without a
+# host, their keys are made on the operator's machine. study.yaml shares this power among parties.
+officers:
   - {id: dpo-1}
   - {id: dpo-2}
 
