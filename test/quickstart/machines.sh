@@ -1,6 +1,6 @@
 # Machines for run.sh and ward.sh. Each has a systemd as its process 1, a network namespace, and a root
 # directory of its own above this machine's, in which nothing changes. Its user "ada" may use
-# sudo. Only scp is replaced. $base is an empty folder, $cgroup an empty control group.
+# sudo. $base is an empty folder, $cgroup an empty control group.
 # shellcheck shell=bash disable=SC2154
 
 mount -t tmpfs tmpfs "$base"
@@ -19,8 +19,6 @@ chroot "$base/root" bash -euo pipefail <<-'IMAGE'
 	: > /etc/machine-id
 	useradd --home-dir /home/ada --no-create-home ada
 	echo 'ada ALL=NOPASSWD: ALL' > /etc/sudoers.d/ada
-	printf '#!/bin/sh\ncp -r "$2" "/homes/${3%%%%.*}/"\n' > /usr/local/bin/scp # scp -r FOLDER HOST.home.lan:
-	chmod +x /usr/local/bin/scp
 IMAGE
 ada=$(chroot "$base/root" id -u ada)
 umount "$base/root"

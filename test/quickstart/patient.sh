@@ -16,7 +16,7 @@ query_json() {
 	local code end=$((SECONDS + 600))
 	while :; do
 		code=0
-		on dr-a "$(block 'Set up' 4 | grep query) --timeout 5m --quiet --output json $*" > "$base/result" || code=$?
+		on dr-a "$(founding 2 query) --timeout 5m --quiet --output json $*" > "$base/result" || code=$?
 		if succeeded $code "$base/result"; then code=0; fi
 		[ $SECONDS -lt $end ] || return $code
 		jq --exit-status --raw-output 'select(.left_out == null) | (.verification // .).warnings[]? | select(test("behind|catching up"))' \
@@ -28,9 +28,10 @@ query_json() {
 untrimmed() { echo ".individual_level and .left_out == null and (.partial == null or (.partial.missing | length > 0 and all($destroyed)))"; }
 verified='.verification.status == "verified" and .providers.included == 3 and .patients >= 5 and .beats > 0'
 
-# check_windows JOB queries the last hour, day and week twice, and requires verified, untrimmed results.
+# check_windows JOB queries the last hour, day and six days twice, and requires verified, untrimmed results.
+# A week would begin before the proofs do.
 check_windows() {
-	local windows=(1h 24h 7d 1h 24h 7d) window
+	local windows=(1h 24h 6d 1h 24h 6d) window
 	for window in "${windows[@]}"; do
 		query_json --window "$window" || fail "after $1, --window $window ends with exit code $?: $(cat "$base/result")"
 		check_json "$base/result" "$(untrimmed) and $verified"

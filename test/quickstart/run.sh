@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Runs the manual's commands on machines with a real systemd (machines.sh): from the package to the
-# first result, a patient's stay (patient.sh), a doctor's rights (rights.sh), an update to the next package
-# while queries run, lost disks, a lost server (server.sh), new nodes.
+# Runs the manual's commands on machines with a real systemd (machines.sh): from the package and the
+# founding (founding.sh) to the first result, a patient's stay (patient.sh), a doctor's rights (rights.sh), an update to
+# the next package while queries run, lost disks, a lost server (server.sh), new nodes.
 #   run.sh [--long] PACKAGE.deb NEXT.deb MANUAL.md
 # The patients are synthetic. Needs root.
 # --long adds the checks that wait for the next five-minute epoch.
@@ -15,19 +15,24 @@ package=$(realpath "$1") next=$(realpath "$2") manual=$(realpath "$3")
 . "$(dirname "$0")/common.sh"
 
 nodes=(v1 v2 v3 v4 s1 s2 s3 gw-1 gw-2 gw-3)
-role() { case $1 in v*) echo verifier ;; s*) echo server ;; gw*) echo gateway ;; admin) echo issuer ;; esac }
+hospitals=(a b c)
+role() { case $1 in v*) echo verifier ;; s*) echo server ;; gw*) echo gateway ;; esac }
+unit() { if [ "$1" = admin ]; then echo statnet-ward-issuer@op-1; else echo "statnet-$(role "$1")"; fi; }
 fail() {
 	echo "FAILED: $*"
-	for name in admin "${nodes[@]}"; do echo "-- $name" && inside "$name" journalctl --lines 8 --output cat --unit 'statnet-*'; done
+	for name in admin "${nodes[@]}" "${hospitals[@]}"; do echo "-- $name" && inside "$name" journalctl --lines 8 --output cat --unit 'statnet-*' || true; done
 	exit 1
 } >&2
 
 # all_ok: the doctor sees every node ok, and none catching up.
-all_ok() { on dr-a "$(block 'Set up' 4 | grep status)" > "$base/status" && ! grep 'catching up' "$base/status"; }
-service() { inside "$1" systemctl show --value --property "$2" "statnet-$(role "$1")"; }
+all_ok() { on dr-a "$(founding 2 status)" > "$base/status" && ! grep 'catching up' "$base/status"; }
+service() { inside "$1" systemctl show --value --property "$2" "$(unit "$1")"; }
 pid_of() { service "$1" MainPID; }
 takes_part() { service "$1" StatusText | grep 'takes part'; }
-waits() { service "$1" StatusText | grep 'waits for the rest of the cluster' || fail "$1 does not say that it waits"; }
+waits() { service "$1" StatusText | grep 'waits for the rest of the cluster' || fail "$1 does not say that it waits: $(service "$1" StatusText)"; }
+
+# has_key SERVER N: the server has activated that generation of the collective key.
+has_key() { inside "$1" journalctl --unit statnet-server --grep "collective key active.*generation=$2"; }
 
 # capabilities NAME MASK: the process of its service can have no other capabilities than these.
 capabilities() { inside "$1" grep "^CapBnd:.0*$2\$" "/proc/$(pid_of "$1")/status" || fail "$1 does not have the capabilities $2"; }
@@ -49,7 +54,7 @@ succeeded() {
 # otherwise.
 answered() {
 	local code=0
-	on dr-a "$(block 'Set up' 4 | grep query) --timeout 5m $*" > "$base/answer" 2>&1 || code=$?
+	on dr-a "$(founding 2 query) --timeout 5m $*" > "$base/answer" 2>&1 || code=$?
 	if [ $code = 3 ]; then
 		on dr-a "statnet report $(sed -n 's/^query  *\([0-9a-f]*\)$/\1/p' "$base/answer") --quiet --output json" > "$base/answer.json" || true
 	fi
@@ -59,6 +64,8 @@ answer_is_complete() { answered "$@" || fail "$(cat "$base/answer")"; }
 
 # shellcheck source=test/quickstart/machines.sh
 . "$(dirname "$0")/machines.sh"
+# shellcheck source=test/quickstart/founding.sh
+. "$(dirname "$0")/founding.sh"
 # shellcheck source=test/quickstart/guards.sh
 . "$(dirname "$0")/guards.sh"
 # shellcheck source=test/quickstart/patient.sh
@@ -67,7 +74,7 @@ answer_is_complete() { answered "$@" || fail "$(cat "$base/answer")"; }
 . "$(dirname "$0")/rights.sh"
 # shellcheck source=test/quickstart/server.sh
 . "$(dirname "$0")/server.sh"
-machines admin dr-a gw-4 "${nodes[@]}"
+machines admin dr-a gw-4 "${nodes[@]}" "${hospitals[@]}"
 
 step "the package"
 # Every program that the package's scripts call must come from an essential package or a declared
@@ -82,38 +89,16 @@ for program in systemd-sysusers systemctl install; do
 	done
 done
 installing=()
-for name in admin dr-a gw-4 "${nodes[@]}"; do
-	install_on "$name" "$package" 'Set up' &
+for name in admin dr-a gw-4 "${nodes[@]}" "${hospitals[@]}"; do
+	install_on "$name" "$package" 'Found a cluster' &
 	installing+=($!)
 done
 for pid in "${installing[@]}"; do wait "$pid"; done
 on admin "cd /usr/share/doc/statnet/docs && test -s operating.md -a -s reference/exit-codes.md" || fail "a user cannot read the manual"
 
-step "the operator's machine"
-if [ -e "${STATNET_ZK_CACHE:-}/manifest.json" ]; then # making test keys takes a minute: ceremony insecure takes these
-	cp -r "$STATNET_ZK_CACHE" "$base/homes/admin/keys"
-	chown -R "$ada" "$base/homes/admin/keys"
-fi
-on admin "$(block 'Set up' 2 | sed 's/statnet init /&--history 10m /')"
-on admin "sudo install -d -m 0755 /media/usb" # stands for every USB stick
-on admin "$(block 'Set up' 5)"
-on admin "rmdir ward/officers; test ! -e ward/ca" || fail "the manual leaves an officer's key or the root key on the operator's machine"
-
-step "the nodes, one line each"
-[ "$(block 'Set up' 3 | wc -l)" = 1 ] || fail "the manual does not set up a node in one line"
-set_up() { on "$1" "$(block 'Set up' 3 | sed "s/\bv1\b/$1/; s/verifier/$(role "$1")/; s/sudo/& timeout 120/g")"; }
-for name in v1 s1 gw-1; do # neither systemctl nor dpkg may wait for the others
-	set_up "$name"
-	waits "$name"
-done
-was=$(pid_of v1)
-on v1 "sudo timeout 120 dpkg --install statnet_any.deb"
-restarted() { [[ $(pid_of v1) != @("$was"|0) ]]; }
-await restarted
-for name in v2 v3 v4 s2 s3 gw-2 gw-3; do set_up "$name"; done
-on dr-a "$(block 'Set up' 4 | grep install)"
-for name in "${nodes[@]}"; do await takes_part "$name"; done
-await all_ok
+found_hospitals
+found_ward
+begin_proofs
 
 step "the first query"
 answer_is_complete --receipt receipt.tar --with-blobs
@@ -165,7 +150,7 @@ for name in s3 ${long:+gw-1}; do
 	on "$name" "echo $passphrase | sudo statnet restore $name.age; sudo systemctl enable --now statnet-$(role "$name")"
 done
 [ -z "$long" ] || destroyed+=' or .reason == "data_lost" and .gateway == "gw-1"'
-await inside s3 journalctl --unit statnet-server --grep 'collective key active.*generation=2'
+await has_key s3 3
 await all_ok
 if [ -n "$long" ]; then patience=900 pause=20 await answered; fi # the policy limits repeats
 

@@ -35,7 +35,7 @@ replace_server() {
 	step "the second server approves"
 	on s2 "$approve" | tail -n 1
 	servers_are "s1 s2 s4"
-	await inside s3 journalctl --unit statnet-server --grep 'collective key active.*generation=[3-9]'
+	await has_key s3 '[4-9]'
 	await takes_part s3
 	await all_ok
 	grep -o '^server/s4  *ok' "$base/status"
@@ -43,5 +43,5 @@ replace_server() {
 	grep '^gateways\|^verified' "$base/answer"
 
 	step "a receipt from before the replacement and the erasure verifies"
-	on dr-a "statnet ledger verify receipt.tar --config dr-a/node.yaml"
+	on dr-a "statnet ledger verify receipt.tar"
 }
