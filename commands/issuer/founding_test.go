@@ -67,6 +67,12 @@ func startIssuer(t *testing.T, f *founding.Founder) {
 	testkit.Run(t, i.Run)
 }
 
+func reportOf(err error) string {
+	var report strings.Builder
+	cli.Report(&report, err)
+	return strings.Join(strings.Fields(report.String()), " ")
+}
+
 func TestTheIssuerServesAFounderThatReturnsLate(t *testing.T) {
 	file, dir := foundingFile(t), filepath.Join(testkit.PrivateDir(t), "res")
 	f, token, keyboard, done := coordinate(t, file)
@@ -83,6 +89,8 @@ func TestTheIssuerServesAFounderThatReturnsLate(t *testing.T) {
 
 	_, _, err = statnet(t, "yes\n", "enroll", token, "-f", file, "--dir", dir+"-other")
 	must.Equal(t, cli.CodeOf(err), cli.NotAuthorised)
+	must.Contains(t, reportOf(err), "statnet token create --role querier --id res")
+	must.Lacks(t, reportOf(err), "begins again")
 	late, _, err := statnet(t, token+"\nyes\n", "enroll", "-", "-f", file, "--dir", dir)
 	must.OK(t, err)
 	must.HasPrefix(t, late, first)
@@ -103,7 +111,8 @@ func TestAFileDoesNotSpendAnOrdinaryToken(t *testing.T) {
 	dir := filepath.Join(testkit.PrivateDir(t), "res")
 	_, _, err := statnet(t, "yes\n", "enroll", token, "-f", file, "--dir", dir)
 	must.Equal(t, cli.CodeOf(err), cli.Usage)
-	must.Contains(t, err.Error(), "it does not found a cluster")
+	must.Contains(t, err.Error(), "differs from the coordinator's copy")
+	must.Contains(t, reportOf(err), "omit -f to join a running cluster")
 	must.OK(t, os.RemoveAll(dir))
 	_, _, err = statnet(t, "", "enroll", token, "--dir", dir)
 	must.OK(t, err)

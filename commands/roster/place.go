@@ -105,10 +105,12 @@ func loadOfficers(s *fsm.State, files []string) (out []record.Signer, err error)
 	return out, nil
 }
 
+const giveOfficerKey = "give the key file of an officer; it is in the folder officers of the machine that made it, unless --keys-to has moved it"
+
 func loadOfficer(s *fsm.State, file string) (*pki.RecordKey, error) {
 	key, err := pki.LoadRecordKey(file, config.RoleOfficer)
 	if err != nil {
-		return nil, cli.Usagef("give the key file of an officer; statnet init wrote them to the folder officers", "--officer-key %s: %v", file, err)
+		return nil, cli.Usagef(giveOfficerKey, "--officer-key %s: %v", file, err)
 	}
 	if err := checkNotRevoked(s, key); err != nil {
 		return nil, err
@@ -119,5 +121,5 @@ func loadOfficer(s *fsm.State, file string) (*pki.RecordKey, error) {
 			return pki.LoadRecordKey(file, path)
 		}
 	}
-	return nil, cli.Usagef("give the key file of an officer; statnet init wrote them to the folder officers", "--officer-key %s: is not the key of %s", file, strings.Join(sortedPaths(officers), " or "))
+	return nil, cli.Usagef(giveOfficerKey, "--officer-key %s: is not the key of %s", file, strings.Join(sortedPaths(officers), " or "))
 }

@@ -129,3 +129,14 @@ func TestTheFirstQueriesOfAFoundedCluster(t *testing.T) {
 		})
 	}
 }
+
+func TestAnEditedFileOfAFoundedClusterNamesTheGatewaysSettings(t *testing.T) {
+	o, _ := foundAlone(t, config.CeremonyManual)
+	w, _, err := open(t, o)
+	must.OK(t, err)
+	testkit.Edit(t, o.file, func(text []byte) []byte { return []byte(strings.Replace(string(text), "a.txt", "b.txt", 1)) })
+	var report strings.Builder
+	must.Equal(t, cli.Report(&report, w.compareFile(o.file, &console{out: io.Discard, err: io.Discard})), cli.Usage)
+	must.Contains(t, report.String(), "applies no edit", w.file("gw-a"))
+	must.Lacks(t, report.String(), "patient admit")
+}

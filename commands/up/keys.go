@@ -55,32 +55,19 @@ func (w *ward) removeOfflineKeys(dir string, c *console) error {
 	if len(left) == 0 || dir == "" && w.runsGateways() {
 		return nil
 	}
-	if w.operatorID() != w.Operators[0].ID {
-		return w.removeOfficerKeys(left, dir, c)
+	keys, folders, moved := "the officers' keys", w.folder("officers"), "The officers' keys are now in "+dir
+	if w.operatorID() == w.Operators[0].ID { // no other machine of a founded cluster ever had the root key
+		keys, folders = "the root key and "+keys, w.folder("ca")+" and "+folders
+		moved = "The root key is now in " + filepath.Join(dir, "ca") + ", and the officers' keys are in " + dir
 	}
 	if dir == "" {
-		c.warn("the root key and the officers' keys are still on this computer, in %s and %s. Before real patients are admitted, "+
-			"mount a USB stick and run up with --keys-to /media/usb", filepath.Join(cluster, "ca"), filepath.Join(cluster, "officers"))
+		c.warn("%s are still on this computer, in %s. Before real patients are admitted, mount a USB stick and run up with --keys-to /media/usb", keys, folders)
 		return nil
 	}
 	if err := w.moveFiles(left, dir); err != nil {
 		return err
 	}
-	c.print("The root key is now in %s, and the officers' keys are in %s. Give each officer their own, and keep a second copy of each elsewhere.",
-		filepath.Join(dir, "ca"), dir)
-	return nil
-}
-
-// removeOfficerKeys is [ward.removeOfflineKeys] for a founded machine that never had the root key.
-func (w *ward) removeOfficerKeys(left []offlineFile, dir string, c *console) error {
-	if dir == "" {
-		c.warn("the officers' keys are still on this computer, in %s. Before real patients are admitted, mount a USB stick and run up with --keys-to /media/usb", w.folder("officers"))
-		return nil
-	}
-	if err := w.moveFiles(left, dir); err != nil {
-		return err
-	}
-	c.print("The officers' keys are now in %s. Give each officer their own, and keep a second copy of each elsewhere.", dir)
+	c.print("%s. Give each officer their own, and keep a second copy of each elsewhere.", moved)
 	return nil
 }
 

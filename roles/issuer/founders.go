@@ -14,7 +14,7 @@ func (i *Issuer) newRegistrar() *founding.Registrar {
 	n := i.node
 	renew, _ := n.Config.Issuer.Reachable()
 	return &founding.Registrar{
-		Dir: filepath.Join(n.Config.DataDir, founding.InvitationsDir), RenewAddress: renew, Now: i.now,
+		Dir: filepath.Join(n.Config.DataDir, founding.InvitationsDir), RenewAddress: renew, Now: i.now, HasStarted: true,
 		Founded: func() (cluster, genesis []byte, err error) { return n.Cluster.Raw, n.Genesis, nil },
 		Issue: func(id pki.Identity, key crypto.PublicKey) ([]byte, error) {
 			iss, err := i.issuerFor(id.Role)

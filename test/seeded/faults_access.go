@@ -13,6 +13,8 @@ var accessFaults = []Fault{
 		"case g.Previous != nil:", "case false:", "roles/node/founding", "TestEnrolRefusesWhatADishonestCoordinatorSends"},
 	{"a founder accepts an old GENESIS", "roles/node/founding",
 		"case now.Sub(created) > maxGenesisAge:", "case false:", "roles/node/founding", "TestEnrolRefusesWhatADishonestCoordinatorSends"},
+	{"a fingerprint omits the founder's own copy", "roles/node/founding",
+		"p.digest(), genesis))", "genesis))", "roles/node/founding", "TestACopyWithOtherHoldersOrProofsChangesTheFingerprint"},
 	{"other keys use a founder's token", "roles/node/founding",
 		"case isKnown && !slices.Equal(first, key):", "case isKnown && first == nil:", "roles/node/founding", "TestTheRegistrarRefusesWhatAMachineMayNotSend"},
 	{"a founder enrols another machine's node", "roles/node/founding",

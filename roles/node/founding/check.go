@@ -10,6 +10,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/config"
+	"statnet/internal/cli"
 	"statnet/roles/node/provision"
 )
 
@@ -31,7 +32,10 @@ func (f *Founder) check(text, genesis []byte, root [32]byte) (provision.Founded,
 	if err := f.checkCluster(cluster, root); err != nil {
 		return provision.Founded{}, err
 	}
-	created, err := checkGenesis(genesis, cluster, f.Now())
+	created, err := checkGenesis(genesis, cluster)
+	if err == nil {
+		err = f.checkTime(created)
+	}
 	return provision.Founded{Ward: f.Plan.Ward, Cluster: cluster, Genesis: genesis, Created: created}, err
 }
 
@@ -62,7 +66,7 @@ func firstAbsent(values, others []config.Value) (v config.Value, found bool) {
 }
 
 // checkGenesis returns the time of a GENESIS that begins a new ledger for the cluster.
-func checkGenesis(leaf []byte, cluster *config.Cluster, now time.Time) (created time.Time, err error) {
+func checkGenesis(leaf []byte, cluster *config.Cluster) (created time.Time, err error) {
 	g, err := decodeGenesis(leaf, cluster)
 	if err != nil {
 		return created, fmt.Errorf("GENESIS is not the first record of this cluster's ledger: %w", err)
@@ -73,12 +77,33 @@ func checkGenesis(leaf []byte, cluster *config.Cluster, now time.Time) (created 
 		err = fmt.Errorf("GENESIS has protocol version %d, want this build's %d", g.FSM, fsm.Version)
 	case g.Previous != nil:
 		err = errors.New("GENESIS names a predecessor, want a new ledger")
-	case now.Sub(created) > maxGenesisAge:
-		err = fmt.Errorf("GENESIS is dated %s, want a time within the last six days", created.Format(time.RFC3339))
-	case created.Sub(now) > maxClockLead:
-		err = fmt.Errorf("GENESIS is dated %s, but this machine's clock reads %s", created.Format(time.RFC3339), now.UTC().Format(time.RFC3339))
 	}
 	return created, err
+}
+
+// errTime marks a GENESIS whose time this machine refuses. A wrong clock or a delay explains that
+// as well as a dishonest coordinator does.
+var errTime = errors.New("the time of GENESIS is refused")
+
+// checkTime refuses a GENESIS from the future. Only a machine with a verifier or a server refuses an
+// old one. Any other may come late, and a gateway checks the age of each recording.
+func (f *Founder) checkTime(created time.Time) error {
+	now := f.Now()
+	e := &cli.Error{Code: cli.VerificationFailed, Err: errTime,
+		Cause: fmt.Sprintf("GENESIS is dated %s, and this machine's clock reads %s", created.Format(time.RFC3339), now.UTC().Format(time.RFC3339)),
+		Next:  "check this machine's clock and the coordinator's, and repeat the command"}
+	switch {
+	case created.Sub(now) > maxClockLead:
+		e.What = "VERIFICATION FAILED: time: GENESIS lies in the future"
+	case !f.Machine.runsCluster():
+		return nil
+	case now.Sub(created) > maxGenesisAge:
+		e.What = "VERIFICATION FAILED: time: GENESIS is more than six days old"
+		e.After = []string{"or:    if the cluster runs, " + replaceNodes, neverReady}
+	default:
+		return nil
+	}
+	return e
 }
 
 // decodeGenesis returns the payload of a leaf that the cluster's ledger accepts as its first.

@@ -22,6 +22,9 @@ func (f *Founder) complete(founded provision.Founded) error {
 	if !f.Machine.HasWardFolder() {
 		return nil
 	}
+	if err := f.removeStaleKeys(); err != nil {
+		return err
+	}
 	if err := writeFiles(f.draft(), founded.SharedFiles()); err != nil {
 		return err
 	}
@@ -35,6 +38,12 @@ func (f *Founder) complete(founded provision.Founded) error {
 		return err
 	}
 	return disk.SyncDir(f.Dir)
+}
+
+// removeStaleKeys removes the keys that an earlier version of the file gave to this machine. It waits
+// for the agreement, because until then an edit may be undone, and the first keys would be needed again.
+func (f *Founder) removeStaleKeys() error {
+	return provision.RemoveOtherKeys(f.draft(), f.Machine.has, f.Machine.Officers, f.Machine.isCoordinator)
 }
 
 func (f *Founder) completeNode(founded provision.Founded, n config.Member) error {

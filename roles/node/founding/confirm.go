@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"strings"
 
-	"statnet/chain/record"
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/roles/node/provision"
@@ -15,11 +14,13 @@ import (
 // confirm dates the recordings, describes a cluster that has passed [Founder.check], and returns nil if
 // the administrator agrees to it.
 func (f *Founder) confirm(ctx context.Context, founded provision.Founded) error {
-	f.recordings.Date(founded.Created)
+	if err := f.recordings.Date(founded.Created, f.Now()); err != nil {
+		return err
+	}
 	for _, line := range f.describe(founded.Cluster) {
 		f.print(line)
 	}
-	f.print("fingerprint  " + record.Origin(founded.Cluster.Name, founded.Genesis))
+	f.print("fingerprint  " + f.Plan.fingerprint(founded.Genesis))
 	f.print("Compare it with every other party directly, not through the coordinator. Type yes to start.")
 	if cli.IsConfirmed(ctx, f.In) {
 		return nil

@@ -126,6 +126,9 @@ func (c *coordinator) gatherAndConfirm(ctx context.Context) (provision.Founded, 
 		return provision.Founded{}, err
 	}
 	founded, err := c.check(cluster, genesis, c.root)
+	if errors.Is(err, errTime) {
+		return founded, err
+	}
 	if err != nil {
 		return founded, &cli.Error{Code: cli.Usage, Err: err, What: "found " + c.Plan.Ward.Name + ": GENESIS is signed, and no longer fits " + c.Plan.File,
 			Cause: err.Error(), Next: "undo any edit of the file; otherwise every machine begins again with a new --dir"}

@@ -130,8 +130,8 @@ func TestEnrolRefusesWhatADishonestCoordinatorSends(t *testing.T) {
 		"a predecessor": {forgery{genesis: func(g *record.Genesis) {
 			g.Previous = &record.Predecessor{Origin: record.Origin("old.example", other), Note: []byte("checkpoint")}
 		}}, "GENESIS names a predecessor"},
-		"an old GENESIS":               {dated(-6*24*time.Hour - time.Second), "within the last six days"},
-		"a GENESIS from the future":    {dated(10*time.Minute + time.Second), "this machine's clock"},
+		"an old GENESIS":               {dated(-6*24*time.Hour - time.Second), "time: GENESIS is more than six days old"},
+		"a GENESIS from the future":    {dated(10*time.Minute + time.Second), "time: GENESIS lies in the future"},
 		"a GENESIS with other keys":    {forgery{genesis: func(g *record.Genesis) { g.Officers.Keys[1] = [32]byte(key) }}, "GENESIS is not the first record"},
 		"a GENESIS for each node":      {forgery{genesis: func(g *record.Genesis) { calls++; g.UnixMS += calls }}, "has received another GENESIS"},
 		"a certificate for a stranger": {forgery{identity: func(id *pki.Identity) { id.ID = "stranger" }}, "was issued to"},
@@ -198,4 +198,27 @@ func TestASubstitutedKeyOfAnotherPartyChangesTheFingerprint(t *testing.T) {
 	must.Is(t, first.interrupt(), context.Canceled)
 	isForged.Store(true)
 	must.Equal(t, b.enroll(t, token).fingerprint(t) == honest, false)
+}
+
+func TestACopyWithOtherHoldersOrProofsChangesTheFingerprint(t *testing.T) {
+	file := edited(t, twoMachines(t), "{id: dpo-a}", "{id: dpo-a}, {id: dpo-c}")
+	file = edited(t, file, "{id: op-b, host: b.example}", "{id: op-b, host: b.example}, {id: op-c, host: c.example}")
+	for name, other := range map[string]string{
+		"an officer's host": edited(t, file, "{id: dpo-c}", "{id: dpo-c, host: c.example}"),
+		"a querier's host":  edited(t, file, "{id: res, host: a.example}", "{id: res, host: c.example}"),
+		"proofs":            file + "proofs: manual\n",
+	} {
+		t.Run(name, func(t *testing.T) {
+			c, invited := idleCoordinator(t, file)
+			b := newParty(t, other)
+			invited[0].Digest = b.plan(t).digest() // the coordinator accepts the copy that it has handed out
+			must.OK(t, c.invitations.save(invited[0]))
+			serve(t, c, c.registrar())
+			enrolling := b.enroll(t, invited[0].token)
+			shown := newParty(t, file).enroll(t, invited[1].token).fingerprint(t)
+			must.Equal(t, len(shown), 64)
+			must.Equal(t, enrolling.fingerprint(t) == shown, false)
+			must.Is(t, enrolling.interrupt(), context.Canceled)
+		})
+	}
 }

@@ -3,6 +3,7 @@ package founding
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -24,6 +25,7 @@ var retryPause = 5 * time.Second
 func (f *Founder) Enrol(ctx context.Context, t *pki.Token) error {
 	switch {
 	case HasEnrolled(f.NodeDir(f.Machine.Nodes[0]), t):
+		f.warnOfNoEdit()
 		return nil
 	case exists(filepath.Join(f.Dir, nodeconfig.ClusterDir)):
 		return occupiedError(f.Dir)
@@ -36,6 +38,9 @@ func (f *Founder) Enrol(ctx context.Context, t *pki.Token) error {
 		return err
 	}
 	founded, err := f.accept(responses, t)
+	if errors.Is(err, errTime) {
+		return err
+	}
 	if err != nil {
 		return dishonestError(err)
 	}
@@ -43,6 +48,17 @@ func (f *Founder) Enrol(ctx context.Context, t *pki.Token) error {
 		return err
 	}
 	return f.complete(founded)
+}
+
+// warnOfNoEdit tells an administrator who repeats the command after yes where the settings now are.
+func (f *Founder) warnOfNoEdit() {
+	line := "this machine has already enrolled, so enroll applies no edit of " + f.Plan.File
+	for _, n := range f.Machine.Nodes {
+		if n.Role == config.RoleGateway {
+			line += "; edit the patches of " + n.ID + " in " + filepath.Join(f.NodeDir(n), provision.NodeFile) + ", where a recording needs a start"
+		}
+	}
+	f.warn(line)
 }
 
 // HasEnrolled reports whether a folder holds the complete node that a token names.

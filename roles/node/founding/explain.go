@@ -4,9 +4,16 @@ import (
 	"errors"
 	"strings"
 
+	"statnet/config"
 	"statnet/crypto/pki"
 	"statnet/internal/cli"
 	"statnet/wire"
+)
+
+// These remedies are for a machine that cannot take its place in a cluster that may be running.
+const (
+	replaceNodes = "an operator replaces this machine's nodes with statnet token create, as docs/cluster.md shows"
+	neverReady   = "or:    only if the cluster has never been ready, every machine begins again with a new --dir"
 )
 
 // isWaiting reports whether the coordinator has stored the keys, and lacks those of other machines.
@@ -36,13 +43,12 @@ func describeDelay(t *pki.Token, err error) (line string, isTemporary bool) {
 // explainRefusal gives the error of a call its exit code and remedy.
 func (f *Founder) explainRefusal(t *pki.Token, err error) error {
 	switch code := wire.Code(err); {
-	case code == wire.CodeConflict:
+	case code == wire.CodeConflict, code == wire.CodePhase:
 		return &cli.Error{Code: cli.Usage, Err: err, What: f.Plan.File + ": differs from the coordinator's copy",
 			Cause: "the copies may differ only in patches, and a gateway without the key patients takes them from its patches",
-			Next:  "agree on one file, and repeat the command; the token is still valid"}
-	case code == wire.CodePhase:
-		return &cli.Error{Code: cli.Usage, Err: err, What: "TOKEN: it does not found a cluster", Cause: err.Error(),
-			Next: "remove " + cli.QuotePath(f.Dir) + ", and repeat the command without -f; the token is still valid"}
+			Next:  "agree on one file, and repeat the command, or omit -f to join a running cluster, with a new --dir; the token is still valid"}
+	case code == wire.CodeNotAllowed && strings.Contains(err.Error(), afterStart):
+		return f.lostKeysError(err)
 	case code == wire.CodeNotAllowed:
 		return &cli.Error{Code: cli.NotAuthorised, Err: err, What: "enroll " + f.Machine.Name + ": the coordinator refuses", Cause: err.Error(),
 			Next: "use the --dir of the first attempt, if there was one; otherwise the coordinator deletes " + InvitationsDir + "/" + f.Machine.Name +
@@ -55,6 +61,20 @@ func (f *Founder) explainRefusal(t *pki.Token, err error) error {
 			Cause: err.Error(), Next: "nothing was sent; check this machine's clock, and ask the coordinator for its current token"}
 	}
 	return err
+}
+
+// lostKeysError is the refusal of a machine whose first keys are in the roster of a started cluster.
+func (f *Founder) lostKeysError(err error) error {
+	e := &cli.Error{Code: cli.NotAuthorised, Err: err, What: "enroll " + f.Machine.Name + ": the cluster has other keys of this machine", Cause: err.Error(),
+		Next: "use the --dir of the first attempt; if it is lost, " + replaceNodes}
+	if n := f.Machine.Nodes[0]; n.Role == config.RoleQuerier && !f.Machine.HasWardFolder() {
+		e.Next = "use the --dir of the first attempt; if it is lost, an operator runs statnet token create --role querier --id " + n.ID +
+			", and you enrol with that token, without -f and with a new --dir"
+	}
+	if f.Machine.runsCluster() {
+		e.After = []string{neverReady}
+	}
+	return e
 }
 
 func dishonestError(err error) error {

@@ -126,7 +126,8 @@ func TestEnrolAfterSuccessNeedsNoCoordinator(t *testing.T) {
 	for p, machine := range map[*party]string{s.b: "b.example", s.res: "res"} {
 		again := p.enroll(t, s.tokens[machine])
 		must.OK(t, again.wait())
-		must.Equal(t, again.said(), "")
+		must.Contains(t, again.said(), "applies no edit")
+		must.ContainsIf(t, again.said(), filepath.Join(p.dir(), "cluster", "gw-b", "node.yaml"), p == s.b)
 	}
 }
 
@@ -316,4 +317,29 @@ func TestAGatewayDatesItsOwnFilesByGenesis(t *testing.T) {
 	must.Equal(t, n.Patches[0].Source.File, filepath.Join(s.b.home, "plain.txt"))
 	must.Contains(t, b.said(), "b3: the recording runs from 2026-11-20T12:10:00Z")
 	must.Equal(t, strings.Count(b.said(), "the printed queries cover only"), 1)
+}
+
+func TestOnlyAMachineWithAVerifierOrServerRefusesAnOldGenesis(t *testing.T) {
+	s := startStudy(t)
+	for _, c := range []*command{s.b.enroll(t, s.tokens["b.example"]), s.res.enroll(t, s.tokens["res"])} {
+		must.Is(t, c.expect(t, "Type yes").interrupt(), context.Canceled)
+	}
+	s.b.now = noon.Add(30 * 24 * time.Hour)
+	s.res.now = s.b.now
+	s.b.enroll(t, s.tokens["b.example"]).mustRefuse(t, cli.VerificationFailed, "six days old", "check this machine's clock", "statnet token create")
+	must.OK(t, s.res.enroll(t, s.tokens["res"]).answer(t, "yes"))
+}
+
+func TestACorrectedFileLeavesNoFalseKey(t *testing.T) {
+	file := studyFile(t)
+	wrong := edited(t, edited(t, file, "{id: dpo-b, host: b.example}", "{id: dpo-b}"), "{id: res}", "{id: res, host: a.example}")
+	s := &study{a: newParty(t, wrong), b: newParty(t, file), res: newParty(t, file)}
+	s.coordinator = s.a.up(t).expect(t, waitingFor)
+	must.Equal(t, len(secretsOf(t, s.a.home)), 7)
+	s.a.file = file
+	s.tokens = s.restart(t)
+	s.finish(t)
+	for name, want := range map[string]bool{"officers/dpo-a.key": true, "ca/root.key": true, "officers/dpo-b.key": false, "res": false} {
+		must.Equal(t, exists(filepath.Join(s.a.dir(), nodeconfig.ClusterDir, name)), want)
+	}
 }

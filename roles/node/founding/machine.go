@@ -111,6 +111,11 @@ func (m Machine) Count(role string) (n int) {
 	return n
 }
 
+// runsCluster reports whether the machine has a node that the cluster may need in order to start.
+func (m Machine) runsCluster() bool {
+	return m.Count(config.RoleVerifier)+m.Count(config.RoleServer) > 0
+}
+
 // String returns the name and, unless that is one, the ids: "b.example (v2 s2 op-b)".
 func (m Machine) String() string {
 	if !m.hasHost {
@@ -134,7 +139,8 @@ func (p *Plan) MachineOf(t *pki.Token) (Machine, error) {
 			return m, nil
 		}
 	}
-	return Machine{}, cli.Usagef("ask the coordinator for the current file and token", "%s: differs from the coordinator's copy: the token is for %s of %s, with which no other machine of this file begins",
+	return Machine{}, cli.Usagef("ask the coordinator for the current file and token, or omit -f to join a running cluster",
+		"%s: differs from the coordinator's copy: the token is for %s of %s, with which no other machine of this file begins",
 		p.File, t.Identity.Path(), t.Identity.Cluster)
 }
 

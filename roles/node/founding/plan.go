@@ -9,7 +9,7 @@
 //	    └──────▶ the parties compare the fingerprint directly, type yes ──▶ node.yaml
 //
 // The check shows a machine that the cluster has its values and its own keys. Only the comparison of
-// fingerprints shows that the other keys are those of the other parties.
+// fingerprints shows that the other keys are those of the other parties, and that all copies agree.
 //
 // Every step reads its state from disk, so a command that is repeated resumes with the same keys.
 package founding
@@ -17,6 +17,7 @@ package founding
 import (
 	"cmp"
 	"crypto/sha256"
+	"encoding/hex"
 	"fmt"
 	"os"
 	"slices"
@@ -70,4 +71,12 @@ func (p *Plan) digest() config.Hex {
 		fmt.Fprintf(h, "%q %q\n", v.Key, v.Text)
 	}
 	return h.Sum(nil)
+}
+
+// fingerprint returns the word that the parties compare. It covers this copy, because GENESIS says
+// neither which machine holds a key nor whether there are proofs. It is a whole hash, because the
+// coordinator chooses the inputs and could search for a collision.
+func (p *Plan) fingerprint(genesis []byte) string {
+	sum := sha256.Sum256(slices.Concat([]byte("statnet/founding/fingerprint/v1\n"), p.digest(), genesis))
+	return hex.EncodeToString(sum[:])
 }

@@ -25,6 +25,7 @@ type Registrar struct {
 	Dir          string // the [InvitationsDir]
 	RenewAddress string
 	Now          func() time.Time
+	HasStarted   bool // the issuer runs it, so no token can be replaced
 
 	// Issue returns a certificate chain.
 	Issue func(pki.Identity, crypto.PublicKey) ([]byte, error)
@@ -119,7 +120,7 @@ func (r *Registrar) register(i *invitation, join wire.JoinRequest, tlsKey crypto
 		case len(key) == 0:
 			return wire.NewError(wire.CodeMalformed, "the request lacks %s", name)
 		case isKnown && !slices.Equal(first, key):
-			return wire.NewError(wire.CodeNotAllowed, "%s has already used this token with other keys", i.machine)
+			return r.otherKeysError(i.machine)
 		}
 	}
 	if !slices.Contains(i.Awaited, join.Node) {
@@ -128,6 +129,17 @@ func (r *Registrar) register(i *invitation, join wire.JoinRequest, tlsKey crypto
 	maps.Copy(i.Keys, sent)
 	i.Awaited = slices.DeleteFunc(i.Awaited, func(path string) bool { return path == join.Node })
 	return invitations(r.Dir).save(i)
+}
+
+// afterStart ends the refusal of other keys once the coordinator has started its nodes. Other builds match it.
+const afterStart = ", and the cluster has started"
+
+func (r *Registrar) otherKeysError(machine string) error {
+	text := machine + " has already used this token with other keys"
+	if r.HasStarted {
+		text += afterStart
+	}
+	return wire.NewError(wire.CodeNotAllowed, "%s", text)
 }
 
 // keysIn returns the keys that a request must have. A missing one is empty.

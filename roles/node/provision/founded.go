@@ -1,8 +1,12 @@
 package provision
 
 import (
+	"errors"
+	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"time"
 
 	"statnet/config"
@@ -44,4 +48,25 @@ func ReplaceIssuers(ca *pki.CA, nodeDir string) error {
 		return err
 	}
 	return writeIssuers(ca, dir)
+}
+
+// RemoveOtherKeys leaves in the directory of a cluster that has never run only the folders of the given
+// nodes, the keys of the given officers and, if hasRoot is set, the certificate authority.
+func RemoveOtherKeys(dir string, hasNode func(id string) bool, officers []string, hasRoot bool) error {
+	isOwnFolder := func(name string) bool { return hasNode(name) || name == officersDir || name == caDir && hasRoot }
+	isOwnKey := func(name string) bool { return slices.Contains(officers, strings.TrimSuffix(name, ".key")) }
+	return errors.Join(
+		keepOnly(dir, func(e fs.DirEntry) bool { return !e.IsDir() || isOwnFolder(e.Name()) }),
+		keepOnly(filepath.Join(dir, officersDir), func(e fs.DirEntry) bool { return isOwnKey(e.Name()) }))
+}
+
+func keepOnly(dir string, keeps func(fs.DirEntry) bool) error {
+	entries, err := os.ReadDir(dir)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	for _, e := range slices.DeleteFunc(entries, keeps) {
+		err = errors.Join(err, os.RemoveAll(filepath.Join(dir, e.Name())))
+	}
+	return err
 }
