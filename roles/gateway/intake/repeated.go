@@ -62,6 +62,14 @@ func encodeImports(all []finishedImport) *json.RawMessage {
 	return new(json.RawMessage(b))
 }
 
+// withinReach returns the imports that one window could hold together with a recording from start on. It
+// keeps all later ones, because they have closed that recording's epochs.
+func withinReach(imports []finishedImport, start time.Time) []finishedImport {
+	return slices.DeleteFunc(slices.Clone(imports), func(f finishedImport) bool {
+		return start.Sub(time.UnixMicro(f.Until)) > filesource.MaxWindow
+	})
+}
+
 // findECG returns the start with which any lead of a recording of the given length is among the imports.
 func findECG(r *file.Recording, lengthUs int64, imports []finishedImport) (start time.Time, found bool) {
 	for _, f := range imports {
@@ -106,5 +114,6 @@ func (s *fileSource) checkSameStart(imported time.Time) error {
 		how, undo = "its own dates", "Remove start, write kind: rr"
 	}
 	return fmt.Errorf("the file was imported before with %s, and results keep that import; a second one would count its heartbeats twice. "+
-		"%s and reload the gateway. To change its dates, %s", how, undo, Cutoff{}.remedy())
+		"%s and reload the gateway. To change its dates, %s. "+
+		"If this cluster has released a result, a second cluster discloses a patient by whom it differs", how, undo, Cutoff{}.remedy())
 }

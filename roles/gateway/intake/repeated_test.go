@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"statnet/config"
+	"statnet/roles/node/filesource"
 	"statnet/test/must"
 	"statnet/test/testkit"
 )
@@ -29,10 +30,23 @@ func TestAFinishedImportIsNotRepeatedUnderAnotherStart(t *testing.T) {
 		otherKind := movedBy(src, time.Hour)
 		otherKind.Kind = map[string]string{config.SourceRR: config.SourceWFDB, config.SourceWFDB: config.SourceRR}[src.Kind]
 		for _, again := range []config.Source{movedBy(src, time.Hour), movedBy(src, time.Second), movedBy(src, -time.Hour), otherKind} {
-			must.Contains(t, importWith(t, mem, again, -time.Hour), importedBefore, "Restore that start", "create a new cluster")
+			must.Contains(t, importWith(t, mem, again, -time.Hour), importedBefore, "Restore that start", "create a new cluster", "a second cluster discloses")
 		}
 		must.Equal(t, importWith(t, mem, src, -time.Hour), "ended")
 		must.Equal(t, mem.count("Add"), batches)
+	}
+}
+
+func TestAWrongYearCanBeCorrectedOnce(t *testing.T) {
+	for _, src := range minuteFiles(t) {
+		mem, corrected := newMemory(), movedBy(src, filesource.MaxWindow+time.Hour)
+		must.Equal(t, importWith(t, mem, src, 0), "ended")
+		must.Contains(t, importWith(t, mem, movedBy(src, filesource.MaxWindow-time.Hour), 0), importedBefore)
+		must.Equal(t, importWith(t, mem, corrected, 0), "ended")
+		must.Equal(t, mem.count("Add"), 2)
+		must.Contains(t, importWith(t, mem, movedBy(corrected, time.Hour), 0), "imported before with start: "+filesource.FormatTime(corrected.Start))
+		must.Equal(t, importWith(t, mem, src, 0), "ended")
+		must.Equal(t, mem.count("Add"), 2)
 	}
 }
 
