@@ -52,6 +52,33 @@ func TestARefusalNamesTheQuerysOwnMinimum(t *testing.T) {
 	}
 }
 
+func TestARefusalAdvisesWaitingOnlyIfThatCanHelp(t *testing.T) {
+	for name, tt := range map[string]struct {
+		cause    record.Cause
+		gateways []string
+		canHelp  bool
+	}{
+		"erased":                       {record.CauseErased, []string{gw1, "gateway/gw-2"}, false},
+		"lost":                         {record.CauseLost, []string{gw1, "gateway/gw-2"}, false},
+		"erased, and a silent gateway": {record.CauseErased, []string{gw1}, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w, q := newFakeCluster(t)
+			rec := w.L.QueryRecord()
+			rec.MinCohort = 6
+			id := w.L.Ask(rec)
+			answers := queriertest.HonestAnswers(w.L, id, tt.gateways...)
+			answers["gateway/gw-3"] = w.L.AnswerWithout(id, "gateway/gw-3", tt.cause, w.L.Own("gateway/gw-3")...)
+			w.ends(id, record.OutcomeCohortTooSmall, record.Hash{}, w.L.RepliesOf(id, answers))
+			w.CatchUp(t, q.Ledger)
+			var printed strings.Builder
+			cli.Report(&printed, explain.Error(q.noResultError(t.Context(), w.L.Query(id))))
+			must.ContainsIf(t, printed.String(), "repeat the query", tt.canHelp)
+			must.ContainsIf(t, printed.String(), "erased or lost; --min-cohort 4 gives", !tt.canHelp)
+		})
+	}
+}
+
 // withLaterMember returns a querier whose cohort of six has gained p-0007 after the window of the request.
 func withLaterMember(t *testing.T) (*fsmtest.Ward, *fakeCluster, *Querier, Request) {
 	t.Helper()

@@ -2,8 +2,10 @@ package explain
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
+	"statnet/chain/fsm"
 	"statnet/internal/cli"
 	"statnet/roles/querier/failure"
 	"statnet/roles/querier/report"
@@ -27,6 +29,18 @@ func (w wording) offeringSmallerMinimum(m failure.OwnMinimum, patients uint64) w
 		w.terminal.Next += fmt.Sprintf("; --min-cohort %d gives a result without them, but later results about this time may then have to omit them too", patients)
 	}
 	return w
+}
+
+// areGoneForGood reports whether every patient whom a query lacks is absent because of an erasure or a loss.
+func areGoneForGood(k failure.NoResult) bool {
+	isGone := map[string]bool{}
+	for _, m := range k.Missing {
+		isFinal := m.Reason == string(fsm.Erased) || m.Reason == string(fsm.DataLost)
+		if isFinal && slices.Contains(k.OwnMinimum.Absent, m.Patient) {
+			isGone[m.Patient] = true
+		}
+	}
+	return len(isGone) > 0 && k.Query.Participants()+uint64(len(isGone)) >= uint64(len(k.Query.Patients))
 }
 
 func tooFewForMinimum(m failure.OwnMinimum) wording {

@@ -160,6 +160,9 @@ func cohortTooSmall(k failure.NoResult) wording {
 	case record.AnyDeclined(k.Excluded, record.DeclinedImporting):
 		w.terminal.Cause += "; " + stillImporting
 		return w.awaitingImport()
+	case k.OwnMinimum != nil && areGoneForGood(k):
+		w = w.advising("waiting does not help, because the missing heartbeats were erased or lost")
+		return w.offeringSmallerMinimum(*k.OwnMinimum, patients)
 	case k.OwnMinimum != nil:
 		w = w.advising("repeat the query when the missing patients can take part")
 		w.terminal.Next += "; " + whyAbsent
