@@ -44,9 +44,9 @@ func (c *Cluster) ceremonyNote() string {
 	case p == nil:
 		return ""
 	case p.State == contributor.Running:
-		return "Results are checked, not verified, until proofs are set up. Gateways with complete_answers answer only trends until then."
+		return "Results are checked, not verified, until proofs are set up."
 	case p.Invalid != "":
 		return "next for proofs: replace " + p.Invalid + ", which begins a new ceremony; or, once it is repaired, " + run
 	}
-	return "next for proofs: keep all data queryable without proofs (remove complete_answers from any gateway that has it), or turn them on with " + run
+	return "next for proofs: keep all data queryable without proofs, or turn them on with " + run
 }

@@ -51,9 +51,20 @@ func TestTheCeremonyIsShown(t *testing.T) {
 		if got := printed(t, c, cli.Table); !strings.Contains(got, tt.row) || !strings.Contains(got, tt.note) || strings.Contains(got, "ceremony=") {
 			t.Errorf("%s: %s\nwant %q and %q", name, got, tt.row, tt.note)
 		}
+		must.ContainsIf(t, printed(t, c, cli.Table), "complete_answers", false) // status cannot tell whether a gateway has the key
 		if got := printed(t, c, cli.JSON); !strings.Contains(got, `"proofs": "none"`) || !strings.Contains(got, `"ceremony": { "state": `) {
 			t.Errorf("%s: %s", name, got)
 		}
+	}
+}
+
+func TestAnOpenHandoverCountsAsAHold(t *testing.T) {
+	for health, want := range map[string]bool{"the ledger waits for v4 to run and cosign the change of verifiers": true, "ok": false} {
+		c := reporting(fsmtest.ClusterOf(t, fsmtest.Options{}), response{NodeStatus: wire.NodeStatus{Health: health}})
+		c.addRemedies()
+		n, holds := c.Holding()
+		must.Equal(t, holds, want)
+		must.ContainsIf(t, n.Remedy, "start the verifiers", want)
 	}
 }
 
