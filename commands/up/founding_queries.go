@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/config"
 	"statnet/roles/node/filesource"
@@ -18,13 +19,26 @@ func FoundedQueries(w *config.Ward, c *config.Cluster, querier string, created t
 	return commands
 }
 
-// foundedQueries returns the first queries of each querier.
-func (w *ward) foundedQueries(c *config.Cluster, created time.Time) map[string][]query {
-	queries := map[string][]query{}
+// foundedQueries returns the first queries of each querier as the ledger now allows them, and what they lack.
+func (w *ward) foundedQueries(state *fsm.State, created time.Time) (queries map[string][]query, cautions []string) {
+	c, erased := state.Cluster(), erasedPatients(state, w.folders())
+	queries = map[string][]query{}
 	for _, id := range c.MemberIDs(config.RoleQuerier) {
-		queries[id] = firstQueries(w.Ward, c, id, created)
+		for _, q := range firstQueries(w.Ward, c, id, created) {
+			if q.window.Empty() { // it ends now, and so has the present members
+				queries[id] = append(queries[id], q)
+				continue
+			}
+			if from := firstProvenStart(state, q.grain()); from > q.window.From {
+				q.window.From, cautions = from, []string{proofsCaution(state)}
+			}
+			if !q.window.Empty() {
+				q.size = len(membersIn(state, q.cohort, q.window, erased))
+				queries[id] = append(queries[id], q)
+			}
+		}
 	}
-	return queries
+	return queries, cautions
 }
 
 // firstQueries returns one query for each cohort that a querier may query, or else one of a patient.
@@ -40,7 +54,7 @@ func firstQueries(w *config.Ward, c *config.Cluster, querier string, created tim
 	}
 	for i, q := range queries {
 		if hasRecordings(w, q.rule) {
-			queries[i].window = onGrain(filesource.FoundedPeriod(w, created), q.rule)
+			queries[i].window = onGrain(filesource.FoundedPeriod(w, created), q.grain())
 		}
 	}
 	return queries
@@ -59,9 +73,8 @@ func hasRecordings(w *config.Ward, r config.Rule) bool {
 	return slices.ContainsFunc(patches, func(p config.Patch) bool { return !isLive(p) })
 }
 
-// onGrain returns the shortest window that has a period, and that a rule allows.
-func onGrain(p filesource.Period, r config.Rule) record.Span {
-	grain := uint64(r.Grain.Std() / time.Second)
+// onGrain returns the shortest window that has a period, and whose ends are multiples of grain.
+func onGrain(p filesource.Period, grain uint64) record.Span {
 	from, to := uint64(p.Start.Unix()), uint64(p.End().Unix())
 	return record.Span{From: from / grain * grain, To: (to + grain - 1) / grain * grain}
 }

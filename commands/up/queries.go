@@ -31,6 +31,7 @@ type query struct {
 
 	cohort   string   // "" for named patients
 	patients []string // the named patients, or the members of the cohort whose recordings it has
+	size     int      // the number of patients in its whole result, or 0 if that is unknown
 	window   record.Span
 	isOpen   bool // it has no --to, and so follows the live patches
 }
@@ -45,7 +46,7 @@ func grantedQuery(rules []config.Rule, specs []stat.Spec, cohort string, patient
 				namesSubject = len(without(patients, r.Patients)) == 0
 			}
 			if namesSubject && fsm.Covers(r, spec) && slices.Contains(r.Signals, string(spec.Signal)) {
-				return query{spec: spec, rule: r, cohort: cohort, patients: patients}, true
+				return query{spec: spec, rule: r, cohort: cohort, patients: patients, size: len(patients)}, true
 			}
 		}
 	}
@@ -98,7 +99,7 @@ func (q query) command(rules []config.Rule) string {
 		text += " --patient " + strings.Join(slices.Sorted(slices.Values(q.patients)), ",")
 	}
 	if q.needsAllPatients() {
-		text += " --min-cohort " + strconv.Itoa(len(q.patients))
+		text += " --min-cohort " + strconv.Itoa(q.size)
 	}
 	switch {
 	case q.window.Empty():
@@ -109,17 +110,21 @@ func (q query) command(rules []config.Rule) string {
 	return text + " --from " + formatUnix(q.window.From) + " --to " + formatUnix(q.window.To)
 }
 
+// grain returns the number of seconds of which the ends of the window must be multiples.
+func (q query) grain() uint64 { return uint64(q.rule.Grain.Std() / time.Second) }
+
 // needsAllPatients reports whether the query should be refused while a patient is missing. For
 // research, disclosure control would refuse the whole result after a partial one.
 func (q query) needsAllPatients() bool {
-	return q.rule.Purpose == "research" && q.cohort != "" && len(q.patients) > 0
+	return q.rule.Purpose == "research" && q.cohort != "" && q.size > 0
 }
 
 // study finds the queries that have every heartbeat of a research cluster's recordings.
 type study struct {
 	state      *fsm.State
 	recordings catalogue
-	isLive     bool   // the cluster also has live patches
+	live       []string // the patients with live patches
+	erased     []record.Pseudonym
 	now        uint64 // Unix seconds
 }
 
@@ -172,7 +177,7 @@ func (s study) sums(rules []config.Rule, cohort string, patients []string) (sums
 	if !ok {
 		return nil
 	}
-	grain := uint64(q.rule.Grain.Std() / time.Second)
+	grain := q.grain()
 	for left := s.datedPatients(); len(left) > 0; {
 		n := 1
 		for n < len(left) && fits(s.windowAround(left[:n+1], grain)) {
@@ -182,12 +187,61 @@ func (s study) sums(rules []config.Rule, cohort string, patients []string) (sums
 		q.window = s.windowAround(left[:n], grain)
 		left = left[n:]
 		reachesNow := len(left) == 0 && fits(record.Span{From: q.window.From, To: s.now})
-		q.isOpen = s.isLive && reachesNow
+		q.isOpen = len(s.live) > 0 && reachesNow
+		q.size = s.sizeOf(q)
 		if fits(q.window) && s.isAuthorised(q) {
 			sums = append(sums, q)
 		}
 	}
 	return sums
+}
+
+// sizeOf returns the number of patients in the whole result of a cohort's query. It includes those whose
+// files cannot be read, so that the query is refused without them.
+func (s study) sizeOf(q query) (size int) {
+	expected, window := slices.Concat(q.patients, without(s.recordings.patients(), s.datedPatients())), q.window
+	if q.isOpen {
+		expected, window.To = append(expected, s.live...), record.Always
+	}
+	members := membersIn(s.state, q.cohort, window, s.erased)
+	for _, p := range expected {
+		if slices.Contains(members, s.pseudonym(p)) {
+			size++
+		}
+	}
+	return size
+}
+
+// membersIn returns the patients who belonged to a cohort at any time in a window, except the erased ones.
+func membersIn(state *fsm.State, cohort string, window record.Span, erased []record.Pseudonym) []record.Pseudonym {
+	return without(state.PatientsOf(&record.Query{Cohort: cohort, From: window.From, To: window.To}), erased)
+}
+
+// erasedPatients returns the patients whom the given gateways have erased. The ledger does not record an
+// erasure, but each follows a discharge and removes the patient's patch from node.yaml.
+func erasedPatients(state *fsm.State, nodes []*config.Node) (erased []record.Pseudonym) {
+	for _, n := range nodes {
+		for _, stay := range state.StaysAt(n.Role + "/" + n.ID) {
+			p := record.PseudonymOf(state.Cluster().Name, stay.Patient)
+			stays := state.StaysOf(p)
+			last := stays[len(stays)-1]
+			isDischargedHere := last.Gateway == stay.Gateway && !last.Lasts()
+			hasPatch := slices.ContainsFunc(n.Patches, func(patch config.Patch) bool { return patch.Patient == stay.Patient })
+			if isDischargedHere && !hasPatch {
+				erased = append(erased, p)
+			}
+		}
+	}
+	return erased
+}
+
+// firstProvenStart returns the earliest start of a window on the grain that the verifiers allow.
+func firstProvenStart(state *fsm.State, grain uint64) uint64 {
+	return (state.ProofsFrom() + grain - 1) / grain * grain
+}
+
+func proofsCaution(state *fsm.State) string {
+	return fmt.Sprintf("The cluster's proofs begin at %s, so queries lack any earlier heartbeats.", formatUnix(state.ProofsFrom()))
 }
 
 func fits(window record.Span) bool { return window.To <= window.From+maxWindow }
@@ -210,7 +264,7 @@ func (s study) windowAround(patients []string, grain uint64) record.Span {
 		hours += grain
 	}
 	window := s.enclose(patients, hours)
-	window.From = max(window.From, (s.state.ProofsFrom()+grain-1)/grain*grain) // the verifiers refuse an earlier one
+	window.From = max(window.From, firstProvenStart(s.state, grain))
 	if window.To+queryLag > s.now {
 		window.To = s.enclose(patients, grain).To
 	}
@@ -261,7 +315,7 @@ func (s study) cautions(queries []query) (lines []string) {
 			strings.Join(lacking, ", ")))
 	}
 	if s.isCutByProofs(queries) {
-		lines = append(lines, fmt.Sprintf("The cluster's proofs begin at %s, so the queries below lack the earliest heartbeats.", formatUnix(s.state.ProofsFrom())))
+		lines = append(lines, proofsCaution(s.state))
 	}
 	for _, q := range queries {
 		whole := q.window.To + queryLag
@@ -298,8 +352,8 @@ func patientsOf(queries []query) (patients []string) {
 func among(ids, others []string) []string { return without(ids, without(ids, others)) }
 
 // without returns the ids that others lacks.
-func without(ids, others []string) []string {
-	return slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return slices.Contains(others, id) })
+func without[T comparable](ids, others []T) []T {
+	return slices.DeleteFunc(slices.Clone(ids), func(id T) bool { return slices.Contains(others, id) })
 }
 
 func formatUnix(at uint64) string { return filesource.FormatTime(time.Unix(int64(at), 0)) }

@@ -104,6 +104,7 @@ func TestThePrintedQueriesCoverEveryRecording(t *testing.T) {
 			"Until 13:05, a query of res lacks the newest heartbeats, because its window has not ended.", "res: variance --min-cohort 12 --from 11:00 --to 13:00"}},
 		"a live patch": {50, rules(clinicalRule), "kind: synth, live: true", []string{
 			"dr: course --patient a,b,c,d,e,f,g,h,i,j,k --from 12:25 --to 12:40", "dr: variance --from 12:00"}},
+		"research with a live patch": {50, rules(researchRule), "kind: synth, live: true", []string{"res: variance --min-cohort 12 --from 11:00"}},
 		"too long for a trend": {10, rules(clinicalRule), startsAt + "2026-11-13T11:55:00Z", []string{
 			"dr: variance --from 2026-11-13T11:00 --to 12:00"}},
 		"years apart": {10, rules(clinicalRule), startsAt + "2019-01-01T08:20:00Z", []string{
@@ -186,5 +187,39 @@ func TestAQueryBeginsNoEarlierThanLateProofs(t *testing.T) {
 		queries := s.queriesOf(l.Cluster.Rules("dr-a"))
 		must.Equal(t, queries[len(queries)-1].window.From, from)
 		must.ContainsIf(t, strings.Join(s.cautions(queries), "\n"), "proofs begin at", isCut)
+	}
+}
+
+func TestOnlyAnErasureLowersTheMinimum(t *testing.T) {
+	const p = "p-0001"
+	for name, tt := range map[string]struct {
+		isDischarged, hasPatch, isUndated bool
+		want                              int
+	}{
+		"erased":                      {isDischarged: true, want: 5},
+		"discharged":                  {isDischarged: true, hasPatch: true, want: 6},
+		"without a patch":             {want: 6},
+		"a missing file without date": {hasPatch: true, isUndated: true, want: 6},
+	} {
+		t.Run(name, func(t *testing.T) {
+			l := fsmtest.NewWard(fsmtest.Keyed(t, fsmtest.Options{}))
+			now := l.NowMS / 1000
+			s := study{state: l.State, recordings: catalogue{}, now: now}
+			for patient := range l.At {
+				s.recordings[patient] = recording{span: record.Span{From: now - 5*hour, To: now - 4*hour}}
+			}
+			gateway := &config.Node{Role: config.RoleGateway, ID: l.At[p]}
+			if tt.hasPatch {
+				gateway.Patches = []config.Patch{{Patient: p}}
+			}
+			if tt.isUndated {
+				s.recordings[p] = recording{}
+			}
+			if tt.isDischarged {
+				l.Discharge(p)
+			}
+			s.erased = erasedPatients(l.State, []*config.Node{gateway})
+			must.Equal(t, s.queriesOf(l.State.Cluster().Rules("dr-b"))[0].size, tt.want)
+		})
 	}
 }

@@ -1,0 +1,51 @@
+package up
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"statnet/chain/record"
+	"statnet/config"
+	"statnet/test/fsmtest"
+	"statnet/test/must"
+)
+
+// foundedOnFiles returns a founded ward whose gateway reads a file.
+func foundedOnFiles(t *testing.T) *ward {
+	t.Helper()
+	described, err := config.ParseWard("study.yaml", []byte("version: 1\nname: study.example\nverifiers: [{id: v1, host: a}]\nservers: [{id: s1, host: a}]\n"+
+		"gateways: [{id: gw, patches: [{id: f, patient: a, source: {kind: rr, file: a.txt}}]}]\n"))
+	must.OK(t, err)
+	return &ward{Ward: described, dir: t.TempDir()}
+}
+
+func TestAFoundedQueryCountsTheMembersOfItsWindow(t *testing.T) {
+	for name, change := range map[string]func(*fsmtest.Ward){
+		"an admission": func(l *fsmtest.Ward) { l.Place("p-0007", "gw-1") },
+		"a discharge":  func(l *fsmtest.Ward) { l.Discharge("p-0001") },
+	} {
+		t.Run(name, func(t *testing.T) {
+			l := fsmtest.NewWard(fsmtest.Keyed(t, fsmtest.Options{}))
+			created := time.UnixMilli(int64(l.NowMS))
+			change(l)
+			queries, cautions := foundedOnFiles(t).foundedQueries(l.State, created)
+			must.Equal(t, queries["dr-b"][0].size, 6)
+			must.Equal(t, len(cautions), 0)
+		})
+	}
+}
+
+func TestAFoundedQueryBeginsNoEarlierThanLateProofs(t *testing.T) {
+	const day = 24 * hour
+	l := fsmtest.Keyed(t, fsmtest.Options{})
+	from, manifest := l.NowMS/1000/hour*hour-3*day, fsmtest.Digest("keys")
+	l.Must("operator/op-1", l.Roster(record.RosterBody{Kind: record.RosterProofs, Manifest: manifest[:], From: from}))
+	queries, cautions := foundedOnFiles(t).foundedQueries(l.State, time.Unix(int64(from+day), 0))
+	must.Equal(t, queries["dr-a"][0].window.From, from)
+	must.Contains(t, strings.Join(cautions, "\n"), "proofs begin at "+formatUnix(from))
+
+	queries, cautions = foundedOnFiles(t).foundedQueries(l.State, time.Unix(int64(from-day), 0))
+	must.Equal(t, len(queries["dr-a"]), 0)
+	must.Contains(t, strings.Join(cautions, "\n"), "proofs begin at")
+}
