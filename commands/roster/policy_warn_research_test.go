@@ -1,0 +1,36 @@
+package roster
+
+import (
+	"testing"
+
+	"statnet/config"
+	"statnet/test/must"
+)
+
+func TestARuleWeakerThanTheResearchRulesIsWarnedOf(t *testing.T) {
+	const study = "querier: dr-a, statistics: [mean], cohorts: [ward-a], min_cohort: 12, purpose: research"
+	const advice = ") is weaker than the research rules on cohort ward-a; for a researcher, grant with --purpose research --min-cohort 12 --grain 1h"
+	ward := ids("ward-a")
+	for name, tt := range map[string]struct {
+		grant
+		weak string
+	}{
+		"the defaults":       {grant{Cohorts: ward}, "purpose clinical, min_cohort 3, grain 5m"},
+		"only the purpose":   {grant{Cohorts: ward, MinCohort: 12, Grain: config.DefaultResearchGrain}, "purpose clinical, min_cohort 12, grain 1h"},
+		"a lower min_cohort": {grant{Cohorts: ward, Purpose: research, MinCohort: 11}, "purpose research, min_cohort 11, grain 1h"},
+		"the advice":         {grant{Cohorts: ward, Purpose: research, MinCohort: 12, Grain: config.DefaultResearchGrain}, ""},
+		"another cohort":     {grant{Cohorts: ids("room-1")}, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newPolicyLedger(t, study)
+			tt.Querier = "dr-b"
+			var want []string
+			if tt.weak != "" {
+				want = append(want, "! the rule of dr-b ("+tt.weak+advice)
+			}
+			wantLines(t, linesWith("! the rule", w.do(grantRights(tt.grant, false)).Changes), want...)
+			later := w.do(admitPatient("p-0010", "gw-1", nil, nil)).Changes
+			must.Equal(t, len(linesWith("! the rule", later)), 0)
+		})
+	}
+}
