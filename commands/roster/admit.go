@@ -55,6 +55,7 @@ type admission struct {
 	consent
 	officerKeys []string // key files of the signing officers
 	doctors     []string // queriers who may name a gateway's patients
+	folder      string   // of the signing node
 	// storeApproval stores a signature at the issuer, where the remaining signers find it.
 	storeApproval func(ctx context.Context, node string, a wire.Approval) error
 }
@@ -65,7 +66,8 @@ func admit(ctx context.Context, n *node.Node, name string, by review, officerKey
 	if err != nil {
 		return nil, err
 	}
-	a := &admission{ledger: ledgerOf(n), consent: by.consent, officerKeys: officerKeys, doctors: doctors, storeApproval: n.Dialer.Issuer(n.Config.Renew.Issuer).Sign}
+	a := &admission{ledger: ledgerOf(n), consent: by.consent, officerKeys: officerKeys, doctors: doctors, folder: n.Config.Dir,
+		storeApproval: n.Dialer.Issuer(n.Config.Renew.Issuer).Sign}
 	return a.choose(ctx, list, name, by)
 }
 
@@ -174,7 +176,7 @@ func (a *admission) join(ctx context.Context) (*Outcome, error) {
 	})
 	if other := (*cli.Error)(nil); errors.As(err, &other) && other.Code == cli.NotAuthorised { // there is no file to hand on
 		role, _, _ := strings.Cut(a.Node, "/")
-		other.Next = "the same command " + node.ApprovalHint(role)
+		other.Next = "the same command " + node.ApprovalHint(role) + signersBeside(a.folder, role)
 	}
 	if err != nil || out.Leaf != nil {
 		return out, err
@@ -185,6 +187,18 @@ func (a *admission) join(ctx context.Context) (*Outcome, error) {
 		}
 	}
 	return out, nil
+}
+
+// signersBeside names the verifiers of a founded machine, which approve a new node of their role.
+func signersBeside(folder, role string) (hint string) {
+	ward := nodeconfig.WardOf(folder)
+	if role != config.RoleVerifier || !nodeconfig.IsFounded(ward) {
+		return ""
+	}
+	for _, v := range nodeconfig.NodesBeside(folder, role) {
+		hint += "; for " + v.ID + " on this machine, use --config " + cli.QuotePath(nodeconfig.ShortPath(v.File))
+	}
+	return hint
 }
 
 // validApprovals returns the request's signatures that are valid for b. After another roster change
