@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"statnet/config"
 	"statnet/crypto/pki"
@@ -83,10 +84,14 @@ func fileOutsideFolder(n *config.Node) string {
 	return ""
 }
 
-// describeLoss says what a node of this role loses with its disk.
-func describeLoss(role string) string {
-	switch role {
+// describeLoss says what a node loses with its disk.
+func describeLoss(n *config.Node) string {
+	switch n.Role {
 	case config.RoleGateway:
+		if readsOnlyFiles(n) {
+			return "the gateway imports its files again, which must be at the paths in node.yaml. " +
+				"In a cluster with proofs they cannot be proven again, and results will lack them"
+		}
 		return "the heartbeats of this gateway are lost; results for that time will lack them. Recording resumes at once"
 	case config.RoleServer:
 		return "its share of the collective key is lost; the other servers decrypt results until the next key generation"
@@ -96,6 +101,11 @@ func describeLoss(role string) string {
 		return "unused enrolment tokens are void, and the file has no " + names.TableFile + " and no " + names.EnteredFile
 	}
 	return ""
+}
+
+func readsOnlyFiles(n *config.Node) bool {
+	isLive := func(p config.Patch) bool { return p.Source.File == "" }
+	return len(n.Patches) > 0 && !slices.ContainsFunc(n.Patches, isLive)
 }
 
 // pairingNotes returns a note for each paired patch. Its key is in /var/lib/bluetooth, which is not
@@ -126,5 +136,5 @@ func refuseVerifier(n *config.Node) error {
 	}
 	return &cli.Error{Code: cli.Refused, What: "backup of " + n.Path() + ": a verifier cannot be backed up",
 		Cause: "a restored verifier would not know what it has signed and could sign conflicting checkpoints; if its disk is lost, replace it with a new verifier",
-		Next:  "statnet token create --role verifier --id NEW, then roster propose --remove-verifier " + n.ID}
+		Next:  "to replace it, on the first operator's machine: statnet token create --role verifier --id NEW --replaces " + n.ID + " --host HOST"}
 }

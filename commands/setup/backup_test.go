@@ -43,7 +43,7 @@ func restored(t *testing.T, file, passphrase string) (*config.Node, target, erro
 	cmd := &cobra.Command{}
 	cmd.SetIn(strings.NewReader(passphrase))
 	cmd.SetErr(new(bytes.Buffer))
-	n, err := restore(cmd, file, to)
+	n, err := restore(cmd, file, &to)
 	return n, to, err
 }
 
@@ -67,7 +67,7 @@ func TestBackup(t *testing.T) {
 		if _, err := os.Stat(filepath.Join(to.data, "gateway.db")); err == nil {
 			t.Errorf("%s: its old data are back", id)
 		}
-		if describeLoss(n.Role) == "" {
+		if describeLoss(n) == "" {
 			t.Errorf("%s: nothing is said to be lost", id)
 		}
 		_, other := backedUp(t, folder)
@@ -187,7 +187,7 @@ func TestARestoreIsRepeatedUntilItHasTheRecordings(t *testing.T) {
 		cmd := &cobra.Command{}
 		cmd.SetIn(strings.NewReader(passphrase))
 		cmd.SetErr(io.Discard)
-		_, err := restore(cmd, file, to)
+		_, err := restore(cmd, file, &to)
 		return err
 	}
 	must.OK(t, again())

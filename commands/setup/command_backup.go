@@ -80,6 +80,10 @@ func restoreCommand() *cobra.Command {
 read from standard input. The old machine must be stopped: the cluster refuses a
 second machine with the same identity.
 
+A node of a founded machine with several nodes returns to the folder of statnet up,
+if that is in the working directory. Otherwise name the node's place, as in
+--config study/cluster/s2/node.yaml.
+
 In a ward, a gateway gets the assignments of the file or of its last deposit,
 whichever are newer. A file that does not open the gateway's deposits is refused.
 A gateway with a deposit key then fetches its recordings from the ward's backup. If
@@ -94,7 +98,7 @@ is installed already, only the missing files are added.`,
 			if err != nil {
 				return err
 			}
-			n, err := restore(cmd, args[0], to)
+			n, err := restore(cmd, args[0], &to)
 			if err != nil {
 				return err
 			}
@@ -111,7 +115,8 @@ is installed already, only the missing files are added.`,
 	}
 }
 
-func restore(cmd *cobra.Command, file string, to target) (*config.Node, error) {
+// restore installs the node of a backup file. It changes to if the node belongs elsewhere.
+func restore(cmd *cobra.Command, file string, to *target) (*config.Node, error) {
 	f, err := os.Open(file)
 	if err != nil {
 		return nil, cli.Usagef("ls "+file, "restore: %v", err)
@@ -136,9 +141,13 @@ func restore(cmd *cobra.Command, file string, to target) (*config.Node, error) {
 	case err != nil:
 		return nil, err
 	}
+	named, _ := cmd.Flags().GetString(cli.FlagConfig) // it is optional
+	if *to, err = placeOf(dir, named, *to); err != nil {
+		return nil, err
+	}
 	if isGatewayIn(dir) {
-		r := gatewayRestore{flags: cmd.Flags(), out: cmd.OutOrStdout(), file: file, folder: dir, to: to}
+		r := gatewayRestore{flags: cmd.Flags(), out: cmd.OutOrStdout(), file: file, folder: dir, to: *to}
 		return r.run(cmd.Context())
 	}
-	return checkedBackup{file, archive, backup.ParsePassphrase(passphrase), dir}.install(cmd.Flags(), cmd.OutOrStdout(), to)
+	return checkedBackup{file, archive, backup.ParsePassphrase(passphrase), dir}.install(cmd.Flags(), cmd.OutOrStdout(), *to)
 }

@@ -44,6 +44,9 @@ func printInstalled(cmd *cobra.Command, n *config.Node, to target) error {
 // adviseAfterInstall returns the lines that say how to start a node. The services read the system's
 // folder only, and skip their start without an error if it has no node.
 func adviseAfterInstall(n *config.Node, to target) string {
+	if to.isFounded {
+		return adviseOnFounded(n, to.dir)
+	}
 	command := n.Role
 	switch n.Role {
 	case config.RoleQuerier:

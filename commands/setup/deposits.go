@@ -104,7 +104,7 @@ func (p depositPlan) begin() error {
 
 // restoreData fetches the recordings of a gateway that has just been installed, and returns notes on what the node has lost.
 func restoreData(ctx context.Context, flags *pflag.FlagSet, progress io.Writer, installed *config.Node, to target) (notes []string, err error) {
-	notes = []string{describeLoss(installed.Role)}
+	notes = []string{describeLoss(installed)}
 	if _, err := os.Stat(filepath.Join(to.dir, backup.DepositKeyFile)); err != nil {
 		return notes, nil
 	}

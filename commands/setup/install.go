@@ -42,6 +42,8 @@ type target struct {
 	owner     string // system user; "" for the current user
 
 	service *gatewayService // nil where the node does not run as a service
+
+	isFounded bool // dir is in a founded machine's folder, which may be moved as a whole
 }
 
 func install(flags *pflag.FlagSet, folder string, to target) (*config.Node, error) {
@@ -86,7 +88,8 @@ func copyNode(n *config.Node, folder string, to target) error {
 	}
 	// The marker is written first, so that the copy contains it too. A failure is harmless: no node
 	// can run in a folder that is not writable.
-	if mark := filepath.Join(folder, nodeconfig.InstalledFile); os.WriteFile(mark, []byte(to.dir), 0o644) == nil {
+	mark := filepath.Join(folder, nodeconfig.InstalledFile)
+	if !to.isFounded && os.WriteFile(mark, []byte(to.dir), 0o644) == nil {
 		_ = disk.LikeFolder(mark)
 	}
 	c := copier{uid: uid, gid: gid}
@@ -94,11 +97,15 @@ func copyNode(n *config.Node, folder string, to target) error {
 		return err
 	}
 	c.skip = []string{n.DataDir, n.File}
+	data := to.data
+	if to.isFounded {
+		c.skip, data = append(c.skip, mark), filepath.Base(to.data)
+	}
 	if err := c.copyTree(folder, to.dir); err != nil {
 		return err
 	}
 	file := filepath.Join(to.dir, "node.yaml")
-	if err := c.copyNodeFile(n.File, file, to.data); err != nil || to.service == nil {
+	if err := c.copyNodeFile(n.File, file, data); err != nil || to.service == nil {
 		return err
 	}
 	_, err = to.service.apply(file)

@@ -45,7 +45,7 @@ func restoreTo(file, passphrase string, to target) (string, error) {
 	cmd.SetIn(strings.NewReader(passphrase))
 	cmd.SetOut(&out)
 	cmd.SetErr(io.Discard)
-	_, err := restore(cmd, file, to)
+	_, err := restore(cmd, file, &to)
 	return out.String(), err
 }
 

@@ -156,7 +156,7 @@ func (f backupFile) restore(t *testing.T, to target) (stdout string, err error) 
 	cmd.SetIn(strings.NewReader(f.passphrase))
 	cmd.SetOut(out)
 	cmd.SetErr(io.Discard)
-	_, err = restore(cmd, f.path, to)
+	_, err = restore(cmd, f.path, &to)
 	return out.String(), err
 }
 

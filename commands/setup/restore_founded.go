@@ -1,0 +1,66 @@
+package setup
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"statnet/config"
+	"statnet/internal/cli"
+	"statnet/roles/node/nodeconfig"
+	"statnet/roles/node/provision"
+)
+
+// placeOf returns where the node that is unpacked in folder is restored. A node of a founded machine
+// returns to the folder that statnet up runs, and any other goes to usual. named is --config.
+func placeOf(folder, named string, usual target) (target, error) {
+	n, err := config.ReadNode(filepath.Join(folder, provision.NodeFile))
+	if err != nil {
+		return usual, nil // install reports a faulty file
+	}
+	isOurs := func(cluster string) bool {
+		return haveSameContent(filepath.Join(cluster, filepath.Base(n.Genesis)), n.Genesis)
+	}
+	if cluster := filepath.Dir(filepath.Dir(named)); filepath.Base(cluster) == nodeconfig.ClusterDir {
+		_, gone := os.Stat(filepath.Join(cluster, provision.WardFile))
+		switch file := filepath.Join(cluster, n.ID, provision.NodeFile); {
+		case gone == nil && !nodeconfig.IsFounded(filepath.Dir(cluster)):
+			return usual, nil
+		case gone == nil && !isOurs(cluster):
+			return usual, cli.Usagef("name the folder of its own cluster", "--config %s: belongs to another cluster than the backup of %s", named, n.Path())
+		case filepath.Clean(named) != file:
+			return usual, cli.Usagef("the same command with --config "+cli.QuotePath(file), "--config %s: the backup holds %s", named, n.Path())
+		}
+		return foundedTarget(cluster, n)
+	}
+	if n.Role == config.RoleQuerier { // up does not run it
+		return usual, nil
+	}
+	beside, _ := filepath.Glob(filepath.Join("*", nodeconfig.ClusterDir)) // the pattern is valid
+	for _, cluster := range append(beside, nodeconfig.ClusterDir, filepath.Join(nodeconfig.SystemWard, nodeconfig.ClusterDir)) {
+		if isOurs(cluster) && nodeconfig.IsFounded(filepath.Dir(cluster)) {
+			return foundedTarget(cluster, n)
+		}
+	}
+	return usual, nil
+}
+
+func foundedTarget(cluster string, n *config.Node) (target, error) {
+	dir, err := filepath.Abs(filepath.Join(cluster, n.ID))
+	return target{dir: dir, data: filepath.Join(dir, "data"), isFounded: true}, err
+}
+
+// adviseOnFounded says how a node that has returned to a founded machine's folder is started.
+func adviseOnFounded(n *config.Node, dir string) string {
+	file := cli.QuotePath(nodeconfig.ShortPath(filepath.Join(dir, provision.NodeFile)))
+	ward := nodeconfig.WardOf(dir)
+	switch {
+	case n.Role == config.RoleQuerier:
+		return "next: statnet dashboard --config " + file + "\n"
+	case ward != "":
+		return "next: " + nodeconfig.UpCommand(nodeconfig.ShortPath(ward)) + "; if that is running, stop it first\n"
+	case n.Role == config.RoleOperator && !n.Issuer.On():
+		return "next: statnet status --config " + file + "\n"
+	}
+	return fmt.Sprintf("next: statnet %s --config %s\n", nodeconfig.ServiceOf(n).Command, file)
+}

@@ -1,0 +1,98 @@
+package setup
+
+import (
+	"bytes"
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/spf13/cobra"
+
+	"statnet/config"
+	"statnet/internal/cli"
+	"statnet/roles/node/nodeconfig"
+	"statnet/test/must"
+	"statnet/test/testkit"
+)
+
+// foundedMachine makes study/ in a new working directory, and returns the backups of the nodes that it has lost.
+func foundedMachine(t *testing.T, lost ...string) map[string]backupFile {
+	t.Helper()
+	testkit.NeedLinux(t, "symbolic links")
+	nodes, study := write(t), testkit.Read(t, "..", "..", "deploy", "study.yaml")
+	t.Chdir(t.TempDir())
+	must.OK(t, os.MkdirAll("study/cluster", 0o700))
+	testkit.Write(t, "study/cluster/ward.yaml", string(study))
+	testkit.Write(t, "study/cluster/genesis.cbor", string(testkit.Read(t, nodes, "s1", "genesis.cbor")))
+	must.OK(t, os.Symlink("cluster/op-1", "study/operator"))
+	files := map[string]backupFile{}
+	for _, id := range lost {
+		path, passphrase := backedUp(t, filepath.Join(nodes, id))
+		files[id] = backupFile{path: path, passphrase: passphrase}
+	}
+	return files
+}
+
+// restoreWith restores a file with --config, and returns the advice.
+func restoreWith(t *testing.T, f backupFile, named string) (string, error) {
+	t.Helper()
+	cmd, to := &cobra.Command{}, newDisk(t)
+	cmd.Flags().String(cli.FlagConfig, named, "")
+	cmd.SetIn(strings.NewReader(f.passphrase))
+	cmd.SetErr(new(bytes.Buffer))
+	n, err := restore(cmd, f.path, &to)
+	if err != nil {
+		return "", err
+	}
+	return adviseAfterInstall(n, to), nil
+}
+
+func TestTheNodesOfAFoundedMachineReturnToItsFolder(t *testing.T) {
+	files := foundedMachine(t, "s1", "gw-1", "op-1")
+	for id, named := range map[string]string{"s1": "", "gw-1": "study/cluster/gw-1/node.yaml", "op-1": ""} {
+		advice, err := restoreWith(t, files[id], named)
+		must.OK(t, err)
+		must.Contains(t, advice, "next: statnet up --dir study;")
+	}
+	must.OK(t, os.Rename("study", "moved"))
+	for id := range files {
+		n, err := config.ReadNode(filepath.Join("moved", "cluster", id, "node.yaml"))
+		must.OK(t, err)
+		must.Contains(t, n.DataDir, filepath.Join("moved", "cluster", id, "data"))
+		must.Equal(t, nodeconfig.WasInstalled(n), false)
+	}
+}
+
+func TestARestoreKeepsOutOfAnotherNodesPlace(t *testing.T) {
+	file := foundedMachine(t, "s1")["s1"]
+	_, err := restoreWith(t, file, "study/cluster/s2/node.yaml")
+	must.Equal(t, cli.CodeOf(err), cli.Usage)
+	must.Contains(t, err.Error(), "the backup holds server/s1")
+
+	testkit.Write(t, "study/cluster/genesis.cbor", "another")
+	_, err = restoreWith(t, file, "study/cluster/s1/node.yaml")
+	must.Equal(t, cli.CodeOf(err), cli.Usage)
+	must.Contains(t, err.Error(), "another cluster")
+	advice, err := restoreWith(t, file, "")
+	must.OK(t, err)
+	must.Lacks(t, advice, "study")
+
+	advice, err = restoreWith(t, file, "new/cluster/s1/node.yaml") // the whole folder is lost
+	must.OK(t, err)
+	must.Equal(t, advice, "next: statnet server --config new/cluster/s1/node.yaml\n")
+}
+
+func TestAGatewayWithOnlyFilesImportsThemAgain(t *testing.T) {
+	n := &config.Node{Role: config.RoleGateway, Patches: []config.Patch{{Source: config.Source{File: "a.txt"}}}}
+	must.Contains(t, describeLoss(n), "imports its files again")
+	n.Patches = append(n.Patches, config.Patch{})
+	must.Contains(t, describeLoss(n), "are lost")
+}
+
+func TestAVerifierIsReplacedAsTheManualSays(t *testing.T) {
+	var refusal *cli.Error
+	must.Equal(t, errors.As(refuseVerifier(&config.Node{Role: config.RoleVerifier, ID: "v2", Dir: t.TempDir()}), &refusal), true)
+	must.Contains(t, refusal.Next, "--replaces v2 --host HOST")
+}
