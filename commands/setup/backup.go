@@ -90,7 +90,7 @@ func describeLoss(n *config.Node) string {
 	case config.RoleGateway:
 		if readsOnlyFiles(n) {
 			return "the gateway imports its files again, which must be at the paths in node.yaml. " +
-				"In a cluster with proofs they cannot be proven again, and results will lack them"
+				"Results call the time before each recording lost, and are therefore partial. With proofs, they also lack the recordings"
 		}
 		return "the heartbeats of this gateway are lost; results for that time will lack them. Recording resumes at once"
 	case config.RoleServer:
