@@ -29,7 +29,11 @@ func runChildren(ctx context.Context, o options, w *ward, r *roster, c *console)
 	var starting startingNodes
 	isLost := func(n localNode) bool { return n.command == config.RoleGateway && !exists(w.folder(n.id)) } // a restore lacks the gateways
 	nodes, _ := r.split(slices.DeleteFunc(w.localNodes(), isLost))
-	c.progress("starting %d nodes, with their logs in %s; Ctrl-C stops them", len(nodes), f.LogDir)
+	if len(nodes) == 1 {
+		c.progress("starting 1 node, with its log in %s; Ctrl-C stops it", f.LogDir)
+	} else {
+		c.progress("starting %d nodes, with their logs in %s; Ctrl-C stops them", len(nodes), f.LogDir)
+	}
 	for _, n := range nodes {
 		started := starting.add(n)
 		listed, stop := context.WithCancel(ctx)

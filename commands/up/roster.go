@@ -89,6 +89,11 @@ func (r *roster) awaitReady(ctx context.Context, w *ward, c *console) error {
 	if err := r.catchUp(ctx, c); err != nil {
 		return err
 	}
+	if w.IsFounding() {
+		if err := r.awaitQuorums(ctx, c); err != nil {
+			return err
+		}
+	}
 	r.ledger.View(func(s *fsm.State) {
 		if !hasKey(s) {
 			c.progress("the servers are generating the collective key")

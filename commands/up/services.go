@@ -47,7 +47,7 @@ func runServices(ctx context.Context, o options, w *ward, r *roster, moved bool,
 	if err := w.admitIssuerToBackup(o); err != nil {
 		warnOfBackup(err, c) // the ward runs without its backup, and status says so
 	}
-	c.progress("starting %d services; journalctl -u 'statnet-ward-*' shows their logs", len(nodes))
+	c.progress("starting %s; journalctl -u 'statnet-ward-*' shows their logs", cli.Count(len(nodes), "service"))
 	if moved {
 		if err := runTool("systemctl", append([]string{"stop"}, unitsOf(nodes)...)...); err != nil {
 			return err
