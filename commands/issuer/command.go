@@ -295,6 +295,9 @@ func runEnroll(cmd *cobra.Command, r Request, again bool) (*Outcome, error) {
 	if out.Dir, out.note, err = setup.Settle(cmd.Flags(), r.Dir, id.Role); err != nil {
 		return nil, err
 	}
+	if out.Dir != r.Dir { // a service runs it
+		out.start = ""
+	}
 	out.Config = filepath.Join(out.Dir, provision.NodeFile)
 	return out, nil
 }
@@ -325,6 +328,9 @@ func (o *Outcome) rows() cli.Rows {
 	r.Add("certificate until", o.Expires.Format(time.RFC3339))
 	if o.note != "" {
 		r.Notes = append(r.Notes, "", o.note)
+	}
+	if o.start != "" {
+		r.Notes = append(r.Notes, "", "start the node, and keep it running:", "  "+o.start)
 	}
 	if o.access != "" {
 		r.Notes = append(append(r.Notes, ""), strings.Split(o.access, "\n")...)

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -49,6 +50,8 @@ type Outcome struct {
 
 	note           string // where the node was installed
 	access         string // of a gateway: who can grant access to its patients
+	grantFlags     string // of a querier: see [grantFlags]
+	start          string // the command that starts a server or verifier without a service
 	bringsPatients bool
 }
 
@@ -106,8 +109,11 @@ func enroll(ctx context.Context, r Request, keys *provision.NewKeys) (*Outcome, 
 			out.bringsPatients = true
 		}
 	}
+	if issuer.Listens(id.Role) {
+		out.start = "statnet " + id.Role + " --config " + cli.QuotePath(out.Config)
+	}
 	if id.Role == pki.RoleQuerier {
-		out.Missing = append(out.Missing, "grant it access, unless it has rights already: sudo statnet policy grant "+id.ID+" --cohort all --yes "+officerKeyFlag)
+		out.Missing = append(out.Missing, "grant it access, unless it has rights already: sudo statnet policy grant "+id.ID+out.grantFlags+" --yes "+officerKeyFlag)
 	}
 	if id.Role == pki.RoleGateway {
 		if len(filed.Patients) == 0 {
@@ -142,10 +148,24 @@ func checkWritten(r Request) (*Outcome, error) {
 		return nil, err
 	}
 	out := &Outcome{Schema: "statnet.enroll.v1", Node: id.Path(), Dir: r.Dir, Config: file, Expires: n.Credentials.Expires().UTC()}
+	out.grantFlags = grantFlags(n.Cluster)
 	if warning := n.Cluster.AccessWarning(); warning != "" && id.Role == pki.RoleGateway {
 		out.access = warning + "\nThese numbers are from the cluster's creation; once this gateway is approved, statnet roster show lists today's officers."
 	}
 	return out, nil
+}
+
+// grantFlags returns the flags of a first grant that suits the cluster as it was created.
+func grantFlags(c *config.Cluster) string {
+	flags := " --cohort all"
+	if _, hasAll := c.Cohort("all"); !hasAll && len(c.Cohorts) > 0 {
+		flags = " --cohort " + c.Cohorts[0].ID
+	}
+	servesCare := slices.ContainsFunc(c.Policy, func(r config.Rule) bool { return r.Purpose != "research" })
+	if len(c.Policy) > 0 && !servesCare {
+		flags += " --purpose research"
+	}
+	return flags
 }
 
 // checkFolder loads the node of a node.yaml without starting it.

@@ -212,3 +212,11 @@ func TestEnrollAgain(t *testing.T) {
 		t.Errorf("a token of another node: %v", err)
 	}
 }
+
+func TestTheSuggestedGrantSuitsTheCluster(t *testing.T) {
+	c := &config.Cluster{Cohorts: []config.Cohort{{ID: "af"}}, Policy: []config.Rule{{Purpose: "research"}}}
+	must.Equal(t, grantFlags(c), " --cohort af --purpose research")
+	c.Cohorts, c.Policy = append(c.Cohorts, config.Cohort{ID: "all"}), append(c.Policy, config.Rule{Purpose: "clinical"})
+	must.Equal(t, grantFlags(c), " --cohort all")
+	must.Equal(t, grantFlags(&config.Cluster{}), " --cohort all")
+}

@@ -85,6 +85,7 @@ func TestAVerifierTakesAnothersPlace(t *testing.T) {
 	if err != nil || out.Approve != "sudo statnet roster approve v5 --fingerprint "+o.waits(t)[0].Fingerprint()+" --yes" {
 		t.Fatalf("%+v, %v", out, err)
 	}
+	must.Contains(t, strings.Join(out.rows().Notes, "\n"), "\n  statnet verifier --config "+cli.QuotePath(out.Config))
 	if said := strings.Join(out.rows().Notes, "\n"); !strings.Contains(said, "verifier's machine") || strings.Contains(said, "operator") {
 		t.Errorf("enroll says %q; want the verifiers asked, as no operator may sign", said)
 	}

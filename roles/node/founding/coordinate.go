@@ -14,6 +14,7 @@ import (
 	"statnet/config"
 	"statnet/crypto/pki"
 	"statnet/internal/cli"
+	"statnet/roles/node/nodeconfig"
 	"statnet/roles/node/provision"
 	"statnet/wire"
 )
@@ -161,10 +162,20 @@ func (c *coordinator) invite() error {
 	c.print("Send each other machine " + file + " and, in confidence, its command. A token expires if it is not used within 24 hours.")
 	for at, i := range all {
 		if len(i.Awaited) > 0 {
-			c.print(fmt.Sprintf("  %s: statnet enroll %s -f %s", c.Plan.Machines[1+at], i.Token, file))
+			c.print(fmt.Sprintf("  %s: statnet enroll %s -f %s%s", c.Plan.Machines[1+at], i.Token, file, dirFlag(c.Dir, c.Plan.Machines[1+at])))
 		}
 	}
 	return nil
+}
+
+// dirFlag returns the --dir with which a machine with several entries names its folder as the
+// coordinator has named dir. It returns "" for the default, and for a path that may not exist there.
+func dirFlag(dir string, m Machine) string {
+	dir = filepath.Clean(dir)
+	if !m.HasWardFolder() || !filepath.IsLocal(dir) || dir == nodeconfig.LocalWard {
+		return ""
+	}
+	return " --dir " + cli.QuotePath(dir)
 }
 
 // awaitGenesis returns cluster.yaml and GENESIS, and meanwhile names the machines that are missing.

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/roles/node/provision"
 	"statnet/test/must"
@@ -83,4 +84,12 @@ func TestTheSummaryNamesWhatOneMachineCanDo(t *testing.T) {
 			must.Contains(t, strings.Join(lines, "\n"), "2 of 3 officers can grant any querier access")
 		})
 	}
+}
+
+func TestAMachineWithSeveralEntriesIsToldTheCoordinatorsFolder(t *testing.T) {
+	hospital := Machine{Nodes: make([]config.Member, 2)}
+	for dir, want := range map[string]string{"study": " --dir study", "./study/": " --dir study", "ward": "", "../study": "", t.TempDir(): ""} {
+		must.Equal(t, dirFlag(dir, hospital), want)
+	}
+	must.Equal(t, dirFlag("study", Machine{Nodes: make([]config.Member, 1)}), "")
 }

@@ -36,6 +36,9 @@ func TestAilingNamesWhatToStart(t *testing.T) {
 	if got, want := c.firstRemedy(), "on the machine of v1: sudo systemctl start statnet-verifier"; !strings.Contains(got, want) || strings.Contains(got, "node.yaml") {
 		t.Errorf("remedy = %q, want %q in it", got, want)
 	}
+	if got, want := c.firstRemedy(), "without services: statnet up --dir DIR, or for a single node statnet verifier --config FILE"; !strings.HasSuffix(got, want) {
+		t.Errorf("remedy = %q, want %q at its end", got, want)
+	}
 	c.localDir = "ward"
 	if got, want := c.firstRemedy(), "statnet verifier --config "+filepath.Join("ward", "v1", "node.yaml")+"; if it runs: read the log of v1"; got != want {
 		t.Errorf("on one machine: remedy = %q, want %q", got, want)
