@@ -9,6 +9,10 @@ const Updating = "the network is being updated"
 // far behind. The status command of other builds matches it, so it must not change.
 const Restoring = "copying the ledger from the other verifiers"
 
+// AwaitsHandover begins the health of a verifier whose handover checkpoint lacks a cosignature. The status
+// command of other builds matches it, so it must not change.
+const AwaitsHandover = "the ledger waits for "
+
 // DiskNearlyFull begins the health of a verifier that is short of disk space. The status command
 // of released builds matches it, so it must not change.
 const DiskNearlyFull = "disk nearly full"

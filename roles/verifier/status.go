@@ -45,7 +45,7 @@ func (v *Verifier) health(st consensus.Status) (health string, serving bool) {
 	case st.AwaitsVote:
 		return chain.Restoring + ": it has no vote yet", true
 	case st.HandoverLacks != "":
-		return "the ledger waits for " + st.HandoverLacks + " to run and cosign the change of verifiers", true
+		return chain.AwaitsHandover + st.HandoverLacks + " to run and cosign the change of verifiers", true
 	}
 	if reason := v.hold.Reason(); reason != "" {
 		return reason, false
