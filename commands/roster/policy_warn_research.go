@@ -7,8 +7,8 @@ import (
 	"statnet/config"
 )
 
-// weakerRuleWarnings warns of each new rule that protects a cohort less than every research rule that
-// the cohort has now.
+// weakerRuleWarnings warns of each new rule that protects a cohort less than every rule that the
+// cohort has now, if all of those are for research.
 func weakerRuleWarnings(now, next *config.Cluster) []string {
 	return without(describeWeakerRules(next.Policy, now), describeWeakerRules(now.Policy, now))
 }
@@ -28,11 +28,15 @@ func describeWeakerRules(rules []config.Rule, now *config.Cluster) (out []string
 	return out
 }
 
-// leastResearchLimits returns the lowest min_cohort and grain of a cohort's research rules.
+// leastResearchLimits returns the lowest min_cohort and grain of a cohort's research rules. found is false
+// if it has none, or if doctors query it too, because a further doctor is then no mistake.
 func leastResearchLimits(policy []config.Rule, cohort string) (least config.Rule, found bool) {
 	for _, r := range policy {
-		if r.Purpose != research || !slices.Contains(r.Cohorts, cohort) {
+		if !slices.Contains(r.Cohorts, cohort) || config.IsWatch(r.Querier) {
 			continue
+		}
+		if r.Purpose != research {
+			return least, false
 		}
 		if !found {
 			least, found = r, true

@@ -34,3 +34,10 @@ func TestARuleWeakerThanTheResearchRulesIsWarnedOf(t *testing.T) {
 		})
 	}
 }
+
+func TestAFurtherDoctorOfAStudiedWardGetsNoWarning(t *testing.T) {
+	w := newPolicyLedger(t, "querier: dr-a, statistics: [mean], cohorts: [ward-a], min_cohort: 12, purpose: research",
+		"querier: dr-a, statistics: [variance], cohorts: [ward-a]")
+	changes := w.do(grantRights(grant{Querier: "dr-b", Cohorts: ids("ward-a")}, false)).Changes
+	wantLines(t, linesWith("! the rule", changes))
+}

@@ -86,6 +86,9 @@ func copyNode(n *config.Node, folder string, to target) error {
 	if err != nil {
 		return err
 	}
+	if to.isFounded { // the user who runs statnet up must be able to read it, also after sudo
+		uid, gid = disk.OwnerIn(filepath.Dir(to.dir))
+	}
 	// The marker is written first, so that the copy contains it too. A failure is harmless: no node
 	// can run in a folder that is not writable.
 	mark := filepath.Join(folder, nodeconfig.InstalledFile)

@@ -4,9 +4,11 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"statnet/config"
 	"statnet/internal/cli"
+	"statnet/roles/node/founding"
 	"statnet/roles/node/nodeconfig"
 	"statnet/roles/node/provision"
 )
@@ -36,9 +38,10 @@ func placeOf(folder, named string, usual target) (target, error) {
 	if n.Role == config.RoleQuerier { // up does not run it
 		return usual, nil
 	}
+	isThisNode := func(m config.Member) bool { return m.Path() == n.Path() }
 	beside, _ := filepath.Glob(filepath.Join("*", nodeconfig.ClusterDir)) // the pattern is valid
 	for _, cluster := range append(beside, nodeconfig.ClusterDir, filepath.Join(nodeconfig.SystemWard, nodeconfig.ClusterDir)) {
-		if isOurs(cluster) && nodeconfig.IsFounded(filepath.Dir(cluster)) {
+		if isOurs(cluster) && slices.ContainsFunc(founding.NodesIn(filepath.Dir(cluster)), isThisNode) {
 			return foundedTarget(cluster, n)
 		}
 	}

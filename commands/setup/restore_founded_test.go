@@ -24,7 +24,9 @@ func foundedMachine(t *testing.T, lost ...string) map[string]backupFile {
 	nodes, study := write(t), testkit.Read(t, "..", "..", "deploy", "study.yaml")
 	t.Chdir(t.TempDir())
 	must.OK(t, os.MkdirAll("study/cluster", 0o700))
-	testkit.Write(t, "study/cluster/ward.yaml", string(study))
+	plan := strings.NewReplacer("op-a", "op-1", "gw-a", "gw-1").Replace(string(study))
+	testkit.Write(t, "study/cluster/ward.yaml", plan)
+	testkit.Write(t, filepath.Join("study", nodeconfig.OriginalFile), plan)
 	testkit.Write(t, "study/cluster/genesis.cbor", string(testkit.Read(t, nodes, "s1", "genesis.cbor")))
 	must.OK(t, os.Symlink("cluster/op-1", "study/operator"))
 	files := map[string]backupFile{}
@@ -63,6 +65,17 @@ func TestTheNodesOfAFoundedMachineReturnToItsFolder(t *testing.T) {
 		must.Contains(t, n.DataDir, filepath.Join("moved", "cluster", id, "data"))
 		must.Equal(t, nodeconfig.WasInstalled(n), false)
 	}
+}
+
+func TestAnotherMachinesNodeStaysOutOfTheFolder(t *testing.T) {
+	file := foundedMachine(t, "s1")["s1"]
+	must.OK(t, os.Remove("study/operator"))
+	must.OK(t, os.Symlink("cluster/op-b", "study/operator")) // s1 belongs to hospital a
+	advice, err := restoreWith(t, file, "")
+	must.OK(t, err)
+	must.Lacks(t, advice, "study")
+	_, err = os.Stat("study/cluster/s1")
+	must.Equal(t, os.IsNotExist(err), true)
 }
 
 func TestARestoreKeepsOutOfAnotherNodesPlace(t *testing.T) {

@@ -2,9 +2,6 @@ package up
 
 import (
 	"context"
-	"os"
-	"path/filepath"
-	"slices"
 	"strings"
 
 	"statnet/chain/fsm"
@@ -17,21 +14,10 @@ import (
 )
 
 // missingNodes lists the nodes that the founding put on this machine, and whose folders are gone.
-// The operator's link identifies the machine.
 func (w *ward) missingNodes() (missing []localNode) {
-	link, errLink := os.Readlink(filepath.Join(w.dir, nodeconfig.OperatorLink))
-	plan, errPlan := founding.ReadPlan(filepath.Join(w.dir, originalFile))
-	if errLink != nil || errPlan != nil { // it is no founded machine
-		return nil
-	}
-	for _, m := range plan.Machines {
-		if !slices.ContainsFunc(m.Nodes, func(n config.Member) bool { return n.ID == filepath.Base(link) }) {
-			continue
-		}
-		for _, n := range m.Nodes {
-			if n.Role != config.RoleQuerier && !exists(w.file(n.ID)) {
-				missing = append(missing, localNode{n.Role, n.ID, n.Path()})
-			}
+	for _, n := range founding.NodesIn(w.dir) {
+		if n.Role != config.RoleQuerier && !exists(w.file(n.ID)) {
+			missing = append(missing, localNode{n.Role, n.ID, n.Path()})
 		}
 	}
 	return missing

@@ -60,11 +60,21 @@ func MakeFolder(dir string) error {
 
 // LikeFolder gives a file that root created the owner of its directory.
 func LikeFolder(file string) error {
-	uid, gid, ok := ownerOf(filepath.Dir(file))
-	if os.Geteuid() != 0 || !ok || uid == 0 {
+	uid, gid := OwnerIn(filepath.Dir(file))
+	if uid < 0 {
 		return nil
 	}
 	return os.Lchown(file, uid, gid)
+}
+
+// OwnerIn returns the owner that a new file in dir needs if root writes it into another user's folder.
+// Otherwise it returns -1 and -1.
+func OwnerIn(dir string) (uid, gid int) {
+	uid, gid, ok := ownerOf(dir)
+	if os.Geteuid() != 0 || !ok || uid == 0 {
+		return -1, -1
+	}
+	return uid, gid
 }
 
 func ownerOf(path string) (uid, gid int, ok bool) {

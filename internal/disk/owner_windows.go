@@ -10,3 +10,6 @@ func MakeFolder(dir string) error { return os.MkdirAll(dir, 0o700) }
 
 // LikeFolder does nothing.
 func LikeFolder(string) error { return nil }
+
+// OwnerIn returns -1 and -1, which leave the owner unchanged.
+func OwnerIn(string) (uid, gid int) { return -1, -1 }

@@ -20,6 +20,7 @@ import (
 	"encoding/hex"
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 
 	"statnet/config"
@@ -55,6 +56,26 @@ func ReadPlan(file string) (*Plan, error) {
 		return nil, cli.Usagef("correct every party's copy; statnet up --help describes the machines", "%s: %v", file, err)
 	}
 	return &Plan{Ward: w, File: file, Machines: machines, text: text}, nil
+}
+
+// NodesIn returns the nodes that the founding put on the machine whose folder of statnet up is dir.
+// The operator's link identifies that machine. It returns nil for any other folder.
+func NodesIn(dir string) []config.Member {
+	link, err := os.Readlink(filepath.Join(dir, nodeconfig.OperatorLink))
+	if err != nil {
+		return nil
+	}
+	plan, err := ReadPlan(filepath.Join(dir, nodeconfig.OriginalFile))
+	if err != nil {
+		return nil
+	}
+	isOperator := func(n config.Member) bool { return n.ID == filepath.Base(link) }
+	for _, m := range plan.Machines {
+		if slices.ContainsFunc(m.Nodes, isOperator) {
+			return m.Nodes
+		}
+	}
+	return nil
 }
 
 // digest returns the hash of the values on which all copies must agree. A gateway's patches are its
