@@ -43,7 +43,7 @@ func (c NewCluster) latestEnd(length time.Duration) time.Time {
 	passed := c.Now.Add(-windowLag).Truncate(epoch)
 	end := passed
 	for _, r := range c.Ward.Policy {
-		grain := int64(r.Grain.Std() / time.Second)
+		grain := int64(max(r.Grain.Std(), epoch) / time.Second)
 		boundary := time.Unix(passed.Unix()/grain*grain, 0) // Truncate would count from the year 1
 		isTooOld := c.hasProofs() && c.Now.Sub(startBefore(boundary, length)) > provableAge
 		if boundary.Before(end) && !isTooOld {

@@ -86,6 +86,13 @@ func TestUndatedRecordingsEndInOneEpoch(t *testing.T) {
 			"warning: p-1, p-3: these patients have the same recording, which a result counts once for each of them\n")
 }
 
+// TestARuleWithoutAGrainMovesNoRecording has a rule that no parser has completed, as a trial's is.
+func TestARuleWithoutAGrainMovesNoRecording(t *testing.T) {
+	now := time.Date(2026, 6, 10, 12, 31, 0, 0, time.UTC)
+	c := NewCluster{Ward: &config.Ward{Policy: []config.Rule{{Querier: "dr-a"}}}, Now: now}
+	must.Equal(t, c.latestEnd(0).UTC(), now.Add(-11*time.Minute))
+}
+
 func TestNoGrainMakesARecordingTooOldToProve(t *testing.T) {
 	for proofs, want := range map[string]string{config.CeremonyAuto: "2026-11-25T22:55:00Z", config.CeremonyManual: "2026-11-18T23:55:00Z"} {
 		s := newStudy(t, "kind: wfdb, file: ecg.csv, rate_hz: 250")
