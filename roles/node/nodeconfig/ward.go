@@ -81,8 +81,11 @@ func ShortPath(path string) string {
 	if err != nil {
 		return path
 	}
-	if short, err := filepath.Rel(here, path); err == nil && filepath.IsLocal(short) {
-		return short
+	resolved, _ := filepath.EvalSymlinks(here) // path may have either spelling
+	for _, base := range []string{here, resolved} {
+		if short, err := filepath.Rel(base, path); err == nil && filepath.IsLocal(short) {
+			return short
+		}
 	}
 	return path
 }
