@@ -124,7 +124,7 @@ func (t *tour) showVariance(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return t.quoteRows(out.text, "RR variance", "gateways", "verified")
+	return t.quoteRows(out.text, "RR variance", "Mean heart rate", "Irregular or disturbed", "gateways", "verified")
 }
 
 // showArrhythmia returns the ID of its query.

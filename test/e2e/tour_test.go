@@ -20,7 +20,7 @@ func TestDemoTour(t *testing.T) {
 	defer os.RemoveAll(tmp)
 	t.Setenv("TMPDIR", tmp)
 	const (
-		variance = `   RR variance  [1-9].*\d ms²`
+		variance = `   RR variance +[1-9].*\d ms²`
 		trace    = `   [\x{2800}-\x{28ff}]{75}`
 		patient  = `\$ statnet query --stat course --patient p-0003 --window 24h --ecg`
 	)
@@ -31,11 +31,13 @@ func TestDemoTour(t *testing.T) {
 		``, `1\. .*`,
 		`   dr-a\$ statnet query --stat variance --window 24h`,
 		variance,
-		`   gateways     3 of 3`,
-		`   verified     by 3 of 3 verifiers, with proofs`,
+		`   Mean heart rate +\d+/min`,
+		`   Irregular or disturbed  \d+\.\d % of the beats`,
+		`   gateways +3 of 3`,
+		`   verified +by 3 of 3 verifiers, with proofs`,
 		``, `2\. .*`,
 		`   dr-a` + patient,
-		`   event        Non-sustained VT, 1[67]\d/min for 1\d s from .*`,
+		`   event +Non-sustained VT, 1[67]\d/min for 1\d s from .*`,
 		trace, trace, trace,
 		``, `3\. .*`,
 		`   dr-b` + patient,
@@ -44,8 +46,8 @@ func TestDemoTour(t *testing.T) {
 		``, `4\. .*`,
 		`   dr-a\$ statnet query --stat variance --window 24h --receipt r\.tar --with-key`,
 		variance,
-		`   gateways     2 of 3`,
-		`   excluded     gw-1: proof_invalid`,
+		`   gateways +2 of 3`,
+		`   excluded +gw-1: proof_invalid`,
 		``, `5\. .*`,
 		`   dr-a\$ statnet ledger verify r\.tar --reverify`,
 		`   ok  proofs: [1-9]\d* of key, answers and shares verified again`,
