@@ -67,15 +67,22 @@ func TestUpWaitsBrieflyForTheReportOfAnImport(t *testing.T) {
 	}
 }
 
+// studyWithDoctor returns a study of one file, and its querier.
+func studyWithDoctor(t *testing.T) (*ward, *config.Node) {
+	t.Helper()
+	file := studyFile(t, undatedList)
+	testkit.Write(t, file, string(testkit.Read(t, file))+"queriers: [{id: dr-a}]\n")
+	w, _, err := open(t, options{dir: t.TempDir(), file: file})
+	must.OK(t, err)
+	w.recordings = w.findRecordings(quiet())
+	doctor, err := config.ReadNode(w.file("dr-a"))
+	must.OK(t, err)
+	return w, doctor
+}
+
 func TestTheQueriersOfAStudyLearnItsEnds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		file := studyFile(t, undatedList)
-		testkit.Write(t, file, string(testkit.Read(t, file))+"queriers: [{id: dr-a}]\n")
-		w, _, err := open(t, options{dir: t.TempDir(), file: file})
-		must.OK(t, err)
-		w.recordings = w.findRecordings(quiet())
-		doctor, err := config.ReadNode(w.file("dr-a"))
-		must.OK(t, err)
+		w, doctor := studyWithDoctor(t)
 		for range 2 {
 			must.OK(t, w.shareFileEnds(reportOf("p-0001", "ended")))
 			ends, err := node.ReadFileEnds(doctor.DataDir)
@@ -114,13 +121,7 @@ func TestUpKeepsTheEndsCurrent(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				file := studyFile(t, undatedList)
-				testkit.Write(t, file, string(testkit.Read(t, file))+"queriers: [{id: dr-a}]\n")
-				w, _, err := open(t, options{dir: t.TempDir(), file: file})
-				must.OK(t, err)
-				w.recordings = w.findRecordings(quiet())
-				doctor, err := config.ReadNode(w.file("dr-a"))
-				must.OK(t, err)
+				w, doctor := studyWithDoctor(t)
 				ctx, stop := context.WithCancel(t.Context())
 				defer stop()
 				go w.followFileEnds(ctx, func() []health.Patch { return reportOf("p-0001", "ended") }, quiet())

@@ -266,10 +266,10 @@ func TestAnObjectionAfterGenesisNeedsNewFolders(t *testing.T) {
 	s.a.file = edited(t, s.a.file, "min_cohort: 3", "min_cohort: 2")
 	s.a.up(t).mustRefuse(t, cli.Usage, "GENESIS is signed", "begins again with a new --dir")
 
-	anew := &study{a: newParty(t, s.a.file), b: newParty(t, s.a.file), res: newParty(t, s.a.file)}
-	anew.coordinator = anew.a.up(t)
-	anew.tokens = anew.coordinator.tokens(t)
-	anew.finish(t)
+	second := &study{a: newParty(t, s.a.file), b: newParty(t, s.a.file), res: newParty(t, s.a.file)}
+	second.coordinator = second.a.up(t)
+	second.tokens = second.coordinator.tokens(t)
+	second.finish(t)
 }
 
 func TestUpDoesNotCoordinateInTheFolderOfAnotherMachine(t *testing.T) {
