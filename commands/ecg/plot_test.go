@@ -174,4 +174,7 @@ func TestAPlotNeverOverwritesItsRecording(t *testing.T) {
 			must.Equal(t, testkit.Read(t, plot), before)
 		}
 	}
+	must.OK(t, os.Rename("s.atr", "s.ecg"))
+	_, err := run("hrv", "s.ecg", "--from", "atr", "--annotator", "ecg", "--plot", "s.hea")
+	must.Contains(t, fmt.Sprint(err), "would overwrite the recording")
 }
