@@ -87,6 +87,9 @@ func copyNode(n *config.Node, folder string, to target) error {
 		return err
 	}
 	if to.isFounded { // the user who runs statnet up must be able to read it, also after sudo
+		if err := disk.MakeFolder(filepath.Dir(to.dir)); err != nil {
+			return err
+		}
 		uid, gid = disk.OwnerIn(filepath.Dir(to.dir))
 	}
 	// The marker is written first, so that the copy contains it too. A failure is harmless: no node
