@@ -7,8 +7,8 @@ import (
 	"statnet/config"
 )
 
-// weakerRuleWarnings warns of each new rule that protects a cohort less than every rule that the
-// cohort has now, if all of those are for research.
+// weakerRuleWarnings warns of each new rule that protects a cohort less than every research rule that
+// the cohort has now. A further doctor of a cohort that doctors already query is no mistake.
 func weakerRuleWarnings(now, next *config.Cluster) []string {
 	return without(describeWeakerRules(next.Policy, now), describeWeakerRules(now.Policy, now))
 }
@@ -21,6 +21,9 @@ func describeWeakerRules(rules []config.Rule, now *config.Cluster) (out []string
 			if !found || !isWeaker || config.IsWatch(r.Querier) { // a watch queries no cohort
 				continue
 			}
+			if r.Purpose != research && hasDoctor(now.Policy, cohort) {
+				continue
+			}
 			out = union(out, []string{fmt.Sprintf("! the rule of %s (purpose %s, min_cohort %d, grain %s) is weaker than the research rules on cohort %s; "+
 				"for a researcher, grant with --purpose research --min-cohort %d --grain %s", r.Querier, r.Purpose, r.MinCohort, r.Grain, cohort, least.MinCohort, least.Grain)})
 		}
@@ -28,15 +31,19 @@ func describeWeakerRules(rules []config.Rule, now *config.Cluster) (out []string
 	return out
 }
 
-// leastResearchLimits returns the lowest min_cohort and grain of a cohort's research rules. found is false
-// if it has none, or if doctors query it too, because a further doctor is then no mistake.
+// hasDoctor reports whether a person may query the cohort for another purpose than research.
+func hasDoctor(policy []config.Rule, cohort string) bool {
+	return slices.ContainsFunc(policy, func(r config.Rule) bool {
+		isDoctor := r.Purpose != research && !config.IsWatch(r.Querier)
+		return isDoctor && slices.Contains(r.Cohorts, cohort)
+	})
+}
+
+// leastResearchLimits returns the lowest min_cohort and grain of a cohort's research rules.
 func leastResearchLimits(policy []config.Rule, cohort string) (least config.Rule, found bool) {
 	for _, r := range policy {
-		if !slices.Contains(r.Cohorts, cohort) || config.IsWatch(r.Querier) {
+		if r.Purpose != research || !slices.Contains(r.Cohorts, cohort) {
 			continue
-		}
-		if r.Purpose != research {
-			return least, false
 		}
 		if !found {
 			least, found = r, true

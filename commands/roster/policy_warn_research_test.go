@@ -41,3 +41,10 @@ func TestAFurtherDoctorOfAStudiedWardGetsNoWarning(t *testing.T) {
 	changes := w.do(grantRights(grant{Querier: "dr-b", Cohorts: ids("ward-a")}, false)).Changes
 	wantLines(t, linesWith("! the rule", changes))
 }
+
+func TestAWeakerResearcherBesideADoctorIsWarnedOf(t *testing.T) {
+	w := newPolicyLedger(t, "querier: dr-a, statistics: [mean], cohorts: [ward-a], min_cohort: 12, purpose: research",
+		"querier: dr-a, statistics: [variance], cohorts: [ward-a]")
+	weaker := grant{Querier: "dr-b", Cohorts: ids("ward-a"), Purpose: research, MinCohort: 11}
+	must.Equal(t, len(linesWith("! the rule", w.do(grantRights(weaker, false)).Changes)), 1)
+}
