@@ -14,7 +14,7 @@ import (
 
 // The constants that stand here and in crypto/zk are one.
 func TestProofConstants(t *testing.T) {
-	must.Equal(t, record.ProofGroth16, zk.FirstRelease)
+	must.Equal(t, record.ProofGroth16, zk.System1)
 	must.Equal(t, record.ProofRhythm, zk.System)
 	must.Equal(t, record.EpochProofSize, zk.EpochProofSize)
 	must.Equal(t, record.ProofSize, zk.ProofSize)

@@ -8,7 +8,6 @@ import (
 	"sync"
 
 	"github.com/consensys/gnark-crypto/ecc/bn254/fr"
-	"github.com/consensys/gnark/frontend"
 )
 
 // PublicKey is the collective key (b, a), prepared once for all answers under
@@ -66,15 +65,7 @@ func (st AnswerStatement) bind(sh shape, vk [32]byte) (publicInputs, error) {
 	digest := statementDigest("statnet/v1/zk/answer", vk[:], []byte(st.Origin), st.QueryID[:], []byte(st.Gateway), st.PKID[:],
 		binary.BigEndian.AppendUint16(nil, st.Part), binary.BigEndian.AppendUint64(nil, st.From), binary.BigEndian.AppendUint64(nil, st.To),
 		joinPseudonyms(st.Pseudonyms), st.Ciphertext[:])
-	return func(gamma *fr.Element) []fr.Element {
-		in := make([]fr.Element, 4, 4+len(com))
-		in[0], in[3] = digest, fr.NewElement(uint64(st.Sel))
-		if gamma != nil {
-			p := newPowers(*gamma, sh.n)
-			in[1], in[2] = p.at(st.C0, st.C1, false), p.atLifted(st.PublicKey.b, st.PublicKey.a)
-		}
-		return append(in, com...)
-	}, nil
+	return st.legacyInputs(sh, digest, com), nil
 }
 
 // joinPseudonyms concatenates the pseudonyms into one field of the digest.
@@ -121,8 +112,8 @@ func (st AnswerStatement) check(sh shape) error {
 func (st AnswerStatement) checkSelection(sh shape) error {
 	const besideCells = 1 | 1<<10 | 1<<11 | selFirstPart | selCellRhythm
 	switch {
-	case !sh.rhythm && st.Sel>>16 != 0:
-		return fmt.Errorf("selection %04x: %s knows 16 bits: %w", st.Sel, FirstRelease, ErrStatement)
+	case !sh.countsRhythm() && st.Sel>>16 != 0:
+		return fmt.Errorf("selection %04x: %s knows 16 bits: %w", st.Sel, System1, ErrStatement)
 	case st.Sel>>selBits != 0 || st.Sel>>(selCellRhythmBit+1)<<(selCellRhythmBit+1)&(1<<selCells-1) != 0:
 		return fmt.Errorf("selection %04x has unknown bits: %w", st.Sel, ErrStatement)
 	case st.Sel>>selCells != 0 && st.Sel&(1<<selCells-1)&^besideCells != 0:
@@ -151,18 +142,6 @@ func (st AnswerStatement) commitments() ([]fr.Element, error) {
 	return com, nil
 }
 
-func answerDefinition(patients int) definition {
-	name := Answer4
-	if patients > 4 {
-		name = Answer16
-	}
-	return definition{
-		name: name, rounds: 2,
-		empty:  func(sh shape) frontend.Circuit { return newAnswerCircuit(sh, patients) },
-		sample: func(sh shape) (Statement, *attempt, error) { return answerSample(sh, patients) },
-	}
-}
-
 func answerAttempt(sh shape, st AnswerStatement, w AnswerWitness) (*attempt, error) {
 	if err := st.check(sh); err != nil {
 		return nil, err
@@ -170,20 +149,7 @@ func answerAttempt(sh shape, st AnswerStatement, w AnswerWitness) (*attempt, err
 	if err := st.checkWitness(sh, w); err != nil {
 		return nil, err
 	}
-	r := st.remainders(w.U, w.M)
-	for i := range sh.n {
-		if r.e0[i].e != small(int64(w.E0[i])) || r.e1[i].e != small(int64(w.E1[i])) {
-			return nil, fmt.Errorf("ciphertext is not that of its randomness: %w", ErrWitness)
-		}
-	}
-	if !quotientsFit(r.e0, rangeR) || !quotientsFit(r.e1, rangeR) {
-		return nil, fmt.Errorf("answer: %w", ErrReencrypt)
-	}
-	c := newAnswerCircuit(sh, st.slots())
-	if err := c.assign(st.Sel, w, r); err != nil {
-		return nil, err
-	}
-	return c.attempt(), nil
+	return legacyAnswerAttempt(sh, st, w)
 }
 
 // checkWitness rejects a witness that cannot satisfy the circuit, before any

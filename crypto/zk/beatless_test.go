@@ -2,12 +2,11 @@ package zk
 
 import "testing"
 
-// TestEpochsWithoutBeats: the epoch circuits of both proof systems accept epochs that add nothing
+// TestEpochsWithoutBeats: the epoch circuits of all proof systems accept epochs that add nothing
 // but a new Rho, and then the epoch in which beats return.
 func TestEpochsWithoutBeats(t *testing.T) {
-	for _, rhythm := range []bool{false, true} {
-		sh := toyShape
-		sh.rhythm = rhythm
+	for i := range systems {
+		sh := toyShape.in(1 + i)
 		before := wantEpoch(t, sh, State{}, knownEpoch())
 		s := before
 		for i := range byte(2) {

@@ -28,7 +28,7 @@ const budgetRounds = 8
 // TestCircuitsHaveTheDocumentedSize.
 func TestProofsStayInBudget(t *testing.T) {
 	k := fullKeys(t)
-	for _, d := range definitions() {
+	for _, d := range fullShape.definitions() {
 		for round := 1; ; round++ {
 			over := overBudget(t, k, d)
 			if len(over) == 0 {

@@ -32,13 +32,13 @@ type attempt struct {
 	masks []*frontend.Variable
 }
 
-// definitions lists the circuits in the order of Circuits.
-func definitions() []definition {
-	return []definition{epochDefinition(), answerDefinition(4), answerDefinition(16), keyShareDefinition(), keySwitchDefinition()}
+// definitions lists the circuits of the shape's proof system, in the order of [Circuits].
+func (sh shape) definitions() []definition {
+	return legacyDefinitions()
 }
 
-func definitionOf(c Circuit) (definition, error) {
-	for _, d := range definitions() {
+func (sh shape) definitionOf(c Circuit) (definition, error) {
+	for _, d := range sh.definitions() {
 		if d.name == c {
 			return d, nil
 		}

@@ -46,7 +46,7 @@ func TestCircuitsHaveTheDocumentedSize(t *testing.T) {
 // TestCircuitsArePinned fails when a circuit changes: then every key made
 // before is useless, and pins.go must be changed knowingly.
 func TestCircuitsArePinned(t *testing.T) {
-	for _, sh := range []shape{fullShape, firstShape} {
+	for _, sh := range []shape{fullShape, fullShape.in(1)} {
 		for _, tt := range figures {
 			hash, err := compiledOf(t, tt.c, sh).hash()
 			must.OK(t, err)

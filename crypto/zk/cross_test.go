@@ -109,7 +109,7 @@ func toyPins(t *testing.T) map[Circuit]string {
 // KeyShare, because Load checks only the file.
 func writeToyKeys(t *testing.T, dir string, proven ...Circuit) {
 	t.Helper()
-	w, err := newKeyWriter(dir, System, originInsecure, [32]byte{})
+	w, err := newKeyWriter(dir, toyShape, originInsecure, [32]byte{})
 	must.OK(t, err)
 	for _, c := range Circuits() {
 		keys := KeyShare

@@ -44,7 +44,7 @@ func totalsOf(s State) stat.Totals {
 // the new state.
 func wantEpoch(t *testing.T, sh shape, old State, e EpochInput) State {
 	t.Helper()
-	e.Rhythm = sh.rhythm
+	e.Rhythm = sh.countsRhythm()
 	end := applied(t, old, e)
 	want := totalsOf(old)
 	want.Add(epochTotals(old, e))

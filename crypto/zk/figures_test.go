@@ -140,7 +140,7 @@ func evaluate(t testing.TB, k *Keys, st Statement) {
 }
 
 func setupOf(t *testing.T, c Circuit) (f figure) {
-	d := defined(t, c)
+	d := defined(t, c, fullShape)
 	start := cpuTime(t)
 	comp, err := compile(d, fullShape)
 	must.OK(t, err)

@@ -94,11 +94,11 @@ func largeQuotient(t testing.TB) forgery {
 	st.PublicKey, err = newPublicKey(toyShape, a, b)
 	must.OK(t, err)
 	st.encrypt(a, b, w)
-	r := st.remainders(w.U, w.M)
+	r := st.legacyRemainders(w.U, w.M)
 	if r.e0[0].r != rangeR/2 {
 		t.Fatalf("quotient = %d, want %d", r.e0[0].r, rangeR/2)
 	}
-	c := newAnswerCircuit(toyShape, 4)
+	c := newLegacyAnswerCircuit(toyShape, 4)
 	must.OK(t, c.assign(st.Sel, w, r))
 	c.recount()
 	return forgery{st: st, a: c.attempt()}
@@ -106,7 +106,7 @@ func largeQuotient(t testing.TB) forgery {
 
 // smudgedBeyond has E0 = 2^72 as a limb of 512.
 func smudgedBeyond(t testing.TB) forgery {
-	return shareCheat(toyShape, func(_ *KeySwitchWitness, _, _ []int8, s []int128) { s[0] = int128{hi: 1 << 8} }, func(_ *KeySwitchStatement, c *keySwitchCircuit) {
+	return shareCheat(toyShape, func(_ *KeySwitchWitness, _, _ []int8, s []int128) { s[0] = int128{hi: 1 << 8} }, func(_ *KeySwitchStatement, c *legacyKeySwitchCircuit) {
 		c.Top[0], c.L[smudgeLimbs-1] = 1, 1<<smudgeLimbBits
 		count(c.MR, c.RA, c.RB, c.RC, c.L)
 	})(t)
@@ -120,15 +120,15 @@ func chosenAttacks() []chosen {
 	return []chosen{
 		{named1(answerCheats, "u_0 = 2"), no},
 		{named1(answerCheats, "e0 = 22"), func(f forgery, x fr.Element) {
-			c := f.a.assigned.(*answerCircuit)
+			c := f.a.assigned.(*legacyAnswerCircuit)
 			bad := c.E[0].(fr.Element)
 			poleAt(&c.ME[0], fr.Element{}, bad, x)
 		}},
 		{cheat{"r0 = 128", Answer4, groupQuotient, largeQuotient}, func(f forgery, x fr.Element) {
-			pole(&f.a.assigned.(*answerCircuit).MR[0], rangeR, x)
+			pole(&f.a.assigned.(*legacyAnswerCircuit).MR[0], rangeR, x)
 		}},
 		{named1(answerCheats, "limb of 4096 and more"), func(f forgery, x fr.Element) {
-			c := f.a.assigned.(*answerCircuit)
+			c := f.a.assigned.(*legacyAnswerCircuit)
 			for _, v := range slices.Concat(c.VN, c.HN) {
 				if n, ok := number(v); ok && n > 15 {
 					pole(&c.MN[0], n, x)
@@ -141,7 +141,7 @@ func chosenAttacks() []chosen {
 		}},
 		{cheat{"sigma = 5", KeySwitch, groupSigma, sigmaBeyond}, no},
 		{cheat{"E0 = 2^72", KeySwitch, groupQuotient, smudgedBeyond}, func(f forgery, x fr.Element) {
-			pole(&f.a.assigned.(*keySwitchCircuit).MR[0], rangeRS, x)
+			pole(&f.a.assigned.(*legacyKeySwitchCircuit).MR[0], rangeRS, x)
 		}},
 	}
 }

@@ -61,7 +61,7 @@ func syntheticEpoch(t testing.TB, sh shape, beats, spread int) (Statement, *atte
 	t.Helper()
 	const epoch = 5984434
 	r, mean := mathrand.New(mathrand.NewPCG(uint64(beats), uint64(spread))), min(850, 290_000/beats)
-	w := EpochWitness{Input: EpochInput{Epoch: epoch, Observed: MaxObserved, Rhythm: sh.rhythm}}
+	w := EpochWitness{Input: EpochInput{Epoch: epoch, Observed: MaxObserved, Rhythm: sh.countsRhythm()}}
 	for range beats {
 		w.Input.Beats = append(w.Input.Beats, Beat{RR: uint16(mean - spread + r.IntN(2*spread+1))})
 	}
@@ -109,7 +109,7 @@ func TestProverMatchesGnark(t *testing.T) {
 // TestFullSizeProverMatchesGnark covers the circuits of both proof systems.
 func TestFullSizeProverMatchesGnark(t *testing.T) {
 	level.SkipUnlessHeavy(t, "runs eight setups of full size")
-	for sh, circuits := range map[shape][]Circuit{fullShape: Circuits(), firstShape: {Epoch, Answer4, Answer16}} {
+	for sh, circuits := range map[shape][]Circuit{fullShape: Circuits(), fullShape.in(1): {Epoch, Answer4, Answer16}} {
 		for _, c := range circuits {
 			pair, err := setup(compiledOf(t, c, sh))
 			must.OK(t, err)

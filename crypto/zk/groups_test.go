@@ -13,17 +13,17 @@ import (
 // compileWithout compiles a circuit that lacks one group of constraints.
 func compileWithout(t testing.TB, c Circuit, sh shape, g group) *compiled {
 	t.Helper()
-	d := defined(t, c)
+	d := defined(t, c, sh)
 	full := d.empty
 	d.empty = func(sh shape) frontend.Circuit {
 		switch c := full(sh).(type) {
-		case *answerCircuit:
+		case *legacyAnswerCircuit:
 			c.without = g
 			return c
 		case *keyShareCircuit:
 			c.without = g
 			return c
-		case *keySwitchCircuit:
+		case *legacyKeySwitchCircuit:
 			c.without = g
 			return c
 		default:

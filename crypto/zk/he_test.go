@@ -106,7 +106,7 @@ func TestCiphertextsOfHeAreProvable(t *testing.T) {
 		c0, c1 := ct.Residues()
 		st.C0, st.C1 = Residues(c0), Residues(c1)
 		w.U, w.E0, w.E1 = hw.U, hw.E0, hw.E1
-		r := st.remainders(w.U, w.M)
+		r := st.legacyRemainders(w.U, w.M)
 		for i := range fullShape.n {
 			if r.e0[i].e != small(int64(hw.E0[i])) || r.e1[i].e != small(int64(hw.E1[i])) {
 				t.Fatalf("errors at %d = %v, %v, want %d, %d", i, r.e0[i].e.big(), r.e1[i].e.big(), hw.E0[i], hw.E1[i])

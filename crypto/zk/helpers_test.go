@@ -9,7 +9,7 @@ import (
 
 // toyShape has the structure of fullShape in a size that a unit test can prove:
 // 255 = 5·51 as 4095 = 5·819.
-var toyShape = shape{n: 256, k: 256, beats: 64, rhythm: true}
+var toyShape = shape{version: 2, n: 256, k: 256, beats: 64}
 
 // toyCircuit is a circuit of toy size with its keys, also in the form of gnark.
 type toyCircuit struct {
@@ -65,7 +65,7 @@ func keysOf(t testing.TB, c Circuit, sh shape, pair KeyPair) (*Keys, *proving) {
 	prover, err := newProving(comp, pair.Proving)
 	must.OK(t, err)
 	k := &Keys{shape: sh, circuits: map[Circuit]*circuitKeys{c: ck}}
-	must.OK(t, k.enableProver(defined(t, c), prover))
+	must.OK(t, k.enableProver(defined(t, c, sh), prover))
 	return k, prover
 }
 
@@ -82,7 +82,7 @@ func compiledOf(t testing.TB, c Circuit, sh shape) *compiled {
 	if got, ok := compiledCache.Load(cacheKey{c, sh}); ok {
 		return got.(*compiled)
 	}
-	comp, err := compile(defined(t, c), sh)
+	comp, err := compile(defined(t, c, sh), sh)
 	must.OK(t, err)
 	compiledCache.Store(cacheKey{c, sh}, comp)
 	return comp
@@ -90,9 +90,9 @@ func compiledOf(t testing.TB, c Circuit, sh shape) *compiled {
 
 func toyCompiled(t testing.TB, c Circuit) *compiled { return compiledOf(t, c, toyShape) }
 
-func defined(t testing.TB, c Circuit) definition {
+func defined(t testing.TB, c Circuit, sh shape) definition {
 	t.Helper()
-	d, err := definitionOf(c)
+	d, err := sh.definitionOf(c)
 	must.OK(t, err)
 	return d
 }
@@ -100,7 +100,7 @@ func defined(t testing.TB, c Circuit) definition {
 // sampleOf returns the true statement that every circuit brings with it.
 func sampleOf(t testing.TB, c Circuit, sh shape) (Statement, *attempt) {
 	t.Helper()
-	st, a, err := defined(t, c).sample(sh)
+	st, a, err := defined(t, c, sh).sample(sh)
 	must.OK(t, err)
 	return st, a
 }

@@ -96,7 +96,7 @@ func TestCheckKeyFindsAChangedPoint(t *testing.T) {
 // TestFullSizeKeysPassTheChecks covers the circuits of both proof systems.
 func TestFullSizeKeysPassTheChecks(t *testing.T) {
 	level.SkipUnlessLong(t, "runs eight setups of full size")
-	for sh, circuits := range map[shape][]Circuit{fullShape: Circuits(), firstShape: {Epoch, Answer4, Answer16}} {
+	for sh, circuits := range map[shape][]Circuit{fullShape: Circuits(), fullShape.in(1): {Epoch, Answer4, Answer16}} {
 		for _, c := range circuits {
 			secret, err := newTrapdoor(compiledOf(t, c, sh))
 			must.OK(t, err)

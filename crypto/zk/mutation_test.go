@@ -19,7 +19,7 @@ import (
 func inputNames(t testing.TB, c Circuit, sh shape) (names []string) {
 	t.Helper()
 	for _, v := range []schema.Visibility{schema.Public, schema.Secret} {
-		_, err := schema.Walk(ecc.BN254.ScalarField(), defined(t, c).empty(sh), reflect.TypeFor[frontend.Variable](), func(leaf schema.LeafInfo, _ reflect.Value) error {
+		_, err := schema.Walk(ecc.BN254.ScalarField(), defined(t, c, sh).empty(sh), reflect.TypeFor[frontend.Variable](), func(leaf schema.LeafInfo, _ reflect.Value) error {
 			if leaf.Visibility == v {
 				names = append(names, leaf.FullName())
 			}

@@ -1,16 +1,6 @@
 package zk
 
-import (
-	"fmt"
-	"math/big"
-)
-
-// Names of the proof systems in ledger records. The number changes whenever the
-// circuits do.
-const (
-	System       = "groth16-bn254/2" // adds each epoch's rhythm, and profiles
-	FirstRelease = "groth16-bn254/1"
-)
+import "math/big"
 
 // Circuit names one of the five circuits. Each has its own proving and
 // verifying key.
@@ -78,37 +68,6 @@ var (
 	deltaQ   = mustInt("302065524207076396187342") // floor(Q/t)
 	foldT    = new(big.Int).Lsh(big.NewInt(1), 128)
 )
-
-// shape is the size of the circuits. Production knows only fullShape; unit
-// tests use toyShape, which has the same structure and the same Q.
-type shape struct {
-	n     int // coefficients of a polynomial
-	k     int // decrypted coefficients
-	beats int // beats in an epoch
-
-	rhythm bool // circuits of System; those of FirstRelease count no rhythm
-}
-
-var (
-	fullShape  = shape{n: 4096, k: Opened, beats: MaxBeats, rhythm: true}
-	firstShape = shape{n: 4096, k: Opened, beats: MaxBeats} // of FirstRelease
-)
-
-func shapeOf(system string) (shape, error) {
-	for _, sh := range []shape{fullShape, firstShape} {
-		if sh.system() == system {
-			return sh, nil
-		}
-	}
-	return shape{}, fmt.Errorf("proof system %.32q is unknown: %w", system, ErrKeys)
-}
-
-func (sh shape) system() string {
-	if sh.rhythm {
-		return System
-	}
-	return FirstRelease
-}
 
 // mustInt parses a compiled-in constant.
 func mustInt(s string) *big.Int {

@@ -10,7 +10,7 @@ import (
 // seven from 77+7c: beats 2, milliseconds 3, analysable and irregular epochs.
 const (
 	numValues    = 19
-	firstValues  = 14 // those that FirstRelease knows
+	firstValues  = 14 // those that System1 knows
 	valueLimbs   = 4
 	binLimbs     = 2
 	limbBits     = 12
@@ -27,6 +27,20 @@ const (
 	selCells      = 20      // bit 20 + c: cell c is open
 	selBits       = selCells + numCells
 )
+
+// Positions of bits in a selection.
+const (
+	selRhythmBit     = 16
+	selCellRhythmBit = 17
+)
+
+// selBitOf returns the bit of Sel that selects value j.
+func selBitOf(j int) int {
+	if j >= firstValues {
+		return selRhythmBit
+	}
+	return j
+}
 
 // selects reports whether sel includes value j.
 func selects(sel uint64, j int) bool { return sel>>selBitOf(j)&1 != 0 }

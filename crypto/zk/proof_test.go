@@ -165,13 +165,13 @@ func TestErrorsHoldNoWitness(t *testing.T) {
 	refused("another state", err, ErrWitness)
 
 	a := epochAttempt(toyShape, w)
-	c := a.assigned.(*epochCircuit)
+	c := a.assigned.(*legacyEpochCircuit)
 	c.RR[1], c.A[1] = 12345, 12345-1234
 	_, err = k.prove(t.Context(), st, a)
 	refused("constraints that do not hold", err, ErrWitness)
 
 	a = epochAttempt(toyShape, w)
-	a.assigned.(*epochCircuit).RR[1] = nil
+	a.assigned.(*legacyEpochCircuit).RR[1] = nil
 	_, err = k.prove(t.Context(), st, a)
 	refused("input that is missing", err, ErrWitness)
 

@@ -251,8 +251,7 @@ func TestExtremesOfASubKey(t *testing.T) {
 // TestCircuitsOfTheFirstRelease: networks go on with their keys until the ledger starts
 // others. States that carry a rhythm open there, too, and those without one here.
 func TestCircuitsOfTheFirstRelease(t *testing.T) {
-	first := toyShape
-	first.rhythm = false
+	first := toyShape.in(1)
 	st, w := newSampler(first, 5).someAnswer(t, 2, 0xffff)
 	a, err := answerAttempt(first, st, w)
 	must.OK(t, err)

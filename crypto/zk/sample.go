@@ -159,7 +159,7 @@ func (s sampler) answer(patients int, sel uint64) (AnswerStatement, AnswerWitnes
 func (s sampler) window(epoch uint32) (start, end State, err error) {
 	for i, to := range []*State{&start, &end} {
 		in := EpochInput{Epoch: epoch - 1 + uint32(i), Observed: 150, Rejected: 1}
-		if in.Rhythm = s.sh.rhythm; in.Rhythm {
+		if in.Rhythm = s.sh.countsRhythm(); in.Rhythm {
 			in.Pauses = 1
 		}
 		in.Rho[0] = byte(s.r.Uint32())
@@ -184,15 +184,18 @@ func (st *AnswerStatement) encrypt(a, b Residues, w AnswerWitness) {
 	st.C0, st.C1 = mulAdd(b, w.U, e), mulAdd(a, w.U, widen(w.E1))
 }
 
-func answerSample(sh shape, patients int) (Statement, *attempt, error) {
-	sel := uint64(0xffff)
-	if sh.rhythm {
-		sel |= selRhythm
+// answerSample returns the sample of an answer circuit with so many slots.
+func answerSample(patients int) func(shape) (Statement, *attempt, error) {
+	return func(sh shape) (Statement, *attempt, error) {
+		sel := uint64(0xffff)
+		if sh.countsRhythm() {
+			sel |= selRhythm
+		}
+		st, w, err := newSampler(sh, 3).answer(patients, sel)
+		if err != nil {
+			return nil, nil, err
+		}
+		a, err := answerAttempt(sh, st, w)
+		return st, a, err
 	}
-	st, w, err := newSampler(sh, 3).answer(patients, sel)
-	if err != nil {
-		return nil, nil, err
-	}
-	a, err := answerAttempt(sh, st, w)
-	return st, a, err
 }

@@ -88,4 +88,4 @@ func wantSolved(t testing.TB, sh shape, st Statement, a *attempt) {
 }
 
 // tailShape has unopened coefficients, which toyShape has not.
-var tailShape = shape{n: 256, k: 64, beats: 64}
+var tailShape = shape{version: 1, n: 256, k: 64, beats: 64}

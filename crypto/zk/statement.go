@@ -72,7 +72,7 @@ type AnswerStatement struct {
 	Part       uint16
 	From, To   uint64     // epochs, half open
 	Pseudonyms [][16]byte // sorted, 1 to MaxPatients
-	Sel        uint64     // as stat.Selection; FirstRelease knows bits 0 to 15
+	Sel        uint64     // as stat.Selection; System1 knows bits 0 to 15
 	Start, End [][32]byte // commitments, one per pseudonym; genesis: GenesisCommitment
 	Ciphertext [32]byte   // digest
 	C0, C1     Residues

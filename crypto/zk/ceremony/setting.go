@@ -38,7 +38,7 @@ type Setting struct {
 func Full() (*Setting, error) {
 	s, err := compile(zk.System)
 	if err == nil {
-		s.before = func() (*Setting, error) { return compile(zk.FirstRelease) }
+		s.before = func() (*Setting, error) { return compile(zk.System1) }
 	}
 	return s, err
 }

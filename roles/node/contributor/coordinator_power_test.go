@@ -56,7 +56,7 @@ func TestAVerifierCannotBeginAnOlderCeremony(t *testing.T) {
 	if testing.Short() {
 		t.Skip("compiles the circuits of two proof systems")
 	}
-	circuits := map[string][]ceremony.Circuit{zk.System: circuitsOf(t, zk.System), zk.FirstRelease: circuitsOf(t, zk.FirstRelease)}
+	circuits := map[string][]ceremony.Circuit{zk.System: circuitsOf(t, zk.System), zk.System1: circuitsOf(t, zk.System1)}
 	full, err := ceremony.Full()
 	must.OK(t, err)
 	must.Equal(t, ceremony.Head{Version: ceremony.Version, Circuits: circuits[zk.System]}.IsCurrent(ceremony.Pinned()), true)
@@ -66,7 +66,7 @@ func TestAVerifierCannotBeginAnOlderCeremony(t *testing.T) {
 		want         bool
 	}{
 		{"current", zk.System, ceremony.Version, true},
-		{"circuits of the first release", zk.FirstRelease, ceremony.Version, false},
+		{"circuits of the first release", zk.System1, ceremony.Version, false},
 		{"transcript version 1", zk.System, 1, false},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -95,7 +95,7 @@ func firstReleaseSetting(t *testing.T) *ceremony.Setting {
 	cache, _ := fsmtest.InsecureKeys(t)
 	manifest := bytes.Replace(testkit.Read(t, cache, "manifest.json"), []byte(`"insecure-setup"`), []byte(`"ceremony"`), 1)
 	manifest = bytes.Replace(manifest, []byte(`"version": 2`), []byte(`"version": 1`), 1)
-	files, old := map[string][]byte{}, circuitsOf(t, zk.FirstRelease)
+	files, old := map[string][]byte{}, circuitsOf(t, zk.System1)
 	for i, c := range circuitsOf(t, zk.System) {
 		manifest = bytes.Replace(manifest, fmt.Appendf(nil, "%x", c.CCS[:]), fmt.Appendf(nil, "%x", old[i].CCS[:]), 1)
 		files[c.Name+".vk"] = testkit.Read(t, cache, c.Name+".vk")
@@ -103,7 +103,7 @@ func firstReleaseSetting(t *testing.T) *ceremony.Setting {
 	files["manifest.json"] = manifest
 	ccs, err := frontend.Compile(ecc.BN254.ScalarField(), r1cs.NewBuilder, &cube{})
 	must.OK(t, err)
-	return ceremony.NewSetting(zk.FirstRelease, map[zk.Circuit]*cs.R1CS{"cube": ccs.(*cs.R1CS)},
+	return ceremony.NewSetting(zk.System1, map[zk.Circuit]*cs.R1CS{"cube": ccs.(*cs.R1CS)},
 		func(dir string, _ ceremony.Hash, _ map[zk.Circuit]zk.KeyPair) (ceremony.Hash, error) {
 			err := os.MkdirAll(dir, 0o700)
 			for name, data := range files {

@@ -1,20 +1,52 @@
 package zk
 
 import (
+	"fmt"
+
 	"github.com/consensys/gnark-crypto/ecc/bn254/fr"
 	"github.com/consensys/gnark/frontend"
 )
 
-// answerRemainders holds the errors and quotients that follow from the
+func (st AnswerStatement) legacyInputs(sh shape, digest fr.Element, com []fr.Element) publicInputs {
+	return func(gamma *fr.Element) []fr.Element {
+		in := make([]fr.Element, 4, 4+len(com))
+		in[0], in[3] = digest, fr.NewElement(uint64(st.Sel))
+		if gamma != nil {
+			p := newPowers(*gamma, sh.n)
+			in[1], in[2] = p.at(st.C0, st.C1, false), p.atLifted(st.PublicKey.b, st.PublicKey.a)
+		}
+		return append(in, com...)
+	}
+}
+
+// legacyAnswerAttempt takes a statement and a witness that have passed their checks.
+func legacyAnswerAttempt(sh shape, st AnswerStatement, w AnswerWitness) (*attempt, error) {
+	r := st.legacyRemainders(w.U, w.M)
+	for i := range sh.n {
+		if r.e0[i].e != small(int64(w.E0[i])) || r.e1[i].e != small(int64(w.E1[i])) {
+			return nil, fmt.Errorf("ciphertext is not that of its randomness: %w", ErrWitness)
+		}
+	}
+	if !quotientsFit(r.e0, rangeR) || !quotientsFit(r.e1, rangeR) {
+		return nil, fmt.Errorf("answer: %w", ErrReencrypt)
+	}
+	c := newLegacyAnswerCircuit(sh, st.slots())
+	if err := c.assign(st.Sel, w, r); err != nil {
+		return nil, err
+	}
+	return c.attempt(), nil
+}
+
+// legacyAnswerRemainders holds the errors and quotients that follow from the
 // ciphertext, the key, u and m:
 //
 //	c0 = b·u + Delta·m + e0 - Q·r0, c1 = a·u + e1 - Q·r1     over the integers
-type answerRemainders struct {
+type legacyAnswerRemainders struct {
 	e0, e1 []remainder
 	k      []fr.Element
 }
 
-func (st AnswerStatement) remainders(u []int8, m []uint16) (r answerRemainders) {
+func (st AnswerStatement) legacyRemainders(u []int8, m []uint16) (r legacyAnswerRemainders) {
 	n := len(u)
 	product := make(spectrum, 2*n).addMul(st.PublicKey.spectrum(), transformSmall(u))
 	reduced, k := product.reduce()
@@ -36,7 +68,7 @@ func (st AnswerStatement) remainders(u []int8, m []uint16) (r answerRemainders) 
 
 // assign sets the secret inputs without checking their ranges. It fails for
 // states that no sequence of beats can produce.
-func (c *answerCircuit) assign(sel uint64, w AnswerWitness, r answerRemainders) error {
+func (c *legacyAnswerCircuit) assign(sel uint64, w AnswerWitness, r legacyAnswerRemainders) error {
 	n := len(w.U)
 	e0, e1, e := make([]uint64, n), make([]uint64, n), make([]uint64, n)
 	r0, r1 := make([]uint64, n), make([]uint64, n)
@@ -57,7 +89,7 @@ func (c *answerCircuit) assign(sel uint64, w AnswerWitness, r answerRemainders) 
 	hidden := w.M
 	if c.rhythm {
 		var err error
-		if hidden, err = w.hiddenLimbs(sel); err != nil {
+		if hidden, err = w.legacyHiddenLimbs(sel); err != nil {
 			return err
 		}
 	}
@@ -84,7 +116,7 @@ func foldPair(x, y uint64) fr.Element {
 
 // assignLimbs cuts the values of the plaintext, and the bins or cells behind them, into
 // bytes, which it appends, and nibbles, which it returns.
-func (c *answerCircuit) assignLimbs(m, hidden []uint16, bytes *[][]uint64) (nibbles []uint64) {
+func (c *legacyAnswerCircuit) assignLimbs(m, hidden []uint16, bytes *[][]uint64) (nibbles []uint64) {
 	for _, part := range []struct {
 		low, high []frontend.Variable
 		limbs     []uint16
@@ -104,7 +136,7 @@ func (c *answerCircuit) assignLimbs(m, hidden []uint16, bytes *[][]uint64) (nibb
 }
 
 // assignPatient sets one slot and appends its bytes.
-func (c *answerCircuit) assignPatient(p int, start, end *State, bytes *[][]uint64) error {
+func (c *legacyAnswerCircuit) assignPatient(p int, start, end *State, bytes *[][]uint64) error {
 	for i, s := range []*State{start, end} {
 		elements := s.elements()
 		assign(c.St[2*p+i], elements[:])
@@ -148,6 +180,6 @@ func (c *answerCircuit) assignPatient(p int, start, end *State, bytes *[][]uint6
 	return nil
 }
 
-func (c *answerCircuit) attempt() *attempt {
+func (c *legacyAnswerCircuit) attempt() *attempt {
 	return &attempt{assigned: c, masks: []*frontend.Variable{&c.Mask0, &c.Mask1}}
 }

@@ -6,7 +6,7 @@ import (
 	"github.com/consensys/gnark/frontend"
 )
 
-// keySwitchCircuit shows, for sigma the sum of at most four sub-keys with
+// legacyKeySwitchCircuit shows, for sigma the sum of at most four sub-keys with
 // public sum B, and v ternary:
 //
 //	B = e - a·sigma, h1 = a_q·v + e'              mod Q, folded by T = 2^128
@@ -15,7 +15,7 @@ import (
 // with |e| <= maxErrors, |e'| <= maxError, -2^72 <= E0 < 2^72. The coefficients
 // of the second product from k on are unconstrained, since they are never
 // decrypted.
-type keySwitchCircuit struct {
+type legacyKeySwitchCircuit struct {
 	Digest frontend.Variable `gnark:",public"`
 	BH     frontend.Variable `gnark:",public"` // (B + T·h1)(gamma)
 	A      frontend.Variable `gnark:",public"` // cen(a)(gamma)
@@ -43,7 +43,7 @@ type keySwitchCircuit struct {
 	without group `gnark:"-"` // tests only
 }
 
-// Constraint groups of keySwitchCircuit, in addition to those of the other
+// Constraint groups of legacyKeySwitchCircuit, in addition to those of the other
 // circuits.
 const (
 	groupSigma  group = "sigma range"
@@ -52,8 +52,8 @@ const (
 	groupShare  group = "opened part"
 )
 
-func newKeySwitchCircuit(sh shape) *keySwitchCircuit {
-	return &keySwitchCircuit{
+func newLegacyKeySwitchCircuit(sh shape) *legacyKeySwitchCircuit {
+	return &legacyKeySwitchCircuit{
 		S: blank(sigmaDigits.groups(sh.n)), V: blank(ternaryDigits.groups(sh.n - 1)),
 		EA: blank(sh.n), EB: blank(sh.n), RA: blank(sh.n), RB: blank(sh.n), K1: blank(sh.n - 1), K2: blank(sh.n - 1),
 		Zf: blank(sh.n - sh.k), RC: blank(2 * sh.k), L: blank(smudgeLimbs * sh.k), Top: blank(sh.k),
@@ -62,7 +62,7 @@ func newKeySwitchCircuit(sh shape) *keySwitchCircuit {
 }
 
 // Define implements frontend.Circuit.
-func (c *keySwitchCircuit) Define(api frontend.API) error {
+func (c *legacyKeySwitchCircuit) Define(api frontend.API) error {
 	list := concat(vars(c.Digest), c.S, c.V, vars(c.VLast), c.EA, c.EB, c.RA, c.RB, c.K1, c.K2, c.Zf, c.RC, c.L, c.Top,
 		c.MA, c.MB, c.MR, vars(c.Mask0))
 	gamma, err := commit(api, list...)
@@ -95,10 +95,10 @@ func (c *keySwitchCircuit) Define(api frontend.API) error {
 	return nil
 }
 
-func (c *keySwitchCircuit) off(g group) bool { return c.without == g }
+func (c *legacyKeySwitchCircuit) off(g group) bool { return c.without == g }
 
 // lookups bounds errors, quotients and limbs (S1).
-func (c *keySwitchCircuit) lookups(api frontend.API, x frontend.Variable) {
+func (c *legacyKeySwitchCircuit) lookups(api frontend.API, x frontend.Variable) {
 	if !c.off(groupError) {
 		lookup(api, x, upTo(len(c.MA)), c.MA, c.EA)
 	}
@@ -116,7 +116,7 @@ func (c *keySwitchCircuit) lookups(api frontend.API, x frontend.Variable) {
 }
 
 // keys ties sigma to the public sub-keys and v to h1 (S2).
-func (c *keySwitchCircuit) keys(api frontend.API, gamma, sigma, v, z frontend.Variable) {
+func (c *legacyKeySwitchCircuit) keys(api frontend.API, gamma, sigma, v, z frontend.Variable) {
 	if c.off(groupIdentity) {
 		return
 	}
@@ -133,7 +133,7 @@ func (c *keySwitchCircuit) keys(api frontend.API, gamma, sigma, v, z frontend.Va
 // share ties the decrypted coefficients to the same sigma and v (S3). They form
 // one polynomial with the unconstrained ones, so that gamma^k costs no
 // constraint.
-func (c *keySwitchCircuit) share(api frontend.API, gamma, sigma, v, z frontend.Variable) {
+func (c *legacyKeySwitchCircuit) share(api frontend.API, gamma, sigma, v, z frontend.Variable) {
 	if c.off(groupShare) {
 		return
 	}

@@ -17,16 +17,16 @@ func TestChosenChallengeOfAnEpochIsRefused(t *testing.T) {
 	for _, tt := range []struct {
 		name string
 		in   EpochInput
-		make func(c *epochCircuit)
-		rig  func(c *epochCircuit)
+		make func(c *legacyEpochCircuit)
+		rig  func(c *legacyEpochCircuit)
 	}{
-		{"interval of 199 ms", beatsOf(800, 810), func(c *epochCircuit) { setLast(c, 199) }, func(c *epochCircuit) {
+		{"interval of 199 ms", beatsOf(800, 810), func(c *legacyEpochCircuit) { setLast(c, 199) }, func(c *legacyEpochCircuit) {
 			poleAt(&c.MV[1], fr.NewElement(MinRR), fr.NewElement(199), x)
 		}},
-		{"interval of 3001 ms", beatsOf(800, 810), func(c *epochCircuit) { setLast(c, 3001) }, func(c *epochCircuit) {
+		{"interval of 3001 ms", beatsOf(800, 810), func(c *legacyEpochCircuit) { setLast(c, 3001) }, func(c *legacyEpochCircuit) {
 			poleAt(&c.MV[1], fr.NewElement(MinRR), fr.NewElement(3001), x)
 		}},
-		{"difference of -100 ms", beatsOf(800, 900), func(c *epochCircuit) { c.A[1], c.Y[1], c.QH[1] = negative, 0, (800+1600)>>8 }, func(c *epochCircuit) {
+		{"difference of -100 ms", beatsOf(800, 900), func(c *legacyEpochCircuit) { c.A[1], c.Y[1], c.QH[1] = negative, 0, (800+1600)>>8 }, func(c *legacyEpochCircuit) {
 			poleAt(&c.MS[0], fr.Element{}, negative, x)
 		}},
 	} {

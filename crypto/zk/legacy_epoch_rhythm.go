@@ -8,7 +8,7 @@ import "github.com/consensys/gnark/frontend"
 //	irregular  = analysable·[3·NIRR > M]·[NIRR + 5·(N - M) > M + REJ]
 //
 // It also allows at most as many pauses as rejected beats. Only the circuits of
-// System have this rule.
+// System2 have this rule.
 const (
 	numComparisons = 4
 	rhythmPauses   = 2 * numComparisons // after a bit and a high byte for each comparison
@@ -16,8 +16,8 @@ const (
 	rhythmSize     = rhythmSlack + 2
 )
 
-// epochRhythm holds the rhythm counts that are added to element 8.
-type epochRhythm struct {
+// legacyEpochRhythm holds the rhythm counts that are added to element 8.
+type legacyEpochRhythm struct {
 	analysable, irregular, pauses frontend.Variable
 	bytes                         []frontend.Variable // still to be looked up
 }
@@ -33,12 +33,12 @@ func compared[T any](n, m, irregular, observed, rejected T, mul func(int, T) T, 
 }
 
 // rhythm is E10. Nothing it depends on is chosen after the challenge.
-func (c *epochCircuit) rhythm(api frontend.API, w *epochWires) epochRhythm {
+func (c *legacyEpochCircuit) rhythm(api frontend.API, w *legacyEpochWires) legacyEpochRhythm {
 	sides := compared(sumOf(api, w.v), sumOf(api, w.s), sumOf(api, c.Y), joinBytes(api, c.OBS[:]), joinBytes(api, c.REJ[:]),
 		func(k int, v frontend.Variable) frontend.Variable { return api.Mul(k, v) },
 		func(a, b frontend.Variable) frontend.Variable { return api.Add(a, b) },
 		func(k int) frontend.Variable { return k })
-	var r epochRhythm
+	var r legacyEpochRhythm
 	bits := c.Rhythm[:numComparisons]
 	for i, s := range sides {
 		high := c.Rhythm[numComparisons+i]
@@ -65,7 +65,7 @@ func greater(api frontend.API, bit, a, b frontend.Variable) frontend.Variable {
 }
 
 // assignRhythm sets the inputs of E10, and returns the bytes that are looked up for them.
-func (c *epochCircuit) assignRhythm(n *epochCounts, e *EpochInput) (bytes []uint64) {
+func (c *legacyEpochCircuit) assignRhythm(n *legacyEpochCounts, e *EpochInput) (bytes []uint64) {
 	rejected, pauses := uint64(e.Rejected), uint64(e.Pauses)
 	sides := compared(n.beats, n.pairs, n.irregular, int64(e.Observed), int64(rejected),
 		func(k int, v int64) int64 { return int64(k) * v },

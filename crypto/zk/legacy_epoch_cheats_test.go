@@ -15,7 +15,7 @@ import (
 
 // reducedEpoch is the epoch circuit without some of its assertions.
 type reducedEpoch struct {
-	C    epochCircuit
+	C    legacyEpochCircuit
 	drop func(k int) bool `gnark:"-"`
 }
 
@@ -86,7 +86,7 @@ func elementOf(t *testing.T, v frontend.Variable) fr.Element {
 // best that a forger can do.
 type epochForger struct {
 	*testing.T
-	c    *epochCircuit
+	c    *legacyEpochCircuit
 	lies bool // the rhythm is forged, too
 }
 
@@ -95,7 +95,7 @@ type epochForger struct {
 func newEpochForger(t *testing.T, lead uint64, e EpochInput) epochForger {
 	in := fits(State{}, 1, lead, slices.Clone(e.Beats)...)
 	in.Observed, in.Rejected = e.Observed, e.Rejected
-	c := newEpochCircuit(toyShape)
+	c := newLegacyEpochCircuit(toyShape)
 	c.assign(State{}, in)
 	return epochForger{T: t, c: c}
 }
@@ -359,7 +359,7 @@ func (f epochForger) inputs(comp *compiled) fr.Vector {
 func weakEpoch(t *testing.T, sh shape, drop func(k int) bool) *compiled {
 	t.Helper()
 	comp, err := compile(definition{name: Epoch, rounds: 1, empty: func(sh shape) frontend.Circuit {
-		return &reducedEpoch{C: *newEpochCircuit(sh), drop: drop}
+		return &reducedEpoch{C: *newLegacyEpochCircuit(sh), drop: drop}
 	}}, sh)
 	must.OK(t, err)
 	return comp
@@ -371,45 +371,45 @@ var cheats = []struct {
 	name  string
 	drop  func(sh shape, k int) bool
 	in    EpochInput
-	forge func(c *epochCircuit)
+	forge func(c *legacyEpochCircuit)
 }{
-	{"E2: a beat after a hole", exactly(assertPadding), beatsOf(800, 810), func(c *epochCircuit) {
+	{"E2: a beat after a hole", exactly(assertPadding), beatsOf(800, 810), func(c *legacyEpochCircuit) {
 		c.RR[3], c.A[4], c.Y[4], c.QH[4] = 800, 0, 0, 3 // beat 2 stays empty; t_4 = 800
 		splitBytes(c.gap(3), 7)
 	}},
-	{"E2: a gap without a beat", exactly(assertPadding), beatsOf(800, 810), func(c *epochCircuit) { splitBytes(c.gap(5), 7) }},
-	{"E3: a smaller difference", pairAssertion(0), beatsOf(800, 840), func(c *epochCircuit) { c.A[1], c.QH[1] = 10, (800-160)>>8 }},
-	{"E3: a difference without a pair", pairAssertion(0), EpochInput{Beats: []Beat{{RR: 800}, {RR: 840, Gap: 1}}}, func(c *epochCircuit) {
+	{"E2: a gap without a beat", exactly(assertPadding), beatsOf(800, 810), func(c *legacyEpochCircuit) { splitBytes(c.gap(5), 7) }},
+	{"E3: a smaller difference", pairAssertion(0), beatsOf(800, 840), func(c *legacyEpochCircuit) { c.A[1], c.QH[1] = 10, (800-160)>>8 }},
+	{"E3: a difference without a pair", pairAssertion(0), EpochInput{Beats: []Beat{{RR: 800}, {RR: 840, Gap: 1}}}, func(c *legacyEpochCircuit) {
 		c.A[1], c.QH[1] = 40, (800-640)>>8
 	}},
-	{"E4: two pairs, of which -1 is irregular", pairAssertion(1), beatsOf(800, 800, 800), func(c *epochCircuit) { // t = 800
+	{"E4: two pairs, of which -1 is irregular", pairAssertion(1), beatsOf(800, 800, 800), func(c *legacyEpochCircuit) { // t = 800
 		for i, part := range map[int]int64{1: -800, 2: -801} { // q = t - Y·(2t+1) = 1600, 1601
 			num, den := *new(fr.Element).SetInt64(part), fr.NewElement(1601)
 			c.Y[i], c.QH[i] = *num.Div(&num, &den), 1600>>8
 		}
 	}},
-	{"E4: a regular pair called irregular", behind(assertBytes), beatsOf(800, 840), func(c *epochCircuit) { c.Y[1] = 1 }},
-	{"E4: an irregular pair called regular", behind(assertBytes), beatsOf(800, 900), func(c *epochCircuit) { c.Y[1] = 0 }},
-	{"E5: time moved without a beat", behind(assertDelta), EpochInput{}, func(c *epochCircuit) { splitBytes(c.Dl[:], maxDelta+5) }},
-	{"E5: a beat after the end", behind(assertEnd), beatsOf(800, 810), func(c *epochCircuit) { setLast(c, 810); splitBytes(c.gap(1), 300_000) }},
-	{"E5: a beat before the start", behind(assertStart), beatsOf(800, 810), func(c *epochCircuit) { splitBytes(c.gap(0), 5000) }},
-	{"E7: 400 seconds observed", behind(assertObserved), beatsOf(800), func(c *epochCircuit) { splitBytes(c.OBS[:], 400) }},
-	{"E9: an interval of 199 ms", behind(assertIntervals), beatsOf(800, 810), func(c *epochCircuit) { setLast(c, 199) }},
-	{"E9: an interval of 3001 ms", behind(assertIntervals), beatsOf(800, 810), func(c *epochCircuit) { setLast(c, 3001) }},
-	{"E9: a negative difference", behind(assertDifferences), beatsOf(800, 900), func(c *epochCircuit) {
+	{"E4: a regular pair called irregular", behind(assertBytes), beatsOf(800, 840), func(c *legacyEpochCircuit) { c.Y[1] = 1 }},
+	{"E4: an irregular pair called regular", behind(assertBytes), beatsOf(800, 900), func(c *legacyEpochCircuit) { c.Y[1] = 0 }},
+	{"E5: time moved without a beat", behind(assertDelta), EpochInput{}, func(c *legacyEpochCircuit) { splitBytes(c.Dl[:], maxDelta+5) }},
+	{"E5: a beat after the end", behind(assertEnd), beatsOf(800, 810), func(c *legacyEpochCircuit) { setLast(c, 810); splitBytes(c.gap(1), 300_000) }},
+	{"E5: a beat before the start", behind(assertStart), beatsOf(800, 810), func(c *legacyEpochCircuit) { splitBytes(c.gap(0), 5000) }},
+	{"E7: 400 seconds observed", behind(assertObserved), beatsOf(800), func(c *legacyEpochCircuit) { splitBytes(c.OBS[:], 400) }},
+	{"E9: an interval of 199 ms", behind(assertIntervals), beatsOf(800, 810), func(c *legacyEpochCircuit) { setLast(c, 199) }},
+	{"E9: an interval of 3001 ms", behind(assertIntervals), beatsOf(800, 810), func(c *legacyEpochCircuit) { setLast(c, 3001) }},
+	{"E9: a negative difference", behind(assertDifferences), beatsOf(800, 900), func(c *legacyEpochCircuit) {
 		var a fr.Element
 		a.SetInt64(-100)
 		c.A[1], c.Y[1], c.QH[1] = a, 0, (800+1600)>>8
 	}},
-	{"E10: a pause without a rejected beat", behind(assertPauses), beatsOf(800), func(c *epochCircuit) { c.Rhythm[rhythmPauses] = 1 }},
-	{"E9: 2048 beats rejected", behind(assertBytes), beatsOf(800), func(c *epochCircuit) { splitBytes(c.REJ[:], 2048) }},
-	{"E9: delta of 1024", behind(assertBytes), beatsOf(800), func(c *epochCircuit) { splitBytes(c.Dl[:], 2048) }},
-	{"E9: a gap that is negative", behind(assertBytes), beatsOf(800, 810), func(c *epochCircuit) {
+	{"E10: a pause without a rejected beat", behind(assertPauses), beatsOf(800), func(c *legacyEpochCircuit) { c.Rhythm[rhythmPauses] = 1 }},
+	{"E9: 2048 beats rejected", behind(assertBytes), beatsOf(800), func(c *legacyEpochCircuit) { splitBytes(c.REJ[:], 2048) }},
+	{"E9: delta of 1024", behind(assertBytes), beatsOf(800), func(c *legacyEpochCircuit) { splitBytes(c.Dl[:], 2048) }},
+	{"E9: a gap that is negative", behind(assertBytes), beatsOf(800, 810), func(c *legacyEpochCircuit) {
 		var g fr.Element
 		setLast(c, 810)
 		c.gap(1)[0] = *g.SetInt64(-500)
 	}},
-	{"E9: rho of more than 160 bits", behind(assertBytes), beatsOf(800), func(c *epochCircuit) { c.RhoNew[19] = 1 << 20 }},
+	{"E9: rho of more than 160 bits", behind(assertBytes), beatsOf(800), func(c *legacyEpochCircuit) { c.RhoNew[19] = 1 << 20 }},
 }
 
 func exactly(n int) func(shape, int) bool { return func(_ shape, k int) bool { return k == n } }
@@ -432,7 +432,7 @@ func beatsOf(rr ...uint16) (e EpochInput) {
 }
 
 // setLast makes beat 1 an interval of rr without a pair.
-func setLast(c *epochCircuit, rr uint64) {
+func setLast(c *legacyEpochCircuit, rr uint64) {
 	c.RR[1], c.A[1], c.Y[1], c.QH[1] = rr, 0, 0, 800>>8
 	splitBytes(c.gap(1), 3)
 	c.QH[2] = rr >> 8 // t_2
@@ -527,7 +527,7 @@ func TestEveryComparisonOfTheRhythmStopsALie(t *testing.T) {
 				}
 				f.c.without = i + 1
 				weak, err := compile(definition{name: Epoch, rounds: 1, empty: func(sh shape) frontend.Circuit {
-					e := newEpochCircuit(sh)
+					e := newLegacyEpochCircuit(sh)
 					e.without = i + 1
 					return e
 				}}, toyShape)

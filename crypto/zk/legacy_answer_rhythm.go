@@ -2,8 +2,8 @@ package zk
 
 import "github.com/consensys/gnark/frontend"
 
-// This file holds what the answer circuits of System add to those of
-// FirstRelease: the values 14 to 18, and profiles. The limbs from coefficient
+// This file holds what the answer circuits of System2 add to those of
+// System1: the values 14 to 18, and profiles. The limbs from coefficient
 // 77 on are bins or cells:
 //
 //	histogram or rhythm   the bins are the differences of the states; a histogram opens them
@@ -13,18 +13,6 @@ import "github.com/consensys/gnark/frontend"
 // proven, while their distribution over the cells is only declared by the
 // gateway. A profile releases nothing else from which a suppressed cell could
 // be derived.
-const (
-	selRhythmBit     = 16
-	selCellRhythmBit = 17
-)
-
-// selBitOf returns the bit of Sel that selects value j.
-func selBitOf(j int) int {
-	if j >= firstValues {
-		return selRhythmBit
-	}
-	return j
-}
 
 // rhythmBytes are the bytes of the three sums in element 8 above the counts: 2 and 2
 // bits, 2 and 2 bits, 3 and 1 bit.
@@ -32,7 +20,7 @@ const rhythmBytes = 3 + 3 + 4
 
 // tops returns the top bytes of the sums in Rhy, shifted left so that the byte
 // lookup bounds them to 2, 2 and 1 bits.
-func (c *answerCircuit) tops(api frontend.API) (out []frontend.Variable) {
+func (c *legacyAnswerCircuit) tops(api frontend.API) (out []frontend.Variable) {
 	for _, p := range c.P {
 		if c.rhythm {
 			out = append(out, api.Mul(64, p.Rhy[2]), api.Mul(64, p.Rhy[5]), api.Mul(128, p.Rhy[9]))
@@ -42,8 +30,8 @@ func (c *answerCircuit) tops(api frontend.API) (out []frontend.Variable) {
 }
 
 // rhythm returns the counts of analysable epochs, irregular epochs and pauses,
-// or nil for FirstRelease.
-func (p answerPatient) rhythm(api frontend.API) []frontend.Variable {
+// or nil for System1.
+func (p legacyPatient) rhythm(api frontend.API) []frontend.Variable {
 	if len(p.Rhy) == 0 {
 		return nil
 	}
@@ -51,7 +39,7 @@ func (p answerPatient) rhythm(api frontend.API) []frontend.Variable {
 }
 
 // selection returns the bits of Sel.
-func (c *answerCircuit) selection(api frontend.API) []frontend.Variable {
+func (c *legacyAnswerCircuit) selection(api frontend.API) []frontend.Variable {
 	if !c.rhythm {
 		return api.ToBinary(c.Sel, 16)
 	}
@@ -60,12 +48,12 @@ func (c *answerCircuit) selection(api frontend.API) []frontend.Variable {
 
 // isProfile returns the number of open cells, which is 0 unless the query is a
 // profile.
-func (c *answerCircuit) isProfile(api frontend.API, sel []frontend.Variable) frontend.Variable {
+func (c *legacyAnswerCircuit) isProfile(api frontend.API, sel []frontend.Variable) frontend.Variable {
 	return sumOf(api, sel[selCells:])
 }
 
 // binsOrCells ties the limbs to the states where they are bins (A5).
-func (c *answerCircuit) binsOrCells(api frontend.API, sel []frontend.Variable) {
+func (c *legacyAnswerCircuit) binsOrCells(api frontend.API, sel []frontend.Variable) {
 	needed := api.Add(sel[15], sel[selRhythmBit])
 	for e := range NumBins / 8 {
 		var diff []frontend.Variable
@@ -80,12 +68,12 @@ func (c *answerCircuit) binsOrCells(api frontend.API, sel []frontend.Variable) {
 	}
 }
 
-func (c *answerCircuit) bin(api frontend.API, k int) frontend.Variable {
+func (c *legacyAnswerCircuit) bin(api frontend.API, k int) frontend.Variable {
 	return join(api, limbBits, c.binLimb(api, binLimbs*k), c.binLimb(api, binLimbs*k+1))
 }
 
 // pace returns fast and slow time. It costs no constraint.
-func (c *answerCircuit) pace(api frontend.API) (fast, slow frontend.Variable) {
+func (c *legacyAnswerCircuit) pace(api frontend.API) (fast, slow frontend.Variable) {
 	var f, s []frontend.Variable
 	for k := range NumBins {
 		f = append(f, api.Mul(fastWeight(k), c.bin(api, k)))
@@ -95,7 +83,7 @@ func (c *answerCircuit) pace(api frontend.API) (fast, slow frontend.Variable) {
 }
 
 // cellTotals ties the cells of a profile to the totals of its window (A8).
-func (c *answerCircuit) cellTotals(api frontend.API, sel []frontend.Variable, perValue [][]frontend.Variable) {
+func (c *legacyAnswerCircuit) cellTotals(api frontend.API, sel []frontend.Variable, perValue [][]frontend.Variable) {
 	open := c.isProfile(api, sel)
 	at := 0
 	for _, sum := range []struct{ value, limbs int }{{1, 2}, {2, 3}, {14, 1}, {15, 1}} {
@@ -114,8 +102,8 @@ func (c *answerCircuit) cellTotals(api frontend.API, sel []frontend.Variable, pe
 
 // openLimbs returns, for each coefficient from 77 on, whether it is released as
 // part of a bin or of a cell. Sel never selects both. It returns nil for
-// FirstRelease.
-func (c *answerCircuit) openLimbs(api frontend.API, sel []frontend.Variable) []frontend.Variable {
+// System1.
+func (c *legacyAnswerCircuit) openLimbs(api frontend.API, sel []frontend.Variable) []frontend.Variable {
 	if !c.rhythm {
 		return nil
 	}
@@ -146,9 +134,9 @@ func (c *answerCircuit) openLimbs(api frontend.API, sel []frontend.Variable) []f
 	return open
 }
 
-// hiddenLimbs returns the limbs that the circuit constrains from coefficient 77
+// legacyHiddenLimbs returns the limbs that the circuit constrains from coefficient 77
 // on, whether or not they are released.
-func (w *AnswerWitness) hiddenLimbs(sel uint64) ([]uint16, error) {
+func (w *AnswerWitness) legacyHiddenLimbs(sel uint64) ([]uint16, error) {
 	switch {
 	case sel>>selCells != 0:
 		m := make([]uint16, Opened)

@@ -6,7 +6,7 @@ import (
 	"github.com/consensys/gnark/frontend"
 )
 
-// answerCircuit proves that (c0, c1) = (b·u + e0 + Delta·m, a·u + e1) mod Q is
+// legacyAnswerCircuit proves that (c0, c1) = (b·u + e0 + Delta·m, a·u + e1) mod Q is
 // a well-formed BFV ciphertext: u is ternary, |e0|, |e1| <= maxError, and m
 // holds the selected sums of the differences of 2P committed states. Both
 // components are folded into one identity with T = 2^128, which is checked at
@@ -17,9 +17,9 @@ import (
 //
 // m: coefficient 0 is bit 14 of Sel; value j (0 patients, 1..18 sums) has four
 // 12-bit limbs from 1+4j; bin k has two from 128+2k; the rest is zero. A profile has
-// the limbs of its open cells from 77 on: see answer_rhythm.go. The circuits of
-// FirstRelease have 14 values, and no cells.
-type answerCircuit struct {
+// the limbs of its open cells from 77 on: see legacy_answer_rhythm.go. The circuits of
+// System1 have 14 values, and no cells.
+type legacyAnswerCircuit struct {
 	Digest frontend.Variable   `gnark:",public"`
 	CG     frontend.Variable   `gnark:",public"` // (c0 + T·c1)(gamma)
 	PG     frontend.Variable   `gnark:",public"` // (cen(b) + T·cen(a))(gamma)
@@ -34,7 +34,7 @@ type answerCircuit struct {
 	St     [][]frontend.Variable
 	VB, VN []frontend.Variable // limbs of the values from 1 on: byte, nibble
 	HB, HN []frontend.Variable // limbs of the bins, or of the cells: the coefficients from limbsAt on
-	P      []answerPatient
+	P      []legacyPatient
 	ME     []frontend.Variable // how often each pair of errors occurs
 	MR     []frontend.Variable // each byte and each r
 	MN     []frontend.Variable // each nibble
@@ -46,19 +46,19 @@ type answerCircuit struct {
 	without group `gnark:"-"` // tests only
 }
 
-// answerPatient holds the intermediate values of one patient as little-endian
+// legacyPatient holds the intermediate values of one patient as little-endian
 // bytes.
-type answerPatient struct {
+type legacyPatient struct {
 	Cnt []frontend.Variable // difference of element 8: six counts of 4 bytes
 	Sum []frontend.Variable // difference of element 9: S1 5, S2 7, D2 7, H1 5, H2 7 bytes
-	Div [2]answerDivision   // (S1, S2) and (H1, H2)
+	Div [2]legacyDivision   // (S1, S2) and (H1, H2)
 	Rhy []frontend.Variable // difference of element 8 above the counts, see rhythmBytes
 }
 
-// answerDivision shows x² = n·Quo + Rem with n = Rem + Slk + 1.
-type answerDivision struct{ Quo, Rem, Slk []frontend.Variable }
+// legacyDivision shows x² = n·Quo + Rem with n = Rem + Slk + 1.
+type legacyDivision struct{ Quo, Rem, Slk []frontend.Variable }
 
-// Constraint groups of answerCircuit, in addition to those of keyShareCircuit.
+// Constraint groups of legacyAnswerCircuit, in addition to those of keyShareCircuit.
 const (
 	groupOpening    group = "state opening"
 	groupDifference group = "state difference"
@@ -76,16 +76,16 @@ const (
 	sumSize   = 31 // bytes of the sums
 )
 
-func newAnswerCircuit(sh shape, patients int) *answerCircuit {
+func newLegacyAnswerCircuit(sh shape, patients int) *legacyAnswerCircuit {
 	values, limbsAt := firstValues, binsAt
-	if sh.rhythm {
+	if sh.countsRhythm() {
 		values, limbsAt = numValues, cellsAt
 	}
-	c := &answerCircuit{
-		rhythm: sh.rhythm, limbsAt: limbsAt,
+	c := &legacyAnswerCircuit{
+		rhythm: sh.countsRhythm(), limbsAt: limbsAt,
 		Com: blank(2 * patients),
 		U:   blank(ternaryDigits.groups(sh.n - 1)), E: blank(sh.n), R0: blank(sh.n), R1: blank(sh.n), K: blank(sh.n - 1),
-		St: make([][]frontend.Variable, 2*patients), P: make([]answerPatient, patients),
+		St: make([][]frontend.Variable, 2*patients), P: make([]legacyPatient, patients),
 		VB: blank(4 * (values - 1)), VN: blank(4 * (values - 1)), HB: blank(sh.k - limbsAt), HN: blank(sh.k - limbsAt),
 		ME: blank((2*maxError + 1) * (2*maxError + 1)), MR: blank(rangeR), MN: blank(16),
 	}
@@ -93,11 +93,11 @@ func newAnswerCircuit(sh shape, patients int) *answerCircuit {
 		c.St[i] = blank(stateElements)
 	}
 	for i := range c.P {
-		c.P[i] = answerPatient{Cnt: blank(countSize), Sum: blank(sumSize)}
+		c.P[i] = legacyPatient{Cnt: blank(countSize), Sum: blank(sumSize)}
 		for d := range c.P[i].Div {
-			c.P[i].Div[d] = answerDivision{Quo: blank(7), Rem: blank(4), Slk: blank(4)}
+			c.P[i].Div[d] = legacyDivision{Quo: blank(7), Rem: blank(4), Slk: blank(4)}
 		}
-		if sh.rhythm {
+		if sh.countsRhythm() {
 			c.P[i].Rhy = blank(rhythmBytes)
 		}
 	}
@@ -105,7 +105,7 @@ func newAnswerCircuit(sh shape, patients int) *answerCircuit {
 }
 
 // bytes lists everything per patient that is looked up as bytes.
-func (p answerPatient) bytes() []frontend.Variable {
+func (p legacyPatient) bytes() []frontend.Variable {
 	out := concat(p.Cnt, p.Sum)
 	for _, d := range p.Div {
 		out = concat(out, d.Quo, d.Rem, d.Slk)
@@ -114,7 +114,7 @@ func (p answerPatient) bytes() []frontend.Variable {
 }
 
 // Define implements frontend.Circuit.
-func (c *answerCircuit) Define(api frontend.API) error {
+func (c *legacyAnswerCircuit) Define(api frontend.API) error {
 	var perPatient []frontend.Variable
 	for _, p := range c.P {
 		perPatient = append(perPatient, p.bytes()...)
@@ -151,16 +151,16 @@ func (c *answerCircuit) Define(api frontend.API) error {
 	return nil
 }
 
-func (c *answerCircuit) off(g group) bool { return c.without == g }
+func (c *legacyAnswerCircuit) off(g group) bool { return c.without == g }
 
-func (c *answerCircuit) equal(api frontend.API, g group, a, b frontend.Variable) {
+func (c *legacyAnswerCircuit) equal(api frontend.API, g group, a, b frontend.Variable) {
 	if !c.off(g) {
 		api.AssertIsEqual(a, b)
 	}
 }
 
 // lookups range-checks all committed values (A6).
-func (c *answerCircuit) lookups(api frontend.API, x frontend.Variable, perPatient []frontend.Variable) {
+func (c *legacyAnswerCircuit) lookups(api frontend.API, x frontend.Variable, perPatient []frontend.Variable) {
 	if !c.off(groupError) {
 		table := make([]frontend.Variable, 0, len(c.ME))
 		for e0 := range int64(2*maxError + 1) {
@@ -180,7 +180,7 @@ func (c *answerCircuit) lookups(api frontend.API, x frontend.Variable, perPatien
 }
 
 // openings ties every state to its commitment (A1).
-func (c *answerCircuit) openings(api frontend.API) error {
+func (c *legacyAnswerCircuit) openings(api frontend.API) error {
 	for i, st := range c.St {
 		com, err := commitGadget(api, st)
 		if err != nil {
@@ -193,7 +193,7 @@ func (c *answerCircuit) openings(api frontend.API) error {
 
 // values adds the patients' differences and ties the selected sums to their
 // limbs (A2, A3, A4). It returns the selected number of patients with beats.
-func (c *answerCircuit) values(api frontend.API, sel []frontend.Variable) frontend.Variable {
+func (c *legacyAnswerCircuit) values(api frontend.API, sel []frontend.Variable) frontend.Variable {
 	perValue := make([][]frontend.Variable, 1+len(c.VB)/4)
 	for p := range c.P {
 		for j, v := range c.patient(api, p) {
@@ -217,7 +217,7 @@ func (c *answerCircuit) values(api frontend.API, sel []frontend.Variable) fronte
 }
 
 // patient returns the values of one patient's window.
-func (c *answerCircuit) patient(api frontend.API, i int) []frontend.Variable {
+func (c *legacyAnswerCircuit) patient(api frontend.API, i int) []frontend.Variable {
 	p, start, end := c.P[i], c.St[2*i], c.St[2*i+1]
 	rhythm := p.rhythm(api)
 	counts := join(api, 8, p.Cnt...)
@@ -233,7 +233,7 @@ func (c *answerCircuit) patient(api frontend.API, i int) []frontend.Variable {
 	n := count(0)
 	zero := api.IsZero(n)
 	divisor := api.Add(n, zero)
-	within := func(d answerDivision, x, y frontend.Variable) frontend.Variable {
+	within := func(d legacyDivision, x, y frontend.Variable) frontend.Variable {
 		quo, rem := join(api, 8, d.Quo...), join(api, 8, d.Rem...)
 		c.equal(api, groupDivision, api.Mul(x, x), api.Add(api.Mul(divisor, quo), rem))
 		c.equal(api, groupRemainder, divisor, api.Add(rem, join(api, 8, d.Slk...), 1))
@@ -246,7 +246,7 @@ func (c *answerCircuit) patient(api frontend.API, i int) []frontend.Variable {
 }
 
 // histogram ties the selected bins to their limbs (A5).
-func (c *answerCircuit) histogram(api frontend.API, selected frontend.Variable) {
+func (c *legacyAnswerCircuit) histogram(api frontend.API, selected frontend.Variable) {
 	for e := range NumBins / 8 {
 		var diff []frontend.Variable
 		for p := range c.P {
@@ -261,23 +261,23 @@ func (c *answerCircuit) histogram(api frontend.API, selected frontend.Variable) 
 	}
 }
 
-func (c *answerCircuit) valueLimb(api frontend.API, i int) frontend.Variable {
+func (c *legacyAnswerCircuit) valueLimb(api frontend.API, i int) frontend.Variable {
 	return join(api, 8, c.VB[i], c.VN[i])
 }
 
 // binLimb returns limb i of the bins.
-func (c *answerCircuit) binLimb(api frontend.API, i int) frontend.Variable {
+func (c *legacyAnswerCircuit) binLimb(api frontend.API, i int) frontend.Variable {
 	return c.limb(api, binsAt+i)
 }
 
 // limb returns the value that coefficient i >= limbsAt has if it is selected.
-func (c *answerCircuit) limb(api frontend.API, i int) frontend.Variable {
+func (c *legacyAnswerCircuit) limb(api frontend.API, i int) frontend.Variable {
 	return join(api, 8, c.HB[i-c.limbsAt], c.HN[i-c.limbsAt])
 }
 
 // message returns coefficient i of the plaintext, which is zero beyond the
 // decrypted coefficients.
-func (c *answerCircuit) message(api frontend.API, i int, first, patients frontend.Variable, open []frontend.Variable) frontend.Variable {
+func (c *legacyAnswerCircuit) message(api frontend.API, i int, first, patients frontend.Variable, open []frontend.Variable) frontend.Variable {
 	switch {
 	case i == 0:
 		return first
@@ -294,7 +294,7 @@ func (c *answerCircuit) message(api frontend.API, i int, first, patients fronten
 }
 
 // identity ties keys, ciphertext and message together (A7).
-func (c *answerCircuit) identity(api frontend.API, gamma, x frontend.Variable, mu []frontend.Variable, m func(i int) frontend.Variable) {
+func (c *legacyAnswerCircuit) identity(api frontend.API, gamma, x frontend.Variable, mu []frontend.Variable, m func(i int) frontend.Variable) {
 	t := newTernary(api, gamma, len(c.U))
 	u := t.evaluate(api, x, c.U, mu, c.ULast, c.off)
 	shift := new(big.Int).Mul(offset(maxError, rangeR/2), new(big.Int).Add(foldT, big.NewInt(1)))
